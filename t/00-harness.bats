@@ -20,6 +20,11 @@ program() {
 	chmod +x "$file"
 }
 
+# test_case NAME STATEMENT...: prints a bats test.
+test_case() {
+	printf '%s\n' "@test $1 {" "${@:2}" '}'
+}
+
 # The last line of a run.
 counts() {
 	tree/t/run unit | tail -n 1
@@ -67,6 +72,50 @@ counts() {
 @test "a test that does not exist is a usage error" {
 	program one 'echo 1..0'
 	run -64 tree/t/run nonesuch
+}
+
+@test "an unknown name is refused even beside a known name" {
+	program one 'echo "ok 1 - a"' 'echo 1..1'
+	run -0 tree/t/run one
+	run -64 tree/t/run one nonesuch
+	[ "${lines[-1]}" = "no such test: nonesuch" ]
+	run -64 tree/t/run nonesuch one
+	run -64 tree/t/run o.e
+}
+
+@test "a program that runs no test is a failure" {
+	program one 'echo 1..0'
+	[ "$(counts)" = "0 passed, 1 failed" ]
+}
+
+@test "a test tagged for one store is run and counted on that store only" {
+	program one 'echo 1..0'
+	{
+		printf '# %s: local zk\n' stores
+		for tag in local zk; do
+			printf '# bats %s=store:%s\n' test_tags $tag
+			test_case $tag "[ \$BK_TEST_STORE = $tag ]"
+		done
+	} >tree/t/01-tags.bats
+	PATH=${PATH#*"$BATS_LIBEXEC":} run -0 tree/t/run bats zk
+	[ "${lines[-1]}" = "2 passed, 0 failed" ]
+}
+
+@test "lint reports assertions that cannot fail" {
+	for statement in '[ a ] && [ b ]' $'[[ a ]] &&\n((1))' '! true' \
+	    'for i in 1 2; do grep a b && [ b ]; done' \
+	    'if true; then :; else [ a ] && [ b ]; fi' '[ a ] || return 0'; do
+		test_case sample "$statement" true >sample.bats
+		run -1 "$top/.ci/assertions" sample.bats
+		[[ $output = "sample.bats:2: "* ]]
+	done
+}
+
+@test "lint accepts && and ! where the status is used" {
+	test_case sample 'both() { [ a ] && [ b ]; }' '! true || fail no' \
+	    '[ a ] && [ b ] || fail no' 'if [ a ] && [ b ]; then :; fi' \
+	    'while :; do [ a ] && break; done' >sample.bats
+	prints_nothing "$top/.ci/assertions" sample.bats
 }
 
 @test "what a test started is found by its folder, also in another session" {

@@ -121,8 +121,8 @@ refuses() {
 	start_bookie b1
 }
 
+# bats test_tags=store:zk
 @test "without the cluster's own nodes nothing is made" {
-	[ "$store" = zk ] || return 0
 	BK_CLUSTER=zk://$ZK/nowhere
 	start lost bk-bookied --data "$dir/lost"
 	await lost

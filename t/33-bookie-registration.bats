@@ -69,8 +69,8 @@ listed() {
 	wait_until 60 listed one up writable
 }
 
+# bats test_tags=store:zk
 @test "an expired session is replaced by itself, and adds go on" {
-	[ "$store" = zk ] || return 0
 	start_bookie b1 --id one --session-timeout 1s
 	kill -STOP "${pid[b1]}"
 	wait_until 60 listed one down ''
@@ -80,8 +80,8 @@ listed() {
 	grep -q 'session expired' b1.log
 }
 
+# bats test_tags=store:zk
 @test "the store goes away and comes back: adds go on, the bookie is listed" {
-	[ "$store" = zk ] || return 0
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
 	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log
@@ -93,8 +93,8 @@ listed() {
 	[ "$status" -eq 0 ]
 }
 
+# bats test_tags=store:zk
 @test "the store is away at the end: the bookie ends all the same" {
-	[ "$store" = zk ] || return 0
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
 	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log

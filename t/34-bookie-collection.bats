@@ -78,8 +78,8 @@ lacks() {
 	holds 1149
 }
 
+# bats test_tags=store:zk
 @test "a store that is away keeps everything" {
-	[ "$store" = zk ] || return 0
 	start_bookie b1 --gc-interval 200ms
 	at=127.0.0.1:${port[b1]}
 	expect "$at" "$(add2 7 0)" "$(added2 0 7 0)"

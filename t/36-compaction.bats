@@ -47,7 +47,8 @@ is_below() {
 	start_bookies 2
 	echo x | bk-add -E 2 -W 2 -A 2 x
 	run -0 --separate-stderr bk-ledger compact
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	run -0 bk-ledger compact --status
 	[ "${#lines[@]}" -eq 2 ]
 	[ "$(cut -f 2 <<<"${lines[0]}")" = idle ]
@@ -102,7 +103,8 @@ is_below() {
 	start_bookie b1
 	id=$(bk-ledger bookies -o '%i\n')
 	run -0 --separate-stderr bk-ledger bookie --scrub "$id"
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	log=$(find b1/data/current -name '*.log' | head -n 1)
 	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
 	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
@@ -110,7 +112,8 @@ is_below() {
 	grep -q "scrub: log 0*1 at [0-9]*: ledger [0-9]* entries" b1.log
 	# Never a wrong byte: what can be read is right, then it says so.
 	run --separate-stderr bk-read numbers
-	[ "$status" -ne 0 ] && [ "${#lines[@]}" -lt 20000 ]
+	[ "$status" -ne 0 ]
+	[ "${#lines[@]}" -lt 20000 ]
 	seq 1 "${#lines[@]}" | cmp - <(printf '%s\n' "${lines[@]}")
 	[ "$(grep -c 'checksum does not match' b1.log)" -le 3 ]
 }

@@ -63,7 +63,8 @@ log_of() {
 	stop b1
 	all=$(mode --inspect "$(log_of)" | grep -c '^extent')
 	live=$(mode --inspect --live "$(log_of)" | grep -c '^extent')
-	[ "$all" -eq "$live" ] && [ "$live" -gt 0 ]
+	[ "$all" -eq "$live" ]
+	[ "$live" -gt 0 ]
 }
 
 @test "--inspect reads the journal of a bookie that runs" {
@@ -77,7 +78,8 @@ log_of() {
 @test "--check says nothing of sound files, and names damage: 1" {
 	filled
 	run -0 --separate-stderr mode --check
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	flip "$(log_of)" 2000
 	run --separate-stderr -1 mode --check
 	[[ $stderr == *"$(log_of): at "*damaged* ]]
@@ -121,7 +123,8 @@ log_of() {
 
 @test "--init makes a new bookie and exits; 73 when there is one" {
 	run -0 --separate-stderr mode --listen "127.0.0.1:$(free_port)" --init
-	[ -f b1/data/current/VERSION ] && [ -f b1/journal/current/VERSION ]
+	[ -f b1/data/current/VERSION ]
+	[ -f b1/journal/current/VERSION ]
 	run --separate-stderr -73 mode --id "$(sed -n \
 	    's/^bookieHost: "\(.*\)"/\1/p' b1/data/current/VERSION)" --init
 	[[ $stderr == *"is there already"* ]]
@@ -163,7 +166,8 @@ log_of() {
 @test "--upgrade finds nothing to do, and knows what is not ours: 78" {
 	filled
 	run -0 --separate-stderr mode --upgrade
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	touch b1/data/current/lastMark
 	run --separate-stderr -78 mode --upgrade
 	[[ $stderr == *"Apache's bookie"* ]]

@@ -310,7 +310,8 @@ has_rolled() {
 	cluster
 	bk-ledger dump >before
 	run -0 bk-add -n t < <(seq 1 10)
-	[ "${lines[0]}" = "entries 10" ] && [ "${lines[1]}" = "bytes 11" ]
+	[ "${lines[0]}" = "entries 10" ]
+	[ "${lines[1]}" = "bytes 11" ]
 	[[ ${lines[4]} = "bookies "* ]]
 	bk-ledger dump | cmp - before
 }
@@ -356,9 +357,9 @@ changed() {
 	echo >>changes
 }
 
+# ZooKeeper takes a stopped bookie off the list after a while.
+# bats test_tags=store:local
 @test "bookies that accept and never answer are told of once, and its end" {
-	# ZooKeeper takes a stopped bookie off the list after a while.
-	[ "$store" = local ] || return 0
 	cluster
 	start_bookie b4
 	mkfifo pipe
@@ -487,9 +488,9 @@ minds_term() {
 	[ "$name" = bk-add ] && ((0x$caught & 1 << 14))
 }
 
+# A bookie that is stopped may hold the embedded store.
+# bats test_tags=store:zk
 @test "asked to end before it has the name, it leaves its input alone" {
-	# A bookie that is stopped may hold the embedded store.
-	[ "$store" = zk ] || return 0
 	cluster
 	mkfifo pipe
 	exec 7<>pipe

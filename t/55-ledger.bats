@@ -17,7 +17,9 @@ cluster_with_numbers() {
 	new_cluster
 	start_bookie b1
 	run --separate-stderr bk-ledger list
-	[ "$status" -eq 0 ] && [ -z "$output" ] && [ -z "$stderr" ]
+	[ "$status" -eq 0 ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 }
 
 @test "list shows id, state, last entry, length and name, split by tabs" {
@@ -463,7 +465,8 @@ older_than() {
 	    compact check replicate bookies bookie cluster dump load metrics \
 	    keygen config; do
 		run --separate-stderr -0 bk-ledger "$c" --help
-		[ -z "$stderr" ] && [ "${#lines[@]}" -le 24 ]
+		[ -z "$stderr" ]
+		[ "${#lines[@]}" -le 24 ]
 	done
 	run --separate-stderr -64 bk-ledger lisst
 	[ "${#stderr_lines[@]}" -le 2 ]

@@ -71,7 +71,8 @@ copies() {
 	run -1 bk-ledger replicate -n lines-of-log
 	[[ $output == *"mend: bk-ledger replicate lines-of-log" ]]
 	run -0 --separate-stderr bk-ledger replicate lines-of-log
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	run -0 bk-ledger check --deep
 	mapfile -t now < <(members lines-of-log)
 	[ "${now[1]} ${now[2]}" = "${was[1]} ${was[2]}" ]
@@ -285,7 +286,8 @@ written() {
 	id=$(bk-ledger list x -o '%l\n')
 	[ "$(bk-ledger bookie -n --retire "$b")" = "$id" ]
 	run -0 --separate-stderr bk-ledger bookie --retire --wait "$b"
-	[ -z "$output" ] && [ -z "$stderr" ]
+	[ -z "$output" ]
+	[ -z "$stderr" ]
 	await "$(name_of "$b")"
 	[ "$status" -eq 0 ]
 	members x >now

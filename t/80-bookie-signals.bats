@@ -156,8 +156,8 @@ setup() {
 	[[ $output == *'Connection refused'* ]]
 }
 
+# bats test_tags=root
 @test "-u: it becomes that user once the sockets are bound" {
-	[ "$(id -u)" -eq 0 ] || return 0
 	install -d -o nobody b1 cluster
 	local above=$dir
 	until [ "$above" = / ]; do
