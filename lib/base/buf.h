@@ -155,4 +155,11 @@ bk_buf_head(const struct bk_buf *b)
 	return (b->data == NULL ? NULL : b->data + b->start);
 }
 
+/* Returns the content, which is valid until the buffer changes. */
+static inline struct bk_bytes
+bk_buf_content(const struct bk_buf *b)
+{
+	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
+}
+
 #endif

@@ -1,0 +1,83 @@
+/*
+ * text.h - the reader for text that people type: configuration, peers, key and
+ * topic files. Payloads never pass through it.
+ *
+ * The input is UTF-8, or UTF-16 with a byte order mark. A line ends with LF, CRLF,
+ * CR or the end of the input. Blanks include non-breaking and zero-width spaces.
+ * Quotes are single or double, straight or typographic, and have no escapes.
+ */
+#ifndef BK_TEXT_H
+#define BK_TEXT_H
+
+#include "base/buf.h"
+
+#define BK_TEXT_FILE_MAX (1 << 20) /* bytes of a configuration or key file */
+
+/* What starts a comment outside quotes. */
+enum bk_comments {
+	BK_COMMENTS_NONE,     /* nothing; blanks are preserved, too */
+	BK_COMMENTS_ANYWHERE, /* any "#" */
+	BK_COMMENTS_CONFIG, /* a word that starts with "#" or ";", or is "//" */
+	BK_COMMENTS_SPACED, /* a word that consists of "#" characters */
+};
+
+/* The caller sets the first four members and zeroes the others. */
+struct bk_text {
+	struct bk_bytes input; /* the bytes that have not been read yet */
+	bool more;             /* the caller will refill input */
+	enum bk_comments comments;
+	size_t max; /* bytes of a line; 0 means no limit */
+
+	unsigned number; /* of the current line, counted from 1 */
+	size_t start;    /* offset of that line in the whole input */
+	const char *why; /* the reason for a failure, or NULL */
+
+	/* Private. */
+	struct bk_buf line;
+	size_t offset;
+	enum { BK_UTF8, BK_UTF16_LE, BK_UTF16_BE } encoding;
+	uint8_t unit[4]; /* an incomplete UTF-16 character */
+	size_t nunit;
+	bool in_line, after_cr;
+};
+
+/* Returns the next line that is not blank, without its comment and outer blanks.
+ * The caller may change it until the next call. Returns NULL when the input is
+ * used up, or on failure, which sets why. The caller may set why to stop. */
+char *bk_text_next(struct bk_text *t);
+/* Wipes and frees the line buffer. */
+void bk_text_fini(struct bk_text *t);
+
+/* Reads fd to its end into file, which need not be initialized, and closes it.
+ * An fd of -1 fails with errno unchanged. Returns 0, or -1 with errno (EFBIG above
+ * max bytes) and nothing to free. */
+int bk_text_load(int fd, size_t max, struct bk_buf *file);
+/* Wipes and frees a loaded file. */
+void bk_text_unload(struct bk_buf *file);
+
+/* Whether two secrets are equal, or are the same single line of text in different
+ * encodings or with different line endings. */
+bool bk_text_same_secret(struct bk_bytes a, struct bk_bytes b);
+
+/* The following functions split a line in place (text_field.c). */
+
+/* Returns the number of bytes of the blanks at the start of text. */
+size_t bk_text_blanks(const char *text);
+/* Removes the blanks and line endings at both ends. */
+char *bk_text_trim(char *text);
+/* Removes the comment. */
+void bk_text_uncomment(char *line, enum bk_comments comments);
+/* Removes outer blanks and one pair of quotes. Returns NULL with *why if an
+ * opening quote is not closed at the end of the text. */
+char *bk_text_unquote(char *text, const char **why);
+/* Cuts off the next word, which is quoted or ends at a blank or at one of the
+ * separators. Advances *rest past blanks and one separator, which is stored in
+ * *found (0 if there is none). Returns NULL if a quote is not closed. */
+char *bk_text_word(char **rest, const char *separators, char *found);
+/* Splits "name value", "name = value" or "name: value" and returns the name.
+ * *value is NULL if the name stands alone. Returns NULL with *why on failure. */
+char *bk_text_setting(char *line, char **value, const char **why);
+/* Compares names, ignoring letter case, "-" and "_". */
+bool bk_text_same_name(const char *a, const char *b);
+
+#endif
