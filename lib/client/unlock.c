@@ -1,6 +1,8 @@
 /* unlock.c - see unlock.h. */
 #include "client/unlock.h"
 
+#include "base/text.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,9 +35,8 @@ fits(const struct bk_ledger_meta *m, const struct bk_credential *cred)
 {
 	if (!cred->given || !m->has_password)
 		return (true);
-	return (cred->len == m->password_len &&
-	    (cred->len == 0 ||
-		sodium_memcmp(cred->data, m->password, cred->len) == 0));
+	return (bk_text_same_secret((struct bk_bytes){cred->data, cred->len},
+	    (struct bk_bytes){m->password, m->password_len}));
 }
 
 enum bk_status

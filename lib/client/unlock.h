@@ -27,8 +27,8 @@ struct bk_unlocked {
 	uint8_t key[BK_KEY_SIZE]; /* the master key */
 };
 
-/* BK_OK; EUA when the password given is not the stored one (compared in
- * constant time); EBADMETA when the record names no bookies or a digest that
+/* BK_OK; EUA when the password given is not the stored one (see
+ * bk_text_same_secret()); EBADMETA when the record names no bookies or a digest that
  * is unknown. */
 enum bk_status bk_unlock(const struct bk_ledger_meta *m,
     const struct bk_credential *cred, struct bk_unlocked *u);

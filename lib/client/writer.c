@@ -8,6 +8,8 @@
 #include "client/writer_impl.h"
 #include "sums/seal.h"
 
+#include "base/text.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -199,10 +201,15 @@ pipe_init(struct bk_writer *w, const struct bk_password *password)
 	    .first = last->first_entry,
 	    .bookies = last->bookies,
 	};
+	struct bk_bytes secret = {password->data, password->len};
+	struct bk_bytes stored = {m->password, m->password_len};
 
-	bk_master_key(password->data, password->len, key);
-	if (bk_digester_init(&w->digester, m->digest, password->data,
-		password->len) != 0) {
+	/* Readers derive their keys from the stored spelling of the password. */
+	if (stored.len > 0 && bk_text_same_secret(secret, stored))
+		secret = stored;
+	bk_master_key(secret.data, secret.len, key);
+	if (bk_digester_init(&w->digester, m->digest, secret.data,
+		secret.len) != 0) {
 		errno = EINVAL;
 		return (-1);
 	}

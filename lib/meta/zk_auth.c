@@ -1,6 +1,8 @@
 /* zk_auth.c - reading credentials. */
 #include "meta/zk_auth.h"
 
+#include "base/text.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -8,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define LINE_MAX_BYTES 1024
 
@@ -28,45 +29,51 @@ fault(const struct stat *st, const char *line)
 	return (NULL);
 }
 
-static ssize_t
-read_line(int fd, char *line)
+/* Version 0.1.0 logged in with the literal first line, including a byte order mark
+ * and blanks. Nodes that it created are accessible only with that login. */
+static char *
+list_logins(const char *login, struct bk_bytes file)
 {
-	size_t len = 0;
-	ssize_t n;
+	char literal[LINE_MAX_BYTES + 1], *logins;
 
-	do {
-		n = read(fd, line + len, LINE_MAX_BYTES - len);
-		if (n > 0)
-			len += (size_t)n;
-	} while (n > 0 || (n == -1 && errno == EINTR));
-	line[len] = '\0';
-	line[strcspn(line, "\r\n")] = '\0';
-	return (n);
+	(void)snprintf(literal, sizeof(literal), "%.*s", (int)file.len,
+	    (const char *)file.data);
+	literal[strcspn(literal, "\r\n")] = '\0';
+	if (strchr(literal, ':') == NULL || strcmp(literal, login) == 0)
+		logins = strdup(login);
+	else if (asprintf(&logins, "%s\n%s", login, literal) == -1)
+		logins = NULL;
+	sodium_memzero(literal, sizeof(literal));
+	return (logins);
 }
 
 char *
 bk_zk_auth_read(const char *path, enum bk_status *status, const char **why)
 {
-	char line[LINE_MAX_BYTES + 1] = "", *auth = NULL;
-	const char *wrong = NULL;
-	struct stat st;
-	int fd;
+	struct bk_text t = {.comments = BK_COMMENTS_NONE};
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const char *login = "", *wrong;
+	char *line, *auth = NULL;
+	struct stat st = {0};
+	struct bk_buf file;
 
 	*status = BK_ECONFIG;
 	*why = why_text;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd == -1 || fstat(fd, &st) == -1 || read_line(fd, line) == -1)
-		wrong = strerror(errno);
-	else
-		wrong = fault(&st, line);
 	if (fd != -1)
-		(void)close(fd);
-	if (wrong == NULL) {
-		auth = strdup(line);
-		if (auth == NULL)
+		(void)fstat(fd, &st); /* fault() rejects a mode of 0 */
+	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1) {
+		wrong = strerror(errno);
+	} else {
+		t.input = bk_buf_content(&file);
+		if ((line = bk_text_next(&t)) != NULL)
+			login = bk_text_trim(line);
+		wrong = t.why != NULL ? t.why : fault(&st, login);
+		if (wrong == NULL &&
+		    (auth = list_logins(login, bk_buf_content(&file))) == NULL)
 			wrong = "out of memory";
+		bk_text_fini(&t);
+		bk_text_unload(&file);
 	}
-	sodium_memzero(line, sizeof(line));
 	if (auth == NULL)
 		(void)snprintf(why_text, sizeof(why_text), "%s: %s", path,
 		    wrong);

@@ -4,7 +4,8 @@
 
 #include "base/status.h"
 
-/* The first line of a file, "user:password", on the heap. The file must not be
+/* Reads "user:password" from the first line of a file that is not blank. Returns
+ * the spellings to log in with, separated by LF, on the heap. The file must not be
  * open to everybody. NULL with *status and *why (thread-local). */
 char *bk_zk_auth_read(const char *path, enum bk_status *status,
     const char **why);

@@ -153,10 +153,16 @@ session_event(zhandle_t *zh, int type, int state, const char *path, void *ctx)
 static int
 add_auth(struct meta_zk *m)
 {
-	if (m->auth == NULL)
-		return (ZOK);
-	return (zoo_add_auth(m->zh, "digest", m->auth, (int)strlen(m->auth),
-	    NULL, NULL));
+	const char *login = m->auth != NULL ? m->auth : "";
+	int r = ZOK;
+
+	while (r == ZOK && *login != '\0') {
+		size_t len = strcspn(login, "\n");
+
+		r = zoo_add_auth(m->zh, "digest", login, (int)len, NULL, NULL);
+		login += len + (login[len] == '\n');
+	}
+	return (r);
 }
 
 static void

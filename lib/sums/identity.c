@@ -7,6 +7,7 @@
 #include "sums/identity.h"
 
 #include "base/dir.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,9 +18,8 @@
 #include <unistd.h>
 
 #define SEED crypto_sign_SEEDBYTES
-#define KIND "ed25519-secret "
+#define KIND "ed25519-secret"
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
-#define FILE_MAX_BYTES 1024
 
 _Static_assert(SEED == BK_PUBLIC_KEY, "both halves have one size");
 
@@ -82,7 +82,7 @@ write_file(int fd, const struct bk_identity *id, const uint8_t seed[SEED])
 
 	bk_public_key_print(id->public, public);
 	bk_public_key_print(seed, secret);
-	len = snprintf(text, sizeof(text), "# public key: %s\n" KIND "%s\n",
+	len = snprintf(text, sizeof(text), "# public key: %s\n" KIND " %s\n",
 	    public, secret);
 	n = write(fd, text, (size_t)len);
 	sodium_memzero(text, sizeof(text));
@@ -118,31 +118,24 @@ bk_identity_make(const char *path, struct bk_identity *id)
 	return (r == 0 ? BK_OK : BK_ESYS);
 }
 
-/* Behind the comments. */
-static const char *
-find_secret(const char *text)
-{
-	while (*text == '#' || *text == '\n') {
-		text += strcspn(text, "\n");
-		if (*text == '\n')
-			text++;
-	}
-	return (strncmp(text, KIND, strlen(KIND)) == 0 ? text + strlen(KIND) :
-							 NULL);
-}
-
 static enum bk_status
-take_text(const char *text, struct bk_identity *id)
+take_text(struct bk_bytes file, struct bk_identity *id)
 {
-	const char *secret = find_secret(text);
+	struct bk_text t = {.input = file, .comments = BK_COMMENTS_ANYWHERE};
+	char *line = bk_text_next(&t), *secret;
+	const char *kind, *why;
 	uint8_t seed[SEED];
 	enum bk_status status = BK_ECONFIG;
 
-	if (secret != NULL && parse(secret, seed) == 0) {
+	if (line != NULL &&
+	    (kind = bk_text_setting(line, &secret, &why)) != NULL &&
+	    bk_text_same_name(kind, KIND) && secret != NULL &&
+	    parse(secret, seed) == 0) {
 		bk_identity_from(id, seed);
 		status = BK_OK;
 	}
 	sodium_memzero(seed, sizeof(seed));
+	bk_text_fini(&t);
 	return (status);
 }
 
@@ -160,22 +153,17 @@ bk_secret_exposed(int fd)
 enum bk_status
 bk_identity_read(const char *path, struct bk_identity *id)
 {
-	char text[FILE_MAX_BYTES + 1];
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY), saved;
-	enum bk_status status = BK_ESYS;
-	ssize_t n;
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	enum bk_status status;
+	struct bk_buf file;
 
-	if (fd == -1)
-		return (BK_ESYS);
-	if (bk_secret_exposed(fd) != 0)
-		status = BK_EACCESS;
-	else if ((n = read(fd, text, FILE_MAX_BYTES)) != -1) {
-		text[n] = '\0';
-		status = take_text(text, id);
+	if (fd != -1 && bk_secret_exposed(fd) != 0) {
+		(void)close(fd);
+		return (BK_EACCESS);
 	}
-	saved = errno;
-	sodium_memzero(text, sizeof(text));
-	(void)close(fd); /* only read from */
-	errno = saved;
+	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1)
+		return (BK_ESYS);
+	status = take_text(bk_buf_content(&file), id);
+	bk_text_unload(&file);
 	return (status);
 }

@@ -1,13 +1,14 @@
 /* rights.c - words to rights, and whether they cover something. */
 #include "sums/rights.h"
 
+#include "base/text.h"
+
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define NAME_MAX_BYTES 1000 /* of a topic; of a ledger fewer */
-#define BLANKS " \t"
 
 struct bk_grant {
 	enum bk_right right;
@@ -23,17 +24,47 @@ static const char *const words[BK_NRIGHTS] = {
     [BK_MAY_RELAY] = "relay",
 };
 
-static int
-take_word(struct bk_rights *r, char *word)
+static enum bk_right
+find_right(const char *word)
 {
-	struct bk_grant *all, grant = {BK_MAY_ADD, NULL};
-	char *pattern = strchr(word, '=');
+	enum bk_right right = BK_MAY_ADD;
 
-	if (pattern != NULL)
-		*pattern++ = '\0';
-	while (
-	    grant.right < BK_NRIGHTS && strcmp(word, words[grant.right]) != 0)
-		grant.right++;
+	while (right < BK_NRIGHTS && !bk_text_same_name(word, words[right]))
+		right++;
+	return (right);
+}
+
+/* Cuts off a pattern and the comma that may separate it from the next right. */
+static char *
+take_pattern(char **rest)
+{
+	const char *start = *rest;
+	char separator, *pattern = bk_text_word(rest, "", &separator);
+	size_t len = pattern != NULL ? strlen(pattern) : 0;
+
+	if (pattern == start && len > 0 && pattern[len - 1] == ',')
+		pattern[len - 1] = '\0';
+	else if (**rest == ',')
+		++*rest;
+	return (pattern);
+}
+
+static int
+take_word(struct bk_rights *r, char **rest)
+{
+	struct bk_grant *all, grant = {BK_NRIGHTS, NULL};
+	const char *equals = strchr(*rest, '='), *pattern = NULL, *word;
+	char separator;
+
+	if ((word = bk_text_word(rest, "=,", &separator)) != NULL)
+		grant.right = find_right(word);
+	if (word != NULL && separator == '=') {
+		/* In "add= read", the pattern is empty and "read" is a right. */
+		if (equals == word + strlen(word) && *rest > equals + 1)
+			pattern = "";
+		else if ((pattern = take_pattern(rest)) == NULL)
+			grant.right = BK_NRIGHTS;
+	}
 	if (grant.right == BK_NRIGHTS ||
 	    (pattern != NULL && grant.right > BK_MAY_SUBSCRIBE)) {
 		errno = EINVAL;
@@ -52,12 +83,9 @@ take_word(struct bk_rights *r, char *word)
 int
 bk_rights_parse(struct bk_rights *r, char *text)
 {
-	char *rest, *word;
-
 	*r = (struct bk_rights){NULL, 0};
-	for (word = strtok_r(text, BLANKS, &rest); word != NULL;
-	     word = strtok_r(NULL, BLANKS, &rest))
-		if (take_word(r, word) == -1) {
+	while (text[bk_text_blanks(text)] != '\0')
+		if (take_word(r, &text) == -1) {
 			bk_rights_fini(r);
 			return (-1);
 		}

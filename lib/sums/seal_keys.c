@@ -1,10 +1,12 @@
 /* seal_keys.c - key files, and the ids of keys. */
 #include "sums/seal.h"
 
+#include "base/text.h"
+
 #include <sodium.h>
 #include <string.h>
 
-#define BEGINS "bk-seal-1 "
+#define KIND "bk-seal-1"
 
 void
 bk_seal_key_init(struct bk_seal_key *k, const uint8_t secret[BK_SEAL_SECRET])
@@ -19,13 +21,14 @@ bk_seal_key_init(struct bk_seal_key *k, const uint8_t secret[BK_SEAL_SECRET])
 
 /* "bk-seal-1 HEX", and blanks. */
 static int
-take_key(struct bk_seal *s, const char *text, size_t len, const char **why)
+take_key(struct bk_seal *s, char *line, const char **why)
 {
+	char *hex, *kind = bk_text_setting(line, &hex, why);
 	uint8_t secret[BK_SEAL_SECRET];
 	size_t n;
 	int r;
 
-	if (len < strlen(BEGINS) || memcmp(text, BEGINS, strlen(BEGINS)) != 0) {
+	if (kind == NULL || hex == NULL || !bk_text_same_name(kind, KIND)) {
 		*why = "this is no key of 'bk-ledger keygen'";
 		return (-1);
 	}
@@ -33,8 +36,8 @@ take_key(struct bk_seal *s, const char *text, size_t len, const char **why)
 		*why = "more than 64 keys";
 		return (-1);
 	}
-	r = sodium_hex2bin(secret, sizeof(secret), text + strlen(BEGINS),
-	    len - strlen(BEGINS), " \t\r", &n, NULL);
+	r = sodium_hex2bin(secret, sizeof(secret), hex, strlen(hex), " \t", &n,
+	    NULL);
 	if (r == 0 && n == sizeof(secret))
 		bk_seal_key_init(&s->keys[s->nkeys++], secret);
 	else
@@ -47,20 +50,20 @@ int
 bk_seal_init(struct bk_seal *s, struct bk_bytes file, const char **why,
     unsigned *line)
 {
-	const char *at = (const char *)file.data, *end = at + file.len, *next;
+	struct bk_text t = {.input = file, .comments = BK_COMMENTS_ANYWHERE};
+	char *text;
 
 	memset(s, 0, sizeof(*s));
 	randombytes_buf(s->sender, sizeof(s->sender));
-	for (*line = 1; at < end; at = next + 1, ++*line) {
-		next = memchr(at, '\n', (size_t)(end - at));
-		if (next == NULL)
-			next = end;
-		if (at == next || *at == '#')
-			continue;
-		if (take_key(s, at, (size_t)(next - at), why) == -1) {
-			bk_seal_fini(s);
-			return (-1);
-		}
+	while ((text = bk_text_next(&t)) != NULL)
+		if (take_key(s, text, why) == -1)
+			t.why = *why;
+	bk_text_fini(&t);
+	if (t.why != NULL) {
+		*why = t.why;
+		*line = t.number;
+		bk_seal_fini(s);
+		return (-1);
 	}
 	*line = 0;
 	*why = "no key in it";

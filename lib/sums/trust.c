@@ -1,14 +1,17 @@
 /* trust.c - the file of known peers, and questions to it. */
 #include "sums/trust.h"
 
+#include "base/text.h"
+
 #include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define BLANKS " \t\r\n"
+#define FILE_MAX_BYTES (256 << 20)
 #define HOST_MAX_BYTES 64 /* of an address in numbers */
 
 struct lines {
@@ -49,49 +52,46 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/* Cut off the comment and the blanks at the end; returns what is behind blanks
- * in front. */
+/* Cuts off the name and the key. Returns the name, or NULL if either is missing. */
 static char *
-strip(char *text)
+take_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
-	size_t len;
+	char found, *name = bk_text_word(rest, separators, &found), *last;
+	const char *key = bk_text_word(rest, "", &found);
 
-	text += strspn(text, BLANKS);
-	len = strcspn(text, "#");
-	while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL)
-		len--;
-	text[len] = '\0';
-	return (text);
-}
-
-/* Cut off the first word; returns what follows it. */
-static char *
-next_word(char *text)
-{
-	char *end = text + strcspn(text, BLANKS);
-
-	if (*end != '\0')
-		*end++ = '\0';
-	return (end + strspn(end, BLANKS));
+	if (name == NULL || *name == '\0' || key == NULL)
+		return (NULL);
+	/* "NAME: KEY" has a separator, but the address "fd00::" has none. */
+	last = name + strlen(name) - 1;
+	if (last > name && *last == ':' && last[-1] != ':')
+		*last = '\0';
+	line->is_plain = bk_text_same_name(key, "plain");
+	return (line->is_plain || bk_public_key_parse(key, line->key) == 0 ?
+		name :
+		NULL);
 }
 
 /* 0, or -1 with errno: EINVAL, and what is missing. */
 static int
-take_line(struct lines *l, char *name, const char **missing)
+take_line(struct lines *l, char *rest, const char **missing)
 {
-	char *key = next_word(name), *rights = next_word(key);
-	struct bk_peer_line *all,
-	    line = {.is_plain = strcmp(key, "plain") == 0};
+	struct bk_peer_line *all, line = {0};
+	char *copy = strdup(rest), *at = copy, *name;
+	const char *separators;
 
-	errno = EINVAL;
+	if (copy == NULL)
+		return (-1);
+	/* An "=" ends the name only if the key follows it: "CN=web1" is a name. */
+	separators = take_peer(&at, "=", &line) != NULL ? "=" : "";
+	free(copy);
 	*missing = "takes NAME and a public key or 'plain'";
-	if (!line.is_plain && bk_public_key_parse(key, line.key) == -1) {
-		errno = EINVAL; /* a key that is too long leaves another */
+	if ((name = take_peer(&rest, separators, &line)) == NULL) {
+		errno = EINVAL;
 		return (-1);
 	}
 	*missing = "rights are add[=NAME], read[=NAME], publish[=TOPIC], "
 		   "subscribe[=TOPIC], admin and relay";
-	if (bk_rights_parse(&line.rights, rights) == -1)
+	if (bk_rights_parse(&line.rights, rest) == -1)
 		return (-1);
 	all = reallocarray(l->all, l->n + 1, sizeof(*all));
 	if (all == NULL) {
@@ -107,46 +107,27 @@ take_line(struct lines *l, char *name, const char **missing)
 static int
 read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 {
-	crypto_generichash_state sum;
+	struct bk_text t = {.comments = BK_COMMENTS_ANYWHERE};
 	const char *missing = "";
-	char *line = NULL, *text;
-	size_t room = 0;
-	unsigned number = 0;
-	FILE *f = fopen(path, "re");
-	ssize_t len;
-	int r = 0;
+	struct bk_buf file;
+	char *line;
 
-	if (f == NULL) {
+	if (bk_text_load(open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY),
+		FILE_MAX_BYTES, &file) == -1) {
 		say(why, "%s: %s", path, strerror(errno));
 		return (-1);
 	}
-	(void)crypto_generichash_init(&sum, NULL, 0, sizeof(l->sum));
-	while (r == 0 && (len = getline(&line, &room, f)) != -1) {
-		number++;
-		/* A line that ends early would say less of what is limited. */
-		if (strlen(line) != (size_t)len) {
-			missing = "has a byte 0: the file is damaged";
-			errno = EINVAL;
-			r = -1;
-			break;
-		}
-		(void)crypto_generichash_update(&sum, (uint8_t *)line,
-		    strlen(line));
-		text = strip(line);
-		if (*text != '\0')
-			r = take_line(l, text, &missing);
-	}
-	if (r == -1)
-		say(why, "%s:%u: %s", path, number,
-		    errno == EINVAL ? missing : strerror(errno));
-	else if (ferror(f)) {
-		say(why, "%s: cannot be read", path);
-		r = -1;
-	}
-	(void)crypto_generichash_final(&sum, l->sum, sizeof(l->sum));
-	free(line);
-	(void)fclose(f); /* only read from */
-	return (r);
+	t.input = bk_buf_content(&file);
+	(void)crypto_generichash(l->sum, sizeof(l->sum), t.input.data,
+	    t.input.len, NULL, 0);
+	while ((line = bk_text_next(&t)) != NULL)
+		if (take_line(l, line, &missing) == -1)
+			t.why = errno == EINVAL ? missing : strerror(errno);
+	if (t.why != NULL)
+		say(why, "%s:%u: %s", path, t.number, t.why);
+	bk_text_fini(&t);
+	bk_text_unload(&file);
+	return (t.why != NULL ? -1 : 0);
 }
 
 /* The peers, as far as they fit what we are. */

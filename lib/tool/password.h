@@ -18,7 +18,7 @@
 /*
  * Read the file, without a newline at its end. With path NULL the file
  * "bk.password" in $CREDENTIALS_DIRECTORY counts, if there is one; else *got
- * is false and the password is empty. The bytes live until the program ends.
+ * is false and the password is empty. The bytes live until the next call.
  * BK_OK; BK_ESYS with errno; BK_ETOOBIG over BK_PASSWORD_MAX bytes; failed
  * names the file then.
  */

@@ -2,6 +2,7 @@
 #include "tool/seal_file.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "sums/identity.h"
 
 #include <errno.h>
@@ -12,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
-#include <unistd.h>
 
 static void
 check_mode(const char *path, int fd)
@@ -28,37 +28,26 @@ check_mode(const char *path, int fd)
 	exit(EX_NOPERM);
 }
 
-/* Up to BK_SEAL_FILE_MAX bytes. */
-static size_t
-read_file(const char *path, uint8_t data[BK_SEAL_FILE_MAX])
+static void
+read_file(const char *path, struct bk_buf *file)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	size_t len = 0;
-	ssize_t n = fd == -1 ? -1 : 1;
 
 	if (fd != -1)
 		check_mode(path, fd);
-	while (n > 0 && len < BK_SEAL_FILE_MAX) {
-		n = read(fd, data + len, BK_SEAL_FILE_MAX - len);
-		if (n > 0)
-			len += (size_t)n;
-	}
-	if (n == -1) {
+	if (bk_text_load(fd, BK_TEXT_FILE_MAX, file) == -1) {
 		bk_log(BK_LOG_ERROR, "key file %s: %s", path, strerror(errno));
 		exit(EX_NOINPUT);
 	}
-	(void)close(fd);
-	return (len);
 }
 
 struct bk_seal *
 bk_seal_file_take(const char *path)
 {
 	static struct bk_seal seal;
-	static uint8_t data[BK_SEAL_FILE_MAX];
+	struct bk_buf file;
 	const char *why;
 	unsigned line;
-	size_t len;
 	int r;
 
 	if (path == NULL)
@@ -67,9 +56,9 @@ bk_seal_file_take(const char *path)
 		bk_log(BK_LOG_ERROR, "no random numbers");
 		exit(EX_OSERR);
 	}
-	len = read_file(path, data);
-	r = bk_seal_init(&seal, (struct bk_bytes){data, len}, &why, &line);
-	sodium_memzero(data, sizeof(data));
+	read_file(path, &file);
+	r = bk_seal_init(&seal, bk_buf_content(&file), &why, &line);
+	bk_text_unload(&file);
 	if (r == 0)
 		return (&seal);
 	if (line > 0)

@@ -7,8 +7,6 @@
 
 #include "sums/seal.h"
 
-#define BK_SEAL_FILE_MAX 65536 /* bytes */
-
 /* A line of an option table; path is a const char * that holds NULL. */
 /* clang-format off */
 #define BK_SEAL_OPT(path, what) \

@@ -301,7 +301,7 @@ names(void)
 	(void)fprintf(f, "x plain%c publish=news\n", 0);
 	(void)fclose(f);
 	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
-		strstr(why, "names:1: has a byte 0") != NULL,
+		strstr(why, "names:1: not text") != NULL,
 	    "a damaged line does not lose its limits: %s", why);
 }
 
