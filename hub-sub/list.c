@@ -2,17 +2,22 @@
 #include "hub-sub/list.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "tool/input.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
+#define LINE_MAX_BYTES 65536
+
 struct list {
 	const struct options *o;
 	size_t next; /* of the operands */
 	struct bk_input_spec spec;
 	struct bk_input *input; /* of the file, or NULL */
+	struct bk_text text;
+	bool warned;
 	int exit;
 };
 
@@ -28,15 +33,16 @@ list_new(const struct options *o, struct bk_loop *loop,
 	if (o->list == NULL)
 		return (l);
 	l->spec = (struct bk_input_spec){
-	    .framing = {.how = BK_FRAME_DELIM,
-		.delim = "\n",
-		.delim_len = 1,
-		.max = BK_TOPIC_MAX,
-		.skip_empty = true},
+	    .framing = {.how = BK_FRAME_RAW,
+		.chunk = BK_CHUNK,
+		.max = BK_CHUNK},
 	    .files = &l->o->list,
 	    .nfiles = 1,
 	    .item = "topic",
 	};
+	l->text = (struct bk_text){.more = true,
+	    .comments = BK_COMMENTS_SPACED,
+	    .max = LINE_MAX_BYTES};
 	l->input = bk_input_new(&l->spec);
 	if (l->input == NULL ||
 	    bk_input_start(l->input, loop, ready, arg) == -1) {
@@ -52,13 +58,50 @@ list_free(struct list *l)
 	if (l == NULL)
 		return;
 	bk_input_free(l->input);
+	bk_text_fini(&l->text);
 	free(l);
+}
+
+static const char *
+file_name(const struct list *l)
+{
+	return (strcmp(l->o->list, "-") == 0 ? "standard input" : l->o->list);
+}
+
+static enum list_result
+refuse(struct list *l, const char *why)
+{
+	bk_log(BK_LOG_ERROR, "%s:%u: %s", file_name(l), l->text.number, why);
+	l->exit = EX_DATAERR;
+	return (LIST_BAD);
+}
+
+static enum list_result
+take_line(struct list *l, char *line, struct bk_bytes *topic)
+{
+	const char *why, *name = bk_text_unquote(line, &why);
+
+	if (name == NULL)
+		return (refuse(l, why));
+	*topic = bk_text_bytes(name);
+	if (topic->len == 0 || topic->len > BK_TOPIC_MAX)
+		return (refuse(l, "the topic does not have 1 to 1000 bytes"));
+	if (!l->warned && name == line &&
+	    (*name == '#' || strstr(name, " #") != NULL)) {
+		l->warned = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s:%u: '%s' is read as a topic; quote it, or "
+		    "put a blank after # to start a comment",
+		    file_name(l), l->text.number, name);
+	}
+	return (LIST_TOPIC);
 }
 
 enum list_result
 list_next(struct list *l, struct bk_bytes *topic)
 {
 	struct bk_input_item item;
+	char *line;
 
 	if (l->next < l->o->ntopics) {
 		const char *name = l->o->topics[l->next++];
@@ -68,19 +111,26 @@ list_next(struct list *l, struct bk_bytes *topic)
 	}
 	if (l->input == NULL)
 		return (LIST_END);
-	switch (bk_input_next(l->input, &item)) {
-	case BK_INPUT_ITEM:
-		*topic = item.cut.payload;
-		return (LIST_TOPIC);
-	case BK_INPUT_WAIT:
-		return (LIST_WAIT);
-	case BK_INPUT_END:
-		return (LIST_END);
-	case BK_INPUT_BAD:
-		break;
+	while ((line = bk_text_next(&l->text)) == NULL) {
+		if (l->text.why != NULL)
+			return (refuse(l, l->text.why));
+		if (!l->text.more)
+			return (LIST_END);
+		switch (bk_input_next(l->input, &item)) {
+		case BK_INPUT_ITEM:
+			l->text.input = item.cut.payload;
+			break;
+		case BK_INPUT_WAIT:
+			return (LIST_WAIT);
+		case BK_INPUT_END:
+			l->text.more = false;
+			break;
+		case BK_INPUT_BAD:
+			l->exit = bk_input_exit(l->input);
+			return (LIST_BAD);
+		}
 	}
-	l->exit = bk_input_exit(l->input);
-	return (LIST_BAD);
+	return (take_line(l, line, topic));
 }
 
 int
