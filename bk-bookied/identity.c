@@ -60,6 +60,8 @@ name_bookie(struct identity *i, const struct identity_subject *s,
 		n = snprintf(i->id, sizeof(i->id), "%s", s->id);
 	else if (host[0] != '\0')
 		n = snprintf(i->id, sizeof(i->id), "%s:%u", host, port);
+	else if (s->is_local)
+		n = snprintf(i->id, sizeof(i->id), "local");
 	else {
 		*why = "a bookie that listens on a Unix socket alone needs "
 		       "--id";
