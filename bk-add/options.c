@@ -10,7 +10,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,13 +48,11 @@ static struct bk_opt table[] = {
     {0, "fence", BK_OPT_FLAG, .value = &given.fence,
 	.help = "take the name over from its writer"},
     {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG, &given.ensemble, .arg = "N",
-	.help = "bookies of a ledger", .min = 1, .max = BK_ENSEMBLE_MAX},
+	.help = "bookies of a ledger"},
     {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.write_quorum, .arg = "N", .help = "copies of an entry", .min = 1,
-	.max = BK_ENSEMBLE_MAX},
+	&given.write_quorum, .arg = "N", .help = "copies of an entry"},
     {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.ack_quorum, .arg = "N", .help = "copies to wait for", .min = 1,
-	.max = BK_ENSEMBLE_MAX},
+	&given.ack_quorum, .arg = "N", .help = "copies to wait for"},
     {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.digest,
 	.arg = "NAME", .help = "crc32c, crc32, hmac or dummy"},
     {0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split,
@@ -63,11 +60,9 @@ static struct bk_opt table[] = {
     {0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN,
 	&given.feed.framing.skip_empty, .help = "store no empty entries"},
     {0, "roll-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.roll_size, .arg = "SIZE", .help = "ledger size to roll at",
-	.min = 1, .max = INT64_MAX},
+	&given.roll_size, .arg = "SIZE", .help = "ledger size to roll at"},
     {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.roll_time, .arg = "TIME", .help = "ledger age to roll at",
-	.min = BK_SECOND, .max = INT64_MAX},
+	&given.roll_time, .arg = "TIME", .help = "ledger age to roll at"},
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
 	.arg = "N[,BYTES]", .help = "entries and bytes in flight"},
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,

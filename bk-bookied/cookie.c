@@ -14,6 +14,7 @@
 #include "bk-bookied/await.h"
 #include "bk-bookied/cookiefile.h"
 #include "meta/renamed.h"
+#include "tool/config.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -82,6 +83,46 @@ make_ours(struct check *k)
 		return (BK_ENOMEM);
 	}
 	return (BK_OK);
+}
+
+/* Whether each name in a cookie's list is, or means, the configured directory. */
+static bool
+means_dirs(const char *list, const char *separator, const char *const *dirs,
+    size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct bk_bytes name = {(const uint8_t *)list, 0};
+
+		/* The tab after the "=" of a misread name is not a separator. */
+		name.len = strspn(list, "=: \t");
+		name.len +=
+		    strcspn(list + name.len, i + 1 < n ? separator : "");
+		if (!bk_bytes_equal(name, bk_text_bytes(dirs[i])) &&
+		    !bk_config_means_dir(name, dirs[i]))
+			return (false);
+		list += name.len + (list[name.len] != '\0');
+	}
+	return (true);
+}
+
+/* Compares a cookie with ours. The cookie of a bookie that was moved out of a
+ * misread path, such as "= /srv/bk", still names that path. */
+static bool
+matches(const struct check *k, const struct bk_cookie *c, const char **why)
+{
+	const struct cookie_subject *s = k->subject;
+	struct bk_cookie moved = *c;
+	char count[32];
+	size_t len =
+	    (size_t)snprintf(count, sizeof(count), "%zu\t", s->nledger_dirs);
+
+	if (means_dirs(c->journal_dirs, ",", s->journal_dirs, s->njournal_dirs))
+		moved.journal_dirs = k->ours.journal_dirs;
+	if (strncmp(c->ledger_dirs, count, len) == 0 &&
+	    means_dirs(c->ledger_dirs + len, "\t", s->ledger_dirs,
+		s->nledger_dirs))
+		moved.ledger_dirs = k->ours.ledger_dirs;
+	return (bk_cookie_matches(&moved, &k->ours, why));
 }
 
 static const char *
@@ -155,8 +196,7 @@ take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
 	const char *other;
 
 	renamed.bookie_id = k->ours.bookie_id;
-	if (!bk_cookie_matches(&renamed, &k->ours, &other) ||
-	    !was_renamed(k, c->bookie_id))
+	if (!matches(k, &renamed, &other) || !was_renamed(k, c->bookie_id))
 		return (mismatch(k, dir, c, why));
 	bk_log(BK_LOG_INFO, "%s: bookie %s is %s from now on", dir,
 	    c->bookie_id, k->ours.bookie_id);
@@ -174,7 +214,7 @@ check_file(struct check *k, const char *dir)
 		bk_log(BK_LOG_ERROR, "%s/current/VERSION: not a cookie", dir);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
-	else if (f.exists && !bk_cookie_matches(&f.cookie, &k->ours, &why))
+	else if (f.exists && !matches(k, &f.cookie, &why))
 		status = take_over(k, dir, &f.cookie, why);
 	if (f.exists)
 		k->nwith++;
@@ -216,7 +256,7 @@ check_stored(struct check *k)
 		if (status == BK_OK) {
 			(void)snprintf(where, sizeof(where),
 			    "cookie of %s in the store", id);
-			if (!bk_cookie_matches(&stored, &k->ours, &why))
+			if (!matches(k, &stored, &why))
 				status = mismatch(k, where, &stored, why);
 			bk_cookie_fini(&stored);
 		} else

@@ -3,8 +3,8 @@
 
 #include "env/env.h"
 #include "tool/common.h"
+#include "tool/config.h"
 
-#include <limits.h>
 #include <string.h>
 
 #define MIB (INT64_C(1024) * 1024)
@@ -58,19 +58,17 @@ parse(struct options *o, bool again)
 	    {0, "rack", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->rack,
 		.arg = "PATH", .help = "network location, for placement"},
 	    {0, "memory", BK_OPT_SIZE, BK_OPT_CONFIG, &o->memory, .arg = "SIZE",
-		.help = "entries kept in memory (64M)", .min = 2 * MIB,
-		.max = INT64_MAX},
+		.help = "entries kept in memory (64M)",
+		.min = BK_BOOKIE_MEMORY_MIN, .max = INT64_MAX},
 	    {0, "journal-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->journal_size, .arg = "SIZE",
-		.help = "size a journal file grows to", .min = MIB,
-		.max = INT64_MAX},
+		.help = "size a journal file grows to"},
 	    {0, "ballast", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->ballast, .arg = "SIZE",
 		.help = "space set aside per data directory"},
 	    {0, "gc-interval", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->gc_interval, .arg = "TIME",
-		.help = "between looks for deleted ledgers", .min = BK_MS,
-		.max = INT64_MAX},
+		.help = "between looks for deleted ledgers"},
 	    {0, "compact-rate", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->compact_rate, .arg = "SIZE",
 		.help = "bytes a second that compaction moves"},
@@ -79,11 +77,10 @@ parse(struct options *o, bool again)
 		.help = "all files are read and checked in that time"},
 	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->max_connections, .arg = "N",
-		.help = "connections at a time", .min = 1, .max = INT_MAX},
+		.help = "connections at a time"},
 	    {0, "session-timeout", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->session_timeout, .arg = "TIME",
-		.help = "of the ZooKeeper session", .min = BK_SECOND,
-		.max = 3600 * BK_SECOND},
+		.help = "of the ZooKeeper session"},
 	    {0, "read-only", BK_OPT_FLAG, BK_OPT_CONFIG, &o->read_only,
 		.help = "take no new entries"},
 	    {0, "accept-damage", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->accept_damage,

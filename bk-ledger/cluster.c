@@ -10,6 +10,7 @@
 #include "bk-ledger/repair_state.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "meta/under.h"
 #include "tool/common.h"
 #include "tool/confirm.h"
@@ -206,14 +207,18 @@ init(void)
 static int
 set(struct bk_session *s, const char *setting)
 {
-	static const char name[] = "lost-delay=";
 	struct call_wait w = {.session = s};
+	const char *name, *why;
+	char copy[128], *value;
 	int64_t delay;
 
-	if (strncmp(setting, name, strlen(name)) != 0)
+	if ((size_t)snprintf(copy, sizeof(copy), "%s", setting) >=
+		sizeof(copy) ||
+	    (name = bk_text_setting(copy, &value, &why)) == NULL ||
+	    value == NULL || !bk_text_same_name(name, "lost-delay"))
 		bk_usage("'%s' is no setting: lost-delay=TIME", setting);
-	if (bk_parse_time(setting + strlen(name), &delay) != 0)
-		bk_usage("'%s' is not a time", setting + strlen(name));
+	if (bk_parse_time(value, &delay, &why) != 0)
+		bk_usage("'%s' %s", value, why);
 	if (opt.dry_run)
 		return (EX_OK);
 	bk_under_open(&s->tree, call_done, &w);

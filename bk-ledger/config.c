@@ -3,8 +3,10 @@
  * comes from (cli.md 3.4).
  */
 #include "bk-ledger/command.h"
+#include "bk-ledger/config_check.h"
 #include "bk-ledger/out.h"
 
+#include "base/log.h"
 #include "tool/common.h"
 #include "tool/config.h"
 #include "tool/local.h"
@@ -27,27 +29,89 @@ static const struct out_column columns[] = {
     {'e', "effect", false, true},
 };
 
-/* The last value of a setting in one file. */
-struct found {
-	const char *name;
+/* The effective value of each setting, in the order of bk_settings. */
+static struct found {
 	char value[1024];
-	char where[1024];
-	bool set;
-};
+	char where[1024]; /* empty if the setting has its default */
+	int64_t number;
+} found[BK_SETTINGS_MAX];
+
+static int exit_status;
+
+static struct found *
+found_of(const char *name)
+{
+	return (&found[bk_setting_find(name) - bk_settings]);
+}
+
+/* Validates a value and records it in place of any weaker one. */
+static void
+record(const struct bk_setting *s, const struct bk_config_line *line)
+{
+	struct found *f = &found[s - bk_settings];
+	const char *why = config_check(s, line, &f->number);
+
+	if (why != NULL) {
+		bk_log(BK_LOG_ERROR, "%s: %s: %s", line->where, s->name, why);
+		exit_status = EX_CONFIG;
+	}
+	(void)snprintf(f->value, sizeof(f->value), "%s",
+	    line->value != NULL ? line->value : "");
+	(void)snprintf(f->where, sizeof(f->where), "%s", line->where);
+}
 
 static int
-take(void *arg, const char *name, const char *value, const char *where,
-    const char **why)
+take(void *arg, const struct bk_config_line *line, const char **why)
 {
-	struct found *f = arg;
+	const struct bk_setting *s = bk_setting_find(line->name);
+	size_t file_len = (size_t)(strrchr(line->where, ':') - line->where);
+	const struct found *f;
 
-	(void)why;
-	if (strcmp(name, f->name) != 0)
-		return (0);
-	(void)snprintf(f->value, sizeof(f->value), "%s", value);
-	(void)snprintf(f->where, sizeof(f->where), "%s", where);
-	f->set = true;
+	(void)arg;
+	if (s == NULL) {
+		*why = "unknown setting";
+		return (-1);
+	}
+	f = &found[s - bk_settings];
+	if (s->kind != BK_OPT_LIST &&
+	    strncmp(f->where, line->where, file_len + 1) == 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: %s: overrides the value at %s; remove one of the lines",
+		    line->where, s->name, f->where);
+	record(s, line);
 	return (0);
+}
+
+static void
+check_order(const char *smaller, const char *larger)
+{
+	const struct found *a = found_of(smaller), *b = found_of(larger);
+
+	if (b->number == 0 || a->number <= b->number)
+		return;
+	bk_log(BK_LOG_ERROR, "%s: %s: must not exceed %s, which is %s at %s",
+	    a->where, smaller, larger, b->value, b->where);
+	exit_status = EX_CONFIG;
+}
+
+/* Checks the limits that depend on other settings. */
+static void
+check_combinations(void)
+{
+	const struct found *memory = found_of("memory");
+	bool has_bookie = found_of("data")->where[0] != '\0' ||
+	    found_of("journal")->where[0] != '\0';
+
+	check_order("ack-quorum", "write-quorum");
+	check_order("ack-quorum", "ensemble");
+	check_order("write-quorum", "ensemble");
+	if (has_bookie && memory->number != 0 &&
+	    memory->number < BK_BOOKIE_MEMORY_MIN) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: memory: a bookie needs at least %d MiB", memory->where,
+		    BK_BOOKIE_MEMORY_MIN >> 20);
+		exit_status = EX_CONFIG;
+	}
 }
 
 static const struct {
@@ -84,12 +148,12 @@ put_builtin(struct out *o, const struct bk_setting *s)
 }
 
 static void
-look_in(const char *path, struct found *f)
+look_in(const char *path)
 {
 	char why[1024];
 
 	if (path[0] != '\0' &&
-	    bk_config_read(path, take, f, why, sizeof(why)) != 0 &&
+	    bk_config_read(path, take, NULL, why, sizeof(why)) != 0 &&
 	    errno != ENOENT) {
 		(void)fprintf(stderr, "bk-ledger: %s\n", why);
 		exit(EX_CONFIG);
@@ -107,31 +171,39 @@ given(const struct bk_program *p, const char *name)
 		NULL);
 }
 
+/* Reads all sources of settings, from the weakest to the strongest. */
 static void
-put_setting(struct out *o, const struct bk_program *p,
-    const struct bk_setting *s)
+collect(const struct bk_program *p)
 {
-	struct found f = {.name = s->name};
-	const char *variable = variable_of(s->name), *v;
 	char user[PATH_MAX];
 
 	if (bk_common.config != NULL) {
-		look_in(bk_common.config, &f);
+		look_in(bk_common.config);
 	} else {
 		bk_config_user(user);
-		look_in(BK_CONFIG_SYSTEM, &f);
-		look_in(user, &f);
+		look_in(BK_CONFIG_SYSTEM);
+		look_in(user);
 	}
+	for (const struct bk_setting *s = bk_settings; s->name != NULL; s++) {
+		const char *variable = variable_of(s->name);
+		struct bk_config_line line = {s->name, given(p, s->name), NULL,
+		    "command line"};
+
+		if (line.value != NULL ||
+		    (variable != NULL && bk_config_variable(variable, &line)))
+			record(s, &line);
+	}
+}
+
+static void
+put_setting(struct out *o, const struct bk_setting *s)
+{
+	const struct found *f = &found[s - bk_settings];
+
 	out_text(o, 'n', s->name);
-	if ((v = given(p, s->name)) != NULL) {
-		out_text(o, 'v', v);
-		out_text(o, 'w', "command line");
-	} else if (variable != NULL && (v = getenv(variable)) != NULL) {
-		out_text(o, 'v', v);
-		out_text(o, 'w', variable);
-	} else if (f.set) {
-		out_text(o, 'v', f.value);
-		out_text(o, 'w', f.where);
+	if (f->where[0] != '\0') {
+		out_text(o, 'v', f->value);
+		out_text(o, 'w', f->where);
 	} else {
 		put_builtin(o, s);
 		out_text(o, 'w', "built in");
@@ -155,7 +227,7 @@ command_config(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "config",
 	    .usage = "[OPTION...]",
-	    .purpose = "settings and where they come from",
+	    .purpose = "validate settings and show where they come from",
 	    .examples = examples,
 	    .opts = opts};
 	const struct bk_setting *s;
@@ -163,8 +235,10 @@ command_config(int argc, char **argv)
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
 		bk_usage("config takes no operand");
+	collect(&program);
+	check_combinations();
 	o = out_open(columns, sizeof(columns) / sizeof(columns[0]), &opt.style);
 	for (s = bk_settings; s->name != NULL; s++)
-		put_setting(o, &program, s);
-	return (out_close(o, EX_OK));
+		put_setting(o, s);
+	return (out_close(o, exit_status));
 }

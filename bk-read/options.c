@@ -116,11 +116,13 @@ take_number(struct options *o)
 static void
 take_wait(struct options *o)
 {
+	const char *why;
+
 	o->wait = given.wait != NULL;
 	o->wait_for = BK_FOREVER;
 	if (o->wait && given.wait[0] != '\0' &&
-	    bk_parse_time(given.wait, &o->wait_for) != 0)
-		bk_usage("option --wait: '%s' is not a time", given.wait);
+	    bk_parse_time(given.wait, &o->wait_for, &why) != 0)
+		bk_refuse("wait", given.wait, why);
 }
 
 static void

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 #define TOKENS "tisShR"   /* of -o */
 #define LINE_TOKENS "tsh" /* of -i */
@@ -79,28 +80,75 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* Ages, sizes and counts are told apart by their units; of several rules the
- * strictest counts. */
+/* Of several rules of one kind, the strictest applies. */
+static void
+tighten(int64_t *limit, int64_t n)
+{
+	if (*limit == 0 || n < *limit)
+		*limit = n;
+}
+
+/* The unit tells the kind of a rule: "10m" is an age, and "10M" is a size. */
+static void
+take_rule(const char *rule, struct bk_hub_keep *keep)
+{
+	const char *why, *not_time = "is not positive";
+	int64_t n = 0;
+
+	if (bk_parse_count(rule, &n, &why) == 0) {
+		tighten(&keep->count, n);
+	} else if (rule[strspn(rule, "0123456789. ")] == '\0') {
+		not_time = "has no unit";
+	} else if (bk_parse_time(rule, &n, &not_time) == 0) {
+		n /= BK_MS;
+		tighten(&keep->age_ms, n);
+	} else if (bk_parse_size(rule, &n, &why) == 0) {
+		tighten(&keep->bytes, n);
+	}
+	if (n < 1)
+		bk_usage(
+		    "option --keep: '%s' %s; give an age (7d), a size (100M), "
+		    "a count (1000) or none",
+		    rule, not_time);
+}
+
+/* Whether the comma after the first rule looks like part of a number, as in
+ * "1,500" and "1,5G". Two rules would keep far fewer messages than intended. */
+static bool
+has_numeric_comma(const char *text)
+{
+	static const char digits[] = "0123456789";
+	size_t before = strspn(text, digits), after;
+
+	if (before == 0 || before > 3 || text[before] != ',')
+		return (false);
+	text += before + 1;
+	after = strspn(text, digits);
+	if (text[after] == '\0' || text[after] == ',')
+		return (after > 0);
+	return (*text == '0' ||
+	    (before == 1 && (after == 1 || after == 2) &&
+		text[after - 1] == '5'));
+}
+
 static void
 take_keep(const char *text, struct bk_hub_keep *keep)
 {
-	char copy[128], *at = copy, *rule;
-	int64_t age;
+	char copy[128], *at = copy;
 
-	if (strcmp(text, "none") == 0)
+	if (strcasecmp(text, "none") == 0)
 		return;
 	if (*text == '\0' || strlen(text) >= sizeof(copy))
 		bk_usage("option --keep: '%s' is too long, or nothing", text);
 	(void)strcpy(copy, text);
-	while ((rule = strsep(&at, ",")) != NULL) {
-		if (bk_parse_int(rule, 1, INT64_MAX, &keep->count) == 0 ||
-		    (bk_parse_size(rule, &keep->bytes) == 0 && keep->bytes > 0))
-			continue;
-		if (bk_parse_time(rule, &age) == -1 || age < BK_MS)
-			bk_usage("option --keep: '%s' is no age (7d), size "
-				 "(100M), count (1000) or none",
-			    rule);
-		keep->age_ms = age / BK_MS;
+	while (at != NULL) {
+		at += strspn(at, " ");
+		if (has_numeric_comma(at))
+			bk_usage(
+			    "option --keep: '%s' is ambiguous: a comma separates "
+			    "rules; write 1.5G or 1500, or put the count last",
+			    text);
+		take_rule(strsep(&at, ","), keep);
 	}
 }
 

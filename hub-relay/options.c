@@ -2,11 +2,9 @@
 #include "hub-relay/options.h"
 
 #include "env/env.h"
-#include "meta/hub_tree.h"
 #include "tool/common.h"
 #include "tool/hubs.h"
 
-#include <limits.h>
 #include <string.h>
 
 #define MIB (INT64_C(1024) * 1024)
@@ -76,38 +74,29 @@ parse(struct options *o, bool again)
 		.help = "address that other regions are told"},
 	    {0, "peer-keep", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_keep, .arg = "TIME",
-		.help = "keep messages for a region that is away (7d)",
-		.min = BK_SECOND, .max = INT64_MAX},
+		.help = "keep messages for a region that is away (7d)"},
 	    {0, "peer-keep-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_keep_size, .arg = "SIZE",
-		.help = "and so much of a shard's log (all)", .min = 0,
-		.max = INT64_MAX},
+		.help = "and so much of a shard's log (all)"},
 	    {0, "shards", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->shards,
-		.arg = "N", .help = "of a new region, for good", .min = 1,
-		.max = BK_SHARDS_MAX},
+		.arg = "N", .help = "of a new region, for good"},
 	    {0, "memory", BK_OPT_SIZE, BK_OPT_CONFIG, &o->memory, .arg = "SIZE",
-		.help = "messages kept in memory (64M)", .min = MIB,
-		.max = INT64_MAX},
+		.help = "messages kept in memory (64M)"},
 	    {0, "ledger-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->ledger_size, .arg = "SIZE",
-		.help = "begin another ledger at this size (32M)", .min = 1024,
-		.max = 1024 * MIB},
+		.help = "begin another ledger at this size (32M)"},
 	    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->ensemble, .arg = "N", .help = "bookies of a ledger",
-		.min = 1, .max = BK_ENSEMBLE_MAX},
+		&o->ensemble, .arg = "N", .help = "bookies of a ledger"},
 	    {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->write_quorum, .arg = "N", .help = "copies of a message",
-		.min = 1, .max = BK_ENSEMBLE_MAX},
+		&o->write_quorum, .arg = "N", .help = "copies of a message"},
 	    {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->ack_quorum, .arg = "N", .help = "copies to wait for",
-		.min = 1, .max = BK_ENSEMBLE_MAX},
+		&o->ack_quorum, .arg = "N", .help = "copies to wait for"},
 	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->max_connections, .arg = "N",
-		.help = "connections at a time", .min = 1, .max = INT_MAX},
+		.help = "connections at a time"},
 	    {0, "session-timeout", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->session_timeout, .arg = "TIME",
-		.help = "of the ZooKeeper session", .min = BK_SECOND,
-		.max = 3600 * BK_SECOND},
+		.help = "of the ZooKeeper session"},
 	    {0, "idle-exit", BK_OPT_TIME, 0, &o->idle_exit, .arg = "TIME",
 		.help = "leave when unused that long", .min = BK_MS,
 		.max = INT64_MAX},

@@ -308,11 +308,13 @@ take_printer(struct options *o)
 static void
 take_wait(struct options *o)
 {
+	const char *why;
+
 	o->wait = given.wait != NULL;
 	o->wait_for = BK_FOREVER;
 	if (o->wait && given.wait[0] != '\0' &&
-	    bk_parse_time(given.wait, &o->wait_for) == -1)
-		bk_usage("option --wait: '%s' is not a time", given.wait);
+	    bk_parse_time(given.wait, &o->wait_for, &why) == -1)
+		bk_refuse("wait", given.wait, why);
 }
 
 /* What stands behind "--" is the command, unless a shell asks about words. */

@@ -1,17 +1,16 @@
 /* config.c - config files: which count, their lines, includes. */
 #include "tool/config.h"
 
-#include "base/buf.h"
+#include "base/text.h"
+#include "tool/opt_impl.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-#define FILE_MAX_BYTES (1 << 20)
 
 /* One file being read, and what all of them share. */
 struct source {
@@ -45,11 +44,12 @@ include(const struct source *s, const char *file, const char *where)
 	char path[PATH_MAX];
 	int dir = 0;
 
-	if (*file == '\0')
+	if (file == NULL || *file == '\0')
 		return (refuse(s, "%s: include needs a file", where));
 	if (s->depth >= BK_CONFIG_DEPTH)
 		return (refuse(s, "%s: more than %d files include each other",
 		    where, BK_CONFIG_DEPTH));
+	file = bk_opt_expand_home(file);
 	if (*file != '/' && slash != NULL)
 		dir = (int)(slash - s->name) + 1;
 	if ((size_t)snprintf(path, sizeof(path), "%.*s%s", dir, s->name,
@@ -65,120 +65,110 @@ include(const struct source *s, const char *file, const char *where)
 }
 
 static bool
-is_blank(char c)
+is_ascii_blank(char c)
 {
 	return (c == ' ' || c == '\t' || c == '\r');
 }
 
-/* Cut off the comment and the blanks at both ends. */
+/* Returns a copy of the value as version 0.1.0 read it: everything after the first
+ * word, up to an LF or a "#" comment. Data may be stored under that name. */
 static char *
-strip(char *line)
+literal_value(const char *at, const char *end)
 {
-	size_t end;
+	const char *stop;
 
-	for (char *c = line; *c != '\0'; c++)
-		if (*c == '#' && (c == line || is_blank(c[-1]))) {
-			*c = '\0';
+	if (end - at > BK_CONFIG_LINE)
+		end = at + BK_CONFIG_LINE;
+	while (at < end && is_ascii_blank(*at))
+		at++;
+	while (at < end && !is_ascii_blank(*at) && *at != '\n')
+		at++;
+	for (stop = at; stop < end && *stop != '\n'; stop++)
+		if (*stop == '#' && is_ascii_blank(stop[-1]))
 			break;
-		}
-	while (is_blank(*line))
-		line++;
-	for (end = strlen(line); end > 0 && is_blank(line[end - 1]); end--)
-		line[end - 1] = '\0';
-	return (line);
+	while (at < stop && is_ascii_blank(*at))
+		at++;
+	while (stop > at && is_ascii_blank(stop[-1]))
+		stop--;
+	return (strndup(at, (size_t)(stop - at)));
 }
 
 static int
-take_line(const struct source *s, char *line, unsigned number)
+take_line(const struct source *s, char *text, const char *literal,
+    unsigned number)
 {
-	char where[PATH_MAX + 16], *name = strip(line), *value;
+	char where[PATH_MAX + 16], *value;
+	struct bk_config_line line = {.literal = literal, .where = where};
 	const char *why = "is refused";
 
-	if (*name == '\0')
-		return (0);
 	(void)snprintf(where, sizeof(where), "%s:%u", s->name, number);
-	value = name + strcspn(name, " \t");
-	if (*value != '\0')
-		*value++ = '\0';
-	value += strspn(value, " \t");
-	if (strcmp(name, "include") == 0)
+	if (*text == '[')
+		return (refuse(s,
+		    "%s: a section header is ambiguous: every setting "
+		    "applies to all programs; remove it, or use a separate "
+		    "file with --config",
+		    where));
+	if ((line.name = bk_text_setting(text, &value, &why)) == NULL)
+		return (refuse(s, "%s: %s", where, why));
+	line.value = value;
+	if (bk_text_same_name(line.name, "include"))
 		return (include(s, value, where));
-	if (s->set(s->arg, name, value, where, &why) == -1)
-		return (refuse(s, "%s: %s: %s", where, name, why));
+	if (s->set(s->arg, &line, &why) == -1)
+		return (refuse(s, "%s: %s: %s", where, line.name, why));
 	return (0);
 }
 
 static int
 take_text(const struct source *s, const char *text, size_t len)
 {
-	char line[BK_CONFIG_LINE + 1];
-	const char *end = text + len, *stop;
-	size_t n;
+	struct bk_text t = {.input = {(const uint8_t *)text, len},
+	    .comments = BK_COMMENTS_CONFIG,
+	    .max = BK_CONFIG_LINE};
+	char *line, *literal;
+	int r = 0;
 
-	for (unsigned number = 1; text < end; text = stop + 1, number++) {
-		stop = memchr(text, '\n', (size_t)(end - text));
-		if (stop == NULL)
-			stop = end;
-		n = (size_t)(stop - text);
-		if (n > BK_CONFIG_LINE)
-			return (refuse(s, "%s:%u: line over %d bytes", s->name,
-			    number, BK_CONFIG_LINE));
-		if (memchr(text, '\0', n) != NULL)
-			return (refuse(s, "%s:%u: not text", s->name, number));
-		memcpy(line, text, n);
-		line[n] = '\0';
-		if (take_line(s, line, number) == -1)
-			return (-1);
+	while (r == 0 && (line = bk_text_next(&t)) != NULL) {
+		literal = literal_value(text + t.start, text + len);
+		r = literal != NULL ? take_line(s, line, literal, t.number) :
+				      refuse(s, "out of memory");
+		free(literal);
 	}
-	return (0);
-}
-
-/* All of a file, at most FILE_MAX_BYTES; -1 with errno. */
-static int
-slurp(const char *path, struct bk_buf *out)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	int error = 0;
-	ssize_t n = 1;
-
-	if (fd == -1)
-		return (-1);
-	while (n > 0) {
-		uint8_t *room = bk_buf_reserve(out, 4096);
-
-		n = room != NULL ? read(fd, room, 4096) : -1;
-		if (n > 0)
-			bk_buf_commit(out, (size_t)n);
-		if (bk_buf_len(out) > FILE_MAX_BYTES) {
-			n = -1;
-			errno = EFBIG;
-		}
-	}
-	if (n == -1)
-		error = errno;
-	(void)close(fd); /* only read from */
-	errno = error;
-	return (error == 0 ? 0 : -1);
+	if (t.why != NULL)
+		r = refuse(s, "%s:%u: %s", s->name, t.number, t.why);
+	bk_text_fini(&t);
+	return (r);
 }
 
 static int
 read_file(const struct source *s)
 {
-	struct bk_buf text;
-	int error, r;
+	struct bk_buf file;
+	int error = EINVAL, r;
 
-	bk_buf_init(&text);
-	if (slurp(s->name, &text) == -1) {
+	if (bk_text_load(open(s->name, O_RDONLY | O_CLOEXEC | O_NOCTTY),
+		BK_TEXT_FILE_MAX, &file) == -1) {
 		error = errno;
-		(void)refuse(s, "%s: %s", s->name, strerror(error));
-		r = -1;
+		r = refuse(s, "%s: %s", s->name, strerror(error));
 	} else {
-		r = take_text(s, (char *)bk_buf_head(&text), bk_buf_len(&text));
-		error = errno;
+		r = take_text(s, (char *)bk_buf_head(&file), bk_buf_len(&file));
+		bk_text_unload(&file);
 	}
-	bk_buf_fini(&text);
 	errno = error;
 	return (r);
+}
+
+bool
+bk_config_means_dir(struct bk_bytes literal, const char *dir)
+{
+	char line[PATH_MAX + 8], *value;
+	const char *why;
+
+	(void)snprintf(line, sizeof(line), "data %.*s", (int)literal.len,
+	    (const char *)literal.data);
+	line[strcspn(line, "\r")] = '\0';
+	bk_text_uncomment(line, BK_COMMENTS_CONFIG);
+	return (bk_text_setting(line, &value, &why) != NULL && value != NULL &&
+	    strcmp(bk_opt_expand_home(value), dir) == 0);
 }
 
 int

@@ -1,55 +1,69 @@
 /* config_apply.c - options from the config files that count. */
 #include "base/log.h"
+#include "base/text.h"
 #include "tool/common.h"
 #include "tool/config.h"
+#include "tool/opt_impl.h"
 
-#include <err.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sysexits.h>
 
 struct target {
 	const struct bk_program *program;
 	enum bk_opt_origin origin;
 };
 
-/* Options refer to their text as long as the program runs. */
-static const char *
-keep(const char *text)
+bool
+bk_config_variable(const char *variable, struct bk_config_line *line)
 {
-	static char **kept;
-	static size_t nkept;
-	char **more = reallocarray(kept, nkept + 1, sizeof(*more));
+	const char *text = getenv(variable), *value, *why;
 
-	if (more == NULL || (more[nkept] = strdup(text)) == NULL)
-		err(EX_OSERR, "config");
-	kept = more;
-	return (kept[nkept++]);
+	if (text == NULL)
+		return (false);
+	/* Environment files often leave quotes or a CR in a value. */
+	if ((value = bk_text_unquote(bk_opt_keep(text), &why)) == NULL)
+		value = text;
+	*line = (struct bk_config_line){variable, value, text, variable};
+	return (*value != '\0');
+}
+
+int
+bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
+    enum bk_opt_origin origin, const char **why)
+{
+	const char *value = line->value;
+
+	if (value == NULL ? o->kind != BK_OPT_FLAG : *value == '\0') {
+		*why = "needs a value";
+		return (-1);
+	}
+	if (o->origin > origin)
+		return (0);
+	if (value != NULL &&
+	    (value = bk_opt_resolve(o, bk_opt_keep(value), line->literal,
+		 why)) == NULL)
+		return (-1);
+	return (bk_opt_set(o, value, origin, bk_opt_keep(line->where), why));
 }
 
 static int
-set(void *arg, const char *name, const char *value, const char *where,
-    const char **why)
+set(void *arg, const struct bk_config_line *line, const char **why)
 {
 	const struct target *t = arg;
-	struct bk_opt *o = bk_opt_find(t->program, name);
+	const struct bk_setting *s = bk_setting_find(line->name);
+	struct bk_opt *o;
 
-	if (o != NULL && (o->flags & BK_OPT_CONFIG) != 0) {
-		if (*value == '\0' && o->arg != NULL &&
-		    o->kind != BK_OPT_OPTTEXT) {
-			*why = "needs a value";
-			return (-1);
-		}
-		return (
-		    bk_opt_set(o, keep(value), t->origin, keep(where), why));
+	if (s == NULL) {
+		*why = "unknown setting";
+		return (-1);
 	}
-	if (bk_setting_find(name) != NULL)
+	o = bk_opt_find(t->program, s->name);
+	if (o == NULL || (o->flags & BK_OPT_CONFIG) == 0)
 		return (0);
-	*why = "unknown setting";
-	return (-1);
+	return (bk_config_set(o, line, t->origin, why));
 }
 
 static int

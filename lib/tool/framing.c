@@ -27,12 +27,14 @@ take_chunk(const char *raw, struct bk_framing_spec *f)
 {
 	int64_t size = BK_CHUNK;
 	int64_t max = f->max < CHUNK_MAX ? (int64_t)f->max : CHUNK_MAX;
+	const char *why;
 	char most[24];
 
 	f->how = BK_FRAME_RAW;
 	bk_print_size(most, sizeof(most), max);
-	if (*raw != '\0' &&
-	    (bk_parse_size(raw, &size) == -1 || size < 1 || size > max))
+	if (*raw != '\0' && bk_parse_size(raw, &size, &why) == -1)
+		bk_usage("option --raw: '%s' %s", raw, why);
+	if (size < 1 || size > max)
 		bk_usage("option --raw: '%s' is not a size from 1 to %s", raw,
 		    most);
 	f->chunk = (size_t)size;
@@ -61,21 +63,32 @@ bk_framing_take(const struct bk_framing_opts *given, size_t max,
 		take_delimiter(given, f);
 }
 
-void
-bk_window_take(const char *text, size_t *items, size_t *bytes)
+const char *
+bk_window_parse(const char *text, size_t *items, size_t *bytes)
 {
-	const char *comma = strchr(text, ',');
+	const char *comma = strchr(text, ','), *why;
 	size_t len = strcspn(text, ",");
 	int64_t n, size = 1;
 	char number[32];
 
 	(void)snprintf(number, sizeof(number), "%.*s",
 	    (int)(len < sizeof(number) ? len : sizeof(number) - 1), text);
-	if (bk_parse_int(number, 1, WINDOW_ITEMS_MAX, &n) == -1 ||
-	    (comma != NULL &&
-		(bk_parse_size(comma + 1, &size) == -1 || size < 1)))
-		bk_refuse("window", text, "is not N or N,BYTES");
+	if (comma != NULL && bk_parse_size(comma + 1, &size, &why) == -1)
+		return (why);
+	if (bk_parse_count(number, &n, &why) == -1 || n < 1 ||
+	    n > WINDOW_ITEMS_MAX || size < 1)
+		return ("is not N or N,BYTES");
 	*items = (size_t)n;
 	if (comma != NULL)
 		*bytes = (size_t)size;
+	return (NULL);
+}
+
+void
+bk_window_take(const char *text, size_t *items, size_t *bytes)
+{
+	const char *why = bk_window_parse(text, items, bytes);
+
+	if (why != NULL)
+		bk_refuse("window", text, why);
 }

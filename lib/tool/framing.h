@@ -21,5 +21,7 @@ void bk_framing_take(const struct bk_framing_opts *given, size_t max,
 
 /* --window N[,BYTES]; what is not given stays. Usage errors end the program. */
 void bk_window_take(const char *text, size_t *items, size_t *bytes);
+/* Parses the same value, and returns why it is invalid, or NULL. */
+const char *bk_window_parse(const char *text, size_t *items, size_t *bytes);
 
 #endif

@@ -40,19 +40,6 @@ find_letter(const struct bk_program *p, int letter)
 	return (NULL);
 }
 
-/* A flag in a config file may be given as such, or with a value. */
-static int
-set_flag(bool *value, const char *text)
-{
-	if (text == NULL || *text == '\0' || strcmp(text, "yes") == 0)
-		*value = true;
-	else if (strcmp(text, "no") == 0)
-		*value = false;
-	else
-		return (-1);
-	return (0);
-}
-
 static int
 set_count(int *value, const char *text, bool again)
 {
@@ -111,25 +98,25 @@ set_number(struct bk_opt *o, const char *text, const char **why)
 	static _Thread_local char say[160];
 	char limit[32];
 	int64_t min = o->min, max = o->max, n;
-	const char *form = o->kind == BK_OPT_SIZE ? "a size like 64k, 1M, 2G" :
-	    o->kind == BK_OPT_TIME ? "a time like 100ms, 5s, 10m, 30d" :
-				     "a number";
+	const struct bk_setting *s = bk_setting_find(o->name);
 	int r;
 
-	if (min == 0 && max == 0)
+	if (min == 0 && max == 0 && (o->flags & BK_OPT_CONFIG) != 0) {
+		min = s->min;
+		max = s->max;
+	}
+	if (max == 0)
 		max = INT64_MAX;
 	if (o->kind == BK_OPT_INT)
-		r = bk_parse_int(text, INT64_MIN, INT64_MAX, &n);
+		r = bk_parse_count(text, &n, why);
 	else if (o->kind == BK_OPT_SIZE)
-		r = bk_parse_size(text, &n);
+		r = bk_parse_size(text, &n, why);
 	else
-		r = bk_parse_time(text, &n);
-	*why = say;
-	if (r == -1) {
-		(void)snprintf(say, sizeof(say), "is not %s", form);
+		r = bk_parse_time(text, &n, why);
+	if (r == -1)
 		return (-1);
-	}
 	if (n < min || n > max) {
+		*why = say;
 		print_number(limit, o->kind, n < min ? min : max);
 		(void)snprintf(say, sizeof(say), "is %s than %s",
 		    n < min ? "less" : "more", limit);
@@ -144,8 +131,8 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 {
 	switch (o->kind) {
 	case BK_OPT_FLAG:
-		*why = "is not yes or no";
-		return (set_flag(o->value, text));
+		return (
+		    bk_parse_bool(text != NULL ? text : "yes", o->value, why));
 	case BK_OPT_COUNT:
 		*why = "is not a number below 10";
 		return (set_count(o->value, text, again));
@@ -255,7 +242,7 @@ take_line(const struct bk_program *p, int argc, char **argv)
 {
 	const struct option *options = long_options(p);
 	char letters[2 * 256 + 2];
-	const char *why;
+	const char *value, *why;
 	struct bk_opt *o;
 	int c;
 
@@ -269,33 +256,39 @@ take_line(const struct bk_program *p, int argc, char **argv)
 			missing_value(p, optopt);
 		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
 				     find_letter(p, c);
-		if (bk_opt_set(o, optarg, BK_FROM_LINE, "command line", &why) ==
-		    -1)
+		value = optarg;
+		if ((value != NULL &&
+			(value = bk_opt_resolve(o, value, NULL, &why)) ==
+			    NULL) ||
+		    bk_opt_set(o, value, BK_FROM_LINE, "command line", &why) ==
+			-1)
 			bk_usage("option --%s: '%s' %s", o->name,
 			    optarg != NULL ? optarg : "", why);
 	}
 	free((void *)(uintptr_t)options);
 }
 
-static void
+static int
 take_environment(const struct bk_program *p)
 {
-	const char *text, *why;
+	struct bk_config_line line;
+	const char *why;
 
-	for (struct bk_opt *o = p->opts; o->name != NULL; o++) {
-		text = o->env != NULL ? getenv(o->env) : NULL;
-		if (text == NULL || *text == '\0')
-			continue;
-		if (bk_opt_set(o, text, BK_FROM_ENV, o->env, &why) == -1)
-			bk_usage("%s: '%s' %s", o->env, text, why);
-	}
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->env != NULL && o->origin <= BK_FROM_ENV &&
+		    bk_config_variable(o->env, &line) &&
+		    bk_config_set(o, &line, BK_FROM_ENV, &why) == -1) {
+			bk_log(BK_LOG_ERROR, "%s: '%s' %s", o->env,
+			    line.literal, why);
+			return (-1);
+		}
+	return (0);
 }
 
 int
 bk_opt_fill(const struct bk_program *p)
 {
-	take_environment(p);
-	return (bk_config_apply(p));
+	return (take_environment(p) == -1 ? -1 : bk_config_apply(p));
 }
 
 /* A standard descriptor that is closed must not become another file's: what

@@ -54,7 +54,8 @@ struct bk_opt {
 	const char *arg;  /* "N", "FILE", ... for help; NULL for flags */
 	const char *help; /* what it does, short */
 	const char *env;  /* environment variable, or NULL */
-	int64_t min, max; /* INT, SIZE, TIME; both 0: not negative */
+	int64_t min, max; /* INT, SIZE, TIME; both 0: the limits of the
+	                     setting (settings.c), or not negative */
 	enum bk_opt_origin origin; /* set by parsing */
 	const char *where;         /* set by parsing: "/etc/bk/config:3" */
 };
@@ -112,10 +113,13 @@ struct bk_opt *bk_opt_find(const struct bk_program *p, const char *name);
 int bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
     const char *where, const char **why);
 
-/* "64k", "1M", "2G" (powers of 1024); "100ms", "5s", "10m", "2h", "30d", bare
- * is seconds. Not negative. 0, or -1. */
-int bk_parse_size(const char *text, int64_t *bytes);
-int bk_parse_time(const char *text, int64_t *ns);
+/* Parsers for typed values. Each returns 0, or -1 with *why, a static text that
+ * follows the value in a message. Sizes ("64k", "1.5 GB") use powers of 1024. A
+ * time ("5s", "1h30m", "30 days") without a unit is in seconds. */
+int bk_parse_size(const char *text, int64_t *bytes, const char **why);
+int bk_parse_time(const char *text, int64_t *ns, const char **why);
+int bk_parse_bool(const char *text, bool *value, const char **why);
+int bk_parse_count(const char *text, int64_t *n, const char **why);
 /* Back again, in the largest unit that fits: "64k", "1s". */
 void bk_print_size(char *out, size_t size, int64_t bytes);
 void bk_print_time(char *out, size_t size, int64_t ns);

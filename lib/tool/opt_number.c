@@ -1,57 +1,214 @@
 /* opt_number.c - numbers, sizes and times as people write them. */
 #include "tool/opt.h"
 
+#include "base/text.h"
+
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+
+#define SECOND INT64_C(1000000000)
+#define HOUR (3600 * SECOND)
+#define DIGITS "0123456789"
+#define TOO_LARGE "is too large"
 
 struct unit {
-	const char *name;
+	const char *name; /* for output */
 	int64_t scale;
+	const char *spellings; /* for input, in any letter case */
 };
 
-static const struct unit sizes[] = {{"", 1}, {"k", INT64_C(1) << 10},
-    {"K", INT64_C(1) << 10}, {"M", INT64_C(1) << 20}, {"G", INT64_C(1) << 30},
-    {"T", INT64_C(1) << 40}, {NULL, 0}};
+static const struct unit sizes[] = {
+    {"", 1, "b byte bytes"},
+    {"k", INT64_C(1) << 10, "k kb ki kib kilobyte kilobytes"},
+    {"M", INT64_C(1) << 20, "m mb mi mib megabyte megabytes"},
+    {"G", INT64_C(1) << 30, "g gb gi gib gigabyte gigabytes"},
+    {"T", INT64_C(1) << 40, "t tb ti tib terabyte terabytes"},
+    {NULL, 0, NULL},
+};
 
-static const struct unit times[] = {{"", 1000000000}, {"ns", 1}, {"us", 1000},
-    {"ms", 1000000}, {"s", 1000000000}, {"m", INT64_C(60000000000)},
-    {"h", INT64_C(3600000000000)}, {"d", INT64_C(86400000000000)},
-    {"w", INT64_C(604800000000000)}, {NULL, 0}};
+static const struct unit times[] = {
+    {"ns", 1, "ns nsec nanosecond nanoseconds"},
+    {"us", 1000, u8"us \u00b5s \u03bcs usec microsecond microseconds"},
+    {"ms", 1000000, "ms msec msecs millis millisecond milliseconds"},
+    {"s", SECOND, "s sec secs second seconds"},
+    {"m", 60 * SECOND, "m min mins minute minutes"},
+    {"h", HOUR, "h hr hrs hour hours"},
+    {"d", 24 * HOUR, "d day days"},
+    {"w", 168 * HOUR, "w wk wks week weeks"},
+    {NULL, 0, NULL},
+};
 
-/* Digits, then a unit. */
+/* A decimal number and the word after it, as in "1.5 GiB". */
+struct term {
+	const char *whole, *fraction, *unit;
+	size_t nwhole, nfraction, nunit;
+};
+
 static int
-parse_scaled(const char *text, const struct unit *units, int64_t *out)
+refuse(const char **why, const char *reason)
 {
-	int64_t n = 0;
+	*why = reason;
+	return (-1);
+}
 
-	if (*text < '0' || *text > '9')
+/* Whether a space-separated list has the word, in any letter case. */
+static bool
+is_listed(const char *word, size_t len, const char *list)
+{
+	for (size_t n; *list != '\0'; list += n + (list[n] == ' ')) {
+		n = strcspn(list, " ");
+		if (n == len && strncasecmp(word, list, n) == 0)
+			return (true);
+	}
+	return (false);
+}
+
+/* Reads a term and advances *text. On failure it changes *why only if it
+ * has a more specific reason than the caller. */
+static int
+read_term(const char **text, struct term *t, const char **why)
+{
+	const char *at = *text + bk_text_blanks(*text);
+
+	t->whole = at;
+	t->nwhole = strspn(at, DIGITS);
+	t->fraction = at + t->nwhole + (at[t->nwhole] == '.');
+	t->nfraction = strspn(t->fraction, DIGITS);
+	at = t->fraction + t->nfraction;
+	if (t->nwhole + t->nfraction == 0)
 		return (-1);
-	for (; *text >= '0' && *text <= '9'; text++)
+	if (*at == ',' && isdigit((unsigned char)at[1]))
+		return (refuse(why,
+		    "is ambiguous: a comma can mark decimals or "
+		    "thousands; write 1.5 or 1500"));
+	at += bk_text_blanks(at);
+	t->unit = at;
+	while (*at != '\0' && !isdigit((unsigned char)*at) &&
+	    bk_text_blanks(at) == 0)
+		at++;
+	t->nunit = (size_t)(at - t->unit);
+	*text = at + bk_text_blanks(at);
+	return (0);
+}
+
+/* Returns the scale of the term's unit, or 0 if the unit is unknown. */
+static int64_t
+find_scale(const struct term *t, const struct unit *units)
+{
+	while (units->name != NULL &&
+	    !is_listed(t->unit, t->nunit, units->spellings))
+		units++;
+	return (units->scale);
+}
+
+/* Adds the term, rounded down, to *sum. */
+static int
+scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
+{
+	int64_t n = 0, part = 0;
+
+	for (size_t i = 0; i < t->nwhole; i++)
 		if (__builtin_mul_overflow(n, 10, &n) ||
-		    __builtin_add_overflow(n, *text - '0', &n))
-			return (-1);
-	for (; units->name != NULL; units++)
-		if (strcmp(text, units->name) == 0)
-			break;
-	if (units->name == NULL || __builtin_mul_overflow(n, units->scale, &n))
-		return (-1);
-	*out = n;
+		    __builtin_add_overflow(n, t->whole[i] - '0', &n))
+			return (refuse(why, TOO_LARGE));
+	for (size_t i = t->nfraction; i-- > 0;)
+		part = (part + (t->fraction[i] - '0') * scale) / 10;
+	if (__builtin_mul_overflow(n, scale, &n) ||
+	    __builtin_add_overflow(n, part, &n) ||
+	    __builtin_add_overflow(*sum, n, sum))
+		return (refuse(why, TOO_LARGE));
+	/* Zero often means "no limit", so rounding must not produce it. */
+	if (n == 0 && strspn(t->fraction, "0") < t->nfraction)
+		return (refuse(why, "is too small"));
 	return (0);
 }
 
 int
-bk_parse_size(const char *text, int64_t *bytes)
+bk_parse_size(const char *text, int64_t *bytes, const char **why)
 {
-	return (parse_scaled(text, sizes, bytes));
+	int64_t sum = 0, scale;
+	struct term t;
+
+	*why = "is not a size like 64k, 1M, 2G";
+	if (read_term(&text, &t, why) == -1 || *text != '\0')
+		return (-1);
+	scale = t.nunit == 0 ? 1 : find_scale(&t, sizes);
+	if (scale == 1 && t.nfraction > 0)
+		return (refuse(why,
+		    "is ambiguous: bytes have no decimals; add a "
+		    "unit or remove the point"));
+	if (scale == 0 || scale_term(&t, scale, &sum, why) == -1)
+		return (-1);
+	*bytes = sum;
+	return (0);
 }
 
 int
-bk_parse_time(const char *text, int64_t *ns)
+bk_parse_time(const char *text, int64_t *ns, const char **why)
 {
-	return (parse_scaled(text, times, ns));
+	int64_t sum = 0, scale, previous = INT64_MAX;
+	struct term t;
+
+	*why = "is not a time like 100ms, 5s, 10m, 30d";
+	do {
+		if (read_term(&text, &t, why) == -1)
+			return (-1);
+		if (t.nunit == 1 && *t.unit == 'M' && previous != HOUR)
+			return (refuse(why,
+			    "is ambiguous: M can mean minutes or "
+			    "months; write min or a number of days"));
+		if (is_listed(t.unit, t.nunit,
+			"mo month months y yr year years"))
+			return (refuse(why,
+			    "is ambiguous: months and years vary in "
+			    "length; write a number of days"));
+		if (*t.unit == ':' ||
+		    (t.nunit == 0 && (previous != INT64_MAX || *text != '\0')))
+			return (refuse(why,
+			    "is ambiguous: each part needs a unit, "
+			    "as in 1h30m"));
+		scale = t.nunit == 0 ? SECOND : find_scale(&t, times);
+		if (scale == 0 || scale >= previous ||
+		    scale_term(&t, scale, &sum, why) == -1)
+			return (-1);
+		previous = scale;
+	} while (*text != '\0');
+	*ns = sum;
+	return (0);
+}
+
+int
+bk_parse_bool(const char *text, bool *value, const char **why)
+{
+	size_t len = strlen(text);
+
+	if (is_listed(text, len, "yes y on true 1 enable enabled"))
+		*value = true;
+	else if (is_listed(text, len, "no n off false 0 disable disabled"))
+		*value = false;
+	else
+		return (refuse(why, "is not yes or no"));
+	return (0);
+}
+
+int
+bk_parse_count(const char *text, int64_t *n, const char **why)
+{
+	char copy[64];
+	struct term t;
+
+	if ((size_t)snprintf(copy, sizeof(copy), "%s", text) < sizeof(copy) &&
+	    bk_parse_int(bk_text_trim(copy), INT64_MIN, INT64_MAX, n) == 0)
+		return (0);
+	*why = "is not a number";
+	if (read_term(&text, &t, why) == 0)
+		*why = "is not a whole number; write digits only";
+	return (-1);
 }
 
 /* In the largest of the units that it is a whole number of. */
@@ -91,7 +248,7 @@ bk_human_size(int64_t bytes, char out[16])
 void
 bk_print_time(char *out, size_t size, int64_t ns)
 {
-	print_scaled(out, size, ns, times + 1); /* with a unit */
+	print_scaled(out, size, ns, times);
 }
 
 int

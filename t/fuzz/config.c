@@ -8,15 +8,14 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static int
-set(void *arg, const char *name, const char *value, const char *where,
-    const char **why)
+set(void *arg, const struct bk_config_line *line, const char **why)
 {
 	(void)arg;
 	*why = "is refused";
-	if (*name == '\0' || strpbrk(name, " \t\n") != NULL ||
-	    strchr(value, '\n') != NULL || *where == '\0')
+	if (*line->name == '\0' || *line->where == '\0' ||
+	    (line->value != NULL && strpbrk(line->value, "\r\n") != NULL))
 		abort();
-	return (strcmp(name, "no") == 0 ? -1 : 0);
+	return (strcmp(line->name, "no") == 0 ? -1 : 0);
 }
 
 int
@@ -24,8 +23,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char why[256];
 
-	if (memmem(data, size, "include", 7) != NULL &&
-	    memchr(data, '/', size) != NULL)
+	/* Every spelling of "include" has the letter U, in every encoding. */
+	if ((memchr(data, 'u', size) != NULL ||
+		memchr(data, 'U', size) != NULL) &&
+	    (memchr(data, '/', size) != NULL ||
+		memchr(data, '~', size) != NULL))
 		return (0);
 	(void)bk_config_text((const char *)data, size, "/nonexistent/config",
 	    set, NULL, why, sizeof(why));

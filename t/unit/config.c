@@ -9,9 +9,10 @@
 static char got[2048];
 
 static int
-set(void *arg, const char *name, const char *value, const char *where,
-    const char **why)
+set(void *arg, const struct bk_config_line *line, const char **why)
 {
+	const char *name = line->name, *where = line->where;
+	const char *value = line->value != NULL ? line->value : "";
 	size_t n = strlen(got);
 
 	(void)arg;
@@ -111,10 +112,12 @@ main(void)
 	GIVES("data /srv/a b # two words\n", "data=/srv/a b@c:1;");
 	GIVES("d a#b#\n", "d=a#b#@c:1;");
 	GIVES("x 1\n\nbad 2\n", "!c:3: bad: no good");
-	GIVES("x 1\nb\0d 2\n", "!c:2: not text");
+	GIVES("x 1\nb\0d 2\n",
+	    "!c:2: not text: found a NUL byte; save the file as UTF-8");
 	GIVES("include\n", "!c:1: include needs a file");
 	memset(wide, 'x', sizeof(wide));
-	gives(wide, sizeof(wide), "!c:1: line over 65536 bytes");
+	gives(wide, sizeof(wide),
+	    "!c:1: the line is too long; check that this is the right file");
 	test_files();
 	return (tap_done());
 }

@@ -176,8 +176,8 @@ test_usage(void)
 	REFUSES("option --number: 'x' is not a number", "-nx");
 	REFUSES("option --number: '6' is more than 5", "-n6");
 	REFUSES("option --number: '-6' is less than -5", "-n-6");
-	REFUSES("option --wait: '3 s' is not a time like 100ms, 5s, 10m, 30d",
-	    "-w3 s");
+	REFUSES("option --wait: '3 x' is not a time like 100ms, 5s, 10m, 30d",
+	    "-w3 x");
 }
 
 static void
@@ -217,21 +217,24 @@ test_printed(void)
 static void
 test_numbers(void)
 {
+	const char *why;
 	int64_t n = -1;
 
-	ok(bk_parse_size("0", &n) == 0 && n == 0, "0");
-	ok(bk_parse_size("3G", &n) == 0 && n == 3LL << 30, "3G");
-	ok(bk_parse_size("8388607T", &n) == 0 && n == 8388607LL << 40,
+	ok(bk_parse_size("0", &n, &why) == 0 && n == 0, "0");
+	ok(bk_parse_size("3G", &n, &why) == 0 && n == 3LL << 30, "3G");
+	ok(bk_parse_size("8388607T", &n, &why) == 0 && n == 8388607LL << 40,
 	    "8388607T");
-	is_int(bk_parse_size("8388608T", &n), -1, "not 8388608T");
-	is_int(bk_parse_size("", &n), -1, "not nothing");
-	is_int(bk_parse_size("-1", &n), -1, "not -1");
-	is_int(bk_parse_size("1 k", &n), -1, "not with a blank");
-	is_int(bk_parse_size("1kk", &n), -1, "not two units");
-	ok(bk_parse_time("2", &n) == 0 && n == 2000000000, "2 seconds");
-	ok(bk_parse_time("7us", &n) == 0 && n == 7000, "7us");
-	ok(bk_parse_time("1w", &n) == 0 && n == 604800000000000, "a week");
-	is_int(bk_parse_time("1y", &n), -1, "not a year");
+	is_int(bk_parse_size("8388608T", &n, &why), -1, "not 8388608T");
+	is_int(bk_parse_size("", &n, &why), -1, "not nothing");
+	is_int(bk_parse_size("-1", &n, &why), -1, "not -1");
+	is_int(bk_parse_size("1 0k", &n, &why), -1,
+	    "not with a blank between digits");
+	is_int(bk_parse_size("1kk", &n, &why), -1, "not two units");
+	ok(bk_parse_time("2", &n, &why) == 0 && n == 2000000000, "2 seconds");
+	ok(bk_parse_time("7us", &n, &why) == 0 && n == 7000, "7us");
+	ok(bk_parse_time("1w", &n, &why) == 0 && n == 604800000000000,
+	    "a week");
+	is_int(bk_parse_time("1y", &n, &why), -1, "not a year");
 	ok(bk_parse_int("9223372036854775807", 0, INT64_MAX, &n) == 0 &&
 		n == INT64_MAX,
 	    "the largest number");
