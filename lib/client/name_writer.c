@@ -33,6 +33,7 @@
 enum step {
 	OPENING,  /* steps 1 and 2 */
 	RENEWING, /* closing a full ledger, steps 3 and 4 */
+	PAUSED,   /* step 3 failed while idle; the next add repeats it */
 	WRITING,
 	CLOSING,
 	FAILED,
@@ -60,6 +61,7 @@ struct bk_name_writer {
 	int64_t ledger_bytes;     /* pushed into it */
 	struct bk_timer *age;     /* the ledger must roll */
 	bool creating;            /* a ledger */
+	bool add_waits;           /* an entry is waiting for the next ledger */
 	bool looking;             /* at the last ledger's record */
 	bool trimming;            /* the name, to its limits */
 	bool trim_again;          /* another ledger came meanwhile */
@@ -207,6 +209,7 @@ appended(void *arg, enum bk_status status)
 	}
 	w->step = WRITING;
 	w->ledger_bytes = 0;
+	w->add_waits = false;
 	if (w->params.roll_age > 0)
 		env(w)->timer_set(w->age, w->params.roll_age);
 	w->opened = NULL;
@@ -273,6 +276,12 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 	w->creating = false;
 	if (!outlived(w)) {
 		bk_writer_free(writer);
+		return;
+	}
+	if (status == BK_ENOTENOUGH && w->opened == NULL && !w->add_waits) {
+		w->step = PAUSED;
+		if (w->closed != NULL)
+			close_now(w);
 		return;
 	}
 	if (status != BK_OK) {
@@ -416,6 +425,12 @@ too_old(void *arg)
 {
 	struct bk_name_writer *w = arg;
 
+	/* An add ends a pause through this timer, so that no event is delivered
+	 * from inside that call. */
+	if (w->step == RENEWING) {
+		create_ledger(w);
+		return;
+	}
 	if (w->step != WRITING)
 		return;
 	if (bk_writer_pushed(w->writer) < 0)
@@ -472,8 +487,8 @@ close_now(struct bk_name_writer *w)
 
 	w->step = CLOSING;
 	env(w)->timer_stop(w->age);
-	if (failed)
-		bk_hold_release(w->hold, false, let_go, w);
+	if (failed || w->writer == NULL)
+		bk_hold_release(w->hold, !failed, let_go, w);
 	else
 		bk_writer_close(w->writer, ledger_closed, w);
 }
@@ -483,7 +498,7 @@ bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg)
 {
 	w->closed = cb;
 	w->closed_arg = arg;
-	if (w->step == WRITING || w->step == FAILED)
+	if (w->step == WRITING || w->step == PAUSED || w->step == FAILED)
 		close_now(w);
 }
 
@@ -556,6 +571,11 @@ bk_name_writer_add(struct bk_name_writer *w, const void *payload, size_t len,
     int64_t *ledger_id, int64_t *entry_id)
 {
 	if (w->step != WRITING) {
+		w->add_waits = true;
+		if (w->step == PAUSED) {
+			w->step = RENEWING;
+			env(w)->timer_set(w->age, 0);
+		}
 		errno = w->step == RENEWING ? EAGAIN : EPIPE;
 		return (-1);
 	}
