@@ -8,7 +8,6 @@
 #include "tool/outlet.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
 
 struct add {
@@ -156,7 +155,7 @@ add_run(const struct options *o)
 	sink_free(a.sink);
 	bk_feed_free(a.feed);
 	bk_session_close(a.s);
-	if (signo == SIGINT)
+	if (signo != 0)
 		bk_end_by_signal(signo);
 	return (status);
 }

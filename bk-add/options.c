@@ -110,10 +110,6 @@ take_quorum(struct bk_ledger_params *p)
 static void
 take_params(struct bk_ledger_params *p)
 {
-	char failed[512];
-	enum bk_status status;
-	bool got;
-
 	p->ledger_id = -1;
 	take_quorum(p);
 	p->digest = BK_DIGEST_CRC32C;
@@ -121,6 +117,15 @@ take_params(struct bk_ledger_params *p)
 	    bk_digest_parse(given.digest, &p->digest) == -1)
 		bk_refuse("digest", given.digest,
 		    "is not crc32c, crc32, hmac or dummy");
+}
+
+static void
+take_password(struct bk_ledger_params *p)
+{
+	char failed[512];
+	enum bk_status status;
+	bool got;
+
 	status =
 	    bk_password_read(given.password_file, &p->password, &got, failed);
 	if (status == BK_OK)
@@ -194,7 +199,10 @@ options_parse(struct options *o, int argc, char **argv)
 		bk_window_take(given.window, &o->window_entries,
 		    &o->window_bytes);
 	take_params(&o->params);
+	bk_feed_save_at_exit(o->dry_run ? NULL : &o->feed);
+	take_password(&o->params);
 	o->params.seal = bk_seal_file_take(given.seal);
+	bk_feed_save_at_exit(NULL);
 	check(o);
 }
 

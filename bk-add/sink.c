@@ -19,6 +19,7 @@ struct sink {
 	struct bk_writer *ledger;
 	struct bk_guard *claim; /* of the ledger, which cannot be cancelled */
 	struct losses losses;
+	bool closing;
 };
 
 static void
@@ -57,6 +58,9 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct sink *k = arg;
 
+	/* The result of the close reports the same failure. */
+	if (k->closing)
+		return;
 	/* Whoever closes what we write to has fenced it first. */
 	if (status == BK_ECLOSED)
 		status = BK_EFENCED;
@@ -191,6 +195,7 @@ sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
 void
 sink_close(struct sink *k, bk_done_cb *cb, void *arg)
 {
+	k->closing = true;
 	if (k->name != NULL)
 		bk_name_writer_close(k->name, cb, arg);
 	else

@@ -230,7 +230,7 @@ take_feed(struct options *o, const char *const *files, size_t nfiles)
 {
 	struct bk_feed_spec *f = &o->feed;
 
-	size_t max = o->seal != NULL ? BK_HUB_SEALED_MAX : BK_HUB_BODY_MAX;
+	size_t max = given.seal != NULL ? BK_HUB_SEALED_MAX : BK_HUB_BODY_MAX;
 
 	f->what = "messages stored";
 	f->input.item = "message";
@@ -257,10 +257,12 @@ options_parse(struct options *o, int argc, char **argv)
 	take_line(o);
 	take_headers(&o->headers);
 	first = take_topic(o, first, argc, argv);
-	o->seal = bk_seal_file_take(given.seal);
 	take_feed(o, (const char *const *)(argv + first),
 	    (size_t)(argc - first));
 	take_hubs(&o->hubs);
+	bk_feed_save_at_exit(o->task == TASK_PUBLISH ? &o->feed : NULL);
+	o->seal = bk_seal_file_take(given.seal);
+	bk_feed_save_at_exit(NULL);
 }
 
 void

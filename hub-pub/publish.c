@@ -7,7 +7,6 @@
 #include "tool/outlet.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
 #include <sysexits.h>
 
@@ -209,7 +208,7 @@ publish(const struct options *o)
 	maker_fini(&p.maker);
 	maker_fini(&p.told_maker);
 	bk_buf_fini(&p.headers);
-	if (signo == SIGINT)
+	if (signo != 0)
 		bk_end_by_signal(signo);
 	return (status);
 }

@@ -2,6 +2,7 @@
 #include "tool/feed.h"
 
 #include "base/log.h"
+#include "tool/feed_impl.h"
 #include "tool/interrupt.h"
 #include "tool/outlet.h"
 #include "tool/progress.h"
@@ -15,36 +16,10 @@
 #include <unistd.h>
 
 #define OUTPUT_MAX 1048576 /* bytes not yet taken from us */
-
-struct bk_feed {
-	const struct bk_feed_spec *spec;
-	struct bk_feed_ops ops;
-	void *arg;
-	struct bk_loop *loop; /* NULL until it is started */
-	struct bk_input *input;
-	struct bk_pending *pending;
-	struct bk_outlet *out; /* for what is printed, or NULL */
-	struct bk_progress *progress;
-	struct bk_signal *term, *interrupt;
-	struct bk_input_item held; /* for which there was no room */
-	bool has_held;
-	bool opened;  /* items are taken */
-	bool closing; /* nothing more is added */
-	bool done;
-	int signo;        /* TERM or INT, once it came */
-	int output_error; /* errno of standard output */
-	int bad;          /* exit status of an item that makes no sense */
-	uint64_t nstored;
-	uint64_t bytes_waiting, bytes_stored; /* of payloads */
-	enum bk_status failed;                /* why nothing more is stored */
-	enum bk_status closed;                /* how the end went */
-
-	/* What is left when all is over. */
-	struct bk_buf rest; /* items that are not stored, as they were read */
-	bool has_rest;
-	size_t source; /* of the first of them */
-	uint64_t number;
-};
+/* Time limit for items in flight after a signal other than SIGTERM or SIGINT. */
+#define SIGNAL_GRACE (5 * BK_SECOND)
+/* Time limit for the close after repeated signals. */
+#define CLOSE_GRACE BK_SECOND
 
 static void
 on_closed(void *arg, enum bk_status status)
@@ -61,7 +36,10 @@ begin_end(struct bk_feed *f)
 	if (f->closing)
 		return;
 	f->closing = true;
-	f->ops.close(f->arg, on_closed, f);
+	if (f->opened)
+		f->ops.close(f->arg, on_closed, f);
+	else
+		f->done = true;
 }
 
 /* Why the item held was not taken. */
@@ -86,7 +64,9 @@ pump(void *arg)
 	struct bk_feed *f = arg;
 	int64_t ledger_id = 0, id = 0;
 
-	while (!f->closing && (f->out == NULL || !bk_outlet_full(f->out))) {
+	/* After a signal, only the read-ahead can still add to the output. */
+	while (!f->closing &&
+	    (f->out == NULL || f->signo != 0 || !bk_outlet_full(f->out))) {
 		if (!f->has_held) {
 			enum bk_input_result r =
 			    bk_input_next(f->input, &f->held);
@@ -103,12 +83,13 @@ pump(void *arg)
 			refused(f, errno);
 			return;
 		}
-		f->has_held = false;
 		if (bk_pending_push(f->pending, &f->held, ledger_id, id) ==
 		    -1) {
 			f->failed = BK_ENOMEM;
-			begin_end(f);
+			f->closing = f->done = true;
+			return;
 		}
+		f->has_held = false;
 		f->bytes_waiting += f->held.cut.payload.len;
 	}
 }
@@ -122,6 +103,7 @@ bk_feed_room(struct bk_feed *f)
 void
 bk_feed_opened(struct bk_feed *f, enum bk_status status)
 {
+	bk_interrupt_unwatch();
 	f->failed = status;
 	f->opened = status == BK_OK;
 	if (f->opened)
@@ -200,34 +182,41 @@ look(void *arg, struct bk_progress_now *now)
 
 /* Signals and standard output. */
 
-/* Nothing is read yet; but an argument cannot be left to a successor. */
 static void
-never_begin(struct bk_feed *f)
+limit_wait(struct bk_feed *f, int64_t delay)
 {
-	if (f->spec->input.message != NULL) {
-		f->failed = BK_ECANCELED;
-		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
-		    bk_status_text(f->failed));
-	}
-	f->closing = f->done = true;
+	int64_t deadline = bk_clock_now() + delay;
+
+	if (deadline < f->deadline)
+		f->deadline = deadline;
+	if (f->loop != NULL)
+		bk_loop_stop(f->loop);
 }
 
-/* Each one waits for less: the item begun, what is on its way, nothing. */
+/* A first SIGTERM waits for the item being read. Any other signal waits only for
+ * the items in flight, and a further signal ends that wait too. */
 static void
-on_signal(void *arg, int signo)
+on_signal(struct bk_feed *f, int signo)
 {
-	struct bk_feed *f = arg;
 	bool again = f->signo != 0;
 
-	bk_log(BK_LOG_INFO, "%s: asked to end", f->spec->target);
-	f->signo = signo;
-	if (f->done)
-		return;
-	if (!f->opened) {
-		never_begin(f);
-	} else if (again && f->closing) {
-		f->done = true;
-	} else if (again || signo == SIGINT) {
+	/* Each failed write raises these signals, also a write to the log. */
+	if (signo == SIGPIPE || signo == SIGXFSZ) {
+		again = false;
+	} else {
+		bk_log(BK_LOG_INFO, "%s: asked to end", f->spec->target);
+		f->asked_to_end = true;
+	}
+	if (f->signo == 0 || f->signo == SIGTERM)
+		f->signo = signo;
+	if (signo != SIGTERM && signo != SIGINT)
+		limit_wait(f, SIGNAL_GRACE);
+	if (again && f->closing) {
+		/* Exit status 0 is still possible if nothing is pending, and
+		 * the close makes the last items visible to readers. */
+		limit_wait(f,
+		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
+	} else if (again || signo != SIGTERM || !f->opened) {
 		bk_input_cut(f->input);
 		begin_end(f);
 	} else {
@@ -236,14 +225,45 @@ on_signal(void *arg, int signo)
 	}
 }
 
+void
+bk_feed_take_signals(struct bk_feed *f)
+{
+	int signo;
+
+	while ((signo = bk_interrupt_next()) != 0)
+		on_signal(f, signo);
+}
+
+static void
+on_signals_queued(void *arg, int fd, int what)
+{
+	(void)fd;
+	(void)what;
+	bk_feed_take_signals(arg);
+}
+
+/* Runs on the watcher thread while the main thread is connecting. */
+static void
+on_early_signal(void *arg, int signo)
+{
+	struct bk_feed *f = arg;
+	int status;
+
+	on_signal(f, signo);
+	status = bk_feed_settle(f);
+	if (bk_feed_signal(f) != 0)
+		bk_end_by_signal(bk_feed_signal(f));
+	_exit(status);
+}
+
 static void
 on_output_failed(void *arg, int error)
 {
 	struct bk_feed *f = arg;
 
-	if (error == EPIPE)
-		bk_outlet_reader_left();
 	f->output_error = error;
+	if (error == EPIPE)
+		on_signal(f, SIGPIPE);
 	bk_input_cut(f->input);
 	begin_end(f);
 }
@@ -255,31 +275,61 @@ static const struct bk_outlet_events outlet_events = {
 
 /* A run. */
 
+static int
+system_error(const struct bk_feed_spec *spec)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", spec->target, strerror(errno));
+	return (EX_OSERR);
+}
+
+/* Returns 0, or an exit status after logging an error. */
+static int
+prepare(struct bk_feed *f)
+{
+	const struct bk_feed_spec *spec = f->spec;
+	struct stat st;
+
+	f->input = bk_input_new(&spec->input);
+	f->pending =
+	    bk_pending_new(spec->keep || spec->tee || spec->unacked != NULL);
+	if (f->input == NULL || f->pending == NULL)
+		return (system_error(spec));
+	if (spec->unacked != NULL) {
+		/* No signal may leave the file empty. Opening a FIFO can block,
+		 * however, and a signal must be able to end that. */
+		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
+			(void)bk_interrupt_catch();
+		f->unacked = bk_unacked_open(spec->unacked, &spec->input);
+		if (f->unacked == NULL)
+			return (EX_CANTCREAT);
+	}
+	if (bk_interrupt_catch() == 0 &&
+	    bk_interrupt_watch(on_early_signal, f) == 0)
+		return (0);
+	(void)system_error(spec);
+	bk_feed_opened(f, BK_ESYS);
+	return (bk_feed_settle(f));
+}
+
 int
 bk_feed_new(const struct bk_feed_spec *spec, const struct bk_feed_ops *ops,
     void *arg, struct bk_feed **feed)
 {
-	struct bk_feed *f;
+	struct bk_feed *f = calloc(1, sizeof(*f));
+	int status;
 
 	*feed = NULL;
-	if (spec->unacked != NULL &&
-	    bk_unacked_prepare(spec->unacked, &spec->input) == -1)
-		return (EX_CANTCREAT);
-	if ((f = calloc(1, sizeof(*f))) == NULL)
-		return (EX_OSERR);
+	if (f == NULL)
+		return (system_error(spec));
 	f->spec = spec;
 	f->ops = *ops;
 	f->arg = arg;
-	bk_buf_init(&f->rest);
-	f->input = bk_input_new(&spec->input);
-	f->pending =
-	    bk_pending_new(spec->keep || spec->tee || spec->unacked != NULL);
-	if (f->input == NULL || f->pending == NULL) {
+	f->deadline = BK_FOREVER;
+	if ((status = prepare(f)) == 0)
+		*feed = f;
+	else
 		bk_feed_free(f);
-		return (EX_OSERR);
-	}
-	*feed = f;
-	return (0);
+	return (status);
 }
 
 void
@@ -291,15 +341,15 @@ bk_feed_free(struct bk_feed *f)
 	bk_outlet_free(f->out);
 	bk_input_free(f->input);
 	bk_pending_free(f->pending);
-	bk_signal_free(f->term);
-	bk_signal_free(f->interrupt);
-	bk_buf_fini(&f->rest);
+	bk_fd_free(f->signals);
+	(void)bk_unacked_close(f->unacked);
 	free(f);
 }
 
 int
 bk_feed_start(struct bk_feed *f, struct bk_loop *loop)
 {
+	bk_interrupt_unwatch();
 	f->loop = loop;
 	if (f->spec->format != NULL || f->spec->tee) {
 		f->out = bk_outlet_new(loop, STDOUT_FILENO, OUTPUT_MAX,
@@ -307,166 +357,28 @@ bk_feed_start(struct bk_feed *f, struct bk_loop *loop)
 		if (f->out == NULL)
 			return (-1);
 	}
-	f->term = bk_signal_new(loop, SIGTERM, on_signal, f);
-	f->interrupt = bk_signal_new(loop, SIGINT, on_signal, f);
+	f->signals = bk_fd_new(loop, bk_interrupt_fd(), BK_READABLE,
+	    on_signals_queued, f);
 	f->progress = bk_progress_new(loop,
 	    &(struct bk_progress_work){.target = f->spec->target,
 		.what = f->spec->what,
 		.look = look,
 		.arg = f,
 		.prints = f->out != NULL});
-	if (f->term == NULL || f->interrupt == NULL)
+	if (f->signals == NULL)
 		return (-1);
 	return (bk_input_start(f->input, loop, pump, f));
-}
-
-/* Nothing is on its way any more. Tell of what is stored behind something that
- * is not, and keep the latter. */
-static void
-sort_out(struct bk_feed *f)
-{
-	const struct bk_pending_item *item;
-
-	while ((item = bk_pending_first(f->pending)) != NULL) {
-		if (item->stored) {
-			bk_feed_pop(f);
-			continue;
-		}
-		if (!f->has_rest) {
-			f->source = item->source;
-			f->number = item->number;
-		}
-		f->has_rest = true;
-		if (bk_frame_put(&f->spec->input.framing,
-			bk_pending_payload(f->pending), item->ended,
-			&f->rest) == -1)
-			f->failed = BK_ENOMEM;
-		bk_pending_pop(f->pending);
-	}
 }
 
 void
 bk_feed_run(struct bk_feed *f)
 {
-	(void)bk_loop_run_until(f->loop, &f->done, BK_FOREVER);
-	sort_out(f);
-	if (f->out == NULL || f->output_error != 0)
-		return;
-	f->output_error = bk_outlet_finish(f->out);
-	if (f->output_error == EPIPE)
-		bk_outlet_reader_left();
-}
-
-/* The end. */
-
-/* What was read and did not get on its way: is there anything at all that is
- * not stored? */
-static void
-find_rest(struct bk_feed *f)
-{
-	if (f->has_held &&
-	    bk_frame_put(&f->spec->input.framing, f->held.cut.payload,
-		f->held.cut.ended, &f->rest) == -1)
-		f->failed = BK_ENOMEM;
-	if (f->has_rest)
-		return;
-	f->has_rest = f->has_held;
-	if (f->has_held) {
-		f->source = f->held.source;
-		f->number = f->held.cut.number;
-	} else
-		f->has_rest =
-		    bk_input_has_rest(f->input, &f->source, &f->number);
-}
-
-static int
-exit_status(const struct bk_feed *f)
-{
-	int status = bk_status_exit(f->failed);
-
-	if (f->failed != BK_OK)
-		return (status == EX_UNAVAILABLE &&
-			    bk_pending_pushed(f->pending) > 0 ?
-			EX_TEMPFAIL :
-			status);
-	if (bk_input_exit(f->input) != 0)
-		return (bk_input_exit(f->input));
-	if (f->bad != 0)
-		return (f->bad);
-	if (f->output_error != 0)
-		return (EX_IOERR);
-	return (f->has_rest ? EX_TEMPFAIL : EX_OK);
-}
-
-static void
-report(const struct bk_feed *f)
-{
-	bool bad = bk_input_exit(f->input) != 0 || f->bad != 0;
-
-	if (f->output_error != 0)
-		bk_log(BK_LOG_ERROR, "standard output: %s",
-		    strerror(f->output_error));
-	/* All is stored, yet its end is not: no harm to the items. */
-	if (f->failed == BK_OK && f->closed != BK_OK)
-		bk_log(BK_LOG_WARNING, "%s: not closed: %s", f->spec->target,
-		    bk_status_text(f->closed));
-	if (f->has_rest && !bad && f->loop != NULL)
-		bk_log(BK_LOG_ERROR, "%s: first unacknowledged %s",
-		    f->spec->target,
-		    bk_input_place(f->input, f->source, f->number));
-	bk_log(BK_LOG_INFO, "%s: %llu %s", f->spec->target,
-	    (unsigned long long)f->nstored, f->spec->what);
-}
-
-/* From the loop's signals to those of who waits for the rest: what came before is
- * still in the loop. */
-static void
-change_signals(struct bk_feed *f)
-{
-	bk_interrupt_catch();
-	if (f->loop == NULL)
-		return;
-	bk_loop_stop(f->loop);
-	(void)bk_loop_run(f->loop);
-}
-
-/* With status, or one that tells that there is more missing than the file has. */
-static int
-write_unacked(struct bk_feed *f, int status)
-{
-	int written;
-
-	change_signals(f);
-	written = bk_unacked_write(f->spec->unacked, &f->rest, f->input,
-	    f->signo == 0);
-	if (f->signo == 0)
-		f->signo = bk_interrupt_signal();
-	return (written == -1 || bk_input_exit(f->input) == EX_IOERR ?
-		EX_IOERR :
-		status);
-}
-
-int
-bk_feed_settle(struct bk_feed *f)
-{
-	int status;
-
-	/* An end that failed with items on their way has lost them. */
-	if (f->failed == BK_OK && f->closed != BK_OK && f->has_rest) {
-		f->failed = f->closed;
-		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
-		    bk_status_text(f->failed));
-	}
-	find_rest(f);
-	report(f);
-	status = exit_status(f);
-	if (status != EX_OK && f->spec->unacked != NULL)
-		status = write_unacked(f, status);
-	return (status);
+	while (!f->done && bk_clock_now() < f->deadline)
+		(void)bk_loop_run_until(f->loop, &f->done, f->deadline);
 }
 
 int
 bk_feed_signal(const struct bk_feed *f)
 {
-	return (f->signo);
+	return (f->signo == SIGTERM ? 0 : f->signo);
 }

@@ -3,9 +3,9 @@
  * go from the input to whoever stores them as long as there is room, wait until
  * they are stored, and are then told of on standard output.
  *
- * It ends when the input does, at TERM with the item begun, at INT at once, or
- * when storing fails; in each case what is on its way is waited for, and the
- * exit status tells the truth about all of it.
+ * The run ends when the input does, when storing fails, or on a signal. It then
+ * waits for the items in flight. Exit status 0 means that all input is stored,
+ * except for the unread part of a stream that SIGTERM leaves to a successor.
  *
  * In order: bk_feed_new(), _start(), _opened() once items are taken, _run(),
  * _settle(), and bk_feed_free() before the loop goes.
@@ -58,13 +58,18 @@ struct bk_feed_ops {
 
 struct bk_feed;
 
-/* spec is kept by reference, ops copied. 0; or an exit status after saying why:
- * the file for what is not stored cannot be made. */
+/* Create a feed and catch signals. Until bk_feed_start() or bk_feed_opened(), a
+ * signal saves the input and ends the process. spec is kept by reference and ops
+ * is copied. Returns 0, or an exit status after logging an error. */
 int bk_feed_new(const struct bk_feed_spec *spec, const struct bk_feed_ops *ops,
     void *arg, struct bk_feed **feed);
 void bk_feed_free(struct bk_feed *f);
 
-/* Take signals and standard output; 0, or -1 with errno. */
+/* Until this is called again with NULL, exit() saves all input to the --unacked
+ * file. This covers start-up steps that exit on failure. */
+void bk_feed_save_at_exit(const struct bk_feed_spec *spec);
+
+/* Attach the feed to the loop. Returns 0, or -1 with errno. */
 int bk_feed_start(struct bk_feed *f, struct bk_loop *loop);
 /* Items are taken from now on; or never, and why has been said. */
 void bk_feed_opened(struct bk_feed *f, enum bk_status status);
@@ -87,8 +92,8 @@ void bk_feed_pop(struct bk_feed *f);
 void bk_feed_run(struct bk_feed *f);
 /* Say what is not stored, write it back, and return the exit status. */
 int bk_feed_settle(struct bk_feed *f);
-/* The signal that ended it, TERM or INT, or 0. The program ends by INT, too:
- * bk_end_by_signal(). */
+/* Return the signal that the caller must pass to bk_end_by_signal() after its
+ * cleanup, or 0. SIGTERM is never returned: it leads to an exit status. */
 int bk_feed_signal(const struct bk_feed *f);
 
 #endif

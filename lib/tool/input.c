@@ -2,14 +2,15 @@
 #include "tool/input.h"
 
 #include "base/log.h"
-#include "tool/interrupt.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -99,7 +100,8 @@ bk_input_reads(const struct bk_input_spec *spec, const struct stat *file)
 	struct stat st;
 	size_t i = 0;
 
-	if (spec->message != NULL || !S_ISREG(file->st_mode))
+	if (spec->message != NULL ||
+	    !(S_ISREG(file->st_mode) || S_ISFIFO(file->st_mode)))
 		return (false);
 	do {
 		if (stat_source(spec->nfiles > 0 ? spec->files[i] : "-", &st) ==
@@ -417,85 +419,112 @@ bk_input_place(const struct bk_input *in, size_t source, uint64_t number)
 	return (text);
 }
 
+/* Input that remains at the end of a run. */
+
+static bool
+is_stream(const struct stat *st)
+{
+	return (S_ISFIFO(st->st_mode) || S_ISSOCK(st->st_mode) ||
+	    S_ISCHR(st->st_mode));
+}
+
+/* No successor can reopen the pipe of a process substitution, <(command). */
+static bool
+is_private_pipe(const char *file, const struct stat *st)
+{
+	struct statfs fs;
+	struct stat in;
+
+	if (fstat(STDIN_FILENO, &in) == 0 && in.st_dev == st->st_dev &&
+	    in.st_ino == st->st_ino)
+		return (false);
+	return (statfs(file, &fs) == 0 && fs.f_type == PIPEFS_MAGIC);
+}
+
+static bool
+is_at_end(int fd)
+{
+	char byte;
+
+	return (pread(fd, &byte, 1, lseek(fd, 0, SEEK_CUR)) == 0);
+}
+
+static bool
+source_has_rest(const struct bk_input *in, size_t source)
+{
+	const char *file = in->spec->nfiles > 0 ? in->spec->files[source] : "-";
+	bool is_open = source == in->source && in->cutter != NULL;
+	struct stat st;
+
+	if (is_open && bk_cutter_rest(in->cutter).len > 0)
+		return (true);
+	if (is_open && in->eof)
+		return (false);
+	if (in->spec->message != NULL ||
+	    (is_open ? fstat(in->fd, &st) : stat_source(file, &st)) == -1)
+		return (true);
+	if (is_stream(&st))
+		return (is_private_pipe(file, &st));
+	/* With --whole, even an empty file is an item. */
+	if (in->spec->framing.how == BK_FRAME_WHOLE)
+		return (true);
+	return (is_open ? !is_at_end(in->fd) : size_of(file) != 0);
+}
+
 bool
 bk_input_has_rest(const struct bk_input *in, size_t *source, uint64_t *number)
 {
-	if (in->cutter == NULL || bk_cutter_rest(in->cutter).len == 0)
-		return (false);
-	*source = in->source;
-	*number = in->number + 1;
-	return (true);
-}
-
-/* Draining. */
-
-static int
-write_all(int fd, const uint8_t *data, size_t len)
-{
-	ssize_t n;
-
-	for (; len > 0; data += n, len -= (size_t)n) {
-		n = write(fd, data, len);
-		if (n == -1 && errno == EINTR)
-			n = 0;
-		else if (n == -1)
-			return (-1);
+	for (size_t i = in->source; i < in->nsources; i++) {
+		if (!source_has_rest(in, i))
+			continue;
+		*source = i;
+		*number = i == in->source ? in->number + 1 : 1;
+		return (true);
 	}
-	return (0);
+	return (false);
 }
 
-/* The rest of the source, as far as it can be read; last is the last byte
- * written, and changed. */
+/* Copy the rest of the open source. Returns -1 if put() does. */
 static int
-copy_source(struct bk_input *in, int fd, bool all, uint8_t *last)
+copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
+    void *arg)
 {
-	struct bk_bytes rest = bk_cutter_rest(in->cutter);
+	struct stat st;
+	bool stream = !in->eof && fstat(in->fd, &st) == 0 && is_stream(&st);
+	int r = ops->put(arg, in->source, bk_cutter_rest(in->cutter));
 	uint8_t data[65536];
 	ssize_t n;
 
-	if (rest.len > 0)
-		*last = rest.data[rest.len - 1];
-	if (write_all(fd, rest.data, rest.len) == -1)
-		return (-1);
-	while (all && !in->eof && bk_interrupt_wait(in->fd)) {
+	while (r == 0 && !in->eof) {
+		if (stream && !ops->wait(arg, in->fd)) {
+			bk_log(BK_LOG_WARNING,
+			    "%s: still open; further input is not saved in "
+			    "the --unacked file",
+			    source_name(in, in->source));
+			break;
+		}
 		n = read(in->fd, data, sizeof(data));
 		if (n == -1 && (errno == EINTR || errno == EAGAIN))
 			continue;
 		if (n == -1)
 			(void)bad_errno(in, EX_IOERR);
 		if (n <= 0)
-			return (0);
-		*last = data[n - 1];
-		if (write_all(fd, data, (size_t)n) == -1)
-			return (-1);
+			break;
+		r = ops->put(arg, in->source,
+		    (struct bk_bytes){data, (size_t)n});
 	}
-	return (0);
+	return (r);
 }
 
-int
-bk_input_drain(struct bk_input *in, int fd, bool all)
+void
+bk_input_drain(struct bk_input *in, const struct bk_input_drain_ops *ops,
+    void *arg)
 {
-	const struct bk_framing_spec *f = &in->spec->framing;
-	uint8_t last =
-		    f->delim_len > 0 ? (uint8_t)f->delim[f->delim_len - 1] : 0,
-		end = last;
-
 	for (; in->source < in->nsources; in->source++) {
-		if (bk_interrupt_signal() != 0 || (in->cutter == NULL && !all))
-			return (0);
-		if (in->cutter == NULL && open_source(in) != 0) {
+		if (in->cutter == NULL && open_source(in) != 0)
 			(void)bad_errno(in, EX_IOERR);
-			close_source(in);
-			continue;
-		}
-		/* The last line of a file ends with it. */
-		if (f->how == BK_FRAME_DELIM && last != end &&
-		    write_all(fd, (const uint8_t *)f->delim, f->delim_len) ==
-			-1)
-			return (-1);
-		if (copy_source(in, fd, all, &last) == -1)
-			return (-1);
+		else if (copy_source(in, ops, arg) == -1)
+			return;
 		close_source(in);
 	}
-	return (0);
 }

@@ -61,14 +61,23 @@ void bk_input_cut(struct bk_input *in);
 /* "line 42", "FILE: frame 3"; until the next call. */
 const char *bk_input_place(const struct bk_input *in, size_t source,
     uint64_t number);
-/* Whether something was read and not given out as an item; where it is. */
+/* Return whether input remains that was not given out as an item, and where it
+ * begins. The unread part of a stream that a successor can continue, such as a
+ * pipe on standard input, does not count. */
 bool bk_input_has_rest(const struct bk_input *in, size_t *source,
     uint64_t *number);
-/* Copy to a descriptor what was read and not given out, and, if all is set,
- * what was not read, as it stands. What cannot be read is said, counts in
- * bk_input_exit(), and is passed over. TERM and INT, caught before as in
- * interrupt.h, end it, with nothing read that is not written. 0, or -1 with errno
- * of the descriptor. */
-int bk_input_drain(struct bk_input *in, int fd, bool all);
+
+struct bk_input_drain_ops {
+	/* Take the next bytes of a source. Returning -1 ends the copy. */
+	int (*put)(void *arg, size_t source, struct bk_bytes bytes);
+	/* Wait until a stream is readable. Returning false skips the rest of
+	 * that stream. Not called for files. */
+	bool (*wait)(void *arg, int fd);
+};
+
+/* Copy, unchanged, all input that was not given out as an item. A source that
+ * cannot be read is logged, counts in bk_input_exit() and is skipped. */
+void bk_input_drain(struct bk_input *in, const struct bk_input_drain_ops *ops,
+    void *arg);
 
 #endif

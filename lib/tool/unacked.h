@@ -4,13 +4,20 @@
 
 #include "tool/input.h"
 
-/* Make the file, empty, unless it is one that is to be read. 0, or -1 after
- * saying why not. */
-int bk_unacked_prepare(const char *path, const struct bk_input_spec *input);
-/* Write the items that were given out and are not stored, which empties the
- * buffer, what else was read, and, with all, the rest of the input. 0, or -1
- * after saying why not. */
-int bk_unacked_write(const char *path, struct bk_buf *items,
-    struct bk_input *in, bool all);
+struct bk_unacked;
+
+/* Create or empty the file, unless it is also an input. Both arguments are kept
+ * by reference. Returns NULL after logging an error. */
+struct bk_unacked *bk_unacked_open(const char *path,
+    const struct bk_input_spec *input);
+/* Append bytes of the input source with this index. Returns 0, or -1 if this or
+ * an earlier write failed; bk_unacked_close() reports the error. */
+int bk_unacked_put(struct bk_unacked *u, size_t source, struct bk_bytes bytes);
+/* Append an item with its delimiter or length prefix. */
+void bk_unacked_put_item(struct bk_unacked *u, size_t source,
+    struct bk_bytes payload, bool ended);
+/* Sync, close and free the file; u may be NULL. Returns 0, or -1 after logging
+ * that the file is incomplete. */
+int bk_unacked_close(struct bk_unacked *u);
 
 #endif

@@ -56,10 +56,11 @@ test_late_signal(void)
 	bk_feed_opened(f, BK_EUNREACHABLE);
 	bk_feed_run(f);
 	(void)raise(SIGTERM);
+	(void)signal(SIGALRM, SIG_DFL);
 	(void)alarm(PATIENCE);
 	is_int(bk_feed_settle(f), EX_UNAVAILABLE,
 	    "TERM behind the end of the loop ends the wait for the rest");
-	is_int(bk_feed_signal(f), SIGTERM, "and is told of");
+	is_int(bk_feed_signal(f), 0, "and leads to an exit status");
 	(void)alarm(0);
 	bk_feed_free(f);
 	bk_loop_free(loop);

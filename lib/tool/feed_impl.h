@@ -1,0 +1,43 @@
+/* feed_impl.h - the state that feed.c and feed_settle.c share. */
+#ifndef BK_FEED_IMPL_H
+#define BK_FEED_IMPL_H
+
+#include "tool/feed.h"
+
+struct bk_feed {
+	const struct bk_feed_spec *spec;
+	struct bk_feed_ops ops;
+	void *arg;
+	struct bk_loop *loop; /* NULL until it is started */
+	struct bk_input *input;
+	struct bk_pending *pending;
+	struct bk_outlet *out; /* for what is printed, or NULL */
+	struct bk_progress *progress;
+	struct bk_fd *signals;
+	struct bk_unacked *unacked; /* NULL without --unacked */
+	struct bk_input_item held;  /* for which there was no room */
+	bool has_held;
+	bool opened;  /* items are taken */
+	bool closing; /* nothing more is added */
+	bool done;
+	bool asked_to_end;      /* by a signal that no failed write caused */
+	int signo;              /* the signal that ends the run, or 0 */
+	int64_t deadline;       /* for acknowledgements and standard output */
+	int64_t drain_deadline; /* for copying streams; 0 until it is set */
+	int output_error;       /* errno of standard output */
+	int bad;                /* exit status of an item that makes no sense */
+	uint64_t nstored;
+	uint64_t bytes_waiting, bytes_stored; /* of payloads */
+	enum bk_status failed;                /* why nothing more is stored */
+	enum bk_status closed;                /* how the end went */
+
+	/* What is left when all is over. */
+	bool has_rest;
+	size_t source; /* of the first item that is not stored */
+	uint64_t number;
+};
+
+/* Act on all queued signals. */
+void bk_feed_take_signals(struct bk_feed *f);
+
+#endif

@@ -1,0 +1,231 @@
+#!/usr/bin/env bats
+# However bk-add or hub-pub ends, its exit status is accurate and the stored input
+# plus the --unacked file covers all input.
+# limit: 300 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load lib
+load bars
+
+# reading FILE COMMAND...: becomes the command, with FILE as standard input and
+# with the signals enabled that the shell ignores in background jobs.
+reading() {
+	ulimit -c 0
+	exec perl -e '$SIG{$_} = "DEFAULT" for qw(HUP INT QUIT PIPE XFSZ);
+	    exec @ARGV' "${@:2}" <"$1" 7>&- 8>&-
+}
+
+# start_writer FILE PROGRAM ARG...: returns once the first line is stored. With a
+# window of one, a writer is far from finishing the file "input" at that time.
+start_writer() {
+	start w reading "$1" "$2" -v -T --window 1 --unacked rest "${@:3}"
+	wait_until 60 test -s w.out
+}
+
+# Long lines come first, so that the read-ahead at a signal is quickly stored.
+make_input() {
+	seq -f %01000g 2000 >input
+	seq 1000000 >>input
+}
+
+# A line that was stored but not acknowledged is in "rest" only.
+covers_input() {
+	cat w.out rest | cmp - input
+}
+
+# start_idle ARG...: starts bk-add on a pipe that descriptor 7 keeps open.
+start_idle() {
+	mkfifo pipe
+	exec 7<>pipe
+	echo one >&7
+	start_writer pipe bk-add "$@"
+}
+
+@test "SIGTERM on a named or redirected file exits 75 and saves the rest" {
+	region
+	make_input
+	for program in bk-add hub-pub; do
+		for operand in input -; do
+			start_writer input $program --window 8 "t$operand" $operand
+			stop w
+			[ "$status" -eq 75 ]
+			grep -q "first unack.* line $(($(wc -l <w.out) + 1))$" w.log
+			covers_input
+		done
+	done
+}
+
+@test "SIGTERM does not hand over a process substitution" {
+	cluster
+	make_input
+	start_writer /dev/null bk-add --window 8 t <(cat input 3>&-)
+	stop w
+	[ "$status" -eq 75 ]
+	bk-read t | cat - rest | cmp - input
+}
+
+@test "SIGTERM on a pipe exits 75 if a later file is unread" {
+	cluster
+	echo two >later
+	start_idle t - later
+	stop w
+	[ "$status" -eq 75 ]
+	[ "$(cat rest)" = two ]
+	grep -q 'standard input: still open' w.log
+}
+
+@test "other terminating signals save the rest of a file" {
+	region
+	make_input
+	for program in bk-add hub-pub; do
+		for signal in INT HUP QUIT PIPE USR2 ALRM XCPU XFSZ RTMIN; do
+			start_writer /dev/null $program t input
+			stop w $signal
+			[ "$status" -eq $((128 + $(kill -l $signal))) ]
+			covers_input
+		done
+	done
+}
+
+@test "SIGHUP saves the rest of a pipe, including an unfinished line" {
+	cluster
+	start_idle t
+	stand_still w
+	printf 'two\nthr' >&7
+	kill -HUP "${pid[w]}"
+	stop w CONT
+	[ "$status" -eq 129 ]
+	[ "$(cat w.out rest)" = $'one\ntwo\nthr' ]
+}
+
+# signal_again: sends SIGTERM and succeeds once the writer has ended.
+signal_again() {
+	! kill "${pid[w]}" 2>/dev/null || has_ended "${pid[w]}"
+}
+
+@test "repeated signals do not shorten the --unacked file" {
+	cluster
+	make_input
+	start_writer input bk-add t
+	stand_still b1 b2 b3
+	wait_until 60 signal_again
+	await w
+	[ "$status" -eq 75 ]
+	covers_input
+}
+
+@test "a signal while connecting saves files and -m, and hands over a pipe" {
+	BK_CLUSTER=zk://127.0.0.1:$(free_port)/x
+	export BK_CLUSTER
+	printf text >input
+	mkfifo pipe
+	exec 7<>pipe
+	for program in bk-add hub-pub; do
+		for operand in input -mtext -; do
+			rm -f rest
+			start w reading pipe $program --unacked rest t $operand
+			wait_until 60 test -e rest
+			stop w
+			echo "$status:$(cat rest)" >>"$program.ends"
+		done
+		[ "$(xargs <$program.ends)" = "75:text 75:text 0:" ]
+	done
+}
+
+@test "the rest is saved when the reader of standard output exits" {
+	cluster
+	make_input
+	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input |
+	    head -1 >first; exit ${PIPESTATUS[0]}'
+	[ -z "$output" ]
+	bk-read t | cat - rest | uniq | cmp - input
+}
+
+rest_is_saved() {
+	[ "$(tail -n 1 rest)" = "$(tail -n 1 input)" ]
+}
+
+@test "the rest is saved while the reader of standard output is stalled" {
+	cluster
+	make_input
+	mkfifo out
+	exec 8<>out
+	start w sh -c 'exec bk-add -T --window 500 --unacked rest t input >out'
+	read -r -t 60 _ <&8
+	kill "${pid[w]}"
+	wait_until 60 rest_is_saved
+	wait_until 60 signal_again
+	await w
+	[ "$status" -eq 74 ]
+	bk-read t | cat - rest | cmp - input
+}
+
+@test "unacknowledged last lines of several files stay separate" {
+	cluster
+	printf a >a
+	printf b >b
+	mkfifo last
+	start_idle --window 9 t - a b last
+	stand_still b1 b2 b3
+	exec 7>&-
+	timeout 60 sh -c 'echo c >last'
+	wait_until 60 signal_again
+	[ "$(cat rest)" = $'a\nb\nc' ]
+}
+
+@test "exactly one delimiter separates files in the --unacked file" {
+	printf 'a\n' >a
+	printf b >b
+	: >empty
+	run -66 bk-add --cluster "local:$dir/none" -d '\r\n' --unacked rest \
+	    t a b empty b
+	printf 'a\n\r\nb\r\nb' | cmp - rest
+}
+
+@test "the input is saved when a password or key file is missing" {
+	for command in 'bk-add --password-file' {bk-add,hub-pub}' --seal'; do
+		# shellcheck disable=SC2086 # a program and an option
+		run -66 $command missing --unacked rest t <<<"$command"
+		[ "$(cat rest)" = "$command" ]
+	done
+}
+
+@test "an --unacked file that is a missing input or is full is an error" {
+	export BK_CLUSTER=local:$dir/none
+	run -73 bk-add --unacked rest t rest
+	run -74 bk-add --unacked /dev/full t <<<one
+	[[ $output = *"/dev/full: cannot save the unacknowledged input: "* ]]
+}
+
+first_ledger_is_closed() {
+	bk-ledger list t | grep -q CLOSED
+}
+
+# pause_rollover: the writer rolls over while too few bookies are writable.
+pause_rollover() {
+	cluster
+	stop b3
+	start_idle -W 2 -A 1 --roll-size 6 t
+	stop b2
+	echo two >&7
+	wait_until 60 first_ledger_is_closed
+}
+
+@test "a failed rollover is no error if no input follows" {
+	pause_rollover
+	exec 7>&-
+	await w
+	[ "$status" -eq 0 ]
+	[ "$(bk-read t)" = $'one\ntwo' ]
+}
+
+@test "the next line repeats a failed rollover" {
+	pause_rollover
+	start_bookie b2 7>&-
+	bk-add -m ready other
+	echo three >&7
+	exec 7>&-
+	await w
+	[ "$status" -eq 0 ]
+	[ "$(bk-read t)" = $'one\ntwo\nthree' ]
+}
