@@ -60,6 +60,7 @@ bk_pipe_init(struct bk_pipe *p, const struct bk_pipe_config *config,
 	    .head = config->first,
 	    .next = config->first,
 	    .cap = RING_FIRST,
+	    .verified_at = bk_now(config->c->env),
 	};
 	memcpy(p->key, config->key, sizeof(p->key));
 	p->ring = calloc(p->cap, sizeof(*p->ring));
@@ -177,7 +178,8 @@ bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload)
 static bool
 complete(const struct bk_pipe *p, const struct bk_pending *s)
 {
-	return (bk_quorum_acked(&p->quorum, s->acked & ~p->replacing));
+	return (bk_quorum_acked(&p->quorum,
+	    s->acked & ~(p->replacing | p->unverified)));
 }
 
 /* An acknowledged entry leaves the pending ones. Returns the members that lag
@@ -254,6 +256,17 @@ bk_pipe_replacing(struct bk_pipe *p, uint64_t positions)
 	p->replacing = positions;
 }
 
+void
+bk_pipe_verified(struct bk_pipe *p, int64_t time)
+{
+	p->verified_at = time;
+	for (int i = 0; i < p->quorum.ensemble_size; i++)
+		if (p->members[i].connected_at <= time)
+			p->unverified &= ~bk_pipe_bit(&p->members[i]);
+	bk_pipe_advance(p);
+	bk_pipe_trim(p);
+}
+
 /* Make member m the bookie id (owned from here on). */
 static void
 replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
@@ -278,6 +291,7 @@ replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
 	    .since = p->tick,
 	};
 	p->down &= ~bk_pipe_bit(m);
+	p->unverified &= ~bk_pipe_bit(m);
 }
 
 /* Entries kept for a new member have been sent to it, or never will be. */

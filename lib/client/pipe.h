@@ -48,6 +48,8 @@ struct bk_pipe_member {
 	unsigned failures; /* or refusals, in a row */
 	uint64_t probe;    /* ticket of the probe under way, or 0 */
 	bool told;         /* the owner's: its loss was reported */
+	/* When its newest connection that needed verifying was established. */
+	int64_t connected_at;
 };
 
 struct bk_pending {
@@ -71,6 +73,9 @@ struct bk_pipe_events {
 	void (*idle)(void *arg);
 	/* Time passes: every BK_PIPE_TICK while anything is pending or down. */
 	void (*tick)(void *arg);
+	/* A member responded on a new connection. Its acknowledgements do not
+	 * count until bk_pipe_verified(). If NULL, they count immediately. */
+	void (*unverified)(void *arg);
 };
 
 #define BK_PIPE_TICK (200 * BK_MS)
@@ -89,6 +94,8 @@ struct bk_pipe {
 	uint64_t *write_sets;           /* by entry modulo E */
 	uint64_t down;                  /* positions */
 	uint64_t replacing;             /* positions, see bk_pipe_replacing() */
+	uint64_t unverified;            /* positions, see bk_pipe_verified() */
+	int64_t verified_at;
 
 	struct bk_pending *ring; /* entry e at e modulo cap */
 	uint64_t *tickets;       /* Qw an entry */
@@ -145,6 +152,13 @@ void bk_pipe_replacing(struct bk_pipe *p, uint64_t positions);
  * then head moves, whether anything was replaced or not. -1 when out of
  * memory, and then the pipe is of no more use. */
 int bk_pipe_adopt(struct bk_pipe *p, char *const *bookies);
+
+/* The ledger was still open at this time (monotonic ns). Count the
+ * acknowledgements on all connections that were established by then. */
+void bk_pipe_verified(struct bk_pipe *p, int64_t time);
+
+/* Connect to the members that have not received an entry yet. */
+void bk_pipe_connect(struct bk_pipe *p);
 
 /* Ask members that are down again, now. */
 void bk_pipe_retry(struct bk_pipe *p);

@@ -110,6 +110,21 @@ refused(struct bk_pipe_member *m, int64_t entry_id, enum bk_status status)
 	bk_member_failed(m, status);
 }
 
+/* Mark the member as unverified if the response came on a new connection. */
+static void
+check_connection(struct bk_pipe_member *m, const struct bk_response *resp)
+{
+	struct bk_pipe *p = m->pipe;
+
+	if (resp->connected_at <= p->verified_at ||
+	    resp->connected_at <= m->connected_at ||
+	    p->events->unverified == NULL)
+		return;
+	m->connected_at = resp->connected_at;
+	p->unverified |= bk_pipe_bit(m);
+	p->events->unverified(p->arg);
+}
+
 static void
 answered(void *arg, const struct bk_response *resp)
 {
@@ -124,6 +139,7 @@ answered(void *arg, const struct bk_response *resp)
 	if ((s->inflight & bk_pipe_bit(m)) == 0)
 		return;
 	settle_one(m, s);
+	check_connection(m, resp);
 	if (resp->status == BK_OK)
 		stored(m, s, e);
 	else
@@ -288,6 +304,7 @@ probed(void *arg, const struct bk_response *resp)
 	struct bk_pipe_member *m = arg;
 
 	m->probe = 0;
+	check_connection(m, resp);
 	if (resp->status <= BK_EUNKNOWNSTATE &&
 	    resp->status != BK_EBADVERSION) {
 		if (m->state == BK_MEMBER_DOWN) {
@@ -303,8 +320,8 @@ probed(void *arg, const struct bk_response *resp)
 }
 
 /* Any answer to a read of what cannot be there yet is a sign of life. */
-void
-bk_member_probe(struct bk_pipe_member *m)
+static void
+send_probe(struct bk_pipe_member *m)
 {
 	struct bk_pipe *p = m->pipe;
 	struct bk_request req = {
@@ -314,11 +331,30 @@ bk_member_probe(struct bk_pipe_member *m)
 	    .entry_id = p->next,
 	};
 
-	if (m->state != BK_MEMBER_DOWN || m->probe != 0 || m->peer == NULL ||
-	    (int32_t)(p->tick - m->retry) < 0)
+	if (m->probe != 0 || m->peer == NULL)
 		return;
 	m->probe = p->env->ops->send(p->env, m->peer, &req,
 	    p->c->request_timeout, probed, m);
+}
+
+void
+bk_member_probe(struct bk_pipe_member *m)
+{
+	if (m->state == BK_MEMBER_DOWN &&
+	    (int32_t)(m->pipe->tick - m->retry) >= 0)
+		send_probe(m);
+}
+
+void
+bk_pipe_connect(struct bk_pipe *p)
+{
+	for (int i = 0; i < p->quorum.ensemble_size && !p->stopped; i++) {
+		struct bk_pipe_member *m = &p->members[i];
+
+		if (m->state == BK_MEMBER_UP && m->highest < 0 &&
+		    m->inflight == 0)
+			send_probe(m);
+	}
 }
 
 void

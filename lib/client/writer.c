@@ -99,6 +99,7 @@ static const struct bk_pipe_events pipe_events = {
     .fatal = fatal,
     .idle = idle,
     .tick = bk_writer_tick,
+    .unverified = bk_writer_verify,
 };
 
 void
@@ -167,9 +168,9 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 
 /* The record as it is now, whoever changed it. While a change of ours is under
  * way its compare-and-set finds out, and adopts. */
-static void
-watched(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
-    int32_t version)
+void
+bk_writer_check_meta(void *arg, enum bk_status status,
+    const struct bk_ledger_meta *m, int32_t version)
 {
 	struct bk_writer *w = arg;
 
@@ -180,6 +181,8 @@ watched(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_OK)
 		status = bk_writer_judge(w, m);
 	if (status != BK_OK) {
+		w->recovered =
+		    status == BK_ECLOSED && m->last_entry >= bk_writer_lac(w);
 		bk_writer_fail(w, status);
 		return;
 	}
@@ -258,7 +261,9 @@ bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 	    (w->guard = bk_guard_new(w)) == NULL ||
 	    (w->settle = c->env->ops->timer_new(c->env, settle, w)) == NULL ||
 	    pipe_init(w, password) != 0 || bk_writer_lac_init(w) != 0 ||
-	    (w->watch = bk_ledger_watch_new(c, ledger_id, watched, w)) == NULL)
+	    bk_writer_verify_init(w) != 0 ||
+	    (w->watch = bk_ledger_watch_new(c, ledger_id, bk_writer_check_meta,
+		 w)) == NULL)
 		goto fail;
 	return (w);
 fail:
@@ -277,6 +282,8 @@ bk_writer_free(struct bk_writer *w)
 	bk_writer_lac_fini(w);
 	bk_pipe_fini(&w->pipe);
 	bk_change_fini(w);
+	if (w->connect != NULL)
+		w->c->env->ops->timer_free(w->connect);
 	if (w->settle != NULL)
 		w->c->env->ops->timer_free(w->settle);
 	bk_ledger_meta_fini(&w->meta);

@@ -80,8 +80,9 @@ int bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 
 /* Wait for what is in flight, then close the ledger in the metadata.
  * BK_OK: CLOSED at the last acknowledged entry. Otherwise the truth: what
- * failed() was or is told too, EFENCED when a recovery is under way, ECLOSED
- * when it was closed at another end, ESTORE when the store did not answer.
+ * failed() was or is told too, EFENCED when another client recovers or has
+ * recovered it, ECLOSED when it was closed at another end, ESTORE when the store
+ * did not answer.
  * A writer that failed leaves the metadata alone. Once per writer. */
 void bk_writer_close(struct bk_writer *w, bk_done_cb *cb, void *arg);
 /* Forget it without closing (crash-like). NULL is fine. No callbacks after. */

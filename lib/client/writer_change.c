@@ -275,6 +275,7 @@ bk_writer_tick(void *arg)
 {
 	struct bk_writer *w = arg;
 
+	bk_writer_verify(w);
 	if (w->change.unknown && !w->change.running && !w->close_running &&
 	    (int32_t)(w->pipe.tick - w->change.again) >= 0)
 		write_down(w, false);

@@ -90,7 +90,7 @@ bk_writer_close(struct bk_writer *w, bk_done_cb *cb, void *arg)
 	w->closing = true;
 	if (w->status != BK_OK) {
 		w->close_ended = true;
-		w->close_status = w->status;
+		w->close_status = w->recovered ? BK_EFENCED : w->status;
 		bk_writer_settle(w);
 		return;
 	}

@@ -31,6 +31,9 @@ struct bk_writer {
 	struct bk_pipe pipe;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;
+	struct bk_timer *connect; /* connects an idle writer to its bookies */
+	bool verifying;           /* writer_verify.c is reading the metadata */
+	int64_t verify_time;      /* when that read began */
 
 	struct bk_writer_events events;
 	void *arg;
@@ -51,7 +54,8 @@ struct bk_writer {
 
 	bool closing; /* no more adds */
 	bool close_running;
-	bool closed;        /* by us, in the metadata */
+	bool recovered; /* another client closed it with every acked entry */
+	bool closed;    /* by us, in the metadata */
 	uint32_t closed_at; /* tick */
 	bool close_ended;   /* close_status is what to tell */
 	enum bk_status close_status;
@@ -70,12 +74,19 @@ void bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
  * it is open and ours (9, D4). */
 enum bk_status bk_writer_judge(const struct bk_writer *w,
     const struct bk_ledger_meta *m);
+/* Adopt freshly read metadata, or fail if the writer has lost the ledger. */
+bk_ledger_meta_cb bk_writer_check_meta;
 
 /* writer_change.c */
 void bk_writer_lost(void *arg);
 void bk_writer_tick(void *arg);
 void bk_writer_bookies_changed(struct bk_writer *w);
 void bk_change_fini(struct bk_writer *w);
+
+/* writer_verify.c */
+int bk_writer_verify_init(struct bk_writer *w);
+/* Read the metadata if a member is unverified. */
+void bk_writer_verify(void *arg);
 
 /* writer_lac.c */
 int bk_writer_lac_init(struct bk_writer *w);

@@ -3,7 +3,8 @@
  * that come after, so the last ones before a pause would stay unseen. When a
  * writer has been idle for a moment, it tells the write set of its last entry
  * (explicit LAC, client-protocol.md 2.4). Best effort: a loss costs a reader
- * nothing but time. v2 has no such request.
+ * nothing but time. v2 has no such request. This continues during a close, which
+ * may fail and leave the ledger open.
  */
 #include "client/writer_impl.h"
 
@@ -60,7 +61,7 @@ idle(void *arg)
 	size_t len;
 	int i;
 
-	if (w->status != BK_OK || w->closing)
+	if (w->status != BK_OK || w->closed)
 		return;
 	if (bk_writer_lac(w) != w->lac_sent) {
 		bk_writer_share_lac(w);
@@ -79,7 +80,7 @@ void
 bk_writer_share_lac(struct bk_writer *w)
 {
 	if (bk_writer_lac(w) <= w->shared || bk_pipe_pending(&w->pipe) > 0 ||
-	    w->c->wire_version == 2 || w->closing)
+	    w->c->wire_version == 2 || w->closed)
 		return;
 	w->lac_sent = bk_writer_lac(w);
 	w->c->env->ops->timer_set(w->idle, IDLE);

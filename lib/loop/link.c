@@ -177,6 +177,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		resp.ledger_id = call->ledger_id;
 		resp.entry_id = call->entry_id;
 	}
+	resp.connected_at = link->connected_at;
 	bk_rpc_answer(rpc_of(link), call, &resp);
 	return (true);
 }
@@ -253,6 +254,7 @@ on_dialed(void *arg, int fd, int error)
 		return;
 	}
 	link->state = BK_LINK_UP;
+	link->connected_at = bk_clock_now();
 	*bk_conn_out(link->conn) = link->waiting;
 	bk_buf_init(&link->waiting);
 	bk_conn_flush(link->conn);

@@ -42,6 +42,7 @@ struct bk_link {
 	struct bk_call_queue calls; /* sent, in order */
 	struct bk_call_index index; /* those that went as v2 */
 	enum bk_status why;         /* of the last failure */
+	int64_t connected_at;
 	int64_t paused_until;
 	unsigned failures; /* in a row */
 	bool answered;     /* on this connection */

@@ -97,6 +97,9 @@ struct bk_response {
 	struct bk_bytes auth_payload;
 	struct bk_bytes raw_header; /* server: from the request, see above */
 	int32_t raw_op;
+	/* Client only, not on the wire: when the connection that carried the
+	 * response was established (monotonic ns). */
+	int64_t connected_at;
 };
 
 /*
