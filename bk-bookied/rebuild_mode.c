@@ -44,9 +44,10 @@ do_name(const struct options *o, enum doing doing, const char *dir,
 		return (check_log(dir, name, low));
 	if (doing == LOOK || !name_is_index(name, &low, &high))
 		return (EX_OK);
-	(void)printf("%s/%s\n", dir, name);
-	if (o->dry_run || disk_remove(dir, name) == 0)
+	if (o->dry_run || disk_remove(dir, name) == 0) {
+		(void)printf("%s/%s\n", dir, name);
 		return (EX_OK);
+	}
 	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name, strerror(errno));
 	return (EX_IOERR);
 }

@@ -123,16 +123,18 @@ wipe(const struct options *o, const struct place *p, const char *id)
 
 	if (status == EX_OK)
 		status = check_unneeded(&m, id);
-	if (status == EX_OK) {
-		tell(p);
+	if (status == EX_OK)
 		bk_confirm(o->yes || o->dry_run,
-		    "delete all that bookie %s has", id);
-	}
+		    "delete all that bookie %s has in %s and its other "
+		    "directories",
+		    id, p->data[0]);
 	if (status == EX_OK && !o->dry_run)
 		status = modestore_remove_cookie(&m, id);
 	modestore_close(&m);
 	if (status == EX_OK && !o->dry_run)
 		status = wipe_dirs(p);
+	if (status == EX_OK)
+		tell(p);
 	return (status);
 }
 

@@ -33,11 +33,9 @@ delete_ledger(struct bk_session *s, int64_t id)
 		    (long long)id, owner);
 		return (EX_NOPERM);
 	}
-	(void)printf("%lld\n", (long long)id);
-	if (opt.dry_run)
-		return (EX_OK);
-	if ((status = call_remove(s, id)) != BK_OK)
+	if (!opt.dry_run && (status = call_remove(s, id)) != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	(void)printf("%lld\n", (long long)id);
 	return (EX_OK);
 }
 
@@ -50,20 +48,23 @@ delete_name(struct bk_session *s, const char *name)
 
 	if ((status = call_chain(s, name, &chain)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
-	(void)printf("%s\n", name);
-	if (opt.dry_run)
-		return (EX_OK);
-	bk_name_delete(&s->client, name, call_done, &w);
-	if ((status = call_result(&w)) == BK_EHELD)
+	if (!opt.dry_run) {
+		bk_name_delete(&s->client, name, call_done, &w);
+		status = call_result(&w);
+	}
+	if (status == BK_EHELD)
 		return (call_fail_held(name, chain.holder));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
+	(void)printf("%s\n", name);
 	return (EX_OK);
 }
 
 static int
 delete_one(struct bk_session *s, const struct target *t)
 {
+	if (s == NULL)
+		return (bk_session_nothing(t->text));
 	return (t->is_name ? delete_name(s, t->text) :
 			     delete_ledger(s, t->ledger_id));
 }
@@ -156,8 +157,7 @@ command_delete(int argc, char **argv)
 			(void)call_target(argv[k]);
 	bk_confirm(opt.yes || opt.dry_run, "delete %s%s", argv[i],
 	    argc - i > 1 ? " and more" : "");
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	s = call_open(CALL_STORE);
 	for (; i < argc; i++) {
 		code = strcmp(argv[i], "-") == 0 ? delete_stdin(s) :
 						   delete_operand(s, argv[i]);

@@ -165,8 +165,8 @@ destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 	    "delete cluster %s: all that is known of its ledgers, names and "
 	    "topics",
 	    s->tree.root);
-	(void)printf("%s\n", id);
 	if (!dry_run && (status = remove_all(s)) != BK_OK)
 		return (bk_session_fail(status, "cluster"));
+	(void)printf("%s\n", id);
 	return (bk_close_stdout());
 }

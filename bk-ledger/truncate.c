@@ -111,10 +111,10 @@ truncate_name(struct bk_session *s, const char *name)
 		return (
 		    bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
 	}
-	for (size_t i = 0; i < drop; i++)
-		(void)printf("%lld\n", (long long)places[i].ledger_id);
 	if (drop > 0 && !opt.dry_run)
 		status = drop_before(s, name, places[drop].position);
+	for (size_t i = 0; status == BK_OK && i < drop; i++)
+		(void)printf("%lld\n", (long long)places[i].ledger_id);
 	free(places);
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }

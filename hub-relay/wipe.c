@@ -149,12 +149,13 @@ wipe_in(struct bk_session *s, const struct options *o)
 		return (bk_session_fail(a.status, "region"));
 	if ((status = refuse_living(s, &a)) != EX_OK)
 		return (status);
-	(void)printf("%s\n", a.region.name);
-	(void)fflush(stdout);
 	bk_confirm(o->yes || o->dry_run,
 	    "delete region %s with all topics, messages and subscriptions",
 	    a.region.name);
-	return (o->dry_run ? EX_OK : remove_region(s, &a));
+	if (!o->dry_run && (status = remove_region(s, &a)) != EX_OK)
+		return (status);
+	(void)printf("%s\n", a.region.name);
+	return (EX_OK);
 }
 
 int

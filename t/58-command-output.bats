@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# Commands print what they deleted only after they have deleted it.
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load lib
+load bars
+
+@test "delete does not print a named log that a writer holds" {
+	cluster
+	mkfifo pipe
+	exec 7<>pipe
+	echo one >&7
+	start w bk-add -T t pipe
+	wait_until 60 test -s w.out
+	run --separate-stderr -75 bk-ledger delete -y t
+	[ -z "$output" ]
+}
+
+@test "deleting an empty list succeeds before anything was stored" {
+	run -0 bk-ledger delete -y - </dev/null
+	[ -z "$output" ]
+	run -66 bk-ledger delete -y - <<<missing
+	[[ $output = *"missing: not there"* ]]
+}
+
+@test "hub-relay --wipe prints nothing unless it is confirmed" {
+	region
+	stop h1
+	run --separate-stderr -64 hub-relay --wipe </dev/null
+	[ -z "$output" ]
+}
+
+@test "bk-bookied --wipe prints nothing unless it is confirmed" {
+	new_cluster
+	start_bookie b1
+	stop b1
+	local wipe=(bk-bookied --wipe --journal "$dir/b1/journal"
+	    --data "$dir/b1/data")
+	run --separate-stderr -64 "${wipe[@]}" </dev/null
+	[ -z "$output" ]
+	run --separate-stderr -0 "${wipe[@]}" -y
+	[[ $output = *"$dir/b1/data"* ]]
+}
+
+@test "keygen syncs the directory before it prints the key id" {
+	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
+	    strace -o trace -y -e trace=fsync,write bk-ledger keygen key
+	sed '/^write(1</q' trace | grep -F "<$(pwd -P)>)"
+}
