@@ -101,7 +101,9 @@ on_chain(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (op->at.chain.id != op->id ||
 	    (op->torn && op->at.version == before)) {
 		read_finish(op, BK_EBADMETA);
-	} else if (op->at.chain.count == 0) {
+	} else if (op->at.chain.count == 0 ||
+	    op->at.chain.state == BK_CHAIN_DELETED) {
+		/* Deleting a chain also removes its pages. */
 		op->at.last_page.n = 0;
 		op->at.page_version = -1;
 		read_finish(op, BK_OK);
