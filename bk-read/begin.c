@@ -4,6 +4,7 @@
 #include "base/log.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 static int
 add_place(struct places *p, const struct place *place)
@@ -40,111 +41,158 @@ places_list(struct reading *r, struct places *p)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* How many entries a ledger has, as far as confirmed. */
+/* Counts the entries of ledger i. The last ledger is counted only once, which
+ * fixes the end. A deleted ledger counts as empty; the walk reports it. */
 static enum bk_status
-count_entries(struct reading *r, int64_t ledger_id, int64_t *n)
+count_entries(struct reading *r, const struct places *p, size_t i, int64_t *n)
 {
-	enum bk_status status = reading_open(r, ledger_id);
+	enum bk_status status;
+	int64_t last = -1;
 
-	if (status == BK_OK)
-		*n = bk_reader_lac(r->reader) + 1;
+	if (i + 1 == p->n && p->last_size >= 0) {
+		*n = p->last_size;
+		return (BK_OK);
+	}
+	if ((status = reading_open(r, p->items[i].ledger_id)) == BK_OK)
+		status = reading_last(r, &last);
 	reading_close(r);
-	return (status);
+	*n = last + 1;
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static int64_t
+chain_id(const struct reading *r)
+{
+	return (r->chain != NULL ? bk_name_reader_chain(r->chain)->id : 0);
 }
 
 static enum bk_status
-begin_at_last(struct reading *r, const struct places *p, struct begin *b)
+begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
+    struct begin *b)
 {
-	int64_t wanted = r->o->last, n = 0;
+	struct cursor start = {CURSOR_START, chain_id(r), 0};
 	enum bk_status status;
-	size_t i;
+	int64_t n;
 
-	*b = (struct begin){0, 0, 0};
-	for (i = p->n; i-- > 0 && wanted > 0;) {
-		status = count_entries(r, p->items[i].ledger_id, &n);
-		if (status != BK_OK)
+	for (size_t i = p->n; i-- > 0; wanted -= n) {
+		if ((status = count_entries(r, p, i, &n)) != BK_OK)
 			return (status);
 		b->place = i;
 		b->entry = n > wanted ? n - wanted : 0;
-		wanted -= n > wanted ? wanted : n;
-	}
-	if (r->o->last == 0)
-		*b = (struct begin){p->n, 0, 0};
-	return (BK_OK);
-}
-
-static enum bk_status
-begin_at_count(struct reading *r, const struct places *p, struct begin *b)
-{
-	int64_t skip = r->o->from, n = 0;
-	enum bk_status status;
-
-	*b = (struct begin){0, skip, 0};
-	/* The last ledger may still grow: begin inside it. */
-	while (skip > 0 && b->place + 1 < p->n) {
-		status = count_entries(r, p->items[b->place].ledger_id, &n);
-		if (status != BK_OK)
-			return (status);
-		if (skip < n)
+		start.index = (int64_t)p->items[i].position;
+		if (b->entry > 0)
+			start = (struct cursor){CURSOR_AFTER,
+			    p->items[i].ledger_id, b->entry - 1};
+		if (n >= wanted)
 			break;
-		skip -= n;
-		b->counted += n;
-		b->entry = skip;
-		b->place++;
 	}
+	/* The next run must continue here even if this one prints nothing. */
+	checkpoint_advance(r->checkpoint, start);
+	if (r->checkpoint != NULL)
+		(void)checkpoint_save(r->checkpoint);
 	return (BK_OK);
 }
 
 int64_t
 places_count(struct reading *r, const struct places *p, const struct begin *b)
 {
-	int64_t n = 0, total = -b->entry, wanted = r->o->to;
+	int64_t n = 0, first = b->from, end = b->counted;
 
 	for (size_t i = b->place; i < p->n; i++) {
-		if (count_entries(r, p->items[i].ledger_id, &n) != BK_OK)
+		if (count_entries(r, p, i, &n) != BK_OK)
 			return (0);
-		total += n;
+		if (i == b->place)
+			first += b->counted + MIN(b->entry, n);
+		end += n;
 	}
-	if (wanted != INT64_MAX)
-		wanted += 1 - b->counted - b->entry;
-	if (r->left >= 0 && wanted > r->left)
-		wanted = r->left;
-	if (total > wanted)
-		total = wanted;
-	return (total > 0 ? total : 0);
+	n = MIN(end - 1, r->o->to) + 1 - first;
+	return (MAX(r->left >= 0 ? MIN(n, r->left) : n, 0));
 }
 
-/* After the last run's place; from the start when that ledger has gone. */
-static void
-begin_at_cursor(struct reading *r, const struct places *p, struct begin *b)
+/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. The LAC of
+ * an open ledger can lag behind an earlier run's, so the bookies are asked. */
+static enum bk_status
+check_cursor(struct reading *r, const struct cursor *at)
 {
-	size_t i;
+	enum bk_status status = reading_open(r, at->id);
 
-	*b = (struct begin){0, 0, 0};
-	if (r->at.ledger_id < 0)
-		return;
-	for (i = 0; i < p->n; i++) {
-		if (p->items[i].ledger_id == r->at.ledger_id) {
-			b->place = i;
-			b->entry = r->at.entry_id + 1;
-			return;
-		}
+	if (status == BK_OK && at->index > bk_reader_lac(r->reader) &&
+	    !reading_end_lost(r))
+		status = reading_probe(r, at->index);
+	reading_close(r);
+	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static bool
+holds_cursor(const struct reading *r, const struct place *place,
+    const struct cursor *at)
+{
+	if (at->kind == CURSOR_AFTER)
+		return (place->ledger_id == at->id);
+	return (
+	    chain_id(r) == at->id && place->position == (uint64_t)at->index);
+}
+
+static enum bk_status
+begin_at_cursor(struct reading *r, const struct places *p,
+    const struct cursor *at, struct begin *b)
+{
+	const struct place unwritten = {0, -1};
+	enum bk_status status;
+	int64_t n;
+
+	while (b->place < p->n && !holds_cursor(r, &p->items[b->place], at))
+		b->place++;
+	if (b->place == p->n &&
+	    (p->n > 0 || !holds_cursor(r, &unwritten, at))) {
+		bk_log(BK_LOG_WARNING,
+		    "%s: the ledger of cursor %s is gone, so entries may be "
+		    "missing; reading from the oldest entry",
+		    r->source, r->o->cursor);
+		r->gap = true;
+		b->place = 0;
+		return (BK_OK);
+	}
+	for (size_t i = 0; r->o->to != INT64_MAX && i < b->place; i++) {
+		if ((status = count_entries(r, p, i, &n)) != BK_OK)
+			return (status);
+		b->counted += n;
+	}
+	if (at->kind == CURSOR_START)
+		return (BK_OK);
+	if ((status = check_cursor(r, at)) != BK_ENOENTRY) {
+		b->entry = at->index + 1;
+		return (status);
 	}
 	bk_log(BK_LOG_WARNING,
-	    "%s: ledger %lld, where the last run stopped, "
-	    "is gone; from the oldest on",
-	    r->source, (long long)r->at.ledger_id);
+	    "%s: cursor %s is at entry %lld, beyond the end of ledger %lld; "
+	    "reading that ledger from its start",
+	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);
 	r->gap = true;
+	/* Replace the cursor even if the ledger is empty: it may still grow. */
+	checkpoint_advance(r->checkpoint,
+	    (struct cursor){CURSOR_START, chain_id(r),
+		(int64_t)p->items[b->place].position});
+	return (BK_OK);
 }
 
 enum bk_status
-places_begin(struct reading *r, const struct places *p, struct begin *b)
+places_begin(struct reading *r, struct places *p, const struct cursor *at,
+    int64_t last, struct begin *b)
 {
-	if (r->o->last >= 0)
-		return (begin_at_last(r, p, b));
-	if (r->o->cursor != NULL && r->at.ledger_id >= 0) {
-		begin_at_cursor(r, p, b);
-		return (BK_OK);
-	}
-	return (begin_at_count(r, p, b));
+	int64_t n;
+
+	*b = (struct begin){0};
+	/* An unreadable last ledger must not block the ledgers before it. The
+	 * walk reports the error if it gets that far. */
+	p->last_size = -1;
+	if (!r->o->follow && p->n > 0 &&
+	    count_entries(r, p, p->n - 1, &n) == BK_OK)
+		p->last_size = n;
+	if (at->kind != CURSOR_NONE)
+		return (begin_at_cursor(r, p, at, b));
+	if (last >= 0)
+		return (begin_at_last(r, p, last, b));
+	b->from = r->o->from;
+	return (BK_OK);
 }

@@ -2,6 +2,10 @@
  * cursor.c - the place of the last run, in a file: a line "SOURCE LEDGER
  * ENTRY" for each source, replaced by rename so that a crash leaves either the
  * old or the new one.
+ *
+ * A run of -n may start where no entry precedes it. That position is stored as
+ * "SOURCE/start CHAIN POSITION". No source contains a slash, so a program that
+ * knows only the first form preserves such a line and ignores it.
  */
 #include "bk-read/read.h"
 
@@ -21,6 +25,7 @@
 #include <unistd.h>
 
 #define LINE_BYTES (BK_NAME_MAX + 64)
+#define START_SUFFIX "/start"
 
 static int
 fail(const char *path)
@@ -40,16 +45,33 @@ parse(char *text, struct line *l)
 {
 	char *at = strchr(text, ' '), *end;
 
-	if (at == NULL || (size_t)(at - text) >= sizeof(l->source))
+	if (at == NULL)
 		return (false);
 	*at++ = '\0';
-	(void)strlcpy(l->source, text, sizeof(l->source));
-	l->place.ledger_id = strtoll(at, &end, 10);
-	if (end == at || *end != ' ' || l->place.ledger_id < 0)
+	l->place.kind = CURSOR_AFTER;
+	if ((end = strchr(text, '/')) != NULL &&
+	    strcmp(end, START_SUFFIX) == 0) {
+		l->place.kind = CURSOR_START;
+		*end = '\0';
+	}
+	if (strlcpy(l->source, text, sizeof(l->source)) >= sizeof(l->source))
+		return (false);
+	errno = 0;
+	l->place.id = strtoll(at, &end, 10);
+	if (end == at || *end != ' ' || l->place.id < 0 || errno != 0)
 		return (false);
 	at = end + 1;
-	l->place.entry_id = strtoll(at, &end, 10);
-	return (end > at && strcmp(end, "\n") == 0 && l->place.entry_id >= 0);
+	l->place.index = strtoll(at, &end, 10);
+	return (end > at && strcmp(end, "\n") == 0 && l->place.index >= 0 &&
+	    l->place.index <= LOST_END_ENTRY);
+}
+
+static void
+put_line(FILE *out, const char *source, const struct cursor *c)
+{
+	(void)fprintf(out, "%s%s %lld %lld\n", source,
+	    c->kind == CURSOR_START ? START_SUFFIX : "", (long long)c->id,
+	    (long long)c->index);
 }
 
 /* The place of a source; the lines of the others go to out, or are passed over
@@ -69,9 +91,7 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 		if (strcmp(l.source, source) == 0)
 			*c = l.place;
 		else if (out != NULL)
-			(void)fprintf(out, "%s %lld %lld\n", l.source,
-			    (long long)l.place.ledger_id,
-			    (long long)l.place.entry_id);
+			put_line(out, l.source, &l.place);
 	}
 	return (ferror(in) ? fail(path) : EX_OK);
 }
@@ -92,7 +112,7 @@ scan_file(const char *path, const char *source, struct cursor *c, FILE *out)
 int
 cursor_read(const char *path, const char *source, struct cursor *c)
 {
-	c->ledger_id = c->entry_id = -1;
+	c->kind = CURSOR_NONE;
 	return (scan_file(path, source, c, NULL));
 }
 
@@ -150,8 +170,7 @@ write_next(FILE *next, const char *path, const char *source,
 
 	if (status != EX_OK)
 		return (status);
-	(void)fprintf(next, "%s %lld %lld\n", source, (long long)c->ledger_id,
-	    (long long)c->entry_id);
+	put_line(next, source, c);
 	if (fflush(next) != 0 || ferror(next) || fsync(fileno(next)) != 0)
 		return (fail(path));
 	return (EX_OK);
@@ -164,8 +183,6 @@ cursor_write(const char *path, const char *source, const struct cursor *c)
 	FILE *next;
 	int status;
 
-	if (c->ledger_id < 0)
-		return (EX_OK);
 	if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
 	    (int)sizeof(temporary)) {
 		errno = ENAMETOOLONG;

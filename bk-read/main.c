@@ -4,9 +4,13 @@
 #include "base/log.h"
 #include "tool/common.h"
 #include "tool/complete.h"
+#include "tool/outlet.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sysexits.h>
+
+#define GONE 1 /* exit status: entries are missing */
 
 static void
 drained(void *arg)
@@ -17,13 +21,23 @@ drained(void *arg)
 		bk_reader_resume(r->reader);
 }
 
+/* A consumer that leaves early may have discarded what it read last, so its exit
+ * advances the cursor only if it has taken everything that there was to read. */
 static void
 failed(void *arg)
 {
 	struct reading *r = arg;
 
-	r->stop = true;
-	bk_loop_stop(r->s->loop);
+	reading_stop(r);
+	if (output_error(r->out) != EPIPE)
+		return;
+	if (r->checkpoint != NULL && r->caught_up &&
+	    output_consumed(r->out) == output_queued(r->out)) {
+		(void)checkpoint_save(r->checkpoint);
+		if (r->complete)
+			return;
+	}
+	bk_outlet_reader_left();
 }
 
 static void
@@ -51,11 +65,20 @@ read_sources(struct reading *r)
 	r->out = output_open(r->s->loop, r->o, drained, failed, r);
 	if (r->out == NULL)
 		return (bk_session_fail(BK_ESYS, "standard output"));
+	if (r->o->cursor != NULL && !r->o->verify &&
+	    (r->checkpoint = checkpoint_new(r)) == NULL) {
+		status = bk_session_fail(BK_ENOMEM, "%s", r->o->cursor);
+		r->stop = true;
+	}
 	r->progress = bk_progress_new(r->s->loop, &work);
 	for (i = 0; i < r->o->nsources && !r->stop; i++) {
 		code = walk_source(r, r->o->sources[i]);
 		status = code != EX_OK ? code : status;
 	}
+	if (status == EX_OK && r->gap)
+		status = GONE;
+	checkpoint_free(r->checkpoint);
+	r->checkpoint = NULL;
 	bk_progress_free(r->progress);
 	if ((code = output_close(r->out)) != 0) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(code));

@@ -4,11 +4,16 @@
 #include "tool/outlet.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
+/* With a cursor, each buffered entry also needs a queued position. */
+#define CURSOR_HIGH_WATER (1 << 17)
 
 struct output {
 	struct bk_printer printer;
@@ -17,6 +22,8 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
+	mode_t mode;    /* of standard output */
+	int64_t queued; /* bytes formatted so far */
 	/* What tokens mean now. */
 	const struct bk_read_entry *entry;
 	int64_t ledger_id, lac;
@@ -36,8 +43,6 @@ on_failed(void *arg, int error)
 {
 	struct output *out = arg;
 
-	if (error == EPIPE)
-		bk_outlet_reader_left();
 	out->error = error;
 	out->failed(out->arg);
 }
@@ -91,17 +96,20 @@ output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg)
 {
 	struct output *out = calloc(1, sizeof(*out));
+	struct stat st;
 
 	if (out == NULL)
 		return (NULL);
+	if (fstat(STDOUT_FILENO, &st) == 0)
+		out->mode = st.st_mode;
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
-	out->outlet =
-	    bk_outlet_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
+	out->outlet = bk_outlet_new(loop, STDOUT_FILENO,
+	    o->cursor != NULL ? CURSOR_HIGH_WATER : HIGH_WATER, &events, out);
 	if (out->outlet == NULL) {
 		free(out);
 		return (NULL);
@@ -114,24 +122,76 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
     const char *name, int64_t lac)
 {
 	struct bk_buf *b = bk_outlet_buf(out->outlet);
+	size_t before = bk_buf_len(b);
 
 	out->entry = e;
 	out->ledger_id = ledger_id;
 	out->name = name;
 	out->lac = lac;
 	if (bk_printer_put(&out->printer, out, e->payload, b) == -1) {
+		b->end = b->start + before;
 		out->error = ENOMEM;
 		out->failed(out->arg);
 		return (false);
 	}
+	out->queued += (int64_t)(bk_buf_len(b) - before);
 	bk_outlet_touch(out->outlet);
 	return (!bk_outlet_full(out->outlet));
 }
 
-bool
-output_empty(const struct output *out)
+int64_t
+output_queued(const struct output *out)
 {
-	return (bk_outlet_empty(out->outlet));
+	return (out->queued);
+}
+
+int64_t
+output_written(const struct output *out)
+{
+	return (out->queued - (int64_t)bk_buf_len(bk_outlet_buf(out->outlet)));
+}
+
+int64_t
+output_consumed(const struct output *out)
+{
+	struct pollfd p = {.fd = STDOUT_FILENO};
+	int unread = 0;
+
+	if (S_ISFIFO(out->mode)) {
+		(void)ioctl(STDOUT_FILENO, FIONREAD, &unread);
+	} else if (S_ISSOCK(out->mode)) {
+		(void)ioctl(STDOUT_FILENO, TIOCOUTQ, &unread);
+		/* A peer that closes with unread data empties the queue. It leaves
+		 * an error on the socket, unless a write has collected that. */
+		(void)poll(&p, 1, 0);
+		if ((p.revents & POLLERR) != 0 ||
+		    (out->error != 0 && !bk_outlet_empty(out->outlet)))
+			return (0);
+	}
+	return (
+	    output_written(out) > unread ? output_written(out) - unread : 0);
+}
+
+void
+output_end_at(struct output *out, int64_t offset, int64_t deadline)
+{
+	struct pollfd hangup = {.fd = STDOUT_FILENO};
+
+	bk_outlet_buf(out->outlet)->end -= (size_t)(out->queued - offset);
+	out->queued = offset;
+	while (out->error == 0 && output_consumed(out) < offset &&
+	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
+		bk_outlet_flush(out->outlet);
+}
+
+int
+output_sync(struct output *out)
+{
+	if (!S_ISREG(out->mode) || fdatasync(STDOUT_FILENO) == 0 ||
+	    errno == EINVAL)
+		return (0);
+	out->error = errno;
+	return (-1);
 }
 
 int
@@ -145,10 +205,10 @@ output_close(struct output *out)
 {
 	int error = bk_outlet_finish(out->outlet);
 
-	if (error == EPIPE)
-		bk_outlet_reader_left();
 	if (out->error != 0)
 		error = out->error;
+	if (error == EPIPE) /* failed() has accepted the consumer's exit */
+		error = 0;
 	bk_outlet_free(out->outlet);
 	bk_printer_fini(&out->printer);
 	free(out);

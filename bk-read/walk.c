@@ -8,6 +8,7 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
+#include "client/lost.h"
 #include "client/recover.h"
 #include "tool/opt.h"
 #include "tool/seal_file.h"
@@ -17,11 +18,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 #define LOOK_EVERY (100 * BK_MS) /* for a source that is not there yet */
 #define OUTLAST (60 * BK_SECOND) /* how long a follower does without bookies */
-#define GONE 1                   /* exit status: entries are gone */
 
 /* Turning the loop. */
 
@@ -34,6 +35,13 @@ reading_done(void *arg, enum bk_status status)
 		return;
 	r->status = status;
 	r->waiting = false;
+	bk_loop_stop(r->s->loop);
+}
+
+void
+reading_stop(struct reading *r)
+{
+	r->stop = true;
 	bk_loop_stop(r->s->loop);
 }
 
@@ -146,7 +154,71 @@ reading_close(struct reading *r)
 	r->reader = NULL;
 }
 
+static bool
+discard_entry(void *arg, const struct bk_read_entry *e)
+{
+	(void)arg;
+	(void)e;
+	return (true);
+}
+
+enum bk_status
+reading_probe(struct reading *r, int64_t entry)
+{
+	struct bk_read_options options = {.unconfirmed = true,
+	    .bookie = r->o->bookie};
+	enum bk_status status;
+
+	do {
+		r->waiting = true;
+		bk_reader_read(r->reader, entry, entry, &options, discard_entry,
+		    reading_done, r);
+		status = reading_wait(r);
+	} while (nobody_there(status) && (revive(r) || outlast(r)));
+	if (bk_reader_closed(r->reader) && entry > bk_reader_lac(r->reader))
+		return (BK_ENOENTRY);
+	return (status);
+}
+
+/* The unconfirmed end is found by exponential search, which terminates however
+ * fast the writer is. */
+enum bk_status
+reading_last(struct reading *r, int64_t *last)
+{
+	enum bk_status status;
+	bool overshot = false;
+
+	*last = bk_reader_lac(r->reader);
+	for (int64_t step = 1; r->o->unconfirmed && step > 0;
+	     step = overshot ? step / 2 : step * 2) {
+		if ((status = reading_probe(r, *last + step)) == BK_OK)
+			*last += step;
+		else if (status == BK_ENOENTRY)
+			overshot = true;
+		else
+			return (status);
+	}
+	return (BK_OK);
+}
+
+bool
+reading_end_lost(const struct reading *r)
+{
+	return (bk_ledger_meta_custom(bk_reader_meta(r->reader),
+		    BK_LOST_END_KEY) != NULL);
+}
+
 /* Entries. */
+
+/* Moves past an entry that was printed or reported as lost. */
+static void
+advance(struct reading *r, int64_t entry)
+{
+	r->next = entry + 1;
+	r->caught_up = false;
+	checkpoint_advance(r->checkpoint,
+	    (struct cursor){CURSOR_AFTER, r->ledger_id, entry});
+}
 
 static bool
 got_entry(void *arg, const struct bk_read_entry *e)
@@ -158,14 +230,12 @@ got_entry(void *arg, const struct bk_read_entry *e)
 		return (false);
 	room = output_put(r->out, e, r->ledger_id, r->name,
 	    bk_reader_lac(r->reader));
-	r->at = (struct cursor){r->ledger_id, e->entry_id};
-	r->next = e->entry_id + 1;
+	advance(r, e->entry_id);
 	r->nread++;
 	r->nbytes += (int64_t)e->payload.len;
 	r->away_since = 0;
 	if (r->left > 0 && --r->left == 0) {
-		r->stop = true;
-		bk_loop_stop(r->s->loop);
+		reading_stop(r);
 		return (false);
 	}
 	return (room);
@@ -185,11 +255,12 @@ check_seal(const struct reading *r)
 	return (sealed && !r->o->verify ? BK_ESEALED : BK_OK);
 }
 
-/* Entries r->next to last of the open ledger. */
+/* Prints or verifies the entries r->next to last. The caller has chosen last,
+ * which may be above the LAC that this reader knows. */
 static enum bk_status
-read_to(struct reading *r, int64_t last)
+read_run(struct reading *r, int64_t last)
 {
-	struct bk_read_options options = {.unconfirmed = r->o->unconfirmed,
+	struct bk_read_options options = {.unconfirmed = true,
 	    .bookie = r->o->bookie,
 	    .seal = r->o->seal};
 	enum bk_status status = check_seal(r);
@@ -202,39 +273,10 @@ read_to(struct reading *r, int64_t last)
 		r->next = last + 1;
 		return (BK_OK);
 	}
-	do {
-		r->waiting = true;
-		bk_reader_read(r->reader, r->next, last, &options, got_entry,
-		    reading_done, r);
-		status = wait_or_stop(r);
-	} while (nobody_there(status) && (revive(r) || outlast(r)));
-	return (status);
-}
-
-/* All that is confirmed now, as far as limit. */
-static enum bk_status
-read_confirmed(struct reading *r, int64_t limit)
-{
-	int64_t lac = bk_reader_lac(r->reader);
-
-	if (r->o->unconfirmed && !bk_reader_closed(r->reader) &&
-	    limit == INT64_MAX)
-		return (read_to(r, INT64_MAX));
-	if (lac > limit)
-		lac = limit;
-	return (r->next > lac ? BK_OK : read_to(r, lac));
-}
-
-static int
-save(struct reading *r)
-{
-	if (r->o->cursor == NULL)
-		return (EX_OK);
-	while (!output_empty(r->out) && output_error(r->out) == 0)
-		pass_time(r, 10 * BK_MS);
-	return (output_error(r->out) != 0 ?
-		EX_OK :
-		cursor_write(r->o->cursor, r->source, &r->at));
+	r->waiting = true;
+	bk_reader_read(r->reader, r->next, last, &options, got_entry,
+	    reading_done, r);
+	return (wait_or_stop(r));
 }
 
 /* Nothing that is wanted can still come. It may have been closed, with more in
@@ -247,22 +289,85 @@ is_out(const struct reading *r, int64_t limit)
 		r->next > bk_reader_lac(r->reader)));
 }
 
+/* Reads up to last, reporting and skipping the runs of lost entries. */
+static enum bk_status
+read_around(struct reading *r, int64_t last, const struct bk_runs *lost)
+{
+	enum bk_status status = BK_OK;
+	size_t i = 0;
+
+	while (status == BK_OK && !r->stop && !is_out(r, last)) {
+		if (i == lost->n) {
+			status = read_run(r, last);
+		} else if (r->next < lost->run[i].first) {
+			status = read_run(r, MIN(last, lost->run[i].first - 1));
+		} else if (r->next > lost->run[i].last) {
+			i++;
+		} else {
+			int64_t end = MIN(last, lost->run[i].last);
+
+			bk_log(BK_LOG_WARNING,
+			    "%s: ledger %lld entries %lld-%lld were given up "
+			    "as lost; skipping them",
+			    r->source, (long long)r->ledger_id,
+			    (long long)r->next, (long long)end);
+			r->gap = true;
+			advance(r, end);
+		}
+	}
+	return (status);
+}
+
+/* Reads the entries r->next to last. A failed read refreshes the ledger
+ * metadata, which may then list the entry as lost. */
+static enum bk_status
+read_to(struct reading *r, int64_t last)
+{
+	struct bk_runs lost = {NULL, 0, 0};
+	enum bk_status status = BK_OK;
+
+	do {
+		if (bk_lost_read(bk_reader_meta(r->reader), &lost) != 0) {
+			status = BK_ENOMEM;
+			break;
+		}
+		if (status != BK_OK && !bk_runs_have(&lost, r->next) &&
+		    !(nobody_there(status) && (revive(r) || outlast(r))))
+			break;
+	} while ((status = read_around(r, last, &lost)) != BK_OK);
+	bk_runs_fini(&lost);
+	/* Unconfirmed entries end at the first one that no bookie has. */
+	if (status == BK_ENOENTRY && r->o->unconfirmed &&
+	    r->next > bk_reader_lac(r->reader))
+		return (BK_OK);
+	return (status);
+}
+
+/* Reads the entries that are available now, up to limit. */
+static enum bk_status
+read_available(struct reading *r, int64_t limit)
+{
+	int64_t last;
+	enum bk_status found = reading_last(r, &last);
+	enum bk_status status = read_to(r, MIN(last, limit));
+
+	return (status != BK_OK || last >= limit ? status : found);
+}
+
 /* The open ledger to its end, which with follow may be far off. */
 static enum bk_status
 read_ledger(struct reading *r, int64_t limit)
 {
-	enum bk_status status = read_confirmed(r, limit);
+	enum bk_status status = read_available(r, limit);
 
 	while (
 	    status == BK_OK && r->o->follow && !r->stop && !is_out(r, limit)) {
-		if (save(r) != EX_OK)
-			return (BK_ECANCELED);
-		r->waiting = true;
+		r->waiting = r->caught_up = true;
 		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
 		    r);
 		status = wait_or_stop(r);
 		if (status == BK_OK || status == BK_ETIMEOUT)
-			status = read_confirmed(r, limit);
+			status = read_available(r, limit);
 	}
 	return (status);
 }
@@ -306,32 +411,42 @@ reading_place(struct reading *r, uint64_t position, struct place *place)
 	return (status);
 }
 
-/* The walk. */
-
-/* The next ledger of the chain, waiting for it if asked to. ENOENTRY: there is
- * none, and none to wait for. */
 static enum bk_status
-next_place(struct reading *r, uint64_t position, struct place *place)
+open_source(struct reading *r)
 {
 	enum bk_status status;
 
-	if (r->chain == NULL)
-		return (BK_ENOENTRY);
-	for (;;) {
-		status = reading_place(r, position, place);
-		if (status != BK_ENOENTRY || !r->o->follow || r->stop)
-			return (status);
-		if (!r->o->for_ever &&
-		    bk_name_reader_chain(r->chain)->state != BK_CHAIN_WRITING)
-			return (BK_ENOENTRY);
-		if (save(r) != EX_OK)
-			return (BK_ECANCELED);
+	if (r->name != NULL) {
 		r->waiting = true;
-		bk_name_reader_wait(r->chain, reading_done, r);
-		if ((status = wait_or_stop(r)) != BK_OK)
-			return (status);
+		bk_name_reader_open(&r->s->client, r->name, got_chain, r);
+		return (reading_wait(r));
 	}
+	status = reading_open(r, r->ledger_id);
+	reading_close(r);
+	return (status);
 }
+
+static bool
+is_missing(enum bk_status status)
+{
+	return (status == BK_ENOLEDGER || status == BK_ENONAME);
+}
+
+/* Opens the source, waiting up to timeout for it to be created. */
+static enum bk_status
+await_source(struct reading *r, int64_t timeout)
+{
+	int64_t deadline =
+	    timeout == BK_FOREVER ? BK_FOREVER : bk_clock_now() + timeout;
+	enum bk_status status;
+
+	while (is_missing(status = open_source(r)) && !r->stop &&
+	    bk_clock_now() < deadline)
+		pass_time(r, LOOK_EVERY);
+	return (status);
+}
+
+/* The walk. */
 
 /* A ledger that left its chain while it was being read. */
 static void
@@ -350,56 +465,121 @@ tell_gap(struct reading *r, int64_t lac)
 		    r->source);
 }
 
-/* One ledger: OK when it is out, or has left the chain. */
+/* Switches to the next log that is created under the same name. */
 static enum bk_status
-read_place(struct reading *r, const struct place *place, int64_t *counted)
+reopen_name(struct reading *r)
 {
-	int64_t limit = INT64_MAX, lac = -1;
+	bk_log(BK_LOG_WARNING,
+	    "%s: the log was deleted or replaced; following the next log of "
+	    "this name from its start",
+	    r->source);
+	bk_name_reader_free(r->chain);
+	r->chain = NULL;
+	return (await_source(r, BK_FOREVER));
+}
+
+/* Waits for the ledger at a position of the chain, and reports ledgers that were
+ * dropped unread. Returns BK_ENOENTRY when following has ended. */
+static enum bk_status
+next_place(struct reading *r, uint64_t position, struct place *place)
+{
+	const struct bk_chain *chain;
+	enum bk_status status;
+
+	if (r->chain == NULL || !r->o->follow)
+		return (BK_ENOENTRY);
+	do {
+		status = reading_place(r, position, place);
+		chain = bk_name_reader_chain(r->chain);
+		if ((status == BK_OK ? place->position : chain->first) >
+		    position)
+			tell_gap(r, -1);
+		if (status != BK_ENOENTRY || r->stop ||
+		    (!r->o->for_ever && chain->state != BK_CHAIN_WRITING))
+			return (status);
+		r->caught_up = true;
+		if (chain->state == BK_CHAIN_DELETED ||
+		    chain->count < position) {
+			position = 0;
+			status = reopen_name(r);
+		} else {
+			r->waiting = true;
+			bk_name_reader_wait(r->chain, reading_done, r);
+			status = wait_or_stop(r);
+		}
+	} while (status == BK_OK);
+	return (status);
+}
+
+static void
+report_lost_end(struct reading *r)
+{
+	if (!reading_end_lost(r) || r->next > LOST_END_ENTRY)
+		return;
+	bk_log(BK_LOG_WARNING,
+	    "%s: ledger %lld: any entries from %lld on were given up as lost; "
+	    "skipping them",
+	    r->source, (long long)r->ledger_id,
+	    (long long)bk_reader_lac(r->reader) + 1);
+	r->gap = true;
+	advance(r, LOST_END_ENTRY);
+}
+
+/* Reads the selected entries of one ledger and moves b to the next ledger. size
+ * is the ledger's size when reading began, or -1 to read to its end. */
+static enum bk_status
+read_place(struct reading *r, const struct place *place, int64_t size,
+    struct begin *b)
+{
+	int64_t first = b->from - b->counted, limit = r->o->to - b->counted;
+	int64_t lac = -1;
 	enum bk_status status = reading_open(r, place->ledger_id);
 
-	if (r->o->to != INT64_MAX)
-		limit = r->o->to - *counted;
+	r->next = MAX(b->entry, first);
 	if (status == BK_OK) {
 		r->following = r->o->follow;
-		status = limit < 0 ? BK_OK : read_ledger(r, limit);
+		status = size < 0 ? read_ledger(r, limit) :
+				    read_to(r, MIN(size - 1, limit));
 		lac = bk_reader_lac(r->reader);
 	}
+	if (status == BK_OK && !r->stop && first <= lac + 1 && limit > lac)
+		report_lost_end(r);
 	if (status == BK_ENOLEDGER && r->chain != NULL) {
 		tell_gap(r, lac);
 		status = BK_OK;
 	}
+	/* The range may end among unconfirmed entries, or before the cursor. */
+	b->counted += r->reader != NULL && !bk_reader_closed(r->reader) &&
+		r->next > limit ?
+	    limit + 1 :
+	    lac + 1;
+	b->entry = 0;
+	b->place++;
 	reading_close(r);
-	*counted += lac + 1;
 	return (status);
 }
 
 static enum bk_status
-walk_places(struct reading *r, const struct places *p, const struct begin *b)
+walk_places(struct reading *r, const struct places *p, struct begin *b)
 {
-	int64_t counted = b->counted;
-	uint64_t position;
+	uint64_t position = p->n > 0 ? p->items[b->place].position : 0;
 	struct place place;
 	enum bk_status status = BK_OK;
 
-	if (b->place < p->n)
-		place = p->items[b->place];
-	else if ((status = next_place(r,
-		      p->n == 0 ? 0 : p->items[p->n - 1].position + 1,
-		      &place)) != BK_OK)
-		return (status == BK_ENOENTRY ? BK_OK : status);
-	r->next = b->entry;
-	for (;;) {
-		status = read_place(r, &place, &counted);
-		if (status != BK_OK || r->stop || counted > r->o->to)
-			return (status);
-		position = place.position + 1;
-		status = next_place(r, position, &place);
-		if (status != BK_OK)
+	while (status == BK_OK && !r->stop && b->counted <= r->o->to) {
+		if (b->place < p->n) {
+			place = p->items[b->place];
+			if (place.position != position)
+				tell_gap(r, -1);
+		} else if ((status = next_place(r, position, &place)) !=
+		    BK_OK) {
 			return (status == BK_ENOENTRY ? BK_OK : status);
-		r->next = 0;
-		if (place.position != position)
-			tell_gap(r, -1);
+		}
+		position = place.position + 1;
+		status = read_place(r, &place,
+		    b->place + 1 == p->n ? p->last_size : -1, b);
 	}
+	return (status);
 }
 
 static void
@@ -425,36 +605,6 @@ recover_last(struct reading *r, const struct places *p)
 			return (BK_ENOMEM);
 		status = reading_wait(r);
 	} while (nobody_there(status) && revive(r));
-	return (status);
-}
-
-static enum bk_status
-open_source(struct reading *r)
-{
-	enum bk_status status;
-
-	if (r->name != NULL) {
-		r->waiting = true;
-		bk_name_reader_open(&r->s->client, r->name, got_chain, r);
-		return (reading_wait(r));
-	}
-	status = reading_open(r, r->ledger_id);
-	reading_close(r);
-	return (status);
-}
-
-static enum bk_status
-open_patiently(struct reading *r)
-{
-	int64_t deadline = r->o->wait_for == BK_FOREVER ?
-	    BK_FOREVER :
-	    bk_clock_now() + r->o->wait_for;
-	enum bk_status status;
-
-	while (((status = open_source(r)) == BK_ENOLEDGER ||
-		   status == BK_ENONAME) &&
-	    r->o->wait && !r->stop && bk_clock_now() < deadline)
-		pass_time(r, LOOK_EVERY);
 	return (status);
 }
 
@@ -489,18 +639,29 @@ take_source(struct reading *r, const char *source)
 }
 
 static enum bk_status
-walk(struct reading *r)
+walk(struct reading *r, const struct cursor *at)
 {
 	struct places p = {.n = 0};
 	struct begin b;
-	enum bk_status status;
+	int64_t last = r->o->last;
+	enum bk_status status = open_source(r);
 
-	if ((status = open_patiently(r)) == BK_OK)
+	if (is_missing(status) && r->o->wait) {
+		bk_log(BK_LOG_INFO, "%s: waiting for it to be created",
+		    r->source);
+		status = await_source(r, r->o->wait_for);
+		/* All entries are newer than the follower, so -n skips none. */
+		if (r->o->follow && last >= 0)
+			last = INT64_MAX;
+	}
+	if (status == BK_OK)
 		status = places_list(r, &p);
 	if (status == BK_OK)
 		status = recover_last(r, &p);
 	if (status == BK_OK)
-		status = places_begin(r, &p, &b);
+		status = places_begin(r, &p, at, last, &b);
+	if (status == BK_OK && r->o->follow)
+		bk_log(BK_LOG_INFO, "%s: following", r->source);
 	/* It takes a look at every ledger: only for who waits and watches. */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_seen(r->progress))
@@ -511,23 +672,41 @@ walk(struct reading *r)
 	return (status);
 }
 
+/* Waits until the output is consumed, then saves the cursor. */
+static int
+save_at_end(struct reading *r)
+{
+	int64_t pause = BK_MS;
+
+	if (r->checkpoint == NULL)
+		return (EX_OK);
+	r->caught_up = true;
+	r->complete = r->stop || r->source == r->o->sources[r->o->nsources - 1];
+	while (output_error(r->out) == 0 &&
+	    output_consumed(r->out) < output_queued(r->out)) {
+		pass_time(r, pause);
+		pause = MIN(pause * 2, LOOK_EVERY);
+	}
+	return (checkpoint_save(r->checkpoint));
+}
+
 int
 walk_source(struct reading *r, const char *source)
 {
+	struct cursor at = {.kind = CURSOR_NONE};
 	enum bk_status status;
-	int code;
+	int code, saved;
 
 	take_source(r, source);
-	r->at = (struct cursor){-1, -1};
+	r->next = 0;
 	if (r->o->cursor != NULL &&
-	    (code = cursor_read(r->o->cursor, source, &r->at)) != EX_OK)
+	    (code = cursor_read(r->o->cursor, source, &at)) != EX_OK)
 		return (code);
-	status = walk(r);
+	status = walk(r, &at);
 	reading_close(r);
 	code = status == BK_OK || r->stop ? EX_OK : report(r, status);
 	bk_name_reader_free(r->chain);
 	r->chain = NULL;
-	if (code == EX_OK)
-		code = save(r);
-	return (code == EX_OK && r->gap ? GONE : code);
+	saved = save_at_end(r);
+	return (code != EX_OK ? code : saved);
 }

@@ -1,0 +1,166 @@
+/*
+ * checkpoint.c - decides which position the cursor file holds, and when.
+ *
+ * Each position is queued with the output offset at which its entry ends. It is
+ * saved only after the consumer has taken the output up to that offset, so the
+ * next run may repeat entries but cannot skip any.
+ */
+#include "bk-read/read.h"
+
+#include "tool/outlet.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define SAVE_INTERVAL (250 * BK_MS)
+#define SIGNAL_GRACE (2 * BK_SECOND)
+#define PRUNE_EVERY 4096 /* queued positions */
+
+static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
+#define NSIGNALS (sizeof(stop_signals) / sizeof(*stop_signals))
+
+struct mark {
+	int64_t offset;
+	struct cursor cursor;
+};
+
+struct checkpoint {
+	struct reading *r;
+	struct bk_buf marks;    /* queue of struct mark, oldest first */
+	struct cursor consumed; /* the last position that left the queue */
+	bool dirty;             /* consumed is not in the file yet */
+	int status;             /* exit status of the first failure */
+	struct bk_timer *timer;
+	struct bk_signal *signals[NSIGNALS];
+};
+
+static size_t
+count_marks(const struct checkpoint *c)
+{
+	return (bk_buf_len(&c->marks) / sizeof(struct mark));
+}
+
+static struct mark
+mark_at(const struct checkpoint *c, size_t i)
+{
+	struct mark m;
+
+	memcpy(&m, bk_buf_head(&c->marks) + i * sizeof(m), sizeof(m));
+	return (m);
+}
+
+/* Dequeues the positions whose output has been consumed. */
+static void
+prune(struct checkpoint *c)
+{
+	int64_t offset = output_consumed(c->r->out);
+
+	while (count_marks(c) > 0 && mark_at(c, 0).offset <= offset) {
+		c->consumed = mark_at(c, 0).cursor;
+		c->dirty = true;
+		bk_buf_consume(&c->marks, sizeof(struct mark));
+	}
+}
+
+int
+checkpoint_save(struct checkpoint *c)
+{
+	struct reading *r = c->r;
+
+	prune(c);
+	if (c->dirty && c->status == EX_OK)
+		c->status = output_sync(r->out) == 0 ?
+		    cursor_write(r->o->cursor, r->source, &c->consumed) :
+		    EX_IOERR;
+	c->dirty = false;
+	if (c->status != EX_OK)
+		reading_stop(r);
+	return (c->status);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct checkpoint *c = arg;
+
+	if (checkpoint_save(c) == EX_OK && count_marks(c) > 0)
+		bk_timer_set(c->timer, SAVE_INTERVAL);
+}
+
+/* Completes a partly written entry, saves the position and ends the process. */
+static void
+on_signal(void *arg, int signo)
+{
+	struct checkpoint *c = arg;
+	int64_t end = output_written(c->r->out);
+
+	for (size_t i = 0; i < count_marks(c); i++) {
+		if (mark_at(c, i).offset >= end) {
+			end = mark_at(c, i).offset;
+			break;
+		}
+	}
+	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
+	(void)checkpoint_save(c);
+	bk_end_by_signal(signo);
+}
+
+void
+checkpoint_advance(struct checkpoint *c, struct cursor cursor)
+{
+	struct mark m;
+
+	if (c == NULL || output_error(c->r->out) != 0)
+		return;
+	m = (struct mark){output_queued(c->r->out), cursor};
+	if (count_marks(c) == 0 && !c->dirty)
+		bk_timer_set(c->timer, SAVE_INTERVAL);
+	if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
+		c->status = bk_session_fail(BK_ENOMEM, "%s", c->r->source);
+		reading_stop(c->r);
+	} else if (count_marks(c) % PRUNE_EVERY == 0) {
+		prune(c);
+	}
+}
+
+struct checkpoint *
+checkpoint_new(struct reading *r)
+{
+	struct checkpoint *c = calloc(1, sizeof(*c));
+	struct sigaction inherited;
+	bool ok;
+
+	if (c == NULL)
+		return (NULL);
+	c->r = r;
+	bk_buf_init(&c->marks);
+	c->timer = bk_timer_new(r->s->loop, on_timer, c);
+	ok = c->timer != NULL;
+	for (size_t i = 0; ok && i < NSIGNALS; i++) {
+		if (sigaction(stop_signals[i], NULL, &inherited) == 0 &&
+		    inherited.sa_handler == SIG_IGN)
+			continue;
+		c->signals[i] =
+		    bk_signal_new(r->s->loop, stop_signals[i], on_signal, c);
+		ok = c->signals[i] != NULL;
+	}
+	if (ok)
+		return (c);
+	checkpoint_free(c);
+	return (NULL);
+}
+
+void
+checkpoint_free(struct checkpoint *c)
+{
+	if (c == NULL)
+		return;
+	for (size_t i = 0; i < NSIGNALS; i++)
+		bk_signal_free(c->signals[i]);
+	if (c->timer != NULL)
+		bk_timer_free(c->timer);
+	bk_buf_fini(&c->marks);
+	free(c);
+}
