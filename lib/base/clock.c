@@ -1,7 +1,9 @@
 /* clock.c - see clock.h. */
 #include "base/clock.h"
 
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 
 int64_t
 bk_wall_ms(void)
@@ -9,5 +11,17 @@ bk_wall_ms(void)
 	struct timespec now = {0, 0};
 
 	(void)clock_gettime(CLOCK_REALTIME, &now);
+	return ((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
+}
+
+int64_t
+bk_host_ms(void)
+{
+	struct timespec now = {0, 0};
+
+	/* This system call fills in two longs, which not every timespec is. */
+	if (sizeof(now.tv_sec) != sizeof(long) ||
+	    syscall(SYS_clock_gettime, CLOCK_REALTIME, &now) != 0)
+		return (bk_wall_ms());
 	return ((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
 }

@@ -3,14 +3,18 @@
  *
  * By count that is arithmetic. By age the oldest are looked at: a ledger goes
  * when the next one was begun before the limit, since then all that it has is
- * older. By size the newest are added up until they are enough. Nothing here
- * changes anything.
+ * older. By size the newest are added up until they are enough.
+ *
+ * Ages are measured by the metadata store's clock, which all writers share. The
+ * local clock can only delay expiry.
  */
 #include "client/name.h"
 
 #include "base/clock.h"
+#include "meta/tree_call.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct keeping {
 	struct bk_client *client;
@@ -24,6 +28,10 @@ struct keeping {
 	uint64_t keep;     /* the oldest position to stay, so far */
 	uint64_t position; /* looked at */
 	int64_t bytes;     /* BY_SIZE: of it and all newer ones */
+
+	int64_t now_ms;     /* by the metadata store's clock */
+	int64_t expired_ms; /* when the ledger at keep was begun */
+	int64_t lag_ms;     /* the previous ledger's lag; see begun_ms() */
 };
 
 static void look(struct keeping *k);
@@ -50,17 +58,41 @@ begin_size(struct keeping *k)
 	look(k);
 }
 
-static void
-judge_age(struct keeping *k, const struct bk_ledger_meta *m)
+/*
+ * Returns when a ledger was begun, which is when the previous ledger ended.
+ *
+ * The writer's timestamp lags behind the creation of the node if that writer's
+ * clock was slow, or if the node was loaded from a dump. A lag counts only as far
+ * as the previous ledger has it too. Loaded ledgers therefore keep their age, and
+ * a slow writer cannot age the ledger of another writer.
+ */
+static int64_t
+begun_ms(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
 {
-	int64_t limit = bk_wall_ms() - k->limits.age_ms;
+	int64_t previous = k->lag_ms;
 
-	if (m != NULL && m->has_ctime && m->ctime_ms >= limit) {
-		begin_size(k);
-		return;
-	}
-	if (m != NULL)
+	k->lag_ms = 0;
+	if (m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < created_ms)
+		k->lag_ms = created_ms - m->ctime_ms;
+	return (created_ms - MIN(previous, k->lag_ms));
+}
+
+/* A time in the future or before an earlier ledger's comes from a wrong clock.
+ * It is ignored, and a later ledger decides. */
+static void
+judge_age(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
+{
+	int64_t limit = MIN(k->now_ms, bk_wall_ms()) - k->limits.age_ms;
+	int64_t begun = m != NULL ? begun_ms(k, m, created_ms) : -1;
+
+	if (begun >= k->expired_ms && begun <= k->now_ms) {
+		if (begun >= limit) {
+			begin_size(k);
+			return;
+		}
 		k->keep = k->position;
+		k->expired_ms = begun;
+	}
 	k->position++;
 	look(k);
 }
@@ -80,30 +112,41 @@ judge_size(struct keeping *k, const struct bk_ledger_meta *m)
 
 /* A ledger that was deleted by hand has no age and no size. */
 static void
-record_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
-    int32_t version)
+record_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct keeping *k = arg;
+	struct bk_ledger_meta m;
 
-	(void)version;
-	if (status != BK_OK && status != BK_ENOLEDGER)
+	bk_ledger_meta_init(&m);
+	if (status == BK_OK)
+		status = bk_ledger_meta_decode(reply->data, &m, NULL);
+	/* Damaged metadata has no age either, and must not block expiry. */
+	if (k->by == BY_AGE && status == BK_EBADMETA)
+		status = BK_ENONODE;
+	if (status != BK_OK && status != BK_ENONODE)
 		finish(k, status);
 	else if (k->by == BY_AGE)
-		judge_age(k, status == BK_OK ? m : NULL);
+		judge_age(k, status == BK_OK ? &m : NULL,
+		    reply->stat.created_ms);
 	else
-		judge_size(k, status == BK_OK ? m : NULL);
+		judge_size(k, status == BK_OK ? &m : NULL);
+	bk_ledger_meta_fini(&m);
 }
 
 static void
 placed(void *arg, enum bk_status status, const struct bk_name_place *place)
 {
 	struct keeping *k = arg;
+	const struct bk_tree *tree = k->client->tree;
+	char path[BK_PATH_MAX + 1];
 
-	if (status == BK_OK && place->position == k->position)
-		bk_ledger_read(k->client->tree, place->ledger_id, BK_NO_WATCH,
-		    record_read, k);
-	else /* somebody else truncates it */
+	if (status != BK_OK || place->position != k->position) {
+		/* Another process is truncating the log. */
 		finish(k, status == BK_ENOENTRY ? BK_OK : status);
+		return;
+	}
+	(void)bk_ledger_path(tree, place->ledger_id, path); /* "" is refused */
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, record_read, k);
 }
 
 static void
@@ -120,6 +163,31 @@ look(struct keeping *k)
 }
 
 static void
+clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct keeping *k = arg;
+
+	if (status != BK_OK) {
+		finish(k, status);
+		return;
+	}
+	k->now_ms = reply->stat.modified_ms;
+	k->lag_ms = INT64_MAX;
+	look(k);
+}
+
+/* Reads the metadata store's clock by touching a node that holds no data. */
+static void
+begin_age(struct keeping *k)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(k->client->tree, path, "-bk/names");
+	bk_meta_set(k->client->tree->meta, path, bk_text_bytes(""),
+	    BK_ANY_VERSION, clock_read, k);
+}
+
+static void
 begin(struct keeping *k, const struct bk_chain *chain)
 {
 	uint64_t n = chain->count - chain->first;
@@ -130,11 +198,11 @@ begin(struct keeping *k, const struct bk_chain *chain)
 	k->keep = chain->first;
 	if (k->limits.count > 0 && n > (uint64_t)k->limits.count)
 		k->keep = chain->count - (uint64_t)k->limits.count;
-	k->position = k->keep + 1;
+	k->position = k->keep;
 	if (n < 2)
 		finish(k, BK_OK);
 	else if (k->limits.age_ms > 0)
-		look(k);
+		begin_age(k);
 	else
 		begin_size(k);
 }

@@ -198,6 +198,7 @@ bk_lmdb_node_stat(const struct bk_lmdb_node *node, struct bk_node_stat *stat)
 	/* Each creation and each deletion below counts. */
 	stat->cversion = (int32_t)(2 * node->ncreated - node->nchildren);
 	stat->created_ms = node->created_ms;
+	stat->modified_ms = node->modified_ms;
 	stat->owner = node->owner;
 	stat->nchildren = node->nchildren;
 }

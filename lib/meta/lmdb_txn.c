@@ -119,7 +119,7 @@ bk_lmdb_begin(struct bk_lmdb_txn *tx, struct bk_lmdb *store, bool write)
 	status = load_state(tx);
 	if (status != BK_OK)
 		bk_lmdb_abort(tx);
-	tx->now_ms = write ? bk_wall_ms() : 0;
+	tx->now_ms = write ? bk_host_ms() : 0;
 	return (status);
 }
 
@@ -236,7 +236,7 @@ bk_lmdb_format(struct bk_lmdb *store)
 	if (status != BK_OK)
 		return (status);
 	memset(&root, 0, sizeof(root));
-	tx.now_ms = bk_wall_ms();
+	tx.now_ms = bk_host_ms();
 	tx.changed = true;
 	tx.state =
 	    (struct bk_lmdb_state){1, 1, 1, bk_lmdb_node_hash("/", 0, nothing)};

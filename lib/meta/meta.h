@@ -51,10 +51,11 @@ enum bk_node_acl {
 };
 
 struct bk_node_stat {
-	int32_t version;    /* of the data */
-	int32_t cversion;   /* of the list of children */
-	int64_t created_ms; /* wall clock, for people only */
-	uint64_t owner;     /* session of an ephemeral node, else 0 */
+	int32_t version;     /* of the data */
+	int32_t cversion;    /* of the list of children */
+	int64_t created_ms;  /* wall time by the store's clock */
+	int64_t modified_ms; /* of the data, by the same clock; 0: unknown */
+	uint64_t owner;      /* session of an ephemeral node, else 0 */
 	uint32_t nchildren;
 };
 

@@ -81,6 +81,7 @@ set_stat(struct bk_call *call, const struct Stat *stat)
 	    .version = stat->version,
 	    .cversion = stat->cversion,
 	    .created_ms = stat->ctime,
+	    .modified_ms = stat->mtime,
 	    .owner = (uint64_t)stat->ephemeralOwner,
 	    .nchildren = (uint32_t)stat->numChildren,
 	};
