@@ -8,6 +8,7 @@
  */
 #include "hub-relay/claim.h"
 
+#include "base/clock.h"
 #include "env/env.h"
 
 #include <bsd/sys/queue.h>
@@ -36,9 +37,11 @@ struct claim {
 	bk_done_cb *released; /* asked for */
 	void *released_arg;
 	int64_t release_until;
-	bool releasing; /* next is without an owner */
-	bool busy;      /* an answer is outstanding, or a callback runs */
-	bool unsure;    /* an answer to this write was lost */
+	int64_t began_ms;   /* local time before the first write */
+	int64_t written_ms; /* the store's time of the last write; 0: unknown */
+	bool releasing;     /* next is without an owner */
+	bool busy;          /* an answer is outstanding, or a callback runs */
+	bool unsure;        /* an answer to this write was lost */
 	bool fenced;
 	bool closed; /* the store is */
 	bool freed;  /* free when no longer busy */
@@ -131,12 +134,13 @@ step_over(struct claim *c, enum bk_status status)
 }
 
 static void
-written(struct claim *c, int32_t version)
+written(struct claim *c, const struct bk_node_stat *stat)
 {
 	bk_shard_fini(&c->at);
 	c->at = c->next;
 	memset(&c->next, 0, sizeof(c->next));
-	c->version = version;
+	c->version = stat->version;
+	c->written_ms = stat->modified_ms;
 	step_over(c, BK_OK);
 }
 
@@ -169,7 +173,7 @@ on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	} else if (reply->stat.version == c->version) {
 		write_next(c);
 	} else if (is_ours(c, reply->data)) {
-		written(c, reply->stat.version);
+		written(c, &reply->stat);
 	} else {
 		step_over(c, BK_EFENCED);
 	}
@@ -241,8 +245,10 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		look(c);
 	else if (status != BK_OK)
 		step_over(c, refused ? BK_EFENCED : status);
+	else if (c->version == -1)
+		look(c); /* the response to a create has no timestamp */
 	else
-		written(c, c->version == -1 ? 0 : reply->stat.version);
+		written(c, &reply->stat);
 }
 
 /* What cannot be sent is told from the loop like anything else. */
@@ -358,6 +364,7 @@ claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
 	c->tree = t;
 	c->shard = shard;
 	c->version = version;
+	c->began_ms = bk_wall_ms();
 	c->taken = cb;
 	c->taken_arg = arg;
 	STAILQ_INIT(&c->changes);
@@ -377,6 +384,18 @@ claim_free(struct claim *c)
 	c->freed = true;
 	if (!c->busy)
 		destroy(c);
+}
+
+int64_t
+claim_clock_offset(const struct claim *c)
+{
+	int64_t now_ms = bk_wall_ms();
+
+	if (c->written_ms > now_ms)
+		return (c->written_ms - now_ms);
+	if (c->written_ms != 0 && c->written_ms < c->began_ms)
+		return (c->written_ms - c->began_ms);
+	return (0);
 }
 
 uint32_t

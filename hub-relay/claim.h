@@ -31,6 +31,10 @@ uint32_t claim_shard(const struct claim *c);
 /* The node as it is now. Valid until the loop turns. */
 const struct bk_shard *claim_at(const struct claim *c);
 
+/* Returns how many milliseconds the metadata store's clock is provably ahead of
+ * the local clock (negative: behind). To be called when the claim is taken. */
+int64_t claim_clock_offset(const struct claim *c);
+
 /* The last entry that former owners have left, or none: the next change of the node
  * says so too, which comes before the first entry of our own. */
 void claim_begins(struct claim *c, struct bk_shard_place before);

@@ -125,9 +125,12 @@ keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
 	if (q == NULL && (q = add(k, topic)) == NULL)
 		return (-1);
 	q->bytes += bytes;
+	/* The clock went back: record how recent the earlier messages are. */
+	if (time_ms < q->newest_ms)
+		push(q, &(struct mark){id, q->bytes, q->newest_ms});
 	q->newest_ms = time_ms;
 	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
-	if (last == NULL ||
+	if (last == NULL || time_ms < last->time_ms ||
 	    (rule.age_ms != 0 &&
 		time_ms - last->time_ms >= rule.age_ms / STEPS) ||
 	    (rule.bytes != 0 &&
@@ -148,12 +151,20 @@ keeping_forget(struct keeping *k, uint32_t topic)
 	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
 }
 
-static bool
-is_over(const struct keep *rule, const struct keeper *q, const struct mark *m,
-    int64_t now_ms)
+/* Counts the leading marks that have expired by age. A recent mark protects all
+ * later ones, whatever their times. A mark in the future decides nothing. */
+static uint32_t
+count_expired(const struct keeper *q, int64_t age_ms, int64_t now_ms)
 {
-	return ((rule->age_ms != 0 && now_ms - m->time_ms > rule->age_ms) ||
-	    (rule->bytes != 0 && q->bytes - m->bytes >= (uint64_t)rule->bytes));
+	uint32_t i, n = 0;
+
+	for (i = 0; i < q->n; i++) {
+		if (now_ms - q->marks[i].time_ms > age_ms)
+			n = i + 1;
+		else if (q->marks[i].time_ms <= now_ms)
+			break;
+	}
+	return (n);
 }
 
 uint64_t
@@ -168,11 +179,13 @@ keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms)
 		first = last - (uint64_t)rule.count + 1;
 	if (q == NULL)
 		return (first);
-	if (rule.age_ms != 0 && now_ms - q->newest_ms > rule.age_ms)
+	i = rule.age_ms != 0 ? count_expired(q, rule.age_ms, now_ms) : 0;
+	if (rule.age_ms != 0 && i == q->n &&
+	    now_ms - q->newest_ms > rule.age_ms)
 		return (last + 1);
-	for (i = q->n; i > 0; i--)
-		if (is_over(&rule, q, &q->marks[i - 1], now_ms))
-			break;
+	while (rule.bytes != 0 && i < q->n &&
+	    q->bytes - q->marks[i].bytes >= (uint64_t)rule.bytes)
+		i++;
 	if (i == 0)
 		return (first);
 	if (q->marks[i - 1].id + 1 > first)

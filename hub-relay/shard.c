@@ -9,8 +9,9 @@
  */
 #include "hub-relay/shard_impl.h"
 
+#include "base/clock.h"
+
 #include <stdlib.h>
-#include <time.h>
 
 int64_t
 shard_clock_ms(const struct shard *s)
@@ -24,14 +25,15 @@ clock_ms(void *arg)
 	return (shard_clock_ms(arg));
 }
 
+/* Successive owners of a shard share the metadata store's clock. */
 static void
 set_clock(struct shard *s)
 {
-	struct timespec now;
+	int64_t offset = claim_clock_offset(s->claim);
 
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	s->epoch_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / BK_MS -
-	    bk_now(s->hub->session->env) / BK_MS;
+	s->ahead_ms = offset > 0 ? offset : 0;
+	s->epoch_ms =
+	    bk_wall_ms() + offset - bk_now(s->hub->session->env) / BK_MS;
 }
 
 void

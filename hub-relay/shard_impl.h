@@ -139,6 +139,7 @@ struct shard {
 	struct bk_timer *ending;
 	int64_t served_since; /* monotonic ns */
 	int64_t epoch_ms;     /* wall clock at 0 of the env's clock */
+	int64_t ahead_ms;     /* how far that is ahead of the local clock */
 
 	struct answers answers;
 	struct positions positions;

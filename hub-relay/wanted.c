@@ -34,7 +34,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	if (first < bound)
 		first = bound;
 	if (t->keeps) {
-		id = keeping_first(s->keeping, topic, shard_clock_ms(s));
+		/* A message must be old by the local clock too. */
+		id = keeping_first(s->keeping, topic,
+		    shard_clock_ms(s) - s->ahead_ms);
 		if (id < first)
 			first = id;
 	}

@@ -65,6 +65,46 @@ rules(void)
 	is_int(first, 996, "the strictest rule counts");
 }
 
+/* Returns the first message retained for 100 s, of messages 1 to 3 with these
+ * timestamps. */
+static uint64_t
+first_with_times(const int64_t seconds[3], int64_t now_s)
+{
+	struct names *names = names_new();
+	struct topics *topics = topics_new(names, key);
+	uint32_t t = topics_add(topics, rig_text("t"), 0);
+	struct keeping *k = keeping_new(topics);
+	uint64_t first;
+
+	(void)topics_set_keep(topics, t, &(struct keep){.age_ms = 100000});
+	for (uint64_t id = 1; id <= 3; id++) {
+		topics_at(topics, t)->last = id;
+		(void)keeping_note(k, t, id, seconds[id - 1] * 1000, 100);
+	}
+	first = keeping_first(k, t, now_s * 1000);
+	keeping_free(k);
+	topics_free(topics);
+	names_free(names);
+	return (first);
+}
+
+static void
+wrong_clocks(void)
+{
+	static const int64_t slow[] = {1000, 1005, 1},
+			     fast[] = {1000, 9000, 1005};
+
+	is_int(first_with_times(slow, 1010), 0,
+	    "a timestamp in the past does not expire earlier messages");
+	is_int(first_with_times(slow, 1103), 2,
+	    "each message keeps its own age");
+	is_int(first_with_times(slow, 1200), 4, "all messages expire in time");
+	is_int(first_with_times(fast, 1010), 0,
+	    "a timestamp in the future expires nothing");
+	is_int(first_with_times(fast, 1200), 4,
+	    "a timestamp in the future does not block expiry");
+}
+
 static void
 publish_big(struct client *c, const char *topic, int n)
 {
@@ -229,6 +269,7 @@ int
 main(void)
 {
 	rules();
+	wrong_clocks();
 	given_back();
 	given_back_full();
 	given_back_idle();
