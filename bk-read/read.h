@@ -107,12 +107,26 @@ struct reading {
 int walk_source(struct reading *r, const char *source);
 /* Wait for r->waiting to end; the status. */
 enum bk_status reading_wait(struct reading *r);
+/* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
+enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
 /* Ends the reading of all sources. */
 void reading_stop(struct reading *r);
 /* Open the reader of a ledger into r->reader, local bookies revived once. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
 void reading_close(struct reading *r);
+/* Whether to repeat a request that failed with this status. May start local
+ * bookies or pause first. */
+bool reading_retry(struct reading *r, enum bk_status status);
+/* The place at a position of the name's chain, or the first after it; ENOENTRY
+ * when there is none. */
+enum bk_status reading_place(struct reading *r, uint64_t position,
+    struct place *place);
+
+/* entries.c: reads r->reader from entry r->next to last. */
+enum bk_status read_to(struct reading *r, int64_t last);
+/* Reads up to limit or the end of the ledger; a follower waits for either. */
+enum bk_status read_ledger(struct reading *r, int64_t limit);
 /* Returns BK_OK if a bookie has this entry of r->reader, confirmed or not. */
 enum bk_status reading_probe(struct reading *r, int64_t entry);
 /* Finds the last entry of r->reader that may be printed now. After an error,
@@ -120,10 +134,8 @@ enum bk_status reading_probe(struct reading *r, int64_t entry);
 enum bk_status reading_last(struct reading *r, int64_t *last);
 /* Whether r->reader's ledger was closed without knowing its real end. */
 bool reading_end_lost(const struct reading *r);
-/* The place at a position of the name's chain, or the first after it; ENOENTRY
- * when there is none. */
-enum bk_status reading_place(struct reading *r, uint64_t position,
-    struct place *place);
+/* Reports a lost end, unless the cursor has already passed it. */
+void report_lost_end(struct reading *r);
 
 /* begin.c: the ledgers of a source as they are now, and where to begin. */
 struct places {

@@ -8,7 +8,6 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "client/lost.h"
 #include "client/recover.h"
 #include "tool/opt.h"
 #include "tool/seal_file.h"
@@ -59,8 +58,8 @@ reading_wait(struct reading *r)
 
 /* The same for what may be left under way when nothing more is wanted: freeing
  * its reader ends it. */
-static enum bk_status
-wait_or_stop(struct reading *r)
+enum bk_status
+reading_wait_or_stop(struct reading *r)
 {
 	bool never = false;
 
@@ -130,6 +129,12 @@ outlast(struct reading *r)
 	return (true);
 }
 
+bool
+reading_retry(struct reading *r, enum bk_status status)
+{
+	return (nobody_there(status) && (revive(r) || outlast(r)));
+}
+
 enum bk_status
 reading_open(struct reading *r, int64_t ledger_id)
 {
@@ -141,7 +146,7 @@ reading_open(struct reading *r, int64_t ledger_id)
 		bk_reader_open(&r->s->client, ledger_id,
 		    r->o->has_password ? &r->o->password : NULL, opened, r);
 		status = reading_wait(r);
-	} while (nobody_there(status) && (revive(r) || outlast(r)));
+	} while (reading_retry(r, status));
 	if (status == BK_OK)
 		r->away_since = 0;
 	return (status);
@@ -152,224 +157,6 @@ reading_close(struct reading *r)
 {
 	bk_reader_free(r->reader);
 	r->reader = NULL;
-}
-
-static bool
-discard_entry(void *arg, const struct bk_read_entry *e)
-{
-	(void)arg;
-	(void)e;
-	return (true);
-}
-
-enum bk_status
-reading_probe(struct reading *r, int64_t entry)
-{
-	struct bk_read_options options = {.unconfirmed = true,
-	    .bookie = r->o->bookie};
-	enum bk_status status;
-
-	do {
-		r->waiting = true;
-		bk_reader_read(r->reader, entry, entry, &options, discard_entry,
-		    reading_done, r);
-		status = reading_wait(r);
-	} while (nobody_there(status) && (revive(r) || outlast(r)));
-	if (bk_reader_closed(r->reader) && entry > bk_reader_lac(r->reader))
-		return (BK_ENOENTRY);
-	return (status);
-}
-
-/* The unconfirmed end is found by exponential search, which terminates however
- * fast the writer is. */
-enum bk_status
-reading_last(struct reading *r, int64_t *last)
-{
-	enum bk_status status;
-	bool overshot = false;
-
-	*last = bk_reader_lac(r->reader);
-	for (int64_t step = 1; r->o->unconfirmed && step > 0;
-	     step = overshot ? step / 2 : step * 2) {
-		if ((status = reading_probe(r, *last + step)) == BK_OK)
-			*last += step;
-		else if (status == BK_ENOENTRY)
-			overshot = true;
-		else
-			return (status);
-	}
-	return (BK_OK);
-}
-
-bool
-reading_end_lost(const struct reading *r)
-{
-	return (bk_ledger_meta_custom(bk_reader_meta(r->reader),
-		    BK_LOST_END_KEY) != NULL);
-}
-
-/* Entries. */
-
-/* Moves past an entry that was printed or reported as lost. */
-static void
-advance(struct reading *r, int64_t entry)
-{
-	r->next = entry + 1;
-	r->caught_up = false;
-	checkpoint_advance(r->checkpoint,
-	    (struct cursor){CURSOR_AFTER, r->ledger_id, entry});
-}
-
-static bool
-got_entry(void *arg, const struct bk_read_entry *e)
-{
-	struct reading *r = arg;
-	bool room;
-
-	if (r->stop)
-		return (false);
-	room = output_put(r->out, e, r->ledger_id, r->name,
-	    bk_reader_lac(r->reader));
-	advance(r, e->entry_id);
-	r->nread++;
-	r->nbytes += (int64_t)e->payload.len;
-	r->away_since = 0;
-	if (r->left > 0 && --r->left == 0) {
-		reading_stop(r);
-		return (false);
-	}
-	return (room);
-}
-
-/* A ledger is sealed or is not, and so it must be asked for: what comes out is
- * either as it is stored, or what somebody with the key has written. Copies can be
- * compared without a key. */
-static enum bk_status
-check_seal(const struct reading *r)
-{
-	bool sealed = bk_ledger_meta_custom(bk_reader_meta(r->reader),
-			  BK_SEAL_MARK) != NULL;
-
-	if (r->o->seal != NULL)
-		return (sealed ? BK_OK : BK_EPLAIN);
-	return (sealed && !r->o->verify ? BK_ESEALED : BK_OK);
-}
-
-/* Prints or verifies the entries r->next to last. The caller has chosen last,
- * which may be above the LAC that this reader knows. */
-static enum bk_status
-read_run(struct reading *r, int64_t last)
-{
-	struct bk_read_options options = {.unconfirmed = true,
-	    .bookie = r->o->bookie,
-	    .seal = r->o->seal};
-	enum bk_status status = check_seal(r);
-
-	if (status != BK_OK)
-		return (status);
-	if (r->o->verify) {
-		if (verify_entries(r, r->next, last) != EX_OK)
-			r->gap = true;
-		r->next = last + 1;
-		return (BK_OK);
-	}
-	r->waiting = true;
-	bk_reader_read(r->reader, r->next, last, &options, got_entry,
-	    reading_done, r);
-	return (wait_or_stop(r));
-}
-
-/* Nothing that is wanted can still come. It may have been closed, with more in
- * it, while it was read. */
-static bool
-is_out(const struct reading *r, int64_t limit)
-{
-	return (r->next > limit ||
-	    (bk_reader_closed(r->reader) &&
-		r->next > bk_reader_lac(r->reader)));
-}
-
-/* Reads up to last, reporting and skipping the runs of lost entries. */
-static enum bk_status
-read_around(struct reading *r, int64_t last, const struct bk_runs *lost)
-{
-	enum bk_status status = BK_OK;
-	size_t i = 0;
-
-	while (status == BK_OK && !r->stop && !is_out(r, last)) {
-		if (i == lost->n) {
-			status = read_run(r, last);
-		} else if (r->next < lost->run[i].first) {
-			status = read_run(r, MIN(last, lost->run[i].first - 1));
-		} else if (r->next > lost->run[i].last) {
-			i++;
-		} else {
-			int64_t end = MIN(last, lost->run[i].last);
-
-			bk_log(BK_LOG_WARNING,
-			    "%s: ledger %lld entries %lld-%lld were given up "
-			    "as lost; skipping them",
-			    r->source, (long long)r->ledger_id,
-			    (long long)r->next, (long long)end);
-			r->gap = true;
-			advance(r, end);
-		}
-	}
-	return (status);
-}
-
-/* Reads the entries r->next to last. A failed read refreshes the ledger
- * metadata, which may then list the entry as lost. */
-static enum bk_status
-read_to(struct reading *r, int64_t last)
-{
-	struct bk_runs lost = {NULL, 0, 0};
-	enum bk_status status = BK_OK;
-
-	do {
-		if (bk_lost_read(bk_reader_meta(r->reader), &lost) != 0) {
-			status = BK_ENOMEM;
-			break;
-		}
-		if (status != BK_OK && !bk_runs_have(&lost, r->next) &&
-		    !(nobody_there(status) && (revive(r) || outlast(r))))
-			break;
-	} while ((status = read_around(r, last, &lost)) != BK_OK);
-	bk_runs_fini(&lost);
-	/* Unconfirmed entries end at the first one that no bookie has. */
-	if (status == BK_ENOENTRY && r->o->unconfirmed &&
-	    r->next > bk_reader_lac(r->reader))
-		return (BK_OK);
-	return (status);
-}
-
-/* Reads the entries that are available now, up to limit. */
-static enum bk_status
-read_available(struct reading *r, int64_t limit)
-{
-	int64_t last;
-	enum bk_status found = reading_last(r, &last);
-	enum bk_status status = read_to(r, MIN(last, limit));
-
-	return (status != BK_OK || last >= limit ? status : found);
-}
-
-/* The open ledger to its end, which with follow may be far off. */
-static enum bk_status
-read_ledger(struct reading *r, int64_t limit)
-{
-	enum bk_status status = read_available(r, limit);
-
-	while (
-	    status == BK_OK && r->o->follow && !r->stop && !is_out(r, limit)) {
-		r->waiting = r->caught_up = true;
-		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
-		    r);
-		status = wait_or_stop(r);
-		if (status == BK_OK || status == BK_ETIMEOUT)
-			status = read_available(r, limit);
-	}
-	return (status);
 }
 
 /* Sources. */
@@ -505,24 +292,10 @@ next_place(struct reading *r, uint64_t position, struct place *place)
 		} else {
 			r->waiting = true;
 			bk_name_reader_wait(r->chain, reading_done, r);
-			status = wait_or_stop(r);
+			status = reading_wait_or_stop(r);
 		}
 	} while (status == BK_OK);
 	return (status);
-}
-
-static void
-report_lost_end(struct reading *r)
-{
-	if (!reading_end_lost(r) || r->next > LOST_END_ENTRY)
-		return;
-	bk_log(BK_LOG_WARNING,
-	    "%s: ledger %lld: any entries from %lld on were given up as lost; "
-	    "skipping them",
-	    r->source, (long long)r->ledger_id,
-	    (long long)bk_reader_lac(r->reader) + 1);
-	r->gap = true;
-	advance(r, LOST_END_ENTRY);
 }
 
 /* Reads the selected entries of one ledger and moves b to the next ledger. size
