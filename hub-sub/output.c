@@ -41,7 +41,7 @@ struct output {
 	struct given *ring;       /* the others */
 	size_t first, count, cap; /* a power of two, or 0 */
 	uint64_t put;             /* bytes given to the outlet */
-	uint64_t synced;          /* taken.h's */
+	struct taken taken;
 	struct bk_timer *look;
 	int64_t pause;      /* until the next look */
 	struct topics full; /* wait for the outlet to drain */
@@ -89,18 +89,15 @@ static bool
 account(struct output *o)
 {
 	uint64_t written = o->put - bk_buf_len(bk_outlet_buf(o->outlet));
-	uint64_t bytes;
 	size_t before = o->count;
 
-	if (o->count == 0)
-		return (false);
-	if (taken(o->ack, written, &o->synced, &bytes) == -1) {
+	if (taken_update(&o->taken, o->ack, written) == -1) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(errno));
 		o->failed = true;
 		run_end(run_of(o), EX_IOERR);
 		return (false);
 	}
-	while (o->count > 0 && o->ring[o->first].end <= bytes) {
+	while (o->count > 0 && o->ring[o->first].end <= o->taken.bytes) {
 		topic_consume(o->ring[o->first].topic, o->ring[o->first].id);
 		o->first = (o->first + 1) & (o->cap - 1);
 		o->count--;
@@ -228,7 +225,13 @@ on_failed(void *arg, int error)
 
 	if (o->failed)
 		return;
+	/* A failed write has cleared the socket's pending error. */
+	o->taken.reset |= o->ack == ACK_READ && error == ECONNRESET;
 	(void)account(o);
+	if (o->taken.reset && o->taken.bytes > 0 && output_is_remote())
+		bk_log(BK_LOG_WARNING,
+		    "standard output: connection reset; the peer may not have "
+		    "read all acknowledged messages; use --ack=fd:N");
 	if (o->acks != NULL)
 		acks_take(o->acks);
 	o->failed = true;
