@@ -102,6 +102,7 @@ deliver_attach(struct deliver *d, const struct attach_params *p)
 		return (NULL);
 	}
 	a->client = p->client;
+	a->client_id = p->client_id;
 	client_join(a);
 	names_again(d->hub->names, a->subscriber);
 	return (a);

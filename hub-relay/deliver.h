@@ -37,6 +37,7 @@ void deliver_free(struct deliver *d);
 
 struct attach_params {
 	struct client *client;
+	uint32_t client_id; /* constant across reconnects; 0: unknown */
 	uint32_t topic;
 	uint32_t subscriber; /* names.h; one use more while it is attached */
 	uint64_t consumed;   /* delivery begins behind it */
@@ -53,6 +54,7 @@ struct attach_params {
 struct attach *deliver_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 struct client *attach_client(const struct attach *a);
+uint32_t attach_client_id(const struct attach *a);
 bool attach_is_ours(const struct attach *a);
 bool attach_is_live(const struct attach *a);
 /* Attach, when nobody is; NULL when out of memory. */
@@ -61,6 +63,8 @@ uint32_t attach_number(const struct attach *a);
 /* The answer to the one of that number is out: begin to deliver. Nothing happens
  * if it has gone, and another has the number. Nothing is sent inside the call. */
 void deliver_start(struct deliver *d, uint32_t number, uint64_t seal);
+/* Stop delivery but keep the subscription. The client resumes by attaching again. */
+void deliver_pause(struct attach *a);
 void deliver_detach(struct attach *a);
 /* Detach, since another connection took it; this one is remembered as long as
  * it lives, and deliver_evicted() is true once if it comes again. */

@@ -22,6 +22,18 @@ client_leave(struct attach *a)
 	a->waits = false;
 }
 
+uint32_t
+attach_client_id(const struct attach *a)
+{
+	return (a->client_id);
+}
+
+void
+deliver_pause(struct attach *a)
+{
+	a->paused = true;
+}
+
 void
 client_wait(struct attach *a)
 {

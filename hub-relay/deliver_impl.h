@@ -58,12 +58,13 @@ struct attach {
 	uint32_t outstanding; /* messages delivered and not consumed */
 	uint32_t unstored;    /* consumed, and the position is not stored */
 	uint32_t unlogged;    /* of those, consumed since it was logged */
+	uint32_t client_id;   /* see attach_params */
 	uint32_t topic_next, topic_prev;
 	uint32_t chain;    /* of the hash table, or of free ones */
 	uint16_t logged;   /* times its position is on its way into the log */
 	uint16_t delivery; /* what the next message carries; 0: nothing */
 	uint8_t state;
-	bool behind, moved, live, ours, abroad;
+	bool behind, moved, live, ours, abroad, paused;
 	bool waits; /* on its client's list of those */
 };
 

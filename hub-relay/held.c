@@ -5,8 +5,10 @@
  *          (a client that closes and subscribes anew is often faster than that),
  *          so the refusal waits a little.
  *   first  the oldest message of the topic has to be looked up in the index.
- *   heir   the hub that served the subscription is gone, and who was connected to it
- *          may be on its way to this one: it comes first.
+ *   reserved  the consumer lost its connection or its hub and has priority while it
+ *          reconnects. All subscriptions of a shard that has just moved are
+ *          reserved. Otherwise only contested ones are, so that a consumer
+ *          without a standby can be restarted without delay.
  */
 #include "hub-relay/shard_impl.h"
 
@@ -14,9 +16,9 @@
 
 #define BUSY_PATIENCE (500 * BK_MS)
 #define RETRY_EVERY (20 * BK_MS)
-#define HELD_MAX 1000                 /* requests of a shard */
-#define HEIR_PATIENCE (2 * BK_SECOND) /* since the shard is served here */
-#define HEIRS_MAX 16 /* the same: a crowd is not made to wait */
+#define HELD_MAX 1000                /* requests of a shard */
+#define RESERVE_TIME (3 * BK_SECOND) /* twice a client's longest backoff */
+#define RESERVED_HOLD (1 * BK_SECOND)
 
 struct held {
 	LIST_ENTRY(held) link;
@@ -81,45 +83,90 @@ retry_in(struct shard *s, int64_t delay)
 	s->hub->session->env->ops->timer_set(s->hold_timer, delay);
 }
 
-void
-hold_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
+/* Serve the request again shortly. Returns false if it cannot be held. */
+static bool
+defer(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct again *again)
 {
-	int64_t now = bk_now(s->hub->session->env);
-	struct held *h = NULL;
+	struct held *h = hold(s, c, r);
 
-	if (again == NULL || now - again->since < BUSY_PATIENCE)
-		h = hold(s, c, r);
-	if (h == NULL) {
-		answer_code(s, c, r->txn_id,
-		    r->mode == BK_HUB_CREATE ? BK_HUB_SUBSCRIBED : BK_HUB_BUSY,
-		    "another connection has the subscription");
-		return;
-	}
-	if (again != NULL)
-		h->again = *again;
-	else
-		h->again.since = now;
-	retry_in(s, RETRY_EVERY);
-}
-
-bool
-hold_heir(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
-{
-	int64_t now = bk_now(s->hub->session->env);
-	size_t others = s->nheld - (again != NULL); /* it is still among them */
-	struct held *h;
-
-	if (now - s->served_since >= HEIR_PATIENCE || others >= HEIRS_MAX ||
-	    (h = hold(s, c, r)) == NULL)
+	if (h == NULL)
 		return (false);
 	if (again != NULL)
 		h->again = *again;
 	else
-		h->again.since = now;
+		h->again.since = bk_now(s->hub->session->env);
 	retry_in(s, RETRY_EVERY);
 	return (true);
+}
+
+static int64_t
+time_held(const struct shard *s, const struct again *again)
+{
+	return (
+	    again == NULL ? 0 : bk_now(s->hub->session->env) - again->since);
+}
+
+void
+hold_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	if (time_held(s, again) >= BUSY_PATIENCE || !defer(s, c, r, again))
+		answer_code(s, c, r->txn_id,
+		    r->mode == BK_HUB_CREATE ? BK_HUB_SUBSCRIBED : BK_HUB_BUSY,
+		    "another connection has the subscription");
+}
+
+/* Both steps are invertible, so keys are unique. No subscriber has number 0, so
+ * no key is 0. */
+static uint64_t
+reservation_key(uint32_t topic, uint32_t subscriber)
+{
+	uint64_t key =
+	    ((uint64_t)topic << 32 | subscriber) * UINT64_C(0x9e3779b97f4a7c15);
+
+	return (key ^ key >> 32);
+}
+
+void
+reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
+{
+	uint64_t key = reservation_key(topic, subscriber);
+	int64_t now = bk_now(s->hub->session->env);
+	struct bk_hub_slot *slot;
+
+	if (now >= s->reserved_until)
+		bk_hub_table_fini(&s->reservations);
+	s->reserved_until = now + RESERVE_TIME;
+	if ((slot = bk_hub_table_find(&s->reservations, key, NULL)) != NULL ||
+	    (slot = bk_hub_table_add(&s->reservations, key)) != NULL)
+		slot->value = (uint64_t)s->reserved_until;
+}
+
+bool
+is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
+{
+	const struct bk_hub_slot *slot = bk_hub_table_find(&s->reservations,
+	    reservation_key(topic, subscriber), NULL);
+	int64_t now = bk_now(s->hub->session->env);
+
+	return (now < s->served_since + RESERVE_TIME ||
+	    (slot != NULL && now < (int64_t)slot->value));
+}
+
+/* A client warns about a hub that is silent for two seconds. Clients that send an
+ * id repeat a busy request for longer than a reservation lasts, so they get that
+ * response meanwhile. */
+void
+hold_reserved(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	if (r->producer != 0 && time_held(s, again) >= RESERVED_HOLD)
+		client_answer(c, r->txn_id, BK_HUB_BUSY,
+		    "another connection has the subscription");
+	else if (!defer(s, c, r, again))
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "too many requests wait");
 }
 
 static void
@@ -225,4 +272,5 @@ held_fini(struct shard *s)
 {
 	while (!LIST_EMPTY(&s->held))
 		held_free(LIST_FIRST(&s->held));
+	bk_hub_table_fini(&s->reservations);
 }

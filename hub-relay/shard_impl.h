@@ -19,6 +19,7 @@
 #ifndef HUB_SHARD_IMPL_H
 #define HUB_SHARD_IMPL_H
 
+#include "client/hub_table.h"
 #include "hub-relay/deliver.h"
 #include "hub-relay/feed.h"
 #include "hub-relay/follow.h"
@@ -145,6 +146,8 @@ struct shard {
 	struct positions positions;
 	struct held_list held;
 	size_t nheld;
+	struct bk_hub_table reservations; /* expiry times, by subscription */
+	int64_t reserved_until;           /* the latest of those times */
 	struct bk_timer *hold_timer;
 	struct checkpoint checkpoint;
 	struct replay replay;
@@ -259,9 +262,11 @@ void ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
 /* Try the request again when a connection has gone, or after a while. */
 void hold_busy(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct again *again);
-/* Try it again for a while, if the shard has only just come to this hub; false: serve
- * it. */
-bool hold_heir(struct shard *s, struct client *c,
+/* Reserve a contested subscription for its consumer, in case that disconnects. */
+void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
+bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
+/* Defer a request for a reserved subscription, or make the client repeat it. */
+void hold_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct again *again);
 /* Try it again when the oldest message of its topic is known. */
 void hold_for_first(struct shard *s, struct client *c,

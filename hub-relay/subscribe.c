@@ -180,14 +180,23 @@ tell(const struct request *q, struct client *c, enum bk_hub_code code,
 		.event = event});
 }
 
-/* Whether somebody was connected to it when its last hub ended, who comes back as
- * one who attaches. Whoever would have made it, too, has not had it. */
+/* Whether the client was the consumer before. A client without an id does not
+ * say so, but it always reconnects in ATTACH mode. */
 static bool
-is_inherited(const struct request *q)
+is_resuming(const struct bk_hub_request *r)
 {
-	return (q->ours && !q->live && !q->quiet && !q->r->force &&
-	    q->r->mode != BK_HUB_ATTACH && q->sub != NULL &&
-	    (q->sub->flags & SUB_OPEN) != 0);
+	if (r->producer == 0)
+		return (r->mode == BK_HUB_ATTACH);
+	return ((r->sub_flags & BK_SUB_RESUME) != 0);
+}
+
+/* Whether the request must wait for a consumer that may be reconnecting. */
+static bool
+must_yield(const struct request *q)
+{
+	return (q->ours && !q->quiet && !q->r->force && !is_resuming(q->r) &&
+	    q->sub != NULL && (q->sub->flags & SUB_OPEN) != 0 &&
+	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
 /* Whether nobody else is served. Who only asks disturbs nobody. */
@@ -197,18 +206,33 @@ alone(const struct request *q)
 	struct attach *a = attached(q);
 	struct client *other;
 
-	if (a == NULL && is_inherited(q) &&
-	    hold_heir(q->s, q->c, q->r, q->again))
-		return (false);
-	if (a == NULL || (q->quiet && q->r->seek == BK_SEEK_NONE))
+	if (q->quiet && q->r->seek == BK_SEEK_NONE)
 		return (true);
+	if (a != NULL && client_out(attach_client(a)) == NULL) {
+		deliver_detach(a);
+		a = NULL;
+	}
+	if (a == NULL) {
+		if (!must_yield(q))
+			return (true);
+		hold_reserved(q->s, q->c, q->r, q->again);
+		return (false);
+	}
 	other = attach_client(a);
-	if (other == q->c || client_out(other) == NULL) {
+	if (other == q->c) {
 		deliver_detach(a);
 	} else if (q->r->force && (q->live || q->r->mode != BK_HUB_CREATE)) {
 		deliver_evict(a);
 		tell(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+	} else if ((q->r->sub_flags & BK_SUB_RESUME) != 0 &&
+	    attach_client_id(a) != (uint32_t)q->r->producer) {
+		/* The client was replaced while it was disconnected. */
+		tell(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+		refuse(q, BK_HUB_BUSY,
+		    "another connection has the subscription");
+		return (false);
 	} else {
+		reserve_subscription(q->s, q->topic, q->subscriber);
 		client_probe(other);
 		hold_busy(q->s, q->c, q->r, q->again);
 		return (false);
@@ -326,6 +350,7 @@ attach(const struct request *q, const struct bk_hub_prefs *prefs, uint8_t tries)
 {
 	struct attach_params p = {
 	    .client = q->c,
+	    .client_id = (uint32_t)q->r->producer,
 	    .topic = q->topic,
 	    .subscriber = names_use(q->s->hub->names, q->r->subscriber),
 	    .consumed = q->consumed,
@@ -459,7 +484,10 @@ close_subscription(struct shard *s, struct client *c,
 	struct request q = find(s, c, r);
 	struct attach *a = attached(&q);
 
-	if (a == NULL || attach_client(a) == c) {
+	if ((r->sub_flags & BK_SUB_PAUSE) != 0) {
+		if (a != NULL && attach_client(a) == c)
+			deliver_pause(a);
+	} else if (a == NULL || attach_client(a) == c) {
 		if (q.sub != NULL)
 			position_flush(s, q.topic, q.subscriber);
 		if (a != NULL)

@@ -12,7 +12,7 @@
 bool
 window_open(const struct attach *a)
 {
-	if (a->window != 0 && a->outstanding >= a->window)
+	if (a->paused || (a->window != 0 && a->outstanding >= a->window))
 		return (false);
 	if (!a->deliver->unbound &&
 	    (a->unstored >= UNSTORED_MAX ||

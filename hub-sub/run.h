@@ -30,7 +30,6 @@ struct topic {
 	bool placed;     /* it goes on behind seen */
 	unsigned busy;   /* messages a command has, or will have */
 	uint64_t seen;   /* last message handed on */
-	uint64_t done;   /* all up to this one are done with */
 	uint64_t last;   /* peek: the last one wanted */
 	uint8_t *filter; /* peek: options of the subscription's filter */
 	size_t filter_len;

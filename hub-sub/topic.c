@@ -101,8 +101,7 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 }
 
-/* Messages, on a subscription or live. One that is begun again goes on behind
- * what was seen. */
+/* Request messages, on a subscription or live. */
 static void
 deliver(struct topic *t)
 {
@@ -113,7 +112,6 @@ deliver(struct topic *t)
 	    .prefs = o->prefs,
 	    .seek = o->seek,
 	    .seek_to = o->seek_to,
-	    .seen = t->seen,
 	};
 
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {
@@ -123,9 +121,7 @@ deliver(struct topic *t)
 	if (o->count == 0)
 		p.flags |= BK_SUB_QUIET;
 	if (t->placed) {
-		p.force = false;
-		p.seek =
-		    (p.flags & BK_SUB_LIVE) != 0 ? BK_SEEK_ID : BK_SEEK_NONE;
+		p.seek = BK_SEEK_ID;
 		p.seek_to = t->seen + 1;
 	}
 	subscribe(t, &p, &sub_events);
@@ -243,8 +239,6 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 		return;
 	}
 	t->last = answer->last;
-	if (t->done > 0) /* the hubs may not have heard of it */
-		bk_hub_consume(t->sub, t->done);
 	if (!t->placed && t->last > answer->consumed)
 		r->behind += t->last - answer->consumed;
 	if (r->o->count == 0 ||
@@ -328,10 +322,9 @@ on_ended(void *arg, enum bk_status status)
 	if (status == BK_EUNREACHABLE) {
 		bk_log(BK_LOG_INFO, "%.*s: no hub for long: subscribing anew",
 		    (int)t->len, (char *)t->name);
-		bk_hub_sub_free(t->sub);
-		t->sub = NULL;
-		if (t->state == TOPIC_FLOWS && !t->run->ending)
-			deliver(t);
+		bk_hub_sub_retry(t->sub);
+		if (t->state == TOPIC_FLOWS)
+			bk_hub_sub_resume(t->sub);
 		return;
 	}
 	fail(t, status);
@@ -354,10 +347,7 @@ static const struct bk_hub_sub_events place_events = {
 void
 topic_consume(struct topic *t, uint64_t id)
 {
-	if (t->run->o->subscriber == NULL)
-		return;
-	t->done = id;
-	if (t->sub != NULL)
+	if (t->run->o->subscriber != NULL && t->sub != NULL)
 		bk_hub_consume(t->sub, id);
 }
 
@@ -367,10 +357,7 @@ topic_resume(struct topic *t)
 	if (t->state != TOPIC_PAUSED)
 		return;
 	t->state = TOPIC_FLOWS;
-	if (t->sub != NULL)
-		bk_hub_sub_resume(t->sub);
-	else
-		deliver(t); /* it was lost meanwhile */
+	bk_hub_sub_resume(t->sub);
 }
 
 /* The end. */
@@ -391,11 +378,5 @@ topic_close(struct topic *t)
 	if (t->beginning || t->run->o->subscriber == NULL ||
 	    t->run->o->task != TASK_READ)
 		return (false);
-	if (t->sub == NULL && t->state != TOPIC_OVER && t->done > 0) {
-		/* Lost, and not made anew. */
-		deliver(t);
-		if (t->sub != NULL)
-			bk_hub_consume(t->sub, t->done);
-	}
 	return (t->sub != NULL && bk_hub_sub_close(t->sub, on_closed, t) == 0);
 }

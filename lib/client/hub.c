@@ -242,6 +242,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	for (int i = 0; i < BK_HUB_LEVELS; i++)
 		TAILQ_INIT(&h->paused[i]);
 	randombytes_buf(h->key, sizeof(h->key));
+	h->id = 1 + randombytes_uniform(UINT32_MAX);
 	h->publish.op = BK_HUB_PUBLISH;
 	h->consume.op = BK_HUB_CONSUME;
 	h->timer_due = h->tick_due = h->owners_due = BK_FOREVER;

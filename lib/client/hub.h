@@ -80,7 +80,6 @@ struct bk_hub_sub_params {
 	struct bk_hub_prefs prefs;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	uint64_t seen;  /* the last message that was had before, or 0 */
 	unsigned flags; /* BK_SUB_LIVE, BK_SUB_QUIET */
 };
 
@@ -95,7 +94,7 @@ struct bk_hub_sub_events {
 	 * on. Ids ascend, but after a loss of the connection it may begin again
 	 * behind what was consumed: those seen before are passed over here. */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
-	/* It is over: EFENCED taken by another with force, ENOENTRY
+	/* It is over: EFENCED another client took it over, ENOENTRY
 	 * unsubscribed by somebody, EUNREACHABLE. */
 	void (*ended)(void *arg, enum bk_status status);
 };
@@ -108,6 +107,9 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
+/* Call from ended() with EUNREACHABLE to keep reconnecting. A pending
+ * bk_hub_sub_resume() must be repeated. */
+void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* All messages up to id are done with. Sent at the end of the turn, once for
  * many; sent again after a loss. */
 void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);

@@ -1,9 +1,10 @@
 /*
  * hub_deliver.c - messages to subscribers, and what they consumed back to hubs.
  *
- * What comes for one who paused is kept, up to a limit; then the hub is told to
- * stop, and the subscription made anew when he goes on, so that nobody else on the
- * connection waits for him. After that, as after each loss, the hub begins again
+ * Messages for a paused subscriber are buffered up to a limit. Then the hub is asked
+ * to pause delivery, so that the rest of the connection is not blocked; a hub that
+ * does not know BK_SUB_PAUSE closes the subscription instead. Either way, a new
+ * SUBSCRIBE resumes delivery. After that, as after each loss, the hub begins again
  * behind what was consumed: what was seen before is passed over.
  */
 #include "client/hub_impl.h"
@@ -68,8 +69,7 @@ give(struct bk_hub_sub *s, const struct bk_hub_response *r)
 static void
 cut(struct bk_hub_sub *s)
 {
-	bk_hub_sub_stop(s->route->link, bk_hub_sub_topic(s),
-	    bk_hub_sub_name(s));
+	bk_hub_sub_stop(s, BK_SUB_PAUSE);
 	bk_hub_sub_enter(s, BK_SUB_CUT);
 }
 
@@ -110,6 +110,23 @@ bk_hub_sub_unkeep(struct bk_hub_sub *s)
 {
 	forget(s->hub, s->kept);
 	s->kept = NULL;
+}
+
+void
+bk_hub_sub_rewind(struct bk_hub_sub *s)
+{
+	struct bk_hub_response first;
+	const uint8_t *p;
+
+	if (s->kept == NULL || bk_buf_len(s->kept) == 0)
+		return;
+	p = bk_buf_head(s->kept);
+	if (bk_hub_response_decode(p + LENGTH, bk_be32_get(p), &first) !=
+		BK_OK ||
+	    first.message.id == 0)
+		return;
+	s->seen = first.message.id - 1;
+	bk_hub_sub_unkeep(s);
 }
 
 void
@@ -173,9 +190,7 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 	struct bk_hub_request *r = &s->hub->consume;
 
 	/* Else it is said when the subscription stands again. */
-	if (s->state != BK_SUB_SERVED &&
-	    (s->state != BK_SUB_CUT || s->route->link == NULL ||
-		s->route->link->state != BK_LINK_IS_UP))
+	if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
 		return;
 	r->topic = bk_hub_sub_topic(s);
 	r->subscriber = bk_hub_sub_name(s);

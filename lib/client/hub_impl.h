@@ -68,7 +68,7 @@ enum bk_sub_state {
 	BK_SUB_ASKED,  /* in served, as all that follow; with a call */
 	BK_SUB_SERVED,
 	BK_SUB_BUSY, /* another connection has it: to be tried again */
-	BK_SUB_CUT,  /* told to stop, since it paused for long */
+	BK_SUB_CUT,  /* attached, but the hub was asked to pause delivery */
 	BK_SUB_OVER, /* in neither */
 };
 
@@ -176,6 +176,7 @@ struct bk_hub {
 
 	/* Subscriptions. */
 	uint8_t key[BK_HUB_KEY]; /* of this table and topics, random */
+	uint32_t id; /* identifies this client across connections; not 0 */
 	struct bk_hub_table subs;
 	unsigned asked;          /* without an answer */
 	unsigned nbusy;          /* in state BUSY */
@@ -375,9 +376,8 @@ void bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
 /* Try those again that another connection had. */
 void bk_hub_subs_busy(struct bk_hub *h, int64_t now);
 void bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r);
-/* Tell a hub to stop delivering; nobody waits for the answer. */
-void bk_hub_sub_stop(struct bk_hub_link *link, struct bk_bytes topic,
-    struct bk_bytes subscriber);
+/* Send CLOSE with these flags, without waiting for the response. */
+void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
 /* hub_deliver.c */
 void bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
@@ -390,6 +390,8 @@ void bk_hub_sub_consume_now(struct bk_hub_sub *s);
 void bk_hub_sub_rest(struct bk_hub_sub *s);
 /* Drop what was kept while it paused. */
 void bk_hub_sub_unkeep(struct bk_hub_sub *s);
+/* Drop the buffered messages and accept them when they are delivered again. */
+void bk_hub_sub_rewind(struct bk_hub_sub *s);
 void bk_hub_deliver_fini(struct bk_hub *h);
 
 #endif

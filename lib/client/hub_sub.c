@@ -131,8 +131,17 @@ bk_hub_sub_want(struct bk_hub_sub *s)
 void
 bk_hub_sub_lost(struct bk_hub_sub *s)
 {
-	if (s->state != BK_SUB_CUT)
-		bk_hub_sub_want(s);
+	/* Another consumer may get the buffered messages before we are back. */
+	if ((s->flags & BK_SUB_LIVE) == 0)
+		bk_hub_sub_rewind(s);
+	bk_hub_sub_want(s);
+}
+
+void
+bk_hub_sub_retry(struct bk_hub_sub *s)
+{
+	bk_hub_sub_want(s);
+	bk_hub_route_push(s->route);
 }
 
 void
@@ -170,7 +179,6 @@ sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 	    .force = params->force,
 	    .seek = (uint8_t)params->seek,
 	    .seek_to = params->seek_to,
-	    .seen = params->seen,
 	    .flags = (uint8_t)(params->flags | BK_SUB_OURS),
 	    .topic_len = (uint16_t)params->topic.len,
 	    .subscriber_len = (uint8_t)params->subscriber.len,
@@ -238,8 +246,9 @@ bk_hub_sub_free(struct bk_hub_sub *s)
 	name = bk_hub_sub_name(s);
 	if (s->unsaid)
 		bk_hub_sub_consume_now(s);
-	if (s->state == BK_SUB_SERVED || s->state == BK_SUB_ASKED)
-		bk_hub_sub_stop(s->route->link, topic, name);
+	if (s->state == BK_SUB_SERVED || s->state == BK_SUB_ASKED ||
+	    s->state == BK_SUB_CUT)
+		bk_hub_sub_stop(s, 0);
 	bk_hub_sub_unask(s);
 	if (s->call != NULL)
 		s->call->other.cb = NULL;

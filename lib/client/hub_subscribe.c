@@ -31,12 +31,13 @@ say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	}
 	if (!s->ready)
 		return;
+	r->sub_flags |= BK_SUB_RESUME;
 	r->force = false;
 	r->seek = BK_SEEK_NONE;
 	r->mode = BK_HUB_ATTACH;
 	if ((s->flags & BK_SUB_LIVE) != 0) {
 		r->mode = BK_HUB_CREATE_OR_ATTACH;
-		r->seek = s->seen > 0 ? BK_SEEK_ID : BK_SEEK_NONE;
+		r->seek = BK_SEEK_ID;
 		r->seek_to = s->seen + 1;
 	}
 }
@@ -50,6 +51,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .sub_flags = s->flags,
+	    .producer = h->id,
 	};
 	const struct bk_bytes prefs = {s->content + s->topic_len +
 		s->subscriber_len,
@@ -127,6 +129,9 @@ stands(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->ready = true;
 	s->busy_tries = 0;
 	if (!was_ready) {
+		/* No hub remembers where a live subscriber started. */
+		if ((s->flags & BK_SUB_LIVE) != 0)
+			s->seen = r->consumed;
 		s->events->ready(s->arg, BK_OK, r);
 		return;
 	}
@@ -216,10 +221,13 @@ bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
-	if (s == NULL || s->state != BK_SUB_SERVED || s->route->link != link)
+	if (s == NULL || !s->ready || s->state == BK_SUB_OVER ||
+	    s->route->link != link)
 		return;
 	if (r->event == BK_HUB_TOPIC_MOVED) {
-		bk_hub_sub_want(s);
+		if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
+			return;
+		bk_hub_sub_lost(s);
 		bk_hub_owners_want(link->hub);
 		bk_hub_route_refused(s->route, NULL);
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
@@ -227,18 +235,20 @@ bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
 		bk_hub_sub_end(s, BK_ENOENTRY, r);
 	}
+	bk_hub_route_uncrowd(link->hub);
 }
 
 /* Closing. */
 
 void
-bk_hub_sub_stop(struct bk_hub_link *link, struct bk_bytes topic,
-    struct bk_bytes subscriber)
+bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 {
+	struct bk_hub_link *link = s->route->link;
 	const struct bk_hub_request r = {
 	    .op = BK_HUB_CLOSE,
-	    .topic = topic,
-	    .subscriber = subscriber,
+	    .topic = bk_hub_sub_topic(s),
+	    .subscriber = bk_hub_sub_name(s),
+	    .sub_flags = flags,
 	};
 
 	if (link->state == BK_LINK_IS_UP)

@@ -118,7 +118,7 @@ enum bk_hub_seek {
 	BK_SEEK_END,
 	BK_SEEK_SKIP, /* seek_to messages further on */
 };
-/* Ours, in SUBSCRIBE; the last one in CLOSE, too. */
+/* Our extension flags in SUBSCRIBE and CLOSE. */
 enum {
 	BK_SUB_LIVE = 1, /* no subscription is kept, only messages delivered */
 	BK_SUB_QUIET =
@@ -130,6 +130,10 @@ enum {
 	 * on, so that what was consumed can be said there; Java's clients hear
 	 * that all is well. */
 	BK_SUB_OURS = 4,
+	/* CLOSE: only stop delivery. The connection keeps the subscription. */
+	BK_SUB_PAUSE = 8,
+	/* SUBSCRIBE: this client was the consumer before a pause or reconnect. */
+	BK_SUB_RESUME = 16,
 };
 
 /* What is asked of a hub beside Hedwig's operations; ours. It travels as a
@@ -164,7 +168,7 @@ struct bk_hub_request {
 
 	/* PUBLISH */
 	struct bk_hub_message message;
-	uint64_t producer; /* ours: who counts; 0: nobody */
+	uint64_t producer; /* ours: client id, also in SUBSCRIBE; 0: none */
 	uint64_t number;   /* ours: from 1, by producer and topic */
 	bool follows; /* ours: number - 1 has no answer yet. A hub that does
 	                    * not know that one answers DOWN: the order is kept

@@ -43,6 +43,7 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_end(&prefs, bk_hub_prefs_write(&r->prefs, p));
 	p = bk_hub_put_uint(p, F_SUBSCRIBE_FORCE, r->force);
 	p = bk_pb_end(&subscribe, p);
+	p = bk_hub_put_some(p, F_REQ_PRODUCER, r->producer);
 	p = bk_hub_put_some(p, F_REQ_SEEK, r->seek);
 	p = bk_hub_put_some(p, F_REQ_SEEK_TO, r->seek_to);
 	return (bk_hub_put_some(p, F_REQ_SUB_FLAGS, r->sub_flags));
