@@ -30,6 +30,7 @@
 struct given {
 	struct topic *topic;
 	uint64_t id;
+	uint64_t start; /* offset of its first byte */
 	uint64_t end; /* behind its last byte, counted from the first of all */
 };
 
@@ -38,9 +39,10 @@ struct output {
 	enum ack ack;
 	struct bk_outlet *outlet;
 	struct acks *acks;        /* ACK_FD */
-	struct given *ring;       /* the others */
+	struct given *ring;       /* with ACK_FD, only until they are written */
 	size_t first, count, cap; /* a power of two, or 0 */
 	uint64_t put;             /* bytes given to the outlet */
+	size_t withdrawn;         /* messages removed from the outlet */
 	struct taken taken;
 	struct bk_timer *look;
 	int64_t pause;      /* until the next look */
@@ -71,16 +73,17 @@ grow(struct output *o)
 }
 
 static int
-give(struct output *o, struct topic *t, uint64_t id)
+give(struct output *o, struct topic *t, uint64_t id, size_t len)
 {
+	o->put += len;
 	if (o->ack == ACK_NONE)
 		return (0);
-	if (o->ack == ACK_FD)
-		return (acks_give(o->acks, t, id));
+	if (o->ack == ACK_FD && acks_give(o->acks, t, id) == -1)
+		return (-1);
 	if (o->count == o->cap && grow(o) == -1)
 		return (-1);
 	o->ring[(o->first + o->count++) & (o->cap - 1)] =
-	    (struct given){t, id, o->put};
+	    (struct given){t, id, o->put - len, o->put};
 	return (0);
 }
 
@@ -98,19 +101,43 @@ account(struct output *o)
 		return (false);
 	}
 	while (o->count > 0 && o->ring[o->first].end <= o->taken.bytes) {
-		topic_consume(o->ring[o->first].topic, o->ring[o->first].id);
+		if (o->ack != ACK_FD)
+			topic_consume(o->ring[o->first].topic,
+			    o->ring[o->first].id);
 		o->first = (o->first + 1) & (o->cap - 1);
 		o->count--;
 	}
 	return (o->count < before);
 }
 
+/* Remove the messages of which no byte has been written from the outlet. They
+ * belong to the next consumer. */
+static void
+withdraw_unwritten(struct output *o)
+{
+	struct bk_buf *out = bk_outlet_buf(o->outlet);
+	const struct given *last;
+
+	for (; o->count > 0; o->count--, o->withdrawn++) {
+		last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
+		if (o->put - last->start > bk_buf_len(out))
+			break;
+		out->end -= o->put - last->start;
+		o->put = last->start;
+	}
+}
+
+static bool
+awaits_ids(const struct output *o)
+{
+	return (o->acks != NULL && acks_out(o->acks) > o->withdrawn);
+}
+
 static bool
 all_done(const struct output *o)
 {
 	return (o->failed ||
-	    (o->count == 0 && bk_outlet_empty(o->outlet) &&
-		(o->acks == NULL || acks_out(o->acks) == 0)));
+	    (o->count == 0 && bk_outlet_empty(o->outlet) && !awaits_ids(o)));
 }
 
 static void
@@ -157,8 +184,7 @@ take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
-	o->put += bk_buf_len(out) - before;
-	if (give(o, t, delivery->message.id) == -1) {
+	if (give(o, t, delivery->message.id, bk_buf_len(out) - before) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
 		run_end(s->run, EX_OSERR);
 		return (false);
@@ -179,6 +205,8 @@ finish(struct sink *s, bool all)
 {
 	struct output *o = (struct output *)s;
 
+	if (s->run->interrupted)
+		withdraw_unwritten(o);
 	o->finishing = true;
 	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_LIMIT;
 	o->pause = LOOK_SOON;
@@ -237,7 +265,7 @@ on_failed(void *arg, int error)
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
 		/* One who has all that he was to get may leave. */
-		if (o->finishing && o->count == 0)
+		if (o->finishing && o->count == 0 && !awaits_ids(o))
 			check_finished(o);
 		else
 			run_reader_left(run_of(o));
@@ -259,7 +287,7 @@ on_acks(void *arg)
 {
 	struct output *o = arg;
 
-	if (acks_ended(o->acks) && acks_out(o->acks) > 0) {
+	if (acks_ended(o->acks) && awaits_ids(o)) {
 		bk_log(BK_LOG_ERROR,
 		    "descriptor %d: closed; messages not acknowledged: %zu",
 		    run_of(o)->o->ack_fd, acks_out(o->acks));

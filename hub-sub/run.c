@@ -36,7 +36,7 @@ struct whole {
 	int64_t patience;       /* monotonic ns: how long they are */
 	char self[33];
 	int signo; /* by which the program ends, or 0 */
-	bool closing, done;
+	bool signalled, closing, done;
 };
 
 static struct whole *
@@ -112,25 +112,32 @@ limit_passed(void *arg)
 }
 
 static void
-end(struct whole *w, int status, bool all)
+finish(struct run *r, bool all)
 {
-	struct run *r = &w->r;
-
-	if (r->exit == 0)
-		r->exit = status;
-	if (r->ending)
-		return;
 	r->ending = true;
 	if (r->sink != NULL)
-		r->sink->ops->finish(r->sink, all && r->exit == 0);
+		r->sink->ops->finish(r->sink, all);
 	else
-		w->done = true;
+		whole(r)->done = true;
 }
 
 void
 run_end(struct run *r, int status)
 {
-	end(whole(r), status, true);
+	if (r->exit == 0)
+		r->exit = status;
+	if (!r->ending)
+		finish(r, r->exit == 0);
+}
+
+/* Start no further message, even if the sink is already finishing for --count. */
+static void
+interrupt(struct whole *w)
+{
+	if (w->r.interrupted || w->closing)
+		return;
+	w->r.interrupted = true;
+	finish(&w->r, false);
 }
 
 void
@@ -153,10 +160,11 @@ on_signal(void *arg, int signo)
 		w->signo = signo;
 	if (w->closing)
 		w->done = true;
-	else if (w->r.ending)
+	else if (w->signalled)
 		begin_close(w, CLOSE_LIMIT);
 	else
-		end(w, 0, false);
+		interrupt(w);
+	w->signalled = true;
 }
 
 /* Topics. */
@@ -224,6 +232,9 @@ run_topic_over(struct run *r, int status)
 	if (r->exit == 0)
 		r->exit = status;
 	w->ntopics--;
+	/* A consumer that kept running would leave this topic unserved. */
+	if (status != 0 && r->o->task == TASK_READ && r->o->count != 0)
+		interrupt(w);
 	check_over(w);
 }
 
@@ -232,7 +243,7 @@ run_again(struct topic *t)
 {
 	struct whole *w = whole(t->run);
 
-	if (!w->r.o->wait || w->r.ending || bk_clock_now() >= w->patience)
+	if (!w->r.o->wait || (!w->r.ending && bk_clock_now() >= w->patience))
 		return (false);
 	bk_hub_sub_free(t->sub);
 	t->sub = NULL;

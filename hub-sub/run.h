@@ -3,9 +3,9 @@
  *
  * Topics are begun as they are read from the list. Their messages go to a sink,
  * standard output or commands, which says when each one is done. The run ends
- * when the count is reached, the reader leaves, a signal comes, or no topic is
- * left: the sink then finishes what is in hand, and what is done is stored at
- * the hubs.
+ * when the count is reached, the reader leaves, a signal comes, a subscription
+ * fails, or no topic is left: the sink then finishes what is in hand, and what is
+ * done is stored at the hubs.
  */
 #ifndef SUB_RUN_H
 #define SUB_RUN_H
@@ -27,6 +27,7 @@ struct topic {
 	TAILQ_ENTRY(topic) waits; /* for the sink, or to be tried again */
 	enum { TOPIC_FLOWS, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_OVER } state;
 	bool beginning;  /* not yet answered */
+	bool standby;    /* a hub has refused it as busy or missing */
 	bool placed;     /* it goes on behind seen */
 	unsigned busy;   /* messages a command has, or will have */
 	uint64_t seen;   /* last message handed on */
@@ -53,7 +54,8 @@ struct sink_ops {
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
 	/* Nothing more comes: run_finished() once nothing is in hand. all: all
-	 * that was taken is to be done, however long that takes. */
+	 * that was taken is to be done, however long that takes. Called
+	 * again, without all, if the run is interrupted meanwhile. */
 	void (*finish)(struct sink *s, bool all);
 	void (*free)(struct sink *s);
 };
@@ -77,7 +79,8 @@ struct run {
 	uint64_t taken;
 	uint64_t behind; /* messages that were waiting when it began */
 	bool ending;
-	int exit; /* why it ends, if not well */
+	bool interrupted; /* by a signal or a failed subscription */
+	int exit;         /* why it ends, if not well */
 };
 
 /* The whole run. The exit status; what is wrong has been reported. */

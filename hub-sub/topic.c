@@ -229,7 +229,9 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 	struct run *r = t->run;
 
 	run_begun(t);
-	if ((status == BK_EHELD || status == BK_ENOENTRY) && run_again(t))
+	t->standby = status == BK_EHELD || status == BK_ENOENTRY ||
+	    (status == BK_EUNREACHABLE && t->standby);
+	if (t->standby && run_again(t))
 		return;
 	/* Whoever has it, it is there. */
 	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
