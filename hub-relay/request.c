@@ -171,11 +171,13 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {
+	bool publishes = r->op == BK_HUB_PUBLISH ||
+	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
+
 	switch (r->ask) {
 	case BK_ASK_NONE:
 		return (bk_guest_may(&c->guest,
-		    r->op == BK_HUB_PUBLISH ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE,
-		    r->topic));
+		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
 	case BK_ASK_OWNERS:
 		return (true);
 	case BK_ASK_TOPIC:

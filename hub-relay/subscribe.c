@@ -413,12 +413,39 @@ carry_out(struct request *q)
 	return (true);
 }
 
+/* Whether a subscription of this region keeps every message until it is consumed. */
+static bool
+is_retained(const struct shard *s, uint32_t topic)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	struct bk_hub_prefs p;
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		if (follow_is_abroad(names_text(s->hub->names, subs[i].name)) ||
+		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
+			&p) != BK_OK)
+			continue;
+		if ((!p.has_bound || p.bound == 0) &&
+		    (!p.has_filter || p.filter.len == 0))
+			return (true);
+	}
+	return (false);
+}
+
 void
 subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct again *again)
 {
 	struct request q = find(s, c, r);
 
+	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
+		if (q.topic != TOPIC_NONE && is_retained(s, q.topic))
+			answer_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		else
+			refuse(&q, BK_HUB_NOT_SUBSCRIBED,
+			    "no such subscription");
+		return;
+	}
 	q.again = again;
 	/* A Java client that lost it to another connection comes again over the
 	 * same one, and would close that if it succeeded. */

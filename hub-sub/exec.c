@@ -24,6 +24,7 @@
 
 #define PAUSE_FIRST (200 * BK_MS)
 #define PAUSE_MAX (60 * BK_SECOND)
+#define DEAD_LETTER_SUBSCRIBER "dead-letter"
 
 struct exec;
 
@@ -39,7 +40,8 @@ struct job {
 	pid_t pid;
 	struct bk_timer *timer; /* of its pauses; NULL: none yet */
 	int64_t pause;
-	bool dead; /* it is to be buried, not tried */
+	bool dead;     /* it is to be buried, not tried */
+	bool retained; /* the dead-letter topic has a subscription */
 	uint8_t content[];
 };
 TAILQ_HEAD(jobs, job);
@@ -228,8 +230,8 @@ put_origin(struct job *j, struct bk_buf *header)
 	return (r);
 }
 
-static void
-bury(struct job *j)
+static int
+publish_dead_letter(struct job *j)
 {
 	const struct options *o = options_of(j->e);
 	struct bk_bytes topic = {(const uint8_t *)o->dead_letter,
@@ -238,7 +240,6 @@ bury(struct job *j)
 	struct bk_buf header;
 	int r;
 
-	j->dead = true;
 	bk_buf_init(&header);
 	r = put_origin(j, &header);
 	all = (struct bk_bytes){bk_buf_head(&header), bk_buf_len(&header)};
@@ -248,10 +249,54 @@ bury(struct job *j)
 		r = bk_hub_publish(j->e->sink.run->hubs->hub, topic, body, all,
 		    j);
 	bk_buf_fini(&header);
+	return (r);
+}
+
+static void
+dead_letter_failed(struct job *j, const char *why)
+{
+	bk_complain(&j->e->unburied, bk_clock_now(), BK_LOG_ERROR,
+	    "dead-letter topic %s: %s; message %llu of %.*s stays unacknowledged",
+	    options_of(j->e)->dead_letter, why,
+	    (unsigned long long)j->errand.id, (int)j->topic->len,
+	    (char *)j->topic->name);
+	try_later(j);
+}
+
+static void
+on_retained(void *arg, enum bk_status status,
+    const struct bk_hub_response *answer)
+{
+	struct job *j = arg;
+
+	(void)answer;
+	j->retained = status == BK_OK;
+	if (j->retained)
+		bury(j);
+	else
+		dead_letter_failed(j, bk_status_text(status));
+}
+
+/* Check for a subscription before each dead letter, because an operator may
+ * remove it while hub-sub runs. */
+static void
+bury(struct job *j)
+{
+	int r;
+
+	j->dead = true;
+	if (j->retained)
+		r = publish_dead_letter(j);
+	else
+		r = bk_hub_retain(j->e->sink.run->hubs->hub,
+		    bk_text_bytes(options_of(j->e)->dead_letter),
+		    bk_text_bytes(DEAD_LETTER_SUBSCRIBER), on_retained, j);
 	if (r == 0)
 		enter(j, BURIED);
-	else
+	else if (errno == EAGAIN)
 		try_later(j);
+	else
+		dead_letter_failed(j, strerror(errno));
 }
 
 void
@@ -259,13 +304,10 @@ exec_published(void *tag, enum bk_status status)
 {
 	struct job *j = tag;
 
-	if (status == BK_OK) {
+	if (status == BK_OK)
 		done(j);
-		return;
-	}
-	bk_complain(&j->e->unburied, bk_clock_now(), BK_LOG_ERROR, "%s: %s",
-	    options_of(j->e)->dead_letter, bk_status_text(status));
-	try_later(j);
+	else
+		dead_letter_failed(j, bk_status_text(status));
 }
 
 /* Commands. */

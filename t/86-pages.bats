@@ -217,7 +217,7 @@ works() {
 }
 
 @test "hub-sub: a command for each; four at once; a pipe; how many wait" {
-	has_blocks hub-sub.1 4
+	has_blocks hub-sub.1 8
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
 	hub-sub -s copy -c 0 orders
@@ -233,4 +233,21 @@ works() {
 	# shellcheck disable=SC2016 # for the inner shell
 	works 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
 	works 3 grep -qx 3 forever.out
+}
+
+@test "hub-sub: dead letters are stored, listed, processed and discarded" {
+	hub-sub -s billing -c 0 orders
+	seq 1 3 | hub-pub orders
+	printf '#!/bin/sh\n[ -e fixed ] || exit 65\ncat\n' >charge
+	chmod +x charge
+	# shellcheck disable=SC2016 # for the inner shell
+	works 5 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	run_block hub-sub.1 6
+	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
+	touch fixed
+	run_block hub-sub.1 7
+	[ "$output" = 1 ]
+	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 2 ]
+	run_block hub-sub.1 8
+	prints_nothing hub-sub -s dead-letter --peek orders.dead
 }

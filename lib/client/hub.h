@@ -123,6 +123,11 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
 /* End a subscription for good: BK_OK, ENOENTRY, EUNREACHABLE. */
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
+/* Make sure that the topic retains messages until they are consumed: create the
+ * named subscription unless another one does that already. cb gets BK_OK, or the
+ * reason for the failure. Returns 0, or -1 with errno. */
+int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Ask the owner of the request's topic, or, for OWNERS and TOPICS, the hub at
  * this address (NULL: any). The answer dies with the callback. -1 ENOMEM. */
 int bk_hub_ask(struct bk_hub *h, const char *address,

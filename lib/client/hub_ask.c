@@ -58,6 +58,36 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	return (bk_hub_request_encode(r, out));
 }
 
+/* Send the request that follows a response to bk_hub_retain(). Returns false if
+ * there is none; *status is then the result. */
+static bool
+continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
+    enum bk_status *status)
+{
+	struct bk_hub_request next = {
+	    .topic = c->other.request->topic,
+	    .subscriber = c->other.request->subscriber,
+	};
+
+	if (*status == BK_ENOENTRY && c->other.request->mode == BK_HUB_ATTACH) {
+		next.op = BK_HUB_SUBSCRIBE;
+		next.mode = BK_HUB_CREATE_OR_ATTACH;
+		next.sub_flags = BK_SUB_OURS | BK_SUB_QUIET;
+	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
+		/* Apache's hubs ignore BK_SUB_QUIET and have attached us. */
+		next.op = BK_HUB_CLOSE;
+	} else {
+		/* A subscription that has a consumer exists. */
+		if (*status == BK_EHELD)
+			*status = BK_OK;
+		return (false);
+	}
+	if (bk_hub_request_topic(h, &next, c->other.cb, c->other.arg) != NULL)
+		return (true);
+	*status = BK_ENOMEM;
+	return (false);
+}
+
 void
 bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, const struct bk_hub_response *answer)
@@ -65,6 +95,9 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 	bk_hub_done_cb *cb = c->other.cb;
 	void *arg = c->other.arg;
 
+	if (c->other.request->op == BK_HUB_SUBSCRIBE &&
+	    continue_retain(h, c, &status))
+		cb = NULL;
 	bk_hub_call_give(h, c);
 	if (cb != NULL)
 		cb(arg, status, answer);
@@ -96,6 +129,26 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	    .op = BK_HUB_UNSUBSCRIBE,
 	    .topic = topic,
 	    .subscriber = subscriber,
+	};
+
+	if (!bk_hub_names_fit(topic, subscriber)) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
+	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
+}
+
+/* A hub that does not know BK_SUB_CHECK looks only for the named subscription. */
+int
+bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
+{
+	const struct bk_hub_request r = {
+	    .op = BK_HUB_SUBSCRIBE,
+	    .topic = topic,
+	    .subscriber = subscriber,
+	    .mode = BK_HUB_ATTACH,
+	    .sub_flags = BK_SUB_OURS | BK_SUB_QUIET | BK_SUB_CHECK,
 	};
 
 	if (!bk_hub_names_fit(topic, subscriber)) {

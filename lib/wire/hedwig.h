@@ -134,6 +134,9 @@ enum {
 	BK_SUB_PAUSE = 8,
 	/* SUBSCRIBE: this client was the consumer before a pause or reconnect. */
 	BK_SUB_RESUME = 16,
+	/* SUBSCRIBE: change nothing, and succeed if any subscription retains
+	 * every message of the topic. Needs only the right to publish. */
+	BK_SUB_CHECK = 32,
 };
 
 /* What is asked of a hub beside Hedwig's operations; ours. It travels as a

@@ -59,6 +59,16 @@ public class JavaHubTest {
         }
     }
 
+    @Test
+    public void deadLettersAreKeptByASubscription() throws Exception {
+        run(0, "", "hub-sub", "-s", "s", "-c", "0", "jobs");
+        run(0, "1\n2\n", "hub-pub", "jobs");
+        run(0, "", "hub-sub", "-s", "s", "-c", "2", "--dead-letter", "dead", "jobs",
+            "--", "sh", "-c", "exit 65");
+        assertEquals("1\n2\n", run(0, "", "hub-sub", "-s", "dead-letter", "--attach",
+            "-c", "2", "--ack=write", "dead"));
+    }
+
     private static void publish(Server hub, String prefix, int first, int last)
             throws Exception {
         Client client = new Client(hub.id(), false);
