@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,7 +18,8 @@ struct bk_outlet {
 	int fd;
 	int own; /* the pipe opened anew, or -1 */
 	bool is_socket;
-	int gone; /* an epoll descriptor that is readable when the
+	bool is_blocking_pipe; /* it could not be opened anew */
+	int gone;              /* an epoll descriptor that is readable when the
 	                         reader has left, or -1 */
 	struct bk_fd *gone_watch;
 	struct bk_fd *room; /* waits for room in the pipe; of own */
@@ -104,6 +106,7 @@ open_anew(struct bk_outlet *o)
 		return;
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", o->fd);
 	o->own = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+	o->is_blocking_pipe = o->own == -1;
 	if (o->own != -1)
 		o->fd = o->own;
 }
@@ -188,7 +191,13 @@ write_buf(const struct bk_outlet *o)
 
 	if (o->is_socket)
 		return (send(o->fd, head, len, MSG_DONTWAIT | MSG_NOSIGNAL));
-	return (write(o->fd, head, len));
+	if (!o->is_blocking_pipe)
+		return (write(o->fd, head, len));
+	/* A writable pipe accepts PIPE_BUF bytes without blocking. */
+	if (poll(&(struct pollfd){o->fd, POLLOUT, 0}, 1, 0) == 1)
+		return (write(o->fd, head, len < PIPE_BUF ? len : PIPE_BUF));
+	errno = EAGAIN;
+	return (-1);
 }
 
 /* As much as goes. */
