@@ -6,6 +6,7 @@
 #include "bk-bookied/bookie.h"
 #include "base/log.h"
 #include "bk-bookied/admin.h"
+#include "bk-bookied/apache.h"
 #include "bk-bookied/bookie_impl.h"
 #include "bk-bookied/gc.h"
 #include "bk-bookied/idle.h"
@@ -337,6 +338,8 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 	b->inherited = in;
 	status = place_find(&b->place, o);
 	if (status == 0)
+		status = apache_check(&b->place);
+	if (status == 0)
 		status = bookie_start(b);
 	if (status == 0 && b->is_serving) {
 		if (bk_loop_run(b->loop) == -1) {
@@ -368,6 +371,8 @@ bookie_init(struct options *o, const struct bk_inherited *in)
 	b->must_be_new = true;
 	status = place_find(&b->place, o);
 	if (status == 0)
+		status = apache_check(&b->place);
+	if (status == 0)
 		status = bookie_make(b);
 	finish(b);
 	free(b);
@@ -383,6 +388,8 @@ bookie_test(const struct options *o)
 	const char *why = "";
 	int status = place_find(&place, o);
 
+	if (status == 0)
+		status = apache_check(&place);
 	if (status == 0)
 		status = bk_daemon_test(&o->run);
 	if (status == 0)

@@ -2,6 +2,7 @@
 #include "bk-bookied/mode.h"
 
 #include "base/log.h"
+#include "bk-bookied/apache.h"
 #include "bk-bookied/bookie.h"
 #include "bk-bookied/dirlock.h"
 #include "bk-bookied/inspect.h"
@@ -114,6 +115,10 @@ mode_run(struct options *o, const struct bk_inherited *in)
 	if (o->init)
 		return (bookie_init(o, in));
 	status = place_find(&place, o);
+	if (status == EX_OK)
+		status = apache_check(&place);
+	if (status == EX_OK && o->add_dir != NULL)
+		status = apache_check_dir(o->add_dir);
 	if (status == EX_OK)
 		status = run(o, &place);
 	place_fini(&place);

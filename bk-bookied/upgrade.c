@@ -45,16 +45,6 @@ index_foot(const char *dir, uint32_t low, uint32_t high)
 	return (0);
 }
 
-static bool
-is_java(const char *name)
-{
-	return (strcmp(name, "lastMark") == 0 || strcmp(name, "lastId") == 0 ||
-	    strcmp(name, "ledgers") == 0 || strcmp(name, "locations") == 0 ||
-	    (strlen(name) > 4 &&
-		(strcmp(name + strlen(name) - 4, ".txn") == 0 ||
-		    strcmp(name + strlen(name) - 4, ".idx") == 0)));
-}
-
 static int
 look_at(const char *dir, const char *name)
 {
@@ -64,14 +54,6 @@ look_at(const char *dir, const char *name)
 	uint64_t epoch;
 	int r = 0;
 
-	if (is_java(name)) {
-		bk_log(BK_LOG_ERROR,
-		    "%s/%s: of Apache's bookie, whose files are not converted: "
-		    "start with an empty directory under another id, and let "
-		    "replication move what it has",
-		    dir, name);
-		return (EX_CONFIG);
-	}
 	if (segment_is_name(name, &epoch)) {
 		if (segment_open(dir, epoch, &s, why) == BK_OK) {
 			segment_free(s);

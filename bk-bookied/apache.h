@@ -1,0 +1,16 @@
+/*
+ * apache.h - recognize the directories of an Apache BookKeeper bookie. Both
+ * bookies write the same cookie, so only the other files tell them apart.
+ */
+#ifndef BOOKIE_APACHE_H
+#define BOOKIE_APACHE_H
+
+struct place;
+
+/* Return 0 if dir holds none of Apache's files. Otherwise log one of them and
+ * return the exit status. Nothing is created or changed. */
+int apache_check_dir(const char *dir);
+/* Apply apache_check_dir() to every journal and data directory. */
+int apache_check(const struct place *p);
+
+#endif
