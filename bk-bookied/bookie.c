@@ -16,6 +16,7 @@
 #include "bk-bookied/session.h"
 #include "bk-bookied/settle.h"
 #include "bk-bookied/upkeep.h"
+#include "bk-bookied/witness.h"
 #include "daemon/advertise.h"
 #include "daemon/watchdog.h"
 #include "meta/meta.h"
@@ -43,14 +44,26 @@ bookie_left(void *arg)
 }
 
 static void
+deregister(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bookie *b = arg;
+
+	(void)reply;
+	if (status != BK_ECANCELED)
+		session_leave(b->session, bookie_left, b);
+}
+
+static void
 answers_left(void *arg)
 {
 	struct bookie *b = arg;
+	const struct bk_tree *tree = session_tree(b->session);
 
 	store_close(b->store);
 	b->store = NULL;
 	bk_timer_set(b->leave_limit, LEAVE_LIMIT);
-	session_leave(b->session, bookie_left, b);
+	/* Responses are ordered, so this waits for the last generation. */
+	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
 
 static void
@@ -148,6 +161,17 @@ on_doubted(void *arg, int64_t low, int64_t high)
 	settle_wake(b->settle);
 }
 
+static void
+on_advanced(void *arg, uint64_t generation)
+{
+	struct bookie *b = arg;
+
+	b->generation = generation;
+	if (b->server != NULL)
+		witness_update(session_tree(b->session), b->identity.id,
+		    generation);
+}
+
 const struct store_events bookie_store_events = {
     .synced = on_synced,
     .room = on_room,
@@ -155,6 +179,7 @@ const struct store_events bookie_store_events = {
     .failed = on_store_failed,
     .moved = on_moved,
     .doubted = on_doubted,
+    .advanced = on_advanced,
 };
 
 void

@@ -14,6 +14,7 @@
 #include "bk-bookied/lookup.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/segment.h"
+#include "bk-bookied/verify.h"
 #include "bk-bookied/walk.h"
 
 #include <errno.h>
@@ -240,6 +241,30 @@ is_data(const struct place *p, const char *dir)
 	return (false);
 }
 
+int
+check_manifest(const struct place *p)
+{
+	struct verify v = {.data = p->data_current,
+	    .ndata = p->ndata,
+	    .journal = p->journal_current,
+	    .njournal = p->njournal};
+	struct manifest_file f = {0};
+	struct manifest *m;
+	int status = EX_OK;
+
+	if (verify_open(&v, &m) != BK_OK) {
+		bk_log(BK_LOG_ERROR, "%s", v.why);
+		return (1);
+	}
+	while (manifest_next(m, &f))
+		if (verify_file(&v, &f) != BK_OK) {
+			bk_log(BK_LOG_ERROR, "%s", v.why);
+			status = 1;
+		}
+	manifest_close(m);
+	return (status);
+}
+
 static int
 check_all(const struct place *p)
 {
@@ -253,6 +278,8 @@ check_all(const struct place *p)
 		if (!is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
 	hold_together(&c);
+	if (c.status != EX_NOINPUT && check_manifest(p) != EX_OK)
+		c.status = 1;
 	for (size_t i = 0; i < c.nfiles; i++)
 		index_unref(c.files[i]);
 	free(c.files);

@@ -13,10 +13,12 @@
 #include "base/log.h"
 #include "bk-bookied/await.h"
 #include "bk-bookied/cookiefile.h"
+#include "bk-bookied/witness.h"
 #include "meta/renamed.h"
 #include "tool/config.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -194,13 +196,21 @@ take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
 {
 	struct bk_cookie renamed = *c;
 	const char *other;
+	enum bk_status status;
+	uint64_t generation;
+	char path[PATH_MAX];
 
+	(void)snprintf(path, sizeof(path), "%s/current/VERSION", dir);
 	renamed.bookie_id = k->ours.bookie_id;
 	if (!matches(k, &renamed, &other) || !was_renamed(k, c->bookie_id))
-		return (mismatch(k, dir, c, why));
+		return (mismatch(k, path, c, why));
 	bk_log(BK_LOG_INFO, "%s: bookie %s is %s from now on", dir,
 	    c->bookie_id, k->ours.bookie_id);
-	return (write_file(dir, &k->ours));
+	status = witness_read(k->loop, k->tree, c->bookie_id, &generation);
+	if (status == BK_OK)
+		status = witness_write(k->loop, k->tree, k->ours.bookie_id,
+		    generation);
+	return (status == BK_OK ? write_file(dir, &k->ours) : status);
 }
 
 static enum bk_status
@@ -211,7 +221,11 @@ check_file(struct check *k, const char *dir)
 	enum bk_status status = cookiefile_read(dir, &f);
 
 	if (status == BK_ECONFIG)
-		bk_log(BK_LOG_ERROR, "%s/current/VERSION: not a cookie", dir);
+		bk_log(BK_LOG_ERROR,
+		    "%s/current/VERSION: not a cookie; if the directory is "
+		    "this bookie's, write the output of 'bk-ledger bookie "
+		    "--cookie show %s' to that file",
+		    dir, k->subject->bookie_id);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
 	else if (f.exists && !matches(k, &f.cookie, &why))
@@ -316,6 +330,10 @@ make_new(struct check *k)
 	struct bk_buf b;
 	size_t i;
 
+	/* A bookie that had this id before may have left its generation. */
+	if (status == BK_OK)
+		status =
+		    witness_write(k->loop, k->tree, k->subject->bookie_id, 0);
 	for (i = 0; status == BK_OK && i < k->ndirs; i++)
 		status = write_file(dir_at(k->subject, i), &k->ours);
 	bk_buf_init(&b);
@@ -346,9 +364,10 @@ conclude(struct check *k)
 		return (make_new(k));
 	if (k->without != NULL && (k->stored || k->nwith > 0))
 		bk_log(BK_LOG_ERROR,
-		    "%s: no cookie there, though bookie %s has used it; is "
-		    "the right disk mounted?",
-		    k->without, id);
+		    "%s/current/VERSION: no cookie there, though bookie %s has "
+		    "used the directory; mount its disk, or write the output "
+		    "of 'bk-ledger bookie --cookie show %s' to that file",
+		    k->without, id, id);
 	else if (k->without != NULL)
 		bk_log(BK_LOG_ERROR,
 		    "%s: not empty, and not a bookie's directory", k->data);

@@ -202,8 +202,8 @@ disk_path(char *path, const char *dir, const char *name)
 	return (-1);
 }
 
-static int
-sync_dir(const char *dir)
+int
+disk_sync_dir(const char *dir)
 {
 	struct disk_call call = {.op = DISK_SYNC_DIR, .fd = -1, .path = dir};
 	int fd, rc, error;
@@ -233,7 +233,7 @@ disk_rename(const char *dir, const char *from, const char *to)
 		return (-1);
 	if (!allowed(&call) || rename(old, new) == -1)
 		return (-1);
-	return (sync_dir(dir));
+	return (disk_sync_dir(dir));
 }
 
 int
@@ -246,7 +246,7 @@ disk_remove(const char *dir, const char *name)
 		return (-1);
 	if (!allowed(&call) || unlink(path) == -1)
 		return (-1);
-	return (sync_dir(dir));
+	return (disk_sync_dir(dir));
 }
 
 int

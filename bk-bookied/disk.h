@@ -40,6 +40,8 @@ int disk_fill(int fd, uint64_t size, const atomic_bool *cancel);
 
 /* dir/name; -1 with ENAMETOOLONG if it does not fit into PATH_MAX bytes. */
 int disk_path(char *path, const char *dir, const char *name);
+/* Make the names in a directory durable. */
+int disk_sync_dir(const char *dir);
 /* Rename within a directory, then make it durable. */
 int disk_rename(const char *dir, const char *from, const char *to);
 /* Remove a file, then make it durable. */

@@ -308,6 +308,23 @@ entrylog_head(int fd, uint32_t number, uint32_t *seed)
 	return (0);
 }
 
+int
+entrylog_seed(const char *dir, uint32_t number, uint32_t *seed)
+{
+	char path[PATH_MAX], name[NAME_SIZE];
+	int fd, r, saved;
+
+	name_log(name, number);
+	if (disk_path(path, dir, name) == -1 ||
+	    (fd = disk_open(path, O_RDONLY, 0)) == -1)
+		return (-1);
+	r = entrylog_head(fd, number, seed);
+	saved = errno;
+	disk_close(fd);
+	errno = saved;
+	return (r);
+}
+
 /* A window of the log that moves forward. */
 struct window {
 	int fd;

@@ -52,6 +52,8 @@ uint64_t entrylog_bytes(const struct entrylog *w);
 /* Check the head of a log and tell its seed: 0, or -1 with errno EBADMSG, or
  * ENOTSUP if the version is newer. */
 int entrylog_head(int fd, uint32_t number, uint32_t *seed);
+/* Apply entrylog_head() to the log with this number in dir. */
+int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
 /* What lies at offset: 1 with *record if it looks like an extent, of which
  * nothing is checked yet; 0 if the extents end there, which is checked; -1 with

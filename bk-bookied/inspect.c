@@ -32,6 +32,8 @@ kind_of(const char *name)
 		return ("journal");
 	if (strcmp(name, "VERSION") == 0)
 		return ("cookie");
+	if (strcmp(name, NAME_MANIFEST) == 0)
+		return ("manifest");
 	if (strcmp(name, NAME_BALLAST) == 0)
 		return ("ballast");
 	return ("other");
@@ -123,6 +125,36 @@ inspect_text(const char *path)
 	return (EX_OK);
 }
 
+static int
+inspect_manifest(const struct inspect *i, const char *dir, const char *path)
+{
+	struct manifest *m = manifest_open(dir);
+	struct manifest_file f = {0};
+	char name[NAME_SIZE];
+	int error = errno;
+
+	if (m == NULL) {
+		bk_log(BK_LOG_ERROR, "%s: %s", path,
+		    error == EBADMSG ? "damaged" : strerror(error));
+		return (error == EBADMSG ? 1 : EX_NOINPUT);
+	}
+	row_begin(i->row, "manifest");
+	row_int(i->row, "generation", (int64_t)manifest_generation(m));
+	row_end(i->row);
+	while (manifest_next(m, &f)) {
+		if (f.kind == MANIFEST_LOG)
+			name_log(name, (uint32_t)f.number);
+		else
+			segment_name(f.number, name);
+		row_begin(i->row, kind_of(name));
+		row_text(i->row, "file", name);
+		row_int(i->row, "bytes", f.size);
+		row_end(i->row);
+	}
+	manifest_close(m);
+	return (EX_OK);
+}
+
 int
 inspect_file(const struct inspect *i, const char *path)
 {
@@ -143,6 +175,8 @@ inspect_file(const struct inspect *i, const char *path)
 		return (inspect_journal(i, dir, epoch));
 	if (strcmp(name, "VERSION") == 0)
 		return (inspect_text(path));
+	if (strcmp(name, NAME_MANIFEST) == 0)
+		return (inspect_manifest(i, dir, path));
 	bk_log(BK_LOG_ERROR, "%s: no file of a bookie, by its name", path);
 	return (EX_NOINPUT);
 }

@@ -197,6 +197,7 @@ spares_config_init(struct spares_config *c, struct journal *j,
 
 	c->dirs = config->dirs;
 	c->ndirs = config->ndirs;
+	c->manifest = config->manifest;
 	c->size_min =
 	    clamp(config->segment_min, SEGMENT_SIZE_MIN, SEGMENT_SIZE_MAX);
 	c->size_max = clamp(size_limit(config), c->size_min, SEGMENT_SIZE_MAX);
@@ -224,13 +225,14 @@ start(struct journal *j, struct bk_loop *loop,
 	if (j->wake == NULL)
 		return (-1);
 	j->spares = spares_new(&spares);
-	if (j->spares == NULL)
+	if (j->spares == NULL || spares_adopt(j->spares, &j->live) == -1)
 		return (-1);
 	give_unused(j);
 	if (spares_start(j->spares) == -1)
 		return (-1);
 	j->full = spares_full(j->spares);
-	j->syncer = syncer_new(gap, j->reported, wake_loop, j);
+	j->syncer =
+	    syncer_new(config->manifest, gap, j->reported, wake_loop, j);
 	return (j->syncer != NULL ? 0 : -1);
 }
 
@@ -263,6 +265,9 @@ replay(struct journal *j, const struct journal_config *config, void *arg,
 		status = segment_scan(config->dirs[i], &j->live, why_text);
 	if (status == BK_OK)
 		status = replay_run(&j->live, &rules, found, why_text);
+	if (status == BK_OK && found->damaged &&
+	    manifest_set_limbo(config->manifest, true) == -1)
+		status = cannot_start(NULL);
 	return (status);
 }
 

@@ -26,6 +26,7 @@ struct bk_hist;
 #define JOURNAL_RECORD_MAX (6 * 1024 * 1024)
 
 struct journal;
+struct manifest;
 
 enum journal_kind {
 	JOURNAL_ENTRY = 1,  /* bytes: an entry as stored */
@@ -40,6 +41,7 @@ enum journal_kind {
 struct journal_record {
 	enum journal_kind kind;
 	struct bk_bytes bytes;
+	bool is_flushed; /* The checkpoint covers its batch. */
 };
 
 struct journal_config {
@@ -54,6 +56,7 @@ struct journal_config {
 	uint64_t checkpoint;
 	int64_t sync_gap; /* ns between two syncs under load; 0: 0.5 ms */
 	bool accept_damage;
+	struct manifest *manifest; /* Lists the segments; may be NULL. */
 };
 
 struct journal_events {

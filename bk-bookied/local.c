@@ -82,6 +82,8 @@ become_bookie(const struct child *c, const char *cluster, const char *dir,
 		argv[n++] = (char *)(uintptr_t) "-q";
 	if (bk_common.verbose > 0)
 		argv[n++] = (char *)(uintptr_t) "-v";
+	if (o->accept_damage)
+		argv[n++] = (char *)(uintptr_t) "--accept-damage";
 	if (o->run.log_time)
 		argv[n++] = (char *)(uintptr_t) "--log-time";
 	argv[n] = NULL;

@@ -3,6 +3,7 @@
 
 #include "bk-bookied/disk.h"
 #include "bk-bookied/entrylog.h"
+#include "bk-bookied/manifest.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/news.h"
 
@@ -20,6 +21,7 @@ struct log {
 	uint64_t bytes;
 	int fd; /* -1: not open */
 	unsigned users;
+	bool is_preserved;
 	bool is_removed; /* to be freed by its last user */
 	TAILQ_ENTRY(log) by_use;
 };
@@ -35,6 +37,7 @@ struct logs {
 	struct log_list open; /* longest unused first */
 	size_t nopen, open_max;
 	struct news *news;
+	struct manifest *manifest;
 };
 
 struct logs *
@@ -171,6 +174,34 @@ logs_add(struct logs *logs, const char *dir, uint32_t number, uint64_t bytes)
 	return (r);
 }
 
+void
+logs_set_manifest(struct logs *logs, struct manifest *manifest)
+{
+	logs->manifest = manifest;
+}
+
+void
+logs_preserve(struct logs *logs, uint32_t number)
+{
+	struct log *log;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if ((log = find(logs, number)) != NULL)
+		log->is_preserved = true;
+	(void)pthread_mutex_unlock(&logs->lock);
+}
+
+void
+logs_close_idle(struct logs *logs, uint32_t number)
+{
+	struct log *log;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if ((log = find(logs, number)) != NULL && log->users == 0)
+		log_close(logs, log);
+	(void)pthread_mutex_unlock(&logs->lock);
+}
+
 int
 logs_remove(struct logs *logs, uint32_t number)
 {
@@ -179,6 +210,8 @@ logs_remove(struct logs *logs, uint32_t number)
 	struct log *log;
 	size_t i;
 
+	if (manifest_remove(logs->manifest, MANIFEST_LOG, number) == -1)
+		return (-1);
 	(void)pthread_mutex_lock(&logs->lock);
 	log = find(logs, number);
 	if (log != NULL) {
@@ -196,7 +229,9 @@ logs_remove(struct logs *logs, uint32_t number)
 	}
 	(void)pthread_mutex_unlock(&logs->lock);
 	name_log(name, number);
-	return (dir == NULL ? 0 : disk_remove(dir, name));
+	if (dir != NULL && disk_remove(dir, name) == -1 && errno != ENOENT)
+		return (-1);
+	return (0);
 }
 
 bool
@@ -350,7 +385,8 @@ logs_list(struct logs *logs, struct log_size **list, size_t *n)
 	for (size_t i = 0; items != NULL && i < logs->n; i++)
 		items[i] = (struct log_size){logs->logs[i]->number,
 		    logs->logs[i]->bytes,
-		    is_replaced(logs, logs->logs[i]->number)};
+		    is_replaced(logs, logs->logs[i]->number),
+		    logs->logs[i]->is_preserved};
 	(void)pthread_mutex_unlock(&logs->lock);
 	*list = items;
 	return (items == NULL ? -1 : 0);

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 struct logs;
+struct manifest;
 struct news;
 
 #define LOGS_OPEN_MAX 256
@@ -18,6 +19,14 @@ struct news;
  * Directories are kept by reference. */
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
+
+/* Make logs_remove() update this manifest. */
+void logs_set_manifest(struct logs *logs, struct manifest *manifest);
+/* Exclude a log from reclaiming and compaction, because its index lacks the
+ * entries that could not be read. */
+void logs_preserve(struct logs *logs, uint32_t number);
+/* Close a log unless it is in use, so that its next use opens it by name. */
+void logs_close_idle(struct logs *logs, uint32_t number);
 
 /* A log that is complete; -1 when out of memory. bytes is its size. */
 int logs_add(struct logs *logs, const char *dir, uint32_t number,
@@ -46,6 +55,7 @@ struct log_size {
 	uint32_t number;
 	uint64_t bytes;
 	bool is_replaced;
+	bool is_preserved;
 };
 /* All, by number, the caller's to free; -1 when out of memory. */
 int logs_list(struct logs *logs, struct log_size **list, size_t *n);

@@ -29,6 +29,9 @@ void mode_unlock(struct mode_locks *locks);
 
 /* Read everything, 1 if something is damaged: each thing is named. */
 int check_run(const struct place *p);
+/* Log each file that does not match the manifest. Return 1 if there is one, and
+ * 0 otherwise. */
+int check_manifest(const struct place *p);
 /* Read one log: 0, or -1 with errno set and *at how far it was sound. */
 int check_log_file(const char *dir, const char *name, uint32_t number,
     uint64_t *at);

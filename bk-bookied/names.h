@@ -1,7 +1,6 @@
 /*
  * names.h - names of the store's files in a ledger directory (bk-disk(5)).
- * Names alone tell what there is: a file is written under a temporary name and
- * renamed when it is durable.
+ * A file is written under a temporary name and renamed when it is durable.
  */
 #ifndef BOOKIE_NAMES_H
 #define BOOKIE_NAMES_H
@@ -13,6 +12,8 @@
 #define NAME_SIZE 32
 #define NAME_LOCK "LOCK"
 #define NAME_BALLAST "ballast"
+#define NAME_MANIFEST "MANIFEST"
+#define NAME_BAD ".bad"
 #define NAME_TEMPORARY ".new"
 
 /* "0000002a.log", the log of that number. */

@@ -146,7 +146,8 @@ scan(const char *dir, uint32_t number, struct entrylog_scan *what)
 }
 
 struct index *
-rebuild_index(const char *dir, uint32_t number, bool *is_damaged)
+rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
+    void *arg)
 {
 	struct rebuild r = {0};
 	struct entrylog_scan what = {.extent = take_extent,
@@ -154,25 +155,26 @@ rebuild_index(const char *dir, uint32_t number, bool *is_damaged)
 	    .replaced = take_replaced,
 	    .arg = &r};
 	struct index *ix = NULL;
+	char name[NAME_SIZE];
 
-	*is_damaged = false;
+	name_index(name, number, number);
 	if (scan(dir, number, &what) == -1) {
-		*is_damaged = errno == EBADMSG || errno == EIO;
-		if (!*is_damaged)
+		if (errno != EBADMSG && errno != EIO)
 			goto out;
 		bk_log(BK_LOG_ERROR,
-		    "%s: log %08" PRIx32 ": damaged at %" PRIu64
-		    ", the rest of it is lost",
+		    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
+		    "; the file is kept, and all ledgers are in doubt until "
+		    "'bk-ledger replicate' has repaired them",
 		    dir, number, what.offset);
-		if (!doubt_all(&r, number))
+		if (damaged(arg) == -1 || !doubt_all(&r, number))
 			goto out;
 	}
 	ix = write_index(&r, dir, number, what.position);
 	if (ix != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "%s: log %08" PRIx32 ": its index was "
-		    "missing, and is made anew: %zu extents",
-		    dir, number, r.records.n);
+		    "%s/%s: the index was missing and has been rebuilt from "
+		    "the entry log (%zu extents)",
+		    dir, name, r.records.n);
 out:
 	records_fini(&r.records);
 	bk_buf_fini(&r.states);

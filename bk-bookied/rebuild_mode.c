@@ -124,7 +124,7 @@ static int
 start_and_end(const struct options *o, const struct place *p)
 {
 	static const struct store_events events = {no_position, no_room,
-	    no_mode, on_failed, no_move, NULL};
+	    no_mode, on_failed, no_move, NULL, NULL};
 	struct store_config config = {
 	    .journal_dirs = (const char *const *)p->journal_current,
 	    .njournal_dirs = p->njournal,
@@ -163,6 +163,12 @@ rebuild_run(const struct options *o, const struct place *p)
 	if (status != EX_OK)
 		return (status);
 	status = do_dirs(o, LOOK, p);
+	/* Only the index can tell which ledgers a missing log held. */
+	if (status == EX_OK && !o->accept_damage &&
+	    (status = check_manifest(p)) != EX_OK)
+		bk_log(BK_LOG_ERROR,
+		    "the index files are kept; put the current files back, or "
+		    "add --accept-damage");
 	if (status == EX_OK)
 		status = do_dirs(o, REMOVE, p);
 	mode_unlock(&locks);

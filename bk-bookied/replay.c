@@ -51,6 +51,7 @@ damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
 	int n;
 
 	r->found->damaged = true;
+	s->is_damaged = true;
 	if (s->last == 0)
 		s->last = r->found->last > 0 ? r->found->last : 1;
 	if (r->rules->accept_damage)
@@ -87,7 +88,8 @@ no_memory(struct replay *r)
 static enum bk_status
 hand_over(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 {
-	struct journal_record record = {(enum journal_kind)kind, bytes};
+	struct journal_record record = {(enum journal_kind)kind, bytes,
+	    r->found->last <= r->rules->checkpoint};
 
 	r->found->records++;
 	if (r->rules->each(r->rules->arg, &record))

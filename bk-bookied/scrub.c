@@ -133,9 +133,11 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	struct log_use use;
 	int r, error;
 
+	/* An open descriptor would hide that the file has been deleted. */
+	logs_close_idle(s->logs, s->log);
 	if (logs_use(s->logs, s->log, true, &use) == -1) {
 		/* Replaced, or not needed any more. */
-		if (errno == ESTALE || errno == ENOENT)
+		if (errno == ESTALE || !logs_has(s->logs, s->log))
 			return (0);
 		return (lookup_is_damage(errno) ? by_index(s, 0) : -1);
 	}

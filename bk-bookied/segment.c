@@ -12,6 +12,7 @@
 #include "segment.h"
 #include "base/dir.h"
 #include "disk.h"
+#include "names.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +26,6 @@
 #include <sys/stat.h>
 
 #define MAGIC 0x626b4a53 /* "bkJS" */
-#define VERSION 1
 #define SUMMED 48
 #define COPIES 2
 
@@ -131,7 +131,7 @@ begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 static void
 header_of(const struct segment *s, struct header *h)
 {
-	h->version = VERSION;
+	h->version = s->version;
 	h->epoch = s->epoch;
 	h->size = s->size;
 	h->base = s->base;
@@ -174,7 +174,7 @@ make_file(struct segment *s, const char *unfinished, const atomic_bool *cancel)
 
 struct segment *
 segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
-    const atomic_bool *cancel)
+    uint32_t version, const atomic_bool *cancel)
 {
 	char unfinished[SEGMENT_NAME], name[SEGMENT_NAME];
 	struct segment *s = segment_new(dir, epoch);
@@ -183,6 +183,7 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	if (s == NULL)
 		return (NULL);
 	begin_epoch(s, epoch, base);
+	s->version = version;
 	s->size = size & ~(uint64_t)(BATCH_BLOCK - 1);
 	unfinished_name(epoch, unfinished);
 	segment_name(epoch, name);
@@ -212,11 +213,13 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 int
 segment_remove(struct segment *s)
 {
-	char name[SEGMENT_NAME];
+	char name[SEGMENT_NAME], bad[SEGMENT_NAME + sizeof(NAME_BAD)];
 	int rc, error;
 
 	segment_name(s->epoch, name);
-	rc = disk_remove(s->dir, name);
+	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
+	rc = s->is_damaged ? disk_rename(s->dir, name, bad) :
+			     disk_remove(s->dir, name);
 	error = errno;
 	segment_free(s);
 	errno = error;
@@ -266,13 +269,14 @@ read_header(struct segment *s, char why[SEGMENT_WHY])
 			continue;
 		if (!header_get(blocks[i], &h))
 			continue;
-		if (h.version > VERSION) {
+		if (h.version > SEGMENT_VERSION_LISTED) {
 			(void)snprintf(why, SEGMENT_WHY,
 			    "%s/journal.%016" PRIx64 ": format %" PRIu32
 			    " is newer than this program",
 			    s->dir, s->epoch, h.version);
 			return (BK_ECONFIG);
 		}
+		s->version = h.version;
 		if (h.epoch == s->epoch) {
 			adopt(s, &h);
 			return (BK_OK);

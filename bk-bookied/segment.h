@@ -12,6 +12,7 @@
 
 #include "base/status.h"
 #include "batch.h"
+#include "manifest.h"
 
 #include <bsd/sys/queue.h>
 #include <stdatomic.h>
@@ -27,6 +28,10 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
+/* The two versions have the same layout. A segment of the second proves that
+ * the bookie has a manifest, and stops programs that would not update it. */
+enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
+
 enum segment_state {
 	SEGMENT_USED,    /* the header confirms the name */
 	SEGMENT_EMPTY,   /* it does not: nothing in it counts */
@@ -41,6 +46,9 @@ struct segment {
 	uint64_t base;   /* no batch in it has a lower number */
 	uint8_t key[BATCH_KEY];
 	int fd;
+	uint32_t version;
+	struct manifest_file listed; /* Its record in the manifest. */
+	bool is_damaged;             /* It must not be recycled or deleted. */
 	enum segment_state state;
 	uint64_t end;  /* where the next batch goes */
 	uint64_t last; /* position of the youngest record that has a part
@@ -51,12 +59,13 @@ TAILQ_HEAD(segment_list, segment);
 /* Make a new one, durably: filled, header, name. NULL with errno; ECANCELED
  * when *cancel became true meanwhile (NULL: never). */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
-    uint64_t base, const atomic_bool *cancel);
+    uint64_t base, uint32_t version, const atomic_bool *cancel);
 /* Give a used one a new epoch, and with it a new name and key, durably. A crash
  * leaves it as it was or empty, under the old name or the new. -1 with errno:
  * then it must not be used. */
 int segment_recycle(struct segment *s, uint64_t epoch, uint64_t base);
-/* Remove the file, durably, and free the segment. */
+/* Remove the file, durably, and free the segment. A damaged file is renamed to
+ * end in ".bad" instead. */
 int segment_remove(struct segment *s);
 /* Close and free; the file stays. NULL is fine. */
 void segment_free(struct segment *s);

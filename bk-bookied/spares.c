@@ -45,6 +45,7 @@ struct spares {
 	/* The maker's own. */
 	uint64_t next_epoch;
 	size_t next_dir;
+	bool is_stuck; /* The oldest given segment could not be unlisted. */
 };
 
 struct spares *
@@ -120,6 +121,74 @@ may_pass(int error)
 	return (disk_is_full(error) || disk_is_lack(error));
 }
 
+static uint32_t
+segment_version(const struct spares *p)
+{
+	return (p->config.manifest != NULL ? SEGMENT_VERSION_LISTED :
+					     SEGMENT_VERSION_UNLISTED);
+}
+
+static int
+list_segment(struct spares *p, struct segment *s)
+{
+	s->listed = (struct manifest_file){.kind = MANIFEST_SEGMENT,
+	    .is_damaged = s->is_damaged,
+	    .number = s->epoch,
+	    .size = (uint32_t)s->size};
+	while (strcmp(p->config.dirs[s->listed.dir], s->dir) != 0)
+		s->listed.dir++;
+	return (manifest_put(p->config.manifest, &s->listed));
+}
+
+/* List an empty segment and return it. On failure, free it and return NULL. */
+static struct segment *
+commit(struct spares *p, struct segment *s)
+{
+	int error;
+
+	if (s == NULL || list_segment(p, s) == 0)
+		return (s);
+	error = errno;
+	if (may_pass(error)) {
+		(void)segment_remove(s);
+	} else {
+		/* The record may have reached the disk, so the file stays. */
+		fail(p, "update the manifest", s->dir);
+		segment_free(s);
+	}
+	errno = error;
+	return (NULL);
+}
+
+int
+spares_adopt(struct spares *p, struct segment_list *found)
+{
+	struct manifest *m = p->config.manifest;
+	struct manifest_file f = {0};
+	struct segment *s;
+
+	while (manifest_next(m, &f)) {
+		if (f.kind != MANIFEST_SEGMENT)
+			continue;
+		if (f.number >= p->next_epoch)
+			p->next_epoch = f.number + 1;
+		TAILQ_FOREACH(s, found, link)
+			if (s->epoch == f.number)
+				break;
+		if (s != NULL) {
+			s->listed = f;
+			s->is_damaged = s->is_damaged || f.is_damaged;
+		} else if (f.is_damaged &&
+		    manifest_remove(m, f.kind, f.number) == -1)
+			return (-1);
+	}
+	TAILQ_FOREACH(s, found, link)
+		if (s->last != 0 && s->listed.slot == 0 &&
+		    list_segment(p, s) == -1 && !disk_is_full(errno))
+			return (-1);
+	return (0);
+}
+
 /* In the first directory, in turn, that has room. */
 static struct segment *
 create_somewhere(struct spares *p, uint64_t size, uint64_t number)
@@ -132,7 +201,8 @@ create_somewhere(struct spares *p, uint64_t size, uint64_t number)
 
 		p->next_dir = (p->next_dir + 1) % p->config.ndirs;
 		s = segment_create(dir, size, p->next_epoch++, number,
-		    &p->stop);
+		    segment_version(p), &p->stop);
+		s = commit(p, s);
 		if (s == NULL && errno != ECANCELED && !may_pass(errno)) {
 			fail(p, "make a segment", dir);
 			return (NULL);
@@ -155,6 +225,18 @@ create(struct spares *p, uint64_t size, uint64_t number)
 	return (s);
 }
 
+/* Remove a segment's record. On a full copy-on-write file system this can fail
+ * and succeed later; any other failure is final. */
+static int
+unlist_segment(struct spares *p, const struct segment *s)
+{
+	int r = manifest_remove(p->config.manifest, MANIFEST_SEGMENT, s->epoch);
+
+	if (r == -1 && !disk_is_full(errno))
+		fail(p, "update the manifest", s->dir);
+	return (r);
+}
+
 /* A new epoch for it if it is worth it; NULL if it is gone. */
 static struct segment *
 renew(struct spares *p, struct segment *s, uint64_t number, bool keep)
@@ -162,9 +244,11 @@ renew(struct spares *p, struct segment *s, uint64_t number, bool keep)
 	const char *dir = s->dir;
 	int overwrites = disk_overwrites(dir);
 
-	if (keep && overwrites == 1 && s->size >= p->config.size_min) {
+	if (keep && !s->is_damaged && overwrites == 1 &&
+	    s->size >= p->config.size_min) {
+		s->version = segment_version(p);
 		if (segment_recycle(s, p->next_epoch++, number) == 0)
-			return (s);
+			return (commit(p, s));
 		fail(p, "recycle a segment", dir);
 		segment_free(s);
 	} else if (segment_remove(s) == -1) {
@@ -202,6 +286,13 @@ make_one(struct spares *p)
 	if (given)
 		TAILQ_REMOVE(&p->given, s, link);
 	(void)pthread_mutex_unlock(&p->lock);
+	if (given && unlist_segment(p, s) == -1) {
+		(void)pthread_mutex_lock(&p->lock);
+		TAILQ_INSERT_HEAD(&p->given, s, link);
+		p->full = p->is_stuck = true;
+		return (false);
+	}
+	p->is_stuck = false;
 	s = given ? renew(p, s, number, keep) : create(p, size, number);
 	(void)pthread_mutex_lock(&p->lock);
 	if (s != NULL)
@@ -229,7 +320,8 @@ wait_for_work(struct spares *p)
 static bool
 at_end(const struct spares *p)
 {
-	return (p->stop && (TAILQ_EMPTY(&p->given) || p->error[0] != '\0'));
+	return (p->stop &&
+	    (TAILQ_EMPTY(&p->given) || p->is_stuck || p->error[0] != '\0'));
 }
 
 static void *
@@ -392,6 +484,9 @@ spares_error(struct spares *p)
 int
 spares_empty(struct spares *p, struct segment *s)
 {
-	segment_free(renew(p, s, p->number, p->nready++ < READY_MAX));
+	p->is_stuck = p->is_stuck || unlist_segment(p, s) == -1;
+	if (!p->is_stuck)
+		s = renew(p, s, p->number, p->nready++ < READY_MAX);
+	segment_free(s);
 	return (spares_error(p) == NULL ? 0 : -1);
 }

@@ -15,6 +15,7 @@ struct spares;
 struct spares_config {
 	const char *const *dirs;
 	size_t ndirs;
+	struct manifest *manifest;
 	uint64_t size_min;
 	uint64_t size_max;
 	uint64_t size;       /* of the next one made */
@@ -30,6 +31,9 @@ struct spares_config {
 
 /* NULL with errno. */
 struct spares *spares_new(const struct spares_config *config);
+/* Bring the manifest in line with the segments that replay found. Call this
+ * before spares_start(). Return 0, or -1 with errno set. */
+int spares_adopt(struct spares *p, struct segment_list *found);
 /* Make one ready here and now, and start the thread. -1 with errno; a full disk
  * is no failure. */
 int spares_start(struct spares *p);

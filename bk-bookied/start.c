@@ -19,6 +19,7 @@
 #include "bk-bookied/session.h"
 #include "bk-bookied/settle.h"
 #include "bk-bookied/upkeep.h"
+#include "bk-bookied/witness.h"
 #include "daemon/process.h"
 #include "daemon/watchdog.h"
 #include "tool/common.h"
@@ -179,6 +180,24 @@ check_cookies(struct bookie *b)
 	return (status == BK_OK ? 0 : fail(status));
 }
 
+static int
+read_generation(struct bookie *b)
+{
+	return (fail(witness_read(b->loop, session_tree(b->session),
+	    b->identity.id, &b->generation)));
+}
+
+/* This precedes serving, so that every copy made before this start is known to
+ * be old. A full or locked embedded store must not keep readers from the data. */
+static int
+write_generation(struct bookie *b)
+{
+	enum bk_status status = witness_write(b->loop, session_tree(b->session),
+	    b->identity.id, b->generation);
+
+	return (status == BK_ENOSPACE || status == BK_EHELD ? 0 : fail(status));
+}
+
 static void
 tell_replay(const struct store_replay *r)
 {
@@ -225,6 +244,7 @@ open_store(struct bookie *b)
 	    .high_mark = 0.95,
 	    .low_mark = 0.90,
 	    .accept_damage = o->accept_damage,
+	    .generation = b->generation,
 	    .compact_rate = (uint64_t)o->compact_rate,
 	    .scrub_every = o->scrub_every,
 	    .open_logs = log_descriptors(bk_daemon_raise_descriptors()),
@@ -384,8 +404,8 @@ bookie_start(struct bookie *b)
 {
 	static int (*const steps[])(struct bookie * b) = {begin,
 	    bind_and_become, open_web, join_cluster, find_identity,
-	    check_cookies, open_store, serve, look_after, take_orders,
-	    become_known, count_idle, say_so};
+	    check_cookies, read_generation, open_store, write_generation, serve,
+	    look_after, take_orders, become_known, count_idle, say_so};
 	size_t i;
 	int status = 0;
 

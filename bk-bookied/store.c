@@ -131,6 +131,7 @@ space_looked(void *arg)
 		return;
 	tell_mode(s);
 	trade_journal(s);
+	store_advance_if_due(s);
 	store_room(s);
 }
 
@@ -152,6 +153,10 @@ copy_dirs(struct store *s, const struct store_config *c)
 	s->dirs = calloc(s->ndirs, sizeof(char *));
 	if (s->dirs == NULL)
 		return (-1);
+	s->verify = (struct verify){.data = s->dirs,
+	    .ndata = c->nledger_dirs,
+	    .journal = s->dirs + c->nledger_dirs,
+	    .njournal = c->njournal_dirs};
 	for (size_t i = 0; i < s->ndirs; i++) {
 		dir = i < c->nledger_dirs ?
 		    c->ledger_dirs[i] :
@@ -225,6 +230,7 @@ open_journal(struct store *s, const struct store_config *c,
 	    .segment_max = c->journal_max,
 	    .checkpoint = safe_position(s),
 	    .accept_damage = c->accept_damage,
+	    .manifest = s->manifest,
 	};
 	struct journal *journal = NULL;
 	enum bk_status status;
@@ -237,7 +243,9 @@ open_journal(struct store *s, const struct store_config *c,
 		return (status);
 	}
 	s->journal = journal;
-	if (found->damaged)
+	/* This follows replay, which may repeat the end of an earlier limbo. */
+	s->has_loss = s->has_loss || found->damaged;
+	if (s->has_loss)
 		s->doubt_all = true;
 	return (BK_OK);
 }
@@ -270,6 +278,8 @@ open_all(struct store *s, const struct store_config *c,
 	if (status == BK_OK && make_parts(s, c->open_logs) == -1)
 		status = no_memory();
 	if (status == BK_OK)
+		status = store_manifest_open(s, c->generation, why_text);
+	if (status == BK_OK)
 		status = store_load(s, why_text);
 	if (status != BK_OK)
 		return (status);
@@ -293,6 +303,10 @@ open_all(struct store *s, const struct store_config *c,
 	store_scrub_every(s, c->scrub_every);
 	/* From here on changes of it are told. */
 	s->was_full = why_full(s) != NULL;
+	store_advance_now(s);
+	/* The flush stores the limbo state and releases damaged segments. */
+	if (s->has_loss)
+		(void)store_freeze(s);
 	(void)store_make_room(s);
 	store_merge(s);
 	store_reclaim(s);
@@ -313,6 +327,7 @@ store_free(struct store *s)
 	memtable_pool_free(s->pool);
 	fileset_unref(s->set);
 	logs_free(s->logs);
+	manifest_close(s->manifest);
 	ledgers_free(s->ledgers);
 	space_close(s->space);
 	for (size_t i = 0; s->dirs != NULL && i < s->ndirs; i++)
@@ -325,6 +340,17 @@ static size_t
 clamp(size_t n, size_t min, size_t max)
 {
 	return (n < min ? min : n > max ? max : n);
+}
+
+static void
+add_remedy(void)
+{
+	size_t len = strlen(why_text);
+	char *why = why_text + len;
+
+	(void)snprintf(why, sizeof(why_text) - len,
+	    "; put the current files back, or start bk-bookied once with "
+	    "--accept-damage and run 'bk-ledger replicate'");
 }
 
 enum bk_status
@@ -341,6 +367,7 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	s->loop = loop;
 	s->events = *events;
 	s->arg = arg;
+	s->accept_damage = config->accept_damage;
 	s->memtable_bytes =
 	    clamp(config->memtable_bytes, MEMTABLE_MIN, MEMTABLE_MAX);
 	status = copy_dirs(s, config) == -1 ? no_memory() :
@@ -349,6 +376,8 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 		*store = s;
 		return (BK_OK);
 	}
+	if (status == BK_EDAMAGE)
+		add_remedy();
 	s->is_closing = true;
 	(void)journal_close(s->journal);
 	s->journal = NULL;
@@ -386,6 +415,8 @@ store_close(struct store *s)
 		flush_all(s);
 	if (journal_close(s->journal) == -1)
 		bk_log(BK_LOG_ERROR, "journal: %s", strerror(errno));
+	if (!s->has_failed && s->last_position != s->generation_position)
+		store_advance_now(s);
 	store_free(s);
 }
 

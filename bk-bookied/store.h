@@ -34,7 +34,8 @@ struct store_config {
 	size_t ballast_bytes;  /* per ledger directory; 64 MB, 1 MB on demand */
 	double high_mark;      /* usage above which it turns read-only, 0.95 */
 	double low_mark;       /* below which it turns writable, 0.90 */
-	bool accept_damage;    /* go on after a damaged journal, with doubt */
+	bool accept_damage; /* Start after a loss, with all ledgers in limbo. */
+	uint64_t generation;   /* A manifest below this one is an older copy. */
 	uint64_t compact_rate; /* bytes a second, read and written; 0: any */
 	int64_t scrub_every;   /* ns; 0: never */
 	size_t open_logs;      /* descriptors for them; 0: as many as pay */
@@ -56,6 +57,9 @@ struct store_events {
 	/* Ledgers from low to high may have lost something (NULL: not
 	 * wanted). */
 	void (*doubted)(void *arg, int64_t low, int64_t high);
+	/* The manifest has a new, durable generation. This is also called from
+	 * store_open() and store_close(). If NULL, the generation is constant. */
+	void (*advanced)(void *arg, uint64_t generation);
 };
 
 struct store_replay { /* what the start found, for one log line */

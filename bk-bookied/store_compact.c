@@ -260,6 +260,12 @@ compact_run(struct job *job)
 		c->compact = compact_new(&c->config);
 	if (c->compact != NULL)
 		c->more = compact_step(c->compact, &c->bytes);
+	if (c->more == 0) {
+		compact_take(c->compact, &c->result);
+		if (c->result.index != NULL)
+			c->more = store_commit_log(c->chore.s, &c->result.index,
+			    c->result.log_bytes);
+	}
 	if (c->more == -1)
 		c->chore.error = errno;
 }
@@ -396,7 +402,6 @@ compact_done(struct job *job)
 	if (c->more == -1) {
 		compact_failed(s, c);
 	} else if (c->more == 0) {
-		compact_take(c->compact, &c->result);
 		compact_finish(s, c);
 	} else {
 		if (rate > 0)

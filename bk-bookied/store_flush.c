@@ -60,6 +60,21 @@ take_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
+/* Flush a memtable and list its log. The first memtable that is flushed after
+ * replay holds the limbo state, which then replaces the manifest's flag. */
+static int
+write_files(struct store *s, const struct memtable *m, const char *dir,
+    uint64_t position, struct flushed *flushed)
+{
+	if (flush_memtable(m, dir, position, flushed) == -1 ||
+	    store_commit_log(s, &flushed->index, flushed->log_bytes) == -1)
+		return (-1);
+	/* A flag that stays set only repeats the limbo at the next start. */
+	if (s->journal != NULL)
+		(void)manifest_set_limbo(s->manifest, false);
+	return (0);
+}
+
 static void
 flush_run(struct job *job)
 {
@@ -67,7 +82,7 @@ flush_run(struct job *job)
 	struct store *s = f->s;
 
 	f->error = 0;
-	if (flush_memtable(s->frozen, f->dir, s->frozen_position,
+	if (write_files(s, s->frozen, f->dir, s->frozen_position,
 		&f->flushed) == -1)
 		f->error = errno;
 }
@@ -244,7 +259,7 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 
 	do {
 		dir = space_choose(s->space);
-		r = flush_memtable(m, dir, position, &flushed);
+		r = write_files(s, m, dir, position, &flushed);
 		full = r == -1 && disk_is_full(errno);
 		if (full)
 			space_full(s->space, dir);

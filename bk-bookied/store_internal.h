@@ -14,6 +14,7 @@
 #include "bk-bookied/space.h"
 #include "bk-bookied/state.h"
 #include "bk-bookied/store.h"
+#include "bk-bookied/verify.h"
 #include "bk-bookied/worker.h"
 
 /* A removed ledger that was fenced is remembered for 7 days from its last use
@@ -21,12 +22,22 @@
 #define STORE_REMEMBER (INT64_C(7) * 24 * 3600)
 
 /* Room for why something failed, in one line. */
-#define STORE_WHY 512
+#define STORE_WHY 1024
 
 struct store_flush;
 struct store_reads;
 struct store_scrub;
 struct store_tidy;
+
+/* The job that writes the manifest's next generation. */
+struct store_advance {
+	struct job job; /* This member must be the first. */
+	struct store *s;
+	uint64_t position; /* The journal position when the job began. */
+	int64_t began;
+	int error;
+	bool is_busy;
+};
 
 struct store {
 	struct bk_loop *loop;
@@ -35,6 +46,15 @@ struct store {
 	char *
 	    *dirs; /* copies of the configured ones, ledger directories first */
 	size_t ndirs;
+
+	/* The record of the files that must exist. */
+	struct manifest *manifest;
+	struct verify verify;
+	bool accept_damage;
+	bool has_loss; /* The start found a loss that may affect any ledger. */
+	uint64_t generation;
+	uint64_t generation_position; /* The journal position that it covers. */
+	struct store_advance advance;
 
 	/* What is known of ledgers. */
 	struct ledgers *ledgers;
@@ -134,6 +154,32 @@ bool store_replay_record(void *arg, const struct journal_record *record);
 /* store_load.c: what is in the directories; ledgers get their states and last
  * entries. BK_OK or as store_open(). */
 enum bk_status store_load(struct store *s, char why[STORE_WHY]);
+
+/* store_manifest.c */
+
+/* Open the manifest, and check it against the journal segments and against the
+ * generation in the metadata store. The result is as for store_open(). */
+enum bk_status store_manifest_open(struct store *s, uint64_t witnessed,
+    char why[STORE_WHY]);
+/* Create the manifest if there is none. Return 0, or -1 with errno set. */
+int store_manifest_prepare(struct store *s);
+/* Describe errno as a failure of the manifest, and return BK_ESYS. */
+enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
+/* Handle a failure of s->verify. If it is a loss that the operator accepts, put
+ * all ledgers in limbo and return BK_OK. Otherwise fill why and return status. */
+enum bk_status store_accept_loss(struct store *s, enum bk_status status,
+    char why[STORE_WHY]);
+/* Apply manifest_stage() to an entry log. */
+int store_stage_log(struct store *s, const char *dir, uint32_t number,
+    uint64_t bytes, bool is_damaged);
+/* Durably list the new log that *index covers; any thread may call this. On
+ * failure, release and clear *index, and return -1 with errno set. */
+int store_commit_log(struct store *s, struct index **index, uint64_t bytes);
+/* Advance the generation on the calling thread, when opening or closing. */
+void store_advance_now(struct store *s);
+/* Advance the generation in the background, if the journal has been written
+ * and the last advance is not recent. */
+void store_advance_if_due(struct store *s);
 
 /* store_flush.c */
 

@@ -1,7 +1,8 @@
 /*
  * store_load.c - what is on disk when the store opens.
  *
- * Names tell which files there are. Temporary ones are leftovers of a crash;
+ * The logs found in the directories are checked against the manifest.
+ * Temporary files are leftovers of a crash;
  * so is an index file whose logs another one covers too. A log that no index
  * covers, or only a damaged one, which is set aside, gets its own index again.
  * Then all index files are read: first states, newest file first, then
@@ -12,6 +13,7 @@
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/disk.h"
+#include "bk-bookied/entrylog.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/rebuild.h"
 
@@ -22,13 +24,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define BAD_SUFFIX ".bad"
-
 /* A file found by its name. */
 struct found {
 	const char *dir;
 	uint32_t low, high; /* the same for a log */
 	uint64_t bytes;
+	bool is_listed;  /* The manifest has a record of this log. */
+	bool is_lost;    /* The log does not match that record. */
+	bool is_damaged; /* Its index may lack entries that were unreadable. */
 };
 
 struct founds {
@@ -41,7 +44,8 @@ struct start {
 	struct founds logs, indexes;
 	struct index **files; /* open, newest first */
 	size_t nfiles;
-	bool is_damaged; /* something could not be read: doubt all */
+	struct found *rebuilding; /* The log whose index is being rebuilt. */
+	uint32_t last_listed;     /* The highest log number in the manifest. */
 	char *why;
 };
 
@@ -153,10 +157,10 @@ newest_first(const void *a, const void *b)
 static enum bk_status
 set_aside(struct start *st, const struct found *f)
 {
-	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(BAD_SUFFIX)];
+	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(NAME_BAD)];
 
 	name_index(name, f->low, f->high);
-	(void)snprintf(bad, sizeof(bad), "%s" BAD_SUFFIX, name);
+	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
 	bk_log(BK_LOG_ERROR, "%s/%s: damaged, set aside as %s", f->dir, name,
 	    bad);
 	if (disk_rename(f->dir, name, bad) == -1)
@@ -242,25 +246,162 @@ open_indexes(struct start *st)
 
 /* Logs. */
 
+/* Find a log among the first n, which are sorted. */
+static struct found *
+find_log(const struct start *st, uint32_t number, size_t n)
+{
+	struct found key = {.low = number, .high = number};
+
+	if (n == 0)
+		return (NULL);
+	return (bsearch(&key, st->logs.items, n, sizeof(key), newest_first));
+}
+
+static void
+sort_logs(struct start *st)
+{
+	if (st->logs.n > 0)
+		qsort(st->logs.items, st->logs.n, sizeof(struct found),
+		    newest_first);
+}
+
+/* Check a listed log; log is NULL if its file was not found. If an index covers
+ * a lost log, it tells which ledgers are affected. The log then stays listed
+ * until it is reclaimed, because the index may be lost later. */
 static enum bk_status
-rebuild(struct start *st, const struct found *log)
+check_log(struct start *st, const struct manifest_file *f, struct found *log)
+{
+	struct store *s = st->s;
+	struct found missing = {.dir = verify_dir(&s->verify, f),
+	    .low = (uint32_t)f->number,
+	    .high = (uint32_t)f->number,
+	    .is_listed = true,
+	    .is_lost = true};
+	enum bk_status status = verify_file(&s->verify, f);
+	uint32_t seed;
+
+	if (missing.high > st->last_listed)
+		st->last_listed = missing.high;
+	if (log != NULL) {
+		log->is_listed = true;
+		log->is_damaged = f->is_damaged;
+	}
+	if (status == BK_OK)
+		return (BK_OK);
+	if (status == BK_EDAMAGE && is_covered(st, &missing)) {
+		bk_log(BK_LOG_ERROR,
+		    "%s; its ledgers are in doubt until 'bk-ledger replicate' "
+		    "has repaired them",
+		    s->verify.why);
+		if (log != NULL)
+			log->is_lost = true;
+		else if (founds_add(&st->logs, &missing) == -1)
+			return (fail_errno(st, missing.dir));
+		return (BK_OK);
+	}
+	/* The rebuild finds any damage, but would trust a log from elsewhere. */
+	if (status == BK_EDAMAGE && log != NULL &&
+	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
+		return (BK_OK);
+	status = store_accept_loss(s, status, st->why);
+	if (status == BK_OK &&
+	    manifest_remove(s->manifest, f->kind, f->number) == -1)
+		return (store_manifest_error(s, st->why));
+	return (status);
+}
+
+static enum bk_status
+check_logs(struct start *st)
+{
+	enum bk_status status = BK_OK;
+	struct manifest_file f = {0};
+	size_t nfound = st->logs.n;
+
+	sort_logs(st);
+	while (status == BK_OK && manifest_next(st->s->manifest, &f))
+		if (f.kind == MANIFEST_LOG)
+			status = check_log(st, &f,
+			    find_log(st, (uint32_t)f.number, nfound));
+	sort_logs(st);
+	if (status == BK_OK && store_manifest_prepare(st->s) == -1)
+		return (store_manifest_error(st->s, st->why));
+	logs_set_manifest(st->s->logs, st->s->manifest);
+	return (status);
+}
+
+/* Record the damage of a log before an incomplete index can hide it. */
+static int
+rebuild_damaged(void *arg)
+{
+	struct start *st = arg;
+	struct found *log = st->rebuilding;
+	struct store *s = st->s;
+
+	s->has_loss = log->is_damaged = log->is_listed = true;
+	if (manifest_set_limbo(s->manifest, true) == -1 ||
+	    store_stage_log(s, log->dir, log->low, log->bytes, true) == -1)
+		return (-1);
+	return (manifest_sync(s->manifest));
+}
+
+static enum bk_status
+rebuild(struct start *st, struct found *log)
 {
 	struct index *ix;
 	char name[NAME_SIZE];
-	bool is_damaged;
 
-	ix = rebuild_index(log->dir, log->low, &is_damaged);
+	/* The scan determines the log's new record in the manifest. */
+	log->is_damaged = log->is_listed = false;
+	st->rebuilding = log;
+	ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
 	if (ix == NULL && disk_is_full(errno)) {
 		space_full(st->s->space, log->dir);
-		ix = rebuild_index(log->dir, log->low, &is_damaged);
+		ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
 	}
 	if (ix == NULL) {
 		name_log(name, log->low);
 		return (fail_file(st, log->dir, name));
 	}
-	st->is_damaged = st->is_damaged || is_damaged;
 	st->files[st->nfiles++] = ix;
 	return (take_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
+}
+
+static int
+adopt_log(struct store *s, struct found *log)
+{
+	if (store_stage_log(s, log->dir, log->low, log->bytes, false) == 0)
+		return (0);
+	if (disk_is_full(errno))
+		space_full(s->space, s->dirs[0]);
+	else if (errno == EBADMSG || errno == EIO)
+		log->is_damaged = true;
+	return (store_stage_log(s, log->dir, log->low, log->bytes,
+	    log->is_damaged));
+}
+
+/* List the logs that a crash or a program without a manifest left unlisted.
+ * On a full disk, this is left to a later start. */
+static enum bk_status
+adopt_logs(struct start *st)
+{
+	bool has_changed = false;
+	char name[NAME_SIZE];
+
+	for (size_t i = st->logs.n; i-- > 0;) {
+		struct found *log = &st->logs.items[i];
+
+		if (!log->is_listed && adopt_log(st->s, log) == -1 &&
+		    !disk_is_full(errno)) {
+			name_log(name, log->low);
+			return (fail_file(st, log->dir, name));
+		}
+		has_changed = has_changed || !log->is_listed;
+		if (log->is_damaged)
+			logs_preserve(st->s->logs, log->low);
+	}
+	if (has_changed && manifest_sync(st->s->manifest) == -1)
+		return (store_manifest_error(st->s, st->why));
+	return (BK_OK);
 }
 
 static int
@@ -278,10 +419,8 @@ static enum bk_status
 cover_logs(struct start *st)
 {
 	enum bk_status status = BK_OK;
-	const struct found *log;
+	struct found *log;
 
-	if (st->logs.n > 0)
-		qsort(st->logs.items, st->logs.n, sizeof(*log), newest_first);
 	for (size_t i = 0; status == BK_OK && i < st->logs.n; i++) {
 		log = &st->logs.items[i];
 		if (logs_add(st->s->logs, log->dir, log->low, log->bytes) == -1)
@@ -328,6 +467,7 @@ load_record(struct start *st, const struct record *record)
 {
 	struct store *s = st->s;
 	struct ledger *l = ledgers_find(s->ledgers, record->ledger_id);
+	const struct found *log;
 
 	if (logs_is_replaced(s->logs, record->log))
 		return (0);
@@ -339,16 +479,16 @@ load_record(struct start *st, const struct record *record)
 	}
 	if (l->gone || record->log < store_floor(s, l))
 		return (0);
-	if (!logs_has(s->logs, record->log)) {
-		if (!l->doubt)
-			bk_log(BK_LOG_ERROR,
-			    "ledger %" PRId64 ": log %08" PRIx32
-			    " is missing: in doubt",
-			    record->ledger_id, record->log);
+	log = find_log(st, record->log, st->logs.n);
+	if (log == NULL && !l->doubt)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": log %08" PRIx32
+		    " is missing: in doubt",
+		    record->ledger_id, record->log);
+	if (log == NULL || log->is_lost)
 		l->doubt = 1;
-		return (0);
-	}
-	s->figures.live_bytes += record->length;
+	else
+		s->figures.live_bytes += record->length;
 	ledgers_raise_last(s->ledgers, l, record->last);
 	(void)ledgers_raise_lac(s->ledgers, l, record->lac);
 	return (0);
@@ -380,8 +520,6 @@ load_ledgers(struct start *st)
 		status = load_states(st, st->files[i], &seen_all);
 	for (size_t i = 0; status == BK_OK && i < st->nfiles; i++)
 		status = load_records(st, st->files[i]);
-	if (st->is_damaged)
-		st->s->doubt_all = true;
 	return (status);
 }
 
@@ -389,7 +527,7 @@ load_ledgers(struct start *st)
 static void
 set_next_log(struct start *st)
 {
-	uint32_t last = 0;
+	uint32_t last = st->last_listed;
 
 	for (size_t i = 0; i < st->logs.n; i++)
 		if (st->logs.items[i].high > last)
@@ -418,7 +556,11 @@ store_load(struct store *s, char why[STORE_WHY])
 	if (status == BK_OK)
 		status = open_indexes(&st);
 	if (status == BK_OK)
+		status = check_logs(&st);
+	if (status == BK_OK)
 		status = cover_logs(&st);
+	if (status == BK_OK)
+		status = adopt_logs(&st);
 	if (status == BK_OK)
 		status = load_ledgers(&st);
 	if (status == BK_OK)

@@ -29,6 +29,7 @@ struct syncer {
 	void (*done)(void *arg);
 	void *arg;
 	int64_t gap;
+	struct manifest *manifest;
 	pthread_t thread;
 	bool running;
 	pthread_mutex_t lock;
@@ -158,6 +159,12 @@ write_slot(struct syncer *y, struct slot *slot)
 	}
 	if (disk_sync(s->fd) == -1) {
 		say_error(y, s, "sync");
+		return (FAILED);
+	}
+	/* A full disk only leaves an older offset in the manifest. */
+	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
+	    !disk_is_full(errno)) {
+		say_error(y, s, "update the manifest");
 		return (FAILED);
 	}
 	return (WRITTEN);
@@ -372,7 +379,8 @@ syncer_times(struct syncer *y, struct bk_hist *times)
 /* Life. */
 
 struct syncer *
-syncer_new(int64_t gap, uint64_t synced, void (*done)(void *arg), void *arg)
+syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,
+    void (*done)(void *arg), void *arg)
 {
 	struct syncer *y = calloc(1, sizeof(*y));
 	int error;
@@ -380,6 +388,7 @@ syncer_new(int64_t gap, uint64_t synced, void (*done)(void *arg), void *arg)
 	if (y == NULL)
 		return (NULL);
 	y->gap = gap;
+	y->manifest = manifest;
 	atomic_init(&y->synced, synced);
 	y->done = done;
 	y->arg = arg;

@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct manifest;
 struct segment;
 struct syncer;
 
@@ -33,8 +34,8 @@ struct slot {
 /* gap: ns between the starts of two syncs under load; synced: what
  * syncer_synced() says until more is. done() is called on the thread after each
  * batch, and after a failure. NULL with errno. */
-struct syncer *syncer_new(int64_t gap, uint64_t synced, void (*done)(void *arg),
-    void *arg);
+struct syncer *syncer_new(struct manifest *manifest, int64_t gap,
+    uint64_t synced, void (*done)(void *arg), void *arg);
 /* Write what was pushed, end the thread. */
 void syncer_stop(struct syncer *y);
 void syncer_free(struct syncer *y);

@@ -1,37 +1,29 @@
 /*
- * upgrade.c - bk-bookied --upgrade. All formats are at their first version, so
- * that all there is to do is to say when a file is of another.
+ * upgrade.c - bk-bookied --upgrade. Every older format is read as it is, so
+ * this only reports files that are newer or damaged.
  */
 #include "bk-bookied/mode.h"
 
 #include "base/dir.h"
 #include "base/log.h"
-#include "bk-bookied/disk.h"
 #include "bk-bookied/entrylog.h"
 #include "bk-bookied/index.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/segment.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sysexits.h>
 
 static int
-log_head(const char *dir, const char *name, uint32_t number)
+read_manifest(const char *dir)
 {
-	char path[PATH_MAX];
-	uint32_t seed;
-	int fd = -1, r = -1, saved;
+	struct manifest *m = manifest_open(dir);
 
-	if (disk_path(path, dir, name) == 0)
-		fd = disk_open(path, O_RDONLY, 0);
-	if (fd != -1)
-		r = entrylog_head(fd, number, &seed);
-	saved = errno;
-	disk_close(fd);
-	errno = saved;
-	return (r);
+	if (m == NULL)
+		return (-1);
+	manifest_close(m);
+	return (0);
 }
 
 static int
@@ -50,7 +42,7 @@ look_at(const char *dir, const char *name)
 {
 	char why[SEGMENT_WHY];
 	struct segment *s;
-	uint32_t low, high;
+	uint32_t low, high, seed;
 	uint64_t epoch;
 	int r = 0;
 
@@ -63,7 +55,9 @@ look_at(const char *dir, const char *name)
 		return (EX_CONFIG);
 	}
 	if (name_is_log(name, &low))
-		r = log_head(dir, name, low);
+		r = entrylog_seed(dir, low, &seed);
+	else if (strcmp(name, NAME_MANIFEST) == 0)
+		r = read_manifest(dir);
 	else if (name_is_index(name, &low, &high))
 		r = index_foot(dir, low, high);
 	if (r == 0)

@@ -120,7 +120,8 @@ count_states(struct counting *c)
 	return (r);
 }
 
-/* Logs above the newest file of the set came later. */
+/* Logs above the newest file of the set came later. Preserved logs are left
+ * out, so that they are neither reclaimed nor compacted. */
 static int
 take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {
@@ -134,11 +135,12 @@ take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 	u->logs = calloc(n + 1, sizeof(*u->logs));
 	for (size_t i = 0; u->logs != NULL && i < n && list[i].number <= newest;
 	     i++)
-		u->logs[u->n++] = (struct log_usage){
-		    .number = list[i].number,
-		    .bytes = list[i].bytes,
-		    .is_replaced = list[i].is_replaced,
-		};
+		if (!list[i].is_preserved)
+			u->logs[u->n++] = (struct log_usage){
+			    .number = list[i].number,
+			    .bytes = list[i].bytes,
+			    .is_replaced = list[i].is_replaced,
+			};
 	free(list);
 	return (u->logs == NULL ? -1 : 0);
 }

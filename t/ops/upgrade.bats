@@ -109,7 +109,7 @@ raise() {
 		open my $f, "+<", $file or die;
 		seek $f, $at, 0;
 		read $f, my $head, $sum;
-		substr $head, $version, 4, pack "N", 2;
+		substr $head, $version, 4, pack "N", 99;
 		my $crc = $begin;
 		for (unpack "C*", $head) {
 			$crc ^= $_;

@@ -143,7 +143,7 @@ static void
 open_store(struct opened *o, const struct bookie_dirs *dirs)
 {
 	static const struct store_events events = {on_synced, on_room, on_mode,
-	    on_failed, on_moved, NULL};
+	    on_failed, on_moved, NULL, NULL};
 	struct store_config config = {
 	    .journal_dirs = &dirs->journal,
 	    .njournal_dirs = 1,

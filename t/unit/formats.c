@@ -56,8 +56,8 @@ journal(void)
 {
 	static const uint8_t key[BATCH_KEY] = "0123456789abcde";
 	static uint8_t bytes[BATCH_MAX];
-	struct segment *s =
-	    need(segment_create(dir, SEGMENT_SIZE_MIN, 7, 3, NULL));
+	struct segment *s = need(segment_create(dir, SEGMENT_SIZE_MIN, 7, 3,
+	    SEGMENT_VERSION_LISTED, NULL));
 	struct batch b;
 
 	segment_free(s);
@@ -67,6 +67,18 @@ journal(void)
 	batch_close_record(&b, 5, 1, BATCH_UNFINISHED);
 	format_is("batch of the journal", bytes,
 	    batch_seal(&b, &(struct batch_place){7, 8, 8192, key}));
+}
+
+static void
+manifest(void)
+{
+	struct manifest *m = need(manifest_create(dir, true));
+	struct manifest_file f = {MANIFEST_LOG, true, 1, 2, 3, 4, 5, 0, 0};
+
+	needs(manifest_put(m, &f) == 0 && manifest_set_generation(m, 6) == 0,
+	    "a manifest");
+	manifest_close(m);
+	file_is("manifest", "MANIFEST");
 }
 
 static void
@@ -244,6 +256,7 @@ main(int argc, char **argv)
 	    tmp == NULL ? "/tmp" : tmp);
 	need(mkdtemp(dir));
 	journal();
+	manifest();
 	log_and_index();
 	embedded_store();
 	chains_and_orders();

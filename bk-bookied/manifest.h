@@ -1,0 +1,67 @@
+/*
+ * manifest.h - the durable list of the journal segments and entry logs that
+ * must exist (bk-disk(5)).
+ *
+ * A file is added after it is durable and before anything depends on it. It is
+ * removed from the list before it is deleted or renamed. A crash can therefore
+ * leave an unlisted file, but never a listed file that is missing.
+ *
+ * Any thread may call these functions. Unless stated otherwise, they return 0,
+ * or -1 with errno set, and sync their change. A NULL manifest is empty and
+ * ignores changes: a bookie has none until the disk has room to create it.
+ */
+#ifndef BOOKIE_MANIFEST_H
+#define BOOKIE_MANIFEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct manifest;
+
+enum manifest_kind { MANIFEST_FREE, MANIFEST_SEGMENT, MANIFEST_LOG };
+
+struct manifest_file {
+	enum manifest_kind kind;
+	bool is_damaged; /* It is partly unreadable and must not be deleted. */
+	uint16_t dir;    /* Index among the journal or the data directories. */
+	uint64_t number; /* The epoch of a segment, or the number of a log. */
+	uint32_t size;
+	uint32_t seed;       /* The checksum seed of a log. */
+	uint32_t last_batch; /* The offset of a segment's last synced batch. */
+	uint32_t slot;       /* The record's position in the manifest, or 0. */
+	uint32_t sequence;   /* The number of changes to that slot. */
+};
+
+/* Read dir's manifest. Return NULL with errno ENOENT, EBADMSG if it is
+ * damaged, ENOTSUP if its version is newer, or a system error. */
+struct manifest *manifest_open(const char *dir);
+/* Create an empty manifest in dir. Return NULL with errno set on failure. */
+struct manifest *manifest_create(const char *dir, bool limbo);
+void manifest_close(struct manifest *m);
+
+/* Advance *f, which is zeroed at first, to the next listed file. Return false
+ * at the end of the list. */
+bool manifest_next(struct manifest *m, struct manifest_file *f);
+/* Add or replace the record of a file, and set f->slot. */
+int manifest_put(struct manifest *m, struct manifest_file *f);
+/* Like manifest_put(), but the change is durable only after manifest_sync(). */
+int manifest_stage(struct manifest *m, struct manifest_file *f);
+int manifest_sync(struct manifest *m);
+/* Remove the record of a file, if there is one. This needs no disk space. */
+int manifest_remove(struct manifest *m, enum manifest_kind kind,
+    uint64_t number);
+/* Record that the batch at offset of the listed segment f is synced. This is
+ * on the add path, so it takes no lock and does not sync. */
+int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
+    uint64_t offset);
+
+/* The generation distinguishes the directories from older copies of them. */
+uint64_t manifest_generation(struct manifest *m);
+int manifest_set_generation(struct manifest *m, uint64_t generation);
+/* The limbo flag is set from the discovery of a loss until a flush has stored
+ * the fact that all ledgers are in limbo. */
+bool manifest_limbo(struct manifest *m);
+int manifest_set_limbo(struct manifest *m, bool limbo);
+
+#endif
