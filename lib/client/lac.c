@@ -1,6 +1,7 @@
 /* lac.c - one question to all members, and its coverage. */
 #include "client/lac.h"
 
+#include "client/lost.h"
 #include "client/telling.h"
 
 #include <stdlib.h>
@@ -19,6 +20,7 @@ struct bk_lac_query {
 	struct bk_quorum quorum;
 	struct bk_digester digester;
 	bool fence;
+	bool lose; /* members that report damage are given up too */
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_timer *begin;
 	bk_lac_cb *cb; /* NULL: told */
@@ -84,6 +86,8 @@ count(struct bk_lac_query *q, int position, enum bk_status status,
 		q->known |= UINT64_C(1) << position;
 	else
 		q->why = bk_more_telling(q->why, status);
+	if (q->lose && bk_lost_is_damage(status))
+		q->given_up |= UINT64_C(1) << position;
 	if ((q->given_up & ~q->known) >> position & 1) {
 		q->known |= UINT64_C(1) << position;
 		q->result.lossy = true;
@@ -163,6 +167,7 @@ bk_lac_query_new(const struct bk_lac_config *config, bk_lac_cb *cb, void *arg)
 	if (q == NULL)
 		return (NULL);
 	q->c = config->c;
+	q->lose = config->lose;
 	q->ledger_id = config->ledger_id;
 	q->quorum = config->quorum;
 	q->digester = *config->digester;

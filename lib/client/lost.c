@@ -78,3 +78,10 @@ bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost)
 	bk_runs_fini(&all);
 	return (rc);
 }
+
+bool
+bk_lost_is_damage(enum bk_status status)
+{
+	return (status == BK_EIO || status == BK_EDIGEST ||
+	    status == BK_EUNKNOWNSTATE);
+}

@@ -6,6 +6,7 @@
 #ifndef BK_LOST_H
 #define BK_LOST_H
 
+#include "base/status.h"
 #include "client/runs.h"
 #include "meta/ledger_meta.h"
 
@@ -16,5 +17,8 @@
 int bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost);
 /* Add these to what the record names; -1 with errno ENOMEM or E2BIG. */
 int bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost);
+/* Whether a read failed because a bookie responded without a usable copy, as
+ * opposed to not responding or never having stored the entry. */
+bool bk_lost_is_damage(enum bk_status status);
 
 #endif

@@ -132,7 +132,8 @@ start_reading(struct bk_recovery *rec)
 
 	rec->lac0 = rec->found.lac > floor ? rec->found.lac : floor;
 	rec->phase = BK_RECOVER_READ;
-	if (bk_recover_add_start(rec) != 0 || bk_recover_read_start(rec) != 0)
+	if (bk_recover_add_start(rec, rec->lac0 + 1) != 0 ||
+	    bk_recover_read_start(rec) != 0)
 		bk_recover_fail(rec, BK_ENOMEM);
 	else
 		bk_recover_read_go_on(rec);

@@ -28,7 +28,8 @@ struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bk_recover_cb *cb, void *arg);
 /*
  * Accept a loss on purpose: members that do not answer and are not registered
- * count as if they had nothing. Entries that only they had are lost. If that
+ * count as if they had nothing. Entries that only they had are lost. Entries that
+ * are damaged in every copy are skipped, and the last readable one is the end. If that
  * made a difference, the record says so: custom metadata "bk.lost.end", the
  * last entry that was found.
  */

@@ -39,7 +39,7 @@ static const struct bk_pipe_events events = {
 };
 
 int
-bk_recover_add_start(struct bk_recovery *rec)
+bk_recover_add_start(struct bk_recovery *rec, int64_t first)
 {
 	struct bk_pipe_config config = {
 	    .c = rec->c,
@@ -47,7 +47,7 @@ bk_recover_add_start(struct bk_recovery *rec)
 	    .quorum = rec->ledger.quorum,
 	    .flags = BK_REQ_RECOVERY | BK_REQ_HIGH_PRIORITY,
 	    .key = rec->ledger.key,
-	    .first = rec->lac0 + 1,
+	    .first = first,
 	    .bookies = bk_recover_last(rec)->bookies,
 	};
 

@@ -27,6 +27,7 @@ struct bk_recover_fetch {
 	int answered;
 	int positive;
 	int negative;
+	int damaged;    /* responses without a usable copy */
 	uint32_t tick;  /* of the last question */
 	uint8_t *entry; /* PRESENT: packed anew, of malloc */
 	size_t len;
@@ -110,7 +111,7 @@ void bk_recover_ticked(void *arg);
 void bk_recover_grace_over(void *arg);
 
 /* recover_add.c */
-int bk_recover_add_start(struct bk_recovery *rec);
+int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
 /* Replace members that are down, if possible. */
 void bk_recover_add_mend(struct bk_recovery *rec);
 /* Whether all is at its quorum, and members that are slow had their time. */

@@ -14,6 +14,8 @@
  */
 #include "client/recover_impl.h"
 
+#include "client/lost.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +23,9 @@
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
 #define SPECULATE (2 * BK_SECOND)
 #define GRACE (300 * BK_MS)
+/* A damaged bookie never denies an entry, so a lossy recovery assumes the end after
+ * this many unreadable entries in a row. That is about ten full extents. */
+#define DAMAGED_MAX 16384
 
 static struct bk_recover_fetch *
 slot(const struct bk_recovery *rec, int64_t entry_id)
@@ -147,8 +152,10 @@ note(struct bk_recover_fetch *f, int position, enum bk_status status)
 	else if (is_given_up(f->rec, position)) {
 		f->negative++;
 		f->rec->lossy = true;
-	} else
+	} else {
+		f->damaged += bk_lost_is_damage(status);
 		f->rec->silent |= UINT64_C(1) << position;
+	}
 	judge(f);
 }
 
@@ -276,6 +283,15 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
 	size_t fading = rec->estimate - rec->estimate / 16;
 
+	if (rec->pipe.next != rec->head) {
+		/* Damaged entries were skipped, so the re-adds start again here. The
+		 * repair that follows a lossy recovery copies the earlier entries. */
+		bk_recover_add_stop(rec);
+		if (bk_recover_add_start(rec, rec->head) != 0) {
+			bk_recover_fail(rec, BK_ENOMEM);
+			return;
+		}
+	}
 	rec->estimate = f->len > fading ? f->len : fading;
 	rec->length = f->length;
 	if (bk_pipe_push(&rec->pipe, f->entry, f->len, f->payload) != 0) {
@@ -310,6 +326,32 @@ bk_recover_grace_over(void *arg)
 	bk_recover_step(rec);
 }
 
+static void
+end_reading(struct bk_recovery *rec)
+{
+	bk_recover_read_stop(rec);
+	rec->phase = BK_RECOVER_ADD;
+	bk_recover_step(rec);
+}
+
+/* A lossy recovery skips an undecided entry if no silent bookie could have a good
+ * copy. Returns false if reading has ended or failed instead. */
+static bool
+skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
+{
+	if (!rec->lose ||
+	    f->damaged + f->negative < rec->ledger.quorum.write_quorum) {
+		bk_recover_fail(rec, BK_EUNDECIDED);
+		return (false);
+	}
+	rec->lossy = true;
+	rec->estimate -= rec->estimate / 16;
+	if (++rec->head - rec->pipe.next < DAMAGED_MAX)
+		return (true);
+	end_reading(rec);
+	return (false);
+}
+
 void
 bk_recover_read_go_on(struct bk_recovery *rec)
 {
@@ -323,13 +365,12 @@ bk_recover_read_go_on(struct bk_recovery *rec)
 		case BK_VERDICT_ABSENT:
 			if (!absent_for_good(rec, f))
 				return;
-			bk_recover_read_stop(rec);
-			rec->phase = BK_RECOVER_ADD;
-			bk_recover_step(rec);
+			end_reading(rec);
 			return;
 		case BK_VERDICT_UNDECIDED:
-			bk_recover_fail(rec, BK_EUNDECIDED);
-			return;
+			if (!skip_damaged(rec, f))
+				return;
+			continue;
 		case BK_VERDICT_OPEN:
 			break;
 		}
