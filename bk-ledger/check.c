@@ -7,6 +7,8 @@
 #include "bk-ledger/check.h"
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
+#include "bk-ledger/damaged.h"
+#include "bk-ledger/lose.h"
 #include "bk-ledger/out.h"
 
 #include "base/log.h"
@@ -168,6 +170,32 @@ report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 	out_row(k->out);
 }
 
+/* bk_check() cannot count the copies in the last fragment of an open ledger. An
+ * entry without any good copy is still reported, because it blocks readers. */
+static int
+check_open(struct checking *k, const struct slot *slot)
+{
+	int64_t id = slot->ledger_id;
+	int64_t entry = lose_first_damaged(k->session, id, &slot->result->meta);
+	char text[80];
+
+	if (entry < 0)
+		return (EX_OK);
+	(void)snprintf(text, sizeof(text), "%" PRId64, id);
+	out_text(k->out, 'n', k->name != NULL ? k->name : text);
+	out_int(k->out, 'l', id);
+	(void)snprintf(text, sizeof(text), "%" PRId64 "-", entry);
+	out_text(k->out, 'r', text);
+	(void)snprintf(text, sizeof(text), "0 of %d copies",
+	    slot->result->quorum.write_quorum);
+	out_text(k->out, 'k', text);
+	(void)snprintf(text, sizeof(text),
+	    "give up: bk-ledger recover --lose-entries %" PRId64, id);
+	out_text(k->out, 'm', text);
+	out_row(k->out);
+	return (DAMAGE);
+}
+
 static int
 judge(struct checking *k, const struct slot *slot)
 {
@@ -179,6 +207,9 @@ judge(struct checking *k, const struct slot *slot)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
+	if (k->deep && slot->result->nfragments == 0 &&
+	    slot->result->meta.state != BK_LEDGER_CLOSED)
+		return (check_open(k, slot));
 	for (i = 0; i < slot->result->nfragments; i++)
 		report(k, slot, &slot->result->fragments[i]);
 	return (slot->result->nfragments > 0 ? DAMAGE : EX_OK);
@@ -305,8 +336,11 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	int i, status = EX_OK, code;
 
 	k.out = out_open(columns, sizeof(columns) / sizeof(columns[0]), style);
-	if (n == 0)
+	if (n == 0) {
 		status = check_all(&k);
+		if ((code = damaged_check(s)) != EX_OK)
+			status = code;
+	}
 	for (i = 0; i < n; i++) {
 		code = check_one(&k, operands[i]);
 		status = code != EX_OK ? code : status;

@@ -21,10 +21,10 @@ static struct {
 static int
 delete_ledger(struct bk_session *s, int64_t id)
 {
-	const char *owner;
+	const char *owner = NULL;
 	enum bk_status status = call_owner(s, id, &owner);
 
-	if (status != BK_OK)
+	if (status != BK_OK && (status != BK_EBADMETA || !opt.force))
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
 	if (owner != NULL && !opt.force) {
 		bk_log(BK_LOG_ERROR,
@@ -39,6 +39,24 @@ delete_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
+/* Without readable metadata the ledgers of a named log are unknown. Only the name
+ * is removed, and they become orphans. */
+static int
+delete_damaged_name(struct bk_session *s, const char *name)
+{
+	struct call_wait w = {.session = s};
+	char path[BK_PATH_MAX + 1];
+
+	if (!opt.dry_run) {
+		(void)bk_name_path(&s->tree, name, path);
+		bk_meta_remove(s->meta, path, BK_ANY_VERSION, call_replied, &w);
+		if (call_result(&w) != BK_OK)
+			return (bk_session_fail(w.status, "%s", name));
+	}
+	(void)printf("%s\n", name);
+	return (EX_OK);
+}
+
 static int
 delete_name(struct bk_session *s, const char *name)
 {
@@ -46,7 +64,9 @@ delete_name(struct bk_session *s, const char *name)
 	struct bk_chain chain;
 	enum bk_status status;
 
-	if ((status = call_chain(s, name, &chain)) != BK_OK)
+	if ((status = call_chain(s, name, &chain)) == BK_EBADMETA && opt.force)
+		return (delete_damaged_name(s, name));
+	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (!opt.dry_run) {
 		bk_name_delete(&s->client, name, call_done, &w);
@@ -136,7 +156,7 @@ command_delete(int argc, char **argv)
 		.help = "delete nothing, show what would go"},
 	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
 	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
-		.help = "also a ledger that a name holds"},
+		.help = "even if in use or its metadata is damaged"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};

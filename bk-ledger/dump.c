@@ -148,8 +148,17 @@ dump_names(struct bk_session *s)
 	for (i = 0; status == BK_OK && i < n; i++) {
 		if (bk_name_path(&s->tree, names[i], path) == 0)
 			status = dump_node(s, path, "name", names[i]);
-		if (status == BK_OK && call_chain(s, names[i], &chain) == BK_OK)
+		if (status == BK_OK)
+			status = call_chain(s, names[i], &chain);
+		if (status == BK_OK)
 			status = dump_chain(s, &chain);
+		if (status == BK_EBADMETA || status == BK_ENEWER) {
+			damaged = true;
+			(void)bk_session_fail(status, "%s", names[i]);
+			status = BK_OK;
+		} else if (status == BK_ENONAME || status == BK_ENONODE) {
+			status = BK_OK; /* It was deleted during the dump. */
+		}
 	}
 	call_names_free(names, n);
 	return (status);

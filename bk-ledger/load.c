@@ -5,6 +5,7 @@
  */
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
+#include "bk-ledger/damaged.h"
 
 #include "base/log.h"
 #include "meta/chain.h"
@@ -108,14 +109,18 @@ bring_back(struct bk_session *s, const char *path, struct node *n)
 }
 
 static int
-load_node(struct bk_session *s, const char *key, const char *path,
-    const uint8_t *data, size_t len)
+load_node(struct bk_session *s, const char *kind, const char *key,
+    const char *path, const uint8_t *data, size_t len)
 {
 	struct node n = {.wait = {.session = s}, .data = data, .len = len};
 	enum bk_status status;
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
 	status = call_result(&n.wait);
+	if (status == BK_OK && !n.same &&
+	    damaged_replace(s, kind, path, (struct bk_bytes){data, len},
+		opt.dry_run) == BK_OK)
+		return (EX_OK);
 	if (status == BK_OK && n.same)
 		return (EX_OK);
 	if (status == BK_OK)
@@ -208,7 +213,7 @@ load_line(struct bk_session *s, char *line, struct lines *lines, uint8_t *data)
 	}
 	if (strcmp(kind, "instance") == 0)
 		return (load_instance(s, data, len));
-	return (load_node(s, key, path, data, len));
+	return (load_node(s, kind, key, path, data, len));
 }
 
 static int

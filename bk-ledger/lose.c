@@ -3,6 +3,8 @@
 
 #include "bk-ledger/mend.h"
 
+#include "client/lost.h"
+#include "client/reader.h"
 #include "client/recover.h"
 
 #include <inttypes.h>
@@ -54,4 +56,52 @@ lose_entries(struct bk_session *s, int64_t ledger_id)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
 	return (mend_ledgers(s, &ledger_id, 1, &o));
+}
+
+struct probe {
+	struct call_wait wait; /* first, so that call_done() accepts a probe */
+	struct bk_read_options options;
+	struct bk_reader *reader;
+	int64_t next;
+};
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *entry)
+{
+	struct probe *p = arg;
+
+	p->next = entry->entry_id + 1;
+	return (true);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct probe *p = arg;
+
+	p->reader = reader;
+	if (status == BK_OK)
+		bk_reader_read(reader, p->next, INT64_MAX, &p->options,
+		    on_entry, call_done, p);
+	else
+		call_done(p, status);
+}
+
+int64_t
+lose_first_damaged(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	struct probe p = {
+	    .wait = {.session = s},
+	    /* A recovery needs the unconfirmed entries too. */
+	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
+	    .next = m->segments[m->nsegments - 1].first_entry,
+	};
+	enum bk_status status;
+
+	bk_reader_open(&s->client, ledger_id, NULL, on_opened, &p);
+	status = call_result(&p.wait);
+	bk_reader_free(p.reader);
+	return (
+	    bk_lost_is_damage(status) || status == BK_ENOENTRY ? p.next : -1);
 }

@@ -12,5 +12,9 @@
  * are never given up. The exit status.
  */
 int lose_entries(struct bk_session *s, int64_t ledger_id);
+/* Read the last fragment of an open ledger whose metadata is m. Returns the first
+ * entry that damage makes unreadable, or -1. */
+int64_t lose_first_damaged(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m);
 
 #endif

@@ -144,6 +144,8 @@ fail(struct bk_session *s, const struct job *j)
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:
 	case BK_EDIGEST:
+	case BK_EIO:
+	case BK_EUNKNOWNSTATE:
 		if (r->entry < 0)
 			break;
 		bk_log(BK_LOG_ERROR,

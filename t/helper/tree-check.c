@@ -7,6 +7,7 @@
  *	tree-check CLUSTER update N	N keys of its own into ledger 0
  *	tree-check CLUSTER keys ID	how many keys a ledger has
  *	tree-check CLUSTER list		all ledgers
+ *	tree-check CLUSTER corrupt PATH	overwrite a node with garbage
  *	tree-check CLUSTER register ID	a bookie, until it is killed
  *	tree-check CLUSTER follow N	the bookies, as ID:w, ID:r or ID:wr,
  *					and again at each of N changes
@@ -505,6 +506,15 @@ command_list(const char *argument, int64_t number)
 }
 
 static void
+command_corrupt(const char *argument, int64_t number)
+{
+	(void)number;
+	bk_meta_set(tree.meta, argument, bk_text_bytes("garbage"),
+	    BK_ANY_VERSION, on_reply, NULL);
+	must(argument);
+}
+
+static void
 command_register(const char *argument, int64_t number)
 {
 	(void)number;
@@ -531,6 +541,7 @@ static const struct {
     {"update", command_update},
     {"keys", command_keys},
     {"list", command_list},
+    {"corrupt", command_corrupt},
     {"register", command_register},
     {"follow", command_follow},
 };
