@@ -8,7 +8,6 @@
  */
 #include "hub-relay/deliver_impl.h"
 
-#include "base/log.h"
 #include "hub-relay/bound.h"
 
 #include <stdlib.h>
@@ -22,7 +21,7 @@ struct catchup {
 	struct log_read *read;
 	struct index_hit *hits;
 	size_t n, i, size;
-	bool lost; /* an entry was not where the index said */
+	uint64_t missing; /* last id in an entry that is lost or reclaimed */
 };
 
 static index_walk_cb found;
@@ -77,12 +76,7 @@ again_later(struct attach *a)
 static void
 failed(struct attach *a, enum bk_status status)
 {
-	struct bk_bytes topic = topics_name(a->deliver->topics, a->topic);
-
-	if (a->deliver->retries == 0)
-		bk_log(BK_LOG_WARNING, "topic %.*s: message %llu: %s",
-		    (int)topic.len, (const char *)topic.data,
-		    (unsigned long long)a->next, bk_status_text(status));
+	notice_unreadable(a, status);
 	catchup_stop(a);
 	again_later(a);
 }
@@ -222,7 +216,7 @@ read_next(struct attach *a)
 		    log_read(a->deliver->log, c->hits[c->i].place, have, a);
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
-	} else if (a->deliver->line_first != 0) {
+	} else if (a->deliver->line_first != 0 && c->missing < a->next) {
 		catchup_stop(a);
 		a->behind = true;
 		catchup_line(a);
@@ -231,40 +225,19 @@ read_next(struct attach *a)
 	}
 }
 
-/* Somebody has deleted a ledger. */
+/* The index has no further messages. A gap is normally reported with the message
+ * that follows it; report one at the end of the topic here. Messages that are
+ * still being stored are not in the index either, and are not a gap. */
 static void
-complain(const struct attach *a, const struct index_hit *hit)
+finish(struct attach *a)
 {
-	struct deliver *d = a->deliver;
-	struct bk_bytes topic = topics_name(d->topics, a->topic);
+	const struct deliver *d = a->deliver;
+	const struct topic *t = topics_at(d->topics, a->topic);
+	bool storing = t->written && log_stored(d->log) < log_tickets(d->log);
 
-	bk_complain(&d->gone, bk_now(d->hub->session->env), BK_LOG_ERROR,
-	    "topic %.*s: messages %llu to %llu are gone", (int)topic.len,
-	    (const char *)topic.data, (unsigned long long)a->next,
-	    (unsigned long long)hit->last);
-}
-
-/* An entry that is gone: its ledger was reclaimed since the index was read. What
- * is not there either after a second look is passed over: a hub that died may have
- * given it back by a position that it could not store (wanted.c). */
-static void
-gone(struct attach *a)
-{
-	struct catchup *c = a->catchup;
-
-	if (c->lost) {
-		if (log_has(a->deliver->log, c->hits[c->i].place))
-			complain(a, &c->hits[c->i]);
-		a->next = c->hits[c->i].last + 1;
-		attach_passed(a);
-		c->lost = false;
-		read_next(a);
-		return;
-	}
-	c->lost = true;
-	c->n = c->i = 0;
-	if (walk(a) == -1)
-		failed(a, BK_ENOMEM);
+	notice_gap(a, storing ? a->catchup->missing : t->last);
+	catchup_stop(a);
+	attach_caught_up(a);
 }
 
 static void
@@ -279,15 +252,15 @@ have(void *arg, enum bk_status status, const struct log_entry *entry)
 		status = entry_open(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
 		read_next(a); /* another one has shared it */
-	} else if (status == BK_ENOENTRY) {
-		gone(a);
+	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
+		c->missing = c->hits[c->i++].last;
+		read_next(a);
 	} else if (status != BK_OK) {
 		failed(a, status);
 	} else if (!hand_over(a, &reader)) {
 		catchup_stop(a);
 		attach_block(a);
 	} else {
-		c->lost = false;
 		c->i++;
 		read_next(a);
 	}
@@ -300,8 +273,7 @@ found(void *arg, enum bk_status status, const struct index_hit *hits, size_t n)
 	struct catchup *c = a->catchup;
 
 	if (status == BK_ENOENTRY && !a->behind) {
-		catchup_stop(a);
-		attach_caught_up(a);
+		finish(a);
 	} else if (status == BK_ENOENTRY) {
 		if (walk(a) == -1)
 			failed(a, BK_ENOMEM);

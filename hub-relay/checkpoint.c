@@ -30,11 +30,7 @@ forget_idle(struct shard *s)
 		}
 		(void)shard_put(s,
 		    &(struct record){.type = REC_FORGET, .topic = i});
-		topics_forget(s->topics, i);
-		producers_forget_topic(s->producers, i);
-		keeping_forget(s->keeping, i);
-		regions_forget_topic(&s->regions, i);
-		s->hold.forgot = s->hold.head;
+		shard_forget_topic(s, i);
 	}
 }
 
@@ -82,7 +78,8 @@ advance(struct shard *s)
 
 	if (cp->last != 0 || cp->naming || cp->index != 0)
 		return;
-	if (done != NULL && cp->logged > 0) {
+	if ((done != NULL && cp->logged > 0) ||
+	    s->loss_ms != claim_at(s->claim)->loss_ms) {
 		write_one(s);
 	} else if (done != NULL) {
 		cp->done = NULL;
@@ -99,6 +96,7 @@ name_it(void *arg, struct bk_shard *node)
 	struct shard *s = arg;
 
 	node->snapshot = s->checkpoint.place;
+	node->loss_ms = s->loss_ms;
 	return (true);
 }
 

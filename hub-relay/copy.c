@@ -77,8 +77,8 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 	return (status);
 }
 
-int64_t
-copy_table_find(const struct copy_table *t, struct bk_shard_place place)
+static size_t
+lower_bound(const struct copy_table *t, struct bk_shard_place place)
 {
 	size_t low = 0, high = t->n, mid;
 
@@ -89,6 +89,24 @@ copy_table_find(const struct copy_table *t, struct bk_shard_place place)
 		else
 			high = mid;
 	}
+	return (low);
+}
+
+uint32_t
+copy_table_gap_end(const struct copy_table *t, struct bk_shard_place place)
+{
+	size_t next = lower_bound(t, place);
+
+	if (next == t->n || t->places[next].ledger != place.ledger)
+		return (UINT32_MAX);
+	return (t->places[next].entry - 1);
+}
+
+int64_t
+copy_table_find(const struct copy_table *t, struct bk_shard_place place)
+{
+	size_t low = lower_bound(t, place);
+
 	if (low == t->n || place_compare(t->places[low], place) != 0)
 		return (-1);
 	return ((int64_t)low + 1);

@@ -253,6 +253,9 @@ attach_hand(struct attach *a, const struct record *m)
 	struct deliver *d = a->deliver;
 	struct bk_buf *out;
 
+	a->failures = 0;
+	if (m->id > a->next)
+		notice_gap(a, m->id - 1);
 	if ((a->filter != NULL && !filter_passes(a->filter, m->body)) ||
 	    (a->abroad &&
 		!bk_hub_message_is_of(m->body, d->hub->region.name))) {

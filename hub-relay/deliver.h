@@ -100,6 +100,8 @@ void deliver_end_all(struct deliver *d, const char *why);
 /* Whether a connection of Apache's client serves one of them and another
  * subscription, of whatever shard. */
 bool deliver_is_entangled(const struct deliver *d);
+/* Send a warning to every connected subscriber that understands notices. */
+void deliver_notice_all(struct deliver *d, const char *text);
 /* Once a second: try again what failed. */
 void deliver_tick(struct deliver *d);
 size_t deliver_count(const struct deliver *d);

@@ -5,6 +5,7 @@
  *   attaches.c        where they are kept and found
  *   catchup.c         who is behind
  *   window.c          what may be sent
+ *   notice.c          reports of unreadable and lost messages
  *
  * An attach is LIVE or not. As long as it is not, behind says whether messages
  * from next on may be in the log: then it has to read, else it is live again as
@@ -64,7 +65,8 @@ struct attach {
 	uint16_t logged;   /* times its position is on its way into the log */
 	uint16_t delivery; /* what the next message carries; 0: nothing */
 	uint8_t state;
-	bool behind, moved, live, ours, abroad, paused;
+	uint8_t failures; /* of reads since the last message; see notice.c */
+	bool behind : 1, moved : 1, live : 1, ours : 1, abroad : 1, paused : 1;
 	bool waits; /* on its client's list of those */
 };
 
@@ -92,7 +94,7 @@ struct deliver {
 	unsigned reading, retries;
 	uint32_t nbehind; /* attaches in a state of those */
 	bool turning, hold, unbound;
-	struct bk_complaint gone; /* messages that somebody has deleted */
+	struct bk_complaint unreadable;
 };
 
 static inline struct attach *
@@ -152,6 +154,14 @@ void attach_block(struct attach *a);
 void attach_go(struct attach *a);
 /* It has had all there is. */
 void attach_caught_up(struct attach *a);
+
+/* notice.c */
+
+/* Report that the next message cannot be read for now. */
+void notice_unreadable(struct attach *a, enum bk_status status);
+/* Report that the messages up to id last will never be delivered, and move the
+ * subscriber past them. Does nothing if it is past them already. */
+void notice_gap(struct attach *a, uint64_t last);
 
 /* deliver_client.c */
 

@@ -8,6 +8,7 @@
  */
 #include "hub-relay/feed_impl.h"
 
+#include "base/log.h"
 #include "hub-relay/copy.h"
 #include "hub-relay/interest.h"
 #include "hub-relay/remote.h"
@@ -127,26 +128,11 @@ has_news(const struct feed *f)
 
 static log_read_cb on_entry;
 
-/* The first place behind a ledger; the end of the log if there is none. */
-static struct bk_shard_place
-behind(const struct shard *s, uint32_t ledger)
-{
-	const struct bk_shard *node = claim_at(s->claim);
-	const struct bk_shard_ledger *g;
-
-	for (g = node->ledgers; g < node->ledgers + node->nledgers; g++)
-		if (g->last > ledger)
-			return ((struct bk_shard_place){g->first > ledger ?
-				g->first :
-				ledger + 1,
-			    0});
-	return (s->hold.head);
-}
-
 void
 feed_go_on(struct feed *f)
 {
 	const struct hold *h = &f->shard->hold;
+	struct bk_shard_place last = f->at;
 
 	if (f->read != NULL || !f->is_begun || f->is_partial ||
 	    client_full(f->client))
@@ -156,13 +142,34 @@ feed_go_on(struct feed *f)
 			send(f, true);
 		return;
 	}
-	f->next = (struct bk_shard_place){f->at.ledger, f->at.entry + 1};
-	if (f->at.ledger == 0 || f->at.entry == UINT32_MAX ||
-	    place_compare(f->at, h->turned) == 0)
-		f->next = behind(f->shard, f->at.ledger);
-	f->read = log_read(f->shard->log, f->next, on_entry, f);
+	if (place_compare(last, h->turned) == 0)
+		last.entry = UINT32_MAX;
+	f->read = log_read(f->shard->log, log_after(f->shard->log, last),
+	    on_entry, f);
 	if (f->read == NULL)
 		feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
+}
+
+static void
+report_gap(struct feed *f)
+{
+	bk_log(BK_LOG_WARNING,
+	    "region %s: shard %u: entries were lost before they were sent there; skipping them",
+	    f->remote->name, claim_shard(f->shard->claim));
+	send(f, false);
+	feed_answer(f, &(struct bk_relay){.more = true});
+}
+
+/* The other region logs the reason and subscribes again after a pause. */
+static void
+report_damage(struct feed *f)
+{
+	const char *error = log_error(f->shard->log);
+
+	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->shard->claim),
+	    error);
+	send(f, true);
+	feed_end(f, BK_HUB_UNEXPECTED, error);
 }
 
 /* What cannot be read now is tried again at the next tick. */
@@ -174,13 +181,20 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	f->read = NULL;
 	if (f->is_partial)
 		return; /* it is read again */
+	if (log_is_damage(status)) {
+		report_damage(f);
+		return;
+	}
+	if (status == LOG_LOST && !f->in_gap)
+		report_gap(f);
+	f->in_gap = status == LOG_LOST;
 	if (status == BK_OK)
 		status = look(f, entry);
-	else if (status == BK_ENOENTRY)
-		f->at = (struct bk_shard_place){f->next.ledger, UINT32_MAX};
+	else if (status == BK_ENOENTRY || f->in_gap)
+		f->at = entry->place;
 	if (status == BK_ENOMEM || status == BK_EBADMETA)
 		feed_end(f, BK_HUB_DOWN, "the log cannot be read");
-	else if (status == BK_OK || status == BK_ENOENTRY)
+	else if (status == BK_OK || status == BK_ENOENTRY || f->in_gap)
 		feed_go_on(f);
 }
 

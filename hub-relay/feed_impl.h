@@ -27,7 +27,7 @@ struct feed {
 	struct bk_shard_place at; /* all up to there was looked at */
 	struct bk_shard_place old; /* up to there once more; or passed */
 	struct bk_shard_place told;
-	struct bk_shard_place next; /* being read */
+	bool in_gap; /* the last entry read was lost */
 	struct log_read *read;
 	struct bk_buf items;
 };

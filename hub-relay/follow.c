@@ -262,6 +262,20 @@ store(struct follow *f, const struct bk_relay_item *item)
 		0);
 }
 
+/* The other region cannot know which topics the lost entries belonged to. */
+static void
+report_gap(const struct follow *f)
+{
+	char why[200];
+
+	(void)snprintf(why, sizeof(why),
+	    "region %s lost entries; messages published there may be missing",
+	    f->remote->name);
+	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->shard->claim),
+	    why);
+	deliver_notice_all(f->shard->deliver, why);
+}
+
 /* False when it makes no sense. */
 static bool
 heard(struct follow *f, const struct bk_relay *r)
@@ -277,6 +291,8 @@ heard(struct follow *f, const struct bk_relay *r)
 		}
 	if (items.failed)
 		return (false);
+	if (r->more)
+		report_gap(f);
 	if (r->number == 0)
 		return (true);
 	f->heard = (struct bk_shard_place){r->ledger, r->entry};

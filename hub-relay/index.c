@@ -260,6 +260,25 @@ index_seen(struct index *ix, const struct record *r,
 	return (BK_OK);
 }
 
+int
+index_skip_lost(struct index *ix, const struct record *r,
+    struct bk_shard_place lost)
+{
+	struct index_stretch missing = {lost, index_open_ledger(ix)};
+	struct stretch next;
+
+	if (stretch_open(r->body, &next) != BK_OK ||
+	    next.number <= index_end(ix))
+		return (0);
+	if (missing.low > lost.ledger)
+		missing.low = lost.ledger;
+	while (index_end(ix) < next.number)
+		if (add_stretch(ix, &missing) != 0)
+			return (-1);
+	close_items(ix, lost, next.number - 1);
+	return (0);
+}
+
 /* Snapshots. */
 
 static int
@@ -406,6 +425,13 @@ uint32_t
 index_open_ledger(const struct index *ix)
 {
 	return (ix->n > 0 ? ix->items[0].place.ledger : UINT32_MAX);
+}
+
+struct bk_shard_place
+index_open_end(const struct index *ix)
+{
+	return (ix->n > 0 ? ix->items[ix->n - 1].place :
+			    (struct bk_shard_place){0, 0});
 }
 
 /* Making and freeing. */

@@ -33,6 +33,11 @@ int index_put(struct index *ix, struct bk_buf *out);
 /* A REC_INDEX is stored, or was met in replay. */
 enum bk_status index_seen(struct index *ix, const struct record *r,
     struct bk_shard_place place);
+/* Call before index_seen() in a replay that skipped lost entries, the last of
+ * them at position lost. Finishes the stretches whose records were among them.
+ * Returns 0, or -1 when out of memory. */
+int index_skip_lost(struct index *ix, const struct record *r,
+    struct bk_shard_place lost);
 /* The directory of stretches, and what is open, for snapshots; to be loaded when
  * all topics are there. 0, or -1 when out of memory; BK_OK, EBADMETA, ENEWER or
  * ENOMEM. */
@@ -51,6 +56,8 @@ struct index_stretch index_stretch(const struct index *ix, uint32_t number);
 void index_reclaimed(struct index *ix, uint32_t number);
 /* The ledger of the oldest message in the open stretch; UINT32_MAX: none. */
 uint32_t index_open_ledger(const struct index *ix);
+/* The position of the newest message in the open stretch; ledger 0: none. */
+struct bk_shard_place index_open_end(const struct index *ix);
 
 /*
  * Walk over a topic's messages, ascending from an id. next() gives a few more
@@ -69,5 +76,23 @@ struct index_walk *index_walk_new(struct index *ix, uint32_t topic,
     uint64_t from);
 void index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg);
 void index_walk_free(struct index_walk *w);
+
+/*
+ * Read the surviving records of a stretch whose REC_INDEX is lost, and possibly
+ * some of its neighbours' records. each() returns 0, or -1 when out of memory.
+ * Returns 0 and calls done() from the loop, or returns -1 when out of memory.
+ * The caller sets the first three fields, and cancels with log_read_cancel(read).
+ */
+struct index_scan {
+	int (*each)(void *arg, const struct record *r,
+	    struct bk_shard_place place);
+	bk_done_cb *done;
+	void *arg;
+	struct log *log;
+	struct log_read *read;
+	uint32_t number;
+	struct index_stretch stretch;
+};
+int index_scan(struct index *ix, uint32_t number, struct index_scan *scan);
 
 #endif

@@ -5,7 +5,11 @@
  * and so on: the walk goes back as far as it has to, remembers the numbers, and
  * takes them from the oldest on; then what the open stretch has. Stretches that
  * were finished meanwhile are walked in the same way.
+ *
+ * A stretch whose record is lost is scanned instead. Its link is lost too, so the
+ * walk searches the older stretches one by one until it finds the topic again.
  */
+#include "hub-relay/copy.h"
 #include "hub-relay/index_impl.h"
 #include "hub-relay/stretch.h"
 
@@ -23,6 +27,8 @@ struct index_walk {
 	size_t nahead, ahead_size;
 	struct log_read *read;
 	uint32_t reading; /* whose record */
+	struct index_scan scan;
+	bool searching; /* back was not named by a link */
 	struct index_hit *hits;
 	size_t nhits, hits_size;
 	index_walk_cb *cb;
@@ -79,6 +85,15 @@ note_ahead(struct index_walk *w, uint32_t number)
 }
 
 static void
+take_hits(struct index_walk *w)
+{
+	if (w->nhits > 0)
+		answer(w, BK_OK);
+	else
+		go_on(w);
+}
+
+static void
 take_row(struct index_walk *w, struct stretch_row *row)
 {
 	w->done = w->reading;
@@ -88,10 +103,7 @@ take_row(struct index_walk *w, struct stretch_row *row)
 			answer(w, BK_ENOMEM);
 			return;
 		}
-	if (w->nhits > 0)
-		answer(w, BK_OK);
-	else
-		go_on(w);
+	take_hits(w);
 }
 
 /* Whether the stretches before this row have nothing more for the walk. */
@@ -110,19 +122,78 @@ pass_over(struct index_walk *w, uint32_t number)
 	w->back = 0;
 }
 
+static int
+on_scanned_record(void *arg, const struct record *r,
+    struct bk_shard_place place)
+{
+	struct index_walk *w = arg;
+
+	if (r->topic != w->topic || r->id < w->from)
+		return (0);
+	if (r->type == REC_TOPIC) {
+		/* Earlier messages belong to a previous user of the number. */
+		w->nhits = 0;
+		w->from = r->id + 1;
+	}
+	if (r->type != REC_MSG)
+		return (0);
+	if (w->nhits == 0 ||
+	    place_compare(w->hits[w->nhits - 1].place, place) != 0)
+		return (add_hit(w, &(struct index_hit){place, r->id, r->id}));
+	w->hits[w->nhits - 1].last = r->id;
+	return (0);
+}
+
+static void
+search_older(struct index_walk *w)
+{
+	w->back = w->reading - 1 > w->done ? w->reading - 1 : 0;
+	w->searching = w->back != 0;
+	go_on(w);
+}
+
+static void
+on_scanned(void *arg, enum bk_status status)
+{
+	struct index_walk *w = arg;
+
+	if (status != BK_OK) {
+		answer(w, status);
+	} else if (w->back == 0 ||
+	    (w->nhits > 0 && w->hits[0].first <= w->from)) {
+		pass_over(w, w->reading);
+		take_hits(w);
+	} else if (note_ahead(w, w->reading) != 0) {
+		answer(w, BK_ENOMEM);
+	} else {
+		search_older(w);
+	}
+}
+
 static void
 on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 {
 	struct index_walk *w = arg;
 	struct stretch_row row;
 	struct stretch s;
+	bool searching = w->searching;
+	bool found = status == BK_OK && stretch_in(entry, w->reading, &s) &&
+	    stretch_find(&s, w->topic, &row);
 
 	w->read = NULL;
-	if (status != BK_OK && status != BK_ENOENTRY) {
+	w->searching = false;
+	if (status == LOG_LOST) {
+		w->nhits = 0;
+		w->scan = (struct index_scan){.each = on_scanned_record,
+		    .done = on_scanned,
+		    .arg = w};
+		if (index_scan(w->ix, w->reading, &w->scan) == -1)
+			answer(w, BK_ENOMEM);
+	} else if (status != BK_OK && status != BK_ENOENTRY) {
 		answer(w, status);
-	} else if (status == BK_ENOENTRY ||
-	    !stretch_in(entry, w->reading, &s) ||
-	    !stretch_find(&s, w->topic, &row)) {
+	} else if (!found && searching) {
+		search_older(w);
+	} else if (!found) {
 		/* A copy leaves out the rows that nobody wants. */
 		pass_over(w, w->reading);
 		go_on(w);
@@ -147,7 +218,9 @@ read_next(struct index_walk *w)
 	while (w->back != 0 || w->nahead > 0) {
 		number = w->back != 0 ? w->back : w->ahead[--w->nahead];
 		place = index_stretch(w->ix, number).place;
-		if (place.ledger == 0) {
+		if (place.ledger == 0 &&
+		    (!w->searching || number < w->ix->first)) {
+			w->searching = false;
 			pass_over(w, number);
 			continue;
 		}
@@ -268,6 +341,7 @@ index_walk_free(struct index_walk *w)
 	if (w->due)
 		TAILQ_REMOVE(&w->ix->due, w, entry);
 	log_read_cancel(w->read);
+	log_read_cancel(w->scan.read);
 	free(w->ahead);
 	free(w->hits);
 	free(w);

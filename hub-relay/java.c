@@ -193,7 +193,7 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 }
 
 static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
-    on_sub_ended};
+    on_sub_ended, NULL};
 
 /* Topics. */
 

@@ -23,6 +23,10 @@
 #define LOG_LEDGER (32 << 20)
 #define LOG_AGE (600 * BK_SECOND)
 
+/* The result of reading an entry that was given up with --lose-entries, or whose
+ * ledger was deleted while the shard still needed it. */
+#define LOG_LOST BK_EDAMAGE
+
 struct log;
 struct cache;
 
@@ -31,6 +35,9 @@ struct log_entry {
 	struct bk_shard_place place;
 	struct bk_bytes payload; /* record.h */
 	int64_t since; /* of one of ours: its first record was put, env's ns */
+	/* In a replay, nonzero for a run of lost entries that ends at place: an upper
+	 * bound of their size in bytes. The payload is then empty. */
+	uint64_t lost;
 };
 
 struct log_events {
@@ -56,10 +63,14 @@ struct bk_env *log_env(const struct log *l);
 void log_roll_at(struct log *l, size_t bytes);
 
 /* Recover the last ledger, then hand over every entry from the snapshot's
- * place, or the beginning, to the end in order. To be done first. Any ledger
- * that cannot be read is an error. */
+ * place, or the beginning, to the end in order. To be done first. An entry that
+ * cannot be read is an error unless it is lost (LOG_LOST). */
 typedef void log_entry_cb(void *arg, const struct log_entry *entry);
 void log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg);
+/* Replay from any position. Ledgers that were reclaimed or replaced by a copy
+ * are reported as lost. */
+void log_replay_from(struct log *l, struct bk_shard_place from,
+    log_entry_cb *each, bk_done_cb *done, void *arg);
 
 /* Put a record: append it to log_out() with record_put(), then log_put(), which
  * returns its ticket, ascending by one from 1. What was put in one turn of the
@@ -80,7 +91,8 @@ bool log_takes(const struct log *l);
 /* Read an entry that is stored: from the cache, or from the bookies. The entry
  * lives until the callback returns; ENOENTRY: its ledger was dropped. Never
  * calls back inside the call. NULL when out of memory; else a handle to cancel
- * with, gone with the callback. */
+ * with, gone with the callback. With ENOENTRY and LOG_LOST the entry has only a
+ * place: the last position to which that result is known to apply. */
 struct log_read;
 typedef void log_read_cb(void *arg, enum bk_status status,
     const struct log_entry *entry);
@@ -88,9 +100,14 @@ struct log_read *log_read(struct log *l, struct bk_shard_place place,
     log_read_cb *cb, void *arg);
 /* NULL is fine. */
 void log_read_cancel(struct log_read *r);
-/* Whether the shard has a ledger for this place; else it was given back, since nobody
- * wanted what was there. */
-bool log_has(const struct log *l, struct bk_shard_place place);
+/* The next position to read after place in a sequential scan. */
+struct bk_shard_place log_after(const struct log *l,
+    struct bk_shard_place place);
+/* Describe the last failed read or replay: the ledger, the reason and the remedy.
+ * Empty if none has failed. */
+const char *log_error(const struct log *l);
+/* Whether a failed read or replay needs an operator rather than a retry. */
+bool log_is_damage(enum bk_status status);
 
 /* Wait for what was put, then close the ledger. Nothing is put after that. cb
  * gets what failed() would have got. */

@@ -58,6 +58,7 @@ struct log {
 	LIST_HEAD(, source) sources; /* log_read.c */
 	uint64_t nreads;             /* ever */
 	struct read_queue answers;   /* reads that are to be told */
+	char error[128];             /* see log_error() */
 
 	struct bk_timer *turn; /* log_wake() */
 	bool armed;
@@ -89,6 +90,13 @@ bool log_ledgers_open(const struct log *l);
 void log_ledgers_free(struct log *l);
 /* Entries of the present ledger up to this one are stored. */
 void log_acked(struct log *l, int64_t last_entry);
+
+/* log_damage.c */
+/* Return the last entry of the given-up run that contains entry, or -1. The lost
+ * end of a ledger extends to UINT32_MAX. */
+int64_t log_lost_through(const struct bk_reader *reader, int64_t entry);
+/* Set the text that log_error() returns. */
+void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);
 
 /* log_replay.c */
 void log_replay_free(struct log *l);

@@ -26,6 +26,7 @@ struct log_read {
 	void *arg;
 	struct source *source; /* NULL: it is to be answered */
 	bool sorted;           /* in the source's tree, not yet in its queue */
+	int64_t ledger_id;     /* of the source */
 	int64_t entry_id;      /* in the source's ledger, when sorted */
 	uint64_t number;       /* from 1: the first comes first */
 	union {
@@ -82,6 +83,14 @@ answer(struct log_read *r, enum bk_status status, struct kept *k)
 	log_wake(r->log);
 }
 
+/* Fail a read with a result that applies to the rest of its ledger. */
+static void
+answer_rest(struct log_read *r, enum bk_status status)
+{
+	r->place.entry = UINT32_MAX;
+	answer(r, status, NULL);
+}
+
 static void
 tell(struct log_read *r)
 {
@@ -89,9 +98,12 @@ tell(struct log_read *r)
 	log_read_cb *cb = r->cb;
 	enum bk_status status = r->status;
 	void *arg = r->arg;
+	struct log_entry missing = {.place = r->place};
 
+	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
+		log_set_error(r->log, r->ledger_id, status);
 	free(r);
-	cb(arg, status, k != NULL ? &k->entry : NULL);
+	cb(arg, status, k != NULL ? &k->entry : &missing);
 	kept_drop(k);
 }
 
@@ -173,7 +185,7 @@ source_failed(struct source *s, enum bk_status status)
 		if (status == BK_ENOLEDGER)
 			submit(r, ledger_id);
 		else
-			answer(r, status, NULL);
+			answer_rest(r, status);
 	}
 }
 
@@ -190,7 +202,11 @@ answer_entry(struct source *s, int64_t entry_id, enum bk_status status,
 	     r != NULL && r->entry_id == entry_id; r = next) {
 		next = RB_NEXT(read_tree, &s->reads, r);
 		RB_REMOVE(read_tree, &s->reads, r);
-		answer(r, status, k);
+		if (k == NULL && !s->copy &&
+		    entry_id > bk_reader_lac(s->reader))
+			answer_rest(r, status);
+		else
+			answer(r, status, k);
 	}
 }
 
@@ -225,13 +241,27 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	if (r == NULL || r->entry_id != e->entry_id)
 		return (true); /* cancelled */
 	if (s->copy && e->payload.len <= ENTRY_HEAD) {
-		answer_entry(s, e->entry_id, BK_ENOENTRY, NULL);
+		answer_entry(s, e->entry_id,
+		    e->payload.len == COPY_LOST_SIZE ? LOG_LOST : BK_ENOENTRY,
+		    NULL);
 		return (true);
 	}
 	k = keep(s, r->place, e->payload);
 	answer_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
 	kept_drop(k);
 	return (true);
+}
+
+/* Translate a failed read. A confirmed entry that no bookie has is damage, and
+ * must not be mistaken for a reclaimed entry. */
+static enum bk_status
+classify(const struct source *s, int64_t entry_id, enum bk_status status)
+{
+	if (log_lost_through(s->reader, entry_id) >= 0)
+		return (LOG_LOST);
+	if (status == BK_ENOENTRY && entry_id <= bk_reader_lac(s->reader))
+		return (BK_EUNKNOWNSTATE);
+	return (status);
 }
 
 static void
@@ -247,7 +277,7 @@ on_end(void *arg, enum bk_status status)
 	if (status == BK_OK && s->next <= s->last)
 		status = BK_ENOENTRY; /* the ledger ends before it */
 	if (status != BK_OK)
-		answer_entry(s, s->next, status, NULL);
+		answer_entry(s, s->next, classify(s, s->next, status), NULL);
 	go_on(s);
 }
 
@@ -285,7 +315,14 @@ sort_in(struct log_read *r)
 	r->entry_id =
 	    s->copy ? copy_table_find(&s->table, r->place) : r->place.entry;
 	if (r->entry_id < 0) {
+		r->place.entry = copy_table_gap_end(&s->table, r->place);
 		answer(r, BK_ENOENTRY, NULL);
+		return;
+	}
+	/* Reading a given-up entry would put the ledger into limbo again. */
+	if (r->entry_id <= bk_reader_lac(s->reader) &&
+	    log_lost_through(s->reader, r->entry_id) >= 0) {
+		answer(r, LOG_LOST, NULL);
 		return;
 	}
 	r->sorted = true;
@@ -324,7 +361,7 @@ on_table_end(void *arg, enum bk_status status)
 	if (status == BK_OK)
 		status = s->table_status;
 	if (status != BK_OK)
-		source_failed(s, status);
+		source_failed(s, classify(s, 0, status));
 	else
 		source_ready(s);
 }
@@ -384,10 +421,20 @@ source_of(struct log *l, const struct bk_shard_ledger *g)
 	return (s);
 }
 
-bool
-log_has(const struct log *l, struct bk_shard_place place)
+struct bk_shard_place
+log_after(const struct log *l, struct bk_shard_place place)
 {
-	return (bk_shard_find(claim_at(l->claim), place.ledger) != NULL);
+	const struct bk_shard *node = claim_at(l->claim);
+	struct bk_shard_place next = {place.ledger + 1, 0};
+	size_t i = 0;
+
+	if (place.ledger != 0 && place.entry != UINT32_MAX)
+		return ((struct bk_shard_place){place.ledger, place.entry + 1});
+	while (i < node->nledgers && node->ledgers[i].last < next.ledger)
+		i++;
+	if (i < node->nledgers && node->ledgers[i].first > next.ledger)
+		next.ledger = node->ledgers[i].first;
+	return (next);
 }
 
 /* Ask the ledger that has the place now; gone: one that was found missing. */
@@ -399,9 +446,10 @@ submit(struct log_read *r, int64_t gone)
 
 	g = bk_shard_find(claim_at(r->log->claim), r->place.ledger);
 	if (g == NULL || g->ledger_id == gone) {
-		answer(r, BK_ENOENTRY, NULL);
+		answer_rest(r, g == NULL ? BK_ENOENTRY : LOG_LOST);
 		return;
 	}
+	r->ledger_id = g->ledger_id;
 	if ((s = source_of(r->log, g)) == NULL) {
 		answer(r, BK_ENOMEM, NULL);
 		return;

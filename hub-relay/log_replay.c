@@ -22,7 +22,10 @@ struct replay {
 	log_entry_cb *each;
 	bk_done_cb *done;
 	void *arg;
-	size_t i; /* of the ledger in the shard's node */
+	size_t i;                   /* of the ledger in the shard's node */
+	struct bk_shard_place next; /* the first position not reported yet */
+	int64_t entry;  /* being read; entries from next up to it are lost */
+	int64_t length; /* of the ledger, through the last entry read */
 	struct bk_recovery *recovery;
 	struct bk_reader *reader;
 	struct bk_guard *guard;
@@ -30,6 +33,7 @@ struct replay {
 };
 
 static void next_ledger(struct replay *r);
+static void read_ledger(struct replay *r);
 
 void
 log_replay_free(struct log *l)
@@ -59,68 +63,135 @@ finish(struct replay *r, enum bk_status status)
 	bk_done_cb *done = r->done;
 	void *arg = r->arg;
 
-	if (status != BK_OK)
-		bk_log(BK_LOG_WARNING,
-		    "shard %" PRIu32 ": ledger %" PRId64 ": %s", r->log->shard,
-		    ledger_of(r)->ledger_id, bk_status_text(status));
+	if (status != BK_OK) {
+		log_set_error(r->log, ledger_of(r)->ledger_id, status);
+		bk_log(BK_LOG_WARNING, "shard %" PRIu32 ": %s", r->log->shard,
+		    r->log->error);
+	}
 	log_replay_free(r->log);
 	done(arg, status);
+}
+
+/* The report functions return false if the callback freed the log. */
+static bool
+report(struct replay *r, const struct log_entry *entry)
+{
+	struct log *l = r->log;
+
+	log_enter(l);
+	r->each(r->arg, entry);
+	return (log_leave(l));
+}
+
+/* Report the loss of everything from r->next to the end of ledger number last.
+ * The size is unknown, and a ledger can grow beyond its rollover size. */
+static bool
+report_lost_ledgers(struct replay *r, uint32_t last)
+{
+	uint64_t size = (uint64_t)r->log->ledger_size + LOG_LEDGER;
+	struct log_entry gap = {.place = {last, UINT32_MAX},
+	    .lost = size * (last - r->next.ledger + 1)};
+
+	r->next = (struct bk_shard_place){last + 1, 0};
+	return (report(r, &gap));
+}
+
+/* Report the entries skipped before r->entry, if any. length is the length of
+ * the ledger through the last of them. */
+static bool
+report_lost_entries(struct replay *r, int64_t length)
+{
+	struct log_entry gap = {.place = {r->next.ledger,
+				    (uint32_t)(r->entry - 1)},
+	    .lost = length > r->length ? (uint64_t)(length - r->length) :
+					 LOG_LEDGER};
+
+	if (r->entry == r->next.entry)
+		return (true);
+	bk_log(BK_LOG_WARNING,
+	    "shard %" PRIu32 ": ledger %" PRId64 ": entries %" PRIu32
+	    " to %" PRIu32 " are lost; skipping them",
+	    r->log->shard, ledger_of(r)->ledger_id, r->next.entry,
+	    gap.place.entry);
+	return (report(r, &gap));
 }
 
 static bool
 on_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct replay *r = arg;
-	struct log *l = r->log;
 	struct log_entry entry = {
 	    .place = {ledger_of(r)->first, (uint32_t)e->entry_id},
 	    .payload = e->payload,
 	};
 
-	log_enter(l);
-	r->each(r->arg, &entry);
-	return (log_leave(l));
+	if (!report_lost_entries(r, e->header.length - (int64_t)e->payload.len))
+		return (false);
+	r->length = e->header.length;
+	r->entry = r->next.entry = entry.place.entry + 1;
+	return (report(r, &entry));
+}
+
+static void
+end_ledger(struct replay *r, bool rest_is_lost)
+{
+	if (rest_is_lost) {
+		bk_log(BK_LOG_WARNING,
+		    "shard %" PRIu32 ": ledger %" PRId64
+		    ": any entries from %" PRId64 " on are lost; skipping them",
+		    r->log->shard, ledger_of(r)->ledger_id, r->entry);
+		if (!report_lost_ledgers(r, ledger_of(r)->last))
+			return;
+	}
+	bk_reader_free(r->reader);
+	r->reader = NULL;
+	r->next = (struct bk_shard_place){ledger_of(r)->last + 1, 0};
+	next_ledger(r);
 }
 
 static void
 on_end(void *arg, enum bk_status status)
 {
 	struct replay *r = arg;
+	int64_t lost = log_lost_through(r->reader, r->entry);
 
-	if (status != BK_OK) {
-		finish(r, status);
-		return;
+	if (status == BK_OK) {
+		if (report_lost_entries(r, bk_reader_meta(r->reader)->length))
+			end_ledger(r, lost >= 0);
+	} else if (lost >= 0) {
+		r->entry = lost + 1;
+		read_ledger(r);
+	} else {
+		finish(r, status == BK_ENOENTRY ? BK_EUNKNOWNSTATE : status);
 	}
-	bk_reader_free(r->reader);
-	r->reader = NULL;
-	r->i++;
-	next_ledger(r);
 }
 
 static void
-on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+read_ledger(struct replay *r)
 {
 	static const struct bk_read_options options = {
 	    .window_entries = WINDOW_ENTRIES,
 	    .window_bytes = WINDOW_BYTES,
 	};
+
+	bk_reader_read(r->reader, r->entry, INT64_MAX, &options, on_entry,
+	    on_end, r);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
 	struct replay *r = bk_guard_release(arg);
-	const struct bk_shard *s;
-	int64_t first = 0;
 
 	if (r == NULL) {
 		bk_reader_free(reader);
 		return;
 	}
 	r->reader = reader;
-	if (status != BK_OK) {
+	if (status != BK_OK)
 		finish(r, status);
-		return;
-	}
-	s = claim_at(r->log->claim);
-	if (s->snapshot.ledger == ledger_of(r)->first)
-		first = s->snapshot.entry;
-	bk_reader_read(reader, first, INT64_MAX, &options, on_entry, on_end, r);
+	else
+		read_ledger(r);
 }
 
 static void
@@ -132,7 +203,9 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 	(void)last_entry;
 	(void)length;
 	r->recovery = NULL;
-	if (status != BK_OK)
+	if (status == BK_ENOLEDGER)
+		end_ledger(r, true);
+	else if (status != BK_OK)
 		finish(r, status);
 	else
 		bk_reader_open(r->log->client, ledger_of(r)->ledger_id, NULL,
@@ -142,10 +215,20 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 static void
 next_ledger(struct replay *r)
 {
-	if (r->i == claim_at(r->log->claim)->nledgers) {
+	size_t n = claim_at(r->log->claim)->nledgers;
+
+	while (r->i < n &&
+	    (ledger_of(r)->copy || ledger_of(r)->first < r->next.ledger))
+		r->i++;
+	if (r->i == n) {
 		finish(r, BK_OK);
 		return;
 	}
+	if (ledger_of(r)->first > r->next.ledger &&
+	    !report_lost_ledgers(r, ledger_of(r)->first - 1))
+		return;
+	r->entry = r->next.entry;
+	r->length = 0;
 	r->recovery = bk_recover(r->log->client, ledger_of(r)->ledger_id, NULL,
 	    on_recovered, r);
 	if (r->recovery == NULL)
@@ -155,17 +238,18 @@ next_ledger(struct replay *r)
 static void
 begin(void *arg)
 {
-	struct replay *r = arg;
-	const struct bk_shard *s = claim_at(r->log->claim);
-
-	while (
-	    r->i < s->nledgers && s->ledgers[r->i].first < s->snapshot.ledger)
-		r->i++;
-	next_ledger(r);
+	next_ledger(arg);
 }
 
 void
 log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg)
+{
+	log_replay_from(l, claim_at(l->claim)->snapshot, each, done, arg);
+}
+
+void
+log_replay_from(struct log *l, struct bk_shard_place from, log_entry_cb *each,
+    bk_done_cb *done, void *arg)
 {
 	struct bk_env *env = l->client->env;
 	struct replay *r = calloc(1, sizeof(*r));
@@ -176,6 +260,7 @@ log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg)
 	}
 	l->replay = r;
 	r->log = l;
+	r->next = from.ledger != 0 ? from : (struct bk_shard_place){1, 0};
 	r->each = each;
 	r->done = done;
 	r->arg = arg;

@@ -56,10 +56,12 @@ take_out(struct moving *m, struct held *h)
 }
 
 static void
-give_up(struct moving *m, struct held *h)
+give_up(struct moving *m, struct held *h, const char *error)
 {
 	take_out(m, h);
-	if (h->has_answer)
+	if (h->has_answer && error != NULL)
+		client_answer(h->client, h->txn_id, BK_HUB_UNEXPECTED, error);
+	else if (h->has_answer)
 		client_answer(h->client, h->txn_id, BK_HUB_DOWN,
 		    "no hub has the topic at the moment");
 	client_unref(h->client);
@@ -73,7 +75,7 @@ time_is_up(void *arg)
 	struct held *h;
 
 	while ((h = TAILQ_FIRST(&m->all)) != NULL && h->until <= bk_clock_now())
-		give_up(m, h);
+		give_up(m, h, NULL);
 	set_timer(m);
 }
 
@@ -106,7 +108,7 @@ moving_free(struct moving *m)
 	if (m == NULL)
 		return;
 	while ((h = TAILQ_FIRST(&m->all)) != NULL)
-		give_up(m, h);
+		give_up(m, h, NULL);
 	bk_timer_free(m->timer);
 	free(m->shards);
 	free(m);
@@ -116,6 +118,17 @@ bool
 moving_has(const struct moving *m, uint32_t shard)
 {
 	return (!TAILQ_EMPTY(&m->shards[shard]));
+}
+
+/* Waiting does not help the requests for a damaged shard. */
+static void
+refuse_if_damaged(struct moving *m, uint32_t shard)
+{
+	const char *error = own_error(m->hub->own, shard);
+	struct held *h;
+
+	while (error != NULL && (h = TAILQ_FIRST(&m->shards[shard])) != NULL)
+		give_up(m, h, error);
 }
 
 void
@@ -150,6 +163,7 @@ moving_hold(struct moving *m, uint32_t shard, struct client *c,
 	c->server->counts.held++;
 	if (c->held >= HELD_OF_CLIENT)
 		bk_guest_pause(&c->guest, PAUSED_HELD, true);
+	refuse_if_damaged(m, shard);
 }
 
 void
@@ -162,8 +176,10 @@ moving_settled(struct moving *m, uint32_t shard)
 	struct held *h;
 
 	if (TAILQ_EMPTY(list) ||
-	    own_find(m->hub->own, shard, &ours, &address) == OWN_MOVING)
+	    own_find(m->hub->own, shard, &ours, &address) == OWN_MOVING) {
+		refuse_if_damaged(m, shard);
 		return;
+	}
 	/* First all out of the queue: those served must not go behind it. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		take_out(m, h);

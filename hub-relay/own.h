@@ -49,6 +49,9 @@ void own_free(struct own *o);
  * until the loop turns. */
 enum own_state own_find(struct own *o, uint32_t shard, struct shard **ours,
     const char **address);
+/* If this hub recently failed to read or recover a shard's log, return the reason
+ * as text for clients; otherwise NULL. */
+const char *own_error(const struct own *o, uint32_t shard);
 /* Read the shard's node anew, then settled(). */
 void own_look(struct own *o, uint32_t shard);
 /* The map for our own clients, or for a hub of another region; 0, or -1 when out

@@ -36,11 +36,13 @@ struct slot {
 	char
 	    former[BK_HUB_ID + 1]; /* who lost it to us and does not know; "" */
 	char gave[BK_HUB_ID + 1];  /* who gave it up last */
-	int64_t free_since; /* monotonic ns since when it may be taken; 0 */
-	int64_t not_before; /* the next try, after one that failed */
-	int64_t not_back;   /* we do not take it back earlier */
-	unsigned failures;  /* in a row */
-	bool looked;        /* the first look at it is over */
+	int64_t free_since;  /* monotonic ns since when it may be taken; 0 */
+	int64_t not_before;  /* the next try, after one that failed */
+	int64_t not_back;    /* we do not take it back earlier */
+	unsigned failures;   /* in a row */
+	bool looked;         /* the first look at it is over */
+	char error[160];     /* why the last attempt to open it failed */
+	int64_t error_until; /* monotonic ns at which that is out of date */
 };
 
 struct own {
@@ -122,6 +124,8 @@ void slot_note(struct slot *s, const char *owner, uint64_t epoch);
 
 /* own_take.c */
 void slot_take(struct slot *s);
+/* Remember why the shard cannot be served, for own_error(). */
+void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 /* Somebody else has it. */
 void slot_lose(struct slot *s);
 /* Give it up in order. */

@@ -96,14 +96,17 @@ place(const struct own *o, const char *id)
 	return (NOBODY);
 }
 
-/* What we lost without having read to whom is not ours. */
+/* What we lost without having read to whom is not ours. Clients of a shard
+ * that cannot be opened are directed here, so that they learn the reason. */
 static uint16_t
 owner_index(const struct slot *s)
 {
 	if (s->state != SLOT_OURS &&
 	    (s->state != SLOT_OTHER || strcmp(s->owner, s->own->self.id) == 0 ||
 		owner(s) == NULL))
-		return (NOBODY);
+		return (own_error(s->own, slot_number(s)) != NULL ?
+			place(s->own, s->own->self.id) :
+			NOBODY);
 	return (place(s->own, s->owner));
 }
 

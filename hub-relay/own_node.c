@@ -153,10 +153,14 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}
-	if (status == BK_EBADMETA || status == BK_ENEWER)
+	if (status == BK_EBADMETA || status == BK_ENEWER) {
 		bk_complain(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
 		    "shard %u: its node in the store cannot be read: %s",
 		    slot_number(s), bk_status_text(status));
+		slot_set_error(s, status, "");
+		if (o->registered)
+			own_looked(s); /* The other shards can be served. */
+	}
 	if (status != BK_OK) {
 		own_call(o);
 		bk_meta_pause(o->tree->meta, PAUSE, on_paused, s);

@@ -6,15 +6,18 @@
  * the node is read again and own_decide() begins anew, after a pause that grows.
  */
 #include "base/log.h"
+#include "hub-relay/log.h"
 #include "hub-relay/own_impl.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #define PAUSE_MIN (100 * BK_MS)
 #define PAUSE_MAX (5 * BK_SECOND)
 #define AFTER_LOSS (30 * BK_SECOND)
+#define ERROR_LIFETIME (30 * BK_SECOND)
 
 static void on_current(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
@@ -42,6 +45,25 @@ failed(struct slot *s, enum bk_status why)
 	back(s);
 }
 
+void
+slot_set_error(struct slot *s, enum bk_status status, const char *text)
+{
+	if (!log_is_damage(status) && status != BK_EUNDECIDED)
+		return;
+	(void)snprintf(s->error, sizeof(s->error),
+	    "shard %u: cannot be served: %s", slot_number(s),
+	    text[0] != '\0' ? text : bk_status_text(status));
+	s->error_until = bk_clock_now() + ERROR_LIFETIME;
+}
+
+const char *
+own_error(const struct own *o, uint32_t shard)
+{
+	const struct slot *s = &o->slots[shard];
+
+	return (bk_clock_now() < s->error_until ? s->error : NULL);
+}
+
 /* The shard's events. */
 
 static void
@@ -51,6 +73,7 @@ on_opened(void *arg, enum bk_status status)
 	struct own *o = s->own;
 
 	if (status != BK_OK) {
+		slot_set_error(s, status, shard_error(s->shard));
 		shard_free(s->shard);
 		s->shard = NULL;
 		o->unable_since = bk_clock_now();
@@ -62,6 +85,7 @@ on_opened(void *arg, enum bk_status status)
 	bk_log(BK_LOG_DEBUG, "shard %u: ours since epoch %" PRIu64,
 	    slot_number(s), s->epoch);
 	s->failures = 0;
+	s->error_until = 0;
 	o->hub->counts.taken++;
 	own_changed(s);
 	own_looked(s);

@@ -61,6 +61,7 @@ message_put(struct shard *s, struct record *r, struct bk_hub_message *m)
 	if (shard_put(s, r) == 0)
 		return (-1);
 	t->last = r->id;
+	t->written = true;
 	if (t->keeps &&
 	    keeping_note(s->keeping, r->topic, r->id, r->time_ms,
 		r->body.len) == -1) {

@@ -145,6 +145,10 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 	at->read = NULL;
 	if (status == BK_ENOENTRY)
 		status = BK_OK; /* wanted again, too late: it stays empty */
+	else if (status == LOG_LOST)
+		status = bk_buf_put(&at->out, "", COPY_LOST_SIZE) == 0 ?
+		    BK_OK :
+		    BK_ENOMEM;
 	else if (status == BK_OK &&
 	    keep_entry(c->reclaim, entry, &at->out) != 0)
 		status = BK_ENOMEM;

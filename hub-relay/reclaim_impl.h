@@ -20,6 +20,8 @@ struct survey {
 	uint32_t above, below;  /* ledgers between these are known whole */
 	unsigned nlive, nlooks; /* stretches */
 	struct log_read *read;
+	struct index_scan scan; /* of a stretch whose index is lost */
+	struct surveyed scanned;
 	struct surveyed *stretches;
 	size_t n, size;
 	struct copy_table live; /* places to be kept, ascending in the end */

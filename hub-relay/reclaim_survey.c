@@ -20,6 +20,7 @@ void
 survey_fini(struct survey *s)
 {
 	log_read_cancel(s->read);
+	log_read_cancel(s->scan.read);
 	free(s->stretches);
 	copy_table_fini(&s->live);
 	memset(s, 0, sizeof(*s));
@@ -101,9 +102,23 @@ note(struct survey *s, const struct surveyed *what)
 	return (0);
 }
 
-/* Note what lives in a stretch, whose index lies at place. */
+/* Record the result for the current stretch, and keep or release its index. */
 static int
-judge(struct reclaim *r, const struct stretch *st, struct bk_shard_place place)
+conclude(struct reclaim *r, bool needed, const struct surveyed *result)
+{
+	struct survey *s = &r->survey;
+
+	if (!needed)
+		index_reclaimed(r->index, s->next);
+	else if (keep_place(s, index_stretch(r->index, s->next).place) != 0)
+		return (-1);
+	s->nlive += needed;
+	return (note(s, result));
+}
+
+/* Note the positions of the wanted messages of a stretch. */
+static int
+judge(struct reclaim *r, const struct stretch *st)
 {
 	struct survey *s = &r->survey;
 	uint64_t all = 0, live = 0, n;
@@ -122,14 +137,43 @@ judge(struct reclaim *r, const struct stretch *st, struct bk_shard_place place)
 				return (-1);
 		}
 	}
-	if (live == 0)
-		index_reclaimed(r->index, st->number);
-	else if (keep_place(s, place) != 0)
-		return (-1);
-	s->nlive += live > 0;
-	return (note(s,
+	return (conclude(r, live > 0,
 	    &(struct surveyed){st->low, st->bytes,
 		live == 0 ? 0 : (size_t)(st->bytes * live / all)}));
+}
+
+static int
+on_scanned_record(void *arg, const struct record *rec,
+    struct bk_shard_place place)
+{
+	struct reclaim *r = arg;
+
+	if (rec->type != REC_MSG)
+		return (0);
+	r->survey.scanned.bytes += rec->body.len;
+	if (!is_wanted(r, rec->topic, &(struct index_hit){.last = rec->id}))
+		return (0);
+	r->survey.scanned.live += rec->body.len;
+	return (keep_place(&r->survey, place));
+}
+
+/* The stretch stays while an older one does. Walks stop at a reclaimed stretch,
+ * and its lost messages may be a topic's only link to the older ones. */
+static void
+on_scanned(void *arg, enum bk_status status)
+{
+	struct reclaim *r = arg;
+	struct survey *s = &r->survey;
+	bool needed = s->scanned.live > 0 || s->next > index_first(r->index);
+
+	if (status == BK_OK && conclude(r, needed, &s->scanned) != 0)
+		status = BK_ENOMEM;
+	if (status != BK_OK) {
+		reclaim_surveyed(r, status);
+		return;
+	}
+	s->next++;
+	look(r);
 }
 
 static void
@@ -141,12 +185,21 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	struct stretch st;
 
 	s->read = NULL;
-	if (status == BK_ENOENTRY) {
+	if (status == LOG_LOST) {
+		s->scanned = (struct surveyed){
+		    .low = index_stretch(r->index, number).low};
+		s->scan = (struct index_scan){.each = on_scanned_record,
+		    .done = on_scanned,
+		    .arg = r};
+		if (index_scan(r->index, number, &s->scan) == 0)
+			return;
+		status = BK_ENOMEM;
+	} else if (status == BK_ENOENTRY) {
 		/* Reclaimed by an owner who wrote no snapshot after that. */
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !stretch_in(entry, number, &st)) {
 		status = BK_EBADMETA;
-	} else if (status == BK_OK && judge(r, &st, entry->place) != 0) {
+	} else if (status == BK_OK && judge(r, &st) != 0) {
 		status = BK_ENOMEM;
 	}
 	if (status != BK_OK && status != BK_ENOENTRY) {

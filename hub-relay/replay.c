@@ -6,6 +6,7 @@
 #include "hub-relay/shard_impl.h"
 
 #include "base/log.h"
+#include "hub-relay/copy.h"
 
 #include <stdlib.h>
 
@@ -29,8 +30,8 @@ replay_begin(struct shard *s)
 {
 	struct replay *p = &s->replay;
 
-	s->hold.forgot = claim_at(s->claim)->snapshot;
-	if (s->hold.forgot.ledger == 0)
+	s->hold.forgot = s->start.from;
+	if (s->start.snapshot.ledger == 0)
 		return (0);
 	p->loader = snapshot_loader_new(s->topics, s->producers, load_more, s);
 	return (p->loader == NULL ? -1 : 0);
@@ -41,6 +42,7 @@ replay_fini(struct shard *s)
 {
 	snapshot_loader_free(s->replay.loader);
 	free(s->replay.early);
+	free(s->replay.last_known);
 	s->replay = (struct replay){.loader = NULL};
 }
 
@@ -69,12 +71,14 @@ loaded(struct shard *s)
 {
 	struct replay *p = &s->replay;
 	const struct early *e;
+	struct bk_shard_place indexed = index_open_end(s->index);
 	uint32_t i;
 
 	snapshot_loader_free(p->loader);
 	p->loader = NULL;
 	for (e = p->early; e < p->early + p->nearly; e++)
 		if (topics_has(s->topics, e->topic) &&
+		    place_compare(e->place, indexed) > 0 &&
 		    index_add(s->index, e->topic, e->id, e->place, e->bytes) ==
 			-1)
 			return (BK_ENOMEM);
@@ -95,7 +99,7 @@ before_state(struct shard *s, const struct record *r,
 		s->hold.published = place;
 	if (r->type == REC_MSG)
 		return (note_early(&s->replay, r, place));
-	if (r->type != REC_SNAP)
+	if (r->type != REC_SNAP || place_compare(place, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
 	status = snapshot_load(s->replay.loader, r);
@@ -192,6 +196,11 @@ set_keep(struct shard *s, const struct record *r)
 static enum bk_status
 apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 {
+	enum bk_status status;
+
+	if (s->replay.lost.ledger != 0 &&
+	    (status = salvage_record(s, r)) != BK_OK)
+		return (status == BK_ENOENTRY ? BK_OK : status);
 	if (r->type == REC_INDEX)
 		return (index_seen(s->index, r, place));
 	if (r->type == REC_SNAP)
@@ -206,11 +215,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 		return (BK_EBADMETA);
 	switch (r->type) {
 	case REC_FORGET:
-		topics_forget(s->topics, r->topic);
-		producers_forget_topic(s->producers, r->topic);
-		keeping_forget(s->keeping, r->topic);
-		regions_forget_topic(&s->regions, r->topic);
-		s->hold.forgot = place;
+		shard_forget_topic(s, r->topic);
 		return (BK_OK);
 	case REC_SUB:
 		return (set_sub(s, r));
@@ -239,6 +244,13 @@ replay_entry(void *arg, const struct log_entry *entry)
 		return;
 	s->checkpoint.logged += entry->payload.len;
 	s->hold.head = entry->place;
+	if (entry->lost != 0) {
+		if (p->loader == NULL)
+			p->status = salvage_gap(s, entry);
+		else if (place_compare(entry->place, s->start.snapshot) >= 0)
+			p->status = LOG_LOST;
+		return;
+	}
 	p->status = entry_open(&reader, entry->payload);
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK)
@@ -260,6 +272,8 @@ replay_end(struct shard *s)
 
 	if (status == BK_OK && s->replay.loader != NULL)
 		status = BK_EBADMETA;
+	if (status == BK_OK && s->replay.lost.ledger != 0)
+		salvage_end(s);
 	replay_fini(s);
 	return (status);
 }

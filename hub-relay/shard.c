@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 
+#include <bsd/string.h>
 #include <stdlib.h>
 
 int64_t
@@ -154,6 +155,16 @@ shard_topic(struct shard *s, struct bk_bytes name)
 	return (topic);
 }
 
+void
+shard_forget_topic(struct shard *s, uint32_t topic)
+{
+	topics_forget(s->topics, topic);
+	producers_forget_topic(s->producers, topic);
+	keeping_forget(s->keeping, topic);
+	regions_forget_topic(&s->regions, topic);
+	s->hold.forgot = s->hold.head;
+}
+
 static enum bk_status
 share_messages(struct shard *s, const struct log_entry *entry,
     const struct record *m, size_t n)
@@ -234,6 +245,14 @@ log_failed(void *arg, enum bk_status status)
 	shard_fail(arg, status);
 }
 
+const char *
+shard_error(const struct shard *s)
+{
+	return (s->error);
+}
+
+static bk_done_cb searched;
+
 static void
 replayed(void *arg, enum bk_status status)
 {
@@ -243,7 +262,15 @@ replayed(void *arg, enum bk_status status)
 		return; /* given up meanwhile */
 	if (status == BK_OK)
 		status = replay_end(s);
+	if (status == LOG_LOST && !s->search.started) {
+		s->search.started = true;
+		s->start = (struct replay_start){{0, 0}, {0, 0}};
+		log_replay_from(s->log, s->start.from, salvage_search, searched,
+		    s);
+		return;
+	}
 	if (status != BK_OK) {
+		(void)strlcpy(s->error, log_error(s->log), sizeof(s->error));
 		shard_fail(s, status);
 		return;
 	}
@@ -254,6 +281,24 @@ replayed(void *arg, enum bk_status status)
 	room_look(s);
 	hold_tick(s);
 	s->events.opened(s->arg, BK_OK);
+}
+
+/* Discard the partly loaded snapshot, and replay from the one that was found. */
+static void
+searched(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1))
+		shard_forget_topic(s, i);
+	if (status == BK_OK && replay_begin(s) == -1)
+		status = BK_ENOMEM;
+	if (status == BK_OK)
+		log_replay_from(s->log, s->start.from, replay_entry, replayed,
+		    s);
+	else
+		replayed(s, status);
 }
 
 static bool
@@ -297,6 +342,8 @@ shard_open(struct hub *hub, struct claim *claim,
 		return (NULL);
 	s->hub = hub;
 	s->claim = claim;
+	s->start.from = s->start.snapshot = claim_at(claim)->snapshot;
+	s->loss_ms = claim_at(claim)->loss_ms;
 	s->events = *events;
 	s->arg = arg;
 	LIST_INIT(&s->held);
@@ -367,6 +414,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			publish(s, c, r);
 		break;
 	case BK_HUB_SUBSCRIBE:
+		salvage_warn(s, c, r);
 		subscribe(s, c, r, again);
 		break;
 	case BK_HUB_CONSUME:

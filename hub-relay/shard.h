@@ -30,6 +30,8 @@ struct shard *shard_open(struct hub *hub, struct claim *claim,
     const struct shard_events *events, void *arg);
 /* Crash-like: its clients hear nothing. NULL is fine. */
 void shard_free(struct shard *s);
+/* The reason and the remedy if its log could not be replayed; otherwise empty. */
+const char *shard_error(const struct shard *s);
 
 /* Serve a request on one of its topics; it is answered now or later. The
  * payload dies with the call. */

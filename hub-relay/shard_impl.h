@@ -2,6 +2,7 @@
  * shard_impl.h - what the files of a shard share. Each has one concern:
  *   shard.c      its life: opened, serving, released or lost
  *   replay.c     records of the log into its state
+ *   salvage.c    repairs that state when entries are lost
  *   publish.c    messages
  *   subscribe.c  SUBSCRIBE, UNSUBSCRIBE, CLOSESUBSCRIPTION
  *   prefs.c      preferences of subscriptions
@@ -89,7 +90,22 @@ struct replay {
 	struct snapshot_loader *loader; /* until the last piece was read */
 	struct early *early;
 	size_t nearly, size;
+	struct bk_shard_place lost; /* the last lost entry; ledger 0: none */
+	uint64_t *last_known; /* by topic: its last id before the first loss */
+	uint32_t nknown;
 	enum bk_status status;
+};
+
+/* Where a replay starts, and the entry with the first piece of its snapshot.
+ * Ledger 0 means the beginning of the log and no snapshot. */
+struct replay_start {
+	struct bk_shard_place from, snapshot;
+};
+/* The search for the newest snapshot that has lost no piece. */
+struct snapshot_search {
+	bool started;
+	struct bk_shard_place indexed; /* earlier messages are in an index */
+	struct replay_start candidate;
 };
 
 /* For a pass of reclaim: by topic number, the first message that somebody may
@@ -151,6 +167,11 @@ struct shard {
 	struct bk_timer *hold_timer;
 	struct checkpoint checkpoint;
 	struct replay replay;
+	struct replay_start start;
+	struct snapshot_search search;
+	int64_t
+	    loss_ms; /* see struct bk_shard; stored with the next snapshot */
+	char error[128]; /* see shard_error() */
 	struct wanted wanted;
 	struct regions regions;
 	struct hold hold;
@@ -185,15 +206,33 @@ void shard_room(struct shard *s);
 int64_t shard_clock_ms(const struct shard *s);
 /* The number of a topic, made if there is none; TOPIC_NONE: out of memory. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
+/* Remove a topic and all state that refers to its number. */
+void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* replay.c */
 
 /* Before the first entry; -1 when out of memory. */
 int replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
-/* After the last: whether all of it made sense. */
+/* After the last: whether all of it made sense. LOG_LOST means that entries
+ * were lost before the snapshot was complete. */
 enum bk_status replay_end(struct shard *s);
 void replay_fini(struct shard *s);
+
+/* salvage.c */
+
+/* Replay callback that leaves the newest complete snapshot in s->start. */
+void salvage_search(void *arg, const struct log_entry *entry);
+/* Account for a run of lost entries. Returns BK_OK or ENOMEM. */
+enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
+/* After a gap, recreate what a record depends on. Returns BK_OK, ENOMEM, or
+ * ENOENTRY if the record must be ignored. */
+enum bk_status salvage_record(struct shard *s, const struct record *r);
+/* Finish a replay that had a gap. */
+void salvage_end(struct shard *s);
+/* Warn a client whose SUBSCRIBE names a subscription that may have been lost. */
+void salvage_warn(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
 
 /* publish.c */
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);

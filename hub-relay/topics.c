@@ -153,6 +153,8 @@ topics_used(const struct topics *t)
 int
 topics_reserve(struct topics *t, const struct topics_room *room)
 {
+	if (t->n > 0)
+		return (0); /* The table was used before; do not shrink it. */
 	if (reserve_numbers(t, room->numbers + ROOM_MIN) == -1 ||
 	    table_reserve(&t->table, room->numbers) == -1)
 		return (-1);

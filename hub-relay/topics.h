@@ -23,10 +23,11 @@ struct topic {
 	uint64_t base; /* positions of subscriptions count from here */
 	uint32_t name; /* where in the shard's names */
 	uint32_t subs; /* where its subscriptions lie */
-	uint32_t nsubs : 29;
+	uint32_t nsubs : 28;
 	bool used : 1;
 	bool keeps : 1;    /* has a keep rule */
 	bool idle : 1;     /* not used since the last snapshot */
+	bool written : 1;  /* this owner of the shard has logged a message */
 	uint32_t stretch;  /* index.c: the newest finished stretch with messages
 	                        of it; 0: none */
 	uint32_t recent;   /* index.c: the newest message since; 0: none */

@@ -10,7 +10,7 @@
 
 #define SMALL 16
 #define SHRINK_MIN 1024
-#define NSUBS_MAX ((1U << 29) - 1) /* what topic.nsubs holds */
+#define NSUBS_MAX ((1U << 28) - 1) /* what topic.nsubs holds */
 
 /* How many places a topic with n subscriptions has. */
 static uint32_t

@@ -332,7 +332,20 @@ on_ended(void *arg, enum bk_status status)
 	fail(t, status);
 }
 
+/* A peek must not wait for a last message that is lost. */
+static void
+on_skipped(void *arg, uint64_t received, uint64_t last)
+{
+	struct topic *t = arg;
+
+	if (last >= t->last && received < t->last) {
+		t->last = received;
+		(void)is_looked_through(t);
+	}
+}
+
 static const struct bk_hub_sub_events sub_events = {
+    .skipped = on_skipped,
     .ready = on_ready,
     .message = on_message,
     .ended = on_ended,

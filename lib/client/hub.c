@@ -29,7 +29,7 @@ bk_hub_blame(struct bk_hub *h, const struct bk_hub_link *link, const char *what)
 void
 bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
-	char text[80];
+	char text[200];
 	size_t n = 0;
 
 	for (; n < r->text.len && n < sizeof(text) - 1; n++)
@@ -38,6 +38,11 @@ bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 		    '?';
 	text[n] = '\0';
 	bk_hub_blame(link->hub, link, n > 0 ? text : "cannot do it now");
+	/* Report a shard that cannot be opened even after a vaguer warning. */
+	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
+		link->hub->explained = true;
+		link->hub->troubled = false;
+	}
 }
 
 /* Who is not permitted something is told so for each thing, but not by whom. */
@@ -134,6 +139,7 @@ tell_trouble(struct bk_hub *h, bool stuck)
 	    (!stuck && (link == NULL || link->state != BK_LINK_IS_UP)))
 		return;
 	h->troubled = stuck;
+	h->explained = h->explained && stuck;
 	if (h->events.trouble == NULL)
 		return;
 	if (stuck)

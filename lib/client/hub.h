@@ -97,6 +97,9 @@ struct bk_hub_sub_events {
 	/* It is over: EFENCED another client took it over, ENOENTRY
 	 * unsubscribed by somebody, EUNREACHABLE. */
 	void (*ended)(void *arg, enum bk_status status);
+	/* Lost messages were skipped: none will follow id received, up to and
+	 * including id last. The warning goes to trouble(). May be NULL. */
+	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 };
 
 /* Subscribe; params are copied, events are kept by reference. NULL with errno

@@ -174,7 +174,10 @@ refused(struct bk_hub_call *c, const struct bk_hub_response *r)
 	if (r->code == BK_HUB_ELSEWHERE) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
-		c->tried = true; /* the store may have it nevertheless */
+		/* It may be stored anyway, unless the shard was never opened. */
+		if (r->code != BK_HUB_UNEXPECTED ||
+		    route->hub->region != BK_REGION_OURS)
+			c->tried = true;
 		/* Those behind it are refused because of it. */
 		if (route->state == BK_ROUTE_FLOWS)
 			bk_hub_blame_answer(c->link, r);

@@ -98,6 +98,7 @@ struct bk_hub_sub {
 	bool ready : 1; /* told */
 	bool paused : 1;
 	bool in_turn : 1;
+	bool lost : 1;     /* the hub may have lost the subscription */
 	bool unsaid : 1;   /* CONSUME is to be sent */
 	bool resumed : 1;  /* what was kept is to be given */
 	uint8_t content[]; /* topic, subscriber, encoded preferences */
@@ -215,6 +216,7 @@ struct bk_hub {
 	bool troubled;
 	int64_t needed; /* when need() was last called */
 	char why[400];  /* the last thing that went wrong */
+	bool explained; /* a hub has named the cause of the current trouble */
 	bool refused;   /* that was a hub that does not know us, or we it */
 };
 

@@ -4,6 +4,8 @@
  */
 #include "client/hub_impl.h"
 
+#include <stdio.h>
+
 /* A hub may not have noticed yet that the connection before is gone: whose
  * subscription stood waits for that as long as for anything. */
 #define BUSY_TRIES 5
@@ -39,6 +41,10 @@ say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
 		r->mode = BK_HUB_CREATE_OR_ATTACH;
 		r->seek = BK_SEEK_ID;
 		r->seek_to = s->seen + 1;
+	} else if (s->lost && s->mode != BK_HUB_ATTACH) {
+		r->mode = BK_HUB_CREATE_OR_ATTACH;
+		r->seek = BK_SEEK_ID;
+		r->seek_to = s->consumed + 1;
 	}
 }
 
@@ -128,6 +134,7 @@ stands(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_OVER : BK_SUB_SERVED);
 	s->ready = true;
 	s->busy_tries = 0;
+	s->lost = false;
 	if (!was_ready) {
 		/* No hub remembers where a live subscriber started. */
 		if ((s->flags & BK_SUB_LIVE) != 0)
@@ -215,12 +222,46 @@ bk_hub_subs_busy(struct bk_hub *h, int64_t now)
 
 /* Events. */
 
+/* A closing subscriber is warned too: its position may move past the gap. */
+static void
+on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	struct bk_hub *h = s->hub;
+	char text[BK_TOPIC_MAX + 256];
+
+	if (r->code == BK_HUB_NO_TOPIC) {
+		if (s->lost || s->state != BK_SUB_ASKED)
+			return;
+		s->lost = true;
+		if (s->ready) {
+			/* The attach will be refused: create the subscription. */
+			bk_hub_sub_unask(s);
+			bk_hub_sub_want(s);
+			bk_hub_route_push(s->route);
+		}
+	}
+	if (h->events.trouble != NULL && r->text.len > 0) {
+		(void)snprintf(text, sizeof(text), "%.*s: %.*s",
+		    (int)r->topic.len, (const char *)r->topic.data,
+		    (int)r->text.len, (const char *)r->text.data);
+		h->events.trouble(h->arg, false, text);
+	}
+	if (r->last != 0 && s->state == BK_SUB_SERVED &&
+	    s->events->skipped != NULL)
+		s->events->skipped(s->arg, s->seen, r->last);
+}
+
 void
 bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
+	if (s != NULL &&
+	    (r->code == BK_HUB_UNEXPECTED || r->code == BK_HUB_NO_TOPIC)) {
+		on_notice(s, r);
+		return;
+	}
 	if (s == NULL || !s->ready || s->state == BK_SUB_OVER ||
 	    s->route->link != link)
 		return;

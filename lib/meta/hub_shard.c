@@ -12,7 +12,8 @@
  *
  * A ledger's line has the numbers it stands for, then its id; "copy" are those
  * into which was copied what lived in others. A term's has epoch, owner, and the
- * last entry before it.
+ * last entry before it. The optional line "loss MS" is advisory: it holds the time
+ * of the last replay that skipped lost entries.
  */
 #include "meta/hub_tree.h"
 #include "meta/lines.h"
@@ -135,6 +136,8 @@ put_shard(const struct bk_shard *s, struct bk_buf *out)
 	if (rc == 0 && s->snapshot.ledger != 0)
 		rc = bk_buf_printf(out, "snapshot %" PRIu32 " %" PRIu32 "\n",
 		    s->snapshot.ledger, s->snapshot.entry);
+	if (rc == 0 && s->loss_ms > 0)
+		rc = bk_buf_printf(out, "loss %" PRId64 "\n", s->loss_ms);
 	for (size_t i = 0; i < s->nledgers && rc == 0; i++)
 		rc = put_ledger(&s->ledgers[i], out);
 	for (size_t i = 0; i < s->nterms && rc == 0; i++)
@@ -233,6 +236,8 @@ take_term(struct bk_shard *s, const char *value)
 static bool
 take_field(struct bk_shard *s, const char *key, const char *value, size_t *room)
 {
+	if (strcmp(key, "loss") == 0)
+		return ((s->loss_ms = bk_digits_value(value)) >= 0);
 	if (strcmp(key, "ledger") == 0 || strcmp(key, "copy") == 0)
 		return (take_ledger(s, value, key[0] == 'c', room));
 	if (strcmp(key, "term") == 0)

@@ -31,8 +31,9 @@ struct bk_relay {
 	/* FOLLOW and its answer: in whose term of the shard that was the log; 0: not
 	 * known. */
 	uint64_t term, owner;
-	uint64_t number;       /* INTEREST; the stream: the last one counted */
-	bool more;             /* INTEREST: goes on in the next one */
+	uint64_t number; /* INTEREST; the stream: the last one counted */
+	bool
+	    more; /* INTEREST: goes on in the next one; the stream: entries were lost here */
 	struct bk_bytes items; /* encoded items, one behind the other */
 };
 int bk_relay_put(const struct bk_relay *r, struct bk_buf *out);
