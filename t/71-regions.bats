@@ -289,6 +289,7 @@ fra old of fra" ]
 	in_region ams hub-sub -s x -c 0 news
 	in_region ams start named hub-sub -s x --ack=write news
 	in_region ams start live hub-sub news
+	wait_until 60 are_served 2
 	seq 1 10 | in_region ams hub-pub news
 	wait_until 60 grep -qx 10 named.out
 	end_ams
