@@ -74,12 +74,101 @@ start_idle() {
 	grep -q 'standard input: still open' w.log
 }
 
+pipe_is_empty() {
+	! read -r -t 0 <&7
+}
+
+# terminate_in_flight: the writer handles SIGTERM while "two" is in flight and its
+# input is idle. Then "three" arrives. The bookies are left stopped.
+terminate_in_flight() {
+	stand_still b1 b2 b3
+	echo two >&7
+	wait_until 60 pipe_is_empty
+	kill "${pid[w]}"
+	wait_until 60 grep -q 'asked to end' w.log
+	echo three >&7
+}
+
+resume_bookies() {
+	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
+}
+
+# hands_over STDIN PROGRAM ARG...: after SIGTERM the writer exits 0 and leaves the
+# unread input in the FIFO "pipe".
+hands_over() {
+	echo one >&7
+	start_writer "$@"
+	terminate_in_flight
+	resume_bookies
+	await w
+	[ "$status" -eq 0 ]
+	[ "$(cat w.out rest)" = $'one\ntwo' ]
+	read -r -t 60 line <&7
+	[ "$line" = three ]
+}
+
+@test "SIGTERM hands over a named FIFO, and a pipe that is read with --raw" {
+	region
+	mkfifo pipe
+	exec 7<>pipe
+	hands_over /dev/null bk-add t pipe
+	hands_over /dev/null hub-pub t pipe
+	hands_over pipe bk-add --raw raw
+	[ "$(bk-read --raw raw)" = $'one\ntwo' ]
+}
+
+@test "SIGTERM saves the content of a named FIFO whose producer has left" {
+	cluster
+	mkfifo pipe
+	exec 7<>pipe
+	echo one >&7
+	start_writer /dev/null bk-add t pipe
+	terminate_in_flight
+	exec 7>&-
+	resume_bookies
+	await w
+	[ "$status" -eq 75 ]
+	[ "$(cat rest)" = three ]
+}
+
+@test "SIGTERM between two reads of a file does not pass for its end" {
+	cluster
+	# The writer spends its time on empty lines, so no read ends within a line.
+	{ echo one && head -c 200M /dev/zero | tr '\0' '\n' && echo two; } >input
+	start_writer input bk-add --skip-empty t
+	stop w
+	[ "$(bk-read t | cat - rest | tr -s '\n')" = $'one\ntwo' ]
+}
+
+@test "SIGTERM on a socket finishes the line and hands over the rest" {
+	region
+	for program in bk-add hub-pub; do
+		run -0 --separate-stderr perl -MSocket -e '
+		    alarm 60;
+		    socketpair(PRODUCER, INPUT, AF_UNIX, SOCK_STREAM, 0) or die;
+		    open(STDIN, "<&INPUT") or die;
+		    syswrite(PRODUCER, "one\ntw");
+		    $pid = open(WRITER, "-|", "exec @ARGV 2>&1") or die;
+		    while (<WRITER>) {
+			kill(TERM, $pid) if /^one$/;
+			syswrite(PRODUCER, "o\nthree\n") if /asked to end/;
+			print "stored $_" if /^\w+$/;
+		    }
+		    close(WRITER) or die "status $?";
+		    close(PRODUCER);
+		    print "left $_" while <INPUT>;
+		' $program -v -T --unacked rest t
+		[ "$output" = $'stored one\nstored two\nleft three' ]
+		[ ! -s rest ]
+	done
+}
+
 @test "other terminating signals save the rest of a file" {
 	region
 	make_input
 	for program in bk-add hub-pub; do
 		for signal in INT HUP QUIT PIPE USR2 ALRM XCPU XFSZ RTMIN; do
-			start_writer /dev/null $program t input
+			start_writer /dev/null $program "t$signal" input
 			stop w $signal
 			[ "$status" -eq $((128 + $(kill -l $signal))) ]
 			covers_input

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,12 @@ bk_input_free(struct bk_input *in)
 	free(in);
 }
 
+static const char *
+source_file(const struct bk_input_spec *spec, size_t source)
+{
+	return (spec->nfiles > 0 ? spec->files[source] : "-");
+}
+
 static int
 stat_source(const char *file, struct stat *st)
 {
@@ -104,8 +111,7 @@ bk_input_reads(const struct bk_input_spec *spec, const struct stat *file)
 	    !(S_ISREG(file->st_mode) || S_ISFIFO(file->st_mode)))
 		return (false);
 	do {
-		if (stat_source(spec->nfiles > 0 ? spec->files[i] : "-", &st) ==
-			0 &&
+		if (stat_source(source_file(spec, i), &st) == 0 &&
 		    st.st_dev == file->st_dev && st.st_ino == file->st_ino)
 			return (true);
 	} while (++i < spec->nfiles);
@@ -119,7 +125,7 @@ find_size(struct bk_input *in)
 	off_t size;
 
 	for (size_t i = 0; spec->message == NULL && i < in->nsources; i++) {
-		size = size_of(spec->nfiles > 0 ? spec->files[i] : "-");
+		size = size_of(source_file(spec, i));
 		if (size == -1) {
 			in->size = 0;
 			return;
@@ -202,8 +208,7 @@ open_file(const char *path)
 static int
 open_descriptor(struct bk_input *in)
 {
-	const char *file =
-	    in->spec->nfiles > 0 ? in->spec->files[in->source] : "-";
+	const char *file = source_file(in->spec, in->source);
 
 	if (strcmp(file, "-") == 0)
 		in->fd = STDIN_FILENO;
@@ -266,7 +271,8 @@ read_some(struct bk_input *in)
 static void
 read_and_tell(struct bk_input *in)
 {
-	if (in->is_cut || in->cutter == NULL)
+	/* A read of zero bytes would look like the end of the source. */
+	if (in->is_cut || in->cutter == NULL || limit(in, 1) == 0)
 		return;
 	if (read_some(in) == -1) {
 		(void)bad_errno(in, EX_IOERR);
@@ -428,16 +434,21 @@ is_stream(const struct stat *st)
 	    S_ISCHR(st->st_mode));
 }
 
-/* No successor can reopen the pipe of a process substitution, <(command). */
+/* Whether a stream may have input that no successor can read. That applies to a
+ * FIFO whose producer has left, because closing it discards its content, and to the
+ * pipe of a process substitution, <(command). fd is -1 if the stream is not open. */
 static bool
-is_private_pipe(const char *file, const struct stat *st)
+stream_has_rest(const char *file, int fd, const struct stat *st)
 {
+	struct pollfd p = {fd, POLLIN, 0};
 	struct statfs fs;
 	struct stat in;
 
 	if (fstat(STDIN_FILENO, &in) == 0 && in.st_dev == st->st_dev &&
 	    in.st_ino == st->st_ino)
 		return (false);
+	if (poll(&p, 1, 0) == 1 && (p.revents & POLLHUP) != 0)
+		return ((p.revents & POLLIN) != 0);
 	return (statfs(file, &fs) == 0 && fs.f_type == PIPEFS_MAGIC);
 }
 
@@ -452,7 +463,7 @@ is_at_end(int fd)
 static bool
 source_has_rest(const struct bk_input *in, size_t source)
 {
-	const char *file = in->spec->nfiles > 0 ? in->spec->files[source] : "-";
+	const char *file = source_file(in->spec, source);
 	bool is_open = source == in->source && in->cutter != NULL;
 	struct stat st;
 
@@ -464,7 +475,7 @@ source_has_rest(const struct bk_input *in, size_t source)
 	    (is_open ? fstat(in->fd, &st) : stat_source(file, &st)) == -1)
 		return (true);
 	if (is_stream(&st))
-		return (is_private_pipe(file, &st));
+		return (stream_has_rest(file, is_open ? in->fd : -1, &st));
 	/* With --whole, even an empty file is an item. */
 	if (in->spec->framing.how == BK_FRAME_WHOLE)
 		return (true);
