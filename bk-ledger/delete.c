@@ -6,11 +6,11 @@
 #include "bk-ledger/command.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "tool/common.h"
 #include "tool/confirm.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
@@ -97,23 +97,23 @@ delete_operand(struct bk_session *s, const char *operand)
 	return (delete_one(s, &t));
 }
 
-/* A line's id or name; what follows a tab is passed over, so that "list | delete
- * -y -" works. An id that has no end may be the beginning of another. */
-static bool
-take_column(char *line, unsigned long number, struct target *t)
+/* Parses the first column of a line, so that "list | delete -y -" works. Returns why
+ * the line is invalid, or NULL. */
+static const char *
+take_column(char *line, bool has_ending, struct target *t)
 {
-	size_t len = strcspn(line, "\t\n");
-	bool is_whole = line[len] != '\0';
+	const char *why = "neither a ledger's id nor a name";
+	size_t len = strcspn(line, "\t");
 
+	if (!has_ending && line[len] == '\0')
+		return ("no line ending, so the id or name may be truncated; "
+			"end the line");
 	line[len] = '\0';
-	if (!is_whole)
-		bk_log(BK_LOG_ERROR, "line %lu: ends in its middle", number);
-	else if (!call_parse(line, t))
-		bk_log(BK_LOG_ERROR,
-		    "line %lu: neither a ledger's id nor a name", number);
-	else
-		return (true);
-	return (false);
+	/* A valid name is taken literally: it may contain typographic quotes. */
+	if (call_parse(line, t))
+		return (NULL);
+	line = bk_text_unquote(line, &why);
+	return (line != NULL && call_parse(line, t) ? NULL : why);
 }
 
 /* "-": ids and names from standard input, one a line. At the first line that makes
@@ -122,23 +122,20 @@ static int
 delete_stdin(struct bk_session *s)
 {
 	int status = EX_OK, code;
-	unsigned long number = 0;
-	char *line = NULL;
-	size_t size = 0;
+	struct bk_text text = {.comments = BK_COMMENTS_NONE};
 	struct target t;
+	char *line;
 
-	while (getline(&line, &size, stdin) != -1) {
-		number++;
-		if (line[strspn(line, "\t\n")] == '\0')
-			continue;
-		if (!take_column(line, number, &t)) {
-			status = EX_DATAERR;
-			break;
-		}
+	while ((line = bk_text_read(&text, stdin)) != NULL &&
+	    (text.why = take_column(line, text.more, &t)) == NULL) {
 		code = delete_one(s, &t);
 		status = code != EX_OK ? code : status;
 	}
-	free(line);
+	if (text.why != NULL) {
+		bk_log(BK_LOG_ERROR, "line %u: %s", text.number, text.why);
+		status = EX_DATAERR;
+	}
+	bk_text_fini(&text);
 	if (ferror(stdin))
 		return (bk_session_fail(BK_ESYS, "standard input"));
 	return (status);

@@ -226,3 +226,21 @@ serve() {
 	done
 	run -77 bk-ledger list
 }
+
+@test "delete reads a list in every saved form, unless it may be truncated" {
+	new_cluster
+	start_bookies 3
+	for form in crlf cr bom UTF-16LE UTF-16BE; do
+		bk-ledger create zürich
+		id=$(bk-ledger create)
+		printf '%s\n \n "zürich" \tnote\n' "$id" | saved_as $form >list
+		run --separate-stderr -0 bk-ledger delete -y - <list
+		[ "$output" = "$id"$'\nzürich' ]
+	done
+	bk-ledger create log
+	for list in log '\tlog\n' 'log\0s\n' '"log\n'; do
+		run -65 bk-ledger delete -y - < <(printf %b "$list")
+	done
+	run -66 bk-ledger delete -y - < <(printf '\u201clog\u201d\n')
+	bk-ledger show log
+}

@@ -250,7 +250,7 @@ holder_of() {
 	# However long a line is, only its first column counts.
 	run -66 bk-ledger delete -y - < <(printf 'none\t%08000d\n' "$id")
 	run -65 --separate-stderr bk-ledger delete -y - < <(printf %s "$id")
-	[ "$stderr" = "bk-ledger: line 1: ends in its middle" ]
+	[[ $stderr = "bk-ledger: line 1: no line ending, "* ]]
 	bk-ledger show "$id"
 }
 

@@ -133,6 +133,20 @@ bk_text_next(struct bk_text *t)
 	return (NULL);
 }
 
+char *
+bk_text_read(struct bk_text *t, FILE *stream)
+{
+	char *line;
+
+	do {
+		t->more = fread(&t->byte, 1, 1, stream) == 1;
+		t->input = (struct bk_bytes){&t->byte, t->more};
+		if (ferror(stream))
+			return (NULL);
+	} while ((line = bk_text_next(t)) == NULL && t->more && t->why == NULL);
+	return (line);
+}
+
 void
 bk_text_fini(struct bk_text *t)
 {

@@ -11,6 +11,8 @@
 
 #include "base/buf.h"
 
+#include <stdio.h>
+
 #define BK_TEXT_FILE_MAX (1 << 20) /* bytes of a configuration or key file */
 
 /* What starts a comment outside quotes. */
@@ -34,6 +36,7 @@ struct bk_text {
 
 	/* Private. */
 	struct bk_buf line;
+	uint8_t byte; /* the input of bk_text_read() */
 	size_t offset;
 	enum { BK_UTF8, BK_UTF16_LE, BK_UTF16_BE } encoding;
 	uint8_t unit[4]; /* an incomplete UTF-16 character */
@@ -45,6 +48,9 @@ struct bk_text {
  * The caller may change it until the next call. Returns NULL when the input is
  * used up, or on failure, which sets why. The caller may set why to stop. */
 char *bk_text_next(struct bk_text *t);
+/* Like bk_text_next(), but takes the input from a stream. Afterwards, t->more is
+ * false if the line has no line ending. */
+char *bk_text_read(struct bk_text *t, FILE *stream);
 /* Wipes and frees the line buffer. */
 void bk_text_fini(struct bk_text *t);
 
