@@ -8,6 +8,7 @@
 #include "bk-ledger/damaged.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "meta/chain.h"
 #include "tool/common.h"
 
@@ -195,15 +196,19 @@ load_line(struct bk_session *s, char *line, struct lines *lines, uint8_t *data)
 	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
 	size_t len;
 
+	/* An editor may have added a byte order mark, blank lines or CRs. */
+	if (line[bk_text_blanks(line)] == '\0')
+		return (EX_OK);
 	if (key != NULL) {
 		*key++ = '\0';
 		if ((base64 = strchr(key, '\t')) != NULL)
 			*base64++ = '\0';
 	}
+	kind = bk_text_trim(kind);
 	if (base64 == NULL ||
 	    (strcmp(kind, "instance") != 0 &&
 		node_path(s, kind, key, path) != 0) ||
-	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), NULL,
+	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
 		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
 		if (++lines->bad <= BAD_NAMED)
 			bk_log(BK_LOG_ERROR,

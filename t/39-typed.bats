@@ -244,3 +244,13 @@ serve() {
 	run -66 bk-ledger delete -y - < <(printf '\u201clog\u201d\n')
 	bk-ledger show log
 }
+
+@test "load accepts a dump with CRLF, a byte order mark and blank lines" {
+	new_cluster
+	start_bookies 3
+	id=$(bk-ledger create)
+	bk-ledger dump | sed G | saved_as crlf | saved_as bom >saved
+	bk-ledger delete -y "$id"
+	bk-ledger load <saved
+	bk-ledger show "$id"
+}
