@@ -4,6 +4,7 @@
  */
 #include "bk-ledger/command.h"
 
+#include "base/dir.h"
 #include "base/log.h"
 #include "sums/seal.h"
 #include "tool/common.h"
@@ -11,8 +12,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
-#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,21 +45,6 @@ put_key(FILE *f, const struct bk_seal_key *k)
 	sodium_memzero(hex, sizeof(hex));
 }
 
-/* Make the file's name durable. This is best effort: the directory may be
- * writable but not readable. */
-static void
-sync_directory(const char *path)
-{
-	char copy[PATH_MAX];
-	int fd;
-
-	(void)snprintf(copy, sizeof(copy), "%s", path);
-	if ((fd = open(dirname(copy), O_RDONLY | O_CLOEXEC)) == -1)
-		return;
-	(void)fsync(fd);
-	(void)close(fd);
-}
-
 /* On the disk before anything is sealed with it. */
 static int
 write_key(const char *path, const struct bk_seal_key *k)
@@ -79,7 +63,7 @@ write_key(const char *path, const struct bk_seal_key *k)
 	put_key(f, k);
 	written = fflush(f) == 0 && fsync(fd) == 0;
 	if (fclose(f) == 0 && written) {
-		sync_directory(path);
+		(void)bk_dir_sync_parent(path);
 		return (EX_OK);
 	}
 	(void)unlink(path);

@@ -42,8 +42,11 @@ load bars
 	[[ $output = *"$dir/b1/data"* ]]
 }
 
-@test "keygen syncs the directory before it prints the key id" {
-	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
-	    strace -o trace -y -e trace=fsync,write bk-ledger keygen key
-	sed '/^write(1</q' trace | grep -F "<$(pwd -P)>)"
+@test "a new key's directory is synced before the key is announced" {
+	for command in 'bk-ledger keygen seal' 'bk-bookied --keygen key'; do
+		# shellcheck disable=SC2086 # a program and its arguments
+		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
+		    strace -o trace -y -e trace=fsync,write $command
+		sed '/^write(1</q' trace | grep -F "<$(pwd -P)>)"
+	done
 }

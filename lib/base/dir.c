@@ -8,9 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Sync the directory above a path. */
-static int
-sync_above(const char *path)
+int
+bk_dir_sync_parent(const char *path)
 {
 	char above[PATH_MAX];
 	char *slash;
@@ -40,7 +39,7 @@ make_one(const char *path, mode_t mode, bool *made)
 	*made = mkdir(path, mode) == 0;
 	if (!*made && errno != EEXIST)
 		return (-1);
-	return (sync_above(path) == -1 && *made ? -1 : 0);
+	return (bk_dir_sync_parent(path) == -1 && *made ? -1 : 0);
 }
 
 int

@@ -13,6 +13,10 @@
  * was not there. 0, or -1 with errno set. */
 int bk_dir_make(const char *path, bool *made);
 
+/* Syncs the directory that contains an existing path. Returns 0, or -1 with errno,
+ * for example if that directory is writable but not readable. */
+int bk_dir_sync_parent(const char *path);
+
 /* The next name in a directory, good until the next call: 1; 0 after the last one,
  * or -1 with errno set: there may be more. */
 int bk_dir_next(DIR *d, const char **name);

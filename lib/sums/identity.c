@@ -114,6 +114,8 @@ bk_identity_make(const char *path, struct bk_identity *id)
 	}
 	if (r == -1)
 		(void)unlink(path);
+	else
+		(void)bk_dir_sync_parent(path);
 	errno = saved;
 	return (r == 0 ? BK_OK : BK_ESYS);
 }
