@@ -152,9 +152,9 @@ take_value(struct bk_opt *o, const char *text)
 {
 	const char *why;
 
-	if (text != NULL && o->arg != NULL &&
-	    (text = bk_opt_resolve(o, text, NULL, &why)) != NULL)
-		(void)bk_opt_set(o, text, BK_FROM_LINE, "command line", &why);
+	if (text != NULL && o->arg != NULL)
+		(void)bk_opt_set_typed(o, text, NULL, BK_FROM_LINE,
+		    "command line", &why);
 }
 
 static struct bk_opt *

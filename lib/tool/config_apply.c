@@ -40,13 +40,8 @@ bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
 		*why = "needs a value";
 		return (-1);
 	}
-	if (o->origin > origin)
-		return (0);
-	if (value != NULL &&
-	    (value = bk_opt_resolve(o, bk_opt_keep(value), line->literal,
-		 why)) == NULL)
-		return (-1);
-	return (bk_opt_set(o, value, origin, bk_opt_keep(line->where), why));
+	return (bk_opt_set_typed(o, bk_opt_keep(value), line->literal, origin,
+	    bk_opt_keep(line->where), why));
 }
 
 static int

@@ -242,7 +242,7 @@ take_line(const struct bk_program *p, int argc, char **argv)
 {
 	const struct option *options = long_options(p);
 	char letters[2 * 256 + 2];
-	const char *value, *why;
+	const char *why;
 	struct bk_opt *o;
 	int c;
 
@@ -256,12 +256,8 @@ take_line(const struct bk_program *p, int argc, char **argv)
 			missing_value(p, optopt);
 		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
 				     find_letter(p, c);
-		value = optarg;
-		if ((value != NULL &&
-			(value = bk_opt_resolve(o, value, NULL, &why)) ==
-			    NULL) ||
-		    bk_opt_set(o, value, BK_FROM_LINE, "command line", &why) ==
-			-1)
+		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
+			"command line", &why) == -1)
 			bk_usage("option --%s: '%s' %s", o->name,
 			    optarg != NULL ? optarg : "", why);
 	}
@@ -275,8 +271,7 @@ take_environment(const struct bk_program *p)
 	const char *why;
 
 	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
-		if (o->env != NULL && o->origin <= BK_FROM_ENV &&
-		    bk_config_variable(o->env, &line) &&
+		if (o->env != NULL && bk_config_variable(o->env, &line) &&
 		    bk_config_set(o, &line, BK_FROM_ENV, &why) == -1) {
 			bk_log(BK_LOG_ERROR, "%s: '%s' %s", o->env,
 			    line.literal, why);

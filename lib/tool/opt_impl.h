@@ -15,16 +15,15 @@ void bk_opt_table(const struct bk_program *p) __attribute__((noreturn));
  * saying what is wrong in a file. */
 int bk_opt_fill(const struct bk_program *p);
 
-/* Returns a copy that lives as long as the program. */
+/* Returns a copy that is never freed, or NULL if text is NULL. */
 char *bk_opt_keep(const char *text);
 /* Expands a leading "~" or "~USER". */
 const char *bk_opt_expand_home(const char *path);
-/* Returns the path or address list that a value means, or any other value
- * unchanged. literal is the value as it stands in a file or variable, and NULL for
- * the command line. Returns NULL with *why if a directory name is ambiguous, or if
- * data is stored under its literal spelling. */
-const char *bk_opt_resolve(const struct bk_opt *o, const char *value,
-    const char *literal, const char **why);
+/* Like bk_opt_set(), but first resolves a path or an address list. literal is the
+ * value as written in a file or variable, and NULL for the command line. Also fails
+ * if a directory name is ambiguous, or if data is stored under its literal spelling. */
+int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
+    enum bk_opt_origin origin, const char *where, const char **why);
 
 /* No option for people. */
 bool bk_opt_internal(const struct bk_opt *o);

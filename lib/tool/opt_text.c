@@ -31,7 +31,7 @@ keep_joined(const char *a, const char *b)
 char *
 bk_opt_keep(const char *text)
 {
-	return (keep_joined("", text));
+	return (text != NULL ? keep_joined("", text) : NULL);
 }
 
 const char *
@@ -75,7 +75,10 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	for (size_t i = 0; i < 2 && strcmp(dir, literal) != 0; i++) {
+	/* The literal value of "data=DIR" is empty. */
+	if (*literal == '\0' || strcmp(dir, literal) == 0)
+		return (NULL);
+	for (size_t i = 0; i < 2; i++) {
 		if (!has_file(places[i], marker, &old) ||
 		    (has_file(dir, marker, &now) && old.st_dev == now.st_dev &&
 			old.st_ino == now.st_ino))
@@ -169,18 +172,18 @@ resolve_list(const char *value, const char *separators)
 }
 
 static bool
-is(const char *text, const char *word)
+equals(const char *text, const char *word)
 {
 	return (text != NULL && strcmp(text, word) == 0);
 }
 
-const char *
-bk_opt_resolve(const struct bk_opt *o, const char *value, const char *literal,
+static const char *
+resolve(const struct bk_opt *o, const char *value, const char *literal,
     const char **why)
 {
-	if (is(o->name, "data") || is(o->name, "journal"))
+	if (equals(o->name, "data") || equals(o->name, "journal"))
 		return (resolve_dir(value, literal, "current", why));
-	if (is(o->name, "cluster"))
+	if (equals(o->name, "cluster"))
 		return (local_dir(value) != NULL ?
 			resolve_store(local_dir(value), literal, why) :
 			resolve_list(value, ",;"));
@@ -188,10 +191,22 @@ bk_opt_resolve(const struct bk_opt *o, const char *value, const char *literal,
 	    strncmp(value, UNIX, strlen(UNIX)) == 0)
 		value =
 		    keep_joined(UNIX, bk_opt_expand_home(value + strlen(UNIX)));
-	if (is(o->name, "hub") || is(o->name, "peer"))
-		return (resolve_list(value, is(o->name, "hub") ? "," : ",="));
-	if ((is(o->arg, "FILE") || is(o->arg, "DIR")) && *value == '~' &&
-	    access(value, F_OK) == -1)
+	if (equals(o->name, "hub") || equals(o->name, "peer"))
+		return (
+		    resolve_list(value, equals(o->name, "hub") ? "," : ",="));
+	if ((equals(o->arg, "FILE") || equals(o->arg, "DIR")) &&
+	    *value == '~' && access(value, F_OK) == -1)
 		return (bk_opt_expand_home(value));
 	return (value);
+}
+
+int
+bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
+    enum bk_opt_origin origin, const char *where, const char **why)
+{
+	if (o->origin > origin)
+		return (0);
+	if (value != NULL && (value = resolve(o, value, literal, why)) == NULL)
+		return (-1);
+	return (bk_opt_set(o, value, origin, where, why));
 }
