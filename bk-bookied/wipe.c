@@ -125,7 +125,7 @@ wipe(const struct options *o, const struct place *p, const char *id)
 		status = check_unneeded(&m, id);
 	if (status == EX_OK)
 		bk_confirm(o->yes || o->dry_run,
-		    "delete all that bookie %s has in %s and its other "
+		    "delete all data of bookie %s in %s and its other "
 		    "directories",
 		    id, p->data[0]);
 	if (status == EX_OK && !o->dry_run)

@@ -80,36 +80,31 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* Of several rules of one kind, the strictest applies. */
-static void
-tighten(int64_t *limit, int64_t n)
-{
-	if (*limit == 0 || n < *limit)
-		*limit = n;
-}
-
-/* The unit tells the kind of a rule: "10m" is an age, and "10M" is a size. */
+/* The unit selects the kind of a rule: "10m" is an age, and "10M" is a size. Of
+ * several rules of one kind, the strictest applies. */
 static void
 take_rule(const char *rule, struct bk_hub_keep *keep)
 {
-	const char *why, *not_time = "is not positive";
-	int64_t n = 0;
+	const char *why, *ignored;
+	int64_t n = 0, *limit = NULL;
 
 	if (bk_parse_count(rule, &n, &why) == 0) {
-		tighten(&keep->count, n);
+		limit = &keep->count;
 	} else if (rule[strspn(rule, "0123456789. ")] == '\0') {
-		not_time = "has no unit";
-	} else if (bk_parse_time(rule, &n, &not_time) == 0) {
+		why = "has no unit";
+	} else if (bk_parse_time(rule, &n, &why) == 0) {
+		limit = &keep->age_ms;
 		n /= BK_MS;
-		tighten(&keep->age_ms, n);
-	} else if (bk_parse_size(rule, &n, &why) == 0) {
-		tighten(&keep->bytes, n);
+	} else if (bk_parse_size(rule, &n, &ignored) == 0) {
+		limit = &keep->bytes;
 	}
-	if (n < 1)
+	if (limit == NULL || n < 1)
 		bk_usage(
 		    "option --keep: '%s' %s; give an age (7d), a size (100M), "
 		    "a count (1000) or none",
-		    rule, not_time);
+		    rule, limit == NULL ? why : "is too small");
+	if (*limit == 0 || n < *limit)
+		*limit = n;
 }
 
 /* Whether the comma after the first rule looks like part of a number, as in

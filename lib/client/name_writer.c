@@ -421,7 +421,7 @@ roll(struct bk_name_writer *w)
 }
 
 static void
-too_old(void *arg)
+on_roll_timer(void *arg)
 {
 	struct bk_name_writer *w = arg;
 
@@ -529,7 +529,7 @@ begin(struct bk_name_writer *w, const struct bk_name_params *params)
 {
 	struct bk_chain settings;
 
-	w->age = env(w)->timer_new(w->client->env, too_old, w);
+	w->age = env(w)->timer_new(w->client->env, on_roll_timer, w);
 	if (w->age == NULL || keep_params(w, params) != 0)
 		return (-1);
 	settings = bk_name_params_chain(&w->params);

@@ -8,30 +8,30 @@ struct bk_feed {
 	const struct bk_feed_spec *spec;
 	struct bk_feed_ops ops;
 	void *arg;
-	struct bk_loop *loop; /* NULL until it is started */
+	struct bk_loop *loop; /* NULL before bk_feed_start() */
 	struct bk_input *input;
 	struct bk_pending *pending;
-	struct bk_outlet *out; /* for what is printed, or NULL */
+	struct bk_outlet *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
 	struct bk_unacked *unacked; /* NULL without --unacked */
-	struct bk_input_item held;  /* for which there was no room */
+	struct bk_input_item held;  /* an item that waits for capacity */
 	bool has_held;
-	bool opened;  /* items are taken */
+	bool opened;  /* the target accepts items */
 	bool closing; /* nothing more is added */
 	bool done;
-	bool asked_to_end;      /* by a signal that no failed write caused */
+	bool asked_to_end;      /* a signal other than PIPE or XFSZ arrived */
 	int signo;              /* the signal that ends the run, or 0 */
 	int64_t deadline;       /* for acknowledgements and standard output */
 	int64_t drain_deadline; /* for copying streams; 0 until it is set */
 	int output_error;       /* errno of standard output */
-	int bad;                /* exit status of an item that makes no sense */
+	int bad;                /* exit status after an invalid item, or 0 */
 	uint64_t nstored;
 	uint64_t bytes_waiting, bytes_stored; /* of payloads */
-	enum bk_status failed;                /* why nothing more is stored */
-	enum bk_status closed;                /* how the end went */
+	enum bk_status failed;                /* the first failure to store */
+	enum bk_status closed;                /* the result of the close */
 
-	/* What is left when all is over. */
+	/* The input that is not stored at the end of the run. */
 	bool has_rest;
 	size_t source; /* of the first item that is not stored */
 	uint64_t number;

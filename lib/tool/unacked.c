@@ -122,9 +122,8 @@ bk_unacked_put_item(struct bk_unacked *u, size_t source,
 	bk_buf_init(&b);
 	if (bk_frame_put(u->framing, payload, ended, &b) == -1)
 		u->error = ENOMEM;
-	else if (bk_buf_len(&b) > 0)
-		(void)bk_unacked_put(u, source,
-		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)});
+	else
+		(void)bk_unacked_put(u, source, bk_buf_content(&b));
 	bk_buf_fini(&b);
 }
 
