@@ -174,6 +174,19 @@ serve() {
 	done
 }
 
+@test "the strictest of repeated retention rules applies" {
+	new_cluster
+	start_bookies 3
+	start_hub h
+	# No command shows a topic's rules, so this looks for fields 1006 to 1008 of
+	# the request: 100 ms, 1024 bytes and 2 messages.
+	for rules in 2,100ms,1k,4,7d,1G 4,7d,1G,2,100ms,1k; do
+		ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
+		    strace -o trace -xx -s 200 -e trace=sendmsg hub-pub --keep $rules t
+		grep -F '\xf0\x3e\x64\xf8\x3e\x80\x08\x80\x3f\x02' trace
+	done
+}
+
 @test "key and peers files work in every saved form" {
 	umask 077
 	new_cluster

@@ -23,6 +23,37 @@ load bars
 	[[ $output = *"missing: not there"* ]]
 }
 
+# without_file_writes COMMAND...: runs it with every write to a file failing.
+without_file_writes() (
+	trap '' XFSZ
+	ulimit -f 0
+	exec "$@" 2>&1
+)
+
+@test "truncate prints no ledger if the metadata store cannot be written" {
+	cluster
+	bk-add -m one t
+	bk-add -m two t
+	first=$(bk-ledger list -o '%l\n' t | head -n 1)
+	run -0 without_file_writes bk-ledger truncate -n --count 1 t
+	grep -x "$first" <<<"$output"
+	run ! without_file_writes bk-ledger truncate -y --count 1 t
+	run -1 grep -x "$first" <<<"$output"
+	[ "$(bk-ledger truncate -y --count 1 t)" = "$first" ]
+}
+
+@test "cluster destroy prints nothing if a node cannot be deleted" {
+	umask 077
+	echo bk:secret >login
+	start_zookeeper
+	store=zk new_cluster
+	id=$(bk-ledger cluster -o %I)
+	bk-ledger cluster --auth-file login set lost-delay=1m
+	[ "$(bk-ledger cluster destroy -n --id "$id")" = "$id" ]
+	run --separate-stderr -77 bk-ledger cluster destroy -y --id "$id"
+	[ -z "$output" ]
+}
+
 @test "hub-relay --wipe prints nothing unless it is confirmed" {
 	region
 	stop h1
