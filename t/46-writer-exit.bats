@@ -134,7 +134,7 @@ hands_over() {
 @test "SIGTERM between two reads of a file loses no input" {
 	cluster
 	# The writer spends its time on empty lines, so no read ends within a line.
-	{ echo one && head -c 50M /dev/zero | tr '\0' '\n' && echo two; } >input
+	{ echo one; head -c 50M /dev/zero | tr '\0' '\n'; echo two; } >input
 	start_writer input bk-add --skip-empty t
 	stop w
 	[ "$(bk-read t | cat - rest | tr -s '\n')" = $'one\ntwo' ]
