@@ -412,6 +412,16 @@ memtable_put(struct memtable *m, const struct memtable_place *place,
 	return (ref);
 }
 
+void
+memtable_overwrite(struct memtable *m, const struct memtable_place *place,
+    struct bk_bytes entry)
+{
+	struct cell *cell = cell_at(m, m->slots[place->slot].ref);
+
+	if (cell->len == entry.len)
+		memcpy(cell->bytes, entry.data, entry.len);
+}
+
 int
 memtable_prepare_state(struct memtable *m, size_t len)
 {

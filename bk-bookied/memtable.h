@@ -62,6 +62,9 @@ enum memtable_room memtable_prepare(struct memtable *m, int64_t ledger_id,
  * id. previous is the ledger's newest reference before. Returns its own. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_place *place,
     struct bk_bytes entry, uint32_t previous);
+/* Replace the entry that memtable_prepare() found, if the lengths are equal. */
+void memtable_overwrite(struct memtable *m, const struct memtable_place *place,
+    struct bk_bytes entry);
 /* Make sure that one state of len bytes can be put; -1 when out of memory. */
 int memtable_prepare_state(struct memtable *m, size_t len);
 /* Put the encoded state of a ledger (state.h), prepared just before. */

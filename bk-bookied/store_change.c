@@ -7,7 +7,11 @@
  */
 #include "bk-bookied/store_internal.h"
 
+#include "bk-bookied/duplicate.h"
+#include "tool/complain.h"
+
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 /* Use of a ledger that was removed is noted once a day. */
@@ -208,13 +212,38 @@ check_ledger(struct store *s, const struct store_add *add,
 	return (store_in_doubt(s, l) ? BK_EIO : BK_OK);
 }
 
-/* Whether the memtable that is being flushed has this entry of the ledger. */
-static bool
-is_frozen(const struct store *s, const struct ledger *l, int64_t entry_id)
+/*
+ * Compare an add with the stored entry of the same id, if there is one. Return
+ * OK or the response. Set *is_stored if nothing needs to be written. An equal
+ * entry that was flushed is written again, because the cache may hide damage.
+ */
+static enum bk_status
+check_duplicate(struct store *s, const struct store_add *add,
+    const struct ledger *l, int64_t entry_id, bool *is_stored)
 {
-	return (s->frozen != NULL && entry_id <= l->last_entry &&
-	    memtable_number(s->frozen) >= store_floor(s, l) &&
-	    memtable_find(s->frozen, l->id, entry_id).data != NULL);
+	static struct bk_complaint complaint;
+	struct store_entry old;
+	enum duplicate verdict;
+
+	store_find(s, l, entry_id, &old);
+	if (old.status == BK_ENOENTRY ||
+	    (old.status == BK_EDAMAGE && add->recovery))
+		return (BK_OK);
+	if (old.status != BK_OK)
+		return (BK_EIO);
+	verdict = duplicate_compare(old.bytes, add->entry);
+	*is_stored = verdict == DUPLICATE_SAME && old.owner == NULL;
+	store_entry_release(&old);
+	if (verdict == DUPLICATE_SAME ||
+	    (verdict == DUPLICATE_REPLACES && add->recovery))
+		return (BK_OK);
+	bk_complain(&complaint, bk_clock_now(), BK_LOG_ERROR,
+	    "ledger %" PRId64 ": refused entry %" PRId64
+	    ": a different payload is stored under that id; see RESTORING "
+	    "METADATA in bk-operate(7)",
+	    l->id, entry_id);
+	/* EFENCED stops a writer. EIO sends a recovery to another bookie. */
+	return (add->recovery ? BK_EIO : BK_EFENCED);
 }
 
 void
@@ -235,31 +264,42 @@ raise_lac(struct store *s, struct ledger *l, int64_t lac)
 }
 
 static enum bk_status
+write_entry(struct store *s, const struct store_add *add, struct ledger *l,
+    int64_t entry_id, uint64_t *position)
+{
+	struct memtable_place place;
+	enum memtable_room room = memtable_prepare(s->active, l->id, entry_id,
+	    add->entry.len, &place);
+
+	if (room == MEMTABLE_ENOMEM)
+		return (no_memory(s));
+	*position = append(s, JOURNAL_ENTRY, &add->entry, 1, add->recovery);
+	if (*position == 0)
+		return (refused(s));
+	if (room == MEMTABLE_HAS) {
+		memtable_overwrite(s->active, &place, add->entry);
+		l->changed = (uint32_t)*position;
+	} else
+		store_insert(s, l, &place, add->entry, entry_id, *position);
+	return (BK_OK);
+}
+
+static enum bk_status
 add_entry(struct store *s, const struct store_add *add, struct ledger *l,
     uint64_t *position)
 {
 	int64_t entry_id = (int64_t)bk_be64_get(add->entry.data + 8);
-	struct memtable_place place;
+	enum bk_status status = BK_OK;
+	bool is_stored = false;
 
-	switch (memtable_prepare(s->active, l->id, entry_id, add->entry.len,
-	    &place)) {
-	case MEMTABLE_ENOMEM:
-		return (no_memory(s));
-	case MEMTABLE_HAS:
+	if (entry_id <= l->last_entry)
+		status = check_duplicate(s, add, l, entry_id, &is_stored);
+	if (status != BK_OK || is_stored)
 		*position = rests_on(s, l);
-		break;
-	case MEMTABLE_FREE:
-		if (is_frozen(s, l, entry_id)) {
-			*position = rests_on(s, l);
-			break;
-		}
-		*position =
-		    append(s, JOURNAL_ENTRY, &add->entry, 1, add->recovery);
-		if (*position == 0)
-			return (refused(s));
-		store_insert(s, l, &place, add->entry, entry_id, *position);
-		break;
-	}
+	else
+		status = write_entry(s, add, l, entry_id, position);
+	if (status != BK_OK)
+		return (status);
 	s->figures.adds++;
 	s->figures.add_bytes += add->entry.len;
 	raise_lac(s, l, (int64_t)bk_be64_get(add->entry.data + 16));

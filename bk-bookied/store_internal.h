@@ -221,6 +221,11 @@ void store_scrub_free(struct store_scrub *c);
 
 struct store_reads *store_reads_new(struct store *s);
 void store_reads_free(struct store_reads *r);
+/* Find an entry, blocking on the disk if necessary. The status is OK, ENOENTRY,
+ * EDAMAGE or EIO. An entry in a memtable has no owner and is valid until the
+ * next change. */
+void store_find(struct store *s, const struct ledger *l, int64_t entry_id,
+    struct store_entry *entry);
 /* Entries came to the files: what was read may be read from there now. */
 void store_reads_flushed(struct store *s);
 /* A ledger was removed: forget what was read of it. */

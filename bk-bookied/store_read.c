@@ -168,9 +168,8 @@ from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
 	return (true);
 }
 
-static bool
-from_memory(const struct store *s, const struct ledger *l, int64_t entry_id,
-    struct store_entry *entry)
+static struct bk_bytes
+in_memtables(const struct store *s, const struct ledger *l, int64_t entry_id)
 {
 	struct bk_bytes bytes;
 
@@ -178,6 +177,15 @@ from_memory(const struct store *s, const struct ledger *l, int64_t entry_id,
 	if (bytes.data == NULL && s->frozen != NULL &&
 	    memtable_number(s->frozen) >= store_floor(s, l))
 		bytes = memtable_find(s->frozen, l->id, entry_id);
+	return (bytes);
+}
+
+static bool
+from_memory(const struct store *s, const struct ledger *l, int64_t entry_id,
+    struct store_entry *entry)
+{
+	struct bk_bytes bytes = in_memtables(s, l, entry_id);
+
 	if (bytes.data == NULL)
 		return (false);
 	answer_copy(entry, bytes);
@@ -273,6 +281,30 @@ from_anywhere(struct store *s, int64_t ledger_id, int64_t *entry_id,
 	    from_memory(s, l, *entry_id, entry) ||
 	    from_cache(s, l, *entry_id, entry) ||
 	    from_files(s, l, *entry_id, entry));
+}
+
+void
+store_find(struct store *s, const struct ledger *l, int64_t entry_id,
+    struct store_entry *entry)
+{
+	struct loaded *found = NULL;
+	enum lookup_result result;
+	struct lookup lookup;
+
+	*entry = (struct store_entry){.bytes = in_memtables(s, l, entry_id)};
+	if (entry->bytes.data != NULL || from_cache(s, l, entry_id, entry))
+		return;
+	lookup_init(s, l, entry_id, true, &lookup);
+	result = lookup_entry(&lookup, &found);
+	if (result == LOOKUP_FOUND) {
+		answer_loaded(entry, found,
+		    extent_find(found->bytes, entry_id));
+		keep(s->reads, found);
+		loaded_unref(found);
+	} else if (result == LOOKUP_ABSENT)
+		entry->status = lookup.is_damaged ? BK_EDAMAGE : BK_ENOENTRY;
+	else
+		entry->status = BK_EIO;
 }
 
 /* The reader thread. */

@@ -44,6 +44,7 @@ replay_entry(struct store *s, struct bk_bytes entry)
 	case MEMTABLE_ENOMEM:
 		return (false);
 	case MEMTABLE_HAS:
+		memtable_overwrite(s->active, &place, entry);
 		break;
 	case MEMTABLE_FREE:
 		store_insert(s, l, &place, entry, entry_id, 0);

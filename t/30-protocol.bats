@@ -83,9 +83,9 @@ stop_and_start() {
 	expect "$at" "$(v2 1 0000 "$key${e:0:46}")" "$(added2 100 1 0)"
 }
 
-@test "the same entry may be added again, also with other bytes" {
+@test "the same entry may be added again, but not with another payload" {
 	expect "$at" "$(add2 1 0)$(add2 1 0)$(add2 1 0 other)" \
-	    "$(added2 0 1 0)" "$(added2 0 1 0)" "$(added2 0 1 0)"
+	    "$(added2 0 1 0)" "$(added2 0 1 0)" "$(added2 104 1 0)"
 }
 
 @test "the largest ids there are" {

@@ -32,13 +32,21 @@ write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
 	return (st_wait(f, position) ? (int)status : -1);
 }
 
+/* The seed varies the LAC and digest, as a recovery may. The payload is empty. */
 static enum bk_status
 add_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
     unsigned seed)
 {
 	struct store_add add = {.master_key = st_key, .recovery = true};
+	uint8_t entry[BK_ENTRY_OVERHEAD_MAX];
+	enum bk_status status;
+	uint64_t position;
 
-	return (st_add_as(f, &add, ledger_id, entry_id, 100, seed));
+	add.entry.data = entry;
+	add.entry.len = st_entry(entry, ledger_id, entry_id, (int64_t)seed - 2,
+	    BK_DIGEST_MAX, seed);
+	status = store_add(f->store, &add, &position);
+	return (st_wait(f, position) ? status : BK_ETIMEOUT);
 }
 
 static bool
@@ -47,7 +55,7 @@ has_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
 {
 	struct store_entry entry = st_read(f, ledger_id, entry_id);
 	bool has = entry.status == BK_OK &&
-	    st_is_entry(entry.bytes, ledger_id, entry_id, 100, seed);
+	    st_is_entry(entry.bytes, ledger_id, entry_id, BK_DIGEST_MAX, seed);
 
 	store_entry_release(&entry);
 	return (has);

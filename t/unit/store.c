@@ -139,12 +139,10 @@ duplicates(struct store_fixture *f)
 	struct store_entry entry;
 
 	is_int(st_add(f, 50, 0), BK_OK, "an entry");
-	is_int(st_add_as(f, &add, 50, 0, 100, 9), BK_OK,
-	    "comes again with other bytes");
+	is_int(st_add_as(f, &add, 50, 0, 100, 9), BK_EFENCED,
+	    "another payload under its id is refused");
 	entry = st_read(f, 50, 0);
-	ok(st_is_entry(entry.bytes, 50, 0, 100, 0) ||
-		st_is_entry(entry.bytes, 50, 0, 100, 9),
-	    "one of them is read back whole");
+	ok(st_is_entry(entry.bytes, 50, 0, 100, 0), "the first one is kept");
 	store_entry_release(&entry);
 }
 

@@ -43,6 +43,9 @@ public class RecordingTest {
         Map<String, List<String>> javas = Recording.comparable(Recording.make(
             BOOKIES.bookies().get(2 + pair), second, protocol));
         assertTrue(javas.size() + " cases", javas.size() > 30);
+        // Only our bookie refuses a second payload; bookie_golden.c checks that.
+        assertTrue(ours.keySet().removeIf(t -> t.contains("other body")));
+        assertTrue(javas.keySet().removeIf(t -> t.contains("other body")));
         assertEquals(javas.keySet(), ours.keySet());
         StringBuilder differing = new StringBuilder();
         for (String title : javas.keySet()) {
