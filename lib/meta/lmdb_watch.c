@@ -9,6 +9,12 @@
 
 #include "base/log.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
 #define TICK_WATCHING (100 * BK_MS)
 #define TICK_IDLE (5 * BK_SECOND)
 #define TICK_SESSION BK_SECOND
@@ -152,6 +158,26 @@ somebody_wrote(void *arg)
 
 /* The tick. */
 
+/* After a restore, a process that kept using the old files would belong to a
+ * second cluster that shares the bookies and ledger ids of the first. */
+static void
+check_replaced(struct meta_lmdb *m)
+{
+	const char *reason = "the metadata store was moved or replaced while "
+			     "in use; start this program again";
+	struct stat named, opened;
+	int fd;
+
+	if (m->failed != BK_OK || m->data_path == NULL ||
+	    mdb_env_get_fd(m->store->env, &fd) != 0 || fstat(fd, &opened) == -1)
+		return;
+	if (stat(m->data_path, &named) == 0 ? named.st_ino == opened.st_ino :
+					      errno != ENOENT)
+		return;
+	m->failed = BK_ESTORE;
+	bk_meta_tell(&m->q, BK_META_FAILED, m->failed, reason);
+}
+
 static void
 set_tick(struct meta_lmdb *m)
 {
@@ -186,6 +212,8 @@ tick(void *arg)
 	if (m->watches.n > 0)
 		look_for_changes(m);
 	if (!m->q.closed)
+		check_replaced(m);
+	if (!m->q.closed)
 		set_tick(m);
 	bk_meta_leave(&m->q);
 }
@@ -196,7 +224,10 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 	int64_t now = bk_clock_now();
 	struct bk_lmdb_txn tx;
 	enum bk_status status;
+	char path[PATH_MAX];
 
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", m->store->dir);
+	m->data_path = realpath(path, NULL);
 	m->tick = bk_timer_new(m->q.loop, tick, m);
 	m->probe = bk_timer_new(m->q.loop, probe, m);
 	if (m->tick == NULL || m->probe == NULL)
@@ -238,6 +269,8 @@ bk_lmdb_watch_end(struct meta_lmdb *m)
 	bk_lmdb_notice_free(m->notice);
 	bk_timer_free(m->tick);
 	bk_timer_free(m->probe);
+	free(m->data_path);
+	m->data_path = NULL;
 	m->notice = NULL;
 	m->tick = m->probe = NULL;
 }

@@ -42,6 +42,7 @@ struct meta_lmdb {
 	unsigned covered; /* ticks for which it was not to be seen */
 	int64_t sweep_due;
 	int64_t check_due;
+	char *data_path; /* absolute path of data.mdb; NULL if unknown */
 };
 
 /* meta_lmdb.c */
