@@ -46,8 +46,8 @@ finish(struct new_id *op, enum bk_status status, int64_t id)
 	free(op);
 }
 
-static bool
-may_be_large(const struct bk_tree *tree)
+bool
+bk_idgen_is_long(const struct bk_tree *tree)
 {
 	return (tree->layout == BK_LAYOUT_HIERARCHICAL ||
 	    tree->layout == BK_LAYOUT_LONG);
@@ -63,6 +63,29 @@ high_of(const char *name)
 		return (-1);
 	v = bk_digits_value(name + 4);
 	return (v <= HIGH_MAX ? v : -1);
+}
+
+int64_t
+bk_idgen_high(const struct bk_meta_reply *reply)
+{
+	int64_t high = 0, v;
+
+	for (size_t i = 0; i < reply->nchildren; i++)
+		if ((v = high_of(reply->children[i])) > high)
+			high = v;
+	return (high);
+}
+
+void
+bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
+    char path[BK_PATH_MAX + 1])
+{
+	if (high > 0)
+		bk_tree_path(tree, path, "/idgen-long/HOB-%010" PRId64 "%s",
+		    high, suffix);
+	else
+		bk_tree_path(tree, path, "%s%s",
+		    tree->layout == BK_LAYOUT_FLAT ? "" : "/idgen", suffix);
 }
 
 static void
@@ -87,7 +110,7 @@ make_high(struct new_id *op, int64_t high)
 		finish(op, BK_ETOOBIG, -1);
 		return;
 	}
-	bk_tree_path(op->tree, path, "/idgen-long/HOB-%010" PRId64, high);
+	bk_idgen_path(op->tree, high, "", path);
 	bk_meta_create_path(op->tree->meta, path, (struct bk_bytes){NULL, 0},
 	    BK_NODE_PERSISTENT, BK_ACL_OPEN, on_high_made, op);
 }
@@ -112,16 +135,13 @@ on_high_listed(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct new_id *op = arg;
-	int64_t high = -1, v;
+	int64_t high = status == BK_OK ? bk_idgen_high(reply) : 0;
 
 	if (status != BK_OK && status != BK_ENONODE) {
 		finish(op, status, -1);
 		return;
 	}
-	for (size_t i = 0; status == BK_OK && i < reply->nchildren; i++)
-		if ((v = high_of(reply->children[i])) > high)
-			high = v;
-	if (high < 0) {
+	if (high == 0) {
 		make_high(op, HIGH_FIRST);
 		return;
 	}
@@ -159,7 +179,7 @@ overflow(struct new_id *op)
 
 	if (op->large) {
 		make_high(op, op->high + 1);
-	} else if (!may_be_large(op->tree)) {
+	} else if (!bk_idgen_is_long(op->tree)) {
 		finish(op, BK_ETOOBIG, -1);
 	} else {
 		bk_tree_path(op->tree, path, "/idgen-long");
@@ -220,13 +240,7 @@ draw(struct new_id *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	if (op->large)
-		bk_tree_path(op->tree, path,
-		    "/idgen-long/HOB-%010" PRId64 "/ID-", op->high);
-	else if (op->tree->layout == BK_LAYOUT_FLAT)
-		bk_tree_path(op->tree, path, "/ID-");
-	else
-		bk_tree_path(op->tree, path, "/idgen/ID-");
+	bk_idgen_path(op->tree, op->high, "/ID-", path);
 	bk_meta_create_path(op->tree->meta, path, (struct bk_bytes){NULL, 0},
 	    BK_NODE_EPHEMERAL_SEQUENTIAL, BK_ACL_CONF, on_drawn, op);
 }
@@ -260,7 +274,7 @@ bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 	op->tree = tree;
 	op->cb = cb;
 	op->arg = arg;
-	if (may_be_large(tree)) {
+	if (bk_idgen_is_long(tree)) {
 		bk_tree_path(tree, path, "/idgen-long");
 		bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_looked, op);
 	} else {

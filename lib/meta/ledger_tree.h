@@ -64,6 +64,18 @@ void bk_tree_instance(const struct bk_tree *tree, bk_text_cb *cb, void *arg);
 typedef void bk_id_cb(void *arg, enum bk_status status, int64_t id);
 void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
+/* Read the id that would be issued next, without consuming it. */
+void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
+/* Move the counter past the id `used`, with a margin for later ids that the
+ * caller does not know of. The callback gets the new value, or ETOOBIG at once
+ * if the layout has too few ids left. The counter never moves back. */
+void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
+    bk_id_cb *cb, void *arg);
+/* The highest id that the counter can plausibly have issued before it was set
+ * back to this value. Higher ids are taken to be explicit: skipping them could
+ * exhaust the counter. */
+int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
+
 /* Create the node of a ledger whose id is generated (ledger_id -1: again with a
  * new id on a clash) or chosen (EEXIST on a clash). A creation token is put
  * into the record, whatever m has, and tells our own first try after a lost

@@ -17,6 +17,14 @@ void bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],
  * above INT64_MAX. */
 int64_t bk_digits_value(const char *text);
 
+/* Whether the layout has 63-bit ledger ids. */
+bool bk_idgen_is_long(const struct bk_tree *tree);
+/* The highest upper half among the children of idgen-long, or 0. */
+int64_t bk_idgen_high(const struct bk_meta_reply *reply);
+/* The path of the node that numbers ids with this upper half, plus suffix. */
+void bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
+    char path[BK_PATH_MAX + 1]);
+
 /* How long a call has been tried; all zero before the first loss. */
 struct bk_retry {
 	int64_t deadline;

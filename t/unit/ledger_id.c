@@ -201,12 +201,34 @@ chosen_as_java_does(void)
 	golden_free(lines);
 }
 
+static void
+counter_is_advanced(enum bk_layout layout, int64_t at_least)
+{
+	struct fixture f;
+	int64_t next;
+
+	fixture_init(&f);
+	f.tree.layout = layout;
+	mem_put(f.store, "/ledgers/LAYOUT", "");
+	bk_id_counter_advance(&f.tree, 7, fixture_on_id, &f);
+	is_int(fixture_wait(&f), BK_OK, "an unused counter is advanced");
+	next = f.id;
+	ok(next >= at_least, "the counter leaves a margin");
+	is_int(new_id(&f), next, "the next id is the reported value");
+	bk_id_counter_advance(&f.tree, 7, fixture_on_id, &f);
+	is_int(fixture_wait(&f), BK_OK, "the call can be repeated");
+	is_int(f.id, next + 1, "a repeated call skips nothing");
+	fixture_fini(&f);
+}
+
 int
 main(void)
 {
 	ids_of_31_bits();
 	ids_of_63_bits();
 	ids_with_losses();
+	counter_is_advanced(BK_LAYOUT_LONG, INT64_C(1) << 32);
+	counter_is_advanced(BK_LAYOUT_LEGACY, 100007);
 	generated_as_java_does();
 	chosen_as_java_does();
 	return (tap_done());
