@@ -44,6 +44,8 @@ in_touch(struct session *s)
 	s->lost = 0;
 	if (!s->connected.done)
 		await_done(&s->connected, BK_OK);
+	else if (s->config.reconnected != NULL)
+		s->config.reconnected(s->config.arg);
 }
 
 static void

@@ -19,6 +19,8 @@ struct session_config {
 	int64_t connect_timeout; /* ns */
 	/* The store cannot come back: the bookie has to end. */
 	void (*failed)(void *arg, enum bk_status status);
+	/* The connection was established again. May be NULL. */
+	void (*reconnected)(void *arg);
 	void *arg;
 };
 

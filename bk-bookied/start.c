@@ -12,6 +12,7 @@
 #include "bk-bookied/cookie.h"
 #include "bk-bookied/extend.h"
 #include "bk-bookied/gc.h"
+#include "bk-bookied/id_check.h"
 #include "bk-bookied/idle.h"
 #include "bk-bookied/logs.h"
 #include "bk-bookied/orders.h"
@@ -127,6 +128,16 @@ open_web(struct bookie *b)
 	return (EX_OSERR);
 }
 
+/* The metadata store may have been restored while it was unreachable. */
+static void
+on_reconnected(void *arg)
+{
+	struct bookie *b = arg;
+
+	if (b->store != NULL && !b->is_stopping)
+		id_check(session_tree(b->session), b->store, NULL, NULL);
+}
+
 static int
 join_cluster(struct bookie *b)
 {
@@ -136,6 +147,7 @@ join_cluster(struct bookie *b)
 	    .session_timeout = b->options->session_timeout,
 	    .connect_timeout = CONNECT_LIMIT,
 	    .failed = bookie_session_failed,
+	    .reconnected = on_reconnected,
 	    .arg = b,
 	};
 	enum bk_status status = session_open(b->loop, &config, &b->session);
@@ -322,6 +334,18 @@ take_orders(struct bookie *b)
 	return (fail(status));
 }
 
+/* A failed check does not stop the bookie, which can still serve reads. */
+static int
+check_ids(struct bookie *b)
+{
+	static struct await checked; /* must stay until the store is closed */
+
+	await_init(&checked);
+	id_check(session_tree(b->session), b->store, await_done, &checked);
+	(void)await(&checked, b->loop);
+	return (0);
+}
+
 static int
 become_known(struct bookie *b)
 {
@@ -405,7 +429,8 @@ bookie_start(struct bookie *b)
 	static int (*const steps[])(struct bookie * b) = {begin,
 	    bind_and_become, open_web, join_cluster, find_identity,
 	    check_cookies, read_generation, open_store, write_generation, serve,
-	    look_after, take_orders, become_known, count_idle, say_so};
+	    check_ids, look_after, take_orders, become_known, count_idle,
+	    say_so};
 	size_t i;
 	int status = 0;
 

@@ -462,6 +462,7 @@ store_explicit_lac(struct store *s, int64_t ledger_id,
 struct collect {
 	int64_t *ids;
 	size_t n;
+	bool with_tombstones;
 };
 
 static void
@@ -469,7 +470,7 @@ collect_id(void *arg, struct ledger *l)
 {
 	struct collect *c = arg;
 
-	if (!l->gone)
+	if (!l->gone || c->with_tombstones)
 		c->ids[c->n++] = l->id;
 }
 
@@ -481,10 +482,10 @@ by_id(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-int
-store_ledgers(struct store *s, int64_t **ids, size_t *n)
+static int
+list_ids(struct store *s, bool with_tombstones, int64_t **ids, size_t *n)
 {
-	struct collect c = {0};
+	struct collect c = {.with_tombstones = with_tombstones};
 
 	c.ids = malloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
 	if (c.ids == NULL)
@@ -494,6 +495,18 @@ store_ledgers(struct store *s, int64_t **ids, size_t *n)
 	*ids = c.ids;
 	*n = c.n;
 	return (0);
+}
+
+int
+store_ledgers(struct store *s, int64_t **ids, size_t *n)
+{
+	return (list_ids(s, false, ids, n));
+}
+
+int
+store_used_ids(struct store *s, int64_t **ids, size_t *n)
+{
+	return (list_ids(s, true, ids, n));
 }
 
 void

@@ -93,7 +93,8 @@ struct store_add {
  * answer to give: EUA, EFENCED, EIO (ledger in doubt), EREADONLY, EBADREQ
  * (negative ids, too short, over BK_ENTRY_MAX), which also wait for *position
  * when it is not 0. BK_ECANCELED: no memory now; put the whole request back
- * and call again after room().
+ * and call again after room(). An entry that conflicts with the stored one gets
+ * EFENCED, or EIO in a recovery add.
  */
 enum bk_status store_add(struct store *s, const struct store_add *add,
     uint64_t *position);
@@ -161,6 +162,8 @@ void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
 /* All ledgers stored here, ascending; the array is the caller's to free.
  * -1 when out of memory. */
 int store_ledgers(struct store *s, int64_t **ids, size_t *n);
+/* Like store_ledgers(), but include removed ledgers that have a tombstone. */
+int store_used_ids(struct store *s, int64_t **ids, size_t *n);
 /* Remove a ledger whose metadata is gone. A fenced one is remembered for 7
  * days (bookie-protocol.md 5.1). */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
