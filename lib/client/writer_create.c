@@ -1,12 +1,14 @@
 /*
  * writer_create.c - a new ledger (client-protocol.md 1.5): choose an ensemble,
- * write the record, and only then hand over a writer. No bookie is asked.
+ * write the record, check that the bookies have no entries under the id, and
+ * only then hand over a writer.
  * Everything starts from the loop, so that even what fails at once is not
  * reported from inside the call; only having no memory for that is.
  */
 #include "client/writer.h"
 
 #include "base/clock.h"
+#include "client/id_probe.h"
 #include "client/pick.h"
 #include "quorum/quorum.h"
 #include "sums/seal.h"
@@ -14,9 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ATTEMPTS_MAX 16 /* generated ids tried for one ledger */
+
 struct creation {
 	struct bk_client *c;
-	int64_t ledger_id;
+	int64_t ledger_id; /* as requested; -1 generates one */
+	int64_t id;        /* of the current attempt */
+	int attempts;
 	struct bk_ledger_meta meta;
 	struct bk_seal *seal;
 	struct bk_writer_events events;
@@ -50,16 +56,49 @@ finish(struct creation *cr, enum bk_status status, struct bk_writer *w)
 	cb(arg, status, w);
 }
 
+static bk_id_cb created;
+
 static void
-created(void *arg, enum bk_status status, int64_t id)
+counter_advanced(void *arg, enum bk_status status, int64_t counter)
+{
+	struct creation *cr = arg;
+
+	(void)counter;
+	if (status == BK_OK)
+		bk_ledger_create_node(cr->c->tree, -1, &cr->meta, created, cr);
+	else
+		finish(cr, status, NULL);
+}
+
+/* The id was in use, and the metadata just written for it has been removed. */
+static void
+withdrawn(void *arg, enum bk_status status)
+{
+	struct creation *cr = arg;
+
+	if (status != BK_OK)
+		finish(cr, status, NULL);
+	else if (cr->ledger_id != -1 || ++cr->attempts == ATTEMPTS_MAX)
+		finish(cr, BK_EEXIST, NULL);
+	else
+		bk_id_counter_advance(cr->c->tree, cr->id, counter_advanced,
+		    cr);
+}
+
+static void
+probed(void *arg, enum bk_status status)
 {
 	struct creation *cr = arg;
 	struct bk_password password = {cr->meta.password,
 	    cr->meta.password_len};
 	struct bk_writer *w = NULL;
 
+	if (status == BK_EEXIST) {
+		bk_ledger_remove(cr->c->tree, cr->id, withdrawn, cr);
+		return;
+	}
 	if (status == BK_OK) {
-		w = bk_writer_adopt(cr->c, id, &cr->meta, 0, &password,
+		w = bk_writer_adopt(cr->c, cr->id, &cr->meta, 0, &password,
 		    &cr->events, cr->arg);
 		if (w == NULL)
 			status = BK_ENOMEM;
@@ -67,6 +106,18 @@ created(void *arg, enum bk_status status, int64_t id)
 			bk_writer_seal(w, cr->seal);
 	}
 	finish(cr, status, w);
+}
+
+static void
+created(void *arg, enum bk_status status, int64_t id)
+{
+	struct creation *cr = arg;
+
+	cr->id = id;
+	if (status == BK_OK)
+		bk_id_probe(cr->c, id, &cr->meta, probed, cr);
+	else
+		finish(cr, status, NULL);
 }
 
 static void

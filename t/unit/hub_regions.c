@@ -515,7 +515,7 @@ main(int argc, char **argv)
 	pretends();
 	restored(true, BK_SECOND);
 	restored(false, BK_SECOND);
-	restored(false, 50 * BK_MS);
+	restored(false, 150 * BK_MS);
 	for (seed = 1; seed <= HISTORIES; seed++)
 		if (!history(seed, false))
 			break;
