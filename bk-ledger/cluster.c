@@ -1,10 +1,12 @@
 /*
  * cluster.c - bk-ledger cluster: what the cluster is and has; init makes one,
- * set changes what is the same for all of it, destroy ends it.
+ * set changes what is the same for all of it, destroy ends it. restored
+ * skips the ledger ids that may have been issued since a backup was taken.
  */
 #include "bk-ledger/bookie_list.h"
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
+#include "bk-ledger/counter.h"
 #include "bk-ledger/destroy.h"
 #include "bk-ledger/out.h"
 #include "bk-ledger/repair_state.h"
@@ -232,6 +234,17 @@ set(struct bk_session *s, const char *setting)
 }
 
 static int
+restored(struct bk_session *s)
+{
+	int64_t counter;
+	int status = counter_read(s, &counter);
+
+	if (status != EX_OK || opt.dry_run)
+		return (status);
+	return (counter_advance(s, &counter));
+}
+
+static int
 look(struct bk_session *s)
 {
 	int status = opt.verify ? verify(s) : EX_OK;
@@ -244,10 +257,11 @@ command_cluster(int argc, char **argv)
 {
 	static const char *const examples[] = {"bk-ledger cluster",
 	    "bk-ledger cluster -o '%I\\n'",
+	    "bk-ledger cluster set lost-delay=10m",
 	    "bk-ledger cluster init --cluster zk://zk1,zk2,zk3/ledgers", NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "init, set, destroy: change nothing"},
+		.help = "init, set, restored, destroy: change nothing"},
 	    {0, "id", BK_OPT_TEXT, .value = &opt.id, .arg = "ID",
 		.help = "destroy: the cluster's id, as it is shown"},
 	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
@@ -259,19 +273,20 @@ command_cluster(int argc, char **argv)
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "cluster",
-	    .usage = "[OPTION...] [init|set lost-delay=TIME|destroy]",
+	    .usage = "[OPTION...] [init|restored|set SETTING|destroy]",
 	    .purpose = "show the cluster, or make one",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	bool inits = argc - i == 1 && strcmp(argv[i], "init") == 0;
 	bool sets = argc - i == 2 && strcmp(argv[i], "set") == 0;
+	bool restores = argc - i == 1 && strcmp(argv[i], "restored") == 0;
 	bool ends = argc - i == 1 && strcmp(argv[i], "destroy") == 0;
 	struct bk_session *s;
 
-	if (i < argc && !inits && !sets && !ends)
-		bk_usage("cluster takes init, set lost-delay=TIME, destroy, or "
-			 "nothing");
+	if (i < argc && !inits && !sets && !restores && !ends)
+		bk_usage("cluster takes init, set lost-delay=TIME, restored, "
+			 "destroy, or nothing");
 	if (ends != (opt.id != NULL))
 		bk_usage("destroy and --id ID go together");
 	if (inits)
@@ -280,6 +295,8 @@ command_cluster(int argc, char **argv)
 		return (call_nothing(0, argv));
 	if (ends)
 		status = destroy(s, opt.id, opt.yes, opt.dry_run);
+	else if (restores)
+		status = restored(s);
 	else
 		status = sets ? set(s, argv[i + 1]) : look(s);
 	bk_session_close(s);

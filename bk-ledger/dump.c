@@ -9,10 +9,13 @@
  *	name	NAME	BASE64
  *	chain	ID	BASE64
  *	page	ID/NUMBER	BASE64
+ *	region	-	BASE64
+ *	shard	NUMBER	BASE64
  */
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
 
+#include "meta/hub_tree.h"
 #include "tool/common.h"
 #include "tool/format.h"
 
@@ -68,19 +71,20 @@ dump_node(struct bk_session *s, const char *path, const char *kind,
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
+/* Dump each child of the node whose path is the root followed by dir. */
 static enum bk_status
-dump_cookies(struct bk_session *s)
+dump_children(struct bk_session *s, const char *dir, const char *kind)
 {
 	char path[2 * BK_PATH_MAX], **ids;
 	enum bk_status status;
 	size_t i, n;
 
-	(void)snprintf(path, sizeof(path), "%s/cookies", s->tree.root);
+	(void)snprintf(path, sizeof(path), "%s%s", s->tree.root, dir);
 	status = call_children(s, path, &ids, &n);
 	for (i = 0; status == BK_OK && i < n; i++) {
-		(void)snprintf(path, sizeof(path), "%s/cookies/%s",
-		    s->tree.root, ids[i]);
-		status = dump_node(s, path, "cookie", ids[i]);
+		(void)snprintf(path, sizeof(path), "%s%s/%s", s->tree.root, dir,
+		    ids[i]);
+		status = dump_node(s, path, kind, ids[i]);
 	}
 	call_names_free(ids, n);
 	return (status == BK_ENONODE ? BK_OK : status);
@@ -95,25 +99,46 @@ dump_identity(struct bk_session *s)
 
 	(void)snprintf(path, sizeof(path), "%s/INSTANCEID", s->tree.root);
 	status = dump_node(s, path, "instance", "-");
-	return (status == BK_OK ? dump_cookies(s) : status);
+	return (
+	    status == BK_OK ? dump_children(s, "/cookies", "cookie") : status);
 }
 
 static enum bk_status
-dump_ledgers(struct bk_session *s)
+dump_hubs(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	(void)bk_region_path(&s->tree, path); /* "" is refused */
+	status = dump_node(s, path, "region", "-");
+	return (
+	    status == BK_OK ? dump_children(s, "-bk/shards", "shard") : status);
+}
+
+/* Dump the ledgers that are not in the ascending list *seen, and replace that
+ * list with the current one. */
+static enum bk_status
+dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
 {
 	char path[BK_PATH_MAX + 1], key[24];
 	int64_t *ids;
-	size_t i, n;
+	size_t i, j = 0, n;
 	enum bk_status status = call_walk(s, &ids, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
+		while (j < *nseen && (*seen)[j] < ids[i])
+			j++;
+		if (j < *nseen && (*seen)[j] == ids[i])
+			continue;
 		(void)snprintf(key, sizeof(key), "%" PRId64, ids[i]);
 		if (bk_ledger_path(&s->tree, ids[i], path) != 0)
 			status = BK_EBADMETA;
 		else
 			status = dump_node(s, path, "ledger", key);
 	}
-	free(ids);
+	free(*seen);
+	*seen = ids;
+	*nseen = n;
 	return (status);
 }
 
@@ -179,6 +204,8 @@ command_dump(int argc, char **argv)
 	    .opts = opts};
 	enum bk_status status;
 	struct bk_session *s;
+	int64_t *seen = NULL;
+	size_t nseen = 0;
 	int code;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
@@ -186,9 +213,15 @@ command_dump(int argc, char **argv)
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(0, argv));
 	if ((status = dump_identity(s)) == BK_OK)
-		status = dump_ledgers(s);
+		status = dump_ledgers(s, &seen, &nseen);
 	if (status == BK_OK)
 		status = dump_names(s);
+	if (status == BK_OK)
+		status = dump_hubs(s);
+	/* Names and shards may refer to ledgers created during the dump. */
+	if (status == BK_OK)
+		status = dump_ledgers(s, &seen, &nseen);
+	free(seen);
 	code = status == BK_OK ? EX_OK : bk_session_fail(status, "dump");
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);

@@ -1,15 +1,18 @@
 /*
  * load.c - bk-ledger load: nodes from the text that dump prints. Only what is
  * missing is made, or was deleted; what is there already is left as it is and
- * named, unless it is the same.
+ * named, unless it is the same. If the store lacks ids that the dumped cluster
+ * has issued, its id counter is advanced.
  */
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
+#include "bk-ledger/counter.h"
 #include "bk-ledger/damaged.h"
 
 #include "base/log.h"
 #include "base/text.h"
 #include "meta/chain.h"
+#include "meta/hub_tree.h"
 #include "tool/common.h"
 
 #include <inttypes.h>
@@ -25,11 +28,19 @@ static struct {
 	bool dry_run;
 } opt;
 
+struct loading {
+	uint64_t read, bad; /* all lines, and malformed lines */
+	int64_t counter;    /* the store's next id */
+	int64_t highest;    /* the highest id in the dump or already issued */
+	bool stopped;       /* the remaining lines must not be loaded */
+};
+
 struct node {
 	struct call_wait wait;
 	const uint8_t *data;
 	size_t len;
 	bool same;
+	bool other_ledger;   /* the id belongs to a different ledger */
 	struct bk_chain old; /* what is there, if it is a chain; else id 0 */
 	int32_t version;
 };
@@ -51,6 +62,8 @@ node_path(const struct bk_session *s, const char *kind, const char *key,
 			    s->tree.root, key) > BK_PATH_MAX ?
 			-1 :
 			0);
+	if (strcmp(kind, "region") == 0)
+		return (bk_region_path(&s->tree, path));
 	if (strcmp(kind, "page") == 0) {
 		if (sscanf(key, "%" SCNd64 "/%" SCNu64 "%c", &id, &page,
 			&rest) != 2)
@@ -63,7 +76,22 @@ node_path(const struct bk_session *s, const char *kind, const char *key,
 		return (bk_ledger_path(&s->tree, id, path));
 	if (strcmp(kind, "chain") == 0)
 		return (bk_chain_path(&s->tree, id, path));
+	if (strcmp(kind, "shard") == 0 && id < BK_SHARDS_MAX)
+		return (bk_shard_path(&s->tree, (uint32_t)id, path));
 	return (-1);
+}
+
+/* The creation time in ledger metadata; -1 if the data has none. */
+static int64_t
+creation_time(struct bk_bytes data)
+{
+	struct bk_ledger_meta m;
+	int64_t ms = -1;
+
+	if (bk_ledger_meta_decode(data, &m, NULL) == BK_OK && m.has_ctime)
+		ms = m.ctime_ms;
+	bk_ledger_meta_fini(&m);
+	return (ms);
 }
 
 static void
@@ -74,6 +102,12 @@ got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	n->same = status == BK_OK && r->data.len == n->len &&
 	    (n->len == 0 || memcmp(r->data.data, n->data, n->len) == 0);
 	if (status == BK_OK) {
+		int64_t stored = creation_time(r->data);
+		int64_t dumped =
+		    creation_time((struct bk_bytes){n->data, n->len});
+
+		n->other_ledger =
+		    stored != -1 && dumped != -1 && stored != dumped;
 		n->version = r->stat.version;
 		if (bk_chain_decode(r->data, &n->old) != BK_OK)
 			n->old = (struct bk_chain){0};
@@ -110,8 +144,8 @@ bring_back(struct bk_session *s, const char *path, struct node *n)
 }
 
 static int
-load_node(struct bk_session *s, const char *kind, const char *key,
-    const char *path, const uint8_t *data, size_t len)
+load_node(struct bk_session *s, struct loading *l, const char *kind,
+    const char *key, const char *path, const uint8_t *data, size_t len)
 {
 	struct node n = {.wait = {.session = s}, .data = data, .len = len};
 	enum bk_status status;
@@ -122,8 +156,18 @@ load_node(struct bk_session *s, const char *kind, const char *key,
 	    damaged_replace(s, kind, path, (struct bk_bytes){data, len},
 		opt.dry_run) == BK_OK)
 		return (EX_OK);
-	if (status == BK_OK && n.same)
+	/* Running hubs change their shards all the time; that is no conflict. */
+	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
 		return (EX_OK);
+	if (status == BK_OK &&
+	    (n.other_ledger || strcmp(kind, "region") == 0)) {
+		bk_log(BK_LOG_ERROR,
+		    "line %" PRIu64 ": the cluster has a different %s in this "
+		    "place; loading stopped; load the dump into an empty store",
+		    l->read, kind);
+		l->stopped = true;
+		return (EX_CANTCREAT);
+	}
 	if (status == BK_OK)
 		status = n.old.state == BK_CHAIN_DELETED ?
 		    bring_back(s, path, &n) :
@@ -155,7 +199,8 @@ counted(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 
 /* A cluster that no bookie has joined yet becomes the one that was dumped. */
 static int
-load_instance(struct bk_session *s, const uint8_t *data, size_t len)
+load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
+    size_t len)
 {
 	struct node n = {.wait = {.session = s}, .data = data, .len = len};
 	struct count cookies = {.wait = {.session = s}};
@@ -176,6 +221,11 @@ load_instance(struct bk_session *s, const uint8_t *data, size_t len)
 		return (EX_CANTCREAT);
 	}
 	if (status == BK_OK && !opt.dry_run) {
+		/* Bookies can join as soon as the instance id matches. */
+		int code = counter_advance(s, &l->counter);
+
+		if (code != EX_OK)
+			return (code);
 		n.wait.done = false;
 		bk_meta_set(s->meta, path, (struct bk_bytes){data, len},
 		    BK_ANY_VERSION, call_replied, &n.wait);
@@ -184,13 +234,22 @@ load_instance(struct bk_session *s, const uint8_t *data, size_t len)
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "instance"));
 }
 
-struct lines {
-	uint64_t read;
-	uint64_t bad; /* that dump did not print */
-};
+/* Ledgers and chains take their ids from the same counter. */
+static void
+note_id(const struct bk_session *s, struct loading *l, const char *kind,
+    const char *key)
+{
+	int64_t id;
+
+	if ((strcmp(kind, "ledger") == 0 || strcmp(kind, "chain") == 0) &&
+	    bk_parse_int(key, 0, bk_id_counter_reach(&s->tree, l->highest),
+		&id) == 0 &&
+	    id > l->highest)
+		l->highest = id;
+}
 
 static int
-load_line(struct bk_session *s, char *line, struct lines *lines, uint8_t *data)
+load_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 {
 	char path[BK_PATH_MAX + 1];
 	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
@@ -210,41 +269,52 @@ load_line(struct bk_session *s, char *line, struct lines *lines, uint8_t *data)
 		node_path(s, kind, key, path) != 0) ||
 	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
 		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
-		if (++lines->bad <= BAD_NAMED)
+		if (++l->bad <= BAD_NAMED)
 			bk_log(BK_LOG_ERROR,
-			    "line %" PRIu64 ": not a line of dump",
-			    lines->read);
+			    "line %" PRIu64 ": not a line of dump", l->read);
 		return (EX_DATAERR);
 	}
-	if (strcmp(kind, "instance") == 0)
-		return (load_instance(s, data, len));
-	return (load_node(s, kind, key, path, data, len));
+	if (strcmp(kind, "instance") == 0) {
+		int code = load_instance(s, l, data, len);
+
+		/* In another cluster the same ids denote other logs. */
+		l->stopped = code != EX_OK;
+		return (code);
+	}
+	note_id(s, l, kind, key);
+	return (load_node(s, l, kind, key, path, data, len));
 }
 
 static int
 load(struct bk_session *s)
 {
 	uint8_t *data = malloc(BK_NODE_MAX);
-	struct lines lines = {0};
+	struct loading l = {0};
 	char *line = NULL;
 	size_t cap = 0;
 	ssize_t n;
-	int status = EX_OK, code;
+	int status = counter_read(s, &l.counter), code;
 
-	while (data != NULL && (n = getline(&line, &cap, stdin)) > 0) {
+	l.highest = l.counter - 1;
+	l.stopped = status != EX_OK;
+	while (data != NULL && !l.stopped &&
+	    (n = getline(&line, &cap, stdin)) > 0) {
 		if (line[n - 1] == '\n')
 			line[n - 1] = '\0';
-		lines.read++;
-		code = load_line(s, line, &lines, data);
+		l.read++;
+		code = load_line(s, line, &l, data);
 		status = code != EX_OK ? code : status;
 	}
-	if (lines.bad > BAD_NAMED)
+	if (l.bad > BAD_NAMED)
 		bk_log(BK_LOG_ERROR,
-		    "not lines of dump: %" PRIu64 " of %" PRIu64, lines.bad,
-		    lines.read);
-	if (data == NULL || !feof(stdin))
+		    "not lines of dump: %" PRIu64 " of %" PRIu64, l.bad,
+		    l.read);
+	if (data == NULL || (!l.stopped && !feof(stdin)))
 		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
 		    "standard input");
+	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
+	    (code = counter_advance(s, &l.highest)) != EX_OK)
+		status = code;
 	free(line);
 	free(data);
 	return (status);

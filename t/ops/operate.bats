@@ -84,7 +84,8 @@ mode_of() {
 }
 
 @test "what to look at; subscriptions for who comes from Hedwig" {
-	has_displays bk-operate.7 13
+	# t/63-restore.bats runs the four displays of RESTORING METADATA.
+	has_displays bk-operate.7 17
 	printf 'orders\nbills\n' >topics
 	does 'FROM HEDWIG'
 	echo order | hub-pub orders
