@@ -353,6 +353,8 @@ story_heal(struct story *s)
 			mem_client_heal(c->processes[i].tree.meta);
 	for (i = 0; i < c->nbookies; i++)
 		heal_bookie(s, i);
+	/* A paused bookie whose sync has failed exits as soon as it resumes. */
+	sim_cluster_pass(c, BK_MS);
 	for (i = 0; i < c->nbookies; i++)
 		wait_for_bookie(s, i);
 }
