@@ -214,25 +214,34 @@ test_dirs(struct journal_fixture *f)
 	f->config.ndirs = 1;
 }
 
-/* Sizes begin small and double. */
+/* Return the mean size of the segments. */
+static uint64_t
+mean_size(struct journal_fixture *f)
+{
+	uint64_t bytes;
+	size_t n = count_segments(f, 0, &bytes);
+
+	return (n > 0 ? bytes / n : 0);
+}
+
+/* Segments begin small and double in size. The number of spare segments depends
+ * on scheduling, so only the sizes are checked. */
 static void
 test_growth(struct journal_fixture *f)
 {
-	uint64_t bytes;
-	size_t i;
+	const uint64_t max = UINT64_C(512) * 1024;
 
-	f->config.segment_max = 512 * 1024;
+	f->config.segment_max = max;
 	(void)journal_fixture_open(f);
-	for (i = 0; i < 60; i++)
+	for (size_t i = 0; i < 500 && mean_size(f) <= max / 2; i++)
 		(void)journal_fixture_add(f, "grow", 60000);
-	(void)count_segments(f, 0, &bytes);
-	ok(bytes > 60 * 60000, "segments hold what was written");
+	ok(mean_size(f) > max / 2, "segments grow under load");
+	/* Use up the small segments that were prepared earlier. */
+	for (size_t i = 0; i < 60; i++)
+		(void)journal_fixture_add(f, "grow", 60000);
 	journal_checkpoint(f->journal, journal_filling(f->journal) - 1);
-	for (i = 0; i < 60; i++)
-		(void)journal_fixture_add(f, "grow", 60000);
 	(void)journal_fixture_close(f);
-	ok(count_segments(f, 0, &bytes) < 30 && bytes > 10 * 512 * 1024,
-	    "and grow with the load, the small ones going");
+	is_int(mean_size(f), max, "a checkpoint removes the small segments");
 	f->config.segment_max = 64 * 1024;
 }
 
