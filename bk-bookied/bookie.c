@@ -62,7 +62,7 @@ answers_left(void *arg)
 	store_close(b->store);
 	b->store = NULL;
 	bk_timer_set(b->leave_limit, LEAVE_LIMIT);
-	/* Responses are ordered, so this waits for the last generation. */
+	/* Wait until the metadata store has stored the final generation. */
 	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
 

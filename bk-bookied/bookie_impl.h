@@ -24,8 +24,8 @@ struct bookie {
 	struct session *session;
 	struct identity identity;
 	struct store *store;
-	uint64_t
-	    generation; /* The manifest's latest generation; see witness.h. */
+	/* The manifest's latest generation; see witness.h. */
+	uint64_t generation;
 	struct server *server;
 	struct admin *admin;
 	struct gc *gc;

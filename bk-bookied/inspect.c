@@ -5,6 +5,7 @@
 #include "bk-bookied/index.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/segment.h"
+#include "bk-bookied/verify.h"
 
 #include <bsd/string.h>
 #include <dirent.h>
@@ -142,10 +143,7 @@ inspect_manifest(const struct inspect *i, const char *dir, const char *path)
 	row_int(i->row, "generation", (int64_t)manifest_generation(m));
 	row_end(i->row);
 	while (manifest_next(m, &f)) {
-		if (f.kind == MANIFEST_LOG)
-			name_log(name, (uint32_t)f.number);
-		else
-			segment_name(f.number, name);
+		verify_name(&f, name);
 		row_begin(i->row, kind_of(name));
 		row_text(i->row, "file", name);
 		row_int(i->row, "bytes", f.size);

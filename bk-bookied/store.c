@@ -243,7 +243,7 @@ open_journal(struct store *s, const struct store_config *c,
 		return (status);
 	}
 	s->journal = journal;
-	/* This follows replay, which may repeat the end of an earlier limbo. */
+	/* Set limbo after replay, because a replayed record may clear it. */
 	s->has_loss = s->has_loss || found->damaged;
 	if (s->has_loss)
 		s->doubt_all = true;

@@ -35,7 +35,7 @@ struct store_config {
 	double high_mark;      /* usage above which it turns read-only, 0.95 */
 	double low_mark;       /* below which it turns writable, 0.90 */
 	bool accept_damage; /* Start after a loss, with all ledgers in limbo. */
-	uint64_t generation;   /* A manifest below this one is an older copy. */
+	uint64_t generation;   /* The lowest acceptable manifest generation. */
 	uint64_t compact_rate; /* bytes a second, read and written; 0: any */
 	int64_t scrub_every;   /* ns; 0: never */
 	size_t open_logs;      /* descriptors for them; 0: as many as pay */

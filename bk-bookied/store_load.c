@@ -1,10 +1,9 @@
 /*
  * store_load.c - what is on disk when the store opens.
  *
- * The logs found in the directories are checked against the manifest.
- * Temporary files are leftovers of a crash;
- * so is an index file whose logs another one covers too. A log that no index
- * covers, or only a damaged one, which is set aside, gets its own index again.
+ * The logs found in the directories are checked against the manifest. Temporary
+ * files are leftovers of a crash, as is an index file whose logs another index
+ * also covers. A log without a readable index gets a new one.
  * Then all index files are read: first states, newest file first, then
  * records, for the last entry and LAC of each ledger.
  */
@@ -299,7 +298,7 @@ check_log(struct start *st, const struct manifest_file *f, struct found *log)
 			return (fail_errno(st, missing.dir));
 		return (BK_OK);
 	}
-	/* The rebuild finds any damage, but would trust a log from elsewhere. */
+	/* Rebuilding the index detects damage, but not a substituted log. */
 	if (status == BK_EDAMAGE && log != NULL &&
 	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
 		return (BK_OK);

@@ -151,7 +151,8 @@ store_replay_record(void *arg, const struct journal_record *record)
 	case JOURNAL_REMOVE:
 		return (replay_remove(s, ledger_id, bk_cursor_u8(&r) == 1));
 	case JOURNAL_DOUBT:
-		/* The files may hold a later limbo, which began at a start. */
+		/* Limbo that is set at startup is not in the journal, so an
+		 * older record must not override the flushed state. */
 		if (record->is_flushed)
 			return (true);
 		return (store_doubt(s, ledger_id, bk_cursor_u8(&r) == 1) == 0);

@@ -145,6 +145,15 @@ check_content(struct verify *v, const struct manifest_file *f, const char *dir,
 	return (BK_OK);
 }
 
+void
+verify_name(const struct manifest_file *f, char name[NAME_SIZE])
+{
+	if (f->kind == MANIFEST_LOG)
+		name_log(name, (uint32_t)f->number);
+	else
+		segment_name(f->number, name);
+}
+
 const char *
 verify_dir(const struct verify *v, const struct manifest_file *f)
 {
@@ -162,10 +171,7 @@ verify_file(struct verify *v, const struct manifest_file *f)
 	enum bk_status status;
 	int fd;
 
-	if (f->kind == MANIFEST_LOG)
-		name_log(name, (uint32_t)f->number);
-	else
-		segment_name(f->number, name);
+	verify_name(f, name);
 	for (size_t i = 0; i < ndirs; i++, moved.dir++) {
 		const char *dir = verify_dir(v, &moved);
 

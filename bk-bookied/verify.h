@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "bk-bookied/manifest.h"
+#include "bk-bookied/names.h"
 
 #define VERIFY_WHY 768
 
@@ -24,6 +25,8 @@ struct verify {
 enum bk_status verify_open(struct verify *v, struct manifest **m);
 /* Check that a listed file exists and matches its record. */
 enum bk_status verify_file(struct verify *v, const struct manifest_file *f);
+/* Write the name of a listed file. */
+void verify_name(const struct manifest_file *f, char name[NAME_SIZE]);
 /* Return the directory in which a listed file was written. */
 const char *verify_dir(const struct verify *v, const struct manifest_file *f);
 
