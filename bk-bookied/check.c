@@ -7,7 +7,6 @@
 
 #include "base/dir.h"
 #include "base/log.h"
-#include "bk-bookied/disk.h"
 #include "bk-bookied/entrylog.h"
 #include "bk-bookied/gone.h"
 #include "bk-bookied/inspect.h"
@@ -18,7 +17,6 @@
 #include "bk-bookied/walk.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,31 +44,13 @@ text_of(int error)
 	return (error == EBADMSG ? "damaged" : strerror(error));
 }
 
-int
-check_log_file(const char *dir, const char *name, uint32_t number, uint64_t *at)
-{
-	struct entrylog_scan scan = {.offset = 0};
-	char path[PATH_MAX];
-	int fd = -1, r = -1, saved;
-
-	if (disk_path(path, dir, name) == 0)
-		fd = disk_open(path, O_RDONLY, 0);
-	if (fd != -1)
-		r = entrylog_scan(fd, number, &scan);
-	saved = errno;
-	*at = scan.offset;
-	disk_close(fd);
-	errno = saved;
-	return (r);
-}
-
 static void
 check_log(struct check *c, const char *dir, const char *name, uint32_t number)
 {
-	uint64_t at;
+	struct entrylog_scan scan = {0};
 
-	if (check_log_file(dir, name, number, &at) == -1)
-		bad(c, dir, name, at, text_of(errno));
+	if (entrylog_scan_file(dir, number, &scan) == -1)
+		bad(c, dir, name, scan.offset, text_of(errno));
 	if (logs_add(c->logs, dir, number, 0) == -1)
 		c->status = EX_OSERR;
 }

@@ -308,21 +308,34 @@ entrylog_head(int fd, uint32_t number, uint32_t *seed)
 	return (0);
 }
 
+static int
+open_log(const char *dir, uint32_t number)
+{
+	char path[PATH_MAX], name[NAME_SIZE];
+
+	name_log(name, number);
+	if (disk_path(path, dir, name) == -1)
+		return (-1);
+	return (disk_open(path, O_RDONLY, 0));
+}
+
+/* Close fd and return result, without changing errno. */
+static int
+close_log(int fd, int result)
+{
+	int saved = errno;
+
+	disk_close(fd);
+	errno = saved;
+	return (result);
+}
+
 int
 entrylog_seed(const char *dir, uint32_t number, uint32_t *seed)
 {
-	char path[PATH_MAX], name[NAME_SIZE];
-	int fd, r, saved;
+	int fd = open_log(dir, number);
 
-	name_log(name, number);
-	if (disk_path(path, dir, name) == -1 ||
-	    (fd = disk_open(path, O_RDONLY, 0)) == -1)
-		return (-1);
-	r = entrylog_head(fd, number, seed);
-	saved = errno;
-	disk_close(fd);
-	errno = saved;
-	return (r);
+	return (fd == -1 ? -1 : close_log(fd, entrylog_head(fd, number, seed)));
 }
 
 /* A window of the log that moves forward. */
@@ -506,6 +519,17 @@ entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan)
 	scan->offset = 0;
 	scan->position = 0;
 	return (entrylog_scan_part(fd, number, scan, UINT64_MAX / 2));
+}
+
+int
+entrylog_scan_file(const char *dir, uint32_t number, struct entrylog_scan *scan)
+{
+	int fd = open_log(dir, number);
+
+	if (fd == -1)
+		return (-1);
+	return (close_log(fd,
+	    entrylog_scan_part(fd, number, scan, UINT64_MAX / 2)));
 }
 
 int

@@ -78,5 +78,9 @@ int entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan);
  * many bytes: 1 if there is more, 0 at the end, -1 as entrylog_scan(). */
 int entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
     uint64_t bytes);
+/* Scan the log with this number in dir from scan->offset to its end. The result
+ * is as for entrylog_scan(). */
+int entrylog_scan_file(const char *dir, uint32_t number,
+    struct entrylog_scan *scan);
 
 #endif

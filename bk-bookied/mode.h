@@ -32,9 +32,6 @@ int check_run(const struct place *p);
 /* Log each file that does not match the manifest. Return 1 if there is one, and
  * 0 otherwise. */
 int check_manifest(const struct place *p);
-/* Read one log: 0, or -1 with errno set and *at how far it was sound. */
-int check_log_file(const char *dir, const char *name, uint32_t number,
-    uint64_t *at);
 /* Make all index files anew, from logs that are sound. */
 int rebuild_run(const struct options *o, const struct place *p);
 /* A further data directory for an existing bookie. */

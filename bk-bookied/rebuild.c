@@ -2,13 +2,11 @@
 #include "bk-bookied/rebuild.h"
 
 #include "base/log.h"
-#include "bk-bookied/disk.h"
 #include "bk-bookied/entrylog.h"
 #include "bk-bookied/index.h"
 #include "bk-bookied/names.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -128,23 +126,6 @@ write_index(struct rebuild *r, const char *dir, uint32_t number,
 	return (NULL);
 }
 
-static int
-scan(const char *dir, uint32_t number, struct entrylog_scan *what)
-{
-	char path[PATH_MAX], name[NAME_SIZE];
-	int fd, r, saved;
-
-	name_log(name, number);
-	if (disk_path(path, dir, name) == -1 ||
-	    (fd = disk_open(path, O_RDONLY, 0)) == -1)
-		return (-1);
-	r = entrylog_scan(fd, number, what);
-	saved = errno;
-	disk_close(fd);
-	errno = saved;
-	return (r);
-}
-
 struct index *
 rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
     void *arg)
@@ -158,7 +139,7 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 	char name[NAME_SIZE];
 
 	name_index(name, number, number);
-	if (scan(dir, number, &what) == -1) {
+	if (entrylog_scan_file(dir, number, &what) == -1) {
 		if (errno != EBADMSG && errno != EIO)
 			goto out;
 		bk_log(BK_LOG_ERROR,

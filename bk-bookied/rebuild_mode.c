@@ -8,6 +8,7 @@
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/disk.h"
+#include "bk-bookied/entrylog.h"
 #include "bk-bookied/names.h"
 #include "bk-bookied/options.h"
 #include "bk-bookied/store.h"
@@ -22,13 +23,13 @@
 static int
 check_log(const char *dir, const char *name, uint32_t number)
 {
-	uint64_t at;
+	struct entrylog_scan scan = {0};
 
-	if (check_log_file(dir, name, number, &at) == 0)
+	if (entrylog_scan_file(dir, number, &scan) == 0)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
 	    "%s/%s: at %" PRIu64 ": %s; the index files are kept", dir, name,
-	    at, errno == EBADMSG ? "damaged" : strerror(errno));
+	    scan.offset, errno == EBADMSG ? "damaged" : strerror(errno));
 	return (errno == EBADMSG ? 1 : EX_IOERR);
 }
 

@@ -28,8 +28,9 @@ struct found {
 	const char *dir;
 	uint32_t low, high; /* the same for a log */
 	uint64_t bytes;
-	bool is_listed;  /* The manifest has a record of this log. */
-	bool is_lost;    /* The log does not match that record. */
+	uint64_t indexed_end; /* The end of the last extent in any index. */
+	bool is_listed;       /* The manifest has a record of this log. */
+	bool is_lost;         /* The log does not match that record. */
 	bool is_damaged; /* Its index may lack entries that were unreadable. */
 };
 
@@ -365,15 +366,41 @@ rebuild(struct start *st, struct found *log)
 	return (take_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
+/* An index that was rebuilt from a damaged log ends before the damage. Only the
+ * manifest records that, so read the rest of the log unless its record can be
+ * trusted. */
+static int
+check_unindexed(const struct store *s, struct found *log)
+{
+	struct entrylog_scan scan = {.offset = log->indexed_end};
+
+	if ((log->is_listed && !s->has_loss) || log->is_damaged ||
+	    log->is_lost || entrylog_scan_file(log->dir, log->low, &scan) == 0)
+		return (0);
+	if (errno != EBADMSG && errno != EIO)
+		return (-1);
+	bk_log(BK_LOG_WARNING,
+	    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
+	    "; its index may be incomplete, so the file is kept until you "
+	    "replace or delete it",
+	    log->dir, log->low, scan.offset);
+	log->is_damaged = true;
+	log->is_listed = false;
+	return (0);
+}
+
 static int
 adopt_log(struct store *s, struct found *log)
 {
-	if (store_stage_log(s, log->dir, log->low, log->bytes, false) == 0)
+	if (check_unindexed(s, log) == -1)
+		return (-1);
+	if (log->is_listed ||
+	    store_stage_log(s, log->dir, log->low, log->bytes,
+		log->is_damaged) == 0)
 		return (0);
-	if (disk_is_full(errno))
-		space_full(s->space, s->dirs[0]);
-	else if (errno == EBADMSG || errno == EIO)
-		log->is_damaged = true;
+	if (!disk_is_full(errno))
+		return (-1);
+	space_full(s->space, s->dirs[0]);
 	return (store_stage_log(s, log->dir, log->low, log->bytes,
 	    log->is_damaged));
 }
@@ -389,8 +416,7 @@ adopt_logs(struct start *st)
 	for (size_t i = st->logs.n; i-- > 0;) {
 		struct found *log = &st->logs.items[i];
 
-		if (!log->is_listed && adopt_log(st->s, log) == -1 &&
-		    !disk_is_full(errno)) {
+		if (adopt_log(st->s, log) == -1 && !disk_is_full(errno)) {
 			name_log(name, log->low);
 			return (fail_file(st, log->dir, name));
 		}
@@ -466,8 +492,10 @@ load_record(struct start *st, const struct record *record)
 {
 	struct store *s = st->s;
 	struct ledger *l = ledgers_find(s->ledgers, record->ledger_id);
-	const struct found *log;
+	struct found *log = find_log(st, record->log, st->logs.n);
 
+	if (log != NULL && record->offset >= log->indexed_end)
+		log->indexed_end = (uint64_t)record->offset + record->length;
 	if (logs_is_replaced(s->logs, record->log))
 		return (0);
 	if (l == NULL) {
@@ -478,7 +506,6 @@ load_record(struct start *st, const struct record *record)
 	}
 	if (l->gone || record->log < store_floor(s, l))
 		return (0);
-	log = find_log(st, record->log, st->logs.n);
 	if (log == NULL && !l->doubt)
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": log %08" PRIx32
@@ -559,9 +586,9 @@ store_load(struct store *s, char why[STORE_WHY])
 	if (status == BK_OK)
 		status = cover_logs(&st);
 	if (status == BK_OK)
-		status = adopt_logs(&st);
-	if (status == BK_OK)
 		status = load_ledgers(&st);
+	if (status == BK_OK)
+		status = adopt_logs(&st);
 	if (status == BK_OK)
 		status = make_set(&st);
 	set_next_log(&st);

@@ -196,17 +196,22 @@ matrix() {
 	[ "$(bk-read fourth)" = in-active-segment ]
 }
 
-@test "an unreadable log survives compaction, and is used again once repaired" {
+@test "an unreadable log survives compaction and the loss of the manifest" {
 	start_bookie b1
 	seq 5000 | add numbers
 	stop b1
 	log=b1/data/current/00000001.log
+	manifest=b1/data/current/MANIFEST
 	cp "$log" intact
 	printf XXXX | dd of="$log" bs=1 seek=100 conv=notrunc status=none
 	cp "$log" damaged
 	rm b1/data/current/*.index
-	for _ in 1 2; do
-		start_bookie b1
+	cp "$manifest" older
+	start_bookie b1
+	stop b1
+	for how in keep delete keep replace keep; do
+		change "$how" "$manifest" older
+		start_bookie b1 --accept-damage
 		bk-ledger compact
 		stop b1
 		cmp "$log" damaged
