@@ -7,6 +7,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
+#include "bk-bookied/cookiefile.h"
 #include "bk-bookied/entrylog.h"
 #include "bk-bookied/gone.h"
 #include "bk-bookied/inspect.h"
@@ -221,8 +222,46 @@ is_data(const struct place *p, const char *dir)
 	return (false);
 }
 
-int
-check_manifest(const struct place *p)
+static void
+check_cookie(struct check *c, const char *dir)
+{
+	struct cookiefile f;
+	enum bk_status status = cookiefile_read(dir, &f);
+
+	if (status != BK_OK || !f.exists) {
+		bk_log(BK_LOG_ERROR,
+		    "%s/current/VERSION: %s; restore the cookie from the output "
+		    "of 'bk-ledger bookie --cookie show'",
+		    dir,
+		    status == BK_OK ? "the file is missing" :
+			status == BK_ECONFIG ?
+				      "the file is corrupt or truncated" :
+				      strerror(errno));
+		c->status = 1;
+	}
+	cookiefile_fini(&f);
+}
+
+/* A crash can leave a log without an index, but only before it is listed. */
+static void
+check_indexed(struct check *c, const char *dir, uint32_t log)
+{
+	if (logs_is_replaced(c->logs, log))
+		return;
+	for (size_t i = 0; i < c->nfiles; i++)
+		if (index_low(c->files[i]) <= log &&
+		    log <= index_high(c->files[i]))
+			return;
+	bk_log(BK_LOG_ERROR,
+	    "%s/%08" PRIx32 ".log: its index is missing or damaged; start the "
+	    "bookie to rebuild the index",
+	    dir, log);
+	c->status = 1;
+}
+
+/* Check each listed file. Unless c is NULL, also check that logs are indexed. */
+static int
+check_listed(const struct place *p, struct check *c)
 {
 	struct verify v = {.data = p->data_current,
 	    .ndata = p->ndata,
@@ -240,9 +279,18 @@ check_manifest(const struct place *p)
 		if (verify_file(&v, &f) != BK_OK) {
 			bk_log(BK_LOG_ERROR, "%s", v.why);
 			status = 1;
+		} else if (c != NULL && f.kind == MANIFEST_LOG) {
+			check_indexed(c, verify_dir(&v, &f),
+			    (uint32_t)f.number);
 		}
 	manifest_close(m);
 	return (status);
+}
+
+int
+check_manifest(const struct place *p)
+{
+	return (check_listed(p, NULL));
 }
 
 static int
@@ -258,7 +306,12 @@ check_all(const struct place *p)
 		if (!is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
 	hold_together(&c);
-	if (c.status != EX_NOINPUT && check_manifest(p) != EX_OK)
+	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
+		check_cookie(&c, p->data[i]);
+	for (size_t i = 0; c.status != EX_NOINPUT && i < p->njournal; i++)
+		if (!is_data(p, p->journal[i]))
+			check_cookie(&c, p->journal[i]);
+	if (c.status != EX_NOINPUT && check_listed(p, &c) != EX_OK)
 		c.status = 1;
 	for (size_t i = 0; i < c.nfiles; i++)
 		index_unref(c.files[i]);

@@ -244,3 +244,25 @@ matrix() {
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
 	grep 'scrub: log 00000001 .*No such file' b1.log
 }
+
+@test "--check reports a lost cookie or index" {
+	start_bookie b1
+	seq 100 | add numbers
+	stop b1
+	check=(bk-bookied --check --journal "$dir/b1/journal" --data "$dir/b1/data")
+	for cookie in b1/{journal,data}/current/VERSION; do
+		cp "$cookie" intact
+		for how in delete empty; do
+			change "$how" "$cookie"
+			run -1 "${check[@]}"
+			[[ $output == *"$cookie: the file is "* ]]
+		done
+		cp intact "$cookie"
+	done
+	rm b1/data/current/*.index
+	run -1 "${check[@]}"
+	[[ $output == *"00000001.log: its index is missing"* ]]
+	start_bookie b1
+	stop b1
+	"${check[@]}"
+}
