@@ -16,8 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.Rule;
 import org.junit.Test;
 import org.junit.rules.Timeout;
@@ -128,6 +131,52 @@ public class JavaBookiesTest {
         assertArrayEquals(lines, read("killed"));
         cluster.awaitGone(victim.id());
         victim.start();
+    }
+
+    /** Returns the size and modification time of everything under a directory. */
+    private static Map<Path, String> listing(Path directory) throws Exception {
+        Map<Path, String> files = new TreeMap<>();
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path path : paths.toList()) {
+                files.put(path, Files.size(path) + " " + Files.getLastModifiedTime(path));
+            }
+        }
+        return files;
+    }
+
+    private static void assertRefused(Bookie bookie, Path journal, Path data)
+            throws Exception {
+        for (String option : new String[] {"-t", "-v", "--accept-damage", "--check"}) {
+            Programs.Result result = cluster.run(null, "bk-bookied", option,
+                "--listen", bookie.id(), "--journal", journal.toString(),
+                "--data", data.toString());
+            String messages = option + ": " + result.messages();
+            assertEquals(messages, 78, result.status());
+            assertTrue(messages, messages.contains("written by Apache's bookie"));
+            assertTrue(messages, messages.contains("bk-operate(7)"));
+        }
+    }
+
+    @Test
+    public void ourBookieRefusesTheDirectoriesOfAJavaBookie() throws Exception {
+        cluster.run(numbers(0, 200), "bk-add", "-E", "3", "-W", "3", "-A", "3",
+            "refused").ok();
+        Bookie bookie = cluster.bookies().get(0);
+        Path journal = bookie.folder().resolve("journal");
+        Path data = bookie.folder().resolve("data");
+        Path unused = bookie.folder().resolve("unused");
+        bookie.stop();
+        cluster.awaitGone(bookie.id());
+        try {
+            Map<Path, String> before = listing(bookie.folder());
+            assertRefused(bookie, journal, data);
+            assertRefused(bookie, journal, unused);
+            assertRefused(bookie, unused, data);
+            assertEquals(before, listing(bookie.folder()));
+        } finally {
+            bookie.start();
+        }
+        assertArrayEquals(numbers(0, 200), read("--bookie", bookie.id(), "refused"));
     }
 
     @Test
