@@ -61,14 +61,18 @@ take_flushed(struct store *s, uint32_t number, const char *dir,
 }
 
 /* Flush a memtable and list its log. The first memtable that is flushed after
- * replay holds the limbo state, which then replaces the manifest's flag. */
+ * replay holds the limbo state, which then replaces the manifest's flag. After
+ * a failure, *dir is the directory that could not be written. */
 static int
-write_files(struct store *s, const struct memtable *m, const char *dir,
+write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
 {
-	if (flush_memtable(m, dir, position, flushed) == -1 ||
-	    store_commit_log(s, &flushed->index, flushed->log_bytes) == -1)
+	if (flush_memtable(m, *dir, position, flushed) == -1)
 		return (-1);
+	if (store_commit_log(s, &flushed->index, flushed->log_bytes) == -1) {
+		*dir = s->dirs[0];
+		return (-1);
+	}
 	/* A flag that stays set only repeats the limbo at the next start. */
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
@@ -82,7 +86,7 @@ flush_run(struct job *job)
 	struct store *s = f->s;
 
 	f->error = 0;
-	if (write_files(s, s->frozen, f->dir, s->frozen_position,
+	if (write_files(s, s->frozen, &f->dir, s->frozen_position,
 		&f->flushed) == -1)
 		f->error = errno;
 }
@@ -259,7 +263,7 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 
 	do {
 		dir = space_choose(s->space);
-		r = write_files(s, m, dir, position, &flushed);
+		r = write_files(s, m, &dir, position, &flushed);
 		full = r == -1 && disk_is_full(errno);
 		if (full)
 			space_full(s->space, dir);
