@@ -266,3 +266,50 @@ matrix() {
 	stop b1
 	"${check[@]}"
 }
+
+@test "damage to the last acknowledged batch is not taken for a torn write" {
+	start_bookie b1
+	expect "127.0.0.1:${port[b1]}" "$(add2 7 0 last-payload)" "$(added2 0 7 0)"
+	stop b1 KILL
+	segment=$(segment_with last-payload)
+	offset=$(grep -abo last-payload "$segment" | cut -d : -f 1)
+	printf X | dd of="$segment" bs=1 seek="$offset" conv=notrunc status=none
+	launch_bookie b1
+	wait_until 60 ready_or_dead b1
+	grep "$segment: the last synced batch is missing" b1.log
+	await b1
+	[ "$status" -eq 74 ]
+}
+
+@test "a bookie starts normally on an older copy of the metadata store" {
+	start_bookie b1
+	seq 100 | add numbers
+	stop b1
+	cp -a cluster backup
+	start_bookie b1
+	stop b1 KILL
+	rm -r cluster
+	mv backup cluster
+	start_bookie b1
+	run -1 grep -E 'error|doubt' b1.log
+	bk-read numbers | cmp - <(seq 100)
+}
+
+@test "the remedy works for bookies that the tools start on demand" {
+	unset BK_CLUSTER
+	seq 100 | bk-add -E 3 -W 3 -A 3 numbers
+	for option in --id=b1 --local=3; do
+		for process in $(bk-ledger bookies -o '%p\n'); do
+			kill "$process"
+			wait_until 60 has_ended "$process"
+		done
+		rm "$XDG_STATE_HOME"/bk/b1/current/{*.log,*.index}
+		run -74 timeout 60 bk-bookied --id b1
+		start remedy with_ready_fd remedy.ready \
+		    bk-bookied "$option" --accept-damage --ready-fd 5
+		await_ready remedy
+		stop remedy
+		bk-ledger replicate
+		bk-read --bookie b1 numbers | cmp - <(seq 100)
+	done
+}
