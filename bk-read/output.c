@@ -7,8 +7,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
@@ -22,8 +20,6 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
-	mode_t mode;    /* of standard output */
-	int64_t queued; /* bytes formatted so far */
 	/* What tokens mean now. */
 	const struct bk_read_entry *entry;
 	int64_t ledger_id, lac;
@@ -96,12 +92,9 @@ output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg)
 {
 	struct output *out = calloc(1, sizeof(*out));
-	struct stat st;
 
 	if (out == NULL)
 		return (NULL);
-	if (fstat(STDOUT_FILENO, &st) == 0)
-		out->mode = st.st_mode;
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
@@ -134,7 +127,6 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		out->failed(out->arg);
 		return (false);
 	}
-	out->queued += (int64_t)(bk_buf_len(b) - before);
 	bk_outlet_touch(out->outlet);
 	return (!bk_outlet_full(out->outlet));
 }
@@ -142,34 +134,23 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 int64_t
 output_queued(const struct output *out)
 {
-	return (out->queued);
+	return (output_written(out) +
+	    (int64_t)bk_buf_len(bk_outlet_buf(out->outlet)));
 }
 
 int64_t
 output_written(const struct output *out)
 {
-	return (out->queued - (int64_t)bk_buf_len(bk_outlet_buf(out->outlet)));
+	return (bk_outlet_written(out->outlet));
 }
 
 int64_t
 output_consumed(const struct output *out)
 {
-	struct pollfd p = {.fd = STDOUT_FILENO};
-	int unread = 0;
+	int64_t n = bk_outlet_consumed(out->outlet);
 
-	if (S_ISFIFO(out->mode)) {
-		(void)ioctl(STDOUT_FILENO, FIONREAD, &unread);
-	} else if (S_ISSOCK(out->mode)) {
-		(void)ioctl(STDOUT_FILENO, TIOCOUTQ, &unread);
-		/* A peer that closes with unread data empties the queue. It leaves
-		 * an error on the socket, unless a write has collected that. */
-		(void)poll(&p, 1, 0);
-		if ((p.revents & POLLERR) != 0 ||
-		    (out->error != 0 && !bk_outlet_empty(out->outlet)))
-			return (0);
-	}
-	return (
-	    output_written(out) > unread ? output_written(out) - unread : 0);
+	/* Some kinds of socket do not report their queue length. */
+	return (n != -1 ? n : output_written(out));
 }
 
 void
@@ -177,8 +158,8 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 {
 	struct pollfd hangup = {.fd = STDOUT_FILENO};
 
-	bk_outlet_buf(out->outlet)->end -= (size_t)(out->queued - offset);
-	out->queued = offset;
+	bk_outlet_buf(out->outlet)->end -=
+	    (size_t)(output_queued(out) - offset);
 	while (out->error == 0 && output_consumed(out) < offset &&
 	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
 		bk_outlet_flush(out->outlet);
@@ -187,8 +168,7 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 int
 output_sync(struct output *out)
 {
-	if (!S_ISREG(out->mode) || fdatasync(STDOUT_FILENO) == 0 ||
-	    errno == EINVAL)
+	if (bk_outlet_sync(out->outlet) == 0 || errno == EINVAL)
 		return (0);
 	out->error = errno;
 	return (-1);

@@ -1,6 +1,6 @@
 /*
  * output.c - messages to standard output, and which of them are done: those whose
- * last byte has been taken from there (taken.h), or whose id has come back
+ * last byte has been taken from there (outlet.h), or whose id has come back
  * (acks.h).
  *
  * Nobody tells when a reader reads. So what is left in the pipe is looked at
@@ -43,7 +43,6 @@ struct output {
 	size_t first, count, cap; /* a power of two, or 0 */
 	uint64_t put;             /* bytes given to the outlet */
 	size_t withdrawn;         /* messages removed from the outlet */
-	struct taken taken;
 	struct bk_timer *look;
 	int64_t pause;      /* until the next look */
 	struct topics full; /* wait for the outlet to drain */
@@ -91,16 +90,18 @@ give(struct output *o, struct topic *t, uint64_t id, size_t len)
 static bool
 account(struct output *o)
 {
-	uint64_t written = o->put - bk_buf_len(bk_outlet_buf(o->outlet));
+	int64_t taken = o->ack == ACK_READ ? bk_outlet_consumed(o->outlet) :
+					     bk_outlet_written(o->outlet);
 	size_t before = o->count;
 
-	if (taken_update(&o->taken, o->ack, written) == -1) {
+	if (taken == -1 ||
+	    (o->ack == ACK_SYNC && bk_outlet_sync(o->outlet) == -1)) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(errno));
 		o->failed = true;
 		run_end(run_of(o), EX_IOERR);
 		return (false);
 	}
-	while (o->count > 0 && o->ring[o->first].end <= o->taken.bytes) {
+	while (o->count > 0 && o->ring[o->first].end <= (uint64_t)taken) {
 		if (o->ack != ACK_FD)
 			topic_consume(o->ring[o->first].topic,
 			    o->ring[o->first].id);
@@ -253,10 +254,9 @@ on_failed(void *arg, int error)
 
 	if (o->failed)
 		return;
-	/* A failed write has cleared the socket's pending error. */
-	o->taken.reset |= o->ack == ACK_READ && error == ECONNRESET;
 	(void)account(o);
-	if (o->taken.reset && o->taken.bytes > 0 && output_is_remote())
+	if (o->ack == ACK_READ && bk_outlet_was_reset(o->outlet) &&
+	    bk_outlet_consumed(o->outlet) > 0 && output_is_remote())
 		bk_log(BK_LOG_WARNING,
 		    "standard output: connection reset; the peer may not have "
 		    "read all acknowledged messages; use --ack=fd:N");

@@ -1,10 +1,7 @@
-/* taken.c - asking the system what became of our output. */
+/* taken.c - see taken.h. */
 #include "hub-sub/taken.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <linux/sockios.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -40,52 +37,12 @@ ack_reads(int fd)
 	    (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode) || isatty(fd)));
 }
 
-/* Returns 0 if standard output is not a socket. */
-static int
-socket_option(int name)
-{
-	int value;
-	socklen_t len = sizeof(value);
-
-	if (getsockopt(STDOUT_FILENO, SOL_SOCKET, name, &value, &len) == -1)
-		return (0);
-	return (value);
-}
-
 bool
 output_is_remote(void)
 {
-	int domain = socket_option(SO_DOMAIN);
+	int domain = AF_UNIX;
+	socklen_t len = sizeof(domain);
 
-	return (domain != 0 && domain != AF_UNIX);
-}
-
-/* Count the bytes that the reader, or the peer's system, has not received yet.
- * Closing a Unix socket discards its unread data, which then looks as if it had
- * been read. The kernel sets ECONNRESET before it discards anything, so the
- * error must be checked after the queue length. */
-static int
-count_queued(struct taken *t, int *n)
-{
-	if (socket_option(SO_DOMAIN) == 0)
-		return (ioctl(STDOUT_FILENO, FIONREAD, n));
-	if (ioctl(STDOUT_FILENO, SIOCOUTQ, n) == -1)
-		return (-1);
-	t->reset |= socket_option(SO_ERROR) == ECONNRESET;
-	return (0);
-}
-
-int
-taken_update(struct taken *t, enum ack ack, uint64_t written)
-{
-	int queued = 0;
-
-	if (ack == ACK_SYNC && written > t->bytes &&
-	    fdatasync(STDOUT_FILENO) == -1)
-		return (-1);
-	if (ack == ACK_READ && count_queued(t, &queued) == -1)
-		return (-1);
-	if (!t->reset && written > t->bytes + (uint64_t)queued)
-		t->bytes = written - (uint64_t)queued;
-	return (0);
+	(void)getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_DOMAIN, &domain, &len);
+	return (domain != AF_UNIX);
 }

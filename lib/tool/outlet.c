@@ -4,11 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,17 +18,18 @@
 struct bk_outlet {
 	struct bk_loop *loop;
 	int fd;
-	int own; /* the pipe opened anew, or -1 */
-	bool is_socket;
-	bool is_blocking_pipe; /* it could not be opened anew */
-	int gone;              /* an epoll descriptor that is readable when the
+	int own;     /* the pipe opened anew, or -1 */
+	mode_t mode; /* file type of fd */
+	int gone;    /* an epoll descriptor that is readable when the
 	                         reader has left, or -1 */
 	struct bk_fd *gone_watch;
 	struct bk_fd *room; /* waits for room in the pipe; of own */
 	struct bk_timer *turn;
 	struct bk_buf buf;
 	size_t high;
-	bool touched; /* turn is set */
+	int64_t written, consumed, synced; /* offsets in the output */
+	bool reset;                        /* see bk_outlet_was_reset() */
+	bool touched;                      /* turn is set */
 	bool was_full;
 	int error;
 	struct bk_outlet_events events;
@@ -39,6 +42,7 @@ fail(struct bk_outlet *o, int error)
 	if (o->error != 0)
 		return;
 	o->error = error;
+	o->reset |= error == ECONNRESET;
 	bk_fd_want(o->room, 0);
 	bk_timer_stop(o->turn);
 	if (o->events.failed != NULL)
@@ -101,12 +105,11 @@ open_anew(struct bk_outlet *o)
 
 	if (fstat(o->fd, &st) == -1)
 		return;
-	o->is_socket = S_ISSOCK(st.st_mode);
+	o->mode = st.st_mode;
 	if (!S_ISFIFO(st.st_mode))
 		return;
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", o->fd);
 	o->own = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-	o->is_blocking_pipe = o->own == -1;
 	if (o->own != -1)
 		o->fd = o->own;
 }
@@ -189,11 +192,12 @@ write_buf(const struct bk_outlet *o)
 	const uint8_t *head = bk_buf_head(&o->buf);
 	size_t len = bk_buf_len(&o->buf);
 
-	if (o->is_socket)
+	if (S_ISSOCK(o->mode))
 		return (send(o->fd, head, len, MSG_DONTWAIT | MSG_NOSIGNAL));
-	if (!o->is_blocking_pipe)
+	if (!S_ISFIFO(o->mode) || o->own != -1)
 		return (write(o->fd, head, len));
-	/* A writable pipe accepts PIPE_BUF bytes without blocking. */
+	/* The pipe could not be reopened in non-blocking mode. If it is
+	 * writable, it accepts PIPE_BUF bytes without blocking. */
 	if (poll(&(struct pollfd){o->fd, POLLOUT, 0}, 1, 0) == 1)
 		return (write(o->fd, head, len < PIPE_BUF ? len : PIPE_BUF));
 	errno = EAGAIN;
@@ -208,6 +212,7 @@ write_some(struct bk_outlet *o)
 
 	while (o->error == 0 && !bk_outlet_empty(o)) {
 		n = write_buf(o);
+		o->written += n > 0 ? n : 0;
 		if (n >= 0)
 			bk_buf_consume(&o->buf, (size_t)n);
 		else if (errno == EAGAIN)
@@ -243,6 +248,49 @@ bk_outlet_finish(struct bk_outlet *o)
 			fail(o, errno);
 	}
 	return (o->error);
+}
+
+int64_t
+bk_outlet_written(const struct bk_outlet *o)
+{
+	return (o->written);
+}
+
+/* Closing a Unix socket discards its unread data, which then looks as if it had
+ * been read. The kernel sets ECONNRESET before it discards anything, so the error
+ * must be checked after the queue length. */
+int64_t
+bk_outlet_consumed(struct bk_outlet *o)
+{
+	int unread = 0, error = 0;
+	socklen_t len = sizeof(error);
+
+	if (S_ISFIFO(o->mode) && ioctl(o->fd, FIONREAD, &unread) == -1)
+		return (-1);
+	if (S_ISSOCK(o->mode) &&
+	    (ioctl(o->fd, SIOCOUTQ, &unread) == -1 ||
+		getsockopt(o->fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1))
+		return (-1);
+	o->reset |= error == ECONNRESET;
+	if (!o->reset && o->written - unread > o->consumed)
+		o->consumed = o->written - unread;
+	return (o->consumed);
+}
+
+bool
+bk_outlet_was_reset(const struct bk_outlet *o)
+{
+	return (o->reset);
+}
+
+int
+bk_outlet_sync(struct bk_outlet *o)
+{
+	if (S_ISREG(o->mode) && o->synced < o->written &&
+	    fdatasync(o->fd) == -1)
+		return (-1);
+	o->synced = o->written;
+	return (0);
 }
 
 void

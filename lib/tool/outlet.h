@@ -44,6 +44,24 @@ bool bk_outlet_empty(const struct bk_outlet *o);
  * that of an earlier failure. */
 int bk_outlet_finish(struct bk_outlet *o);
 
+/* Returns the number of bytes written so far. */
+int64_t bk_outlet_written(const struct bk_outlet *o);
+/*
+ * Returns a lower bound of the bytes that the reader has consumed, or -1 with
+ * errno. The bound never decreases and stays valid after the reader has exited.
+ *
+ *   pipe         bytes read; unread bytes of other writers lower the bound
+ *   Unix socket  bytes read, which the kernel reports only in whole buffers
+ *   TCP socket   bytes that the peer's system has acknowledged
+ *   other files  bytes written
+ */
+int64_t bk_outlet_consumed(struct bk_outlet *o);
+/* Whether a write or bk_outlet_consumed() found that the reader had closed its
+ * socket with data unread. */
+bool bk_outlet_was_reset(const struct bk_outlet *o);
+/* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
+int bk_outlet_sync(struct bk_outlet *o);
+
 /* End this program as a signal does, even where that is ignored. */
 void bk_end_by_signal(int signo) __attribute__((noreturn));
 /* By SIGPIPE. */
