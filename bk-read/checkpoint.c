@@ -3,19 +3,24 @@
  *
  * Each position is queued with the output offset at which its entry ends. It is
  * saved only after the consumer has taken the output up to that offset, so the
- * next run may repeat entries but cannot skip any.
+ * next run may repeat entries but cannot skip any. checkpoint_finish() makes the
+ * only exception.
  */
 #include "bk-read/read.h"
 
+#include "base/log.h"
 #include "tool/outlet.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 #define SAVE_INTERVAL (250 * BK_MS)
 #define SIGNAL_GRACE (2 * BK_SECOND)
+#define STALL_LIMIT (5 * BK_SECOND)
+#define POLL_MAX (100 * BK_MS)
 #define PRUNE_EVERY 4096 /* queued positions */
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
@@ -32,6 +37,8 @@ struct checkpoint {
 	struct cursor consumed; /* the last position that left the queue */
 	bool dirty;             /* consumed is not in the file yet */
 	int status;             /* exit status of the first failure */
+	int64_t stall_offset;   /* consumed offset at the last poll; -1: none */
+	int64_t stall_since;    /* when that offset was first seen */
 	struct bk_timer *timer;
 	struct bk_signal *signals[NSIGNALS];
 };
@@ -51,12 +58,10 @@ mark_at(const struct checkpoint *c, size_t i)
 	return (m);
 }
 
-/* Dequeues the positions whose output has been consumed. */
+/* Dequeues the positions whose output ends at or before the offset. */
 static void
-prune(struct checkpoint *c)
+prune(struct checkpoint *c, int64_t offset)
 {
-	int64_t offset = output_consumed(c->r->out);
-
 	while (count_marks(c) > 0 && mark_at(c, 0).offset <= offset) {
 		c->consumed = mark_at(c, 0).cursor;
 		c->dirty = true;
@@ -69,7 +74,7 @@ checkpoint_save(struct checkpoint *c)
 {
 	struct reading *r = c->r;
 
-	prune(c);
+	prune(c, output_consumed(r->out));
 	if (c->dirty && c->status == EX_OK)
 		c->status = output_sync(r->out) == 0 ?
 		    cursor_write(r->o->cursor, r->source, &c->consumed) :
@@ -78,6 +83,45 @@ checkpoint_save(struct checkpoint *c)
 	if (c->status != EX_OK)
 		reading_stop(r);
 	return (c->status);
+}
+
+/* Whether all output is written and the consumer has stopped reading it. */
+static bool
+is_stalled(struct checkpoint *c)
+{
+	struct output *out = c->r->out;
+	int64_t offset = output_consumed(out), now = bk_clock_now();
+
+	if (offset != c->stall_offset) {
+		c->stall_offset = offset;
+		c->stall_since = now;
+	}
+	return (output_written(out) == output_queued(out) &&
+	    now - c->stall_since >= STALL_LIMIT);
+}
+
+/* The wait is limited because a parent process may read the pipe only after
+ * bk-read has exited. */
+int
+checkpoint_finish(struct checkpoint *c)
+{
+	struct reading *r = c->r;
+	int64_t pause = BK_MS;
+
+	while (count_marks(c) > 0 && output_error(r->out) == 0 &&
+	    output_consumed(r->out) < output_queued(r->out)) {
+		if (is_stalled(c)) {
+			bk_log(BK_LOG_WARNING,
+			    "%s: standard output is not being read; moving "
+			    "cursor %s past the unread entries",
+			    r->source, r->o->cursor);
+			prune(c, output_written(r->out));
+			break;
+		}
+		reading_pause(r, pause);
+		pause = MIN(pause * 2, POLL_MAX);
+	}
+	return (checkpoint_save(c));
 }
 
 static void
@@ -121,7 +165,7 @@ checkpoint_advance(struct checkpoint *c, struct cursor cursor)
 		c->status = bk_session_fail(BK_ENOMEM, "%s", c->r->source);
 		reading_stop(c->r);
 	} else if (count_marks(c) % PRUNE_EVERY == 0) {
-		prune(c);
+		prune(c, output_consumed(c->r->out));
 	}
 }
 
@@ -135,6 +179,7 @@ checkpoint_new(struct reading *r)
 	if (c == NULL)
 		return (NULL);
 	c->r = r;
+	c->stall_offset = -1;
 	bk_buf_init(&c->marks);
 	c->timer = bk_timer_new(r->s->loop, on_timer, c);
 	ok = c->timer != NULL;

@@ -110,6 +110,8 @@ enum bk_status reading_wait(struct reading *r);
 /* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
 enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
+/* Runs the event loop for up to ns nanoseconds. */
+void reading_pause(struct reading *r, int64_t ns);
 /* Ends the reading of all sources. */
 void reading_stop(struct reading *r);
 /* Open the reader of a ledger into r->reader, local bookies revived once. */
@@ -165,6 +167,8 @@ void checkpoint_free(struct checkpoint *c);
 void checkpoint_advance(struct checkpoint *c, struct cursor cursor);
 /* Saves the last consumed position now. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
+/* Like checkpoint_save(), but first waits for the output to be consumed. */
+int checkpoint_finish(struct checkpoint *c);
 
 /* verify.c: all replicas of entries first to last, compared. 0, 1 when there
  * is a difference, or an exit status after saying why. */

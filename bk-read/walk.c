@@ -71,8 +71,8 @@ reading_wait_or_stop(struct reading *r)
 	return (BK_ECANCELED);
 }
 
-static void
-pass_time(struct reading *r, int64_t ns)
+void
+reading_pause(struct reading *r, int64_t ns)
 {
 	bool never = false;
 
@@ -125,7 +125,7 @@ outlast(struct reading *r)
 	}
 	if (now - r->away_since >= OUTLAST)
 		return (false);
-	pass_time(r, LOOK_EVERY);
+	reading_pause(r, LOOK_EVERY);
 	return (true);
 }
 
@@ -229,7 +229,7 @@ await_source(struct reading *r, int64_t timeout)
 
 	while (is_missing(status = open_source(r)) && !r->stop &&
 	    bk_clock_now() < deadline)
-		pass_time(r, LOOK_EVERY);
+		reading_pause(r, LOOK_EVERY);
 	return (status);
 }
 
@@ -449,18 +449,11 @@ walk(struct reading *r, const struct cursor *at)
 static int
 save_at_end(struct reading *r)
 {
-	int64_t pause = BK_MS;
-
 	if (r->checkpoint == NULL)
 		return (EX_OK);
 	r->caught_up = true;
 	r->complete = r->stop || r->source == r->o->sources[r->o->nsources - 1];
-	while (output_error(r->out) == 0 &&
-	    output_consumed(r->out) < output_queued(r->out)) {
-		pass_time(r, pause);
-		pause = MIN(pause * 2, LOOK_EVERY);
-	}
-	return (checkpoint_save(r->checkpoint));
+	return (checkpoint_finish(r->checkpoint));
 }
 
 int

@@ -86,7 +86,7 @@ ledger() {
 
 @test "entries left unread in a pipe are printed by the next run" {
 	seq 5 | add
-	piped_reader --cursor cursor
+	piped_reader -F --cursor cursor
 	wait_until 60 test -s cursor
 	exec 7<&-
 	await reader
@@ -94,6 +94,16 @@ ledger() {
 	run -0 bash -o pipefail -c 'bk-read -c 2 --cursor cursor log | head -n 2'
 	[ "$output" = $'2\n3' ]
 	[ "$(bk-read --cursor cursor log)" = $'4\n5' ]
+}
+
+@test "a parent may wait for the exit before it reads the pipe" {
+	seq 5 | add
+	piped_reader --cursor cursor "$(ledger 1)"
+	await reader
+	[ "$status" -eq 0 ]
+	[ "$(cat got - <&7)" = "$(seq 5; seq 5)" ]
+	grep -q 'log: standard output is not being read' reader.log
+	prints_nothing bk-read --cursor cursor "$(ledger 1)" log
 }
 
 @test "entries left unread in a socket are printed by the next run" {
