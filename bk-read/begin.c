@@ -70,7 +70,7 @@ static enum bk_status
 begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
     struct begin *b)
 {
-	struct cursor start = {CURSOR_START, chain_id(r), 0};
+	struct cursor start = {CURSOR_START, .id = chain_id(r)};
 	enum bk_status status;
 	int64_t n;
 
@@ -82,7 +82,7 @@ begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
 		start.index = (int64_t)p->items[i].position;
 		if (b->entry > 0)
 			start = (struct cursor){CURSOR_AFTER,
-			    p->items[i].ledger_id, b->entry - 1};
+			    .id = p->items[i].ledger_id, .index = b->entry - 1};
 		if (n >= wanted)
 			break;
 	}
@@ -141,6 +141,10 @@ begin_at_cursor(struct reading *r, const struct places *p,
 	enum bk_status status;
 	int64_t n;
 
+	/* Truncation has removed only ledgers that were read completely. */
+	if (at->successor > 0 && at->chain == chain_id(r) && p->n > 0 &&
+	    p->items[0].position == (uint64_t)at->successor)
+		return (BK_OK);
 	while (b->place < p->n && !holds_cursor(r, &p->items[b->place], at))
 		b->place++;
 	if (b->place == p->n &&
@@ -171,8 +175,8 @@ begin_at_cursor(struct reading *r, const struct places *p,
 	r->gap = true;
 	/* Replace the cursor even if the ledger is empty: it may still grow. */
 	checkpoint_advance(r->checkpoint,
-	    (struct cursor){CURSOR_START, chain_id(r),
-		(int64_t)p->items[b->place].position});
+	    (struct cursor){CURSOR_START, .id = chain_id(r),
+		.index = (int64_t)p->items[b->place].position});
 	return (BK_OK);
 }
 

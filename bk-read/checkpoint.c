@@ -158,6 +158,7 @@ checkpoint_advance(struct checkpoint *c, struct cursor cursor)
 
 	if (c == NULL || output_error(c->r->out) != 0)
 		return;
+	c->r->at = cursor;
 	m = (struct mark){output_queued(c->r->out), cursor};
 	if (count_marks(c) == 0 && !c->dirty)
 		bk_timer_set(c->timer, SAVE_INTERVAL);

@@ -6,6 +6,10 @@
  * A run of -n may start where no entry precedes it. That position is stored as
  * "SOURCE/start CHAIN POSITION". No source contains a slash, so a program that
  * knows only the first form preserves such a line and ignores it.
+ *
+ * A position at the end of a closed ledger has a continuation line, " CHAIN
+ * POSITION", for the following ledger. Such a program ignores that line too, but
+ * may leave it below another source, whose chain id then does not match.
  */
 #include "bk-read/read.h"
 
@@ -48,7 +52,7 @@ parse(char *text, struct line *l)
 	if (at == NULL)
 		return (false);
 	*at++ = '\0';
-	l->place.kind = CURSOR_AFTER;
+	l->place = (struct cursor){.kind = CURSOR_AFTER};
 	if ((end = strchr(text, '/')) != NULL &&
 	    strcmp(end, START_SUFFIX) == 0) {
 		l->place.kind = CURSOR_START;
@@ -72,6 +76,9 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 	(void)fprintf(out, "%s%s %lld %lld\n", source,
 	    c->kind == CURSOR_START ? START_SUFFIX : "", (long long)c->id,
 	    (long long)c->index);
+	if (c->successor > 0)
+		(void)fprintf(out, " %lld %lld\n", (long long)c->chain,
+		    (long long)c->successor);
 }
 
 /* The place of a source; the lines of the others go to out, or are passed over
@@ -82,15 +89,25 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 {
 	char text[LINE_BYTES];
 	struct line l;
+	bool matches = false, after_source = false;
 
 	while (fgets(text, sizeof(text), in) != NULL) {
 		if (!parse(text, &l)) {
 			bk_log(BK_LOG_ERROR, "cursor %s: not a cursor", path);
 			return (EX_DATAERR);
 		}
-		if (strcmp(l.source, source) == 0)
-			*c = l.place;
-		else if (out != NULL)
+		if (l.source[0] != '\0') {
+			matches = strcmp(l.source, source) == 0;
+			if (matches)
+				*c = l.place;
+		} else if (!after_source) {
+			continue; /* its source line was moved */
+		} else if (matches) {
+			c->chain = l.place.id;
+			c->successor = l.place.index;
+		}
+		after_source = l.source[0] != '\0';
+		if (!matches && out != NULL)
 			put_line(out, l.source, &l.place);
 	}
 	return (ferror(in) ? fail(path) : EX_OK);

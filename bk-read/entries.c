@@ -70,7 +70,7 @@ advance(struct reading *r, int64_t entry)
 	r->next = entry + 1;
 	r->caught_up = false;
 	checkpoint_advance(r->checkpoint,
-	    (struct cursor){CURSOR_AFTER, r->ledger_id, entry});
+	    (struct cursor){CURSOR_AFTER, .id = r->ledger_id, .index = entry});
 }
 
 static bool

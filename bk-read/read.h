@@ -66,6 +66,9 @@ struct cursor {
 	/* AFTER: a ledger id and the last entry that was consumed.
 	 * START: a chain id and the position of the next ledger to read. */
 	int64_t id, index;
+	/* AFTER the last entry of a closed ledger: the chain id and the position
+	 * of the following ledger. Otherwise both are 0. */
+	int64_t chain, successor;
 };
 /* The entry id that stands for the lost end of a ledger, once it is reported. */
 #define LOST_END_ENTRY (INT64_MAX - 1)
@@ -91,8 +94,9 @@ struct reading {
 	int64_t nread, nbytes;    /* entries put out, and their bytes */
 	int64_t ntotal;           /* how many there will be; 0: not known */
 	struct checkpoint *checkpoint; /* NULL: no cursor is saved */
-	bool caught_up;                /* all available entries are queued */
-	bool complete;                 /* the last source has been read */
+	struct cursor at;   /* the position after the queued output */
+	bool caught_up;     /* all available entries are queued */
+	bool complete;      /* the last source has been read */
 	bool following;     /* a ledger was opened, and more is wanted */
 	int64_t away_since; /* its bookies; 0: they answer */
 	bool revived;       /* local bookies were started again */

@@ -298,6 +298,24 @@ next_place(struct reading *r, uint64_t position, struct place *place)
 	return (status);
 }
 
+/* If the cursor is at the end of this ledger, records which ledger follows, so
+ * that truncating this one is not mistaken for a gap. */
+static void
+record_successor(struct reading *r, const struct place *place)
+{
+	struct cursor at = r->at;
+	int64_t end =
+	    reading_end_lost(r) ? LOST_END_ENTRY : bk_reader_lac(r->reader);
+
+	if (at.kind != CURSOR_AFTER || at.id != place->ledger_id ||
+	    at.index != end || !bk_reader_closed(r->reader))
+		return;
+	at.chain = bk_name_reader_chain(r->chain)->id;
+	at.successor = (int64_t)place->position + 1;
+	if (at.chain != r->at.chain || at.successor != r->at.successor)
+		checkpoint_advance(r->checkpoint, at);
+}
+
 /* Reads the selected entries of one ledger and moves b to the next ledger. size
  * is the ledger's size when reading began, or -1 to read to its end. */
 static enum bk_status
@@ -317,6 +335,8 @@ read_place(struct reading *r, const struct place *place, int64_t size,
 	}
 	if (status == BK_OK && !r->stop && first <= lac + 1 && limit > lac)
 		report_lost_end(r);
+	if (r->reader != NULL && r->chain != NULL)
+		record_successor(r, place);
 	if (status == BK_ENOLEDGER && r->chain != NULL) {
 		tell_gap(r, lac);
 		status = BK_OK;
@@ -468,6 +488,7 @@ walk_source(struct reading *r, const char *source)
 	if (r->o->cursor != NULL &&
 	    (code = cursor_read(r->o->cursor, source, &at)) != EX_OK)
 		return (code);
+	r->at = at;
 	status = walk(r, &at);
 	reading_close(r);
 	code = status == BK_OK || r->stop ? EX_OK : report(r, status);

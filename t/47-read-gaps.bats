@@ -160,6 +160,30 @@ ledger() {
 	done
 }
 
+@test "truncating a ledger is a gap only for cursors that had not finished it" {
+	open_writer 2
+	bk-read --cursor open log
+	echo 3 >&6
+	exec 6>&-
+	await writer
+	bk-read -c 2 --cursor partial log
+	bk-read -c 3 --cursor counted log
+	bk-read -n 0 --cursor tail log
+	bk-read --cursor shared log "$(ledger 1)"
+	cp shared late
+	add -m 4
+	bk-ledger truncate -y --count 1 log
+	for cursor in counted tail shared; do
+		run -0 bk-read --cursor $cursor log
+		[ "$output" = 4 ]
+	done
+	run -1 bk-read --cursor open log
+	run -1 bk-read --cursor partial log
+	add -m 5
+	bk-ledger truncate -y --count 1 log
+	run -1 bk-read --cursor late log
+}
+
 @test "truncation under a running reader is reported" {
 	backlog | add
 	add -m dropped
