@@ -285,12 +285,12 @@ got_position(void *arg, enum bk_status status, uint64_t position)
 
 enum bk_status
 call_keep(struct bk_session *s, const char *name, const struct bk_keep *limits,
-    uint64_t *position)
+    bool dry_run, uint64_t *position)
 {
 	struct answer a = {.wait = {.session = s}};
 	enum bk_status status;
 
-	bk_name_keep(&s->client, name, limits, got_position, &a);
+	bk_name_keep(&s->client, name, limits, dry_run, got_position, &a);
 	status = call_result(&a.wait);
 	*position = a.place.position;
 	return (status);

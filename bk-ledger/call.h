@@ -73,7 +73,7 @@ enum bk_status call_name_ids(struct bk_session *s, const char *name,
 int64_t call_custom_id(const struct bk_ledger_meta *m, const char *key);
 /* The position before which limits (NULL: its own) let go of a name's ledgers. */
 enum bk_status call_keep(struct bk_session *s, const char *name,
-    const struct bk_keep *limits, uint64_t *position);
+    const struct bk_keep *limits, bool dry_run, uint64_t *position);
 /* The chain a ledger's custom metadata names; -1 if none. */
 int64_t call_chain_id(const struct bk_ledger_meta *m);
 /* The name whose chain has this id, or NULL; the first call reads all names.

@@ -70,7 +70,7 @@ limits(void)
 /* The places of a name, and how many of them go by keep. */
 static enum bk_status
 find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
-    struct bk_name_place **places, size_t *n, size_t *drop)
+    bool dry_run, struct bk_name_place **places, size_t *n, size_t *drop)
 {
 	enum bk_status status = call_places(s, name, places, n);
 	uint64_t position = 0;
@@ -78,7 +78,7 @@ find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
 	*drop = 0;
 	if (status != BK_OK)
 		return (status);
-	if ((status = call_keep(s, name, keep, &position)) != BK_OK)
+	if ((status = call_keep(s, name, keep, dry_run, &position)) != BK_OK)
 		free(*places);
 	while (status == BK_OK && *drop + 1 < *n &&
 	    (*places)[*drop].position < position)
@@ -103,7 +103,7 @@ truncate_name(struct bk_session *s, const char *name)
 	enum bk_status status;
 	size_t n, drop;
 
-	status = find_excess(s, name, &keep, &places, &n, &drop);
+	status = find_excess(s, name, &keep, opt.dry_run, &places, &n, &drop);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (opt.before != NULL && count_before(places, n, &drop) != 0) {
@@ -126,7 +126,7 @@ truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 	enum bk_status status;
 	size_t n, drop;
 
-	status = find_excess(s, name, NULL, &places, &n, &drop);
+	status = find_excess(s, name, NULL, dry_run, &places, &n, &drop);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	for (size_t i = 0; dry_run && i < drop; i++)

@@ -101,11 +101,12 @@ struct bk_keep {
 };
 /* Find the position before which limits let go of ledgers (the first there is:
  * of none); limits NULL: those of the name itself. Reads the records of the
- * ledgers that go by age, and of those that stay by size. */
+ * ledgers that go by age, and of those that stay by size. A dry run writes
+ * nothing and trusts this host's clock, so do not truncate by its result. */
 typedef void bk_name_keep_cb(void *arg, enum bk_status status,
     uint64_t position);
 void bk_name_keep(struct bk_client *c, const char *name,
-    const struct bk_keep *limits, bk_name_keep_cb *cb, void *arg);
+    const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg);
 /* Drop the ledgers before position from the chain, then delete them; never the
  * last one. */
 void bk_name_truncate(struct bk_client *c, const char *name, uint64_t position,

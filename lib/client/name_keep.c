@@ -6,7 +6,8 @@
  * older. By size the newest are added up until they are enough.
  *
  * Ages are measured by the metadata store's clock, which all writers share. The
- * local clock can only delay expiry.
+ * local clock can only delay expiry. Reading the store's clock takes a write, so
+ * this host's clock stands in for it until a ledger is about to be dropped.
  */
 #include "client/name.h"
 
@@ -29,12 +30,14 @@ struct keeping {
 	uint64_t position; /* looked at */
 	int64_t bytes;     /* BY_SIZE: of it and all newer ones */
 
-	int64_t now_ms;     /* by the metadata store's clock */
-	int64_t expired_ms; /* when the ledger at keep was begun */
-	int64_t lag_ms;     /* the previous ledger's lag; see begun_ms() */
+	bool must_read_clock; /* before a ledger may expire */
+	int64_t now_ms;       /* by the metadata store's clock */
+	int64_t expired_ms;   /* when the ledger at keep was begun */
+	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
 };
 
 static void look(struct keeping *k);
+static void read_clock(struct keeping *k);
 
 static void
 finish(struct keeping *k, enum bk_status status)
@@ -88,6 +91,10 @@ judge_age(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
 	if (begun >= k->expired_ms && begun <= k->now_ms) {
 		if (begun >= limit) {
 			begin_size(k);
+			return;
+		}
+		if (k->position > k->keep && k->must_read_clock) {
+			read_clock(k);
 			return;
 		}
 		k->keep = k->position;
@@ -163,22 +170,30 @@ look(struct keeping *k)
 }
 
 static void
+begin_age(struct keeping *k, int64_t now_ms)
+{
+	k->now_ms = now_ms;
+	k->expired_ms = 0;
+	k->lag_ms = INT64_MAX;
+	k->position = k->keep;
+	look(k);
+}
+
+static void
 clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct keeping *k = arg;
 
-	if (status != BK_OK) {
+	k->must_read_clock = false;
+	if (status == BK_OK)
+		begin_age(k, reply->stat.modified_ms);
+	else
 		finish(k, status);
-		return;
-	}
-	k->now_ms = reply->stat.modified_ms;
-	k->lag_ms = INT64_MAX;
-	look(k);
 }
 
 /* Reads the metadata store's clock by touching a node that holds no data. */
 static void
-begin_age(struct keeping *k)
+read_clock(struct keeping *k)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -198,11 +213,10 @@ begin(struct keeping *k, const struct bk_chain *chain)
 	k->keep = chain->first;
 	if (k->limits.count > 0 && n > (uint64_t)k->limits.count)
 		k->keep = chain->count - (uint64_t)k->limits.count;
-	k->position = k->keep;
 	if (n < 2)
 		finish(k, BK_OK);
 	else if (k->limits.age_ms > 0)
-		begin_age(k);
+		begin_age(k, bk_host_ms());
 	else
 		begin_size(k);
 }
@@ -221,7 +235,7 @@ opened(void *arg, enum bk_status status, struct bk_name_reader *r)
 
 void
 bk_name_keep(struct bk_client *c, const char *name,
-    const struct bk_keep *limits, bk_name_keep_cb *cb, void *arg)
+    const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg)
 {
 	struct keeping *k = calloc(1, sizeof(*k));
 
@@ -230,6 +244,7 @@ bk_name_keep(struct bk_client *c, const char *name,
 		return;
 	}
 	k->client = c;
+	k->must_read_clock = !dry_run;
 	k->own_limits = limits == NULL;
 	if (limits != NULL)
 		k->limits = *limits;

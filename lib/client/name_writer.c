@@ -192,7 +192,7 @@ trim(struct bk_name_writer *w)
 	if (w->trimming)
 		return;
 	w->trimming = true;
-	bk_name_keep(w->client, w->name, NULL, limits_known, w);
+	bk_name_keep(w->client, w->name, NULL, false, limits_known, w);
 }
 
 /* Step 4. */
