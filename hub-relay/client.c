@@ -92,6 +92,12 @@ client_end(struct client *c, const char *why)
 	bk_conn_finish(c->guest.conn);
 }
 
+bool
+client_may_subscribe(struct client *c, struct bk_bytes topic)
+{
+	return (bk_guest_may(&c->guest, BK_MAY_SUBSCRIBE, topic));
+}
+
 void
 client_probe(struct client *c)
 {

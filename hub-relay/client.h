@@ -57,6 +57,9 @@ void client_end(struct client *c, const char *why);
  * word is noticed within seconds. */
 void client_probe(struct client *c);
 
+/* Whether the peers file allows the client to subscribe to the topic. */
+bool client_may_subscribe(struct client *c, struct bk_bytes topic);
+
 /* Answer a request with a code and a text (may be NULL). */
 void client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
     const char *text);

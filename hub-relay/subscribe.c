@@ -413,14 +413,17 @@ carry_out(struct request *q)
 	return (true);
 }
 
-/* Whether a subscription of this region keeps every message until it is consumed. */
+/* Whether a subscription of this region keeps every message until it is consumed.
+ * For a client that may not create one, the administrator's keep rule suffices. */
 static bool
-is_retained(const struct shard *s, uint32_t topic)
+is_retained(const struct request *q)
 {
-	const struct sub *subs = topics_subs(s->topics, topic);
+	const struct shard *s = q->s;
+	const struct topic *t = topics_at(s->topics, q->topic);
+	const struct sub *subs = topics_subs(s->topics, q->topic);
 	struct bk_hub_prefs p;
 
-	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+	for (uint32_t i = 0; i < t->nsubs; i++) {
 		if (follow_is_abroad(names_text(s->hub->names, subs[i].name)) ||
 		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
 			&p) != BK_OK)
@@ -429,7 +432,7 @@ is_retained(const struct shard *s, uint32_t topic)
 		    (!p.has_filter || p.filter.len == 0))
 			return (true);
 	}
-	return (false);
+	return (t->keeps && !client_may_subscribe(q->c, q->r->topic));
 }
 
 void
@@ -439,7 +442,7 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	struct request q = find(s, c, r);
 
 	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
-		if (q.topic != TOPIC_NONE && is_retained(s, q.topic))
+		if (q.topic != TOPIC_NONE && is_retained(&q))
 			answer_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 		else
 			refuse(&q, BK_HUB_NOT_SUBSCRIBED,

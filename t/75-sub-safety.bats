@@ -239,6 +239,7 @@ connect_tcp() {
 	published 50
 	sub -s filtered --where a=b -c 0 dead
 	sub -s bounded --bound 1 -c 0 dead
+	hub-pub --keep 1 dead
 	sub -s x -j 8 -c 50 --dead-letter dead t -- sh -c 'exit 65'
 	stop h1 KILL
 	start_hub h1
@@ -247,7 +248,7 @@ connect_tcp() {
 	sort -n got | cmp - <(seq 50)
 }
 
-@test "the original stays until a subscription keeps its dead letter" {
+@test "the original stays until its dead letter can be kept" {
 	cluster
 	printf '127.0.0.1:%s plain\n' "${port[@]}" >peers
 	echo '* plain subscribe=t publish=*' >>peers
@@ -263,7 +264,15 @@ connect_tcp() {
 	sub --hub "unix:$dir/admin" -s y -c 0 dead
 	sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
 	lag_is 0
+
+	# A keep rule is enough for a client that may not subscribe.
+	hub-pub --hub "unix:$dir/admin" --keep 30d kept
+	hub-pub -m 2 t
+	sub -s x -c 1 --dead-letter kept t -- sh -c 'exit 65'
+	lag_is 0
+
 	HUB=unix:$dir/admin
+	[ "$(sub --peek kept)" = 2 ]
 	[ "$(sub -s y --peek dead)" = 1 ]
 	run -66 sub -s dead-letter --lag dead
 }

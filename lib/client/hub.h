@@ -127,8 +127,9 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Make sure that the topic retains messages until they are consumed: create the
- * named subscription unless another one does that already. cb gets BK_OK, or the
- * reason for the failure. Returns 0, or -1 with errno. */
+ * named subscription unless another one does that already. Without the right to
+ * subscribe, a keep rule is accepted instead. cb gets BK_OK, or the reason for the
+ * failure. Returns 0, or -1 with errno. */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Ask the owner of the request's topic, or, for OWNERS and TOPICS, the hub at

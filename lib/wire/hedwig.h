@@ -135,7 +135,8 @@ enum {
 	/* SUBSCRIBE: this client was the consumer before a pause or reconnect. */
 	BK_SUB_RESUME = 16,
 	/* SUBSCRIBE: change nothing, and succeed if any subscription retains
-	 * every message of the topic. Needs only the right to publish. */
+	 * every message of the topic. Needs only the right to publish; for a
+	 * client that may not subscribe, a keep rule also counts. */
 	BK_SUB_CHECK = 32,
 };
 

@@ -237,6 +237,14 @@ client_end(struct client *c, const char *why)
 	c->ended = true;
 }
 
+bool
+client_may_subscribe(struct client *c, struct bk_bytes topic)
+{
+	(void)c;
+	(void)topic;
+	return (true);
+}
+
 void
 client_probe(struct client *c)
 {
