@@ -40,8 +40,7 @@ struct job {
 	pid_t pid;
 	struct bk_timer *timer; /* of its pauses; NULL: none yet */
 	int64_t pause;
-	bool dead;     /* it is to be buried, not tried */
-	bool retained; /* the dead-letter topic has a subscription */
+	bool dead; /* it is to be buried, not tried */
 	uint8_t content[];
 };
 TAILQ_HEAD(jobs, job);
@@ -270,11 +269,14 @@ on_retained(void *arg, enum bk_status status,
 	struct job *j = arg;
 
 	(void)answer;
-	j->retained = status == BK_OK;
-	if (j->retained)
-		bury(j);
-	else
+	if (status != BK_OK)
 		dead_letter_failed(j, bk_status_text(status));
+	else if (publish_dead_letter(j) == 0)
+		return;
+	else if (errno == EAGAIN)
+		try_later(j);
+	else
+		dead_letter_failed(j, strerror(errno));
 }
 
 /* Check for a subscription before each dead letter, because an operator may
@@ -282,19 +284,11 @@ on_retained(void *arg, enum bk_status status,
 static void
 bury(struct job *j)
 {
-	int r;
-
 	j->dead = true;
-	if (j->retained)
-		r = publish_dead_letter(j);
-	else
-		r = bk_hub_retain(j->e->sink.run->hubs->hub,
-		    bk_text_bytes(options_of(j->e)->dead_letter),
-		    bk_text_bytes(DEAD_LETTER_SUBSCRIBER), on_retained, j);
-	if (r == 0)
+	if (bk_hub_retain(j->e->sink.run->hubs->hub,
+		bk_text_bytes(options_of(j->e)->dead_letter),
+		bk_text_bytes(DEAD_LETTER_SUBSCRIBER), on_retained, j) == 0)
 		enter(j, BURIED);
-	else if (errno == EAGAIN)
-		try_later(j);
 	else
 		dead_letter_failed(j, strerror(errno));
 }
