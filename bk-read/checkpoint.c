@@ -146,6 +146,7 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
+	reading_stop(c->r); /* no entry may follow the discarded ones */
 	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);
 	bk_end_by_signal(signo);

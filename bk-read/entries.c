@@ -132,10 +132,10 @@ read_run(struct reading *r, int64_t last)
 	return (reading_wait_or_stop(r));
 }
 
-/* Nothing that is wanted can still come. It may have been closed, with more in
- * it, while it was read. */
+/* Whether reading has passed the limit or the end of a closed ledger. The ledger
+ * may have grown and been closed during the last read. */
 static bool
-is_out(const struct reading *r, int64_t limit)
+is_finished(const struct reading *r, int64_t limit)
 {
 	return (r->next > limit ||
 	    (bk_reader_closed(r->reader) &&
@@ -144,12 +144,12 @@ is_out(const struct reading *r, int64_t limit)
 
 /* Reads up to last, reporting and skipping the runs of lost entries. */
 static enum bk_status
-read_around(struct reading *r, int64_t last, const struct bk_runs *lost)
+read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 {
 	enum bk_status status = BK_OK;
 	size_t i = 0;
 
-	while (status == BK_OK && !r->stop && !is_out(r, last)) {
+	while (status == BK_OK && !r->stop && !is_finished(r, last)) {
 		if (i == lost->n) {
 			status = read_run(r, last);
 		} else if (r->next < lost->run[i].first) {
@@ -171,8 +171,8 @@ read_around(struct reading *r, int64_t last, const struct bk_runs *lost)
 	return (status);
 }
 
-/* A failed read refreshes the ledger
- * metadata, which may then list the entry as lost. */
+/* A failed read refreshes the ledger metadata, which may then list the entry as
+ * lost. */
 enum bk_status
 read_to(struct reading *r, int64_t last)
 {
@@ -187,7 +187,7 @@ read_to(struct reading *r, int64_t last)
 		if (status != BK_OK && !bk_runs_have(&lost, r->next) &&
 		    !reading_retry(r, status))
 			break;
-	} while ((status = read_around(r, last, &lost)) != BK_OK);
+	} while ((status = read_skipping_lost(r, last, &lost)) != BK_OK);
 	bk_runs_fini(&lost);
 	/* Unconfirmed entries end at the first one that no bookie has. */
 	if (status == BK_ENOENTRY && r->o->unconfirmed &&
@@ -212,8 +212,8 @@ read_ledger(struct reading *r, int64_t limit)
 {
 	enum bk_status status = read_available(r, limit);
 
-	while (
-	    status == BK_OK && r->o->follow && !r->stop && !is_out(r, limit)) {
+	while (status == BK_OK && r->o->follow && !r->stop &&
+	    !is_finished(r, limit)) {
 		r->waiting = r->caught_up = true;
 		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
 		    r);

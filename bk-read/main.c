@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define GONE 1 /* exit status: entries are missing */
+#define EXIT_GAP 1 /* entries are missing */
 
 static void
 drained(void *arg)
@@ -76,7 +76,7 @@ read_sources(struct reading *r)
 		status = code != EX_OK ? code : status;
 	}
 	if (status == EX_OK && r->gap)
-		status = GONE;
+		status = EXIT_GAP;
 	checkpoint_free(r->checkpoint);
 	r->checkpoint = NULL;
 	bk_progress_free(r->progress);

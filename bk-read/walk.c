@@ -56,8 +56,7 @@ reading_wait(struct reading *r)
 	return (r->status);
 }
 
-/* The same for what may be left under way when nothing more is wanted: freeing
- * its reader ends it. */
+/* The request may remain pending; freeing its reader cancels it. */
 enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
