@@ -182,7 +182,8 @@ connect_tcp() {
 	wait_until 60 connected_is true
 	stop h1
 	wait_until 60 grep -q 'hub tcp:\|no hub answers' consumer.log
-	echo +70 >clock
+	echo +70 >clock.new
+	mv clock.new clock
 	wait_until 60 grep -q 'no hub for long' consumer.log
 	stand_still consumer
 	start_hub h1
