@@ -4,6 +4,7 @@
  *	tree-check CLUSTER all		one client doing everything, as TAP
  *	tree-check CLUSTER init		make the cluster
  *	tree-check CLUSTER create N	N ledgers with new ids, printed
+ *	tree-check CLUSTER version PATH	the version of the node at root + PATH
  *	tree-check CLUSTER update N	N keys of its own into ledger 0
  *	tree-check CLUSTER keys ID	how many keys a ledger has
  *	tree-check CLUSTER list		all ledgers
@@ -73,6 +74,13 @@ static void
 on_reply(void *arg, enum bk_status s, const struct bk_meta_reply *reply)
 {
 	(void)reply;
+	on_done(arg, s);
+}
+
+static void
+on_version(void *arg, enum bk_status s, const struct bk_meta_reply *reply)
+{
+	version = reply->stat.version;
 	on_done(arg, s);
 }
 
@@ -471,6 +479,20 @@ command_create(const char *argument, int64_t number)
 }
 
 static void
+command_version(const char *argument, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+
+	(void)number;
+	if (snprintf(path, sizeof(path), "%s%s", tree.root, argument) >=
+	    (int)sizeof(path))
+		errx(64, "path too long: %s", argument);
+	bk_meta_get(tree.meta, path, BK_NO_WATCH, on_version, NULL);
+	must(path);
+	printf("%d\n", version);
+}
+
+static void
 command_update(const char *argument, int64_t number)
 {
 	char key[32];
@@ -538,6 +560,7 @@ static const struct {
     {"all", command_all},
     {"init", command_init},
     {"create", command_create},
+    {"version", command_version},
     {"update", command_update},
     {"keys", command_keys},
     {"list", command_list},
