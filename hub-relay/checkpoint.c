@@ -8,8 +8,7 @@
  */
 #include "hub-relay/shard_impl.h"
 
-#define LOGGED_MIN (1 << 20) /* bytes since the last one */
-#define LOGGED_FACTOR 4      /* and of its size */
+#define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
 
 /* Topics that had no use between two snapshots, and have nobody. */
 static void
@@ -84,7 +83,7 @@ advance(struct shard *s)
 	} else if (done != NULL) {
 		cp->done = NULL;
 		done(s);
-	} else if (cp->logged >= LOGGED_MIN &&
+	} else if (cp->logged >= SNAPSHOT_DISTANCE &&
 	    cp->logged >= cp->size * LOGGED_FACTOR) {
 		write_one(s);
 	}

@@ -197,10 +197,15 @@ static void
 look(struct held *h)
 {
 	h->walk = index_walk_new(h->s->index, h->topic, 0);
-	if (h->walk == NULL)
+	if (h->walk == NULL) {
 		found(h, BK_ENOMEM, NULL, 0);
-	else
-		index_walk_next(h->walk, found, h);
+		return;
+	}
+	if (topics_has(h->s->topics, h->topic))
+		index_walk_limit(h->walk,
+		    wanted_oldest(h->s, h->topic,
+			topics_floor(h->s->topics) + 1));
+	index_walk_next(h->walk, found, h);
 }
 
 void

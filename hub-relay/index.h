@@ -76,6 +76,10 @@ struct index_walk *index_walk_new(struct index *ix, uint32_t topic,
     uint64_t from);
 void index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg);
 void index_walk_free(struct index_walk *w);
+/* If the walk meets a lost index record, ignore messages below id. A walk that starts
+ * below the topic's first id needs this, or it could find the messages of an earlier
+ * topic with the same number. */
+void index_walk_limit(struct index_walk *w, uint64_t id);
 
 /*
  * Read the surviving records of a stretch whose REC_INDEX is lost, and possibly

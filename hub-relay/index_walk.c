@@ -21,6 +21,7 @@ struct index_walk {
 	bool due; /* in ix->due */
 	uint32_t topic;
 	uint64_t from;
+	uint64_t limit;  /* see index_walk_limit() */
 	uint32_t done;   /* stretches up to this one were taken */
 	uint32_t back;   /* to be looked at while going back; 0: none */
 	uint32_t *ahead; /* to be taken, the oldest last */
@@ -128,14 +129,7 @@ on_scanned_record(void *arg, const struct record *r,
 {
 	struct index_walk *w = arg;
 
-	if (r->topic != w->topic || r->id < w->from)
-		return (0);
-	if (r->type == REC_TOPIC) {
-		/* Earlier messages belong to a previous user of the number. */
-		w->nhits = 0;
-		w->from = r->id + 1;
-	}
-	if (r->type != REC_MSG)
+	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
 		return (0);
 	if (w->nhits == 0 ||
 	    place_compare(w->hits[w->nhits - 1].place, place) != 0)
@@ -183,6 +177,8 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	w->read = NULL;
 	w->searching = false;
 	if (status == LOG_LOST) {
+		if (w->from < w->limit)
+			w->from = w->limit;
 		w->nhits = 0;
 		w->scan = (struct index_scan){.each = on_scanned_record,
 		    .done = on_scanned,
@@ -321,6 +317,12 @@ index_walk_new(struct index *ix, uint32_t topic, uint64_t from)
 	w->topic = topic;
 	w->from = from;
 	return (w);
+}
+
+void
+index_walk_limit(struct index_walk *w, uint64_t id)
+{
+	w->limit = id;
 }
 
 void

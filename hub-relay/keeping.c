@@ -79,7 +79,6 @@ add(struct keeping *k, uint32_t topic)
 {
 	size_t size = k->size == 0 ? 8 : k->size * 2, i = place(k, topic);
 	struct keeper *items;
-	struct mark *marks;
 
 	if (k->n == k->size) {
 		items = reallocarray(k->items, size, sizeof(*items));
@@ -88,26 +87,30 @@ add(struct keeping *k, uint32_t topic)
 		k->items = items;
 		k->size = size;
 	}
-	if ((marks = calloc(MARKS, sizeof(*marks))) == NULL)
-		return (NULL);
 	memmove(&k->items[i + 1], &k->items[i], (k->n - i) * sizeof(*k->items));
-	k->items[i] = (struct keeper){.topic = topic, .marks = marks};
+	k->items[i] = (struct keeper){.topic = topic};
 	k->n++;
 	return (&k->items[i]);
 }
 
-/* When there are too many, every second one is enough. */
-static void
+/* Append a mark. When there are too many, the oldest and every second one stay.
+ * Returns 0, or -1 when out of memory. */
+static int
 push(struct keeper *q, const struct mark *m)
 {
+	struct mark *marks;
 	uint32_t i;
 
 	if (q->n == MARKS) {
-		for (i = 0; i < MARKS / 2; i++)
-			q->marks[i] = q->marks[2 * i + 1];
-		q->n = MARKS / 2;
+		for (i = 1; i <= MARKS / 2; i++)
+			q->marks[i] = q->marks[2 * i - 1];
+		q->n = MARKS / 2 + 1;
 	}
+	if ((marks = reallocarray(q->marks, q->n + 1, sizeof(*marks))) == NULL)
+		return (-1);
+	q->marks = marks;
 	q->marks[q->n++] = *m;
+	return (0);
 }
 
 int
@@ -118,7 +121,7 @@ keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
 	struct keeper *q = find(k, topic);
 	const struct mark *last;
 
-	if (rule.age_ms == 0 && rule.bytes == 0) {
+	if (rule.age_ms == 0 && rule.bytes == 0 && rule.count == 0) {
 		keeping_forget(k, topic);
 		return (0);
 	}
@@ -126,8 +129,9 @@ keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
 		return (-1);
 	q->bytes += bytes;
 	/* The clock went back: record how recent the earlier messages are. */
-	if (time_ms < q->newest_ms)
-		push(q, &(struct mark){id, q->bytes, q->newest_ms});
+	if (time_ms < q->newest_ms &&
+	    push(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
+		return (-1);
 	q->newest_ms = time_ms;
 	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
 	if (last == NULL || time_ms < last->time_ms ||
@@ -135,8 +139,19 @@ keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
 		time_ms - last->time_ms >= rule.age_ms / STEPS) ||
 	    (rule.bytes != 0 &&
 		q->bytes - last->bytes >= (uint64_t)rule.bytes / STEPS))
-		push(q, &(struct mark){id, q->bytes, time_ms});
+		return (push(q, &(struct mark){id, q->bytes, time_ms}));
 	return (0);
+}
+
+uint64_t
+keeping_oldest(const struct keeping *k, uint32_t topic)
+{
+	const struct keeper *q = find(k, topic);
+
+	if (q == NULL || q->n == 0)
+		return (UINT64_MAX);
+	/* A mark without bytes was set with the rule, before its first message. */
+	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
 void
@@ -200,7 +215,6 @@ int
 keeping_save(const struct keeping *k, struct bk_buf *out)
 {
 	const struct keeper *q;
-	const struct mark *m;
 
 	if (bk_buf_put_u32(out, (uint32_t)k->n) == -1)
 		return (-1);
@@ -210,10 +224,11 @@ keeping_save(const struct keeping *k, struct bk_buf *out)
 		    bk_buf_put_u64(out, (uint64_t)q->newest_ms) == -1 ||
 		    bk_buf_put_u32(out, q->n) == -1)
 			return (-1);
-		for (m = q->marks; m < q->marks + q->n; m++)
-			if (bk_buf_put_u64(out, m->id) == -1 ||
-			    bk_buf_put_u64(out, m->bytes) == -1 ||
-			    bk_buf_put_u64(out, (uint64_t)m->time_ms) == -1)
+		for (uint32_t i = 0; i < q->n; i++)
+			if (bk_buf_put_u64(out, q->marks[i].id) == -1 ||
+			    bk_buf_put_u64(out, q->marks[i].bytes) == -1 ||
+			    bk_buf_put_u64(out,
+				(uint64_t)q->marks[i].time_ms) == -1)
 				return (-1);
 	}
 	return (0);
@@ -222,7 +237,8 @@ keeping_save(const struct keeping *k, struct bk_buf *out)
 enum bk_status
 keeping_load(struct keeping *k, struct bk_cursor *saved)
 {
-	uint32_t n = bk_cursor_u32(saved), topic, i;
+	uint32_t n = bk_cursor_u32(saved), topic, nmarks;
+	struct mark m;
 	struct keeper *q;
 
 	for (; n > 0 && !saved->failed; n--) {
@@ -234,14 +250,14 @@ keeping_load(struct keeping *k, struct bk_cursor *saved)
 			return (BK_ENOMEM);
 		q->bytes = bk_cursor_u64(saved);
 		q->newest_ms = (int64_t)bk_cursor_u64(saved);
-		if ((q->n = bk_cursor_u32(saved)) > MARKS) {
-			q->n = 0;
+		if ((nmarks = bk_cursor_u32(saved)) > MARKS)
 			return (BK_EBADMETA);
-		}
-		for (i = 0; i < q->n; i++) {
-			q->marks[i].id = bk_cursor_u64(saved);
-			q->marks[i].bytes = bk_cursor_u64(saved);
-			q->marks[i].time_ms = (int64_t)bk_cursor_u64(saved);
+		while (q->n < nmarks) {
+			m.id = bk_cursor_u64(saved);
+			m.bytes = bk_cursor_u64(saved);
+			m.time_ms = (int64_t)bk_cursor_u64(saved);
+			if (push(q, &m) == -1)
+				return (BK_ENOMEM);
 		}
 	}
 	return (saved->failed ? BK_EBADMETA : BK_OK);

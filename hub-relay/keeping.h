@@ -20,6 +20,9 @@ void keeping_free(struct keeping *k);
 int keeping_note(struct keeping *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void keeping_forget(struct keeping *k, uint32_t topic);
+/* Return the oldest message id that the topic's marks cover, or UINT64_MAX. A rule by
+ * count has a mark only for this purpose. */
+uint64_t keeping_oldest(const struct keeping *k, uint32_t topic);
 /* The first message that the rule holds. */
 uint64_t keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms);
 

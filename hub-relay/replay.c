@@ -42,7 +42,7 @@ replay_fini(struct shard *s)
 {
 	snapshot_loader_free(s->replay.loader);
 	free(s->replay.early);
-	free(s->replay.last_known);
+	free(s->replay.history);
 	s->replay = (struct replay){.loader = NULL};
 }
 
@@ -243,6 +243,7 @@ replay_entry(void *arg, const struct log_entry *entry)
 	if (p->status != BK_OK)
 		return;
 	s->checkpoint.logged += entry->payload.len;
+	p->offset += entry->payload.len;
 	s->hold.head = entry->place;
 	if (entry->lost != 0) {
 		if (p->loader == NULL)

@@ -5,6 +5,10 @@
  * have used. A later message of a topic reveals its true last id again. Later
  * records also reveal topics and subscriptions whose creation was lost. The
  * result depends only on the log, so a repeated replay reaches the same state.
+ *
+ * Records identify a topic by its number, which is reused after the topic has been
+ * idle from one snapshot to the next. If the lost entries could hide such a reuse,
+ * a later record with that number turns the topic into a lost+found topic.
  */
 #include "hub-relay/shard_impl.h"
 
@@ -21,6 +25,15 @@
 #define MAYBE_LOST \
 	"subscription not found after the hub lost entries; if it existed, " \
 	"its position and unread messages are lost"
+
+/* What the replay knows about a topic number. Offsets are replay.offset values. */
+struct topic_history {
+	uint64_t last_known; /* the last id before the topic's first gap */
+	uint64_t
+	    idle_from; /* the earliest offset at which it may have become idle */
+	bool unseen;   /* no record has mentioned it since the last gap */
+	bool ambiguous; /* the number may belong to another topic now */
+};
 
 void
 salvage_search(void *arg, const struct log_entry *entry)
@@ -50,29 +63,65 @@ salvage_search(void *arg, const struct log_entry *entry)
 	}
 }
 
+static enum bk_status
+start_history(struct replay *p, uint32_t topic, uint64_t last)
+{
+	struct topic_history *grown;
+	size_t n = 2 * (size_t)topic + 1;
+
+	if (topic >= TOPICS_MAX)
+		return (BK_EBADMETA);
+	if (topic >= p->nhistory) {
+		grown = reallocarray(p->history, n, sizeof(*grown));
+		if (grown == NULL)
+			return (BK_ENOMEM);
+		p->history = grown;
+		p->nhistory = n;
+	}
+	p->history[topic] = (struct topic_history){.last_known = last};
+	return (BK_OK);
+}
+
+/* Decide whether a gap that extends to offset end could hide the reuse of a number.
+ * A topic that was in use needs two further snapshots for that, and the second is
+ * written only after the shard's node refers to the first. */
+static void
+check_reuse(struct shard *s, uint32_t topic, uint64_t end)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	struct topic_history *h = &s->replay.history[topic];
+	bool in_use = t->nsubs != 0 || t->keeps;
+
+	if (in_use && !h->unseen)
+		h->idle_from = s->replay.offset;
+	h->unseen = true;
+	h->ambiguous = end - h->idle_from >= SNAPSHOT_DISTANCE &&
+	    (!in_use || s->search.started);
+}
+
 enum bk_status
 salvage_gap(struct shard *s, const struct log_entry *gap)
 {
 	struct replay *p = &s->replay;
 	struct topics *t = s->topics;
-	uint64_t ids = gap->lost / MESSAGE_MIN;
+	uint64_t ids = gap->lost / MESSAGE_MIN, end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	if (first) {
-		p->nknown = topics_used(t).numbers;
-		p->last_known = calloc(p->nknown + 1, sizeof(*p->last_known));
-		if (p->last_known == NULL)
-			return (BK_ENOMEM);
-	}
+	/* A handover ends a ledger with a snapshot, however recent the last one is. */
+	if (!first && p->lost.ledger != gap->place.ledger)
+		end += SNAPSHOT_DISTANCE;
 	p->lost = s->hold.published = gap->place;
 	topics_raise_floor(t, topics_floor(t) + ids);
 	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
 	     i = topics_next(t, i + 1)) {
-		if (first)
-			p->last_known[i] = topics_at(t, i)->last;
+		if (first &&
+		    start_history(p, i, topics_at(t, i)->last) != BK_OK)
+			return (BK_ENOMEM);
+		check_reuse(s, i, end);
 		topics_at(t, i)->last += ids;
 		topics_raise_floor(t, topics_at(t, i)->last);
 	}
+	p->offset = end;
 	return (BK_OK);
 }
 
@@ -90,10 +139,10 @@ restore_subscription(struct shard *s, uint32_t topic, struct bk_bytes name,
 	return (BK_OK);
 }
 
-/* A message survived but the name of its topic did not. Give the topic a name that
- * maps to this shard, and a subscription that retains its messages. */
+/* Give a topic whose name is unknown a name that maps to this shard, and a
+ * subscription that retains its messages after id consumed. */
 static enum bk_status
-restore_topic(struct shard *s, const struct record *m)
+restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 {
 	uint32_t shard = claim_shard(s->claim), attempt = 0;
 	struct bk_bytes name;
@@ -101,21 +150,21 @@ restore_topic(struct shard *s, const struct record *m)
 
 	do {
 		(void)snprintf(text, sizeof(text),
-		    FOUND ".%" PRIu32 ".%" PRIu32, m->topic, attempt++);
+		    FOUND ".%" PRIu32 ".%" PRIu32, topic, attempt++);
 		name = bk_text_bytes(text);
 	} while (bk_region_shard(&s->hub->region, name) != shard ||
 	    topics_find(s->topics, name) != TOPIC_NONE);
-	if (topics_put(s->topics, m->topic, name, m->id - 1) == -1)
+	if (topics_put(s->topics, topic, name, consumed) == -1 ||
+	    start_history(&s->replay, topic, consumed) != BK_OK)
 		return (BK_ENOMEM);
 	bk_log(BK_LOG_WARNING,
 	    "shard %" PRIu32 ": the name of a topic is lost; read its "
 	    "messages with 'hub-sub -s lost+found %s'",
 	    shard, text);
-	return (
-	    restore_subscription(s, m->topic, bk_text_bytes(FOUND), m->id - 1));
+	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }
 
-/* Remove a topic whose REC_FORGET was lost. */
+/* Remove a topic together with any subscriptions whose REC_UNSUB was lost. */
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {
@@ -125,11 +174,49 @@ forget_stale(struct shard *s, uint32_t topic)
 	shard_forget_topic(s, topic);
 }
 
+/* Replace an ambiguous topic by a lost+found topic that has the same messages. */
+static enum bk_status
+quarantine(struct shard *s, uint32_t topic)
+{
+	struct topic old = *topics_at(s->topics, topic), *t;
+	struct bk_bytes name = topics_name(s->topics, topic);
+	uint64_t first =
+	    wanted_oldest(s, topic, s->replay.history[topic].last_known + 1);
+	enum bk_status status;
+
+	bk_log(BK_LOG_WARNING,
+	    "topic %.*s: cannot be distinguished from a newer topic after a loss; "
+	    "moving its messages to a lost+found topic",
+	    (int)name.len, (const char *)name.data);
+	forget_stale(s, topic);
+	if ((status = restore_topic(s, topic, first - 1)) != BK_OK)
+		return (status);
+	t = topics_at(s->topics, topic);
+	t->last = old.last;
+	t->stretch = old.stretch;
+	t->recent = old.recent;
+	return (BK_OK);
+}
+
+/* Make sure that the topic of a record exists and is the right one. */
+static enum bk_status
+resolve_topic(struct shard *s, const struct record *r)
+{
+	if (!topics_has(s->topics, r->topic))
+		return (r->type == REC_MSG ?
+			restore_topic(s, r->topic, r->id - 1) :
+			BK_ENOENTRY);
+	if (s->replay.history[r->topic].ambiguous)
+		return (quarantine(s, r->topic));
+	s->replay.history[r->topic].unseen = false;
+	return (BK_OK);
+}
+
 enum bk_status
 salvage_record(struct shard *s, const struct record *r)
 {
-	const struct replay *p = &s->replay;
-	bool known = topics_has(s->topics, r->topic);
+	struct replay *p = &s->replay;
+	enum bk_status status;
 
 	switch (r->type) {
 	case REC_INDEX:
@@ -138,21 +225,23 @@ salvage_record(struct shard *s, const struct record *r)
 	case REC_TOPIC:
 		forget_stale(s, r->topic);
 		forget_stale(s, topics_find(s->topics, r->name));
-		return (BK_OK);
+		return (start_history(p, r->topic, r->id));
+	case REC_FORGET:
+		forget_stale(s, r->topic);
+		return (BK_ENOENTRY);
 	case REC_MSG:
 		topics_raise_floor(s->topics, r->id);
-		return (known ? BK_OK : restore_topic(s, r));
+		return (resolve_topic(s, r));
 	case REC_UNSUB:
 	case REC_OPEN:
 	case REC_POS:
-		if (!known)
-			return (BK_ENOENTRY);
+		if ((status = resolve_topic(s, r)) != BK_OK)
+			return (status);
 		return (restore_subscription(s, r->topic, r->name,
-		    r->topic < p->nknown ? p->last_known[r->topic] : 0));
-	case REC_FORGET:
+		    p->history[r->topic].last_known));
 	case REC_SUB:
 	case REC_KEEP:
-		return (known ? BK_OK : BK_ENOENTRY);
+		return (resolve_topic(s, r));
 	default:
 		return (BK_OK);
 	}

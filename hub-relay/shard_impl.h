@@ -31,6 +31,9 @@
 #include "hub-relay/shard.h"
 #include "hub-relay/snapshot.h"
 
+/* The minimum number of log bytes between two snapshots, except at a handover. */
+#define SNAPSHOT_DISTANCE (1 << 20)
+
 enum shard_state {
 	SHARD_OPENING,
 	SHARD_SERVING,
@@ -91,8 +94,10 @@ struct replay {
 	struct early *early;
 	size_t nearly, size;
 	struct bk_shard_place lost; /* the last lost entry; ledger 0: none */
-	uint64_t *last_known; /* by topic: its last id before the first loss */
-	uint32_t nknown;
+	uint64_t offset; /* at least the bytes passed, including lost ones */
+	struct topic_history
+	    *history; /* by topic number, once there is a gap */
+	size_t nhistory;
 	enum bk_status status;
 };
 
@@ -337,6 +342,9 @@ uint64_t wanted_first(void *arg, uint32_t topic);
 void wanted_tick(struct shard *s);
 void wanted_stored(struct shard *s, uint64_t ticket);
 void wanted_fini(struct shard *s);
+/* Return the oldest id that the topic's subscriptions and retention marks refer to,
+ * or limit if that is lower. Such an id cannot belong to an earlier topic. */
+uint64_t wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit);
 
 /* hold.c */
 void hold_publish(struct shard *s);

@@ -17,20 +17,37 @@
 #define TICKS 10      /* seconds between two passes, at least */
 #define TICKS_IDLE 60 /* when there was no snapshot: keep rules go by time */
 
+/* Return the lowest id that a subscription has not consumed, at most first. */
+static uint64_t
+first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	uint64_t id;
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		id = topics_consumed(s->topics, topic, &subs[i]) + 1;
+		if (id < first)
+			first = id;
+	}
+	return (first);
+}
+
+uint64_t
+wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit)
+{
+	uint64_t marked = keeping_oldest(s->keeping, topic);
+
+	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
+}
+
 /* What subscriptions and keep rule want; behind its last message: nothing. */
 static uint64_t
 first_of_topic(const struct shard *s, uint32_t topic)
 {
 	const struct topic *t = topics_at(s->topics, topic);
-	const struct sub *subs = topics_subs(s->topics, topic);
-	uint64_t first = t->last + 1, bound = bound_first(s->topics, topic), id;
-	uint32_t i;
+	uint64_t first = first_unconsumed(s, topic, t->last + 1);
+	uint64_t bound = bound_first(s->topics, topic), id;
 
-	for (i = 0; i < t->nsubs; i++) {
-		id = topics_consumed(s->topics, topic, &subs[i]) + 1;
-		if (id < first)
-			first = id;
-	}
 	if (first < bound)
 		first = bound;
 	if (t->keeps) {

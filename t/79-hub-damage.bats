@@ -9,30 +9,6 @@ load regions
 # The header of the index record of stretch 2, which starts in ledger 1.
 SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 
-one_shard() {
-	single_copy_cluster
-	start_hub h1 --shards 1 "$@"
-}
-
-# crash_hub: leaves a closed log without a final snapshot.
-crash_hub() {
-	stop h1 KILL
-	bk-ledger list -o '%l\n' | xargs bk-ledger close
-}
-
-# publish_large TOPIC WORD: a message that fills an extent of its own.
-publish_large() {
-	printf '%s %070000d\n' "$2" 0 | hub-pub "$1"
-}
-
-# accounts_for NAME LAST: the subscriber either printed each id up to LAST or
-# reported it as lost, and never both.
-accounts_for() {
-	await_text "$1.out" "^$2\$"
-	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\) are lost.*/\1 \2/p' "$1.log" |
-	    xargs -r -n 2 seq | sort -n - "$1.out" | cmp - <(seq "$2")
-}
-
 @test "a subscriber reports a damaged message, then the gap, and continues" {
 	one_shard
 	hub-sub -s a -c 0 t

@@ -47,3 +47,28 @@ await_text() {
 numbered() {
 	seq -f "line%07g $(printf %01000d 0)" "$1" "$2"
 }
+
+# one_shard [OPTION]...: a cluster with one bookie and the hub h1.
+one_shard() {
+	single_copy_cluster
+	start_hub h1 --shards 1 "$@"
+}
+
+# crash_hub: leaves a closed log without a final snapshot.
+crash_hub() {
+	stop h1 KILL
+	bk-ledger list -o '%l\n' | xargs bk-ledger close
+}
+
+# publish_large TOPIC WORD: a message that fills an extent of its own.
+publish_large() {
+	printf '%s %070000d\n' "$2" 0 | hub-pub "$1"
+}
+
+# accounts_for NAME LAST: the subscriber either printed each id up to LAST or
+# reported it as lost, and never both.
+accounts_for() {
+	await_text "$1.out" "^$2\$"
+	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\) are lost.*/\1 \2/p' "$1.log" |
+	    xargs -r -n 2 seq | sort -n - "$1.out" | cmp - <(seq "$2")
+}

@@ -1,0 +1,63 @@
+#!/usr/bin/env bats
+# A loss in a hub's log neither mixes up topics nor affects intact messages.
+# stores: local zk
+# limit: 300 s
+
+load lib
+load damage
+
+# restart_hub: ends the current ledger with a snapshot, and sets $newest to its id.
+restart_hub() {
+	stop h1
+	newest=$(bk-ledger list -o '%l\n' | sort -n | tail -n 1)
+	start_hub h1
+}
+
+# is_forgotten TOPIC: first logs enough for another snapshot.
+is_forgotten() {
+	local topics
+	numbered 1 1200 | hub-pub filler &&
+	    topics=$(hub-relay --list topics) && [[ $topics != *"$1"* ]]
+}
+
+@test "a topic does not get the messages of a later topic with its number" {
+	one_shard
+	hub-sub -s a -c 0 earlier
+	hub-sub -s a -c 0 filler
+	hub-pub -m own earlier
+	numbered 1 2500 | hub-pub filler
+	restart_hub
+	hub-sub -s a --unsubscribe -y earlier
+	wait_until 60 is_forgotten earlier
+	hub-sub -s b -c 0 later
+	restart_hub
+	hub-pub -m foreign later
+	stop h1 KILL
+	bk-ledger delete -y --force "$newest"
+	start_hub h1
+	run -0 --separate-stderr timeout 60 hub-sub -s a -c 0 earlier
+	[ -z "$(timeout 60 hub-sub -s a --peek earlier)" ]
+	[[ $stderr == *'subscription not found after the hub lost entries'* ]]
+	grep -q 'topic earlier: cannot be distinguished' h1.log
+	timeout 60 hub-sub -s lost+found --peek lost+found.0.0 | grep -x foreign
+}
+
+@test "a seek across a lost index finds retained messages, but no earlier topic's" {
+	one_shard
+	hub-pub -m foreign earlier
+	hub-pub --keep 10 -m one kept
+	hub-sub -s a -c 0 filler
+	wait_until 60 is_forgotten earlier
+	restart_hub
+	hub-sub -s a -c 0 later
+	hub-pub -m lost later
+	hub-pub -m lost kept
+	numbered 1 2500 | hub-pub filler
+	restart_hub
+	hub-pub -m own later
+	stop h1
+	bk-ledger delete -y --force "$newest"
+	start_hub h1
+	[ "$(timeout 60 hub-sub -s b --seek start -c 1 later)" = own ]
+	[ "$(timeout 60 hub-sub -s b --seek start -c 1 kept)" = one ]
+}
