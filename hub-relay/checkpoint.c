@@ -96,6 +96,7 @@ name_it(void *arg, struct bk_shard *node)
 
 	node->snapshot = s->checkpoint.place;
 	node->loss_ms = s->loss_ms;
+	node->has_loss |= s->loss_ms != 0;
 	return (true);
 }
 

@@ -100,6 +100,7 @@ replace(void *arg, struct bk_shard *s)
 			s->ledgers[kept++] = r->copy;
 	}
 	s->nledgers = kept;
+	s->has_loss |= r->copied_loss;
 	return (true);
 }
 

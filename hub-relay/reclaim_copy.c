@@ -143,6 +143,7 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 	struct copying *c = at->copying;
 
 	at->read = NULL;
+	c->reclaim->copied_loss |= status == LOG_LOST;
 	if (status == BK_ENOENTRY)
 		status = BK_OK; /* wanted again, too late: it stays empty */
 	else if (status == LOG_LOST)

@@ -46,6 +46,7 @@ struct reclaim {
 	uint32_t from; /* stretch that the next survey begins with */
 	struct survey survey;
 	struct copying *copying;
+	bool copied_loss; /* a copy has a marker for a lost entry */
 
 	/* Ledgers that leave the chain, then are deleted. */
 	int64_t *gone;

@@ -168,11 +168,13 @@ ledger_is_deleted() {
 	first=$(bk-ledger list -o '%l\n' | head -n 1)
 	publish_large t last
 	stop h1
+	shard_has_version 1
 	corrupt b1 "line0000500|$SECOND_INDEX"
 	give_up
 	start_hub h1 --ledger-size 2M
 	numbered 1 6000 | hub-pub filler
 	wait_until 120 ledger_is_deleted "$first"
+	shard_has_version 2
 	start sub hub-sub -s a -o '%i\n' t
 	accounts_for sub 9001
 	[ "$(wc -l <sub.out)" -gt 8700 ]

@@ -72,3 +72,8 @@ accounts_for() {
 	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\) are lost.*/\1 \2/p' "$1.log" |
 	    xargs -r -n 2 seq | sort -n - "$1.out" | cmp - <(seq "$2")
 }
+
+# shard_has_version N: checks the format version of the only shard's node.
+shard_has_version() {
+	[[ $(bk-ledger dump | awk '$1 == "shard" { print $3 }' | base64 -d) == "bkshard $1"* ]]
+}

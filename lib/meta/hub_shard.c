@@ -12,8 +12,10 @@
  *
  * A ledger's line has the numbers it stands for, then its id; "copy" are those
  * into which was copied what lived in others. A term's has epoch, owner, and the
- * last entry before it. The optional line "loss MS" is advisory: it holds the time
- * of the last replay that skipped lost entries.
+ * last entry before it.
+ *
+ * The node of a shard that has lost entries has version 2, which keeps away hubs
+ * that would misread its log. It can have a line "loss MS" (bk-disk(5)).
  */
 #include "meta/hub_tree.h"
 #include "meta/lines.h"
@@ -26,6 +28,8 @@
 #include <string.h>
 
 #define KIND "bkshard"
+#define HEADER KIND " " BK_LINES_VERSION "\n"
+#define HEADER_WITH_LOSS KIND " 2\n"
 #define LINE_ROOM 128
 
 void
@@ -127,9 +131,8 @@ put_term(const struct bk_shard_term *t, struct bk_buf *out)
 static int
 put_shard(const struct bk_shard *s, struct bk_buf *out)
 {
-	int rc = bk_buf_printf(out,
-	    KIND " " BK_LINES_VERSION "\nepoch %" PRIu64 "\nnext %" PRIu32 "\n",
-	    s->epoch, s->next);
+	int rc = bk_buf_printf(out, "%sepoch %" PRIu64 "\nnext %" PRIu32 "\n",
+	    s->has_loss ? HEADER_WITH_LOSS : HEADER, s->epoch, s->next);
 
 	if (rc == 0 && s->owner[0] != '\0')
 		rc = bk_buf_printf(out, "owner %s\n", s->owner);
@@ -258,14 +261,18 @@ take_field(struct bk_shard *s, const char *key, const char *value, size_t *room)
 enum bk_status
 bk_shard_decode(struct bk_bytes text, struct bk_shard *s)
 {
+	size_t n = strlen(HEADER_WITH_LOSS);
+	bool has_loss =
+	    text.len >= n && memcmp(text.data, HEADER_WITH_LOSS, n) == 0;
 	enum bk_status status = bk_lines_open(&text, KIND);
 	char line[LINE_ROOM];
 	const char *value;
 	size_t room = 0;
 
 	memset(s, 0, sizeof(*s));
-	if (status != BK_OK)
+	if (status != BK_OK && !has_loss)
 		return (status);
+	s->has_loss = has_loss;
 	errno = 0;
 	while (text.len > 0) {
 		value = bk_line_value(&text, line, sizeof(line));

@@ -92,6 +92,7 @@ struct bk_shard {
 	uint64_t epoch;                 /* + 1 with each owner */
 	struct bk_shard_place snapshot; /* its first piece */
 	uint32_t next;                  /* number of the next ledger */
+	bool has_loss;   /* the node or the log records a loss: version 2 */
 	int64_t loss_ms; /* when a replay last skipped lost entries; 0: never */
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;

@@ -218,6 +218,9 @@ nodes_of_hubs(void)
 	format_put("region", bk_region_encode(&region, &b), &b);
 	format_put("hub", bk_hub_info_encode(&hub, &b), &b);
 	format_put("shard", bk_shard_encode(&shard, &b), &b);
+	shard.has_loss = true;
+	shard.loss_ms = 16;
+	format_put("shard with a loss", bk_shard_encode(&shard, &b), &b);
 }
 
 static void

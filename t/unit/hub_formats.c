@@ -128,6 +128,8 @@ copy(void)
 	bk_buf_init(&b);
 	format_put("copy of a shard's ledgers", copy_table_encode(&table, &b),
 	    &b);
+	format_put("lost entry in a copy", bk_buf_put(&b, "", COPY_LOST_SIZE),
+	    &b);
 }
 
 int

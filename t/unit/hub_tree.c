@@ -81,7 +81,7 @@ shards_that_are_refused(void)
 	} cases[] = {
 	    {"", "nothing", BK_EBADMETA},
 	    {"bkchain 1\nnext 1\n", "another kind", BK_EBADMETA},
-	    {"bkshard 2\nnext 1\n", "another version", BK_ENEWER},
+	    {"bkshard 3\nnext 1\n", "another version", BK_ENEWER},
 	    {"bkshard 1\n", "no next number", BK_EBADMETA},
 	    {"bkshard 1\nnext 1", "half a line", BK_EBADMETA},
 	    {"bkshard 1\nnext 1\nowner me\n", "an owner that is no id",
