@@ -20,7 +20,7 @@ bound_first(const struct topics *t, uint32_t topic)
 		if (prefs.bound > bound)
 			bound = prefs.bound;
 	}
-	return (bound != 0 && at->last > bound ? at->last - bound + 1 : 0);
+	return (bound != 0 ? topics_count_back(t, topic, bound) : 0);
 }
 
 uint64_t

@@ -190,8 +190,9 @@ keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms)
 	struct keeper *q = find(k, topic);
 	uint32_t i;
 
-	if (rule.count != 0 && last > (uint64_t)rule.count)
-		first = last - (uint64_t)rule.count + 1;
+	if (rule.count != 0)
+		first =
+		    topics_count_back(k->topics, topic, (uint64_t)rule.count);
 	if (q == NULL)
 		return (first);
 	i = rule.age_ms != 0 ? count_expired(q, rule.age_ms, now_ms) : 0;

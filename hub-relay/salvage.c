@@ -104,7 +104,8 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 {
 	struct replay *p = &s->replay;
 	struct topics *t = s->topics;
-	uint64_t ids = gap->lost / MESSAGE_MIN, end = p->offset + gap->lost;
+	uint64_t ids = (gap->lost + MESSAGE_MIN - 1) / MESSAGE_MIN;
+	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
 	/* A handover ends a ledger with a snapshot, however recent the last one is. */
@@ -114,12 +115,15 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	topics_raise_floor(t, topics_floor(t) + ids);
 	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
 	     i = topics_next(t, i + 1)) {
-		if (first &&
-		    start_history(p, i, topics_at(t, i)->last) != BK_OK)
+		uint64_t last = topics_at(t, i)->last;
+		struct id_range skipped = {last + 1, last + ids};
+
+		if ((first && start_history(p, i, last) != BK_OK) ||
+		    topics_skip(t, i, skipped) == -1)
 			return (BK_ENOMEM);
 		check_reuse(s, i, end);
-		topics_at(t, i)->last += ids;
-		topics_raise_floor(t, topics_at(t, i)->last);
+		topics_at(t, i)->last = skipped.last;
+		topics_raise_floor(t, skipped.last);
 	}
 	p->offset = end;
 	return (BK_OK);
@@ -231,6 +235,7 @@ salvage_record(struct shard *s, const struct record *r)
 		return (BK_ENOENTRY);
 	case REC_MSG:
 		topics_raise_floor(s->topics, r->id);
+		topics_unskip(s->topics, r->topic, r->id);
 		return (resolve_topic(s, r));
 	case REC_UNSUB:
 	case REC_OPEN:

@@ -23,6 +23,7 @@ enum snapshot_item {
 	               tries * 2, + 1 if open: of the topic before */
 	ITEM_PRODUCER, /* topic, producer, bytes: producers.h */
 	ITEM_MORE,     /* bytes: a part of what else the shard has */
+	ITEM_SKIPPED,  /* first id, last id: skipped by the topic before */
 };
 
 #define NAME_SLOT_BITS 14

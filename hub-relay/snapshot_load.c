@@ -223,6 +223,22 @@ load_keep(struct snapshot_loader *l, struct bk_cursor *c)
 	    topics_set_keep(l->topics, l->topic, &k) == 0 ? BK_OK : BK_ENOMEM);
 }
 
+static enum bk_status
+load_skipped(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	struct id_range range;
+
+	range.first = bk_cursor_varint(c);
+	range.last = bk_cursor_varint(c);
+	if (c->failed || l->topic == TOPIC_NONE || range.first == 0 ||
+	    range.first > range.last ||
+	    range.last > topics_at(l->topics, l->topic)->last ||
+	    topics_skipped(l->topics, l->topic).first != 0)
+		return (BK_EBADMETA);
+	return (
+	    topics_skip(l->topics, l->topic, range) == 0 ? BK_OK : BK_ENOMEM);
+}
+
 static int
 reserve_sub(struct snapshot_loader *l)
 {
@@ -310,6 +326,8 @@ load_item(struct snapshot_loader *l, struct bk_cursor *c)
 		return (load_producer(l, c));
 	case ITEM_MORE:
 		return (load_more(l, c));
+	case ITEM_SKIPPED:
+		return (load_skipped(l, c));
 	default:
 		return (BK_EBADMETA);
 	}

@@ -127,8 +127,12 @@ put_topic(struct writer *w, uint32_t number)
 	const struct sub *subs = topics_subs(w->topics, number);
 	struct bk_bytes name = topics_name(w->topics, number);
 	uint64_t numbers[3] = {number, t->last, t->stretch};
+	struct id_range skipped = topics_skipped(w->topics, number);
+	uint64_t range[2] = {skipped.first, skipped.last};
 
 	if (put_item(w, ITEM_TOPIC, numbers, 3, &name) == -1 ||
+	    (skipped.first != 0 &&
+		put_item(w, ITEM_SKIPPED, range, 2, NULL) == -1) ||
 	    (t->keeps && put_keep(w, number) == -1))
 		return (-1);
 	for (uint32_t i = 0; i < t->nsubs; i++)

@@ -212,6 +212,7 @@ topics_forget(struct topics *t, uint32_t number)
 
 	topics_drop_subs(t, number);
 	(void)topics_set_keep(t, number, &(struct keep){0});
+	topics_unskip(t, number, 0);
 	topics_raise_floor(t, topic->last);
 	table_remove(&t->table, name, number);
 	topics_drop_text(t, number, name.len);

@@ -122,6 +122,21 @@ struct keep {
 struct keep topics_keep(const struct topics *t, uint32_t number);
 int topics_set_keep(struct topics *t, uint32_t number, const struct keep *k);
 
+/* The ids that a topic skipped after a loss; first is 0 if there are none. */
+struct id_range {
+	uint64_t first, last;
+};
+struct id_range topics_skipped(const struct topics *t, uint32_t number);
+/* Record skipped ids. A topic has one range, which a second loss extends, so counts
+ * can only err towards keeping more. Returns 0, or -1 when out of memory. */
+int topics_skip(struct topics *t, uint32_t number, struct id_range range);
+/* Remove id from and all higher ones from the skipped range. */
+void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
+/* Return the first of the topic's newest count ids that were not skipped, or 0 if
+ * it has no more than count. */
+uint64_t topics_count_back(const struct topics *t, uint32_t number,
+    uint64_t count);
+
 /* Bytes in use, for figures; names.h's are not in it. */
 size_t topics_bytes(const struct topics *t);
 

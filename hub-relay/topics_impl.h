@@ -16,6 +16,7 @@ struct prefs_kind {
 
 struct far_position;
 struct keep_rule;
+struct skipped_ids;
 
 /*
  * What PART_TOPICS topics with consecutive numbers have: an array of their names
@@ -50,6 +51,7 @@ struct topics {
 	/* Of few topics only. */
 	struct far_position *far; /* out of reach of topic.base */
 	struct keep_rule *keeps;
+	struct skipped_ids *skipped;
 };
 
 static inline struct topics_part *

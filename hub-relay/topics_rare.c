@@ -1,6 +1,6 @@
 /*
  * topics_rare.c - what only few topics and subscriptions have: positions that are
- * out of reach of the topic's base, and keep rules.
+ * out of reach of the topic's base, keep rules, and ids that were skipped after a loss.
  */
 #include "hub-relay/topics_impl.h"
 
@@ -21,6 +21,12 @@ struct far_position {
 struct keep_rule {
 	uint32_t topic;
 	struct keep keep;
+	UT_hash_handle hh;
+};
+
+struct skipped_ids {
+	uint32_t topic;
+	struct id_range range;
 	UT_hash_handle hh;
 };
 
@@ -147,12 +153,85 @@ topics_set_keep(struct topics *t, uint32_t number, const struct keep *keep)
 	return (0);
 }
 
+/* Skipped ids. */
+
+static struct skipped_ids *
+find_skipped(const struct topics *t, uint32_t number)
+{
+	struct skipped_ids *s;
+
+	HASH_FIND(hh, t->skipped, &number, sizeof(number), s);
+	return (s);
+}
+
+struct id_range
+topics_skipped(const struct topics *t, uint32_t number)
+{
+	const struct skipped_ids *s = find_skipped(t, number);
+
+	return (s != NULL ? s->range : (struct id_range){0, 0});
+}
+
+int
+topics_skip(struct topics *t, uint32_t number, struct id_range range)
+{
+	struct skipped_ids *s = find_skipped(t, number);
+
+	if (s != NULL) {
+		s->range.last = range.last;
+		return (0);
+	}
+	if ((s = calloc(1, sizeof(*s))) == NULL)
+		return (-1);
+	s->topic = number;
+	s->range = range;
+	HASH_ADD(hh, t->skipped, topic, sizeof(s->topic), s);
+	if (s->hh.tbl == NULL) {
+		free(s);
+		return (-1);
+	}
+	return (0);
+}
+
+void
+topics_unskip(struct topics *t, uint32_t number, uint64_t from)
+{
+	struct skipped_ids *s = find_skipped(t, number);
+
+	if (s == NULL || from > s->range.last)
+		return;
+	if (from > s->range.first) {
+		s->range.last = from - 1;
+		return;
+	}
+	HASH_DEL(t->skipped, s);
+	free(s);
+}
+
+uint64_t
+topics_count_back(const struct topics *t, uint32_t number, uint64_t count)
+{
+	const struct skipped_ids *s = find_skipped(t, number);
+	uint64_t last = t->items[number].last;
+
+	if (s != NULL && count > last - s->range.last) {
+		count -= last - s->range.last;
+		last = s->range.first - 1;
+	}
+	return (last > count ? last - count + 1 : 0);
+}
+
 void
 topics_free_rare(struct topics *t)
 {
 	struct far_position *f, *next_f;
 	struct keep_rule *k, *next_k;
+	struct skipped_ids *s, *next_s;
 
+	HASH_ITER(hh, t->skipped, s, next_s) {
+		HASH_DEL(t->skipped, s);
+		free(s);
+	}
 	HASH_ITER(hh, t->far, f, next_f) {
 		HASH_DEL(t->far, f);
 		free(f);
@@ -167,6 +246,8 @@ size_t
 topics_rare_bytes(const struct topics *t)
 {
 	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->keeps) +
+	    HASH_OVERHEAD(hh, t->skipped) +
+	    HASH_COUNT(t->skipped) * sizeof(*t->skipped) +
 	    HASH_COUNT(t->far) * sizeof(*t->far) +
 	    HASH_COUNT(t->keeps) * sizeof(*t->keeps));
 }

@@ -155,11 +155,6 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[[ $stderr == *'ids 2 to '*' are lost'* ]]
 }
 
-ledger_is_deleted() {
-	local ids
-	ids=$(bk-ledger list -o ' %l ') && [[ $ids != *" $1 "* ]]
-}
-
 @test "reclaim compacts ledgers with lost messages and a lost index record" {
 	one_shard --ledger-size 2M
 	hub-sub -s a -c 0 t

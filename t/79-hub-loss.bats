@@ -61,3 +61,29 @@ is_forgotten() {
 	[ "$(timeout 60 hub-sub -s b --seek start -c 1 later)" = own ]
 	[ "$(timeout 60 hub-sub -s b --seek start -c 1 kept)" = one ]
 }
+
+@test "skipped ids count towards neither a message bound nor retention by count" {
+	one_shard
+	hub-sub -s a --bound 4 -c 0 bounded
+	seq 5 | hub-pub bounded
+	seq 5 | hub-pub --keep 4 kept
+	numbered 1 20000 | hub-pub filler
+	restart_hub
+	local oldest=$newest
+	hub-pub -m lost other
+	stop h1
+	shard_has_version 1
+	bk-ledger list -o '%l\n' | sort -n | tail -n 1 | bk-ledger delete -y --force -
+	start_hub h1
+	restart_hub
+	shard_has_version 2
+	hub-pub -m 6 bounded
+	hub-pub -m 6 kept
+	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 3 6)" ]
+	numbered 1 1200 | hub-pub filler
+	wait_until 120 ledger_is_deleted "$oldest"
+	hub-sub -s a --seek start -c 0 kept
+	[ "$(timeout 60 hub-sub -s a --peek kept | tail -n 4)" = "$(seq 3 6)" ]
+	seq 7 9 | hub-pub bounded
+	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 6 9)" ]
+}

@@ -77,3 +77,8 @@ accounts_for() {
 shard_has_version() {
 	[[ $(bk-ledger dump | awk '$1 == "shard" { print $3 }' | base64 -d) == "bkshard $1"* ]]
 }
+
+ledger_is_deleted() {
+	local ids
+	ids=$(bk-ledger list -o ' %l ') && [[ $ids != *" $1 "* ]]
+}

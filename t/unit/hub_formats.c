@@ -111,6 +111,13 @@ index_and_snapshot(void)
 			       {bk_buf_head(&more), bk_buf_len(&more)}},
 		put_into, &b),
 	    &b);
+	if (topics_skip(s->topics, 0, (struct id_range){210, 290}) == -1)
+		errx(1, "cannot skip ids");
+	format_put("snapshot with skipped ids",
+	    snapshot_write(&(struct snapshot){s->topics, s->producers,
+			       {NULL, 0}},
+		put_into, &b),
+	    &b);
 	bk_buf_fini(&more);
 	keeping_free(keeping);
 	shelf_drop(s);
