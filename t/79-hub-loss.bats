@@ -87,3 +87,36 @@ is_forgotten() {
 	seq 7 9 | hub-pub bounded
 	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 6 9)" ]
 }
+
+# gated OPTION...: a subscriber whose output is not read until the file "go" exists.
+gated() {
+	hub-sub -s a -o '%i %s\n' "$@" t | {
+		read -r id _ && echo "$id"
+		wait_until 120 test -e go
+		cut -d ' ' -f 1
+	}
+}
+
+@test "a slow subscriber and its standby account for every id across gaps" {
+	one_shard
+	hub-sub -s a -c 0 t
+	numbered 1 8000 | hub-pub t
+	publish_large t last
+	stop h1
+	corrupt b1 'line0000500|line0002500|line0006500'
+	give_up
+	start_hub h1
+	start peek gated --peek
+	await_text peek.out '^1$'
+	start slow gated --window 5000 -c 4000
+	await_text slow.log 'are lost'
+	start standby hub-sub -s a --wait -o '%i\n' t
+	touch go
+	await slow
+	await peek
+	accounts_for peek 8001
+	await_text standby.out '^8001$'
+	[ "$(wc -l <slow.out)" -eq 4000 ]
+	cat slow.out standby.out | cmp - peek.out
+	grep -q 'ids 6[0-9]* to .* are lost' standby.log
+}

@@ -85,6 +85,7 @@ struct bk_hub_sub {
 	void *arg;
 	struct bk_buf *kept; /* frames that came while it paused, or NULL */
 	uint64_t seen;       /* last message given or kept */
+	uint64_t reported;   /* last id of the last gap that was reported */
 	uint64_t consumed;
 	uint64_t seek_to;
 	uint8_t state; /* enum bk_sub_state */

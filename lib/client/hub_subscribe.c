@@ -117,6 +117,8 @@ skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 static void
 look_back(struct bk_hub_sub *s, uint64_t last)
 {
+	if (last < s->reported)
+		s->reported = 0;
 	if (s->hub->region != BK_REGION_OURS || last >= s->seen)
 		return;
 	s->seen = last;
@@ -222,12 +224,14 @@ bk_hub_subs_busy(struct bk_hub *h, int64_t now)
 
 /* Events. */
 
-/* A closing subscriber is warned too: its position may move past the gap. */
+/* A closing subscriber is warned too: its position may move past the gap.
+ * The hub repeats a gap when it redelivers after a pause; warn only once. */
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = s->hub;
 	char text[BK_TOPIC_MAX + 256];
+	bool repeated = r->last != 0 && r->last <= s->reported;
 
 	if (r->code == BK_HUB_NO_TOPIC) {
 		if (s->lost || s->state != BK_SUB_ASKED)
@@ -240,7 +244,12 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 			bk_hub_route_push(s->route);
 		}
 	}
-	if (h->events.trouble != NULL && r->text.len > 0) {
+	if (r->last != 0 && s->state != BK_SUB_SERVED &&
+	    s->state != BK_SUB_OVER)
+		return; /* Deliveries are being discarded, and will be repeated. */
+	if (r->last > s->reported)
+		s->reported = r->last;
+	if (!repeated && h->events.trouble != NULL && r->text.len > 0) {
 		(void)snprintf(text, sizeof(text), "%.*s: %.*s",
 		    (int)r->topic.len, (const char *)r->topic.data,
 		    (int)r->text.len, (const char *)r->text.data);
