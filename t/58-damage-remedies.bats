@@ -2,6 +2,7 @@
 # The remedies that bk-trouble(7) gives for damage, each run on real damage. Those
 # for hubs are in 79-hub-damage, "replicate --follow" and --accept-damage are in
 # 57-repair-service, and the damaged embedded store is in 61-store-embedded.
+# stores: local zk
 # limit: 300 s
 
 load lib
@@ -75,8 +76,8 @@ one_bad_copy() {
 metadata_paths() {
 	bk-ledger dump >saved
 	id=$(bk-ledger list -o '%l\n')
-	ledger=$(printf /ledgers/00/0000/L%04d "$id")
-	chain=/ledgers-bk/chains/$(awk '$1 == "chain" { print $2 }' saved)
+	ledger=$(printf /00/0000/L%04d "$id")
+	chain=-bk/chains/$(awk '$1 == "chain" { print $2 }' saved)
 }
 
 @test "load replaces damaged metadata of a ledger and of a named log" {
@@ -111,6 +112,7 @@ metadata_paths() {
 	[ "$(bk-read log)" = new ]
 }
 
+# bats test_tags=store:local
 @test "a ledger record that rots in the embedded store is restored from a dump" {
 	single_copy_cluster
 	seq 10 | bk-add log

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Hubs and their clients report damage, and continue once it is given up.
+# stores: local zk
 # limit: 600 s
 
 load lib
@@ -12,7 +13,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 @test "a subscriber reports a damaged message, then the gap, and continues" {
 	one_shard
 	hub-sub -s a -c 0 t
-	numbered 1 4000 | hub-pub t
+	publish_numbered t 1 4000
 	stop h1
 	corrupt b1 line0000500
 	start_hub h1
@@ -56,9 +57,9 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	one_shard
 	hub-sub -s a -c 0 t rare
 	hub-pub -m first rare
-	numbered 1 1700 | hub-pub t
+	publish_numbered t 1 1700
 	publish_large rare second
-	numbered 1701 5000 | hub-pub t
+	publish_numbered t 1701 5000
 	stop h1
 	corrupt b1 "$SECOND_INDEX"
 	give_up
@@ -72,7 +73,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 @test "a lost snapshot is rebuilt from an earlier one" {
 	one_shard
 	hub-sub -s a -c 0 t
-	numbered 1 3000 | hub-pub t
+	publish_numbered t 1 3000
 	hub-sub -s a -c 10 t >/dev/null
 	hub-sub -s a -c 0 NEWEST
 	publish_large NEWEST kept
@@ -88,7 +89,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	one_shard
 	hub-sub -s a -c 0 TOPIC
 	publish_large TOPIC first
-	numbered 2 5000 | hub-pub TOPIC
+	publish_numbered TOPIC 2 5000
 	publish_large TOPIC last
 	stop h1
 	corrupt b1 "(?:^.*?TOPIC.*?)?\\KTOPIC"
@@ -158,7 +159,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 @test "reclaim compacts ledgers with lost messages and a lost index record" {
 	one_shard --ledger-size 2M
 	hub-sub -s a -c 0 t
-	numbered 1 9000 | hub-pub t
+	publish_numbered t 1 9000
 	local first
 	first=$(bk-ledger list -o '%l\n' | head -n 1)
 	publish_large t last
@@ -167,7 +168,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	corrupt b1 "line0000500|$SECOND_INDEX"
 	give_up
 	start_hub h1 --ledger-size 2M
-	numbered 1 6000 | hub-pub filler
+	publish_numbered filler 1 6000
 	wait_until 120 ledger_is_deleted "$first"
 	shard_has_version 2
 	start sub hub-sub -s a -o '%i\n' t
@@ -205,7 +206,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	one_shard
 	hub-pub -m one t
 	stop h1
-	tree-check "$BK_CLUSTER" corrupt /ledgers-bk/shards/00000
+	tree-check "$BK_CLUSTER" corrupt -bk/shards/00000
 	run -76 bk-ledger check
 	[[ $output == *'shard 0: unreadable metadata'* ]]
 	start_hub h1

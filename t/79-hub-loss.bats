@@ -16,7 +16,7 @@ restart_hub() {
 # is_forgotten TOPIC: first logs enough for another snapshot.
 is_forgotten() {
 	local topics
-	numbered 1 1200 | hub-pub filler &&
+	publish_numbered filler 1 1200 &&
 	    topics=$(hub-relay --list topics) && [[ $topics != *"$1"* ]]
 }
 
@@ -25,7 +25,7 @@ is_forgotten() {
 	hub-sub -s a -c 0 earlier
 	hub-sub -s a -c 0 filler
 	hub-pub -m own earlier
-	numbered 1 2500 | hub-pub filler
+	publish_numbered filler 1 2500
 	restart_hub
 	hub-sub -s a --unsubscribe -y earlier
 	wait_until 60 is_forgotten earlier
@@ -45,14 +45,15 @@ is_forgotten() {
 @test "a seek across a lost index finds retained messages, but no earlier topic's" {
 	one_shard
 	hub-pub -m foreign earlier
-	hub-pub --keep 10 -m one kept
+	hub-pub --keep 10 kept
+	hub-pub -m one kept
 	hub-sub -s a -c 0 filler
 	wait_until 60 is_forgotten earlier
 	restart_hub
 	hub-sub -s a -c 0 later
 	hub-pub -m lost later
 	hub-pub -m lost kept
-	numbered 1 2500 | hub-pub filler
+	publish_numbered filler 1 2500
 	restart_hub
 	hub-pub -m own later
 	stop h1
@@ -66,7 +67,8 @@ is_forgotten() {
 	one_shard
 	hub-sub -s a --bound 4 -c 0 bounded
 	seq 5 | hub-pub bounded
-	seq 5 | hub-pub --keep 4 kept
+	hub-pub --keep 4 kept
+	seq 5 | hub-pub kept
 	numbered 1 20000 | hub-pub filler
 	restart_hub
 	local oldest=$newest
@@ -80,7 +82,7 @@ is_forgotten() {
 	hub-pub -m 6 bounded
 	hub-pub -m 6 kept
 	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 3 6)" ]
-	numbered 1 1200 | hub-pub filler
+	publish_numbered filler 1 1200
 	wait_until 120 ledger_is_deleted "$oldest"
 	hub-sub -s a --seek start -c 0 kept
 	[ "$(timeout 60 hub-sub -s a --peek kept | tail -n 4)" = "$(seq 3 6)" ]
@@ -100,7 +102,7 @@ gated() {
 @test "a slow subscriber and its standby account for every id across gaps" {
 	one_shard
 	hub-sub -s a -c 0 t
-	numbered 1 8000 | hub-pub t
+	publish_numbered t 1 8000
 	publish_large t last
 	stop h1
 	corrupt b1 'line0000500|line0002500|line0006500'

@@ -75,10 +75,16 @@ accounts_for() {
 
 # shard_has_version N: checks the format version of the only shard's node.
 shard_has_version() {
-	[[ $(bk-ledger dump | awk '$1 == "shard" { print $3 }' | base64 -d) == "bkshard $1"* ]]
+	[[ $(tree-check "$BK_CLUSTER" get -bk/shards/00000) == "bkshard $1"* ]]
 }
 
 ledger_is_deleted() {
 	local ids
 	ids=$(bk-ledger list -o ' %l ') && [[ $ids != *" $1 "* ]]
+}
+
+# publish_numbered TOPIC FIRST LAST: publishes in batches, so that the positions of
+# index records and snapshots do not depend on how much is in flight.
+publish_numbered() {
+	numbered "$2" "$3" | split -l 400 --filter "hub-pub $1"
 }

@@ -8,7 +8,8 @@
  *	tree-check CLUSTER update N	N keys of its own into ledger 0
  *	tree-check CLUSTER keys ID	how many keys a ledger has
  *	tree-check CLUSTER list		all ledgers
- *	tree-check CLUSTER corrupt PATH	overwrite a node with garbage
+ *	tree-check CLUSTER corrupt SUFFIX	overwrite the node ROOT + SUFFIX with garbage
+ *	tree-check CLUSTER get SUFFIX	print that node
  *	tree-check CLUSTER register ID	a bookie, until it is killed
  *	tree-check CLUSTER follow N	the bookies, as ID:w, ID:r or ID:wr,
  *					and again at each of N changes
@@ -530,10 +531,32 @@ command_list(const char *argument, int64_t number)
 static void
 command_corrupt(const char *argument, int64_t number)
 {
+	char path[BK_PATH_MAX + 1];
+
 	(void)number;
-	bk_meta_set(tree.meta, argument, bk_text_bytes("garbage"),
-	    BK_ANY_VERSION, on_reply, NULL);
-	must(argument);
+	(void)snprintf(path, sizeof(path), "%s%s", tree.root, argument);
+	bk_meta_set(tree.meta, path, bk_text_bytes("garbage"), BK_ANY_VERSION,
+	    on_reply, NULL);
+	must(path);
+}
+
+static void
+print_node(void *arg, enum bk_status s, const struct bk_meta_reply *reply)
+{
+	if (s == BK_OK)
+		(void)fwrite(reply->data.data, 1, reply->data.len, stdout);
+	on_done(arg, s);
+}
+
+static void
+command_get(const char *argument, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+
+	(void)number;
+	(void)snprintf(path, sizeof(path), "%s%s", tree.root, argument);
+	bk_meta_get(tree.meta, path, BK_NO_WATCH, print_node, NULL);
+	must(path);
 }
 
 static void
@@ -565,6 +588,7 @@ static const struct {
     {"keys", command_keys},
     {"list", command_list},
     {"corrupt", command_corrupt},
+    {"get", command_get},
     {"register", command_register},
     {"follow", command_follow},
 };
