@@ -174,8 +174,7 @@ struct shard {
 	struct replay replay;
 	struct replay_start start;
 	struct snapshot_search search;
-	int64_t
-	    loss_ms; /* see struct bk_shard; stored with the next snapshot */
+	int64_t loss_ms; /* for the node, with the next snapshot */
 	char error[128]; /* see shard_error() */
 	struct wanted wanted;
 	struct regions regions;

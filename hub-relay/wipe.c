@@ -107,9 +107,9 @@ remove_shard(struct bk_session *s, struct answer *a, uint32_t number)
 
 	(void)bk_shard_path(&s->tree, number, path);
 	bk_meta_get(s->meta, path, BK_NO_WATCH, on_shard, a);
+	/* The ledgers of an unreadable node become orphans. */
 	if ((status = wait_for(s, a)) == BK_EBADMETA)
-		return (
-		    remove_node(s, a, path)); /* Its ledgers become orphans. */
+		return (remove_node(s, a, path));
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? BK_OK : status);
 	for (i = 0; status == BK_OK && i < a->shard.nledgers; i++) {

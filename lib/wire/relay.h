@@ -32,8 +32,8 @@ struct bk_relay {
 	 * known. */
 	uint64_t term, owner;
 	uint64_t number; /* INTEREST; the stream: the last one counted */
-	bool
-	    more; /* INTEREST: goes on in the next one; the stream: entries were lost here */
+	/* INTEREST: goes on in the next one; the stream: entries were lost here. */
+	bool more;
 	struct bk_bytes items; /* encoded items, one behind the other */
 };
 int bk_relay_put(const struct bk_relay *r, struct bk_buf *out);
