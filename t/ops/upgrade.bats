@@ -24,7 +24,7 @@ take_over() {
 give_up() {
 	stop b1
 	stop b2
-	rm -rf b? store east key
+	rm -rf b? store east key loss
 }
 
 @test "what bookies of each earlier format have is there, and can be added to" {
@@ -79,6 +79,11 @@ begin_hubs() {
 		begin_hubs
 		echo 101 | hub-pub news
 		timeout 60 hub-sub -s reader -c 61 news | cmp - <(seq 41 101)
+		if [ -e loss ]; then
+			echo 4 | hub-pub lossy
+			timeout 60 hub-sub -s reader -c 2 lossy 2>warnings | cmp - <(seq 3 4)
+			grep -q 'are lost' warnings
+		fi
 		if [ -e east ]; then
 			echo 51 | in_east hub-pub far
 			timeout 60 hub-sub -s reader far | sed '/^51$/q' |
