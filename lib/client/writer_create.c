@@ -5,7 +5,7 @@
  * Everything starts from the loop, so that even what fails at once is not
  * reported from inside the call; only having no memory for that is.
  */
-#include "client/writer.h"
+#include "client/writer_impl.h"
 
 #include "base/clock.h"
 #include "client/id_probe.h"
@@ -22,6 +22,7 @@ struct creation {
 	struct bk_client *c;
 	int64_t ledger_id; /* as requested; -1 generates one */
 	int64_t id;        /* of the current attempt */
+	int64_t began;     /* a time before the metadata was written */
 	int attempts;
 	struct bk_ledger_meta meta;
 	struct bk_seal *seal;
@@ -105,6 +106,10 @@ probed(void *arg, enum bk_status status)
 		else
 			bk_writer_seal(w, cr->seal);
 	}
+	/* The probe's connections are newer than the metadata, so the writer
+	 * has to verify them; see writer_verify.c. */
+	if (w != NULL)
+		w->pipe.verified_at = cr->began;
 	finish(cr, status, w);
 }
 
@@ -127,6 +132,7 @@ begin(void *arg)
 	const char *bookies[BK_ENSEMBLE_MAX];
 	size_t e = (size_t)cr->meta.ensemble_size;
 
+	cr->began = bk_now(cr->c->env);
 	if (bk_pick_enough(cr->c, cr->meta.ensemble_size) != BK_OK ||
 	    bk_pick(cr->c, NULL, 0, e, false, bookies) < e)
 		finish(cr, BK_ENOTENOUGH, NULL);
