@@ -88,3 +88,24 @@ only_hello_is_accepted() {
 		stores 2 "$fresh"
 	done
 }
+
+@test "repair moves a copy whose HMAC is wrong to a spare bookie" {
+	local id good zeros
+	start_bookie b2
+	printf secret >password
+	chmod 600 password
+	seq 0 5 | bk-add -E 2 -W 2 -A 2 --digest hmac --password-file password app
+	id=$(bk-ledger list -o '%l\n' app)
+	good=$(frame "$at" send "$(read2 "$id" 5)" recv 1)
+	good=${good:56}
+	# The bookie accepts a new HMAC only together with a new header.
+	zeros=$(printf %040d 0)
+	recovery_add "$id" "${good:0:48}$(i64 0)$zeros${good:104}" 0
+	recovery_add "$id" "${good:0:64}$zeros${good:104}" 0
+	run -1 bk-ledger check --deep
+	start_bookie b3
+	bk-ledger replicate --deep
+	bk-ledger check --deep
+	stop b2
+	[ "$(bk-read --password-file password app)" = "$(seq 0 5)" ]
+}
