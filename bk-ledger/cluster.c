@@ -241,7 +241,7 @@ restored(struct bk_session *s)
 
 	if (status != EX_OK || opt.dry_run)
 		return (status);
-	return (counter_advance(s, &counter));
+	return (counter_advance(s, counter));
 }
 
 static int

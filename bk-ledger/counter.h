@@ -6,7 +6,7 @@
 #include "tool/session.h"
 
 int counter_read(struct bk_session *s, int64_t *counter);
-/* Advance the counter well past *id, and store its new value in *id. */
-int counter_advance(struct bk_session *s, int64_t *id);
+/* Advance the counter well past id. */
+int counter_advance(struct bk_session *s, int64_t id);
 
 #endif

@@ -30,7 +30,7 @@ static struct {
 
 struct loading {
 	uint64_t read, bad; /* all lines, and malformed lines */
-	int64_t counter;    /* the store's next id */
+	int64_t counter;    /* the store's next id before loading */
 	int64_t highest;    /* the highest id in the dump or already issued */
 	bool stopped;       /* the remaining lines must not be loaded */
 };
@@ -222,7 +222,7 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 	}
 	if (status == BK_OK && !opt.dry_run) {
 		/* Bookies can join as soon as the instance id matches. */
-		int code = counter_advance(s, &l->counter);
+		int code = counter_advance(s, l->counter);
 
 		if (code != EX_OK)
 			return (code);
@@ -313,7 +313,7 @@ load(struct bk_session *s)
 		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
 		    "standard input");
 	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
-	    (code = counter_advance(s, &l.highest)) != EX_OK)
+	    (code = counter_advance(s, l.highest)) != EX_OK)
 		status = code;
 	free(line);
 	free(data);

@@ -92,14 +92,30 @@ new_log_is_separate() {
 	wait_until 60 grep -q "ledger $newest: removed" b1.log
 	documented 'After either procedure'
 	[ "$(bk-read before)" = kept ]
+}
 
-	# A second restore of that dump must avoid the ids issued after the first.
-	newest=$(last_id fresh)
+@test "two restores of one dump issue different ids" {
+	local first
+	write_past_backup
 	stop b1
-	stop b2
+	restore_dump
+	start_bookie b1
+	new_log_is_separate
+	first=$(last_id fresh)
+	stop b1
 	restore_dump
 	start_bookie b2
 	new_log_is_separate
+	newest=$(last_id fresh)
+	[ $((newest >> 32)) -ne $((first >> 32)) ]
+	[ "$newest" -lt $((1 << 53)) ]
+
+	# A dump of the restored cluster can be restored in turn.
+	bk-ledger dump >ledgers.dump
+	stop b2
+	restore_dump
+	start_bookie b3
+	[ $(($(bk-ledger create -E 1 -W 1 -A 1) >> 32)) -gt $((newest >> 32)) ]
 }
 
 @test "cluster restored skips the ids of an absent bookie" {

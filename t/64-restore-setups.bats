@@ -49,3 +49,14 @@ reload_new_root() {
 		restore_and_write reload_new_root $layout
 	done
 }
+
+@test "load leaves the full margin above the highest 31-bit id" {
+	start_zookeeper
+	export BK_CLUSTER=zk+flat://$ZK/flat
+	bk-ledger cluster init
+	start_bookie b1
+	bk-ledger create -E 1 -W 1 -A 1 --id 2000
+	bk-ledger dump >ledgers.dump
+	reload_new_root b1
+	[ "$(bk-ledger create -E 1 -W 1 -A 1)" -ge 102000 ]
+}

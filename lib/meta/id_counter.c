@@ -14,7 +14,7 @@
 #define MARGIN 100000 /* ids skipped in a 31-bit layout */
 #define BATCH 500     /* ids skipped by one multi */
 #define REACH_31 (INT64_C(1) << 24)
-#define REACH_63 (INT64_C(1) << 42)
+#define REACH_63 (INT64_C(1) << 52)
 
 struct counter {
 	const struct bk_tree *tree;
