@@ -223,3 +223,23 @@ bookie_noticed() {
 	[[ $output = *'has a different ledger'* ]]
 	run -66 bk-read app
 }
+
+@test "load replaces damaged shard metadata" {
+	local root=/ledgers
+	[ "$store" = local ] || root=/${BK_CLUSTER#zk://*/}
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s billing -c 0 orders
+	echo 1 | hub-pub orders
+	bk-ledger dump >ledgers.dump
+	echo 2 | hub-pub orders
+	stop h1
+	tree-check "$BK_CLUSTER" corrupt "$root-bk/shards/00000"
+	run -76 bk-ledger check
+	grep ^shard ledgers.dump | bk-ledger load
+	bk-ledger check
+	start_hub h1
+	echo 3 | hub-pub orders
+	[ "$(hub-sub -s billing --lag orders)" -eq 3 ]
+	[ "$(hub-sub -s billing -c 3 orders)" = "$(seq 3)" ]
+}
