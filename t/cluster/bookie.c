@@ -477,6 +477,9 @@ sim_bookie_pause(struct sim_bookie *b, int64_t until)
 {
 	if (b->node != NULL)
 		node_pause(b->node, until);
+	/* A healed bookie's syncs must stop failing before its next request. */
+	if (b->node != NULL && until == 0)
+		b->node->sync_fails = b->mood.sync_fails;
 }
 
 struct sim_bookie_mood *
