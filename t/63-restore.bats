@@ -225,8 +225,6 @@ bookie_noticed() {
 }
 
 @test "load replaces damaged shard metadata" {
-	local root=/ledgers
-	[ "$store" = local ] || root=/${BK_CLUSTER#zk://*/}
 	start_bookies 3
 	start_hub h1 --shards 1
 	hub-sub -s billing -c 0 orders
@@ -234,7 +232,7 @@ bookie_noticed() {
 	bk-ledger dump >ledgers.dump
 	echo 2 | hub-pub orders
 	stop h1
-	tree-check "$BK_CLUSTER" corrupt "$root-bk/shards/00000"
+	tree-check "$BK_CLUSTER" corrupt -bk/shards/00000
 	run -76 bk-ledger check
 	grep ^shard ledgers.dump | bk-ledger load
 	bk-ledger check
