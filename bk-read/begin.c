@@ -198,5 +198,11 @@ places_begin(struct reading *r, struct places *p, const struct cursor *at,
 	if (last >= 0)
 		return (begin_at_last(r, p, last, b));
 	b->from = r->o->from;
+	/* Without a position, the next run could not detect a truncation. */
+	if (r->checkpoint != NULL && b->from == 0 &&
+	    (p->n == 0 || (count_entries(r, p, 0, &n) == BK_OK && n == 0)))
+		checkpoint_advance(r->checkpoint,
+		    (struct cursor){CURSOR_START, .id = chain_id(r),
+			.index = p->n > 0 ? (int64_t)p->items[0].position : 0});
 	return (BK_OK);
 }

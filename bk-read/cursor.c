@@ -3,7 +3,7 @@
  * ENTRY" for each source, replaced by rename so that a crash leaves either the
  * old or the new one.
  *
- * A run of -n may start where no entry precedes it. That position is stored as
+ * A run may start where no entry precedes it. That position is stored as
  * "SOURCE/start CHAIN POSITION". No source contains a slash, so a program that
  * knows only the first form preserves such a line and ignores it.
  *

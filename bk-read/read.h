@@ -66,7 +66,7 @@ struct cursor {
 	/* AFTER: a ledger id and the last entry that was consumed.
 	 * START: a chain id and the position of the next ledger to read. */
 	int64_t id, index;
-	/* AFTER the last entry of a closed ledger: the chain id and the position
+	/* At the end of a closed ledger: the chain id and the position
 	 * of the following ledger. Otherwise both are 0. */
 	int64_t chain, successor;
 };

@@ -305,9 +305,12 @@ record_successor(struct reading *r, const struct place *place)
 	struct cursor at = r->at;
 	int64_t end =
 	    reading_end_lost(r) ? LOST_END_ENTRY : bk_reader_lac(r->reader);
+	bool at_end = at.kind == CURSOR_START ?
+	    at.index == (int64_t)place->position && end == -1 :
+	    at.kind == CURSOR_AFTER && at.id == place->ledger_id &&
+		at.index == end;
 
-	if (at.kind != CURSOR_AFTER || at.id != place->ledger_id ||
-	    at.index != end || !bk_reader_closed(r->reader))
+	if (!at_end || !bk_reader_closed(r->reader))
 		return;
 	at.chain = bk_name_reader_chain(r->chain)->id;
 	at.successor = (int64_t)place->position + 1;

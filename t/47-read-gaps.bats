@@ -269,3 +269,28 @@ ledger() {
 	[ "$output" = 4 ]
 	run -0 bk-read -n 1 log
 }
+
+@test "a cursor that was first used on an empty log detects truncation" {
+	bk-ledger create -E 1 -W 1 -A 1 --keep-count 1 log
+	prints_nothing bk-read --cursor prompt log
+	prints_nothing bk-read --cursor late log
+	for n in 1 2 3; do
+		add -m $n
+		run -0 bk-read --cursor prompt log
+		[ "$output" = $n ]
+	done
+	run -1 --separate-stderr bk-read --cursor late log
+	[ "$output" = 3 ]
+}
+
+@test "a cursor in an open ledger survives truncation once it saw the close" {
+	open_writer 2
+	bk-read --cursor cursor log
+	exec 6>&-
+	await writer
+	prints_nothing bk-read --cursor cursor log
+	add -m 3
+	bk-ledger truncate -y --count 1 log
+	run -0 bk-read --cursor cursor log
+	[ "$output" = 3 ]
+}
