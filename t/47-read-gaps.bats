@@ -294,3 +294,11 @@ ledger() {
 	run -0 bk-read --cursor cursor log
 	[ "$output" = 3 ]
 }
+
+@test "--range and -n +N count from the oldest retained entry" {
+	seq 0 4 | add
+	seq 5 9 | add
+	bk-ledger truncate -y --count 1 log
+	[ "$(bk-read --range 1:2 log)" = "$(seq 6 7)" ]
+	[ "$(bk-read -n +3 log)" = "$(seq 8 9)" ]
+}
