@@ -413,6 +413,11 @@ report(const struct reading *r, enum bk_status status)
 			    r->source, (long long)r->ledger_id,
 			    (long long)r->next,
 			    bk_unseal_text(r->o->seal, status));
+			if (status == BK_EIO)
+				bk_log(BK_LOG_ERROR,
+				    "%s: no intact copy was read; for the "
+				    "remedy, run: bk-ledger check --deep %lld",
+				    r->source, (long long)r->ledger_id);
 			return (bk_status_exit(status));
 		}
 	return (r->name != NULL ?

@@ -3,6 +3,7 @@
 # stores: local zk
 
 load lib
+load damage
 
 setup() {
 	enter_own_folder
@@ -301,4 +302,14 @@ ledger() {
 	bk-ledger truncate -y --count 1 log
 	[ "$(bk-read --range 1:2 log)" = "$(seq 6 7)" ]
 	[ "$(bk-read -n +3 log)" = "$(seq 8 9)" ]
+}
+
+@test "a damaged entry exits 74 and names the command that prints the remedy" {
+	numbered 1 500 | add
+	corrupt b1 line0000250
+	run -74 sh -c 'bk-read log >/dev/null'
+	[[ $output = *"run: bk-ledger check --deep $(ledger 1)" ]]
+	give_up "${output##* }"
+	run -1 sh -c 'bk-read log >got'
+	[ "$(tail -n 1 got)" = "$(numbered 500 500)" ]
 }
