@@ -318,3 +318,39 @@ pause_rollover() {
 	[ "$status" -eq 0 ]
 	[ "$(bk-read t)" = $'one\ntwo\nthree' ]
 }
+
+@test "a pipe may supply the old content of the --unacked file" {
+	region
+	seq -f %0100g 20000 >input
+	for program in bk-add hub-pub; do
+		cp input rest
+		sh -c "cat rest | $program -T --unacked rest t >stored"
+		cmp stored input
+		[ ! -s rest ]
+	done
+}
+
+@test "replacing the --unacked file preserves its links and mode" {
+	export BK_CLUSTER=local:$dir/none TMPDIR=$dir/files
+	# No temporary file fits beside this name, as in an unwritable directory.
+	long=$(printf %0255d 0)
+	mkdir files
+	seq 200000 | tee files/{plain,target,linked,"$long"} >input
+	chmod 640 files/*
+	ln -s target files/symlink
+	ln files/linked files/hardlink
+	stat -c '%n %A %h' files/* >before
+	for file in files/{plain,symlink,hardlink,"$long"}; do
+		run -66 sh -c "sed 1d $file | bk-add --unacked $file t"
+		sed 1d input | cmp - "$file"
+	done
+	stat -c '%n %A %h' files/* | diff before -
+}
+
+@test "SIGKILL leaves the old content of the --unacked file" {
+	cluster
+	echo old >rest
+	start_idle t
+	stop w KILL
+	[ "$(cat rest*)" = old ]
+}

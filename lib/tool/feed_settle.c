@@ -157,6 +157,12 @@ drain_wait(void *arg, int fd)
 	return (true);
 }
 
+static bool
+is_success(const struct bk_feed *f)
+{
+	return (exit_status(f) == EX_OK && bk_feed_signal(f) == 0);
+}
+
 /* Complete and close the --unacked file. Returns false after an I/O error. */
 static bool
 save_unread(struct bk_feed *f)
@@ -164,10 +170,10 @@ save_unread(struct bk_feed *f)
 	static const struct bk_input_drain_ops ops = {drain_put, drain_wait};
 	int closed;
 
-	if (f->unacked == NULL ||
-	    (exit_status(f) == EX_OK && bk_feed_signal(f) == 0))
+	if (f->unacked == NULL)
 		return (true);
-	bk_input_drain(f->input, &ops, f);
+	if (!is_success(f))
+		bk_input_drain(f->input, &ops, f);
 	closed = bk_unacked_close(f->unacked);
 	f->unacked = NULL;
 	return (closed == 0 && bk_input_exit(f->input) != EX_IOERR);
@@ -190,7 +196,7 @@ bk_feed_settle(struct bk_feed *f)
 	while (flush_output(f) && f->signo == 0)
 		wait_for_output(f);
 	report(f);
-	saved = save_unread(f);
+	saved = is_success(f) || save_unread(f);
 	while (flush_output(f))
 		wait_for_output(f);
 	if (f->output_error != 0 && f->output_error != EPIPE)

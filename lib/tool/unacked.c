@@ -1,18 +1,32 @@
-/* unacked.c - the file of what was not stored. */
+/*
+ * unacked.c - the file of what was not stored.
+ *
+ * The old content of the file may be the input, as in "cat FILE | bk-add --unacked
+ * FILE". A file that is not empty is therefore replaced only at the end of the run.
+ */
 #include "tool/unacked.h"
 
 #include "base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
+	struct stat old;       /* the file at the start of the run */
+	char target[PATH_MAX]; /* path without symbolic links */
+	char temporary[PATH_MAX +
+	    16];        /* the name of fd; empty if fd is the file */
+	bool renamable; /* temporary has the file's directory, owner and mode */
 	bool regular;
 	bool written;
 	int error;               /* errno of the first failure */
@@ -24,7 +38,7 @@ struct bk_unacked {
 static int
 open_file(const char *path)
 {
-	return (open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
+	return (open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666));
 }
 
 static bool
@@ -42,7 +56,6 @@ struct bk_unacked *
 bk_unacked_open(const char *path, const struct bk_input_spec *input)
 {
 	struct bk_unacked *u;
-	struct stat st;
 
 	if (is_input(path, input))
 		return (NULL);
@@ -54,7 +67,7 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	}
 	u->path = path;
 	u->framing = &input->framing;
-	u->regular = fstat(u->fd, &st) == 0 && S_ISREG(st.st_mode);
+	u->regular = fstat(u->fd, &u->old) == 0 && S_ISREG(u->old.st_mode);
 	/* The open may have created an input file that was missing. */
 	if (!is_input(path, input))
 		return (u);
@@ -62,13 +75,45 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	return (NULL);
 }
 
+static int
+open_temporary(struct bk_unacked *u, const char *prefix, const char *suffix)
+{
+	int fd;
+
+	(void)snprintf(u->temporary, sizeof(u->temporary), "%s%s", prefix,
+	    suffix);
+	if ((fd = mkostemp(u->temporary, O_CLOEXEC)) == -1)
+		u->temporary[0] = '\0';
+	return (fd);
+}
+
+/* Open the file that receives the new content. The path is looked up again because
+ * the file may have been moved or deleted during a long run. */
+static int
+open_output(struct bk_unacked *u)
+{
+	const char *tmpdir = getenv("TMPDIR");
+	struct stat st;
+	int fd;
+
+	if (stat(u->path, &st) == -1 || !S_ISREG(st.st_mode) || st.st_size == 0)
+		return (open_file(u->path));
+	if (realpath(u->path, u->target) == NULL ||
+	    (fd = open_temporary(u, u->target, ".XXXXXX")) == -1)
+		return (open_temporary(u, tmpdir != NULL ? tmpdir : P_tmpdir,
+		    "/unacked.XXXXXX"));
+	u->renamable = st.st_nlink == 1 &&
+	    fchown(fd, st.st_uid, st.st_gid) == 0 &&
+	    fchmod(fd, st.st_mode & ALLPERMS) == 0;
+	return (fd);
+}
+
 static void
 write_all(struct bk_unacked *u, const void *data, size_t len)
 {
-	/* The file may have been moved or deleted during a long run. */
 	if (!u->written && u->regular) {
 		(void)close(u->fd);
-		if ((u->fd = open_file(u->path)) == -1)
+		if ((u->fd = open_output(u)) == -1)
 			u->error = errno;
 	}
 	u->written = true;
@@ -127,6 +172,42 @@ bk_unacked_put_item(struct bk_unacked *u, size_t source,
 	bk_buf_fini(&b);
 }
 
+/* Whether the file still has the content that it had before this run. */
+static bool
+is_stale(const struct bk_unacked *u)
+{
+	struct stat st;
+
+	return (u->regular && u->old.st_size > 0 && stat(u->path, &st) == 0 &&
+	    st.st_ino == u->old.st_ino && st.st_size == u->old.st_size);
+}
+
+/* Move the temporary file's content to the file. Renaming is preferred: it is
+ * atomic and does not disturb a reader of the old content. Returns 0 or an errno. */
+static int
+install(struct bk_unacked *u)
+{
+	off_t offset = 0;
+	ssize_t n = 0;
+	int fd, error;
+
+	if (u->renamable && rename(u->temporary, u->target) == 0) {
+		u->temporary[0] = '\0';
+		/* A directory without read permission cannot be synced. */
+		if ((fd = open(dirname(u->target), O_RDONLY | O_CLOEXEC)) == -1)
+			return (0);
+	} else {
+		if ((fd = open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC)) == -1)
+			return (errno);
+		do
+			n = sendfile(fd, u->fd, &offset, INT_MAX);
+		while (n > 0 || (n == -1 && errno == EINTR));
+	}
+	error = n == 0 && fsync(fd) == 0 ? 0 : errno;
+	(void)close(fd);
+	return (error);
+}
+
 int
 bk_unacked_close(struct bk_unacked *u)
 {
@@ -134,9 +215,19 @@ bk_unacked_close(struct bk_unacked *u)
 
 	if (u == NULL)
 		return (0);
+	if (!u->written && u->error == 0 && is_stale(u)) {
+		write_all(u, "", 0);
+		/* Emptying the file also works without a temporary file. */
+		if (u->fd == -1 && (u->fd = open_file(u->path)) != -1)
+			u->error = ftruncate(u->fd, 0) == 0 ? 0 : errno;
+	}
 	error = u->error;
 	if (error == 0 && u->written && u->regular && fsync(u->fd) == -1)
 		error = errno;
+	if (error == 0 && u->temporary[0] != '\0')
+		error = install(u);
+	if (u->temporary[0] != '\0')
+		(void)unlink(u->temporary);
 	if (u->fd != -1 && close(u->fd) == -1 && error == 0)
 		error = errno;
 	if (error != 0)

@@ -6,7 +6,7 @@
 
 struct bk_unacked;
 
-/* Create or empty the file, unless it is also an input. Both arguments are kept
+/* Open or create the file, unless it is also an input. Both arguments are kept
  * by reference. Returns NULL after logging an error. */
 struct bk_unacked *bk_unacked_open(const char *path,
     const struct bk_input_spec *input);
@@ -16,8 +16,8 @@ int bk_unacked_put(struct bk_unacked *u, size_t source, struct bk_bytes bytes);
 /* Append an item with its delimiter or length prefix. */
 void bk_unacked_put_item(struct bk_unacked *u, size_t source,
     struct bk_bytes payload, bool ended);
-/* Sync, close and free the file; u may be NULL. Returns 0, or -1 after logging
- * that the file is incomplete. */
+/* Replace the file's old content with what was appended, sync it and free u, which
+ * may be NULL. Returns 0, or -1 after logging that the file is incomplete. */
 int bk_unacked_close(struct bk_unacked *u);
 
 #endif
