@@ -103,6 +103,7 @@ hands_over() {
 	await w
 	[ "$status" -eq 0 ]
 	[ "$(cat w.out rest)" = $'one\ntwo' ]
+	grep -q 'start a successor' w.log
 	read -r -t 60 line <&7
 	[ "$line" = three ]
 }
@@ -353,4 +354,30 @@ pause_rollover() {
 	start_idle t
 	stop w KILL
 	[ "$(cat rest*)" = old ]
+}
+
+# terminate_piped PROGRAM COMMAND: sends SIGTERM to a writer that reads "input"
+# from an unnamed pipe. In the shell command, "$@" stands for the writer.
+terminate_piped() {
+	rm -f w.out
+	start w sh -c "cat input | $2" sh sh -c 'echo $$ >writer; exec "$@"' sh \
+	    "$1" -T --window 1 --unacked rest t
+	wait_until 60 test -s w.out
+	kill "$(cat writer)"
+	await w
+	[ "$status" -eq 0 ]
+}
+
+@test "SIGTERM saves the rest of an unnamed pipe only if it has no other reader" {
+	region
+	seq -f %01000g 20000 >input
+	for program in bk-add hub-pub; do
+		terminate_piped $program '"$@"'
+		covers_input
+		grep -q 'saving the rest' w.log
+		terminate_piped $program '{ "$@" && cat >successor; }'
+		cat w.out successor | cmp - input
+		[ ! -s rest ]
+		grep -q 'start a successor' w.log
+	done
 }

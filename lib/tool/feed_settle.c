@@ -172,8 +172,7 @@ save_unread(struct bk_feed *f)
 
 	if (f->unacked == NULL)
 		return (true);
-	if (!is_success(f))
-		bk_input_drain(f->input, &ops, f);
+	bk_input_drain(f->input, is_success(f), &ops, f);
 	closed = bk_unacked_close(f->unacked);
 	f->unacked = NULL;
 	return (closed == 0 && bk_input_exit(f->input) != EX_IOERR);

@@ -2,6 +2,7 @@
 #include "tool/input.h"
 
 #include "base/log.h"
+#include "tool/sole_reader.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <sysexits.h>
@@ -434,6 +436,15 @@ is_stream(const struct stat *st)
 	    S_ISCHR(st->st_mode));
 }
 
+static bool
+is_stdin(const struct stat *st)
+{
+	struct stat in;
+
+	return (fstat(STDIN_FILENO, &in) == 0 && in.st_dev == st->st_dev &&
+	    in.st_ino == st->st_ino);
+}
+
 /* Whether a stream may have input that no successor can read. That applies to a
  * FIFO whose producer has left, because closing it discards its content, and to the
  * pipe of a process substitution, <(command). fd is -1 if the stream is not open. */
@@ -442,10 +453,8 @@ stream_has_rest(const char *file, int fd, const struct stat *st)
 {
 	struct pollfd p = {fd, POLLIN, 0};
 	struct statfs fs;
-	struct stat in;
 
-	if (fstat(STDIN_FILENO, &in) == 0 && in.st_dev == st->st_dev &&
-	    in.st_ino == st->st_ino)
+	if (is_stdin(st))
 		return (false);
 	if (poll(&p, 1, 0) == 1 && (p.revents & POLLHUP) != 0)
 		return ((p.revents & POLLIN) != 0);
@@ -527,11 +536,52 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 	return (r);
 }
 
+static bool
+stream_has_ended(int fd)
+{
+	struct pollfd p = {fd, POLLIN, 0};
+	int n;
+
+	return (
+	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
+}
+
+/* Report where the rest of the current source goes. Returns false if it must be
+ * copied because no successor can read it. */
+static bool
+try_hand_over(const struct bk_input *in)
+{
+	const char *name = source_name(in, in->source);
+	struct stat st;
+
+	if (in->eof ||
+	    stat_source(source_file(in->spec, in->source), &st) == -1 ||
+	    !is_stream(&st) ||
+	    stream_has_ended(is_stdin(&st) ? STDIN_FILENO : in->fd))
+		return (true);
+	if (is_stdin(&st) && bk_is_sole_reader()) {
+		bk_log(BK_LOG_WARNING,
+		    "%s: no other process reads this pipe; saving the rest in "
+		    "the --unacked file for a retry",
+		    name);
+		return (false);
+	}
+	bk_log(BK_LOG_WARNING,
+	    "%s: the unread input is not in the --unacked file; start a "
+	    "successor to read it",
+	    name);
+	return (true);
+}
+
 void
-bk_input_drain(struct bk_input *in, const struct bk_input_drain_ops *ops,
-    void *arg)
+bk_input_drain(struct bk_input *in, bool hand_over,
+    const struct bk_input_drain_ops *ops, void *arg)
 {
 	for (; in->source < in->nsources; in->source++) {
+		if (hand_over && try_hand_over(in)) {
+			close_source(in);
+			continue;
+		}
 		if (in->cutter == NULL && open_source(in) != 0)
 			(void)bad_errno(in, EX_IOERR);
 		else if (copy_source(in, ops, arg) == -1)
