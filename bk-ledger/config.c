@@ -105,12 +105,13 @@ check_combinations(void)
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
 	check_order("write-quorum", "ensemble");
-	if (has_bookie && memory->number != 0 &&
-	    memory->number < BK_BOOKIE_MEMORY_MIN) {
-		bk_log(BK_LOG_ERROR,
+	/* A smaller value is valid in a file that only hubs read. */
+	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
+		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: memory: a bookie needs at least %d MiB", memory->where,
 		    BK_BOOKIE_MEMORY_MIN >> 20);
-		exit_status = EX_CONFIG;
+		if (has_bookie)
+			exit_status = EX_CONFIG;
 	}
 }
 

@@ -267,3 +267,29 @@ serve() {
 	bk-ledger load <saved
 	bk-ledger show "$id"
 }
+
+@test "a list of relative directories is ambiguous" {
+	for value in 'a, b' a,b a/x,b/x; do
+		refused "data = $value" 'several directories'
+		run -78 bk-bookied -t -C config
+	done
+	mkdir a,b
+	echo 'data a,b/new' >config
+	bk-ledger config -C config
+}
+
+@test "a rate may end in /s, but a size may not" {
+	echo 'compact-rate 10MB/s' >config
+	bk-ledger config -C config
+	bk-bookied -t -C config
+	bk-bookied -t --compact-rate '10 MiB/sec'
+	refused 'compact-rate 10MB/h' 'not a size'
+	refused 'memory 10MB/s' 'not a size'
+}
+
+@test "bk-ledger config warns about memory that is enough only for a hub" {
+	echo 'memory 1M' >config
+	hub-relay -t -C config
+	run --separate-stderr -0 bk-ledger config -C config
+	[[ $stderr = *'a bookie needs at least 2 MiB' ]]
+}

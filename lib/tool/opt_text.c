@@ -1,4 +1,4 @@
-/* opt_text.c - interprets paths and address lists in option values. */
+/* opt_text.c - interprets paths, rates and address lists in option values. */
 #include "base/text.h"
 #include "tool/opt_impl.h"
 
@@ -94,6 +94,18 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	return (NULL);
 }
 
+/* Whether the path has a comma that is not part of an existing directory's name. */
+static bool
+has_new_comma(const char *dir)
+{
+	char *path = bk_opt_keep(dir), *comma = strrchr(path, ',');
+
+	if (comma == NULL || comma[1] == '\0')
+		return (false);
+	comma[strcspn(comma, "/")] = '\0';
+	return (access(path, F_OK) == -1);
+}
+
 /* A directory is created on demand, so a mistake in its name would go unnoticed. */
 static const char *
 find_ambiguity(const char *dir)
@@ -104,8 +116,9 @@ find_ambiguity(const char *dir)
 		return (
 		    "is ambiguous: variables and unknown users are not "
 		    "expanded; write the full path, or create the directory first");
-	if (strstr(dir, ",/") != NULL || strstr(dir, ";/") != NULL ||
-	    strstr(dir, ":/") != NULL || strstr(dir, " /") != NULL)
+	if (has_new_comma(dir) || strstr(dir, "; ") != NULL ||
+	    strstr(dir, ";/") != NULL || strstr(dir, ":/") != NULL ||
+	    strstr(dir, " /") != NULL)
 		return (
 		    "is ambiguous: it looks like several directories; write "
 		    "one per line, or create the directory first");
@@ -171,6 +184,19 @@ resolve_list(const char *value, const char *separators)
 	}
 }
 
+/* Removes "/s", "/sec" or "/second" from a rate. */
+static const char *
+resolve_rate(const char *value)
+{
+	char *size = bk_opt_keep(value), *per = strchr(size, '/');
+
+	if (per != NULL &&
+	    (strcasecmp(per, "/s") == 0 || strcasecmp(per, "/sec") == 0 ||
+		strcasecmp(per, "/second") == 0))
+		*per = '\0';
+	return (size);
+}
+
 static bool
 equals(const char *text, const char *word)
 {
@@ -183,6 +209,8 @@ resolve(const struct bk_opt *o, const char *value, const char *literal,
 {
 	if (equals(o->name, "data") || equals(o->name, "journal"))
 		return (resolve_dir(value, literal, "current", why));
+	if (equals(o->name, "rate") || equals(o->name, "compact-rate"))
+		return (resolve_rate(value));
 	if (equals(o->name, "cluster"))
 		return (local_dir(value) != NULL ?
 			resolve_store(local_dir(value), literal, why) :
