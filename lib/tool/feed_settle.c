@@ -139,6 +139,10 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
+	/* An idle stream may never end, so show what is saved so far. */
+	if (f->signo == 0 &&
+	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
+		bk_unacked_publish(f->unacked);
 	do {
 		bk_feed_take_signals(f);
 		now = bk_clock_now();

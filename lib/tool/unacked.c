@@ -2,7 +2,7 @@
  * unacked.c - the file of what was not stored.
  *
  * The old content of the file may be the input, as in "cat FILE | bk-add --unacked
- * FILE". A file that is not empty is therefore replaced only at the end of the run.
+ * FILE". A file that is not empty is therefore replaced through a temporary file.
  */
 #include "tool/unacked.h"
 
@@ -182,27 +182,39 @@ is_stale(const struct bk_unacked *u)
 	    st.st_ino == u->old.st_ino && st.st_size == u->old.st_size);
 }
 
-/* Move the temporary file's content to the file. Renaming is preferred: it is
- * atomic and does not disturb a reader of the old content. Returns 0 or an errno. */
-static int
-install(struct bk_unacked *u)
+void
+bk_unacked_publish(struct bk_unacked *u)
 {
-	off_t offset = 0;
-	ssize_t n = 0;
-	int fd, error;
+	int fd;
 
-	if (u->renamable && rename(u->temporary, u->target) == 0) {
-		u->temporary[0] = '\0';
-		/* A directory without read permission cannot be synced. */
-		if ((fd = open(dirname(u->target), O_RDONLY | O_CLOEXEC)) == -1)
-			return (0);
-	} else {
-		if ((fd = open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC)) == -1)
-			return (errno);
-		do
-			n = sendfile(fd, u->fd, &offset, INT_MAX);
-		while (n > 0 || (n == -1 && errno == EINTR));
+	if (!u->renamable || u->error != 0)
+		return;
+	u->renamable = false;
+	if (fsync(u->fd) == -1)
+		u->error = errno;
+	if (u->error != 0 || rename(u->temporary, u->target) == -1)
+		return;
+	u->temporary[0] = '\0';
+	/* A directory without read permission cannot be synced. */
+	if ((fd = open(dirname(u->target), O_RDONLY | O_CLOEXEC)) != -1) {
+		(void)fsync(fd);
+		(void)close(fd);
 	}
+}
+
+/* Overwrite the file with the temporary file. Returns 0 or an errno. */
+static int
+copy_back(const struct bk_unacked *u)
+{
+	int fd = open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC), error;
+	off_t offset = 0;
+	ssize_t n;
+
+	if (fd == -1)
+		return (errno);
+	do
+		n = sendfile(fd, u->fd, &offset, INT_MAX);
+	while (n > 0 || (n == -1 && errno == EINTR));
 	error = n == 0 && fsync(fd) == 0 ? 0 : errno;
 	(void)close(fd);
 	return (error);
@@ -221,11 +233,12 @@ bk_unacked_close(struct bk_unacked *u)
 		if (u->fd == -1 && (u->fd = open_file(u->path)) != -1)
 			u->error = ftruncate(u->fd, 0) == 0 ? 0 : errno;
 	}
+	bk_unacked_publish(u);
 	error = u->error;
 	if (error == 0 && u->written && u->regular && fsync(u->fd) == -1)
 		error = errno;
 	if (error == 0 && u->temporary[0] != '\0')
-		error = install(u);
+		error = copy_back(u);
 	if (u->temporary[0] != '\0')
 		(void)unlink(u->temporary);
 	if (u->fd != -1 && close(u->fd) == -1 && error == 0)
