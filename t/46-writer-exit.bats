@@ -365,7 +365,6 @@ terminate_piped() {
 	wait_until 60 test -s w.out
 	kill "$(cat writer)"
 	await w
-	[ "$status" -eq 0 ]
 }
 
 @test "SIGTERM saves the rest of an unnamed pipe only if it has no other reader" {
@@ -373,9 +372,11 @@ terminate_piped() {
 	seq -f %01000g 20000 >input
 	for program in bk-add hub-pub; do
 		terminate_piped $program '"$@"'
+		[ "$status" -eq 75 ]
 		covers_input
 		grep -q 'saving the rest' w.log
 		terminate_piped $program '{ "$@" && cat >successor; }'
+		[ "$status" -eq 0 ]
 		cat w.out successor | cmp - input
 		[ ! -s rest ]
 		grep -q 'start a successor' w.log

@@ -5,8 +5,7 @@
  *
  * The run ends when the input does, when storing fails, or on a signal. It then
  * waits for the items in flight. Exit status 0 means that all input is stored,
- * except for the unread part of a stream that SIGTERM leaves to a successor
- * or saves in the --unacked file.
+ * except for the unread part of a stream that SIGTERM leaves to a successor.
  *
  * In order: bk_feed_new(), _start(), _opened() once items are taken, _run(),
  * _settle(), and bk_feed_free() before the loop goes.

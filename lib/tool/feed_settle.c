@@ -127,8 +127,10 @@ wait_for_output(struct bk_feed *f)
 static int
 drain_put(void *arg, size_t source, struct bk_bytes bytes)
 {
-	const struct bk_feed *f = arg;
+	struct bk_feed *f = arg;
 
+	if (bytes.len > 0)
+		f->has_rest = true;
 	return (bk_unacked_put(f->unacked, source, bytes));
 }
 
