@@ -19,11 +19,23 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
+/* A log that failed its scan. It is reported after its extents are checked. */
+struct bad_log {
+	const char *dir;
+	uint32_t number;
+	uint64_t offset;
+	int error;
+	bool is_repaired; /* a damaged extent of it has newer copies */
+};
+
 struct check {
+	struct bad_log *bad_logs;
+	size_t nbad_logs;
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;
@@ -46,12 +58,42 @@ text_of(int error)
 }
 
 static void
-check_log(struct check *c, const char *dir, const char *name, uint32_t number)
+add_bad_log(struct check *c, struct bad_log log)
+{
+	struct bad_log *grown =
+	    reallocarray(c->bad_logs, c->nbad_logs + 1, sizeof(*grown));
+
+	if (grown == NULL) {
+		c->status = EX_OSERR;
+		return;
+	}
+	c->bad_logs = grown;
+	grown[c->nbad_logs++] = log;
+}
+
+static void
+report_bad_logs(struct check *c)
+{
+	char name[NAME_MAX + 1];
+
+	for (size_t i = 0; i < c->nbad_logs; i++) {
+		const struct bad_log *log = &c->bad_logs[i];
+
+		name_log(name, log->number);
+		if (!log->is_repaired)
+			bad(c, log->dir, name, log->offset,
+			    text_of(log->error));
+	}
+}
+
+static void
+check_log(struct check *c, const char *dir, uint32_t number)
 {
 	struct entrylog_scan scan = {0};
 
 	if (entrylog_scan_file(dir, number, &scan) == -1)
-		bad(c, dir, name, scan.offset, text_of(errno));
+		add_bad_log(c,
+		    (struct bad_log){dir, number, scan.offset, errno, false});
 	if (logs_add(c->logs, dir, number, 0) == -1)
 		c->status = EX_OSERR;
 }
@@ -109,7 +151,7 @@ check_name(struct check *c, const char *dir, const char *name)
 	uint64_t epoch;
 
 	if (name_is_log(name, &low))
-		check_log(c, dir, name, low);
+		check_log(c, dir, low);
 	else if (name_is_index(name, &low, &high))
 		check_index(c, dir, name, low, high);
 	else if (segment_is_name(name, &epoch))
@@ -168,7 +210,7 @@ read_floors(struct check *c)
 }
 
 static void
-check_record(struct check *c, const struct record *r)
+check_record(struct check *c, const struct fileset *set, const struct record *r)
 {
 	const struct gone *floor = gone_find(&c->floors, r->ledger_id);
 	struct loaded *x;
@@ -178,6 +220,12 @@ check_record(struct check *c, const struct record *r)
 		return;
 	if (lookup_load(c->logs, r, true, &x) == 0) {
 		loaded_unref(x);
+		return;
+	}
+	if (lookup_is_repaired(set, c->logs, r)) {
+		for (size_t i = 0; i < c->nbad_logs; i++)
+			if (c->bad_logs[i].number == r->log)
+				c->bad_logs[i].is_repaired = true;
 		return;
 	}
 	bk_log(BK_LOG_ERROR,
@@ -192,11 +240,13 @@ static int
 check_records(struct check *c)
 {
 	struct walk *w = walk_new(c->files, c->nfiles, INDEX_RECORDS);
+	struct fileset *set = fileset_new(c->files, c->nfiles);
 	struct record record;
 	int r = -1;
 
-	while (w != NULL && (r = walk_record(w, &record)) == 1)
-		check_record(c, &record);
+	while (w != NULL && set != NULL && (r = walk_record(w, &record)) == 1)
+		check_record(c, set, &record);
+	fileset_unref(set);
 	walk_free(w);
 	return (r);
 }
@@ -306,6 +356,7 @@ check_all(const struct place *p)
 		if (!is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
 	hold_together(&c);
+	report_bad_logs(&c);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
 		check_cookie(&c, p->data[i]);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->njournal; i++)
@@ -316,6 +367,7 @@ check_all(const struct place *p)
 	for (size_t i = 0; i < c.nfiles; i++)
 		index_unref(c.files[i]);
 	free(c.files);
+	free(c.bad_logs);
 	gone_fini(&c.floors);
 	logs_free(c.logs);
 	return (c.status);

@@ -5,6 +5,7 @@
 #include "bk-bookied/disk.h"
 #include "bk-bookied/disk_hint.h"
 #include "bk-bookied/news.h"
+#include "client/runs.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -238,4 +239,55 @@ lookup_entry(struct lookup *l, struct loaded **found)
 		    is_overlapped(l, i, &(*found)->record, &records);
 	records_fini(&records);
 	return (result);
+}
+
+/* Add to ids the entries of a newer extent that replace damaged ones. */
+static void
+add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
+    const struct record *damaged)
+{
+	struct loaded *x;
+
+	if (lookup_load(logs, newer, true, &x) == -1)
+		return;
+	for (uint32_t i = 0; i < newer->count; i++) {
+		int64_t id = extent_id(x->bytes, i);
+
+		if (id >= damaged->first && id <= damaged->last &&
+		    bk_runs_add(ids, id, id) != 0)
+			break;
+	}
+	loaded_unref(x);
+}
+
+bool
+lookup_is_repaired(const struct fileset *set, struct logs *logs,
+    const struct record *damaged)
+{
+	struct records found = {0};
+	struct bk_runs ids = {0};
+	struct index_damage damage;
+	struct loaded *table;
+	int64_t copies = 0;
+	int saved = errno;
+
+	/* A failure can only hide copies, which leaves the damage reported. */
+	(void)fileset_find(set, damaged->ledger_id, damaged->first,
+	    damaged->last, damaged->log, true, &found, &damage);
+	for (size_t i = 0; i < found.n; i++)
+		if (by_age(&found.items[i], damaged) < 0)
+			add_copies(&ids, logs, &found.items[i], damaged);
+	if (lookup_load_table(logs, damaged, &table) == 0) {
+		for (uint32_t i = 0; i < damaged->count; i++)
+			copies +=
+			    bk_runs_have(&ids, extent_id(table->bytes, i));
+		loaded_unref(table);
+	} else if (errno == EBADMSG || errno == EIO) {
+		for (size_t i = 0; i < ids.n; i++)
+			copies += ids.run[i].last - ids.run[i].first + 1;
+	}
+	bk_runs_fini(&ids);
+	records_fini(&found);
+	errno = saved;
+	return (copies >= damaged->count);
 }

@@ -61,6 +61,12 @@ int lookup_load(struct logs *logs, const struct record *record, bool may_wait,
 int lookup_load_table(struct logs *logs, const struct record *record,
     struct loaded **loaded);
 
+/* Whether newer, intact extents hold all entries of a damaged extent. If its
+ * table is unreadable too, the entries in its range can only be counted, so the
+ * result must not be used to discard data. May wait for the disk. */
+bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
+    const struct record *damaged);
+
 /* Whether an errno says that data is bad, not that this process lacks
  * something. */
 bool lookup_is_damage(int error);

@@ -67,7 +67,7 @@ gather(const struct scrub *s, const struct index *ix, struct records *records)
 }
 
 static int
-check_extents(struct scrub *s, const struct records *records)
+check_extents(struct scrub *s, const struct records *records, bool *repaired)
 {
 	const struct record *r;
 	struct loaded *x;
@@ -87,6 +87,10 @@ check_extents(struct scrub *s, const struct records *records)
 			return (0);
 		if (!lookup_is_damage(errno))
 			return (-1);
+		if (lookup_is_repaired(s->set, s->logs, r)) {
+			*repaired = true;
+			continue;
+		}
 		bk_log(BK_LOG_ERROR,
 		    "scrub: log %08" PRIx32 " at %" PRIu32 ": ledger %" PRId64
 		    " entries %" PRId64 " to %" PRId64 ": %s",
@@ -103,6 +107,7 @@ by_index(struct scrub *s, uint64_t offset)
 {
 	struct records records = {0};
 	uint64_t before = s->ndamaged;
+	bool repaired = false;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
@@ -113,9 +118,9 @@ by_index(struct scrub *s, uint64_t offset)
 		qsort(records.items, records.n, sizeof(*records.items),
 		    by_offset);
 	if (r == 0)
-		r = check_extents(s, &records);
+		r = check_extents(s, &records, &repaired);
 	records_fini(&records);
-	if (r == 0 && s->ndamaged == before) {
+	if (r == 0 && s->ndamaged == before && !repaired) {
 		/* Nothing that lives, or states, of which the index has more. */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: log %08" PRIx32 " at %" PRIu64

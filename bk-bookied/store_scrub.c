@@ -35,6 +35,8 @@ struct store_scrub {
 	int result, error;
 	bool is_busy; /* on the thread */
 	bool is_hurried;
+	bool must_restart; /* a requested pass replaces the periodic one */
+	uint32_t awaited;  /* memtable to flush before the pass, or 0 */
 	struct store_scrubbing figures;
 };
 
@@ -70,6 +72,23 @@ aim(struct store_scrub *c)
 		c->part.file = c->set->files[c->at - c->nlogs];
 }
 
+/* A pass sees only files, so repaired entries have to be flushed before it
+ * begins. Returns false while that is in progress. */
+static bool
+flush_first(struct store_scrub *c)
+{
+	struct store *s = c->s;
+
+	if (space_readonly(s->space) || store_flush_is_stuck(s))
+		return (true);
+	if (c->awaited == 0)
+		c->awaited = memtable_number(s->active);
+	if (s->frozen != NULL)
+		return (memtable_number(s->frozen) > c->awaited);
+	return (memtable_number(s->active) > c->awaited ||
+	    memtable_count(s->active) == 0 || !store_freeze(s));
+}
+
 static int
 begin(struct store_scrub *c)
 {
@@ -79,6 +98,7 @@ begin(struct store_scrub *c)
 		return (-1);
 	c->set = fileset_ref(s->set);
 	c->at = 0;
+	c->awaited = 0;
 	c->figures.done = c->figures.total = 0;
 	c->figures.damaged = 0;
 	for (size_t i = 0; i < c->nlogs; i++)
@@ -137,6 +157,16 @@ next(void *arg)
 
 	if (c->is_busy || s->is_closing || s->has_failed)
 		return;
+	if (c->must_restart) {
+		end(c);
+		c->must_restart = false;
+		c->awaited = 0;
+		c->is_hurried = c->figures.is_running = true;
+	}
+	if (c->set == NULL && !flush_first(c)) {
+		bk_timer_set(c->timer, HURRY_EVERY);
+		return;
+	}
 	if (c->set == NULL && begin(c) == -1) {
 		bk_timer_set(c->timer, RETRY_AFTER);
 		return;
@@ -225,6 +255,8 @@ store_scrub_every(struct store *s, int64_t ns)
 void
 store_scrub(struct store *s)
 {
+	if (!s->scrub->is_hurried)
+		s->scrub->must_restart = true;
 	s->scrub->is_hurried = true;
 	s->scrub->figures.is_running = true;
 	bk_timer_set(s->scrub->timer, 0);

@@ -1,0 +1,37 @@
+#!/usr/bin/env bats
+# The repair commands give advice that works and that clears the reported fault.
+# limit: 300 s
+
+load lib
+load damage
+
+check_files() {
+	bk-bookied --check --journal "$dir/b1/journal" --data "$dir/b1/data"
+}
+
+# repair_clears PATTERN: damages b1 at PATTERN in a striped ledger and repairs it.
+repair_clears() {
+	new_cluster
+	start_bookies 3
+	numbered 1 5000 | bk-add -E 3 -W 2 -A 2 log
+	corrupt b1 "$1"
+	b1=127.0.0.1:${port[b1]}
+	run -1 bk-ledger bookie --scrub "$b1"
+	bk-ledger replicate --deep
+	bk-ledger bookie --scrub "$b1"
+	stop b1
+	check_files
+}
+
+@test "a repair clears --scrub and --check until its copies are damaged too" {
+	repair_clears 'line000025[01]'
+	start_bookie b1
+	corrupt b1 'line000025[01]'
+	run -1 bk-ledger bookie --scrub "$b1"
+	stop b1
+	run -1 check_files
+}
+
+@test "a repair clears --scrub and --check after damage to extent headers" {
+	repair_clears BKx1
+}
