@@ -19,6 +19,7 @@ call_open(enum call_need need)
 	    .auth_file = bk_common.auth_file,
 	    .bookies = need >= CALL_BOOKIES,
 	    .need_any = need == CALL_ANSWERS,
+	    .need_all = need == CALL_REPAIRS,
 	    .need_bookies = need == CALL_WRITES,
 	    .create = need == CALL_NEW_STORE,
 	};

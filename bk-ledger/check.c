@@ -403,7 +403,7 @@ command_check(int argc, char **argv)
 
 	if (opt.now && i < argc)
 		bk_usage("--now takes no ledger");
-	if ((s = call_open(opt.now ? CALL_BOOKIES : CALL_ANSWERS)) == NULL)
+	if ((s = call_open(opt.now ? CALL_BOOKIES : CALL_REPAIRS)) == NULL)
 		return (call_nothing(argc - i, argv + i));
 	if (opt.now)
 		status = ask_for_audit(s);

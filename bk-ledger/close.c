@@ -188,7 +188,7 @@ run(const struct bk_program *program, int argc, char **argv)
 	if (i == argc)
 		bk_usage("which ledger or name?");
 	read_password();
-	if ((s = call_open(CALL_ANSWERS)) == NULL)
+	if ((s = call_open(CALL_REPAIRS)) == NULL)
 		return (call_nothing(argc - i, argv + i));
 	if (opt.lose && opt.dry_run) {
 		code = check_operands(s, argv + i, argc - i, true, &opt.style);

@@ -192,7 +192,7 @@ command_replicate(int argc, char **argv)
 		bk_usage("only one of --follow, --status, --on and --off");
 	if (whole && i < argc)
 		bk_usage("--follow, --status, --on and --off take no ledger");
-	s = call_open(whole ? CALL_BOOKIES : CALL_ANSWERS);
+	s = call_open(whole ? CALL_BOOKIES : CALL_REPAIRS);
 	if (s == NULL)
 		return (call_nothing(argc - i, argv + i));
 	if (whole)

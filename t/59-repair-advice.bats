@@ -35,3 +35,25 @@ repair_clears() {
 @test "a repair clears --scrub and --check after damage to extent headers" {
 	repair_clears BKx1
 }
+
+bookie_is_down() {
+	local pids
+	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
+}
+
+@test "the repair commands start stopped local bookies" {
+	seq 100 | bk-add log
+	id=$(bk-ledger list -o '%l\n')
+	members=$(bk-ledger list -o '%b\n')
+	for command in check replicate 'recover -y --lose-entries'; do
+		for p in $(bk-ledger bookies -o '%i %p\n' |
+		    awk -v members="$members" 'index(members, $1) { print $2 }'); do
+			kill -KILL "$p"
+			wait_until 60 bookie_is_down "$p"
+		done
+		# shellcheck disable=SC2086 # the command includes its options
+		run -0 --separate-stderr bk-ledger $command "$id"
+		[ -z "$output" ]
+	done
+	bk-read log | cmp - <(seq 100)
+}

@@ -228,6 +228,7 @@ bk_session_open(const struct bk_session_config *config,
 		return (BK_ESYS);
 	}
 	in->config = *config;
+	in->config.need_all |= config->need_bookies;
 	in->config.create |= config->need_bookies && config->cluster == NULL;
 	if (in->config.timeout == 0)
 		in->config.timeout = TIMEOUT;

@@ -16,11 +16,12 @@ struct bk_session_config {
 	const char *auth_file; /* ZooKeeper digest, or NULL */
 	bool bookies;          /* watch the bookie lists at all */
 	/* With no cluster configured, bookies are started on demand: */
-	bool need_bookies;       /* those that are missing (writers) */
-	bool need_any;           /* all, if none is there (readers) */
-	bool create;             /* a missing local store is made; implied by
+	bool need_bookies; /* those that are missing (writers) */
+	bool need_any;     /* all, if none is there (readers) */
+	bool need_all;     /* like need_bookies, without create (repair) */
+	bool create;       /* a missing local store is made; implied by
 	                          need_bookies, unless a cluster is named */
-	int64_t timeout;         /* ns to reach the store; 0 = 10 s */
+	int64_t timeout;   /* ns to reach the store; 0 = 10 s */
 	int64_t session_timeout; /* ns, of ZooKeeper; 0 = 10 s */
 	bool own_thread;         /* write the embedded store from a thread
 	                            (daemons) */

@@ -154,7 +154,7 @@ start_missing(struct bk_session_in *in)
 {
 	int up = count_up(in);
 
-	if (up == BK_LOCAL_BOOKIES || (up > 0 && !in->config.need_bookies))
+	if (up == BK_LOCAL_BOOKIES || (up > 0 && !in->config.need_all))
 		return (BK_OK);
 	warn_once(in);
 	bk_session_revive(&in->s, bk_session_step_done, in);
@@ -186,7 +186,7 @@ bk_session_open_bookies(struct bk_session_in *in)
 {
 	enum bk_status status = BK_OK;
 
-	if (in->s.demand && (in->config.need_bookies || in->config.need_any))
+	if (in->s.demand && (in->config.need_all || in->config.need_any))
 		status = start_missing(in);
 	return (status == BK_OK ? watch_bookies(in) : status);
 }
@@ -212,7 +212,7 @@ bk_session_open_client(struct bk_session_in *in)
 	c->candidates.writable = list_writable;
 	c->candidates.known = is_known;
 	c->candidates.rack = rack_of;
-	if (in->s.demand && in->config.need_bookies)
+	if (in->s.demand && in->config.need_all)
 		c->candidates.need = need;
 	if (in->s.local) {
 		c->request_timeout = LOCAL_TIMEOUT;
