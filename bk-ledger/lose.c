@@ -3,12 +3,14 @@
 
 #include "bk-ledger/mend.h"
 
+#include "base/log.h"
 #include "client/lost.h"
 #include "client/reader.h"
 #include "client/recover.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sysexits.h>
 
 struct closing {
 	struct call_wait wait;
@@ -27,7 +29,7 @@ closed(void *arg, enum bk_status status, int64_t last, int64_t length)
 
 /* Without a loss, if that can be; else by what the bookies left have. */
 static enum bk_status
-close_with_loss(struct bk_session *s, int64_t id)
+close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
 	struct closing c = {.wait = {.session = s}};
 	int64_t length;
@@ -37,7 +39,9 @@ close_with_loss(struct bk_session *s, int64_t id)
 		return (status);
 	if (bk_recover_lossy(&s->client, id, closed, &c) == NULL)
 		return (BK_ENOMEM);
-	if ((status = call_result(&c.wait)) == BK_OK)
+	status = call_result(&c.wait);
+	*gave_up = status == BK_OK;
+	if (*gave_up)
 		(void)printf("%" PRId64 "\t%" PRId64 "-\tlost\n", id,
 		    c.last + 1);
 	return (status);
@@ -46,16 +50,26 @@ close_with_loss(struct bk_session *s, int64_t id)
 int
 lose_entries(struct bk_session *s, int64_t ledger_id)
 {
+	bool gave_up = false;
 	struct mend_options o = {
 	    .replicate = {.lose = true, .check = {.deep = true}},
 	    .jobs = 1,
 	    .target = "recover",
+	    .gave_up = &gave_up,
 	};
-	enum bk_status status = close_with_loss(s, ledger_id);
+	enum bk_status status = close_with_loss(s, ledger_id, &gave_up);
+	int code;
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
-	return (mend_ledgers(s, &ledger_id, 1, &o));
+	code = mend_ledgers(s, &ledger_id, 1, &o);
+	if (code != EX_OK && gave_up)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": the printed loss is recorded, but the "
+		    "repair is incomplete; fix the error above and run this "
+		    "command again",
+		    ledger_id);
+	return (code);
 }
 
 struct probe {

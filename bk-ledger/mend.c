@@ -62,6 +62,7 @@ lost(void *arg, int64_t first, int64_t last)
 {
 	const struct job *j = arg;
 
+	*j->all->options->gave_up = true;
 	bk_progress_hide(j->all->progress);
 	(void)printf("%" PRId64 "\t%" PRId64 "-%" PRId64 "\tlost\n",
 	    j->ledger_id, first, last);

@@ -15,6 +15,7 @@ struct mend_options {
 	struct bk_replicate_options replicate; /* who is filled in */
 	int jobs;                              /* ledgers at a time, 1 to 64 */
 	const char *target;                    /* of this, for who watches */
+	bool *gave_up; /* set if entries are given up; required with lose */
 };
 
 /* Repair these ledgers. The exit status; what was wrong has been reported. With

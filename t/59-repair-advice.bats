@@ -57,3 +57,27 @@ bookie_is_down() {
 	done
 	bk-read log | cmp - <(seq 100)
 }
+
+@test "--lose-entries gives nothing up when it fails for lack of spares" {
+	new_cluster
+	start_bookies 2
+	seq 100 | bk-add -E 2 -W 2 -A 2 log
+	start_bookie b3
+	stop b1
+	stop b2
+	run -69 --separate-stderr bk-ledger recover -y --lose-entries \
+	    "$(bk-ledger list -o '%l\n')"
+	[ -z "$output" ]
+	start_bookie b1
+	bk-read log | cmp - <(seq 100)
+}
+
+# abandon_log COPIES: leaves the named log "log" with the open ledger $id.
+abandon_log() {
+	mkfifo input
+	start add sh -c "exec bk-add -E $1 -W $1 -A $1 -o '%e\n' log <>input"
+	seq 100 >input
+	await_text add.out '^99$'
+	stop add KILL
+	id=$(bk-ledger list -o '%l\n')
+}

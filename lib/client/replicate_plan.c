@@ -131,5 +131,8 @@ bk_replicate_plan(struct bk_replication *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
+	/* A loss is permanent, so a repair that cannot succeed records none. */
+	if (r->options.lose && r->failure == BK_ENOTENOUGH)
+		return (false);
 	return (any);
 }
