@@ -207,7 +207,7 @@ judge(struct checking *k, const struct slot *slot)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
-	if (k->deep && slot->result->nfragments == 0 &&
+	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&
 	    slot->result->meta.state != BK_LEDGER_CLOSED)
 		return (check_open(k, slot));
 	for (i = 0; i < slot->result->nfragments; i++)

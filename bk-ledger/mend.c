@@ -1,6 +1,8 @@
 /* mend.c - see mend.h. */
 #include "bk-ledger/mend.h"
 
+#include "bk-ledger/lose.h"
+
 #include "base/log.h"
 #include "meta/under.h"
 #include "tool/common.h"
@@ -215,6 +217,26 @@ look(void *arg, struct bk_progress_now *now)
 	now->bytes = (uint64_t)bytes;
 }
 
+/* A repair skips the last fragment of an open ledger. Fail the job if damage
+ * makes that fragment unreadable. */
+static void
+probe_open(struct mending *m, struct job *j)
+{
+	struct bk_ledger_meta meta;
+	int32_t version;
+
+	if ((!j->result.limbo && !m->options->replicate.check.deep) ||
+	    call_read(m->session, j->ledger_id, &meta, &version) != BK_OK)
+		return;
+	if (meta.state != BK_LEDGER_CLOSED) {
+		j->result.entry =
+		    lose_first_damaged(m->session, j->ledger_id, &meta);
+		if (j->result.entry >= 0)
+			j->wait.status = BK_EIO;
+	}
+	bk_ledger_meta_fini(&meta);
+}
+
 /* Several at a time; told of in order. */
 static int
 mend_all(struct mending *m)
@@ -229,7 +251,9 @@ mend_all(struct mending *m)
 			begin(m, &m->jobs[begun % njobs], m->ids[begun]);
 			begun++;
 		}
-		if (call_result(&j->wait) != BK_OK)
+		if (call_result(&j->wait) == BK_OK)
+			probe_open(m, j);
+		if (j->wait.status != BK_OK)
 			code = fail(m->session, j);
 	}
 	return (code);

@@ -81,3 +81,29 @@ abandon_log() {
 	stop add KILL
 	id=$(bk-ledger list -o '%l\n')
 }
+
+lose_files() {
+	stop "$1"
+	rm "$1"/data/current/*.{log,index}
+	start_bookie "$1" --accept-damage
+}
+
+@test "check, replicate and bk-add lead to the remedy for a lost open ledger" {
+	new_cluster
+	start_bookies 2
+	abandon_log 2
+	lose_files b1
+	run bk-ledger check
+	[[ $output != *--lose-entries* ]]
+	lose_files b2
+	for command in check replicate; do
+		run -1 bk-ledger "$command"
+		[[ $output == *"bk-ledger recover --lose-entries $id" ]]
+	done
+	run -75 bk-add -m more log
+	[[ $output == *"run 'bk-ledger check'"* ]]
+	run -1 bk-ledger check
+	bk-ledger recover -y --lose-entries "$id"
+	bk-ledger check
+	bk-add -m more log
+}

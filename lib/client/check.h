@@ -53,6 +53,7 @@ struct bk_checked {
 	struct bk_fragment *fragments; /* what is wrong with it, ascending */
 	size_t nfragments;
 	int64_t entries; /* that were read */
+	bool limbo;      /* a bookie reports that it may have lost entries */
 };
 
 struct bk_check_options {

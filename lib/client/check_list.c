@@ -96,6 +96,7 @@ got_list(void *arg, const struct bk_response *resp)
 	b->silent = resp->status == BK_EUNREACHABLE;
 	b->listed = !b->silent && take_list(b, resp);
 	b->unsure = resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
+	k->result->limbo |= b->unsure;
 	if (--k->listing == 0)
 		lists_are_there(k);
 }

@@ -238,6 +238,7 @@ take_found(struct bk_replication *r)
 	const struct bk_credential stored = {.given = false};
 	enum bk_status status;
 
+	r->result.limbo = r->found->limbo;
 	status = bk_unlock(&r->found->meta, &stored, &r->ledger);
 	if (status != BK_OK || r->found->nfragments == 0) {
 		finish(r, status);

@@ -49,6 +49,7 @@ struct bk_replicate_result {
 	int64_t recovered; /* 1: the ledger was closed by us */
 	int64_t entry;     /* that could not be had, or -1 */
 	char bookie[256];  /* that could not be written to, or "" */
+	bool limbo;        /* a bookie reports that it may have lost entries */
 };
 
 /*
