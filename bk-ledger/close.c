@@ -72,13 +72,34 @@ taken(void *arg, enum bk_status status, const char *holder)
 }
 
 static int
+lose_in_name(struct bk_session *s, const char *name)
+{
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = call_name_ids(s, name, &ids, &n);
+	int code = EX_OK;
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	for (size_t i = 0; i < n; i++) {
+		int one = lose_entries(s, ids[i]);
+
+		code = one != EX_OK ? one : code;
+	}
+	free(ids);
+	return (code);
+}
+
+static int
 end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
 {
 	const struct bk_chain_at *at = bk_hold_chain(hold);
 	struct call_wait w = {.session = s};
 	int code = EX_OK;
 
-	if (at->chain.count > at->chain.first && at->last_page.n > 0)
+	if (opt.lose)
+		code = lose_in_name(s, name);
+	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
 		code =
 		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
 	bk_hold_release(hold, code == EX_OK, call_done, &w);
@@ -102,6 +123,8 @@ close_name(struct bk_session *s, const char *name)
 		(void)printf("%s\t%s\n", name, call_chain_state(&chain));
 		return (EX_OK);
 	}
+	if (opt.lose)
+		bk_confirm(opt.yes, "give up the lost entries of %s", name);
 	hold =
 	    bk_hold_open(&s->client, name, &chain, opt.fence, NULL, taken, &t);
 	if (hold == NULL)
@@ -124,8 +147,6 @@ lose(struct bk_session *s, const char *operand)
 	enum bk_status status;
 	int32_t version;
 
-	if (t.is_name)
-		bk_usage("--lose-entries takes ledgers' ids, not names");
 	status = call_read(s, t.ledger_id, &m, &version);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
@@ -150,7 +171,7 @@ end_one(struct bk_session *s, const char *operand)
 {
 	struct target t = call_target(operand);
 
-	if (opt.lose)
+	if (opt.lose && !t.is_name)
 		return (lose(s, operand));
 	return (
 	    t.is_name ? close_name(s, t.text) : close_ledger(s, t.ledger_id));

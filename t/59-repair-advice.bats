@@ -107,3 +107,22 @@ lose_files() {
 	bk-ledger check
 	bk-add -m more log
 }
+
+@test "--lose-entries accepts a named log, but does not fence its writer" {
+	single_copy_cluster
+	for word in first second third; do
+		bk-add -m "$word" log
+	done
+	corrupt b1 'first|third'
+	mkfifo input
+	start add sh -c "exec bk-add -o '%s\n' log <>input"
+	echo fourth >input
+	await_text add.out fourth
+	run -75 bk-ledger recover -y --lose-entries log
+	stop add
+	run -64 bk-ledger recover --lose-entries log </dev/null
+	run -0 --separate-stderr bk-ledger recover -y --lose-entries log
+	[ "${#lines[@]}" -eq 2 ]
+	run -1 --separate-stderr bk-read log
+	[ "$output" = $'second\nfourth' ]
+}
