@@ -9,6 +9,7 @@
 #include "bk-ledger/lose.h"
 #include "tool/confirm.h"
 
+#include "base/log.h"
 #include "client/hold.h"
 #include "tool/common.h"
 #include "tool/password.h"
@@ -150,6 +151,12 @@ lose(struct bk_session *s, const char *operand)
 	status = call_read(s, t.ledger_id, &m, &version);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
+	if (call_shard_owner(s, t.ledger_id, &m) != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %s: a loss in a hub's log can remove subscriptions; "
+		    "before publishing resumes, create each again with "
+		    "'hub-sub -s NAME -c 0 TOPIC'",
+		    operand);
 	bk_ledger_meta_fini(&m);
 	bk_confirm(opt.yes, "give up what is lost of ledger %s", operand);
 	return (lose_entries(s, t.ledger_id));

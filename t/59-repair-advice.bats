@@ -126,3 +126,18 @@ lose_files() {
 	run -1 --separate-stderr bk-read log
 	[ "$output" = $'second\nfourth' ]
 }
+
+@test "--lose-entries on a shard's ledger says how to restore subscriptions" {
+	one_shard
+	hub-sub -s s -c 0 t
+	hub-pub -m doomed t
+	stop h1
+	corrupt b1 doomed
+	run -0 --separate-stderr bk-ledger recover -y --lose-entries \
+	    "$(bk-ledger list -o '%l\n')"
+	[[ $stderr == *"'hub-sub -s NAME -c 0 TOPIC'"* ]]
+	start_hub h1 --shards 1
+	hub-sub -s s -c 0 t
+	hub-pub -m after t
+	[ "$(hub-sub -s s -c 1 t)" = after ]
+}
