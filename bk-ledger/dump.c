@@ -3,7 +3,7 @@
  * kind, key, and the node's bytes in base64. What load.c reads. A node that is
  * damaged is named and left out.
  *
- *	instance	-	BASE64	who the cluster is
+ *	instance	LINES	BASE64	LINES counts the lines of the whole dump
  *	cookie	BOOKIE	BASE64
  *	ledger	ID	BASE64
  *	name	NAME	BASE64
@@ -22,30 +22,40 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sysexits.h>
 
 static bool damaged;
 
+/* The output is buffered because its first line contains the line count. */
+static struct {
+	struct bk_buf
+	    text; /* starts after the key of the instance line, if any */
+	uint64_t lines;
+	bool has_instance;
+} output;
+
 struct node {
 	struct call_wait wait;
 	const char *kind, *key;
-	bool print;
 };
 
 static void
 got_node(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	struct node *n = arg;
-	struct bk_buf text;
+	struct bk_buf *text = &output.text;
+	bool instance = strcmp(n->kind, "instance") == 0;
 
-	if (status == BK_OK && n->print) {
-		bk_buf_init(&text);
-		if (bk_put_base64(&text, r->data) != 0)
+	if (status == BK_OK) {
+		output.has_instance |= instance;
+		output.lines++;
+		if ((!instance &&
+			bk_buf_printf(text, "%s\t%s\t", n->kind, n->key) !=
+			    0) ||
+		    bk_put_base64(text, r->data) != 0 ||
+		    bk_buf_put(text, "\n", 1) != 0)
 			status = BK_ENOMEM;
-		else
-			(void)printf("%s\t%s\t%.*s\n", n->kind, n->key,
-			    (int)bk_buf_len(&text), (char *)bk_buf_head(&text));
-		bk_buf_fini(&text);
 	}
 	call_done(&n->wait, status);
 }
@@ -54,10 +64,7 @@ static enum bk_status
 dump_node(struct bk_session *s, const char *path, const char *kind,
     const char *key)
 {
-	struct node n = {.wait = {.session = s},
-	    .kind = kind,
-	    .key = key,
-	    .print = true};
+	struct node n = {.wait = {.session = s}, .kind = kind, .key = key};
 	enum bk_status status;
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, got_node, &n);
@@ -189,6 +196,18 @@ dump_names(struct bk_session *s)
 	return (status);
 }
 
+/* A failed dump announces an extra line, so that load finds it incomplete. */
+static void
+print_output(bool failed)
+{
+	if (output.has_instance)
+		(void)printf("instance\t%" PRIu64 "\t", output.lines + failed);
+	if (bk_buf_len(&output.text) > 0)
+		(void)fwrite(bk_buf_head(&output.text), 1,
+		    bk_buf_len(&output.text), stdout);
+	bk_buf_fini(&output.text);
+}
+
 int
 command_dump(int argc, char **argv)
 {
@@ -212,6 +231,7 @@ command_dump(int argc, char **argv)
 		bk_usage("dump takes no operand");
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(0, argv));
+	bk_buf_init(&output.text);
 	if ((status = dump_identity(s)) == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	if (status == BK_OK)
@@ -225,5 +245,6 @@ command_dump(int argc, char **argv)
 	code = status == BK_OK ? EX_OK : bk_session_fail(status, "dump");
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);
+	print_output(status != BK_OK);
 	return (call_end(s, code));
 }

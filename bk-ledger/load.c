@@ -2,7 +2,8 @@
  * load.c - bk-ledger load: nodes from the text that dump prints. Only what is
  * missing is made, or was deleted; what is there already is left as it is and
  * named, unless it is the same. If the store lacks ids that the dumped cluster
- * has issued, its id counter is advanced.
+ * has issued, its id counter is advanced. The whole input is read and
+ * counted before anything is changed.
  */
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
@@ -20,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sysexits.h>
 
 #define BAD_NAMED 3 /* lines; of a file that is something else all are bad */
@@ -28,7 +30,20 @@ static struct {
 	bool dry_run;
 } opt;
 
+/* A well-formed line of the input. */
+struct line {
+	STAILQ_ENTRY(line) link;
+	uint64_t number;
+	char *kind, *key; /* stored after the data */
+	size_t len;
+	uint8_t data[];
+};
+
 struct loading {
+	STAILQ_HEAD(, line) lines;
+	uint64_t complete;  /* well-formed lines with a line ending */
+	int64_t expected;   /* the count in the instance line; 0 without one */
+	uint64_t number;    /* of the line being loaded */
 	uint64_t read, bad; /* all lines, and malformed lines */
 	int64_t counter;    /* the store's next id before loading */
 	int64_t highest;    /* the highest id in the dump or already issued */
@@ -164,7 +179,7 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		bk_log(BK_LOG_ERROR,
 		    "line %" PRIu64 ": the cluster has a different %s in this "
 		    "place; loading stopped; load the dump into an empty store",
-		    l->read, kind);
+		    l->number, kind);
 		l->stopped = true;
 		return (EX_CANTCREAT);
 	}
@@ -249,12 +264,16 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 }
 
 static int
-load_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
+parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 {
 	char path[BK_PATH_MAX + 1];
 	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
+	bool ended = strchr(line, '\n') != NULL;
+	struct line *p;
+	int64_t count;
 	size_t len;
 
+	line[strcspn(line, "\n")] = '\0';
 	/* An editor may have added a byte order mark, blank lines or CRs. */
 	if (line[bk_text_blanks(line)] == '\0')
 		return (EX_OK);
@@ -274,49 +293,122 @@ load_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 			    "line %" PRIu64 ": not a line of dump", l->read);
 		return (EX_DATAERR);
 	}
-	if (strcmp(kind, "instance") == 0) {
-		int code = load_instance(s, l, data, len);
+	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
+	    NULL) {
+		l->stopped = true;
+		return (bk_session_fail(BK_ENOMEM, "standard input"));
+	}
+	p->number = l->read;
+	p->len = len;
+	p->kind = mempcpy(p->data, data, len);
+	p->key = mempcpy(p->kind, kind, strlen(kind) + 1);
+	memcpy(p->key, key, strlen(key) + 1);
+	STAILQ_INSERT_TAIL(&l->lines, p, link);
+	l->complete += ended;
+	if (strcmp(kind, "instance") == 0 &&
+	    bk_parse_int(key, 1, INT64_MAX, &count) == 0)
+		l->expected = count;
+	return (EX_OK);
+}
 
+static int
+read_input(struct bk_session *s, struct loading *l)
+{
+	uint8_t *data = malloc(BK_NODE_MAX);
+	char *line = NULL;
+	size_t cap = 0;
+	int status = EX_OK, code;
+
+	while (data != NULL && !l->stopped && getline(&line, &cap, stdin) > 0) {
+		l->read++;
+		code = parse_line(s, line, l, data);
+		status = code != EX_OK ? code : status;
+	}
+	if (l->bad > BAD_NAMED)
+		bk_log(BK_LOG_ERROR,
+		    "not lines of dump: %" PRIu64 " of %" PRIu64, l->bad,
+		    l->read);
+	if (data == NULL || (!l->stopped && !feof(stdin))) {
+		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
+		    "standard input");
+		l->stopped = true;
+	}
+	free(line);
+	free(data);
+	return (status);
+}
+
+/* Bookies that join a restored store delete the ledgers that it lacks. In a
+ * cluster that already has bookies, a partial dump can only add ledgers. */
+static int
+check_complete(struct bk_session *s, const struct loading *l)
+{
+	struct count cookies = {.wait = {.session = s}};
+
+	if (l->read == 0)
+		bk_log(BK_LOG_WARNING, "the dump is empty; nothing was loaded");
+	if (l->complete >= (uint64_t)l->expected)
+		return (EX_OK);
+	bk_cookie_list(&s->tree, counted, &cookies);
+	if (call_result(&cookies.wait) != BK_OK)
+		return (bk_session_fail(cookies.wait.status, "cluster"));
+	if (cookies.n > 0) {
+		bk_log(BK_LOG_WARNING,
+		    "the dump has only %" PRIu64 " of %" PRId64 " lines; "
+		    "unless you filtered it, load a complete dump",
+		    l->complete, l->expected);
+		return (EX_OK);
+	}
+	bk_log(BK_LOG_ERROR,
+	    "the dump has only %" PRIu64 " of %" PRId64 " lines; nothing was "
+	    "loaded, because bookies would delete the omitted ledgers; "
+	    "load a complete dump",
+	    l->complete, l->expected);
+	return (EX_DATAERR);
+}
+
+static int
+load_line(struct bk_session *s, struct loading *l, const struct line *p)
+{
+	struct bk_bytes data = {p->data, p->len};
+	char path[BK_PATH_MAX + 1];
+	int code;
+
+	l->number = p->number;
+	if (strcmp(p->kind, "instance") == 0) {
+		code = load_instance(s, l, data.data, data.len);
 		/* In another cluster the same ids denote other logs. */
 		l->stopped = code != EX_OK;
 		return (code);
 	}
-	note_id(s, l, kind, key);
-	return (load_node(s, l, kind, key, path, data, len));
+	note_id(s, l, p->kind, p->key);
+	(void)node_path(s, p->kind, p->key, path);
+	return (load_node(s, l, p->kind, p->key, path, data.data, data.len));
 }
 
 static int
 load(struct bk_session *s)
 {
-	uint8_t *data = malloc(BK_NODE_MAX);
-	struct loading l = {0};
-	char *line = NULL;
-	size_t cap = 0;
-	ssize_t n;
-	int status = counter_read(s, &l.counter), code;
+	struct loading l = {.lines = STAILQ_HEAD_INITIALIZER(l.lines)};
+	struct line *p;
+	int status = read_input(s, &l), code;
 
-	l.highest = l.counter - 1;
-	l.stopped = status != EX_OK;
-	while (data != NULL && !l.stopped &&
-	    (n = getline(&line, &cap, stdin)) > 0) {
-		if (line[n - 1] == '\n')
-			line[n - 1] = '\0';
-		l.read++;
-		code = load_line(s, line, &l, data);
-		status = code != EX_OK ? code : status;
+	if (!l.stopped &&
+	    ((code = check_complete(s, &l)) != EX_OK ||
+		(code = counter_read(s, &l.counter)) != EX_OK)) {
+		status = code;
+		l.stopped = true;
 	}
-	if (l.bad > BAD_NAMED)
-		bk_log(BK_LOG_ERROR,
-		    "not lines of dump: %" PRIu64 " of %" PRIu64, l.bad,
-		    l.read);
-	if (data == NULL || (!l.stopped && !feof(stdin)))
-		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
-		    "standard input");
+	l.highest = l.counter - 1;
+	while ((p = STAILQ_FIRST(&l.lines)) != NULL) {
+		STAILQ_REMOVE_HEAD(&l.lines, link);
+		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
+			status = code;
+		free(p);
+	}
 	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
 	    (code = counter_advance(s, l.highest)) != EX_OK)
 		status = code;
-	free(line);
-	free(data);
 	return (status);
 }
 
