@@ -158,6 +158,28 @@ bring_back(struct bk_session *s, const char *path, struct node *n)
 	return (status);
 }
 
+/* Report a node that exists with other content. */
+static int
+report_conflict(struct bk_session *s, const char *kind, const char *key)
+{
+	const char *name = NULL;
+
+	if (strcmp(kind, "chain") == 0 || strcmp(kind, "page") == 0)
+		name = call_chain_name(s, strtoll(key, NULL, 10));
+	if (name != NULL)
+		bk_log(BK_LOG_ERROR,
+		    "named log %s (%s %s): changed since the dump and not "
+		    "restored; truncated ledgers do not rejoin the log; see "
+		    "bk-operate(7)",
+		    name, kind, key);
+	else
+		bk_log(BK_LOG_ERROR,
+		    "%s %s: changed since the dump and not restored; the "
+		    "cluster keeps its current version",
+		    kind, key);
+	return (EX_CANTCREAT);
+}
+
 static int
 load_node(struct bk_session *s, struct loading *l, const char *kind,
     const char *key, const char *path, const uint8_t *data, size_t len)
@@ -195,7 +217,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	}
 	if (status == BK_OK || status == BK_ENONODE)
 		return (EX_OK);
-	return (bk_session_fail(status, "%s", key));
+	if (status == BK_EEXIST)
+		return (report_conflict(s, kind, key));
+	return (bk_session_fail(status, "%s %s", kind, key));
 }
 
 struct count {

@@ -43,3 +43,21 @@ add() {
 	[[ $output = *'unless you filtered it'* ]]
 	[ "$(bk-read a)" = one ]
 }
+
+@test "load names a truncated log that it cannot restore, and loads the rest" {
+	new_cluster
+	start_bookie b1
+	add -m one a
+	add -m two a
+	add -m other b
+	bk-ledger dump >saved
+	bk-ledger truncate -y --count 1 a
+	bk-ledger delete -y b
+	run -73 bk-ledger load <saved
+	[[ $output = *'named log a (chain '*'not restored'* ]]
+	[ "$(bk-read a)" = two ]
+	[ "$(bk-read b)" = other ]
+	id=$(bk-ledger list | grep 'a$' | grep -vxF "$(bk-ledger list a)" | cut -f 1)
+	[ "$(bk-read "$id")" = one ]
+	bk-ledger delete -y "$id"
+}
