@@ -13,6 +13,8 @@
 
 #include "base/log.h"
 #include "client/check.h"
+#include "client/lost.h"
+#include "meta/hub_tree.h"
 #include "meta/under.h"
 #include "tool/common.h"
 #include "tool/password.h"
@@ -170,16 +172,38 @@ report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 	out_row(k->out);
 }
 
+/* Whether no bookie has any entry of a ledger that a restore left open. */
+static bool
+may_be_collected(const struct bk_checked *c)
+{
+	return (c->empty && c->nfragments == 0 &&
+	    c->meta.state != BK_LEDGER_CLOSED &&
+	    bk_ledger_meta_custom(&c->meta, BK_RESTORED_KEY) != NULL);
+}
+
 /* bk_check() cannot count the copies in the last fragment of an open ledger. An
  * entry without any good copy is still reported, because it blocks readers. */
 static int
 check_open(struct checking *k, const struct slot *slot)
 {
 	int64_t id = slot->ledger_id;
-	int64_t entry = lose_first_damaged(k->session, id, &slot->result->meta);
+	bool collected = may_be_collected(slot->result);
+	int64_t entry = collected ?
+	    0 :
+	    lose_first_damaged(k->session, id, &slot->result->meta);
 	char text[80];
 
 	if (entry < 0)
+		return (EX_OK);
+	if (collected)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": open in the restored backup, but no "
+		    "bookie has entries of it; give it up, or run 'bk-ledger "
+		    "close %" PRId64 "' if it was never written",
+		    id, id);
+	/* Users create standalone ledgers in advance, so empty ones are common. */
+	if (collected && call_chain_id(&slot->result->meta) < 0 &&
+	    call_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);
 	(void)snprintf(text, sizeof(text), "%" PRId64, id);
 	out_text(k->out, 'n', k->name != NULL ? k->name : text);
@@ -204,6 +228,8 @@ judge(struct checking *k, const struct slot *slot)
 
 	if (status == BK_ENOLEDGER && !k->must_be)
 		return (EX_OK); /* deleted meanwhile */
+	if (status == BK_OK && may_be_collected(slot->result))
+		return (check_open(k, slot));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));

@@ -10,6 +10,7 @@
 #include "bk-ledger/destroy.h"
 #include "bk-ledger/out.h"
 #include "bk-ledger/repair_state.h"
+#include "bk-ledger/restored.h"
 
 #include "base/log.h"
 #include "base/text.h"
@@ -241,7 +242,8 @@ restored(struct bk_session *s)
 
 	if (status != EX_OK || opt.dry_run)
 		return (status);
-	return (counter_advance(s, counter));
+	status = counter_advance(s, counter);
+	return (status == EX_OK ? restored_mark_all(s) : status);
 }
 
 static int

@@ -14,6 +14,7 @@
  */
 #include "bk-ledger/call.h"
 #include "bk-ledger/command.h"
+#include "bk-ledger/restored.h"
 
 #include "meta/hub_tree.h"
 #include "tool/common.h"
@@ -48,14 +49,18 @@ got_node(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	bool instance = strcmp(n->kind, "instance") == 0;
 
 	if (status == BK_OK) {
+		struct bk_buf buf;
+		struct bk_bytes data = restored_recode(r->data, false, &buf);
+
 		output.has_instance |= instance;
 		output.lines++;
 		if ((!instance &&
 			bk_buf_printf(text, "%s\t%s\t", n->kind, n->key) !=
 			    0) ||
-		    bk_put_base64(text, r->data) != 0 ||
+		    bk_put_base64(text, data) != 0 ||
 		    bk_buf_put(text, "\n", 1) != 0)
 			status = BK_ENOMEM;
+		bk_buf_fini(&buf);
 	}
 	call_done(&n->wait, status);
 }

@@ -9,6 +9,7 @@
 #include "bk-ledger/command.h"
 #include "bk-ledger/counter.h"
 #include "bk-ledger/damaged.h"
+#include "bk-ledger/restored.h"
 
 #include "base/log.h"
 #include "base/text.h"
@@ -114,13 +115,15 @@ got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	struct node *n = arg;
 
-	n->same = status == BK_OK && r->data.len == n->len &&
-	    (n->len == 0 || memcmp(r->data.data, n->data, n->len) == 0);
 	if (status == BK_OK) {
+		struct bk_buf buf;
 		int64_t stored = creation_time(r->data);
 		int64_t dumped =
 		    creation_time((struct bk_bytes){n->data, n->len});
 
+		n->same = bk_bytes_equal(restored_recode(r->data, true, &buf),
+		    (struct bk_bytes){n->data, n->len});
+		bk_buf_fini(&buf);
 		n->other_ledger =
 		    stored != -1 && dumped != -1 && stored != dumped;
 		n->version = r->stat.version;
@@ -396,6 +399,7 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 {
 	struct bk_bytes data = {p->data, p->len};
 	char path[BK_PATH_MAX + 1];
+	struct bk_buf buf;
 	int code;
 
 	l->number = p->number;
@@ -407,7 +411,10 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	}
 	note_id(s, l, p->kind, p->key);
 	(void)node_path(s, p->kind, p->key, path);
-	return (load_node(s, l, p->kind, p->key, path, data.data, data.len));
+	data = restored_recode(data, true, &buf);
+	code = load_node(s, l, p->kind, p->key, path, data.data, data.len);
+	bk_buf_fini(&buf);
+	return (code);
 }
 
 static int

@@ -2,6 +2,7 @@
 #include "bk-ledger/lose.h"
 
 #include "bk-ledger/mend.h"
+#include "bk-ledger/restored.h"
 
 #include "base/log.h"
 #include "client/lost.h"
@@ -35,6 +36,8 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 	int64_t length;
 	enum bk_status status = call_recover(s, id, NULL, &c.last, &length);
 
+	if (status == BK_OK)
+		return (restored_give_up(s, id));
 	if (status != BK_EUNDECIDED && status != BK_ENOTENOUGH)
 		return (status);
 	if (bk_recover_lossy(&s->client, id, closed, &c) == NULL)

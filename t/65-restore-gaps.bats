@@ -61,3 +61,70 @@ add() {
 	[ "$(bk-read "$id")" = one ]
 	bk-ledger delete -y "$id"
 }
+
+@test "check reports an open ledger without entries only after a restore" {
+	local id
+	new_cluster
+	start_bookies 3
+	start_hub h1 --shards 4
+	hub-sub -s billing -c 0 orders
+	stop h1 KILL
+	id=$(bk-ledger create)
+	bk-ledger check --deep
+	bk-ledger dump >saved
+	bk-ledger load <saved
+	[ -z "$(bk-ledger check 2>&1)" ]
+	bk-ledger cluster restored
+	bk-ledger create
+	run --separate-stderr -0 bk-ledger check
+	[ "${#stderr_lines[@]}" -eq 1 ]
+	[[ $stderr = *"ledger $id: open in the restored backup"* ]]
+	bk-ledger close "$id"
+	[ -z "$(bk-ledger check --deep 2>&1)" ]
+	bk-read "$id"
+}
+
+# Restores a dump in which the hub's ledger $id is open, after its collection.
+restore_collected() {
+	new_cluster
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s billing -c 0 orders
+	seq 3 | hub-pub orders
+	stop h1 KILL
+	bk-ledger dump >saved
+	id=$(awk '$1 == "ledger" { print $2 }' saved)
+	bk-ledger delete -y --force "$id"
+	bk-ledger compact
+	bk-ledger compact
+	bk-ledger load <saved
+}
+
+@test "check reports a collected open ledger, and its remedy records the gap" {
+	restore_collected
+	bk-ledger load <saved
+	bk-ledger dump | cmp - saved
+	run -1 bk-ledger check
+	[[ $output = *"recover --lose-entries $id"* ]]
+	run --separate-stderr -0 bk-ledger recover --lose-entries -y "$id"
+	[ "$output" = "$id"$'\t0-\tlost' ]
+	bk-ledger check --deep
+	start_hub h1
+	run -0 hub-sub -s billing -c 0 orders
+	[[ $output = *'after the hub lost entries'* ]]
+	hub-pub -m new orders
+	[ "$(hub-sub -s billing -c 1 orders)" = new ]
+}
+
+@test "a hub warns when it recovers a collected ledger as empty" {
+	restore_collected
+	start_hub h1
+	hub-sub -s billing -c 0 orders
+	hub-pub -m new orders
+	grep "ledger $id: restored from a backup and closed as empty" h1.log
+	# Recording the loss afterwards keeps the newer messages.
+	bk-ledger recover --lose-entries -y "$id"
+	stop h1 KILL
+	start_hub h1
+	[ "$(hub-sub -s billing -c 1 orders)" = new ]
+}

@@ -48,6 +48,7 @@ struct bk_checked {
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_quorum quorum;
+	bool empty;          /* every bookie reports that it has no entry */
 	int64_t lac;         /* as far as it is known to be confirmed; -1 */
 	struct bk_runs lost; /* given up on purpose */
 	struct bk_fragment *fragments; /* what is wrong with it, ascending */

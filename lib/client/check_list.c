@@ -80,6 +80,10 @@ compare_all(struct bk_check *k)
 static void
 lists_are_there(struct bk_check *k)
 {
+	k->result->empty = true;
+	for (size_t i = 0; i < k->nbookies; i++)
+		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
+			k->result->empty = false;
 	compare_all(k);
 	k->limit = (struct bk_limit){BK_CHECK_WINDOW, BK_CHECK_WINDOW};
 	k->reading = true;

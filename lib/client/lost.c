@@ -1,6 +1,8 @@
 /* lost.c - see lost.h. */
 #include "client/lost.h"
 
+#include "client/recover.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -84,4 +86,12 @@ bk_lost_is_damage(enum bk_status status)
 {
 	return (status == BK_EIO || status == BK_EDIGEST ||
 	    status == BK_EUNKNOWNSTATE);
+}
+
+bool
+bk_lost_is_suspected(const struct bk_ledger_meta *m)
+{
+	return (m->state == BK_LEDGER_CLOSED && m->last_entry < 0 &&
+	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL &&
+	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) == NULL);
 }

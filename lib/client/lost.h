@@ -11,6 +11,12 @@
 #include "meta/ledger_meta.h"
 
 #define BK_LOST_KEY "bk.lost"
+/* Marks a ledger that was not closed when it was restored from a backup. */
+#define BK_RESTORED_KEY "bk.restored"
+
+/* Whether a restored ledger was closed without entries and has no recorded loss.
+ * It was either never written, or deleted and collected after the backup. */
+bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
 /* Add what the record names; what cannot be read there names nothing. -1 when
  * out of memory. */

@@ -5,6 +5,9 @@
  */
 #include "client/recover_impl.h"
 
+#include "base/log.h"
+#include "client/lost.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -87,6 +90,12 @@ closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	if (rec == NULL)
 		return;
+	if (status == BK_OK && bk_lost_is_suspected(m))
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": restored from a backup and closed as "
+		    "empty; if it ever had entries, they are lost; see "
+		    "bk-operate(7)",
+		    rec->ledger_id);
 	if (status == BK_OK)
 		bk_recover_finish(rec, BK_OK, m->last_entry, m->length);
 	else
