@@ -296,13 +296,14 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 	char path[BK_PATH_MAX + 1];
 	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
 	bool ended = strchr(line, '\n') != NULL;
+	bool binary = line[0] == '\0';
 	struct line *p;
 	int64_t count;
 	size_t len;
 
 	line[strcspn(line, "\n")] = '\0';
 	/* An editor may have added a byte order mark, blank lines or CRs. */
-	if (line[bk_text_blanks(line)] == '\0')
+	if (!binary && line[bk_text_blanks(line)] == '\0')
 		return (EX_OK);
 	if (key != NULL) {
 		*key++ = '\0';

@@ -25,6 +25,7 @@ add() {
 		[[ $output = *"only $n of $(wc -l <saved) lines"* ]]
 	done
 	run -65 bk-ledger load < <(head -c -5 saved)
+	run -65 bk-ledger load < <(head -c 4096 /dev/zero)
 	run -65 bk-ledger load -n < <(head -n 3 saved)
 	bk-ledger dump | cmp - empty
 	# A dump without a line count is accepted.
