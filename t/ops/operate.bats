@@ -41,7 +41,8 @@ mode_of() {
 		sed "s,$dir/srv,$dir/$b," config >$b.config
 		bookie $b
 	done
-	start writer bk-add app <(while sleep 0.01; do echo line; done)
+	start writer bash -c \
+	    'exec bk-add app < <(while sleep 0.01; do echo line; done)'
 
 	# Another one, and work on the second.
 	port[b4]=$(free_port)
