@@ -382,3 +382,28 @@ terminate_piped() {
 		grep -q 'start a successor' w.log
 	done
 }
+
+@test "a signal keeps the old --unacked content that a pipe was supplying" {
+	cluster
+	mkfifo pipe
+	exec 7<>pipe
+	for signal in TERM INT; do
+		printf '%s\n' one $signal >rest
+		head -n 1 rest >&7
+		start_writer pipe bk-add t
+		stop w $signal
+		[ ! -s rest ]
+		grep -o 'rest\.old\.[[:alnum:]]*' w.log >>copies
+	done
+	[ "$(xargs cat <copies | xargs)" = 'one TERM one INT' ]
+}
+
+@test "the temporary file is kept if the --unacked file cannot be overwritten" {
+	export BK_CLUSTER=local:$dir/none
+	seq 500000 >input
+	echo old >rest
+	ln rest link
+	# The input exceeds a pipe's capacity, so the writer is saving it when cat ends.
+	run -74 sh -c '{ cat input; rm rest; mkdir rest; } | bk-add --unacked rest t'
+	cmp input "${output##* }"
+}

@@ -342,7 +342,7 @@ bk_feed_free(struct bk_feed *f)
 	bk_input_free(f->input);
 	bk_pending_free(f->pending);
 	bk_fd_free(f->signals);
-	(void)bk_unacked_close(f->unacked);
+	(void)bk_unacked_close(f->unacked, false);
 	free(f);
 }
 

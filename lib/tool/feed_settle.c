@@ -174,12 +174,15 @@ static bool
 save_unread(struct bk_feed *f)
 {
 	static const struct bk_input_drain_ops ops = {drain_put, drain_wait};
+	struct pollfd signals = {bk_interrupt_fd(), POLLIN, 0};
 	int closed;
 
 	if (f->unacked == NULL)
 		return (true);
 	bk_input_drain(f->input, is_success(f), &ops, f);
-	closed = bk_unacked_close(f->unacked);
+	/* A signal that also killed the producer may still be queued. */
+	closed = bk_unacked_close(f->unacked,
+	    f->signo != 0 || poll(&signals, 1, 0) == 1);
 	f->unacked = NULL;
 	return (closed == 0 && bk_input_exit(f->input) != EX_IOERR);
 }

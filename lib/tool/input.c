@@ -120,6 +120,22 @@ bk_input_reads(const struct bk_input_spec *spec, const struct stat *file)
 	return (false);
 }
 
+bool
+bk_input_has_pipe(const struct bk_input_spec *spec)
+{
+	struct stat st;
+	size_t i = 0;
+
+	if (spec->message != NULL)
+		return (false);
+	do {
+		if (stat_source(source_file(spec, i), &st) == 0 &&
+		    (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+			return (true);
+	} while (++i < spec->nfiles);
+	return (false);
+}
+
 static void
 find_size(struct bk_input *in)
 {

@@ -21,6 +21,8 @@ struct bk_input_spec {
 
 /* Whether that file is one of them. */
 bool bk_input_reads(const struct bk_input_spec *spec, const struct stat *file);
+/* Whether any source is a pipe or a socket. */
+bool bk_input_has_pipe(const struct bk_input_spec *spec);
 
 struct bk_input;
 

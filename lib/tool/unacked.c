@@ -18,14 +18,17 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
+#define TEMPORARY_MAX (PATH_MAX + 16)
+
 struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
+	int old_fd; /* reads the old content if a pipe may supply it, or -1 */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
-	char temporary[PATH_MAX +
-	    16];        /* the name of fd; empty if fd is the file */
+	char temporary
+	    [TEMPORARY_MAX]; /* the name of fd; empty if fd is the file */
 	bool renamable; /* temporary has the file's directory, owner and mode */
 	bool regular;
 	bool written;
@@ -68,23 +71,34 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	u->path = path;
 	u->framing = &input->framing;
 	u->regular = fstat(u->fd, &u->old) == 0 && S_ISREG(u->old.st_mode);
+	u->old_fd = -1;
+	if (u->regular && u->old.st_size > 0 && bk_input_has_pipe(input))
+		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
 	/* The open may have created an input file that was missing. */
 	if (!is_input(path, input))
 		return (u);
-	(void)bk_unacked_close(u);
+	(void)bk_unacked_close(u, false);
 	return (NULL);
 }
 
 static int
-open_temporary(struct bk_unacked *u, const char *prefix, const char *suffix)
+open_temporary(char name[TEMPORARY_MAX], const char *prefix, const char *suffix)
 {
 	int fd;
 
-	(void)snprintf(u->temporary, sizeof(u->temporary), "%s%s", prefix,
-	    suffix);
-	if ((fd = mkostemp(u->temporary, O_CLOEXEC)) == -1)
-		u->temporary[0] = '\0';
+	(void)snprintf(name, TEMPORARY_MAX, "%s%s", prefix, suffix);
+	if ((fd = mkostemp(name, O_CLOEXEC)) == -1)
+		name[0] = '\0';
 	return (fd);
+}
+
+static int
+open_in_tmpdir(char name[TEMPORARY_MAX])
+{
+	const char *tmpdir = getenv("TMPDIR");
+
+	return (open_temporary(name, tmpdir != NULL ? tmpdir : P_tmpdir,
+	    "/unacked.XXXXXX"));
 }
 
 /* Open the file that receives the new content. The path is looked up again because
@@ -92,16 +106,14 @@ open_temporary(struct bk_unacked *u, const char *prefix, const char *suffix)
 static int
 open_output(struct bk_unacked *u)
 {
-	const char *tmpdir = getenv("TMPDIR");
 	struct stat st;
 	int fd;
 
 	if (stat(u->path, &st) == -1 || !S_ISREG(st.st_mode) || st.st_size == 0)
 		return (open_file(u->path));
 	if (realpath(u->path, u->target) == NULL ||
-	    (fd = open_temporary(u, u->target, ".XXXXXX")) == -1)
-		return (open_temporary(u, tmpdir != NULL ? tmpdir : P_tmpdir,
-		    "/unacked.XXXXXX"));
+	    (fd = open_temporary(u->temporary, u->target, ".XXXXXX")) == -1)
+		return (open_in_tmpdir(u->temporary));
 	u->renamable = st.st_nlink == 1 &&
 	    fchown(fd, st.st_uid, st.st_gid) == 0 &&
 	    fchmod(fd, st.st_mode & ALLPERMS) == 0;
@@ -202,48 +214,82 @@ bk_unacked_publish(struct bk_unacked *u)
 	}
 }
 
-/* Overwrite the file with the temporary file. Returns 0 or an errno. */
+/* Copy a file to the result of an open call, then sync and close the copy.
+ * Returns 0 or an errno. */
 static int
-copy_back(const struct bk_unacked *u)
+copy_file(int from, int to)
 {
-	int fd = open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC), error;
 	off_t offset = 0;
 	ssize_t n;
+	int error;
 
-	if (fd == -1)
+	if (to == -1)
 		return (errno);
 	do
-		n = sendfile(fd, u->fd, &offset, INT_MAX);
+		n = sendfile(to, from, &offset, INT_MAX);
 	while (n > 0 || (n == -1 && errno == EINTR));
-	error = n == 0 && fsync(fd) == 0 ? 0 : errno;
-	(void)close(fd);
+	error = n == 0 && fsync(to) == 0 ? 0 : errno;
+	(void)close(to);
+	return (error);
+}
+
+/* Copy the old content to a new file. Returns 0 or an errno. */
+static int
+keep_old(const struct bk_unacked *u)
+{
+	char name[TEMPORARY_MAX];
+	int fd = open_temporary(name, u->path, ".old.XXXXXX");
+	int error = copy_file(u->old_fd, fd != -1 ? fd : open_in_tmpdir(name));
+
+	if (error == 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the previous content is kept in %s; if it was the "
+		    "input of this run, resend that file instead",
+		    u->path, name);
+	else if (name[0] != '\0')
+		(void)unlink(name);
 	return (error);
 }
 
 int
-bk_unacked_close(struct bk_unacked *u)
+bk_unacked_close(struct bk_unacked *u, bool interrupted)
 {
-	int error;
+	bool complete;
+	int error = 0;
 
 	if (u == NULL)
 		return (0);
-	if (!u->written && u->error == 0 && is_stale(u)) {
+	if (u->old_fd != -1) {
+		if (interrupted)
+			error = keep_old(u);
+		(void)close(u->old_fd);
+	}
+	if (error == 0 && !u->written && u->error == 0 && is_stale(u)) {
 		write_all(u, "", 0);
 		/* Emptying the file also works without a temporary file. */
 		if (u->fd == -1 && (u->fd = open_file(u->path)) != -1)
 			u->error = ftruncate(u->fd, 0) == 0 ? 0 : errno;
 	}
-	bk_unacked_publish(u);
-	error = u->error;
-	if (error == 0 && u->written && u->regular && fsync(u->fd) == -1)
-		error = errno;
-	if (error == 0 && u->temporary[0] != '\0')
-		error = copy_back(u);
-	if (u->temporary[0] != '\0')
-		(void)unlink(u->temporary);
+	if (error == 0)
+		bk_unacked_publish(u);
+	if (u->error == 0 && u->written && u->regular && fsync(u->fd) == -1)
+		u->error = errno;
+	if (u->error != 0)
+		error = u->error;
+	complete = u->error == 0 && u->temporary[0] != '\0';
+	if (complete && error == 0)
+		error = copy_file(u->fd,
+		    open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC));
 	if (u->fd != -1 && close(u->fd) == -1 && error == 0)
 		error = errno;
-	if (error != 0)
+	if (complete && error != 0)
+		bk_log(BK_LOG_ERROR,
+		    "%s: cannot be replaced: %s; resend the unacknowledged "
+		    "input from %s",
+		    u->path, strerror(error), u->temporary);
+	else if (u->temporary[0] != '\0')
+		(void)unlink(u->temporary);
+	if (!complete && error != 0)
 		bk_log(BK_LOG_ERROR,
 		    "%s: cannot save the unacknowledged input: %s; "
 		    "resend it from its source",
