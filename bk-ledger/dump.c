@@ -201,7 +201,8 @@ dump_names(struct bk_session *s)
 	return (status);
 }
 
-/* A failed dump announces an extra line, so that load finds it incomplete. */
+/* A dump that failed or omits damaged nodes announces an extra line, so that
+ * load finds it incomplete. */
 static void
 print_output(bool failed)
 {
@@ -250,6 +251,6 @@ command_dump(int argc, char **argv)
 	code = status == BK_OK ? EX_OK : bk_session_fail(status, "dump");
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);
-	print_output(status != BK_OK);
+	print_output(code != EX_OK);
 	return (call_end(s, code));
 }

@@ -321,6 +321,14 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 			    "line %" PRIu64 ": not a line of dump", l->read);
 		return (EX_DATAERR);
 	}
+	if (!ended) {
+		bk_log(BK_LOG_ERROR,
+		    "line %" PRIu64
+		    ": not loaded, because it may be truncated; "
+		    "if it is complete, add a line ending",
+		    l->read);
+		return (EX_DATAERR);
+	}
 	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
 	    NULL) {
 		l->stopped = true;
@@ -332,7 +340,7 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 	p->key = mempcpy(p->kind, kind, strlen(kind) + 1);
 	memcpy(p->key, key, strlen(key) + 1);
 	STAILQ_INSERT_TAIL(&l->lines, p, link);
-	l->complete += ended;
+	l->complete++;
 	if (strcmp(kind, "instance") == 0 &&
 	    bk_parse_int(key, 1, INT64_MAX, &count) == 0)
 		l->expected = count;

@@ -129,3 +129,29 @@ restore_collected() {
 	start_hub h1
 	[ "$(hub-sub -s billing -c 1 orders)" = new ]
 }
+
+@test "an empty store refuses a dump of damaged metadata until its count is removed" {
+	new_cluster
+	start_bookie b1
+	add -m one a
+	id=$(bk-ledger dump | awk '$1 == "chain" { print $2 }')
+	add -m two b
+	tree-check "$BK_CLUSTER" corrupt "-bk/chains/$id"
+	run -76 sh -c 'bk-ledger dump >saved'
+	stop b1
+	export BK_CLUSTER=local:$dir/restored
+	run -65 bk-ledger load <saved
+	sed '1s/\t[0-9]*\t/\t-\t/' saved | bk-ledger load
+	start_bookie b1
+	[ "$(bk-read b)" = two ]
+}
+
+@test "load skips a last line that is cut between base64 groups" {
+	new_cluster
+	start_bookie b1
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-ledger dump | grep ^ledger >saved
+	bk-ledger delete -y --force "$id"
+	run -65 bk-ledger load < <(head -c -5 saved)
+	run -66 bk-ledger show "$id"
+}
