@@ -83,7 +83,7 @@ lose_in_name(struct bk_session *s, const char *name)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	for (size_t i = 0; i < n; i++) {
-		int one = lose_entries(s, ids[i]);
+		int one = lose_entries(s, ids[i], true);
 
 		code = one != EX_OK ? one : code;
 	}
@@ -159,7 +159,7 @@ lose(struct bk_session *s, const char *operand)
 		    operand);
 	bk_ledger_meta_fini(&m);
 	bk_confirm(opt.yes, "give up what is lost of ledger %s", operand);
-	return (lose_entries(s, t.ledger_id));
+	return (lose_entries(s, t.ledger_id, false));
 }
 
 static void

@@ -28,6 +28,20 @@ closed(void *arg, enum bk_status status, int64_t last, int64_t length)
 	call_done(&c->wait, status);
 }
 
+static bool
+is_closed(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+	bool result;
+
+	if (call_read(s, id, &m, &version) != BK_OK)
+		return (false);
+	result = m.state == BK_LEDGER_CLOSED;
+	bk_ledger_meta_fini(&m);
+	return (result);
+}
+
 /* Without a loss, if that can be; else by what the bookies left have. */
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
@@ -51,7 +65,7 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 }
 
 int
-lose_entries(struct bk_session *s, int64_t ledger_id)
+lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
 {
 	bool gave_up = false;
 	struct mend_options o = {
@@ -60,9 +74,12 @@ lose_entries(struct bk_session *s, int64_t ledger_id)
 	    .target = "recover",
 	    .gave_up = &gave_up,
 	};
-	enum bk_status status = close_with_loss(s, ledger_id, &gave_up);
+	enum bk_status status = BK_OK;
 	int code;
 
+	/* The user may have closed a restored ledger because it was never written. */
+	if (!by_name || !is_closed(s, ledger_id))
+		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
 	code = mend_ledgers(s, &ledger_id, 1, &o);

@@ -10,8 +10,9 @@
  * up is printed, a line each: ledger, entries, "lost"; and recorded in the
  * ledger's custom metadata. Bookies that are registered and do not answer now
  * are never given up. The exit status.
+ * by_name means that the user specified the named log, not this ledger.
  */
-int lose_entries(struct bk_session *s, int64_t ledger_id);
+int lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name);
 /* Read the last fragment of an open ledger whose metadata is m. Returns the first
  * entry that damage makes unreadable, or -1. */
 int64_t lose_first_damaged(struct bk_session *s, int64_t ledger_id,

@@ -155,3 +155,28 @@ restore_collected() {
 	run -65 bk-ledger load < <(head -c -5 saved)
 	run -66 bk-ledger show "$id"
 }
+
+@test "--lose-entries NAME gives up an empty restored ledger only while it is open" {
+	new_cluster
+	start_bookie b1
+	mkfifo pipe
+	exec 7<>pipe
+	for name in a b; do
+		echo one >&7
+		start "$name" bk-add -E 1 -W 1 -A 1 -T "$name" pipe
+		wait_until 60 test -s "$name.out"
+		stop "$name" KILL
+	done
+	a=$(bk-ledger list -o '%l\n' a)
+	b=$(bk-ledger list -o '%l\n' b)
+	bk-ledger dump >saved
+	bk-ledger delete -y --force "$a" "$b"
+	bk-ledger compact
+	bk-ledger compact
+	bk-ledger load <saved
+	bk-ledger close "$a"
+	run --separate-stderr -0 bk-ledger recover --fence --lose-entries -y a b
+	[ "$output" = "$b"$'\t0-\tlost' ]
+	run --separate-stderr -0 bk-ledger recover --lose-entries -y "$a"
+	[ "$output" = "$a"$'\t0-\tlost' ]
+}
