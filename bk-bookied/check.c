@@ -30,12 +30,12 @@ struct bad_log {
 	uint32_t number;
 	uint64_t offset;
 	int error;
-	bool is_repaired; /* a damaged extent of it has newer copies */
 };
 
 struct check {
 	struct bad_log *bad_logs;
 	size_t nbad_logs;
+	struct records repaired; /* damaged extents that have newer copies */
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;
@@ -71,16 +71,36 @@ add_bad_log(struct check *c, struct bad_log log)
 	grown[c->nbad_logs++] = log;
 }
 
+/* Resume the scan after each repaired extent. Returns whether it finds other
+ * damage, which log then describes. */
+static bool
+has_other_damage(const struct check *c, struct bad_log *log)
+{
+	for (size_t i = 0; i < c->repaired.n; i++) {
+		const struct record *r = &c->repaired.items[i];
+		struct entrylog_scan scan = {.offset = log->offset + r->length};
+
+		if (r->log != log->number || r->offset != log->offset)
+			continue;
+		if (entrylog_scan_file(log->dir, log->number, &scan) == 0)
+			return (false);
+		log->offset = scan.offset;
+		log->error = errno;
+	}
+	return (true);
+}
+
 static void
 report_bad_logs(struct check *c)
 {
 	char name[NAME_MAX + 1];
 
+	records_sort_by_offset(&c->repaired);
 	for (size_t i = 0; i < c->nbad_logs; i++) {
-		const struct bad_log *log = &c->bad_logs[i];
+		struct bad_log *log = &c->bad_logs[i];
 
 		name_log(name, log->number);
-		if (!log->is_repaired)
+		if (has_other_damage(c, log))
 			bad(c, log->dir, name, log->offset,
 			    text_of(log->error));
 	}
@@ -93,7 +113,7 @@ check_log(struct check *c, const char *dir, uint32_t number)
 
 	if (entrylog_scan_file(dir, number, &scan) == -1)
 		add_bad_log(c,
-		    (struct bad_log){dir, number, scan.offset, errno, false});
+		    (struct bad_log){dir, number, scan.offset, errno});
 	if (logs_add(c->logs, dir, number, 0) == -1)
 		c->status = EX_OSERR;
 }
@@ -223,9 +243,8 @@ check_record(struct check *c, const struct fileset *set, const struct record *r)
 		return;
 	}
 	if (lookup_is_repaired(set, c->logs, r)) {
-		for (size_t i = 0; i < c->nbad_logs; i++)
-			if (c->bad_logs[i].number == r->log)
-				c->bad_logs[i].is_repaired = true;
+		if (records_add(&c->repaired, r) == -1)
+			c->status = EX_OSERR;
 		return;
 	}
 	bk_log(BK_LOG_ERROR,
@@ -368,6 +387,7 @@ check_all(const struct place *p)
 		index_unref(c.files[i]);
 	free(c.files);
 	free(c.bad_logs);
+	records_fini(&c.repaired);
 	gone_fini(&c.floors);
 	logs_free(c.logs);
 	return (c.status);

@@ -283,6 +283,22 @@ records_add(struct records *r, const struct record *record)
 	return (0);
 }
 
+static int
+by_offset(const void *a, const void *b)
+{
+	const struct record *x = a, *y = b;
+
+	return (x->offset < y->offset ? -1 : x->offset > y->offset);
+}
+
+void
+records_sort_by_offset(struct records *records)
+{
+	if (records->n > 0)
+		qsort(records->items, records->n, sizeof(*records->items),
+		    by_offset);
+}
+
 void
 records_fini(struct records *r)
 {

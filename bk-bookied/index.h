@@ -62,6 +62,7 @@ struct records {
 	size_t n, cap;
 };
 int records_add(struct records *r, const struct record *record);
+void records_sort_by_offset(struct records *records);
 void records_fini(struct records *r);
 
 /* Which ledgers a bad page may concern. */

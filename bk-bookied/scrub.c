@@ -41,14 +41,6 @@ note(struct scrub *s, int64_t low, int64_t high)
 /* Extent by extent. */
 
 static int
-by_offset(const void *a, const void *b)
-{
-	const struct record *x = a, *y = b;
-
-	return (x->offset < y->offset ? -1 : x->offset > y->offset);
-}
-
-static int
 gather(const struct scrub *s, const struct index *ix, struct records *records)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
@@ -101,12 +93,13 @@ check_extents(struct scrub *s, const struct records *records, bool *repaired)
 	return (0);
 }
 
-/* The whole log, by what the index has of it. */
+/* Check the indexed extents of a log whose scan failed at offset. Returns 1 if
+ * they are all intact or repaired and the scan can resume after them. */
 static int
-by_index(struct scrub *s, uint64_t offset)
+by_index(struct scrub *s, uint64_t offset, bool missing)
 {
 	struct records records = {0};
-	uint64_t before = s->ndamaged;
+	uint64_t before = s->ndamaged, resume = offset;
 	bool repaired = false;
 	int r = 0;
 
@@ -114,13 +107,20 @@ by_index(struct scrub *s, uint64_t offset)
 		if (index_low(s->set->files[i]) <= s->log &&
 		    index_high(s->set->files[i]) >= s->log)
 			r = gather(s, s->set->files[i], &records);
-	if (records.n > 0)
-		qsort(records.items, records.n, sizeof(*records.items),
-		    by_offset);
+	records_sort_by_offset(&records);
 	if (r == 0)
 		r = check_extents(s, &records, &repaired);
+	for (size_t i = 0; repaired && i < records.n; i++)
+		if (records.items[i].offset == resume)
+			resume += records.items[i].length;
 	records_fini(&records);
-	if (r == 0 && s->ndamaged == before && !repaired) {
+	if (r != 0 || s->ndamaged != before)
+		return (r);
+	if (resume > offset) {
+		s->offset = resume;
+		return (1);
+	}
+	if (!missing || !repaired) {
 		/* Nothing that lives, or states, of which the index has more. */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: log %08" PRIx32 " at %" PRIu64
@@ -144,7 +144,9 @@ scrub_log(struct scrub *s, uint64_t bytes)
 		/* Replaced, or not needed any more. */
 		if (errno == ESTALE || !logs_has(s->logs, s->log))
 			return (0);
-		return (lookup_is_damage(errno) ? by_index(s, 0) : -1);
+		return (lookup_is_damage(errno) ?
+			by_index(s, 0, errno == ENOENT) :
+			-1);
 	}
 	r = entrylog_scan_part(use.fd, s->log, &scan, bytes);
 	error = errno;
@@ -154,7 +156,7 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	if (r != -1)
 		return (r);
 	errno = error;
-	return (lookup_is_damage(error) ? by_index(s, scan.offset) : -1);
+	return (lookup_is_damage(error) ? by_index(s, scan.offset, false) : -1);
 }
 
 /* Page by page: a bad one does not keep the next ones from being read. */

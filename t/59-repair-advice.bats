@@ -141,3 +141,13 @@ lose_files() {
 	hub-pub -m after t
 	[ "$(hub-sub -s s -c 1 t)" = after ]
 }
+
+@test "a repaired extent does not hide other damage in its entry log" {
+	repair_clears 'line000025[01]'
+	logs=("$dir"/b1/data/current/*.log)
+	perl -0777 -pi -e 's/BKs1/BKs0/' "${logs[0]}"
+	run -1 check_files
+	start_bookie b1
+	run -1 bk-ledger bookie --scrub "$b1"
+	grep -q 'damaged, but no entry that is needed' b1.log
+}
