@@ -101,7 +101,7 @@ enum bk_status
 call_result(struct call_wait *w)
 {
 	if (!bk_loop_run_until(w->session->loop, &w->done, BK_FOREVER))
-		return (BK_ESYS);
+		w->status = BK_ESYS;
 	return (w->status);
 }
 
