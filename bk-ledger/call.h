@@ -14,7 +14,7 @@ enum call_need {
 	CALL_NEW_STORE, /* the same; a missing local one is made */
 	CALL_BOOKIES,   /* and who the bookies are, as it stands */
 	CALL_ANSWERS,   /* and that some run: local ones are started */
-	CALL_REPAIRS,   /* and that all local bookies run */
+	CALL_REPAIRS,   /* as CALL_ANSWERS, but starts every local bookie */
 	CALL_WRITES,    /* and that all run; a missing local store is made */
 };
 

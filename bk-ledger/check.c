@@ -198,9 +198,10 @@ check_open(struct checking *k, const struct slot *slot)
 	if (collected)
 		bk_log(BK_LOG_WARNING,
 		    "ledger %" PRId64 ": open in the restored backup, but no "
-		    "bookie has entries of it; give it up, or run 'bk-ledger "
+		    "bookie has entries of it; run 'bk-ledger recover "
+		    "--lose-entries %" PRId64 "', or 'bk-ledger "
 		    "close %" PRId64 "' if it was never written",
-		    id, id);
+		    id, id, id);
 	/* Users create standalone ledgers in advance, so empty ones are common. */
 	if (collected && call_chain_id(&slot->result->meta) < 0 &&
 	    call_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
@@ -228,11 +229,11 @@ judge(struct checking *k, const struct slot *slot)
 
 	if (status == BK_ENOLEDGER && !k->must_be)
 		return (EX_OK); /* deleted meanwhile */
-	if (status == BK_OK && may_be_collected(slot->result))
-		return (check_open(k, slot));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
+	if (may_be_collected(slot->result))
+		return (check_open(k, slot));
 	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&
 	    slot->result->meta.state != BK_LEDGER_CLOSED)
 		return (check_open(k, slot));
