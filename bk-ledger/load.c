@@ -17,12 +17,12 @@
 #include "meta/hub_tree.h"
 #include "tool/common.h"
 
+#include <bsd/sys/queue.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 #include <sysexits.h>
 
 #define BAD_NAMED 3 /* lines; of a file that is something else all are bad */

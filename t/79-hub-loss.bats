@@ -93,7 +93,8 @@ is_forgotten() {
 # gated OPTION...: a subscriber whose output is not read until the file "go" exists.
 gated() {
 	hub-sub -s a -o '%i %s\n' "$@" t | {
-		read -r id _ && echo "$id"
+		read -r id _ || return
+		echo "$id"
 		wait_until 120 test -e go
 		cut -d ' ' -f 1
 	}

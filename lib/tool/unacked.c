@@ -116,7 +116,7 @@ open_output(struct bk_unacked *u)
 		return (open_in_tmpdir(u->temporary));
 	u->renamable = st.st_nlink == 1 &&
 	    fchown(fd, st.st_uid, st.st_gid) == 0 &&
-	    fchmod(fd, st.st_mode & ALLPERMS) == 0;
+	    fchmod(fd, st.st_mode & 07777) == 0;
 	return (fd);
 }
 
