@@ -290,6 +290,15 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
+/* Whether the record of a line without a line ending is provably complete. Base64
+ * padding appears only at the end, and a ledger record states its own length. */
+static bool
+is_complete(const char *kind, struct bk_bytes data)
+{
+	return (data.len % 3 != 0 ||
+	    (strcmp(kind, "ledger") == 0 && !damaged_record(kind, data)));
+}
+
 static int
 parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 {
@@ -321,7 +330,7 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 			    "line %" PRIu64 ": not a line of dump", l->read);
 		return (EX_DATAERR);
 	}
-	if (!ended) {
+	if (!ended && !is_complete(kind, (struct bk_bytes){data, len})) {
 		bk_log(BK_LOG_ERROR,
 		    "line %" PRIu64
 		    ": not loaded, because it may be truncated; "

@@ -180,3 +180,16 @@ restore_collected() {
 	run --separate-stderr -0 bk-ledger recover --lose-entries -y "$a"
 	[ "$output" = "$a"$'\t0-\tlost' ]
 }
+
+@test "load accepts a complete ledger record without a final newline" {
+	new_cluster
+	start_bookie b1
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-add -m one "$id"
+	printf %s "$(bk-ledger dump)" >saved
+	stop b1
+	export BK_CLUSTER=local:$dir/restored
+	bk-ledger load <saved
+	start_bookie b1
+	[ "$(bk-read "$id")" = one ]
+}
