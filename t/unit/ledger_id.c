@@ -208,6 +208,8 @@ counter_is_advanced(enum bk_layout layout, int64_t at_least)
 	int64_t next;
 
 	fixture_init(&f);
+	/* Tracing 100,000 skipped ids would take minutes under sanitizers. */
+	mem_store_trace(f.store, NULL, NULL);
 	f.tree.layout = layout;
 	mem_put(f.store, "/ledgers/LAYOUT", "");
 	bk_id_counter_advance(&f.tree, 7, fixture_on_id, &f);
