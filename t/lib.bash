@@ -174,17 +174,9 @@ has_ended() {
 	[ -z "$state" ] || [ "${state%% *}" = Z ]
 }
 
-# free_port: a TCP port of 127.0.0.1 that nobody has now, and nobody else is given
-# before its server is there, or there again. The system gives out none of these by
-# itself, and two that ask at the same time have different process ids.
+# free_port: prints a TCP port that no other test uses.
 free_port() {
-	perl -MIO::Socket::INET -e '
-	    my $port = $$;
-	    do {
-		$port = 10000 + ($port + 1) % 18000;
-	    } until IO::Socket::INET->new(Listen => 1,
-		LocalAddr => "127.0.0.1", LocalPort => $port);
-	    print $port'
+	"$top/t/free-port"
 }
 
 # new_cluster: names a cluster that nobody used before in BK_CLUSTER, on the

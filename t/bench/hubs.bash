@@ -65,15 +65,16 @@ resident() { awk '/^VmRSS/ {printf "%.0f\n", $2 * 1024}' "/proc/$1/status"; }
 # nats ARGS...: what nats_load prints on a server of its own, and how much memory
 # that has then.
 nats() {
-	local port=$((20000 + RANDOM % 10000)) pid rate
-	nats-server -a 127.0.0.1 -p $port >/dev/null 2>&1 &
+	local port pid rate
+	port=$(t/free-port)
+	nats-server -a 127.0.0.1 -p "$port" >/dev/null 2>&1 &
 	pid=$!
 	for _ in $(seq 100); do
-		"$tools/nats_load" -n 10 -c 1 subscribe $port \
+		"$tools/nats_load" -n 10 -c 1 subscribe "$port" \
 		    >/dev/null 2>&1 && break
 		sleep 0.05
 	done
-	rate=$("$tools/nats_load" "$@" $port) && echo "$rate $(resident $pid)"
+	rate=$("$tools/nats_load" "$@" "$port") && echo "$rate $(resident $pid)"
 	kill -9 $pid
 	wait $pid 2>/dev/null
 	[ -n "$rate" ] || die "nats_load $*"

@@ -76,7 +76,8 @@ start_zookeeper() { # PORT
 }
 
 small() {
-	local began port=$((20000 + RANDOM % 10000))
+	local began port
+	port=$(t/free-port)
 	fresh
 	export HOME=$dir/home XDG_STATE_HOME=$dir/home/state XDG_CONFIG_HOME=$dir/home/config
 	mkdir -p "$HOME"

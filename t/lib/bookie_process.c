@@ -1,5 +1,6 @@
 /* bookie_process.c - start, stop and reach a bookie. */
 #include "t/lib/bookie_process.h"
+#include "t/lib/free_port.h"
 
 #include <arpa/inet.h>
 #include <err.h>
@@ -30,7 +31,7 @@ become_bookie(const struct bookie_process *b, int ready)
 {
 	const char *build = getenv("BUILD");
 	char program[PATH_MAX], cluster[PATH_MAX], listen[32], data[PATH_MAX];
-	char ports[PATH_MAX], log[PATH_MAX], fd[16];
+	char log[PATH_MAX], fd[16];
 	int out;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -39,7 +40,6 @@ become_bookie(const struct bookie_process *b, int ready)
 	(void)snprintf(cluster, sizeof(cluster), "local:%s/store", b->home);
 	(void)snprintf(listen, sizeof(listen), "127.0.0.1:%d", b->port);
 	(void)snprintf(data, sizeof(data), "%s/%s", b->home, b->id);
-	(void)snprintf(ports, sizeof(ports), "%s/%s.ports", b->home, b->id);
 	(void)snprintf(log, sizeof(log), "%s/%s.log", b->home, b->id);
 	(void)snprintf(fd, sizeof(fd), "%d", ready);
 	out = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
@@ -47,27 +47,9 @@ become_bookie(const struct bookie_process *b, int ready)
 	    dup2(out, STDERR_FILENO) == -1)
 		err(1, "%s", log);
 	(void)execl(program, program, "--cluster", cluster, "--id", b->id,
-	    "--listen", listen, "--journal", data, "--data", data,
-	    "--ports-file", ports, "--ready-fd", fd, (char *)NULL);
+	    "--listen", listen, "--journal", data, "--data", data, "--ready-fd",
+	    fd, (char *)NULL);
 	err(1, "%s", program);
-}
-
-/* The first port in the file that it wrote. */
-static int
-port_of(const struct bookie_process *b)
-{
-	char path[PATH_MAX], line[256], *colon;
-	int port = 0;
-	FILE *f;
-
-	(void)snprintf(path, sizeof(path), "%s/%s.ports", b->home, b->id);
-	if ((f = fopen(path, "r")) == NULL)
-		err(1, "%s", path);
-	while (port == 0 && fgets(line, sizeof(line), f) != NULL)
-		if ((colon = strrchr(line, ':')) != NULL)
-			port = atoi(colon + 1);
-	(void)fclose(f);
-	return (port);
 }
 
 void
@@ -76,6 +58,8 @@ bookie_process_start(struct bookie_process *b)
 	int ready[2];
 	char c;
 
+	if (b->port == 0)
+		b->port = free_port();
 	if (pipe(ready) == -1)
 		err(1, "pipe");
 	(void)fflush(NULL);
@@ -90,7 +74,6 @@ bookie_process_start(struct bookie_process *b)
 		errx(1, "bookie %s does not start: see %s/%s.log", b->id,
 		    b->home, b->id);
 	(void)close(ready[0]);
-	b->port = port_of(b);
 }
 
 void

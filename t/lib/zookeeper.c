@@ -1,5 +1,6 @@
 /* zookeeper.c - starting and stopping a ZooKeeper server. */
 #include "t/lib/zookeeper.h"
+#include "t/lib/free_port.h"
 #include "t/lib/test_dir.h"
 
 #include "loop/loop.h"
@@ -19,32 +20,6 @@
 
 #define LIMIT (60 * BK_SECOND)
 #define JARS "/usr/share/java"
-
-static bool
-is_free(uint16_t port)
-{
-	struct sockaddr_in sin = {.sin_family = AF_INET,
-	    .sin_port = htons(port)};
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	bool is;
-
-	sin.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	is = bind(fd, (struct sockaddr *)&sin, sizeof(sin)) == 0;
-	(void)close(fd);
-	return (is);
-}
-
-/* One that nobody takes before the server has started: see t/lib.bash. */
-static uint16_t
-free_port(void)
-{
-	int port = getpid();
-
-	do
-		port = 10000 + (port + 1) % 18000;
-	while (!is_free((uint16_t)port));
-	return ((uint16_t)port);
-}
 
 static bool
 answers(const struct zookeeper *z)

@@ -5,6 +5,7 @@
 #ifndef FAKEHUB_H
 #define FAKEHUB_H
 
+#include "t/lib/free_port.h"
 #include "t/unit/tap.h"
 
 #include "client/hub_table.h"
@@ -462,7 +463,7 @@ hub_start(struct fake_hub *h)
 	char why[256];
 	const char *where = h->address[0] != '\0' ?
 	    h->address + strlen("tcp://") :
-	    "127.0.0.1:0";
+	    free_loopback_address();
 
 	if (bk_listen_bind(where, fds, &n, why, sizeof(why)) == -1)
 		errx(1, "%s", why);

@@ -1,6 +1,7 @@
 /* loop_dial.c - connecting by number, by name and by path. */
 #include "loop/addr.h"
 #include "loop/listen.h"
+#include "t/lib/free_port.h"
 #include "tap.h"
 
 #include <errno.h>
@@ -59,7 +60,7 @@ static void
 by_number(struct dialing *d)
 {
 	int port;
-	int fd = bind_one("127.0.0.1:0", &port);
+	int fd = bind_one(free_loopback_address(), &port);
 	struct bk_dial *dial;
 
 	dial = bk_dial(d->loop, "127.0.0.1", (uint16_t)port, LIMIT, on_done, d);

@@ -3,6 +3,7 @@
 #include "loop/conn.h"
 #include "loop/listen.h"
 #include "sums/digest.h"
+#include "t/lib/free_port.h"
 #include "tap.h"
 
 #include <errno.h>
@@ -507,7 +508,7 @@ cannot_reach(void)
 	struct bk_peer *other;
 	struct bk_request req = request(BK_OP_READ, 1);
 
-	asker_open(&a, 3, "127.0.0.1:0");
+	asker_open(&a, 3, free_loopback_address());
 	bookie_close(&a.bookie);
 	is_int(asked(&a, BK_OP_READ, 1), BK_EUNREACHABLE, "nobody listens");
 	is_int(asked(&a, BK_OP_READ, 1), BK_EUNREACHABLE, "nor in the pause");

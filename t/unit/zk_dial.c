@@ -2,6 +2,7 @@
  * zk_dial.c - servers that are not there, are no ZooKeeper, keep silent, or want
  * what we do not speak: each is told for what it is.
  */
+#include "t/lib/free_port.h"
 #include "t/unit/zk_world.h"
 
 #include <arpa/inet.h>
@@ -74,17 +75,16 @@ static const char *
 fake_start(const char *answer, size_t len)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET};
-	socklen_t size = sizeof(sin);
 
 	sin.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	sin.sin_port = htons(free_port());
 	memset(&fake, 0, sizeof(fake));
 	fake.answer = answer;
 	fake.len = len;
 	fake.fd =
 	    socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (bind(fake.fd, (struct sockaddr *)&sin, size) == -1 ||
-	    listen(fake.fd, 10) == -1 ||
-	    getsockname(fake.fd, (struct sockaddr *)&sin, &size) == -1)
+	if (bind(fake.fd, (struct sockaddr *)&sin, sizeof(sin)) == -1 ||
+	    listen(fake.fd, 10) == -1)
 		return (NULL);
 	fake.listener =
 	    bk_fd_new(loop, fake.fd, BK_READABLE, fake_accept, NULL);

@@ -1,5 +1,6 @@
 package harness;
 
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,9 +21,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Processes {
     private static final List<Child> ALL = new CopyOnWriteArrayList<>();
     private static final AtomicInteger FOLDERS = new AtomicInteger();
-    // Each run begins at another hundred.
-    private static final AtomicInteger PORTS =
-        new AtomicInteger((int) (ProcessHandle.current().pid() % 47 * 100));
 
     static {
         Runtime.getRuntime().addShutdownHook(new Thread(Processes::killAll));
@@ -74,21 +72,18 @@ public final class Processes {
         }
     }
 
-    /**
-     * A free TCP port of 127.0.0.1, which nobody else is given before its server
-     * is there, or there again: neither the system nor t/lib.bash gives out these.
-     */
+    /** Returns a TCP port that no other test uses, allocated by t/free-port. */
     public static int freePort() {
-        for (;;) {
-            int port = 28000 + PORTS.incrementAndGet() % 4700;
-            try (java.net.ServerSocket socket = new java.net.ServerSocket(port, 1,
-                    java.net.InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (java.net.BindException e) {
-                continue; // somebody has it
-            } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
+        ProcessBuilder allocator = new ProcessBuilder(System.getProperty("portAllocator"))
+            .redirectError(ProcessBuilder.Redirect.INHERIT);
+        try (BufferedReader output = allocator.start().inputReader()) {
+            String port = output.readLine();
+            if (port == null) {
+                throw new IOException("t/free-port did not allocate a port");
             }
+            return Integer.parseInt(port);
+        } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
         }
     }
 
