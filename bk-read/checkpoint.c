@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "tool/outlet.h"
+#include "tool/pipe_readers.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -100,18 +101,27 @@ is_stalled(struct checkpoint *c)
 	    now - c->stall_since >= STALL_LIMIT);
 }
 
-/* The wait is limited because a parent process may read the pipe only after
- * bk-read has exited. */
+/* Outside a pipeline the wait is limited, because a parent process may read the
+ * pipe only after bk-read has exited. */
 int
 checkpoint_finish(struct checkpoint *c)
 {
 	struct reading *r = c->r;
 	int64_t pause = BK_MS;
+	bool in_pipeline = false;
 
 	while (count_marks(c) > 0 && output_error(r->out) == 0 &&
 	    output_consumed(r->out) < output_queued(r->out)) {
-		if (is_stalled(c)) {
-			bk_log(BK_LOG_WARNING,
+		bool stalled = !in_pipeline && is_stalled(c);
+
+		if (stalled && bk_stdout_feeds_pipeline()) {
+			in_pipeline = true;
+			bk_log(BK_LOG_INFO,
+			    "%s: standard output is not being read; "
+			    "waiting for the next command of the pipeline",
+			    r->source);
+		} else if (stalled) {
+			bk_log(BK_LOG_ERROR,
 			    "%s: standard output is not being read; moving "
 			    "cursor %s past the unread entries",
 			    r->source, r->o->cursor);

@@ -111,7 +111,8 @@ main(int argc, char **argv)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	r.left = o.count;
-	r.stop = o.count == 0;
+	/* With -c 0, the only work is to save the position that -n selects. */
+	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
 	code = read_sources(&r);
 	r.over = true;
 	bk_session_close(r.s);

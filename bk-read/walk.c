@@ -466,7 +466,7 @@ walk(struct reading *r, const struct cursor *at)
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_seen(r->progress))
 		r->ntotal = places_count(r, &p, &b);
-	if (status == BK_OK)
+	if (status == BK_OK && r->left != 0)
 		status = walk_places(r, &p, &b);
 	free(p.items);
 	return (status);

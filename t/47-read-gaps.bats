@@ -313,3 +313,20 @@ ledger() {
 	run -1 sh -c 'bk-read log >got'
 	[ "$(tail -n 1 got)" = "$(numbered 500 500)" ]
 }
+
+@test "the cursor waits for a slow command in a pipeline, which may fail" {
+	seq 5 | add
+	start pipeline sh -c 'bk-read -v --cursor cursor log |
+	    until [ -e leave ]; do sleep 0.02; done'
+	await_text pipeline.log 'not being read'
+	touch leave
+	await pipeline
+	[ "$(bk-read --cursor cursor log)" = "$(seq 5)" ]
+}
+
+@test "-c 0 saves the position that -n selects" {
+	seq 5 | add
+	prints_nothing bk-read --cursor cursor -n 1 -c 0 log
+	add -m 6
+	[ "$(bk-read --cursor cursor -n 0 log)" = "$(seq 5 6)" ]
+}

@@ -348,6 +348,18 @@ is_connected() {
 	[ "$(sub -s x -c 10 t | cat)" = "$(seq 11 20)" ]
 }
 
+@test "--where warns about blanks, quotes and lists, and matches them literally" {
+	region
+	for header in 'k = v' ' k=v' 'k="v"' k=v,j=w $'k=v\r'; do
+		run -0 sub -s x --where "$header" -c 0 t
+		[[ $output = *'is matched literally'* ]]
+		hub-pub -H "$header" -m match t
+		[ "$(sub -s x -c 1 t | cat)" = match ]
+	done
+	run -0 sub -s x --where 'k=a, b' --where j= --where i=YQ== -c 0 t
+	[[ $output != *literally* ]]
+}
+
 @test "--where delivers what has the headers" {
 	region
 	sub -s x --where type=a --where n=1 -c 0 t

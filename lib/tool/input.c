@@ -2,7 +2,7 @@
 #include "tool/input.h"
 
 #include "base/log.h"
-#include "tool/sole_reader.h"
+#include "tool/pipe_readers.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /*
- * sole_reader.c - searches /proc for other readers of standard input. Closing the
+ * pipe_readers.c - searches /proc for the readers of a pipe. Closing the
  * pipe to see whether a reader remains would kill the producer with SIGPIPE.
  */
-#include "tool/sole_reader.h"
+#include "tool/pipe_readers.h"
 
 #include <glob.h>
 #include <stdio.h>
@@ -44,4 +44,26 @@ bk_is_sole_reader(void)
 	}
 	globfree(&links);
 	return (parent_seen && !shared);
+}
+
+bool
+bk_stdout_feeds_pipeline(void)
+{
+	char output[64] = "";
+	bool found = false;
+	glob_t links;
+
+	if (readlink("/proc/self/fd/1", output, sizeof(output) - 1) == -1 ||
+	    !has_prefix(output, "pipe:") ||
+	    glob("/proc/[0-9]*/fd/0", GLOB_NOSORT, NULL, &links) != 0)
+		return (false);
+	for (size_t i = 0; i < links.gl_pathc && !found; i++) {
+		char target[sizeof(output)] = "";
+
+		found = readlink(links.gl_pathv[i], target,
+			    sizeof(target) - 1) != -1 &&
+		    strcmp(target, output) == 0;
+	}
+	globfree(&links);
+	return (found);
 }
