@@ -407,3 +407,17 @@ terminate_piped() {
 	run -74 sh -c '{ cat input; rm rest; mkdir rest; } | bk-add --unacked rest t'
 	cmp input "${output##* }"
 }
+
+@test "an unreadable input does not destroy the previous --unacked file" {
+	region
+	mkdir directory
+	for program in bk-add hub-pub; do
+		for operand in mistyped directory; do
+			seq 5 >rest
+			run ! $program -q --unacked rest t $operand
+			[[ $output = *"kept in $(echo rest.old.*)"* ]]
+			seq 5 | cmp - rest.old.*
+			rm rest.old.*
+		done
+	done
+}

@@ -299,6 +299,7 @@ prepare(struct bk_feed *f)
 		 * however, and a signal must be able to end that. */
 		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
 			(void)bk_interrupt_catch();
+		f->reads_pipe = bk_input_has_pipe(&spec->input);
 		f->unacked = bk_unacked_open(spec->unacked, &spec->input);
 		if (f->unacked == NULL)
 			return (EX_CANTCREAT);

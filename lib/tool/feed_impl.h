@@ -14,6 +14,7 @@ struct bk_feed {
 	struct bk_outlet *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
+	bool reads_pipe; /* an input was a pipe or socket at the start */
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	struct bk_input_item held;  /* an item that waits for capacity */
 	bool has_held;

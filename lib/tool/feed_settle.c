@@ -169,20 +169,31 @@ is_success(const struct bk_feed *f)
 	return (exit_status(f) == EX_OK && bk_feed_signal(f) == 0);
 }
 
+/* Return whether this run may have been a failed attempt to resend the previous
+ * --unacked file: an operand was unreadable, or a signal interrupted a pipe. */
+static bool
+may_need_previous(const struct bk_feed *f)
+{
+	struct pollfd signals = {bk_interrupt_fd(), POLLIN, 0};
+	int status = bk_input_exit(f->input);
+
+	if (status == EX_NOINPUT || status == EX_IOERR)
+		return (true);
+	/* A signal that also killed the producer may still be queued. */
+	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
+}
+
 /* Complete and close the --unacked file. Returns false after an I/O error. */
 static bool
 save_unread(struct bk_feed *f)
 {
 	static const struct bk_input_drain_ops ops = {drain_put, drain_wait};
-	struct pollfd signals = {bk_interrupt_fd(), POLLIN, 0};
 	int closed;
 
 	if (f->unacked == NULL)
 		return (true);
 	bk_input_drain(f->input, is_success(f), &ops, f);
-	/* A signal that also killed the producer may still be queued. */
-	closed = bk_unacked_close(f->unacked,
-	    f->signo != 0 || poll(&signals, 1, 0) == 1);
+	closed = bk_unacked_close(f->unacked, may_need_previous(f));
 	f->unacked = NULL;
 	return (closed == 0 && bk_input_exit(f->input) != EX_IOERR);
 }

@@ -24,7 +24,7 @@ struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	int old_fd; /* reads the old content if a pipe may supply it, or -1 */
+	int old_fd;            /* reads the old content, or -1 */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
 	char temporary
@@ -72,7 +72,7 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	u->framing = &input->framing;
 	u->regular = fstat(u->fd, &u->old) == 0 && S_ISREG(u->old.st_mode);
 	u->old_fd = -1;
-	if (u->regular && u->old.st_size > 0 && bk_input_has_pipe(input))
+	if (u->regular && u->old.st_size > 0)
 		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
 	/* The open may have created an input file that was missing. */
 	if (!is_input(path, input))
@@ -242,7 +242,7 @@ keep_old(const struct bk_unacked *u)
 	int error = copy_file(u->old_fd, fd != -1 ? fd : open_in_tmpdir(name));
 
 	if (error == 0)
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "%s: the previous content is kept in %s; if it was the "
 		    "input of this run, resend that file instead",
 		    u->path, name);
@@ -252,7 +252,7 @@ keep_old(const struct bk_unacked *u)
 }
 
 int
-bk_unacked_close(struct bk_unacked *u, bool interrupted)
+bk_unacked_close(struct bk_unacked *u, bool keep_previous)
 {
 	bool complete;
 	int error = 0;
@@ -260,7 +260,7 @@ bk_unacked_close(struct bk_unacked *u, bool interrupted)
 	if (u == NULL)
 		return (0);
 	if (u->old_fd != -1) {
-		if (interrupted)
+		if (keep_previous)
 			error = keep_old(u);
 		(void)close(u->old_fd);
 	}

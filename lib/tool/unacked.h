@@ -20,9 +20,8 @@ void bk_unacked_put_item(struct bk_unacked *u, size_t source,
  * does not disturb a reader of the old content. Appending may continue. */
 void bk_unacked_publish(struct bk_unacked *u);
 /* Replace the file's old content with what was appended, sync it and free u, which
- * may be NULL. If a signal interrupted the run, old content that a pipe may have
- * been supplying is first copied to a new file.
+ * may be NULL. With keep_previous, the old content is first copied to a new file.
  * Returns 0, or -1 after logging that the file is incomplete. */
-int bk_unacked_close(struct bk_unacked *u, bool interrupted);
+int bk_unacked_close(struct bk_unacked *u, bool keep_previous);
 
 #endif
