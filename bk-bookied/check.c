@@ -328,6 +328,19 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
+/* Return whether f is an entry log with repaired extents. check_records() has
+ * then examined the log and reported every extent that still needs repair. */
+static bool
+has_repairs(const struct check *c, const struct manifest_file *f)
+{
+	if (c == NULL || f->kind != MANIFEST_LOG)
+		return (false);
+	for (size_t i = 0; i < c->repaired.n; i++)
+		if (c->repaired.items[i].log == f->number)
+			return (true);
+	return (false);
+}
+
 /* Check each listed file. Unless c is NULL, also check that logs are indexed. */
 static int
 check_listed(const struct place *p, struct check *c)
@@ -345,7 +358,7 @@ check_listed(const struct place *p, struct check *c)
 		return (1);
 	}
 	while (manifest_next(m, &f))
-		if (verify_file(&v, &f) != BK_OK) {
+		if (verify_file(&v, &f) != BK_OK && !has_repairs(c, &f)) {
 			bk_log(BK_LOG_ERROR, "%s", v.why);
 			status = 1;
 		} else if (c != NULL && f.kind == MANIFEST_LOG) {

@@ -282,7 +282,7 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 			copies +=
 			    bk_runs_have(&ids, extent_id(table->bytes, i));
 		loaded_unref(table);
-	} else if (errno == EBADMSG || errno == EIO) {
+	} else if (errno == EBADMSG || errno == EIO || errno == ENOENT) {
 		for (size_t i = 0; i < ids.n; i++)
 			copies += ids.run[i].last - ids.run[i].first + 1;
 	}

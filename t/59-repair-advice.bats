@@ -36,6 +36,20 @@ repair_clears() {
 	repair_clears BKx1
 }
 
+@test "a repair clears --scrub and --check after the loss of an entry log" {
+	new_cluster
+	start_bookies 3
+	numbered 1 5000 | bk-add -E 3 -W 2 -A 2 log
+	stop b1
+	rm b1/data/current/00000001.log
+	run -1 check_files
+	start_bookie b1
+	bk-ledger replicate --deep
+	bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
+	stop b1
+	check_files
+}
+
 bookie_is_down() {
 	local pids
 	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
