@@ -1,6 +1,7 @@
 /* options.c - the option table of hub-sub. */
 #include "hub-sub/options.h"
 
+#include "base/log.h"
 #include "hub-sub/taken.h"
 #include "tool/common.h"
 #include "tool/confirm.h"
@@ -174,6 +175,19 @@ take_seek(struct options *o)
 		take_id("seek", s, BK_SEEK_ID, o);
 }
 
+/* Return whether a valid NAME=VALUE has padding, quotes or a list of pairs. Headers
+ * may contain any bytes, so these forms cannot be corrected or refused. */
+static bool
+looks_mistyped(const char *pair)
+{
+	const char *equals = strchr(pair, '='), *comma = strchr(equals, ',');
+	const char edges[] = {pair[0], equals[-1], pair[strlen(pair) - 1],
+	    equals[1], '\0'};
+
+	return (strpbrk(edges, " \t\r\"'") != NULL ||
+	    (comma != NULL && strchr(comma, '=') != NULL));
+}
+
 /* One empty --where ends the filter that the subscription has. */
 static void
 take_where(struct options *o)
@@ -193,6 +207,12 @@ take_where(struct options *o)
 		text.len = strlen(given.where.values[i]);
 		if (bk_header_parse(text, &o->wanted) == -1)
 			bk_usage("option --where: '%s' is not NAME=VALUE",
+			    given.where.values[i]);
+		if (looks_mistyped(given.where.values[i]))
+			bk_log(BK_LOG_WARNING,
+			    "option --where: '%s' is matched literally, "
+			    "including blanks, quotes and commas; "
+			    "other messages are skipped",
 			    given.where.values[i]);
 	}
 	p->filter = (struct bk_bytes){(const uint8_t *)BK_HUB_FILTER,

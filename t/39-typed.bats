@@ -293,3 +293,12 @@ serve() {
 	run --separate-stderr -0 bk-ledger config -C config
 	[[ $stderr = *'a bookie needs at least 2 MiB' ]]
 }
+
+@test "a window that looks like a number with a thousands separator is reported" {
+	run -0 bk-add --window 16,384 -m one log
+	[[ $output = *'16 entries or messages and 384 bytes'* ]]
+	for window in 16384 16,384B 16,16M; do
+		run -0 bk-add --window $window -m one log
+		[[ $output != *window* ]]
+	done
+}

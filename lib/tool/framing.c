@@ -1,6 +1,7 @@
 /* framing.c - options of streams. */
 #include "tool/framing.h"
 
+#include "base/log.h"
 #include "tool/opt.h"
 
 #include <stdio.h>
@@ -88,7 +89,14 @@ void
 bk_window_take(const char *text, size_t *items, size_t *bytes)
 {
 	const char *why = bk_window_parse(text, items, bytes);
+	const char *comma = strchr(text, ',');
 
 	if (why != NULL)
 		bk_refuse("window", text, why);
+	if (comma != NULL && strspn(comma + 1, "0123456789") == 3 &&
+	    comma[4] == '\0')
+		bk_log(BK_LOG_WARNING,
+		    "window: '%s' means %zu entries or messages and %zu bytes; "
+		    "remove the comma or add a unit",
+		    text, *items, *bytes);
 }
