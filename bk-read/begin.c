@@ -149,7 +149,7 @@ begin_at_cursor(struct reading *r, const struct places *p,
 		b->place++;
 	if (b->place == p->n &&
 	    (p->n > 0 || !holds_cursor(r, &unwritten, at))) {
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "%s: the ledger of cursor %s is gone, so entries may be "
 		    "missing; reading from the oldest entry",
 		    r->source, r->o->cursor);
@@ -168,7 +168,7 @@ begin_at_cursor(struct reading *r, const struct places *p,
 		b->entry = at->index + 1;
 		return (status);
 	}
-	bk_log(BK_LOG_WARNING,
+	bk_log(BK_LOG_ERROR,
 	    "%s: cursor %s is at entry %lld, beyond the end of ledger %lld; "
 	    "reading that ledger from its start",
 	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);

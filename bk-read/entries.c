@@ -159,7 +159,7 @@ read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 		} else {
 			int64_t end = MIN(last, lost->run[i].last);
 
-			bk_log(BK_LOG_WARNING,
+			bk_log(BK_LOG_ERROR,
 			    "%s: ledger %lld entries %lld-%lld were given up "
 			    "as lost; skipping them",
 			    r->source, (long long)r->ledger_id,
@@ -229,7 +229,7 @@ report_lost_end(struct reading *r)
 {
 	if (!reading_end_lost(r) || r->next > LOST_END_ENTRY)
 		return;
-	bk_log(BK_LOG_WARNING,
+	bk_log(BK_LOG_ERROR,
 	    "%s: ledger %lld: any entries from %lld on were given up as lost; "
 	    "skipping them",
 	    r->source, (long long)r->ledger_id,

@@ -240,12 +240,12 @@ tell_gap(struct reading *r, int64_t lac)
 {
 	r->gap = true;
 	if (lac >= r->next)
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "%s: %" PRId64 " entries are gone: the ledger was "
 		    "truncated away",
 		    r->source, lac - r->next + 1);
 	else
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "%s: entries are gone: the ledger was "
 		    "truncated away",
 		    r->source);
@@ -255,7 +255,7 @@ tell_gap(struct reading *r, int64_t lac)
 static enum bk_status
 reopen_name(struct reading *r)
 {
-	bk_log(BK_LOG_WARNING,
+	bk_log(BK_LOG_ERROR,
 	    "%s: the log was deleted or replaced; following the next log of "
 	    "this name from its start",
 	    r->source);

@@ -257,7 +257,7 @@ on_failed(void *arg, int error)
 	(void)account(o);
 	if (o->ack == ACK_READ && bk_outlet_was_reset(o->outlet) &&
 	    bk_outlet_consumed(o->outlet) > 0 && output_is_remote())
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "standard output: connection reset; the peer may not have "
 		    "read all acknowledged messages; use --ack=fd:N");
 	if (o->acks != NULL)

@@ -10,14 +10,14 @@ load regions
 # The header of the index record of stretch 2, which starts in ledger 1.
 SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 
-@test "a subscriber reports a damaged message, then the gap, and continues" {
+@test "a subscriber reports a damaged message, then the gap, and continues, even with -q" {
 	one_shard
 	hub-sub -s a -c 0 t
 	publish_numbered t 1 4000
 	stop h1
 	corrupt b1 line0000500
 	start_hub h1
-	start sub hub-sub -s a -o '%i\n' t
+	start sub hub-sub -q -s a -o '%i\n' t
 	await_text sub.log "t: message [0-9]* cannot be read: .*check --deep"
 	give_up "$(sed -n "s/.*check --deep \([0-9]*\)'/\1/p" sub.log)"
 	accounts_for sub 4000

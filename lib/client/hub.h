@@ -98,7 +98,7 @@ struct bk_hub_sub_events {
 	 * unsubscribed by somebody, EUNREACHABLE. */
 	void (*ended)(void *arg, enum bk_status status);
 	/* Lost messages were skipped: none will follow id received, up to and
-	 * including id last. The warning goes to trouble(). May be NULL. */
+	 * including id last. The client logs the loss. May be NULL. */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 };
 

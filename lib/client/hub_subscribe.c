@@ -4,7 +4,7 @@
  */
 #include "client/hub_impl.h"
 
-#include <stdio.h>
+#include "base/log.h"
 
 /* A hub may not have noticed yet that the connection before is gone: whose
  * subscription stood waits for that as long as for anything. */
@@ -229,8 +229,6 @@ bk_hub_subs_busy(struct bk_hub *h, int64_t now)
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
-	struct bk_hub *h = s->hub;
-	char text[BK_TOPIC_MAX + 256];
 	bool repeated = r->last != 0 && r->last <= s->reported;
 
 	if (r->code == BK_HUB_NO_TOPIC) {
@@ -249,12 +247,10 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 		return; /* Deliveries are being discarded, and will be repeated. */
 	if (r->last > s->reported)
 		s->reported = r->last;
-	if (!repeated && h->events.trouble != NULL && r->text.len > 0) {
-		(void)snprintf(text, sizeof(text), "%.*s: %.*s",
-		    (int)r->topic.len, (const char *)r->topic.data,
-		    (int)r->text.len, (const char *)r->text.data);
-		h->events.trouble(h->arg, false, text);
-	}
+	if (!repeated && r->text.len > 0)
+		bk_log(BK_LOG_ERROR, "%.*s: %.*s", (int)r->topic.len,
+		    (const char *)r->topic.data, (int)r->text.len,
+		    (const char *)r->text.data);
 	if (r->last != 0 && s->state == BK_SUB_SERVED &&
 	    s->events->skipped != NULL)
 		s->events->skipped(s->arg, s->seen, r->last);

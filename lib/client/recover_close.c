@@ -91,7 +91,7 @@ closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (rec == NULL)
 		return;
 	if (status == BK_OK && bk_lost_is_suspected(m))
-		bk_log(BK_LOG_WARNING,
+		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": restored from a backup and closed as "
 		    "empty; if it ever had entries, they are lost; see "
 		    "bk-operate(7)",

@@ -533,7 +533,7 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 
 	while (r == 0 && !in->eof) {
 		if (stream && !ops->wait(arg, in->fd)) {
-			bk_log(BK_LOG_WARNING,
+			bk_log(BK_LOG_ERROR,
 			    "%s: still open; further input is not saved in "
 			    "the --unacked file",
 			    source_name(in, in->source));
