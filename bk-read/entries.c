@@ -237,3 +237,18 @@ report_lost_end(struct reading *r)
 	r->gap = true;
 	advance(r, LOST_END_ENTRY);
 }
+
+void
+report_restored_end(struct reading *r)
+{
+	if (r->o->unconfirmed || bk_reader_closed(r->reader) ||
+	    bk_ledger_meta_custom(bk_reader_meta(r->reader), BK_RESTORED_KEY) ==
+		NULL ||
+	    reading_probe(r, bk_reader_lac(r->reader) + 1) == BK_ENOENTRY)
+		return;
+	bk_log(BK_LOG_ERROR,
+	    "%s: ledger %lld was open in the restored backup and may have more "
+	    "entries; run 'bk-ledger close %s' and read again",
+	    r->source, (long long)r->ledger_id, r->source);
+	r->gap = true;
+}

@@ -142,6 +142,8 @@ enum bk_status reading_last(struct reading *r, int64_t *last);
 bool reading_end_lost(const struct reading *r);
 /* Reports a lost end, unless the cursor has already passed it. */
 void report_lost_end(struct reading *r);
+/* Reports entries above the LAC of a ledger that a restore has reopened. */
+void report_restored_end(struct reading *r);
 
 /* begin.c: the ledgers of a source as they are now, and where to begin. */
 struct places {

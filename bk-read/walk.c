@@ -337,6 +337,8 @@ read_place(struct reading *r, const struct place *place, int64_t size,
 	}
 	if (status == BK_OK && !r->stop && first <= lac + 1 && limit > lac)
 		report_lost_end(r);
+	if (status == BK_OK && !r->stop && limit > lac)
+		report_restored_end(r);
 	if (r->reader != NULL && r->chain != NULL)
 		record_successor(r, place);
 	if (status == BK_ENOLEDGER && r->chain != NULL) {

@@ -193,3 +193,62 @@ restore_collected() {
 	start_bookie b1
 	[ "$(bk-read "$id")" = one ]
 }
+
+# Restores a dump of the log "app" that lists b1 and b2. After the dump, b3
+# replaced b1, so that b1 has 5 of the 1000 entries.
+restore_old_ensemble() {
+	new_cluster
+	start_bookies 2
+	mkfifo pipe
+	start writer bk-add -E 2 -W 2 -A 2 -T app pipe
+	exec 7>pipe
+	seq 5 >&7
+	wait_until 60 grep -qx 5 writer.out
+	start_bookie b3 7>&-
+	bk-ledger dump >saved
+	stop b1
+	seq 6 1000 >&7
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+	stop b2
+	stop b3
+	export BK_CLUSTER=local:$dir/restored
+	bk-ledger load <saved
+	start_bookie b1
+	start_bookie b3
+}
+
+# bats test_tags=store:local
+@test "a replaced bookie cannot decide where a restored ledger ends" {
+	restore_old_ensemble
+	run -75 bk-ledger close app
+	start_bookie b2
+	bk-ledger close app
+	bk-read app | cmp - <(seq 1000)
+}
+
+# bats test_tags=store:local
+@test "--lose-entries closes a restored ledger whose bookie is lost, with a gap" {
+	restore_old_ensemble
+	bk-ledger recover --lose-entries -y app
+	run --separate-stderr -1 bk-read -q app
+	[ "$output" = "$(seq 5)" ]
+	[[ $stderr = *'from 5 on were given up as lost'* ]]
+}
+
+@test "a reader reports the unconfirmed entries of a restored ledger" {
+	new_cluster
+	start_bookie b1
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-ledger dump >saved
+	bk-add -m one "$id"
+	bk-ledger delete -y "$id"
+	bk-ledger load <saved
+	run --separate-stderr bk-read "$id"
+	# A writer that is slow to close has confirmed the entry to its bookie.
+	[[ $status:$output = 0:one || $status:$stderr = 1:*"bk-ledger close $id"* ]]
+	bk-ledger close "$id"
+	run -0 bk-read "$id"
+	[ "$output" = one ]
+}

@@ -11,6 +11,10 @@
  * Only explicit denials make an entry absent. Once there are enough of them,
  * members that have not answered yet get a little time for a positive answer;
  * either verdict is safe.
+ *
+ * The metadata of a restored ledger may list bookies that its writer replaced
+ * after the backup. An acknowledged entry may then be on only one listed bookie,
+ * so every replica must deny an entry before it counts as absent.
  */
 #include "client/recover_impl.h"
 
@@ -123,9 +127,12 @@ static void
 judge(struct bk_recover_fetch *f)
 {
 	struct bk_recovery *rec = f->rec;
+	struct bk_quorum quorum = rec->ledger.quorum;
 
-	f->verdict = bk_quorum_verdict(&rec->ledger.quorum, f->positive,
-	    f->negative, f->answered);
+	if (bk_ledger_meta_custom(&rec->meta, BK_RESTORED_KEY) != NULL)
+		quorum.ack_quorum = 1;
+	f->verdict =
+	    bk_quorum_verdict(&quorum, f->positive, f->negative, f->answered);
 	if (f->verdict == BK_VERDICT_PRESENT)
 		cancel_asks(f);
 	bk_recover_step(rec);
