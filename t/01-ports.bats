@@ -25,7 +25,8 @@ copy_allocator() {
 
 @test "a port that is in use is skipped" {
 	copy_allocator
-	busy=$(free_port)
+	# Reserve the following port too, because the copy will probe it.
+	until busy=$(free_port) && [ "$(free_port)" -eq $((busy + 1)) ]; do :; done
 	start server socat "TCP-LISTEN:$busy,bind=127.0.0.1" /dev/null
 	wait_until 60 listens "$busy"
 	echo "$busy" >tree/build/next-port

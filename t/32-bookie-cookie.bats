@@ -124,7 +124,7 @@ refuses() {
 # bats test_tags=store:zk
 @test "without the cluster's own nodes nothing is made" {
 	BK_CLUSTER=zk://$ZK/nowhere
-	start lost bk-bookied --data "$dir/lost"
+	start lost bk-bookied --data "$dir/lost" --listen 127.0.0.1:0
 	await lost
 	[ "$status" -eq 78 ]
 	grep -q 'cluster init' lost.log

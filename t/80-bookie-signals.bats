@@ -151,7 +151,8 @@ setup() {
 }
 
 @test "a metadata store that is not there is 69, and named" {
-	run bk-bookied --cluster "zk://127.0.0.1:$(free_port)/l" --data "$dir/b1"
+	run bk-bookied --cluster "zk://127.0.0.1:$(free_port)/l" --data "$dir/b1" \
+	    --listen 127.0.0.1:0
 	[ "$status" -eq 69 ]
 	[[ $output == *'Connection refused'* ]]
 }

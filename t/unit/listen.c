@@ -1,6 +1,7 @@
 /* listen.c - binding, sockets handed in, accepting, telling readiness. */
 #include "loop/listen.h"
 #include "loop/addr.h"
+#include "t/lib/free_port.h"
 #include "tap.h"
 
 #include <errno.h>
@@ -90,7 +91,10 @@ binds_tcp(void)
 		strcmp(name, "127.0.0.1:0") != 0,
 	    "its name has the port it got");
 	ok(fcntl(fds[0], F_GETFD) & FD_CLOEXEC, "it is closed on exec");
+	close_fds();
 
+	(void)snprintf(name, sizeof(name), "%s", free_loopback_address());
+	is_int(bind_text(name), 0, "a chosen port is bound");
 	(void)snprintf(again, sizeof(again), "%s", name);
 	{
 		int first = fds[0];
