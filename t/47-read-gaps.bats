@@ -330,3 +330,10 @@ ledger() {
 	add -m 6
 	[ "$(bk-read --cursor cursor -n 0 log)" = "$(seq 5 6)" ]
 }
+
+@test "a parent may wait for the exit while the pipe is its standard input" {
+	seq 5 | add
+	run --separate-stderr -0 timeout 30 bash -c \
+	    'exec < <(exec bk-read --cursor cursor log); wait $!; cat'
+	[ "$output" = "$(seq 5)" ]
+}
