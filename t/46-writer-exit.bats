@@ -421,3 +421,19 @@ terminate_piped() {
 		done
 	done
 }
+
+@test "an empty pipe does not destroy the previous --unacked file" {
+	seq 5 >rest
+	false | bk-add --unacked rest t
+	[ ! -s rest ]
+	seq 5 | cmp - rest.old.*
+}
+
+@test "a previous --unacked file that cannot be copied is left unchanged" {
+	export BK_CLUSTER=local:$dir/none
+	seq 5000 >rest
+	run -74 bash -c 'ulimit -f 1; bk-add --unacked rest t mistyped'
+	[[ $output = *'rest: left unchanged'* ]]
+	[[ $output != *'from its source'* ]]
+	seq 5000 | cmp - rest
+}

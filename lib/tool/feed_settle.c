@@ -170,7 +170,7 @@ is_success(const struct bk_feed *f)
 }
 
 /* Return whether this run may have been a failed attempt to resend the previous
- * --unacked file: an operand was unreadable, or a signal interrupted a pipe. */
+ * --unacked file: an operand was unreadable, or a pipe was empty or interrupted. */
 static bool
 may_need_previous(const struct bk_feed *f)
 {
@@ -178,6 +178,8 @@ may_need_previous(const struct bk_feed *f)
 	int status = bk_input_exit(f->input);
 
 	if (status == EX_NOINPUT || status == EX_IOERR)
+		return (true);
+	if (f->reads_pipe && !f->has_rest && bk_input_read(f->input) == 0)
 		return (true);
 	/* A signal that also killed the producer may still be queued. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));

@@ -582,7 +582,7 @@ try_hand_over(const struct bk_input *in)
 		    name);
 		return (false);
 	}
-	bk_log(BK_LOG_WARNING,
+	bk_log(BK_LOG_ERROR,
 	    "%s: the unread input is not in the --unacked file; start a "
 	    "successor to read it",
 	    name);

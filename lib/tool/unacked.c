@@ -214,8 +214,8 @@ bk_unacked_publish(struct bk_unacked *u)
 	}
 }
 
-/* Copy a file to the result of an open call, then sync and close the copy.
- * Returns 0 or an errno. */
+/* Copy the content of one descriptor to another, then sync and close the latter.
+ * Returns 0 or an errno; if "to" is -1, that is the current errno. */
 static int
 copy_file(int from, int to)
 {
@@ -246,7 +246,12 @@ keep_old(const struct bk_unacked *u)
 		    "%s: the previous content is kept in %s; if it was the "
 		    "input of this run, resend that file instead",
 		    u->path, name);
-	else if (name[0] != '\0')
+	else
+		bk_log(BK_LOG_ERROR,
+		    "%s: left unchanged, because it cannot be copied: %s; "
+		    "if it was the input of this run, resend only that file",
+		    u->path, strerror(error));
+	if (error != 0 && name[0] != '\0')
 		(void)unlink(name);
 	return (error);
 }
@@ -289,7 +294,7 @@ bk_unacked_close(struct bk_unacked *u, bool keep_previous)
 		    u->path, strerror(error), u->temporary);
 	else if (u->temporary[0] != '\0')
 		(void)unlink(u->temporary);
-	if (!complete && error != 0)
+	if (!complete && error != 0 && (u->written || u->error != 0))
 		bk_log(BK_LOG_ERROR,
 		    "%s: cannot save the unacknowledged input: %s; "
 		    "resend it from its source",
