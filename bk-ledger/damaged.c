@@ -32,8 +32,8 @@ is_damaged_ledger(struct bk_bytes data)
 	return (status == BK_EBADMETA && !newer);
 }
 
-bool
-damaged_record(const char *kind, struct bk_bytes data)
+static bool
+is_damaged(const char *kind, struct bk_bytes data)
 {
 	enum bk_status status = BK_OK;
 	struct bk_chain_page page;
@@ -58,7 +58,7 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct node *n = arg;
 
 	if (status == BK_OK) {
-		n->damaged = damaged_record(n->kind, reply->data);
+		n->damaged = is_damaged(n->kind, reply->data);
 		n->version = reply->stat.version;
 	}
 	call_done(&n->wait, status);
@@ -81,7 +81,7 @@ damaged_replace(struct bk_session *s, const char *kind, const char *path,
 	struct node n = read_node(s, kind, path);
 	struct call_wait w = {.session = s};
 
-	if (!n.damaged || damaged_record(kind, data))
+	if (!n.damaged || is_damaged(kind, data))
 		return (BK_EEXIST);
 	if (dry_run)
 		return (BK_OK);

@@ -4,8 +4,6 @@
 
 #include "bk-ledger/call.h"
 
-/* Return whether a ledger, chain, page or shard record cannot be decoded. */
-bool damaged_record(const char *kind, struct bk_bytes data);
 /* Report each named log and shard whose metadata cannot be read. Returns an exit
  * status. */
 int damaged_check(struct bk_session *s);

@@ -291,12 +291,19 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 }
 
 /* Whether the record of a line without a line ending is provably complete. Base64
- * padding appears only at the end, and a ledger record states its own length. */
+ * padding appears only at the end, and ledger format 3 states its own length. */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {
-	return (data.len % 3 != 0 ||
-	    (strcmp(kind, "ledger") == 0 && !damaged_record(kind, data)));
+	struct bk_ledger_meta m;
+	bool complete = data.len % 3 != 0;
+
+	if (!complete && strcmp(kind, "ledger") == 0) {
+		complete = bk_ledger_meta_decode(data, &m, NULL) == BK_OK &&
+		    m.format == 3;
+		bk_ledger_meta_fini(&m);
+	}
+	return (complete);
 }
 
 static int
