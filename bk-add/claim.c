@@ -6,6 +6,7 @@
 #include "bk-add/sink.h"
 
 #include "base/log.h"
+#include "client/lost.h"
 #include "client/name.h"
 #include "client/reader.h"
 #include "meta/hub_tree.h"
@@ -87,6 +88,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		*status = BK_ESEALED;
 		return (BK_UPDATE_STOP);
 	}
+	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	if (bk_ledger_meta_set_custom(m, MARK, c->self, strlen(c->self)) == 0 &&
 	    (c->o->params.seal == NULL ||
 		bk_ledger_meta_set_custom(m, BK_SEAL_MARK, BK_SEAL_MARK_VALUE,

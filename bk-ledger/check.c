@@ -138,6 +138,14 @@ may_come_back(const struct bk_checked *c, const struct bk_fragment *f)
 	return (false);
 }
 
+/* The recovery of a restored ledger needs all bookies of its last fragment. */
+static bool
+blocks_recovery(const struct bk_checked *c, const struct bk_fragment *f)
+{
+	return (bk_is_restored_open(&c->meta) && may_come_back(c, f) &&
+	    f->first >= c->meta.segments[c->meta.nsegments - 1].first_entry);
+}
+
 static void
 report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 {
@@ -160,7 +168,7 @@ report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 	    c->quorum.write_quorum, misplaced(c, f) ? " in one rack" : "");
 	out_text(k->out, 'k', text);
 	put_lacking(k->out, c, f);
-	if (copies > 0 || last < first)
+	if ((copies > 0 || last < first) && !blocks_recovery(c, f))
 		(void)snprintf(text, sizeof(text),
 		    "mend: bk-ledger replicate %s%s", k->deep ? "--deep " : "",
 		    k->name != NULL ? k->name : of);
@@ -176,9 +184,8 @@ report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 static bool
 may_be_collected(const struct bk_checked *c)
 {
-	return (c->empty && c->nfragments == 0 &&
-	    c->meta.state != BK_LEDGER_CLOSED &&
-	    bk_ledger_meta_custom(&c->meta, BK_RESTORED_KEY) != NULL);
+	return (
+	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
 }
 
 /* bk_check() cannot count the copies in the last fragment of an open ledger. An

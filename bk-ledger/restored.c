@@ -26,9 +26,7 @@ set_mark(struct bk_ledger_meta *m, bool marked)
 	if (c == NULL)
 		return (
 		    bk_ledger_meta_set_custom(m, BK_RESTORED_KEY, "1", 1) == 0);
-	free(c->key);
-	free(c->value);
-	m->custom[c - m->custom] = m->custom[--m->ncustom];
+	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	return (true);
 }
 

@@ -212,6 +212,9 @@ read_ledger(struct reading *r, int64_t limit)
 {
 	enum bk_status status = read_available(r, limit);
 
+	if (status == BK_OK && r->o->follow && !r->stop &&
+	    !is_finished(r, limit))
+		report_restored_end(r);
 	while (status == BK_OK && r->o->follow && !r->stop &&
 	    !is_finished(r, limit)) {
 		r->waiting = r->caught_up = true;
@@ -241,14 +244,18 @@ report_lost_end(struct reading *r)
 void
 report_restored_end(struct reading *r)
 {
-	if (r->o->unconfirmed || bk_reader_closed(r->reader) ||
-	    bk_ledger_meta_custom(bk_reader_meta(r->reader), BK_RESTORED_KEY) ==
-		NULL ||
-	    reading_probe(r, bk_reader_lac(r->reader) + 1) == BK_ENOENTRY)
+	if (r->o->unconfirmed ||
+	    !bk_is_restored_open(bk_reader_meta(r->reader)))
 		return;
+	/* A follower gets the remaining entries when the ledger is closed. */
+	if (!r->o->follow) {
+		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==
+		    BK_ENOENTRY)
+			return;
+		r->gap = true;
+	}
 	bk_log(BK_LOG_ERROR,
 	    "%s: ledger %lld was open in the restored backup and may have more "
 	    "entries; run 'bk-ledger close %s' and read again",
 	    r->source, (long long)r->ledger_id, r->source);
-	r->gap = true;
 }

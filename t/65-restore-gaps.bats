@@ -223,6 +223,8 @@ restore_old_ensemble() {
 @test "a replaced bookie cannot decide where a restored ledger ends" {
 	restore_old_ensemble
 	run -75 bk-ledger close app
+	run -1 bk-ledger check
+	[[ $output = *'start these bookies, or give up'* ]]
 	start_bookie b2
 	bk-ledger close app
 	bk-read app | cmp - <(seq 1000)
@@ -248,7 +250,66 @@ restore_old_ensemble() {
 	run --separate-stderr bk-read "$id"
 	# A writer that is slow to close has confirmed the entry to its bookie.
 	[[ $status:$output = 0:one || $status:$stderr = 1:*"bk-ledger close $id"* ]]
+	start follower bk-read -f "$id"
+	wait_until 30 grep -q "bk-ledger close $id" follower.log
 	bk-ledger close "$id"
+	await follower
+	[ "$status" -eq 0 ]
+	[ "$(cat follower.out)" = one ]
 	run -0 bk-read "$id"
 	[ "$output" = one ]
+}
+
+@test "recovery reports a hole in a restored striped ledger instead of ending there" {
+	new_cluster
+	start_bookies 2
+	id=$(bk-ledger create -E 2 -W 1 -A 1)
+	first=b1
+	[[ $(bk-ledger list -o '%b') = *:${port[b1]},* ]] || first=b2
+	mkfifo pipe
+	start writer bk-add -T "$id" pipe
+	exec 7>pipe
+	seq 2 >&7
+	wait_until 60 grep -qx 2 writer.out
+	# No listed bookie stores the third entry, as if a replacement had taken it.
+	stand_still $first
+	printf '%s\n' missing survivor >&7
+	wait_until 60 grep -rq survivor b1/journal b2/journal
+	stop writer KILL
+	stop $first KILL
+	bk-ledger cluster restored
+	start_bookie $first
+	run -75 bk-ledger close "$id"
+	[[ $output = *"recover --lose-entries $id"* ]]
+	bk-ledger recover --lose-entries -y "$id"
+	run --separate-stderr -1 bk-read "$id"
+	[ "$output" = $'1\n2\nsurvivor' ]
+}
+
+@test "a restored empty ledger becomes an ordinary one when a writer claims it" {
+	new_cluster
+	start_bookie b1
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-ledger cluster restored
+	mkfifo pipe
+	start writer bk-add -T "$id" pipe
+	exec 7>pipe
+	echo one >&7
+	wait_until 60 test -s writer.out
+	run -0 bk-read -f -c 1 "$id"
+	[ "$output" = one ]
+	[[ $(bk-ledger show "$id") != *bk.restored* ]]
+}
+
+@test "load refuses a truncated ledger record in Apache's text format" {
+	new_cluster
+	start_bookie b1
+	record=$(printf '%s\n' $'BookieMetadataFormatVersion\t2' 'quorumSize: 1' \
+	    'ensembleSize: 1' 'length: 10' 'lastEntryId: 9' 'state: CLOSED' \
+	    'segment { ensembleMember: "a" firstEntryId: 0 }  ' \
+	    'segment { ensembleMember: "b" firstEntryId: 5 }' | base64 -w 0)
+	for ((n = 160; n < ${#record}; n += 4)); do
+		run -65 bk-ledger load < <(printf 'ledger\t7\t%s' "${record:0:n}")
+	done
+	printf 'ledger\t7\t%s\n' "$record" | bk-ledger load
 }

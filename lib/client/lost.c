@@ -89,6 +89,13 @@ bk_lost_is_damage(enum bk_status status)
 }
 
 bool
+bk_is_restored_open(const struct bk_ledger_meta *m)
+{
+	return (m->state != BK_LEDGER_CLOSED &&
+	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL);
+}
+
+bool
 bk_lost_is_suspected(const struct bk_ledger_meta *m)
 {
 	return (m->state == BK_LEDGER_CLOSED && m->last_entry < 0 &&

@@ -14,6 +14,8 @@
 /* Marks a ledger that was not closed when it was restored from a backup. */
 #define BK_RESTORED_KEY "bk.restored"
 
+/* Whether a restore reopened the ledger and it has not been closed since. */
+bool bk_is_restored_open(const struct bk_ledger_meta *m);
 /* Whether a restored ledger was closed without entries and has no recorded loss.
  * It was either never written, or deleted and collected after the backup. */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);

@@ -14,7 +14,11 @@
  */
 #include "client/recover_impl.h"
 
+#include "base/log.h"
+#include "client/lost.h"
+
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define PAUSE (250 * BK_MS)
@@ -115,6 +119,14 @@ give_up_or_try_again(struct bk_recovery *rec)
 	enum bk_status status = rec->failure;
 
 	if (!worth_another(status) || bk_now(rec->c->env) >= rec->deadline) {
+		if (status == BK_EUNDECIDED && !rec->lose &&
+		    bk_is_restored_open(&rec->meta))
+			bk_log(BK_LOG_ERROR,
+			    "ledger %" PRId64 ": cannot find the end of this "
+			    "restored ledger; if its bookies are lost or all "
+			    "running, the remedy is 'bk-ledger recover "
+			    "--lose-entries %" PRId64 "'",
+			    rec->ledger_id, rec->ledger_id);
 		bk_recover_finish(rec, status, -1, 0);
 		return;
 	}

@@ -14,7 +14,8 @@
  *
  * The metadata of a restored ledger may list bookies that its writer replaced
  * after the backup. An acknowledged entry may then be on only one listed bookie,
- * so every replica must deny an entry before it counts as absent.
+ * so every replica must deny an entry before it counts as absent. With striping,
+ * the entries after an absent one are read too, until every bookie has denied one.
  */
 #include "client/recover_impl.h"
 
@@ -129,7 +130,7 @@ judge(struct bk_recover_fetch *f)
 	struct bk_recovery *rec = f->rec;
 	struct bk_quorum quorum = rec->ledger.quorum;
 
-	if (bk_ledger_meta_custom(&rec->meta, BK_RESTORED_KEY) != NULL)
+	if (bk_is_restored_open(&rec->meta))
 		quorum.ack_quorum = 1;
 	f->verdict =
 	    bk_quorum_verdict(&quorum, f->positive, f->negative, f->answered);
@@ -291,7 +292,12 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	size_t fading = rec->estimate - rec->estimate / 16;
 
 	if (rec->pipe.next != rec->head) {
-		/* Damaged entries were skipped, so the re-adds start again here. The
+		if (!rec->lose) {
+			bk_recover_fail(rec, BK_EUNDECIDED);
+			return;
+		}
+		rec->lossy = true;
+		/* Some entries were skipped, so the re-adds start again here. The
 		 * repair that follows a lossy recovery copies the earlier entries. */
 		bk_recover_add_stop(rec);
 		if (bk_recover_add_start(rec, rec->head) != 0) {
@@ -359,6 +365,17 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
+/* Whether a restored ledger may continue after the absent entry at head, on a bookie
+ * that has not denied an entry yet. */
+static bool
+may_be_hole(const struct bk_recovery *rec)
+{
+	const struct bk_quorum *q = &rec->ledger.quorum;
+
+	return (bk_is_restored_open(&rec->meta) &&
+	    rec->head - rec->pipe.next < q->ensemble_size - q->write_quorum);
+}
+
 void
 bk_recover_read_go_on(struct bk_recovery *rec)
 {
@@ -372,6 +389,10 @@ bk_recover_read_go_on(struct bk_recovery *rec)
 		case BK_VERDICT_ABSENT:
 			if (!absent_for_good(rec, f))
 				return;
+			if (may_be_hole(rec)) {
+				rec->head++;
+				continue;
+			}
 			end_reading(rec);
 			return;
 		case BK_VERDICT_UNDECIDED:

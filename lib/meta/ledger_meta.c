@@ -215,6 +215,18 @@ add_custom(struct bk_ledger_meta *m, const char *key)
 	return (pair);
 }
 
+void
+bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key)
+{
+	const struct bk_custom *c = bk_ledger_meta_custom(m, key);
+
+	if (c == NULL)
+		return;
+	free(c->key);
+	free(c->value);
+	m->custom[c - m->custom] = m->custom[--m->ncustom];
+}
+
 int
 bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,
     const void *value, size_t len)

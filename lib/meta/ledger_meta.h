@@ -96,6 +96,8 @@ bool bk_ledger_meta_names(const struct bk_ledger_meta *m, const char *bookie);
  * above BK_CUSTOM_MAX. */
 int bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,
     const void *value, size_t len);
+/* Remove the pair of that key, if there is one. */
+void bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key);
 /* The pair of that key, or NULL. */
 const struct bk_custom *bk_ledger_meta_custom(const struct bk_ledger_meta *m,
     const char *key);
