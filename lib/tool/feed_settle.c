@@ -170,16 +170,16 @@ is_success(const struct bk_feed *f)
 }
 
 /* Return whether this run may have been a failed attempt to resend the previous
- * --unacked file: an operand was unreadable, or a pipe was empty or interrupted. */
+ * --unacked file: the first input was unreadable, or a pipe was empty or interrupted. */
 static bool
 may_need_previous(const struct bk_feed *f)
 {
 	struct pollfd signals = {bk_interrupt_fd(), POLLIN, 0};
 	int status = bk_input_exit(f->input);
 
-	if (status == EX_NOINPUT || status == EX_IOERR)
-		return (true);
-	if (f->reads_pipe && !f->has_rest && bk_input_read(f->input) == 0)
+	if (bk_input_read(f->input) == 0 &&
+	    (status == EX_NOINPUT || status == EX_IOERR ||
+		(f->reads_pipe && !f->has_rest)))
 		return (true);
 	/* A signal that also killed the producer may still be queued. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
