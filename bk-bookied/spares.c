@@ -332,12 +332,14 @@ maker(void *arg)
 	(void)pthread_mutex_lock(&p->lock);
 	while (!at_end(p)) {
 		bool made = make_one(p);
-		bool changed = made || p->full || p->error[0] != '\0';
 
-		(void)pthread_mutex_unlock(&p->lock);
-		if (changed)
+		/* An idle thread keeps the lock until it waits. Otherwise it
+		 * could miss the signal of a request. */
+		if (made || p->full || p->error[0] != '\0') {
+			(void)pthread_mutex_unlock(&p->lock);
 			p->config.changed(p->config.arg);
-		(void)pthread_mutex_lock(&p->lock);
+			(void)pthread_mutex_lock(&p->lock);
+		}
 		if (!made && !p->stop)
 			wait_for_work(p);
 	}
