@@ -12,6 +12,7 @@
 #include "disk.h"
 #include "replay.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -303,6 +304,20 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
 	release(j);
 	*journal = j;
 	return (BK_OK);
+}
+
+enum bk_status
+journal_release_replayed(struct journal *j, const char **why)
+{
+	struct segment *s;
+
+	assert(j->current == NULL);
+	while ((s = TAILQ_FIRST(&j->live)) != NULL) {
+		TAILQ_REMOVE(&j->live, s, link);
+		spares_give(j->spares, s);
+	}
+	*why = why_text;
+	return (spares_drain(j->spares) == 0 ? BK_OK : cannot_start(j));
 }
 
 /* Nothing in it is wanted any more: let the next start find nothing. */

@@ -379,6 +379,14 @@ spares_stop(struct spares *p)
 	p->running = false;
 }
 
+int
+spares_drain(struct spares *p)
+{
+	spares_stop(p);
+	p->stop = false;
+	return (spares_start(p));
+}
+
 /* The loop's side. */
 
 void

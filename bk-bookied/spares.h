@@ -40,6 +40,9 @@ int spares_start(struct spares *p);
 /* Deal with what was given back, and end the thread. Then only spares_empty()
  * and spares_free() may be called. */
 void spares_stop(struct spares *p);
+/* Wait until the segments passed to spares_give() are recycled or removed.
+ * The result is that of spares_start(). */
+int spares_drain(struct spares *p);
 void spares_free(struct spares *p);
 
 /* A segment in which nothing is needed any more; give the oldest first: they

@@ -265,6 +265,26 @@ report(struct store *s, const struct journal_found *found,
 	};
 }
 
+/* Flush the limbo state and release the damaged journal before the bookie is
+ * ready, so that a start after a crash does not need accept_damage again. If
+ * the disks are full, the flush is retried in the background. */
+static enum bk_status
+commit_loss(struct store *s)
+{
+	int r = store_flush_active(s, s->last_position);
+	const char *why =
+	    "cannot flush the replayed journal; check the data disks";
+	enum bk_status status = BK_ESYS;
+
+	if (r == 1)
+		return (store_freeze(s) ? BK_OK : no_memory());
+	if (r == 0)
+		status = journal_release_replayed(s->journal, &why);
+	if (status != BK_OK)
+		(void)snprintf(why_text, sizeof(why_text), "%s", why);
+	return (status);
+}
+
 /* Directories, files, journal, in this order. */
 static enum bk_status
 open_all(struct store *s, const struct store_config *c,
@@ -295,6 +315,8 @@ open_all(struct store *s, const struct store_config *c,
 	s->last_position = synced_position;
 	s->aged_position = synced_position;
 	ledgers_age(s->ledgers, journal_filling(s->journal), synced_position);
+	if (s->has_loss && (status = commit_loss(s)) != BK_OK)
+		return (status);
 	s->reads = store_reads_new(s);
 	if (s->reads == NULL)
 		return (no_memory());
@@ -304,9 +326,6 @@ open_all(struct store *s, const struct store_config *c,
 	/* From here on changes of it are told. */
 	s->was_full = why_full(s) != NULL;
 	store_advance_now(s);
-	/* The flush stores the limbo state and releases damaged segments. */
-	if (s->has_loss)
-		(void)store_freeze(s);
 	(void)store_make_room(s);
 	store_merge(s);
 	store_reclaim(s);

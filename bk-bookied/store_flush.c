@@ -279,29 +279,23 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 	return (full ? 1 : r);
 }
 
-/* Replay fills memory too, and nobody else is there to flush it. On a full disk
- * all of it stays in memory, as it was before: the journal keeps no more than
- * what two memtables held. */
-static bool
-flush_replayed(struct store *s)
+int
+store_flush_active(struct store *s, uint64_t position)
 {
-	struct memtable *next;
+	struct memtable *next = next_memtable(s);
 	int r;
 
-	if (space_readonly(s->space))
-		return (true);
-	next = next_memtable(s);
 	if (next == NULL)
-		return (false);
-	r = store_flush_now(s, s->active, 0);
+		return (-1);
+	r = store_flush_now(s, s->active, position);
 	if (r != 0) {
 		memtable_free(next);
-		return (r == 1);
+		return (r);
 	}
 	s->next_log++;
 	memtable_free(s->active);
 	s->active = next;
-	return (true);
+	return (0);
 }
 
 bool
@@ -325,7 +319,10 @@ store_make_room(struct store *s)
 {
 	if (memtable_bytes(s->active) < s->memtable_bytes)
 		return (true);
+	/* Replay flushes synchronously. On a full disk it keeps everything in
+	 * memory, which is at most the contents of two memtables. */
 	if (s->journal == NULL)
-		return (flush_replayed(s));
+		return (
+		    space_readonly(s->space) || store_flush_active(s, 0) != -1);
 	return (s->frozen == NULL && store_freeze(s));
 }

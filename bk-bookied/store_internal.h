@@ -202,6 +202,9 @@ bool store_freeze(struct store *s);
  * disks are full, or -1; the latter two are logged. */
 int store_flush_now(struct store *s, const struct memtable *m,
     uint64_t position);
+/* During startup, flush the active memtable with store_flush_now() and replace
+ * it with an empty one. */
+int store_flush_active(struct store *s, uint64_t position);
 
 /* store_tidy.c */
 

@@ -230,8 +230,9 @@ matrix() {
 	dd if=/dev/zero of="$segment" bs=8k count=1 conv=notrunc status=none
 	cp "$segment" damaged
 	start_bookie b1 --accept-damage
-	stop b1
+	stop b1 KILL
 	cmp "$segment.bad" damaged
+	start_bookie b1
 }
 
 @test "a scrub reports a log that was deleted while the bookie ran" {

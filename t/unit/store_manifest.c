@@ -7,8 +7,8 @@
 
 #include <err.h>
 #include <errno.h>
+#include <glob.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -42,22 +42,27 @@ end_limbo(struct store_fixture *f)
 	    st_check(f, UNKNOWN_LEDGER, 0) == BK_ENOLEDGER);
 }
 
-/* Wait until the limbo state is flushed. The event loop does not run, so the
- * journal keeps its old segments. */
 static bool
-flush_limbo(struct store_fixture *f)
+is_in_limbo(struct store_fixture *f)
 {
-	bool is_flushed = false;
+	return (st_check(f, UNKNOWN_LEDGER, 0) == BK_EUNKNOWNSTATE);
+}
 
-	for (int i = 0; i < 6000 && !is_flushed; i++) {
-		struct manifest *m = manifest_open(f->ledger_dirs[0]);
+/* This disk hook exits once the limbo state is flushed, while the journal still
+ * has its old segments. */
+static int
+exit_after_flush(void *arg, const struct disk_call *call)
+{
+	const struct store_fixture *f = arg;
+	struct manifest *m;
 
-		is_flushed = m != NULL && !manifest_limbo(m);
-		manifest_close(m);
-		(void)poll(NULL, 0, 10);
-	}
-	return (
-	    is_flushed && st_check(f, UNKNOWN_LEDGER, 0) == BK_EUNKNOWNSTATE);
+	if (call->op != DISK_SYNC)
+		return (0);
+	m = manifest_open(f->ledger_dirs[0]);
+	if (m != NULL && !manifest_limbo(m))
+		_exit(0);
+	manifest_close(m);
+	return (0);
 }
 
 static void
@@ -71,13 +76,103 @@ test_replayed_limbo(void)
 	f.config.accept_damage = true;
 	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, end_limbo),
 	    "the limbo of a first loss ends");
-	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, flush_limbo),
-	    "replay does not end the limbo of a second loss");
+	disk_set_hook(exit_after_flush, &f);
+	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, is_in_limbo),
+	    "the limbo of a second loss is flushed");
+	disk_set_hook(NULL, NULL);
 	f.config.accept_damage = false;
 	st_reopen(&f);
 	ok(f.replay.batches > 0, "the old records are replayed after a crash");
 	is_int(st_check(&f, UNKNOWN_LEDGER, 0), BK_EUNKNOWNSTATE,
 	    "the flushed limbo survives that replay");
+	st_fini(&f);
+}
+
+static bool
+add_entry(struct store_fixture *f)
+{
+	struct store_ledger ledger;
+
+	store_ledger(f->store, 1, &ledger);
+	return (st_add(f, 1, ledger.last_entry + 1) == BK_OK);
+}
+
+/* Shorten the journal segment with this index to the given size. */
+static void
+truncate_segment(const struct store_fixture *f, size_t index, off_t size)
+{
+	char pattern[PATH_MAX];
+	glob_t found;
+
+	if (disk_path(pattern, f->journal_dirs[0], "journal.0*") == -1 ||
+	    glob(pattern, 0, NULL, &found) != 0 || index >= found.gl_pathc ||
+	    truncate(found.gl_pathv[index], size) == -1)
+		err(1, "%s: segment %zu", f->journal_dirs[0], index);
+	globfree(&found);
+}
+
+/* Each run stores one entry in a segment of its own. */
+static void
+fill_segments(struct store_fixture *f, size_t runs)
+{
+	for (size_t i = 0; i < runs; i++)
+		if (!crash_after(f, add_entry))
+			errx(1, "cannot add entry %zu", i);
+}
+
+static void
+test_crash_after_accepting(size_t runs, size_t lost, off_t size)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	fill_segments(&f, runs);
+	truncate_segment(&f, lost, size);
+	is_int(st_open(&f), BK_EDAMAGE,
+	    "segment %zu of %zu is refused with %jd bytes", lost + 1, runs,
+	    (intmax_t)size);
+	f.config.accept_damage = true;
+	ok(crash_after(&f, is_in_limbo), "the damage is accepted");
+	f.config.accept_damage = false;
+	if (is_int(st_open(&f), BK_OK, "it stays accepted after a crash"))
+		for (size_t i = 0; i < runs; i++)
+			is_int(st_check(&f, 1, (int64_t)i),
+			    i == lost ? BK_EUNKNOWNSTATE : BK_OK,
+			    "entry %zu is %s", i,
+			    i == lost ? "in limbo" : "intact");
+	st_fini(&f);
+}
+
+/* This disk hook fails the opening of entry logs with the error in *arg. */
+static int
+refuse_logs(void *arg, const struct disk_call *call)
+{
+	const int *error = arg;
+
+	if (call->op != DISK_OPEN || strstr(call->path, "00000001.log") == NULL)
+		return (0);
+	return (*error);
+}
+
+static void
+test_accepting_without_flush(int error, enum bk_status expected)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	fill_segments(&f, 2);
+	truncate_segment(&f, 0, 0);
+	f.config.accept_damage = true;
+	disk_set_hook(refuse_logs, &error);
+	is_int(st_open(&f), expected, "the start %s after a flush error: %s",
+	    expected == BK_OK ? "succeeds" : "fails", strerror(error));
+	st_close(&f);
+	disk_set_hook(NULL, NULL);
+	is_int(st_files(&f, ".log"), 0, "nothing was flushed");
+	st_reopen(&f);
+	is_int(st_check(&f, 1, 0), BK_EUNKNOWNSTATE,
+	    "the lost entry is in limbo");
+	is_int(st_check(&f, 1, 1), BK_OK, "the journal kept the other entry");
 	st_fini(&f);
 }
 
@@ -169,6 +264,13 @@ int
 main(void)
 {
 	test_replayed_limbo();
+	test_crash_after_accepting(1, 0, 0);
+	for (size_t lost = 0; lost < 3; lost++) {
+		test_crash_after_accepting(3, lost, 0);
+		test_crash_after_accepting(3, lost, 2 * (off_t)DISK_BLOCK);
+	}
+	test_accepting_without_flush(ENOSPC, BK_OK);
+	test_accepting_without_flush(EIO, BK_ESYS);
 	test_last_entry();
 	test_full_manifest_disk();
 	return (tap_done());
