@@ -1,5 +1,6 @@
 /* store_manifest.c - ledger storage after a lost file, a crash or a full disk. */
 #include "bk-bookied/disk.h"
+#include "bk-bookied/segment.h"
 #include "bk-bookied/store_internal.h"
 #include "loop/loop.h"
 #include "t/lib/store_fixture.h"
@@ -7,6 +8,7 @@
 
 #include <err.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdatomic.h>
@@ -97,17 +99,35 @@ add_entry(struct store_fixture *f)
 	return (st_add(f, 1, ledger.last_entry + 1) == BK_OK);
 }
 
-/* Shorten the journal segment with this index to the given size. */
+static bool
+has_batch(const char *segment)
+{
+	int fd = disk_open(segment, O_RDONLY, 0);
+	uint32_t magic = 0;
+
+	if (disk_read(fd, &magic, sizeof(magic), SEGMENT_BEGIN) == -1)
+		err(1, "%s", segment);
+	disk_close(fd);
+	return (magic != 0);
+}
+
+/* Shorten a journal segment. The index counts only segments with batches,
+ * because a crash leaves a varying number of spare ones between them. */
 static void
 truncate_segment(const struct store_fixture *f, size_t index, off_t size)
 {
 	char pattern[PATH_MAX];
+	size_t used = 0;
 	glob_t found;
 
-	if (disk_path(pattern, f->journal_dirs[0], "journal.0*") == -1 ||
-	    glob(pattern, 0, NULL, &found) != 0 || index >= found.gl_pathc ||
-	    truncate(found.gl_pathv[index], size) == -1)
-		err(1, "%s: segment %zu", f->journal_dirs[0], index);
+	if (disk_path(pattern, f->journal_dirs[0],
+		"journal.????????????????") == -1 ||
+	    glob(pattern, 0, NULL, &found) != 0)
+		errx(1, "%s: no segments", f->journal_dirs[0]);
+	for (char **path = found.gl_pathv; *path != NULL; path++)
+		if (has_batch(*path) && used++ == index &&
+		    truncate(*path, size) == -1)
+			err(1, "%s", *path);
 	globfree(&found);
 }
 
@@ -267,7 +287,7 @@ main(void)
 	test_crash_after_accepting(1, 0, 0);
 	for (size_t lost = 0; lost < 3; lost++) {
 		test_crash_after_accepting(3, lost, 0);
-		test_crash_after_accepting(3, lost, 2 * (off_t)DISK_BLOCK);
+		test_crash_after_accepting(3, lost, SEGMENT_BEGIN);
 	}
 	test_accepting_without_flush(ENOSPC, BK_OK);
 	test_accepting_without_flush(EIO, BK_ESYS);
