@@ -239,9 +239,9 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		take_service(r, f->id, reply->data);
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
-	} else if (b != NULL && status == BK_ENONODE) {
-		set_service(r, b, NULL); /* its list will say that it went */
 	} else if (b != NULL && status != BK_ECANCELED) {
+		/* ENONODE is retried too: the bookie may have registered again
+		 * between the reads, and a missing node leaves no watch. */
 		r->pauses++;
 		bk_meta_pause(r->tree->meta, PAUSE, on_fetch_again, f);
 		f = NULL;

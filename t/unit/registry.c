@@ -148,6 +148,28 @@ watching(void)
 	view_fini(&v);
 }
 
+/* A restarted bookie registers as soon as its old node expires, which can be
+ * between any two of the reads that the deletion causes. */
+static void
+registering_again(void)
+{
+	struct view v;
+
+	for (int steps = 0; steps < 16; steps++) {
+		view_init(&v);
+		put(&v, "", "b1", 1);
+		view_open(&v);
+		mem_remove(v.f.store, "/ledgers/available/b1");
+		for (int i = 0; i < steps; i++)
+			mem_store_step(v.f.store);
+		put(&v, "", "b1", 2);
+		is_str(summary(&v), "b1:w2",
+		    "a bookie that returns after %d steps has an address",
+		    steps);
+		view_fini(&v);
+	}
+}
+
 static void
 malformed(void)
 {
@@ -271,6 +293,7 @@ int
 main(void)
 {
 	watching();
+	registering_again();
 	malformed();
 	lists_that_are_missing();
 	watching_through_losses();
