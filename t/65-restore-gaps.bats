@@ -281,6 +281,9 @@ restore_old_ensemble() {
 	start_bookie $first
 	run -75 bk-ledger close "$id"
 	[[ $output = *"recover --lose-entries $id"* ]]
+	# The killed bookie's session expires about now, which unlists it briefly.
+	! grep -q 'registration stands' $first.log ||
+	    wait_until 60 grep -q registered $first.log
 	bk-ledger recover --lose-entries -y "$id"
 	run --separate-stderr -1 bk-read "$id"
 	[ "$output" = $'1\n2\nsurvivor' ]

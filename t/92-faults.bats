@@ -122,6 +122,9 @@ setup() {
 	start_bookie b1
 	wait_until 60 listed 2
 	bk-ledger close single
+	# The killed bookie's session expires about now, which unlists it briefly.
+	! grep -q 'registration stands' b1.log ||
+	    wait_until 60 grep -q registered b1.log
 	status=1
 	keeps single
 }
