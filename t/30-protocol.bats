@@ -211,6 +211,8 @@ stop_and_start() {
 	await poll
 	[ "$status" -eq 0 ]
 	grep -q "$(entry 1 1 one 0)" poll.out
+	# The last report in the log still counts the previous poll.
+	wait_until 60 has_polls 0
 	start poll frame "$at" send "$(poll 6 1 60000)" recv 1
 	wait_until 60 has_polls 1
 	expect "$at" "$(fence2 1 0)" "$(got2 1 0 "$(entry 1 0)")"

@@ -37,7 +37,8 @@ lacks() {
 	wait_until 60 lacks "$gone"
 	holds "$kept"
 	grep -q "ledger $gone: removed" b1.log
-	# And it is gone for good.
+	# The removal is durable once a later add has been acknowledged.
+	expect "$at" "$(add2 "$kept" 1)" "$(added2 0 "$kept" 1)"
 	stop b1 KILL
 	start_bookie b1
 	lacks "$gone"
@@ -82,8 +83,9 @@ lacks() {
 @test "a store that is away keeps everything" {
 	start_bookie b1 --gc-interval 200ms
 	at=127.0.0.1:${port[b1]}
-	expect "$at" "$(add2 7 0)" "$(added2 0 7 0)"
 	kill -STOP "$ZK_PID"
+	wait_until 60 is_stopped "$ZK_PID"
+	expect "$at" "$(add2 7 0)" "$(added2 0 7 0)"
 	wait_until 60 grep -q 'serving goes on' b1.log
 	holds 7
 	kill -CONT "$ZK_PID"

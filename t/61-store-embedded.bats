@@ -19,7 +19,7 @@ hold_store() {
 		open(F, "+<", $ARGV[0]) or die;
 		my $lock = pack("s s x![q] q q l x![q]", F_WRLCK, SEEK_SET,
 		    0, 0, 0);
-		fcntl(F, F_SETLK, $lock) or die;
+		fcntl(F, F_SETLKW, $lock) or die;
 		$| = 1;
 		print "held\n";
 		kill STOP => $$;' "$dir/cluster/writer"
