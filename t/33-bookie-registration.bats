@@ -50,8 +50,9 @@ listed() {
 }
 
 @test "what it tells: address, and on the embedded store its pid" {
-	start_bookie b1 --id one --rack /floor/2 --advertise 127.0.0.1:7777
-	bk-ledger bookies -J one | jq -e '.address == "127.0.0.1:7777"'
+	at=127.0.0.1:$(free_port)
+	start_bookie b1 --id one --rack /floor/2 --advertise "$at"
+	bk-ledger bookies -J one | jq -e ".address == \"$at\""
 	[ "$store" = zk ] ||
 	    bk-ledger bookies -J one | jq -e ".pid == ${pid[b1]}"
 }

@@ -162,7 +162,7 @@ nobody_serves() {
 	start local bk-bookied --local 2 --ready-fd 7 7>ready
 	wait_until 60 test -s ready
 	local state=$XDG_STATE_HOME/bk
-	kill -KILL "$(pgrep -f -- "--data $state/b2")"
+	kill -KILL "$(bk-ledger bookies -o '%p\n' b2)"
 	wait_until 60 grep -q 'b2: ended by signal 9' local.log
 	expect "unix:$state/b1/socket" "$(add2 1 0)" "$(added2 0 1 0)"
 	stop local
