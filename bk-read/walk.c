@@ -131,7 +131,12 @@ outlast(struct reading *r)
 bool
 reading_retry(struct reading *r, enum bk_status status)
 {
-	return (nobody_there(status) && (revive(r) || outlast(r)));
+	bool slow_save = r->slow_save;
+
+	if (!nobody_there(status))
+		return (false);
+	r->slow_save = false;
+	return (slow_save || revive(r) || outlast(r));
 }
 
 enum bk_status

@@ -337,3 +337,18 @@ ledger() {
 	    'exec < <(exec bk-read --cursor cursor log); wait $!; cat'
 	[ "$output" = "$(seq 5)" ]
 }
+
+# bats test_tags=store:local
+@test "a slow save of the cursor does not fail the reads in flight" {
+	seq 500000 | tee expected | add
+	exec 8>cursor.new
+	flock 8
+	start reader bk-read --cursor cursor log
+	await_text /proc/locks "-> FLOCK .* ${pid[reader]} "
+	sleep 1.5 # requests time out after 1 s with the embedded store
+	flock -u 8
+	await reader
+	[ "$status" -eq 0 ]
+	cmp expected reader.out
+	prints_nothing bk-read --cursor cursor log
+}
