@@ -225,9 +225,10 @@ signal_again() {
 @test "the rest is saved when the reader of standard output exits" {
 	cluster
 	make_input
-	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input |
+	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input 2>w.log |
 	    head -1 >first; exit ${PIPESTATUS[0]}'
-	[ -z "$output" ]
+	# The only message allowed is the warning about a slow bookie.
+	run -1 grep -v '^bk-add: t: bookie .* lost at entry ' w.log
 	bk-read t | cat - rest | uniq | cmp - input
 }
 
