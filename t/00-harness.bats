@@ -118,10 +118,18 @@ counts() {
 	prints_nothing "$top/.ci/assertions" sample.bats
 }
 
+# runs_sleep PID: the process has completed its exec of sleep. During an exec, its
+# environment reads as empty.
+runs_sleep() {
+	grep -qx sleep "/proc/$1/comm" && grep -q = "/proc/$1/environ"
+}
+
 @test "what a test started is found by its folder, also in another session" {
 	start one sleep 1000
 	setsid --fork sh -c 'echo $$ >other; exec sleep 1000' 3>&-
 	wait_until 60 test -s other
+	wait_until 60 runs_sleep "${pid[one]}"
+	wait_until 60 runs_sleep "$(cat other)"
 	"$top/t/reap" "$dir"
 	wait_until 60 has_ended "${pid[one]}"
 	wait_until 60 has_ended "$(cat other)"
@@ -130,8 +138,8 @@ counts() {
 @test "a process of a folder whose name only begins alike is spared" {
 	start one env -i "AT=$dir-other/x" /bin/sleep 1000
 	start two env -i "AT=$dir/x" /bin/sleep 1000
-	wait_until 60 grep -q AT= "/proc/${pid[one]}/environ"
-	wait_until 60 grep -q AT= "/proc/${pid[two]}/environ"
+	wait_until 60 runs_sleep "${pid[one]}"
+	wait_until 60 runs_sleep "${pid[two]}"
 	"$top/t/reap" "$dir"
 	wait_until 60 has_ended "${pid[two]}"
 	run -1 has_ended "${pid[one]}"
