@@ -113,6 +113,8 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	corrupt b1 ROTTEN
 	give_up
 	start_hub h1
+	# While the killed hub is still listed, h1 can be ready without the shard.
+	await_text h1.log 'the name of a topic is lost'
 	local found id
 	found=$(sed -n "s/.*'hub-sub -s lost+found \(.*\)'/\1/p" h1.log)
 	[[ $(timeout 60 hub-sub -s lost+found -c 1 "$found") == survivor* ]]
@@ -157,17 +159,23 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 }
 
 @test "reclaim compacts ledgers with lost messages and a lost index record" {
-	one_shard --ledger-size 2M
+	one_shard
 	hub-sub -s a -c 0 t
-	publish_numbered t 1 9000
-	local first
+	publish_numbered t 1 3000
+	local first from
 	first=$(bk-ledger list -o '%l\n' | head -n 1)
+	# Compaction needs four closed ledgers, so it cannot precede the damage.
+	for from in 3001 5001 7001; do
+		stop h1
+		start_hub h1
+		publish_numbered t "$from" $((from + 1999))
+	done
 	publish_large t last
 	stop h1
 	shard_has_version 1
 	corrupt b1 "line0000500|$SECOND_INDEX"
 	give_up
-	start_hub h1 --ledger-size 2M
+	start_hub h1
 	publish_numbered filler 1 6000
 	wait_until 120 ledger_is_deleted "$first"
 	shard_has_version 2

@@ -69,7 +69,7 @@ is_forgotten() {
 	seq 5 | hub-pub bounded
 	hub-pub --keep 4 kept
 	seq 5 | hub-pub kept
-	numbered 1 20000 | hub-pub filler
+	publish_numbered filler 1 20000
 	restart_hub
 	local oldest=$newest
 	hub-pub -m lost other
@@ -82,7 +82,8 @@ is_forgotten() {
 	hub-pub -m 6 bounded
 	hub-pub -m 6 kept
 	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 3 6)" ]
-	publish_numbered filler 1 1200
+	# Reclaim needs a new index record, which a snapshot can delay by one batch.
+	publish_numbered filler 1 1600
 	wait_until 120 ledger_is_deleted "$oldest"
 	hub-sub -s a --seek start -c 0 kept
 	[ "$(timeout 60 hub-sub -s a --peek kept | tail -n 4)" = "$(seq 3 6)" ]
