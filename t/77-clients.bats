@@ -22,14 +22,17 @@ region() {
 	hub-sub -s x -c 0 --topics topics
 }
 
-# numbers_to FILE N: N lines "TOPIC NUMBER", 200 of them every 0.05 s.
+# numbers_to FILE N: writes 200 lines "TOPIC NUMBER" every 0.05 s, until there
+# are at least N and the file "enough" exists. Prints the number of lines.
 numbers_to() {
 	local from
-	for ((from = 1; from <= $2; from += 200)); do
+	for ((from = 1; ; from += 200)); do
+		[[ $from -le $2 || ! -e enough ]] || break
 		awk -v n=$TOPICS -v i="$from" 'BEGIN {
 		    for (to = i + 200; i < to; i++) print "t" i % n "\t" i }'
 		sleep 0.05
 	done >"$1"
+	echo $((from - 1))
 }
 
 # is_in_order FILE: of each topic, every number comes behind the one before it;
@@ -47,7 +50,7 @@ has_lines() {
 	[ "$(sort -u "$1" | wc -l)" -ge "$2" ]
 }
 
-# begin_load N: a subscriber of all topics, and a publisher of N numbers.
+# begin_load N: a subscriber of all topics, and a publisher of N or more numbers.
 begin_load() {
 	mkfifo lines
 	start sub hub-sub -s x --topics topics --ack write -o '%t %s\n'
@@ -62,13 +65,14 @@ moves() {
 	wait_until 60 has_lines sub.out $more
 }
 
-# end_load N: the publisher is content, and the subscriber has it all, in order.
+# end_load: the publisher is content, and the subscriber has it all, in order.
 end_load() {
+	touch enough
 	wait_until 60 has_ended "${pid[feeder]}"
 	await feeder
 	await pub
 	[ "$status" = 0 ]
-	wait_until 60 has_lines sub.out "$1"
+	wait_until 60 has_lines sub.out "$(cat feeder.out)"
 	is_in_order sub.out
 }
 
@@ -80,7 +84,7 @@ end_load() {
 		stop $h KILL
 		start_hub $h
 	done
-	end_load 20000
+	end_load
 }
 
 # shards: how many hubs there are, and the shards that they have.
@@ -108,7 +112,7 @@ others_have_all() {
 	fi
 	kill -CONT "${pid[$hub]}"
 	moves
-	end_load 40000
+	end_load
 }
 
 @test "all hubs die at once: everything comes, in order" {
@@ -121,5 +125,5 @@ others_have_all() {
 	for h in h1 h2 h3; do
 		start_hub $h
 	done
-	end_load 10000
+	end_load
 }
