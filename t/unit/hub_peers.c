@@ -69,19 +69,21 @@ main(void)
 	int fd = listen_here(), one, n = 0;
 	bool never = false;
 	struct peers *ps;
-	int64_t end;
+	int64_t began = bk_clock_now();
 
 	ps = peers_new(&hub, "fedcba9876543210", &events, NULL);
 	ok(fd != -1 && ps != NULL, "a hub has a peer");
 	peers_list(ps, NULL);
-	end = bk_clock_now() + 1500 * BK_MS;
-	while (bk_clock_now() < end) {
+	/* An iteration lasts at least 1 ms, so a slow run needs fewer of them. */
+	for (int i = 0; i < 3000 && n < 3; i++) {
 		(void)bk_loop_run_until(session.loop, &never,
 		    bk_clock_now() + BK_MS);
 		for (; (one = accept(fd, NULL, NULL)) != -1; n++)
 			(void)close(one);
 	}
-	ok(n >= 2 && n <= 3, "that hangs up: it is tried each second (%d)", n);
+	ok(n >= 3, "a peer that hangs up is dialled again");
+	ok(bk_clock_now() - began >= (n - 1) * BK_SECOND,
+	    "the peer is dialled at most once a second");
 	peers_free(ps);
 	bk_loop_free(session.loop);
 	(void)close(fd);
