@@ -176,7 +176,7 @@ is_unknown() {
 	await sub
 	[ "$status" -eq 141 ]
 	[ "$(sub -s x --lag t)" = 0 ]
-	[ -z "$(cat sub.log)" ]
+	[ -z "$(stderr=$(cat sub.log) said)" ]
 }
 
 @test "ids that a reader sends back as he leaves are done" {
@@ -413,7 +413,8 @@ late_sub() {
 no_hub_for_long() {
 	stop h1 KILL
 	wait_until 60 grep -q 'hub tcp:\|no hub answers' sub.log
-	echo +70 >clock
+	echo +70 >clock.new
+	mv clock.new clock
 	wait_until 60 grep -q 'no hub for long' sub.log
 }
 
