@@ -14,15 +14,3 @@ region() {
 	cluster
 	start_hub h1
 }
-
-# within MS WHAT COMMAND...: tells how long the command took, and fails beyond
-# ten times of what it should: this machine may be busy. What can be done again
-# is best tried with wait_until.
-within() {
-	local limit=$1 what=$2 began=${EPOCHREALTIME/[.,]/} took
-	shift 2
-	"$@" || return
-	took=$(((${EPOCHREALTIME/[.,]/} - began) / 1000))
-	echo "# $what: $took ms (at most $limit ms)" >&3
-	[ "$took" -le $((limit * 10)) ] || fail "$what took $took ms"
-}

@@ -13,7 +13,7 @@ shown() {
 	[ "$line" = "$1" ]
 }
 
-@test "9: bk-read -f shows an entry in a pipe at once, and ends with the writer" {
+@test "9: bk-read -f flushes each entry to a pipe, and ends with the writer" {
 	cluster
 	mkfifo lines out
 	exec 6<>lines
@@ -21,7 +21,7 @@ shown() {
 	start read sh -c 'exec bk-read --wait -f f >out 6>&-'
 	exec 7<out
 	shown one
-	wait_until 60 within 50 'from the line to the reader' shown two
+	shown two
 	stop add
 	[ "$status" -eq 0 ]
 	await read

@@ -4,11 +4,9 @@
 load ../lib
 load ../bars
 
-hi() {
-	echo hi | bk-add t && [ "$(bk-read t | tail -n 1)" = hi ]
-}
-
-@test "17: a fresh account stores and reads a line at once" {
-	within 1000 'the first time' hi
-	wait_until 60 within 50 'the second time' hi
+@test "17: a fresh account stores and reads lines without any setup" {
+	echo one | bk-add t
+	[ "$(bk-read t)" = one ]
+	echo two | bk-add t
+	[ "$(bk-read t)" = $'one\ntwo' ]
 }

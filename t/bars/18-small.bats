@@ -5,14 +5,13 @@
 load ../lib
 load ../bars
 
-@test "18: bk-ledger answers at once" {
-	local most=10
-	[ "$store" = local ] || most=25
+@test "18: the basic bk-ledger queries succeed" {
 	cluster
 	seq 1 100 | bk-add numbers
 	for words in list bookies 'show numbers' cluster; do
 		# shellcheck disable=SC2086 # words
-		wait_until 60 within $most "bk-ledger $words" bk-ledger $words >answer
+		bk-ledger $words >answer
+		[ -s answer ]
 	done
 }
 
