@@ -63,7 +63,9 @@ one_bad_copy() {
 	mkfifo input
 	start add sh -c "exec bk-add -o '%e\n' log <>input"
 	numbered 1 500 >input
-	await_text add.out '^499$'
+	# check reads only confirmed entries, and the writer confirms its last
+	# entries to the bookie after it has printed them.
+	wait_until 60 eval 'bk-read log | cmp -s - <(numbered 1 500)'
 	stop add KILL
 	id=$(bk-ledger list -o '%l\n')
 	corrupt b1 'line0000100|line0000500'
