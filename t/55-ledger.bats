@@ -308,9 +308,13 @@ ledgers_of() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 	[ "$(bk-read log)" = 9999 ]
 }
 
-# All ledgers of a name were made longer ago.
+# older_than SECONDS NAME: list and retention both find every ledger that old.
+# list uses the writer's timestamp; retention uses the later creation of the node.
 older_than() {
-	[ "$(bk-ledger list --older "$1s" "$2" | wc -l)" -eq "$(ledgers_of "$2")" ]
+	local n
+	n=$(ledgers_of "$2")
+	[ "$(bk-ledger list --older "$1s" "$2" | wc -l)" -eq "$n" ] || return
+	[ "$(bk-ledger truncate -n --older "$1s" "$2" | wc -l)" -eq $((n - 1)) ]
 }
 
 @test "a name is truncated while it is written" {
