@@ -48,7 +48,7 @@ kill_all() {
 		last=$(wc -l <taken)
 	done
 	echo end | hub-pub t
-	timeout 60 hub-sub --force -s x t >>taken 3>&- &
+	hub-sub --force -s x t >>taken 3>&- &
 	pid[sub]=$!
 	wait_until 60 grep -qx end taken
 	stop sub
@@ -108,7 +108,7 @@ grown() {
 	wait_until 60 test -s file
 	kill_all "${pid[sub]}"
 	echo end | hub-pub t
-	timeout 60 hub-sub --force -s x t >rest 3>&- &
+	hub-sub --force -s x t >rest 3>&- &
 	pid[sub]=$!
 	wait_until 60 grep -qx end rest
 	stop sub

@@ -39,7 +39,7 @@ nobody_serves() {
 	echo "127.0.0.1:${port[b1]} stream tcp wait $(id -un) $dir/bookie bookie" \
 	    >inetd.conf
 	start inetd /usr/sbin/inetd -i "$dir/inetd.conf"
-	wait_until 60 grep -q ":$(printf %04X "${port[b1]}") " /proc/net/tcp
+	wait_until 60 listens "${port[b1]}"
 	connects 500
 	wait_until 60 nobody_serves
 	connects 500
@@ -49,6 +49,6 @@ nobody_serves() {
 	start activate systemd-socket-activate -l "127.0.0.1:${port[b1]}" \
 	    --fdname=bookie -E BK_CLUSTER -E HOME "$build/bin/bk-bookied" \
 	    --data "$dir/b1" --id one
-	wait_until 60 grep -q ":$(printf %04X "${port[b1]}") " /proc/net/tcp
+	wait_until 60 listens "${port[b1]}"
 	connects 1000
 }
