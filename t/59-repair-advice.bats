@@ -50,8 +50,11 @@ repair_clears() {
 	check_files
 }
 
+# bookie_is_down PID: all its threads have exited, and it is not registered. A
+# dying bookie can lose its registration while its socket is still open.
 bookie_is_down() {
 	local pids
+	! grep -qs '^State:.[^ZX]' "/proc/$1"/task/*/status || return
 	pids=$(bk-ledger bookies -o ' %p ') && [[ $pids != *" $1 "* ]]
 }
 
