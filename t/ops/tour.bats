@@ -73,10 +73,20 @@ is_written() {
 	says_as_printed
 
 	# The plug is pulled while the page's million is written.
-	display bk-tour.7 'Lose one' 1 | commands >script
+	# The second half of the input waits for that, so the ledger stays open.
+	declare -f wait_until fail >script
+	cat >>script <<-'END'
+		seq() {
+			command seq "$1" $(($2 / 2))
+			wait_until 120 test -e killed
+			command seq $(($2 / 2 + 1)) "$2"
+		}
+	END
+	display bk-tour.7 'Lose one' 1 | commands >>script
 	start million bash -e script
 	wait_until 60 is_written
 	stop two KILL
+	touch killed
 	wait_until 60 has_ended "${pid[million]}"
 	[ "$(cat million.out)" = $'stored\nall there' ]
 	service two 'The cluster' 2 --listen "127.0.0.1:${port[two]}"
