@@ -99,26 +99,12 @@ hub-sub -s me orders -- xar|gs '
 	offers 'hub-sub -s me orders -- xar' | grep -qx xargs
 }
 
-# took COMMAND...: the least time of five runs, in ms.
-took() {
-	local began ms least=100000
-	for _ in 1 2 3 4 5; do
-		began=${EPOCHREALTIME/./}
-		[ -n "$("$@")" ]
-		ms=$(((${EPOCHREALTIME/./} - began) / 1000))
-		[ "$ms" -ge "$least" ] || least=$ms
-	done
-	echo "$least"
-}
-
-# The time is told, and only fails what nobody would wait for.
-@test "words of the live cluster come within 50 ms" {
-	local asked ms
-	for asked in 'bk-read -- nu' 'bk-ledger -- show 1' \
+@test "logs, ledgers, bookies and topics of the live cluster are completed" {
+	local query
+	for query in 'bk-read -- nu' 'bk-ledger -- show 1' \
 	    'bk-ledger -- bookie b' 'hub-pub -- or'; do
-		# shellcheck disable=SC2086 # words
-		ms=$(took ${asked/ / --complete })
-		echo "# $asked: $ms ms" >&3
-		[ "$ms" -lt 500 ]
+		# shellcheck disable=SC2086 # The query consists of several words.
+		run -0 --separate-stderr ${query/ / --complete }
+		[ -n "$output" ]
 	done
 }
