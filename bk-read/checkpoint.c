@@ -74,7 +74,6 @@ int
 checkpoint_save(struct checkpoint *c)
 {
 	struct reading *r = c->r;
-	int64_t began = bk_clock_now();
 
 	prune(c, output_consumed(r->out));
 	if (c->dirty && c->status == EX_OK)
@@ -82,9 +81,6 @@ checkpoint_save(struct checkpoint *c)
 		    cursor_write(r->o->cursor, r->source, &c->consumed) :
 		    EX_IOERR;
 	c->dirty = false;
-	/* No request is sent and no response is read during a save. */
-	if (bk_clock_now() - began >= r->s->client.request_timeout / 2)
-		r->slow_save = true;
 	if (c->status != EX_OK)
 		reading_stop(r);
 	return (c->status);

@@ -87,6 +87,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	r->nread++;
 	r->nbytes += (int64_t)e->payload.len;
 	r->away_since = 0;
+	r->retried = false;
 	if (r->left > 0 && --r->left == 0) {
 		reading_stop(r);
 		return (false);

@@ -131,12 +131,13 @@ outlast(struct reading *r)
 bool
 reading_retry(struct reading *r, enum bk_status status)
 {
-	bool slow_save = r->slow_save;
-
-	if (!nobody_there(status))
-		return (false);
-	r->slow_save = false;
-	return (slow_save || revive(r) || outlast(r));
+	/* Requests also time out while this process is suspended or waits for a
+	 * disk, so one timeout does not show that the bookies have failed. */
+	if (status == BK_ETIMEOUT && !r->retried) {
+		r->retried = true;
+		return (true);
+	}
+	return (nobody_there(status) && (revive(r) || outlast(r)));
 }
 
 enum bk_status

@@ -352,3 +352,22 @@ ledger() {
 	cmp expected reader.out
 	prints_nothing bk-read --cursor cursor log
 }
+
+# bats test_tags=store:local
+@test "a reader that is suspended and resumed completes its output" {
+	seq 500000 | tee expected | add
+	mkfifo pipe
+	start reader sh -c 'exec bk-read log >pipe'
+	exec 7<pipe
+	for _ in 1 2; do
+		# The signal must arrive before a full pipe pauses the reads.
+		perl -e 'for (1 .. 200) { sysread STDIN, my $data, 4096; print $data }
+		    kill STOP => shift' "${pid[reader]}" <&7 >>received
+		sleep 1.5 # requests time out after 1 s with the embedded store
+		kill -CONT "${pid[reader]}"
+	done
+	cat <&7 >>received
+	await reader
+	[ "$status" -eq 0 ]
+	cmp expected received
+}
