@@ -122,8 +122,8 @@ uint64_t journal_filling(const struct journal *j);
  * much is harmless. */
 void journal_checkpoint(struct journal *j, uint64_t position);
 /* Release all replayed segments, and wait until a restart would not read them.
- * Call this before the first append, once their records are flushed. On
- * failure, *why is set as by journal_open(). */
+ * A full disk can postpone the release. Call this before the first append, once
+ * their records are flushed. On failure, *why is set as by journal_open(). */
 enum bk_status journal_release_replayed(struct journal *j, const char **why);
 /* Bytes that replay would read now. */
 uint64_t journal_live_bytes(const struct journal *j);

@@ -41,7 +41,7 @@ int spares_start(struct spares *p);
  * and spares_free() may be called. */
 void spares_stop(struct spares *p);
 /* Wait until the segments passed to spares_give() are recycled or removed.
- * The result is that of spares_start(). */
+ * A full disk can postpone that work. The result is that of spares_start(). */
 int spares_drain(struct spares *p);
 void spares_free(struct spares *p);
 

@@ -267,17 +267,17 @@ report(struct store *s, const struct journal_found *found,
 
 /* Flush the limbo state and release the damaged journal before the bookie is
  * ready, so that a start after a crash does not need accept_damage again. If
- * the disks are full, the flush is retried in the background. */
+ * the disks are full, the active memtable stays as it is. */
 static enum bk_status
 commit_loss(struct store *s)
 {
 	int r = store_flush_active(s, s->last_position);
 	const char *why =
-	    "cannot flush the replayed journal; check the data disks";
+	    "cannot flush the replayed journal; correct the error and start again";
 	enum bk_status status = BK_ESYS;
 
 	if (r == 1)
-		return (store_freeze(s) ? BK_OK : no_memory());
+		return (BK_OK);
 	if (r == 0)
 		status = journal_release_replayed(s->journal, &why);
 	if (status != BK_OK)
@@ -326,6 +326,9 @@ open_all(struct store *s, const struct store_config *c,
 	/* From here on changes of it are told. */
 	s->was_full = why_full(s) != NULL;
 	store_advance_now(s);
+	/* If commit_loss() found the disks full, retry in the background. */
+	if (s->has_loss && memtable_count(s->active) > 0)
+		(void)store_freeze(s);
 	(void)store_make_room(s);
 	store_merge(s);
 	store_reclaim(s);

@@ -100,7 +100,7 @@ struct reading {
 	bool following;     /* a ledger was opened, and more is wanted */
 	int64_t away_since; /* its bookies; 0: they answer */
 	bool revived;       /* local bookies were started again */
-	bool retried;       /* a timeout was retried; no entry came since */
+	bool retried;       /* the last request timed out and was retried */
 	bool gap;           /* entries are gone: exit 1 in the end */
 	bool stop;          /* enough, or output failed */
 	bool waiting;       /* for the turn's answer */

@@ -131,6 +131,8 @@ outlast(struct reading *r)
 bool
 reading_retry(struct reading *r, enum bk_status status)
 {
+	if (status == BK_OK)
+		r->retried = false;
 	/* Requests also time out while this process is suspended or waits for a
 	 * disk, so one timeout does not show that the bookies have failed. */
 	if (status == BK_ETIMEOUT && !r->retried) {

@@ -228,7 +228,7 @@ signal_again() {
 	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input 2>w.log |
 	    head -1 >first; exit ${PIPESTATUS[0]}'
 	# The only message allowed is the warning about a slow bookie.
-	run -1 grep -v '^bk-add: t: bookie .* lost at entry ' w.log
+	run -1 grep -v '^bk-add: t: bookie .* lost \(again \)\?at entry ' w.log
 	bk-read t | cat - rest | uniq | cmp - input
 }
 

@@ -355,13 +355,16 @@ ledger() {
 
 # bats test_tags=store:local
 @test "a reader that is suspended and resumed completes its output" {
-	seq 500000 | tee expected | add
+	seq -f %09.0f 500000 | tee expected | add
 	mkfifo pipe
 	start reader sh -c 'exec bk-read log >pipe'
 	exec 7<pipe
 	for _ in 1 2; do
-		# The signal must arrive before a full pipe pauses the reads.
-		perl -e 'for (1 .. 200) { sysread STDIN, my $data, 4096; print $data }
+		# Read more than bk-read buffers, and signal before the pipe fills.
+		perl -e 'while ($n < 1.5e6) {
+			$n += sysread(STDIN, $data, 4096) || die "early end";
+			print $data;
+		    }
 		    kill STOP => shift' "${pid[reader]}" <&7 >>received
 		sleep 1.5 # requests time out after 1 s with the embedded store
 		kill -CONT "${pid[reader]}"

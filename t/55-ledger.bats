@@ -308,7 +308,7 @@ ledgers_of() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 	[ "$(bk-read log)" = 9999 ]
 }
 
-# older_than SECONDS NAME: list and retention both find every ledger that old.
+# older_than SECONDS NAME: list and retention agree that the ledgers are that old.
 # list uses the writer's timestamp; retention uses the later creation of the node.
 older_than() {
 	local n

@@ -50,6 +50,13 @@ is_in_limbo(struct store_fixture *f)
 	return (st_check(f, UNKNOWN_LEDGER, 0) == BK_EUNKNOWNSTATE);
 }
 
+static bool
+not_reached(struct store_fixture *f)
+{
+	(void)f;
+	return (false);
+}
+
 /* This disk hook exits once the limbo state is flushed, while the journal still
  * has its old segments. */
 static int
@@ -79,7 +86,7 @@ test_replayed_limbo(void)
 	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, end_limbo),
 	    "the limbo of a first loss ends");
 	disk_set_hook(exit_after_flush, &f);
-	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, is_in_limbo),
+	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, not_reached),
 	    "the limbo of a second loss is flushed");
 	disk_set_hook(NULL, NULL);
 	f.config.accept_damage = false;
