@@ -77,7 +77,7 @@ struct journal_found { /* result of replay */
 	uint64_t torn_bytes;
 	char torn_file[256]; /* "" if nothing was cut */
 	uint64_t torn_offset;
-	bool damaged; /* went on over damage (accept_damage) */
+	bool damaged; /* Damage was accepted; *why describes the last of it. */
 };
 
 /* Open and replay: each() is called for every record of every valid batch, in

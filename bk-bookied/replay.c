@@ -40,8 +40,8 @@ struct replay {
 	size_t tail_len; /* padded */
 };
 
-/* Damage at a place of a segment: stop with *why, or go on when told; then the
- * segment is kept like one with batches, until the next checkpoint. */
+/* Describe damage in r->why. Replay stops unless damage is accepted, in which
+ * case the segment is kept like one that has batches. */
 static enum bk_status __attribute__((format(printf, 4, 5)))
 damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
     ...)
@@ -54,15 +54,13 @@ damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
 	s->is_damaged = true;
 	if (s->last == 0)
 		s->last = r->found->last > 0 ? r->found->last : 1;
-	if (r->rules->accept_damage)
-		return (BK_OK);
 	segment_name(s->epoch, name);
 	n = snprintf(r->why, SEGMENT_WHY, "%.256s/%s: offset %" PRIu64 ": ",
 	    s->dir, name, offset);
 	va_start(ap, fmt);
 	(void)vsnprintf(r->why + n, SEGMENT_WHY - (size_t)n, fmt, ap);
 	va_end(ap);
-	return (BK_EDAMAGE);
+	return (r->rules->accept_damage ? BK_OK : BK_EDAMAGE);
 }
 
 static enum bk_status

@@ -243,11 +243,14 @@ open_journal(struct store *s, const struct store_config *c,
 		return (status);
 	}
 	s->journal = journal;
+	if (found->damaged) {
+		(void)snprintf(s->verify.why, sizeof(s->verify.why), "%s", why);
+		status = store_accept_loss(s, BK_EDAMAGE, why_text);
+	}
 	/* Set limbo after replay, because a replayed record may clear it. */
-	s->has_loss = s->has_loss || found->damaged;
 	if (s->has_loss)
 		s->doubt_all = true;
-	return (BK_OK);
+	return (status);
 }
 
 static void

@@ -282,6 +282,18 @@ matrix() {
 	[ "$status" -eq 74 ]
 }
 
+@test "accepting a corrupt batch in the middle of a segment logs the damage" {
+	start_bookie b1
+	expect "127.0.0.1:${port[b1]}" "$(add2 7 0 first-payload)" "$(added2 0 7 0)"
+	expect "127.0.0.1:${port[b1]}" "$(add2 7 1 last-payload)" "$(added2 0 7 1)"
+	stop b1 KILL
+	segment=$(segment_with first-payload)
+	offset=$(grep -abo first-payload "$segment" | cut -d : -f 1)
+	printf X | dd of="$segment" bs=1 seek="$offset" conv=notrunc status=none
+	start_bookie b1 --accept-damage
+	grep "error: .*$segment: offset .*bk-ledger replicate" b1.log
+}
+
 @test "a bookie starts normally on an older copy of the metadata store" {
 	start_bookie b1
 	seq 100 | add numbers
