@@ -19,7 +19,7 @@
 #   PROGRAM/*.c                         a program
 #   t/unit t/helper t/bench t/fuzz      one test program a file
 #   t/lib/*.c t/sim/*.c                 what several of those share
-#   t/cluster/*.c                       one more, bookies in simulated time
+#   t/sim/cluster/*.c                       one more, bookies in simulated time
 #   t/powerloss/*.c                     and one that cuts the power
 
 VERSION = 0.1.0
@@ -59,6 +59,16 @@ packages = libevent_core libevent_extra libprotobuf-c libsodium libbsd libmd \
 	libisal jansson lmdb
 LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) -lzookeeper_st -pthread
 
+# Prints one short line for a build step, or its command if V=1.
+ifeq ($(V),1)
+step =
+else
+step = @printf '%-7s %s\n' $(1) $@;
+endif
+ifneq ($(findstring s,$(firstword -$(MAKEFLAGS))),)
+step =
+endif
+
 gen = $(BUILD)/gen
 compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
 	$(sanitize) $(CPPFLAGS) $(CFLAGS) -fPIC -pthread
@@ -66,18 +76,21 @@ link = $(CC) $(sanitize) $(CFLAGS) $(LDFLAGS) -pthread
 
 # What there is, and what becomes of it.
 
+sources = $(wildcard $(1)/*.c $(1)/*/*.c)
 object = $(patsubst %.c,$(BUILD)/obj/%.o,$(1))
 protos = $(wildcard lib/*/*.proto)
 messages = $(protos:lib/%.proto=$(gen)/%.pb-c.c)
 programs = $(foreach p,$(PROGRAMS),$(if $(wildcard $p/main.c),$p))
-units = $(patsubst t/unit/%.c,$(BUILD)/t/%,$(wildcard t/unit/*.c))
+unit_sources = $(call sources,t/unit)
+unit = $(BUILD)/t/$(basename $(notdir $(1)))
+units = $(foreach s,$(unit_sources),$(call unit,$s))
 helpers = $(patsubst %.c,$(BUILD)/%,$(wildcard t/helper/*.c))
 benches = $(patsubst %.c,$(BUILD)/%,$(wildcard t/bench/*.c))
 fuzzers = $(patsubst t/fuzz/%.c,$(BUILD)/%,$(wildcard t/fuzz/*.c))
 
-# Bookies in simulated time: what they ask of the system ends in t/cluster.
+# Bookies in simulated time: what they ask of the system ends in t/sim/cluster.
 cluster = $(BUILD)/t/cluster
-cluster_wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat t/cluster/wrap))
+cluster_wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat t/sim/cluster/wrap))
 comma = ,
 
 # A program, and what it loads before others to record them.
@@ -86,15 +99,20 @@ powerloss = $(BUILD)/t/powerloss $(BUILD)/t/powerloss.so
 # What programs share is on disk and in memory once; tests have it built in.
 libbk = $(BUILD)/libbk.a
 libbk_shared = $(BUILD)/lib/bk/libbk.so
-libbk_objects = $(call object,$(wildcard lib/*/*.c)) $(messages:.c=.o)
+libbk_objects = $(call object,$(call sources,lib/*)) $(messages:.c=.o)
 
-# Test programs may use all of a daemon but its main: of the hub those named
-# hub_*, of the bookie all others.
-daemon_objects = $(filter-out %/main.o,$(call object,$(wildcard $(1)/*.c)))
-daemon_of = $(if $(filter hub_%,$(notdir $(1))),hub-relay,bk-bookied)
-archives_of = $(BUILD)/t/lib.a $(BUILD)/t/sim.a \
-	$(BUILD)/$(call daemon_of,$(1)).a $(libbk)
-test_archives = $(call archives_of)
+# A test links only the program that it tests, without that program's main.o.
+tested_programs = bk-bookied bk-ledger hub-relay
+program_objects = $(filter-out %/main.o,$(call object,$(call sources,$(1))))
+archives = $(BUILD)/t/lib.a $(BUILD)/t/sim.a $(1:%=$(BUILD)/%.a) $(libbk)
+unit_programs.bookie = bk-bookied
+unit_programs.client = bk-ledger
+unit_programs.hub = hub-relay
+unit_archives = $(call archives,$(unit_programs.$(word 3,$(subst /, ,$(1)))))
+# Benchmarks and fuzz targets named hub_* test the hub, and others the bookie.
+archives_of = $(call archives,$(if \
+	$(filter hub_%,$(notdir $(1))),hub-relay,bk-bookied))
+test_archives = $(call archives,bk-bookied bk-ledger)
 
 .PHONY: all tests benches html demo check check-unit check-bats check-ops \
 	check-recipes check-interop check-deep check-long soak bench fuzz \
@@ -114,14 +132,14 @@ benches: all $(benches)
 
 $(BUILD)/obj/%.o: %.c $(BUILD)/command | $(messages) $(gen)/version.h
 	@mkdir -p $(@D)
-	$(compile) $(warnings) -c -o $@ $<
+	$(call step,CC) $(compile) $(warnings) -c -o $@ $<
 
 $(gen)/%.pb-c.o: $(gen)/%.pb-c.c $(BUILD)/command
-	$(compile) -c -o $@ $<
+	$(call step,CC) $(compile) -c -o $@ $<
 
 $(gen)/%.pb-c.c $(gen)/%.pb-c.h: lib/%.proto
 	@mkdir -p $(gen)
-	protoc-c -Ilib --c_out=$(gen) $<
+	$(call step,PROTOC) protoc-c -Ilib --c_out=$(gen) $<
 
 # Written anew only when the text differs.
 update = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@
@@ -139,18 +157,18 @@ $(gen)/version.h: FORCE
 # that is gone must not stay in an archive.
 
 $(BUILD)/sources: FORCE
-	$(call update,$(sort $(wildcard */*.c */*/*.c)))
+	$(call update,$(sort $(call sources,*) $(call sources,*/*)))
 
 parts = $(filter %.o %.a %.so,$^)
 
 define archive
 @mkdir -p $(@D); rm -f $@
-$(AR) rcs $@ $(parts)
+$(call step,AR) $(AR) rcs $@ $(parts)
 endef
 
 define link_program
 @mkdir -p $(@D)
-$(link) $(1) -o $@ $(parts) -Wl,--as-needed $(LIBS)
+$(call step,LINK) $(link) $(1) -o $@ $(parts) -Wl,--as-needed $(LIBS)
 endef
 
 $(libbk): $(libbk_objects) $(BUILD)/sources
@@ -166,14 +184,14 @@ $(BUILD)/t/lib.a: $(call object,$(wildcard t/lib/*.c)) $(BUILD)/sources
 $(BUILD)/t/sim.a: $(call object,$(wildcard t/sim/*.c)) $(BUILD)/sources
 	$(archive)
 
-define daemon_archive
-$(BUILD)/$(1).a: $(call daemon_objects,$(1)) $(BUILD)/sources
+define program_archive
+$(BUILD)/$(1).a: $(call program_objects,$(1)) $(BUILD)/sources
 	$$(archive)
 endef
-$(foreach d,$(DAEMONS),$(eval $(call daemon_archive,$d)))
+$(foreach p,$(tested_programs),$(eval $(call program_archive,$p)))
 
 define program
-$(BUILD)/bin/$(1): $(call object,$(wildcard $(1)/*.c)) $(libbk_shared) \
+$(BUILD)/bin/$(1): $(call object,$(call sources,$(1))) $(libbk_shared) \
     $(BUILD)/sources
 	$$(call link_program,-Wl$$(comma)-rpath$$(comma)'$$$$ORIGIN/../lib/bk')
 endef
@@ -183,11 +201,15 @@ define test_program
 $(1): $(2) $(call archives_of,$(1))
 	$$(call link_program,$(3))
 endef
-$(foreach t,$(units),$(eval \
-    $(call test_program,$t,$(t:$(BUILD)/t/%=$(BUILD)/obj/t/unit/%.o))))
 
-$(cluster): $(call object,$(wildcard t/cluster/*.c)) $(test_archives) \
-    $(BUILD)/sources t/cluster/wrap
+define unit_program
+$(call unit,$(1)): $(call object,$(1)) $(call unit_archives,$(1))
+	$$(link_program)
+endef
+$(foreach s,$(unit_sources),$(eval $(call unit_program,$s)))
+
+$(cluster): $(call object,$(wildcard t/sim/cluster/*.c)) $(test_archives) \
+    $(BUILD)/sources t/sim/cluster/wrap
 	$(call link_program,$(cluster_wrap))
 
 $(BUILD)/t/powerloss: $(filter-out %/shim.o, \
@@ -197,8 +219,8 @@ $(BUILD)/t/powerloss: $(filter-out %/shim.o, \
 
 $(BUILD)/t/powerloss.so: t/powerloss/shim.c t/powerloss/log.h
 	@mkdir -p $(@D)
-	$(CC) -std=c11 -D_GNU_SOURCE -O2 -g $(warnings) -Wno-pedantic -shared \
-	    -fPIC -o $@ $<
+	$(call step,CC) $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 -g $(warnings) \
+	    -Wno-pedantic -shared -fPIC -o $@ $<
 
 $(helpers): $(BUILD)/%: $(BUILD)/obj/%.o $(test_archives)
 	$(link_program)
@@ -226,7 +248,7 @@ html: $(patsubst man/%,$(BUILD)/html/%.html,$(wildcard man/*.[1-8]))
 
 $(BUILD)/html/%.html: man/%
 	@mkdir -p $(@D)
-	cd man && mandoc -T html $* >$(abspath $@) -O \
+	$(call step,MANDOC) cd man && mandoc -T html $* >$(abspath $@) -O \
 	    'toc,man=%N.%S.html;https://manpages.debian.org/%N.%S'
 
 # Tests. Each of these scripts says at its top what it does. They build with
@@ -244,7 +266,7 @@ check:
 	.ci/install build test
 	$(parallel) tests
 	-t/interop/run --compile
-	BUILD=$(BUILD) t/run unit bats zk ops bars interop
+	BUILD=$(BUILD) t/run unit system zk ops acceptance interop
 
 check-unit:
 	$(parallel) tests
@@ -252,13 +274,13 @@ check-unit:
 
 check-bats:
 	$(parallel) tests
-	BUILD=$(BUILD) t/run bats
+	BUILD=$(BUILD) t/run system
 
 check-ops:
 	.ci/install build test
 	$(parallel) tests
 	-t/interop/run --compile
-	BUILD=$(BUILD) t/run ops bars
+	BUILD=$(BUILD) t/run ops acceptance
 
 # Recipes of bk-recipes(7) that need a mail server and databases.
 check-recipes:
@@ -307,7 +329,7 @@ format:
 # Installing. What a program's folder has beside its sources is for operators:
 # units, what Prometheus and Grafana load, examples.
 
-shipped = $(filter-out %.c %.h,$(wildcard $(PROGRAMS:%=%/*)))
+shipped = $(wildcard $(PROGRAMS:%=%/etc/*))
 
 # put FILE,TO: as text, in which /usr/local means PREFIX.
 put = sed 's|/usr/local/|$(PREFIX)/|g' $(1) | \
@@ -321,22 +343,23 @@ install: all
 	    *) dir=$(DESTDIR)$(BINDIR) ;; \
 	    esac; \
 	    $(INSTALL_PROGRAM) -D $(BUILD)/bin/$$p $$dir/$$p && \
-	    $(call put,lib/tool/completion.bash,$(BASHDIR)/$$p) && \
-	    $(call put,lib/tool/completion.fish,$(FISHDIR)/$$p.fish) || exit; \
+	    $(call put,lib/tool/completion/completion.bash,$(BASHDIR)/$$p) && \
+	    $(call put,lib/tool/completion/completion.fish,$(FISHDIR)/$$p.fish) || exit; \
 	done
-	$(call put,lib/tool/completion.zsh,$(ZSHDIR)/_bk)
+	$(call put,lib/tool/completion/completion.zsh,$(ZSHDIR)/_bk)
 	$(call put,README,$(DOCDIR)/README)
 	for page in $(wildcard man/*.[1-8]); do \
 	    to=$(MANDIR)/man$${page##*.}/$${page#*/}; \
 	    $(call put,$$page,$$to) || exit; \
 	done
 	for file in $(shipped); do \
+	    program=$${file%%/*} name=$${file##*/}; \
 	    case $$file in \
-	    *.service | *.socket) to=$(UNITDIR)/$${file#*/} ;; \
-	    */sysusers.conf) to=$(PREFIX)/lib/sysusers.d/$${file%%/*}.conf ;; \
-	    */tmpfiles.conf) to=$(PREFIX)/lib/tmpfiles.d/$${file%%/*}.conf ;; \
-	    *.yml | *.json) to=$(DATADIR)/$$file ;; \
-	    *) to=$(DOCDIR)/examples/$$file ;; \
+	    *.service | *.socket) to=$(UNITDIR)/$$name ;; \
+	    */sysusers.conf) to=$(PREFIX)/lib/sysusers.d/$$program.conf ;; \
+	    */tmpfiles.conf) to=$(PREFIX)/lib/tmpfiles.d/$$program.conf ;; \
+	    *.yml | *.json) to=$(DATADIR)/$$program/$$name ;; \
+	    *) to=$(DOCDIR)/examples/$$program/$$name ;; \
 	    esac; \
 	    $(call put,$$file,$$to) || exit; \
 	done

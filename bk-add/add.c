@@ -3,9 +3,9 @@
 
 #include "base/log.h"
 #include "bk-add/sink.h"
-#include "tool/common.h"
-#include "tool/feed.h"
-#include "tool/outlet.h"
+#include "tool/opt/common.h"
+#include "tool/stream/feed.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <string.h>

@@ -6,11 +6,11 @@
 #include "bk-add/sink.h"
 
 #include "base/log.h"
-#include "client/lost.h"
-#include "client/name.h"
-#include "client/reader.h"
-#include "meta/hub_tree.h"
-#include "sums/seal.h"
+#include "client/core/lost.h"
+#include "client/ledger/reader.h"
+#include "client/name/name.h"
+#include "crypto/seal.h"
+#include "meta/hub/hub_tree.h"
 
 #include <stdio.h>
 #include <stdlib.h>

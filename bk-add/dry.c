@@ -1,9 +1,9 @@
 /* dry.c - reading and counting, and a look at the bookies (-n). */
 #include "bk-add/add.h"
-#include "tool/common.h"
-#include "tool/opt.h"
-#include "tool/session.h"
-#include "tool/tally.h"
+#include "tool/connect/session.h"
+#include "tool/opt/common.h"
+#include "tool/opt/opt.h"
+#include "tool/stream/tally.h"
 
 #include <stdio.h>
 #include <sysexits.h>

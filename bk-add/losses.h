@@ -7,7 +7,7 @@
 #ifndef ADD_LOSSES_H
 #define ADD_LOSSES_H
 
-#include "tool/complain.h"
+#include "tool/report/complain.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* main.c - bk-add: store entries, tell the truth about it. */
 #include "bk-add/add.h"
 
-#include "tool/complete.h"
+#include "tool/opt/complete.h"
 
 int
 main(int argc, char **argv)

@@ -2,11 +2,11 @@
 #include "bk-add/options.h"
 
 #include "base/log.h"
-#include "meta/chain.h"
-#include "tool/common.h"
-#include "tool/opt.h"
-#include "tool/password.h"
-#include "tool/seal_file.h"
+#include "meta/chain/chain.h"
+#include "tool/keys/password.h"
+#include "tool/keys/seal_file.h"
+#include "tool/opt/common.h"
+#include "tool/opt/opt.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
 #ifndef ADD_OPTIONS_H
 #define ADD_OPTIONS_H
 
-#include "client/writer.h"
-#include "tool/feed.h"
+#include "client/ledger/writer.h"
+#include "tool/stream/feed.h"
 
 struct options {
 	const char *target; /* as given */

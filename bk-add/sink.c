@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "bk-add/losses.h"
-#include "client/guard.h"
-#include "client/name.h"
+#include "client/core/guard.h"
+#include "client/name/name.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define ADD_SINK_H
 
 #include "bk-add/options.h"
-#include "tool/session.h"
+#include "tool/connect/session.h"
 
 struct sink;
 

@@ -1,13 +1,13 @@
 /* main.c - bk-bookied: how it was started, and on to the bookie. */
-#include "bk-bookied/bookie.h"
-#include "bk-bookied/inetd.h"
-#include "bk-bookied/local.h"
-#include "bk-bookied/mode.h"
-#include "bk-bookied/options.h"
-#include "bk-bookied/place.h"
+#include "bk-bookied/conf/options.h"
+#include "bk-bookied/conf/place.h"
+#include "bk-bookied/daemon/bookie.h"
+#include "bk-bookied/daemon/inetd.h"
+#include "bk-bookied/daemon/local.h"
+#include "bk-bookied/offline/mode.h"
 
 #include "daemon/process.h"
-#include "tool/known.h"
+#include "tool/keys/known.h"
 
 #include <sysexits.h>
 

@@ -1,10 +1,10 @@
 /* main.c - the table of subcommands. */
-#include "bk-ledger/command.h"
+#include "bk-ledger/core/command.h"
 
 #include "base/log.h"
-#include "tool/common.h"
-#include "tool/complete.h"
-#include "tool/opt.h"
+#include "tool/opt/common.h"
+#include "tool/opt/complete.h"
+#include "tool/opt/opt.h"
 
 #include <bsd/string.h>
 #include <stdio.h>

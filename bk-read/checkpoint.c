@@ -9,8 +9,8 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "tool/outlet.h"
-#include "tool/pipe_readers.h"
+#include "tool/stream/outlet.h"
+#include "tool/stream/pipe_readers.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "tool/opt.h"
+#include "tool/opt/opt.h"
 
 #include <bsd/string.h>
 #include <errno.h>

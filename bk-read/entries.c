@@ -2,9 +2,9 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "client/lost.h"
-#include "client/recover.h"
-#include "sums/seal.h"
+#include "client/core/lost.h"
+#include "client/ledger/recover.h"
+#include "crypto/seal.h"
 
 #include <sys/param.h>
 #include <sysexits.h>

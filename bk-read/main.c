@@ -2,9 +2,9 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "tool/common.h"
-#include "tool/complete.h"
-#include "tool/outlet.h"
+#include "tool/opt/common.h"
+#include "tool/opt/complete.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <string.h>

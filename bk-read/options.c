@@ -1,10 +1,10 @@
 /* options.c - the option table of bk-read. */
 #include "bk-read/read.h"
 
-#include "tool/common.h"
-#include "tool/opt.h"
-#include "tool/password.h"
-#include "tool/seal_file.h"
+#include "tool/keys/password.h"
+#include "tool/keys/seal_file.h"
+#include "tool/opt/common.h"
+#include "tool/opt/opt.h"
 
 #include <stdlib.h>
 #include <string.h>

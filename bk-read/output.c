@@ -1,7 +1,7 @@
 /* output.c - entries in the form asked for. */
 #include "bk-read/read.h"
 
-#include "tool/outlet.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <poll.h>

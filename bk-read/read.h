@@ -5,10 +5,10 @@
 #ifndef READ_READ_H
 #define READ_READ_H
 
-#include "client/name.h"
-#include "tool/printer.h"
-#include "tool/progress.h"
-#include "tool/session.h"
+#include "client/name/name.h"
+#include "tool/connect/session.h"
+#include "tool/format/printer.h"
+#include "tool/report/progress.h"
 
 #include <stdbool.h>
 #include <stdint.h>

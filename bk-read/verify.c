@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "quorum/quorum.h"
-#include "tool/seal_file.h"
+#include "tool/keys/seal_file.h"
 
 #include <bsd/string.h>
 #include <sodium.h>

@@ -8,9 +8,9 @@
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "client/recover.h"
-#include "tool/opt.h"
-#include "tool/seal_file.h"
+#include "client/ledger/recover.h"
+#include "tool/keys/seal_file.h"
+#include "tool/opt/opt.h"
 
 #include <ctype.h>
 #include <errno.h>

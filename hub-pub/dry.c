@@ -3,8 +3,8 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
-#include "tool/opt.h"
-#include "tool/tally.h"
+#include "tool/opt/opt.h"
+#include "tool/stream/tally.h"
 
 #include <stdio.h>
 #include <sysexits.h>

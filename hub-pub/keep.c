@@ -1,7 +1,7 @@
 /* keep.c - what a topic keeps although nobody subscribes to it (--keep). */
 #include "hub-pub/publish.h"
 
-#include "tool/session.h"
+#include "tool/connect/session.h"
 
 #include <string.h>
 

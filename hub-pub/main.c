@@ -1,8 +1,8 @@
 /* main.c - hub-pub: publish messages, tell the truth about it. */
 #include "daemon/inetd.h"
 #include "hub-pub/publish.h"
-#include "tool/common.h"
-#include "tool/complete.h"
+#include "tool/opt/common.h"
+#include "tool/opt/complete.h"
 
 int
 main(int argc, char **argv)

@@ -1,8 +1,8 @@
 /* message.c - by the format of -i, the headers of -H and the topic given. */
 #include "hub-pub/message.h"
 
-#include "client/hub_seal.h"
-#include "tool/headers.h"
+#include "client/hub/hub_seal.h"
+#include "tool/format/headers.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* options.c - the option table of hub-pub. */
 #include "hub-pub/options.h"
 
-#include "client/hub_seal.h"
-#include "tool/common.h"
-#include "tool/headers.h"
-#include "tool/opt.h"
-#include "tool/seal_file.h"
+#include "client/hub/hub_seal.h"
+#include "tool/format/headers.h"
+#include "tool/keys/seal_file.h"
+#include "tool/opt/common.h"
+#include "tool/opt/opt.h"
 
 #include <errno.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 #ifndef PUB_OPTIONS_H
 #define PUB_OPTIONS_H
 
-#include "tool/feed.h"
-#include "tool/hubs.h"
+#include "tool/connect/hubs.h"
+#include "tool/stream/feed.h"
 
 struct bk_seal;
 

@@ -6,9 +6,9 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
-#include "client/hub_seal.h"
-#include "tool/opt.h"
-#include "tool/session.h"
+#include "client/hub/hub_seal.h"
+#include "tool/connect/session.h"
+#include "tool/opt/opt.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "hub-pub/message.h"
-#include "tool/headers.h"
-#include "tool/outlet.h"
+#include "tool/format/headers.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* main.c - hub-relay: how it was started, and on to the hub. */
 #include "daemon/process.h"
-#include "hub-relay/list.h"
-#include "hub-relay/pass.h"
-#include "hub-relay/relay.h"
-#include "hub-relay/wipe.h"
-#include "tool/known.h"
+#include "hub-relay/admin/list.h"
+#include "hub-relay/admin/wipe.h"
+#include "hub-relay/daemon/pass.h"
+#include "hub-relay/daemon/relay.h"
+#include "tool/keys/known.h"
 
 #include <sysexits.h>
 

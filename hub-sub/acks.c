@@ -3,9 +3,9 @@
 
 #include "base/log.h"
 #include "env/env.h"
-#include "tool/complain.h"
-#include "tool/opt.h"
-#include "tool/stdio_frame.h"
+#include "tool/format/stdio_frame.h"
+#include "tool/opt/opt.h"
+#include "tool/report/complain.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -9,10 +9,10 @@
  * one at a time, so that their order is kept.
  */
 #include "base/log.h"
-#include "client/hub_seal.h"
+#include "client/hub/hub_seal.h"
 #include "hub-sub/print.h"
 #include "hub-sub/spawn.h"
-#include "tool/complain.h"
+#include "tool/report/complain.h"
 
 #include <errno.h>
 #include <signal.h>

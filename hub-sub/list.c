@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "tool/input.h"
+#include "tool/stream/input.h"
 
 #include <stdlib.h>
 #include <string.h>

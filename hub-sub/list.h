@@ -4,7 +4,7 @@
 #define SUB_LIST_H
 
 #include "hub-sub/options.h"
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 struct list;
 

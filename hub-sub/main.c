@@ -1,8 +1,8 @@
 /* main.c - hub-sub: messages of topics, each at least once. */
 #include "daemon/inetd.h"
 #include "hub-sub/run.h"
-#include "tool/common.h"
-#include "tool/complete.h"
+#include "tool/opt/common.h"
+#include "tool/opt/complete.h"
 
 int
 main(int argc, char **argv)

@@ -3,11 +3,11 @@
 
 #include "base/log.h"
 #include "hub-sub/taken.h"
-#include "tool/common.h"
-#include "tool/confirm.h"
-#include "tool/headers.h"
-#include "tool/opt.h"
-#include "tool/seal_file.h"
+#include "tool/format/headers.h"
+#include "tool/keys/seal_file.h"
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+#include "tool/opt/opt.h"
 
 #include <errno.h>
 #include <string.h>

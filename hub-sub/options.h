@@ -2,8 +2,8 @@
 #ifndef SUB_OPTIONS_H
 #define SUB_OPTIONS_H
 
-#include "tool/hubs.h"
-#include "tool/printer.h"
+#include "tool/connect/hubs.h"
+#include "tool/format/printer.h"
 
 struct bk_seal;
 

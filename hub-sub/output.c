@@ -11,7 +11,7 @@
 #include "hub-sub/acks.h"
 #include "hub-sub/print.h"
 #include "hub-sub/taken.h"
-#include "tool/outlet.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <signal.h>

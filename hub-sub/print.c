@@ -1,7 +1,7 @@
 /* print.c - tokens and JSON members of messages. */
 #include "hub-sub/print.h"
 
-#include "tool/headers.h"
+#include "tool/format/headers.h"
 
 #include <inttypes.h>
 #include <stdio.h>

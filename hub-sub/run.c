@@ -5,9 +5,9 @@
 #include "hub-sub/list.h"
 #include "hub-sub/spawn.h"
 #include "hub-sub/topic.h"
-#include "tool/opt.h"
-#include "tool/outlet.h"
-#include "tool/progress.h"
+#include "tool/opt/opt.h"
+#include "tool/report/progress.h"
+#include "tool/stream/outlet.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -7,9 +7,9 @@
 #include "hub-sub/topic.h"
 
 #include "base/log.h"
-#include "client/hub_seal.h"
+#include "client/hub/hub_seal.h"
 #include "hub-sub/print.h"
-#include "tool/seal_file.h"
+#include "tool/keys/seal_file.h"
 
 #include <errno.h>
 #include <inttypes.h>

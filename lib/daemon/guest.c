@@ -1,7 +1,7 @@
 /* guest.c - one connection, and the line of the file that its peer goes by. */
 #include "daemon/guest.h"
 
-#include "loop/addr.h"
+#include "loop/core/addr.h"
 
 int
 bk_guest_init(struct bk_guest *g, struct bk_guests *all, int fd, void *arg)

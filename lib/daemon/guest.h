@@ -9,7 +9,7 @@
 
 #include "daemon/guests.h"
 #include "daemon/peer.h"
-#include "loop/secure.h"
+#include "loop/conn/secure.h"
 
 struct bk_guest {
 	struct bk_guests *all;

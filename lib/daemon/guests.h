@@ -7,8 +7,8 @@
 #define BK_GUESTS_H
 
 #include "daemon/sockets.h"
-#include "loop/conn.h"
-#include "tool/complain.h"
+#include "loop/conn/conn.h"
+#include "tool/report/complain.h"
 
 struct bk_envelope;
 struct bk_trust;

@@ -5,8 +5,8 @@
 #ifndef BK_SOCKETS_H
 #define BK_SOCKETS_H
 
-#include "loop/listen.h"
-#include "tool/opt.h"
+#include "loop/listen/listen.h"
+#include "tool/opt/opt.h"
 
 #include <stdbool.h>
 

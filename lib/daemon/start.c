@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "daemon/logging.h"
 #include "daemon/process.h"
-#include "tool/common.h"
+#include "tool/opt/common.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #ifndef BK_USAGE_H
 #define BK_USAGE_H
 
-#include "tool/metrics.h"
+#include "tool/report/metrics.h"
 
 /* Processor time, memory, descriptors, start. */
 void bk_usage_metrics(struct bk_metrics *m);

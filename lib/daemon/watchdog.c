@@ -1,8 +1,8 @@
 /* watchdog.c - telling systemd that the loop turns. */
 #include "daemon/watchdog.h"
 
-#include "loop/listen.h"
-#include "tool/opt.h"
+#include "loop/listen/listen.h"
+#include "tool/opt/opt.h"
 
 #include <stdlib.h>
 #include <unistd.h>

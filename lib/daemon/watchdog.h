@@ -3,7 +3,7 @@
 #ifndef BK_WATCHDOG_H
 #define BK_WATCHDOG_H
 
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 /* Tell from now on. NULL when nobody wants to hear it (WATCHDOG_USEC), or when out
  * of memory. */

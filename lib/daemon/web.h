@@ -12,7 +12,7 @@
 #define BK_WEB_H
 
 #include "daemon/sockets.h"
-#include "tool/metrics.h"
+#include "tool/report/metrics.h"
 
 struct bk_web;
 

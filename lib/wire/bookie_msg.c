@@ -1,7 +1,7 @@
 /* bookie_msg.c - frames: which version, and on to its codec. */
 #include "wire/bookie_msg.h"
 
-#include "sums/digest.h"
+#include "crypto/digest.h"
 #include "wire/bookie_codec.h"
 #include "wire/pb.h"
 

@@ -150,7 +150,7 @@ enum bk_hub_ask {
 	BK_ASK_TOPICS, /* topics of the shards of this hub, a page at a time */
 	BK_ASK_KEEP,   /* set a topic's keep rule */
 	BK_ASK_LOST,   /* hub to hub: a shard is mine since epoch */
-	/* Between hubs of different regions: relay.h. */
+	/* Between hubs of different regions: region_wire.h. */
 	BK_ASK_FOLLOW,
 	BK_ASK_INTEREST,
 	BK_ASK_CONFIRM,
@@ -190,10 +190,12 @@ struct bk_hub_request {
 
 	enum bk_hub_ask ask;
 	struct bk_hub_keep keep; /* ASK_KEEP */
-	uint32_t shard;  /* ASK_LOST, relay.h; ASK_TOPICS: where to go on */
+	uint32_t
+	    shard; /* ASK_LOST, region_wire.h; ASK_TOPICS: where to go on */
 	uint64_t epoch;  /* ASK_LOST */
 	uint64_t cursor; /* ASK_TOPICS: 0, or next of the last page */
-	struct bk_bytes relay; /* OWNERS, FOLLOW, INTEREST, CONFIRM: relay.h */
+	struct bk_bytes
+	    relay; /* OWNERS, FOLLOW, INTEREST, CONFIRM: region_wire.h */
 };
 
 /*

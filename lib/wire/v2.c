@@ -7,7 +7,7 @@
 #include "wire/bookie_codec.h"
 #include "wire/pb.h"
 
-#include "sums/digest.h"
+#include "crypto/digest.h"
 
 #include <errno.h>
 #include <string.h>

@@ -16,10 +16,10 @@
  * ledgers one after the other, N entries of each.
  */
 #include "base/hist.h"
-#include "loop/addr.h"
-#include "loop/rpc.h"
-#include "sums/digest.h"
-#include "sums/trust.h"
+#include "crypto/digest.h"
+#include "crypto/trust.h"
+#include "loop/core/addr.h"
+#include "loop/rpc/rpc.h"
 
 #include <bsd/string.h>
 #include <err.h>

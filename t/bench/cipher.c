@@ -2,8 +2,8 @@
  * cipher.c - bytes a second that a channel seals, and that libsodium's stream
  * does by itself, in batches of 16 KiB, alternated; the median of each.
  */
-#include "loop/loop.h"
-#include "sums/channel.h"
+#include "crypto/channel.h"
+#include "loop/core/loop.h"
 
 #include <err.h>
 #include <sodium.h>

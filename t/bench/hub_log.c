@@ -8,9 +8,9 @@
  * Prints one line: messages a second and MB a second put, and of the replay. BURST
  * messages are put in a turn of the loop. Each run has a shard of its own.
  */
-#include "hub-relay/log.h"
-#include "hub-relay/record.h"
-#include "tool/session.h"
+#include "hub-relay/persistence/log.h"
+#include "hub-relay/persistence/record.h"
+#include "tool/connect/session.h"
 
 #include <err.h>
 #include <stdio.h>

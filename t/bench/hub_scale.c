@@ -15,8 +15,8 @@
  * delivered. Ids ascend by one in each topic, each subscriber gets each message
  * once, and none is missing that was acknowledged; else it fails.
  */
-#include "loop/addr.h"
-#include "loop/conn.h"
+#include "loop/conn/conn.h"
+#include "loop/core/addr.h"
 #include "wire/hedwig.h"
 
 #include <err.h>

@@ -11,7 +11,7 @@
  * second; subscriptions a second and the longest of them; bytes of the
  * snapshots, and seconds to write and to load them.
  */
-#include "hub-relay/snapshot.h"
+#include "hub-relay/subscriptions/snapshot.h"
 
 #include <bsd/stdlib.h>
 #include <err.h>

@@ -9,7 +9,7 @@
  * at once. Prints the milliseconds until all of that was acknowledged, and until all
  * subscribers had it.
  */
-#include "client/hub.h"
+#include "client/hub/hub.h"
 
 #include <err.h>
 #include <signal.h>

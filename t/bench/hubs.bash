@@ -66,7 +66,7 @@ resident() { awk '/^VmRSS/ {printf "%.0f\n", $2 * 1024}' "/proc/$1/status"; }
 # that has then.
 nats() {
 	local port pid rate
-	port=$(t/free-port)
+	port=$(t/lib/shell/free-port)
 	nats-server -a 127.0.0.1 -p "$port" >/dev/null 2>&1 &
 	pid=$!
 	for _ in $(seq 100); do

@@ -7,7 +7,7 @@
  * N subscriptions, or N messages; each connection is one subscriber of those.
  * Prints how many a second: subscriptions, or messages delivered.
  */
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 #include <arpa/inet.h>
 #include <err.h>

@@ -7,7 +7,7 @@
  *	raw_echo FILE [N]
  */
 #include "base/hist.h"
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 #include <arpa/inet.h>
 #include <err.h>

@@ -5,7 +5,7 @@
  *
  *	raw_read FILE BYTES
  */
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 #include <err.h>
 #include <fcntl.h>

@@ -77,7 +77,7 @@ start_zookeeper() { # PORT
 
 small() {
 	local began port
-	port=$(t/free-port)
+	port=$(t/lib/shell/free-port)
 	fresh
 	export HOME=$dir/home XDG_STATE_HOME=$dir/home/state XDG_CONFIG_HOME=$dir/home/config
 	mkdir -p "$HOME"

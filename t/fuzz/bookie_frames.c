@@ -7,10 +7,10 @@
  * The input is a list of pieces: a byte that says on which connection it goes
  * and what the store is like meanwhile, its length in two bytes, its bytes.
  */
-#include "t/unit/fakestore.h"
+#include "t/lib/fixtures/fakestore.h"
 
 #include "base/log.h"
-#include "bk-bookied/serve.h"
+#include "bk-bookied/server/serve.h"
 #include "wire/bookie_msg.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* chain.c - any bytes as a chain's record, as a page, and as a name: what is
  * read is written and read to the same again. */
-#include "meta/chain.h"
+#include "meta/chain/chain.h"
 
 #include <stdlib.h>
 #include <string.h>

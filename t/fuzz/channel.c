@@ -5,7 +5,7 @@
  *
  * Random bytes count up, so that a whole handshake fits as an input.
  */
-#include "loop/secure.h"
+#include "loop/conn/secure.h"
 
 #include <sodium.h>
 #include <stdio.h>

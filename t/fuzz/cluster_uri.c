@@ -2,7 +2,7 @@
  * cluster_uri.c - any text as the name of a cluster: what is taken is made of
  * parts that are valid, and says the same when it is put together again.
  */
-#include "meta/meta.h"
+#include "meta/store/meta.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* config.c - any text as a config file. It includes nothing: the folder it is
  * relative to does not exist, and other paths are cut off. */
-#include "tool/config.h"
+#include "tool/opt/config.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* cookie.c - any bytes as a cookie: what is read is written, and still
  * matches. */
-#include "meta/registry.h"
+#include "meta/bookie/registry.h"
 
 #include <stdlib.h>
 

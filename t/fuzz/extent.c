@@ -2,9 +2,9 @@
  * extent.c - any bytes where an extent may stand. The sums, which no chance
  * finds, are made right: what is then taken for an extent is walked.
  */
-#include "bk-bookied/extent.h"
+#include "bk-bookied/files/extent.h"
 
-#include "bk-bookied/mix.h"
+#include "bk-bookied/io/mix.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* format.c - any format string over any payload, printed and taken apart; what is
  * JSON must be lossless or say that it is not. */
-#include "tool/format.h"
+#include "tool/format/format.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* hub_entry.c - any bytes as an entry of a shard's log: each record that is read is
  * written and read to the same again. */
-#include "hub-relay/record.h"
+#include "hub-relay/persistence/record.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  *
  * The first byte says what the rest is.
  */
-#include "wire/relay.h"
+#include "hub-relay/core/region_wire.h"
 
 #include <stdlib.h>
 #include <string.h>

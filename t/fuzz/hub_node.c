@@ -1,6 +1,6 @@
 /* hub_node.c - any bytes as the nodes of hubs in the store: what is read is written
  * and read to the same again. */
-#include "meta/hub_tree.h"
+#include "meta/hub/hub_tree.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* hub_snapshot.c - any bytes as a snapshot of two pieces: refused, or loaded to a
  * state that is written and loaded again. */
-#include "hub-relay/snapshot.h"
+#include "hub-relay/subscriptions/snapshot.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
  * index.c - any bytes as an index file: opened or refused, and if it opens,
  * walked to its end and asked for a ledger.
  */
-#include "bk-bookied/index.h"
-#include "bk-bookied/names.h"
+#include "bk-bookied/files/index.h"
+#include "bk-bookied/io/names.h"
 
 #include <fcntl.h>
 #include <limits.h>

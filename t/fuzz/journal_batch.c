@@ -2,7 +2,7 @@
  * journal_batch.c - any bytes where a batch may stand, and damage to a batch
  * that is genuine: it is judged, and a valid one's records are walked.
  */
-#include "bk-bookied/batch.h"
+#include "bk-bookied/journal/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

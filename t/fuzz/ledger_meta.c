@@ -1,6 +1,6 @@
 /* ledger_meta.c - any bytes as a ledger's record: what is read is written, and
  * read again to the same bytes. */
-#include "meta/ledger_meta.h"
+#include "meta/codec/ledger_meta.h"
 
 #include <stdlib.h>
 #include <string.h>

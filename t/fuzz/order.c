@@ -1,6 +1,6 @@
 /* order.c - any bytes as an order to a bookie: what is read is written, and
  * read again the same. */
-#include "meta/order.h"
+#include "meta/bookie/order.h"
 
 #include <stdlib.h>
 #include <string.h>

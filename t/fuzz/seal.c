@@ -1,6 +1,6 @@
 /* seal.c - any bytes as a key file, and as what its keys have sealed: the first
  * is read or refused, the second is never opened, since nobody sealed it. */
-#include "sums/seal.h"
+#include "crypto/seal.h"
 
 #include <sodium.h>
 #include <stdlib.h>

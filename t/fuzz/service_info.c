@@ -1,6 +1,6 @@
 /* service_info.c - any bytes as what a bookie says of itself, and any text as
  * the id of an old one: what is read is written and read to the same again. */
-#include "meta/registry.h"
+#include "meta/bookie/registry.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* stdio_frame.c - any stream under any framing: what is cut, put together
  * again, is the stream. */
-#include "tool/stdio_frame.h"
+#include "tool/format/stdio_frame.h"
 
 #include <stdlib.h>
 #include <string.h>

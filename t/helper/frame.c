@@ -12,7 +12,7 @@
  * "limit MS" before it.
  */
 #include "base/buf.h"
-#include "loop/addr.h"
+#include "loop/core/addr.h"
 
 #include <ctype.h>
 #include <err.h>

@@ -14,10 +14,10 @@
  *	tree-check CLUSTER follow N	the bookies, as ID:w, ID:r or ID:wr,
  *					and again at each of N changes
  */
-#include "loop/loop.h"
-#include "meta/chain.h"
-#include "meta/registry.h"
-#include "t/unit/tap.h"
+#include "loop/core/loop.h"
+#include "meta/bookie/registry.h"
+#include "meta/chain/chain.h"
+#include "t/lib/tap.h"
 
 #include <bsd/string.h>
 #include <err.h>

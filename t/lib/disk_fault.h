@@ -8,7 +8,7 @@
 #ifndef T_DISK_FAULT_H
 #define T_DISK_FAULT_H
 
-#include "bk-bookied/disk.h"
+#include "bk-bookied/io/disk.h"
 
 struct disk_fault {
 	enum disk_op op;

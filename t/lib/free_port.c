@@ -1,4 +1,4 @@
-/* free_port.c - runs t/free-port for tests written in C. */
+/* free_port.c - runs t/lib/shell/free-port for tests written in C. */
 #include "t/lib/free_port.h"
 
 #include <err.h>
@@ -8,15 +8,15 @@
 uint16_t
 free_port(void)
 {
-	FILE *output = popen("t/free-port", "r");
+	FILE *output = popen("t/lib/shell/free-port", "r");
 	uint16_t port;
 	int fields;
 
 	if (output == NULL)
-		err(1, "cannot run t/free-port");
+		err(1, "cannot run t/lib/shell/free-port");
 	fields = fscanf(output, "%" SCNu16, &port);
 	if (pclose(output) != 0 || fields != 1)
-		errx(1, "t/free-port did not allocate a port");
+		errx(1, "t/lib/shell/free-port did not allocate a port");
 	return (port);
 }
 

@@ -1,5 +1,5 @@
 /*
- * free_port.h - TCP ports for test servers, allocated by t/free-port.
+ * free_port.h - TCP ports for test servers, allocated by t/lib/shell/free-port.
  *
  * Use these functions instead of port 0 if the test stops the server and then
  * restarts it or expects connections to fail. They must be called from the top

@@ -2,9 +2,9 @@
 #include "t/lib/hub_rig.h"
 
 #include "base/log.h"
-#include "hub-relay/deliver.h"
-#include "hub-relay/feed.h"
-#include "hub-relay/log.h"
+#include "hub-relay/delivery/deliver.h"
+#include "hub-relay/persistence/log.h"
+#include "hub-relay/shard/feed.h"
 
 #include <bsd/string.h>
 #include <stdio.h>

@@ -6,8 +6,8 @@
 #ifndef T_HUB_RIG_H
 #define T_HUB_RIG_H
 
-#include "hub-relay/hub.h"
-#include "hub-relay/shard.h"
+#include "hub-relay/core/hub.h"
+#include "hub-relay/shard/shard.h"
 #include "t/sim/sim_cluster.h"
 #include "wire/hedwig.h"
 

@@ -1,6 +1,6 @@
 /* journal_fixture.c - a journal for tests, and what it said. */
 #include "t/lib/journal_fixture.h"
-#include "bk-bookied/disk.h"
+#include "bk-bookied/io/disk.h"
 #include "t/lib/test_dir.h"
 
 #include <dirent.h>

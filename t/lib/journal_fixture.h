@@ -5,8 +5,8 @@
 #ifndef T_JOURNAL_FIXTURE_H
 #define T_JOURNAL_FIXTURE_H
 
-#include "bk-bookied/journal.h"
-#include "bk-bookied/segment.h"
+#include "bk-bookied/journal/journal.h"
+#include "bk-bookied/journal/segment.h"
 
 #include <limits.h>
 

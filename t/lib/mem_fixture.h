@@ -6,7 +6,7 @@
 #ifndef T_MEM_FIXTURE_H
 #define T_MEM_FIXTURE_H
 
-#include "meta/ledger_tree.h"
+#include "meta/ledger/ledger_tree.h"
 #include "t/sim/meta_mem.h"
 
 struct fixture {

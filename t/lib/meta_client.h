@@ -6,7 +6,7 @@
 #ifndef T_META_CLIENT_H
 #define T_META_CLIENT_H
 
-#include "meta/meta.h"
+#include "meta/store/meta.h"
 
 #include <sys/types.h>
 

@@ -5,7 +5,7 @@
 #ifndef STORE_FIXTURE_H
 #define STORE_FIXTURE_H
 
-#include "bk-bookied/store.h"
+#include "bk-bookied/store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
 #include "t/lib/free_port.h"
 #include "t/lib/test_dir.h"
 
-#include "loop/loop.h"
+#include "loop/core/loop.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -4,10 +4,10 @@
 # limit: 900 s
 
 # shellcheck disable=SC2030,SC2031,SC2034,SC2154 # variables of bats and of lib
-load ../lib
-load ../faults
-load ../hubs
-load ../regions
+load ../lib/shell/common
+load ../lib/shell/faults
+load ../lib/shell/hubs
+load ../lib/shell/regions
 
 PAUSE=0.2
 regions=(ams fra lhr)

@@ -5,8 +5,8 @@
 # limit: 900 s
 
 # shellcheck disable=SC2154 # variables of lib and faults
-load ../lib
-load ../faults
+load ../lib/shell/common
+load ../lib/shell/faults
 
 setup() {
 	enter_own_folder

@@ -5,7 +5,7 @@
 # limit: 240 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
-load ../lib
+load ../lib/shell/common
 
 setup_file() {
 	export root=$BATS_FILE_TMPDIR/root state=$BATS_FILE_TMPDIR/state
@@ -17,7 +17,7 @@ setup_file() {
 }
 
 teardown_file() {
-	"$top/t/reap" "$BATS_FILE_TMPDIR"
+	"$top/t/lib/shell/reap" "$BATS_FILE_TMPDIR"
 }
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # make html: each page, and its links to the others lead somewhere.
 
-load ../lib
+load ../lib/shell/common
 
 @test "pages for a browser link to each other" {
 	local page link

@@ -3,7 +3,7 @@
 # limit: 240 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
-load ../lib
+load ../lib/shell/common
 
 MB=1048576
 
@@ -38,7 +38,7 @@ of_top() {
 }
 
 @test "the settings that come with it are settings" {
-	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/config" >config
+	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/etc/config" >config
 	bk-ledger config -C config | grep -F 'zk://zk1,zk2,zk3/ledgers'
 }
 

@@ -4,8 +4,8 @@
 # limit: 240 s
 
 # shellcheck disable=SC2154 # variables of lib
-load ../lib
-load ../examples
+load ../lib/shell/common
+load ../lib/shell/examples
 
 # begin_cluster: bookies b1 to b3 and the hub h1, with their figures at
 # ${web[NAME]}, and the cluster's at ${web[cluster]}. Another region is away.
@@ -131,7 +131,7 @@ work() {
 # wait.
 begin_prometheus() {
 	local file
-	for file in "$top"/*/prometheus-alerts.yml; do
+	for file in "$top"/*/etc/prometheus-alerts.yml; do
 		promtool check rules "$file"
 		sed 's/ for: .*/ for: 1s/' "$file" >"$(basename "${file%/*}").yml"
 	done
@@ -184,7 +184,7 @@ is_up() {
 	start subscriber hub-sub -s x --ack=write news
 	start work work
 	begin_prometheus
-	jq -r '.panels[].targets[].expr' "$top"/*/grafana-dashboard.json |
+	jq -r '.panels[].targets[].expr' "$top"/*/etc/grafana-dashboard.json |
 	    sed 's/\$__rate_interval/10s/g; s/\$instance/.+/g' >queries
 	[ "$(wc -l <queries)" -gt 30 ]
 	while read -r query; do

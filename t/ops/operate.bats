@@ -2,8 +2,8 @@
 # bk-operate(7): its commands do what it says of them, in a cluster under load.
 # limit: 480 s
 
-load ../lib
-load ../examples
+load ../lib/shell/common
+load ../lib/shell/examples
 
 # here: the page's machines and folders are these.
 here() {
@@ -85,7 +85,7 @@ mode_of() {
 }
 
 @test "what to look at; subscriptions for who comes from Hedwig" {
-	# t/63-restore.bats runs the four displays of RESTORING METADATA.
+	# t/system/meta/restore.bats runs the four displays of RESTORING METADATA.
 	has_displays bk-operate.7 17
 	printf 'orders\nbills\n' >topics
 	does 'FROM HEDWIG'

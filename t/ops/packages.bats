@@ -5,7 +5,7 @@
 # limit: 600 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
-load ../lib
+load ../lib/shell/common
 
 setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh

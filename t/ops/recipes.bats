@@ -4,9 +4,9 @@
 # limit: 240 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
-load ../lib
-load ../examples
-load ../recipes
+load ../lib/shell/common
+load ../lib/shell/examples
+load ../lib/shell/recipes
 
 # All share one cluster.
 setup() {
@@ -17,7 +17,7 @@ setup() {
 }
 
 teardown_file() {
-	"$top/t/reap" "$BATS_FILE_TMPDIR"
+	"$top/t/lib/shell/reap" "$BATS_FILE_TMPDIR"
 }
 
 # stand_in NAME LINE...: a program of that name, for a while.

@@ -2,8 +2,8 @@
 # bk-tour(7), typed as it stands there: each command, in order, and what it says.
 # limit: 180 s
 
-load ../lib
-load ../examples
+load ../lib/shell/common
+load ../lib/shell/examples
 
 # part TITLE...: the displays under these headings, one after the other.
 part() {

@@ -2,9 +2,9 @@
 # bk-trouble(7) has an entry for each message at warning or above, as the sources
 # have it, and for no other.
 
-load ../lib
+load ../lib/shell/common
 
-# What is filled in, capitals in the page and stars of t/messages, is alike here;
+# What is filled in, capitals in the page and stars of t/lib/shell/messages, is alike here;
 # what stands before a reason only says whose it is.
 alike() {
 	sed -E 's/\b[A-Z][A-Z_]*\b/*/g; s/ ?\*+/*/g; s/^(\*: )+//' |
@@ -23,7 +23,7 @@ sources() {
 }
 
 @test "each message has an entry, and each entry a message" {
-	sources | xargs "$top/t/messages" | cut -f 2 >said
+	sources | xargs "$top/t/lib/shell/messages" | cut -f 2 >said
 	[ "$(wc -l <said)" -gt 300 ]
 	entries >explained
 	diff <(alike <said) <(alike <explained) ||

@@ -4,8 +4,8 @@
 # limit: 300 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
-load ../lib
-load ../hubs
+load ../lib/shell/common
+load ../lib/shell/hubs
 
 # take_over ARCHIVE: a cluster of t/upgrade, served by the programs of now.
 take_over() {
@@ -96,7 +96,7 @@ begin_hubs() {
 	done
 }
 
-# t/unit/formats.c and hub_formats.c compare that file with what is written now.
+# t/unit/bookie/formats.c and hub_formats.c compare that file with what is written now.
 @test "the sums of formats came with a sample" {
 	local archive
 	for archive in "$top"/t/upgrade/*.tar.zst; do

@@ -2,8 +2,8 @@
 # With nothing configured, what one user of a machine keeps is nobody else's.
 
 # shellcheck disable=SC2154 # variables of lib
-load ../lib
-load ../recipes
+load ../lib/shell/common
+load ../lib/shell/recipes
 
 owner=61001 other=61002
 

@@ -1,7 +1,7 @@
 /* check.c - see check.h. */
 #include "t/powerloss/check.h"
 #include "base/log.h"
-#include "bk-bookied/store.h"
+#include "bk-bookied/store/store.h"
 #include "t/powerloss/load.h"
 
 #include <dlfcn.h>

@@ -1,6 +1,6 @@
 /* load.c - see load.h. */
 #include "t/powerloss/load.h"
-#include "sums/digest.h"
+#include "crypto/digest.h"
 #include "t/sim/sim.h"
 
 #include <stdlib.h>

@@ -10,8 +10,8 @@
  *
  * limit: 1200 s
  */
+#include "t/lib/tap.h"
 #include "t/powerloss/subject.h"
-#include "t/unit/tap.h"
 
 #include <bsd/stdlib.h>
 #include <err.h>

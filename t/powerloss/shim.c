@@ -3,7 +3,7 @@
  * under $POWERLOSS_ROOT in $POWERLOSS_LOG. Reads are nobody's business, and
  * neither are maps: LMDB's, which only locks are written through.
  */
-#include "log.h"
+#include "t/powerloss/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

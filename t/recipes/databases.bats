@@ -2,9 +2,9 @@
 # The recipes of bk-recipes(7) for databases, with real servers of their own.
 # limit: 240 s
 
-load ../lib
-load ../examples
-load ../recipes
+load ../lib/shell/common
+load ../lib/shell/examples
+load ../lib/shell/recipes
 
 # there_and_back: the dump is stored, and read into another database.
 there_and_back() {

@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # The recipe of bk-recipes(7) for mail aliases, with a real mail server.
 
-load ../lib
-load ../examples
-load ../recipes
+load ../lib/shell/common
+load ../lib/shell/examples
+load ../lib/shell/recipes
 
 # exim, with nothing but aliases.
 configure() {

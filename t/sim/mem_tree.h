@@ -6,7 +6,7 @@
 #ifndef T_MEM_TREE_H
 #define T_MEM_TREE_H
 
-#include "meta/meta.h"
+#include "meta/store/meta.h"
 
 /* A path with a sequence number. */
 #define MEM_PATH_ROOM (BK_PATH_MAX + 12)

@@ -1,5 +1,5 @@
 /*
- * meta_mem.h - a metadata store in memory behind lib/meta/meta.h, for unit
+ * meta_mem.h - a metadata store in memory behind lib/meta/store/meta.h, for unit
  * tests and the simulator: one server, any number of clients with a session
  * each, and everything that may go wrong on the way, as the test decides.
  *
@@ -10,7 +10,7 @@
 #define T_META_MEM_H
 
 #include "env/env.h"
-#include "meta/meta.h"
+#include "meta/store/meta.h"
 #include "t/sim/mem_tree.h"
 
 struct mem_store;

@@ -6,9 +6,9 @@
 #ifndef T_SIM_ACTOR_H
 #define T_SIM_ACTOR_H
 
-#include "client/reader.h"
-#include "client/recover.h"
-#include "client/writer.h"
+#include "client/ledger/reader.h"
+#include "client/ledger/recover.h"
+#include "client/ledger/writer.h"
 #include "t/sim/sim_cluster.h"
 
 #define SIM_PAYLOAD_MAX 4096

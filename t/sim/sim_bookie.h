@@ -2,7 +2,7 @@
  * sim_bookie.h - a bookie in a simulation. There are two behind this header:
  * sim_bookie.c is a model in memory with the semantics of bookie-protocol.md 5
  * (keys, fences, adds that are answered after a sync, last entry and LAC, long
- * polls), for unit tests of clients; t/cluster/bookie.c is bk-bookied itself on
+ * polls), for unit tests of clients; t/sim/cluster/bookie.c is bk-bookied itself on
  * a simulated machine. A crash may lose any part of what was not synced, and
  * nothing else.
  */

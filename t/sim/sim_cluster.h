@@ -5,7 +5,7 @@
 #ifndef T_SIM_CLUSTER_H
 #define T_SIM_CLUSTER_H
 
-#include "client/client.h"
+#include "client/core/client.h"
 #include "t/sim/meta_mem.h"
 #include "t/sim/sim_bookie.h"
 

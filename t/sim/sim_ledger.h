@@ -5,7 +5,7 @@
 #ifndef T_SIM_LEDGER_H
 #define T_SIM_LEDGER_H
 
-#include "sums/digest.h"
+#include "crypto/digest.h"
 #include "wire/bookie_msg.h"
 
 #include <bsd/sys/queue.h>

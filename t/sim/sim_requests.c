@@ -6,7 +6,7 @@
  */
 #include "t/sim/sim_bookie_impl.h"
 
-#include "sums/digest.h"
+#include "crypto/digest.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 # limit: 1500 s
 
 # shellcheck disable=SC2154 # variables of lib and faults
-load ../lib
-load ../faults
+load ../lib/shell/common
+load ../lib/shell/faults
 
 # What goes on until then ends with it.
 teardown() {

@@ -72,14 +72,14 @@ public final class Processes {
         }
     }
 
-    /** Returns a TCP port that no other test uses, allocated by t/free-port. */
+    /** Returns a TCP port that no other test uses, allocated by t/lib/shell/free-port. */
     public static int freePort() {
         ProcessBuilder allocator = new ProcessBuilder(System.getProperty("portAllocator"))
             .redirectError(ProcessBuilder.Redirect.INHERIT);
         try (BufferedReader output = allocator.start().inputReader()) {
             String port = output.readLine();
             if (port == null) {
-                throw new IOException("t/free-port did not allocate a port");
+                throw new IOException("t/lib/shell/free-port did not allocate a port");
             }
             return Integer.parseInt(port);
         } catch (IOException e) {

@@ -1,0 +1,121 @@
+/*
+ * id_check.c - detect metadata that is older than this bookie's ledgers.
+ *
+ * The evidence is a local ledger or tombstone whose id the counter has not
+ * issued yet and which has no metadata. A ledger above the counter that does
+ * have metadata was created with an explicit id.
+ */
+#include "bk-bookied/cluster/id_check.h"
+
+#include "base/log.h"
+#include "bk-bookied/store/store.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Bounds the start-up delay in a cluster where all ids are explicit. */
+#define LOOKUPS_MAX 100
+
+struct check {
+	const struct bk_tree *tree;
+	int64_t *ids; /* ascending */
+	size_t n;
+	size_t lookups; /* done so far, from the highest id down */
+	int64_t counter;
+	bk_done_cb *done;
+	void *arg;
+};
+
+static void look_up(struct check *k);
+
+static void
+finish(struct check *k, enum bk_status status)
+{
+	if (status != BK_OK && status != BK_ECANCELED)
+		bk_log(BK_LOG_WARNING,
+		    "cannot check or advance the ledger id counter: %s; if the "
+		    "metadata was restored, run 'bk-ledger cluster restored'",
+		    bk_status_text(status));
+	if (k->done != NULL)
+		k->done(k->arg, status);
+	free(k->ids);
+	free(k);
+}
+
+static void
+on_advanced(void *arg, enum bk_status status, int64_t counter)
+{
+	struct check *k = arg;
+
+	if (status == BK_OK)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 " is newer than the cluster's metadata; "
+		    "ledger ids continue at %" PRId64
+		    "; see RESTORING METADATA in bk-operate(7)",
+		    k->ids[k->n - k->lookups], counter);
+	finish(k, status);
+}
+
+static void
+on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct check *k = arg;
+
+	(void)m;
+	(void)version;
+	if (status == BK_ENOLEDGER)
+		bk_id_counter_advance(k->tree, k->ids[k->n - k->lookups],
+		    on_advanced, k);
+	else if (status == BK_OK || status == BK_EBADMETA)
+		look_up(k);
+	else
+		finish(k, status);
+}
+
+static void
+look_up(struct check *k)
+{
+	k->lookups++;
+	if (k->lookups > k->n || k->lookups > LOOKUPS_MAX ||
+	    k->ids[k->n - k->lookups] < k->counter)
+		finish(k, BK_OK);
+	else
+		bk_ledger_read(k->tree, k->ids[k->n - k->lookups], BK_NO_WATCH,
+		    on_ledger, k);
+}
+
+static void
+on_counter(void *arg, enum bk_status status, int64_t counter)
+{
+	struct check *k = arg;
+
+	if (status != BK_OK) {
+		finish(k, status);
+		return;
+	}
+	k->counter = counter;
+	while (k->n > 0 &&
+	    k->ids[k->n - 1] > bk_id_counter_reach(k->tree, counter))
+		k->n--;
+	look_up(k);
+}
+
+void
+id_check(const struct bk_tree *tree, struct store *store, bk_done_cb *done,
+    void *arg)
+{
+	struct check *k = malloc(sizeof(*k));
+
+	if (k == NULL) {
+		if (done != NULL)
+			done(arg, BK_ENOMEM);
+		return;
+	}
+	*k = (struct check){.tree = tree, .done = done, .arg = arg};
+	/* List first, so that a ledger created meanwhile is not suspected. */
+	if (store_used_ids(store, &k->ids, &k->n) == -1)
+		finish(k, BK_ENOMEM);
+	else
+		bk_id_counter_read(tree, on_counter, k);
+}

@@ -1,0 +1,159 @@
+/* options.c - the option table of bk-bookied. */
+#include "bk-bookied/conf/options.h"
+
+#include "env/env.h"
+#include "tool/opt/common.h"
+#include "tool/opt/config.h"
+
+#include <string.h>
+
+#define MIB (INT64_C(1024) * 1024)
+
+static const char *const examples[] = {
+    "bk-bookied --local 3",
+    "bk-bookied --cluster zk://zk1/ledgers --data /srv/bk",
+    "bk-bookied -C /etc/bk/config --journal /nvme/bk --data /srv/bk",
+    NULL,
+};
+
+static const struct options defaults = {
+    .memory = 64 * MIB,
+    .journal_size = 64 * MIB,
+    .ballast = -1,
+    .gc_interval = -1,
+    .compact_rate = 64 * MIB,
+    .scrub_every = 14 * 24 * 3600 * BK_SECOND,
+    .max_connections = 10000,
+    .session_timeout = 10 * BK_SECOND,
+    .run.ready_fd = -1,
+};
+
+/* Kept for parsing once more. */
+static int argument_count;
+static char **arguments;
+
+/* Parse into o, which has its defaults: at start, or once more. What usage
+ * errors refer to lives on. */
+static int
+parse(struct options *o, bool again)
+{
+	static struct bk_opt opts[64];
+	static const struct bk_program program = {
+	    .name = "bk-bookied",
+	    .usage = "[-t] [--local N] [--data DIR]... [OPTION]...",
+	    .purpose = "Serve a bookie: keep entries of ledgers.",
+	    .examples = examples,
+	    .opts = opts,
+	};
+	const struct bk_opt table[] = {
+	    {0, "journal", BK_OPT_LIST, BK_OPT_CONFIG, &o->journal,
+		.arg = "DIR", .help = "directory of the journal (repeatable)"},
+	    {0, "data", BK_OPT_LIST, BK_OPT_CONFIG, &o->data, .arg = "DIR",
+		.help = "directory of entries (repeatable)"},
+	    BK_LISTEN_OPT(&o->run, "3181"),
+	    {0, "advertise", BK_OPT_TEXT, BK_OPT_CONFIG, &o->advertise,
+		.arg = "HOST:PORT", .help = "address that clients are told"},
+	    {0, "id", BK_OPT_TEXT, BK_OPT_CONFIG, &o->id, .arg = "ID",
+		.help = "bookie id (the advertised address)"},
+	    {0, "rack", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->rack,
+		.arg = "PATH", .help = "network location, for placement"},
+	    {0, "memory", BK_OPT_SIZE, BK_OPT_CONFIG, &o->memory, .arg = "SIZE",
+		.help = "entries kept in memory (64M)",
+		.min = BK_BOOKIE_MEMORY_MIN, .max = INT64_MAX},
+	    {0, "journal-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->journal_size, .arg = "SIZE",
+		.help = "size a journal file grows to"},
+	    {0, "ballast", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->ballast, .arg = "SIZE",
+		.help = "space set aside per data directory"},
+	    {0, "gc-interval", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->gc_interval, .arg = "TIME",
+		.help = "between looks for deleted ledgers"},
+	    {0, "compact-rate", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->compact_rate, .arg = "SIZE",
+		.help = "bytes a second that compaction moves"},
+	    {0, "scrub-every", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->scrub_every, .arg = "TIME",
+		.help = "all files are read and checked in that time"},
+	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->max_connections, .arg = "N",
+		.help = "connections at a time"},
+	    {0, "session-timeout", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->session_timeout, .arg = "TIME",
+		.help = "of the ZooKeeper session"},
+	    {0, "read-only", BK_OPT_FLAG, BK_OPT_CONFIG, &o->read_only,
+		.help = "take no new entries"},
+	    {0, "accept-damage", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->accept_damage,
+		.help = "start over a damaged journal"},
+	    {0, "idle-exit", BK_OPT_TIME, BK_OPT_HIDDEN, &o->idle_exit,
+		.arg = "TIME", .help = "leave when unused that long",
+		.min = BK_MS, .max = INT64_MAX},
+	    {0, "stay-listed", BK_OPT_FLAG, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->stay_listed, .help = "remain in the bookie list when idle"},
+	    {0, "local", BK_OPT_INT, 0, &o->local, .arg = "N",
+		.help = "N bookies on this machine, to try out", .min = 1,
+		.max = 99},
+	    {0, "keygen", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->keygen, .arg = "FILE",
+		.help = "make a key for --key-file, and exit"},
+	    {'t', "test", BK_OPT_FLAG, 0, &o->test,
+		.help = "test the configuration and exit"},
+	    {0, "inspect", BK_OPT_FLAG, 0, &o->inspect,
+		.help = "print what is in its files, or in FILE"},
+	    {'J', "json", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->json,
+		.help = "one JSON object a line"},
+	    {0, "live", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->live,
+		.help = "of a log, what the index needs"},
+	    {0, "check", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->check,
+		.help = "read all its files, find damage"},
+	    {0, "rebuild-index", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->rebuild_index,
+		.help = "make the index files anew"},
+	    {0, "add-dir", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->add_dir,
+		.arg = "DIR", .help = "let it use a further data directory"},
+	    {0, "wipe", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->wipe,
+		.help = "delete all it has, when nobody needs it"},
+	    {0, "init", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->init,
+		.help = "make a new bookie, and exit"},
+	    {0, "upgrade", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->upgrade,
+		.help = "bring its files to this version"},
+	    {'n', "dry-run", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->dry_run,
+		.help = "change nothing, show what would be"},
+	    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->yes,
+		.help = "do not ask"},
+	    BK_DAEMON_OPTS(&o->run),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	int first;
+
+	_Static_assert(sizeof(table) <= sizeof(opts), "more options");
+	memcpy(opts, table, sizeof(table));
+	if (again)
+		return (bk_opt_reload(&program, argument_count, arguments));
+	first = bk_opt_parse(&program, argument_count, arguments);
+	o->operands = arguments + first;
+	o->noperands = argument_count - first;
+	if (o->noperands > 0 && !o->inspect)
+		bk_usage("unexpected operand '%s'", arguments[first]);
+	if (o->inspect + o->check + o->rebuild_index + o->wipe + o->init +
+		o->upgrade + (o->add_dir != NULL) >
+	    1)
+		bk_usage("only one of --inspect, --check, --rebuild-index, "
+			 "--add-dir, --wipe, --init and --upgrade");
+	return (0);
+}
+
+void
+options_parse(struct options *o, int argc, char **argv)
+{
+	argument_count = argc;
+	arguments = argv;
+	*o = defaults;
+	(void)parse(o, false);
+}
+
+int
+options_reload(struct options *o)
+{
+	*o = defaults;
+	return (parse(o, true));
+}

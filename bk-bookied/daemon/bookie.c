@@ -1,0 +1,434 @@
+/*
+ * bookie.c - what the parts of a bookie tell each other, signals, and the end:
+ * no more connections, answers already earned leave, the store is flushed, the
+ * registration goes.
+ */
+#include "bk-bookied/daemon/bookie.h"
+#include "base/log.h"
+#include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/cluster/settle.h"
+#include "bk-bookied/cluster/witness.h"
+#include "bk-bookied/conf/apache.h"
+#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/bookie_impl.h"
+#include "bk-bookied/daemon/idle.h"
+#include "bk-bookied/daemon/metrics.h"
+#include "bk-bookied/daemon/orders.h"
+#include "bk-bookied/daemon/upkeep.h"
+#include "bk-bookied/server/serve.h"
+#include "daemon/advertise.h"
+#include "daemon/watchdog.h"
+#include "meta/store/meta.h"
+#include "tool/keys/known.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define STOP_LIMIT (5 * BK_SECOND)  /* for answers on their way */
+#define LEAVE_LIMIT (2 * BK_SECOND) /* for the metadata store */
+
+/* The end. */
+
+void
+bookie_left(void *arg)
+{
+	struct bookie *b = arg;
+
+	bk_loop_stop(b->loop);
+}
+
+static void
+deregister(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bookie *b = arg;
+
+	(void)reply;
+	if (status != BK_ECANCELED)
+		session_leave(b->session, bookie_left, b);
+}
+
+static void
+answers_left(void *arg)
+{
+	struct bookie *b = arg;
+	const struct bk_tree *tree = session_tree(b->session);
+
+	store_close(b->store);
+	b->store = NULL;
+	bk_timer_set(b->leave_limit, LEAVE_LIMIT);
+	/* Wait until the metadata store has stored the final generation. */
+	bk_meta_sync(tree->meta, tree->root, deregister, b);
+}
+
+static void
+stop(struct bookie *b)
+{
+	if (b->is_stopping)
+		return;
+	b->is_stopping = true;
+	bk_notify("STOPPING=1");
+	if (!b->is_serving) {
+		bk_loop_stop(b->loop);
+		return;
+	}
+	admin_free(b->admin);
+	b->admin = NULL;
+	if (b->idle != NULL)
+		idle_stop(b->idle);
+	gc_stop(b->gc);
+	settle_stop(b->settle);
+	orders_stop(b->orders);
+	server_stop(b->server, STOP_LIMIT, answers_left, b);
+}
+
+void
+bookie_leave(void *arg)
+{
+	struct bookie *b = arg;
+
+	bk_log(BK_LOG_INFO, "unused: leaving");
+	stop(b);
+}
+
+/* What the parts tell each other. */
+
+static void
+update_mode(struct bookie *b)
+{
+	if (b->session != NULL && b->store != NULL)
+		session_mode(b->session, store_readonly(b->store, NULL));
+}
+
+static void
+on_synced(void *arg, uint64_t position)
+{
+	struct bookie *b = arg;
+
+	if (b->server != NULL)
+		server_synced(b->server, position);
+}
+
+static void
+on_room(void *arg)
+{
+	struct bookie *b = arg;
+
+	if (b->server != NULL)
+		server_room(b->server);
+}
+
+static void
+on_mode(void *arg, bool readonly, const char *why)
+{
+	struct bookie *b = arg;
+
+	bk_log(BK_LOG_WARNING, readonly ? "read-only: %s" : "writable: %s",
+	    why);
+	update_mode(b);
+}
+
+/* Nothing may be answered any more, so nothing can be finished either. */
+static void
+on_store_failed(void *arg, const char *what)
+{
+	(void)arg;
+	bk_log(BK_LOG_ERROR, "storage: %s: ending at once", what);
+	_exit(EX_IOERR);
+}
+
+static void
+on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+{
+	struct bookie *b = arg;
+
+	if (b->server != NULL)
+		server_moved(b->server, ledger_id, fenced, gone);
+}
+
+static void
+on_doubted(void *arg, int64_t low, int64_t high)
+{
+	struct bookie *b = arg;
+
+	(void)low;
+	(void)high;
+	settle_wake(b->settle);
+}
+
+static void
+on_advanced(void *arg, uint64_t generation)
+{
+	struct bookie *b = arg;
+
+	b->generation = generation;
+	if (b->server != NULL)
+		witness_update(session_tree(b->session), b->identity.id,
+		    generation);
+}
+
+const struct store_events bookie_store_events = {
+    .synced = on_synced,
+    .room = on_room,
+    .mode = on_mode,
+    .failed = on_store_failed,
+    .moved = on_moved,
+    .doubted = on_doubted,
+    .advanced = on_advanced,
+};
+
+void
+bookie_session_failed(void *arg, enum bk_status status)
+{
+	struct bookie *b = arg;
+
+	b->exit_status = bk_status_exit(status);
+	stop(b);
+}
+
+static void
+on_handed_over(void *arg, int fd)
+{
+	struct bookie *b = arg;
+
+	if (bk_guests_adopt(server_guests(b->server), fd) == -1)
+		bk_log(BK_LOG_WARNING, "connection handed over: %s",
+		    strerror(errno));
+}
+
+/* The cluster of its machine leaves; somebody may still be here by name. */
+static void
+on_asked_to_leave(void *arg)
+{
+	struct bookie *b = arg;
+
+	if (b->idle != NULL && server_guests(b->server)->n == 0)
+		bookie_leave(b);
+}
+
+const struct admin_events bookie_admin_events = {
+    .connection = on_handed_over,
+    .leave = on_asked_to_leave,
+};
+
+static const char *
+unready(void *arg)
+{
+	const struct bookie *b = arg;
+
+	if (b->is_stopping)
+		return ("ending");
+	return (b->is_serving ? NULL : "starting");
+}
+
+const struct bk_web_pages bookie_pages = {bookie_metrics, unready};
+
+/* Signals. */
+
+static void
+tell_metrics(struct bookie *b)
+{
+	char *text;
+
+	if (b->server == NULL || b->store == NULL)
+		return;
+	text = bk_metrics_json(bookie_metrics, b);
+	if (text != NULL)
+		(void)fprintf(stderr, "%s\n", text);
+	free(text);
+}
+
+static void
+set_readonly(struct bookie *b, bool readonly, const char *why)
+{
+	if (b->store == NULL || readonly == b->operator_readonly)
+		return;
+	b->operator_readonly = readonly;
+	store_set_readonly(b->store, readonly);
+	bk_log(BK_LOG_INFO, "%s: %s", readonly ? "read-only" : "writable", why);
+	update_mode(b);
+}
+
+/* An order to retire is not taken back: what is copied from here is no longer
+ * looked for here. */
+void
+bookie_standing(struct bookie *b, unsigned which)
+{
+	if ((which & BK_STANDING_RETIRE) != 0)
+		b->is_retired = true;
+	set_readonly(b, which != 0 || b->options->read_only || b->is_retired,
+	    "by order");
+}
+
+void
+bookie_retire(struct bookie *b)
+{
+	bk_log(BK_LOG_INFO, "retired: leaving");
+	stop(b);
+}
+
+/* Take over what may change while running. */
+static void
+adopt(struct bookie *b, const struct options *fresh)
+{
+	if (fresh->read_only != b->options->read_only && !b->is_retired)
+		set_readonly(b, fresh->read_only, "as now configured");
+	*b->options = *fresh;
+	if (b->gc != NULL)
+		gc_set_interval(b->gc, bookie_gc_interval(fresh));
+	store_compact_rate(b->store, (uint64_t)fresh->compact_rate);
+	store_scrub_every(b->store, fresh->scrub_every);
+	bk_log(BK_LOG_INFO, "configuration read again");
+}
+
+/* A configuration that is bad is refused, and the old one kept. */
+static void
+reload(struct bookie *b)
+{
+	struct options fresh;
+
+	if (b->is_serving)
+		bk_notify("RELOADING=1");
+	if (options_reload(&fresh) == 0 && bk_known_reload() == 0)
+		adopt(b, &fresh);
+	if (b->is_serving)
+		bk_notify("READY=1");
+}
+
+void
+bookie_signal(void *arg, int signo)
+{
+	struct bookie *b = arg;
+
+	switch (signo) {
+	case SIGHUP:
+		reload(b);
+		break;
+	case SIGUSR1:
+		tell_metrics(b);
+		break;
+	case SIGUSR2:
+		set_readonly(b, !b->operator_readonly || b->is_retired,
+		    "asked by a signal");
+		break;
+	default:
+		/* Whoever cannot wait gets what a crash would give: replay. */
+		if (b->is_stopping)
+			_exit(EX_OK);
+		bk_log(BK_LOG_INFO, "signal %d: ending", signo);
+		stop(b);
+		break;
+	}
+}
+
+static void
+finish(struct bookie *b)
+{
+	size_t i;
+
+	store_close(b->store);
+	session_close(b->session);
+	gc_free(b->gc);
+	settle_free(b->settle);
+	orders_free(b->orders);
+	upkeep_free(b->upkeep);
+	bk_watchdog_free(b->watchdog);
+	idle_free(b->idle);
+	admin_free(b->admin);
+	bk_web_free(b->web);
+	server_free(b->server);
+	bk_sockets_close(&b->sockets);
+	bk_sockets_close(&b->web_sockets);
+	bk_timer_free(b->leave_limit);
+	for (i = 0; i < NSIGNALS; i++)
+		bk_signal_free(b->signals[i]);
+	bk_loop_free(b->loop);
+	place_fini(&b->place);
+}
+
+int
+bookie_run(struct options *o, const struct bk_inherited *in)
+{
+	struct bookie *b = calloc(1, sizeof(*b));
+	int status;
+
+	if (b == NULL)
+		return (EX_OSERR);
+	b->options = o;
+	b->inherited = in;
+	status = place_find(&b->place, o);
+	if (status == 0)
+		status = apache_check(&b->place);
+	if (status == 0)
+		status = bookie_start(b);
+	if (status == 0 && b->is_serving) {
+		if (bk_loop_run(b->loop) == -1) {
+			bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+			b->exit_status = EX_OSERR;
+		}
+		status = b->exit_status;
+	} else if (b->is_stopping) {
+		/* Answers may be outstanding for callers that have gone. */
+		bk_sockets_close(&b->sockets);
+		bk_sockets_close(&b->web_sockets);
+		_exit(status);
+	}
+	finish(b);
+	free(b);
+	return (status);
+}
+
+int
+bookie_init(struct options *o, const struct bk_inherited *in)
+{
+	struct bookie *b = calloc(1, sizeof(*b));
+	int status;
+
+	if (b == NULL)
+		return (EX_OSERR);
+	b->options = o;
+	b->inherited = in;
+	b->must_be_new = true;
+	status = place_find(&b->place, o);
+	if (status == 0)
+		status = apache_check(&b->place);
+	if (status == 0)
+		status = bookie_make(b);
+	finish(b);
+	free(b);
+	return (status);
+}
+
+int
+bookie_test(const struct options *o)
+{
+	struct bk_cluster_uri uri;
+	struct place place;
+	struct bk_trust *trust;
+	const char *why = "";
+	int status = place_find(&place, o);
+
+	if (status == 0)
+		status = apache_check(&place);
+	if (status == 0)
+		status = bk_daemon_test(&o->run);
+	if (status == 0)
+		status = bk_advertise_test(o->advertise);
+	if (status == 0 && bk_known_open(&trust) == -1)
+		status = EX_CONFIG;
+	if (status == 0) {
+		if (bk_cluster_uri_parse(place.cluster, &uri, &why) == -1) {
+			bk_log(BK_LOG_ERROR, "cluster %s: %s", place.cluster,
+			    why);
+			status = EX_CONFIG;
+		} else
+			bk_cluster_uri_fini(&uri);
+	}
+	place_fini(&place);
+	return (status);
+}

@@ -1,0 +1,23 @@
+/* inetd.c - passing on inetd's connection. */
+#include "bk-bookied/daemon/inetd.h"
+#include "base/log.h"
+#include "bk-bookied/daemon/admin.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+int
+inetd_pass_on(const char *dir)
+{
+	if (admin_send_connection(dir, STDIN_FILENO) == 0)
+		return (EX_OK);
+	if (errno == ENOENT || errno == ECONNREFUSED) {
+		bk_log(BK_LOG_ERROR, "%s: no bookie runs there", dir);
+		return (EX_UNAVAILABLE);
+	}
+	bk_log(BK_LOG_ERROR, "%s: cannot hand over the connection: %s", dir,
+	    strerror(errno));
+	return (errno == EACCES || errno == EPERM ? EX_NOPERM : EX_OSERR);
+}

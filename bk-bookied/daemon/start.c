@@ -1,0 +1,444 @@
+/*
+ * start.c - the start of a bookie, one step a function.
+ *
+ * Connections wait in the backlog until there is something to serve them with;
+ * the bookie is registered when it serves.
+ */
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/cluster/await.h"
+#include "bk-bookied/cluster/cookie.h"
+#include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/id_check.h"
+#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/cluster/settle.h"
+#include "bk-bookied/cluster/witness.h"
+#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/bookie_impl.h"
+#include "bk-bookied/daemon/extend.h"
+#include "bk-bookied/daemon/idle.h"
+#include "bk-bookied/daemon/orders.h"
+#include "bk-bookied/daemon/upkeep.h"
+#include "bk-bookied/files/logs.h"
+#include "bk-bookied/server/serve.h"
+#include "daemon/process.h"
+#include "daemon/watchdog.h"
+#include "tool/keys/known.h"
+#include "tool/opt/common.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define MIB ((size_t)1024 * 1024)
+#define CONNECT_LIMIT (10 * BK_SECOND) /* the same, at start */
+#define FRAME_LIMIT (30 * BK_SECOND)   /* for a frame once begun */
+#define WRITE_LIMIT (60 * BK_SECOND)   /* for a peer to take something */
+#define OWED_LIMIT (256 * MIB)
+#define GC_INTERVAL (600 * BK_SECOND)
+
+static int
+watch_signals(struct bookie *b)
+{
+	static const int watched[NSIGNALS] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1,
+	    SIGUSR2};
+	size_t i;
+
+	for (i = 0; i < NSIGNALS; i++) {
+		b->signals[i] =
+		    bk_signal_new(b->loop, watched[i], bookie_signal, b);
+		if (b->signals[i] == NULL)
+			return (-1);
+	}
+	return (0);
+}
+
+/* A bookie that leaves when idle has to have time for two passes before. */
+int64_t
+bookie_gc_interval(const struct options *o)
+{
+	if (o->gc_interval >= 0)
+		return (o->gc_interval);
+	if (o->idle_exit > 0 && o->idle_exit / 3 < GC_INTERVAL)
+		return (o->idle_exit / 3 + BK_MS);
+	return (GC_INTERVAL);
+}
+
+/* The steps; each returns 0 or the exit status. */
+
+static int
+fail(enum bk_status status)
+{
+	return (status == BK_ECANCELED ? EX_OK : bk_status_exit(status));
+}
+
+static int
+begin(struct bookie *b)
+{
+	b->loop = bk_loop_new();
+	if (b->loop != NULL)
+		b->leave_limit = bk_timer_new(b->loop, bookie_left, b);
+	if (b->leave_limit == NULL || watch_signals(b) == -1) {
+		bk_log(BK_LOG_ERROR, "cannot begin: %s", strerror(errno));
+		return (EX_OSERR);
+	}
+	return (0);
+}
+
+/* Whether a socket is to be made in the data directory, as it is by default
+ * over the embedded store. */
+static bool
+lies_in_data(const struct bookie *b)
+{
+	const struct bk_opt_list *listen = &b->options->run.listen;
+	const char *dir = b->place.data[0];
+	size_t len = strlen(dir), i;
+
+	for (i = 0; i < listen->n; i++)
+		if (strncmp(listen->values[i], "unix:", 5) == 0 &&
+		    strncmp(listen->values[i] + 5, dir, len) == 0 &&
+		    listen->values[i][5 + len] == '/')
+			return (true);
+	return (listen->n == 0 && b->place.is_local);
+}
+
+static int
+bind_and_become(struct bookie *b)
+{
+	if (lies_in_data(b) && bk_dir_make(b->place.data[0], NULL) == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", b->place.data[0],
+		    strerror(errno));
+		return (EX_CANTCREAT);
+	}
+	return (bk_daemon_bind(&b->options->run, b->inherited, b->place.listen,
+	    &b->sockets, &b->web_sockets));
+}
+
+/* From now on, so that it can be asked what the start waits for. */
+static int
+open_web(struct bookie *b)
+{
+	b->web = bk_web_new(b->loop, &b->web_sockets, &bookie_pages, b);
+	if (b->web != NULL || errno == 0)
+		return (0);
+	bk_log(BK_LOG_ERROR, "metrics: %s", strerror(errno));
+	return (EX_OSERR);
+}
+
+/* The metadata store may have been restored while it was unreachable. */
+static void
+on_reconnected(void *arg)
+{
+	struct bookie *b = arg;
+
+	if (b->store != NULL && !b->is_stopping)
+		id_check(session_tree(b->session), b->store, NULL, NULL);
+}
+
+static int
+join_cluster(struct bookie *b)
+{
+	struct session_config config = {
+	    .cluster = b->place.cluster,
+	    .auth_file = bk_common.auth_file,
+	    .session_timeout = b->options->session_timeout,
+	    .connect_timeout = CONNECT_LIMIT,
+	    .failed = bookie_session_failed,
+	    .reconnected = on_reconnected,
+	    .arg = b,
+	};
+	enum bk_status status = session_open(b->loop, &config, &b->session);
+
+	return (status == BK_OK ? 0 : fail(status));
+}
+
+static int
+find_identity(struct bookie *b)
+{
+	struct identity_subject subject = {
+	    .id = b->place.id,
+	    .advertise = b->options->advertise,
+	    .rack = b->options->rack,
+	    .names = (const char *const *)b->sockets.names,
+	    .nnames = b->sockets.n,
+	    .is_local = session_is_local(b->session),
+	};
+	const char *why = "";
+
+	if (identity_find(&b->identity, &subject, &why) == 0)
+		return (0);
+	bk_log(BK_LOG_ERROR, "%s", why);
+	return (EX_CONFIG);
+}
+
+static int
+check_cookies(struct bookie *b)
+{
+	struct cookie_subject subject = {
+	    .bookie_id = b->identity.id,
+	    .journal_dirs = (const char *const *)b->place.journal,
+	    .njournal_dirs = b->place.njournal,
+	    .ledger_dirs = (const char *const *)b->place.data,
+	    .nledger_dirs = b->place.ndata,
+	    .instance_id = session_instance(b->session),
+	    .must_be_new = b->must_be_new,
+	};
+	enum bk_status status =
+	    cookie_check(b->loop, session_tree(b->session), &subject);
+
+	return (status == BK_OK ? 0 : fail(status));
+}
+
+static int
+read_generation(struct bookie *b)
+{
+	return (fail(witness_read(b->loop, session_tree(b->session),
+	    b->identity.id, &b->generation)));
+}
+
+/* This precedes serving, so that every copy made before this start is known to
+ * be old. A full or locked embedded store must not keep readers from the data. */
+static int
+write_generation(struct bookie *b)
+{
+	enum bk_status status = witness_write(b->loop, session_tree(b->session),
+	    b->identity.id, b->generation);
+
+	return (status == BK_ENOSPACE || status == BK_EHELD ? 0 : fail(status));
+}
+
+static void
+tell_replay(const struct store_replay *r)
+{
+	if (r->torn_file != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "journal: %" PRIu64 " torn bytes cut off at %s, offset "
+		    "%" PRIu64,
+		    r->torn_bytes, r->torn_file, r->torn_offset);
+	if (r->batches > 0)
+		bk_log(BK_LOG_INFO,
+		    "journal: %" PRIu64 " batches with %" PRIu64
+		    " entries replayed",
+		    r->batches, r->entries);
+}
+
+static size_t
+ballast(const struct bookie *b)
+{
+	if (b->options->ballast >= 0)
+		return ((size_t)b->options->ballast);
+	return (session_is_local(b->session) ? MIB : 64 * MIB);
+}
+
+/* Of the descriptors we may have, for entry logs; as many are for all other
+ * files, and the rest for connections. */
+static size_t
+log_descriptors(long all)
+{
+	return (all / 4 < LOGS_OPEN_MAX ? (size_t)all / 4 : LOGS_OPEN_MAX);
+}
+
+static int
+open_store(struct bookie *b)
+{
+	const struct options *o = b->options;
+	struct store_config config = {
+	    .journal_dirs = (const char *const *)b->place.journal_current,
+	    .njournal_dirs = b->place.njournal,
+	    .ledger_dirs = (const char *const *)b->place.data_current,
+	    .nledger_dirs = b->place.ndata,
+	    .memtable_bytes = (size_t)o->memory,
+	    .journal_max = (size_t)o->journal_size,
+	    .ballast_bytes = ballast(b),
+	    .high_mark = 0.95,
+	    .low_mark = 0.90,
+	    .accept_damage = o->accept_damage,
+	    .generation = b->generation,
+	    .compact_rate = (uint64_t)o->compact_rate,
+	    .scrub_every = o->scrub_every,
+	    .open_logs = log_descriptors(bk_daemon_raise_descriptors()),
+	};
+	struct store_replay replay = {0};
+	struct extend *patience = extend_start();
+	const char *why = "";
+	enum bk_status status;
+
+	status = store_open(b->loop, &config, &bookie_store_events, b,
+	    &b->store, &replay, &why);
+	extend_stop(patience);
+	if (status != BK_OK) {
+		bk_log(BK_LOG_ERROR, "%s", why);
+		return (bk_status_exit(status));
+	}
+	tell_replay(&replay);
+	if (o->read_only) {
+		b->operator_readonly = true;
+		store_set_readonly(b->store, true);
+	}
+	if (store_readonly(b->store, &why))
+		bk_log(BK_LOG_WARNING, "read-only: %s", why);
+	return (0);
+}
+
+static int
+serve(struct bookie *b)
+{
+	long all = bk_daemon_raise_descriptors();
+	size_t descriptors = (size_t)all - 2 * log_descriptors(all);
+	struct server_config config = {
+	    .tree = session_tree(b->session),
+	    .max_connections = (size_t)b->options->max_connections,
+	    .max_owed = OWED_LIMIT,
+	    .frame_timeout = FRAME_LIMIT,
+	    .write_timeout = WRITE_LIMIT,
+	};
+
+	if (bk_known_open(&config.trust) == -1)
+		return (EX_CONFIG);
+	if (config.max_connections > descriptors)
+		config.max_connections = descriptors;
+	b->server = server_new(b->loop, b->store, &config);
+	if (b->server == NULL ||
+	    bk_guests_listen(server_guests(b->server), &b->sockets) == -1) {
+		bk_log(BK_LOG_ERROR, "cannot serve: %s", strerror(errno));
+		return (EX_OSERR);
+	}
+	b->admin =
+	    admin_new(b->loop, b->place.data[0], &bookie_admin_events, b);
+	if (b->admin == NULL)
+		bk_log(BK_LOG_WARNING, "%s/admin: %s", b->place.data[0],
+		    strerror(errno));
+	return (0);
+}
+
+/* Before it is registered: in which list, is for the standing orders to say. */
+static int
+take_orders(struct bookie *b)
+{
+	static struct await known; /* must stay until the store is closed */
+	enum bk_status status = BK_ENOMEM;
+
+	await_init(&known);
+	b->orders = orders_new(session_tree(b->session), b->identity.id, b,
+	    await_done, &known);
+	if (b->orders != NULL)
+		status = await(&known, b->loop);
+	if (status == BK_OK)
+		return (0);
+	if (status != BK_ECANCELED)
+		bk_log(BK_LOG_ERROR, "bookie %s: orders: %s", b->identity.id,
+		    bk_status_text(status));
+	return (fail(status));
+}
+
+/* A failed check does not stop the bookie, which can still serve reads. */
+static int
+check_ids(struct bookie *b)
+{
+	static struct await checked; /* must stay until the store is closed */
+
+	await_init(&checked);
+	id_check(session_tree(b->session), b->store, await_done, &checked);
+	(void)await(&checked, b->loop);
+	return (0);
+}
+
+static int
+become_known(struct bookie *b)
+{
+	enum bk_status status =
+	    session_register(b->session, b->identity.id, &b->identity.info,
+		store_readonly(b->store, NULL), b->options->stay_listed);
+
+	return (status == BK_OK ? 0 : fail(status));
+}
+
+static int
+look_after(struct bookie *b)
+{
+	const struct options *o = b->options;
+	struct gc_config gc = {
+	    .tree = session_tree(b->session),
+	    .store = b->store,
+	    .instance_id = session_instance(b->session),
+	    .interval = bookie_gc_interval(o),
+	};
+	struct settle_config settle = {
+	    .tree = session_tree(b->session),
+	    .store = b->store,
+	    .bookie_id = b->identity.id,
+	};
+
+	b->gc = gc_new(b->loop, &gc);
+	b->settle = settle_new(b->loop, &settle);
+	b->upkeep = upkeep_new(b->loop, b);
+	if (b->gc != NULL && b->settle != NULL && b->upkeep != NULL)
+		return (0);
+	bk_log(BK_LOG_ERROR, "out of memory");
+	return (EX_OSERR);
+}
+
+/* It is unused from now on, and not while it starts. */
+static int
+count_idle(struct bookie *b)
+{
+	struct idle_config idle = {
+	    .time = b->options->idle_exit,
+	    .tree = session_tree(b->session),
+	    .store_dir = session_store_dir(b->session),
+	    .server = b->server,
+	    .leave = bookie_leave,
+	    .arg = b,
+	};
+
+	if (idle.time == 0 || (b->idle = idle_new(b->loop, &idle)) != NULL)
+		return (0);
+	bk_log(BK_LOG_ERROR, "out of memory");
+	return (EX_OSERR);
+}
+
+static int
+say_so(struct bookie *b)
+{
+	char who[sizeof("bookie ") + sizeof(b->identity.id)];
+
+	b->watchdog = bk_watchdog_new(b->loop);
+	(void)snprintf(who, sizeof(who), "bookie %s", b->identity.id);
+	return (bk_daemon_serving(&b->options->run, &b->sockets, who));
+}
+
+int
+bookie_make(struct bookie *b)
+{
+	static int (*const steps[])(struct bookie * b) = {begin,
+	    bind_and_become, join_cluster, find_identity, check_cookies};
+	size_t i;
+	int status = 0;
+
+	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) && status == 0; i++)
+		status = steps[i](b);
+	return (status);
+}
+
+int
+bookie_start(struct bookie *b)
+{
+	static int (*const steps[])(struct bookie * b) = {begin,
+	    bind_and_become, open_web, join_cluster, find_identity,
+	    check_cookies, read_generation, open_store, write_generation, serve,
+	    check_ids, look_after, take_orders, become_known, count_idle,
+	    say_so};
+	size_t i;
+	int status = 0;
+
+	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) && status == 0; i++) {
+		status = steps[i](b);
+		if (b->is_stopping)
+			return (status);
+	}
+	b->is_serving = status == 0;
+	return (status);
+}

@@ -1,0 +1,239 @@
+/*
+ * upkeep.c - one compaction at a time for all who ask: those who come while
+ * one is under way are answered with it.
+ */
+#include "bk-bookied/daemon/upkeep.h"
+
+#include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/daemon/bookie_impl.h"
+#include "bk-bookied/daemon/orders.h"
+#include "tool/opt/opt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOK_EVERY (200 * BK_MS)
+#define PROGRESS_EVERY 25 /* looks */
+#define WAITING_MAX 32
+
+enum phase { IDLE, COLLECTING, COMPACTING };
+
+struct upkeep {
+	struct bookie *bookie;
+	struct bk_timer *look;
+	enum phase phase;
+	unsigned looks;
+	struct gc_found found; /* by the last collection asked for */
+	uint64_t waiting[WAITING_MAX];
+	size_t nwaiting;
+	struct bk_timer *scrub_look;
+	uint64_t scrubs[WAITING_MAX]; /* who waits for one */
+	size_t nscrubs;
+};
+
+static const char *
+state_of(const struct store_compaction *c)
+{
+	if (c->is_running)
+		return ("running");
+	return (c->pause > 0 ? "paused" : "idle");
+}
+
+/* All that is known, as words. */
+static void
+tell(const struct upkeep *u, char text[BK_ORDER_TEXT_MAX])
+{
+	struct store_compaction c;
+
+	store_compaction(u->bookie->store, &c);
+	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
+	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
+	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu",
+	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
+	    c.set_aside, c.rate, c.pause / BK_SECOND, u->found.removed,
+	    u->found.waiting, u->found.held_back);
+}
+
+static void
+answer(struct upkeep *u, uint64_t order, enum bk_status status)
+{
+	char text[BK_ORDER_TEXT_MAX] = "";
+
+	tell(u, text);
+	orders_answer(u->bookie->orders, order, status, text);
+}
+
+static void
+answer_waiting(struct upkeep *u, enum bk_status status)
+{
+	for (size_t i = 0; i < u->nwaiting; i++)
+		answer(u, u->waiting[i], status);
+	u->nwaiting = 0;
+	u->phase = IDLE;
+}
+
+static void
+look(void *arg)
+{
+	struct upkeep *u = arg;
+	char text[BK_ORDER_TEXT_MAX];
+	struct store_compaction c;
+
+	if (u->bookie->is_stopping)
+		return;
+	store_compaction(u->bookie->store, &c);
+	if (!c.is_running) {
+		answer_waiting(u, BK_OK);
+		return;
+	}
+	if (++u->looks % PROGRESS_EVERY == 0) {
+		tell(u, text);
+		for (size_t i = 0; i < u->nwaiting; i++)
+			orders_progress(u->bookie->orders, u->waiting[i], text);
+	}
+	bk_timer_set(u->look, LOOK_EVERY);
+}
+
+static void
+collected(void *arg, const struct gc_found *found)
+{
+	struct upkeep *u = arg;
+
+	u->found = *found;
+	u->phase = COMPACTING;
+	store_compact(u->bookie->store);
+	bk_timer_set(u->look, BK_MS);
+}
+
+static void
+begin(struct upkeep *u, uint64_t order, bool confirmed)
+{
+	if (u->nwaiting == WAITING_MAX) {
+		answer(u, order, BK_ETOOMANY);
+		return;
+	}
+	u->waiting[u->nwaiting++] = order;
+	if (confirmed)
+		gc_confirm(u->bookie->gc);
+	if (u->phase == COLLECTING)
+		return;
+	/* Also in the middle of a compaction: there may be more now. */
+	u->phase = COLLECTING;
+	bk_timer_stop(u->look);
+	gc_run(u->bookie->gc, collected, u);
+}
+
+void
+upkeep_compact(struct upkeep *u, uint64_t order, const char *arg)
+{
+	struct store *store = u->bookie->store;
+	enum bk_status status = BK_OK;
+	int64_t n;
+
+	if (strcmp(arg, "now") == 0 || strcmp(arg, "confirm") == 0) {
+		begin(u, order, arg[0] == 'c');
+		return;
+	}
+	if (strncmp(arg, "pause ", 6) == 0 &&
+	    bk_parse_int(arg + 6, 0, INT64_MAX / 2, &n) == 0)
+		store_compact_pause(store, n);
+	else if (strncmp(arg, "rate ", 5) == 0 &&
+	    bk_parse_int(arg + 5, 0, INT64_MAX, &n) == 0)
+		store_compact_rate(store, (uint64_t)n);
+	else if (strcmp(arg, "status") != 0)
+		status = BK_EINVAL;
+	answer(u, order, status);
+}
+
+/* Scrubbing. */
+
+static void
+tell_scrub(const struct upkeep *u, char text[BK_ORDER_TEXT_MAX])
+{
+	struct store_scrubbing f;
+
+	store_scrubbing(u->bookie->store, &f);
+	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	    "state=%s passes=%" PRIu64 " done=%" PRIu64 " total=%" PRIu64
+	    " damaged=%" PRIu64,
+	    f.is_running ? "running" : "idle", f.passes, f.done, f.total,
+	    f.damaged);
+}
+
+static void
+answer_scrub(struct upkeep *u, uint64_t order, enum bk_status status)
+{
+	char text[BK_ORDER_TEXT_MAX] = "";
+
+	tell_scrub(u, text);
+	orders_answer(u->bookie->orders, order, status, text);
+}
+
+static void
+look_at_scrub(void *arg)
+{
+	struct upkeep *u = arg;
+	char text[BK_ORDER_TEXT_MAX];
+	struct store_scrubbing f;
+
+	if (u->bookie->is_stopping)
+		return;
+	store_scrubbing(u->bookie->store, &f);
+	if (f.is_running) {
+		tell_scrub(u, text);
+		for (size_t i = 0; i < u->nscrubs; i++)
+			orders_progress(u->bookie->orders, u->scrubs[i], text);
+		bk_timer_set(u->scrub_look, BK_SECOND);
+		return;
+	}
+	for (size_t i = 0; i < u->nscrubs; i++)
+		answer_scrub(u, u->scrubs[i], BK_OK);
+	u->nscrubs = 0;
+}
+
+void
+upkeep_scrub(struct upkeep *u, uint64_t order, const char *arg)
+{
+	if (strcmp(arg, "now") != 0) {
+		answer_scrub(u, order,
+		    strcmp(arg, "status") == 0 ? BK_OK : BK_EINVAL);
+		return;
+	}
+	if (u->nscrubs == WAITING_MAX) {
+		answer_scrub(u, order, BK_ETOOMANY);
+		return;
+	}
+	u->scrubs[u->nscrubs++] = order;
+	store_scrub(u->bookie->store);
+	bk_timer_set(u->scrub_look, BK_MS);
+}
+
+struct upkeep *
+upkeep_new(struct bk_loop *loop, struct bookie *b)
+{
+	struct upkeep *u = calloc(1, sizeof(*u));
+
+	if (u == NULL)
+		return (NULL);
+	u->bookie = b;
+	u->look = bk_timer_new(loop, look, u);
+	u->scrub_look = bk_timer_new(loop, look_at_scrub, u);
+	if (u->look == NULL || u->scrub_look == NULL) {
+		upkeep_free(u);
+		return (NULL);
+	}
+	return (u);
+}
+
+void
+upkeep_free(struct upkeep *u)
+{
+	if (u == NULL)
+		return;
+	bk_timer_free(u->look);
+	bk_timer_free(u->scrub_look);
+	free(u);
+}

@@ -1,0 +1,151 @@
+/* cache.c - the extents used last, found by ledger. */
+#include "bk-bookied/files/cache.h"
+
+#include "bk-bookied/io/mix.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+/* Extents of one ledger: a reader needs two, and who reads much is to leave others
+ * theirs. They are looked through one by one. */
+#define LEDGER_MIN 8
+#define LEDGER_MAX 64
+#define LEDGER_SHARE 16 /* in between: this part of the cache */
+
+/* What an extent counts at least, in bytes, and a chain is for: many small ones would
+ * take long to drop, all at once, and a small one is soon read again. */
+#define COUNTS_MIN 4096
+
+TAILQ_HEAD(loaded_queue, loaded);
+LIST_HEAD(loaded_list, loaded);
+
+struct cache {
+	struct mix_key mix;
+	size_t size, used;          /* bytes */
+	unsigned ledger_max;        /* extents of one */
+	struct loaded_queue by_use; /* the one used last comes first */
+	size_t nchains;
+	struct loaded_list chains[]; /* by ledger, in the same order */
+};
+
+static unsigned
+ledger_max(size_t size)
+{
+	size_t n = size / LEDGER_SHARE / EXTENT_MAX;
+
+	return (n < LEDGER_MIN ? LEDGER_MIN :
+		n > LEDGER_MAX ? LEDGER_MAX :
+				 (unsigned)n);
+}
+
+struct cache *
+cache_new(size_t size)
+{
+	size_t nchains = size / COUNTS_MIN + 1;
+	struct cache *c =
+	    calloc(1, sizeof(*c) + nchains * sizeof(struct loaded_list));
+
+	if (c == NULL)
+		return (NULL);
+	randombytes_buf(&c->mix, sizeof(c->mix));
+	c->size = size;
+	c->ledger_max = ledger_max(size);
+	TAILQ_INIT(&c->by_use);
+	c->nchains = nchains;
+	return (c);
+}
+
+void
+cache_free(struct cache *c)
+{
+	if (c == NULL)
+		return;
+	cache_empty(c);
+	free(c);
+}
+
+static struct loaded_list *
+chain_of(struct cache *c, int64_t ledger_id)
+{
+	return (&c->chains[mix_one(&c->mix, (uint64_t)ledger_id) % c->nchains]);
+}
+
+static size_t
+size_of(const struct loaded *x)
+{
+	size_t size = sizeof(*x) + x->bytes.len;
+
+	return (size < COUNTS_MIN ? COUNTS_MIN : size);
+}
+
+static void
+drop(struct cache *c, struct loaded *x)
+{
+	TAILQ_REMOVE(&c->by_use, x, by_use);
+	LIST_REMOVE(x, chain);
+	c->used -= size_of(x);
+	loaded_unref(x);
+}
+
+/* Drop what a ledger has besides the extents used last. */
+static void
+drop_older(struct cache *c, int64_t ledger_id, unsigned kept)
+{
+	struct loaded *x, *next;
+
+	LIST_FOREACH_SAFE(x, chain_of(c, ledger_id), chain, next) {
+		if (x->record.ledger_id != ledger_id)
+			continue;
+		if (kept == 0)
+			drop(c, x);
+		else
+			kept--;
+	}
+}
+
+void
+cache_put(struct cache *c, struct loaded *x)
+{
+	x->users++;
+	c->used += size_of(x);
+	TAILQ_INSERT_HEAD(&c->by_use, x, by_use);
+	LIST_INSERT_HEAD(chain_of(c, x->record.ledger_id), x, chain);
+	drop_older(c, x->record.ledger_id, c->ledger_max);
+	while (c->used > c->size)
+		drop(c, TAILQ_LAST(&c->by_use, loaded_queue));
+}
+
+struct loaded *
+cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id,
+    struct bk_bytes *entry)
+{
+	struct loaded *x;
+
+	LIST_FOREACH(x, chain_of(c, ledger_id), chain) {
+		if (x->record.ledger_id != ledger_id ||
+		    x->record.first > entry_id || x->record.last < entry_id)
+			continue;
+		*entry = extent_find(x->bytes, entry_id);
+		if (entry->data == NULL)
+			continue;
+		TAILQ_REMOVE(&c->by_use, x, by_use);
+		TAILQ_INSERT_HEAD(&c->by_use, x, by_use);
+		LIST_REMOVE(x, chain);
+		LIST_INSERT_HEAD(chain_of(c, ledger_id), x, chain);
+		return (x);
+	}
+	return (NULL);
+}
+
+void
+cache_forget(struct cache *c, int64_t ledger_id)
+{
+	drop_older(c, ledger_id, 0);
+}
+
+void
+cache_empty(struct cache *c)
+{
+	while (!TAILQ_EMPTY(&c->by_use))
+		drop(c, TAILQ_FIRST(&c->by_use));
+}

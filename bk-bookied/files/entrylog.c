@@ -1,0 +1,560 @@
+/*
+ * entrylog.c - writing an entry log, in steps of a megabyte, and reading one
+ * from end to end.
+ *
+ * head    magic 8, version 4, number 4, seed 4, sum of these 4
+ * extents see extent.c
+ * block   magic 4, sum of the rest 4, log 4, offset 4, length 4, count 4, then
+ *         states, see state.c
+ * end     a block without states, but with the position 8 and the numbers of
+ *         replaced logs, 4 each
+ *
+ * All sums but the head's start from the seed, a random number, so that no
+ * entry's bytes can pass for an extent. Whole blocks go around the page cache:
+ * nothing piles up there for the journal's syncs to wait for, and no page is
+ * taken for what is read late or never.
+ */
+#include "bk-bookied/files/entrylog.h"
+
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/disk_hint.h"
+#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/names.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HEAD_MAGIC "BKlog\n\x1a\n"
+#define HEAD_SUM_AT 20
+#define BLOCK_MAGIC 0x424b7331U /* "BKs1" */
+#define BLOCK_HEAD 24
+#define BLOCK_MAX 65536
+#define POSITION_SIZE 8
+#define END_MAX (BLOCK_HEAD + POSITION_SIZE + ENTRYLOG_REPLACED * 4)
+#define STEP (1024 * 1024)
+
+struct entrylog {
+	const char *dir;
+	uint32_t number;
+	uint32_t seed;
+	int fd;
+	uint64_t written; /* bytes in the file */
+	uint8_t *buffer;  /* bytes to follow */
+	size_t used, cap;
+	size_t block;          /* where in the buffer a block began */
+	uint32_t block_states; /* 0: none is being filled */
+};
+
+static int
+temporary_path(const struct entrylog *w, char path[PATH_MAX])
+{
+	char name[NAME_SIZE], temporary[NAME_SIZE];
+
+	name_log(name, w->number);
+	name_temporary(temporary, name);
+	return (disk_path(path, w->dir, temporary));
+}
+
+static void
+put_head(struct entrylog *w)
+{
+	uint8_t *p = w->buffer;
+
+	memcpy(p, HEAD_MAGIC, 8);
+	bk_be32_put(p + 8, ENTRYLOG_VERSION);
+	bk_be32_put(p + 12, w->number);
+	bk_be32_put(p + 16, w->seed);
+	bk_be32_put(p + HEAD_SUM_AT, mix_sum(0, p, HEAD_SUM_AT));
+	w->used = ENTRYLOG_HEAD;
+}
+
+struct entrylog *
+entrylog_new(const char *dir, uint32_t number)
+{
+	struct entrylog *w = calloc(1, sizeof(*w));
+	char path[PATH_MAX];
+
+	if (w == NULL)
+		return (NULL);
+	*w = (struct entrylog){.dir = dir, .number = number, .fd = -1};
+	w->seed = randombytes_random();
+	w->cap = STEP;
+	w->buffer = aligned_alloc(DISK_BLOCK, w->cap);
+	if (w->buffer == NULL || temporary_path(w, path) == -1)
+		goto fail;
+	w->fd = disk_open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	if (w->fd == -1)
+		goto fail;
+	put_head(w);
+	return (w);
+fail:
+	free(w->buffer);
+	free(w);
+	return (NULL);
+}
+
+static void
+entrylog_free(struct entrylog *w)
+{
+	disk_close(w->fd);
+	free(w->buffer);
+	free(w);
+}
+
+void
+entrylog_abort(struct entrylog *w)
+{
+	char name[NAME_SIZE], temporary[NAME_SIZE];
+	int saved = errno;
+
+	if (w == NULL)
+		return;
+	name_log(name, w->number);
+	name_temporary(temporary, name);
+	/* If it stays, the next start removes it. */
+	(void)disk_remove(w->dir, temporary);
+	entrylog_free(w);
+	errno = saved;
+}
+
+void
+entrylog_drop(const char *dir, uint32_t number)
+{
+	char name[NAME_SIZE];
+	int saved = errno;
+
+	name_log(name, number);
+	/* If it stays, the next start finds that nothing needs it. */
+	(void)disk_remove(dir, name);
+	errno = saved;
+}
+
+/* Write out the whole blocks of the buffer. */
+static int
+write_blocks(struct entrylog *w)
+{
+	size_t whole = w->used / DISK_BLOCK * DISK_BLOCK;
+
+	if (disk_write_direct(w->fd, w->buffer, whole, w->written) == -1)
+		return (-1);
+	w->written += whole;
+	w->used -= whole;
+	memmove(w->buffer, w->buffer + whole, w->used);
+	return (0);
+}
+
+/* Room for len more bytes in the buffer. */
+static int
+make_room(struct entrylog *w, size_t len)
+{
+	uint8_t *grown;
+
+	if (w->written + w->used + len > ENTRYLOG_MAX - END_MAX) {
+		errno = EFBIG;
+		return (-1);
+	}
+	if (w->used + len > w->cap && w->used > 0 && write_blocks(w) == -1)
+		return (-1);
+	if (w->used + len <= w->cap)
+		return (0);
+	len = (len + w->used + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
+	grown = aligned_alloc(DISK_BLOCK, len);
+	if (grown == NULL)
+		return (-1);
+	memcpy(grown, w->buffer, w->used);
+	free(w->buffer);
+	w->buffer = grown;
+	w->cap = len;
+	return (0);
+}
+
+int
+entrylog_extent(struct entrylog *w, const struct extent_item *items, size_t n,
+    size_t size, struct record *record)
+{
+	if (make_room(w, size) == -1)
+		return (-1);
+	record->log = w->number;
+	record->offset = (uint32_t)(w->written + w->used);
+	extent_encode(items, n, w->seed, w->buffer + w->used, size, record);
+	w->used += size;
+	return (0);
+}
+
+static void
+begin_block(struct entrylog *w)
+{
+	w->block = w->used;
+	w->used += BLOCK_HEAD;
+	w->block_states = 0;
+}
+
+static void
+end_block(struct entrylog *w)
+{
+	uint8_t *p = w->buffer + w->block;
+	size_t len = w->used - w->block;
+
+	bk_be32_put(p, BLOCK_MAGIC);
+	bk_be32_put(p + 8, w->number);
+	bk_be32_put(p + 12, (uint32_t)(w->written + w->block));
+	bk_be32_put(p + 16, (uint32_t)len);
+	bk_be32_put(p + 20, w->block_states);
+	bk_be32_put(p + 4, mix_sum(w->seed, p + 8, len - 8));
+	w->block_states = 0;
+}
+
+int
+entrylog_state(struct entrylog *w, struct bk_bytes state)
+{
+	if (w->block_states > 0 && w->used - w->block + state.len > BLOCK_MAX)
+		end_block(w);
+	if (w->block_states == 0) {
+		if (make_room(w, BLOCK_MAX) == -1)
+			return (-1);
+		begin_block(w);
+	}
+	memcpy(w->buffer + w->used, state.data, state.len);
+	w->used += state.len;
+	w->block_states++;
+	return (0);
+}
+
+/* A failed sync is never "disk full": nothing of it may be tried again. */
+static int
+failed_sync(void)
+{
+	if (disk_is_full(errno))
+		errno = EIO;
+	return (-1);
+}
+
+/* What is left, no whole blocks, goes by way of the page cache. */
+static int
+make_durable(struct entrylog *w)
+{
+	char name[NAME_SIZE], temporary[NAME_SIZE];
+
+	name_log(name, w->number);
+	name_temporary(temporary, name);
+	if (disk_write(w->fd, w->buffer, w->used, w->written) == -1)
+		return (-1);
+	if (disk_sync(w->fd) == -1 ||
+	    disk_rename(w->dir, temporary, name) == -1)
+		return (failed_sync());
+	return (0);
+}
+
+static int
+put_end(struct entrylog *w, const struct entrylog_end *end)
+{
+	if (make_room(w, END_MAX) == -1)
+		return (-1);
+	begin_block(w);
+	bk_be64_put(w->buffer + w->used, end->position);
+	w->used += POSITION_SIZE;
+	for (size_t i = 0; i < end->nreplaced; i++, w->used += 4)
+		bk_be32_put(w->buffer + w->used, end->replaced[i]);
+	end_block(w);
+	return (0);
+}
+
+int
+entrylog_finish(struct entrylog *w, const struct entrylog_end *end,
+    uint64_t *bytes)
+{
+	if (w->block_states > 0)
+		end_block(w);
+	if (put_end(w, end) == -1 || make_durable(w) == -1) {
+		entrylog_abort(w);
+		return (-1);
+	}
+	*bytes = w->written + w->used;
+	entrylog_free(w);
+	return (0);
+}
+
+uint64_t
+entrylog_bytes(const struct entrylog *w)
+{
+	return (w->written + w->used);
+}
+
+/* Reading. */
+
+int
+entrylog_head(int fd, uint32_t number, uint32_t *seed)
+{
+	uint8_t head[ENTRYLOG_HEAD];
+	ssize_t n;
+
+	n = disk_read(fd, head, sizeof(head), 0);
+	if (n == -1)
+		return (-1);
+	if (n != ENTRYLOG_HEAD || memcmp(head, HEAD_MAGIC, 8) != 0 ||
+	    bk_be32_get(head + HEAD_SUM_AT) != mix_sum(0, head, HEAD_SUM_AT) ||
+	    bk_be32_get(head + 12) != number) {
+		errno = EBADMSG;
+		return (-1);
+	}
+	if (bk_be32_get(head + 8) != ENTRYLOG_VERSION) {
+		errno = ENOTSUP;
+		return (-1);
+	}
+	*seed = bk_be32_get(head + 16);
+	return (0);
+}
+
+static int
+open_log(const char *dir, uint32_t number)
+{
+	char path[PATH_MAX], name[NAME_SIZE];
+
+	name_log(name, number);
+	if (disk_path(path, dir, name) == -1)
+		return (-1);
+	return (disk_open(path, O_RDONLY, 0));
+}
+
+/* Close fd and return result, without changing errno. */
+static int
+close_log(int fd, int result)
+{
+	int saved = errno;
+
+	disk_close(fd);
+	errno = saved;
+	return (result);
+}
+
+int
+entrylog_seed(const char *dir, uint32_t number, uint32_t *seed)
+{
+	int fd = open_log(dir, number);
+
+	return (fd == -1 ? -1 : close_log(fd, entrylog_head(fd, number, seed)));
+}
+
+/* A window of the log that moves forward. */
+struct window {
+	int fd;
+	uint32_t number, seed;
+	uint8_t *data;
+	size_t size;
+	uint64_t offset; /* of data in the log */
+	size_t len;
+};
+
+#define WINDOW (8 * 1024 * 1024)
+
+/* The bytes from at on, at least len of them if the log has them. */
+static int
+window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
+{
+	ssize_t n;
+
+	if (at + len > v->offset + v->len || at < v->offset) {
+		n = disk_read(v->fd, v->data, v->size, at);
+		if (n == -1)
+			return (-1);
+		v->offset = at;
+		v->len = (size_t)n;
+	}
+	bytes->data = v->data + (at - v->offset);
+	bytes->len = v->offset + v->len - at;
+	if (bytes->len >= len)
+		return (0);
+	errno = EBADMSG;
+	return (-1);
+}
+
+static int
+damaged(void)
+{
+	errno = EBADMSG;
+	return (-1);
+}
+
+static int
+scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
+{
+	struct record record = {.log = v->number,
+	    .offset = (uint32_t)scan->offset};
+
+	if (bytes.len < EXTENT_HEAD || !extent_peek(bytes.data, &record))
+		return (damaged());
+	if (window_at(v, scan->offset, record.length, &bytes) == -1)
+		return (-1);
+	bytes.len = record.length;
+	if (!extent_check(bytes, v->seed, &record))
+		return (damaged());
+	scan->offset += record.length;
+	errno = ECANCELED;
+	return (
+	    scan->extent == NULL || scan->extent(scan->arg, &record) ? 0 : -1);
+}
+
+/* The content of a block, and how many states there are. */
+static int
+check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
+    struct bk_bytes *content, uint32_t *n)
+{
+	uint32_t len = bk_be32_get(bytes.data + 16);
+
+	if (bk_be32_get(bytes.data + 8) != v->number ||
+	    bk_be32_get(bytes.data + 12) != offset || len < BLOCK_HEAD ||
+	    len > BLOCK_MAX)
+		return (damaged());
+	if (window_at(v, offset, len, &bytes) == -1)
+		return (-1);
+	if (bk_be32_get(bytes.data + 4) !=
+	    mix_sum(v->seed, bytes.data + 8, len - 8))
+		return (damaged());
+	*n = bk_be32_get(bytes.data + 20);
+	content->data = bytes.data + BLOCK_HEAD;
+	content->len = len - BLOCK_HEAD;
+	return (0);
+}
+
+static int
+scan_states(struct bk_cursor *r, uint32_t n, const struct entrylog_scan *scan)
+{
+	struct ledger_state state;
+	struct bk_bytes encoded;
+
+	for (; n > 0; n--) {
+		encoded.data = r->p;
+		if (!state_decode(r, &state))
+			return (damaged());
+		encoded.len = (size_t)(r->p - encoded.data);
+		errno = ECANCELED;
+		if (scan->state != NULL && !scan->state(scan->arg, encoded))
+			return (-1);
+	}
+	return (0);
+}
+
+static int
+scan_end(struct bk_cursor *r, struct entrylog_scan *scan)
+{
+	uint32_t log;
+
+	scan->position = bk_cursor_u64(r);
+	while (!r->failed && bk_cursor_left(r) > 0) {
+		log = bk_cursor_u32(r);
+		errno = ECANCELED;
+		if (!r->failed && scan->replaced != NULL &&
+		    !scan->replaced(scan->arg, log))
+			return (-1);
+	}
+	return (0);
+}
+
+static int
+scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
+    bool *end)
+{
+	struct bk_bytes content;
+	struct bk_cursor r;
+	uint32_t n;
+
+	if (check_block(v, scan->offset, bytes, &content, &n) == -1)
+		return (-1);
+	bk_cursor_init(&r, content.data, content.len);
+	if (scan_states(&r, n, scan) == -1)
+		return (-1);
+	*end = n == 0;
+	if (*end && scan_end(&r, scan) == -1)
+		return (-1);
+	if (!bk_cursor_done(&r))
+		return (damaged());
+	scan->offset += BLOCK_HEAD + content.len;
+	return (0);
+}
+
+/* Up to the end, or until the offset is not below stop. */
+static int
+scan_to(struct window *v, struct entrylog_scan *scan, uint64_t stop)
+{
+	struct bk_bytes bytes;
+	bool end = false;
+	int r = 0;
+
+	while (r == 0 && !end && scan->offset < stop) {
+		r = window_at(v, scan->offset, BLOCK_HEAD, &bytes);
+		if (r == -1)
+			break;
+		if (bk_be32_get(bytes.data) == BLOCK_MAGIC)
+			r = scan_block(v, bytes, scan, &end);
+		else
+			r = scan_extent(v, bytes, scan);
+	}
+	return (r == 0 && !end ? 1 : r);
+}
+
+int
+entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
+    uint64_t bytes)
+{
+	struct window v = {.fd = fd, .number = number, .size = WINDOW};
+	int r = -1;
+
+	if (entrylog_head(fd, number, &v.seed) == -1)
+		return (-1);
+	if (scan->offset < ENTRYLOG_HEAD)
+		scan->offset = ENTRYLOG_HEAD;
+	v.data = malloc(WINDOW);
+	if (v.data != NULL)
+		r = scan_to(&v, scan, scan->offset + bytes);
+	free(v.data);
+	return (r);
+}
+
+int
+entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan)
+{
+	scan->offset = 0;
+	scan->position = 0;
+	return (entrylog_scan_part(fd, number, scan, UINT64_MAX / 2));
+}
+
+int
+entrylog_scan_file(const char *dir, uint32_t number, struct entrylog_scan *scan)
+{
+	int fd = open_log(dir, number);
+
+	if (fd == -1)
+		return (-1);
+	return (close_log(fd,
+	    entrylog_scan_part(fd, number, scan, UINT64_MAX / 2)));
+}
+
+int
+entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
+    struct record *record)
+{
+	uint8_t data[BLOCK_MAX];
+	struct window v = {.fd = fd,
+	    .number = number,
+	    .seed = seed,
+	    .data = data,
+	    .size = sizeof(data)};
+	struct bk_bytes bytes, content;
+	uint32_t n;
+	ssize_t got;
+
+	got = disk_read(fd, data, EXTENT_HEAD, offset);
+	if (got == -1)
+		return (-1);
+	*record = (struct record){.log = number, .offset = offset};
+	if (got == EXTENT_HEAD && extent_peek(data, record))
+		return (1);
+	if (got < BLOCK_HEAD || bk_be32_get(data) != BLOCK_MAGIC)
+		return (damaged());
+	if (window_at(&v, offset, BLOCK_HEAD, &bytes) == -1)
+		return (-1);
+	return (check_block(&v, offset, bytes, &content, &n));
+}

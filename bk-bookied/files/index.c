@@ -1,0 +1,405 @@
+/*
+ * index.c - an index file as readers see it: the first key of each page of
+ * records and the filter in memory, pages read and checked when wanted.
+ */
+#include "bk-bookied/files/index.h"
+
+#include "bk-bookied/files/filter.h"
+#include "bk-bookied/files/index_format.h"
+#include "bk-bookied/files/index_impl.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/disk_hint.h"
+#include "bk-bookied/io/names.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+static int
+damaged(void)
+{
+	errno = EBADMSG;
+	return (-1);
+}
+
+/* Read a page and check it. */
+static int
+read_page(const struct index *ix, uint32_t number, enum index_kind kind,
+    bool may_wait, uint8_t page[INDEX_PAGE])
+{
+	uint64_t at = (uint64_t)number * INDEX_PAGE;
+	ssize_t n;
+
+	n = may_wait ? disk_read(ix->fd, page, INDEX_PAGE, at) :
+		       disk_read_now(ix->fd, page, INDEX_PAGE, at);
+	if (n == -1)
+		return (-1);
+	if (n != INDEX_PAGE ||
+	    bk_be32_get(page) != page_sum(ix->seed, number, page) ||
+	    bk_be16_get(page + 4) != kind)
+		return (damaged());
+	return (0);
+}
+
+/* Take the numbers of logs from a page of them. */
+static int
+take_replaced(struct index *ix, uint32_t number)
+{
+	_Alignas(8) uint8_t page[INDEX_PAGE];
+	uint32_t *grown;
+	unsigned n;
+
+	if (read_page(ix, number, INDEX_REPLACED, true, page) == -1)
+		return (-1);
+	n = bk_be16_get(page + 6);
+	if (n > PAGE_REPLACED)
+		return (damaged());
+	grown = realloc(ix->replaced, (ix->nreplaced + n + 1) * sizeof(*grown));
+	if (grown == NULL)
+		return (-1);
+	ix->replaced = grown;
+	for (unsigned i = 0; i < n; i++)
+		grown[ix->nreplaced++] =
+		    bk_be32_get(page + PAGE_HEAD + (size_t)i * 4);
+	return (0);
+}
+
+/* Note a page by what is in it, as its slot of the table tells. */
+static int
+take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
+{
+	struct fence *f;
+
+	switch (bk_be32_get(slot + 20)) {
+	case INDEX_RECORDS:
+		f = &ix->fences[ix->nfences++];
+		f->ledger_id = (int64_t)bk_be64_get(slot);
+		f->first = (int64_t)bk_be64_get(slot + 8);
+		f->from = bk_be32_get(slot + 16);
+		f->page = page;
+		return (0);
+	case INDEX_STATES:
+		ix->state_pages[ix->nstate_pages++] = page;
+		return (0);
+	case INDEX_REPLACED:
+		return (take_replaced(ix, page));
+	default:
+		return (damaged());
+	}
+}
+
+/* Take table and filter, just read, into memory. */
+static int
+take_table(struct index *ix, const uint8_t *table)
+{
+	const uint8_t *slot = table;
+
+	ix->fences = malloc((ix->npages + (size_t)1) * sizeof(*ix->fences));
+	ix->state_pages =
+	    malloc((ix->npages + (size_t)1) * sizeof(*ix->state_pages));
+	ix->filter = malloc(ix->filter_size);
+	if (ix->fences == NULL || ix->state_pages == NULL || ix->filter == NULL)
+		return (-1);
+	for (uint32_t i = 0; i < ix->npages; i++, slot += TABLE_SLOT)
+		if (take_slot(ix, i, slot) == -1)
+			return (-1);
+	memcpy(ix->filter, table + (size_t)ix->npages * TABLE_SLOT,
+	    ix->filter_size);
+	return (0);
+}
+
+static int
+read_table(struct index *ix, uint64_t size, uint32_t sum)
+{
+	size_t table_size = (size_t)ix->npages * TABLE_SLOT;
+	size_t len = table_size + ix->filter_size;
+	uint64_t at = (uint64_t)ix->npages * INDEX_PAGE;
+	uint8_t *table;
+	ssize_t n;
+	int r = -1;
+
+	if (at + len + FOOT_SIZE != size || ix->filter_size == 0 ||
+	    ix->filter_size % FILTER_BLOCK != 0 || len > INT32_MAX)
+		return (damaged());
+	table = malloc(len);
+	if (table == NULL)
+		return (-1);
+	n = disk_read(ix->fd, table, len, at);
+	if (n >= 0 &&
+	    ((size_t)n != len ||
+		mix_sum(mix_sum(ix->seed, table, table_size),
+		    table + table_size, ix->filter_size) != sum))
+		r = damaged();
+	else if (n >= 0)
+		r = take_table(ix, table);
+	free(table);
+	return (r);
+}
+
+static int
+read_foot(struct index *ix)
+{
+	uint8_t foot[FOOT_SIZE];
+	struct stat st;
+	ssize_t n;
+
+	if (fstat(ix->fd, &st) == -1)
+		return (-1);
+	if (st.st_size < FOOT_SIZE)
+		return (damaged());
+	n = disk_read(ix->fd, foot, sizeof(foot),
+	    (uint64_t)st.st_size - FOOT_SIZE);
+	if (n == -1)
+		return (-1);
+	if (n != FOOT_SIZE || memcmp(foot, FOOT_MAGIC, 8) != 0 ||
+	    bk_be32_get(foot + FOOT_SUM_AT) != mix_sum(0, foot, FOOT_SUM_AT))
+		return (damaged());
+	if (bk_be32_get(foot + 8) != INDEX_VERSION) {
+		errno = ENOTSUP;
+		return (-1);
+	}
+	if (bk_be32_get(foot + 12) != ix->low ||
+	    bk_be32_get(foot + 16) != ix->high)
+		return (damaged());
+	ix->tier = bk_be32_get(foot + 20);
+	ix->seed = bk_be32_get(foot + 24);
+	ix->npages = bk_be32_get(foot + 28);
+	ix->nledgers = bk_be64_get(foot + 40);
+	ix->position = bk_be64_get(foot + 48);
+	ix->filter_size = bk_be32_get(foot + 56);
+	return (read_table(ix, (uint64_t)st.st_size, bk_be32_get(foot + 60)));
+}
+
+struct index *
+index_open(const char *dir, uint32_t low, uint32_t high)
+{
+	char path[PATH_MAX], name[NAME_SIZE];
+	struct index *ix = calloc(1, sizeof(*ix));
+	int saved;
+
+	if (ix == NULL)
+		return (NULL);
+	ix->users = 1;
+	ix->dir = dir;
+	ix->low = low;
+	ix->high = high;
+	ix->fd = -1;
+	name_index(name, low, high);
+	if (disk_path(path, dir, name) == 0)
+		ix->fd = disk_open(path, O_RDONLY, 0);
+	if (ix->fd != -1 && read_foot(ix) == 0)
+		return (ix);
+	saved = errno;
+	index_unref(ix);
+	errno = saved;
+	return (NULL);
+}
+
+struct index *
+index_ref(struct index *ix)
+{
+	atomic_fetch_add(&ix->users, 1);
+	return (ix);
+}
+
+void
+index_unref(struct index *ix)
+{
+	if (ix == NULL || atomic_fetch_sub(&ix->users, 1) > 1)
+		return;
+	disk_close(ix->fd);
+	free(ix->fences);
+	free(ix->state_pages);
+	free(ix->replaced);
+	free(ix->filter);
+	free(ix);
+}
+
+const char *
+index_dir(const struct index *ix)
+{
+	return (ix->dir);
+}
+
+uint32_t
+index_low(const struct index *ix)
+{
+	return (ix->low);
+}
+
+uint32_t
+index_high(const struct index *ix)
+{
+	return (ix->high);
+}
+
+uint32_t
+index_tier(const struct index *ix)
+{
+	return (ix->tier);
+}
+
+uint64_t
+index_position(const struct index *ix)
+{
+	return (ix->position);
+}
+
+uint64_t
+index_ledgers(const struct index *ix)
+{
+	return (ix->nledgers);
+}
+
+uint32_t
+index_pages(const struct index *ix)
+{
+	return (ix->npages);
+}
+
+const uint32_t *
+index_replaced(const struct index *ix, size_t *n)
+{
+	*n = ix->nreplaced;
+	return (ix->replaced);
+}
+
+int
+records_add(struct records *r, const struct record *record)
+{
+	size_t cap = r->cap == 0 ? 16 : r->cap * 2;
+	struct record *grown;
+
+	if (r->n == r->cap) {
+		grown = realloc(r->items, cap * sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		r->items = grown;
+		r->cap = cap;
+	}
+	r->items[r->n++] = *record;
+	return (0);
+}
+
+static int
+by_offset(const void *a, const void *b)
+{
+	const struct record *x = a, *y = b;
+
+	return (x->offset < y->offset ? -1 : x->offset > y->offset);
+}
+
+void
+records_sort_by_offset(struct records *records)
+{
+	if (records->n > 0)
+		qsort(records->items, records->n, sizeof(*records->items),
+		    by_offset);
+}
+
+void
+records_fini(struct records *r)
+{
+	free(r->items);
+	*r = (struct records){0};
+}
+
+/* Finding. */
+
+/* The last page whose first record is not above (ledger, entry); -1 if
+ * none. */
+static ssize_t
+page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
+{
+	size_t low = 0, high = ix->nfences;
+	const struct fence *f;
+	size_t middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		f = &ix->fences[middle];
+		if (f->ledger_id < ledger_id ||
+		    (f->ledger_id == ledger_id && f->first <= entry_id))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return ((ssize_t)low - 1);
+}
+
+/* Append what matches of one page. */
+static int
+match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
+    uint32_t floor, struct records *found)
+{
+	unsigned n = bk_be16_get(page + 6);
+	const uint8_t *p = page + PAGE_HEAD;
+	struct record record;
+
+	if (n > PAGE_RECORDS)
+		return (damaged());
+	for (; n > 0; n--, p += RECORD_SIZE) {
+		if ((int64_t)bk_be64_get(p) != ledger_id)
+			continue;
+		if (!record_decode(p, &record))
+			return (damaged());
+		if (record.first <= last && record.last >= first &&
+		    record.log >= floor && records_add(found, &record) == -1)
+			return (-1);
+	}
+	return (0);
+}
+
+static void
+concerns(const struct index *ix, size_t fence, struct index_damage *damage)
+{
+	damage->low = ix->fences[fence].ledger_id;
+	damage->high = fence + 1 < ix->nfences ?
+	    ix->fences[fence + 1].ledger_id :
+	    INT64_MAX;
+}
+
+void
+index_concerns(const struct index *ix, uint32_t page,
+    struct index_damage *damage)
+{
+	*damage = (struct index_damage){0, -1};
+	for (size_t i = 0; i < ix->nfences; i++)
+		if (ix->fences[i].page == page) {
+			concerns(ix, i, damage);
+			return;
+		}
+}
+
+int
+index_find(const struct index *ix, int64_t ledger_id, int64_t first,
+    int64_t last, uint32_t floor, bool may_wait, struct records *found,
+    struct index_damage *damage)
+{
+	_Alignas(8) uint8_t page[INDEX_PAGE];
+	ssize_t at, begin;
+
+	if (ix->high < floor || ix->nfences == 0 ||
+	    !filter_has(ix->filter, ix->filter_size, ledger_id))
+		return (0);
+	at = page_for(ix, ledger_id, last);
+	begin = page_for(ix, ledger_id, first);
+	if (begin < 0)
+		begin = 0;
+	for (; at >= 0; at--) {
+		if (at < begin &&
+		    (ix->fences[begin].ledger_id != ledger_id ||
+			ix->fences[at].page < ix->fences[begin].from))
+			break;
+		if (read_page(ix, ix->fences[at].page, INDEX_RECORDS, may_wait,
+			page) == -1 ||
+		    match_page(page, ledger_id, first, last, floor, found) ==
+			-1) {
+			concerns(ix, (size_t)at, damage);
+			return (-1);
+		}
+	}
+	return (0);
+}

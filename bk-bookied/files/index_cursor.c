@@ -1,0 +1,180 @@
+/*
+ * index_cursor.c - all pages of one kind of an index file, in order; and all of
+ * them, to see that they are sound.
+ */
+#include "bk-bookied/files/index.h"
+#include "bk-bookied/files/index_format.h"
+#include "bk-bookied/files/index_impl.h"
+#include "bk-bookied/io/disk.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define CURSOR_PAGES 64
+
+struct index_cursor {
+	const struct index *ix;
+	enum index_kind kind;
+	size_t next, n; /* page to read after those here, of so many */
+	uint8_t *pages;
+	uint32_t first;        /* number of the first one here */
+	unsigned npages, at;   /* here, and which of them is next */
+	struct bk_cursor left; /* of the page in hand */
+	unsigned nleft;
+};
+
+static int
+damaged(void)
+{
+	errno = EBADMSG;
+	return (-1);
+}
+
+/* Number of the i-th page of the cursor's kind. */
+static uint32_t
+page_number(const struct index_cursor *c, size_t i)
+{
+	return (c->kind == INDEX_RECORDS ? c->ix->fences[i].page :
+					   c->ix->state_pages[i]);
+}
+
+struct index_cursor *
+index_cursor_new(const struct index *ix, enum index_kind kind)
+{
+	struct index_cursor *c = calloc(1, sizeof(*c));
+
+	if (c == NULL)
+		return (NULL);
+	c->ix = ix;
+	c->kind = kind;
+	c->n = kind == INDEX_RECORDS ? ix->nfences : ix->nstate_pages;
+	c->pages = malloc((size_t)CURSOR_PAGES * INDEX_PAGE);
+	if (c->pages == NULL) {
+		free(c);
+		errno = ENOMEM;
+		return (NULL);
+	}
+	return (c);
+}
+
+void
+index_cursor_free(struct index_cursor *c)
+{
+	if (c == NULL)
+		return;
+	free(c->pages);
+	free(c);
+}
+
+/* Read n pages from number on. */
+static int
+read_pages(const struct index *ix, uint32_t number, uint32_t n, uint8_t *pages)
+{
+	ssize_t got;
+
+	got = disk_read(ix->fd, pages, (size_t)n * INDEX_PAGE,
+	    (uint64_t)number * INDEX_PAGE);
+	if (got == -1)
+		return (-1);
+	return ((size_t)got == (size_t)n * INDEX_PAGE ? 0 : damaged());
+}
+
+/* Read the next pages, as many as lie behind each other. */
+static int
+cursor_read(struct index_cursor *c)
+{
+	uint32_t n = 1;
+
+	c->first = page_number(c, c->next);
+	while (n < CURSOR_PAGES && c->next + n < c->n &&
+	    page_number(c, c->next + n) == c->first + n)
+		n++;
+	if (read_pages(c->ix, c->first, n, c->pages) == -1)
+		return (-1);
+	c->next += n;
+	c->npages = n;
+	c->at = 0;
+	return (0);
+}
+
+/* Go to the next page: 1, 0 at the end, -1. */
+static int
+cursor_page(struct index_cursor *c)
+{
+	const uint8_t *page;
+
+	if (c->at == c->npages) {
+		if (c->next == c->n)
+			return (0);
+		if (cursor_read(c) == -1)
+			return (-1);
+	}
+	page = c->pages + (size_t)c->at * INDEX_PAGE;
+	if (bk_be32_get(page) !=
+		page_sum(c->ix->seed, c->first + c->at, page) ||
+	    bk_be16_get(page + 4) != c->kind)
+		return (damaged());
+	c->at++;
+	c->nleft = bk_be16_get(page + 6);
+	bk_cursor_init(&c->left, page + PAGE_HEAD, INDEX_PAGE - PAGE_HEAD);
+	return (1);
+}
+
+static int
+cursor_item(struct index_cursor *c)
+{
+	int r;
+
+	while (c->nleft == 0) {
+		r = cursor_page(c);
+		if (r != 1)
+			return (r);
+	}
+	c->nleft--;
+	return (1);
+}
+
+int
+index_cursor_record(struct index_cursor *c, struct record *record)
+{
+	int r = cursor_item(c);
+	struct bk_bytes bytes;
+
+	if (r != 1)
+		return (r);
+	bytes = bk_cursor_bytes(&c->left, RECORD_SIZE);
+	if (c->left.failed || !record_decode(bytes.data, record))
+		return (damaged());
+	return (1);
+}
+
+int
+index_cursor_state(struct index_cursor *c, struct ledger_state *state,
+    struct bk_bytes *encoded)
+{
+	int r = cursor_item(c);
+
+	if (r != 1)
+		return (r);
+	encoded->data = c->left.p;
+	if (!state_decode(&c->left, state))
+		return (damaged());
+	encoded->len = (size_t)(c->left.p - encoded->data);
+	return (1);
+}
+
+int
+index_check(const struct index *ix, uint32_t from, uint32_t n,
+    uint32_t *damaged_page)
+{
+	uint8_t page[INDEX_PAGE];
+
+	for (uint32_t i = from; i < ix->npages && i - from < n; i++) {
+		*damaged_page = i;
+		if (read_pages(ix, i, 1, page) == -1)
+			return (-1);
+		if (bk_be32_get(page) != page_sum(ix->seed, i, page))
+			return (damaged());
+	}
+	return (0);
+}

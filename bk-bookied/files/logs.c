@@ -1,0 +1,486 @@
+/* logs.c - a sorted array of logs; open ones in the order of their last use. */
+#include "bk-bookied/files/logs.h"
+
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/manifest.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/news.h"
+
+#include <bsd/sys/queue.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct log {
+	const char *dir;
+	uint32_t number;
+	uint32_t seed;
+	uint64_t bytes;
+	int fd; /* -1: not open */
+	unsigned users;
+	bool is_preserved;
+	bool is_removed; /* to be freed by its last user */
+	TAILQ_ENTRY(log) by_use;
+};
+TAILQ_HEAD(log_list, log);
+
+struct logs {
+	pthread_mutex_t lock;
+	struct log **logs; /* by number */
+	size_t n, cap;
+	uint64_t bytes;
+	uint32_t *replaced; /* ascending */
+	size_t nreplaced, replaced_cap;
+	struct log_list open; /* longest unused first */
+	size_t nopen, open_max;
+	struct news *news;
+	struct manifest *manifest;
+};
+
+struct logs *
+logs_new(size_t open_max)
+{
+	struct logs *logs = calloc(1, sizeof(*logs));
+
+	if (logs == NULL)
+		return (NULL);
+	logs->news = news_new();
+	if (logs->news == NULL) {
+		free(logs);
+		return (NULL);
+	}
+	(void)pthread_mutex_init(&logs->lock, NULL);
+	TAILQ_INIT(&logs->open);
+	logs->open_max = open_max;
+	return (logs);
+}
+
+static void
+log_close(struct logs *logs, struct log *log)
+{
+	if (log->fd == -1)
+		return;
+	TAILQ_REMOVE(&logs->open, log, by_use);
+	logs->nopen--;
+	disk_close(log->fd);
+	log->fd = -1;
+}
+
+void
+logs_free(struct logs *logs)
+{
+	if (logs == NULL)
+		return;
+	for (size_t i = 0; i < logs->n; i++) {
+		log_close(logs, logs->logs[i]);
+		free(logs->logs[i]);
+	}
+	free(logs->logs);
+	free(logs->replaced);
+	news_free(logs->news);
+	(void)pthread_mutex_destroy(&logs->lock);
+	free(logs);
+}
+
+/* Place of the first log not below number. */
+static size_t
+place(const struct logs *logs, uint32_t number)
+{
+	size_t low = 0, high = logs->n;
+	size_t middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (logs->logs[middle]->number < number)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+static struct log *
+find(const struct logs *logs, uint32_t number)
+{
+	size_t i = place(logs, number);
+
+	if (i < logs->n && logs->logs[i]->number == number)
+		return (logs->logs[i]);
+	return (NULL);
+}
+
+static int
+grow(struct logs *logs)
+{
+	size_t cap = logs->cap == 0 ? 16 : logs->cap * 2;
+	struct log **grown;
+
+	if (logs->n < logs->cap)
+		return (0);
+	grown = realloc(logs->logs, cap * sizeof(struct log *));
+	if (grown == NULL)
+		return (-1);
+	logs->logs = grown;
+	logs->cap = cap;
+	return (0);
+}
+
+static struct log *
+log_new(const char *dir, uint32_t number, uint64_t bytes)
+{
+	struct log *log = calloc(1, sizeof(*log));
+
+	if (log == NULL)
+		return (NULL);
+	*log = (struct log){.dir = dir,
+	    .number = number,
+	    .bytes = bytes,
+	    .fd = -1};
+	return (log);
+}
+
+/* Room was made before. */
+static void
+insert(struct logs *logs, struct log *log)
+{
+	size_t i = place(logs, log->number);
+
+	memmove(&logs->logs[i + 1], &logs->logs[i],
+	    (logs->n - i) * sizeof(struct log *));
+	logs->logs[i] = log;
+	logs->n++;
+	logs->bytes += log->bytes;
+}
+
+int
+logs_add(struct logs *logs, const char *dir, uint32_t number, uint64_t bytes)
+{
+	struct log *log = log_new(dir, number, bytes);
+	int r = -1;
+
+	if (log == NULL)
+		return (-1);
+	(void)pthread_mutex_lock(&logs->lock);
+	if (grow(logs) == 0) {
+		insert(logs, log);
+		r = 0;
+	}
+	(void)pthread_mutex_unlock(&logs->lock);
+	if (r == -1)
+		free(log);
+	return (r);
+}
+
+void
+logs_set_manifest(struct logs *logs, struct manifest *manifest)
+{
+	logs->manifest = manifest;
+}
+
+void
+logs_preserve(struct logs *logs, uint32_t number)
+{
+	struct log *log;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if ((log = find(logs, number)) != NULL)
+		log->is_preserved = true;
+	(void)pthread_mutex_unlock(&logs->lock);
+}
+
+void
+logs_close_idle(struct logs *logs, uint32_t number)
+{
+	struct log *log;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if ((log = find(logs, number)) != NULL && log->users == 0)
+		log_close(logs, log);
+	(void)pthread_mutex_unlock(&logs->lock);
+}
+
+int
+logs_remove(struct logs *logs, uint32_t number)
+{
+	const char *dir = NULL;
+	char name[NAME_SIZE];
+	struct log *log;
+	size_t i;
+
+	if (manifest_remove(logs->manifest, MANIFEST_LOG, number) == -1)
+		return (-1);
+	(void)pthread_mutex_lock(&logs->lock);
+	log = find(logs, number);
+	if (log != NULL) {
+		dir = log->dir;
+		i = place(logs, number);
+		memmove(&logs->logs[i], &logs->logs[i + 1],
+		    (logs->n - i - 1) * sizeof(struct log *));
+		logs->n--;
+		logs->bytes -= log->bytes;
+		log->is_removed = true;
+		if (log->users == 0) {
+			log_close(logs, log);
+			free(log);
+		}
+	}
+	(void)pthread_mutex_unlock(&logs->lock);
+	name_log(name, number);
+	if (dir != NULL && disk_remove(dir, name) == -1 && errno != ENOENT)
+		return (-1);
+	return (0);
+}
+
+bool
+logs_has(struct logs *logs, uint32_t number)
+{
+	bool has;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	has = find(logs, number) != NULL;
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (has);
+}
+
+struct news *
+logs_news(struct logs *logs)
+{
+	return (logs->news);
+}
+
+size_t
+logs_count(struct logs *logs)
+{
+	size_t n;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	n = logs->n;
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (n);
+}
+
+uint64_t
+logs_bytes(struct logs *logs)
+{
+	uint64_t bytes;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	bytes = logs->bytes;
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (bytes);
+}
+
+/* Place of the first replaced one not below number. */
+static size_t
+replaced_place(const struct logs *logs, uint32_t number)
+{
+	size_t low = 0, high = logs->nreplaced;
+	size_t middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (logs->replaced[middle] < number)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+static bool
+is_replaced(const struct logs *logs, uint32_t number)
+{
+	size_t i = replaced_place(logs, number);
+
+	return (i < logs->nreplaced && logs->replaced[i] == number);
+}
+
+/* Room for n more replaced ones. */
+static int
+grow_replaced(struct logs *logs, size_t n)
+{
+	size_t cap = (logs->nreplaced + n) * 2;
+	uint32_t *grown;
+
+	if (logs->nreplaced + n <= logs->replaced_cap)
+		return (0);
+	grown = realloc(logs->replaced, cap * sizeof(*grown));
+	if (grown == NULL)
+		return (-1);
+	logs->replaced = grown;
+	logs->replaced_cap = cap;
+	return (0);
+}
+
+static void
+add_replaced(struct logs *logs, uint32_t number)
+{
+	size_t i = replaced_place(logs, number);
+
+	if (i < logs->nreplaced && logs->replaced[i] == number)
+		return;
+	memmove(&logs->replaced[i + 1], &logs->replaced[i],
+	    (logs->nreplaced - i) * sizeof(*logs->replaced));
+	logs->replaced[i] = number;
+	logs->nreplaced++;
+}
+
+int
+logs_replace(struct logs *logs, uint32_t number)
+{
+	int r;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	r = grow_replaced(logs, 1);
+	if (r == 0)
+		add_replaced(logs, number);
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (r);
+}
+
+int
+logs_take_place(struct logs *logs, const char *dir, uint32_t number,
+    uint64_t bytes, const uint32_t *replaced, size_t nreplaced)
+{
+	struct log *log = log_new(dir, number, bytes);
+	int r = -1;
+
+	if (log == NULL)
+		return (-1);
+	(void)pthread_mutex_lock(&logs->lock);
+	if (grow(logs) == 0 && grow_replaced(logs, nreplaced) == 0) {
+		insert(logs, log);
+		for (size_t i = 0; i < nreplaced; i++)
+			add_replaced(logs, replaced[i]);
+		r = 0;
+	}
+	(void)pthread_mutex_unlock(&logs->lock);
+	if (r == -1)
+		free(log);
+	return (r);
+}
+
+bool
+logs_is_replaced(struct logs *logs, uint32_t number)
+{
+	bool is;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	is = is_replaced(logs, number);
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (is);
+}
+
+int
+logs_list(struct logs *logs, struct log_size **list, size_t *n)
+{
+	struct log_size *items;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	*n = logs->n;
+	items = malloc((logs->n + 1) * sizeof(*items));
+	for (size_t i = 0; items != NULL && i < logs->n; i++)
+		items[i] = (struct log_size){logs->logs[i]->number,
+		    logs->logs[i]->bytes,
+		    is_replaced(logs, logs->logs[i]->number),
+		    logs->logs[i]->is_preserved};
+	(void)pthread_mutex_unlock(&logs->lock);
+	*list = items;
+	return (items == NULL ? -1 : 0);
+}
+
+/* Close logs that nobody uses, longest unused first, until few are open. */
+static void
+close_some(struct logs *logs)
+{
+	struct log *log, *next;
+
+	TAILQ_FOREACH_SAFE(log, &logs->open, by_use, next) {
+		if (logs->nopen < logs->open_max)
+			return;
+		if (log->users == 0)
+			log_close(logs, log);
+	}
+}
+
+static int
+log_open(struct logs *logs, struct log *log)
+{
+	char path[PATH_MAX], name[NAME_SIZE];
+	int saved;
+
+	close_some(logs);
+	name_log(name, log->number);
+	if (disk_path(path, log->dir, name) == -1)
+		return (-1);
+	log->fd = disk_open(path, O_RDONLY, 0);
+	if (log->fd == -1)
+		return (-1);
+	TAILQ_INSERT_TAIL(&logs->open, log, by_use);
+	logs->nopen++;
+	if (entrylog_head(log->fd, log->number, &log->seed) == 0)
+		return (0);
+	saved = errno;
+	log_close(logs, log);
+	errno = saved;
+	return (-1);
+}
+
+static int
+use_log(struct logs *logs, uint32_t number, bool may_open, struct log **found)
+{
+	struct log *log = find(logs, number);
+
+	*found = log;
+	if (is_replaced(logs, number))
+		errno = ESTALE;
+	else if (log == NULL)
+		errno = ENOENT;
+	else if (log->fd != -1)
+		return (0);
+	else if (!may_open)
+		errno = EAGAIN;
+	else
+		return (log_open(logs, log));
+	return (-1);
+}
+
+int
+logs_use(struct logs *logs, uint32_t number, bool may_open, struct log_use *use)
+{
+	struct log *log;
+	int r;
+
+	/* Who opens a log holds the lock while the disk works. */
+	if (may_open)
+		(void)pthread_mutex_lock(&logs->lock);
+	else if (pthread_mutex_trylock(&logs->lock) != 0) {
+		errno = EAGAIN;
+		return (-1);
+	}
+	r = use_log(logs, number, may_open, &log);
+	if (r == 0) {
+		log->users++;
+		TAILQ_REMOVE(&logs->open, log, by_use);
+		TAILQ_INSERT_TAIL(&logs->open, log, by_use);
+		*use = (struct log_use){log, log->fd, log->seed};
+	}
+	(void)pthread_mutex_unlock(&logs->lock);
+	return (r);
+}
+
+void
+logs_done(struct logs *logs, const struct log_use *use)
+{
+	struct log *log = use->log;
+
+	(void)pthread_mutex_lock(&logs->lock);
+	if (--log->users == 0 && log->is_removed) {
+		log_close(logs, log);
+		free(log);
+	}
+	(void)pthread_mutex_unlock(&logs->lock);
+}

@@ -1,0 +1,293 @@
+/* lookup.c - from an entry's id to the extent that has it. */
+#include "bk-bookied/files/lookup.h"
+
+#include "base/log.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/disk_hint.h"
+#include "bk-bookied/io/news.h"
+#include "client/core/runs.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+void
+loaded_unref(struct loaded *x)
+{
+	if (x != NULL && --x->users == 0)
+		free(x);
+}
+
+bool
+lookup_is_damage(int error)
+{
+	return (error == EBADMSG || error == EIO || error == ENOENT ||
+	    error == ENOTSUP);
+}
+
+static struct loaded *
+loaded_new(const struct record *record, size_t len)
+{
+	struct loaded *x = malloc(sizeof(*x) + len);
+
+	if (x == NULL)
+		return (NULL);
+	x->users = 1;
+	x->is_overlapped = false;
+	x->record = *record;
+	x->bytes.data = x->data;
+	x->bytes.len = len;
+	return (x);
+}
+
+static int
+load_bytes(const struct log_use *use, bool may_wait, struct loaded *x)
+{
+	ssize_t n;
+
+	n = may_wait ?
+	    disk_read(use->fd, x->data, x->bytes.len, x->record.offset) :
+	    disk_read_now(use->fd, x->data, x->bytes.len, x->record.offset);
+	if (n == -1)
+		return (-1);
+	if ((size_t)n != x->bytes.len) {
+		errno = EBADMSG;
+		return (-1);
+	}
+	return (0);
+}
+
+/* Read the first len bytes of an extent and check them. */
+static int
+load(struct logs *logs, const struct record *record, size_t len, bool may_wait,
+    bool (*check)(struct bk_bytes extent, uint32_t seed,
+	const struct record *record),
+    struct loaded **loaded)
+{
+	struct log_use use;
+	struct loaded *x;
+	int r, saved;
+
+	if (record->length > EXTENT_LIMIT || len > record->length) {
+		errno = EBADMSG;
+		return (-1);
+	}
+	if (logs_use(logs, record->log, may_wait, &use) == -1)
+		return (-1);
+	x = loaded_new(record, len);
+	r = x == NULL ? -1 : load_bytes(&use, may_wait, x);
+	if (r == 0 && !check(x->bytes, use.seed, record)) {
+		errno = EBADMSG;
+		r = -1;
+	}
+	saved = errno;
+	logs_done(logs, &use);
+	if (r == -1) {
+		free(x);
+		errno = saved;
+		return (-1);
+	}
+	*loaded = x;
+	return (0);
+}
+
+int
+lookup_load(struct logs *logs, const struct record *record, bool may_wait,
+    struct loaded **loaded)
+{
+	return (
+	    load(logs, record, record->length, may_wait, extent_check, loaded));
+}
+
+int
+lookup_load_table(struct logs *logs, const struct record *record,
+    struct loaded **loaded)
+{
+	return (load(logs, record, extent_table_size(record), true,
+	    extent_check_table, loaded));
+}
+
+static void
+note_damage(struct lookup *l, int64_t low, int64_t high)
+{
+	if (!l->is_damaged)
+		l->damage = (struct index_damage){low, high};
+	if (low < l->damage.low)
+		l->damage.low = low;
+	if (high > l->damage.high)
+		l->damage.high = high;
+	l->is_damaged = true;
+}
+
+/* Newest first. */
+static int
+by_age(const void *a, const void *b)
+{
+	const struct record *x = a, *y = b;
+
+	if (x->log != y->log)
+		return (x->log < y->log ? 1 : -1);
+	return (x->offset < y->offset ? 1 : x->offset > y->offset ? -1 : 0);
+}
+
+static const char *
+text_of(int error)
+{
+	return (error == EBADMSG ? "checksum does not match" : strerror(error));
+}
+
+static void
+say_extent(const struct lookup *l, const struct record *r, int error)
+{
+	if (news_is(logs_news(l->logs), r->log, r->offset))
+		bk_log(BK_LOG_ERROR,
+		    "log %08" PRIx32 " at %" PRIu32
+		    ": extent of ledger %" PRId64 ": %s",
+		    r->log, r->offset, r->ledger_id, text_of(error));
+}
+
+static void
+say_page(const struct lookup *l, const struct index *file,
+    const struct index_damage *damage, int error)
+{
+	if (news_is(logs_news(l->logs), UINT64_MAX - index_low(file),
+		(uint64_t)damage->low))
+		bk_log(BK_LOG_ERROR,
+		    "index %08" PRIx32 "-%08" PRIx32
+		    " in %s: page of ledgers %" PRId64 " to %" PRId64 ": %s",
+		    index_low(file), index_high(file), index_dir(file),
+		    damage->low, damage->high, text_of(error));
+}
+
+/* Try the extents one file has for the entry. */
+static enum lookup_result
+try_records(struct lookup *l, struct records *records, struct loaded **found)
+{
+	const struct record *r;
+
+	if (records->n > 1)
+		qsort(records->items, records->n, sizeof(*r), by_age);
+	for (size_t i = 0; i < records->n; i++) {
+		r = &records->items[i];
+		if (lookup_load(l->logs, r, l->may_wait, found) == 0) {
+			if (extent_find((*found)->bytes, l->entry_id).data !=
+			    NULL)
+				return (LOOKUP_FOUND);
+			loaded_unref(*found);
+		} else if (errno == EAGAIN) {
+			return (LOOKUP_WOULD_WAIT);
+		} else if (errno == ESTALE) {
+			continue; /* a newer file has it, or nobody */
+		} else if (lookup_is_damage(errno)) {
+			say_extent(l, r, errno);
+			note_damage(l, l->ledger_id, l->ledger_id);
+		} else
+			return (LOOKUP_FAILED);
+	}
+	return (LOOKUP_ABSENT);
+}
+
+static enum lookup_result
+try_file(struct lookup *l, const struct index *file, struct records *records,
+    struct loaded **found)
+{
+	struct index_damage damage;
+
+	records->n = 0;
+	if (index_find(file, l->ledger_id, l->entry_id, l->entry_id, l->floor,
+		l->may_wait, records, &damage) == 0)
+		return (try_records(l, records, found));
+	if (errno == EAGAIN)
+		return (LOOKUP_WOULD_WAIT);
+	if (!lookup_is_damage(errno))
+		return (LOOKUP_FAILED);
+	say_page(l, file, &damage, errno);
+	note_damage(l, damage.low, damage.high);
+	return (LOOKUP_ABSENT);
+}
+
+/* Whether newer files, or this one, may have other entries of the extent again.
+ * What cannot be told counts as yes. */
+static bool
+is_overlapped(const struct lookup *l, size_t nfiles, const struct record *r,
+    struct records *records)
+{
+	struct index_damage damage;
+
+	records->n = 0;
+	for (size_t i = 0; i < nfiles; i++)
+		if (index_find(l->set->files[i], l->ledger_id, r->first,
+			r->last, r->log, l->may_wait, records, &damage) == -1)
+			return (true);
+	/* It found itself. */
+	return (records->n > 1);
+}
+
+enum lookup_result
+lookup_entry(struct lookup *l, struct loaded **found)
+{
+	enum lookup_result result = LOOKUP_ABSENT;
+	struct records records = {0};
+	size_t i;
+
+	l->is_damaged = false;
+	for (i = 0; i < l->set->n && result == LOOKUP_ABSENT; i++)
+		result = try_file(l, l->set->files[i], &records, found);
+	if (result == LOOKUP_FOUND)
+		(*found)->is_overlapped =
+		    is_overlapped(l, i, &(*found)->record, &records);
+	records_fini(&records);
+	return (result);
+}
+
+/* Add to ids the entries of a newer extent that replace damaged ones. */
+static void
+add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
+    const struct record *damaged)
+{
+	struct loaded *x;
+
+	if (lookup_load(logs, newer, true, &x) == -1)
+		return;
+	for (uint32_t i = 0; i < newer->count; i++) {
+		int64_t id = extent_id(x->bytes, i);
+
+		if (id >= damaged->first && id <= damaged->last &&
+		    bk_runs_add(ids, id, id) != 0)
+			break;
+	}
+	loaded_unref(x);
+}
+
+bool
+lookup_is_repaired(const struct fileset *set, struct logs *logs,
+    const struct record *damaged)
+{
+	struct records found = {0};
+	struct bk_runs ids = {0};
+	struct index_damage damage;
+	struct loaded *table;
+	int64_t copies = 0;
+	int saved = errno;
+
+	/* A failure can only hide copies, which leaves the damage reported. */
+	(void)fileset_find(set, damaged->ledger_id, damaged->first,
+	    damaged->last, damaged->log, true, &found, &damage);
+	for (size_t i = 0; i < found.n; i++)
+		if (by_age(&found.items[i], damaged) < 0)
+			add_copies(&ids, logs, &found.items[i], damaged);
+	if (lookup_load_table(logs, damaged, &table) == 0) {
+		for (uint32_t i = 0; i < damaged->count; i++)
+			copies +=
+			    bk_runs_have(&ids, extent_id(table->bytes, i));
+		loaded_unref(table);
+	} else if (errno == EBADMSG || errno == EIO || errno == ENOENT) {
+		for (size_t i = 0; i < ids.n; i++)
+			copies += ids.run[i].last - ids.run[i].first + 1;
+	}
+	bk_runs_fini(&ids);
+	records_fini(&found);
+	errno = saved;
+	return (copies >= damaged->count);
+}

@@ -1,0 +1,79 @@
+/* dirlock.c - a lock on a file in the directory, with the pid in it. */
+#include "bk-bookied/io/dirlock.h"
+
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/names.h"
+#include "env/env.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LOCK_TRIES 100
+#define LOCK_PAUSE (20 * BK_MS)
+
+static void
+say_in_use(int fd, const char *dir, char *why, size_t why_size)
+{
+	char pid[16];
+	ssize_t n;
+
+	n = disk_read(fd, pid, sizeof(pid) - 1, 0);
+	pid[n > 0 ? n : 0] = '\0';
+	pid[strcspn(pid, "\n")] = '\0';
+	(void)snprintf(why, why_size, "%s: in use by pid %s", dir,
+	    pid[0] != '\0' ? pid : "unknown");
+}
+
+static void
+say_errno(const char *what, char *why, size_t why_size)
+{
+	(void)snprintf(why, why_size, "%s: %s", what, strerror(errno));
+}
+
+/* One who was killed just now may hold it until its memory is given back. */
+static int
+lock_patiently(int fd)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	struct timespec pause = {.tv_nsec = LOCK_PAUSE};
+	int tries = LOCK_TRIES;
+
+	while (fcntl(fd, F_OFD_SETLK, &lock) == -1) {
+		if ((errno != EAGAIN && errno != EACCES) || --tries == 0)
+			return (-1);
+		(void)nanosleep(&pause, NULL);
+	}
+	return (0);
+}
+
+/* The lock goes with the open file, so it ends with the process. */
+enum bk_status
+dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
+{
+	char path[PATH_MAX], pid[16];
+	int n;
+
+	if (disk_path(path, dir, NAME_LOCK) == -1 ||
+	    (*fd = disk_open(path, O_RDWR | O_CREAT, 0600)) == -1) {
+		say_errno(dir, why, why_size);
+		return (BK_ESYS);
+	}
+	if (lock_patiently(*fd) == -1) {
+		if (errno == EAGAIN || errno == EACCES) {
+			say_in_use(*fd, dir, why, why_size);
+			return (BK_ECONFIG);
+		}
+		say_errno(path, why, why_size);
+		return (BK_ESYS);
+	}
+	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
+	/* On a full disk the text may be missing; the lock holds. */
+	if (ftruncate(*fd, 0) == 0)
+		(void)disk_write(*fd, pid, (size_t)n, 0);
+	return (BK_OK);
+}

@@ -1,0 +1,507 @@
+/*
+ * compact.c - the extents of several logs, merged by ledger and first entry.
+ *
+ * Each log is read front to back. An extent lives if its ledger does and the
+ * index has it; an entry of it that a newer extent has too, and readable, is
+ * left out: the new log passes for newer than all that there is. Small extents
+ * of a ledger become larger ones. The newest states that the old logs pin
+ * follow, then the index file is written.
+ */
+#include "bk-bookied/jobs/compact.h"
+
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/lookup.h"
+#include "bk-bookied/files/walk.h"
+#include "bk-bookied/io/disk.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PAUSE_EVERY 4096 /* states */
+
+/* An old log that is being read. */
+struct source {
+	struct log_use use;
+	uint32_t number;
+	bool is_used; /* use is to be given back */
+	bool is_bad;
+	bool at_end;
+	uint32_t offset;
+	struct record next; /* its extent there, unless at_end */
+};
+
+/* Extents whose entries wait to be written as one. */
+struct pending {
+	int64_t ledger_id;
+	struct extent_item *items;
+	size_t n, cap;
+	size_t bytes;
+	struct loaded **extents;
+	size_t nextents, extents_cap;
+};
+
+struct compact {
+	struct compact_config config;
+	struct source sources[COMPACT_LOGS];
+	struct entrylog *log;
+	struct pending pending;
+	struct records written;
+	struct records newer; /* for one extent at a time */
+	struct compacted result;
+	uint64_t read; /* in this step */
+};
+
+/* Damage. */
+
+/* The log cannot be replaced: 0, or -1 if it is not its own fault. */
+static int
+set_aside(struct compact *c, struct source *s)
+{
+	if (disk_is_lack(errno))
+		return (-1);
+	bk_log(BK_LOG_ERROR,
+	    "log %08" PRIx32 " at %" PRIu32 ": %s: left as it is, and not "
+	    "compacted",
+	    s->number, s->offset,
+	    errno == EBADMSG ? "damaged" : strerror(errno));
+	s->is_bad = true;
+	s->at_end = true;
+	c->result.bad[c->result.nbad++] = s->number;
+	return (0);
+}
+
+/* An index page is bad, so that nobody knows what lives. */
+static void
+note_damage(struct compact *c, const struct index_damage *damage)
+{
+	struct compacted *r = &c->result;
+
+	bk_log(BK_LOG_ERROR,
+	    "an index page of ledgers %" PRId64 " to %" PRId64
+	    " cannot be read: %s",
+	    damage->low, damage->high, strerror(errno));
+	if (!r->is_damaged || damage->low < r->damage.low)
+		r->damage.low = damage->low;
+	if (!r->is_damaged || damage->high > r->damage.high)
+		r->damage.high = damage->high;
+	r->is_damaged = true;
+}
+
+/* Reading. */
+
+/* Look at what lies at the source's offset. */
+static int
+source_peek(struct compact *c, struct source *s)
+{
+	int r = entrylog_peek(s->use.fd, s->number, s->use.seed, s->offset,
+	    &s->next);
+
+	if (r == -1)
+		return (set_aside(c, s));
+	s->at_end = r == 0;
+	return (0);
+}
+
+static int
+source_open(struct compact *c, struct source *s, uint32_t number)
+{
+	*s = (struct source){.number = number, .offset = ENTRYLOG_HEAD};
+	if (logs_use(c->config.logs, number, true, &s->use) == -1)
+		return (set_aside(c, s));
+	s->is_used = true;
+	return (source_peek(c, s));
+}
+
+/* The source whose extent is next. */
+static struct source *
+least_source(struct compact *c)
+{
+	struct source *least = NULL;
+	struct source *s;
+
+	for (size_t i = 0; i < c->config.nold; i++) {
+		s = &c->sources[i];
+		if (!s->at_end &&
+		    (least == NULL ||
+			record_compare(&s->next, &least->next) < 0))
+			least = s;
+	}
+	return (least);
+}
+
+/* What of an extent lives. */
+
+static bool
+is_same(const struct record *a, const struct record *b)
+{
+	return (a->log == b->log && a->offset == b->offset);
+}
+
+static bool
+is_newer(const struct record *a, const struct record *b)
+{
+	return (a->log > b->log || (a->log == b->log && a->offset > b->offset));
+}
+
+/* Whether the extent lives; newer gets those that may have the same entries.
+ * -1 with errno set if the index cannot tell. */
+static int
+find_newer(struct compact *c, const struct record *r)
+{
+	const struct gone *gone = gone_find(c->config.gone, r->ledger_id);
+	struct records *newer = &c->newer;
+	struct index_damage damage;
+	bool lives = false;
+	size_t kept = 0;
+
+	newer->n = 0;
+	if (gone != NULL && r->log < gone->floor)
+		return (0);
+	if (fileset_find(c->config.set, r->ledger_id, r->first, r->last, r->log,
+		true, newer, &damage) == -1) {
+		if (!disk_is_lack(errno))
+			note_damage(c, &damage);
+		return (-1);
+	}
+	for (size_t i = 0; i < newer->n; i++) {
+		if (is_same(&newer->items[i], r))
+			lives = true;
+		else if (is_newer(&newer->items[i], r))
+			newer->items[kept++] = newer->items[i];
+	}
+	newer->n = kept;
+	return (lives);
+}
+
+/* Take out of the items those that this extent has. */
+static int
+drop_had(struct compact *c, const struct record *newer,
+    struct extent_item *items, size_t *n)
+{
+	struct loaded *x;
+	size_t kept = 0;
+
+	if (lookup_load(c->config.logs, newer, true, &x) == -1)
+		/* What cannot be read, or is not there, replaces nothing. */
+		return (disk_is_lack(errno) ? -1 : 0);
+	for (size_t i = 0; i < *n; i++)
+		if (extent_find(x->bytes, items[i].entry_id).data == NULL)
+			items[kept++] = items[i];
+	*n = kept;
+	loaded_unref(x);
+	return (0);
+}
+
+/* Writing. */
+
+static int
+write_pending(struct compact *c)
+{
+	struct pending *p = &c->pending;
+	struct record record;
+	size_t n, size;
+
+	for (size_t i = 0; i < p->n; i += n) {
+		n = extent_fit(p->items + i, p->n - i, &size);
+		record = (struct record){.ledger_id = p->ledger_id};
+		if (entrylog_extent(c->log, p->items + i, n, size, &record) ==
+			-1 ||
+		    records_add(&c->written, &record) == -1)
+			return (-1);
+	}
+	for (size_t i = 0; i < p->nextents; i++)
+		loaded_unref(p->extents[i]);
+	p->n = p->nextents = 0;
+	p->bytes = 0;
+	return (0);
+}
+
+static int
+pending_room(struct pending *p, size_t n)
+{
+	struct extent_item *items;
+	struct loaded **extents;
+	size_t cap = p->n + n;
+
+	if (cap > p->cap) {
+		items = realloc(p->items, cap * 2 * sizeof(*items));
+		if (items == NULL)
+			return (-1);
+		p->items = items;
+		p->cap = cap * 2;
+	}
+	if (p->nextents == p->extents_cap) {
+		cap = p->extents_cap * 2 + 16;
+		extents = realloc(p->extents, cap * sizeof(struct loaded *));
+		if (extents == NULL)
+			return (-1);
+		p->extents = extents;
+		p->extents_cap = cap;
+	}
+	return (0);
+}
+
+/* Entries of one ledger go together as long as their ids rise, and they fit. */
+static bool
+joins(const struct pending *p, const struct loaded *x)
+{
+	return (p->n == 0 ||
+	    (p->ledger_id == x->record.ledger_id &&
+		p->items[p->n - 1].entry_id < x->record.first &&
+		p->bytes + x->record.length <= EXTENT_MAX));
+}
+
+/* Add what lives of an extent; it is kept, or given back. */
+static int
+add_living(struct compact *c, struct loaded *x)
+{
+	struct pending *p = &c->pending;
+	struct extent_item *items;
+	size_t n = x->record.count;
+
+	if ((!joins(p, x) && write_pending(c) == -1) ||
+	    pending_room(p, n) == -1) {
+		loaded_unref(x);
+		return (-1);
+	}
+	items = p->items + p->n;
+	for (uint32_t i = 0; i < x->record.count; i++)
+		items[i] = extent_item(x->bytes, i);
+	p->extents[p->nextents++] = x;
+	for (size_t i = 0; n > 0 && i < c->newer.n; i++)
+		if (drop_had(c, &c->newer.items[i], items, &n) == -1)
+			return (-1);
+	if (n == 0) {
+		/* It may be one of many that came again later. */
+		loaded_unref(p->extents[--p->nextents]);
+		return (0);
+	}
+	p->ledger_id = x->record.ledger_id;
+	p->n += n;
+	p->bytes += x->record.length;
+	return (0);
+}
+
+static int
+copy_extent(struct compact *c, struct source *s)
+{
+	struct loaded *x;
+	int lives;
+
+	lives = find_newer(c, &s->next);
+	if (lives == -1)
+		return (set_aside(c, s));
+	/* The head of one that does not live leads on to the next, too. */
+	if ((lives ? lookup_load(c->config.logs, &s->next, true, &x) :
+		     lookup_load_table(c->config.logs, &s->next, &x)) == -1)
+		return (set_aside(c, s));
+	c->read += x->bytes.len;
+	if (!lives)
+		loaded_unref(x);
+	else if (add_living(c, x) == -1)
+		return (-1);
+	s->offset += s->next.length;
+	return (source_peek(c, s));
+}
+
+/* States. */
+
+static bool
+is_replaced(const struct compact *c, uint32_t log)
+{
+	for (size_t i = 0; i < c->config.nold; i++)
+		if (c->sources[i].number == log)
+			return (!c->sources[i].is_bad);
+	return (false);
+}
+
+static int
+take_breath(struct compact *c)
+{
+	if (c->config.pause(c->config.arg))
+		return (0);
+	errno = ECANCELED;
+	return (-1);
+}
+
+static int
+copy_state(struct compact *c, struct index_writer *w, struct bk_bytes encoded)
+{
+	uint8_t copy[STATE_MAX];
+	struct bk_bytes state = {copy, encoded.len};
+
+	assert(encoded.len <= sizeof(copy));
+	memcpy(copy, encoded.data, encoded.len);
+	state_set_log(copy, c->config.number);
+	if (entrylog_state(c->log, state) == -1)
+		return (-1);
+	return (index_writer_state(w, state));
+}
+
+static int
+copy_states(struct compact *c, struct index_writer *w)
+{
+	const struct fileset *set = c->config.set;
+	struct walk *walk = walk_new(set->files, set->n, INDEX_STATES);
+	struct ledger_state state;
+	struct bk_bytes encoded;
+	unsigned n = 0;
+	int r = -1;
+
+	while (walk != NULL && (r = walk_state(walk, &state, &encoded)) == 1) {
+		if ((is_replaced(c, state.log) &&
+			copy_state(c, w, encoded) == -1) ||
+		    (++n % PAUSE_EVERY == 0 && take_breath(c) == -1)) {
+			r = -1;
+			break;
+		}
+	}
+	walk_free(walk);
+	return (r);
+}
+
+/* The end. */
+
+static int
+by_record(const void *a, const void *b)
+{
+	return (record_compare(a, b));
+}
+
+static int
+put_records(struct compact *c, struct index_writer *w)
+{
+	struct records *r = &c->written;
+
+	if (r->n > 0)
+		qsort(r->items, r->n, sizeof(*r->items), by_record);
+	for (size_t i = 0; i < r->n; i++)
+		if (index_writer_record(w, &r->items[i]) == -1)
+			return (-1);
+	for (size_t i = 0; i < c->result.nreplaced; i++)
+		if (index_writer_replaced(w, c->result.replaced[i]) == -1)
+			return (-1);
+	return (0);
+}
+
+/* The log first, and when that is durable, the index. */
+static int
+finish_files(struct compact *c, struct index_writer *w)
+{
+	struct entrylog_end end = {.replaced = c->result.replaced,
+	    .nreplaced = c->result.nreplaced};
+	int r;
+
+	r = entrylog_finish(c->log, &end, &c->result.log_bytes);
+	c->log = NULL;
+	if (r == -1) {
+		index_writer_abort(w);
+		return (-1);
+	}
+	c->result.index = index_writer_finish(w);
+	if (c->result.index != NULL)
+		return (0);
+	if (disk_is_full(errno))
+		entrylog_drop(c->config.dir, c->config.number);
+	return (-1);
+}
+
+static int
+finish(struct compact *c)
+{
+	const struct compact_config *config = &c->config;
+	struct index_writer *w;
+
+	for (size_t i = 0; i < config->nold; i++)
+		if (!c->sources[i].is_bad)
+			c->result.replaced[c->result.nreplaced++] =
+			    config->old[i];
+	if (c->result.nreplaced == 0)
+		return (0);
+	if (write_pending(c) == -1)
+		return (-1);
+	w = index_writer_new(config->dir, config->number, config->number, 0, 0,
+	    c->written.n);
+	if (w == NULL)
+		return (-1);
+	if (copy_states(c, w) == 0 && put_records(c, w) == 0)
+		return (finish_files(c, w));
+	index_writer_abort(w);
+	return (-1);
+}
+
+/* As a whole. */
+
+struct compact *
+compact_new(const struct compact_config *config)
+{
+	struct compact *c = calloc(1, sizeof(*c));
+
+	assert(config->nold <= COMPACT_LOGS);
+	if (c == NULL)
+		return (NULL);
+	c->config = *config;
+	c->log = entrylog_new(config->dir, config->number);
+	for (size_t i = 0; c->log != NULL && i < config->nold; i++)
+		if (source_open(c, &c->sources[i], config->old[i]) == -1) {
+			compact_free(c);
+			return (NULL);
+		}
+	if (c->log == NULL) {
+		free(c);
+		return (NULL);
+	}
+	return (c);
+}
+
+int
+compact_step(struct compact *c, uint64_t *bytes)
+{
+	uint64_t before = entrylog_bytes(c->log);
+	uint64_t limit = *bytes;
+	struct source *s;
+
+	c->read = 0;
+	*bytes = 0;
+	while ((s = least_source(c)) != NULL && *bytes < limit) {
+		if (copy_extent(c, s) == -1 || take_breath(c) == -1)
+			return (-1);
+		*bytes = c->read + entrylog_bytes(c->log) - before;
+	}
+	if (s != NULL)
+		return (1);
+	return (finish(c));
+}
+
+void
+compact_take(struct compact *c, struct compacted *result)
+{
+	*result = c->result;
+	c->result.index = NULL;
+}
+
+void
+compact_free(struct compact *c)
+{
+	int saved = errno;
+
+	if (c == NULL)
+		return;
+	for (size_t i = 0; i < c->config.nold; i++)
+		if (c->sources[i].is_used)
+			logs_done(c->config.logs, &c->sources[i].use);
+	for (size_t i = 0; i < c->pending.nextents; i++)
+		loaded_unref(c->pending.extents[i]);
+	entrylog_abort(c->log);
+	index_unref(c->result.index);
+	free(c->pending.items);
+	free(c->pending.extents);
+	records_fini(&c->written);
+	records_fini(&c->newer);
+	free(c);
+	errno = saved;
+}

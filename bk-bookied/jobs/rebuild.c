@@ -1,0 +1,164 @@
+/* rebuild.c - gather what a log has, sort it, write it as an index. */
+#include "bk-bookied/jobs/rebuild.h"
+
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/index.h"
+#include "bk-bookied/io/names.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Where a state lies in the buffer. */
+struct kept {
+	int64_t ledger_id;
+	size_t at, len;
+};
+
+struct rebuild {
+	struct records records;
+	struct bk_buf states; /* encoded, one after the other */
+	struct bk_buf kept;   /* struct kept of each */
+	uint32_t replaced[ENTRYLOG_REPLACED];
+	size_t nreplaced;
+};
+
+static bool
+take_extent(void *arg, const struct record *record)
+{
+	struct rebuild *r = arg;
+
+	return (records_add(&r->records, record) == 0);
+}
+
+static bool
+take_state(void *arg, struct bk_bytes encoded)
+{
+	struct rebuild *r = arg;
+	struct kept kept = {(int64_t)bk_be64_get(encoded.data),
+	    bk_buf_len(&r->states), encoded.len};
+
+	return (bk_buf_put(&r->states, encoded.data, encoded.len) == 0 &&
+	    bk_buf_put(&r->kept, &kept, sizeof(kept)) == 0);
+}
+
+static bool
+take_replaced(void *arg, uint32_t log)
+{
+	struct rebuild *r = arg;
+
+	if (r->nreplaced == ENTRYLOG_REPLACED)
+		return (false);
+	r->replaced[r->nreplaced++] = log;
+	return (true);
+}
+
+static int
+by_record(const void *a, const void *b)
+{
+	return (record_compare(a, b));
+}
+
+/* What could not be read may have been of any ledger. */
+static bool
+doubt_all(struct rebuild *r, uint32_t number)
+{
+	struct ledger_state all = {.ledger_id = STATE_ALL,
+	    .log = number,
+	    .doubt = true};
+	uint8_t encoded[STATE_HEAD];
+
+	state_encode(&all, encoded);
+	return (take_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
+}
+
+/* In the order of a flush: by ledger as an unsigned number. */
+static int
+by_ledger(const void *a, const void *b)
+{
+	const struct kept *x = a, *y = b;
+
+	if (x->ledger_id == y->ledger_id)
+		return (x->at < y->at ? -1 : x->at > y->at);
+	return ((uint64_t)x->ledger_id < (uint64_t)y->ledger_id ? -1 : 1);
+}
+
+static int
+put_all(struct rebuild *r, struct index_writer *w)
+{
+	struct kept *kept = (struct kept *)(void *)bk_buf_head(&r->kept);
+	size_t n = bk_buf_len(&r->kept) / sizeof(*kept);
+	struct bk_bytes state;
+
+	if (r->records.n > 0)
+		qsort(r->records.items, r->records.n, sizeof(struct record),
+		    by_record);
+	for (size_t i = 0; i < r->records.n; i++)
+		if (index_writer_record(w, &r->records.items[i]) == -1)
+			return (-1);
+	if (n > 0)
+		qsort(kept, n, sizeof(*kept), by_ledger);
+	for (size_t i = 0; i < n; i++) {
+		state.data = bk_buf_head(&r->states) + kept[i].at;
+		state.len = kept[i].len;
+		if (index_writer_state(w, state) == -1)
+			return (-1);
+	}
+	for (size_t i = 0; i < r->nreplaced; i++)
+		if (index_writer_replaced(w, r->replaced[i]) == -1)
+			return (-1);
+	return (0);
+}
+
+static struct index *
+write_index(struct rebuild *r, const char *dir, uint32_t number,
+    uint64_t position)
+{
+	struct index_writer *w;
+
+	w = index_writer_new(dir, number, number, 0, position, r->records.n);
+	if (w == NULL)
+		return (NULL);
+	if (put_all(r, w) == 0)
+		return (index_writer_finish(w));
+	index_writer_abort(w);
+	return (NULL);
+}
+
+struct index *
+rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
+    void *arg)
+{
+	struct rebuild r = {0};
+	struct entrylog_scan what = {.extent = take_extent,
+	    .state = take_state,
+	    .replaced = take_replaced,
+	    .arg = &r};
+	struct index *ix = NULL;
+	char name[NAME_SIZE];
+
+	name_index(name, number, number);
+	if (entrylog_scan_file(dir, number, &what) == -1) {
+		if (errno != EBADMSG && errno != EIO)
+			goto out;
+		bk_log(BK_LOG_ERROR,
+		    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
+		    "; the file is kept, and all ledgers are in doubt until "
+		    "'bk-ledger replicate' has repaired them",
+		    dir, number, what.offset);
+		if (damaged(arg) == -1 || !doubt_all(&r, number))
+			goto out;
+	}
+	ix = write_index(&r, dir, number, what.position);
+	if (ix != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "%s/%s: the index was missing and has been rebuilt from "
+		    "the entry log (%zu extents)",
+		    dir, name, r.records.n);
+out:
+	records_fini(&r.records);
+	bk_buf_fini(&r.states);
+	bk_buf_fini(&r.kept);
+	return (ix);
+}

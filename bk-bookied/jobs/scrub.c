@@ -1,0 +1,198 @@
+/*
+ * scrub.c - a log is read front to back. Where that ends in damage, the index
+ * says which extents there are, and each of them is read by itself.
+ */
+#include "bk-bookied/jobs/scrub.h"
+
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/index_format.h"
+#include "bk-bookied/files/lookup.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char *
+text_of(int error)
+{
+	return (error == EBADMSG ? "checksum does not match" : strerror(error));
+}
+
+/* One more; when there is no room, the last ones are taken together. */
+static void
+note(struct scrub *s, int64_t low, int64_t high)
+{
+	struct index_damage *last;
+
+	s->ndamaged++;
+	if (low > high)
+		return;
+	if (s->nfound < SCRUB_FOUND) {
+		s->found[s->nfound++] = (struct index_damage){low, high};
+		return;
+	}
+	last = &s->found[SCRUB_FOUND - 1];
+	last->low = low < last->low ? low : last->low;
+	last->high = high > last->high ? high : last->high;
+}
+
+/* Extent by extent. */
+
+static int
+gather(const struct scrub *s, const struct index *ix, struct records *records)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
+	struct record record;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
+		if (record.log == s->log &&
+		    records_add(records, &record) == -1) {
+			r = -1;
+			break;
+		}
+	index_cursor_free(c);
+	/* That the index is damaged, too, is found when it is its turn. */
+	return (r == -1 && lookup_is_damage(errno) ? 0 : r);
+}
+
+static int
+check_extents(struct scrub *s, const struct records *records, bool *repaired)
+{
+	const struct record *r;
+	struct loaded *x;
+
+	for (size_t i = 0; i < records->n; i++) {
+		if (!s->pause(s->arg)) {
+			errno = ECANCELED;
+			return (-1);
+		}
+		r = &records->items[i];
+		s->bytes += r->length;
+		if (lookup_load(s->logs, r, true, &x) == 0) {
+			loaded_unref(x);
+			continue;
+		}
+		if (errno == ESTALE)
+			return (0);
+		if (!lookup_is_damage(errno))
+			return (-1);
+		if (lookup_is_repaired(s->set, s->logs, r)) {
+			*repaired = true;
+			continue;
+		}
+		bk_log(BK_LOG_ERROR,
+		    "scrub: log %08" PRIx32 " at %" PRIu32 ": ledger %" PRId64
+		    " entries %" PRId64 " to %" PRId64 ": %s",
+		    r->log, r->offset, r->ledger_id, r->first, r->last,
+		    text_of(errno));
+		note(s, r->ledger_id, r->ledger_id);
+	}
+	return (0);
+}
+
+/* Check the indexed extents of a log whose scan failed at offset. Returns 1 if
+ * they are all intact or repaired and the scan can resume after them. */
+static int
+by_index(struct scrub *s, uint64_t offset, bool missing)
+{
+	struct records records = {0};
+	uint64_t before = s->ndamaged, resume = offset;
+	bool repaired = false;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < s->set->n; i++)
+		if (index_low(s->set->files[i]) <= s->log &&
+		    index_high(s->set->files[i]) >= s->log)
+			r = gather(s, s->set->files[i], &records);
+	records_sort_by_offset(&records);
+	if (r == 0)
+		r = check_extents(s, &records, &repaired);
+	for (size_t i = 0; repaired && i < records.n; i++)
+		if (records.items[i].offset == resume)
+			resume += records.items[i].length;
+	records_fini(&records);
+	if (r != 0 || s->ndamaged != before)
+		return (r);
+	if (resume > offset) {
+		s->offset = resume;
+		return (1);
+	}
+	if (!missing || !repaired) {
+		/* Nothing that lives, or states, of which the index has more. */
+		bk_log(BK_LOG_ERROR,
+		    "scrub: log %08" PRIx32 " at %" PRIu64
+		    ": damaged, but no entry that is needed",
+		    s->log, offset);
+		note(s, 0, -1);
+	}
+	return (r);
+}
+
+static int
+scrub_log(struct scrub *s, uint64_t bytes)
+{
+	struct entrylog_scan scan = {.offset = s->offset};
+	struct log_use use;
+	int r, error;
+
+	/* An open descriptor would hide that the file has been deleted. */
+	logs_close_idle(s->logs, s->log);
+	if (logs_use(s->logs, s->log, true, &use) == -1) {
+		/* Replaced, or not needed any more. */
+		if (errno == ESTALE || !logs_has(s->logs, s->log))
+			return (0);
+		return (lookup_is_damage(errno) ?
+			by_index(s, 0, errno == ENOENT) :
+			-1);
+	}
+	r = entrylog_scan_part(use.fd, s->log, &scan, bytes);
+	error = errno;
+	logs_done(s->logs, &use);
+	s->bytes += scan.offset - s->offset;
+	s->offset = scan.offset;
+	if (r != -1)
+		return (r);
+	errno = error;
+	return (lookup_is_damage(error) ? by_index(s, scan.offset, false) : -1);
+}
+
+/* Page by page: a bad one does not keep the next ones from being read. */
+static int
+scrub_index(struct scrub *s, uint64_t bytes)
+{
+	uint32_t page = (uint32_t)(s->offset / INDEX_PAGE), bad;
+	uint32_t end = page + (uint32_t)(bytes / INDEX_PAGE) + 1;
+	struct index_damage damage;
+
+	if (end > index_pages(s->file))
+		end = index_pages(s->file);
+	while (page < end) {
+		if (index_check(s->file, page, end - page, &bad) == 0)
+			break;
+		if (!lookup_is_damage(errno))
+			return (-1);
+		bk_log(BK_LOG_ERROR,
+		    "scrub: index %08" PRIx32 "-%08" PRIx32 " at %" PRIu64
+		    ": %s; it is made anew at the next start",
+		    index_low(s->file), index_high(s->file),
+		    (uint64_t)bad * INDEX_PAGE, text_of(errno));
+		index_concerns(s->file, bad, &damage);
+		note(s, damage.low, damage.high);
+		page = bad + 1;
+	}
+	s->bytes += (uint64_t)end * INDEX_PAGE - s->offset;
+	s->offset = (uint64_t)end * INDEX_PAGE;
+	return (end < index_pages(s->file));
+}
+
+int
+scrub_part(struct scrub *s, uint64_t bytes)
+{
+	s->bytes = 0;
+	s->nfound = 0;
+	s->ndamaged = 0;
+	return (s->file != NULL ? scrub_index(s, bytes) : scrub_log(s, bytes));
+}

@@ -1,0 +1,177 @@
+/*
+ * usage.c - a walk over all index files, a sum for each log.
+ *
+ * A log with the newest state of a ledger is needed, too: should an index file
+ * be lost, keys and fences come from there.
+ */
+#include "bk-bookied/jobs/usage.h"
+
+#include "bk-bookied/files/walk.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define PAUSE_EVERY 4096 /* records or states */
+
+struct counting {
+	struct usage *u;
+	const struct fileset *set;
+	const struct gone_table *gone;
+	size_t last; /* looked at last: mostly it is the next */
+	bool (*pause)(void *arg);
+	void *arg;
+	unsigned since_pause;
+};
+
+static int
+take_breath(struct counting *c)
+{
+	if (++c->since_pause < PAUSE_EVERY)
+		return (0);
+	c->since_pause = 0;
+	if (c->pause(c->arg))
+		return (0);
+	errno = ECANCELED;
+	return (-1);
+}
+
+static int
+by_number(const void *a, const void *b)
+{
+	const struct log_usage *x = a, *y = b;
+
+	return (x->number < y->number ? -1 : x->number > y->number);
+}
+
+static struct log_usage *
+find(struct counting *c, uint32_t log)
+{
+	struct log_usage key = {.number = log};
+	struct log_usage *at;
+
+	if (c->u->n == 0)
+		return (NULL);
+	if (c->u->logs[c->last].number == log)
+		return (&c->u->logs[c->last]);
+	at = bsearch(&key, c->u->logs, c->u->n, sizeof(key), by_number);
+	if (at != NULL)
+		c->last = (size_t)(at - c->u->logs);
+	return (at);
+}
+
+static void
+count_record(struct counting *c, const struct record *record)
+{
+	const struct gone *gone = gone_find(c->gone, record->ledger_id);
+	struct log_usage *log = find(c, record->log);
+
+	c->u->records++;
+	if (log == NULL || log->is_replaced ||
+	    (gone != NULL && record->log < gone->floor)) {
+		c->u->dead++;
+		return;
+	}
+	log->extents++;
+	log->live += record->length;
+	c->u->live += record->length;
+}
+
+static int
+count_file(struct counting *c, const struct index *ix)
+{
+	struct index_cursor *cursor = index_cursor_new(ix, INDEX_RECORDS);
+	struct record record;
+	int r = -1;
+
+	while (
+	    cursor != NULL && (r = index_cursor_record(cursor, &record)) == 1) {
+		count_record(c, &record);
+		if (take_breath(c) == -1) {
+			r = -1;
+			break;
+		}
+	}
+	index_cursor_free(cursor);
+	return (r);
+}
+
+static int
+count_states(struct counting *c)
+{
+	struct walk *w = walk_new(c->set->files, c->set->n, INDEX_STATES);
+	struct ledger_state state;
+	struct log_usage *log;
+	struct bk_bytes encoded;
+	int r = -1;
+
+	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
+		log = find(c, state.log);
+		if (log != NULL) {
+			log->is_pinned = true;
+			log->live += encoded.len;
+			c->u->live += encoded.len;
+		}
+		if (take_breath(c) == -1) {
+			r = -1;
+			break;
+		}
+	}
+	walk_free(w);
+	return (r);
+}
+
+/* Logs above the newest file of the set came later. Preserved logs are left
+ * out, so that they are neither reclaimed nor compacted. */
+static int
+take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
+{
+	uint32_t newest = set->n > 0 ? index_high(set->files[0]) : 0;
+	struct log_size *list;
+	size_t n;
+
+	*u = (struct usage){0};
+	if (logs_list(logs, &list, &n) == -1)
+		return (-1);
+	u->logs = calloc(n + 1, sizeof(*u->logs));
+	for (size_t i = 0; u->logs != NULL && i < n && list[i].number <= newest;
+	     i++)
+		if (!list[i].is_preserved)
+			u->logs[u->n++] = (struct log_usage){
+			    .number = list[i].number,
+			    .bytes = list[i].bytes,
+			    .is_replaced = list[i].is_replaced,
+			};
+	free(list);
+	return (u->logs == NULL ? -1 : 0);
+}
+
+int
+usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
+    const struct gone_table *gone, bool (*pause)(void *arg), void *arg)
+{
+	struct counting c = {.u = u,
+	    .set = set,
+	    .gone = gone,
+	    .pause = pause,
+	    .arg = arg};
+	int r;
+
+	r = take_logs(u, set, logs);
+	for (size_t i = 0; r == 0 && i < set->n; i++)
+		r = count_file(&c, set->files[i]);
+	if (r == 0)
+		r = count_states(&c);
+	if (r == -1)
+		usage_fini(u);
+	return (r);
+}
+
+void
+usage_fini(struct usage *u)
+{
+	int saved = errno;
+
+	free(u->logs);
+	*u = (struct usage){0};
+	errno = saved;
+}

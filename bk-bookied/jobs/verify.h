@@ -1,0 +1,33 @@
+/*
+ * verify.h - compare a bookie's directories with its manifest, without changing
+ * them. The functions return BK_OK, BK_EDAMAGE if data may have been lost, or
+ * another error. After a failure, why names the file and the problem.
+ */
+#ifndef BOOKIE_VERIFY_H
+#define BOOKIE_VERIFY_H
+
+#include "base/status.h"
+#include "bk-bookied/io/manifest.h"
+#include "bk-bookied/io/names.h"
+
+#define VERIFY_WHY 768
+
+struct verify {
+	char *const *data; /* The first data directory holds the manifest. */
+	size_t ndata;
+	char *const *journal;
+	size_t njournal;
+	char why[VERIFY_WHY];
+};
+
+/* Open the manifest. *m is NULL after a failure, and also for directories that
+ * have never had a manifest. */
+enum bk_status verify_open(struct verify *v, struct manifest **m);
+/* Check that a listed file exists and matches its record. */
+enum bk_status verify_file(struct verify *v, const struct manifest_file *f);
+/* Write the name of a listed file. */
+void verify_name(const struct manifest_file *f, char name[NAME_SIZE]);
+/* Return the directory in which a listed file was written. */
+const char *verify_dir(const struct verify *v, const struct manifest_file *f);
+
+#endif

@@ -1,0 +1,502 @@
+/*
+ * spares.c - the thread that makes and recycles segments.
+ *
+ * It keeps the reserve and one more ready. A segment given back gets a new
+ * epoch, unless it is smaller than what is made by now, there are many, or the
+ * file system would allocate anew anyway: then it is removed. The size doubles
+ * when segments of it are used up within a second.
+ */
+#include "bk-bookied/journal/spares.h"
+#include "base/log.h"
+#include "base/thread.h"
+#include "bk-bookied/io/disk.h"
+#include "loop/core/loop.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define READY_WANTED (SPARES_RESERVE + 1)
+#define READY_MAX 8
+#define RETRY_SECONDS 1 /* when none could be made */
+#define SHORT_LIFE INT64_C(1000000000)
+
+struct spares {
+	struct spares_config config;
+	pthread_t thread;
+	bool running;
+	pthread_mutex_t lock;
+	pthread_cond_t cond;
+	atomic_bool stop;
+	bool full; /* none can be made now; tried again */
+	char error[256];
+	struct segment_list given; /* by spares_give(), oldest first */
+	struct segment_list ready; /* in order of epochs */
+	size_t nready;
+	uint64_t size;   /* of what is made next */
+	uint64_t wanted; /* bytes outside of the reserve */
+	uint64_t number;
+	int64_t taken; /* when the last one was; 0 never */
+
+	/* The maker's own. */
+	uint64_t next_epoch;
+	size_t next_dir;
+	bool is_stuck; /* The oldest given segment could not be unlisted. */
+};
+
+struct spares *
+spares_new(const struct spares_config *config)
+{
+	struct spares *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return (NULL);
+	p->config = *config;
+	p->size = config->size;
+	p->number = config->number;
+	p->next_epoch = config->next_epoch;
+	TAILQ_INIT(&p->given);
+	TAILQ_INIT(&p->ready);
+	(void)pthread_mutex_init(&p->lock, NULL);
+	bk_cond_init(&p->cond);
+	return (p);
+}
+
+void
+spares_free(struct spares *p)
+{
+	if (p == NULL)
+		return;
+	segment_list_free(&p->given);
+	segment_list_free(&p->ready);
+	(void)pthread_cond_destroy(&p->cond);
+	(void)pthread_mutex_destroy(&p->lock);
+	free(p);
+}
+
+/* How many can be taken now. The very first may be one of the reserve: that
+ * is then whole without it, or the disk is full from the beginning. */
+static size_t
+usable(const struct spares *p, bool reserve)
+{
+	if (reserve || p->nready == 0)
+		return (p->nready);
+	if (p->nready > SPARES_RESERVE)
+		return (p->nready - SPARES_RESERVE);
+	return (p->taken == 0 ? 1 : 0);
+}
+
+static uint64_t
+room(const struct spares *p, size_t n)
+{
+	struct segment *s = TAILQ_FIRST(&p->ready);
+	uint64_t bytes = 0;
+
+	for (; n > 0; n--, s = TAILQ_NEXT(s, link))
+		bytes += s->size - SEGMENT_BEGIN;
+	return (bytes);
+}
+
+/* The maker: each of these does its disk work without the lock. */
+
+static void
+fail(struct spares *p, const char *doing, const char *dir)
+{
+	const char *why = strerror(errno);
+
+	(void)pthread_mutex_lock(&p->lock);
+	(void)snprintf(p->error, sizeof(p->error), "journal: %.128s: %s: %s",
+	    dir, doing, why);
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+/* Room may be made, and descriptors or memory be given back. */
+static bool
+may_pass(int error)
+{
+	return (disk_is_full(error) || disk_is_lack(error));
+}
+
+static uint32_t
+segment_version(const struct spares *p)
+{
+	return (p->config.manifest != NULL ? SEGMENT_VERSION_LISTED :
+					     SEGMENT_VERSION_UNLISTED);
+}
+
+static int
+list_segment(struct spares *p, struct segment *s)
+{
+	s->listed = (struct manifest_file){.kind = MANIFEST_SEGMENT,
+	    .is_damaged = s->is_damaged,
+	    .number = s->epoch,
+	    .size = (uint32_t)s->size};
+	while (strcmp(p->config.dirs[s->listed.dir], s->dir) != 0)
+		s->listed.dir++;
+	return (manifest_put(p->config.manifest, &s->listed));
+}
+
+/* List an empty segment and return it. On failure, free it and return NULL. */
+static struct segment *
+commit(struct spares *p, struct segment *s)
+{
+	int error;
+
+	if (s == NULL || list_segment(p, s) == 0)
+		return (s);
+	error = errno;
+	if (may_pass(error)) {
+		(void)segment_remove(s);
+	} else {
+		/* The record may have reached the disk, so the file stays. */
+		fail(p, "update the manifest", s->dir);
+		segment_free(s);
+	}
+	errno = error;
+	return (NULL);
+}
+
+int
+spares_adopt(struct spares *p, struct segment_list *found)
+{
+	struct manifest *m = p->config.manifest;
+	struct manifest_file f = {0};
+	struct segment *s;
+
+	while (manifest_next(m, &f)) {
+		if (f.kind != MANIFEST_SEGMENT)
+			continue;
+		if (f.number >= p->next_epoch)
+			p->next_epoch = f.number + 1;
+		TAILQ_FOREACH(s, found, link)
+			if (s->epoch == f.number)
+				break;
+		if (s != NULL) {
+			s->listed = f;
+			s->is_damaged = s->is_damaged || f.is_damaged;
+		} else if (f.is_damaged &&
+		    manifest_remove(m, f.kind, f.number) == -1)
+			return (-1);
+	}
+	TAILQ_FOREACH(s, found, link)
+		if (s->last != 0 && s->listed.slot == 0 &&
+		    list_segment(p, s) == -1 && !disk_is_full(errno))
+			return (-1);
+	return (0);
+}
+
+/* In the first directory, in turn, that has room. */
+static struct segment *
+create_somewhere(struct spares *p, uint64_t size, uint64_t number)
+{
+	struct segment *s = NULL;
+	size_t i;
+
+	for (i = 0; i < p->config.ndirs && s == NULL; i++) {
+		const char *dir = p->config.dirs[p->next_dir];
+
+		p->next_dir = (p->next_dir + 1) % p->config.ndirs;
+		s = segment_create(dir, size, p->next_epoch++, number,
+		    segment_version(p), &p->stop);
+		s = commit(p, s);
+		if (s == NULL && errno != ECANCELED && !may_pass(errno)) {
+			fail(p, "make a segment", dir);
+			return (NULL);
+		}
+		if (s == NULL && disk_is_lack(errno))
+			bk_log(BK_LOG_WARNING,
+			    "journal: %s: make a segment: %s, trying again",
+			    dir, strerror(errno));
+	}
+	return (s);
+}
+
+static struct segment *
+create(struct spares *p, uint64_t size, uint64_t number)
+{
+	struct segment *s = create_somewhere(p, size, number);
+
+	if (s == NULL && disk_is_full(errno) && size > p->config.size_min)
+		s = create_somewhere(p, p->config.size_min, number);
+	return (s);
+}
+
+/* Remove a segment's record. On a full copy-on-write file system this can fail
+ * and succeed later; any other failure is final. */
+static int
+unlist_segment(struct spares *p, const struct segment *s)
+{
+	int r = manifest_remove(p->config.manifest, MANIFEST_SEGMENT, s->epoch);
+
+	if (r == -1 && !disk_is_full(errno))
+		fail(p, "update the manifest", s->dir);
+	return (r);
+}
+
+/* A new epoch for it if it is worth it; NULL if it is gone. */
+static struct segment *
+renew(struct spares *p, struct segment *s, uint64_t number, bool keep)
+{
+	const char *dir = s->dir;
+	int overwrites = disk_overwrites(dir);
+
+	if (keep && !s->is_damaged && overwrites == 1 &&
+	    s->size >= p->config.size_min) {
+		s->version = segment_version(p);
+		if (segment_recycle(s, p->next_epoch++, number) == 0)
+			return (commit(p, s));
+		fail(p, "recycle a segment", dir);
+		segment_free(s);
+	} else if (segment_remove(s) == -1) {
+		fail(p, "remove a segment", dir);
+	}
+	return (NULL);
+}
+
+static void
+note_ready(struct spares *p, struct segment *s)
+{
+	TAILQ_INSERT_TAIL(&p->ready, s, link);
+	p->nready++;
+	p->full = false;
+}
+
+static bool
+enough(const struct spares *p, size_t count)
+{
+	return (p->nready >= count && room(p, usable(p, false)) >= p->wanted);
+}
+
+/* Do one thing, with the lock held at begin and end; false if there was
+ * nothing to do, or nothing that could be done. */
+static bool
+make_one(struct spares *p)
+{
+	struct segment *s = TAILQ_FIRST(&p->given);
+	uint64_t size = p->size, number = p->number;
+	bool given = s != NULL, keep;
+
+	if (p->error[0] != '\0' || (!given && enough(p, READY_WANTED)))
+		return (false);
+	keep = !enough(p, READY_MAX) && given && (s->size >= size || p->full);
+	if (given)
+		TAILQ_REMOVE(&p->given, s, link);
+	(void)pthread_mutex_unlock(&p->lock);
+	if (given && unlist_segment(p, s) == -1) {
+		(void)pthread_mutex_lock(&p->lock);
+		TAILQ_INSERT_HEAD(&p->given, s, link);
+		p->full = p->is_stuck = true;
+		return (false);
+	}
+	p->is_stuck = false;
+	s = given ? renew(p, s, number, keep) : create(p, size, number);
+	(void)pthread_mutex_lock(&p->lock);
+	if (s != NULL)
+		note_ready(p, s);
+	else if (!given)
+		p->full = may_pass(errno);
+	return (given || s != NULL);
+}
+
+static void
+wait_for_work(struct spares *p)
+{
+	struct timespec t;
+
+	if (!p->full) {
+		(void)pthread_cond_wait(&p->cond, &p->lock);
+		return;
+	}
+	(void)clock_gettime(CLOCK_MONOTONIC, &t);
+	t.tv_sec += RETRY_SECONDS;
+	(void)pthread_cond_timedwait(&p->cond, &p->lock, &t);
+}
+
+/* What was given back is dealt with before the end. */
+static bool
+at_end(const struct spares *p)
+{
+	return (p->stop &&
+	    (TAILQ_EMPTY(&p->given) || p->is_stuck || p->error[0] != '\0'));
+}
+
+static void *
+maker(void *arg)
+{
+	struct spares *p = arg;
+
+	(void)pthread_mutex_lock(&p->lock);
+	while (!at_end(p)) {
+		bool made = make_one(p);
+
+		/* An idle thread keeps the lock until it waits. Otherwise it
+		 * could miss the signal of a request. */
+		if (made || p->full || p->error[0] != '\0') {
+			(void)pthread_mutex_unlock(&p->lock);
+			p->config.changed(p->config.arg);
+			(void)pthread_mutex_lock(&p->lock);
+		}
+		if (!made && !p->stop)
+			wait_for_work(p);
+	}
+	(void)pthread_mutex_unlock(&p->lock);
+	return (NULL);
+}
+
+int
+spares_start(struct spares *p)
+{
+	int error;
+
+	(void)pthread_mutex_lock(&p->lock);
+	while (p->nready == 0 && make_one(p))
+		;
+	(void)pthread_mutex_unlock(&p->lock);
+	if (spares_error(p) != NULL) {
+		errno = EIO;
+		return (-1);
+	}
+	error = bk_thread_start(&p->thread, maker, p);
+	p->running = error == 0;
+	errno = error;
+	return (error == 0 ? 0 : -1);
+}
+
+void
+spares_stop(struct spares *p)
+{
+	if (p == NULL || !p->running)
+		return;
+	(void)pthread_mutex_lock(&p->lock);
+	p->stop = true;
+	(void)pthread_cond_signal(&p->cond);
+	(void)pthread_mutex_unlock(&p->lock);
+	(void)pthread_join(p->thread, NULL);
+	p->running = false;
+}
+
+int
+spares_drain(struct spares *p)
+{
+	spares_stop(p);
+	p->stop = false;
+	return (spares_start(p));
+}
+
+/* The loop's side. */
+
+void
+spares_give(struct spares *p, struct segment *s)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	TAILQ_INSERT_TAIL(&p->given, s, link);
+	(void)pthread_cond_signal(&p->cond);
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+/* Grow while segments are used up fast. */
+static void
+note_taken(struct spares *p, const struct segment *s, uint64_t number)
+{
+	int64_t now = bk_clock_now();
+
+	if (p->taken != 0 && now - p->taken < SHORT_LIFE && s->size >= p->size)
+		p->size *= 2;
+	if (p->size > p->config.size_max)
+		p->size = p->config.size_max;
+	p->taken = now;
+	p->number = number;
+	p->nready--;
+}
+
+struct segment *
+spares_take(struct spares *p, bool reserve, uint64_t number)
+{
+	struct segment *s = NULL;
+	int error = EAGAIN;
+
+	(void)pthread_mutex_lock(&p->lock);
+	if (p->error[0] != '\0') {
+		error = EIO;
+	} else if (usable(p, reserve) > 0) {
+		s = TAILQ_FIRST(&p->ready);
+		TAILQ_REMOVE(&p->ready, s, link);
+		note_taken(p, s, number);
+		(void)pthread_cond_signal(&p->cond);
+	} else if (p->full) {
+		error = ENOSPC;
+	}
+	(void)pthread_mutex_unlock(&p->lock);
+	errno = error;
+	return (s);
+}
+
+uint64_t
+spares_room(struct spares *p, bool reserve, size_t *n)
+{
+	uint64_t bytes;
+
+	(void)pthread_mutex_lock(&p->lock);
+	*n = usable(p, reserve);
+	bytes = room(p, *n);
+	(void)pthread_mutex_unlock(&p->lock);
+	return (bytes);
+}
+
+void
+spares_want(struct spares *p, uint64_t bytes)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	if (bytes > p->wanted) {
+		p->wanted = bytes;
+		(void)pthread_cond_signal(&p->cond);
+	}
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+bool
+spares_exhausted(struct spares *p)
+{
+	bool full;
+
+	(void)pthread_mutex_lock(&p->lock);
+	full = p->full;
+	(void)pthread_mutex_unlock(&p->lock);
+	return (full);
+}
+
+bool
+spares_full(struct spares *p)
+{
+	bool full;
+
+	(void)pthread_mutex_lock(&p->lock);
+	full = p->full && p->nready < SPARES_RESERVE;
+	(void)pthread_mutex_unlock(&p->lock);
+	return (full);
+}
+
+const char *
+spares_error(struct spares *p)
+{
+	bool failed;
+
+	(void)pthread_mutex_lock(&p->lock);
+	failed = p->error[0] != '\0';
+	(void)pthread_mutex_unlock(&p->lock);
+	return (failed ? p->error : NULL);
+}
+
+int
+spares_empty(struct spares *p, struct segment *s)
+{
+	p->is_stuck = p->is_stuck || unlist_segment(p, s) == -1;
+	if (!p->is_stuck)
+		s = renew(p, s, p->number, p->nready++ < READY_MAX);
+	segment_free(s);
+	return (spares_error(p) == NULL ? 0 : -1);
+}

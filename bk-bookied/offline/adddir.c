@@ -1,0 +1,240 @@
+/*
+ * adddir.c - bk-bookied --add-dir: the cookies of all directories, and the one
+ * in the store, name a further data directory from now on.
+ *
+ * Every cookie must be what it was or what it is to be: so what was cut off in
+ * the middle is finished by the same command.
+ */
+#include "bk-bookied/offline/mode.h"
+
+#include "base/log.h"
+#include "bk-bookied/cluster/await.h"
+#include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/conf/options.h"
+#include "bk-bookied/offline/modestore.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+struct adding {
+	const char *dir;
+	const struct place *place;
+	bool journals_too;    /* the journal uses the data directories */
+	struct bk_cookie old; /* as one of the directories has it */
+	struct bk_cookie new;
+};
+
+/* The list of data directories with one more. */
+static char *
+longer_list(const char *list, const char *dir)
+{
+	const char *rest = strchr(list, '\t');
+	char *text;
+
+	if (rest == NULL ||
+	    asprintf(&text, "%ld\t%s\t%s", strtol(list, NULL, 10) + 1, rest + 1,
+		dir) == -1)
+		return (NULL);
+	return (text);
+}
+
+static bool
+has_dir(const char *list, const char *dir)
+{
+	size_t len = strlen(dir);
+
+	while ((list = strchr(list, '\t')) != NULL) {
+		list++;
+		if (strncmp(list, dir, len) == 0 &&
+		    (list[len] == '\t' || list[len] == '\0'))
+			return (true);
+	}
+	return (false);
+}
+
+static int
+say(const char *what, const char *why, int status)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", what, why);
+	return (status);
+}
+
+/* A cookie that does not name the directory yet; if all do, there is nothing
+ * to do but to see that all the others say the same. */
+static int
+find_old(struct adding *a)
+{
+	struct cookiefile f;
+
+	for (size_t i = 0; i < a->place->ndata; i++) {
+		if (cookiefile_read(a->place->data[i], &f) != BK_OK)
+			return (say(a->place->data[i],
+			    "its cookie cannot be read", EX_CONFIG));
+		if (!f.exists)
+			return (say(a->place->data[i],
+			    "not a bookie's directory", EX_CONFIG));
+		if (!has_dir(f.cookie.ledger_dirs, a->dir)) {
+			a->old = f.cookie;
+			return (EX_OK);
+		}
+		cookiefile_fini(&f);
+	}
+	return (say(a->dir, "the bookie has it already", EX_CANTCREAT));
+}
+
+static int
+make_new(struct adding *a)
+{
+	a->new = a->old;
+	a->new.ledger_dirs = longer_list(a->old.ledger_dirs, a->dir);
+	if (a->journals_too &&
+	    asprintf(&a->new.journal_dirs, "%s,%s", a->old.journal_dirs,
+		a->dir) == -1)
+		a->new.journal_dirs = NULL;
+	if (a->new.ledger_dirs == NULL || a->new.journal_dirs == NULL)
+		return (say("cookie", "out of memory", EX_OSERR));
+	return (EX_OK);
+}
+
+static bool
+fits(const struct adding *a, const struct bk_cookie *c)
+{
+	const char *why;
+
+	return (bk_cookie_matches(c, &a->old, &why) ||
+	    bk_cookie_matches(c, &a->new, &why));
+}
+
+static int
+check_file(const struct adding *a, const char *dir, bool is_added)
+{
+	struct cookiefile f;
+	int status = EX_OK;
+
+	if (cookiefile_read(dir, &f) != BK_OK)
+		return (say(dir, "its cookie cannot be read", EX_CONFIG));
+	if (f.exists ? !fits(a, &f.cookie) : !is_added)
+		status = say(dir, "belongs to another bookie", EX_CONFIG);
+	else if (is_added && f.has_data)
+		status = say(dir, "not empty", EX_CANTCREAT);
+	cookiefile_fini(&f);
+	return (status);
+}
+
+static int
+check_files(const struct adding *a)
+{
+	const struct place *p = a->place;
+	int status = check_file(a, a->dir, true);
+
+	for (size_t i = 0; status == EX_OK && i < p->ndata; i++)
+		status = check_file(a, p->data[i], false);
+	for (size_t i = 0; status == EX_OK && i < p->njournal; i++)
+		status = check_file(a, p->journal[i], false);
+	return (status);
+}
+
+static int
+write_file(const char *dir, struct bk_bytes text)
+{
+	if (cookiefile_write(dir, text) == 0)
+		return (EX_OK);
+	return (say(dir, strerror(errno), EX_CANTCREAT));
+}
+
+/* The new directory first: only then may others name it. */
+static int
+write_files(const struct adding *a, struct bk_bytes text)
+{
+	const struct place *p = a->place;
+	int status = write_file(a->dir, text);
+
+	for (size_t i = 0; status == EX_OK && i < p->njournal; i++)
+		status = write_file(p->journal[i], text);
+	for (size_t i = 0; status == EX_OK && i < p->ndata; i++)
+		status = write_file(p->data[i], text);
+	return (status);
+}
+
+static int
+write_all(const struct adding *a, struct modestore *m)
+{
+	struct bk_buf b;
+	struct bk_bytes text;
+	int status;
+
+	bk_buf_init(&b);
+	if (bk_cookie_encode(&a->new, &b) == -1)
+		return (say("cookie", "out of memory", EX_OSERR));
+	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
+	/* A data directory is last, so that find_old() finds one until all is
+	 * done. */
+	status = modestore_set_cookie(m, a->old.bookie_id, text);
+	if (status == EX_OK)
+		status = write_files(a, text);
+	bk_buf_fini(&b);
+	return (status);
+}
+
+static int
+check_stored(const struct adding *a, struct modestore *m)
+{
+	struct bk_cookie stored;
+	int status = modestore_cookie(m, a->old.bookie_id, &stored);
+
+	if (status != EX_OK)
+		return (status);
+	if (!fits(a, &stored))
+		status = say(a->old.bookie_id,
+		    "its cookie in the store is another one", EX_CONFIG);
+	bk_cookie_fini(&stored);
+	return (status);
+}
+
+static int
+add(struct adding *a, const struct options *o)
+{
+	struct modestore m;
+	int status = make_new(a);
+
+	if (status == EX_OK)
+		status = check_files(a);
+	if (status != EX_OK || o->dry_run)
+		return (status);
+	status = modestore_open(&m, a->place, o);
+	if (status == EX_OK)
+		status = check_stored(a, &m);
+	if (status == EX_OK)
+		status = write_all(a, &m);
+	modestore_close(&m);
+	return (status);
+}
+
+int
+adddir_run(const struct options *o, const struct place *p)
+{
+	struct adding a = {.dir = o->add_dir,
+	    .place = p,
+	    .journals_too = o->journal.n == 0};
+	struct mode_locks locks;
+	int status;
+
+	if (a.dir[0] != '/')
+		return (say(a.dir, "the path has to begin with /", EX_USAGE));
+	status = mode_lock(p, &locks);
+	if (status != EX_OK)
+		return (status);
+	status = find_old(&a);
+	if (status == EX_OK) {
+		status = add(&a, o);
+		free(a.new.ledger_dirs);
+		if (a.journals_too)
+			free(a.new.journal_dirs);
+		bk_cookie_fini(&a.old);
+	}
+	mode_unlock(&locks);
+	return (status);
+}

@@ -1,0 +1,420 @@
+/*
+ * check.c - every byte of a bookie's files read, and the index held against
+ * the logs: each extent that it names of a ledger that is there must be there,
+ * whole.
+ */
+#include "bk-bookied/offline/mode.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/lookup.h"
+#include "bk-bookied/files/walk.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/jobs/verify.h"
+#include "bk-bookied/journal/segment.h"
+#include "bk-bookied/offline/inspect.h"
+#include "bk-bookied/table/gone.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* A log that failed its scan. It is reported after its extents are checked. */
+struct bad_log {
+	const char *dir;
+	uint32_t number;
+	uint64_t offset;
+	int error;
+};
+
+struct check {
+	struct bad_log *bad_logs;
+	size_t nbad_logs;
+	struct records repaired; /* damaged extents that have newer copies */
+	struct logs *logs;
+	struct index **files;
+	size_t nfiles;
+	struct gone_table floors; /* of ledgers that were removed before */
+	int status;
+};
+
+static void
+bad(struct check *c, const char *dir, const char *name, uint64_t at,
+    const char *why)
+{
+	bk_log(BK_LOG_ERROR, "%s/%s: at %" PRIu64 ": %s", dir, name, at, why);
+	c->status = 1;
+}
+
+static const char *
+text_of(int error)
+{
+	return (error == EBADMSG ? "damaged" : strerror(error));
+}
+
+static void
+add_bad_log(struct check *c, struct bad_log log)
+{
+	struct bad_log *grown =
+	    reallocarray(c->bad_logs, c->nbad_logs + 1, sizeof(*grown));
+
+	if (grown == NULL) {
+		c->status = EX_OSERR;
+		return;
+	}
+	c->bad_logs = grown;
+	grown[c->nbad_logs++] = log;
+}
+
+/* Resume the scan after each repaired extent. Returns whether it finds other
+ * damage, which log then describes. */
+static bool
+has_other_damage(const struct check *c, struct bad_log *log)
+{
+	for (size_t i = 0; i < c->repaired.n; i++) {
+		const struct record *r = &c->repaired.items[i];
+		struct entrylog_scan scan = {.offset = log->offset + r->length};
+
+		if (r->log != log->number || r->offset != log->offset)
+			continue;
+		if (entrylog_scan_file(log->dir, log->number, &scan) == 0)
+			return (false);
+		log->offset = scan.offset;
+		log->error = errno;
+	}
+	return (true);
+}
+
+static void
+report_bad_logs(struct check *c)
+{
+	char name[NAME_MAX + 1];
+
+	records_sort_by_offset(&c->repaired);
+	for (size_t i = 0; i < c->nbad_logs; i++) {
+		struct bad_log *log = &c->bad_logs[i];
+
+		name_log(name, log->number);
+		if (has_other_damage(c, log))
+			bad(c, log->dir, name, log->offset,
+			    text_of(log->error));
+	}
+}
+
+static void
+check_log(struct check *c, const char *dir, uint32_t number)
+{
+	struct entrylog_scan scan = {0};
+
+	if (entrylog_scan_file(dir, number, &scan) == -1)
+		add_bad_log(c,
+		    (struct bad_log){dir, number, scan.offset, errno});
+	if (logs_add(c->logs, dir, number, 0) == -1)
+		c->status = EX_OSERR;
+}
+
+static int
+keep_file(struct check *c, struct index *ix)
+{
+	struct index **grown;
+
+	grown = realloc(c->files, (c->nfiles + 1) * sizeof(struct index *));
+	if (grown == NULL)
+		return (-1);
+	c->files = grown;
+	grown[c->nfiles++] = ix;
+	return (0);
+}
+
+static void
+check_index(struct check *c, const char *dir, const char *name, uint32_t low,
+    uint32_t high)
+{
+	struct index *ix = index_open(dir, low, high);
+	const uint32_t *replaced;
+	uint32_t page = 0;
+	size_t n;
+
+	if (ix == NULL || index_check(ix, 0, UINT32_MAX, &page) == -1) {
+		bad(c, dir, name, (uint64_t)page * 4096, text_of(errno));
+		index_unref(ix);
+		return;
+	}
+	replaced = index_replaced(ix, &n);
+	for (size_t i = 0; i < n; i++)
+		if (logs_replace(c->logs, replaced[i]) == -1)
+			c->status = EX_OSERR;
+	if (keep_file(c, ix) == -1) {
+		index_unref(ix);
+		c->status = EX_OSERR;
+	}
+}
+
+static void
+check_journal(struct check *c, const char *dir, uint64_t epoch)
+{
+	struct inspect quiet = {.row = NULL};
+
+	if (inspect_journal(&quiet, dir, epoch) != EX_OK)
+		c->status = 1;
+}
+
+static void
+check_name(struct check *c, const char *dir, const char *name)
+{
+	uint32_t low, high;
+	uint64_t epoch;
+
+	if (name_is_log(name, &low))
+		check_log(c, dir, low);
+	else if (name_is_index(name, &low, &high))
+		check_index(c, dir, name, low, high);
+	else if (segment_is_name(name, &epoch))
+		check_journal(c, dir, epoch);
+}
+
+static void
+check_dir(struct check *c, const char *dir)
+{
+	DIR *d = opendir(dir);
+	const char *name;
+	int r = -1;
+
+	while (d != NULL && (r = bk_dir_next(d, &name)) == 1)
+		check_name(c, dir, name);
+	if (r == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
+		c->status = EX_NOINPUT;
+	}
+	if (d != NULL)
+		(void)closedir(d);
+}
+
+/* The index held against the logs. */
+
+static int
+newest_first(const void *a, const void *b)
+{
+	const struct index *const *x = a, *const *y = b;
+
+	return (index_high(*x) < index_high(*y) ? 1 :
+		index_high(*x) > index_high(*y) ? -1 :
+						  0);
+}
+
+static int
+read_floors(struct check *c)
+{
+	struct walk *w = walk_new(c->files, c->nfiles, INDEX_STATES);
+	struct ledger_state state;
+	struct bk_bytes encoded;
+	struct gone floor;
+	int r = -1;
+
+	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
+		floor = (struct gone){.ledger_id = state.ledger_id,
+		    .floor = state.floor};
+		if (state.floor > 0 && gone_add(&c->floors, &floor) == -1) {
+			r = -1;
+			break;
+		}
+	}
+	walk_free(w);
+	gone_sort(&c->floors);
+	return (r);
+}
+
+static void
+check_record(struct check *c, const struct fileset *set, const struct record *r)
+{
+	const struct gone *floor = gone_find(&c->floors, r->ledger_id);
+	struct loaded *x;
+
+	if ((floor != NULL && r->log < floor->floor) ||
+	    logs_is_replaced(c->logs, r->log))
+		return;
+	if (lookup_load(c->logs, r, true, &x) == 0) {
+		loaded_unref(x);
+		return;
+	}
+	if (lookup_is_repaired(set, c->logs, r)) {
+		if (records_add(&c->repaired, r) == -1)
+			c->status = EX_OSERR;
+		return;
+	}
+	bk_log(BK_LOG_ERROR,
+	    "ledger %" PRId64 " entries %" PRId64 " to %" PRId64
+	    ": log %08" PRIx32 " at %" PRIu32 ": %s",
+	    r->ledger_id, r->first, r->last, r->log, r->offset,
+	    errno == ENOENT ? "there is no such file" : text_of(errno));
+	c->status = 1;
+}
+
+static int
+check_records(struct check *c)
+{
+	struct walk *w = walk_new(c->files, c->nfiles, INDEX_RECORDS);
+	struct fileset *set = fileset_new(c->files, c->nfiles);
+	struct record record;
+	int r = -1;
+
+	while (w != NULL && set != NULL && (r = walk_record(w, &record)) == 1)
+		check_record(c, set, &record);
+	fileset_unref(set);
+	walk_free(w);
+	return (r);
+}
+
+static void
+hold_together(struct check *c)
+{
+	if (c->nfiles == 0)
+		return;
+	qsort(c->files, c->nfiles, sizeof(struct index *), newest_first);
+	if (read_floors(c) == -1 || check_records(c) == -1) {
+		bk_log(BK_LOG_ERROR, "index files: %s", text_of(errno));
+		c->status = 1;
+	}
+}
+
+static bool
+is_data(const struct place *p, const char *dir)
+{
+	for (size_t i = 0; i < p->ndata; i++)
+		if (strcmp(p->data[i], dir) == 0)
+			return (true);
+	return (false);
+}
+
+static void
+check_cookie(struct check *c, const char *dir)
+{
+	struct cookiefile f;
+	enum bk_status status = cookiefile_read(dir, &f);
+
+	if (status != BK_OK || !f.exists) {
+		bk_log(BK_LOG_ERROR,
+		    "%s/current/VERSION: %s; restore the cookie from the output "
+		    "of 'bk-ledger bookie --cookie show'",
+		    dir,
+		    status == BK_OK ? "the file is missing" :
+			status == BK_ECONFIG ?
+				      "the file is corrupt or truncated" :
+				      strerror(errno));
+		c->status = 1;
+	}
+	cookiefile_fini(&f);
+}
+
+/* A crash can leave a log without an index, but only before it is listed. */
+static void
+check_indexed(struct check *c, const char *dir, uint32_t log)
+{
+	if (logs_is_replaced(c->logs, log))
+		return;
+	for (size_t i = 0; i < c->nfiles; i++)
+		if (index_low(c->files[i]) <= log &&
+		    log <= index_high(c->files[i]))
+			return;
+	bk_log(BK_LOG_ERROR,
+	    "%s/%08" PRIx32 ".log: its index is missing or damaged; start the "
+	    "bookie to rebuild the index",
+	    dir, log);
+	c->status = 1;
+}
+
+/* Return whether f is an entry log with repaired extents. check_records() has
+ * then examined the log and reported every extent that still needs repair. */
+static bool
+has_repairs(const struct check *c, const struct manifest_file *f)
+{
+	if (c == NULL || f->kind != MANIFEST_LOG)
+		return (false);
+	for (size_t i = 0; i < c->repaired.n; i++)
+		if (c->repaired.items[i].log == f->number)
+			return (true);
+	return (false);
+}
+
+/* Check each listed file. Unless c is NULL, also check that logs are indexed. */
+static int
+check_listed(const struct place *p, struct check *c)
+{
+	struct verify v = {.data = p->data_current,
+	    .ndata = p->ndata,
+	    .journal = p->journal_current,
+	    .njournal = p->njournal};
+	struct manifest_file f = {0};
+	struct manifest *m;
+	int status = EX_OK;
+
+	if (verify_open(&v, &m) != BK_OK) {
+		bk_log(BK_LOG_ERROR, "%s", v.why);
+		return (1);
+	}
+	while (manifest_next(m, &f))
+		if (verify_file(&v, &f) != BK_OK && !has_repairs(c, &f)) {
+			bk_log(BK_LOG_ERROR, "%s", v.why);
+			status = 1;
+		} else if (c != NULL && f.kind == MANIFEST_LOG) {
+			check_indexed(c, verify_dir(&v, &f),
+			    (uint32_t)f.number);
+		}
+	manifest_close(m);
+	return (status);
+}
+
+int
+check_manifest(const struct place *p)
+{
+	return (check_listed(p, NULL));
+}
+
+static int
+check_all(const struct place *p)
+{
+	struct check c = {.logs = logs_new(LOGS_OPEN_MAX)};
+
+	if (c.logs == NULL)
+		return (EX_OSERR);
+	for (size_t i = 0; i < p->ndata; i++)
+		check_dir(&c, p->data_current[i]);
+	for (size_t i = 0; i < p->njournal; i++)
+		if (!is_data(p, p->journal[i]))
+			check_dir(&c, p->journal_current[i]);
+	hold_together(&c);
+	report_bad_logs(&c);
+	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
+		check_cookie(&c, p->data[i]);
+	for (size_t i = 0; c.status != EX_NOINPUT && i < p->njournal; i++)
+		if (!is_data(p, p->journal[i]))
+			check_cookie(&c, p->journal[i]);
+	if (c.status != EX_NOINPUT && check_listed(p, &c) != EX_OK)
+		c.status = 1;
+	for (size_t i = 0; i < c.nfiles; i++)
+		index_unref(c.files[i]);
+	free(c.files);
+	free(c.bad_logs);
+	records_fini(&c.repaired);
+	gone_fini(&c.floors);
+	logs_free(c.logs);
+	return (c.status);
+}
+
+int
+check_run(const struct place *p)
+{
+	struct mode_locks locks;
+	int status = mode_lock(p, &locks);
+
+	if (status != EX_OK)
+		return (status);
+	status = check_all(p);
+	mode_unlock(&locks);
+	return (status);
+}

@@ -1,0 +1,124 @@
+/*
+ * inspect_journal.c - a segment of the journal: its batches and their records.
+ * The first place where none stands is the end, unless one follows.
+ */
+#include "bk-bookied/offline/inspect.h"
+
+#include "base/log.h"
+#include "bk-bookied/journal/batch.h"
+#include "bk-bookied/journal/journal.h"
+#include "bk-bookied/journal/replay.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sysexits.h>
+
+static const char *
+kind_name(const struct batch_record *r)
+{
+	static const char *const names[] = {"unknown", "entry", "key", "fence",
+	    "lac", "remove", "doubt"};
+
+	if (r->flags & BATCH_CONTINUES)
+		return ("rest");
+	return (r->kind < sizeof(names) / sizeof(names[0]) ? names[r->kind] :
+							     names[0]);
+}
+
+static void
+put_record(struct row *row, const struct batch_record *r)
+{
+	struct bk_bytes p = r->payload;
+	bool is_whole = !(r->flags & BATCH_CONTINUES) && p.len >= 8;
+
+	row_begin(row, kind_name(r));
+	row_int(row, "bytes", (int64_t)p.len);
+	if (is_whole)
+		row_int(row, "ledger", (int64_t)bk_be64_get(p.data));
+	if (is_whole && r->kind == JOURNAL_ENTRY && p.len >= 24) {
+		row_int(row, "entry", (int64_t)bk_be64_get(p.data + 8));
+		row_int(row, "lac", (int64_t)bk_be64_get(p.data + 16));
+	} else if (is_whole && r->kind == JOURNAL_LAC && p.len >= 16)
+		row_int(row, "lac", (int64_t)bk_be64_get(p.data + 8));
+	row_flag(row, "unfinished", r->flags & BATCH_UNFINISHED);
+	row_end(row);
+}
+
+static void
+put_batch(struct row *row, uint64_t offset, const uint8_t *bytes,
+    const struct batch_found *b)
+{
+	struct batch_record record;
+	struct bk_cursor c;
+
+	row_begin(row, "batch");
+	row_int(row, "number", (int64_t)b->number);
+	row_int(row, "offset", (int64_t)offset);
+	row_int(row, "records", b->records);
+	row_int(row, "bytes", (int64_t)b->len);
+	row_end(row);
+	bk_cursor_init(&c, bytes + BATCH_HEADER, b->len - BATCH_HEADER);
+	while (batch_next(&c, &record))
+		put_record(row, &record);
+}
+
+static int
+put_batches(const struct inspect *i, const struct segment *s, struct window *w)
+{
+	uint64_t offset = SEGMENT_BEGIN, bad = 0;
+	struct batch_found b;
+	const uint8_t *bytes;
+	int status = EX_OK;
+
+	window_open(w, s->fd, s->size);
+	while (offset + BATCH_BLOCK <= s->size) {
+		if (replay_look(w, s, offset, &bytes, &b) != BATCH_VALID) {
+			bad = bad == 0 ? offset : bad;
+			offset += BATCH_BLOCK;
+			continue;
+		}
+		if (bad != 0) {
+			bk_log(BK_LOG_ERROR,
+			    "%s/journal.%016" PRIx64 ": at %" PRIu64
+			    ": damaged: a batch follows at %" PRIu64,
+			    s->dir, s->epoch, bad, offset);
+			status = 1;
+			bad = 0;
+		}
+		put_batch(i->row, offset, bytes, &b);
+		offset += batch_padded(b.len);
+	}
+	return (status);
+}
+
+int
+inspect_journal(const struct inspect *i, const char *dir, uint64_t epoch)
+{
+	char why[SEGMENT_WHY];
+	struct segment *s;
+	struct window w;
+	enum bk_status opened = segment_open(dir, epoch, &s, why);
+	int status = EX_OK;
+
+	if (opened != BK_OK) {
+		bk_log(BK_LOG_ERROR, "%s", why);
+		return (
+		    opened == BK_ECONFIG ? bk_status_exit(opened) : EX_NOINPUT);
+	}
+	if (s->state == SEGMENT_DAMAGED) {
+		bk_log(BK_LOG_ERROR,
+		    "%s/journal.%016" PRIx64 ": neither header can be read",
+		    dir, epoch);
+		status = 1;
+	} else if (s->state == SEGMENT_USED) {
+		if (window_init(&w, 2 * (size_t)BATCH_MAX) == -1) {
+			bk_log(BK_LOG_ERROR, "out of memory");
+			status = EX_OSERR;
+		} else {
+			status = put_batches(i, s, &w);
+			window_fini(&w);
+		}
+	}
+	segment_free(s);
+	return (status);
+}

@@ -1,0 +1,290 @@
+/*
+ * inspect_log.c - an entry log: its extents and states, all or those that live;
+ * and an index file.
+ */
+#include "bk-bookied/offline/inspect.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/index.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/names.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static void
+put_record(struct row *row, const struct record *r)
+{
+	row_begin(row, "extent");
+	row_int(row, "ledger", r->ledger_id);
+	row_int(row, "first", r->first);
+	row_int(row, "last", r->last);
+	row_int(row, "count", r->count);
+	row_int(row, "log", r->log);
+	row_int(row, "offset", r->offset);
+	row_int(row, "bytes", r->length);
+	row_int(row, "lac", r->lac);
+	row_end(row);
+}
+
+static void
+put_state(struct row *row, const struct ledger_state *s)
+{
+	row_begin(row, "state");
+	row_int(row, "ledger", s->ledger_id);
+	row_int(row, "log", s->log);
+	row_int(row, "floor", s->floor);
+	row_flag(row, "key", s->has_key);
+	row_flag(row, "fenced", s->fenced);
+	row_flag(row, "doubt", s->doubt);
+	row_flag(row, "removed", s->gone);
+	row_flag(row, "lac", s->packet.len > 0);
+	row_end(row);
+}
+
+static void
+put_number(struct row *row, const char *kind, const char *name, int64_t n)
+{
+	row_begin(row, kind);
+	row_int(row, name, n);
+	row_end(row);
+}
+
+/* What is live of a log. */
+
+struct live {
+	struct records records; /* of this log, by offset */
+};
+
+static int
+by_offset(const void *a, const void *b)
+{
+	const struct record *x = a, *y = b;
+
+	return (x->offset < y->offset ? -1 : x->offset > y->offset);
+}
+
+static int
+take_live(struct live *live, const struct index *ix, uint32_t number)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
+	struct record record;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
+		if (record.log == number &&
+		    records_add(&live->records, &record) == -1) {
+			r = -1;
+			break;
+		}
+	index_cursor_free(c);
+	return (r);
+}
+
+static void
+say_unread(const char *dir, const char *name)
+{
+	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
+	    errno == EBADMSG ? "damaged" : strerror(errno));
+}
+
+static int
+read_live_file(struct live *live, const char *dir, const char *name,
+    uint32_t number)
+{
+	uint32_t low, high;
+	struct index *ix;
+	int r;
+
+	if (!name_is_index(name, &low, &high) || number < low || number > high)
+		return (0);
+	ix = index_open(dir, low, high);
+	r = ix == NULL ? -1 : take_live(live, ix, number);
+	if (r == -1)
+		say_unread(dir, name);
+	index_unref(ix);
+	return (r);
+}
+
+static int
+read_live_dir(struct live *live, const char *dir, uint32_t number)
+{
+	DIR *d = opendir(dir);
+	const char *name;
+	int r = -1;
+
+	while (d != NULL && (r = bk_dir_next(d, &name)) == 1)
+		if (read_live_file(live, dir, name, number) == -1)
+			break;
+	if (r == -1)
+		say_unread(dir, "");
+	if (d != NULL)
+		(void)closedir(d);
+	return (r == 0 ? 0 : -1);
+}
+
+static int
+read_live(struct live *live, const struct place *p, uint32_t number)
+{
+	for (size_t i = 0; i < p->ndata; i++)
+		if (read_live_dir(live, p->data_current[i], number) == -1)
+			return (-1);
+	if (live->records.n > 0)
+		qsort(live->records.items, live->records.n,
+		    sizeof(struct record), by_offset);
+	return (0);
+}
+
+/* Scanning. */
+
+struct scanning {
+	const struct inspect *inspect;
+	const struct live *live; /* NULL: all is wanted */
+};
+
+static bool
+on_extent(void *arg, const struct record *record)
+{
+	struct scanning *s = arg;
+	const struct live *live = s->live;
+
+	if (live == NULL ||
+	    (live->records.n > 0 &&
+		bsearch(record, live->records.items, live->records.n,
+		    sizeof(*record), by_offset) != NULL))
+		put_record(s->inspect->row, record);
+	return (true);
+}
+
+static bool
+on_state(void *arg, struct bk_bytes encoded)
+{
+	struct scanning *s = arg;
+	struct ledger_state state;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, encoded.data, encoded.len);
+	if (s->live == NULL && state_decode(&c, &state))
+		put_state(s->inspect->row, &state);
+	return (true);
+}
+
+static bool
+on_replaced(void *arg, uint32_t log)
+{
+	struct scanning *s = arg;
+
+	if (s->live == NULL)
+		put_number(s->inspect->row, "replaces", "log", log);
+	return (true);
+}
+
+static int
+scan(struct scanning *s, const char *dir, uint32_t number)
+{
+	struct entrylog_scan what = {.extent = on_extent,
+	    .state = on_state,
+	    .replaced = on_replaced,
+	    .arg = s};
+	char path[PATH_MAX], name[NAME_SIZE];
+	int fd = -1, status = EX_OK;
+
+	name_log(name, number);
+	if (disk_path(path, dir, name) == -1 ||
+	    (fd = disk_open(path, O_RDONLY, 0)) == -1) {
+		bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name, strerror(errno));
+		return (EX_NOINPUT);
+	}
+	if (entrylog_scan(fd, number, &what) == -1) {
+		bk_log(BK_LOG_ERROR, "%s: at %" PRIu64 ": %s", path,
+		    what.offset,
+		    errno == EBADMSG ? "damaged from here on" :
+				       strerror(errno));
+		status = errno == EBADMSG ? 1 : EX_IOERR;
+	} else if (s->live == NULL)
+		put_number(s->inspect->row, "journal", "position",
+		    (int64_t)what.position);
+	disk_close(fd);
+	return (status);
+}
+
+int
+inspect_log(const struct inspect *i, const char *dir, uint32_t number)
+{
+	struct live live = {.records = {0}};
+	struct scanning s = {.inspect = i};
+	int status = EX_IOERR;
+
+	if (!i->live)
+		return (scan(&s, dir, number));
+	s.live = &live;
+	if (read_live(&live, i->place, number) == 0)
+		status = scan(&s, dir, number);
+	records_fini(&live.records);
+	return (status);
+}
+
+/* Index files. */
+
+static int
+put_records(const struct inspect *i, const struct index *ix)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
+	struct record record;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
+		put_record(i->row, &record);
+	index_cursor_free(c);
+	return (r);
+}
+
+static int
+put_states(const struct inspect *i, const struct index *ix)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_STATES);
+	struct ledger_state state;
+	struct bk_bytes encoded;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_state(c, &state, &encoded)) == 1)
+		put_state(i->row, &state);
+	index_cursor_free(c);
+	return (r);
+}
+
+int
+inspect_index(const struct inspect *i, const char *dir, uint32_t low,
+    uint32_t high)
+{
+	struct index *ix = index_open(dir, low, high);
+	char name[NAME_SIZE];
+	const uint32_t *replaced;
+	size_t n;
+	int status;
+
+	name_index(name, low, high);
+	if (ix != NULL && put_records(i, ix) == 0 && put_states(i, ix) == 0) {
+		replaced = index_replaced(ix, &n);
+		for (size_t k = 0; k < n; k++)
+			put_number(i->row, "replaces", "log", replaced[k]);
+		put_number(i->row, "tier", "merges", index_tier(ix));
+		put_number(i->row, "journal", "position",
+		    (int64_t)index_position(ix));
+		status = EX_OK;
+	} else {
+		bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
+		    errno == EBADMSG ? "damaged" : strerror(errno));
+		status = errno == EBADMSG ? 1 :
+		    errno == ENOENT       ? EX_NOINPUT :
+					    EX_IOERR;
+	}
+	index_unref(ix);
+	return (status);
+}

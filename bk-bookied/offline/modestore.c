@@ -1,0 +1,187 @@
+/* modestore.c - one call of the store after the other. */
+#include "bk-bookied/offline/modestore.h"
+
+#include "base/log.h"
+#include "bk-bookied/cluster/await.h"
+#include "bk-bookied/cluster/session.h"
+#include "bk-bookied/conf/options.h"
+#include "loop/core/loop.h"
+#include "meta/ledger/all_ledgers.h"
+#include "tool/opt/common.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define CONNECT_LIMIT (10 * BK_SECOND)
+
+static int
+say(const char *what, enum bk_status status)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", what, bk_status_text(status));
+	return (bk_status_exit(status));
+}
+
+static void
+on_failed(void *arg, enum bk_status status)
+{
+	struct modestore *m = arg;
+
+	(void)say("store", status);
+	bk_loop_stop(m->loop);
+}
+
+int
+modestore_open(struct modestore *m, const struct place *p,
+    const struct options *o)
+{
+	struct session_config config = {
+	    .cluster = p->cluster,
+	    .auth_file = bk_common.auth_file,
+	    .session_timeout = o->session_timeout,
+	    .connect_timeout = CONNECT_LIMIT,
+	    .failed = on_failed,
+	    .arg = m,
+	};
+	enum bk_status status;
+
+	*m = (struct modestore){.loop = bk_loop_new()};
+	if (m->loop == NULL) {
+		bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+		return (EX_OSERR);
+	}
+	status = session_open(m->loop, &config, &m->session);
+	return (bk_status_exit(status));
+}
+
+void
+modestore_close(struct modestore *m)
+{
+	session_close(m->session);
+	bk_loop_free(m->loop);
+}
+
+/* The cookie. */
+
+int
+modestore_cookie(struct modestore *m, const char *id, struct bk_cookie *c)
+{
+	struct await w;
+	enum bk_status status;
+
+	await_init(&w);
+	bk_cookie_read(session_tree(m->session), id, await_reply, &w);
+	status = await(&w, m->loop);
+	if (status == BK_OK)
+		status = bk_cookie_decode(await_data(&w), c);
+	await_fini(&w);
+	if (status == BK_ENONODE)
+		return (EX_NOINPUT);
+	return (status == BK_OK ? EX_OK : say(id, status));
+}
+
+int
+modestore_set_cookie(struct modestore *m, const char *id, struct bk_bytes text)
+{
+	struct await w;
+	enum bk_status status;
+
+	await_init(&w);
+	bk_cookie_set(session_tree(m->session), id, text, await_reply, &w);
+	status = await(&w, m->loop);
+	await_fini(&w);
+	return (status == BK_OK ? EX_OK : say(id, status));
+}
+
+int
+modestore_remove_cookie(struct modestore *m, const char *id)
+{
+	struct await w;
+	enum bk_status status;
+
+	await_init(&w);
+	bk_cookie_remove(session_tree(m->session), id, await_reply, &w);
+	status = await(&w, m->loop);
+	await_fini(&w);
+	if (status == BK_ENONODE)
+		status = BK_OK;
+	return (status == BK_OK ? EX_OK : say(id, status));
+}
+
+/* Ledgers. */
+
+struct ids {
+	struct await await;
+	int64_t *items;
+	size_t n;
+};
+
+static void
+on_ids(void *arg, enum bk_status status, int64_t *items, size_t n)
+{
+	struct ids *ids = arg;
+
+	ids->items = items;
+	ids->n = n;
+	await_done(&ids->await, status);
+}
+
+struct reading {
+	struct await await;
+	const char *bookie_id;
+	bool is_named;
+};
+
+static void
+on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct reading *r = arg;
+
+	(void)version;
+	/* What cannot be read may name it. */
+	r->is_named = status == BK_EBADMETA ||
+	    (status == BK_OK && bk_ledger_meta_names(m, r->bookie_id));
+	if (status == BK_ENOLEDGER || status == BK_EBADMETA)
+		status = BK_OK;
+	await_done(&r->await, status);
+}
+
+static int
+count(struct modestore *m, const struct ids *ids, const char *bookie_id,
+    size_t *n, int64_t *one)
+{
+	struct reading r = {.bookie_id = bookie_id};
+	enum bk_status status = BK_OK;
+
+	for (size_t i = 0; status == BK_OK && i < ids->n; i++) {
+		await_init(&r.await);
+		bk_ledger_read(session_tree(m->session), ids->items[i],
+		    BK_NO_WATCH, on_ledger, &r);
+		status = await(&r.await, m->loop);
+		if (status == BK_OK && r.is_named) {
+			*one = ids->items[i];
+			(*n)++;
+		}
+	}
+	return (status == BK_OK ? EX_OK : say("ledgers", status));
+}
+
+int
+modestore_count(struct modestore *m, const char *bookie_id, size_t *n,
+    int64_t *one)
+{
+	struct ids ids = {.items = NULL};
+	enum bk_status status;
+	int code;
+
+	*n = 0;
+	await_init(&ids.await);
+	bk_all_ledgers(session_tree(m->session), on_ids, &ids);
+	status = await(&ids.await, m->loop);
+	code = status == BK_OK ? count(m, &ids, bookie_id, n, one) :
+				 say("ledgers", status);
+	free(ids.items);
+	return (code);
+}

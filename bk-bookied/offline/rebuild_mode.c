@@ -1,0 +1,179 @@
+/*
+ * rebuild_mode.c - bk-bookied --rebuild-index: index files removed, and made
+ * anew from the logs, as a start does where one is missing. A log that is
+ * damaged keeps them all: the index still knows what lies behind the damage.
+ */
+#include "bk-bookied/offline/mode.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/conf/options.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/store/store.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* 0, or the exit status. */
+static int
+check_log(const char *dir, const char *name, uint32_t number)
+{
+	struct entrylog_scan scan = {0};
+
+	if (entrylog_scan_file(dir, number, &scan) == 0)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR,
+	    "%s/%s: at %" PRIu64 ": %s; the index files are kept", dir, name,
+	    scan.offset, errno == EBADMSG ? "damaged" : strerror(errno));
+	return (errno == EBADMSG ? 1 : EX_IOERR);
+}
+
+enum doing { LOOK, REMOVE };
+
+static int
+do_name(const struct options *o, enum doing doing, const char *dir,
+    const char *name)
+{
+	uint32_t low, high;
+
+	if (doing == LOOK && name_is_log(name, &low))
+		return (check_log(dir, name, low));
+	if (doing == LOOK || !name_is_index(name, &low, &high))
+		return (EX_OK);
+	if (o->dry_run || disk_remove(dir, name) == 0) {
+		(void)printf("%s/%s\n", dir, name);
+		return (EX_OK);
+	}
+	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name, strerror(errno));
+	return (EX_IOERR);
+}
+
+static int
+do_dir(const struct options *o, enum doing doing, const char *dir)
+{
+	int status = EX_OK, r = -1;
+	DIR *d = opendir(dir);
+	const char *name;
+
+	while (d != NULL && status == EX_OK && (r = bk_dir_next(d, &name)) == 1)
+		status = do_name(o, doing, dir, name);
+	if (r == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
+		status = EX_NOINPUT;
+	}
+	if (d != NULL)
+		(void)closedir(d);
+	return (status);
+}
+
+static int
+do_dirs(const struct options *o, enum doing doing, const struct place *p)
+{
+	int status = EX_OK;
+
+	for (size_t i = 0; status == EX_OK && i < p->ndata; i++)
+		status = do_dir(o, doing, p->data_current[i]);
+	return (status);
+}
+
+/* Nobody is there to be told anything. */
+
+static void
+no_position(void *arg, uint64_t position)
+{
+	(void)arg;
+	(void)position;
+}
+
+static void
+no_room(void *arg)
+{
+	(void)arg;
+}
+
+static void
+no_mode(void *arg, bool readonly, const char *why)
+{
+	(void)arg;
+	(void)readonly;
+	(void)why;
+}
+
+static void
+on_failed(void *arg, const char *what)
+{
+	(void)arg;
+	bk_log(BK_LOG_ERROR, "%s", what);
+}
+
+static void
+no_move(void *arg, int64_t ledger_id, bool fenced, bool gone)
+{
+	(void)arg;
+	(void)ledger_id;
+	(void)fenced;
+	(void)gone;
+}
+
+/* A start and an orderly end: what is missing is made. */
+static int
+start_and_end(const struct options *o, const struct place *p)
+{
+	static const struct store_events events = {no_position, no_room,
+	    no_mode, on_failed, no_move, NULL, NULL};
+	struct store_config config = {
+	    .journal_dirs = (const char *const *)p->journal_current,
+	    .njournal_dirs = p->njournal,
+	    .ledger_dirs = (const char *const *)p->data_current,
+	    .nledger_dirs = p->ndata,
+	    .memtable_bytes = (size_t)o->memory,
+	    .journal_max = (size_t)o->journal_size,
+	    .high_mark = 1,
+	    .low_mark = 1,
+	    .accept_damage = o->accept_damage,
+	};
+	struct bk_loop *loop = bk_loop_new();
+	struct store_replay replay;
+	struct store *store;
+	enum bk_status status;
+	const char *why;
+
+	if (loop == NULL)
+		return (EX_OSERR);
+	status =
+	    store_open(loop, &config, &events, NULL, &store, &replay, &why);
+	if (status == BK_OK)
+		store_close(store);
+	else
+		bk_log(BK_LOG_ERROR, "%s", why);
+	bk_loop_free(loop);
+	return (bk_status_exit(status));
+}
+
+int
+rebuild_run(const struct options *o, const struct place *p)
+{
+	struct mode_locks locks;
+	int status = mode_lock(p, &locks);
+
+	if (status != EX_OK)
+		return (status);
+	status = do_dirs(o, LOOK, p);
+	/* Only the index can tell which ledgers a missing log held. */
+	if (status == EX_OK && !o->accept_damage &&
+	    (status = check_manifest(p)) != EX_OK)
+		bk_log(BK_LOG_ERROR,
+		    "the index files are kept; put the current files back, or "
+		    "add --accept-damage");
+	if (status == EX_OK)
+		status = do_dirs(o, REMOVE, p);
+	mode_unlock(&locks);
+	if (status == EX_OK && !o->dry_run)
+		status = start_and_end(o, p);
+	return (status);
+}

@@ -1,0 +1,87 @@
+/* row.c - one row after the other on standard output. */
+#include "bk-bookied/offline/row.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct row {
+	bool is_json;
+	json_t *object; /* in progress */
+};
+
+struct row *
+row_new(bool json)
+{
+	struct row *r = calloc(1, sizeof(*r));
+
+	if (r != NULL)
+		r->is_json = json;
+	return (r);
+}
+
+void
+row_begin(struct row *r, const char *kind)
+{
+	if (r == NULL)
+		return;
+	if (!r->is_json) {
+		(void)fputs(kind, stdout);
+		return;
+	}
+	r->object = json_object();
+	row_text(r, "kind", kind);
+}
+
+void
+row_int(struct row *r, const char *name, int64_t value)
+{
+	if (r == NULL)
+		return;
+	if (r->is_json)
+		(void)json_object_set_new(r->object, name, json_integer(value));
+	else
+		(void)printf("\t%" PRId64, value);
+}
+
+void
+row_text(struct row *r, const char *name, const char *value)
+{
+	if (r == NULL)
+		return;
+	if (r->is_json)
+		(void)json_object_set_new(r->object, name, json_string(value));
+	else
+		(void)printf("\t%s", value);
+}
+
+/* Its name, where it holds. */
+void
+row_flag(struct row *r, const char *name, bool value)
+{
+	if (r == NULL)
+		return;
+	if (r->is_json)
+		(void)json_object_set_new(r->object, name, json_boolean(value));
+	else if (value)
+		(void)printf("\t%s", name);
+}
+
+void
+row_end(struct row *r)
+{
+	if (r == NULL)
+		return;
+	if (r->is_json)
+		(void)json_dumpf(r->object, stdout, JSON_COMPACT);
+	(void)putchar('\n');
+	json_decref(r->object);
+	r->object = NULL;
+}
+
+void
+row_free(struct row *r)
+{
+	free(r);
+}

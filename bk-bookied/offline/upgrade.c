@@ -1,0 +1,107 @@
+/*
+ * upgrade.c - bk-bookied --upgrade. Every older format is read as it is, so
+ * this only reports files that are newer or damaged.
+ */
+#include "bk-bookied/offline/mode.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/files/index.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/journal/segment.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sysexits.h>
+
+static int
+read_manifest(const char *dir)
+{
+	struct manifest *m = manifest_open(dir);
+
+	if (m == NULL)
+		return (-1);
+	manifest_close(m);
+	return (0);
+}
+
+static int
+index_foot(const char *dir, uint32_t low, uint32_t high)
+{
+	struct index *ix = index_open(dir, low, high);
+
+	if (ix == NULL)
+		return (-1);
+	index_unref(ix);
+	return (0);
+}
+
+static int
+look_at(const char *dir, const char *name)
+{
+	char why[SEGMENT_WHY];
+	struct segment *s;
+	uint32_t low, high, seed;
+	uint64_t epoch;
+	int r = 0;
+
+	if (segment_is_name(name, &epoch)) {
+		if (segment_open(dir, epoch, &s, why) == BK_OK) {
+			segment_free(s);
+			return (EX_OK);
+		}
+		bk_log(BK_LOG_ERROR, "%s", why);
+		return (EX_CONFIG);
+	}
+	if (name_is_log(name, &low))
+		r = entrylog_seed(dir, low, &seed);
+	else if (strcmp(name, NAME_MANIFEST) == 0)
+		r = read_manifest(dir);
+	else if (name_is_index(name, &low, &high))
+		r = index_foot(dir, low, high);
+	if (r == 0)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
+	    errno == ENOTSUP     ? "written by a newer version" :
+		errno == EBADMSG ? "damaged" :
+				   strerror(errno));
+	return (errno == ENOTSUP ? EX_CONFIG : 1);
+}
+
+static int
+look_in(const char *dir)
+{
+	int status = EX_OK, code, r = -1;
+	DIR *d = opendir(dir);
+	const char *name;
+
+	while (d != NULL && (r = bk_dir_next(d, &name)) == 1) {
+		code = look_at(dir, name);
+		status = code > status ? code : status;
+	}
+	if (r == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
+		status = EX_NOINPUT;
+	}
+	if (d != NULL)
+		(void)closedir(d);
+	return (status);
+}
+
+int
+upgrade_run(const struct place *p)
+{
+	struct mode_locks locks;
+	int status = mode_lock(p, &locks), code;
+
+	if (status != EX_OK)
+		return (status);
+	for (size_t i = 0; i < p->ndata + p->njournal; i++) {
+		code = look_in(i < p->ndata ? p->data_current[i] :
+					      p->journal_current[i - p->ndata]);
+		status = code > status ? code : status;
+	}
+	mode_unlock(&locks);
+	return (status);
+}

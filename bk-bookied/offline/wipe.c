@@ -1,0 +1,155 @@
+/*
+ * wipe.c - bk-bookied --wipe: the end of a bookie whose entries nobody needs.
+ *
+ * As long as a ledger names the bookie, what it would say after a wipe, that
+ * there is no such entry, could make a recovery lose what others still have: so
+ * that is refused. The store's cookie goes first: then a start finds data that
+ * the cluster does not know, and refuses, until the rest is gone.
+ */
+#include "bk-bookied/offline/mode.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/cluster/cookiefile.h"
+#include "bk-bookied/conf/options.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/offline/modestore.h"
+#include "tool/opt/confirm.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define COOKIE "VERSION"
+
+/* Whose directories they are; "" if none says so. */
+static int
+find_id(const struct place *p, char *id, size_t size)
+{
+	struct cookiefile f;
+
+	id[0] = '\0';
+	for (size_t i = 0; i < p->ndata && id[0] == '\0'; i++) {
+		if (cookiefile_read(p->data[i], &f) != BK_OK) {
+			bk_log(BK_LOG_ERROR, "%s: its cookie cannot be read",
+			    p->data[i]);
+			return (EX_CONFIG);
+		}
+		if (f.exists)
+			(void)strlcpy(id, f.cookie.bookie_id, size);
+		cookiefile_fini(&f);
+	}
+	if (id[0] != '\0')
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "%s: not a bookie's directory", p->data[0]);
+	return (EX_NOINPUT);
+}
+
+static int
+check_unneeded(struct modestore *m, const char *id)
+{
+	int64_t one = 0;
+	size_t n = 0;
+	int status = modestore_count(m, id, &n, &one);
+
+	if (status != EX_OK || n == 0)
+		return (status);
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: ledgers name it, %zu in all, such as %" PRId64
+	    ": retire it first ('bk-ledger bookie --retire --wait %s')",
+	    id, n, one, id);
+	return (EX_NOPERM);
+}
+
+/* All files of the directory: those of the bookie, and nothing else. */
+static int
+wipe_dir(const char *dir, bool cookie_too)
+{
+	int status = EX_OK, r = 0;
+	DIR *d = opendir(dir);
+	const char *name;
+
+	if (d == NULL)
+		return (errno == ENOENT ? EX_OK : EX_OSERR);
+	while (status == EX_OK && (r = bk_dir_next(d, &name)) == 1) {
+		if (name[0] == '.' || (strcmp(name, COOKIE) == 0) != cookie_too)
+			continue;
+		if (disk_remove(dir, name) == -1) {
+			bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
+			    strerror(errno));
+			status = EX_IOERR;
+		}
+	}
+	if (r == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
+		status = EX_IOERR;
+	}
+	(void)closedir(d);
+	return (status);
+}
+
+static int
+wipe_dirs(const struct place *p)
+{
+	int status = EX_OK;
+
+	for (int last = 0; last <= 1; last++) {
+		for (size_t i = 0; status == EX_OK && i < p->njournal; i++)
+			status = wipe_dir(p->journal_current[i], last == 1);
+		for (size_t i = 0; status == EX_OK && i < p->ndata; i++)
+			status = wipe_dir(p->data_current[i], last == 1);
+	}
+	return (status);
+}
+
+static void
+tell(const struct place *p)
+{
+	for (size_t i = 0; i < p->ndata; i++)
+		(void)printf("%s\n", p->data_current[i]);
+	for (size_t i = 0; i < p->njournal; i++)
+		if (strcmp(p->journal[i], p->data[0]) != 0)
+			(void)printf("%s\n", p->journal_current[i]);
+}
+
+static int
+wipe(const struct options *o, const struct place *p, const char *id)
+{
+	struct modestore m;
+	int status = modestore_open(&m, p, o);
+
+	if (status == EX_OK)
+		status = check_unneeded(&m, id);
+	if (status == EX_OK)
+		bk_confirm(o->yes || o->dry_run,
+		    "delete all data of bookie %s in %s and its other "
+		    "directories",
+		    id, p->data[0]);
+	if (status == EX_OK && !o->dry_run)
+		status = modestore_remove_cookie(&m, id);
+	modestore_close(&m);
+	if (status == EX_OK && !o->dry_run)
+		status = wipe_dirs(p);
+	if (status == EX_OK)
+		tell(p);
+	return (status);
+}
+
+int
+wipe_run(const struct options *o, const struct place *p)
+{
+	struct mode_locks locks;
+	char id[256];
+	int status = mode_lock(p, &locks);
+
+	if (status != EX_OK)
+		return (status);
+	status = find_id(p, id, sizeof(id));
+	if (status == EX_OK)
+		status = wipe(o, p, id);
+	mode_unlock(&locks);
+	return (status);
+}

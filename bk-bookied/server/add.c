@@ -1,0 +1,28 @@
+/*
+ * add.c - ADD: check, insert and journal in one step of the store. One whose sync may
+ * be deferred waits for it like the others: batches are synced as they are written.
+ */
+#include "bk-bookied/server/client.h"
+#include "bk-bookied/server/request.h"
+
+enum served
+add_entry(struct client *c, const struct bk_request *req)
+{
+	struct server *s = c->server;
+	struct store_add add = {
+	    .master_key = req->master_key,
+	    .entry = req->body,
+	    .recovery = (req->flags & BK_REQ_RECOVERY) != 0,
+	    .high_priority = (req->flags & BK_REQ_HIGH_PRIORITY) != 0,
+	};
+	uint64_t position = 0;
+	enum bk_status status;
+
+	status = store_add(s->store, &add, &position);
+	if (status == BK_ECANCELED)
+		return (SERVED_PUT_BACK);
+	s->counts.adds++;
+	answer_add(c, req, status, position,
+	    c->waits != NULL ? c->since : s->times.came);
+	return (SERVED);
+}

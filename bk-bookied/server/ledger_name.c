@@ -1,0 +1,125 @@
+/*
+ * ledger_name.c - see ledger_name.h. Two ledgers that share a slot drive each other
+ * out, which costs reading a record again.
+ *
+ * A ledger's first request comes right after its record was made, maybe by way of
+ * another server of the store: so the record is read behind a sync. That there is
+ * none is told to those who wait, and forgotten: it may be made the next moment.
+ */
+#include "bk-bookied/server/ledger_name.h"
+
+#include "meta/chain/chain.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SLOTS 4096
+
+struct slot {
+	enum { EMPTY, ASKED, ANSWERED } state;
+	enum bk_status status;
+	int64_t ledger_id;
+	struct ledger_names *names;
+	size_t len;
+	uint8_t name[BK_NAME_MAX];
+};
+
+struct ledger_names {
+	const struct bk_tree *tree;
+	void (*known)(void *arg);
+	void *arg;
+	bool is_asking; /* an answer now comes at once */
+	struct slot slots[SLOTS];
+};
+
+struct ledger_names *
+ledger_names_new(const struct bk_tree *tree, void (*known)(void *arg),
+    void *arg)
+{
+	struct ledger_names *n = calloc(1, sizeof(*n));
+
+	if (n == NULL)
+		return (NULL);
+	n->tree = tree;
+	n->known = known;
+	n->arg = arg;
+	return (n);
+}
+
+void
+ledger_names_free(struct ledger_names *n)
+{
+	free(n);
+}
+
+static void
+take_name(struct slot *s, const struct bk_ledger_meta *m)
+{
+	const struct bk_custom *name = bk_ledger_meta_custom(m, BK_NAME_KEY);
+
+	if (name == NULL || name->len == 0 || name->len > sizeof(s->name))
+		return;
+	memcpy(s->name, name->value, name->len);
+	s->len = name->len;
+}
+
+static void
+answered(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct slot *s = arg;
+	struct ledger_names *n = s->names;
+
+	(void)version;
+	if (status == BK_OK)
+		take_name(s, m);
+	else if (bk_answer_lost(status) || status == BK_ENOMEM)
+		status = BK_ETOOMANY;
+	else
+		status = BK_EUA;
+	s->status = status;
+	s->state = ANSWERED;
+	if (n->is_asking)
+		return;
+	n->known(n->arg);
+	if (s->state == ANSWERED && s->status != BK_OK)
+		s->state = EMPTY;
+}
+
+static void
+ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	(void)arg;
+	(void)status;
+	(void)reply;
+}
+
+static void
+ask(struct ledger_names *n, struct slot *s, int64_t ledger_id)
+{
+	s->state = ASKED;
+	s->ledger_id = ledger_id;
+	s->names = n;
+	s->len = 0;
+	n->is_asking = true;
+	bk_meta_sync(n->tree->meta, n->tree->root, ignore, NULL);
+	bk_ledger_read(n->tree, ledger_id, BK_NO_WATCH, answered, s);
+	n->is_asking = false;
+}
+
+enum bk_status
+ledger_name(struct ledger_names *n, int64_t ledger_id, struct bk_bytes *name)
+{
+	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
+	bool is_new = s->state == EMPTY ||
+	    (s->state == ANSWERED && s->ledger_id != ledger_id);
+
+	if (is_new)
+		ask(n, s, ledger_id);
+	if (s->state == ASKED)
+		return (BK_ECANCELED);
+	*name = (struct bk_bytes){s->name, s->len};
+	if (is_new && s->status != BK_OK)
+		s->state = EMPTY;
+	return (s->status);
+}

@@ -1,0 +1,67 @@
+/*
+ * duplicate.c - compare an added entry with the stored entry of the same id.
+ *
+ * Two legitimate adds differ from the stored bytes: Apache's client recovers
+ * an entry with a new LAC and digest, and repair overwrites a copy whose digest
+ * is wrong. A bookie is not told the digest type. It can recognize the two CRC
+ * types by verifying them, but it cannot tell an HMAC from payload.
+ */
+#include "bk-bookied/store/duplicate.h"
+
+#include "crypto/digest.h"
+
+#include <string.h>
+
+/* Return the offset of the payload, or 0 if the entry has no valid CRC. */
+static size_t
+payload_offset(struct bk_bytes entry)
+{
+	static const enum bk_digest_type types[] = {BK_DIGEST_CRC32C,
+	    BK_DIGEST_CRC32};
+	int64_t ledger_id = (int64_t)bk_be64_get(entry.data);
+	struct bk_entry_header h;
+	struct bk_digester d;
+	struct bk_bytes payload;
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+		if (bk_digester_init(&d, types[i], "", 0) == 0 &&
+		    bk_entry_verify(&d, entry, ledger_id, -1, &h, &payload) ==
+			BK_OK)
+			return (entry.len - payload.len);
+	return (0);
+}
+
+static bool
+equal_from(struct bk_bytes a, struct bk_bytes b, size_t offset)
+{
+	return (a.len >= offset &&
+	    memcmp(a.data + offset, b.data + offset, a.len - offset) == 0);
+}
+
+enum duplicate
+duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
+{
+	size_t stored_at, added_at;
+
+	if (stored.len != added.len)
+		return (DUPLICATE_CONFLICT);
+	if (equal_from(stored, added, 0))
+		return (DUPLICATE_SAME);
+	stored_at = payload_offset(stored);
+	added_at = payload_offset(added);
+	if (stored_at != 0)
+		return (added_at == stored_at &&
+			    equal_from(stored, added, stored_at) ?
+			DUPLICATE_SAME :
+			DUPLICATE_CONFLICT);
+	/* The stored copy is corrupt and the new one is intact. */
+	if (added_at != 0)
+		return (DUPLICATE_REPLACES);
+	/* The entries may differ only in the header and its HMAC. That cannot
+	 * be proven, so the bookie has to keep the bytes that it acknowledges. */
+	if (equal_from(stored, added, BK_ENTRY_HEADER) ||
+	    (equal_from(stored, added, BK_ENTRY_OVERHEAD_MAX) &&
+		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))
+		return (DUPLICATE_REPLACES);
+	return (DUPLICATE_CONFLICT);
+}

@@ -1,0 +1,550 @@
+/*
+ * store_compact.c - when logs are compacted, which, and how fast.
+ *
+ * Logs of which half is not needed are compacted by themselves, fuller ones
+ * when the disks fill up or somebody asks. The new log needs a number above all
+ * that is in files, as its entries are the newest there are, and below all that
+ * is still to be flushed: a ledger removed meanwhile must stay removed, and a
+ * state that changes must count. So the memtable is flushed first, and the next
+ * one leaves a number out.
+ */
+#include "bk-bookied/store/store_tidy.h"
+
+#include "base/log.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/jobs/compact.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MIB (UINT64_C(1024) * 1024)
+
+/* What a log must have that is not needed, in percent, to be compacted: by
+ * itself, on disks that fill up, when asked. */
+#define SHARE_ALONE 50
+#define SHARE_TIGHT 10
+#define SHARE_ASKED 5
+#define WORTH (4 * MIB)                    /* to be gained, by itself, */
+#define WORTH_TIGHT (128 * UINT64_C(1024)) /* and on disks that fill up */
+#define OVERHEAD 8192 /* of a log: its head, and what it replaced */
+
+/* So many logs of less than this become one in any case. */
+#define SMALL MIB
+#define SMALL_MANY 16
+
+/* One compaction, which others wait for: so many seconds' worth of bytes. */
+#define TARGET_SECONDS 8
+#define TARGET_MIN (8 * MIB)
+#define TARGET_MAX (256 * MIB)
+#define EXTENTS_MAX (1024 * 1024)
+
+#define STEPS_PER_SECOND 20
+#define STEP_UNBOUND (8 * MIB)
+#define RETRY_AFTER (60 * BK_SECOND)
+
+struct compacting {
+	struct chore chore; /* first, so that it is the whole */
+	struct compact_config config;
+	struct compact *compact; /* NULL before the first step */
+	struct compacted result;
+	uint32_t old[COMPACT_LOGS];
+	uint64_t bytes; /* of a step */
+	int64_t began;  /* it */
+	int more;       /* 1: there is more to do */
+};
+
+static void
+compacting_free(struct compacting *c)
+{
+	compact_free(c->compact);
+	index_unref(c->result.index);
+	chore_fini(&c->chore);
+	free(c);
+}
+
+/* Which logs. */
+
+static bool
+is_bad(const struct store_tidy *t, uint32_t log)
+{
+	for (size_t i = 0; i < t->nbad_logs; i++)
+		if (t->bad_logs[i] == log)
+			return (true);
+	return (false);
+}
+
+static void
+add_bad(struct store_tidy *t, const uint32_t *logs, size_t n)
+{
+	uint32_t *grown;
+
+	grown = reallocarray(t->bad_logs, t->nbad_logs + n + 1, sizeof(*grown));
+	if (grown == NULL)
+		return; /* they are found bad once more */
+	t->bad_logs = grown;
+	for (size_t i = 0; i < n; i++)
+		if (!is_bad(t, logs[i])) {
+			grown[t->nbad_logs++] = logs[i];
+			t->figures.set_aside++;
+		}
+}
+
+static uint64_t
+waste(const struct log_usage *l)
+{
+	uint64_t need = l->live + OVERHEAD;
+
+	return (need < l->bytes ? l->bytes - need : 0);
+}
+
+/* The one with the least that lives first. */
+static int
+by_waste(const void *a, const void *b)
+{
+	const struct log_usage *const *x = a, *const *y = b;
+	double p = (double)waste(*x) / (double)(*x)->bytes;
+	double q = (double)waste(*y) / (double)(*y)->bytes;
+
+	return (p > q ? -1 : p < q);
+}
+
+static unsigned
+wanted_share(const struct store *s)
+{
+	if (s->tidy->is_ordered)
+		return (SHARE_ASKED);
+	return (space_is_tight(s->space) ? SHARE_TIGHT : SHARE_ALONE);
+}
+
+/* Whether the log can be compacted at all; bytes 0: it was, or will be gone. */
+static bool
+is_open(const struct store_tidy *t, const struct log_usage *l)
+{
+	return (l->bytes > 0 && !log_usage_is_over(l) && !is_bad(t, l->number));
+}
+
+static bool
+has_many_small(const struct store_tidy *t)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->usage.n && n < SMALL_MANY; i++)
+		if (t->usage.logs[i].bytes < SMALL &&
+		    is_open(t, &t->usage.logs[i]))
+			n++;
+	return (n == SMALL_MANY);
+}
+
+/* Those worth it, the best ones first; the array is the caller's. */
+static struct log_usage **
+list_wasteful(const struct store *s, bool small, size_t *n)
+{
+	struct store_tidy *t = s->tidy;
+	unsigned share = wanted_share(s);
+	struct log_usage **list;
+	struct log_usage *l;
+
+	*n = 0;
+	list = calloc(t->usage.n + 1, sizeof(struct log_usage *));
+	for (size_t i = 0; list != NULL && i < t->usage.n; i++) {
+		l = &t->usage.logs[i];
+		if (is_open(t, l) &&
+		    ((small && l->bytes < SMALL) ||
+			(waste(l) > 0 && waste(l) >= l->bytes / 100 * share)))
+			list[(*n)++] = l;
+	}
+	if (*n > 0)
+		qsort(list, *n, sizeof(struct log_usage *), by_waste);
+	return (list);
+}
+
+/* What there is to be gained. On a full disk there is room for the least log alone
+ * at first, and that is how there comes to be more. */
+static uint64_t
+wanted_gain(const struct store *s)
+{
+	if (s->tidy->is_ordered)
+		return (0);
+	return (space_is_tight(s->space) ? WORTH_TIGHT : WORTH);
+}
+
+static uint64_t
+target(const struct store *s, const char *dir)
+{
+	uint64_t bytes = s->tidy->rate * TARGET_SECONDS;
+	uint64_t room = space_avail(s->space, dir) / 2;
+
+	if (s->tidy->rate == 0 || bytes > TARGET_MAX)
+		bytes = TARGET_MAX;
+	if (bytes < TARGET_MIN)
+		bytes = TARGET_MIN;
+	return (bytes < room ? bytes : room);
+}
+
+static int
+by_number(const void *a, const void *b)
+{
+	const uint32_t *x = a, *y = b;
+
+	return (*x < *y ? -1 : *x > *y);
+}
+
+/* Choose logs for one compaction: whether there are any. */
+static bool
+choose(struct store *s, struct compacting *c)
+{
+	uint64_t limit = target(s, c->config.dir);
+	uint64_t live = 0, gain = 0, extents = 0;
+	bool small = has_many_small(s->tidy);
+	struct log_usage **list;
+	size_t n;
+
+	list = list_wasteful(s, small, &n);
+	for (size_t i = 0; i < n && c->config.nold < COMPACT_LOGS; i++) {
+		if (live + list[i]->live > limit ||
+		    (c->config.nold > 0 &&
+			extents + list[i]->extents > EXTENTS_MAX))
+			continue;
+		live += list[i]->live;
+		gain += waste(list[i]);
+		extents += list[i]->extents;
+		c->old[c->config.nold++] = list[i]->number;
+	}
+	free(list);
+	if (!small && gain < wanted_gain(s))
+		return (false);
+	/* One small log alone would only become another one. */
+	if (gain == 0 && c->config.nold < 2)
+		return (false);
+	qsort(c->old, c->config.nold, sizeof(c->old[0]), by_number);
+	return (c->config.nold > 0);
+}
+
+/* The number of the new log. */
+
+static bool
+is_number_good(const struct store *s)
+{
+	uint32_t number = s->tidy->number;
+
+	return (number != 0 &&
+	    (s->set->n == 0 || index_high(s->set->files[0]) < number) &&
+	    (s->frozen == NULL || memtable_number(s->frozen) > number));
+}
+
+/* Set a number apart, or begin to. */
+static void
+find_number(struct store *s)
+{
+	if (s->frozen != NULL)
+		return; /* when it is flushed, this is tried again */
+	s->tidy->number = s->next_log++;
+	if (memtable_count(s->active) == 0)
+		memtable_renumber(s->active, s->next_log++);
+	else if (!store_freeze(s))
+		s->tidy->number = 0;
+}
+
+/* Its course. */
+
+static void
+compact_run(struct bk_job *job)
+{
+	struct compacting *c = (struct compacting *)(void *)job;
+
+	c->chore.error = 0;
+	c->more = -1;
+	if (c->compact == NULL)
+		c->compact = compact_new(&c->config);
+	if (c->compact != NULL)
+		c->more = compact_step(c->compact, &c->bytes);
+	if (c->more == 0) {
+		compact_take(c->compact, &c->result);
+		if (c->result.index != NULL)
+			c->more = store_commit_log(c->chore.s, &c->result.index,
+			    c->result.log_bytes);
+	}
+	if (c->more == -1)
+		c->chore.error = errno;
+}
+
+static void
+next_step(struct store *s, struct compacting *c)
+{
+	uint64_t rate = s->tidy->rate;
+
+	c->bytes = rate == 0 ? STEP_UNBOUND : rate / STEPS_PER_SECOND + 1;
+	c->began = bk_clock_now();
+	if (bk_worker_thread_do(s->writer, &c->chore.job, false) == -1)
+		bk_timer_set(s->tidy->compact, BK_SECOND);
+}
+
+/* The compaction is over; others may begin. */
+static void
+end(struct store *s, struct compacting *c)
+{
+	s->tidy->compacting = NULL;
+	s->tidy->number = 0;
+	chore_end(&c->chore);
+	compacting_free(c);
+}
+
+static void
+compact_failed(struct store *s, struct compacting *c)
+{
+	struct store_tidy *t = s->tidy;
+	int error = c->chore.error;
+
+	if (error != ECANCELED)
+		bk_log(BK_LOG_WARNING, "%s: compaction: %s", c->config.dir,
+		    error == EBADMSG ? "an index file is damaged" :
+				       strerror(error));
+	if (disk_is_full(error))
+		space_full(s->space, c->config.dir);
+	else if (!disk_is_lack(error))
+		add_bad(t, c->old, c->config.nold);
+	t->retry_at = bk_clock_now() + RETRY_AFTER;
+	bk_timer_set(t->compact, RETRY_AFTER);
+	end(s, c);
+}
+
+/* The logs are not to be chosen again; their bytes. */
+static uint64_t
+strike_out(struct store_tidy *t, const uint32_t *logs, size_t n)
+{
+	struct log_usage *l;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; n > 0 && i < t->usage.n; i++) {
+		l = &t->usage.logs[i];
+		if (bsearch(&l->number, logs, n, sizeof(*logs), by_number) ==
+		    NULL)
+			continue;
+		bytes += l->bytes;
+		l->bytes = 0;
+	}
+	return (bytes);
+}
+
+/* Readers see the new log, and the old ones no more, from one moment on. -1
+ * when out of memory. */
+static int
+take_over(struct store *s, const struct compacting *c)
+{
+	const struct compacted *r = &c->result;
+	struct fileset *set = fileset_with(s->set, r->index);
+
+	if (set == NULL ||
+	    logs_take_place(s->logs, c->config.dir, c->config.number,
+		r->log_bytes, r->replaced, r->nreplaced) == -1) {
+		fileset_unref(set);
+		return (-1);
+	}
+	fileset_unref(s->set);
+	s->set = set;
+	return (0);
+}
+
+static void
+count_up(struct store *s, const struct compacting *c)
+{
+	struct store_compaction *f = &s->tidy->figures;
+	uint64_t freed;
+
+	f->replaced += c->result.nreplaced;
+	f->copied += c->result.log_bytes;
+	freed = strike_out(s->tidy, c->result.replaced, c->result.nreplaced);
+	freed -= c->result.log_bytes < freed ? c->result.log_bytes : freed;
+	f->freed += freed;
+	bk_log(BK_LOG_INFO,
+	    "compaction: %zu logs became %08" PRIx32 ", %" PRIu64
+	    " bytes are free again",
+	    c->result.nreplaced, c->config.number, freed);
+}
+
+static void
+compact_finish(struct store *s, struct compacting *c)
+{
+	uint32_t replaced[COMPACT_LOGS];
+	size_t n = c->result.nreplaced;
+
+	if (c->result.index != NULL && take_over(s, c) == -1) {
+		/* The files are there, so nothing else may be done first. */
+		bk_timer_set(s->tidy->compact, BK_SECOND);
+		return;
+	}
+	if (c->result.index != NULL)
+		count_up(s, c);
+	if (c->result.is_damaged)
+		store_doubt_range(s, c->result.damage.low,
+		    c->result.damage.high);
+	add_bad(s->tidy, c->result.bad, c->result.nbad);
+	memcpy(replaced, c->result.replaced, n * sizeof(replaced[0]));
+	end(s, c);
+	/* Should it fail, the next count finds them. */
+	if (n == 0 || !tidy_drop(s, replaced, n))
+		tidy_next(s);
+	store_reclaim(s);
+}
+
+static void
+compact_done(struct bk_job *job)
+{
+	struct compacting *c = (struct compacting *)(void *)job;
+	struct store *s = c->chore.s;
+	uint64_t rate = s->tidy->rate;
+	int64_t next = c->began;
+
+	if (!job->was_run || s->is_closing)
+		return; /* it is freed with the store */
+	if (c->more == -1) {
+		compact_failed(s, c);
+	} else if (c->more == 0) {
+		compact_finish(s, c);
+	} else {
+		if (rate > 0)
+			next += (int64_t)((double)c->bytes / (double)rate *
+			    BK_SECOND);
+		next -= bk_clock_now();
+		bk_timer_set(s->tidy->compact, next > 0 ? next : 0);
+	}
+}
+
+void
+tidy_compact_due(void *arg)
+{
+	struct store_tidy *t = arg;
+	struct compacting *c = t->compacting;
+
+	if (c == NULL)
+		tidy_next(t->s);
+	else if (c->more == 0)
+		compact_finish(t->s, c);
+	else if (t->paused_until > bk_clock_now()) {
+		end(t->s, c);
+		tidy_next(t->s);
+	} else
+		next_step(t->s, c);
+}
+
+/* Whether it has to wait, and if so, that it is thought of again. */
+static bool
+is_held(struct store_tidy *t)
+{
+	int64_t now = bk_clock_now();
+	int64_t until =
+	    t->paused_until > t->retry_at ? t->paused_until : t->retry_at;
+
+	if (until <= now)
+		return (false);
+	bk_timer_set(t->compact, until - now);
+	return (true);
+}
+
+/* Whether there is a number for the new log; if not, there will be one. */
+static bool
+has_number(struct store *s)
+{
+	if (!is_number_good(s))
+		find_number(s);
+	return (is_number_good(s));
+}
+
+/* Give it all that it needs. -1 when out of memory. */
+static int
+prepare(struct store *s, struct compacting *c)
+{
+	if (chore_init(&c->chore, s, compact_run, compact_done) == -1)
+		return (-1);
+	c->more = 1;
+	c->config.set = c->chore.set;
+	c->config.logs = s->logs;
+	c->config.gone = &c->chore.gone;
+	c->config.old = c->old;
+	c->config.number = s->tidy->number;
+	c->config.pause = chore_pause;
+	c->config.arg = s;
+	return (0);
+}
+
+bool
+tidy_compact(struct store *s)
+{
+	struct store_tidy *t = s->tidy;
+	struct compacting *c;
+
+	if (is_held(t) || (c = calloc(1, sizeof(*c))) == NULL)
+		return (false);
+	c->config.dir = space_choose(s->space);
+	if (t->usage.n == 0 || !choose(s, c)) {
+		/* What was asked for is done, unless a count is to come. */
+		t->is_ordered = t->is_ordered && t->count_asked;
+		free(c);
+		return (false);
+	}
+	if (!has_number(s) || prepare(s, c) == -1) {
+		free(c);
+		return (false);
+	}
+	t->compacting = c;
+	t->is_busy = true;
+	next_step(s, c);
+	return (true);
+}
+
+void
+tidy_compact_free(struct store_tidy *t)
+{
+	if (t->compacting != NULL)
+		compacting_free(t->compacting);
+	free(t->bad_logs);
+}
+
+/* What others ask for. */
+
+void
+store_compact(struct store *s)
+{
+	struct store_tidy *t = s->tidy;
+
+	t->is_ordered = true;
+	t->paused_until = 0;
+	t->retry_at = 0;
+	/* What was damaged may have been put right. */
+	t->nbad_logs = 0;
+	t->figures.set_aside = 0;
+	t->count_asked = true;
+	t->count_due = true;
+	tidy_next(s);
+}
+
+void
+store_compact_pause(struct store *s, int64_t ns)
+{
+	s->tidy->paused_until = ns > 0 ? bk_clock_now() + ns : 0;
+	/* One that is under way sees it at its next step. */
+	if (s->tidy->compacting == NULL)
+		tidy_next(s);
+}
+
+void
+store_compact_rate(struct store *s, uint64_t bytes)
+{
+	s->tidy->rate = bytes;
+}
+
+void
+store_compaction(const struct store *s, struct store_compaction *f)
+{
+	const struct store_tidy *t = s->tidy;
+	int64_t left = t->paused_until - bk_clock_now();
+
+	*f = t->figures;
+	f->rate = t->rate;
+	f->is_running = t->compacting != NULL || t->is_ordered;
+	f->pause = left > 0 ? left : 0;
+	f->log_bytes = logs_bytes(s->logs);
+	f->live_bytes = s->figures.live_bytes;
+}

@@ -1,0 +1,328 @@
+/*
+ * store_flush.c - memory becomes files.
+ *
+ * A full memtable is frozen and the next one begun; the writer thread makes a
+ * log and an index file of it; the loop takes these over and moves the
+ * journal's checkpoint. A full disk only delays that: the frozen memtable
+ * stays, and is tried again. Any other failure is the end.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "base/log.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/jobs/flush.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RETRY_AFTER BK_SECOND
+
+/* Positions are kept by their low halves: see ledgers_age(). */
+#define AGE_EVERY (UINT64_C(1) << 30)
+/* References to memory begin anew above this, well before they end. */
+#define REF_LIMIT 0xe0000000U
+
+struct store_flush {
+	struct bk_job job; /* first, so that it is the whole */
+	struct store *s;
+	struct bk_timer *retry;
+	const char *dir;
+	struct flushed flushed;
+	int error;    /* errno; 0: done */
+	size_t nfull; /* times in a row that a disk was full */
+
+	/* Of ledgers removed since: their newest entries in the memtable. */
+	uint32_t *removed;
+	size_t nremoved, cap;
+	uint64_t removed_position; /* of the last one, in the journal */
+};
+
+/* Take over what a memtable was flushed to. */
+static int
+take_flushed(struct store *s, uint32_t number, const char *dir,
+    struct flushed *flushed)
+{
+	struct fileset *set = fileset_with(s->set, flushed->index);
+
+	index_unref(flushed->index);
+	if (set == NULL ||
+	    logs_add(s->logs, dir, number, flushed->log_bytes) == -1) {
+		fileset_unref(set);
+		return (-1);
+	}
+	fileset_unref(s->set);
+	s->set = set;
+	s->figures.live_bytes += flushed->log_bytes;
+	s->figures.flushes++;
+	return (0);
+}
+
+/* Flush a memtable and list its log. The first memtable that is flushed after
+ * replay holds the limbo state, which then replaces the manifest's flag. After
+ * a failure, *dir is the directory that could not be written. */
+static int
+write_files(struct store *s, const struct memtable *m, const char **dir,
+    uint64_t position, struct flushed *flushed)
+{
+	if (flush_memtable(m, *dir, position, flushed) == -1)
+		return (-1);
+	if (store_commit_log(s, &flushed->index, flushed->log_bytes) == -1) {
+		*dir = s->dirs[0];
+		return (-1);
+	}
+	/* A flag that stays set only repeats the limbo at the next start. */
+	if (s->journal != NULL)
+		(void)manifest_set_limbo(s->manifest, false);
+	return (0);
+}
+
+static void
+flush_run(struct bk_job *job)
+{
+	struct store_flush *f = (struct store_flush *)(void *)job;
+	struct store *s = f->s;
+
+	f->error = 0;
+	if (write_files(s, s->frozen, &f->dir, s->frozen_position,
+		&f->flushed) == -1)
+		f->error = errno;
+}
+
+static void
+try_again(struct store_flush *f)
+{
+	if (disk_is_full(f->error)) {
+		f->nfull++;
+		space_full(f->s->space, f->dir);
+	} else {
+		bk_log(BK_LOG_WARNING, "%s: flush: %s, trying again", f->dir,
+		    strerror(f->error));
+	}
+	bk_timer_set(f->retry, RETRY_AFTER);
+}
+
+static void
+flush_done(struct bk_job *job)
+{
+	struct store_flush *f = (struct store_flush *)(void *)job;
+	struct store *s = f->s;
+	char what[PATH_MAX + 64];
+
+	if (!job->was_run)
+		return;
+	if (f->error == 0 &&
+	    take_flushed(s, memtable_number(s->frozen), f->dir, &f->flushed) ==
+		-1)
+		f->error = ENOMEM;
+	if (f->error == 0) {
+		f->nfull = f->nremoved = 0;
+		memtable_free(s->frozen);
+		s->frozen = NULL;
+		journal_checkpoint(s->journal, s->frozen_position);
+		store_reads_flushed(s);
+		store_merge(s);
+		store_room(s);
+	} else if (!disk_is_full(f->error) && !disk_is_lack(f->error)) {
+		(void)snprintf(what, sizeof(what), "%s: flush: %s", f->dir,
+		    strerror(f->error));
+		store_failed(s, what);
+	} else if (!s->is_closing)
+		try_again(f);
+}
+
+void
+store_flush_without(struct store *s, uint32_t ref)
+{
+	struct store_flush *f = s->flush;
+	uint32_t *grown;
+	size_t cap;
+
+	if (f->nremoved == f->cap) {
+		cap = f->cap == 0 ? 64 : f->cap * 2;
+		grown = reallocarray(f->removed, cap, sizeof(*grown));
+		if (grown == NULL)
+			return; /* they are written, and not found */
+		f->removed = grown;
+		f->cap = cap;
+	}
+	f->removed[f->nremoved++] = ref;
+	f->removed_position = s->last_position;
+}
+
+/* The writer thread has not got the memtable now. */
+static void
+kill_removed(struct store_flush *f)
+{
+	struct memtable *m = f->s->frozen;
+	uint32_t ref;
+
+	if (journal_synced(f->s->journal) < f->removed_position)
+		return;
+	while (f->nremoved > 0) {
+		ref = f->removed[--f->nremoved];
+		for (; memtable_holds(m, ref); ref = memtable_previous(m, ref))
+			memtable_kill(m, ref);
+	}
+}
+
+static void
+flush_start(void *arg)
+{
+	struct store_flush *f = arg;
+
+	kill_removed(f);
+	f->dir = space_choose(f->s->space);
+	if (bk_worker_thread_do(f->s->writer, &f->job, true) == -1)
+		bk_timer_set(f->retry, RETRY_AFTER);
+}
+
+struct store_flush *
+store_flush_new(struct store *s)
+{
+	struct store_flush *f = calloc(1, sizeof(*f));
+
+	if (f == NULL)
+		return (NULL);
+	f->s = s;
+	f->job = (struct bk_job){.run = flush_run, .done = flush_done};
+	f->retry = bk_timer_new(s->loop, flush_start, f);
+	if (f->retry == NULL) {
+		free(f);
+		return (NULL);
+	}
+	return (f);
+}
+
+void
+store_flush_free(struct store_flush *f)
+{
+	if (f == NULL)
+		return;
+	bk_timer_free(f->retry);
+	free(f->removed);
+	free(f);
+}
+
+/* Each directory was tried, and once more for the ballast that was given up. */
+bool
+store_flush_is_stuck(const struct store *s)
+{
+	return (s->flush->nfull > space_ndirs(s->space));
+}
+
+/* Going on to the next memtable. */
+
+static void
+forget_ref(void *arg, struct ledger *l)
+{
+	const struct store *s = arg;
+
+	if (!memtable_holds(s->active, l->newest))
+		l->newest = 0;
+}
+
+/* The memtable after the active one. Where references begin anew, ledgers forget
+ * those that are not in it; those that are, when the memtable after it is full: it
+ * is flushed by then, and other entries will have their references one day. */
+static struct memtable *
+next_memtable(struct store *s)
+{
+	uint32_t first = memtable_base_first();
+	uint32_t base = memtable_end(s->active);
+
+	if (base >= REF_LIMIT || base < first)
+		base = first;
+	if (base == first || memtable_holds(s->active, first))
+		ledgers_each(s->ledgers, forget_ref, s);
+	return (memtable_new(s->pool, s->next_log, base));
+}
+
+static void
+age(struct store *s)
+{
+	uint64_t filling = journal_filling(s->journal);
+
+	if (filling - s->aged_position < AGE_EVERY)
+		return;
+	s->aged_position = filling;
+	ledgers_age(s->ledgers, filling, journal_synced(s->journal));
+}
+
+int
+store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
+{
+	/* Each directory, and once more for the ballast that was given up. */
+	size_t tries = space_ndirs(s->space) + 1;
+	struct flushed flushed;
+	const char *dir;
+	bool full;
+	int r;
+
+	do {
+		dir = space_choose(s->space);
+		r = write_files(s, m, &dir, position, &flushed);
+		full = r == -1 && disk_is_full(errno);
+		if (full)
+			space_full(s->space, dir);
+	} while (full && --tries > 0);
+	if (r == 0)
+		r = take_flushed(s, memtable_number(m), dir, &flushed);
+	if (full)
+		bk_log(BK_LOG_WARNING,
+		    "%s: no room to flush memory, it stays in the journal",
+		    dir);
+	else if (r == -1)
+		bk_log(BK_LOG_ERROR, "%s: flush: %s", dir, strerror(errno));
+	return (full ? 1 : r);
+}
+
+int
+store_flush_active(struct store *s, uint64_t position)
+{
+	struct memtable *next = next_memtable(s);
+	int r;
+
+	if (next == NULL)
+		return (-1);
+	r = store_flush_now(s, s->active, position);
+	if (r != 0) {
+		memtable_free(next);
+		return (r);
+	}
+	s->next_log++;
+	memtable_free(s->active);
+	s->active = next;
+	return (0);
+}
+
+bool
+store_freeze(struct store *s)
+{
+	struct memtable *next = next_memtable(s);
+
+	if (next == NULL)
+		return (false);
+	s->next_log++;
+	s->frozen = s->active;
+	s->frozen_position = journal_filling(s->journal) - 1;
+	s->active = next;
+	age(s);
+	flush_start(s->flush);
+	return (true);
+}
+
+bool
+store_make_room(struct store *s)
+{
+	if (memtable_bytes(s->active) < s->memtable_bytes)
+		return (true);
+	/* Replay flushes synchronously. On a full disk it keeps everything in
+	 * memory, which is at most the contents of two memtables. */
+	if (s->journal == NULL)
+		return (
+		    space_readonly(s->space) || store_flush_active(s, 0) != -1);
+	return (s->frozen == NULL && store_freeze(s));
+}

@@ -1,0 +1,601 @@
+/*
+ * store_load.c - what is on disk when the store opens.
+ *
+ * The logs found in the directories are checked against the manifest. Temporary
+ * files are leftovers of a crash, as is an index file whose logs another index
+ * also covers. A log without a readable index gets a new one.
+ * Then all index files are read: first states, newest file first, then
+ * records, for the last entry and LAC of each ledger.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "base/dir.h"
+#include "base/log.h"
+#include "bk-bookied/files/entrylog.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/jobs/rebuild.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* A file found by its name. */
+struct found {
+	const char *dir;
+	uint32_t low, high; /* the same for a log */
+	uint64_t bytes;
+	uint64_t indexed_end; /* The end of the last extent in any index. */
+	bool is_listed;       /* The manifest has a record of this log. */
+	bool is_lost;         /* The log does not match that record. */
+	bool is_damaged; /* Its index may lack entries that were unreadable. */
+};
+
+struct founds {
+	struct found *items;
+	size_t n, cap;
+};
+
+struct start {
+	struct store *s;
+	struct founds logs, indexes;
+	struct index **files; /* open, newest first */
+	size_t nfiles;
+	struct found *rebuilding; /* The log whose index is being rebuilt. */
+	uint32_t last_listed;     /* The highest log number in the manifest. */
+	char *why;
+};
+
+static enum bk_status
+fail(struct start *st, enum bk_status status, const char *what,
+    const char *because)
+{
+	(void)snprintf(st->why, STORE_WHY, "%s: %s", what, because);
+	return (status);
+}
+
+static enum bk_status
+fail_errno(struct start *st, const char *what)
+{
+	if (errno == ENOTSUP)
+		return (
+		    fail(st, BK_ECONFIG, what, "written by a newer version"));
+	return (fail(st, errno == ENOMEM ? BK_ENOMEM : BK_ESYS, what,
+	    strerror(errno)));
+}
+
+static enum bk_status
+fail_file(struct start *st, const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+	int error = errno;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", dir, name);
+	errno = error;
+	return (fail_errno(st, path));
+}
+
+/* Names. */
+
+static int
+founds_add(struct founds *f, const struct found *item)
+{
+	size_t cap = f->cap == 0 ? 64 : f->cap * 2;
+	struct found *grown;
+
+	if (f->n == f->cap) {
+		grown = realloc(f->items, cap * sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		f->items = grown;
+		f->cap = cap;
+	}
+	f->items[f->n++] = *item;
+	return (0);
+}
+
+static int
+note_log(struct start *st, int dir_fd, const char *name, struct found *f)
+{
+	struct stat sb;
+
+	if (fstatat(dir_fd, name, &sb, 0) == -1)
+		return (-1);
+	f->high = f->low;
+	f->bytes = (uint64_t)sb.st_size;
+	return (founds_add(&st->logs, f));
+}
+
+static int
+note_name(struct start *st, const char *dir, int dir_fd, const char *name)
+{
+	struct found f = {.dir = dir};
+
+	if (name_is_log(name, &f.low))
+		return (note_log(st, dir_fd, name, &f));
+	if (name_is_index(name, &f.low, &f.high))
+		return (founds_add(&st->indexes, &f));
+	if (name_is_temporary(name))
+		return (disk_remove(dir, name));
+	return (0);
+}
+
+static enum bk_status
+read_names(struct start *st, const char *dir)
+{
+	const char *name;
+	int r;
+	DIR *d;
+
+	d = opendir(dir);
+	if (d == NULL)
+		return (fail_errno(st, dir));
+	while ((r = bk_dir_next(d, &name)) == 1)
+		if ((r = note_name(st, dir, dirfd(d), name)) == -1)
+			break;
+	(void)closedir(d);
+	return (r == 0 ? BK_OK : fail_errno(st, dir));
+}
+
+/* Index files. */
+
+/* Newest first; of those that begin alike the one that covers more. */
+static int
+newest_first(const void *a, const void *b)
+{
+	const struct found *x = a, *y = b;
+
+	if (x->high != y->high)
+		return (x->high < y->high ? 1 : -1);
+	return (x->low < y->low ? -1 : x->low > y->low);
+}
+
+/* The file is damaged: out of the way with it, its logs tell the same. */
+static enum bk_status
+set_aside(struct start *st, const struct found *f)
+{
+	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(NAME_BAD)];
+
+	name_index(name, f->low, f->high);
+	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
+	bk_log(BK_LOG_ERROR, "%s/%s: damaged, set aside as %s", f->dir, name,
+	    bad);
+	if (disk_rename(f->dir, name, bad) == -1)
+		return (fail_errno(st, f->dir));
+	return (BK_OK);
+}
+
+/* Logs that are replaced count no more, wherever they are still named. */
+static int
+take_replaced(struct start *st, const struct index *ix)
+{
+	const uint32_t *logs;
+	size_t n;
+
+	logs = index_replaced(ix, &n);
+	for (size_t i = 0; i < n; i++)
+		if (logs_replace(st->s->logs, logs[i]) == -1)
+			return (-1);
+	return (0);
+}
+
+static enum bk_status
+open_index(struct start *st, const struct found *f)
+{
+	struct index *ix = index_open(f->dir, f->low, f->high);
+	char name[NAME_SIZE];
+	uint32_t page;
+
+	if (ix != NULL && index_check(ix, 0, UINT32_MAX, &page) == 0 &&
+	    take_replaced(st, ix) == 0) {
+		st->files[st->nfiles++] = ix;
+		return (BK_OK);
+	}
+	index_unref(ix);
+	if (errno == EBADMSG || errno == EIO)
+		return (set_aside(st, f));
+	name_index(name, f->low, f->high);
+	return (fail_file(st, f->dir, name));
+}
+
+static bool
+is_covered(const struct start *st, const struct found *f)
+{
+	for (size_t i = 0; i < st->nfiles; i++)
+		if (f->low >= index_low(st->files[i]) &&
+		    f->high <= index_high(st->files[i]))
+			return (true);
+	return (false);
+}
+
+static enum bk_status
+remove_index(struct start *st, const struct found *f)
+{
+	char name[NAME_SIZE];
+
+	name_index(name, f->low, f->high);
+	if (disk_remove(f->dir, name) == -1)
+		return (fail_errno(st, f->dir));
+	return (BK_OK);
+}
+
+/* Those that cover more come first, so that what they cover can go. */
+static enum bk_status
+open_indexes(struct start *st)
+{
+	enum bk_status status = BK_OK;
+	const struct found *f;
+
+	st->files =
+	    calloc(st->indexes.n + st->logs.n + 1, sizeof(struct index *));
+	if (st->files == NULL)
+		return (fail_errno(st, "index files"));
+	if (st->indexes.n > 0)
+		qsort(st->indexes.items, st->indexes.n, sizeof(*f),
+		    newest_first);
+	for (size_t i = 0; status == BK_OK && i < st->indexes.n; i++) {
+		f = &st->indexes.items[i];
+		status =
+		    is_covered(st, f) ? remove_index(st, f) : open_index(st, f);
+	}
+	return (status);
+}
+
+/* Logs. */
+
+/* Find a log among the first n, which are sorted. */
+static struct found *
+find_log(const struct start *st, uint32_t number, size_t n)
+{
+	struct found key = {.low = number, .high = number};
+
+	if (n == 0)
+		return (NULL);
+	return (bsearch(&key, st->logs.items, n, sizeof(key), newest_first));
+}
+
+static void
+sort_logs(struct start *st)
+{
+	if (st->logs.n > 0)
+		qsort(st->logs.items, st->logs.n, sizeof(struct found),
+		    newest_first);
+}
+
+/* Check a listed log; log is NULL if its file was not found. If an index covers
+ * a lost log, it tells which ledgers are affected. The log then stays listed
+ * until it is reclaimed, because the index may be lost later. */
+static enum bk_status
+check_log(struct start *st, const struct manifest_file *f, struct found *log)
+{
+	struct store *s = st->s;
+	struct found missing = {.dir = verify_dir(&s->verify, f),
+	    .low = (uint32_t)f->number,
+	    .high = (uint32_t)f->number,
+	    .is_listed = true,
+	    .is_lost = true};
+	enum bk_status status = verify_file(&s->verify, f);
+	uint32_t seed;
+
+	if (missing.high > st->last_listed)
+		st->last_listed = missing.high;
+	if (log != NULL) {
+		log->is_listed = true;
+		log->is_damaged = f->is_damaged;
+	}
+	if (status == BK_OK)
+		return (BK_OK);
+	if (status == BK_EDAMAGE && is_covered(st, &missing)) {
+		bk_log(BK_LOG_ERROR,
+		    "%s; its ledgers are in doubt until 'bk-ledger replicate' "
+		    "has repaired them",
+		    s->verify.why);
+		if (log != NULL)
+			log->is_lost = true;
+		else if (founds_add(&st->logs, &missing) == -1)
+			return (fail_errno(st, missing.dir));
+		return (BK_OK);
+	}
+	/* Rebuilding the index detects damage, but not a substituted log. */
+	if (status == BK_EDAMAGE && log != NULL &&
+	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
+		return (BK_OK);
+	status = store_accept_loss(s, status, st->why);
+	if (status == BK_OK &&
+	    manifest_remove(s->manifest, f->kind, f->number) == -1)
+		return (store_manifest_error(s, st->why));
+	return (status);
+}
+
+static enum bk_status
+check_logs(struct start *st)
+{
+	enum bk_status status = BK_OK;
+	struct manifest_file f = {0};
+	size_t nfound = st->logs.n;
+
+	sort_logs(st);
+	while (status == BK_OK && manifest_next(st->s->manifest, &f))
+		if (f.kind == MANIFEST_LOG)
+			status = check_log(st, &f,
+			    find_log(st, (uint32_t)f.number, nfound));
+	sort_logs(st);
+	if (status == BK_OK && store_manifest_prepare(st->s) == -1)
+		return (store_manifest_error(st->s, st->why));
+	logs_set_manifest(st->s->logs, st->s->manifest);
+	return (status);
+}
+
+/* Record the damage of a log before an incomplete index can hide it. */
+static int
+rebuild_damaged(void *arg)
+{
+	struct start *st = arg;
+	struct found *log = st->rebuilding;
+	struct store *s = st->s;
+
+	s->has_loss = log->is_damaged = log->is_listed = true;
+	if (manifest_set_limbo(s->manifest, true) == -1 ||
+	    store_stage_log(s, log->dir, log->low, log->bytes, true) == -1)
+		return (-1);
+	return (manifest_sync(s->manifest));
+}
+
+static enum bk_status
+rebuild(struct start *st, struct found *log)
+{
+	struct index *ix;
+	char name[NAME_SIZE];
+
+	/* The scan determines the log's new record in the manifest. */
+	log->is_damaged = log->is_listed = false;
+	st->rebuilding = log;
+	ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
+	if (ix == NULL && disk_is_full(errno)) {
+		space_full(st->s->space, log->dir);
+		ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
+	}
+	if (ix == NULL) {
+		name_log(name, log->low);
+		return (fail_file(st, log->dir, name));
+	}
+	st->files[st->nfiles++] = ix;
+	return (take_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
+}
+
+/* An index that was rebuilt from a damaged log ends before the damage. Only the
+ * manifest records that, so read the rest of the log unless its record can be
+ * trusted. */
+static int
+check_unindexed(const struct store *s, struct found *log)
+{
+	struct entrylog_scan scan = {.offset = log->indexed_end};
+
+	if ((log->is_listed && !s->has_loss) || log->is_damaged ||
+	    log->is_lost || entrylog_scan_file(log->dir, log->low, &scan) == 0)
+		return (0);
+	if (errno != EBADMSG && errno != EIO)
+		return (-1);
+	bk_log(BK_LOG_WARNING,
+	    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
+	    "; its index may be incomplete, so the file is kept until you "
+	    "replace or delete it",
+	    log->dir, log->low, scan.offset);
+	log->is_damaged = true;
+	log->is_listed = false;
+	return (0);
+}
+
+static int
+adopt_log(struct store *s, struct found *log)
+{
+	if (check_unindexed(s, log) == -1)
+		return (-1);
+	if (log->is_listed ||
+	    store_stage_log(s, log->dir, log->low, log->bytes,
+		log->is_damaged) == 0)
+		return (0);
+	if (!disk_is_full(errno))
+		return (-1);
+	space_full(s->space, s->dirs[0]);
+	return (store_stage_log(s, log->dir, log->low, log->bytes,
+	    log->is_damaged));
+}
+
+/* List the logs that a crash or a program without a manifest left unlisted.
+ * On a full disk, this is left to a later start. */
+static enum bk_status
+adopt_logs(struct start *st)
+{
+	bool has_changed = false;
+	char name[NAME_SIZE];
+
+	for (size_t i = st->logs.n; i-- > 0;) {
+		struct found *log = &st->logs.items[i];
+
+		if (adopt_log(st->s, log) == -1 && !disk_is_full(errno)) {
+			name_log(name, log->low);
+			return (fail_file(st, log->dir, name));
+		}
+		has_changed = has_changed || !log->is_listed;
+		if (log->is_damaged)
+			logs_preserve(st->s->logs, log->low);
+	}
+	if (has_changed && manifest_sync(st->s->manifest) == -1)
+		return (store_manifest_error(st->s, st->why));
+	return (BK_OK);
+}
+
+static int
+index_newest_first(const void *a, const void *b)
+{
+	const struct index *const *x = a, *const *y = b;
+
+	return (index_high(*x) < index_high(*y) ? 1 :
+		index_high(*x) > index_high(*y) ? -1 :
+						  0);
+}
+
+/* Newest first: what a log says of those it replaces is known before them. */
+static enum bk_status
+cover_logs(struct start *st)
+{
+	enum bk_status status = BK_OK;
+	struct found *log;
+
+	for (size_t i = 0; status == BK_OK && i < st->logs.n; i++) {
+		log = &st->logs.items[i];
+		if (logs_add(st->s->logs, log->dir, log->low, log->bytes) == -1)
+			return (fail_errno(st, log->dir));
+		if (!is_covered(st, log) &&
+		    !logs_is_replaced(st->s->logs, log->low))
+			status = rebuild(st, log);
+	}
+	if (st->nfiles > 0)
+		qsort(st->files, st->nfiles, sizeof(struct index *),
+		    index_newest_first);
+	return (status);
+}
+
+/* Ledgers. */
+
+static enum bk_status
+load_states(struct start *st, const struct index *ix, bool *seen_all)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_STATES);
+	struct ledger_state state;
+	struct bk_bytes encoded;
+	int r = -1;
+
+	while (
+	    c != NULL && (r = index_cursor_state(c, &state, &encoded)) == 1) {
+		if (state.ledger_id == STATE_ALL ?
+			*seen_all :
+			ledgers_find(st->s->ledgers, state.ledger_id) != NULL)
+			continue;
+		*seen_all = *seen_all || state.ledger_id == STATE_ALL;
+		if (store_take_state(st->s, &state) == -1) {
+			r = -1;
+			break;
+		}
+	}
+	index_cursor_free(c);
+	return (r == 0 ? BK_OK : fail_errno(st, index_dir(ix)));
+}
+
+/* One extent that the ledger has. */
+static int
+load_record(struct start *st, const struct record *record)
+{
+	struct store *s = st->s;
+	struct ledger *l = ledgers_find(s->ledgers, record->ledger_id);
+	struct found *log = find_log(st, record->log, st->logs.n);
+
+	if (log != NULL && record->offset >= log->indexed_end)
+		log->indexed_end = (uint64_t)record->offset + record->length;
+	if (logs_is_replaced(s->logs, record->log))
+		return (0);
+	if (l == NULL) {
+		/* Its state was lost, and its key with it. */
+		l = ledgers_add(s->ledgers, record->ledger_id);
+		if (l == NULL)
+			return (-1);
+	}
+	if (l->gone || record->log < store_floor(s, l))
+		return (0);
+	if (log == NULL && !l->doubt)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": log %08" PRIx32
+		    " is missing: in doubt",
+		    record->ledger_id, record->log);
+	if (log == NULL || log->is_lost)
+		l->doubt = 1;
+	else
+		s->figures.live_bytes += record->length;
+	ledgers_raise_last(s->ledgers, l, record->last);
+	(void)ledgers_raise_lac(s->ledgers, l, record->lac);
+	return (0);
+}
+
+static enum bk_status
+load_records(struct start *st, const struct index *ix)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
+	struct record record;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
+		if (load_record(st, &record) == -1) {
+			r = -1;
+			break;
+		}
+	index_cursor_free(c);
+	return (r == 0 ? BK_OK : fail_errno(st, index_dir(ix)));
+}
+
+static enum bk_status
+load_ledgers(struct start *st)
+{
+	enum bk_status status = BK_OK;
+	bool seen_all = false;
+
+	for (size_t i = 0; status == BK_OK && i < st->nfiles; i++)
+		status = load_states(st, st->files[i], &seen_all);
+	for (size_t i = 0; status == BK_OK && i < st->nfiles; i++)
+		status = load_records(st, st->files[i]);
+	return (status);
+}
+
+/* The number of the next log is above all there were. */
+static void
+set_next_log(struct start *st)
+{
+	uint32_t last = st->last_listed;
+
+	for (size_t i = 0; i < st->logs.n; i++)
+		if (st->logs.items[i].high > last)
+			last = st->logs.items[i].high;
+	for (size_t i = 0; i < st->indexes.n; i++)
+		if (st->indexes.items[i].high > last)
+			last = st->indexes.items[i].high;
+	st->s->next_log = last + 1;
+}
+
+static enum bk_status
+make_set(struct start *st)
+{
+	st->s->set = fileset_new(st->files, st->nfiles);
+	return (st->s->set != NULL ? BK_OK : fail_errno(st, "index files"));
+}
+
+enum bk_status
+store_load(struct store *s, char why[STORE_WHY])
+{
+	struct start st = {.s = s, .why = why};
+	enum bk_status status = BK_OK;
+
+	for (size_t i = 0; status == BK_OK && i < space_ndirs(s->space); i++)
+		status = read_names(&st, space_dir(s->space, i));
+	if (status == BK_OK)
+		status = open_indexes(&st);
+	if (status == BK_OK)
+		status = check_logs(&st);
+	if (status == BK_OK)
+		status = cover_logs(&st);
+	if (status == BK_OK)
+		status = load_ledgers(&st);
+	if (status == BK_OK)
+		status = adopt_logs(&st);
+	if (status == BK_OK)
+		status = make_set(&st);
+	set_next_log(&st);
+	for (size_t i = 0; i < st.nfiles; i++)
+		index_unref(st.files[i]);
+	free(st.files);
+	free(st.logs.items);
+	free(st.indexes.items);
+	return (status);
+}

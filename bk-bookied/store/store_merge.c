@@ -1,0 +1,181 @@
+/* store_merge.c - many index files become few. */
+#include "bk-bookied/store/store_tidy.h"
+
+#include "base/log.h"
+#include "bk-bookied/files/lookup.h"
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/names.h"
+#include "bk-bookied/jobs/merge.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TIER 8 /* files of a tier that become one */
+
+struct merging {
+	struct chore chore; /* first, so that it is the whole */
+	struct merge merge;
+	struct index *merged;
+};
+
+static void
+merging_free(struct merging *m)
+{
+	index_unref(m->merged);
+	chore_fini(&m->chore);
+	free(m);
+}
+
+static void
+remove_inputs(const struct merge *m)
+{
+	char name[NAME_SIZE];
+
+	for (size_t i = 0; i < m->n; i++) {
+		name_index(name, index_low(m->files[i]),
+		    index_high(m->files[i]));
+		/* If it stays, the next start removes it. */
+		(void)disk_remove(index_dir(m->files[i]), name);
+	}
+}
+
+static void
+merge_run(struct bk_job *job)
+{
+	struct merging *m = (struct merging *)(void *)job;
+
+	m->merged = merge_files(&m->merge, chore_pause, m->chore.s);
+	if (m->merged == NULL)
+		m->chore.error = errno;
+	else
+		remove_inputs(&m->merge);
+}
+
+/* Nothing of ledgers removed before is left in any file: their floors, and
+ * those of them that need not be remembered, can go. */
+static void
+drop_gone(struct store *s, const struct merging *m)
+{
+	const struct gone_table *gone = &m->chore.gone;
+	uint32_t high = index_high(m->merged);
+	struct ledger_more *more;
+	const struct gone *g;
+	struct ledger *l;
+
+	for (size_t i = 0; i < gone->n; i++) {
+		g = &gone->items[i];
+		l = ledgers_find(s->ledgers, g->ledger_id);
+		more = l == NULL ? NULL : ledgers_more(s->ledgers, l);
+		if (more == NULL || more->floor != g->floor || g->floor > high)
+			continue;
+		if (!l->gone) {
+			more->floor = 0;
+			ledgers_more_trim(s->ledgers, l);
+		} else if (g->is_over)
+			ledgers_drop(s->ledgers, l);
+	}
+}
+
+static void
+merge_failed(struct store *s, const struct merging *m)
+{
+	const struct merge *what = &m->merge;
+	int error = m->chore.error;
+
+	if (error == ECANCELED || disk_is_lack(error))
+		return;
+	bk_log(BK_LOG_ERROR,
+	    "index files %08" PRIx32 " to %08" PRIx32 ": not merged: %s",
+	    index_low(what->files[what->n - 1]), index_high(what->files[0]),
+	    error == EBADMSG ? "checksum does not match" : strerror(error));
+	if (disk_is_full(error))
+		space_full(s->space, what->dir);
+	else if (lookup_is_damage(error))
+		s->tidy->bad_high = index_high(what->files[0]);
+	else
+		store_failed(s, "an index file cannot be written");
+}
+
+static void
+take_merged(struct store *s, const struct merging *m)
+{
+	struct fileset *set = fileset_with(s->set, m->merged);
+
+	/* Without memory the old files stay in use: they are open. */
+	if (set == NULL)
+		return;
+	fileset_unref(s->set);
+	s->set = set;
+	s->figures.merges++;
+	if (m->merge.is_oldest)
+		drop_gone(s, m);
+	store_reclaim(s);
+}
+
+static void
+merge_done(struct bk_job *job)
+{
+	struct merging *m = (struct merging *)(void *)job;
+	struct store *s = m->chore.s;
+	bool went_well = m->chore.error == 0 && job->was_run;
+
+	chore_end(&m->chore);
+	if (went_well && !s->is_closing)
+		take_merged(s, m);
+	else if (job->was_run && m->chore.error != 0)
+		merge_failed(s, m);
+	merging_free(m);
+	if (went_well)
+		tidy_next(s);
+}
+
+/* The oldest TIER neighbours of one tier: place of the newest of them, or n. */
+static size_t
+find_run(const struct store *s)
+{
+	const struct fileset *set = s->set;
+	size_t run = 0;
+
+	for (size_t i = set->n; i-- > 0;) {
+		if (index_low(set->files[i]) <= s->tidy->bad_high)
+			continue;
+		if (run > 0 &&
+		    index_tier(set->files[i]) == index_tier(set->files[i + 1]))
+			run++;
+		else
+			run = 1;
+		if (run == TIER)
+			return (i);
+	}
+	return (set->n);
+}
+
+bool
+tidy_merge(struct store *s)
+{
+	size_t first = find_run(s);
+	struct merging *m;
+
+	if (space_readonly(s->space) || first == s->set->n)
+		return (false);
+	m = calloc(1, sizeof(*m));
+	if (m == NULL ||
+	    chore_init(&m->chore, s, merge_run, merge_done) == -1) {
+		free(m);
+		return (false);
+	}
+	m->merge = (struct merge){
+	    .files = &m->chore.set->files[first],
+	    .n = TIER,
+	    .dir = space_choose(s->space),
+	    .logs = s->logs,
+	    .gone = &m->chore.gone,
+	    .is_oldest = first + TIER == m->chore.set->n,
+	};
+	if (chore_start(&m->chore) == 0)
+		return (true);
+	merging_free(m);
+	return (false);
+}

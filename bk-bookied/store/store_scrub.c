@@ -1,0 +1,269 @@
+/*
+ * store_scrub.c - a pass over all files, a little at a time.
+ *
+ * A pass takes the list of what there is at its beginning: what is written
+ * later was just checked, and is next time's. Its parts are so large that it
+ * ends in half of the time it has; when somebody asked for it, as large as does
+ * no harm.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "base/log.h"
+#include "bk-bookied/jobs/scrub.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define KIB UINT64_C(1024)
+#define PART_EVERY BK_SECOND
+#define PART_MIN (256 * KIB)
+#define PART_MAX (8 * 1024 * KIB)
+#define HURRY_EVERY (50 * BK_MS)
+#define RETRY_AFTER (60 * BK_SECOND)
+
+struct store_scrub {
+	struct bk_job job; /* first, so that it is the whole */
+	struct store *s;
+	struct bk_timer *timer;
+	struct fileset *set; /* of the pass; NULL: none is under way */
+	struct log_size *logs;
+	size_t nlogs, at; /* files of the set come behind the logs */
+	struct scrub part;
+	uint64_t bytes; /* of a part */
+	int result, error;
+	bool is_busy; /* on the thread */
+	bool is_hurried;
+	bool must_restart; /* a requested pass replaces the periodic one */
+	uint32_t awaited;  /* memtable to flush before the pass, or 0 */
+	struct store_scrubbing figures;
+};
+
+static bool
+pause_scrub(void *arg)
+{
+	struct store *s = arg;
+
+	return (bk_worker_thread_pause(s->writer));
+}
+
+static void
+scrub_run(struct bk_job *job)
+{
+	struct store_scrub *c = (struct store_scrub *)(void *)job;
+
+	c->result = scrub_part(&c->part, c->bytes);
+	c->error = errno;
+}
+
+/* The pass. */
+
+static void
+aim(struct store_scrub *c)
+{
+	c->part = (struct scrub){.set = c->set,
+	    .logs = c->s->logs,
+	    .pause = pause_scrub,
+	    .arg = c->s};
+	if (c->at < c->nlogs)
+		c->part.log = c->logs[c->at].number;
+	else if (c->at < c->nlogs + c->set->n)
+		c->part.file = c->set->files[c->at - c->nlogs];
+}
+
+/* A pass sees only files, so repaired entries have to be flushed before it
+ * begins. Returns false while that is in progress. */
+static bool
+flush_first(struct store_scrub *c)
+{
+	struct store *s = c->s;
+
+	if (space_readonly(s->space) || store_flush_is_stuck(s))
+		return (true);
+	if (c->awaited == 0)
+		c->awaited = memtable_number(s->active);
+	if (s->frozen != NULL)
+		return (memtable_number(s->frozen) > c->awaited);
+	return (memtable_number(s->active) > c->awaited ||
+	    memtable_count(s->active) == 0 || !store_freeze(s));
+}
+
+static int
+begin(struct store_scrub *c)
+{
+	struct store *s = c->s;
+
+	if (logs_list(s->logs, &c->logs, &c->nlogs) == -1)
+		return (-1);
+	c->set = fileset_ref(s->set);
+	c->at = 0;
+	c->awaited = 0;
+	c->figures.done = c->figures.total = 0;
+	c->figures.damaged = 0;
+	for (size_t i = 0; i < c->nlogs; i++)
+		c->figures.total += c->logs[i].bytes;
+	for (size_t i = 0; i < c->set->n; i++)
+		c->figures.total +=
+		    (uint64_t)index_pages(c->set->files[i]) * 4096;
+	c->figures.is_running = true;
+	aim(c);
+	return (0);
+}
+
+static void
+end(struct store_scrub *c)
+{
+	fileset_unref(c->set);
+	free(c->logs);
+	c->set = NULL;
+	c->logs = NULL;
+	c->nlogs = 0;
+	c->is_hurried = false;
+	c->figures.is_running = false;
+}
+
+static void
+pass_over(struct store_scrub *c)
+{
+	c->figures.passes++;
+	bk_log(c->figures.damaged > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
+	    "scrub: %" PRIu64 " bytes read, %" PRIu64 " places damaged",
+	    c->figures.done, c->figures.damaged);
+	end(c);
+	if (c->figures.every > 0)
+		bk_timer_set(c->timer, c->figures.every / 2);
+}
+
+static uint64_t
+part_bytes(const struct store_scrub *c)
+{
+	uint64_t parts, bytes;
+
+	if (c->is_hurried)
+		return (PART_MAX);
+	parts = (uint64_t)(c->figures.every / 2 / PART_EVERY) + 1;
+	bytes = c->figures.total / parts;
+	if (bytes < PART_MIN)
+		bytes = PART_MIN;
+	return (bytes < PART_MAX ? bytes : PART_MAX);
+}
+
+static void
+next(void *arg)
+{
+	struct store_scrub *c = arg;
+	struct store *s = c->s;
+
+	if (c->is_busy || s->is_closing || s->has_failed)
+		return;
+	if (c->must_restart) {
+		end(c);
+		c->must_restart = false;
+		c->awaited = 0;
+		c->is_hurried = c->figures.is_running = true;
+	}
+	if (c->set == NULL && !flush_first(c)) {
+		bk_timer_set(c->timer, HURRY_EVERY);
+		return;
+	}
+	if (c->set == NULL && begin(c) == -1) {
+		bk_timer_set(c->timer, RETRY_AFTER);
+		return;
+	}
+	if (c->at == c->nlogs + c->set->n) {
+		pass_over(c);
+		return;
+	}
+	c->bytes = part_bytes(c);
+	c->is_busy = bk_worker_thread_do(s->writer, &c->job, false) == 0;
+	if (!c->is_busy)
+		bk_timer_set(c->timer, RETRY_AFTER);
+}
+
+static void
+scrub_done(struct bk_job *job)
+{
+	struct store_scrub *c = (struct store_scrub *)(void *)job;
+	struct scrub *part = &c->part;
+
+	c->is_busy = false;
+	if (!job->was_run || c->s->is_closing)
+		return;
+	c->figures.done += part->bytes;
+	c->figures.damaged += part->ndamaged;
+	for (size_t i = 0; i < part->nfound; i++)
+		store_doubt_range(c->s, part->found[i].low,
+		    part->found[i].high);
+	if (c->result == -1) {
+		bk_log(BK_LOG_WARNING, "scrub: %s, going on later",
+		    strerror(c->error));
+		bk_timer_set(c->timer, RETRY_AFTER);
+		return;
+	}
+	if (c->result == 0) {
+		c->at++;
+		aim(c);
+	}
+	bk_timer_set(c->timer, c->is_hurried ? HURRY_EVERY : PART_EVERY);
+}
+
+struct store_scrub *
+store_scrub_new(struct store *s)
+{
+	struct store_scrub *c = calloc(1, sizeof(*c));
+
+	if (c == NULL)
+		return (NULL);
+	c->s = s;
+	c->job = (struct bk_job){.run = scrub_run, .done = scrub_done};
+	c->timer = bk_timer_new(s->loop, next, c);
+	if (c->timer == NULL) {
+		free(c);
+		return (NULL);
+	}
+	return (c);
+}
+
+void
+store_scrub_free(struct store_scrub *c)
+{
+	if (c == NULL)
+		return;
+	if (c->set != NULL)
+		end(c);
+	bk_timer_free(c->timer);
+	free(c);
+}
+
+void
+store_scrub_every(struct store *s, int64_t ns)
+{
+	struct store_scrub *c = s->scrub;
+	bool was = c->figures.every > 0;
+
+	c->figures.every = ns;
+	if (ns > 0 && c->set == NULL)
+		bk_timer_set(c->timer, ns / 2);
+	else if (ns == 0 && was && !c->is_hurried) {
+		bk_timer_stop(c->timer);
+		if (c->set != NULL && !c->is_busy)
+			end(c);
+	}
+}
+
+void
+store_scrub(struct store *s)
+{
+	if (!s->scrub->is_hurried)
+		s->scrub->must_restart = true;
+	s->scrub->is_hurried = true;
+	s->scrub->figures.is_running = true;
+	bk_timer_set(s->scrub->timer, 0);
+}
+
+void
+store_scrubbing(const struct store *s, struct store_scrubbing *f)
+{
+	*f = s->scrub->figures;
+}

@@ -1,0 +1,268 @@
+/*
+ * bookie.c - bk-ledger bookie ID: one bookie, with its cookie; the removal of a
+ * cookie whose bookie is gone for good (repair only: without its cookie a
+ * bookie does not start again); and standing orders to it.
+ */
+#include "bk-ledger/bookies/rename.h"
+#include "bk-ledger/bookies/retire.h"
+#include "bk-ledger/bookies/scrub.h"
+#include "bk-ledger/core/bookie_list.h"
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/order.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	const char *cookie, *rename;
+	bool read_only, writable, scrub, retire, wait;
+	bool yes, dry_run, json;
+} opt;
+
+static void
+print_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	if (status == BK_OK)
+		(void)fwrite(r->data.data, 1, r->data.len, stdout);
+	call_done(arg, status);
+}
+
+static int
+show_cookie(struct bk_session *s, const char *id)
+{
+	struct call_wait w = {.session = s};
+
+	bk_cookie_read(&s->tree, id, print_cookie, &w);
+	if (call_result(&w) != BK_OK)
+		return (bk_session_fail(w.status, "bookie %s: cookie", id));
+	return (EX_OK);
+}
+
+static int
+delete_cookie(struct bk_session *s, const char *id)
+{
+	struct call_wait w = {.session = s};
+
+	if (bk_registry_find(s->registry, id) != NULL) {
+		bk_log(BK_LOG_ERROR, "bookie %s: it is running", id);
+		return (EX_NOPERM);
+	}
+	bk_confirm(opt.yes || opt.dry_run,
+	    "delete the cookie of %s, which then cannot start again", id);
+	if (opt.dry_run)
+		return (show_cookie(s, id));
+	bk_cookie_remove(&s->tree, id, call_replied, &w);
+	if (call_result(&w) != BK_OK)
+		return (bk_session_fail(w.status, "bookie %s: cookie", id));
+	return (EX_OK);
+}
+
+/* One that never was in the cluster takes no order: its id is mistyped. */
+static bool
+is_known(struct bk_session *s, const char *id)
+{
+	struct call_wait w = {.session = s};
+
+	if (bk_registry_find(s->registry, id) != NULL)
+		return (true);
+	bk_cookie_read(&s->tree, id, call_replied, &w);
+	return (call_result(&w) != BK_ENONODE);
+}
+
+/* An order that a bookie which is down finds when it starts. */
+static int
+set_mode(struct bk_session *s, const char *id, bool readonly)
+{
+	enum bk_status status;
+	unsigned which = 0;
+
+	if (opt.dry_run) {
+		(void)printf("%s\t%s\n", id,
+		    readonly ? "read-only" : "writable");
+		return (EX_OK);
+	}
+	status = order_stand(s, id, BK_STANDING_READ_ONLY, readonly);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "bookie %s", id));
+	if (bk_registry_find(s->registry, id) == NULL ||
+	    order_await_mode(s, id, readonly))
+		return (EX_OK);
+	(void)order_standing(s, id, &which); /* it only tells more */
+	if (!readonly && (which & BK_STANDING_RETIRE) != 0)
+		bk_log(BK_LOG_ERROR, "bookie %s: it is being retired", id);
+	else
+		bk_log(BK_LOG_ERROR, "bookie %s: it is still %s", id,
+		    readonly ? "writable: does it take orders?" :
+			       "read-only, for a reason of its own");
+	return (EX_UNAVAILABLE);
+}
+
+static const char *
+ordered_text(unsigned which)
+{
+	if ((which & BK_STANDING_RETIRE) != 0)
+		return ("retire");
+	return (which != 0 ? "read-only" : "none");
+}
+
+static const char *
+mode_text(const struct bookie_item *b)
+{
+	return (b->writable ? "writable" : "read-only");
+}
+
+static void
+print_bookie(const struct bookie_item *b, const char *ordered)
+{
+	(void)printf("bookie\t%s\nstate\t%s\n", b->id, bookie_state(b));
+	if (b->registered)
+		(void)printf("mode\t%s\naddress\t%s\n", mode_text(b),
+		    b->address);
+	if (b->pid > 0)
+		(void)printf("pid\t%" PRId64 "\n", b->pid);
+	if (b->answered)
+		(void)printf("free\t%" PRId64 "\ntotal\t%" PRId64 "\n", b->free,
+		    b->total);
+	(void)printf("cookie\t%s\nordered\t%s\n", b->has_cookie ? "yes" : "no",
+	    ordered);
+}
+
+/* NULL, which leaves the member out, for what is not known. */
+static json_t *
+known(bool is_known, int64_t value)
+{
+	return (is_known ? json_integer(value) : NULL);
+}
+
+static int
+json_bookie(const struct bookie_item *b, const char *ordered)
+{
+	json_t *o =
+	    json_pack("{s:s, s:s, s:s*, s:s*, s:o*, s:o*, s:o*, s:b, s:s}",
+		"bookie", b->id, "state", bookie_state(b), "mode",
+		b->registered ? mode_text(b) : NULL, "address",
+		b->registered ? b->address : NULL, "pid",
+		known(b->pid > 0, b->pid), "free", known(b->answered, b->free),
+		"total", known(b->answered, b->total), "cookie",
+		(int)b->has_cookie, "ordered", ordered);
+	int code = o == NULL ? bk_session_fail(BK_ENOMEM, "%s", b->id) : EX_OK;
+
+	if (o != NULL) {
+		(void)json_dumpf(o, stdout, JSON_COMPACT);
+		(void)putchar('\n');
+	}
+	json_decref(o);
+	return (code);
+}
+
+static int
+show_bookie(struct bk_session *s, const char *id)
+{
+	struct bookie_list l;
+	enum bk_status status = bookie_list_read(s, &l);
+	const struct bookie_item *b = bookie_list_find(&l, id);
+	unsigned which;
+	int code = EX_OK;
+
+	if (status != BK_OK)
+		code = bk_session_fail(status, "bookies");
+	else if (b == NULL)
+		code = bookie_unknown(id);
+	else if ((status = order_standing(s, id, &which)) != BK_OK)
+		code = bk_session_fail(status, "bookie %s: orders", id);
+	else if (opt.json)
+		code = json_bookie(b, ordered_text(which));
+	else
+		print_bookie(b, ordered_text(which));
+	bookie_list_fini(&l);
+	return (code);
+}
+
+static int
+run(struct bk_session *s, const char *id)
+{
+	if ((opt.retire || opt.read_only || opt.writable) && !is_known(s, id))
+		return (bookie_unknown(id));
+	if (opt.scrub)
+		return (scrub_bookie(s, id));
+	if (opt.retire)
+		return (retire(s, id, opt.wait, opt.dry_run));
+	if (opt.rename != NULL)
+		return (rename_bookie(s, id, opt.rename, opt.dry_run));
+	if (opt.read_only || opt.writable)
+		return (set_mode(s, id, opt.read_only));
+	if (opt.cookie == NULL)
+		return (show_bookie(s, id));
+	if (strcmp(opt.cookie, "show") == 0)
+		return (show_cookie(s, id));
+	return (delete_cookie(s, id));
+}
+
+int
+command_bookie(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger bookie b1",
+	    "bk-ledger bookie --read-only b1",
+	    "bk-ledger bookie --cookie delete -y lost:3181", NULL};
+	struct bk_opt opts[] = {
+	    {0, "cookie", BK_OPT_TEXT, .value = &opt.cookie,
+		.arg = "show|delete", .help = "its cookie in the store"},
+	    {0, "read-only", BK_OPT_FLAG, .value = &opt.read_only,
+		.help = "let it take no new entries, also when restarted"},
+	    {0, "scrub", BK_OPT_FLAG, .value = &opt.scrub,
+		.help = "let it read and check all that it has"},
+	    {0, "writable", BK_OPT_FLAG, .value = &opt.writable,
+		.help = "take that back"},
+	    {0, "retire", BK_OPT_FLAG, .value = &opt.retire,
+		.help = "have it emptied, for good"},
+	    {0, "rename", BK_OPT_TEXT, .value = &opt.rename, .arg = "ID",
+		.help = "it starts with this id next, with what it has"},
+	    {0, "wait", BK_OPT_FLAG, .value = &opt.wait,
+		.help = "with --retire: empty it now, and let it leave"},
+	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
+		.help = "show it as a JSON object"},
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "change nothing, show what would be"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "bookie",
+	    .usage = "[OPTION...] BOOKIE",
+	    .purpose = "one bookie: look at it, give it orders",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s;
+
+	if (argc - i != 1)
+		bk_usage("which bookie?");
+	if (opt.cookie != NULL && strcmp(opt.cookie, "show") != 0 &&
+	    strcmp(opt.cookie, "delete") != 0)
+		bk_usage("--cookie '%s': show or delete", opt.cookie);
+	if ((opt.cookie != NULL) + (opt.rename != NULL) + opt.json +
+		opt.read_only + opt.writable + opt.scrub + opt.retire >
+	    1)
+		bk_usage("only one of --cookie, --json, --read-only, --rename, "
+			 "--retire, --scrub and --writable");
+	if (opt.rename != NULL && !bk_bookie_id_valid(opt.rename))
+		bk_usage("'%s' is no bookie's id", opt.rename);
+	if (opt.wait && !opt.retire)
+		bk_usage("--wait is for --retire");
+	if (!bk_bookie_id_valid(argv[i]))
+		bk_usage("'%s' is no bookie's id", argv[i]);
+	if ((s = call_open(CALL_BOOKIES)) == NULL)
+		return (call_nothing(1, argv + i));
+	status = run(s, argv[i]);
+	return (call_end(s, status));
+}

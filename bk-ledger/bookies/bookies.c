@@ -1,0 +1,111 @@
+/* bookies.c - bk-ledger bookies: who stores, one a line. */
+#include "bk-ledger/core/bookie_list.h"
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "tool/format/rows.h"
+
+#include "tool/opt/common.h"
+#include "tool/report/bar.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'i', "bookie", false, false}, {'s', "state", false, false},
+    {'m', "mode", false, false}, {'f', "free", true, false},
+    {'T', "total", true, true}, {'a', "address", false, true},
+    {'p', "pid", false, true},
+    {'u', "used", false, false}, /* a bar, for people only */
+};
+#define NCOLUMNS (sizeof(columns) / sizeof(*columns))
+
+static void
+put_bookie(struct bk_rows *o, const struct bookie_item *b, bool with_bar)
+{
+	char bar[BK_BAR_SIZE];
+
+	bk_rows_text(o, 'i', b->id);
+	bk_rows_text(o, 's', bookie_state(b));
+	bk_rows_text(o, 'm',
+	    !b->registered  ? "" :
+		b->writable ? "writable" :
+			      "read-only");
+	if (b->free >= 0)
+		bk_rows_int(o, 'f', b->free);
+	if (b->total >= 0)
+		bk_rows_int(o, 'T', b->total);
+	bk_rows_text(o, 'a', b->address);
+	if (b->pid > 0)
+		bk_rows_int(o, 'p', b->pid);
+	if (with_bar && b->total > 0 && b->free >= 0) {
+		bk_bar(b->total - b->free, b->total, bar);
+		bk_rows_text(o, 'u', bar);
+	}
+	bk_rows_emit(o);
+}
+
+static bool
+named(const char *id, char **names, int n)
+{
+	int i;
+
+	for (i = 0; i < n; i++)
+		if (strcmp(id, names[i]) == 0)
+			return (true);
+	return (n == 0);
+}
+
+static int
+list(struct bk_session *s, char **names, int n)
+{
+	struct bookie_list l;
+	enum bk_status got = bookie_list_read(s, &l);
+	struct bk_rows *o;
+	bool table = bk_rows_is_table(&opt.style);
+	int i, status = EX_OK;
+	size_t k;
+
+	if (got != BK_OK)
+		return (bk_session_fail(got, "bookies"));
+	o = bk_rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
+	for (k = 0; k < l.n; k++)
+		if (named(l.item[k].id, names, n))
+			put_bookie(o, &l.item[k], table);
+	for (i = 0; i < n; i++)
+		if (bookie_list_find(&l, names[i]) == NULL)
+			status = bookie_unknown(names[i]);
+	bookie_list_fini(&l);
+	return (bk_rows_close(o, status));
+}
+
+int
+command_bookies(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger bookies --human",
+	    "bk-ledger bookies -J | jq -r .address",
+	    "kill $(bk-ledger bookies -o '%p\\n' b2)", NULL};
+	struct bk_opt opts[] = {
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "bookies",
+	    .usage = "[OPTION...] [BOOKIE...]",
+	    .purpose = "list bookies, one a line",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s = call_open(CALL_BOOKIES);
+
+	if (s == NULL)
+		return (call_nothing(argc - i, argv + i));
+	status = list(s, argv + i, argc - i);
+	bk_session_close(s);
+	return (status);
+}

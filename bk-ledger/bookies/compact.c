@@ -1,0 +1,284 @@
+/*
+ * compact.c - bk-ledger compact: names drop what their limits let go, then each
+ * bookie looks for ledgers that were deleted and gives back their space; what
+ * cron(8) calls at night. Also how that stands, its pace, and a pause.
+ *
+ * Bookies are told by orders through the store (meta/order.h), one after the
+ * other, wherever they run.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/order.h"
+#include "bk-ledger/core/words.h"
+#include "bk-ledger/logs/truncate.h"
+#include "tool/format/rows.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_opt_list bookies;
+	bool now, confirm, status, dry_run;
+	int64_t pause, rate;
+	struct bk_rows_style style;
+} opt = {.pause = -1, .rate = -1};
+
+static const struct bk_rows_column columns[] = {
+    {'b', "bookie", false, false},
+    {'S', "state", false, false},
+    {'L', "logs", true, false},
+    {'N', "needed", true, false},
+    {'f', "freed", true, false},
+    {'r', "replaced", false, true},
+    {'d', "damaged", false, true},
+    {'w', "waiting", false, true},
+    {'H', "held", false, true},
+    {'p', "pause", false, true},
+    {'R', "rate", true, true},
+};
+
+#define NCOLUMNS (sizeof(columns) / sizeof(columns[0]))
+
+static void
+put_row(struct bk_rows *o, const char *bookie, const char *text)
+{
+	char value[WORDS_VALUE];
+	int64_t n;
+
+	bk_rows_text(o, 'b', bookie);
+	for (size_t i = 1; i < NCOLUMNS; i++) {
+		if (!words_find(text, columns[i].name, value))
+			continue;
+		if (bk_parse_int(value, 0, INT64_MAX, &n) == 0)
+			bk_rows_int(o, columns[i].letter, n);
+		else
+			bk_rows_text(o, columns[i].letter, value);
+	}
+	bk_rows_emit(o);
+}
+
+/* What of a bookie's answer needs somebody to look at: 1, or 0. */
+static int
+complain(const char *bookie, const char *text)
+{
+	int64_t held = words_number(text, "held");
+	int64_t damaged = words_number(text, "damaged");
+
+	if (held > 0)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: %" PRId64 " of its ledgers are gone from the "
+		    "cluster at once, and kept: check, then "
+		    "'bk-ledger compact --confirm --bookie %s'",
+		    bookie, held, bookie);
+	if (damaged > 0)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: %" PRId64 " files of entries are damaged and "
+		    "were left as they are: its log names them",
+		    bookie, damaged);
+	return (held > 0 || damaged > 0);
+}
+
+static void
+order_text(char *arg, size_t size)
+{
+	if (opt.pause >= 0)
+		(void)snprintf(arg, size, "pause %" PRId64, opt.pause);
+	else if (opt.rate >= 0 && !opt.now && !opt.confirm)
+		(void)snprintf(arg, size, "rate %" PRId64, opt.rate);
+	else
+		(void)snprintf(arg, size, "%s",
+		    opt.status      ? "status" :
+			opt.confirm ? "confirm" :
+				      "now");
+}
+
+/* One bookie. Exit status. */
+static int
+compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
+{
+	char arg[64], text[BK_ORDER_TEXT_MAX + 1] = "";
+	enum bk_status status = BK_OK;
+
+	order_text(arg, sizeof(arg));
+	if (opt.rate >= 0 && strncmp(arg, "rate", 4) != 0) {
+		char rate[64];
+
+		(void)snprintf(rate, sizeof(rate), "rate %" PRId64, opt.rate);
+		status = order_give(s, id, "compact", rate, text, sizeof(text));
+	}
+	if (status == BK_OK)
+		status = order_give(s, id, "compact", arg, text, sizeof(text));
+	if (status != BK_OK)
+		return (order_fail(id, status, text));
+	if (opt.status)
+		put_row(o, id, text);
+	return (opt.status || opt.pause >= 0 ? EX_OK : complain(id, text));
+}
+
+static int
+compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
+    struct bk_rows *o)
+{
+	struct bk_progress_now now = {.total = n};
+	const struct bk_progress_work work = {
+	    .target = "compact",
+	    .what = "bookies asked",
+	    .look = bk_progress_copy,
+	    .arg = &now,
+	};
+	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	int status = EX_OK, code;
+
+	for (size_t i = 0; i < n; now.n = ++i) {
+		if (opt.dry_run) {
+			(void)printf("%s\n", ids[i]);
+			continue;
+		}
+		code = compact_bookie(s, ids[i], o);
+		status = code != EX_OK ? code : status;
+	}
+	bk_progress_free(progress);
+	return (status);
+}
+
+/* All that are registered now; the array and its texts are the caller's. */
+static char **
+list_bookies(struct bk_session *s, size_t *n)
+{
+	size_t count = bk_registry_count(s->registry);
+	char **ids = calloc(count + 1, sizeof(char *));
+
+	for (*n = 0; ids != NULL && *n < count; (*n)++) {
+		ids[*n] = strdup(bk_registry_at(s->registry, *n)->id);
+		if (ids[*n] == NULL)
+			break;
+	}
+	return (ids);
+}
+
+static int
+compact_all(struct bk_session *s, struct bk_rows *o)
+{
+	size_t n;
+	char **ids = list_bookies(s, &n);
+	int status = compact_bookies(s, (const char *const *)ids, n, o);
+
+	for (size_t i = 0; i < n; i++)
+		free(ids[i]);
+	free(ids);
+	return (status);
+}
+
+/* Names first: what they drop, bookies give back. */
+static int
+trim_names(struct bk_session *s)
+{
+	char **names;
+	size_t n;
+	enum bk_status result = call_names(s, &names, &n);
+	int status = EX_OK, code;
+
+	if (result != BK_OK)
+		status = bk_session_fail(result, "names");
+	for (size_t i = 0; i < n; i++) {
+		code = truncate_to_limits(s, names[i], opt.dry_run);
+		status = code != EX_OK ? code : status;
+	}
+	call_names_free(names, n);
+	return (status);
+}
+
+static int
+run_all(struct bk_session *s, struct bk_rows *o)
+{
+	bool compacts = !opt.status && opt.pause < 0 &&
+	    (opt.rate < 0 || opt.now || opt.confirm);
+	int status = compacts ? trim_names(s) : EX_OK;
+	int code = compact_all(s, o);
+
+	return (code != EX_OK ? code : status);
+}
+
+static int
+run(struct bk_session *s)
+{
+	struct bk_rows *o = NULL;
+	int status, code;
+
+	if (opt.status)
+		o = bk_rows_open(columns, NCOLUMNS, &opt.style);
+	if (opt.bookies.n > 0)
+		status =
+		    compact_bookies(s, opt.bookies.values, opt.bookies.n, o);
+	else
+		status = run_all(s, o);
+	if (o != NULL)
+		return (bk_rows_close(o, status));
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+static void
+check_options(void)
+{
+	if (opt.now + opt.confirm + opt.status + (opt.pause >= 0) > 1)
+		bk_usage("only one of --now, --confirm, --pause and --status");
+	if ((opt.status || opt.pause >= 0) && opt.rate >= 0)
+		bk_usage("--rate goes with --now or alone");
+	for (size_t i = 0; i < opt.bookies.n; i++)
+		if (!bk_bookie_id_valid(opt.bookies.values[i]))
+			bk_usage("'%s' is no bookie's id",
+			    opt.bookies.values[i]);
+}
+
+int
+command_compact(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger compact",
+	    "bk-ledger compact --status --human",
+	    "bk-ledger compact --pause 2h --bookie b1", NULL};
+	struct bk_opt opts[] = {
+	    {0, "bookie", BK_OPT_LIST, .value = &opt.bookies, .arg = "BOOKIE",
+		.help = "only this one (repeatable)"},
+	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
+		.help = "compact, which is also the default"},
+	    {0, "confirm", BK_OPT_FLAG, .value = &opt.confirm,
+		.help = "though very many ledgers are gone at once"},
+	    {0, "pause", BK_OPT_TIME, .value = &opt.pause, .arg = "TIME",
+		.help = "no compaction for so long; 0 ends that",
+		.max = INT64_MAX / 2},
+	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
+		.help = "bytes a second until it restarts; 0: any"},
+	    {0, "status", BK_OPT_FLAG, .value = &opt.status,
+		.help = "how it stands, a line a bookie"},
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "show who would be told, and what names would drop"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "compact",
+	    .usage = "[OPTION...]",
+	    .purpose = "give back space that nothing needs",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s;
+
+	if (i < argc)
+		bk_usage("unexpected operand '%s'", argv[i]);
+	check_options();
+	if ((s = call_open(CALL_BOOKIES)) == NULL)
+		return (call_nothing(0, NULL));
+	status = run(s);
+	bk_session_close(s);
+	return (status);
+}

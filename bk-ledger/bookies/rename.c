@@ -1,0 +1,244 @@
+/*
+ * rename.c - see rename.h.
+ *
+ * First it is noted who the bookie is from now on; then it gets a cookie under
+ * the new id and loses the old one, so that it cannot start as before; then
+ * every ledger names it anew, open ones too: their writers see that as any
+ * other change of their bookies. Who finds the note goes on from where the one
+ * before was stopped.
+ */
+#include "bk-ledger/bookies/rename.h"
+
+#include "bk-ledger/core/call.h"
+
+#include "base/log.h"
+#include "meta/bookie/renamed.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+struct renaming {
+	struct call_wait wait;
+	const char *old, *new;
+	struct bk_buf text; /* of the answer */
+};
+
+static void
+answered(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct renaming *r = arg;
+
+	if (status == BK_OK && reply != NULL && reply->data.len > 0 &&
+	    bk_buf_put(&r->text, reply->data.data, reply->data.len) != 0)
+		status = BK_ENOMEM;
+	call_done(&r->wait, status);
+}
+
+static void
+done(void *arg, enum bk_status status)
+{
+	answered(arg, status, NULL);
+}
+
+static enum bk_status
+result(struct renaming *r)
+{
+	enum bk_status status = call_result(&r->wait);
+
+	r->wait.done = false;
+	return (status);
+}
+
+/* What the old id was noted to be: nothing, this new one, or another. */
+static enum bk_status
+read_note(struct renaming *r, bool *noted, bool *same)
+{
+	enum bk_status status;
+	size_t len = strlen(r->new);
+
+	bk_renamed_read(&r->wait.session->tree, r->old, answered, r);
+	status = result(r);
+	*noted = status == BK_OK;
+	*same = *noted && bk_buf_len(&r->text) == len &&
+	    memcmp(bk_buf_head(&r->text), r->new, len) == 0;
+	bk_buf_fini(&r->text);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* The old cookie under the new id. */
+static enum bk_status
+copy_cookie(struct renaming *r)
+{
+	struct bk_cookie c;
+	enum bk_status status =
+	    bk_cookie_decode((struct bk_bytes){bk_buf_head(&r->text),
+				 bk_buf_len(&r->text)},
+		&c);
+	struct bk_buf b;
+
+	if (status != BK_OK)
+		return (status);
+	free(c.bookie_id);
+	c.bookie_id = strdup(r->new);
+	bk_buf_init(&b);
+	status = BK_ENOMEM;
+	if (c.bookie_id != NULL && bk_cookie_encode(&c, &b) == 0) {
+		bk_cookie_create(&r->wait.session->tree, r->new,
+		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)}, done,
+		    r);
+		status = result(r);
+	}
+	bk_buf_fini(&b);
+	bk_cookie_fini(&c);
+	return (status);
+}
+
+/* The note, the new cookie, and the old one's end. */
+static enum bk_status
+move_cookie(struct renaming *r, bool resumed)
+{
+	const struct bk_tree *tree = &r->wait.session->tree;
+	enum bk_status status = BK_OK;
+
+	if (!resumed) {
+		bk_renamed_note(tree, r->old, r->new, answered, r);
+		status = result(r);
+	}
+	if (status == BK_OK)
+		status = copy_cookie(r);
+	if (status == BK_EEXIST && !resumed) {
+		bk_renamed_forget(tree, r->old, answered, r);
+		(void)result(r);
+		return (BK_EEXIST);
+	}
+	if (status != BK_OK && status != BK_EEXIST)
+		return (status);
+	bk_cookie_remove(tree, r->old, answered, r);
+	return (result(r));
+}
+
+/* EEXIST: the new id is taken, or the bookie has yet another one. */
+static enum bk_status
+change_identity(struct renaming *r)
+{
+	enum bk_status status;
+	bool noted, same;
+
+	if ((status = read_note(r, &noted, &same)) != BK_OK)
+		return (status);
+	if (noted && !same)
+		return (BK_EEXIST);
+	bk_cookie_read(&r->wait.session->tree, r->old, answered, r);
+	status = result(r);
+	if (status == BK_OK)
+		status = move_cookie(r, same);
+	else if (status == BK_ENONODE && same)
+		status = BK_OK;
+	bk_buf_fini(&r->text);
+	return (status);
+}
+
+/* Ledgers. */
+
+static enum bk_update
+put_new(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	const struct renaming *r = arg;
+	enum bk_update what = BK_UPDATE_DONE;
+	size_t i;
+	int p;
+
+	for (i = 0; i < m->nsegments; i++) {
+		for (p = 0; p < m->ensemble_size; p++) {
+			if (strcmp(m->segments[i].bookies[p], r->old) != 0)
+				continue;
+			*status = BK_ENOMEM;
+			if (bk_ledger_meta_replace(m, i, p, r->new) != 0)
+				return (BK_UPDATE_STOP);
+			what = BK_UPDATE_WRITE;
+		}
+	}
+	return (what);
+}
+
+static void
+updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	(void)m;
+	(void)version;
+	done(arg, status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+static bool
+names_old(struct renaming *r, int64_t ledger_id, enum bk_status *status)
+{
+	struct bk_ledger_meta m;
+	enum bk_status ignored;
+	int32_t version;
+	bool names;
+
+	*status = call_read(r->wait.session, ledger_id, &m, &version);
+	if (*status == BK_ENOLEDGER)
+		*status = BK_OK;
+	else if (*status == BK_OK) {
+		names = put_new(r, &m, &ignored) != BK_UPDATE_DONE;
+		bk_ledger_meta_fini(&m);
+		return (names);
+	}
+	return (false);
+}
+
+static int
+change_ledgers(struct renaming *r, bool dry)
+{
+	struct bk_session *s = r->wait.session;
+	int64_t *ids;
+	size_t i, n;
+	enum bk_status status = call_walk(s, &ids, &n);
+
+	for (i = 0; status == BK_OK && i < n; i++) {
+		if (dry) {
+			if (names_old(r, ids[i], &status))
+				(void)printf("%" PRId64 "\n", ids[i]);
+			continue;
+		}
+		bk_ledger_update(&s->tree, ids[i], NULL, 0, put_new, updated,
+		    r);
+		status = result(r);
+	}
+	if (status != BK_OK)
+		(void)bk_session_fail(status, "ledger %" PRId64,
+		    i > 0 ? ids[i - 1] : -1);
+	free(ids);
+	return (status == BK_OK ? EX_OK : bk_status_exit(status));
+}
+
+int
+rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
+{
+	struct renaming r = {.wait = {.session = s}, .old = old, .new = new};
+	const char *const ids[] = {old, new};
+	enum bk_status status;
+
+	for (int i = 0; i < 2 && !dry; i++) {
+		if (bk_registry_find(s->registry, ids[i]) == NULL)
+			continue;
+		bk_log(BK_LOG_ERROR, "bookie %s: it is running", ids[i]);
+		return (EX_NOPERM);
+	}
+	if (dry)
+		return (change_ledgers(&r, true));
+	status = change_identity(&r);
+	if (status == BK_EEXIST)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: there is a bookie %s already, or it has "
+		    "another id now",
+		    old, new);
+	else if (status != BK_OK)
+		return (bk_session_fail(status, "bookie %s", old));
+	return (status == BK_OK ? change_ledgers(&r, false) : EX_CANTCREAT);
+}

@@ -1,0 +1,211 @@
+/*
+ * retire.c - see retire.h. Its cookie goes last: a bookie that comes back under
+ * the same id without what it once held must not be able to start.
+ */
+#include "bk-ledger/bookies/retire.h"
+#include "bk-ledger/core/order.h"
+#include "bk-ledger/core/repair_state.h"
+#include "bk-ledger/recovery/mend.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "bk-ledger/repair/audit.h"
+#include "meta/underrep/under.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#define ROUNDS 3
+#define JOBS 4
+
+static bool
+needs(const struct bk_ledger_meta *m, const char *bookie)
+{
+	size_t s;
+
+	for (s = 0; s < m->nsegments; s++)
+		if (bk_segment_needed(m, s) &&
+		    bk_segment_names(m, &m->segments[s], bookie))
+			return (true);
+	return (false);
+}
+
+/* Keep, of all ledgers, those that need the bookie. */
+static enum bk_status
+find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
+{
+	enum bk_status status = call_walk(s, ids, n);
+	struct bk_progress_now now = {.total = *n};
+	const struct bk_progress_work work = {
+	    .target = bookie,
+	    .what = "ledgers looked at",
+	    .look = bk_progress_copy,
+	    .arg = &now,
+	};
+	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	struct bk_ledger_meta m;
+	int32_t version;
+	size_t i, kept = 0;
+
+	for (i = 0; status == BK_OK && i < *n; now.n = ++i) {
+		status = call_read(s, (*ids)[i], &m, &version);
+		if (status == BK_ENOLEDGER) {
+			status = BK_OK;
+			continue;
+		}
+		if (status != BK_OK)
+			break;
+		if (needs(&m, bookie))
+			(*ids)[kept++] = (*ids)[i];
+		bk_ledger_meta_fini(&m);
+	}
+	bk_progress_free(progress);
+	*n = kept;
+	return (status);
+}
+
+static int
+print_needing(struct bk_session *s, const char *bookie)
+{
+	int64_t *ids = NULL;
+	size_t i, n;
+	enum bk_status status = find_needing(s, bookie, &ids, &n);
+
+	if (status != BK_OK) {
+		free(ids);
+		return (bk_session_fail(status, "ledgers"));
+	}
+	for (i = 0; i < n; i++)
+		(void)printf("%" PRId64 "\n", ids[i]);
+	free(ids);
+	return (EX_OK);
+}
+
+static void
+audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
+{
+	(void)result;
+	call_done(arg, status);
+}
+
+/* For the services that repair. */
+static enum bk_status
+mark_all(struct bk_session *s, const char *bookie)
+{
+	struct call_wait w = {.session = s};
+	struct bk_audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
+	enum bk_status status;
+
+	bk_under_open(&s->tree, call_done, &w);
+	if ((status = call_result(&w)) != BK_OK)
+		return (status);
+	w.done = false;
+	if (bk_audit(&s->client, &o, audited, &w) == NULL)
+		return (BK_ENOMEM);
+	return (call_result(&w));
+}
+
+/* Until nothing needs it, or what is left cannot be mended. */
+static int
+empty(struct bk_session *s, const char *bookie)
+{
+	const char *avoid[] = {bookie};
+	struct mend_options o = {
+	    .replicate =
+		{
+		    .check = {.avoid = avoid, .navoid = 1},
+		    .grace = BK_REPLICATE_GRACE,
+		    .lock_wait = 2 * BK_REPLICATE_GRACE,
+		},
+	    .jobs = JOBS,
+	    .target = bookie,
+	};
+	int round, code = EX_OK;
+
+	for (round = 0; round < ROUNDS; round++) {
+		int64_t *ids = NULL;
+		size_t n = 0;
+		enum bk_status status = find_needing(s, bookie, &ids, &n);
+
+		if (status != BK_OK || n == 0) {
+			free(ids);
+			return (status == BK_OK ?
+				EX_OK :
+				bk_session_fail(status, "ledgers"));
+		}
+		code = mend_ledgers(s, ids, n, &o);
+		free(ids);
+		if (code != EX_OK)
+			return (code);
+	}
+	bk_log(BK_LOG_ERROR, "bookie %s: new ledgers keep naming it", bookie);
+	return (EX_TEMPFAIL);
+}
+
+static void
+removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	(void)r;
+	call_done(arg, status == BK_ENONODE ? BK_OK : status);
+}
+
+static int
+forget(struct bk_session *s, const char *bookie)
+{
+	struct call_wait w = {.session = s};
+
+	bk_cookie_remove(&s->tree, bookie, removed, &w);
+	if (call_result(&w) == BK_OK) {
+		w.done = false;
+		bk_orders_forget(&s->tree, bookie, call_done, &w);
+	}
+	if (call_result(&w) != BK_OK)
+		return (bk_session_fail(w.status, "bookie %s", bookie));
+	return (EX_OK);
+}
+
+/* It is told to leave; a bookie that takes no orders has to be stopped. */
+static int
+dismiss(struct bk_session *s, const char *bookie)
+{
+	char text[256];
+
+	if (bk_registry_find(s->registry, bookie) != NULL)
+		(void)order_give(s, bookie, "leave", "", text, sizeof(text));
+	if (order_await_gone(s, bookie))
+		return (forget(s, bookie));
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: nothing needs it any more, but it still runs: stop it, "
+	    "then run this again",
+	    bookie);
+	return (EX_TEMPFAIL);
+}
+
+int
+retire(struct bk_session *s, const char *bookie, bool wait, bool dry)
+{
+	bool runs = bk_registry_find(s->registry, bookie) != NULL;
+	enum bk_status status;
+	int code;
+
+	if (dry)
+		return (print_needing(s, bookie));
+	status = order_stand(s, bookie, BK_STANDING_RETIRE, true);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "bookie %s", bookie));
+	if (runs && !order_await_mode(s, bookie, true)) {
+		(void)order_stand(s, bookie, BK_STANDING_RETIRE, false);
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: it takes no orders: stop it first", bookie);
+		return (EX_UNAVAILABLE);
+	}
+	if ((status = mark_all(s, bookie)) != BK_OK)
+		return (bk_session_fail(status, "bookie %s", bookie));
+	if (!wait)
+		return (EX_OK);
+	code = empty(s, bookie);
+	return (code == EX_OK ? dismiss(s, bookie) : code);
+}

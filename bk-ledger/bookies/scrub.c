@@ -1,0 +1,30 @@
+/* scrub.c - see scrub.h. */
+#include "bk-ledger/bookies/scrub.h"
+
+#include "bk-ledger/core/order.h"
+#include "bk-ledger/core/words.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <sysexits.h>
+
+int
+scrub_bookie(struct bk_session *s, const char *bookie)
+{
+	char text[BK_ORDER_TEXT_MAX + 1] = "";
+	enum bk_status status =
+	    order_give(s, bookie, "scrub", "now", text, sizeof(text));
+	int64_t damaged;
+
+	if (status != BK_OK)
+		return (order_fail(bookie, status, text));
+	damaged = words_number(text, "damaged");
+	if (damaged == 0)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: %" PRId64 " places are damaged: its log names them; "
+	    "'bk-ledger replicate --deep' gives their copies back",
+	    bookie, damaged);
+	return (1);
+}

@@ -1,0 +1,307 @@
+/*
+ * cluster.c - bk-ledger cluster: what the cluster is and has; init makes one,
+ * set changes what is the same for all of it, destroy ends it. restored
+ * skips the ledger ids that may have been issued since a backup was taken.
+ */
+#include "bk-ledger/cluster/destroy.h"
+#include "bk-ledger/core/bookie_list.h"
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/counter.h"
+#include "bk-ledger/core/repair_state.h"
+#include "bk-ledger/core/restored.h"
+#include "tool/format/rows.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "meta/underrep/under.h"
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+
+#include <bsd/string.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+	bool dry_run, verify, yes;
+	const char *id;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'I', "id", false, false},
+    {'k', "store", false, false},
+    {'r', "root", false, false},
+    {'y', "layout", false, false},
+    {'b', "bookies", false, false},
+    {'w', "writable", false, false},
+    {'l', "ledgers", false, false},
+    {'a', "auditor", false, true},
+    {'R', "repair", false, true},
+    {'d', "lost-delay", false, true},
+};
+
+static const char *
+layout_name(enum bk_layout layout)
+{
+	switch (layout) {
+	case BK_LAYOUT_HIERARCHICAL:
+		return ("hierarchical");
+	case BK_LAYOUT_LONG:
+		return ("longhierarchical");
+	case BK_LAYOUT_LEGACY:
+		return ("legacyhierarchical");
+	case BK_LAYOUT_FLAT:
+		return ("flat");
+	}
+	return ("unknown");
+}
+
+struct instance {
+	struct call_wait wait;
+	char id[64];
+};
+
+static void
+got_instance(void *arg, enum bk_status status, const char *text)
+{
+	struct instance *i = arg;
+
+	if (status == BK_OK)
+		(void)snprintf(i->id, sizeof(i->id), "%s", text);
+	call_done(&i->wait, status);
+}
+
+/* The embedded store's sum over all nodes; what differs has been named. */
+static int
+verify(struct bk_session *s)
+{
+	struct call_wait wait = {.session = s};
+	enum bk_status status;
+
+	bk_meta_verify(s->meta, call_replied, &wait);
+	status = call_result(&wait);
+	if (status == BK_EBADMETA)
+		return (EXIT_FAILURE);
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "cluster"));
+}
+
+static int
+show(struct bk_session *s)
+{
+	struct instance instance = {.wait = {.session = s}};
+	struct repair_state repair;
+	struct bookie_list l;
+	struct bk_rows *o;
+	enum bk_status status;
+	int64_t *ids, writable = 0;
+	size_t n, i;
+
+	bk_tree_instance(&s->tree, got_instance, &instance);
+	status = call_result(&instance.wait);
+	if (status != BK_OK && status != BK_ENONODE)
+		return (bk_session_fail(status, "cluster"));
+	if ((status = bookie_list_read(s, &l)) != BK_OK)
+		return (bk_session_fail(status, "bookies"));
+	if ((status = call_walk(s, &ids, &n)) != BK_OK)
+		return (bk_session_fail(status, "ledgers"));
+	if ((status = repair_state_read(s, &repair)) != BK_OK)
+		return (bk_session_fail(status, "repair"));
+	for (i = 0; i < l.n; i++)
+		writable += l.item[i].writable;
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
+	    &opt.style);
+	bk_rows_text(o, 'I', instance.id);
+	bk_rows_text(o, 'k', s->meta->kind);
+	bk_rows_text(o, 'r', s->tree.root);
+	bk_rows_text(o, 'y', layout_name(s->tree.layout));
+	bk_rows_int(o, 'b', (int64_t)l.n);
+	bk_rows_int(o, 'w', writable);
+	bk_rows_int(o, 'l', (int64_t)n);
+	bk_rows_text(o, 'a', repair.auditor);
+	bk_rows_text(o, 'R', repair.off ? "off" : "on");
+	if (repair.delay_s >= 0)
+		bk_rows_int(o, 'd', repair.delay_s);
+	bk_rows_emit(o);
+	free(ids);
+	bookie_list_fini(&l);
+	return (bk_rows_close(o, EX_OK));
+}
+
+/* Making a cluster: it cannot be opened as a session before it exists. */
+
+struct store {
+	struct call_wait wait;
+	struct bk_session session; /* only its loop, for the waiting */
+	struct bk_tree tree;
+};
+
+static void
+state_changed(void *arg, enum bk_meta_state state, enum bk_status status,
+    const char *reason)
+{
+	struct store *st = arg;
+
+	if (state == BK_META_FAILED) {
+		bk_log(BK_LOG_ERROR, "cluster: %s", reason);
+		call_done(&st->wait, status);
+	} else if (state == BK_META_NEW_SESSION || state == BK_META_CONNECTED) {
+		call_done(&st->wait, BK_OK);
+	}
+}
+
+static int
+init_in(struct store *st, const struct bk_cluster_uri *uri)
+{
+	enum bk_status status;
+
+	if (uri->layout != NULL &&
+	    bk_layout_by_name(uri->layout, &st->tree.layout) != 0)
+		bk_usage("layout '%s' is not known", uri->layout);
+	if ((status = call_result(&st->wait)) != BK_OK)
+		return (bk_status_exit(status));
+	(void)strlcpy(st->tree.root, uri->root, sizeof(st->tree.root));
+	if (opt.dry_run)
+		return (EX_OK);
+	st->wait.done = false;
+	bk_tree_init(&st->tree, call_done, &st->wait);
+	if ((status = call_result(&st->wait)) != BK_OK)
+		return (bk_session_fail(status, "cluster %s", uri->root));
+	return (EX_OK);
+}
+
+static int
+init(void)
+{
+	struct bk_meta_config config = {.create = true,
+	    .session_timeout = 10 * BK_SECOND,
+	    .connect_timeout = 10 * BK_SECOND,
+	    .auth_file = bk_common.auth_file};
+	struct bk_cluster_uri uri;
+	struct store st;
+	enum bk_status status;
+	const char *why;
+	int code;
+
+	if (bk_common.cluster == NULL)
+		bk_usage("which cluster? --cluster or BK_CLUSTER");
+	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) != 0)
+		bk_usage("cluster '%s': %s", bk_common.cluster, why);
+	memset(&st, 0, sizeof(st));
+	st.wait.session = &st.session;
+	if ((st.session.loop = bk_loop_new()) == NULL)
+		return (bk_session_fail(BK_ESYS, "cluster"));
+	st.tree.meta = bk_meta_open(st.session.loop, &uri, &config,
+	    state_changed, &st, &status, &why);
+	if (st.tree.meta == NULL) {
+		bk_log(BK_LOG_ERROR, "cluster: %s", why);
+		code = bk_status_exit(status);
+	} else {
+		code = init_in(&st, &uri);
+	}
+	bk_meta_close(st.tree.meta);
+	bk_loop_free(st.session.loop);
+	bk_cluster_uri_fini(&uri);
+	return (code);
+}
+
+/* "lost-delay=TIME" */
+static int
+set(struct bk_session *s, const char *setting)
+{
+	struct call_wait w = {.session = s};
+	const char *name, *why;
+	char copy[128], *value;
+	int64_t delay;
+
+	if ((size_t)snprintf(copy, sizeof(copy), "%s", setting) >=
+		sizeof(copy) ||
+	    (name = bk_text_setting(copy, &value, &why)) == NULL ||
+	    value == NULL || !bk_text_same_name(name, "lost-delay"))
+		bk_usage("'%s' is no setting: lost-delay=TIME", setting);
+	if (bk_parse_time(value, &delay, &why) != 0)
+		bk_usage("'%s' %s", value, why);
+	if (opt.dry_run)
+		return (EX_OK);
+	bk_under_open(&s->tree, call_done, &w);
+	if (call_result(&w) == BK_OK) {
+		w.done = false;
+		bk_under_set_delay(&s->tree, delay / BK_SECOND, call_done, &w);
+	}
+	if (call_result(&w) != BK_OK)
+		return (bk_session_fail(w.status, "cluster"));
+	return (EX_OK);
+}
+
+static int
+restored(struct bk_session *s)
+{
+	int64_t counter;
+	int status = counter_read(s, &counter);
+
+	if (status != EX_OK || opt.dry_run)
+		return (status);
+	status = counter_advance(s, counter);
+	return (status == EX_OK ? restored_mark_all(s) : status);
+}
+
+static int
+look(struct bk_session *s)
+{
+	int status = opt.verify ? verify(s) : EX_OK;
+
+	return (status == EX_OK ? show(s) : status);
+}
+
+int
+command_cluster(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger cluster",
+	    "bk-ledger cluster -o '%I\\n'",
+	    "bk-ledger cluster set lost-delay=10m",
+	    "bk-ledger cluster init --cluster zk://zk1,zk2,zk3/ledgers", NULL};
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "init, set, restored, destroy: change nothing"},
+	    {0, "id", BK_OPT_TEXT, .value = &opt.id, .arg = "ID",
+		.help = "destroy: the cluster's id, as it is shown"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+	    {0, "verify", BK_OPT_FLAG, .value = &opt.verify,
+		.help = "look for damage in the embedded store"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "cluster",
+	    .usage = "[OPTION...] [init|restored|set SETTING|destroy]",
+	    .purpose = "show the cluster, or make one",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	bool inits = argc - i == 1 && strcmp(argv[i], "init") == 0;
+	bool sets = argc - i == 2 && strcmp(argv[i], "set") == 0;
+	bool restores = argc - i == 1 && strcmp(argv[i], "restored") == 0;
+	bool ends = argc - i == 1 && strcmp(argv[i], "destroy") == 0;
+	struct bk_session *s;
+
+	if (i < argc && !inits && !sets && !restores && !ends)
+		bk_usage("cluster takes init, set lost-delay=TIME, restored, "
+			 "destroy, or nothing");
+	if (ends != (opt.id != NULL))
+		bk_usage("destroy and --id ID go together");
+	if (inits)
+		return (init());
+	if ((s = call_open(CALL_BOOKIES)) == NULL)
+		return (call_nothing(0, argv));
+	if (ends)
+		status = destroy(s, opt.id, opt.yes, opt.dry_run);
+	else if (restores)
+		status = restored(s);
+	else
+		status = sets ? set(s, argv[i + 1]) : look(s);
+	bk_session_close(s);
+	return (status);
+}

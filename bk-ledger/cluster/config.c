@@ -1,0 +1,246 @@
+/*
+ * config.c - bk-ledger config: every setting there is, its value, and where it
+ * comes from (cli.md 3.4).
+ */
+#include "bk-ledger/cluster/config_check.h"
+#include "bk-ledger/core/command.h"
+#include "tool/format/rows.h"
+
+#include "base/log.h"
+#include "tool/connect/local.h"
+#include "tool/opt/common.h"
+#include "tool/opt/config.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'n', "setting", false, false},
+    {'v', "value", false, false},
+    {'w', "origin", false, false},
+    {'P', "programs", false, true},
+    {'e', "effect", false, true},
+};
+
+/* The effective value of each setting, in the order of bk_settings. */
+static struct found {
+	char value[1024];
+	char where[1024]; /* empty if the setting has its default */
+	int64_t number;
+} found[BK_SETTINGS_MAX];
+
+static int exit_status;
+
+static struct found *
+found_of(const char *name)
+{
+	return (&found[bk_setting_find(name) - bk_settings]);
+}
+
+/* Validates a value and records it in place of any weaker one. */
+static void
+record(const struct bk_setting *s, const struct bk_config_line *line)
+{
+	struct found *f = &found[s - bk_settings];
+	const char *why = config_check(s, line, &f->number);
+
+	if (why != NULL) {
+		bk_log(BK_LOG_ERROR, "%s: %s: %s", line->where, s->name, why);
+		exit_status = EX_CONFIG;
+	}
+	(void)snprintf(f->value, sizeof(f->value), "%s",
+	    line->value != NULL ? line->value : "");
+	(void)snprintf(f->where, sizeof(f->where), "%s", line->where);
+}
+
+static int
+take(void *arg, const struct bk_config_line *line, const char **why)
+{
+	const struct bk_setting *s = bk_setting_find(line->name);
+	size_t file_len = (size_t)(strrchr(line->where, ':') - line->where);
+	const struct found *f;
+
+	(void)arg;
+	if (s == NULL) {
+		*why = "unknown setting";
+		return (-1);
+	}
+	f = &found[s - bk_settings];
+	if (s->kind != BK_OPT_LIST &&
+	    strncmp(f->where, line->where, file_len + 1) == 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: %s: overrides the value at %s; remove one of the lines",
+		    line->where, s->name, f->where);
+	record(s, line);
+	return (0);
+}
+
+static void
+check_order(const char *smaller, const char *larger)
+{
+	const struct found *a = found_of(smaller), *b = found_of(larger);
+
+	if (b->number == 0 || a->number <= b->number)
+		return;
+	bk_log(BK_LOG_ERROR, "%s: %s: must not exceed %s, which is %s at %s",
+	    a->where, smaller, larger, b->value, b->where);
+	exit_status = EX_CONFIG;
+}
+
+/* Checks the limits that depend on other settings. */
+static void
+check_combinations(void)
+{
+	const struct found *memory = found_of("memory");
+	bool has_bookie = found_of("data")->where[0] != '\0' ||
+	    found_of("journal")->where[0] != '\0';
+
+	check_order("ack-quorum", "write-quorum");
+	check_order("ack-quorum", "ensemble");
+	check_order("write-quorum", "ensemble");
+	/* A smaller value is valid in a file that only hubs read. */
+	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
+		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
+		    "%s: memory: a bookie needs at least %d MiB", memory->where,
+		    BK_BOOKIE_MEMORY_MIN >> 20);
+		if (has_bookie)
+			exit_status = EX_CONFIG;
+	}
+}
+
+static const struct {
+	const char *setting, *variable;
+} variables[] = {
+    {"cluster", "BK_CLUSTER"},
+    {"hub", "HUB"},
+    {"password-file", "BK_PASSWORD_FILE"},
+};
+
+static const char *
+variable_of(const char *setting)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(variables) / sizeof(variables[0]); i++)
+		if (strcmp(variables[i].setting, setting) == 0)
+			return (variables[i].variable);
+	return (NULL);
+}
+
+/* Where nothing is set: the cluster is in a state directory of this user. */
+static void
+put_builtin(struct bk_rows *o, const struct bk_setting *s)
+{
+	char *dir = NULL, *text = NULL;
+
+	if (strcmp(s->name, "cluster") == 0 && (dir = bk_local_dir()) != NULL &&
+	    asprintf(&text, "local:%s/store", dir) == -1)
+		text = NULL;
+	bk_rows_text(o, 'v', text != NULL ? text : s->builtin);
+	free(text);
+	free(dir);
+}
+
+static void
+look_in(const char *path)
+{
+	char why[1024];
+
+	if (path[0] != '\0' &&
+	    bk_config_read(path, take, NULL, why, sizeof(why)) != 0 &&
+	    errno != ENOENT) {
+		(void)fprintf(stderr, "bk-ledger: %s\n", why);
+		exit(EX_CONFIG);
+	}
+}
+
+/* What the command line says of it, or NULL: all that this command takes are texts. */
+static const char *
+given(const struct bk_program *p, const char *name)
+{
+	const struct bk_opt *o = bk_opt_find(p, name);
+
+	return (o != NULL && o->origin == BK_FROM_LINE ?
+		*(const char *const *)o->value :
+		NULL);
+}
+
+/* Reads all sources of settings, from the weakest to the strongest. */
+static void
+collect(const struct bk_program *p)
+{
+	char user[PATH_MAX];
+
+	if (bk_common.config != NULL) {
+		look_in(bk_common.config);
+	} else {
+		bk_config_user(user);
+		look_in(BK_CONFIG_SYSTEM);
+		look_in(user);
+	}
+	for (const struct bk_setting *s = bk_settings; s->name != NULL; s++) {
+		const char *variable = variable_of(s->name);
+		struct bk_config_line line = {s->name, given(p, s->name), NULL,
+		    "command line"};
+
+		if (line.value != NULL ||
+		    (variable != NULL && bk_config_variable(variable, &line)))
+			record(s, &line);
+	}
+}
+
+static void
+put_setting(struct bk_rows *o, const struct bk_setting *s)
+{
+	const struct found *f = &found[s - bk_settings];
+
+	bk_rows_text(o, 'n', s->name);
+	if (f->where[0] != '\0') {
+		bk_rows_text(o, 'v', f->value);
+		bk_rows_text(o, 'w', f->where);
+	} else {
+		put_builtin(o, s);
+		bk_rows_text(o, 'w', "built in");
+	}
+	bk_rows_text(o, 'P', s->programs);
+	bk_rows_text(o, 'e', s->effect);
+	bk_rows_emit(o);
+}
+
+int
+command_config(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger config",
+	    "bk-ledger config -J | jq -r .setting",
+	    "bk-ledger config -C ./config", NULL};
+	struct bk_opt opts[] = {
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "config",
+	    .usage = "[OPTION...]",
+	    .purpose = "validate settings and show where they come from",
+	    .examples = examples,
+	    .opts = opts};
+	const struct bk_setting *s;
+	struct bk_rows *o;
+
+	if (bk_opt_parse(&program, argc, argv) != argc)
+		bk_usage("config takes no operand");
+	collect(&program);
+	check_combinations();
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
+	    &opt.style);
+	for (s = bk_settings; s->name != NULL; s++)
+		put_setting(o, s);
+	return (bk_rows_close(o, exit_status));
+}

@@ -1,0 +1,172 @@
+/*
+ * destroy.c - bk-ledger cluster destroy: the end of a cluster's metadata.
+ *
+ * What tells that it is this cluster goes last, in one step: whoever was killed
+ * halfway is run again.
+ */
+#include "bk-ledger/cluster/destroy.h"
+
+#include "bk-ledger/core/call.h"
+
+#include "base/log.h"
+#include "meta/chain/chain.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+static enum bk_status
+remove_node(struct bk_session *s, const char *path)
+{
+	struct call_wait w = {.session = s};
+
+	bk_meta_remove(s->meta, path, BK_ANY_VERSION, call_replied, &w);
+	return (call_result(&w) == BK_ENONODE ? BK_OK : w.status);
+}
+
+/* The nodes that stay until the end; they are what a session needs. */
+static bool
+is_last(const char *name)
+{
+	return (strcmp(name, "available") == 0 ||
+	    strcmp(name, "INSTANCEID") == 0 || strcmp(name, "LAYOUT") == 0);
+}
+
+static enum bk_status remove_tree(struct bk_session *s, const char *path);
+
+/* All below a path, but for the last nodes of the root. */
+static enum bk_status
+remove_below(struct bk_session *s, const char *path)
+{
+	bool is_root = strcmp(path, s->tree.root) == 0;
+	char child[2 * BK_PATH_MAX], **names;
+	size_t i, n;
+	enum bk_status status = call_children(s, path, &names, &n);
+
+	for (i = 0; status == BK_OK && i < n; i++) {
+		(void)snprintf(child, sizeof(child), "%s/%s", path, names[i]);
+		if (!is_root || !is_last(names[i]))
+			status = remove_tree(s, child);
+	}
+	call_names_free(names, n);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+remove_tree(struct bk_session *s, const char *path)
+{
+	enum bk_status status = remove_node(s, path);
+
+	if (status == BK_ENOTEMPTY && (status = remove_below(s, path)) == BK_OK)
+		status = remove_node(s, path);
+	return (status);
+}
+
+static enum bk_status
+remove_last(struct bk_session *s)
+{
+	static const char *const names[] = {"/available", "/INSTANCEID",
+	    "/LAYOUT", ""};
+	char paths[4][BK_PATH_MAX + 16];
+	struct bk_meta_op ops[4];
+	struct call_wait w = {.session = s};
+	size_t i;
+
+	for (i = 0; i < 4; i++) {
+		(void)snprintf(paths[i], sizeof(paths[i]), "%s%s", s->tree.root,
+		    names[i]);
+		ops[i] = (struct bk_meta_op){.kind = BK_OP_DELETE,
+		    .path = paths[i],
+		    .version = BK_ANY_VERSION};
+	}
+	bk_meta_multi(s->meta, ops, 4, call_replied, &w);
+	return (call_result(&w));
+}
+
+static enum bk_status
+remove_all(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 32];
+	enum bk_status status;
+
+	(void)bk_chain_root(&s->tree, path); /* "" is refused */
+	if ((status = remove_tree(s, path)) != BK_OK ||
+	    (status = remove_below(s, s->tree.root)) != BK_OK)
+		return (status);
+	(void)snprintf(path, sizeof(path), "%s/available/readonly",
+	    s->tree.root);
+	if ((status = remove_tree(s, path)) != BK_OK)
+		return (status);
+	return (remove_last(s));
+}
+
+/* Bookies and hubs that run. */
+static int
+refuse_served(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1], **hubs;
+	const char *who = NULL;
+	enum bk_status status;
+	size_t n;
+
+	if (bk_registry_count(s->registry) > 0)
+		who = "bookie";
+	(void)bk_hubs_path(&s->tree, path);
+	status = call_children(s, path, &hubs, &n);
+	call_names_free(hubs, n);
+	if (status != BK_OK && status != BK_ENONODE)
+		return (bk_session_fail(status, "hubs"));
+	if (n > 0)
+		who = "hub";
+	if (who == NULL)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "cluster %s: a %s is running", s->tree.root, who);
+	return (EX_NOPERM);
+}
+
+struct instance {
+	struct call_wait wait;
+	const char *want;
+};
+
+static void
+got_instance(void *arg, enum bk_status status, const char *text)
+{
+	struct instance *i = arg;
+
+	if (status == BK_OK && strcmp(text, i->want) != 0)
+		status = BK_ECONFIG;
+	call_done(&i->wait, status);
+}
+
+int
+destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
+{
+	struct instance i = {.wait = {.session = s}, .want = id};
+	enum bk_status status;
+	int code;
+
+	if (s->local)
+		bk_usage("an embedded cluster ends with its directory");
+	bk_tree_instance(&s->tree, got_instance, &i);
+	if ((status = call_result(&i.wait)) == BK_ECONFIG) {
+		bk_log(BK_LOG_ERROR, "cluster %s: has another id than %s",
+		    s->tree.root, id);
+		return (EX_NOPERM);
+	}
+	if (status != BK_OK)
+		return (bk_session_fail(status, "cluster"));
+	if ((code = refuse_served(s)) != EX_OK)
+		return (code);
+	bk_confirm(yes || dry_run,
+	    "delete cluster %s: all that is known of its ledgers, names and "
+	    "topics",
+	    s->tree.root);
+	if (!dry_run && (status = remove_all(s)) != BK_OK)
+		return (bk_session_fail(status, "cluster"));
+	(void)printf("%s\n", id);
+	return (bk_close_stdout());
+}

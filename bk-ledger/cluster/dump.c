@@ -1,0 +1,256 @@
+/*
+ * dump.c - bk-ledger dump: the metadata of a cluster as text, one node a line:
+ * kind, key, and the node's bytes in base64. What load.c reads. A node that is
+ * damaged is named and left out.
+ *
+ *	instance	LINES	BASE64	LINES counts the lines of the whole dump
+ *	cookie	BOOKIE	BASE64
+ *	ledger	ID	BASE64
+ *	name	NAME	BASE64
+ *	chain	ID	BASE64
+ *	page	ID/NUMBER	BASE64
+ *	region	-	BASE64
+ *	shard	NUMBER	BASE64
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/restored.h"
+
+#include "meta/hub/hub_tree.h"
+#include "tool/format/format.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static bool damaged;
+
+/* The output is buffered because its first line contains the line count. */
+static struct {
+	struct bk_buf
+	    text; /* starts after the key of the instance line, if any */
+	uint64_t lines;
+	bool has_instance;
+} output;
+
+struct node {
+	struct call_wait wait;
+	const char *kind, *key;
+};
+
+static void
+got_node(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct node *n = arg;
+	struct bk_buf *text = &output.text;
+	bool instance = strcmp(n->kind, "instance") == 0;
+
+	if (status == BK_OK) {
+		struct bk_buf buf;
+		struct bk_bytes data = restored_recode(r->data, false, &buf);
+
+		output.has_instance |= instance;
+		output.lines++;
+		if ((!instance &&
+			bk_buf_printf(text, "%s\t%s\t", n->kind, n->key) !=
+			    0) ||
+		    bk_put_base64(text, data) != 0 ||
+		    bk_buf_put(text, "\n", 1) != 0)
+			status = BK_ENOMEM;
+		bk_buf_fini(&buf);
+	}
+	call_done(&n->wait, status);
+}
+
+static enum bk_status
+dump_node(struct bk_session *s, const char *path, const char *kind,
+    const char *key)
+{
+	struct node n = {.wait = {.session = s}, .kind = kind, .key = key};
+	enum bk_status status;
+
+	bk_meta_get(s->meta, path, BK_NO_WATCH, got_node, &n);
+	status = call_result(&n.wait);
+	if (status == BK_EBADMETA) {
+		damaged = true;
+		(void)bk_session_fail(status, "%s %s", kind, key);
+		return (BK_OK);
+	}
+	/* Gone since it was listed: not part of the dump. */
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* Dump each child of the node whose path is the root followed by dir. */
+static enum bk_status
+dump_children(struct bk_session *s, const char *dir, const char *kind)
+{
+	char path[2 * BK_PATH_MAX], **ids;
+	enum bk_status status;
+	size_t i, n;
+
+	(void)snprintf(path, sizeof(path), "%s%s", s->tree.root, dir);
+	status = call_children(s, path, &ids, &n);
+	for (i = 0; status == BK_OK && i < n; i++) {
+		(void)snprintf(path, sizeof(path), "%s%s/%s", s->tree.root, dir,
+		    ids[i]);
+		status = dump_node(s, path, kind, ids[i]);
+	}
+	call_names_free(ids, n);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* What bookies know the cluster by, and it them. */
+static enum bk_status
+dump_identity(struct bk_session *s)
+{
+	char path[2 * BK_PATH_MAX];
+	enum bk_status status;
+
+	(void)snprintf(path, sizeof(path), "%s/INSTANCEID", s->tree.root);
+	status = dump_node(s, path, "instance", "-");
+	return (
+	    status == BK_OK ? dump_children(s, "/cookies", "cookie") : status);
+}
+
+static enum bk_status
+dump_hubs(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	(void)bk_region_path(&s->tree, path); /* "" is refused */
+	status = dump_node(s, path, "region", "-");
+	return (
+	    status == BK_OK ? dump_children(s, "-bk/shards", "shard") : status);
+}
+
+/* Dump the ledgers that are not in the ascending list *seen, and replace that
+ * list with the current one. */
+static enum bk_status
+dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
+{
+	char path[BK_PATH_MAX + 1], key[24];
+	int64_t *ids;
+	size_t i, j = 0, n;
+	enum bk_status status = call_walk(s, &ids, &n);
+
+	for (i = 0; status == BK_OK && i < n; i++) {
+		while (j < *nseen && (*seen)[j] < ids[i])
+			j++;
+		if (j < *nseen && (*seen)[j] == ids[i])
+			continue;
+		(void)snprintf(key, sizeof(key), "%" PRId64, ids[i]);
+		if (bk_ledger_path(&s->tree, ids[i], path) != 0)
+			status = BK_EBADMETA;
+		else
+			status = dump_node(s, path, "ledger", key);
+	}
+	free(*seen);
+	*seen = ids;
+	*nseen = n;
+	return (status);
+}
+
+static enum bk_status
+dump_chain(struct bk_session *s, const struct bk_chain *c)
+{
+	char path[BK_PATH_MAX + 1], key[64];
+	uint64_t page, pages = (c->count + BK_CHAIN_PAGE - 1) / BK_CHAIN_PAGE;
+	enum bk_status status = BK_OK;
+
+	(void)snprintf(key, sizeof(key), "%" PRId64, c->id);
+	if (bk_chain_path(&s->tree, c->id, path) == 0)
+		status = dump_node(s, path, "chain", key);
+	for (page = c->first / BK_CHAIN_PAGE; page < pages && status == BK_OK;
+	     page++) {
+		(void)snprintf(key, sizeof(key), "%" PRId64 "/%" PRIu64, c->id,
+		    page);
+		if (bk_chain_page_path(&s->tree, c->id, page, path) == 0)
+			status = dump_node(s, path, "page", key);
+	}
+	return (status);
+}
+
+static enum bk_status
+dump_names(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1], **names;
+	struct bk_chain chain;
+	size_t i, n;
+	enum bk_status status = call_names(s, &names, &n);
+
+	for (i = 0; status == BK_OK && i < n; i++) {
+		if (bk_name_path(&s->tree, names[i], path) == 0)
+			status = dump_node(s, path, "name", names[i]);
+		if (status == BK_OK)
+			status = call_chain(s, names[i], &chain);
+		if (status == BK_OK)
+			status = dump_chain(s, &chain);
+		if (status == BK_EBADMETA || status == BK_ENEWER) {
+			damaged = true;
+			(void)bk_session_fail(status, "%s", names[i]);
+			status = BK_OK;
+		} else if (status == BK_ENONAME || status == BK_ENONODE) {
+			status = BK_OK; /* It was deleted during the dump. */
+		}
+	}
+	call_names_free(names, n);
+	return (status);
+}
+
+/* A dump that failed or omits damaged nodes announces an extra line, so that
+ * load finds it incomplete. */
+static void
+print_output(bool failed)
+{
+	if (output.has_instance)
+		(void)printf("instance\t%" PRIu64 "\t", output.lines + failed);
+	if (bk_buf_len(&output.text) > 0)
+		(void)fwrite(bk_buf_head(&output.text), 1,
+		    bk_buf_len(&output.text), stdout);
+	bk_buf_fini(&output.text);
+}
+
+int
+command_dump(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger dump > metadata",
+	    "bk-ledger dump | grep -c ^ledger", "bk-ledger load < metadata",
+	    NULL};
+	struct bk_opt opts[] = {BK_COMMON_OPTS, BK_OPT_END};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "dump",
+	    .usage = "",
+	    .purpose = "a cluster's metadata as text",
+	    .examples = examples,
+	    .opts = opts};
+	enum bk_status status;
+	struct bk_session *s;
+	int64_t *seen = NULL;
+	size_t nseen = 0;
+	int code;
+
+	if (bk_opt_parse(&program, argc, argv) != argc)
+		bk_usage("dump takes no operand");
+	if ((s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(0, argv));
+	bk_buf_init(&output.text);
+	if ((status = dump_identity(s)) == BK_OK)
+		status = dump_ledgers(s, &seen, &nseen);
+	if (status == BK_OK)
+		status = dump_names(s);
+	if (status == BK_OK)
+		status = dump_hubs(s);
+	/* Names and shards may refer to ledgers created during the dump. */
+	if (status == BK_OK)
+		status = dump_ledgers(s, &seen, &nseen);
+	free(seen);
+	code = status == BK_OK ? EX_OK : bk_session_fail(status, "dump");
+	if (code == EX_OK && damaged)
+		code = bk_status_exit(BK_EBADMETA);
+	print_output(code != EX_OK);
+	return (call_end(s, code));
+}

@@ -1,0 +1,498 @@
+/*
+ * load.c - bk-ledger load: nodes from the text that dump prints. Only what is
+ * missing is made, or was deleted; what is there already is left as it is and
+ * named, unless it is the same. If the store lacks ids that the dumped cluster
+ * has issued, its id counter is advanced. The whole input is read and
+ * counted before anything is changed.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/counter.h"
+#include "bk-ledger/core/damaged.h"
+#include "bk-ledger/core/restored.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "meta/chain/chain.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/opt/common.h"
+
+#include <bsd/sys/queue.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define BAD_NAMED 3 /* lines; of a file that is something else all are bad */
+
+static struct {
+	bool dry_run;
+} opt;
+
+/* A well-formed line of the input. */
+struct line {
+	STAILQ_ENTRY(line) link;
+	uint64_t number;
+	char *kind, *key; /* stored after the data */
+	size_t len;
+	uint8_t data[];
+};
+
+struct loading {
+	STAILQ_HEAD(, line) lines;
+	uint64_t complete;  /* well-formed lines with a line ending */
+	int64_t expected;   /* the count in the instance line; 0 without one */
+	uint64_t number;    /* of the line being loaded */
+	uint64_t read, bad; /* all lines, and malformed lines */
+	int64_t counter;    /* the store's next id before loading */
+	int64_t highest;    /* the highest id in the dump or already issued */
+	bool stopped;       /* the remaining lines must not be loaded */
+};
+
+struct node {
+	struct call_wait wait;
+	const uint8_t *data;
+	size_t len;
+	bool same;
+	bool other_ledger;   /* the id belongs to a different ledger */
+	struct bk_chain old; /* what is there, if it is a chain; else id 0 */
+	int32_t version;
+};
+
+/* The path of a line's kind and key; -1 if they make none. */
+static int
+node_path(const struct bk_session *s, const char *kind, const char *key,
+    char path[BK_PATH_MAX + 1])
+{
+	int64_t id;
+	uint64_t page;
+	char rest;
+
+	if (strcmp(kind, "name") == 0)
+		return (bk_name_valid(key) ? bk_name_path(&s->tree, key, path) :
+					     -1);
+	if (strcmp(kind, "cookie") == 0 && bk_bookie_id_valid(key))
+		return (snprintf(path, BK_PATH_MAX + 1, "%s/cookies/%s",
+			    s->tree.root, key) > BK_PATH_MAX ?
+			-1 :
+			0);
+	if (strcmp(kind, "region") == 0)
+		return (bk_region_path(&s->tree, path));
+	if (strcmp(kind, "page") == 0) {
+		if (sscanf(key, "%" SCNd64 "/%" SCNu64 "%c", &id, &page,
+			&rest) != 2)
+			return (-1);
+		return (bk_chain_page_path(&s->tree, id, page, path));
+	}
+	if (bk_parse_int(key, 0, INT64_MAX, &id) != 0)
+		return (-1);
+	if (strcmp(kind, "ledger") == 0)
+		return (bk_ledger_path(&s->tree, id, path));
+	if (strcmp(kind, "chain") == 0)
+		return (bk_chain_path(&s->tree, id, path));
+	if (strcmp(kind, "shard") == 0 && id < BK_SHARDS_MAX)
+		return (bk_shard_path(&s->tree, (uint32_t)id, path));
+	return (-1);
+}
+
+/* The creation time in ledger metadata; -1 if the data has none. */
+static int64_t
+creation_time(struct bk_bytes data)
+{
+	struct bk_ledger_meta m;
+	int64_t ms = -1;
+
+	if (bk_ledger_meta_decode(data, &m, NULL) == BK_OK && m.has_ctime)
+		ms = m.ctime_ms;
+	bk_ledger_meta_fini(&m);
+	return (ms);
+}
+
+static void
+got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct node *n = arg;
+
+	if (status == BK_OK) {
+		struct bk_buf buf;
+		int64_t stored = creation_time(r->data);
+		int64_t dumped =
+		    creation_time((struct bk_bytes){n->data, n->len});
+
+		n->same = bk_bytes_equal(restored_recode(r->data, true, &buf),
+		    (struct bk_bytes){n->data, n->len});
+		bk_buf_fini(&buf);
+		n->other_ledger =
+		    stored != -1 && dumped != -1 && stored != dumped;
+		n->version = r->stat.version;
+		if (bk_chain_decode(r->data, &n->old) != BK_OK)
+			n->old = (struct bk_chain){0};
+	}
+	call_done(&n->wait, status);
+}
+
+/* A name that was deleted leaves its chain, marked. It comes back, but who
+ * wrote it before that may not: the epoch stays. */
+static enum bk_status
+bring_back(struct bk_session *s, const char *path, struct node *n)
+{
+	struct bk_bytes data = {n->data, n->len};
+	struct bk_chain c;
+	struct bk_buf text;
+	enum bk_status status = bk_chain_decode(data, &c);
+
+	if (status != BK_OK || opt.dry_run)
+		return (status);
+	if (c.epoch < n->old.epoch)
+		c.epoch = n->old.epoch;
+	bk_buf_init(&text);
+	if (bk_chain_encode(&c, &text) == -1) {
+		status = BK_ENOMEM;
+	} else {
+		n->wait.done = false;
+		bk_meta_set(s->meta, path,
+		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+		    n->version, call_replied, &n->wait);
+		status = call_result(&n->wait);
+	}
+	bk_buf_fini(&text);
+	return (status);
+}
+
+/* Report a node that exists with other content. */
+static int
+report_conflict(struct bk_session *s, const char *kind, const char *key)
+{
+	const char *name = NULL;
+
+	if (strcmp(kind, "chain") == 0 || strcmp(kind, "page") == 0)
+		name = call_chain_name(s, strtoll(key, NULL, 10));
+	if (name != NULL)
+		bk_log(BK_LOG_ERROR,
+		    "named log %s (%s %s): changed since the dump and not "
+		    "restored; truncated ledgers do not rejoin the log; see "
+		    "bk-operate(7)",
+		    name, kind, key);
+	else
+		bk_log(BK_LOG_ERROR,
+		    "%s %s: changed since the dump and not restored; the "
+		    "cluster keeps its current version",
+		    kind, key);
+	return (EX_CANTCREAT);
+}
+
+static int
+load_node(struct bk_session *s, struct loading *l, const char *kind,
+    const char *key, const char *path, const uint8_t *data, size_t len)
+{
+	struct node n = {.wait = {.session = s}, .data = data, .len = len};
+	enum bk_status status;
+
+	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
+	status = call_result(&n.wait);
+	if (status == BK_OK && !n.same &&
+	    damaged_replace(s, kind, path, (struct bk_bytes){data, len},
+		opt.dry_run) == BK_OK)
+		return (EX_OK);
+	/* Running hubs change their shards all the time; that is no conflict. */
+	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
+		return (EX_OK);
+	if (status == BK_OK &&
+	    (n.other_ledger || strcmp(kind, "region") == 0)) {
+		bk_log(BK_LOG_ERROR,
+		    "line %" PRIu64 ": the cluster has a different %s in this "
+		    "place; loading stopped; load the dump into an empty store",
+		    l->number, kind);
+		l->stopped = true;
+		return (EX_CANTCREAT);
+	}
+	if (status == BK_OK)
+		status = n.old.state == BK_CHAIN_DELETED ?
+		    bring_back(s, path, &n) :
+		    BK_EEXIST;
+	else if (status == BK_ENONODE && !opt.dry_run) {
+		n.wait.done = false;
+		bk_meta_create_path(s->meta, path, (struct bk_bytes){data, len},
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, call_replied, &n.wait);
+		status = call_result(&n.wait);
+	}
+	if (status == BK_OK || status == BK_ENONODE)
+		return (EX_OK);
+	if (status == BK_EEXIST)
+		return (report_conflict(s, kind, key));
+	return (bk_session_fail(status, "%s %s", kind, key));
+}
+
+struct count {
+	struct call_wait wait;
+	size_t n;
+};
+
+static void
+counted(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct count *c = arg;
+
+	c->n = status == BK_OK ? r->nchildren : 0;
+	call_done(&c->wait, status == BK_ENONODE ? BK_OK : status);
+}
+
+/* A cluster that no bookie has joined yet becomes the one that was dumped. */
+static int
+load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
+    size_t len)
+{
+	struct node n = {.wait = {.session = s}, .data = data, .len = len};
+	struct count cookies = {.wait = {.session = s}};
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	(void)snprintf(path, sizeof(path), "%.480s/INSTANCEID", s->tree.root);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
+	status = call_result(&n.wait);
+	if (status == BK_OK && n.same)
+		return (EX_OK);
+	bk_cookie_list(&s->tree, counted, &cookies);
+	if (status == BK_OK)
+		status = call_result(&cookies.wait);
+	if (status == BK_OK && cookies.n > 0) {
+		bk_log(BK_LOG_ERROR,
+		    "the cluster has bookies of its own, and stays what it is");
+		return (EX_CANTCREAT);
+	}
+	if (status == BK_OK && !opt.dry_run) {
+		/* Bookies can join as soon as the instance id matches. */
+		int code = counter_advance(s, l->counter);
+
+		if (code != EX_OK)
+			return (code);
+		n.wait.done = false;
+		bk_meta_set(s->meta, path, (struct bk_bytes){data, len},
+		    BK_ANY_VERSION, call_replied, &n.wait);
+		status = call_result(&n.wait);
+	}
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "instance"));
+}
+
+/* Ledgers and chains take their ids from the same counter. */
+static void
+note_id(const struct bk_session *s, struct loading *l, const char *kind,
+    const char *key)
+{
+	int64_t id;
+
+	if ((strcmp(kind, "ledger") == 0 || strcmp(kind, "chain") == 0) &&
+	    bk_parse_int(key, 0, bk_id_counter_reach(&s->tree, l->highest),
+		&id) == 0 &&
+	    id > l->highest)
+		l->highest = id;
+}
+
+/* Whether the record of a line without a line ending is provably complete. Base64
+ * padding appears only at the end, and ledger format 3 states its own length. */
+static bool
+is_complete(const char *kind, struct bk_bytes data)
+{
+	struct bk_ledger_meta m;
+	bool complete = data.len % 3 != 0;
+
+	if (!complete && strcmp(kind, "ledger") == 0) {
+		complete = bk_ledger_meta_decode(data, &m, NULL) == BK_OK &&
+		    m.format == 3;
+		bk_ledger_meta_fini(&m);
+	}
+	return (complete);
+}
+
+static int
+parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
+{
+	char path[BK_PATH_MAX + 1];
+	char *kind = line, *key = strchr(line, '\t'), *base64 = NULL;
+	bool ended = strchr(line, '\n') != NULL;
+	bool binary = line[0] == '\0';
+	struct line *p;
+	int64_t count;
+	size_t len;
+
+	line[strcspn(line, "\n")] = '\0';
+	/* An editor may have added a byte order mark, blank lines or CRs. */
+	if (!binary && line[bk_text_blanks(line)] == '\0')
+		return (EX_OK);
+	if (key != NULL) {
+		*key++ = '\0';
+		if ((base64 = strchr(key, '\t')) != NULL)
+			*base64++ = '\0';
+	}
+	kind = bk_text_trim(kind);
+	if (base64 == NULL ||
+	    (strcmp(kind, "instance") != 0 &&
+		node_path(s, kind, key, path) != 0) ||
+	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
+		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
+		if (++l->bad <= BAD_NAMED)
+			bk_log(BK_LOG_ERROR,
+			    "line %" PRIu64 ": not a line of dump", l->read);
+		return (EX_DATAERR);
+	}
+	if (!ended && !is_complete(kind, (struct bk_bytes){data, len})) {
+		bk_log(BK_LOG_ERROR,
+		    "line %" PRIu64
+		    ": not loaded, because it may be truncated; "
+		    "if it is complete, add a line ending",
+		    l->read);
+		return (EX_DATAERR);
+	}
+	if ((p = malloc(sizeof(*p) + len + strlen(kind) + strlen(key) + 2)) ==
+	    NULL) {
+		l->stopped = true;
+		return (bk_session_fail(BK_ENOMEM, "standard input"));
+	}
+	p->number = l->read;
+	p->len = len;
+	p->kind = mempcpy(p->data, data, len);
+	p->key = mempcpy(p->kind, kind, strlen(kind) + 1);
+	memcpy(p->key, key, strlen(key) + 1);
+	STAILQ_INSERT_TAIL(&l->lines, p, link);
+	l->complete++;
+	if (strcmp(kind, "instance") == 0 &&
+	    bk_parse_int(key, 1, INT64_MAX, &count) == 0)
+		l->expected = count;
+	return (EX_OK);
+}
+
+static int
+read_input(struct bk_session *s, struct loading *l)
+{
+	uint8_t *data = malloc(BK_NODE_MAX);
+	char *line = NULL;
+	size_t cap = 0;
+	int status = EX_OK, code;
+
+	while (data != NULL && !l->stopped && getline(&line, &cap, stdin) > 0) {
+		l->read++;
+		code = parse_line(s, line, l, data);
+		status = code != EX_OK ? code : status;
+	}
+	if (l->bad > BAD_NAMED)
+		bk_log(BK_LOG_ERROR,
+		    "not lines of dump: %" PRIu64 " of %" PRIu64, l->bad,
+		    l->read);
+	if (data == NULL || (!l->stopped && !feof(stdin))) {
+		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
+		    "standard input");
+		l->stopped = true;
+	}
+	free(line);
+	free(data);
+	return (status);
+}
+
+/* Bookies that join a restored store delete the ledgers that it lacks. In a
+ * cluster that already has bookies, a partial dump can only add ledgers. */
+static int
+check_complete(struct bk_session *s, const struct loading *l)
+{
+	struct count cookies = {.wait = {.session = s}};
+
+	if (l->read == 0)
+		bk_log(BK_LOG_WARNING, "the dump is empty; nothing was loaded");
+	if (l->complete >= (uint64_t)l->expected)
+		return (EX_OK);
+	bk_cookie_list(&s->tree, counted, &cookies);
+	if (call_result(&cookies.wait) != BK_OK)
+		return (bk_session_fail(cookies.wait.status, "cluster"));
+	if (cookies.n > 0) {
+		bk_log(BK_LOG_WARNING,
+		    "the dump has only %" PRIu64 " of %" PRId64 " lines; "
+		    "unless you filtered it, load a complete dump",
+		    l->complete, l->expected);
+		return (EX_OK);
+	}
+	bk_log(BK_LOG_ERROR,
+	    "the dump has only %" PRIu64 " of %" PRId64 " lines; nothing was "
+	    "loaded, because bookies would delete the omitted ledgers; "
+	    "load a complete dump",
+	    l->complete, l->expected);
+	return (EX_DATAERR);
+}
+
+static int
+load_line(struct bk_session *s, struct loading *l, const struct line *p)
+{
+	struct bk_bytes data = {p->data, p->len};
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf buf;
+	int code;
+
+	l->number = p->number;
+	if (strcmp(p->kind, "instance") == 0) {
+		code = load_instance(s, l, data.data, data.len);
+		/* In another cluster the same ids denote other logs. */
+		l->stopped = code != EX_OK;
+		return (code);
+	}
+	note_id(s, l, p->kind, p->key);
+	(void)node_path(s, p->kind, p->key, path);
+	data = restored_recode(data, true, &buf);
+	code = load_node(s, l, p->kind, p->key, path, data.data, data.len);
+	bk_buf_fini(&buf);
+	return (code);
+}
+
+static int
+load(struct bk_session *s)
+{
+	struct loading l = {.lines = STAILQ_HEAD_INITIALIZER(l.lines)};
+	struct line *p;
+	int status = read_input(s, &l), code;
+
+	if (!l.stopped &&
+	    ((code = check_complete(s, &l)) != EX_OK ||
+		(code = counter_read(s, &l.counter)) != EX_OK)) {
+		status = code;
+		l.stopped = true;
+	}
+	l.highest = l.counter - 1;
+	while ((p = STAILQ_FIRST(&l.lines)) != NULL) {
+		STAILQ_REMOVE_HEAD(&l.lines, link);
+		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
+			status = code;
+		free(p);
+	}
+	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
+	    (code = counter_advance(s, l.highest)) != EX_OK)
+		status = code;
+	return (status);
+}
+
+int
+command_load(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger load < metadata",
+	    "bk-ledger load -n < metadata",
+	    "bk-ledger dump | bk-ledger load --cluster local:/tmp/copy", NULL};
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "make nothing, check only"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "load",
+	    .usage = "[-n]",
+	    .purpose = "metadata from what dump printed",
+	    .examples = examples,
+	    .opts = opts};
+	struct bk_session *s;
+	int status;
+
+	if (bk_opt_parse(&program, argc, argv) != argc)
+		bk_usage("load takes no operand; it reads standard input");
+	s = call_open(CALL_NEW_STORE);
+	status = load(s);
+	bk_session_close(s);
+	return (status);
+}

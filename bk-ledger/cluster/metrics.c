@@ -1,0 +1,170 @@
+/*
+ * metrics.c - bk-ledger metrics: the cluster's figures in Prometheus' text
+ * format, for the textfile collector, or with --http as one answer to inetd.
+ */
+#include "bk-ledger/core/bookie_list.h"
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/repair_state.h"
+
+#include "daemon/inetd.h"
+#include "tool/opt/common.h"
+#include "tool/report/metrics.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define REQUEST_SECONDS 10
+
+static struct {
+	bool http;
+} opt;
+
+struct cluster {
+	struct bookie_list bookies;
+	size_t ledgers, marked;
+};
+
+/* One gauge, a sample for each bookie that value() knows something of. */
+static void
+put_each(struct bk_metrics *m, const struct bookie_list *l, const char *name,
+    const char *help, int64_t (*value)(const struct bookie_item *b))
+{
+	size_t i;
+
+	bk_metrics_each(m, name, help);
+	for (i = 0; i < l->n; i++)
+		if (value(&l->item[i]) >= 0)
+			bk_metrics_of(m, "bookie", l->item[i].id,
+			    (uint64_t)value(&l->item[i]));
+}
+
+static int64_t
+is_up(const struct bookie_item *b)
+{
+	return (b->answered);
+}
+
+static int64_t
+is_writable(const struct bookie_item *b)
+{
+	return (b->writable);
+}
+
+static int64_t
+free_bytes(const struct bookie_item *b)
+{
+	return (b->free);
+}
+
+static int64_t
+size_bytes(const struct bookie_item *b)
+{
+	return (b->total);
+}
+
+static void
+list(void *arg, struct bk_metrics *m)
+{
+	const struct cluster *c = arg;
+	const struct bookie_list *l = &c->bookies;
+
+	bk_metrics_prefix(m, "bk_cluster");
+	put_each(m, l, "bookie_up", "1: it is registered and answers.", is_up);
+	put_each(m, l, "bookie_writable", "1: it takes new entries.",
+	    is_writable);
+	put_each(m, l, "bookie_free_bytes", "Usable space of its disks.",
+	    free_bytes);
+	put_each(m, l, "bookie_size_bytes", "Size of its disks.", size_bytes);
+	bk_metrics_gauge(m, "ledgers", "Ledgers there are.", c->ledgers);
+	bk_metrics_gauge(m, "underreplicated_ledgers",
+	    "Those known to be short of copies.", c->marked);
+}
+
+static enum bk_status
+gather(struct bk_session *s, struct bk_buf *out)
+{
+	struct cluster c = {.ledgers = 0};
+	enum bk_status status;
+	int64_t *ids;
+
+	if ((status = bookie_list_read(s, &c.bookies)) != BK_OK)
+		return (status);
+	if ((status = repair_marked(s, &c.marked)) == BK_OK &&
+	    (status = call_walk(s, &ids, &c.ledgers)) == BK_OK) {
+		free(ids);
+		if (bk_metrics_text(list, &c, out) == -1)
+			status = BK_ENOMEM;
+	}
+	bookie_list_fini(&c.bookies);
+	return (status);
+}
+
+/* Whatever was asked for gets the figures; the request is read to its end, so
+ * that closing does not reset the connection. Who sends none is not waited for:
+ * the signal ends us. */
+static void
+read_request(void)
+{
+	char line[4096];
+
+	(void)alarm(REQUEST_SECONDS);
+	while (fgets(line, sizeof(line), stdin) != NULL &&
+	    line[strspn(line, "\r\n")] != '\0')
+		;
+	(void)alarm(0);
+}
+
+static int
+print(const struct bk_buf *text, bool complete)
+{
+	if (opt.http)
+		(void)printf("HTTP/1.0 %s\r\nContent-Type: text/plain; "
+			     "version=0.0.4\r\nContent-Length: %zu\r\n\r\n",
+		    complete ? "200 OK" : "503 Service Unavailable",
+		    bk_buf_len(text));
+	(void)fwrite(bk_buf_head(text), 1, bk_buf_len(text), stdout);
+	return (bk_close_stdout());
+}
+
+int
+command_metrics(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger metrics",
+	    "bk-ledger metrics > bk.new; mv bk.new bk.prom",
+	    "bk-ledger metrics --http < request", NULL};
+	struct bk_opt opts[] = {
+	    {0, "http", BK_OPT_FLAG, .value = &opt.http,
+		.help = "read an HTTP request, answer it (inetd)"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "metrics",
+	    .usage = "[--http]",
+	    .purpose = "figures in Prometheus' text format",
+	    .examples = examples,
+	    .opts = opts};
+	struct bk_session *s;
+	enum bk_status status;
+	struct bk_buf text;
+	int code = EX_OK, closed;
+
+	if (bk_opt_parse(&program, argc, argv) != argc)
+		bk_usage("metrics takes no operand");
+	if (opt.http) {
+		(void)bk_inetd_begin(false);
+		read_request();
+	}
+	bk_buf_init(&text);
+	s = call_open(CALL_BOOKIES);
+	if (s != NULL && (status = gather(s, &text)) != BK_OK)
+		code = bk_session_fail(status, "metrics");
+	bk_session_close(s);
+	closed = print(&text, code == EX_OK);
+	bk_buf_fini(&text);
+	return (closed != EX_OK ? closed : code);
+}

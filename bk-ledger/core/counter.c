@@ -1,0 +1,58 @@
+/* counter.c - blocking calls for the ledger id counter. */
+#include "bk-ledger/core/counter.h"
+#include "bk-ledger/core/call.h"
+
+#include "base/clock.h"
+#include "meta/ledger/tree_call.h"
+
+#include <sysexits.h>
+
+#define BLOCKS 16384 /* of 2^32 ids each, among which a restore chooses */
+/* Above this id no blocks are skipped, because JSON is exact only to 2^53. */
+#define SPREAD_END (INT64_C(1) << 51)
+
+struct reply {
+	struct call_wait wait;
+	int64_t *value;
+};
+
+static void
+on_value(void *arg, enum bk_status status, int64_t value)
+{
+	struct reply *r = arg;
+
+	*r->value = value;
+	call_done(&r->wait, status);
+}
+
+static int
+await_reply(struct reply *r)
+{
+	enum bk_status status = call_result(&r->wait);
+
+	return (status == BK_OK ? EX_OK :
+				  bk_session_fail(status, "ledger id counter"));
+}
+
+int
+counter_read(struct bk_session *s, int64_t *counter)
+{
+	struct reply r = {.wait = {.session = s}};
+
+	r.value = counter;
+	bk_id_counter_read(&s->tree, on_value, &r);
+	return (await_reply(&r));
+}
+
+int
+counter_advance(struct bk_session *s, int64_t id)
+{
+	struct reply r = {.wait = {.session = s}, .value = &id};
+
+	/* A backup does not record earlier restores of it. The clock makes each
+	 * restore continue in a different block of ids. */
+	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
+		id += (bk_wall_ms() % BLOCKS) << 32;
+	bk_id_counter_advance(&s->tree, id, on_value, &r);
+	return (await_reply(&r));
+}

@@ -1,0 +1,145 @@
+/* damaged.c - see damaged.h. */
+#include "bk-ledger/core/damaged.h"
+
+#include "meta/hub/hub_tree.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define LEDGER_HEADER "BookieMetadataFormatVersion\t"
+#define LEDGER_FORMAT_MAX 3
+
+struct node {
+	struct call_wait wait;
+	const char *kind;
+	bool damaged;
+	int32_t version;
+};
+
+/* The decoder does not distinguish a newer format from damage. */
+static bool
+is_damaged_ledger(struct bk_bytes data)
+{
+	size_t at = strlen(LEDGER_HEADER);
+	struct bk_ledger_meta m;
+	enum bk_status status = bk_ledger_meta_decode(data, &m, NULL);
+	bool newer = data.len > at &&
+	    memcmp(data.data, LEDGER_HEADER, at) == 0 &&
+	    data.data[at] > '0' + LEDGER_FORMAT_MAX && data.data[at] <= '9';
+
+	bk_ledger_meta_fini(&m);
+	return (status == BK_EBADMETA && !newer);
+}
+
+static bool
+is_damaged(const char *kind, struct bk_bytes data)
+{
+	enum bk_status status = BK_OK;
+	struct bk_chain_page page;
+	struct bk_chain chain;
+	struct bk_shard shard;
+
+	if (strcmp(kind, "ledger") == 0)
+		return (is_damaged_ledger(data));
+	if (strcmp(kind, "chain") == 0)
+		status = bk_chain_decode(data, &chain);
+	else if (strcmp(kind, "page") == 0)
+		status = bk_chain_page_decode(data, &page);
+	else if (strcmp(kind, "shard") == 0 &&
+	    (status = bk_shard_decode(data, &shard)) == BK_OK)
+		bk_shard_fini(&shard);
+	return (status == BK_EBADMETA);
+}
+
+static void
+on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct node *n = arg;
+
+	if (status == BK_OK) {
+		n->damaged = is_damaged(n->kind, reply->data);
+		n->version = reply->stat.version;
+	}
+	call_done(&n->wait, status);
+}
+
+static struct node
+read_node(struct bk_session *s, const char *kind, const char *path)
+{
+	struct node n = {.wait = {.session = s}, .kind = kind};
+
+	bk_meta_get(s->meta, path, BK_NO_WATCH, on_node, &n);
+	(void)call_result(&n.wait);
+	return (n);
+}
+
+enum bk_status
+damaged_replace(struct bk_session *s, const char *kind, const char *path,
+    struct bk_bytes data, bool dry_run)
+{
+	struct node n = read_node(s, kind, path);
+	struct call_wait w = {.session = s};
+
+	if (!n.damaged || is_damaged(kind, data))
+		return (BK_EEXIST);
+	if (dry_run)
+		return (BK_OK);
+	bk_meta_set(s->meta, path, data, n.version, call_replied, &w);
+	return (call_result(&w));
+}
+
+static int
+check_names(struct bk_session *s)
+{
+	char **names;
+	size_t n, nids;
+	int64_t *ids;
+	enum bk_status status = call_names(s, &names, &n);
+	int code = status == BK_OK ? EX_OK : bk_session_fail(status, "names");
+
+	for (size_t i = 0; i < n; i++) {
+		status = call_name_ids(s, names[i], &ids, &nids);
+		if (status == BK_OK)
+			free(ids);
+		else if (status == BK_EBADMETA)
+			code = bk_session_fail(status, "%s", names[i]);
+	}
+	call_names_free(names, n);
+	return (code);
+}
+
+static int
+check_shards(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1], **shards;
+	enum bk_status status;
+	int code = EX_OK;
+	size_t n;
+
+	if (bk_shard_path(&s->tree, 0, path) != 0)
+		return (EX_OK);
+	*strrchr(path, '/') = '\0';
+	status = call_children(s, path, &shards, &n);
+	if (status != BK_OK && status != BK_ENONODE)
+		code = bk_session_fail(status, "shards");
+	for (size_t i = 0; i < n; i++) {
+		uint32_t number = (uint32_t)strtoul(shards[i], NULL, 10);
+		struct node node;
+
+		(void)bk_shard_path(&s->tree, number, path);
+		node = read_node(s, "shard", path);
+		if (node.damaged || node.wait.status == BK_EBADMETA)
+			code = bk_session_fail(BK_EBADMETA, "shard %u", number);
+	}
+	call_names_free(shards, n);
+	return (code);
+}
+
+int
+damaged_check(struct bk_session *s)
+{
+	int names = check_names(s), shards = check_shards(s);
+
+	return (names != EX_OK ? names : shards);
+}

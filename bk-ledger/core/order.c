@@ -1,0 +1,148 @@
+/* order.c - see order.h. */
+#include "bk-ledger/core/order.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+
+#include <bsd/string.h>
+#include <sysexits.h>
+
+#define TAKE_LIMIT (5 * BK_SECOND)
+#define MODE_LIMIT (10 * BK_SECOND) /* for a bookie to change lists */
+#define LEAVE_LIMIT (60 * BK_SECOND)
+#define LOOK (20 * BK_MS)
+
+struct giving {
+	struct call_wait wait;
+	const char *bookie;
+	char *text;
+	size_t size;
+};
+
+static void
+told(void *arg, enum bk_status status, const char *text)
+{
+	const struct giving *g = arg;
+
+	(void)status;
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO, "bookie %s: %s", g->bookie, text);
+}
+
+static void
+answered(void *arg, enum bk_status status, const char *text)
+{
+	struct giving *g = arg;
+
+	(void)strlcpy(g->text, text, g->size);
+	call_done(&g->wait, status);
+}
+
+enum bk_status
+order_give(struct bk_session *s, const char *bookie, const char *verb,
+    const char *arg, char *text, size_t size)
+{
+	struct giving g = {.wait = {.session = s},
+	    .bookie = bookie,
+	    .text = text,
+	    .size = size};
+
+	bk_order_give(&s->tree, bookie, verb, arg, TAKE_LIMIT, told, answered,
+	    &g);
+	return (call_result(&g.wait));
+}
+
+int
+order_fail(const char *bookie, enum bk_status status, const char *text)
+{
+	switch (status) {
+	case BK_ENONODE:
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: it takes no orders: not running, or not ours",
+		    bookie);
+		return (EX_UNAVAILABLE);
+	case BK_ETIMEOUT:
+	case BK_EUNREACHABLE:
+		bk_log(BK_LOG_ERROR, "bookie %s: it does not answer", bookie);
+		return (EX_UNAVAILABLE);
+	default:
+		bk_log(BK_LOG_ERROR, "bookie %s: %s%s%s", bookie,
+		    bk_status_text(status), text[0] != '\0' ? ": " : "", text);
+		return (bk_status_exit(status));
+	}
+}
+
+enum bk_status
+order_stand(struct bk_session *s, const char *bookie, unsigned which, bool on)
+{
+	struct call_wait w = {.session = s};
+
+	bk_standing_set(&s->tree, bookie, which, on, call_done, &w);
+	return (call_result(&w));
+}
+
+struct looking {
+	struct call_wait wait;
+	unsigned which;
+};
+
+static void
+got_standing(void *arg, enum bk_status status, unsigned which)
+{
+	struct looking *l = arg;
+
+	l->which = which;
+	call_done(&l->wait, status);
+}
+
+enum bk_status
+order_standing(struct bk_session *s, const char *bookie, unsigned *which)
+{
+	struct looking l = {.wait = {.session = s}};
+	enum bk_status status;
+
+	bk_standing_read(&s->tree, bookie, got_standing, &l);
+	status = call_result(&l.wait);
+	*which = l.which;
+	return (status);
+}
+
+/* The registry hears of changes by itself, while the loop runs. False: it is later
+ * than end. */
+static bool
+look_again(struct bk_session *s, int64_t end)
+{
+	bool never = false;
+
+	if (bk_now(s->env) > end)
+		return (false);
+	(void)bk_loop_run_until(s->loop, &never, bk_now(s->env) + LOOK);
+	return (true);
+}
+
+bool
+order_await_mode(struct bk_session *s, const char *bookie, bool readonly)
+{
+	int64_t end = bk_now(s->env) + MODE_LIMIT;
+	const struct bk_bookie_info *b;
+
+	do {
+		b = bk_registry_find(s->registry, bookie);
+		if (b != NULL && b->writable == !readonly &&
+		    b->readonly == readonly)
+			return (true);
+	} while (look_again(s, end));
+	return (false);
+}
+
+bool
+order_await_gone(struct bk_session *s, const char *bookie)
+{
+	int64_t end = bk_now(s->env) + LEAVE_LIMIT;
+
+	do {
+		if (bk_registry_find(s->registry, bookie) == NULL)
+			return (true);
+	} while (look_again(s, end));
+	return (false);
+}

@@ -1,0 +1,184 @@
+/*
+ * delete.c - bk-ledger delete: ledgers and names. A ledger that a name holds
+ * is refused (77) without --force: the name would lose entries in its middle.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	bool dry_run, yes, force;
+} opt;
+
+static int
+delete_ledger(struct bk_session *s, int64_t id)
+{
+	const char *owner = NULL;
+	enum bk_status status = call_owner(s, id, &owner);
+
+	if (status != BK_OK && (status != BK_EBADMETA || !opt.force))
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	if (owner != NULL && !opt.force) {
+		bk_log(BK_LOG_ERROR,
+		    "ledger %lld: %s holds it; --force "
+		    "deletes it all the same",
+		    (long long)id, owner);
+		return (EX_NOPERM);
+	}
+	if (!opt.dry_run && (status = call_remove(s, id)) != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	(void)printf("%lld\n", (long long)id);
+	return (EX_OK);
+}
+
+/* Without readable metadata the ledgers of a named log are unknown. Only the name
+ * is removed, and they become orphans. */
+static int
+delete_damaged_name(struct bk_session *s, const char *name)
+{
+	struct call_wait w = {.session = s};
+	char path[BK_PATH_MAX + 1];
+
+	if (!opt.dry_run) {
+		(void)bk_name_path(&s->tree, name, path);
+		bk_meta_remove(s->meta, path, BK_ANY_VERSION, call_replied, &w);
+		if (call_result(&w) != BK_OK)
+			return (bk_session_fail(w.status, "%s", name));
+	}
+	(void)printf("%s\n", name);
+	return (EX_OK);
+}
+
+static int
+delete_name(struct bk_session *s, const char *name)
+{
+	struct call_wait w = {.session = s};
+	struct bk_chain chain;
+	enum bk_status status;
+
+	if ((status = call_chain(s, name, &chain)) == BK_EBADMETA && opt.force)
+		return (delete_damaged_name(s, name));
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	if (!opt.dry_run) {
+		bk_name_delete(&s->client, name, call_done, &w);
+		status = call_result(&w);
+	}
+	if (status == BK_EHELD)
+		return (call_fail_held(name, chain.holder));
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	(void)printf("%s\n", name);
+	return (EX_OK);
+}
+
+static int
+delete_one(struct bk_session *s, const struct target *t)
+{
+	if (s == NULL)
+		return (bk_session_nothing(t->text));
+	return (t->is_name ? delete_name(s, t->text) :
+			     delete_ledger(s, t->ledger_id));
+}
+
+static int
+delete_operand(struct bk_session *s, const char *operand)
+{
+	struct target t = call_target(operand);
+
+	return (delete_one(s, &t));
+}
+
+/* Parses the first column of a line, so that "list | delete -y -" works. Returns why
+ * the line is invalid, or NULL. */
+static const char *
+take_column(char *line, bool has_ending, struct target *t)
+{
+	const char *why = "neither a ledger's id nor a name";
+	size_t len = strcspn(line, "\t");
+
+	if (!has_ending && line[len] == '\0')
+		return ("no line ending, so the id or name may be truncated; "
+			"end the line");
+	line[len] = '\0';
+	/* A valid name is taken literally: it may contain typographic quotes. */
+	if (call_parse(line, t))
+		return (NULL);
+	line = bk_text_unquote(line, &why);
+	return (line != NULL && call_parse(line, t) ? NULL : why);
+}
+
+/* "-": ids and names from standard input, one a line. At the first line that makes
+ * no sense it stops: the next ones may not be what was meant either. */
+static int
+delete_stdin(struct bk_session *s)
+{
+	int status = EX_OK, code;
+	struct bk_text text = {.comments = BK_COMMENTS_NONE};
+	struct target t;
+	char *line;
+
+	while ((line = bk_text_read(&text, stdin)) != NULL &&
+	    (text.why = take_column(line, text.more, &t)) == NULL) {
+		code = delete_one(s, &t);
+		status = code != EX_OK ? code : status;
+	}
+	if (text.why != NULL) {
+		bk_log(BK_LOG_ERROR, "line %u: %s", text.number, text.why);
+		status = EX_DATAERR;
+	}
+	bk_text_fini(&text);
+	if (ferror(stdin))
+		return (bk_session_fail(BK_ESYS, "standard input"));
+	return (status);
+}
+
+int
+command_delete(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger delete numbers",
+	    "bk-ledger delete -y 12 13",
+	    "bk-ledger list --older 30d --orphans | bk-ledger delete -y -",
+	    NULL};
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "delete nothing, show what would go"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
+		.help = "even if in use or its metadata is damaged"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "delete",
+	    .usage = "[-ny] [--force] LEDGER|NAME|-...",
+	    .purpose = "delete ledgers and names",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
+	struct bk_session *s;
+
+	if (i == argc)
+		bk_usage("which ledger or name?");
+	/* All of them make sense before the first one goes. */
+	for (int k = i; k < argc; k++)
+		if (strcmp(argv[k], "-") != 0)
+			(void)call_target(argv[k]);
+	bk_confirm(opt.yes || opt.dry_run, "delete %s%s", argv[i],
+	    argc - i > 1 ? " and more" : "");
+	s = call_open(CALL_STORE);
+	for (; i < argc; i++) {
+		code = strcmp(argv[i], "-") == 0 ? delete_stdin(s) :
+						   delete_operand(s, argv[i]);
+		status = code != EX_OK ? code : status;
+	}
+	return (call_end(s, status));
+}

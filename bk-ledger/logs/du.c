@@ -1,0 +1,161 @@
+/*
+ * du.c - bk-ledger du: how much the names take on the disks of all bookies. How
+ * long a ledger is, its record says once it is closed.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/ledgers.h"
+#include "tool/format/rows.h"
+
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'n', "name", false, false},
+    {'s', "stored", true, false},
+    {'N', "ledgers", false, false},
+    {'L', "length", true, true},
+};
+
+/* What one ledger takes, or all of a name. */
+struct share {
+	const char *name; /* NULL: of no name */
+	int64_t stored, length, ledgers;
+};
+
+struct shares {
+	struct bk_session *s;
+	struct share *all;
+	size_t n, cap;
+	bool failed;
+};
+
+static void
+add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct shares *sh = arg;
+	int64_t chain = call_chain_id(m);
+	struct share *one;
+
+	(void)id;
+	if (sh->failed)
+		return;
+	if (sh->n == sh->cap) {
+		size_t cap = sh->cap == 0 ? 1024 : sh->cap * 2;
+
+		one = reallocarray(sh->all, cap, sizeof(*one));
+		if (one == NULL) {
+			sh->failed = true;
+			return;
+		}
+		sh->all = one;
+		sh->cap = cap;
+	}
+	one = &sh->all[sh->n++];
+	*one = (struct share){.ledgers = 1};
+	if (chain >= 0)
+		one->name = call_chain_name(sh->s, chain);
+	if (m->state == BK_LEDGER_CLOSED) {
+		one->length = m->length;
+		one->stored = m->length * m->write_quorum;
+	}
+}
+
+/* By name; what has none comes last. */
+static int
+compare(const void *a, const void *b)
+{
+	const char *x = ((const struct share *)a)->name;
+	const char *y = ((const struct share *)b)->name;
+
+	if (x == NULL || y == NULL)
+		return ((x == NULL) - (y == NULL));
+	return (strcmp(x, y));
+}
+
+static void
+put_shares(struct bk_rows *o, struct shares *sh)
+{
+	struct share sum;
+	size_t i = 0;
+
+	if (sh->n > 0)
+		qsort(sh->all, sh->n, sizeof(*sh->all), compare);
+	while (i < sh->n) {
+		sum = sh->all[i++];
+		for (; i < sh->n && compare(&sum, &sh->all[i]) == 0; i++) {
+			sum.stored += sh->all[i].stored;
+			sum.length += sh->all[i].length;
+			sum.ledgers++;
+		}
+		if (sum.name != NULL)
+			bk_rows_text(o, 'n', sum.name);
+		bk_rows_int(o, 's', sum.stored);
+		bk_rows_int(o, 'N', sum.ledgers);
+		bk_rows_int(o, 'L', sum.length);
+		bk_rows_emit(o);
+	}
+}
+
+/* The ledgers of a name, or all there are with NULL. */
+static int
+gather(struct shares *sh, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if (name != NULL)
+		status = call_name_ids(sh->s, name, &ids, &n);
+	else
+		status = call_walk(sh->s, &ids, &n);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s",
+		    name != NULL ? name : "ledgers"));
+	code = ledgers_read(sh->s, ids, n, add_ledger, sh);
+	free(ids);
+	return (sh->failed ? bk_session_fail(BK_ENOMEM, "ledgers") : code);
+}
+
+int
+command_du(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger du --human",
+	    "bk-ledger du numbers", "bk-ledger du -o '%s %n\\n' | sort -n",
+	    NULL};
+	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+	    BK_OPT_END};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "du",
+	    .usage = "[OPTION...] [NAME...]",
+	    .purpose = "how much names take on the bookies' disks",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
+	struct shares sh = {.n = 0};
+	struct bk_rows *o;
+
+	call_expect_names(argv + i, argc - i);
+	if ((sh.s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	if (i == argc)
+		status = gather(&sh, NULL);
+	for (k = i; k < argc; k++) {
+		code = gather(&sh, argv[k]);
+		status = code != EX_OK ? code : status;
+	}
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
+	    &opt.style);
+	put_shares(o, &sh);
+	free(sh.all);
+	bk_session_close(sh.s);
+	return (bk_rows_close(o, status));
+}

@@ -1,0 +1,252 @@
+/*
+ * list.c - bk-ledger list: every ledger, or those of a name, one a line; with
+ * --names the names.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/ledgers.h"
+#include "tool/format/rows.h"
+
+#include "base/clock.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	bool open, closed, names, orphans;
+	const char *bookie;
+	int64_t older;
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'l', "ledger", false, false},
+    {'S', "state", false, false},
+    {'e', "last", false, false},
+    {'L', "length", true, false},
+    {'n', "name", false, false},
+    {'E', "ensemble", false, true},
+    {'W', "write", false, true},
+    {'A', "ack", false, true},
+    {'d', "digest", false, true},
+    {'c', "created", false, true},
+    {'b', "bookies", false, true},
+};
+
+static const struct bk_rows_column name_columns[] = {
+    {'n', "name", false, false},
+    {'S', "state", false, false},
+    {'N', "ledgers", false, false},
+    {'h', "holder", false, false},
+};
+
+#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
+
+/* Where rows go, and what tells their names. */
+struct listing {
+	struct bk_session *s;
+	struct bk_rows *o;
+};
+
+static int64_t
+age_ns(const struct bk_ledger_meta *m)
+{
+	return ((bk_wall_ms() - m->ctime_ms) * BK_MS);
+}
+
+/* Whether it was part of a name, or of a shard, that has it no more. */
+static bool
+is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
+{
+	if (call_chain_id(m) >= 0)
+		return (call_chain_is_lost(s, call_chain_id(m)));
+	return (call_custom_id(m, BK_SHARD_KEY) >= 0 &&
+	    call_shard_owner(s, id, m) == NULL);
+}
+
+static bool
+wanted(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
+{
+	if (opt.open && m->state == BK_LEDGER_CLOSED)
+		return (false);
+	if (opt.closed && m->state != BK_LEDGER_CLOSED)
+		return (false);
+	if (opt.bookie != NULL && !bk_ledger_meta_names(m, opt.bookie))
+		return (false);
+	if (opt.older > 0 && (!m->has_ctime || age_ns(m) < opt.older))
+		return (false);
+	return (!opt.orphans || is_orphan(s, id, m));
+}
+
+/* Bookies of the last segment, joined by commas. */
+static void
+put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
+{
+	const struct bk_segment *last = &m->segments[m->nsegments - 1];
+	struct bk_buf text;
+	int i;
+
+	bk_buf_init(&text);
+	for (i = 0; i < m->ensemble_size; i++)
+		(void)bk_buf_printf(&text, "%s%s", i == 0 ? "" : ",",
+		    last->bookies[i]);
+	(void)bk_buf_put(&text, "", 1);
+	bk_rows_text(o, 'b', (const char *)bk_buf_head(&text));
+	bk_buf_fini(&text);
+}
+
+static void
+put_created(struct bk_rows *o, const struct bk_ledger_meta *m)
+{
+	char text[BK_ROWS_TIME];
+
+	if (!m->has_ctime)
+		return;
+	bk_rows_time(m->ctime_ms, text);
+	bk_rows_text(o, 'c', text);
+}
+
+static void
+put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct listing *l = arg;
+	struct bk_rows *o = l->o;
+	const char *name = NULL;
+
+	if (!wanted(l->s, id, m))
+		return;
+	if (call_chain_id(m) >= 0)
+		name = call_chain_name(l->s, call_chain_id(m));
+	bk_rows_int(o, 'l', id);
+	bk_rows_text(o, 'S', bk_ledger_state_name(m->state));
+	if (m->state == BK_LEDGER_CLOSED) {
+		bk_rows_int(o, 'e', m->last_entry);
+		bk_rows_int(o, 'L', m->length);
+	}
+	if (name != NULL)
+		bk_rows_text(o, 'n', name);
+	bk_rows_int(o, 'E', m->ensemble_size);
+	bk_rows_int(o, 'W', m->write_quorum);
+	bk_rows_int(o, 'A', m->ack_quorum);
+	bk_rows_text(o, 'd', bk_digest_name(m->digest));
+	put_created(o, m);
+	put_bookies(o, m);
+	bk_rows_emit(o);
+}
+
+static int
+list_ids(struct bk_session *s, const int64_t *ids, size_t n)
+{
+	struct listing l = {s,
+	    bk_rows_open(columns, COUNT(columns), &opt.style)};
+	int status = ledgers_read(s, ids, n, put_ledger, &l);
+
+	return (bk_rows_close(l.o, status));
+}
+
+static int
+list_all(struct bk_session *s)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = call_walk(s, &ids, &n)) != BK_OK)
+		code = bk_session_fail(status, "list");
+	else
+		code = list_ids(s, ids, n);
+	free(ids);
+	return (code);
+}
+
+static int
+list_name(struct bk_session *s, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = call_name_ids(s, name, &ids, &n)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	code = list_ids(s, ids, n);
+	free(ids);
+	return (code);
+}
+
+static int
+list_names(struct bk_session *s)
+{
+	char **names, holder[CALL_HOLDER];
+	struct bk_chain chain;
+	enum bk_status status;
+	struct bk_rows *o;
+	size_t i, n;
+
+	if ((status = call_names(s, &names, &n)) != BK_OK)
+		return (bk_session_fail(status, "names"));
+	o = bk_rows_open(name_columns, COUNT(name_columns), &opt.style);
+	for (i = 0; i < n; i++) {
+		if (call_chain(s, names[i], &chain) == BK_OK) {
+			bk_rows_text(o, 'n', names[i]);
+			bk_rows_text(o, 'S', call_chain_state(&chain));
+			bk_rows_int(o, 'N',
+			    (int64_t)(chain.count - chain.first));
+			call_holder(chain.holder, holder);
+			bk_rows_text(o, 'h', holder);
+			bk_rows_emit(o);
+		}
+	}
+	call_names_free(names, n);
+	return (bk_rows_close(o, EX_OK));
+}
+
+int
+command_list(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger list",
+	    "bk-ledger list --open --bookie b1", "bk-ledger list -J numbers",
+	    NULL};
+	struct bk_opt opts[] = {
+	    {0, "open", BK_OPT_FLAG, .value = &opt.open,
+		.help = "only what is not closed"},
+	    {0, "closed", BK_OPT_FLAG, .value = &opt.closed,
+		.help = "only what is closed"},
+	    {0, "bookie", BK_OPT_TEXT, .value = &opt.bookie, .arg = "BOOKIE",
+		.help = "only what this bookie stores"},
+	    {0, "older", BK_OPT_TIME, .value = &opt.older, .arg = "TIME",
+		.help = "only what was made before that"},
+	    {0, "orphans", BK_OPT_FLAG, .value = &opt.orphans,
+		.help = "only what a name or a hub has lost"},
+	    {0, "names", BK_OPT_FLAG, .value = &opt.names,
+		.help = "names instead of ledgers"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "list",
+	    .usage = "[OPTION...] [NAME]",
+	    .purpose = "list ledgers, one a line",
+	    .examples = examples,
+	    .opts = opts};
+	struct bk_session *s;
+	int i = bk_opt_parse(&program, argc, argv), status;
+
+	if (argc - i > 1)
+		bk_usage("one name at a time");
+	call_expect_names(argv + i, argc - i);
+	if ((s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	if (opt.names)
+		status = list_names(s);
+	else if (i == argc)
+		status = list_all(s);
+	else
+		status = list_name(s, argv[i]);
+	bk_session_close(s);
+	return (status);
+}

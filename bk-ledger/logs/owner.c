@@ -1,0 +1,69 @@
+/* owner.c - bk-ledger owner: which name, or hubs, a ledger belongs to. */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "tool/format/rows.h"
+
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'l', "ledger", false, false},
+    {'n', "owner", false, false},
+};
+
+/* 1 where nobody has it. */
+static int
+put_owner(struct bk_session *s, struct bk_rows *o, int64_t id)
+{
+	const char *owner;
+	enum bk_status status = call_owner(s, id, &owner);
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	bk_rows_int(o, 'l', id);
+	if (owner != NULL)
+		bk_rows_text(o, 'n', owner);
+	bk_rows_emit(o);
+	return (owner != NULL ? EX_OK : EXIT_FAILURE);
+}
+
+int
+command_owner(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger owner 12",
+	    "bk-ledger owner -o '%n\\n' 12 13",
+	    "bk-ledger list --open -o '%l\\n' | xargs bk-ledger owner", NULL};
+	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+	    BK_OPT_END};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "owner",
+	    .usage = "[OPTION...] LEDGER...",
+	    .purpose = "which name a ledger belongs to; exit 1 if to none",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
+	struct bk_session *s;
+	struct bk_rows *o;
+
+	if (i == argc)
+		bk_usage("which ledger?");
+	for (k = i; k < argc; k++)
+		if (call_target(argv[k]).is_name)
+			bk_usage("'%s' is no ledger's id", argv[k]);
+	if ((s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
+	    &opt.style);
+	for (k = i; k < argc; k++) {
+		code = put_owner(s, o, call_target(argv[k]).ledger_id);
+		status = code > status ? code : status;
+	}
+	bk_session_close(s);
+	return (bk_rows_close(o, status));
+}

@@ -1,0 +1,119 @@
+/*
+ * set.c - bk-ledger set: what a name says of its ledgers: how many bookies, when
+ * the next one begins, what is kept. Who writes it just now takes the latter
+ * from its next ledger on, the others when it is started again.
+ */
+#include "bk-ledger/logs/set.h"
+
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+
+#include "tool/opt/common.h"
+
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	int64_t ensemble, write, ack;
+	struct settings settings;
+	bool dry_run;
+} opt = {.settings = SETTINGS_NOT_GIVEN};
+
+void
+settings_apply(const struct settings *s, struct bk_chain *c)
+{
+	if (s->roll_size >= 0)
+		c->roll_bytes = s->roll_size;
+	if (s->roll_time >= 0)
+		c->roll_age_ms = s->roll_time / BK_MS;
+	if (s->keep_size >= 0)
+		c->keep_bytes = s->keep_size;
+	if (s->keep_time >= 0)
+		c->keep_age_ms = s->keep_time / BK_MS;
+	if (s->keep_count >= 0)
+		c->keep_count = s->keep_count;
+}
+
+static bool
+is_anything_given(void)
+{
+	const struct settings *s = &opt.settings;
+
+	return (opt.ensemble != 0 || s->roll_size >= 0 || s->roll_time >= 0 ||
+	    s->keep_size >= 0 || s->keep_time >= 0 || s->keep_count >= 0);
+}
+
+/* All three sizes, or none; -1 is what stays. */
+static void
+take_quorum(struct bk_chain *c)
+{
+	struct bk_ledger_params p = {.ensemble_size = (int)opt.ensemble,
+	    .write_quorum = (int)opt.write,
+	    .ack_quorum = (int)opt.ack};
+
+	if (opt.ensemble == 0 && opt.write == 0 && opt.ack == 0)
+		return;
+	if (bk_ledger_params_check(&p) != BK_OK)
+		bk_usage("-E, -W and -A go together: %d >= E >= W >= A >= 1",
+		    BK_ENSEMBLE_MAX);
+	c->ensemble_size = p.ensemble_size;
+	c->write_quorum = p.write_quorum;
+	c->ack_quorum = p.ack_quorum;
+}
+
+static int
+set(struct bk_session *s, const char *name, const struct bk_chain *settings)
+{
+	struct call_wait w = {.session = s};
+	struct bk_chain chain;
+	enum bk_status status = call_chain(s, name, &chain);
+
+	if (status == BK_OK && !opt.dry_run) {
+		bk_name_set(&s->client, name, settings, call_done, &w);
+		status = call_result(&w);
+	}
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+}
+
+int
+command_set(int argc, char **argv)
+{
+	static const char *const examples[] =
+	    {"bk-ledger set --keep-time 30d mylog",
+		"bk-ledger set --keep-size 10G --roll-size 1G mylog",
+		"bk-ledger set --keep-time 0 mylog", NULL};
+	struct bk_opt opts[] = {
+	    COPIES_OPTS(opt, 0),
+	    SETTINGS_OPTS(opt.settings),
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "check only"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "set",
+	    .usage = "[OPTION...] NAME...",
+	    .purpose = "change what a name says of its ledgers; 0 is no limit",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
+	struct bk_chain settings;
+	struct bk_session *s;
+
+	memset(&settings, -1, sizeof(settings));
+	take_quorum(&settings);
+	settings_apply(&opt.settings, &settings);
+	if (i == argc)
+		bk_usage("which name?");
+	if (!is_anything_given())
+		bk_usage("set what?");
+	call_expect_names(argv + i, argc - i);
+	if ((s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	for (; i < argc; i++) {
+		code = set(s, argv[i], &settings);
+		status = code != EX_OK ? code : status;
+	}
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,45 @@
+/* set.h - what a name says of its ledgers, as options of create and set. */
+#ifndef LEDGER_SET_H
+#define LEDGER_SET_H
+
+#include "meta/chain/chain.h"
+#include "tool/opt/opt.h"
+
+/* Bytes, ledgers, and ns; 0 is none, -1 not given. */
+struct settings {
+	int64_t roll_size, roll_time, keep_size, keep_time, keep_count;
+};
+
+/* clang-format off */
+#define SETTINGS_NOT_GIVEN {-1, -1, -1, -1, -1}
+
+#define SETTINGS_OPTS(s) \
+	{0, "roll-size", BK_OPT_SIZE, .value = &(s).roll_size, \
+	    .arg = "SIZE", .help = "of a name: a new ledger after SIZE"}, \
+	{0, "roll-time", BK_OPT_TIME, .value = &(s).roll_time, \
+	    .arg = "TIME", .help = "of a name: a new ledger after TIME"}, \
+	{0, "keep-size", BK_OPT_SIZE, .value = &(s).keep_size, \
+	    .arg = "SIZE", .help = "of a name: drop what is beyond SIZE"}, \
+	{0, "keep-time", BK_OPT_TIME, .value = &(s).keep_time, \
+	    .arg = "TIME", .help = "of a name: drop what is older"}, \
+	{0, "keep-count", BK_OPT_INT, .value = &(s).keep_count, \
+	    .arg = "N", .help = "of a name: drop all but N ledgers", \
+	    .max = INT64_MAX}
+
+/* How many copies its entries have, and on how many bookies. */
+#define COPIES_OPTS(o, flags) \
+	{'E', "ensemble", BK_OPT_INT, flags, .value = &(o).ensemble, .arg = "N", \
+	    .help = "bookies that hold a stretch", .min = 1, \
+	    .max = BK_ENSEMBLE_MAX}, \
+	{'W', "write-quorum", BK_OPT_INT, flags, .value = &(o).write, .arg = "N", \
+	    .help = "copies of each entry", .min = 1, \
+	    .max = BK_ENSEMBLE_MAX}, \
+	{'A', "ack-quorum", BK_OPT_INT, flags, .value = &(o).ack, .arg = "N", \
+	    .help = "copies that confirm it", .min = 1, \
+	    .max = BK_ENSEMBLE_MAX}
+/* clang-format on */
+
+/* Those that were given, into a chain's record. */
+void settings_apply(const struct settings *s, struct bk_chain *c);
+
+#endif

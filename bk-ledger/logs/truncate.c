@@ -1,0 +1,187 @@
+/*
+ * truncate.c - bk-ledger truncate: drop the oldest ledgers of a name, never
+ * the last one. Whole ledgers go: --before L:E keeps the ledger that has the
+ * entry.
+ */
+#include "bk-ledger/logs/truncate.h"
+
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+
+#include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	bool dry_run, yes;
+	const char *before;
+	int64_t older, size, count;
+} opt = {.size = -1, .count = -1};
+
+/* The ledger of "L" or "L:E". */
+static int64_t
+before_ledger(void)
+{
+	char text[64];
+	int64_t id, entry;
+	char *colon;
+
+	(void)snprintf(text, sizeof(text), "%s", opt.before);
+	if ((colon = strchr(text, ':')) != NULL)
+		*colon++ = '\0';
+	if (bk_parse_int(text, 0, INT64_MAX, &id) != 0 ||
+	    (colon != NULL && bk_parse_int(colon, 0, INT64_MAX, &entry) != 0))
+		bk_usage("'%s' is not LEDGER or LEDGER:ENTRY", opt.before);
+	return (id);
+}
+
+/* How many of the places go by --before; -1 when the ledger is not there. */
+static int
+count_before(const struct bk_name_place *places, size_t n, size_t *drop)
+{
+	int64_t id = before_ledger();
+	size_t i;
+
+	for (i = 0; i < n && places[i].ledger_id != id; i++)
+		;
+	if (i == n)
+		return (-1);
+	*drop = i > *drop ? i : *drop;
+	return (0);
+}
+
+static struct bk_keep
+limits(void)
+{
+	return ((struct bk_keep){
+	    .age_ms = opt.older / BK_MS,
+	    .bytes = opt.size > 0 ? opt.size : 0,
+	    /* Of none the last one stays. */
+	    .count = opt.size == 0 || opt.count == 0 ? 1 :
+		opt.count > 0                        ? opt.count :
+						       0,
+	});
+}
+
+/* The places of a name, and how many of them go by keep. */
+static enum bk_status
+find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
+    bool dry_run, struct bk_name_place **places, size_t *n, size_t *drop)
+{
+	enum bk_status status = call_places(s, name, places, n);
+	uint64_t position = 0;
+
+	*drop = 0;
+	if (status != BK_OK)
+		return (status);
+	if ((status = call_keep(s, name, keep, dry_run, &position)) != BK_OK)
+		free(*places);
+	while (status == BK_OK && *drop + 1 < *n &&
+	    (*places)[*drop].position < position)
+		(*drop)++;
+	return (status);
+}
+
+static enum bk_status
+drop_before(struct bk_session *s, const char *name, uint64_t position)
+{
+	struct call_wait w = {.session = s};
+
+	bk_name_truncate(&s->client, name, position, call_done, &w);
+	return (call_result(&w));
+}
+
+static int
+truncate_name(struct bk_session *s, const char *name)
+{
+	struct bk_keep keep = limits();
+	struct bk_name_place *places;
+	enum bk_status status;
+	size_t n, drop;
+
+	status = find_excess(s, name, &keep, opt.dry_run, &places, &n, &drop);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	if (opt.before != NULL && count_before(places, n, &drop) != 0) {
+		free(places);
+		return (
+		    bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
+	}
+	if (drop > 0 && !opt.dry_run)
+		status = drop_before(s, name, places[drop].position);
+	for (size_t i = 0; status == BK_OK && i < drop; i++)
+		(void)printf("%lld\n", (long long)places[i].ledger_id);
+	free(places);
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+}
+
+int
+truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
+{
+	struct bk_name_place *places;
+	enum bk_status status;
+	size_t n, drop;
+
+	status = find_excess(s, name, NULL, dry_run, &places, &n, &drop);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	for (size_t i = 0; dry_run && i < drop; i++)
+		(void)printf("%s\t%lld\n", name,
+		    (long long)places[i].ledger_id);
+	if (drop > 0 && !dry_run)
+		status = drop_before(s, name, places[drop].position);
+	free(places);
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+}
+
+int
+command_truncate(int argc, char **argv)
+{
+	static const char *const examples[] =
+	    {"bk-ledger truncate --before 17:0 mylog",
+		"bk-ledger truncate -y --older 30d mylog",
+		"bk-ledger truncate -n --size 10G mylog", NULL};
+	struct bk_opt opts[] = {
+	    {0, "before", BK_OPT_TEXT, .value = &opt.before, .arg = "L[:E]",
+		.help = "ledgers before this one"},
+	    {0, "older", BK_OPT_TIME, .value = &opt.older, .arg = "TIME",
+		.help = "ledgers whose entries are all older"},
+	    {0, "size", BK_OPT_SIZE, .value = &opt.size, .arg = "SIZE",
+		.help = "all but the newest SIZE bytes"},
+	    {0, "count", BK_OPT_INT, .value = &opt.count, .arg = "N",
+		.help = "all but the newest N ledgers", .max = INT64_MAX},
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "drop nothing, show what would go"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "truncate",
+	    .usage = "[OPTION...] NAME...",
+	    .purpose = "drop the oldest ledgers of a name",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
+	struct bk_session *s;
+
+	if (i == argc)
+		bk_usage("which name?");
+	if (opt.before == NULL && opt.older == 0 && opt.size < 0 &&
+	    opt.count < 0)
+		bk_usage("how far? --before, --older, --size or --count");
+	call_expect_names(argv + i, argc - i);
+	bk_confirm(opt.yes || opt.dry_run, "truncate %s%s", argv[i],
+	    argc - i > 1 ? " and more" : "");
+	if ((s = call_open(CALL_STORE)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	for (; i < argc; i++) {
+		code = truncate_name(s, argv[i]);
+		status = code != EX_OK ? code : status;
+	}
+	return (call_end(s, status));
+}

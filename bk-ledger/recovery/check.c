@@ -1,0 +1,450 @@
+/*
+ * check.c - bk-ledger check: has every stretch of a ledger its copies? What is
+ * short of copies is printed with the bookies that lack it and the command that
+ * mends it; exit status 1. Several ledgers are looked at at a time, and told of
+ * in order.
+ */
+#include "bk-ledger/recovery/check.h"
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/damaged.h"
+#include "bk-ledger/recovery/lose.h"
+#include "tool/format/rows.h"
+
+#include "base/log.h"
+#include "bk-ledger/repair/check.h"
+#include "client/core/lost.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/underrep/under.h"
+#include "tool/keys/password.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#define DAMAGE 1 /* exit status: a clear "no" */
+#define SLOTS 8  /* ledgers at a time */
+
+static struct {
+	bool deep, now;
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'n', "of", false, false},
+    {'l', "ledger", false, false},
+    {'r', "entries", false, false},
+    {'k', "copies", false, false},
+    {'b', "lacking", false, false},
+    {'m', "mend", false, false},
+};
+
+/* Asking for an audit. */
+struct audit_call {
+	struct call_wait wait;
+	int64_t seconds;
+};
+
+/* One ledger under way. */
+struct slot {
+	struct call_wait wait;
+	int64_t ledger_id;
+	struct bk_check *under_way; /* or NULL */
+	struct bk_checked *result;
+};
+
+/* All that is asked for: ledgers, as part of a name or by themselves. */
+struct checking {
+	struct bk_session *session;
+	struct bk_rows *out;
+	bool deep;
+	const char *name; /* NULL: by themselves */
+	const int64_t *ids;
+	size_t n;
+	bool must_be; /* a ledger that is not there is an error */
+	size_t done;  /* told of */
+	struct slot slots[SLOTS];
+};
+
+/* What is lacking, first to last. */
+static void
+span(const struct bk_checked *c, const struct bk_fragment *f, int64_t *first,
+    int64_t *last)
+{
+	int p;
+
+	*first = f->last;
+	*last = f->first;
+	for (p = 0; p < c->quorum.ensemble_size; p++) {
+		const struct bk_member_check *m = &f->members[p];
+		const struct bk_runs *r = &m->missing;
+
+		if (m->lack == BK_LACK_NONE)
+			continue;
+		if (m->all || r->n == 0) {
+			*first = f->first;
+			*last = f->last;
+			return;
+		}
+		if (r->run[0].first < *first)
+			*first = r->run[0].first;
+		if (r->run[r->n - 1].last > *last)
+			*last = r->run[r->n - 1].last;
+	}
+}
+
+static void
+put_lacking(struct bk_rows *out, const struct bk_checked *c,
+    const struct bk_fragment *f)
+{
+	struct bk_buf bookies;
+	int i;
+
+	bk_buf_init(&bookies);
+	for (i = 0; i < c->quorum.ensemble_size; i++)
+		if ((f->bad >> i & 1) != 0)
+			(void)bk_buf_printf(&bookies, "%s%s",
+			    bk_buf_len(&bookies) > 0 ? "," : "",
+			    c->meta.segments[f->segment].bookies[i]);
+	if (bk_buf_put(&bookies, "", 1) == 0)
+		bk_rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
+	bk_buf_fini(&bookies);
+}
+
+static bool
+misplaced(const struct bk_checked *c, const struct bk_fragment *f)
+{
+	int p;
+
+	for (p = 0; p < c->quorum.ensemble_size; p++)
+		if (f->members[p].lack == BK_LACK_PLACE)
+			return (true);
+	return (false);
+}
+
+/* Bookies that are only away may have what nobody else has. */
+static bool
+may_come_back(const struct bk_checked *c, const struct bk_fragment *f)
+{
+	int p;
+
+	for (p = 0; p < c->quorum.ensemble_size; p++)
+		if (f->members[p].lack == BK_LACK_ANSWER ||
+		    f->members[p].lack == BK_LACK_BOOKIE)
+			return (true);
+	return (false);
+}
+
+/* The recovery of a restored ledger needs all bookies of its last fragment. */
+static bool
+blocks_recovery(const struct bk_checked *c, const struct bk_fragment *f)
+{
+	return (bk_is_restored_open(&c->meta) && may_come_back(c, f) &&
+	    f->first >= c->meta.segments[c->meta.nsegments - 1].first_entry);
+}
+
+static void
+report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
+{
+	const struct bk_checked *c = slot->result;
+	int copies = bk_fragment_copies(c, f);
+	char of[24], text[BK_NAME_MAX + 64];
+	int64_t first, last;
+
+	(void)snprintf(of, sizeof(of), "%" PRId64, slot->ledger_id);
+	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : of);
+	bk_rows_int(k->out, 'l', slot->ledger_id);
+	span(c, f, &first, &last);
+	if (last >= first)
+		(void)snprintf(text, sizeof(text), "%" PRId64 "-%" PRId64,
+		    first, last);
+	else
+		(void)snprintf(text, sizeof(text), "%" PRId64 "-", f->first);
+	bk_rows_text(k->out, 'r', text);
+	(void)snprintf(text, sizeof(text), "%d of %d copies%s", copies,
+	    c->quorum.write_quorum, misplaced(c, f) ? " in one rack" : "");
+	bk_rows_text(k->out, 'k', text);
+	put_lacking(k->out, c, f);
+	if ((copies > 0 || last < first) && !blocks_recovery(c, f))
+		(void)snprintf(text, sizeof(text),
+		    "mend: bk-ledger replicate %s%s", k->deep ? "--deep " : "",
+		    k->name != NULL ? k->name : of);
+	else
+		(void)snprintf(text, sizeof(text),
+		    "%sgive up: bk-ledger recover --lose-entries %s",
+		    may_come_back(c, f) ? "start these bookies, or " : "", of);
+	bk_rows_text(k->out, 'm', text);
+	bk_rows_emit(k->out);
+}
+
+/* Whether no bookie has any entry of a ledger that a restore left open. */
+static bool
+may_be_collected(const struct bk_checked *c)
+{
+	return (
+	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
+}
+
+/* bk_check() cannot count the copies in the last fragment of an open ledger. An
+ * entry without any good copy is still reported, because it blocks readers. */
+static int
+check_open(struct checking *k, const struct slot *slot)
+{
+	int64_t id = slot->ledger_id;
+	bool collected = may_be_collected(slot->result);
+	int64_t entry = collected ?
+	    0 :
+	    lose_first_damaged(k->session, id, &slot->result->meta);
+	char text[80];
+
+	if (entry < 0)
+		return (EX_OK);
+	if (collected)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": open in the restored backup, but no "
+		    "bookie has entries of it; run 'bk-ledger recover "
+		    "--lose-entries %" PRId64 "', or 'bk-ledger "
+		    "close %" PRId64 "' if it was never written",
+		    id, id, id);
+	/* Users create standalone ledgers in advance, so empty ones are common. */
+	if (collected && call_chain_id(&slot->result->meta) < 0 &&
+	    call_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
+		return (EX_OK);
+	(void)snprintf(text, sizeof(text), "%" PRId64, id);
+	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : text);
+	bk_rows_int(k->out, 'l', id);
+	(void)snprintf(text, sizeof(text), "%" PRId64 "-", entry);
+	bk_rows_text(k->out, 'r', text);
+	(void)snprintf(text, sizeof(text), "0 of %d copies",
+	    slot->result->quorum.write_quorum);
+	bk_rows_text(k->out, 'k', text);
+	(void)snprintf(text, sizeof(text),
+	    "give up: bk-ledger recover --lose-entries %" PRId64, id);
+	bk_rows_text(k->out, 'm', text);
+	bk_rows_emit(k->out);
+	return (DAMAGE);
+}
+
+static int
+judge(struct checking *k, const struct slot *slot)
+{
+	enum bk_status status = slot->wait.status;
+	size_t i;
+
+	if (status == BK_ENOLEDGER && !k->must_be)
+		return (EX_OK); /* deleted meanwhile */
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld",
+		    (long long)slot->ledger_id));
+	if (may_be_collected(slot->result))
+		return (check_open(k, slot));
+	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&
+	    slot->result->meta.state != BK_LEDGER_CLOSED)
+		return (check_open(k, slot));
+	for (i = 0; i < slot->result->nfragments; i++)
+		report(k, slot, &slot->result->fragments[i]);
+	return (slot->result->nfragments > 0 ? DAMAGE : EX_OK);
+}
+
+static void
+checked(void *arg, enum bk_status status, struct bk_checked *result)
+{
+	struct slot *slot = arg;
+
+	slot->under_way = NULL;
+	slot->result = result;
+	call_done(&slot->wait, status);
+}
+
+static void
+begin(struct checking *k, struct slot *slot, int64_t ledger_id)
+{
+	struct bk_check_options options = {.deep = k->deep, .placement = true};
+
+	*slot = (struct slot){.wait = {.session = k->session},
+	    .ledger_id = ledger_id};
+	slot->under_way =
+	    bk_check(&k->session->client, ledger_id, &options, checked, slot);
+	if (slot->under_way == NULL)
+		call_done(&slot->wait, BK_ENOMEM);
+}
+
+static void
+look(void *arg, struct bk_progress_now *now)
+{
+	const struct checking *k = arg;
+
+	now->n = k->done;
+	now->total = k->n;
+	for (size_t i = 0; i < SLOTS; i++)
+		if (k->slots[i].under_way != NULL)
+			now->part += bk_check_share(k->slots[i].under_way);
+		else if (k->slots[i].result != NULL)
+			now->part++;
+}
+
+static int
+check_ledgers(struct checking *k)
+{
+	const struct bk_progress_work work = {
+	    .target = k->name != NULL ? k->name : "check",
+	    .what = "ledgers checked",
+	    .look = look,
+	    .arg = k,
+	};
+	struct bk_progress *progress = bk_progress_new(k->session->loop, &work);
+	int code = EX_OK, one;
+	size_t begun = 0;
+
+	for (; k->done < k->n; k->done++) {
+		struct slot *slot = &k->slots[k->done % SLOTS];
+
+		while (begun < k->n && begun < k->done + SLOTS) {
+			begin(k, &k->slots[begun % SLOTS], k->ids[begun]);
+			begun++;
+		}
+		(void)call_result(&slot->wait);
+		one = judge(k, slot);
+		code = one != EX_OK ? one : code;
+		bk_checked_free(slot->result);
+		slot->result = NULL;
+	}
+	bk_progress_free(progress);
+	return (code);
+}
+
+static int
+check_name(struct checking *k, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	int code;
+
+	status = call_name_ids(k->session, name, &ids, &k->n);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	k->ids = ids;
+	k->name = name;
+	code = check_ledgers(k);
+	free(ids);
+	return (code);
+}
+
+static int
+check_one(const struct checking *like, const char *operand)
+{
+	struct target t = call_target(operand);
+	struct checking k = *like;
+
+	if (t.is_name)
+		return (check_name(&k, t.text));
+	k.ids = &t.ledger_id;
+	k.n = 1;
+	k.must_be = true;
+	return (check_ledgers(&k));
+}
+
+static int
+check_all(const struct checking *like)
+{
+	struct checking k = *like;
+	int64_t *ids;
+	enum bk_status status = call_walk(k.session, &ids, &k.n);
+	int code;
+
+	k.ids = ids;
+	code = status == BK_OK ? check_ledgers(&k) :
+				 bk_session_fail(status, "check");
+	free(ids);
+	return (code);
+}
+
+int
+check_operands(struct bk_session *s, char **operands, int n, bool deep,
+    const struct bk_rows_style *style)
+{
+	struct checking k = {.session = s, .deep = deep};
+	int i, status = EX_OK, code;
+
+	k.out =
+	    bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
+	if (n == 0) {
+		status = check_all(&k);
+		if ((code = damaged_check(s)) != EX_OK)
+			status = code;
+	}
+	for (i = 0; i < n; i++) {
+		code = check_one(&k, operands[i]);
+		status = code != EX_OK ? code : status;
+	}
+	return (bk_rows_close(k.out, status));
+}
+
+static void
+got_delay(void *arg, enum bk_status status, int64_t seconds)
+{
+	struct audit_call *a = arg;
+
+	a->seconds = seconds;
+	call_done(&a->wait, status);
+}
+
+/* The auditor looks when the delay is written again, whoever it is. */
+static int
+ask_for_audit(struct bk_session *s)
+{
+	struct audit_call a = {.wait = {.session = s}};
+	enum bk_status status;
+
+	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
+	if ((status = call_result(&a.wait)) == BK_ENONODE) {
+		bk_log(BK_LOG_ERROR,
+		    "no auditor: run 'bk-ledger replicate --follow'");
+		return (EX_UNAVAILABLE);
+	}
+	if (status == BK_OK) {
+		a.wait.done = false;
+		bk_under_set_delay(&s->tree, a.seconds, call_done, &a.wait);
+		status = call_result(&a.wait);
+	}
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "audit"));
+}
+
+int
+command_check(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger check",
+	    "bk-ledger check numbers", "bk-ledger check --deep 12", NULL};
+	struct bk_opt opts[] = {
+	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
+		.help = "read every entry from every bookie"},
+	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
+		.help = "have the auditor look for lost bookies"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "check",
+	    .usage = "[OPTION...] [LEDGER|NAME...]",
+	    .purpose = "find what is short of copies; exit 1 if anything is",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s;
+
+	if (opt.now && i < argc)
+		bk_usage("--now takes no ledger");
+	if ((s = call_open(opt.now ? CALL_BOOKIES : CALL_REPAIRS)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	if (opt.now)
+		status = ask_for_audit(s);
+	else
+		status =
+		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,281 @@
+/*
+ * close.c - bk-ledger close and recover: end a ledger, or the last one of a
+ * name, whose writer is gone. Both fence, find the end, close; a ledger closed
+ * already is left as it is.
+ */
+#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/recovery/check.h"
+#include "bk-ledger/recovery/lose.h"
+#include "tool/opt/confirm.h"
+
+#include "base/log.h"
+#include "client/name/hold.h"
+#include "tool/keys/password.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	bool dry_run, fence, lose, yes;
+	const char *password_file;
+	struct bk_password password;
+	bool has_password;
+	struct bk_rows_style style;
+	struct bk_progress *progress; /* hidden before anything is printed */
+} opt;
+
+static int
+close_ledger(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status;
+	int64_t last = -1, length = 0;
+	int32_t version;
+
+	if (opt.dry_run) {
+		if ((status = call_read(s, id, &m, &version)) != BK_OK)
+			return (bk_session_fail(status, "ledger %lld",
+			    (long long)id));
+		(void)printf("%" PRId64 "\t%s\n", id,
+		    bk_ledger_state_name(m.state));
+		bk_ledger_meta_fini(&m);
+		return (EX_OK);
+	}
+	status = call_recover(s, id, opt.has_password ? &opt.password : NULL,
+	    &last, &length);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	bk_progress_hide(opt.progress);
+	(void)printf("%" PRId64 "\tCLOSED\t%" PRId64 "\t%" PRId64 "\n", id,
+	    last, length);
+	return (EX_OK);
+}
+
+/* Taking hold of the name, so that no writer comes in between. */
+struct taking {
+	struct call_wait wait;
+	char holder[128];
+};
+
+static void
+taken(void *arg, enum bk_status status, const char *holder)
+{
+	struct taking *t = arg;
+
+	if (holder != NULL)
+		(void)snprintf(t->holder, sizeof(t->holder), "%s", holder);
+	call_done(&t->wait, status);
+}
+
+static int
+lose_in_name(struct bk_session *s, const char *name)
+{
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = call_name_ids(s, name, &ids, &n);
+	int code = EX_OK;
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	for (size_t i = 0; i < n; i++) {
+		int one = lose_entries(s, ids[i], true);
+
+		code = one != EX_OK ? one : code;
+	}
+	free(ids);
+	return (code);
+}
+
+static int
+end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
+{
+	const struct bk_chain_at *at = bk_hold_chain(hold);
+	struct call_wait w = {.session = s};
+	int code = EX_OK;
+
+	if (opt.lose)
+		code = lose_in_name(s, name);
+	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
+		code =
+		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
+	bk_hold_release(hold, code == EX_OK, call_done, &w);
+	if (call_result(&w) != BK_OK && code == EX_OK)
+		code = bk_session_fail(w.status, "%s", name);
+	return (code);
+}
+
+static int
+close_name(struct bk_session *s, const char *name)
+{
+	struct taking t = {.wait = {.session = s}};
+	struct bk_chain chain;
+	struct bk_hold *hold;
+	enum bk_status status;
+	int code;
+
+	if ((status = call_chain(s, name, &chain)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	if (opt.dry_run) {
+		(void)printf("%s\t%s\n", name, call_chain_state(&chain));
+		return (EX_OK);
+	}
+	if (opt.lose)
+		bk_confirm(opt.yes, "give up the lost entries of %s", name);
+	hold =
+	    bk_hold_open(&s->client, name, &chain, opt.fence, NULL, taken, &t);
+	if (hold == NULL)
+		return (bk_session_fail(BK_ENOMEM, "%s", name));
+	if ((status = call_result(&t.wait)) == BK_OK)
+		code = end_name(s, hold, name);
+	else if (status == BK_EHELD && t.holder[0] != '\0')
+		code = call_fail_held(name, t.holder);
+	else
+		code = bk_session_fail(status, "%s", name);
+	bk_hold_free(hold);
+	return (code);
+}
+
+static int
+lose(struct bk_session *s, const char *operand)
+{
+	struct target t = call_target(operand);
+	struct bk_ledger_meta m;
+	enum bk_status status;
+	int32_t version;
+
+	status = call_read(s, t.ledger_id, &m, &version);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %s", operand));
+	if (call_shard_owner(s, t.ledger_id, &m) != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %s: a loss in a hub's log can remove subscriptions; "
+		    "before publishing resumes, create each again with "
+		    "'hub-sub -s NAME -c 0 TOPIC'",
+		    operand);
+	bk_ledger_meta_fini(&m);
+	bk_confirm(opt.yes, "give up what is lost of ledger %s", operand);
+	return (lose_entries(s, t.ledger_id, false));
+}
+
+static void
+read_password(void)
+{
+	char failed[512];
+	enum bk_status status = bk_password_read(opt.password_file,
+	    &opt.password, &opt.has_password, failed);
+
+	if (status != BK_OK)
+		exit(bk_session_fail(status, "%s", failed));
+}
+
+static int
+end_one(struct bk_session *s, const char *operand)
+{
+	struct target t = call_target(operand);
+
+	if (opt.lose && !t.is_name)
+		return (lose(s, operand));
+	return (
+	    t.is_name ? close_name(s, t.text) : close_ledger(s, t.ledger_id));
+}
+
+static int
+end_all(struct bk_session *s, char **operands, int n)
+{
+	struct bk_progress_now now = {.total = (uint64_t)n};
+	const struct bk_progress_work work = {
+	    .target = "recover",
+	    .what = "ledgers closed",
+	    .look = bk_progress_copy,
+	    .arg = &now,
+	};
+	int status = EX_OK, code;
+
+	/* What is lost shows its own. */
+	if (!opt.lose && !opt.dry_run)
+		opt.progress = bk_progress_new(s->loop, &work);
+	for (int i = 0; i < n; i++, now.n++) {
+		code = end_one(s, operands[i]);
+		status = code != EX_OK ? code : status;
+	}
+	bk_progress_free(opt.progress);
+	return (status);
+}
+
+static int
+run(const struct bk_program *program, int argc, char **argv)
+{
+	int i = bk_opt_parse(program, argc, argv), code;
+	struct bk_session *s;
+
+	if (i == argc)
+		bk_usage("which ledger or name?");
+	read_password();
+	if ((s = call_open(CALL_REPAIRS)) == NULL)
+		return (call_nothing(argc - i, argv + i));
+	if (opt.lose && opt.dry_run) {
+		code = check_operands(s, argv + i, argc - i, true, &opt.style);
+		bk_session_close(s);
+		return (code);
+	}
+	code = end_all(s, argv + i, argc - i);
+	return (call_end(s, code));
+}
+
+static struct bk_opt options[] = {
+    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+	.help = "change nothing, show the state"},
+    {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
+	.help = "also a name whose writer lives"},
+    BK_PASSWORD_OPT(opt.password_file),
+    BK_COMMON_OPTS,
+    BK_OPT_END,
+};
+
+int
+command_close(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger close 12",
+	    "bk-ledger close numbers", "bk-ledger close --fence numbers", NULL};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "close",
+	    .usage = "[OPTION...] LEDGER|NAME...",
+	    .purpose = "end what has lost its writer",
+	    .examples = examples,
+	    .opts = options};
+
+	return (run(&program, argc, argv));
+}
+
+int
+command_recover(int argc, char **argv)
+{
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "change nothing, show the state"},
+	    {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
+		.help = "also a name whose writer lives"},
+	    {0, "lose-entries", BK_OPT_FLAG, .value = &opt.lose,
+		.help = "give up what has no copy left"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+	    BK_PASSWORD_OPT(opt.password_file),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	static const char *const examples[] = {"bk-ledger recover 12",
+	    "bk-ledger recover --lose-entries -y 12",
+	    "bk-ledger recover numbers", NULL};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "recover",
+	    .usage = "[OPTION...] LEDGER|NAME...",
+	    .purpose = "fence, find the end, close",
+	    .examples = examples,
+	    .opts = opts};
+
+	return (run(&program, argc, argv));
+}

@@ -1,0 +1,141 @@
+/* lose.c - see lose.h. */
+#include "bk-ledger/recovery/lose.h"
+
+#include "bk-ledger/core/restored.h"
+#include "bk-ledger/recovery/mend.h"
+
+#include "base/log.h"
+#include "client/core/lost.h"
+#include "client/ledger/reader.h"
+#include "client/ledger/recover.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sysexits.h>
+
+struct closing {
+	struct call_wait wait;
+	int64_t last;
+};
+
+static void
+closed(void *arg, enum bk_status status, int64_t last, int64_t length)
+{
+	struct closing *c = arg;
+
+	(void)length;
+	c->last = last;
+	call_done(&c->wait, status);
+}
+
+static bool
+is_closed(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+	bool result;
+
+	if (call_read(s, id, &m, &version) != BK_OK)
+		return (false);
+	result = m.state == BK_LEDGER_CLOSED;
+	bk_ledger_meta_fini(&m);
+	return (result);
+}
+
+/* Without a loss, if that can be; else by what the bookies left have. */
+static enum bk_status
+close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
+{
+	struct closing c = {.wait = {.session = s}};
+	int64_t length;
+	enum bk_status status = call_recover(s, id, NULL, &c.last, &length);
+
+	if (status == BK_OK)
+		return (restored_give_up(s, id));
+	if (status != BK_EUNDECIDED && status != BK_ENOTENOUGH)
+		return (status);
+	if (bk_recover_lossy(&s->client, id, closed, &c) == NULL)
+		return (BK_ENOMEM);
+	status = call_result(&c.wait);
+	*gave_up = status == BK_OK;
+	if (*gave_up)
+		(void)printf("%" PRId64 "\t%" PRId64 "-\tlost\n", id,
+		    c.last + 1);
+	return (status);
+}
+
+int
+lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
+{
+	bool gave_up = false;
+	struct mend_options o = {
+	    .replicate = {.lose = true, .check = {.deep = true}},
+	    .jobs = 1,
+	    .target = "recover",
+	    .gave_up = &gave_up,
+	};
+	enum bk_status status = BK_OK;
+	int code;
+
+	/* The user may have closed a restored ledger because it was never written. */
+	if (!by_name || !is_closed(s, ledger_id))
+		status = close_with_loss(s, ledger_id, &gave_up);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
+	code = mend_ledgers(s, &ledger_id, 1, &o);
+	if (code != EX_OK && gave_up)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": the printed loss is recorded, but the "
+		    "repair is incomplete; fix the error above and run this "
+		    "command again",
+		    ledger_id);
+	return (code);
+}
+
+struct probe {
+	struct call_wait wait; /* first, so that call_done() accepts a probe */
+	struct bk_read_options options;
+	struct bk_reader *reader;
+	int64_t next;
+};
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *entry)
+{
+	struct probe *p = arg;
+
+	p->next = entry->entry_id + 1;
+	return (true);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct probe *p = arg;
+
+	p->reader = reader;
+	if (status == BK_OK)
+		bk_reader_read(reader, p->next, INT64_MAX, &p->options,
+		    on_entry, call_done, p);
+	else
+		call_done(p, status);
+}
+
+int64_t
+lose_first_damaged(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	struct probe p = {
+	    .wait = {.session = s},
+	    /* A recovery needs the unconfirmed entries too. */
+	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
+	    .next = m->segments[m->nsegments - 1].first_entry,
+	};
+	enum bk_status status;
+
+	bk_reader_open(&s->client, ledger_id, NULL, on_opened, &p);
+	status = call_result(&p.wait);
+	bk_reader_free(p.reader);
+	return (
+	    bk_lost_is_damage(status) || status == BK_ENOENTRY ? p.next : -1);
+}

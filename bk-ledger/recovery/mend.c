@@ -1,0 +1,289 @@
+/* mend.c - see mend.h. */
+#include "bk-ledger/recovery/mend.h"
+
+#include "bk-ledger/recovery/lose.h"
+
+#include "base/log.h"
+#include "meta/underrep/under.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define NO 1 /* exit status: a clear "no" */
+
+struct job {
+	struct call_wait wait;
+	struct mending *all;
+	int64_t ledger_id;
+	struct bk_replication *under_way; /* or NULL */
+	struct bk_replicate_result result;
+};
+
+/* All that is to be mended. */
+struct mending {
+	struct bk_session *session;
+	const struct mend_options *options;
+	const int64_t *ids;
+	size_t n;
+	struct job *jobs; /* options->jobs */
+	struct bk_progress *progress;
+	size_t ended;   /* ledgers, well or not */
+	int64_t copied; /* bytes, for them */
+};
+
+const char *
+mend_who(void)
+{
+	static char text[128];
+	char host[64] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	(void)snprintf(text, sizeof(text), "%s pid %ld", host, (long)getpid());
+	return (text);
+}
+
+static void
+mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
+{
+	const struct job *j = arg;
+
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO,
+		    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64
+		    ": %s: copied to %s",
+		    j->ledger_id, first, last, from, to);
+}
+
+static void
+lost(void *arg, int64_t first, int64_t last)
+{
+	const struct job *j = arg;
+
+	*j->all->options->gave_up = true;
+	bk_progress_hide(j->all->progress);
+	(void)printf("%" PRId64 "\t%" PRId64 "-%" PRId64 "\tlost\n",
+	    j->ledger_id, first, last);
+}
+
+static void
+waits(void *arg, enum bk_status why, const char *who)
+{
+	const struct job *j = arg;
+
+	(void)who;
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": waiting: %s",
+		    j->ledger_id,
+		    why == BK_EHELD ? "someone else repairs it" :
+				      bk_status_text(why));
+}
+
+static const struct bk_replicate_events events = {
+    .mended = mended,
+    .lost = lost,
+    .waits = waits,
+};
+
+static void
+repaired(void *arg, enum bk_status status,
+    const struct bk_replicate_result *result)
+{
+	struct job *j = arg;
+
+	j->under_way = NULL;
+	j->result = *result;
+	j->all->ended++;
+	j->all->copied += result->bytes;
+	call_done(&j->wait, status);
+}
+
+struct holder {
+	struct call_wait wait;
+	char who[128];
+};
+
+static void
+got_holder(void *arg, enum bk_status status, const char *text)
+{
+	struct holder *h = arg;
+
+	(void)snprintf(h->who, sizeof(h->who), "%s",
+	    text != NULL ? text : "someone else");
+	call_done(&h->wait, status);
+}
+
+static int
+fail_held(struct bk_session *s, const struct job *j)
+{
+	struct holder h = {.wait = {.session = s}};
+
+	bk_under_holder(&s->tree, j->ledger_id, got_holder, &h);
+	(void)call_result(&h.wait);
+	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
+	    j->ledger_id, h.who);
+	return (EX_TEMPFAIL);
+}
+
+static int
+fail(struct bk_session *s, const struct job *j)
+{
+	enum bk_status status = j->wait.status;
+	const struct bk_replicate_result *r = &j->result;
+
+	switch (status) {
+	case BK_EHELD:
+		return (fail_held(s, j));
+	case BK_ENOTENOUGH:
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64
+		    ": not enough bookies: no spare for what is lost",
+		    j->ledger_id);
+		return (EX_UNAVAILABLE);
+	case BK_ENOENTRY:
+	case BK_ENOLEDGER:
+	case BK_EDIGEST:
+	case BK_EIO:
+	case BK_EUNKNOWNSTATE:
+		if (r->entry < 0)
+			break;
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 " entry %" PRId64
+		    ": no good copy is left on bookies that run; start the "
+		    "others, or give up what is lost: "
+		    "bk-ledger recover --lose-entries %" PRId64,
+		    j->ledger_id, r->entry, j->ledger_id);
+		return (NO);
+	case BK_EUNREACHABLE:
+	case BK_ETIMEOUT:
+		if (r->entry < 0)
+			break;
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 " entry %" PRId64
+		    ": its copies cannot be had now; start their bookies, or "
+		    "bk-ledger recover --lose-entries %" PRId64,
+		    j->ledger_id, r->entry, j->ledger_id);
+		return (EX_TEMPFAIL);
+	default:
+		break;
+	}
+	if (r->bookie[0] != '\0')
+		return (bk_session_fail(status, "ledger %" PRId64 ": bookie %s",
+		    j->ledger_id, r->bookie));
+	return (bk_session_fail(status, "ledger %" PRId64, j->ledger_id));
+}
+
+static void
+begin(struct mending *m, struct job *j, int64_t ledger_id)
+{
+	*j = (struct job){
+	    .wait = {.session = m->session},
+	    .all = m,
+	    .ledger_id = ledger_id,
+	};
+	j->under_way = bk_replicate(&m->session->client, ledger_id,
+	    &m->options->replicate, &events, repaired, j);
+	if (j->under_way == NULL)
+		call_done(&j->wait, BK_ENOMEM);
+}
+
+static enum bk_status
+open_tree(struct bk_session *s)
+{
+	struct call_wait w = {.session = s};
+
+	bk_under_open(&s->tree, call_done, &w);
+	return (call_result(&w));
+}
+
+static void
+look(void *arg, struct bk_progress_now *now)
+{
+	const struct mending *m = arg;
+	int64_t bytes = m->copied, more;
+
+	now->n = m->ended;
+	now->total = m->n;
+	for (int i = 0; i < m->options->jobs; i++)
+		if (m->jobs[i].under_way != NULL) {
+			now->part +=
+			    bk_replicate_share(m->jobs[i].under_way, &more);
+			bytes += more;
+		}
+	now->bytes = (uint64_t)bytes;
+}
+
+/* A repair skips the last fragment of an open ledger. Fail the job if damage
+ * makes that fragment unreadable. */
+static void
+probe_open(struct mending *m, struct job *j)
+{
+	struct bk_ledger_meta meta;
+	int32_t version;
+
+	if ((!j->result.limbo && !m->options->replicate.check.deep) ||
+	    call_read(m->session, j->ledger_id, &meta, &version) != BK_OK)
+		return;
+	if (meta.state != BK_LEDGER_CLOSED) {
+		j->result.entry =
+		    lose_first_damaged(m->session, j->ledger_id, &meta);
+		if (j->result.entry >= 0)
+			j->wait.status = BK_EIO;
+	}
+	bk_ledger_meta_fini(&meta);
+}
+
+/* Several at a time; told of in order. */
+static int
+mend_all(struct mending *m)
+{
+	size_t njobs = (size_t)m->options->jobs, begun = 0;
+	int code = EX_OK;
+
+	for (size_t i = 0; i < m->n; i++) {
+		struct job *j = &m->jobs[i % njobs];
+
+		while (begun < m->n && begun < i + njobs) {
+			begin(m, &m->jobs[begun % njobs], m->ids[begun]);
+			begun++;
+		}
+		if (call_result(&j->wait) == BK_OK)
+			probe_open(m, j);
+		if (j->wait.status != BK_OK)
+			code = fail(m->session, j);
+	}
+	return (code);
+}
+
+int
+mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct mend_options *options)
+{
+	struct mend_options o = *options;
+	struct mending m = {.session = s, .options = &o, .ids = ids, .n = n};
+	const struct bk_progress_work work = {
+	    .target = o.target,
+	    .what = "ledgers mended",
+	    .look = look,
+	    .arg = &m,
+	};
+	enum bk_status status = open_tree(s);
+	int code;
+
+	m.jobs = calloc((size_t)o.jobs, sizeof(*m.jobs));
+	if (m.jobs == NULL || status != BK_OK) {
+		free(m.jobs);
+		return (bk_session_fail(m.jobs == NULL ? BK_ENOMEM : status,
+		    "under-replicated ledgers"));
+	}
+	o.replicate.who = mend_who();
+	m.progress = bk_progress_new(s->loop, &work);
+	code = mend_all(&m);
+	bk_progress_free(m.progress);
+	free(m.jobs);
+	return (code);
+}

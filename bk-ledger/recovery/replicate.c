@@ -1,0 +1,207 @@
+/*
+ * replicate.c - bk-ledger replicate: give back the copies that ledgers are
+ * short of, now or as a service; and what there is to know and to switch about
+ * that in the whole cluster.
+ */
+#include "bk-ledger/core/command.h"
+#include "bk-ledger/core/repair_state.h"
+#include "bk-ledger/recovery/check.h"
+#include "bk-ledger/recovery/follow.h"
+#include "bk-ledger/recovery/mend.h"
+
+#include "tool/opt/common.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#define LOCK_WAIT (60 * BK_SECOND)
+
+static struct {
+	bool deep, dry_run, follow, status, on;
+	int64_t jobs, rate, grace, wait, off, check_every, ready_fd;
+	struct bk_rows_style style;
+} opt = {
+    .jobs = 4,
+    .grace = BK_REPLICATE_GRACE,
+    .wait = LOCK_WAIT,
+    .check_every = 7 * 86400 * BK_SECOND,
+    .ready_fd = -1,
+};
+
+static void
+take_options(struct mend_options *o)
+{
+	*o = (struct mend_options){
+	    .replicate =
+		{
+		    .check = {.deep = opt.deep, .placement = !opt.follow},
+		    .grace = opt.grace,
+		    .lock_wait = opt.wait,
+		    .rate = opt.rate,
+		},
+	    .jobs = (int)opt.jobs,
+	    .target = "replicate",
+	};
+}
+
+static int
+mend_name(struct bk_session *s, const char *name, const struct mend_options *o)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = call_name_ids(s, name, &ids, &n)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	code = mend_ledgers(s, ids, n, o);
+	free(ids);
+	return (code);
+}
+
+static int
+mend_one(struct bk_session *s, const char *operand,
+    const struct mend_options *o)
+{
+	struct target t = call_target(operand);
+	struct bk_ledger_meta m;
+	enum bk_status status;
+	int32_t version;
+
+	if (t.is_name)
+		return (mend_name(s, t.text, o));
+	status = call_read(s, t.ledger_id, &m, &version);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %s", operand));
+	bk_ledger_meta_fini(&m);
+	return (mend_ledgers(s, &t.ledger_id, 1, o));
+}
+
+static int
+mend_all(struct bk_session *s, const struct mend_options *o)
+{
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = call_walk(s, &ids, &n);
+	int code = status == BK_OK ? mend_ledgers(s, ids, n, o) :
+				     bk_session_fail(status, "ledgers");
+
+	free(ids);
+	return (code);
+}
+
+static int
+mend_operands(struct bk_session *s, char **operands, int n)
+{
+	struct mend_options o;
+	int i, status = EX_OK, code;
+
+	take_options(&o);
+	if (n == 0)
+		status = mend_all(s, &o);
+	for (i = 0; i < n; i++) {
+		code = mend_one(s, operands[i], &o);
+		status = code != EX_OK ? code : status;
+	}
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+static int
+serve(struct bk_session *s)
+{
+	struct mend_options o;
+	struct follow_options f = {
+	    .jobs = (int)opt.jobs,
+	    .check_interval = opt.check_every,
+	    .ready_fd = (int)opt.ready_fd,
+	};
+
+	take_options(&o);
+	f.replicate = o.replicate;
+	return (follow(s, &f));
+}
+
+/* What is not about single ledgers. */
+static int
+run_whole(struct bk_session *s)
+{
+	int status, code;
+
+	if (opt.follow)
+		return (serve(s));
+	if (opt.status)
+		status = repair_status(s, opt.style.json);
+	else
+		status = opt.dry_run ? EX_OK :
+				       repair_switch(s, opt.on ? 0 : opt.off);
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+int
+command_replicate(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger replicate numbers",
+	    "bk-ledger replicate --follow --rate 50M",
+	    "bk-ledger replicate --off=2h", NULL};
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "change nothing, show what is short of copies"},
+	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
+		.help = "ledgers at a time (4)", .min = 1, .max = 64},
+	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
+		.help = "read every entry from every bookie"},
+	    {0, "grace", BK_OPT_TIME, .value = &opt.grace, .arg = "TIME",
+		.help = "for a writer or bookie to come back (30s)"},
+	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
+		.help = "bytes a second, of each job"},
+	    {0, "wait", BK_OPT_TIME, .value = &opt.wait, .arg = "TIME",
+		.help = "for someone else who repairs (60s)"},
+	    {0, "follow", BK_OPT_FLAG, .value = &opt.follow,
+		.help = "as a service: find what is lost, and mend it"},
+	    {0, "check-every", BK_OPT_TIME, BK_OPT_HIDDEN, &opt.check_every,
+		.arg = "TIME", .help = "with --follow: every ledger (7d)"},
+	    {0, "ready-fd", BK_OPT_INT, BK_OPT_HIDDEN, &opt.ready_fd,
+		.arg = "FD", .help = "with --follow: newline to FD when ready",
+		.min = 0, .max = INT_MAX},
+	    {0, "status", BK_OPT_FLAG, .value = &opt.status,
+		.help = "what needs repair, and who repairs"},
+	    {0, "on", BK_OPT_FLAG, .value = &opt.on,
+		.help = "repair in the whole cluster"},
+	    {0, "off", BK_OPT_TIME, .value = &opt.off, .arg = "TIME",
+		.help = "none, for so long", .min = BK_SECOND,
+		.max = 365 * 86400 * BK_SECOND},
+	    {'J', "json", BK_OPT_FLAG, BK_OPT_HIDDEN, &opt.style.json,
+		.help = "with --status and -n: as JSON"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "replicate",
+	    .usage = "[OPTION...] [LEDGER|NAME...]",
+	    .purpose = "give back the copies that ledgers are short of",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	bool whole = opt.follow || opt.status || opt.on || opt.off > 0;
+	struct bk_session *s;
+
+	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
+		bk_usage("only one of --follow, --status, --on and --off");
+	if (whole && i < argc)
+		bk_usage("--follow, --status, --on and --off take no ledger");
+	s = call_open(whole ? CALL_BOOKIES : CALL_REPAIRS);
+	if (s == NULL)
+		return (call_nothing(argc - i, argv + i));
+	if (whole)
+		status = run_whole(s);
+	else if (opt.dry_run)
+		status =
+		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+	else
+		status = mend_operands(s, argv + i, argc - i);
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,343 @@
+/* audit.c - see audit.h. */
+#include "bk-ledger/repair/audit.h"
+
+#include "client/core/guard.h"
+#include "meta/bookie/order.h"
+#include "meta/ledger/all_ledgers.h"
+#include "meta/underrep/under.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW 64
+
+/* A growing set of bookies' ids. */
+struct ids {
+	char **id;
+	size_t n, cap;
+};
+
+/* One ledger being looked at. */
+struct look {
+	struct bk_audit *audit;
+	struct bk_guard *guard; /* of the audit */
+	int64_t ledger_id;
+};
+
+struct bk_audit {
+	struct bk_client *c;
+	struct bk_guard *guard;
+	struct bk_audit_options options;
+	bk_audit_cb *cb;
+	void *arg;
+	struct ids present, retiring;
+	int64_t *ledgers;
+	size_t nledgers, next;
+	size_t looking;
+	enum bk_status failure;
+	struct bk_audit_result result;
+};
+
+static void look_on(struct bk_audit *a);
+
+static int
+ids_add(struct ids *s, const char *id)
+{
+	size_t cap = s->cap == 0 ? 16 : s->cap * 2;
+	char **more;
+
+	if (s->n == s->cap) {
+		if ((more = reallocarray(s->id, cap, sizeof(*more))) == NULL)
+			return (-1);
+		s->id = more;
+		s->cap = cap;
+	}
+	if ((s->id[s->n] = strdup(id)) == NULL)
+		return (-1);
+	s->n++;
+	return (0);
+}
+
+static bool
+ids_have(const struct ids *s, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (strcmp(s->id[i], id) == 0)
+			return (true);
+	return (false);
+}
+
+static void
+ids_fini(struct ids *s)
+{
+	while (s->n > 0)
+		free(s->id[--s->n]);
+	free(s->id);
+}
+
+static void
+dispose(struct bk_audit *a)
+{
+	ids_fini(&a->present);
+	ids_fini(&a->retiring);
+	free(a->ledgers);
+	bk_guard_drop(a->guard);
+	free(a);
+}
+
+static void
+finish(struct bk_audit *a, enum bk_status status)
+{
+	bk_audit_cb *cb = a->cb;
+	void *arg = a->arg;
+	struct bk_audit_result result = a->result;
+
+	dispose(a);
+	cb(arg, status, &result);
+}
+
+void
+bk_audit_abort(struct bk_audit *a)
+{
+	if (a != NULL)
+		dispose(a);
+}
+
+/* Ledgers. */
+
+static bool
+is_lost(const struct bk_audit *a, const char *id)
+{
+	if (a->options.only != NULL)
+		return (strcmp(a->options.only, id) == 0);
+	return (!ids_have(&a->present, id) || ids_have(&a->retiring, id));
+}
+
+static int
+find_lost(const struct bk_audit *a, const struct bk_ledger_meta *m,
+    struct ids *lost)
+{
+	size_t s;
+	int i;
+
+	for (s = 0; s < m->nsegments; s++) {
+		if (!bk_segment_needed(m, s))
+			continue;
+		for (i = 0; i < m->ensemble_size; i++) {
+			const char *id = m->segments[s].bookies[i];
+
+			if (is_lost(a, id) && !ids_have(lost, id) &&
+			    ids_add(lost, id) != 0)
+				return (-1);
+		}
+	}
+	return (0);
+}
+
+static void
+look_over(struct look *l, enum bk_status status)
+{
+	struct bk_audit *a = bk_guard_release(l->guard);
+
+	free(l);
+	if (a == NULL)
+		return;
+	a->looking--;
+	if (status != BK_OK && a->failure == BK_OK)
+		a->failure = status;
+	look_on(a);
+}
+
+static void
+marked(void *arg, enum bk_status status)
+{
+	struct look *l = arg;
+
+	/* A mark that cannot be read is for people to look at; the ledger is
+	 * marked by it. */
+	if (status == BK_EBADMETA)
+		status = BK_OK;
+	if (status == BK_OK && l->guard->owner != NULL)
+		l->audit->result.marked++;
+	look_over(l, status);
+}
+
+static void
+got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct look *l = arg;
+	struct bk_audit *a = l->guard->owner;
+	struct ids lost = {NULL, 0, 0};
+
+	(void)version;
+	if (a == NULL || status == BK_ENOLEDGER) {
+		look_over(l, BK_OK); /* deleted meanwhile */
+		return;
+	}
+	a->result.ledgers++;
+	if (status == BK_EBADMETA && a->options.unreadable != NULL)
+		a->options.unreadable(a->arg, l->ledger_id);
+	if (status == BK_OK && find_lost(a, m, &lost) != 0)
+		status = BK_ENOMEM;
+	if (status == BK_OK && lost.n > 0)
+		bk_under_mark(a->c->tree, l->ledger_id,
+		    (const char *const *)lost.id, lost.n, a->options.now_ms,
+		    marked, l);
+	else
+		look_over(l, status == BK_EBADMETA ? BK_OK : status);
+	ids_fini(&lost);
+}
+
+static void
+look_on(struct bk_audit *a)
+{
+	struct look *l;
+
+	a->looking++; /* without memory a look is over at once */
+	while (a->failure == BK_OK && a->next < a->nledgers &&
+	    a->looking <= WINDOW) {
+		if ((l = calloc(1, sizeof(*l))) == NULL) {
+			a->failure = BK_ENOMEM;
+			break;
+		}
+		l->audit = a;
+		l->guard = bk_guard_hold(a->guard);
+		l->ledger_id = a->ledgers[a->next++];
+		a->looking++;
+		bk_ledger_read(a->c->tree, l->ledger_id, BK_NO_WATCH,
+		    got_record, l);
+	}
+	if (--a->looking == 0)
+		finish(a, a->failure);
+}
+
+static void
+got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
+{
+	struct bk_audit *a = bk_guard_release(arg);
+
+	if (a == NULL) {
+		free(ids);
+		return;
+	}
+	a->ledgers = ids;
+	a->nledgers = n;
+	a->failure = status;
+	look_on(a);
+}
+
+/* Bookies. */
+
+static void
+got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
+{
+	struct bk_audit *a = bk_guard_release(arg);
+	size_t i;
+
+	if (a == NULL)
+		return;
+	for (i = 0; i < n && status == BK_OK; i++)
+		if (ids_add(&a->retiring, ids[i]) != 0)
+			status = BK_ENOMEM;
+	if (status != BK_OK)
+		finish(a, status);
+	else
+		bk_all_ledgers(a->c->tree, got_ledgers,
+		    bk_guard_hold(a->guard));
+}
+
+static enum bk_status
+take_present(struct bk_audit *a, const struct bk_meta_reply *reply)
+{
+	size_t i;
+
+	for (i = 0; i < reply->nchildren; i++)
+		if (ids_add(&a->present, reply->children[i]) != 0)
+			return (BK_ENOMEM);
+	return (BK_OK);
+}
+
+static void
+children(struct bk_audit *a, const char *under, bk_meta_cb *cb)
+{
+	char path[BK_PATH_MAX + 1];
+
+	/* One that is too long is refused by the store. */
+	if (snprintf(path, sizeof(path), "%s%s", a->c->tree->root, under) >=
+	    (int)sizeof(path))
+		path[0] = '\0';
+	bk_meta_children(a->c->tree->meta, path, BK_NO_WATCH, cb,
+	    bk_guard_hold(a->guard));
+}
+
+static void
+got_readonly(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_audit *a = bk_guard_release(arg);
+
+	if (a == NULL)
+		return;
+	if (status == BK_OK)
+		status = take_present(a, reply);
+	if (status != BK_OK && status != BK_ENONODE)
+		finish(a, status);
+	else
+		bk_retiring_list(a->c->tree, got_retiring,
+		    bk_guard_hold(a->guard));
+}
+
+static void
+got_writable(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_audit *a = bk_guard_release(arg);
+
+	if (a == NULL)
+		return;
+	if (status == BK_OK)
+		status = take_present(a, reply);
+	if (status != BK_OK)
+		finish(a, status);
+	else
+		children(a, "/available/readonly", got_readonly);
+}
+
+static void
+synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_audit *a = bk_guard_release(arg);
+
+	(void)reply;
+	if (a == NULL)
+		return;
+	if (status != BK_OK)
+		finish(a, status);
+	else
+		children(a, "/available", got_writable);
+}
+
+struct bk_audit *
+bk_audit(struct bk_client *c, const struct bk_audit_options *options,
+    bk_audit_cb *cb, void *arg)
+{
+	struct bk_audit *a = calloc(1, sizeof(*a));
+
+	if (a == NULL)
+		return (NULL);
+	a->c = c;
+	a->options = *options;
+	a->cb = cb;
+	a->arg = arg;
+	if ((a->guard = bk_guard_new(a)) == NULL) {
+		free(a);
+		return (NULL);
+	}
+	bk_meta_sync(c->tree->meta, c->tree->root, synced,
+	    bk_guard_hold(a->guard));
+	return (a);
+}

@@ -1,0 +1,416 @@
+/*
+ * check.c - the course of a check: the record, how far it is confirmed, who is
+ * registered; then what the bookies say (check_list.c, check_read.c); then the
+ * sum of it.
+ */
+#include "bk-ledger/repair/check_impl.h"
+
+#include "client/core/lost.h"
+#include "client/core/pick.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool
+is_last(const struct bk_checked *r, size_t segment)
+{
+	return (segment + 1 == r->meta.nsegments);
+}
+
+struct bk_check_bookie *
+bk_check_bookie_at(const struct bk_check *k, size_t segment, int position)
+{
+	return (&k->bookies[k->who[segment *
+		(size_t)k->result->quorum.ensemble_size +
+	    (size_t)position]]);
+}
+
+void
+bk_check_miss(struct bk_check *k, size_t segment, int position, int64_t entry,
+    enum bk_lack lack)
+{
+	struct bk_member_check *m =
+	    &k->result->fragments[segment].members[position];
+
+	if (lack > m->lack)
+		m->lack = lack;
+	if (bk_runs_add(&m->missing, entry, entry) != 0)
+		k->failure = BK_ENOMEM;
+}
+
+bool
+bk_fragment_lacks(const struct bk_quorum *q, const struct bk_fragment *f,
+    int position, int64_t entry)
+{
+	const struct bk_member_check *m = &f->members[position];
+
+	if ((bk_quorum_write_set(q, entry) >> position & 1) == 0)
+		return (false);
+	return (m->all || bk_runs_have(&m->missing, entry));
+}
+
+static int
+copies_of(const struct bk_quorum *q, const struct bk_fragment *f, int64_t entry)
+{
+	int i, n = 0;
+
+	for (i = 0; i < q->write_quorum; i++)
+		n += !bk_fragment_lacks(q, f, bk_quorum_position(q, entry, i),
+		    entry);
+	return (n);
+}
+
+/* It is enough to look at one turn of the striping, and at all entries that
+ * anyone misses by name. */
+int
+bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
+{
+	const struct bk_quorum *q = &c->quorum;
+	int fewest = q->write_quorum, n, p;
+	int64_t e;
+
+	for (e = f->first; e <= f->last && e - f->first < q->ensemble_size;
+	     e++) {
+		n = copies_of(q, f, e);
+		fewest = n < fewest ? n : fewest;
+	}
+	for (p = 0; p < q->ensemble_size; p++) {
+		const struct bk_runs *r = &f->members[p].missing;
+
+		for (e = bk_runs_next(r, f->first); e >= 0 && e <= f->last;
+		     e = bk_runs_next(r, e + 1)) {
+			n = copies_of(q, f, e);
+			fewest = n < fewest ? n : fewest;
+		}
+	}
+	return (fewest);
+}
+
+/* The result. */
+
+static void
+fragment_fini(struct bk_fragment *f, int ensemble_size)
+{
+	int p;
+
+	for (p = 0; f->members != NULL && p < ensemble_size; p++)
+		bk_runs_fini(&f->members[p].missing);
+	free(f->members);
+}
+
+void
+bk_checked_free(struct bk_checked *c)
+{
+	size_t i;
+
+	if (c == NULL)
+		return;
+	for (i = 0; i < c->nfragments; i++)
+		fragment_fini(&c->fragments[i], c->meta.ensemble_size);
+	free(c->fragments);
+	bk_runs_fini(&c->lost);
+	bk_ledger_meta_fini(&c->meta);
+	free(c);
+}
+
+static void
+judge_members(const struct bk_checked *r, struct bk_fragment *f)
+{
+	int p;
+
+	for (p = 0; p < r->meta.ensemble_size; p++) {
+		struct bk_member_check *m = &f->members[p];
+
+		/* An empty stretch needs nobody, once it is closed. */
+		if (f->closed && f->last < f->first)
+			m->lack = BK_LACK_NONE;
+		if (m->lack != BK_LACK_NONE)
+			f->bad |= UINT64_C(1) << p;
+	}
+}
+
+/* Of a stretch that is there in full. */
+static void
+judge_placement(const struct bk_check *k, struct bk_fragment *f)
+{
+	const struct bk_checked *r = k->result;
+	int p;
+
+	if (f->bad != 0 || !f->closed || f->last < f->first)
+		return;
+	f->bad = bk_pick_misplaced(k->c, &r->quorum,
+	    (const char *const *)r->meta.segments[f->segment].bookies);
+	for (p = 0; p < r->meta.ensemble_size; p++)
+		if ((f->bad >> p & 1) != 0)
+			f->members[p].lack = BK_LACK_PLACE;
+}
+
+/* Only what is bad stays. */
+static void
+sum_up(struct bk_check *k)
+{
+	struct bk_checked *r = k->result;
+	size_t i, n = 0;
+
+	for (i = 0; i < r->nfragments; i++) {
+		struct bk_fragment *f = &r->fragments[i];
+
+		judge_members(r, f);
+		if (k->options.placement)
+			judge_placement(k, f);
+		if (f->bad == 0)
+			fragment_fini(f, r->meta.ensemble_size);
+		else
+			r->fragments[n++] = *f;
+	}
+	r->nfragments = n;
+}
+
+static void
+dispose(struct bk_check *k)
+{
+	size_t i;
+
+	bk_check_list_stop(k);
+	bk_check_read_stop(k);
+	bk_lac_query_free(k->lac_query);
+	for (i = 0; i < k->nbookies; i++)
+		bk_runs_fini(&k->bookies[i].have);
+	free(k->bookies);
+	free(k->who);
+	bk_checked_free(k->result);
+	if (k->step != NULL)
+		k->c->env->ops->timer_free(k->step);
+	bk_guard_drop(k->guard);
+	free(k);
+}
+
+void
+bk_check_finish(struct bk_check *k, enum bk_status status)
+{
+	bk_check_cb *cb = k->cb;
+	void *arg = k->arg;
+	struct bk_checked *result = NULL;
+
+	if (status == BK_OK) {
+		sum_up(k);
+		result = k->result;
+		k->result = NULL;
+	}
+	dispose(k);
+	cb(arg, status, result);
+}
+
+void
+bk_check_abort(struct bk_check *k)
+{
+	if (k != NULL)
+		dispose(k);
+}
+
+/* Who is named, and who of them is there. */
+
+static bool
+to_be_emptied(const struct bk_check *k, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < k->options.navoid; i++)
+		if (strcmp(k->options.avoid[i], id) == 0)
+			return (true);
+	return (false);
+}
+
+static size_t
+note_bookie(struct bk_check *k, const char *id)
+{
+	struct bk_candidates *candidates = &k->c->candidates;
+	struct bk_check_bookie *b;
+	size_t i;
+
+	for (i = k->nbookies; i > 0; i--)
+		if (strcmp(k->bookies[i - 1].id, id) == 0)
+			return (i - 1);
+	b = &k->bookies[k->nbookies];
+	b->id = id;
+	b->check = k;
+	b->lost =
+	    !candidates->known(candidates->arg, id) || to_be_emptied(k, id);
+	if (!b->lost)
+		b->peer = k->c->env->ops->peer(k->c->env, id);
+	return (k->nbookies++);
+}
+
+static void
+note_member(struct bk_check *k, size_t segment, int position)
+{
+	struct bk_checked *r = k->result;
+	size_t slot =
+	    segment * (size_t)r->meta.ensemble_size + (size_t)position;
+	struct bk_member_check *m = &r->fragments[segment].members[position];
+
+	k->who[slot] =
+	    note_bookie(k, r->meta.segments[segment].bookies[position]);
+	if (k->bookies[k->who[slot]].lost) {
+		m->lack = BK_LACK_BOOKIE;
+		m->all = true;
+	}
+}
+
+static int
+lay_out(struct bk_check *k)
+{
+	struct bk_checked *r = k->result;
+	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nsegments, i;
+	int p;
+
+	r->fragments = calloc(n, sizeof(*r->fragments));
+	k->bookies = calloc(n * e, sizeof(*k->bookies));
+	k->who = calloc(n * e, sizeof(*k->who));
+	if (r->fragments == NULL || k->bookies == NULL || k->who == NULL)
+		return (-1);
+	for (r->nfragments = 0; r->nfragments < n; r->nfragments++) {
+		struct bk_fragment *f = &r->fragments[i = r->nfragments];
+
+		f->members = calloc(e, sizeof(*f->members));
+		if (f->members == NULL)
+			return (-1);
+		f->segment = i;
+		f->key = f->first = r->meta.segments[i].first_entry;
+		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
+		f->last = is_last(r, i) ?
+		    r->lac :
+		    r->meta.segments[i + 1].first_entry - 1;
+		for (p = 0; p < r->meta.ensemble_size; p++)
+			note_member(k, i, p);
+	}
+	return (0);
+}
+
+static void
+begin_asking(struct bk_check *k)
+{
+	bk_lac_query_free(k->lac_query);
+	k->lac_query = NULL;
+	if (lay_out(k) != 0 ||
+	    bk_lost_read(&k->result->meta, &k->result->lost) != 0)
+		bk_check_finish(k, BK_ENOMEM);
+	else
+		bk_check_list(k);
+}
+
+static void
+step(void *arg)
+{
+	struct bk_check *k = arg;
+
+	if (k->reading)
+		bk_check_read(k);
+	else
+		begin_asking(k);
+}
+
+/* How far an open ledger is confirmed; without an answer, at least up to its
+ * last segment. */
+
+static void
+got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
+{
+	struct bk_check *k = arg;
+
+	if (status == BK_OK && result->lac > k->result->lac)
+		k->result->lac = result->lac;
+	k->c->env->ops->timer_set(k->step, 0);
+}
+
+static void
+ask_lac(struct bk_check *k)
+{
+	struct bk_checked *r = k->result;
+	struct bk_lac_config config = {
+	    .c = k->c,
+	    .ledger_id = k->ledger_id,
+	    .quorum = r->quorum,
+	    .segment = &r->meta.segments[r->meta.nsegments - 1],
+	    .digester = &k->ledger.digester,
+	};
+
+	r->lac = config.segment->first_entry - 1;
+	if ((k->lac_query = bk_lac_query_new(&config, got_lac, k)) == NULL)
+		bk_check_finish(k, BK_ENOMEM);
+}
+
+static enum bk_status
+take_record(struct bk_check *k, const struct bk_ledger_meta *m, int32_t version)
+{
+	const struct bk_credential stored = {.given = false};
+	struct bk_checked *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (BK_ENOMEM);
+	if (bk_ledger_meta_copy(&r->meta, m) != 0) {
+		free(r);
+		return (BK_ENOMEM);
+	}
+	k->result = r;
+	r->version = version;
+	r->lac = m->last_entry;
+	r->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
+	    m->ack_quorum};
+	return (bk_unlock(&r->meta, &stored, &k->ledger));
+}
+
+static void
+got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct bk_check *k = bk_guard_release(arg);
+
+	if (k == NULL)
+		return;
+	if (status == BK_OK)
+		status = take_record(k, m, version);
+	if (status != BK_OK)
+		bk_check_finish(k, status);
+	else if (m->state == BK_LEDGER_CLOSED)
+		begin_asking(k);
+	else
+		ask_lac(k);
+}
+
+struct bk_check *
+bk_check(struct bk_client *c, int64_t ledger_id,
+    const struct bk_check_options *options, bk_check_cb *cb, void *arg)
+{
+	struct bk_check *k = calloc(1, sizeof(*k));
+
+	bk_client_defaults(c);
+	if (k == NULL)
+		return (NULL);
+	k->c = c;
+	k->ledger_id = ledger_id;
+	k->options = *options;
+	k->cb = cb;
+	k->arg = arg;
+	k->step = c->env->ops->timer_new(c->env, step, k);
+	if ((k->guard = bk_guard_new(k)) == NULL || k->step == NULL) {
+		dispose(k);
+		return (NULL);
+	}
+	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_record,
+	    bk_guard_hold(k->guard));
+	return (k);
+}
+
+double
+bk_check_share(const struct bk_check *k)
+{
+	const struct bk_checked *r = k->result;
+	const struct bk_fragment *f;
+
+	if (!k->reading || k->segment >= r->nfragments)
+		return (k->reading ? 1 : 0);
+	f = &r->fragments[k->segment];
+	return ((double)(k->entry < f->first ? f->first : k->entry) /
+	    (double)(r->fragments[r->nfragments - 1].last + 1));
+}

@@ -1,0 +1,144 @@
+/*
+ * check_list.c - what each bookie says it has of the ledger: one question a
+ * bookie, for all segments that name it. What is not in the list is missing.
+ */
+#include "bk-ledger/repair/check_impl.h"
+
+static void
+add_run(void *arg, int64_t first, int64_t count)
+{
+	struct bk_check_bookie *b = arg;
+
+	if (bk_runs_add(&b->have, first, first + (count - 1)) != 0)
+		b->check->failure = BK_ENOMEM;
+}
+
+/* Another answer, and none: the bookie is not judged by its list. */
+static bool
+take_list(struct bk_check_bookie *b, const struct bk_response *resp)
+{
+	if (bk_status_negative(resp->status))
+		return (true);
+	return (resp->status == BK_OK &&
+	    bk_availability_read(resp->body, add_run, b) == 0);
+}
+
+/* What of a stretch that the bookie does not have is striped to it. */
+static void
+miss_gap(struct bk_check *k, size_t segment, int position, int64_t first,
+    int64_t last)
+{
+	const struct bk_checked *r = k->result;
+	int64_t e;
+
+	for (e = first; e <= last; e++)
+		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
+		    !bk_runs_have(&r->lost, e))
+			bk_check_miss(k, segment, position, e, BK_LACK_ENTRIES);
+}
+
+static void
+compare(struct bk_check *k, size_t segment, int position)
+{
+	const struct bk_fragment *f = &k->result->fragments[segment];
+	const struct bk_runs *have =
+	    &bk_check_bookie_at(k, segment, position)->have;
+	int64_t at = f->first;
+	size_t i;
+
+	for (i = 0; i < have->n && have->run[i].first <= f->last; i++) {
+		if (have->run[i].last < at)
+			continue;
+		miss_gap(k, segment, position, at, have->run[i].first - 1);
+		if (have->run[i].last >= f->last)
+			return;
+		at = have->run[i].last + 1;
+	}
+	miss_gap(k, segment, position, at, f->last);
+}
+
+static void
+compare_all(struct bk_check *k)
+{
+	const struct bk_checked *r = k->result;
+	size_t s;
+	int p;
+
+	for (s = 0; s < r->nfragments; s++) {
+		if (!r->fragments[s].closed)
+			continue;
+		for (p = 0; p < r->meta.ensemble_size; p++) {
+			const struct bk_check_bookie *b =
+			    bk_check_bookie_at(k, s, p);
+
+			if (b->listed)
+				compare(k, s, p);
+		}
+	}
+}
+
+static void
+lists_are_there(struct bk_check *k)
+{
+	k->result->empty = true;
+	for (size_t i = 0; i < k->nbookies; i++)
+		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
+			k->result->empty = false;
+	compare_all(k);
+	k->limit = (struct bk_limit){BK_CHECK_WINDOW, BK_CHECK_WINDOW};
+	k->reading = true;
+	k->c->env->ops->timer_set(k->step, 0);
+}
+
+static void
+got_list(void *arg, const struct bk_response *resp)
+{
+	struct bk_check_bookie *b = arg;
+	struct bk_check *k = b->check;
+
+	b->ticket = 0;
+	b->silent = resp->status == BK_EUNREACHABLE;
+	b->listed = !b->silent && take_list(b, resp);
+	b->unsure = resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
+	k->result->limbo |= b->unsure;
+	if (--k->listing == 0)
+		lists_are_there(k);
+}
+
+void
+bk_check_list(struct bk_check *k)
+{
+	struct bk_env *env = k->c->env;
+	struct bk_request req = {
+	    .op = BK_OP_LIST,
+	    .version = 3,
+	    .ledger_id = k->ledger_id,
+	};
+	size_t i;
+
+	for (i = 0; i < k->nbookies; i++) {
+		struct bk_check_bookie *b = &k->bookies[i];
+
+		if (b->lost)
+			continue;
+		if (b->peer != NULL)
+			b->ticket = env->ops->send(env, b->peer, &req,
+			    k->c->request_timeout, got_list, b);
+		if (b->ticket != 0)
+			k->listing++;
+		else
+			b->silent = true;
+	}
+	if (k->listing == 0)
+		lists_are_there(k);
+}
+
+void
+bk_check_list_stop(struct bk_check *k)
+{
+	size_t i;
+
+	for (i = 0; i < k->nbookies; i++)
+		if (k->bookies[i].ticket != 0)
+			k->c->env->ops->cancel(k->c->env, k->bookies[i].ticket);
+}

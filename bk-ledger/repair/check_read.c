@@ -1,0 +1,267 @@
+/*
+ * check_read.c - entries read from the members that should have them: the
+ * first and the last of each, or all, where that is wanted or a bookie is not
+ * sure of itself; so many at a time.
+ */
+#include "bk-ledger/repair/check_impl.h"
+
+/* Whether it is to be asked: not where it is known to be missing. */
+static bool
+worth_asking(const struct bk_check *k, size_t segment, int position,
+    int64_t entry)
+{
+	const struct bk_fragment *f = &k->result->fragments[segment];
+	const struct bk_check_bookie *b =
+	    bk_check_bookie_at(k, segment, position);
+
+	return (!b->lost && !b->silent &&
+	    !bk_fragment_lacks(&k->result->quorum, f, position, entry) &&
+	    !bk_runs_have(&k->result->lost, entry));
+}
+
+/* What is next: every replica of every entry. */
+static bool
+next_deep(struct bk_check *k, struct bk_check_probe *probe)
+{
+	const struct bk_checked *r = k->result;
+
+	for (; k->segment < r->nfragments; k->segment++) {
+		const struct bk_fragment *f = &r->fragments[k->segment];
+
+		if (k->entry < f->first)
+			k->entry = f->first;
+		for (; k->entry <= f->last; k->entry++, k->member = 0) {
+			while (k->member < r->quorum.write_quorum) {
+				probe->segment = k->segment;
+				probe->entry = k->entry;
+				probe->position = bk_quorum_position(&r->quorum,
+				    k->entry, k->member++);
+				if (worth_asking(k, k->segment, probe->position,
+					k->entry))
+					return (true);
+			}
+		}
+	}
+	return (false);
+}
+
+/* Or of each member the first and the last entry, and all of one that may have
+ * lost some; -1: none is left. */
+static int64_t
+next_on(const struct bk_check *k, const struct bk_fragment *f)
+{
+	const struct bk_quorum *q = &k->result->quorum;
+	int64_t from = k->entry < f->first ? f->first : k->entry;
+	bool begins = from == f->first;
+
+	if (begins || bk_check_bookie_at(k, k->segment, k->member)->unsure)
+		return (bk_quorum_first_on(q, k->member, from, f->last));
+	return (bk_quorum_last_on(q, k->member, from, f->last));
+}
+
+static bool
+next_end(struct bk_check *k, struct bk_check_probe *probe)
+{
+	const struct bk_checked *r = k->result;
+
+	for (; k->segment < r->nfragments; k->segment++, k->member = 0) {
+		const struct bk_fragment *f = &r->fragments[k->segment];
+
+		for (; f->closed && k->member < r->quorum.ensemble_size;
+		     k->member++, k->entry = 0) {
+			while ((probe->entry = next_on(k, f)) >= 0) {
+				k->entry = probe->entry + 1;
+				probe->segment = k->segment;
+				probe->position = k->member;
+				if (worth_asking(k, k->segment, k->member,
+					probe->entry))
+					return (true);
+			}
+		}
+	}
+	return (false);
+}
+
+static void
+take_status(struct bk_check *k, const struct bk_check_probe *p,
+    enum bk_status status)
+{
+	const struct bk_fragment *f = &k->result->fragments[p->segment];
+	struct bk_check_bookie *b =
+	    bk_check_bookie_at(k, p->segment, p->position);
+
+	switch (status) {
+	case BK_OK:
+		k->result->entries++;
+		break;
+	case BK_EDIGEST:
+		bk_check_miss(k, p->segment, p->position, p->entry,
+		    BK_LACK_DIGEST);
+		break;
+	case BK_ENOENTRY:
+	case BK_ENOLEDGER:
+	case BK_EIO:
+	case BK_EUNKNOWNSTATE:
+		/* Where a writer is, it may be on its way. */
+		if (!f->closed)
+			break;
+		bk_check_miss(k, p->segment, p->position, p->entry,
+		    BK_LACK_ENTRIES);
+		if (!b->listed && !b->unsure)
+			k->result->fragments[p->segment]
+			    .members[p->position]
+			    .all = true;
+		break;
+	default:
+		b->silent = true; /* it counts for all its segments */
+		break;
+	}
+}
+
+static void ask(void *arg);
+
+/* A bookie that is too busy is asked again, and again as long as it answers
+ * anything. */
+static bool
+try_again(struct bk_check_probe *p)
+{
+	struct bk_check *k = p->check;
+	struct bk_env *env = k->c->env;
+	uint64_t answers =
+	    bk_check_bookie_at(k, p->segment, p->position)->answers;
+
+	bk_limit_cut(&k->limit);
+	if (p->answers != answers)
+		p->tries = 0;
+	p->answers = answers;
+	if (++p->tries > BK_LIMIT_TRIES)
+		return (false);
+	if (p->again == NULL)
+		p->again = env->ops->timer_new(env, ask, p);
+	if (p->again == NULL)
+		return (false);
+	env->ops->timer_set(p->again, bk_limit_pause(p->tries));
+	return (true);
+}
+
+static void
+probe_over(struct bk_check_probe *p, enum bk_status status)
+{
+	struct bk_check *k = p->check;
+	struct bk_env *env = k->c->env;
+
+	if (status == BK_ETOOMANY && try_again(p))
+		return;
+	if (status != BK_ETOOMANY) {
+		bk_check_bookie_at(k, p->segment, p->position)->answers++;
+		bk_limit_grow(&k->limit);
+	}
+	take_status(k, p, status);
+	p->busy = false;
+	k->asked--;
+	env->ops->timer_set(k->step, 0);
+}
+
+static void
+answered(void *arg, const struct bk_response *resp)
+{
+	struct bk_check_probe *p = arg;
+	const struct bk_check *k = p->check;
+	enum bk_status status = resp->status;
+	struct bk_entry_header h;
+	struct bk_bytes payload;
+
+	p->ticket = 0;
+	if (status == BK_OK)
+		status = bk_entry_verify(&k->ledger.digester, resp->body,
+		    k->ledger_id, p->entry, &h, &payload);
+	probe_over(p, status);
+}
+
+static void
+ask(void *arg)
+{
+	struct bk_check_probe *p = arg;
+	struct bk_check *k = p->check;
+	struct bk_env *env = k->c->env;
+	struct bk_peer *peer =
+	    bk_check_bookie_at(k, p->segment, p->position)->peer;
+	struct bk_request req = {
+	    .op = BK_OP_READ,
+	    .version = (uint8_t)k->c->wire_version,
+	    .ledger_id = k->ledger_id,
+	    .entry_id = p->entry,
+	};
+
+	if (peer != NULL)
+		p->ticket = env->ops->send(env, peer, &req,
+		    k->c->request_timeout, answered, p);
+	if (p->ticket == 0)
+		probe_over(p, BK_EUNREACHABLE);
+}
+
+static struct bk_check_probe *
+free_probe(struct bk_check *k)
+{
+	size_t i;
+
+	for (i = 0; i < BK_CHECK_WINDOW; i++)
+		if (!k->probes[i].busy)
+			return (&k->probes[i]);
+	return (NULL);
+}
+
+/* Who was silent to one question is not known to have anything. */
+static void
+count_silent(struct bk_check *k)
+{
+	const struct bk_checked *r = k->result;
+	size_t s;
+	int p;
+
+	for (s = 0; s < r->nfragments; s++) {
+		for (p = 0; p < r->quorum.ensemble_size; p++) {
+			struct bk_member_check *m = &r->fragments[s].members[p];
+
+			if (!bk_check_bookie_at(k, s, p)->silent)
+				continue;
+			m->lack = BK_LACK_ANSWER;
+			m->all = true;
+		}
+	}
+}
+
+void
+bk_check_read(struct bk_check *k)
+{
+	struct bk_check_probe *p;
+
+	while (k->failure == BK_OK && k->asked < k->limit.now &&
+	    (p = free_probe(k)) != NULL) {
+		if (!(k->options.deep ? next_deep(k, p) : next_end(k, p)))
+			break;
+		p->check = k;
+		p->busy = true;
+		p->tries = 0;
+		k->asked++;
+		ask(p);
+	}
+	if (k->asked > 0)
+		return;
+	count_silent(k);
+	bk_check_finish(k, k->failure);
+}
+
+void
+bk_check_read_stop(struct bk_check *k)
+{
+	struct bk_env *env = k->c->env;
+	size_t i;
+
+	for (i = 0; i < BK_CHECK_WINDOW; i++) {
+		if (k->probes[i].ticket != 0)
+			env->ops->cancel(env, k->probes[i].ticket);
+		if (k->probes[i].again != NULL)
+			env->ops->timer_free(k->probes[i].again);
+	}
+}

@@ -1,0 +1,553 @@
+/* copy.c - see copy.h. */
+#include "bk-ledger/repair/copy.h"
+
+#include "client/core/limit.h"
+#include "client/core/telling.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW 64
+#define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
+#define SCAN 65536 /* entries looked through in one go */
+#define TRIES 5
+#define PAUSE (200 * BK_MS)
+
+enum doing { FREE, READING, WRITING };
+
+/* One entry on its way. */
+struct slot {
+	struct bk_copy *copy;
+	enum doing doing;
+	int64_t entry;
+	int tries; /* since the last entry was copied */
+	int64_t copied;
+	struct bk_timer *again;
+
+	/* Reading: replicas in the order to ask. */
+	int replicas[BK_ENSEMBLE_MAX];
+	int nreplicas, asked;
+	uint64_t ticket;
+	enum bk_status why; /* the most telling so far */
+	bool may_be;        /* somewhere that could not be asked */
+
+	/* Writing. */
+	uint8_t *data;
+	size_t len;
+	uint64_t owed; /* positions */
+	int nowed;
+	struct sending {
+		struct slot *slot;
+		int position;
+		uint64_t ticket;
+	} * sending; /* E */
+};
+
+struct bk_copy {
+	struct bk_copy_config config;
+	bk_copy_cb *cb;
+	void *arg;
+	struct bk_env *env;
+	struct bk_timer *step;
+	struct bk_peer **members; /* E, of the segment */
+	struct bk_peer **targets; /* E */
+	uint64_t wanted;          /* positions with a target */
+	uint64_t fresh;           /* those with a target that has nothing yet */
+	struct slot slots[WINDOW];
+	int64_t next;
+	size_t bytes;          /* held */
+	size_t busy;           /* slots */
+	struct bk_limit limit; /* of them */
+	int64_t pace;          /* no entry is begun before this time */
+	enum bk_status failure;
+	bool told;
+	struct bk_copy_result result;
+};
+
+static void read_next(struct slot *s);
+static void write_all(struct slot *s);
+
+static void
+go_on(struct bk_copy *p)
+{
+	p->env->ops->timer_set(p->step, 0);
+}
+
+static void
+fail(struct bk_copy *p, enum bk_status status)
+{
+	if (p->failure == BK_OK)
+		p->failure = status;
+	go_on(p);
+}
+
+static void
+slot_done(struct slot *s)
+{
+	s->copy->bytes -= s->len;
+	free(s->data);
+	s->data = NULL;
+	s->len = 0;
+	s->doing = FREE;
+	s->copy->busy--;
+	go_on(s->copy);
+}
+
+/* Who takes a member's place needs all that is striped to it. */
+static bool
+needs(const struct bk_copy *p, int position, int64_t entry)
+{
+	const struct bk_quorum *q = &p->config.checked->quorum;
+
+	if ((p->wanted >> position & 1) == 0)
+		return (false);
+	if ((p->fresh >> position & 1) != 0)
+		return ((bk_quorum_write_set(q, entry) >> position & 1) != 0);
+	return (bk_fragment_lacks(q, p->config.fragment, position, entry));
+}
+
+/* Trying once more, after a while. */
+
+static bool
+may_pass(enum bk_status status)
+{
+	return (status == BK_ETOOMANY || status == BK_EUNREACHABLE ||
+	    status == BK_ETIMEOUT);
+}
+
+static void
+again(void *arg)
+{
+	struct slot *s = arg;
+
+	if (s->doing == READING)
+		read_next(s);
+	else
+		write_all(s);
+}
+
+static bool
+try_again(struct slot *s)
+{
+	struct bk_copy *p = s->copy;
+	struct bk_env *env = p->env;
+	bool busy;
+
+	if (s->copied != p->result.copied)
+		s->tries = 0;
+	s->copied = p->result.copied;
+	busy = s->why == BK_ETOOMANY;
+	if (p->failure != BK_OK || ++s->tries > (busy ? BK_LIMIT_TRIES : TRIES))
+		return (false);
+	if (s->again == NULL)
+		s->again = env->ops->timer_new(env, again, s);
+	if (s->again == NULL)
+		return (false);
+	env->ops->timer_set(s->again,
+	    busy ? bk_limit_pause(s->tries) : s->tries * PAUSE);
+	return (true);
+}
+
+/* Writing. */
+
+static void
+written(struct slot *s)
+{
+	struct bk_copy *p = s->copy;
+
+	p->result.copied++;
+	p->result.bytes += (int64_t)s->len;
+	bk_limit_grow(&p->limit);
+	slot_done(s);
+}
+
+/* Some have not taken it; all of these are tried again together. */
+static void
+not_taken(struct slot *s)
+{
+	struct bk_copy *p = s->copy;
+
+	if (may_pass(s->why) && try_again(s))
+		return;
+	p->result.target = p->config.targets[__builtin_ctzll(s->owed)];
+	fail(p, s->why);
+	slot_done(s);
+}
+
+static void
+added(void *arg, const struct bk_response *resp)
+{
+	struct sending *to = arg;
+	struct slot *s = to->slot;
+
+	to->ticket = 0;
+	s->nowed--;
+	if (resp->status == BK_ETOOMANY)
+		bk_limit_cut(&s->copy->limit);
+	if (resp->status == BK_OK)
+		s->owed &= ~(UINT64_C(1) << to->position);
+	else if (may_pass(s->why))
+		s->why = resp->status;
+	if (s->nowed > 0)
+		return;
+	if (s->owed == 0)
+		written(s);
+	else
+		not_taken(s);
+}
+
+static void
+write_to(struct slot *s, int position)
+{
+	struct bk_copy *p = s->copy;
+	struct sending *to = &s->sending[position];
+	const struct bk_unlocked *ledger = p->config.ledger;
+	struct bk_request req = {
+	    .op = BK_OP_ADD,
+	    .version = (uint8_t)p->config.c->wire_version,
+	    .flags = BK_REQ_RECOVERY | BK_REQ_KEY,
+	    .ledger_id = p->config.ledger_id,
+	    .entry_id = s->entry,
+	    .master_key = {ledger->key, sizeof(ledger->key)},
+	    .body = {s->data, s->len},
+	};
+
+	/* A member gets its own entries back, also when it is read-only. */
+	if (p->targets[position] == p->members[position])
+		req.flags |= BK_REQ_HIGH_PRIORITY;
+	to->slot = s;
+	to->position = position;
+	to->ticket = p->env->ops->send(p->env, p->targets[position], &req,
+	    p->config.c->request_timeout, added, to);
+	if (to->ticket != 0)
+		s->nowed++;
+}
+
+/* To all that do not have it yet. */
+static void
+write_all(struct slot *s)
+{
+	int e = s->copy->config.checked->quorum.ensemble_size, i;
+
+	s->doing = WRITING;
+	s->why = BK_EUNREACHABLE;
+	s->nowed = 0;
+	for (i = 0; i < e; i++)
+		if ((s->owed >> i & 1) != 0)
+			write_to(s, i);
+	if (s->nowed == 0)
+		not_taken(s);
+}
+
+/* Reading. */
+
+static void
+give_up(struct slot *s)
+{
+	struct bk_copy *p = s->copy;
+
+	if (s->may_be && try_again(s)) {
+		s->asked = 0;
+		s->may_be = false;
+		return;
+	}
+	if (p->config.lose && !s->may_be) {
+		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
+			fail(p, BK_ENOMEM);
+	} else {
+		/* Those that are gone do not count as silent. */
+		if (!s->may_be && may_pass(s->why))
+			s->why = BK_ENOENTRY;
+		p->result.entry = s->entry;
+		fail(p, s->why);
+	}
+	slot_done(s);
+}
+
+static void
+begin_writing(struct slot *s, struct bk_bytes entry)
+{
+	struct bk_copy *p = s->copy;
+	int e = p->config.checked->quorum.ensemble_size, i;
+
+	if ((s->data = malloc(entry.len)) == NULL) {
+		fail(p, BK_ENOMEM);
+		slot_done(s);
+		return;
+	}
+	memcpy(s->data, entry.data, entry.len);
+	s->len = entry.len;
+	p->bytes += entry.len;
+	s->tries = 0;
+	s->owed = 0;
+	for (i = 0; i < e; i++)
+		if (needs(p, i, s->entry))
+			s->owed |= UINT64_C(1) << i;
+	if (p->config.rate > 0)
+		p->pace += (int64_t)((double)entry.len *
+		    (double)__builtin_popcountll(s->owed) * (double)BK_SECOND /
+		    (double)p->config.rate);
+	write_all(s);
+}
+
+static void
+note_failure(struct slot *s, int position, enum bk_status status)
+{
+	const struct bk_copy *p = s->copy;
+	const struct bk_candidates *candidates = &p->config.c->candidates;
+	const char *id =
+	    p->config.checked->meta.segments[p->config.fragment->segment]
+		.bookies[position];
+
+	s->why = bk_more_telling(s->why, status);
+	if (status == BK_ETOOMANY)
+		bk_limit_cut(&s->copy->limit);
+	if (may_pass(status) && candidates->known(candidates->arg, id))
+		s->may_be = true;
+}
+
+static void
+answered(void *arg, const struct bk_response *resp)
+{
+	struct slot *s = arg;
+	struct bk_copy *p = s->copy;
+	enum bk_status status = resp->status;
+	struct bk_entry_header h;
+	struct bk_bytes payload;
+
+	s->ticket = 0;
+	if (status == BK_OK)
+		status = bk_entry_verify(&p->config.ledger->digester,
+		    resp->body, p->config.ledger_id, s->entry, &h, &payload);
+	if (status == BK_OK) {
+		begin_writing(s, resp->body);
+		return;
+	}
+	note_failure(s, s->replicas[s->asked - 1], status);
+	read_next(s);
+}
+
+static void
+read_next(struct slot *s)
+{
+	struct bk_copy *p = s->copy;
+	struct bk_request req = {
+	    .op = BK_OP_READ,
+	    .version = (uint8_t)p->config.c->wire_version,
+	    .ledger_id = p->config.ledger_id,
+	    .entry_id = s->entry,
+	};
+
+	s->ticket = 0;
+	while (s->ticket == 0 && s->asked < s->nreplicas) {
+		int position = s->replicas[s->asked++];
+
+		if (p->members[position] != NULL)
+			s->ticket = p->env->ops->send(p->env,
+			    p->members[position], &req,
+			    p->config.c->request_timeout, answered, s);
+		if (s->ticket == 0)
+			note_failure(s, position, BK_EUNREACHABLE);
+	}
+	if (s->ticket == 0)
+		give_up(s);
+}
+
+/* Those that have it first; then those of which that is not known; those that
+ * denied it, or have it damaged, are asked again too, as the last hope. */
+static void
+choose_replicas(struct slot *s)
+{
+	const struct bk_copy *p = s->copy;
+	const struct bk_quorum *q = &p->config.checked->quorum;
+	const struct bk_fragment *f = p->config.fragment;
+	int i, rank, position;
+
+	s->nreplicas = s->asked = 0;
+	for (rank = 0; rank < 3; rank++) {
+		for (i = 0; i < q->write_quorum; i++) {
+			bool lacks;
+			int is;
+
+			position = bk_quorum_position(q, s->entry, i);
+			lacks = bk_fragment_lacks(q, f, position, s->entry);
+			is = !lacks                                     ? 0 :
+			    f->members[position].lack >= BK_LACK_ANSWER ? 1 :
+									  2;
+			if (is == rank)
+				s->replicas[s->nreplicas++] = position;
+		}
+	}
+}
+
+static void
+begin_entry(struct bk_copy *p, int64_t entry)
+{
+	struct slot *s = p->slots;
+
+	while (s->doing != FREE)
+		s++;
+	s->doing = READING;
+	s->entry = entry;
+	s->tries = 0;
+	s->why = BK_ENOENTRY;
+	s->may_be = false;
+	p->busy++;
+	choose_replicas(s);
+	read_next(s);
+}
+
+/* The next entry that someone lacks, of the next SCAN; -1: none of them. */
+static int64_t
+next_needed(struct bk_copy *p)
+{
+	const struct bk_checked *c = p->config.checked;
+	int64_t end = p->next + SCAN;
+	uint64_t left;
+
+	for (; p->next <= p->config.fragment->last && p->next < end;
+	     p->next++) {
+		left = bk_quorum_write_set(&c->quorum, p->next) & p->wanted;
+		for (; left != 0; left &= left - 1)
+			if (needs(p, __builtin_ctzll(left), p->next) &&
+			    !bk_runs_have(&c->lost, p->next))
+				return (p->next++);
+	}
+	return (-1);
+}
+
+static bool
+may_begin(const struct bk_copy *p)
+{
+	return (p->failure == BK_OK && p->busy < p->limit.now &&
+	    (p->bytes < WINDOW_BYTES || p->busy == 0) &&
+	    p->next <= p->config.fragment->last);
+}
+
+static void
+step(void *arg)
+{
+	struct bk_copy *p = arg;
+	int64_t now = bk_now(p->env), entry;
+
+	while (may_begin(p)) {
+		if (p->config.rate > 0 && now < p->pace) {
+			p->env->ops->timer_set(p->step, p->pace - now);
+			return;
+		}
+		if (p->pace < now)
+			p->pace = now;
+		if ((entry = next_needed(p)) >= 0) {
+			begin_entry(p, entry);
+			continue;
+		}
+		if (p->next <= p->config.fragment->last) {
+			go_on(p);
+			return;
+		}
+	}
+	if (p->busy > 0 || p->told)
+		return;
+	p->told = true;
+	p->cb(p->arg, p->failure, &p->result);
+}
+
+static struct bk_peer *
+peer_of(struct bk_copy *p, const char *id)
+{
+	return (p->env->ops->peer(p->env, id));
+}
+
+static int
+make_peers(struct bk_copy *p)
+{
+	const struct bk_checked *c = p->config.checked;
+	size_t e = (size_t)c->quorum.ensemble_size, i, k;
+
+	p->members = calloc(e, sizeof(struct bk_peer *));
+	p->targets = calloc(e, sizeof(struct bk_peer *));
+	if (p->members == NULL || p->targets == NULL)
+		return (-1);
+	for (i = 0; i < e; i++) {
+		p->members[i] = peer_of(p,
+		    c->meta.segments[p->config.fragment->segment].bookies[i]);
+		if (p->config.targets[i] == NULL)
+			continue;
+		p->targets[i] = peer_of(p, p->config.targets[i]);
+		if (p->targets[i] == NULL)
+			return (-1);
+		p->wanted |= UINT64_C(1) << i;
+		if (p->targets[i] != p->members[i])
+			p->fresh |= UINT64_C(1) << i;
+	}
+	for (k = 0; k < WINDOW; k++) {
+		p->slots[k].copy = p;
+		p->slots[k].sending = calloc(e, sizeof(struct sending));
+		if (p->slots[k].sending == NULL)
+			return (-1);
+	}
+	return (0);
+}
+
+struct bk_copy *
+bk_copy_new(const struct bk_copy_config *config, bk_copy_cb *cb, void *arg)
+{
+	struct bk_copy *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return (NULL);
+	p->config = *config;
+	p->cb = cb;
+	p->arg = arg;
+	p->env = config->c->env;
+	p->next = config->fragment->first;
+	p->result.entry = -1;
+	p->limit = (struct bk_limit){WINDOW, WINDOW};
+	p->step = p->env->ops->timer_new(p->env, step, p);
+	if (p->step == NULL || make_peers(p) != 0) {
+		bk_copy_free(p);
+		return (NULL);
+	}
+	go_on(p);
+	return (p);
+}
+
+static void
+slot_free(struct bk_copy *p, struct slot *s)
+{
+	int e = p->config.checked->quorum.ensemble_size, i;
+
+	if (s->ticket != 0)
+		p->env->ops->cancel(p->env, s->ticket);
+	for (i = 0; s->sending != NULL && i < e; i++)
+		if (s->sending[i].ticket != 0)
+			p->env->ops->cancel(p->env, s->sending[i].ticket);
+	if (s->again != NULL)
+		p->env->ops->timer_free(s->again);
+	free(s->sending);
+	free(s->data);
+}
+
+void
+bk_copy_free(struct bk_copy *p)
+{
+	size_t i;
+
+	if (p == NULL)
+		return;
+	for (i = 0; i < WINDOW; i++)
+		slot_free(p, &p->slots[i]);
+	if (p->step != NULL)
+		p->env->ops->timer_free(p->step);
+	bk_runs_fini(&p->result.lost);
+	free(p->members);
+	free(p->targets);
+	free(p);
+}
+
+const struct bk_copy_result *
+bk_copy_so_far(const struct bk_copy *p, int64_t *next)
+{
+	*next = p->next;
+	return (&p->result);
+}

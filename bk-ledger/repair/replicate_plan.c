@@ -1,0 +1,138 @@
+/*
+ * replicate_plan.c - who gets the copies that a fragment's members lack: a
+ * member that lacks some gets them back, the first time; one that is lost, or
+ * to be emptied, or silent for longer than the grace, or still lacks them after
+ * that, is replaced by a spare that is not in the segment yet. So is one that
+ * has the same rack as all other copies.
+ */
+#include "bk-ledger/repair/replicate_impl.h"
+
+#include "client/core/pick.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void
+bk_replicate_forget_plan(struct bk_replication *r)
+{
+	int i;
+
+	for (i = 0; i < BK_ENSEMBLE_MAX; i++) {
+		free(r->targets[i]);
+		r->targets[i] = NULL;
+	}
+}
+
+enum way { NOTHING, REFILL, REPLACE, MOVE };
+
+static enum way
+way_of(struct bk_replication *r, const struct bk_member_check *m)
+{
+	int64_t now = bk_now(r->c->env);
+
+	switch (m->lack) {
+	case BK_LACK_NONE:
+		return (NOTHING);
+	case BK_LACK_PLACE:
+		return (MOVE);
+	case BK_LACK_ENTRIES:
+	case BK_LACK_DIGEST:
+		return (r->rounds == 0 ? REFILL : REPLACE);
+	case BK_LACK_ANSWER:
+		if (now - r->checked_at >= r->options.grace)
+			return (REPLACE);
+		r->silent = true;
+		return (NOTHING);
+	case BK_LACK_BOOKIE:
+		return (REPLACE);
+	}
+	return (NOTHING);
+}
+
+static bool
+set_target(struct bk_replication *r, int position, const char *id)
+{
+	if ((r->targets[position] = strdup(id)) == NULL) {
+		r->failure = BK_ENOMEM;
+		return (false);
+	}
+	return (true);
+}
+
+/* Spares for these positions, as far as there are any. */
+static bool
+find_spares(struct bk_replication *r, uint64_t replace)
+{
+	const struct bk_segment *s =
+	    &r->found->meta.segments[bk_replicate_fragment(r)->segment];
+	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
+	const char *spares[BK_ENSEMBLE_MAX];
+	bool any = false;
+	int i;
+
+	n = bk_pick(r->c, (const char *const *)s->bookies, e,
+	    (size_t)__builtin_popcountll(replace), true, spares);
+	for (i = 0; (size_t)i < e; i++) {
+		if ((replace >> i & 1) == 0)
+			continue;
+		if (used == n) {
+			r->failure = BK_ENOTENOUGH;
+			break;
+		}
+		any = set_target(r, i, spares[used++]) || any;
+	}
+	return (any);
+}
+
+/* A place in another rack, for one whose copies are good where they are: none
+ * is no failure. */
+static bool
+find_rack(struct bk_replication *r, int position)
+{
+	const struct bk_segment *s =
+	    &r->found->meta.segments[bk_replicate_fragment(r)->segment];
+	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
+	size_t n = 0;
+	int i;
+
+	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
+		taken[n++] = s->bookies[i];
+		if (r->targets[i] != NULL)
+			taken[n++] = r->targets[i];
+	}
+	spare = bk_pick_elsewhere(r->c, s->bookies[position], taken, n);
+	return (spare != NULL && set_target(r, position, spare));
+}
+
+bool
+bk_replicate_plan(struct bk_replication *r)
+{
+	const struct bk_fragment *f = bk_replicate_fragment(r);
+	uint64_t replace = 0;
+	bool any = false;
+	int i;
+
+	bk_replicate_forget_plan(r);
+	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
+		switch (way_of(r, &f->members[i])) {
+		case NOTHING:
+			break;
+		case REFILL:
+			any =
+			    set_target(r, i, bk_replicate_member(r, i)) || any;
+			break;
+		case REPLACE:
+			replace |= UINT64_C(1) << i;
+			break;
+		case MOVE:
+			any = find_rack(r, i) || any;
+			break;
+		}
+	}
+	if (replace != 0)
+		any = find_spares(r, replace) || any;
+	/* A loss is permanent, so a repair that cannot succeed records none. */
+	if (r->options.lose && r->failure == BK_ENOTENOUGH)
+		return (false);
+	return (any);
+}

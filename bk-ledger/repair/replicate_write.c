@@ -1,0 +1,129 @@
+/*
+ * replicate_write.c - the spares take their places in the record
+ * (metadata.md 4.8): in the segment of this key, each where the old member
+ * still is. Where it is not, someone else was first, and that stands.
+ */
+#include "bk-ledger/repair/replicate_impl.h"
+
+#include "client/core/lost.h"
+
+#include <errno.h>
+#include <string.h>
+
+static struct bk_segment *
+find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
+{
+	for (*index = 0; *index < m->nsegments; (*index)++)
+		if (m->segments[*index].first_entry == key)
+			return (&m->segments[*index]);
+	return (NULL);
+}
+
+/* Replace what is still to be replaced. */
+static enum bk_status
+apply(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
+{
+	size_t index;
+	const struct bk_segment *s =
+	    find_segment(m, bk_replicate_fragment(r)->key, &index);
+	int i;
+
+	if (s == NULL || m->ensemble_size != r->found->quorum.ensemble_size)
+		return (BK_EBADMETA);
+	for (i = 0; i < m->ensemble_size; i++) {
+		const char *was = bk_replicate_member(r, i);
+		const char *is = r->targets[i];
+
+		if (is == NULL || strcmp(was, is) == 0 ||
+		    strcmp(s->bookies[i], was) != 0)
+			continue;
+		if (bk_segment_names(m, s, is))
+			return (BK_EVERSION);
+		if (bk_ledger_meta_replace(m, index, i, is) != 0)
+			return (BK_ENOMEM);
+		*news = true;
+	}
+	return (BK_OK);
+}
+
+static enum bk_status
+apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
+{
+	struct bk_runs known = {NULL, 0, 0};
+	enum bk_status status = BK_OK;
+	size_t i;
+
+	if (bk_lost_read(m, &known) != 0)
+		status = BK_ENOMEM;
+	for (i = 0; i < r->lost.n && status == BK_OK; i++)
+		if (!bk_runs_cover(&known, r->lost.run[i].first,
+			r->lost.run[i].last))
+			*news = true;
+	bk_runs_fini(&known);
+	if (status == BK_OK && *news && r->lost.n > 0 &&
+	    bk_lost_write(m, &r->lost) != 0)
+		status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
+	return (status);
+}
+
+static enum bk_update
+decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	const struct bk_guard *g = arg;
+	const struct bk_replication *r = g->owner;
+	bool news = false;
+
+	*status = BK_ECANCELED;
+	if (r == NULL)
+		return (BK_UPDATE_STOP);
+	if ((*status = apply(r, m, &news)) != BK_OK ||
+	    (*status = apply_lost(r, m, &news)) != BK_OK)
+		return (BK_UPDATE_STOP);
+	return (news ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
+}
+
+static void
+tell_mended(struct bk_replication *r)
+{
+	const struct bk_fragment *f = bk_replicate_fragment(r);
+	size_t k;
+	int i;
+
+	for (k = 0; r->events->lost != NULL && k < r->lost.n; k++)
+		r->events->lost(r->arg, r->lost.run[k].first,
+		    r->lost.run[k].last);
+	for (i = 0; i < r->found->quorum.ensemble_size; i++)
+		if (r->targets[i] != NULL && r->events->mended != NULL)
+			r->events->mended(r->arg, f->first, f->last,
+			    bk_replicate_member(r, i), r->targets[i]);
+}
+
+static void
+updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	(void)m;
+	(void)version;
+	if (r == NULL)
+		return;
+	/* EVERSION: a spare of ours has become a member by someone else; the
+	 * next round sees it. ENOLEDGER: so will it. */
+	if (status == BK_OK)
+		tell_mended(r);
+	else if (status != BK_EVERSION && status != BK_ENOLEDGER)
+		r->failure = status;
+	r->copied = true;
+	r->at++;
+	r->phase = BK_REPLICATE_PLAN;
+	bk_replicate_go_on(r);
+}
+
+void
+bk_replicate_write(struct bk_replication *r)
+{
+	r->phase = BK_REPLICATE_WRITE;
+	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, decide, updated,
+	    bk_guard_hold(r->guard));
+}

@@ -1,0 +1,396 @@
+/* worker.c - see worker.h. */
+#include "bk-ledger/repair/worker.h"
+
+#include "client/core/guard.h"
+#include "meta/bookie/order.h"
+#include "meta/underrep/under.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FIRST_PAUSE (10 * BK_SECOND)
+#define PAUSE_MAX (300 * BK_SECOND)
+#define FAILED_MAX 4096
+
+struct job {
+	struct bk_worker *worker;
+	struct bk_replication *r;
+	int64_t ledger_id;
+	const char **avoid; /* as of its beginning */
+};
+
+/* A ledger that could not be mended, and when it is tried again. */
+struct failed {
+	int64_t ledger_id;
+	int64_t pause, until;
+};
+
+struct bk_worker {
+	struct bk_client *c;
+	struct bk_guard *guard;
+	struct bk_worker_options options;
+	const struct bk_worker_events *events;
+	void *arg;
+	struct bk_timer *timer;
+	bool looking; /* a look is under way */
+	bool walked;  /* and has all its marks */
+	bool again;   /* another is to follow */
+	bool off;
+	struct job jobs[BK_WORKER_JOBS_MAX];
+	int busy;
+
+	/* The look: marks not yet begun, who is to be emptied. */
+	int64_t *marks;
+	size_t nmarks, cap, next;
+	const char **avoid;
+	size_t navoid;
+	char **names; /* of all that ever were to be, since jobs use them */
+	size_t nnames;
+	struct failed failed[FAILED_MAX];
+	size_t nfailed;
+};
+
+static void begin_jobs(struct bk_worker *w);
+
+/* A name that lives as long as the worker. */
+static const char *
+keep_name(struct bk_worker *w, const char *id)
+{
+	char **more;
+	size_t i;
+
+	for (i = 0; i < w->nnames; i++)
+		if (strcmp(w->names[i], id) == 0)
+			return (w->names[i]);
+	more = reallocarray(w->names, w->nnames + 1, sizeof(*more));
+	if (more == NULL)
+		return (NULL);
+	w->names = more;
+	if ((more[w->nnames] = strdup(id)) == NULL)
+		return (NULL);
+	return (more[w->nnames++]);
+}
+
+/* What failed before. */
+
+static struct failed *
+find_failed(struct bk_worker *w, int64_t ledger_id)
+{
+	size_t i;
+
+	for (i = 0; i < w->nfailed; i++)
+		if (w->failed[i].ledger_id == ledger_id)
+			return (&w->failed[i]);
+	return (NULL);
+}
+
+/* Room for one more: with so many, the one whose turn comes first is forgotten. */
+static struct failed *
+new_failed(struct bk_worker *w)
+{
+	struct failed *first = &w->failed[0];
+
+	if (w->nfailed < FAILED_MAX)
+		return (&w->failed[w->nfailed++]);
+	for (size_t i = 1; i < w->nfailed; i++)
+		if (w->failed[i].until < first->until)
+			first = &w->failed[i];
+	return (first);
+}
+
+static void
+note_result(struct bk_worker *w, int64_t ledger_id, enum bk_status status)
+{
+	struct failed *f = find_failed(w, ledger_id);
+
+	if (status == BK_OK) {
+		if (f != NULL)
+			*f = w->failed[--w->nfailed];
+		return;
+	}
+	if (f == NULL) {
+		f = new_failed(w);
+		*f = (struct failed){ledger_id, FIRST_PAUSE / 2, 0};
+	}
+	if (status != BK_EHELD && f->pause < PAUSE_MAX)
+		f->pause *= 2;
+	if (f->pause > PAUSE_MAX)
+		f->pause = PAUSE_MAX;
+	f->until = bk_now(w->c->env) +
+	    (status == BK_EHELD ? w->options.interval : f->pause);
+}
+
+static bool
+may_try(struct bk_worker *w, int64_t ledger_id)
+{
+	const struct failed *f = find_failed(w, ledger_id);
+	int i;
+
+	for (i = 0; i < w->options.jobs; i++)
+		if (w->jobs[i].r != NULL && w->jobs[i].ledger_id == ledger_id)
+			return (false);
+	return (f == NULL || f->until <= bk_now(w->c->env));
+}
+
+/* The end of a look: all its marks are being worked on, or have to wait. */
+static void
+look_over(struct bk_worker *w)
+{
+	int64_t pause = w->again ? 0 : w->options.interval;
+
+	w->looking = false;
+	w->again = false;
+	w->c->env->ops->timer_set(w->timer, pause);
+}
+
+/* Jobs. */
+
+static void
+mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
+{
+	const struct job *j = arg;
+
+	j->worker->events->mended(j->worker->arg, j->ledger_id, first, last,
+	    from, to);
+}
+
+static const struct bk_replicate_events job_events = {.mended = mended};
+
+static void
+job_done(void *arg, enum bk_status status,
+    const struct bk_replicate_result *result)
+{
+	struct job *j = arg;
+	struct bk_worker *w = j->worker;
+
+	j->r = NULL;
+	w->busy--;
+	note_result(w, j->ledger_id, status);
+	free(j->avoid);
+	j->avoid = NULL;
+	w->events->done(w->arg, j->ledger_id, status, result);
+	if (w->looking && w->walked)
+		begin_jobs(w);
+}
+
+static struct job *
+free_job(struct bk_worker *w)
+{
+	int i;
+
+	for (i = 0; i < w->options.jobs; i++)
+		if (w->jobs[i].r == NULL)
+			return (&w->jobs[i]);
+	return (NULL);
+}
+
+static bool
+begin_job(struct bk_worker *w, struct job *j, int64_t ledger_id)
+{
+	struct bk_replicate_options o = w->options.replicate;
+
+	j->worker = w;
+	j->ledger_id = ledger_id;
+	j->avoid = calloc(w->navoid + 1, sizeof(*j->avoid));
+	if (j->avoid == NULL)
+		return (false);
+	if (w->navoid > 0)
+		memcpy(j->avoid, w->avoid, w->navoid * sizeof(*j->avoid));
+	o.check.avoid = j->avoid;
+	o.check.navoid = w->navoid;
+	o.lock_wait = 0;
+	j->r = bk_replicate(w->c, ledger_id, &o, &job_events, job_done, j);
+	if (j->r == NULL) {
+		free(j->avoid);
+		j->avoid = NULL;
+		return (false);
+	}
+	w->busy++;
+	return (true);
+}
+
+static void
+begin_jobs(struct bk_worker *w)
+{
+	struct job *j;
+
+	while (w->next < w->nmarks && (j = free_job(w)) != NULL) {
+		int64_t id = w->marks[w->next++];
+
+		if (may_try(w, id) && !begin_job(w, j, id))
+			note_result(w, id, BK_ENOMEM);
+	}
+	if (w->next >= w->nmarks)
+		look_over(w);
+}
+
+/* A look. */
+
+static bool
+each_mark(void *arg, int64_t ledger_id)
+{
+	const struct bk_guard *g = arg;
+	struct bk_worker *w = g->owner;
+	int64_t *more;
+
+	if (w == NULL)
+		return (false);
+	if (w->nmarks == w->cap) {
+		w->cap = w->cap == 0 ? 256 : w->cap * 2;
+		more = reallocarray(w->marks, w->cap, sizeof(*more));
+		if (more == NULL) {
+			w->cap = w->nmarks;
+			return (false);
+		}
+		w->marks = more;
+	}
+	w->marks[w->nmarks++] = ledger_id;
+	return (true);
+}
+
+static void
+look_failed(struct bk_worker *w, enum bk_status status)
+{
+	if (status != BK_ECANCELED)
+		w->events->failed(w->arg, status);
+	look_over(w);
+}
+
+/* In an order of our own, so that several workers seldom meet. */
+static void
+shuffle(struct bk_worker *w)
+{
+	size_t i, k;
+	int64_t id;
+
+	for (i = w->nmarks; i > 1; i--) {
+		k = (size_t)bk_random_below(w->c->env, i);
+		id = w->marks[k];
+		w->marks[k] = w->marks[i - 1];
+		w->marks[i - 1] = id;
+	}
+}
+
+static void
+walked(void *arg, enum bk_status status)
+{
+	struct bk_worker *w = bk_guard_release(arg);
+
+	if (w == NULL)
+		return;
+	if (status != BK_OK) {
+		look_failed(w, status);
+		return;
+	}
+	shuffle(w);
+	w->walked = true;
+	begin_jobs(w);
+}
+
+static void
+got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
+{
+	struct bk_worker *w = bk_guard_release(arg);
+
+	if (w == NULL)
+		return;
+	free(w->avoid);
+	w->navoid = 0;
+	w->avoid = calloc(n + 1, sizeof(*w->avoid));
+	if (status == BK_OK && w->avoid == NULL)
+		status = BK_ENOMEM;
+	for (; status == BK_OK && w->navoid < n; w->navoid++)
+		if ((w->avoid[w->navoid] = keep_name(w, ids[w->navoid])) ==
+		    NULL)
+			status = BK_ENOMEM;
+	if (status != BK_OK) {
+		look_failed(w, status);
+		return;
+	}
+	w->nmarks = w->next = 0;
+	bk_under_walk(w->c->tree, each_mark, walked, bk_guard_hold(w->guard));
+}
+
+static void
+got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
+{
+	struct bk_worker *w = bk_guard_release(arg);
+
+	if (w == NULL)
+		return;
+	if (status != BK_OK) {
+		look_failed(w, status);
+		return;
+	}
+	if (s->off != w->off)
+		w->events->switched(w->arg, s->off);
+	w->off = s->off;
+	if (w->off)
+		look_over(w);
+	else
+		bk_retiring_list(w->c->tree, got_retiring,
+		    bk_guard_hold(w->guard));
+}
+
+static void
+look(void *arg)
+{
+	struct bk_worker *w = arg;
+
+	w->looking = true;
+	w->walked = false;
+	bk_under_switch(w->c->tree, w->options.wall(), got_switch,
+	    bk_guard_hold(w->guard));
+}
+
+void
+bk_worker_kick(struct bk_worker *w)
+{
+	if (w->looking)
+		w->again = true;
+	else
+		w->c->env->ops->timer_set(w->timer, 0);
+}
+
+struct bk_worker *
+bk_worker_new(struct bk_client *c, const struct bk_worker_options *options,
+    const struct bk_worker_events *events, void *arg)
+{
+	struct bk_worker *w = calloc(1, sizeof(*w));
+
+	if (w == NULL)
+		return (NULL);
+	w->c = c;
+	w->options = *options;
+	w->events = events;
+	w->arg = arg;
+	w->timer = c->env->ops->timer_new(c->env, look, w);
+	if ((w->guard = bk_guard_new(w)) == NULL || w->timer == NULL) {
+		bk_worker_free(w);
+		return (NULL);
+	}
+	c->env->ops->timer_set(w->timer, 0);
+	return (w);
+}
+
+void
+bk_worker_free(struct bk_worker *w)
+{
+	int i;
+
+	if (w == NULL)
+		return;
+	for (i = 0; i < BK_WORKER_JOBS_MAX; i++) {
+		bk_replicate_abort(w->jobs[i].r);
+		free(w->jobs[i].avoid);
+	}
+	while (w->nnames > 0)
+		free(w->names[--w->nnames]);
+	free(w->names);
+	free(w->avoid);
+	free(w->marks);
+	if (w->timer != NULL)
+		w->c->env->ops->timer_free(w->timer);
+	bk_guard_drop(w->guard);
+	free(w);
+}

@@ -1,0 +1,436 @@
+/*
+ * list.c - which hubs live, as the store says, without starting any; topics and
+ * positions as the hubs that own them say, page by page, so that there may be
+ * millions.
+ */
+#include "hub-relay/admin/list_impl.h"
+
+#include "base/log.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/connect/session.h"
+#include "tool/format/format.h"
+#include "tool/opt/common.h"
+#include "tool/report/bar.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* People get headers and bars. */
+static bool
+is_for_people(const struct options *o)
+{
+	return (!o->json && isatty(STDOUT_FILENO));
+}
+
+void
+list_header(const struct options *o, const char *text)
+{
+	if (is_for_people(o))
+		(void)printf("%s\n", text);
+}
+
+/* The end of a line, behind a picture of a share if people see it. */
+static void
+put_end(const struct options *o, uint64_t part, uint64_t all,
+    struct bk_buf *out)
+{
+	char bar[BK_BAR_SIZE];
+
+	if (is_for_people(o)) {
+		bk_bar((int64_t)part, (int64_t)all, bar);
+		(void)bk_buf_printf(out, "\t%s", bar);
+	}
+	(void)bk_buf_put(out, "\n", 1);
+}
+
+static void
+put(struct bk_buf *out)
+{
+	if (bk_buf_len(out) > 0)
+		(void)fwrite(bk_buf_head(out), 1, bk_buf_len(out), stdout);
+	bk_buf_consume(out, bk_buf_len(out));
+}
+
+/* Hubs. */
+
+static void
+put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
+    uint32_t nshards, struct bk_buf *out)
+{
+	char address[sizeof(h->unix_path) + 8];
+
+	if (h->tcp[0] != '\0')
+		(void)snprintf(address, sizeof(address), "tcp://%s", h->tcp);
+	else
+		(void)snprintf(address, sizeof(address), "unix:%s",
+		    h->unix_path);
+	if (!o->json) {
+		(void)bk_buf_printf(out, "%s\t%s\t%" PRId64 "\t%s\t%" PRIu32,
+		    address, h->host, h->pid, h->id, shards);
+		put_end(o, shards, nshards, out);
+		put(out);
+		return;
+	}
+	(void)bk_buf_printf(out, "{\"hub\":\"%s\",\"address\":", h->id);
+	(void)bk_json_string(out, bk_text_bytes(address));
+	(void)bk_buf_printf(out, ",\"host\":");
+	(void)bk_json_string(out, bk_text_bytes(h->host));
+	(void)bk_buf_printf(out,
+	    ",\"pid\":%" PRId64 ",\"shards\":%" PRIu32 "}\n", h->pid, shards);
+	put(out);
+}
+
+struct waited {
+	bool done;
+	enum bk_status status;
+};
+
+static void
+on_listed(void *arg, enum bk_status status)
+{
+	struct waited *w = arg;
+
+	w->done = true;
+	w->status = status;
+}
+
+/* The owners of all shards, as their nodes say. */
+struct owners {
+	const struct bk_tree *tree;
+	struct owner {
+		struct owners *all;
+		char id[BK_HUB_ID + 1]; /* "": nobody */
+	} * of;                         /* nshards */
+	uint32_t nshards, unread;
+	struct waited *waited;
+};
+
+static void
+on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct owner *owner = arg;
+	struct owners *all = owner->all;
+	struct bk_shard shard;
+
+	if (status == BK_OK)
+		status = bk_shard_decode(reply->data, &shard);
+	if (status == BK_OK) {
+		memcpy(owner->id, shard.owner, sizeof(owner->id));
+		bk_shard_fini(&shard);
+	} else if (status != BK_ENONODE) {
+		all->waited->status = status;
+	}
+	all->waited->done = --all->unread == 0;
+}
+
+static void
+on_region(void *arg, enum bk_status status, const struct bk_region *region)
+{
+	struct owners *all = arg;
+	char path[BK_PATH_MAX + 1];
+	uint32_t i;
+
+	if (status == BK_OK &&
+	    (all->of = calloc(region->nshards, sizeof(*all->of))) == NULL)
+		status = BK_ENOMEM;
+	if (status != BK_OK) {
+		/* Where no hub ever was there is no region. */
+		on_listed(all->waited, status == BK_ENONODE ? BK_OK : status);
+		return;
+	}
+	all->nshards = all->unread = region->nshards;
+	for (i = 0; i < all->nshards; i++) {
+		all->of[i].all = all;
+		(void)bk_shard_path(all->tree, i, path);
+		bk_meta_get(all->tree->meta, path, BK_NO_WATCH, on_owner,
+		    &all->of[i]);
+	}
+}
+
+static uint32_t
+shards_of(const struct owners *all, const char *hub)
+{
+	uint32_t i, n = 0;
+
+	for (i = 0; i < all->nshards; i++)
+		n += strcmp(all->of[i].id, hub) == 0;
+	return (n);
+}
+
+static void
+put_hubs(const struct options *o, const struct bk_hub_list *hubs,
+    const struct owners *owners)
+{
+	const struct bk_hub_info *h;
+	struct bk_buf out;
+	size_t i;
+
+	bk_buf_init(&out);
+	list_header(o, "address\thost\tpid\thub\tshards\tload");
+	for (i = 0; i < bk_hub_list_count(hubs); i++) {
+		h = bk_hub_list_at(hubs, i);
+		put_hub(o, h, shards_of(owners, h->id), owners->nshards, &out);
+	}
+	bk_buf_fini(&out);
+}
+
+static int
+list_hubs(const struct options *o)
+{
+	struct bk_session_config config = {.cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file};
+	struct waited w = {.status = BK_OK};
+	struct owners owners = {.waited = &w};
+	struct bk_hub_list *hubs;
+	struct bk_session *s;
+
+	w.status = bk_session_open(&config, &s);
+	if (w.status == BK_ENONODE)
+		return (EX_OK); /* nobody was ever here */
+	if (w.status != BK_OK)
+		return (bk_status_exit(w.status));
+	hubs = bk_hub_list_new(&s->tree, on_listed, NULL, &w);
+	if (hubs == NULL)
+		w.status = BK_ENOMEM;
+	else
+		(void)bk_loop_run_until(s->loop, &w.done, BK_FOREVER);
+	if (w.status == BK_OK) {
+		w.done = false;
+		owners.tree = &s->tree;
+		bk_region_open(&s->tree, NULL, on_region, &owners);
+		(void)bk_loop_run_until(s->loop, &w.done, BK_FOREVER);
+	}
+	if (w.status == BK_OK)
+		put_hubs(o, hubs, &owners);
+	bk_hub_list_free(hubs);
+	bk_session_close(s);
+	free(owners.of);
+	return (w.status == BK_OK ? EX_OK : bk_session_fail(w.status, "hubs"));
+}
+
+/* Asking hubs. */
+
+static void
+on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct asked *a = arg;
+
+	a->done = true;
+	/* A question has no outcome that could be in doubt. */
+	a->status = status == BK_EOUTCOME ? BK_EUNREACHABLE : status;
+	a->code = r != NULL ? r->code : BK_HUB_OK;
+	if (r != NULL && r->answer.len > 0 &&
+	    bk_buf_put(&a->answer, r->answer.data, r->answer.len) == -1)
+		a->status = BK_ENOMEM;
+}
+
+enum bk_status
+list_ask(struct asked *a, const char *address, const struct bk_hub_request *r)
+{
+	a->done = false;
+	bk_buf_consume(&a->answer, bk_buf_len(&a->answer));
+	if (bk_hub_ask(a->hubs->hub, address, r, on_answer, a) == -1)
+		return (BK_ENOMEM);
+	(void)bk_loop_run_until(a->hubs->loop, &a->done, BK_FOREVER);
+	return (a->status);
+}
+
+struct bk_bytes
+list_answer(const struct asked *a)
+{
+	return (
+	    (struct bk_bytes){bk_buf_head(&a->answer), bk_buf_len(&a->answer)});
+}
+
+static void
+put_topic(const struct options *o, struct bk_bytes name, struct bk_buf *out)
+{
+	if (o->json) {
+		(void)bk_buf_printf(out, "{\"topic\":");
+		(void)bk_json_string(out, name);
+		(void)bk_buf_printf(out, "}\n");
+	} else {
+		(void)bk_buf_put(out, name.data, name.len);
+		(void)bk_buf_put(out, "\n", 1);
+	}
+}
+
+/* All topics of one hub. */
+static enum bk_status
+list_of(const struct options *o, struct asked *a, const char *address,
+    void *arg)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
+	struct bk_hub_topics_page page;
+	struct bk_cursor names;
+	struct bk_buf out;
+	enum bk_status status;
+
+	(void)arg;
+	bk_buf_init(&out);
+	do {
+		if ((status = list_ask(a, address, &r)) == BK_OK)
+			status =
+			    bk_hub_topics_page_decode(list_answer(a), &page);
+		if (status != BK_OK)
+			break;
+		bk_cursor_init(&names, page.names.data, page.names.len);
+		while (bk_cursor_left(&names) > 0 && !names.failed)
+			put_topic(o,
+			    bk_cursor_bytes(&names, bk_cursor_u16(&names)),
+			    &out);
+		put(&out);
+		r.shard = page.shard;
+		r.cursor = page.next;
+	} while (page.next != 0);
+	bk_buf_fini(&out);
+	return (status);
+}
+
+int
+list_each(const struct options *o, struct asked *a, list_hub_fn *fn, void *arg)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_owners owners;
+	enum bk_status status = list_ask(a, NULL, &r);
+	char *hubs, *line, *rest;
+
+	if (status == BK_OK)
+		status = bk_hub_owners_decode(list_answer(a), &owners);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "hubs"));
+	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
+	for (rest = hubs;
+	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
+		if (*line != '\0')
+			status = fn(o, a, line, arg);
+	free(hubs);
+	return (
+	    status == BK_OK ? EX_OK : bk_session_fail(status, "%s", o->list));
+}
+
+/* One topic. */
+
+static void
+put_sub(const struct options *o, const struct bk_hub_topic_state *t,
+    const struct bk_hub_sub_state *s, bool first, struct bk_buf *out)
+{
+	if (!o->json) {
+		(void)bk_buf_put(out, s->name.data, s->name.len);
+		(void)bk_buf_printf(out, "\t%" PRIu64 "\t%" PRIu64 "\t%s",
+		    s->consumed, t->last - s->consumed,
+		    s->connected ? "yes" : "no");
+		put_end(o, t->last - s->consumed, t->last + 1 - t->first, out);
+		return;
+	}
+	(void)bk_buf_printf(out, "%s{\"subscriber\":", first ? "" : ",");
+	(void)bk_json_string(out, s->name);
+	(void)bk_buf_printf(out,
+	    ",\"consumed\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"connected\":%s}",
+	    s->consumed, t->last - s->consumed,
+	    s->connected ? "true" : "false");
+}
+
+/* The address of the hub that has a shard now; null if none has. */
+static void
+put_owner(struct asked *a, uint32_t shard, struct bk_buf *out)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	char *hubs = NULL, *line, *rest;
+	struct bk_hub_owners owners;
+	uint16_t i = 0;
+
+	if (list_ask(a, NULL, &r) == BK_OK &&
+	    bk_hub_owners_decode(list_answer(a), &owners) == BK_OK &&
+	    shard < owners.nshards) {
+		i = bk_be16_get(owners.owners.data + 2 * (size_t)shard);
+		hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
+	}
+	rest = hubs;
+	while ((line = strsep(&rest, "\n")) != NULL && i > 0)
+		i--;
+	if (line == NULL || *line == '\0')
+		(void)bk_buf_printf(out, "null");
+	else
+		(void)bk_json_string(out, bk_text_bytes(line));
+	free(hubs);
+}
+
+static int
+list_topic(const struct options *o, struct asked *a)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_ASK_TOPIC,
+	    .topic = bk_text_bytes(o->topic)};
+	struct bk_hub_topic_state t;
+	struct bk_hub_sub_state s;
+	struct bk_cursor subs;
+	struct bk_buf out;
+	enum bk_status status = list_ask(a, NULL, &r);
+	bool first = true;
+
+	if (a->code == BK_HUB_NO_TOPIC) {
+		bk_log(BK_LOG_ERROR, "%s: no such topic", o->topic);
+		return (EX_NOINPUT);
+	}
+	if (status == BK_OK)
+		status = bk_hub_topic_state_decode(list_answer(a), &t);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", o->topic));
+	bk_buf_init(&out);
+	if (o->json) {
+		(void)bk_buf_printf(&out, "{\"topic\":");
+		(void)bk_json_string(&out, r.topic);
+		(void)bk_buf_printf(&out,
+		    ",\"shard\":%" PRIu32 ",\"first\":%" PRIu64
+		    ",\"last\":%" PRIu64 ",\"subscriptions\":[",
+		    t.shard, t.first, t.last);
+	}
+	list_header(o, "subscriber\tconsumed\tlag\tconnected\tbehind");
+	bk_cursor_init(&subs, t.subs.data, t.subs.len);
+	for (; bk_hub_sub_state_next(&subs, &s); first = false)
+		put_sub(o, &t, &s, first, &out);
+	if (o->json) {
+		(void)bk_buf_printf(&out, "],\"hub\":");
+		put_owner(a, t.shard, &out);
+		(void)bk_buf_printf(&out, "}\n");
+	}
+	put(&out);
+	bk_buf_fini(&out);
+	return (EX_OK);
+}
+
+int
+list(const struct options *o)
+{
+	struct bk_hubs_config config = {.hub = o->hub,
+	    .cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file};
+	const struct bk_hub_events events = {0};
+	struct asked a = {0};
+	enum bk_status opened;
+	int status, closed;
+
+	if (strcmp(o->list, "hubs") == 0) {
+		status = list_hubs(o);
+	} else {
+		opened = bk_hubs_open(&config, &events, NULL, &a.hubs);
+		if (opened != BK_OK)
+			return (bk_status_exit(opened));
+		bk_buf_init(&a.answer);
+		if (o->topic != NULL)
+			status = list_topic(o, &a);
+		else if (strcmp(o->list, "regions") == 0)
+			status = list_regions(o, &a);
+		else
+			status = list_each(o, &a, list_of, NULL);
+		bk_buf_fini(&a.answer);
+		bk_hubs_close(a.hubs);
+	}
+	closed = bk_close_stdout();
+	return (closed != 0 ? closed : status);
+}

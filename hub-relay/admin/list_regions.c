@@ -1,0 +1,131 @@
+/*
+ * list_regions.c - the links to other regions: each hub knows its own shards, and
+ * what is printed is all of them together.
+ */
+#include "hub-relay/admin/list_impl.h"
+
+#include "hub-relay/core/region_wire.h"
+#include "hub-relay/core/remote.h"
+#include "tool/format/format.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* Of one region, of all hubs so far. */
+struct sum {
+	struct bk_relay_state all; /* name and state are copies */
+	char name[BK_REGION_NAME_MAX + 1];
+	char state[256];
+};
+
+struct sums {
+	struct sum of[REMOTES_MAX];
+	size_t n;
+};
+
+static struct sum *
+find(struct sums *s, struct bk_bytes name)
+{
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (strlen(s->of[i].name) == name.len &&
+		    memcmp(s->of[i].name, name.data, name.len) == 0)
+			return (&s->of[i]);
+	if (s->n == REMOTES_MAX || name.len > BK_REGION_NAME_MAX)
+		return (NULL);
+	memcpy(s->of[s->n].name, name.data, name.len);
+	return (&s->of[s->n++]);
+}
+
+/* What is wrong at one hub is what is said. */
+static void
+add(struct sum *to, const struct bk_relay_state *s)
+{
+	to->all.shards += s->shards;
+	to->all.followed += s->followed;
+	to->all.received += s->received;
+	to->all.repeated += s->repeated;
+	to->all.sent += s->sent;
+	to->all.lost += s->lost;
+	if (s->lag_ms > to->all.lag_ms)
+		to->all.lag_ms = s->lag_ms;
+	if (to->state[0] == '\0' || strcmp(to->state, "up") == 0)
+		(void)snprintf(to->state, sizeof(to->state), "%.*s",
+		    (int)s->state.len, (const char *)s->state.data);
+}
+
+static enum bk_status
+ask_hub(const struct options *o, struct asked *a, const char *address,
+    void *arg)
+{
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_ASK_REGIONS};
+	enum bk_status status = list_ask(a, address, &r);
+	struct bk_relay_state state;
+	struct bk_bytes answer = list_answer(a);
+	struct bk_cursor all;
+	struct sum *to;
+
+	(void)o;
+	bk_cursor_init(&all, answer.data, answer.len);
+	while (status == BK_OK && bk_relay_state_next(&all, &state))
+		if ((to = find(arg, state.name)) != NULL)
+			add(to, &state);
+	return (status);
+}
+
+static void
+put(const struct options *o, const struct sum *s, struct bk_buf *out)
+{
+	const struct bk_relay_state *a = &s->all;
+
+	if (!o->json) {
+		(void)printf("%s\t%s\t%" PRIu32 "/%" PRIu32 "\t%" PRIu64
+			     "\t%" PRIu64 "\t%" PRId64 "\t%" PRIu64 "\t%" PRIu64
+			     "\n",
+		    s->name, s->state, a->followed, a->shards, a->received,
+		    a->sent, a->lag_ms, a->repeated, a->lost);
+		return;
+	}
+	(void)bk_buf_printf(out, "{\"region\":");
+	(void)bk_json_string(out,
+	    (struct bk_bytes){(const uint8_t *)s->name, strlen(s->name)});
+	(void)bk_buf_printf(out, ",\"state\":");
+	(void)bk_json_string(out,
+	    (struct bk_bytes){(const uint8_t *)s->state, strlen(s->state)});
+	(void)bk_buf_printf(out,
+	    ",\"shards\":%" PRIu32 ",\"followed\":%" PRIu32
+	    ",\"received\":%" PRIu64 ",\"sent\":%" PRIu64 ",\"lag_ms\":%" PRId64
+	    ",\"repeated\":%" PRIu64 ",\"lost\":%" PRIu64 "}\n",
+	    a->shards, a->followed, a->received, a->sent, a->lag_ms,
+	    a->repeated, a->lost);
+	(void)fwrite(bk_buf_head(out), 1, bk_buf_len(out), stdout);
+	bk_buf_consume(out, bk_buf_len(out));
+}
+
+int
+list_regions(const struct options *o, struct asked *a)
+{
+	struct sums *sums = calloc(1, sizeof(*sums));
+	struct bk_buf out;
+	int status;
+	size_t i;
+
+	if (sums == NULL)
+		return (EX_OSERR);
+	bk_buf_init(&out);
+	status = list_each(o, a, ask_hub, sums);
+	if (status == EX_OK)
+		list_header(o,
+		    "region\tstate\tshards\treceived\tsent\tlag ms\trepeated"
+		    "\tlost");
+	for (i = 0; i < sums->n && status == EX_OK; i++)
+		put(o, &sums->of[i], &out);
+	bk_buf_fini(&out);
+	free(sums);
+	return (status);
+}

@@ -1,0 +1,130 @@
+/*
+ * client.c - what is said to one connection.
+ *
+ * client_end() has it finished: queued answers, then a FIN. Its end comes from the
+ * loop, to serve.c. The struct stays until the last answer on its way has found
+ * that nobody hears it.
+ */
+#include "hub-relay/conn/client_impl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define PUSH ((size_t)128 * 1024) /* queued: what is written is still warm */
+
+void
+client_ref(struct client *c)
+{
+	c->refs++;
+}
+
+/* Whoever closed only its half gets what it had asked for, and the end. */
+static void
+settle(struct client *c)
+{
+	if (c->is_over && c->refs == 1)
+		client_end(c, NULL);
+}
+
+void
+client_unref(struct client *c)
+{
+	if (--c->refs == 0)
+		free(c);
+	else
+		settle(c);
+}
+
+void
+client_is_hub(struct client *c)
+{
+	if (!c->is_hub && c->guest.conn != NULL)
+		c->server->nhubs++;
+	c->is_hub = true;
+}
+
+struct bk_buf *
+client_out(struct client *c)
+{
+	if (c->guest.conn == NULL || c->is_ended)
+		return (NULL);
+	return (bk_conn_out(c->guest.conn));
+}
+
+void
+client_flush(struct client *c)
+{
+	struct bk_conn *conn = c->guest.conn;
+
+	if (conn == NULL)
+		return;
+	bk_conn_flush(conn);
+	if (bk_conn_queued(conn) > PUSH)
+		bk_conn_push(conn);
+	if (bk_conn_queued(conn) > 2 * c->server->guests.config.out_high)
+		bk_guest_pause(&c->guest, PAUSED_OUTPUT, true);
+}
+
+bool
+client_full(const struct client *c)
+{
+	return (c->guest.conn == NULL ||
+	    bk_conn_queued(c->guest.conn) > c->server->guests.config.out_high);
+}
+
+struct attach_list *
+client_attached(struct client *c)
+{
+	return (&c->attached);
+}
+
+void
+client_end(struct client *c, const char *why)
+{
+	if (c->guest.conn == NULL || c->is_ended)
+		return;
+	if (why != NULL)
+		bk_log(BK_LOG_DEBUG, "connection of %s: %s: ended",
+		    c->guest.name, why);
+	c->is_ended = true;
+	bk_conn_finish(c->guest.conn);
+}
+
+bool
+client_may_subscribe(struct client *c, struct bk_bytes topic)
+{
+	return (bk_guest_may(&c->guest, BK_MAY_SUBSCRIBE, topic));
+}
+
+void
+client_probe(struct client *c)
+{
+	if (c->guest.conn != NULL && !bk_peer_probe(bk_conn_fd(c->guest.conn)))
+		client_end(c, "its peer has vanished");
+}
+
+void
+client_respond(struct client *c, const struct bk_hub_response *r)
+{
+	struct bk_buf *out = client_out(c);
+
+	if (out == NULL)
+		return;
+	if (bk_hub_response_encode(r, out) == -1)
+		client_end(c, strerror(errno));
+	else
+		client_flush(c);
+}
+
+void
+client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
+    const char *text)
+{
+	struct bk_hub_response r = {.code = code, .txn_id = txn_id};
+
+	if (text != NULL)
+		r.text = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+	client_respond(c, &r);
+}

@@ -1,0 +1,68 @@
+/*
+ * client.h - one connection to the hub, as those see it who answer and deliver:
+ * it may be gone at any time, and takes only so much. That it has gone or takes
+ * more is told from the loop, never inside one of these calls.
+ */
+#ifndef HUB_CLIENT_H
+#define HUB_CLIENT_H
+
+#include "hub-relay/core/hub.h"
+#include "wire/hedwig.h"
+
+#include <bsd/sys/queue.h>
+
+struct client;
+struct attach;
+struct feed;
+TAILQ_HEAD(attach_queue, attach);
+LIST_HEAD(feed_list, feed);
+struct attach_list {
+	struct attach_queue served;
+	struct attach_queue waiting; /* until the connection takes more */
+	struct feed_list feeds;      /* feed.h: other regions */
+};
+
+static inline void
+attach_list_init(struct attach_list *l)
+{
+	TAILQ_INIT(&l->served);
+	TAILQ_INIT(&l->waiting);
+	LIST_INIT(&l->feeds);
+}
+
+static inline bool
+attach_list_empty(const struct attach_list *l)
+{
+	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting));
+}
+
+/* Keep it while an answer is on its way: the struct stays, the connection may
+ * go. */
+void client_ref(struct client *c);
+void client_unref(struct client *c);
+
+/* Where frames to it are appended, then client_flush(); NULL when the
+ * connection is gone. */
+struct bk_buf *client_out(struct client *c);
+void client_flush(struct client *c);
+/* It has not taken what it got: deliver no more until
+ * deliver_client_drained(). Answers are always taken. */
+bool client_full(const struct client *c);
+/* Its connected subscriptions, deliver.c's, and feeds. */
+struct attach_list *client_attached(struct client *c);
+/* Finish what is queued and end the connection; why is for the log, or NULL. */
+void client_end(struct client *c, const char *why);
+
+/* Somebody else wants what it has: make sure that a peer that vanished without a
+ * word is noticed within seconds. */
+void client_probe(struct client *c);
+
+/* Whether the peers file allows the client to subscribe to the topic. */
+bool client_may_subscribe(struct client *c, struct bk_bytes topic);
+
+/* Answer a request with a code and a text (may be NULL). */
+void client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
+    const char *text);
+void client_respond(struct client *c, const struct bk_hub_response *r);
+
+#endif

@@ -1,0 +1,54 @@
+/* client_impl.h - the inside of the server and its connections, for serve.c,
+ * client.c, request.c and moving.c. */
+#ifndef HUB_CLIENT_IMPL_H
+#define HUB_CLIENT_IMPL_H
+
+#include "daemon/guest.h"
+#include "hub-relay/conn/client.h"
+#include "hub-relay/server/moving.h"
+#include "hub-relay/server/serve.h"
+
+/* Why a connection is not read for now; bits. */
+enum {
+	PAUSED_OUTPUT = 1 << 0, /* its peer takes no answers */
+	PAUSED_ROOM = 1 << 1,   /* a shard has more to store than it should */
+	PAUSED_HELD = 1 << 2,   /* enough of its requests are held */
+};
+
+struct client {
+	struct server *server;
+	struct bk_guest guest;
+	struct attach_list attached;
+	unsigned refs; /* the server's, and one for each answer on its way */
+	size_t held;   /* bytes of its requests that are held */
+	bool is_ended; /* its last answers are on their way */
+	bool is_over;  /* its peer sends no more, and waits for answers */
+	bool is_hub;   /* another hub */
+	TAILQ_ENTRY(client) all;
+};
+TAILQ_HEAD(client_list, client);
+
+struct server {
+	struct hub *hub;
+	struct moving *moving;
+	/* Its config.out_high is how much a connection may leave untaken: from
+	 * there on it gets no more messages, and from twice as much its requests
+	 * are not read. It is less with many connections. */
+	struct bk_guests guests;
+	struct client_list all;
+	size_t nhubs; /* those that are other hubs */
+	struct server_counts counts;
+	uint64_t peers_generation; /* of the file of known peers */
+};
+
+/* It has shown to be a hub. */
+void client_is_hub(struct client *c);
+
+/* Serve one frame; false: it is no request. */
+bool request_serve(struct client *c, const uint8_t *payload, size_t len);
+/* The same for one that was held. */
+void request_again(struct client *c, const uint8_t *payload, size_t len);
+/* Say to another hub who we are, and whether we take shards. */
+void request_tell_hub(struct client *c, uint64_t txn_id);
+
+#endif

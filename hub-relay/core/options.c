@@ -1,0 +1,149 @@
+/* options.c - the option table of hub-relay. */
+#include "hub-relay/core/options.h"
+
+#include "env/env.h"
+#include "tool/connect/hubs.h"
+#include "tool/opt/common.h"
+
+#include <string.h>
+
+#define MIB (INT64_C(1024) * 1024)
+
+static const char *const examples[] = {
+    "hub-relay --cluster zk://zk1/ledgers",
+    "hub-relay -C /etc/bk/config --region ams --listen 4080",
+    "hub-relay --list topics",
+    NULL,
+};
+
+static const struct options defaults = {
+    .memory = 64 * MIB,
+    .max_connections = 10000,
+    .session_timeout = 5 * BK_SECOND,
+    .peer_keep = 7 * 86400 * BK_SECOND,
+    .run.ready_fd = -1,
+};
+
+/* Kept for parsing once more. */
+static int argument_count;
+static char **arguments;
+
+static void
+take_operands(struct options *o, char **operands, int n)
+{
+	int wanted;
+
+	if (o->list != NULL && strcmp(o->list, "hubs") != 0 &&
+	    strcmp(o->list, "topics") != 0 && strcmp(o->list, "regions") != 0 &&
+	    strcmp(o->list, "topic") != 0)
+		bk_usage("--list takes hubs, topics, regions or topic NAME");
+	wanted = o->list != NULL && strcmp(o->list, "topic") == 0;
+	if (n < wanted)
+		bk_usage("--list topic needs its name");
+	if (n > wanted)
+		bk_usage("unexpected operand '%s'", operands[wanted]);
+	if (wanted > 0)
+		o->topic = operands[0];
+}
+
+/* Parse into o, which has its defaults: at start, or once more. What usage
+ * errors refer to lives on. */
+static int
+parse(struct options *o, bool again)
+{
+	static struct bk_opt opts[48];
+	static const struct bk_program program = {
+	    .name = "hub-relay",
+	    .usage =
+		"[-t] [OPTION]... | --list hubs|topics|regions|topic [NAME]",
+	    .purpose = "Serve topics: a hub.",
+	    .examples = examples,
+	    .opts = opts,
+	};
+	const struct bk_opt table[] = {
+	    BK_LISTEN_OPT(&o->run, "4080"),
+	    {0, "advertise", BK_OPT_TEXT, BK_OPT_CONFIG, &o->advertise,
+		.arg = "HOST:PORT", .help = "address that clients are told"},
+	    {0, "region", BK_OPT_TEXT, BK_OPT_CONFIG, &o->region, .arg = "NAME",
+		.help = "name of the region (standalone)"},
+	    {0, "peer", BK_OPT_LIST, BK_OPT_CONFIG, &o->peers,
+		.arg = "NAME=ADDR,...",
+		.help = "another region, and hubs of it"},
+	    {0, "peer-address", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->peer_address, .arg = "HOST:PORT",
+		.help = "address that other regions are told"},
+	    {0, "peer-keep", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->peer_keep, .arg = "TIME",
+		.help = "keep messages for a region that is away (7d)"},
+	    {0, "peer-keep-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->peer_keep_size, .arg = "SIZE",
+		.help = "and so much of a shard's log (all)"},
+	    {0, "shards", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->shards,
+		.arg = "N", .help = "of a new region, for good"},
+	    {0, "memory", BK_OPT_SIZE, BK_OPT_CONFIG, &o->memory, .arg = "SIZE",
+		.help = "messages kept in memory (64M)"},
+	    {0, "ledger-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->ledger_size, .arg = "SIZE",
+		.help = "begin another ledger at this size (32M)"},
+	    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->ensemble, .arg = "N", .help = "bookies of a ledger"},
+	    {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->write_quorum, .arg = "N", .help = "copies of a message"},
+	    {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->ack_quorum, .arg = "N", .help = "copies to wait for"},
+	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->max_connections, .arg = "N",
+		.help = "connections at a time"},
+	    {0, "session-timeout", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->session_timeout, .arg = "TIME",
+		.help = "of the ZooKeeper session"},
+	    {0, "idle-exit", BK_OPT_TIME, 0, &o->idle_exit, .arg = "TIME",
+		.help = "leave when unused that long", .min = BK_MS,
+		.max = INT64_MAX},
+	    {0, "list", BK_OPT_TEXT, 0, &o->list, .arg = "WHAT",
+		.help = "hubs, topics, regions, or topic NAME"},
+	    {'J', "json", BK_OPT_FLAG, 0, &o->json,
+		.help = "list one JSON object a line"},
+	    BK_HUBS_OPT(o->hub),
+	    {0, "keygen", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->keygen, .arg = "FILE",
+		.help = "make a key for --key-file, and exit"},
+	    {0, "restored", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->restored,
+		.help = "the region comes from a backup"},
+	    {0, "wipe", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->wipe,
+		.help = "delete the region with all its topics"},
+	    {'n', "dry-run", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->dry_run,
+		.help = "with --wipe: delete nothing"},
+	    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->yes,
+		.help = "do not ask"},
+	    {'t', "test", BK_OPT_FLAG, 0, &o->test,
+		.help = "test the configuration and exit"},
+	    BK_DAEMON_OPTS(&o->run),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	int first;
+
+	_Static_assert(sizeof(table) <= sizeof(opts), "more options");
+	memcpy(opts, table, sizeof(table));
+	if (again)
+		return (bk_opt_reload(&program, argument_count, arguments));
+	first = bk_opt_parse(&program, argument_count, arguments);
+	take_operands(o, arguments + first, argument_count - first);
+	return (0);
+}
+
+void
+options_parse(struct options *o, int argc, char **argv)
+{
+	argument_count = argc;
+	arguments = argv;
+	*o = defaults;
+	(void)parse(o, false);
+}
+
+int
+options_reload(struct options *o)
+{
+	*o = defaults;
+	return (parse(o, true));
+}

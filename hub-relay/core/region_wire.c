@@ -1,0 +1,258 @@
+/* region_wire.c - what hubs of two regions say, as bytes and back. */
+#include "hub-relay/core/region_wire.h"
+
+#include "wire/hedwig_codec.h"
+#include "wire/hedwig_fields.h"
+
+#include <string.h>
+
+int
+bk_relay_put(const struct bk_relay *r, struct bk_buf *out)
+{
+	uint8_t *start = bk_buf_reserve(out,
+	    r->region.len + r->instance.len + r->key.len + r->source.len +
+		r->items.len + BK_HUB_SMALL);
+	uint8_t *p = start;
+
+	if (p == NULL)
+		return (-1);
+	p = bk_hub_put_bytes(p, F_RELAY_REGION, r->region);
+	p = bk_hub_put_bytes(p, F_RELAY_INSTANCE, r->instance);
+	p = bk_hub_put_bytes(p, F_RELAY_KEY, r->key);
+	p = bk_hub_put_some(p, F_RELAY_NSHARDS, r->nshards);
+	p = bk_hub_put_some(p, F_RELAY_EPOCH, r->epoch);
+	p = bk_hub_put_bytes(p, F_RELAY_SOURCE, r->source);
+	p = bk_hub_put_some(p, F_RELAY_LEDGER, r->ledger);
+	p = bk_hub_put_some(p, F_RELAY_ENTRY, r->entry);
+	p = bk_hub_put_some(p, F_RELAY_NUMBER, r->number);
+	p = bk_hub_put_some(p, F_RELAY_MORE, r->more);
+	p = bk_hub_put_some(p, F_RELAY_TERM, r->term);
+	p = bk_hub_put_some(p, F_RELAY_OWNER, r->owner);
+	if (r->items.len > 0)
+		memcpy(p, r->items.data, r->items.len);
+	bk_buf_commit(out, (size_t)(p - start) + r->items.len);
+	return (0);
+}
+
+static void
+take_number(struct bk_relay *r, uint32_t number, uint64_t v)
+{
+	switch (number) {
+	case F_RELAY_NSHARDS:
+		r->nshards = (uint32_t)v;
+		break;
+	case F_RELAY_EPOCH:
+		r->epoch = v;
+		break;
+	case F_RELAY_LEDGER:
+		r->ledger = (uint32_t)v;
+		break;
+	case F_RELAY_ENTRY:
+		r->entry = (uint32_t)v;
+		break;
+	case F_RELAY_NUMBER:
+		r->number = v;
+		break;
+	case F_RELAY_TERM:
+		r->term = v;
+		break;
+	case F_RELAY_OWNER:
+		r->owner = v;
+		break;
+	case F_RELAY_MORE:
+		r->more = v != 0;
+		break;
+	default:
+		break;
+	}
+}
+
+static void
+take_bytes(struct bk_relay *r, uint32_t number, struct bk_bytes bytes)
+{
+	switch (number) {
+	case F_RELAY_REGION:
+		r->region = bytes;
+		break;
+	case F_RELAY_INSTANCE:
+		r->instance = bytes;
+		break;
+	case F_RELAY_KEY:
+		r->key = bytes;
+		break;
+	case F_RELAY_SOURCE:
+		r->source = bytes;
+		break;
+	default:
+		break;
+	}
+}
+
+/* Items come last. */
+enum bk_status
+bk_relay_decode(struct bk_bytes bytes, struct bk_relay *r)
+{
+	const uint8_t *before = bytes.data;
+	struct bk_cursor c;
+	struct bk_pb_field f;
+
+	memset(r, 0, sizeof(*r));
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	for (; bk_pb_next(&c, &f); before = c.p) {
+		if (bk_pb_is(&f, F_RELAY_ITEM, BK_PB_BYTES)) {
+			r->items =
+			    (struct bk_bytes){before, (size_t)(c.end - before)};
+			return (BK_OK);
+		}
+		if (f.wire == BK_PB_VARINT)
+			take_number(r, f.number, f.varint);
+		else if (f.wire == BK_PB_BYTES)
+			take_bytes(r, f.number, f.bytes);
+	}
+	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
+}
+
+int
+bk_relay_item_put(const struct bk_relay_item *item, struct bk_buf *items)
+{
+	uint8_t *start = bk_buf_reserve(items,
+	    item->topic.len + item->message.len + BK_HUB_SMALL);
+	struct bk_pb_part part;
+	uint8_t *p = start;
+
+	if (p == NULL)
+		return (-1);
+	p = bk_pb_begin(&part, p, F_RELAY_ITEM,
+	    item->topic.len + item->message.len + 6);
+	p = bk_hub_put_bytes(p, F_ITEM_TOPIC, item->topic);
+	p = bk_hub_put_bytes(p, F_ITEM_MESSAGE, item->message);
+	p = bk_hub_put_some(p, F_ITEM_LAST, item->last);
+	p = bk_hub_put_some(p, F_ITEM_GONE, item->gone);
+	p = bk_pb_end(&part, p);
+	bk_buf_commit(items, (size_t)(p - start));
+	return (0);
+}
+
+static bool
+item_decode(struct bk_bytes bytes, struct bk_relay_item *item)
+{
+	struct bk_cursor c;
+	struct bk_pb_field f;
+
+	memset(item, 0, sizeof(*item));
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_pb_next(&c, &f)) {
+		if (bk_pb_is(&f, F_ITEM_TOPIC, BK_PB_BYTES))
+			item->topic = f.bytes;
+		else if (bk_pb_is(&f, F_ITEM_MESSAGE, BK_PB_BYTES))
+			item->message = f.bytes;
+		else if (bk_pb_is(&f, F_ITEM_LAST, BK_PB_VARINT))
+			item->last = f.varint;
+		else if (bk_pb_is(&f, F_ITEM_GONE, BK_PB_VARINT))
+			item->gone = f.varint != 0;
+	}
+	return (bk_cursor_done(&c) && item->topic.len > 0 &&
+	    item->topic.len <= BK_TOPIC_MAX);
+}
+
+bool
+bk_relay_item_next(struct bk_cursor *items, struct bk_relay_item *item)
+{
+	struct bk_pb_field f;
+
+	if (!bk_pb_next(items, &f)) {
+		items->failed = !bk_cursor_done(items);
+		return (false);
+	}
+	if (!bk_pb_is(&f, F_RELAY_ITEM, BK_PB_BYTES) ||
+	    !item_decode(f.bytes, item))
+		items->failed = true;
+	return (!items->failed);
+}
+
+int
+bk_relay_state_put(const struct bk_relay_state *s, struct bk_buf *out)
+{
+	uint8_t *start =
+	    bk_buf_reserve(out, s->name.len + s->state.len + BK_HUB_SMALL);
+	struct bk_pb_part part;
+	uint8_t *p = start;
+
+	if (p == NULL)
+		return (-1);
+	p = bk_pb_begin(&part, p, F_REGIONS_ONE, 0);
+	p = bk_hub_put_bytes(p, F_REGION_NAME, s->name);
+	p = bk_hub_put_bytes(p, F_REGION_STATE, s->state);
+	p = bk_hub_put_some(p, F_REGION_SHARDS, s->shards);
+	p = bk_hub_put_some(p, F_REGION_FOLLOWED, s->followed);
+	p = bk_hub_put_some(p, F_REGION_RECEIVED, s->received);
+	p = bk_hub_put_some(p, F_REGION_REPEATED, s->repeated);
+	p = bk_hub_put_some(p, F_REGION_SENT, s->sent);
+	p = bk_hub_put_some(p, F_REGION_LAG, (uint64_t)s->lag_ms);
+	p = bk_hub_put_some(p, F_REGION_LOST, s->lost);
+	p = bk_pb_end(&part, p);
+	bk_buf_commit(out, (size_t)(p - start));
+	return (0);
+}
+
+static void
+state_number(struct bk_relay_state *s, uint32_t number, uint64_t v)
+{
+	switch (number) {
+	case F_REGION_SHARDS:
+		s->shards = (uint32_t)v;
+		break;
+	case F_REGION_FOLLOWED:
+		s->followed = (uint32_t)v;
+		break;
+	case F_REGION_RECEIVED:
+		s->received = v;
+		break;
+	case F_REGION_REPEATED:
+		s->repeated = v;
+		break;
+	case F_REGION_SENT:
+		s->sent = v;
+		break;
+	case F_REGION_LAG:
+		s->lag_ms = (int64_t)v;
+		break;
+	case F_REGION_LOST:
+		s->lost = v;
+		break;
+	default:
+		break;
+	}
+}
+
+static bool
+state_decode(struct bk_bytes bytes, struct bk_relay_state *s)
+{
+	struct bk_cursor c;
+	struct bk_pb_field f;
+
+	memset(s, 0, sizeof(*s));
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_pb_next(&c, &f)) {
+		if (bk_pb_is(&f, F_REGION_NAME, BK_PB_BYTES))
+			s->name = f.bytes;
+		else if (bk_pb_is(&f, F_REGION_STATE, BK_PB_BYTES))
+			s->state = f.bytes;
+		else if (f.wire == BK_PB_VARINT)
+			state_number(s, f.number, f.varint);
+	}
+	return (bk_cursor_done(&c));
+}
+
+bool
+bk_relay_state_next(struct bk_cursor *all, struct bk_relay_state *s)
+{
+	struct bk_pb_field f;
+
+	if (!bk_pb_next(all, &f))
+		return (false);
+	if (!bk_pb_is(&f, F_REGIONS_ONE, BK_PB_BYTES) ||
+	    !state_decode(f.bytes, s))
+		all->failed = true;
+	return (!all->failed);
+}

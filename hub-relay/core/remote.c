@@ -1,0 +1,118 @@
+/* remote.c - what --peer says. */
+#include "hub-relay/core/remote.h"
+
+#include "client/hub/hub.h"
+#include "tool/opt/opt.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct remote *
+find(const struct remotes *rs, struct bk_bytes name)
+{
+	struct remote *r;
+
+	LIST_FOREACH(r, &rs->all, next)
+		if (strlen(r->name) == name.len &&
+		    memcmp(r->name, name.data, name.len) == 0)
+			break;
+	return (r);
+}
+
+struct remote *
+remotes_find(const struct remotes *rs, struct bk_bytes name)
+{
+	struct remote *r = find(rs, name);
+
+	return (r != NULL && r->is_named ? r : NULL);
+}
+
+/* Whether this is "NAME=ADDR,..."; *name is its length. */
+static const char *
+objection(const char *peer, const char *self, size_t *name)
+{
+	const char *at = strchr(peer, '=');
+	size_t len;
+
+	if (at == NULL || at == peer)
+		return ("expected NAME=ADDR,...");
+	*name = (size_t)(at - peer);
+	if (*name > BK_REGION_NAME_MAX)
+		return ("the name is too long");
+	if (strlen(self) == *name && memcmp(self, peer, *name) == 0)
+		return ("this region has that name");
+	do {
+		len = strcspn(++at, ",");
+		if (!bk_hub_address_valid(
+			(struct bk_bytes){(const uint8_t *)at, len}))
+			return ("an address is tcp://HOST:PORT or unix:PATH");
+		at += len;
+	} while (*at == ',');
+	return (NULL);
+}
+
+/* Name one, or add addresses to it. */
+static int
+add(struct remotes *rs, struct bk_bytes name, const char *addresses)
+{
+	struct remote *r = find(rs, name);
+	size_t old, len = strlen(addresses);
+	char *all;
+
+	if (r == NULL) {
+		if ((r = calloc(1, sizeof(*r))) == NULL)
+			return (-1);
+		memcpy(r->name, name.data, name.len);
+		LIST_INSERT_HEAD(&rs->all, r, next);
+	}
+	old = r->is_named ? strlen(r->addresses) : 0;
+	if ((all = malloc(old + len + 2)) == NULL)
+		return (-1);
+	if (old > 0)
+		memcpy(all, r->addresses, old);
+	for (size_t i = 0; i < len; i++)
+		all[old + i] = addresses[i] == ',' ? '\n' : addresses[i];
+	all[old + len] = '\n';
+	all[old + len + 1] = '\0';
+	free(r->addresses);
+	r->addresses = all;
+	r->is_named = true;
+	return (0);
+}
+
+int
+remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
+    const char *self, const char **why)
+{
+	struct remote *r;
+	size_t i, name = 0;
+
+	for (i = 0; i < peers->n; i++)
+		if ((*why = objection(peers->values[i], self, &name)) != NULL)
+			return (-1);
+	LIST_FOREACH(r, &rs->all, next)
+		r->is_named = false;
+	for (i = 0; i < peers->n; i++) {
+		(void)objection(peers->values[i], self, &name);
+		if (add(rs,
+			(struct bk_bytes){(const uint8_t *)peers->values[i],
+			    name},
+			peers->values[i] + name + 1) == -1) {
+			*why = "out of memory";
+			return (-1);
+		}
+	}
+	return (0);
+}
+
+void
+remotes_fini(struct remotes *rs)
+{
+	struct remote *r;
+
+	while ((r = LIST_FIRST(&rs->all)) != NULL) {
+		LIST_REMOVE(r, next);
+		free(r->addresses);
+		free(r);
+	}
+}

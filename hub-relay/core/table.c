@@ -1,0 +1,186 @@
+/* table.c - open addressing with linear probing, in parts by the hash. */
+#include "hub-relay/core/table.h"
+
+#include <sodium.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FREE, GONE, TAG_MIN }; /* a slot's tag, or a byte of the hash */
+
+#define SLOTS_MIN 8
+#define TOGETHER 16
+
+struct place {
+	struct table_part *part;
+	uint32_t slot;
+	uint8_t tag;
+};
+
+/* Where the search for a string begins. Slot, part and tag come from different
+ * bits of the hash. */
+static struct place
+place_of(const struct table *t, struct bk_bytes text)
+{
+	uint8_t out[crypto_shorthash_BYTES];
+	struct place p;
+	uint64_t hash;
+
+	(void)crypto_shorthash(out, text.data, text.len, t->key);
+	memcpy(&hash, out, sizeof(hash));
+	p.part = &t->parts[(hash >> 32) & (t->nparts - 1)];
+	p.slot = (uint32_t)(((hash & UINT32_MAX) * p.part->nslots) >> 32);
+	p.tag = (uint8_t)(hash >> 56);
+	if (p.tag < TAG_MIN)
+		p.tag = (uint8_t)(p.tag + TAG_MIN);
+	return (p);
+}
+
+static void
+step(struct place *p)
+{
+	if (++p->slot == p->part->nslots)
+		p->slot = 0;
+}
+
+int
+table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
+    table_text_fn *text, const void *owner)
+{
+	t->parts = calloc(nparts, sizeof(*t->parts));
+	t->nparts = nparts;
+	memcpy(t->key, key, sizeof(t->key));
+	t->text = text;
+	t->owner = owner;
+	return (t->parts == NULL ? -1 : 0);
+}
+
+void
+table_fini(struct table *t)
+{
+	if (t->parts == NULL)
+		return;
+	for (uint32_t i = 0; i < t->nparts; i++)
+		free(t->parts[i].numbers);
+	free(t->parts);
+	t->parts = NULL;
+}
+
+uint32_t
+table_find(const struct table *t, struct bk_bytes text)
+{
+	struct place p = place_of(t, text);
+	uint32_t number;
+
+	if (p.part->nslots == 0)
+		return (TABLE_NONE);
+	for (; p.part->tags[p.slot] != FREE; step(&p)) {
+		if (p.part->tags[p.slot] != p.tag)
+			continue;
+		number = p.part->numbers[p.slot];
+		if (bk_bytes_equal(t->text(t->owner, number), text))
+			return (number);
+	}
+	return (TABLE_NONE);
+}
+
+static void
+take(struct place p, uint32_t number)
+{
+	while (p.part->tags[p.slot] >= TAG_MIN)
+		step(&p);
+	if (p.part->tags[p.slot] == FREE)
+		p.part->taken++;
+	p.part->tags[p.slot] = p.tag;
+	p.part->numbers[p.slot] = number;
+	p.part->count++;
+}
+
+/* Put what old has into the part that replaces it. Strings are looked up some at a
+ * time, since each is a cache miss and those can be waited for together. */
+static void
+take_all(const struct table *t, const struct table_part *old)
+{
+	struct bk_bytes texts[TOGETHER];
+	uint32_t numbers[TOGETHER], i = 0;
+	size_t n;
+
+	do {
+		for (n = 0; n < TOGETHER && i < old->nslots; i++) {
+			if (old->tags[i] < TAG_MIN)
+				continue;
+			numbers[n] = old->numbers[i];
+			texts[n] = t->text(t->owner, numbers[n]);
+			n++;
+		}
+		for (size_t k = 0; k < n; k++)
+			take(place_of(t, texts[k]), numbers[k]);
+	} while (i < old->nslots);
+}
+
+/* Give a part as many slots as leave a third of them free with count strings. */
+static int
+rebuild(const struct table *t, struct table_part *part, uint32_t count)
+{
+	struct table_part old = *part;
+	uint32_t nslots = SLOTS_MIN + count / 2 * 3;
+	uint32_t *numbers = malloc(nslots * (sizeof(*numbers) + 1));
+
+	if (numbers == NULL)
+		return (-1);
+	*part = (struct table_part){
+	    .numbers = numbers,
+	    .tags = (uint8_t *)(numbers + nslots),
+	    .nslots = nslots,
+	};
+	memset(part->tags, FREE, nslots);
+	take_all(t, &old);
+	free(old.numbers);
+	return (0);
+}
+
+int
+table_reserve(struct table *t, uint32_t count)
+{
+	for (uint32_t i = 0; i < t->nparts; i++)
+		if (rebuild(t, &t->parts[i], count / t->nparts) == -1)
+			return (-1);
+	return (0);
+}
+
+int
+table_add(struct table *t, struct bk_bytes text, uint32_t number)
+{
+	struct place p = place_of(t, text);
+
+	/* One in eight stays free, so that every search ends soon. */
+	if (p.part->taken + 1 > p.part->nslots / 8 * 7) {
+		if (rebuild(t, p.part, p.part->count) == -1)
+			return (-1);
+		p = place_of(t, text);
+	}
+	take(p, number);
+	return (0);
+}
+
+void
+table_remove(struct table *t, struct bk_bytes text, uint32_t number)
+{
+	struct place p = place_of(t, text);
+
+	while (
+	    p.part->tags[p.slot] < TAG_MIN || p.part->numbers[p.slot] != number)
+		step(&p);
+	p.part->tags[p.slot] = GONE;
+	p.part->count--;
+}
+
+size_t
+table_bytes(const struct table *t)
+{
+	size_t bytes = t->nparts * sizeof(*t->parts);
+
+	for (uint32_t i = 0; i < t->nparts; i++)
+		bytes += t->parts[i].nslots * (sizeof(uint32_t) + 1);
+	return (bytes);
+}

@@ -1,0 +1,173 @@
+/* metrics.c - the list of what a hub measures (bk-metrics(7)). */
+#include "hub-relay/daemon/metrics.h"
+
+#include "hub-relay/core/region_wire.h"
+#include "hub-relay/daemon/relay_impl.h"
+#include "hub-relay/region/links.h"
+
+#include <stdio.h>
+
+static void
+put_server(struct bk_metrics *m, struct server *server)
+{
+	const struct bk_guests *guests = server_guests(server);
+	struct server_counts c;
+
+	server_counts(server, &c);
+	bk_metrics_gauge(m, "connections", "Connections of clients now.",
+	    server_clients(server));
+	bk_metrics_count(m, "accepts", "Connections accepted.",
+	    guests->accepted);
+	bk_metrics_count(m, "broken_connections",
+	    "Connections ended for what came by them.", guests->broken);
+	bk_metrics_count(m, "redirects", "Requests sent on to another hub.",
+	    c.redirects);
+	bk_metrics_count(m, "held",
+	    "Requests that waited while their shard changed hands.", c.held);
+}
+
+static void
+put_shards(struct bk_metrics *m, const struct hub *hub)
+{
+	struct own_figures f;
+
+	own_figures(hub->own, &f);
+	bk_metrics_gauge(m, "hubs", "Hubs of the region that it knows of.",
+	    f.hubs);
+	bk_metrics_gauge(m, "store_silence_seconds",
+	    "Since it heard the metadata store.", f.store_silence);
+	bk_metrics_gauge(m, "shards", "Shards it serves.", f.shards);
+	bk_metrics_count(m, "shards_taken", "Shards it took over.",
+	    hub->counts.taken);
+	bk_metrics_count(m, "shards_lost", "Shards that were taken from it.",
+	    hub->counts.lost);
+	bk_metrics_count(m, "shards_released", "Shards it gave to others.",
+	    hub->counts.released);
+	bk_metrics_gauge(m, "topics", "Topics of its shards.", f.in.topics);
+	bk_metrics_gauge(m, "subscriptions", "Subscriptions to them.",
+	    f.in.subscriptions);
+	bk_metrics_gauge(m, "subscribers", "Subscribers connected.",
+	    f.in.attached);
+	bk_metrics_gauge(m, "subscribers_behind",
+	    "Those that do not keep up, and read from the log.", f.in.behind);
+	bk_metrics_gauge(m, "topic_bytes", "Memory that all of them take.",
+	    f.in.bytes);
+}
+
+static void
+put_messages(struct bk_metrics *m, const struct hub_counts *c)
+{
+	bk_metrics_count(m, "published", "Messages published.", c->published);
+	bk_metrics_count(m, "publish_bytes", "Bytes of them.",
+	    c->publish_bytes);
+	bk_metrics_count(m, "duplicates",
+	    "Messages that came again and were there already.", c->duplicates);
+	bk_metrics_count(m, "delivered", "Messages sent to subscribers.",
+	    c->delivered);
+	bk_metrics_count(m, "delivered_bytes", "Bytes of them.",
+	    c->delivered_bytes);
+	bk_metrics_count(m, "consumed", "Messages acknowledged by them.",
+	    c->consumed);
+	bk_metrics_count(m, "subscribed", "Requests to subscribe, granted.",
+	    c->subscribed);
+	bk_metrics_count(m, "unsubscribed", "Subscriptions ended.",
+	    c->unsubscribed);
+}
+
+/* Other regions. */
+
+static uint64_t
+not_followed(const struct bk_relay_state *s)
+{
+	return (s->shards - s->followed);
+}
+
+static uint64_t
+lag_seconds(const struct bk_relay_state *s)
+{
+	return ((uint64_t)s->lag_ms / 1000);
+}
+
+static uint64_t
+received(const struct bk_relay_state *s)
+{
+	return (s->received);
+}
+
+static uint64_t
+sent(const struct bk_relay_state *s)
+{
+	return (s->sent);
+}
+
+static uint64_t
+lost(const struct bk_relay_state *s)
+{
+	return (s->lost);
+}
+
+static void
+put_each(struct bk_metrics *m, const struct bk_buf *all,
+    uint64_t (*value)(const struct bk_relay_state *s))
+{
+	struct bk_cursor c;
+	struct bk_relay_state s;
+	char name[BK_REGION_NAME_MAX + 1];
+
+	bk_cursor_init(&c, bk_buf_head(all), bk_buf_len(all));
+	while (bk_relay_state_next(&c, &s)) {
+		(void)snprintf(name, sizeof(name), "%.*s", (int)s.name.len,
+		    (const char *)s.name.data);
+		bk_metrics_of(m, "region", name, value(&s));
+	}
+}
+
+static void
+put_regions(struct bk_metrics *m, const struct links *links)
+{
+	struct bk_buf all;
+
+	bk_buf_init(&all);
+	if (links_states(links, &all) == -1 || bk_buf_len(&all) == 0)
+		goto out;
+	bk_metrics_each(m, "region_cut_off_shards",
+	    "Shards of this hub that do not hear the other region.");
+	put_each(m, &all, not_followed);
+	bk_metrics_each(m, "region_lag_seconds",
+	    "How long the other region has not had all of this one's.");
+	put_each(m, &all, lag_seconds);
+	bk_metrics_each_count(m, "region_received",
+	    "Messages of the other region, stored here.");
+	put_each(m, &all, received);
+	bk_metrics_each_count(m, "region_sent",
+	    "Messages sent to the other region.");
+	put_each(m, &all, sent);
+	bk_metrics_each_count(m, "region_lost",
+	    "Messages given up for the other region, at most.");
+	put_each(m, &all, lost);
+out:
+	bk_buf_fini(&all);
+}
+
+void
+relay_metrics(void *relay, struct bk_metrics *m)
+{
+	const struct relay *r = relay;
+	const struct hub *hub = &r->hub;
+
+	if (hub->own == NULL)
+		return;
+	bk_metrics_prefix(m, "bk_hub");
+	bk_metrics_info(m, "id", "Its id, new with each start.", hub->id);
+	bk_metrics_info(m, "region", "Its region.", hub->region.name);
+	put_server(m, r->server);
+	put_shards(m, hub);
+	put_messages(m, &hub->counts);
+	put_regions(m, hub->links);
+	bk_metrics_times(m, "store_seconds",
+	    "To have messages stored by bookies, some together.",
+	    &hub->times.store);
+	bk_metrics_times(m, "lag_seconds",
+	    "From a message's publishing to its delivery, each time.",
+	    &hub->times.lag);
+}

@@ -1,0 +1,369 @@
+/*
+ * relay.c - the hub's life: what its parts tell each other, signals, and the
+ * end: shards are given up in order while their requests are still answered or
+ * sent on, then the connections end.
+ */
+#include "hub-relay/daemon/relay.h"
+
+#include "base/log.h"
+#include "daemon/advertise.h"
+#include "daemon/process.h"
+#include "daemon/watchdog.h"
+#include "hub-relay/daemon/metrics.h"
+#include "hub-relay/daemon/relay_impl.h"
+#include "hub-relay/persistence/log.h"
+#include "hub-relay/region/links.h"
+#include "tool/keys/known.h"
+#include "tool/opt/common.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define LEAVE_LIMIT (20 * BK_SECOND) /* for the shards */
+#define STOP_LIMIT (2 * BK_SECOND)   /* for answers on their way */
+#define LOOK_MAX BK_SECOND
+
+/* The end. */
+
+static void
+connections_ended(void *arg)
+{
+	struct relay *r = arg;
+
+	bk_loop_stop(r->hub.session->loop);
+}
+
+void
+relay_left(void *arg)
+{
+	struct relay *r = arg;
+
+	bk_timer_stop(r->limit);
+	server_stop(r->server, STOP_LIMIT, connections_ended, r);
+}
+
+static void
+shards_left(void *arg, enum bk_status status)
+{
+	if (status != BK_OK)
+		bk_log(BK_LOG_WARNING, "leaving the list of hubs: %s",
+		    bk_status_text(status));
+	relay_left(arg);
+}
+
+static void
+stop(struct relay *r)
+{
+	if (r->is_stopping)
+		return;
+	r->is_stopping = true;
+	bk_notify("STOPPING=1");
+	if (r->hub.own == NULL) {
+		bk_loop_stop(r->hub.session->loop);
+		return;
+	}
+	bk_timer_set(r->limit, LEAVE_LIMIT);
+	own_leave(r->hub.own, shards_left, r);
+	server_tell_hubs(r->server);
+}
+
+/* Used by nobody: leave, unless somebody has just come. */
+void
+relay_look_idle(void *arg)
+{
+	struct relay *r = arg;
+	int64_t time = r->options->idle_exit;
+	int64_t pause = time / 4 < LOOK_MAX ? time / 4 + BK_MS : LOOK_MAX;
+
+	if (time == 0 || r->is_stopping)
+		return;
+	bk_timer_set(r->idle, pause);
+	if (server_clients(r->server) > 0 ||
+	    bk_clock_now() - server_guests(r->server)->active < time)
+		return;
+	bk_guests_drain(server_guests(r->server));
+	if (server_clients(r->server) > 0)
+		return;
+	bk_log(BK_LOG_INFO, "unused: leaving");
+	stop(r);
+}
+
+/* What the parts tell. */
+
+static void
+on_bookies(void *arg)
+{
+	struct relay *r = arg;
+	char who[sizeof("hub ") + BK_HUB_ID];
+
+	if (r->is_stopping)
+		return;
+	r->is_ready = true;
+	r->watchdog = bk_watchdog_new(r->hub.session->loop);
+	(void)snprintf(who, sizeof(who), "hub %s", r->hub.id);
+	r->exit_status = bk_daemon_serving(&r->options->run, &r->sockets, who);
+	if (r->exit_status != 0)
+		stop(r);
+}
+
+static void
+on_ready(void *arg)
+{
+	struct relay *r = arg;
+
+	if (bookies_ask(&r->bookies, &r->hub, on_bookies, r) == -1) {
+		bk_log(BK_LOG_ERROR, "out of memory");
+		r->exit_status = EX_OSERR;
+		stop(r);
+	}
+	/* However long the start took, it was no time in which nobody came. */
+	server_guests(r->server)->active = bk_clock_now();
+	relay_look_idle(r);
+}
+
+static void
+on_settled(void *arg, uint32_t shard)
+{
+	struct relay *r = arg;
+
+	server_settled(r->server, shard);
+}
+
+static void
+on_room(void *arg)
+{
+	struct relay *r = arg;
+
+	server_room(r->server);
+	if (r->hub.links != NULL)
+		links_room(r->hub.links);
+}
+
+static void
+on_cut_off(void *arg)
+{
+	struct relay *r = arg;
+
+	server_end_subscribers(r->server, "the hub is cut off");
+}
+
+const struct own_events relay_own_events = {
+    .ready = on_ready,
+    .settled = on_settled,
+    .room = on_room,
+    .cut_off = on_cut_off,
+};
+
+static void
+on_renewed(void *arg)
+{
+	struct relay *r = arg;
+
+	if (r->hub.own != NULL)
+		own_renew(r->hub.own);
+}
+
+static void
+on_failed(void *arg, enum bk_status status)
+{
+	struct relay *r = arg;
+
+	r->exit_status = bk_status_exit(status);
+	stop(r);
+}
+
+static const char *
+unready(void *arg)
+{
+	const struct relay *r = arg;
+
+	if (r->is_stopping)
+		return ("ending");
+	if (r->is_ready)
+		return (own_trouble(r->hub.own));
+	return (r->bookies.is_told ? "too few bookies serve it" : "starting");
+}
+
+const struct bk_web_pages relay_pages = {relay_metrics, unready};
+
+/* Signals. */
+
+static void
+tell_metrics(struct relay *r)
+{
+	char *text =
+	    r->hub.own != NULL ? bk_metrics_json(relay_metrics, r) : NULL;
+
+	if (text != NULL)
+		(void)fprintf(stderr, "%s\n", text);
+	free(text);
+}
+
+static void
+adopt(struct relay *r, const struct options *fresh)
+{
+	*r->options = *fresh;
+	if (r->hub.own != NULL) {
+		cache_resize(r->hub.cache, (size_t)fresh->memory);
+		bk_guests_limit(server_guests(r->server),
+		    relay_connections(fresh));
+		server_peers_again(r->server);
+	}
+	relay_look_idle(r);
+	bk_log(BK_LOG_INFO, "configuration read again");
+}
+
+/* A configuration that is bad is refused, and the old one kept: also who may do
+ * what, so that is read last. */
+static void
+reload(struct relay *r)
+{
+	struct options fresh;
+
+	if (r->is_ready)
+		bk_notify("RELOADING=1");
+	if (options_reload(&fresh) == 0 && relay_name_regions(r, &fresh) == 0 &&
+	    bk_known_reload() == 0)
+		adopt(r, &fresh);
+	if (r->is_ready)
+		bk_notify("READY=1");
+}
+
+/* Before work on the machine, and after it. */
+static void
+drain(struct relay *r)
+{
+	if (r->hub.own == NULL || r->is_stopping)
+		return;
+	r->is_drained = !r->is_drained;
+	own_drain(r->hub.own, r->is_drained);
+	server_tell_hubs(r->server);
+	bk_log(BK_LOG_INFO,
+	    r->is_drained ? "drained: other hubs get its shards" :
+			    "no longer drained: it takes shards again");
+}
+
+void
+relay_signal(void *arg, int signo)
+{
+	struct relay *r = arg;
+
+	switch (signo) {
+	case SIGHUP:
+		reload(r);
+		break;
+	case SIGUSR1:
+		tell_metrics(r);
+		break;
+	case SIGUSR2:
+		drain(r);
+		break;
+	default:
+		/* Whoever cannot wait gets what a crash would give. */
+		if (r->is_stopping)
+			_exit(EX_OK);
+		bk_log(BK_LOG_INFO, "signal %d: ending", signo);
+		stop(r);
+		break;
+	}
+}
+
+static void
+finish(struct relay *r)
+{
+	size_t i;
+
+	bk_web_free(r->web);
+	bookies_fini(&r->bookies);
+	server_free(r->server);
+	links_free(r->hub.links);
+	own_free(r->hub.own);
+	remotes_fini(&r->remotes);
+	cache_free(r->hub.cache);
+	names_free(r->hub.names);
+	bk_watchdog_free(r->watchdog);
+	bk_timer_free(r->idle);
+	bk_timer_free(r->limit);
+	for (i = 0; i < NSIGNALS; i++)
+		bk_signal_free(r->signals[i]);
+	bk_session_close(r->hub.session);
+	bk_sockets_close(&r->sockets);
+	bk_sockets_close(&r->web_sockets);
+}
+
+int
+relay_run(struct options *o, const struct bk_inherited *in)
+{
+	struct relay *r = calloc(1, sizeof(*r));
+	int status;
+
+	if (r == NULL)
+		return (EX_OSERR);
+	r->options = o;
+	r->inherited = in;
+	/* Until the loop watches them. */
+	(void)signal(SIGHUP, SIG_IGN);
+	(void)signal(SIGUSR1, SIG_IGN);
+	(void)signal(SIGUSR2, SIG_IGN);
+	status = relay_start(r);
+	if (status == 0 && !r->is_stopping) {
+		r->hub.session->renewed = on_renewed;
+		r->hub.session->failed = on_failed;
+		r->hub.session->arg = r;
+		if (bk_loop_run(r->hub.session->loop) == -1) {
+			bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+			r->exit_status = EX_OSERR;
+		}
+		status = r->exit_status;
+	}
+	finish(r);
+	free(r);
+	return (status);
+}
+
+static int
+test_peers(const struct options *o)
+{
+	struct remotes rs = {.keep_ms = 0};
+	const char *why = "", *self = o->region != NULL ? o->region : "";
+	int status = remotes_set(&rs, &o->peers, self, &why);
+
+	remotes_fini(&rs);
+	if (status == 0)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "--peer: %s", why);
+	return (EX_CONFIG);
+}
+
+int
+relay_test(const struct options *o)
+{
+	struct bk_session sizes = {
+	    .client = {.ensemble_size = 3, .write_quorum = 3, .ack_quorum = 2}};
+	struct bk_cluster_uri uri;
+	struct bk_trust *trust;
+	const char *why = "";
+	int status = bk_daemon_test(&o->run);
+
+	if (status == 0)
+		status = bk_advertise_test(o->advertise);
+	if (status == 0 && bk_known_open(&trust) == -1)
+		status = EX_CONFIG;
+	if (status == 0)
+		status = test_peers(o);
+	if (status == 0)
+		status = relay_quorum(o, &sizes);
+	if (status != 0 || bk_common.cluster == NULL)
+		return (status);
+	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) == -1) {
+		bk_log(BK_LOG_ERROR, "cluster %s: %s", bk_common.cluster, why);
+		return (EX_CONFIG);
+	}
+	bk_cluster_uri_fini(&uri);
+	return (EX_OK);
+}

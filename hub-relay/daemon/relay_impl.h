@@ -1,0 +1,54 @@
+/* relay_impl.h - what start.c and relay.c share: the hub as a whole. */
+#ifndef HUB_RELAY_IMPL_H
+#define HUB_RELAY_IMPL_H
+
+#include "daemon/web.h"
+#include "hub-relay/core/hub.h"
+#include "hub-relay/core/remote.h"
+#include "hub-relay/daemon/bookies.h"
+#include "hub-relay/daemon/relay.h"
+#include "hub-relay/ownership/own.h"
+#include "hub-relay/server/serve.h"
+
+enum { NSIGNALS = 5 };
+
+struct relay {
+	struct options *options;
+	const struct bk_inherited *inherited;
+	struct bk_sockets sockets;
+	struct bk_sockets web_sockets;
+	struct bk_web *web;
+	struct hub hub;
+	struct bk_hub_info self;
+	struct server *server;
+	struct remotes remotes;
+	struct bookies bookies;
+	struct bk_signal *signals[NSIGNALS];
+	struct bk_timer *idle;  /* when to look whether it is used */
+	struct bk_timer *limit; /* of leaving */
+	struct bk_watchdog *watchdog;
+	bool is_ready;
+	bool is_drained;
+	bool is_stopping;
+	int exit_status;
+};
+
+/* start.c: one step after another; 0, or the exit status after saying why. */
+int relay_start(struct relay *r);
+/* How many copies there are of what topics hold, as the options say, and the
+ * session where they do not. 0, or the exit status after saying why. */
+int relay_quorum(const struct options *o, struct bk_session *s);
+/* How many connections there may be: as the options and the system permit. */
+size_t relay_connections(const struct options *o);
+
+/* Take over which regions there are; 0, or the exit status after saying why. */
+int relay_name_regions(struct relay *r, const struct options *o);
+
+/* relay.c */
+void relay_signal(void *arg, int signo);
+void relay_look_idle(void *arg);
+void relay_left(void *arg);
+extern const struct own_events relay_own_events;
+extern const struct bk_web_pages relay_pages;
+
+#endif

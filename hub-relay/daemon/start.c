@@ -1,0 +1,427 @@
+/*
+ * start.c - the start of a hub, one step a function.
+ *
+ * Connections wait in the backlog until there is something to serve them with;
+ * requests are held until it is known whose their shards are. It says that it is
+ * ready when its own shards serve.
+ */
+#include "base/dir.h"
+#include "base/log.h"
+#include "daemon/advertise.h"
+#include "daemon/process.h"
+#include "hub-relay/daemon/relay_impl.h"
+#include "hub-relay/persistence/log.h"
+#include "hub-relay/region/links.h"
+#include "tool/connect/local.h"
+#include "tool/keys/known.h"
+#include "tool/opt/common.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <signal.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define REGION "standalone" /* as Hedwig calls it */
+#define PORT "4080"
+
+/* The key by which topics are spread over the shards of a new region: every client
+ * is told it, so it is no secret, and regions with the same can follow each other. */
+#define SPREAD "bk topics shards"
+#define REGION_LIMIT (10 * BK_SECOND)
+#define DESCRIPTORS_KEPT 256 /* for others than clients */
+
+static int
+fail(const char *what)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", what, strerror(errno));
+	return (EX_OSERR);
+}
+
+/* The socket where programs look for the hub of an embedded cluster; NULL and an
+ * exit status after saying what its directory lacks. */
+static char *
+local_address(int *status)
+{
+	const char *cluster = bk_common.cluster, *slash;
+	char *dir = NULL, *address = NULL, *home;
+
+	if (cluster == NULL)
+		dir = bk_local_dir();
+	else if ((slash = strrchr(cluster, '/')) != NULL)
+		dir = strndup(cluster + strlen("local:"),
+		    (size_t)(slash - cluster) - strlen("local:"));
+	else
+		dir = strdup(".");
+	*status = EX_CANTCREAT;
+	if (dir == NULL && errno == 0) {
+		bk_log(BK_LOG_ERROR,
+		    "no state directory: set HOME or XDG_STATE_HOME, or give "
+		    "--cluster");
+		*status = EX_CONFIG;
+	}
+	if (dir != NULL && asprintf(&home, "%s/hub", dir) != -1) {
+		if (bk_dir_make(home, NULL) == 0)
+			address = bk_local_hub_address(dir);
+		else
+			(void)fail(home);
+		free(home);
+	}
+	free(dir);
+	return (address);
+}
+
+static bool
+is_local(void)
+{
+	return (bk_common.cluster == NULL ||
+	    strncmp(bk_common.cluster, "local:", 6) == 0);
+}
+
+static int
+listen_at(struct relay *r)
+{
+	int status = EX_OSERR;
+	char *address = is_local() ? local_address(&status) : strdup(PORT);
+
+	if (address == NULL)
+		return (status);
+	status = bk_daemon_bind(&r->options->run, r->inherited, address,
+	    &r->sockets, &r->web_sockets);
+	free(address);
+	return (status);
+}
+
+static int
+join_cluster(struct relay *r)
+{
+	struct bk_session_config config = {
+	    .cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file,
+	    .bookies = true,
+	    .need_bookies = is_local(),
+	    .create = is_local(),
+	    .session_timeout = r->options->session_timeout,
+	    .own_thread = true,
+	};
+	enum bk_status status = bk_session_open(&config, &r->hub.session);
+
+	return (status == BK_OK ? 0 : bk_status_exit(status));
+}
+
+static int
+open_web(struct relay *r)
+{
+	r->web =
+	    bk_web_new(r->hub.session->loop, &r->web_sockets, &relay_pages, r);
+	return (r->web == NULL && errno != 0 ? fail("metrics") : 0);
+}
+
+int
+relay_quorum(const struct options *o, struct bk_session *s)
+{
+	struct bk_client *c = &s->client;
+	struct bk_ledger_params p = {
+	    .ensemble_size = (int)o->ensemble,
+	    .write_quorum = (int)o->write_quorum,
+	    .ack_quorum = (int)o->ack_quorum,
+	};
+
+	bk_session_quorum(s, &p);
+	if (bk_ledger_params_check(&p) != BK_OK) {
+		bk_log(BK_LOG_ERROR,
+		    "ensemble %d, write quorum %d, ack quorum %d: each must "
+		    "be at least the next",
+		    p.ensemble_size, p.write_quorum, p.ack_quorum);
+		return (EX_USAGE);
+	}
+	c->ensemble_size = p.ensemble_size;
+	c->write_quorum = p.write_quorum;
+	c->ack_quorum = p.ack_quorum;
+	return (0);
+}
+
+static int
+set_quorum(struct relay *r)
+{
+	return (relay_quorum(r->options, r->hub.session));
+}
+
+static int
+watch_signals(struct relay *r)
+{
+	static const int watched[NSIGNALS] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1,
+	    SIGUSR2};
+	struct bk_loop *loop = r->hub.session->loop;
+	size_t i;
+
+	for (i = 0; i < NSIGNALS; i++) {
+		r->signals[i] =
+		    bk_signal_new(loop, watched[i], relay_signal, r);
+		if (r->signals[i] == NULL)
+			return (fail("signals"));
+	}
+	r->idle = bk_timer_new(loop, relay_look_idle, r);
+	r->limit = bk_timer_new(loop, relay_left, r);
+	return (r->idle == NULL || r->limit == NULL ? fail("timers") : 0);
+}
+
+/* The region. */
+
+struct opening {
+	struct bk_region *region;
+	enum bk_status status;
+	bool done;
+};
+
+static void
+on_region(void *arg, enum bk_status status, const struct bk_region *region)
+{
+	struct opening *op = arg;
+
+	op->status = status;
+	if (status == BK_OK)
+		*op->region = *region;
+	op->done = true;
+}
+
+static void
+draw_instance(struct bk_region *r)
+{
+	uint8_t instance[16];
+
+	randombytes_buf(instance, sizeof(instance));
+	(void)sodium_bin2hex(r->instance, sizeof(r->instance), instance,
+	    sizeof(instance));
+}
+
+static int
+name_region(const struct options *o, struct bk_region *r)
+{
+	const char *name = o->region != NULL ? o->region : REGION;
+
+	if (name[0] == '\0' ||
+	    strlcpy(r->name, name, sizeof(r->name)) >= sizeof(r->name)) {
+		bk_log(BK_LOG_ERROR, "region '%s': 1 to %d bytes", name,
+		    BK_REGION_NAME_MAX);
+		return (EX_CONFIG);
+	}
+	draw_instance(r);
+	memcpy(r->key, SPREAD, sizeof(r->key));
+	r->nshards = (uint32_t)o->shards;
+	if (r->nshards == 0)
+		r->nshards = is_local() ? BK_SHARDS_LOCAL : BK_SHARDS;
+	return (0);
+}
+
+static int
+find_region(struct relay *r)
+{
+	static struct opening op; /* the answer may come after the time */
+	const struct options *o = r->options;
+	struct bk_region make;
+	int status = name_region(o, &make);
+
+	if (status != 0)
+		return (status);
+	op.region = &r->hub.region;
+	bk_region_open(&r->hub.session->tree, &make, on_region, &op);
+	if (!bk_loop_run_until(r->hub.session->loop, &op.done,
+		bk_clock_now() + REGION_LIMIT))
+		op.status = BK_ESTORE;
+	if (op.status != BK_OK)
+		return (bk_session_fail(op.status, "region %s", make.name));
+	if (o->region != NULL && strcmp(r->hub.region.name, o->region) != 0) {
+		bk_log(BK_LOG_ERROR, "region %s: the cluster is region %s",
+		    o->region, r->hub.region.name);
+		return (EX_CONFIG);
+	}
+	if (o->shards != 0 && r->hub.region.nshards != o->shards)
+		bk_log(BK_LOG_WARNING,
+		    "region %s has %u shards since it was made",
+		    r->hub.region.name, r->hub.region.nshards);
+	return (0);
+}
+
+static void
+on_renewed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct opening *op = arg;
+
+	(void)reply;
+	op->status = status;
+	op->done = true;
+}
+
+/* It comes from a backup: other regions have more of it than there is, and must see
+ * that it is not the one they know. */
+static int
+renew_region(struct relay *r)
+{
+	static struct opening op; /* the answer may come after the time */
+	struct bk_session *session = r->hub.session;
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf record;
+
+	if (!r->options->restored)
+		return (0);
+	draw_instance(&r->hub.region);
+	(void)bk_region_path(&session->tree, path);
+	bk_buf_init(&record);
+	if (bk_region_encode(&r->hub.region, &record) == -1)
+		return (fail("region"));
+	bk_meta_set(session->tree.meta, path,
+	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)},
+	    BK_ANY_VERSION, on_renewed, &op);
+	bk_buf_fini(&record);
+	if (!bk_loop_run_until(session->loop, &op.done,
+		bk_clock_now() + REGION_LIMIT))
+		op.status = BK_ESTORE;
+	if (op.status != BK_OK)
+		return (bk_session_fail(op.status, "region %s",
+		    r->hub.region.name));
+	return (0);
+}
+
+int
+relay_name_regions(struct relay *r, const struct options *o)
+{
+	const char *why = "";
+
+	if (remotes_set(&r->remotes, &o->peers, r->hub.region.name, &why) ==
+	    -1) {
+		bk_log(BK_LOG_ERROR, "--peer: %s", why);
+		return (EX_CONFIG);
+	}
+	r->remotes.keep_ms = o->peer_keep / BK_MS;
+	r->remotes.keep_bytes = (uint64_t)o->peer_keep_size;
+	return (0);
+}
+
+static int
+name_others(struct relay *r)
+{
+	r->hub.remotes = &r->remotes;
+	return (relay_name_regions(r, r->options));
+}
+
+/* Who we are. */
+
+static int
+find_address(struct relay *r)
+{
+	struct bk_advertise advertise = {
+	    .asked = r->options->advertise,
+	    .names = (const char *const *)r->sockets.names,
+	    .nnames = r->sockets.n,
+	    .is_local = r->hub.session->local,
+	};
+	char host[256];
+	const char *why = "";
+	uint16_t port;
+	int n = bk_advertise_find(&advertise, host, sizeof(host), &port, &why);
+
+	if (n == 0 && !r->hub.session->local) {
+		why = "other machines cannot reach a Unix socket; use --listen "
+		      "HOST:PORT";
+		n = -1;
+	}
+	if (n == -1) {
+		bk_log(BK_LOG_ERROR, "%s", why);
+		return (EX_CONFIG);
+	}
+	if (n == 1)
+		(void)snprintf(r->self.tcp, sizeof(r->self.tcp),
+		    strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
+		    port);
+	return (0);
+}
+
+static int
+find_outside(struct relay *r)
+{
+	const char *told = r->options->peer_address;
+	char host[256];
+	uint16_t port = 0;
+
+	if (told == NULL ||
+	    (bk_advertise_read(told, host, sizeof(host), &port) == 0 &&
+		strlcpy(r->self.outside, told, sizeof(r->self.outside)) <
+		    sizeof(r->self.outside)))
+		return (0);
+	bk_log(BK_LOG_ERROR, "--peer-address needs HOST:PORT");
+	return (EX_CONFIG);
+}
+
+static int
+know_self(struct relay *r)
+{
+	uint8_t id[BK_HUB_ID / 2];
+	size_t i;
+
+	randombytes_buf(id, sizeof(id));
+	(void)sodium_bin2hex(r->self.id, sizeof(r->self.id), id, sizeof(id));
+	(void)strlcpy(r->hub.id, r->self.id, sizeof(r->hub.id));
+	(void)gethostname(r->self.host, sizeof(r->self.host) - 1);
+	r->self.pid = getpid();
+	for (i = 0; i < r->sockets.n; i++)
+		if (strncmp(r->sockets.names[i], "unix:", 5) == 0)
+			(void)strlcpy(r->self.unix_path,
+			    r->sockets.names[i] + 5, sizeof(r->self.unix_path));
+	if (find_outside(r) != 0)
+		return (EX_CONFIG);
+	return (find_address(r));
+}
+
+/* Serving. */
+
+size_t
+relay_connections(const struct options *o)
+{
+	long descriptors = bk_daemon_raise_descriptors() - DESCRIPTORS_KEPT;
+
+	if (descriptors < 1)
+		descriptors = 1;
+	return (o->max_connections < descriptors ? (size_t)o->max_connections :
+						   (size_t)descriptors);
+}
+
+static int
+serve(struct relay *r)
+{
+	struct hub *hub = &r->hub;
+
+	if (bk_known_open(&hub->trust) == -1)
+		return (EX_CONFIG);
+	randombytes_buf(hub->key, sizeof(hub->key));
+	hub->ledger_size = (size_t)r->options->ledger_size;
+	hub->names = names_new();
+	hub->cache = cache_new((size_t)r->options->memory);
+	r->server = server_new(hub, relay_connections(r->options));
+	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
+		return (fail("cannot serve"));
+	hub->own = own_new(hub, &r->self, &relay_own_events, r);
+	if (hub->own == NULL || (hub->links = links_new(hub)) == NULL)
+		return (fail("cannot serve"));
+	if (bk_guests_listen(server_guests(r->server), &r->sockets) == -1)
+		return (fail("cannot serve"));
+	return (0);
+}
+
+int
+relay_start(struct relay *r)
+{
+	static int (*const steps[])(struct relay * r) = {listen_at,
+	    join_cluster, open_web, set_quorum, watch_signals, find_region,
+	    renew_region, name_others, know_self, serve};
+	size_t i;
+	int status = 0;
+
+	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) && status == 0; i++)
+		status = steps[i](r);
+	return (status);
+}

@@ -1,0 +1,47 @@
+/* filter.c - the filter of a subscription that is served. */
+#include "hub-relay/delivery/filter.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct filter {
+	struct bk_bytes wanted; /* in map */
+	uint8_t map[];
+};
+
+bool
+filter_known(struct bk_bytes name)
+{
+	struct bk_bytes ours = {(const uint8_t *)BK_HUB_FILTER,
+	    strlen(BK_HUB_FILTER)};
+
+	return (name.len == 0 || bk_bytes_equal(name, ours));
+}
+
+struct filter *
+filter_new(struct bk_bytes wanted)
+{
+	struct filter *f = malloc(sizeof(*f) + wanted.len);
+
+	if (f == NULL)
+		return (NULL);
+	if (wanted.len != 0)
+		memcpy(f->map, wanted.data, wanted.len);
+	f->wanted = (struct bk_bytes){f->map, wanted.len};
+	return (f);
+}
+
+void
+filter_free(struct filter *f)
+{
+	free(f);
+}
+
+bool
+filter_passes(const struct filter *f, struct bk_bytes message)
+{
+	struct bk_hub_message m;
+
+	return (bk_hub_message_decode(message, &m) == BK_OK &&
+	    bk_hub_filter_passes(f->wanted, m.header));
+}

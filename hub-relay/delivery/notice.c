@@ -1,0 +1,83 @@
+/*
+ * notice.c - reports unreadable and lost messages in the hub's log and to the
+ * subscriber (bk-wire(7)). Hedwig's protocol has no such event, so its clients
+ * see only the gap in the ids.
+ */
+#include "hub-relay/delivery/deliver_impl.h"
+
+#include "hub-relay/subscriptions/bound.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define FAILURES_MAX 5 /* before a possibly transient failure is sent */
+
+static void
+send_notice(const struct attach *a, const char *text, uint64_t skipped)
+{
+	const struct deliver *d = a->deliver;
+
+	if (a->ours)
+		client_respond(a->client,
+		    &(struct bk_hub_response){.code = BK_HUB_UNEXPECTED,
+			.text = bk_text_bytes(text),
+			.topic = topics_name(d->topics, a->topic),
+			.subscriber = names_text(d->hub->names, a->subscriber),
+			.last = skipped});
+}
+
+void
+notice_unreadable(struct attach *a, enum bk_status status)
+{
+	struct deliver *d = a->deliver;
+	struct bk_bytes topic = topics_name(d->topics, a->topic);
+	const char *cause = log_error(d->log);
+	char why[200];
+
+	if (status == BK_ENOMEM || cause[0] == '\0')
+		cause = bk_status_text(status);
+	(void)snprintf(why, sizeof(why),
+	    "message %" PRIu64 " cannot be read: %s", a->next, cause);
+	bk_complain(&d->unreadable, bk_now(d->hub->session->env),
+	    BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
+	    (const char *)topic.data, why);
+	if (a->failures == FAILURES_MAX ||
+	    (++a->failures < FAILURES_MAX && !log_is_damage(status)))
+		return;
+	a->failures = FAILURES_MAX;
+	send_notice(a, why, 0);
+}
+
+void
+notice_gap(struct attach *a, uint64_t last)
+{
+	struct deliver *d = a->deliver;
+	struct bk_bytes topic = topics_name(d->topics, a->topic);
+	char why[200];
+
+	/* Messages that were not sent to a closed connection are not a gap. */
+	if (last < a->next || client_out(a->client) == NULL)
+		return;
+	/* A subscriber with a message bound has asked for old messages to be dropped. */
+	if (last >= bound_first(d->topics, a->topic)) {
+		(void)snprintf(why, sizeof(why),
+		    "any messages with ids %" PRIu64 " to %" PRIu64
+		    " are lost; skipping them",
+		    a->next, last);
+		bk_log(BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
+		    (const char *)topic.data, why);
+		send_notice(a, why, last);
+	}
+	if (window_jump(a, last + 1) == -1)
+		client_end(a->client, "out of memory");
+	else
+		attach_passed(a);
+}
+
+void
+deliver_notice_all(struct deliver *d, const char *text)
+{
+	for (uint32_t i = 1; i <= d->used; i++)
+		if (attach_at(d, i)->client != NULL)
+			send_notice(attach_at(d, i), text, 0);
+}

@@ -1,0 +1,107 @@
+/*
+ * window.c - how far a subscriber may be ahead of what it consumed, counted in
+ * messages. Ids mostly have no gaps, so that two numbers tell; where a filter or
+ * a bound makes gaps, the ids are remembered.
+ */
+#include "hub-relay/delivery/deliver_impl.h"
+
+#include <stdlib.h>
+
+#define SPARSE_FIRST 16
+
+bool
+window_open(const struct attach *a)
+{
+	if (a->paused || (a->window != 0 && a->outstanding >= a->window))
+		return (false);
+	if (!a->deliver->unbound &&
+	    (a->unstored >= UNSTORED_MAX ||
+		(a->deliver->hold && a->unstored != 0)))
+		return (false);
+	return (!client_full(a->client));
+}
+
+static int
+push(struct sparse *s, uint64_t id)
+{
+	uint32_t size = s->size == 0 ? SPARSE_FIRST : s->size * 2, i;
+	uint64_t *ids;
+
+	if (s->n == s->size) {
+		if ((ids = calloc(size, sizeof(*ids))) == NULL)
+			return (-1);
+		for (i = 0; i < s->n; i++)
+			ids[i] = s->ids[(s->first + i) & (s->size - 1)];
+		free(s->ids);
+		*s = (struct sparse){.ids = ids, .n = s->n, .size = size};
+	}
+	s->ids[(s->first + s->n++) & (s->size - 1)] = id;
+	return (0);
+}
+
+/* From now on ids have gaps. */
+static int
+remember(struct attach *a)
+{
+	uint32_t i;
+
+	if (a->sparse != NULL || a->window == 0)
+		return (0);
+	if ((a->sparse = calloc(1, sizeof(*a->sparse))) == NULL)
+		return (-1);
+	for (i = a->outstanding; i > 0; i--)
+		if (push(a->sparse, a->sent - i + 1) == -1)
+			return (-1);
+	return (0);
+}
+
+int
+window_sent(struct attach *a, uint64_t id)
+{
+	if (a->filter != NULL && remember(a) == -1)
+		return (-1);
+	if (a->sparse != NULL && push(a->sparse, id) == -1)
+		return (-1);
+	a->outstanding++;
+	a->sent = id;
+	a->next = id + 1;
+	return (0);
+}
+
+int
+window_jump(struct attach *a, uint64_t id)
+{
+	if (a->outstanding != 0 && remember(a) == -1)
+		return (-1);
+	a->next = id;
+	return (0);
+}
+
+void
+window_consumed(struct attach *a, uint64_t id)
+{
+	struct sparse *s = a->sparse;
+	uint64_t left = a->sent > id ? a->sent - id : 0;
+
+	if (s == NULL) {
+		if (left < a->outstanding)
+			a->outstanding = (uint32_t)left;
+		return;
+	}
+	while (s->n > 0 && s->ids[s->first] <= id) {
+		s->first = (s->first + 1) & (s->size - 1);
+		s->n--;
+	}
+	a->outstanding = s->n;
+	if (s->n == 0 && a->filter == NULL)
+		window_free(a);
+}
+
+void
+window_free(struct attach *a)
+{
+	if (a->sparse != NULL)
+		free(a->sparse->ids);
+	free(a->sparse);
+	a->sparse = NULL;
+}

@@ -1,0 +1,468 @@
+/*
+ * index.c - the open stretch, and the directory of the finished ones.
+ *
+ * Items of one topic form a chain, newest first, that begins in the topic. A
+ * topic that was forgotten has taken the beginning with it, so that whoever has
+ * its number now does not see them.
+ */
+#include "hub-relay/index/index_impl.h"
+
+#include "hub-relay/index/stretch.h"
+#include "hub-relay/persistence/copy.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MESSAGE_COST 32 /* what a message weighs beyond its bytes */
+#define SAVED_VERSION 1
+#define RADIX_BITS 12 /* twice: numbers of topics have 24 */
+#define RADIX (1 << RADIX_BITS)
+
+_Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS), "sorted in two passes");
+
+/* Adding. */
+
+static int
+push(struct index *ix, const struct item *item)
+{
+	struct topic *t = topics_at(ix->topics, item->topic);
+	size_t size = ix->size == 0 ? 16 : ix->size * 2;
+	struct item *grown;
+
+	if (ix->n == ix->size) {
+		grown = reallocarray(ix->items, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		ix->items = grown;
+		ix->size = size;
+	}
+	ix->items[ix->n] = *item;
+	ix->items[ix->n++].before = t->recent;
+	t->recent = (uint32_t)ix->n;
+	ix->bytes += item->bytes;
+	return (0);
+}
+
+int
+index_add(struct index *ix, uint32_t topic, uint64_t id,
+    struct bk_shard_place place, size_t bytes)
+{
+	struct item *last;
+	uint32_t weight = (uint32_t)bytes + MESSAGE_COST, recent;
+
+	if (!topics_has(ix->topics, topic))
+		return (0); /* forgotten while it was on its way */
+	recent = topics_at(ix->topics, topic)->recent;
+	last = recent != 0 ? &ix->items[recent - 1] : NULL;
+	if (last == NULL || place_compare(last->place, place) != 0)
+		return (push(ix,
+		    &(struct item){.topic = topic,
+			.place = place,
+			.first = id,
+			.bytes = weight}));
+	last->more = (uint32_t)(id - last->first);
+	last->bytes += weight;
+	ix->bytes += weight;
+	return (0);
+}
+
+bool
+index_due(const struct index *ix)
+{
+	return (!ix->put && ix->bytes >= INDEX_STRETCH);
+}
+
+/* Writing the open stretch. */
+
+struct head {
+	uint32_t topic;
+	uint32_t item;
+};
+
+static void
+sort_pass(const struct head *from, struct head *to, size_t n, int shift)
+{
+	uint32_t at[RADIX] = {0}, sum = 0, count;
+
+	for (size_t i = 0; i < n; i++)
+		at[(from[i].topic >> shift) & (RADIX - 1)]++;
+	for (size_t i = 0; i < RADIX; i++) {
+		count = at[i];
+		at[i] = sum;
+		sum += count;
+	}
+	for (size_t i = 0; i < n; i++)
+		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
+}
+
+/* The newest item of each topic, topics ascending, in the first half of heads,
+ * which has room for twice as many as there are items. */
+static size_t
+find_heads(const struct index *ix, struct head *heads)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < ix->n; i++) {
+		uint32_t topic = ix->items[i].topic;
+
+		if (topics_has(ix->topics, topic) &&
+		    topics_at(ix->topics, topic)->recent == i + 1)
+			heads[n++] = (struct head){topic, (uint32_t)i};
+	}
+	sort_pass(heads, heads + ix->n, n, 0);
+	sort_pass(heads + ix->n, heads, n, RADIX_BITS);
+	return (n);
+}
+
+static struct index_hit
+hit_of(const struct item *item)
+{
+	return ((struct index_hit){item->place, item->first,
+	    item->first + item->more});
+}
+
+/* One topic's items, from the oldest on. */
+static int
+put_topic(const struct index *ix, struct stretch_writer *w, struct head head,
+    uint32_t number, uint32_t *chain)
+{
+	uint32_t before = topics_at(ix->topics, head.topic)->stretch, n = 0;
+	struct index_hit hit;
+
+	for (uint32_t i = head.item + 1; i != 0; i = ix->items[i - 1].before)
+		chain[n++] = i - 1;
+	if (stretch_put_topic(w, head.topic, before != 0 ? number - before : 0,
+		n) != 0)
+		return (-1);
+	while (n-- > 0) {
+		hit = hit_of(&ix->items[chain[n]]);
+		if (stretch_put_hit(w, &hit) != 0)
+			return (-1);
+	}
+	return (0);
+}
+
+static int
+write_body(const struct index *ix, struct bk_buf *body)
+{
+	struct head *heads = reallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
+	uint32_t *chain = reallocarray(NULL, ix->n + 1, sizeof(*chain));
+	struct stretch s = {.number = index_end(ix),
+	    .bytes = (uint32_t)ix->bytes};
+	struct stretch_writer w;
+	int rc = -1;
+
+	if (heads == NULL || chain == NULL)
+		goto out;
+	if (ix->n > 0) {
+		s.low = ix->items[0].place.ledger;
+		s.end = ix->items[ix->n - 1].place;
+	}
+	s.ntopics = (uint32_t)find_heads(ix, heads);
+	rc = stretch_begin(&w, &s, body);
+	for (size_t i = 0; i < s.ntopics && rc == 0; i++)
+		rc = put_topic(ix, &w, heads[i], s.number, chain);
+out:
+	free(heads);
+	free(chain);
+	return (rc);
+}
+
+int
+index_put(struct index *ix, struct bk_buf *out)
+{
+	struct record r = {.type = REC_INDEX};
+	struct bk_buf body;
+	int rc;
+
+	bk_buf_init(&body);
+	rc = write_body(ix, &body);
+	if (rc == 0) {
+		r.body =
+		    (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
+		log_cut(ix->log);
+		(void)log_out(ix->log);
+		rc = record_put(&r, out);
+	}
+	bk_buf_fini(&body);
+	ix->put = rc == 0;
+	return (rc);
+}
+
+/* Finishing it. */
+
+static int
+add_stretch(struct index *ix, const struct index_stretch *s)
+{
+	size_t size = ix->stretches_size == 0 ? 4 : ix->stretches_size * 2;
+	struct index_stretch *grown;
+
+	if (ix->nstretches == ix->stretches_size) {
+		grown = reallocarray(ix->stretches, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		ix->stretches = grown;
+		ix->stretches_size = size;
+	}
+	ix->stretches[ix->nstretches++] = *s;
+	return (0);
+}
+
+/* Items up to a place are in the stretch of that number now. From the newest to
+ * the oldest each chain is taken apart, which tells what is still in one; what
+ * came later is put together anew. */
+static void
+close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
+{
+	size_t i, n = ix->n, covered = 0;
+
+	while (covered < n && place_compare(ix->items[covered].place, end) <= 0)
+		covered++;
+	for (i = n; i-- > 0;) {
+		struct item *item = &ix->items[i];
+		struct topic *t;
+
+		if (!topics_has(ix->topics, item->topic) ||
+		    (t = topics_at(ix->topics, item->topic))->recent != i + 1) {
+			item->bytes = 0; /* a topic's that was forgotten */
+			continue;
+		}
+		t->recent = item->before;
+		if (i < covered && t->stretch != number)
+			t->stretch = number;
+	}
+	ix->n = ix->bytes = 0;
+	for (i = covered; i < n; i++)
+		if (ix->items[i].bytes != 0)
+			(void)push(ix, &ix->items[i]); /* there is room */
+	if (ix->n == 0) {
+		free(ix->items);
+		ix->items = NULL;
+		ix->size = 0;
+	}
+}
+
+enum bk_status
+index_seen(struct index *ix, const struct record *r,
+    struct bk_shard_place place)
+{
+	struct stretch s;
+	enum bk_status status = stretch_open(r->body, &s);
+
+	if (status != BK_OK)
+		return (status);
+	if (s.number != index_end(ix))
+		return (BK_EBADMETA);
+	if (add_stretch(ix, &(struct index_stretch){place, s.low}) != 0)
+		return (BK_ENOMEM);
+	ix->put = false;
+	close_items(ix, s.end, s.number);
+	return (BK_OK);
+}
+
+int
+index_skip_lost(struct index *ix, const struct record *r,
+    struct bk_shard_place lost)
+{
+	struct index_stretch missing = {lost, index_open_ledger(ix)};
+	struct stretch next;
+
+	if (stretch_open(r->body, &next) != BK_OK ||
+	    next.number <= index_end(ix))
+		return (0);
+	if (missing.low > lost.ledger)
+		missing.low = lost.ledger;
+	while (index_end(ix) < next.number)
+		if (add_stretch(ix, &missing) != 0)
+			return (-1);
+	close_items(ix, lost, next.number - 1);
+	return (0);
+}
+
+/* Snapshots. */
+
+static int
+save_item(const struct item *item, struct bk_buf *out)
+{
+	uint8_t bytes[70], *p = bytes;
+
+	p += bk_varint_put(p, item->topic);
+	p += bk_varint_put(p, item->place.ledger);
+	p += bk_varint_put(p, item->place.entry);
+	p += bk_varint_put(p, item->first);
+	p += bk_varint_put(p, item->more);
+	p += bk_varint_put(p, item->bytes);
+	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
+}
+
+/* Those that are in their topics' chains, from the newest on: each tells of the
+ * one before. */
+static int
+save_items(const struct index *ix, struct bk_buf *out)
+{
+	bool *live = calloc(ix->n + 1, sizeof(*live));
+	int rc = live != NULL ? 0 : -1;
+
+	for (size_t i = ix->n; i-- > 0 && rc == 0;) {
+		const struct item *item = &ix->items[i];
+
+		live[i] = live[i] ||
+		    (topics_has(ix->topics, item->topic) &&
+			topics_at(ix->topics, item->topic)->recent == i + 1);
+		if (live[i] && item->before != 0)
+			live[item->before - 1] = true;
+	}
+	for (size_t i = 0; i < ix->n && rc == 0; i++)
+		if (live[i])
+			rc = save_item(&ix->items[i], out);
+	free(live);
+	return (rc);
+}
+
+int
+index_save(const struct index *ix, struct bk_buf *out)
+{
+	const struct index_stretch *s;
+
+	if (bk_buf_put_u32(out, SAVED_VERSION) != 0 ||
+	    bk_buf_put_u32(out, ix->first) != 0 ||
+	    bk_buf_put_u32(out, (uint32_t)ix->nstretches) != 0)
+		return (-1);
+	for (s = ix->stretches; s < ix->stretches + ix->nstretches; s++)
+		if (bk_buf_put_u32(out, s->place.ledger) != 0 ||
+		    bk_buf_put_u32(out, s->place.entry) != 0 ||
+		    bk_buf_put_u32(out, s->low) != 0)
+			return (-1);
+	return (save_items(ix, out));
+}
+
+static enum bk_status
+load_items(struct index *ix, struct bk_cursor *c)
+{
+	struct item item = {0};
+
+	while (bk_cursor_left(c) > 0) {
+		item.topic = (uint32_t)bk_cursor_varint(c);
+		item.place.ledger = (uint32_t)bk_cursor_varint(c);
+		item.place.entry = (uint32_t)bk_cursor_varint(c);
+		item.first = bk_cursor_varint(c);
+		item.more = (uint32_t)bk_cursor_varint(c);
+		item.bytes = (uint32_t)bk_cursor_varint(c);
+		if (c->failed || !topics_has(ix->topics, item.topic))
+			return (BK_EBADMETA);
+		if (push(ix, &item) != 0)
+			return (BK_ENOMEM);
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+index_load(struct index *ix, struct bk_bytes saved)
+{
+	struct index_stretch s;
+	struct bk_cursor c;
+	uint32_t version, n;
+
+	bk_cursor_init(&c, saved.data, saved.len);
+	version = bk_cursor_u32(&c);
+	ix->first = bk_cursor_u32(&c);
+	n = bk_cursor_u32(&c);
+	if (!c.failed && version != SAVED_VERSION)
+		return (BK_ENEWER);
+	if (c.failed || ix->first == 0 || n > bk_cursor_left(&c) / 12)
+		return (BK_EBADMETA);
+	for (uint32_t i = 0; i < n; i++) {
+		s.place.ledger = bk_cursor_u32(&c);
+		s.place.entry = bk_cursor_u32(&c);
+		s.low = bk_cursor_u32(&c);
+		if (add_stretch(ix, &s) != 0)
+			return (BK_ENOMEM);
+	}
+	return (load_items(ix, &c));
+}
+
+/* The directory. */
+
+uint32_t
+index_first(const struct index *ix)
+{
+	return (ix->first);
+}
+
+uint32_t
+index_end(const struct index *ix)
+{
+	return (ix->first + (uint32_t)ix->nstretches);
+}
+
+struct index_stretch
+index_stretch(const struct index *ix, uint32_t number)
+{
+	if (number < ix->first || number >= index_end(ix))
+		return ((struct index_stretch){.low = 0});
+	return (ix->stretches[number - ix->first]);
+}
+
+void
+index_reclaimed(struct index *ix, uint32_t number)
+{
+	size_t gone = 0;
+
+	if (number < ix->first || number >= index_end(ix))
+		return;
+	ix->stretches[number - ix->first].place.ledger = 0;
+	while (gone < ix->nstretches && ix->stretches[gone].place.ledger == 0)
+		gone++;
+	if (gone == 0)
+		return;
+	ix->nstretches -= gone;
+	ix->first += (uint32_t)gone;
+	memmove(ix->stretches, ix->stretches + gone,
+	    ix->nstretches * sizeof(*ix->stretches));
+}
+
+uint32_t
+index_open_ledger(const struct index *ix)
+{
+	return (ix->n > 0 ? ix->items[0].place.ledger : UINT32_MAX);
+}
+
+struct bk_shard_place
+index_open_end(const struct index *ix)
+{
+	return (ix->n > 0 ? ix->items[ix->n - 1].place :
+			    (struct bk_shard_place){0, 0});
+}
+
+/* Making and freeing. */
+
+struct index *
+index_new(struct topics *topics, struct log *log)
+{
+	struct index *ix = calloc(1, sizeof(*ix));
+	struct bk_env *env = log_env(log);
+
+	if (ix == NULL)
+		return (NULL);
+	ix->topics = topics;
+	ix->log = log;
+	ix->first = 1;
+	TAILQ_INIT(&ix->due);
+	ix->turn = env->ops->timer_new(env, index_walks_go_on, ix);
+	if (ix->turn == NULL) {
+		free(ix);
+		return (NULL);
+	}
+	return (ix);
+}
+
+void
+index_free(struct index *ix)
+{
+	if (ix == NULL)
+		return;
+	log_env(ix->log)->ops->timer_free(ix->turn);
+	free(ix->items);
+	free(ix->stretches);
+	free(ix);
+}

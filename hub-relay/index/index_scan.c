@@ -1,0 +1,65 @@
+/*
+ * index_scan.c - reads a stretch entry by entry when its index record is lost.
+ *
+ * The stretch starts where the previous index record says that its own ends. If
+ * that record is unavailable too, the scan starts at the beginning of the ledger.
+ */
+#include "hub-relay/index/index_impl.h"
+
+#include "hub-relay/index/stretch.h"
+#include "hub-relay/persistence/copy.h"
+
+static log_read_cb on_entry;
+
+static void
+read_entry(struct index_scan *scan, struct bk_shard_place place)
+{
+	if (place_compare(place, scan->stretch.place) >= 0)
+		scan->done(scan->arg, BK_OK);
+	else if ((scan->read = log_read(scan->log, place, on_entry, scan)) ==
+	    NULL)
+		scan->done(scan->arg, BK_ENOMEM);
+}
+
+static void
+on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct index_scan *scan = arg;
+	struct entry_reader reader;
+	struct record r;
+
+	scan->read = NULL;
+	if (status == BK_OK)
+		status = entry_open(&reader, entry->payload);
+	while (status == BK_OK && (status = entry_next(&reader, &r)) == BK_OK)
+		if (scan->each(scan->arg, &r, entry->place) == -1)
+			status = BK_ENOMEM;
+	if (status == BK_ENOENTRY || status == LOG_LOST)
+		read_entry(scan, log_after(scan->log, entry->place));
+	else
+		scan->done(scan->arg, status);
+}
+
+static void
+on_previous(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct index_scan *scan = arg;
+	struct stretch previous;
+
+	scan->read = NULL;
+	if (status == BK_OK && stretch_in(entry, scan->number - 1, &previous))
+		read_entry(scan, log_after(scan->log, previous.end));
+	else
+		read_entry(scan, (struct bk_shard_place){scan->stretch.low, 0});
+}
+
+int
+index_scan(struct index *ix, uint32_t number, struct index_scan *scan)
+{
+	scan->log = ix->log;
+	scan->number = number;
+	scan->stretch = index_stretch(ix, number);
+	scan->read = log_read(ix->log, index_stretch(ix, number - 1).place,
+	    on_previous, scan);
+	return (scan->read == NULL ? -1 : 0);
+}

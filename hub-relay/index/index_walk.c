@@ -1,0 +1,350 @@
+/*
+ * index_walk.c - the places of a topic's messages, ascending.
+ *
+ * The newest finished stretch with messages of the topic names the one before,
+ * and so on: the walk goes back as far as it has to, remembers the numbers, and
+ * takes them from the oldest on; then what the open stretch has. Stretches that
+ * were finished meanwhile are walked in the same way.
+ *
+ * A stretch whose record is lost is scanned instead. Its link is lost too, so the
+ * walk searches the older stretches one by one until it finds the topic again.
+ */
+#include "hub-relay/index/index_impl.h"
+#include "hub-relay/index/stretch.h"
+#include "hub-relay/persistence/copy.h"
+
+#include <stdlib.h>
+
+struct index_walk {
+	struct index *ix;
+	TAILQ_ENTRY(index_walk) entry;
+	bool due; /* in ix->due */
+	uint32_t topic;
+	uint64_t from;
+	uint64_t limit;  /* see index_walk_limit() */
+	uint32_t done;   /* stretches up to this one were taken */
+	uint32_t back;   /* to be looked at while going back; 0: none */
+	uint32_t *ahead; /* to be taken, the oldest last */
+	size_t nahead, ahead_size;
+	struct log_read *read;
+	uint32_t reading; /* whose record */
+	struct index_scan scan;
+	bool searching; /* back was not named by a link */
+	struct index_hit *hits;
+	size_t nhits, hits_size;
+	index_walk_cb *cb;
+	void *arg;
+};
+
+static void go_on(struct index_walk *w);
+
+/* The last act: the user may free the walk. */
+static void
+answer(struct index_walk *w, enum bk_status status)
+{
+	size_t n = status == BK_OK ? w->nhits : 0;
+
+	if (n > 0)
+		w->from = w->hits[n - 1].last + 1;
+	w->cb(w->arg, status, w->hits, n);
+}
+
+static int
+add_hit(struct index_walk *w, const struct index_hit *hit)
+{
+	size_t size = w->hits_size == 0 ? 8 : w->hits_size * 2;
+	struct index_hit *grown;
+
+	if (w->nhits == w->hits_size) {
+		grown = reallocarray(w->hits, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		w->hits = grown;
+		w->hits_size = size;
+	}
+	w->hits[w->nhits++] = *hit;
+	return (0);
+}
+
+/* Finished stretches. */
+
+static int
+note_ahead(struct index_walk *w, uint32_t number)
+{
+	size_t size = w->ahead_size == 0 ? 8 : w->ahead_size * 2;
+	uint32_t *grown;
+
+	if (w->nahead == w->ahead_size) {
+		grown = reallocarray(w->ahead, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		w->ahead = grown;
+		w->ahead_size = size;
+	}
+	w->ahead[w->nahead++] = number;
+	return (0);
+}
+
+static void
+take_hits(struct index_walk *w)
+{
+	if (w->nhits > 0)
+		answer(w, BK_OK);
+	else
+		go_on(w);
+}
+
+static void
+take_row(struct index_walk *w, struct stretch_row *row)
+{
+	w->done = w->reading;
+	w->nhits = 0;
+	while (stretch_next(row))
+		if (row->hit.last >= w->from && add_hit(w, &row->hit) != 0) {
+			answer(w, BK_ENOMEM);
+			return;
+		}
+	take_hits(w);
+}
+
+/* Whether the stretches before this row have nothing more for the walk. */
+static bool
+far_enough(const struct index_walk *w, struct stretch_row row)
+{
+	return (row.before <= w->done ||
+	    (stretch_next(&row) && row.hit.first <= w->from));
+}
+
+/* It was reclaimed, and with it all that was before. */
+static void
+pass_over(struct index_walk *w, uint32_t number)
+{
+	w->done = number;
+	w->back = 0;
+}
+
+static int
+on_scanned_record(void *arg, const struct record *r,
+    struct bk_shard_place place)
+{
+	struct index_walk *w = arg;
+
+	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
+		return (0);
+	if (w->nhits == 0 ||
+	    place_compare(w->hits[w->nhits - 1].place, place) != 0)
+		return (add_hit(w, &(struct index_hit){place, r->id, r->id}));
+	w->hits[w->nhits - 1].last = r->id;
+	return (0);
+}
+
+static void
+search_older(struct index_walk *w)
+{
+	w->back = w->reading - 1 > w->done ? w->reading - 1 : 0;
+	w->searching = w->back != 0;
+	go_on(w);
+}
+
+static void
+on_scanned(void *arg, enum bk_status status)
+{
+	struct index_walk *w = arg;
+
+	if (status != BK_OK) {
+		answer(w, status);
+	} else if (w->back == 0 ||
+	    (w->nhits > 0 && w->hits[0].first <= w->from)) {
+		pass_over(w, w->reading);
+		take_hits(w);
+	} else if (note_ahead(w, w->reading) != 0) {
+		answer(w, BK_ENOMEM);
+	} else {
+		search_older(w);
+	}
+}
+
+static void
+on_record(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct index_walk *w = arg;
+	struct stretch_row row;
+	struct stretch s;
+	bool searching = w->searching;
+	bool found = status == BK_OK && stretch_in(entry, w->reading, &s) &&
+	    stretch_find(&s, w->topic, &row);
+
+	w->read = NULL;
+	w->searching = false;
+	if (status == LOG_LOST) {
+		if (w->from < w->limit)
+			w->from = w->limit;
+		w->nhits = 0;
+		w->scan = (struct index_scan){.each = on_scanned_record,
+		    .done = on_scanned,
+		    .arg = w};
+		if (index_scan(w->ix, w->reading, &w->scan) == -1)
+			answer(w, BK_ENOMEM);
+	} else if (status != BK_OK && status != BK_ENOENTRY) {
+		answer(w, status);
+	} else if (!found && searching) {
+		search_older(w);
+	} else if (!found) {
+		/* A copy leaves out the rows that nobody wants. */
+		pass_over(w, w->reading);
+		go_on(w);
+	} else if (w->back == 0 || far_enough(w, row)) {
+		w->back = 0;
+		take_row(w, &row);
+	} else if (note_ahead(w, w->back) != 0) {
+		answer(w, BK_ENOMEM);
+	} else {
+		w->back = row.before;
+		go_on(w);
+	}
+}
+
+/* Read the next one to look at or to take; false when there is none. */
+static bool
+read_next(struct index_walk *w)
+{
+	struct bk_shard_place place;
+	uint32_t number;
+
+	while (w->back != 0 || w->nahead > 0) {
+		number = w->back != 0 ? w->back : w->ahead[--w->nahead];
+		place = index_stretch(w->ix, number).place;
+		if (place.ledger == 0 &&
+		    (!w->searching || number < w->ix->first)) {
+			w->searching = false;
+			pass_over(w, number);
+			continue;
+		}
+		w->reading = number;
+		w->read = log_read(w->ix->log, place, on_record, w);
+		if (w->read == NULL)
+			answer(w, BK_ENOMEM);
+		return (true);
+	}
+	return (false);
+}
+
+/* The open one. */
+
+static void
+take_open(struct index_walk *w)
+{
+	struct index *ix = w->ix;
+	const struct item *item;
+	struct index_hit hit;
+
+	w->nhits = 0;
+	for (uint32_t i = topics_at(ix->topics, w->topic)->recent; i != 0;
+	     i = item->before) {
+		item = &ix->items[i - 1];
+		hit = (struct index_hit){item->place, item->first,
+		    item->first + item->more};
+		if (hit.last < w->from)
+			break;
+		if (add_hit(w, &hit) != 0) {
+			answer(w, BK_ENOMEM);
+			return;
+		}
+	}
+	for (size_t i = 0; i < w->nhits / 2; i++) {
+		hit = w->hits[i];
+		w->hits[i] = w->hits[w->nhits - 1 - i];
+		w->hits[w->nhits - 1 - i] = hit;
+	}
+	answer(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
+}
+
+/* Whether the open stretch has all from where the walk is. */
+static bool
+open_suffices(const struct index_walk *w, uint32_t recent)
+{
+	const struct item *item;
+
+	for (uint32_t i = recent; i != 0; i = item->before) {
+		item = &w->ix->items[i - 1];
+		if (item->first <= w->from)
+			return (true);
+	}
+	return (false);
+}
+
+static void
+go_on(struct index_walk *w)
+{
+	const struct topic *t;
+
+	if (!topics_has(w->ix->topics, w->topic) ||
+	    (t = topics_at(w->ix->topics, w->topic))->last < w->from) {
+		answer(w, BK_ENOENTRY);
+		return;
+	}
+	if (w->back == 0 && w->nahead == 0 && t->stretch > w->done &&
+	    !open_suffices(w, t->recent))
+		w->back = t->stretch;
+	if (!read_next(w))
+		take_open(w);
+}
+
+/* Those that are due now; what is asked for meanwhile has its own turn. */
+void
+index_walks_go_on(void *arg)
+{
+	struct index *ix = arg;
+	struct index_walk *w, *last = TAILQ_LAST(&ix->due, walk_queue);
+	bool more = last != NULL;
+
+	while (more && (w = TAILQ_FIRST(&ix->due)) != NULL) {
+		more = w != last;
+		TAILQ_REMOVE(&ix->due, w, entry);
+		w->due = false;
+		go_on(w);
+	}
+}
+
+struct index_walk *
+index_walk_new(struct index *ix, uint32_t topic, uint64_t from)
+{
+	struct index_walk *w = calloc(1, sizeof(*w));
+
+	if (w == NULL)
+		return (NULL);
+	w->ix = ix;
+	w->topic = topic;
+	w->from = from;
+	return (w);
+}
+
+void
+index_walk_limit(struct index_walk *w, uint64_t id)
+{
+	w->limit = id;
+}
+
+void
+index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg)
+{
+	w->cb = cb;
+	w->arg = arg;
+	w->due = true;
+	TAILQ_INSERT_TAIL(&w->ix->due, w, entry);
+	log_env(w->ix->log)->ops->timer_set(w->ix->turn, 0);
+}
+
+void
+index_walk_free(struct index_walk *w)
+{
+	if (w == NULL)
+		return;
+	if (w->due)
+		TAILQ_REMOVE(&w->ix->due, w, entry);
+	log_read_cancel(w->read);
+	log_read_cancel(w->scan.read);
+	free(w->ahead);
+	free(w->hits);
+	free(w);
+}

@@ -1,0 +1,371 @@
+/*
+ * reclaim.c - a pass: look at what lives (reclaim_survey.c); take ledgers in which
+ * nothing does out of the shard's node, then delete them; copy what lives in a run
+ * of ledgers that is not worth its space into a new one (reclaim_copy.c), put that
+ * into the node in their place, then delete them too.
+ *
+ * The node changes before any ledger goes: a crash leaves ledgers that no chain
+ * holds, never a chain that holds ledgers that are gone.
+ */
+#include "hub-relay/index/reclaim_impl.h"
+
+#include <stdlib.h>
+
+#define HALF (LOG_LEDGER / 2)
+#define MANY 4 /* ledgers that are worth being one */
+
+/* A run of ledgers in the shard's node. */
+struct run {
+	size_t first, n;
+	size_t live, dead; /* bytes, about */
+	size_t place;      /* of the first thing that lives in it */
+	size_t nplaces;
+};
+
+static void copy_next(struct reclaim *r);
+static bk_done_cb ledger_removed;
+
+static void
+finish(struct reclaim *r, enum bk_status status)
+{
+	bk_done_cb *done = r->done;
+
+	survey_fini(&r->survey);
+	copying_free(r->copying);
+	r->copying = NULL;
+	r->done = NULL;
+	done(r->done_arg, status);
+}
+
+static void
+finish_well(struct reclaim *r)
+{
+	finish(r, BK_OK);
+}
+
+/* Ledgers leave the node, then the store. Those that could not be deleted are
+ * left for the next pass. */
+
+static void
+delete_next(struct reclaim *r)
+{
+	if (r->ngone > 0)
+		bk_ledger_remove(r->client->tree, r->gone[r->ngone - 1],
+		    ledger_removed, bk_guard_hold(r->guard));
+	else
+		r->then(r);
+}
+
+static void
+ledger_removed(void *arg, enum bk_status status)
+{
+	struct reclaim *r = bk_guard_release(arg);
+
+	if (r == NULL)
+		return;
+	if (status != BK_OK) {
+		finish(r, status);
+		return;
+	}
+	r->ngone--;
+	delete_next(r);
+}
+
+static void
+delete_gone(struct reclaim *r, void (*then)(struct reclaim *r))
+{
+	r->then = then;
+	delete_next(r);
+}
+
+static bool
+is_gone(const struct reclaim *r, int64_t ledger_id)
+{
+	for (size_t i = 0; i < r->ngone; i++)
+		if (r->gone[i] == ledger_id)
+			return (true);
+	return (false);
+}
+
+static bool
+replace(void *arg, struct bk_shard *s)
+{
+	struct reclaim *r = arg;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->nledgers; i++) {
+		if (!is_gone(r, s->ledgers[i].ledger_id))
+			s->ledgers[kept++] = s->ledgers[i];
+		else if (s->ledgers[i].first == r->copy.first)
+			s->ledgers[kept++] = r->copy;
+	}
+	s->nledgers = kept;
+	s->has_loss |= r->copied_loss;
+	return (true);
+}
+
+static void
+ignore(void *arg, enum bk_status status)
+{
+	(void)arg;
+	(void)status;
+}
+
+/* The node does not have the copy, if there is one. */
+static void
+failed(struct reclaim *r, enum bk_status status)
+{
+	r->ngone = 0;
+	if (r->copy.ledger_id > 0)
+		bk_ledger_remove(r->client->tree, r->copy.ledger_id, ignore,
+		    NULL);
+	finish(r, status);
+}
+
+static void
+replaced(void *arg, enum bk_status status)
+{
+	struct reclaim *r = arg;
+
+	/* The node may have been changed after all, and then be another owner's:
+	 * whichever ledgers it does not have are left. */
+	if (status != BK_OK && status != BK_ENOMEM && status != BK_ETOOBIG)
+		r->copy.ledger_id = 0;
+	if (status != BK_OK)
+		failed(r, status);
+	else
+		delete_gone(r, r->copy.first != 0 ? finish_well : copy_next);
+}
+
+static int
+add_gone(struct reclaim *r, int64_t ledger_id)
+{
+	size_t size = r->gone_size == 0 ? 16 : r->gone_size * 2;
+	int64_t *grown;
+
+	if (r->ngone == r->gone_size) {
+		grown = reallocarray(r->gone, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		r->gone = grown;
+		r->gone_size = size;
+	}
+	r->gone[r->ngone++] = ledger_id;
+	return (0);
+}
+
+/* What a survey says of a ledger. */
+
+/* The first live place that is not before a ledger. */
+static size_t
+first_place(const struct survey *s, uint32_t ledger)
+{
+	size_t low = 0, high = s->live.n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (s->live.places[mid].ledger < ledger)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low);
+}
+
+static struct run
+weigh(const struct survey *s, const struct bk_shard_ledger *g)
+{
+	struct run run = {.n = 1};
+
+	run.place = first_place(s, g->first);
+	run.nplaces = first_place(s, g->last + 1) - run.place;
+	for (size_t i = 0; i < s->n; i++)
+		if (s->stretches[i].low >= g->first &&
+		    s->stretches[i].low <= g->last) {
+			run.live += s->stretches[i].live;
+			run.dead +=
+			    s->stretches[i].bytes - s->stretches[i].live;
+		}
+	return (run);
+}
+
+static bool
+is_known(const struct survey *s, const struct bk_shard_ledger *g)
+{
+	return (g->first > s->above && g->last < s->below);
+}
+
+/* Copying. */
+
+static bool
+is_worth_it(const struct run *run)
+{
+	return (run->nplaces > 0 &&
+	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
+}
+
+/* A run of one ledger, or of none when that is to stay as it is. */
+static struct run
+candidate(const struct survey *s, const struct bk_shard_ledger *g)
+{
+	struct run none = {0}, run;
+
+	if (!is_known(s, g))
+		return (none);
+	run = weigh(s, g);
+	return (
+	    run.live <= HALF && run.nplaces <= COPY_PLACES_MAX ? run : none);
+}
+
+static bool
+fit_together(const struct run *a, const struct run *b)
+{
+	return (a->live + b->live <= LOG_LEDGER &&
+	    a->nplaces + b->nplaces <= COPY_PLACES_MAX);
+}
+
+/* The first run that is. Ledgers in it are small or mostly dead, and what lives
+ * in all of them fits into one. */
+static struct run
+find_run(const struct reclaim *r)
+{
+	const struct bk_shard *node = claim_at(r->claim);
+	struct run run = {0}, one;
+
+	for (size_t i = 0; i < node->nledgers; i++) {
+		one = candidate(&r->survey, &node->ledgers[i]);
+		one.first = i;
+		if (one.n > 0 && run.n > 0 && fit_together(&run, &one)) {
+			run.n++;
+			run.live += one.live;
+			run.dead += one.dead;
+			run.nplaces += one.nplaces;
+			continue;
+		}
+		if (is_worth_it(&run))
+			return (run);
+		run = one;
+	}
+	if (!is_worth_it(&run))
+		run.n = 0;
+	return (run);
+}
+
+static void
+copy_next(struct reclaim *r)
+{
+	const struct bk_shard_ledger *g = claim_at(r->claim)->ledgers;
+	struct run run = find_run(r);
+	struct copy_table places = {r->survey.live.places + run.place,
+	    run.nplaces};
+
+	if (run.n == 0) {
+		finish(r, BK_OK);
+		return;
+	}
+	r->copy = (struct bk_shard_ledger){.first = g[run.first].first,
+	    .last = g[run.first + run.n - 1].last,
+	    .copy = true};
+	for (size_t i = 0; i < run.n; i++)
+		if (add_gone(r, g[run.first + i].ledger_id) != 0) {
+			failed(r, BK_ENOMEM);
+			return;
+		}
+	copying_begin(r, &places);
+}
+
+void
+reclaim_copied(struct reclaim *r, enum bk_status status, int64_t ledger_id)
+{
+	r->copy.ledger_id = ledger_id;
+	if (status != BK_OK)
+		failed(r, status);
+	else
+		claim_change(r->claim, replace, replaced, r);
+}
+
+/* A pass. */
+
+void
+reclaim_surveyed(struct reclaim *r, enum bk_status status)
+{
+	const struct bk_shard *node = claim_at(r->claim);
+
+	for (size_t i = 0; i < node->nledgers && status == BK_OK; i++) {
+		const struct bk_shard_ledger *g = &node->ledgers[i];
+
+		if (is_known(&r->survey, g) &&
+		    weigh(&r->survey, g).nplaces == 0 &&
+		    add_gone(r, g->ledger_id) != 0)
+			status = BK_ENOMEM;
+	}
+	if (status != BK_OK)
+		failed(r, status);
+	else if (r->ngone > 0)
+		claim_change(r->claim, replace, replaced, r);
+	else
+		copy_next(r);
+}
+
+static void
+look(struct reclaim *r)
+{
+	if (claim_at(r->claim)->snapshot.ledger == 0)
+		finish(r, BK_OK);
+	else
+		survey_begin(r);
+}
+
+static void
+begin(void *arg)
+{
+	delete_gone(arg, look);
+}
+
+void
+reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done, void *arg)
+{
+	r->held = ledger;
+	r->done = done;
+	r->done_arg = arg;
+	r->copy = (struct bk_shard_ledger){.first = 0};
+	r->client->env->ops->timer_set(r->begin, 0);
+}
+
+struct reclaim *
+reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
+    struct index *ix, reclaim_wanted_fn *wanted, void *arg)
+{
+	struct reclaim *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (NULL);
+	r->client = c;
+	r->claim = claim;
+	r->log = log;
+	r->index = ix;
+	r->wanted = wanted;
+	r->wanted_arg = arg;
+	r->guard = bk_guard_new(r);
+	r->begin = c->env->ops->timer_new(c->env, begin, r);
+	if (r->guard == NULL || r->begin == NULL) {
+		reclaim_free(r);
+		return (NULL);
+	}
+	return (r);
+}
+
+void
+reclaim_free(struct reclaim *r)
+{
+	if (r == NULL)
+		return;
+	claim_forget(r->claim, r);
+	survey_fini(&r->survey);
+	copying_free(r->copying);
+	bk_guard_drop(r->guard);
+	if (r->begin != NULL)
+		r->client->env->ops->timer_free(r->begin);
+	free(r->gone);
+	free(r);
+}

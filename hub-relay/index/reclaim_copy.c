@@ -1,0 +1,294 @@
+/*
+ * reclaim_copy.c - what lives at given places, into one new ledger: first the
+ * table of the places (copy.h), then of each its entry, without the records that
+ * nobody wants any more.
+ */
+#include "hub-relay/index/reclaim_impl.h"
+
+#include "hub-relay/persistence/ledger.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define AHEAD 16 /* entries read before their turn */
+
+/* An entry between being read and being written. */
+struct carried {
+	struct copying *copying;
+	struct log_read *read; /* NULL: it is in out */
+	struct bk_buf out;
+};
+
+struct copying {
+	struct reclaim *reclaim;
+	struct copy_table places; /* the caller's */
+	struct bk_writer *writer;
+	struct carried ring[AHEAD]; /* of place i at i modulo AHEAD */
+	size_t read, written;       /* places */
+	bool closing;
+};
+
+static void go_on(struct copying *c);
+
+static void
+end(struct copying *c, enum bk_status status)
+{
+	struct reclaim *r = c->reclaim;
+	int64_t id = c->writer != NULL ? bk_writer_ledger(c->writer) : -1;
+
+	r->copying = NULL;
+	copying_free(c);
+	reclaim_copied(r, status, id);
+}
+
+/* What is kept of an entry. */
+
+/* Whether anything of a topic's row is left: kept entries. */
+static bool
+row_lives(const struct reclaim *r, struct stretch_row row, uint32_t *kept)
+{
+	*kept = 0;
+	while (stretch_next(&row))
+		*kept += is_wanted(r, row.topic, &row.hit);
+	return (*kept > 0);
+}
+
+static int
+put_row(const struct reclaim *r, const struct stretch *s,
+    struct stretch_row row, struct stretch_writer *w)
+{
+	uint32_t kept, back = row.before != 0 ? s->number - row.before : 0;
+
+	if (!row_lives(r, row, &kept))
+		return (0);
+	if (stretch_put_topic(w, row.topic, back, kept) != 0)
+		return (-1);
+	while (stretch_next(&row))
+		if (is_wanted(r, row.topic, &row.hit) &&
+		    stretch_put_hit(w, &row.hit) != 0)
+			return (-1);
+	return (0);
+}
+
+/* The index of a stretch, with what lives. */
+static int
+keep_index(const struct reclaim *r, const struct record *rec,
+    struct bk_buf *out)
+{
+	struct record kept = {.type = REC_INDEX};
+	struct stretch s, left;
+	struct stretch_writer w;
+	struct stretch_row row;
+	struct bk_buf body;
+	uint32_t n;
+	int rc;
+
+	if (stretch_open(rec->body, &s) != BK_OK)
+		return (0);
+	left = s;
+	left.ntopics = 0;
+	for (uint32_t i = 0; i < s.ntopics; i++)
+		left.ntopics +=
+		    stretch_at(&s, i, &row) && row_lives(r, row, &n);
+	left.bytes = (uint32_t)((uint64_t)s.bytes * left.ntopics /
+	    (s.ntopics > 0 ? s.ntopics : 1));
+	bk_buf_init(&body);
+	rc = stretch_begin(&w, &left, &body);
+	for (uint32_t i = 0; i < s.ntopics && rc == 0; i++)
+		if (stretch_at(&s, i, &row))
+			rc = put_row(r, &s, row, &w);
+	kept.body = (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
+	if (rc == 0)
+		rc = record_put(&kept, out);
+	bk_buf_fini(&body);
+	return (rc);
+}
+
+static int
+keep_entry(const struct reclaim *r, const struct log_entry *entry,
+    struct bk_buf *out)
+{
+	struct entry_reader e;
+	struct record rec;
+	uint32_t n = 0;
+	int rc = 0;
+
+	if (entry_open(&e, entry->payload) != BK_OK)
+		return (
+		    bk_buf_put(out, entry->payload.data, entry->payload.len));
+	if (bk_buf_reserve(out, ENTRY_HEAD) == NULL)
+		return (-1);
+	bk_buf_commit(out, ENTRY_HEAD);
+	while (rc == 0 && entry_next(&e, &rec) == BK_OK) {
+		struct index_hit hit = {.last = rec.id};
+
+		if (rec.type == REC_INDEX)
+			rc = keep_index(r, &rec, out);
+		else if (rec.type == REC_MSG && is_wanted(r, rec.topic, &hit))
+			rc = record_put(&rec, out);
+		else
+			continue;
+		n++;
+	}
+	entry_head(bk_buf_head(out), n, e.epoch);
+	return (rc);
+}
+
+/* From one ledger into the other. */
+
+static void
+on_read(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct carried *at = arg;
+	struct copying *c = at->copying;
+
+	at->read = NULL;
+	c->reclaim->copied_loss |= status == LOG_LOST;
+	if (status == BK_ENOENTRY)
+		status = BK_OK; /* wanted again, too late: it stays empty */
+	else if (status == LOG_LOST)
+		status = bk_buf_put(&at->out, "", COPY_LOST_SIZE) == 0 ?
+		    BK_OK :
+		    BK_ENOMEM;
+	else if (status == BK_OK &&
+	    keep_entry(c->reclaim, entry, &at->out) != 0)
+		status = BK_ENOMEM;
+	if (status != BK_OK)
+		end(c, status);
+	else
+		go_on(c);
+}
+
+static void
+closed(void *arg, enum bk_status status)
+{
+	end(arg, status);
+}
+
+/* Write the next entry: 1; 0 when it is not there, or room() or failed() comes; -1
+ * when out of memory. */
+static int
+write_next(struct copying *c)
+{
+	struct carried *at = &c->ring[c->written % AHEAD];
+	int64_t entry;
+
+	if (c->written == c->read || at->read != NULL)
+		return (0);
+	if (bk_writer_add(c->writer, bk_buf_head(&at->out),
+		bk_buf_len(&at->out), &entry) != 0)
+		return (errno == EAGAIN || errno == EPIPE ? 0 : -1);
+	bk_buf_fini(&at->out);
+	c->written++;
+	return (1);
+}
+
+static void
+go_on(struct copying *c)
+{
+	struct carried *at;
+	int r;
+
+	while ((r = write_next(c)) == 1)
+		continue;
+	if (r == -1) {
+		end(c, BK_ENOMEM);
+		return;
+	}
+	while (c->read < c->places.n && c->read < c->written + AHEAD) {
+		at = &c->ring[c->read % AHEAD];
+		at->copying = c;
+		at->read = log_read(c->reclaim->log, c->places.places[c->read],
+		    on_read, at);
+		if (at->read == NULL) {
+			end(c, BK_ENOMEM);
+			return;
+		}
+		c->read++;
+	}
+	if (c->written == c->places.n && !c->closing) {
+		c->closing = true;
+		bk_writer_close(c->writer, closed, c);
+	}
+}
+
+static void
+acked(void *arg, int64_t last_entry)
+{
+	(void)arg;
+	(void)last_entry;
+}
+
+static void
+room(void *arg)
+{
+	go_on(arg);
+}
+
+static void
+failed(void *arg, enum bk_status status)
+{
+	struct copying *c = arg;
+
+	if (!c->closing)
+		end(c, status);
+}
+
+static void
+created(void *arg, enum bk_status status, struct bk_writer *w)
+{
+	struct reclaim *r = bk_guard_release(arg);
+	struct bk_buf table;
+	struct copying *c;
+	int64_t entry;
+
+	if (r == NULL) {
+		bk_writer_free(w);
+		return;
+	}
+	c = r->copying;
+	c->writer = w;
+	bk_buf_init(&table);
+	if (status == BK_OK &&
+	    (copy_table_encode(&c->places, &table) != 0 ||
+		bk_writer_add(w, bk_buf_head(&table), bk_buf_len(&table),
+		    &entry) != 0))
+		status = BK_ENOMEM;
+	bk_buf_fini(&table);
+	if (status != BK_OK)
+		end(c, status);
+	else
+		go_on(c);
+}
+
+void
+copying_begin(struct reclaim *r, const struct copy_table *places)
+{
+	static const struct bk_writer_events events = {.acked = acked,
+	    .room = room,
+	    .failed = failed};
+	struct copying *c = calloc(1, sizeof(*c));
+
+	if (c == NULL) {
+		reclaim_copied(r, BK_ENOMEM, -1);
+		return;
+	}
+	r->copying = c;
+	c->reclaim = r;
+	c->places = *places;
+	ledger_create(r->client, claim_shard(r->claim), &events, c, created,
+	    bk_guard_hold(r->guard));
+}
+
+void
+copying_free(struct copying *c)
+{
+	if (c == NULL)
+		return;
+	for (size_t i = 0; i < AHEAD; i++) {
+		log_read_cancel(c->ring[i].read);
+		bk_buf_fini(&c->ring[i].out);
+	}
+	bk_writer_free(c->writer);
+	free(c);
+}

@@ -1,0 +1,252 @@
+/*
+ * reclaim_survey.c - what of the log lives: the indexes of finished stretches are
+ * read, one after the other, and the places of what somebody may want are noted.
+ *
+ * A survey goes on where the last one ended. Dead stretches cost little and are
+ * passed quickly, so that ledgers go as fast as they are filled.
+ */
+#include "hub-relay/index/reclaim_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LIVE_MAX 128   /* stretches with something that lives */
+#define LOOKS_MAX 4096 /* stretches in all */
+#define PLACES_MAX ((size_t)4 * COPY_PLACES_MAX)
+
+static void look(struct reclaim *r);
+
+void
+survey_fini(struct survey *s)
+{
+	log_read_cancel(s->read);
+	log_read_cancel(s->scan.read);
+	free(s->stretches);
+	copy_table_fini(&s->live);
+	memset(s, 0, sizeof(*s));
+}
+
+static int
+keep_place(struct survey *s, struct bk_shard_place place)
+{
+	size_t size = s->live_size == 0 ? 256 : s->live_size * 2;
+	struct bk_shard_place *grown;
+
+	if (s->live.n > 0 &&
+	    place_compare(s->live.places[s->live.n - 1], place) == 0)
+		return (0);
+	if (s->live.n == s->live_size) {
+		grown = reallocarray(s->live.places, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		s->live.places = grown;
+		s->live_size = size;
+	}
+	s->live.places[s->live.n++] = place;
+	return (0);
+}
+
+static int
+by_place(const void *a, const void *b)
+{
+	return (place_compare(*(const struct bk_shard_place *)a,
+	    *(const struct bk_shard_place *)b));
+}
+
+/* Each place once, ascending. */
+static void
+sort_places(struct copy_table *t)
+{
+	size_t kept = 0;
+
+	if (t->n == 0)
+		return;
+	qsort(t->places, t->n, sizeof(*t->places), by_place);
+	for (size_t i = 1; i < t->n; i++)
+		if (place_compare(t->places[kept], t->places[i]) != 0)
+			t->places[++kept] = t->places[i];
+	t->n = kept + 1;
+}
+
+/* All that was to be looked at has been. */
+static void
+finish(struct reclaim *r)
+{
+	struct survey *s = &r->survey;
+	uint32_t stays = reclaim_end(r);
+	uint32_t open = index_open_ledger(r->index);
+
+	s->below = stays < open ? stays : open;
+	if (s->next < index_end(r->index) &&
+	    index_stretch(r->index, s->next).low < s->below)
+		s->below = index_stretch(r->index, s->next).low;
+	r->from = s->next;
+	sort_places(&s->live);
+	reclaim_surveyed(r, BK_OK);
+}
+
+static int
+note(struct survey *s, const struct surveyed *what)
+{
+	size_t size = s->size == 0 ? 64 : s->size * 2;
+	struct surveyed *grown;
+
+	if (s->n == s->size) {
+		grown = reallocarray(s->stretches, size, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		s->stretches = grown;
+		s->size = size;
+	}
+	s->stretches[s->n++] = *what;
+	return (0);
+}
+
+/* Record the result for the current stretch, and keep or release its index. */
+static int
+conclude(struct reclaim *r, bool needed, const struct surveyed *result)
+{
+	struct survey *s = &r->survey;
+
+	if (!needed)
+		index_reclaimed(r->index, s->next);
+	else if (keep_place(s, index_stretch(r->index, s->next).place) != 0)
+		return (-1);
+	s->nlive += needed;
+	return (note(s, result));
+}
+
+/* Note the positions of the wanted messages of a stretch. */
+static int
+judge(struct reclaim *r, const struct stretch *st)
+{
+	struct survey *s = &r->survey;
+	uint64_t all = 0, live = 0, n;
+	struct stretch_row row;
+
+	for (uint32_t i = 0; i < st->ntopics; i++) {
+		if (!stretch_at(st, i, &row))
+			continue;
+		while (stretch_next(&row)) {
+			n = row.hit.last - row.hit.first + 1;
+			all += n;
+			if (!is_wanted(r, row.topic, &row.hit))
+				continue;
+			live += n;
+			if (keep_place(s, row.hit.place) != 0)
+				return (-1);
+		}
+	}
+	return (conclude(r, live > 0,
+	    &(struct surveyed){st->low, st->bytes,
+		live == 0 ? 0 : (size_t)(st->bytes * live / all)}));
+}
+
+static int
+on_scanned_record(void *arg, const struct record *rec,
+    struct bk_shard_place place)
+{
+	struct reclaim *r = arg;
+
+	if (rec->type != REC_MSG)
+		return (0);
+	r->survey.scanned.bytes += rec->body.len;
+	if (!is_wanted(r, rec->topic, &(struct index_hit){.last = rec->id}))
+		return (0);
+	r->survey.scanned.live += rec->body.len;
+	return (keep_place(&r->survey, place));
+}
+
+/* The stretch stays while an older one does. Walks stop at a reclaimed stretch,
+ * and its lost messages may be a topic's only link to the older ones. */
+static void
+on_scanned(void *arg, enum bk_status status)
+{
+	struct reclaim *r = arg;
+	struct survey *s = &r->survey;
+	bool needed = s->scanned.live > 0 || s->next > index_first(r->index);
+
+	if (status == BK_OK && conclude(r, needed, &s->scanned) != 0)
+		status = BK_ENOMEM;
+	if (status != BK_OK) {
+		reclaim_surveyed(r, status);
+		return;
+	}
+	s->next++;
+	look(r);
+}
+
+static void
+on_index(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct reclaim *r = arg;
+	struct survey *s = &r->survey;
+	uint32_t number = s->next;
+	struct stretch st;
+
+	s->read = NULL;
+	if (status == LOG_LOST) {
+		s->scanned = (struct surveyed){
+		    .low = index_stretch(r->index, number).low};
+		s->scan = (struct index_scan){.each = on_scanned_record,
+		    .done = on_scanned,
+		    .arg = r};
+		if (index_scan(r->index, number, &s->scan) == 0)
+			return;
+		status = BK_ENOMEM;
+	} else if (status == BK_ENOENTRY) {
+		/* Reclaimed by an owner who wrote no snapshot after that. */
+		index_reclaimed(r->index, number);
+	} else if (status == BK_OK && !stretch_in(entry, number, &st)) {
+		status = BK_EBADMETA;
+	} else if (status == BK_OK && judge(r, &st) != 0) {
+		status = BK_ENOMEM;
+	}
+	if (status != BK_OK && status != BK_ENOENTRY) {
+		reclaim_surveyed(r, status);
+		return;
+	}
+	s->next++;
+	look(r);
+}
+
+static void
+look(struct reclaim *r)
+{
+	uint32_t stays = reclaim_end(r);
+	struct survey *s = &r->survey;
+	struct index_stretch next;
+
+	while (s->next < index_end(r->index) &&
+	    index_stretch(r->index, s->next).place.ledger == 0)
+		s->next++;
+	next = index_stretch(r->index, s->next);
+	if (s->next >= index_end(r->index) || next.low >= stays ||
+	    s->nlive >= LIVE_MAX || s->nlooks >= LOOKS_MAX ||
+	    s->live.n >= PLACES_MAX) {
+		finish(r);
+		return;
+	}
+	s->nlooks++;
+	s->read = log_read(r->log, next.place, on_index, r);
+	if (s->read == NULL)
+		reclaim_surveyed(r, BK_ENOMEM);
+}
+
+/* From the oldest on when the last one came to the end. */
+void
+survey_begin(struct reclaim *r)
+{
+	uint32_t first = index_first(r->index), end = index_end(r->index);
+	uint32_t stays = reclaim_end(r);
+	struct survey *s = &r->survey;
+
+	survey_fini(s);
+	s->next = r->from;
+	if (s->next < first || s->next >= end ||
+	    index_stretch(r->index, s->next).low >= stays)
+		s->next = first;
+	for (uint32_t i = s->next; i > first && s->above == 0; i--)
+		s->above = index_stretch(r->index, i - 1).place.ledger;
+	look(r);
+}

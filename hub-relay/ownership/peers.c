@@ -1,0 +1,346 @@
+/*
+ * peers.c - dialing, greeting once a second, judging.
+ *
+ * The greeting is an ASK_LOST of epoch 0, which tells nothing; the answer names
+ * the hub that gives it, and is DOWN when that hub leaves or is drained; when that
+ * changes it comes also without a greeting.
+ */
+#include "hub-relay/ownership/peers.h"
+
+#include "base/log.h"
+#include "loop/conn/conn.h"
+#include "loop/conn/secure.h"
+#include "loop/core/addr.h"
+#include "tool/report/complain.h"
+#include "wire/hedwig.h"
+
+#include <bsd/string.h>
+#include <bsd/sys/queue.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define GREET_EVERY BK_SECOND
+#define DIAL_LIMIT (2 * BK_SECOND)
+#define SILENCE 3 /* greetings without an answer */
+#define UNLISTED_LIMIT (600 * BK_SECOND)
+
+struct peer {
+	TAILQ_ENTRY(peer) entry;
+	struct peers *peers;
+	struct bk_hub_info info;
+	struct bk_dial *dial;
+	struct bk_conn *conn;
+	struct bk_security security;
+	int64_t unlisted; /* since when; 0: it is listed */
+	struct bk_complaint refused;
+	enum peer_state state;
+	unsigned greeted; /* since its last answer */
+	bool is_new;      /* no answer on this connection yet */
+};
+
+struct peers {
+	struct bk_loop *loop;
+	struct bk_trust *trust;
+	char self_id[BK_HUB_ID + 1];
+	struct peers_events events;
+	void *arg;
+	TAILQ_HEAD(, peer) all;
+	struct bk_timer *timer;
+	bool heard; /* since it was asked for */
+};
+
+static const struct bk_conn_config config = {
+    .max_frame = BK_HUB_FRAME_MAX,
+    .out_high = BK_HUB_FRAME_MAX,
+};
+
+static void dial(struct peer *p);
+
+static struct peer *
+find(const struct peers *ps, const char *id)
+{
+	struct peer *p;
+
+	TAILQ_FOREACH(p, &ps->all, entry)
+		if (strcmp(p->info.id, id) == 0)
+			return (p);
+	return (NULL);
+}
+
+static void
+judge(struct peer *p, enum peer_state state)
+{
+	static const char *const words[] = {
+	    [PEER_UNKNOWN] = "is not known",
+	    [PEER_LIVES] = "lives",
+	    [PEER_LEAVING] = "wants no topics: it leaves, or lacks bookies",
+	    [PEER_SILENT] = "does not answer",
+	    [PEER_DEAD] = "has died",
+	};
+
+	if (p->state == state)
+		return;
+	if (p->state != PEER_UNKNOWN || state != PEER_LIVES)
+		bk_log(BK_LOG_INFO, "hub %s at %s %s", p->info.id,
+		    p->info.tcp[0] != '\0' ? p->info.tcp : p->info.unix_path,
+		    words[state]);
+	p->state = state;
+	p->peers->events.changed(p->peers->arg, p->info.id);
+}
+
+static void
+drop(struct peer *p)
+{
+	TAILQ_REMOVE(&p->peers->all, p, entry);
+	bk_dial_cancel(p->dial);
+	bk_conn_free(p->conn);
+	free(p);
+}
+
+static void
+ask(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .txn_id = txn_id,
+	    .ask = BK_ASK_LOST,
+	    .shard = shard,
+	    .epoch = epoch};
+
+	/* What does not fit into memory is asked again a second later. */
+	if (bk_hub_request_encode(&r, bk_conn_out(p->conn)) == 0)
+		bk_conn_flush(p->conn);
+}
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct peer *p = arg;
+	struct peers *ps = p->peers;
+	struct bk_hub_response r;
+	bool is_new = p->is_new;
+
+	if (bk_hub_response_decode(payload, len, &r) != BK_OK)
+		return (false);
+	if (r.text.len != strlen(p->info.id) ||
+	    memcmp(r.text.data, p->info.id, r.text.len) != 0) {
+		judge(p, PEER_DEAD);
+		return (false);
+	}
+	ps->heard = true;
+	p->greeted = 0;
+	p->is_new = false;
+	judge(p, r.code == BK_HUB_OK ? PEER_LIVES : PEER_LEAVING);
+	if (is_new)
+		ps->events.connected(ps->arg, p->info.id);
+	if (r.txn_id < PEERS_GREETING)
+		ps->events.confirmed(ps->arg, p->info.id, (uint32_t)r.txn_id);
+	return (true);
+}
+
+/* At once again: who died refuses. Who does not know us, or we it, lives, and is
+ * tried again by the second, as is one that hangs up without a word. */
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct peer *p = arg;
+
+	if (why == BK_CONN_REFUSED)
+		bk_complain(&p->refused, bk_clock_now(), BK_LOG_WARNING,
+		    "hub %s at %s: %s", p->info.id, p->info.tcp, what);
+	bk_conn_free(p->conn);
+	p->conn = NULL;
+	if (p->state != PEER_DEAD && why != BK_CONN_REFUSED && !p->is_new)
+		dial(p);
+}
+
+static const struct bk_conn_events events = {.frame = on_frame, .end = on_end};
+
+static void
+on_dialed(void *arg, int fd, int error)
+{
+	struct peer *p = arg;
+
+	p->dial = NULL;
+	if (error == ECONNREFUSED || error == ENOENT) {
+		judge(p, PEER_DEAD);
+		return;
+	}
+	if (fd == -1)
+		return;
+	p->conn = bk_conn_new(p->peers->loop, fd, false, &config, &events, p);
+	if (p->conn == NULL) {
+		(void)close(fd);
+		return;
+	}
+	bk_conn_secure(p->conn, &p->security);
+	p->is_new = true;
+	ask(p, PEERS_GREETING, 0, 0);
+}
+
+static void
+dial(struct peer *p)
+{
+	struct bk_loop *loop = p->peers->loop;
+	char host[sizeof(p->info.tcp)];
+	uint16_t port;
+
+	if (p->info.tcp[0] == '\0')
+		p->dial = bk_dial_unix(loop, p->info.unix_path, DIAL_LIMIT,
+		    on_dialed, p);
+	else if (bk_addr_split(p->info.tcp, host, sizeof(host), &port) == 0)
+		p->dial = bk_dial(loop, host, port, DIAL_LIMIT, on_dialed, p);
+}
+
+static void
+look_after(struct peer *p, int64_t now)
+{
+	if (p->unlisted != 0 &&
+	    (p->state == PEER_DEAD || now - p->unlisted > UNLISTED_LIMIT)) {
+		drop(p);
+		return;
+	}
+	if (p->conn != NULL)
+		ask(p, PEERS_GREETING, 0, 0);
+	else if (p->dial == NULL)
+		dial(p);
+	if (p->state != PEER_DEAD && ++p->greeted > SILENCE)
+		judge(p, PEER_SILENT);
+}
+
+static void
+tick(void *arg)
+{
+	struct peers *ps = arg;
+	struct peer *p, *next;
+
+	for (p = TAILQ_FIRST(&ps->all); p != NULL; p = next) {
+		next = TAILQ_NEXT(p, entry);
+		look_after(p, bk_clock_now());
+	}
+	bk_timer_set(ps->timer, GREET_EVERY);
+}
+
+struct peers *
+peers_new(const struct hub *hub, const char *self_id,
+    const struct peers_events *told, void *arg)
+{
+	struct peers *ps = calloc(1, sizeof(*ps));
+
+	if (ps == NULL)
+		return (NULL);
+	ps->loop = hub->session->loop;
+	ps->trust = hub->trust;
+	(void)strlcpy(ps->self_id, self_id, sizeof(ps->self_id));
+	ps->events = *told;
+	ps->arg = arg;
+	TAILQ_INIT(&ps->all);
+	if ((ps->timer = bk_timer_new(ps->loop, tick, ps)) == NULL) {
+		free(ps);
+		return (NULL);
+	}
+	bk_timer_set(ps->timer, GREET_EVERY);
+	return (ps);
+}
+
+void
+peers_free(struct peers *ps)
+{
+	struct peer *p;
+
+	if (ps == NULL)
+		return;
+	while ((p = TAILQ_FIRST(&ps->all)) != NULL)
+		drop(p);
+	bk_timer_free(ps->timer);
+	free(ps);
+}
+
+static void
+add(struct peers *ps, const struct bk_hub_info *info)
+{
+	struct peer *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return; /* with the next change of the list */
+	p->peers = ps;
+	p->info = *info;
+	p->security = (struct bk_security){
+	    .trust = ps->trust,
+	    .envelope = &bk_hub_envelope,
+	    .name = p->info.tcp,
+	};
+	TAILQ_INSERT_TAIL(&ps->all, p, entry);
+	dial(p);
+}
+
+void
+peers_list(struct peers *ps, const struct bk_hub_list *list)
+{
+	const struct bk_hub_info *info;
+	struct peer *p;
+	size_t i;
+
+	for (i = 0; i < bk_hub_list_count(list); i++) {
+		info = bk_hub_list_at(list, i);
+		if (strcmp(info->id, ps->self_id) != 0 &&
+		    find(ps, info->id) == NULL)
+			add(ps, info);
+	}
+	TAILQ_FOREACH(p, &ps->all, entry)
+		if (bk_hub_list_find(list, p->info.id) != NULL)
+			p->unlisted = 0;
+		else if (p->unlisted == 0)
+			p->unlisted = bk_clock_now();
+}
+
+enum peer_state
+peers_state(const struct peers *ps, const char *id)
+{
+	const struct peer *p = find(ps, id);
+
+	return (p != NULL ? p->state : PEER_UNKNOWN);
+}
+
+bool
+peers_tell(struct peers *ps, const char *id, uint32_t shard, uint64_t epoch)
+{
+	struct peer *p = find(ps, id);
+
+	if (p == NULL || p->conn == NULL)
+		return (false);
+	ask(p, shard, shard, epoch);
+	return (true);
+}
+
+bool
+peers_any(const struct peers *ps)
+{
+	const struct peer *p;
+
+	TAILQ_FOREACH(p, &ps->all, entry)
+		if (p->unlisted == 0 && p->state != PEER_DEAD)
+			return (true);
+	return (false);
+}
+
+bool
+peers_take(const struct peers *ps)
+{
+	const struct peer *p;
+
+	TAILQ_FOREACH(p, &ps->all, entry)
+		if (p->unlisted == 0 && p->state == PEER_LIVES)
+			return (true);
+	return (false);
+}
+
+bool
+peers_heard(struct peers *ps)
+{
+	bool heard = ps->heard;
+
+	ps->heard = false;
+	return (heard);
+}

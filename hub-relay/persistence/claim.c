@@ -1,0 +1,453 @@
+/*
+ * claim.c - one change of a shard's node after the other.
+ *
+ * A write is: encode, compare-and-set, done. When an answer is lost, or a write
+ * is refused after one was, the node is read behind a sync: it is as before, and
+ * the write is made again; or its owner and epoch are those that only our write
+ * can have put there; or it is another's.
+ */
+#include "hub-relay/persistence/claim.h"
+
+#include "base/clock.h"
+#include "env/env.h"
+
+#include <bsd/sys/queue.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PAUSE (200 * BK_MS)
+#define RELEASE_PATIENCE (5 * BK_SECOND) /* the session ends it anyway */
+
+struct change {
+	STAILQ_ENTRY(change) entry;
+	claim_change_fn *change;
+	bk_done_cb *cb; /* NULL: forgotten */
+	void *arg;
+};
+
+struct claim {
+	const struct bk_tree *tree;
+	uint32_t shard;
+	int32_t version; /* -1: there is no node yet */
+	struct bk_shard at;
+	struct bk_shard next; /* what is being written */
+	STAILQ_HEAD(, change) changes;
+	claim_cb *taken; /* until we are the owner */
+	void *taken_arg;
+	bk_done_cb *released; /* asked for */
+	void *released_arg;
+	int64_t release_until;
+	int64_t began_ms;   /* local time before the first write */
+	int64_t written_ms; /* the store's time of the last write; 0: unknown */
+	bool releasing;     /* next is without an owner */
+	bool busy;          /* an answer is outstanding, or a callback runs */
+	bool unsure;        /* an answer to this write was lost */
+	bool fenced;
+	bool closed; /* the store is */
+	bool freed;  /* free when no longer busy */
+};
+
+static void write_next(struct claim *c);
+static void go_on(struct claim *c);
+
+static void
+destroy(struct claim *c)
+{
+	struct change *ch;
+
+	while ((ch = STAILQ_FIRST(&c->changes)) != NULL) {
+		STAILQ_REMOVE_HEAD(&c->changes, entry);
+		free(ch);
+	}
+	bk_shard_fini(&c->at);
+	bk_shard_fini(&c->next);
+	free(c);
+}
+
+/* Every answer passes here first: false when the claim was freed meanwhile. */
+static bool
+answered(struct claim *c)
+{
+	bool freed = c->freed;
+
+	if (freed)
+		destroy(c);
+	return (!freed);
+}
+
+static void
+end_taking(struct claim *c, enum bk_status status)
+{
+	claim_cb *taken = c->taken;
+	void *arg = c->taken_arg;
+
+	c->taken = NULL;
+	if (status == BK_OK) {
+		taken(arg, BK_OK, c);
+		return;
+	}
+	c->freed = true; /* when this call is over */
+	taken(arg, status == BK_EFENCED ? BK_EVERSION : status, NULL);
+}
+
+static void
+end_change(struct claim *c, enum bk_status status)
+{
+	struct change *first = STAILQ_FIRST(&c->changes), ch = *first;
+
+	STAILQ_REMOVE_HEAD(&c->changes, entry);
+	free(first);
+	if (ch.cb != NULL)
+		ch.cb(ch.arg, status);
+}
+
+static void
+end_release(struct claim *c, enum bk_status status)
+{
+	bk_done_cb *released = c->released;
+	void *arg = c->released_arg;
+
+	destroy(c);
+	released(arg, status == BK_EFENCED ? BK_OK : status);
+}
+
+/* Tell whoever asked, then go on with what is due. */
+static void
+step_over(struct claim *c, enum bk_status status)
+{
+	bk_shard_fini(&c->next);
+	c->unsure = false;
+	c->fenced = c->fenced || status == BK_EFENCED;
+	c->closed = status == BK_ECANCELED;
+	if (c->releasing) {
+		end_release(c, status);
+		return;
+	}
+	if (c->taken != NULL)
+		end_taking(c, status);
+	else
+		end_change(c, status);
+	if (answered(c)) {
+		c->busy = false;
+		go_on(c);
+	}
+}
+
+static void
+written(struct claim *c, const struct bk_node_stat *stat)
+{
+	bk_shard_fini(&c->at);
+	c->at = c->next;
+	memset(&c->next, 0, sizeof(c->next));
+	c->version = stat->version;
+	c->written_ms = stat->modified_ms;
+	step_over(c, BK_OK);
+}
+
+/* Looking after a lost answer. */
+
+static bool
+is_ours(const struct claim *c, struct bk_bytes node)
+{
+	struct bk_shard s;
+	bool ours;
+
+	if (bk_shard_decode(node, &s) != BK_OK)
+		return (false);
+	ours = s.epoch == c->next.epoch && strcmp(s.owner, c->next.owner) == 0;
+	bk_shard_fini(&s);
+	return (ours);
+}
+
+static void
+on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+
+	if (!answered(c))
+		return;
+	if (status == BK_ENONODE && c->version == -1) {
+		write_next(c);
+	} else if (status != BK_OK) {
+		step_over(c, status == BK_ENONODE ? BK_EFENCED : status);
+	} else if (reply->stat.version == c->version) {
+		write_next(c);
+	} else if (is_ours(c, reply->data)) {
+		written(c, &reply->stat);
+	} else {
+		step_over(c, BK_EFENCED);
+	}
+}
+
+static void
+on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+	char path[BK_PATH_MAX + 1];
+
+	(void)status; /* reading may succeed all the same */
+	(void)reply;
+	if (!answered(c))
+		return;
+	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	bk_meta_get(c->tree->meta, path, BK_NO_WATCH, on_seen, c);
+}
+
+static void
+look(struct claim *c)
+{
+	char path[BK_PATH_MAX + 1];
+
+	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	bk_meta_sync(c->tree->meta, path, on_synced, c);
+}
+
+static void
+on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+
+	(void)reply;
+	if (!answered(c))
+		return;
+	if (status != BK_OK)
+		step_over(c, status);
+	else if (c->releasing)
+		write_next(c); /* refused: it is done, or another's */
+	else
+		look(c);
+}
+
+/* Writing. */
+
+static void
+answer_lost(struct claim *c, enum bk_status status)
+{
+	c->unsure = true;
+	if (c->releasing && bk_meta_now(c->tree->meta) >= c->release_until)
+		step_over(c, status);
+	else
+		bk_meta_pause(c->tree->meta, PAUSE, on_paused, c);
+}
+
+static void
+on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+	bool refused = status == BK_EVERSION || status == BK_EEXIST ||
+	    status == BK_ENONODE;
+
+	if (!answered(c))
+		return;
+	if (bk_answer_lost(status))
+		answer_lost(c, status);
+	else if (refused && c->unsure && !c->releasing)
+		look(c);
+	else if (status != BK_OK)
+		step_over(c, refused ? BK_EFENCED : status);
+	else if (c->version == -1)
+		look(c); /* the response to a create has no timestamp */
+	else
+		written(c, &reply->stat);
+}
+
+/* What cannot be sent is told from the loop like anything else. */
+static void
+on_refused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+	bool full = c->next.nledgers > BK_SHARD_LEDGERS_MAX;
+
+	(void)reply;
+	if (!answered(c))
+		return;
+	if (status == BK_OK)
+		status = full ? BK_ETOOBIG : BK_ENOMEM;
+	step_over(c, status);
+}
+
+static void
+write_next(struct claim *c)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_bytes node;
+	struct bk_buf text;
+
+	bk_buf_init(&text);
+	if (bk_shard_encode(&c->next, &text) != 0) {
+		bk_buf_fini(&text);
+		bk_meta_pause(c->tree->meta, 0, on_refused, c);
+		return;
+	}
+	node = (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)};
+	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	if (c->version == -1)
+		bk_meta_create_path(c->tree->meta, path, node,
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_written, c);
+	else
+		bk_meta_set(c->tree->meta, path, node, c->version, on_written,
+		    c);
+	bk_buf_fini(&text);
+}
+
+/* Changes, in their order; the release after them. */
+
+static void
+begin_release(struct claim *c)
+{
+	c->releasing = true;
+	if (c->fenced) {
+		end_release(c, BK_OK);
+		return;
+	}
+	if (bk_shard_copy(&c->at, &c->next) != 0) {
+		end_release(c, BK_ENOMEM);
+		return;
+	}
+	c->next.owner[0] = '\0';
+	write_next(c);
+}
+
+static void
+begin_change(struct claim *c)
+{
+	struct change *ch = STAILQ_FIRST(&c->changes);
+
+	if (c->fenced)
+		step_over(c, BK_EFENCED);
+	else if (bk_shard_copy(&c->at, &c->next) != 0)
+		step_over(c, BK_ENOMEM);
+	else if (ch->cb == NULL || !ch->change(ch->arg, &c->next))
+		step_over(c, BK_OK); /* nothing is to be written */
+	else
+		write_next(c);
+}
+
+static void
+on_turn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct claim *c = arg;
+
+	(void)reply;
+	if (!answered(c))
+		return;
+	if (status != BK_OK)
+		c->fenced = true;
+	if (!STAILQ_EMPTY(&c->changes))
+		begin_change(c);
+	else
+		begin_release(c);
+}
+
+/* Begin what is due, from the loop. */
+static void
+go_on(struct claim *c)
+{
+	if (c->busy || c->closed ||
+	    (STAILQ_EMPTY(&c->changes) && c->released == NULL))
+		return;
+	c->busy = true;
+	bk_meta_pause(c->tree->meta, 0, on_turn, c);
+}
+
+struct claim *
+claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
+    int32_t version, const char *hub_id, claim_cb *cb, void *arg)
+{
+	struct claim *c = calloc(1, sizeof(*c));
+
+	if (c == NULL || bk_shard_copy(at, &c->next) != 0) {
+		free(c);
+		cb(arg, BK_ENOMEM, NULL);
+		return (NULL);
+	}
+	c->tree = t;
+	c->shard = shard;
+	c->version = version;
+	c->began_ms = bk_wall_ms();
+	c->taken = cb;
+	c->taken_arg = arg;
+	STAILQ_INIT(&c->changes);
+	bk_shard_next_term(&c->next, hub_id);
+	if (c->next.next == 0)
+		c->next.next = 1;
+	c->busy = true;
+	write_next(c);
+	return (c);
+}
+
+void
+claim_free(struct claim *c)
+{
+	if (c == NULL)
+		return;
+	c->freed = true;
+	if (!c->busy)
+		destroy(c);
+}
+
+int64_t
+claim_clock_offset(const struct claim *c)
+{
+	int64_t now_ms = bk_wall_ms();
+
+	if (c->written_ms > now_ms)
+		return (c->written_ms - now_ms);
+	if (c->written_ms != 0 && c->written_ms < c->began_ms)
+		return (c->written_ms - c->began_ms);
+	return (0);
+}
+
+uint32_t
+claim_shard(const struct claim *c)
+{
+	return (c->shard);
+}
+
+const struct bk_shard *
+claim_at(const struct claim *c)
+{
+	return (&c->at);
+}
+
+void
+claim_begins(struct claim *c, struct bk_shard_place before)
+{
+	c->at.terms[c->at.nterms - 1].before = before;
+	if (c->next.nterms > 0) /* it is being written */
+		c->next.terms[c->next.nterms - 1].before = before;
+}
+
+void
+claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
+    void *arg)
+{
+	struct change *ch = malloc(sizeof(*ch));
+
+	if (ch == NULL) {
+		cb(arg, BK_ENOMEM);
+		return;
+	}
+	*ch = (struct change){.change = change, .cb = cb, .arg = arg};
+	STAILQ_INSERT_TAIL(&c->changes, ch, entry);
+	go_on(c);
+}
+
+void
+claim_forget(struct claim *c, const void *arg)
+{
+	struct change *ch;
+
+	STAILQ_FOREACH(ch, &c->changes, entry)
+		if (ch->arg == arg)
+			ch->cb = NULL;
+}
+
+void
+claim_release(struct claim *c, bk_done_cb *cb, void *arg)
+{
+	c->released = cb;
+	c->released_arg = arg;
+	c->release_until = bk_meta_now(c->tree->meta) + RELEASE_PATIENCE;
+	go_on(c);
+}

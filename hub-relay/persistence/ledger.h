@@ -1,0 +1,13 @@
+/* ledger.h - how the ledgers of shards are made. */
+#ifndef HUB_LEDGER_H
+#define HUB_LEDGER_H
+
+#include "client/ledger/writer.h"
+
+/* Create a ledger with the client's quorums that names its shard. As
+ * bk_writer_create(). */
+void ledger_create(struct bk_client *c, uint32_t shard,
+    const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
+    void *cb_arg);
+
+#endif

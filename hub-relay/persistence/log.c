@@ -1,0 +1,334 @@
+/*
+ * log.c - records in, entries out, in order.
+ *
+ * Records gather in one buffer. It becomes an entry when nothing is on its way
+ * at the end of the turn, or when it is long enough, and is handed over as it
+ * lies: to the ledger's writer, which makes the only copy, to who is told that
+ * it is stored, and to the cache.
+ */
+#include "hub-relay/persistence/log_impl.h"
+
+#include "hub-relay/persistence/record.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define FULL ((size_t)1 << 20) /* bytes gathered and not sent */
+#define SHRINK_ABOVE 4096      /* unused room in an entry that is kept */
+
+static void send_due(struct log *l);
+
+void
+log_enter(struct log *l)
+{
+	l->calls++;
+}
+
+bool
+log_leave(struct log *l)
+{
+	bool of_use = !l->freed;
+
+	if (--l->calls == 0 && l->freed)
+		free(l);
+	return (of_use);
+}
+
+void
+log_wake(struct log *l)
+{
+	if (l->armed)
+		return;
+	l->armed = true;
+	l->client->env->ops->timer_set(l->turn, 0);
+}
+
+void
+log_fail(struct log *l, enum bk_status status)
+{
+	if (l->status != BK_OK)
+		return;
+	l->status = status;
+	log_wake(l);
+}
+
+/* Gathering. */
+
+struct bk_buf *
+log_out(struct log *l)
+{
+	if (bk_buf_len(&l->out) > 0)
+		return (&l->out);
+	if (bk_buf_reserve(&l->out, ENTRY_HEAD) == NULL)
+		log_fail(l, BK_ENOMEM);
+	else
+		bk_buf_commit(&l->out, ENTRY_HEAD);
+	return (&l->out);
+}
+
+void
+log_cut(struct log *l)
+{
+	size_t len = bk_buf_len(&l->out);
+	struct kept *k;
+	uint8_t *data;
+
+	if (l->nrecords == 0 || l->status != BK_OK)
+		return;
+	if ((k = kept_new(l->shard, l->out.data, len)) == NULL) {
+		log_fail(l, BK_ENOMEM);
+		return;
+	}
+	entry_head(k->data, l->nrecords, claim_at(l->claim)->epoch);
+	if (l->out.cap - len > SHRINK_ABOVE &&
+	    (data = realloc(k->data, len)) != NULL)
+		k->data = data;
+	k->entry.payload.data = k->data;
+	k->entry.since = l->since;
+	k->ticket = l->tickets;
+	STAILQ_INSERT_TAIL(&l->waiting, k, queue);
+	l->waiting_bytes += len;
+	l->was_full = l->was_full || log_full(l);
+	bk_buf_init(&l->out);
+	l->nrecords = 0;
+}
+
+uint64_t
+log_put(struct log *l)
+{
+	if (l->nrecords++ == 0)
+		l->since = bk_now(l->client->env);
+	l->tickets++;
+	if (bk_buf_len(&l->out) >= LOG_ENTRY) {
+		log_cut(l);
+		send_due(l);
+	} else if (l->nsent == 0) {
+		log_wake(l);
+	}
+	return (l->tickets);
+}
+
+uint64_t
+log_tickets(const struct log *l)
+{
+	return (l->tickets);
+}
+
+uint64_t
+log_stored(const struct log *l)
+{
+	return (l->stored);
+}
+
+bool
+log_full(const struct log *l)
+{
+	return (l->waiting_bytes >= FULL);
+}
+
+/* Sending. */
+
+/* Hand an entry to the ledger; false when it has to wait, or all is over. */
+static bool
+send_one(struct log *l, struct log_ledger *to)
+{
+	struct kept *k = STAILQ_FIRST(&l->waiting);
+	size_t len = k->entry.payload.len;
+	int64_t entry;
+
+	if (bk_writer_add(to->writer, k->data, len, &entry) != 0) {
+		if (errno == EMSGSIZE)
+			log_fail(l, BK_ETOOBIG);
+		else if (errno == ENOMEM)
+			log_fail(l, BK_ENOMEM);
+		return (false); /* EPIPE: the writer tells why */
+	}
+	if (to->since == 0)
+		to->since = bk_now(l->client->env);
+	to->bytes += len;
+	k->entry.place = (struct bk_shard_place){to->number, (uint32_t)entry};
+	STAILQ_REMOVE_HEAD(&l->waiting, queue);
+	l->waiting_bytes -= len;
+	STAILQ_INSERT_TAIL(&l->sent, k, queue);
+	l->nsent++;
+	return (true);
+}
+
+/* Send what may be sent. */
+static void
+send_due(struct log *l)
+{
+	struct log_ledger *to;
+
+	while (l->status == BK_OK && l->nsent < LOG_FLIGHT) {
+		if (STAILQ_EMPTY(&l->waiting) && l->nsent == 0)
+			log_cut(l);
+		if (STAILQ_EMPTY(&l->waiting) || (to = log_ledger(l)) == NULL ||
+		    !send_one(l, to))
+			return;
+	}
+}
+
+/* The user may free the log when told: false then. */
+static bool
+tell_stored(struct log *l, struct kept *k)
+{
+	bool of_use;
+
+	l->stored = k->ticket;
+	cache_add(l->cache, k);
+	log_enter(l);
+	l->events.stored(l->arg, k->ticket, &k->entry);
+	of_use = log_leave(l);
+	kept_drop(k);
+	return (of_use);
+}
+
+static bool
+tell_room(struct log *l)
+{
+	if (!l->was_full || l->waiting_bytes > FULL / 2)
+		return (true);
+	l->was_full = false;
+	log_enter(l);
+	l->events.room(l->arg);
+	return (log_leave(l));
+}
+
+void
+log_acked(struct log *l, int64_t last_entry)
+{
+	struct kept *k;
+
+	while ((k = STAILQ_FIRST(&l->sent)) != NULL &&
+	    (int64_t)k->entry.place.entry <= last_entry) {
+		STAILQ_REMOVE_HEAD(&l->sent, queue);
+		l->nsent--;
+		if (!tell_stored(l, k))
+			return;
+	}
+	send_due(l);
+	if (tell_room(l) && l->closed != NULL)
+		log_wake(l);
+}
+
+/* The end of a turn. */
+
+static void
+tell_closed(struct log *l)
+{
+	bk_done_cb *closed = l->closed;
+
+	l->closed = NULL;
+	l->told = true;
+	closed(l->closed_arg, l->status);
+}
+
+static void
+tell_failed(struct log *l)
+{
+	l->told = true;
+	l->events.failed(l->arg, l->status);
+}
+
+/* All that the user is told outside of an answer, one after the other, since he
+ * may free the log in each of them. */
+static void
+on_turn(void *arg)
+{
+	struct log *l = arg;
+	bool idle;
+
+	l->armed = false;
+	log_enter(l);
+	log_reads_answer(l);
+	if (!l->freed && l->status == BK_OK)
+		send_due(l);
+	if (!l->freed && l->closed != NULL) {
+		idle = l->nrecords == 0 && STAILQ_EMPTY(&l->waiting) &&
+		    l->nsent == 0;
+		if (idle)
+			log_ledgers_close(l);
+		if (l->status != BK_OK || (idle && !log_ledgers_open(l)))
+			tell_closed(l);
+	} else if (!l->freed && l->status != BK_OK && !l->told) {
+		tell_failed(l);
+	}
+	(void)log_leave(l);
+}
+
+void
+log_close(struct log *l, bk_done_cb *cb, void *arg)
+{
+	l->closed = cb;
+	l->closed_arg = arg;
+	log_wake(l);
+}
+
+/* Making and freeing. */
+
+struct log *
+log_new(struct bk_client *c, struct claim *claim, struct cache *cache,
+    const struct log_events *events, void *arg)
+{
+	struct log *l = calloc(1, sizeof(*l));
+
+	if (l == NULL)
+		return (NULL);
+	l->client = c;
+	l->claim = claim;
+	l->cache = cache;
+	l->events = *events;
+	l->arg = arg;
+	l->shard = claim_shard(claim);
+	l->ledger_size = LOG_LEDGER;
+	bk_client_defaults(c);
+	STAILQ_INIT(&l->waiting);
+	STAILQ_INIT(&l->sent);
+	TAILQ_INIT(&l->answers);
+	if ((l->turn = c->env->ops->timer_new(c->env, on_turn, l)) == NULL) {
+		free(l);
+		return (NULL);
+	}
+	return (l);
+}
+
+struct bk_env *
+log_env(const struct log *l)
+{
+	return (l->client->env);
+}
+
+void
+log_roll_at(struct log *l, size_t bytes)
+{
+	l->ledger_size = bytes;
+}
+
+static void
+drop_all(struct kept_queue *q)
+{
+	struct kept *k;
+
+	while ((k = STAILQ_FIRST(q)) != NULL) {
+		STAILQ_REMOVE_HEAD(q, queue);
+		kept_drop(k);
+	}
+}
+
+void
+log_free(struct log *l)
+{
+	if (l == NULL)
+		return;
+	log_replay_free(l);
+	log_reads_free(l);
+	log_ledgers_free(l);
+	drop_all(&l->waiting);
+	drop_all(&l->sent);
+	bk_buf_fini(&l->out);
+	l->client->env->ops->timer_free(l->turn);
+	l->freed = true;
+	if (l->calls == 0)
+		free(l);
+}

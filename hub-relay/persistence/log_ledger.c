@@ -1,0 +1,287 @@
+/*
+ * log_ledger.c - the ledgers of a log, one after the other.
+ *
+ * The next one is created when the present one is three quarters full, or old:
+ * created, then put into the shard's node, then ready. Entries go on into the
+ * present one until then, and past its size if the store is away. The change
+ * itself waits until all that was sent is stored, so that no ledger holds an
+ * entry while one before it may still lose some.
+ */
+#include "hub-relay/persistence/log_impl.h"
+
+#include "hub-relay/persistence/ledger.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define CREATE_PAUSE (1 * BK_SECOND)
+
+static void
+ledger_free(struct log_ledger *g)
+{
+	bk_writer_free(g->writer);
+	free(g);
+}
+
+/* What the writer tells. Only the present ledger has entries to be stored. */
+
+static void
+acked(void *arg, int64_t last_entry)
+{
+	struct log_ledger *g = arg;
+
+	if (g == g->log->now)
+		log_acked(g->log, last_entry);
+}
+
+static void
+room(void *arg)
+{
+	struct log_ledger *g = arg;
+
+	log_wake(g->log);
+}
+
+/* Somebody recovers the ledger, or has closed it: the next owner of the shard,
+ * or a person with a tool. The shard's node tells which. */
+static enum bk_status
+reason(enum bk_status status)
+{
+	return (status == BK_EFENCED ? BK_ECLOSED : status);
+}
+
+static void
+failed(void *arg, enum bk_status status)
+{
+	struct log_ledger *g = arg;
+
+	if (g->state != LEDGER_CLOSING)
+		log_fail(g->log, reason(status));
+}
+
+static const struct bk_writer_events events = {
+    .acked = acked,
+    .room = room,
+    .failed = failed,
+};
+
+/* Creating. */
+
+/* No harm unless an entry waits for it: the present ledger, if there is one,
+ * goes on meanwhile. */
+static void
+create_failed(struct log *l, enum bk_status status)
+{
+	struct log_ledger *g = l->next;
+
+	l->next = NULL;
+	ledger_free(g);
+	l->create_after = bk_now(l->client->env) + CREATE_PAUSE;
+	if (status == BK_EFENCED ||
+	    (l->now == NULL && !STAILQ_EMPTY(&l->waiting)))
+		log_fail(l, status);
+	else
+		log_wake(l);
+}
+
+static bool
+append(void *arg, struct bk_shard *s)
+{
+	struct log_ledger *g = arg;
+	struct bk_shard_ledger *grown;
+
+	grown = reallocarray(s->ledgers, s->nledgers + 1, sizeof(*grown));
+	if (grown == NULL)
+		return (false);
+	s->ledgers = grown;
+	g->number = s->next++;
+	grown[s->nledgers++] = (struct bk_shard_ledger){.first = g->number,
+	    .last = g->number,
+	    .ledger_id = bk_writer_ledger(g->writer)};
+	return (true);
+}
+
+static void
+appended(void *arg, enum bk_status status)
+{
+	struct log_ledger *g = arg;
+	struct log *l = g->log;
+
+	if (status == BK_OK && g->number == 0)
+		status = BK_ENOMEM;
+	if (status != BK_OK) {
+		create_failed(l, status);
+		return;
+	}
+	g->state = LEDGER_READY;
+	log_wake(l);
+}
+
+static void
+created(void *arg, enum bk_status status, struct bk_writer *w)
+{
+	struct log_ledger *g = arg;
+
+	g->writer = w;
+	if (g->log == NULL) {
+		ledger_free(g);
+		return;
+	}
+	if (status != BK_OK) {
+		create_failed(g->log, status);
+		return;
+	}
+	g->state = LEDGER_ADDING;
+	claim_change(g->log->claim, append, appended, g);
+}
+
+static void
+create(struct log *l)
+{
+	struct log_ledger *g = calloc(1, sizeof(*g));
+
+	if (g == NULL) {
+		log_fail(l, BK_ENOMEM);
+		return;
+	}
+	g->log = l;
+	l->next = g;
+	ledger_create(l->client, l->shard, &events, g, created, g);
+}
+
+/* Closing. */
+
+static void
+closed(void *arg, enum bk_status status)
+{
+	struct log_ledger *g = arg;
+	struct log *l = g->log;
+
+	/* All its entries are stored: whoever needs its end recovers it. */
+	(void)status;
+	LIST_REMOVE(g, link);
+	ledger_free(g);
+	if (l->closed != NULL)
+		log_wake(l);
+}
+
+static void
+begin_close(struct log *l, struct log_ledger *g)
+{
+	g->state = LEDGER_CLOSING;
+	LIST_INSERT_HEAD(&l->closing, g, link);
+	bk_writer_close(g->writer, closed, g);
+}
+
+void
+log_ledgers_close(struct log *l)
+{
+	if (l->now != NULL)
+		begin_close(l, l->now);
+	l->now = NULL;
+	if (l->next != NULL && l->next->state == LEDGER_READY) {
+		begin_close(l, l->next);
+		l->next = NULL;
+	}
+}
+
+bool
+log_ledgers_open(const struct log *l)
+{
+	return (l->now != NULL || l->next != NULL || !LIST_EMPTY(&l->closing));
+}
+
+/* One that is being created is freed when that is over. */
+void
+log_ledgers_free(struct log *l)
+{
+	struct log_ledger *g;
+
+	if (l->next != NULL && l->next->state == LEDGER_CREATING) {
+		l->next->log = NULL;
+	} else if (l->next != NULL) {
+		claim_forget(l->claim, l->next);
+		ledger_free(l->next);
+	}
+	if (l->now != NULL)
+		ledger_free(l->now);
+	while ((g = LIST_FIRST(&l->closing)) != NULL) {
+		LIST_REMOVE(g, link);
+		ledger_free(g);
+	}
+}
+
+/* Whether bookies take anything. */
+
+static bool
+is_among(const char *id, const char *const *ids, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(ids[i], id) == 0)
+			return (true);
+	return (false);
+}
+
+/* One that is gone may be back in a moment; one that is read-only says that it
+ * takes nothing. */
+static bool
+has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
+{
+	const struct bk_candidates *c = &g->log->client->candidates;
+	const struct bk_ledger_meta *m = bk_writer_meta(g->writer, NULL);
+	char *const *members = m->segments[m->nsegments - 1].bookies;
+
+	for (int i = 0; i < m->ensemble_size; i++)
+		if (c->known(c->arg, members[i]) &&
+		    !is_among(members[i], writable, n))
+			return (true);
+	return (false);
+}
+
+bool
+log_takes(const struct log *l)
+{
+	const struct bk_client *c = l->client;
+	const char *ids[BK_ENSEMBLE_MAX];
+	size_t n =
+	    c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX);
+
+	if (l->now == NULL)
+		return (l->next != NULL || n >= (size_t)c->ensemble_size);
+	return (n >= (size_t)c->ack_quorum || !has_readonly(l->now, ids, n));
+}
+
+/* Which ledger the next entry goes to. */
+
+/* Whether a ledger is old, and has something whose space may be given back. */
+static bool
+is_old(const struct log *l, const struct log_ledger *g)
+{
+	return (g->bytes >= l->ledger_size / 32 &&
+	    bk_now(l->client->env) - g->since >= LOG_AGE);
+}
+
+/* Whether it is time for another ledger: ahead, to create it. */
+static bool
+is_due(const struct log *l, size_t size)
+{
+	return (l->now == NULL || l->now->bytes >= size || is_old(l, l->now));
+}
+
+struct log_ledger *
+log_ledger(struct log *l)
+{
+	if (l->next == NULL && is_due(l, l->ledger_size / 4 * 3) &&
+	    bk_now(l->client->env) >= l->create_after)
+		create(l);
+	if (l->next == NULL || l->next->state != LEDGER_READY ||
+	    !is_due(l, l->ledger_size))
+		return (l->now);
+	if (l->nsent > 0)
+		return (NULL);
+	if (l->now != NULL)
+		begin_close(l, l->now);
+	l->now = l->next;
+	l->next = NULL;
+	return (l->now);
+}

@@ -1,0 +1,514 @@
+/*
+ * log_read.c - entries read back by their place.
+ *
+ * What is not in the cache is read from its ledger: all reads of one ledger
+ * share a reader, which takes the lowest entries first and those that follow
+ * each other together. A ledger may go while it is read, since what lives in it
+ * is copied into another: then the shard's node tells which.
+ */
+#include "hub-relay/persistence/log_impl.h"
+
+#include "client/core/guard.h"
+#include "hub-relay/persistence/copy.h"
+#include "hub-relay/persistence/record.h"
+
+#include <bsd/sys/tree.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RUN 64         /* entries read together */
+#define SOURCES_IDLE 2 /* readers kept of a log */
+
+struct log_read {
+	struct log *log;
+	struct bk_shard_place place;
+	log_read_cb *cb;
+	void *arg;
+	struct source *source; /* NULL: it is to be answered */
+	bool sorted;           /* in the source's tree, not yet in its queue */
+	int64_t ledger_id;     /* of the source */
+	int64_t entry_id;      /* in the source's ledger, when sorted */
+	uint64_t number;       /* from 1: the first comes first */
+	union {
+		TAILQ_ENTRY(log_read) queue;
+		RB_ENTRY(log_read) tree;
+	} link;
+	struct kept *have;
+	enum bk_status status;
+};
+
+RB_HEAD(read_tree, log_read);
+
+/* A ledger that is read. */
+struct source {
+	LIST_ENTRY(source) link; /* the latest used first */
+	struct log *log;
+	struct bk_guard *guard;
+	int64_t ledger_id;
+	struct bk_reader *reader;
+	bool copy;
+	bool ready;              /* reader and table are there */
+	struct copy_table table; /* of a copy */
+	enum bk_status table_status;
+	struct read_queue early; /* reads until then */
+	struct read_tree reads;  /* and after */
+	bool reading;
+	int64_t next; /* entry that comes next, or where to go on */
+	int64_t last; /* of those being read */
+};
+
+static int
+by_entry(const struct log_read *a, const struct log_read *b)
+{
+	if (a->entry_id != b->entry_id)
+		return (a->entry_id < b->entry_id ? -1 : 1);
+	return ((a->number > b->number) - (a->number < b->number));
+}
+
+RB_PROTOTYPE(read_tree, log_read, link.tree, by_entry)
+RB_GENERATE(read_tree, log_read, link.tree, by_entry)
+
+static void submit(struct log_read *r, int64_t gone);
+static void go_on(struct source *s);
+
+/* Answers. */
+
+static void
+answer(struct log_read *r, enum bk_status status, struct kept *k)
+{
+	r->source = NULL;
+	r->status = status;
+	r->have = k != NULL ? kept_hold(k) : NULL;
+	TAILQ_INSERT_TAIL(&r->log->answers, r, link.queue);
+	log_wake(r->log);
+}
+
+/* Fail a read with a result that applies to the rest of its ledger. */
+static void
+answer_rest(struct log_read *r, enum bk_status status)
+{
+	r->place.entry = UINT32_MAX;
+	answer(r, status, NULL);
+}
+
+static void
+tell(struct log_read *r)
+{
+	struct kept *k = r->have;
+	log_read_cb *cb = r->cb;
+	enum bk_status status = r->status;
+	void *arg = r->arg;
+	struct log_entry missing = {.place = r->place};
+
+	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
+		log_set_error(r->log, r->ledger_id, status);
+	free(r);
+	cb(arg, status, k != NULL ? &k->entry : &missing);
+	kept_drop(k);
+}
+
+/* Those that are there now; what is asked for meanwhile has its own turn. */
+void
+log_reads_answer(struct log *l)
+{
+	struct log_read *r, *last = TAILQ_LAST(&l->answers, read_queue);
+	bool more = last != NULL;
+
+	while (more && !l->freed && (r = TAILQ_FIRST(&l->answers)) != NULL) {
+		more = r != last;
+		TAILQ_REMOVE(&l->answers, r, link.queue);
+		tell(r);
+	}
+	if (!l->freed && !TAILQ_EMPTY(&l->answers))
+		log_wake(l);
+}
+
+/* Sources. */
+
+static void
+source_free(struct source *s)
+{
+	struct log_read *r;
+
+	while ((r = TAILQ_FIRST(&s->early)) != NULL) {
+		TAILQ_REMOVE(&s->early, r, link.queue);
+		free(r);
+	}
+	while ((r = RB_MIN(read_tree, &s->reads)) != NULL) {
+		RB_REMOVE(read_tree, &s->reads, r);
+		free(r);
+	}
+	LIST_REMOVE(s, link);
+	bk_reader_free(s->reader);
+	bk_guard_drop(s->guard);
+	copy_table_fini(&s->table);
+	free(s);
+}
+
+static bool
+is_idle(const struct source *s)
+{
+	return (s->ready && !s->reading && RB_EMPTY(&s->reads));
+}
+
+/* Let go of those not used for long. */
+static void
+drop_idle(struct log *l)
+{
+	struct source *s, *next;
+	size_t idle = 0;
+
+	for (s = LIST_FIRST(&l->sources); s != NULL; s = next) {
+		next = LIST_NEXT(s, link);
+		if (is_idle(s) && ++idle > SOURCES_IDLE)
+			source_free(s);
+	}
+}
+
+/* The ledger is gone, or cannot be opened: its reads are answered, or looked
+ * for anew. */
+static void
+source_failed(struct source *s, enum bk_status status)
+{
+	struct read_queue reads = TAILQ_HEAD_INITIALIZER(reads);
+	int64_t ledger_id = s->ledger_id;
+	struct log_read *r;
+
+	TAILQ_CONCAT(&reads, &s->early, link.queue);
+	while ((r = RB_MIN(read_tree, &s->reads)) != NULL) {
+		RB_REMOVE(read_tree, &s->reads, r);
+		TAILQ_INSERT_TAIL(&reads, r, link.queue);
+	}
+	source_free(s);
+	while ((r = TAILQ_FIRST(&reads)) != NULL) {
+		TAILQ_REMOVE(&reads, r, link.queue);
+		if (status == BK_ENOLEDGER)
+			submit(r, ledger_id);
+		else
+			answer_rest(r, status);
+	}
+}
+
+/* Reading. */
+
+/* Take out the reads of an entry. */
+static void
+answer_entry(struct source *s, int64_t entry_id, enum bk_status status,
+    struct kept *k)
+{
+	struct log_read *r, *next, from = {.entry_id = entry_id};
+
+	for (r = RB_NFIND(read_tree, &s->reads, &from);
+	     r != NULL && r->entry_id == entry_id; r = next) {
+		next = RB_NEXT(read_tree, &s->reads, r);
+		RB_REMOVE(read_tree, &s->reads, r);
+		if (k == NULL && !s->copy &&
+		    entry_id > bk_reader_lac(s->reader))
+			answer_rest(r, status);
+		else
+			answer(r, status, k);
+	}
+}
+
+static struct kept *
+keep(struct source *s, struct bk_shard_place place, struct bk_bytes payload)
+{
+	uint8_t *data = malloc(payload.len + 1);
+	struct kept *k;
+
+	if (data == NULL)
+		return (NULL);
+	if (payload.len > 0)
+		memcpy(data, payload.data, payload.len);
+	if ((k = kept_new(s->log->shard, data, payload.len)) == NULL) {
+		free(data);
+		return (NULL);
+	}
+	k->entry.place = place;
+	cache_add(s->log->cache, k);
+	return (k);
+}
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *e)
+{
+	struct log_read *r, from = {.entry_id = e->entry_id};
+	struct source *s = arg;
+	struct kept *k;
+
+	s->next = e->entry_id + 1;
+	r = RB_NFIND(read_tree, &s->reads, &from);
+	if (r == NULL || r->entry_id != e->entry_id)
+		return (true); /* cancelled */
+	if (s->copy && e->payload.len <= ENTRY_HEAD) {
+		answer_entry(s, e->entry_id,
+		    e->payload.len == COPY_LOST_SIZE ? LOG_LOST : BK_ENOENTRY,
+		    NULL);
+		return (true);
+	}
+	k = keep(s, r->place, e->payload);
+	answer_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
+	kept_drop(k);
+	return (true);
+}
+
+/* Translate a failed read. A confirmed entry that no bookie has is damage, and
+ * must not be mistaken for a reclaimed entry. */
+static enum bk_status
+classify(const struct source *s, int64_t entry_id, enum bk_status status)
+{
+	if (log_lost_through(s->reader, entry_id) >= 0)
+		return (LOG_LOST);
+	if (status == BK_ENOENTRY && entry_id <= bk_reader_lac(s->reader))
+		return (BK_EUNKNOWNSTATE);
+	return (status);
+}
+
+static void
+on_end(void *arg, enum bk_status status)
+{
+	struct source *s = arg;
+
+	s->reading = false;
+	if (status == BK_ENOLEDGER) {
+		source_failed(s, status);
+		return;
+	}
+	if (status == BK_OK && s->next <= s->last)
+		status = BK_ENOENTRY; /* the ledger ends before it */
+	if (status != BK_OK)
+		answer_entry(s, s->next, classify(s, s->next, status), NULL);
+	go_on(s);
+}
+
+static void
+go_on(struct source *s)
+{
+	/* What is asked for is known to be stored, whatever the bookies say
+	 * of an open ledger's end. */
+	static const struct bk_read_options options = {.unconfirmed = true};
+	struct log_read *r, from = {.entry_id = s->next};
+	int64_t first;
+
+	if (s->reading || RB_EMPTY(&s->reads)) {
+		drop_idle(s->log);
+		return;
+	}
+	if ((r = RB_NFIND(read_tree, &s->reads, &from)) == NULL)
+		r = RB_MIN(read_tree, &s->reads);
+	first = s->last = r->entry_id;
+	while ((r = RB_NEXT(read_tree, &s->reads, r)) != NULL &&
+	    r->entry_id <= s->last + 1 && r->entry_id < first + RUN)
+		s->last = r->entry_id;
+	s->reading = true;
+	s->next = first;
+	bk_reader_read(s->reader, first, s->last, &options, on_entry, on_end,
+	    s);
+}
+
+/* Put a read in its place among those of the ledger. */
+static void
+sort_in(struct log_read *r)
+{
+	struct source *s = r->source;
+
+	r->entry_id =
+	    s->copy ? copy_table_find(&s->table, r->place) : r->place.entry;
+	if (r->entry_id < 0) {
+		r->place.entry = copy_table_gap_end(&s->table, r->place);
+		answer(r, BK_ENOENTRY, NULL);
+		return;
+	}
+	/* Reading a given-up entry would put the ledger into limbo again. */
+	if (r->entry_id <= bk_reader_lac(s->reader) &&
+	    log_lost_through(s->reader, r->entry_id) >= 0) {
+		answer(r, LOG_LOST, NULL);
+		return;
+	}
+	r->sorted = true;
+	RB_INSERT(read_tree, &s->reads, r);
+}
+
+/* Opening. */
+
+static void
+source_ready(struct source *s)
+{
+	struct log_read *r;
+
+	s->ready = true;
+	while ((r = TAILQ_FIRST(&s->early)) != NULL) {
+		TAILQ_REMOVE(&s->early, r, link.queue);
+		sort_in(r);
+	}
+	go_on(s);
+}
+
+static bool
+on_table(void *arg, const struct bk_read_entry *e)
+{
+	struct source *s = arg;
+
+	s->table_status = copy_table_decode(e->payload, &s->table);
+	return (true);
+}
+
+static void
+on_table_end(void *arg, enum bk_status status)
+{
+	struct source *s = arg;
+
+	if (status == BK_OK)
+		status = s->table_status;
+	if (status != BK_OK)
+		source_failed(s, classify(s, 0, status));
+	else
+		source_ready(s);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct source *s = bk_guard_release(arg);
+
+	if (s == NULL) {
+		bk_reader_free(reader);
+		return;
+	}
+	s->reader = reader;
+	if (status != BK_OK)
+		source_failed(s, status);
+	else if (s->copy)
+		bk_reader_read(reader, 0, 0, NULL, on_table, on_table_end, s);
+	else
+		source_ready(s);
+}
+
+static struct source *
+source_new(struct log *l, const struct bk_shard_ledger *g)
+{
+	struct source *s = calloc(1, sizeof(*s));
+
+	if (s == NULL)
+		return (NULL);
+	if ((s->guard = bk_guard_new(s)) == NULL) {
+		free(s);
+		return (NULL);
+	}
+	s->log = l;
+	s->ledger_id = g->ledger_id;
+	s->copy = g->copy;
+	TAILQ_INIT(&s->early);
+	RB_INIT(&s->reads);
+	LIST_INSERT_HEAD(&l->sources, s, link);
+	bk_reader_open(l->client, g->ledger_id, NULL, on_opened,
+	    bk_guard_hold(s->guard));
+	return (s);
+}
+
+static struct source *
+source_of(struct log *l, const struct bk_shard_ledger *g)
+{
+	struct source *s;
+
+	LIST_FOREACH(s, &l->sources, link)
+		if (s->ledger_id == g->ledger_id)
+			break;
+	if (s == NULL)
+		return (source_new(l, g));
+	LIST_REMOVE(s, link);
+	LIST_INSERT_HEAD(&l->sources, s, link);
+	return (s);
+}
+
+struct bk_shard_place
+log_after(const struct log *l, struct bk_shard_place place)
+{
+	const struct bk_shard *node = claim_at(l->claim);
+	struct bk_shard_place next = {place.ledger + 1, 0};
+	size_t i = 0;
+
+	if (place.ledger != 0 && place.entry != UINT32_MAX)
+		return ((struct bk_shard_place){place.ledger, place.entry + 1});
+	while (i < node->nledgers && node->ledgers[i].last < next.ledger)
+		i++;
+	if (i < node->nledgers && node->ledgers[i].first > next.ledger)
+		next.ledger = node->ledgers[i].first;
+	return (next);
+}
+
+/* Ask the ledger that has the place now; gone: one that was found missing. */
+static void
+submit(struct log_read *r, int64_t gone)
+{
+	const struct bk_shard_ledger *g;
+	struct source *s;
+
+	g = bk_shard_find(claim_at(r->log->claim), r->place.ledger);
+	if (g == NULL || g->ledger_id == gone) {
+		answer_rest(r, g == NULL ? BK_ENOENTRY : LOG_LOST);
+		return;
+	}
+	r->ledger_id = g->ledger_id;
+	if ((s = source_of(r->log, g)) == NULL) {
+		answer(r, BK_ENOMEM, NULL);
+		return;
+	}
+	r->source = s;
+	r->sorted = false;
+	if (!s->ready) {
+		TAILQ_INSERT_TAIL(&s->early, r, link.queue);
+		return;
+	}
+	sort_in(r);
+	go_on(s);
+}
+
+struct log_read *
+log_read(struct log *l, struct bk_shard_place place, log_read_cb *cb, void *arg)
+{
+	struct log_read *r = calloc(1, sizeof(*r));
+	struct kept *k;
+
+	if (r == NULL)
+		return (NULL);
+	r->log = l;
+	r->number = ++l->nreads;
+	r->place = place;
+	r->cb = cb;
+	r->arg = arg;
+	if ((k = cache_find(l->cache, l->shard, place)) != NULL)
+		answer(r, BK_OK, k);
+	else
+		submit(r, -1);
+	return (r);
+}
+
+void
+log_read_cancel(struct log_read *r)
+{
+	if (r == NULL)
+		return;
+	if (r->source == NULL)
+		TAILQ_REMOVE(&r->log->answers, r, link.queue);
+	else if (r->sorted)
+		RB_REMOVE(read_tree, &r->source->reads, r);
+	else
+		TAILQ_REMOVE(&r->source->early, r, link.queue);
+	kept_drop(r->have);
+	free(r);
+}
+
+void
+log_reads_free(struct log *l)
+{
+	struct log_read *r;
+
+	while ((r = TAILQ_FIRST(&l->answers)) != NULL) {
+		TAILQ_REMOVE(&l->answers, r, link.queue);
+		kept_drop(r->have);
+		free(r);
+	}
+	while (!LIST_EMPTY(&l->sources))
+		source_free(LIST_FIRST(&l->sources));
+}

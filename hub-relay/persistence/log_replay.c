@@ -1,0 +1,275 @@
+/*
+ * log_replay.c - a shard's log from its snapshot on, read by its new owner.
+ *
+ * Ledger by ledger: recovered, which fences whoever still writes to it, then
+ * read to its end. The chain cannot grow meanwhile, since it is claimed. All but
+ * the last ledgers are closed as a rule; recovering those is one look at their
+ * records.
+ */
+#include "hub-relay/persistence/log_impl.h"
+
+#include "base/log.h"
+#include "client/core/guard.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define WINDOW_ENTRIES 256
+#define WINDOW_BYTES ((size_t)512 << 10) /* many shards are read at once */
+
+struct replay {
+	struct log *log;
+	log_entry_cb *each;
+	bk_done_cb *done;
+	void *arg;
+	size_t i;                   /* of the ledger in the shard's node */
+	struct bk_shard_place next; /* the first position not reported yet */
+	int64_t entry;  /* being read; entries from next up to it are lost */
+	int64_t length; /* of the ledger, through the last entry read */
+	struct bk_recovery *recovery;
+	struct bk_reader *reader;
+	struct bk_guard *guard;
+	struct bk_timer *begin;
+};
+
+static void next_ledger(struct replay *r);
+static void read_ledger(struct replay *r);
+
+void
+log_replay_free(struct log *l)
+{
+	struct replay *r = l->replay;
+
+	if (r == NULL)
+		return;
+	l->replay = NULL;
+	bk_recover_abort(r->recovery);
+	bk_reader_free(r->reader);
+	bk_guard_drop(r->guard);
+	if (r->begin != NULL)
+		l->client->env->ops->timer_free(r->begin);
+	free(r);
+}
+
+static const struct bk_shard_ledger *
+ledger_of(const struct replay *r)
+{
+	return (&claim_at(r->log->claim)->ledgers[r->i]);
+}
+
+static void
+finish(struct replay *r, enum bk_status status)
+{
+	bk_done_cb *done = r->done;
+	void *arg = r->arg;
+
+	if (status != BK_OK) {
+		log_set_error(r->log, ledger_of(r)->ledger_id, status);
+		bk_log(BK_LOG_WARNING, "shard %" PRIu32 ": %s", r->log->shard,
+		    r->log->error);
+	}
+	log_replay_free(r->log);
+	done(arg, status);
+}
+
+/* The report functions return false if the callback freed the log. */
+static bool
+report(struct replay *r, const struct log_entry *entry)
+{
+	struct log *l = r->log;
+
+	log_enter(l);
+	r->each(r->arg, entry);
+	return (log_leave(l));
+}
+
+/* Report the loss of everything from r->next to the end of ledger number last.
+ * The size is unknown, and a ledger can grow beyond its rollover size. */
+static bool
+report_lost_ledgers(struct replay *r, uint32_t last)
+{
+	uint64_t size = (uint64_t)r->log->ledger_size + LOG_LEDGER;
+	struct log_entry gap = {.place = {last, UINT32_MAX},
+	    .lost = size * (last - r->next.ledger + 1)};
+
+	r->next = (struct bk_shard_place){last + 1, 0};
+	return (report(r, &gap));
+}
+
+/* Report the entries skipped before r->entry, if any. length is the length of
+ * the ledger through the last of them. */
+static bool
+report_lost_entries(struct replay *r, int64_t length)
+{
+	struct log_entry gap = {.place = {r->next.ledger,
+				    (uint32_t)(r->entry - 1)},
+	    .lost = length > r->length ? (uint64_t)(length - r->length) :
+					 LOG_LEDGER};
+
+	if (r->entry == r->next.entry)
+		return (true);
+	bk_log(BK_LOG_WARNING,
+	    "shard %" PRIu32 ": ledger %" PRId64 ": entries %" PRIu32
+	    " to %" PRIu32 " are lost; skipping them",
+	    r->log->shard, ledger_of(r)->ledger_id, r->next.entry,
+	    gap.place.entry);
+	return (report(r, &gap));
+}
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *e)
+{
+	struct replay *r = arg;
+	struct log_entry entry = {
+	    .place = {ledger_of(r)->first, (uint32_t)e->entry_id},
+	    .payload = e->payload,
+	};
+
+	if (!report_lost_entries(r, e->header.length - (int64_t)e->payload.len))
+		return (false);
+	r->length = e->header.length;
+	r->entry = r->next.entry = entry.place.entry + 1;
+	return (report(r, &entry));
+}
+
+static void
+end_ledger(struct replay *r, bool rest_is_lost)
+{
+	if (rest_is_lost) {
+		bk_log(BK_LOG_WARNING,
+		    "shard %" PRIu32 ": ledger %" PRId64
+		    ": any entries from %" PRId64 " on are lost; skipping them",
+		    r->log->shard, ledger_of(r)->ledger_id, r->entry);
+		if (!report_lost_ledgers(r, ledger_of(r)->last))
+			return;
+	}
+	bk_reader_free(r->reader);
+	r->reader = NULL;
+	r->next = (struct bk_shard_place){ledger_of(r)->last + 1, 0};
+	next_ledger(r);
+}
+
+static void
+on_end(void *arg, enum bk_status status)
+{
+	struct replay *r = arg;
+	int64_t lost = log_lost_through(r->reader, r->entry);
+
+	if (status == BK_OK) {
+		if (report_lost_entries(r, bk_reader_meta(r->reader)->length))
+			end_ledger(r, lost >= 0);
+	} else if (lost >= 0) {
+		r->entry = lost + 1;
+		read_ledger(r);
+	} else {
+		finish(r, status == BK_ENOENTRY ? BK_EUNKNOWNSTATE : status);
+	}
+}
+
+static void
+read_ledger(struct replay *r)
+{
+	static const struct bk_read_options options = {
+	    .window_entries = WINDOW_ENTRIES,
+	    .window_bytes = WINDOW_BYTES,
+	};
+
+	bk_reader_read(r->reader, r->entry, INT64_MAX, &options, on_entry,
+	    on_end, r);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct replay *r = bk_guard_release(arg);
+
+	if (r == NULL) {
+		bk_reader_free(reader);
+		return;
+	}
+	r->reader = reader;
+	if (status != BK_OK)
+		finish(r, status);
+	else
+		read_ledger(r);
+}
+
+static void
+on_recovered(void *arg, enum bk_status status, int64_t last_entry,
+    int64_t length)
+{
+	struct replay *r = arg;
+
+	(void)last_entry;
+	(void)length;
+	r->recovery = NULL;
+	if (status == BK_ENOLEDGER)
+		end_ledger(r, true);
+	else if (status != BK_OK)
+		finish(r, status);
+	else
+		bk_reader_open(r->log->client, ledger_of(r)->ledger_id, NULL,
+		    on_opened, bk_guard_hold(r->guard));
+}
+
+static void
+next_ledger(struct replay *r)
+{
+	size_t n = claim_at(r->log->claim)->nledgers;
+
+	while (r->i < n &&
+	    (ledger_of(r)->copy || ledger_of(r)->first < r->next.ledger))
+		r->i++;
+	if (r->i == n) {
+		finish(r, BK_OK);
+		return;
+	}
+	if (ledger_of(r)->first > r->next.ledger &&
+	    !report_lost_ledgers(r, ledger_of(r)->first - 1))
+		return;
+	r->entry = r->next.entry;
+	r->length = 0;
+	r->recovery = bk_recover(r->log->client, ledger_of(r)->ledger_id, NULL,
+	    on_recovered, r);
+	if (r->recovery == NULL)
+		finish(r, BK_ENOMEM);
+}
+
+static void
+begin(void *arg)
+{
+	next_ledger(arg);
+}
+
+void
+log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg)
+{
+	log_replay_from(l, claim_at(l->claim)->snapshot, each, done, arg);
+}
+
+void
+log_replay_from(struct log *l, struct bk_shard_place from, log_entry_cb *each,
+    bk_done_cb *done, void *arg)
+{
+	struct bk_env *env = l->client->env;
+	struct replay *r = calloc(1, sizeof(*r));
+
+	if (r == NULL) {
+		done(arg, BK_ENOMEM);
+		return;
+	}
+	l->replay = r;
+	r->log = l;
+	r->next = from.ledger != 0 ? from : (struct bk_shard_place){1, 0};
+	r->each = each;
+	r->done = done;
+	r->arg = arg;
+	r->guard = bk_guard_new(r);
+	r->begin = env->ops->timer_new(env, begin, r);
+	if (r->guard == NULL || r->begin == NULL) {
+		log_replay_free(l);
+		done(arg, BK_ENOMEM);
+		return;
+	}
+	env->ops->timer_set(r->begin, 0);
+}

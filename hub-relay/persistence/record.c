@@ -1,0 +1,209 @@
+/*
+ * record.c - records and entries of a shard's log, as bytes.
+ *
+ * The fields of a record follow each other in one order, whatever its type;
+ * a table tells which of them a type has. Numbers are varints, a name has its
+ * length before it, and the body is what is left.
+ */
+#include "hub-relay/persistence/record.h"
+
+#include <string.h>
+
+#define ENTRY_VERSION 1
+#define VARINT_MAX 10
+#define NUMBERS_MAX 10 /* numeric fields of a record */
+#define FLAG_SET 1     /* open, or last */
+
+enum {
+	HAS_TOPIC = 1 << 0,
+	HAS_ID = 1 << 1,
+	HAS_PRODUCER = 1 << 2,
+	HAS_NUMBER = 1 << 3,
+	HAS_TIME = 1 << 4,
+	HAS_KEEP = 1 << 5,
+	HAS_TRIES = 1 << 6,
+	HAS_OPEN = 1 << 7,
+	HAS_LAST = 1 << 8,
+	HAS_NAME = 1 << 9,
+	HAS_BODY = 1 << 10,
+};
+
+static const unsigned fields[] = {
+    [REC_TOPIC] = HAS_TOPIC | HAS_ID | HAS_KEEP | HAS_NAME,
+    [REC_FORGET] = HAS_TOPIC,
+    [REC_SUB] = HAS_TOPIC | HAS_ID | HAS_OPEN | HAS_NAME | HAS_BODY,
+    [REC_UNSUB] = HAS_TOPIC | HAS_NAME,
+    [REC_OPEN] = HAS_TOPIC | HAS_TRIES | HAS_OPEN | HAS_NAME,
+    [REC_POS] = HAS_TOPIC | HAS_ID | HAS_NAME,
+    [REC_MSG] =
+	HAS_TOPIC | HAS_ID | HAS_PRODUCER | HAS_NUMBER | HAS_TIME | HAS_BODY,
+    [REC_KEEP] = HAS_TOPIC | HAS_KEEP,
+    [REC_INDEX] = HAS_BODY,
+    [REC_SNAP] = HAS_ID | HAS_LAST | HAS_BODY,
+    [REC_REGION] = HAS_NAME | HAS_BODY,
+    [REC_VECTOR] = HAS_NAME | HAS_BODY,
+};
+#define NTYPES (sizeof(fields) / sizeof(*fields))
+
+/* Put the numeric fields at p; their size. */
+static size_t
+put_numbers(const struct record *r, unsigned has, uint8_t *p)
+{
+	uint8_t *at = p;
+
+	if (has & HAS_TOPIC)
+		at += bk_varint_put(at, r->topic);
+	if (has & HAS_ID)
+		at += bk_varint_put(at, r->id);
+	if (has & HAS_PRODUCER)
+		at += bk_varint_put(at, r->producer);
+	if (has & HAS_NUMBER)
+		at += bk_varint_put(at, r->number);
+	if (has & HAS_TIME)
+		at += bk_varint_put(at, (uint64_t)r->time_ms);
+	if (has & HAS_KEEP) {
+		at += bk_varint_put(at, (uint64_t)r->keep_age_ms);
+		at += bk_varint_put(at, (uint64_t)r->keep_bytes);
+		at += bk_varint_put(at, (uint64_t)r->keep_count);
+	}
+	if (has & HAS_TRIES)
+		at += bk_varint_put(at, r->tries);
+	if (has & (HAS_OPEN | HAS_LAST))
+		*at++ = (has & HAS_OPEN ? r->open : r->last) ? FLAG_SET : 0;
+	if (has & HAS_NAME)
+		at += bk_varint_put(at, r->name.len);
+	return ((size_t)(at - p));
+}
+
+static uint8_t *
+put_bytes(uint8_t *at, struct bk_bytes b)
+{
+	if (b.len > 0)
+		memcpy(at, b.data, b.len);
+	return (at + b.len);
+}
+
+int
+record_put(const struct record *r, struct bk_buf *out)
+{
+	unsigned has = fields[r->type];
+	struct bk_bytes name = {0}, body = {0};
+	uint8_t numbers[NUMBERS_MAX * VARINT_MAX], *start, *at;
+	size_t n = put_numbers(r, has, numbers), len;
+
+	if (has & HAS_NAME)
+		name = r->name;
+	if (has & HAS_BODY)
+		body = r->body;
+	len = n + name.len + body.len;
+	start = bk_buf_reserve(out, 1 + VARINT_MAX + len);
+	if (start == NULL)
+		return (-1);
+	at = start;
+	*at++ = (uint8_t)r->type;
+	at += bk_varint_put(at, len);
+	memcpy(at, numbers, n);
+	at = put_bytes(put_bytes(at + n, name), body);
+	bk_buf_commit(out, (size_t)(at - start));
+	return (0);
+}
+
+void
+entry_head(uint8_t *p, uint32_t nrecords, uint64_t epoch)
+{
+	memset(p, 0, ENTRY_HEAD);
+	p[0] = ENTRY_VERSION;
+	bk_be32_put(p + 4, nrecords);
+	bk_be64_put(p + 8, epoch);
+}
+
+enum bk_status
+entry_open(struct entry_reader *e, struct bk_bytes payload)
+{
+	uint8_t version;
+
+	bk_cursor_init(&e->at, payload.data, payload.len);
+	version = bk_cursor_u8(&e->at);
+	if (!e->at.failed && version != ENTRY_VERSION)
+		return (BK_ENEWER);
+	if (bk_cursor_u8(&e->at) != 0 || bk_cursor_u16(&e->at) != 0)
+		return (BK_EBADMETA);
+	e->left = bk_cursor_u32(&e->at);
+	e->epoch = bk_cursor_u64(&e->at);
+	return (e->at.failed ? BK_EBADMETA : BK_OK);
+}
+
+/* A varint that is at most max. */
+static uint64_t
+get(struct bk_cursor *c, uint64_t max)
+{
+	uint64_t v = bk_cursor_varint(c);
+
+	if (v > max)
+		c->failed = true;
+	return (v);
+}
+
+static void
+get_numbers(struct bk_cursor *c, unsigned has, struct record *r)
+{
+	bool set;
+
+	if (has & HAS_TOPIC)
+		r->topic = (uint32_t)get(c, UINT32_MAX - 1);
+	if (has & HAS_ID)
+		r->id = get(c, UINT64_MAX);
+	if (has & HAS_PRODUCER)
+		r->producer = get(c, UINT64_MAX);
+	if (has & HAS_NUMBER)
+		r->number = get(c, UINT64_MAX);
+	if (has & HAS_TIME)
+		r->time_ms = (int64_t)get(c, INT64_MAX);
+	if (has & HAS_KEEP) {
+		r->keep_age_ms = (int64_t)get(c, INT64_MAX);
+		r->keep_bytes = (int64_t)get(c, INT64_MAX);
+		r->keep_count = (int64_t)get(c, INT64_MAX);
+	}
+	if (has & HAS_TRIES)
+		r->tries = (uint32_t)get(c, UINT32_MAX);
+	if (has & (HAS_OPEN | HAS_LAST)) {
+		set = get(c, FLAG_SET) != 0;
+		r->open = set && has & HAS_OPEN;
+		r->last = set && has & HAS_LAST;
+	}
+}
+
+/* All of a record's fields; false if they are not what its type says. */
+static bool
+get_fields(struct bk_bytes bytes, struct record *r)
+{
+	unsigned has = fields[r->type];
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	get_numbers(&c, has, r);
+	if (has & HAS_NAME)
+		r->name = bk_cursor_bytes(&c, bk_cursor_varint(&c));
+	if (has & HAS_BODY)
+		r->body = bk_cursor_bytes(&c, bk_cursor_left(&c));
+	return (bk_cursor_done(&c));
+}
+
+enum bk_status
+entry_next(struct entry_reader *e, struct record *r)
+{
+	struct bk_bytes bytes;
+	uint8_t type;
+
+	if (e->left == 0)
+		return (bk_cursor_done(&e->at) ? BK_ENOENTRY : BK_EBADMETA);
+	type = bk_cursor_u8(&e->at);
+	bytes = bk_cursor_bytes(&e->at, bk_cursor_varint(&e->at));
+	if (e->at.failed || type < REC_TOPIC || type >= NTYPES)
+		return (BK_EBADMETA);
+	*r = (struct record){.type = type};
+	if (!get_fields(bytes, r))
+		return (BK_EBADMETA);
+	e->left--;
+	return (BK_OK);
+}

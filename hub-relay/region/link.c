@@ -1,0 +1,191 @@
+/*
+ * link.c - one connection to a hub of another region. The question who owns which
+ * shard also shows whether it still answers.
+ */
+#include "hub-relay/region/links_impl.h"
+
+#include "hub-relay/core/region_wire.h"
+#include "loop/core/addr.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ASK_EVERY (2 * BK_SECOND)
+#define SILENCE (30 * BK_SECOND)
+#define DIAL_LIMIT (10 * BK_SECOND)
+#define PAUSE_MIN (100 * BK_MS)
+#define PAUSE_STEPS 6 /* doubled so often */
+
+static const struct bk_conn_config config = {
+    .max_frame = BK_HUB_FRAME_MAX,
+    .out_high = SIZE_MAX, /* interest is bounded by what we have */
+    .frame_timeout = 2 * SILENCE,
+    .write_timeout = 2 * SILENCE,
+};
+
+/* What the connection said of its end goes with it. */
+static void
+lost(struct link *k, const char *what)
+{
+	char *why = what != NULL ? strdup(what) : NULL;
+
+	bk_conn_free(k->conn);
+	k->conn = NULL;
+	k->is_paused = false;
+	k->due = bk_clock_now() + (PAUSE_MIN << k->failures);
+	if (k->failures < PAUSE_STEPS)
+		k->failures++;
+	links_down(k, why);
+	free(why);
+}
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct link *k = arg;
+	struct bk_hub_response r;
+
+	k->heard = bk_clock_now();
+	k->failures = 0;
+	return (bk_hub_response_decode(payload, len, &r) == BK_OK &&
+	    links_answer(k, &r));
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct link *k = arg;
+
+	if (k->is_refused)
+		what = "serves only peers that it knows";
+	else if (why == BK_CONN_CLOSED)
+		what = "sent what is no answer";
+	lost(k, what);
+}
+
+static const struct bk_conn_events events = {.frame = on_frame, .end = on_end};
+
+static void
+ask_owners(struct link *k, int64_t now)
+{
+	const char *self = k->side->links->hub->region.name;
+	const struct bk_relay us = {
+	    .region = {(const uint8_t *)self, strlen(self)}};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_buf relay;
+
+	k->asked = now;
+	bk_buf_init(&relay);
+	if (bk_relay_put(&us, &relay) == 0) {
+		r.relay =
+		    (struct bk_bytes){bk_buf_head(&relay), bk_buf_len(&relay)};
+		link_send(k, &r);
+	}
+	bk_buf_fini(&relay);
+}
+
+static void
+on_dialed(void *arg, int fd, int error)
+{
+	struct link *k = arg;
+
+	k->dial = NULL;
+	if (error == 0) {
+		k->conn = bk_conn_new(k->side->links->hub->session->loop, fd,
+		    false, &config, &events, k);
+		if (k->conn == NULL) {
+			error = errno;
+			(void)close(fd);
+		}
+	}
+	if (error != 0) {
+		lost(k, bk_dial_text(error));
+		return;
+	}
+	bk_conn_secure(k->conn, &k->security);
+	k->is_wrong = k->is_refused = false;
+	k->heard = bk_clock_now();
+	ask_owners(k, k->heard);
+}
+
+static void
+dial(struct link *k)
+{
+	struct bk_loop *loop = k->side->links->hub->session->loop;
+	char host[256];
+	uint16_t port;
+
+	if (strncmp(k->address, "unix:", 5) == 0)
+		k->dial = bk_dial_unix(loop, k->address + 5, DIAL_LIMIT,
+		    on_dialed, k);
+	else if (bk_addr_split(k->address + strlen("tcp://"), host,
+		     sizeof(host), &port) == 0)
+		k->dial = bk_dial(loop, host, port, DIAL_LIMIT, on_dialed, k);
+	if (k->dial == NULL)
+		lost(k, "no such address");
+}
+
+void
+link_tick(struct link *k, int64_t now, bool wanted)
+{
+	if (k->conn == NULL) {
+		if (wanted && k->dial == NULL && now >= k->due)
+			dial(k);
+	} else if (!wanted) {
+		lost(k, NULL);
+	} else if (now - k->heard > SILENCE && !k->is_paused) {
+		lost(k, "does not answer");
+	} else if (now - k->asked >= ASK_EVERY) {
+		ask_owners(k, now);
+	}
+}
+
+void
+link_send(struct link *k, const struct bk_hub_request *r)
+{
+	/* Out of memory: the other side hears nothing, and we hear no more. */
+	if (bk_hub_request_encode(r, bk_conn_out(k->conn)) == -1)
+		bk_conn_finish(k->conn);
+	else
+		bk_conn_flush(k->conn);
+}
+
+struct link *
+link_get(struct side *side, struct bk_bytes address)
+{
+	struct link *k;
+
+	TAILQ_FOREACH(k, &side->hubs, next)
+		if (strlen(k->address) == address.len &&
+		    memcmp(k->address, address.data, address.len) == 0)
+			return (k);
+	if ((k = calloc(1, sizeof(*k))) == NULL)
+		return (NULL);
+	k->address = strndup((const char *)address.data, address.len);
+	if (k->address == NULL || strlen(k->address) < 6) {
+		free(k->address);
+		free(k);
+		return (NULL);
+	}
+	k->side = side;
+	k->security = (struct bk_security){
+	    .trust = side->links->hub->trust,
+	    .envelope = &bk_hub_envelope,
+	    .name = side->remote->name,
+	    .strict = true,
+	};
+	TAILQ_INSERT_TAIL(&side->hubs, k, next);
+	return (k);
+}
+
+void
+link_free(struct link *k)
+{
+	TAILQ_REMOVE(&k->side->hubs, k, next);
+	bk_dial_cancel(k->dial);
+	bk_conn_free(k->conn);
+	free(k->address);
+	free(k);
+}

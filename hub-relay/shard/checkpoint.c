@@ -1,0 +1,162 @@
+/*
+ * checkpoint.c - so that a take-over is short: the state of the shard is written
+ * into its log now and then, and its node says from where to replay.
+ *
+ * A snapshot holds all that was put into the log before it, stored or not. What
+ * was on its way then is in the log before it, but not in its index: so the
+ * replay begins at the first entry that was stored after it was written.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
+
+/* Topics that had no use between two snapshots, and have nobody. */
+static void
+forget_idle(struct shard *s)
+{
+	uint32_t i = topics_next(s->topics, 0);
+	struct topic *t;
+
+	if (!hold_forgets(s))
+		return;
+	for (; i != TOPIC_NONE; i = topics_next(s->topics, i + 1)) {
+		t = topics_at(s->topics, i);
+		if (t->nsubs != 0 || t->attached != 0 || t->keeps)
+			continue;
+		if (!t->idle) {
+			t->idle = true;
+			continue;
+		}
+		(void)shard_put(s,
+		    &(struct record){.type = REC_FORGET, .topic = i});
+		shard_forget_topic(s, i);
+	}
+}
+
+static int
+put_piece(void *arg, const struct record *piece)
+{
+	struct shard *s = arg;
+	uint64_t ticket = shard_put(s, piece);
+
+	if (ticket == 0)
+		return (-1);
+	s->checkpoint.last = ticket;
+	s->checkpoint.size += piece->body.len;
+	return (0);
+}
+
+static void
+write_one(struct shard *s)
+{
+	struct checkpoint *cp = &s->checkpoint;
+	struct snapshot what = {.topics = s->topics, .producers = s->producers};
+
+	forget_idle(s);
+	cp->size = 0;
+	cp->place.ledger = 0;
+	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	if (keeping_save(s->keeping, &s->map) == -1 ||
+	    index_save(s->index, &s->map) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	what.more =
+	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	if (snapshot_write(&what, put_piece, s) == -1 || hold_save(s) == -1)
+		shard_fail(s, BK_ENOMEM);
+	cp->last = log_tickets(s->log);
+	bk_buf_fini(&s->map);
+}
+
+static void
+advance(struct shard *s)
+{
+	struct checkpoint *cp = &s->checkpoint;
+	void (*done)(struct shard *) = cp->done;
+
+	if (cp->last != 0 || cp->naming || cp->index != 0)
+		return;
+	if ((done != NULL && cp->logged > 0) ||
+	    s->loss_ms != claim_at(s->claim)->loss_ms) {
+		write_one(s);
+	} else if (done != NULL) {
+		cp->done = NULL;
+		done(s);
+	} else if (cp->logged >= SNAPSHOT_DISTANCE &&
+	    cp->logged >= cp->size * LOGGED_FACTOR) {
+		write_one(s);
+	}
+}
+
+static bool
+name_it(void *arg, struct bk_shard *node)
+{
+	struct shard *s = arg;
+
+	node->snapshot = s->checkpoint.place;
+	node->loss_ms = s->loss_ms;
+	node->has_loss |= s->loss_ms != 0;
+	return (true);
+}
+
+static void
+named(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	s->checkpoint.naming = false;
+	if (status != BK_OK) {
+		shard_fail(s, status);
+		return;
+	}
+	s->wanted.due = true;
+	advance(s);
+}
+
+static void
+index_next(struct shard *s)
+{
+	if (index_put(s->index, log_out(s->log)) == -1)
+		shard_fail(s, BK_ENOMEM);
+	else
+		s->checkpoint.index = log_put(s->log);
+}
+
+void
+checkpoint_stored(struct shard *s, uint64_t ticket,
+    const struct log_entry *entry)
+{
+	struct checkpoint *cp = &s->checkpoint;
+
+	cp->logged += entry->payload.len;
+	if (cp->index != 0 && cp->index <= ticket)
+		cp->index = 0;
+	if (cp->last != 0) {
+		if (cp->place.ledger == 0)
+			cp->place = entry->place;
+		if (cp->last > ticket)
+			return;
+		cp->last = 0;
+		s->hold.snapshot = entry->place;
+		cp->logged = 0;
+		cp->naming = true;
+		claim_change(s->claim, name_it, named, s);
+	} else if (cp->index == 0 && index_due(s->index)) {
+		index_next(s);
+	}
+	advance(s);
+}
+
+void
+checkpoint_tick(struct shard *s)
+{
+	advance(s);
+}
+
+void
+checkpoint_last(struct shard *s, void (*done)(struct shard *s))
+{
+	s->checkpoint.done = done;
+	advance(s);
+}

@@ -1,0 +1,226 @@
+/*
+ * positions.c - what subscribers consumed. It changes in memory at once, and is
+ * logged once a second, or after POSITION_STEP messages, for those that moved;
+ * deliver.h bounds what may be unstored. While the shard is stuck, those that moved
+ * stay marked, and memory alone has them.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/ring.h"
+
+#include <stdlib.h>
+
+#define POSITION_STEP 1000
+#define FIRST_SIZE 64
+
+static struct sub *
+sub_of(struct shard *s, struct mover m)
+{
+	if (!topics_has(s->topics, m.topic))
+		return (NULL);
+	return (topics_sub_find(s->topics, m.topic, m.subscriber));
+}
+
+/* Who is connected to a subscription. One without a subscription may have the
+ * same name. */
+static struct attach *
+attach_of(const struct shard *s, struct mover m)
+{
+	struct attach *a = deliver_find(s->deliver, m.topic, m.subscriber);
+
+	return (a != NULL && !attach_is_live(a) ? a : NULL);
+}
+
+/* It is to be logged. */
+static void
+mark(struct shard *s, struct sub *sub, struct mover m)
+{
+	struct positions *p = &s->positions;
+	size_t size = p->moved_size == 0 ? FIRST_SIZE : p->moved_size * 2;
+	struct mover *moved;
+
+	if ((sub->flags & SUB_DIRTY) != 0)
+		return;
+	if (p->nmoved == p->moved_size) {
+		moved = reallocarray(p->moved, size, sizeof(*moved));
+		if (moved == NULL) {
+			shard_fail(s, BK_ENOMEM);
+			return;
+		}
+		p->moved = moved;
+		p->moved_size = size;
+	}
+	sub->flags |= SUB_DIRTY;
+	p->moved[p->nmoved++] = m;
+}
+
+void
+position_moved(void *arg, uint32_t topic, uint32_t subscriber)
+{
+	struct mover m = {topic, subscriber};
+	struct sub *sub = sub_of(arg, m);
+
+	if (sub != NULL)
+		mark(arg, sub, m);
+}
+
+/* Note it in the order of tickets: positions_stored(). */
+static void
+note(struct shard *s, uint64_t ticket, struct mover m)
+{
+	struct positions *p = &s->positions;
+	struct position *ring;
+
+	if (p->n == p->size) {
+		ring = bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->size,
+		    FIRST_SIZE);
+		if (ring == NULL) {
+			shard_fail(s, BK_ENOMEM);
+			return;
+		}
+		p->ring = ring;
+	}
+	if (p->n == 0)
+		p->since = bk_now(s->hub->session->env);
+	p->ring[(p->first + p->n++) & (p->size - 1)] =
+	    (struct position){ticket, m};
+}
+
+/* Log where a subscription is. */
+static void
+log_position(struct shard *s, struct mover m, struct sub *sub)
+{
+	struct attach *a = attach_of(s, m);
+	uint64_t id = topics_consumed(s->topics, m.topic, sub), passed = 0,
+		 ticket;
+
+	sub->flags &= (uint8_t)~SUB_DIRTY;
+	if (a != NULL)
+		passed = deliver_position(a);
+	if (passed > id && topics_consume(s->topics, m.topic, sub, passed) == 0)
+		id = passed;
+	ticket = shard_put(s,
+	    &(struct record){.type = REC_POS,
+		.topic = m.topic,
+		.name = names_text(s->hub->names, m.subscriber),
+		.id = id});
+	if (a != NULL && ticket != 0) {
+		deliver_logged(a);
+		note(s, ticket, m);
+	}
+}
+
+void
+position_flush(struct shard *s, uint32_t topic, uint32_t subscriber)
+{
+	struct mover m = {topic, subscriber};
+	struct sub *sub = sub_of(s, m);
+
+	if (!s->is_stuck && sub != NULL && (sub->flags & SUB_DIRTY) != 0)
+		log_position(s, m, sub);
+}
+
+void
+positions_flush(struct shard *s)
+{
+	struct positions *p = &s->positions;
+	size_t i;
+
+	if (s->is_stuck)
+		return;
+	for (i = 0; i < p->nmoved; i++)
+		position_flush(s, p->moved[i].topic, p->moved[i].subscriber);
+	p->nmoved = 0;
+	if (p->moved_size > FIRST_SIZE) {
+		free(p->moved);
+		p->moved = NULL;
+		p->moved_size = 0;
+	}
+}
+
+void
+position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
+{
+	if (topics_consume(s->topics, topic, sub, id) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	sub->tries = 0;
+	(void)shard_put(s,
+	    &(struct record){.type = REC_POS,
+		.topic = topic,
+		.name = names_text(s->hub->names, sub->name),
+		.id = id});
+}
+
+/* Advice: it may be late, out of order, beyond the end, for what is gone. */
+void
+consume(struct shard *s, const struct bk_hub_request *r)
+{
+	struct mover m = {topics_find(s->topics, r->topic),
+	    names_find(s->hub->names, r->subscriber)};
+	uint64_t id = r->consumed, last;
+	struct attach *a;
+	struct sub *sub;
+
+	if (m.topic == TOPIC_NONE || m.subscriber == 0)
+		return;
+	last = topics_at(s->topics, m.topic)->last;
+	if (id > last)
+		id = last;
+	if ((a = deliver_find(s->deliver, m.topic, m.subscriber)) != NULL)
+		id = deliver_consumed(a, id);
+	if (a != NULL && attach_is_live(a))
+		return;
+	sub = topics_sub_find(s->topics, m.topic, m.subscriber);
+	if (sub == NULL || id <= topics_consumed(s->topics, m.topic, sub))
+		return;
+	if (topics_consume(s->topics, m.topic, sub, id) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	sub->tries = a != NULL;
+	mark(s, sub, m);
+	if (a != NULL && deliver_unlogged(a) >= POSITION_STEP && !s->is_stuck)
+		log_position(s, m, sub);
+}
+
+void
+positions_stored(struct shard *s, uint64_t ticket)
+{
+	struct positions *p = &s->positions;
+	struct attach *a;
+	struct mover m;
+
+	if (p->n == 0 || p->ring[p->first].ticket > ticket)
+		return;
+	while (p->n > 0 && p->ring[p->first].ticket <= ticket) {
+		m = p->ring[p->first].of;
+		p->first = (p->first + 1) & (p->size - 1);
+		p->n--;
+		if (topics_has(s->topics, m.topic) &&
+		    (a = attach_of(s, m)) != NULL)
+			deliver_saved(a);
+	}
+	p->since = bk_now(s->hub->session->env);
+	deliver_hold(s->deliver, false);
+}
+
+/* What is logged at one tick has to be stored before the next. */
+void
+positions_tick(struct shard *s)
+{
+	struct positions *p = &s->positions;
+	int64_t now = bk_now(s->hub->session->env);
+
+	positions_flush(s);
+	if (p->n > 0 && now - p->since > UNSTORED_AGE / 2)
+		deliver_hold(s->deliver, true);
+}
+
+void
+positions_fini(struct shard *s)
+{
+	free(s->positions.moved);
+	free(s->positions.ring);
+}

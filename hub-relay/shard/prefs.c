@@ -1,0 +1,71 @@
+/* prefs.c - what a SUBSCRIBE gives replaces what was there; options key by key,
+ * but all of them when it names a filter. */
+#include "hub-relay/shard/shard_impl.h"
+
+static bool
+map_has(struct bk_bytes map, struct bk_bytes key)
+{
+	struct bk_bytes k, v;
+	struct bk_cursor at;
+
+	bk_cursor_init(&at, map.data, map.len);
+	while (bk_hub_map_next(&at, &k, &v))
+		if (bk_bytes_equal(k, key))
+			return (true);
+	return (false);
+}
+
+/* Old entries whose key is not given again, then all that are given. */
+static int
+merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
+{
+	struct bk_bytes k, v;
+	struct bk_cursor at;
+
+	bk_cursor_init(&at, old.data, old.len);
+	while (bk_hub_map_next(&at, &k, &v))
+		if (!map_has(given, k) && bk_hub_map_put(out, k, v) == -1)
+			return (-1);
+	return (bk_buf_put(out, given.data, given.len));
+}
+
+static void
+empty(struct bk_buf *b)
+{
+	bk_buf_consume(b, bk_buf_len(b));
+}
+
+bool
+prefs_merge(struct shard *s, struct bk_bytes old,
+    const struct bk_hub_prefs *given, struct bk_hub_prefs *merged)
+{
+	if (bk_hub_prefs_decode(old, merged) != BK_OK)
+		*merged = (struct bk_hub_prefs){.has_bound = false};
+	if (given->has_filter)
+		merged->has_options = false;
+	if (given->has_options && given->options.len > 0) {
+		empty(&s->map);
+		if (!merged->has_options)
+			merged->options.len = 0;
+		if (merge_options(merged->options, given->options, &s->map) ==
+		    -1)
+			return (false);
+		merged->has_options = true;
+		merged->options = (struct bk_bytes){bk_buf_head(&s->map),
+		    bk_buf_len(&s->map)};
+	}
+	if (given->has_bound) {
+		merged->has_bound = true;
+		merged->bound = given->bound;
+	}
+	if (given->has_filter) {
+		merged->has_filter = true;
+		merged->filter = given->filter;
+	}
+	if (given->has_window) {
+		merged->has_window = true;
+		merged->window = given->window;
+	}
+	empty(&s->scratch);
+	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
+}

@@ -1,0 +1,147 @@
+/*
+ * publish.c - a message gets the topic's next id, the region and the time, and
+ * goes into the log as the Message that subscribers will be sent. One that its
+ * producer numbered, and that is there already, is only answered.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include <string.h>
+
+static bool
+known(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    uint32_t topic)
+{
+	uint64_t id;
+
+	if (r->producer == 0 ||
+	    !producers_seen(s->producers, topic, r->producer, r->number, &id))
+		return (false);
+	s->hub->counts.duplicates++;
+	answer_published(s, c, r->txn_id, id);
+	return (true);
+}
+
+/* Its producer has sent more at once, and an earlier one was refused: this one
+ * must not overtake it. */
+static bool
+overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
+{
+	uint64_t id;
+
+	return (r->follows && r->producer != 0 && r->number > 1 &&
+	    !producers_seen(s->producers, topic, r->producer, r->number - 1,
+		&id));
+}
+
+/* The record's body, in the scratch buffer. */
+static int
+encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
+{
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	if (regions_vector(&s->regions, topic, &s->map) == -1)
+		return (-1);
+	m->vector =
+	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	return (bk_hub_message_put(m, &s->scratch));
+}
+
+int
+message_put(struct shard *s, struct record *r, struct bk_hub_message *m)
+{
+	struct topic *t = topics_at(s->topics, r->topic);
+
+	m->has_id = true;
+	m->id = r->id = t->last + 1;
+	r->time_ms = shard_clock_ms(s);
+	if (encode(s, r->topic, m) == -1)
+		return (-1);
+	r->body = (struct bk_bytes){bk_buf_head(&s->scratch),
+	    bk_buf_len(&s->scratch)};
+	if (shard_put(s, r) == 0)
+		return (-1);
+	t->last = r->id;
+	t->written = true;
+	if (t->keeps &&
+	    keeping_note(s->keeping, r->topic, r->id, r->time_ms,
+		r->body.len) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return (-1);
+	}
+	return (0);
+}
+
+/* It is published here. */
+static int
+put(struct shard *s, const struct bk_hub_request *q, struct record *r)
+{
+	const char *region = s->hub->region.name;
+	struct bk_hub_message m = {
+	    .body = q->message.body,
+	    .region = {(const uint8_t *)region, strlen(region)},
+	    .header = q->message.header,
+	    .time_ms = shard_clock_ms(s),
+	};
+
+	hold_publish(s);
+	if (message_put(s, r, &m) == -1)
+		return (-1);
+	if (r->producer != 0 &&
+	    producers_note(s->producers, r->topic, r->producer, r->number,
+		r->id, r->time_ms) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return (-1);
+	}
+	return (0);
+}
+
+/* Nothing can be stored: whoever asks for what is stored already is told so. */
+static void
+refuse(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	uint32_t topic = topics_find(s->topics, r->topic);
+
+	if (topic == TOPIC_NONE || !known(s, c, r, topic))
+		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+}
+
+static void
+store(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct record m = {.type = REC_MSG,
+	    .topic = shard_topic(s, r->topic),
+	    .producer = r->producer,
+	    .number = r->number};
+
+	if (regions_of(&s->regions, r->producer) != NULL) {
+		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
+		    "the producer's id is that of a region");
+		return;
+	}
+	if (m.topic != TOPIC_NONE) {
+		if (known(s, c, r, m.topic))
+			return;
+		if (overtakes(s, r, m.topic)) {
+			answer_code(s, c, r->txn_id, BK_HUB_DOWN,
+			    "the message before this one was not taken");
+			return;
+		}
+	}
+	if (m.topic == TOPIC_NONE || put(s, r, &m) == -1) {
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
+		return;
+	}
+	s->hub->counts.published++;
+	s->hub->counts.publish_bytes += r->message.body.len;
+	answer_published(s, c, r->txn_id, m.id);
+}
+
+void
+publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	if (s->is_stuck)
+		refuse(s, c, r);
+	else
+		store(s, c, r);
+}

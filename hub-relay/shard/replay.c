@@ -1,0 +1,280 @@
+/*
+ * replay.c - the records of the log make the state again, the newest snapshot
+ * first. Before its first piece there may be entries that were on their way when
+ * it was written: of those only the messages count, for the index.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/log.h"
+#include "hub-relay/persistence/copy.h"
+
+#include <stdlib.h>
+
+/* What a snapshot has beside topics and producers: checkpoint.c. */
+static enum bk_status
+load_more(void *arg, struct bk_bytes saved)
+{
+	struct shard *s = arg;
+	struct bk_cursor at;
+	enum bk_status status;
+
+	bk_cursor_init(&at, saved.data, saved.len);
+	if ((status = keeping_load(s->keeping, &at)) != BK_OK)
+		return (status);
+	return (
+	    index_load(s->index, (struct bk_bytes){at.p, bk_cursor_left(&at)}));
+}
+
+int
+replay_begin(struct shard *s)
+{
+	struct replay *p = &s->replay;
+
+	s->hold.forgot = s->start.from;
+	if (s->start.snapshot.ledger == 0)
+		return (0);
+	p->loader = snapshot_loader_new(s->topics, s->producers, load_more, s);
+	return (p->loader == NULL ? -1 : 0);
+}
+
+void
+replay_fini(struct shard *s)
+{
+	snapshot_loader_free(s->replay.loader);
+	free(s->replay.early);
+	free(s->replay.history);
+	s->replay = (struct replay){.loader = NULL};
+}
+
+static enum bk_status
+note_early(struct replay *p, const struct record *r,
+    struct bk_shard_place place)
+{
+	struct early *early;
+	size_t size = p->size == 0 ? 256 : p->size * 2;
+
+	if (p->nearly == p->size) {
+		early = reallocarray(p->early, size, sizeof(*early));
+		if (early == NULL)
+			return (BK_ENOMEM);
+		p->early = early;
+		p->size = size;
+	}
+	p->early[p->nearly++] =
+	    (struct early){r->topic, r->id, place, r->body.len};
+	return (BK_OK);
+}
+
+/* The snapshot is whole. */
+static enum bk_status
+loaded(struct shard *s)
+{
+	struct replay *p = &s->replay;
+	const struct early *e;
+	struct bk_shard_place indexed = index_open_end(s->index);
+	uint32_t i;
+
+	snapshot_loader_free(p->loader);
+	p->loader = NULL;
+	for (e = p->early; e < p->early + p->nearly; e++)
+		if (topics_has(s->topics, e->topic) &&
+		    place_compare(e->place, indexed) > 0 &&
+		    index_add(s->index, e->topic, e->id, e->place, e->bytes) ==
+			-1)
+			return (BK_ENOMEM);
+	s->subscriptions = 0;
+	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1))
+		s->subscriptions += topics_at(s->topics, i)->nsubs;
+	return (BK_OK);
+}
+
+static enum bk_status
+before_state(struct shard *s, const struct record *r,
+    struct bk_shard_place place)
+{
+	enum bk_status status;
+
+	if (r->type == REC_MSG)
+		s->hold.published = place;
+	if (r->type == REC_MSG)
+		return (note_early(&s->replay, r, place));
+	if (r->type != REC_SNAP || place_compare(place, s->start.snapshot) < 0)
+		return (BK_OK);
+	s->checkpoint.size += r->body.len;
+	status = snapshot_load(s->replay.loader, r);
+	return (status == BK_OK && r->last ? loaded(s) : status);
+}
+
+static enum bk_status
+set_sub(struct shard *s, const struct record *r)
+{
+	struct sub *sub = topics_sub_find(s->topics, r->topic,
+	    names_find(s->hub->names, r->name));
+
+	if (sub == NULL) {
+		sub = topics_sub_add(s->topics, r->topic, r->name, r->id,
+		    r->body);
+		if (sub == NULL)
+			return (BK_ENOMEM);
+		sub->tries = r->open;
+		s->subscriptions++;
+	} else if (topics_set_prefs(s->topics, sub, r->body) == -1 ||
+	    topics_consume(s->topics, r->topic, sub, r->id) == -1) {
+		return (BK_ENOMEM);
+	}
+	sub->flags = r->open ? SUB_OPEN : 0;
+	return (BK_OK);
+}
+
+/* A record about a subscription that exists. */
+static enum bk_status
+change_sub(struct shard *s, const struct record *r)
+{
+	uint32_t name = names_find(s->hub->names, r->name);
+	struct sub *sub = topics_sub_find(s->topics, r->topic, name);
+
+	if (sub == NULL)
+		return (BK_EBADMETA);
+	if (r->type == REC_UNSUB) {
+		topics_sub_remove(s->topics, r->topic, name);
+		s->subscriptions--;
+	} else if (r->type == REC_OPEN) {
+		sub->flags = r->open ? SUB_OPEN : 0;
+		sub->tries = (uint8_t)r->tries;
+	} else {
+		if (topics_consume(s->topics, r->topic, sub, r->id) == -1)
+			return (BK_ENOMEM);
+		sub->tries = (sub->flags & SUB_OPEN) != 0;
+	}
+	return (BK_OK);
+}
+
+/* Who published it: a producer here, or a region. */
+static int
+note_origin(struct shard *s, const struct record *r,
+    struct bk_shard_place place)
+{
+	struct far_region *f = regions_source(&s->regions, r);
+	struct bk_hub_message m;
+
+	if (f != NULL) {
+		if (bk_hub_message_decode(r->body, &m) == BK_OK &&
+		    f->newest_ms < m.time_ms)
+			f->newest_ms = m.time_ms;
+		return (region_note(f, r->topic, r->number));
+	}
+	hold_replayed(s, place, r->time_ms);
+	return (r->producer == 0 ?
+		0 :
+		producers_note(s->producers, r->topic, r->producer, r->number,
+		    r->id, r->time_ms));
+}
+
+static enum bk_status
+message(struct shard *s, const struct record *r, struct bk_shard_place place)
+{
+	topics_at(s->topics, r->topic)->last = r->id;
+	if (index_add(s->index, r->topic, r->id, place, r->body.len) == -1 ||
+	    note_origin(s, r, place) == -1 ||
+	    (topics_at(s->topics, r->topic)->keeps &&
+		keeping_note(s->keeping, r->topic, r->id, r->time_ms,
+		    r->body.len) == -1))
+		return (BK_ENOMEM);
+	return (BK_OK);
+}
+
+static enum bk_status
+set_keep(struct shard *s, const struct record *r)
+{
+	struct keep keep = {r->keep_age_ms, r->keep_bytes, r->keep_count};
+
+	return (topics_set_keep(s->topics, r->topic, &keep) == -1 ? BK_ENOMEM :
+								    BK_OK);
+}
+
+static enum bk_status
+apply(struct shard *s, const struct record *r, struct bk_shard_place place)
+{
+	enum bk_status status;
+
+	if (s->replay.lost.ledger != 0 &&
+	    (status = salvage_record(s, r)) != BK_OK)
+		return (status == BK_ENOENTRY ? BK_OK : status);
+	if (r->type == REC_INDEX)
+		return (index_seen(s->index, r, place));
+	if (r->type == REC_SNAP)
+		return (BK_OK); /* one that was never named */
+	if (r->type == REC_TOPIC)
+		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ?
+			BK_ENOMEM :
+			set_keep(s, r));
+	if (r->type == REC_REGION || r->type == REC_VECTOR)
+		return (regions_load(&s->regions, r));
+	if (!topics_has(s->topics, r->topic))
+		return (BK_EBADMETA);
+	switch (r->type) {
+	case REC_FORGET:
+		shard_forget_topic(s, r->topic);
+		return (BK_OK);
+	case REC_SUB:
+		return (set_sub(s, r));
+	case REC_UNSUB:
+	case REC_OPEN:
+	case REC_POS:
+		return (change_sub(s, r));
+	case REC_MSG:
+		return (message(s, r, place));
+	case REC_KEEP:
+		return (set_keep(s, r));
+	default:
+		return (BK_EBADMETA);
+	}
+}
+
+void
+replay_entry(void *arg, const struct log_entry *entry)
+{
+	struct shard *s = arg;
+	struct replay *p = &s->replay;
+	struct entry_reader reader;
+	struct record r;
+
+	if (p->status != BK_OK)
+		return;
+	s->checkpoint.logged += entry->payload.len;
+	p->offset += entry->payload.len;
+	s->hold.head = entry->place;
+	if (entry->lost != 0) {
+		if (p->loader == NULL)
+			p->status = salvage_gap(s, entry);
+		else if (place_compare(entry->place, s->start.snapshot) >= 0)
+			p->status = LOG_LOST;
+		return;
+	}
+	p->status = entry_open(&reader, entry->payload);
+	while (p->status == BK_OK &&
+	    (p->status = entry_next(&reader, &r)) == BK_OK)
+		p->status = p->loader != NULL ?
+		    before_state(s, &r, entry->place) :
+		    apply(s, &r, entry->place);
+	if (p->status == BK_ENOENTRY)
+		p->status = BK_OK;
+	else
+		bk_log(BK_LOG_ERROR, "shard %u: ledger %u entry %u: %s",
+		    claim_shard(s->claim), entry->place.ledger,
+		    entry->place.entry, bk_status_text(p->status));
+}
+
+enum bk_status
+replay_end(struct shard *s)
+{
+	enum bk_status status = s->replay.status;
+
+	if (status == BK_OK && s->replay.loader != NULL)
+		status = BK_EBADMETA;
+	if (status == BK_OK && s->replay.lost.ledger != 0)
+		salvage_end(s);
+	replay_fini(s);
+	return (status);
+}

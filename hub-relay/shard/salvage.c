@@ -1,0 +1,286 @@
+/*
+ * salvage.c - keeps a shard's state consistent when its replay meets lost entries.
+ *
+ * The lost records are unknown, so every topic skips as many ids as they could
+ * have used. A later message of a topic reveals its true last id again. Later
+ * records also reveal topics and subscriptions whose creation was lost. The
+ * result depends only on the log, so a repeated replay reaches the same state.
+ *
+ * Records identify a topic by its number, which is reused after the topic has been
+ * idle from one snapshot to the next. If the lost entries could hide such a reuse,
+ * a later record with that number turns the topic into a lost+found topic.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/log.h"
+#include "hub-relay/index/stretch.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MESSAGE_MIN 16 /* bytes; no REC_MSG is smaller */
+#define WARN_MS (INT64_C(7) * 24 * 3600 * 1000)
+#define FOUND "lost+found"
+#define MAYBE_LOST \
+	"subscription not found after the hub lost entries; if it existed, " \
+	"its position and unread messages are lost"
+
+/* What the replay knows about a topic number. Offsets are replay.offset values. */
+struct topic_history {
+	uint64_t last_known; /* the last id before the topic's first gap */
+	uint64_t
+	    idle_from; /* the earliest offset at which it may have become idle */
+	bool unseen;   /* no record has mentioned it since the last gap */
+	bool ambiguous; /* the number may belong to another topic now */
+};
+
+void
+salvage_search(void *arg, const struct log_entry *entry)
+{
+	struct shard *s = arg;
+	struct snapshot_search *q = &s->search;
+	struct entry_reader reader;
+	struct stretch stretch;
+	struct record r;
+
+	if (entry->lost != 0 || entry_open(&reader, entry->payload) != BK_OK) {
+		q->candidate.snapshot.ledger = 0;
+		return;
+	}
+	while (entry_next(&reader, &r) == BK_OK) {
+		if (r.type == REC_INDEX &&
+		    stretch_open(r.body, &stretch) == BK_OK)
+			q->indexed = log_after(s->log, stretch.end);
+		if (r.type == REC_SNAP && r.id == 0)
+			q->candidate =
+			    (struct replay_start){q->indexed, entry->place};
+		if (r.type == REC_SNAP && r.last &&
+		    q->candidate.snapshot.ledger != 0) {
+			s->start = q->candidate;
+			q->indexed = entry->place;
+		}
+	}
+}
+
+static enum bk_status
+start_history(struct replay *p, uint32_t topic, uint64_t last)
+{
+	struct topic_history *grown;
+	size_t n = 2 * (size_t)topic + 1;
+
+	if (topic >= TOPICS_MAX)
+		return (BK_EBADMETA);
+	if (topic >= p->nhistory) {
+		grown = reallocarray(p->history, n, sizeof(*grown));
+		if (grown == NULL)
+			return (BK_ENOMEM);
+		p->history = grown;
+		p->nhistory = n;
+	}
+	p->history[topic] = (struct topic_history){.last_known = last};
+	return (BK_OK);
+}
+
+/* Decide whether a gap that extends to offset end could hide the reuse of a number.
+ * A topic that was in use needs two further snapshots for that, and the second is
+ * written only after the shard's node refers to the first. */
+static void
+check_reuse(struct shard *s, uint32_t topic, uint64_t end)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	struct topic_history *h = &s->replay.history[topic];
+	bool in_use = t->nsubs != 0 || t->keeps;
+
+	if (in_use && !h->unseen)
+		h->idle_from = s->replay.offset;
+	h->unseen = true;
+	h->ambiguous = end - h->idle_from >= SNAPSHOT_DISTANCE &&
+	    (!in_use || s->search.started);
+}
+
+enum bk_status
+salvage_gap(struct shard *s, const struct log_entry *gap)
+{
+	struct replay *p = &s->replay;
+	struct topics *t = s->topics;
+	uint64_t ids = (gap->lost + MESSAGE_MIN - 1) / MESSAGE_MIN;
+	uint64_t end = p->offset + gap->lost;
+	bool first = p->lost.ledger == 0;
+
+	/* A handover ends a ledger with a snapshot, however recent the last one is. */
+	if (!first && p->lost.ledger != gap->place.ledger)
+		end += SNAPSHOT_DISTANCE;
+	p->lost = s->hold.published = gap->place;
+	topics_raise_floor(t, topics_floor(t) + ids);
+	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
+	     i = topics_next(t, i + 1)) {
+		uint64_t last = topics_at(t, i)->last;
+		struct id_range skipped = {last + 1, last + ids};
+
+		if ((first && start_history(p, i, last) != BK_OK) ||
+		    topics_skip(t, i, skipped) == -1)
+			return (BK_ENOMEM);
+		check_reuse(s, i, end);
+		topics_at(t, i)->last = skipped.last;
+		topics_raise_floor(t, skipped.last);
+	}
+	p->offset = end;
+	return (BK_OK);
+}
+
+static enum bk_status
+restore_subscription(struct shard *s, uint32_t topic, struct bk_bytes name,
+    uint64_t consumed)
+{
+	if (topics_sub_find(s->topics, topic,
+		names_find(s->hub->names, name)) != NULL)
+		return (BK_OK);
+	if (topics_sub_add(s->topics, topic, name, consumed,
+		(struct bk_bytes){NULL, 0}) == NULL)
+		return (BK_ENOMEM);
+	s->subscriptions++;
+	return (BK_OK);
+}
+
+/* Give a topic whose name is unknown a name that maps to this shard, and a
+ * subscription that retains its messages after id consumed. */
+static enum bk_status
+restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
+{
+	uint32_t shard = claim_shard(s->claim), attempt = 0;
+	struct bk_bytes name;
+	char text[40];
+
+	do {
+		(void)snprintf(text, sizeof(text),
+		    FOUND ".%" PRIu32 ".%" PRIu32, topic, attempt++);
+		name = bk_text_bytes(text);
+	} while (bk_region_shard(&s->hub->region, name) != shard ||
+	    topics_find(s->topics, name) != TOPIC_NONE);
+	if (topics_put(s->topics, topic, name, consumed) == -1 ||
+	    start_history(&s->replay, topic, consumed) != BK_OK)
+		return (BK_ENOMEM);
+	bk_log(BK_LOG_WARNING,
+	    "shard %" PRIu32 ": the name of a topic is lost; read its "
+	    "messages with 'hub-sub -s lost+found %s'",
+	    shard, text);
+	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
+}
+
+/* Remove a topic together with any subscriptions whose REC_UNSUB was lost. */
+static void
+forget_stale(struct shard *s, uint32_t topic)
+{
+	if (!topics_has(s->topics, topic))
+		return;
+	s->subscriptions -= topics_at(s->topics, topic)->nsubs;
+	shard_forget_topic(s, topic);
+}
+
+/* Replace an ambiguous topic by a lost+found topic that has the same messages. */
+static enum bk_status
+quarantine(struct shard *s, uint32_t topic)
+{
+	struct topic old = *topics_at(s->topics, topic), *t;
+	struct bk_bytes name = topics_name(s->topics, topic);
+	uint64_t first =
+	    wanted_oldest(s, topic, s->replay.history[topic].last_known + 1);
+	enum bk_status status;
+
+	bk_log(BK_LOG_WARNING,
+	    "topic %.*s: cannot be distinguished from a newer topic after a loss; "
+	    "moving its messages to a lost+found topic",
+	    (int)name.len, (const char *)name.data);
+	forget_stale(s, topic);
+	if ((status = restore_topic(s, topic, first - 1)) != BK_OK)
+		return (status);
+	t = topics_at(s->topics, topic);
+	t->last = old.last;
+	t->stretch = old.stretch;
+	t->recent = old.recent;
+	return (BK_OK);
+}
+
+/* Make sure that the topic of a record exists and is the right one. */
+static enum bk_status
+resolve_topic(struct shard *s, const struct record *r)
+{
+	if (!topics_has(s->topics, r->topic))
+		return (r->type == REC_MSG ?
+			restore_topic(s, r->topic, r->id - 1) :
+			BK_ENOENTRY);
+	if (s->replay.history[r->topic].ambiguous)
+		return (quarantine(s, r->topic));
+	s->replay.history[r->topic].unseen = false;
+	return (BK_OK);
+}
+
+enum bk_status
+salvage_record(struct shard *s, const struct record *r)
+{
+	struct replay *p = &s->replay;
+	enum bk_status status;
+
+	switch (r->type) {
+	case REC_INDEX:
+		return (index_skip_lost(s->index, r, p->lost) == 0 ? BK_OK :
+								     BK_ENOMEM);
+	case REC_TOPIC:
+		forget_stale(s, r->topic);
+		forget_stale(s, topics_find(s->topics, r->name));
+		return (start_history(p, r->topic, r->id));
+	case REC_FORGET:
+		forget_stale(s, r->topic);
+		return (BK_ENOENTRY);
+	case REC_MSG:
+		topics_raise_floor(s->topics, r->id);
+		topics_unskip(s->topics, r->topic, r->id);
+		return (resolve_topic(s, r));
+	case REC_UNSUB:
+	case REC_OPEN:
+	case REC_POS:
+		if ((status = resolve_topic(s, r)) != BK_OK)
+			return (status);
+		return (restore_subscription(s, r->topic, r->name,
+		    p->history[r->topic].last_known));
+	case REC_SUB:
+	case REC_KEEP:
+		return (resolve_topic(s, r));
+	default:
+		return (BK_OK);
+	}
+}
+
+void
+salvage_end(struct shard *s)
+{
+	const struct far_region *f;
+
+	s->loss_ms = shard_clock_ms(s);
+	/* A new topic must not inherit a lost topic's ids in other regions. */
+	LIST_FOREACH(f, &s->regions.all, next)
+		for (uint32_t i = 0; i < f->nlast; i++)
+			if (!topics_has(s->topics, i))
+				regions_forget_topic(&s->regions, i);
+}
+
+void
+salvage_warn(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	const char *why = MAYBE_LOST;
+	uint32_t topic;
+
+	if (s->loss_ms == 0 || shard_clock_ms(s) - s->loss_ms > WARN_MS ||
+	    (r->sub_flags & (BK_SUB_OURS | BK_SUB_LIVE)) != BK_SUB_OURS)
+		return;
+	topic = topics_find(s->topics, r->topic);
+	if (topic == TOPIC_NONE ||
+	    topics_sub_find(s->topics, topic,
+		names_find(s->hub->names, r->subscriber)) == NULL)
+		client_respond(c,
+		    &(struct bk_hub_response){.code = BK_HUB_NO_TOPIC,
+			.text = bk_text_bytes(why),
+			.topic = r->topic,
+			.subscriber = r->subscriber});
+}

@@ -1,0 +1,545 @@
+/*
+ * shard.c - the life of a shard.
+ *
+ * OPENING: the log is recovered and replayed. SERVING: a request changes the
+ * state as its record is put into the log; when the log has stored the record,
+ * stored() delivers what there is to deliver and lets the answers go. RELEASING:
+ * subscribers are sent away, a last snapshot is written, ledger and claim are
+ * given up. OVER: the log or the claim failed; what had no answer is refused.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/clock.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+
+int64_t
+shard_clock_ms(const struct shard *s)
+{
+	return (s->epoch_ms + bk_now(s->hub->session->env) / BK_MS);
+}
+
+static int64_t
+clock_ms(void *arg)
+{
+	return (shard_clock_ms(arg));
+}
+
+/* Successive owners of a shard share the metadata store's clock. */
+static void
+set_clock(struct shard *s)
+{
+	int64_t offset = claim_clock_offset(s->claim);
+
+	s->ahead_ms = offset > 0 ? offset : 0;
+	s->epoch_ms =
+	    bk_wall_ms() + offset - bk_now(s->hub->session->env) / BK_MS;
+}
+
+void
+shard_fail(struct shard *s, enum bk_status why)
+{
+	if (s->state == SHARD_OVER)
+		return;
+	s->state = SHARD_OVER;
+	s->why = why;
+	s->hub->session->env->ops->timer_set(s->ending, 0);
+}
+
+void
+shard_room(struct shard *s)
+{
+	if (s->events.room != NULL)
+		s->events.room(s->arg);
+}
+
+static void
+free_workers(struct shard *s)
+{
+	deliver_free(s->deliver);
+	s->deliver = NULL;
+	wanted_fini(s);
+	index_free(s->index);
+	s->index = NULL;
+	log_free(s->log);
+	s->log = NULL;
+}
+
+static void
+tell_given_up(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	(void)status;
+	if (s->released != NULL)
+		s->released(s->released_arg, s->why);
+	else if (s->opened)
+		s->events.lost(s->arg, s->why);
+	else
+		s->events.opened(s->arg, s->why);
+}
+
+/* Another hub may reach the bookies that we do not. */
+static void
+give_up(struct shard *s)
+{
+	struct claim *claim = s->claim;
+
+	replay_fini(s);
+	free_workers(s);
+	s->claim = NULL;
+	claim_release(claim, tell_given_up, s);
+}
+
+const char *
+shard_end_text(const struct shard *s)
+{
+	return (s->why == BK_ENOTENOUGH ? NO_ROOM : "the hub lost the topic");
+}
+
+/* Bookies are listed, and do not answer us. */
+static bool
+is_out_of_reach(enum bk_status why)
+{
+	return (why == BK_EOUTCOME || why == BK_ETIMEOUT);
+}
+
+/* From the loop: whoever hears of it may free the shard. */
+static void
+tell_end(void *arg)
+{
+	struct shard *s = arg;
+
+	shard_room(s); /* its log will not say so any more */
+	held_fail(s);
+	answers_fail(s);
+	deliver_end_all(s->deliver, shard_end_text(s));
+	feeds_end(s, shard_end_text(s));
+	follows_end(s);
+	if (s->released != NULL)
+		s->released(s->released_arg, s->why);
+	else if (!s->opened || is_out_of_reach(s->why))
+		give_up(s);
+	else
+		s->events.lost(s->arg, s->why);
+}
+
+uint64_t
+shard_put(struct shard *s, const struct record *r)
+{
+	if (record_put(r, log_out(s->log)) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return (0);
+	}
+	return (log_put(s->log));
+}
+
+uint32_t
+shard_topic(struct shard *s, struct bk_bytes name)
+{
+	uint32_t topic = topics_find(s->topics, name);
+	uint64_t floor = topics_floor(s->topics);
+
+	if (topic == TOPIC_NONE) {
+		topic = topics_add(s->topics, name, floor);
+		if (topic == TOPIC_NONE ||
+		    shard_put(s,
+			&(struct record){.type = REC_TOPIC,
+			    .topic = topic,
+			    .name = name,
+			    .id = floor}) == 0)
+			return (TOPIC_NONE);
+	}
+	topics_at(s->topics, topic)->idle = false;
+	return (topic);
+}
+
+void
+shard_forget_topic(struct shard *s, uint32_t topic)
+{
+	topics_forget(s->topics, topic);
+	producers_forget_topic(s->producers, topic);
+	keeping_forget(s->keeping, topic);
+	regions_forget_topic(&s->regions, topic);
+	s->hold.forgot = s->hold.head;
+}
+
+static enum bk_status
+share_messages(struct shard *s, const struct log_entry *entry,
+    const struct record *m, size_t n)
+{
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		if (index_add(s->index, m[i].topic, m[i].id, entry->place,
+			m[i].body.len) == -1)
+			return (BK_ENOMEM);
+	deliver_messages(s->deliver, m, n);
+	return (BK_OK);
+}
+
+/* What an entry has for others than those who put it: messages, some at a time,
+ * and the index of those before. */
+static enum bk_status
+share(struct shard *s, const struct log_entry *entry)
+{
+	struct record r[DELIVER_MAX];
+	struct entry_reader reader;
+	enum bk_status status = entry_open(&reader, entry->payload);
+	size_t n = 0;
+
+	while (
+	    status == BK_OK && (status = entry_next(&reader, &r[n])) == BK_OK) {
+		if (r[n].type == REC_MSG) {
+			__builtin_prefetch(topics_at(s->topics, r[n].topic));
+			if (++n < DELIVER_MAX)
+				continue;
+			status = share_messages(s, entry, r, n);
+			n = 0;
+		} else if (r[n].type == REC_INDEX) {
+			status = share_messages(s, entry, r, n);
+			if (status == BK_OK)
+				status =
+				    index_seen(s->index, &r[n], entry->place);
+			n = 0;
+		}
+	}
+	return (
+	    status == BK_ENOENTRY ? share_messages(s, entry, r, n) : status);
+}
+
+static void
+stored(void *arg, uint64_t ticket, const struct log_entry *entry)
+{
+	struct shard *s = arg;
+	struct bk_shard_place before = s->hold.head;
+	enum bk_status status;
+
+	if (s->state == SHARD_OVER)
+		return;
+	bk_hist_add(&s->hub->times.store,
+	    (uint64_t)(bk_now(s->hub->session->env) - entry->since));
+	if ((status = share(s, entry)) != BK_OK) {
+		shard_fail(s, status);
+		return;
+	}
+	hold_stored(s, ticket, entry);
+	answers_stored(s, ticket);
+	positions_stored(s, ticket);
+	wanted_stored(s, ticket);
+	checkpoint_stored(s, ticket, entry);
+	feeds_stored(s, before, entry);
+	follows_stored(s, ticket);
+}
+
+static void
+log_has_room(void *arg)
+{
+	shard_room(arg);
+}
+
+static void
+log_failed(void *arg, enum bk_status status)
+{
+	shard_fail(arg, status);
+}
+
+const char *
+shard_error(const struct shard *s)
+{
+	return (s->error);
+}
+
+static bk_done_cb searched;
+
+static void
+replayed(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	if (s->state == SHARD_OVER)
+		return; /* given up meanwhile */
+	if (status == BK_OK)
+		status = replay_end(s);
+	if (status == LOG_LOST && !s->search.started) {
+		s->search.started = true;
+		s->start = (struct replay_start){{0, 0}, {0, 0}};
+		log_replay_from(s->log, s->start.from, salvage_search, searched,
+		    s);
+		return;
+	}
+	if (status != BK_OK) {
+		(void)strlcpy(s->error, log_error(s->log), sizeof(s->error));
+		shard_fail(s, status);
+		return;
+	}
+	claim_begins(s->claim, s->hold.head);
+	s->state = SHARD_SERVING;
+	s->opened = true;
+	s->served_since = bk_now(s->hub->session->env);
+	room_look(s);
+	hold_tick(s);
+	s->events.opened(s->arg, BK_OK);
+}
+
+/* Discard the partly loaded snapshot, and replay from the one that was found. */
+static void
+searched(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1))
+		shard_forget_topic(s, i);
+	if (status == BK_OK && replay_begin(s) == -1)
+		status = BK_ENOMEM;
+	if (status == BK_OK)
+		log_replay_from(s->log, s->start.from, replay_entry, replayed,
+		    s);
+	else
+		replayed(s, status);
+}
+
+static bool
+make_parts(struct shard *s)
+{
+	static const struct log_events events = {stored, log_has_room,
+	    log_failed};
+	static const struct deliver_events told = {clock_ms, position_moved,
+	    held_gone};
+	struct bk_env *env = s->hub->session->env;
+
+	s->ending = env->ops->timer_new(env, tell_end, s);
+	s->hold_timer = env->ops->timer_new(env, held_retry, s);
+	s->topics = topics_new(s->hub->names, s->hub->key);
+	s->producers = producers_new();
+	s->keeping = keeping_new(s->topics);
+	s->log = log_new(&s->hub->session->client, s->claim, s->hub->cache,
+	    &events, s);
+	if (s->ending == NULL || s->hold_timer == NULL || s->topics == NULL ||
+	    s->producers == NULL || s->keeping == NULL || s->log == NULL)
+		return (false);
+	if (s->hub->ledger_size != 0)
+		log_roll_at(s->log, s->hub->ledger_size);
+	if ((s->index = index_new(s->topics, s->log)) == NULL)
+		return (false);
+	s->deliver = deliver_new(s->hub, s->topics, s->log, s->index, &told, s);
+	if (s->deliver == NULL)
+		return (false);
+	s->wanted.reclaim = reclaim_new(&s->hub->session->client, s->claim,
+	    s->log, s->index, wanted_first, s);
+	return (s->wanted.reclaim != NULL && replay_begin(s) == 0);
+}
+
+struct shard *
+shard_open(struct hub *hub, struct claim *claim,
+    const struct shard_events *events, void *arg)
+{
+	struct shard *s = calloc(1, sizeof(*s));
+
+	if (s == NULL)
+		return (NULL);
+	s->hub = hub;
+	s->claim = claim;
+	s->start.from = s->start.snapshot = claim_at(claim)->snapshot;
+	s->loss_ms = claim_at(claim)->loss_ms;
+	s->events = *events;
+	s->arg = arg;
+	LIST_INIT(&s->held);
+	LIST_INIT(&s->regions.all);
+	LIST_INIT(&s->feeds);
+	LIST_INIT(&s->follows);
+	set_clock(s);
+	if (!make_parts(s)) {
+		s->claim = NULL;
+		shard_free(s);
+		return (NULL);
+	}
+	log_replay(s->log, replay_entry, replayed, s);
+	return (s);
+}
+
+/* All that works on the log, which works on the claim. */
+void
+shard_free(struct shard *s)
+{
+	const struct bk_env_ops *ops;
+
+	if (s == NULL)
+		return;
+	ops = s->hub->session->env->ops;
+	feeds_end(s, "the hub is ending");
+	follows_end(s);
+	held_fini(s);
+	answers_fini(s);
+	positions_fini(s);
+	replay_fini(s);
+	free_workers(s);
+	keeping_free(s->keeping);
+	producers_free(s->producers);
+	topics_free(s->topics);
+	regions_fini(&s->regions);
+	claim_free(s->claim);
+	ops->timer_free(s->hold_timer);
+	ops->timer_free(s->ending);
+	bk_buf_fini(&s->scratch);
+	bk_buf_fini(&s->map);
+	free(s);
+}
+
+void
+shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	shard_serve(s, c, r, NULL);
+}
+
+void
+shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	if (s->state != SHARD_SERVING) {
+		if (r->op != BK_HUB_CONSUME)
+			client_answer(c, r->txn_id, BK_HUB_DOWN,
+			    "the topic has no hub at the moment");
+		return;
+	}
+	switch (r->op) {
+	case BK_HUB_PUBLISH:
+		if (r->ask >= BK_ASK_FOLLOW)
+			feed_request(s, c, r);
+		else if (r->ask != BK_ASK_NONE)
+			ask(s, c, r, again);
+		else
+			publish(s, c, r);
+		break;
+	case BK_HUB_SUBSCRIBE:
+		salvage_warn(s, c, r);
+		subscribe(s, c, r, again);
+		break;
+	case BK_HUB_CONSUME:
+		consume(s, r);
+		break;
+	case BK_HUB_UNSUBSCRIBE:
+		unsubscribe(s, c, r);
+		break;
+	case BK_HUB_CLOSE:
+		close_subscription(s, c, r);
+		break;
+	default:
+		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
+		    "a hub has no such operation");
+		break;
+	}
+}
+
+bool
+shard_full(const struct shard *s)
+{
+	return (
+	    s->state == SHARD_SERVING && (log_full(s->log) || answers_full(s)));
+}
+
+bool
+shard_is_entangled(const struct shard *s)
+{
+	return (s->deliver != NULL && deliver_is_entangled(s->deliver));
+}
+
+void
+shard_end_subscribers(struct shard *s, const char *why)
+{
+	if (s->deliver != NULL)
+		deliver_end_all(s->deliver, why);
+}
+
+void
+shard_tick(struct shard *s)
+{
+	if (s->state != SHARD_SERVING)
+		return;
+	if (!room_tick(s))
+		return;
+	producers_expire(s->producers, shard_clock_ms(s));
+	deliver_tick(s->deliver);
+	if (!s->is_stuck) {
+		positions_tick(s);
+		checkpoint_tick(s);
+		hold_tick(s);
+		follows_tick(s);
+	}
+	wanted_tick(s);
+	feeds_tick(s);
+}
+
+static void
+claim_gone(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	s->released(s->released_arg, status);
+}
+
+static void
+log_closed(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+	struct claim *claim = s->claim;
+
+	if (s->state == SHARD_OVER)
+		return;
+	if (status != BK_OK) {
+		shard_fail(s, status);
+		return;
+	}
+	free_workers(s);
+	s->claim = NULL;
+	claim_release(claim, claim_gone, s);
+}
+
+static void
+last_written(struct shard *s)
+{
+	log_close(s->log, log_closed, s);
+}
+
+void
+shard_release(struct shard *s, bk_done_cb *done, void *arg)
+{
+	s->released = done;
+	s->released_arg = arg;
+	if (s->state == SHARD_SERVING)
+		room_look(s);
+	if (s->state != SHARD_SERVING || (s->is_stuck && room_waits(s))) {
+		shard_fail(s, BK_ECANCELED);
+		return;
+	}
+	positions_flush(s);
+	deliver_end_all(s->deliver, "the topic moves to another hub");
+	if (!s->is_stuck)
+		follows_tick(s);
+	follows_end(s);
+	feeds_end(s, "the topic moves to another hub");
+	held_fail(s);
+	s->state = SHARD_RELEASING;
+	if (s->is_stuck)
+		last_written(s);
+	else
+		checkpoint_last(s, last_written);
+}
+
+void
+shard_figures(const struct shard *s, struct shard_figures *f)
+{
+	*f = (struct shard_figures){.topics = 0};
+	if (s->claim == NULL)
+		return; /* given up */
+	*f = (struct shard_figures){
+	    .topics = topics_count(s->topics),
+	    .subscriptions = s->subscriptions,
+	    .attached = deliver_count(s->deliver),
+	    .behind = deliver_behind(s->deliver),
+	    .bytes = sizeof(*s) + topics_bytes(s->topics) +
+		deliver_bytes(s->deliver),
+	};
+}

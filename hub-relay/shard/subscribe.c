@@ -1,0 +1,539 @@
+/*
+ * subscribe.c - subscriptions are made, attached to, moved, closed and ended.
+ *
+ * A SUBSCRIBE passes these steps, and changes nothing before the last of them:
+ *   judge   is there such a filter; may it create, or attach
+ *   first   where it may begin, if that is back in the log (held meanwhile)
+ *   others  the connection that serves it now: gone, ended by force, or busy
+ *   store   topic, preferences, position, and that it is open
+ *   attach  delivery begins once the answer is out
+ */
+#include "hub-relay/core/remote.h"
+#include "hub-relay/delivery/filter.h"
+#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/subscriptions/bound.h"
+
+#include <string.h>
+
+#define WINDOW_MIN 5 /* Java's client consumes every fifth message */
+
+struct request {
+	struct shard *s;
+	struct client *c;
+	const struct bk_hub_request *r;
+	const struct again *again;
+	uint32_t topic;      /* TOPIC_NONE: not there yet */
+	uint32_t subscriber; /* 0: a name that nobody has */
+	struct sub *sub;     /* NULL: there is none; gone after any change */
+	bool live, quiet, ours;
+	uint64_t consumed; /* where it is to be */
+};
+
+static void
+refuse(const struct request *q, enum bk_hub_code code, const char *text)
+{
+	answer_code(q->s, q->c, q->r->txn_id, code, text);
+}
+
+static struct request
+find(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct request q = {
+	    .s = s,
+	    .c = c,
+	    .r = r,
+	    .topic = topics_find(s->topics, r->topic),
+	    .subscriber = names_find(s->hub->names, r->subscriber),
+	    .live = (r->sub_flags & BK_SUB_LIVE) != 0,
+	    .quiet = (r->sub_flags & BK_SUB_QUIET) != 0,
+	    .ours = (r->sub_flags & BK_SUB_OURS) != 0,
+	};
+
+	if (q.topic != TOPIC_NONE && q.subscriber != 0 && !q.live)
+		q.sub = topics_sub_find(s->topics, q.topic, q.subscriber);
+	return (q);
+}
+
+static struct attach *
+attached(const struct request *q)
+{
+	if (q->topic == TOPIC_NONE || q->subscriber == 0)
+		return (NULL);
+	return (deliver_find(q->s->deliver, q->topic, q->subscriber));
+}
+
+/* Each SUBSCRIBE may add options to those that are there. */
+static bool
+is_overloaded(const struct request *q)
+{
+	struct bk_bytes old = topics_prefs(q->s->topics, q->sub);
+	struct bk_hub_prefs merged;
+
+	return (old.len + q->r->prefs.options.len > BK_HUB_PREFS_MAX &&
+	    prefs_merge(q->s, old, &q->r->prefs, &merged) &&
+	    !bk_hub_prefs_fit(&merged));
+}
+
+/* Hubs of ours in a region that is named here, who take these for Apache's: nothing
+ * has to be kept for a subscription of theirs, since they can follow. */
+static bool
+is_mistaken(const struct request *q)
+{
+	struct bk_bytes name = q->r->subscriber;
+
+	if (!q->ours || q->quiet || !follow_is_abroad(name) ||
+	    q->s->hub->remotes == NULL)
+		return (false);
+	name.data += 2;
+	name.len -= 2;
+	return (remotes_find(q->s->hub->remotes, name) != NULL);
+}
+
+/* After a lost connection Java's client repeats a CREATE as it was: of a
+ * subscription that is open, and that no other connection has, it is an attach.
+ * Who only asks leaves none open: what he finds was there. */
+static bool
+judge(const struct request *q)
+{
+	struct attach *a;
+
+	if (q->r->prefs.has_filter && !filter_known(q->r->prefs.filter)) {
+		refuse(q, BK_HUB_BAD_FILTER,
+		    "no such filter: hubs have \"" BK_HUB_FILTER "\"");
+		return (false);
+	}
+	if (is_mistaken(q)) {
+		refuse(q, BK_HUB_MALFORMED,
+		    "these are no hubs of Apache's: a region can follow them");
+		return (false);
+	}
+	if (q->live)
+		return (true);
+	if (q->sub == NULL && q->r->mode == BK_HUB_ATTACH) {
+		refuse(q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
+		return (false);
+	}
+	if (q->sub != NULL && q->r->mode == BK_HUB_CREATE &&
+	    (q->quiet || (q->sub->flags & SUB_OPEN) == 0 ||
+		((a = attached(q)) != NULL && attach_client(a) == q->c))) {
+		refuse(q, BK_HUB_SUBSCRIBED, "the subscription exists");
+		return (false);
+	}
+	if (q->sub != NULL && is_overloaded(q)) {
+		refuse(q, BK_HUB_MALFORMED,
+		    "the subscription has too many options");
+		return (false);
+	}
+	return (true);
+}
+
+/* Where it is to begin; false: the oldest message has to be known first. */
+static bool
+place(struct request *q)
+{
+	const struct bk_hub_request *r = q->r;
+	uint64_t last = 0, id;
+
+	if (q->topic == TOPIC_NONE) {
+		q->consumed = topics_floor(q->s->topics);
+		return (true);
+	}
+	last = topics_at(q->s->topics, q->topic)->last;
+	q->consumed = last;
+	if (q->sub != NULL)
+		q->consumed = topics_consumed(q->s->topics, q->topic, q->sub);
+	switch (r->seek) {
+	case BK_SEEK_NONE:
+		return (true);
+	case BK_SEEK_END:
+		id = last;
+		break;
+	case BK_SEEK_SKIP:
+		id = last - q->consumed < r->seek_to ? last :
+						       q->consumed + r->seek_to;
+		break;
+	case BK_SEEK_ID:
+		id = r->seek_to == 0 ? 0 : r->seek_to - 1;
+		break;
+	default:
+		id = 0;
+		break;
+	}
+	if (id < q->consumed && id < last) {
+		if (q->again == NULL || !q->again->has_first)
+			return (false);
+		if (id < q->again->first - 1)
+			id = q->again->first - 1;
+	}
+	q->consumed = id < last ? id : last;
+	return (true);
+}
+
+static void
+tell(const struct request *q, struct client *c, enum bk_hub_code code,
+    enum bk_hub_event event)
+{
+	answer_response(q->s, c,
+	    &(struct bk_hub_response){.code = code,
+		.topic = q->r->topic,
+		.subscriber = q->r->subscriber,
+		.event = event});
+}
+
+/* Whether the client was the consumer before. A client without an id does not
+ * say so, but it always reconnects in ATTACH mode. */
+static bool
+is_resuming(const struct bk_hub_request *r)
+{
+	if (r->producer == 0)
+		return (r->mode == BK_HUB_ATTACH);
+	return ((r->sub_flags & BK_SUB_RESUME) != 0);
+}
+
+/* Whether the request must wait for a consumer that may be reconnecting. */
+static bool
+must_yield(const struct request *q)
+{
+	return (q->ours && !q->quiet && !q->r->force && !is_resuming(q->r) &&
+	    q->sub != NULL && (q->sub->flags & SUB_OPEN) != 0 &&
+	    is_reserved(q->s, q->topic, q->subscriber));
+}
+
+/* Whether nobody else is served. Who only asks disturbs nobody. */
+static bool
+alone(const struct request *q)
+{
+	struct attach *a = attached(q);
+	struct client *other;
+
+	if (q->quiet && q->r->seek == BK_SEEK_NONE)
+		return (true);
+	if (a != NULL && client_out(attach_client(a)) == NULL) {
+		deliver_detach(a);
+		a = NULL;
+	}
+	if (a == NULL) {
+		if (!must_yield(q))
+			return (true);
+		hold_reserved(q->s, q->c, q->r, q->again);
+		return (false);
+	}
+	other = attach_client(a);
+	if (other == q->c) {
+		deliver_detach(a);
+	} else if (q->r->force && (q->live || q->r->mode != BK_HUB_CREATE)) {
+		deliver_evict(a);
+		tell(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+	} else if ((q->r->sub_flags & BK_SUB_RESUME) != 0 &&
+	    attach_client_id(a) != (uint32_t)q->r->producer) {
+		/* The client was replaced while it was disconnected. */
+		tell(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+		refuse(q, BK_HUB_BUSY,
+		    "another connection has the subscription");
+		return (false);
+	} else {
+		reserve_subscription(q->s, q->topic, q->subscriber);
+		client_probe(other);
+		hold_busy(q->s, q->c, q->r, q->again);
+		return (false);
+	}
+	return (true);
+}
+
+/* The preferences that it is to have, encoded, until the next call; false when out of
+ * memory. */
+static bool
+merge(const struct request *q, struct bk_bytes *prefs, bool *same)
+{
+	struct bk_bytes old = {NULL, 0};
+	struct bk_hub_prefs merged;
+
+	if (q->sub != NULL)
+		old = topics_prefs(q->s->topics, q->sub);
+	if (!prefs_merge(q->s, old, &q->r->prefs, &merged))
+		return (false);
+	*prefs = (struct bk_bytes){bk_buf_head(&q->s->scratch),
+	    bk_buf_len(&q->s->scratch)};
+	*same = prefs->len == old.len &&
+	    (old.len == 0 || memcmp(prefs->data, old.data, old.len) == 0);
+	return (true);
+}
+
+/* Whether something would have to be stored: what stands can be attached to
+ * without. */
+static bool
+needs_room(const struct request *q)
+{
+	struct bk_bytes prefs;
+	bool same;
+
+	if (q->topic == TOPIC_NONE)
+		return (true);
+	return (!q->live &&
+	    (q->sub == NULL || q->r->seek != BK_SEEK_NONE ||
+		!merge(q, &prefs, &same) || !same));
+}
+
+/* Make the subscription, or change what is asked for. */
+static bool
+store(struct request *q)
+{
+	struct topics *t = q->s->topics;
+	struct bk_bytes prefs;
+	struct record r = {.type = REC_SUB,
+	    .topic = q->topic,
+	    .name = q->r->subscriber,
+	    .id = q->consumed,
+	    .open = !q->quiet};
+	bool same;
+
+	if (!merge(q, &prefs, &same))
+		return (false);
+	r.body = prefs;
+	if (q->sub == NULL) {
+		q->sub = topics_sub_add(t, q->topic, q->r->subscriber,
+		    q->consumed, prefs);
+		if (q->sub == NULL)
+			return (false);
+		q->sub->flags = q->quiet ? 0 : SUB_OPEN;
+		q->s->subscriptions++;
+		q->s->hub->counts.subscribed++;
+		return (shard_put(q->s, &r) != 0);
+	}
+	if (!same) {
+		r.open = (q->sub->flags & SUB_OPEN) != 0;
+		if (topics_set_prefs(t, q->sub, prefs) == -1 ||
+		    shard_put(q->s, &r) == 0)
+			return (false);
+	}
+	if (q->r->seek != BK_SEEK_NONE)
+		position_set(q->s, q->topic, q->sub, q->consumed);
+	return (true);
+}
+
+/* One attach more since its position moved: a new subscription is open by its
+ * first record. Whoever attaches when that cannot be stored does not create, and
+ * may attach again. */
+static void
+open_again(const struct request *q, bool created)
+{
+	if (q->sub->tries < UINT8_MAX)
+		q->sub->tries++;
+	if (q->s->is_stuck)
+		return;
+	q->sub->flags |= SUB_OPEN;
+	if (!created)
+		(void)shard_put(q->s,
+		    &(struct record){.type = REC_OPEN,
+			.topic = q->topic,
+			.name = q->r->subscriber,
+			.open = true,
+			.tries = q->sub->tries});
+}
+
+/* The log has what was consumed, and clients hear where the next message is. */
+static void
+welcome(const struct request *q, const struct bk_hub_prefs *prefs)
+{
+	uint64_t first = q->live ? 0 : bound_first(q->s->topics, q->topic);
+
+	answer_response(q->s, q->c,
+	    &(struct bk_hub_response){.txn_id = q->r->txn_id,
+		.has_prefs = true,
+		.prefs = *prefs,
+		.consumed = bound_consumed(first, q->consumed),
+		.last = topics_at(q->s->topics, q->topic)->last});
+}
+
+static bool
+attach(const struct request *q, const struct bk_hub_prefs *prefs, uint8_t tries)
+{
+	struct attach_params p = {
+	    .client = q->c,
+	    .client_id = (uint32_t)q->r->producer,
+	    .topic = q->topic,
+	    .subscriber = names_use(q->s->hub->names, q->r->subscriber),
+	    .consumed = q->consumed,
+	    .window = q->s->hub->default_window,
+	    .tries = tries,
+	    .ours = q->ours,
+	    .live = q->live,
+	    .filtered = prefs->has_filter && prefs->filter.len > 0,
+	    .options = prefs->options,
+	    .abroad = follow_is_abroad(q->r->subscriber),
+	    .seal = ++q->s->answers.seals,
+	};
+	struct attach *a;
+
+	if (p.subscriber == 0)
+		return (false);
+	if (prefs->has_window)
+		p.window = prefs->window;
+	if (!q->ours && p.window > 0 && p.window < WINDOW_MIN)
+		p.window = WINDOW_MIN;
+	a = deliver_attach(q->s->deliver, &p);
+	names_drop(q->s->hub->names, p.subscriber);
+	if (a == NULL)
+		return (false);
+	welcome(q, prefs);
+	answer_start(q->s, attach_number(a), p.seal);
+	return (true);
+}
+
+/* All is well: do it. */
+static bool
+carry_out(struct request *q)
+{
+	struct bk_hub_prefs prefs = q->r->prefs;
+	bool created = q->sub == NULL;
+	uint8_t tries = 0;
+	bool wanted;
+
+	if ((q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
+		return (false);
+	wanted = follow_wants(q->s, q->topic);
+	if (!q->live) {
+		if (!store(q) ||
+		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
+			&prefs) != BK_OK)
+			return (false);
+		/* Nothing is there that could have been delivered. */
+		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
+			q->sub->tries = 0;
+		tries = q->sub->tries;
+		if (!q->quiet)
+			open_again(q, created);
+	}
+	if (q->quiet)
+		welcome(q, &prefs);
+	else if (!attach(q, &prefs, tries))
+		return (false);
+	if (!wanted && follow_wants(q->s, q->topic))
+		follows_changed(q->s, q->topic, true);
+	return (true);
+}
+
+/* Whether a subscription of this region keeps every message until it is consumed.
+ * For a client that may not create one, the administrator's keep rule suffices. */
+static bool
+is_retained(const struct request *q)
+{
+	const struct shard *s = q->s;
+	const struct topic *t = topics_at(s->topics, q->topic);
+	const struct sub *subs = topics_subs(s->topics, q->topic);
+	struct bk_hub_prefs p;
+
+	for (uint32_t i = 0; i < t->nsubs; i++) {
+		if (follow_is_abroad(names_text(s->hub->names, subs[i].name)) ||
+		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
+			&p) != BK_OK)
+			continue;
+		if ((!p.has_bound || p.bound == 0) &&
+		    (!p.has_filter || p.filter.len == 0))
+			return (true);
+	}
+	return (t->keeps && !client_may_subscribe(q->c, q->r->topic));
+}
+
+void
+subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	struct request q = find(s, c, r);
+
+	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
+		if (q.topic != TOPIC_NONE && is_retained(&q))
+			answer_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		else
+			refuse(&q, BK_HUB_NOT_SUBSCRIBED,
+			    "no such subscription");
+		return;
+	}
+	q.again = again;
+	/* A Java client that lost it to another connection comes again over the
+	 * same one, and would close that if it succeeded. */
+	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
+	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) && !q.ours) {
+		client_answer(c, r->txn_id, BK_HUB_BUSY,
+		    "another connection has the subscription");
+		client_end(c, NULL);
+		return;
+	}
+	if (!judge(&q))
+		return;
+	if (!place(&q)) {
+		hold_for_first(s, c, r, q.topic);
+		return;
+	}
+	if (s->is_stuck && needs_room(&q)) {
+		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+		return;
+	}
+	if (alone(&q) && !carry_out(&q))
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
+}
+
+void
+unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct request q = find(s, c, r);
+	struct attach *a = attached(&q);
+
+	if (q.sub == NULL) {
+		refuse(&q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
+		return;
+	}
+	if (s->is_stuck) {
+		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+		return;
+	}
+	if (a != NULL && !attach_is_live(a)) {
+		if (attach_is_ours(a) && attach_client(a) != c)
+			tell(&q, attach_client(a), BK_HUB_NOT_SUBSCRIBED,
+			    BK_HUB_NO_EVENT);
+		deliver_detach(a);
+	}
+	(void)shard_put(s,
+	    &(struct record){.type = REC_UNSUB,
+		.topic = q.topic,
+		.name = r->subscriber});
+	topics_sub_remove(s->topics, q.topic, q.subscriber);
+	s->subscriptions--;
+	s->hub->counts.unsubscribed++;
+	if (!follow_wants(s, q.topic))
+		follows_changed(s, q.topic, false);
+	refuse(&q, BK_HUB_OK, NULL);
+}
+
+/* A client that another one has replaced must not silence it. */
+void
+close_subscription(struct shard *s, struct client *c,
+    const struct bk_hub_request *r)
+{
+	struct request q = find(s, c, r);
+	struct attach *a = attached(&q);
+
+	if ((r->sub_flags & BK_SUB_PAUSE) != 0) {
+		if (a != NULL && attach_client(a) == c)
+			deliver_pause(a);
+	} else if (a == NULL || attach_client(a) == c) {
+		if (q.sub != NULL)
+			position_flush(s, q.topic, q.subscriber);
+		if (a != NULL)
+			deliver_detach(a);
+		if (!s->is_stuck && q.sub != NULL &&
+		    (q.sub->flags & SUB_OPEN) != 0) {
+			q.sub->flags &= (uint8_t)~SUB_OPEN;
+			(void)shard_put(s,
+			    &(struct record){.type = REC_OPEN,
+				.topic = q.topic,
+				.name = r->subscriber,
+				.tries = q.sub->tries});
+		}
+	}
+	if (s->is_stuck && q.sub != NULL && (q.sub->flags & SUB_DIRTY) != 0)
+		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	else
+		refuse(&q, BK_HUB_OK, NULL);
+}

@@ -1,0 +1,330 @@
+/*
+ * producers.c - producers in one array. Each is in two chains: that of its topic,
+ * and a short one of those whose topic and id have the same hash.
+ */
+#include "hub-relay/subscriptions/producers.h"
+
+#include "hub-relay/subscriptions/numbers.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#define PER_TOPIC 16       /* and all that were heard of lately, */
+#define LATELY_S 10        /* whose next message refers to the last, */
+#define PER_TOPIC_MAX 1024 /* but no more than that */
+#define KEPT_S 600         /* after the last message */
+#define CALLS 60 /* of producers_expire(), in which all are looked at */
+#define NONE UINT32_MAX
+#define ROOM_MIN 16
+#define BITS_MIN 4
+
+enum { BY_TOPIC, BY_HASH, NCHAINS };
+
+struct producer {
+	uint64_t id;
+	struct numbers numbers;
+	uint32_t topic;
+	uint32_t next[NCHAINS]; /* or NONE */
+	uint32_t seen_s;
+};
+
+struct producers {
+	struct producer *items; /* without gaps, in no order */
+	uint32_t n, cap;
+	uint32_t *heads; /* by topic: its first producer, or NONE */
+	uint32_t nheads, heads_cap;
+	uint32_t *buckets;  /* the same by hash */
+	unsigned bits;      /* of the hash that choose one */
+	uint64_t secret[2]; /* odd: so that no client can choose a bucket */
+	uint32_t cursor;    /* of producers_expire() */
+};
+
+struct producers *
+producers_new(void)
+{
+	struct producers *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return (NULL);
+	randombytes_buf(p->secret, sizeof(p->secret));
+	p->secret[0] |= 1;
+	p->secret[1] |= 1;
+	return (p);
+}
+
+void
+producers_free(struct producers *p)
+{
+	if (p == NULL)
+		return;
+	for (uint32_t i = 0; i < p->n; i++)
+		numbers_fini(&p->items[i].numbers);
+	free(p->items);
+	free(p->heads);
+	free(p->buckets);
+	free(p);
+}
+
+/* Chains. */
+
+static uint32_t *
+bucket_of(const struct producers *p, uint32_t topic, uint64_t producer)
+{
+	uint64_t hash = producer * p->secret[0] + topic * p->secret[1];
+
+	return (&p->buckets[hash >> (64 - p->bits)]);
+}
+
+static uint32_t
+find(const struct producers *p, uint32_t topic, uint64_t producer)
+{
+	uint32_t i = p->n == 0 ? NONE : *bucket_of(p, topic, producer);
+
+	while (i != NONE &&
+	    (p->items[i].id != producer || p->items[i].topic != topic))
+		i = p->items[i].next[BY_HASH];
+	return (i);
+}
+
+static uint32_t *
+head_of(const struct producers *p, const struct producer *q, int chain)
+{
+	return (chain == BY_TOPIC ? &p->heads[q->topic] :
+				    bucket_of(p, q->topic, q->id));
+}
+
+static void
+link_in(struct producers *p, uint32_t i, int chain)
+{
+	uint32_t *head = head_of(p, &p->items[i], chain);
+
+	p->items[i].next[chain] = *head;
+	*head = i;
+}
+
+/* What refers to producer i: a head, or the one before it. */
+static uint32_t *
+link_to(struct producers *p, uint32_t i, int chain)
+{
+	uint32_t *link = head_of(p, &p->items[i], chain);
+
+	while (*link != i)
+		link = &p->items[*link].next[chain];
+	return (link);
+}
+
+/* The last one takes the place of one that goes. */
+static void
+remove_at(struct producers *p, uint32_t i)
+{
+	uint32_t last = p->n - 1;
+
+	numbers_fini(&p->items[i].numbers);
+	for (int chain = 0; chain < NCHAINS; chain++) {
+		*link_to(p, i, chain) = p->items[i].next[chain];
+		if (i != last)
+			*link_to(p, last, chain) = i;
+	}
+	p->items[i] = p->items[last];
+	p->n--;
+}
+
+static int
+reach_topic(struct producers *p, uint32_t topic)
+{
+	uint32_t *grown;
+	uint32_t cap = topic + topic / 8 + ROOM_MIN;
+
+	if (topic >= p->heads_cap) {
+		grown = realloc(p->heads, cap * sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		p->heads = grown;
+		p->heads_cap = cap;
+	}
+	while (p->nheads <= topic)
+		p->heads[p->nheads++] = NONE;
+	return (0);
+}
+
+/* When a topic has as many as it may, the one that was silent longest goes. */
+static void
+make_room(struct producers *p, uint32_t topic, uint32_t now_s)
+{
+	uint32_t i = p->heads[topic], oldest = i, n = 0;
+
+	for (; i != NONE; i = p->items[i].next[BY_TOPIC], n++)
+		if (p->items[i].seen_s < p->items[oldest].seen_s)
+			oldest = i;
+	if (n >= PER_TOPIC_MAX ||
+	    (n >= PER_TOPIC && p->items[oldest].seen_s + LATELY_S < now_s))
+		remove_at(p, oldest);
+}
+
+/* As many buckets as there is room for producers, or up to twice as many. */
+static int
+fit_buckets(struct producers *p)
+{
+	unsigned bits = BITS_MIN;
+	uint32_t *buckets;
+
+	while (1U << bits < p->cap)
+		bits++;
+	if (bits == p->bits)
+		return (0);
+	buckets = malloc(sizeof(*buckets) << bits);
+	if (buckets == NULL)
+		return (-1);
+	free(p->buckets);
+	p->buckets = buckets;
+	p->bits = bits;
+	for (uint32_t i = 0; i < 1U << bits; i++)
+		buckets[i] = NONE;
+	for (uint32_t i = 0; i < p->n; i++)
+		link_in(p, i, BY_HASH);
+	return (0);
+}
+
+static int
+resize(struct producers *p, uint32_t cap)
+{
+	struct producer *items = realloc(p->items, cap * sizeof(*items));
+
+	if (items == NULL)
+		return (-1);
+	p->items = items;
+	p->cap = cap;
+	if (fit_buckets(p) == 0)
+		return (0);
+	p->cap = p->n; /* to be tried again */
+	return (-1);
+}
+
+/* A new producer, its numbers still to be set; NULL when out of memory. */
+static struct producer *
+add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t now_s)
+{
+	struct producer *q;
+
+	if (reach_topic(p, topic) == -1)
+		return (NULL);
+	make_room(p, topic, now_s);
+	if (p->n == p->cap && resize(p, p->n + p->n / 8 + ROOM_MIN) == -1)
+		return (NULL);
+	q = &p->items[p->n];
+	*q = (struct producer){.id = producer, .topic = topic};
+	for (int chain = 0; chain < NCHAINS; chain++)
+		link_in(p, p->n, chain);
+	p->n++;
+	return (q);
+}
+
+bool
+producers_seen(const struct producers *p, uint32_t topic, uint64_t producer,
+    uint64_t number, uint64_t *id)
+{
+	uint32_t i = find(p, topic, producer);
+
+	return (i != NONE && numbers_seen(&p->items[i].numbers, number, id));
+}
+
+int
+producers_note(struct producers *p, uint32_t topic, uint64_t producer,
+    uint64_t number, uint64_t id, int64_t now_ms)
+{
+	uint32_t i = find(p, topic, producer);
+	struct producer *q;
+	uint64_t known;
+
+	if (i == NONE) {
+		if ((q = add(p, topic, producer, (uint32_t)(now_ms / 1000))) ==
+		    NULL)
+			return (-1);
+		numbers_init(&q->numbers, number, id);
+	} else {
+		q = &p->items[i];
+		if (!numbers_seen(&q->numbers, number, &known) &&
+		    numbers_add(&q->numbers, number, id) == -1)
+			return (-1);
+	}
+	q->seen_s = (uint32_t)(now_ms / 1000);
+	return (0);
+}
+
+void
+producers_forget_topic(struct producers *p, uint32_t topic)
+{
+	while (topic < p->nheads && p->heads[topic] != NONE)
+		remove_at(p, p->heads[topic]);
+}
+
+void
+producers_expire(struct producers *p, int64_t now_ms)
+{
+	int64_t now_s = now_ms / 1000;
+	struct producer *q;
+
+	for (uint32_t i = p->cap / CALLS + 1; i > 0 && p->cursor < p->n; i--) {
+		q = &p->items[p->cursor];
+		numbers_tidy(&q->numbers);
+		if (now_s - q->seen_s > KEPT_S)
+			remove_at(p, p->cursor);
+		else
+			p->cursor++;
+	}
+	if (p->cursor < p->n)
+		return;
+	p->cursor = 0;
+	if (p->n + ROOM_MIN < p->cap / 2)
+		(void)resize(p, p->n + ROOM_MIN);
+}
+
+/* Snapshots: u32 when it was seen last, in seconds, and its numbers. */
+
+int
+producers_each(const struct producers *p, producers_each_fn *fn, void *arg)
+{
+	const struct producer *q;
+	struct bk_buf body;
+	int r = 0;
+
+	bk_buf_init(&body);
+	for (uint32_t i = 0; i < p->n && r == 0; i++) {
+		q = &p->items[i];
+		bk_buf_consume(&body, bk_buf_len(&body));
+		r = bk_buf_put_u32(&body, q->seen_s);
+		if (r == 0)
+			r = numbers_put(&q->numbers, &body);
+		if (r == 0)
+			r = fn(arg, q->topic, q->id,
+			    (struct bk_bytes){bk_buf_head(&body),
+				bk_buf_len(&body)});
+	}
+	bk_buf_fini(&body);
+	return (r);
+}
+
+enum bk_status
+producers_load(struct producers *p, uint32_t topic, uint64_t producer,
+    struct bk_bytes body)
+{
+	struct numbers numbers;
+	struct producer *q;
+	struct bk_cursor c;
+	enum bk_status status;
+	uint32_t seen_s;
+
+	bk_cursor_init(&c, body.data, body.len);
+	seen_s = bk_cursor_u32(&c);
+	if (find(p, topic, producer) != NONE)
+		return (BK_EBADMETA);
+	if ((status = numbers_get(&numbers, &c)) != BK_OK)
+		return (status);
+	if ((q = add(p, topic, producer, seen_s)) == NULL) {
+		numbers_fini(&numbers);
+		return (BK_ENOMEM);
+	}
+	q->numbers = numbers;
+	q->seen_s = seen_s;
+	return (BK_OK);
+}

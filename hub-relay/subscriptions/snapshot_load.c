@@ -1,0 +1,354 @@
+/* snapshot_load.c - the state of a shard from its pieces. */
+#include "hub-relay/subscriptions/snapshot.h"
+
+#include "hub-relay/subscriptions/snapshot_format.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define HINT_MAX (1 << 20)
+
+struct loaded_sub {
+	uint32_t name; /* names.h */
+	uint16_t prefs;
+	uint8_t tries, flags;
+	uint64_t consumed;
+};
+
+struct snapshot_loader {
+	struct topics *topics;
+	struct producers *producers;
+	enum bk_status (*more)(void *arg, struct bk_bytes saved);
+	void *arg;
+	uint64_t npieces;
+	bool done;
+	uint32_t names[NAME_SLOTS]; /* 0: none there */
+	bool is_unused[NAME_SLOTS]; /* we have its use, no subscription has */
+	uint16_t prefs[PREFS_SLOTS];
+	bool has_prefs[PREFS_SLOTS];
+	uint32_t topic;          /* the last one, or TOPIC_NONE */
+	struct loaded_sub *subs; /* of it; one use each of what they name */
+	size_t nsubs, nput, subs_cap;
+	struct bk_buf saved; /* for more() */
+};
+
+struct snapshot_loader *
+snapshot_loader_new(struct topics *topics, struct producers *producers,
+    enum bk_status (*more)(void *arg, struct bk_bytes saved), void *arg)
+{
+	struct snapshot_loader *l = calloc(1, sizeof(*l));
+
+	if (l == NULL)
+		return (NULL);
+	l->topics = topics;
+	l->producers = producers;
+	l->more = more;
+	l->arg = arg;
+	l->topic = TOPIC_NONE;
+	l->has_prefs[0] = true;
+	return (l);
+}
+
+void
+snapshot_loader_free(struct snapshot_loader *l)
+{
+	struct names *names;
+
+	if (l == NULL)
+		return;
+	names = topics_names(l->topics);
+	for (; l->nput < l->nsubs; l->nput++) {
+		names_drop(names, l->subs[l->nput].name);
+		topics_prefs_drop(l->topics, l->subs[l->nput].prefs);
+	}
+	for (size_t i = 0; i < NAME_SLOTS; i++)
+		if (l->is_unused[i])
+			names_drop(names, l->names[i]);
+	for (size_t i = 0; i < PREFS_SLOTS; i++)
+		topics_prefs_drop(l->topics, l->prefs[i]);
+	bk_buf_fini(&l->saved);
+	free(l->subs);
+	free(l);
+}
+
+static int
+by_name(const void *a, const void *b)
+{
+	const struct loaded_sub *x = a, *y = b;
+
+	return ((x->name > y->name) - (x->name < y->name));
+}
+
+/* They were sorted by numbers of names that may be others now. */
+static void
+sort_subs(struct snapshot_loader *l)
+{
+	for (size_t i = 1; i < l->nsubs; i++)
+		if (l->subs[i - 1].name >= l->subs[i].name) {
+			qsort(l->subs, l->nsubs, sizeof(*l->subs), by_name);
+			return;
+		}
+}
+
+/* Put the subscriptions of the last topic. */
+static enum bk_status
+put_subs(struct snapshot_loader *l)
+{
+	const struct loaded_sub *s;
+	struct sub *sub;
+
+	sort_subs(l);
+	while (l->nput < l->nsubs) {
+		s = &l->subs[l->nput];
+		if (l->nput > 0 && s->name == s[-1].name)
+			return (BK_EBADMETA);
+		l->nput++;
+		sub = topics_sub_put(l->topics, l->topic, s->name, s->consumed,
+		    s->prefs);
+		if (sub == NULL)
+			return (BK_ENOMEM);
+		sub->tries = s->tries;
+		sub->flags = s->flags;
+	}
+	l->nsubs = l->nput = 0;
+	return (BK_OK);
+}
+
+/* Items. Each takes its fields from c, which fails when they are not there. */
+
+static struct bk_bytes
+get_bytes(struct bk_cursor *c)
+{
+	return (bk_cursor_bytes(c, bk_cursor_varint(c)));
+}
+
+/* A varint below max. */
+static uint64_t
+get_below(struct bk_cursor *c, uint64_t max)
+{
+	uint64_t v = bk_cursor_varint(c);
+
+	if (v < max)
+		return (v);
+	c->failed = true;
+	return (0);
+}
+
+/* A hint is believed up to HINT_MAX. */
+static uint32_t
+get_hint(struct bk_cursor *c)
+{
+	uint64_t v = bk_cursor_varint(c);
+
+	return (v < HINT_MAX ? (uint32_t)v : HINT_MAX);
+}
+
+static enum bk_status
+load_head(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	uint64_t floor = bk_cursor_varint(c);
+	struct topics_room room;
+
+	room.numbers = get_hint(c);
+	room.subs = get_hint(c);
+	room.text = get_hint(c);
+	if (c->failed || topics_count(l->topics) > 0)
+		return (BK_EBADMETA);
+	topics_raise_floor(l->topics, floor);
+	return (topics_reserve(l->topics, &room) == 0 ? BK_OK : BK_ENOMEM);
+}
+
+static enum bk_status
+load_name(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	struct names *names = topics_names(l->topics);
+	uint64_t slot = get_below(c, NAME_SLOTS);
+	struct bk_bytes text = get_bytes(c);
+
+	if (c->failed)
+		return (BK_EBADMETA);
+	if (l->is_unused[slot])
+		names_drop(names, l->names[slot]);
+	l->names[slot] = names_use(names, text);
+	l->is_unused[slot] = l->names[slot] != 0;
+	return (l->names[slot] == 0 ? BK_ENOMEM : BK_OK);
+}
+
+static enum bk_status
+load_prefs(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	uint64_t slot = get_below(c, PREFS_SLOTS);
+	struct bk_bytes text = get_bytes(c);
+	int32_t prefs;
+
+	if (c->failed || slot == 0)
+		return (BK_EBADMETA);
+	if ((prefs = topics_prefs_use(l->topics, text)) == -1)
+		return (BK_ENOMEM);
+	topics_prefs_drop(l->topics, l->prefs[slot]);
+	l->prefs[slot] = (uint16_t)prefs;
+	l->has_prefs[slot] = true;
+	return (BK_OK);
+}
+
+static enum bk_status
+load_topic(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	enum bk_status status = put_subs(l);
+	uint32_t number = (uint32_t)get_below(c, TOPICS_MAX);
+	uint64_t last = bk_cursor_varint(c);
+	uint32_t stretch = (uint32_t)get_below(c, 1ULL << 32);
+	struct bk_bytes name = get_bytes(c);
+
+	if (status != BK_OK || c->failed)
+		return (status != BK_OK ? status : BK_EBADMETA);
+	if (topics_put(l->topics, number, name, last) == -1)
+		return (errno == EINVAL ? BK_EBADMETA : BK_ENOMEM);
+	topics_at(l->topics, number)->stretch = stretch;
+	l->topic = number;
+	return (BK_OK);
+}
+
+static enum bk_status
+load_keep(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	struct keep k;
+
+	k.age_ms = (int64_t)get_below(c, 1ULL << 63);
+	k.bytes = (int64_t)get_below(c, 1ULL << 63);
+	k.count = (int64_t)get_below(c, 1ULL << 63);
+	if (c->failed || l->topic == TOPIC_NONE)
+		return (BK_EBADMETA);
+	return (
+	    topics_set_keep(l->topics, l->topic, &k) == 0 ? BK_OK : BK_ENOMEM);
+}
+
+static enum bk_status
+load_skipped(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	struct id_range range;
+
+	range.first = bk_cursor_varint(c);
+	range.last = bk_cursor_varint(c);
+	if (c->failed || l->topic == TOPIC_NONE || range.first == 0 ||
+	    range.first > range.last ||
+	    range.last > topics_at(l->topics, l->topic)->last ||
+	    topics_skipped(l->topics, l->topic).first != 0)
+		return (BK_EBADMETA);
+	return (
+	    topics_skip(l->topics, l->topic, range) == 0 ? BK_OK : BK_ENOMEM);
+}
+
+static int
+reserve_sub(struct snapshot_loader *l)
+{
+	size_t cap = l->subs_cap == 0 ? 16 : l->subs_cap * 2;
+	struct loaded_sub *grown;
+
+	if (l->nsubs < l->subs_cap)
+		return (0);
+	grown = reallocarray(l->subs, cap, sizeof(*grown));
+	if (grown == NULL)
+		return (-1);
+	l->subs = grown;
+	l->subs_cap = cap;
+	return (0);
+}
+
+static enum bk_status
+load_sub(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	uint64_t slot = get_below(c, NAME_SLOTS);
+	uint32_t name = l->names[slot];
+	uint64_t behind = bk_cursor_varint(c);
+	uint64_t prefs = get_below(c, PREFS_SLOTS);
+	uint64_t state = get_below(c, 2 * (UINT8_MAX + 1));
+
+	if (c->failed || l->topic == TOPIC_NONE || name == 0 ||
+	    !l->has_prefs[prefs])
+		return (BK_EBADMETA);
+	if (reserve_sub(l) == -1)
+		return (BK_ENOMEM);
+	if (!l->is_unused[slot])
+		names_again(topics_names(l->topics), name);
+	l->is_unused[slot] = false;
+	topics_prefs_again(l->topics, l->prefs[prefs]);
+	l->subs[l->nsubs++] = (struct loaded_sub){
+	    .name = name,
+	    .prefs = l->prefs[prefs],
+	    .tries = (uint8_t)(state / 2),
+	    .flags = state % 2 != 0 ? SUB_OPEN : 0,
+	    .consumed = topics_at(l->topics, l->topic)->last - behind,
+	};
+	return (BK_OK);
+}
+
+static enum bk_status
+load_producer(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	uint32_t topic = (uint32_t)get_below(c, TOPICS_MAX);
+	uint64_t producer = bk_cursor_varint(c);
+	struct bk_bytes body = get_bytes(c);
+
+	if (c->failed || !topics_has(l->topics, topic))
+		return (BK_EBADMETA);
+	return (producers_load(l->producers, topic, producer, body));
+}
+
+static enum bk_status
+load_more(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	struct bk_bytes part = get_bytes(c);
+
+	if (c->failed)
+		return (BK_EBADMETA);
+	return (bk_buf_put(&l->saved, part.data, part.len) == 0 ? BK_OK :
+								  BK_ENOMEM);
+}
+
+static enum bk_status
+load_item(struct snapshot_loader *l, struct bk_cursor *c)
+{
+	switch (bk_cursor_u8(c)) {
+	case ITEM_HEAD:
+		return (load_head(l, c));
+	case ITEM_NAME:
+		return (load_name(l, c));
+	case ITEM_PREFS:
+		return (load_prefs(l, c));
+	case ITEM_TOPIC:
+		return (load_topic(l, c));
+	case ITEM_KEEP:
+		return (load_keep(l, c));
+	case ITEM_SUB:
+		return (load_sub(l, c));
+	case ITEM_PRODUCER:
+		return (load_producer(l, c));
+	case ITEM_MORE:
+		return (load_more(l, c));
+	case ITEM_SKIPPED:
+		return (load_skipped(l, c));
+	default:
+		return (BK_EBADMETA);
+	}
+}
+
+enum bk_status
+snapshot_load(struct snapshot_loader *l, const struct record *piece)
+{
+	enum bk_status status = BK_OK;
+	struct bk_cursor c;
+
+	if (l->done || piece->id != l->npieces++)
+		return (BK_EBADMETA);
+	bk_cursor_init(&c, piece->body.data, piece->body.len);
+	while (status == BK_OK && bk_cursor_left(&c) > 0)
+		status = load_item(l, &c);
+	if (status != BK_OK || !piece->last)
+		return (status);
+	l->done = true;
+	if ((status = put_subs(l)) != BK_OK)
+		return (status);
+	return (l->more(l->arg,
+	    (struct bk_bytes){bk_buf_head(&l->saved), bk_buf_len(&l->saved)}));
+}

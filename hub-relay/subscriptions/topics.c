@@ -1,0 +1,250 @@
+/* topics.c - the topics of a shard by number and by name. */
+#include "hub-relay/subscriptions/topics.h"
+
+#include "hub-relay/subscriptions/topics_impl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PARTS 16 /* of the table: 10^6 topics in 16 shards grow by 4000 */
+#define ROOM_MIN 32
+#define REACH (1ULL << 31) /* of positions, to either side of the last id */
+
+uint32_t
+topics_grown(uint32_t live, uint32_t need)
+{
+	uint64_t room = (uint64_t)live + live / 8 + need + ROOM_MIN;
+
+	return (room > UINT32_MAX ? 0 : (uint32_t)room);
+}
+
+static struct bk_bytes
+name_of(const void *owner, uint32_t number)
+{
+	return (topics_name(owner, number));
+}
+
+struct topics *
+topics_new(struct names *names, const uint8_t key[16])
+{
+	struct topics *t = calloc(1, sizeof(*t));
+
+	if (t == NULL)
+		return (NULL);
+	t->names = names;
+	if (table_init(&t->table, PARTS, key, name_of, t) == 0 &&
+	    topics_init_prefs(t, key) == 0)
+		return (t);
+	topics_free(t);
+	return (NULL);
+}
+
+void
+topics_free(struct topics *t)
+{
+	if (t == NULL)
+		return;
+	for (uint32_t i = 0; i < t->n; i++)
+		topics_drop_subs(t, i);
+	topics_free_prefs(t);
+	topics_free_rare(t);
+	table_fini(&t->table);
+	for (uint32_t i = 0; i < t->nparts; i++) {
+		free(t->parts[i].subs);
+		free(t->parts[i].text);
+	}
+	free(t->parts);
+	free(t->items);
+	free(t);
+}
+
+struct names *
+topics_names(const struct topics *t)
+{
+	return (t->names);
+}
+
+size_t
+topics_count(const struct topics *t)
+{
+	return (t->count);
+}
+
+uint32_t
+topics_next(const struct topics *t, uint32_t number)
+{
+	while (number < t->n && !t->items[number].used)
+		number++;
+	return (number < t->n ? number : TOPIC_NONE);
+}
+
+bool
+topics_has(const struct topics *t, uint32_t number)
+{
+	return (number < t->n && t->items[number].used);
+}
+
+uint32_t
+topics_find(const struct topics *t, struct bk_bytes name)
+{
+	return (table_find(&t->table, name));
+}
+
+struct topic *
+topics_at(const struct topics *t, uint32_t number)
+{
+	return (&t->items[number]);
+}
+
+/* Adding. */
+
+/* Room for so many numbers. */
+static int
+reserve_numbers(struct topics *t, uint32_t cap)
+{
+	uint32_t nparts = (cap + PART_TOPICS - 1) / PART_TOPICS;
+	struct topics_part *parts = t->parts;
+	struct topic *items;
+
+	if (nparts > t->nparts) {
+		parts = realloc(parts, nparts * sizeof(*parts));
+		if (parts == NULL)
+			return (-1);
+		t->parts = parts;
+		while (t->nparts < nparts)
+			parts[t->nparts++] = (struct topics_part){0};
+	}
+	items = realloc(t->items, cap * sizeof(*items));
+	if (items == NULL)
+		return (-1);
+	t->items = items;
+	t->cap = cap;
+	return (0);
+}
+
+/* Have numbers up to this one. */
+static int
+reach_number(struct topics *t, uint32_t number)
+{
+	if (number >= t->cap &&
+	    reserve_numbers(t, topics_grown(t->n, number - t->n + 1)) == -1)
+		return (-1);
+	if (number >= t->n) {
+		memset(&t->items[t->n], 0,
+		    (number - t->n + 1) * sizeof(*t->items));
+		t->n = number + 1;
+	}
+	return (0);
+}
+
+struct topics_room
+topics_used(const struct topics *t)
+{
+	struct topics_room room = {.numbers = t->n};
+
+	for (uint32_t i = 0; i < t->nparts; i++) {
+		room.subs += t->parts[i].subs_live;
+		room.text += t->parts[i].text_live;
+	}
+	return (room);
+}
+
+int
+topics_reserve(struct topics *t, const struct topics_room *room)
+{
+	if (t->n > 0)
+		return (0); /* The table was used before; do not shrink it. */
+	if (reserve_numbers(t, room->numbers + ROOM_MIN) == -1 ||
+	    table_reserve(&t->table, room->numbers) == -1)
+		return (-1);
+	for (uint32_t i = 0; i < t->nparts; i++)
+		if (topics_reserve_text(t, i, room->text / t->nparts) == -1 ||
+		    topics_reserve_subs(t, i, room->subs / t->nparts) == -1)
+			return (-1);
+	return (0);
+}
+
+int
+topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
+    uint64_t last)
+{
+	struct topic *topic;
+	uint32_t text;
+
+	if (number >= TOPICS_MAX || topics_has(t, number) ||
+	    topics_find(t, name) != TOPIC_NONE) {
+		errno = EINVAL;
+		return (-1);
+	}
+	if (reach_number(t, number) == -1 ||
+	    topics_put_text(t, number, name, &text) == -1)
+		return (-1);
+	if (table_add(&t->table, name, number) == -1) {
+		topics_drop_text(t, number, name.len);
+		return (-1);
+	}
+	topic = &t->items[number];
+	*topic = (struct topic){
+	    .last = last,
+	    .base = last > REACH ? last - REACH : 0,
+	    .name = text,
+	    .used = true,
+	};
+	t->count++;
+	return (0);
+}
+
+uint32_t
+topics_add(struct topics *t, struct bk_bytes name, uint64_t last)
+{
+	while (t->lowest < t->n && t->items[t->lowest].used)
+		t->lowest++;
+	return (
+	    topics_put(t, t->lowest, name, last) == 0 ? t->lowest : TOPIC_NONE);
+}
+
+void
+topics_forget(struct topics *t, uint32_t number)
+{
+	struct topic *topic = &t->items[number];
+	struct bk_bytes name = topics_name(t, number);
+
+	topics_drop_subs(t, number);
+	(void)topics_set_keep(t, number, &(struct keep){0});
+	topics_unskip(t, number, 0);
+	topics_raise_floor(t, topic->last);
+	table_remove(&t->table, name, number);
+	topics_drop_text(t, number, name.len);
+	topic->used = false;
+	t->count--;
+	if (number < t->lowest)
+		t->lowest = number;
+}
+
+uint64_t
+topics_floor(const struct topics *t)
+{
+	return (t->floor);
+}
+
+void
+topics_raise_floor(struct topics *t, uint64_t id)
+{
+	if (id > t->floor)
+		t->floor = id;
+}
+
+size_t
+topics_bytes(const struct topics *t)
+{
+	size_t bytes = sizeof(*t) + t->cap * sizeof(*t->items) +
+	    t->nparts * sizeof(*t->parts) + t->nkinds * sizeof(*t->kinds) +
+	    table_bytes(&t->table) + table_bytes(&t->kinds_table) +
+	    topics_rare_bytes(t);
+
+	for (uint32_t i = 0; i < t->nparts; i++)
+		bytes += t->parts[i].text_cap +
+		    t->parts[i].subs_cap * sizeof(struct sub);
+	return (bytes);
+}

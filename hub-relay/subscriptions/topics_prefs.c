@@ -1,0 +1,127 @@
+/*
+ * topics_prefs.c - preferences of subscriptions: each kind once, by a number that
+ * a subscription has room for. Kind 0 is the empty one, which is not counted.
+ */
+#include "hub-relay/subscriptions/topics_impl.h"
+
+#include <stdlib.h>
+
+static struct bk_bytes
+text_of(const void *owner, uint32_t kind)
+{
+	const struct topics *t = owner;
+
+	return (names_text(t->names, t->kinds[kind].name));
+}
+
+int
+topics_init_prefs(struct topics *t, const uint8_t key[16])
+{
+	return (table_init(&t->kinds_table, 1, key, text_of, t));
+}
+
+void
+topics_free_prefs(struct topics *t)
+{
+	table_fini(&t->kinds_table);
+	free(t->kinds);
+}
+
+/* Twice as many kinds, the new ones free. */
+static int
+grow(struct topics *t)
+{
+	uint32_t n = t->nkinds == 0 ? 4 : t->nkinds * 2;
+	struct prefs_kind *grown;
+
+	if (n > PREFS_MAX)
+		return (-1);
+	grown = realloc(t->kinds, n * sizeof(*grown));
+	if (grown == NULL)
+		return (-1);
+	for (uint32_t i = n - 1; i >= t->nkinds && i > 0; i--) {
+		grown[i] = (struct prefs_kind){.name = t->free_kind};
+		t->free_kind = i;
+	}
+	t->kinds = grown;
+	t->nkinds = n;
+	return (0);
+}
+
+static int32_t
+add(struct topics *t, struct bk_bytes prefs)
+{
+	uint32_t kind, next, name;
+
+	if (t->free_kind == 0 && grow(t) == -1)
+		return (-1);
+	if ((name = names_use(t->names, prefs)) == 0)
+		return (-1);
+	kind = t->free_kind;
+	next = t->kinds[kind].name;
+	t->kinds[kind] = (struct prefs_kind){.name = name, .uses = 1};
+	if (table_add(&t->kinds_table, prefs, kind) == -1) {
+		t->kinds[kind] = (struct prefs_kind){.name = next};
+		names_drop(t->names, name);
+		return (-1);
+	}
+	t->free_kind = next;
+	return ((int32_t)kind);
+}
+
+int32_t
+topics_prefs_use(struct topics *t, struct bk_bytes prefs)
+{
+	uint32_t kind;
+
+	if (prefs.len == 0)
+		return (0);
+	kind = table_find(&t->kinds_table, prefs);
+	if (kind == TABLE_NONE)
+		return (add(t, prefs));
+	t->kinds[kind].uses++;
+	return ((int32_t)kind);
+}
+
+void
+topics_prefs_again(struct topics *t, uint16_t prefs)
+{
+	if (prefs != 0)
+		t->kinds[prefs].uses++;
+}
+
+void
+topics_prefs_drop(struct topics *t, uint16_t prefs)
+{
+	struct prefs_kind *k;
+
+	if (prefs == 0)
+		return;
+	k = &t->kinds[prefs];
+	if (--k->uses > 0)
+		return;
+	table_remove(&t->kinds_table, names_text(t->names, k->name), prefs);
+	names_drop(t->names, k->name);
+	k->name = t->free_kind;
+	t->free_kind = prefs;
+}
+
+int
+topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs)
+{
+	int32_t kind = topics_prefs_use(t, prefs);
+
+	if (kind == -1)
+		return (-1);
+	topics_prefs_drop(t, s->prefs);
+	s->prefs = (uint16_t)kind;
+	return (0);
+}
+
+struct bk_bytes
+topics_prefs(const struct topics *t, const struct sub *s)
+{
+	struct bk_bytes none = {0};
+
+	return (s->prefs == 0 ? none : text_of(t, s->prefs));
+}

@@ -1,0 +1,250 @@
+/*
+ * topics_subs.c - subscriptions: those of a topic side by side in the array of
+ * their part, sorted by name, exactly as many as there are. Only topics with more than
+ * SMALL have up to an eighth of room to grow.
+ */
+#include "hub-relay/subscriptions/topics_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SMALL 16
+#define SHRINK_MIN 1024
+#define NSUBS_MAX ((1U << 28) - 1) /* what topic.nsubs holds */
+
+/* How many places a topic with n subscriptions has. */
+static uint32_t
+places(uint32_t n)
+{
+	uint32_t step = 1;
+
+	while (n / step > SMALL)
+		step *= 2;
+	return ((n + step - 1) / step * step);
+}
+
+struct sub *
+topics_subs(const struct topics *t, uint32_t number)
+{
+	const struct topic *topic = &t->items[number];
+
+	return (topic->nsubs == 0 ?
+		NULL :
+		topics_part_of(t, number)->subs + topic->subs);
+}
+
+/* The index of the first one whose name is not below this. */
+static uint32_t
+index_of(const struct topics *t, uint32_t number, uint32_t name)
+{
+	const struct sub *subs = topics_subs(t, number);
+	uint32_t low = 0, high = t->items[number].nsubs, middle;
+
+	/* New names have the highest numbers. */
+	if (high > 0 && subs[high - 1].name < name)
+		return (high);
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (subs[middle].name < name)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+struct sub *
+topics_sub_find(const struct topics *t, uint32_t number, uint32_t name)
+{
+	uint32_t i = index_of(t, number, name);
+	struct sub *s;
+
+	if (i == t->items[number].nsubs)
+		return (NULL);
+	s = topics_subs(t, number) + i;
+	return (s->name == name ? s : NULL);
+}
+
+/* Copy a topic's to another array of its part; returns where the next go. */
+static uint32_t
+copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
+{
+	struct topic *topic = &t->items[number];
+
+	if (topic->nsubs == 0)
+		return (at);
+	memcpy(to + at, topics_subs(t, number), topic->nsubs * sizeof(*to));
+	topic->subs = at;
+	return (at + places(topic->nsubs));
+}
+
+/* Copy a part's to an array with this much room behind them. The topic that grows,
+ * unless TOPIC_NONE, comes last. */
+static int
+move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
+{
+	struct topics_part *p = &t->parts[part];
+	uint32_t cap = topics_grown(p->subs_live, need), len = 0;
+	uint32_t i = part * PART_TOPICS, end = i + PART_TOPICS;
+	struct sub *subs = cap == 0 ? NULL : malloc(cap * sizeof(*subs));
+
+	if (subs == NULL)
+		return (-1);
+	for (; i < end && i < t->n; i++)
+		if (i != grows)
+			len = copy_subs(t, i, subs, len);
+	if (grows != TOPIC_NONE)
+		len = copy_subs(t, grows, subs, len);
+	free(p->subs);
+	p->subs = subs;
+	p->subs_len = p->subs_live = len;
+	p->subs_cap = cap;
+	return (0);
+}
+
+int
+topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need)
+{
+	return (move_subs(t, part, TOPIC_NONE, need));
+}
+
+/* Have places for one more subscription of a topic: behind those it has, if the
+ * array ends there, or all of them at the end. */
+static int
+reserve(struct topics *t, uint32_t number)
+{
+	struct topics_part *p = topics_part_of(t, number);
+	struct topic *topic = &t->items[number];
+	uint32_t has = places(topic->nsubs), wants = places(topic->nsubs + 1);
+	uint32_t more = wants - has, left = p->subs_cap - p->subs_len;
+	bool at_end = has > 0 && topic->subs + has == p->subs_len;
+
+	if (topic->nsubs == NSUBS_MAX)
+		return (-1);
+	if (more == 0)
+		return (0);
+	if (left < (at_end ? more : wants)) {
+		if (move_subs(t, number / PART_TOPICS, number, wants) == -1)
+			return (-1);
+		at_end = has > 0;
+	}
+	if (!at_end) {
+		if (has > 0)
+			memcpy(p->subs + p->subs_len, topics_subs(t, number),
+			    topic->nsubs * sizeof(*p->subs));
+		topic->subs = p->subs_len;
+	}
+	p->subs_len += at_end ? more : wants;
+	p->subs_live += more;
+	return (0);
+}
+
+struct sub *
+topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
+    uint64_t consumed, uint16_t prefs)
+{
+	struct topic *topic = &t->items[number];
+	uint32_t i = index_of(t, number, name);
+	struct sub *s;
+
+	if (reserve(t, number) == -1) {
+		names_drop(t->names, name);
+		topics_prefs_drop(t, prefs);
+		return (NULL);
+	}
+	s = topics_part_of(t, number)->subs + topic->subs + i;
+	if (i < topic->nsubs)
+		memmove(s + 1, s, (topic->nsubs - i) * sizeof(*s));
+	*s = (struct sub){.name = name, .prefs = prefs};
+	topic->nsubs = (topic->nsubs + 1) & NSUBS_MAX;
+	if (topics_consume(t, number, s, consumed) == 0)
+		return (s);
+	topics_sub_remove(t, number, name);
+	return (NULL);
+}
+
+/* One that is there gets another position and other preferences, or neither. */
+static struct sub *
+change(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
+    uint16_t prefs)
+{
+	if (topics_consume(t, number, s, consumed) == -1) {
+		topics_prefs_drop(t, prefs);
+		return (NULL);
+	}
+	topics_prefs_drop(t, s->prefs);
+	s->prefs = prefs;
+	return (s);
+}
+
+struct sub *
+topics_sub_add(struct topics *t, uint32_t number, struct bk_bytes name,
+    uint64_t consumed, struct bk_bytes prefs)
+{
+	uint32_t name_number = names_use(t->names, name);
+	int32_t kind;
+	struct sub *s;
+
+	if (name_number == 0)
+		return (NULL);
+	if ((kind = topics_prefs_use(t, prefs)) == -1) {
+		names_drop(t->names, name_number);
+		return (NULL);
+	}
+	s = topics_sub_find(t, number, name_number);
+	if (s == NULL)
+		return (topics_sub_put(t, number, name_number, consumed,
+		    (uint16_t)kind));
+	names_drop(t->names, name_number);
+	return (change(t, number, s, consumed, (uint16_t)kind));
+}
+
+static void
+drop(struct topics *t, uint32_t number, struct sub *s)
+{
+	topics_drop_position(t, number, s);
+	topics_prefs_drop(t, s->prefs);
+	names_drop(t->names, s->name);
+}
+
+/* A topic's places became fewer: give memory back when more than half of its part
+ * is holes. */
+static void
+shrink(struct topics *t, uint32_t number, uint32_t fewer)
+{
+	struct topics_part *p = topics_part_of(t, number);
+
+	p->subs_live -= fewer;
+	if (p->subs_len / 2 > p->subs_live + SHRINK_MIN)
+		(void)move_subs(t, number / PART_TOPICS, TOPIC_NONE, 0);
+}
+
+void
+topics_sub_remove(struct topics *t, uint32_t number, uint32_t name)
+{
+	struct topic *topic = &t->items[number];
+	struct sub *s = topics_sub_find(t, number, name);
+	uint32_t behind, had = topic->nsubs;
+
+	if (s == NULL)
+		return;
+	drop(t, number, s);
+	behind = had - (uint32_t)(s - topics_subs(t, number)) - 1;
+	memmove(s, s + 1, behind * sizeof(*s));
+	topic->nsubs = (had - 1) & NSUBS_MAX;
+	shrink(t, number, places(had) - places(had - 1));
+}
+
+void
+topics_drop_subs(struct topics *t, uint32_t number)
+{
+	struct topic *topic = &t->items[number];
+	struct sub *subs = topics_subs(t, number);
+	uint32_t had = topic->nsubs;
+
+	for (uint32_t i = 0; i < topic->nsubs; i++)
+		drop(t, number, &subs[i]);
+	topic->nsubs = 0;
+	if (had > 0)
+		shrink(t, number, places(had));
+}

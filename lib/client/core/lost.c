@@ -1,0 +1,104 @@
+/* lost.c - see lost.h. */
+#include "client/core/lost.h"
+
+#include "client/ledger/recover.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RUN_TEXT_MAX 64
+
+/* "FIRST-LAST" */
+static int
+take_run(const char *word, struct bk_runs *lost)
+{
+	char *end;
+	long long first, last;
+
+	errno = 0;
+	first = strtoll(word, &end, 10);
+	if (end == word || *end != '-')
+		return (0);
+	last = strtoll(end + 1, &end, 10);
+	if (*end != '\0' || errno != 0 || first < 0 || last < first)
+		return (0);
+	return (bk_runs_add(lost, first, last));
+}
+
+int
+bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost)
+{
+	const struct bk_custom *c = bk_ledger_meta_custom(m, BK_LOST_KEY);
+	size_t from, to;
+	char word[RUN_TEXT_MAX];
+
+	for (from = 0; c != NULL && from < c->len; from = to + 1) {
+		for (to = from; to < c->len && c->value[to] != ' '; to++)
+			continue;
+		if (to - from >= sizeof(word))
+			continue;
+		memcpy(word, c->value + from, to - from);
+		word[to - from] = '\0';
+		if (take_run(word, lost) != 0)
+			return (-1);
+	}
+	return (0);
+}
+
+static int
+put_runs(const struct bk_runs *r, struct bk_buf *out)
+{
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (bk_buf_printf(out, "%s%" PRId64 "-%" PRId64,
+			i > 0 ? " " : "", r->run[i].first, r->run[i].last) != 0)
+			return (-1);
+	return (0);
+}
+
+int
+bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost)
+{
+	struct bk_runs all = {NULL, 0, 0};
+	struct bk_buf text;
+	size_t i;
+	int rc;
+
+	bk_buf_init(&text);
+	rc = bk_lost_read(m, &all);
+	for (i = 0; i < lost->n && rc == 0; i++)
+		rc = bk_runs_add(&all, lost->run[i].first, lost->run[i].last);
+	if (rc == 0)
+		rc = put_runs(&all, &text);
+	if (rc == 0)
+		rc = bk_ledger_meta_set_custom(m, BK_LOST_KEY,
+		    bk_buf_head(&text), bk_buf_len(&text));
+	bk_buf_fini(&text);
+	bk_runs_fini(&all);
+	return (rc);
+}
+
+bool
+bk_lost_is_damage(enum bk_status status)
+{
+	return (status == BK_EIO || status == BK_EDIGEST ||
+	    status == BK_EUNKNOWNSTATE);
+}
+
+bool
+bk_is_restored_open(const struct bk_ledger_meta *m)
+{
+	return (m->state != BK_LEDGER_CLOSED &&
+	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL);
+}
+
+bool
+bk_lost_is_suspected(const struct bk_ledger_meta *m)
+{
+	return (m->state == BK_LEDGER_CLOSED && m->last_entry < 0 &&
+	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL &&
+	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) == NULL);
+}

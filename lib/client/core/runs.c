@@ -1,0 +1,96 @@
+/* runs.c - see runs.h. */
+#include "client/core/runs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void
+bk_runs_fini(struct bk_runs *r)
+{
+	free(r->run);
+	*r = (struct bk_runs){NULL, 0, 0};
+}
+
+/* The first run that does not end before entry. */
+static size_t
+find(const struct bk_runs *r, int64_t entry)
+{
+	size_t low = 0, high = r->n, middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (r->run[middle].last < entry)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+static int
+make_room(struct bk_runs *r)
+{
+	size_t cap = r->cap == 0 ? 8 : r->cap * 2;
+	struct bk_run *run;
+
+	if (r->n < r->cap)
+		return (0);
+	if ((run = reallocarray(r->run, cap, sizeof(*run))) == NULL)
+		return (-1);
+	r->run = run;
+	r->cap = cap;
+	return (0);
+}
+
+int
+bk_runs_add(struct bk_runs *r, int64_t first, int64_t last)
+{
+	size_t from = find(r, first > 0 ? first - 1 : first), to = from;
+
+	if (last < first)
+		return (0);
+	while (to < r->n && r->run[to].first - 1 <= last) {
+		if (r->run[to].first < first)
+			first = r->run[to].first;
+		if (r->run[to].last > last)
+			last = r->run[to].last;
+		to++;
+	}
+	if (to == from) {
+		if (make_room(r) != 0)
+			return (-1);
+		memmove(&r->run[from + 1], &r->run[from],
+		    (r->n - from) * sizeof(*r->run));
+		r->n++;
+	} else {
+		memmove(&r->run[from + 1], &r->run[to],
+		    (r->n - to) * sizeof(*r->run));
+		r->n -= to - from - 1;
+	}
+	r->run[from] = (struct bk_run){first, last};
+	return (0);
+}
+
+bool
+bk_runs_have(const struct bk_runs *r, int64_t entry)
+{
+	return (bk_runs_cover(r, entry, entry));
+}
+
+int64_t
+bk_runs_next(const struct bk_runs *r, int64_t entry)
+{
+	size_t i = find(r, entry);
+
+	if (i == r->n)
+		return (-1);
+	return (r->run[i].first > entry ? r->run[i].first : entry);
+}
+
+bool
+bk_runs_cover(const struct bk_runs *r, int64_t first, int64_t last)
+{
+	size_t i = find(r, first);
+
+	return (i < r->n && r->run[i].first <= first && r->run[i].last >= last);
+}

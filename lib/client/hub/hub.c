@@ -1,0 +1,284 @@
+/*
+ * hub.c - a client of hubs: what it is made of, and what it does as time goes by.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "loop/conn/conn.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PATIENCE (60 * BK_SECOND)
+#define WINDOW_BYTES (16 * 1024 * 1024)
+#define PAUSE_MIN (10 * BK_MS)
+#define TICK (1 * BK_SECOND)
+#define TROUBLE (2 * BK_SECOND)    /* without progress, before it is told */
+#define LOOK_AGAIN (3 * BK_SECOND) /* a stopped hub does not say so */
+
+/* What went wrong. */
+
+void
+bk_hub_blame(struct bk_hub *h, const struct bk_hub_link *link, const char *what)
+{
+	(void)snprintf(h->why, sizeof(h->why), "hub %s: %s", link->address,
+	    what);
+}
+
+void
+bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	char text[200];
+	size_t n = 0;
+
+	for (; n < r->text.len && n < sizeof(text) - 1; n++)
+		text[n] = r->text.data[n] >= ' ' && r->text.data[n] <= '~' ?
+		    (char)r->text.data[n] :
+		    '?';
+	text[n] = '\0';
+	bk_hub_blame(link->hub, link, n > 0 ? text : "cannot do it now");
+	/* Report a shard that cannot be opened even after a vaguer warning. */
+	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
+		link->hub->explained = true;
+		link->hub->troubled = false;
+	}
+}
+
+/* Who is not permitted something is told so for each thing, but not by whom. */
+void
+bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	struct bk_hub *h = link->hub;
+
+	bk_hub_blame_answer(link, r);
+	if (!link->forbids && h->events.trouble != NULL)
+		h->events.trouble(h->arg, false, h->why);
+	link->forbids = true;
+}
+
+/* Time. */
+
+int64_t
+bk_hub_pause(unsigned level)
+{
+	int64_t pause = PAUSE_MIN
+	    << (level < BK_HUB_LEVELS ? level : BK_HUB_LEVELS - 1);
+
+	return (pause < BK_SECOND ? pause : BK_SECOND);
+}
+
+void
+bk_hub_wake(struct bk_hub *h, int64_t due)
+{
+	if (due >= h->timer_due)
+		return;
+	h->timer_due = due;
+	bk_timer_set(h->timer, due - bk_clock_now());
+}
+
+void
+bk_hub_tick_start(struct bk_hub *h, int64_t now)
+{
+	if (h->tick_due != BK_FOREVER)
+		return;
+	h->tick_due = now + TICK;
+	bk_hub_wake(h, h->tick_due);
+}
+
+struct look {
+	int64_t now;
+	bool waits;
+	bool stuck;
+	struct bk_hub_routes hopeless;
+};
+
+static void
+look_at(struct bk_hub_route *r, void *arg)
+{
+	struct look *look = arg;
+	int64_t patience = r->hub->patience;
+
+	/* No waiting will mend that. */
+	if (r->hub->refused && patience > TROUBLE)
+		patience = TROUBLE;
+	if (!bk_hub_route_waits(r))
+		return;
+	look->waits = true;
+	if (r->queue == &r->hub->crowded)
+		r->since = look->now; /* it waits for others, not for a hub */
+	if (look->now - r->since > patience)
+		bk_hub_route_wait(r, &look->hopeless);
+	if (look->now - r->since > TROUBLE)
+		look->stuck = true;
+}
+
+/* Nobody answers anywhere: somebody else has to help. */
+static void
+call_for_help(struct bk_hub *h, int64_t now)
+{
+	struct bk_hub_link *link;
+
+	if (h->events.need == NULL || now < h->needed + TICK)
+		return;
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->state == BK_LINK_IS_UP || link->failures == 0)
+			return;
+	}
+	h->needed = now;
+	h->events.need(h->arg);
+}
+
+/* It is over when a hub is there, not when everybody has given up. */
+static void
+tell_trouble(struct bk_hub *h, bool stuck)
+{
+	const struct bk_hub_link *link = h->any->link;
+
+	if (stuck == h->troubled ||
+	    (!stuck && (link == NULL || link->state != BK_LINK_IS_UP)))
+		return;
+	h->troubled = stuck;
+	h->explained = h->explained && stuck;
+	if (h->events.trouble == NULL)
+		return;
+	if (stuck)
+		h->events.trouble(h->arg, false,
+		    h->why[0] != '\0' ? h->why : "no hub answers");
+	else
+		h->events.trouble(h->arg, true, "hubs answer again");
+}
+
+static void
+tick(struct bk_hub *h, int64_t now)
+{
+	struct look look = {.now = now};
+	struct bk_hub_route *r;
+
+	TAILQ_INIT(&look.hopeless);
+	bk_hub_each_route(h, look_at, &look);
+	tell_trouble(h, look.stuck);
+	while ((r = TAILQ_FIRST(&look.hopeless)) != NULL) {
+		bk_hub_route_wait(r, NULL);
+		bk_hub_route_fail(r);
+	}
+	if (h->region == BK_REGION_OURS && now > h->owners_sent + LOOK_AGAIN)
+		bk_hub_owners_want(h);
+	h->tick_due = look.waits || h->subs.n > 0 ? now + TICK : BK_FOREVER;
+}
+
+static void
+on_timer(void *arg)
+{
+	struct bk_hub *h = arg;
+	int64_t now = bk_clock_now();
+	struct bk_hub_link *link;
+	struct bk_hub_link *next;
+	struct bk_hub_route *r;
+
+	h->timer_due = BK_FOREVER;
+	for (int i = 0; i < BK_HUB_LEVELS; i++) {
+		while (
+		    (r = TAILQ_FIRST(&h->paused[i])) != NULL && r->due <= now)
+			bk_hub_route_resume(r);
+		if (r != NULL)
+			bk_hub_wake(h, r->due);
+	}
+	if (h->tick_due <= now)
+		tick(h, now);
+	bk_hub_wake(h, h->tick_due);
+	bk_hub_subs_busy(h, now);
+	bk_hub_owners_due(h, now);
+	for (link = TAILQ_FIRST(&h->links); link != NULL; link = next) {
+		next = TAILQ_NEXT(link, next);
+		bk_hub_link_due(link, now);
+	}
+	call_for_help(h, now);
+}
+
+/* Making and freeing. */
+
+void
+bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
+{
+	struct bk_hub_link *link;
+
+	for (size_t i = 0; i < n; i++) {
+		link = bk_hub_link_get(h,
+		    (struct bk_bytes){(const uint8_t *)addresses[i],
+			strlen(addresses[i])});
+		if (link == NULL || link->state != BK_LINK_IS_DOWN)
+			continue;
+		link->failures = 0;
+		link->due = 0;
+		if (link->wanted)
+			bk_hub_wake(h, 0);
+	}
+	if (h->any->link == NULL && !TAILQ_EMPTY(&h->links))
+		bk_hub_route_lead(h->any, TAILQ_FIRST(&h->links));
+	if (h->owners_due != BK_FOREVER)
+		bk_hub_wake(h, h->owners_due = 0);
+}
+
+struct bk_hub *
+bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
+    const struct bk_hub_events *events, void *arg)
+{
+	struct bk_hub *h = calloc(1, sizeof(*h));
+
+	if (h == NULL || sodium_init() == -1) {
+		free(h);
+		return (NULL);
+	}
+	h->loop = loop;
+	h->trust = config->trust;
+	h->events = *events;
+	h->arg = arg;
+	h->patience = config->patience > 0 ? config->patience : PATIENCE;
+	h->window_messages = config->window_messages;
+	if (h->window_messages == 0 || h->window_messages > BK_HUB_WINDOW)
+		h->window_messages = BK_HUB_WINDOW;
+	h->window_bytes =
+	    config->window_bytes > 0 ? config->window_bytes : WINDOW_BYTES;
+	TAILQ_INIT(&h->unused);
+	TAILQ_INIT(&h->failed);
+	TAILQ_INIT(&h->links);
+	TAILQ_INIT(&h->crowded);
+	TAILQ_INIT(&h->turn);
+	for (int i = 0; i < BK_HUB_LEVELS; i++)
+		TAILQ_INIT(&h->paused[i]);
+	randombytes_buf(h->key, sizeof(h->key));
+	h->id = 1 + randombytes_uniform(UINT32_MAX);
+	h->publish.op = BK_HUB_PUBLISH;
+	h->consume.op = BK_HUB_CONSUME;
+	h->timer_due = h->tick_due = h->owners_due = BK_FOREVER;
+	h->busy_due = BK_FOREVER;
+	h->start = bk_hub_route_new(h, (struct bk_bytes){NULL, 0});
+	h->any = bk_hub_route_new(h, (struct bk_bytes){NULL, 0});
+	h->timer = bk_timer_new(loop, on_timer, h);
+	if (h->start == NULL || h->any == NULL || h->timer == NULL) {
+		bk_hub_free(h);
+		return (NULL);
+	}
+	bk_hub_addresses(h, config->addresses, config->naddresses);
+	return (h);
+}
+
+void
+bk_hub_free(struct bk_hub *h)
+{
+	struct bk_hub_link *link;
+
+	if (h == NULL)
+		return;
+	bk_hub_deliver_fini(h);
+	bk_hub_region_fini(h);
+	while ((link = TAILQ_FIRST(&h->links)) != NULL)
+		bk_hub_link_free(link);
+	bk_hub_calls_fini(h);
+	bk_hub_table_fini(&h->numbers);
+	bk_hub_table_fini(&h->subs);
+	bk_buf_fini(&h->scratch);
+	bk_timer_free(h->timer);
+	free(h);
+}

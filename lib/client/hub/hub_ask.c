@@ -1,0 +1,207 @@
+/* hub_ask.c - requests without a place of their own: UNSUBSCRIBE, CLOSE, asks. */
+#include "client/hub/hub_impl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct bk_hub_call *
+call_new(struct bk_hub *h, const struct bk_hub_request *request,
+    bk_hub_done_cb *cb, void *arg)
+{
+	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_OTHER);
+
+	if (c == NULL)
+		return (NULL);
+	c->other.cb = cb;
+	c->other.arg = arg;
+	c->other.request = malloc(sizeof(*request));
+	if (c->other.request == NULL ||
+	    bk_buf_put(&c->content, request->topic.data, request->topic.len) ==
+		-1 ||
+	    bk_buf_put(&c->content, request->subscriber.data,
+		request->subscriber.len) == -1) {
+		bk_hub_call_give(h, c);
+		return (NULL);
+	}
+	*c->other.request = *request;
+	c->topic_len = request->topic.len;
+	c->body_len = request->subscriber.len;
+	return (c);
+}
+
+/* What was consumed has to be known before the subscription is closed; after a
+ * loss the hub may have missed it. */
+static int
+say_consumed(const struct bk_hub_request *close, struct bk_buf *out)
+{
+	struct bk_hub_request r = *close;
+
+	if (r.op != BK_HUB_CLOSE || r.consumed == 0)
+		return (0);
+	r.op = BK_HUB_CONSUME;
+	return (bk_hub_request_encode(&r, out));
+}
+
+int
+bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
+{
+	struct bk_hub_request *r = c->other.request;
+	const uint8_t *p = bk_buf_head(&c->content);
+
+	bk_hub_redirect_say(c->route, r);
+	r->txn_id = c->txn;
+	r->topic = (struct bk_bytes){p, c->topic_len};
+	r->subscriber = (struct bk_bytes){p + c->topic_len, c->body_len};
+	if (say_consumed(r, out) == -1)
+		return (-1);
+	return (bk_hub_request_encode(r, out));
+}
+
+/* Send the request that follows a response to bk_hub_retain(). Returns false if
+ * there is none; *status is then the result. */
+static bool
+continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
+    enum bk_status *status)
+{
+	struct bk_hub_request next = {
+	    .topic = c->other.request->topic,
+	    .subscriber = c->other.request->subscriber,
+	};
+
+	if (*status == BK_ENOENTRY && c->other.request->mode == BK_HUB_ATTACH) {
+		next.op = BK_HUB_SUBSCRIBE;
+		next.mode = BK_HUB_CREATE_OR_ATTACH;
+		next.sub_flags = BK_SUB_OURS | BK_SUB_QUIET;
+	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
+		/* Apache's hubs ignore BK_SUB_QUIET and have attached us. */
+		next.op = BK_HUB_CLOSE;
+	} else {
+		/* A subscription that has a consumer exists. */
+		if (*status == BK_EHELD)
+			*status = BK_OK;
+		return (false);
+	}
+	if (bk_hub_request_topic(h, &next, c->other.cb, c->other.arg) != NULL)
+		return (true);
+	*status = BK_ENOMEM;
+	return (false);
+}
+
+void
+bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
+    enum bk_status status, const struct bk_hub_response *answer)
+{
+	bk_hub_done_cb *cb = c->other.cb;
+	void *arg = c->other.arg;
+
+	if (c->other.request->op == BK_HUB_SUBSCRIBE &&
+	    continue_retain(h, c, &status))
+		cb = NULL;
+	bk_hub_call_give(h, c);
+	if (cb != NULL)
+		cb(arg, status, answer);
+}
+
+struct bk_hub_call *
+bk_hub_request_topic(struct bk_hub *h, const struct bk_hub_request *request,
+    bk_hub_done_cb *cb, void *arg)
+{
+	uint64_t hash;
+	struct bk_hub_route *route = bk_hub_route_of(h, request->topic, &hash);
+	struct bk_hub_call *c = call_new(h, request, cb, arg);
+
+	if (route != NULL && c != NULL) {
+		bk_hub_route_add(route, c);
+		return (c);
+	}
+	if (c != NULL)
+		bk_hub_call_give(h, c);
+	errno = ENOMEM;
+	return (NULL);
+}
+
+int
+bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
+{
+	const struct bk_hub_request r = {
+	    .op = BK_HUB_UNSUBSCRIBE,
+	    .topic = topic,
+	    .subscriber = subscriber,
+	};
+
+	if (!bk_hub_names_fit(topic, subscriber)) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
+	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
+}
+
+/* A hub that does not know BK_SUB_CHECK looks only for the named subscription. */
+int
+bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
+{
+	const struct bk_hub_request r = {
+	    .op = BK_HUB_SUBSCRIBE,
+	    .topic = topic,
+	    .subscriber = subscriber,
+	    .mode = BK_HUB_ATTACH,
+	    .sub_flags = BK_SUB_OURS | BK_SUB_QUIET | BK_SUB_CHECK,
+	};
+
+	if (!bk_hub_names_fit(topic, subscriber)) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
+	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
+}
+
+/* The route to the hub at this address, or to any. */
+static struct bk_hub_route *
+route_to(struct bk_hub *h, const char *address)
+{
+	struct bk_hub_link *link;
+
+	if (address == NULL)
+		return (h->any);
+	link = bk_hub_link_get(h,
+	    (struct bk_bytes){(const uint8_t *)address, strlen(address)});
+	if (link == NULL)
+		return (NULL);
+	if (link->own == NULL) {
+		link->own = bk_hub_route_new(h, (struct bk_bytes){NULL, 0});
+		if (link->own != NULL)
+			bk_hub_route_link(link->own, link);
+	}
+	return (link->own);
+}
+
+int
+bk_hub_ask(struct bk_hub *h, const char *address,
+    const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
+{
+	struct bk_hub_route *route;
+	struct bk_hub_call *c;
+
+	if (request->ask == BK_ASK_TOPIC || request->ask == BK_ASK_KEEP) {
+		if (request->topic.len == 0 ||
+		    request->topic.len > BK_TOPIC_MAX) {
+			errno = EMSGSIZE;
+			return (-1);
+		}
+		return (
+		    bk_hub_request_topic(h, request, cb, arg) != NULL ? 0 : -1);
+	}
+	route = route_to(h, address);
+	c = call_new(h, request, cb, arg);
+	if (route != NULL && c != NULL) {
+		bk_hub_route_add(route, c);
+		return (0);
+	}
+	if (c != NULL)
+		bk_hub_call_give(h, c);
+	errno = ENOMEM;
+	return (-1);
+}

@@ -1,0 +1,252 @@
+/*
+ * hub_call.c - requests that wait for their answers: a slab in which a
+ * transaction id names one for good, and what answers mean.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "loop/conn/conn.h"
+
+#include <stdlib.h>
+
+#define CHUNK 256
+#define INDEX_BITS 20 /* of a transaction id; the rest counts its uses */
+#define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
+#define KEEP 1024 /* bytes that an unused call may hold for the next */
+
+static int
+grow(struct bk_hub *h)
+{
+	struct bk_hub_call **chunks;
+	struct bk_hub_call *chunk;
+
+	if (h->nchunks * CHUNK > INDEX_MASK)
+		return (-1);
+	chunks = reallocarray(h->chunks, h->nchunks + 1,
+	    sizeof(struct bk_hub_call *));
+	if (chunks == NULL)
+		return (-1);
+	h->chunks = chunks;
+	chunk = calloc(CHUNK, sizeof(*chunk));
+	if (chunk == NULL)
+		return (-1);
+	for (size_t i = 0; i < CHUNK; i++) {
+		chunk[i].txn = h->nchunks * CHUNK + i;
+		TAILQ_INSERT_TAIL(&h->unused, &chunk[i], next);
+	}
+	h->chunks[h->nchunks++] = chunk;
+	return (0);
+}
+
+/* The one that was used last: its memory is at hand. */
+struct bk_hub_call *
+bk_hub_call_take(struct bk_hub *h, enum bk_hub_kind kind)
+{
+	struct bk_hub_call *c;
+
+	if (TAILQ_EMPTY(&h->unused) && grow(h) == -1)
+		return (NULL);
+	c = TAILQ_FIRST(&h->unused);
+	TAILQ_REMOVE(&h->unused, c, next);
+	c->txn += INDEX_MASK + 1;
+	c->kind = kind;
+	c->tried = false;
+	c->route = NULL;
+	c->link = NULL;
+	return (c);
+}
+
+void
+bk_hub_call_give(struct bk_hub *h, struct bk_hub_call *c)
+{
+	if (c->kind == BK_CALL_OTHER)
+		free(c->other.request);
+	c->kind = BK_CALL_NONE;
+	if (c->content.cap > KEEP)
+		bk_buf_fini(&c->content);
+	else
+		bk_buf_consume(&c->content, bk_buf_len(&c->content));
+	TAILQ_INSERT_HEAD(&h->unused, c, next);
+}
+
+/* The one that waits for an answer with this number, or NULL. */
+static struct bk_hub_call *
+find(const struct bk_hub *h, uint64_t txn)
+{
+	uint64_t i = txn & INDEX_MASK;
+	struct bk_hub_call *c;
+
+	if (i >= h->nchunks * CHUNK)
+		return (NULL);
+	c = &h->chunks[i / CHUNK][i % CHUNK];
+	return (c->txn == txn && c->kind != BK_CALL_NONE ? c : NULL);
+}
+
+struct bk_bytes
+bk_hub_call_topic(const struct bk_hub_call *c)
+{
+	if (c->kind == BK_CALL_SUBSCRIBE)
+		return (bk_hub_sub_topic(c->sub));
+	return ((struct bk_bytes){bk_buf_head(&c->content), c->topic_len});
+}
+
+/* Failing. Nobody is told from inside a call of his, nor while routes and links
+ * are gone through. */
+
+static void
+tell_failed(void *arg)
+{
+	struct bk_hub *h = arg;
+	struct bk_hub_calls failed = TAILQ_HEAD_INITIALIZER(failed);
+	struct bk_hub_call *c;
+
+	h->told_later = false;
+	TAILQ_CONCAT(&failed, &h->failed, next);
+	while ((c = TAILQ_FIRST(&failed)) != NULL) {
+		TAILQ_REMOVE(&failed, c, next);
+		if (c->kind == BK_CALL_PUBLISH)
+			bk_hub_published(h, c, c->status, 0);
+		else
+			bk_hub_other_done(h, c, c->status, NULL);
+	}
+	bk_hub_publish_room(h);
+}
+
+void
+bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status)
+{
+	if (c->route != NULL)
+		bk_hub_route_remove(c);
+	c->status = status;
+	TAILQ_INSERT_TAIL(&h->failed, c, next);
+	if (h->told_later)
+		return;
+	if (bk_loop_later(h->loop, tell_failed, h) == 0)
+		h->told_later = true;
+}
+
+void
+bk_hub_calls_fini(struct bk_hub *h)
+{
+	if (h->told_later)
+		bk_loop_later_cancel(h->loop, tell_failed, h);
+	for (size_t i = 0; i < h->nchunks; i++) {
+		for (size_t j = 0; j < CHUNK; j++) {
+			struct bk_hub_call *c = &h->chunks[i][j];
+
+			if (c->kind == BK_CALL_OTHER)
+				free(c->other.request);
+			bk_buf_fini(&c->content);
+		}
+		free(h->chunks[i]);
+	}
+	free(h->chunks);
+}
+
+/* Sending and answers. */
+
+int
+bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
+{
+	struct bk_buf *out = bk_hub_link_out(link);
+	int r = c->kind == BK_CALL_PUBLISH ? bk_hub_publish_send(c, out) :
+					     bk_hub_other_send(c, out);
+
+	if (r == 0)
+		c->link = link;
+	return (r);
+}
+
+/* What a hub says to something that it may do only once, and did. */
+static enum bk_status
+was_done(const struct bk_hub_call *c, enum bk_status status)
+{
+	if (c->kind == BK_CALL_OTHER && c->tried && status == BK_ENOENTRY &&
+	    c->other.request->op == BK_HUB_UNSUBSCRIBE)
+		return (BK_OK);
+	return (status);
+}
+
+static void
+refused(struct bk_hub_call *c, const struct bk_hub_response *r)
+{
+	struct bk_hub_route *route = c->route;
+
+	if (r->code == BK_HUB_ELSEWHERE) {
+		bk_hub_redirected(route, c->link, r);
+	} else {
+		/* It may be stored anyway, unless the shard was never opened. */
+		if (r->code != BK_HUB_UNEXPECTED ||
+		    route->hub->region != BK_REGION_OURS)
+			c->tried = true;
+		/* Those behind it are refused because of it. */
+		if (route->state == BK_ROUTE_FLOWS)
+			bk_hub_blame_answer(c->link, r);
+	}
+	bk_hub_route_refused(route, c);
+}
+
+void
+bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_call *c = find(h, r->txn_id);
+	enum bk_status status;
+
+	/* From a hub that was given up meanwhile, or to nobody. */
+	if (c == NULL || c->link != link)
+		return;
+	if (c->kind == BK_CALL_SUBSCRIBE) {
+		bk_hub_sub_answer(c->sub, r);
+		return;
+	}
+	if (c->kind == BK_CALL_OWNERS) {
+		link->question = NULL;
+		bk_hub_call_give(h, c);
+		bk_hub_owners_answer(link, r);
+		return;
+	}
+	if (!bk_hub_is_final(r, &status)) {
+		refused(c, r);
+		return;
+	}
+	if (r->forbidden)
+		bk_hub_forbidden(link, r);
+	bk_hub_route_went_on(c->route);
+	bk_hub_route_remove(c);
+	if (c->kind == BK_CALL_PUBLISH)
+		bk_hub_published(h, c, status, r->id);
+	else
+		bk_hub_other_done(h, c, was_done(c, status), r);
+}
+
+/* Whatever else a Java hub says, its store or its other hubs were in the way. */
+bool
+bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
+{
+	switch (r->code) {
+	case BK_HUB_OK:
+		*status = BK_OK;
+		return (true);
+	case BK_HUB_MALFORMED:
+		*status = r->forbidden ? BK_EACCESS : BK_EBADREQ;
+		return (true);
+	case BK_HUB_NO_TOPIC:
+	case BK_HUB_NOT_SUBSCRIBED:
+		*status = BK_ENOENTRY;
+		return (true);
+	case BK_HUB_SUBSCRIBED:
+		*status = BK_EEXIST;
+		return (true);
+	case BK_HUB_BUSY:
+		*status = BK_EHELD;
+		return (true);
+	case BK_HUB_BAD_FILTER:
+		*status = BK_EINVAL;
+		return (true);
+	case BK_HUB_ELSEWHERE:
+	case BK_HUB_DOWN:
+	case BK_HUB_UNEXPECTED:
+		break;
+	}
+	return (false);
+}

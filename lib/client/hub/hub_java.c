@@ -1,0 +1,105 @@
+/*
+ * hub_java.c - regions of Apache's own hubs. Nobody there tells who owns what:
+ * each topic is asked for at any hub, and its redirects are followed as Java's
+ * clients do.
+ */
+#include "client/hub/hub_impl.h"
+
+#include <string.h>
+
+#define REDIRECTS 2 /* in a row, as Java's clients */
+#define TCP "tcp://"
+
+struct bk_hub_route *
+bk_hub_topic_route(struct bk_hub *h, struct bk_bytes topic)
+{
+	uint64_t hash = bk_hub_hash(h->key, topic);
+	struct bk_hub_slot *slot = NULL;
+	struct bk_hub_route *r;
+
+	while ((slot = bk_hub_table_find(&h->topics, hash, slot)) != NULL) {
+		r = slot->item;
+		if (r->topic_len == topic.len &&
+		    memcmp(r->topic, topic.data, topic.len) == 0)
+			return (r);
+	}
+	r = bk_hub_route_new(h, topic);
+	if (r == NULL)
+		return (NULL);
+	slot = bk_hub_table_add(&h->topics, hash);
+	if (slot == NULL) {
+		bk_hub_route_free(r);
+		return (NULL);
+	}
+	slot->item = r;
+	bk_hub_route_link(r, h->any->link);
+	return (r);
+}
+
+/* "HOST:PORT" or "HOST:PORT:TLSPORT"; NULL when it is no address. */
+static struct bk_hub_link *
+link_of(struct bk_hub *h, struct bk_bytes text)
+{
+	char address[300] = TCP;
+	const uint8_t *colon;
+	size_t len = text.len;
+
+	colon = text.len > 0 ? memchr(text.data, ':', text.len) : NULL;
+	if (colon == NULL)
+		return (NULL);
+	colon =
+	    memchr(colon + 1, ':', text.len - (size_t)(colon + 1 - text.data));
+	if (colon != NULL)
+		len = (size_t)(colon - text.data);
+	if (len > sizeof(address) - strlen(TCP))
+		return (NULL);
+	memcpy(address + strlen(TCP), text.data, len);
+	return (bk_hub_link_get(h,
+	    (struct bk_bytes){(uint8_t *)address, strlen(TCP) + len}));
+}
+
+/* All that were in flight are told so: the first counts. */
+void
+bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
+    const struct bk_hub_response *answer)
+{
+	if (r->hub->region == BK_REGION_OURS) {
+		bk_hub_owners_want(r->hub);
+		return;
+	}
+	if (r->link != from || r->target != NULL)
+		return;
+	r->target = link_of(r->hub, answer->text);
+	r->tried = from;
+	r->redirects++;
+}
+
+/* Hubs that send one another's clients round are asked again after a pause. */
+bool
+bk_hub_redirect_follow(struct bk_hub_route *r)
+{
+	struct bk_hub_link *target = r->target;
+
+	if (target == NULL)
+		return (false);
+	r->target = NULL;
+	if (r->redirects > REDIRECTS) {
+		r->redirects = 0;
+		bk_hub_route_link(r, r->hub->any->link);
+		return (false);
+	}
+	bk_hub_route_lead(r, target);
+	return (true);
+}
+
+void
+bk_hub_redirect_say(const struct bk_hub_route *r,
+    struct bk_hub_request *request)
+{
+	request->claim = r->redirects > 0;
+	request->ntried = r->redirects > 0;
+	if (!request->claim)
+		return;
+	request->tried.data = (const uint8_t *)r->tried->address + strlen(TCP);
+	request->tried.len = strlen(r->tried->address) - strlen(TCP);
+}

@@ -1,0 +1,341 @@
+/*
+ * hub_link.c - one connection to one hub, for everything: connect, take frames
+ * apart, notice its end.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "loop/conn/conn.h"
+#include "loop/core/addr.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define CONNECT_LIMIT (3 * BK_SECOND)
+#define NEXT_AFTER (250 * BK_MS) /* try one more hub while one is silent */
+#define OF_USE (1 * BK_SECOND)   /* how long a connection should last */
+#define IDLE_S 5                 /* then the system looks whether it is there */
+#define TCP "tcp://"
+#define UNIX "unix:"
+
+static const struct bk_conn_config conn_config = {
+    /* What Java's clients take. */
+    .max_frame = 2 * 1024 * 1024,
+    .out_high = SIZE_MAX, /* windows bound what is sent */
+    .frame_timeout = 30 * BK_SECOND,
+    .write_timeout = 0, /* a hub may hold everything back for a while */
+};
+
+bool
+bk_hub_address_valid(struct bk_bytes address)
+{
+	const char *text = (const char *)address.data;
+	char place[300], host[256];
+	uint16_t port;
+
+	if (address.len > strlen(UNIX) &&
+	    strncmp(text, UNIX, strlen(UNIX)) == 0)
+		return (true);
+	if (address.len <= strlen(TCP) ||
+	    address.len - strlen(TCP) >= sizeof(place) ||
+	    strncmp(text, TCP, strlen(TCP)) != 0)
+		return (false);
+	memcpy(place, text + strlen(TCP), address.len - strlen(TCP));
+	place[address.len - strlen(TCP)] = '\0';
+	return (bk_addr_split(place, host, sizeof(host), &port) == 0 &&
+	    host[0] != '\0' && port != 0);
+}
+
+/* Which there are. */
+
+static bool
+same(const char *text, struct bk_bytes bytes)
+{
+	return (text != NULL && bk_bytes_equal(bk_text_bytes(text), bytes));
+}
+
+static struct bk_hub_link *
+find(const struct bk_hub *h, struct bk_bytes address)
+{
+	struct bk_hub_link *link;
+
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (same(link->alias, address))
+			return (link);
+	}
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (same(link->address, address))
+			return (link);
+	}
+	return (NULL);
+}
+
+struct bk_hub_link *
+bk_hub_link_get(struct bk_hub *h, struct bk_bytes address)
+{
+	struct bk_hub_link *link = find(h, address);
+
+	if (link != NULL)
+		return (link);
+	link = calloc(1, sizeof(*link));
+	if (link == NULL)
+		return (NULL);
+	link->hub = h;
+	LIST_INIT(&link->routes);
+	link->address = strndup((const char *)address.data, address.len);
+	if (link->address == NULL) {
+		free(link);
+		return (NULL);
+	}
+	link->security = (struct bk_security){
+	    .trust = h->trust,
+	    .envelope = &bk_hub_envelope,
+	    .name = link->address,
+	};
+	if (strncmp(link->address, TCP, strlen(TCP)) == 0)
+		link->security.name += strlen(TCP);
+	TAILQ_INSERT_TAIL(&h->links, link, next);
+	return (link);
+}
+
+struct bk_hub_link *
+bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
+{
+	struct bk_hub_link *link = find(from->hub, address);
+
+	if (link != NULL && link->state == BK_LINK_IS_UP)
+		return (link);
+	free(from->alias);
+	/* Out of memory: connected to twice, then. */
+	from->alias = strndup((const char *)address.data, address.len);
+	return (from);
+}
+
+void
+bk_hub_link_free(struct bk_hub_link *link)
+{
+	bk_hub_route_free(link->own);
+	TAILQ_REMOVE(&link->hub->links, link, next);
+	bk_dial_cancel(link->dial);
+	bk_conn_free(link->conn);
+	free(link->address);
+	free(link->alias);
+	free(link);
+}
+
+struct bk_buf *
+bk_hub_link_out(struct bk_hub_link *link)
+{
+	bk_conn_flush(link->conn);
+	return (bk_conn_out(link->conn));
+}
+
+/* The end. A connection that was of use may be made again at once. */
+
+static void
+lost(struct bk_hub_link *link, const char *what)
+{
+	struct bk_hub *h = link->hub;
+	int64_t now = bk_clock_now();
+	int64_t pause;
+
+	if (what != NULL)
+		bk_hub_blame(h, link, what);
+	bk_conn_free(link->conn);
+	link->conn = NULL;
+	link->state = BK_LINK_IS_DOWN;
+	if (link->answered && now > link->since + OF_USE) {
+		link->failures = 0;
+		link->due = 0;
+	} else {
+		free(link->alias);
+		link->alias = NULL;
+		pause = bk_hub_pause(link->failures++);
+		/* So that clients do not come back all at once. */
+		link->due = now + pause / 2 +
+		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
+	}
+	link->answered = false;
+	h->any_due = 0;
+	bk_hub_owners_down(link);
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct bk_hub_link *link = arg;
+
+	if (why == BK_CONN_REFUSED)
+		link->hub->refused = true;
+	else if (link->hub->refused)
+		what = NULL; /* it had said why */
+	lost(link, why == BK_CONN_CLOSED ? "sent what is no answer" : what);
+}
+
+/* Frames. */
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_hub_link *link = arg;
+	struct bk_hub_response r;
+
+	if (bk_hub_response_decode(payload, len, &r) != BK_OK) {
+		link->answered = false;
+		return (false);
+	}
+	link->answered = true;
+	if (r.has_message)
+		bk_hub_deliver(link, &r, (struct bk_bytes){payload, len});
+	else if (r.event != BK_HUB_NO_EVENT ||
+	    (r.txn_id == 0 && r.subscriber.data != NULL))
+		bk_hub_event(link, &r);
+	else
+		bk_hub_answer(link, &r);
+	return (true);
+}
+
+static void
+on_batch_end(void *arg)
+{
+	struct bk_hub_link *link = arg;
+
+	bk_hub_publish_room(link->hub);
+}
+
+static const struct bk_conn_events conn_events = {
+    .frame = on_frame,
+    .batch_end = on_batch_end,
+    .end = on_end,
+};
+
+/* Connecting. */
+
+/* A subscriber may never send anything that would show that the hub has gone. */
+static void
+keep_alive(int fd)
+{
+	int on = 1;
+	int idle = IDLE_S;
+
+	/* No TCP socket, no need: the system knows when a process ends. */
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle, sizeof(idle));
+}
+
+/* 0, or an errno value. */
+static int
+connect_link(struct bk_hub_link *link, int fd)
+{
+	int error;
+
+	keep_alive(fd);
+	link->conn = bk_conn_new(link->hub->loop, fd, false, &conn_config,
+	    &conn_events, link);
+	if (link->conn == NULL) {
+		error = errno;
+		(void)close(fd);
+		return (error);
+	}
+	bk_conn_secure(link->conn, &link->security);
+	return (0);
+}
+
+static void
+on_dialed(void *arg, int fd, int error)
+{
+	struct bk_hub_link *link = arg;
+
+	link->dial = NULL;
+	if (error == 0)
+		error = connect_link(link, fd);
+	if (error != 0) {
+		lost(link, bk_dial_text(error));
+		return;
+	}
+	link->state = BK_LINK_IS_UP;
+	link->since = bk_clock_now();
+	bk_hub_owners_up(link);
+}
+
+static struct bk_dial *
+dial_address(struct bk_hub_link *link)
+{
+	struct bk_loop *loop = link->hub->loop;
+	char host[256];
+	uint16_t port;
+
+	if (strncmp(link->address, UNIX, strlen(UNIX)) == 0)
+		return (bk_dial_unix(loop, link->address + strlen(UNIX),
+		    CONNECT_LIMIT, on_dialed, link));
+	if (strncmp(link->address, TCP, strlen(TCP)) == 0 &&
+	    bk_addr_split(link->address + strlen(TCP), host, sizeof(host),
+		&port) == 0)
+		return (
+		    bk_dial(loop, host, port, CONNECT_LIMIT, on_dialed, link));
+	errno = EINVAL;
+	return (NULL);
+}
+
+static void
+dial(struct bk_hub_link *link, int64_t now)
+{
+	link->dial = dial_address(link);
+	if (link->dial != NULL) {
+		link->state = BK_LINK_IS_DIALING;
+		link->wanted = false;
+		return;
+	}
+	bk_hub_blame(link->hub, link, strerror(errno));
+	link->failures++;
+	link->due = now + bk_hub_pause(BK_HUB_LEVELS - 1);
+	bk_hub_wake(link->hub, link->due);
+}
+
+void
+bk_hub_link_want(struct bk_hub_link *link)
+{
+	if (link->state != BK_LINK_IS_DOWN || link->wanted)
+		return;
+	link->wanted = true;
+	bk_hub_wake(link->hub, link->due);
+}
+
+void
+bk_hub_link_due(struct bk_hub_link *link, int64_t now)
+{
+	if (link->state != BK_LINK_IS_DOWN || !link->wanted)
+		return;
+	if (link->due <= now)
+		dial(link, now);
+	else
+		bk_hub_wake(link->hub, link->due);
+}
+
+void
+bk_hub_link_any(struct bk_hub *h, int64_t now)
+{
+	struct bk_hub_link *link;
+	struct bk_hub_link *first = NULL;
+
+	if (h->any_due > now) {
+		bk_hub_wake(h, h->any_due);
+		return;
+	}
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->state == BK_LINK_IS_DOWN &&
+		    (first == NULL || link->due < first->due))
+			first = link;
+	}
+	if (first == NULL)
+		return;
+	bk_hub_link_want(first);
+	if (first->due <= now)
+		h->any_due = now + NEXT_AFTER;
+}

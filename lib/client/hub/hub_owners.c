@@ -1,0 +1,289 @@
+/*
+ * hub_owners.c - which hub owns which shard.
+ *
+ * Hubs are asked for the map of all shards: at the first connection, after each
+ * refusal and loss, and now and then, since a hub that is stopped does not say
+ * so. A Java hub does not know the question, and so shows what it is.
+ */
+#include "client/hub/hub_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ANSWER_LIMIT (1 * BK_SECOND) /* then another hub is asked */
+#define LEVEL_MAX 4                  /* of pauses between questions: 160 ms */
+
+/* The map. */
+
+static bool
+same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
+{
+	return (h->region == BK_REGION_OURS && h->nshards == o->nshards &&
+	    memcmp(h->region_key, o->key.data, sizeof(h->region_key)) == 0);
+}
+
+/* The links of the hubs listed, in order; NULL when out of memory. The hub that
+ * answers is known by the address that worked. */
+static struct bk_hub_link **
+listed_links(struct bk_hub_link *from, const struct bk_hub_owners *o,
+    size_t *nlinks)
+{
+	const uint8_t *p = o->hubs.data;
+	const uint8_t *end = p + o->hubs.len;
+	struct bk_hub_link **links =
+	    calloc(o->hubs.len + 1, sizeof(struct bk_hub_link *));
+	const uint8_t *newline;
+	size_t n = 0;
+
+	for (; links != NULL && p < end &&
+	     (newline = memchr(p, '\n', (size_t)(end - p))) != NULL;
+	     p = newline + 1, n++) {
+		struct bk_bytes address = {p, (size_t)(newline - p)};
+
+		links[n] = n + 1 == o->self ?
+		    bk_hub_link_self(from, address) :
+		    bk_hub_link_get(from->hub, address);
+	}
+	*nlinks = n;
+	return (links);
+}
+
+static void
+take_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
+{
+	struct bk_hub *h = from->hub;
+	struct bk_hub_link **links;
+	size_t nlinks;
+
+	links = listed_links(from, o, &nlinks);
+	if (links == NULL)
+		return;
+	h->version = o->version;
+	for (uint32_t i = 0; i < h->nshards; i++) {
+		uint16_t owner = bk_be16_get(o->owners.data + 2 * (size_t)i);
+		struct bk_hub_link *link = owner < nlinks ? links[owner] : NULL;
+
+		if (link != h->shards[i]->link)
+			bk_hub_route_lead(h->shards[i], link);
+	}
+	free(links);
+}
+
+/* A hub that was cut off may have an old map. Two in a row are believed: the
+ * region's store may have been put back. */
+static bool
+is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
+{
+	if (o->version >= h->version)
+		h->older = 0;
+	else
+		h->older++;
+	return (h->older == 1);
+}
+
+/* Whether a shard that somebody waits for has no owner who could be reached. */
+static bool
+is_settled(const struct bk_hub *h)
+{
+	for (uint32_t i = 0; i < h->nshards; i++) {
+		const struct bk_hub_route *r = h->shards[i];
+
+		if (bk_hub_route_waits(r) &&
+		    (r->link == NULL || r->state != BK_ROUTE_FLOWS ||
+			(r->link->state != BK_LINK_IS_UP &&
+			    r->link->failures > 0)))
+			return (false);
+	}
+	return (true);
+}
+
+static void
+look_again(struct bk_hub *h)
+{
+	int64_t now = bk_clock_now();
+
+	h->owners_soon = false;
+	if (h->region == BK_REGION_OURS && is_settled(h)) {
+		h->owners_level = 0;
+		h->owners_due = BK_FOREVER;
+		return;
+	}
+	h->owners_due = now + bk_hub_pause(h->owners_level);
+	/* The hubs that answer do not know, for long: one that is cut from the
+	 * store never will. */
+	if (h->owners_level < LEVEL_MAX)
+		h->owners_level++;
+	else
+		bk_hub_link_any(h, now);
+	bk_hub_wake(h, h->owners_due);
+}
+
+void
+bk_hub_owners_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_owners o;
+
+	if (r->code == BK_HUB_OK &&
+	    bk_hub_owners_decode(r->answer, &o) == BK_OK) {
+		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
+		    !is_outdated(h, &o))
+			take_map(link, &o);
+		h->refused = false;
+	} else if (r->forbidden) {
+		h->refused = true;
+		bk_hub_blame_answer(link, r);
+	} else if (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_ELSEWHERE) {
+		h->owners_due = BK_FOREVER;
+		bk_hub_region_java(h);
+		return;
+	} else {
+		bk_hub_blame_answer(link, r);
+	}
+	look_again(h);
+}
+
+/* Asking. */
+
+void
+bk_hub_owners_want(struct bk_hub *h)
+{
+	int64_t due;
+
+	if (h->region == BK_REGION_JAVA || h->owners_soon)
+		return;
+	h->owners_soon = true;
+	due = h->owners_sent + bk_hub_pause(h->owners_level);
+	if (due < h->owners_due)
+		h->owners_due = due;
+	bk_hub_wake(h, h->owners_due);
+}
+
+/* A Java hub looks for the owner of the topic before it looks at the question:
+ * it should be one that we need anyway. */
+static struct bk_bytes
+topic_to_name(const struct bk_hub *h)
+{
+	if (!TAILQ_EMPTY(&h->start->calls))
+		return (bk_hub_call_topic(TAILQ_FIRST(&h->start->calls)));
+	if (!TAILQ_EMPTY(&h->start->wanted))
+		return (bk_hub_sub_topic(TAILQ_FIRST(&h->start->wanted)));
+	return ((struct bk_bytes){NULL, 0});
+}
+
+static void
+ask(struct bk_hub_link *link)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_request r = {
+	    .op = BK_HUB_PUBLISH,
+	    .ask = BK_ASK_OWNERS,
+	    .topic = topic_to_name(h),
+	};
+	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_OWNERS);
+
+	if (c == NULL)
+		return;
+	r.txn_id = c->txn;
+	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
+		bk_hub_call_give(h, c);
+		return;
+	}
+	c->link = link;
+	link->question = c;
+}
+
+/* One that has no question to answer: the one that was asked longest ago. */
+static struct bk_hub_link *
+next_to_ask(struct bk_hub *h)
+{
+	struct bk_hub_link *link;
+
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->question != NULL)
+			bk_hub_blame(h, link, "does not answer");
+		if (link->state != BK_LINK_IS_UP || link->question != NULL)
+			continue;
+		TAILQ_REMOVE(&h->links, link, next);
+		TAILQ_INSERT_TAIL(&h->links, link, next);
+		return (link);
+	}
+	return (NULL);
+}
+
+/* A hub without an answer may be stopped, and others have what it owned: then
+ * the next one is asked. */
+void
+bk_hub_owners_due(struct bk_hub *h, int64_t now)
+{
+	struct bk_hub_link *link;
+
+	if (h->owners_due <= now) {
+		link = next_to_ask(h);
+		h->owners_soon = false;
+		h->owners_sent = now;
+		h->owners_due = now + ANSWER_LIMIT;
+		if (link != NULL)
+			ask(link);
+		else
+			bk_hub_link_any(h, now);
+	}
+	if (h->owners_due != BK_FOREVER)
+		bk_hub_wake(h, h->owners_due);
+}
+
+/* Connections come and go. */
+
+/* Where to turn without knowing more. */
+static struct bk_hub_link *
+home(const struct bk_hub *h)
+{
+	struct bk_hub_link *link;
+	struct bk_hub_link *best = NULL;
+
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->state == BK_LINK_IS_UP)
+			return (link);
+		if (best == NULL || link->due < best->due)
+			best = link;
+	}
+	return (best);
+}
+
+void
+bk_hub_owners_up(struct bk_hub_link *link)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_route *r;
+
+	if (h->any->link == NULL || h->any->link->state != BK_LINK_IS_UP)
+		bk_hub_route_lead(h->any, link);
+	if (h->owners_due != BK_FOREVER) {
+		h->owners_due = 0;
+		bk_hub_wake(h, 0);
+	}
+	LIST_FOREACH(r, &link->routes, of_link)
+		bk_hub_route_push(r);
+}
+
+void
+bk_hub_owners_down(struct bk_hub_link *link)
+{
+	struct bk_hub *h = link->hub;
+	struct bk_hub_link *other = home(h);
+	struct bk_hub_route *r;
+	struct bk_hub_route *next;
+
+	if (link->question != NULL)
+		bk_hub_call_give(h, link->question);
+	link->question = NULL;
+	for (r = LIST_FIRST(&link->routes); r != NULL; r = next) {
+		next = LIST_NEXT(r, of_link);
+		bk_hub_route_lead(r,
+		    r == h->any ||
+			    (h->region == BK_REGION_JAVA && r != link->own) ?
+			other :
+			link);
+	}
+	bk_hub_owners_want(h);
+}

@@ -1,0 +1,162 @@
+/*
+ * hub_region.c - what kind of region it is, and so which route a topic takes: of
+ * its shard with our hubs, its own with Java's. Until that is known, everything
+ * waits in one route.
+ */
+#include "client/hub/hub_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Routes. */
+
+struct bk_hub_route *
+bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
+{
+	*hash = 0;
+	if (h->region == BK_REGION_UNKNOWN)
+		return (h->start);
+	if (h->region == BK_REGION_JAVA)
+		return (bk_hub_topic_route(h, topic));
+	*hash = bk_hub_hash(h->region_key, topic);
+	return (h->shards[*hash % h->nshards]);
+}
+
+void
+bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
+{
+	struct bk_hub_link *link;
+
+	fn(h->start, arg);
+	fn(h->any, arg);
+	for (uint32_t i = 0; i < h->nshards; i++)
+		fn(h->shards[i], arg);
+	for (size_t i = 0; i < h->topics.cap; i++) {
+		if (h->topics.slots[i].hash != 0)
+			fn(h->topics.slots[i].item, arg);
+	}
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->own != NULL)
+			fn(link->own, arg);
+	}
+}
+
+/* Another region, or the first: everything finds its new route. */
+
+/* Nobody is told inside; what has no route for want of memory fails. */
+static void
+move_calls(struct bk_hub_route *from)
+{
+	struct bk_hub *h = from->hub;
+	struct bk_hub_route *to;
+	struct bk_hub_call *c;
+	uint64_t hash;
+
+	while ((c = TAILQ_FIRST(&from->calls)) != NULL) {
+		to = bk_hub_route_of(h, bk_hub_call_topic(c), &hash);
+		if (to == NULL ||
+		    (c->kind == BK_CALL_PUBLISH &&
+			bk_hub_publish_number(h, c, hash) == -1)) {
+			bk_hub_call_fail(h, c, BK_ENOMEM);
+			continue;
+		}
+		bk_hub_route_remove(c);
+		bk_hub_route_add(to, c);
+	}
+}
+
+static void
+move_subs(struct bk_hub_route *from)
+{
+	struct bk_hub_route *to;
+	struct bk_hub_sub *s;
+	uint64_t hash;
+
+	while ((s = TAILQ_FIRST(&from->wanted)) != NULL ||
+	    (s = TAILQ_FIRST(&from->served)) != NULL) {
+		to = bk_hub_route_of(from->hub, bk_hub_sub_topic(s), &hash);
+		/* Out of memory: it stays with the route that asks anybody. */
+		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
+	}
+}
+
+static void
+empty(struct bk_hub_route *from)
+{
+	bk_hub_route_lead(from, NULL);
+	move_calls(from);
+	move_subs(from);
+}
+
+static void
+change(struct bk_hub *h, enum bk_hub_region region,
+    struct bk_hub_route **shards, uint32_t nshards)
+{
+	struct bk_hub_route **old_shards = h->shards;
+	struct bk_hub_table old_topics = h->topics;
+	uint32_t old_nshards = h->nshards;
+
+	h->region = region;
+	h->shards = shards;
+	h->nshards = nshards;
+	h->topics = (struct bk_hub_table){0};
+	h->version = 0;
+	bk_hub_publish_anew(h);
+	empty(h->start);
+	for (uint32_t i = 0; i < old_nshards; i++) {
+		empty(old_shards[i]);
+		bk_hub_route_free(old_shards[i]);
+	}
+	for (size_t i = 0; i < old_topics.cap; i++) {
+		if (old_topics.slots[i].hash == 0)
+			continue;
+		empty(old_topics.slots[i].item);
+		bk_hub_route_free(old_topics.slots[i].item);
+	}
+	free(old_shards);
+	bk_hub_table_fini(&old_topics);
+}
+
+int
+bk_hub_region_ours(struct bk_hub *h, const struct bk_hub_owners *o)
+{
+	struct bk_hub_route **shards =
+	    calloc(o->nshards, sizeof(struct bk_hub_route *));
+
+	if (shards == NULL)
+		return (-1);
+	for (uint32_t i = 0; i < o->nshards; i++) {
+		shards[i] = bk_hub_route_new(h, (struct bk_bytes){NULL, 0});
+		if (shards[i] != NULL)
+			continue;
+		while (i > 0)
+			bk_hub_route_free(shards[--i]);
+		free(shards);
+		return (-1);
+	}
+	memcpy(h->region_key, o->key.data, sizeof(h->region_key));
+	change(h, BK_REGION_OURS, shards, o->nshards);
+	return (0);
+}
+
+void
+bk_hub_region_java(struct bk_hub *h)
+{
+	if (h->region != BK_REGION_JAVA)
+		change(h, BK_REGION_JAVA, NULL, 0);
+}
+
+void
+bk_hub_region_fini(struct bk_hub *h)
+{
+	for (uint32_t i = 0; i < h->nshards; i++)
+		bk_hub_route_free(h->shards[i]);
+	free(h->shards);
+	for (size_t i = 0; i < h->topics.cap; i++) {
+		if (h->topics.slots[i].hash != 0)
+			bk_hub_route_free(h->topics.slots[i].item);
+	}
+	bk_hub_table_fini(&h->topics);
+	bk_hub_route_free(h->start);
+	bk_hub_route_free(h->any);
+}

@@ -1,0 +1,24 @@
+/* hub_seal.c - between messages and their seals. */
+#include "client/hub/hub_seal.h"
+
+int
+bk_hub_seal(struct bk_seal *seal, struct bk_bytes topic, struct bk_bytes header,
+    struct bk_bytes *body)
+{
+	return (bk_seal_message(seal, topic, bk_hub_properties(header), *body,
+	    body));
+}
+
+enum bk_status
+bk_hub_unseal(struct bk_seal *seal, struct bk_bytes topic,
+    struct bk_hub_message *m)
+{
+	bool sealed = bk_hub_header_sealed(m->header);
+
+	if (seal == NULL)
+		return (sealed ? BK_ESEALED : BK_OK);
+	if (!sealed)
+		return (BK_EPLAIN);
+	return (bk_unseal_message(seal, topic, bk_hub_properties(m->header),
+	    m->body, &m->body));
+}

@@ -1,0 +1,263 @@
+/*
+ * hub_sub.c - subscriptions: made, found, made again after a loss, closed.
+ *
+ *	WANTED --sent--> ASKED --SUCCESS--> SERVED --lost, moved--> WANTED
+ *	                   |`--served on another connection--> BUSY --time--> WANTED
+ *	                   `--refused--> WANTED
+ */
+#include "client/hub/hub_impl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Names. */
+
+struct bk_bytes
+bk_hub_sub_topic(const struct bk_hub_sub *s)
+{
+	return ((struct bk_bytes){s->content, s->topic_len});
+}
+
+struct bk_bytes
+bk_hub_sub_name(const struct bk_hub_sub *s)
+{
+	return (
+	    (struct bk_bytes){s->content + s->topic_len, s->subscriber_len});
+}
+
+bool
+bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber)
+{
+	return (topic.len > 0 && topic.len <= BK_TOPIC_MAX &&
+	    subscriber.len > 0 && subscriber.len <= BK_SUBSCRIBER_MAX);
+}
+
+static uint64_t
+hash_of(const struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber)
+{
+	uint8_t both[BK_TOPIC_MAX + 1 + BK_SUBSCRIBER_MAX];
+
+	memcpy(both, topic.data, topic.len);
+	both[topic.len] = (uint8_t)subscriber.len;
+	memcpy(both + topic.len + 1, subscriber.data, subscriber.len);
+	return (bk_hub_hash(h->key,
+	    (struct bk_bytes){both, topic.len + 1 + subscriber.len}));
+}
+
+static struct bk_hub_slot *
+slot_of(const struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, uint64_t hash)
+{
+	struct bk_hub_slot *slot = NULL;
+	const struct bk_hub_sub *s;
+
+	while ((slot = bk_hub_table_find(&h->subs, hash, slot)) != NULL) {
+		s = slot->item;
+		if (s->topic_len == topic.len &&
+		    s->subscriber_len == subscriber.len &&
+		    memcmp(s->content, topic.data, topic.len) == 0 &&
+		    memcmp(s->content + topic.len, subscriber.data,
+			subscriber.len) == 0)
+			break;
+	}
+	return (slot);
+}
+
+struct bk_hub_sub *
+bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber)
+{
+	const struct bk_hub_slot *slot;
+
+	if (!bk_hub_names_fit(topic, subscriber))
+		return (NULL);
+	slot = slot_of(h, topic, subscriber, hash_of(h, topic, subscriber));
+	return (slot != NULL ? slot->item : NULL);
+}
+
+/* Lists. A subscription is in one of its route's, unless it is over. */
+
+static void
+leave(struct bk_hub_sub *s)
+{
+	if (s->state == BK_SUB_OVER)
+		return;
+	if (s->state == BK_SUB_BUSY)
+		s->hub->nbusy--;
+	TAILQ_REMOVE(s->state == BK_SUB_WANTED ? &s->route->wanted :
+						 &s->route->served,
+	    s, next);
+	s->state = BK_SUB_OVER;
+}
+
+/* One that was asked for in vain has waited since before that. */
+void
+bk_hub_sub_enter(struct bk_hub_sub *s, enum bk_sub_state state)
+{
+	bool waits = s->state == BK_SUB_ASKED;
+
+	leave(s);
+	if (state == BK_SUB_WANTED && !waits)
+		bk_hub_route_busy(s->route);
+	s->state = (uint8_t)state;
+	if (state == BK_SUB_BUSY)
+		s->hub->nbusy++;
+	if (state != BK_SUB_OVER)
+		TAILQ_INSERT_TAIL(state == BK_SUB_WANTED ? &s->route->wanted :
+							   &s->route->served,
+		    s, next);
+}
+
+/* Its SUBSCRIBE has an answer, or nobody waits for it any more. */
+void
+bk_hub_sub_unask(struct bk_hub_sub *s)
+{
+	if (s->call == NULL || s->call->kind != BK_CALL_SUBSCRIBE)
+		return;
+	bk_hub_call_give(s->hub, s->call);
+	s->call = NULL;
+	s->hub->asked--;
+}
+
+void
+bk_hub_sub_want(struct bk_hub_sub *s)
+{
+	bk_hub_sub_unask(s);
+	bk_hub_sub_enter(s, BK_SUB_WANTED);
+}
+
+void
+bk_hub_sub_lost(struct bk_hub_sub *s)
+{
+	/* Another consumer may get the buffered messages before we are back. */
+	if ((s->flags & BK_SUB_LIVE) == 0)
+		bk_hub_sub_rewind(s);
+	bk_hub_sub_want(s);
+}
+
+void
+bk_hub_sub_retry(struct bk_hub_sub *s)
+{
+	bk_hub_sub_want(s);
+	bk_hub_route_push(s->route);
+}
+
+void
+bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
+{
+	enum bk_sub_state state = s->state;
+
+	leave(s);
+	s->route = to;
+	bk_hub_sub_enter(s, state);
+	bk_hub_route_push(to);
+}
+
+/* Making and freeing. */
+
+/* With its names and encoded preferences behind it, in one piece. */
+static struct bk_hub_sub *
+sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
+{
+	struct bk_buf *prefs = &h->scratch;
+	struct bk_hub_sub *s;
+	uint8_t *p;
+
+	bk_buf_consume(prefs, bk_buf_len(prefs));
+	if (bk_hub_prefs_put(&params->prefs, prefs) == -1)
+		return (NULL);
+	s = malloc(sizeof(*s) + params->topic.len + params->subscriber.len +
+	    bk_buf_len(prefs));
+	if (s == NULL)
+		return (NULL);
+	*s = (struct bk_hub_sub){
+	    .hub = h,
+	    .state = BK_SUB_OVER,
+	    .mode = (uint8_t)params->mode,
+	    .force = params->force,
+	    .seek = (uint8_t)params->seek,
+	    .seek_to = params->seek_to,
+	    .flags = (uint8_t)(params->flags | BK_SUB_OURS),
+	    .topic_len = (uint16_t)params->topic.len,
+	    .subscriber_len = (uint8_t)params->subscriber.len,
+	    .prefs_len = (uint32_t)bk_buf_len(prefs),
+	};
+	p = s->content;
+	memcpy(p, params->topic.data, params->topic.len);
+	p += params->topic.len;
+	memcpy(p, params->subscriber.data, params->subscriber.len);
+	p += params->subscriber.len;
+	if (s->prefs_len > 0)
+		memcpy(p, bk_buf_head(prefs), s->prefs_len);
+	return (s);
+}
+
+struct bk_hub_sub *
+bk_hub_subscribe(struct bk_hub *h, const struct bk_hub_sub_params *params,
+    const struct bk_hub_sub_events *events, void *arg)
+{
+	struct bk_hub_slot *slot;
+	struct bk_hub_sub *s;
+	uint64_t hash;
+	uint64_t unused;
+
+	if (!bk_hub_names_fit(params->topic, params->subscriber) ||
+	    !bk_hub_prefs_fit(&params->prefs)) {
+		errno = EMSGSIZE;
+		return (NULL);
+	}
+	hash = hash_of(h, params->topic, params->subscriber);
+	if (slot_of(h, params->topic, params->subscriber, hash) != NULL) {
+		errno = EEXIST;
+		return (NULL);
+	}
+	s = sub_new(h, params);
+	if (s == NULL)
+		goto nomem;
+	s->events = events;
+	s->arg = arg;
+	s->route = bk_hub_route_of(h, params->topic, &unused);
+	slot = s->route != NULL ? bk_hub_table_add(&h->subs, hash) : NULL;
+	if (slot == NULL)
+		goto nomem;
+	slot->item = s;
+	bk_hub_sub_enter(s, BK_SUB_WANTED);
+	bk_hub_route_push(s->route);
+	return (s);
+nomem:
+	free(s);
+	errno = ENOMEM;
+	return (NULL);
+}
+
+void
+bk_hub_sub_free(struct bk_hub_sub *s)
+{
+	struct bk_bytes topic;
+	struct bk_bytes name;
+	struct bk_hub *h;
+
+	if (s == NULL)
+		return;
+	h = s->hub;
+	topic = bk_hub_sub_topic(s);
+	name = bk_hub_sub_name(s);
+	if (s->unsaid)
+		bk_hub_sub_consume_now(s);
+	if (s->state == BK_SUB_SERVED || s->state == BK_SUB_ASKED ||
+	    s->state == BK_SUB_CUT)
+		bk_hub_sub_stop(s, 0);
+	bk_hub_sub_unask(s);
+	if (s->call != NULL)
+		s->call->other.cb = NULL;
+	bk_hub_sub_enter(s, BK_SUB_OVER);
+	bk_hub_sub_unkeep(s);
+	bk_hub_sub_rest(s);
+	if (h->giving == s)
+		h->giving = NULL;
+	bk_hub_table_remove(&h->subs,
+	    slot_of(h, topic, name, hash_of(h, topic, name)));
+	free(s);
+}

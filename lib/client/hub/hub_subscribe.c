@@ -1,0 +1,335 @@
+/*
+ * hub_subscribe.c - what subscriptions say to hubs and are told: SUBSCRIBE, again
+ * after each loss, CLOSE, and events.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "base/log.h"
+
+/* A hub may not have noticed yet that the connection before is gone: whose
+ * subscription stood waits for that as long as for anything. */
+#define BUSY_TRIES 5
+#define BUSY_PAUSE (200 * BK_MS)
+
+/* SUBSCRIBE. */
+
+/* One that stood is attached to. Without a subscription nothing is kept for it:
+ * it goes on behind the last message it saw. */
+static void
+say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
+{
+	r->mode = (enum bk_hub_mode)s->mode;
+	r->force = s->force;
+	r->seek = (enum bk_hub_seek)s->seek;
+	r->seek_to = s->seek_to;
+	if (!s->ready && s->seek == BK_SEEK_SKIP) {
+		/* Asked twice, it would skip twice: ask first where it is. */
+		r->seek = BK_SEEK_NONE;
+		r->sub_flags |= BK_SUB_QUIET;
+	} else if (!s->ready && s->asked && s->mode == BK_HUB_CREATE &&
+	    s->hub->region == BK_REGION_JAVA) {
+		/* The answer was lost; ours know that it was the same client. */
+		r->mode = BK_HUB_CREATE_OR_ATTACH;
+	}
+	if (!s->ready)
+		return;
+	r->sub_flags |= BK_SUB_RESUME;
+	r->force = false;
+	r->seek = BK_SEEK_NONE;
+	r->mode = BK_HUB_ATTACH;
+	if ((s->flags & BK_SUB_LIVE) != 0) {
+		r->mode = BK_HUB_CREATE_OR_ATTACH;
+		r->seek = BK_SEEK_ID;
+		r->seek_to = s->seen + 1;
+	} else if (s->lost && s->mode != BK_HUB_ATTACH) {
+		r->mode = BK_HUB_CREATE_OR_ATTACH;
+		r->seek = BK_SEEK_ID;
+		r->seek_to = s->consumed + 1;
+	}
+}
+
+int
+bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
+{
+	struct bk_hub *h = s->hub;
+	struct bk_hub_request r = {
+	    .op = BK_HUB_SUBSCRIBE,
+	    .topic = bk_hub_sub_topic(s),
+	    .subscriber = bk_hub_sub_name(s),
+	    .sub_flags = s->flags,
+	    .producer = h->id,
+	};
+	const struct bk_bytes prefs = {s->content + s->topic_len +
+		s->subscriber_len,
+	    s->prefs_len};
+	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_SUBSCRIBE);
+
+	if (c == NULL)
+		return (-1);
+	say_where(s, &r);
+	bk_hub_redirect_say(s->route, &r);
+	r.txn_id = c->txn;
+	if (bk_hub_prefs_decode(prefs, &r.prefs) != BK_OK ||
+	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
+		bk_hub_call_give(h, c);
+		return (-1);
+	}
+	c->sub = s;
+	c->link = link;
+	s->asked = true;
+	s->call = c;
+	h->asked++;
+	bk_hub_sub_enter(s, BK_SUB_ASKED);
+	return (0);
+}
+
+/* Its answer. */
+
+void
+bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
+    const struct bk_hub_response *answer)
+{
+	bool was_ready = s->ready;
+
+	bk_hub_sub_unask(s);
+	bk_hub_sub_enter(s, BK_SUB_OVER);
+	bk_hub_sub_rest(s);
+	s->ready = true;
+	if (was_ready)
+		s->events->ended(s->arg, status);
+	else
+		s->events->ready(s->arg, status, answer);
+}
+
+/* Where it is, is known: skip from there. */
+static void
+skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	s->seek = BK_SEEK_ID;
+	s->seek_to += r->consumed + 1;
+	s->mode = BK_HUB_ATTACH;
+	bk_hub_sub_want(s);
+	bk_hub_route_push(s->route);
+}
+
+/* The region was restored or wiped since: numbers that were seen are given to other
+ * messages. */
+static void
+look_back(struct bk_hub_sub *s, uint64_t last)
+{
+	if (last < s->reported)
+		s->reported = 0;
+	if (s->hub->region != BK_REGION_OURS || last >= s->seen)
+		return;
+	s->seen = last;
+	if (s->consumed > last)
+		s->consumed = last;
+}
+
+static void
+stands(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	bool was_ready = s->ready;
+
+	look_back(s, r->last);
+	bk_hub_sub_enter(s,
+	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_OVER : BK_SUB_SERVED);
+	s->ready = true;
+	s->busy_tries = 0;
+	s->lost = false;
+	if (!was_ready) {
+		/* No hub remembers where a live subscriber started. */
+		if ((s->flags & BK_SUB_LIVE) != 0)
+			s->seen = r->consumed;
+		s->events->ready(s->arg, BK_OK, r);
+		return;
+	}
+	if (s->consumed > r->consumed)
+		bk_hub_sub_say_consumed(s);
+}
+
+static void
+is_busy(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	struct bk_hub *h = s->hub;
+	int64_t limit = s->ready ? h->patience / BUSY_PAUSE : BUSY_TRIES;
+
+	if (s->busy_tries++ >= limit) {
+		bk_hub_sub_end(s, BK_EHELD, r);
+		return;
+	}
+	bk_hub_sub_enter(s, BK_SUB_BUSY);
+	if (h->busy_due == BK_FOREVER)
+		h->busy_due = bk_clock_now() + BUSY_PAUSE;
+	bk_hub_wake(h, h->busy_due);
+}
+
+void
+bk_hub_sub_answer(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	struct bk_hub_route *route = s->route;
+	struct bk_hub_link *link = s->call->link;
+	struct bk_hub *h = s->hub;
+	enum bk_status status;
+
+	bk_hub_sub_unask(s);
+	if (!bk_hub_is_final(r, &status)) {
+		bk_hub_sub_want(s);
+		if (r->code == BK_HUB_ELSEWHERE)
+			bk_hub_redirected(route, link, r);
+		else
+			bk_hub_blame_answer(link, r);
+		bk_hub_route_refused(route, NULL);
+	} else {
+		if (r->forbidden)
+			bk_hub_forbidden(link, r);
+		bk_hub_route_went_on(route);
+		if (status == BK_OK && !s->ready && s->seek == BK_SEEK_SKIP)
+			skip(s, r);
+		else if (status == BK_OK)
+			stands(s, r);
+		else if (status == BK_EHELD)
+			is_busy(s, r);
+		else
+			bk_hub_sub_end(s, status, r);
+	}
+	bk_hub_route_uncrowd(h);
+}
+
+static void
+try_busy(struct bk_hub_route *r, void *arg)
+{
+	struct bk_hub_sub *s;
+	struct bk_hub_sub *next;
+
+	(void)arg;
+	for (s = TAILQ_FIRST(&r->served); s != NULL; s = next) {
+		next = TAILQ_NEXT(s, next);
+		if (s->state == BK_SUB_BUSY)
+			bk_hub_sub_want(s);
+	}
+	bk_hub_route_push(r);
+}
+
+void
+bk_hub_subs_busy(struct bk_hub *h, int64_t now)
+{
+	if (h->busy_due <= now) {
+		h->busy_due = BK_FOREVER;
+		if (h->nbusy > 0)
+			bk_hub_each_route(h, try_busy, NULL);
+	}
+	bk_hub_wake(h, h->busy_due);
+}
+
+/* Events. */
+
+/* A closing subscriber is warned too: its position may move past the gap.
+ * The hub repeats a gap when it redelivers after a pause; warn only once. */
+static void
+on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
+{
+	bool repeated = r->last != 0 && r->last <= s->reported;
+
+	if (r->code == BK_HUB_NO_TOPIC) {
+		if (s->lost || s->state != BK_SUB_ASKED)
+			return;
+		s->lost = true;
+		if (s->ready) {
+			/* The attach will be refused: create the subscription. */
+			bk_hub_sub_unask(s);
+			bk_hub_sub_want(s);
+			bk_hub_route_push(s->route);
+		}
+	}
+	if (r->last != 0 && s->state != BK_SUB_SERVED &&
+	    s->state != BK_SUB_OVER)
+		return; /* Deliveries are being discarded, and will be repeated. */
+	if (r->last > s->reported)
+		s->reported = r->last;
+	if (!repeated && r->text.len > 0)
+		bk_log(BK_LOG_ERROR, "%.*s: %.*s", (int)r->topic.len,
+		    (const char *)r->topic.data, (int)r->text.len,
+		    (const char *)r->text.data);
+	if (r->last != 0 && s->state == BK_SUB_SERVED &&
+	    s->events->skipped != NULL)
+		s->events->skipped(s->arg, s->seen, r->last);
+}
+
+void
+bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	struct bk_hub_sub *s =
+	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
+
+	if (s != NULL &&
+	    (r->code == BK_HUB_UNEXPECTED || r->code == BK_HUB_NO_TOPIC)) {
+		on_notice(s, r);
+		return;
+	}
+	if (s == NULL || !s->ready || s->state == BK_SUB_OVER ||
+	    s->route->link != link)
+		return;
+	if (r->event == BK_HUB_TOPIC_MOVED) {
+		if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
+			return;
+		bk_hub_sub_lost(s);
+		bk_hub_owners_want(link->hub);
+		bk_hub_route_refused(s->route, NULL);
+	} else if (r->event == BK_HUB_FORCED_CLOSED) {
+		bk_hub_sub_end(s, BK_EFENCED, r);
+	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
+		bk_hub_sub_end(s, BK_ENOENTRY, r);
+	}
+	bk_hub_route_uncrowd(link->hub);
+}
+
+/* Closing. */
+
+void
+bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
+{
+	struct bk_hub_link *link = s->route->link;
+	const struct bk_hub_request r = {
+	    .op = BK_HUB_CLOSE,
+	    .topic = bk_hub_sub_topic(s),
+	    .subscriber = bk_hub_sub_name(s),
+	    .sub_flags = flags,
+	};
+
+	if (link->state == BK_LINK_IS_UP)
+		/* Out of memory: it will notice when the connection ends. */
+		(void)bk_hub_request_encode(&r, bk_hub_link_out(link));
+}
+
+static void
+closed(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+{
+	struct bk_hub_sub *s = arg;
+
+	s->call = NULL;
+	if (s->closed != NULL)
+		s->closed(s->arg, status == BK_OK ? BK_OK : BK_EUNREACHABLE,
+		    answer);
+}
+
+int
+bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg)
+{
+	const struct bk_hub_request r = {
+	    .op = BK_HUB_CLOSE,
+	    .topic = bk_hub_sub_topic(s),
+	    .subscriber = bk_hub_sub_name(s),
+	    .sub_flags = BK_SUB_OURS,
+	    .consumed = s->consumed,
+	};
+
+	bk_hub_sub_unask(s);
+	bk_hub_sub_enter(s, BK_SUB_OVER);
+	bk_hub_sub_unkeep(s);
+	bk_hub_sub_rest(s);
+	s->closed = done;
+	s->arg = arg;
+	s->call = bk_hub_request_topic(s->hub, &r, closed, s);
+	return (s->call != NULL ? 0 : -1);
+}

@@ -1,0 +1,109 @@
+/* hub_table.c - open addressing, linear probing, no marks for what is gone. */
+#include "client/hub/hub_table.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#define CAP_MIN 64
+
+uint64_t
+bk_hub_hash(const uint8_t key[BK_HUB_KEY], struct bk_bytes bytes)
+{
+	uint8_t out[crypto_shorthash_BYTES];
+	uint64_t hash;
+
+	(void)crypto_shorthash(out, bytes.data, bytes.len, key);
+	hash = bk_be64_get(out);
+	return (hash != 0 ? hash : 1);
+}
+
+void
+bk_hub_table_fini(struct bk_hub_table *t)
+{
+	free(t->slots);
+	*t = (struct bk_hub_table){0};
+}
+
+/* A hash is also taken modulo the number of shards: spread by other bits. */
+static size_t
+place(const struct bk_hub_table *t, uint64_t hash)
+{
+	return ((size_t)(hash >> 20) & (t->cap - 1));
+}
+
+struct bk_hub_slot *
+bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
+    const struct bk_hub_slot *after)
+{
+	size_t i;
+
+	if (t->cap == 0)
+		return (NULL);
+	i = after == NULL ? place(t, hash) : (size_t)(after - t->slots) + 1;
+	for (;; i++) {
+		struct bk_hub_slot *slot = &t->slots[i & (t->cap - 1)];
+
+		if (slot->hash == hash)
+			return (slot);
+		if (slot->hash == 0)
+			return (NULL);
+	}
+}
+
+static struct bk_hub_slot *
+take(struct bk_hub_table *t, uint64_t hash)
+{
+	size_t i = place(t, hash);
+
+	while (t->slots[i].hash != 0)
+		i = (i + 1) & (t->cap - 1);
+	t->slots[i].hash = hash;
+	t->n++;
+	return (&t->slots[i]);
+}
+
+static int
+grow(struct bk_hub_table *t)
+{
+	struct bk_hub_table old = *t;
+	size_t cap = old.cap == 0 ? CAP_MIN : old.cap * 2;
+	struct bk_hub_slot *slots = calloc(cap, sizeof(*slots));
+
+	if (slots == NULL)
+		return (-1);
+	*t = (struct bk_hub_table){.slots = slots, .cap = cap};
+	for (size_t i = 0; i < old.cap; i++) {
+		if (old.slots[i].hash != 0)
+			take(t, old.slots[i].hash)->value = old.slots[i].value;
+	}
+	free(old.slots);
+	return (0);
+}
+
+struct bk_hub_slot *
+bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
+{
+	if (t->n >= t->cap / 4 * 3 && grow(t) == -1)
+		return (NULL);
+	return (take(t, hash));
+}
+
+/* What follows moves up as long as its search would end at the gap. */
+void
+bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
+{
+	size_t mask = t->cap - 1;
+	size_t gap = (size_t)(slot - t->slots);
+	size_t i = gap;
+
+	while (t->slots[i = (i + 1) & mask].hash != 0) {
+		size_t home = place(t, t->slots[i].hash);
+
+		if (((i - home) & mask) < ((i - gap) & mask))
+			continue;
+		t->slots[gap] = t->slots[i];
+		gap = i;
+	}
+	t->slots[gap] = (struct bk_hub_slot){0};
+	t->n--;
+}

@@ -1,0 +1,219 @@
+/*
+ * writer_create.c - a new ledger (client-protocol.md 1.5): choose an ensemble,
+ * write the record, check that the bookies have no entries under the id, and
+ * only then hand over a writer.
+ * Everything starts from the loop, so that even what fails at once is not
+ * reported from inside the call; only having no memory for that is.
+ */
+#include "client/ledger/writer_impl.h"
+
+#include "base/clock.h"
+#include "client/core/pick.h"
+#include "client/ledger/id_probe.h"
+#include "crypto/seal.h"
+#include "quorum/quorum.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ATTEMPTS_MAX 16 /* generated ids tried for one ledger */
+
+struct creation {
+	struct bk_client *c;
+	int64_t ledger_id; /* as requested; -1 generates one */
+	int64_t id;        /* of the current attempt */
+	int64_t began;     /* a time before the metadata was written */
+	int attempts;
+	struct bk_ledger_meta meta;
+	struct bk_seal *seal;
+	struct bk_writer_events events;
+	void *arg;
+	bk_writer_cb *cb;
+	void *cb_arg;
+	struct bk_timer *begin;
+};
+
+enum bk_status
+bk_ledger_params_check(const struct bk_ledger_params *p)
+{
+	struct bk_quorum q = {p->ensemble_size, p->write_quorum, p->ack_quorum};
+
+	return (bk_quorum_valid(&q) && p->ensemble_size <= BK_ENSEMBLE_MAX &&
+		    p->ledger_id >= -1 && p->ncustom <= BK_CUSTOM_MAX &&
+		    p->password.len <= BK_PASSWORD_MAX ?
+		BK_OK :
+		BK_EINVAL);
+}
+
+static void
+finish(struct creation *cr, enum bk_status status, struct bk_writer *w)
+{
+	bk_writer_cb *cb = cr->cb;
+	void *arg = cr->cb_arg;
+
+	cr->c->env->ops->timer_free(cr->begin);
+	bk_ledger_meta_fini(&cr->meta);
+	free(cr);
+	cb(arg, status, w);
+}
+
+static bk_id_cb created;
+
+static void
+counter_advanced(void *arg, enum bk_status status, int64_t counter)
+{
+	struct creation *cr = arg;
+
+	(void)counter;
+	if (status == BK_OK)
+		bk_ledger_create_node(cr->c->tree, -1, &cr->meta, created, cr);
+	else
+		finish(cr, status, NULL);
+}
+
+/* The id was in use, and the metadata just written for it has been removed. */
+static void
+withdrawn(void *arg, enum bk_status status)
+{
+	struct creation *cr = arg;
+
+	if (status != BK_OK)
+		finish(cr, status, NULL);
+	else if (cr->ledger_id != -1 || ++cr->attempts == ATTEMPTS_MAX)
+		finish(cr, BK_EEXIST, NULL);
+	else
+		bk_id_counter_advance(cr->c->tree, cr->id, counter_advanced,
+		    cr);
+}
+
+static void
+probed(void *arg, enum bk_status status)
+{
+	struct creation *cr = arg;
+	struct bk_password password = {cr->meta.password,
+	    cr->meta.password_len};
+	struct bk_writer *w = NULL;
+
+	if (status == BK_EEXIST) {
+		bk_ledger_remove(cr->c->tree, cr->id, withdrawn, cr);
+		return;
+	}
+	if (status == BK_OK) {
+		w = bk_writer_adopt(cr->c, cr->id, &cr->meta, 0, &password,
+		    &cr->events, cr->arg);
+		if (w == NULL)
+			status = BK_ENOMEM;
+		else
+			bk_writer_seal(w, cr->seal);
+	}
+	/* The probe's connections are newer than the metadata, so the writer
+	 * has to verify them; see writer_verify.c. */
+	if (w != NULL)
+		w->pipe.verified_at = cr->began;
+	finish(cr, status, w);
+}
+
+static void
+created(void *arg, enum bk_status status, int64_t id)
+{
+	struct creation *cr = arg;
+
+	cr->id = id;
+	if (status == BK_OK)
+		bk_id_probe(cr->c, id, &cr->meta, probed, cr);
+	else
+		finish(cr, status, NULL);
+}
+
+static void
+begin(void *arg)
+{
+	struct creation *cr = arg;
+	const char *bookies[BK_ENSEMBLE_MAX];
+	size_t e = (size_t)cr->meta.ensemble_size;
+
+	cr->began = bk_now(cr->c->env);
+	if (bk_pick_enough(cr->c, cr->meta.ensemble_size) != BK_OK ||
+	    bk_pick(cr->c, NULL, 0, e, false, bookies) < e)
+		finish(cr, BK_ENOTENOUGH, NULL);
+	else if (bk_ledger_meta_append(&cr->meta, 0, bookies) != 0)
+		finish(cr, BK_ENOMEM, NULL);
+	else
+		bk_ledger_create_node(cr->c->tree, cr->ledger_id, &cr->meta,
+		    created, cr);
+}
+
+static int
+fill(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
+{
+	size_t i;
+
+	bk_ledger_meta_init(m);
+	m->ensemble_size = p->ensemble_size;
+	m->write_quorum = p->write_quorum;
+	m->ack_quorum = p->ack_quorum;
+	m->digest = p->digest;
+	m->has_ctime = true;
+	m->ctime_ms = bk_wall_ms();
+	if (bk_ledger_meta_set_password(m, p->password.data, p->password.len) !=
+	    0)
+		return (-1);
+	for (i = 0; i < p->ncustom; i++)
+		if (bk_ledger_meta_set_custom(m, p->custom[i].key,
+			p->custom[i].value, p->custom[i].len) != 0)
+			return (-1);
+	if (p->seal == NULL)
+		return (0);
+	return (bk_ledger_meta_set_custom(m, BK_SEAL_MARK, BK_SEAL_MARK_VALUE,
+	    strlen(BK_SEAL_MARK_VALUE)));
+}
+
+static void
+refuse(void *arg)
+{
+	struct creation *cr = arg;
+
+	finish(cr, BK_EINVAL, NULL);
+}
+
+static void
+out_of_memory(void *arg)
+{
+	struct creation *cr = arg;
+
+	finish(cr, BK_ENOMEM, NULL);
+}
+
+void
+bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
+    const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
+    void *cb_arg)
+{
+	struct creation *cr;
+	bk_timer_cb *first = begin;
+
+	bk_client_defaults(c);
+	if ((cr = calloc(1, sizeof(*cr))) == NULL) {
+		cb(cb_arg, BK_ENOMEM, NULL);
+		return;
+	}
+	cr->c = c;
+	cr->ledger_id = p->ledger_id;
+	cr->seal = p->seal;
+	cr->events = *events;
+	cr->arg = arg;
+	cr->cb = cb;
+	cr->cb_arg = cb_arg;
+	bk_ledger_meta_init(&cr->meta);
+	if (bk_ledger_params_check(p) != BK_OK)
+		first = refuse;
+	else if (fill(&cr->meta, p) != 0)
+		first = out_of_memory;
+	if ((cr->begin = c->env->ops->timer_new(c->env, first, cr)) == NULL) {
+		bk_ledger_meta_fini(&cr->meta);
+		free(cr);
+		cb(cb_arg, BK_ENOMEM, NULL);
+		return;
+	}
+	c->env->ops->timer_set(cr->begin, 0);
+}

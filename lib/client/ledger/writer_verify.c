@@ -1,0 +1,85 @@
+/*
+ * writer_verify.c - confirms that the ledger is still open before the
+ * acknowledgements on a new connection count.
+ *
+ * Fencing relies on bookies remembering the fence. A new connection may lead to
+ * an empty bookie that took the address of a retired one, and that bookie
+ * accepts entries past the end of a closed ledger. If the metadata shows the
+ * ledger open after the connection was established, any recovery comes later and
+ * has to fence the bookie at the other end.
+ *
+ * A read that fails is repeated at the next tick, until the add times out.
+ */
+#include "client/ledger/writer_impl.h"
+
+#define CONNECT_DELAY (100 * BK_MS)
+
+static void
+on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct bk_writer *w = bk_guard_release(arg);
+
+	if (w == NULL)
+		return;
+	w->verifying = false;
+	if (status != BK_OK && status != BK_ENOLEDGER && status != BK_EBADMETA)
+		return;
+	bk_writer_check_meta(w, status, m, version);
+	if (status != BK_OK || w->status != BK_OK ||
+	    bk_writer_judge(w, m) != BK_OK)
+		return;
+	bk_pipe_verified(&w->pipe, w->verify_time);
+	bk_writer_verify(w);
+}
+
+static void
+on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	const struct bk_guard *g = arg;
+	const struct bk_writer *w = g->owner;
+
+	(void)reply;
+	if (status == BK_OK && w != NULL)
+		bk_ledger_read(w->c->tree, w->ledger_id, BK_NO_WATCH, on_read,
+		    arg);
+	else
+		on_read(arg, BK_ESTORE, NULL, 0);
+}
+
+void
+bk_writer_verify(void *arg)
+{
+	struct bk_writer *w = arg;
+
+	if (w->pipe.unverified == 0 || w->verifying || w->status != BK_OK ||
+	    w->close_running || w->closed)
+		return;
+	w->verifying = true;
+	w->verify_time = bk_now(w->c->env);
+	/* Without a sync, a ZooKeeper follower may return stale metadata. */
+	bk_meta_sync(w->c->tree->meta, w->c->tree->root, on_synced,
+	    bk_guard_hold(w->guard));
+}
+
+/* An idle writer connects and verifies early, so that its first entry does not
+ * depend on the metadata store. */
+static void
+connect_early(void *arg)
+{
+	struct bk_writer *w = arg;
+
+	if (!w->closing)
+		bk_pipe_connect(&w->pipe);
+}
+
+int
+bk_writer_verify_init(struct bk_writer *w)
+{
+	struct bk_env *env = w->c->env;
+
+	if ((w->connect = env->ops->timer_new(env, connect_early, w)) == NULL)
+		return (-1);
+	env->ops->timer_set(w->connect, CONNECT_DELAY);
+	return (0);
+}

@@ -1,0 +1,424 @@
+/*
+ * hold.c - keeping hold of a chain: its node over lost sessions, changes to the
+ * chain, letting go (design/meta.md 5).
+ *
+ * The node is watched; when it goes with a lost session while nobody took over
+ * it is put back. A change that fails since the chain moved is made again as
+ * long as the epoch is ours: names are truncated while they are written.
+ */
+#include "client/name/hold_impl.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RETRY_DELAY (100 * BK_MS)
+#define RELEASE_PATIENCE (5 * BK_SECOND) /* the session ends it anyway */
+
+static void append(struct bk_hold *h);
+static void release(struct bk_hold *h);
+
+void
+bk_hold_look_again(struct bk_hold *h)
+{
+	h->client->env->ops->timer_set(h->retry, RETRY_DELAY);
+}
+
+static void
+destroy(struct bk_hold *h)
+{
+	if (h->retry != NULL)
+		h->client->env->ops->timer_free(h->retry);
+	free(h);
+}
+
+bool
+bk_hold_answered(struct bk_hold *h)
+{
+	bool freed = h->freed;
+
+	h->calls--;
+	if (freed && h->calls == 0)
+		destroy(h);
+	return (!freed);
+}
+
+struct bk_meta_op
+bk_hold_create_node(struct bk_hold *h)
+{
+	return ((struct bk_meta_op){.kind = BK_OP_CREATE,
+	    .path = h->holder_path,
+	    .data = bk_text_bytes(h->self),
+	    .node = BK_NODE_EPHEMERAL,
+	    .acl = BK_ACL_CONF});
+}
+
+struct bk_meta_op
+bk_hold_delete_node(struct bk_hold *h)
+{
+	return ((struct bk_meta_op){.kind = BK_OP_DELETE,
+	    .path = h->holder_path,
+	    .version = BK_ANY_VERSION});
+}
+
+/*
+ * Whether a chain that was changed besides is still ours: it was truncated, or
+ * its settings were changed. Then what failed for that is done again.
+ */
+static bool
+is_ours(const struct bk_hold *h, const struct bk_chain_at *at)
+{
+	return (at->chain.epoch == h->at.chain.epoch &&
+	    at->chain.state == BK_CHAIN_WRITING);
+}
+
+/* Keeping the node. */
+
+/* If somebody took over, the next change tells the owner. */
+static void
+restore_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	h->state = HELD;
+	if (status == BK_OK && is_ours(h, at))
+		h->at = *at;
+	if (h->release_waits)
+		release(h);
+	else if (status != BK_OK || is_ours(h, at))
+		bk_hold_look_again(h);
+}
+
+static void
+restored(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (status == BK_EVERSION) {
+		h->calls++;
+		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
+		    restore_reread, h);
+		return;
+	}
+	h->state = HELD;
+	if (status == BK_OK)
+		h->at = *at;
+	if (h->release_waits)
+		release(h);
+	else if (status == BK_OK)
+		bk_hold_watch(h);
+	else
+		bk_hold_look_again(h);
+}
+
+static void
+restore(struct bk_hold *h)
+{
+	struct bk_meta_op create = bk_hold_create_node(h);
+
+	if (h->state != HELD) {
+		bk_hold_look_again(h);
+		return;
+	}
+	h->state = CHANGING;
+	h->next = h->at;
+	h->calls++;
+	bk_chain_commit(h->client->tree, &h->at, &h->next, &create, 1, restored,
+	    h);
+}
+
+static void
+holder_watched(void *arg, enum bk_watch_event event, const char *path)
+{
+	(void)event;
+	(void)path;
+	bk_hold_watch(arg);
+}
+
+static void
+holder_seen(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct bk_hold *h = arg;
+
+	(void)r;
+	if (!bk_hold_answered(h) || h->state == RELEASED)
+		return;
+	if (status == BK_ENONODE)
+		restore(h);
+	else if (status != BK_OK)
+		bk_hold_look_again(h);
+}
+
+void
+bk_hold_watch(struct bk_hold *h)
+{
+	struct bk_watch watch = {holder_watched, h};
+
+	if (h->state == RELEASED)
+		return;
+	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	h->calls++;
+	bk_meta_exists(h->client->tree->meta, h->holder_path, watch,
+	    holder_seen, h);
+}
+
+static void
+look_on(struct bk_hold *h)
+{
+	/* First, as an append may come back at once, and end the hold. */
+	bk_hold_watch(h);
+	if (h->changed != NULL && h->state == HELD)
+		append(h); /* it waited while the node was put back */
+}
+
+static void
+retry_due(void *arg)
+{
+	struct bk_hold *h = arg;
+
+	if (h->state == TAKING)
+		bk_hold_take(h);
+	else if (h->state == RELEASED)
+		release(h);
+	else
+		look_on(h);
+}
+
+/* Changing the chain. */
+
+static void
+change_done(struct bk_hold *h, enum bk_status status,
+    const struct bk_chain_at *at)
+{
+	bk_done_cb *changed = h->changed;
+
+	h->state = HELD;
+	h->changed = NULL;
+	if (status == BK_OK)
+		h->at = *at;
+	changed(h->changed_arg, bk_hold_moved(status) ? BK_EFENCED : status);
+}
+
+/* The append stands if the chain is ours and has the new length. If it was
+ * refused and the chain did not move, the ledger's record did: fenced. */
+static void
+append_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (status != BK_OK) {
+		change_done(h, status, NULL);
+	} else if (!is_ours(h, at)) {
+		change_done(h, BK_EFENCED, NULL);
+	} else if (at->chain.count == h->next.chain.count) {
+		change_done(h, BK_OK, at);
+	} else if (h->append_lost || at->version != h->at.version) {
+		h->at = *at;
+		append(h);
+	} else {
+		change_done(h, BK_EFENCED, NULL);
+	}
+}
+
+static void
+append_done(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	h->append_lost = status == BK_ESTORE || status == BK_ESESSION;
+	if (!h->append_lost && status != BK_EVERSION) {
+		change_done(h, status, at);
+		return;
+	}
+	h->calls++;
+	bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH, append_reread,
+	    h);
+}
+
+static void
+append(struct bk_hold *h)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_meta_op check = {.kind = BK_OP_CHECK,
+	    .path = path,
+	    .version = h->append_version};
+	struct bk_chain_page *page = &h->next.last_page;
+
+	h->state = CHANGING;
+	h->next = h->at;
+	if (h->at.chain.count % BK_CHAIN_PAGE == 0) {
+		page->n = 0;
+		h->next.page_version = -1;
+	}
+	page->ledgers[page->n++] = h->append_ledger;
+	h->next.chain.count++;
+	if (bk_ledger_path(h->client->tree, h->append_ledger, path) != 0) {
+		change_done(h, BK_EBADMETA, NULL);
+		return;
+	}
+	h->calls++;
+	bk_chain_commit(h->client->tree, &h->at, &h->next, &check, 1,
+	    append_done, h);
+}
+
+void
+bk_hold_append(struct bk_hold *h, int64_t ledger_id, int32_t version,
+    bk_done_cb *cb, void *arg)
+{
+	h->changed = cb;
+	h->changed_arg = arg;
+	h->append_ledger = ledger_id;
+	h->append_version = version;
+	if (h->state == HELD)
+		append(h);
+	else
+		bk_hold_look_again(h);
+}
+
+/* The entries are safe whatever became of the chain's node: a name taken over
+ * meanwhile is its new holder's to end. */
+static void
+release_over(struct bk_hold *h, enum bk_status status)
+{
+	bk_done_cb *changed = h->changed;
+
+	h->changed = NULL;
+	changed(h->changed_arg, bk_hold_moved(status) ? BK_OK : status);
+}
+
+static void
+release_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (status == BK_OK && is_ours(h, at)) {
+		h->at = *at;
+		release(h);
+	} else {
+		release_over(h, status);
+	}
+}
+
+static void
+released(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	(void)at;
+	if (!bk_hold_answered(h))
+		return;
+	if ((status == BK_ESTORE || status == BK_ESESSION) &&
+	    bk_meta_now(h->client->tree->meta) < h->release_until) {
+		bk_hold_look_again(h);
+	} else if (status == BK_EVERSION) {
+		h->calls++;
+		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
+		    release_reread, h);
+	} else if (status == BK_ENONODE && !h->release_bare) {
+		h->release_bare = true;
+		release(h);
+	} else {
+		release_over(h, status);
+	}
+}
+
+static void
+release(struct bk_hold *h)
+{
+	struct bk_meta_op drop = bk_hold_delete_node(h);
+
+	h->state = RELEASED;
+	h->next = h->at;
+	h->next.chain.holder[0] = '\0';
+	if (h->release_ended)
+		h->next.chain.state = BK_CHAIN_ENDED;
+	h->calls++;
+	bk_chain_commit(h->client->tree, &h->at, &h->next, &drop,
+	    h->release_bare ? 0 : 1, released, h);
+}
+
+void
+bk_hold_release(struct bk_hold *h, bool ended, bk_done_cb *cb, void *arg)
+{
+	h->client->env->ops->timer_stop(h->retry);
+	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	h->changed = cb;
+	h->changed_arg = arg;
+	h->release_ended = ended;
+	h->release_until =
+	    bk_meta_now(h->client->tree->meta) + RELEASE_PATIENCE;
+	if (h->state == CHANGING)
+		h->release_waits = true;
+	else
+		release(h);
+}
+
+/* Making and freeing. */
+
+struct bk_hold *
+bk_hold_open(struct bk_client *c, const char *name,
+    const struct bk_chain *settings, bool fence, bk_hold_may_cb *may,
+    bk_hold_cb *cb, void *arg)
+{
+	struct bk_hold *h = calloc(1, sizeof(*h));
+	uint64_t nonce;
+
+	if (h == NULL)
+		return (NULL);
+	h->client = c;
+	(void)strlcpy(h->name, name, sizeof(h->name));
+	h->settings = *settings;
+	h->fence = fence;
+	h->may = may;
+	h->taken = cb;
+	h->taken_arg = arg;
+	c->env->ops->random(c->env, &nonce, sizeof(nonce));
+	bk_holder_self(nonce, h->self);
+	h->retry = c->env->ops->timer_new(c->env, retry_due, h);
+	if (h->retry == NULL) {
+		free(h);
+		return (NULL);
+	}
+	bk_hold_take(h);
+	return (h);
+}
+
+void
+bk_hold_free(struct bk_hold *h)
+{
+	if (h == NULL)
+		return;
+	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	h->client->env->ops->timer_stop(h->retry);
+	h->freed = true;
+	if (h->calls == 0)
+		destroy(h);
+}
+
+const struct bk_chain_at *
+bk_hold_chain(const struct bk_hold *h)
+{
+	return (&h->at);
+}
+
+bool
+bk_hold_found_ended(const struct bk_hold *h)
+{
+	return (h->found_ended);
+}
+
+int64_t
+bk_hold_chain_id(const struct bk_hold *h)
+{
+	return (h->chain_id);
+}

@@ -1,0 +1,175 @@
+/*
+ * hold_take.c - becoming the holder of a chain: look the name up or make it;
+ * read chain and holder node; one multi {chain at its version: epoch + 1; old
+ * node deleted, ours created}. Any answer that says only that somebody moved,
+ * or nothing, leads to another look.
+ */
+#include "client/name/hold_impl.h"
+
+#include <bsd/string.h>
+#include <string.h>
+
+static void
+taken(struct bk_hold *h, enum bk_status status, const char *holder)
+{
+	if (status == BK_OK)
+		h->state = HELD;
+	h->taken(h->taken_arg, status, holder);
+}
+
+static void
+became_holder(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (bk_hold_moved(status)) {
+		bk_hold_look_again(h);
+	} else if (status != BK_OK) {
+		taken(h, status, NULL);
+	} else {
+		h->at = *at;
+		bk_hold_watch(h);
+		taken(h, BK_OK, NULL);
+	}
+}
+
+static enum bk_status
+may(const struct bk_hold *h, const struct bk_chain *chain)
+{
+	return (h->may == NULL ? BK_OK : h->may(h->taken_arg, chain));
+}
+
+static void
+take(struct bk_hold *h)
+{
+	struct bk_meta_op ops[2];
+	enum bk_status status;
+	size_t n = 0;
+
+	if (strcmp(h->holder, h->self) == 0 &&
+	    strcmp(h->at.chain.holder, h->self) == 0) {
+		/* Our own multi, whose answer was lost. */
+		bk_hold_watch(h);
+		taken(h, BK_OK, NULL);
+		return;
+	}
+	if (h->holder[0] != '\0' && !h->fence && !bk_holder_dead(h->holder)) {
+		taken(h, BK_EHELD, h->holder);
+		return;
+	}
+	if ((status = may(h, &h->at.chain)) != BK_OK) {
+		taken(h, status, NULL);
+		return;
+	}
+	h->found_ended = h->at.chain.state == BK_CHAIN_ENDED;
+	if (h->holder[0] != '\0')
+		ops[n++] = bk_hold_delete_node(h);
+	ops[n++] = bk_hold_create_node(h);
+	h->next = h->at;
+	h->next.chain.epoch++;
+	h->next.chain.state = BK_CHAIN_WRITING;
+	(void)strlcpy(h->next.chain.holder, h->self,
+	    sizeof(h->next.chain.holder));
+	h->calls++;
+	bk_chain_commit(h->client->tree, &h->at, &h->next, ops, n,
+	    became_holder, h);
+}
+
+static void
+holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct bk_hold *h = arg;
+	size_t n = 0;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (status == BK_ESTORE || status == BK_ESESSION) {
+		bk_hold_look_again(h);
+		return;
+	}
+	if (status != BK_OK && status != BK_ENONODE) {
+		taken(h, status, NULL);
+		return;
+	}
+	if (status == BK_OK) {
+		n = r->data.len < sizeof(h->holder) ? r->data.len :
+						      sizeof(h->holder) - 1;
+		memcpy(h->holder, r->data.data, n);
+	}
+	h->holder[n] = '\0';
+	take(h);
+}
+
+static void
+chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (bk_hold_moved(status) ||
+	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
+		bk_hold_look_again(h); /* the name is being deleted */
+		return;
+	}
+	if (status != BK_OK) {
+		taken(h, status, NULL);
+		return;
+	}
+	h->at = *at;
+	h->calls++;
+	bk_meta_get(h->client->tree->meta, h->holder_path, BK_NO_WATCH,
+	    holder_read, h);
+}
+
+static void
+chain_found(void *arg, enum bk_status status, int64_t chain_id)
+{
+	struct bk_hold *h = arg;
+
+	if (!bk_hold_answered(h))
+		return;
+	if (bk_hold_moved(status)) {
+		bk_hold_look_again(h);
+		return;
+	}
+	if (status == BK_OK &&
+	    bk_chain_holder_path(h->client->tree, chain_id, h->holder_path) !=
+		0)
+		status = BK_ETOOBIG;
+	if (status != BK_OK) {
+		taken(h, status, NULL);
+		return;
+	}
+	h->chain_id = chain_id;
+	h->calls++;
+	bk_chain_read(h->client->tree, chain_id, BK_NO_WATCH, chain_read, h);
+}
+
+static void
+name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
+{
+	struct bk_hold *h = arg;
+
+	if (status != BK_ENONODE) {
+		chain_found(h, status, chain_id);
+		return;
+	}
+	if (!bk_hold_answered(h))
+		return;
+	if ((status = may(h, &h->settings)) != BK_OK) {
+		taken(h, status, NULL);
+		return;
+	}
+	h->calls++;
+	bk_name_create(h->client->tree, h->name, &h->settings, chain_found, h);
+}
+
+void
+bk_hold_take(struct bk_hold *h)
+{
+	h->calls++;
+	bk_name_lookup(h->client->tree, h->name, name_looked_up, h);
+}

@@ -1,0 +1,254 @@
+/*
+ * name_keep.c - which ledgers of a name its limits let go.
+ *
+ * By count that is arithmetic. By age the oldest are looked at: a ledger goes
+ * when the next one was begun before the limit, since then all that it has is
+ * older. By size the newest are added up until they are enough.
+ *
+ * Ages are measured by the metadata store's clock, which all writers share. The
+ * local clock can only delay expiry. Reading the store's clock takes a write, so
+ * this host's clock stands in for it until a ledger is about to be dropped.
+ */
+#include "client/name/name.h"
+
+#include "base/clock.h"
+#include "meta/ledger/tree_call.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+struct keeping {
+	struct bk_client *client;
+	bool own_limits;
+	struct bk_keep limits;
+	bk_name_keep_cb *cb;
+	void *arg;
+
+	struct bk_name_reader *reader;
+	enum { BY_AGE, BY_SIZE } by;
+	uint64_t keep;     /* the oldest position to stay, so far */
+	uint64_t position; /* looked at */
+	int64_t bytes;     /* BY_SIZE: of it and all newer ones */
+
+	bool must_read_clock; /* before a ledger may expire */
+	int64_t now_ms;       /* by the metadata store's clock */
+	int64_t expired_ms;   /* when the ledger at keep was begun */
+	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
+};
+
+static void look(struct keeping *k);
+static void read_clock(struct keeping *k);
+
+static void
+finish(struct keeping *k, enum bk_status status)
+{
+	bk_name_reader_free(k->reader);
+	k->cb(k->arg, status, k->keep);
+	free(k);
+}
+
+static void
+begin_size(struct keeping *k)
+{
+	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
+
+	if (k->limits.bytes == 0) {
+		finish(k, BK_OK);
+		return;
+	}
+	k->by = BY_SIZE;
+	k->position = chain->count - 1;
+	look(k);
+}
+
+/*
+ * Returns when a ledger was begun, which is when the previous ledger ended.
+ *
+ * The writer's timestamp lags behind the creation of the node if that writer's
+ * clock was slow, or if the node was loaded from a dump. A lag counts only as far
+ * as the previous ledger has it too. Loaded ledgers therefore keep their age, and
+ * a slow writer cannot age the ledger of another writer.
+ */
+static int64_t
+begun_ms(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
+{
+	int64_t previous = k->lag_ms;
+
+	k->lag_ms = 0;
+	if (m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < created_ms)
+		k->lag_ms = created_ms - m->ctime_ms;
+	return (created_ms - MIN(previous, k->lag_ms));
+}
+
+/* A time in the future or before an earlier ledger's comes from a wrong clock.
+ * It is ignored, and a later ledger decides. */
+static void
+judge_age(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
+{
+	int64_t limit = MIN(k->now_ms, bk_wall_ms()) - k->limits.age_ms;
+	int64_t begun = m != NULL ? begun_ms(k, m, created_ms) : -1;
+
+	if (begun >= k->expired_ms && begun <= k->now_ms) {
+		if (begun >= limit) {
+			begin_size(k);
+			return;
+		}
+		if (k->position > k->keep && k->must_read_clock) {
+			read_clock(k);
+			return;
+		}
+		k->keep = k->position;
+		k->expired_ms = begun;
+	}
+	k->position++;
+	look(k);
+}
+
+static void
+judge_size(struct keeping *k, const struct bk_ledger_meta *m)
+{
+	k->bytes += m != NULL ? m->length : 0;
+	if (k->bytes >= k->limits.bytes) {
+		k->keep = k->position;
+		finish(k, BK_OK);
+		return;
+	}
+	k->position--;
+	look(k);
+}
+
+/* A ledger that was deleted by hand has no age and no size. */
+static void
+record_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct keeping *k = arg;
+	struct bk_ledger_meta m;
+
+	bk_ledger_meta_init(&m);
+	if (status == BK_OK)
+		status = bk_ledger_meta_decode(reply->data, &m, NULL);
+	/* Damaged metadata has no age either, and must not block expiry. */
+	if (k->by == BY_AGE && status == BK_EBADMETA)
+		status = BK_ENONODE;
+	if (status != BK_OK && status != BK_ENONODE)
+		finish(k, status);
+	else if (k->by == BY_AGE)
+		judge_age(k, status == BK_OK ? &m : NULL,
+		    reply->stat.created_ms);
+	else
+		judge_size(k, status == BK_OK ? &m : NULL);
+	bk_ledger_meta_fini(&m);
+}
+
+static void
+placed(void *arg, enum bk_status status, const struct bk_name_place *place)
+{
+	struct keeping *k = arg;
+	const struct bk_tree *tree = k->client->tree;
+	char path[BK_PATH_MAX + 1];
+
+	if (status != BK_OK || place->position != k->position) {
+		/* Another process is truncating the log. */
+		finish(k, status == BK_ENOENTRY ? BK_OK : status);
+		return;
+	}
+	(void)bk_ledger_path(tree, place->ledger_id, path); /* "" is refused */
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, record_read, k);
+}
+
+static void
+look(struct keeping *k)
+{
+	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
+
+	if (k->by == BY_AGE && k->position >= chain->count)
+		begin_size(k);
+	else if (k->by == BY_SIZE && k->position <= k->keep)
+		finish(k, BK_OK);
+	else
+		bk_name_reader_at(k->reader, k->position, placed, k);
+}
+
+static void
+begin_age(struct keeping *k, int64_t now_ms)
+{
+	k->now_ms = now_ms;
+	k->expired_ms = 0;
+	k->lag_ms = INT64_MAX;
+	k->position = k->keep;
+	look(k);
+}
+
+static void
+clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct keeping *k = arg;
+
+	k->must_read_clock = false;
+	if (status == BK_OK)
+		begin_age(k, reply->stat.modified_ms);
+	else
+		finish(k, status);
+}
+
+/* Reads the metadata store's clock by touching a node that holds no data. */
+static void
+read_clock(struct keeping *k)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(k->client->tree, path, "-bk/names");
+	bk_meta_set(k->client->tree->meta, path, bk_text_bytes(""),
+	    BK_ANY_VERSION, clock_read, k);
+}
+
+static void
+begin(struct keeping *k, const struct bk_chain *chain)
+{
+	uint64_t n = chain->count - chain->first;
+
+	if (k->own_limits)
+		k->limits = (struct bk_keep){chain->keep_age_ms,
+		    chain->keep_bytes, chain->keep_count};
+	k->keep = chain->first;
+	if (k->limits.count > 0 && n > (uint64_t)k->limits.count)
+		k->keep = chain->count - (uint64_t)k->limits.count;
+	if (n < 2)
+		finish(k, BK_OK);
+	else if (k->limits.age_ms > 0)
+		begin_age(k, bk_host_ms());
+	else
+		begin_size(k);
+}
+
+static void
+opened(void *arg, enum bk_status status, struct bk_name_reader *r)
+{
+	struct keeping *k = arg;
+
+	k->reader = r;
+	if (status != BK_OK)
+		finish(k, status);
+	else
+		begin(k, bk_name_reader_chain(r));
+}
+
+void
+bk_name_keep(struct bk_client *c, const char *name,
+    const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg)
+{
+	struct keeping *k = calloc(1, sizeof(*k));
+
+	if (k == NULL) {
+		cb(arg, BK_ENOMEM, 0);
+		return;
+	}
+	k->client = c;
+	k->must_read_clock = !dry_run;
+	k->own_limits = limits == NULL;
+	if (limits != NULL)
+		k->limits = *limits;
+	k->cb = cb;
+	k->arg = arg;
+	bk_name_reader_open(c, name, opened, k);
+}

@@ -1,0 +1,602 @@
+/*
+ * name_writer.c - writing to a name: a fresh ledger at the end of its chain,
+ * the next one when it is full or old, the end (design/meta.md 5).
+ *
+ * Opening, in steps, each of which a crash may be the last of:
+ *   1 hold.c makes us the chain's holder;
+ *   2 the chain's last ledger is recovered, if it is not closed, unless it is
+ *     sealed and we have no key: nobody who forgets it may write in plain;
+ *   3 a ledger is created that names the chain;
+ *   4 hold.c appends it, in one multi with a check of the ledger as created.
+ * Entries are taken only after step 4. A roll is: close, 3, 4. Whoever takes
+ * the name over makes step 4 fail for the one before, which ends it; what that
+ * one still writes is fenced by step 2.
+ *
+ * With each ledger appended the name's limits are looked at, beside the writing:
+ * what they let go is truncated.
+ */
+#include "client/name/name.h"
+
+#include "client/core/pick.h"
+#include "client/ledger/recover.h"
+#include "client/name/hold.h"
+#include "client/name/name_params.h"
+#include "crypto/seal.h"
+#include "meta/ledger/tree_call.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum step {
+	OPENING,  /* steps 1 and 2 */
+	RENEWING, /* closing a full ledger, steps 3 and 4 */
+	PAUSED,   /* step 3 failed while idle; the next add repeats it */
+	WRITING,
+	CLOSING,
+	FAILED,
+	CLOSED,
+};
+
+struct bk_name_writer {
+	struct bk_client *client;
+	enum step step;
+	char name[BK_NAME_MAX + 1];
+	struct bk_name_params params; /* name and password are ours */
+	uint8_t *password;
+
+	struct bk_name_events events;
+	void *arg;
+	bk_name_writer_cb *opened; /* until the opening is over */
+	void *opened_arg;
+	bk_done_cb *closed; /* asked for, not yet answered */
+	void *closed_arg;
+	enum bk_status status; /* of the failure or the close */
+
+	struct bk_hold *hold;
+	struct bk_recovery *recovery;
+	struct bk_writer *writer; /* of the ledger in progress */
+	int64_t ledger_bytes;     /* pushed into it */
+	struct bk_timer *age;     /* the ledger must roll */
+	bool creating;            /* a ledger */
+	bool add_waits;           /* an entry is waiting for the next ledger */
+	bool looking;             /* at the last ledger's record */
+	bool trimming;            /* the name, to its limits */
+	bool trim_again;          /* another ledger came meanwhile */
+	bool freed;               /* free when both are over */
+};
+
+static void create_ledger(struct bk_name_writer *w);
+static void close_now(struct bk_name_writer *w);
+static void tell_closed(struct bk_name_writer *w);
+static void trim(struct bk_name_writer *w);
+
+static const struct bk_env_ops *
+env(struct bk_name_writer *w)
+{
+	return (w->client->env->ops);
+}
+
+static void
+destroy(struct bk_name_writer *w)
+{
+	if (w->age != NULL)
+		env(w)->timer_free(w->age);
+	free(w->password);
+	free(w);
+}
+
+/* Something that outlives the writer's user is over; false: so is the writer. */
+static bool
+outlived(struct bk_name_writer *w)
+{
+	if (!w->freed)
+		return (true);
+	if (!w->creating && !w->looking && !w->trimming)
+		destroy(w);
+	return (false);
+}
+
+static void
+opening_failed(struct bk_name_writer *w, enum bk_status status,
+    const char *holder)
+{
+	bk_name_writer_cb *opened = w->opened;
+
+	w->step = FAILED;
+	w->opened = NULL;
+	opened(w->opened_arg, status, holder, NULL);
+	bk_name_writer_free(w);
+}
+
+static void
+given_back(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	(void)status;
+	opening_failed(w, w->status, NULL);
+}
+
+/* The name is left as it was found: who follows one that had ended does not
+ * wait for us. A store that is away would only be waited for. */
+static void
+give_back(struct bk_name_writer *w, enum bk_status status)
+{
+	if (bk_answer_lost(status)) {
+		opening_failed(w, status, NULL);
+		return;
+	}
+	w->step = FAILED;
+	w->status = status;
+	bk_hold_release(w->hold, bk_hold_found_ended(w->hold), given_back, w);
+}
+
+/* The opening or the writing ends with an error. */
+static void
+fail(struct bk_name_writer *w, enum bk_status status)
+{
+	if (w->step == FAILED || w->step == CLOSED)
+		return;
+	if (w->opened != NULL) {
+		give_back(w, status);
+		return;
+	}
+	w->step = FAILED;
+	w->status = status;
+	env(w)->timer_stop(w->age);
+	if (w->closed != NULL)
+		close_now(w);
+	else
+		w->events.failed(w->arg, status);
+}
+
+/* Limits. What fails here is tried again with the next ledger. */
+
+static void
+trimmed(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	w->trimming = false;
+	if (!outlived(w))
+		return;
+	if (status == BK_OK && w->trim_again)
+		trim(w);
+	if (!w->trimming && w->step == CLOSED && w->closed != NULL)
+		tell_closed(w);
+}
+
+static void
+limits_known(void *arg, enum bk_status status, uint64_t position)
+{
+	struct bk_name_writer *w = arg;
+
+	if (status == BK_OK && !w->freed &&
+	    position > bk_hold_chain(w->hold)->chain.first)
+		bk_name_truncate(w->client, w->name, position, trimmed, w);
+	else
+		trimmed(w, status);
+}
+
+static void
+trim(struct bk_name_writer *w)
+{
+	const struct bk_chain *c = &bk_hold_chain(w->hold)->chain;
+
+	if (c->keep_age_ms == 0 && c->keep_bytes == 0 && c->keep_count == 0)
+		return;
+	w->trim_again = w->trimming;
+	if (w->trimming)
+		return;
+	w->trimming = true;
+	bk_name_keep(w->client, w->name, NULL, false, limits_known, w);
+}
+
+/* Step 4. */
+
+static void
+appended(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+	bk_name_writer_cb *opened = w->opened;
+
+	if (status != BK_OK) {
+		fail(w, status);
+		return;
+	}
+	w->step = WRITING;
+	w->ledger_bytes = 0;
+	w->add_waits = false;
+	if (w->params.roll_age > 0)
+		env(w)->timer_set(w->age, w->params.roll_age);
+	w->opened = NULL;
+	trim(w);
+	if (opened != NULL)
+		opened(w->opened_arg, BK_OK, NULL, w);
+	else if (w->closed != NULL)
+		close_now(w);
+	else
+		w->events.room(w->arg);
+}
+
+/* Step 3. */
+
+static void
+writer_acked(void *arg, int64_t last_entry)
+{
+	struct bk_name_writer *w = arg;
+
+	w->events.acked(w->arg, bk_writer_ledger(w->writer), last_entry);
+}
+
+static void
+writer_room(void *arg)
+{
+	struct bk_name_writer *w = arg;
+
+	if (w->step == WRITING)
+		w->events.room(w->arg);
+}
+
+/* While the ledger is being closed its close tells the same. */
+static void
+writer_failed(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	if (w->step == WRITING)
+		fail(w, status);
+}
+
+static void
+writer_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
+{
+	struct bk_name_writer *w = arg;
+
+	if (w->events.replaced != NULL)
+		w->events.replaced(w->arg, lost, spare, entry);
+}
+
+static const struct bk_writer_events writer_events = {
+    .acked = writer_acked,
+    .room = writer_room,
+    .failed = writer_failed,
+    .replaced = writer_replaced,
+};
+
+static void
+ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
+{
+	struct bk_name_writer *w = arg;
+	int32_t version;
+
+	w->creating = false;
+	if (!outlived(w)) {
+		bk_writer_free(writer);
+		return;
+	}
+	if (status == BK_ENOTENOUGH && w->opened == NULL && !w->add_waits) {
+		w->step = PAUSED;
+		if (w->closed != NULL)
+			close_now(w);
+		return;
+	}
+	if (status != BK_OK) {
+		fail(w, status);
+		return;
+	}
+	w->writer = writer;
+	(void)bk_writer_meta(writer, &version);
+	bk_hold_append(w->hold, bk_writer_ledger(writer), version, appended, w);
+}
+
+static void
+create_ledger(struct bk_name_writer *w)
+{
+	char chain_key[] = BK_CHAIN_KEY, name_key[] = BK_NAME_KEY, id[24];
+	struct bk_custom custom[] = {
+	    {chain_key, (uint8_t *)id, 0},
+	    {name_key, (uint8_t *)w->name, strlen(w->name)},
+	};
+	struct bk_ledger_params p = w->params.ledger;
+
+	w->step = RENEWING;
+	custom[0].len = (size_t)snprintf(id, sizeof(id), "%lld",
+	    (long long)bk_hold_chain_id(w->hold));
+	p.custom = custom;
+	p.ncustom = 2;
+	w->creating = true;
+	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
+}
+
+/* Step 2. */
+
+static void
+recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
+{
+	struct bk_name_writer *w = arg;
+
+	(void)last_entry;
+	(void)length;
+	w->recovery = NULL;
+	/* A ledger deleted by hand leaves nothing to close. */
+	if (status != BK_OK && status != BK_ENOLEDGER)
+		fail(w, status);
+	else
+		create_ledger(w);
+}
+
+static void
+recover(struct bk_name_writer *w)
+{
+	const struct bk_chain_page *page = &bk_hold_chain(w->hold)->last_page;
+
+	w->recovery = bk_recover(w->client, page->ledgers[page->n - 1],
+	    &w->params.ledger.password, recovered, w);
+	if (w->recovery == NULL)
+		fail(w, BK_ENOMEM);
+}
+
+static void
+looked_at(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct bk_name_writer *w = arg;
+
+	(void)version;
+	w->looking = false;
+	if (!outlived(w))
+		return;
+	if (status == BK_OK && bk_ledger_meta_custom(m, BK_SEAL_MARK) != NULL)
+		status = BK_ESEALED;
+	if (status != BK_OK && status != BK_ENOLEDGER)
+		fail(w, status);
+	else
+		recover(w);
+}
+
+/* A name that no ledger can be made for is neither made nor taken. */
+static enum bk_status
+enough_bookies(void *arg, const struct bk_chain *c)
+{
+	const struct bk_name_writer *w = arg;
+	struct bk_name_params p = w->params;
+
+	bk_name_params_settle(&p, c, w->client);
+	return (bk_pick_enough(w->client, p.ledger.ensemble_size));
+}
+
+/* Step 1 is done. */
+static void
+held(void *arg, enum bk_status status, const char *holder)
+{
+	struct bk_name_writer *w = arg;
+	const struct bk_chain_at *at;
+
+	if (status != BK_OK) {
+		opening_failed(w, status, holder);
+		return;
+	}
+	at = bk_hold_chain(w->hold);
+	bk_name_params_settle(&w->params, &at->chain, w->client);
+	if (at->chain.count == at->chain.first || at->last_page.n == 0) {
+		create_ledger(w);
+		return;
+	}
+	if (w->params.ledger.seal != NULL) {
+		recover(w);
+		return;
+	}
+	w->looking = true;
+	bk_ledger_read(w->client->tree,
+	    at->last_page.ledgers[at->last_page.n - 1], BK_NO_WATCH, looked_at,
+	    w);
+}
+
+/* Rolling. */
+
+static void
+rolled(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	if (status != BK_OK) {
+		fail(w, status);
+		return;
+	}
+	bk_writer_free(w->writer);
+	w->writer = NULL;
+	create_ledger(w);
+}
+
+static void
+roll(struct bk_name_writer *w)
+{
+	w->step = RENEWING;
+	env(w)->timer_stop(w->age);
+	bk_writer_close(w->writer, rolled, w);
+}
+
+static void
+on_roll_timer(void *arg)
+{
+	struct bk_name_writer *w = arg;
+
+	/* An add ends a pause through this timer, so that no event is delivered
+	 * from inside that call. */
+	if (w->step == RENEWING) {
+		create_ledger(w);
+		return;
+	}
+	if (w->step != WRITING)
+		return;
+	if (bk_writer_pushed(w->writer) < 0)
+		env(w)->timer_set(w->age, w->params.roll_age); /* still empty */
+	else
+		roll(w);
+}
+
+/* Closing. */
+
+static void
+tell_closed(struct bk_name_writer *w)
+{
+	bk_done_cb *closed = w->closed;
+
+	w->closed = NULL;
+	closed(w->closed_arg, w->status);
+}
+
+/* Ledgers that are being deleted are waited for, unless the store is away. */
+static void
+let_go(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	w->step = CLOSED;
+	if (w->status == BK_OK)
+		w->status = status;
+	if (!w->trimming || bk_answer_lost(w->status))
+		tell_closed(w);
+}
+
+static void
+ledger_closed(void *arg, enum bk_status status)
+{
+	struct bk_name_writer *w = arg;
+
+	/* A store that did not answer for so long would only be waited for
+	 * again. The hold ends with the session. */
+	if (bk_answer_lost(status)) {
+		let_go(w, status);
+		return;
+	}
+	w->status = status;
+	bk_hold_release(w->hold, status == BK_OK, let_go, w);
+}
+
+/* Not in the middle of a roll. A failed writer only lets go, so that the next
+ * one need not wait for the end of this program. */
+static void
+close_now(struct bk_name_writer *w)
+{
+	bool failed = w->step == FAILED;
+
+	w->step = CLOSING;
+	env(w)->timer_stop(w->age);
+	if (failed || w->writer == NULL)
+		bk_hold_release(w->hold, !failed, let_go, w);
+	else
+		bk_writer_close(w->writer, ledger_closed, w);
+}
+
+void
+bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg)
+{
+	w->closed = cb;
+	w->closed_arg = arg;
+	if (w->step == WRITING || w->step == PAUSED || w->step == FAILED)
+		close_now(w);
+}
+
+/* Opening, adding, freeing. */
+
+static int
+keep_params(struct bk_name_writer *w, const struct bk_name_params *params)
+{
+	const struct bk_password *password = &params->ledger.password;
+
+	w->params = *params;
+	w->params.ledger.custom = NULL;
+	w->params.ledger.ncustom = 0;
+	w->params.ledger.ledger_id = -1;
+	(void)strlcpy(w->name, params->name, sizeof(w->name));
+	w->params.name = w->name;
+	if (password->len == 0)
+		return (0);
+	if ((w->password = malloc(password->len)) == NULL)
+		return (-1);
+	memcpy(w->password, password->data, password->len);
+	w->params.ledger.password.data = w->password;
+	return (0);
+}
+
+static int
+begin(struct bk_name_writer *w, const struct bk_name_params *params)
+{
+	struct bk_chain settings;
+
+	w->age = env(w)->timer_new(w->client->env, on_roll_timer, w);
+	if (w->age == NULL || keep_params(w, params) != 0)
+		return (-1);
+	settings = bk_name_params_chain(&w->params);
+	w->hold = bk_hold_open(w->client, w->name, &settings, params->fence,
+	    enough_bookies, held, w);
+	return (w->hold == NULL ? -1 : 0);
+}
+
+struct bk_name_writer *
+bk_name_writer_open(struct bk_client *c, const struct bk_name_params *params,
+    const struct bk_name_events *events, void *arg, bk_name_writer_cb *cb,
+    void *cb_arg)
+{
+	struct bk_name_writer *w;
+
+	if (!bk_name_valid(params->name)) {
+		cb(cb_arg, BK_EINVAL, NULL, NULL);
+		return (NULL);
+	}
+	if ((w = calloc(1, sizeof(*w))) == NULL) {
+		cb(cb_arg, BK_ENOMEM, NULL, NULL);
+		return (NULL);
+	}
+	w->client = c;
+	w->events = *events;
+	w->arg = arg;
+	w->opened = cb;
+	w->opened_arg = cb_arg;
+	if (begin(w, params) != 0) {
+		destroy(w);
+		cb(cb_arg, BK_ENOMEM, NULL, NULL);
+		return (NULL);
+	}
+	return (w);
+}
+
+int
+bk_name_writer_add(struct bk_name_writer *w, const void *payload, size_t len,
+    int64_t *ledger_id, int64_t *entry_id)
+{
+	if (w->step != WRITING) {
+		w->add_waits = true;
+		if (w->step == PAUSED) {
+			w->step = RENEWING;
+			env(w)->timer_set(w->age, 0);
+		}
+		errno = w->step == RENEWING ? EAGAIN : EPIPE;
+		return (-1);
+	}
+	if (bk_writer_add(w->writer, payload, len, entry_id) != 0)
+		return (-1);
+	*ledger_id = bk_writer_ledger(w->writer);
+	w->ledger_bytes += (int64_t)len;
+	if (w->params.roll_bytes > 0 && w->ledger_bytes >= w->params.roll_bytes)
+		roll(w);
+	return (0);
+}
+
+void
+bk_name_writer_free(struct bk_name_writer *w)
+{
+	if (w == NULL)
+		return;
+	bk_hold_free(w->hold);
+	bk_recover_abort(w->recovery);
+	bk_writer_free(w->writer);
+	env(w)->timer_stop(w->age);
+	w->freed = true;
+	(void)outlived(w);
+}

@@ -1,0 +1,265 @@
+/*
+ * channel.c - handshake, then batches.
+ *
+ * Noise proves X25519 keys. Its payloads carry the Ed25519 key each of them was
+ * made from, which is how people know the peer; the two are compared. A stream
+ * starts with libsodium's header and an empty batch, so that a header altered on
+ * its way is noticed at once.
+ */
+#include "crypto/channel.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define VERSION "bk-channel-1 "
+#define HEADER crypto_secretstream_xchacha20poly1305_HEADERBYTES
+#define SEAL crypto_secretstream_xchacha20poly1305_ABYTES
+#define START (HEADER + SEAL)
+#define MESSAGE crypto_secretstream_xchacha20poly1305_TAG_MESSAGE
+#define REKEY crypto_secretstream_xchacha20poly1305_TAG_REKEY
+#define LENGTH 4
+
+_Static_assert(LENGTH + SEAL == BK_BATCH_HEAD + BK_BATCH_TAIL, "batch");
+_Static_assert(BK_PUBLIC_KEY + BK_NOISE_EXTRA <= BK_HANDSHAKE_MAX, "message 1");
+
+typedef crypto_secretstream_xchacha20poly1305_state stream;
+
+struct bk_channel {
+	struct bk_noise noise;
+	const struct bk_identity *self;
+	uint8_t peer[BK_PUBLIC_KEY];
+	uint8_t take_key[BK_NOISE_KEY]; /* until the peer's stream starts */
+	stream sending, taking;
+	uint64_t sent; /* plain bytes with this key */
+	bool is_initiator;
+	bool is_known;  /* who the peer is */
+	bool is_agreed; /* noise is done, and wiped */
+	bool sends, takes;
+	bool is_over; /* something was wrong */
+};
+
+struct bk_channel *
+bk_channel_new(bool initiator, const struct bk_identity *self,
+    const char *protocol)
+{
+	struct bk_channel *c = calloc(1, sizeof(*c));
+	char prologue[64];
+	int len;
+
+	if (c == NULL)
+		return (NULL);
+	len = snprintf(prologue, sizeof(prologue), VERSION "%s", protocol);
+	c->self = self;
+	c->is_initiator = initiator;
+	bk_noise_init(&c->noise, initiator, &self->exchange,
+	    (struct bk_bytes){(const uint8_t *)prologue, (size_t)len});
+	return (c);
+}
+
+void
+bk_channel_free(struct bk_channel *c)
+{
+	if (c == NULL)
+		return;
+	sodium_memzero(c, sizeof(*c));
+	free(c);
+}
+
+const uint8_t *
+bk_channel_peer(const struct bk_channel *c)
+{
+	return (c->is_known ? c->peer : NULL);
+}
+
+bool
+bk_channel_sends(const struct bk_channel *c)
+{
+	return (c->sends);
+}
+
+bool
+bk_channel_takes(const struct bk_channel *c)
+{
+	return (c->takes);
+}
+
+/* The streams. */
+
+static size_t
+start_sending(struct bk_channel *c, const uint8_t key[BK_NOISE_KEY],
+    uint8_t out[START])
+{
+	(void)crypto_secretstream_xchacha20poly1305_init_push(&c->sending, out,
+	    key);
+	(void)crypto_secretstream_xchacha20poly1305_push(&c->sending,
+	    out + HEADER, NULL, NULL, 0, NULL, 0, MESSAGE);
+	c->sends = true;
+	return (START);
+}
+
+static int
+start_taking(struct bk_channel *c, struct bk_bytes start)
+{
+	unsigned char tag, none;
+
+	if (start.len != START ||
+	    crypto_secretstream_xchacha20poly1305_init_pull(&c->taking,
+		start.data, c->take_key) == -1 ||
+	    crypto_secretstream_xchacha20poly1305_pull(&c->taking, &none, NULL,
+		&tag, start.data + HEADER, SEAL, NULL, 0) == -1)
+		return (-1);
+	sodium_memzero(c->take_key, sizeof(c->take_key));
+	c->takes = true;
+	return (0);
+}
+
+size_t
+bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len)
+{
+	uint8_t tag = MESSAGE;
+
+	c->sent += len;
+	if (c->sent >= BK_CHANNEL_REKEY) {
+		c->sent = 0;
+		tag = REKEY;
+	}
+	bk_be32_put(batch, (uint32_t)(len + SEAL));
+	(void)crypto_secretstream_xchacha20poly1305_push(&c->sending,
+	    batch + LENGTH, NULL, batch + BK_BATCH_HEAD, len, NULL, 0, tag);
+	return (LENGTH + len + SEAL);
+}
+
+enum bk_status
+bk_channel_open(struct bk_channel *c, uint8_t *sealed, size_t len,
+    struct bk_bytes *plain)
+{
+	unsigned char tag;
+
+	if (!c->takes || c->is_over || len <= SEAL ||
+	    len > BK_BATCH_SEALED_MAX ||
+	    crypto_secretstream_xchacha20poly1305_pull(&c->taking, sealed + 1,
+		NULL, &tag, sealed, len, NULL, 0) == -1) {
+		c->is_over = true;
+		return (BK_EPROTO);
+	}
+	*plain = (struct bk_bytes){sealed + 1, len - SEAL};
+	return (BK_OK);
+}
+
+/* The handshake. */
+
+static size_t
+write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
+{
+	struct bk_bytes id = {c->self->public, BK_PUBLIC_KEY};
+
+	/* The first one is open to all. */
+	if (c->noise.messages == 0)
+		id.len = 0;
+	return (bk_noise_write(&c->noise, id, out));
+}
+
+/* The identity a payload claims must be that of the key that was proved. */
+static int
+meet(struct bk_channel *c, size_t len)
+{
+	uint8_t exchange[BK_NOISE_KEY];
+
+	if (len != BK_PUBLIC_KEY ||
+	    crypto_sign_ed25519_pk_to_curve25519(exchange, c->peer) == -1 ||
+	    sodium_memcmp(exchange, c->noise.peer, sizeof(exchange)) != 0)
+		return (-1);
+	c->is_known = true;
+	return (0);
+}
+
+/* Take a Noise message, whose payload is nothing or an identity. */
+static int
+read_next(struct bk_channel *c, struct bk_bytes message)
+{
+	uint8_t payload[BK_HANDSHAKE_MAX];
+	bool is_first = c->noise.messages == 0;
+	size_t len;
+
+	if (message.len > sizeof(payload) ||
+	    bk_noise_read(&c->noise, message, payload, &len) == -1)
+		return (-1);
+	if (is_first)
+		return (len == 0 ? 0 : -1);
+	memcpy(c->peer, payload, BK_PUBLIC_KEY);
+	return (meet(c, len));
+}
+
+/* Noise is done: both keys are there, and this side's stream starts. */
+static size_t
+split(struct bk_channel *c, uint8_t out[START])
+{
+	uint8_t key[BK_NOISE_KEY];
+	size_t len;
+
+	bk_noise_split(&c->noise, key, c->take_key);
+	bk_noise_fini(&c->noise);
+	c->is_agreed = true;
+	len = start_sending(c, key, out);
+	sodium_memzero(key, sizeof(key));
+	return (len);
+}
+
+static int
+initiate(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
+    size_t *len)
+{
+	if (c->is_agreed)
+		return (c->takes ? -1 : start_taking(c, message));
+	if (c->noise.messages > 0 && read_next(c, message) == -1)
+		return (-1);
+	*len = write_next(c, out);
+	if (*len == 0)
+		return (-1);
+	if (bk_noise_is_done(&c->noise))
+		*len += split(c, out + *len);
+	return (0);
+}
+
+static int
+respond(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
+    size_t *len)
+{
+	struct bk_bytes start;
+
+	if (c->is_agreed)
+		return (-1);
+	if (c->noise.messages == 0) {
+		if (read_next(c, message) == -1)
+			return (-1);
+		*len = write_next(c, out);
+		return (*len > 0 ? 0 : -1);
+	}
+	if (message.len < START)
+		return (-1);
+	message.len -= START;
+	start = (struct bk_bytes){message.data + message.len, START};
+	if (read_next(c, message) == -1)
+		return (-1);
+	*len = split(c, out);
+	return (start_taking(c, start));
+}
+
+enum bk_status
+bk_channel_shake(struct bk_channel *c, struct bk_bytes message,
+    uint8_t out[BK_HANDSHAKE_MAX], size_t *len)
+{
+	int r = -1;
+
+	*len = 0;
+	if (!c->is_over)
+		r = c->is_initiator ? initiate(c, message, out, len) :
+				      respond(c, message, out, len);
+	if (r == 0)
+		return (BK_OK);
+	*len = 0;
+	c->is_over = true;
+	return (BK_EPROTO);
+}

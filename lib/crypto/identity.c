@@ -1,0 +1,171 @@
+/*
+ * identity.c - key pairs and their files.
+ *
+ * A file is one line: what it is, and the secret in base64. A comment before it
+ * names the public half, for people.
+ */
+#include "crypto/identity.h"
+
+#include "base/dir.h"
+#include "base/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SEED crypto_sign_SEEDBYTES
+#define KIND "ed25519-secret"
+#define BASE64 sodium_base64_VARIANT_ORIGINAL
+
+_Static_assert(SEED == BK_PUBLIC_KEY, "both halves have one size");
+
+void
+bk_identity_from(struct bk_identity *id, const uint8_t seed[32])
+{
+	uint8_t secret[crypto_sign_SECRETKEYBYTES];
+
+	(void)crypto_sign_seed_keypair(id->public, secret, seed);
+	(void)crypto_sign_ed25519_sk_to_curve25519(id->exchange.secret, secret);
+	(void)crypto_scalarmult_base(id->exchange.public, id->exchange.secret);
+	sodium_memzero(secret, sizeof(secret));
+}
+
+void
+bk_identity_fini(struct bk_identity *id)
+{
+	sodium_memzero(id, sizeof(*id));
+}
+
+void
+bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],
+    char text[BK_PUBLIC_KEY_TEXT])
+{
+	(void)sodium_bin2base64(text, BK_PUBLIC_KEY_TEXT, key, BK_PUBLIC_KEY,
+	    BASE64);
+}
+
+/* 32 bytes from base64, up to the end of the text or of the line. */
+static int
+parse(const char *text, uint8_t out[32])
+{
+	size_t len = strcspn(text, "\n"), n = 0;
+
+	return (sodium_base642bin(out, 32, text, len, NULL, &n, NULL, BASE64) ==
+			0 &&
+		    n == 32 ?
+		0 :
+		-1);
+}
+
+int
+bk_public_key_parse(const char *text, uint8_t key[BK_PUBLIC_KEY])
+{
+	uint8_t exchange[BK_NOISE_KEY];
+
+	/* The second refuses what is no point of the curve. */
+	return (parse(text, key) == 0 &&
+		    crypto_sign_ed25519_pk_to_curve25519(exchange, key) == 0 ?
+		0 :
+		-1);
+}
+
+static int
+write_file(int fd, const struct bk_identity *id, const uint8_t seed[SEED])
+{
+	char text[256], public[BK_PUBLIC_KEY_TEXT], secret[BK_PUBLIC_KEY_TEXT];
+	ssize_t n;
+	int len;
+
+	bk_public_key_print(id->public, public);
+	bk_public_key_print(seed, secret);
+	len = snprintf(text, sizeof(text), "# public key: %s\n" KIND " %s\n",
+	    public, secret);
+	n = write(fd, text, (size_t)len);
+	sodium_memzero(text, sizeof(text));
+	sodium_memzero(secret, sizeof(secret));
+	if (n != len) {
+		errno = n == -1 ? errno : ENOSPC;
+		return (-1);
+	}
+	return (fsync(fd));
+}
+
+enum bk_status
+bk_identity_make(const char *path, struct bk_identity *id)
+{
+	uint8_t seed[SEED];
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int r, saved;
+
+	if (fd == -1)
+		return (errno == EEXIST ? BK_EEXIST : BK_ESYS);
+	randombytes_buf(seed, sizeof(seed));
+	bk_identity_from(id, seed);
+	r = write_file(fd, id, seed);
+	sodium_memzero(seed, sizeof(seed));
+	saved = errno;
+	if (close(fd) == -1 && r == 0) {
+		saved = errno;
+		r = -1;
+	}
+	if (r == -1)
+		(void)unlink(path);
+	else
+		(void)bk_dir_sync_parent(path);
+	errno = saved;
+	return (r == 0 ? BK_OK : BK_ESYS);
+}
+
+static enum bk_status
+take_text(struct bk_bytes file, struct bk_identity *id)
+{
+	struct bk_text t = {.input = file, .comments = BK_COMMENTS_ANYWHERE};
+	char *line = bk_text_next(&t), *secret;
+	const char *kind, *why;
+	uint8_t seed[SEED];
+	enum bk_status status = BK_ECONFIG;
+
+	if (line != NULL &&
+	    (kind = bk_text_setting(line, &secret, &why)) != NULL &&
+	    bk_text_same_name(kind, KIND) && secret != NULL &&
+	    parse(secret, seed) == 0) {
+		bk_identity_from(id, seed);
+		status = BK_OK;
+	}
+	sodium_memzero(seed, sizeof(seed));
+	bk_text_fini(&t);
+	return (status);
+}
+
+unsigned
+bk_secret_exposed(int fd)
+{
+	struct stat st;
+
+	return (fstat(fd, &st) == 0 && st.st_uid == getuid() &&
+		    (st.st_mode & 077) != 0 ?
+		st.st_mode & 07777 :
+		0);
+}
+
+enum bk_status
+bk_identity_read(const char *path, struct bk_identity *id)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	enum bk_status status;
+	struct bk_buf file;
+
+	if (fd != -1 && bk_secret_exposed(fd) != 0) {
+		(void)close(fd);
+		return (BK_EACCESS);
+	}
+	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1)
+		return (BK_ESYS);
+	status = take_text(bk_buf_content(&file), id);
+	bk_text_unload(&file);
+	return (status);
+}

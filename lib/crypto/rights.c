@@ -1,0 +1,146 @@
+/* rights.c - words to rights, and whether they cover something. */
+#include "crypto/rights.h"
+
+#include "base/text.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_MAX_BYTES 1000 /* of a topic; of a ledger fewer */
+
+struct bk_grant {
+	enum bk_right right;
+	char *pattern; /* NULL: any name */
+};
+
+static const char *const words[BK_NRIGHTS] = {
+    [BK_MAY_ADD] = "add",
+    [BK_MAY_READ] = "read",
+    [BK_MAY_PUBLISH] = "publish",
+    [BK_MAY_SUBSCRIBE] = "subscribe",
+    [BK_MAY_ADMIN] = "admin",
+    [BK_MAY_RELAY] = "relay",
+};
+
+static enum bk_right
+find_right(const char *word)
+{
+	enum bk_right right = BK_MAY_ADD;
+
+	while (right < BK_NRIGHTS && !bk_text_same_name(word, words[right]))
+		right++;
+	return (right);
+}
+
+/* Cuts off a pattern and the comma that may separate it from the next right. */
+static char *
+take_pattern(char **rest)
+{
+	const char *start = *rest;
+	char separator, *pattern = bk_text_word(rest, "", &separator);
+	size_t len = pattern != NULL ? strlen(pattern) : 0;
+
+	if (pattern == start && len > 0 && pattern[len - 1] == ',')
+		pattern[len - 1] = '\0';
+	else if (**rest == ',')
+		++*rest;
+	return (pattern);
+}
+
+static int
+take_word(struct bk_rights *r, char **rest)
+{
+	struct bk_grant *all, grant = {BK_NRIGHTS, NULL};
+	const char *equals = strchr(*rest, '='), *pattern = NULL, *word;
+	char separator;
+
+	if ((word = bk_text_word(rest, "=,", &separator)) != NULL)
+		grant.right = find_right(word);
+	if (word != NULL && separator == '=') {
+		/* In "add= read", the pattern is empty and "read" is a right. */
+		if (equals == word + strlen(word) && *rest > equals + 1)
+			pattern = "";
+		else if ((pattern = take_pattern(rest)) == NULL)
+			grant.right = BK_NRIGHTS;
+	}
+	if (grant.right == BK_NRIGHTS ||
+	    (pattern != NULL && grant.right > BK_MAY_SUBSCRIBE)) {
+		errno = EINVAL;
+		return (-1);
+	}
+	all = reallocarray(r->all, r->n + 1, sizeof(*all));
+	if (all == NULL)
+		return (-1);
+	r->all = all;
+	if (pattern != NULL && (grant.pattern = strdup(pattern)) == NULL)
+		return (-1);
+	all[r->n++] = grant;
+	return (0);
+}
+
+int
+bk_rights_parse(struct bk_rights *r, char *text)
+{
+	*r = (struct bk_rights){NULL, 0};
+	while (text[bk_text_blanks(text)] != '\0')
+		if (take_word(r, &text) == -1) {
+			bk_rights_fini(r);
+			return (-1);
+		}
+	return (0);
+}
+
+void
+bk_rights_fini(struct bk_rights *r)
+{
+	int saved = errno;
+
+	for (size_t i = 0; i < r->n; i++)
+		free(r->all[i].pattern);
+	free(r->all);
+	*r = (struct bk_rights){NULL, 0};
+	errno = saved;
+}
+
+bool
+bk_name_fits(const char *pattern, const char *name)
+{
+	return (strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0);
+}
+
+/* A name that no text can hold is covered by no pattern. */
+static bool
+covers(const struct bk_grant *g, struct bk_bytes name)
+{
+	char text[NAME_MAX_BYTES + 1];
+
+	if (g->pattern == NULL)
+		return (true);
+	if (name.len == 0 || name.len > NAME_MAX_BYTES ||
+	    memchr(name.data, '\0', name.len) != NULL)
+		return (false);
+	memcpy(text, name.data, name.len);
+	text[name.len] = '\0';
+	return (bk_name_fits(g->pattern, text));
+}
+
+bool
+bk_rights_allow(const struct bk_rights *r, enum bk_right right,
+    struct bk_bytes name)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->all[i].right == right && covers(&r->all[i], name))
+			return (true);
+	return (r->n == 0);
+}
+
+bool
+bk_rights_by_name(const struct bk_rights *r, enum bk_right right)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->all[i].right == right && r->all[i].pattern != NULL)
+			return (true);
+	return (false);
+}

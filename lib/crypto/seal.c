@@ -1,0 +1,141 @@
+/* seal.c - sealing and opening, each bound to its place. */
+#include "crypto/seal.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#define VERSION 1
+#define KEY_AT 1
+#define NONCE_AT 5
+#define TEXT_AT 29
+#define NONCE_SIZE (TEXT_AT - NONCE_AT)
+
+_Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
+	NONCE_SIZE == BK_SEAL_SENDER + 8 &&
+	BK_SEAL_SECRET == crypto_aead_xchacha20poly1305_ietf_KEYBYTES &&
+	BK_SEAL_OVERHEAD == TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
+    "the layout is the cipher's");
+
+/* Places. One of an entry never reads as one of a message. */
+
+#define ENTRY_PLACE 24
+
+static void
+entry_place(uint8_t place[ENTRY_PLACE], int64_t ledger_id, int64_t entry_id)
+{
+	memcpy(place, "bk.entry", 8);
+	bk_be64_put(place + 8, (uint64_t)ledger_id);
+	bk_be64_put(place + 16, (uint64_t)entry_id);
+}
+
+static int
+message_place(struct bk_buf *place, struct bk_bytes topic,
+    struct bk_bytes headers)
+{
+	place->start = place->end = 0;
+	if (bk_buf_put(place, "bk.topic", 8) == -1 ||
+	    bk_buf_put_u16(place, (uint16_t)topic.len) == -1 ||
+	    bk_buf_put(place, topic.data, topic.len) == -1 ||
+	    (headers.len > 0 &&
+		bk_buf_put(place, headers.data, headers.len) == -1))
+		return (-1);
+	return (0);
+}
+
+/* Both directions. */
+
+static void
+seal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes text,
+    uint8_t *out)
+{
+	const struct bk_seal_key *k = &s->keys[0];
+
+	out[0] = VERSION;
+	bk_be32_put(out + KEY_AT, k->id);
+	memcpy(out + NONCE_AT, s->sender, BK_SEAL_SENDER);
+	bk_be64_put(out + NONCE_AT + BK_SEAL_SENDER, ++s->number);
+	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(out + TEXT_AT, NULL,
+	    text.data, text.len, place.data, place.len, NULL, out + NONCE_AT,
+	    k->secret);
+}
+
+/* Several keys of one id may be there: it is short. */
+static enum bk_status
+unseal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes sealed,
+    struct bk_bytes *text)
+{
+	enum bk_status status = BK_ENOKEY;
+	uint32_t id;
+	uint8_t *out;
+
+	if (sealed.len < BK_SEAL_OVERHEAD)
+		return (BK_ESEAL);
+	if (sealed.data[0] != VERSION)
+		return (BK_EBADVERSION);
+	s->text.start = s->text.end = 0;
+	if ((out = bk_buf_reserve(&s->text, sealed.len)) == NULL)
+		return (BK_ENOMEM);
+	id = bk_be32_get(sealed.data + KEY_AT);
+	for (size_t i = 0; i < s->nkeys; i++) {
+		if (s->keys[i].id != id)
+			continue;
+		if (crypto_aead_xchacha20poly1305_ietf_decrypt(out, NULL, NULL,
+			sealed.data + TEXT_AT, sealed.len - TEXT_AT, place.data,
+			place.len, sealed.data + NONCE_AT,
+			s->keys[i].secret) == 0) {
+			*text = (struct bk_bytes){out,
+			    sealed.len - BK_SEAL_OVERHEAD};
+			return (BK_OK);
+		}
+		status = BK_ESEAL;
+	}
+	s->wanted = id;
+	return (status);
+}
+
+void
+bk_seal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
+    struct bk_bytes payload, uint8_t *out)
+{
+	uint8_t place[ENTRY_PLACE];
+
+	entry_place(place, ledger_id, entry_id);
+	seal(s, (struct bk_bytes){place, sizeof(place)}, payload, out);
+}
+
+enum bk_status
+bk_unseal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
+    struct bk_bytes sealed, struct bk_bytes *payload)
+{
+	uint8_t place[ENTRY_PLACE];
+
+	entry_place(place, ledger_id, entry_id);
+	return (unseal(s, (struct bk_bytes){place, sizeof(place)}, sealed,
+	    payload));
+}
+
+int
+bk_seal_message(struct bk_seal *s, struct bk_bytes topic,
+    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *sealed)
+{
+	size_t len = body.len + BK_SEAL_OVERHEAD;
+	uint8_t *out;
+
+	s->text.start = s->text.end = 0;
+	if (message_place(&s->place, topic, headers) == -1 ||
+	    (out = bk_buf_reserve(&s->text, len)) == NULL)
+		return (-1);
+	seal(s, (struct bk_bytes){s->place.data, s->place.end}, body, out);
+	*sealed = (struct bk_bytes){out, len};
+	return (0);
+}
+
+enum bk_status
+bk_unseal_message(struct bk_seal *s, struct bk_bytes topic,
+    struct bk_bytes headers, struct bk_bytes sealed, struct bk_bytes *body)
+{
+	if (message_place(&s->place, topic, headers) == -1)
+		return (BK_ENOMEM);
+	return (unseal(s, (struct bk_bytes){s->place.data, s->place.end},
+	    sealed, body));
+}

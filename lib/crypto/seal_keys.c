@@ -1,0 +1,79 @@
+/* seal_keys.c - key files, and the ids of keys. */
+#include "crypto/seal.h"
+
+#include "base/text.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#define KIND "bk-seal-1"
+
+void
+bk_seal_key_init(struct bk_seal_key *k, const uint8_t secret[BK_SEAL_SECRET])
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+
+	memcpy(k->secret, secret, BK_SEAL_SECRET);
+	(void)crypto_generichash(hash, sizeof(hash),
+	    (const uint8_t *)"bk.seal key id", 14, secret, BK_SEAL_SECRET);
+	k->id = bk_be32_get(hash);
+}
+
+/* "bk-seal-1 HEX", and blanks. */
+static int
+take_key(struct bk_seal *s, char *line, const char **why)
+{
+	char *hex, *kind = bk_text_setting(line, &hex, why);
+	uint8_t secret[BK_SEAL_SECRET];
+	size_t n;
+	int r;
+
+	if (kind == NULL || hex == NULL || !bk_text_same_name(kind, KIND)) {
+		*why = "this is no key of 'bk-ledger keygen'";
+		return (-1);
+	}
+	if (s->nkeys == BK_SEAL_KEYS_MAX) {
+		*why = "more than 64 keys";
+		return (-1);
+	}
+	r = sodium_hex2bin(secret, sizeof(secret), hex, strlen(hex), " \t", &n,
+	    NULL);
+	if (r == 0 && n == sizeof(secret))
+		bk_seal_key_init(&s->keys[s->nkeys++], secret);
+	else
+		*why = "a key has 64 hexadecimal digits";
+	sodium_memzero(secret, sizeof(secret));
+	return (r == 0 && n == sizeof(secret) ? 0 : -1);
+}
+
+int
+bk_seal_init(struct bk_seal *s, struct bk_bytes file, const char **why,
+    unsigned *line)
+{
+	struct bk_text t = {.input = file, .comments = BK_COMMENTS_ANYWHERE};
+	char *text;
+
+	memset(s, 0, sizeof(*s));
+	randombytes_buf(s->sender, sizeof(s->sender));
+	while ((text = bk_text_next(&t)) != NULL)
+		if (take_key(s, text, why) == -1)
+			t.why = *why;
+	bk_text_fini(&t);
+	if (t.why != NULL) {
+		*why = t.why;
+		*line = t.number;
+		bk_seal_fini(s);
+		return (-1);
+	}
+	*line = 0;
+	*why = "no key in it";
+	return (s->nkeys > 0 ? 0 : -1);
+}
+
+void
+bk_seal_fini(struct bk_seal *s)
+{
+	bk_buf_fini(&s->text);
+	bk_buf_fini(&s->place);
+	sodium_memzero(s, sizeof(*s));
+}

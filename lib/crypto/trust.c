@@ -1,0 +1,344 @@
+/* trust.c - the file of known peers, and questions to it. */
+#include "crypto/trust.h"
+
+#include "base/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FILE_MAX_BYTES (256 << 20)
+#define HOST_MAX_BYTES 64 /* of an address in numbers */
+
+struct lines {
+	struct bk_peer_line *all;
+	size_t n;
+	uint8_t sum[16]; /* of the text */
+};
+
+struct bk_trust {
+	struct bk_identity self;
+	bool has_key; /* from a file */
+	char *file;
+	struct lines lines;
+	uint64_t generation;
+	LIST_HEAD(, bk_trust_watch) watches;
+};
+
+static void __attribute__((format(printf, 2, 3)))
+say(char why[BK_TRUST_WHY], const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(why, BK_TRUST_WHY, fmt, ap);
+	va_end(ap);
+}
+
+/* Reading. */
+
+static void
+lines_fini(struct lines *l)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		free(l->all[i].name);
+		bk_rights_fini(&l->all[i].rights);
+	}
+	free(l->all);
+	*l = (struct lines){.n = 0};
+}
+
+/* Cuts off the name and the key. Returns the name, or NULL if either is missing. */
+static char *
+take_peer(char **rest, const char *separators, struct bk_peer_line *line)
+{
+	char found, *name = bk_text_word(rest, separators, &found), *last;
+	const char *key = bk_text_word(rest, "", &found);
+
+	if (name == NULL || *name == '\0' || key == NULL)
+		return (NULL);
+	/* "NAME: KEY" has a separator, but the address "fd00::" has none. */
+	last = name + strlen(name) - 1;
+	if (last > name && *last == ':' && last[-1] != ':')
+		*last = '\0';
+	line->is_plain = bk_text_same_name(key, "plain");
+	return (line->is_plain || bk_public_key_parse(key, line->key) == 0 ?
+		name :
+		NULL);
+}
+
+/* 0, or -1 with errno: EINVAL, and what is missing. */
+static int
+take_line(struct lines *l, char *rest, const char **missing)
+{
+	struct bk_peer_line *all, line = {0};
+	char *copy = strdup(rest), *at = copy, *name;
+	const char *separators;
+
+	if (copy == NULL)
+		return (-1);
+	/* An "=" ends the name only if the key follows it: "CN=web1" is a name. */
+	separators = take_peer(&at, "=", &line) != NULL ? "=" : "";
+	free(copy);
+	*missing = "takes NAME and a public key or 'plain'";
+	if ((name = take_peer(&rest, separators, &line)) == NULL) {
+		errno = EINVAL;
+		return (-1);
+	}
+	*missing = "rights are add[=NAME], read[=NAME], publish[=TOPIC], "
+		   "subscribe[=TOPIC], admin and relay";
+	if (bk_rights_parse(&line.rights, rest) == -1)
+		return (-1);
+	all = reallocarray(l->all, l->n + 1, sizeof(*all));
+	if (all == NULL) {
+		bk_rights_fini(&line.rights);
+		return (-1);
+	}
+	l->all = all;
+	line.name = strdup(name);
+	all[l->n++] = line;
+	return (line.name != NULL ? 0 : -1);
+}
+
+static int
+read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
+{
+	struct bk_text t = {.comments = BK_COMMENTS_ANYWHERE};
+	const char *missing = "";
+	struct bk_buf file;
+	char *line;
+
+	if (bk_text_load(open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY),
+		FILE_MAX_BYTES, &file) == -1) {
+		say(why, "%s: %s", path, strerror(errno));
+		return (-1);
+	}
+	t.input = bk_buf_content(&file);
+	(void)crypto_generichash(l->sum, sizeof(l->sum), t.input.data,
+	    t.input.len, NULL, 0);
+	while ((line = bk_text_next(&t)) != NULL)
+		if (take_line(l, line, &missing) == -1)
+			t.why = errno == EINVAL ? missing : strerror(errno);
+	if (t.why != NULL)
+		say(why, "%s:%u: %s", path, t.number, t.why);
+	bk_text_fini(&t);
+	bk_text_unload(&file);
+	return (t.why != NULL ? -1 : 0);
+}
+
+/* The peers, as far as they fit what we are. */
+static int
+read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
+{
+	if (t->file == NULL)
+		return (0);
+	if (read_lines(t->file, l, why) == -1)
+		return (-1);
+	for (size_t i = 0; i < l->n && !t->has_key; i++)
+		if (!l->all[i].is_plain) {
+			say(why,
+			    "%s: names keys: a key-file of our own is "
+			    "needed, too",
+			    t->file);
+			return (-1);
+		}
+	return (0);
+}
+
+static int
+read_key(const char *path, struct bk_identity *self, char why[BK_TRUST_WHY])
+{
+	uint8_t seed[32];
+	enum bk_status status;
+
+	if (path == NULL) {
+		randombytes_buf(seed, sizeof(seed));
+		bk_identity_from(self, seed);
+		sodium_memzero(seed, sizeof(seed));
+		return (0);
+	}
+	status = bk_identity_read(path, self);
+	if (status == BK_OK)
+		return (0);
+	if (status == BK_ESYS)
+		say(why, "%s: %s", path, strerror(errno));
+	else if (status == BK_EACCESS)
+		say(why, "%s: others may read it: chmod 600", path);
+	else
+		say(why, "%s: no key made by --keygen", path);
+	return (-1);
+}
+
+struct bk_trust *
+bk_trust_open(const char *key_file, const char *peers_file,
+    char why[BK_TRUST_WHY])
+{
+	struct bk_trust *t = NULL;
+
+	if (sodium_init() != -1)
+		t = calloc(1, sizeof(*t));
+	if (t != NULL && peers_file != NULL)
+		t->file = strdup(peers_file);
+	if (t == NULL || (peers_file != NULL && t->file == NULL)) {
+		say(why, "%s", strerror(errno));
+	} else {
+		t->generation = 1;
+		t->has_key = key_file != NULL;
+		if (read_key(key_file, &t->self, why) == 0 &&
+		    read_peers(t, &t->lines, why) == 0)
+			return (t);
+	}
+	bk_trust_close(t);
+	return (NULL);
+}
+
+int
+bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY])
+{
+	struct lines fresh = {.n = 0};
+	struct bk_trust_watch *w;
+
+	if (read_peers(t, &fresh, why) == -1) {
+		lines_fini(&fresh);
+		return (-1);
+	}
+	if (memcmp(fresh.sum, t->lines.sum, sizeof(fresh.sum)) == 0) {
+		lines_fini(&fresh);
+		return (0);
+	}
+	lines_fini(&t->lines);
+	t->lines = fresh;
+	t->generation++;
+	LIST_FOREACH(w, &t->watches, next)
+		w->changed(w->arg);
+	return (0);
+}
+
+void
+bk_trust_close(struct bk_trust *t)
+{
+	if (t == NULL)
+		return;
+	lines_fini(&t->lines);
+	bk_identity_fini(&t->self);
+	free(t->file);
+	free(t);
+}
+
+/* Questions. */
+
+uint64_t
+bk_trust_generation(const struct bk_trust *t)
+{
+	return (t != NULL ? t->generation : 0);
+}
+
+void
+bk_trust_watch(struct bk_trust *t, struct bk_trust_watch *w,
+    void (*changed)(void *arg), void *arg)
+{
+	w->changed = changed;
+	w->arg = arg;
+	LIST_INSERT_HEAD(&t->watches, w, next);
+}
+
+void
+bk_trust_unwatch(struct bk_trust_watch *w)
+{
+	if (w->changed != NULL)
+		LIST_REMOVE(w, next);
+	w->changed = NULL;
+}
+
+const struct bk_identity *
+bk_trust_self(const struct bk_trust *t)
+{
+	return (&t->self);
+}
+
+bool
+bk_trust_has_key(const struct bk_trust *t)
+{
+	return (t->has_key);
+}
+
+const char *
+bk_trust_file(const struct bk_trust *t)
+{
+	return (t->file);
+}
+
+static bool
+has_name(const struct bk_peer_line *line, const char *name)
+{
+	return (bk_name_fits(line->name, name));
+}
+
+/* With its port or without: that of who comes is any. */
+static bool
+is_from(const struct bk_peer_line *line, const char *address)
+{
+	size_t bracket = *address == '[';
+	const char *end = strrchr(address, bracket ? ']' : ':');
+	char host[HOST_MAX_BYTES];
+
+	if (end != NULL) {
+		(void)snprintf(host, sizeof(host), "%.*s",
+		    (int)(end - address - (ptrdiff_t)bracket),
+		    address + bracket);
+		if (has_name(line, host))
+			return (true);
+	}
+	return (has_name(line, address));
+}
+
+enum bk_way
+bk_trust_way(const struct bk_trust *t, const char *name)
+{
+	enum bk_way way = BK_WAY_UNSAID;
+
+	for (size_t i = 0; i < t->lines.n; i++) {
+		if (!has_name(&t->lines.all[i], name))
+			continue;
+		if (!t->lines.all[i].is_plain)
+			return (BK_WAY_KEY);
+		way = BK_WAY_PLAIN;
+	}
+	return (way);
+}
+
+static bool
+has_key(const struct bk_peer_line *line, const uint8_t key[BK_PUBLIC_KEY])
+{
+	return (!line->is_plain &&
+	    sodium_memcmp(line->key, key, BK_PUBLIC_KEY) == 0);
+}
+
+bool
+bk_trust_expects(const struct bk_trust *t, const char *name,
+    const uint8_t key[BK_PUBLIC_KEY])
+{
+	for (size_t i = 0; i < t->lines.n; i++)
+		if (has_name(&t->lines.all[i], name) &&
+		    has_key(&t->lines.all[i], key))
+			return (true);
+	return (false);
+}
+
+const struct bk_peer_line *
+bk_trust_find(const struct bk_trust *t, const char *address, const uint8_t *key)
+{
+	const struct bk_peer_line *line;
+
+	for (size_t i = 0; i < t->lines.n; i++) {
+		line = &t->lines.all[i];
+		if (key != NULL ? has_key(line, key) :
+				  line->is_plain && is_from(line, address))
+			return (line);
+	}
+	return (NULL);
+}

@@ -1,0 +1,599 @@
+/*
+ * conn.c - one connection that carries length-prefixed frames.
+ *
+ * Input is read once a turn (inq.c). Output is gathered over the turn and
+ * written at its end (outq.c); what the system does not take waits until the
+ * socket is writable.
+ *
+ * The end: over() is the only way, whatever the reason. A connection that
+ * finishes throws input away from then on, flushes, sends FIN, and waits a
+ * moment for the peer's FIN, because closing with unread input would reset the
+ * connection and destroy answers on their way. After a failed write the peer's
+ * last frames are still handed over.
+ */
+#include "loop/conn/conn.h"
+
+#include "loop/conn/inq.h"
+#include "loop/conn/outq.h"
+#include "loop/conn/secure.h"
+#include "loop/conn/stray.h"
+#include "loop/core/addr.h"
+#include "loop/core/guard.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define FLUSH_TIMEOUT (10 * BK_SECOND) /* when finishing, without a config */
+#define LINGER (1 * BK_SECOND)
+#define HANDSHAKE_LIMIT (10 * BK_SECOND)
+
+enum state { CONNECTING, OPEN, LINGERING, OVER };
+
+struct bk_conn {
+	struct bk_loop *loop;
+	const struct bk_conn_config *config;
+	const struct bk_conn_events *events;
+	void *arg;
+	struct bk_fd *watch;
+	int fd;
+	enum state state;
+	bool paused;
+	bool finishing; /* input is thrown away, ends when flushed */
+	bool eof;
+	bool stuck; /* the system takes no more output now */
+	bool was_full;
+	bool turn_asked;
+	enum bk_conn_end why; /* of a finishing connection */
+	const char *what;
+	struct bk_inq in;
+	struct bk_outq out;
+	struct bk_secure *secure; /* NULL: plain */
+	const struct bk_security *how;
+	struct bk_trust_watch peers;
+	struct bk_timer *handshake;
+	uint64_t written; /* bytes, ever */
+	struct bk_guard frame_guard;
+	struct bk_guard write_guard;
+};
+
+static void end_of_turn(void *arg);
+
+/* The end. */
+
+static void
+let_go(struct bk_conn *c)
+{
+	if (c->turn_asked)
+		bk_loop_later_cancel(c->loop, end_of_turn, c);
+	c->turn_asked = false;
+	bk_trust_unwatch(&c->peers);
+	bk_fd_free(c->watch);
+	c->watch = NULL;
+	bk_timer_free(c->frame_guard.timer);
+	bk_timer_free(c->write_guard.timer);
+	bk_timer_free(c->handshake);
+	c->frame_guard.timer = c->write_guard.timer = c->handshake = NULL;
+	bk_outq_fini(&c->out);
+	bk_inq_fini(&c->in);
+	if (c->fd != -1)
+		(void)close(c->fd);
+	c->fd = -1;
+	c->state = OVER;
+}
+
+/* The owner may free the connection in here: nothing may follow. */
+static void
+over(struct bk_conn *c, enum bk_conn_end why, const char *what)
+{
+	int saved = errno;
+
+	let_go(c);
+	errno = saved;
+	if (c->events->end != NULL)
+		c->events->end(c->arg, why, what);
+}
+
+static void
+over_errno(struct bk_conn *c, int error)
+{
+	errno = error;
+	over(c, BK_CONN_ERROR, strerror(error));
+}
+
+/* What the queues hold, with those of the encrypted layer. */
+
+static size_t
+kept(const struct bk_conn *c)
+{
+	return (bk_buf_len(&c->in.kept) +
+	    (c->secure != NULL ? bk_secure_kept(c->secure) : 0));
+}
+
+static size_t
+left_to_write(const struct bk_conn *c)
+{
+	if (c->secure != NULL && !bk_secure_sends(c->secure))
+		return (bk_secure_sealed(c->secure));
+	return (bk_conn_queued(c));
+}
+
+static ssize_t
+write_some(struct bk_conn *c)
+{
+	ssize_t n = c->secure != NULL ?
+	    bk_secure_write(c->secure, &c->out, c->fd) :
+	    bk_outq_write(&c->out, c->fd);
+
+	if (n > 0)
+		c->written += (size_t)n;
+	return (n);
+}
+
+/* Guards. */
+
+static void
+frame_guard_due(void *arg)
+{
+	struct bk_conn *c = arg;
+
+	c->frame_guard.running = false;
+	if (kept(c) == 0 || c->paused)
+		return;
+	if (c->frame_guard.mark == c->in.frames)
+		over(c, BK_CONN_STALLED, "no end of a frame");
+	else
+		bk_guard_start(&c->frame_guard, c->in.frames);
+}
+
+static void
+write_guard_due(void *arg)
+{
+	struct bk_conn *c = arg;
+
+	c->write_guard.running = false;
+	if (c->state == LINGERING)
+		over(c, c->why, c->what);
+	else if (left_to_write(c) == 0)
+		return;
+	else if (c->write_guard.mark == c->written)
+		over(c, BK_CONN_STALLED, "takes no more output");
+	else
+		bk_guard_start(&c->write_guard, c->written);
+}
+
+/* Output. */
+
+/* Wait for what can be done next. */
+static void
+watch(struct bk_conn *c)
+{
+	int want = 0;
+
+	if (c->state == CONNECTING || c->stuck)
+		want |= BK_WRITABLE;
+	if (c->state != CONNECTING && !c->paused && !c->eof)
+		want |= BK_READABLE;
+	bk_fd_want(c->watch, want);
+}
+
+static void
+ask_turn(struct bk_conn *c)
+{
+	if (c->turn_asked || c->state == CONNECTING || c->state == OVER)
+		return;
+	if (bk_loop_later(c->loop, end_of_turn, c) == 0)
+		c->turn_asked = true;
+	else {
+		c->stuck = true; /* soon, then */
+		watch(c);
+	}
+}
+
+/* All is written: the end of a finishing connection. */
+static void
+flushed(struct bk_conn *c)
+{
+	if (c->eof || shutdown(c->fd, SHUT_WR) == -1) {
+		over(c, c->why, c->what);
+		return;
+	}
+	c->state = LINGERING;
+	watch(c);
+	c->write_guard.running = true;
+	bk_timer_set(c->write_guard.timer, LINGER);
+}
+
+static enum bk_inq_result take(struct bk_conn *c, bool again);
+
+/* Nothing can be written any more. What the peer sent before still counts. */
+static void
+broken(struct bk_conn *c, int error)
+{
+	enum bk_inq_result t = BK_INQ_TOOK;
+
+	if (c->finishing && c->why == BK_CONN_EOF) {
+		over(c, c->why, c->what);
+		return;
+	}
+	while (t == BK_INQ_TOOK && !c->paused && !c->finishing)
+		t = take(c, false);
+	over_errno(c, error);
+}
+
+static void
+write_out(struct bk_conn *c)
+{
+	ssize_t n = 0;
+	size_t left;
+
+	if (c->state != OPEN)
+		return;
+	if (bk_conn_queued(c) > c->config->out_high)
+		c->was_full = true;
+	while (n != -1 && left_to_write(c) > 0)
+		n = write_some(c);
+	if (n == -1 && errno != EAGAIN) {
+		broken(c, errno);
+		return;
+	}
+	left = left_to_write(c);
+	c->stuck = left > 0;
+	if (left == 0 && c->finishing && c->state == OPEN) {
+		flushed(c);
+		return;
+	}
+	watch(c);
+	if (left > 0)
+		bk_guard_start(&c->write_guard, c->written);
+	if (c->was_full && left < c->config->out_high / 2) {
+		c->was_full = false;
+		if (c->events->drained != NULL)
+			c->events->drained(c->arg);
+	}
+}
+
+static void
+begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
+{
+	if (c->finishing || c->state == OVER)
+		return;
+	c->finishing = true;
+	c->why = why;
+	c->what = what;
+	c->paused = false;
+	if (c->write_guard.timeout == 0)
+		c->write_guard.timeout = FLUSH_TIMEOUT;
+	watch(c);
+	ask_turn(c);
+}
+
+/* Input. */
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_conn *c = arg;
+
+	if (!c->events->frame(c->arg, payload, len))
+		begin_finish(c, BK_CONN_CLOSED, "closed");
+	return (!c->paused && !c->finishing);
+}
+
+/* The handshake is output of its own, and has its own time. */
+static enum bk_inq_result
+take_secure(struct bk_conn *c, bool again)
+{
+	bool shook = bk_secure_is_shaking(c->secure);
+	enum bk_inq_result r =
+	    bk_secure_take(c->secure, &c->in, again ? -1 : c->fd, on_frame, c);
+	bool shakes = bk_secure_is_shaking(c->secure);
+
+	if (shakes && !shook)
+		bk_timer_set(c->handshake, HANDSHAKE_LIMIT);
+	else if (shook && !shakes)
+		bk_timer_stop(c->handshake);
+	if (shook || shakes)
+		ask_turn(c);
+	if (bk_secure_is_plain(c->secure)) {
+		bk_secure_free(c->secure);
+		c->secure = NULL;
+	}
+	return (r);
+}
+
+/* Read once, or hand over again what is kept. */
+static enum bk_inq_result
+take(struct bk_conn *c, bool again)
+{
+	uint64_t before = c->in.frames;
+	enum bk_inq_result r;
+
+	if (c->finishing)
+		return (bk_inq_discard(c->fd));
+	if (c->secure != NULL)
+		r = take_secure(c, again);
+	else
+		r = again ? bk_inq_again(&c->in, on_frame, c) :
+			    bk_inq_read(&c->in, c->fd, on_frame, c);
+	if (c->in.frames > before && c->events->batch_end != NULL)
+		c->events->batch_end(c->arg);
+	if (c->finishing)
+		bk_inq_fini(&c->in);
+	if (kept(c) > 0)
+		bk_guard_start(&c->frame_guard, c->in.frames);
+	return (c->finishing ? BK_INQ_TOOK : r);
+}
+
+/* Whether the owner wants to say more before the end. */
+static bool
+is_kept(struct bk_conn *c, enum bk_conn_end why, const char *what)
+{
+	if (c->events->input_over == NULL ||
+	    !c->events->input_over(c->arg, why, what))
+		return (false);
+	bk_inq_fini(&c->in);
+	return (true);
+}
+
+/* A frame was announced that is too long: say what it looks like. */
+static void
+at_unfit(struct bk_conn *c)
+{
+	char what[BK_STRAY_TEXT];
+	bool is_tls = bk_stray_tell(bk_buf_head(&c->in.kept), what);
+	enum bk_conn_end why = is_tls ? BK_CONN_TLS : BK_CONN_OVERSIZE;
+
+	if (is_kept(c, why, what))
+		bk_conn_pause(c, true);
+	else
+		over(c, why, what);
+}
+
+static void
+at_eof(struct bk_conn *c)
+{
+	const char *what = kept(c) > 0 ? "closed in the middle of a frame" :
+					 "closed by the peer";
+
+	c->eof = true;
+	if (c->state == LINGERING)
+		over(c, c->why, c->what);
+	else if (c->finishing || is_kept(c, BK_CONN_EOF, what))
+		watch(c);
+	else
+		begin_finish(c, BK_CONN_EOF, what);
+}
+
+/* What became of taking input. Returns whether the connection goes on. */
+static bool
+goes_on(struct bk_conn *c, enum bk_inq_result r)
+{
+	switch (r) {
+	case BK_INQ_TOOK:
+	case BK_INQ_NOTHING:
+		return (true);
+	case BK_INQ_EOF:
+		at_eof(c);
+		return (false);
+	case BK_INQ_UNFIT:
+		at_unfit(c);
+		return (false);
+	case BK_INQ_REFUSED:
+		begin_finish(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
+		return (true);
+	case BK_INQ_FAILED:
+		break;
+	}
+	if (c->state == LINGERING)
+		over(c, c->why, c->what);
+	else
+		over_errno(c, errno);
+	return (false);
+}
+
+/* Events. */
+
+/* Input kept while paused, then output. */
+static void
+end_of_turn(void *arg)
+{
+	struct bk_conn *c = arg;
+
+	c->turn_asked =
+	    false; /* output may follow, also when input ends here */
+	if (kept(c) > 0 && !c->paused && !c->finishing &&
+	    !goes_on(c, take(c, true)))
+		return;
+	write_out(c);
+}
+
+static void
+connected(struct bk_conn *c)
+{
+	int error = 0;
+	socklen_t len = sizeof(error);
+
+	if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
+		error = errno;
+	if (error != 0) {
+		over_errno(c, error);
+		return;
+	}
+	c->state = OPEN;
+	write_out(c);
+}
+
+static void
+on_event(void *arg, int fd, int what)
+{
+	struct bk_conn *c = arg;
+
+	(void)fd;
+	if (c->state == CONNECTING)
+		connected(c);
+	else if (what == BK_WRITABLE)
+		write_out(c);
+	else
+		(void)goes_on(c, take(c, false));
+}
+
+/* What owners call. */
+
+struct bk_conn *
+bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
+    const struct bk_conn_config *config, const struct bk_conn_events *events,
+    void *arg)
+{
+	struct bk_conn *c;
+	int saved;
+
+	c = calloc(1, sizeof(*c));
+	if (c == NULL)
+		return (NULL);
+	c->loop = loop;
+	c->config = config;
+	c->events = events;
+	c->arg = arg;
+	c->fd = -1; /* still the caller's */
+	c->state = connecting ? CONNECTING : OPEN;
+	bk_inq_init(&c->in, config->max_frame);
+	bk_outq_init(&c->out);
+	c->watch = bk_fd_new(loop, fd, connecting ? BK_WRITABLE : BK_READABLE,
+	    on_event, c);
+	if (c->watch == NULL ||
+	    bk_guard_init(&c->frame_guard, loop, config->frame_timeout,
+		frame_guard_due, c) == -1 ||
+	    bk_guard_init(&c->write_guard, loop, config->write_timeout,
+		write_guard_due, c) == -1) {
+		saved = errno;
+		bk_conn_free(c);
+		errno = saved;
+		return (NULL);
+	}
+	c->fd = fd;
+	return (c);
+}
+
+void
+bk_conn_free(struct bk_conn *c)
+{
+	if (c == NULL)
+		return;
+	let_go(c);
+	bk_secure_free(c->secure); /* its last words were said at the end */
+	free(c);
+}
+
+static void
+handshake_due(void *arg)
+{
+	over(arg, BK_CONN_STALLED, "no end of the handshake");
+}
+
+/* Whoever is not in the file of peers any more gets nothing more, either. */
+static void
+peers_changed(void *arg)
+{
+	struct bk_conn *c = arg;
+
+	if (bk_secure_is_welcome(c->how, c->secure))
+		return;
+	bk_outq_fini(&c->out);
+	begin_finish(c, BK_CONN_REFUSED, "not in the peers-file any more");
+}
+
+void
+bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
+{
+	int r;
+
+	if (how->trust == NULL || bk_addr_is_unix(c->fd))
+		return;
+	c->how = how;
+	bk_trust_watch(how->trust, &c->peers, peers_changed, c);
+	r = bk_secure_new(how, &c->secure);
+	if (r == 0 && c->secure == NULL)
+		return;
+	c->handshake = bk_timer_new(c->loop, handshake_due, c);
+	if (r == -1 || c->handshake == NULL) {
+		/* Nothing may go out in plain, nor be taken. */
+		(void)shutdown(c->fd, SHUT_RDWR);
+		begin_finish(c, BK_CONN_ERROR, "out of memory");
+		return;
+	}
+	if (bk_secure_is_shaking(c->secure))
+		bk_timer_set(c->handshake, HANDSHAKE_LIMIT);
+	ask_turn(c);
+}
+
+const uint8_t *
+bk_conn_peer_key(const struct bk_conn *c)
+{
+	return (c->secure != NULL ? bk_secure_peer(c->secure) : NULL);
+}
+
+struct bk_buf *
+bk_conn_out(struct bk_conn *c)
+{
+	return (&c->out.copied);
+}
+
+void
+bk_conn_flush(struct bk_conn *c)
+{
+	ask_turn(c);
+}
+
+void
+bk_conn_push(struct bk_conn *c)
+{
+	if (c->state != OPEN || c->stuck)
+		return;
+	if (left_to_write(c) > 0)
+		(void)write_some(c);
+	if (left_to_write(c) > 0) {
+		c->stuck = true;
+		watch(c);
+	}
+	ask_turn(c);
+}
+
+size_t
+bk_conn_queued(const struct bk_conn *c)
+{
+	return (bk_outq_len(&c->out) +
+	    (c->secure != NULL ? bk_secure_sealed(c->secure) : 0));
+}
+
+int
+bk_conn_out_ref(struct bk_conn *c, struct bk_bytes body,
+    void (*release)(void *arg), void *arg)
+{
+	return (bk_outq_ref(&c->out, body, release, arg));
+}
+
+void
+bk_conn_pause(struct bk_conn *c, bool pause)
+{
+	if (c->state == OVER || c->finishing || c->paused == pause)
+		return;
+	c->paused = pause;
+	watch(c);
+	if (!pause && kept(c) > 0)
+		ask_turn(c);
+}
+
+void
+bk_conn_finish(struct bk_conn *c)
+{
+	begin_finish(c, BK_CONN_CLOSED, "closed");
+}
+
+int
+bk_conn_fd(const struct bk_conn *c)
+{
+	return (c->fd);
+}

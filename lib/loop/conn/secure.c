@@ -1,0 +1,488 @@
+/*
+ * secure.c - a handshake inside the frames of the protocol, then batches.
+ *
+ *	BEGINS --first frame is plain, and may be--> PLAIN
+ *	  `--a handshake--> SHAKES --all known--> OPEN
+ *	                      `------------------> REFUSED
+ *
+ * Who opens the connection is in SHAKES at once. Batches are sealed in a buffer
+ * that all connections of a thread share: an idle one costs none.
+ */
+#include "loop/conn/secure.h"
+
+#include "crypto/channel.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
+#define BATCHES 4 /* written by one call */
+#define WHY_MAX 512
+#define FIRST_MAX 4096 /* of a frame, from somebody we do not know yet */
+
+static _Thread_local uint8_t shared[BATCHES * BATCH];
+
+struct bk_secure {
+	const struct bk_security *how;
+	struct bk_channel *channel;
+	enum { BEGINS, SHAKES, OPEN, PLAIN, REFUSED } stage;
+	struct bk_inq wire;   /* batches of the peer */
+	struct bk_buf sealed; /* what the system did not take yet */
+	char why[WHY_MAX];
+	/* While input is taken: */
+	struct bk_inq *in;
+	bk_inq_frame_fn *frame;
+	void *arg;
+	bool wanted;
+	enum bk_inq_result result;
+};
+
+/* Who may. */
+
+static bool
+needs_channel(const struct bk_security *how)
+{
+	switch (bk_trust_way(how->trust, how->name)) {
+	case BK_WAY_KEY:
+		return (true);
+	case BK_WAY_PLAIN:
+		return (false);
+	case BK_WAY_UNSAID:
+		break;
+	}
+	return (how->strict || bk_trust_file(how->trust) != NULL);
+}
+
+/* Whether somebody who comes could be anything but a peer that speaks plain. */
+static bool
+has_say(const struct bk_trust *t)
+{
+	return (bk_trust_has_key(t) || bk_trust_file(t) != NULL);
+}
+
+static bool
+may_be_plain(const struct bk_security *how)
+{
+	if (bk_trust_file(how->trust) == NULL)
+		return (!how->strict);
+	return (bk_trust_find(how->trust, how->name, NULL) != NULL);
+}
+
+static const char *
+file(const struct bk_secure *s)
+{
+	const char *name = bk_trust_file(s->how->trust);
+
+	return (name != NULL ? name : "the peers-file");
+}
+
+/* The peer's key is not one we know: say what would make it one. */
+static void
+explain_key(struct bk_secure *s)
+{
+	const struct bk_security *how = s->how;
+	char key[BK_PUBLIC_KEY_TEXT];
+
+	bk_public_key_print(bk_channel_peer(s->channel), key);
+	if (how->accepts)
+		(void)snprintf(s->why, sizeof(s->why),
+		    "not known; to let it in, add to %s: NAME %s", file(s),
+		    key);
+	else if (bk_trust_way(how->trust, how->name) == BK_WAY_KEY)
+		(void)snprintf(s->why, sizeof(s->why),
+		    "has the key %s, not the one in %s: someone else may be "
+		    "answering",
+		    key, file(s));
+	else
+		(void)snprintf(s->why, sizeof(s->why),
+		    "not known; to trust it, add to %s: %s %s", file(s),
+		    how->name, key);
+}
+
+static bool
+is_known(const struct bk_secure *s)
+{
+	const uint8_t *key = bk_channel_peer(s->channel);
+
+	if (s->how->accepts)
+		return (bk_trust_find(s->how->trust, NULL, key) != NULL);
+	return (bk_trust_expects(s->how->trust, s->how->name, key));
+}
+
+bool
+bk_secure_is_welcome(const struct bk_security *how, const struct bk_secure *s)
+{
+	if (s != NULL)
+		return (s->stage != OPEN || is_known(s));
+	return (how->accepts ? may_be_plain(how) : !needs_channel(how));
+}
+
+/* The handshake. */
+
+static bool
+refuse(struct bk_secure *s, const char *why)
+{
+	if (why != NULL)
+		(void)snprintf(s->why, sizeof(s->why), "%s", why);
+	s->stage = REFUSED;
+	return (false);
+}
+
+/* Not let in: tell it, too. */
+static bool
+turn_away(struct bk_secure *s, struct bk_bytes frame)
+{
+	/* Without memory it sees only the end of the connection. */
+	(void)s->how->envelope->answer(frame, (struct bk_bytes){NULL, 0},
+	    &s->sealed);
+	s->stage = REFUSED;
+	return (false);
+}
+
+static void
+explain_plain(struct bk_secure *s)
+{
+	(void)snprintf(s->why, sizeof(s->why),
+	    "speaks plain, which %s does not allow", file(s));
+}
+
+/* A frame of the peer that opened the connection. Returns whether the next one
+ * may follow. */
+static bool
+accept_frame(struct bk_secure *s, struct bk_bytes frame)
+{
+	const struct bk_envelope *envelope = s->how->envelope;
+	uint8_t answer[BK_HANDSHAKE_MAX];
+	struct bk_bytes message;
+	size_t len;
+
+	if (!envelope->asked(frame, &message)) {
+		if (s->stage == BEGINS && may_be_plain(s->how)) {
+			s->stage = PLAIN;
+			return (
+			    s->frame(s->arg, (uint8_t *)frame.data, frame.len));
+		}
+		explain_plain(s);
+		return (turn_away(s, frame));
+	}
+	s->stage = SHAKES;
+	if (bk_channel_shake(s->channel, message, answer, &len) != BK_OK)
+		return (refuse(s, "sent what is no handshake of this kind"));
+	if (bk_channel_peer(s->channel) != NULL && !is_known(s)) {
+		explain_key(s);
+		return (turn_away(s, frame));
+	}
+	if (envelope->answer(frame, (struct bk_bytes){answer, len},
+		&s->sealed) == -1)
+		return (refuse(s, strerror(errno)));
+	if (!bk_channel_takes(s->channel))
+		return (true);
+	s->stage = OPEN;
+	return (false);
+}
+
+static bool
+not_answered(struct bk_secure *s)
+{
+	char key[BK_PUBLIC_KEY_TEXT];
+
+	if (bk_channel_peer(s->channel) == NULL &&
+	    bk_trust_way(s->how->trust, s->how->name) == BK_WAY_KEY) {
+		/* One more line would not help. */
+		(void)snprintf(s->why, sizeof(s->why),
+		    "offers no encryption, though %s has a key for it",
+		    file(s));
+	} else if (bk_channel_peer(s->channel) == NULL) {
+		(void)snprintf(s->why, sizeof(s->why),
+		    "offers no encryption; to go on without, add to %s: %s "
+		    "plain",
+		    file(s), s->how->name);
+	} else {
+		bk_public_key_print(bk_trust_self(s->how->trust)->public, key);
+		(void)snprintf(s->why, sizeof(s->why),
+		    "does not let in our key, %s", key);
+	}
+	return (refuse(s, NULL));
+}
+
+/* An answer of the peer we called. Ours tells who we are: not before we know who
+ * it is. */
+static bool
+answer_frame(struct bk_secure *s, struct bk_bytes frame)
+{
+	const struct bk_envelope *envelope = s->how->envelope;
+	uint8_t next[BK_HANDSHAKE_MAX];
+	struct bk_bytes message;
+	size_t len;
+
+	if (!envelope->answered(frame, &message))
+		return (not_answered(s));
+	if (bk_channel_shake(s->channel, message, next, &len) != BK_OK)
+		return (refuse(s, "sent what is no handshake of this kind"));
+	if (bk_channel_takes(s->channel)) {
+		s->stage = OPEN;
+		return (false);
+	}
+	if (!is_known(s)) {
+		explain_key(s);
+		return (refuse(s, NULL));
+	}
+	if (envelope->ask((struct bk_bytes){next, len}, &s->sealed) == -1)
+		return (refuse(s, strerror(errno)));
+	return (true);
+}
+
+static bool
+on_first_frames(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_secure *s = arg;
+
+	if (s->stage == PLAIN)
+		return (s->frame(s->arg, payload, len));
+	return (s->how->accepts ?
+		accept_frame(s, (struct bk_bytes){payload, len}) :
+		answer_frame(s, (struct bk_bytes){payload, len}));
+}
+
+/* Batches. */
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_secure *s = arg;
+
+	s->wanted = s->frame(s->arg, payload, len);
+	return (s->wanted);
+}
+
+static bool
+on_batch(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_secure *s = arg;
+	struct bk_bytes plain;
+
+	if (bk_channel_open(s->channel, payload, len, &plain) != BK_OK)
+		return (refuse(s, "sent what was altered on its way"));
+	s->result =
+	    bk_inq_feed(s->in, (uint8_t *)plain.data, plain.len, on_frame, s);
+	return (s->wanted && s->result == BK_INQ_TOOK);
+}
+
+/* The rest of what was read with the end of the handshake is batches. */
+static void
+go_on_sealed(struct bk_secure *s)
+{
+	s->wire.kept = s->in->kept;
+	bk_buf_init(&s->in->kept);
+}
+
+static enum bk_inq_result
+take_sealed(struct bk_secure *s, int fd)
+{
+	enum bk_inq_result r;
+
+	if (fd == -1 && bk_buf_len(&s->in->kept) > 0) {
+		r = bk_inq_again(s->in, on_frame, s);
+		if (r != BK_INQ_TOOK || !s->wanted)
+			return (r);
+	}
+	r = fd == -1 ? bk_inq_again(&s->wire, on_batch, s) :
+		       bk_inq_read(&s->wire, fd, on_batch, s);
+	if (r == BK_INQ_UNFIT)
+		(void)refuse(s, "sent what was altered on its way");
+	return (r != BK_INQ_TOOK ? r : s->result);
+}
+
+static enum bk_inq_result
+take_first(struct bk_secure *s, int fd)
+{
+	size_t max_frame = s->in->max_frame;
+	enum bk_inq_result r;
+
+	if (bk_secure_is_shaking(s) && max_frame > FIRST_MAX)
+		s->in->max_frame = FIRST_MAX;
+	r = fd == -1 ? bk_inq_again(s->in, on_first_frames, s) :
+		       bk_inq_read(s->in, fd, on_first_frames, s);
+	s->in->max_frame = max_frame;
+	/* A plain request that is not waited for: it may be large. */
+	if (r == BK_INQ_UNFIT && s->stage == BEGINS &&
+	    bk_be32_get(bk_buf_head(&s->in->kept)) < max_frame) {
+		explain_plain(s);
+		(void)refuse(s, NULL);
+	}
+	return (r);
+}
+
+enum bk_inq_result
+bk_secure_take(struct bk_secure *s, struct bk_inq *in, int fd,
+    bk_inq_frame_fn *frame, void *arg)
+{
+	enum bk_inq_result r;
+
+	s->in = in;
+	s->frame = frame;
+	s->arg = arg;
+	s->wanted = true;
+	s->result = BK_INQ_TOOK;
+	if (s->stage == OPEN) {
+		r = take_sealed(s, fd);
+	} else {
+		r = take_first(s, fd);
+		if (s->stage == OPEN) {
+			go_on_sealed(s);
+			r = take_sealed(s, -1);
+		}
+	}
+	return (s->stage == REFUSED ? BK_INQ_REFUSED : r);
+}
+
+size_t
+bk_secure_kept(const struct bk_secure *s)
+{
+	return (bk_buf_len(&s->wire.kept));
+}
+
+/* Output. */
+
+bool
+bk_secure_sends(const struct bk_secure *s)
+{
+	return (s->stage == PLAIN ||
+	    (s->stage != REFUSED && bk_channel_sends(s->channel)));
+}
+
+size_t
+bk_secure_sealed(const struct bk_secure *s)
+{
+	return (bk_buf_len(&s->sealed));
+}
+
+/* One send(2); the bytes taken, or -1 with errno. */
+static ssize_t
+write_some(int fd, const uint8_t *data, size_t len)
+{
+	ssize_t n;
+
+	do
+		n = send(fd, data, len, MSG_NOSIGNAL | MSG_DONTWAIT);
+	while (n == -1 && errno == EINTR);
+	return (n);
+}
+
+/* Batches of what is queued, in the shared buffer; their size. */
+static size_t
+seal(struct bk_secure *s, struct bk_outq *out)
+{
+	size_t len = 0, n;
+
+	while (len + BATCH <= sizeof(shared)) {
+		n = bk_outq_take(out, shared + len + BK_BATCH_HEAD,
+		    BK_BATCH_MAX);
+		if (n == 0)
+			break;
+		len += bk_channel_seal(s->channel, shared + len, n);
+	}
+	return (len);
+}
+
+ssize_t
+bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
+{
+	size_t len, sent;
+	ssize_t n;
+	int error;
+
+	if (s->stage == PLAIN)
+		return (bk_outq_write(out, fd));
+	if (bk_buf_len(&s->sealed) > 0) {
+		n = write_some(fd, bk_buf_head(&s->sealed),
+		    bk_buf_len(&s->sealed));
+		if (n > 0)
+			bk_buf_consume(&s->sealed, (size_t)n);
+		return (n);
+	}
+	len = seal(s, out);
+	n = write_some(fd, shared, len);
+	error = errno;
+	sent = n > 0 ? (size_t)n : 0;
+	if (sent < len &&
+	    bk_buf_put(&s->sealed, shared + sent, len - sent) == -1)
+		return (-1);
+	errno = error;
+	return (n);
+}
+
+/* Life. */
+
+int
+bk_secure_new(const struct bk_security *how, struct bk_secure **secure)
+{
+	struct bk_secure *s;
+	uint8_t first[BK_HANDSHAKE_MAX];
+	size_t len;
+
+	*secure = NULL;
+	if (how->accepts ? !has_say(how->trust) : !needs_channel(how))
+		return (0);
+	s = calloc(1, sizeof(*s));
+	if (s == NULL)
+		return (-1);
+	s->how = how;
+	bk_inq_init(&s->wire, 4 + BK_BATCH_SEALED_MAX);
+	s->channel = bk_channel_new(!how->accepts, bk_trust_self(how->trust),
+	    how->envelope->protocol);
+	if (s->channel == NULL)
+		goto fail;
+	if (!how->accepts) {
+		s->stage = SHAKES;
+		if (bk_channel_shake(s->channel, (struct bk_bytes){NULL, 0},
+			first, &len) != BK_OK ||
+		    how->envelope->ask((struct bk_bytes){first, len},
+			&s->sealed) == -1)
+			goto fail;
+	}
+	*secure = s;
+	return (0);
+fail:
+	bk_secure_free(s);
+	return (-1);
+}
+
+void
+bk_secure_free(struct bk_secure *s)
+{
+	if (s == NULL)
+		return;
+	bk_channel_free(s->channel);
+	bk_inq_fini(&s->wire);
+	bk_buf_fini(&s->sealed);
+	free(s);
+}
+
+bool
+bk_secure_is_shaking(const struct bk_secure *s)
+{
+	return (s->stage == SHAKES ||
+	    (s->stage == BEGINS && !may_be_plain(s->how)));
+}
+
+bool
+bk_secure_is_plain(const struct bk_secure *s)
+{
+	return (s->stage == PLAIN);
+}
+
+const uint8_t *
+bk_secure_peer(const struct bk_secure *s)
+{
+	return (s->stage == OPEN ? bk_channel_peer(s->channel) : NULL);
+}
+
+const char *
+bk_secure_why(const struct bk_secure *s)
+{
+	return (s->why);
+}

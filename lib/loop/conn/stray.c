@@ -1,0 +1,35 @@
+/* stray.c - known heads of other protocols. */
+#include "loop/conn/stray.h"
+
+#include "base/buf.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The first bytes of a TLS record. */
+enum { TLS_ALERT = 0x15, TLS_HANDSHAKE = 0x16, TLS_MAJOR = 3 };
+
+static bool
+is_http(const uint8_t head[4])
+{
+	return (memcmp(head, "HTTP", 4) == 0 || memcmp(head, "GET ", 4) == 0 ||
+	    memcmp(head, "POST", 4) == 0 || memcmp(head, "HEAD", 4) == 0);
+}
+
+bool
+bk_stray_tell(const uint8_t head[4], char text[BK_STRAY_TEXT])
+{
+	bool is_tls = (head[0] == TLS_ALERT || head[0] == TLS_HANDSHAKE) &&
+	    head[1] == TLS_MAJOR;
+
+	if (is_tls)
+		(void)snprintf(text, BK_STRAY_TEXT, "speaks TLS");
+	else if (is_http(head))
+		(void)snprintf(text, BK_STRAY_TEXT, "speaks HTTP");
+	else
+		(void)snprintf(text, BK_STRAY_TEXT,
+		    "announces a frame of %" PRIu32 " bytes",
+		    bk_be32_get(head));
+	return (is_tls);
+}

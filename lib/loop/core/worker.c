@@ -1,0 +1,162 @@
+/* worker.c - a thread with two queues of jobs, and one of those done. */
+#include "loop/core/worker.h"
+
+#include "base/thread.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+STAILQ_HEAD(job_list, bk_job);
+
+struct bk_worker_thread {
+	struct bk_wake *wake;
+	bool is_started; /* loop only */
+	pthread_t thread;
+	pthread_mutex_t lock; /* of all below */
+	pthread_cond_t wanted;
+	struct job_list urgent, normal, done;
+	bool is_stopping;
+};
+
+/* Take the jobs that are done, and tell their owners. */
+static void
+deliver(void *arg)
+{
+	struct bk_worker_thread *w = arg;
+	struct job_list done = STAILQ_HEAD_INITIALIZER(done);
+	struct bk_job *job;
+
+	(void)pthread_mutex_lock(&w->lock);
+	STAILQ_CONCAT(&done, &w->done);
+	(void)pthread_mutex_unlock(&w->lock);
+	while ((job = STAILQ_FIRST(&done)) != NULL) {
+		STAILQ_REMOVE_HEAD(&done, link);
+		job->done(job);
+	}
+}
+
+struct bk_worker_thread *
+bk_worker_thread_new(struct bk_loop *loop)
+{
+	struct bk_worker_thread *w = calloc(1, sizeof(*w));
+
+	if (w == NULL)
+		return (NULL);
+	w->wake = bk_wake_new(loop, deliver, w);
+	if (w->wake == NULL) {
+		free(w);
+		return (NULL);
+	}
+	(void)pthread_mutex_init(&w->lock, NULL);
+	(void)pthread_cond_init(&w->wanted, NULL);
+	STAILQ_INIT(&w->urgent);
+	STAILQ_INIT(&w->normal);
+	STAILQ_INIT(&w->done);
+	return (w);
+}
+
+/* The next job, with the lock held; NULL if there is none. */
+static struct bk_job *
+take(struct bk_worker_thread *w, bool also_normal)
+{
+	struct job_list *list = &w->urgent;
+	struct bk_job *job;
+
+	if (STAILQ_EMPTY(list) && also_normal)
+		list = &w->normal;
+	job = STAILQ_FIRST(list);
+	if (job != NULL)
+		STAILQ_REMOVE_HEAD(list, link);
+	return (job);
+}
+
+/* Run a job without the lock, which is held before and after. */
+static void
+run(struct bk_worker_thread *w, struct bk_job *job)
+{
+	(void)pthread_mutex_unlock(&w->lock);
+	job->was_run = true;
+	job->run(job);
+	(void)pthread_mutex_lock(&w->lock);
+	STAILQ_INSERT_TAIL(&w->done, job, link);
+	bk_wake_up(w->wake);
+}
+
+static void *
+work(void *arg)
+{
+	struct bk_worker_thread *w = arg;
+	struct bk_job *job;
+
+	(void)pthread_mutex_lock(&w->lock);
+	while (!w->is_stopping) {
+		job = take(w, true);
+		if (job != NULL)
+			run(w, job);
+		else
+			(void)pthread_cond_wait(&w->wanted, &w->lock);
+	}
+	(void)pthread_mutex_unlock(&w->lock);
+	return (NULL);
+}
+
+static int
+start(struct bk_worker_thread *w)
+{
+	int error = bk_thread_start(&w->thread, work, w);
+
+	if (error != 0) {
+		errno = error;
+		return (-1);
+	}
+	w->is_started = true;
+	return (0);
+}
+
+int
+bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job, bool urgent)
+{
+	if (!w->is_started && start(w) == -1)
+		return (-1);
+	job->was_run = false;
+	(void)pthread_mutex_lock(&w->lock);
+	STAILQ_INSERT_TAIL(urgent ? &w->urgent : &w->normal, job, link);
+	(void)pthread_cond_signal(&w->wanted);
+	(void)pthread_mutex_unlock(&w->lock);
+	return (0);
+}
+
+bool
+bk_worker_thread_pause(struct bk_worker_thread *w)
+{
+	struct bk_job *job;
+	bool go_on;
+
+	(void)pthread_mutex_lock(&w->lock);
+	while (!w->is_stopping && (job = take(w, false)) != NULL)
+		run(w, job);
+	go_on = !w->is_stopping;
+	(void)pthread_mutex_unlock(&w->lock);
+	return (go_on);
+}
+
+void
+bk_worker_thread_free(struct bk_worker_thread *w)
+{
+	if (w == NULL)
+		return;
+	(void)pthread_mutex_lock(&w->lock);
+	w->is_stopping = true;
+	(void)pthread_cond_signal(&w->wanted);
+	(void)pthread_mutex_unlock(&w->lock);
+	if (w->is_started)
+		(void)pthread_join(w->thread, NULL);
+	STAILQ_CONCAT(&w->done, &w->urgent);
+	STAILQ_CONCAT(&w->done, &w->normal);
+	deliver(w);
+	bk_wake_free(w->wake);
+	(void)pthread_cond_destroy(&w->wanted);
+	(void)pthread_mutex_destroy(&w->lock);
+	free(w);
+}

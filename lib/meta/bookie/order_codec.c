@@ -1,0 +1,142 @@
+/* order_codec.c - the text of an order, and where orders lie. */
+#include "meta/bookie/order_impl.h"
+#include "meta/codec/lines.h"
+#include "meta/ledger/tree_call.h"
+
+#include <bsd/string.h>
+#include <string.h>
+
+#define HEAD "bkorder 1"
+
+static const char *const states[] = {
+    [BK_ORDER_GIVEN] = "given",
+    [BK_ORDER_TAKEN] = "taken",
+    [BK_ORDER_DONE] = "done",
+};
+
+static const struct {
+	const char *name;
+	unsigned which;
+} standing[] = {
+    {"read-only", BK_STANDING_READ_ONLY},
+    {"retire", BK_STANDING_RETIRE},
+};
+
+static int
+put_line(struct bk_buf *out, const char *key, const char *value)
+{
+	size_t at;
+	uint8_t *p;
+
+	if (value[0] == '\0')
+		return (0);
+	if (bk_buf_printf(out, "%s ", key) != 0)
+		return (-1);
+	at = bk_buf_len(out);
+	if (bk_buf_put(out, value, strlen(value)) != 0)
+		return (-1);
+	for (p = out->data + out->start + at; p < out->data + out->end; p++)
+		if (*p < ' ' || *p == 0x7f)
+			*p = ' ';
+	return (bk_buf_put_u8(out, '\n'));
+}
+
+int
+bk_order_encode(const struct bk_order *o, struct bk_buf *out)
+{
+	const char *status =
+	    o->state == BK_ORDER_DONE ? bk_status_name(o->status) : "";
+
+	return (bk_buf_printf(out, "%s\n", HEAD) != 0 ||
+		    put_line(out, "verb", o->verb) != 0 ||
+		    put_line(out, "arg", o->arg) != 0 ||
+		    put_line(out, "state", states[o->state]) != 0 ||
+		    put_line(out, "status", status) != 0 ||
+		    put_line(out, "text", o->text) != 0 ?
+		-1 :
+		0);
+}
+
+static bool
+take_state(struct bk_order *o, const char *value)
+{
+	for (int i = BK_ORDER_GIVEN; i <= BK_ORDER_DONE; i++) {
+		if (strcmp(value, states[i]) == 0) {
+			o->state = (enum bk_order_state)i;
+			return (true);
+		}
+	}
+	return (false);
+}
+
+/* A status of a newer bookie, which we do not know, is an error to us. */
+static bool
+take_status(struct bk_order *o, const char *value)
+{
+	o->status = BK_ESYS;
+	for (int i = 0; i < BK_NSTATUS; i++)
+		if (strcmp(value, bk_status_name((enum bk_status)i)) == 0)
+			o->status = (enum bk_status)i;
+	return (true);
+}
+
+static bool
+take_field(struct bk_order *o, const char *key, const char *value)
+{
+	if (strcmp(key, "verb") == 0)
+		return (
+		    strlcpy(o->verb, value, sizeof(o->verb)) < sizeof(o->verb));
+	if (strcmp(key, "arg") == 0)
+		return (
+		    strlcpy(o->arg, value, sizeof(o->arg)) < sizeof(o->arg));
+	if (strcmp(key, "state") == 0)
+		return (take_state(o, value));
+	if (strcmp(key, "status") == 0)
+		return (take_status(o, value));
+	if (strcmp(key, "text") == 0)
+		return (
+		    strlcpy(o->text, value, sizeof(o->text)) < sizeof(o->text));
+	return (true);
+}
+
+enum bk_status
+bk_order_decode(struct bk_bytes data, struct bk_order *o)
+{
+	char line[BK_ORDER_TEXT_MAX + 16], *value;
+
+	memset(o, 0, sizeof(*o));
+	if (!bk_line_take(&data, line, sizeof(line)) || strcmp(line, HEAD) != 0)
+		return (BK_EBADMETA);
+	while (data.len > 0) {
+		if (!bk_line_take(&data, line, sizeof(line)) ||
+		    (value = strchr(line, ' ')) == NULL)
+			return (BK_EBADMETA);
+		*value++ = '\0';
+		if (!take_field(o, line, value))
+			return (BK_EBADMETA);
+	}
+	return (o->verb[0] == '\0' || o->state == 0 ? BK_EBADMETA : BK_OK);
+}
+
+void
+bk_order_path(const struct bk_tree *tree, const char *bookie_id,
+    const char *name, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(tree, path, "-bk/orders/%s%s%s", bookie_id,
+	    name[0] != '\0' ? "/" : "", name);
+}
+
+bool
+bk_order_is_single(const char *name)
+{
+	return (strncmp(name, "o-", 2) == 0);
+}
+
+unsigned
+bk_standing_of(const char *name)
+{
+	for (size_t i = 0; i < sizeof(standing) / sizeof(*standing); i++)
+		if (strcmp(name, standing[i].name) == 0)
+			return (standing[i].which);
+	return (0);
+}

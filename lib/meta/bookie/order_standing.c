@@ -1,0 +1,295 @@
+/* order_standing.c - standing orders: made, taken back, read; and all that is
+ * kept of a bookie forgotten. */
+#include "meta/bookie/order_impl.h"
+#include "meta/ledger/tree_call.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *
+name_of(unsigned which)
+{
+	return (which == BK_STANDING_RETIRE ? "retire" : "read-only");
+}
+
+struct change {
+	const struct bk_tree *tree;
+	char path[BK_PATH_MAX + 1];
+	bool on;
+	struct bk_retry retry;
+	bk_done_cb *cb;
+	void *arg;
+};
+
+static void change(struct change *c);
+
+static void
+on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct change *c = arg;
+
+	(void)reply;
+	if (status == BK_OK) {
+		change(c);
+		return;
+	}
+	c->cb(c->arg, status);
+	free(c);
+}
+
+static void
+on_changed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct change *c = arg;
+
+	(void)reply;
+	if (bk_answer_lost(status) &&
+	    bk_retry_later(c->tree, &c->retry, on_again, c))
+		return;
+	if (status == (c->on ? BK_EEXIST : BK_ENONODE))
+		status = BK_OK;
+	c->cb(c->arg, status);
+	free(c);
+}
+
+static void
+change(struct change *c)
+{
+	static const struct bk_bytes no_data = {NULL, 0};
+
+	if (c->on)
+		bk_meta_create_path(c->tree->meta, c->path, no_data,
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_changed, c);
+	else
+		bk_meta_remove(c->tree->meta, c->path, BK_ANY_VERSION,
+		    on_changed, c);
+}
+
+static struct change *
+change_new(const struct bk_tree *tree, const char *bookie_id, const char *name,
+    bool on, bk_done_cb *cb, void *arg)
+{
+	struct change *c = calloc(1, sizeof(*c));
+
+	if (c == NULL)
+		return (NULL);
+	c->tree = tree;
+	c->on = on;
+	c->cb = cb;
+	c->arg = arg;
+	bk_order_path(tree, bookie_id, name, c->path);
+	return (c);
+}
+
+void
+bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
+    unsigned which, bool on, bk_done_cb *cb, void *arg)
+{
+	struct change *c =
+	    change_new(tree, bookie_id, name_of(which), on, cb, arg);
+
+	if (c == NULL)
+		cb(arg, BK_ENOMEM);
+	else
+		change(c);
+}
+
+/* Reading. */
+
+struct reading {
+	bk_standing_cb *standing;
+	bk_ids_cb *ids;
+	void *arg;
+};
+
+static void
+on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct reading r = *(struct reading *)arg;
+	unsigned which = 0;
+	size_t i;
+
+	free(arg);
+	if (status == BK_OK)
+		for (i = 0; i < reply->nchildren; i++)
+			which |= bk_standing_of(reply->children[i]);
+	r.standing(r.arg, status == BK_ENONODE ? BK_OK : status, which);
+}
+
+void
+bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
+    bk_standing_cb *cb, void *arg)
+{
+	struct reading *r = malloc(sizeof(*r));
+	char path[BK_PATH_MAX + 1];
+
+	if (r == NULL) {
+		cb(arg, BK_ENOMEM, 0);
+		return;
+	}
+	*r = (struct reading){.standing = cb, .arg = arg};
+	bk_order_path(tree, bookie_id, "", path);
+	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_children, r);
+}
+
+static void
+on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct reading r = *(struct reading *)arg;
+
+	free(arg);
+	if (status == BK_OK)
+		r.ids(r.arg, BK_OK, reply->children, reply->nchildren);
+	else
+		r.ids(r.arg, status == BK_ENONODE ? BK_OK : status, NULL, 0);
+}
+
+/* The bookies with a node for orders. */
+static void
+list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
+{
+	struct reading *r = malloc(sizeof(*r));
+	char path[BK_PATH_MAX + 1];
+
+	if (r == NULL) {
+		cb(arg, BK_ENOMEM, NULL, 0);
+		return;
+	}
+	*r = (struct reading){.ids = cb, .arg = arg};
+	bk_tree_path(tree, path, "-bk/orders");
+	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_bookies, r);
+}
+
+/* Forgetting: the standing orders, then the node; what a giver still has in it
+ * keeps it. */
+
+struct forgetting {
+	const struct bk_tree *tree;
+	char *bookie_id;
+	int step;
+	bk_done_cb *cb;
+	void *arg;
+};
+
+static void
+on_step(void *arg, enum bk_status status)
+{
+	static const char *const names[] = {"read-only", "retire", ""};
+	struct forgetting *f = arg;
+	struct change *c;
+
+	if (status == BK_OK && f->step < 3) {
+		c = change_new(f->tree, f->bookie_id, names[f->step++], false,
+		    on_step, f);
+		if (c != NULL) {
+			change(c);
+			return;
+		}
+		status = BK_ENOMEM;
+	}
+	f->cb(f->arg, status == BK_ENOTEMPTY ? BK_OK : status);
+	free(f->bookie_id);
+	free(f);
+}
+
+void
+bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
+    bk_done_cb *cb, void *arg)
+{
+	struct forgetting *f = calloc(1, sizeof(*f));
+
+	if (f == NULL || (f->bookie_id = strdup(bookie_id)) == NULL) {
+		free(f);
+		cb(arg, BK_ENOMEM);
+		return;
+	}
+	f->tree = tree;
+	f->cb = cb;
+	f->arg = arg;
+	on_step(f, BK_OK);
+}
+
+/* Those to be retired: each bookie with orders is looked at. */
+
+struct retiring {
+	const struct bk_tree *tree;
+	char **ids;
+	size_t n, at, found; /* found: at the front */
+	bk_ids_cb *cb;
+	void *arg;
+};
+
+static void look_at_next(struct retiring *r);
+
+static void
+retiring_finish(struct retiring *r, enum bk_status status)
+{
+	size_t i;
+
+	r->cb(r->arg, status, (const char *const *)r->ids,
+	    status == BK_OK ? r->found : 0);
+	for (i = 0; i < r->n; i++)
+		free(r->ids[i]);
+	free(r->ids);
+	free(r);
+}
+
+static void
+on_standing(void *arg, enum bk_status status, unsigned which)
+{
+	struct retiring *r = arg;
+	char *id;
+
+	if (status != BK_OK) {
+		retiring_finish(r, status);
+		return;
+	}
+	if ((which & BK_STANDING_RETIRE) != 0) {
+		id = r->ids[r->found];
+		r->ids[r->found++] = r->ids[r->at];
+		r->ids[r->at] = id;
+	}
+	r->at++;
+	look_at_next(r);
+}
+
+static void
+look_at_next(struct retiring *r)
+{
+	if (r->at == r->n)
+		retiring_finish(r, BK_OK);
+	else
+		bk_standing_read(r->tree, r->ids[r->at], on_standing, r);
+}
+
+static void
+on_listed(void *arg, enum bk_status status, const char *const *ids, size_t n)
+{
+	struct retiring *r = arg;
+
+	if (status == BK_OK && n > 0 &&
+	    (r->ids = calloc(n, sizeof(*r->ids))) == NULL)
+		status = BK_ENOMEM;
+	for (; status == BK_OK && r->n < n; r->n++)
+		if ((r->ids[r->n] = strdup(ids[r->n])) == NULL)
+			status = BK_ENOMEM;
+	if (status == BK_OK)
+		look_at_next(r);
+	else
+		retiring_finish(r, status);
+}
+
+void
+bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
+{
+	struct retiring *r = calloc(1, sizeof(*r));
+
+	if (r == NULL) {
+		cb(arg, BK_ENOMEM, NULL, 0);
+		return;
+	}
+	r->tree = tree;
+	r->cb = cb;
+	r->arg = arg;
+	list_orders(tree, on_listed, r);
+}

@@ -1,0 +1,423 @@
+/*
+ * order_take.c - the bookie's side of orders: its node is made, the children
+ * are watched, new ones are read, marked as taken and handed on.
+ *
+ * One round after another: list, with a watch; then each single order that is
+ * not known yet. What changes meanwhile, and the loss of the session, begins
+ * another round after the one under way.
+ */
+#include "meta/bookie/order_impl.h"
+#include "meta/ledger/tree_call.h"
+
+#include "env/env.h"
+
+#include <bsd/string.h>
+#include <bsd/sys/queue.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PAUSE BK_SECOND
+
+/* An order that is known. */
+struct taken {
+	LIST_ENTRY(taken) link;
+	uint64_t id;
+	char name[32];
+	struct bk_order order;
+	bool present; /* in the round under way */
+	bool told;    /* handed on, or not for us */
+};
+
+struct bk_orders {
+	const struct bk_tree *tree;
+	char *bookie_id;
+	const struct bk_orders_events *events;
+	bk_done_cb *ready;
+	void *arg;
+	LIST_HEAD(, taken) orders;
+	uint64_t next_id;
+	unsigned standing;
+	bool busy, again, stopped;
+};
+
+static void begin_round(struct bk_orders *o);
+static void take_next(struct bk_orders *o);
+
+static void
+drop(struct taken *t)
+{
+	LIST_REMOVE(t, link);
+	free(t);
+}
+
+static struct taken *
+find_id(struct bk_orders *o, uint64_t id)
+{
+	struct taken *t;
+
+	LIST_FOREACH(t, &o->orders, link)
+		if (t->id == id)
+			return (t);
+	return (NULL);
+}
+
+static struct taken *
+find_name(struct bk_orders *o, const char *name)
+{
+	struct taken *t;
+
+	LIST_FOREACH(t, &o->orders, link)
+		if (strcmp(t->name, name) == 0)
+			return (t);
+	return (NULL);
+}
+
+static void
+tell_ready(struct bk_orders *o, enum bk_status status)
+{
+	bk_done_cb *ready = o->ready;
+
+	o->ready = NULL;
+	if (ready != NULL && !o->stopped)
+		ready(o->arg, status);
+}
+
+static void
+on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_orders *o = arg;
+
+	(void)reply;
+	o->busy = false;
+	if (status == BK_OK)
+		begin_round(o);
+}
+
+static void
+end_round(struct bk_orders *o, enum bk_status status)
+{
+	tell_ready(o, status);
+	if (status != BK_OK && status != BK_ECANCELED && !o->stopped) {
+		bk_meta_pause(o->tree->meta, PAUSE, on_pause, o);
+		return;
+	}
+	o->busy = false;
+	if (o->again && status == BK_OK)
+		begin_round(o);
+}
+
+static void
+on_watch(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct bk_orders *o = arg;
+
+	(void)event;
+	(void)path;
+	o->again = true;
+	if (!o->busy)
+		begin_round(o);
+}
+
+/* Taking one. */
+
+static struct taken *
+untold(struct bk_orders *o)
+{
+	struct taken *t, *first = NULL;
+
+	/* The list has the newest first. */
+	LIST_FOREACH(t, &o->orders, link)
+		if (!t->told)
+			first = t;
+	return (first);
+}
+
+static void
+on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_orders *o = arg;
+	struct taken *t = untold(o);
+
+	(void)reply;
+	if (o->stopped || status == BK_ECANCELED || t == NULL) {
+		end_round(o, BK_ECANCELED);
+		return;
+	}
+	/* EVERSION: our own first try, whose answer was lost. */
+	if (status == BK_OK || status == BK_EVERSION) {
+		t->told = true;
+		o->events->order(o->arg, t->id, t->order.verb, t->order.arg);
+	} else if (status == BK_ENONODE) {
+		drop(t);
+	} else {
+		end_round(o, status);
+		return;
+	}
+	take_next(o);
+}
+
+static void
+write_order(struct bk_orders *o, struct taken *t, int32_t version,
+    bk_meta_cb *cb, void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text;
+
+	bk_order_path(o->tree, o->bookie_id, t->name, path);
+	bk_buf_init(&text);
+	if (bk_order_encode(&t->order, &text) != 0)
+		path[0] = '\0';
+	bk_meta_set(o->tree->meta, path,
+	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)}, version,
+	    cb, arg);
+	bk_buf_fini(&text);
+}
+
+static void
+on_order(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_orders *o = arg;
+	struct taken *t = untold(o);
+
+	if (o->stopped || status == BK_ECANCELED || t == NULL) {
+		end_round(o, BK_ECANCELED);
+		return;
+	}
+	if (status == BK_OK)
+		status = bk_order_decode(reply->data, &t->order);
+	if (status == BK_OK && t->order.state != BK_ORDER_DONE) {
+		t->order.state = BK_ORDER_TAKEN;
+		write_order(o, t, reply->stat.version, on_marked, o);
+		return;
+	}
+	if (status != BK_OK && status != BK_ENONODE && status != BK_EBADMETA) {
+		end_round(o, status);
+		return;
+	}
+	t->told = true;
+	take_next(o);
+}
+
+static void
+take_next(struct bk_orders *o)
+{
+	struct taken *t = untold(o);
+	char path[BK_PATH_MAX + 1];
+
+	if (t == NULL || o->stopped) {
+		end_round(o, BK_OK);
+		return;
+	}
+	bk_order_path(o->tree, o->bookie_id, t->name, path);
+	bk_meta_get(o->tree->meta, path, BK_NO_WATCH, on_order, o);
+}
+
+/* The list. */
+
+static enum bk_status
+note_order(struct bk_orders *o, const char *name)
+{
+	struct taken *t = find_name(o, name);
+
+	if (t == NULL && strlen(name) < sizeof(t->name)) {
+		if ((t = calloc(1, sizeof(*t))) == NULL)
+			return (BK_ENOMEM);
+		t->id = ++o->next_id;
+		(void)strlcpy(t->name, name, sizeof(t->name));
+		LIST_INSERT_HEAD(&o->orders, t, link);
+	}
+	if (t != NULL)
+		t->present = true;
+	return (BK_OK);
+}
+
+static void
+drop_withdrawn(struct bk_orders *o)
+{
+	struct taken *t, *next;
+
+	LIST_FOREACH_SAFE(t, &o->orders, link, next) {
+		if (!t->present)
+			drop(t);
+		else
+			t->present = false;
+	}
+}
+
+static void
+on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_orders *o = arg;
+	unsigned standing = 0;
+	size_t i;
+
+	if (status != BK_OK || o->stopped) {
+		end_round(o, status);
+		return;
+	}
+	for (i = 0; i < reply->nchildren && status == BK_OK; i++) {
+		standing |= bk_standing_of(reply->children[i]);
+		if (bk_order_is_single(reply->children[i]))
+			status = note_order(o, reply->children[i]);
+	}
+	if (status != BK_OK) {
+		end_round(o, status);
+		return;
+	}
+	drop_withdrawn(o);
+	if (standing != o->standing) {
+		o->standing = standing;
+		o->events->standing(o->arg, standing);
+	}
+	take_next(o);
+}
+
+static void
+on_made(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_orders *o = arg;
+	char path[BK_PATH_MAX + 1];
+
+	(void)reply;
+	if (o->stopped || (status != BK_OK && status != BK_EEXIST)) {
+		end_round(o, status);
+		return;
+	}
+	bk_order_path(o->tree, o->bookie_id, "", path);
+	bk_meta_children(o->tree->meta, path, (struct bk_watch){on_watch, o},
+	    on_list, o);
+}
+
+static void
+begin_round(struct bk_orders *o)
+{
+	static const struct bk_bytes no_data = {NULL, 0};
+	char path[BK_PATH_MAX + 1];
+
+	if (o->stopped)
+		return;
+	o->busy = true;
+	o->again = false;
+	bk_order_path(o->tree, o->bookie_id, "", path);
+	bk_meta_create_path(o->tree->meta, path, no_data, BK_NODE_PERSISTENT,
+	    BK_ACL_CONF, on_made, o);
+}
+
+/* Answers. Each is on its way by itself, until it is known to have come. */
+
+struct answer {
+	struct bk_orders *orders;
+	struct taken taken;
+	struct bk_retry retry;
+};
+
+static void send_answer(struct answer *a);
+
+static void
+on_answer_again(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct answer *a = arg;
+
+	(void)reply;
+	if (status == BK_OK)
+		send_answer(a);
+	else
+		free(a);
+}
+
+static void
+on_answered(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct answer *a = arg;
+
+	(void)reply;
+	/* Progress is not repeated: it might come after the answer. */
+	if (a->taken.order.state != BK_ORDER_DONE || !bk_answer_lost(status) ||
+	    !bk_retry_later(a->orders->tree, &a->retry, on_answer_again, a))
+		free(a);
+}
+
+static void
+send_answer(struct answer *a)
+{
+	write_order(a->orders, &a->taken, BK_ANY_VERSION, on_answered, a);
+}
+
+static void
+say(struct bk_orders *o, struct taken *t, const char *text)
+{
+	struct answer *a = calloc(1, sizeof(*a));
+
+	(void)strlcpy(t->order.text, text, sizeof(t->order.text));
+	if (a == NULL || o->stopped) {
+		free(a);
+		return;
+	}
+	a->orders = o;
+	a->taken = *t;
+	send_answer(a);
+}
+
+void
+bk_order_progress(struct bk_orders *o, uint64_t id, const char *text)
+{
+	struct taken *t = find_id(o, id);
+
+	if (t != NULL && t->order.state == BK_ORDER_TAKEN)
+		say(o, t, text);
+}
+
+void
+bk_order_answer(struct bk_orders *o, uint64_t id, enum bk_status status,
+    const char *text)
+{
+	struct taken *t = find_id(o, id);
+
+	if (t == NULL || t->order.state != BK_ORDER_TAKEN)
+		return;
+	t->order.state = BK_ORDER_DONE;
+	t->order.status = status;
+	say(o, t, text);
+}
+
+struct bk_orders *
+bk_orders_new(const struct bk_tree *tree, const char *bookie_id,
+    const struct bk_orders_events *events, bk_done_cb *ready, void *arg)
+{
+	struct bk_orders *o = calloc(1, sizeof(*o));
+
+	if (o == NULL || (o->bookie_id = strdup(bookie_id)) == NULL) {
+		free(o);
+		return (NULL);
+	}
+	o->tree = tree;
+	o->events = events;
+	o->ready = ready;
+	o->arg = arg;
+	LIST_INIT(&o->orders);
+	begin_round(o);
+	return (o);
+}
+
+void
+bk_orders_stop(struct bk_orders *o)
+{
+	if (o == NULL || o->stopped)
+		return;
+	o->stopped = true;
+	bk_meta_unwatch(o->tree->meta, on_watch, o);
+}
+
+void
+bk_orders_free(struct bk_orders *o)
+{
+	struct taken *t;
+
+	if (o == NULL)
+		return;
+	while ((t = LIST_FIRST(&o->orders)) != NULL)
+		drop(t);
+	free(o->bookie_id);
+	free(o);
+}

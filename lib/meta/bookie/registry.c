@@ -1,0 +1,414 @@
+/*
+ * registry.c - the bookies as a client knows them (spec/metadata.md 6.1).
+ *
+ * Both lists are watched, and so is each bookie's node. An event has its list
+ * or node read again; what is read is put into one sorted array. While reads
+ * are outstanding nothing is reported: then all that changed is one change.
+ */
+#include "meta/bookie/registry.h"
+#include "meta/ledger/tree_call.h"
+#include "meta/store/children.h"
+
+#include "env/env.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PAUSE (200 * BK_MS)
+
+struct bookie {
+	struct bk_bookie_info info;
+	char *id;
+	struct bk_service_info service;
+};
+
+/* One of the two lists. */
+struct list {
+	struct bk_registry *registry;
+	struct bk_children *ids;
+	bool readonly;
+};
+
+struct bk_registry {
+	const struct bk_tree *tree;
+	struct list lists[2];
+	struct bookie **bookies; /* sorted by id */
+	size_t n;
+	bool ready;    /* ready() was called */
+	bool changed;  /* since the last report */
+	bool dead;     /* freed but for what is outstanding */
+	size_t reads;  /* of service infos, outstanding */
+	size_t pauses; /* before another try */
+	bk_done_cb *on_ready;
+	void (*on_changed)(void *arg);
+	void *arg;
+};
+
+/* A service info being read. The bookie may be gone when the answer comes, so
+ * it is looked up again. */
+struct fetch {
+	struct bk_registry *registry;
+	bool readonly; /* the list it is looked for in */
+	char id[];
+};
+
+static void fetch_service(struct bk_registry *r, const char *id, bool readonly);
+
+static void
+bookie_free(struct bookie *b)
+{
+	free(b->id);
+	free(b);
+}
+
+static void
+destroy(struct bk_registry *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		bookie_free(r->bookies[i]);
+	free(r->bookies);
+	free(r);
+}
+
+static void
+destroy_unless_busy(struct bk_registry *r)
+{
+	if (r->reads == 0 && r->pauses == 0)
+		destroy(r);
+}
+
+/* An answer has come: report if it was the last one. The last act, since the
+ * registry may be freed in it. */
+static void
+settle(struct bk_registry *r, enum bk_status status)
+{
+	bool busy = r->reads > 0 || bk_children_reading(r->lists[0].ids) ||
+	    bk_children_reading(r->lists[1].ids);
+
+	if (!r->ready && (status != BK_OK || !busy)) {
+		r->ready = true;
+		r->changed = false;
+		r->on_ready(r->arg, status);
+	} else if (r->ready && !busy && r->changed) {
+		r->changed = false;
+		if (r->on_changed != NULL)
+			r->on_changed(r->arg);
+	}
+}
+
+/* The array. */
+
+/* Where the bookie of an id is, or belongs. */
+static size_t
+place_of(const struct bk_registry *r, const char *id)
+{
+	size_t low = 0, high = r->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (strcmp(r->bookies[mid]->id, id) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low);
+}
+
+static struct bookie *
+find(const struct bk_registry *r, const char *id)
+{
+	size_t at = place_of(r, id);
+
+	if (at == r->n || strcmp(r->bookies[at]->id, id) != 0)
+		return (NULL);
+	return (r->bookies[at]);
+}
+
+static struct bookie *
+add(struct bk_registry *r, const char *id)
+{
+	struct bookie **grown, *b;
+	size_t at = place_of(r, id);
+
+	grown = reallocarray(r->bookies, r->n + 1, sizeof(struct bookie *));
+	if (grown == NULL)
+		return (NULL);
+	r->bookies = grown;
+	if ((b = calloc(1, sizeof(*b))) == NULL)
+		return (NULL);
+	if ((b->id = strdup(id)) == NULL) {
+		free(b);
+		return (NULL);
+	}
+	b->info.id = b->id;
+	memmove(&grown[at + 1], &grown[at],
+	    (r->n - at) * sizeof(struct bookie *));
+	grown[at] = b;
+	r->n++;
+	return (b);
+}
+
+/* Drop the bookies that are in neither list. */
+static void
+drop_absent(struct bk_registry *r)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < r->n; i++) {
+		struct bookie *b = r->bookies[i];
+
+		if (b->info.writable || b->info.readonly)
+			r->bookies[kept++] = b;
+		else
+			bookie_free(b);
+	}
+	r->n = kept;
+}
+
+/* Service infos. */
+
+static void
+set_service(struct bk_registry *r, struct bookie *b,
+    const struct bk_service_info *service)
+{
+	bool had = b->info.service != NULL;
+
+	if (service == NULL) {
+		r->changed |= had;
+		b->info.service = NULL;
+		return;
+	}
+	if (had && memcmp(&b->service, service, sizeof(*service)) == 0)
+		return;
+	b->service = *service;
+	b->info.service = &b->service;
+	r->changed = true;
+}
+
+static void
+take_service(struct bk_registry *r, const char *id, struct bk_bytes data)
+{
+	struct bookie *b = find(r, id);
+	struct bk_service_info service;
+
+	if (b == NULL)
+		return;
+	if (bk_service_info_decode(data, id, &service) == BK_OK)
+		set_service(r, b, &service);
+	else
+		set_service(r, b, NULL);
+}
+
+/* A bookie's node changed or went, or all watches did. */
+static void
+on_bookie_event(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct bk_registry *r = arg;
+	const char *id = strrchr(path, '/') + 1;
+
+	(void)event;
+	if (find(r, id) != NULL)
+		fetch_service(r, id, false);
+}
+
+static void
+on_fetch_again(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct fetch *f = arg;
+	struct bk_registry *r = f->registry;
+
+	(void)reply;
+	r->pauses--;
+	if (r->dead)
+		destroy_unless_busy(r);
+	else if (status == BK_OK && find(r, f->id) != NULL)
+		fetch_service(r, f->id, false);
+	free(f);
+}
+
+static void
+on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct fetch *f = arg;
+	struct bk_registry *r = f->registry;
+	struct bookie *b = r->dead ? NULL : find(r, f->id);
+
+	if (b != NULL && status == BK_OK) {
+		take_service(r, f->id, reply->data);
+	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
+		fetch_service(r, f->id, true);
+	} else if (b != NULL && status != BK_ECANCELED) {
+		/* ENONODE is retried too: the bookie may have registered again
+		 * between the reads, and a missing node leaves no watch. */
+		r->pauses++;
+		bk_meta_pause(r->tree->meta, PAUSE, on_fetch_again, f);
+		f = NULL;
+	}
+	free(f);
+	r->reads--;
+	if (r->dead)
+		destroy_unless_busy(r);
+	else
+		settle(r, BK_OK);
+}
+
+/* Read what a bookie says of itself: in the writable list, and if it is not
+ * there in the other. */
+static void
+fetch_service(struct bk_registry *r, const char *id, bool readonly)
+{
+	struct fetch *f = malloc(sizeof(*f) + strlen(id) + 1);
+	char path[BK_PATH_MAX + 1];
+
+	if (f == NULL)
+		return; /* it stays as it is known */
+	f->registry = r;
+	f->readonly = readonly;
+	memcpy(f->id, id, strlen(id) + 1);
+	bk_tree_path(r->tree, path, "/available/%s%s",
+	    readonly ? "readonly/" : "", id);
+	r->reads++;
+	bk_meta_get(r->tree->meta, path, (struct bk_watch){on_bookie_event, r},
+	    on_service, f);
+}
+
+/* The lists. */
+
+static bool *
+flag_of(struct bookie *b, const struct list *l)
+{
+	return (l->readonly ? &b->info.readonly : &b->info.writable);
+}
+
+static bool
+listed(const struct bk_meta_reply *reply, const char *id)
+{
+	size_t low = 0, high = reply->nchildren, mid;
+	int order;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		order = strcmp(reply->children[mid], id);
+		if (order == 0)
+			return (true);
+		if (order < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (false);
+}
+
+static void
+take_name(struct list *l, const char *id)
+{
+	struct bk_registry *r = l->registry;
+	struct bookie *b = find(r, id);
+	bool *flag;
+
+	if (b == NULL && (!bk_bookie_id_valid(id) || (b = add(r, id)) == NULL))
+		return;
+	if (b->info.service == NULL)
+		fetch_service(r, id, l->readonly);
+	flag = flag_of(b, l);
+	r->changed |= !*flag;
+	*flag = true;
+}
+
+static void
+take_list(struct list *l, const struct bk_meta_reply *reply)
+{
+	struct bk_registry *r = l->registry;
+
+	for (size_t i = 0; i < reply->nchildren; i++)
+		take_name(l, reply->children[i]);
+	for (size_t i = 0; i < r->n; i++) {
+		bool *flag = flag_of(r->bookies[i], l);
+
+		if (*flag && !listed(reply, r->bookies[i]->id)) {
+			*flag = false;
+			r->changed = true;
+		}
+	}
+	drop_absent(r);
+}
+
+/* The read-only list may be missing, or late. */
+static void
+on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct list *l = arg;
+
+	if (status == BK_OK || (status == BK_ENONODE && l->readonly))
+		take_list(l, reply);
+	if (l->readonly && status != BK_ECANCELED)
+		status = BK_OK;
+	settle(l->registry, status);
+}
+
+static bool
+watch_list(struct bk_registry *r, struct list *l, bool readonly)
+{
+	char path[BK_PATH_MAX + 1];
+
+	l->registry = r;
+	l->readonly = readonly;
+	bk_tree_path(r->tree, path, "/available%s",
+	    readonly ? "/readonly" : "");
+	l->ids = bk_children_new(r->tree->meta, path, on_list, l);
+	return (l->ids != NULL);
+}
+
+struct bk_registry *
+bk_registry_new(const struct bk_tree *tree, bk_done_cb *ready,
+    void (*changed)(void *arg), void *arg)
+{
+	struct bk_registry *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (NULL);
+	r->tree = tree;
+	r->on_ready = ready;
+	r->on_changed = changed;
+	r->arg = arg;
+	if (!watch_list(r, &r->lists[0], false) ||
+	    !watch_list(r, &r->lists[1], true)) {
+		bk_registry_free(r);
+		return (NULL);
+	}
+	return (r);
+}
+
+void
+bk_registry_free(struct bk_registry *r)
+{
+	if (r == NULL)
+		return;
+	bk_meta_unwatch(r->tree->meta, on_bookie_event, r);
+	bk_children_free(r->lists[0].ids);
+	bk_children_free(r->lists[1].ids);
+	r->dead = true;
+	destroy_unless_busy(r);
+}
+
+size_t
+bk_registry_count(const struct bk_registry *r)
+{
+	return (r->n);
+}
+
+const struct bk_bookie_info *
+bk_registry_at(const struct bk_registry *r, size_t index)
+{
+	return (index < r->n ? &r->bookies[index]->info : NULL);
+}
+
+const struct bk_bookie_info *
+bk_registry_find(const struct bk_registry *r, const char *bookie_id)
+{
+	struct bookie *b = find(r, bookie_id);
+
+	return (b != NULL ? &b->info : NULL);
+}

@@ -1,0 +1,44 @@
+/* renamed.c - see renamed.h. */
+#include "meta/bookie/renamed.h"
+
+#include "meta/ledger/tree_call.h"
+
+#include <string.h>
+
+static void
+path_of(const struct bk_tree *tree, const char *old, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(tree, path, "-bk/renamed/%s", old);
+}
+
+void
+bk_renamed_note(const struct bk_tree *tree, const char *old, const char *new,
+    bk_meta_cb *cb, void *arg)
+{
+	struct bk_bytes id = {(const uint8_t *)new, strlen(new)};
+	char path[BK_PATH_MAX + 1];
+
+	path_of(tree, old, path);
+	bk_meta_create_path(tree->meta, path, id, BK_NODE_PERSISTENT,
+	    BK_ACL_CONF, cb, arg);
+}
+
+void
+bk_renamed_read(const struct bk_tree *tree, const char *old, bk_meta_cb *cb,
+    void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+
+	path_of(tree, old, path);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, cb, arg);
+}
+
+void
+bk_renamed_forget(const struct bk_tree *tree, const char *old, bk_meta_cb *cb,
+    void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+
+	path_of(tree, old, path);
+	bk_meta_remove(tree->meta, path, BK_ANY_VERSION, cb, arg);
+}

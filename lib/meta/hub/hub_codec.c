@@ -1,0 +1,240 @@
+/* hub_codec.c - the texts of the region and of a hub, their paths, and the
+ * shard of a topic. */
+#include "meta/codec/lines.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/ledger/tree_call.h"
+
+#include <assert.h>
+#include <bsd/string.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <string.h>
+
+#define REGION_KIND "bkregion"
+#define HUB_KIND "bkhub"
+#define LINE_ROOM 1100
+
+static_assert(sizeof(((struct bk_region *)0)->key) == crypto_shorthash_KEYBYTES,
+    "SipHash's key");
+
+/* Text that stays on its line. */
+static bool
+one_line(const char *text)
+{
+	for (; *text != '\0'; text++)
+		if ((unsigned char)*text < ' ' || *text == 0x7f)
+			return (false);
+	return (true);
+}
+
+static bool
+take_text(char *to, size_t size, const char *value)
+{
+	return (one_line(value) && strlcpy(to, value, size) < size);
+}
+
+static bool
+is_hex(const char *text, size_t len)
+{
+	return (strlen(text) == len && strspn(text, "0123456789abcdef") == len);
+}
+
+bool
+bk_hub_id_valid(const char *id)
+{
+	return (is_hex(id, BK_HUB_ID));
+}
+
+/* The region. */
+
+uint32_t
+bk_region_shard(const struct bk_region *r, struct bk_bytes topic)
+{
+	uint8_t hash[crypto_shorthash_BYTES];
+
+	(void)crypto_shorthash(hash, topic.data, topic.len, r->key);
+	return ((uint32_t)(bk_be64_get(hash) % r->nshards));
+}
+
+static bool
+region_valid(const struct bk_region *r)
+{
+	return (r->name[0] != '\0' && one_line(r->name) &&
+	    is_hex(r->instance, sizeof(r->instance) - 1) && r->nshards > 0 &&
+	    r->nshards <= BK_SHARDS_MAX);
+}
+
+int
+bk_region_encode(const struct bk_region *r, struct bk_buf *out)
+{
+	char key[2 * sizeof(r->key) + 1];
+
+	if (!region_valid(r)) {
+		errno = EINVAL;
+		return (-1);
+	}
+	(void)sodium_bin2hex(key, sizeof(key), r->key, sizeof(r->key));
+	return (bk_buf_printf(out,
+	    REGION_KIND " " BK_LINES_VERSION
+			"\nname %s\ninstance %s\nkey %s\nshards %" PRIu32 "\n",
+	    r->name, r->instance, key, r->nshards));
+}
+
+static bool
+take_key(struct bk_region *r, const char *value)
+{
+	size_t len;
+
+	return (sodium_hex2bin(r->key, sizeof(r->key), value, strlen(value),
+		    NULL, &len, NULL) == 0 &&
+	    len == sizeof(r->key));
+}
+
+static bool
+take_region(struct bk_region *r, const char *key, const char *value)
+{
+	int64_t n;
+
+	if (strcmp(key, "name") == 0)
+		return (take_text(r->name, sizeof(r->name), value));
+	if (strcmp(key, "instance") == 0)
+		return (take_text(r->instance, sizeof(r->instance), value));
+	if (strcmp(key, "key") == 0)
+		return (take_key(r, value));
+	if (strcmp(key, "shards") != 0)
+		return (true);
+	n = bk_digits_value(value);
+	r->nshards = n > 0 && n <= BK_SHARDS_MAX ? (uint32_t)n : 0;
+	return (true);
+}
+
+enum bk_status
+bk_region_decode(struct bk_bytes text, struct bk_region *r)
+{
+	enum bk_status status = bk_lines_open(&text, REGION_KIND);
+	char line[LINE_ROOM];
+	const char *value;
+
+	memset(r, 0, sizeof(*r));
+	if (status != BK_OK)
+		return (status);
+	while (text.len > 0) {
+		value = bk_line_value(&text, line, sizeof(line));
+		if (value == NULL || !take_region(r, line, value))
+			return (BK_EBADMETA);
+	}
+	return (region_valid(r) ? BK_OK : BK_EBADMETA);
+}
+
+/* A hub. */
+
+static bool
+hub_valid(const struct bk_hub_info *h)
+{
+	return (bk_hub_id_valid(h->id) && one_line(h->tcp) &&
+	    one_line(h->outside) && one_line(h->unix_path) &&
+	    one_line(h->host) && h->pid >= 0);
+}
+
+static int
+put_text(struct bk_buf *out, const char *key, const char *value)
+{
+	if (value[0] == '\0')
+		return (0);
+	return (bk_buf_printf(out, "%s %s\n", key, value));
+}
+
+int
+bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
+{
+	size_t before = bk_buf_len(out);
+
+	if (!hub_valid(h)) {
+		errno = EINVAL;
+		return (-1);
+	}
+	if (bk_buf_printf(out,
+		HUB_KIND " " BK_LINES_VERSION "\nid %s\npid %" PRId64 "\n",
+		h->id, h->pid) == 0 &&
+	    put_text(out, "tcp", h->tcp) == 0 &&
+	    put_text(out, "outside", h->outside) == 0 &&
+	    put_text(out, "unix", h->unix_path) == 0 &&
+	    put_text(out, "host", h->host) == 0)
+		return (0);
+	out->end = out->start + before;
+	return (-1);
+}
+
+static bool
+take_hub(struct bk_hub_info *h, const char *key, const char *value)
+{
+	if (strcmp(key, "id") == 0)
+		return (take_text(h->id, sizeof(h->id), value));
+	if (strcmp(key, "outside") == 0)
+		return (take_text(h->outside, sizeof(h->outside), value));
+	if (strcmp(key, "tcp") == 0)
+		return (take_text(h->tcp, sizeof(h->tcp), value));
+	if (strcmp(key, "unix") == 0)
+		return (take_text(h->unix_path, sizeof(h->unix_path), value));
+	if (strcmp(key, "host") == 0)
+		return (take_text(h->host, sizeof(h->host), value));
+	if (strcmp(key, "pid") == 0)
+		h->pid = bk_digits_value(value);
+	return (true);
+}
+
+enum bk_status
+bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h)
+{
+	enum bk_status status = bk_lines_open(&text, HUB_KIND);
+	char line[LINE_ROOM];
+	const char *value;
+
+	memset(h, 0, sizeof(*h));
+	if (status != BK_OK)
+		return (status);
+	while (text.len > 0) {
+		value = bk_line_value(&text, line, sizeof(line));
+		if (value == NULL || !take_hub(h, line, value))
+			return (BK_EBADMETA);
+	}
+	return (hub_valid(h) ? BK_OK : BK_EBADMETA);
+}
+
+/* Paths. */
+
+static int
+fits(const char *path)
+{
+	return (path[0] != '\0' ? 0 : -1);
+}
+
+int
+bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/region");
+	return (fits(path));
+}
+
+int
+bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/hubs");
+	return (fits(path));
+}
+
+int
+bk_hub_path(const struct bk_tree *t, const char *id, char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/hubs/%s", id);
+	return (fits(path));
+}
+
+int
+bk_shard_path(const struct bk_tree *t, uint32_t shard,
+    char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/shards/%05" PRIu32, shard);
+	return (fits(path));
+}

@@ -1,0 +1,245 @@
+/*
+ * hub_list.c - the hubs that live, watched.
+ *
+ * Each has a node that never changes while it lives, so only the list is
+ * watched; an event has it read again, and the nodes of hubs that are new.
+ * While reads are outstanding nothing is reported: then all that changed is
+ * one change.
+ */
+#include "meta/hub/hub_tree.h"
+#include "meta/ledger/tree_call.h"
+#include "meta/store/children.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct bk_hub_list {
+	const struct bk_tree *tree;
+	struct bk_hub_info **hubs; /* sorted by id */
+	size_t n;
+	struct bk_children *names;
+	size_t fetches; /* outstanding */
+	bool ready;     /* ready() was called */
+	bool changed;   /* since the last report */
+	bool dead;      /* freed but for what is outstanding */
+	bk_done_cb *on_ready;
+	void (*on_changed)(void *arg);
+	void *arg;
+};
+
+/* A hub's node being read. */
+struct fetch {
+	struct bk_hub_list *list;
+	char id[BK_HUB_ID + 1];
+};
+
+static void
+destroy(struct bk_hub_list *l)
+{
+	for (size_t i = 0; i < l->n; i++)
+		free(l->hubs[i]);
+	free(l->hubs);
+	free(l);
+}
+
+/* After every answer: report if nothing is outstanding. The last act, since
+ * the list may be freed in it. */
+static void
+settle(struct bk_hub_list *l, enum bk_status status)
+{
+	bool was_ready = l->ready;
+
+	if ((l->fetches > 0 || bk_children_reading(l->names)) &&
+	    status == BK_OK)
+		return;
+	if (was_ready && !l->changed)
+		return;
+	l->ready = true;
+	l->changed = false;
+	if (!was_ready)
+		l->on_ready(l->arg, status);
+	else if (l->on_changed != NULL)
+		l->on_changed(l->arg);
+}
+
+/* Where the hub of an id is, or belongs. */
+static size_t
+place_of(const struct bk_hub_list *l, const char *id)
+{
+	size_t low = 0, high = l->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (strcmp(l->hubs[mid]->id, id) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low);
+}
+
+const struct bk_hub_info *
+bk_hub_list_find(const struct bk_hub_list *l, const char *id)
+{
+	size_t at = place_of(l, id);
+
+	if (at == l->n || strcmp(l->hubs[at]->id, id) != 0)
+		return (NULL);
+	return (l->hubs[at]);
+}
+
+static void
+add(struct bk_hub_list *l, const struct bk_hub_info *info)
+{
+	size_t at = place_of(l, info->id);
+	struct bk_hub_info **grown, *h;
+
+	grown = reallocarray(l->hubs, l->n + 1, sizeof(struct bk_hub_info *));
+	if (grown == NULL)
+		return; /* the next event finds it missing */
+	l->hubs = grown;
+	if ((h = malloc(sizeof(*h))) == NULL)
+		return;
+	*h = *info;
+	memmove(&grown[at + 1], &grown[at],
+	    (l->n - at) * sizeof(struct bk_hub_info *));
+	grown[at] = h;
+	l->n++;
+	l->changed = true;
+}
+
+/* Nodes. */
+
+static void
+on_hub(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct fetch f = *(struct fetch *)arg;
+	struct bk_hub_info info;
+
+	free(arg);
+	f.list->fetches--;
+	if (f.list->dead) {
+		if (f.list->fetches == 0)
+			destroy(f.list);
+		return;
+	}
+	/* One that is gone again, or cannot be read, is not there. */
+	if (status == BK_OK &&
+	    bk_hub_info_decode(reply->data, &info) == BK_OK &&
+	    strcmp(info.id, f.id) == 0 &&
+	    bk_hub_list_find(f.list, f.id) == NULL)
+		add(f.list, &info);
+	settle(f.list, BK_OK);
+}
+
+static void
+fetch_hub(struct bk_hub_list *l, const char *id)
+{
+	struct fetch *f = malloc(sizeof(*f));
+	char path[BK_PATH_MAX + 1];
+
+	if (f == NULL)
+		return;
+	f->list = l;
+	(void)strlcpy(f->id, id, sizeof(f->id));
+	(void)bk_hub_path(l->tree, id, path); /* "" is refused */
+	l->fetches++;
+	bk_meta_get(l->tree->meta, path, BK_NO_WATCH, on_hub, f);
+}
+
+/* The list. */
+
+static int
+by_name(const void *key, const void *child)
+{
+	return (strcmp(key, *(const char *const *)child));
+}
+
+static bool
+listed(const struct bk_meta_reply *reply, const char *id)
+{
+	return (reply->nchildren > 0 &&
+	    bsearch(id, reply->children, reply->nchildren,
+		sizeof(*reply->children), by_name) != NULL);
+}
+
+static void
+take_list(struct bk_hub_list *l, const struct bk_meta_reply *reply)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < l->n; i++) {
+		if (listed(reply, l->hubs[i]->id)) {
+			l->hubs[kept++] = l->hubs[i];
+		} else {
+			free(l->hubs[i]);
+			l->changed = true;
+		}
+	}
+	l->n = kept;
+	for (size_t i = 0; i < reply->nchildren; i++)
+		if (bk_hub_id_valid(reply->children[i]) &&
+		    bk_hub_list_find(l, reply->children[i]) == NULL)
+			fetch_hub(l, reply->children[i]);
+}
+
+static void
+on_names(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_hub_list *l = arg;
+
+	if (status == BK_ECANCELED)
+		return;
+	/* Where no hub ever was, its first will make the list. */
+	if (status == BK_ENONODE)
+		status = BK_OK;
+	if (status == BK_OK)
+		take_list(l, reply);
+	settle(l, status);
+}
+
+struct bk_hub_list *
+bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,
+    void (*changed)(void *arg), void *arg)
+{
+	struct bk_hub_list *l = calloc(1, sizeof(*l));
+	char path[BK_PATH_MAX + 1];
+
+	if (l == NULL)
+		return (NULL);
+	l->tree = t;
+	l->on_ready = ready;
+	l->on_changed = changed;
+	l->arg = arg;
+	(void)bk_hubs_path(t, path); /* "" is refused */
+	l->names = bk_children_new(t->meta, path, on_names, l);
+	if (l->names == NULL) {
+		free(l);
+		return (NULL);
+	}
+	return (l);
+}
+
+void
+bk_hub_list_free(struct bk_hub_list *l)
+{
+	if (l == NULL)
+		return;
+	bk_children_free(l->names);
+	l->dead = true;
+	if (l->fetches == 0)
+		destroy(l);
+}
+
+size_t
+bk_hub_list_count(const struct bk_hub_list *l)
+{
+	return (l->n);
+}
+
+const struct bk_hub_info *
+bk_hub_list_at(const struct bk_hub_list *l, size_t i)
+{
+	return (i < l->n ? l->hubs[i] : NULL);
+}

@@ -1,0 +1,62 @@
+/* all_ledgers.c - see all_ledgers.h. */
+#include "meta/ledger/all_ledgers.h"
+
+#include <stdlib.h>
+
+struct gathering {
+	int64_t *ids;
+	size_t n, cap;
+	bool full; /* out of memory */
+	bk_all_ledgers_cb *cb;
+	void *arg;
+};
+
+static bool
+each(void *arg, int64_t ledger_id)
+{
+	struct gathering *g = arg;
+	size_t cap = g->cap == 0 ? 1024 : g->cap * 2;
+	int64_t *more;
+
+	if (g->n == g->cap) {
+		more = reallocarray(g->ids, cap, sizeof(*more));
+		if (more == NULL) {
+			g->full = true;
+			return (false);
+		}
+		g->ids = more;
+		g->cap = cap;
+	}
+	g->ids[g->n++] = ledger_id;
+	return (true);
+}
+
+static void
+walked(void *arg, enum bk_status status)
+{
+	struct gathering g = *(struct gathering *)arg;
+
+	free(arg);
+	if (g.full)
+		status = BK_ENOMEM;
+	if (status != BK_OK) {
+		free(g.ids);
+		g.cb(g.arg, status, NULL, 0);
+		return;
+	}
+	g.cb(g.arg, BK_OK, g.ids, g.n);
+}
+
+void
+bk_all_ledgers(const struct bk_tree *tree, bk_all_ledgers_cb *cb, void *arg)
+{
+	struct gathering *g = calloc(1, sizeof(*g));
+
+	if (g == NULL) {
+		cb(arg, BK_ENOMEM, NULL, 0);
+		return;
+	}
+	g->cb = cb;
+	g->arg = arg;
+	bk_ledger_walk(tree, each, walked, g);
+}

@@ -1,0 +1,160 @@
+/*
+ * id_counter.c - read the ledger id counter, and advance it after a restore.
+ *
+ * The counter is the number of children ever created below one node (see
+ * ledger_id.c), so it cannot be set. Layouts with 63-bit ids start a new upper
+ * half instead. The other layouts create and delete children in batches.
+ * Apache's clients follow both changes. The counter is read again after each
+ * step, which makes lost responses and concurrent callers harmless.
+ */
+#include "meta/ledger/tree_call.h"
+
+#include <stdlib.h>
+
+#define MARGIN 100000 /* ids skipped in a 31-bit layout */
+#define BATCH 500     /* ids skipped by one multi */
+#define REACH_31 (INT64_C(1) << 24)
+#define REACH_63 (INT64_C(1) << 52)
+
+struct counter {
+	const struct bk_tree *tree;
+	struct bk_retry retry;
+	int64_t target; /* the lowest acceptable value */
+	int64_t high;   /* the current upper half */
+	bk_id_cb *cb;
+	void *arg;
+};
+
+static bk_meta_cb on_step;
+
+static void
+finish(struct counter *op, enum bk_status status, int64_t value)
+{
+	op->cb(op->arg, status, value);
+	free(op);
+}
+
+static void
+create_node(struct counter *op, int64_t high)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_idgen_path(op->tree, high, "", path);
+	bk_meta_create_path(op->tree->meta, path, (struct bk_bytes){NULL, 0},
+	    BK_NODE_PERSISTENT, high > 0 ? BK_ACL_OPEN : BK_ACL_CONF, on_step,
+	    op);
+}
+
+static void
+skip_batch(struct counter *op)
+{
+	struct bk_meta_op ops[2 * BATCH];
+	size_t n = sizeof(ops) / sizeof(ops[0]);
+	char path[BK_PATH_MAX + 1];
+
+	bk_idgen_path(op->tree, 0, "/ID-skipped", path);
+	for (size_t i = 0; i < n; i++)
+		ops[i] = (struct bk_meta_op){
+		    .kind = i % 2 == 0 ? BK_OP_CREATE : BK_OP_DELETE,
+		    .path = path,
+		    .version = BK_ANY_VERSION,
+		};
+	bk_meta_multi(op->tree->meta, ops, n, on_step, op);
+}
+
+static void
+on_stat(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct counter *op = arg;
+	int64_t value = op->high << 32;
+
+	/* cversion counts both creations and deletions of children. */
+	if (status == BK_OK)
+		value +=
+		    ((uint32_t)reply->stat.cversion + reply->stat.nchildren) /
+		    2;
+	if (status != BK_OK && status != BK_ENONODE)
+		finish(op, status, -1);
+	else if (value >= op->target)
+		finish(op, BK_OK, value);
+	else if (bk_idgen_is_long(op->tree) || status == BK_ENONODE)
+		create_node(op, op->target >> 32);
+	else
+		skip_batch(op);
+}
+
+static void
+on_halves(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct counter *op = arg;
+	char path[BK_PATH_MAX + 1];
+
+	if (status != BK_OK && status != BK_ENONODE) {
+		finish(op, status, -1);
+		return;
+	}
+	if (status == BK_OK && bk_idgen_is_long(op->tree))
+		op->high = bk_idgen_high(reply);
+	bk_idgen_path(op->tree, op->high, "", path);
+	bk_meta_exists(op->tree->meta, path, BK_NO_WATCH, on_stat, op);
+}
+
+static void
+on_step(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct counter *op = arg;
+	char path[BK_PATH_MAX + 1];
+
+	(void)reply;
+	if (bk_answer_lost(status) &&
+	    bk_retry_later(op->tree, &op->retry, on_step, op))
+		return;
+	if (status != BK_OK && status != BK_EEXIST) {
+		finish(op, status, -1);
+		return;
+	}
+	bk_tree_path(op->tree, path, "/idgen-long");
+	bk_meta_children(op->tree->meta, path, BK_NO_WATCH, on_halves, op);
+}
+
+static void
+raise_to(const struct bk_tree *tree, int64_t target, bk_id_cb *cb, void *arg)
+{
+	struct counter *op = malloc(sizeof(*op));
+
+	if (op == NULL) {
+		cb(arg, BK_ENOMEM, -1);
+		return;
+	}
+	*op = (struct counter){.tree = tree,
+	    .target = target,
+	    .cb = cb,
+	    .arg = arg};
+	bk_meta_sync(tree->meta, tree->root, on_step, op);
+}
+
+void
+bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
+{
+	raise_to(tree, 0, cb, arg);
+}
+
+void
+bk_id_counter_advance(const struct bk_tree *tree, int64_t used, bk_id_cb *cb,
+    void *arg)
+{
+	if (bk_idgen_is_long(tree) && used >> 32 < INT32_MAX)
+		raise_to(tree, ((used >> 32) + 1) << 32, cb, arg);
+	else if (used < INT32_MAX - MARGIN - BATCH)
+		raise_to(tree, used + MARGIN, cb, arg);
+	else
+		cb(arg, BK_ETOOBIG, -1);
+}
+
+int64_t
+bk_id_counter_reach(const struct bk_tree *tree, int64_t counter)
+{
+	int64_t reach = bk_idgen_is_long(tree) ? REACH_63 : REACH_31;
+
+	return (counter > INT64_MAX - reach ? INT64_MAX : counter + reach);
+}

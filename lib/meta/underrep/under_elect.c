@@ -1,0 +1,419 @@
+/*
+ * under_elect.c - the election of the one auditor (metadata.md 7.1): votes are
+ * ephemeral nodes with a sequence number, the lowest is the auditor, each of
+ * the others watches the one before it.
+ */
+#include "meta/underrep/under_impl.h"
+
+#include "env/env.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DIR_PATH "/underreplication/auditorelection"
+#define PAUSE BK_SECOND
+
+struct bk_election {
+	const struct bk_tree *tree;
+	char *who;
+	void (*chosen)(void *arg, bool auditor);
+	void *arg;
+	char vote[BK_PATH_MAX + 1]; /* ours; "" none */
+	bool is_auditor;
+	bool busy, again;
+	bool lost;     /* whether a vote was made is not known */
+	size_t looked; /* candidates that it is not */
+	bool closing, gone;
+};
+
+static void begin_round(struct bk_election *e);
+static void on_watch(void *arg, enum bk_watch_event event, const char *path);
+
+static void
+destroy(struct bk_election *e)
+{
+	free(e->who);
+	free(e);
+}
+
+static void
+become(struct bk_election *e, bool auditor)
+{
+	if (e->is_auditor == auditor || e->closing)
+		return;
+	e->is_auditor = auditor;
+	e->chosen(e->arg, auditor);
+}
+
+static void
+on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	(void)status; /* what is left goes with the session */
+	(void)reply;
+	destroy(arg);
+}
+
+static void
+leave(struct bk_election *e)
+{
+	bk_meta_unwatch(e->tree->meta, on_watch, e);
+	if (e->vote[0] == '\0')
+		destroy(e);
+	else
+		bk_meta_remove(e->tree->meta, e->vote, BK_ANY_VERSION, on_left,
+		    e);
+}
+
+static void
+on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+
+	(void)reply;
+	e->busy = false;
+	if (status == BK_ECANCELED) {
+		e->gone = true;
+		if (e->closing)
+			destroy(e);
+	} else if (e->closing) {
+		leave(e);
+	} else {
+		begin_round(e);
+	}
+}
+
+/* The end of a round: well, or to be begun again after a while. */
+static void
+end_round(struct bk_election *e, enum bk_status status)
+{
+	if (status == BK_ECANCELED) {
+		on_pause(e, status, NULL);
+	} else if (status != BK_OK && !e->closing) {
+		bk_meta_pause(e->tree->meta, PAUSE, on_pause, e);
+	} else {
+		e->busy = false;
+		if (e->closing)
+			leave(e);
+		else if (e->again)
+			begin_round(e);
+	}
+}
+
+static void
+on_watch(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct bk_election *e = arg;
+
+	(void)event;
+	(void)path;
+	e->again = true;
+	if (!e->busy)
+		begin_round(e);
+}
+
+static int64_t
+number_of(const char *name)
+{
+	return (strncmp(name, "V_", 2) == 0 ? bk_digits_value(name + 2) : -1);
+}
+
+static void
+on_told(void *arg, enum bk_status status)
+{
+	struct bk_election *e = arg;
+
+	/* The vote may have gone with its session meanwhile. */
+	if (status == BK_OK && e->vote[0] != '\0')
+		become(e, true);
+	end_round(e, status);
+}
+
+/* For people: who it is. */
+static void
+tell_all(struct bk_election *e)
+{
+	struct bk_under_write w = {.tree = e->tree};
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text;
+
+	bk_buf_init(&text);
+	bk_tree_path(e->tree, path, DIR_PATH);
+	if (bk_under_who_encode(e->who, &text) != 0) {
+		end_round(e, BK_ENOMEM);
+	} else {
+		w.op = (struct bk_meta_op){.kind = BK_OP_SET,
+		    .path = path,
+		    .data = {bk_buf_head(&text), bk_buf_len(&text)},
+		    .version = BK_ANY_VERSION};
+		bk_under_do(&w, on_told, e);
+	}
+	bk_buf_fini(&text);
+}
+
+static void
+on_predecessor(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+
+	(void)reply;
+	if (status == BK_ENONODE) {
+		e->again = true;
+		status = BK_OK;
+	}
+	end_round(e, status);
+}
+
+/* The vote before ours, or ours when it is the first; NULL: ours is gone. */
+static const char *
+before_ours(const struct bk_election *e, const struct bk_meta_reply *reply)
+{
+	const char *ours = strrchr(e->vote, '/') + 1, *before = NULL;
+	int64_t mine = number_of(ours), at = -1, n;
+	bool there = false;
+	size_t i;
+
+	for (i = 0; i < reply->nchildren; i++) {
+		n = number_of(reply->children[i]);
+		there = there || n == mine;
+		if (n >= 0 && n < mine && n > at) {
+			at = n;
+			before = reply->children[i];
+		}
+	}
+	if (!there)
+		return (NULL);
+	return (before != NULL ? before : ours);
+}
+
+static void
+on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+	char path[BK_PATH_MAX + 1];
+	const char *before;
+
+	/* Without a vote its session is over: the next round makes another. */
+	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
+		end_round(e, status);
+		return;
+	}
+	before = before_ours(e, reply);
+	if (before == NULL) {
+		e->vote[0] = '\0';
+		become(e, false);
+		e->again = true;
+		end_round(e, BK_OK);
+	} else if (strcmp(before, strrchr(e->vote, '/') + 1) == 0) {
+		tell_all(e);
+	} else {
+		become(e, false);
+		bk_tree_path(e->tree, path, DIR_PATH "/%s", before);
+		bk_meta_exists(e->tree->meta, path,
+		    (struct bk_watch){on_watch, e}, on_predecessor, e);
+	}
+}
+
+static void
+count_votes(struct bk_election *e)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(e->tree, path, DIR_PATH);
+	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_votes, e);
+}
+
+/* A vote whose answer was lost is looked for: left alone it would be waited
+ * for as if it were another's. */
+
+static void find_own(struct bk_election *e);
+
+static void
+on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+
+	if (status == BK_OK &&
+	    reply->stat.owner == bk_meta_session(e->tree->meta)) {
+		e->lost = false;
+		count_votes(e);
+	} else if (status == BK_OK || status == BK_ENONODE) {
+		e->vote[0] = '\0';
+		e->looked++;
+		find_own(e);
+	} else {
+		e->vote[0] = '\0';
+		end_round(e, status);
+	}
+}
+
+static void
+on_candidates(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+
+	if ((status != BK_OK && status != BK_ENONODE) || e->closing) {
+		end_round(e, status);
+	} else if (status == BK_ENONODE || e->looked >= reply->nchildren) {
+		e->lost = false;
+		e->again = true;
+		end_round(e, BK_OK);
+	} else {
+		bk_tree_path(e->tree, e->vote, DIR_PATH "/%s",
+		    reply->children[e->looked]);
+		bk_meta_exists(e->tree->meta, e->vote, BK_NO_WATCH, on_whose,
+		    e);
+	}
+}
+
+static void
+find_own(struct bk_election *e)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(e->tree, path, DIR_PATH);
+	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_candidates, e);
+}
+
+static void
+on_vote(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_election *e = arg;
+
+	if (status == BK_OK) {
+		(void)strlcpy(e->vote, reply->path, sizeof(e->vote));
+		count_votes(e);
+		return;
+	}
+	e->lost = bk_answer_lost(status);
+	e->looked = 0;
+	end_round(e, status);
+}
+
+static void
+begin_round(struct bk_election *e)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text;
+
+	e->busy = true;
+	e->again = false;
+	if (e->vote[0] != '\0') {
+		count_votes(e);
+		return;
+	}
+	if (e->lost) {
+		find_own(e);
+		return;
+	}
+	bk_buf_init(&text);
+	bk_tree_path(e->tree, path, DIR_PATH "/V_");
+	if (bk_under_who_encode(e->who, &text) != 0)
+		end_round(e, BK_ENOMEM);
+	else
+		bk_meta_create_path(e->tree->meta, path,
+		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+		    BK_NODE_EPHEMERAL_SEQUENTIAL, BK_ACL_CONF, on_vote, e);
+	bk_buf_fini(&text);
+}
+
+struct bk_election *
+bk_election_new(const struct bk_tree *tree, const char *who,
+    void (*chosen)(void *arg, bool auditor), void *arg)
+{
+	struct bk_election *e = calloc(1, sizeof(*e));
+
+	if (e == NULL || (e->who = strdup(who)) == NULL) {
+		free(e);
+		return (NULL);
+	}
+	e->tree = tree;
+	e->chosen = chosen;
+	e->arg = arg;
+	begin_round(e);
+	return (e);
+}
+
+void
+bk_election_renew(struct bk_election *e)
+{
+	e->vote[0] = '\0';
+	e->lost = false;
+	become(e, false);
+	on_watch(e, BK_WATCH_SESSION, "");
+}
+
+void
+bk_election_free(struct bk_election *e)
+{
+	if (e == NULL)
+		return;
+	e->closing = true;
+	if (e->gone)
+		destroy(e);
+	else if (!e->busy)
+		leave(e);
+}
+
+struct auditor {
+	const struct bk_tree *tree;
+	bk_text_cb *cb;
+	void *arg;
+};
+
+static void
+on_auditor_text(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct auditor a = *(struct auditor *)arg;
+	char who[256] = "";
+
+	free(arg);
+	if (status == BK_OK &&
+	    bk_under_who_decode(reply->data, who, sizeof(who)) != 0)
+		status = BK_EBADMETA;
+	a.cb(a.arg, status, status == BK_OK ? who : NULL);
+}
+
+static void
+on_auditor_votes(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct auditor *a = arg;
+	const char *first = NULL;
+	char path[BK_PATH_MAX + 1];
+	size_t i;
+
+	for (i = 0; status == BK_OK && i < reply->nchildren; i++) {
+		int64_t n = number_of(reply->children[i]);
+
+		if (n >= 0 && (first == NULL || n < number_of(first)))
+			first = reply->children[i];
+	}
+	if (status == BK_OK && first == NULL)
+		status = BK_ENONODE;
+	if (status != BK_OK) {
+		a->cb(a->arg, status, NULL);
+		free(a);
+		return;
+	}
+	bk_tree_path(a->tree, path, DIR_PATH "/%s", first);
+	bk_meta_get(a->tree->meta, path, BK_NO_WATCH, on_auditor_text, a);
+}
+
+void
+bk_election_auditor(const struct bk_tree *tree, bk_text_cb *cb, void *arg)
+{
+	struct auditor *a = calloc(1, sizeof(*a));
+	char path[BK_PATH_MAX + 1];
+
+	if (a == NULL) {
+		cb(arg, BK_ENOMEM, NULL);
+		return;
+	}
+	*a = (struct auditor){tree, cb, arg};
+	bk_tree_path(tree, path, DIR_PATH);
+	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_auditor_votes, a);
+}

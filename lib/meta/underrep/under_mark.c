@@ -1,0 +1,534 @@
+/* under_mark.c - marks of ledgers that are short of copies (metadata.md 7.2,
+ * 7.4). */
+#include "meta/codec/textproto.h"
+#include "meta/ledger.pb-c.h"
+#include "meta/underrep/under_impl.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Directories of four hex digits between "ledgers" and the leaf. */
+#define LEVELS 4
+
+/* The node of a ledger's mark, or, with fewer than LEVELS + 1 components, a
+ * directory above it. */
+static void
+mark_path(const struct bk_tree *tree, int64_t id, int components,
+    char path[BK_PATH_MAX + 1])
+{
+	uint64_t v = (uint64_t)id;
+	char tail[64];
+	int i, n = 0;
+
+	for (i = 0; i < LEVELS && i < components; i++)
+		n += snprintf(tail + n, sizeof(tail) - (size_t)n, "/%04x",
+		    (unsigned)(v >> (48 - 16 * i) & 0xffff));
+	if (components > LEVELS)
+		(void)snprintf(tail + n, sizeof(tail) - (size_t)n,
+		    "/" BK_UNDER_LEAF, id);
+	bk_tree_path(tree, path, "/underreplication/ledgers%s", tail);
+}
+
+/* The set of bookies and the time, as text. */
+static int
+encode(const char *const *missing, size_t n, int64_t ctime_ms,
+    struct bk_buf *out)
+{
+	Bk__UnderreplicatedLedgerFormat m;
+	ProtobufCBinaryData *replicas = calloc(n + 1, sizeof(*replicas));
+	size_t i;
+	int rc;
+
+	if (replicas == NULL)
+		return (-1);
+	bk__underreplicated_ledger_format__init(&m);
+	for (i = 0; i < n; i++) {
+		replicas[i].len = strlen(missing[i]);
+		replicas[i].data = (uint8_t *)(uintptr_t)missing[i];
+	}
+	m.n_replica = n;
+	m.replica = replicas;
+	m.has_ctime = true;
+	m.ctime = ctime_ms;
+	rc = bk_text_encode(&m.base, out);
+	free(replicas);
+	return (rc);
+}
+
+/* A mark as read: names with a NUL at their end. */
+struct decoded {
+	char **missing;
+	size_t n;
+	int64_t ctime_ms;
+};
+
+static void
+decoded_fini(struct decoded *d)
+{
+	size_t i;
+
+	for (i = 0; d->missing != NULL && i < d->n; i++)
+		free(d->missing[i]);
+	free(d->missing);
+	*d = (struct decoded){NULL, 0, 0};
+}
+
+static enum bk_status
+decode(struct bk_bytes data, size_t more, struct decoded *d)
+{
+	const Bk__UnderreplicatedLedgerFormat *m;
+	ProtobufCMessage *message;
+	enum bk_status status = bk_text_decode(data,
+	    &bk__underreplicated_ledger_format__descriptor, &message, NULL);
+
+	*d = (struct decoded){NULL, 0, 0};
+	if (status != BK_OK)
+		return (status);
+	m = (const Bk__UnderreplicatedLedgerFormat *)message;
+	d->ctime_ms = m->has_ctime ? m->ctime : 0;
+	d->missing = calloc(m->n_replica + more + 1, sizeof(*d->missing));
+	if (d->missing == NULL)
+		status = BK_ENOMEM;
+	for (; status == BK_OK && d->n < m->n_replica; d->n++) {
+		const ProtobufCBinaryData *r = &m->replica[d->n];
+
+		d->missing[d->n] = r->len == 0 ?
+		    strdup("") :
+		    strndup((const char *)r->data, r->len);
+		if (d->missing[d->n] == NULL) {
+			status = BK_ENOMEM;
+			break;
+		}
+	}
+	protobuf_c_message_free_unpacked(message, NULL);
+	if (status != BK_OK)
+		decoded_fini(d);
+	return (status);
+}
+
+/* Marking. */
+
+struct marking {
+	const struct bk_tree *tree;
+	struct bk_retry retry;
+	int64_t now_ms;
+	bk_done_cb *cb;
+	void *arg;
+	char path[BK_PATH_MAX + 1];
+	char **missing;
+	size_t n;
+};
+
+static void make_mark(struct marking *op);
+
+static void
+marking_finish(struct marking *op, enum bk_status status)
+{
+	size_t i;
+
+	op->cb(op->arg, status);
+	for (i = 0; op->missing != NULL && i < op->n; i++)
+		free(op->missing[i]);
+	free(op->missing);
+	free(op);
+}
+
+static void
+on_mark_again(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	(void)reply;
+	if (status == BK_OK)
+		make_mark(arg);
+	else
+		marking_finish(arg, status);
+}
+
+/* After a write: done, or once more from the start. */
+static void
+on_mark_written(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct marking *op = arg;
+
+	(void)reply;
+	if (bk_answer_lost(status) &&
+	    bk_retry_later(op->tree, &op->retry, on_mark_again, op))
+		return;
+	if (status == BK_EVERSION || status == BK_ENONODE)
+		make_mark(op);
+	else
+		marking_finish(op, status);
+}
+
+static bool
+named(const struct decoded *d, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < d->n; i++)
+		if (strcmp(d->missing[i], id) == 0)
+			return (true);
+	return (false);
+}
+
+/* Append what is new to the names read. */
+static int
+merge(struct decoded *d, const struct marking *op, bool *news)
+{
+	size_t i;
+
+	*news = false;
+	for (i = 0; i < op->n; i++) {
+		if (named(d, op->missing[i]))
+			continue;
+		if ((d->missing[d->n] = strdup(op->missing[i])) == NULL)
+			return (-1);
+		d->n++;
+		*news = true;
+	}
+	return (0);
+}
+
+static void
+on_mark_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct marking *op = arg;
+	struct decoded d = {NULL, 0, 0};
+	struct bk_buf text;
+	bool news = false;
+
+	if (status == BK_ENONODE) {
+		make_mark(op);
+		return;
+	}
+	bk_buf_init(&text);
+	if (status == BK_OK)
+		status = decode(reply->data, op->n, &d);
+	if (status == BK_OK &&
+	    (merge(&d, op, &news) != 0 ||
+		encode((const char *const *)d.missing, d.n, op->now_ms,
+		    &text) != 0))
+		status = BK_ENOMEM;
+	decoded_fini(&d);
+	if (status == BK_OK && news)
+		bk_meta_set(op->tree->meta, op->path,
+		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+		    reply->stat.version, on_mark_written, op);
+	bk_buf_fini(&text);
+	if (status != BK_OK || !news)
+		marking_finish(op, status);
+}
+
+static void
+on_mark_made(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct marking *op = arg;
+
+	if (status == BK_EEXIST)
+		bk_meta_get(op->tree->meta, op->path, BK_NO_WATCH, on_mark_read,
+		    op);
+	else
+		on_mark_written(op, status, reply);
+}
+
+static void
+make_mark(struct marking *op)
+{
+	struct bk_buf text;
+
+	bk_buf_init(&text);
+	if (encode((const char *const *)op->missing, op->n, op->now_ms,
+		&text) != 0)
+		marking_finish(op, BK_ENOMEM);
+	else
+		bk_meta_create_path(op->tree->meta, op->path,
+		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_mark_made, op);
+	bk_buf_fini(&text);
+}
+
+void
+bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
+    const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
+    void *arg)
+{
+	struct marking *op = calloc(1, sizeof(*op));
+
+	if (op == NULL) {
+		cb(arg, BK_ENOMEM);
+		return;
+	}
+	op->tree = tree;
+	op->now_ms = now_ms;
+	op->cb = cb;
+	op->arg = arg;
+	mark_path(tree, ledger_id, LEVELS + 1, op->path);
+	op->missing = calloc(nmissing + 1, sizeof(*op->missing));
+	for (; op->missing != NULL && op->n < nmissing; op->n++)
+		if ((op->missing[op->n] = strdup(missing[op->n])) == NULL)
+			break;
+	if (op->missing == NULL || op->n < nmissing)
+		marking_finish(op, BK_ENOMEM);
+	else
+		make_mark(op);
+}
+
+/* Reading. */
+
+struct reading {
+	int64_t ledger_id;
+	bk_mark_cb *cb;
+	void *arg;
+};
+
+static void
+on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct reading op = *(struct reading *)arg;
+	struct bk_mark mark = {.ledger_id = op.ledger_id};
+	struct decoded d = {NULL, 0, 0};
+
+	free(arg);
+	if (status == BK_OK) {
+		mark.version = reply->stat.version;
+		status = decode(reply->data, 0, &d);
+		mark.missing = (const char *const *)d.missing;
+		mark.nmissing = d.n;
+		mark.ctime_ms = d.ctime_ms;
+		/* What it says is not needed to mend the ledger. */
+		if (status == BK_EBADMETA)
+			status = BK_OK;
+	}
+	op.cb(op.arg, status, status == BK_OK ? &mark : NULL);
+	decoded_fini(&d);
+}
+
+void
+bk_under_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
+    void *arg)
+{
+	struct reading *op = malloc(sizeof(*op));
+	char path[BK_PATH_MAX + 1];
+
+	if (op == NULL) {
+		cb(arg, BK_ENOMEM, NULL);
+		return;
+	}
+	*op = (struct reading){ledger_id, cb, arg};
+	mark_path(tree, ledger_id, LEVELS + 1, path);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_read, op);
+}
+
+/* Taking a mark away, then the directories that are left empty by it. */
+
+struct removing {
+	const struct bk_tree *tree;
+	int64_t ledger_id;
+	int components;
+	bk_done_cb *cb;
+	void *arg;
+};
+
+static void prune(struct removing *op);
+
+static void
+on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct removing *op = arg;
+
+	(void)reply;
+	if (status == BK_OK || status == BK_ENONODE) {
+		prune(op);
+		return;
+	}
+	op->cb(op->arg, BK_OK); /* not empty, or for another time */
+	free(op);
+}
+
+/* A directory is removed at the version it was seen at, as Java does. */
+static void
+on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct removing *op = arg;
+	char path[BK_PATH_MAX + 1];
+
+	if (status != BK_OK || reply->stat.nchildren > 0) {
+		on_pruned(op, status == BK_OK ? BK_ENOTEMPTY : status, NULL);
+		return;
+	}
+	mark_path(op->tree, op->ledger_id, op->components, path);
+	bk_meta_remove(op->tree->meta, path, reply->stat.version, on_pruned,
+	    op);
+}
+
+static void
+prune(struct removing *op)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (--op->components == 0) {
+		op->cb(op->arg, BK_OK);
+		free(op);
+		return;
+	}
+	mark_path(op->tree, op->ledger_id, op->components, path);
+	bk_meta_exists(op->tree->meta, path, BK_NO_WATCH, on_seen, op);
+}
+
+static void
+on_removed(void *arg, enum bk_status status)
+{
+	struct removing *op = arg;
+
+	if (status == BK_OK) {
+		prune(op);
+		return;
+	}
+	op->cb(op->arg, status);
+	free(op);
+}
+
+void
+bk_under_whole(const struct bk_tree *tree, int64_t ledger_id, int32_t version,
+    bk_done_cb *cb, void *arg)
+{
+	struct removing *op = calloc(1, sizeof(*op));
+	char path[BK_PATH_MAX + 1];
+	struct bk_under_write w = {.tree = tree, .fine = BK_ENONODE};
+
+	if (op == NULL) {
+		cb(arg, BK_ENOMEM);
+		return;
+	}
+	*op = (struct removing){tree, ledger_id, LEVELS + 1, cb, arg};
+	mark_path(tree, ledger_id, LEVELS + 1, path);
+	w.op = (struct bk_meta_op){.kind = BK_OP_DELETE,
+	    .path = path,
+	    .version = version};
+	bk_under_do(&w, on_removed, op);
+}
+
+/* All of them: directories still to be read are kept in a list. */
+
+struct walk {
+	const struct bk_tree *tree;
+	char **todo; /* below "ledgers", "" for itself */
+	size_t n, cap;
+	int level; /* of the one being read */
+	bk_each_ledger_cb *each;
+	bk_done_cb *cb;
+	void *arg;
+};
+
+static void walk_on(struct walk *w);
+
+static void
+walk_finish(struct walk *w, enum bk_status status)
+{
+	w->cb(w->arg, status);
+	while (w->n > 0)
+		free(w->todo[--w->n]);
+	free(w->todo);
+	free(w);
+}
+
+static int
+walk_push(struct walk *w, const char *above, const char *name)
+{
+	char **todo, *path;
+
+	if (w->n == w->cap) {
+		w->cap = w->cap == 0 ? 64 : w->cap * 2;
+		todo = reallocarray(w->todo, w->cap, sizeof(*todo));
+		if (todo == NULL)
+			return (-1);
+		w->todo = todo;
+	}
+	if (asprintf(&path, "%s%s%s", above, name[0] != '\0' ? "/" : "",
+		name) == -1)
+		return (-1);
+	w->todo[w->n++] = path;
+	return (0);
+}
+
+/* Names of another shape are not marks; false ends the walk. */
+static enum bk_status
+take_leaves(struct walk *w, const struct bk_meta_reply *reply)
+{
+	size_t i;
+	int64_t id;
+
+	for (i = 0; i < reply->nchildren; i++) {
+		const char *name = reply->children[i];
+
+		if (strncmp(name, "urL", 3) != 0 ||
+		    (id = bk_digits_value(name + 3)) < 0)
+			continue;
+		if (!w->each(w->arg, id))
+			return (BK_ECANCELED);
+	}
+	return (BK_OK);
+}
+
+static void
+on_directory(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct walk *w = arg;
+	char *dir = w->todo[--w->n];
+	size_t i;
+
+	if (status == BK_OK && w->level == LEVELS)
+		status = take_leaves(w, reply);
+	else if (status == BK_OK)
+		for (i = 0; i < reply->nchildren && status == BK_OK; i++)
+			if (walk_push(w, dir, reply->children[i]) != 0)
+				status = BK_ENOMEM;
+	free(dir);
+	if (status == BK_OK || status == BK_ENONODE)
+		walk_on(w);
+	else
+		walk_finish(w, status);
+}
+
+static void
+walk_on(struct walk *w)
+{
+	char path[BK_PATH_MAX + 1], *p;
+
+	if (w->n == 0) {
+		walk_finish(w, BK_OK);
+		return;
+	}
+	w->level = 0;
+	for (p = w->todo[w->n - 1]; *p != '\0'; p++)
+		w->level += *p == '/';
+	bk_tree_path(w->tree, path, "/underreplication/ledgers%s",
+	    w->todo[w->n - 1]);
+	bk_meta_children(w->tree->meta, path, BK_NO_WATCH, on_directory, w);
+}
+
+void
+bk_under_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
+    bk_done_cb *cb, void *arg)
+{
+	struct walk *w = calloc(1, sizeof(*w));
+
+	if (w == NULL) {
+		cb(arg, BK_ENOMEM);
+		return;
+	}
+	w->tree = tree;
+	w->each = each;
+	w->cb = cb;
+	w->arg = arg;
+	if (walk_push(w, "", "") != 0)
+		walk_finish(w, BK_ENOMEM);
+	else
+		walk_on(w);
+}

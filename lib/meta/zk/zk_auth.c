@@ -1,0 +1,90 @@
+/* zk_auth.c - reading credentials. */
+#include "meta/zk/zk_auth.h"
+
+#include "base/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define LINE_MAX_BYTES 1024
+
+static _Thread_local char why_text[512];
+
+static const char *
+fault(const struct stat *st, const char *line)
+{
+	const char *colon = strchr(line, ':');
+
+	if (!S_ISREG(st->st_mode) && !S_ISFIFO(st->st_mode))
+		return ("not a file");
+	if (S_ISREG(st->st_mode) && (st->st_mode & S_IRWXO) != 0)
+		return ("open to everybody; chmod o-rwx it");
+	if (colon == NULL || colon == line || colon[1] == '\0')
+		return ("\"user:password\" expected on its first line");
+	return (NULL);
+}
+
+/* Version 0.1.0 logged in with the literal first line, including a byte order mark
+ * and blanks. Nodes that it created are accessible only with that login. */
+static char *
+list_logins(const char *login, struct bk_bytes file)
+{
+	char literal[LINE_MAX_BYTES + 1], *logins;
+
+	(void)snprintf(literal, sizeof(literal), "%.*s", (int)file.len,
+	    (const char *)file.data);
+	literal[strcspn(literal, "\r\n")] = '\0';
+	if (strchr(literal, ':') == NULL || strcmp(literal, login) == 0)
+		logins = strdup(login);
+	else if (asprintf(&logins, "%s\n%s", login, literal) == -1)
+		logins = NULL;
+	sodium_memzero(literal, sizeof(literal));
+	return (logins);
+}
+
+char *
+bk_zk_auth_read(const char *path, enum bk_status *status, const char **why)
+{
+	struct bk_text t = {.comments = BK_COMMENTS_NONE};
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const char *login = "", *wrong;
+	char *line, *auth = NULL;
+	struct stat st = {0};
+	struct bk_buf file;
+
+	*status = BK_ECONFIG;
+	*why = why_text;
+	if (fd != -1)
+		(void)fstat(fd, &st); /* fault() rejects a mode of 0 */
+	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1) {
+		wrong = strerror(errno);
+	} else {
+		t.input = bk_buf_content(&file);
+		if ((line = bk_text_next(&t)) != NULL)
+			login = bk_text_trim(line);
+		wrong = t.why != NULL ? t.why : fault(&st, login);
+		if (wrong == NULL &&
+		    (auth = list_logins(login, bk_buf_content(&file))) == NULL)
+			wrong = "out of memory";
+		bk_text_fini(&t);
+		bk_text_unload(&file);
+	}
+	if (auth == NULL)
+		(void)snprintf(why_text, sizeof(why_text), "%s: %s", path,
+		    wrong);
+	return (auth);
+}
+
+void
+bk_zk_auth_free(char *auth)
+{
+	if (auth == NULL)
+		return;
+	sodium_memzero(auth, strlen(auth));
+	free(auth);
+}

@@ -1,0 +1,345 @@
+/* hubs.c - finding the hubs: named, listed in the store, or our own. */
+#include "tool/connect/hubs.h"
+
+#include "base/log.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/connect/local.h"
+#include "tool/connect/session.h"
+#include "tool/keys/known.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ADDRESSES_MAX 64
+#define LIST_LIMIT (10 * BK_SECOND) /* for the store to list the hubs */
+
+struct addresses {
+	char *texts[ADDRESSES_MAX];
+	size_t n;
+};
+
+struct hubs {
+	struct bk_hubs h; /* first: what the caller sees */
+	struct bk_hubs_config config;
+	struct bk_hub_events events; /* the caller's */
+	void *arg;
+	struct addresses found;
+	/* Of a cluster: */
+	struct bk_session *session;
+	struct bk_hub_list *list;
+	/* On demand: */
+	struct bk_local local;
+	struct bk_starter *starter;
+	bool waited; /* what was waited for has come */
+	enum bk_status status;
+};
+
+static void
+forget(struct addresses *a)
+{
+	while (a->n > 0)
+		free(a->texts[--a->n]);
+}
+
+/* Takes text over. */
+static enum bk_status
+add(struct addresses *a, char *text)
+{
+	if (text == NULL)
+		return (BK_ENOMEM);
+	if (a->n == ADDRESSES_MAX)
+		free(text);
+	else
+		a->texts[a->n++] = text;
+	return (BK_OK);
+}
+
+static void
+done(void *arg, enum bk_status status)
+{
+	struct hubs *h = arg;
+
+	h->waited = true;
+	h->status = status;
+}
+
+/* Named. */
+
+static enum bk_status
+take_named(struct hubs *h)
+{
+	const char *at = h->config.hub;
+	enum bk_status status = BK_OK;
+	size_t len;
+
+	h->h.loop = bk_loop_new();
+	if (h->h.loop == NULL)
+		return (BK_ESYS);
+	for (; status == BK_OK; at += len + 1) {
+		len = strcspn(at, ",");
+		if (!bk_hub_address_valid(
+			(struct bk_bytes){(const uint8_t *)at, len})) {
+			bk_log(BK_LOG_ERROR,
+			    "hub %.*s: neither tcp://HOST:PORT nor unix:/PATH",
+			    (int)len, at);
+			return (BK_ECONFIG);
+		}
+		status = add(&h->found, strndup(at, len));
+		if (at[len] == '\0')
+			break;
+	}
+	return (status);
+}
+
+/* Listed. */
+
+static enum bk_status
+take_listed(struct hubs *h)
+{
+	enum bk_status status = BK_OK;
+	char *text;
+
+	forget(&h->found);
+	for (size_t i = 0; i < bk_hub_list_count(h->list); i++) {
+		const struct bk_hub_info *at = bk_hub_list_at(h->list, i);
+		int n;
+
+		if (at->tcp[0] != '\0')
+			n = asprintf(&text, "tcp://%s", at->tcp);
+		else
+			n = asprintf(&text, "unix:%s", at->unix_path);
+		if (add(&h->found, n == -1 ? NULL : text) != BK_OK)
+			status = BK_ENOMEM;
+	}
+	h->h.naddresses = h->found.n;
+	return (status);
+}
+
+static void
+tell(struct hubs *h)
+{
+	if (h->h.hub != NULL && h->found.n > 0)
+		bk_hub_addresses(h->h.hub, (const char *const *)h->found.texts,
+		    h->found.n);
+}
+
+static void
+on_change(void *arg)
+{
+	struct hubs *h = arg;
+
+	if (take_listed(h) == BK_OK)
+		tell(h);
+}
+
+static enum bk_status
+open_list(struct hubs *h)
+{
+	struct bk_session_config config = {
+	    .cluster = h->config.cluster,
+	    .auth_file = h->config.auth_file,
+	};
+	enum bk_status status = bk_session_open(&config, &h->session);
+
+	if (status != BK_OK)
+		return (status);
+	h->h.loop = h->session->loop;
+	h->list = bk_hub_list_new(&h->session->tree, done, on_change, h);
+	if (h->list == NULL)
+		return (BK_ENOMEM);
+	if (!bk_loop_run_until(h->h.loop, &h->waited,
+		bk_clock_now() + LIST_LIMIT))
+		h->status = BK_ESTORE;
+	if (h->status == BK_OK)
+		h->status = take_listed(h);
+	if (h->status == BK_OK && h->found.n == 0)
+		h->status = BK_EUNREACHABLE;
+	if (h->status == BK_EUNREACHABLE)
+		bk_log(BK_LOG_ERROR,
+		    "cluster %s: no hub is there; start "
+		    "one with 'hub-relay'",
+		    h->config.cluster);
+	else if (h->status != BK_OK)
+		bk_log(BK_LOG_ERROR, "cluster %s: hubs: %s", h->config.cluster,
+		    bk_status_text(h->status));
+	return (h->status);
+}
+
+/* On demand. */
+
+static void
+started(void *arg, enum bk_status status)
+{
+	struct hubs *h = arg;
+
+	h->starter = NULL;
+	done(h, status);
+	if (status == BK_OK)
+		tell(h);
+}
+
+static enum bk_status
+start(struct hubs *h)
+{
+	h->waited = false;
+	h->starter = bk_starter_new(h->h.loop, &h->local, started, h);
+	return (h->starter != NULL ? BK_OK : BK_ENOMEM);
+}
+
+/* What is not there would be started: that is no error. */
+static enum bk_status
+look_for_own(struct hubs *h)
+{
+	enum bk_status status = bk_local_open(&h->local, false);
+
+	if (status == BK_OK && bk_local_is_up(&h->local, BK_LOCAL_HUB))
+		status = add(&h->found, bk_local_hub_address(h->local.dir));
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+open_own(struct hubs *h)
+{
+	enum bk_status status;
+
+	h->h.loop = bk_loop_new();
+	if (h->h.loop == NULL)
+		return (BK_ESYS);
+	h->local.hub = true;
+	if (h->config.look)
+		return (look_for_own(h));
+	status = bk_local_open(&h->local, true);
+	if (status != BK_OK)
+		return (status);
+	bk_local_entered(&h->local);
+	if (h->local.is_new)
+		bk_log(BK_LOG_WARNING,
+		    "nothing is configured: a hub and %d small bookies under "
+		    "%s keep the messages, all on this one disk",
+		    BK_LOCAL_BOOKIES, h->local.dir);
+	status = add(&h->found, bk_local_hub_address(h->local.dir));
+	if (status != BK_OK || bk_local_is_up(&h->local, BK_LOCAL_HUB))
+		return (status);
+	status = start(h);
+	if (status != BK_OK)
+		return (status);
+	(void)bk_loop_run_until(h->h.loop, &h->waited, BK_FOREVER);
+	return (h->status);
+}
+
+/* Nobody answers. A list that is watched tells by itself who has come. */
+static void
+on_need(void *arg)
+{
+	struct hubs *h = arg;
+
+	if (h->local.dir != NULL && h->starter == NULL)
+		(void)start(h);
+}
+
+/* The caller's events, handed on. */
+
+static void
+on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
+{
+	struct hubs *h = arg;
+
+	if (h->events.published != NULL)
+		h->events.published(h->arg, tag, status, id);
+}
+
+static void
+on_room(void *arg)
+{
+	struct hubs *h = arg;
+
+	if (h->events.room != NULL)
+		h->events.room(h->arg);
+}
+
+static void
+on_trouble(void *arg, bool over, const char *what)
+{
+	struct hubs *h = arg;
+
+	if (h->events.trouble != NULL)
+		h->events.trouble(h->arg, over, what);
+	else
+		bk_log(over ? BK_LOG_INFO : BK_LOG_WARNING, "%s", what);
+}
+
+static enum bk_status
+open_hub(struct hubs *h)
+{
+	const struct bk_hub_events events = {
+	    .published = on_published,
+	    .room = on_room,
+	    .trouble = on_trouble,
+	    .need = on_need,
+	};
+	struct bk_hub_config config = {
+	    .addresses = (const char *const *)h->found.texts,
+	    .naddresses = h->found.n,
+	    .patience = h->config.patience,
+	    .window_messages = h->config.window_messages,
+	    .window_bytes = h->config.window_bytes,
+	};
+
+	if (bk_known_open(&config.trust) == -1)
+		return (BK_ECONFIG);
+	h->h.hub = bk_hub_new(h->h.loop, &config, &events, h);
+	return (h->h.hub != NULL ? BK_OK : BK_ENOMEM);
+}
+
+enum bk_status
+bk_hubs_open(const struct bk_hubs_config *config,
+    const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs)
+{
+	struct hubs *h = calloc(1, sizeof(*h));
+	enum bk_status status;
+
+	*hubs = NULL;
+	if (h == NULL)
+		return (BK_ENOMEM);
+	h->config = *config;
+	h->events = *events;
+	h->arg = arg;
+	if (config->hub != NULL)
+		status = take_named(h);
+	else if (config->cluster != NULL)
+		status = open_list(h);
+	else
+		status = open_own(h);
+	if (status == BK_OK && !config->look)
+		status = open_hub(h);
+	if (status == BK_ENOMEM || status == BK_ESYS)
+		bk_log(BK_LOG_ERROR, "hub: %s", strerror(errno));
+	h->h.addresses = (const char *const *)h->found.texts;
+	h->h.naddresses = h->found.n;
+	if (status == BK_OK)
+		*hubs = &h->h;
+	else
+		bk_hubs_close(&h->h);
+	return (status);
+}
+
+void
+bk_hubs_close(struct bk_hubs *hubs)
+{
+	struct hubs *h = (struct hubs *)hubs;
+
+	if (h == NULL)
+		return;
+	bk_hub_free(h->h.hub);
+	bk_hub_list_free(h->list);
+	bk_starter_free(h->starter);
+	bk_local_close(&h->local);
+	if (h->session != NULL)
+		bk_session_close(h->session);
+	else
+		bk_loop_free(h->h.loop);
+	forget(&h->found);
+	free(h);
+}

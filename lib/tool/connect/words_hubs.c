@@ -1,0 +1,123 @@
+/* words_hubs.c - topics for completion, from the hubs that run. */
+#include "tool/opt/complete.h"
+
+#include "base/buf.h"
+#include "tool/connect/hubs.h"
+#include "tool/connect/local.h"
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct question {
+	struct bk_hubs *hubs;
+	struct bk_buf answer;
+	bool done;
+};
+
+static void
+on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct question *q = arg;
+
+	if (status == BK_OK && r->answer.len > 0)
+		(void)bk_buf_put(&q->answer, r->answer.data, r->answer.len);
+	q->done = true;
+}
+
+/* The answer is empty when there is none. */
+static struct bk_bytes
+ask(struct question *q, const char *address, const struct bk_hub_request *r)
+{
+	q->done = false;
+	bk_buf_consume(&q->answer, bk_buf_len(&q->answer));
+	if (bk_hub_ask(q->hubs->hub, address, r, on_answer, q) == 0)
+		(void)bk_loop_run_until(q->hubs->loop, &q->done, BK_FOREVER);
+	return (
+	    (struct bk_bytes){bk_buf_head(&q->answer), bk_buf_len(&q->answer)});
+}
+
+static void
+offer_page(struct bk_bytes names)
+{
+	struct bk_cursor c;
+	struct bk_bytes name;
+	char *text;
+
+	bk_cursor_init(&c, names.data, names.len);
+	while (bk_cursor_left(&c) > 0 && !c.failed) {
+		name = bk_cursor_bytes(&c, bk_cursor_u16(&c));
+		text = strndup((const char *)name.data, name.len);
+		if (text != NULL && !c.failed)
+			bk_complete_offer(text, "topic");
+		free(text);
+	}
+}
+
+/* All topics of one hub, page by page. */
+static void
+offer_of(struct question *q, const char *address)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
+	struct bk_hub_topics_page page;
+
+	do {
+		if (bk_hub_topics_page_decode(ask(q, address, &r), &page) !=
+		    BK_OK)
+			return;
+		offer_page(page.names);
+		r.shard = page.shard;
+		r.cursor = page.next;
+	} while (page.next != 0);
+}
+
+static void
+offer_topics(struct question *q)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_owners owners;
+	char *hubs, *rest, *address;
+
+	if (bk_hub_owners_decode(ask(q, NULL, &r), &owners) != BK_OK)
+		return;
+	rest = hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
+	while ((address = strsep(&rest, "\n")) != NULL)
+		if (*address != '\0')
+			offer_of(q, address);
+	free(hubs);
+}
+
+/* With nothing configured, hubs are started for who publishes or subscribes, not
+ * for who looks. */
+static bool
+own_hub_runs(void)
+{
+	struct bk_local local = {.hub = true};
+	bool runs = bk_local_open(&local, false) == BK_OK &&
+	    bk_local_is_up(&local, BK_LOCAL_HUB);
+
+	bk_local_close(&local);
+	return (runs);
+}
+
+void
+bk_words_of_hubs(const struct bk_program *p, unsigned kinds)
+{
+	const struct bk_opt *hub = bk_opt_find(p, "hub");
+	struct bk_hubs_config config = {.cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file};
+	const struct bk_hub_events events = {0};
+	struct question q = {0};
+
+	if (hub != NULL)
+		config.hub = *(const char **)hub->value;
+	if ((kinds & BK_WORDS_TOPICS) == 0 ||
+	    (config.hub == NULL && config.cluster == NULL && !own_hub_runs()))
+		return;
+	if (bk_hubs_open(&config, &events, NULL, &q.hubs) != BK_OK)
+		return;
+	bk_buf_init(&q.answer);
+	offer_topics(&q);
+	bk_buf_fini(&q.answer);
+	bk_hubs_close(q.hubs);
+}

@@ -1,0 +1,83 @@
+/* words_store.c - names, ledgers and bookies for completion, from the store. */
+#include "tool/opt/complete.h"
+
+#include "client/name/name.h"
+#include "tool/connect/session.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* One question to the store at a time. */
+struct question {
+	struct bk_session *session;
+	bool done;
+};
+
+static void
+on_done(void *arg, enum bk_status status)
+{
+	struct question *q = arg;
+
+	(void)status; /* a shell is told what there is, not what went wrong */
+	q->done = true;
+}
+
+static void
+wait_for(struct question *q)
+{
+	(void)bk_loop_run_until(q->session->loop, &q->done, BK_FOREVER);
+	q->done = false;
+}
+
+static void
+on_names(void *arg, enum bk_status status, const char *const *names, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		bk_complete_offer(names[i], "name");
+	on_done(arg, status);
+}
+
+static bool
+on_ledger(void *arg, int64_t ledger_id)
+{
+	char id[24];
+
+	(void)arg;
+	(void)snprintf(id, sizeof(id), "%" PRId64, ledger_id);
+	bk_complete_offer(id, "ledger");
+	return (true);
+}
+
+static void
+on_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	for (size_t i = 0; status == BK_OK && i < r->nchildren; i++)
+		bk_complete_offer(r->children[i], "bookie");
+	on_done(arg, status);
+}
+
+void
+bk_words_of_store(const struct bk_program *p, unsigned kinds)
+{
+	struct bk_session_config config = {.cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file};
+	struct question q = {0};
+
+	(void)p;
+	if (bk_session_open(&config, &q.session) != BK_OK)
+		return;
+	if ((kinds & BK_WORDS_NAMES) != 0) {
+		bk_names_list(&q.session->client, on_names, &q);
+		wait_for(&q);
+	}
+	if ((kinds & BK_WORDS_LEDGERS) != 0) {
+		bk_ledger_walk(&q.session->tree, on_ledger, on_done, &q);
+		wait_for(&q);
+	}
+	if ((kinds & BK_WORDS_BOOKIES) != 0) {
+		bk_cookie_list(&q.session->tree, on_cookies, &q);
+		wait_for(&q);
+	}
+	bk_session_close(q.session);
+}

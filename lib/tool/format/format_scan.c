@@ -1,0 +1,135 @@
+/* format_scan.c - lines taken apart by the format that would print them. */
+#include "tool/format/format_impl.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/types.h>
+
+static _Thread_local char problem[128];
+
+static struct bk_bytes
+literal(const struct bk_format *f, const struct bk_piece *p)
+{
+	struct bk_bytes text = {NULL, p->len};
+
+	if (p->len > 0)
+		text.data = f->literals.data + p->from;
+	return (text);
+}
+
+bool
+bk_format_scans(const struct bk_format *f, const char **why)
+{
+	const struct bk_piece *end = f->pieces + f->npieces;
+
+	for (const struct bk_piece *p = f->pieces; p < end; p++) {
+		if (p->letter == '\0')
+			continue;
+		*why = "only {hex} and {b64} can be read";
+		if (p->encoding == BK_JSON || p->encoding == BK_ISO)
+			return (false);
+		*why = "each token may stand there once";
+		for (const struct bk_piece *q = f->pieces; q < p; q++)
+			if (q->letter == p->letter)
+				return (false);
+		*why = "something must stand between two tokens";
+		if (p > f->pieces && p->len == 0)
+			return (false);
+	}
+	return (true);
+}
+
+/* Decode into what scratch has room for. */
+static int
+decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
+{
+	uint8_t *out = scratch->data + scratch->end;
+	const char *text = (const char *)v->data;
+	size_t room = scratch->cap - scratch->end, len = 0;
+
+	if (encoding == BK_PLAIN || v->len == 0)
+		return (0);
+	if (encoding == BK_HEX &&
+	    sodium_hex2bin(out, room, text, v->len, NULL, &len, NULL) != 0)
+		return (-1);
+	if (encoding == BK_BASE64 &&
+	    sodium_base642bin(out, room, text, v->len, NULL, &len, NULL,
+		sodium_base64_VARIANT_ORIGINAL) != 0)
+		return (-1);
+	bk_buf_commit(scratch, len);
+	*v = (struct bk_bytes){out, len};
+	return (0);
+}
+
+/* Length of a token's value, up to the first of the text behind it. -1: that
+ * does not occur. */
+static ssize_t
+find_end(struct bk_bytes line, struct bk_bytes behind)
+{
+	const uint8_t *found;
+
+	if (behind.len == 0)
+		return ((ssize_t)line.len);
+	if (line.len < behind.len)
+		return (-1);
+	found = memmem(line.data, line.len, behind.data, behind.len);
+	return (found == NULL ? -1 : found - line.data);
+}
+
+static int
+mismatch(const char *what, const struct bk_piece *p)
+{
+	(void)snprintf(problem, sizeof(problem), "%s %%%c", what, p->letter);
+	return (-1);
+}
+
+/* One token's value off the line. */
+static int
+take_token(const struct bk_format *f, const struct bk_piece *p,
+    struct bk_bytes *line, struct bk_buf *scratch, struct bk_bytes *value)
+{
+	struct bk_bytes behind = literal(f, p + 1);
+	ssize_t end = find_end(*line, behind);
+
+	if (end == -1)
+		return (mismatch("not what the format says behind", p));
+	*value = (struct bk_bytes){line->data, (size_t)end};
+	line->data += value->len + behind.len;
+	line->len -= value->len + behind.len;
+	if (decode(p->encoding, scratch, value) == -1)
+		return (mismatch("not in the encoding of", p));
+	return (0);
+}
+
+int
+bk_format_scan(const struct bk_format *f, struct bk_bytes line,
+    bk_scan_fn *value, void *arg, struct bk_buf *scratch, const char **why)
+{
+	struct bk_bytes begin = literal(f, f->pieces), v;
+
+	*why = problem;
+	scratch->start = scratch->end = 0;
+	if (bk_buf_reserve(scratch, line.len + 1) == NULL) {
+		(void)snprintf(problem, sizeof(problem), "out of memory");
+		return (-1);
+	}
+	if (line.len < begin.len ||
+	    (begin.len > 0 && memcmp(line.data, begin.data, begin.len) != 0)) {
+		(void)snprintf(problem, sizeof(problem),
+		    "does not begin as the format does");
+		return (-1);
+	}
+	line.data += begin.len;
+	line.len -= begin.len;
+	for (const struct bk_piece *p = f->pieces; p->letter != '\0'; p++) {
+		if (take_token(f, p, &line, scratch, &v) == -1)
+			return (-1);
+		value(arg, p->letter, v);
+	}
+	if (line.len == 0)
+		return (0);
+	(void)snprintf(problem, sizeof(problem),
+	    "goes on behind the end of the format");
+	return (-1);
+}

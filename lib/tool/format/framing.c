@@ -1,0 +1,102 @@
+/* framing.c - options of streams. */
+#include "tool/format/framing.h"
+
+#include "base/log.h"
+#include "tool/opt/opt.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CHUNK_MAX (4 << 20)
+#define WINDOW_ITEMS_MAX 1000000
+
+static void
+take_delimiter(const struct bk_framing_opts *given, struct bk_framing_spec *f)
+{
+	f->how = BK_FRAME_DELIM;
+	f->delim_len = 1;
+	f->delim[0] = given->null ? '\0' : '\n';
+	if (given->delim != NULL &&
+	    bk_delim_parse(given->delim, f->delim, &f->delim_len) == -1)
+		bk_usage("option --delimiter: '%s' is not 1 to %d bytes, "
+			 "with \\n \\t \\r \\0 \\\\ \\xNN",
+		    given->delim, BK_DELIM_MAX);
+}
+
+static void
+take_chunk(const char *raw, struct bk_framing_spec *f)
+{
+	int64_t size = BK_CHUNK;
+	int64_t max = f->max < CHUNK_MAX ? (int64_t)f->max : CHUNK_MAX;
+	const char *why;
+	char most[24];
+
+	f->how = BK_FRAME_RAW;
+	bk_print_size(most, sizeof(most), max);
+	if (*raw != '\0' && bk_parse_size(raw, &size, &why) == -1)
+		bk_usage("option --raw: '%s' %s", raw, why);
+	if (size < 1 || size > max)
+		bk_usage("option --raw: '%s' is not a size from 1 to %s", raw,
+		    most);
+	f->chunk = (size_t)size;
+}
+
+void
+bk_framing_take(const struct bk_framing_opts *given, size_t max,
+    struct bk_framing_spec *f)
+{
+	int ways = given->null + (given->delim != NULL) + given->framed +
+	    given->whole + (given->raw != NULL);
+
+	if (ways > 1)
+		bk_usage("only one of -0, -d, -r, -w and --raw");
+	memset(f, 0, sizeof(*f));
+	f->max = max;
+	f->split = given->split;
+	f->skip_empty = given->skip_empty;
+	if (given->raw != NULL)
+		take_chunk(given->raw, f);
+	else if (given->framed)
+		f->how = BK_FRAME_LENGTH;
+	else if (given->whole)
+		f->how = BK_FRAME_WHOLE;
+	else
+		take_delimiter(given, f);
+}
+
+const char *
+bk_window_parse(const char *text, size_t *items, size_t *bytes)
+{
+	const char *comma = strchr(text, ','), *why;
+	size_t len = strcspn(text, ",");
+	int64_t n, size = 1;
+	char number[32];
+
+	(void)snprintf(number, sizeof(number), "%.*s",
+	    (int)(len < sizeof(number) ? len : sizeof(number) - 1), text);
+	if (comma != NULL && bk_parse_size(comma + 1, &size, &why) == -1)
+		return (why);
+	if (bk_parse_count(number, &n, &why) == -1 || n < 1 ||
+	    n > WINDOW_ITEMS_MAX || size < 1)
+		return ("is not N or N,BYTES");
+	*items = (size_t)n;
+	if (comma != NULL)
+		*bytes = (size_t)size;
+	return (NULL);
+}
+
+void
+bk_window_take(const char *text, size_t *items, size_t *bytes)
+{
+	const char *why = bk_window_parse(text, items, bytes);
+	const char *comma = strchr(text, ',');
+
+	if (why != NULL)
+		bk_refuse("window", text, why);
+	if (comma != NULL && strspn(comma + 1, "0123456789") == 3 &&
+	    comma[4] == '\0')
+		bk_log(BK_LOG_WARNING,
+		    "window: '%s' means %zu entries or messages and %zu bytes; "
+		    "remove the comma or add a unit",
+		    text, *items, *bytes);
+}

@@ -1,0 +1,53 @@
+/* printer.c - one item after the other, for people or machines. */
+#include "tool/format/printer.h"
+
+#include "tool/opt/opt.h"
+
+#include <stdint.h>
+
+void
+bk_printer_take(const struct bk_printer_opts *given, const char *tokens,
+    struct bk_printer *p)
+{
+	const struct bk_framing_opts *f = &given->framing;
+	const char *why;
+
+	if (f->null + (f->delim != NULL) + f->framed + (f->raw != NULL) +
+		given->json + (given->format != NULL) >
+	    1)
+		bk_usage("only one of -0, -d, -r, --raw, -J and -o");
+	bk_framing_take(f, SIZE_MAX, &p->framing);
+	p->json = given->json;
+	if (given->format == NULL)
+		return;
+	p->format = bk_format_parse(given->format, tokens, &why);
+	if (p->format == NULL)
+		bk_usage("format '%s': %s", given->format, why);
+}
+
+void
+bk_printer_fini(struct bk_printer *p)
+{
+	bk_format_free(p->format);
+}
+
+static int
+put_json(const struct bk_printer *p, void *arg, struct bk_bytes payload,
+    struct bk_buf *out)
+{
+	if (bk_buf_put_u8(out, '{') == -1 || p->members(arg, out) == -1 ||
+	    bk_json_payload(out, payload) == -1)
+		return (-1);
+	return (bk_buf_put(out, "}\n", 2));
+}
+
+int
+bk_printer_put(const struct bk_printer *p, void *arg, struct bk_bytes payload,
+    struct bk_buf *out)
+{
+	if (p->json)
+		return (put_json(p, arg, payload, out));
+	if (p->format != NULL)
+		return (bk_format_put(p->format, p->value, arg, out));
+	return (bk_frame_put(&p->framing, payload, true, out));
+}

@@ -1,0 +1,60 @@
+/* known.c - the files of the options, read once for the whole program. */
+#include "tool/keys/known.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct bk_trust *known;
+
+int
+bk_known_open(struct bk_trust **trust)
+{
+	char why[BK_TRUST_WHY];
+
+	if (known == NULL)
+		known = bk_trust_open(bk_common.key_file, bk_common.peers_file,
+		    why);
+	if (known == NULL)
+		bk_log(BK_LOG_ERROR, "%s", why);
+	*trust = known;
+	return (known != NULL ? 0 : -1);
+}
+
+int
+bk_known_reload(void)
+{
+	char why[BK_TRUST_WHY];
+
+	if (known == NULL || bk_trust_reload(known, why) == 0)
+		return (0);
+	bk_log(BK_LOG_ERROR, "%s", why);
+	return (-1);
+}
+
+int
+bk_known_keygen(const char *path)
+{
+	char text[BK_PUBLIC_KEY_TEXT];
+	struct bk_identity id;
+	enum bk_status status = BK_ESYS;
+
+	if (sodium_init() != -1)
+		status = bk_identity_make(path, &id);
+	if (status != BK_OK) {
+		bk_log(BK_LOG_ERROR, "%s: %s", path,
+		    status == BK_ESYS ? strerror(errno) :
+					bk_status_text(status));
+		return (
+		    status == BK_ESYS ? EX_CANTCREAT : bk_status_exit(status));
+	}
+	bk_public_key_print(id.public, text);
+	bk_identity_fini(&id);
+	(void)printf("%s\n", text);
+	return (bk_close_stdout());
+}

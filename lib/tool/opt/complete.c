@@ -1,0 +1,281 @@
+/* complete.c - candidates for a word, from the option table and the usage. */
+#include "tool/opt/complete.h"
+
+#include "base/buf.h"
+#include "tool/opt/opt_impl.h"
+
+#include <ctype.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define PATIENCE 1 /* s; whoever presses a key waits no longer */
+#define WORD_MAX_BYTES 64
+
+/* Known to the shell itself. */
+enum {
+	FILES = 0x100,
+	FOLDERS = 0x200,
+	COMMANDS = 0x400,
+};
+
+static bk_words_cb *live;
+static const char *prefix;
+static struct bk_buf answer;
+
+/* How option tables and usage lines name what they take. A NAME among options
+ * is of something else. */
+static const struct {
+	const char *word;
+	bool operand_only;
+	unsigned kind;
+} kinds[] = {
+    {"FILE", false, FILES},
+    {"DIR", false, FOLDERS},
+    {"BOOKIE", false, BK_WORDS_BOOKIES},
+    {"TOPIC", false, BK_WORDS_TOPICS},
+    {"NAME", true, BK_WORDS_NAMES},
+    {"LEDGER", true, BK_WORDS_LEDGERS},
+};
+
+void
+bk_complete_from(bk_words_cb *words)
+{
+	live = words;
+}
+
+void
+bk_complete_offer(const char *word, const char *help)
+{
+	/* A name may have any bytes, and lines have a form. */
+	if (strncmp(word, prefix, strlen(prefix)) == 0 &&
+	    strpbrk(word, "\t\n") == NULL)
+		(void)bk_buf_printf(&answer, "%s\t%s\n", word, help);
+}
+
+static void
+give_up(int signo)
+{
+	(void)signo;
+	_exit(EX_TEMPFAIL);
+}
+
+void
+bk_complete_begin(const char *typed)
+{
+	prefix = typed;
+	bk_buf_init(&answer);
+	(void)signal(SIGALRM, give_up);
+	(void)alarm(PATIENCE);
+}
+
+/* All at once: half an answer would mislead. */
+void
+bk_complete_end(void)
+{
+	if (bk_buf_len(&answer) > 0)
+		(void)fwrite(bk_buf_head(&answer), 1, bk_buf_len(&answer),
+		    stdout);
+	exit(bk_close_stdout());
+}
+
+/* A word in small letters stands for itself. */
+static bool
+is_literal(const char *word)
+{
+	return (islower((unsigned char)*word) &&
+	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] == '\0');
+}
+
+/* "NAME|LEDGER" and the like: offers what stands for itself, returns the rest. */
+static unsigned
+kinds_of(const char *text, bool operand)
+{
+	char copy[WORD_MAX_BYTES], *rest = copy, *word;
+	unsigned found = 0;
+
+	(void)snprintf(copy, sizeof(copy), "%s", text);
+	while ((word = strsep(&rest, "|")) != NULL) {
+		if (is_literal(word))
+			bk_complete_offer(word, "");
+		for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+			if (strcmp(word, kinds[i].word) == 0 &&
+			    (operand || !kinds[i].operand_only))
+				found |= kinds[i].kind;
+	}
+	return (found);
+}
+
+/* The usage's word for operand n, counted from 0: of
+ * "[OPTION]... NAME|LEDGER [FILE]..." "NAME|LEDGER", and from 1 on "FILE". */
+static bool
+operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
+{
+	const char *at = usage;
+	bool repeats = false;
+	size_t len, k;
+
+	for (;; at += len) {
+		at += strspn(at, " ");
+		len = strcspn(at, " ");
+		if (len == 0 || *at == '|')
+			return (repeats);
+		if (strncmp(at, "[-", 2) == 0 ||
+		    strncmp(at, "[OPTION", 7) == 0) {
+			at += strcspn(at, "]");
+			len = strcspn(at, " ");
+			continue;
+		}
+		for (size_t i = k = 0; i < len && k < WORD_MAX_BYTES - 1; i++)
+			if (strchr("[].", at[i]) == NULL)
+				word[k++] = at[i];
+		word[k] = '\0';
+		repeats = memmem(at, len, "...", 3) != NULL;
+		if (n-- == 0)
+			return (true);
+	}
+}
+
+/* What the words before the last one tell. */
+struct typed {
+	struct bk_opt *waits; /* an option whose value comes next */
+	int operands;
+	bool ended; /* by "--" */
+};
+
+/* A value that is typed counts: --cluster tells whom to ask. */
+static void
+take_value(struct bk_opt *o, const char *text)
+{
+	const char *why;
+
+	if (text != NULL && o->arg != NULL)
+		(void)bk_opt_set_typed(o, text, NULL, BK_FROM_LINE,
+		    "command line", &why);
+}
+
+static struct bk_opt *
+long_option(const struct bk_program *p, const char *word, const char **value)
+{
+	char name[WORD_MAX_BYTES];
+
+	(void)snprintf(name, sizeof(name), "%s", word + 2);
+	name[strcspn(name, "=")] = '\0';
+	*value = strchr(word, '=');
+	*value += *value != NULL;
+	return (bk_opt_find(p, name));
+}
+
+/* "-qd" or "-d:": the option that takes a value, if one does. */
+static struct bk_opt *
+short_option(const struct bk_program *p, const char *word, const char **value)
+{
+	while (*++word != '\0')
+		for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+			if (o->letter == *word && o->arg != NULL) {
+				*value = word[1] != '\0' ? word + 1 : NULL;
+				return (o);
+			}
+	return (NULL);
+}
+
+static void
+take_word(const struct bk_program *p, struct typed *t, const char *word)
+{
+	const char *value = NULL;
+	struct bk_opt *o;
+
+	if (t->waits != NULL) {
+		take_value(t->waits, word);
+		t->waits = NULL;
+	} else if (t->ended || word[0] != '-' || word[1] == '\0') {
+		t->operands++;
+	} else if (strcmp(word, "--") == 0) {
+		t->ended = true;
+	} else {
+		o = word[1] == '-' ? long_option(p, word, &value) :
+				     short_option(p, word, &value);
+		if (o == NULL)
+			return;
+		take_value(o, value);
+		if (o->arg != NULL && o->kind != BK_OPT_OPTTEXT &&
+		    value == NULL)
+			t->waits = o;
+	}
+}
+
+static void
+offer_options(const struct bk_program *p)
+{
+	char word[WORD_MAX_BYTES];
+
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		(void)snprintf(word, sizeof(word), "--%s", o->name);
+		if (!bk_opt_internal(o))
+			bk_complete_offer(word, o->help);
+	}
+}
+
+static unsigned
+offer_operand(const struct bk_program *p, const struct typed *t)
+{
+	char word[WORD_MAX_BYTES];
+
+	if (t->ended && strstr(p->usage, "-- COMMAND") != NULL)
+		return (COMMANDS);
+	if (!operand_word(p->usage, t->operands, word))
+		return (0);
+	return (kinds_of(word, true));
+}
+
+/* Where a name will do, ids are only offered to who begins to type one: they are
+ * many, and mean nothing to people. */
+static unsigned
+likely(unsigned wanted)
+{
+	if ((wanted & BK_WORDS_NAMES) != 0 && !isdigit((unsigned char)*prefix))
+		wanted &= ~(unsigned)BK_WORDS_LEDGERS;
+	return (wanted);
+}
+
+static void
+offer_kinds(const struct bk_program *p, unsigned wanted)
+{
+	if ((wanted & FILES) != 0)
+		(void)bk_buf_printf(&answer, "\tFILE\n");
+	if ((wanted & FOLDERS) != 0)
+		(void)bk_buf_printf(&answer, "\tDIR\n");
+	if ((wanted & COMMANDS) != 0)
+		(void)bk_buf_printf(&answer, "\tCOMMAND\n");
+	wanted = likely(wanted) & (FILES - 1);
+	if (wanted != 0 && live != NULL && bk_opt_fill(p) == 0)
+		live(p, wanted);
+}
+
+void
+bk_complete(const struct bk_program *p, int n, char **words)
+{
+	const char *last = words[n - 1], *value = NULL;
+	struct typed t = {0};
+	struct bk_opt *o = NULL;
+	unsigned wanted = 0;
+
+	for (int i = 0; i < n - 1; i++)
+		take_word(p, &t, words[i]);
+	if (t.waits == NULL && !t.ended && strncmp(last, "--", 2) == 0)
+		o = long_option(p, last, &value);
+	if (t.waits != NULL)
+		o = t.waits;
+	bk_complete_begin(value != NULL ? value : last);
+	if (o != NULL && o->arg != NULL && (value != NULL || t.waits != NULL))
+		wanted = kinds_of(o->arg, false);
+	else if (last[0] == '-' && !t.ended)
+		offer_options(p);
+	else
+		wanted = offer_operand(p, &t);
+	offer_kinds(p, wanted);
+	bk_complete_end();
+}

@@ -1,0 +1,336 @@
+/* opt.c - options from the command line and the environment. */
+#include "tool/opt/opt.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+#include "tool/opt/complete.h"
+#include "tool/opt/config.h"
+#include "tool/opt/opt_impl.h"
+
+#include <assert.h>
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <getopt.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* getopt_long(3) tells a long option apart from a letter by this. */
+#define LONG_BASE 256
+
+struct bk_opt *
+bk_opt_find(const struct bk_program *p, const char *name)
+{
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (strcmp(o->name, name) == 0)
+			return (o);
+	return (NULL);
+}
+
+static struct bk_opt *
+find_letter(const struct bk_program *p, int letter)
+{
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->letter == letter)
+			return (o);
+	return (NULL);
+}
+
+static int
+set_count(int *value, const char *text, bool again)
+{
+	int64_t n;
+
+	if (text == NULL || *text == '\0') {
+		*value = again ? *value + 1 : 1;
+		return (0);
+	}
+	if (bk_parse_int(text, 0, 9, &n) == -1)
+		return (-1);
+	*value = (int)n;
+	return (0);
+}
+
+/* The arrays of lists live as long as the program, as all values do. */
+struct kept {
+	struct kept *next;
+	const char *values[];
+};
+static struct kept *kept;
+
+static int
+set_list(struct bk_opt_list *list, const char *text, bool again)
+{
+	size_t n = again ? list->n : 0;
+	struct kept *k = malloc(sizeof(*k) + (n + 1) * sizeof(*k->values));
+
+	if (k == NULL)
+		err(EX_OSERR, "options");
+	if (n > 0)
+		memcpy(k->values, list->values, n * sizeof(*k->values));
+	k->values[n] = text;
+	k->next = kept;
+	kept = k;
+	list->values = k->values;
+	list->n = n + 1;
+	return (0);
+}
+
+static void
+print_number(char out[32], enum bk_opt_kind kind, int64_t n)
+{
+	if (kind == BK_OPT_SIZE)
+		bk_print_size(out, 32, n);
+	else if (kind == BK_OPT_TIME)
+		bk_print_time(out, 32, n);
+	else
+		(void)snprintf(out, 32, "%lld", (long long)n);
+}
+
+/* The three kinds of numbers, with what to say when one is refused. */
+static int
+set_number(struct bk_opt *o, const char *text, const char **why)
+{
+	static _Thread_local char say[160];
+	char limit[32];
+	int64_t min = o->min, max = o->max, n;
+	const struct bk_setting *s = bk_setting_find(o->name);
+	int r;
+
+	if (min == 0 && max == 0 && (o->flags & BK_OPT_CONFIG) != 0) {
+		min = s->min;
+		max = s->max;
+	}
+	if (max == 0)
+		max = INT64_MAX;
+	if (o->kind == BK_OPT_INT)
+		r = bk_parse_count(text, &n, why);
+	else if (o->kind == BK_OPT_SIZE)
+		r = bk_parse_size(text, &n, why);
+	else
+		r = bk_parse_time(text, &n, why);
+	if (r == -1)
+		return (-1);
+	if (n < min || n > max) {
+		*why = say;
+		print_number(limit, o->kind, n < min ? min : max);
+		(void)snprintf(say, sizeof(say), "is %s than %s",
+		    n < min ? "less" : "more", limit);
+		return (-1);
+	}
+	*(int64_t *)o->value = n;
+	return (0);
+}
+
+static int
+set_value(struct bk_opt *o, const char *text, bool again, const char **why)
+{
+	switch (o->kind) {
+	case BK_OPT_FLAG:
+		return (
+		    bk_parse_bool(text != NULL ? text : "yes", o->value, why));
+	case BK_OPT_COUNT:
+		*why = "is not a number below 10";
+		return (set_count(o->value, text, again));
+	case BK_OPT_OPTTEXT:
+		*(const char **)o->value = text != NULL ? text : "";
+		return (0);
+	case BK_OPT_TEXT:
+		*(const char **)o->value = text;
+		return (0);
+	case BK_OPT_LIST:
+		return (set_list(o->value, text, again));
+	case BK_OPT_INT:
+	case BK_OPT_SIZE:
+	case BK_OPT_TIME:
+		return (set_number(o, text, why));
+	}
+	return (-1);
+}
+
+int
+bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
+    const char *where, const char **why)
+{
+	if (o->origin > origin)
+		return (0);
+	if (set_value(o, text, o->origin == origin, why) == -1)
+		return (-1);
+	o->origin = origin;
+	o->where = where;
+	return (0);
+}
+
+static const struct option *
+long_options(const struct bk_program *p)
+{
+	struct option *options;
+	size_t n = 0;
+
+	while (p->opts[n].name != NULL)
+		n++;
+	options = calloc(n + 1, sizeof(*options));
+	if (options == NULL)
+		err(EX_OSERR, "options");
+	for (size_t i = 0; i < n; i++) {
+		const struct bk_opt *o = &p->opts[i];
+
+		assert((o->flags & BK_OPT_CONFIG) == 0 ||
+		    bk_setting_find(o->name) != NULL);
+		options[i].name = o->name;
+		options[i].val = LONG_BASE + (int)i;
+		options[i].has_arg = o->kind == BK_OPT_OPTTEXT ?
+		    optional_argument :
+		    o->arg != NULL ? required_argument :
+				     no_argument;
+	}
+	return (options);
+}
+
+/* ":" first: a missing value is told apart from an unknown option. */
+static void
+short_options(const struct bk_program *p, char text[2 * 256 + 2])
+{
+	size_t n = 0;
+
+	text[n++] = ':';
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		if (o->letter == 0)
+			continue;
+		text[n++] = o->letter;
+		if (o->arg != NULL)
+			text[n++] = ':';
+	}
+	text[n] = '\0';
+}
+
+static void __attribute__((noreturn))
+unknown_option(const struct bk_program *p, const char *arg, int letter)
+{
+	const struct bk_opt *near;
+	char name[64];
+
+	if (letter != 0 && letter < LONG_BASE)
+		bk_usage("unknown option -%c", letter);
+	if (letter >= LONG_BASE)
+		bk_usage("option --%s takes no value",
+		    p->opts[letter - LONG_BASE].name);
+	(void)snprintf(name, sizeof(name), "%s", arg + strspn(arg, "-"));
+	name[strcspn(name, "=")] = '\0';
+	near = bk_opt_nearest(p, name);
+	if (near != NULL)
+		bk_usage("unknown option --%s; did you mean --%s?", name,
+		    near->name);
+	bk_usage("unknown option --%s", name);
+}
+
+static void __attribute__((noreturn))
+missing_value(const struct bk_program *p, int c)
+{
+	if (c >= LONG_BASE)
+		bk_usage("option --%s needs a value: %s",
+		    p->opts[c - LONG_BASE].name, p->opts[c - LONG_BASE].arg);
+	bk_usage("option -%c needs a value: %s", c, find_letter(p, c)->arg);
+}
+
+static void
+take_line(const struct bk_program *p, int argc, char **argv)
+{
+	const struct option *options = long_options(p);
+	char letters[2 * 256 + 2];
+	const char *why;
+	struct bk_opt *o;
+	int c;
+
+	short_options(p, letters);
+	opterr = 0;
+	optind = 0; /* begin anew, also after another program's table */
+	while ((c = getopt_long(argc, argv, letters, options, NULL)) != -1) {
+		if (c == '?')
+			unknown_option(p, argv[optind - 1], optopt);
+		if (c == ':')
+			missing_value(p, optopt);
+		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
+				     find_letter(p, c);
+		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
+			"command line", &why) == -1)
+			bk_usage("option --%s: '%s' %s", o->name,
+			    optarg != NULL ? optarg : "", why);
+	}
+	free((void *)(uintptr_t)options);
+}
+
+static int
+take_environment(const struct bk_program *p)
+{
+	struct bk_config_line line;
+	const char *why;
+
+	for (struct bk_opt *o = p->opts; o->name != NULL; o++)
+		if (o->env != NULL && bk_config_variable(o->env, &line) &&
+		    bk_config_set(o, &line, BK_FROM_ENV, &why) == -1) {
+			bk_log(BK_LOG_ERROR, "%s: '%s' %s", o->env,
+			    line.literal, why);
+			return (-1);
+		}
+	return (0);
+}
+
+int
+bk_opt_fill(const struct bk_program *p)
+{
+	return (take_environment(p) == -1 ? -1 : bk_config_apply(p));
+}
+
+/* A standard descriptor that is closed must not become another file's: what
+ * stands in for it refuses what it is for, as a closed one does. */
+static void
+hold_standard_descriptors(void)
+{
+	static const int refusing[] = {O_WRONLY, O_RDONLY, O_RDONLY};
+
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) == -1 && errno == EBADF &&
+		    open("/dev/null", refusing[fd]) == -1)
+			err(EX_OSERR, "/dev/null");
+}
+
+int
+bk_opt_parse(const struct bk_program *p, int argc, char **argv)
+{
+	int operands;
+
+	hold_standard_descriptors();
+	/* It asks how far work is, maybe before there is an answer. */
+	(void)signal(SIGUSR1, SIG_IGN);
+	bk_log_init(p->name, BK_LOG_WARNING, false);
+	bk_opt_help_init(p);
+	take_line(p, argc, argv);
+	operands = optind;
+	if (bk_common.help)
+		bk_opt_help(p);
+	if (bk_common.version)
+		bk_opt_version(p);
+	if (bk_common.complete && operands == argc)
+		bk_opt_table(p);
+	if (bk_common.complete)
+		bk_complete(p, argc - operands, argv + operands);
+	if (bk_opt_fill(p) == -1)
+		exit(EX_CONFIG);
+	bk_log_level(bk_common.verbose > 1 ? BK_LOG_DEBUG :
+		bk_common.verbose == 1     ? BK_LOG_INFO :
+		bk_common.quiet            ? BK_LOG_ERROR :
+					     BK_LOG_WARNING);
+	return (operands);
+}
+
+int
+bk_opt_reload(const struct bk_program *p, int argc, char **argv)
+{
+	take_line(p, argc, argv);
+	return (bk_opt_fill(p));
+}

@@ -1,0 +1,240 @@
+/* opt_text.c - interprets paths, rates and address lists in option values. */
+#include "base/text.h"
+#include "tool/opt/opt_impl.h"
+
+#include <err.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define LOCAL "local:"
+#define UNIX "unix:"
+
+static char *
+keep_joined(const char *a, const char *b)
+{
+	static char **kept;
+	static size_t nkept;
+	char **more = reallocarray(kept, nkept + 1, sizeof(*more));
+
+	if (more == NULL || asprintf(&more[nkept], "%s%s", a, b) == -1)
+		err(EX_OSERR, "options");
+	kept = more;
+	return (kept[nkept++]);
+}
+
+char *
+bk_opt_keep(const char *text)
+{
+	return (text != NULL ? keep_joined("", text) : NULL);
+}
+
+const char *
+bk_opt_expand_home(const char *path)
+{
+	size_t len = strcspn(path, "/");
+	const char *home = len == 1 ? getenv("HOME") : NULL;
+	const struct passwd *entry;
+	char user[256];
+
+	if (*path != '~')
+		return (path);
+	if (home == NULL || *home != '/') {
+		(void)snprintf(user, sizeof(user), "%.*s", (int)len - 1,
+		    path + 1);
+		entry = len == 1 ? getpwuid(getuid()) : getpwnam(user);
+		if (entry == NULL)
+			return (path);
+		home = entry->pw_dir;
+	}
+	return (keep_joined(home, path + len));
+}
+
+static bool
+has_file(const char *dir, const char *name, struct stat *st)
+{
+	char path[PATH_MAX];
+
+	return ((size_t)snprintf(path, sizeof(path), "%s/%s", dir, name) <
+		sizeof(path) &&
+	    stat(path, st) == 0);
+}
+
+/* Version 0.1.0 took "=", quotes and "~" as part of a directory's name. Such a
+ * name is relative to the working directory, which for a service is the root. */
+static const char *
+find_misplaced(const char *dir, const char *literal, const char *marker)
+{
+	static _Thread_local char why[1000];
+	const char *places[] = {literal, keep_joined("/", literal)};
+	struct stat old, now;
+	char path[PATH_MAX];
+
+	/* The literal value of "data=DIR" is empty. */
+	if (*literal == '\0' || strcmp(dir, literal) == 0)
+		return (NULL);
+	for (size_t i = 0; i < 2; i++) {
+		if (!has_file(places[i], marker, &old) ||
+		    (has_file(dir, marker, &now) && old.st_dev == now.st_dev &&
+			old.st_ino == now.st_ino))
+			continue;
+		(void)snprintf(why, sizeof(why),
+		    "means '%.300s', but data is stored under the misread path "
+		    "'%.300s'; stop the programs that use it and move its "
+		    "contents to '%.200s'",
+		    dir, realpath(places[i], path) != NULL ? path : places[i],
+		    dir);
+		return (why);
+	}
+	return (NULL);
+}
+
+/* Whether the path has a comma that is not part of an existing directory's name. */
+static bool
+has_new_comma(const char *dir)
+{
+	char *path = bk_opt_keep(dir), *comma = strrchr(path, ',');
+
+	if (comma == NULL || comma[1] == '\0')
+		return (false);
+	comma[strcspn(comma, "/")] = '\0';
+	return (access(path, F_OK) == -1);
+}
+
+/* A directory is created on demand, so a mistake in its name would go unnoticed. */
+static const char *
+find_ambiguity(const char *dir)
+{
+	if (*dir == '\0' || access(dir, F_OK) == 0)
+		return (NULL);
+	if (*dir == '~' || strchr(dir, '$') != NULL)
+		return (
+		    "is ambiguous: variables and unknown users are not "
+		    "expanded; write the full path, or create the directory first");
+	if (has_new_comma(dir) || strstr(dir, "; ") != NULL ||
+	    strstr(dir, ";/") != NULL || strstr(dir, ":/") != NULL ||
+	    strstr(dir, " /") != NULL)
+		return (
+		    "is ambiguous: it looks like several directories; write "
+		    "one per line, or create the directory first");
+	if (strpbrk(dir, "\"\\") != NULL ||
+	    strchr(",;'", dir[strlen(dir) - 1]) != NULL)
+		return (
+		    "is ambiguous: a quote, backslash or final punctuation "
+		    "mark would be part of the name; remove it, or create the "
+		    "directory first");
+	return (NULL);
+}
+
+/* The marker is an entry that every such directory has once it is in use. */
+static const char *
+resolve_dir(const char *value, const char *literal, const char *marker,
+    const char **why)
+{
+	const char *dir = bk_opt_expand_home(value);
+
+	*why = find_misplaced(dir, literal != NULL ? literal : value, marker);
+	if (*why == NULL && literal != NULL)
+		*why = find_ambiguity(dir);
+	return (*why == NULL ? dir : NULL);
+}
+
+/* Returns the DIR of "local:DIR", or NULL. */
+static const char *
+local_dir(const char *uri)
+{
+	return (strncasecmp(uri, LOCAL, strlen(LOCAL)) == 0 ?
+		uri + strlen(LOCAL) :
+		NULL);
+}
+
+static const char *
+resolve_store(const char *dir, const char *literal, const char **why)
+{
+	if (literal != NULL) {
+		literal = local_dir(literal) != NULL ? local_dir(literal) : dir;
+		dir = bk_text_unquote(bk_opt_keep(dir), why);
+	}
+	if (dir != NULL)
+		dir = resolve_dir(dir, literal, "data.mdb", why);
+	return (dir != NULL ? keep_joined(LOCAL, dir) : NULL);
+}
+
+/* Removes the blanks around the separators of a list. */
+static const char *
+resolve_list(const char *value, const char *separators)
+{
+	char *list = bk_opt_keep(value), *to = list;
+
+	for (char *at = bk_opt_keep(value);; at++) {
+		char *item = at, separator;
+
+		at += strcspn(at, separators);
+		separator = *at;
+		*at = '\0';
+		to = stpcpy(to, bk_text_trim(item));
+		if (separator == '\0')
+			return (list);
+		*to++ = separator;
+	}
+}
+
+/* Removes "/s", "/sec" or "/second" from a rate. */
+static const char *
+resolve_rate(const char *value)
+{
+	char *size = bk_opt_keep(value), *per = strchr(size, '/');
+
+	if (per != NULL &&
+	    (strcasecmp(per, "/s") == 0 || strcasecmp(per, "/sec") == 0 ||
+		strcasecmp(per, "/second") == 0))
+		*per = '\0';
+	return (size);
+}
+
+static bool
+equals(const char *text, const char *word)
+{
+	return (text != NULL && strcmp(text, word) == 0);
+}
+
+static const char *
+resolve(const struct bk_opt *o, const char *value, const char *literal,
+    const char **why)
+{
+	if (equals(o->name, "data") || equals(o->name, "journal"))
+		return (resolve_dir(value, literal, "current", why));
+	if (equals(o->name, "rate") || equals(o->name, "compact-rate"))
+		return (resolve_rate(value));
+	if (equals(o->name, "cluster"))
+		return (local_dir(value) != NULL ?
+			resolve_store(local_dir(value), literal, why) :
+			resolve_list(value, ",;"));
+	if ((o->flags & BK_OPT_CONFIG) != 0 &&
+	    strncmp(value, UNIX, strlen(UNIX)) == 0)
+		value =
+		    keep_joined(UNIX, bk_opt_expand_home(value + strlen(UNIX)));
+	if (equals(o->name, "hub") || equals(o->name, "peer"))
+		return (
+		    resolve_list(value, equals(o->name, "hub") ? "," : ",="));
+	if ((equals(o->arg, "FILE") || equals(o->arg, "DIR")) &&
+	    *value == '~' && access(value, F_OK) == -1)
+		return (bk_opt_expand_home(value));
+	return (value);
+}
+
+int
+bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
+    enum bk_opt_origin origin, const char *where, const char **why)
+{
+	if (o->origin > origin)
+		return (0);
+	if (value != NULL && (value = resolve(o, value, literal, why)) == NULL)
+		return (-1);
+	return (bk_opt_set(o, value, origin, where, why));
+}

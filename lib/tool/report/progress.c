@@ -1,0 +1,333 @@
+/* progress.c - what is shown, in which form, and when. */
+#include "tool/report/progress.h"
+
+#include "base/buf.h"
+#include "base/log.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PERIOD (500 * BK_MS)
+#define PATIENCE BK_SECOND          /* short work says nothing */
+#define BEGINNING (PATIENCE / 2)    /* what is done at once tells no rate */
+#define RATE_PERIOD (5 * BK_SECOND) /* the rate is that of 5 to 10 seconds */
+#define COLUMNS 80                  /* of a terminal that does not tell */
+#define LEFT_MAX 8640000            /* seconds; more is anybody's guess */
+
+/* How it stood. */
+struct mark {
+	int64_t at; /* monotonic ns */
+	uint64_t n, bytes;
+	double share;
+};
+
+struct bk_progress {
+	struct bk_progress_work work;
+	struct bk_signal *asked;
+	struct bk_timer *timer;   /* NULL: nothing is drawn */
+	struct mark older, newer; /* the rate is counted from the older one */
+	bool began;
+	bool drawn;
+};
+
+/* The parts of a line, for wide terminals and for narrower ones. */
+enum { TARGET = 1, COUNT = 2, SIZE = 4, SHARE = 8, RATE = 16, LEFT = 32 };
+static const unsigned shapes[] = {
+    TARGET | COUNT | SIZE | RATE | LEFT,
+    COUNT | SIZE | RATE | LEFT,
+    SHARE | RATE | LEFT,
+    SHARE | LEFT,
+    SHARE,
+};
+
+/* What there is to say. */
+struct view {
+	const struct bk_progress_work *work;
+	struct bk_progress_now now;
+	double share;           /* done, 0 to 1; 0 also where it is not known */
+	double rate, byte_rate; /* a second */
+	int64_t left;           /* seconds; -1: not known */
+};
+
+static double
+share_of(const struct bk_progress_now *now)
+{
+	double share = 0;
+
+	if (now->all_bytes > 0)
+		share = (double)now->bytes / (double)now->all_bytes;
+	else if (now->total > 0)
+		share = ((double)now->n + now->part) / (double)now->total;
+	return (share < 1 ? share : 1);
+}
+
+static void
+take_rates(struct view *v, const struct mark *then, const struct mark *now)
+{
+	double seconds = (double)(now->at - then->at) / (double)BK_SECOND, left;
+
+	v->left = -1;
+	if (seconds <= 0)
+		return;
+	v->rate = ((double)now->n - (double)then->n) / seconds;
+	v->byte_rate = ((double)now->bytes - (double)then->bytes) / seconds;
+	if (now->share <= then->share)
+		return;
+	left = (1 - now->share) * seconds / (now->share - then->share);
+	if (left < LEFT_MAX)
+		v->left = (int64_t)left;
+}
+
+static struct mark
+mark(const struct view *v)
+{
+	return (
+	    (struct mark){bk_clock_now(), v->now.n, v->now.bytes, v->share});
+}
+
+static struct view
+look(struct bk_progress *p)
+{
+	struct view v = {.work = &p->work};
+	struct mark now;
+
+	p->work.look(p->work.arg, &v.now);
+	v.share = share_of(&v.now);
+	now = mark(&v);
+	if (now.at - p->newer.at >= RATE_PERIOD) {
+		p->older = p->newer;
+		p->newer = now;
+	}
+	take_rates(&v, &p->older, &now);
+	return (v);
+}
+
+/* Lines. */
+
+static void
+put_count(struct bk_buf *line, const struct view *v, bool with_target)
+{
+	if (with_target)
+		(void)bk_buf_printf(line, "%.255s: ", v->work->target);
+	(void)bk_buf_printf(line, "%" PRIu64, v->now.n);
+	if (v->now.total > 0)
+		(void)bk_buf_printf(line, " of %" PRIu64, v->now.total);
+	(void)bk_buf_printf(line, " %s", v->work->what);
+}
+
+static void
+put_share(struct bk_buf *line, const struct view *v)
+{
+	if (v->now.total + v->now.all_bytes > 0)
+		(void)bk_buf_printf(line, "%d%%", (int)(100 * v->share));
+	else
+		(void)bk_buf_printf(line, "%" PRIu64, v->now.n);
+}
+
+static void
+put_size(struct bk_buf *line, const struct view *v)
+{
+	char done[16], all[16];
+
+	if (v->now.bytes == 0)
+		return;
+	bk_human_size((int64_t)v->now.bytes, done);
+	bk_human_size((int64_t)v->now.all_bytes, all);
+	(void)bk_buf_printf(line, ", %s%s%s", done,
+	    v->now.all_bytes > 0 ? " of " : "",
+	    v->now.all_bytes > 0 ? all : "");
+}
+
+static void
+put_rate(struct bk_buf *line, const struct view *v)
+{
+	char bytes[16];
+
+	bk_human_size((int64_t)v->byte_rate, bytes);
+	if (v->now.bytes > 0)
+		(void)bk_buf_printf(line, ", %s/s", bytes);
+	else
+		(void)bk_buf_printf(line,
+		    v->rate < 10 ? ", %.1f/s" : ", %.0f/s", v->rate);
+}
+
+static void
+put_left(struct bk_buf *line, const struct view *v)
+{
+	int hours = (int)(v->left / 3600), minutes = (int)(v->left / 60 % 60),
+	    seconds = (int)(v->left % 60);
+
+	if (v->left < 0)
+		return;
+	if (hours > 0)
+		(void)bk_buf_printf(line, ", %d:%02d:%02d left", hours, minutes,
+		    seconds);
+	else
+		(void)bk_buf_printf(line, ", %d:%02d left", minutes, seconds);
+}
+
+static void
+put_line(struct bk_buf *line, const struct view *v, unsigned shape)
+{
+	line->start = line->end = 0;
+	if ((shape & COUNT) != 0)
+		put_count(line, v, (shape & TARGET) != 0);
+	if ((shape & SHARE) != 0)
+		put_share(line, v);
+	if ((shape & SIZE) != 0)
+		put_size(line, v);
+	if ((shape & RATE) != 0)
+		put_rate(line, v);
+	if ((shape & LEFT) != 0)
+		put_left(line, v);
+}
+
+/* The terminal. */
+
+/* Its width now: it may change. */
+static size_t
+columns(void)
+{
+	struct winsize size;
+
+	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == -1 || size.ws_col == 0)
+		return (COLUMNS);
+	return (size.ws_col);
+}
+
+void
+bk_progress_hide(struct bk_progress *p)
+{
+	if (p == NULL || !p->drawn)
+		return;
+	(void)fputs("\r\033[K", stderr);
+	p->drawn = false;
+}
+
+/* The last column stays free: behind it many terminals begin a new line. */
+static void
+draw(struct bk_progress *p, const struct view *v)
+{
+	size_t width = columns(), i = 0;
+	struct bk_buf line;
+
+	bk_buf_init(&line);
+	do
+		put_line(&line, v, shapes[i++]);
+	while (
+	    bk_buf_len(&line) >= width && i < sizeof(shapes) / sizeof(*shapes));
+	if (bk_buf_len(&line) < width) {
+		(void)fprintf(stderr, "\r%.*s\033[K", (int)bk_buf_len(&line),
+		    (const char *)bk_buf_head(&line));
+		p->drawn = true;
+	}
+	bk_buf_fini(&line);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct bk_progress *p = arg;
+	struct view v = look(p);
+
+	if (!p->began) {
+		p->began = true;
+		p->older = p->newer = mark(&v);
+		bk_timer_set(p->timer, PATIENCE - BEGINNING);
+		return;
+	}
+	if (v.now.resting)
+		bk_progress_hide(p);
+	else
+		draw(p, &v);
+	bk_timer_set(p->timer, PERIOD);
+}
+
+/* What is logged takes the line's place, and the line is drawn again below. */
+static void
+log_above(void *arg, enum bk_severity severity, const char *text)
+{
+	(void)severity;
+	bk_progress_hide(arg);
+	(void)fprintf(stderr, "%s: %s\n", bk_log_program(), text);
+}
+
+static void
+on_asked(void *arg, int signo)
+{
+	struct view v = look(arg);
+	struct bk_buf line;
+
+	(void)signo;
+	bk_buf_init(&line);
+	put_line(&line, &v, shapes[0]);
+	bk_log(BK_LOG_NOTICE, "%.*s", (int)bk_buf_len(&line),
+	    (const char *)bk_buf_head(&line));
+	bk_buf_fini(&line);
+}
+
+/* The beginning and the end. */
+
+static bool
+can_be_seen(const struct bk_progress_work *work)
+{
+	const char *term = getenv("TERM");
+	struct stat out;
+
+	if (bk_common.quiet || !isatty(STDERR_FILENO) || term == NULL ||
+	    strcmp(term, "dumb") == 0)
+		return (false);
+	return (!work->prints ||
+	    (fstat(STDOUT_FILENO, &out) == 0 && S_ISREG(out.st_mode)));
+}
+
+void
+bk_progress_copy(void *arg, struct bk_progress_now *now)
+{
+	*now = *(const struct bk_progress_now *)arg;
+}
+
+struct bk_progress *
+bk_progress_new(struct bk_loop *loop, const struct bk_progress_work *work)
+{
+	struct bk_progress *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return (NULL);
+	p->work = *work;
+	p->older.at = p->newer.at = bk_clock_now();
+	p->asked = bk_signal_new(loop, SIGUSR1, on_asked, p);
+	if (can_be_seen(work) &&
+	    (p->timer = bk_timer_new(loop, on_timer, p)) != NULL) {
+		bk_timer_set(p->timer, BEGINNING);
+		bk_log_to(log_above, p);
+	}
+	return (p);
+}
+
+bool
+bk_progress_is_seen(const struct bk_progress *p)
+{
+	return (p != NULL && p->timer != NULL);
+}
+
+void
+bk_progress_free(struct bk_progress *p)
+{
+	if (p == NULL)
+		return;
+	bk_progress_hide(p);
+	if (p->timer != NULL) {
+		bk_log_to(NULL, NULL);
+		bk_timer_free(p->timer);
+	}
+	bk_signal_free(p->asked);
+	free(p);
+}

@@ -1,0 +1,385 @@
+/* feed.c - from the input to whoever stores it, and what is said of that. */
+#include "tool/stream/feed.h"
+
+#include "base/log.h"
+#include "tool/report/progress.h"
+#include "tool/stream/feed_impl.h"
+#include "tool/stream/interrupt.h"
+#include "tool/stream/outlet.h"
+#include "tool/stream/unacked.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX 1048576 /* bytes not yet taken from us */
+/* Time limit for items in flight after a signal other than SIGTERM or SIGINT. */
+#define SIGNAL_GRACE (5 * BK_SECOND)
+/* Time limit for the close after repeated signals. */
+#define CLOSE_GRACE BK_SECOND
+
+static void
+on_closed(void *arg, enum bk_status status)
+{
+	struct bk_feed *f = arg;
+
+	f->closed = status;
+	f->done = true;
+}
+
+static void
+begin_end(struct bk_feed *f)
+{
+	if (f->closing)
+		return;
+	f->closing = true;
+	if (f->opened)
+		f->ops.close(f->arg, on_closed, f);
+	else
+		f->done = true;
+}
+
+/* Why the item held was not taken. */
+static void
+refused(struct bk_feed *f, int error)
+{
+	/* EPIPE: bk_feed_failed() is on its way. */
+	if (error == EAGAIN || error == EPIPE)
+		return;
+	if (error == EBADMSG)
+		f->bad = EX_DATAERR;
+	else
+		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
+		    strerror(error));
+	begin_end(f);
+}
+
+/* Move what there is room for. */
+static void
+pump(void *arg)
+{
+	struct bk_feed *f = arg;
+	int64_t ledger_id = 0, id = 0;
+
+	/* After a signal, only the read-ahead can still add to the output. */
+	while (!f->closing &&
+	    (f->out == NULL || f->signo != 0 || !bk_outlet_full(f->out))) {
+		if (!f->has_held) {
+			enum bk_input_result r =
+			    bk_input_next(f->input, &f->held);
+
+			if (r == BK_INPUT_WAIT)
+				return;
+			if (r != BK_INPUT_ITEM) {
+				begin_end(f);
+				return;
+			}
+			f->has_held = true;
+		}
+		if (f->ops.add(f->arg, &f->held, &ledger_id, &id) == -1) {
+			refused(f, errno);
+			return;
+		}
+		if (bk_pending_push(f->pending, &f->held, ledger_id, id) ==
+		    -1) {
+			f->failed = BK_ENOMEM;
+			f->closing = f->done = true;
+			return;
+		}
+		f->has_held = false;
+		f->bytes_waiting += f->held.cut.payload.len;
+	}
+}
+
+void
+bk_feed_room(struct bk_feed *f)
+{
+	pump(f);
+}
+
+void
+bk_feed_opened(struct bk_feed *f, enum bk_status status)
+{
+	bk_interrupt_unwatch();
+	f->failed = status;
+	f->opened = status == BK_OK;
+	if (f->opened)
+		pump(f);
+	else
+		f->done = f->closing = true;
+}
+
+void
+bk_feed_failed(struct bk_feed *f, enum bk_status status)
+{
+	if (f->failed == BK_OK)
+		f->failed = status;
+	begin_end(f);
+}
+
+int
+bk_feed_refuse(const struct bk_feed *f, const struct bk_input_item *item,
+    const char *why)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s",
+	    bk_input_place(f->input, item->source, item->cut.number), why);
+	errno = EBADMSG;
+	return (-1);
+}
+
+/* What is stored. */
+
+struct bk_pending *
+bk_feed_pending(const struct bk_feed *f)
+{
+	return (f->pending);
+}
+
+static void
+tell(struct bk_feed *f, const struct bk_pending_item *item)
+{
+	struct bk_buf *out = bk_outlet_buf(f->out);
+	int r;
+
+	if (f->spec->format != NULL)
+		r = bk_format_put(f->spec->format, f->ops.value, f->arg, out);
+	else
+		r = bk_frame_put(&f->spec->input.framing,
+		    bk_pending_payload(f->pending), item->ended, out);
+	if (r == -1 && f->output_error == 0)
+		f->output_error = ENOMEM;
+	bk_outlet_touch(f->out);
+}
+
+void
+bk_feed_pop(struct bk_feed *f)
+{
+	const struct bk_pending_item *item = bk_pending_first(f->pending);
+
+	if (f->out != NULL)
+		tell(f, item);
+	f->bytes_waiting -= item->len;
+	f->bytes_stored += item->len;
+	f->nstored++;
+	bk_pending_pop(f->pending);
+}
+
+/* Of files it is known how much there is: their bytes are counted then. */
+static void
+look(void *arg, struct bk_progress_now *now)
+{
+	const struct bk_feed *f = arg;
+
+	now->n = f->nstored;
+	now->bytes = f->bytes_stored;
+	now->all_bytes = bk_input_size(f->input);
+	if (now->all_bytes > 0)
+		now->bytes = bk_input_read(f->input) - f->bytes_waiting;
+}
+
+/* Signals and standard output. */
+
+static void
+limit_wait(struct bk_feed *f, int64_t delay)
+{
+	int64_t deadline = bk_clock_now() + delay;
+
+	if (deadline < f->deadline)
+		f->deadline = deadline;
+	if (f->loop != NULL)
+		bk_loop_stop(f->loop);
+}
+
+/* A first SIGTERM waits for the item being read. Any other signal waits only for
+ * the items in flight, and a further signal ends that wait too. */
+static void
+on_signal(struct bk_feed *f, int signo)
+{
+	bool again = f->signo != 0;
+
+	/* Each failed write raises these signals, also a write to the log. */
+	if (signo == SIGPIPE || signo == SIGXFSZ) {
+		again = false;
+	} else {
+		bk_log(BK_LOG_INFO, "%s: asked to end", f->spec->target);
+		f->asked_to_end = true;
+	}
+	if (f->signo == 0 || f->signo == SIGTERM)
+		f->signo = signo;
+	if (signo != SIGTERM && signo != SIGINT)
+		limit_wait(f, SIGNAL_GRACE);
+	if (again && f->closing) {
+		/* Exit status 0 is still possible if nothing is pending, and
+		 * the close makes the last items visible to readers. */
+		limit_wait(f,
+		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
+	} else if (again || signo != SIGTERM || !f->opened) {
+		bk_input_cut(f->input);
+		begin_end(f);
+	} else {
+		bk_input_stop(f->input);
+		pump(f);
+	}
+}
+
+void
+bk_feed_take_signals(struct bk_feed *f)
+{
+	int signo;
+
+	while ((signo = bk_interrupt_next()) != 0)
+		on_signal(f, signo);
+}
+
+static void
+on_signals_queued(void *arg, int fd, int what)
+{
+	(void)fd;
+	(void)what;
+	bk_feed_take_signals(arg);
+}
+
+/* Runs on the watcher thread while the main thread is connecting. */
+static void
+on_early_signal(void *arg, int signo)
+{
+	struct bk_feed *f = arg;
+	int status;
+
+	on_signal(f, signo);
+	status = bk_feed_settle(f);
+	if (bk_feed_signal(f) != 0)
+		bk_end_by_signal(bk_feed_signal(f));
+	_exit(status);
+}
+
+static void
+on_output_failed(void *arg, int error)
+{
+	struct bk_feed *f = arg;
+
+	f->output_error = error;
+	if (error == EPIPE)
+		on_signal(f, SIGPIPE);
+	bk_input_cut(f->input);
+	begin_end(f);
+}
+
+static const struct bk_outlet_events outlet_events = {
+    .drained = pump,
+    .failed = on_output_failed,
+};
+
+/* A run. */
+
+static int
+system_error(const struct bk_feed_spec *spec)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", spec->target, strerror(errno));
+	return (EX_OSERR);
+}
+
+/* Returns 0, or an exit status after logging an error. */
+static int
+prepare(struct bk_feed *f)
+{
+	const struct bk_feed_spec *spec = f->spec;
+	struct stat st;
+
+	f->input = bk_input_new(&spec->input);
+	f->pending =
+	    bk_pending_new(spec->keep || spec->tee || spec->unacked != NULL);
+	if (f->input == NULL || f->pending == NULL)
+		return (system_error(spec));
+	if (spec->unacked != NULL) {
+		/* No signal may leave the file empty. Opening a FIFO can block,
+		 * however, and a signal must be able to end that. */
+		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
+			(void)bk_interrupt_catch();
+		f->reads_pipe = bk_input_has_pipe(&spec->input);
+		f->unacked = bk_unacked_open(spec->unacked, &spec->input);
+		if (f->unacked == NULL)
+			return (EX_CANTCREAT);
+	}
+	if (bk_interrupt_catch() == 0 &&
+	    bk_interrupt_watch(on_early_signal, f) == 0)
+		return (0);
+	(void)system_error(spec);
+	bk_feed_opened(f, BK_ESYS);
+	return (bk_feed_settle(f));
+}
+
+int
+bk_feed_new(const struct bk_feed_spec *spec, const struct bk_feed_ops *ops,
+    void *arg, struct bk_feed **feed)
+{
+	struct bk_feed *f = calloc(1, sizeof(*f));
+	int status;
+
+	*feed = NULL;
+	if (f == NULL)
+		return (system_error(spec));
+	f->spec = spec;
+	f->ops = *ops;
+	f->arg = arg;
+	f->deadline = BK_FOREVER;
+	if ((status = prepare(f)) == 0)
+		*feed = f;
+	else
+		bk_feed_free(f);
+	return (status);
+}
+
+void
+bk_feed_free(struct bk_feed *f)
+{
+	if (f == NULL)
+		return;
+	bk_progress_free(f->progress);
+	bk_outlet_free(f->out);
+	bk_input_free(f->input);
+	bk_pending_free(f->pending);
+	bk_fd_free(f->signals);
+	(void)bk_unacked_close(f->unacked, false);
+	free(f);
+}
+
+int
+bk_feed_start(struct bk_feed *f, struct bk_loop *loop)
+{
+	bk_interrupt_unwatch();
+	f->loop = loop;
+	if (f->spec->format != NULL || f->spec->tee) {
+		f->out = bk_outlet_new(loop, STDOUT_FILENO, OUTPUT_MAX,
+		    &outlet_events, f);
+		if (f->out == NULL)
+			return (-1);
+	}
+	f->signals = bk_fd_new(loop, bk_interrupt_fd(), BK_READABLE,
+	    on_signals_queued, f);
+	f->progress = bk_progress_new(loop,
+	    &(struct bk_progress_work){.target = f->spec->target,
+		.what = f->spec->what,
+		.look = look,
+		.arg = f,
+		.prints = f->out != NULL});
+	if (f->signals == NULL)
+		return (-1);
+	return (bk_input_start(f->input, loop, pump, f));
+}
+
+void
+bk_feed_run(struct bk_feed *f)
+{
+	while (!f->done && bk_clock_now() < f->deadline)
+		(void)bk_loop_run_until(f->loop, &f->done, f->deadline);
+}
+
+int
+bk_feed_signal(const struct bk_feed *f)
+{
+	return (f->signo == SIGTERM ? 0 : f->signo);
+}

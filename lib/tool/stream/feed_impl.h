@@ -1,0 +1,44 @@
+/* feed_impl.h - the state that feed.c and feed_settle.c share. */
+#ifndef BK_FEED_IMPL_H
+#define BK_FEED_IMPL_H
+
+#include "tool/stream/feed.h"
+
+struct bk_feed {
+	const struct bk_feed_spec *spec;
+	struct bk_feed_ops ops;
+	void *arg;
+	struct bk_loop *loop; /* NULL before bk_feed_start() */
+	struct bk_input *input;
+	struct bk_pending *pending;
+	struct bk_outlet *out; /* standard output, or NULL */
+	struct bk_progress *progress;
+	struct bk_fd *signals;
+	bool reads_pipe; /* an input was a pipe or socket at the start */
+	struct bk_unacked *unacked; /* NULL without --unacked */
+	struct bk_input_item held;  /* an item that waits for capacity */
+	bool has_held;
+	bool opened;  /* the target accepts items */
+	bool closing; /* nothing more is added */
+	bool done;
+	bool asked_to_end;      /* a signal other than PIPE or XFSZ arrived */
+	int signo;              /* the signal that ends the run, or 0 */
+	int64_t deadline;       /* for acknowledgements and standard output */
+	int64_t drain_deadline; /* for copying streams; 0 until it is set */
+	int output_error;       /* errno of standard output */
+	int bad;                /* exit status after an invalid item, or 0 */
+	uint64_t nstored;
+	uint64_t bytes_waiting, bytes_stored; /* of payloads */
+	enum bk_status failed;                /* the first failure to store */
+	enum bk_status closed;                /* the result of the close */
+
+	/* The input that is not stored at the end of the run. */
+	bool has_rest;
+	size_t source; /* of the first item that is not stored */
+	uint64_t number;
+};
+
+/* Act on all queued signals. */
+void bk_feed_take_signals(struct bk_feed *f);
+
+#endif

@@ -1,0 +1,36 @@
+/* feed_opts.c - options of a feed. */
+#include "tool/opt/opt.h"
+#include "tool/stream/feed.h"
+
+static void
+take_format(const char *text, const char *tokens, struct bk_feed_spec *spec)
+{
+	const char *why;
+
+	spec->format = bk_format_parse(text, tokens, &why);
+	if (spec->format == NULL)
+		bk_usage("option --format: %s", why);
+	spec->keep = bk_format_uses(spec->format, 's');
+}
+
+void
+bk_feed_take(const struct bk_feed_opts *given, size_t max, const char *tokens,
+    struct bk_feed_spec *spec)
+{
+	struct bk_input_spec *in = &spec->input;
+
+	bk_framing_take(&given->framing, max, &in->framing);
+	in->message = given->message;
+	if (in->message != NULL)
+		in->framing.how = BK_FRAME_WHOLE;
+	spec->tee = given->tee;
+	spec->unacked = given->unacked;
+	if (spec->tee && given->format != NULL)
+		bk_usage("only one of -o and -T");
+	if (in->message != NULL && in->nfiles > 0)
+		bk_usage("-m and FILE: only one of them");
+	if (spec->unacked != NULL && given->framing.whole && in->nfiles > 1)
+		bk_usage("--unacked takes no more than one FILE with -w");
+	if (given->format != NULL)
+		take_format(given->format, tokens, spec);
+}

@@ -1,0 +1,607 @@
+/* input.c - reading sources one after the other, one cutter each. */
+#include "tool/stream/input.h"
+
+#include "base/log.h"
+#include "tool/stream/pipe_readers.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+struct bk_input {
+	const struct bk_input_spec *spec;
+	struct bk_loop *loop;
+	void (*ready)(void *arg);
+	void *arg;
+	size_t source;
+	size_t nsources;
+	int fd; /* -1: none, or not yet */
+	struct bk_cutter *cutter;
+	struct bk_fd *watch;    /* NULL for what cannot be waited for */
+	struct bk_timer *timer; /* reads that then */
+	uint64_t number;        /* of the last item given out */
+	uint64_t size, nread;   /* bytes of all sources; size 0: not known */
+	bool eof;               /* of the source */
+	bool stopping, is_cut;
+	int exit;
+};
+
+static void on_readable(void *arg, int fd, int what);
+static void on_turn(void *arg);
+
+struct bk_input *
+bk_input_new(const struct bk_input_spec *spec)
+{
+	struct bk_input *in = calloc(1, sizeof(*in));
+
+	if (in == NULL)
+		return (NULL);
+	in->spec = spec;
+	in->fd = -1;
+	in->nsources = spec->nfiles > 0 ? spec->nfiles : 1;
+	return (in);
+}
+
+static void
+close_source(struct bk_input *in)
+{
+	bk_fd_free(in->watch);
+	in->watch = NULL;
+	if (in->fd > STDIN_FILENO)
+		(void)close(in->fd);
+	in->fd = -1;
+	bk_cutter_free(in->cutter);
+	in->cutter = NULL;
+	in->eof = false;
+	in->number = 0;
+}
+
+void
+bk_input_free(struct bk_input *in)
+{
+	if (in == NULL)
+		return;
+	close_source(in);
+	if (in->timer != NULL)
+		bk_timer_free(in->timer);
+	free(in);
+}
+
+static const char *
+source_file(const struct bk_input_spec *spec, size_t source)
+{
+	return (spec->nfiles > 0 ? spec->files[source] : "-");
+}
+
+static int
+stat_source(const char *file, struct stat *st)
+{
+	return (
+	    strcmp(file, "-") == 0 ? fstat(STDIN_FILENO, st) : stat(file, st));
+}
+
+/* Of a regular file what is left of it; else -1. */
+static off_t
+size_of(const char *file)
+{
+	struct stat st;
+	off_t at = 0;
+
+	if (stat_source(file, &st) == -1 ||
+	    (strcmp(file, "-") == 0 &&
+		(at = lseek(STDIN_FILENO, 0, SEEK_CUR)) == -1))
+		return (-1);
+	return (S_ISREG(st.st_mode) && st.st_size >= at ? st.st_size - at : -1);
+}
+
+bool
+bk_input_reads(const struct bk_input_spec *spec, const struct stat *file)
+{
+	struct stat st;
+	size_t i = 0;
+
+	if (spec->message != NULL ||
+	    !(S_ISREG(file->st_mode) || S_ISFIFO(file->st_mode)))
+		return (false);
+	do {
+		if (stat_source(source_file(spec, i), &st) == 0 &&
+		    st.st_dev == file->st_dev && st.st_ino == file->st_ino)
+			return (true);
+	} while (++i < spec->nfiles);
+	return (false);
+}
+
+bool
+bk_input_has_pipe(const struct bk_input_spec *spec)
+{
+	struct stat st;
+	size_t i = 0;
+
+	if (spec->message != NULL)
+		return (false);
+	do {
+		if (stat_source(source_file(spec, i), &st) == 0 &&
+		    (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+			return (true);
+	} while (++i < spec->nfiles);
+	return (false);
+}
+
+static void
+find_size(struct bk_input *in)
+{
+	const struct bk_input_spec *spec = in->spec;
+	off_t size;
+
+	for (size_t i = 0; spec->message == NULL && i < in->nsources; i++) {
+		size = size_of(source_file(spec, i));
+		if (size == -1) {
+			in->size = 0;
+			return;
+		}
+		in->size += (uint64_t)size;
+	}
+}
+
+int
+bk_input_start(struct bk_input *in, struct bk_loop *loop,
+    void (*ready)(void *arg), void *arg)
+{
+	in->loop = loop;
+	in->ready = ready;
+	in->arg = arg;
+	find_size(in);
+	in->timer = bk_timer_new(loop, on_turn, in);
+	return (in->timer == NULL ? -1 : 0);
+}
+
+static const char *
+source_name(const struct bk_input *in, size_t source)
+{
+	if (in->spec->nfiles == 0 || strcmp(in->spec->files[source], "-") == 0)
+		return ("standard input");
+	return (in->spec->files[source]);
+}
+
+static enum bk_input_result
+bad(struct bk_input *in, int status)
+{
+	in->exit = status;
+	in->is_cut = true;
+	return (BK_INPUT_BAD);
+}
+
+static enum bk_input_result
+bad_errno(struct bk_input *in, int status)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", source_name(in, in->source),
+	    strerror(errno));
+	return (bad(in, status));
+}
+
+/* The argument is all the input there is. */
+static int
+feed_message(struct bk_input *in)
+{
+	const char *text = in->spec->message;
+	size_t left = strlen(text), room;
+
+	while (left > 0) {
+		uint8_t *to = bk_cutter_room(in->cutter, &room);
+
+		if (to == NULL)
+			return (-1);
+		if (room > left)
+			room = left;
+		memcpy(to, text, room);
+		bk_cutter_commit(in->cutter, room);
+		text += room;
+		left -= room;
+	}
+	in->eof = true;
+	bk_cutter_eof(in->cutter);
+	return (0);
+}
+
+/* A pipe with a name is waited for where signals are heard, like any input. */
+static int
+open_file(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd != -1)
+		(void)fcntl(fd, F_SETFL, 0); /* cannot fail */
+	return (fd);
+}
+
+static int
+open_descriptor(struct bk_input *in)
+{
+	const char *file = source_file(in->spec, in->source);
+
+	if (strcmp(file, "-") == 0)
+		in->fd = STDIN_FILENO;
+	else
+		in->fd = open_file(file);
+	return (in->fd == -1 ? -1 : 0);
+}
+
+/* Open the source whose turn it is. 0, or an exit status with errno. */
+static int
+open_source(struct bk_input *in)
+{
+	in->cutter = bk_cutter_new(&in->spec->framing);
+	if (in->cutter == NULL)
+		return (EX_OSERR);
+	if (in->spec->message != NULL)
+		return (feed_message(in) == -1 ? EX_OSERR : 0);
+	if (open_descriptor(in) == -1)
+		return (EX_NOINPUT);
+	if (in->loop == NULL)
+		return (0);
+	/* A regular file is always readable, and cannot be waited for. */
+	in->watch = bk_fd_new(in->loop, in->fd, BK_READABLE, on_readable, in);
+	if (in->watch != NULL)
+		bk_fd_want(in->watch, 0);
+	else if (errno != EPERM)
+		return (EX_OSERR);
+	return (0);
+}
+
+/* How much may be read at once. */
+static size_t
+limit(const struct bk_input *in, size_t room)
+{
+	size_t needs = bk_cutter_needs(in->cutter);
+
+	return (in->stopping && needs < room ? needs : room);
+}
+
+static int
+read_some(struct bk_input *in)
+{
+	size_t room;
+	uint8_t *to = bk_cutter_room(in->cutter, &room);
+	ssize_t n = to == NULL ? -1 : read(in->fd, to, limit(in, room));
+
+	if (n == -1 && (errno == EINTR || errno == EAGAIN))
+		return (0);
+	if (n == -1)
+		return (-1);
+	bk_cutter_commit(in->cutter, (size_t)n);
+	in->nread += (size_t)n;
+	if (n == 0) {
+		in->eof = true;
+		bk_cutter_eof(in->cutter);
+	}
+	return (0);
+}
+
+static void
+read_and_tell(struct bk_input *in)
+{
+	/* A read of zero bytes would look like the end of the source. */
+	if (in->is_cut || in->cutter == NULL || limit(in, 1) == 0)
+		return;
+	if (read_some(in) == -1) {
+		(void)bad_errno(in, EX_IOERR);
+		in->eof = true; /* nothing more comes of this one */
+	}
+	in->ready(in->arg);
+}
+
+static void
+on_readable(void *arg, int fd, int what)
+{
+	struct bk_input *in = arg;
+
+	(void)fd;
+	(void)what;
+	bk_fd_want(in->watch, 0);
+	read_and_tell(in);
+}
+
+static void
+on_turn(void *arg)
+{
+	read_and_tell(arg);
+}
+
+static void
+wait_for_more(struct bk_input *in)
+{
+	if (in->watch != NULL)
+		bk_fd_want(in->watch, BK_READABLE);
+	else
+		bk_timer_set(in->timer, 0);
+}
+
+/* Why no item can be cut. */
+static enum bk_input_result
+refuse(struct bk_input *in, enum bk_status status, uint64_t number)
+{
+	const char *place = bk_input_place(in, in->source, number);
+
+	if (status == BK_ETOOBIG)
+		bk_log(BK_LOG_ERROR, "%s: over the limit of %zu bytes", place,
+		    in->spec->framing.max);
+	else
+		bk_log(BK_LOG_ERROR, "%s: the input ends within it", place);
+	return (bad(in, EX_DATAERR));
+}
+
+static enum bk_input_result
+next_source(struct bk_input *in)
+{
+	int status;
+
+	if (in->cutter != NULL) {
+		close_source(in);
+		in->source++;
+	}
+	if (in->source == in->nsources || in->stopping)
+		return (BK_INPUT_END);
+	status = open_source(in);
+	if (status == 0)
+		return (BK_INPUT_WAIT);
+	(void)bad_errno(in, status);
+	close_source(in);
+	in->source++;
+	return (BK_INPUT_BAD);
+}
+
+enum bk_input_result
+bk_input_next(struct bk_input *in, struct bk_input_item *item)
+{
+	enum bk_input_result result;
+	enum bk_status status;
+
+	while (!in->is_cut && in->source < in->nsources) {
+		status = in->cutter == NULL ?
+		    BK_ENOENTRY :
+		    bk_cutter_next(in->cutter, &item->cut);
+		if (status == BK_OK) {
+			item->source = in->source;
+			in->number = item->cut.number;
+			return (BK_INPUT_ITEM);
+		}
+		if (status != BK_ENOENTRY)
+			return (refuse(in, status, item->cut.number));
+		if (in->cutter != NULL && !in->eof) {
+			if (in->stopping && bk_cutter_needs(in->cutter) == 0)
+				return (BK_INPUT_END);
+			wait_for_more(in);
+			return (BK_INPUT_WAIT);
+		}
+		result = next_source(in);
+		if (result != BK_INPUT_WAIT)
+			return (result);
+	}
+	return (in->exit != 0 ? BK_INPUT_BAD : BK_INPUT_END);
+}
+
+uint64_t
+bk_input_size(const struct bk_input *in)
+{
+	return (in->size);
+}
+
+uint64_t
+bk_input_read(const struct bk_input *in)
+{
+	return (in->nread);
+}
+
+int
+bk_input_exit(const struct bk_input *in)
+{
+	return (in->exit);
+}
+
+void
+bk_input_stop(struct bk_input *in)
+{
+	in->stopping = true;
+}
+
+void
+bk_input_cut(struct bk_input *in)
+{
+	in->is_cut = true;
+	bk_fd_free(in->watch);
+	in->watch = NULL;
+}
+
+const char *
+bk_input_place(const struct bk_input *in, size_t source, uint64_t number)
+{
+	static const char *const words[] = {
+	    [BK_FRAME_DELIM] = "line",
+	    [BK_FRAME_LENGTH] = "frame",
+	    [BK_FRAME_RAW] = "chunk",
+	};
+	static char text[512];
+	const char *word = words[in->spec->framing.how];
+
+	if (word == NULL)
+		word = in->spec->item;
+	if (in->spec->nfiles == 0)
+		(void)snprintf(text, sizeof(text), "%s %llu", word,
+		    (unsigned long long)number);
+	else
+		(void)snprintf(text, sizeof(text), "%.400s: %s %llu",
+		    source_name(in, source), word, (unsigned long long)number);
+	return (text);
+}
+
+/* Input that remains at the end of a run. */
+
+static bool
+is_stream(const struct stat *st)
+{
+	return (S_ISFIFO(st->st_mode) || S_ISSOCK(st->st_mode) ||
+	    S_ISCHR(st->st_mode));
+}
+
+static bool
+is_stdin(const struct stat *st)
+{
+	struct stat in;
+
+	return (fstat(STDIN_FILENO, &in) == 0 && in.st_dev == st->st_dev &&
+	    in.st_ino == st->st_ino);
+}
+
+/* Whether a stream may have input that no successor can read. That applies to a
+ * FIFO whose producer has left, because closing it discards its content, and to the
+ * pipe of a process substitution, <(command). fd is -1 if the stream is not open. */
+static bool
+stream_has_rest(const char *file, int fd, const struct stat *st)
+{
+	struct pollfd p = {fd, POLLIN, 0};
+	struct statfs fs;
+
+	if (is_stdin(st))
+		return (false);
+	if (poll(&p, 1, 0) == 1 && (p.revents & POLLHUP) != 0)
+		return ((p.revents & POLLIN) != 0);
+	return (statfs(file, &fs) == 0 && fs.f_type == PIPEFS_MAGIC);
+}
+
+static bool
+is_at_end(int fd)
+{
+	char byte;
+
+	return (pread(fd, &byte, 1, lseek(fd, 0, SEEK_CUR)) == 0);
+}
+
+static bool
+source_has_rest(const struct bk_input *in, size_t source)
+{
+	const char *file = source_file(in->spec, source);
+	bool is_open = source == in->source && in->cutter != NULL;
+	struct stat st;
+
+	if (is_open && bk_cutter_rest(in->cutter).len > 0)
+		return (true);
+	if (is_open && in->eof)
+		return (false);
+	if (in->spec->message != NULL ||
+	    (is_open ? fstat(in->fd, &st) : stat_source(file, &st)) == -1)
+		return (true);
+	if (is_stream(&st))
+		return (stream_has_rest(file, is_open ? in->fd : -1, &st));
+	/* With --whole, even an empty file is an item. */
+	if (in->spec->framing.how == BK_FRAME_WHOLE)
+		return (true);
+	return (is_open ? !is_at_end(in->fd) : size_of(file) != 0);
+}
+
+bool
+bk_input_has_rest(const struct bk_input *in, size_t *source, uint64_t *number)
+{
+	for (size_t i = in->source; i < in->nsources; i++) {
+		if (!source_has_rest(in, i))
+			continue;
+		*source = i;
+		*number = i == in->source ? in->number + 1 : 1;
+		return (true);
+	}
+	return (false);
+}
+
+/* Copy the rest of the open source. Returns -1 if put() does. */
+static int
+copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
+    void *arg)
+{
+	struct stat st;
+	bool stream = !in->eof && fstat(in->fd, &st) == 0 && is_stream(&st);
+	int r = ops->put(arg, in->source, bk_cutter_rest(in->cutter));
+	uint8_t data[65536];
+	ssize_t n;
+
+	while (r == 0 && !in->eof) {
+		if (stream && !ops->wait(arg, in->fd)) {
+			bk_log(BK_LOG_ERROR,
+			    "%s: still open; further input is not saved in "
+			    "the --unacked file",
+			    source_name(in, in->source));
+			break;
+		}
+		n = read(in->fd, data, sizeof(data));
+		if (n == -1 && (errno == EINTR || errno == EAGAIN))
+			continue;
+		if (n == -1)
+			(void)bad_errno(in, EX_IOERR);
+		if (n <= 0)
+			break;
+		r = ops->put(arg, in->source,
+		    (struct bk_bytes){data, (size_t)n});
+	}
+	return (r);
+}
+
+static bool
+stream_has_ended(int fd)
+{
+	struct pollfd p = {fd, POLLIN, 0};
+	int n;
+
+	return (
+	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
+}
+
+/* Report where the rest of the current source goes. Returns false if it must be
+ * copied because no successor can read it. */
+static bool
+try_hand_over(const struct bk_input *in)
+{
+	const char *name = source_name(in, in->source);
+	struct stat st;
+
+	if (in->eof ||
+	    stat_source(source_file(in->spec, in->source), &st) == -1 ||
+	    !is_stream(&st) ||
+	    stream_has_ended(is_stdin(&st) ? STDIN_FILENO : in->fd))
+		return (true);
+	if (is_stdin(&st) && bk_is_sole_reader()) {
+		bk_log(BK_LOG_WARNING,
+		    "%s: no other process reads this pipe; saving the rest in "
+		    "the --unacked file for a retry",
+		    name);
+		return (false);
+	}
+	bk_log(BK_LOG_ERROR,
+	    "%s: the unread input is not in the --unacked file; start a "
+	    "successor to read it",
+	    name);
+	return (true);
+}
+
+void
+bk_input_drain(struct bk_input *in, bool hand_over,
+    const struct bk_input_drain_ops *ops, void *arg)
+{
+	for (; in->source < in->nsources; in->source++) {
+		if (hand_over && try_hand_over(in)) {
+			close_source(in);
+			continue;
+		}
+		if (in->cutter == NULL && open_source(in) != 0)
+			(void)bad_errno(in, EX_IOERR);
+		else if (copy_source(in, ops, arg) == -1)
+			return;
+		close_source(in);
+	}
+}

@@ -1,0 +1,19 @@
+#!/usr/bin/env bats
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../lib/shell/common
+load ../lib/shell/acceptance
+
+@test "10: nothing that needs no input takes a loop's" {
+	region
+	hub-sub -s x -c 0 t
+	seq 1 3 | while read -r l; do
+		bk-add -m "$l" "n$l"
+		hub-pub -m "$l" t
+		bk-read "n$l"
+		hub-sub -s x -c 1 t | cat
+		bk-ledger show "n$l" >/dev/null
+		bk-ledger delete -y "n$l" >/dev/null
+	done >out
+	[ "$(cat out)" = $'1\n1\n2\n2\n3\n3' ]
+}

@@ -1,0 +1,36 @@
+#!/usr/bin/env bats
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../lib/shell/common
+load ../lib/shell/acceptance
+
+# refuses COMMAND...: without a terminal, whatever its input is; and says what it
+# needs.
+refuses() {
+	run --separate-stderr -64 timeout 60 "$@" </dev/null
+	[[ ${stderr_lines[0]} = *"no terminal to ask, give -y" ]]
+	run --separate-stderr -64 timeout 60 "$@" <&8
+	run --separate-stderr -64 timeout 60 "$@" <<<y
+}
+
+@test "13: without a terminal nothing waits for an answer" {
+	local id
+	region
+	seq 1 100 | bk-add numbers
+	hub-sub -s x -c 0 t
+	id=$(bk-ledger list numbers -o '%l\n')
+	mkfifo silent
+	exec 8<>silent
+	refuses bk-ledger delete "$id" --force
+	refuses bk-ledger delete numbers
+	refuses bk-ledger truncate --count 1 numbers
+	refuses bk-ledger recover --lose-entries "$id"
+	refuses hub-sub -s x --unsubscribe t
+	stop h1
+	refuses hub-relay --wipe
+	stop b1
+	refuses bk-ledger bookie --cookie delete "127.0.0.1:${port[b1]}"
+	[ "$(bk-read numbers | wc -l)" -eq 100 ]
+	start_hub h1
+	[ "$(hub-sub -s x --lag t)" -eq 0 ]
+}

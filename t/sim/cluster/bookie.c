@@ -1,0 +1,539 @@
+/*
+ * bookie.c - sim_bookie.h by bk-bookied itself: its server, store and journal
+ * run unchanged in a node, on a machine whose disk outlives them.
+ *
+ * What is missing of the daemon is its main: options, sockets, and its session
+ * with the metadata store; registrations are sim_cluster's.
+ */
+#include "t/sim/sim_bookie.h"
+
+#include "base/log.h"
+#include "bk-bookied/server/serve.h"
+#include "bk-bookied/store/store.h"
+#include "t/sim/cluster/chance.h"
+#include "t/sim/cluster/node_conn.h"
+#include "t/sim/cluster/promises.h"
+#include "t/sim/image.h"
+#include "t/sim/mutant.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CAPACITY (UINT64_C(1) << 30)
+#define JOURNAL "/journal"
+#define LEDGERS "/ledgers"
+
+struct sim_bookie {
+	struct sim *sim;
+	struct sim_net *net;
+	char *id;
+	struct image *disk;
+	struct sim_bookie_watch watch;
+	struct sim_bookie_mood mood;
+	struct promises promises;
+	struct bk_buf held; /* of sim_bookie_holds() */
+
+	/* While it runs. */
+	struct node *node;
+	struct bk_loop *loop;
+	struct links *links;
+	struct store *store;
+	struct server *server;
+	bool readonly;
+	bool serves;
+	struct sim_event death; /* by its own hand */
+	struct loop_task probe;
+	int64_t probe_ledger, probe_entry;
+	bool probe_done, probe_found;
+};
+
+static void serve(void *arg, const struct sim_origin *from,
+    struct bk_bytes payload);
+
+/* What the store tells. */
+
+static void
+on_synced(void *arg, uint64_t position)
+{
+	struct sim_bookie *b = arg;
+
+	if (b->server != NULL && !b->node->dead)
+		server_synced(b->server,
+		    mutant_is(MUTANT_ANSWERS_EARLY) ? UINT64_MAX : position);
+}
+
+static void
+on_room(void *arg)
+{
+	struct sim_bookie *b = arg;
+
+	if (b->server != NULL && !b->node->dead)
+		server_room(b->server);
+}
+
+static void
+on_mode(void *arg, bool readonly, const char *why)
+{
+	(void)arg;
+	(void)readonly;
+	(void)why;
+}
+
+static void
+die(void *arg)
+{
+	struct sim_bookie *b = arg;
+
+	sim_bookie_kill(b, false, false);
+	if (b->watch.ended != NULL)
+		b->watch.ended(b->watch.arg, b);
+}
+
+/* The program would be gone at once. */
+static void
+on_failed(void *arg, const char *what)
+{
+	struct sim_bookie *b = arg;
+
+	(void)what;
+	b->node->dead = true;
+	sim_event_set(b->sim, &b->death, 0, die, b);
+}
+
+static void
+on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+{
+	struct sim_bookie *b = arg;
+
+	if (b->server != NULL)
+		server_moved(b->server, ledger_id, fenced, gone);
+}
+
+static const struct store_events store_events = {
+    .synced = on_synced,
+    .room = on_room,
+    .mode = on_mode,
+    .failed = on_failed,
+    .moved = on_moved,
+};
+
+/* Connections. */
+
+static void
+on_accept(void *arg, int fd)
+{
+	struct sim_bookie *b = arg;
+
+	(void)bk_guests_adopt(server_guests(b->server), fd);
+}
+
+/* A bit of what was read comes back wrong. */
+static void
+spoil(struct sim_bookie *b, struct bk_response *resp)
+{
+	if (resp->op == BK_OP_READ && resp->body.len > 0 &&
+	    sim_chance(b->sim, b->mood.rot))
+		((uint8_t *)(uintptr_t)
+			resp->body.data)[sim_random(b->sim, resp->body.len)] ^=
+		    (uint8_t)(1 << sim_random(b->sim, 8));
+}
+
+static void
+on_send(void *arg, uint64_t process, const uint8_t *frame, size_t len)
+{
+	struct sim_bookie *b = arg;
+	struct sim_origin to = {.process = process, .bookie = b->id};
+	struct bk_response resp;
+
+	if (b->node->dead)
+		return;
+	if (bk_response_decode(frame + 4, len - 4, &resp) != BK_OK)
+		return;
+	promises_answered(&b->promises, process, &resp);
+	if (sim_chance(b->sim, b->mood.deaf))
+		return;
+	if (b->mood.rot == 0) {
+		sim_net_send_back(b->net, &to, frame, len);
+		return;
+	}
+	to.ticket = resp.v2 ? 0 : resp.txn_id;
+	spoil(b, &resp);
+	sim_net_answer(b->net, &to, &resp);
+}
+
+static const struct links_events links_events = {on_accept, on_send};
+
+/* An answer that the server does not give. */
+static void
+refuse(struct sim_bookie *b, const struct sim_origin *from,
+    const struct bk_request *req, enum bk_status status)
+{
+	struct sim_origin to = *from;
+	struct bk_response resp;
+
+	to.bookie = b->id;
+	bk_response_to(req, status, &resp);
+	sim_net_answer(b->net, &to, &resp);
+}
+
+static void
+take_changed(struct sim_bookie *b, uint64_t process,
+    const struct bk_request *req)
+{
+	struct bk_buf frame;
+
+	bk_buf_init(&frame);
+	if (bk_request_encode(req, &frame) == 0)
+		links_take(b->links, process,
+		    (struct bk_bytes){bk_buf_head(&frame) + 4,
+			bk_buf_len(&frame) - 4});
+	bk_buf_fini(&frame);
+}
+
+static void
+serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
+{
+	struct sim_bookie *b = arg;
+	struct bk_request req;
+
+	if (bk_request_decode(payload.data, payload.len, &req) != BK_OK)
+		return;
+	if (req.op == BK_OP_ADD && b->watch.asked != NULL)
+		b->watch.asked(b->watch.arg, req.ledger_id);
+	if (sim_chance(b->sim, b->mood.busy)) {
+		refuse(b, from, &req, BK_ETOOMANY);
+		return;
+	}
+	if (mutant_is(MUTANT_HAS_NOTHING) && b->mood.broken > 0 &&
+	    req.op == BK_OP_READ) {
+		refuse(b, from, &req, BK_ENOENTRY);
+		return;
+	}
+	if (sim_chance(b->sim, b->mood.broken)) {
+		refuse(b, from, &req, BK_EIO);
+		return;
+	}
+	if (b->mood.readonly != b->readonly) {
+		b->readonly = b->mood.readonly;
+		store_set_readonly(b->store, b->readonly);
+	}
+	b->node->sync_min = b->mood.sync_min;
+	b->node->sync_max = b->mood.sync_max;
+	b->node->sync_fails = b->mood.sync_fails;
+	b->node->full = b->mood.full;
+	promises_asked(&b->promises, from->process, &req);
+	if (mutant_is(MUTANT_FENCE_IGNORED) && req.op == BK_OP_READ)
+		req.flags &= ~(unsigned)BK_REQ_FENCE;
+	else if (mutant_is(MUTANT_FENCE_PASSED) && req.op == BK_OP_ADD)
+		req.flags |= BK_REQ_RECOVERY;
+	else {
+		links_take(b->links, from->process, payload);
+		return;
+	}
+	take_changed(b, from->process, &req);
+}
+
+/* Whether it still has what it promised. */
+
+static void
+broke(struct sim_bookie *b, const char *what, int64_t ledger_id,
+    int64_t entry_id)
+{
+	char text[120];
+
+	if (b->node->dead || b->watch.broke == NULL)
+		return;
+	(void)snprintf(text, sizeof(text), "%s %" PRId64 ":%" PRId64, what,
+	    ledger_id, entry_id);
+	b->watch.broke(b->watch.arg, b, text);
+}
+
+/* A read that the disk must answer; it outlives who waits, if the node dies. */
+struct waiter {
+	struct store_entry entry;
+	bool done;
+	bool is_left;
+};
+
+static void
+have_read(void *arg, struct store_entry *entry)
+{
+	struct waiter *w = arg;
+
+	w->entry = *entry;
+	w->done = true;
+	if (!w->is_left)
+		return;
+	store_entry_release(&w->entry);
+	free(w);
+}
+
+/* From within a task of the loop, which goes on meanwhile. */
+static enum bk_status
+read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
+    struct bk_buf *out)
+{
+	struct waiter *w = sim_need(calloc(1, sizeof(*w)));
+	enum bk_status status;
+
+	if (store_read(b->store, ledger_id, entry_id, true, &w->entry,
+		have_read, w))
+		w->done = true;
+	node_loop_turn(b->loop, &w->done);
+	if (!w->done) {
+		w->is_left = true;
+		return (BK_ECANCELED);
+	}
+	status = w->entry.status;
+	if (out != NULL && status == BK_OK)
+		(void)bk_buf_put(out, w->entry.bytes.data, w->entry.bytes.len);
+	store_entry_release(&w->entry);
+	free(w);
+	return (status);
+}
+
+static void
+keeps_promises(struct sim_bookie *b)
+{
+	struct store_ledger l;
+	struct promise *p;
+	size_t i;
+
+	for (p = b->promises.first; p != NULL; p = p->next) {
+		store_ledger(b->store, p->ledger_id, &l);
+		if (p->fenced && !l.fenced)
+			broke(b, "a fence is gone", p->ledger_id, -1);
+		for (i = 0; i < p->room && !b->node->dead; i++)
+			if (p->entries[i] != 0 &&
+			    read_one(b, p->ledger_id, (int64_t)i, NULL) !=
+				BK_OK)
+				broke(b, "an entry is gone", p->ledger_id,
+				    (int64_t)i);
+	}
+}
+
+/* Its course. */
+
+static bool
+open_store(struct sim_bookie *b)
+{
+	static const char *const journal = JOURNAL, *const ledgers = LEDGERS;
+	struct store_config config = {
+	    .journal_dirs = &journal,
+	    .njournal_dirs = 1,
+	    .ledger_dirs = &ledgers,
+	    .nledger_dirs = 1,
+	    .journal_max = 1 << 20,
+	    .high_mark = 0.95,
+	    .low_mark = 0.90,
+	};
+	struct store_replay replay;
+	enum bk_status status;
+	const char *why;
+
+	status = store_open(b->loop, &config, &store_events, b, &b->store,
+	    &replay, &why);
+	if (status != BK_OK)
+		broke(b, why, 0, 0);
+	return (status == BK_OK);
+}
+
+static bool
+open_server(struct sim_bookie *b)
+{
+	struct server_config config = {
+	    .max_connections = 1000,
+	    .max_owed = 64 << 20,
+	};
+
+	b->server = server_new(b->loop, b->store, &config);
+	return (b->server != NULL);
+}
+
+static void
+run(void *arg)
+{
+	struct sim_bookie *b = arg;
+
+	b->node->full = b->mood.full;
+	if (!open_store(b) || !open_server(b)) {
+		on_failed(b, "start");
+	} else {
+		keeps_promises(b);
+		if (mutant_is(MUTANT_ANSWERS_EARLY))
+			server_synced(b->server, UINT64_MAX);
+		if (!b->node->dead) {
+			bk_log(BK_LOG_WARNING, "%s serves", b->id);
+			sim_net_listen(b->net, b->id, serve, b);
+			b->serves = true;
+		}
+		node_loop_run(b->loop);
+	}
+	store_close(b->store);
+	server_free(b->server);
+}
+
+void
+sim_bookie_start(struct sim_bookie *b)
+{
+	if (b->node != NULL)
+		return;
+	if (mutant_is(MUTANT_WIPED))
+		image_wipe(b->disk);
+	b->node = node_new(b->sim, b->disk);
+	b->loop = node_loop_new(b->node);
+	b->links = links_new(b->loop, &links_events, b);
+	b->store = NULL;
+	b->server = NULL;
+	b->readonly = false;
+	(void)fiber_new(b->node, run, b);
+}
+
+void
+sim_bookie_kill(struct sim_bookie *b, bool lose, bool silent)
+{
+	if (b->node == NULL)
+		return;
+	if (silent) {
+		sim_net_vanish(b->net, b->id);
+	} else {
+		sim_net_listen(b->net, b->id, NULL, NULL);
+		sim_net_break(b->net, b->id);
+	}
+	node_kill(b->node);
+	sim_event_stop(&b->death);
+	links_free(b->links);
+	node_loop_free(b->loop);
+	node_free(b->node);
+	b->node = NULL;
+	b->serves = false;
+	if (open_descriptors(b->disk) > 0)
+		errx(1, "%zu descriptors left open", open_descriptors(b->disk));
+	promises_unasked(&b->promises);
+	if (lose)
+		image_cut(b->disk, IMAGE_LOSE_SOME);
+}
+
+struct sim_bookie *
+sim_bookie_new(struct sim *s, struct sim_net *n, const char *id)
+{
+	struct sim_bookie *b = sim_need(calloc(1, sizeof(*b)));
+
+	chance_of(s);
+	b->sim = s;
+	b->net = n;
+	b->id = sim_need(strdup(id));
+	b->mood.sync_min = b->mood.sync_max = 200 * 1000;
+	b->disk = image_new(s, CAPACITY);
+	(void)image_make_dir(b->disk, JOURNAL);
+	(void)image_make_dir(b->disk, LEDGERS);
+	image_sync_dir(b->disk, "", UINT64_MAX);
+	bk_buf_init(&b->held);
+	sim_net_listen(n, id, NULL, NULL);
+	sim_bookie_start(b);
+	return (b);
+}
+
+void
+sim_bookie_free(struct sim_bookie *b)
+{
+	sim_bookie_kill(b, false, true);
+	image_free(b->disk);
+	promises_free(&b->promises);
+	bk_buf_fini(&b->held);
+	free(b->id);
+	free(b);
+}
+
+void
+sim_bookie_watch(struct sim_bookie *b, const struct sim_bookie_watch *w)
+{
+	b->watch = *w;
+}
+
+const char *
+sim_bookie_id(const struct sim_bookie *b)
+{
+	return (b->id);
+}
+
+bool
+sim_bookie_running(const struct sim_bookie *b)
+{
+	return (b->node != NULL);
+}
+
+bool
+sim_bookie_serves(const struct sim_bookie *b)
+{
+	return (b->serves);
+}
+
+void
+sim_bookie_pause(struct sim_bookie *b, int64_t until)
+{
+	if (b->node != NULL)
+		node_pause(b->node, until);
+	/* A healed bookie's syncs must stop failing before its next request. */
+	if (b->node != NULL && until == 0)
+		b->node->sync_fails = b->mood.sync_fails;
+}
+
+struct sim_bookie_mood *
+sim_bookie_mood(struct sim_bookie *b)
+{
+	return (&b->mood);
+}
+
+bool
+sim_bookie_promised(const struct sim_bookie *b, int64_t ledger_id,
+    int64_t entry_id)
+{
+	return (promises_has(&b->promises, ledger_id, entry_id));
+}
+
+/* Looking into it, between events. */
+
+static void
+probe(void *arg)
+{
+	struct sim_bookie *b = arg;
+
+	bk_buf_consume(&b->held, bk_buf_len(&b->held));
+	b->probe_found =
+	    read_one(b, b->probe_ledger, b->probe_entry, &b->held) == BK_OK;
+	b->probe_done = true;
+}
+
+bool
+sim_bookie_holds(const struct sim_bookie *cb, int64_t ledger_id,
+    int64_t entry_id, struct bk_bytes *entry)
+{
+	struct sim_bookie *b = (struct sim_bookie *)(uintptr_t)cb;
+
+	if (b->node == NULL || b->server == NULL)
+		return (false);
+	b->probe.fn = probe;
+	b->probe.arg = b;
+	b->probe_ledger = ledger_id;
+	b->probe_entry = entry_id;
+	b->probe_done = b->probe_found = false;
+	node_loop_post(b->loop, &b->probe);
+	(void)sim_run(b->sim, &b->probe_done, sim_now(b->sim) + 60 * BK_SECOND);
+	*entry = (struct bk_bytes){bk_buf_head(&b->held), bk_buf_len(&b->held)};
+	return (b->probe_found);
+}
+
+bool
+sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id)
+{
+	struct store_ledger l;
+
+	if (b->store == NULL)
+		return (false);
+	store_ledger(b->store, ledger_id, &l);
+	return (l.fenced);
+}

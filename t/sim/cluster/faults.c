@@ -1,0 +1,360 @@
+/* faults.c - what may befall a cluster, and its end. */
+#include "t/sim/cluster/story.h"
+
+#include <inttypes.h>
+
+/* What may befall a bookie. */
+
+static int
+any_bookie(struct story *s)
+{
+	return ((int)sim_random(s->c->sim, (uint64_t)s->c->nbookies));
+}
+
+static void
+kill_or_start(struct story *s)
+{
+	int b = any_bookie(s);
+
+	if (!sim_bookie_running(s->c->bookies[b])) {
+		sim_say(s->c, "b%d starts", b);
+		sim_cluster_start(s->c, b);
+		return;
+	}
+	sim_say(s->c, "b%d dies", b);
+	sim_cluster_kill(s->c, b, sim_chance(s->c->sim, 500),
+	    sim_chance(s->c->sim, 300));
+}
+
+static void
+pause_bookie(struct story *s)
+{
+	int b = any_bookie(s);
+	int64_t ns = sim_between(s->c->sim, BK_MS, 3 * BK_SECOND);
+
+	sim_say(s->c, "b%d pauses for %d ms", b, (int)(ns / BK_MS));
+	sim_bookie_pause(s->c->bookies[b], sim_now(s->c->sim) + ns);
+}
+
+static void
+change_mood(struct story *s)
+{
+	int b = any_bookie(s);
+	struct sim_bookie_mood *m = sim_bookie_mood(s->c->bookies[b]);
+	struct sim *sim = s->c->sim;
+
+	sim_say(s->c, "b%d has another mood", b);
+	*m = (struct sim_bookie_mood){
+	    .sync_min = 100 * 1000,
+	    .sync_max = sim_between(sim, BK_MS, 100 * BK_MS),
+	};
+	switch (sim_random(sim, 9)) {
+	case 0:
+		m->readonly = true;
+		break;
+	case 1:
+		m->busy = (unsigned)sim_random(sim, 500);
+		break;
+	case 2:
+		m->broken = (unsigned)sim_random(sim, 400);
+		break;
+	case 3:
+		m->deaf = (unsigned)sim_random(sim, 100);
+		break;
+	case 4:
+		m->sync_max = sim_between(sim, BK_MS, 3 * BK_SECOND);
+		break;
+	case 5:
+		m->rot = (unsigned)sim_random(sim, 100);
+		break;
+	case 6:
+		m->full = 1 + (unsigned)sim_random(sim, SIM_FULL_ALL);
+		break;
+	case 7:
+		m->sync_fails = (unsigned)sim_random(sim, 100);
+		break;
+	default:
+		break;
+	}
+}
+
+/* What may befall the network and the store. */
+
+static void
+change_weather(struct story *s)
+{
+	struct sim_weather *w = sim_net_weather(s->c->net);
+	struct sim *sim = s->c->sim;
+
+	sim_say(s->c, "the weather changes");
+	*w = (struct sim_weather){
+	    .delay_min = 50 * 1000,
+	    .delay_max = sim_between(sim, 50 * 1000, 20 * BK_MS),
+	};
+	if (sim_chance(sim, 300))
+		w->drop = (unsigned)sim_random(sim, 50);
+	if (sim_chance(sim, 300))
+		w->twice = (unsigned)sim_random(sim, 200);
+	if (sim_chance(sim, 300))
+		w->reset = (unsigned)sim_random(sim, 30);
+}
+
+static struct sim_process *
+any_process(struct story *s)
+{
+	struct sim_process *p =
+	    &s->c->processes[sim_random(s->c->sim, (uint64_t)s->c->nprocesses)];
+
+	return (p->living ? p : NULL);
+}
+
+static void
+cut_or_join(struct story *s)
+{
+	struct sim_process *p = any_process(s);
+	int b = any_bookie(s);
+	bool cut = sim_chance(s->c->sim, 400);
+
+	if (p != NULL) {
+		sim_say(s->c, "a process and b%d are %s", b,
+		    cut ? "cut apart" : "joined");
+		sim_env_cut(p->env, sim_bookie_id(s->c->bookies[b]), cut);
+	}
+}
+
+static void
+upset_store(struct story *s)
+{
+	struct sim_cluster *c = s->c;
+	struct sim_process *p;
+
+	sim_say(c, "the store is upset");
+	c->meta_down = sim_chance(c->sim, 150);
+	c->lose_request = (unsigned)sim_random(c->sim, 200);
+	c->lose_answer = (unsigned)sim_random(c->sim, 200);
+	c->meta_delay_max = sim_between(c->sim, BK_MS, 200 * BK_MS);
+	if (sim_chance(c->sim, 200) && (p = any_process(s)) != NULL)
+		mem_client_expire(p->tree.meta);
+}
+
+/* Out of touch with the store alone: nobody tells it anything. */
+static void
+away(struct story *s)
+{
+	struct sim_process *p = any_process(s);
+	bool cut = sim_chance(s->c->sim, 500);
+
+	if (p == NULL)
+		return;
+	sim_say(s->c, "a process and the store are %s",
+	    cut ? "cut apart" : "joined");
+	if (cut)
+		mem_client_cut(p->tree.meta);
+	else
+		mem_client_heal(p->tree.meta);
+}
+
+static void
+freeze(struct story *s)
+{
+	struct sim_process *p = any_process(s);
+	int64_t ns = sim_between(s->c->sim, BK_MS, 6 * BK_SECOND);
+
+	if (p == NULL)
+		return;
+	sim_say(s->c, "a process stands still for %d ms", (int)(ns / BK_MS));
+	sim_process_pause(p, ns, sim_between(s->c->sim, 0, 2 * BK_SECOND));
+}
+
+/* Who else comes and goes. */
+
+static struct sim_writer *
+any_ledger(struct story *s)
+{
+	struct sim_writer *w =
+	    &s->writers[sim_random(s->c->sim, (uint64_t)s->nwriters)];
+
+	return (w->created && w->ledger_id >= 0 ? w : NULL);
+}
+
+static void
+rival(struct story *s)
+{
+	const struct sim_writer *w = any_ledger(s);
+	struct sim_recovery *r;
+
+	if (s->nrecoveries == STORY_RECOVERIES || w == NULL ||
+	    sim_chance(s->c->sim, 900))
+		return;
+	r = &s->recoveries[s->nrecoveries++];
+	sim_say(s->c, "a recovery of ledger %" PRId64 " begins", w->ledger_id);
+	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 500) ? 3 : 2);
+	r->ledger_id = w->ledger_id;
+	sim_recovery_start(r);
+}
+
+static void
+come_to_read(struct story *s)
+{
+	const struct sim_writer *w = any_ledger(s);
+	struct sim_reader *r;
+
+	if (s->nreaders == STORY_READERS || w == NULL)
+		return;
+	r = &s->readers[s->nreaders++];
+	sim_say(s->c, "a reader of ledger %" PRId64 " comes", w->ledger_id);
+	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 700) ? 3 : 2);
+	r->writer = w;
+	r->ledger_id = w->ledger_id;
+	r->follow = sim_chance(s->c->sim, 700);
+	r->pause_every = (int)sim_random(s->c->sim, 20);
+	sim_reader_start(r);
+}
+
+static void
+come_to_repair(struct story *s)
+{
+	const struct sim_writer *w = any_ledger(s);
+
+	if (s->nrepairs == STORY_REPAIRS || w == NULL ||
+	    sim_chance(s->c->sim, 800))
+		return;
+	sim_say(s->c, "a repair of ledger %" PRId64 " begins", w->ledger_id);
+	story_repair(s, &s->repairs[s->nrepairs++], w->ledger_id,
+	    sim_between(s->c->sim, BK_SECOND, 20 * BK_SECOND));
+}
+
+static void
+crash_repair(struct story *s)
+{
+	struct story_repair *r =
+	    &s->repairs[sim_random(s->c->sim, (uint64_t)s->nrepairs)];
+
+	if (s->nrepairs == 0 || r->r == NULL)
+		return;
+	sim_say(s->c, "a repair crashes");
+	story_repair_stop(r);
+}
+
+static void
+crash_writer(struct story *s)
+{
+	struct sim_writer *w = any_ledger(s);
+
+	if (w == NULL || w->ended || sim_chance(s->c->sim, 800))
+		return;
+	sim_say(s->c, "the writer of ledger %" PRId64 " crashes", w->ledger_id);
+	sim_writer_stop(w);
+}
+
+static void
+crash(struct story *s)
+{
+	uint64_t who = sim_random(s->c->sim, 6);
+	struct sim_recovery *r;
+
+	if (sim_chance(s->c->sim, 200))
+		crash_repair(s);
+	if (who == 0 || s->nrecoveries == 0) {
+		crash_writer(s);
+		return;
+	}
+	r = &s->recoveries[who % (unsigned)s->nrecoveries];
+	if (r->rec == NULL)
+		return;
+	sim_say(s->c, "a recovery crashes");
+	sim_recovery_stop(r);
+}
+
+static void
+something_happens(struct story *s)
+{
+	static void (*const faults[])(struct story *) = {kill_or_start,
+	    pause_bookie, change_weather, cut_or_join, upset_store, change_mood,
+	    rival, freeze, crash, away, come_to_repair};
+	size_t kind = sim_random(s->c->sim, sizeof(faults) / sizeof(faults[0]));
+
+	if (sim_chance(s->c->sim, 150))
+		come_to_read(s);
+	else if ((s->kinds >> kind & 1) != 0)
+		faults[kind](s);
+}
+
+static void
+fault(void *arg)
+{
+	struct story *s = arg;
+	struct sim *sim = s->c->sim;
+
+	if (sim_now(sim) > s->ends)
+		return;
+	something_happens(s);
+	sim_event_set(sim, &s->fault, sim_between(sim, 0, s->gap), fault, s);
+}
+
+void
+story_faults(struct story *s)
+{
+	fault(s);
+}
+
+/* The end of all faults. */
+
+static void
+heal_bookie(struct story *s, int b)
+{
+	struct sim_bookie *bookie = s->c->bookies[b];
+	int i;
+
+	*sim_bookie_mood(bookie) = (struct sim_bookie_mood){
+	    .sync_min = 200 * 1000,
+	    .sync_max = 200 * 1000,
+	};
+	sim_bookie_pause(bookie, 0);
+	for (i = 0; i < s->c->nprocesses; i++)
+		if (s->c->processes[i].living)
+			sim_env_cut(s->c->processes[i].env,
+			    sim_bookie_id(bookie), false);
+}
+
+/* No start needs a hand; one that was under way when its disk failed ends. */
+static void
+wait_for_bookie(struct story *s, int b)
+{
+	int tries;
+
+	for (tries = 0; !sim_bookie_serves(s->c->bookies[b]); tries++) {
+		if (tries == 600) {
+			sim_blame(s->c, "b%d does not start", b);
+			return;
+		}
+		sim_cluster_start(s->c, b);
+		sim_cluster_pass(s->c, 100 * BK_MS);
+	}
+	sim_cluster_start(s->c, b); /* it may have been struck off the list */
+}
+
+void
+story_heal(struct story *s)
+{
+	struct sim_cluster *c = s->c;
+	int i;
+
+	sim_say(c, "all is well again");
+	for (i = 0; i < s->nwriters; i++)
+		s->writers[i].pace = 0;
+	*sim_net_weather(c->net) = (struct sim_weather){.delay_min = 100 * 1000,
+	    .delay_max = 100 * 1000};
+	c->meta_down = false;
+	c->lose_request = c->lose_answer = 0;
+	c->meta_delay_max = c->meta_delay_min;
+	for (i = 0; i < c->nprocesses; i++)
+		if (c->processes[i].living)
+			mem_client_heal(c->processes[i].tree.meta);
+	for (i = 0; i < c->nbookies; i++)
+		heal_bookie(s, i);
+	/* A paused bookie whose sync has failed exits as soon as it resumes. */
+	sim_cluster_pass(c, BK_MS);
+	for (i = 0; i < c->nbookies; i++)
+		wait_for_bookie(s, i);
+}

@@ -1,0 +1,331 @@
+/* node.c - coroutines of a bookie's process. */
+#include "t/sim/cluster/node.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <ucontext.h>
+
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/common_interface_defs.h>
+#endif
+
+#define STACK ((size_t)256 * 1024)
+#define WAKE_MAX 20000 /* ns until a woken thread runs */
+/* Turns that a dead node gets to come to its end. */
+#define TURNS_MAX 1000000
+
+struct fiber {
+	LIST_ENTRY(fiber) link;
+	struct node *node;
+	ucontext_t context;
+	void *stack;
+	void (*fn)(void *arg);
+	void *arg;
+	struct sim_event event; /* it goes on */
+	const void *what;       /* it waits for this; NULL: for time */
+	uint64_t order;
+	bool timed;
+	bool woken;
+	bool stopped; /* would go on, were it not for the pause */
+	bool ended;
+	struct fiber *joiner;
+#ifdef __SANITIZE_ADDRESS__
+	void *fake;
+#endif
+};
+
+static ucontext_t outside;
+static struct fiber *running;
+
+/* Stacks are kept for the next ones: a new one is dear. */
+struct stack {
+	struct stack *next;
+};
+static struct stack *stacks;
+
+static void *
+stack_new(void)
+{
+	struct stack *s = stacks;
+	void *p;
+
+	if (s != NULL) {
+		stacks = s->next;
+		return (s);
+	}
+	p = mmap(NULL, STACK, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (p == MAP_FAILED)
+		err(1, "stack");
+	return (p);
+}
+
+static void
+stack_free(void *p)
+{
+	struct stack *s = p;
+
+	s->next = stacks;
+	stacks = s;
+}
+
+/* Switching; the sanitizer is told. */
+
+#ifdef __SANITIZE_ADDRESS__
+static const void *outside_stack;
+static size_t outside_size;
+static void *outside_fake;
+#endif
+
+static void
+enter(struct fiber *f)
+{
+	running = f;
+#ifdef __SANITIZE_ADDRESS__
+	__sanitizer_start_switch_fiber(&outside_fake, f->stack, STACK);
+#endif
+	if (swapcontext(&outside, &f->context) == -1)
+		err(1, "swapcontext");
+#ifdef __SANITIZE_ADDRESS__
+	__sanitizer_finish_switch_fiber(outside_fake, NULL, NULL);
+#endif
+	running = NULL;
+}
+
+static void
+leave(struct fiber *f)
+{
+#ifdef __SANITIZE_ADDRESS__
+	__sanitizer_start_switch_fiber(f->ended ? NULL : &f->fake,
+	    outside_stack, outside_size);
+#endif
+	if (swapcontext(&f->context, &outside) == -1)
+		err(1, "swapcontext");
+#ifdef __SANITIZE_ADDRESS__
+	__sanitizer_finish_switch_fiber(f->fake, &outside_stack, &outside_size);
+#endif
+}
+
+static void
+main_of(void)
+{
+	struct fiber *f = running;
+
+#ifdef __SANITIZE_ADDRESS__
+	__sanitizer_finish_switch_fiber(NULL, &outside_stack, &outside_size);
+#endif
+	f->fn(f->arg);
+	f->ended = true;
+	if (f->joiner != NULL)
+		fiber_wake(f->joiner);
+	leave(f);
+}
+
+/* A thread goes on, unless its process stands still. */
+static void
+resume(void *arg)
+{
+	struct fiber *f = arg;
+	int64_t now = sim_now(f->node->sim);
+
+	f->stopped = !f->node->dead && f->node->paused_until > now;
+	if (f->stopped) {
+		sim_event_set(f->node->sim, &f->event,
+		    f->node->paused_until - now, resume, f);
+		return;
+	}
+	enter(f);
+}
+
+struct node *
+node_current(void)
+{
+	return (running != NULL ? running->node : NULL);
+}
+
+struct fiber *
+fiber_current(void)
+{
+	return (running);
+}
+
+static void
+schedule(struct fiber *f, int64_t delay)
+{
+	sim_event_set(f->node->sim, &f->event, delay, resume, f);
+}
+
+struct fiber *
+fiber_new(struct node *n, void (*fn)(void *arg), void *arg)
+{
+	struct fiber *f = sim_need(calloc(1, sizeof(*f)));
+
+	f->node = n;
+	f->fn = fn;
+	f->arg = arg;
+	f->stack = stack_new();
+	if (getcontext(&f->context) == -1)
+		err(1, "getcontext");
+	f->context.uc_stack.ss_sp = f->stack;
+	f->context.uc_stack.ss_size = STACK;
+	makecontext(&f->context, main_of, 0);
+	LIST_INSERT_HEAD(&n->fibers, f, link);
+	f->woken = true;
+	schedule(f, sim_between(n->sim, 0, WAKE_MAX));
+	return (f);
+}
+
+void
+fiber_sleep(int64_t ns)
+{
+	struct fiber *f = running;
+
+	f->woken = true; /* nothing to wait for, in a dead node */
+	schedule(f, ns);
+	leave(f);
+}
+
+bool
+fiber_wait(const void *what, int64_t until)
+{
+	struct fiber *f = running;
+
+	f->what = what;
+	f->order = f->node->waits++;
+	f->woken = false;
+	f->timed = until != INT64_MAX;
+	if (f->timed)
+		schedule(f, until - sim_now(f->node->sim));
+	leave(f);
+	f->what = NULL;
+	return (f->woken);
+}
+
+void
+fiber_wake(struct fiber *f)
+{
+	f->what = NULL;
+	f->woken = true;
+	schedule(f, f->node->dead ? 0 : sim_between(f->node->sim, 0, WAKE_MAX));
+}
+
+struct fiber *
+fiber_waiting(const struct node *n, const void *what)
+{
+	struct fiber *f, *first = NULL;
+
+	LIST_FOREACH(f, &n->fibers, link)
+		if (f->what == what && !f->ended &&
+		    (first == NULL || f->order < first->order))
+			first = f;
+	return (first);
+}
+
+static void
+fiber_free(struct fiber *f)
+{
+	LIST_REMOVE(f, link);
+	sim_event_stop(&f->event);
+	stack_free(f->stack);
+	free(f);
+}
+
+void
+fiber_join(struct fiber *f)
+{
+	f->joiner = running;
+	while (!f->ended)
+		(void)fiber_wait(f, INT64_MAX);
+	fiber_free(f);
+}
+
+struct node *
+node_new(struct sim *s, struct image *d)
+{
+	struct node *n = sim_need(calloc(1, sizeof(*n)));
+
+	n->sim = s;
+	n->disk = d;
+	n->sync_min = n->sync_max = 200 * 1000;
+	return (n);
+}
+
+void
+node_free(struct node *n)
+{
+	struct fiber *f;
+
+	while ((f = LIST_FIRST(&n->fibers)) != NULL)
+		fiber_free(f);
+	free(n);
+}
+
+void
+node_pause(struct node *n, int64_t until)
+{
+	struct fiber *f;
+
+	n->paused_until = until;
+	if (until > sim_now(n->sim))
+		return;
+	LIST_FOREACH(f, &n->fibers, link)
+		if (f->stopped)
+			schedule(f, 0);
+}
+
+/* Who can go on: the woken, and those who wait for a time. */
+static struct fiber *
+next_of_dead(const struct node *n)
+{
+	struct fiber *f;
+
+	LIST_FOREACH(f, &n->fibers, link)
+		if (!f->ended && (f->woken || f->timed))
+			return (f);
+	return (NULL);
+}
+
+static bool
+all_ended(const struct node *n)
+{
+	const struct fiber *f;
+
+	LIST_FOREACH(f, &n->fibers, link)
+		if (!f->ended)
+			return (false);
+	return (true);
+}
+
+void
+node_kill(struct node *n)
+{
+	struct fiber *f;
+	int turns;
+
+	if (running != NULL)
+		errx(1, "a node kills from within");
+	n->dead = true;
+	if (n->loop != NULL)
+		n->loop->woken = true;
+	for (turns = 0; (f = next_of_dead(n)) != NULL; turns++) {
+		if (turns > TURNS_MAX)
+			errx(1, "a killed node goes on for ever");
+		sim_event_stop(&f->event);
+		/* To the end of the list: everyone gets his turn. */
+		LIST_REMOVE(f, link);
+		if (LIST_EMPTY(&n->fibers)) {
+			LIST_INSERT_HEAD(&n->fibers, f, link);
+		} else {
+			struct fiber *last = LIST_FIRST(&n->fibers);
+
+			while (LIST_NEXT(last, link) != NULL)
+				last = LIST_NEXT(last, link);
+			LIST_INSERT_AFTER(last, f, link);
+		}
+		enter(f);
+	}
+	if (!all_ended(n))
+		errx(1, "threads of a killed node wait for each other");
+}

@@ -1,0 +1,95 @@
+/* repair.c - repairers in a story. */
+#include "t/sim/cluster/story.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static void
+repaired(void *arg, enum bk_status status,
+    const struct bk_replicate_result *result)
+{
+	struct story_repair *r = arg;
+
+	sim_say(r->process->cluster,
+	    "repair of ledger %" PRId64 ": %s, %" PRId64 " copied",
+	    r->ledger_id, bk_status_name(status), result->copied);
+	r->r = NULL;
+	r->ended = true;
+	r->status = status;
+}
+
+void
+story_repair(struct story *s, struct story_repair *r, int64_t ledger_id,
+    int64_t grace)
+{
+	static const struct bk_replicate_events events;
+	struct bk_replicate_options options = {
+	    .grace = grace,
+	    .lock_wait = 60 * BK_SECOND,
+	    .who = "story",
+	};
+
+	s->oracle.repairs = true;
+	if (r->process == NULL)
+		r->process = sim_process_new(s->c, 3);
+	r->ledger_id = ledger_id;
+	r->ended = false;
+	r->r = sim_need(bk_replicate(&r->process->client, ledger_id, &options,
+	    &events, repaired, r));
+}
+
+void
+story_repair_stop(struct story_repair *r)
+{
+	bk_replicate_abort(r->r);
+	r->r = NULL;
+	r->ended = true;
+}
+
+/* Somebody who keeps a ledger whole goes on until it is. */
+static void
+repair_until_whole(struct story *s, struct story_repair *r,
+    const struct sim_writer *w)
+{
+	int tries;
+
+	for (tries = 0; tries < 10 && s->c->fault[0] == '\0'; tries++) {
+		story_repair(s, r, w->ledger_id, BK_SECOND);
+		story_wait(s, &r->ended, 200 * BK_SECOND, "the last repair");
+		if (!r->ended || r->status == BK_OK)
+			break;
+		sim_cluster_pass(s->c, BK_SECOND);
+	}
+	if (r->ended && r->status != BK_OK)
+		sim_blame(s->c, "I17: the last repair: %s",
+		    bk_status_name(r->status));
+	sim_oracle_judge_copies(&s->oracle, w);
+	story_repair_stop(r);
+}
+
+/* The bookie never comes back, and nobody else is in trouble. */
+static void
+lose_bookie(struct story *s, int b)
+{
+	sim_say(s->c, "b%d is lost for good", b);
+	sim_cluster_kill(s->c, b, true, true);
+	sim_cluster_pass(s->c, s->c->registration_lag + BK_SECOND);
+}
+
+void
+story_repair_all(struct story *s, const struct sim_writer *w)
+{
+	struct story_repair last = {0};
+	int b = (int)sim_random(s->c->sim, (uint64_t)s->c->nbookies);
+
+	repair_until_whole(s, &last, w);
+	if (s->nwriters > 1 || s->c->fault[0] != '\0' ||
+	    w->params.write_quorum < 2 ||
+	    w->params.ensemble_size >= s->c->nbookies)
+		return;
+	lose_bookie(s, b);
+	repair_until_whole(s, &last, w);
+	if (sim_oracle_names(&s->oracle, w->ledger_id,
+		sim_bookie_id(s->c->bookies[b])))
+		sim_blame(s->c, "I17: the record still names b%d", b);
+}

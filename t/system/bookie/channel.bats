@@ -1,0 +1,306 @@
+#!/usr/bin/env bats
+# Encrypted connections between programs that prove who they are: bookies, hubs
+# and their clients, with keys, without, and with the wrong ones.
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	export BK_CONFIG=$dir/config
+	local name
+	for name in server client stranger; do
+		key[$name]=$(bk-bookied --keygen "$name.key")
+	done
+	echo "someone ${key[client]}" >server.peers
+	echo "127.0.0.1:* ${key[server]}" >client.peers
+}
+
+declare -gA key
+as_server=(--key-file server.key --peers-file server.peers)
+as_client=(--key-file client.key --peers-file client.peers)
+
+# record NAME PORT: what goes over the wire to and from a port is in NAME.sent and
+# NAME.got; listens at ${port[NAME]}.
+record() {
+	port[$1]=$(free_port)
+	start "$1" socat -r "$1.sent" -R "$1.got" \
+	    "TCP-LISTEN:${port[$1]},bind=127.0.0.1,reuseaddr,fork" \
+	    "TCP:127.0.0.1:$2"
+	wait_until 60 listens "${port[$1]}"
+}
+
+@test "a key is made once, for its owner alone" {
+	[ "$(stat -c %a server.key)" = 600 ]
+	grep -qF "${key[server]}" server.key
+	run --separate-stderr -73 bk-bookied --keygen server.key
+	[ "$stderr" = "bk-bookied: error: server.key: exists already" ]
+	[ ${#key[server]} -eq 44 ]
+	[ "$(hub-relay --keygen hub.key)" != "${key[server]}" ]
+	chmod 644 client.key
+	start_bookie b1
+	run --separate-stderr -78 bk-add "${as_client[@]}" words </dev/null
+	[[ $stderr = *"client.key: others may read it: chmod 600" ]]
+}
+
+@test "entries go to a bookie and back without a plain word on the wire" {
+	port[b1]=$(free_port)
+	record wire "${port[b1]}"
+	start_bookie b1 "${as_server[@]}" --advertise "127.0.0.1:${port[wire]}"
+	seq -f 'secret %g' 1 20000 >lines
+	bk-add "${as_client[@]}" words <lines
+	bk-read "${as_client[@]}" words | cmp - lines
+	stop wire
+	[ "$(stat -c %s wire.sent)" -gt 200000 ]
+	[ "$(stat -c %s wire.got)" -gt 200000 ]
+	run -1 grep -qa secret wire.sent wire.got
+}
+
+@test "a bookie that knows its clients serves no others" {
+	start_bookie b1 "${as_server[@]}"
+	run --separate-stderr -77 bk-add --key-file stranger.key \
+	    --peers-file client.peers words <<<strange
+	echo "$stderr" | grep -qF "does not let in our key, ${key[stranger]}"
+	grep -qF "to let it in, add to server.peers: NAME ${key[stranger]}" b1.log
+	run --separate-stderr -78 bk-add words <<<plain
+	echo "$stderr" | grep -q 'serves only peers that it knows'
+	echo "other ${key[stranger]} # let in" >>server.peers
+	kill -HUP "${pid[b1]}"
+	wait_until 60 grep -q 'read again' b1.log
+	bk-add --key-file stranger.key --peers-file client.peers words <<<known
+}
+
+@test "a client that knows its bookies believes no others" {
+	start_bookie b1 --key-file stranger.key --peers-file server.peers
+	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
+	echo "$stderr" | grep -q 'someone else may be answering'
+	stop b1
+	start_bookie b1
+	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
+	echo "$stderr" |
+	    grep -q 'offers no encryption, though client.peers has a key for it'
+	: >client.peers
+	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
+	echo "$stderr" | grep -q "add to client.peers: 127.0.0.1:${port[b1]} plain"
+	echo '127.0.0.1:* plain' >client.peers
+	bk-add "${as_client[@]}" words <<<hello
+}
+
+@test "messages go through a hub without a plain word on the wire" {
+	start_bookie b1
+	port[h1]=$(free_port)
+	record wire "${port[h1]}"
+	echo "127.0.0.1:${port[b1]} plain" >>server.peers
+	start_hub h1 "${as_server[@]}" --advertise "127.0.0.1:${port[wire]}"
+	hub-sub "${as_client[@]}" -s x -c 0 news
+	seq -f 'secret %g' 1 5000 >lines
+	hub-pub "${as_client[@]}" news <lines
+	hub-sub "${as_client[@]}" -s x -c 5000 news | cmp - lines
+	run --separate-stderr -77 hub-pub news -m plain
+	said | sed -n 1p | grep -q 'only encrypted connections of known peers'
+	stop wire
+	[ "$(stat -c %s wire.sent)" -gt 50000 ]
+	run -1 grep -qa secret wire.sent wire.got
+}
+
+@test "a hub lets each peer do what its line says, and reads it again" {
+	start_bookie b1
+	cat >server.peers <<-END
+		127.0.0.1:${port[b1]} plain
+		reader ${key[client]} subscribe=news.* publish=news.x
+		* plain publish=news.*
+	END
+	start_hub h1 "${as_server[@]}"
+	local hub="hub tcp://127.0.0.1:${port[h1]}"
+	hub-sub "${as_client[@]}" -s x -c 0 news.x
+	hub-pub news.x -m one
+	run --separate-stderr -77 hub-pub weather -m two
+	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: not permitted
+hub-pub: weather: not permitted" ]
+	run --separate-stderr -77 hub-sub -s y -c 0 news.x
+	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
+	run --separate-stderr -77 hub-relay --list topics
+	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: not permitted" ]
+	# Of a dead-letter topic that is not permitted this is said once, not each time.
+	hub-sub "${as_client[@]}" -s x -c 0 news.z
+	seq 3 | hub-pub news.z
+	start dead hub-sub "${as_client[@]}" -s x -j 3 --dead-letter dead news.z -- \
+	    sh -c 'echo >>tried; exit 65'
+	tried() {
+		[ "$(wc -l <tried)" -ge 3 ]
+	}
+	wait_until 60 tried
+	stop dead
+	[ "$(grep -c 'dead: not permitted' dead.log)" -eq 1 ]
+	start x hub-sub "${as_client[@]}" -s x -c 2 news.x
+	wait_until 60 grep -q one x.out
+	run --separate-stderr -77 hub-pub "${as_client[@]}" news.y -m two
+	sed -i '/^reader/s/x$/*/' server.peers
+	kill -HUP "${pid[h1]}"
+	wait_until 60 grep -q 'read again' h1.log
+	hub-pub "${as_client[@]}" news.y -m two
+	hub-pub "${as_client[@]}" news.x -m three
+	await x
+	[ "$(cat x.out)" = $'one\nthree' ]
+}
+
+@test "a bookie lets each peer do what its line says" {
+	echo "reader ${key[stranger]} read" >>server.peers
+	start_bookie b1 "${as_server[@]}"
+	bk-add "${as_client[@]}" words <<<hello
+	local as_reader=(--key-file stranger.key --peers-file client.peers)
+	[ "$(bk-read "${as_reader[@]}" words)" = hello ]
+	run --separate-stderr -77 bk-add "${as_reader[@]}" more <<<hello
+	[ "${stderr_lines[0]}" = "bk-add: bookie 127.0.0.1:${port[b1]}: does not permit that to our key" ]
+	[[ $stderr = *'bk-add: more: not permitted'* ]]
+}
+
+@test "a bookie lets each peer add to and read the names of its line" {
+	local as_other=(--key-file stranger.key --peers-file client.peers)
+	local create=(bk-ledger create -E 1 -W 1 -A 1) id
+	printf '%s\n' "shop ${key[client]} add=orders.* read=orders.*" \
+	    "press ${key[stranger]} add=news read" >server.peers
+	start_bookie b1 "${as_server[@]}"
+	bk-add "${as_client[@]}" orders.eu <<<one
+	bk-add "${as_other[@]}" news <<<two
+	[ "$(bk-read "${as_client[@]}" orders.eu)" = one ]
+	[ "$(bk-read "${as_other[@]}" orders.eu)" = one ]
+	run --separate-stderr -77 bk-read "${as_client[@]}" news
+	[[ $stderr = *'does not permit that to our key'* ]]
+	run --separate-stderr -77 bk-add "${as_other[@]}" orders.eu <<<three
+	[[ $stderr = *'bk-add: orders.eu: not permitted'* ]]
+	id=$("${create[@]}")
+	run -77 bk-add "${as_other[@]}" "$id" <<<three
+	id=$("${create[@]}" --property bk.name=news)
+	bk-add "${as_other[@]}" "$id" <<<three
+
+	sed -i '/^shop/s/$/ read=news/' server.peers
+	kill -HUP "${pid[b1]}"
+	wait_until 60 grep -q 'read again' b1.log
+	[ "$(bk-read "${as_client[@]}" news)" = two ]
+	run -77 bk-add "${as_client[@]}" news <<<four
+}
+
+@test "who loses the right to read or subscribe while waiting ends with 77" {
+	echo "127.0.0.1:* plain" >>server.peers
+	start_bookies 3 "${as_server[@]}"
+	start_hub h1 "${as_server[@]}"
+	hub-sub "${as_client[@]}" -s x -c 0 news
+	mkfifo pipe
+	start writer sh -c 'exec bk-add words <pipe'
+	exec 7>pipe
+	echo one >&7
+	echo two | hub-pub news
+	start reader bk-read "${as_client[@]}" --wait -f words
+	start x hub-sub "${as_client[@]}" -s x news
+	wait_until 60 grep -q one reader.out
+	wait_until 60 grep -q two x.out
+
+	sed -i '/^someone/d' server.peers
+	kill -HUP "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[h1]}"
+	await reader
+	[ "$status" -eq 77 ]
+	[[ $(tail -n 1 reader.log) = 'bk-read: words: '*': not permitted' ]]
+	await x
+	[ "$status" -eq 77 ]
+	[ "$(tail -n 1 x.log)" = 'hub-sub: news: x: not permitted' ]
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+}
+
+@test "a hub that no bookie lets in is not ready until one does" {
+	cp server.peers hub.peers
+	echo "hub ${key[server]}" >>server.peers
+	start_bookie b1 "${as_server[@]}"
+	port[web]=$(free_port)
+	launch_hub h1 --key-file server.key --peers-file hub.peers \
+	    --metrics "127.0.0.1:${port[web]}"
+	wait_until 60 grep -q 'too few bookies serve this hub' h1.log
+	grep -qF "bookie 127.0.0.1:${port[b1]}: not known; to trust it, add to" h1.log
+	[ "$(ready)" = $'too few bookies serve it\n503' ]
+	run -1 grep -q 'serving' h1.log
+	[ ! -s h1.ready ]
+	cat client.peers >>hub.peers
+	kill -HUP "${pid[h1]}"
+	await_ready h1
+	[ "$(ready)" = $'ready\n200' ]
+	hub-pub "${as_client[@]}" news -m hello
+}
+
+# ready: what the hub's page says of it.
+ready() {
+	curl -sS --max-time 10 -w '%{http_code}' "127.0.0.1:${port[web]}/ready"
+}
+
+# without NAME FILE: the line goes, and the daemon whose file it is reads it again.
+without() {
+	sed -i "/^$1 /d" "$2.peers"
+	kill -HUP "${pid[$2]}"
+}
+
+@test "whoever is taken out of the file is off, who came and who was called" {
+	local gone='not in the peers-file any more'
+	port[b1]=$(free_port)
+	printf '%s\n' "hub ${key[server]}" "later ${key[client]}" >b1.peers
+	printf '%s\n' "127.0.0.1:${port[b1]} ${key[stranger]}" \
+	    "reader ${key[client]}" >h1.peers
+	start_bookie b1 --key-file stranger.key --peers-file b1.peers
+	start_hub h1 --key-file server.key --peers-file h1.peers
+	hub-sub "${as_client[@]}" -s x -c 0 news
+	hub-pub "${as_client[@]}" -m one news
+	start x hub-sub "${as_client[@]}" -s x news
+	wait_until 60 grep -q one x.out
+
+	without reader h1
+	wait_until 60 grep -q "connection of .*: $gone" h1.log
+	await x
+	[ "$status" -eq 77 ]
+	without hub b1
+	wait_until 60 grep -q "connection of .*: $gone" b1.log
+	echo "hub ${key[server]}" >>b1.peers
+	kill -HUP "${pid[b1]}"
+	echo "reader ${key[client]}" >>h1.peers
+	kill -HUP "${pid[h1]}"
+	hub-pub "${as_client[@]}" -m two news
+	without "127.0.0.1:${port[b1]}" h1
+	wait_until 60 grep -q "bookie 127.0.0.1:${port[b1]}: $gone" h1.log
+}
+
+# half_open PORT N: connections that send nothing, half a frame, or the first
+# message of a handshake and no more, until the other side has ended them all.
+half_open() {
+	perl -MIO::Socket::INET -e '
+	    my ($port, $n, $seed) = @ARGV;
+	    open(my $f, "<:raw", $seed) or die;
+	    read($f, my $hello, 1000);
+	    $hello = substr($hello, 1, 4 + unpack("N", substr($hello, 1, 4)));
+	    my @all = map {
+		my $s = IO::Socket::INET->new("127.0.0.1:$port") or die "$!";
+		syswrite($s, substr($hello, 0, (0, 7, 1000)[$_ % 3]));
+		$s;
+	    } 1 .. $n;
+	    open(my $up, ">", "half-open") or die;
+	    for my $s (@all) { 1 while sysread($s, my $answer, 1000) }
+	' "$1" "$2" "$data/fuzz/channel/bookie-calls"
+}
+
+@test "handshakes that never end cost little, and are ended" {
+	start_bookie b1 "${as_server[@]}"
+	local before after
+	before=$(resident b1)
+	start slow half_open "${port[b1]}" 600
+	wait_until 60 test -e half-open
+	after=$(resident b1)
+	seq 1 1000 | bk-add "${as_client[@]}" words
+	[ "$(bk-read "${as_client[@]}" words | wc -l)" -eq 1000 ]
+	[ $((after - before)) -lt 6000 ]
+	await slow
+	[ "$status" -eq 0 ]
+}
+
+# resident NAME: its memory in KiB.
+resident() {
+	awk '/^VmRSS/ { print $2 }' "/proc/${pid[$1]}/status"
+}

@@ -1,0 +1,181 @@
+#!/usr/bin/env bats
+# Space comes back: bk-ledger compact, as people and cron use it.
+# stores: local zk
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+}
+
+# log_bytes NAME: bytes of all entry logs of a bookie.
+log_bytes() {
+	find "$1" -name '*.log' -printf '%s\n' | awk '{n += $1} END {print n + 0}'
+}
+
+# is_below N COMMAND...
+is_below() {
+	local limit=$1
+	shift
+	[ "$("$@")" -lt "$limit" ]
+}
+
+@test "what was deleted gives its space back, what was not is whole" {
+	local before
+	start_bookies 1 --memory 4M --gc-interval 200ms
+	seq 1 300000 | bk-add -E 1 -W 1 -A 1 gone &
+	seq 1 50000 | bk-add -E 1 -W 1 -A 1 kept
+	wait $!
+	before=$(log_bytes b1)
+	[ "$before" -gt 9000000 ]
+	bk-ledger delete -y gone
+	# Twice looked at, and then copied.
+	bk-ledger compact
+	bk-ledger compact
+	wait_until 60 is_below $((before / 2)) log_bytes b1
+	bk-read kept | cmp - <(seq 1 50000)
+	run -66 bk-read gone
+	stop b1 KILL
+	start_bookie b1
+	bk-read kept | cmp - <(seq 1 50000)
+	is_below $((before / 2)) log_bytes b1
+}
+
+@test "compact --status tells, a line a bookie; -J for programs" {
+	start_bookies 2
+	echo x | bk-add -E 2 -W 2 -A 2 x
+	run -0 --separate-stderr bk-ledger compact
+	[ -z "$output" ]
+	[ -z "$stderr" ]
+	run -0 bk-ledger compact --status
+	[ "${#lines[@]}" -eq 2 ]
+	[ "$(cut -f 2 <<<"${lines[0]}")" = idle ]
+	bk-ledger compact --status -J | jq -e '.damaged == 0 and .logs >= 0'
+	id=$(bk-ledger bookies -o '%i\n' | head -n 1)
+	[ "$(bk-ledger compact --status --bookie "$id" -o '%b\n')" = "$id" ]
+}
+
+@test "compact --pause holds it, --rate bounds it, until told otherwise" {
+	start_bookies 1
+	bk-ledger compact --pause 1h
+	[ "$(bk-ledger compact --status -o '%S\n')" = paused ]
+	bk-ledger compact --pause 0
+	[ "$(bk-ledger compact --status -o '%S\n')" = idle ]
+	bk-ledger compact --rate 3M
+	[ "$(bk-ledger compact --status -o '%R\n')" = 3145728 ]
+	run --separate-stderr -64 bk-ledger compact --pause 1h --status
+	[ "${#stderr_lines[@]}" -eq 2 ]
+}
+
+@test "a bookie that is not there is named, and the others do it" {
+	start_bookies 1
+	run --separate-stderr -69 bk-ledger compact --bookie nobody:1
+	[[ $stderr == "bk-ledger: bookie nobody:1: "* ]]
+	run -0 bk-ledger compact -n
+	[ "$output" = "$(bk-ledger bookies -o '%i\n')" ]
+}
+
+@test "too many gone at once are kept until --confirm" {
+	local i
+	start_bookies 1 --gc-interval 1h
+	for ((i = 0; i < 150; i++)); do
+		bk-ledger create -E 1 -W 1 -A 1
+	done >ids
+	while read -r i; do
+		echo x | bk-add "$i"
+	done <ids
+	bk-ledger delete -y - <ids
+	bk-ledger compact
+	run --separate-stderr -1 bk-ledger compact
+	[[ $stderr == *"150 of its ledgers are gone from the cluster at once"* ]]
+	[ "$(bk-ledger compact --status -o '%H\n')" = 150 ]
+	bk-ledger compact --confirm
+	[ "$(grep -c 'removed: deleted' b1.log)" -eq 150 ]
+	run -0 bk-ledger compact
+}
+
+@test "bookie --scrub finds what is damaged, and the bookie names the place" {
+	start_bookies 1
+	seq 1 20000 | bk-add -E 1 -W 1 -A 1 numbers
+	stop b1
+	start_bookie b1
+	id=$(bk-ledger bookies -o '%i\n')
+	run -0 --separate-stderr bk-ledger bookie --scrub "$id"
+	[ -z "$output" ]
+	[ -z "$stderr" ]
+	log=$(find b1/data/current -name '*.log' | head -n 1)
+	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
+	[[ $stderr == "bk-ledger: bookie $id: 1 places are damaged"* ]]
+	grep -q "scrub: log 0*1 at [0-9]*: ledger [0-9]* entries" b1.log
+	# Never a wrong byte: what can be read is right, then it says so.
+	run --separate-stderr bk-read numbers
+	[ "$status" -ne 0 ]
+	[ "${#lines[@]}" -lt 20000 ]
+	seq 1 "${#lines[@]}" | cmp - <(printf '%s\n' "${lines[@]}")
+	[ "$(grep -c 'checksum does not match' b1.log)" -le 3 ]
+}
+
+@test "what a scrub finds damaged is filled again from another bookie" {
+	start_bookies 2
+	seq 1 20000 | bk-add -E 2 -W 2 -A 2 numbers
+	stop b1
+	start_bookie b1
+	id=127.0.0.1:${port[b1]}
+	log=$(find b1/data/current -name '*.log' | head -n 1)
+	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	run -1 bk-ledger bookie --scrub "$id"
+	run -1 bk-ledger check numbers
+	bk-ledger replicate numbers
+	run -0 bk-ledger check --deep numbers
+	bk-read --bookie "$id" numbers | cmp - <(seq 1 20000)
+	stop b1 KILL
+	start_bookie b1
+	bk-read --bookie "$id" numbers | cmp - <(seq 1 20000)
+}
+
+settled() { grep -q "in doubt no more" "$1.log"; }
+
+@test "what is damaged is repaired by itself, and then in doubt no more" {
+	start_bookies 2
+	seq 1 20000 | bk-add -E 2 -W 2 -A 2 numbers
+	stop b1
+	start_bookie b1
+	start repair bk-ledger replicate --follow --grace 1s
+	log=$(find b1/data/current -name '*.log' | head -n 1)
+	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
+	wait_until 60 settled b1
+	run -0 bk-ledger check --deep numbers
+	bk-read --bookie "127.0.0.1:${port[b1]}" numbers | cmp - <(seq 1 20000)
+	stop repair
+}
+
+@test "a journal damaged in its middle: refused, accepted, filled again, writable" {
+	start_bookies 3
+	for i in 1 2 3 4 5 6; do echo $i | bk-add -E 3 -W 3 -A 3 "x$i"; done
+	stop b1 KILL
+	segment=$(find b1/journal/current -name 'journal.*' -size +0 | sort | head -n 1)
+	printf XXXXXXXX | dd of="$segment" bs=1 seek=8300 conv=notrunc status=none
+	launch_bookie b1
+	await b1
+	[ "$status" -eq 74 ]
+	grep -q "error: .*journal" b1.log
+	start repair bk-ledger replicate --follow --grace 1s
+	start_bookie b1 --accept-damage
+	wait_until 60 settled b1
+	for i in 1 2 3 4 5 6; do [ "$(bk-read "x$i")" = $i ]; done
+	# What it had kept is settled first, what was copied to it after that.
+	wait_until 60 eval 'bk-ledger check --deep >/dev/null'
+	stop repair
+	writable() { bk-ledger bookies -o '%i %m\n' |
+	    grep -qx "127.0.0.1:${port[b1]} writable"; }
+	wait_until 60 writable
+	for n in 2 3; do
+		bk-ledger bookie --read-only "127.0.0.1:${port[b$n]}"
+	done
+	echo new | bk-add -E 1 -W 1 -A 1 new
+	[ "$(bk-read new)" = new ]
+}

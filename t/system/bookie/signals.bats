@@ -1,0 +1,174 @@
+#!/usr/bin/env bats
+# A bookie's signals, readiness and ways of ending (cli.md 1.5, 3.6).
+
+load ../../lib/shell/common
+load ../../lib/shell/frames
+
+setup() {
+	enter_own_folder
+	new_cluster
+}
+
+@test "TERM and INT: what is in hand is answered, exit status 0" {
+	local signal
+	for signal in TERM INT; do
+		start_bookie b1
+		at=127.0.0.1:${port[b1]}
+		start "$signal" frame "$at" send "$(add2 1 0)" recv 1 end
+		wait_until 60 test -s "$signal.out"
+		stop b1 "$signal"
+		[ "$status" -eq 0 ]
+		await "$signal"
+		[ "$(cat "$signal.out")" = "$(added2 0 1 0)"$'\n'end ]
+	done
+}
+
+@test "after TERM the next start replays nothing" {
+	start_bookie b1
+	at=127.0.0.1:${port[b1]}
+	expect "$at" "$(add2 1 0)" "$(added2 0 1 0)"
+	stop b1
+	start_bookie b1
+	run grep replayed b1.log
+	[ "$status" -eq 1 ]
+	expect "$at" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
+	stop b1 KILL
+	start_bookie b1
+	expect "$at" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
+}
+
+@test "a stopped bookie is off the list at once" {
+	start_bookie b1
+	stop b1
+	[ "$(bk-ledger bookies | cut -f 2)" = down ]
+}
+
+@test "USR1 writes one line of JSON" {
+	start_bookie b1
+	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
+	kill -USR1 "${pid[b1]}"
+	wait_until 60 grep -q '^{' b1.log
+	grep '^{' b1.log | jq -e '.adds == 1 and .readonly == 0 and
+	    .accepts == 1 and .add_seconds.count == 1 and
+	    .disk_size_bytes > 0'
+}
+
+@test "--ports-file names every socket, --listen takes several" {
+	start_bookie b1 --listen "[::1]:0" --listen "unix:$dir/here" \
+	    --ports-file ports
+	[ "$(sed -n 1p ports)" = "127.0.0.1:${port[b1]}" ]
+	[[ $(sed -n 2p ports) == '[::1]:'[0-9]* ]]
+	[ "$(sed -n 3p ports)" = "unix:$dir/here" ]
+	while read -r at; do
+		expect "$at" "$(add2 1 0)" "$(added2 0 1 0)"
+	done <ports
+	stop b1
+	[ ! -e here ]
+}
+
+@test "--advertise is what clients are told and the id is made of" {
+	start_bookie b1 --advertise bookie.example:7000
+	grep -q '^bookieHost: "bookie.example:7000"' b1/data/current/VERSION
+}
+
+@test "what it says has a time, or a level for the journal, where wanted" {
+	local day='[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}\.[0-9]{3}[+-][0-9]{4}'
+	touch b1.log b2.log
+	JOURNAL_STREAM=$(stat -c %d:%i b1.log) start_bookie b1
+	grep -q '^<6>bk-bookied: info: ' b1.log
+	JOURNAL_STREAM=1:1 start_bookie b2 --log-time
+	grep -Eq "^$day bk-bookied: info: " b2.log
+	run ! grep -Ev "^$day bk-bookied: " b2.log
+}
+
+@test "--syslog: the system's log gets what it says, standard error nothing" {
+	mkdir dev
+	touch dev/null dev/urandom
+	start system socat -u UNIX-RECV:dev/log -
+	wait_until 60 test -S dev/log
+	# shellcheck disable=SC2016 # for the inner shell
+	start b1 unshare --user --map-root-user --mount sh -c '
+	    for d in null urandom; do mount --bind /dev/$d dev/$d; done
+	    mount --rbind dev /dev
+	    exec "$@"' sh bk-bookied --syslog --data "$dir/b1" --id one \
+	    --listen 127.0.0.1:0
+	wait_until 60 grep -qa 'bk-bookied\[[0-9]*\]: info: .*serving' system.out
+	stop b1
+	[ "$status" -eq 0 ]
+	[ ! -s b1.log ]
+}
+
+@test "a port in use: 71, with the address, and nothing else is bound" {
+	start_bookie b1
+	start b2 bk-bookied --data "$dir/b2" --listen 127.0.0.1:0 \
+	    --listen "127.0.0.1:${port[b1]}"
+	await b2
+	[ "$status" -eq 71 ]
+	grep -q "127.0.0.1:${port[b1]}.*process ${pid[b1]}" b2.log
+}
+
+@test "--daemon returns when ready, and passes on why it is not" {
+	run bk-bookied --daemon --data "$dir/b1" --id one --listen 127.0.0.1:0 \
+	    --ports-file ports --pidfile pid
+	[ "$status" -eq 0 ]
+	expect "$(cat ports)" "$(add2 1 0)" "$(added2 0 1 0)"
+	run bk-bookied --daemon --data "$dir/b2" --id two --listen 127.0.0.1:0 \
+	    --pidfile pid
+	[ "$status" -eq 78 ]
+	[[ $output == *pid:*locked* ]]
+	kill "$(cat pid)"
+	wait_until 60 flock -n pid true
+}
+
+@test "-t tests the configuration and touches nothing" {
+	echo "data $dir/b1" >config
+	bk-bookied -t -C config
+	echo 'dta x' >>config
+	run bk-bookied -t -C config
+	[ "$status" -eq 78 ]
+	[[ $output == *config:2* ]]
+	run bk-bookied -t --cluster nonsense:// --data "$dir/b1"
+	[ "$status" -eq 78 ]
+	for at in 'a b' a: 7000 a:0 '[a]b:1' ::1; do
+		run -78 bk-bookied -t --data "$dir/b1" --advertise "$at"
+		[[ $output == *"--advertise needs HOST:PORT"* ]]
+	done
+	for at in a.example a_b:1 '[::1]:1'; do
+		bk-bookied -t --data "$dir/b1" --advertise "$at"
+	done
+	[ ! -e b1 ]
+}
+
+@test "usage errors are 64" {
+	run bk-bookied --data "$dir/b1" operand
+	[ "$status" -eq 64 ]
+	run bk-bookied --cluster zk://127.0.0.1/l --data d --idle-exit 5s
+	[ "$status" -eq 64 ]
+	[[ $output == *--stay-listed* ]]
+	run bk-bookied --cluster zk://127.0.0.1/l
+	[ "$status" -eq 64 ]
+	[ "${#lines[@]}" -eq 2 ]
+}
+
+@test "a metadata store that is not there is 69, and named" {
+	run bk-bookied --cluster "zk://127.0.0.1:$(free_port)/l" --data "$dir/b1" \
+	    --listen 127.0.0.1:0
+	[ "$status" -eq 69 ]
+	[[ $output == *'Connection refused'* ]]
+}
+
+# bats test_tags=root
+@test "-u: it becomes that user once the sockets are bound" {
+	install -d -o nobody b1 cluster
+	local above=$dir
+	until [ "$above" = / ]; do
+		chmod o+x "$above"
+		above=${above%/*}
+		above=${above:-/}
+	done
+	start_bookie b1 -u nobody
+	[ "$(stat -c %U "/proc/${pid[b1]}")" = nobody ]
+	grep -q '^Uid:.*65534.*65534.*65534.*65534' "/proc/${pid[b1]}/status"
+	run bk-bookied --data "$dir/b2" --id x -u no-such-user
+	[ "$status" -eq 78 ]
+}

@@ -1,0 +1,243 @@
+#!/usr/bin/env bats
+# Restored metadata never mixes two logs. The procedures come from bk-operate(7).
+# stores: local zk
+
+load ../../lib/shell/common
+load ../../lib/shell/examples
+
+# Tests replace the data of ZooKeeper, so each one has its own server.
+setup_file() {
+	:
+}
+
+teardown_file() {
+	:
+}
+
+setup() {
+	enter_own_folder
+	start_store
+	new_cluster
+	files=$dir/cluster
+	[ "$store" = local ] || files=$ZK_HOME/data
+}
+
+add() {
+	bk-add -E 1 -W 1 -A 1 "$@"
+}
+
+last_id() {
+	bk-ledger list -o '%l\n' "$1" | tail -n 1
+}
+
+# documented TITLE [N]: runs that display of the manual.
+documented() {
+	display bk-operate.7 "$@" | sed "s,/srv/store,$files,g" >script
+	[ -s script ]
+	bash -e script
+}
+
+# replace_files DIRECTORY: makes it the directory of the metadata store.
+replace_files() {
+	if [ "$store" = zk ]; then
+		# shellcheck disable=SC2034 # stop reads it
+		pid[zookeeper]=$ZK_PID
+		stop zookeeper KILL
+	fi
+	mv "$files" replaced.$((++replacements))
+	mv "$1" "$files"
+	[ "$store" = local ] || restart_zookeeper
+}
+
+restore_dump() {
+	if [ "$store" = zk ]; then
+		mkdir empty
+		replace_files empty
+		documented 'From a dump' 1
+	else
+		rm -rf "$files.old"
+		documented 'From a dump' 2
+	fi
+}
+
+# Takes both kinds of backup, then writes ledgers up to id $newest on b1.
+write_past_backup() {
+	start_bookie b1
+	add -m kept before
+	stop b1
+	bk-ledger dump >ledgers.dump
+	cp -a "$files" copy
+	start_bookie b1
+	seq 5 | add after
+	seq 5 | add after
+	newest=$(last_id after)
+}
+
+# The new log is a prefix of the lost ones, so none of its adds would conflict.
+new_log_is_separate() {
+	seq 2 | add fresh
+	[ "$(last_id fresh)" -gt "$newest" ]
+	[ "$(bk-read fresh)" = "$(seq 2)" ]
+}
+
+@test "load skips the ids of an absent bookie, which later collects only lost ledgers" {
+	start_bookie b2
+	stop b2
+	write_past_backup
+	stop b1
+	restore_dump
+	start_bookie b2
+	new_log_is_separate
+	start_bookie b1 --gc-interval 100ms
+	wait_until 60 grep -q "ledger $newest: removed" b1.log
+	documented 'After either procedure'
+	[ "$(bk-read before)" = kept ]
+}
+
+@test "two restores of one dump issue different ids" {
+	local first
+	write_past_backup
+	stop b1
+	restore_dump
+	start_bookie b1
+	new_log_is_separate
+	first=$(last_id fresh)
+	stop b1
+	restore_dump
+	start_bookie b2
+	new_log_is_separate
+	newest=$(last_id fresh)
+	[ $((newest >> 32)) -ne $((first >> 32)) ]
+	[ "$newest" -lt $((1 << 53)) ]
+
+	# A dump of the restored cluster can be restored in turn.
+	bk-ledger dump >ledgers.dump
+	stop b2
+	restore_dump
+	start_bookie b3
+	[ $(($(bk-ledger create -E 1 -W 1 -A 1) >> 32)) -gt $((newest >> 32)) ]
+}
+
+@test "cluster restored skips the ids of an absent bookie" {
+	write_past_backup
+	stop b1
+	replace_files copy
+	documented 'From a copy of the files'
+	start_bookie b2
+	new_log_is_separate
+}
+
+@test "a starting bookie advances the counter, also past deleted ledgers" {
+	write_past_backup
+	newest=$(bk-ledger create -E 1 -W 1 -A 1)
+	bk-ledger recover "$newest"
+	bk-ledger delete -y after "$newest"
+	stop b1
+	start_bookie b1 --gc-interval 100ms
+	wait_until 60 grep -q "ledger $newest: removed" b1.log
+	stop b1
+	replace_files copy
+	start_bookie b1
+	grep -q "ledger $newest is newer than" b1.log
+	new_log_is_separate
+}
+
+# ZooKeeper rejects a client that has seen later transactions; this adds some.
+bookie_noticed() {
+	bk-ledger bookies -o '%s\n' | grep -qx up && grep -q 'is newer than' b1.log
+}
+
+@test "a running bookie notices that the metadata store was replaced" {
+	write_past_backup
+	replace_files copy
+	if [ "$store" = local ]; then
+		await b1
+		[ "$status" -eq 69 ]
+		grep -q 'moved or replaced while in use' b1.log
+		start_bookie b1
+	fi
+	wait_until 120 bookie_noticed
+	new_log_is_separate
+}
+
+@test "a writer does not take an id under which its bookie has entries" {
+	start_bookie b1
+	# The next named log takes id 0 for itself and id 1 for its ledger.
+	newest=$(bk-ledger create -E 1 -W 1 -A 1 --id 1)
+	seq 5 | bk-add 1
+	bk-ledger delete -y 1
+	run -73 bk-ledger create -E 1 -W 1 -A 1 --id 1
+	new_log_is_separate
+	run -66 bk-read 1
+}
+
+@test "explicit ids, a restart and an undelete leave the counter alone" {
+	local id
+	start_bookie b1
+	add -m kept app
+	bk-ledger dump >ledgers.dump
+	for id in 5000 9223372036854775807; do
+		bk-ledger create -E 1 -W 1 -A 1 --id $id
+		bk-add -m line $id
+	done
+	bk-ledger delete -y app "$id"
+	bk-ledger load <ledgers.dump
+	bk-ledger cluster -n restored
+	stop b1
+	start_bookie b1
+	[ "$(bk-ledger create -E 1 -W 1 -A 1)" -eq 2 ]
+}
+
+@test "a dump restores subscriptions and the later messages of an open ledger" {
+	start_bookies 3
+	start_hub h1 --shards 2
+	hub-sub -s billing -c 0 orders
+	echo 1 | hub-pub orders
+	bk-ledger dump >ledgers.dump
+	echo 2 | hub-pub orders
+	stop h1 KILL
+	stop b1
+	stop b2
+	stop b3
+	restore_dump
+	start_bookies 3
+	start_hub h1
+	echo 3 | hub-pub orders
+	[ "$(hub-sub -s billing --lag orders)" -eq 3 ]
+	[ "$(hub-sub -s billing -c 3 orders)" = "$(seq 3)" ]
+	# A shard that has changed since the dump is not a conflict.
+	grep -v ^ledger ledgers.dump | bk-ledger load
+}
+
+@test "load does not attach a dumped name to the ledgers of another log" {
+	start_bookie b1
+	add -m ours app
+	bk-ledger dump >ledgers.dump
+	export BK_CLUSTER=local:$dir/other
+	start_bookie b2
+	add -m theirs payroll
+	run -73 bk-ledger load <ledgers.dump
+	run -66 bk-read app
+	sed -i /^instance/d ledgers.dump
+	run -73 bk-ledger load <ledgers.dump
+	[[ $output = *'has a different ledger'* ]]
+	run -66 bk-read app
+}
+
+@test "load replaces damaged shard metadata" {
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s billing -c 0 orders
+	echo 1 | hub-pub orders
+	bk-ledger dump >ledgers.dump
+	echo 2 | hub-pub orders
+	stop h1
+	tree-check "$BK_CLUSTER" corrupt -bk/shards/00000
+	run -76 bk-ledger check
+	grep ^shard ledgers.dump | bk-ledger load
+	bk-ledger check
+	start_hub h1
+	echo 3 | hub-pub orders
+	[ "$(hub-sub -s billing --lag orders)" -eq 3 ]
+	[ "$(hub-sub -s billing -c 3 orders)" = "$(seq 3)" ]
+}

@@ -1,0 +1,230 @@
+#!/usr/bin/env bats
+# The embedded store as people meet it: who may use it, who holds it, how full
+# its disk is.
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	export BK_CLUSTER=local:$dir/cluster
+	tree-check "$BK_CLUSTER" init
+}
+
+# hold_store: a process that takes the writer's lock and is then stopped; its
+# process id in ${pid[holder]}.
+hold_store() {
+	# shellcheck disable=SC2016 # Perl's
+	start holder perl -e '
+		use Fcntl qw(:DEFAULT :seek);
+		open(F, "+<", $ARGV[0]) or die;
+		my $lock = pack("s s x![q] q q l x![q]", F_WRLCK, SEEK_SET,
+		    0, 0, 0);
+		fcntl(F, F_SETLKW, $lock) or die;
+		$| = 1;
+		print "held\n";
+		kill STOP => $$;' "$dir/cluster/writer"
+	wait_until 60 is_stopped "${pid[holder]}"
+}
+
+@test "a store held by a stopped process: 75, in seconds, and by whom" {
+	hold_store
+	SECONDS=0
+	run --separate-stderr -75 bk-ledger list
+	[ "$SECONDS" -lt 30 ]
+	[[ $stderr == *"store held by pid ${pid[holder]} (stopped)"* ]]
+	kill -KILL "${pid[holder]}"
+	wait_until 60 bk-ledger list
+}
+
+# has_name: bk-add holds the name.
+has_name() {
+	bk-ledger list --names -o '%h\n' | grep -q " ${pid[add]} "
+}
+
+@test "a store that is held once bk-add has the name ends it as well" {
+	start_bookies 2
+	mkfifo pipe
+	exec 7<>pipe
+	start first sh -c 'exec bk-add -o "%s\n" t <pipe'
+	echo one >&7
+	wait_until 60 grep -qx one first.out
+	# The name's last ledger is to be recovered first, and no bookie answers.
+	stand_still b1 b2
+	stop first KILL
+	start add bk-add -m two t
+	wait_until 60 has_name
+	hold_store
+	kill -CONT "${pid[b1]}" "${pid[b2]}"
+	await add
+	[ "$status" -eq 75 ] || [ "$status" -eq 69 ]
+	grep -q '^bk-add: t: ' add.log
+}
+
+@test "another user gets 77, and whose store it is" {
+	if [ $EUID -eq 0 ]; then
+		chmod 755 "$dir" "$dir/cluster"
+		chown -R 12345 "$dir/cluster"
+		run --separate-stderr -77 bk-ledger list
+		[[ $stderr == *"$dir/cluster: belongs to user 12345"* ]]
+	else
+		run --separate-stderr -77 bk-ledger list --cluster local:/
+		[[ $stderr == *"belongs to user 0"* ]]
+	fi
+}
+
+@test "a second pid namespace gets 78" {
+	start_bookie b1
+	run --separate-stderr -78 unshare --user --map-root-user --pid --fork \
+	    --mount-proc bk-ledger list
+	[[ $stderr == *"another pid namespace"* ]]
+	stop b1
+	unshare --user --map-root-user --pid --fork --mount-proc \
+	    bk-ledger list
+}
+
+@test "a store that was emptied is damaged, not new: 74" {
+	truncate -s 0 "$dir/cluster/data.mdb"
+	run --separate-stderr -74 bk-ledger list
+	[[ $stderr == *"the store has lost its mark"* ]]
+}
+
+# damage_store FROM TO: bytes of the store change behind its back, as on a disk
+# that rots.
+damage_store() {
+	FROM=$1 TO=$2 perl -0777 -pi -e 's/\Q$ENV{FROM}\E/$ENV{TO}/g' \
+	    "$dir/cluster/data.mdb"
+}
+
+@test "a store in which nothing is found is damaged, not new: 76" {
+	damage_store /ledgers /lodgers
+	run --separate-stderr -76 bk-ledger list
+	[[ $stderr == *damaged* ]]
+	run --separate-stderr -76 bk-bookied --data "$dir/b1" --listen 127.0.0.1:0
+	[[ $stderr == *damaged* ]]
+}
+
+@test "a ledger whose name cannot be read is no orphan, and is not deleted" {
+	start_bookie b1
+	echo kept | bk-add -E 1 -W 1 -A 1 kept
+	id=$(bk-ledger list -o '%l\n')
+	stop b1
+	cp "$dir/cluster/data.mdb" whole
+	local place
+	for place in 'bkchain 1' names/kept; do
+		cp whole "$dir/cluster/data.mdb"
+		damage_store "$place" "${place/k/q}"
+		run -0 --separate-stderr bk-ledger list --orphans
+		[ -z "$output" ]
+		run -77 bk-ledger delete -y "$id"
+	done
+}
+
+@test "a store that rots: --verify names it with 1, and nothing is collected" {
+	start_bookie b1 --gc-interval 300ms
+	echo kept | bk-add -E 1 -W 1 -A 1 kept
+	echo gone | bk-add -E 1 -W 1 -A 1 gone
+	id=$(bk-ledger create -E 1 -W 1 -A 1 --property colour=turquoise)
+	bk-ledger cluster --verify
+	stop b1
+	damage_store turquoise turkuoise
+	run --separate-stderr -1 bk-ledger cluster --verify
+	[ -z "$output" ]
+	[[ $stderr == "bk-ledger: store $dir/cluster: node "*"/L$(
+	    printf %04d "$id"): damaged" ]]
+	start_bookie b1 --gc-interval 300ms
+	bk-ledger delete -y gone
+	wait_until 60 grep -q 'collection: refused: the metadata store is damaged' \
+	    b1.log
+	run ! grep -q removed b1.log
+	[ "$(bk-read kept)" = kept ]
+}
+
+@test "a store that crashes LMDB is told as damaged; a dump makes it again" {
+	local seed
+	start_bookies 2
+	seq 1000 | bk-add -E 2 -W 2 -A 2 numbers
+	for _ in $(seq 60); do
+		bk-ledger create -E 2 -W 2 -A 2 --property "some=$RANDOM"
+	done >ids
+	bk-ledger dump >saved
+	stop b1
+	stop b2
+	cp cluster/data.mdb sound
+	for seed in $(seq 40); do
+		cp sound cluster/data.mdb
+		perl -e 'srand shift; open my $f, "+<", shift;
+		    for (1 .. 3) {
+			seek $f, 8192 + rand((-s $f) - 8192 - 64), 0;
+			print $f pack "L16", map { rand 2**32 } 1 .. 16 }' \
+		    "$seed" cluster/data.mdb
+		status=0
+		bk-ledger list >out 2>err || status=$?
+		case $status in
+		0 | 76) ;;
+		74) grep -q damaged err ;;
+		*) fail "seed $seed: $status $(cat err)" ;;
+		esac
+	done
+	# Pages that the file has no more: a crash for certain.
+	cp sound cluster/data.mdb
+	truncate -s 12288 cluster/data.mdb
+	run -74 bk-ledger list
+	[[ $output = *damaged* ]]
+
+	mv cluster damaged
+	bk-ledger load <saved
+	start_bookies 2
+	[ "$(bk-read numbers)" = "$(seq 1000)" ]
+	bk-ledger check
+	echo more | bk-add -E 2 -W 2 -A 2 numbers
+}
+
+@test "a full disk: what is there is shown, nothing new is half stored" {
+	mkdir small
+	cat >inner <<-'END'
+		set -e
+		mount -t tmpfs -o size=1m none small
+		export BK_CLUSTER=local:$PWD/small/store
+		tree-check "$BK_CLUSTER" init
+		tree-check "$BK_CLUSTER" create 20 | sort -n >before
+		dd if=/dev/zero of=small/fill bs=4k 2>dd.log || true
+		n=0
+		while tree-check "$BK_CLUSTER" create 100 >>made 2>>create.log
+		do
+			n=$((n + 1))
+			[ "$n" -lt 100 ] || exit 1
+		done
+		tree-check "$BK_CLUSTER" list >after
+		rm small/fill
+		tree-check "$BK_CLUSTER" create 1 >>made
+		tree-check "$BK_CLUSTER" list >last
+	END
+	unshare --user --map-root-user --mount sh inner
+	sort -n before made >all
+	comm -23 <(sort all) <(sort last) >lost
+	[ ! -s lost ]
+	comm -23 <(sort before) <(sort after) >hidden
+	[ ! -s hidden ]
+}
+
+has_lines() {
+	[ "$(wc -l <"$2")" -ge "$1" ]
+}
+
+@test "killed writers leave a store that can be written" {
+	for _ in 1 2 3 4 5; do
+		start a tree-check "$BK_CLUSTER" create 100000
+		start b tree-check "$BK_CLUSTER" create 100000
+		wait_until 60 has_lines 20 a.out
+		wait_until 60 has_lines 20 b.out
+		kill -KILL "${pid[a]}" "${pid[b]}"
+		await a
+		await b
+		cat a.out b.out >>made
+	done
+	run tree-check "$BK_CLUSTER" list
+	[ "$status" -eq 0 ]
+	comm -23 <(sort made) <(sort <<<"$output") >lost
+	[ ! -s lost ]
+	[ -z "$(sort made | uniq -d)" ]
+}

@@ -1,0 +1,253 @@
+#!/usr/bin/env bats
+# Every example of the pages runs as a reader sees it, and does what the page
+# says of it.
+# limit: 180 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../../lib/shell/common
+load ../../lib/shell/examples
+
+# run_block PAGE N: it, with exit status 0; what it prints is in $output.
+run_block() {
+	page_block "$1" "$2" | commands >script
+	[ -s script ]
+	run -0 --separate-stderr bash -e script
+}
+
+@test "bk-read: follow a log" {
+	has_blocks bk-read.1 3
+	printf 'an ERROR\nno more\n' | bk-add -q app
+	run_block bk-read.1 1
+	[ "$output" = 'an ERROR' ]
+}
+
+@test "bk-read: what is new since the last run" {
+	printf 'an ERROR\nanother ERROR\n' | bk-add -q app
+	run_block bk-read.1 2
+	[ "$output" = 2 ]
+	bk-add -m 'a third ERROR' app
+	run_block bk-read.1 2
+	[ "$output" = 1 ]
+}
+
+@test "bk-read: any bytes back" {
+	echo text >file
+	tar c file | zstd -q | bk-add -q --raw backup
+	run_block bk-read.1 3
+	[ "$output" = file ]
+}
+
+@test "bk-ledger: names whose writer was killed are ended, and no others" {
+	local name
+	has_blocks bk-ledger.1 4
+	for name in killed alive; do
+		mkfifo "$name"
+		start "$name" sh -c "exec bk-add -q $name <$name"
+	done
+	exec 7>killed 8>alive
+	wait_until 60 eval '[ "$(bk-ledger list --names | grep -c process)" -eq 2 ]'
+	stop killed KILL
+	run_block bk-ledger.1 1
+	[ "$(bk-ledger list --names -o '%n %S\n')" = $'alive writing\nkilled ended' ]
+	echo more >&8
+	exec 7>&- 8>&-
+	await alive
+	[ "$status" -eq 0 ]
+	[ "$(bk-read alive)" = more ]
+}
+
+@test "bk-ledger: what is older than a month goes" {
+	echo old | bk-add -q app
+	echo new | bk-add app
+	run_block bk-ledger.1 2
+	[ "$(bk-read app)" = $'old\nnew' ]
+	mapfile -t ids < <(bk-ledger list app -o '%l\n')
+	# The same as of a month ago, in a cluster of its own: the last one stays.
+	bk-ledger dump | make_old >old
+	export XDG_STATE_HOME=$dir/old.state
+	bk-ledger load <old
+	[ "$(bk-ledger list app | wc -l)" -eq 2 ]
+	run_block bk-ledger.1 2
+	[ "$(bk-ledger list app -o '%l\n')" = "${ids[1]}" ]
+}
+
+# make_old: a dump in which all ledgers were made 31 days ago (ctime, field 10 of
+# the record, stands before its custom metadata).
+make_old() {
+	# shellcheck disable=SC2016 # Perl's
+	perl -MMIME::Base64 -ape '
+		sub varint {
+			my ($n, $out) = (@_, "");
+			while ($n > 127) {
+				$out .= chr($n % 128 + 128);
+				$n = int($n / 128);
+			}
+			return $out . chr $n;
+		}
+		if ($F[0] eq "ledger") {
+			my $ago = varint((time - 31 * 86400) * 1000);
+			my $record = decode_base64($F[2]);
+			$record =~ s/\x50[\x80-\xff]{5}[\x00-\x7f]\x5a/\x50$ago\x5a/
+			    or die "no time of creation";
+			$_ = "ledger\t$F[1]\t" . encode_base64($record, "") . "\n";
+		}'
+}
+
+@test "bk-ledger: space is given back at night" {
+	echo one | bk-add -q t
+	page_block bk-ledger.1 3 | commands | sed 's/^0 3 \* \* \* //' >script
+	[ "$(cat script)" = 'bk-ledger compact' ]
+	run -0 bash -e script
+}
+
+@test "bk-ledger: the ids of everything" {
+	echo one | bk-add -q t
+	echo two | bk-add t
+	run_block bk-ledger.1 4
+	[ "$output" = "$(bk-ledger list -o '%l\n')" ]
+}
+
+@test "bk-add: some lines; what was stored, line by line" {
+	has_blocks bk-add.1 4
+	run_block bk-add.1 1
+	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
+	run_block bk-add.1 2
+	[[ ${lines[0]} =~ ^[0-9]+:0\ a$ ]]
+	[ "${lines[1]}" = "${lines[0]/0 a/1 b}" ]
+}
+
+@test "bk-add: any bytes, any separator" {
+	mkdir -p work/sub
+	cd work
+	touch 'a file' $'a\nline' sub/x
+	run_block bk-add.1 3
+	cmp <(bk-read -0 paths | sort -z) <(find . -print0 | sort -z)
+	bk-read --raw backup | tar t | grep -qx './a file'
+}
+
+@test "bk-add: again with what was not stored" {
+	run_block bk-add.1 4
+	[ "$(bk-read export)" = "$(seq 1 9)" ]
+	[ ! -s rest ]
+}
+
+three_up() {
+	[ "$(bk-ledger bookies -o '%s\n' | grep -cx up)" -eq 3 ]
+}
+
+@test "bk-bookied: three to try things out" {
+	has_blocks bk-bookied.8 4
+	page_block bk-bookied.8 1 | commands | sed 's/^/exec /' >script
+	start local bash -e script
+	wait_until 60 three_up
+	echo hi | bk-add t
+	[ "$(bk-read t)" = hi ]
+	stop local
+	[ "$status" -eq 0 ]
+}
+
+@test "bk-bookied: the journal on a disk of its own" {
+	start_zookeeper
+	echo 'listen 127.0.0.1:0' >config
+	export BK_CLUSTER=zk://$ZK/ledgers BK_CONFIG=$dir/config
+	bk-ledger cluster init
+	mkdir nvme srv
+	page_block bk-bookied.8 2 | commands | sed "s/^bk-bookied/exec &/
+	    s,zk1\,zk2\,zk3,$ZK,; s, /nvme/, $dir/nvme/,; s, /srv/, $dir/srv/," \
+	    >script
+	start bookie bash -e script
+	wait_until 60 grep -q serving bookie.log
+	echo hi | bk-add -E 1 -W 1 -A 1 t
+	[ -n "$(ls nvme/bk/current/journal.*)" ]
+	stop bookie
+	[ "$status" -eq 0 ]
+	[ -n "$(ls srv/bk/current)" ]
+}
+
+@test "bk-bookied: drain one before work on its machine" {
+	new_cluster
+	start_bookie b1 --pidfile "$dir/pid"
+	page_block bk-bookied.8 3 | commands |
+	    sed "s,/var/lib/bk-bookied/pid,$dir/pid," >script
+	bash -e script
+	is_read_only() {
+		[ "$(bk-ledger bookies -o '%m\n')" = read-only ]
+	}
+	wait_until 60 is_read_only
+}
+
+@test "bk-bookied: what is in the journal" {
+	new_cluster
+	start_bookie b1
+	echo hi | bk-add -E 1 -W 1 -A 1 t
+	stop b1
+	page_block bk-bookied.8 4 | commands |
+	    sed "s,/srv/bk/current/journal,$dir/b1/journal/current/journal,
+	    s,/srv/bk,$dir/b1/data," >script
+	run -0 bash -e script
+	jq -e . <<<"$output" >/dev/null
+}
+
+# subscribed TOPIC: "x" has what is published there from now on.
+subscribed() {
+	hub-sub -s x -c 0 "$1"
+}
+
+@test "hub-pub: one message; each line to its topic; a probe; what was not stored" {
+	has_blocks hub-pub.1 4
+	subscribed orders
+	run_block hub-pub.1 1
+	[ "$(hub-sub -s x -c 1 orders | cat)" = '{"id":1}' ]
+	run_block hub-pub.1 2
+	[[ ${lines[0]} =~ ^eu\ [0-9]+$ && ${lines[1]} =~ ^us\ [0-9]+$ ]]
+	run_block hub-pub.1 3
+	[[ $output =~ ^[0-9]+\.[0-9]+$ ]]
+	subscribed export
+	run_block hub-pub.1 4
+	[ "$(hub-sub -s x -c 9 export | cat)" = "$(seq 1 9)" ]
+}
+
+# works BLOCK CONDITION...: the block, which goes on for ever, until the condition
+# holds.
+works() {
+	page_block hub-sub.1 "$1" | commands >script
+	shift
+	start forever bash -e script
+	wait_until 60 "$@"
+}
+
+@test "hub-sub: a command for each; four at once; a pipe; how many wait" {
+	has_blocks hub-sub.1 8
+	hub-sub -s billing -c 0 orders
+	hub-sub -s index -c 0 docs
+	hub-sub -s copy -c 0 orders
+	seq 1 3 | hub-pub orders
+	seq 1 8 | hub-pub docs
+	run_block hub-sub.1 4
+	[ "$output" = 3 ]
+	printf '#!/bin/sh\ncat >>charged\necho >>charged\n' >charge
+	chmod +x charge
+	seq 1 3 >all
+	works 1 cmp -s charged all
+	mkdir out
+	# shellcheck disable=SC2016 # for the inner shell
+	works 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
+	works 3 grep -qx 3 forever.out
+}
+
+@test "hub-sub: dead letters are stored, listed, processed and discarded" {
+	hub-sub -s billing -c 0 orders
+	seq 1 3 | hub-pub orders
+	printf '#!/bin/sh\n[ -e fixed ] || exit 65\ncat\n' >charge
+	chmod +x charge
+	# shellcheck disable=SC2016 # for the inner shell
+	works 5 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	run_block hub-sub.1 6
+	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
+	touch fixed
+	run_block hub-sub.1 7
+	[ "$output" = 1 ]
+	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 2 ]
+	run_block hub-sub.1 8
+	prints_nothing hub-sub -s dead-letter --peek orders.dead
+}

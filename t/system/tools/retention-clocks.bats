@@ -1,0 +1,109 @@
+#!/usr/bin/env bats
+# Retention by age when the clock of one program is wrong.
+# stores: local zk
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	export BK_CONFIG=$dir/config FAKETIME_DONT_FAKE_MONOTONIC=1
+	faketime=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
+	start_bookies 1
+}
+
+# shifted OFFSET COMMAND...: runs the command with a wrong wall clock.
+shifted() {
+	LD_PRELOAD=$faketime FAKETIME=$1 "${@:2}"
+}
+
+compacts_to() {
+	bk-ledger compact && [ "$(bk-read log)" = "$1" ]
+}
+
+check_offset() {
+	bk-ledger create --keep-time 30d log
+	bk-add -m 1 log
+	shifted "$1" bk-add -m 2 log
+	shifted "$1" bk-add -m 3 log
+	shifted "$1" bk-ledger compact
+	prints_nothing shifted "$1" bk-ledger truncate -y --older 30d log
+	bk-add -m 4 log
+	prints_nothing bk-ledger truncate -y --older 30d log
+	compacts_to "$(seq 4)"
+	bk-ledger set --keep-time 100ms log
+	wait_until 60 compacts_to 4
+}
+
+@test "a slow clock neither expires recent entries nor stops retention" {
+	check_offset -400d
+}
+
+@test "a fast clock neither expires recent entries nor stops retention" {
+	check_offset +400d
+}
+
+@test "ledgers older than their metadata nodes, as after a load, keep their age" {
+	shifted -50d bk-add -m 1 log
+	shifted -40d bk-add -m 2 log
+	shifted -20d bk-add -m 3 log
+	bk-ledger set --keep-time 30d log
+	bk-add -m 4 log
+	[ "$(bk-read log)" = "$(seq 2 4)" ]
+}
+
+# clock_reads: prints how often the node that tells the store's time was written.
+clock_reads() {
+	tree-check "$BK_CLUSTER" version -bk/names
+}
+
+@test "an age check writes to the metadata store only if it drops a ledger" {
+	shifted -50d bk-add -m 1 log
+	shifted -40d bk-add -m 2 log
+	oldest=$(bk-read -c 1 -o %l log)
+	bk-ledger set --keep-time 30d log
+	[ "$(bk-ledger truncate -n --older 30d log)" = "$oldest" ]
+	run -0 bk-ledger compact -n
+	[ "${lines[0]}" = "log"$'\t'"$oldest" ]
+	prints_nothing bk-ledger truncate -y --older 45d log
+	[ "$(clock_reads)" -eq 0 ]
+	[ "$(bk-ledger truncate -y --older 30d log)" = "$oldest" ]
+	[ "$(clock_reads)" -eq 1 ]
+}
+
+@test "hubs with wrong clocks date messages by the metadata store's clock" {
+	for offset in -400d +400d; do
+		shifted $offset start_hub h1 --shards 1
+		hub-pub --keep 30d topic
+		shifted +800d hub-pub -m message topic
+		ms=$(hub-sub --peek -J topic | jq -s 'last.ts')
+		days=$(((ms / 1000 - EPOCHSECONDS) / 86400))
+		[ "$days" -eq 0 ]
+		stop h1
+	done
+}
+
+is_deleted() {
+	bk-ledger list -o '%l\n' >ledgers || return
+	[ "$(grep -cx "$1" ledgers)" -eq 0 ]
+}
+
+@test "a fast hub keeps a slow hub's recent messages and drops expired ones" {
+	# Hubs drop whole ledgers, so each topic gets a ledger of its own.
+	for rule in recent:30d expired:1s; do
+		shifted -400d start_hub h1 --shards 1
+		hub-pub --keep "${rule#*:}" "${rule%:*}"
+		seq 3 | hub-pub "${rule%:*}"
+		stop h1
+	done
+	expired=$(bk-ledger list -o '%l\n' | tail -n 1)
+	shifted +400d start_hub h1 --shards 1
+	# This traffic causes a snapshot, after which old ledgers are reclaimed.
+	seq -f %0999.0f 3000 | hub-pub filler
+	wait_until 120 is_deleted "$expired"
+	# A new hub cannot serve dropped messages from its cache.
+	stop h1
+	start_hub h1
+	[ "$(timeout 60 hub-sub --peek recent)" = "$(seq 3)" ]
+}

@@ -1,0 +1,222 @@
+#!/usr/bin/env bats
+# What is sealed end to end: it comes back for whoever has the key, bookies and
+# hubs never see it, and what was changed, moved or forgotten is named.
+# limit: 180 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../../lib/shell/common
+load ../../lib/shell/frames
+
+empty=850bf1071c5e3d8c24235676f8816ae0cbe2f14f # master key without password
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 2\nwrite-quorum 2\nack-quorum 2\n' >config
+	export BK_CONFIG=$dir/config
+	bk-ledger keygen key >id
+}
+
+@test "a key file is its owner's alone, and never written over" {
+	[ "$(stat -c %a key)" = 600 ]
+	grep -q "^# key $(cat id) of " key
+	cp -p key before
+	run --separate-stderr -73 bk-ledger keygen key
+	[ "$stderr" = "bk-ledger: key: File exists" ]
+	cmp key before
+	chmod 640 key
+	run --separate-stderr -77 bk-add --seal key t </dev/null
+	[[ $stderr = "bk-add: key file key: mode 0640: others can read it"* ]]
+	run -66 bk-read --seal nowhere t
+	echo secret >key
+	chmod 600 key
+	run --separate-stderr -78 hub-sub --seal key t
+	[[ $stderr = "hub-sub: key file key:1: this is no key"* ]]
+}
+
+@test "sealed entries come back in every way, and no bookie has their text" {
+	start_bookies 2
+	seq -f 'apparent %g' 1000 | bk-add plain
+	seq -f 'hidden %g' 1000 >in
+	bk-add --seal key -T t <in >copy
+	cmp copy in
+	bk-read --seal key t | cmp - in
+	bk-read --seal key -J t | jq -r .payload | cmp - in
+	[ "$(bk-read --seal key -o '%e %S %s' --range 41:41 t)" = \
+	    "41 9 hidden 42" ]
+	printf '\0\0\0\2a\n\0\0\0\0' >frames
+	bk-add --seal key -r framed <frames
+	bk-read --seal key -r framed | cmp - frames
+	head -c 12000000 /dev/urandom >bytes
+	bk-add --seal key --raw=4M raw <bytes
+	bk-read --seal key --raw raw | cmp - bytes
+	[ "$(bk-ledger list -o '%l\n' t | xargs bk-ledger show -J |
+	    jq -r '.properties["bk.seal"]')" = 1 ]
+	stop b1
+	stop b2
+	for b in b1 b2; do
+		grep -raq 'apparent 42' $b
+		run -1 grep -raq hidden $b
+	done
+}
+
+@test "the limit of an entry has room for its seal" {
+	start_bookies 2
+	head -c 5242704 /dev/zero | tr '\0' x >in
+	run --separate-stderr -65 bk-add --seal key t <in
+	[ "$stderr" = "bk-add: line 1: over the limit of 5242703 bytes" ]
+	bk-add --seal key --split t <in
+	[ "$(bk-read --seal key -o '%S ' t)" = "5242703 1 " ]
+	run --separate-stderr -64 hub-pub --seal key --raw=1M t <in
+	[[ $stderr = *"'1M' is not a size from 1 to 1048531"* ]]
+	run -69 bk-add --seal key --unacked rest -E 9 t <in
+	cmp rest in
+}
+
+@test "who follows gets each entry opened, and ends with its writer" {
+	start_bookies 2
+	mkfifo pipe
+	start read bk-read --seal key --wait -f t
+	start add sh -c 'exec bk-add --seal key t <pipe'
+	exec 7>pipe
+	echo one >&7
+	wait_until 60 grep -qx one read.out
+	echo two >&7
+	wait_until 60 grep -qx two read.out
+	exec 7>&-
+	await add
+	await read
+	[ "$status" -eq 0 ]
+}
+
+@test "without a key, with another, and with one too many it is said which ledger" {
+	start_bookies 2
+	echo secret | bk-add --seal key t
+	id=$(bk-ledger list -o '%l\n' t)
+	run --separate-stderr -77 bk-read t
+	[ "$stderr" = "bk-read: t: ledger $id entry 0: sealed: --seal KEYFILE\
+ is needed" ]
+	bk-ledger keygen other
+	run --separate-stderr -77 bk-read --seal other t
+	[ "$stderr" = "bk-read: t: ledger $id entry 0: sealed with key\
+ $(cat id), which is not in the key file" ]
+	bk-read --verify t
+	run -1 bk-read --verify --seal other t
+	echo open | bk-add plain
+	run --separate-stderr -77 bk-read --seal key plain
+	[[ $stderr = *"entry 0: not sealed: to be read without --seal" ]]
+}
+
+@test "a name goes on sealed, and not back" {
+	start_bookies 2
+	printf '1\n2\n' | bk-add t
+	printf '3\n4\n' | bk-add --seal key t
+	run --separate-stderr -77 bk-add t <<<5
+	[ "$stderr" = "bk-add: t: sealed: --seal KEYFILE is needed" ]
+	echo 5 | bk-add --seal key t
+	run -77 --separate-stderr bk-read t
+	[ "$output" = $'1\n2' ]
+	run -77 --separate-stderr bk-read --seal key t
+	[ -z "$output" ]
+	[ "$(bk-read --seal key -n +2 t)" = $'3\n4\n5' ]
+}
+
+@test "a ledger made to be sealed takes nothing else" {
+	start_bookies 2
+	id=$(bk-ledger create --property bk.seal=1)
+	run -77 bk-add "$id" <<<plain
+	echo secret | bk-add --seal key "$id"
+	[ "$(bk-read --seal key "$id")" = secret ]
+	id=$(bk-ledger create)
+	echo secret | bk-add --seal key "$id"
+	run -77 bk-read "$id"
+}
+
+@test "a new key seals, the old one still opens" {
+	start_bookies 2
+	echo one | bk-add --seal key t
+	bk-ledger keygen new
+	cat key >>new
+	echo two | bk-add --seal new t
+	[ "$(bk-read --seal new t)" = $'one\ntwo' ]
+	run -77 --separate-stderr bk-read --seal key t
+	[ "$output" = one ]
+}
+
+# stored LEDGER ENTRY: its payload in hex, as the bookie has it without digest.
+stored() {
+	frame "$at" send "$(read2 "$1" "$2")" recv 1 | cut -c $((8 + 48 + 64 + 1))-
+}
+
+# forge LEDGER ENTRY LENGTH HEX: an entry as whoever runs the bookie can make it.
+forge() {
+	expect "$at" "$(v2 1 0002 "$empty$(i64 "$1")$(i64 "$2")$(
+	    i64 $(($2 - 1)))$(i64 "$3")$4")" "$(added2 0 "$1" "$2")"
+}
+
+@test "an entry that was moved or changed is refused by name" {
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	start_bookie b1
+	at=127.0.0.1:${port[b1]}
+	printf 'pay ann\npay bob\n' | bk-add --digest dummy --seal key t
+	id=$(bk-ledger list -o '%l\n' t)
+	ann=$(stored "$id" 0)
+	[ ${#ann} -eq $((2 * (7 + 45))) ]
+	copy=$(bk-ledger create -E 1 -W 1 -A 1 --digest dummy \
+	    --property bk.seal=1)
+	forge "$copy" 0 52 "$ann"
+	forge "$copy" 1 104 "$ann"
+	bk-ledger close "$copy"
+	run --separate-stderr -76 bk-read --seal key "$copy"
+	[ "$stderr" = "bk-read: $copy: ledger $copy entry 0: broken seal:\
+ changed, or moved from elsewhere" ]
+}
+
+@test "messages are sealed from hub-pub to hub-sub, whatever the way" {
+	start_bookies 2
+	start_hub h1
+	hub-sub -s x -c 0 news
+	hub-sub -s y -c 0 news
+	seq -f 'hidden %g' 100 >in
+	hub-pub --seal key -H kind=apparent -o '%i %s\n' news <in >told
+	[ "$(tail -n 1 told)" = "100 hidden 100" ]
+	hub-sub -s x --seal key -c 100 news | cmp - in
+	run --separate-stderr -77 hub-sub -s y -c 1 news
+	[ "$stderr" = "hub-sub: news: message 1: sealed: --seal KEYFILE is\
+ needed" ]
+	# It was not acknowledged, and a command gets it opened.
+	[ "$(hub-sub -s y --lag news)" = 100 ]
+	# shellcheck disable=SC2016 # for the inner shell
+	hub-sub -s y --seal key --once news -- \
+	    sh -c 'echo "$HUB_HEADER_kind $(cat)" >got'
+	[ "$(cat got)" = "apparent hidden 1" ]
+	run -0 hub-pub --probe --seal key news
+	grep -raq apparent b1
+	run -1 grep -raq hidden b1 b2
+}
+
+@test "one that is no longer wanted is sealed for the dead-letter topic, too" {
+	start_bookies 2
+	start_hub h1
+	hub-sub -s x -c 0 in dead
+	echo bad | hub-pub --seal key in
+	hub-sub -s x --seal key -c 1 --dead-letter dead in -- sh -c 'exit 65'
+	run -77 hub-sub -s x -c 1 dead
+	[ "$(hub-sub -s x --seal key -c 1 -o '%h %s' dead | cat)" = \
+	    "dead-topic=in,dead-id=1 bad" ]
+}
+
+@test "a plain message among sealed ones ends the subscriber, until it is passed" {
+	start_bookies 2
+	start_hub h1
+	hub-sub -s x -c 0 news
+	hub-pub --seal key -m one news
+	hub-pub -m forged news
+	hub-pub --seal key -m two news
+	run --separate-stderr -77 hub-sub -s x --seal key news
+	[ "$output" = one ]
+	[ "$stderr" = "hub-sub: news: message 2: not sealed: to be read without\
+ --seal" ]
+	hub-sub -s x --seek +1 -c 0 news
+	[ "$(hub-sub -s x --seal key -c 1 news | cat)" = two ]
+}

@@ -1,0 +1,169 @@
+#!/usr/bin/env bats
+# The programs on a terminal: questions, headers and progress are for people,
+# and only there.
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	start_bookies 2
+	export TERM=xterm
+	printf 'ensemble 2\nwrite-quorum 2\nack-quorum 2\n' >config
+	export BK_CONFIG=$dir/config
+}
+
+# on_terminal SCRIPT COMMAND...: what it prints on a terminal; SCRIPT is what
+# expect(1) does meanwhile. The exit status is the command's, or 99: what was
+# expected did not come.
+on_terminal() {
+	local script=$1
+	shift
+	expect -c "set timeout 60; spawn -noecho $*
+	    expect_after timeout { exit 99 }
+	    $script
+	    expect eof; exit [lindex [wait] 3]"
+}
+
+@test "delete asks first, and takes anything but y for a no" {
+	echo hi | bk-add t
+	run -1 on_terminal 'expect {\[y/N\] }; send "\r"' bk-ledger delete t
+	run -1 on_terminal 'expect {\[y/N\] }; send "n\r"' bk-ledger delete t
+	[ "$(bk-read t)" = hi ]
+	run -0 on_terminal 'expect {\[y/N\] }; send "y\r"' bk-ledger delete t
+	run -66 bk-read t
+}
+
+@test "a region is deleted only when that is answered with y" {
+	start_hub h1
+	hub-pub -m hi t
+	stop h1
+	run -1 on_terminal 'expect {\[y/N\] }; send "n\r"' hub-relay --wipe
+	run -0 on_terminal 'expect {\[y/N\] }; send "y\r"' hub-relay --wipe
+	run -66 hub-relay --wipe -n
+}
+
+@test "lists have a header and columns there, and tabs elsewhere" {
+	echo hi | bk-add t
+	run -0 on_terminal '' bk-ledger list
+	[[ ${lines[0]} == "ledger  state "* ]]
+	[[ ${lines[1]} != *$'\t'* ]]
+	[ "${#lines[@]}" -eq 2 ]
+	[ "$(bk-ledger list | wc -l)" -eq 1 ]
+	[[ $(bk-ledger list) == *$'\t'* ]]
+}
+
+@test "columns are even with letters of any language" {
+	bk-add -m hi größe
+	bk-add -m hi other
+	run -0 on_terminal '' bk-ledger list --names
+	[[ ${lines[1]} == 'größe  ended'* ]]
+	[[ ${lines[2]} == 'other  ended'* ]]
+}
+
+@test "lists have bars there, of disks, of load and of lag" {
+	local bar='[#-]{10}'
+	start_hub h1
+	run -0 on_terminal '' bk-ledger bookies
+	[[ ${lines[1]} =~ \ \ $bar.$ ]]
+	run -0 bk-ledger bookies
+	[[ ! $output =~ $bar ]]
+	run -0 on_terminal '' hub-relay --list hubs
+	[[ ${lines[1]} == *$'\t##########\r' ]]
+	hub-sub -s x -c 0 t
+	hub-sub -s y -c 0 t
+	seq 4 | hub-pub t
+	hub-sub -s x -c 2 t | cat
+	# The hub may hear of it a little later.
+	wait_until 60 eval "hub-relay --list topic t | grep -q $'^x\t2\t2\tno'"
+	run -0 on_terminal '' hub-relay --list topic t
+	[[ $output == *$'x\t2\t2\tno\t#####-----\r'* ]]
+	[[ $output == *$'y\t0\t4\tno\t##########\r'* ]]
+	run -0 hub-relay --list topic t
+	[[ ! $output =~ $bar ]]
+}
+
+@test "bk-add shows how far it is, and takes it away at the end" {
+	mkfifo lines
+	start feeder feed
+	run -0 on_terminal 'expect {entries stored}; exec touch enough' \
+	    bk-add t lines
+	[[ $output == *"t: "*" entries stored"* ]]
+	[[ $output == *$'\r\e[K' ]]
+	await feeder
+	rm enough
+	start feeder feed
+	run -0 on_terminal 'after 1500; exec touch enough' bk-add -q t lines
+	[ -z "$output" ]
+}
+
+feed() {
+	until [ -e enough ]; do
+		echo line
+		sleep 0.01
+	done >lines
+}
+
+# shows PATTERN COMMAND...: while no daemon answers, the pattern is on the screen;
+# in the end nothing is.
+shows() {
+	local pattern=$1
+	shift
+	stand_still "${!pid[@]}"
+	run -0 on_terminal "expect -re {$pattern}
+	    exec kill -CONT ${pid[*]}" "$@"
+	[[ $output == *$'\r\e[K' ]]
+}
+
+@test "long work shows how much of how much is done" {
+	local id
+	seq 200000 >numbers
+	bk-add t numbers
+	shows 'u: [0-9]+ entries stored, .* of 1.2M, .*/s' bk-add u numbers
+	shows 't: [0-9]+ of 200000 entries read' sh -c '{bk-read t >got}'
+	cmp got numbers
+	shows 't: [0-9]+ of 1 ledgers checked' bk-ledger check t
+	shows 'replicate: 0 of 2 ledgers mended' bk-ledger replicate
+	id=$(bk-ledger create -E 2 -W 2 -A 2)
+	shows 'recover: 0 of 1 ledgers closed' \
+	    sh -c "{bk-ledger recover $id >closed}"
+	shows 'compact: 0 of 2 bookies asked' bk-ledger compact
+	bk-ledger delete -y t u
+	bk-add -m line v
+	id=127.0.0.1:${port[b1]}
+	start_bookie b3
+	stop b1
+	shows "$id: 0 of 1 ledgers mended" bk-ledger bookie --retire --wait "$id"
+}
+
+@test "hub-pub shows how much of a file is published" {
+	start_hub h1
+	seq 1000 >numbers
+	shows 't: [0-9]+ messages stored, .* of 3.8K' hub-pub t numbers
+}
+
+@test "hub-sub shows how it catches up, and nothing of what comes then" {
+	start_hub h1
+	hub-sub -s x -c 0 t
+	seq 3 | hub-pub t
+	run -0 on_terminal 'expect -re {x: [0-9] of 3 messages}
+	    exec touch enough' sh -c '{hub-sub -s x -c 3 t -- sh -c "
+		until [ -e enough ]; do sleep 0.1; done" >out}'
+	[[ $output == *$'\r\e[K' ]]
+}
+
+@test "USR1 asks how far it is, wherever the answer goes" {
+	mkfifo pipe
+	start add bk-add -q t pipe
+	exec 7>pipe
+	seq 3 >&7
+	wait_until 60 answers 't: 3 entries stored'
+	exec 7>&-
+	await add
+	[ "$status" -eq 0 ]
+}
+
+answers() {
+	kill -USR1 "${pid[add]}"
+	grep -q "^bk-add: $1" add.log
+}

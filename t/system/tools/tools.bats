@@ -1,0 +1,187 @@
+#!/usr/bin/env bats
+# What is the same in all programs: help, version, usage errors, settings,
+# completion, manual pages.
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+load ../../lib/shell/common
+load ../../lib/shell/programs
+
+@test "the option that was meant is suggested" {
+	run --separate-stderr -64 bk-add --unakced=x t
+	[ "${stderr_lines[0]}" = \
+	    "bk-add: unknown option --unakced; did you mean --unacked?" ]
+}
+
+completes() {
+	run -0 "$@" --complete || return
+	grep -qx -e $'--cluster\tURI' <<<"$output"
+}
+
+@test "every program gives the words for completion" {
+	each completes
+}
+
+# words PROGRAM WORD...: what the last one may become, and nothing else said.
+words() {
+	run --separate-stderr -0 "$1" --complete -- "${@:2}" || return
+	[ -z "$stderr" ] || return
+	cut -f 1 <<<"$output"
+}
+
+@test "a word that is typed becomes an option, a command, a value" {
+	[ "$(words bk-add --una)" = --unacked ]
+	[ "$(words bk-ledger boo)" = $'bookies\nbookie' ]
+	[ "$(words bk-ledger list --orp)" = --orphans ]
+	[ "$(words bk-ledger bookie --cookie '')" = $'show\ndelete' ]
+	[ "$(words bk-ledger cluster se)" = set ]
+	[ -z "$(words bk-ledger cluster --xyzzy)" ]
+}
+
+@test "a shell is told where the system's own words belong" {
+	local file=$'\tFILE'
+	[ "$(bk-add --complete -- numbers '')" = "$file" ]
+	[ "$(bk-add --complete -- --unacked=r)" = "$file" ]
+	[ "$(bk-add --complete -- -qd : numbers a b '')" = "$file" ]
+	[ "$(bk-add --complete -- -C r)" = "$file" ]
+	[ "$(bk-bookied --complete -- --data r)" = $'\tDIR' ]
+	[ "$(hub-sub --complete -- -s me orders -- r)" = $'\tCOMMAND' ]
+	prints_nothing bk-add --complete -- --delimiter r
+}
+
+@test "names, ledgers, bookies and topics come from the cluster that is typed" {
+	[ -z "$(words bk-read '')" ]
+	[ -z "$(words hub-sub -s me '')" ]
+	[ ! -e "$XDG_STATE_HOME/bk" ]
+	local there=$dir/there
+	XDG_STATE_HOME=$there bk-add -q -m hi numbers
+	XDG_STATE_HOME=$there hub-pub -q -m hi orders
+	local cluster=local:$there/bk/store hub=unix:$there/bk/hub/socket
+	wait_until 60 come numbers bk-read --cluster "$cluster" ''
+	wait_until 60 come 1 bk-ledger show "--cluster=$cluster" 1
+	wait_until 60 come $'b1\nb2\nb3' bk-read --cluster "$cluster" --bookie ''
+	wait_until 60 come orders hub-pub --hub "$hub" or
+}
+
+# come WORDS PROGRAM WORD...: these are offered. Who presses a key waits a second
+# at most, and on a busy machine presses it again.
+come() {
+	[ "$(words "${@:2}")" = "$1" ]
+}
+
+@test "a setting comes from the line, the environment, the user's file" {
+	mkdir -p config/bk
+	echo 'cluster local:/one' >config/bk/config
+	export XDG_CONFIG_HOME=$PWD/config
+	bk-ledger config | grep -F "config/bk/config:1" | grep -F /one
+	BK_CLUSTER=local:/two bk-ledger config | grep -F BK_CLUSTER |
+	    grep -F /two
+	BK_CLUSTER=local:/two bk-ledger config --cluster local:/three |
+	    grep -F /three
+	bk-ledger config --cluster local:/three | grep -F /three
+	bk-ledger config --key-file /key | grep -F /key
+	echo 'cluster local:/four' >other
+	bk-ledger config -C other | grep -F /four
+	BK_CONFIG=other bk-ledger config | grep -F /four
+}
+
+@test "a cluster that is named and not there is no empty one" {
+	local command
+	export BK_CLUSTER=local:$dir/no
+	for command in "bk-ledger "{cluster,bookies,check,list,dump,create} \
+	    'bk-add t' 'bk-add -n t' 'bk-read t' 'bk-read --wait t' \
+	    'hub-pub t' 'hub-sub t' 'hub-relay --list hubs'; do
+		# shellcheck disable=SC2086 # words
+		run --separate-stderr -66 $command </dev/null
+		[[ $stderr = "${command%% *}: "*"cluster local:$dir/no: not there" ]]
+	done
+	[ ! -e no ]
+}
+
+@test "an unknown setting is 78, with file and line" {
+	printf '# fine\n\nwidnow 7\n' >config
+	run --separate-stderr -78 bk-add -C config -n t </dev/null
+	[ "$stderr" = "bk-add: config:3: widnow: unknown setting" ]
+	run --separate-stderr -78 bk-ledger list -C config
+	[ "$stderr" = "bk-ledger: config:3: widnow: unknown setting" ]
+}
+
+@test "bk-ledger without a command says what is wrong, and who knows more" {
+	run --separate-stderr -64 bk-ledger lsit
+	[ "$stderr" = "bk-ledger: 'lsit' is no command"$'\n'"try 'bk-ledger --help'" ]
+	run --separate-stderr -64 bk-ledger -q list
+	[ "${stderr_lines[0]}" = \
+	    "bk-ledger: the command comes first: bk-ledger list" ]
+}
+
+@test "a setting of another program is none of ours" {
+	echo 'journal /srv' >config
+	bk-ledger config -C config
+}
+
+@test "a bad value is 78 in a file and 64 on the line" {
+	echo 'ensemble 0' >config
+	run --separate-stderr -78 bk-add -C config -n t </dev/null
+	[ "$stderr" = "bk-add: config:1: ensemble: is less than 1" ]
+	echo 'window x' >config
+	run --separate-stderr -78 hub-pub -C config t </dev/null
+	[ "$stderr" = "hub-pub: config:1: window: 'x' is not N or N,BYTES" ]
+	echo 'digest x' >config
+	run --separate-stderr -78 bk-ledger create -C config
+	[[ $stderr = *"config:1: digest: 'x' is not crc32c, crc32, hmac or dummy" ]]
+	run --separate-stderr -64 bk-add -E 0 t </dev/null
+	[ "${stderr_lines[0]}" = \
+	    "bk-add: option --ensemble: '0' is less than 1" ]
+	run --separate-stderr -64 bk-add --roll-time 100ms x
+	[ "${stderr_lines[0]}" = \
+	    "bk-add: option --roll-time: '100ms' is less than 1s" ]
+}
+
+@test "each setting says what it does, and there are 40 at most" {
+	bk-ledger config -J >settings
+	[ "$(wc -l <settings)" -le 40 ]
+	jq -es 'all(.setting and .value and .origin and .programs and .effect)' \
+	    settings
+	echo 'pidfile /run/pid' >config
+	run -78 bk-bookied -t -C config
+}
+
+@test "a file that is included counts, and a circle is an error" {
+	mkdir sub
+	echo 'include sub/more' >config
+	echo 'cluster local:/deep' >sub/more
+	bk-ledger config -C config | grep -F /deep
+	echo 'include more' >sub/more
+	run -78 bk-ledger config -C config
+	[[ $output = *"include each other" ]]
+	run -78 bk-ledger config -C missing
+}
+
+# Options of a page: the words behind "Fl" in its lists.
+documented() {
+	grep '^\.It' "$1" | grep -o 'Fl -[a-z-]*' | sed 's/Fl -/--/' | sort -u
+}
+
+@test "each page has each option of its program, and no other" {
+	local page name
+	for page in "$top"/man/bk-add.1 "$top"/man/bk-read.1 \
+	    "$top"/man/hub-pub.1 "$top"/man/hub-sub.1 \
+	    "$top"/man/bk-bookied.8 "$top"/man/hub-relay.8; do
+		name=${page##*/}
+		name=${name%.*}
+		"$name" --complete | sed -n 's/^\(--[a-z-]*\).*/\1/p' |
+		    grep -vx -e --quiet -e --verbose | sort -u >have
+		documented "$page" | grep -vx -e --quiet -e --verbose >told
+		diff have told
+	done
+}
+
+@test "pages have the sections they need" {
+	local page section
+	for page in "$top"/man/*.[18]; do
+		for section in SYNOPSIS ENVIRONMENT FILES 'EXIT STATUS' \
+		    SIGNALS EXAMPLES; do
+			grep -qxF ".Sh $section" "$page" ||
+			    fail "$page has no $section"
+		done
+	done
+}

@@ -1,0 +1,228 @@
+/*
+ * seal.c - what is sealed opens in its own place and nowhere else, not after any
+ * change, and only with its key; the examples of bk-wire(7).
+ */
+#include "crypto/seal.h"
+#include "t/lib/golden.h"
+#include "t/lib/tap.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#define OLD \
+	"bk-seal-1 " \
+	"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
+#define NEW \
+	"bk-seal-1 " \
+	"ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+#define TEXT_MAX 300
+
+static struct bk_bytes
+bytes(const char *text)
+{
+	return ((struct bk_bytes){(const uint8_t *)text, strlen(text)});
+}
+
+static bool
+holds(struct bk_bytes got, const char *want)
+{
+	return (
+	    got.len == strlen(want) && memcmp(got.data, want, got.len) == 0);
+}
+
+static struct bk_seal
+keys(const char *file)
+{
+	struct bk_seal s;
+	const char *why;
+	unsigned line;
+
+	if (bk_seal_init(&s, bytes(file), &why, &line) == -1)
+		ok(false, "a good key file: %u: %s", line, why);
+	return (s);
+}
+
+/* The two lines of the page below this one: their bytes. */
+static uint8_t *
+example(char **page, const char *title, size_t *len)
+{
+	char hex[256];
+
+	while (*page != NULL && strcmp(*page, title) != 0)
+		page++;
+	if (page[0] == NULL || page[1] == NULL || page[2] == NULL)
+		return (golden_bytes("-", len));
+	(void)snprintf(hex, sizeof(hex), "%s%s", page[1], page[2]);
+	return (golden_bytes(hex, len));
+}
+
+static void
+test_examples(void)
+{
+	char **page = golden_lines("../../man/bk-wire.7");
+	struct bk_seal s = keys(OLD "\n");
+	struct bk_bytes sealed;
+	uint8_t out[BK_SEAL_OVERHEAD + 5], *want;
+	size_t len;
+
+	for (int i = 0; i < BK_SEAL_SENDER; i++)
+		s.sender[i] = (uint8_t)(0xa0 + i);
+	want = example(page, "sealed entry", &len);
+	bk_seal_entry(&s, 7, 3, bytes("hello"), out);
+	is_mem(out, sizeof(out), want, len, "an entry, as the page has it");
+	free(want);
+	want = example(page, "sealed message", &len);
+	ok(bk_seal_message(&s, bytes("news"),
+	       bytes("\x0a\x06\x0a\x01\x61\x12"
+		     "\x01\x62"),
+	       bytes("hello"), &sealed) == 0,
+	    "a message is sealed");
+	is_mem(sealed.data, sealed.len, want, len, "as the page has it");
+	free(want);
+	bk_seal_fini(&s);
+	golden_free(page);
+}
+
+static void
+test_entries(void)
+{
+	struct bk_seal s = keys(OLD "\n");
+	uint8_t text[TEXT_MAX], out[TEXT_MAX + BK_SEAL_OVERHEAD];
+	struct bk_bytes got, sealed = {out, 0};
+	int wrong = 0, passed = 0;
+
+	randombytes_buf(text, sizeof(text));
+	for (size_t n = 0; n <= TEXT_MAX; n++) {
+		bk_seal_entry(&s, 5, (int64_t)n, (struct bk_bytes){text, n},
+		    out);
+		sealed.len = n + BK_SEAL_OVERHEAD;
+		wrong +=
+		    bk_unseal_entry(&s, 5, (int64_t)n, sealed, &got) != BK_OK ||
+		    got.len != n || memcmp(got.data, text, n) != 0;
+	}
+	is_int(wrong, 0, "entries of 0 to %d bytes come back", TEXT_MAX);
+	for (size_t i = 0; i < sealed.len * 8; i++) {
+		out[i / 8] ^= (uint8_t)(1 << i % 8);
+		passed +=
+		    bk_unseal_entry(&s, 5, TEXT_MAX, sealed, &got) == BK_OK;
+		out[i / 8] ^= (uint8_t)(1 << i % 8);
+	}
+	is_int(passed, 0, "no flipped bit passes");
+	for (size_t n = 0; n < sealed.len; n++)
+		passed += bk_unseal_entry(&s, 5, TEXT_MAX,
+			      (struct bk_bytes){out, n}, &got) == BK_OK;
+	is_int(passed, 0, "nor does one that is cut short");
+	is_int(bk_unseal_entry(&s, 5, TEXT_MAX - 1, sealed, &got), BK_ESEAL,
+	    "nor one in the place of another entry");
+	is_int(bk_unseal_entry(&s, 6, TEXT_MAX, sealed, &got), BK_ESEAL,
+	    "or of another ledger");
+	is_int(bk_unseal_entry(&s, 5, TEXT_MAX, sealed, &got), BK_OK,
+	    "in its own it does, still");
+	bk_seal_fini(&s);
+}
+
+static void
+test_messages(void)
+{
+	struct bk_seal s = keys(OLD "\n"), reader = keys(OLD "\n");
+	struct bk_bytes sealed, got, map = bytes("\x0a\x02\x0a\x00"),
+				     none = {NULL, 0};
+
+	(void)bk_seal_message(&s, bytes("news"), map, bytes("hi"), &sealed);
+	is_int(bk_unseal_message(&reader, bytes("news"), map, sealed, &got),
+	    BK_OK, "a message is opened");
+	ok(holds(got, "hi"), "and is what it was");
+	is_int(bk_unseal_message(&reader, bytes("olds"), map, sealed, &got),
+	    BK_ESEAL, "not as one of another topic");
+	is_int(bk_unseal_message(&reader, bytes("news"), none, sealed, &got),
+	    BK_ESEAL, "nor without its headers");
+	is_int(bk_unseal_message(&reader, bytes("new"),
+		   bytes("s\x0a\x02\x0a\x00"), sealed, &got),
+	    BK_ESEAL, "nor with a part of its topic among them");
+	is_int(bk_unseal_entry(&reader, 0, 0, sealed, &got), BK_ESEAL,
+	    "nor as an entry");
+	bk_seal_fini(&s);
+	bk_seal_fini(&reader);
+}
+
+/* The nonces of one run differ by their number, those of two by who seals. */
+static void
+test_nonces(void)
+{
+	struct bk_seal a = keys(OLD), b = keys(OLD);
+	uint8_t one[BK_SEAL_OVERHEAD], two[BK_SEAL_OVERHEAD];
+	struct bk_bytes none = {NULL, 0};
+
+	bk_seal_entry(&a, 1, 1, none, one);
+	bk_seal_entry(&a, 1, 1, none, two);
+	ok(memcmp(one + 5, two + 5, 16) == 0 &&
+		bk_be64_get(two + 21) == bk_be64_get(one + 21) + 1,
+	    "the same again has the next number");
+	bk_seal_entry(&b, 1, 1, none, two);
+	ok(memcmp(one + 5, two + 5, 16) != 0, "another run is somebody else");
+	bk_seal_fini(&a);
+	bk_seal_fini(&b);
+}
+
+static void
+test_rotation(void)
+{
+	struct bk_seal old = keys(OLD), fresh = keys("# both\n" NEW "\n" OLD),
+		       only = keys(NEW);
+	uint8_t out[BK_SEAL_OVERHEAD + 2];
+	struct bk_bytes got, sealed = {out, sizeof(out)};
+
+	bk_seal_entry(&old, 1, 1, bytes("ab"), out);
+	is_int(bk_unseal_entry(&fresh, 1, 1, sealed, &got), BK_OK,
+	    "who has both keys reads what the old one sealed");
+	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
+	    "who has the new one does not");
+	is_int(only.wanted, old.keys[0].id, "and knows which is missing");
+	bk_seal_entry(&fresh, 1, 1, bytes("cd"), out);
+	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_OK,
+	    "the first one of a file seals");
+	bk_seal_fini(&old);
+	bk_seal_fini(&fresh);
+	bk_seal_fini(&only);
+}
+
+static void
+test_files(void)
+{
+	static const struct {
+		const char *file;
+		unsigned line;
+		const char *why;
+	} bad[] = {
+	    {"", 0, "no key in it"},
+	    {"# nothing\n\n", 0, "no key in it"},
+	    {OLD "\nkey\n", 2, "this is no key of 'bk-ledger keygen'"},
+	    {"bk-seal-1 00\n", 1, "a key has 64 hexadecimal digits"},
+	    {"\n" OLD "00\n", 2, "a key has 64 hexadecimal digits"},
+	    {"bk-seal-1 xy\n", 1, "a key has 64 hexadecimal digits"},
+	};
+	struct bk_seal s;
+	const char *why;
+	unsigned line;
+
+	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
+		ok(bk_seal_init(&s, bytes(bad[i].file), &why, &line) == -1 &&
+			line == bad[i].line,
+		    "a bad file is refused at line %u", bad[i].line);
+		is_str(why, bad[i].why, "and it is said why");
+	}
+}
+
+int
+main(void)
+{
+	if (sodium_init() == -1)
+		return (1);
+	test_examples();
+	test_entries();
+	test_messages();
+	test_nonces();
+	test_rotation();
+	test_files();
+	return (tap_done());
+}

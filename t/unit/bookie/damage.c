@@ -1,0 +1,277 @@
+/*
+ * Damage at every so many bytes of every file that a bookie keeps: the store
+ * starts, if need be when told to accept it, and of what was acknowledged each
+ * entry is right or an error: never wrong, and never said not to be there. The
+ * same after another start. A fence holds, or the ledger takes nothing. What is
+ * lost is named.
+ *
+ * The last batch of the journal is let off: damage in it cannot be told from a
+ * torn write. It has an entry that nobody asks for.
+ *
+ * limit: 300 s
+ */
+#include "base/log.h"
+#include "t/lib/store_fixture.h"
+#include "t/lib/tap.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define LAST_BATCH 99 /* its ledger */
+
+/* What was acknowledged. */
+static const struct {
+	int64_t ledger_id, first, last;
+} known[] = {
+    {1, 0, 1499},
+    {2, 0, 299},
+    {3, 0, 9},
+    {4, 0, 0},
+    {5, 0, 99},
+    {6, 0, 0},
+};
+
+enum kind { FLIP, ZERO };
+
+static struct {
+	char path[2 * ST_PATH]; /* of the file */
+	long offset;
+	enum kind kind;
+	/* What happened. */
+	bool was_told; /* a line names a file, a log or a ledger */
+	char said[256];
+	unsigned lost, absent, wrong;
+	bool let_in;
+} now;
+
+static void
+hear(void *arg, enum bk_severity severity, const char *line)
+{
+	(void)arg;
+	if (severity > BK_LOG_WARNING)
+		return;
+	now.was_told = true;
+	(void)snprintf(now.said, sizeof(now.said), "%s", line);
+	if (getenv("STORE_FIXTURE_LOG") != NULL)
+		fprintf(stderr, "# %s\n", line);
+}
+
+/* Two flushes, and a journal that has not been flushed; then a crash. */
+static void
+fill(struct store_fixture *f)
+{
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		f->loop = bk_loop_new();
+		if (f->loop == NULL || st_open(f) != BK_OK)
+			_exit(1);
+		st_add_run(f, 1, 0, 499);
+		st_add_run(f, 2, 0, 299);
+		(void)st_add(f, 4, 0);
+		(void)st_fence(f, 4);
+		st_reopen(f);
+		st_add_run(f, 1, 500, 999);
+		st_add_run(f, 3, 0, 9);
+		st_reopen(f);
+		for (int64_t id = 1000; id < 1500; id += 100)
+			st_add_run(f, 1, id, id + 99);
+		st_add_run(f, 5, 0, 99);
+		(void)st_add(f, 6, 0);
+		(void)st_fence(f, 6);
+		(void)st_add(f, LAST_BATCH, 0);
+		_exit(0);
+	}
+	if (waitpid(pid, &status, 0) != pid || status != 0) {
+		ok(false, "a bookie's files: status %d", status);
+		exit(1);
+	}
+}
+
+static void
+damage(void)
+{
+	static const uint8_t zeros[4096];
+	int fd = open(now.path, O_RDWR);
+	uint8_t byte;
+
+	if (fd == -1)
+		exit(1);
+	if (now.kind == FLIP) {
+		if (pread(fd, &byte, 1, now.offset) != 1)
+			exit(1);
+		byte ^= (uint8_t)(1 << (now.offset / 7 % 8));
+		if (pwrite(fd, &byte, 1, now.offset) != 1)
+			exit(1);
+	} else if (pwrite(fd, zeros, sizeof(zeros),
+		       now.offset & ~(long)(sizeof(zeros) - 1)) == -1)
+		exit(1);
+	(void)close(fd);
+}
+
+static void
+check_entries(struct store_fixture *f)
+{
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		for (int64_t id = known[i].first; id <= known[i].last; id++)
+			switch (st_check(f, known[i].ledger_id, id)) {
+			case BK_OK:
+				break;
+			case BK_EIO:
+			case BK_EUNKNOWNSTATE:
+				now.lost++;
+				break;
+			case BK_ENOENTRY:
+			case BK_ENOLEDGER:
+				now.absent++;
+				break;
+			default:
+				now.wrong++;
+				break;
+			}
+	now.let_in =
+	    now.let_in || st_add(f, 4, 1) == BK_OK || st_add(f, 6, 1) == BK_OK;
+}
+
+/* Start, accepting the damage if it is refused; then everything is read, and
+ * again after another start. */
+static void
+try(struct store_fixture *f)
+{
+	enum bk_status status;
+	const char *what = now.kind == FLIP ? "a bit" : "a block";
+
+	f->config.accept_damage = false;
+	status = st_open(f);
+	if (status == BK_EDAMAGE) {
+		now.was_told = strstr(f->why, "journal.") != NULL;
+		(void)snprintf(now.said, sizeof(now.said), "%s", f->why);
+		f->config.accept_damage = true;
+		status = st_open(f);
+	}
+	if (status != BK_OK) {
+		ok(false, "%s of %s at %ld: no start: %s", what, now.path,
+		    now.offset, f->why);
+		return;
+	}
+	check_entries(f);
+	st_close(f);
+	f->config.accept_damage = false;
+	if (st_open(f) == BK_OK)
+		check_entries(f);
+	else
+		now.wrong++;
+	st_close(f);
+	if (now.absent + now.wrong > 0 || now.let_in ||
+	    (now.lost > 0 && !now.was_told))
+		ok(false,
+		    "%s of %s at %ld: %u lost, %u absent, %u wrong%s, told: %s",
+		    what, now.path, now.offset, now.lost, now.absent, now.wrong,
+		    now.let_in ? ", a fence is gone" : "",
+		    now.was_told ? now.said : "nothing");
+}
+
+/* Every so many bytes of a file, from an odd place on. */
+static void
+try_file(struct store_fixture *f, const char *path, long size, long step)
+{
+	int before = tap_failed, n = 0;
+	unsigned lost = 0;
+
+	for (long at = step / 3; at < size; at += step)
+		for (enum kind kind = FLIP; kind <= ZERO; kind++) {
+			if (kind == ZERO && n++ % 4 != 0)
+				continue;
+			memset(&now, 0, sizeof(now));
+			(void)snprintf(now.path, sizeof(now.path), "%s", path);
+			now.offset = at;
+			now.kind = kind;
+			st_put_back(f);
+			damage();
+			try(f);
+			lost += now.lost;
+		}
+	ok(tap_failed == before, "%s: nothing wrong, nothing said to be absent",
+	    strrchr(path, '/') + 1);
+	ok(n > 0, "damaged at %d places, %u entries could not be read", n,
+	    lost);
+}
+
+/* Bytes of the file up to the last that is not zero. */
+static long
+used(const char *path)
+{
+	static uint8_t buffer[1 << 16];
+	int fd = open(path, O_RDONLY);
+	long at = 0, end = 0;
+	ssize_t n;
+
+	while (fd != -1 && (n = pread(fd, buffer, sizeof(buffer), at)) > 0) {
+		for (ssize_t i = 0; i < n; i++)
+			if (buffer[i] != 0)
+				end = at + i + 1;
+		at += n;
+	}
+	(void)close(fd);
+	return (end);
+}
+
+static bool
+ends_in(const char *name, const char *suffix)
+{
+	size_t n = strlen(name), m = strlen(suffix);
+
+	return (n >= m && strcmp(name + n - m, suffix) == 0);
+}
+
+static void
+try_dir(struct store_fixture *f, int i)
+{
+	char kept[ST_PATH + sizeof(ST_KEPT)], path[2 * ST_PATH],
+	    from[2 * ST_PATH];
+	struct dirent *e;
+	DIR *d;
+
+	(void)snprintf(kept, sizeof(kept), "%s" ST_KEPT, f->paths[i]);
+	d = opendir(kept);
+	while (d != NULL && (e = readdir(d)) != NULL) {
+		(void)snprintf(path, sizeof(path), "%s/%.64s", f->paths[i],
+		    e->d_name);
+		(void)snprintf(from, sizeof(from), "%s/%.64s", kept, e->d_name);
+		if (ends_in(e->d_name, ".log"))
+			try_file(f, path, used(from), 2719);
+		else if (ends_in(e->d_name, ".index"))
+			try_file(f, path, used(from), 331);
+		else if (strncmp(e->d_name, "journal.", 8) == 0 &&
+		    used(from) > 0)
+			try_file(f, path, used(from), 2971);
+	}
+	if (d != NULL)
+		(void)closedir(d);
+}
+
+int
+main(void)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	bk_log_to(hear, NULL);
+	f.config.journal_max = 1 << 20;
+	f.config.ballast_bytes = 0;
+	fill(&f);
+	st_keep(&f);
+	try(&f);
+	ok(now.absent + now.wrong + now.lost == 0, "undamaged all is there");
+	try_dir(&f, 0);
+	try_dir(&f, 1);
+	st_fini(&f);
+	return (tap_done());
+}

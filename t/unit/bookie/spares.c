@@ -1,0 +1,98 @@
+/* spares.c - the thread that prepares journal segments misses no request. */
+#include "bk-bookied/journal/spares.h"
+#include "t/lib/tap.h"
+#include "t/lib/test_dir.h"
+
+#include <dlfcn.h>
+#include <err.h>
+#include <limits.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sodium.h>
+
+static struct spares *spares;
+static atomic_bool is_refilled;
+/* Only the preparing thread sets these. */
+static _Thread_local bool take_at_unlock, has_taken;
+
+static bool
+has_spare(void)
+{
+	size_t n;
+
+	(void)spares_room(spares, true, &n);
+	return (n > SPARES_RESERVE);
+}
+
+/* Take a segment, as the event loop may whenever the lock is free. */
+static void
+take(void)
+{
+	take_at_unlock = false;
+	has_taken = true;
+	segment_free(spares_take(spares, false, 1));
+}
+
+int
+pthread_mutex_unlock(pthread_mutex_t *mutex)
+{
+	union {
+		void *symbol;
+		int (*call)(pthread_mutex_t *);
+	} real = {.symbol = dlsym(RTLD_NEXT, "pthread_mutex_unlock")};
+	int result = real.call(mutex);
+
+	if (take_at_unlock)
+		take();
+	return (result);
+}
+
+/* A wait releases the lock too. Only a signal sent during the wait ends it. */
+int
+pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
+{
+	static const struct timespec never = {.tv_sec = INT_MAX};
+
+	if (!take_at_unlock)
+		return (pthread_cond_timedwait(cond, mutex, &never));
+	(void)pthread_mutex_unlock(mutex);
+	return (pthread_mutex_lock(mutex));
+}
+
+static void
+changed(void *arg)
+{
+	(void)arg;
+	if (!has_spare())
+		return;
+	is_refilled = has_taken;
+	take_at_unlock = !has_taken;
+}
+
+int
+main(void)
+{
+	char dir[PATH_MAX];
+	const char *dirs[] = {dir};
+	struct spares_config config = {.dirs = dirs,
+	    .ndirs = 1,
+	    .size_min = SEGMENT_SIZE_MIN,
+	    .size_max = SEGMENT_SIZE_MIN,
+	    .size = SEGMENT_SIZE_MIN,
+	    .next_epoch = 1,
+	    .number = 1,
+	    .changed = changed};
+
+	test_dir_make(dir, sizeof(dir));
+	spares = spares_new(&config);
+	if (sodium_init() == -1 || spares == NULL || spares_start(spares) == -1)
+		err(1, "%s", dir);
+	for (int i = 0; i < 6000 && !is_refilled; i++)
+		(void)poll(NULL, 0, 10);
+	ok(is_refilled,
+	    "a segment that is taken as the thread becomes idle is replaced");
+	spares_stop(spares);
+	spares_free(spares);
+	test_dir_remove(dir);
+	return (tap_done());
+}

@@ -1,0 +1,304 @@
+/* store_manifest.c - ledger storage after a lost file, a crash or a full disk. */
+#include "bk-bookied/io/disk.h"
+#include "bk-bookied/journal/segment.h"
+#include "bk-bookied/store/store_impl.h"
+#include "loop/core/loop.h"
+#include "t/lib/store_fixture.h"
+#include "t/lib/tap.h"
+
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define UNKNOWN_LEDGER 99
+
+/* Open ledger storage in a child process, run step and exit without closing it.
+ * Return whether step succeeded. */
+static bool
+crash_after(struct store_fixture *f, bool (*step)(struct store_fixture *f))
+{
+	pid_t child = fork();
+	int status;
+
+	if (child == 0) {
+		f->loop = bk_loop_new();
+		_exit(
+		    f->loop != NULL && st_open(f) == BK_OK && step(f) ? 0 : 1);
+	}
+	return (
+	    child > 0 && waitpid(child, &status, 0) == child && status == 0);
+}
+
+/* Leave a journal record that ends the limbo of all ledgers. */
+static bool
+end_limbo(struct store_fixture *f)
+{
+	return (store_doubt_only(f->store, NULL, 0) == 0 &&
+	    st_add(f, 1, 0) == BK_OK &&
+	    st_check(f, UNKNOWN_LEDGER, 0) == BK_ENOLEDGER);
+}
+
+static bool
+is_in_limbo(struct store_fixture *f)
+{
+	return (st_check(f, UNKNOWN_LEDGER, 0) == BK_EUNKNOWNSTATE);
+}
+
+static bool
+not_reached(struct store_fixture *f)
+{
+	(void)f;
+	return (false);
+}
+
+/* This disk hook exits once the limbo state is flushed, while the journal still
+ * has its old segments. */
+static int
+exit_after_flush(void *arg, const struct disk_call *call)
+{
+	const struct store_fixture *f = arg;
+	struct manifest *m;
+
+	if (call->op != DISK_SYNC)
+		return (0);
+	m = manifest_open(f->ledger_dirs[0]);
+	if (m != NULL && !manifest_limbo(m))
+		_exit(0);
+	manifest_close(m);
+	return (0);
+}
+
+static void
+test_replayed_limbo(void)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	st_reopen(&f);
+	st_close(&f);
+	f.config.accept_damage = true;
+	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, end_limbo),
+	    "the limbo of a first loss ends");
+	disk_set_hook(exit_after_flush, &f);
+	ok(st_remove(&f, "MANIFEST", 0) && crash_after(&f, not_reached),
+	    "the limbo of a second loss is flushed");
+	disk_set_hook(NULL, NULL);
+	f.config.accept_damage = false;
+	st_reopen(&f);
+	ok(f.replay.batches > 0, "the old records are replayed after a crash");
+	is_int(st_check(&f, UNKNOWN_LEDGER, 0), BK_EUNKNOWNSTATE,
+	    "the flushed limbo survives that replay");
+	st_fini(&f);
+}
+
+static bool
+add_entry(struct store_fixture *f)
+{
+	struct store_ledger ledger;
+
+	store_ledger(f->store, 1, &ledger);
+	return (st_add(f, 1, ledger.last_entry + 1) == BK_OK);
+}
+
+static bool
+has_batch(const char *segment)
+{
+	int fd = disk_open(segment, O_RDONLY, 0);
+	uint32_t magic = 0;
+
+	if (disk_read(fd, &magic, sizeof(magic), SEGMENT_BEGIN) == -1)
+		err(1, "%s", segment);
+	disk_close(fd);
+	return (magic != 0);
+}
+
+/* Shorten a journal segment. The index counts only segments with batches,
+ * because a crash leaves a varying number of spare ones between them. */
+static void
+truncate_segment(const struct store_fixture *f, size_t index, off_t size)
+{
+	char pattern[PATH_MAX];
+	size_t used = 0;
+	glob_t found;
+
+	if (disk_path(pattern, f->journal_dirs[0],
+		"journal.????????????????") == -1 ||
+	    glob(pattern, 0, NULL, &found) != 0)
+		errx(1, "%s: no segments", f->journal_dirs[0]);
+	for (char **path = found.gl_pathv; *path != NULL; path++)
+		if (has_batch(*path) && used++ == index &&
+		    truncate(*path, size) == -1)
+			err(1, "%s", *path);
+	globfree(&found);
+}
+
+/* Each run stores one entry in a segment of its own. */
+static void
+fill_segments(struct store_fixture *f, size_t runs)
+{
+	for (size_t i = 0; i < runs; i++)
+		if (!crash_after(f, add_entry))
+			errx(1, "cannot add entry %zu", i);
+}
+
+static void
+test_crash_after_accepting(size_t runs, size_t lost, off_t size)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	fill_segments(&f, runs);
+	truncate_segment(&f, lost, size);
+	is_int(st_open(&f), BK_EDAMAGE,
+	    "segment %zu of %zu is refused with %jd bytes", lost + 1, runs,
+	    (intmax_t)size);
+	f.config.accept_damage = true;
+	ok(crash_after(&f, is_in_limbo), "the damage is accepted");
+	f.config.accept_damage = false;
+	if (is_int(st_open(&f), BK_OK, "it stays accepted after a crash"))
+		for (size_t i = 0; i < runs; i++)
+			is_int(st_check(&f, 1, (int64_t)i),
+			    i == lost ? BK_EUNKNOWNSTATE : BK_OK,
+			    "entry %zu is %s", i,
+			    i == lost ? "in limbo" : "intact");
+	st_fini(&f);
+}
+
+/* This disk hook fails the opening of entry logs with the error in *arg. */
+static int
+refuse_logs(void *arg, const struct disk_call *call)
+{
+	const int *error = arg;
+
+	if (call->op != DISK_OPEN || strstr(call->path, "00000001.log") == NULL)
+		return (0);
+	return (*error);
+}
+
+static void
+test_accepting_without_flush(int error, enum bk_status expected)
+{
+	struct store_fixture f;
+
+	st_init(&f, 1);
+	fill_segments(&f, 2);
+	truncate_segment(&f, 0, 0);
+	f.config.accept_damage = true;
+	disk_set_hook(refuse_logs, &error);
+	is_int(st_open(&f), expected, "the start %s after a flush error: %s",
+	    expected == BK_OK ? "succeeds" : "fails", strerror(error));
+	st_close(&f);
+	disk_set_hook(NULL, NULL);
+	is_int(st_files(&f, ".log"), 0, "nothing was flushed");
+	st_reopen(&f);
+	is_int(st_check(&f, 1, 0), BK_EUNKNOWNSTATE,
+	    "the lost entry is in limbo");
+	is_int(st_check(&f, 1, 1), BK_OK, "the journal kept the other entry");
+	st_fini(&f);
+}
+
+static void
+test_last_entry(void)
+{
+	struct store_fixture f;
+	struct store_ledger ledger;
+
+	st_init(&f, 1);
+	st_reopen(&f);
+	st_add_run(&f, 1, 0, 9);
+	st_reopen(&f);
+	st_add_run(&f, 1, 10, 19);
+	st_close(&f);
+	ok(st_remove(&f, ".log", 1), "the newer of two logs is deleted");
+	st_reopen(&f);
+	store_ledger(f.store, 1, &ledger);
+	ok(ledger.in_doubt, "the ledger is in limbo");
+	is_int(ledger.last_entry, 19, "the ledger keeps its last entry id");
+	is_int(ledger.lac, 18, "the ledger keeps its last confirmed entry id");
+	st_fini(&f);
+}
+
+/* A disk on which the manifest cannot grow while the ballast exists. */
+struct full_disk {
+	char ballast[PATH_MAX];
+	struct stat manifest;
+	atomic_bool is_released;
+};
+
+static int
+refuse_growth(void *arg, const struct disk_call *call)
+{
+	struct full_disk *d = arg;
+	struct stat st;
+
+	if (call->op == DISK_REMOVE && strcmp(call->path, d->ballast) == 0)
+		d->is_released = true;
+	if (call->op != DISK_WRITE || d->is_released ||
+	    fstat(call->fd, &st) == -1 || st.st_ino != d->manifest.st_ino ||
+	    call->offset < (uint64_t)st.st_size)
+		return (0);
+	return (ENOSPC);
+}
+
+/* List absent logs until the manifest must grow to list another one. */
+static void
+fill_manifest(struct manifest *m)
+{
+	struct manifest_file log = {.kind = MANIFEST_LOG, .number = 1000};
+
+	while (manifest_stage(m, &log) == 0)
+		log.number++;
+}
+
+static void
+test_full_manifest_disk(void)
+{
+	struct store_fixture f;
+	struct full_disk d = {0};
+	char path[PATH_MAX];
+
+	st_init(&f, 2);
+	f.config.ballast_bytes = DISK_BLOCK;
+	st_reopen(&f);
+	st_close(&f);
+	if (disk_path(d.ballast, f.ledger_dirs[0], "ballast") == -1 ||
+	    disk_path(path, f.ledger_dirs[0], "MANIFEST") == -1 ||
+	    stat(path, &d.manifest) == -1)
+		err(1, "%s", f.ledger_dirs[0]);
+	disk_set_hook(refuse_growth, &d);
+	st_reopen(&f);
+	st_add_run(&f, 1, 0, 9);
+	fill_manifest(f.store->manifest);
+	/* Directories take turns, so the flush goes to the second one. */
+	while (space_choose(f.store->space) != space_dir(f.store->space, 0))
+		;
+	st_close(&f);
+	disk_set_hook(NULL, NULL);
+	ok(d.is_released, "the manifest's directory releases its ballast");
+	(void)disk_path(path, f.ledger_dirs[1], "ballast");
+	ok(access(path, F_OK) == 0, "the log's directory keeps its ballast");
+	is_int(st_files(&f, ".log"), 1, "the flush succeeds");
+	st_fini(&f);
+}
+
+int
+main(void)
+{
+	test_replayed_limbo();
+	test_crash_after_accepting(1, 0, 0);
+	for (size_t lost = 0; lost < 3; lost++) {
+		test_crash_after_accepting(3, lost, 0);
+		test_crash_after_accepting(3, lost, SEGMENT_BEGIN);
+	}
+	test_accepting_without_flush(ENOSPC, BK_OK);
+	test_accepting_without_flush(EIO, BK_ESYS);
+	test_last_entry();
+	test_full_manifest_disk();
+	return (tap_done());
+}

@@ -1,0 +1,326 @@
+/*
+ * hub_deliver.c - how messages reach connected subscribers: windows, filters,
+ * bounds, connections that take nothing, and who has been away. limit: 300 s
+ */
+#include "hub-relay/delivery/deliver.h"
+#include "t/lib/fixtures/hub_world.h"
+
+/* Subscribe with a window. */
+static struct client *
+windowed(struct world *w, const char *subscriber, uint32_t window,
+    unsigned flags)
+{
+	struct client *c = rig_connect(&w->hub);
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", subscriber);
+
+	r.prefs.has_window = true;
+	r.prefs.window = window;
+	r.sub_flags = flags;
+	is_int(ask_code(c, r), BK_HUB_OK, "a window of %u", window);
+	return (c);
+}
+
+static void
+windows(void)
+{
+	struct world w;
+	struct client *c, *d, *free_one;
+
+	begin(&w);
+	c = windowed(&w, "java", 2, 0);
+	d = windowed(&w, "ours", 2, BK_SUB_OURS);
+	free_one = windowed(&w, "free", 0, 0);
+	publish_many(w.pub, "t", 100);
+	is_int(count_from(free_one, 1), 100, "without a window all comes");
+	is_int(count_from(c, 1), 5,
+	    "a window below 5 is 5 for who consumes every fifth message");
+	is_int(count_from(d, 1), 2, "and meant for clients of ours");
+	send_consume(d, "t", "ours", 1);
+	is_int(count_from(d, 3), 1, "what is consumed opens it");
+	send_consume(d, "t", "ours", 2);
+	is_int(count_from(d, 4), 1, "again");
+	send_consume(c, "t", "java", 5);
+	is_int(count_from(c, 6), 5, "by as many as were consumed");
+	send_consume(c, "t", "java", 100);
+	publish_many(w.pub, "t", 3);
+	is_int(count_from(c, 101), 3, "who consumed all is live again");
+	rig_close(c);
+	rig_close(d);
+	rig_close(free_one);
+	end(&w, "windows");
+}
+
+static void
+publish_kind(struct client *c, const char *kind)
+{
+	struct bk_buf map, header;
+
+	bk_buf_init(&map);
+	bk_buf_init(&header);
+	(void)bk_hub_map_put(&map, rig_text("kind"), rig_text(kind));
+	(void)bk_hub_header_put(&header,
+	    (struct bk_bytes){bk_buf_head(&map), bk_buf_len(&map)});
+	(void)ask_code(c,
+	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		.topic = rig_text("t"),
+		.message = {.body = rig_text("m"),
+		    .header = {bk_buf_head(&header), bk_buf_len(&header)}}});
+	bk_buf_fini(&map);
+	bk_buf_fini(&header);
+}
+
+static void
+filters(void)
+{
+	struct world w;
+	struct client *c;
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct rig_frame *f;
+	struct bk_buf map;
+	int i;
+
+	begin(&w);
+	c = rig_connect(&w.hub);
+	bk_buf_init(&map);
+	(void)bk_hub_map_put(&map, rig_text("kind"), rig_text("red"));
+	r.prefs = (struct bk_hub_prefs){.has_filter = true,
+	    .filter = rig_text(BK_HUB_FILTER),
+	    .has_options = true,
+	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
+	    .has_window = true,
+	    .window = 5};
+	is_int(ask_code(c, r), BK_HUB_OK, "a filter");
+	for (i = 0; i < 60; i++)
+		publish_kind(w.pub, i % 10 == 9 ? "red" : "blue");
+	is_int(next_id(c), 10, "only what is asked for comes");
+	for (i = 2; i <= 5; i++)
+		is_int(next_id(c), 10 * i, "of each ten messages one");
+	ok(rig_silent(c), "the window counts messages, not ids");
+	send_consume(c, "t", "s", 20);
+	is_int(next_id(c), 60, "and opens by them");
+	send_consume(c, "t", "s", 60);
+	for (i = 0; i < 15; i++)
+		publish_kind(w.pub, "blue");
+	rig_rest(&w.hub, 2 * BK_SECOND);
+	r.sub_flags = BK_SUB_QUIET;
+	r.prefs = (struct bk_hub_prefs){.has_filter = false};
+	(void)rig_send(w.pub, r);
+	f = rig_next(w.pub);
+	is_int(f == NULL ? 0 : f->r.consumed, 75,
+	    "what is filtered out moves the position");
+	free(f);
+	rig_close(c);
+	bk_buf_fini(&map);
+	end(&w, "filters");
+}
+
+static void
+bounds(void)
+{
+	struct world w;
+	struct client *c = NULL;
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+
+	begin(&w);
+	r.prefs.has_bound = true;
+	r.prefs.bound = 10;
+	r.sub_flags = BK_SUB_QUIET;
+	is_int(ask_code(w.pub, r), BK_HUB_OK, "a bound of 10");
+	r.subscriber = rig_text("r");
+	r.prefs.bound = 20;
+	is_int(ask_code(w.pub, r), BK_HUB_OK, "and one of 20");
+	publish_many(w.pub, "t", 100);
+	c = rig_connect(&w.hub);
+	(void)subscribe_to(c, "t", "s");
+	is_int(count_from(c, 81), 20, "the largest counts");
+	rig_close(c);
+	(void)subscribe_to(w.pub, "t", "unbounded");
+	c = rig_connect(&w.hub);
+	(void)subscribe_to(c, "t", "r");
+	is_int(count_from(c, 1), 100, "but only if all have one");
+	rig_close(c);
+	end(&w, "bounds");
+}
+
+static void
+stalled(void)
+{
+	struct world w;
+	struct client *c, *d;
+
+	begin(&w);
+	c = rig_connect(&w.hub);
+	d = rig_connect(&w.hub);
+	(void)subscribe_to(c, "t", "slow");
+	(void)subscribe_to(c, "u", "slow");
+	(void)subscribe_to(d, "t", "fast");
+	c->room = 2000;
+	publish_many(w.pub, "t", 5000);
+	ok(bk_buf_len(&c->out) < 3000,
+	    "a connection that takes nothing is given little (%zu)",
+	    bk_buf_len(&c->out));
+	is_int(count_from(d, 1), 5000, "and holds up nobody");
+	is_int(count_from(c, 1), 5000, "it gets all when it takes it");
+	(void)publish_to(w.pub, "u", "x");
+	is_int(next_id(c), 1, "of each of its subscriptions");
+	rig_close(c);
+	rig_close(d);
+	end(&w, "stalled");
+}
+
+/* The window opens while the connection is full of other messages. */
+static void
+held_up_twice(void)
+{
+	struct world w;
+	struct client *c;
+	int i;
+
+	begin(&w);
+	c = windowed(&w, "s", 5, BK_SUB_OURS);
+	(void)subscribe_to(c, "u", "s");
+	publish_many(w.pub, "t", 10);
+	is_int(count_from(c, 1), 5, "a window is used up");
+	c->room = 100;
+	publish_many(w.pub, "u", 10);
+	ok(client_full(c), "then the connection is full");
+	send_consume(c, "t", "s", 5);
+	rig_rest(&w.hub, BK_SECOND);
+	for (i = 0; next_id(c) != 0;)
+		i++;
+	is_int(i, 15, "when it takes more, it gets the rest of both topics");
+	rig_close(c);
+	end(&w, "held up twice");
+}
+
+static void
+away(void)
+{
+	struct world w;
+	struct client *c[10], *d;
+	char name[16];
+	int i, all = 0;
+
+	begin(&w);
+	for (i = 0; i < 10; i++) {
+		(void)snprintf(name, sizeof(name), "s%d", i);
+		c[i] = rig_connect(&w.hub);
+		(void)subscribe_to(c[i], "t", name);
+		rig_close(c[i]);
+	}
+	d = rig_connect(&w.hub);
+	(void)subscribe_to(d, "other", "s");
+	for (i = 0; i < 30; i++) {
+		publish_many(w.pub, "other", 1000);
+		publish_many(w.pub, "t", 100);
+	}
+	is_int(count_from(d, 1), 30000, "messages of another topic");
+	for (i = 0; i < 10; i++) {
+		(void)snprintf(name, sizeof(name), "s%d", i);
+		c[i] = rig_connect(&w.hub);
+		(void)rig_send(c[i], about(BK_HUB_SUBSCRIBE, "t", name));
+	}
+	for (i = 0; i < 10; i++) {
+		is_int(next_code(c[i]), BK_HUB_OK, "back after a while");
+		all += count_from(c[i], 1);
+	}
+	is_int(all, 30000, "ten get all that they missed, in order");
+	(void)publish_to(w.pub, "t", "x");
+	for (i = 0; i < 10; i++)
+		is_int(next_id(c[i]), 3001, "and what comes then");
+	for (i = 0; i < 10; i++)
+		rig_close(c[i]);
+	rig_close(d);
+	end(&w, "away");
+}
+
+/* Read and consume for a while; how many came. */
+static int
+work(struct client *c, int64_t step, int steps)
+{
+	struct rig_frame *f;
+	uint64_t id;
+	int n = 0;
+
+	while (steps-- > 0) {
+		rig_rest(c->rig, step);
+		rig_read(c);
+		for (id = 0; c->first != NULL; n++) {
+			f = rig_next(c);
+			id = f->r.message.id;
+			free(f);
+		}
+		if (id != 0)
+			send_consume(c, "t", "s", id);
+	}
+	return (n);
+}
+
+/* While the log stands still a subscriber must not run further ahead of its
+ * stored position than what a hub's death may repeat. */
+static void
+unstored(int64_t step, int most)
+{
+	struct world w;
+	struct client *c;
+	int i, n;
+
+	begin(&w);
+	c = windowed(&w, "s", 100, BK_SUB_OURS);
+	for (i = 0; i < 15; i++)
+		publish_many(w.pub, "t", 1000);
+	for (i = 0; i < 3; i++)
+		sim_cluster_kill(w.c, i, false, true);
+	n = work(c, step, (int)(5 * BK_SECOND / step));
+	ok(n > 100 && n <= most, "nobody is stored to: %d of %d", n, most);
+	is_int(work(c, step, (int)(BK_SECOND / step)), 0, "and no more come");
+	for (i = 0; i < 3; i++)
+		sim_cluster_start(w.c, i);
+	for (i = 0; i < 60 && n < 15000; i++)
+		n += work(c, BK_MS, 1000);
+	is_int(n, 15000, "all the others come when that is over");
+	rig_close(c);
+	end(&w, "unstored");
+}
+
+/* A subscriber that consumes 100 messages each 100 ms, and a hub that dies. */
+static void
+repeats(void)
+{
+	struct world w;
+	struct client *c;
+	uint64_t done = 0, id;
+	int i;
+
+	begin(&w);
+	c = windowed(&w, "s", 100, BK_SUB_OURS);
+	for (i = 0; i < 10; i++)
+		publish_many(w.pub, "t", 1000);
+	done = (uint64_t)work(c, 100 * BK_MS, 87);
+	ok(done > 8000, "%d are consumed in 8.7 s", (int)done);
+	rig_close(c);
+	take_over(&w);
+	c = rig_connect(&w.hub);
+	(void)subscribe_to(c, "t", "s");
+	id = next_id(c);
+	ok(id <= done + 1 && id + 2000 > done,
+	    "what comes again are those of the last 2 s (%d)",
+	    (int)(done + 1 - id));
+	rig_close(c);
+	end(&w, "repeats");
+}
+
+int
+main(void)
+{
+	windows();
+	filters();
+	bounds();
+	stalled();
+	held_up_twice();
+	away();
+	unstored(BK_MS, UNSTORED_MAX + 100);
+	unstored(100 * BK_MS, 100 * 10 * 4);
+	repeats();
+	return (tap_done());
+}

@@ -1,0 +1,151 @@
+/* hub_formats.c - what is in the log of a hub's shard, as t/upgrade has it. */
+#include "hub-relay/persistence/copy.h"
+#include "hub-relay/subscriptions/keeping.h"
+#include "hub-relay/subscriptions/regions.h"
+#include "t/lib/fixtures/formats.h"
+#include "t/lib/fixtures/hub_shelf.h"
+
+#include <bsd/string.h>
+
+static int
+put_into(void *arg, const struct record *r)
+{
+	return (record_put(r, arg));
+}
+
+/* One of each that is about topics. */
+static void
+records(void)
+{
+	struct record r = {.topic = 5,
+	    .id = 6,
+	    .name = bk_text_bytes("name"),
+	    .body = bk_text_bytes("body"),
+	    .producer = 7,
+	    .number = 8,
+	    .time_ms = 9,
+	    .keep_age_ms = 10,
+	    .keep_bytes = 11,
+	    .keep_count = 12,
+	    .tries = 2,
+	    .open = true};
+	uint8_t head[ENTRY_HEAD];
+	struct bk_buf b;
+	int status;
+
+	bk_buf_init(&b);
+	entry_head(head, REC_KEEP, 13);
+	status = bk_buf_put(&b, head, sizeof(head));
+	for (int type = REC_TOPIC; type <= REC_KEEP && status == 0; type++) {
+		r.type = (enum record_type)type;
+		status = record_put(&r, &b);
+	}
+	format_put("records of a shard", status, &b);
+}
+
+static void
+region(void)
+{
+	struct far_region f = {.name = "east",
+	    .from = {1, 2},
+	    .term = 3,
+	    .owner = 4,
+	    .held = {5, 6},
+	    .behind_ms = 7};
+	struct bk_buf b, body;
+
+	bk_buf_init(&b);
+	bk_buf_init(&body);
+	region_renew(&f, bk_text_bytes("0123456789abcdef0123456789abcdef"));
+	f.newest_ms = 8;
+	f.former_ms = 9;
+	if (region_note(&f, 10, 11) == -1 || bk_buf_put_u64(&b, f.id) == -1)
+		errx(1, "a region");
+	format_put("another region",
+	    region_save(&f, &body, put_into, &b) == 0 ?
+		region_save_vector(&f, &body, put_into, &b) :
+		-1,
+	    &b);
+	bk_buf_fini(&body);
+	free(f.last);
+}
+
+/* A topic with all that it may have, and a message. */
+static void
+fill(struct shelf *s, struct keeping *keeping)
+{
+	uint32_t t;
+
+	topics_raise_floor(s->topics, 42);
+	t = topics_add(s->topics, bk_text_bytes("news"), 300);
+	if (topics_set_keep(s->topics, t, &(struct keep){1, 2, 3}) == -1 ||
+	    topics_sub_add(s->topics, t, bk_text_bytes("me"), 200,
+		bk_text_bytes("prefs")) == NULL ||
+	    producers_note(s->producers, t, 9, 1, 300, 5000) == -1 ||
+	    keeping_note(keeping, t, 300, 5000, 10) == -1 ||
+	    index_add(s->index, t, 299, (struct bk_shard_place){1, 2}, 10) ==
+		-1)
+		errx(1, "a topic");
+}
+
+static void
+index_and_snapshot(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct keeping *keeping;
+	struct bk_buf b, more;
+
+	bk_buf_init(&b);
+	bk_buf_init(&more);
+	if (shelf_open(s, c, "a") != BK_OK)
+		errx(1, "a shard");
+	keeping = sim_need(keeping_new(s->topics));
+	fill(s, keeping);
+	format_put("index of a shard's log", index_put(s->index, &b), &b);
+	if (keeping_save(keeping, &more) == -1 ||
+	    index_save(s->index, &more) == -1)
+		errx(1, "a snapshot");
+	format_put("snapshot of a shard",
+	    snapshot_write(&(struct snapshot){s->topics, s->producers,
+			       {bk_buf_head(&more), bk_buf_len(&more)}},
+		put_into, &b),
+	    &b);
+	if (topics_skip(s->topics, 0, (struct id_range){210, 290}) == -1)
+		errx(1, "cannot skip ids");
+	format_put("snapshot with skipped ids",
+	    snapshot_write(&(struct snapshot){s->topics, s->producers,
+			       {NULL, 0}},
+		put_into, &b),
+	    &b);
+	bk_buf_fini(&more);
+	keeping_free(keeping);
+	shelf_drop(s);
+	free(s);
+	sim_cluster_free(c);
+}
+
+static void
+copy(void)
+{
+	struct bk_shard_place places[] = {{1, 2}, {3, 4}};
+	struct copy_table table = {places, 2};
+	struct bk_buf b;
+
+	bk_buf_init(&b);
+	format_put("copy of a shard's ledgers", copy_table_encode(&table, &b),
+	    &b);
+	format_put("lost entry in a copy", bk_buf_put(&b, "", COPY_LOST_SIZE),
+	    &b);
+}
+
+int
+main(int argc, char **argv)
+{
+	formats_begin(argc, argv);
+	records();
+	region();
+	index_and_snapshot();
+	copy();
+	return (formats_end());
+}

@@ -1,0 +1,155 @@
+/*
+ * hub_full.c - a shard whose bookies are all read-only, since their disks are full:
+ * it serves what is stored, refuses what would have to be, and forgets nothing.
+ */
+#include "t/lib/fixtures/hub_talk.h"
+
+#define BACKLOG 25000 /* more than may be unstored at other times */
+
+static void
+set_readonly(struct sim_cluster *c, bool readonly)
+{
+	for (int i = 0; i < c->nbookies; i++)
+		sim_bookie_mood(c->bookies[i])->readonly = readonly;
+}
+
+/* Messages and their positions; how many came, ascending from 1. */
+static int
+read_backlog(struct client *c)
+{
+	int n = 0;
+
+	while (n < BACKLOG && next_id(c) == (uint64_t)n + 1)
+		if (++n % 500 == 0)
+			send_consume(c, "t", "s", (uint64_t)n);
+	return (n);
+}
+
+static bool
+says_why(struct client *c)
+{
+	struct rig_frame *f;
+	bool does;
+
+	(void)send_publish(c, "t", "x");
+	f = rig_next(c);
+	does = f != NULL && f->r.code == BK_HUB_DOWN &&
+	    memmem(f->r.text.data, f->r.text.len, "disks", 5) != NULL;
+	free(f);
+	return (does);
+}
+
+static void
+refusals(struct client *c)
+{
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+
+	ok(says_why(c), "a publish is refused, and told why");
+	is_int(subscribe_to(c, "t", "new"), BK_HUB_DOWN,
+	    "so is a new subscription");
+	is_int(subscribe_to(c, "new", "s"), BK_HUB_DOWN, "a new topic");
+	is_int(ask_code(c, about(BK_HUB_UNSUBSCRIBE, "t", "s")), BK_HUB_DOWN,
+	    "the end of a subscription");
+	r.seek = BK_SEEK_END;
+	is_int(ask_code(c, r), BK_HUB_DOWN, "and a new place for it");
+}
+
+static void
+backlog(void)
+{
+	struct sim_cluster *c = sim_cluster_new(3, 3);
+	struct rig hub = {0};
+	struct client *pub, *sub;
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+
+	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	pub = rig_connect(&hub);
+	sub = rig_connect(&hub);
+	r.sub_flags = BK_SUB_QUIET;
+	is_int(ask_code(pub, r), BK_HUB_OK, "a subscription");
+	publish_many(pub, "t", BACKLOG);
+	set_readonly(c, true);
+	rig_rest(&hub, 3 * BK_SECOND);
+	refusals(pub);
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "who is there may come");
+	is_int(read_backlog(sub), BACKLOG, "and gets all that is stored");
+	is_int(ask_code(sub, about(BK_HUB_CLOSE, "t", "s")), BK_HUB_DOWN,
+	    "a position that is not stored is not said to be");
+	rig_rest(&hub, 30 * BK_SECOND);
+	ok(!hub.lost, "the hub keeps the shard");
+
+	set_readonly(c, false);
+	rig_rest(&hub, 3 * BK_SECOND);
+	is_int(publish_to(pub, "t", "x"), BACKLOG + 1, "with room it goes on");
+	rig_rest(&hub, 2 * BK_SECOND);
+	rig_close(pub);
+	rig_close(sub);
+	rig_kill(&hub);
+	hub = (struct rig){0};
+	is_int(rig_open(&hub, c, "b"), BK_OK, "another hub takes over");
+	sub = rig_connect(&hub);
+	(void)subscribe_to(sub, "t", "s");
+	is_int(count_from(sub, BACKLOG + 1), 1,
+	    "and knows what was consumed meanwhile");
+	is_str(c->fault, "", "nothing to blame");
+	rig_close(sub);
+	rig_kill(&hub);
+	rig_finish(c);
+}
+
+/* Messages are on their way when the last bookie is full. */
+static void
+under_way(void)
+{
+	struct sim_cluster *c = sim_cluster_new(4, 3);
+	struct rig hub = {0};
+	struct client *pub, *sub;
+	struct rig_frame *f;
+	int refused = 0;
+	uint64_t told = 0;
+
+	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	pub = rig_connect(&hub);
+	is_int(subscribe_to(pub, "t", "s"), BK_HUB_OK, "a subscription");
+	is_int(ask_code(pub, about(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK,
+	    "that is closed");
+	for (int i = 0; i < 1000; i++) {
+		if (i == 500)
+			set_readonly(c, true);
+		(void)send_publish(pub, "t", "m");
+		if (i % 10 == 0)
+			rig_rest(&hub, BK_MS);
+	}
+	for (int i = 0; i < 1000 && (f = rig_next(pub)) != NULL; i++) {
+		if (f->r.code == BK_HUB_OK)
+			told = f->r.id;
+		refused += f->r.code == BK_HUB_DOWN;
+		free(f);
+	}
+	is_int(told + (uint64_t)refused, 1000, "each message has its answer");
+	ok(told > 400 && refused > 400, "yes or no (%d were refused)", refused);
+	ok(hub.lost && hub.why == BK_ENOTENOUGH, "the shard is taken anew");
+	rig_close(pub);
+	rig_kill(&hub);
+
+	hub = (struct rig){0};
+	is_int(rig_open(&hub, c, "b"), BK_OK,
+	    "which any hub can do with full disks");
+	sub = rig_connect(&hub);
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "it serves subscribers");
+	ok(count_from(sub, 1) >= (int)told, "with all that was told stored");
+	ok(says_why(sub), "and refuses publishers");
+	is_int(rig_release(&hub), BK_OK, "it can give the shard up, too");
+	is_str(c->fault, "", "nothing to blame");
+	rig_close(sub);
+	rig_kill(&hub);
+	rig_finish(c);
+}
+
+int
+main(void)
+{
+	backlog();
+	under_way();
+	return (tap_done());
+}

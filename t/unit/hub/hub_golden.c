@@ -1,0 +1,470 @@
+/*
+ * hub_golden.c - what clients sent to a real Hedwig hub (4.3.2) is sent to ours:
+ * each answer means the same, or is on the list of intended differences, with the
+ * reason. Texts of errors are for people and not compared.
+ * limit: 300 s
+ */
+#include "t/lib/golden.h"
+#include "t/lib/hub_process.h"
+#include "t/lib/hub_text.h"
+#include "t/lib/region_process.h"
+#include "t/lib/tap.h"
+#include "t/lib/test_dir.h"
+
+#include <err.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define BOOKIES 3
+#define HUBS 2
+#define REGIONS 0         /* in place of a number of hubs: two regions */
+#define FIRST_PORT 4080   /* of the first hub in the captures */
+#define REGIONS_PORT 4101 /* and of the first one of two regions */
+#define CONNS 64          /* to a hub */
+#define PATIENCE 30000    /* ms for what must come */
+#define SILENCE 3000      /* and where the list says that nothing does */
+#define STEPS 128         /* of a case */
+#define PERHAPS "perhaps "
+
+/* One line: "CASE DIRECTION CONNECTION HEX READING", where a connection to one of
+ * several hubs has its port: "4081/c2". */
+struct step {
+	char name[64], sign, hex[4096];
+	int conn; /* CONNS for each hub */
+	bool is_end, seen;
+};
+
+static struct {
+	char dir[PATH_MAX - 128];
+	struct bookie_process bookies[BOOKIES], hubs[HUBS];
+	int conns[HUBS * CONNS];
+	bool of_hubs[HUBS * CONNS]; /* between hubs: ours see to that */
+	bool are_regions;
+	char **differences; /* "SECTION | CASE | OURS | REASON" */
+	bool used[256];
+	int same, intended;
+} t;
+
+/* The last one has all topics, as in the captures. */
+static void
+start_hubs(int nhubs)
+{
+	const char *const none[] = {NULL};
+	char id[16];
+
+	for (int i = 0; i < BOOKIES; i++) {
+		(void)snprintf(id, sizeof(id), "b%d", i + 1);
+		bookie_process_init(&t.bookies[i], t.dir, id);
+		bookie_process_start(&t.bookies[i]);
+	}
+	for (int i = nhubs - 1; i >= 0; i--) {
+		(void)snprintf(id, sizeof(id), "h%d", i + 1);
+		bookie_process_init(&t.hubs[i], t.dir, id);
+		hub_process_start(&t.hubs[i], none);
+		/* It leaves shards to others, now and later. */
+		if (i < nhubs - 1)
+			(void)kill(t.hubs[i].pid, SIGUSR2);
+	}
+}
+
+static void
+hang_up(int conn)
+{
+	if (t.conns[conn] != -1)
+		(void)close(t.conns[conn]);
+	t.conns[conn] = -1;
+}
+
+static void
+stop_hubs(void)
+{
+	for (int i = 0; i < HUBS * CONNS; i++)
+		hang_up(i);
+	for (int i = 0; i < HUBS; i++)
+		bookie_process_stop(&t.hubs[i], SIGKILL);
+	for (int i = 0; i < BOOKIES; i++)
+		bookie_process_stop(&t.bookies[i], SIGKILL);
+	test_dir_remove(t.dir);
+}
+
+/* Answers. */
+
+/* Cut out what follows a word, and of the word all but its first bytes. */
+static void
+cut(char *text, const char *word, size_t keep)
+{
+	char *at = strstr(text, word), *end;
+
+	if (at == NULL)
+		return;
+	end = at + strlen(word);
+	end += strcspn(end, " ");
+	memmove(at + keep, end, strlen(end) + 1);
+}
+
+/* Regions have names of their own; two of them count for themselves, and what is
+ * early counts, too. */
+static void
+cut_what_differs(char *text)
+{
+	if (!t.are_regions) {
+		cut(text, " from=", 0);
+		return;
+	}
+	cut(text, " message ", strlen(" message "));
+	cut(text, " id ", strlen(" id "));
+}
+
+/* What one region published before the first subscription in the other: it may come
+ * there, or not. */
+static bool
+is_early(const char *answer)
+{
+	static const char *const early[] = {"body=early@2 topic=rgr for=s1",
+	    "body=in1-0 topic=rgr for=s2", "body=in1-1 topic=rgr for=s2"};
+
+	for (size_t i = 0; i < sizeof(early) / sizeof(*early); i++)
+		if (strstr(answer, early[i]) != NULL)
+			return (true);
+	return (false);
+}
+
+/* A redirect has the address of another hub, theirs or ours. */
+static char *
+reading(const uint8_t *frame, size_t len)
+{
+	char *text = hub_text(frame, len), *at = strstr(text, " at="), *named;
+	int port;
+
+	cut_what_differs(text);
+	if (at == NULL || sscanf(at, " at=%*[^:]:%d", &port) != 1)
+		return (text);
+	for (int i = 0; i < HUBS; i++)
+		if (port == FIRST_PORT + i || port == t.hubs[i].port) {
+			if (asprintf(&named, "%.*s at hub %d", (int)(at - text),
+				text, i + 1) == -1)
+				err(1, "%s", text);
+			free(text);
+			return (named);
+		}
+	return (text);
+}
+
+/* The wire. */
+
+/* What was cut out of a capture were zeros. */
+static void
+send_step(const struct step *s)
+{
+	char *hex = strdup(s->hex), *cut = strstr(hex, "...");
+	size_t len, whole;
+	uint8_t *bytes, *all;
+
+	if (cut != NULL)
+		*cut = '\0';
+	bytes = golden_bytes(hex, &len);
+	whole = cut == NULL ? len : 4 + (size_t)bk_be32_get(bytes);
+	if ((all = calloc(1, whole)) == NULL)
+		err(1, "a frame");
+	memcpy(all, bytes, len);
+	for (size_t done = 0; done < whole;) {
+		ssize_t n = send(t.conns[s->conn], all + done, whole - done,
+		    MSG_NOSIGNAL);
+		if (n == -1)
+			break; /* it closed: what is awaited will tell */
+		done += (size_t)n;
+	}
+	free(all);
+	free(bytes);
+	free(hex);
+}
+
+/* The next answer's reading, "closed" or "nothing". */
+static char *
+receive(int fd, int patience)
+{
+	struct pollfd poller = {.fd = fd, .events = POLLIN};
+	uint8_t frame[8192];
+	size_t len;
+
+	if (poll(&poller, 1, patience) != 1)
+		return (strdup("nothing"));
+	if (recv(fd, frame, 4, MSG_WAITALL) != 4)
+		return (strdup("closed"));
+	len = bk_be32_get(frame);
+	if (len > sizeof(frame) - 4 ||
+	    recv(fd, frame + 4, len, MSG_WAITALL) != (ssize_t)len)
+		return (strdup("closed"));
+	return (reading(frame, len + 4));
+}
+
+/* Cases. */
+
+static bool
+is_step_of(const char *line, const char *name, struct step *s)
+{
+	char conn[16];
+	int port = FIRST_PORT;
+
+	memset(s, 0, sizeof(*s));
+	if (sscanf(line, "%63s %c %15s %4095s", s->name, &s->sign, conn,
+		s->hex) != 4)
+		return (false);
+	if (sscanf(conn, "c%d", &s->conn) != 1 &&
+	    sscanf(conn, "%d/c%d", &port, &s->conn) != 2)
+		errx(1, "no connection: %s", conn);
+	if (port >= REGIONS_PORT)
+		port -= REGIONS_PORT - FIRST_PORT;
+	s->is_end = strstr(line, " - FIN") != NULL;
+	if (s->conn >= CONNS || port < FIRST_PORT || port >= FIRST_PORT + HUBS)
+		errx(1, "a connection too many: %s", conn);
+	s->conn += (port - FIRST_PORT) * CONNS;
+	return (name == NULL || strcmp(s->name, name) == 0);
+}
+
+static char *
+their_answer(const struct step *s)
+{
+	size_t len;
+	uint8_t *bytes = golden_bytes(s->hex, &len);
+	char *text = reading(bytes, len);
+
+	free(bytes);
+	return (text);
+}
+
+/* The subscriber of a region's hub is named "__" and the region. */
+static void
+note_hub(const char *line)
+{
+	struct step s;
+
+	if (strstr(line, " sub=__") != NULL && is_step_of(line, NULL, &s))
+		t.of_hubs[s.conn] = true;
+}
+
+/* Answers of one connection may come in another order than they did. */
+static bool
+was_expected(struct step *steps, size_t from, size_t n, const char *got)
+{
+	for (size_t i = from; i < n; i++) {
+		struct step *s = &steps[i];
+		char *theirs;
+
+		if (s->sign != '<' || s->seen || s->hex[0] == '-' ||
+		    s->conn != steps[from].conn)
+			continue;
+		theirs = their_answer(s);
+		s->seen = strcmp(theirs, got) == 0;
+		free(theirs);
+		if (s->seen)
+			return (true);
+	}
+	return (false);
+}
+
+/* Whether we say something else where they answered this. A message too many, or
+ * the answer to another request, does not stand for it. */
+static bool
+stands_for(const struct step *s, const char *got)
+{
+	char *theirs = their_answer(s);
+	const char *txn = strstr(theirs, " txn "), *ours = strstr(got, " txn ");
+	bool same = strstr(got, " message ") == NULL &&
+	    (txn == NULL || ours == NULL ||
+		strtoull(txn + 5, NULL, 10) == strtoull(ours + 5, NULL, 10));
+
+	free(theirs);
+	return (same);
+}
+
+static void
+say(struct bk_buf *verdict, const char *got)
+{
+	(void)bk_buf_printf(verdict, "%s%s",
+	    bk_buf_len(verdict) > 0 ? "; " : "", got);
+}
+
+static void
+await(struct step *steps, size_t i, size_t n, int patience,
+    struct bk_buf *verdict)
+{
+	while (!steps[i].seen) {
+		char *got = receive(t.conns[steps[i].conn], patience);
+
+		if (!is_early(got) && !was_expected(steps, i, n, got)) {
+			say(verdict, got);
+			steps[i].seen = stands_for(&steps[i], got);
+		}
+		free(got);
+	}
+}
+
+/* The hub's end of a connection counts if it came first. */
+static void
+await_end(const struct step *steps, size_t i, size_t n, int patience,
+    struct bk_buf *verdict)
+{
+	char *got;
+
+	for (size_t j = 0; j < n; j++)
+		if (steps[j].conn == steps[i].conn && steps[j].sign == '>' &&
+		    steps[j].is_end)
+			return;
+	got = receive(t.conns[steps[i].conn], patience);
+	if (strcmp(got, "closed") != 0)
+		say(verdict, got);
+	free(got);
+}
+
+/* What the list has of a case: "OURS | REASON", or "perhaps OURS | REASON" where
+ * it may be lost; NULL if it is not there. */
+static const char *
+listed(const char *section, const char *name, size_t *at)
+{
+	char head[128];
+	size_t len;
+
+	len = (size_t)snprintf(head, sizeof(head), "%s | %s | ", section, name);
+	for (*at = 0; t.differences[*at] != NULL; (*at)++)
+		if (strncmp(t.differences[*at], head, len) == 0)
+			return (t.differences[*at] + len);
+	return (NULL);
+}
+
+static void
+judge(const char *section, const char *name, const char *ours)
+{
+	size_t at, len = strlen(ours);
+	const char *list = listed(section, name, &at);
+
+	if (list != NULL && strncmp(list, PERHAPS, strlen(PERHAPS)) == 0) {
+		t.used[at] = true;
+		list += strlen(PERHAPS);
+	}
+	if (len == 0) {
+		t.same++;
+	} else if (list != NULL && strncmp(list, ours, len) == 0 &&
+	    strncmp(list + len, " | ", 3) == 0) {
+		t.used[at] = true;
+		t.intended++;
+	} else {
+		ok(false, "%s | %s | %s | ?", section, name, ours);
+	}
+}
+
+static void
+do_step(struct step *steps, size_t i, size_t n, int patience,
+    struct bk_buf *verdict)
+{
+	struct step *s = &steps[i];
+	bool is_frame = strcmp(s->hex, "-") != 0;
+
+	if (t.of_hubs[s->conn])
+		return;
+	if (s->sign == '<' && is_frame) {
+		await(steps, i, n, patience, verdict);
+	} else if (s->sign == '<') {
+		await_end(steps, i, n, patience, verdict);
+	} else if (is_frame) {
+		if (t.conns[s->conn] == -1)
+			t.conns[s->conn] =
+			    bookie_process_dial(&t.hubs[s->conn / CONNS]);
+		send_step(s);
+	} else if (s->is_end) {
+		hang_up(s->conn);
+	}
+}
+
+static char **
+replay_case(const char *section, char **lines)
+{
+	static struct step steps[STEPS];
+	struct bk_buf verdict;
+	const char *list;
+	size_t n = 0, at;
+	int patience;
+
+	while (n < STEPS && *lines != NULL &&
+	    is_step_of(*lines, n == 0 ? NULL : steps[0].name, &steps[n])) {
+		lines++;
+		n++;
+	}
+	list = listed(section, steps[0].name, &at);
+	patience = list != NULL && strstr(list, "nothing") != NULL ? SILENCE :
+								     PATIENCE;
+	bk_buf_init(&verdict);
+	for (size_t i = 0; i < n; i++)
+		do_step(steps, i, n, patience, &verdict);
+	(void)bk_buf_put_u8(&verdict, '\0');
+	judge(section, steps[0].name, (const char *)bk_buf_head(&verdict));
+	bk_buf_fini(&verdict);
+	return (lines);
+}
+
+static void
+replay_section(char **lines, const char *section, int nhubs)
+{
+	char head[64], **line;
+
+	(void)snprintf(head, sizeof(head), "== %s:", section);
+	while (*lines != NULL && strncmp(*lines, head, strlen(head)) != 0)
+		lines++;
+	if (*lines == NULL)
+		errx(1, "no section %s", section);
+	t.same = t.intended = 0;
+	test_dir_make(t.dir, sizeof(t.dir));
+	memset(t.conns, 0xff, sizeof(t.conns));
+	memset(t.of_hubs, 0, sizeof(t.of_hubs));
+	t.are_regions = nhubs == REGIONS;
+	if (t.are_regions)
+		ok(region_processes_start(t.dir, t.bookies, t.hubs),
+		    "two regions follow each other");
+	else
+		start_hubs(nhubs);
+	for (line = lines + 1; *line != NULL && **line != '\0'; line++)
+		note_hub(*line);
+	for (lines++; *lines != NULL && **lines != '\0';)
+		lines = replay_case(section, lines);
+	stop_hubs();
+	ok(t.same > 0, "%s: %d cases answered the same, %d as intended",
+	    section, t.same, t.intended);
+}
+
+/* A difference that is none any more must leave the list. */
+static void
+check_list(void)
+{
+	int stale = 0;
+
+	for (size_t i = 0; t.differences[i] != NULL; i++)
+		if (t.differences[i][0] != '#' && t.differences[i][0] != '\0' &&
+		    !t.used[i]) {
+			printf("# no difference: %s\n", t.differences[i]);
+			stale++;
+		}
+	is_int(stale, 0, "every difference on the list is one");
+}
+
+int
+main(void)
+{
+	static const struct {
+		const char *name;
+		int nhubs;
+	} sections[] = {{"simple", 1}, {"mux", 1}, {"dup", 1}, {"mdup", 1},
+	    {"two", 2}, {"mtwo", 2}, {"moved1", 1}, {"moved0", 1},
+	    {"mmoved1", 1}, {"region", REGIONS}, {"raw", 1}, {"proxy", 1}};
+	char **lines = golden_lines("peer/hedwig.txt");
+
+	t.differences = golden_lines("peer/hedwig-differences.txt");
+	for (size_t i = 0; i < sizeof(sections) / sizeof(*sections); i++)
+		replay_section(lines, sections[i].name, sections[i].nhubs);
+	check_list();
+	golden_free(t.differences);
+	golden_free(lines);
+	return (tap_done());
+}

@@ -1,0 +1,97 @@
+/*
+ * hub_index.c - where messages lie: random messages of random topics go through a
+ * shard's log, and walks from anywhere find each of them once, in order, where it
+ * was stored; over stretches, restarts, snapshots and topics that are forgotten.
+ */
+#include "t/lib/fixtures/hub_shelf.h"
+
+static void
+test_walks(void)
+{
+	struct sim_cluster *c = sim_cluster_new(11, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+
+	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	publish_some(s, 200);
+	is_int(index_end(s->index), 1, "nothing is finished yet");
+	ok(shelf_good(s), "one open stretch: from anywhere all is found");
+	publish_some(s, 3000);
+	ok(index_end(s->index) > 5, "%u stretches",
+	    index_end(s->index) - index_first(s->index));
+	ok(shelf_good(s), "several stretches: from anywhere all is found");
+	shelf_drop(s);
+
+	is_int(shelf_open(s, c, "b"), BK_OK, "a shard");
+	ok(shelf_good(s), "another owner: from anywhere all is found");
+	publish_some(s, 1000);
+	ok(shelf_good(s), "who goes on: from anywhere all is found");
+	shelf_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+static void
+test_snapshot(void)
+{
+	struct sim_cluster *c = sim_cluster_new(12, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct bk_buf saved;
+	struct index *ix;
+
+	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	publish_some(s, 1500);
+	is_int(shelf_snapshot(s), BK_OK, "with a snapshot");
+	bk_buf_init(&saved);
+	is_int(index_save(s->index, &saved), 0, "an index that is saved");
+	for (size_t len = 0; len < 16; len += 5) {
+		ix = sim_need(index_new(s->topics, s->o.log));
+		is_int(index_load(ix,
+			   (struct bk_bytes){bk_buf_head(&saved), len}),
+		    BK_EBADMETA, "%zu bytes of it are refused", len);
+		index_free(ix);
+	}
+	bk_buf_fini(&saved);
+	publish_some(s, 100);
+	shelf_drop(s);
+
+	is_int(shelf_open(s, c, "b"), BK_OK, "who goes on from there");
+	ok(shelf_good(s), "finds all");
+	publish_some(s, 600);
+	ok(shelf_good(s), "and what comes then");
+	shelf_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+/* A number that has another topic now: nothing of the old one is seen. */
+static void
+test_forgotten(void)
+{
+	struct sim_cluster *c = sim_cluster_new(13, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	uint64_t first;
+
+	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	publish_some(s, 1200);
+	topics_forget(s->topics, 0);
+	topics_forget(s->topics, 1);
+	first = topics_floor(s->topics) + 1;
+	for (int i = 0; i < 10; i++)
+		publish(s, 0, 10);
+	publish_some(s, 600);
+	ok(shelf_good(s),
+	    "after two topics were forgotten: from anywhere all is found");
+	ok(stroll(s, 0, first), "the new one begins where it began");
+	shelf_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+int
+main(void)
+{
+	test_walks();
+	test_snapshot();
+	test_forgotten();
+	return (tap_done());
+}

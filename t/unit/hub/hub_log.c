@@ -1,0 +1,274 @@
+/*
+ * hub_log.c - a shard's log in a simulated cluster: what leaves together, rolls,
+ * takeovers at any moment, and entries read back. limit: 300 s
+ */
+#include "t/lib/fixtures/hub_owner.h"
+
+static void
+test_together(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 3);
+	struct owner o = {0};
+
+	is_int(owner_open(&o, c, "a"), BK_OK, "a new shard");
+	is_int(claim_at(o.claim)->nledgers, 0, "has no ledger");
+	for (int i = 0; i < 100; i++)
+		owner_put(&o, 10);
+	ok(owner_settled(&o), "what is put is stored");
+	is_int(o.entries, 1, "a turn's records leave as one entry");
+	is_int(claim_at(o.claim)->nledgers, 1, "in the shard's first ledger");
+	o.entries = 0;
+	for (int i = 0; i < 100; i++)
+		owner_put(&o, 6500);
+	ok(owner_settled(&o), "more than an entry takes");
+	ok(o.entries > 9 && o.entries < 12, "leaves as some (%d)", o.entries);
+	owner_put(&o, 1 << 20);
+	ok(owner_settled(&o), "so does a record that is larger than that");
+	is_int(o.wrong, 0, "all is told in order");
+	is_int(owner_close(&o), BK_OK, "closed");
+	owner_drop(&o);
+	is_int(owner_open(&o, c, "b"), BK_OK, "opened again");
+	is_int(o.replayed, 201, "all is there");
+	is_int(o.wrong, 0, "in order");
+	is_int(claim_at(o.claim)->epoch, 2, "the second owner");
+	owner_drop(&o);
+	sim_cluster_free(c);
+}
+
+static void
+test_room(void)
+{
+	struct sim_cluster *c = sim_cluster_new(2, 3);
+	struct owner o = {0};
+
+	(void)owner_open(&o, c, "a");
+	for (int i = 0; i < 100 && !log_full(o.log); i++)
+		owner_put(&o, 60000);
+	ok(log_full(o.log), "who puts faster than it is stored is told");
+	ok(owner_settled(&o), "it is stored");
+	is_int(o.rooms, 1, "and told when to go on");
+	owner_drop(&o);
+	sim_cluster_free(c);
+}
+
+static void
+test_roll(void)
+{
+	struct sim_cluster *c = sim_cluster_new(3, 3);
+	struct owner o = {.roll = 100000};
+	struct bk_ledger_meta m;
+	const struct bk_shard *s;
+	int32_t version;
+	size_t closed = 0;
+
+	(void)owner_open(&o, c, "a");
+	for (int i = 0; i < 1000; i++) {
+		owner_put(&o, 1000);
+		owner_rest(&o, BK_MS);
+	}
+	ok(owner_settled(&o), "a megabyte, in ledgers of 100 kB");
+	s = claim_at(o.claim);
+	ok(s->nledgers > 8 && s->nledgers < 13, "are some (%zu)", s->nledgers);
+	owner_rest(&o, BK_SECOND);
+	for (size_t i = 0; i < s->nledgers; i++)
+		if (sim_cluster_record(c, s->ledgers[i].ledger_id, &m,
+			&version)) {
+			closed += m.state == BK_LEDGER_CLOSED;
+			bk_ledger_meta_fini(&m);
+		}
+	ok(closed + 2 >= s->nledgers, "all but the last are closed");
+	c->meta_down = true;
+	for (int i = 0; i < 3000; i++) {
+		owner_put(&o, 100);
+		owner_rest(&o, 30 * BK_MS);
+	}
+	ok(owner_settled(&o), "a store that is away stops nothing");
+	c->meta_down = false;
+	owner_rest(&o, 10 * BK_SECOND);
+	owner_put(&o, 1000);
+	ok(owner_settled(&o), "nor when it comes back");
+	owner_drop(&o);
+	(void)owner_open(&o, c, "b");
+	is_int(o.replayed, 4001, "all is there");
+	is_int(o.wrong, 0, "in order");
+	owner_drop(&o);
+	sim_cluster_free(c);
+}
+
+/* Two owners: the first does not know that it lost the shard. */
+static void
+test_fenced(void)
+{
+	struct sim_cluster *c = sim_cluster_new(4, 3);
+	struct owner a = {0}, b = {0};
+	uint64_t stored;
+
+	(void)owner_open(&a, c, "a");
+	for (int i = 0; i < 50; i++)
+		owner_put(&a, 100);
+	(void)owner_settled(&a);
+	is_int(owner_open(&b, c, "b"), BK_OK, "another takes the shard");
+	is_int(b.replayed, 50, "with all in it");
+	stored = a.stored;
+	owner_put(&a, 100);
+	(void)sim_cluster_run(c, &a.failed, MINUTE);
+	ok(a.failed && a.failure == BK_ECLOSED, "the first is told (%s)",
+	    bk_status_name(a.failure));
+	is_int(a.stored, stored, "and stores nothing more");
+	owner_drop(&a);
+	owner_drop(&b);
+	sim_cluster_free(c);
+}
+
+struct reads {
+	int answers, right, gone;
+};
+
+struct one {
+	struct reads *all;
+	struct bk_shard_place place;
+};
+
+static void
+on_read(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct one *one = arg;
+
+	one->all->answers++;
+	one->all->gone += status == BK_ENOENTRY;
+	one->all->right += status == BK_OK &&
+	    entry->place.ledger == one->place.ledger &&
+	    entry->place.entry == one->place.entry && entry->payload.len > 1000;
+}
+
+static void
+test_reads(void)
+{
+	struct sim_cluster *c = sim_cluster_new(5, 3);
+	struct owner o = {.roll = 50000};
+	struct one ones[400];
+	struct reads all = {0};
+	struct log_read *r;
+	int n = 0;
+
+	(void)owner_open(&o, c, "a");
+	for (int i = 0; i < 200; i++) {
+		owner_put(&o, 1000);
+		(void)owner_settled(&o);
+		ones[n++] = (struct one){&all, o.last};
+	}
+	for (int i = 0; i < n; i++)
+		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
+	is_int(all.answers, 0, "nothing is told inside the call");
+	owner_rest(&o, 0);
+	is_int(all.right, 200, "what was written lately needs no bookie");
+	owner_drop(&o);
+
+	(void)owner_open(&o, c, "b");
+	memset(&all, 0, sizeof(all));
+	for (int i = 0; i < n; i++) {
+		int at = (i * 37) % n;
+
+		(void)log_read(o.log, ones[at].place, on_read, &ones[at]);
+		(void)log_read(o.log, ones[at].place, on_read, &ones[at]);
+		r = log_read(o.log, ones[at].place, on_read, &ones[at]);
+		log_read_cancel(r);
+	}
+	owner_rest(&o, MINUTE);
+	is_int(all.answers, 400,
+	    "of all others, in any order, each is answered");
+	is_int(all.right, 400, "with its entry");
+	(void)log_read(o.log, (struct bk_shard_place){999, 0}, on_read,
+	    &ones[0]);
+	(void)log_read(o.log, (struct bk_shard_place){1, 9999}, on_read,
+	    &ones[0]);
+	owner_rest(&o, MINUTE);
+	is_int(all.gone, 2, "what is not there is not");
+	for (int i = 0; i < n; i++)
+		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
+	owner_drop(&o);
+	sim_cluster_free(c);
+	is_int(all.answers, 402, "after the end nothing is told");
+}
+
+/* One life after the other, each ended at any moment, with bookies that die,
+ * answers of the store that are lost, and old owners that go on for a while. */
+static bool
+lives(uint64_t seed)
+{
+	struct sim_cluster *c = sim_cluster_new(seed, 5);
+	struct owner o[2] = {{.roll = 20000}, {.roll = 20000}}, *now = NULL;
+	uint64_t least = 0; /* records known to be stored */
+	bool good = true;
+	enum bk_status status;
+
+	c->lose_answer = c->lose_request = 50;
+	for (int life = 0; life < 8 && good; life++) {
+		struct owner *old = now;
+		char id[16];
+
+		now = &o[life % 2];
+		if (now->log != NULL || now->claim != NULL)
+			owner_drop(now);
+		(void)snprintf(id, sizeof(id), "%d", life + 1);
+		while ((status = owner_open(now, c, id)) != BK_OK) {
+			sim_say(c, "life %d: %s", life, bk_status_name(status));
+			owner_drop(now);
+			owner_rest(now, BK_SECOND);
+		}
+		if (old != NULL && old->stored > least)
+			least = old->stored;
+		good = now->replayed >= least && now->wrong == 0;
+		if (!good)
+			printf("# seed %" PRIu64 " life %d: %" PRIu64
+			       " of %" PRIu64 ", %d wrong\n",
+			    seed, life, now->replayed, least, now->wrong);
+		for (uint64_t i = sim_random(c->sim, 200);
+		     i > 0 && !now->failed; i--) {
+			owner_put(now, sim_random(c->sim, 2000));
+			if (old != NULL && old->log != NULL && !old->failed)
+				owner_put(old, 50);
+			if (sim_chance(c->sim, 300))
+				owner_rest(now, sim_between(c->sim, 0, BK_MS));
+		}
+		least = now->stored;
+		if (sim_chance(c->sim, 300)) {
+			int b = (int)sim_random(c->sim, 5);
+
+			sim_cluster_kill(c, b, false, false);
+			owner_rest(now, 2 * BK_SECOND);
+			sim_cluster_start(c, b);
+		}
+	}
+	for (int i = 0; i < 2; i++)
+		owner_drop(&o[i]);
+	if (c->fault[0] != '\0')
+		printf("# %s\n", c->fault);
+	good = good && c->fault[0] == '\0';
+	sim_cluster_free(c);
+	return (good);
+}
+
+static void
+test_lives(void)
+{
+	int right = 0;
+
+	for (uint64_t seed = 1; seed <= 60; seed++)
+		right += lives(seed);
+	is_int(right, 60,
+	    "whoever takes a shard at any moment finds all that was stored, "
+	    "each record once and in order");
+}
+
+int
+main(void)
+{
+	test_together();
+	test_room();
+	test_roll();
+	test_fenced();
+	test_reads();
+	test_lives();
+	return (tap_done());
+}

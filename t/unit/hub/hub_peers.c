@@ -1,0 +1,92 @@
+/*
+ * Hubs that greet each other: one whose connections all end at once, as behind a
+ * balancer that has no hub, is not dialled without a pause.
+ */
+#include "hub-relay/ownership/peers.h"
+#include "t/lib/tap.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* In place of the list in the store. */
+static struct bk_hub_info there = {.id = "0123456789abcdef"};
+
+size_t
+bk_hub_list_count(const struct bk_hub_list *l)
+{
+	(void)l;
+	return (1);
+}
+
+const struct bk_hub_info *
+bk_hub_list_at(const struct bk_hub_list *l, size_t i)
+{
+	(void)l;
+	return (i == 0 ? &there : NULL);
+}
+
+const struct bk_hub_info *
+bk_hub_list_find(const struct bk_hub_list *l, const char *id)
+{
+	(void)l;
+	return (strcmp(id, there.id) == 0 ? &there : NULL);
+}
+
+static int
+listen_here(void)
+{
+	struct sockaddr_in a = {.sin_family = AF_INET,
+	    .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t len = sizeof(a);
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+	if (fd == -1 || bind(fd, (struct sockaddr *)&a, sizeof(a)) == -1 ||
+	    listen(fd, 128) == -1 ||
+	    getsockname(fd, (struct sockaddr *)&a, &len) == -1)
+		return (-1);
+	(void)snprintf(there.tcp, sizeof(there.tcp), "127.0.0.1:%d",
+	    ntohs(a.sin_port));
+	return (fd);
+}
+
+static void
+changed(void *arg, const char *id)
+{
+	(void)arg;
+	(void)id;
+}
+
+static const struct peers_events events = {.changed = changed};
+
+int
+main(void)
+{
+	struct bk_session session = {.loop = bk_loop_new()};
+	struct hub hub = {.session = &session};
+	int fd = listen_here(), one, n = 0;
+	bool never = false;
+	struct peers *ps;
+	int64_t began = bk_clock_now();
+
+	ps = peers_new(&hub, "fedcba9876543210", &events, NULL);
+	ok(fd != -1 && ps != NULL, "a hub has a peer");
+	peers_list(ps, NULL);
+	/* An iteration lasts at least 1 ms, so a slow run needs fewer of them. */
+	for (int i = 0; i < 10000 && n < 3; i++) {
+		(void)bk_loop_run_until(session.loop, &never,
+		    bk_clock_now() + BK_MS);
+		for (; (one = accept(fd, NULL, NULL)) != -1; n++)
+			(void)close(one);
+	}
+	ok(n >= 3, "a peer that hangs up is dialled again");
+	/* Timers use a coarse clock, so they can fire slightly early. */
+	ok(bk_clock_now() - began >= 900 * BK_MS * (n - 1),
+	    "the hub waits between attempts");
+	peers_free(ps);
+	bk_loop_free(session.loop);
+	(void)close(fd);
+	return (tap_done());
+}

@@ -1,0 +1,313 @@
+/*
+ * hub_reclaim.c - space is given back, and nothing that somebody wants: messages
+ * are published, consumed at very different speed and reclaimed, by owners that
+ * may die at any moment of it. limit: 300 s
+ */
+#include "hub-relay/index/reclaim.h"
+
+#include "t/lib/fixtures/hub_shelf.h"
+
+#define LEDGERS 2000 /* ids looked at */
+
+static uint64_t
+wanted(void *arg, uint32_t topic)
+{
+	const struct shelf *s = arg;
+
+	return (topic < TOPICS ? s->begin[topic] : UINT64_MAX);
+}
+
+/* Subscribers take some of what there is: those of the first topics nearly all,
+ * those of every seventh nothing. */
+static void
+consume(struct shelf *s)
+{
+	struct sim *sim = s->o.c->sim;
+
+	for (uint32_t t = 0; t < TOPICS; t++) {
+		uint64_t last;
+
+		if (t % 7 == 6 || !topics_has(s->topics, t))
+			continue;
+		last = topics_at(s->topics, t)->last;
+		if (s->begin[t] <= last)
+			s->begin[t] += sim_random(sim, last + 2 - s->begin[t]);
+		if (t < 20)
+			s->begin[t] = last + 1;
+	}
+}
+
+static struct reclaim *
+new_reclaim(struct shelf *s)
+{
+	return (sim_need(reclaim_new(&s->o.p->client, s->o.claim, s->o.log,
+	    s->index, wanted, s)));
+}
+
+static enum bk_status
+run(struct shelf *s, struct reclaim *r)
+{
+	reclaim_run(r, UINT32_MAX, owner_done, &s->o);
+	return (owner_wait(&s->o));
+}
+
+/* Ledgers in the store, and how many of them the shard's node does not have. */
+static int
+count_ledgers(struct shelf *s, int *orphans, int64_t *bytes)
+{
+	const struct bk_shard *node = claim_at(s->o.claim);
+	struct bk_ledger_meta m;
+	int32_t version;
+	int n = 0;
+	size_t i;
+
+	*orphans = 0;
+	*bytes = 0;
+	for (int64_t id = 0; id < LEDGERS; id++) {
+		if (!sim_cluster_record(s->o.c, id, &m, &version))
+			continue;
+		n++;
+		*bytes += m.length;
+		for (i = 0; i < node->nledgers; i++)
+			if (node->ledgers[i].ledger_id == id)
+				break;
+		*orphans += i == node->nledgers;
+		bk_ledger_meta_fini(&m);
+	}
+	return (n);
+}
+
+static void
+test_space(void)
+{
+	struct sim_cluster *c = sim_cluster_new(21, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct reclaim *r;
+	int before, after, orphans, copies = 0;
+	int64_t full, left;
+
+	s->roll = 300000;
+	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	r = new_reclaim(s);
+	publish_some(s, 3000);
+	is_int(run(s, r), BK_OK, "without a snapshot");
+	before = count_ledgers(s, &orphans, &full);
+	ok(before > 15 && orphans == 0, "all %d ledgers stay", before);
+	consume(s);
+	is_int(shelf_snapshot(s), BK_OK, "with one");
+	for (int i = 0; i < 5; i++)
+		is_int(run(s, r), BK_OK, "a pass");
+	after = count_ledgers(s, &orphans, &left);
+	ok(after < before / 2 && left < full / 2 && orphans == 0,
+	    "%d of them are left, with %d of %d kB", after, (int)(left / 1000),
+	    (int)(full / 1000));
+	for (size_t i = 0; i < claim_at(s->o.claim)->nledgers; i++)
+		copies += claim_at(s->o.claim)->ledgers[i].copy;
+	ok(copies > 0, "some of them copies");
+	ok(shelf_good(s), "all that is wanted is there");
+	reclaim_free(r);
+	shelf_drop(s);
+
+	is_int(shelf_open(s, c, "b"), BK_OK, "another owner");
+	ok(shelf_good(s), "finds it too");
+	r = new_reclaim(s);
+	for (uint32_t t = 0; t < TOPICS; t++)
+		if (topics_has(s->topics, t))
+			s->begin[t] = topics_at(s->topics, t)->last + 1;
+	publish_some(s, 1000);
+	is_int(shelf_snapshot(s), BK_OK, "a newer snapshot");
+	for (int i = 0; i < 5; i++)
+		is_int(run(s, r), BK_OK, "a pass");
+	after = count_ledgers(s, &orphans, &left);
+	ok(after < 10 && orphans == 0, "what all have consumed is gone (%d)",
+	    after);
+	ok(shelf_good(s), "the rest is there");
+	reclaim_free(r);
+	shelf_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+/* The store refuses to delete for a while. */
+static struct mem_plan
+no_removal(void *arg, const struct mem_call *call)
+{
+	int *refused = arg;
+	struct mem_plan p = {.fate = MEM_DO};
+
+	if (strcmp(call->op, "remove") == 0) {
+		p.refuse = BK_EACCESS;
+		(*refused)++;
+	}
+	return (p);
+}
+
+static void
+test_left(void)
+{
+	struct sim_cluster *c = sim_cluster_new(22, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct reclaim *r;
+	int orphans, refused = 0;
+	int64_t bytes;
+
+	s->roll = 300000;
+	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	r = new_reclaim(s);
+	publish_some(s, 1000);
+	consume(s);
+	(void)shelf_snapshot(s);
+	mem_store_plan(c->store, no_removal, &refused);
+	is_int(run(s, r), BK_EACCESS, "ledgers that cannot be deleted");
+	(void)count_ledgers(s, &orphans, &bytes);
+	ok(refused > 0 && orphans > 0, "are left (%d)", orphans);
+	mem_store_plan(c->store, NULL, NULL);
+	is_int(run(s, r), BK_OK, "and go");
+	(void)count_ledgers(s, &orphans, &bytes);
+	is_int(orphans, 0, "in the next pass");
+	ok(shelf_good(s), "all that is wanted is there");
+	reclaim_free(r);
+	shelf_drop(s);
+	sim_cluster_free(c);
+	free(s);
+}
+
+/* The answer to the n-th change of the shard's node is lost. */
+struct loss {
+	int n;
+	bool is_lost;
+};
+
+static struct mem_plan
+lose_one(void *arg, const struct mem_call *call)
+{
+	struct loss *loss = arg;
+	struct mem_plan p = {.fate = MEM_DO};
+
+	if (strcmp(call->op, "set") == 0 &&
+	    strstr(call->path, "/shards/") != NULL && --loss->n == 0) {
+		p.fate = MEM_LOSE_ANSWER;
+		loss->is_lost = true;
+	}
+	return (p);
+}
+
+/* Another owner takes the shard before the first one knows what became of a
+ * change. Returns how many copies the node has; *missing: ledgers that it has and
+ * the store has not. */
+static int
+taken_after(int n, int *missing)
+{
+	struct sim_cluster *c = sim_cluster_new(23, 3);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct owner other = {0};
+	struct loss loss = {.n = n};
+	struct reclaim *r;
+	struct bk_ledger_meta m;
+	int32_t version;
+	int copies = 0;
+
+	s->roll = 300000;
+	(void)shelf_open(s, c, "a");
+	r = new_reclaim(s);
+	publish_some(s, 3000);
+	consume(s);
+	(void)shelf_snapshot(s);
+	mem_store_plan(c->store, lose_one, &loss);
+	reclaim_run(r, UINT32_MAX, owner_done, &s->o);
+	(void)sim_cluster_run(c, &loss.is_lost, MINUTE);
+	owner_rest(&s->o, 10 * BK_MS);
+	is_int(owner_claim(&other, c, "b"), BK_OK, "taken after change %d", n);
+	owner_rest(&s->o, MINUTE);
+	for (size_t i = 0; i < claim_at(other.claim)->nledgers; i++) {
+		copies += claim_at(other.claim)->ledgers[i].copy;
+		if (sim_cluster_record(c,
+			claim_at(other.claim)->ledgers[i].ledger_id, &m,
+			&version))
+			bk_ledger_meta_fini(&m);
+		else
+			++*missing;
+	}
+	reclaim_free(r);
+	shelf_drop(s);
+	claim_free(other.claim);
+	sim_cluster_free(c);
+	free(s);
+	return (copies);
+}
+
+static void
+test_taken(void)
+{
+	int missing = 0, copies = 0;
+
+	for (int n = 1; n <= 2; n++)
+		copies += taken_after(n, &missing);
+	ok(copies > 0, "what was copied is in the node");
+	is_int(missing, 0, "and no ledger that the node has is deleted");
+}
+
+/* One owner after the other dies in the middle of it. */
+static bool
+lives(uint64_t seed)
+{
+	struct sim_cluster *c = sim_cluster_new(seed, 4);
+	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct reclaim *r;
+	bool good = true, never = false;
+	char id[16];
+
+	c->lose_answer = c->lose_request = 20;
+	s->roll = 200000;
+	for (int life = 1; life < 7 && good; life++) {
+		(void)snprintf(id, sizeof(id), "%d", life);
+		while (shelf_open(s, c, id) != BK_OK) {
+			shelf_drop(s);
+			owner_rest(&s->o, BK_SECOND);
+		}
+		good = shelf_good(s);
+		r = new_reclaim(s);
+		publish_some(s, 500);
+		consume(s);
+		(void)shelf_snapshot(s);
+		reclaim_run(r, UINT32_MAX, owner_done, &s->o);
+		(void)sim_cluster_run(c,
+		    sim_chance(c->sim, 200) ? &s->o.done : &never,
+		    sim_between(c->sim, 0, 300 * BK_MS));
+		if (s->o.done && s->o.status != BK_OK) {
+			printf("# %s\n", bk_status_name(s->o.status));
+			good = false;
+		}
+		s->o.done = false;
+		if (sim_chance(c->sim, 300))
+			good = good && shelf_good(s);
+		reclaim_free(r);
+		shelf_drop(s);
+		s->o.done = false;
+	}
+	if (!good)
+		printf("# seed %" PRIu64 " %s\n", seed, c->fault);
+	sim_cluster_free(c);
+	free(s);
+	return (good);
+}
+
+static void
+test_lives(void)
+{
+	int right = 0;
+
+	for (uint64_t seed = 1; seed <= 40; seed++)
+		right += lives(seed);
+	is_int(right, 40, "whoever dies while he reclaims has cost no message");
+}
+
+int
+main(void)
+{
+	test_space();
+	test_left();
+	test_taken();
+	test_lives();
+	return (tap_done());
+}

@@ -1,0 +1,227 @@
+/* Records of a shard's log: the bytes of each type, entries, and what is refused. */
+#include "hub-relay/persistence/record.h"
+
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+
+#define BYTES(s) \
+	{ \
+		(const uint8_t *)(s), sizeof(s) - 1 \
+	}
+
+static const struct {
+	const char *what;
+	struct record record;
+	struct bk_bytes bytes;
+} golden[] = {
+    {"a topic",
+	{.type = REC_TOPIC,
+	    .topic = 300,
+	    .id = 7,
+	    .keep_age_ms = 1,
+	    .keep_bytes = 2,
+	    .keep_count = 3,
+	    .name = BYTES("news")},
+	BYTES("\x01\x0b\xac\x02\x07\x01\x02\x03\x04news")},
+    {"a topic forgotten", {.type = REC_FORGET, .topic = 5},
+	BYTES("\x02\x01\x05")},
+    {"a subscription",
+	{.type = REC_SUB,
+	    .topic = 5,
+	    .id = 9,
+	    .open = true,
+	    .name = BYTES("me"),
+	    .body = BYTES("prefs")},
+	BYTES("\x03\x0b\x05\x09\x01\x02meprefs")},
+    {"a subscription's end",
+	{.type = REC_UNSUB, .topic = 5, .name = BYTES("me")},
+	BYTES("\x04\x04\x05\x02me")},
+    {"an attach",
+	{.type = REC_OPEN,
+	    .topic = 5,
+	    .tries = 2,
+	    .open = true,
+	    .name = BYTES("me")},
+	BYTES("\x05\x06\x05\x02\x01\x02me")},
+    {"a position",
+	{.type = REC_POS, .topic = 5, .id = 128, .name = BYTES("me")},
+	BYTES("\x06\x06\x05\x80\x01\x02me")},
+    {"a message",
+	{.type = REC_MSG,
+	    .topic = 5,
+	    .id = 6,
+	    .producer = 7,
+	    .number = 8,
+	    .time_ms = 9,
+	    .body = BYTES("hello")},
+	BYTES("\x07\x0a\x05\x06\x07\x08\x09hello")},
+    {"a keep rule",
+	{.type = REC_KEEP,
+	    .topic = 5,
+	    .keep_age_ms = 1,
+	    .keep_bytes = 2,
+	    .keep_count = 3},
+	BYTES("\x08\x04\x05\x01\x02\x03")},
+    {"an index", {.type = REC_INDEX, .body = BYTES("index")},
+	BYTES("\x09\x05index")},
+    {"a piece of a snapshot",
+	{.type = REC_SNAP, .id = 3, .last = true, .body = BYTES("state")},
+	BYTES("\x0a\x07\x03\x01state")},
+    {"another region",
+	{.type = REC_REGION, .name = BYTES("fra"), .body = BYTES("state")},
+	BYTES("\x0b\x09\x03"
+	      "frastate")},
+    {"the newest messages from there",
+	{.type = REC_VECTOR, .name = BYTES("fra"), .body = BYTES("ids")},
+	BYTES("\x0c\x07\x03"
+	      "fraids")},
+};
+#define NGOLDEN (sizeof(golden) / sizeof(*golden))
+
+static bool
+same(const struct record *a, const struct record *b)
+{
+	return (a->type == b->type && a->topic == b->topic && a->id == b->id &&
+	    bk_bytes_equal(a->name, b->name) &&
+	    bk_bytes_equal(a->body, b->body) && a->producer == b->producer &&
+	    a->number == b->number && a->time_ms == b->time_ms &&
+	    a->keep_age_ms == b->keep_age_ms &&
+	    a->keep_bytes == b->keep_bytes && a->keep_count == b->keep_count &&
+	    a->tries == b->tries && a->open == b->open && a->last == b->last);
+}
+
+/* An entry of these bytes as so many records. */
+static struct bk_bytes
+entry(struct bk_buf *b, uint32_t nrecords, struct bk_bytes records)
+{
+	uint8_t head[ENTRY_HEAD];
+
+	entry_head(head, nrecords, 0x0102030405060708);
+	bk_buf_consume(b, bk_buf_len(b));
+	if (bk_buf_put(b, head, sizeof(head)) == -1 ||
+	    bk_buf_put(b, records.data, records.len) == -1)
+		abort();
+	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
+}
+
+static void
+each_type(void)
+{
+	struct bk_buf records, whole;
+	struct entry_reader e;
+	struct record r;
+
+	bk_buf_init(&records);
+	bk_buf_init(&whole);
+	for (size_t i = 0; i < NGOLDEN; i++) {
+		size_t before = bk_buf_len(&records);
+
+		is_int(record_put(&golden[i].record, &records), 0, "%s is put",
+		    golden[i].what);
+		is_mem(bk_buf_head(&records) + before,
+		    bk_buf_len(&records) - before, golden[i].bytes.data,
+		    golden[i].bytes.len, "%s has these bytes", golden[i].what);
+	}
+	is_int(entry_open(&e,
+		   entry(&whole, NGOLDEN,
+		       (struct bk_bytes){bk_buf_head(&records),
+			   bk_buf_len(&records)})),
+	    BK_OK, "an entry of all of them opens");
+	is_int(e.epoch, 0x0102030405060708, "with its epoch");
+	for (size_t i = 0; i < NGOLDEN; i++)
+		ok(entry_next(&e, &r) == BK_OK && same(&r, &golden[i].record),
+		    "%s is read as it was put", golden[i].what);
+	is_int(entry_next(&e, &r), BK_ENOENTRY, "then the entry ends");
+	is_int(entry_next(&e, &r), BK_ENOENTRY, "and stays so");
+	bk_buf_fini(&records);
+	bk_buf_fini(&whole);
+}
+
+static void
+heads(void)
+{
+	uint8_t head[ENTRY_HEAD];
+	struct entry_reader e;
+	struct record r;
+
+	entry_head(head, 3, 258);
+	is_mem(head, sizeof(head), "\1\0\0\0\0\0\0\3\0\0\0\0\0\0\1\2", 16,
+	    "the head of an entry");
+	for (size_t len = 0; len < sizeof(head); len++)
+		is_int(entry_open(&e, (struct bk_bytes){head, len}),
+		    BK_EBADMETA, "%zu bytes are no entry", len);
+	entry_head(head, 0, 1);
+	ok(entry_open(&e, (struct bk_bytes){head, sizeof(head)}) == BK_OK &&
+		entry_next(&e, &r) == BK_ENOENTRY,
+	    "an entry may be empty");
+	head[0] = 2;
+	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_ENEWER,
+	    "another version is told apart");
+	head[0] = 1;
+	head[3] = 1;
+	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}),
+	    BK_EBADMETA, "what is zero must be");
+}
+
+/* Read an entry to its end or to the first thing wrong. */
+static enum bk_status
+walk(struct bk_bytes payload)
+{
+	struct entry_reader e;
+	enum bk_status status = entry_open(&e, payload);
+	struct record r;
+
+	while (status == BK_OK)
+		status = entry_next(&e, &r);
+	return (status);
+}
+
+static void
+refused(void)
+{
+	static const struct {
+		const char *what;
+		struct bk_bytes bytes;
+	} bad[] = {
+	    {"no record where one is counted", BYTES("")},
+	    {"type 0", BYTES("\x00\x01\x05")},
+	    {"an unknown type", BYTES("\x0b\x01\x05")},
+	    {"a length beyond the entry", BYTES("\x02\x02\x05")},
+	    {"a length without end", BYTES("\x02\xff\xff\xff\xff\xff\xff")},
+	    {"a missing field", BYTES("\x04\x00")},
+	    {"a field too many", BYTES("\x02\x02\x05\x05")},
+	    {"a name beyond its record", BYTES("\x04\x04\x05\x03me")},
+	    {"a topic beyond 32 bits", BYTES("\x02\x05\x80\x80\x80\x80\x10")},
+	    {"the number that stands for no topic",
+		BYTES("\x02\x05\xff\xff\xff\xff\x0f")},
+	    {"a flag that is none", BYTES("\x05\x06\x05\x02\x02\x02me")},
+	    {"a negative time",
+		BYTES("\x07\x0e\x05\x06\x07\x08\xff\xff\xff\xff\xff\xff\xff"
+		      "\xff\xff\x01")},
+	    {"bytes behind the last record", BYTES("\x02\x01\x05\x02")},
+	};
+	struct bk_buf b;
+
+	bk_buf_init(&b);
+	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
+		is_int(walk(entry(&b, 1, bad[i].bytes)), BK_EBADMETA,
+		    "%s is refused", bad[i].what);
+	for (size_t i = 0; i < NGOLDEN; i++)
+		for (size_t len = 0; len < golden[i].bytes.len; len++)
+			if (walk(entry(&b, 1,
+				(struct bk_bytes){golden[i].bytes.data,
+				    len})) != BK_EBADMETA)
+				ok(false, "%s cut to %zu bytes is refused",
+				    golden[i].what, len);
+	bk_buf_fini(&b);
+}
+
+int
+main(void)
+{
+	heads();
+	each_type();
+	refused();
+	return (tap_done());
+}

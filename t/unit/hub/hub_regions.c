@@ -1,0 +1,523 @@
+/*
+ * hub_regions.c - a region follows another, whatever becomes of the hubs on both
+ * sides and of the line: what was published there after a topic was subscribed to
+ * here comes here, once and in order; and it notices when the other one was restored
+ * from a backup. limit: 600 s
+ *
+ * hub_regions [SEED [LOUD]] runs one history.
+ */
+#include "hub-relay/core/region_wire.h"
+#include "hub-relay/core/remote.h"
+#include "hub-relay/shard/follow.h"
+#include "hub-relay/subscriptions/regions.h"
+#include "t/lib/fixtures/hub_talk.h"
+#include "tool/opt/opt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define TOPICS 4
+#define HUBS 12
+#define STEPS 2000
+#define HISTORIES 60
+#define STEP (5 * BK_MS)
+#define LEDGER 3000   /* bytes: space is given back all the time */
+#define BULK 30000    /* bytes of a message */
+#define MESSAGES 2000 /* of a topic, at most */
+
+static const char *const topics[TOPICS] = {"a", "b", "c", "d"};
+
+/* A region: a hub after the other. */
+struct side {
+	struct rig hubs[HUBS + 1]; /* one may need a second try */
+	int n;
+	struct remotes remotes;
+	struct client *c; /* who publishes and subscribes */
+};
+
+/* What was published in the region that is followed. */
+struct told {
+	uint32_t n;
+	bool acked[MESSAGES + 1];
+	uint32_t before; /* when it was subscribed to; UINT32_MAX: it is not */
+};
+
+struct run {
+	struct sim_cluster *cluster;
+	struct side there, here;
+	struct told topics[TOPICS];
+	/* The line. */
+	struct client *far; /* its end there */
+	struct follow *follow;
+	struct bk_buf up; /* requests on their way */
+	uint64_t txn_id;
+	unsigned cuts, takeovers, days;
+	bool is_restored; /* there: that is to be refused */
+	unsigned refused;
+};
+
+static struct rig *
+hub(struct side *s)
+{
+	return (&s->hubs[s->n - 1]);
+}
+
+/* The line. */
+
+static void
+on_send(void *arg, struct bk_hub_request *r)
+{
+	struct run *run = arg;
+
+	r->txn_id = run->txn_id;
+	if (bk_hub_request_encode(r, &run->up) == -1)
+		abort();
+}
+
+static void
+on_ended(void *arg, enum bk_hub_code code, const char *why)
+{
+	struct run *run = arg;
+
+	run->follow = NULL;
+	if (run->is_restored && strstr(why, "restored") != NULL)
+		run->refused++;
+	else if (code == BK_HUB_UNEXPECTED)
+		sim_blame(run->cluster, "refused: %s", why);
+}
+
+static void
+cut(struct run *run)
+{
+	follow_free(run->follow);
+	run->follow = NULL;
+	if (run->far != NULL)
+		rig_close(run->far);
+	run->far = NULL;
+	bk_buf_consume(&run->up, bk_buf_len(&run->up));
+}
+
+static void
+link_up(struct run *run)
+{
+	static const struct follow_events events = {on_send, on_ended};
+
+	if (run->follow != NULL)
+		return;
+	cut(run);
+	run->far = rig_connect(hub(&run->there));
+	run->txn_id++;
+	run->follow = follow_new(hub(&run->here)->shard,
+	    LIST_FIRST(&run->here.remotes.all), &events, run);
+}
+
+static void
+pass_requests(struct run *run)
+{
+	struct bk_hub_request r;
+	size_t len;
+
+	/* They take their time, so that much may happen before they arrive. */
+	while (bk_buf_len(&run->up) > 0 && sim_chance(run->cluster->sim, 50)) {
+		len = bk_be32_get(bk_buf_head(&run->up));
+		if (bk_hub_request_decode(bk_buf_head(&run->up) + 4, len, &r) !=
+		    BK_OK)
+			abort();
+		shard_request(hub(&run->there)->shard, run->far, &r);
+		bk_buf_consume(&run->up, 4 + len);
+	}
+}
+
+static void
+pass(struct run *run)
+{
+	struct rig_frame *f;
+
+	if (run->far == NULL)
+		return;
+	pass_requests(run);
+	rig_read(run->far);
+	while (run->far->first != NULL) {
+		f = rig_next(run->far);
+		if (run->follow != NULL && f->r.txn_id == run->txn_id)
+			(void)follow_answer(run->follow, &f->r);
+		free(f);
+	}
+}
+
+static void
+rest(struct run *run, int64_t ns)
+{
+	for (; ns > 0; ns -= STEP) {
+		pass(run);
+		rig_rest(hub(&run->here), STEP);
+	}
+}
+
+/* Hubs. */
+
+/* The former one may still have changed the shard's node: then once more. */
+static void
+open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
+{
+	enum bk_status status = BK_EVERSION;
+	struct rig *r = NULL;
+	char id[4];
+
+	while (status == BK_EVERSION && s->n < HUBS + 1) {
+		if (r != NULL)
+			rig_kill(r);
+		r = &s->hubs[s->n++];
+		r->region = name;
+		r->number = number;
+		r->hub.remotes = &s->remotes;
+		r->hub.ledger_size = LEDGER;
+		(void)snprintf(id, sizeof(id), "%x%x", number + 1,
+		    (unsigned)s->n);
+		status = rig_open(r, run->cluster, id);
+	}
+	if (status != BK_OK)
+		sim_blame(run->cluster, "hub %d of %s does not open: %s", s->n,
+		    name, bk_status_text(status));
+	s->c = rig_connect(r);
+}
+
+/* Another hub takes over, after a crash or in order. */
+static void
+replace_hub(struct run *run, struct side *s, bool in_order)
+{
+	struct rig *r = hub(s);
+
+	if (s->n >= HUBS)
+		return;
+	run->takeovers++;
+	if (in_order)
+		(void)rig_release(r);
+	cut(run);
+	rig_close(s->c);
+	rig_kill(r);
+	open_hub(run, s, r->region, r->number);
+}
+
+/* What happens. */
+
+static void
+publish_there(struct run *run, int topic, bool wait)
+{
+	struct told *t = &run->topics[topic];
+	char text[16];
+
+	if (t->n == MESSAGES)
+		return;
+	(void)snprintf(text, sizeof(text), "%" PRIu32, ++t->n);
+	if (wait)
+		t->acked[t->n] =
+		    publish_to(run->there.c, topics[topic], text) != 0;
+	else
+		(void)send_publish(run->there.c, topics[topic], text);
+}
+
+static void
+publish_some(struct run *run, int topic)
+{
+	struct told *t = &run->topics[topic];
+	uint32_t first = t->n + 1;
+	struct rig_frame *f;
+
+	for (int i = 0; i < 5; i++)
+		publish_there(run, topic, false);
+	for (; first <= t->n; first++) {
+		f = rig_next(run->there.c);
+		t->acked[first] = f != NULL && f->r.code == BK_HUB_OK;
+		free(f);
+	}
+}
+
+/* So much on topics of one day that snapshots are written, old ledgers go, and
+ * numbers of topics are used again, while the other side hears nothing. */
+static void
+be_apart(struct run *run)
+{
+	static char body[BULK + 1];
+	char topic[16];
+
+	cut(run);
+	memset(body, 'b', BULK);
+	for (int day = 0; day < 2; day++) {
+		(void)snprintf(topic, sizeof(topic), "day%u", run->days++);
+		for (int i = 0; i < 45; i++)
+			(void)publish_to(run->there.c, topic, body);
+		rig_rest(hub(&run->there), 12 * BK_SECOND);
+	}
+}
+
+static void
+subscribe_here(struct run *run, int topic)
+{
+	struct told *t = &run->topics[topic];
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, topics[topic], "x");
+
+	if (t->before != UINT32_MAX)
+		return;
+	r.sub_flags = BK_SUB_QUIET;
+	if (ask_code(run->here.c, r) != BK_HUB_OK)
+		sim_blame(run->cluster, "no subscription");
+	t->before = t->n;
+}
+
+/* Nobody wants the topic here any more, for now. */
+static void
+unsubscribe_here(struct run *run, int topic)
+{
+	struct told *t = &run->topics[topic];
+
+	if (t->before == UINT32_MAX)
+		return;
+	if (ask_code(run->here.c,
+		about(BK_HUB_UNSUBSCRIBE, topics[topic], "x")) != BK_HUB_OK)
+		sim_blame(run->cluster, "no end of a subscription");
+	t->before = UINT32_MAX;
+}
+
+static void
+step(struct run *run, struct sim *sim)
+{
+	int topic = (int)sim_random(sim, TOPICS);
+	uint64_t what = sim_random(sim, 1000);
+
+	if (what < 500)
+		publish_there(run, topic, true);
+	else if (what < 700)
+		publish_some(run, topic);
+	else if (what < 800)
+		(void)publish_to(run->here.c, topics[topic], "local");
+	else if (what < 815)
+		subscribe_here(run, topic);
+	else if (what < 820)
+		unsubscribe_here(run, topic);
+	else if (what < 826)
+		replace_hub(run, &run->here, what % 2 == 0);
+	else if (what < 832)
+		replace_hub(run, &run->there, what % 2 == 0);
+	else if (what < 840) {
+		run->cuts++;
+		cut(run);
+	} else if (what < 900)
+		link_up(run);
+	else if (what < 996)
+		rest(run, (int64_t)sim_random(sim, 300) * BK_MS);
+	else
+		be_apart(run);
+	if (what % 3 != 0)
+		pass(run);
+}
+
+/* All that a subscriber finds of a topic. */
+static void
+check(struct run *run, int topic)
+{
+	struct told *t = &run->topics[topic];
+	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, topics[topic], "x");
+	uint32_t last = 0, number, i;
+	struct rig_frame *f;
+	char text[16];
+
+	if (t->before == UINT32_MAX)
+		return;
+	free((rig_send(run->here.c, r), rig_next(run->here.c)));
+	while ((f = rig_next(run->here.c)) != NULL) {
+		struct bk_hub_message *m = &f->r.message;
+
+		(void)snprintf(text, sizeof(text), "%.*s", (int)m->body.len,
+		    (const char *)m->body.data);
+		number = (uint32_t)strtoul(text, NULL, 10);
+		if (m->region.len == 5 && number <= last)
+			sim_blame(run->cluster, "%s: %u after %u",
+			    topics[topic], number, last);
+		for (i = last + 1; m->region.len == 5 && i < number; i++)
+			if (t->acked[i] && i > t->before)
+				sim_blame(run->cluster, "%s: %u is lost",
+				    topics[topic], i);
+		if (m->region.len == 5)
+			last = number;
+		send_consume(run->here.c, topics[topic], "x", m->id);
+		free(f);
+	}
+	for (i = last + 1; i <= t->n; i++)
+		if (t->acked[i] && i > t->before)
+			sim_blame(run->cluster, "%s: %u never came",
+			    topics[topic], i);
+}
+
+static void
+name_other(struct side *s, const char *self, const char *peer)
+{
+	const struct bk_opt_list peers = {.values = &peer, .n = 1};
+	const char *why;
+
+	if (remotes_set(&s->remotes, &peers, self, &why) == -1)
+		abort();
+}
+
+static struct run *
+begin(uint64_t seed, bool loud)
+{
+	struct run *run = sim_need(calloc(1, sizeof(*run)));
+
+	run->cluster = sim_cluster_new(seed, 3);
+	run->cluster->loud = loud;
+	bk_buf_init(&run->up);
+	name_other(&run->there, "there", "here=unix:x");
+	name_other(&run->here, "here", "there=unix:x");
+	for (int i = 0; i < TOPICS; i++)
+		run->topics[i].before = UINT32_MAX;
+	open_hub(run, &run->there, "there", 0);
+	open_hub(run, &run->here, "here", 1);
+	return (run);
+}
+
+static void
+finish(struct run *run)
+{
+	cut(run);
+	rig_close(run->there.c);
+	rig_close(run->here.c);
+	rig_kill(hub(&run->there));
+	rig_kill(hub(&run->here));
+	rig_finish(run->cluster);
+	remotes_fini(&run->there.remotes);
+	remotes_fini(&run->here.remotes);
+	bk_buf_fini(&run->up);
+	free(run);
+}
+
+static bool
+history(uint64_t seed, bool loud)
+{
+	struct run *run = begin(seed, loud);
+	const struct remote *came;
+	bool good;
+	int i;
+
+	for (i = 0; i < STEPS && run->cluster->fault[0] == '\0'; i++)
+		step(run, run->cluster->sim);
+	for (i = 0; i < 10 && run->cluster->fault[0] == '\0'; i++) {
+		link_up(run);
+		rest(run, BK_SECOND);
+	}
+	for (i = 0; i < TOPICS && run->cluster->fault[0] == '\0'; i++)
+		check(run, i);
+	good = run->cluster->fault[0] == '\0';
+	came = LIST_FIRST(&run->here.remotes.all);
+	ok(good && came->received > 0,
+	    "seed %" PRIu64 ": %u take-overs, %u cuts, %" PRIu64
+	    " messages came, %" PRIu64 " again%s%s",
+	    seed, run->takeovers, run->cuts, came->received, came->repeated,
+	    good ? "" : ": ", run->cluster->fault);
+	finish(run);
+	return (good);
+}
+
+/* The shard's node there, as it is now; to be freed. */
+static char *
+backup(struct run *run, char path[BK_PATH_MAX + 1])
+{
+	struct bk_node_stat stat;
+	struct bk_bytes text;
+
+	(void)bk_shard_path(&hub(&run->there)->session->tree, 0, path);
+	if (!mem_get(run->cluster->store, path, &text, &stat))
+		abort();
+	return (sim_need(strndup((const char *)text.data, text.len)));
+}
+
+static void
+publish_and_rest(struct run *run, int n, int64_t ns)
+{
+	while (n-- > 0)
+		publish_there(run, 0, true);
+	for (int i = 0; i < 5; i++) {
+		link_up(run);
+		rest(run, ns);
+	}
+}
+
+/* The log there loses its end, and has grown past it before it is followed again:
+ * the same ids and places are those of other messages then. The end is all that an
+ * owner has written, who took the shard after the backup, or just before. It was
+ * there for so long. */
+static void
+restored(bool after, int64_t ns)
+{
+	struct run *run = begin(1, false);
+	struct remote *came = LIST_FIRST(&run->here.remotes.all);
+	char path[BK_PATH_MAX + 1], *node = NULL;
+
+	subscribe_here(run, 0);
+	publish_and_rest(run, 3, BK_SECOND);
+	if (after)
+		node = backup(run, path);
+	replace_hub(run, &run->there, true);
+	if (!after)
+		node = backup(run, path);
+	publish_and_rest(run, 3, ns);
+	is_int(came->received, 6, "a region is followed by another");
+
+	cut(run);
+	rig_close(run->there.c);
+	rig_kill(hub(&run->there));
+	mem_put(run->cluster->store, path, node);
+	free(node);
+	open_hub(run, &run->there, "there", 0);
+	for (int i = 0; i < 20; i++)
+		publish_there(run, 0, true);
+	run->is_restored = true;
+	link_up(run);
+	rest(run, BK_SECOND);
+	is_int(run->refused, 1, "which is told when it was restored");
+	replace_hub(run, &run->there, false);
+	replace_hub(run, &run->here, false);
+	link_up(run);
+	rest(run, BK_SECOND);
+	is_int(run->refused, 2, "also by later hubs");
+	ok(run->cluster->fault[0] == '\0', "and no more%s",
+	    run->cluster->fault);
+	finish(run);
+}
+
+/* What a region says of itself does not make it another one. */
+static void
+pretends(void)
+{
+	const struct bk_bytes one =
+	    rig_text("0123456789abcdef0123456789abcdef");
+	struct regions rs = {.all = LIST_HEAD_INITIALIZER(rs.all)};
+	struct far_region *ams = regions_add(&rs, rig_text("ams"));
+	struct far_region *fra = regions_add(&rs, rig_text("fra"));
+
+	region_renew(ams, one);
+	region_renew(fra, one);
+	ok(regions_of(&rs, ams->id) == ams && regions_of(&rs, fra->id) == fra,
+	    "messages of two regions are kept apart, whatever instance they "
+	    "claim");
+	regions_fini(&rs);
+}
+
+int
+main(int argc, char **argv)
+{
+	uint64_t seed;
+
+	if (argc > 1) {
+		(void)history(strtoull(argv[1], NULL, 10), argc > 2);
+		return (tap_done());
+	}
+	pretends();
+	restored(true, BK_SECOND);
+	restored(false, BK_SECOND);
+	restored(false, 150 * BK_MS);
+	for (seed = 1; seed <= HISTORIES; seed++)
+		if (!history(seed, false))
+			break;
+	return (tap_done());
+}

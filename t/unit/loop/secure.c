@@ -1,0 +1,467 @@
+/*
+ * secure.c - two connections that have to prove who they are, over TCP: what
+ * their files of known peers allow, and what they do not.
+ */
+#include "loop/conn/secure.h"
+#include "loop/conn/conn.h"
+#include "t/lib/tap.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LIMIT (20 * BK_SECOND)
+#define BIG ((size_t)900000)
+#define PLAIN_TEXT "nobody else reads this"
+
+static struct bk_loop *loop;
+static char dir[] = "/tmp/secure.XXXXXX";
+
+/* One end. */
+struct end {
+	struct bk_trust *trust;
+	struct bk_security how;
+	struct bk_conn *conn;
+	struct bk_buf got;
+	unsigned frames;
+	bool echo, over, drained;
+	enum bk_conn_end why;
+	char what[600];
+};
+
+static void
+put_frame(struct end *e, const void *data, size_t len)
+{
+	(void)bk_buf_put_u32(bk_conn_out(e->conn), (uint32_t)len);
+	(void)bk_buf_put(bk_conn_out(e->conn), data, len);
+	bk_conn_flush(e->conn);
+}
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct end *e = arg;
+
+	e->frames++;
+	(void)bk_buf_put(&e->got, payload, len);
+	if (e->echo)
+		put_frame(e, payload, len);
+	return (true);
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct end *e = arg;
+
+	e->over = true;
+	e->why = why;
+	(void)snprintf(e->what, sizeof(e->what), "%s", what);
+}
+
+static void
+on_drained(void *arg)
+{
+	((struct end *)arg)->drained = true;
+}
+
+static const struct bk_conn_config config = {.max_frame = 1 << 20,
+    .out_high = 1 << 20};
+static const struct bk_conn_events events = {.frame = on_frame,
+    .drained = on_drained,
+    .end = on_end};
+
+/* Files. */
+
+static const char *
+path(const char *name)
+{
+	static char text[2][64];
+	static unsigned turn;
+
+	turn = !turn;
+	(void)snprintf(text[turn], sizeof(text[turn]), "%s/%s", dir, name);
+	return (text[turn]);
+}
+
+/* A file of known peers: who is "ours" in it has the key of that file. */
+static void
+write_peers(const char *file, const char *name, const char *key)
+{
+	struct bk_identity id;
+	char text[BK_PUBLIC_KEY_TEXT] = "plain";
+	FILE *f = fopen(path(file), "w");
+
+	if (f == NULL)
+		abort();
+	if (strcmp(key, "plain") != 0) {
+		if (bk_identity_read(path(key), &id) != BK_OK)
+			abort();
+		bk_public_key_print(id.public, text);
+	}
+	(void)fprintf(f, "# who may\n%s\t%s\n", name, text);
+	(void)fclose(f);
+}
+
+static void
+end_init(struct end *e, const char *key, const char *peers, bool accepts)
+{
+	char why[BK_TRUST_WHY];
+
+	memset(e, 0, sizeof(*e));
+	e->trust = bk_trust_open(key != NULL ? path(key) : NULL,
+	    peers != NULL ? path(peers) : NULL, why);
+	if (e->trust == NULL)
+		abort();
+	e->how = (struct bk_security){.trust = e->trust,
+	    .envelope = &bk_hub_envelope,
+	    .name = accepts ? "127.0.0.1:9" : "east",
+	    .accepts = accepts};
+}
+
+static void
+end_fini(struct end *e)
+{
+	bk_conn_free(e->conn);
+	bk_trust_close(e->trust);
+	bk_buf_fini(&e->got);
+}
+
+/* A connected pair of TCP sockets. */
+static void
+tcp_pair(int fds[2])
+{
+	struct sockaddr_in in = {.sin_family = AF_INET,
+	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(in);
+	int listener = socket(AF_INET, SOCK_STREAM, 0);
+
+	fds[0] = socket(AF_INET, SOCK_STREAM, 0);
+	if (bind(listener, (struct sockaddr *)&in, len) == -1 ||
+	    listen(listener, 1) == -1 ||
+	    getsockname(listener, (struct sockaddr *)&in, &len) == -1 ||
+	    connect(fds[0], (struct sockaddr *)&in, len) == -1 ||
+	    (fds[1] = accept4(listener, NULL, NULL, SOCK_NONBLOCK)) == -1)
+		abort();
+	(void)fcntl(fds[0], F_SETFL, O_NONBLOCK);
+	(void)close(listener);
+}
+
+static void
+join(struct end *caller, struct end *called)
+{
+	int fds[2];
+
+	tcp_pair(fds);
+	caller->conn =
+	    bk_conn_new(loop, fds[0], false, &config, &events, caller);
+	called->conn =
+	    bk_conn_new(loop, fds[1], false, &config, &events, called);
+	bk_conn_secure(caller->conn, &caller->how);
+	bk_conn_secure(called->conn, &called->how);
+}
+
+/* The claims. */
+
+static void
+both_known(void)
+{
+	static uint8_t big[BIG];
+	struct end a, b;
+	int64_t limit = bk_clock_now() + LIMIT;
+
+	end_init(&a, "a", "knows-b", false);
+	end_init(&b, "b", "knows-a", true);
+	b.echo = true;
+	join(&a, &b);
+	randombytes_buf(big, sizeof(big));
+	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	put_frame(&a, big, sizeof(big));
+	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	while (a.frames < 3 && !a.over && !b.over && bk_clock_now() < limit)
+		(void)bk_loop_run_until(loop, &a.over,
+		    bk_clock_now() + 10 * BK_MS);
+	is_int(a.frames, 3, "who knows each other exchanges frames");
+	ok(bk_buf_len(&a.got) == 2 * strlen(PLAIN_TEXT) + BIG &&
+		memcmp(bk_buf_head(&a.got) + strlen(PLAIN_TEXT), big, BIG) == 0,
+	    "unchanged, also those of many batches");
+	ok(memcmp(bk_conn_peer_key(a.conn), bk_trust_self(b.trust)->public,
+	       BK_PUBLIC_KEY) == 0 &&
+		memcmp(bk_conn_peer_key(b.conn), bk_trust_self(a.trust)->public,
+		    BK_PUBLIC_KEY) == 0,
+	    "and can tell who that is");
+	end_fini(&a);
+	end_fini(&b);
+}
+
+/* What is sealed already counts as queued: whoever stops at out_high for it hears
+ * when to go on. */
+static void
+tells_drained(void)
+{
+	static uint8_t bytes[1 << 20];
+	struct end a, b;
+	int64_t limit = bk_clock_now() + LIMIT;
+	size_t out;
+
+	end_init(&a, "a", "knows-b", false);
+	end_init(&b, "b", "knows-a", true);
+	join(&a, &b);
+	put_frame(&b, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	while (a.frames < 1 && !a.over && bk_clock_now() < limit)
+		(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + BK_MS);
+	bk_conn_pause(a.conn, true);
+	while (bk_conn_queued(b.conn) == 0 && bk_clock_now() < limit) {
+		put_frame(&b, bytes, 200000);
+		(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + BK_MS);
+	}
+	out = bk_buf_len(bk_conn_out(b.conn));
+	put_frame(&b, bytes, config.out_high - out - 4);
+	ok(bk_conn_queued(b.conn) > config.out_high, "a peer reads nothing");
+	bk_conn_pause(a.conn, false);
+	while (!b.drained && bk_conn_queued(b.conn) > 0 && !b.over &&
+	    bk_clock_now() < limit)
+		(void)bk_loop_run_until(loop, &b.drained,
+		    bk_clock_now() + 10 * BK_MS);
+	ok(b.drained, "that it does again is told");
+	end_fini(&a);
+	end_fini(&b);
+}
+
+static void
+key_files(void)
+{
+	struct bk_identity id;
+
+	is_int(bk_identity_make(path("a"), &id), BK_OK, "a key is made");
+	is_int(bk_identity_make(path("a"), &id), BK_EEXIST,
+	    "and not made again");
+	(void)bk_identity_make(path("b"), &id);
+	(void)chmod(path("b"), 0640);
+	is_int(bk_identity_read(path("b"), &id), BK_EACCESS,
+	    "one of ours that others can read is not used");
+	if (getuid() == 0) {
+		(void)chown(path("b"), 12345, 0);
+		is_int(bk_identity_read(path("b"), &id), BK_OK,
+		    "that of another owner is his to look after");
+		(void)chown(path("b"), 0, 0);
+	}
+	(void)chmod(path("b"), 0600);
+}
+
+/* Who a line of the file is about. */
+static bool
+is_meant(const char *line, const char *address)
+{
+	struct bk_trust *t;
+	char why[BK_TRUST_WHY];
+	bool is;
+
+	write_peers("names", line, "plain");
+	t = bk_trust_open(NULL, path("names"), why);
+	if (t == NULL)
+		abort();
+	is = bk_trust_find(t, address, NULL) != NULL;
+	bk_trust_close(t);
+	return (is);
+}
+
+static void
+names(void)
+{
+	struct end e;
+	char why[BK_TRUST_WHY];
+	FILE *f;
+
+	ok(is_meant("10.0.7.3", "10.0.7.3:51234") &&
+		is_meant("fd00::7", "[fd00::7]:51234") &&
+		is_meant("fd00::*", "[fd00::7]:51234"),
+	    "who comes is known by the address, whatever the port");
+	ok(!is_meant("10.0.7.3", "10.0.7.30:1") &&
+		!is_meant("fd00::7", "[fd00::71]:1"),
+	    "and not by a part of it");
+	write_peers("names", "[::1]:3181", "b");
+	end_init(&e, "a", "names", false);
+	is_int(bk_trust_way(e.trust, "[::1]:3181"), BK_WAY_KEY,
+	    "an address of IPv6 is no pattern");
+	end_fini(&e);
+	if ((f = fopen(path("names"), "w")) == NULL)
+		abort();
+	(void)fprintf(f, "x %064d\n", 0);
+	(void)fclose(f);
+	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
+		strstr(why, "names:1: takes NAME and a public key") != NULL,
+	    "a key that is too long is told as no key: %s", why);
+	if ((f = fopen(path("names"), "w")) == NULL)
+		abort();
+	(void)fprintf(f, "x plain%c publish=news\n", 0);
+	(void)fclose(f);
+	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
+		strstr(why, "names:1: not text") != NULL,
+	    "a damaged line does not lose its limits: %s", why);
+}
+
+/* How a connection between these two ends for the first of them. */
+static void
+refused(const char *key, const char *peers, const char *other_key,
+    const char *other_peers, const char *why, const char *claim)
+{
+	struct end a, b;
+
+	end_init(&a, key, peers, false);
+	end_init(&b, other_key, other_peers, true);
+	join(&a, &b);
+	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + LIMIT);
+	ok(a.over && a.why == BK_CONN_REFUSED && b.frames == 0 &&
+		strstr(a.what, why) != NULL,
+	    "%s: %s", claim, a.what);
+	end_fini(&a);
+	end_fini(&b);
+}
+
+static void
+strangers(void)
+{
+	refused("a", "knows-b", "b", "knows-b", "does not let in our key",
+	    "who is not known is not let in");
+	refused("a", "knows-b", "a", "knows-a", "someone else",
+	    "who has another key than ours of him is not believed");
+	refused("a", "knows-none", "b", "knows-a", "to trust it, add to ",
+	    "who is called and not known is refused with the line to add");
+}
+
+/* The file of one of two that are connected becomes another one. Whether the
+ * connection lasts: then what is sent over it comes. */
+static bool
+outlasts(struct end *a, struct end *b, struct end *reads)
+{
+	char why[BK_TRUST_WHY];
+	unsigned frames = b->frames;
+
+	if (bk_trust_reload(reads->trust, why) == -1)
+		abort();
+	put_frame(a, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	while (b->frames == frames && !b->over)
+		(void)bk_loop_run_until(loop, &b->over,
+		    bk_clock_now() + 10 * BK_MS);
+	return (!b->over);
+}
+
+static void
+taken_out(bool called, const char *name, const char *key, const char *claim)
+{
+	struct end a, b, *reads;
+	const char *plain = strcmp(key, "plain") == 0 ? "plain-any" : NULL;
+	bool lasts;
+
+	write_peers("changes", name, key);
+	end_init(&a, "a", called ? (plain ? plain : "knows-b") : "changes",
+	    false);
+	end_init(&b, "b", called ? "changes" : (plain ? plain : "knows-a"),
+	    true);
+	join(&a, &b);
+	reads = called ? &b : &a;
+	(void)outlasts(&a, &b, reads);
+	write_peers("changes", "*", key);
+	lasts = outlasts(&a, &b, reads);
+	write_peers("changes", "elsewhere", strcmp(key, "a") == 0 ? "b" : "a");
+	ok(lasts && !outlasts(&a, &b, reads) &&
+		(!called || b.why == BK_CONN_REFUSED),
+	    "%s", claim);
+	end_fini(&a);
+	end_fini(&b);
+}
+
+/* A caller that speaks plain, as its file allows. */
+static void
+plain_caller(const char *peers, size_t len, bool may)
+{
+	static const uint8_t request[BIG];
+	struct end a, b;
+
+	end_init(&a, NULL, "plain-east", false);
+	end_init(&b, "b", peers, true);
+	join(&a, &b);
+	put_frame(&a, request, len);
+	while (b.frames == 0 && !b.over)
+		(void)bk_loop_run_until(loop, &b.over,
+		    bk_clock_now() + 10 * BK_MS);
+	if (may)
+		ok(b.frames == 1 && bk_conn_peer_key(b.conn) == NULL,
+		    "plain is served where the file says so");
+	else
+		ok(b.frames == 0 && b.why == BK_CONN_REFUSED &&
+			strstr(b.what, "speaks plain") != NULL,
+		    "and nowhere else: %s", b.what);
+	end_fini(&a);
+	end_fini(&b);
+}
+
+/* Whoever sits between can cut out the answer, but gets no plain text for it. */
+static void
+downgrade(void)
+{
+	static const char answer[] = {0, 0, 0, 6, 8, 1, 16, (char)0x91, 3, 24};
+	struct end a;
+	char got[4096];
+	int fds[2];
+	ssize_t n, all = 0;
+
+	end_init(&a, "a", "knows-b", false);
+	tcp_pair(fds);
+	a.conn = bk_conn_new(loop, fds[0], false, &config, &events, &a);
+	bk_conn_secure(a.conn, &a.how);
+	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
+	(void)write(fds[1], answer, sizeof(answer));
+	(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + LIMIT);
+	while ((n = read(fds[1], got + all, sizeof(got) - (size_t)all)) > 0)
+		all += n;
+	ok(a.over && a.why == BK_CONN_REFUSED && all > 0 &&
+		memmem(got, (size_t)all, PLAIN_TEXT, strlen(PLAIN_TEXT)) ==
+		    NULL,
+	    "who has a key is never spoken to in plain: %s", a.what);
+	(void)close(fds[1]);
+	end_fini(&a);
+}
+
+int
+main(void)
+{
+	if (sodium_init() == -1 || mkdtemp(dir) == NULL ||
+	    (loop = bk_loop_new()) == NULL)
+		return (1);
+	key_files();
+	write_peers("knows-a", "west", "a");
+	write_peers("knows-b", "ea*", "b");
+	write_peers("knows-none", "north", "b");
+	write_peers("plain-east", "east", "plain");
+	write_peers("plain-here", "127.0.0.*", "plain");
+	write_peers("plain-any", "*", "plain");
+	names();
+	both_known();
+	tells_drained();
+	strangers();
+	plain_caller("plain-here", 100, true);
+	plain_caller("plain-here", BIG, true);
+	plain_caller("knows-a", 100, false);
+	plain_caller("knows-a", BIG, false);
+	downgrade();
+	taken_out(true, "west", "a", "who came goes with the line of its key");
+	taken_out(false, "east", "b", "who was called is left with it");
+	taken_out(true, "127.0.0.1", "plain",
+	    "who came in plain goes with that");
+	taken_out(false, "east", "plain", "who was called in plain is left");
+	bk_loop_free(loop);
+	for (const char *const *f = (const char *const[]){"a", "b", "knows-a",
+		 "knows-b", "knows-none", "plain-east", "plain-here",
+		 "plain-any", "changes", "names", NULL};
+	     *f != NULL; f++)
+		(void)unlink(path(*f));
+	(void)rmdir(dir);
+	return (tap_done());
+}

@@ -1,0 +1,349 @@
+/*
+ * hub_tree.c - hubs in the store: texts that are golden, texts that are refused,
+ * the region that is made once, and the list of hubs that live.
+ */
+#include "meta/hub/hub_tree.h"
+
+#include "t/lib/mem_fixture.h"
+#include "t/lib/tap.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#define ID_A "00112233445566aa"
+#define ID_B "00112233445566bb"
+
+static struct bk_bytes
+text_bytes(const char *text)
+{
+	return ((struct bk_bytes){(const uint8_t *)text, strlen(text)});
+}
+
+/* A buffer's content as a string. */
+static const char *
+text_of(const struct bk_buf *b)
+{
+	static char text[2000];
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)bk_buf_len(b),
+	    (char *)bk_buf_head(b));
+	return (text);
+}
+
+/* Shards. */
+
+static const char shard_text[] =
+    "bkshard 1\nepoch 7\nnext 15\nowner " ID_A
+    "\nsnapshot 12 345\ncopy 3-9 1017\n"
+    "ledger 12 1020\ncopy 13 1022\n"
+    "term 6 " ID_B " 0 0\nterm 7 " ID_A " 12 344\n";
+
+static void
+shards(void)
+{
+	struct bk_shard s, copy;
+	struct bk_buf out;
+
+	is_int(bk_shard_decode(text_bytes(shard_text), &s), BK_OK, "a shard");
+	ok(s.epoch == 7 && s.next == 15 && strcmp(s.owner, ID_A) == 0 &&
+		s.snapshot.ledger == 12 && s.snapshot.entry == 345 &&
+		s.nledgers == 3,
+	    "is read");
+	is_int(bk_shard_copy(&s, &copy), 0, "copied");
+	bk_shard_fini(&s);
+	bk_buf_init(&out);
+	is_int(bk_shard_encode(&copy, &out), 0, "and written");
+	is_str(text_of(&out), shard_text, "to the same");
+	bk_buf_fini(&out);
+	ok(bk_shard_find(&copy, 9) == &copy.ledgers[0] &&
+		bk_shard_find(&copy, 3) == &copy.ledgers[0] &&
+		bk_shard_find(&copy, 13) == &copy.ledgers[2],
+	    "each number has its ledger");
+	ok(bk_shard_find(&copy, 2) == NULL &&
+		bk_shard_find(&copy, 10) == NULL &&
+		bk_shard_find(&copy, 14) == NULL,
+	    "or none");
+	for (int i = 0; i < BK_SHARD_TERMS_MAX; i++)
+		bk_shard_next_term(&copy, ID_B);
+	ok(copy.nterms == BK_SHARD_TERMS_MAX && copy.terms[0].epoch == 8 &&
+		copy.terms[copy.nterms - 1].epoch == copy.epoch,
+	    "the last terms are known");
+	bk_shard_fini(&copy);
+}
+
+static void
+shards_that_are_refused(void)
+{
+	static const struct {
+		const char *text, *what;
+		enum bk_status status;
+	} cases[] = {
+	    {"", "nothing", BK_EBADMETA},
+	    {"bkchain 1\nnext 1\n", "another kind", BK_EBADMETA},
+	    {"bkshard 3\nnext 1\n", "another version", BK_ENEWER},
+	    {"bkshard 1\n", "no next number", BK_EBADMETA},
+	    {"bkshard 1\nnext 1", "half a line", BK_EBADMETA},
+	    {"bkshard 1\nnext 1\nowner me\n", "an owner that is no id",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 3\nledger 3 1\n", "a number not yet given",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nledger 3 1\nledger 3 2\n", "one given twice",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nledger 4-3 1\n", "a run backwards",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nledger 0 1\n", "number 0", BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nledger 3\n", "no ledger", BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nledger 3 -1\n", "a negative one", BK_EBADMETA},
+	    {"bkshard 1\nnext 9\nsnapshot 3 1\n", "a snapshot that is gone",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 99999999999\n", "too large", BK_EBADMETA},
+	    {"bkshard 1\nnext 1\nterm 7 me 1 2\n", "a term of nobody",
+		BK_EBADMETA},
+	    {"bkshard 1\nnext 1\ncolour blue\n", "what is not known", BK_OK},
+	};
+	struct bk_shard s;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		is_int(bk_shard_decode(text_bytes(cases[i].text), &s),
+		    cases[i].status, "%s", cases[i].what);
+		if (cases[i].status == BK_OK)
+			bk_shard_fini(&s);
+	}
+}
+
+/* As many ledgers as a node may have, with the longest lines. */
+static void
+largest_shard(void)
+{
+	struct bk_shard s = {.next = UINT32_MAX, .epoch = INT64_MAX}, again;
+	struct bk_buf out;
+
+	s.nledgers = BK_SHARD_LEDGERS_MAX;
+	s.ledgers = calloc(s.nledgers + 1, sizeof(*s.ledgers));
+	for (uint32_t i = 0; i <= BK_SHARD_LEDGERS_MAX; i++)
+		s.ledgers[i] = (struct bk_shard_ledger){4000000000U + 2 * i,
+		    4000000001U + 2 * i, INT64_MAX - i, false};
+	for (int i = 0; i < BK_SHARD_TERMS_MAX; i++)
+		s.terms[s.nterms++] = (struct bk_shard_term){INT64_MAX,
+		    UINT64_MAX, {UINT32_MAX, UINT32_MAX}};
+	bk_buf_init(&out);
+	is_int(bk_shard_encode(&s, &out), 0, "the largest shard");
+	ok(bk_buf_len(&out) <= BK_NODE_MAX, "fits into a node (%zu)",
+	    bk_buf_len(&out));
+	is_int(bk_shard_decode((struct bk_bytes){bk_buf_head(&out),
+				   bk_buf_len(&out)},
+		   &again),
+	    BK_OK, "and is read");
+	bk_shard_fini(&again);
+	s.nledgers++;
+	ok(bk_shard_encode(&s, &out) == -1 && errno == EINVAL,
+	    "a larger one is not written");
+	bk_buf_fini(&out);
+	bk_shard_fini(&s);
+}
+
+/* The region. */
+
+static const struct bk_region home = {.name = "home",
+    .instance = "000102030405060708090a0b0c0d0e0f",
+    .key = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15},
+    .nshards = 256};
+
+static const char region_text[] =
+    "bkregion 1\nname home\ninstance 000102030405060708090a0b0c0d0e0f\n"
+    "key 000102030405060708090a0b0c0d0e0f\nshards 256\n";
+
+static void
+regions(void)
+{
+	struct bk_region r;
+	struct bk_buf out;
+	int counts[256] = {0}, least = 1000;
+	char name[20];
+
+	bk_buf_init(&out);
+	is_int(bk_region_encode(&home, &out), 0, "a region is written");
+	is_str(text_of(&out), region_text, "as it always was");
+	is_int(bk_region_decode(text_bytes(region_text), &r), BK_OK, "read");
+	bk_buf_consume(&out, bk_buf_len(&out));
+	is_int(bk_region_encode(&r, &out), 0, "written again");
+	is_str(text_of(&out), region_text, "it is the same");
+	bk_buf_fini(&out);
+	is_int(bk_region_decode(text_bytes("bkregion 1\nname x\nshards 0\n"),
+		   &r),
+	    BK_EBADMETA, "no shards are too few");
+	r = home;
+	r.name[0] = '\n';
+	ok(bk_region_encode(&r, &out) == -1 && errno == EINVAL,
+	    "a name stays on its line");
+
+	/* The bytes of SipHash-2-4 of nothing under this key are known:
+	 * 310e0edd47db6f72. Topics stay where they are, whoever hashes. */
+	is_int(bk_region_shard(&home, text_bytes("")), 0x72,
+	    "the empty name is in its shard");
+	for (int i = 0; i < 25600; i++) {
+		(void)snprintf(name, sizeof(name), "topic-%d", i);
+		counts[bk_region_shard(&home, text_bytes(name))]++;
+	}
+	for (int i = 0; i < 256; i++)
+		least = counts[i] < least ? counts[i] : least;
+	ok(least > 50, "all shards get their part (%d)", least);
+}
+
+struct opened {
+	struct fixture *f;
+	struct bk_region r;
+};
+
+static void
+on_region(void *arg, enum bk_status status, const struct bk_region *r)
+{
+	struct opened *o = arg;
+
+	if (status == BK_OK)
+		o->r = *r;
+	fixture_on_done(o->f, status);
+}
+
+static enum bk_status
+open_region(struct opened *o, const struct bk_region *make)
+{
+	bk_region_open(&o->f->tree, make, on_region, o);
+	return (fixture_wait(o->f));
+}
+
+static void
+making_a_region(void)
+{
+	struct fixture_loss losses[] = {
+	    {"create", "/region", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/region", 1, {.fate = MEM_LOSE_REQUEST}},
+	};
+	struct bk_region other = home;
+	struct fixture f;
+	struct opened o = {.f = &f};
+
+	(void)strlcpy(other.name, "other", sizeof(other.name));
+	fixture_init(&f);
+	is_int(open_region(&o, NULL), BK_ENONODE, "there is none");
+	is_int(open_region(&o, &home), BK_OK, "the first one makes it");
+	is_int(open_region(&o, &other), BK_OK, "the second one comes late");
+	is_str(o.r.name, "home", "and takes what is there");
+	mem_put(f.store, "/ledgers-bk/region", "bkregion 9\n");
+	is_int(open_region(&o, &home), BK_ENEWER, "or cannot");
+	fixture_fini(&f);
+	for (size_t i = 0; i < 2; i++) {
+		fixture_init(&f);
+		fixture_lose(&f, &losses[i]);
+		is_int(open_region(&o, &home), BK_OK, "loss %zu is made good",
+		    i);
+		fixture_fini(&f);
+	}
+}
+
+/* Hubs. */
+
+static void
+infos(void)
+{
+	static const char text[] =
+	    "bkhub 1\nid " ID_A
+	    "\npid 12\ntcp [::1]:4080\nunix /run/hub\nhost a\n";
+	struct bk_hub_info h;
+	struct bk_buf out;
+
+	is_int(bk_hub_info_decode(text_bytes(text), &h), BK_OK, "a hub");
+	ok(h.pid == 12 && strcmp(h.tcp, "[::1]:4080") == 0 &&
+		strcmp(h.unix_path, "/run/hub") == 0 &&
+		strcmp(h.host, "a") == 0,
+	    "is read");
+	bk_buf_init(&out);
+	is_int(bk_hub_info_encode(&h, &out), 0, "and written");
+	is_str(text_of(&out), text, "to the same");
+	bk_buf_fini(&out);
+	is_int(bk_hub_info_decode(text_bytes("bkhub 1\nid 12\n"), &h),
+	    BK_EBADMETA, "an id has %d digits", BK_HUB_ID);
+}
+
+struct view {
+	struct fixture f;
+	struct bk_hub_list *l;
+	bool ready, changed;
+	enum bk_status status;
+	int changes;
+};
+
+static void
+on_ready(void *arg, enum bk_status status)
+{
+	struct view *v = arg;
+
+	v->ready = true;
+	v->status = status;
+}
+
+static void
+on_changed(void *arg)
+{
+	struct view *v = arg;
+
+	v->changed = true;
+	v->changes++;
+}
+
+static bool
+change(struct view *v)
+{
+	v->changed = false;
+	return (mem_store_run_until(v->f.store, &v->changed));
+}
+
+static void
+watching(void)
+{
+	struct view v = {.changes = 0};
+
+	fixture_init(&v.f);
+	v.l = bk_hub_list_new(&v.f.tree, on_ready, on_changed, &v);
+	ok(mem_store_run_until(v.f.store, &v.ready) && v.status == BK_OK,
+	    "where no hub ever was");
+	is_int(bk_hub_list_count(v.l), 0, "there is none");
+	mem_put(v.f.store, "/ledgers-bk/hubs/" ID_B,
+	    "bkhub 1\nid " ID_B "\ntcp b:1\n");
+	ok(change(&v), "the first one comes");
+	is_int(bk_hub_list_count(v.l), 1, "and is seen");
+	mem_put(v.f.store, "/ledgers-bk/hubs/" ID_A,
+	    "bkhub 1\nid " ID_A "\ntcp a:1\n");
+	mem_put(v.f.store, "/ledgers-bk/hubs/" ID_A "0", "a stranger");
+	ok(change(&v), "another one");
+	ok(bk_hub_list_count(v.l) == 2 &&
+		strcmp(bk_hub_list_at(v.l, 0)->id, ID_A) == 0,
+	    "sorted by id");
+	is_str(bk_hub_list_find(v.l, ID_B)->tcp, "b:1", "found by it");
+	mem_client_expire(v.f.tree.meta);
+	mem_store_run(v.f.store);
+	v.changes = 0;
+	mem_remove(v.f.store, "/ledgers-bk/hubs/" ID_B);
+	ok(change(&v), "also over a new session one is seen to go");
+	ok(bk_hub_list_find(v.l, ID_B) == NULL && v.changes == 1,
+	    "and is gone");
+	mem_put(v.f.store, "/ledgers-bk/hubs/" ID_B, "x");
+	bk_hub_list_free(v.l);
+	mem_store_run(v.f.store);
+	is_int(v.changes, 1, "after the end nothing is told");
+	fixture_fini(&v.f);
+}
+
+int
+main(void)
+{
+	shards();
+	shards_that_are_refused();
+	largest_shard();
+	regions();
+	making_a_region();
+	infos();
+	watching();
+	return (tap_done());
+}

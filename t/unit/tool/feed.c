@@ -1,0 +1,76 @@
+/* feed.c - what a signal does to a feed that has ended already. */
+#include "tool/stream/feed.h"
+
+#include "t/lib/tap.h"
+
+#include <err.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define PATIENCE 20 /* seconds, until SIGALRM ends a test that hangs */
+
+static int
+add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
+    int64_t *id)
+{
+	(void)arg;
+	(void)item;
+	(void)ledger_id;
+	(void)id;
+	abort(); /* nothing was opened */
+}
+
+static void
+end(void *arg, bk_done_cb *done, void *done_arg)
+{
+	(void)arg;
+	done(done_arg, BK_OK);
+}
+
+static const struct bk_feed_ops ops = {.add = add, .close = end};
+
+/* The input is a pipe that stays open, so that its rest has no end. */
+static void
+test_late_signal(void)
+{
+	struct bk_feed_spec spec = {
+	    .target = "t",
+	    .what = "entries stored",
+	    .input = {.framing = {.how = BK_FRAME_DELIM,
+			  .delim = "\n",
+			  .delim_len = 1,
+			  .max = 100},
+		.item = "entry"},
+	    .unacked = "/dev/null",
+	};
+	struct bk_loop *loop = bk_loop_new();
+	struct bk_feed *f;
+	int fds[2];
+
+	if (pipe(fds) == -1 || dup2(fds[0], STDIN_FILENO) == -1)
+		err(1, "pipe");
+	is_int(bk_feed_new(&spec, &ops, NULL, &f), 0, "a feed");
+	is_int(bk_feed_start(f, loop), 0, "that has begun");
+	bk_feed_opened(f, BK_EUNREACHABLE);
+	bk_feed_run(f);
+	(void)raise(SIGTERM);
+	(void)signal(SIGALRM, SIG_DFL);
+	(void)alarm(PATIENCE);
+	is_int(bk_feed_settle(f), EX_UNAVAILABLE,
+	    "TERM behind the end of the loop ends the wait for the rest");
+	is_int(bk_feed_signal(f), 0, "and leads to an exit status");
+	(void)alarm(0);
+	bk_feed_free(f);
+	bk_loop_free(loop);
+	(void)close(fds[0]);
+	(void)close(fds[1]);
+}
+
+int
+main(void)
+{
+	test_late_signal();
+	return (tap_done());
+}

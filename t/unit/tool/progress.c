@@ -1,0 +1,171 @@
+/* progress.c - the line that long work shows on a terminal. */
+#include "tool/report/progress.h"
+
+#include "base/log.h"
+#include "t/lib/tap.h"
+#include "tool/opt/common.h"
+
+#include <err.h>
+#include <fcntl.h>
+#include <pty.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define PATIENCE (20 * BK_SECOND)
+
+static int terminal; /* the side that a person sees */
+static struct bk_loop *loop;
+
+/* Half is done at once, and each look finds a fiftieth more. */
+static void
+work_on(void *arg, struct bk_progress_now *now)
+{
+	int *looks = arg;
+
+	++*looks;
+	now->n = 500 + (uint64_t)*looks * 20;
+	now->total = 1000;
+	now->bytes = now->n * 2048;
+}
+
+static void
+resize(unsigned short width)
+{
+	struct winsize size = {.ws_row = 25, .ws_col = width};
+	char old;
+
+	while (read(terminal, &old, 1) == 1)
+		continue; /* a line of the old width */
+	if (ioctl(terminal, TIOCSWINSZ, &size) == -1)
+		err(1, "window size");
+}
+
+/* What comes until end, without it; "" when it does not come. */
+static const char *
+screen(const char *end)
+{
+	static char text[4096];
+	int64_t due = bk_clock_now() + PATIENCE;
+	bool never = false;
+	size_t len = 0;
+
+	while (bk_clock_now() < due) {
+		/* A byte at a time: what follows is for the next call. */
+		while (len < sizeof(text) - 1 &&
+		    read(terminal, text + len, 1) == 1) {
+			text[++len] = '\0';
+			if (len >= strlen(end) &&
+			    strcmp(text + len - strlen(end), end) == 0) {
+				text[len - strlen(end)] = '\0';
+				return (text);
+			}
+		}
+		(void)bk_loop_run_until(loop, &never,
+		    bk_clock_now() + 20 * BK_MS);
+	}
+	return ("");
+}
+
+static bool
+ends_in(const char *text, const char *end)
+{
+	return (strlen(text) >= strlen(end) &&
+	    strcmp(text + strlen(text) - strlen(end), end) == 0);
+}
+
+static void
+test_widths(void)
+{
+	const char *line = screen("\033[K");
+
+	ok(strncmp(line, "\rnumbers: ", 10) == 0 &&
+		strstr(line, " of 1000 entries, ") != NULL &&
+		strstr(line, "K/s, ") != NULL && ends_in(line, " left"),
+	    "a wide terminal gets it all: %s", line + 1);
+	ok(strstr(line, ", 0:0") == NULL,
+	    "what was done at once does not tell how long the rest takes");
+	resize(30);
+	line = screen("\033[K");
+	ok(strlen(line + 1) < 30 && strstr(line, "%, ") != NULL &&
+		ends_in(line, " left"),
+	    "a narrow one the share and the time left: %s", line + 1);
+	resize(6);
+	line = screen("\033[K");
+	ok(strlen(line + 1) < 6 && ends_in(line, "%"),
+	    "one of 6 columns the share: %s", line + 1);
+	resize(80);
+}
+
+static void
+test_other_lines(struct bk_progress *p)
+{
+	const char *line;
+
+	(void)screen("\033[K");
+	bk_log(BK_LOG_ERROR, "bookie b2 lost");
+	is_str(screen("\n"), "\r\033[Kprog: bookie b2 lost\r",
+	    "what is logged takes its place");
+	ok(strncmp(screen("\033[K"), "\rnumbers: ", 10) == 0,
+	    "and it is drawn again below");
+	(void)raise(SIGUSR1);
+	line = screen("\n");
+	ok(strstr(line, "\r\033[Kprog: numbers: ") != NULL &&
+		ends_in(line, " left\r"),
+	    "USR1 makes it a line that stays");
+	(void)screen("\033[K");
+	bk_progress_hide(p);
+	is_str(screen("\033[K"), "\r", "it makes room for what is printed");
+}
+
+static void
+test_silence(const struct bk_progress_work *work)
+{
+	struct bk_progress *p;
+
+	(void)setenv("TERM", "dumb", 1);
+	p = bk_progress_new(loop, work);
+	ok(!bk_progress_is_seen(p),
+	    "a terminal that cannot take lines back "
+	    "gets none");
+	(void)raise(SIGUSR1);
+	ok(strncmp(screen("\n"), "prog: numbers: ", 15) == 0,
+	    "unless asked by USR1");
+	bk_progress_free(p);
+	(void)setenv("TERM", "xterm", 1);
+	bk_common.quiet = true;
+	p = bk_progress_new(loop, work);
+	ok(!bk_progress_is_seen(p), "nor does anybody with -q");
+	bk_progress_free(p);
+	bk_common.quiet = false;
+}
+
+int
+main(void)
+{
+	int other, looks = 0;
+	const struct bk_progress_work work = {
+	    .target = "numbers",
+	    .what = "entries",
+	    .look = work_on,
+	    .arg = &looks,
+	};
+	struct bk_progress *p;
+
+	if (openpty(&terminal, &other, NULL, NULL, NULL) == -1 ||
+	    dup2(other, STDERR_FILENO) == -1 ||
+	    fcntl(terminal, F_SETFL, O_NONBLOCK) == -1)
+		err(1, "terminal");
+	(void)setenv("TERM", "xterm", 1);
+	bk_log_init("prog", BK_LOG_WARNING, false);
+	loop = bk_loop_new();
+	resize(80);
+	p = bk_progress_new(loop, &work);
+	test_widths();
+	test_other_lines(p);
+	bk_progress_free(p);
+	test_silence(&work);
+	bk_loop_free(loop);
+	return (tap_done());
+}
