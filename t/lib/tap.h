@@ -1,13 +1,22 @@
 /*
- * A unit test is one program that prints TAP: one line a claim, a diagnostic
- * with file and line for each that does not hold, and the plan at the end.
+ * tap.h - test cases and assertions for unit tests, reported in TAP.
+ *
+ * tap_case() starts a test case, which lasts until the next tap_case() or
+ * tap_done(). A case passes if it makes at least one assertion and all of its
+ * assertions hold. A failed assertion prints its file, line and description.
+ *
+ *	static void
+ *	test_successor(void)
+ *	{
+ *		tap_case("successor() returns the next number");
+ *		is_int(successor(7), 8, "the successor of %d", 7);
+ *	}
  *
  *	int
  *	main(void)
  *	{
- *		ok(2 + 2 == 4, "two and two make four");
- *		is_int(f(7), 8, "f(%d) is the next number", 7);
- *		return tap_done();
+ *		test_successor();
+ *		return (tap_done());
  *	}
  */
 #ifndef TAP_H
@@ -20,7 +29,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Each takes a claim in printf's form last, and returns whether it holds. */
+/* Each assertion ends with a printf-style description and returns whether it
+ * holds. */
 #define ok(cond, ...) tap_ok(__FILE__, __LINE__, (cond), __VA_ARGS__)
 #define is_int(got, want, ...) \
 	tap_is_int(__FILE__, __LINE__, (int64_t)(got), (int64_t)(want), \
@@ -31,21 +41,63 @@
 	tap_is_mem(__FILE__, __LINE__, (got), (ngot), (want), (nwant), \
 	    __VA_ARGS__)
 
-static int tap_count;
-static int tap_failed;
+static int tap_count;  /* Test cases started. */
+static int tap_failed; /* Assertions that failed, in all cases. */
+
+static struct {
+	char name[256];
+	long assertions;
+	bool failed; /* "not ok" has been printed. */
+} tap_current;
+
+static inline void
+tap_end_case(void)
+{
+	if (tap_count == 0 || tap_current.failed)
+		return;
+	if (tap_current.assertions > 0) {
+		printf("ok %d - %s\n", tap_count, tap_current.name);
+		return;
+	}
+	tap_failed++;
+	printf("not ok %d - %s\n# the case made no assertion\n", tap_count,
+	    tap_current.name);
+}
+
+/* Start a test case. Its name says what is checked. */
+static inline void __attribute__((format(printf, 1, 2)))
+tap_case(const char *fmt, ...)
+{
+	va_list ap;
+
+	tap_end_case();
+	memset(&tap_current, 0, sizeof(tap_current));
+	va_start(ap, fmt);
+	vsnprintf(tap_current.name, sizeof(tap_current.name), fmt, ap);
+	va_end(ap);
+	tap_count++;
+	/* This line identifies the case if the program crashes or hangs. */
+	printf("running: %s\n", tap_current.name);
+	fflush(stdout);
+}
 
 static inline bool __attribute__((format(printf, 4, 0)))
-tap_claim(const char *file, int line, bool holds, const char *fmt, va_list ap)
+tap_assert(const char *file, int line, bool holds, const char *fmt, va_list ap)
 {
-	printf("%sok %d - ", holds ? "" : "not ", ++tap_count);
+	if (tap_count == 0)
+		tap_case("TRANSITION: assertions before the first tap_case()");
+	tap_current.assertions++;
+	if (holds)
+		return (true);
+	if (!tap_current.failed)
+		printf("not ok %d - %s\n", tap_count, tap_current.name);
+	tap_current.failed = true;
+	tap_failed++;
+	printf("# %s:%d: ", file, line);
 	vprintf(fmt, ap);
 	putchar('\n');
-	if (!holds) {
-		tap_failed++;
-		printf("# %s:%d\n", file, line);
-	}
 	fflush(stdout);
-	return holds;
+	return (false);
 }
 
 static inline bool __attribute__((format(printf, 4, 5)))
@@ -54,7 +106,7 @@ tap_ok(const char *file, int line, bool cond, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	tap_claim(file, line, cond, fmt, ap);
+	tap_assert(file, line, cond, fmt, ap);
 	va_end(ap);
 	return cond;
 }
@@ -66,7 +118,7 @@ tap_is_int(const char *file, int line, int64_t got, int64_t want,
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (!tap_claim(file, line, got == want, fmt, ap))
+	if (!tap_assert(file, line, got == want, fmt, ap))
 		printf("# got  %" PRId64 "\n# want %" PRId64 "\n", got, want);
 	va_end(ap);
 	return got == want;
@@ -82,7 +134,7 @@ tap_is_str(const char *file, int line, const char *got, const char *want,
 	if (got != NULL && want != NULL)
 		same = strcmp(got, want) == 0;
 	va_start(ap, fmt);
-	if (!tap_claim(file, line, same, fmt, ap))
+	if (!tap_assert(file, line, same, fmt, ap))
 		printf("# got  \"%s\"\n# want \"%s\"\n",
 		    got != NULL ? got : "(null)",
 		    want != NULL ? want : "(null)");
@@ -111,7 +163,7 @@ tap_is_mem(const char *file, int line, const void *got, size_t ngot,
 	if (same && ngot > 0)
 		same = memcmp(got, want, ngot) == 0;
 	va_start(ap, fmt);
-	if (!tap_claim(file, line, same, fmt, ap)) {
+	if (!tap_assert(file, line, same, fmt, ap)) {
 		tap_hex("got ", got, ngot);
 		tap_hex("want", want, nwant);
 	}
@@ -123,9 +175,8 @@ tap_is_mem(const char *file, int line, const void *got, size_t ngot,
 static inline int
 tap_done(void)
 {
+	tap_end_case();
 	printf("1..%d\n", tap_count);
-	if (tap_failed > 0)
-		printf("# %d of %d do not hold\n", tap_failed, tap_count);
 	return tap_failed > 0;
 }
 
