@@ -1,0 +1,47 @@
+/* array.c - growth of heap-allocated arrays, with overflow checks. */
+#include "base/array.h"
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* memcpy() accesses the caller's pointer without breaking aliasing rules. */
+static int
+resize(void *array_ptr, size_t count, size_t size)
+{
+	void *array;
+
+	memcpy(&array, array_ptr, sizeof(array));
+	if ((array = reallocarray(array, count, size)) == NULL)
+		return (-1);
+	memcpy(array_ptr, &array, sizeof(array));
+	return (0);
+}
+
+static size_t
+doubled(size_t n)
+{
+	return (n > SIZE_MAX / 2 ? SIZE_MAX : n * 2);
+}
+
+int
+bk_array_reserve(void *array_ptr, size_t *capacity, size_t need, size_t size)
+{
+	if (need <= *capacity)
+		return (0);
+	if (need < doubled(*capacity))
+		need = doubled(*capacity);
+	if (resize(array_ptr, need, size) != 0)
+		return (-1);
+	*capacity = need;
+	return (0);
+}
+
+int
+bk_array_grow(void *array_ptr, size_t count, size_t size)
+{
+	/* The capacity is a power of two, so only such an array can be full. */
+	if ((count & (count - 1)) != 0)
+		return (0);
+	return (resize(array_ptr, count == 0 ? 1 : doubled(count), size));
+}
