@@ -1,0 +1,55 @@
+/*
+ * pin.h - deferred freeing of objects in callback-driven code.
+ *
+ * A caller may free an object from inside one of the object's callbacks, or
+ * while a request that cannot be cancelled still points to it. The object pins
+ * its memory for the duration of each such callback or request. Its free
+ * function releases all other resources at once and then calls
+ * bk_free_when_unpinned() instead of free().
+ *
+ * struct bk_pins is a member of the object and starts out zeroed. The object
+ * must come from malloc(). These functions are not thread-safe.
+ */
+#ifndef BK_PIN_H
+#define BK_PIN_H
+
+#include <assert.h>
+#include <stdbool.h>
+#include <stdlib.h>
+
+struct bk_pins {
+	unsigned count;
+	bool freed; /* only the object's memory is left */
+};
+
+static inline void
+bk_pin(struct bk_pins *pins)
+{
+	pins->count++;
+}
+
+/*
+ * Remove one pin. Return false if the object has been freed, in which case the
+ * caller must not touch it again.
+ */
+static inline bool
+bk_unpin(struct bk_pins *pins, void *object)
+{
+	bool alive = !pins->freed;
+
+	assert(pins->count > 0);
+	if (--pins->count == 0 && !alive)
+		free(object);
+	return (alive);
+}
+
+/* Free the object's memory now, or when its last pin is removed. */
+static inline void
+bk_free_when_unpinned(struct bk_pins *pins, void *object)
+{
+	pins->freed = true;
+	if (pins->count == 0)
+		free(object);
+}
+
+#endif
