@@ -71,11 +71,12 @@ static const char *
 fault(const struct message *m, bool sealed)
 {
 	if (m->topic.len == 0 || m->topic.len > BK_TOPIC_MAX)
-		return ("the topic does not have 1 to 1000 bytes");
+		return ("the topic name must be 1 to 1000 bytes long");
 	if (m->body.len > BK_HUB_BODY_MAX)
-		return ("over the limit of 1048576 bytes");
+		return ("the message is over the limit of 1048576 bytes");
 	if (sealed && m->body.len > BK_HUB_SEALED_MAX)
-		return ("over the limit of 1048531 bytes");
+		return ("the message is over the limit of 1048531 bytes for "
+			"encrypted messages");
 	if (m->header.len > BK_HUB_HEADER_MAX)
 		return ("the headers are over the limit of 65536 bytes");
 	return (NULL);
@@ -101,8 +102,9 @@ maker_make(struct maker *k, struct bk_bytes item, struct message *m,
 		m->topic =
 		    (struct bk_bytes){(const uint8_t *)topic, strlen(topic)};
 	if (make_header(k) == -1) {
-		*why = errno == EINVAL ? "a header is not NAME=VALUE" :
-					 "out of memory";
+		*why = errno == EINVAL ?
+		    "a header is not in the form NAME=VALUE" :
+		    "out of memory";
 		return (-1);
 	}
 	m->header.len = bk_buf_len(&k->header);

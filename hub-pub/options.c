@@ -26,40 +26,44 @@ static struct {
 
 static struct bk_opt table[] = {
     {'m', "message", BK_OPT_TEXT, .value = &given.feed.message, .arg = "TEXT",
-	.help = "publish TEXT; standard input is left alone"},
+	.help = "publish TEXT instead of reading standard input"},
     {'0', "null", BK_OPT_FLAG, .value = &given.feed.framing.null,
-	.help = "messages end in NUL, not newline"},
+	.help = "split the input at NUL bytes instead of newlines"},
     {'d', "delimiter", BK_OPT_TEXT, .value = &given.feed.framing.delim,
-	.arg = "DELIM", .help = "messages end in DELIM: \\n \\t \\0 \\xNN"},
+	.arg = "DELIM",
+	.help = "split the input at DELIM: \\n"
+		" \\t \\0 \\xNN"},
     {'r', "framed", BK_OPT_FLAG, .value = &given.feed.framing.framed,
-	.help = "4 bytes of length before each message"},
+	.help = "read messages that have a 4-byte length prefix"},
     {'w', "whole", BK_OPT_FLAG, .value = &given.feed.framing.whole,
-	.help = "each FILE, or all of the input, is one"},
+	.help = "publish each FILE, or all input, as one message"},
     {0, "raw", BK_OPT_OPTTEXT, .value = &given.feed.framing.raw, .arg = "SIZE",
-	.help = "any bytes, in chunks as they come"},
+	.help = "publish binary input in chunks as it arrives"},
     {'i', "input", BK_OPT_TEXT, .value = &given.line, .arg = "FORMAT",
-	.help = "what a line is: '%t\\t%s' has the topic first"},
+	.help = "parse each line by FORMAT, such as '%t\\t%s'"},
     {'H', "header", BK_OPT_LIST, .value = &given.headers, .arg = "NAME=VALUE",
-	.help = "each message has this header"},
+	.help = "add this header to every message"},
     {'o', "format", BK_OPT_TEXT, .value = &given.feed.format, .arg = "FORMAT",
-	.help = "print for each stored message: %i %s\\n"},
+	.help = "print FORMAT for each stored message: %i %s\\n"},
     {'T', "tee", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.tee,
-	.help = "copy messages to standard output, once stored"},
+	.help = "copy each message to standard output once stored"},
     {0, "unacked", BK_OPT_TEXT, .value = &given.feed.unacked, .arg = "FILE",
-	.help = "what was not stored goes to FILE"},
+	.help = "save unacknowledged messages to FILE"},
     {'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run,
-	.help = "count, show the hubs, publish nothing"},
+	.help = "count messages and list hubs without publishing"},
     {0, "probe", BK_OPT_FLAG, .value = &given.probe,
-	.help = "publish, receive, print the milliseconds"},
+	.help = "print the round-trip time of a test message in ms"},
     {0, "keep", BK_OPT_TEXT, .value = &given.keep, .arg = "RULE",
-	.help = "what the topic keeps: 7d, 100M, 1000 or none"},
+	.help = "set the topic's retention: 7d, 100M, 1000 or none"},
     {0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split,
-	.help = "cut what is over the limit of a message"},
+	.help = "split input that exceeds the message size limit"},
     {0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN,
-	&given.feed.framing.skip_empty, .help = "publish no empty messages"},
+	&given.feed.framing.skip_empty,
+	.help = "do not publish empty messages"},
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
-	.arg = "N[,BYTES]", .help = "messages and bytes in flight"},
-    BK_SEAL_OPT(given.seal, "seal messages with the key in FILE"),
+	.arg = "N[,BYTES]",
+	.help = "limit the unacknowledged messages and bytes"},
+    BK_SEAL_OPT(given.seal, "encrypt messages with the key in FILE"),
     BK_HUBS_OPT(given.hub),
     BK_COMMON_OPTS,
     BK_OPT_END,
@@ -134,7 +138,7 @@ take_keep(const char *text, struct bk_hub_keep *keep)
 	if (strcasecmp(text, "none") == 0)
 		return;
 	if (*text == '\0' || strlen(text) >= sizeof(copy))
-		bk_usage("option --keep: '%s' is too long, or nothing", text);
+		bk_usage("option --keep: '%s' is empty or too long", text);
 	(void)strcpy(copy, text);
 	while (at != NULL) {
 		at += strspn(at, " ");
@@ -155,11 +159,13 @@ take_headers(struct bk_buf *map)
 		struct bk_bytes bytes = {(const uint8_t *)text, strlen(text)};
 
 		if (bk_header_parse(bytes, map) == -1)
-			bk_usage("option --header: '%s' is not NAME=VALUE",
+			bk_usage("option --header: '%s' is not in the form "
+				 "NAME=VALUE",
 			    text);
 	}
 	if (bk_buf_len(map) > BK_HUB_HEADER_MAX - 16)
-		bk_usage("option --header: over %d bytes in all",
+		bk_usage("option --header: the headers exceed %d bytes in "
+			 "total",
 		    BK_HUB_HEADER_MAX - 16);
 }
 
@@ -184,9 +190,10 @@ take_topic(struct options *o, int first, int argc, char **argv)
 	    o->task != TASK_PROBE && o->task != TASK_KEEP)
 		return (first);
 	if (first == argc)
-		bk_usage("a topic is needed");
+		bk_usage("missing TOPIC operand");
 	if (argv[first][0] == '\0' || strlen(argv[first]) > BK_TOPIC_MAX)
-		bk_usage("a topic has 1 to %d bytes", BK_TOPIC_MAX);
+		bk_usage("a topic name must be 1 to %d bytes long",
+		    BK_TOPIC_MAX);
 	o->topic = o->feed.target = argv[first];
 	return (first + 1);
 }
@@ -195,7 +202,7 @@ static void
 take_task(struct options *o)
 {
 	if (given.probe + given.dry_run + (given.keep != NULL) > 1)
-		bk_usage("only one of --probe, --keep and -n");
+		bk_usage("--probe, --keep and -n cannot be combined");
 	if (given.probe)
 		o->task = TASK_PROBE;
 	else if (given.dry_run)
@@ -235,10 +242,11 @@ take_feed(struct options *o, const char *const *files, size_t nfiles)
 	    TOKENS, f);
 	f->keep = f->format != NULL;
 	if (o->line != NULL && given.feed.framing.raw != NULL)
-		bk_usage("-i takes lines apart, --raw knows none");
+		bk_usage("-i parses lines and cannot be combined with --raw");
 	if ((o->task == TASK_PROBE || o->task == TASK_KEEP) &&
 	    (nfiles > 0 || f->input.message != NULL))
-		bk_usage("--probe and --keep take a topic, no messages");
+		bk_usage("--probe and --keep cannot be combined with input "
+			 "files or -m");
 }
 
 void

@@ -53,7 +53,7 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	}
 	if (errno == EMSGSIZE)
 		return (bk_feed_refuse(p->feed, item,
-		    "message and headers are over the limit"));
+		    "the message and its headers exceed the size limit"));
 	return (-1);
 }
 

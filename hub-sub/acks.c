@@ -117,8 +117,8 @@ take_lines(struct acks *a)
 	while ((status = bk_cutter_next(a->cutter, &cut)) == BK_OK)
 		if (!take_line(a, cut.payload))
 			bk_complain(&a->bad, bk_clock_now(), BK_LOG_WARNING,
-			    "descriptor %d: line %llu: '%.*s' is the id of no "
-			    "message that is out",
+			    "descriptor %d: line %llu: '%.*s' is not the "
+			    "id of a message that awaits acknowledgement",
 			    a->fd, (unsigned long long)cut.number,
 			    (int)(cut.payload.len < 60 ? cut.payload.len : 60),
 			    cut.payload.len > 0 ?

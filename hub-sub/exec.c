@@ -310,7 +310,7 @@ static void
 complain(struct job *j, const char *what, int number)
 {
 	bk_complain(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
-	    "%.*s: message %llu: %s: %s %d; again in %.1f s",
+	    "%.*s: message %llu: %s: %s %d; retrying in %.1f s",
 	    (int)j->topic->len, (char *)j->topic->name,
 	    (unsigned long long)j->errand.id, options_of(j->e)->command[0],
 	    what, number, (double)j->pause / (double)BK_SECOND);
@@ -348,7 +348,8 @@ ended(struct job *j, int status)
 	else {
 		if (!e->dropping && code != EX_TEMPFAIL)
 			complain(j,
-			    WIFEXITED(status) ? "exit status" : "signal",
+			    WIFEXITED(status) ? "exit status" :
+						"killed by signal",
 			    WIFEXITED(status) ? code : WTERMSIG(status));
 		try_later(j);
 	}

@@ -85,13 +85,14 @@ take_line(struct list *l, char *line, struct bk_bytes *topic)
 		return (refuse(l, why));
 	*topic = bk_text_bytes(name);
 	if (topic->len == 0 || topic->len > BK_TOPIC_MAX)
-		return (refuse(l, "the topic does not have 1 to 1000 bytes"));
+		return (
+		    refuse(l, "the topic name must be 1 to 1000 bytes long"));
 	if (!l->warned && name == line &&
 	    (*name == '#' || strstr(name, " #") != NULL)) {
 		l->warned = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s:%u: '%s' is read as a topic; quote it, or "
-		    "put a blank after # to start a comment",
+		    "%s:%u: '%s' is read as a topic; quote it, or put a "
+		    "space after # to start a comment",
 		    file_name(l), l->text.number, name);
 	}
 	return (LIST_TOPIC);

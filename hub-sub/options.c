@@ -27,60 +27,62 @@ static struct {
 
 static struct bk_opt table[] = {
     {'s', "subscriber", BK_OPT_TEXT, .value = &given.subscriber, .arg = "NAME",
-	.help = "go on where NAME has got to; keep it"},
+	.help = "create or resume the durable subscription NAME"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
     {0, "ack", BK_OPT_TEXT, .value = &given.ack, .arg = "WHEN",
-	.help = "done when: read, sync, fd:N, write, none"},
+	.help = "acknowledge on: read, sync, fd:N, write or none"},
     {'j', "jobs", BK_OPT_INT, .value = &given.jobs, .arg = "N",
 	.help = "run up to N commands at once", .min = 1, .max = 10000},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
-	.help = "messages go there whose command exits 65"},
+	.help = "send a message to TOPIC if its command exits 65"},
     {0, "seek", BK_OPT_TEXT, .value = &given.seek, .arg = "PLACE",
-	.help = "begin at start, end, an ID or +N further"},
+	.help = "begin at start, end or an ID, or skip +N messages"},
     {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "NAME=VALUE",
-	.help = "only messages with this header"},
+	.help = "receive only messages that have this header"},
     {0, "topics", BK_OPT_TEXT, .value = &given.list, .arg = "FILE",
-	.help = "topics from the lines of FILE"},
+	.help = "read topic names from FILE, one per line"},
     {0, "peek", BK_OPT_FLAG, .value = &given.peek,
-	.help = "print what is there, consume nothing"},
+	.help = "print stored messages without acknowledging them"},
     {0, "lag", BK_OPT_FLAG, .value = &given.lag,
-	.help = "print how many are not consumed"},
+	.help = "print the number of unacknowledged messages"},
     {0, "unsubscribe", BK_OPT_FLAG, .value = &given.unsubscribe,
-	.help = "end the subscription for good"},
+	.help = "delete the subscription"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
-	.help = "print of each: %t %i %s\\n"},
+	.help = "print FORMAT for each message: %t %i %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
-	.help = "one JSON object a line"},
+	.help = "print each message as one line of JSON"},
     {'0', "null", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.print.framing.null,
-	.help = "end messages with NUL, not newline"},
+	.help = "end each message with NUL instead of a newline"},
     {'d', "delimiter", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.print.framing.delim,
-	.arg = "DELIM", .help = "end messages with DELIM"},
+	.arg = "DELIM", .help = "end each message with DELIM"},
     {'r', "framed", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.print.framing.framed,
-	.help = "4 bytes of length before each message"},
+	.help = "write a 4-byte length before each message"},
     {0, "raw", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.raw,
-	.help = "the bytes alone"},
+	.help = "write message bodies without separators"},
     {0, "from", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.from, .arg = "ID",
-	.help = "peek from this message on"},
+	.help = "with --peek, start at message ID"},
     {0, "once", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.once,
-	.help = "one message; exit as its command does"},
+	.help = "run the command once and exit with its status"},
     {0, "in-order", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.in_order,
-	.help = "with -j: one command of a topic at a time"},
+	.help = "with -j, run one command per topic at a time"},
     {0, "create", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.create,
-	.help = "only if there is no such subscription"},
+	.help = "fail if the subscription already exists"},
     {0, "attach", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.attach,
-	.help = "only if there is one"},
+	.help = "fail if the subscription does not exist"},
     {0, "force", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.force,
-	.help = "take the subscription over from its process"},
+	.help = "take over the subscription from another process"},
     {0, "wait", BK_OPT_OPTTEXT, BK_OPT_HIDDEN, &given.wait, .arg = "TIME",
-	.help = "wait until it is there, and free"},
+	.help = "wait until the subscription exists and is unused"},
     {0, "window", BK_OPT_INT, BK_OPT_HIDDEN, &given.window, .arg = "N",
-	.help = "messages delivered and not done", .min = 1, .max = 1000000},
+	.help = "allow up to N unacknowledged messages", .min = 1,
+	.max = 1000000},
     {0, "bound", BK_OPT_INT, BK_OPT_HIDDEN, &given.bound, .arg = "N",
-	.help = "keep only the newest N for it; 0: all", .min = 0,
+	.help = "retain only the newest N messages; 0 retains all", .min = 0,
 	.max = INT32_MAX},
-    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.yes, .help = "do not ask"},
-    BK_SEAL_OPT(given.seal, "open sealed messages with the keys in FILE"),
+    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.yes,
+	.help = "do not ask for confirmation"},
+    BK_SEAL_OPT(given.seal, "decrypt messages with the keys in FILE"),
     BK_HUBS_OPT(given.hub),
     BK_COMMON_OPTS,
     BK_OPT_END,
@@ -96,7 +98,8 @@ static const char *const examples[] = {
 static const struct bk_program program = {
     .name = "hub-sub",
     .usage = "[OPTION]... TOPIC... [-- COMMAND...]",
-    .purpose = "Print messages of topics, or run a command for each.",
+    .purpose =
+	"Print the messages of topics, or run a command for each message.",
     .examples = examples,
     .opts = table,
 };
@@ -105,15 +108,16 @@ static void
 take_task(struct options *o)
 {
 	if (given.peek + given.lag + given.unsubscribe > 1)
-		bk_usage("only one of --peek, --lag and --unsubscribe");
+		bk_usage("--peek, --lag and --unsubscribe cannot be combined");
 	o->task = given.peek  ? TASK_PEEK :
 	    given.lag         ? TASK_LAG :
 	    given.unsubscribe ? TASK_UNSUBSCRIBE :
 				TASK_READ;
 	if ((given.lag || given.unsubscribe) && given.subscriber == NULL)
-		bk_usage("whose? -s NAME is needed");
+		bk_usage("--lag and --unsubscribe need -s NAME");
 	if (o->task != TASK_READ && o->command != NULL)
-		bk_usage("--peek, --lag and --unsubscribe run no command");
+		bk_usage("--peek, --lag and --unsubscribe cannot be combined "
+			 "with a command");
 }
 
 static void
@@ -123,13 +127,14 @@ take_subscriber(struct options *o)
 	if (o->subscriber != NULL &&
 	    (o->subscriber[0] == '\0' ||
 		strlen(o->subscriber) > BK_SUBSCRIBER_MAX))
-		bk_usage("option --subscriber: a name has 1 to %d bytes",
+		bk_usage("option --subscriber: the name must be 1 to %d bytes "
+			 "long",
 		    BK_SUBSCRIBER_MAX);
 	if (o->subscriber == NULL &&
 	    (given.create || given.attach || given.force || given.ack != NULL))
 		bk_usage("--create, --attach, --force and --ack need -s NAME");
 	if (given.create && given.attach)
-		bk_usage("only one of --create and --attach");
+		bk_usage("--create and --attach cannot be combined");
 	o->mode = given.create ? BK_HUB_CREATE :
 	    given.attach       ? BK_HUB_ATTACH :
 				 BK_HUB_CREATE_OR_ATTACH;
@@ -156,9 +161,11 @@ take_seek(struct options *o)
 	const char *s = given.seek;
 
 	if (given.from != NULL && !given.peek)
-		bk_usage("--from goes with --peek; --seek moves");
+		bk_usage("--from needs --peek; use --seek to move a "
+			 "subscription");
 	if (s != NULL && o->task != TASK_READ)
-		bk_usage("--seek is for reading; --peek has --from");
+		bk_usage("--seek cannot be combined with --peek, --lag or "
+			 "--unsubscribe; use --from with --peek");
 	if (given.from != NULL)
 		take_id("from", given.from, BK_SEEK_ID, o);
 	else if (given.peek && o->subscriber == NULL)
@@ -198,7 +205,8 @@ take_where(struct options *o)
 	if (given.where.n == 0)
 		return;
 	if (o->task != TASK_READ)
-		bk_usage("--where is for reading");
+		bk_usage("--where cannot be combined with --peek, --lag or "
+			 "--unsubscribe");
 	p->has_filter = p->has_options = true;
 	if (given.where.n == 1 && given.where.values[0][0] == '\0')
 		return;
@@ -206,7 +214,8 @@ take_where(struct options *o)
 		text.data = (const uint8_t *)given.where.values[i];
 		text.len = strlen(given.where.values[i]);
 		if (bk_header_parse(text, &o->wanted) == -1)
-			bk_usage("option --where: '%s' is not NAME=VALUE",
+			bk_usage("option --where: '%s' is not in the form "
+				 "NAME=VALUE",
 			    given.where.values[i]);
 		if (looks_mistyped(given.where.values[i]))
 			bk_log(BK_LOG_WARNING,
@@ -237,8 +246,8 @@ take_ack_name(struct options *o, const char *name)
 	if (strncmp(name, "fd:", 3) == 0) {
 		if (bk_parse_int(name + 3, 0, INT32_MAX, &fd) == -1 ||
 		    !ack_reads((int)fd))
-			bk_usage("option --ack: '%s' is no pipe or socket to "
-				 "read ids from",
+			bk_usage("option --ack: '%s' is not a pipe, socket or "
+				 "terminal that is open for reading",
 			    name);
 		o->ack = ACK_FD;
 		o->ack_fd = (int)fd;
@@ -262,11 +271,11 @@ take_ack(struct options *o)
 		return;
 	take_ack_name(o, given.ack);
 	if ((o->ack == ACK_EXEC) != (o->command != NULL))
-		bk_usage("--ack=exec goes with a command, and nothing else "
-			 "does");
+		bk_usage("--ack=exec needs a command, and is the only mode "
+			 "allowed with a command");
 	if (!ack_fits(o->ack))
-		bk_usage("--ack=%s: standard output is no %s", given.ack,
-		    o->ack == ACK_SYNC ? "file" : "pipe or socket");
+		bk_usage("--ack=%s: standard output is not a %s", given.ack,
+		    o->ack == ACK_SYNC ? "regular file" : "pipe or socket");
 }
 
 static void
@@ -277,16 +286,17 @@ take_command(struct options *o)
 	o->in_order = given.in_order;
 	o->dead_letter = given.dead_letter;
 	if (o->command != NULL && o->command[0] == NULL)
-		bk_usage("a command is needed behind --");
+		bk_usage("missing command after --");
 	if (o->command == NULL &&
 	    (given.once || given.in_order || given.dead_letter != NULL ||
 		bk_opt_find(&program, "jobs")->origin == BK_FROM_LINE))
 		bk_usage("-j, --once, --in-order and --dead-letter need a "
-			 "command behind --");
+			 "command after --");
 	if (o->dead_letter != NULL &&
 	    (o->dead_letter[0] == '\0' ||
 		strlen(o->dead_letter) > BK_TOPIC_MAX))
-		bk_usage("option --dead-letter: a topic has 1 to %d bytes",
+		bk_usage("option --dead-letter: the topic name must be 1 to "
+			 "%d bytes long",
 		    BK_TOPIC_MAX);
 	if (o->once)
 		o->count = 1;
@@ -365,11 +375,12 @@ options_parse(struct options *o, int argc, char **argv)
 	o->ntopics = (size_t)(argc - first);
 	o->list = given.list;
 	if (o->ntopics == 0 && o->list == NULL)
-		bk_usage("a topic is needed");
+		bk_usage("missing TOPIC operand");
 	for (size_t i = 0; i < o->ntopics; i++)
 		if (o->topics[i][0] == '\0' ||
 		    strlen(o->topics[i]) > BK_TOPIC_MAX)
-			bk_usage("a topic has 1 to %d bytes", BK_TOPIC_MAX);
+			bk_usage("a topic name must be 1 to %d bytes long",
+			    BK_TOPIC_MAX);
 	o->count = given.count;
 	take_task(o);
 	take_subscriber(o);

@@ -289,7 +289,8 @@ on_acks(void *arg)
 
 	if (acks_ended(o->acks) && awaits_ids(o)) {
 		bk_log(BK_LOG_ERROR,
-		    "descriptor %d: closed; messages not acknowledged: %zu",
+		    "descriptor %d: closed before all ids were returned; "
+		    "messages not acknowledged: %zu",
 		    run_of(o)->o->ack_fd, acks_out(o->acks));
 		o->failed = true;
 		run_end(run_of(o), EX_TEMPFAIL);

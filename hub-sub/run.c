@@ -65,7 +65,8 @@ not_stored(struct whole *w)
 {
 	if (w->signo != SIGPIPE)
 		bk_log(BK_LOG_WARNING,
-		    "no hub has stored what was done last: it comes again");
+		    "no hub confirmed the latest acknowledgements; those "
+		    "messages may be delivered again");
 	if (w->r.exit == 0)
 		w->r.exit = EX_TEMPFAIL;
 	w->done = true;
@@ -155,7 +156,7 @@ on_signal(void *arg, int signo)
 {
 	struct whole *w = arg;
 
-	bk_log(BK_LOG_INFO, "asked to end");
+	bk_log(BK_LOG_INFO, "received a signal; shutting down");
 	if (signo == SIGINT)
 		w->signo = signo;
 	if (w->closing)

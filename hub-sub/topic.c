@@ -58,14 +58,15 @@ reason(enum bk_status status)
 	case BK_ENOENTRY:
 		return ("no such subscription");
 	case BK_EEXIST:
-		return ("the subscription exists already");
+		return ("the subscription already exists");
 	case BK_EHELD:
-		return ("another process has the subscription; --force takes "
-			"it over");
+		return ("the subscription is in use by another process; use "
+			"--force to take it over");
 	case BK_EFENCED:
-		return ("another process took the subscription over");
+		return ("another process took over the subscription");
 	case BK_EINVAL:
-		return ("the hub does not know the filter");
+		return ("the hub does not support the subscription's message "
+			"filter");
 	default:
 		return (bk_status_text(status));
 	}
@@ -322,7 +323,8 @@ on_ended(void *arg, enum bk_status status)
 
 	/* A subscriber outlasts its hubs, however long that takes. */
 	if (status == BK_EUNREACHABLE) {
-		bk_log(BK_LOG_INFO, "%.*s: no hub for long: subscribing anew",
+		bk_log(BK_LOG_INFO,
+		    "%.*s: timed out waiting for a hub; subscribing again",
 		    (int)t->len, (char *)t->name);
 		bk_hub_sub_retry(t->sub);
 		if (t->state == TOPIC_FLOWS)

@@ -37,7 +37,8 @@ bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 		    (char)r->text.data[n] :
 		    '?';
 	text[n] = '\0';
-	bk_hub_blame(link->hub, link, n > 0 ? text : "cannot do it now");
+	bk_hub_blame(link->hub, link,
+	    n > 0 ? text : "the request was refused without a reason");
 	/* Report a shard that cannot be opened even after a vaguer warning. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
@@ -144,9 +145,9 @@ tell_trouble(struct bk_hub *h, bool stuck)
 		return;
 	if (stuck)
 		h->events.trouble(h->arg, false,
-		    h->why[0] != '\0' ? h->why : "no hub answers");
+		    h->why[0] != '\0' ? h->why : "no hub is responding");
 	else
-		h->events.trouble(h->arg, true, "hubs answer again");
+		h->events.trouble(h->arg, true, "hubs are responding again");
 }
 
 static void

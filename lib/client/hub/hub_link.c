@@ -174,7 +174,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 		link->hub->refused = true;
 	else if (link->hub->refused)
 		what = NULL; /* it had said why */
-	lost(link, why == BK_CONN_CLOSED ? "sent what is no answer" : what);
+	lost(link, why == BK_CONN_CLOSED ? "sent a malformed response" : what);
 }
 
 /* Frames. */

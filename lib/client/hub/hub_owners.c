@@ -201,7 +201,7 @@ next_to_ask(struct bk_hub *h)
 
 	TAILQ_FOREACH(link, &h->links, next) {
 		if (link->question != NULL)
-			bk_hub_blame(h, link, "does not answer");
+			bk_hub_blame(h, link, "is not responding");
 		if (link->state != BK_LINK_IS_UP || link->question != NULL)
 			continue;
 		TAILQ_REMOVE(&h->links, link, next);

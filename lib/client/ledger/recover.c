@@ -122,9 +122,10 @@ give_up_or_try_again(struct bk_recovery *rec)
 		if (status == BK_EUNDECIDED && !rec->lose &&
 		    bk_is_restored_open(&rec->meta))
 			bk_log(BK_LOG_ERROR,
-			    "ledger %" PRId64 ": cannot find the end of this "
-			    "restored ledger; if its bookies are lost or all "
-			    "running, the remedy is 'bk-ledger recover "
+			    "ledger %" PRId64 ": cannot find the end of "
+			    "this restored ledger; start its bookies, or "
+			    "if they are permanently lost or all running "
+			    "already, run 'bk-ledger recover "
 			    "--lose-entries %" PRId64 "'",
 			    rec->ledger_id, rec->ledger_id);
 		bk_recover_finish(rec, status, -1, 0);
