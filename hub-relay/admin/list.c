@@ -209,7 +209,9 @@ list_hubs(const struct options *o)
 	bk_hub_list_free(hubs);
 	bk_session_close(s);
 	free(owners.of);
-	return (w.status == BK_OK ? EX_OK : bk_session_fail(w.status, "hubs"));
+	return (w.status == BK_OK ?
+		EX_OK :
+		bk_session_fail(w.status, "cannot list hubs"));
 }
 
 /* Asking hubs. */
@@ -302,15 +304,16 @@ list_each(const struct options *o, struct asked *a, list_hub_fn *fn, void *arg)
 	if (status == BK_OK)
 		status = bk_hub_owners_decode(list_answer(a), &owners);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "hubs"));
+		return (bk_session_fail(status, "cannot list hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
 	for (rest = hubs;
 	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
 		if (*line != '\0')
 			status = fn(o, a, line, arg);
 	free(hubs);
-	return (
-	    status == BK_OK ? EX_OK : bk_session_fail(status, "%s", o->list));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot list %s", o->list));
 }
 
 /* One topic. */

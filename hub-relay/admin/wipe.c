@@ -77,13 +77,16 @@ refuse_living(struct bk_session *s, struct answer *a)
 	int status = EX_OK;
 
 	if (hubs == NULL)
-		return (bk_session_fail(BK_ENOMEM, "hubs"));
+		return (
+		    bk_session_fail(BK_ENOMEM, "cannot read the list of hubs"));
 	if (wait_for(s, a) != BK_OK) {
-		status = bk_session_fail(a->status, "hubs");
+		status =
+		    bk_session_fail(a->status, "cannot read the list of hubs");
 	} else if ((h = bk_hub_list_at(hubs, 0)) != NULL) {
 		bk_log(BK_LOG_ERROR,
-		    "a hub is running: process %" PRId64 " on %s", h->pid,
-		    h->host);
+		    "cannot wipe the region while a hub is running; stop "
+		    "process %" PRId64 " on %s first",
+		    h->pid, h->host);
 		status = EX_NOPERM;
 	}
 	bk_hub_list_free(hubs);
@@ -130,10 +133,12 @@ remove_region(struct bk_session *s, struct answer *a)
 
 	for (i = 0; i < a->region.nshards; i++)
 		if ((status = remove_shard(s, a, i)) != BK_OK)
-			return (bk_session_fail(status, "shard %" PRIu32, i));
+			return (bk_session_fail(status,
+			    "cannot delete shard %" PRIu32, i));
 	(void)bk_region_path(&s->tree, path);
 	if ((status = remove_node(s, a, path)) != BK_OK)
-		return (bk_session_fail(status, "region %s", a->region.name));
+		return (bk_session_fail(status, "cannot delete region %s",
+		    a->region.name));
 	return (EX_OK);
 }
 
@@ -145,11 +150,13 @@ wipe_in(struct bk_session *s, const struct options *o)
 
 	bk_region_open(&s->tree, NULL, on_region, &a);
 	if (wait_for(s, &a) == BK_ENONODE) {
-		bk_log(BK_LOG_ERROR, "no hub was ever here");
+		bk_log(BK_LOG_ERROR,
+		    "nothing to wipe: the cluster has no region");
 		return (EX_NOINPUT);
 	}
 	if (a.status != BK_OK)
-		return (bk_session_fail(a.status, "region"));
+		return (bk_session_fail(a.status,
+		    "cannot read the region's metadata"));
 	if ((status = refuse_living(s, &a)) != EX_OK)
 		return (status);
 	bk_confirm(o->yes || o->dry_run,
@@ -172,7 +179,8 @@ wipe(const struct options *o)
 
 	opened = bk_session_open(&config, &s);
 	if (opened == BK_ENONODE) {
-		bk_log(BK_LOG_ERROR, "no hub was ever here");
+		bk_log(BK_LOG_ERROR,
+		    "nothing to wipe: the cluster has no region");
 		return (EX_NOINPUT);
 	}
 	if (opened != BK_OK)

@@ -86,7 +86,7 @@ client_end(struct client *c, const char *why)
 	if (c->guest.conn == NULL || c->is_ended)
 		return;
 	if (why != NULL)
-		bk_log(BK_LOG_DEBUG, "connection of %s: %s: ended",
+		bk_log(BK_LOG_DEBUG, "closing the connection from %s: %s",
 		    c->guest.name, why);
 	c->is_ended = true;
 	bk_conn_finish(c->guest.conn);
@@ -102,7 +102,7 @@ void
 client_probe(struct client *c)
 {
 	if (c->guest.conn != NULL && !bk_peer_probe(bk_conn_fd(c->guest.conn)))
-		client_end(c, "its peer has vanished");
+		client_end(c, "the client is no longer reachable");
 }
 
 void

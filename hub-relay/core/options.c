@@ -36,10 +36,11 @@ take_operands(struct options *o, char **operands, int n)
 	if (o->list != NULL && strcmp(o->list, "hubs") != 0 &&
 	    strcmp(o->list, "topics") != 0 && strcmp(o->list, "regions") != 0 &&
 	    strcmp(o->list, "topic") != 0)
-		bk_usage("--list takes hubs, topics, regions or topic NAME");
+		bk_usage(
+		    "--list: expected hubs, topics, regions or topic NAME");
 	wanted = o->list != NULL && strcmp(o->list, "topic") == 0;
 	if (n < wanted)
-		bk_usage("--list topic needs its name");
+		bk_usage("--list topic: missing topic name");
 	if (n > wanted)
 		bk_usage("unexpected operand '%s'", operands[wanted]);
 	if (wanted > 0)
@@ -56,65 +57,70 @@ parse(struct options *o, bool again)
 	    .name = "hub-relay",
 	    .usage =
 		"[-t] [OPTION]... | --list hubs|topics|regions|topic [NAME]",
-	    .purpose = "Serve topics: a hub.",
+	    .purpose = "Run a hub, the publish/subscribe server for topics.",
 	    .examples = examples,
 	    .opts = opts,
 	};
 	const struct bk_opt table[] = {
 	    BK_LISTEN_OPT(&o->run, "4080"),
 	    {0, "advertise", BK_OPT_TEXT, BK_OPT_CONFIG, &o->advertise,
-		.arg = "HOST:PORT", .help = "address that clients are told"},
+		.arg = "HOST:PORT", .help = "address to advertise to clients"},
 	    {0, "region", BK_OPT_TEXT, BK_OPT_CONFIG, &o->region, .arg = "NAME",
-		.help = "name of the region (standalone)"},
+		.help = "name of this region (default: standalone)"},
 	    {0, "peer", BK_OPT_LIST, BK_OPT_CONFIG, &o->peers,
 		.arg = "NAME=ADDR,...",
-		.help = "another region, and hubs of it"},
+		.help = "replicate with this remote region's hubs"},
 	    {0, "peer-address", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_address, .arg = "HOST:PORT",
-		.help = "address that other regions are told"},
+		.help = "address to advertise to remote regions"},
 	    {0, "peer-keep", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_keep, .arg = "TIME",
-		.help = "keep messages for a region that is away (7d)"},
+		.help = "retain messages for an unreachable region (default: "
+			"7d)"},
 	    {0, "peer-keep-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_keep_size, .arg = "SIZE",
-		.help = "and so much of a shard's log (all)"},
+		.help = "limit that retention per shard (default: no limit)"},
 	    {0, "shards", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->shards,
-		.arg = "N", .help = "of a new region, for good"},
+		.arg = "N",
+		.help = "number of shards; fixed when the region is created"},
 	    {0, "memory", BK_OPT_SIZE, BK_OPT_CONFIG, &o->memory, .arg = "SIZE",
-		.help = "messages kept in memory (64M)"},
+		.help = "size of the message cache (default: 64M)"},
 	    {0, "ledger-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->ledger_size, .arg = "SIZE",
-		.help = "begin another ledger at this size (32M)"},
+		.help = "start a new ledger at this size (default: 32M)"},
 	    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->ensemble, .arg = "N", .help = "bookies of a ledger"},
+		&o->ensemble, .arg = "N",
+		.help = "number of bookies per ledger"},
 	    {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->write_quorum, .arg = "N", .help = "copies of a message"},
+		&o->write_quorum, .arg = "N",
+		.help = "number of replicas of each message"},
 	    {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-		&o->ack_quorum, .arg = "N", .help = "copies to wait for"},
+		&o->ack_quorum, .arg = "N",
+		.help = "number of replicas that must confirm a write"},
 	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->max_connections, .arg = "N",
-		.help = "connections at a time"},
+		.help = "maximum number of connections"},
 	    {0, "session-timeout", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->session_timeout, .arg = "TIME",
-		.help = "of the ZooKeeper session"},
+		.help = "ZooKeeper session timeout"},
 	    {0, "idle-exit", BK_OPT_TIME, 0, &o->idle_exit, .arg = "TIME",
-		.help = "leave when unused that long", .min = BK_MS,
+		.help = "exit after this long without clients", .min = BK_MS,
 		.max = INT64_MAX},
 	    {0, "list", BK_OPT_TEXT, 0, &o->list, .arg = "WHAT",
-		.help = "hubs, topics, regions, or topic NAME"},
+		.help = "list hubs, topics, regions or topic NAME"},
 	    {'J', "json", BK_OPT_FLAG, 0, &o->json,
-		.help = "list one JSON object a line"},
+		.help = "with --list: print one JSON object per line"},
 	    BK_HUBS_OPT(o->hub),
 	    {0, "keygen", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->keygen, .arg = "FILE",
-		.help = "make a key for --key-file, and exit"},
+		.help = "generate a key for --key-file and exit"},
 	    {0, "restored", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->restored,
-		.help = "the region comes from a backup"},
+		.help = "declare that the region was restored from a backup"},
 	    {0, "wipe", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->wipe,
 		.help = "delete the region with all its topics"},
 	    {'n', "dry-run", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->dry_run,
-		.help = "with --wipe: delete nothing"},
+		.help = "with --wipe: check only, and delete nothing"},
 	    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->yes,
-		.help = "do not ask"},
+		.help = "do not ask for confirmation"},
 	    {'t', "test", BK_OPT_FLAG, 0, &o->test,
 		.help = "test the configuration and exit"},
 	    BK_DAEMON_OPTS(&o->run),
@@ -123,7 +129,8 @@ parse(struct options *o, bool again)
 	};
 	int first;
 
-	_Static_assert(sizeof(table) <= sizeof(opts), "more options");
+	_Static_assert(sizeof(table) <= sizeof(opts),
+	    "opts is too small for the table");
 	memcpy(opts, table, sizeof(table));
 	if (again)
 		return (bk_opt_reload(&program, argument_count, arguments));

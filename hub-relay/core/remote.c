@@ -38,14 +38,16 @@ objection(const char *peer, const char *self, size_t *name)
 		return ("expected NAME=ADDR,...");
 	*name = (size_t)(at - peer);
 	if (*name > BK_REGION_NAME_MAX)
-		return ("the name is too long");
+		return ("the region name is too long");
 	if (strlen(self) == *name && memcmp(self, peer, *name) == 0)
-		return ("this region has that name");
+		return ("a remote region cannot have the name of the local "
+			"region");
 	do {
 		len = strcspn(++at, ",");
 		if (!bk_hub_address_valid(
 			(struct bk_bytes){(const uint8_t *)at, len}))
-			return ("an address is tcp://HOST:PORT or unix:PATH");
+			return ("invalid address: expected tcp://HOST:PORT "
+				"or unix:PATH");
 		at += len;
 	} while (*at == ',');
 	return (NULL);

@@ -58,7 +58,8 @@ again(void *arg)
 
 	if (!b->is_told)
 		bk_log(BK_LOG_WARNING,
-		    "too few bookies serve this hub: nothing can be stored");
+		    "too few bookies accept requests from this hub; it "
+		    "cannot store messages yet");
 	b->is_told = true;
 	ask_all(b);
 }

@@ -140,7 +140,8 @@ pass(const struct options *o)
 			fd = dial(hubs->loop, hubs->addresses[i]);
 	bk_hubs_close(hubs);
 	if (fd == -1) {
-		bk_log(BK_LOG_ERROR, "no hub can be reached");
+		bk_log(BK_LOG_ERROR,
+		    "cannot forward the connection: no hub is reachable");
 		return (EX_UNAVAILABLE);
 	}
 	relay(fd);

@@ -51,7 +51,8 @@ static void
 shards_left(void *arg, enum bk_status status)
 {
 	if (status != BK_OK)
-		bk_log(BK_LOG_WARNING, "leaving the list of hubs: %s",
+		bk_log(BK_LOG_WARNING,
+		    "cannot remove this hub from the list of hubs: %s",
 		    bk_status_text(status));
 	relay_left(arg);
 }
@@ -89,7 +90,8 @@ relay_look_idle(void *arg)
 	bk_guests_drain(server_guests(r->server));
 	if (server_clients(r->server) > 0)
 		return;
-	bk_log(BK_LOG_INFO, "unused: leaving");
+	bk_log(BK_LOG_INFO,
+	    "no clients for the --idle-exit time; shutting down");
 	stop(r);
 }
 
@@ -149,7 +151,8 @@ on_cut_off(void *arg)
 {
 	struct relay *r = arg;
 
-	server_end_subscribers(r->server, "the hub is cut off");
+	server_end_subscribers(r->server,
+	    "the hub cannot reach the metadata store or any other hub");
 }
 
 const struct own_events relay_own_events = {
@@ -215,7 +218,7 @@ adopt(struct relay *r, const struct options *fresh)
 		server_peers_again(r->server);
 	}
 	relay_look_idle(r);
-	bk_log(BK_LOG_INFO, "configuration read again");
+	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
 /* A configuration that is bad is refused, and the old one kept: also who may do
@@ -244,8 +247,8 @@ drain(struct relay *r)
 	own_drain(r->hub.own, r->is_drained);
 	server_tell_hubs(r->server);
 	bk_log(BK_LOG_INFO,
-	    r->is_drained ? "drained: other hubs get its shards" :
-			    "no longer drained: it takes shards again");
+	    r->is_drained ? "draining: handing all shards to other hubs" :
+			    "draining ended: accepting shards again");
 }
 
 void
@@ -267,7 +270,7 @@ relay_signal(void *arg, int signo)
 		/* Whoever cannot wait gets what a crash would give. */
 		if (r->is_stopping)
 			_exit(EX_OK);
-		bk_log(BK_LOG_INFO, "signal %d: ending", signo);
+		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
 		stop(r);
 		break;
 	}
@@ -316,7 +319,8 @@ relay_run(struct options *o, const struct bk_inherited *in)
 		r->hub.session->failed = on_failed;
 		r->hub.session->arg = r;
 		if (bk_loop_run(r->hub.session->loop) == -1) {
-			bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+			bk_log(BK_LOG_ERROR, "event loop failed: %s",
+			    strerror(errno));
 			r->exit_status = EX_OSERR;
 		}
 		status = r->exit_status;

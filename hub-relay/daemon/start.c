@@ -60,8 +60,8 @@ local_address(int *status)
 	*status = EX_CANTCREAT;
 	if (dir == NULL && errno == 0) {
 		bk_log(BK_LOG_ERROR,
-		    "no state directory: set HOME or XDG_STATE_HOME, or give "
-		    "--cluster");
+		    "cannot determine the state directory; set HOME or "
+		    "XDG_STATE_HOME, or use --cluster");
 		*status = EX_CONFIG;
 	}
 	if (dir != NULL && asprintf(&home, "%s/hub", dir) != -1) {
@@ -118,7 +118,9 @@ open_web(struct relay *r)
 {
 	r->web =
 	    bk_web_new(r->hub.session->loop, &r->web_sockets, &relay_pages, r);
-	return (r->web == NULL && errno != 0 ? fail("metrics") : 0);
+	return (r->web == NULL && errno != 0 ?
+		fail("cannot start the metrics server") :
+		0);
 }
 
 int
@@ -134,8 +136,9 @@ relay_quorum(const struct options *o, struct bk_session *s)
 	bk_session_quorum(s, &p);
 	if (bk_ledger_params_check(&p) != BK_OK) {
 		bk_log(BK_LOG_ERROR,
-		    "ensemble %d, write quorum %d, ack quorum %d: each must "
-		    "be at least the next",
+		    "invalid quorum (ensemble %d, write quorum %d, ack "
+		    "quorum %d): each must be at least as large as the "
+		    "next",
 		    p.ensemble_size, p.write_quorum, p.ack_quorum);
 		return (EX_USAGE);
 	}
@@ -163,11 +166,13 @@ watch_signals(struct relay *r)
 		r->signals[i] =
 		    bk_signal_new(loop, watched[i], relay_signal, r);
 		if (r->signals[i] == NULL)
-			return (fail("signals"));
+			return (fail("cannot watch signals"));
 	}
 	r->idle = bk_timer_new(loop, relay_look_idle, r);
 	r->limit = bk_timer_new(loop, relay_left, r);
-	return (r->idle == NULL || r->limit == NULL ? fail("timers") : 0);
+	return (r->idle == NULL || r->limit == NULL ?
+		fail("cannot create timers") :
+		0);
 }
 
 /* The region. */
@@ -206,7 +211,8 @@ name_region(const struct options *o, struct bk_region *r)
 
 	if (name[0] == '\0' ||
 	    strlcpy(r->name, name, sizeof(r->name)) >= sizeof(r->name)) {
-		bk_log(BK_LOG_ERROR, "region '%s': 1 to %d bytes", name,
+		bk_log(BK_LOG_ERROR,
+		    "invalid region name '%s': expected 1 to %d bytes", name,
 		    BK_REGION_NAME_MAX);
 		return (EX_CONFIG);
 	}
@@ -236,13 +242,16 @@ find_region(struct relay *r)
 	if (op.status != BK_OK)
 		return (bk_session_fail(op.status, "region %s", make.name));
 	if (o->region != NULL && strcmp(r->hub.region.name, o->region) != 0) {
-		bk_log(BK_LOG_ERROR, "region %s: the cluster is region %s",
+		bk_log(BK_LOG_ERROR,
+		    "--region %s does not match the cluster, whose "
+		    "region is %s",
 		    o->region, r->hub.region.name);
 		return (EX_CONFIG);
 	}
 	if (o->shards != 0 && r->hub.region.nshards != o->shards)
 		bk_log(BK_LOG_WARNING,
-		    "region %s has %u shards since it was made",
+		    "ignoring --shards: region %s was created with %u "
+		    "shards",
 		    r->hub.region.name, r->hub.region.nshards);
 	return (0);
 }
@@ -273,7 +282,7 @@ renew_region(struct relay *r)
 	(void)bk_region_path(&session->tree, path);
 	bk_buf_init(&record);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
-		return (fail("region"));
+		return (fail("cannot encode the region's metadata"));
 	bk_meta_set(session->tree.meta, path,
 	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)},
 	    BK_ANY_VERSION, on_renewed, &op);
@@ -326,8 +335,8 @@ find_address(struct relay *r)
 	int n = bk_advertise_find(&advertise, host, sizeof(host), &port, &why);
 
 	if (n == 0 && !r->hub.session->local) {
-		why = "other machines cannot reach a Unix socket; use --listen "
-		      "HOST:PORT";
+		why = "other machines cannot reach a Unix socket; use "
+		      "--listen HOST:PORT";
 		n = -1;
 	}
 	if (n == -1) {
@@ -353,7 +362,7 @@ find_outside(struct relay *r)
 		strlcpy(r->self.outside, told, sizeof(r->self.outside)) <
 		    sizeof(r->self.outside)))
 		return (0);
-	bk_log(BK_LOG_ERROR, "--peer-address needs HOST:PORT");
+	bk_log(BK_LOG_ERROR, "--peer-address: expected HOST:PORT");
 	return (EX_CONFIG);
 }
 
@@ -403,12 +412,12 @@ serve(struct relay *r)
 	hub->cache = cache_new((size_t)r->options->memory);
 	r->server = server_new(hub, relay_connections(r->options));
 	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
-		return (fail("cannot serve"));
+		return (fail("cannot start the hub"));
 	hub->own = own_new(hub, &r->self, &relay_own_events, r);
 	if (hub->own == NULL || (hub->links = links_new(hub)) == NULL)
-		return (fail("cannot serve"));
+		return (fail("cannot start the hub"));
 	if (bk_guests_listen(server_guests(r->server), &r->sockets) == -1)
-		return (fail("cannot serve"));
+		return (fail("cannot start the hub"));
 	return (0);
 }
 

@@ -11,7 +11,7 @@
 #define BUCKETS_FIRST 64
 #define LINES 128 /* two cache lines, which processors fetch together */
 
-_Static_assert(sizeof(struct attach) == LINES, "one miss each");
+_Static_assert(sizeof(struct attach) == LINES, "must fill two cache lines");
 
 static int
 grow_pool(struct deliver *d)

@@ -18,7 +18,8 @@
 #define RADIX_BITS 12 /* twice: numbers of topics have 24 */
 #define RADIX (1 << RADIX_BITS)
 
-_Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS), "sorted in two passes");
+_Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
+    "two radix passes must cover a topic number");
 
 /* Adding. */
 

@@ -221,7 +221,8 @@ own_balance(struct own *o, int64_t now)
 	if (n == 0)
 		return;
 	o->balanced = now;
-	bk_log(BK_LOG_INFO, "%u shards go to other hubs", n);
+	bk_log(BK_LOG_INFO, "rebalancing: releasing %u shards to other hubs",
+	    n);
 }
 
 /* What other hubs say. */
@@ -287,7 +288,7 @@ own_told(struct own *o, uint32_t shard, uint64_t epoch)
 	slot_read(s);
 	if (s->state == SLOT_OURS && o->store_silence >= OWN_CUT_OFF)
 		shard_end_subscribers(s->shard,
-		    "another hub may have the topic");
+		    "another hub may own the topic");
 }
 
 /* Clients elsewhere, and the other hubs, would look for us on their own
@@ -306,8 +307,9 @@ check_address(struct own *o)
 		    strcmp(bk_hub_list_at(o->list, i)->host, o->self.host) != 0;
 	if (o->is_warned)
 		bk_log(BK_LOG_WARNING,
-		    "clients are told %s, and hubs are on several machines: "
-		    "use --advertise",
+		    "advertising the loopback address %s although hubs "
+		    "run on several machines; set a reachable address "
+		    "with --advertise",
 		    o->self.tcp);
 }
 
@@ -332,7 +334,7 @@ on_list_ready(void *arg, enum bk_status status)
 	struct own *o = arg;
 
 	if (status != BK_OK)
-		bk_log(BK_LOG_WARNING, "list of hubs: %s",
+		bk_log(BK_LOG_WARNING, "cannot read the list of hubs: %s",
 		    bk_status_text(status));
 	o->list_known = true;
 	on_list(o);

@@ -155,7 +155,8 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 	if (status == BK_EBADMETA || status == BK_ENEWER) {
 		bk_complain(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
-		    "shard %u: its node in the store cannot be read: %s",
+		    "shard %u: cannot read its node in the metadata "
+		    "store: %s",
 		    slot_number(s), bk_status_text(status));
 		slot_set_error(s, status, "");
 		if (o->registered)

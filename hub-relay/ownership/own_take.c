@@ -82,7 +82,8 @@ on_opened(void *arg, enum bk_status status)
 	}
 	o->ntaking--;
 	s->state = SLOT_OURS;
-	bk_log(BK_LOG_DEBUG, "shard %u: ours since epoch %" PRIu64,
+	bk_log(BK_LOG_DEBUG,
+	    "shard %u: now served by this hub, in epoch %" PRIu64,
 	    slot_number(s), s->epoch);
 	s->failures = 0;
 	s->error_until = 0;
@@ -104,7 +105,8 @@ on_lost(void *arg, enum bk_status status)
 	o->hub->counts.lost++;
 	/* What befalls all at once own_tick.c tells in one line. */
 	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
-	    "shard %u: lost: %s", slot_number(s), bk_status_text(status));
+	    "shard %u: this hub lost ownership: %s", slot_number(s),
+	    bk_status_text(status));
 	if (status == BK_EFENCED)
 		s->not_back = bk_clock_now() + AFTER_LOSS;
 	if (status == BK_EOUTCOME || status == BK_ETIMEOUT)
@@ -233,8 +235,8 @@ slot_take(struct slot *s)
 
 	s->state = SLOT_TAKING;
 	o->ntaking++;
-	bk_log(BK_LOG_DEBUG, "shard %u: taking it from %s", slot_number(s),
-	    s->owner[0] != '\0' ? s->owner : "nobody");
+	bk_log(BK_LOG_DEBUG, "shard %u: taking ownership (previous owner: %s)",
+	    slot_number(s), s->owner[0] != '\0' ? s->owner : "none");
 	if (s->owner[0] == '\0' || strcmp(s->owner, o->self.id) == 0 ||
 	    peers_state(o->peers, s->owner) == PEER_DEAD) {
 		read_current(s);
@@ -268,7 +270,7 @@ on_released(void *arg, enum bk_status status)
 void
 slot_release(struct slot *s)
 {
-	bk_log(BK_LOG_DEBUG, "shard %u: given up", slot_number(s));
+	bk_log(BK_LOG_DEBUG, "shard %u: releasing ownership", slot_number(s));
 	s->state = SLOT_LEAVING;
 	own_changed(s);
 	shard_release(s->shard, on_released, s);
@@ -280,7 +282,7 @@ slot_lose(struct slot *s)
 {
 	struct own *o = s->own;
 
-	bk_log(BK_LOG_WARNING, "shard %u: another hub has taken it",
+	bk_log(BK_LOG_WARNING, "shard %u: another hub has taken ownership",
 	    slot_number(s));
 	o->hub->counts.lost++;
 	s->not_back = bk_clock_now() + AFTER_LOSS;

@@ -54,10 +54,12 @@ check_touch(struct own *o)
 	o->is_cut_off = cut_off;
 	if (cut_off) {
 		bk_log(BK_LOG_WARNING,
-		    "neither the store nor another hub is heard");
+		    "cannot reach the metadata store or any other hub; "
+		    "disconnecting subscribers");
 		o->events.cut_off(o->arg);
 	} else {
-		bk_log(BK_LOG_INFO, "in touch again");
+		bk_log(BK_LOG_INFO,
+		    "the metadata store or another hub is reachable again");
 		own_settle_all(o, NULL);
 	}
 }
@@ -84,8 +86,8 @@ check_room(struct own *o)
 	if (!o->is_full && o->stuck >= FULL) {
 		o->is_full = true;
 		bk_log(BK_LOG_WARNING,
-		    "too few writable bookies, their disks may be full: topics "
-		    "can be read, not written");
+		    "too few writable bookies; topics are read-only "
+		    "until enough bookies run and have disk space");
 	} else if (o->is_full && stuck == 0) {
 		o->is_full = false;
 		bk_log(BK_LOG_INFO,
@@ -117,8 +119,8 @@ check_bookies(struct own *o)
 	o->is_stalled = longest >= SLOW;
 	if (left > 0)
 		bk_log(BK_LOG_WARNING,
-		    "bookies do not answer here: %u shards are left to other "
-		    "hubs",
+		    "bookies are not responding to this hub; releasing "
+		    "%u shards to other hubs",
 		    left);
 }
 

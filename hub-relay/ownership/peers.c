@@ -73,11 +73,13 @@ static void
 judge(struct peer *p, enum peer_state state)
 {
 	static const char *const words[] = {
-	    [PEER_UNKNOWN] = "is not known",
-	    [PEER_LIVES] = "lives",
-	    [PEER_LEAVING] = "wants no topics: it leaves, or lacks bookies",
-	    [PEER_SILENT] = "does not answer",
-	    [PEER_DEAD] = "has died",
+	    [PEER_UNKNOWN] = "is in an unknown state",
+	    [PEER_LIVES] = "is available",
+	    [PEER_LEAVING] =
+		"accepts no shards: it is shutting down, drained or unable "
+		"to reach bookies",
+	    [PEER_SILENT] = "is not responding",
+	    [PEER_DEAD] = "is down",
 	};
 
 	if (p->state == state)

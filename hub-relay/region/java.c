@@ -158,7 +158,8 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	if (m.region.len != strlen(j->remote->name) ||
 	    memcmp(m.region.data, j->remote->name, m.region.len) != 0) {
 		bk_complain(&j->misnamed, bk_clock_now(), BK_LOG_ERROR,
-		    "region %s: it calls itself %.*s: --peer has to, too",
+		    "region %s: its hubs report the region name %.*s; "
+		    "use that name in --peer",
 		    j->remote->name, (int)m.region.len,
 		    (const char *)m.region.data);
 		t->is_over = true;
@@ -403,7 +404,7 @@ on_trouble(void *arg, bool over, const char *what)
 
 	(void)strlcpy(j->trouble, over ? "" : what, sizeof(j->trouble));
 	if (over)
-		bk_log(BK_LOG_INFO, "region %s: in touch again",
+		bk_log(BK_LOG_INFO, "region %s: reachable again",
 		    j->remote->name);
 	else
 		bk_log(BK_LOG_WARNING, "region %s: %s", j->remote->name, what);

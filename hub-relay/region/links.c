@@ -42,7 +42,8 @@ not_followed(struct side *side, const struct link *k, const char *why)
 	(void)snprintf(side->why, sizeof(side->why), "%s (hub %s)", why,
 	    k->address);
 	bk_complain(&side->refused, bk_clock_now(), BK_LOG_ERROR,
-	    "region %s: not followed: %s", side->remote->name, side->why);
+	    "region %s: cannot replicate from that region: %s",
+	    side->remote->name, side->why);
 }
 
 static void
@@ -107,7 +108,9 @@ begin_java(struct side *side)
 {
 	if (side->java != NULL)
 		return;
-	bk_log(BK_LOG_INFO, "region %s: has hubs of Apache's",
+	bk_log(BK_LOG_INFO,
+	    "region %s: runs Apache Hedwig; replicating through "
+	    "subscriptions",
 	    side->remote->name);
 	side->remote->is_apache = true;
 	side->java = java_new(side->links->hub, side->remote);
@@ -116,7 +119,9 @@ begin_java(struct side *side)
 static void
 end_java(struct side *side)
 {
-	bk_log(BK_LOG_INFO, "region %s: has no hubs of Apache's any more",
+	bk_log(BK_LOG_INFO,
+	    "region %s: no longer runs Apache Hedwig; switching to log "
+	    "replication",
 	    side->remote->name);
 	java_free(side->java);
 	side->java = NULL;

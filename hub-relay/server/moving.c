@@ -63,7 +63,7 @@ give_up(struct moving *m, struct held *h, const char *error)
 		client_answer(h->client, h->txn_id, BK_HUB_UNEXPECTED, error);
 	else if (h->has_answer)
 		client_answer(h->client, h->txn_id, BK_HUB_DOWN,
-		    "no hub has the topic at the moment");
+		    "no hub is serving the topic at the moment");
 	client_unref(h->client);
 	free(h);
 }
@@ -143,7 +143,8 @@ moving_hold(struct moving *m, uint32_t shard, struct client *c,
 	if (h == NULL) {
 		if (has_answer)
 			client_answer(c, r->txn_id, BK_HUB_DOWN,
-			    "too many wait for the topic's hub");
+			    "too many requests are waiting for topics "
+			    "that are changing owner; try again later");
 		return;
 	}
 	h->client = c;

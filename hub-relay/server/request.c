@@ -102,7 +102,8 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 	if (address[0] == '\0' ||
 	    (!c->guest.is_local && strncmp(address, "unix:", 5) == 0)) {
 		client_answer(c, r->txn_id, BK_HUB_DOWN,
-		    "the topic's hub has no address that can be told");
+		    "the topic's owner has no address that this client "
+		    "can use");
 		return;
 	}
 	c->server->counts.redirects++;
@@ -124,7 +125,8 @@ serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
 		redirect(c, r, address);
 	else if (again)
 		client_answer(c, r->txn_id, BK_HUB_DOWN,
-		    "the hubs do not agree whose the topic is");
+		    "the hubs disagree about the topic's owner; try "
+		    "again later");
 	else {
 		moving_hold(s->moving, shard, c, r, frame);
 		own_look(s->hub->own, shard);
@@ -254,7 +256,7 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 		shard_request(ours, c, r);
 	else if (r->ask == BK_ASK_FOLLOW)
 		client_answer(c, r->txn_id, BK_HUB_DOWN,
-		    "another hub has the shard");
+		    "another hub owns the shard");
 }
 
 static void

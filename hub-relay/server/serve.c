@@ -72,7 +72,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct client *c = arg;
 
 	if (!request_serve(c, payload, len)) {
-		bk_guest_blame(&c->guest, "not a request of this protocol");
+		bk_guest_blame(&c->guest,
+		    "the frame is not a valid Hedwig request");
 		client_end(c, NULL);
 	}
 	return (true);
@@ -229,7 +230,9 @@ server_peers_again(struct server *s)
 	s->peers_generation = generation;
 	TAILQ_FOREACH(c, &s->all, all)
 		if (!bk_guest_is_free(&c->guest))
-			client_end(c, "its rights have changed");
+			client_end(c,
+			    "the permissions in the peers file have "
+			    "changed");
 }
 
 void

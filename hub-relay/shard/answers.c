@@ -83,7 +83,9 @@ answer_response(struct shard *s, struct client *c,
 	size_t before = bk_buf_len(frames);
 
 	if (bk_hub_response_encode(r, frames) == -1) {
-		client_end(c, "an answer is too large, or out of memory");
+		client_end(c,
+		    "cannot encode a response: too large, or out of "
+		    "memory");
 		return;
 	}
 	push(s, c, r->txn_id, FRAME | (bk_buf_len(frames) - before));

@@ -92,7 +92,10 @@ ask_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (bk_hub_topic_state_put(&state, &s->scratch) == -1)
 		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
 	else
-		give(s, c, r, all ? NULL : "not all subscriptions fit");
+		give(s, c, r,
+		    all ? NULL :
+			  "the subscription list is truncated: it exceeds the "
+			  "response size limit");
 }
 
 /* The cursor is the number of the next topic, and 1, since 0 is the end. Behind
@@ -135,7 +138,9 @@ ask_keep(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	uint32_t topic;
 
 	if (keep.age_ms < 0 || keep.bytes < 0 || keep.count < 0) {
-		refuse(s, c, r, BK_HUB_MALFORMED, "a keep rule below 0");
+		refuse(s, c, r, BK_HUB_MALFORMED,
+		    "invalid retention policy: limits must not be "
+		    "negative");
 		return;
 	}
 	if (s->is_stuck) {
@@ -173,7 +178,8 @@ ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		ask_keep(s, c, r);
 		break;
 	default:
-		refuse(s, c, r, BK_HUB_MALFORMED, "not to be asked of a topic");
+		refuse(s, c, r, BK_HUB_MALFORMED,
+		    "this query is not supported for a topic");
 		break;
 	}
 }

@@ -154,7 +154,8 @@ static void
 report_gap(struct feed *f)
 {
 	bk_log(BK_LOG_WARNING,
-	    "region %s: shard %u: entries were lost before they were sent there; skipping them",
+	    "region %s: shard %u: entries were lost before they were "
+	    "replicated to that region; skipping them",
 	    f->remote->name, claim_shard(f->shard->claim));
 	send(f, false);
 	feed_answer(f, &(struct bk_relay){.more = true});
@@ -193,7 +194,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	else if (status == BK_ENOENTRY || f->in_gap)
 		f->at = entry->place;
 	if (status == BK_ENOMEM || status == BK_EBADMETA)
-		feed_end(f, BK_HUB_DOWN, "the log cannot be read");
+		feed_end(f, BK_HUB_DOWN, "the hub cannot read the shard's log");
 	else if (status == BK_OK || status == BK_ENOENTRY || f->in_gap)
 		feed_go_on(f);
 }

@@ -116,7 +116,9 @@ supersede(struct shard *s, const struct far_region *region, uint64_t epoch)
 			continue;
 		if (f->epoch > epoch)
 			return (false);
-		feed_end(f, BK_HUB_DOWN, "another hub follows");
+		feed_end(f, BK_HUB_DOWN,
+		    "a newer owner of the shard has taken over "
+		    "replication");
 	}
 	return (true);
 }
@@ -157,7 +159,9 @@ follow(struct shard *s, struct client *c, uint64_t txn_id,
 	region = regions_find(&s->regions, who->region);
 	if (region == NULL || !supersede(s, region, who->epoch) ||
 	    (f = calloc(1, sizeof(*f))) == NULL) {
-		client_answer(c, txn_id, BK_HUB_DOWN, "not now");
+		client_answer(c, txn_id, BK_HUB_DOWN,
+		    "the hub cannot start replication now; try again "
+		    "later");
 		return;
 	}
 	f->shard = s;

@@ -204,8 +204,9 @@ opened(struct follow *f, const struct bk_relay *r)
 	}
 	if (r->more)
 		bk_log(BK_LOG_WARNING,
-		    "region %s: shard %u: some of what this region had is not "
-		    "kept there any more",
+		    "region %s: shard %u: that region no longer retains "
+		    "all messages after the requested position; some may "
+		    "be missing here",
 		    f->remote->name, claim_shard(f->shard->claim));
 	f->is_open = true;
 	f->heard = (struct bk_shard_place){r->ledger, r->entry};
@@ -232,8 +233,8 @@ store(struct follow *f, const struct bk_relay_item *item)
 	if (m.body.len > BK_HUB_BODY_MAX || m.header.len > BK_HUB_HEADER_MAX) {
 		/* Subscribers could not be sent it. */
 		bk_log(BK_LOG_WARNING,
-		    "region %s: topic %.*s: message %" PRIu64
-		    " is too large, and passed over",
+		    "region %s: topic %.*s: message %" PRIu64 " exceeds "
+		    "the size limit; skipping it",
 		    f->remote->name, (int)item->topic.len,
 		    (const char *)item->topic.data, m.id);
 		return (0);
@@ -318,7 +319,9 @@ follow_answer(struct follow *f, const struct bk_hub_response *r)
 	if (f->shard->state != SHARD_SERVING)
 		return (true);
 	if (f->shard->is_stuck) {
-		end(f, BK_HUB_DOWN, "nothing can be stored here");
+		end(f, BK_HUB_DOWN,
+		    "too few writable bookies to store replicated "
+		    "messages");
 		return (false);
 	}
 	if (bk_relay_decode(r->answer, &relay) != BK_OK ||

@@ -114,7 +114,7 @@ hold_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (time_held(s, again) >= BUSY_PATIENCE || !defer(s, c, r, again))
 		answer_code(s, c, r->txn_id,
 		    r->mode == BK_HUB_CREATE ? BK_HUB_SUBSCRIBED : BK_HUB_BUSY,
-		    "another connection has the subscription");
+		    "the subscription is in use by another connection");
 }
 
 /* Both steps are invertible, so keys are unique. No subscriber has number 0, so
@@ -163,10 +163,11 @@ hold_reserved(struct shard *s, struct client *c, const struct bk_hub_request *r,
 {
 	if (r->producer != 0 && time_held(s, again) >= RESERVED_HOLD)
 		client_answer(c, r->txn_id, BK_HUB_BUSY,
-		    "another connection has the subscription");
+		    "the subscription is in use by another connection");
 	else if (!defer(s, c, r, again))
 		client_answer(c, r->txn_id, BK_HUB_DOWN,
-		    "too many requests wait");
+		    "too many requests are waiting for this shard; try "
+		    "again later");
 }
 
 static void
@@ -216,7 +217,8 @@ hold_for_first(struct shard *s, struct client *c,
 
 	if (h == NULL) {
 		client_answer(c, r->txn_id, BK_HUB_DOWN,
-		    "too many requests wait");
+		    "too many requests are waiting for this shard; try "
+		    "again later");
 		return;
 	}
 	h->again.since = bk_now(s->hub->session->env);

@@ -171,8 +171,9 @@ let_go(struct shard *s, struct far_region *f, struct remote *remote)
 	uint64_t lost = s->hold.count - f->mark;
 
 	bk_log(BK_LOG_WARNING,
-	    "region %s: shard %" PRIu32 ": away for too long: up to %" PRIu64
-	    " messages are not kept for it any more",
+	    "region %s: shard %" PRIu32 ": replication lag exceeds "
+	    "--peer-keep or --peer-keep-size; up to %" PRIu64 " messages "
+	    "will not be sent to that region",
 	    f->name, claim_shard(s->claim), lost);
 	remote->lost += lost;
 	f->held = s->hold.head;

@@ -115,7 +115,7 @@ store(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (regions_of(&s->regions, r->producer) != NULL) {
 		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
-		    "the producer's id is that of a region");
+		    "the producer id is reserved for a remote region");
 		return;
 	}
 	if (m.topic != TOPIC_NONE) {
@@ -123,7 +123,8 @@ store(struct shard *s, struct client *c, const struct bk_hub_request *r)
 			return;
 		if (overtakes(s, r, m.topic)) {
 			answer_code(s, c, r->txn_id, BK_HUB_DOWN,
-			    "the message before this one was not taken");
+			    "the producer's previous message was not "
+			    "stored; resend it first");
 			return;
 		}
 	}

@@ -261,7 +261,8 @@ replay_entry(void *arg, const struct log_entry *entry)
 	if (p->status == BK_ENOENTRY)
 		p->status = BK_OK;
 	else
-		bk_log(BK_LOG_ERROR, "shard %u: ledger %u entry %u: %s",
+		bk_log(BK_LOG_ERROR,
+		    "shard %u: cannot replay ledger %u entry %u: %s",
 		    claim_shard(s->claim), entry->place.ledger,
 		    entry->place.entry, bk_status_text(p->status));
 }

@@ -95,7 +95,8 @@ give_up(struct shard *s)
 const char *
 shard_end_text(const struct shard *s)
 {
-	return (s->why == BK_ENOTENOUGH ? NO_ROOM : "the hub lost the topic");
+	return (s->why == BK_ENOTENOUGH ? NO_ROOM :
+					  "the hub no longer owns the topic");
 }
 
 /* Bookies are listed, and do not answer us. */
@@ -401,7 +402,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (s->state != SHARD_SERVING) {
 		if (r->op != BK_HUB_CONSUME)
 			client_answer(c, r->txn_id, BK_HUB_DOWN,
-			    "the topic has no hub at the moment");
+			    "no hub is serving the topic at the moment");
 		return;
 	}
 	switch (r->op) {
@@ -428,7 +429,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	default:
 		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
-		    "a hub has no such operation");
+		    "unsupported operation");
 		break;
 	}
 }
@@ -515,11 +516,11 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 		return;
 	}
 	positions_flush(s);
-	deliver_end_all(s->deliver, "the topic moves to another hub");
+	deliver_end_all(s->deliver, "the topic is moving to another hub");
 	if (!s->is_stuck)
 		follows_tick(s);
 	follows_end(s);
-	feeds_end(s, "the topic moves to another hub");
+	feeds_end(s, "the topic is moving to another hub");
 	held_fail(s);
 	s->state = SHARD_RELEASING;
 	if (s->is_stuck)

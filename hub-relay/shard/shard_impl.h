@@ -191,7 +191,7 @@ struct shard {
 struct again;
 
 /* What clients are told who ask for something to be stored when nothing can be. */
-#define NO_ROOM "too few writable bookies: are their disks full?"
+#define NO_ROOM "too few writable bookies; check whether their disks are full"
 
 /* shard.c */
 

@@ -99,12 +99,14 @@ judge(const struct request *q)
 
 	if (q->r->prefs.has_filter && !filter_known(q->r->prefs.filter)) {
 		refuse(q, BK_HUB_BAD_FILTER,
-		    "no such filter: hubs have \"" BK_HUB_FILTER "\"");
+		    "unknown filter: the only supported filter is \"" BK_HUB_FILTER
+		    "\"");
 		return (false);
 	}
 	if (is_mistaken(q)) {
 		refuse(q, BK_HUB_MALFORMED,
-		    "these are no hubs of Apache's: a region can follow them");
+		    "this region does not run Apache Hedwig; use log "
+		    "replication instead of a subscription");
 		return (false);
 	}
 	if (q->live)
@@ -116,7 +118,7 @@ judge(const struct request *q)
 	if (q->sub != NULL && q->r->mode == BK_HUB_CREATE &&
 	    (q->quiet || (q->sub->flags & SUB_OPEN) == 0 ||
 		((a = attached(q)) != NULL && attach_client(a) == q->c))) {
-		refuse(q, BK_HUB_SUBSCRIBED, "the subscription exists");
+		refuse(q, BK_HUB_SUBSCRIBED, "the subscription already exists");
 		return (false);
 	}
 	if (q->sub != NULL && is_overloaded(q)) {
@@ -229,7 +231,7 @@ alone(const struct request *q)
 		/* The client was replaced while it was disconnected. */
 		tell(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 		refuse(q, BK_HUB_BUSY,
-		    "another connection has the subscription");
+		    "the subscription is in use by another connection");
 		return (false);
 	} else {
 		reserve_subscription(q->s, q->topic, q->subscriber);
@@ -455,7 +457,7 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) && !q.ours) {
 		client_answer(c, r->txn_id, BK_HUB_BUSY,
-		    "another connection has the subscription");
+		    "the subscription is in use by another connection");
 		client_end(c, NULL);
 		return;
 	}

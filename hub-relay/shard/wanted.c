@@ -97,7 +97,7 @@ reclaimed(void *arg, enum bk_status status)
 	s->wanted.running = false;
 	/* To copy what lives needs room: later. */
 	if (status != BK_OK && status != BK_ENOTENOUGH)
-		bk_log(BK_LOG_WARNING, "shard %u: space not given back: %s",
+		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
 		    claim_shard(s->claim), bk_status_text(status));
 }
 
