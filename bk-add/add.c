@@ -137,7 +137,8 @@ run(struct add *a)
 		bk_feed_run(a->feed);
 		return;
 	}
-	bk_log(BK_LOG_ERROR, "%s", strerror(errno));
+	bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s", a->o->target,
+	    strerror(errno));
 	bk_feed_opened(a->feed, BK_ENOMEM);
 }
 

@@ -55,12 +55,13 @@ owner(const struct bk_ledger_meta *m)
 	const struct bk_custom *mark = bk_ledger_meta_custom(m, MARK);
 
 	if (bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL)
-		return ("belongs to a name; write to that");
+		return ("belongs to a named log; write to the log by its name");
 	if (bk_ledger_meta_custom(m, BK_SHARD_KEY) != NULL)
-		return ("belongs to the hubs");
+		return ("belongs to a hub shard; use hub-pub to publish");
 	if (mark == NULL)
 		return (NULL);
-	(void)snprintf(why, sizeof(why), "has a writer already: %.*s",
+	(void)snprintf(why, sizeof(why),
+	    "already claimed by another writer: %.*s",
 	    (int)(mark->len < 128 ? mark->len : 128), (char *)mark->value);
 	return (why);
 }
@@ -130,7 +131,9 @@ entry_looked_for(void *arg, enum bk_status status)
 	struct claim *c = arg;
 
 	if (c->has_entries)
-		refuse(c, BK_EACCESS, "has entries already");
+		refuse(c, BK_EACCESS,
+		    "already has entries; bk-add can only write to an "
+		    "empty ledger");
 	else if (!bk_status_negative(status) && status != BK_OK)
 		refuse(c, status, bk_status_text(status));
 	else
@@ -152,7 +155,9 @@ opened(void *arg, enum bk_status status, struct bk_reader *r)
 	else if (owner(bk_reader_meta(r)) != NULL)
 		refuse(c, BK_EACCESS, owner(bk_reader_meta(r)));
 	else if (bk_reader_lac(r) >= 0)
-		refuse(c, BK_EACCESS, "has entries already");
+		refuse(c, BK_EACCESS,
+		    "already has entries; bk-add can only write to an "
+		    "empty ledger");
 	else
 		bk_reader_read(r, 0, 0, &any, see_entry, entry_looked_for, c);
 }

@@ -42,9 +42,9 @@ losses_note(struct losses *l, int64_t now, const char *target, const char *lost,
 	char what[160];
 
 	if (spare != NULL)
-		(void)snprintf(what, sizeof(what), "%s takes its place", spare);
+		(void)snprintf(what, sizeof(what), "replaced by %s", spare);
 	else
-		(void)snprintf(what, sizeof(what), "going on without it");
+		(void)snprintf(what, sizeof(what), "continuing without it");
 	if (l->nknown == 0)
 		l->began = now;
 	l->latest = now;
@@ -67,8 +67,8 @@ losses_stored(struct losses *l, int64_t now, const char *target)
 		return;
 	if (l->nagain > 0)
 		bk_log(BK_LOG_WARNING,
-		    "%s: stored again; bookies were lost %" PRIu64
-		    " times in %" PRId64 " s",
+		    "%s: writes are stable again after %" PRIu64 " bookie "
+		    "failures in %" PRId64 " s",
 		    target, l->nagain + l->nknown,
 		    (l->latest - l->began) / BK_SECOND);
 	forget(l);

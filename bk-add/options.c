@@ -26,49 +26,56 @@ static struct {
 
 static struct bk_opt table[] = {
     {'m', "message", BK_OPT_TEXT, .value = &given.feed.message, .arg = "TEXT",
-	.help = "store TEXT; standard input is left alone"},
+	.help = "store TEXT as one entry instead of reading input"},
     {'0', "null", BK_OPT_FLAG, .value = &given.feed.framing.null,
-	.help = "entries end in NUL, not newline"},
+	.help = "input entries end with NUL instead of newline"},
     {'d', "delimiter", BK_OPT_TEXT, .value = &given.feed.framing.delim,
-	.arg = "DELIM", .help = "entries end in DELIM: \\n \\t \\0 \\xNN"},
+	.arg = "DELIM",
+	.help = "input entries end with DELIM: \\n"
+		" \\t \\0 \\xNN"},
     {'r', "framed", BK_OPT_FLAG, .value = &given.feed.framing.framed,
-	.help = "4 bytes of length before each entry"},
+	.help = "each input entry has a 4-byte length prefix"},
     {'w', "whole", BK_OPT_FLAG, .value = &given.feed.framing.whole,
-	.help = "each FILE, or all of the input, is one entry"},
+	.help = "store each FILE, or all input, as one entry"},
     {0, "raw", BK_OPT_OPTTEXT, .value = &given.feed.framing.raw, .arg = "SIZE",
-	.help = "any bytes, in chunks as they come"},
+	.help = "store the input in chunks as it arrives"},
     {'o', "format", BK_OPT_TEXT, .value = &given.feed.format, .arg = "FORMAT",
-	.help = "print for each stored entry: %l:%e %s\\n"},
+	.help = "print FORMAT for each stored entry: %l:%e %s\\n"},
     {'T', "tee", BK_OPT_FLAG, .value = &given.feed.tee,
-	.help = "copy entries to standard output, once stored"},
+	.help = "copy each entry to standard output once stored"},
     {0, "unacked", BK_OPT_TEXT, .value = &given.feed.unacked, .arg = "FILE",
-	.help = "what was not stored goes to FILE"},
+	.help = "on failure, save unacknowledged input to FILE"},
     {'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run,
-	.help = "count, show the bookies, store nothing"},
+	.help = "count the input and list bookies; store nothing"},
     {0, "fence", BK_OPT_FLAG, .value = &given.fence,
-	.help = "take the name over from its writer"},
+	.help = "take over a named log from its current writer"},
     {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG, &given.ensemble, .arg = "N",
-	.help = "bookies of a ledger"},
+	.help = "number of bookies to stripe the entries over"},
     {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.write_quorum, .arg = "N", .help = "copies of an entry"},
+	&given.write_quorum, .arg = "N",
+	.help = "number of replicas of each entry"},
     {'A', "ack-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.ack_quorum, .arg = "N", .help = "copies to wait for"},
+	&given.ack_quorum, .arg = "N",
+	.help = "number of replicas that must acknowledge an entry"},
     {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.digest,
-	.arg = "NAME", .help = "crc32c, crc32, hmac or dummy"},
+	.arg = "NAME", .help = "entry checksum: crc32c, crc32, hmac or dummy"},
     {0, "split", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.feed.framing.split,
-	.help = "cut what is over the limit of an entry"},
+	.help = "split input that exceeds the maximum entry size"},
     {0, "skip-empty", BK_OPT_FLAG, BK_OPT_HIDDEN,
-	&given.feed.framing.skip_empty, .help = "store no empty entries"},
+	&given.feed.framing.skip_empty, .help = "do not store empty entries"},
     {0, "roll-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.roll_size, .arg = "SIZE", .help = "ledger size to roll at"},
+	&given.roll_size, .arg = "SIZE",
+	.help = "start a new ledger after SIZE bytes"},
     {0, "roll-time", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
-	&given.roll_time, .arg = "TIME", .help = "ledger age to roll at"},
+	&given.roll_time, .arg = "TIME",
+	.help = "start a new ledger after TIME"},
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
-	.arg = "N[,BYTES]", .help = "entries and bytes in flight"},
+	.arg = "N[,BYTES]", .help = "limit the entries and bytes in flight"},
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.password_file, .arg = "FILE",
-	.help = "the ledger's password is in FILE", .env = "BK_PASSWORD_FILE"},
-    BK_SEAL_OPT(given.seal, "seal entries with the key in FILE"),
+	.help = "read the ledger password from FILE",
+	.env = "BK_PASSWORD_FILE"},
+    BK_SEAL_OPT(given.seal, "encrypt entries with the key in FILE"),
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -97,13 +104,13 @@ take_quorum(struct bk_ledger_params *p)
 	p->write_quorum = (int)given.write_quorum;
 	p->ack_quorum = (int)given.ack_quorum;
 	if (p->ensemble_size != 0 && p->write_quorum > p->ensemble_size)
-		bk_usage("write quorum %d is more than ensemble %d",
+		bk_usage("write quorum %d exceeds ensemble size %d",
 		    p->write_quorum, p->ensemble_size);
 	if (p->write_quorum != 0 && p->ack_quorum > p->write_quorum)
-		bk_usage("ack quorum %d is more than write quorum %d",
-		    p->ack_quorum, p->write_quorum);
+		bk_usage("ack quorum %d exceeds write quorum %d", p->ack_quorum,
+		    p->write_quorum);
 	if (p->ensemble_size != 0 && p->ack_quorum > p->ensemble_size)
-		bk_usage("ack quorum %d is more than ensemble %d",
+		bk_usage("ack quorum %d exceeds ensemble size %d",
 		    p->ack_quorum, p->ensemble_size);
 }
 
@@ -145,7 +152,7 @@ take_target(struct options *o, const char *target)
 		return;
 	o->is_name = true;
 	if (!bk_name_valid(target))
-		bk_usage("'%s' is neither a name nor a ledger id", target);
+		bk_usage("'%s' is not a valid ledger id or log name", target);
 }
 
 /* A file's settings are for new ledgers; what the line says must be possible. */
@@ -157,8 +164,9 @@ check_fixed(const struct options *o)
 
 	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
 		if (bk_opt_find(&program, fixed[i])->origin == BK_FROM_LINE)
-			bk_usage("--%s: ledger %s is made already", fixed[i],
-			    o->target);
+			bk_usage("--%s applies only to named logs; ledger %s "
+				 "already has its settings",
+			    fixed[i], o->target);
 }
 
 static void
@@ -167,7 +175,8 @@ check(const struct options *o)
 	if (o->is_name)
 		return;
 	if (o->fence)
-		bk_usage("--fence is for names; a ledger has one writer only");
+		bk_usage("--fence applies only to named logs; a ledger cannot "
+			 "change its writer");
 	check_fixed(o);
 }
 
@@ -178,7 +187,7 @@ options_parse(struct options *o, int argc, char **argv)
 
 	memset(o, 0, sizeof(*o));
 	if (first == argc)
-		bk_usage("a name or a ledger id is needed");
+		bk_usage("missing ledger id or log name");
 	take_target(o, argv[first]);
 	o->feed = (struct bk_feed_spec){
 	    .target = o->target,

@@ -101,7 +101,7 @@ name_opened(void *arg, enum bk_status status, const char *holder,
 	k->name = w;
 	if (status == BK_EHELD && holder != NULL) {
 		bk_holder_text(holder, who);
-		bk_log(BK_LOG_ERROR, "%s: %s: %s; --fence takes it over",
+		bk_log(BK_LOG_ERROR, "%s: %s: %s; use --fence to take over",
 		    k->o->target, bk_status_text(status), who);
 	} else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", k->o->target,

@@ -17,27 +17,32 @@ struct command {
 };
 
 static const struct command commands[] = {
-    {"list", "ledgers, or those of a name", command_list},
-    {"show", "one ledger or name in full", command_show},
-    {"du", "what names take on the bookies' disks", command_du},
-    {"owner", "the name that a ledger belongs to", command_owner},
-    {"create", "an empty ledger, or a name with its settings", command_create},
-    {"set", "what a name says of its ledgers, and keeps", command_set},
-    {"close", "end a ledger or name whose writer is gone", command_close},
+    {"list", "list ledgers or named logs", command_list},
+    {"show", "show the metadata of a ledger or named log", command_show},
+    {"du", "show the disk usage of each named log", command_du},
+    {"owner", "show the named log or hub shard that owns a ledger",
+	command_owner},
+    {"create", "create an empty ledger or a named log", command_create},
+    {"set", "change a named log's quorum, rollover and retention", command_set},
+    {"close", "close a ledger or named log whose writer has stopped",
+	command_close},
     {"recover", NULL, command_recover},
-    {"truncate", "drop the oldest ledgers of a name", command_truncate},
-    {"delete", "ledgers or names", command_delete},
-    {"compact", "give back space that nothing needs", command_compact},
-    {"check", "copies, and their digests", command_check},
-    {"replicate", "give back the copies that are missing", command_replicate},
-    {"bookies", "who stores", command_bookies},
-    {"bookie", "one bookie's registration and cookie", command_bookie},
-    {"cluster", "show the cluster, or make one", command_cluster},
-    {"dump", "metadata as text, and from it", command_dump},
+    {"truncate", "delete the oldest ledgers of a named log", command_truncate},
+    {"delete", "delete ledgers or named logs", command_delete},
+    {"compact", "reclaim the disk space of deleted ledgers", command_compact},
+    {"check", "find missing or corrupt replicas", command_check},
+    {"replicate", "repair under-replicated ledgers", command_replicate},
+    {"bookies", "list bookies and their status", command_bookies},
+    {"bookie", "show or administer one bookie", command_bookie},
+    {"cluster", "show, create, configure or destroy the cluster",
+	command_cluster},
+    {"dump", "back up and restore the cluster metadata", command_dump},
     {"load", NULL, command_load},
-    {"metrics", "figures in Prometheus' text format", command_metrics},
-    {"keygen", "a key that seals entries and messages", command_keygen},
-    {"config", "settings and where they come from", command_config},
+    {"metrics", "print cluster metrics in Prometheus text format",
+	command_metrics},
+    {"keygen", "generate an encryption key for --seal", command_keygen},
+    {"config", "validate settings and show where they come from",
+	command_config},
 };
 
 #define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
@@ -61,10 +66,8 @@ print_commands(void)
 	char names[24];
 	size_t i;
 
-	(void)printf(
-	    "usage: bk-ledger COMMAND [OPTION...] [OPERAND...]\n"
-	    "Everything about ledgers, names and bookies but adding and "
-	    "reading.\n");
+	(void)printf("usage: bk-ledger COMMAND [OPTION...] [OPERAND...]\n"
+		     "Administer ledgers, named logs and bookies.\n");
 	for (i = 0; i < NCOMMANDS; i++) {
 		(void)strlcpy(names, commands[i].name, sizeof(names));
 		if (i + 1 < NCOMMANDS && commands[i + 1].help == NULL) {
@@ -73,7 +76,8 @@ print_commands(void)
 		}
 		(void)printf("  %-16s%s\n", names, help_of(i));
 	}
-	(void)printf("'bk-ledger COMMAND --help' tells more.\n");
+	(void)printf("Run 'bk-ledger COMMAND --help' for the options of a "
+		     "command.\n");
 	for (i = 0; examples[i] != NULL; i++)
 		(void)printf("  $ %s\n", examples[i]);
 }
@@ -85,7 +89,7 @@ no_command(int argc, char **argv)
 	struct bk_opt opts[] = {BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .usage = "COMMAND [OPTION...] [OPERAND...]",
-	    .purpose = "look after ledgers, names and bookies",
+	    .purpose = "administer ledgers, named logs and bookies",
 	    .examples = examples,
 	    .opts = opts};
 	const char *first = argv[1];
@@ -98,10 +102,12 @@ no_command(int argc, char **argv)
 	}
 	i = bk_opt_parse(&program, argc, argv);
 	if (i == argc)
-		bk_usage("no command");
+		bk_usage("missing command");
 	if (argv[i] != first)
-		bk_usage("the command comes first: bk-ledger %s", argv[i]);
-	bk_usage("'%s' is no command", first);
+		bk_usage("the command must come before its options: bk-ledger "
+			 "%s [OPTION...]",
+		    argv[i]);
+	bk_usage("unknown command '%s'", first);
 }
 
 /* "--complete -- COMMAND WORD..." is asked of the command, as it asks for its

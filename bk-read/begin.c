@@ -150,8 +150,9 @@ begin_at_cursor(struct reading *r, const struct places *p,
 	if (b->place == p->n &&
 	    (p->n > 0 || !holds_cursor(r, &unwritten, at))) {
 		bk_log(BK_LOG_ERROR,
-		    "%s: the ledger of cursor %s is gone, so entries may be "
-		    "missing; reading from the oldest entry",
+		    "%s: the ledger recorded in cursor %s no longer "
+		    "exists, so entries may be missing; reading from the "
+		    "oldest entry",
 		    r->source, r->o->cursor);
 		r->gap = true;
 		b->place = 0;

@@ -93,7 +93,10 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 
 	while (fgets(text, sizeof(text), in) != NULL) {
 		if (!parse(text, &l)) {
-			bk_log(BK_LOG_ERROR, "cursor %s: not a cursor", path);
+			bk_log(BK_LOG_ERROR,
+			    "cursor %s: not a cursor file; expected "
+			    "lines of the form SOURCE LEDGER ENTRY",
+			    path);
 			return (EX_DATAERR);
 		}
 		if (l.source[0] != '\0') {

@@ -21,42 +21,44 @@ static struct {
 
 static struct bk_opt table[] = {
     {'f', "follow", BK_OPT_FLAG, .value = &given.follow,
-	.help = "wait for more until the writer is done"},
+	.help = "wait for new entries until the writer finishes"},
     {'F', "follow-name", BK_OPT_FLAG, .value = &given.for_ever,
-	.help = "wait for more for ever"},
+	.help = "like -f, but also wait for later writers"},
     {'n', "number", BK_OPT_TEXT, .value = &given.number, .arg = "[+]N",
-	.help = "the last N entries; +N: all but the first N"},
+	.help = "print the last N entries; +N skips the first N"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N entries", .min = 0, .max = INT64_MAX},
     {0, "range", BK_OPT_TEXT, .value = &given.range, .arg = "FROM:TO",
-	.help = "entries FROM to TO, counted from 0"},
+	.help = "print entries FROM to TO, counted from 0"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
-	.help = "print of each: %l:%e %s\\n"},
+	.help = "print FORMAT for each entry: %l:%e %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
-	.help = "one JSON object a line"},
+	.help = "print one JSON object per entry"},
     {'0', "null", BK_OPT_FLAG, .value = &given.print.framing.null,
-	.help = "end entries with NUL, not newline"},
+	.help = "end entries with NUL instead of newline"},
     {'d', "delimiter", BK_OPT_TEXT, .value = &given.print.framing.delim,
 	.arg = "DELIM", .help = "end entries with DELIM: \\n \\t \\0 \\xNN"},
     {'r', "framed", BK_OPT_FLAG, .value = &given.print.framing.framed,
-	.help = "4 bytes of length before each entry"},
-    {0, "raw", BK_OPT_FLAG, .value = &given.raw, .help = "the bytes alone"},
+	.help = "prefix each entry with its 4-byte length"},
+    {0, "raw", BK_OPT_FLAG, .value = &given.raw,
+	.help = "print the payloads without separators"},
     {0, "cursor", BK_OPT_TEXT, .value = &given.cursor, .arg = "FILE",
-	.help = "go on where the last run stopped"},
+	.help = "resume at the position in FILE, and update it"},
     {0, "wait", BK_OPT_OPTTEXT, .value = &given.wait, .arg = "TIME",
-	.help = "wait for the name to appear"},
+	.help = "wait for the log or ledger to be created"},
     {0, "verify", BK_OPT_FLAG, .value = &given.verify,
-	.help = "compare all copies; exit 1 if they differ"},
+	.help = "compare all replicas; exit 1 if they differ"},
     {0, "bookie", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.bookie, .arg = "BOOKIE",
 	.help = "read from this bookie only"},
     {0, "unconfirmed", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.unconfirmed,
-	.help = "also entries not yet confirmed"},
+	.help = "also read entries that are not yet confirmed"},
     {0, "recover", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.recover,
-	.help = "fence and close first"},
+	.help = "fence and close the last ledger before reading"},
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.password_file, .arg = "FILE",
-	.help = "the ledger's password is in FILE", .env = "BK_PASSWORD_FILE"},
-    BK_SEAL_OPT(given.seal, "open sealed entries with the keys in FILE"),
+	.help = "read the ledger password from FILE",
+	.env = "BK_PASSWORD_FILE"},
+    BK_SEAL_OPT(given.seal, "decrypt entries with the keys in FILE"),
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -71,7 +73,7 @@ static const char *const examples[] = {
 static const struct bk_program program = {
     .name = "bk-read",
     .usage = "[OPTION]... NAME|LEDGER...",
-    .purpose = "Write entries to standard output.",
+    .purpose = "Write the entries of named logs or ledgers to standard output.",
     .examples = examples,
     .opts = table,
 };
@@ -107,7 +109,7 @@ take_number(struct options *o)
 	if (n == NULL)
 		return;
 	if (given.range != NULL)
-		bk_usage("only one of -n and --range");
+		bk_usage("use only one of -n and --range");
 	if (bk_parse_int(n[0] == '+' ? n + 1 : n, 0, INT64_MAX,
 		n[0] == '+' ? &o->from : &o->last) != 0)
 		bk_usage("option --number: '%s' is not N or +N", n);
@@ -143,7 +145,7 @@ options_parse(struct options *o, int argc, char **argv)
 
 	memset(o, 0, sizeof(*o));
 	if (first == argc)
-		bk_usage("which name or ledger?");
+		bk_usage("missing ledger id or log name");
 	o->sources = argv + first;
 	o->nsources = argc - first;
 	if (given.raw)
@@ -163,7 +165,7 @@ options_parse(struct options *o, int argc, char **argv)
 	o->cursor = given.cursor;
 	o->count = given.count;
 	if (o->follow && o->nsources > 1)
-		bk_usage("-f and -F follow one source");
+		bk_usage("-f and -F can follow only one ledger or named log");
 	if (o->follow && o->verify)
-		bk_usage("--verify does not follow");
+		bk_usage("--verify cannot be used with -f or -F");
 }

@@ -172,7 +172,7 @@ judge(struct verify *v, int64_t entry)
 		if (good == NULL && why[0] == '\0')
 			good = c;
 		if (why[0] == '\0' && !same(c, good))
-			why = "differs from the copy before";
+			why = "replica differs from the first valid replica";
 		note(v, c, why);
 	}
 }

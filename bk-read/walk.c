@@ -119,7 +119,8 @@ outlast(struct reading *r)
 	if (r->away_since == 0) {
 		r->away_since = now;
 		bk_log(BK_LOG_WARNING,
-		    "%s: ledger %lld: its bookies do not answer: trying again",
+		    "%s: ledger %lld: its bookies are not responding; "
+		    "trying again",
 		    r->source, (long long)r->ledger_id);
 	}
 	if (now - r->away_since >= OUTLAST)
@@ -249,13 +250,13 @@ tell_gap(struct reading *r, int64_t lac)
 	r->gap = true;
 	if (lac >= r->next)
 		bk_log(BK_LOG_ERROR,
-		    "%s: %" PRId64 " entries are gone: the ledger was "
-		    "truncated away",
+		    "%s: skipped %" PRId64 " entries because their ledger "
+		    "was deleted by truncation",
 		    r->source, lac - r->next + 1);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "%s: entries are gone: the ledger was "
-		    "truncated away",
+		    "%s: skipped entries because their ledger was "
+		    "deleted by truncation",
 		    r->source);
 }
 
@@ -444,7 +445,7 @@ take_source(struct reading *r, const char *source)
 	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
 		return;
 	if (!bk_name_valid(source))
-		bk_usage("'%s' is neither a ledger's id nor a name", source);
+		bk_usage("'%s' is not a valid ledger id or log name", source);
 	r->name = source;
 }
 

@@ -53,11 +53,16 @@ delete_cookie(struct bk_session *s, const char *id)
 	struct call_wait w = {.session = s};
 
 	if (bk_registry_find(s->registry, id) != NULL) {
-		bk_log(BK_LOG_ERROR, "bookie %s: it is running", id);
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: cannot delete the cookie of a running "
+		    "bookie; stop it first",
+		    id);
 		return (EX_NOPERM);
 	}
 	bk_confirm(opt.yes || opt.dry_run,
-	    "delete the cookie of %s, which then cannot start again", id);
+	    "delete the cookie of bookie %s, so that the bookie cannot "
+	    "start again",
+	    id);
 	if (opt.dry_run)
 		return (show_cookie(s, id));
 	bk_cookie_remove(&s->tree, id, call_replied, &w);
@@ -98,11 +103,16 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 		return (EX_OK);
 	(void)order_standing(s, id, &which); /* it only tells more */
 	if (!readonly && (which & BK_STANDING_RETIRE) != 0)
-		bk_log(BK_LOG_ERROR, "bookie %s: it is being retired", id);
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: cannot become writable because it is "
+		    "being retired",
+		    id);
 	else
-		bk_log(BK_LOG_ERROR, "bookie %s: it is still %s", id,
-		    readonly ? "writable: does it take orders?" :
-			       "read-only, for a reason of its own");
+		bk_log(BK_LOG_ERROR, "bookie %s: %s", id,
+		    readonly ? "did not become read-only; check that it is a "
+			       "bk-bookied and accepts admin commands" :
+			       "still read-only after the read-only flag "
+			       "was cleared; see its log for the cause");
 	return (EX_UNAVAILABLE);
 }
 
@@ -174,11 +184,12 @@ show_bookie(struct bk_session *s, const char *id)
 	int code = EX_OK;
 
 	if (status != BK_OK)
-		code = bk_session_fail(status, "bookies");
+		code = bk_session_fail(status, "cannot list the bookies");
 	else if (b == NULL)
 		code = bookie_unknown(id);
 	else if ((status = order_standing(s, id, &which)) != BK_OK)
-		code = bk_session_fail(status, "bookie %s: orders", id);
+		code = bk_session_fail(status,
+		    "bookie %s: cannot read its admin flags", id);
 	else if (opt.json)
 		code = json_bookie(b, ordered_text(which));
 	else
@@ -215,52 +226,55 @@ command_bookie(int argc, char **argv)
 	    "bk-ledger bookie --cookie delete -y lost:3181", NULL};
 	struct bk_opt opts[] = {
 	    {0, "cookie", BK_OPT_TEXT, .value = &opt.cookie,
-		.arg = "show|delete", .help = "its cookie in the store"},
+		.arg = "show|delete",
+		.help = "print or delete the cookie in the metadata store"},
 	    {0, "read-only", BK_OPT_FLAG, .value = &opt.read_only,
-		.help = "let it take no new entries, also when restarted"},
+		.help = "reject new entries, even after a restart"},
 	    {0, "scrub", BK_OPT_FLAG, .value = &opt.scrub,
-		.help = "let it read and check all that it has"},
+		.help = "verify the checksums of all stored data"},
 	    {0, "writable", BK_OPT_FLAG, .value = &opt.writable,
-		.help = "take that back"},
+		.help = "undo --read-only"},
 	    {0, "retire", BK_OPT_FLAG, .value = &opt.retire,
-		.help = "have it emptied, for good"},
+		.help = "decommission: move its ledgers to other bookies"},
 	    {0, "rename", BK_OPT_TEXT, .value = &opt.rename, .arg = "ID",
-		.help = "it starts with this id next, with what it has"},
+		.help = "change the id of a stopped bookie; keep its data"},
 	    {0, "wait", BK_OPT_FLAG, .value = &opt.wait,
-		.help = "with --retire: empty it now, and let it leave"},
+		.help = "with --retire: copy the data now, then stop it"},
 	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
-		.help = "show it as a JSON object"},
+		.help = "print the bookie as a JSON object"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "change nothing, show what would be"},
-	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+		.help = "show what would be done, but change nothing"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "bookie",
 	    .usage = "[OPTION...] BOOKIE",
-	    .purpose = "one bookie: look at it, give it orders",
+	    .purpose = "show or administer one bookie",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	struct bk_session *s;
 
 	if (argc - i != 1)
-		bk_usage("which bookie?");
+		bk_usage("expected exactly one bookie id");
 	if (opt.cookie != NULL && strcmp(opt.cookie, "show") != 0 &&
 	    strcmp(opt.cookie, "delete") != 0)
-		bk_usage("--cookie '%s': show or delete", opt.cookie);
+		bk_usage("option --cookie: '%s' is not show or delete",
+		    opt.cookie);
 	if ((opt.cookie != NULL) + (opt.rename != NULL) + opt.json +
 		opt.read_only + opt.writable + opt.scrub + opt.retire >
 	    1)
-		bk_usage("only one of --cookie, --json, --read-only, --rename, "
-			 "--retire, --scrub and --writable");
+		bk_usage("use only one of --cookie, --json, --read-only, "
+			 "--rename, --retire, --scrub and --writable");
 	if (opt.rename != NULL && !bk_bookie_id_valid(opt.rename))
-		bk_usage("'%s' is no bookie's id", opt.rename);
+		bk_usage("'%s' is not a valid bookie id", opt.rename);
 	if (opt.wait && !opt.retire)
-		bk_usage("--wait is for --retire");
+		bk_usage("--wait requires --retire");
 	if (!bk_bookie_id_valid(argv[i]))
-		bk_usage("'%s' is no bookie's id", argv[i]);
+		bk_usage("'%s' is not a valid bookie id", argv[i]);
 	if ((s = call_open(CALL_BOOKIES)) == NULL)
 		return (call_nothing(1, argv + i));
 	status = run(s, argv[i]);

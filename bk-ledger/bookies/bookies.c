@@ -71,7 +71,7 @@ list(struct bk_session *s, char **names, int n)
 	size_t k;
 
 	if (got != BK_OK)
-		return (bk_session_fail(got, "bookies"));
+		return (bk_session_fail(got, "cannot list the bookies"));
 	o = bk_rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
 	for (k = 0; k < l.n; k++)
 		if (named(l.item[k].id, names, n))
@@ -97,7 +97,7 @@ command_bookies(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "bookies",
 	    .usage = "[OPTION...] [BOOKIE...]",
-	    .purpose = "list bookies, one a line",
+	    .purpose = "list bookies and their status, one per line",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;

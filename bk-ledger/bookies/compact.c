@@ -73,14 +73,15 @@ complain(const char *bookie, const char *text)
 
 	if (held > 0)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: %" PRId64 " of its ledgers are gone from the "
-		    "cluster at once, and kept: check, then "
-		    "'bk-ledger compact --confirm --bookie %s'",
+		    "bookie %s: kept %" PRId64 " ledgers that disappeared "
+		    "from the metadata store at once; if you deleted "
+		    "them, run 'bk-ledger compact --confirm --bookie %s'",
 		    bookie, held, bookie);
 	if (damaged > 0)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: %" PRId64 " files of entries are damaged and "
-		    "were left as they are: its log names them",
+		    "bookie %s: %" PRId64 " entry logs are corrupt and "
+		    "were not compacted; see the bookie's log for their "
+		    "names",
 		    bookie, damaged);
 	return (held > 0 || damaged > 0);
 }
@@ -129,7 +130,7 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
 	struct bk_progress_now now = {.total = n};
 	const struct bk_progress_work work = {
 	    .target = "compact",
-	    .what = "bookies asked",
+	    .what = "bookies processed",
 	    .look = bk_progress_copy,
 	    .arg = &now,
 	};
@@ -186,7 +187,7 @@ trim_names(struct bk_session *s)
 	int status = EX_OK, code;
 
 	if (result != BK_OK)
-		status = bk_session_fail(result, "names");
+		status = bk_session_fail(result, "cannot list the named logs");
 	for (size_t i = 0; i < n; i++) {
 		code = truncate_to_limits(s, names[i], opt.dry_run);
 		status = code != EX_OK ? code : status;
@@ -229,12 +230,13 @@ static void
 check_options(void)
 {
 	if (opt.now + opt.confirm + opt.status + (opt.pause >= 0) > 1)
-		bk_usage("only one of --now, --confirm, --pause and --status");
+		bk_usage("use only one of --now, --confirm, --pause and "
+			 "--status");
 	if ((opt.status || opt.pause >= 0) && opt.rate >= 0)
-		bk_usage("--rate goes with --now or alone");
+		bk_usage("--rate cannot be used with --pause or --status");
 	for (size_t i = 0; i < opt.bookies.n; i++)
 		if (!bk_bookie_id_valid(opt.bookies.values[i]))
-			bk_usage("'%s' is no bookie's id",
+			bk_usage("'%s' is not a valid bookie id",
 			    opt.bookies.values[i]);
 }
 
@@ -246,20 +248,20 @@ command_compact(int argc, char **argv)
 	    "bk-ledger compact --pause 2h --bookie b1", NULL};
 	struct bk_opt opts[] = {
 	    {0, "bookie", BK_OPT_LIST, .value = &opt.bookies, .arg = "BOOKIE",
-		.help = "only this one (repeatable)"},
+		.help = "act only on this bookie (repeatable)"},
 	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
-		.help = "compact, which is also the default"},
+		.help = "compact now and wait for the result (default)"},
 	    {0, "confirm", BK_OPT_FLAG, .value = &opt.confirm,
-		.help = "though very many ledgers are gone at once"},
+		.help = "compact even if many ledgers vanished at once"},
 	    {0, "pause", BK_OPT_TIME, .value = &opt.pause, .arg = "TIME",
-		.help = "no compaction for so long; 0 ends that",
+		.help = "pause compaction for TIME; 0 resumes it",
 		.max = INT64_MAX / 2},
 	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
-		.help = "bytes a second until it restarts; 0: any"},
+		.help = "limit I/O per second until restart; 0: no limit"},
 	    {0, "status", BK_OPT_FLAG, .value = &opt.status,
-		.help = "how it stands, a line a bookie"},
+		.help = "show the compaction status of each bookie"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "show who would be told, and what names would drop"},
+		.help = "only list the bookies and the expired ledgers"},
 	    BK_ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
@@ -267,7 +269,8 @@ command_compact(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "compact",
 	    .usage = "[OPTION...]",
-	    .purpose = "give back space that nothing needs",
+	    .purpose = "apply retention limits and reclaim the disk space of "
+		       "deleted ledgers",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;

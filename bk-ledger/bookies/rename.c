@@ -227,7 +227,8 @@ rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
 	for (int i = 0; i < 2 && !dry; i++) {
 		if (bk_registry_find(s->registry, ids[i]) == NULL)
 			continue;
-		bk_log(BK_LOG_ERROR, "bookie %s: it is running", ids[i]);
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: running; stop it before renaming", ids[i]);
 		return (EX_NOPERM);
 	}
 	if (dry)
@@ -235,8 +236,8 @@ rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
 	status = change_identity(&r);
 	if (status == BK_EEXIST)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: there is a bookie %s already, or it has "
-		    "another id now",
+		    "bookie %s: cannot rename it to %s: that id is in "
+		    "use, or the bookie was already renamed to another id",
 		    old, new);
 	else if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", old));

@@ -41,7 +41,7 @@ find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
 	struct bk_progress_now now = {.total = *n};
 	const struct bk_progress_work work = {
 	    .target = bookie,
-	    .what = "ledgers looked at",
+	    .what = "ledgers scanned",
 	    .look = bk_progress_copy,
 	    .arg = &now,
 	};
@@ -76,7 +76,8 @@ print_needing(struct bk_session *s, const char *bookie)
 
 	if (status != BK_OK) {
 		free(ids);
-		return (bk_session_fail(status, "ledgers"));
+		return (bk_session_fail(status,
+		    "cannot find the ledgers of the bookie"));
 	}
 	for (i = 0; i < n; i++)
 		(void)printf("%" PRId64 "\n", ids[i]);
@@ -134,14 +135,18 @@ empty(struct bk_session *s, const char *bookie)
 			free(ids);
 			return (status == BK_OK ?
 				EX_OK :
-				bk_session_fail(status, "ledgers"));
+				bk_session_fail(status,
+				    "cannot find the ledgers of the bookie"));
 		}
 		code = mend_ledgers(s, ids, n, &o);
 		free(ids);
 		if (code != EX_OK)
 			return (code);
 	}
-	bk_log(BK_LOG_ERROR, "bookie %s: new ledgers keep naming it", bookie);
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: cannot be retired yet because writers keep "
+	    "placing new ledgers on it; run this command again",
+	    bookie);
 	return (EX_TEMPFAIL);
 }
 
@@ -178,8 +183,8 @@ dismiss(struct bk_session *s, const char *bookie)
 	if (order_await_gone(s, bookie))
 		return (forget(s, bookie));
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: nothing needs it any more, but it still runs: stop it, "
-	    "then run this again",
+	    "bookie %s: no ledger uses it any more, but it is still "
+	    "running; stop it, then run this command again",
 	    bookie);
 	return (EX_TEMPFAIL);
 }
@@ -199,7 +204,9 @@ retire(struct bk_session *s, const char *bookie, bool wait, bool dry)
 	if (runs && !order_await_mode(s, bookie, true)) {
 		(void)order_stand(s, bookie, BK_STANDING_RETIRE, false);
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: it takes no orders: stop it first", bookie);
+		    "bookie %s: did not become read-only, so it cannot "
+		    "be retired while running; stop it first",
+		    bookie);
 		return (EX_UNAVAILABLE);
 	}
 	if ((status = mark_all(s, bookie)) != BK_OK)

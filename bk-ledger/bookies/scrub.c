@@ -23,8 +23,9 @@ scrub_bookie(struct bk_session *s, const char *bookie)
 	if (damaged == 0)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: %" PRId64 " places are damaged: its log names them; "
-	    "'bk-ledger replicate --deep' gives their copies back",
+	    "bookie %s: the scrub found %" PRId64 " corrupt locations, "
+	    "listed in the bookie's log; run 'bk-ledger replicate "
+	    "--deep' to repair them",
 	    bookie, damaged);
 	return (1);
 }

@@ -104,11 +104,12 @@ show(struct bk_session *s)
 	if (status != BK_OK && status != BK_ENONODE)
 		return (bk_session_fail(status, "cluster"));
 	if ((status = bookie_list_read(s, &l)) != BK_OK)
-		return (bk_session_fail(status, "bookies"));
+		return (bk_session_fail(status, "cannot list the bookies"));
 	if ((status = call_walk(s, &ids, &n)) != BK_OK)
-		return (bk_session_fail(status, "ledgers"));
+		return (bk_session_fail(status, "cannot list the ledgers"));
 	if ((status = repair_state_read(s, &repair)) != BK_OK)
-		return (bk_session_fail(status, "repair"));
+		return (
+		    bk_session_fail(status, "cannot read the repair status"));
 	for (i = 0; i < l.n; i++)
 		writable += l.item[i].writable;
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
@@ -159,7 +160,7 @@ init_in(struct store *st, const struct bk_cluster_uri *uri)
 
 	if (uri->layout != NULL &&
 	    bk_layout_by_name(uri->layout, &st->tree.layout) != 0)
-		bk_usage("layout '%s' is not known", uri->layout);
+		bk_usage("unknown ledger layout '%s'", uri->layout);
 	if ((status = call_result(&st->wait)) != BK_OK)
 		return (bk_status_exit(status));
 	(void)strlcpy(st->tree.root, uri->root, sizeof(st->tree.root));
@@ -186,7 +187,8 @@ init(void)
 	int code;
 
 	if (bk_common.cluster == NULL)
-		bk_usage("which cluster? --cluster or BK_CLUSTER");
+		bk_usage("no cluster specified; use --cluster or set "
+			 "BK_CLUSTER");
 	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) != 0)
 		bk_usage("cluster '%s': %s", bk_common.cluster, why);
 	memset(&st, 0, sizeof(st));
@@ -220,7 +222,8 @@ set(struct bk_session *s, const char *setting)
 		sizeof(copy) ||
 	    (name = bk_text_setting(copy, &value, &why)) == NULL ||
 	    value == NULL || !bk_text_same_name(name, "lost-delay"))
-		bk_usage("'%s' is no setting: lost-delay=TIME", setting);
+		bk_usage("invalid setting '%s'; expected lost-delay=TIME",
+		    setting);
 	if (bk_parse_time(value, &delay, &why) != 0)
 		bk_usage("'%s' %s", value, why);
 	if (opt.dry_run)
@@ -264,12 +267,13 @@ command_cluster(int argc, char **argv)
 	    "bk-ledger cluster init --cluster zk://zk1,zk2,zk3/ledgers", NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "init, set, restored, destroy: change nothing"},
+		.help = "check the request, but change nothing"},
 	    {0, "id", BK_OPT_TEXT, .value = &opt.id, .arg = "ID",
-		.help = "destroy: the cluster's id, as it is shown"},
-	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+		.help = "id of the cluster to destroy, as a safeguard"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    {0, "verify", BK_OPT_FLAG, .value = &opt.verify,
-		.help = "look for damage in the embedded store"},
+		.help = "check the embedded metadata store for corruption"},
 	    BK_ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
@@ -277,7 +281,7 @@ command_cluster(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "cluster",
 	    .usage = "[OPTION...] [init|restored|set SETTING|destroy]",
-	    .purpose = "show the cluster, or make one",
+	    .purpose = "show, create, configure or destroy the cluster",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
@@ -288,10 +292,10 @@ command_cluster(int argc, char **argv)
 	struct bk_session *s;
 
 	if (i < argc && !inits && !sets && !restores && !ends)
-		bk_usage("cluster takes init, set lost-delay=TIME, restored, "
-			 "destroy, or nothing");
+		bk_usage("invalid operands; expected none, init, set "
+			 "lost-delay=TIME, restored or destroy");
 	if (ends != (opt.id != NULL))
-		bk_usage("destroy and --id ID go together");
+		bk_usage("destroy and --id ID must be used together");
 	if (inits)
 		return (init());
 	if ((s = call_open(CALL_BOOKIES)) == NULL)

@@ -235,7 +235,7 @@ command_config(int argc, char **argv)
 	struct bk_rows *o;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
-		bk_usage("config takes no operand");
+		bk_usage("config takes no operands");
 	collect(&program);
 	check_combinations();
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),

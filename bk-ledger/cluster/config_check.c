@@ -18,7 +18,7 @@ check_address(const char *text, uint16_t default_port)
 	char host[256];
 
 	if (bk_advertise_read(text, host, sizeof(host), &default_port) == -1)
-		return ("is not HOST:PORT");
+		return ("expected HOST:PORT");
 	return (NULL);
 }
 
@@ -31,7 +31,8 @@ check_hubs(const char *text)
 		address = (struct bk_bytes){(const uint8_t *)text,
 		    strcspn(text, ",")};
 		if (!bk_hub_address_valid(address))
-			return ("an address is tcp://HOST:PORT or unix:PATH");
+			return ("each address must be tcp://HOST:PORT or "
+				"unix:PATH");
 		text += address.len;
 	} while (*text++ == ',');
 	return (NULL);
@@ -50,7 +51,7 @@ check_peer(const char *text)
 	const char *why = check_length(len, BK_REGION_NAME_MAX);
 
 	if (len == 0 || text[len] == '\0')
-		return ("is not NAME=ADDRESS");
+		return ("expected NAME=ADDRESS");
 	return (why != NULL ? why : check_hubs(text + len + 1));
 }
 
@@ -77,15 +78,15 @@ check_text(const char *name, const char *text)
 	if (strcmp(name, "cluster") == 0)
 		return (check_cluster(text));
 	if (strcmp(name, "digest") == 0 && bk_digest_parse(text, &digest) == -1)
-		return ("is not crc32c, crc32, hmac or dummy");
+		return ("expected crc32c, crc32, hmac or dummy");
 	if (strcmp(name, "hub") == 0)
 		return (check_hubs(text));
 	if (strcmp(name, "id") == 0 && !bk_bookie_id_narrow(text))
-		return (
-		    "is not a bookie id; use letters, digits, '.', '_', '-' and ':'");
+		return ("not a valid bookie id; use letters, digits, '.', "
+			"'_', '-' and ':'");
 	if ((strcmp(name, "listen") == 0 || strcmp(name, "metrics") == 0) &&
 	    !bk_listen_is_address(text))
-		return ("neither PORT, HOST:PORT nor unix:PATH");
+		return ("expected PORT, HOST:PORT or unix:PATH");
 	if (strcmp(name, "peer") == 0)
 		return (check_peer(text));
 	if (strcmp(name, "peer-address") == 0)

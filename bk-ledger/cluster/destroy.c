@@ -118,12 +118,15 @@ refuse_served(struct bk_session *s)
 	status = call_children(s, path, &hubs, &n);
 	call_names_free(hubs, n);
 	if (status != BK_OK && status != BK_ENONODE)
-		return (bk_session_fail(status, "hubs"));
+		return (bk_session_fail(status, "cannot list the hubs"));
 	if (n > 0)
 		who = "hub";
 	if (who == NULL)
 		return (EX_OK);
-	bk_log(BK_LOG_ERROR, "cluster %s: a %s is running", s->tree.root, who);
+	bk_log(BK_LOG_ERROR,
+	    "cluster %s: cannot be destroyed while a %s is running; stop "
+	    "it first",
+	    s->tree.root, who);
 	return (EX_NOPERM);
 }
 
@@ -150,10 +153,13 @@ destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 	int code;
 
 	if (s->local)
-		bk_usage("an embedded cluster ends with its directory");
+		bk_usage("destroy does not apply to an embedded cluster; "
+			 "remove its directory instead");
 	bk_tree_instance(&s->tree, got_instance, &i);
 	if ((status = call_result(&i.wait)) == BK_ECONFIG) {
-		bk_log(BK_LOG_ERROR, "cluster %s: has another id than %s",
+		bk_log(BK_LOG_ERROR,
+		    "cluster %s: its id is not %s; run 'bk-ledger "
+		    "cluster' to see the id",
 		    s->tree.root, id);
 		return (EX_NOPERM);
 	}
@@ -162,8 +168,8 @@ destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 	if ((code = refuse_served(s)) != EX_OK)
 		return (code);
 	bk_confirm(yes || dry_run,
-	    "delete cluster %s: all that is known of its ledgers, names and "
-	    "topics",
+	    "destroy cluster %s and the metadata of all its ledgers, "
+	    "named logs and topics",
 	    s->tree.root);
 	if (!dry_run && (status = remove_all(s)) != BK_OK)
 		return (bk_session_fail(status, "cluster"));

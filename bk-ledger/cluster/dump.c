@@ -224,7 +224,7 @@ command_dump(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "dump",
 	    .usage = "",
-	    .purpose = "a cluster's metadata as text",
+	    .purpose = "write the cluster metadata to standard output as text",
 	    .examples = examples,
 	    .opts = opts};
 	enum bk_status status;
@@ -234,7 +234,7 @@ command_dump(int argc, char **argv)
 	int code;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
-		bk_usage("dump takes no operand");
+		bk_usage("dump takes no operands");
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(0, argv));
 	bk_buf_init(&output.text);

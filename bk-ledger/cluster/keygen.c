@@ -80,7 +80,8 @@ command_keygen(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "keygen",
 	    .usage = "FILE",
-	    .purpose = "make a key that seals entries and messages",
+	    .purpose =
+		"generate an encryption key for --seal and write it to FILE",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
@@ -88,9 +89,11 @@ command_keygen(int argc, char **argv)
 	struct bk_seal_key key;
 
 	if (argc - i != 1)
-		bk_usage("keygen takes one file, which is made");
+		bk_usage(
+		    "expected exactly one operand, the key file to create");
 	if (sodium_init() == -1)
-		return (fail("random numbers", EX_OSERR));
+		return (fail("cannot initialize the random number generator",
+		    EX_OSERR));
 	randombytes_buf(secret, sizeof(secret));
 	bk_seal_key_init(&key, secret);
 	status = write_key(argv[i], &key);

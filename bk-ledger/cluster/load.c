@@ -202,8 +202,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	if (status == BK_OK &&
 	    (n.other_ledger || strcmp(kind, "region") == 0)) {
 		bk_log(BK_LOG_ERROR,
-		    "line %" PRIu64 ": the cluster has a different %s in this "
-		    "place; loading stopped; load the dump into an empty store",
+		    "line %" PRIu64 ": conflicts with a different %s in "
+		    "the cluster; loading stopped; load the dump into an "
+		    "empty store",
 		    l->number, kind);
 		l->stopped = true;
 		return (EX_CANTCREAT);
@@ -259,7 +260,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		status = call_result(&cookies.wait);
 	if (status == BK_OK && cookies.n > 0) {
 		bk_log(BK_LOG_ERROR,
-		    "the cluster has bookies of its own, and stays what it is");
+		    "the dump is from another cluster, and this cluster "
+		    "already has bookies; load the dump into an empty "
+		    "store");
 		return (EX_CANTCREAT);
 	}
 	if (status == BK_OK && !opt.dry_run) {
@@ -334,7 +337,9 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
 		if (++l->bad <= BAD_NAMED)
 			bk_log(BK_LOG_ERROR,
-			    "line %" PRIu64 ": not a line of dump", l->read);
+			    "line %" PRIu64 ": not in the format that "
+			    "'bk-ledger dump' writes",
+			    l->read);
 		return (EX_DATAERR);
 	}
 	if (!ended && !is_complete(kind, (struct bk_bytes){data, len})) {
@@ -378,8 +383,9 @@ read_input(struct bk_session *s, struct loading *l)
 	}
 	if (l->bad > BAD_NAMED)
 		bk_log(BK_LOG_ERROR,
-		    "not lines of dump: %" PRIu64 " of %" PRIu64, l->bad,
-		    l->read);
+		    "%" PRIu64 " of %" PRIu64 " input lines are not in the "
+		    "dump format",
+		    l->bad, l->read);
 	if (data == NULL || (!l->stopped && !feof(stdin))) {
 		status = bk_session_fail(data == NULL ? BK_ENOMEM : BK_ESYS,
 		    "standard input");
@@ -476,21 +482,22 @@ command_load(int argc, char **argv)
 	    "bk-ledger dump | bk-ledger load --cluster local:/tmp/copy", NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "make nothing, check only"},
+		.help = "check the dump, but change nothing"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "load",
 	    .usage = "[-n]",
-	    .purpose = "metadata from what dump printed",
+	    .purpose =
+		"restore the cluster metadata from a dump on standard input",
 	    .examples = examples,
 	    .opts = opts};
 	struct bk_session *s;
 	int status;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
-		bk_usage("load takes no operand; it reads standard input");
+		bk_usage("load takes no operands; it reads standard input");
 	s = call_open(CALL_NEW_STORE);
 	status = load(s);
 	bk_session_close(s);

@@ -138,14 +138,14 @@ command_metrics(int argc, char **argv)
 	    "bk-ledger metrics --http < request", NULL};
 	struct bk_opt opts[] = {
 	    {0, "http", BK_OPT_FLAG, .value = &opt.http,
-		.help = "read an HTTP request, answer it (inetd)"},
+		.help = "serve one HTTP request on standard input (inetd)"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "metrics",
 	    .usage = "[--http]",
-	    .purpose = "figures in Prometheus' text format",
+	    .purpose = "print cluster metrics in Prometheus text format",
 	    .examples = examples,
 	    .opts = opts};
 	struct bk_session *s;
@@ -154,7 +154,7 @@ command_metrics(int argc, char **argv)
 	int code = EX_OK, closed;
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
-		bk_usage("metrics takes no operand");
+		bk_usage("metrics takes no operands");
 	if (opt.http) {
 		(void)bk_inetd_begin(false);
 		read_request();

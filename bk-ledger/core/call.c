@@ -68,7 +68,7 @@ call_target(const char *operand)
 	struct target t;
 
 	if (!call_parse(operand, &t))
-		bk_usage("'%s' is neither a ledger's id nor a name", operand);
+		bk_usage("'%s' is not a valid ledger id or log name", operand);
 	return (t);
 }
 
@@ -77,7 +77,8 @@ call_expect_names(char **operands, int n)
 {
 	for (int i = 0; i < n; i++)
 		if (!call_target(operands[i]).is_name)
-			bk_usage("'%s' is no name", operands[i]);
+			bk_usage("'%s' is a ledger id; expected a log name",
+			    operands[i]);
 }
 
 void
@@ -423,7 +424,7 @@ read_names(struct bk_session *s)
 	if (status == BK_OK)
 		names.all = calloc(n + 1, sizeof(*names.all));
 	else
-		(void)bk_session_fail(status, "names");
+		(void)bk_session_fail(status, "cannot list the named logs");
 	names.unsure = names.all == NULL;
 	for (; names.all != NULL && names.n < n; names.n++) {
 		struct answer a = {.wait = {.session = s}};

@@ -96,7 +96,9 @@ check_names(struct bk_session *s)
 	size_t n, nids;
 	int64_t *ids;
 	enum bk_status status = call_names(s, &names, &n);
-	int code = status == BK_OK ? EX_OK : bk_session_fail(status, "names");
+	int code = status == BK_OK ?
+	    EX_OK :
+	    bk_session_fail(status, "cannot list the named logs");
 
 	for (size_t i = 0; i < n; i++) {
 		status = call_name_ids(s, names[i], &ids, &nids);
@@ -122,7 +124,7 @@ check_shards(struct bk_session *s)
 	*strrchr(path, '/') = '\0';
 	status = call_children(s, path, &shards, &n);
 	if (status != BK_OK && status != BK_ENONODE)
-		code = bk_session_fail(status, "shards");
+		code = bk_session_fail(status, "cannot list the hub shards");
 	for (size_t i = 0; i < n; i++) {
 		uint32_t number = (uint32_t)strtoul(shards[i], NULL, 10);
 		struct node node;

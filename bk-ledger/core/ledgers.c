@@ -68,7 +68,8 @@ ledgers_read(struct bk_session *s, const int64_t *ids, size_t n, ledgers_fn *fn,
 	size_t i, k;
 
 	if (c == NULL)
-		return (bk_session_fail(BK_ENOMEM, "ledgers"));
+		return (
+		    bk_session_fail(BK_ENOMEM, "cannot read ledger metadata"));
 	for (i = 0; i < n; i += c->n) {
 		memset(c, 0, sizeof(*c));
 		c->n = n - i < CHUNK ? n - i : CHUNK;

@@ -58,12 +58,16 @@ order_fail(const char *bookie, enum bk_status status, const char *text)
 	switch (status) {
 	case BK_ENONODE:
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: it takes no orders: not running, or not ours",
+		    "bookie %s: cannot send admin command: the bookie is "
+		    "not running or is not a bk-bookied",
 		    bookie);
 		return (EX_UNAVAILABLE);
 	case BK_ETIMEOUT:
 	case BK_EUNREACHABLE:
-		bk_log(BK_LOG_ERROR, "bookie %s: it does not answer", bookie);
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: no response to the admin command; check "
+		    "that the bookie is running",
+		    bookie);
 		return (EX_UNAVAILABLE);
 	default:
 		bk_log(BK_LOG_ERROR, "bookie %s: %s%s%s", bookie,

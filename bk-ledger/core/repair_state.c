@@ -268,7 +268,8 @@ repair_status(struct bk_session *s, bool json)
 		status = read_marks(s, &marks);
 	if (status != BK_OK) {
 		free(marks.ids);
-		return (bk_session_fail(status, "under-replicated ledgers"));
+		return (
+		    bk_session_fail(status, "cannot read the repair status"));
 	}
 	if (json) {
 		object = state_json(&state);
@@ -307,6 +308,7 @@ repair_switch(struct bk_session *s, int64_t off_for)
 		bk_under_set_switch(&s->tree, until, call_done, &w);
 	}
 	if (call_result(&w) != BK_OK)
-		return (bk_session_fail(w.status, "replicate"));
+		return (bk_session_fail(w.status,
+		    "cannot switch automatic repair on or off"));
 	return (EX_OK);
 }

@@ -77,7 +77,10 @@ restored_mark_all(struct bk_session *s)
 			status = w.status;
 	}
 	free(ids);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "cluster"));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status,
+		    "cannot mark the open ledgers as restored"));
 }
 
 static enum bk_update

@@ -103,7 +103,8 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 
 	bk_writer_create(&s->client, p, &events, NULL, made_ledger, &m);
 	if ((status = call_result(&m.wait)) != BK_OK) {
-		bk_log(BK_LOG_ERROR, "create: %s", bk_session_text(s, status));
+		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
+		    bk_session_text(s, status));
 		return (bk_status_exit(status));
 	}
 	(void)printf("%" PRId64 "\n", bk_writer_ledger(m.writer));
@@ -158,7 +159,8 @@ create(struct bk_session *s, const char *name)
 	p.ack_quorum = (int)opt.ack;
 	bk_session_quorum(s, &p);
 	if (bk_ledger_params_check(&p) != BK_OK)
-		bk_usage("-E %d -W %d -A %d: needs %d >= E >= W >= A >= 1",
+		bk_usage("invalid quorum -E %d -W %d -A %d; expected %d >= E "
+			 ">= W >= A >= 1",
 		    p.ensemble_size, p.write_quorum, p.ack_quorum,
 		    BK_ENSEMBLE_MAX);
 	if (bk_digest_parse(opt.digest, &p.digest) != 0)
@@ -186,31 +188,37 @@ command_create(int argc, char **argv)
 	struct bk_opt opts[] = {
 	    COPIES_OPTS(opt, BK_OPT_CONFIG),
 	    {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &opt.digest,
-		.arg = "TYPE", .help = "crc32c, crc32, hmac, dummy"},
+		.arg = "TYPE",
+		.help = "entry checksum: crc32c, crc32, hmac or dummy"},
 	    BK_PASSWORD_OPT(opt.password_file),
 	    {0, "property", BK_OPT_LIST, .value = &opt.properties,
-		.arg = "KEY=VALUE", .help = "custom metadata"},
+		.arg = "KEY=VALUE",
+		.help = "add custom ledger metadata (repeatable)"},
 	    {0, "id", BK_OPT_INT, .value = &opt.id, .arg = "ID",
-		.help = "this id instead of the next", .max = INT64_MAX},
+		.help = "use this ledger id instead of the next free one",
+		.max = INT64_MAX},
 	    SETTINGS_OPTS(opt.settings),
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "check only"},
+		.help = "check the options, but create nothing"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "create",
 	    .usage = "[OPTION...] [NAME]",
-	    .purpose = "make an empty ledger, or a name",
+	    .purpose = "create an empty ledger and print its id, or create the "
+		       "named log NAME",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	struct bk_session *s;
 
 	if (argc - i > 1)
-		bk_usage("one name at a time");
+		bk_usage("expected at most one log name");
 	if (i < argc && !call_target(argv[i]).is_name)
-		bk_usage("'%s': an id is given with --id", argv[i]);
+		bk_usage("'%s' is not a log name; use --id to choose a ledger "
+			 "id",
+		    argv[i]);
 	s = call_open(CALL_WRITES);
 	status = create(s, i < argc ? argv[i] : NULL);
 	return (call_end(s, status));

@@ -28,8 +28,8 @@ delete_ledger(struct bk_session *s, int64_t id)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
 	if (owner != NULL && !opt.force) {
 		bk_log(BK_LOG_ERROR,
-		    "ledger %lld: %s holds it; --force "
-		    "deletes it all the same",
+		    "ledger %lld: in use by %s; use --force to delete it "
+		    "anyway",
 		    (long long)id, owner);
 		return (EX_NOPERM);
 	}
@@ -102,7 +102,7 @@ delete_operand(struct bk_session *s, const char *operand)
 static const char *
 take_column(char *line, bool has_ending, struct target *t)
 {
-	const char *why = "neither a ledger's id nor a name";
+	const char *why = "not a valid ledger id or log name";
 	size_t len = strcspn(line, "\t");
 
 	if (!has_ending && line[len] == '\0')
@@ -150,24 +150,27 @@ command_delete(int argc, char **argv)
 	    NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "delete nothing, show what would go"},
-	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+		.help = "show what would be deleted, but delete nothing"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
-		.help = "even if in use or its metadata is damaged"},
+		.help = "delete even if in use or the metadata is corrupt"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "delete",
 	    .usage = "[-ny] [--force] LEDGER|NAME|-...",
-	    .purpose = "delete ledgers and names",
+	    .purpose =
+		"delete ledgers or named logs; - reads them from standard "
+		"input",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
 	struct bk_session *s;
 
 	if (i == argc)
-		bk_usage("which ledger or name?");
+		bk_usage("missing ledger id or log name");
 	/* All of them make sense before the first one goes. */
 	for (int k = i; k < argc; k++)
 		if (strcmp(argv[k], "-") != 0)

@@ -136,7 +136,8 @@ command_du(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "du",
 	    .usage = "[OPTION...] [NAME...]",
-	    .purpose = "how much names take on the bookies' disks",
+	    .purpose = "show the disk usage of each named log, summed over all "
+		       "bookies",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;

@@ -155,7 +155,7 @@ list_all(struct bk_session *s)
 	int code;
 
 	if ((status = call_walk(s, &ids, &n)) != BK_OK)
-		code = bk_session_fail(status, "list");
+		code = bk_session_fail(status, "cannot list the ledgers");
 	else
 		code = list_ids(s, ids, n);
 	free(ids);
@@ -187,7 +187,7 @@ list_names(struct bk_session *s)
 	size_t i, n;
 
 	if ((status = call_names(s, &names, &n)) != BK_OK)
-		return (bk_session_fail(status, "names"));
+		return (bk_session_fail(status, "cannot list the named logs"));
 	o = bk_rows_open(name_columns, COUNT(name_columns), &opt.style);
 	for (i = 0; i < n; i++) {
 		if (call_chain(s, names[i], &chain) == BK_OK) {
@@ -212,17 +212,17 @@ command_list(int argc, char **argv)
 	    NULL};
 	struct bk_opt opts[] = {
 	    {0, "open", BK_OPT_FLAG, .value = &opt.open,
-		.help = "only what is not closed"},
+		.help = "list only ledgers that are not closed"},
 	    {0, "closed", BK_OPT_FLAG, .value = &opt.closed,
-		.help = "only what is closed"},
+		.help = "list only closed ledgers"},
 	    {0, "bookie", BK_OPT_TEXT, .value = &opt.bookie, .arg = "BOOKIE",
-		.help = "only what this bookie stores"},
+		.help = "list only ledgers stored on this bookie"},
 	    {0, "older", BK_OPT_TIME, .value = &opt.older, .arg = "TIME",
-		.help = "only what was made before that"},
+		.help = "list only ledgers created more than TIME ago"},
 	    {0, "orphans", BK_OPT_FLAG, .value = &opt.orphans,
-		.help = "only what a name or a hub has lost"},
+		.help = "list only ledgers left behind by a log or hub"},
 	    {0, "names", BK_OPT_FLAG, .value = &opt.names,
-		.help = "names instead of ledgers"},
+		.help = "list named logs instead of ledgers"},
 	    BK_ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
@@ -230,14 +230,16 @@ command_list(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "list",
 	    .usage = "[OPTION...] [NAME]",
-	    .purpose = "list ledgers, one a line",
+	    .purpose =
+		"list all ledgers, or those of the named log NAME, one per "
+		"line",
 	    .examples = examples,
 	    .opts = opts};
 	struct bk_session *s;
 	int i = bk_opt_parse(&program, argc, argv), status;
 
 	if (argc - i > 1)
-		bk_usage("one name at a time");
+		bk_usage("expected at most one log name");
 	call_expect_names(argv + i, argc - i);
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(argc - i, argv + i));

@@ -87,7 +87,7 @@ look_at_all(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 	struct bk_progress_now now = {.total = n};
 	const struct bk_progress_work work = {
 	    .target = m->target->text,
-	    .what = "ledgers looked at",
+	    .what = "ledgers checked",
 	    .look = bk_progress_copy,
 	    .arg = &now,
 	};

@@ -44,7 +44,9 @@ command_owner(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "owner",
 	    .usage = "[OPTION...] LEDGER...",
-	    .purpose = "which name a ledger belongs to; exit 1 if to none",
+	    .purpose =
+		"show the named log or hub shard that owns a ledger; exit 1 "
+		"if none does",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
@@ -52,10 +54,10 @@ command_owner(int argc, char **argv)
 	struct bk_rows *o;
 
 	if (i == argc)
-		bk_usage("which ledger?");
+		bk_usage("missing ledger id");
 	for (k = i; k < argc; k++)
 		if (call_target(argv[k]).is_name)
-			bk_usage("'%s' is no ledger's id", argv[k]);
+			bk_usage("'%s' is not a ledger id", argv[k]);
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(argc - i, argv + i));
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),

@@ -54,7 +54,8 @@ take_quorum(struct bk_chain *c)
 	if (opt.ensemble == 0 && opt.write == 0 && opt.ack == 0)
 		return;
 	if (bk_ledger_params_check(&p) != BK_OK)
-		bk_usage("-E, -W and -A go together: %d >= E >= W >= A >= 1",
+		bk_usage("-E, -W and -A must be given together, with %d >= E "
+			 ">= W >= A >= 1",
 		    BK_ENSEMBLE_MAX);
 	c->ensemble_size = p.ensemble_size;
 	c->write_quorum = p.write_quorum;
@@ -86,14 +87,15 @@ command_set(int argc, char **argv)
 	    COPIES_OPTS(opt, 0),
 	    SETTINGS_OPTS(opt.settings),
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "check only"},
+		.help = "check the options, but change nothing"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "set",
 	    .usage = "[OPTION...] NAME...",
-	    .purpose = "change what a name says of its ledgers; 0 is no limit",
+	    .purpose = "change a named log's quorum, rollover and retention; 0 "
+		       "removes a limit",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
@@ -104,9 +106,10 @@ command_set(int argc, char **argv)
 	take_quorum(&settings);
 	settings_apply(&opt.settings, &settings);
 	if (i == argc)
-		bk_usage("which name?");
+		bk_usage("missing log name");
 	if (!is_anything_given())
-		bk_usage("set what?");
+		bk_usage("nothing to change; give a quorum, --roll-* or "
+			 "--keep-* option");
 	call_expect_names(argv + i, argc - i);
 	if ((s = call_open(CALL_STORE)) == NULL)
 		return (call_nothing(argc - i, argv + i));

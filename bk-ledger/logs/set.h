@@ -15,28 +15,36 @@ struct settings {
 
 #define SETTINGS_OPTS(s) \
 	{0, "roll-size", BK_OPT_SIZE, .value = &(s).roll_size, \
-	    .arg = "SIZE", .help = "of a name: a new ledger after SIZE"}, \
+	    .arg = "SIZE", \
+	    .help = "named log: start a new ledger after SIZE bytes"}, \
 	{0, "roll-time", BK_OPT_TIME, .value = &(s).roll_time, \
-	    .arg = "TIME", .help = "of a name: a new ledger after TIME"}, \
+	    .arg = "TIME", \
+	    .help = "named log: start a new ledger after TIME"}, \
 	{0, "keep-size", BK_OPT_SIZE, .value = &(s).keep_size, \
-	    .arg = "SIZE", .help = "of a name: drop what is beyond SIZE"}, \
+	    .arg = "SIZE", \
+	    .help = "named log: retain only the newest SIZE bytes"}, \
 	{0, "keep-time", BK_OPT_TIME, .value = &(s).keep_time, \
-	    .arg = "TIME", .help = "of a name: drop what is older"}, \
+	    .arg = "TIME", \
+	    .help = "named log: retain entries only for TIME"}, \
 	{0, "keep-count", BK_OPT_INT, .value = &(s).keep_count, \
-	    .arg = "N", .help = "of a name: drop all but N ledgers", \
+	    .arg = "N", \
+	    .help = "named log: retain only the newest N ledgers", \
 	    .max = INT64_MAX}
 
 /* How many copies its entries have, and on how many bookies. */
 #define COPIES_OPTS(o, flags) \
-	{'E', "ensemble", BK_OPT_INT, flags, .value = &(o).ensemble, .arg = "N", \
-	    .help = "bookies that hold a stretch", .min = 1, \
-	    .max = BK_ENSEMBLE_MAX}, \
-	{'W', "write-quorum", BK_OPT_INT, flags, .value = &(o).write, .arg = "N", \
-	    .help = "copies of each entry", .min = 1, \
-	    .max = BK_ENSEMBLE_MAX}, \
-	{'A', "ack-quorum", BK_OPT_INT, flags, .value = &(o).ack, .arg = "N", \
-	    .help = "copies that confirm it", .min = 1, \
-	    .max = BK_ENSEMBLE_MAX}
+	{'E', "ensemble", BK_OPT_INT, flags, .value = &(o).ensemble, \
+	    .arg = "N", \
+	    .help = "number of bookies to stripe the entries over", \
+	    .min = 1, .max = BK_ENSEMBLE_MAX}, \
+	{'W', "write-quorum", BK_OPT_INT, flags, .value = &(o).write, \
+	    .arg = "N", \
+	    .help = "number of replicas of each entry", \
+	    .min = 1, .max = BK_ENSEMBLE_MAX}, \
+	{'A', "ack-quorum", BK_OPT_INT, flags, .value = &(o).ack, \
+	    .arg = "N", \
+	    .help = "number of replicas that must acknowledge an entry", \
+	    .min = 1, .max = BK_ENSEMBLE_MAX}
 /* clang-format on */
 
 /* Those that were given, into a chain's record. */

@@ -336,25 +336,25 @@ command_show(int argc, char **argv)
 	    NULL};
 	struct bk_opt opts[] = {
 	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
-		.help = "one JSON object a line"},
+		.help = "print one JSON object per line"},
 	    {0, "map", BK_OPT_FLAG, .value = &opt.map,
-		.help = "draw which bookie holds what, and what is missing"},
+		.help = "draw a map of the stored and missing replicas"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "show",
 	    .usage = "[-J | --map] LEDGER|NAME...",
-	    .purpose = "show a ledger or name in full",
+	    .purpose = "show the metadata of ledgers or named logs",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
 	struct bk_session *s;
 
 	if (i == argc)
-		bk_usage("which ledger or name?");
+		bk_usage("missing ledger id or log name");
 	if (opt.json && opt.map)
-		bk_usage("only one of -J and --map");
+		bk_usage("use only one of -J and --map");
 	if ((s = call_open(opt.map ? CALL_ANSWERS : CALL_STORE)) == NULL)
 		return (call_nothing(argc - i, argv + i));
 	for (; i < argc; i++) {

@@ -147,33 +147,35 @@ command_truncate(int argc, char **argv)
 		"bk-ledger truncate -n --size 10G mylog", NULL};
 	struct bk_opt opts[] = {
 	    {0, "before", BK_OPT_TEXT, .value = &opt.before, .arg = "L[:E]",
-		.help = "ledgers before this one"},
+		.help = "delete the ledgers before ledger L"},
 	    {0, "older", BK_OPT_TIME, .value = &opt.older, .arg = "TIME",
-		.help = "ledgers whose entries are all older"},
+		.help = "delete ledgers with no entry newer than TIME"},
 	    {0, "size", BK_OPT_SIZE, .value = &opt.size, .arg = "SIZE",
-		.help = "all but the newest SIZE bytes"},
+		.help = "keep only the ledgers with the newest SIZE bytes"},
 	    {0, "count", BK_OPT_INT, .value = &opt.count, .arg = "N",
-		.help = "all but the newest N ledgers", .max = INT64_MAX},
+		.help = "keep only the newest N ledgers", .max = INT64_MAX},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "drop nothing, show what would go"},
-	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+		.help = "show what would be deleted, but delete nothing"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "truncate",
 	    .usage = "[OPTION...] NAME...",
-	    .purpose = "drop the oldest ledgers of a name",
+	    .purpose = "delete the oldest ledgers of a named log",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
 	struct bk_session *s;
 
 	if (i == argc)
-		bk_usage("which name?");
+		bk_usage("missing log name");
 	if (opt.before == NULL && opt.older == 0 && opt.size < 0 &&
 	    opt.count < 0)
-		bk_usage("how far? --before, --older, --size or --count");
+		bk_usage("missing limit; give --before, --older, --size or "
+			 "--count");
 	call_expect_names(argv + i, argc - i);
 	bk_confirm(opt.yes || opt.dry_run, "truncate %s%s", argv[i],
 	    argc - i > 1 ? " and more" : "");

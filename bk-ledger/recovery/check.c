@@ -356,8 +356,9 @@ check_all(const struct checking *like)
 	int code;
 
 	k.ids = ids;
-	code = status == BK_OK ? check_ledgers(&k) :
-				 bk_session_fail(status, "check");
+	code = status == BK_OK ?
+	    check_ledgers(&k) :
+	    bk_session_fail(status, "cannot list the ledgers");
 	free(ids);
 	return (code);
 }
@@ -402,7 +403,8 @@ ask_for_audit(struct bk_session *s)
 	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
 	if ((status = call_result(&a.wait)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
-		    "no auditor: run 'bk-ledger replicate --follow'");
+		    "cannot request an audit: the cluster has no "
+		    "auditor; run 'bk-ledger replicate --follow'");
 		return (EX_UNAVAILABLE);
 	}
 	if (status == BK_OK) {
@@ -410,7 +412,9 @@ ask_for_audit(struct bk_session *s)
 		bk_under_set_delay(&s->tree, a.seconds, call_done, &a.wait);
 		status = call_result(&a.wait);
 	}
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "audit"));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot request an audit"));
 }
 
 int
@@ -420,9 +424,9 @@ command_check(int argc, char **argv)
 	    "bk-ledger check numbers", "bk-ledger check --deep 12", NULL};
 	struct bk_opt opts[] = {
 	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
-		.help = "read every entry from every bookie"},
+		.help = "read and verify every replica of every entry"},
 	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
-		.help = "have the auditor look for lost bookies"},
+		.help = "make the auditor look for lost bookies now"},
 	    BK_ROWS_OPTS(opt.style),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
@@ -430,14 +434,16 @@ command_check(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "check",
 	    .usage = "[OPTION...] [LEDGER|NAME...]",
-	    .purpose = "find what is short of copies; exit 1 if anything is",
+	    .purpose =
+		"list under-replicated ledger fragments; exit 1 if there are "
+		"any",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
 	struct bk_session *s;
 
 	if (opt.now && i < argc)
-		bk_usage("--now takes no ledger");
+		bk_usage("--now takes no operands");
 	if ((s = call_open(opt.now ? CALL_BOOKIES : CALL_REPAIRS)) == NULL)
 		return (call_nothing(argc - i, argv + i));
 	if (opt.now)

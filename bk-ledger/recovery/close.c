@@ -125,7 +125,10 @@ close_name(struct bk_session *s, const char *name)
 		return (EX_OK);
 	}
 	if (opt.lose)
-		bk_confirm(opt.yes, "give up the lost entries of %s", name);
+		bk_confirm(opt.yes,
+		    "permanently give up the entries of %s that have no "
+		    "replica left",
+		    name);
 	hold =
 	    bk_hold_open(&s->client, name, &chain, opt.fence, NULL, taken, &t);
 	if (hold == NULL)
@@ -158,7 +161,10 @@ lose(struct bk_session *s, const char *operand)
 		    "'hub-sub -s NAME -c 0 TOPIC'",
 		    operand);
 	bk_ledger_meta_fini(&m);
-	bk_confirm(opt.yes, "give up what is lost of ledger %s", operand);
+	bk_confirm(opt.yes,
+	    "permanently give up the entries of ledger %s that have no "
+	    "replica left",
+	    operand);
 	return (lose_entries(s, t.ledger_id, false));
 }
 
@@ -214,7 +220,7 @@ run(const struct bk_program *program, int argc, char **argv)
 	struct bk_session *s;
 
 	if (i == argc)
-		bk_usage("which ledger or name?");
+		bk_usage("missing ledger id or log name");
 	read_password();
 	if ((s = call_open(CALL_REPAIRS)) == NULL)
 		return (call_nothing(argc - i, argv + i));
@@ -229,9 +235,9 @@ run(const struct bk_program *program, int argc, char **argv)
 
 static struct bk_opt options[] = {
     {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-	.help = "change nothing, show the state"},
+	.help = "show the current state, but change nothing"},
     {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
-	.help = "also a name whose writer lives"},
+	.help = "close a named log even if its writer is running"},
     BK_PASSWORD_OPT(opt.password_file),
     BK_COMMON_OPTS,
     BK_OPT_END,
@@ -245,7 +251,7 @@ command_close(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "close",
 	    .usage = "[OPTION...] LEDGER|NAME...",
-	    .purpose = "end what has lost its writer",
+	    .purpose = "close a ledger or named log whose writer has stopped",
 	    .examples = examples,
 	    .opts = options};
 
@@ -257,12 +263,13 @@ command_recover(int argc, char **argv)
 {
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "change nothing, show the state"},
+		.help = "show the current state, but change nothing"},
 	    {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
-		.help = "also a name whose writer lives"},
+		.help = "close a named log even if its writer is running"},
 	    {0, "lose-entries", BK_OPT_FLAG, .value = &opt.lose,
-		.help = "give up what has no copy left"},
-	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes, .help = "do not ask"},
+		.help = "permanently give up entries with no replica left"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
 	    BK_PASSWORD_OPT(opt.password_file),
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
@@ -273,7 +280,9 @@ command_recover(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "recover",
 	    .usage = "[OPTION...] LEDGER|NAME...",
-	    .purpose = "fence, find the end, close",
+	    .purpose =
+		"fence a ledger or named log, find its last entry and close "
+		"it",
 	    .examples = examples,
 	    .opts = opts};
 

@@ -34,7 +34,8 @@ static void
 elected(void *arg, bool auditor)
 {
 	(void)arg;
-	bk_log(BK_LOG_INFO, "%s the auditor", auditor ? "now" : "no more");
+	bk_log(BK_LOG_INFO, "this process is %s the auditor",
+	    auditor ? "now" : "no longer");
 }
 
 static void
@@ -43,11 +44,15 @@ away(void *arg, size_t bookies)
 	(void)arg;
 	if (bookies > 0)
 		bk_log(BK_LOG_WARNING,
-		    bookies == 1 ? "%zu bookie is away" :
-				   "%zu bookies are away",
+		    bookies == 1 ?
+			"%zu bookie is down; its ledgers will be repaired "
+			"unless it returns in time" :
+			"%zu bookies are down; their ledgers "
+			"will be repaired unless they return in "
+			"time",
 		    bookies);
 	else
-		bk_log(BK_LOG_INFO, "no bookie is away");
+		bk_log(BK_LOG_INFO, "all bookies are registered again");
 }
 
 static void
@@ -55,7 +60,8 @@ tell_look(struct service *s, const char *what, enum bk_status status,
     size_t ledgers, size_t marked)
 {
 	if (status != BK_OK) {
-		bk_log(BK_LOG_WARNING, "%s: %s; trying again", what,
+		bk_log(BK_LOG_WARNING,
+		    "%s of all ledgers failed: %s; trying again", what,
 		    bk_status_text(status));
 		return;
 	}
@@ -81,7 +87,9 @@ static void
 unreadable(void *arg, int64_t ledger_id)
 {
 	(void)arg;
-	bk_log(BK_LOG_WARNING, "ledger %" PRId64 ": unreadable metadata",
+	bk_log(BK_LOG_WARNING,
+	    "ledger %" PRId64 ": skipped by the audit because its metadata "
+	    "is unreadable",
 	    ledger_id);
 }
 
@@ -101,17 +109,19 @@ done(void *arg, int64_t ledger_id, enum bk_status status,
 {
 	(void)arg;
 	if (status == BK_OK)
-		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": whole%s", ledger_id,
-		    result->recovered ? ", and closed" : "");
+		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": fully replicated%s",
+		    ledger_id,
+		    result->recovered ? " and closed by recovery" : "");
 	else if (status != BK_EHELD && result->entry >= 0)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 " entry %" PRId64
-		    ": no copy can be had: %s; trying again later",
+		    "ledger %" PRId64 " entry %" PRId64 ": cannot read any "
+		    "replica: %s; trying again later",
 		    ledger_id, result->entry, bk_status_text(status));
 	else if (status != BK_EHELD)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 ": %s; trying again later", ledger_id,
-		    bk_status_text(status));
+		    "ledger %" PRId64 ": repair failed: %s; trying again "
+		    "later",
+		    ledger_id, bk_status_text(status));
 }
 
 static void
@@ -120,8 +130,8 @@ mended(void *arg, int64_t ledger_id, int64_t first, int64_t last,
 {
 	(void)arg;
 	bk_log(BK_LOG_INFO,
-	    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64
-	    ": %s: copied to %s",
+	    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64 ": replicas of "
+	    "bookie %s copied to %s",
 	    ledger_id, first, last, from, to);
 }
 
@@ -129,14 +139,16 @@ static void
 switched(void *arg, bool off)
 {
 	(void)arg;
-	bk_log(BK_LOG_INFO, "repair is switched %s", off ? "off" : "on");
+	bk_log(BK_LOG_INFO, "automatic repair is switched %s",
+	    off ? "off" : "on");
 }
 
 static void
 worker_failed(void *arg, enum bk_status status)
 {
 	(void)arg;
-	bk_log(BK_LOG_WARNING, "marked ledgers: %s; trying again",
+	bk_log(BK_LOG_WARNING,
+	    "cannot list the under-replicated ledgers: %s; trying again",
 	    bk_status_text(status));
 }
 
@@ -179,7 +191,7 @@ on_signal(void *arg, int signo)
 {
 	struct service *s = arg;
 
-	bk_log(BK_LOG_INFO, "signal %d: ending", signo);
+	bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
 	bk_notify("STOPPING=1");
 	bk_loop_stop(s->session->loop);
 }

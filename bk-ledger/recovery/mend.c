@@ -54,8 +54,8 @@ mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
 
 	if (bk_common.verbose > 0)
 		bk_log(BK_LOG_INFO,
-		    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64
-		    ": %s: copied to %s",
+		    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64 ": "
+		    "replicas of bookie %s copied to %s",
 		    j->ledger_id, first, last, from, to);
 }
 
@@ -79,7 +79,7 @@ waits(void *arg, enum bk_status why, const char *who)
 	if (bk_common.verbose > 0)
 		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": waiting: %s",
 		    j->ledger_id,
-		    why == BK_EHELD ? "someone else repairs it" :
+		    why == BK_EHELD ? "another process is repairing it" :
 				      bk_status_text(why));
 }
 
@@ -113,7 +113,7 @@ got_holder(void *arg, enum bk_status status, const char *text)
 	struct holder *h = arg;
 
 	(void)snprintf(h->who, sizeof(h->who), "%s",
-	    text != NULL ? text : "someone else");
+	    text != NULL ? text : "another process");
 	call_done(&h->wait, status);
 }
 
@@ -140,8 +140,9 @@ fail(struct bk_session *s, const struct job *j)
 		return (fail_held(s, j));
 	case BK_ENOTENOUGH:
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64
-		    ": not enough bookies: no spare for what is lost",
+		    "ledger %" PRId64 ": not enough bookies: no spare "
+		    "bookie can take the missing replicas; start another "
+		    "writable bookie",
 		    j->ledger_id);
 		return (EX_UNAVAILABLE);
 	case BK_ENOENTRY:
@@ -152,10 +153,10 @@ fail(struct bk_session *s, const struct job *j)
 		if (r->entry < 0)
 			break;
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64 " entry %" PRId64
-		    ": no good copy is left on bookies that run; start the "
-		    "others, or give up what is lost: "
-		    "bk-ledger recover --lose-entries %" PRId64,
+		    "ledger %" PRId64 " entry %" PRId64 ": no running bookie "
+		    "has an intact replica; start the other bookies, or "
+		    "accept the loss with: bk-ledger recover "
+		    "--lose-entries %" PRId64,
 		    j->ledger_id, r->entry, j->ledger_id);
 		return (NO);
 	case BK_EUNREACHABLE:
@@ -163,9 +164,10 @@ fail(struct bk_session *s, const struct job *j)
 		if (r->entry < 0)
 			break;
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64 " entry %" PRId64
-		    ": its copies cannot be had now; start their bookies, or "
-		    "bk-ledger recover --lose-entries %" PRId64,
+		    "ledger %" PRId64 " entry %" PRId64 ": the bookies that "
+		    "may have it are unreachable; start them, or accept "
+		    "the loss with: bk-ledger recover --lose-entries "
+		    "%" PRId64,
 		    j->ledger_id, r->entry, j->ledger_id);
 		return (EX_TEMPFAIL);
 	default:
@@ -267,7 +269,7 @@ mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
 	struct mending m = {.session = s, .options = &o, .ids = ids, .n = n};
 	const struct bk_progress_work work = {
 	    .target = o.target,
-	    .what = "ledgers mended",
+	    .what = "ledgers repaired",
 	    .look = look,
 	    .arg = &m,
 	};

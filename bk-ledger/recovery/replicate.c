@@ -84,8 +84,9 @@ mend_all(struct bk_session *s, const struct mend_options *o)
 	int64_t *ids;
 	size_t n;
 	enum bk_status status = call_walk(s, &ids, &n);
-	int code = status == BK_OK ? mend_ledgers(s, ids, n, o) :
-				     bk_session_fail(status, "ledgers");
+	int code = status == BK_OK ?
+	    mend_ledgers(s, ids, n, o) :
+	    bk_session_fail(status, "cannot list the ledgers");
 
 	free(ids);
 	return (code);
@@ -148,40 +149,45 @@ command_replicate(int argc, char **argv)
 	    "bk-ledger replicate --off=2h", NULL};
 	struct bk_opt opts[] = {
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
-		.help = "change nothing, show what is short of copies"},
+		.help = "only list the under-replicated fragments"},
 	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
-		.help = "ledgers at a time (4)", .min = 1, .max = 64},
+		.help = "repair N ledgers at a time (default 4)", .min = 1,
+		.max = 64},
 	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
-		.help = "read every entry from every bookie"},
+		.help = "read and verify every replica of every entry"},
 	    {0, "grace", BK_OPT_TIME, .value = &opt.grace, .arg = "TIME",
-		.help = "for a writer or bookie to come back (30s)"},
+		.help = "wait TIME for a writer or bookie (default 30s)"},
 	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
-		.help = "bytes a second, of each job"},
+		.help = "limit each job to SIZE bytes per second"},
 	    {0, "wait", BK_OPT_TIME, .value = &opt.wait, .arg = "TIME",
-		.help = "for someone else who repairs (60s)"},
+		.help = "wait TIME for another repair's lock (default 60s)"},
 	    {0, "follow", BK_OPT_FLAG, .value = &opt.follow,
-		.help = "as a service: find what is lost, and mend it"},
+		.help = "run as a service that finds and repairs losses"},
 	    {0, "check-every", BK_OPT_TIME, BK_OPT_HIDDEN, &opt.check_every,
-		.arg = "TIME", .help = "with --follow: every ledger (7d)"},
+		.arg = "TIME",
+		.help = "with --follow: full check interval (default 7d)"},
 	    {0, "ready-fd", BK_OPT_INT, BK_OPT_HIDDEN, &opt.ready_fd,
-		.arg = "FD", .help = "with --follow: newline to FD when ready",
+		.arg = "FD",
+		.help = "with --follow: write a newline to FD when ready",
 		.min = 0, .max = INT_MAX},
 	    {0, "status", BK_OPT_FLAG, .value = &opt.status,
-		.help = "what needs repair, and who repairs"},
+		.help = "show the auditor and the ledgers awaiting repair"},
 	    {0, "on", BK_OPT_FLAG, .value = &opt.on,
-		.help = "repair in the whole cluster"},
+		.help = "enable automatic repair in the whole cluster"},
 	    {0, "off", BK_OPT_TIME, .value = &opt.off, .arg = "TIME",
-		.help = "none, for so long", .min = BK_SECOND,
+		.help = "disable automatic repair for TIME", .min = BK_SECOND,
 		.max = 365 * 86400 * BK_SECOND},
 	    {'J', "json", BK_OPT_FLAG, BK_OPT_HIDDEN, &opt.style.json,
-		.help = "with --status and -n: as JSON"},
+		.help = "with --status or -n: print JSON"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "replicate",
 	    .usage = "[OPTION...] [LEDGER|NAME...]",
-	    .purpose = "give back the copies that ledgers are short of",
+	    .purpose =
+		"repair under-replicated ledgers by copying their missing "
+		"replicas",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
@@ -189,9 +195,9 @@ command_replicate(int argc, char **argv)
 	struct bk_session *s;
 
 	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
-		bk_usage("only one of --follow, --status, --on and --off");
+		bk_usage("use only one of --follow, --status, --on and --off");
 	if (whole && i < argc)
-		bk_usage("--follow, --status, --on and --off take no ledger");
+		bk_usage("--follow, --status, --on and --off take no operands");
 	s = call_open(whole ? CALL_BOOKIES : CALL_REPAIRS);
 	if (s == NULL)
 		return (call_nothing(argc - i, argv + i));
