@@ -1,32 +1,32 @@
-# figures: how speed, latency, memory and failover go with the load, as tables and
-# as pictures drawn from them. Loaded by run, after hubs.bash.
+# figures.bash: tables and graphs of throughput, latency, memory and failover time
+# as the load grows. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# Where they go: beside RESULTS if that is written.
+# The output folder. With -w it is t/bench/figures.
 figures=build/figures
 
-# Adds of 128 bytes: so many on their way at a time, over so many ledgers.
+# Varies the number of ledgers and of outstanding adds, with entries of 128 bytes.
 add_points() {
-	local ledgers under_way n out
-	echo '# ledgers, adds on their way, adds/s, p50, p99, p99.9 and longest in us'
+	local ledgers outstanding n out
+	echo '# ledgers, outstanding adds, adds/s, p50, p99, p99.9 and longest in us'
 	for ledgers in 1 400 100000; do
-		for under_way in 1 4 16 64 256 1024 4096; do
-			fresh
+		for outstanding in 1 4 16 64 256 1024 4096; do
+			reset_servers
 			start_bookie b1
-			n=$((under_way * 2000))
+			n=$((outstanding * 2000))
 			[ "$n" -lt 400000 ] || n=400000
-			out=$("$tools/adds" -l $ledgers -o $under_way -n $n \
+			out=$("$tools/adds" -l $ledgers -o $outstanding -n $n \
 			    "$address") || die adds
-			echo "$ledgers $under_way $out"
+			echo "$ledgers $outstanding $out"
 		done
 		printf '\n\n'
 	done
 }
 
-# Up to as many topics as the measurements of hubs have, ten subscriptions each.
+# Varies the number of topics up to BENCH_TOPICS, with ten subscriptions each.
 topic_points() {
 	local most=$topics bytes
-	echo '# topics, bytes of the hub, ms until another one has stored messages'
+	echo '# topics, resident bytes of the hub, ms until publishing resumes after failover'
 	for topics in 1000 10000 100000 1000000; do
 		[ "$topics" -le "$most" ] || break
 		subscriptions=$((topics * 10))
@@ -40,11 +40,11 @@ topic_points() {
 	hub=
 }
 
-draw() {
+measure_figures() {
 	[ -z "$write" ] || figures=t/bench/figures
 	mkdir -p $figures
 	add_points >$figures/adds.txt
 	topic_points >$figures/topics.txt
 	gnuplot -e "folder='$figures'" t/bench/figures.gnuplot || die gnuplot
-	echo "figures  $figures/*.svg, and the same as png"
+	echo "bench: the graphs are in $figures" >&2
 }

@@ -1,4 +1,4 @@
-# Draws what figures.bash has measured, each picture as SVG and as PNG:
+# Draws the tables of figures.bash as SVG and PNG graphs:
 #	gnuplot -e "folder='t/bench/figures'" t/bench/figures.gnuplot
 
 set style data linespoints

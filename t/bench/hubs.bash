@@ -1,18 +1,18 @@
-# hubs: topics by the million, on one hub over one real bookie, each message and
-# subscription stored before it counts; nats-server, which stores nothing, on the
-# other side. Loaded by run.
+# hubs.bash: one hub and one bookie with a million topics. A message or subscription
+# counts only once it is stored. The peer is nats-server, which stores nothing.
+# Loaded by run.
 #
-# BENCH_TOPICS is how many topics there are, each with ten subscribers.
+# BENCH_TOPICS sets the number of topics. Each has ten subscriptions.
 # shellcheck shell=bash disable=SC2154
 
 topics=${BENCH_TOPICS:-1000000}
 subscriptions=$((topics * 10))
 PATH=$PATH:/usr/sbin # nats-server
-hub=                 # the process that has all of them, and where it serves
+hub=                 # the process id of the hub that owns all topics
 hub_address=
-nats_bytes=          # of a server with as many subscriptions
+nats_bytes=          # nats-server's memory with as many subscriptions
 
-# start_hub NAME [OPTION...]: sets address; its pid is the last of pids.
+# start_hub NAME [OPTION...]: sets $address and appends the process id to $pids.
 start_hub() {
 	local name=$1 home=$dir/$1
 	shift
@@ -24,7 +24,7 @@ start_hub() {
 	await_ready "$name"
 }
 
-# restart: bookie and hub are killed, and started again.
+# Kills the bookie and the hub, and starts them again.
 restart() {
 	kill_bookies
 	rm -f "$dir"/b1/ready "$dir"/b1/ports
@@ -35,8 +35,8 @@ restart() {
 
 scale() { "$tools/hub_scale" "$@" "$hub_address" || die "hub_scale $*"; }
 
-# figure FILTER: of the hub h1.
-figure() {
+# metric FILTER: prints a metric of the hub h1, selected by a jq filter.
+metric() {
 	kill -USR1 "$hub"
 	for _ in $(seq 200); do
 		grep '^{' "$dir/h1/log" && break
@@ -44,14 +44,14 @@ figure() {
 	done | jq "$1"
 }
 
-# build: all subscriptions on a hub of their own; sets rate, how many were made a
-# second. They outlast a kill.
+# Creates all subscriptions on a new hub and sets $rate to their number per second.
+# It then checks that they survive SIGKILL.
 build() {
-	fresh
+	reset_servers
 	restart
 	rate=$(scale -t "$topics" subscribe) || exit
 	restart
-	[ "$(figure .subscriptions)" = "$subscriptions" ] ||
+	[ "$(metric .subscriptions)" = "$subscriptions" ] ||
 	    die "subscriptions are missing"
 }
 
@@ -62,8 +62,8 @@ need_hub() {
 
 resident() { awk '/^VmRSS/ {printf "%.0f\n", $2 * 1024}' "/proc/$1/status"; }
 
-# nats ARGS...: what nats_load prints on a server of its own, and how much memory
-# that has then.
+# nats ARGS...: runs nats_load against a new server. Prints the rate and the
+# server's resident memory.
 nats() {
 	local port pid rate
 	port=$(t/lib/shell/free-port)
@@ -80,19 +80,19 @@ nats() {
 	[ -n "$rate" ] || die "nats_load $*"
 }
 
-# Its best is with one connection: several wait for each other.
+# nats-server subscribes fastest with one connection, because several contend.
 nats_subscribe() { nats -c 1 -n "$subscriptions" subscribe; }
 
-nine() {
+measure_hub_memory() {
 	local bytes
 	need_hub
 	bytes=$(resident "$hub")
 	[ -n "$nats_bytes" ] || nats_bytes=$(nats_subscribe | second)
-	say 9 "bytes a topic, 10 subscriptions; nats-server" \
-	    $((bytes / topics)) $((nats_bytes / topics)) "at most 400 bytes"
+	report "bytes per topic, 10 idle subscriptions" $((bytes / topics)) "<= 400"
+	compare "the same" nats-server $((bytes / topics)) $((nats_bytes / topics)) ""
 }
 
-ten() {
+measure_subscribe() {
 	local a=() b=() i rate
 	for i in 1 2 3; do
 		build
@@ -100,27 +100,27 @@ ten() {
 		[ "$i" = 3 ] || b+=("$(nats_subscribe)")
 	done
 	nats_bytes=$(printf '%s\n' "${b[@]}" | second | median)
-	say 10 "durable subscriptions/s; nats-server's plain" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | first | median_max)" "at least 1"
+	compare "durable subscriptions/s" nats-server \
+	    "$(middle "${a[@]}")" \
+	    "$(printf '%s\n' "${b[@]}" | first | maximum)" ">= 1"
 }
 
-# Each message to a tenth of the topics comes to ten subscribers; on the other
-# side there is one topic.
-eleven() {
+# The messages are spread over a tenth of the topics, and each reaches ten
+# subscribers. nats-server has a single topic.
+measure_deliver() {
 	local a=() b=() i
 	need_hub
 	for i in 1 2 3; do
 		a+=("$(scale -t $((topics / 10)) -n "$topics" deliver)")
 		[ "$i" = 3 ] || b+=("$(nats -n "$topics" deliver | first)")
 	done
-	say 11 "deliveries/s, 1 to 10, 128 B; nats-server" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | median_max)" "at least 0.5"
+	compare "deliveries/s, 1 to 10, 128 B" nats-server \
+	    "$(middle "${a[@]}")" \
+	    "$(largest "${b[@]}")" ">= 0.5"
 }
 
-# In the end all of it is read, by one subscriber of each topic.
-twelve() {
+# At the end, one subscriber of each topic reads all messages back.
+measure_publish() {
 	local a=() b=() i
 	need_hub
 	for i in 1 2 3; do
@@ -129,14 +129,13 @@ twelve() {
 	done
 	restart
 	scale -t "$topics" -n $((topics * 5)) read >/dev/null
-	say 12 "messages/s stored, over all topics; over 1000" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | median)" "at least 0.6"
+	compare "messages/s stored, $topics topics" "1000 topics" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.6"
 }
 
-# take_over NAME: another hub starts, and the one there is dies, with ten
-# subscribers connected to each hundredth topic. Sets ms: until all of these topics
-# took a message, and until all their subscribers had it.
+# take_over NAME: starts another hub and kills the current one, while every hundredth
+# topic has ten connected subscribers. Sets $ms to two times: until each of those
+# topics has stored a message, and until all their subscribers have received it.
 take_over() {
 	local driver
 	coproc driver { "$tools/hub_takeover" -t "$topics" "$hub_address"; }
@@ -149,15 +148,15 @@ take_over() {
 	hub=${pids[-1]} hub_address=$address
 }
 
-thirteen() {
+measure_failover() {
 	local a=() i ms
 	need_hub
 	for i in 2 3 4; do
 		take_over "h$i"
 		a+=("$ms")
 	done
-	printf '13  %-46s %9s ms, %s ms  (at most 5000)\n' \
-	    "hub killed: all shards publish, all are fed" \
-	    "$(printf '%s\n' "${a[@]}" | first | median)" \
-	    "$(printf '%s\n' "${a[@]}" | second | median)"
+	report "ms until publishing resumes" \
+	    "$(printf '%s\n' "${a[@]}" | first | median)" "<= 5000"
+	report "ms until delivery resumes" \
+	    "$(printf '%s\n' "${a[@]}" | second | median)" "<= 5000"
 }

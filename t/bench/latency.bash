@@ -1,12 +1,9 @@
-# latency: how long adds take while a bookie has other work, and how long one
-# takes to come back. Loaded by run.
+# latency.bash: the latency of adds while a bookie has other work, and the speed
+# of journal replay. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-third() { cut -d' ' -f3; }
-fourth() { cut -d' ' -f4; }
-
-# know FIRST N: puts N ledgers into the store, so that bookies keep them.
-know() {
+# create_ledgers FIRST N: creates metadata, so that garbage collection keeps them.
+create_ledgers() {
 	local id
 	for ((id = $1; id < $1 + $2; id++)); do
 		"$bin/bk-ledger" create --cluster "local:$dir/store" --id "$id" \
@@ -16,20 +13,20 @@ know() {
 
 compact() { "$bin/bk-ledger" compact --cluster "local:$dir/store" "$@"; }
 
-# half_speed: of the bookie's adds, a second.
+# Prints half of the bookie's highest rate of adds.
 half_speed() {
 	local rate
 	rate=$("$tools/adds" -b 9000 "$address" | first)
 	echo $((rate / 2))
 }
 
-# Half of 10 million older entries are collected, and the others copied together.
-four() {
+# Adds run while compaction deletes half of 10 million entries and copies the rest.
+measure_compaction() {
 	local rate ours raw
-	fresh
+	reset_servers
 	start_bookie b1
-	know 1000 400
-	know 2000 200
+	create_ledgers 1000 400
+	create_ledgers 2000 200
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(half_speed)
 	compact
@@ -37,17 +34,17 @@ four() {
 	ours=$("$tools/adds" -r "$rate" -n $((rate * 60)) -o 1000000 "$address") ||
 	    die adds
 	wait $!
-	fresh
+	reset_servers
 	raw=$("$tools/journal_raw" "$dir/raw" 128 $((rate * 30)) "$rate")
-	say 4 "p99.9 us of adds, half speed, compaction; raw" \
-	    "$(fourth <<<"$ours")" "$(fourth <<<"$raw")" "at most 3"
+	compare "p99.9 us, adds during compaction" "raw group commit" \
+	    "$(fourth <<<"$ours")" "$(fourth <<<"$raw")" "<= 3"
 }
 
-# Four readers go through what is not in memory any more, while others add; or one
-# reads it raw, beside raw commits: the disk may stop both for a while.
-eight() {
+# Adds run while four readers read an uncached backlog. The reference is a raw commit
+# loop beside a raw read of the same files, because the disk delays that too.
+measure_backlog() {
 	local a=() b=() i rate readers first
-	fresh
+	reset_servers
 	start_bookie b1
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(($(half_speed) / 2))
@@ -70,9 +67,8 @@ eight() {
 		    third)")
 		stop "${readers[@]}"
 	done
-	say 8 "p99 us of adds, four read the backlog; raw" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | median)" "at most 3"
+	compare "p99 us, adds with 4 backlog readers" "raw group commit" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 3"
 }
 
 stop() {
@@ -80,13 +76,12 @@ stop() {
 	wait "$@" 2>/dev/null
 }
 
-# Bytes a second of a journal, from the start of a bookie that was killed until it
-# is ready.
-fourteen() {
+# Divides the journal's size by the time that a killed bookie needs to become ready.
+measure_replay() {
 	local a=() b=() i size began
 	for i in 1 2 3; do
-		fresh
-		more=(--memory 2G)
+		reset_servers
+		bookie_options=(--memory 2G)
 		start_bookie b1
 		"$tools/adds" -n 5000000 "$address" >/dev/null || die adds
 		kill_bookies
@@ -98,13 +93,12 @@ fourteen() {
 		start_bookie b1
 		a+=("$(awk -v n="$size" -v a="$began" -v b="$EPOCHREALTIME" \
 		    'BEGIN {printf "%d", n / (b - a)}')")
-		more=()
+		bookie_options=()
 		kill_bookies
 		[ "$i" = 3 ] || b+=("$(find "$dir/b1" -name 'journal.*' \
 		    -exec cat {} + >"$dir/all" &&
 		    "$tools/raw_read" "$dir/all" "$size" | first)")
 	done
-	say 14 "bytes/s of journal replayed at a start; raw pread" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | median)" "at least 0.5"
+	compare "bytes/s, journal replay" "raw pread" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.5"
 }

@@ -1,15 +1,15 @@
-# regions: how fast one follows another, on the same processors. Loaded by run,
-# after hubs.
+# regions.bash: replication between two regions that share this machine's
+# processors. Loaded by run.
 # shellcheck shell=bash disable=SC2154
 
-# in_region NAME COMMAND...: in a cluster of its own.
+# in_region NAME COMMAND...: runs the command in the region's folder.
 in_region() {
 	local dir=$dir/$1
 	shift
 	"$@"
 }
 
-# begin_region NAME OTHER: a bookie and a hub that follow the other one.
+# begin_region NAME OTHER: starts a bookie, and a hub that has OTHER as its peer.
 begin_region() {
 	mkdir -p "$dir/$1"
 	in_region "$1" start_bookie b1
@@ -21,17 +21,17 @@ begin_hub() {
 	    --listen "unix:$dir/$1/socket" --peer "$2=unix:$dir/$2/socket"
 }
 
-# arrived REGION: messages that came there.
+# arrived REGION: prints the number of messages that the region has received.
 arrived() {
 	"$bin/hub-relay" --hub "unix:$dir/$1/socket" --list regions -J | jq .received
 }
 
-# Messages a second that arrive, while the other region publishes as fast as it
-# can; and what it publishes.
-fifteen() {
+# Compares the rate at which messages arrive with the rate at which the other region
+# publishes them at full speed.
+measure_region() {
 	local a=() b=() began published n=1000000
 	for _ in 1 2 3; do
-		fresh
+		reset_servers
 		echo '* plain' >"$dir/plain"
 		begin_region near far
 		begin_region far near
@@ -44,30 +44,29 @@ fifteen() {
 		b+=("$(rate_since "$began" "$published" $n)")
 		a+=("$(rate_since "$began" "$EPOCHREALTIME" $n)")
 	done
-	say 15 "messages/s that reach another region; published" \
-	    "$(printf '%s\n' "${a[@]}" | median)" \
-	    "$(printf '%s\n' "${b[@]}" | median)" "at least 0.7"
+	compare "messages/s replicated, 1 topic" "publish rate" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.7"
 }
 
 rate_since() { # BEGAN ENDED COUNT
 	awk -v a="$1" -v b="$2" -v n="$3" 'BEGIN {printf "%d\n", n / (b - a)}'
 }
 
-# links_between: connections that the hub of "near" has from the other one.
+# Prints the number of connections from the other region to the hub of "near".
 links_between() {
 	ss -xH state established src "$dir/near/socket" | wc -l
 }
 
-# publish_to COUNT: a message to each of the first topics, in region near.
+# publish_to COUNT: publishes one message to each of the first COUNT topics.
 publish_to() { scale -t "$1" -n "$1" -c 1 publish >/dev/null; }
 
-# await_arrival COUNT: prints for how many ms, since $began.
+# await_arrival COUNT: waits for COUNT messages, and prints the ms since $began.
 await_arrival() {
 	for _ in $(seq 6000); do
 		[ "$(arrived far)" = "$1" ] && break
 		sleep 0.05
 	done
-	[ "$(arrived far)" = "$1" ] || die "$(arrived far) of $1 came"
+	[ "$(arrived far)" = "$1" ] || die "$(arrived far) of $1 messages arrived"
 	awk -v a="$began" -v b="$EPOCHREALTIME" \
 	    'BEGIN {printf "%d\n", 1000 * (b - a)}'
 }
@@ -75,12 +74,12 @@ await_arrival() {
 # kill_hub PID
 kill_hub() { kill -9 "$1"; wait "$1" 2>/dev/null; }
 
-# One region subscribes to all topics, the other one publishes to each. Then the
-# hub of either is killed: the time from its start until all shards flow again.
-# In the end each message is there, once.
-links() {
+# One region subscribes to all topics and the other publishes to each. Each hub is
+# then killed in turn, and timed from its restart until all shards replicate again.
+# At the end, every message must have arrived exactly once.
+measure_region_topics() {
 	local near far some=$((topics / 100)) began published ms links memory=() again=()
-	fresh
+	reset_servers
 	echo '* plain' >"$dir/plain"
 	begin_region near far
 	near=${pids[-1]} near_address=$address
@@ -91,8 +90,8 @@ links() {
 	hub_address=$near_address publish_to "$topics"
 	published=$(rate_since "$began" "$EPOCHREALTIME" "$topics")
 	ms=$(await_arrival "$topics") || exit
-	say links "messages/s, each to another topic; published" \
-	    $((topics * 1000 / ms)) "$published" "at least 0.7"
+	compare "messages/s replicated, $topics topics" "publish rate" \
+	    $((topics * 1000 / ms)) "$published" ">= 0.7"
 	links=$(links_between)
 	memory=($(($(resident "$near") / topics)) $(($(resident "$far") / topics)))
 
@@ -110,10 +109,9 @@ links() {
 	again+=("$(await_arrival $((2 * some)))") || exit
 	hub_address=$far_address scale -s 1 -t "$topics" -n $((topics + 2 * some)) \
 	    read >/dev/null
-	printf 'links  %-42s %9s\n' \
-	    "connections, for $topics topics" "$links" \
-	    "bytes a topic, where they are published" "${memory[0]}" \
-	    "bytes a topic, where they are subscribed" "${memory[1]}" \
-	    "ms until all flow, hub that follows killed" "${again[0]}" \
-	    "ms until all flow, hub it follows killed" "${again[1]}"
+	report "connections between the regions" "$links"
+	report "bytes per topic, publishing region" "${memory[0]}"
+	report "bytes per topic, subscribing region" "${memory[1]}"
+	report "ms to resume, subscribing hub killed" "${again[0]}"
+	report "ms to resume, publishing hub killed" "${again[1]}"
 }

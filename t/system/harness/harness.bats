@@ -147,11 +147,13 @@ runs_sleep() {
 	kill "${pid[one]}"
 }
 
-@test "measurements taken again replace their own results only" {
-	printf '%s\n' '# May, all' '1  a' '6  b' '6  c' 'seal  d' >old
-	printf '%s\n' '# June' '6  B' '7  E' >new
-	awk -f "$top/t/bench/replace.awk" new old >once
-	printf '%s\n' '# May, all' '# 6 7: June' '1  a' '6  B' 'seal  d' '7  E' |
-	    diff - once
-	awk -f "$top/t/bench/replace.awk" new once | diff once -
+@test "the benchmark table marks the targets that are missed" {
+	printf '%s\t%s\t%s\t%s\t%s\t%s\n' \
+	    fast rate 30 peer 10 '>= 2' slow rate 19.99 peer 10 '>= 2' \
+	    small bytes 8 '' '' '<= 8' large bytes 9 '' '' '<= 8' \
+	    plain bytes 9 '' '' '' | awk -f "$top/t/bench/table.awk" >table
+	grep -E '^fast .* 3\.00 +>= 2 +met$' table
+	grep -E '^small .* met$' table
+	grep -E '^plain .* 9$' table
+	[ "$(awk '/MISSED/ { printf "%s ", $1 }' table)" = 'slow large ' ]
 }

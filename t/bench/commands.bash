@@ -1,8 +1,8 @@
-# small: what one user waits for, what daemons at rest take, and what is installed.
-# Loaded by run.
+# commands.bash: the response time of single commands, the memory of idle daemons
+# and the installed size. Loaded by run.
 # shellcheck shell=bash disable=SC2154
 
-# median_ms COMMAND...: of 11 runs.
+# median_ms COMMAND...: prints the median duration of 11 runs.
 median_ms() {
 	local began
 	for _ in $(seq 11); do
@@ -12,9 +12,6 @@ median_ms() {
 	done | median | awk '{printf "%.1f\n", $1 / 1000}'
 }
 
-# say_small TEXT FIGURE UNIT BAR
-say_small() { printf 'small  %-44s %8s %s  (at most %s)\n' "$@"; }
-
 first_ever() { echo hi | "$bin/bk-add" t && "$bin/bk-read" t; }
 
 one_line() { echo hi | "$bin/bk-add" t; }
@@ -23,21 +20,23 @@ slowest_help() {
 	local program
 	for program in "$bin"/*; do
 		median_ms "$program" --help
-	done | median_max
+	done | maximum
 }
 
-# All that ask and change nothing.
+# Times every bk-ledger command that changes nothing.
 slowest_query() {
 	local words
 	for words in list 'show t' bookies check cluster dump metrics config \
 	    'replicate --status'; do
 		# shellcheck disable=SC2086 # words
 		median_ms "$bin/bk-ledger" $words
-	done | median_max
+	done | maximum
 }
 
-# What is started on demand under $HOME leaves by itself; not here.
-local_bookies() { pgrep -f "$bin/bk-bookied .*$HOME"; }
+# Stops the on-demand bookies, which would otherwise stay until they are idle.
+stop_local_bookies() {
+	"$bin/bk-ledger" bookies -o '%p\n' | grep -x '[1-9][0-9]*' | xargs -r kill
+}
 
 resident_mb() { awk '/^VmRSS/ {printf "%.1f", $2 / 1024}' "/proc/$1/status"; }
 
@@ -47,7 +46,7 @@ installed_mb() {
 	    awk '{n += $1} END {printf "%.1f", n / 1048576}'
 }
 
-# From a fresh clone to the end of the demo, where the packages are there.
+# Times a clone, the build and the demo. The packages are already installed.
 demo_seconds() {
 	local began=${EPOCHREALTIME/[.,]/}
 	git clone -q . "$dir/clone" || die "git clone"
@@ -56,7 +55,7 @@ demo_seconds() {
 	echo $(((${EPOCHREALTIME/[.,]/} - began) / 1000000))
 }
 
-# ZooKeeper's server, by class, as the tests start it.
+# Starts a ZooKeeper server and initializes a cluster in it.
 start_zookeeper() { # PORT
 	local jars=/usr/share/java/zookeeper.jar:/etc/zookeeper/conf
 	mkdir -p "$dir/zk"
@@ -75,22 +74,23 @@ start_zookeeper() { # PORT
 	die "ZooKeeper did not start"
 }
 
-small() {
+measure_commands() {
 	local began port
+	local -x HOME XDG_STATE_HOME XDG_CONFIG_HOME
 	port=$(t/lib/shell/free-port)
-	fresh
+	reset_servers
 	export HOME=$dir/home XDG_STATE_HOME=$dir/home/state XDG_CONFIG_HOME=$dir/home/config
 	mkdir -p "$HOME"
 	unset BK_CLUSTER BK_CONFIG
 	began=${EPOCHREALTIME/[.,]/}
 	first_ever >/dev/null 2>&1 || die "first add and read"
-	say_small "first ever add and read, nothing configured" \
-	    $(((${EPOCHREALTIME/[.,]/} - began) / 1000)) ms "1000 ms"
-	say_small "one-line bk-add, warm" "$(median_ms one_line)" ms "50 ms"
-	say_small "slowest --help of all programs" "$(slowest_help)" ms "3 ms"
-	say_small "slowest query of bk-ledger, embedded" \
-	    "$(slowest_query)" ms "10 ms"
-	local_bookies | xargs -r kill
+	report "ms, first add and read, no set-up" \
+	    $(((${EPOCHREALTIME/[.,]/} - began) / 1000)) "<= 1000"
+	report "ms, bk-add of one line" "$(median_ms one_line)" "<= 50"
+	report "ms, slowest --help" "$(slowest_help)" "<= 3"
+	report "ms, slowest bk-ledger query, embedded" \
+	    "$(slowest_query)" "<= 10"
+	stop_local_bookies
 	start_zookeeper "$port"
 	export BK_CLUSTER=zk://127.0.0.1:$port/l
 	"$bin/bk-bookied" --listen 127.0.0.1:0 --data "$dir/zk/b1" 2>/dev/null &
@@ -98,15 +98,15 @@ small() {
 	until echo hi | "$bin/bk-add" -E 1 -W 1 -A 1 t 2>/dev/null; do
 		sleep 0.1
 	done
-	say_small "slowest query of bk-ledger, ZooKeeper" \
-	    "$(slowest_query)" ms "25 ms"
+	report "ms, slowest bk-ledger query, ZooKeeper" \
+	    "$(slowest_query)" "<= 25"
 	unset BK_CLUSTER
-	fresh
+	reset_servers
 	start_bookie b1
-	say_small "idle bookie, resident" "$(resident_mb "${pids[-1]}")" MB "8 MB"
+	report "MB resident, idle bookie" "$(resident_mb "${pids[-1]}")" "<= 8"
 	start_hub h1
-	say_small "idle hub, resident" "$(resident_mb "${pids[-1]}")" MB "8 MB"
-	say_small "installed, besides libraries" "$(installed_mb)" MB "2 MB"
-	fresh
-	say_small "fresh clone to the end of make demo" "$(demo_seconds)" s "60 s"
+	report "MB resident, idle hub" "$(resident_mb "${pids[-1]}")" "<= 8"
+	report "MB installed, without dependencies" "$(installed_mb)" "<= 2"
+	reset_servers
+	report "s, make demo in a new clone" "$(demo_seconds)" "<= 60"
 }
