@@ -1,26 +1,26 @@
-# make             everything, into build/bin
-# make demo        the main job, on a real log of this machine
-# make check       the tests; the last line is "N passed, N failed"
-# make install     into $(DESTDIR)$(PREFIX)
-# make dist        what is committed, as build/bk-VERSION.tar.gz
-# make deb         packages for Debian, in build/deb
-# make html        the manual pages, into build/html
+# make             builds the programs into build/bin
+# make demo        stores a log of this machine and reads it back
+# make check       runs the quick unit and system tests
+# make check-all   also runs the slow, acceptance, operations and Apache tests
+# make bench       measures speed and writes t/bench/RESULTS
+# make install     installs into $(DESTDIR)$(PREFIX)
+# make dist        packs the committed tree as build/bk-VERSION.tar.gz
+# make deb         builds Debian packages in build/deb
+# make html        converts the manual into build/html
+# make lint, make format, make clean
 #
-# Further: tests, check-unit, check-bats, check-ops (what operators use),
-# check-recipes (with databases and a mail server), check-interop (with Apache's
-# own BookKeeper), check-deep (what takes longer), check-long (hours), soak,
-# bench, fuzz, lint, format, clean.
-# DEV=1 turns on every warning and makes each an error; SAN=1 builds with
-# sanitizers, into build/san. CC, CFLAGS, LDFLAGS and DESTDIR as usual. t/run
-# runs single tests: see there.
+# t/README describes the other test targets.
 #
-# Sources are found by folder: add a file, and it is built.
-#   lib/LAYER/*.c  lib/LAYER/*.proto    the library, and messages it generates
-#   PROGRAM/*.c                         a program
-#   t/unit t/helper t/bench t/fuzz      one test program a file
-#   t/lib/*.c t/sim/*.c                 what several of those share
-#   t/sim/cluster/*.c                       one more, bookies in simulated time
-#   t/powerloss/*.c                     and one that cuts the power
+# V=1 prints the commands. DEV=1 enables all warnings and makes them errors. SAN=1
+# builds with sanitizers into build/san. CC, CFLAGS and LDFLAGS work as usual.
+#
+# Sources are found by folder, so a new file needs no change here:
+#   lib/LAYER/[PART/]*.c, lib/LAYER/*.proto       the library
+#   PROGRAM/[PART/]*.c                            a program
+#   t/unit/PART, t/helper, t/bench, t/fuzz        one test program per file
+#   t/lib/*.c, t/sim/*.c                          code that tests share
+#   t/sim/cluster/*.c                             the cluster simulator
+#   t/powerloss/*.c                               the power failure test
 
 VERSION = 0.1.0
 
@@ -74,7 +74,7 @@ compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
 	$(sanitize) $(CPPFLAGS) $(CFLAGS) -fPIC -pthread
 link = $(CC) $(sanitize) $(CFLAGS) $(LDFLAGS) -pthread
 
-# What there is, and what becomes of it.
+# Sources and the files that are built from them.
 
 sources = $(wildcard $(1)/*.c $(1)/*/*.c)
 object = $(patsubst %.c,$(BUILD)/obj/%.o,$(1))
@@ -88,15 +88,15 @@ helpers = $(patsubst %.c,$(BUILD)/%,$(wildcard t/helper/*.c))
 benches = $(patsubst %.c,$(BUILD)/%,$(wildcard t/bench/*.c))
 fuzzers = $(patsubst t/fuzz/%.c,$(BUILD)/%,$(wildcard t/fuzz/*.c))
 
-# Bookies in simulated time: what they ask of the system ends in t/sim/cluster.
+# The cluster simulator replaces the system calls listed in t/sim/cluster/wrap.
 cluster = $(BUILD)/t/cluster
 cluster_wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat t/sim/cluster/wrap))
 comma = ,
 
-# A program, and what it loads before others to record them.
+# The power failure test, and the library that it preloads to record writes.
 powerloss = $(BUILD)/t/powerloss $(BUILD)/t/powerloss.so
 
-# What programs share is on disk and in memory once; tests have it built in.
+# The programs share one dynamic library. Tests link it statically.
 libbk = $(BUILD)/libbk.a
 libbk_shared = $(BUILD)/lib/bk/libbk.so
 libbk_objects = $(call object,$(call sources,lib/*)) $(messages:.c=.o)
@@ -114,8 +114,9 @@ archives_of = $(call archives,$(if \
 	$(filter hub_%,$(notdir $(1))),hub-relay,bk-bookied))
 test_archives = $(call archives,bk-bookied bk-ledger)
 
-.PHONY: all tests benches html demo check check-unit check-bats check-ops \
-	check-recipes check-interop check-deep check-long soak bench fuzz \
+.PHONY: all tests benches html demo check check-all check-rest check-unit \
+	check-bats check-ops check-recipes check-interop check-deep check-long \
+	prepare-quick prepare-full prepare-java prepare-deep soak bench fuzz \
 	fuzzers lint format install dist deb clean FORCE
 .SUFFIXES:
 .SECONDARY:
@@ -127,8 +128,7 @@ tests: all $(units) $(helpers) $(cluster) $(powerloss)
 
 benches: all $(benches)
 
-# Objects. They follow their sources, the headers those include, and the
-# command that compiles them.
+# Objects depend on their sources, their headers and the compiler command.
 
 $(BUILD)/obj/%.o: %.c $(BUILD)/command | $(messages) $(gen)/version.h
 	@mkdir -p $(@D)
@@ -141,7 +141,7 @@ $(gen)/%.pb-c.c $(gen)/%.pb-c.h: lib/%.proto
 	@mkdir -p $(gen)
 	$(call step,PROTOC) protoc-c -Ilib --c_out=$(gen) $<
 
-# Written anew only when the text differs.
+# Writes its argument to the target only if the content differs.
 update = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@
 hash = \#
 
@@ -153,8 +153,8 @@ $(gen)/version.h: FORCE
 
 -include $(shell find $(BUILD)/obj $(gen) -name '*.d' 2>/dev/null)
 
-# Archives and programs. They follow their parts, and the list of sources: one
-# that is gone must not stay in an archive.
+# Archives and programs also depend on the list of sources, so that the object of
+# a deleted source does not stay in an archive.
 
 $(BUILD)/sources: FORCE
 	$(call update,$(sort $(call sources,*) $(call sources,*/*)))
@@ -228,7 +228,7 @@ $(helpers): $(BUILD)/%: $(BUILD)/obj/%.o $(test_archives)
 $(foreach t,$(benches),$(eval \
     $(call test_program,$t,$(t:$(BUILD)/%=$(BUILD)/obj/%.o))))
 
-# Fuzz targets live in a tree of their own, built by clang.
+# Fuzz targets are built by clang, into build/fuzz.
 
 fuzz:
 	$(MAKE) fuzzers BUILD=build/fuzz CC=clang \
@@ -241,8 +241,7 @@ fuzzers: $(fuzzers)
 $(foreach t,$(fuzzers),$(eval $(call \
     test_program,$t,$(t:$(BUILD)/%=$(BUILD)/obj/t/fuzz/%.o),-fsanitize=fuzzer)))
 
-# Manual pages for a browser. Those that are here link to each other, all others
-# to Debian's.
+# The manual as HTML. References to other projects' pages link to Debian's copies.
 
 html: $(patsubst man/%,$(BUILD)/html/%.html,$(wildcard man/*.[1-8]))
 
@@ -251,87 +250,87 @@ $(BUILD)/html/%.html: man/%
 	$(call step,MANDOC) cd man && mandoc -T html $* >$(abspath $@) -O \
 	    'toc,man=%N.%S.html;https://manpages.debian.org/%N.%S'
 
-# Tests. Each of these scripts says at its top what it does. They build with
-# as many jobs as there are processors, unless told otherwise. What Maven has to
-# bring takes longer than a test may: it comes first.
+# Tests. These targets build with one job per processor unless -j is given.
 
-parallel = $(MAKE) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
+parallel = $(MAKE) --no-print-directory \
+	$(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
+run_tests = BUILD=$(BUILD) t/run
 
 demo:
-	.ci/install build
-	$(parallel) all
-	.ci/demo
+	@.ci/install build
+	@$(parallel) all
+	@.ci/demo
 
-check:
-	.ci/install build test
-	$(parallel) tests
+prepare-quick:
+	@.ci/install build test
+	@$(parallel) tests
+
+prepare-full:
+	@.ci/install build test full
+	@$(parallel) tests
+
+# Maven's downloads can exceed a test's time limit, so they come first. If they
+# fail, the tests that need them report it.
+prepare-java: prepare-full
 	-t/interop/run --compile
-	BUILD=$(BUILD) t/run unit system zk ops acceptance interop
 
-check-unit:
-	$(parallel) tests
-	BUILD=$(BUILD) t/run unit
+prepare-deep: prepare-full
+	@$(parallel) fuzz
+	@$(parallel) tests SAN=1
 
-check-bats:
-	$(parallel) tests
-	BUILD=$(BUILD) t/run system
+check: prepare-quick
+	$(run_tests) quick
 
-check-ops:
-	.ci/install build test
-	$(parallel) tests
-	-t/interop/run --compile
-	BUILD=$(BUILD) t/run ops acceptance
+check-all: prepare-java
+	$(run_tests) quick slow ops acceptance interop
 
-# Recipes of bk-recipes(7) that need a mail server and databases.
-check-recipes:
-	.ci/install build test recipes
-	$(parallel) tests
-	BUILD=$(BUILD) t/run recipes
+# With "make check", this runs check-all and check-deep without repeating a test.
+check-rest: prepare-java prepare-deep
+	$(run_tests) slow ops acceptance interop sim powerloss fuzz san
 
-check-interop:
-	.ci/install build test
-	$(parallel) tests
-	-t/interop/run --compile
-	BUILD=$(BUILD) t/run interop
+check-unit: prepare-quick
+	$(run_tests) unit
 
-# With seeds, fuzzers, cuts of the power, and all of the above once more under
-# sanitizers.
-check-deep:
-	.ci/install build test
-	$(parallel) tests
-	$(parallel) fuzz
-	$(parallel) tests SAN=1
-	BUILD=$(BUILD) t/run sim powerloss fuzz san
+check-bats: prepare-full
+	$(run_tests) system
 
-# What takes hours, or waits for time-outs.
-check-long:
-	.ci/install build test
-	$(parallel) tests
-	BUILD=$(BUILD) t/run long powerloss-all
+check-ops: prepare-java
+	$(run_tests) ops acceptance
 
-# Ten minutes on each store, side by side.
-soak:
-	.ci/install build test
-	$(parallel) tests
-	BUILD=$(BUILD) SOAK_SECONDS=600 t/run soak
+check-recipes: prepare-full
+	@.ci/install recipes
+	$(run_tests) recipes
+
+check-interop: prepare-java
+	$(run_tests) interop
+
+check-deep: prepare-deep
+	$(run_tests) sim powerloss fuzz san
+
+check-long: prepare-full
+	$(run_tests) long powerloss-all
+
+soak: prepare-full
+	SOAK_SECONDS=600 $(run_tests) soak
 
 bench:
-	.ci/install build test bench
-	$(parallel) benches
+	@.ci/install build test bench
+	@$(parallel) benches
 	t/bench/run -w
 
 lint:
+	@.ci/install build lint
+	@$(parallel) all
 	.ci/lint
 
 format:
 	clang-format -i $$(git ls-files '*.[ch]')
 
-# Installing. What a program's folder has beside its sources is for operators:
-# units, what Prometheus and Grafana load, examples.
+# Installation. PROGRAM/etc holds units, alerts, dashboards and example files.
 
 shipped = $(wildcard $(PROGRAMS:%=%/etc/*))
 
-# put FILE,TO: as text, in which /usr/local means PREFIX.
+# put FILE,TO: installs a text file, with /usr/local replaced by PREFIX.
 put = sed 's|/usr/local/|$(PREFIX)/|g' $(1) | \
 	$(INSTALL) -D -m 644 /dev/stdin $(DESTDIR)$(strip $(2))
 

@@ -1,19 +1,18 @@
 #!/usr/bin/env bats
-# make install, make dist, and what make says to who lacks packages.
+# make install, make dist, the build's output and the check for dependencies.
 # limit: 240 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 
 MB=1048576
 
-# of_top TARGET WORD...: make's, without building anything anew.
-of_top() {
+# make_target TARGET ARGUMENT...: runs make in the tree without rebuilding.
+make_target() {
 	env -u MAKEFLAGS make -s -C "$top" -o all BUILD="$build" "$@"
 }
 
-@test "what is installed names the place it is in, and has all parts" {
-	of_top install DESTDIR="$dir/root" PREFIX=/opt/bk
+@test "make install installs every part and replaces /usr/local by PREFIX" {
+	make_target install DESTDIR="$dir/root" PREFIX=/opt/bk
 	cd root/opt/bk
 	bin/bk-add --version
 	sbin/bk-bookied --version
@@ -26,8 +25,8 @@ of_top() {
 	    lib/systemd/system/bk-bookied.service
 }
 
-@test "the units as installed are content with their programs and each other" {
-	of_top install PREFIX="$dir/root"
+@test "systemd accepts the installed units, users and directories" {
+	make_target install PREFIX="$dir/root"
 	verify_units root/lib/systemd/system/*
 	cp -r root/lib/sysusers.d root/lib/tmpfiles.d .
 	mkdir -p fresh/etc
@@ -37,21 +36,21 @@ of_top() {
 	[ "$(stat -c %a fresh/var/lib/bk-bookied)" = 700 ]
 }
 
-@test "the settings that come with it are settings" {
+@test "every setting in the example configuration is valid" {
 	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/etc/config" >config
 	bk-ledger config -C config | grep -F 'zk://zk1,zk2,zk3/ledgers'
 }
 
-@test "all of it takes little room" {
+@test "the installed files take at most 2 MB" {
 	local size
-	of_top install DESTDIR="$dir/root" PREFIX=/usr
+	make_target install DESTDIR="$dir/root" PREFIX=/usr
 	size=$(find root -type f -printf '%s\n' | awk '{ n += $1 } END { print n }')
 	echo "# installed: $((size / 1024)) kB" >&3
 	[ "$size" -le $((2 * MB)) ]
 }
 
-@test "make dist gives the same bytes whenever and by whomever, and they build" {
-	of_top dist
+@test "make dist is reproducible, and its archive has a complete build" {
+	make_target dist
 	cp "$top"/build/bk-*.tar.gz first.tar.gz
 	(umask 077; faketime -f +400d env -u MAKEFLAGS make -s -C "$top" dist)
 	cmp first.tar.gz "$top"/build/bk-*.tar.gz
@@ -60,7 +59,8 @@ of_top() {
 	grep -q 'bin/bk-add' plan
 }
 
-# without PACKAGE... COMMAND...: as an ordinary user of a machine that lacks them.
+# without PACKAGES COMMAND...: runs the command as an ordinary user of a machine
+# that lacks the packages.
 without() {
 	mkdir -p fake
 	cat >fake/dpkg-query <<-END
@@ -74,7 +74,7 @@ without() {
 	PATH=$dir/fake:$PATH unshare --user --map-user=1000 --map-group=1000 "$@"
 }
 
-@test "make demo without packages names them in one line, and is 69" {
+@test "make demo names the missing packages in one line and exits 69" {
 	without 'liblmdb-dev uthash-dev' true
 	run --separate-stderr -69 without 'liblmdb-dev uthash-dev' \
 	    "$top/.ci/install" build
@@ -86,4 +86,37 @@ apt-get install liblmdb-dev uthash-dev)" ]
 	[ "${#stderr_lines[@]}" -eq 2 ]
 	[[ ${stderr_lines[0]} = 'missing packages: liblmdb-dev uthash-dev '* ]]
 	[[ ${stderr_lines[1]} = *'Error 69' ]]
+}
+
+# Fills the folder bin with the system's commands, except those of dpkg and apt.
+commands_without_dpkg() {
+	mkdir bin
+	ln -s -t bin /usr/bin/*
+	rm bin/dpkg* bin/apt*
+}
+
+@test "without dpkg, dependencies that are present are accepted" {
+	commands_without_dpkg
+	prints_nothing env PATH="$dir/bin" "$top/.ci/install" build test
+}
+
+@test "without dpkg, a missing command and a missing header are named" {
+	commands_without_dpkg
+	rm bin/socat
+	mkdir include
+	echo '#error absent' >include/lmdb.h
+	run -69 env PATH="$dir/bin" CPPFLAGS="-I$dir/include" \
+	    "$top/.ci/install" build test
+	[ "$output" = "missing dependencies, by their Debian names: \
+liblmdb-dev (<lmdb.h>) socat (socat)" ]
+}
+
+@test "the build prints one line per file, or the command with V=1" {
+	local object=$dir/build/obj/lib/base/array.o
+	run -0 env -u MAKEFLAGS -u MAKELEVEL make --no-print-directory -C "$top" \
+	    BUILD="$dir/build" "$object"
+	[ "${lines[-1]}" = "CC      $object" ]
+	rm "$object"
+	run -0 env -u MAKEFLAGS make -C "$top" BUILD="$dir/build" V=1 "$object"
+	[[ $output = *" -c -o $object lib/base/array.c"* ]]
 }

@@ -1,12 +1,10 @@
-# What every bats file loads first: "load lib". A test then runs in a folder of
-# its own, with the programs of the build in its PATH, a home that nobody else
-# uses and no cluster named. Whatever it starts ends with it, and what its
-# daemons said is shown when it fails.
+# Every bats file loads this first. Each test then runs in its own folder, with the
+# built programs in PATH, a private HOME and no cluster configured. The processes
+# that a test starts are killed when it ends, and their logs are shown if it fails.
 #
-# The store under test is "local" (embedded) or "zk", by $BK_TEST_STORE; see
-# new_cluster. A file that is to run on both has a line "# stores: local zk".
-# A file with a setup or teardown of its own calls the ones of here by their
-# other names.
+# $BK_TEST_STORE selects the metadata store, local (embedded) or zk; see new_cluster.
+# A file that defines its own setup or teardown calls enter_own_folder,
+# leave_own_folder, start_store and stop_store itself.
 # shellcheck shell=bash disable=SC2034
 
 bats_require_minimum_version 1.5.0
@@ -36,7 +34,7 @@ teardown() {
 	leave_own_folder
 }
 
-# start_store: what all tests of a file share of the store under test.
+# Starts the ZooKeeper server that the tests of a file share, if they need one.
 start_store() {
 	[ "$store" != zk ] || start_zookeeper
 }
@@ -54,7 +52,7 @@ enter_own_folder() {
 	unset BK_CLUSTER BK_CONFIG BK_PASSWORD_FILE HUB XDG_RUNTIME_DIR \
 	    NOTIFY_SOCKET LISTEN_FDS LISTEN_PID LISTEN_FDNAMES JOURNAL_STREAM
 	local reports="log_path=$dir/sanitizer"
-	# A clock that lies is loaded before the sanitizer, and may be.
+	# The link order is not verified because libfaketime is preloaded.
 	ASAN_OPTIONS=$reports:abort_on_error=1:detect_leaks=1
 	export ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0
 	export UBSAN_OPTIONS=$reports:abort_on_error=1:print_stacktrace=1
@@ -85,7 +83,7 @@ show_logs() {
 	done
 }
 
-# fail TEXT: ends the test, saying why.
+# fail TEXT: fails the test with a message.
 fail() {
 	echo "$*" >&2
 	return 1
@@ -93,44 +91,44 @@ fail() {
 
 # wait_until SECONDS COMMAND...: tries the command until it succeeds.
 wait_until() {
-	local limit=$1 deadline
+	local limit=$1 wait_began=${EPOCHREALTIME/[.,]/} waited_ms
 	shift
-	deadline=$((${EPOCHREALTIME/[.,]/} + limit * 1000000))
 	until "$@"; do
-		if [ "${EPOCHREALTIME/[.,]/}" -gt "$deadline" ]; then
-			fail "not in $limit s: $*"
+		waited_ms=$(((${EPOCHREALTIME/[.,]/} - wait_began) / 1000))
+		if ((waited_ms > limit * 1000)); then
+			fail "timed out after $limit s waiting for: $*"
 			return
 		fi
-		sleep 0.02
+		# A long wait polls less often, to leave the processors to others.
+		sleep 0.$((waited_ms > 1000))$((waited_ms > 1000 ? 0 : 2))
 	done
 }
 
-# prints_nothing COMMAND...: and ends well, so that a failure does not pass for that.
+# prints_nothing COMMAND...: the command succeeds and has no standard output.
 prints_nothing() {
 	local output
 	output=$("$@") && [ -z "$output" ]
 }
 
-# start NAME COMMAND...: runs it in the background, its output in NAME.out,
-# its messages in NAME.log, its process id in ${pid[NAME]}. NAME.ready of one that
-# was started before goes.
+# start NAME COMMAND...: runs the command in the background, with standard output in
+# NAME.out, standard error in NAME.log and its process id in ${pid[NAME]}.
 start() {
 	local name=$1
 	shift
 	rm -f "$name.ready"
-	: >"$name.out" # there from now on, for who looks at once
+	: >"$name.out" # exists before the caller looks at it
 	"$@" </dev/null >"$name.out" 2>"$name.log" 3>&- 4>&- &
 	pid[$name]=$!
 }
 
-# stop NAME [SIGNAL]: ends what was started, and leaves the program's exit
-# status in $status. It may have ended just before.
+# stop NAME [SIGNAL]: signals the process, which may already have exited, and sets
+# $status to its exit status.
 stop() {
 	kill "-${2:-TERM}" "${pid[$1]}" 2>/dev/null || :
 	await "$1"
 }
 
-# await NAME: the same for a program that ends by itself, within a minute.
+# await NAME: waits up to a minute for the process to exit, and sets $status.
 await() {
 	status=0
 	wait_until 60 has_ended "${pid[$1]}" || return
@@ -138,8 +136,8 @@ await() {
 	unset "pid[$1]"
 }
 
-# stand_still NAME...: what was started is stopped until kill -CONT; not while it
-# holds the embedded store, for nobody else could use that.
+# stand_still NAME...: stops the processes until kill -CONT. It picks a moment when
+# they do not hold the embedded store's lock, which would block all other programs.
 stand_still() {
 	local name
 	for name; do
@@ -155,7 +153,7 @@ stopped_well() {
 	return 1
 }
 
-# is_stopped PID: all its threads; or it has ended.
+# is_stopped PID: all threads of the process are stopped, or it has exited.
 is_stopped() {
 	! grep -hs '^State:' "/proc/$1"/task/*/status |
 	    grep -qv 'stopped\|zombie'
@@ -167,7 +165,7 @@ holds_store() {
 	    grep -q " $1 [^ ]*:$(stat -c %i "$lock") " /proc/locks
 }
 
-# has_ended PID: gone, or a child of ours that only waits to be asked for.
+# has_ended PID: the process does not exist or is a zombie.
 has_ended() {
 	local state
 	state=$(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null) || return 0
@@ -179,8 +177,7 @@ free_port() {
 	"$top/t/lib/shell/free-port"
 }
 
-# new_cluster: names a cluster that nobody used before in BK_CLUSTER, on the
-# store under test. It has no bookies yet.
+# Sets BK_CLUSTER to a new cluster without bookies, on the store under test.
 new_cluster() {
 	case $store in
 	local)
@@ -193,13 +190,13 @@ new_cluster() {
 	esac
 }
 
-# start_bookie NAME [OPTION...]: a bookie of the cluster, on the same port and
-# folders each time it is started by that name. Returns once it is ready.
+# start_bookie NAME [OPTION...]: starts a bookie and waits until it is ready. The
+# same name always gets the same port and folders.
 start_bookie() {
 	launch_bookie "$@" && await_ready "$1"
 }
 
-# start_bookies N [OPTION...]: bookies b1 to bN.
+# start_bookies N [OPTION...]: starts the bookies b1 to bN.
 start_bookies() {
 	local n=$1 i
 	shift
@@ -221,8 +218,8 @@ launch_bookie() {
 	    --ready-fd 5 "$@"
 }
 
-# start_hub NAME [OPTION...]: a hub of the cluster, on the same port each time it
-# is started by that name. Returns once it is ready.
+# start_hub NAME [OPTION...]: starts a hub and waits until it is ready. The same
+# name always gets the same port.
 start_hub() {
 	launch_hub "$@" && await_ready "$1"
 }
@@ -235,14 +232,14 @@ launch_hub() {
 	    --listen "127.0.0.1:${port[$name]}" --ready-fd 5 "$@"
 }
 
-# with_ready_fd FILE COMMAND...: becomes the command, descriptor 5 to the file.
+# with_ready_fd FILE COMMAND...: execs the command with descriptor 5 writing to FILE.
 with_ready_fd() {
 	exec 5>"$1"
 	shift
 	exec "$@"
 }
 
-# await_ready NAME: what start_bookie or start_hub launched is ready.
+# await_ready NAME: waits until the launched bookie or hub is ready.
 await_ready() {
 	wait_until 60 ready_or_dead "$1"
 	[ -s "$1.ready" ] || fail "$1 did not start"
@@ -252,14 +249,14 @@ ready_or_dead() {
 	[ -s "$1.ready" ] || has_ended "${pid[$1]}"
 }
 
-# said: what a program told "run --separate-stderr", but for what it says of hubs
-# that were busy for seconds.
+# Prints $stderr of "run --separate-stderr" without the warning about slow hubs,
+# which a busy machine can cause.
 said() {
 	# shellcheck disable=SC2154 # set by run
 	grep -v ': no hub answers$' <<<"$stderr"
 }
 
-# listens PORT: somebody does.
+# listens PORT: a process listens on the TCP port.
 listens() {
 	local hex
 	hex=$(printf %04X "$1")
@@ -267,21 +264,20 @@ listens() {
 	    END { exit !found }' /proc/net/tcp
 }
 
-# verify_units FILE...: systemd finds nothing wrong with these units, but with one
-# that is.
+# verify_units FILE...: systemd reports no error in these units. A broken unit is
+# checked too, to show that it would.
 verify_units() {
 	local unit said
 	printf '[Service]\nExecStart=/nowhere\n' >wrong.service
 	said=$(systemd-analyze verify --man=no "$@" ./wrong.service 2>&1) || :
-	[[ $said = *wrong.service:* ]] || fail "no verdict: $said" || return
+	[[ $said = *wrong.service:* ]] || fail "a broken unit was not reported: $said" || return
 	for unit; do
 		! grep -F "${unit##*/}" <<<"$said" || return
 	done
 }
 
-# start_zookeeper: a ZooKeeper server for this test, or, from setup_file, for
-# all tests of the file; its address is then in ZK, its process id in ZK_PID.
-# What setup_file starts, teardown_file stops with stop_zookeeper.
+# start_zookeeper: starts a server and sets ZK to its address and ZK_PID to its
+# process id. If setup_file calls this, teardown_file must call stop_zookeeper.
 start_zookeeper() {
 	local home=${BATS_TEST_TMPDIR:-$BATS_FILE_TMPDIR}/zookeeper
 	ZK=127.0.0.1:$(free_port)
@@ -290,7 +286,7 @@ start_zookeeper() {
 	restart_zookeeper
 }
 
-# write_zookeeper FOLDER HOST:PORT: the configuration of a server.
+# write_zookeeper FOLDER HOST:PORT: writes the configuration of a server.
 write_zookeeper() {
 	mkdir -p "$1/data"
 	cat >"$1/zoo.cfg" <<-END
@@ -304,7 +300,7 @@ write_zookeeper() {
 	END
 }
 
-# run_zookeeper FOLDER: becomes that server.
+# run_zookeeper FOLDER: execs the server that is configured in FOLDER.
 run_zookeeper() {
 	local jars=/usr/share/java/zookeeper.jar:/etc/zookeeper/conf
 	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
@@ -312,7 +308,7 @@ run_zookeeper() {
 	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
 
-# restart_zookeeper: the same server again, with its data, after kill $ZK_PID.
+# restart_zookeeper: starts the server again with its data, after it was killed.
 restart_zookeeper() {
 	run_zookeeper "$ZK_HOME" </dev/null >"$ZK_HOME/log" 2>&1 3>&- 4>&- &
 	export ZK_PID=$!
@@ -331,7 +327,7 @@ zookeeper_answers() {
 	[ "$(ask_zookeeper ruok 2>/dev/null)" = imok ]
 }
 
-# ask_zookeeper WORD: a four letter word's answer.
+# ask_zookeeper WORD: prints the response to a four-letter command.
 ask_zookeeper() {
 	local answer
 	exec {zk}<>"/dev/tcp/${ZK%:*}/${ZK#*:}" || return
