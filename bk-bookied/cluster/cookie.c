@@ -142,14 +142,17 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
 
 	if (strcmp(or_none(c->instance_id), or_none(ours->instance_id)) != 0)
 		bk_log(BK_LOG_ERROR,
-		    "%s: belongs to another cluster (instance %s, this one is "
-		    "%s)",
+		    "%s: belongs to another cluster (found instance %s, "
+		    "expected %s)",
 		    where, or_none(c->instance_id), or_none(ours->instance_id));
 	else if (strcmp(c->bookie_id, ours->bookie_id) != 0)
-		bk_log(BK_LOG_ERROR, "%s: belongs to bookie %s, this is %s",
+		bk_log(BK_LOG_ERROR,
+		    "%s: belongs to bookie %s, but this bookie's id is %s",
 		    where, c->bookie_id, ours->bookie_id);
 	else
-		bk_log(BK_LOG_ERROR, "%s: made with other directories (%s)",
+		bk_log(BK_LOG_ERROR,
+		    "%s: the cookie does not match the configured "
+		    "directories (%s)",
 		    where, why);
 	return (BK_ECONFIG);
 }
@@ -204,7 +207,8 @@ take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
 	renamed.bookie_id = k->ours.bookie_id;
 	if (!matches(k, &renamed, &other) || !was_renamed(k, c->bookie_id))
 		return (mismatch(k, path, c, why));
-	bk_log(BK_LOG_INFO, "%s: bookie %s is %s from now on", dir,
+	bk_log(BK_LOG_INFO,
+	    "%s: bookie %s was renamed to %s; updating the cookie", dir,
 	    c->bookie_id, k->ours.bookie_id);
 	status = witness_read(k->loop, k->tree, c->bookie_id, &generation);
 	if (status == BK_OK)
@@ -222,9 +226,9 @@ check_file(struct check *k, const char *dir)
 
 	if (status == BK_ECONFIG)
 		bk_log(BK_LOG_ERROR,
-		    "%s/current/VERSION: not a cookie; if the directory is "
-		    "this bookie's, write the output of 'bk-ledger bookie "
-		    "--cookie show %s' to that file",
+		    "%s/current/VERSION: not a valid cookie; if the "
+		    "directory is this bookie's, write the output of "
+		    "'bk-ledger bookie --cookie show %s' to that file",
 		    dir, k->subject->bookie_id);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
@@ -269,18 +273,22 @@ check_stored(struct check *k)
 		status = bk_cookie_decode(await_data(&w), &stored);
 		if (status == BK_OK) {
 			(void)snprintf(where, sizeof(where),
-			    "cookie of %s in the store", id);
+			    "cookie of bookie %s in the metadata store", id);
 			if (!matches(k, &stored, &why))
 				status = mismatch(k, where, &stored, why);
 			bk_cookie_fini(&stored);
 		} else
-			bk_log(BK_LOG_ERROR, "cookie of %s in the store: %s",
+			bk_log(BK_LOG_ERROR,
+			    "cannot decode the cookie of bookie %s in "
+			    "the metadata store: %s",
 			    id, bk_status_text(status));
 	} else if (status == BK_ENONODE)
 		status = BK_OK;
 	else
-		bk_log(BK_LOG_ERROR, "cookie of %s: %s", id,
-		    bk_status_text(status));
+		bk_log(BK_LOG_ERROR,
+		    "cannot access the cookie of bookie %s in the "
+		    "metadata store: %s",
+		    id, bk_status_text(status));
 	await_fini(&w);
 	return (status);
 }
@@ -298,8 +306,10 @@ forget_renamed(struct check *k)
 	await_fini(&w);
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
-	bk_log(BK_LOG_ERROR, "bookie %s: %s", k->subject->bookie_id,
-	    bk_status_text(status));
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: cannot remove its old rename record from the "
+	    "metadata store: %s",
+	    k->subject->bookie_id, bk_status_text(status));
 	return (status);
 }
 
@@ -316,10 +326,14 @@ create_stored(struct check *k, struct bk_bytes text)
 	await_fini(&w);
 	if (status == BK_EEXIST)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s was made elsewhere at the same time", id);
+		    "bookie %s: another process created a bookie with "
+		    "this id at the same time",
+		    id);
 	else if (status != BK_OK)
-		bk_log(BK_LOG_ERROR, "cookie of %s: %s", id,
-		    bk_status_text(status));
+		bk_log(BK_LOG_ERROR,
+		    "cannot access the cookie of bookie %s in the "
+		    "metadata store: %s",
+		    id, bk_status_text(status));
 	return (status == BK_EEXIST ? BK_ECONFIG : status);
 }
 
@@ -344,7 +358,8 @@ make_new(struct check *k)
 		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)});
 	bk_buf_fini(&b);
 	if (status == BK_OK)
-		bk_log(BK_LOG_INFO, "bookie %s is new", k->subject->bookie_id);
+		bk_log(BK_LOG_INFO, "initialized new bookie %s",
+		    k->subject->bookie_id);
 	return (status);
 }
 
@@ -357,24 +372,28 @@ conclude(struct check *k)
 	if (k->nwith == k->ndirs && k->stored) {
 		if (!k->subject->must_be_new)
 			return (BK_OK);
-		bk_log(BK_LOG_ERROR, "bookie %s is there already", id);
+		bk_log(BK_LOG_ERROR, "bookie %s already exists", id);
 		return (BK_EEXIST);
 	}
 	if (!k->stored && k->data == NULL)
 		return (make_new(k));
 	if (k->without != NULL && (k->stored || k->nwith > 0))
 		bk_log(BK_LOG_ERROR,
-		    "%s/current/VERSION: no cookie there, though bookie %s has "
-		    "used the directory; mount its disk, or write the output "
-		    "of 'bk-ledger bookie --cookie show %s' to that file",
+		    "%s/current/VERSION: the cookie is missing, but "
+		    "bookie %s has used the directory; mount its disk, "
+		    "or write the output of 'bk-ledger bookie --cookie "
+		    "show %s' to that file",
 		    k->without, id, id);
 	else if (k->without != NULL)
 		bk_log(BK_LOG_ERROR,
-		    "%s: not empty, and not a bookie's directory", k->data);
+		    "%s: the directory is not empty and has no bookie "
+		    "cookie; use an empty directory",
+		    k->data);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s has data, but the cluster does not know it: "
-		    "wrong cluster, or its cookie was deleted",
+		    "bookie %s has data, but no cookie in the metadata "
+		    "store: either --cluster is wrong or the cookie was "
+		    "deleted",
 		    id);
 	return (BK_ECONFIG);
 }

@@ -127,8 +127,9 @@ goes_on(struct gc *g, enum bk_status status, const char *what)
 	if (status == BK_OK && !g->is_stopping)
 		return (true);
 	if (status != BK_OK && !g->is_stopping)
-		bk_log(BK_LOG_INFO, "collection: %s: %s; trying again later",
-		    what, bk_status_text(status));
+		bk_log(BK_LOG_INFO,
+		    "garbage collection: cannot %s: %s; retrying later", what,
+		    bk_status_text(status));
 	pass_end(g, false);
 	return (false);
 }
@@ -144,10 +145,14 @@ drop(struct gc *g, int64_t ledger_id)
 
 	if (status == BK_OK) {
 		g->found.removed++;
-		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": removed: deleted",
+		bk_log(BK_LOG_INFO,
+		    "ledger %" PRId64 ": removed because its metadata was "
+		    "deleted",
 		    ledger_id);
 	} else
-		bk_log(BK_LOG_WARNING, "ledger %" PRId64 ": not removed: %s",
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": cannot remove the deleted ledger: "
+		    "%s",
 		    ledger_id, bk_status_text(status));
 }
 
@@ -161,11 +166,12 @@ on_lock(void *arg, enum bk_status status)
 		status = BK_OK;
 	} else if (status == BK_OK || status == BK_EHELD) {
 		bk_log(BK_LOG_INFO,
-		    "ledger %" PRId64 ": kept: being replicated",
+		    "ledger %" PRId64 ": deleted, but kept while it is "
+		    "being replicated",
 		    g->absent.id[g->at]);
 		status = BK_OK;
 	}
-	if (!goes_on(g, status, "under-replication locks"))
+	if (!goes_on(g, status, "check the under-replication locks"))
 		return;
 	g->at++;
 	remove_next(g);
@@ -203,9 +209,10 @@ remove_absent(struct gc *g)
 	if (!g->is_confirmed && n > MANY && n > g->local.n / SHARE) {
 		if (n != g->held_back)
 			bk_log(BK_LOG_WARNING,
-			    "collection: stopped: %zu of %zu ledgers are gone "
-			    "from the cluster at once; check it, then run "
-			    "'bk-ledger compact --confirm'",
+			    "garbage collection: stopped: %zu of %zu "
+			    "ledgers disappeared from the metadata store "
+			    "at once; if they were deleted on purpose, "
+			    "run 'bk-ledger compact --confirm'",
 			    n, g->local.n);
 		g->held_back = n;
 		g->found.held_back = n;
@@ -234,7 +241,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		status = BK_OK;
 	} else if (status == BK_EBADMETA)
 		status = BK_OK; /* it is there, whatever it says */
-	if (!goes_on(g, status, "metadata"))
+	if (!goes_on(g, status, "read ledger metadata"))
 		return;
 	g->at++;
 	look_up_next(g);
@@ -257,7 +264,7 @@ on_second_sync(void *arg, enum bk_status status,
 	struct gc *g = arg;
 
 	(void)reply;
-	if (!goes_on(g, status, "sync"))
+	if (!goes_on(g, status, "sync with the metadata store"))
 		return;
 	g->at = 0;
 	look_up_next(g);
@@ -288,7 +295,7 @@ on_walked(void *arg, enum bk_status status)
 {
 	struct gc *g = arg;
 
-	if (!goes_on(g, status, "list of ledgers"))
+	if (!goes_on(g, status, "list the cluster's ledgers"))
 		return;
 	while (g->merged < g->local.n)
 		ids_add(&g->missing, g->local.id[g->merged++]);
@@ -302,7 +309,7 @@ on_sync(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct gc *g = arg;
 
 	(void)reply;
-	if (goes_on(g, status, "sync"))
+	if (goes_on(g, status, "sync with the metadata store"))
 		bk_ledger_walk(g->config.tree, on_listed, on_walked, g);
 }
 
@@ -314,8 +321,9 @@ on_verified(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 	if (status == BK_EBADMETA)
 		bk_log(BK_LOG_ERROR,
-		    "collection: refused: the metadata store is damaged");
-	if (goes_on(g, status, "check of the store"))
+		    "garbage collection: skipped because the metadata "
+		    "store is damaged");
+	if (goes_on(g, status, "verify the metadata store"))
 		bk_meta_sync(g->config.tree->meta, g->config.tree->root,
 		    on_sync, g);
 }
@@ -330,12 +338,12 @@ on_instance(void *arg, enum bk_status status, const char *text)
 		status = BK_OK;
 	else if (status == BK_OK && (ours == NULL || strcmp(text, ours) != 0)) {
 		bk_log(BK_LOG_ERROR,
-		    "collection: refused: the cluster is another one now "
-		    "(instance %s)",
+		    "garbage collection: skipped because the metadata "
+		    "store now belongs to another cluster (instance %s)",
 		    text);
 		status = BK_ECONFIG;
 	}
-	if (goes_on(g, status, "instance id"))
+	if (goes_on(g, status, "verify the cluster's instance id"))
 		bk_meta_verify(g->config.tree->meta, on_verified, g);
 }
 
@@ -351,7 +359,7 @@ pass_begin(void *arg)
 	if (store_ledgers(g->config.store, &g->local.id, &g->local.n) == -1 ||
 	    ids_room(&g->missing, g->local.n) == -1 ||
 	    ids_room(&g->absent, g->local.n) == -1)
-		(void)goes_on(g, BK_ENOMEM, "local ledgers");
+		(void)goes_on(g, BK_ENOMEM, "list the local ledgers");
 	else if (g->local.n == 0)
 		pass_end(g, true);
 	else

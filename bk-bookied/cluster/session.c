@@ -39,7 +39,7 @@ in_touch(struct session *s)
 {
 	if (s->lost != 0)
 		bk_log(BK_LOG_INFO,
-		    "metadata store: in touch again after %" PRId64 " s",
+		    "metadata store: reconnected after %" PRId64 " s",
 		    (bk_clock_now() - s->lost) / BK_SECOND);
 	s->lost = 0;
 	if (!s->connected.done)
@@ -54,7 +54,9 @@ out_of_touch(struct session *s, const char *reason)
 	if (s->lost != 0 || !s->connected.done)
 		return;
 	s->lost = bk_clock_now();
-	bk_log(BK_LOG_WARNING, "metadata store: %s; serving goes on", reason);
+	bk_log(BK_LOG_WARNING,
+	    "metadata store: %s; the bookie continues to serve requests",
+	    reason);
 }
 
 static void
@@ -153,13 +155,15 @@ open_tree(struct session *s)
 	}
 	if (status == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
-		    "cluster %s: not there; make it with 'bk-ledger cluster "
-		    "init'",
+		    "cluster %s: does not exist; create it with "
+		    "'bk-ledger cluster init'",
 		    s->config.cluster);
 		return (BK_ECONFIG);
 	}
 	if (status == BK_ECONFIG)
-		bk_log(BK_LOG_ERROR, "cluster %s: its LAYOUT is another one",
+		bk_log(BK_LOG_ERROR,
+		    "cluster %s: its LAYOUT node names an unsupported "
+		    "ledger layout, or not the one in the cluster URI",
 		    s->config.cluster);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster,
@@ -186,7 +190,8 @@ learn_instance(struct session *s)
 		status = BK_OK;
 	await_fini(&w);
 	if (status != BK_OK)
-		bk_log(BK_LOG_ERROR, "cluster %s: its instance id: %s",
+		bk_log(BK_LOG_ERROR,
+		    "cluster %s: cannot read the instance id: %s",
 		    s->config.cluster, bk_status_text(status));
 	return (status);
 }
@@ -286,7 +291,8 @@ static void
 tell_refused(enum bk_status status)
 {
 	bk_log(BK_LOG_WARNING,
-	    "not listed as it is until the metadata store takes it: %s",
+	    "cannot update the bookie's registration in the metadata "
+	    "store: %s; retrying",
 	    bk_status_text(status));
 }
 
@@ -303,7 +309,7 @@ registration_state(void *arg, enum bk_status status)
 		return;
 	}
 	if (status == BK_OK)
-		bk_log(BK_LOG_INFO, "registered");
+		bk_log(BK_LOG_INFO, "registered in the metadata store");
 	else if (may_pass(status))
 		tell_refused(status);
 	else if (status != BK_EEXIST)

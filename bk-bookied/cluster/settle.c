@@ -65,7 +65,9 @@ pass_over(struct settle *s)
 	if (s->is_stopping)
 		return;
 	if (s->settled > 0)
-		bk_log(BK_LOG_INFO, "%zu ledgers are in doubt no more",
+		bk_log(BK_LOG_INFO,
+		    "%zu ledgers are complete again and no longer in "
+		    "limbo",
 		    s->settled);
 	s->pause = s->settled > 0 || s->is_woken ? FIRST_PAUSE : s->pause * 2;
 	if (s->pause > PAUSE_MAX)
@@ -102,7 +104,8 @@ marked(void *arg, enum bk_status status)
 
 	if (status != BK_OK && !s->is_stopping)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 ": cannot be marked for repair: %s",
+		    "ledger %" PRId64 ": cannot mark it as "
+		    "under-replicated: %s",
 		    s->ids[s->at], bk_status_text(status));
 	ledger_over(s);
 }

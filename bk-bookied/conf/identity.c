@@ -42,7 +42,7 @@ add_unix_endpoint(struct identity *i, const struct identity_subject *s,
 			continue;
 		if (add_endpoint(&i->info, "bookie-unix",
 			s->names[n] + strlen(UNIX_PREFIX), 0) == -1) {
-			*why = "path of the Unix socket is too long";
+			*why = "the path of the Unix socket is too long";
 			return (-1);
 		}
 		return (0);
@@ -63,14 +63,14 @@ name_bookie(struct identity *i, const struct identity_subject *s,
 	else if (s->is_local)
 		n = snprintf(i->id, sizeof(i->id), "local");
 	else {
-		*why = "a bookie that listens on a Unix socket alone needs "
-		       "--id";
+		*why = "--id is required when the bookie listens only on a "
+		       "Unix socket";
 		return (-1);
 	}
 	if (n < 0 || (size_t)n >= sizeof(i->id) ||
 	    !bk_bookie_id_narrow(i->id)) {
-		*why = "the bookie id may have letters, digits, '.', '_', '-' "
-		       "and ':'; use --id";
+		*why = "the bookie id may contain only letters, digits, "
+		       "'.', '_', '-' and ':'; set a valid id with --id";
 		return (-1);
 	}
 	return (0);
@@ -90,7 +90,7 @@ identity_find(struct identity *i, const struct identity_subject *subject,
 	if (subject->rack != NULL &&
 	    strlcpy(i->info.rack, subject->rack, sizeof(i->info.rack)) >=
 		sizeof(i->info.rack)) {
-		*why = "the rack's name is too long";
+		*why = "the --rack name is too long";
 		return (-1);
 	}
 	if (subject->is_local) {

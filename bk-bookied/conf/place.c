@@ -129,11 +129,12 @@ static int
 find_named(struct place *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
-		bk_usage("--data is needed with --cluster");
+		bk_usage("--cluster requires --data");
 	/* Off the list nobody connects, and nobody is asked to start it. */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
-		bk_usage("--idle-exit needs --stay-listed with ZooKeeper");
+		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "
+			 "cluster");
 	if ((p->cluster = strdup(bk_common.cluster)) == NULL)
 		return (out_of_memory());
 	return (take_dirs(p, o));

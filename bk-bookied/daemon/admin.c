@@ -98,7 +98,9 @@ on_message(void *arg, int fd, int what)
 		obey(a, order, passed);
 		return;
 	}
-	bk_log(BK_LOG_WARNING, "admin socket: uid %u is not permitted",
+	bk_log(BK_LOG_WARNING,
+	    "admin socket: ignored a message from uid %u; only root and "
+	    "the bookie's user are permitted",
 	    (unsigned)sender.uid);
 	if (passed != -1)
 		(void)close(passed);

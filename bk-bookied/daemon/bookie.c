@@ -92,7 +92,7 @@ bookie_leave(void *arg)
 {
 	struct bookie *b = arg;
 
-	bk_log(BK_LOG_INFO, "unused: leaving");
+	bk_log(BK_LOG_INFO, "idle timeout reached; shutting down");
 	stop(b);
 }
 
@@ -138,7 +138,8 @@ static void
 on_store_failed(void *arg, const char *what)
 {
 	(void)arg;
-	bk_log(BK_LOG_ERROR, "storage: %s: ending at once", what);
+	bk_log(BK_LOG_ERROR, "ledger storage failed: %s; exiting immediately",
+	    what);
 	_exit(EX_IOERR);
 }
 
@@ -197,7 +198,8 @@ on_handed_over(void *arg, int fd)
 	struct bookie *b = arg;
 
 	if (bk_guests_adopt(server_guests(b->server), fd) == -1)
-		bk_log(BK_LOG_WARNING, "connection handed over: %s",
+		bk_log(BK_LOG_WARNING,
+		    "cannot accept a connection passed by inetd: %s",
 		    strerror(errno));
 }
 
@@ -262,13 +264,13 @@ bookie_standing(struct bookie *b, unsigned which)
 	if ((which & BK_STANDING_RETIRE) != 0)
 		b->is_retired = true;
 	set_readonly(b, which != 0 || b->options->read_only || b->is_retired,
-	    "by order");
+	    "set by an admin command");
 }
 
 void
 bookie_retire(struct bookie *b)
 {
-	bk_log(BK_LOG_INFO, "retired: leaving");
+	bk_log(BK_LOG_INFO, "the bookie has been retired; shutting down");
 	stop(b);
 }
 
@@ -277,13 +279,14 @@ static void
 adopt(struct bookie *b, const struct options *fresh)
 {
 	if (fresh->read_only != b->options->read_only && !b->is_retired)
-		set_readonly(b, fresh->read_only, "as now configured");
+		set_readonly(b, fresh->read_only,
+		    "set by the reloaded configuration");
 	*b->options = *fresh;
 	if (b->gc != NULL)
 		gc_set_interval(b->gc, bookie_gc_interval(fresh));
 	store_compact_rate(b->store, (uint64_t)fresh->compact_rate);
 	store_scrub_every(b->store, fresh->scrub_every);
-	bk_log(BK_LOG_INFO, "configuration read again");
+	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
 /* A configuration that is bad is refused, and the old one kept. */
@@ -314,13 +317,13 @@ bookie_signal(void *arg, int signo)
 		break;
 	case SIGUSR2:
 		set_readonly(b, !b->operator_readonly || b->is_retired,
-		    "asked by a signal");
+		    "set by SIGUSR2");
 		break;
 	default:
 		/* Whoever cannot wait gets what a crash would give: replay. */
 		if (b->is_stopping)
 			_exit(EX_OK);
-		bk_log(BK_LOG_INFO, "signal %d: ending", signo);
+		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
 		stop(b);
 		break;
 	}
@@ -368,7 +371,8 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 		status = bookie_start(b);
 	if (status == 0 && b->is_serving) {
 		if (bk_loop_run(b->loop) == -1) {
-			bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+			bk_log(BK_LOG_ERROR, "event loop failed: %s",
+			    strerror(errno));
 			b->exit_status = EX_OSERR;
 		}
 		status = b->exit_status;

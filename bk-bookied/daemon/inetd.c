@@ -14,10 +14,11 @@ inetd_pass_on(const char *dir)
 	if (admin_send_connection(dir, STDIN_FILENO) == 0)
 		return (EX_OK);
 	if (errno == ENOENT || errno == ECONNREFUSED) {
-		bk_log(BK_LOG_ERROR, "%s: no bookie runs there", dir);
+		bk_log(BK_LOG_ERROR,
+		    "%s: no bookie is running on this directory", dir);
 		return (EX_UNAVAILABLE);
 	}
-	bk_log(BK_LOG_ERROR, "%s: cannot hand over the connection: %s", dir,
-	    strerror(errno));
+	bk_log(BK_LOG_ERROR, "%s: cannot pass the connection to the bookie: %s",
+	    dir, strerror(errno));
 	return (errno == EACCES || errno == EPERM ? EX_NOPERM : EX_OSERR);
 }

@@ -89,7 +89,8 @@ become_bookie(const struct child *c, const char *cluster, const char *dir,
 	argv[n] = NULL;
 	if (dup2(ready, READY_FD) == READY_FD)
 		(void)execv("/proc/self/exe", argv);
-	bk_log(BK_LOG_ERROR, "%s: cannot start: %s", c->id, strerror(errno));
+	bk_log(BK_LOG_ERROR, "cannot start bookie %s: %s", c->id,
+	    strerror(errno));
 	_exit(EX_OSERR);
 }
 
@@ -111,7 +112,8 @@ start_one(struct child *c, const char *cluster, const char *state,
 	c->ready = ends[0];
 	return (0);
 fail:
-	bk_log(BK_LOG_ERROR, "%s: cannot start: %s", c->id, strerror(errno));
+	bk_log(BK_LOG_ERROR, "cannot start bookie %s: %s", c->id,
+	    strerror(errno));
 	free(dir);
 	return (-1);
 }
@@ -150,7 +152,8 @@ wait_for_all(void)
 			children[i].pid = 0;
 			left--;
 			if (WIFSIGNALED(status))
-				bk_log(BK_LOG_WARNING, "%s: ended by signal %d",
+				bk_log(BK_LOG_WARNING,
+				    "bookie %s was killed by signal %d",
 				    children[i].id, WTERMSIG(status));
 			else if (first == 0)
 				first = WEXITSTATUS(status);
@@ -223,7 +226,8 @@ local_run(const struct options *o)
 		    asprintf(&cluster, "local:%s/store", state) == -1)
 			cluster = NULL;
 	} else if (strncmp(bk_common.cluster, "local:", 6) != 0)
-		bk_usage("--local is for the embedded store");
+		bk_usage("--local requires the embedded metadata store (a "
+			 "local: cluster)");
 	else {
 		cluster = strdup(bk_common.cluster);
 		state = state_of(bk_common.cluster);

@@ -57,11 +57,11 @@ on_order(void *arg, uint64_t id, const char *verb, const char *order_arg)
 	for (i = 0; i < sizeof(table) / sizeof(*table); i++) {
 		if (strcmp(verb, table[i].verb) != 0)
 			continue;
-		bk_log(BK_LOG_INFO, "order: %s %s", verb, order_arg);
+		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, order_arg);
 		table[i].obey(o, id, order_arg);
 		return;
 	}
-	bk_log(BK_LOG_WARNING, "order: %s: not known", verb);
+	bk_log(BK_LOG_WARNING, "ignored unknown admin command '%s'", verb);
 	orders_answer(o, id, BK_EINVAL, "this bookie knows no such order");
 }
 

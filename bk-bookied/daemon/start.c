@@ -82,7 +82,8 @@ begin(struct bookie *b)
 	if (b->loop != NULL)
 		b->leave_limit = bk_timer_new(b->loop, bookie_left, b);
 	if (b->leave_limit == NULL || watch_signals(b) == -1) {
-		bk_log(BK_LOG_ERROR, "cannot begin: %s", strerror(errno));
+		bk_log(BK_LOG_ERROR, "cannot set up the event loop: %s",
+		    strerror(errno));
 		return (EX_OSERR);
 	}
 	return (0);
@@ -124,7 +125,8 @@ open_web(struct bookie *b)
 	b->web = bk_web_new(b->loop, &b->web_sockets, &bookie_pages, b);
 	if (b->web != NULL || errno == 0)
 		return (0);
-	bk_log(BK_LOG_ERROR, "metrics: %s", strerror(errno));
+	bk_log(BK_LOG_ERROR, "cannot start the metrics server: %s",
+	    strerror(errno));
 	return (EX_OSERR);
 }
 
@@ -215,13 +217,13 @@ tell_replay(const struct store_replay *r)
 {
 	if (r->torn_file != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "journal: %" PRIu64 " torn bytes cut off at %s, offset "
-		    "%" PRIu64,
+		    "journal: discarded %" PRIu64 " bytes of a torn write "
+		    "in %s at offset %" PRIu64,
 		    r->torn_bytes, r->torn_file, r->torn_offset);
 	if (r->batches > 0)
 		bk_log(BK_LOG_INFO,
-		    "journal: %" PRIu64 " batches with %" PRIu64
-		    " entries replayed",
+		    "journal: replayed %" PRIu64 " batches with %" PRIu64 " "
+		    "records",
 		    r->batches, r->entries);
 }
 
@@ -303,14 +305,16 @@ serve(struct bookie *b)
 	b->server = server_new(b->loop, b->store, &config);
 	if (b->server == NULL ||
 	    bk_guests_listen(server_guests(b->server), &b->sockets) == -1) {
-		bk_log(BK_LOG_ERROR, "cannot serve: %s", strerror(errno));
+		bk_log(BK_LOG_ERROR, "cannot accept client connections: %s",
+		    strerror(errno));
 		return (EX_OSERR);
 	}
 	b->admin =
 	    admin_new(b->loop, b->place.data[0], &bookie_admin_events, b);
 	if (b->admin == NULL)
-		bk_log(BK_LOG_WARNING, "%s/admin: %s", b->place.data[0],
-		    strerror(errno));
+		bk_log(BK_LOG_WARNING,
+		    "%s/admin: cannot create the admin socket: %s",
+		    b->place.data[0], strerror(errno));
 	return (0);
 }
 
@@ -329,8 +333,10 @@ take_orders(struct bookie *b)
 	if (status == BK_OK)
 		return (0);
 	if (status != BK_ECANCELED)
-		bk_log(BK_LOG_ERROR, "bookie %s: orders: %s", b->identity.id,
-		    bk_status_text(status));
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: cannot watch the metadata store for "
+		    "admin commands: %s",
+		    b->identity.id, bk_status_text(status));
 	return (fail(status));
 }
 

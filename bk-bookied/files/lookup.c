@@ -134,7 +134,7 @@ by_age(const void *a, const void *b)
 static const char *
 text_of(int error)
 {
-	return (error == EBADMSG ? "checksum does not match" : strerror(error));
+	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
 static void
@@ -142,8 +142,8 @@ say_extent(const struct lookup *l, const struct record *r, int error)
 {
 	if (news_is(logs_news(l->logs), r->log, r->offset))
 		bk_log(BK_LOG_ERROR,
-		    "log %08" PRIx32 " at %" PRIu32
-		    ": extent of ledger %" PRId64 ": %s",
+		    "entry log %08" PRIx32 ": offset %" PRIu32 ": cannot "
+		    "read entries of ledger %" PRId64 ": %s",
 		    r->log, r->offset, r->ledger_id, text_of(error));
 }
 
@@ -154,8 +154,8 @@ say_page(const struct lookup *l, const struct index *file,
 	if (news_is(logs_news(l->logs), UINT64_MAX - index_low(file),
 		(uint64_t)damage->low))
 		bk_log(BK_LOG_ERROR,
-		    "index %08" PRIx32 "-%08" PRIx32
-		    " in %s: page of ledgers %" PRId64 " to %" PRId64 ": %s",
+		    "index file %08" PRIx32 "-%08" PRIx32 " in %s: cannot "
+		    "read the page for ledgers %" PRId64 " to %" PRId64 ": %s",
 		    index_low(file), index_high(file), index_dir(file),
 		    damage->low, damage->high, text_of(error));
 }

@@ -64,8 +64,8 @@ set_aside(struct compact *c, struct source *s)
 	if (disk_is_lack(errno))
 		return (-1);
 	bk_log(BK_LOG_ERROR,
-	    "log %08" PRIx32 " at %" PRIu32 ": %s: left as it is, and not "
-	    "compacted",
+	    "entry log %08" PRIx32 ": offset %" PRIu32 ": %s; the file is "
+	    "kept and excluded from compaction",
 	    s->number, s->offset,
 	    errno == EBADMSG ? "damaged" : strerror(errno));
 	s->is_bad = true;
@@ -81,8 +81,8 @@ note_damage(struct compact *c, const struct index_damage *damage)
 	struct compacted *r = &c->result;
 
 	bk_log(BK_LOG_ERROR,
-	    "an index page of ledgers %" PRId64 " to %" PRId64
-	    " cannot be read: %s",
+	    "compaction: cannot read the index page for ledgers "
+	    "%" PRId64 " to %" PRId64 ": %s",
 	    damage->low, damage->high, strerror(errno));
 	if (!r->is_damaged || damage->low < r->damage.low)
 		r->damage.low = damage->low;

@@ -143,9 +143,9 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 		if (errno != EBADMSG && errno != EIO)
 			goto out;
 		bk_log(BK_LOG_ERROR,
-		    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
-		    "; the file is kept, and all ledgers are in doubt until "
-		    "'bk-ledger replicate' has repaired them",
+		    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64 "; "
+		    "the file is kept, and all ledgers are in limbo "
+		    "until 'bk-ledger replicate' has repaired them",
 		    dir, number, what.offset);
 		if (damaged(arg) == -1 || !doubt_all(&r, number))
 			goto out;

@@ -17,7 +17,7 @@
 static const char *
 text_of(int error)
 {
-	return (error == EBADMSG ? "checksum does not match" : strerror(error));
+	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
 /* One more; when there is no room, the last ones are taken together. */
@@ -84,8 +84,9 @@ check_extents(struct scrub *s, const struct records *records, bool *repaired)
 			continue;
 		}
 		bk_log(BK_LOG_ERROR,
-		    "scrub: log %08" PRIx32 " at %" PRIu32 ": ledger %" PRId64
-		    " entries %" PRId64 " to %" PRId64 ": %s",
+		    "scrub: entry log %08" PRIx32 ": offset %" PRIu32 ": "
+		    "cannot read ledger %" PRId64 " entries %" PRId64 " to "
+		    "%" PRId64 ": %s",
 		    r->log, r->offset, r->ledger_id, r->first, r->last,
 		    text_of(errno));
 		note(s, r->ledger_id, r->ledger_id);
@@ -123,8 +124,8 @@ by_index(struct scrub *s, uint64_t offset, bool missing)
 	if (!missing || !repaired) {
 		/* Nothing that lives, or states, of which the index has more. */
 		bk_log(BK_LOG_ERROR,
-		    "scrub: log %08" PRIx32 " at %" PRIu64
-		    ": damaged, but no entry that is needed",
+		    "scrub: entry log %08" PRIx32 ": damaged at offset "
+		    "%" PRIu64 ", but no live entry is affected",
 		    s->log, offset);
 		note(s, 0, -1);
 	}
@@ -175,8 +176,9 @@ scrub_index(struct scrub *s, uint64_t bytes)
 		if (!lookup_is_damage(errno))
 			return (-1);
 		bk_log(BK_LOG_ERROR,
-		    "scrub: index %08" PRIx32 "-%08" PRIx32 " at %" PRIu64
-		    ": %s; it is made anew at the next start",
+		    "scrub: index file %08" PRIx32 "-%08" PRIx32 ": offset "
+		    "%" PRIu64 ": %s; restart the bookie to rebuild the "
+		    "index",
 		    index_low(s->file), index_high(s->file),
 		    (uint64_t)bad * INDEX_PAGE, text_of(errno));
 		index_concerns(s->file, bad, &damage);

@@ -69,8 +69,8 @@ failed(struct replay *r, const struct segment *s, const char *doing)
 	char name[SEGMENT_NAME];
 
 	segment_name(s->epoch, name);
-	(void)snprintf(r->why, SEGMENT_WHY, "%.256s/%s: %s: %s", s->dir, name,
-	    doing, strerror(errno));
+	(void)snprintf(r->why, SEGMENT_WHY, "%.256s/%s: cannot %s: %s", s->dir,
+	    name, doing, strerror(errno));
 	return (BK_ESYS);
 }
 
@@ -199,16 +199,17 @@ check_number(struct replay *r, struct segment *s, uint64_t offset,
 		return (BK_OK);
 	if (number < r->awaited)
 		return (damage(r, s, offset,
-		    "batch %" PRIu64 " comes after %" PRIu64, number,
-		    r->awaited - 1));
+		    "journal batch %" PRIu64 " is out of order: it follows "
+		    "batch %" PRIu64,
+		    number, r->awaited - 1));
 	if (r->found->torn_file[0] != '\0')
 		return (damage(r, s, offset,
-		    "batch %" PRIu64 " at offset %" PRIu64
-		    " of %s is damaged, and %" PRIu64 " follows here",
+		    "journal batch %" PRIu64 " at offset %" PRIu64 " of %s "
+		    "is damaged, but the later batch %" PRIu64 " is valid",
 		    r->awaited, r->found->torn_offset, r->found->torn_file,
 		    number));
 	return (damage(r, s, offset,
-	    "batches %" PRIu64 " to %" PRIu64 " before this one are missing",
+	    "journal batches %" PRIu64 " to %" PRIu64 " are missing",
 	    r->awaited, number - 1));
 }
 
@@ -270,12 +271,14 @@ pass_gap(struct replay *r, struct segment *s, enum batch_verdict verdict,
 	if (search(r, s, &next)) {
 		*offset = next;
 		return (damage(r, s, at,
-		    "a batch is damaged, and a later one stands at %" PRIu64,
+		    "a journal batch is damaged, but a valid batch "
+		    "follows at offset %" PRIu64,
 		    next));
 	}
 	*offset = s->size;
 	if (r->window.unreadable)
-		status = damage(r, s, r->window.bad_offset, "cannot be read");
+		status = damage(r, s, r->window.bad_offset,
+		    "cannot read this block of the journal segment");
 	else if (verdict == BATCH_TORN)
 		note_torn(r, s, at);
 	return (status);
@@ -290,7 +293,9 @@ replay_segment(struct replay *r, struct segment *s)
 	if (s->state == SEGMENT_EMPTY)
 		return (BK_OK);
 	if (s->state == SEGMENT_DAMAGED)
-		return (damage(r, s, 0, "neither header can be read"));
+		return (damage(r, s, 0,
+		    "both copies of the segment header are damaged or "
+		    "unreadable"));
 	window_open(&r->window, s->fd, s->size);
 	while (status == BK_OK && offset + BATCH_BLOCK <= s->size) {
 		const uint8_t *bytes;

@@ -271,8 +271,9 @@ read_header(struct segment *s, char why[SEGMENT_WHY])
 			continue;
 		if (h.version > SEGMENT_VERSION_LISTED) {
 			(void)snprintf(why, SEGMENT_WHY,
-			    "%s/journal.%016" PRIx64 ": format %" PRIu32
-			    " is newer than this program",
+			    "%s/journal.%016" PRIx64 ": format version "
+			    "%" PRIu32 " is newer than this program "
+			    "supports; upgrade bk-bookied",
 			    s->dir, s->epoch, h.version);
 			return (BK_ECONFIG);
 		}
@@ -326,8 +327,9 @@ insert(struct segment_list *list, struct segment *s, char why[SEGMENT_WHY])
 	}
 	if (before->epoch == s->epoch) {
 		(void)snprintf(why, SEGMENT_WHY,
-		    "journal.%016" PRIx64 " is in both %s and %s", s->epoch,
-		    before->dir, s->dir);
+		    "journal.%016" PRIx64 " exists in both %s and %s; "
+		    "check for a copied or repeated journal directory",
+		    s->epoch, before->dir, s->dir);
 		return (BK_ECONFIG);
 	}
 	TAILQ_INSERT_AFTER(list, before, s, link);

@@ -109,8 +109,8 @@ fail(struct spares *p, const char *doing, const char *dir)
 	const char *why = strerror(errno);
 
 	(void)pthread_mutex_lock(&p->lock);
-	(void)snprintf(p->error, sizeof(p->error), "journal: %.128s: %s: %s",
-	    dir, doing, why);
+	(void)snprintf(p->error, sizeof(p->error),
+	    "journal: %.128s: cannot %s: %s", dir, doing, why);
 	(void)pthread_mutex_unlock(&p->lock);
 }
 
@@ -204,12 +204,13 @@ create_somewhere(struct spares *p, uint64_t size, uint64_t number)
 		    segment_version(p), &p->stop);
 		s = commit(p, s);
 		if (s == NULL && errno != ECANCELED && !may_pass(errno)) {
-			fail(p, "make a segment", dir);
+			fail(p, "create a segment", dir);
 			return (NULL);
 		}
 		if (s == NULL && disk_is_lack(errno))
 			bk_log(BK_LOG_WARNING,
-			    "journal: %s: make a segment: %s, trying again",
+			    "journal: %s: cannot create a segment: %s; "
+			    "retrying",
 			    dir, strerror(errno));
 	}
 	return (s);

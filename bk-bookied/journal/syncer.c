@@ -134,8 +134,8 @@ say_error(struct syncer *y, const struct segment *s, const char *doing)
 
 	segment_name(s->epoch, name);
 	(void)pthread_mutex_lock(&y->lock);
-	(void)snprintf(y->error, sizeof(y->error), "%.256s/%s: %s: %s", s->dir,
-	    name, doing, why);
+	(void)snprintf(y->error, sizeof(y->error), "%.256s/%s: cannot %s: %s",
+	    s->dir, name, doing, why);
 	(void)pthread_mutex_unlock(&y->lock);
 }
 

@@ -72,17 +72,21 @@ find_old(struct adding *a)
 	for (size_t i = 0; i < a->place->ndata; i++) {
 		if (cookiefile_read(a->place->data[i], &f) != BK_OK)
 			return (say(a->place->data[i],
-			    "its cookie cannot be read", EX_CONFIG));
+			    "cannot read the cookie in current/VERSION",
+			    EX_CONFIG));
 		if (!f.exists)
 			return (say(a->place->data[i],
-			    "not a bookie's directory", EX_CONFIG));
+			    "not a bookie directory (current/VERSION is "
+			    "missing)",
+			    EX_CONFIG));
 		if (!has_dir(f.cookie.ledger_dirs, a->dir)) {
 			a->old = f.cookie;
 			return (EX_OK);
 		}
 		cookiefile_fini(&f);
 	}
-	return (say(a->dir, "the bookie has it already", EX_CANTCREAT));
+	return (say(a->dir, "already a data directory of this bookie",
+	    EX_CANTCREAT));
 }
 
 static int
@@ -115,11 +119,14 @@ check_file(const struct adding *a, const char *dir, bool is_added)
 	int status = EX_OK;
 
 	if (cookiefile_read(dir, &f) != BK_OK)
-		return (say(dir, "its cookie cannot be read", EX_CONFIG));
+		return (say(dir, "cannot read the cookie in current/VERSION",
+		    EX_CONFIG));
 	if (f.exists ? !fits(a, &f.cookie) : !is_added)
-		status = say(dir, "belongs to another bookie", EX_CONFIG);
+		status = say(dir,
+		    "the cookie is missing or belongs to another bookie",
+		    EX_CONFIG);
 	else if (is_added && f.has_data)
-		status = say(dir, "not empty", EX_CANTCREAT);
+		status = say(dir, "the directory is not empty", EX_CANTCREAT);
 	cookiefile_fini(&f);
 	return (status);
 }
@@ -189,7 +196,9 @@ check_stored(const struct adding *a, struct modestore *m)
 		return (status);
 	if (!fits(a, &stored))
 		status = say(a->old.bookie_id,
-		    "its cookie in the store is another one", EX_CONFIG);
+		    "the bookie's cookie in the metadata store does not "
+		    "match its directories",
+		    EX_CONFIG);
 	bk_cookie_fini(&stored);
 	return (status);
 }
@@ -223,7 +232,8 @@ adddir_run(const struct options *o, const struct place *p)
 	int status;
 
 	if (a.dir[0] != '/')
-		return (say(a.dir, "the path has to begin with /", EX_USAGE));
+		return (say(a.dir, "--add-dir requires an absolute path",
+		    EX_USAGE));
 	status = mode_lock(p, &locks);
 	if (status != EX_OK)
 		return (status);

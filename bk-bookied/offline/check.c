@@ -47,7 +47,8 @@ static void
 bad(struct check *c, const char *dir, const char *name, uint64_t at,
     const char *why)
 {
-	bk_log(BK_LOG_ERROR, "%s/%s: at %" PRIu64 ": %s", dir, name, at, why);
+	bk_log(BK_LOG_ERROR, "%s/%s: offset %" PRIu64 ": %s", dir, name, at,
+	    why);
 	c->status = 1;
 }
 
@@ -248,10 +249,10 @@ check_record(struct check *c, const struct fileset *set, const struct record *r)
 		return;
 	}
 	bk_log(BK_LOG_ERROR,
-	    "ledger %" PRId64 " entries %" PRId64 " to %" PRId64
-	    ": log %08" PRIx32 " at %" PRIu32 ": %s",
+	    "ledger %" PRId64 " entries %" PRId64 " to %" PRId64 ": entry log "
+	    "%08" PRIx32 ": offset %" PRIu32 ": %s",
 	    r->ledger_id, r->first, r->last, r->log, r->offset,
-	    errno == ENOENT ? "there is no such file" : text_of(errno));
+	    errno == ENOENT ? "the file is missing" : text_of(errno));
 	c->status = 1;
 }
 
@@ -277,7 +278,8 @@ hold_together(struct check *c)
 		return;
 	qsort(c->files, c->nfiles, sizeof(struct index *), newest_first);
 	if (read_floors(c) == -1 || check_records(c) == -1) {
-		bk_log(BK_LOG_ERROR, "index files: %s", text_of(errno));
+		bk_log(BK_LOG_ERROR, "cannot read the index files: %s",
+		    text_of(errno));
 		c->status = 1;
 	}
 }

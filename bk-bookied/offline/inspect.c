@@ -175,6 +175,9 @@ inspect_file(const struct inspect *i, const char *path)
 		return (inspect_text(path));
 	if (strcmp(name, NAME_MANIFEST) == 0)
 		return (inspect_manifest(i, dir, path));
-	bk_log(BK_LOG_ERROR, "%s: no file of a bookie, by its name", path);
+	bk_log(BK_LOG_ERROR,
+	    "%s: not the name of an entry log, index, journal, cookie or "
+	    "manifest file",
+	    path);
 	return (EX_NOINPUT);
 }

@@ -79,8 +79,9 @@ put_batches(const struct inspect *i, const struct segment *s, struct window *w)
 		}
 		if (bad != 0) {
 			bk_log(BK_LOG_ERROR,
-			    "%s/journal.%016" PRIx64 ": at %" PRIu64
-			    ": damaged: a batch follows at %" PRIu64,
+			    "%s/journal.%016" PRIx64 ": offset %" PRIu64 ": "
+			    "a journal batch is damaged, but a valid "
+			    "batch follows at offset %" PRIu64,
 			    s->dir, s->epoch, bad, offset);
 			status = 1;
 			bad = 0;
@@ -107,7 +108,8 @@ inspect_journal(const struct inspect *i, const char *dir, uint64_t epoch)
 	}
 	if (s->state == SEGMENT_DAMAGED) {
 		bk_log(BK_LOG_ERROR,
-		    "%s/journal.%016" PRIx64 ": neither header can be read",
+		    "%s/journal.%016" PRIx64 ": both copies of the segment "
+		    "header are damaged or unreadable",
 		    dir, epoch);
 		status = 1;
 	} else if (s->state == SEGMENT_USED) {

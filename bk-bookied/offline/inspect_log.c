@@ -202,10 +202,11 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 		return (EX_NOINPUT);
 	}
 	if (entrylog_scan(fd, number, &what) == -1) {
-		bk_log(BK_LOG_ERROR, "%s: at %" PRIu64 ": %s", path,
+		bk_log(BK_LOG_ERROR, "%s: offset %" PRIu64 ": %s", path,
 		    what.offset,
-		    errno == EBADMSG ? "damaged from here on" :
-				       strerror(errno));
+		    errno == EBADMSG ?
+			"damaged; the rest of the file is not shown" :
+			strerror(errno));
 		status = errno == EBADMSG ? 1 : EX_IOERR;
 	} else if (s->live == NULL)
 		put_number(s->inspect->row, "journal", "position",

@@ -28,7 +28,7 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct modestore *m = arg;
 
-	(void)say("store", status);
+	(void)say("metadata store", status);
 	bk_loop_stop(m->loop);
 }
 
@@ -48,7 +48,8 @@ modestore_open(struct modestore *m, const struct place *p,
 
 	*m = (struct modestore){.loop = bk_loop_new()};
 	if (m->loop == NULL) {
-		bk_log(BK_LOG_ERROR, "loop: %s", strerror(errno));
+		bk_log(BK_LOG_ERROR, "cannot set up the event loop: %s",
+		    strerror(errno));
 		return (EX_OSERR);
 	}
 	status = session_open(m->loop, &config, &m->session);
@@ -165,7 +166,9 @@ count(struct modestore *m, const struct ids *ids, const char *bookie_id,
 			(*n)++;
 		}
 	}
-	return (status == BK_OK ? EX_OK : say("ledgers", status));
+	return (status == BK_OK ?
+		EX_OK :
+		say("cannot read the cluster's ledgers", status));
 }
 
 int
@@ -180,8 +183,9 @@ modestore_count(struct modestore *m, const char *bookie_id, size_t *n,
 	await_init(&ids.await);
 	bk_all_ledgers(session_tree(m->session), on_ids, &ids);
 	status = await(&ids.await, m->loop);
-	code = status == BK_OK ? count(m, &ids, bookie_id, n, one) :
-				 say("ledgers", status);
+	code = status == BK_OK ?
+	    count(m, &ids, bookie_id, n, one) :
+	    say("cannot read the cluster's ledgers", status);
 	free(ids.items);
 	return (code);
 }

@@ -28,8 +28,10 @@ check_log(const char *dir, const char *name, uint32_t number)
 	if (entrylog_scan_file(dir, number, &scan) == 0)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
-	    "%s/%s: at %" PRIu64 ": %s; the index files are kept", dir, name,
-	    scan.offset, errno == EBADMSG ? "damaged" : strerror(errno));
+	    "%s/%s: offset %" PRIu64 ": %s; the index files were not "
+	    "rebuilt",
+	    dir, name, scan.offset,
+	    errno == EBADMSG ? "damaged" : strerror(errno));
 	return (errno == EBADMSG ? 1 : EX_IOERR);
 }
 
@@ -168,8 +170,8 @@ rebuild_run(const struct options *o, const struct place *p)
 	if (status == EX_OK && !o->accept_damage &&
 	    (status = check_manifest(p)) != EX_OK)
 		bk_log(BK_LOG_ERROR,
-		    "the index files are kept; put the current files back, or "
-		    "add --accept-damage");
+		    "the index files were not rebuilt; put the current "
+		    "files back, or add --accept-damage");
 	if (status == EX_OK)
 		status = do_dirs(o, REMOVE, p);
 	mode_unlock(&locks);

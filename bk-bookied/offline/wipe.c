@@ -34,7 +34,9 @@ find_id(const struct place *p, char *id, size_t size)
 	id[0] = '\0';
 	for (size_t i = 0; i < p->ndata && id[0] == '\0'; i++) {
 		if (cookiefile_read(p->data[i], &f) != BK_OK) {
-			bk_log(BK_LOG_ERROR, "%s: its cookie cannot be read",
+			bk_log(BK_LOG_ERROR,
+			    "%s: cannot read the cookie in "
+			    "current/VERSION",
 			    p->data[i]);
 			return (EX_CONFIG);
 		}
@@ -44,7 +46,9 @@ find_id(const struct place *p, char *id, size_t size)
 	}
 	if (id[0] != '\0')
 		return (EX_OK);
-	bk_log(BK_LOG_ERROR, "%s: not a bookie's directory", p->data[0]);
+	bk_log(BK_LOG_ERROR,
+	    "%s: not a bookie directory (current/VERSION is missing)",
+	    p->data[0]);
 	return (EX_NOINPUT);
 }
 
@@ -58,8 +62,9 @@ check_unneeded(struct modestore *m, const char *id)
 	if (status != EX_OK || n == 0)
 		return (status);
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: ledgers name it, %zu in all, such as %" PRId64
-	    ": retire it first ('bk-ledger bookie --retire --wait %s')",
+	    "bookie %s: still in the ensembles of %zu ledgers, such as "
+	    "%" PRId64 "; retire it first with 'bk-ledger bookie --retire "
+	    "--wait %s'",
 	    id, n, one, id);
 	return (EX_NOPERM);
 }

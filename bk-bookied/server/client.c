@@ -135,7 +135,8 @@ client_break(struct client *c, const char *why)
 {
 	if (!client_hears(c))
 		return;
-	bk_log(BK_LOG_ERROR, "connection of %s: %s: ended", c->guest.name, why);
+	bk_log(BK_LOG_ERROR, "closing the connection from %s: %s",
+	    c->guest.name, why);
 	c->is_broken = true;
 	bk_guest_pause(&c->guest, PAUSED_END, true);
 	drop_all(c);
@@ -204,7 +205,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		put_back(c, payload, len, &c->server->asking);
 		break;
 	case SERVED_BROKEN:
-		client_end(c, "not a request of this protocol");
+		client_end(c,
+		    "malformed or unsupported bookie protocol request");
 		break;
 	}
 	client_account(c);

@@ -105,10 +105,13 @@ drop_ballast(struct place *p)
 	p->has_ballast = false;
 	p->owes_ballast = true;
 	if (disk_remove(p->dir, NAME_BALLAST) == -1)
-		bk_log(BK_LOG_WARNING, "%s/%s: not removed: %s", p->dir,
+		bk_log(BK_LOG_WARNING,
+		    "%s/%s: cannot remove the ballast file: %s", p->dir,
 		    NAME_BALLAST, strerror(errno));
 	else
-		bk_log(BK_LOG_WARNING, "%s: disk full, ballast given up",
+		bk_log(BK_LOG_WARNING,
+		    "%s: disk full; removed the ballast file to free its "
+		    "reserved space",
 		    p->dir);
 }
 
@@ -196,8 +199,8 @@ update_mode(struct space *sp)
 		    last->dir, last->usage * 100, sp->low_mark * 100);
 	else
 		(void)snprintf(sp->why, sizeof(sp->why),
-		    "%s: room again, disk %.1f %% used", last->dir,
-		    last->usage * 100);
+		    "%s: disk space is available again, disk %.1f %% used",
+		    last->dir, last->usage * 100);
 }
 
 static void

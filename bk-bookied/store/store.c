@@ -77,7 +77,7 @@ tell_mode(struct store *s)
 		return;
 	s->was_full = why != NULL;
 	s->events.mode(s->arg, s->was_full || s->is_readonly,
-	    why != NULL ? why : "there is room again");
+	    why != NULL ? why : "disk space is available again");
 }
 
 void
@@ -439,7 +439,8 @@ store_close(struct store *s)
 	if (!s->has_failed)
 		flush_all(s);
 	if (journal_close(s->journal) == -1)
-		bk_log(BK_LOG_ERROR, "journal: %s", strerror(errno));
+		bk_log(BK_LOG_ERROR, "cannot close the journal cleanly: %s",
+		    strerror(errno));
 	if (!s->has_failed && s->last_position != s->generation_position)
 		store_advance_now(s);
 	store_free(s);

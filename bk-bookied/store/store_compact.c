@@ -298,7 +298,8 @@ compact_failed(struct store *s, struct compacting *c)
 	int error = c->chore.error;
 
 	if (error != ECANCELED)
-		bk_log(BK_LOG_WARNING, "%s: compaction: %s", c->config.dir,
+		bk_log(BK_LOG_WARNING, "%s: compaction failed: %s",
+		    c->config.dir,
 		    error == EBADMSG ? "an index file is damaged" :
 				       strerror(error));
 	if (disk_is_full(error))
@@ -359,8 +360,8 @@ count_up(struct store *s, const struct compacting *c)
 	freed -= c->result.log_bytes < freed ? c->result.log_bytes : freed;
 	f->freed += freed;
 	bk_log(BK_LOG_INFO,
-	    "compaction: %zu logs became %08" PRIx32 ", %" PRIu64
-	    " bytes are free again",
+	    "compaction: replaced %zu entry logs with log %08" PRIx32 " "
+	    "and freed %" PRIu64 " bytes",
 	    c->result.nreplaced, c->config.number, freed);
 }
 

@@ -79,8 +79,8 @@ doubt_in_range(void *arg, struct ledger *l)
 	/* It stays in memory, and is found again after a restart. */
 	l->doubt = 1;
 	bk_log(BK_LOG_WARNING,
-	    "ledger %" PRId64 ": in doubt, which is not "
-	    "recorded: %s",
+	    "ledger %" PRId64 ": cannot record that the ledger is in limbo "
+	    "(entries may be lost): %s",
 	    l->id, strerror(errno));
 }
 
@@ -100,8 +100,9 @@ store_doubt_range(struct store *s, int64_t low, int64_t high)
 		s->events.doubted(s->arg, low, high);
 	if (r.n > 0)
 		bk_log(BK_LOG_ERROR,
-		    "ledgers %" PRId64 " to %" PRId64 ": "
-		    "%zu in doubt: what is not found of them may be lost",
+		    "ledgers %" PRId64 " to %" PRId64 ": %zu now in limbo: "
+		    "this bookie may have lost some of their entries; "
+		    "run 'bk-ledger replicate'",
 		    low, high, r.n);
 }
 

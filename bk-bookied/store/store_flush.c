@@ -98,7 +98,8 @@ try_again(struct store_flush *f)
 		f->nfull++;
 		space_full(f->s->space, f->dir);
 	} else {
-		bk_log(BK_LOG_WARNING, "%s: flush: %s, trying again", f->dir,
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot flush entries to disk: %s; retrying", f->dir,
 		    strerror(f->error));
 	}
 	bk_timer_set(f->retry, RETRY_AFTER);
@@ -126,7 +127,8 @@ flush_done(struct bk_job *job)
 		store_merge(s);
 		store_room(s);
 	} else if (!disk_is_full(f->error) && !disk_is_lack(f->error)) {
-		(void)snprintf(what, sizeof(what), "%s: flush: %s", f->dir,
+		(void)snprintf(what, sizeof(what),
+		    "%s: cannot flush entries to disk: %s", f->dir,
 		    strerror(f->error));
 		store_failed(s, what);
 	} else if (!s->is_closing)
@@ -272,10 +274,12 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 		r = take_flushed(s, memtable_number(m), dir, &flushed);
 	if (full)
 		bk_log(BK_LOG_WARNING,
-		    "%s: no room to flush memory, it stays in the journal",
+		    "%s: no disk space to flush entries; they remain in "
+		    "the journal",
 		    dir);
 	else if (r == -1)
-		bk_log(BK_LOG_ERROR, "%s: flush: %s", dir, strerror(errno));
+		bk_log(BK_LOG_ERROR, "%s: cannot flush entries to disk: %s",
+		    dir, strerror(errno));
 	return (full ? 1 : r);
 }
 

@@ -161,7 +161,8 @@ set_aside(struct start *st, const struct found *f)
 
 	name_index(name, f->low, f->high);
 	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
-	bk_log(BK_LOG_ERROR, "%s/%s: damaged, set aside as %s", f->dir, name,
+	bk_log(BK_LOG_ERROR,
+	    "%s/%s: the index file is damaged; renamed it to %s", f->dir, name,
 	    bad);
 	if (disk_rename(f->dir, name, bad) == -1)
 		return (fail_errno(st, f->dir));
@@ -290,8 +291,8 @@ check_log(struct start *st, const struct manifest_file *f, struct found *log)
 		return (BK_OK);
 	if (status == BK_EDAMAGE && is_covered(st, &missing)) {
 		bk_log(BK_LOG_ERROR,
-		    "%s; its ledgers are in doubt until 'bk-ledger replicate' "
-		    "has repaired them",
+		    "%s; its ledgers are in limbo until 'bk-ledger "
+		    "replicate' has repaired them",
 		    s->verify.why);
 		if (log != NULL)
 			log->is_lost = true;
@@ -508,8 +509,9 @@ load_record(struct start *st, const struct record *record)
 		return (0);
 	if (log == NULL && !l->doubt)
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64 ": log %08" PRIx32
-		    " is missing: in doubt",
+		    "ledger %" PRId64 ": entry log %08" PRIx32 " is missing; "
+		    "the ledger is in limbo until 'bk-ledger replicate' "
+		    "has repaired it",
 		    record->ledger_id, record->log);
 	if (log == NULL || log->is_lost)
 		l->doubt = 1;

@@ -36,8 +36,8 @@ store_accept_loss(struct store *s, enum bk_status status, char why[STORE_WHY])
 		return (status);
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s; all ledgers are in doubt until 'bk-ledger replicate' has "
-	    "repaired them",
+	    "%s; all ledgers are in limbo until 'bk-ledger replicate' "
+	    "has repaired them",
 	    s->verify.why);
 	s->has_loss = true;
 	if (manifest_set_limbo(s->manifest, true) == -1)

@@ -87,15 +87,15 @@ merge_failed(struct store *s, const struct merging *m)
 	if (error == ECANCELED || disk_is_lack(error))
 		return;
 	bk_log(BK_LOG_ERROR,
-	    "index files %08" PRIx32 " to %08" PRIx32 ": not merged: %s",
+	    "cannot merge index files %08" PRIx32 " to %08" PRIx32 ": %s",
 	    index_low(what->files[what->n - 1]), index_high(what->files[0]),
-	    error == EBADMSG ? "checksum does not match" : strerror(error));
+	    error == EBADMSG ? "checksum mismatch" : strerror(error));
 	if (disk_is_full(error))
 		space_full(s->space, what->dir);
 	else if (lookup_is_damage(error))
 		s->tidy->bad_high = index_high(what->files[0]);
 	else
-		store_failed(s, "an index file cannot be written");
+		store_failed(s, "cannot write a merged index file");
 }
 
 static void

@@ -47,7 +47,7 @@ take_count(struct store *s, struct counting *c)
 	c->usage = (struct usage){0};
 	if (c->removed > 0)
 		bk_log(BK_LOG_INFO,
-		    "%zu logs removed, nothing in them is needed any more",
+		    "removed %zu entry logs that hold no live data",
 		    c->removed);
 }
 
@@ -58,7 +58,7 @@ count_failed(struct store_tidy *t, int error)
 	if (error == ECANCELED || error == t->count_error)
 		return;
 	t->count_error = error;
-	bk_log(BK_LOG_WARNING, "logs not removed: %s",
+	bk_log(BK_LOG_WARNING, "cannot remove unused entry logs: %s",
 	    error == EBADMSG ? "an index file is damaged" : strerror(error));
 }
 
@@ -131,7 +131,7 @@ drop_done(struct bk_job *job)
 
 	chore_end(&d->chore);
 	if (d->chore.error != 0)
-		bk_log(BK_LOG_WARNING, "logs not removed: %s",
+		bk_log(BK_LOG_WARNING, "cannot remove unused entry logs: %s",
 		    strerror(d->chore.error));
 	chore_fini(&d->chore);
 	free(d);

@@ -128,7 +128,8 @@ pass_over(struct store_scrub *c)
 {
 	c->figures.passes++;
 	bk_log(c->figures.damaged > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
-	    "scrub: %" PRIu64 " bytes read, %" PRIu64 " places damaged",
+	    "scrub: finished: %" PRIu64 " bytes read, %" PRIu64 " damaged "
+	    "locations",
 	    c->figures.done, c->figures.damaged);
 	end(c);
 	if (c->figures.every > 0)
@@ -196,7 +197,7 @@ scrub_done(struct bk_job *job)
 		store_doubt_range(c->s, part->found[i].low,
 		    part->found[i].high);
 	if (c->result == -1) {
-		bk_log(BK_LOG_WARNING, "scrub: %s, going on later",
+		bk_log(BK_LOG_WARNING, "scrub: interrupted: %s; retrying later",
 		    strerror(c->error));
 		bk_timer_set(c->timer, RETRY_AFTER);
 		return;

@@ -289,7 +289,7 @@ test_bad_segment(struct journal_fixture *f, enum disk_op op, const char *what)
 	while (more && f->failures == 0)
 		more = journal_fixture_add(f, "fills", 40000) != 0;
 	is_int(f->failures, 1, "%s of a new segment: the store is told", what);
-	ok(f->why != NULL && strstr(f->why, "make a segment") != NULL,
+	ok(f->why != NULL && strstr(f->why, "create a segment") != NULL,
 	    "%s of a new segment: in words: %s", what, f->why);
 	is_int(journal_fixture_put(f, "more", 4), 0,
 	    "%s of a new segment: nothing is taken", what);

@@ -253,7 +253,7 @@ static void
 count_line(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)severity;
-	*(int *)arg += strstr(line, "logs not removed: an index") != NULL;
+	*(int *)arg += strstr(line, "unused entry logs: an index") != NULL;
 }
 
 /* Remove a ledger, and wait until it was looked for logs that can go. */
