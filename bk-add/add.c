@@ -1,4 +1,6 @@
-/* add.c - a run of bk-add: from the input to the sink. */
+/*
+ * add.c - connects the shared input loop to the sink that stores the entries.
+ */
 #include "bk-add/add.h"
 
 #include "base/log.h"
@@ -17,7 +19,7 @@ struct add {
 	struct sink *sink;
 };
 
-/* What the feed asks for. */
+/* Callbacks of the input loop. */
 
 static int
 add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
@@ -69,7 +71,7 @@ static const struct bk_feed_ops feed_ops = {
     .value = token,
 };
 
-/* What the sink tells. */
+/* Callbacks of the sink. */
 
 static void
 on_opened(void *arg, enum bk_status status)

@@ -1,14 +1,16 @@
-/* add.h - a run of bk-add from the first entry to the exit status. */
+/*
+ * add.h - the two modes of bk-add. Both report errors and return an exit
+ * status.
+ */
 #ifndef ADD_ADD_H
 #define ADD_ADD_H
 
 #include "bk-add/options.h"
 
-/* Store the input. Returns the exit status; whatever is wrong has been
- * reported. */
+/* Store the input as entries. */
 int add_run(const struct options *o);
 
-/* Only read and count, and show where it would go. */
+/* Count the input entries and print the bookies that would store them. */
 int dry_run(const struct options *o);
 
 #endif

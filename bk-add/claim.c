@@ -1,7 +1,9 @@
 /*
- * claim.c - a ledger made beforehand, by bk-ledger create, becomes ours: it is
- * seen to be empty, then marked by a compare-and-set, which one of several who
- * try wins. Whoever comes later finds the mark.
+ * claim.c - claims a ledger from "bk-ledger create" for this writer.
+ *
+ * The claim first verifies that the ledger is empty, and then adds a writer
+ * mark to its metadata with a compare-and-set. Only one of several concurrent
+ * writers can succeed, and later writers find the mark.
  */
 #include "bk-add/sink.h"
 
@@ -16,14 +18,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MARK "bk.writer" /* the claim, in the ledger's custom metadata */
+#define MARK "bk.writer" /* Custom metadata key of the writer mark. */
 
 struct claim {
 	struct bk_session *s;
 	const struct options *o;
 	struct bk_reader *reader;
 	bool has_entries;
-	char self[128]; /* the mark we set */
+	char self[128]; /* The value of this process's writer mark. */
 	bk_ledger_meta_cb *cb;
 	void *arg;
 };
@@ -47,7 +49,7 @@ refuse(struct claim *c, enum bk_status status, const char *why)
 	finish(c, status, NULL, -1);
 }
 
-/* Whose it is, if anybody's. */
+/* Return why the ledger belongs to someone else, or NULL if it is unclaimed. */
 static const char *
 owner(const struct bk_ledger_meta *m)
 {
@@ -72,7 +74,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	const struct bk_custom *mark = bk_ledger_meta_custom(m, MARK);
 	struct claim *c = arg;
 
-	/* Our own first try, whose answer was lost. */
+	/* An earlier attempt succeeded, but its response was lost. */
 	if (mark != NULL && mark->len == strlen(c->self) &&
 	    memcmp(mark->value, c->self, mark->len) == 0)
 		return (BK_UPDATE_DONE);

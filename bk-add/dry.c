@@ -1,4 +1,4 @@
-/* dry.c - reading and counting, and a look at the bookies (-n). */
+/* dry_run.c - "bk-add -n": counts the input and lists the writable bookies. */
 #include "bk-add/add.h"
 #include "tool/connect/session.h"
 #include "tool/opt/common.h"
@@ -45,7 +45,8 @@ dry_run(const struct options *o)
 	if (opened == BK_OK)
 		show_bookies(s, o);
 	else if (opened == BK_ENONODE)
-		printf("bookies\n"); /* the first use starts them */
+		/* The local cluster has not been created yet. */
+		printf("bookies\n");
 	bk_session_close(s);
 	if (opened != BK_OK && opened != BK_ENONODE)
 		return (bk_status_exit(opened));

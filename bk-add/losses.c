@@ -1,4 +1,4 @@
-/* losses.c - the first loss of a bookie is news, the next ones are counted. */
+/* bookie_failures.c - logs a bookie's first failure and counts the repeats. */
 #include "bk-add/losses.h"
 
 #include "env/env.h"
@@ -9,9 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALM (10 * BK_SECOND) /* without a loss: it is over */
+/* An episode ends after this long without a failure. */
+#define CALM (10 * BK_SECOND)
 
-/* Whether the bookie was lost before; it is from now on. */
+/* Record a failed bookie. Return whether it already failed in this episode. */
 static bool
 was_lost(struct losses *l, const char *id)
 {

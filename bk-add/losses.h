@@ -1,8 +1,9 @@
 /*
- * losses.h - what is said of lost bookies. The first loss of each is told at
- * once. When one is lost again, as happens when all of them accept connections
- * and none answers, that is told at most once a minute with a count, and once
- * more when it is over (cli.md 3.5).
+ * bookie_failures.h - rate-limited warnings about bookies that fail mid-write.
+ *
+ * The first failure of each bookie is logged at once. Repeated failures, which
+ * occur when all bookies accept connections but none responds, are logged at
+ * most once a minute with a count. A summary follows when the episode ends.
  */
 #ifndef ADD_LOSSES_H
 #define ADD_LOSSES_H
@@ -12,22 +13,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { LOSSES_KNOWN = 32 }; /* bookies beyond these count as lost before */
+enum { LOSSES_KNOWN = 32 }; /* Failures of further bookies count as repeats. */
 
-/* Zero-initialised by its owner. */
+/* The current episode of failures. The owner initializes it to zero. */
 struct losses {
-	char *known[LOSSES_KNOWN]; /* lost since it was last over */
+	char *known[LOSSES_KNOWN]; /* Ids of the bookies that failed. */
 	size_t nknown;
 	struct bk_complaint again;
-	uint64_t nagain; /* losses of known ones since it was last over */
-	int64_t began;   /* monotonic ns: the first, */
-	int64_t latest;  /* and the last loss since then */
+	uint64_t nagain; /* Number of repeated failures. */
+	int64_t began;   /* Monotonic time of the first failure. */
+	int64_t latest;  /* Monotonic time of the latest failure. */
 };
 
-/* A bookie was lost; spare, if not NULL, takes its place. */
+/* Report that the bookie lost failed. spare is its replacement, or NULL. */
 void losses_note(struct losses *l, int64_t now, const char *target,
     const char *lost, const char *spare, int64_t entry);
-/* Entries were stored: whether it is over. */
+/*
+ * Call this when entries are acknowledged. It ends an episode that has calmed.
+ */
 void losses_stored(struct losses *l, int64_t now, const char *target);
 void losses_fini(struct losses *l);
 

@@ -1,4 +1,4 @@
-/* main.c - bk-add: store entries, tell the truth about it. */
+/* main.c - the entry point of bk-add, which appends its input to a ledger. */
 #include "bk-add/add.h"
 
 #include "tool/opt/complete.h"

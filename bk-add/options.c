@@ -1,4 +1,4 @@
-/* options.c - the option table of bk-add. */
+/* options.c - parses and validates the command line of bk-add. */
 #include "bk-add/options.h"
 
 #include "base/log.h"
@@ -95,8 +95,10 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* Sizes given one by one make sense together only with those not given; the
- * session knows them. */
+/*
+ * Validate the quorum sizes that were given against each other. The session
+ * fills in the missing ones later.
+ */
 static void
 take_quorum(struct bk_ledger_params *p)
 {
@@ -142,7 +144,9 @@ take_password(struct bk_ledger_params *p)
 	exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
 }
 
-/* A number is a ledger's id, a word is a name. */
+/*
+ * Parse the target operand: a number is a ledger id, anything else a log name.
+ */
 static void
 take_target(struct options *o, const char *target)
 {
@@ -155,7 +159,11 @@ take_target(struct options *o, const char *target)
 		bk_usage("'%s' is not a valid ledger id or log name", target);
 }
 
-/* A file's settings are for new ledgers; what the line says must be possible. */
+/*
+ * Reject command-line options that cannot apply to an existing ledger. The same
+ * settings in a configuration file are ignored, because they are for new
+ * ledgers.
+ */
 static void
 check_fixed(const struct options *o)
 {

@@ -1,4 +1,4 @@
-/* options.h - what bk-add was asked to do. */
+/* options.h - the parsed command line and settings of bk-add. */
 #ifndef ADD_OPTIONS_H
 #define ADD_OPTIONS_H
 
@@ -6,19 +6,21 @@
 #include "tool/stream/feed.h"
 
 struct options {
-	const char *target; /* as given */
+	const char *target; /* The log name or ledger id, as typed. */
 	bool is_name;
-	int64_t ledger_id;        /* if it is no name */
-	struct bk_feed_spec feed; /* the input, and what is said of it */
+	int64_t ledger_id; /* Valid unless is_name is set. */
+	/* Input framing and acknowledgement output. */
+	struct bk_feed_spec feed;
 	bool dry_run;
 
-	struct bk_ledger_params params; /* quorum sizes 0: not given */
+	/* A quorum size that was not given is 0. */
+	struct bk_ledger_params params;
 	bool fence;
 	int64_t roll_size, roll_time;
-	size_t window_entries, window_bytes; /* 0: not given */
+	size_t window_entries, window_bytes; /* 0 selects the default. */
 };
 
-/* Ends the program on usage errors. */
+/* Parse the command line. Exit on a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 void options_fini(struct options *o);
 

@@ -1,4 +1,4 @@
-/* sink.c - a name's writer or a ledger's, behind one face. */
+/* sink.c - one interface over the named-log writer and the ledger writer. */
 #include "bk-add/sink.h"
 
 #include "base/log.h"
@@ -17,7 +17,8 @@ struct sink {
 	void *arg;
 	struct bk_name_writer *name;
 	struct bk_writer *ledger;
-	struct bk_guard *claim; /* of the ledger, which cannot be cancelled */
+	/* Weak reference for the ledger claim, which cannot be cancelled. */
+	struct bk_guard *claim;
 	struct losses losses;
 	bool closing;
 };
@@ -61,7 +62,7 @@ on_failed(void *arg, enum bk_status status)
 	/* The result of the close reports the same failure. */
 	if (k->closing)
 		return;
-	/* Whoever closes what we write to has fenced it first. */
+	/* Another client can close the ledger only after fencing it. */
 	if (status == BK_ECLOSED)
 		status = BK_EFENCED;
 	bk_log(BK_LOG_ERROR, "%s: %s", k->o->target, bk_status_text(status));

@@ -1,6 +1,8 @@
 /*
- * sink.h - where entries go: the ledgers of a name, or one ledger by its id,
- * which is claimed first.
+ * sink.h - the destination of bk-add's entries.
+ *
+ * A sink writes either to a named log or to a single ledger, which it claims
+ * first. It logs its own errors before it passes them to a callback.
  */
 #ifndef ADD_SINK_H
 #define ADD_SINK_H
@@ -11,31 +13,29 @@
 struct sink;
 
 struct sink_events {
-	/* Entries may be added; or they may not, and why not has been
-	 * reported. */
+	/* The open has finished. With BK_OK, entries may now be added. */
 	void (*opened)(void *arg, enum bk_status status);
-	/* All up to this one are stored. */
+	/* All entries up to and including this one are stored. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
-	/* sink_add() said EAGAIN, and may be tried again. */
+	/* sink_add() can be retried after it failed with EAGAIN. */
 	void (*room)(void *arg);
-	/* Nothing more is stored; reported. */
+	/* The writer has failed and stores no more entries. */
 	void (*failed)(void *arg, enum bk_status status);
 };
 
-/* Open; opened() follows. NULL when out of memory. */
+/* Start opening the sink; opened() follows. Return NULL if out of memory. */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
     const struct sink_events *events, void *arg);
 void sink_free(struct sink *k);
-/* As bk_writer_add(). */
+/* Queue an entry and store its ids. The result is that of bk_writer_add(). */
 int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id);
-/* Wait for what is on its way, then close; also after failed(). */
+/* Wait for the pending entries and close. This is also valid after failed(). */
 void sink_close(struct sink *k, bk_done_cb *cb, void *arg);
 
 /*
- * Claim a ledger that is open, empty and nobody's, by a compare-and-set of its
- * custom metadata (claim.c). cb gets the record and version to write with, or
- * the reason, which has been reported.
+ * Claim a ledger that is open, empty and unowned (claim.c). cb receives the
+ * ledger metadata and its version, or an error that has already been logged.
  */
 void claim_ledger(struct bk_session *s, const struct options *o,
     bk_ledger_meta_cb *cb, void *arg);

@@ -1,4 +1,4 @@
-/* main.c - the table of subcommands. */
+/* main.c - the entry point of bk-ledger, which dispatches to a subcommand. */
 #include "bk-ledger/core/command.h"
 
 #include "base/log.h"
@@ -12,7 +12,8 @@
 
 struct command {
 	const char *name;
-	const char *help; /* NULL: on the line of the one before */
+	/* NULL to share the help line of the previous command. */
+	const char *help;
 	int (*run)(int argc, char **argv);
 };
 
@@ -53,7 +54,7 @@ static const char *const examples[] = {
     NULL,
 };
 
-/* What a command is for. */
+/* Return the help line of command i. */
 static const char *
 help_of(size_t i)
 {
@@ -82,7 +83,10 @@ print_commands(void)
 		(void)printf("  $ %s\n", examples[i]);
 }
 
-/* Options before the command: only those that ask about the program. */
+/*
+ * Handle a command line that does not start with a subcommand. Only --help and
+ * --version are valid there.
+ */
 static int
 no_command(int argc, char **argv)
 {
@@ -110,9 +114,12 @@ no_command(int argc, char **argv)
 	bk_usage("unknown command '%s'", first);
 }
 
-/* "--complete -- COMMAND WORD..." is asked of the command, as it asks for its
- * own words: "COMMAND --complete -- WORD...". Of the first word the answer is
- * ours. */
+/*
+ * Prepare a shell completion request. If the first word is being completed,
+ * offer the subcommands and exit. Otherwise rewrite "--complete -- COMMAND
+ * WORD..." to "COMMAND --complete -- WORD...", so that the subcommand handles
+ * it.
+ */
 static void
 turn_to_command(int argc, char **argv)
 {

@@ -1,4 +1,4 @@
-/* begin.c - the ledgers of a source, and where among them to begin. */
+/* start.c - lists the ledgers of a source and finds the first entry to read. */
 #include "bk-read/read.h"
 
 #include "base/log.h"

@@ -22,7 +22,7 @@
 #define SIGNAL_GRACE (2 * BK_SECOND)
 #define STALL_LIMIT (5 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
-#define PRUNE_EVERY 4096 /* queued positions */
+#define PRUNE_EVERY 4096 /* Queued positions between calls to prune(). */
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 #define NSIGNALS (sizeof(stop_signals) / sizeof(*stop_signals))
@@ -34,12 +34,12 @@ struct mark {
 
 struct checkpoint {
 	struct reading *r;
-	struct bk_buf marks;    /* queue of struct mark, oldest first */
-	struct cursor consumed; /* the last position that left the queue */
-	bool dirty;             /* consumed is not in the file yet */
-	int status;             /* exit status of the first failure */
-	int64_t stall_offset;   /* consumed offset at the last poll; -1: none */
-	int64_t stall_since;    /* when that offset was first seen */
+	struct bk_buf marks;    /* Queue of struct mark, oldest first. */
+	struct cursor consumed; /* The last position that left the queue. */
+	bool dirty;             /* The consumed position is not saved yet. */
+	int status;             /* Exit status of the first failure. */
+	int64_t stall_offset;   /* Consumed offset at the last poll, or -1. */
+	int64_t stall_since;    /* When stall_offset was first seen. */
 	struct bk_timer *timer;
 	struct bk_signal *signals[NSIGNALS];
 };
@@ -156,7 +156,7 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
-	reading_stop(c->r); /* no entry may follow the discarded ones */
+	reading_stop(c->r); /* No entry may follow the discarded output. */
 	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);
 	bk_end_by_signal(signo);

@@ -1,15 +1,16 @@
 /*
- * cursor.c - the place of the last run, in a file: a line "SOURCE LEDGER
- * ENTRY" for each source, replaced by rename so that a crash leaves either the
- * old or the new one.
+ * cursor.c - reads and writes the cursor file.
  *
- * A run may start where no entry precedes it. That position is stored as
- * "SOURCE/start CHAIN POSITION". No source contains a slash, so a program that
- * knows only the first form preserves such a line and ignores it.
+ * The file has a line "SOURCE LEDGER ENTRY" for each source. It is replaced by
+ * rename(2), so a crash leaves either the old or the new file.
+ *
+ * A position that no entry precedes is stored as "SOURCE/start CHAIN POSITION".
+ * No source contains a slash, so a version of bk-read that knows only the first
+ * form preserves such a line and ignores it.
  *
  * A position at the end of a closed ledger has a continuation line, " CHAIN
- * POSITION", for the following ledger. Such a program ignores that line too, but
- * may leave it below another source, whose chain id then does not match.
+ * POSITION", for the following ledger. Such a version ignores that line too,
+ * but may leave it below another source, whose chain id then does not match.
  */
 #include "bk-read/read.h"
 
@@ -43,7 +44,7 @@ struct line {
 	struct cursor place;
 };
 
-/* A line of a cursor, and nothing else. */
+/* Parses one line of a cursor file. Returns false if it is malformed. */
 static bool
 parse(char *text, struct line *l)
 {
@@ -81,8 +82,10 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->successor);
 }
 
-/* The place of a source; the lines of the others go to out, or are passed over
- * where that is NULL. */
+/*
+ * Finds the position of a source in the file. The lines of all other sources
+ * are copied to out, unless it is NULL.
+ */
 static int
 scan(FILE *in, const char *path, const char *source, struct cursor *c,
     FILE *out)
@@ -104,7 +107,8 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 			if (matches)
 				*c = l.place;
 		} else if (!after_source) {
-			continue; /* its source line was moved */
+			/* This continuation line has no source line. */
+			continue;
 		} else if (matches) {
 			c->chain = l.place.id;
 			c->successor = l.place.index;
@@ -145,8 +149,11 @@ is_at(int fd, const char *path)
 	    ours.st_dev == there.st_dev && ours.st_ino == there.st_ino);
 }
 
-/* The file that becomes the new one, ours alone: others may write the places of
- * their sources at the same time. -1 with errno, also where there are no locks. */
+/*
+ * Opens and locks the temporary file, because other processes may be saving
+ * their sources to the same cursor. Returns the descriptor, or -1 with errno
+ * set, even if the only problem is a file system without locks.
+ */
 static int
 lock_next(const char *path)
 {
@@ -156,7 +163,11 @@ lock_next(const char *path)
 		error = flock(fd, LOCK_EX) == 0 ? 0 : errno;
 		if (error == 0 && is_at(fd, path))
 			return (fd);
-		(void)close(fd); /* it has become the cursor meanwhile */
+		/*
+		 * Another process may have renamed the file while this one
+		 * waited.
+		 */
+		(void)close(fd);
 		if (error != 0 && error != EINTR) {
 			errno = error;
 			return (-1);
@@ -213,6 +224,6 @@ cursor_write(const char *path, const char *source, const struct cursor *c)
 	status = write_next(next, path, source, c);
 	if (status == EX_OK && rename(temporary, path) == -1)
 		status = fail(path);
-	(void)fclose(next); /* the lock goes with it */
+	(void)fclose(next); /* This releases the lock. */
 	return (status);
 }

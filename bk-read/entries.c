@@ -95,9 +95,11 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	return (room);
 }
 
-/* A ledger is sealed or is not, and so it must be asked for: what comes out is
- * either as it is stored, or what somebody with the key has written. Copies can be
- * compared without a key. */
+/*
+ * Requires --seal for encrypted ledgers and rejects it for plain ones, so that
+ * the output is either the stored bytes or data from a holder of the key.
+ * --verify can compare encrypted replicas without a key.
+ */
 static enum bk_status
 check_seal(const struct reading *r)
 {

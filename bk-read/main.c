@@ -1,4 +1,4 @@
-/* main.c - bk-read: the sources, one after the other, to standard output. */
+/* main.c - the entry point of bk-read, which prints each source in turn. */
 #include "bk-read/read.h"
 
 #include "base/log.h"
@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define EXIT_GAP 1 /* entries are missing */
+#define EXIT_GAP 1 /* Exit status if entries are missing. */
 
 static void
 drained(void *arg)

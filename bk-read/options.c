@@ -1,4 +1,4 @@
-/* options.c - the option table of bk-read. */
+/* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/read.h"
 
 #include "tool/keys/password.h"
@@ -78,7 +78,7 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* "FROM:TO", either may be left out. */
+/* Parses --range FROM:TO. Either bound may be omitted. */
 static void
 take_range(struct options *o)
 {

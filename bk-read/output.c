@@ -1,4 +1,4 @@
-/* output.c - entries in the form asked for. */
+/* output.c - formats entries and queues them for standard output. */
 #include "bk-read/read.h"
 
 #include "tool/stream/outlet.h"
@@ -20,7 +20,7 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
-	/* What tokens mean now. */
+	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
 	int64_t ledger_id, lac;
 	const char *name;
@@ -187,7 +187,8 @@ output_close(struct output *out)
 
 	if (out->error != 0)
 		error = out->error;
-	if (error == EPIPE) /* failed() has accepted the consumer's exit */
+	/* failed() has already accepted the consumer's exit. */
+	if (error == EPIPE)
 		error = 0;
 	bk_outlet_free(out->outlet);
 	bk_printer_fini(&out->printer);

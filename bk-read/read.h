@@ -1,6 +1,11 @@
 /*
- * read.h - bk-read's parts: what is asked for, the walk through the ledgers,
- * output, the place of the last run.
+ * read.h - the state and internal interfaces of bk-read.
+ *
+ * A source is an operand: a named log or a single ledger. bk-read handles one
+ * source at a time and walks through its ledgers in order. The code is
+ * sequential; each step starts a request and runs the event loop until it
+ * completes. LAC stands for last add confirmed, the last entry that is safe to
+ * read.
  */
 #ifndef READ_READ_H
 #define READ_READ_H
@@ -14,17 +19,17 @@
 #include <stdint.h>
 
 struct options {
-	struct bk_printer printer; /* but for its functions */
+	struct bk_printer printer; /* output.c sets the callbacks. */
 	bool follow, for_ever, verify, recover, unconfirmed, wait;
-	const char *bookie; /* only this one, or NULL */
-	const char *cursor; /* file, or NULL */
-	int64_t from, to;   /* entries counted from 0; to INT64_MAX */
-	int64_t last;       /* only the last so many; -1: all */
-	int64_t count;      /* at most so many; -1: all */
-	int64_t wait_for;   /* ns; BK_FOREVER */
+	const char *bookie; /* Read only from this bookie, unless NULL. */
+	const char *cursor; /* Path of the cursor file, or NULL. */
+	int64_t from, to;   /* Entry range; defaults to 0 and INT64_MAX. */
+	int64_t last;       /* Read only this many final entries, or -1. */
+	int64_t count;      /* Maximum number of entries, or -1. */
+	int64_t wait_for;   /* Limit of --wait in ns, or BK_FOREVER. */
 	struct bk_password password;
 	bool has_password;
-	struct bk_seal *seal; /* of --seal, or NULL */
+	struct bk_seal *seal; /* Decryption keys from --seal, or NULL. */
 	char **sources;
 	int nsources;
 };
@@ -32,9 +37,9 @@ struct options {
 /* Exits on --help, --version and usage errors. */
 void options_parse(struct options *o, int argc, char **argv);
 
-/* One ledger of what is read, oldest first. */
+/* One ledger of a source. */
 struct place {
-	uint64_t position; /* in the chain; 0 for a ledger by id */
+	uint64_t position; /* Position in the named log; 0 for a ledger id. */
 	int64_t ledger_id;
 };
 
@@ -43,7 +48,7 @@ struct place {
 struct output;
 struct output *output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg);
-/* Whether more may be put before drained(). */
+/* Queue an entry. Returns false if the caller must pause until drained(). */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
 /* Offsets in the output stream: the bytes formatted, the bytes written, and a
@@ -56,11 +61,11 @@ int64_t output_consumed(const struct output *out);
 void output_end_at(struct output *out, int64_t offset, int64_t deadline);
 /* Syncs the output if it is a file. Returns 0, or -1 and sets the error. */
 int output_sync(struct output *out);
-int output_error(const struct output *out); /* errno value, 0: none */
-/* Write all that is left; 0, or an errno value. */
+int output_error(const struct output *out); /* An errno value, or 0. */
+/* Writes the remaining output and frees out. Returns 0 or an errno value. */
 int output_close(struct output *out);
 
-/* cursor.c: where the last run stopped. */
+/* cursor.c: the saved position at which the next run resumes. */
 struct cursor {
 	enum { CURSOR_NONE, CURSOR_AFTER, CURSOR_START } kind;
 	/* AFTER: a ledger id and the last entry that was consumed.
@@ -72,61 +77,64 @@ struct cursor {
 };
 /* The entry id that stands for the lost end of a ledger, once it is reported. */
 #define LOST_END_ENTRY (INT64_MAX - 1)
-/* The place of this source in the file; a file that is not there is fine. 0,
- * or an exit status after saying why. */
+/*
+ * Reads the position of a source; a missing file means CURSOR_NONE. Both this
+ * and cursor_write() report errors and return an exit status.
+ */
 int cursor_read(const char *path, const char *source, struct cursor *c);
-/* Replace the file. 0, or an exit status after saying why. */
+/* Atomically replaces the position of a source and keeps the other sources. */
 int cursor_write(const char *path, const char *source, const struct cursor *c);
 
-/* Everything a run shares. */
+/* The state of one run of bk-read. */
 struct reading {
 	const struct options *o;
 	struct bk_session *s;
 	struct output *out;
 	struct bk_progress *progress;
 	const char *source;
-	const char *name; /* the source's, or NULL: a ledger by id */
+	const char *name; /* The log name, or NULL for a ledger id. */
 	struct bk_name_reader *chain;
-	struct bk_reader *reader; /* of the ledger being read */
-	int64_t ledger_id;        /* its id */
-	int64_t left;             /* of --count; -1: no limit */
-	int64_t next;             /* next entry of the ledger */
-	int64_t nread, nbytes;    /* entries put out, and their bytes */
-	int64_t ntotal;           /* how many there will be; 0: not known */
-	struct checkpoint *checkpoint; /* NULL: no cursor is saved */
-	struct cursor at;   /* the position after the queued output */
-	bool caught_up;     /* all available entries are queued */
-	bool complete;      /* the last source has been read */
-	bool following;     /* a ledger was opened, and more is wanted */
-	int64_t away_since; /* its bookies; 0: they answer */
-	bool revived;       /* local bookies were started again */
-	bool retried;       /* the last request timed out and was retried */
-	bool gap;           /* entries are gone: exit 1 in the end */
-	bool stop;          /* enough, or output failed */
-	bool waiting;       /* for the turn's answer */
-	bool over;          /* answers that still come are not wanted */
+	struct bk_reader *reader; /* Reader of the current ledger. */
+	int64_t ledger_id;        /* Id of the current ledger. */
+	int64_t left;             /* Entries left until --count, or -1. */
+	int64_t next;             /* Next entry id in the current ledger. */
+	int64_t nread, nbytes;    /* Entries and payload bytes output. */
+	int64_t ntotal;           /* Expected entry count, or 0 if unknown. */
+	struct checkpoint *checkpoint; /* NULL if no cursor is saved. */
+	struct cursor at;   /* The position after the queued output. */
+	bool caught_up;     /* All available entries are queued. */
+	bool complete;      /* The last source has been read. */
+	bool following;     /* -f or -F is set and a ledger was opened. */
+	int64_t away_since; /* When the bookies stopped responding, or 0. */
+	bool revived;       /* Local bookies have been restarted once. */
+	bool retried;       /* The last request timed out and was retried. */
+	bool gap;           /* Entries were missing, so exit with status 1. */
+	bool stop;          /* --count was reached, or the output failed. */
+	bool waiting;
+	bool over;
 	enum bk_status status;
 };
 
-/* Read one source to its end. The exit status. */
+/* walk.c: reads one source to its end and returns an exit status. */
 int walk_source(struct reading *r, const char *source);
-/* Wait for r->waiting to end; the status. */
+/* Runs the loop until reading_done() is called, and returns that status. */
 enum bk_status reading_wait(struct reading *r);
 /* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
 enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
-/* Runs the event loop for up to ns nanoseconds. */
 void reading_pause(struct reading *r, int64_t ns);
 /* Ends the reading of all sources. */
 void reading_stop(struct reading *r);
-/* Open the reader of a ledger into r->reader, local bookies revived once. */
+/* Opens a ledger as r->reader, retrying as reading_retry() allows. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
 void reading_close(struct reading *r);
 /* Whether to repeat a request that failed with this status. May start local
  * bookies or pause first. */
 bool reading_retry(struct reading *r, enum bk_status status);
-/* The place at a position of the name's chain, or the first after it; ENOENTRY
- * when there is none. */
+/*
+ * Finds the first ledger of the named log at or after a position. Returns
+ * BK_ENOENTRY if there is none.
+ */
 enum bk_status reading_place(struct reading *r, uint64_t position,
     struct place *place);
 
@@ -146,24 +154,26 @@ void report_lost_end(struct reading *r);
 /* Reports entries above the LAC of a ledger that a restore has reopened. */
 void report_restored_end(struct reading *r);
 
-/* begin.c: the ledgers of a source as they are now, and where to begin. */
+/* start.c: the current ledgers of a source, and where reading starts. */
 struct places {
-	struct place *items; /* to be freed, also after an error */
+	struct place *items; /* The caller frees this, even after an error. */
 	size_t n, cap;
-	int64_t last_size; /* entries of the last ledger; -1: unknown */
+	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
 struct begin {
-	size_t place;    /* index of the first ledger to open */
-	int64_t entry;   /* first entry to read in that ledger */
-	int64_t counted; /* entries of the source before that ledger */
-	int64_t from;    /* entries of the source to skip */
+	size_t place;    /* Index of the first ledger to open. */
+	int64_t entry;   /* First entry to read in that ledger. */
+	int64_t counted; /* Entries of the source before that ledger. */
+	int64_t from;    /* Entries of the source to skip. */
 };
 enum bk_status places_list(struct reading *r, struct places *p);
 /* Fixes the end of the source and finds the start: after the cursor if there is
  * one, else at the last `last` entries, or, if that is -1, as --range says. */
 enum bk_status places_begin(struct reading *r, struct places *p,
     const struct cursor *at, int64_t last, struct begin *b);
-/* How many entries there are to be read from there; 0: not known. */
+/*
+ * Returns the number of entries that will be read from b on, or 0 if unknown.
+ */
 int64_t places_count(struct reading *r, const struct places *p,
     const struct begin *b);
 
@@ -177,8 +187,10 @@ int checkpoint_save(struct checkpoint *c);
 /* Like checkpoint_save(), but first waits for the output to be consumed. */
 int checkpoint_finish(struct checkpoint *c);
 
-/* verify.c: all replicas of entries first to last, compared. 0, 1 when there
- * is a difference, or an exit status after saying why. */
+/*
+ * verify.c: compares all replicas of entries first to last and logs any fault.
+ * Returns 0, 1 if a replica is faulty, or another exit status after an error.
+ */
 int verify_entries(struct reading *r, int64_t first, int64_t last);
 
 #endif

@@ -1,10 +1,12 @@
 /*
- * verify.c - each entry from each bookie that should have it: the digest must
- * be right, its seal too if there are keys, and all must say the same. Copies
- * may differ in their LAC (repair writes it anew), so payload and length count.
+ * verify.c - "bk-read --verify": reads every replica of each entry.
  *
- * Many entries are on their way at a time, and judged in their order. A bookie
- * with the same fault in one copy after the other is told of once.
+ * Each replica must have a valid digest, must decrypt if keys were given, and
+ * must match the other replicas. Only the payload and the ledger length are
+ * compared, because the LAC field may differ between replicas.
+ *
+ * Many entries are read at once, but they are evaluated in order. Consecutive
+ * replicas of one bookie with the same fault are reported in one line.
  */
 #include "bk-read/read.h"
 
@@ -20,20 +22,20 @@
 #include <sysexits.h>
 
 #define DIFFERENCE 1
-#define WINDOW 64 /* entries on their way */
+#define WINDOW 64 /* Entries read concurrently. */
 #define WHY_SIZE 80
 
-/* What a bookie has of an entry. */
+/* The result of reading one replica of an entry. */
 struct copy {
 	struct verify *v;
 	int64_t entry;
 	const char *bookie;
-	char why[WHY_SIZE]; /* "": it is good */
+	char why[WHY_SIZE]; /* The fault, or "" if the replica is valid. */
 	int64_t length;
-	uint8_t hash[crypto_generichash_BYTES]; /* of the payload */
+	uint8_t hash[crypto_generichash_BYTES]; /* Hash of the payload. */
 };
 
-/* Copies of one bookie, one after the other, with the same fault. */
+/* A run of consecutive replicas on one bookie that have the same fault. */
 struct fault {
 	const char *bookie;
 	char why[WHY_SIZE];
@@ -42,9 +44,9 @@ struct fault {
 
 struct verify {
 	struct reading *r;
-	struct copy *copies;   /* of WINDOW entries in turn */
-	int missing[WINDOW];   /* answers, of each of them */
-	int64_t asked, judged; /* the next entry to be */
+	struct copy *copies;   /* Ring buffer for WINDOW entries. */
+	int missing[WINDOW];   /* Pending responses per entry. */
+	int64_t asked, judged; /* Next entry to request, and to evaluate. */
 	struct bk_quorum quorum;
 	struct fault faults[BK_ENSEMBLE_MAX];
 	size_t nfaults;
@@ -100,7 +102,7 @@ ask(struct verify *v, int64_t entry)
 	}
 }
 
-/* Faults. */
+/* Logs a run of faults and removes it from the list. */
 
 static void
 tell(struct verify *v, struct fault *f)
@@ -117,7 +119,7 @@ tell(struct verify *v, struct fault *f)
 	*f = v->faults[--v->nfaults];
 }
 
-/* The one that a bookie had in its last copy, or NULL. */
+/* Returns the unreported run of faults of a bookie, or NULL. */
 static struct fault *
 fault_of(struct verify *v, const char *bookie)
 {
@@ -129,7 +131,7 @@ fault_of(struct verify *v, const char *bookie)
 	return (NULL);
 }
 
-/* The next copy of a bookie: good with "", or what is wrong with it. */
+/* Records the fault of a bookie's next replica; why is "" for a valid one. */
 static void
 note(struct verify *v, const struct copy *c, const char *why)
 {

@@ -1,9 +1,8 @@
 /*
- * walk.c - through the ledgers of a source, one by one to the end, and waiting
- * for more.
+ * walk.c - reads the ledgers of a source in order, and follows new ones.
  *
- * One thing after the other: each step asks for something and turns the loop
- * until it is there. Only reading overlaps, inside the reader's window.
+ * Each step starts one request and waits for it. Only entry reads overlap,
+ * within the window of the ledger reader.
  */
 #include "bk-read/read.h"
 
@@ -20,10 +19,12 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-#define LOOK_EVERY (100 * BK_MS) /* for a source that is not there yet */
-#define OUTLAST (60 * BK_SECOND) /* how long a follower does without bookies */
+/* Poll interval for a missing source or bookie. */
+#define LOOK_EVERY (100 * BK_MS)
+/* How long -f and -F wait for unreachable bookies. */
+#define OUTLAST (60 * BK_SECOND)
 
-/* Turning the loop. */
+/* Waiting for requests. */
 
 void
 reading_done(void *arg, enum bk_status status)
@@ -44,8 +45,10 @@ reading_stop(struct reading *r)
 	bk_loop_stop(r->s->loop);
 }
 
-/* To its end, whatever becomes of the output: what is being opened is somebody's
- * to free. */
+/*
+ * This wait ignores reading_stop(), because the request may return a reader
+ * that the caller must free.
+ */
 enum bk_status
 reading_wait(struct reading *r)
 {
@@ -78,7 +81,7 @@ reading_pause(struct reading *r, int64_t ns)
 	(void)bk_loop_run_until(r->s->loop, &never, bk_clock_now() + ns);
 }
 
-/* Readers. */
+/* Opening ledgers. */
 
 static void
 opened(void *arg, enum bk_status status, struct bk_reader *reader)
@@ -96,7 +99,7 @@ nobody_there(enum bk_status status)
 	    status == BK_ENOTENOUGH);
 }
 
-/* Local bookies that left, or were killed, are started again, once. */
+/* Restarts on-demand local bookies that have exited, at most once per run. */
 static bool
 revive(struct reading *r)
 {
@@ -108,7 +111,10 @@ revive(struct reading *r)
 	return (reading_wait(r) == BK_OK);
 }
 
-/* Who follows a source outlives a restart of its bookies. */
+/*
+ * Lets a follower survive a restart of its bookies. Pauses and returns true
+ * until they have been unreachable for FOLLOW_RETRY_LIMIT.
+ */
 static bool
 outlast(struct reading *r)
 {
@@ -167,7 +173,7 @@ reading_close(struct reading *r)
 	r->reader = NULL;
 }
 
-/* Sources. */
+/* Opening sources. */
 
 static void
 got_chain(void *arg, enum bk_status status, struct bk_name_reader *chain)
@@ -241,9 +247,9 @@ await_source(struct reading *r, int64_t timeout)
 	return (status);
 }
 
-/* The walk. */
+/* Walking through the ledgers. */
 
-/* A ledger that left its chain while it was being read. */
+/* Reports entries that truncation removed before they were read. */
 static void
 tell_gap(struct reading *r, int64_t lac)
 {
@@ -473,7 +479,9 @@ walk(struct reading *r, const struct cursor *at)
 		status = places_begin(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
 		bk_log(BK_LOG_INFO, "%s: following", r->source);
-	/* It takes a look at every ledger: only for who waits and watches. */
+	/*
+	 * Counting opens every ledger, so do it only if progress is displayed.
+	 */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_seen(r->progress))
 		r->ntotal = places_count(r, &p, &b);

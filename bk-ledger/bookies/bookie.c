@@ -1,7 +1,10 @@
 /*
- * bookie.c - bk-ledger bookie ID: one bookie, with its cookie; the removal of a
- * cookie whose bookie is gone for good (repair only: without its cookie a
- * bookie does not start again); and standing orders to it.
+ * bookie.c - "bk-ledger bookie": shows or administers one bookie.
+ *
+ * The command prints the bookie's state or cookie, sets its admin flags, or
+ * calls the modules that scrub, retire or rename it. Deleting a cookie is meant
+ * for a bookie that is permanently lost, because a bookie cannot start without
+ * it.
  */
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
@@ -71,7 +74,10 @@ delete_cookie(struct bk_session *s, const char *id)
 	return (EX_OK);
 }
 
-/* One that never was in the cluster takes no order: its id is mistyped. */
+/*
+ * Return whether the bookie is registered or has a cookie. This keeps a
+ * mistyped id from receiving admin flags.
+ */
 static bool
 is_known(struct bk_session *s, const char *id)
 {
@@ -83,7 +89,10 @@ is_known(struct bk_session *s, const char *id)
 	return (call_result(&w) != BK_ENONODE);
 }
 
-/* An order that a bookie which is down finds when it starts. */
+/*
+ * Set or clear the read-only flag, and wait for a running bookie to apply it. A
+ * bookie that is down applies the flag when it starts.
+ */
 static int
 set_mode(struct bk_session *s, const char *id, bool readonly)
 {
@@ -101,7 +110,8 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 	if (bk_registry_find(s->registry, id) == NULL ||
 	    order_await_mode(s, id, readonly))
 		return (EX_OK);
-	(void)order_standing(s, id, &which); /* it only tells more */
+	/* The flags only improve the error message, so ignore a failure. */
+	(void)order_standing(s, id, &which);
 	if (!readonly && (which & BK_STANDING_RETIRE) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: cannot become writable because it is "
@@ -146,7 +156,7 @@ print_bookie(const struct bookie_item *b, const char *ordered)
 	    ordered);
 }
 
-/* NULL, which leaves the member out, for what is not known. */
+/* Return a JSON integer, or NULL so that json_pack() omits the member. */
 static json_t *
 known(bool is_known, int64_t value)
 {

@@ -1,4 +1,4 @@
-/* bookies.c - bk-ledger bookies: who stores, one a line. */
+/* bookies.c - "bk-ledger bookies": lists the bookies and their status. */
 #include "bk-ledger/core/bookie_list.h"
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -20,7 +20,7 @@ static const struct bk_rows_column columns[] = {
     {'m', "mode", false, false}, {'f', "free", true, false},
     {'T', "total", true, true}, {'a', "address", false, true},
     {'p', "pid", false, true},
-    {'u', "used", false, false}, /* a bar, for people only */
+    {'u', "used", false, false}, /* Usage bar, shown only in tables. */
 };
 #define NCOLUMNS (sizeof(columns) / sizeof(*columns))
 

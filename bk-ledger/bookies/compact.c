@@ -1,10 +1,11 @@
 /*
- * compact.c - bk-ledger compact: names drop what their limits let go, then each
- * bookie looks for ledgers that were deleted and gives back their space; what
- * cron(8) calls at night. Also how that stands, its pace, and a pause.
+ * compact.c - "bk-ledger compact": reclaims disk space.
  *
- * Bookies are told by orders through the store (meta/order.h), one after the
- * other, wherever they run.
+ * The command first truncates each named log according to its retention policy.
+ * It then sends an admin command to each bookie in turn, which makes the bookie
+ * collect deleted ledgers and compact its entry logs. This suits a nightly
+ * cron(8) job. Options show the status of compaction, limit its rate or pause
+ * it.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -64,7 +65,9 @@ put_row(struct bk_rows *o, const char *bookie, const char *text)
 	bk_rows_emit(o);
 }
 
-/* What of a bookie's answer needs somebody to look at: 1, or 0. */
+/*
+ * Report problems in a bookie's reply. Return exit status 1 if there are any.
+ */
 static int
 complain(const char *bookie, const char *text)
 {
@@ -100,7 +103,7 @@ order_text(char *arg, size_t size)
 				      "now");
 }
 
-/* One bookie. Exit status. */
+/* Send the requested admin commands to one bookie. Return an exit status. */
 static int
 compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
 {
@@ -149,7 +152,10 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
 	return (status);
 }
 
-/* All that are registered now; the array and its texts are the caller's. */
+/*
+ * Return the ids of the registered bookies. The caller frees them and the
+ * array.
+ */
 static char **
 list_bookies(struct bk_session *s, size_t *n)
 {
@@ -177,7 +183,10 @@ compact_all(struct bk_session *s, struct bk_rows *o)
 	return (status);
 }
 
-/* Names first: what they drop, bookies give back. */
+/*
+ * Apply the retention policy of every named log. This runs before compaction,
+ * so that the bookies reclaim the space of the deleted ledgers in the same run.
+ */
 static int
 trim_names(struct bk_session *s)
 {

@@ -1,11 +1,15 @@
 /*
- * rename.c - see rename.h.
+ * rename.c - changes the id of a bookie in the metadata store.
  *
- * First it is noted who the bookie is from now on; then it gets a cookie under
- * the new id and loses the old one, so that it cannot start as before; then
- * every ledger names it anew, open ones too: their writers see that as any
- * other change of their bookies. Who finds the note goes on from where the one
- * before was stopped.
+ * The steps are:
+ *
+ * - Write a rename record that maps the old id to the new id.
+ * - Create a cookie for the new id and delete the old cookie, so that the
+ *   bookie can no longer start under its old id.
+ * - Replace the id in every ledger. The writer of an open ledger sees this as
+ *   an ordinary ensemble change.
+ *
+ * A run that finds the rename record resumes an interrupted rename.
  */
 #include "bk-ledger/bookies/rename.h"
 
@@ -23,7 +27,7 @@
 struct renaming {
 	struct call_wait wait;
 	const char *old, *new;
-	struct bk_buf text; /* of the answer */
+	struct bk_buf text;
 };
 
 static void
@@ -52,7 +56,10 @@ result(struct renaming *r)
 	return (status);
 }
 
-/* What the old id was noted to be: nothing, this new one, or another. */
+/*
+ * Read the rename record of the old id. *noted is set if there is one, and
+ * *same if it has the requested new id.
+ */
 static enum bk_status
 read_note(struct renaming *r, bool *noted, bool *same)
 {
@@ -68,7 +75,7 @@ read_note(struct renaming *r, bool *noted, bool *same)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* The old cookie under the new id. */
+/* Store a copy of the old cookie under the new id. */
 static enum bk_status
 copy_cookie(struct renaming *r)
 {
@@ -96,7 +103,7 @@ copy_cookie(struct renaming *r)
 	return (status);
 }
 
-/* The note, the new cookie, and the old one's end. */
+/* Write the rename record, create the new cookie and delete the old one. */
 static enum bk_status
 move_cookie(struct renaming *r, bool resumed)
 {
@@ -120,7 +127,10 @@ move_cookie(struct renaming *r, bool resumed)
 	return (result(r));
 }
 
-/* EEXIST: the new id is taken, or the bookie has yet another one. */
+/*
+ * Move the bookie's cookie to the new id. Return BK_EEXIST if that id is in use
+ * or the bookie was already renamed to a different id.
+ */
 static enum bk_status
 change_identity(struct renaming *r)
 {
@@ -141,7 +151,7 @@ change_identity(struct renaming *r)
 	return (status);
 }
 
-/* Ledgers. */
+/* Replace the old id with the new id in every ensemble of a ledger. */
 
 static enum bk_update
 put_new(void *arg, struct bk_ledger_meta *m, enum bk_status *status)

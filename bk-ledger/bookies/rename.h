@@ -1,11 +1,14 @@
-/* rename.h - a bookie that gets another id and keeps all that it stores. */
+/* rename.h - gives a bookie a new id without copying its data. */
 #ifndef LEDGER_RENAME_H
 #define LEDGER_RENAME_H
 
 #include "tool/connect/session.h"
 
-/* The bookie must be stopped, and be started as new afterwards. dry: print the
- * ledgers that name it. Safe to repeat after any failure. The exit status. */
+/*
+ * Rename a stopped bookie, which must then be started with the new id. With
+ * dry, only print the ledgers that refer to it. It is safe to repeat the call
+ * after any failure. Return an exit status.
+ */
 int rename_bookie(struct bk_session *s, const char *old, const char *new,
     bool dry);
 

@@ -1,6 +1,8 @@
 /*
- * retire.c - see retire.h. Its cookie goes last: a bookie that comes back under
- * the same id without what it once held must not be able to start.
+ * retire.c - moves all ledgers off a bookie and removes it from the cluster.
+ *
+ * The cookie is deleted last. Until then it prevents a bookie with the same id
+ * but without the old data from starting.
  */
 #include "bk-ledger/bookies/retire.h"
 #include "bk-ledger/core/order.h"
@@ -33,7 +35,7 @@ needs(const struct bk_ledger_meta *m, const char *bookie)
 	return (false);
 }
 
-/* Keep, of all ledgers, those that need the bookie. */
+/* List the ledgers that still depend on the bookie. The caller frees *ids. */
 static enum bk_status
 find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
 {
@@ -92,7 +94,7 @@ audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
 	call_done(arg, status);
 }
 
-/* For the services that repair. */
+/* Mark the bookie's ledgers as under-replicated, for the repair services. */
 static enum bk_status
 mark_all(struct bk_session *s, const char *bookie)
 {
@@ -109,7 +111,7 @@ mark_all(struct bk_session *s, const char *bookie)
 	return (call_result(&w));
 }
 
-/* Until nothing needs it, or what is left cannot be mended. */
+/* Repair ledgers until none depends on the bookie or a repair fails. */
 static int
 empty(struct bk_session *s, const char *bookie)
 {
@@ -172,7 +174,10 @@ forget(struct bk_session *s, const char *bookie)
 	return (EX_OK);
 }
 
-/* It is told to leave; a bookie that takes no orders has to be stopped. */
+/*
+ * Tell the bookie to exit, wait for that, and delete its cookie and admin
+ * flags. The operator must stop a bookie that does not accept admin commands.
+ */
 static int
 dismiss(struct bk_session *s, const char *bookie)
 {

@@ -1,14 +1,16 @@
-/* retire.h - emptying a bookie for good. */
+/* retire.h - permanently decommissions a bookie. */
 #ifndef LEDGER_RETIRE_H
 #define LEDGER_RETIRE_H
 
 #include "bk-ledger/core/call.h"
 
 /*
- * Order a bookie to take no new entries, for good, and mark every ledger that
- * it holds, so that those who repair empty it. wait: do that here, until no
- * ledger needs it; then it is told to leave, and its cookie is deleted. dry:
- * only print the ledgers that need it. The exit status.
+ * Set the retire flag, which makes the bookie read-only, and mark all its
+ * ledgers as under-replicated so that the repair services move them.
+ *
+ * With wait, also move the ledgers in this process, then stop the bookie and
+ * delete its cookie. With dry, only print the ledgers that depend on the
+ * bookie. Return an exit status.
  */
 int retire(struct bk_session *s, const char *bookie, bool wait, bool dry);
 

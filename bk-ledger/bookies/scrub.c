@@ -1,4 +1,4 @@
-/* scrub.c - see scrub.h. */
+/* scrub.c - sends the scrub admin command and reports its result. */
 #include "bk-ledger/bookies/scrub.h"
 
 #include "bk-ledger/core/order.h"

@@ -1,7 +1,9 @@
 /*
- * cluster.c - bk-ledger cluster: what the cluster is and has; init makes one,
- * set changes what is the same for all of it, destroy ends it. restored
- * skips the ledger ids that may have been issued since a backup was taken.
+ * cluster.c - "bk-ledger cluster": prints a summary of the cluster.
+ *
+ * An operand selects another action: "init" creates a cluster, "set" changes a
+ * cluster-wide setting, and "destroy" deletes its metadata. "restored" skips
+ * the ledger ids that may have been issued since a backup was taken.
  */
 #include "bk-ledger/cluster/destroy.h"
 #include "bk-ledger/core/bookie_list.h"
@@ -74,7 +76,10 @@ got_instance(void *arg, enum bk_status status, const char *text)
 	call_done(&i->wait, status);
 }
 
-/* The embedded store's sum over all nodes; what differs has been named. */
+/*
+ * Verify the checksum over all nodes of the embedded metadata store. The store
+ * itself logs any mismatch.
+ */
 static int
 verify(struct bk_session *s)
 {
@@ -131,11 +136,14 @@ show(struct bk_session *s)
 	return (bk_rows_close(o, EX_OK));
 }
 
-/* Making a cluster: it cannot be opened as a session before it exists. */
+/*
+ * "cluster init" opens the metadata store directly, because bk_session_open()
+ * requires a cluster that already exists.
+ */
 
 struct store {
 	struct call_wait wait;
-	struct bk_session session; /* only its loop, for the waiting */
+	struct bk_session session;
 	struct bk_tree tree;
 };
 
@@ -209,7 +217,7 @@ init(void)
 	return (code);
 }
 
-/* "lost-delay=TIME" */
+/* Apply a cluster-wide setting. The only one is "lost-delay=TIME". */
 static int
 set(struct bk_session *s, const char *setting)
 {

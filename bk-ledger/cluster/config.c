@@ -1,6 +1,6 @@
 /*
- * config.c - bk-ledger config: every setting there is, its value, and where it
- * comes from (cli.md 3.4).
+ * config.c - "bk-ledger config": validates the settings of all programs, and
+ * prints each one with its effective value and the source of that value.
  */
 #include "bk-ledger/cluster/config_check.h"
 #include "bk-ledger/core/command.h"
@@ -32,7 +32,7 @@ static const struct bk_rows_column columns[] = {
 /* The effective value of each setting, in the order of bk_settings. */
 static struct found {
 	char value[1024];
-	char where[1024]; /* empty if the setting has its default */
+	char where[1024]; /* The source, or "" for the default value. */
 	int64_t number;
 } found[BK_SETTINGS_MAX];
 
@@ -44,7 +44,7 @@ found_of(const char *name)
 	return (&found[bk_setting_find(name) - bk_settings]);
 }
 
-/* Validates a value and records it in place of any weaker one. */
+/* Validate a value and record it, replacing a value of lower precedence. */
 static void
 record(const struct bk_setting *s, const struct bk_config_line *line)
 {
@@ -134,7 +134,9 @@ variable_of(const char *setting)
 	return (NULL);
 }
 
-/* Where nothing is set: the cluster is in a state directory of this user. */
+/*
+ * Print a default value. The default cluster is in the user's state directory.
+ */
 static void
 put_builtin(struct bk_rows *o, const struct bk_setting *s)
 {
@@ -161,7 +163,10 @@ look_in(const char *path)
 	}
 }
 
-/* What the command line says of it, or NULL: all that this command takes are texts. */
+/*
+ * Return the value of a setting on the command line, or NULL. All settings that
+ * this command accepts as options are strings.
+ */
 static const char *
 given(const struct bk_program *p, const char *name)
 {
@@ -172,7 +177,7 @@ given(const struct bk_program *p, const char *name)
 		NULL);
 }
 
-/* Reads all sources of settings, from the weakest to the strongest. */
+/* Read all sources of settings, from the lowest precedence to the highest. */
 static void
 collect(const struct bk_program *p)
 {

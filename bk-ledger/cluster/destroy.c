@@ -1,8 +1,8 @@
 /*
- * destroy.c - bk-ledger cluster destroy: the end of a cluster's metadata.
+ * destroy.c - "bk-ledger cluster destroy": deletes all metadata of a cluster.
  *
- * What tells that it is this cluster goes last, in one step: whoever was killed
- * halfway is run again.
+ * The nodes that identify the cluster are deleted last, in one transaction, so
+ * an interrupted command can be run again.
  */
 #include "bk-ledger/cluster/destroy.h"
 
@@ -27,7 +27,7 @@ remove_node(struct bk_session *s, const char *path)
 	return (call_result(&w) == BK_ENONODE ? BK_OK : w.status);
 }
 
-/* The nodes that stay until the end; they are what a session needs. */
+/* Return whether this child of the root is needed to open a session. */
 static bool
 is_last(const char *name)
 {
@@ -37,7 +37,7 @@ is_last(const char *name)
 
 static enum bk_status remove_tree(struct bk_session *s, const char *path);
 
-/* All below a path, but for the last nodes of the root. */
+/* Delete all descendants of a path, except the nodes that a session needs. */
 static enum bk_status
 remove_below(struct bk_session *s, const char *path)
 {
@@ -92,7 +92,8 @@ remove_all(struct bk_session *s)
 	char path[BK_PATH_MAX + 32];
 	enum bk_status status;
 
-	(void)bk_chain_root(&s->tree, path); /* "" is refused */
+	/* On overflow the path is empty, which the store rejects. */
+	(void)bk_chain_root(&s->tree, path);
 	if ((status = remove_tree(s, path)) != BK_OK ||
 	    (status = remove_below(s, s->tree.root)) != BK_OK)
 		return (status);
@@ -103,7 +104,7 @@ remove_all(struct bk_session *s)
 	return (remove_last(s));
 }
 
-/* Bookies and hubs that run. */
+/* Fail with an exit status if any bookie or hub is running. */
 static int
 refuse_served(struct bk_session *s)
 {

@@ -1,16 +1,16 @@
 /*
- * dump.c - bk-ledger dump: the metadata of a cluster as text, one node a line:
- * kind, key, and the node's bytes in base64. What load.c reads. A node that is
- * damaged is named and left out.
+ * dump.c - "bk-ledger dump": prints the cluster's metadata for load.c to read.
  *
- *	instance	LINES	BASE64	LINES counts the lines of the whole dump
- *	cookie	BOOKIE	BASE64
- *	ledger	ID	BASE64
- *	name	NAME	BASE64
- *	chain	ID	BASE64
- *	page	ID/NUMBER	BASE64
- *	region	-	BASE64
- *	shard	NUMBER	BASE64
+ * Each line holds one node as tab-separated kind, key and base64 data. A
+ * corrupt node is reported and omitted.
+ *   instance  LINES      BASE64  (LINES counts the lines of the whole dump)
+ *   cookie    BOOKIE     BASE64
+ *   ledger    ID         BASE64
+ *   name      NAME       BASE64
+ *   chain     ID         BASE64
+ *   page      ID/NUMBER  BASE64
+ *   region    -          BASE64
+ *   shard     NUMBER     BASE64
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -30,8 +30,7 @@ static bool damaged;
 
 /* The output is buffered because its first line contains the line count. */
 static struct {
-	struct bk_buf
-	    text; /* starts after the key of the instance line, if any */
+	struct bk_buf text; /* Omits the kind and key of the instance line. */
 	uint64_t lines;
 	bool has_instance;
 } output;
@@ -79,7 +78,7 @@ dump_node(struct bk_session *s, const char *path, const char *kind,
 		(void)bk_session_fail(status, "%s %s", kind, key);
 		return (BK_OK);
 	}
-	/* Gone since it was listed: not part of the dump. */
+	/* Skip a node that was deleted after it was listed. */
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
@@ -102,7 +101,9 @@ dump_children(struct bk_session *s, const char *dir, const char *kind)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* What bookies know the cluster by, and it them. */
+/*
+ * Dump the instance id and the cookies, which tie the bookies to the cluster.
+ */
 static enum bk_status
 dump_identity(struct bk_session *s)
 {
@@ -121,7 +122,8 @@ dump_hubs(struct bk_session *s)
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
-	(void)bk_region_path(&s->tree, path); /* "" is refused */
+	/* On overflow the path is empty, which the store rejects. */
+	(void)bk_region_path(&s->tree, path);
 	status = dump_node(s, path, "region", "-");
 	return (
 	    status == BK_OK ? dump_children(s, "-bk/shards", "shard") : status);
@@ -244,7 +246,9 @@ command_dump(int argc, char **argv)
 		status = dump_names(s);
 	if (status == BK_OK)
 		status = dump_hubs(s);
-	/* Names and shards may refer to ledgers created during the dump. */
+	/*
+	 * Named logs and shards may refer to ledgers created during the dump.
+	 */
 	if (status == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	free(seen);

@@ -1,6 +1,8 @@
 /*
- * keygen.c - bk-ledger keygen: a new key for --seal, in a file that only its owner
- * can read; its id is printed.
+ * keygen.c - "bk-ledger keygen": generates an encryption key for --seal.
+ *
+ * The key goes to a new file that only its owner can read, and its id is
+ * printed.
  */
 #include "bk-ledger/core/command.h"
 
@@ -28,7 +30,9 @@ fail(const char *path, int status)
 	return (status);
 }
 
-/* A comment for people, then the key. */
+/*
+ * Write the key file's contents: a comment line, then the key in hexadecimal.
+ */
 static void
 put_key(FILE *f, const struct bk_seal_key *k)
 {
@@ -45,7 +49,10 @@ put_key(FILE *f, const struct bk_seal_key *k)
 	sodium_memzero(hex, sizeof(hex));
 }
 
-/* On the disk before anything is sealed with it. */
+/*
+ * Create the key file and sync it, so that no data is encrypted with a key that
+ * a crash could lose.
+ */
 static int
 write_key(const char *path, const struct bk_seal_key *k)
 {

@@ -1,9 +1,10 @@
 /*
- * load.c - bk-ledger load: nodes from the text that dump prints. Only what is
- * missing is made, or was deleted; what is there already is left as it is and
- * named, unless it is the same. If the store lacks ids that the dumped cluster
- * has issued, its id counter is advanced. The whole input is read and
- * counted before anything is changed.
+ * load.c - "bk-ledger load": restores metadata from the output of dump.c.
+ *
+ * The whole input is read and counted before anything is changed. Missing,
+ * deleted and corrupt nodes are then restored. Other existing nodes are kept,
+ * and reported if they differ from the dump. If the dump has ids that the store
+ * has not issued yet, the id counter is advanced past them.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -25,7 +26,8 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define BAD_NAMED 3 /* lines; of a file that is something else all are bad */
+/* Limit on individually reported bad lines; a wrong file has nothing else. */
+#define BAD_NAMED 3
 
 static struct {
 	bool dry_run;
@@ -35,20 +37,20 @@ static struct {
 struct line {
 	STAILQ_ENTRY(line) link;
 	uint64_t number;
-	char *kind, *key; /* stored after the data */
+	char *kind, *key; /* Both strings are stored after data[]. */
 	size_t len;
 	uint8_t data[];
 };
 
 struct loading {
 	STAILQ_HEAD(, line) lines;
-	uint64_t complete;  /* well-formed lines with a line ending */
-	int64_t expected;   /* the count in the instance line; 0 without one */
-	uint64_t number;    /* of the line being loaded */
-	uint64_t read, bad; /* all lines, and malformed lines */
-	int64_t counter;    /* the store's next id before loading */
-	int64_t highest;    /* the highest id in the dump or already issued */
-	bool stopped;       /* the remaining lines must not be loaded */
+	uint64_t complete;  /* Number of well-formed, untruncated lines. */
+	int64_t expected;   /* Line count given by the dump, or 0. */
+	uint64_t number;    /* Number of the line being loaded. */
+	uint64_t read, bad; /* Number of all lines and of malformed lines. */
+	int64_t counter;    /* The store's next ledger id before loading. */
+	int64_t highest;    /* The highest id in the dump or already issued. */
+	bool stopped;       /* The remaining lines must not be loaded. */
 };
 
 struct node {
@@ -56,12 +58,14 @@ struct node {
 	const uint8_t *data;
 	size_t len;
 	bool same;
-	bool other_ledger;   /* the id belongs to a different ledger */
-	struct bk_chain old; /* what is there, if it is a chain; else id 0 */
+	bool other_ledger;   /* The stored ledger has another creation time. */
+	struct bk_chain old; /* The stored chain; zeroed for other nodes. */
 	int32_t version;
 };
 
-/* The path of a line's kind and key; -1 if they make none. */
+/*
+ * Build the node path for a line's kind and key. Return -1 if they are invalid.
+ */
 static int
 node_path(const struct bk_session *s, const char *kind, const char *key,
     char path[BK_PATH_MAX + 1])
@@ -133,8 +137,10 @@ got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	call_done(&n->wait, status);
 }
 
-/* A name that was deleted leaves its chain, marked. It comes back, but who
- * wrote it before that may not: the epoch stays. */
+/*
+ * Restore a deleted named log, whose chain node remains as a tombstone. The
+ * higher epoch is kept, so that writers from before the deletion stay fenced.
+ */
 static enum bk_status
 bring_back(struct bk_session *s, const char *path, struct node *n)
 {
@@ -240,7 +246,10 @@ counted(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	call_done(&c->wait, status == BK_ENONODE ? BK_OK : status);
 }
 
-/* A cluster that no bookie has joined yet becomes the one that was dumped. */
+/*
+ * Adopt the dump's instance id, unless a bookie has already joined this
+ * cluster.
+ */
 static int
 load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
     size_t len)

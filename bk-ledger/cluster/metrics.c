@@ -1,6 +1,8 @@
 /*
- * metrics.c - bk-ledger metrics: the cluster's figures in Prometheus' text
- * format, for the textfile collector, or with --http as one answer to inetd.
+ * metrics.c - "bk-ledger metrics": prints cluster metrics for Prometheus.
+ *
+ * The output suits the textfile collector. With --http, the command serves a
+ * single HTTP request under inetd.
  */
 #include "bk-ledger/core/bookie_list.h"
 #include "bk-ledger/core/call.h"
@@ -28,7 +30,7 @@ struct cluster {
 	size_t ledgers, marked;
 };
 
-/* One gauge, a sample for each bookie that value() knows something of. */
+/* Emit a gauge with one sample per bookie. Negative values are omitted. */
 static void
 put_each(struct bk_metrics *m, const struct bookie_list *l, const char *name,
     const char *help, int64_t (*value)(const struct bookie_item *b))
@@ -103,9 +105,11 @@ gather(struct bk_session *s, struct bk_buf *out)
 	return (status);
 }
 
-/* Whatever was asked for gets the figures; the request is read to its end, so
- * that closing does not reset the connection. Who sends none is not waited for:
- * the signal ends us. */
+/*
+ * Read and discard the HTTP request; every path gets the same response. Closing
+ * the socket with unread data would reset the connection. SIGALRM ends the
+ * process if the client sends no complete request.
+ */
 static void
 read_request(void)
 {

@@ -1,4 +1,7 @@
-/* bookie_list.c - cookies, registrations, answers. */
+/*
+ * bookie_list.c - merges the cookies and registrations of all bookies, and
+ * queries the registered ones for their disk space.
+ */
 #include "bk-ledger/core/bookie_list.h"
 
 #include "bk-ledger/core/call.h"
@@ -11,7 +14,8 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define ASK_TIMEOUT (4 * BK_SECOND) /* a busy one is up, too */
+/* Long enough for a busy bookie to respond. */
+#define ASK_TIMEOUT (4 * BK_SECOND)
 
 struct gathering {
 	struct call_wait wait;
@@ -61,7 +65,9 @@ find_or_add(struct gathering *g, const char *id)
 	return (b);
 }
 
-/* The list of cookies is the list of all bookies (metadata.md 6.1). */
+/*
+ * Every bookie that has joined the cluster has a cookie, even while it is down.
+ */
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
@@ -127,7 +133,7 @@ by_id(const void *a, const void *b)
 	    ((const struct bookie_item *)b)->id));
 }
 
-/* Asking for space. */
+/* One pending request for the disk space of a bookie. */
 
 struct question {
 	struct gathering *gathering;

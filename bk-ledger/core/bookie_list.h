@@ -1,6 +1,9 @@
 /*
- * bookie_list.h - every bookie there is: those with a cookie and those that
- * are registered, each asked for its disk space.
+ * bookie_list.h - a snapshot of all bookies of the cluster.
+ *
+ * The list holds every bookie that has a cookie or is registered. Each
+ * registered bookie is queried for its disk space, which also shows whether it
+ * responds.
  */
 #ifndef LEDGER_BOOKIE_LIST_H
 #define LEDGER_BOOKIE_LIST_H
@@ -11,28 +14,33 @@ struct bookie_item {
 	char id[256];
 	bool has_cookie;
 	bool registered, writable;
-	bool answered;       /* within some seconds */
-	bool refused;        /* no connection */
-	int64_t total, free; /* bytes; -1 unknown */
-	int64_t pid;         /* 0 unknown */
-	char address[1100];  /* "host:port", "unix:PATH", "" */
+	bool answered;       /* It responded to the disk space query in time. */
+	bool refused;        /* The connection failed. */
+	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
+	int64_t pid;         /* 0 if unknown. */
+	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
 };
 
 struct bookie_list {
-	struct bookie_item *item; /* sorted by id */
+	struct bookie_item *item; /* Sorted by bookie id. */
 	size_t n;
 };
 
-/* Fill; free with bookie_list_fini(). ENOMEM, or what the store said; then the
- * list is empty. */
+/*
+ * Build the list, which the caller frees with bookie_list_fini(). On failure,
+ * return BK_ENOMEM or the error of the metadata store, and leave the list
+ * empty.
+ */
 enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
 void bookie_list_fini(struct bookie_list *l);
-/* The one of that id, or NULL. */
+/* Return the bookie with this id, or NULL. */
 struct bookie_item *bookie_list_find(const struct bookie_list *l,
     const char *id);
-/* Say that there is none of that id; the exit status. */
+/* Report that no bookie has this id, and return the exit status. */
 int bookie_unknown(const char *id);
-/* "up", "silent" (registered, no answer), "down". */
+/*
+ * Return "up", "down", or "silent" if the bookie is registered but timed out.
+ */
 const char *bookie_state(const struct bookie_item *b);
 
 #endif

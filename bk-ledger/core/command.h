@@ -1,6 +1,8 @@
 /*
- * command.h - the subcommands: one function and one file each. A command gets
- * argv from its own name on and returns the exit status.
+ * command.h - the subcommands of bk-ledger.
+ *
+ * Each function receives an argv that starts with the name of the subcommand
+ * and returns the exit status of the program.
  */
 #ifndef LEDGER_COMMAND_H
 #define LEDGER_COMMAND_H

@@ -1,4 +1,4 @@
-/* counter.c - blocking calls for the ledger id counter. */
+/* id_counter.c - reads and advances the cluster's ledger id counter. */
 #include "bk-ledger/core/counter.h"
 #include "bk-ledger/core/call.h"
 
@@ -7,7 +7,7 @@
 
 #include <sysexits.h>
 
-#define BLOCKS 16384 /* of 2^32 ids each, among which a restore chooses */
+#define BLOCKS 16384 /* A restore skips up to this many blocks of 2^32 ids. */
 /* Above this id no blocks are skipped, because JSON is exact only to 2^53. */
 #define SPREAD_END (INT64_C(1) << 51)
 

@@ -1,12 +1,15 @@
-/* counter.h - blocking calls for the ledger id counter. Both functions report
- * a failure and return an exit status. */
+/*
+ * id_counter.h - blocking access to the counter that allocates ledger ids.
+ *
+ * Both functions report any failure and return an exit status.
+ */
 #ifndef LEDGER_COUNTER_H
 #define LEDGER_COUNTER_H
 
 #include "tool/connect/session.h"
 
 int counter_read(struct bk_session *s, int64_t *counter);
-/* Advance the counter well past id. */
+/* Advance the counter well past id, so that a restore does not reuse ids. */
 int counter_advance(struct bk_session *s, int64_t id);
 
 #endif

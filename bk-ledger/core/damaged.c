@@ -1,4 +1,4 @@
-/* damaged.c - see damaged.h. */
+/* corrupt_metadata.c - detects and replaces undecodable metadata nodes. */
 #include "bk-ledger/core/damaged.h"
 
 #include "meta/hub/hub_tree.h"
@@ -17,7 +17,10 @@ struct node {
 	int32_t version;
 };
 
-/* The decoder does not distinguish a newer format from damage. */
+/*
+ * The decoder rejects both corrupt metadata and a newer format, so check the
+ * format version in the header separately.
+ */
 static bool
 is_damaged_ledger(struct bk_bytes data)
 {

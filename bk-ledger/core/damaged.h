@@ -1,4 +1,4 @@
-/* damaged.h - finds and replaces metadata that cannot be decoded. */
+/* corrupt_metadata.h - finds and replaces metadata that cannot be decoded. */
 #ifndef LEDGER_DAMAGED_H
 #define LEDGER_DAMAGED_H
 
@@ -7,8 +7,11 @@
 /* Report each named log and shard whose metadata cannot be read. Returns an exit
  * status. */
 int damaged_check(struct bk_session *s);
-/* Overwrite a damaged node with intact data from a dump line of the given kind.
- * Returns EEXIST, without a change, if the node is not damaged or the data is. */
+/*
+ * Overwrite a corrupt node with data from a dump line of the given kind. Return
+ * BK_EEXIST, and change nothing, if the stored node is intact or the new data
+ * is corrupt too.
+ */
 enum bk_status damaged_replace(struct bk_session *s, const char *kind,
     const char *path, struct bk_bytes data, bool dry_run);
 

@@ -1,4 +1,4 @@
-/* order.c - see order.h. */
+/* admin_command.c - sends admin commands and sets admin flags, and waits. */
 #include "bk-ledger/core/order.h"
 
 #include "base/log.h"
@@ -8,7 +8,8 @@
 #include <sysexits.h>
 
 #define TAKE_LIMIT (5 * BK_SECOND)
-#define MODE_LIMIT (10 * BK_SECOND) /* for a bookie to change lists */
+/* Time for a bookie to re-register in a new mode. */
+#define MODE_LIMIT (10 * BK_SECOND)
 #define LEAVE_LIMIT (60 * BK_SECOND)
 #define LOOK (20 * BK_MS)
 
@@ -111,8 +112,10 @@ order_standing(struct bk_session *s, const char *bookie, unsigned *which)
 	return (status);
 }
 
-/* The registry hears of changes by itself, while the loop runs. False: it is later
- * than end. */
+/*
+ * Run the loop briefly, so that the registry can receive updates. Return false
+ * instead if the deadline end has passed.
+ */
 static bool
 look_again(struct bk_session *s, int64_t end)
 {

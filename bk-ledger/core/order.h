@@ -1,4 +1,10 @@
-/* order.h - orders to a bookie, waited for (meta/order.h). */
+/*
+ * admin_command.h - blocking wrappers for administering a bookie.
+ *
+ * Both mechanisms go through the metadata store. An admin command is executed
+ * once by a running bookie. An admin flag persists, and a bookie that is down
+ * applies it when it starts.
+ */
 #ifndef LEDGER_ORDER_H
 #define LEDGER_ORDER_H
 
@@ -8,23 +14,32 @@
 
 #include <stddef.h>
 
-/* Give a bookie an order and wait for its answer, whose words go to text (size
- * bytes); with -v its progress is told. The bookie's status; or ENONODE, it
- * takes no orders; ETIMEOUT, it does not look; EUNREACHABLE, it is gone. */
+/*
+ * Send an admin command and wait for the reply, whose text is copied to text
+ * (size bytes). With -v, log the progress reports of the bookie.
+ *
+ * Return the status that the bookie reports, or:
+ *
+ * - BK_ENONODE if the bookie does not accept admin commands
+ * - BK_ETIMEOUT if it does not pick up the command in time
+ * - BK_EUNREACHABLE if it exits before replying
+ */
 enum bk_status order_give(struct bk_session *s, const char *bookie,
     const char *verb, const char *arg, char *text, size_t size);
 
-/* Report why a bookie did not do it; the exit status. */
+/* Report a failed admin command and return the exit status. */
 int order_fail(const char *bookie, enum bk_status status, const char *text);
 
-/* Make or take back standing orders of a bookie. */
+/* Set, clear or read the admin flags of a bookie. which is a bit mask. */
 enum bk_status order_stand(struct bk_session *s, const char *bookie,
     unsigned which, bool on);
 enum bk_status order_standing(struct bk_session *s, const char *bookie,
     unsigned *which);
 
-/* Whether the bookie is registered, writable or read-only as wanted, within 10 s; or
- * not registered at all, within a minute. */
+/*
+ * Wait up to 10 seconds for the bookie to be registered in the given mode, or
+ * up to a minute for it to be unregistered. Return false on timeout.
+ */
 bool order_await_mode(struct bk_session *s, const char *bookie, bool readonly);
 bool order_await_gone(struct bk_session *s, const char *bookie);
 

@@ -1,4 +1,4 @@
-/* repair_state.c - see repair_state.h. */
+/* repair_state.c - reads and prints the cluster-wide state of repair. */
 #include "bk-ledger/core/repair_state.h"
 
 #include "tool/format/rows.h"
@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <sysexits.h>
 
-/* "" when it is not known. */
+/* Format a wall-clock time. An unknown time (ms <= 0) yields "". */
 static void
 time_text(int64_t ms, char text[BK_ROWS_TIME])
 {
@@ -93,7 +93,7 @@ repair_state_read(struct bk_session *s, struct repair_state *state)
 	return (BK_OK);
 }
 
-/* Marked ledgers. */
+/* The ids of the ledgers that are marked as under-replicated. */
 
 struct marks {
 	struct call_wait wait;
@@ -129,12 +129,14 @@ marks_walked(void *arg, enum bk_status status)
 	call_done(&m->wait, m->full ? BK_ENOMEM : status);
 }
 
-/* One of them. */
+/* The under-replication mark of one ledger. */
 struct mark {
 	struct call_wait wait;
-	char missing[1024]; /* separated by commas */
+	/* Comma-separated ids of the bookies that lack replicas. */
+	char missing[1024];
 	int64_t ctime_ms;
-	char holder[256]; /* "" nobody works on it */
+	/* Owner of the repair lock, or "" if it is unlocked. */
+	char holder[256];
 };
 
 static void
@@ -163,7 +165,7 @@ got_holder(void *arg, enum bk_status status, const char *text)
 	call_done(&m->wait, status);
 }
 
-/* BK_ENONODE: it is mended by now. */
+/* Read a mark. BK_ENONODE means that the ledger has been repaired since. */
 static enum bk_status
 read_mark(struct bk_session *s, int64_t id, struct mark *m)
 {

@@ -1,4 +1,9 @@
-/* repair_state.h - what is known of repair in the whole cluster. */
+/*
+ * repair_state.h - the cluster-wide state of automatic repair.
+ *
+ * The state is kept in the under-replication tree of the metadata store, which
+ * is shared with Apache's autorecovery.
+ */
 #ifndef LEDGER_REPAIR_STATE_H
 #define LEDGER_REPAIR_STATE_H
 
@@ -6,19 +11,23 @@
 
 struct repair_state {
 	bool off;
-	int64_t until_ms;   /* wall clock; 0: no end, or on */
-	char auditor[256];  /* "" nobody */
-	int64_t delay_s;    /* -1: not set */
-	int64_t checked_ms; /* -1: never */
+	/* Wall-clock time at which repair resumes, or 0 if none is set. */
+	int64_t until_ms;
+	char auditor[256];  /* The elected auditor, or "" if none. */
+	int64_t delay_s;    /* The lost-delay setting, or -1 if unset. */
+	int64_t checked_ms; /* Time of the last full check, or -1. */
 };
 
-/* BK_OK, or what the store said. */
+/* Read the state. Return BK_OK or the error of the metadata store. */
 enum bk_status repair_state_read(struct bk_session *s, struct repair_state *r);
-/* Print it, and every marked ledger; the exit status. */
+/* Print the state and every under-replicated ledger. Return an exit status. */
 int repair_status(struct bk_session *s, bool json);
-/* How many ledgers are marked. BK_OK, or what the store said. */
+/* Count the ledgers that are marked as under-replicated. */
 enum bk_status repair_marked(struct bk_session *s, size_t *n);
-/* Switch repair on (0), or off for so many ns. */
+/*
+ * Disable automatic repair for off_for nanoseconds, or enable it if off_for is
+ * 0. Return an exit status.
+ */
 int repair_switch(struct bk_session *s, int64_t off_for);
 
 #endif

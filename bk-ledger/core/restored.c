@@ -1,4 +1,4 @@
-/* restored.c - see restored.h. */
+/* restored.c - adds and removes the "restored" mark in ledger metadata. */
 #include "bk-ledger/core/restored.h"
 
 #include "client/core/lost.h"
@@ -11,11 +11,11 @@
 
 struct update {
 	struct call_wait
-	    wait; /* first, so that call_done() accepts an update */
+	    wait; /* First, so that bk_await_done() accepts this struct. */
 	bool gave_up;
 };
 
-/* Returns whether m was changed. */
+/* Add or remove the mark of an open ledger. Return whether m was changed. */
 static bool
 set_mark(struct bk_ledger_meta *m, bool marked)
 {

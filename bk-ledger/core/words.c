@@ -1,4 +1,4 @@
-/* words.c - words of a text, split by blanks. */
+/* reply_fields.c - looks up "key=value" fields in an admin command's reply. */
 #include "bk-ledger/core/words.h"
 
 #include "tool/opt/opt.h"

@@ -1,4 +1,8 @@
-/* words.h - "key=value" words, as bookies answer orders with. */
+/*
+ * reply_fields.h - parses a bookie's reply to an admin command.
+ *
+ * A reply is a list of "key=value" fields separated by spaces.
+ */
 #ifndef LEDGER_WORDS_H
 #define LEDGER_WORDS_H
 
@@ -7,9 +11,11 @@
 
 #define WORDS_VALUE 32
 
-/* The value of a word; false if there is none of that key. */
+/*
+ * Copy the value of a field. Return false if it is missing, empty or too long.
+ */
 bool words_find(const char *text, const char *key, char value[WORDS_VALUE]);
-/* The same as a number; 0 if it is none. */
+/* Return the value of a field as a number, or 0 if it is missing or invalid. */
 int64_t words_number(const char *text, const char *key);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * create.c - bk-ledger create: an empty ledger for bk-add LEDGER, its id
- * printed; or a name with settings of its own.
+ * create.c - "bk-ledger create": creates an empty ledger for bk-add and prints
+ * its id, or creates a named log with its own settings.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -25,7 +25,7 @@ static struct {
 	bool dry_run;
 } opt = {.id = -1, .digest = "crc32c"};
 
-/* "KEY=VALUE" options as custom metadata; the array is the caller's. */
+/* Convert the --property options to custom metadata; see free_properties(). */
 static struct bk_custom *
 parse_properties(void)
 {
@@ -53,7 +53,7 @@ free_properties(struct bk_custom *c)
 	size_t i;
 
 	for (i = 0; c != NULL && i < opt.properties.n; i++)
-		free(c[i].key); /* the value lies behind it */
+		free(c[i].key); /* The value shares this allocation. */
 	free(c);
 }
 

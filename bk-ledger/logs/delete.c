@@ -1,6 +1,8 @@
 /*
- * delete.c - bk-ledger delete: ledgers and names. A ledger that a name holds
- * is refused (77) without --force: the name would lose entries in its middle.
+ * delete.c - "bk-ledger delete": deletes ledgers and named logs.
+ *
+ * Without --force, the command exits 77 for a ledger that a named log or hub
+ * shard still uses, because deleting it would leave a gap in that log.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -116,8 +118,11 @@ take_column(char *line, bool has_ending, struct target *t)
 	return (line != NULL && call_parse(line, t) ? NULL : why);
 }
 
-/* "-": ids and names from standard input, one a line. At the first line that makes
- * no sense it stops: the next ones may not be what was meant either. */
+/*
+ * Delete the ledgers and named logs listed on standard input, one per line.
+ * Stop at the first invalid line, because the rest may not be an intended list
+ * either.
+ */
 static int
 delete_stdin(struct bk_session *s)
 {
@@ -171,7 +176,7 @@ command_delete(int argc, char **argv)
 
 	if (i == argc)
 		bk_usage("missing ledger id or log name");
-	/* All of them make sense before the first one goes. */
+	/* Validate all operands before deleting anything. */
 	for (int k = i; k < argc; k++)
 		if (strcmp(argv[k], "-") != 0)
 			(void)call_target(argv[k]);

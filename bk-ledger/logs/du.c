@@ -1,6 +1,8 @@
 /*
- * du.c - bk-ledger du: how much the names take on the disks of all bookies. How
- * long a ledger is, its record says once it is closed.
+ * du.c - "bk-ledger du": prints the disk usage of each named log.
+ *
+ * The usage of a ledger is its length times its write quorum. An open ledger
+ * counts as 0, because its metadata has no length yet.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -24,9 +26,9 @@ static const struct bk_rows_column columns[] = {
     {'L', "length", true, true},
 };
 
-/* What one ledger takes, or all of a name. */
+/* The usage of one ledger, or the sum for one named log. */
 struct share {
-	const char *name; /* NULL: of no name */
+	const char *name; /* NULL for ledgers outside any named log. */
 	int64_t stored, length, ledgers;
 };
 
@@ -68,7 +70,7 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	}
 }
 
-/* By name; what has none comes last. */
+/* Sort by log name, with the ledgers outside any named log last. */
 static int
 compare(const void *a, const void *b)
 {
@@ -104,7 +106,7 @@ put_shares(struct bk_rows *o, struct shares *sh)
 	}
 }
 
-/* The ledgers of a name, or all there are with NULL. */
+/* Collect the ledgers of a named log, or all ledgers if name is NULL. */
 static int
 gather(struct shares *sh, const char *name)
 {

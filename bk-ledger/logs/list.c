@@ -1,6 +1,6 @@
 /*
- * list.c - bk-ledger list: every ledger, or those of a name, one a line; with
- * --names the names.
+ * list.c - "bk-ledger list": lists all ledgers, the ledgers of one named log,
+ * or, with --names, the named logs.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -44,7 +44,7 @@ static const struct bk_rows_column name_columns[] = {
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-/* Where rows go, and what tells their names. */
+/* The argument of put_ledger(). */
 struct listing {
 	struct bk_session *s;
 	struct bk_rows *o;
@@ -56,7 +56,10 @@ age_ns(const struct bk_ledger_meta *m)
 	return ((bk_wall_ms() - m->ctime_ms) * BK_MS);
 }
 
-/* Whether it was part of a name, or of a shard, that has it no more. */
+/*
+ * Return whether the ledger was created for a named log that no longer exists,
+ * or for a hub shard that no longer lists it.
+ */
 static bool
 is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 {
@@ -80,7 +83,7 @@ wanted(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 	return (!opt.orphans || is_orphan(s, id, m));
 }
 
-/* Bookies of the last segment, joined by commas. */
+/* Set the column that lists the ensemble of the last fragment. */
 static void
 put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
 {

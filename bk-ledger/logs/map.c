@@ -1,14 +1,17 @@
 /*
- * map.c - a row a bookie, a column a stretch of entries:
+ * map.c - draws the replica map for "bk-ledger show --map".
  *
- *	numbers: 200000 entries in 2 ledgers, 2 copies of each
- *	b1      ########################        held by b1
- *	b2      !!!!!!!!!!!!####################  b2 should hold more than it does
- *	b3                  ####################
- *	copies  111111111111222222222222        of the entry that has fewest
- *	        0                  199999
+ * The map has one row per bookie and one column per range of entries:
+ *   numbers: 200000 entries in 2 ledgers, 2 copies of each
+ *   b1      ########################
+ *   b2      !!!!!!!!!!!!####################
+ *   b3                  ####################
+ *   copies  111111111111222222222222
+ *           0                  199999
  *
- * What is missing is what bk-ledger check finds.
+ * '#' means that the bookie has its replicas in that range, and '!' that some
+ * are missing, as found by a replica check. The "copies" row gives the lowest
+ * replica count of any entry in the range.
  */
 #include "bk-ledger/logs/map.h"
 
@@ -26,7 +29,7 @@
 #define HELD '#'
 #define LACKS '!'
 
-/* A ledger, and how many entries are before it. */
+/* One checked ledger, and the number of entries in the ledgers before it. */
 struct part {
 	struct bk_checked *checked;
 	int64_t before;
@@ -42,10 +45,10 @@ struct map {
 	struct part *parts;
 	size_t nparts;
 	int64_t entries;
-	int label, width; /* columns */
+	int label, width; /* Widths of the label and of the map. */
 	struct row *rows;
 	size_t nrows;
-	int copies[WIDTH]; /* of the worst entry; -1: there is none */
+	int copies[WIDTH]; /* Lowest replica count per column, or -1. */
 	bool lacks;
 };
 
@@ -63,7 +66,7 @@ checked(void *arg, enum bk_status status, struct bk_checked *result)
 	call_done(&l->wait, status);
 }
 
-/* Asking. */
+/* Check one ledger and append it to the map. */
 
 static enum bk_status
 look_at(struct bk_session *s, struct map *m, int64_t ledger_id)
@@ -99,7 +102,7 @@ look_at_all(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 		status = BK_ENOMEM;
 	for (size_t i = 0; i < n && status == BK_OK; now.n = ++i) {
 		status = look_at(s, m, ids[i]);
-		/* Of a name one may have been truncated away just now. */
+		/* A named log may have been truncated since it was listed. */
 		if (status == BK_ENOLEDGER && m->target->is_name)
 			status = BK_OK;
 	}
@@ -120,8 +123,6 @@ look_at_name(struct bk_session *s, struct map *m)
 	return (status);
 }
 
-/* Drawing. */
-
 static int
 by_bookie(const void *a, const void *b)
 {
@@ -138,7 +139,7 @@ find_row(const struct map *m, const char *bookie)
 	return (NULL);
 }
 
-/* All bookies that any ledger names, sorted. */
+/* Create one row for each bookie in any ensemble, sorted by id. */
 static int
 make_rows(struct map *m)
 {
@@ -182,7 +183,7 @@ measure(struct map *m)
 	memset(m->copies, 0xff, sizeof(m->copies));
 }
 
-/* What a check has found of a segment, or NULL: all is well. */
+/* Return the check's findings for a fragment, or NULL if it is healthy. */
 static const struct bk_fragment *
 fault_of(const struct bk_checked *c, size_t segment)
 {
@@ -203,7 +204,7 @@ lacks(const struct bk_member_check *k, int64_t first, int64_t last)
 	return (k->all || k->missing.n == 0 || (next != -1 && next <= last));
 }
 
-/* One column of a segment, of which it has entries first to last. */
+/* Draw entries first to last of a fragment into one column. */
 static void
 draw_cell(struct map *m, const struct bk_checked *c, size_t segment, int column,
     int64_t first, int64_t last)
@@ -227,7 +228,7 @@ draw_cell(struct map *m, const struct bk_checked *c, size_t segment, int column,
 		m->copies[column] = copies;
 }
 
-/* The first entry of a column, counted over all ledgers. */
+/* Return the first entry of a column, counted over all ledgers. */
 static int64_t
 begin_of(const struct map *m, int column)
 {
@@ -260,7 +261,7 @@ draw_part(struct map *m, const struct part *part)
 	}
 }
 
-/* A label that is too long keeps its end, where ports are. */
+/* Print a row label. A long one keeps its end, which has the port number. */
 static void
 put_label(const struct map *m, const char *text)
 {

@@ -1,11 +1,15 @@
-/* map.h - which bookie holds which stretch of a ledger or a name, and what is
- * missing, as a picture of 80 columns. */
+/*
+ * map.h - draws, in 80 columns, which bookie stores which entries of a ledger
+ * or named log, and which replicas are missing.
+ */
 #ifndef LEDGER_MAP_H
 #define LEDGER_MAP_H
 
 #include "bk-ledger/core/call.h"
 
-/* Ask the bookies and print it. The exit status; what was wrong was reported. */
+/*
+ * Query the bookies and print the map. Report errors and return an exit status.
+ */
 int map_show(struct bk_session *s, const struct target *t);
 
 #endif

@@ -1,4 +1,4 @@
-/* owner.c - bk-ledger owner: which name, or hubs, a ledger belongs to. */
+/* owner.c - "bk-ledger owner": prints the named log or shard using a ledger. */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
 #include "tool/format/rows.h"
@@ -17,7 +17,7 @@ static const struct bk_rows_column columns[] = {
     {'n', "owner", false, false},
 };
 
-/* 1 where nobody has it. */
+/* Print the row of one ledger. Return exit status 1 if it has no owner. */
 static int
 put_owner(struct bk_session *s, struct bk_rows *o, int64_t id)
 {

@@ -1,7 +1,9 @@
 /*
- * set.c - bk-ledger set: what a name says of its ledgers: how many bookies, when
- * the next one begins, what is kept. Who writes it just now takes the latter
- * from its next ledger on, the others when it is started again.
+ * set.c - "bk-ledger set": changes the quorum, rollover and retention settings
+ * of named logs.
+ *
+ * A running writer applies new retention limits from its next ledger on, and
+ * the other settings when it is restarted.
  */
 #include "bk-ledger/logs/set.h"
 
@@ -43,7 +45,7 @@ is_anything_given(void)
 	    s->keep_size >= 0 || s->keep_time >= 0 || s->keep_count >= 0);
 }
 
-/* All three sizes, or none; -1 is what stays. */
+/* Copy -E, -W and -A into the chain. Either all three or none must be given. */
 static void
 take_quorum(struct bk_chain *c)
 {

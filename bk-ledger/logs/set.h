@@ -1,11 +1,14 @@
-/* set.h - what a name says of its ledgers, as options of create and set. */
+/* set.h - the named-log options that "create" and "set" have in common. */
 #ifndef LEDGER_SET_H
 #define LEDGER_SET_H
 
 #include "meta/chain/chain.h"
 #include "tool/opt/opt.h"
 
-/* Bytes, ledgers, and ns; 0 is none, -1 not given. */
+/*
+ * Rollover and retention limits. Sizes are in bytes, times in nanoseconds and
+ * the count in ledgers. 0 means no limit, and -1 that the option was not given.
+ */
 struct settings {
 	int64_t roll_size, roll_time, keep_size, keep_time, keep_count;
 };
@@ -31,7 +34,7 @@ struct settings {
 	    .help = "named log: retain only the newest N ledgers", \
 	    .max = INT64_MAX}
 
-/* How many copies its entries have, and on how many bookies. */
+/* The options for the ensemble size, write quorum and ack quorum. */
 #define COPIES_OPTS(o, flags) \
 	{'E', "ensemble", BK_OPT_INT, flags, .value = &(o).ensemble, \
 	    .arg = "N", \
@@ -47,7 +50,7 @@ struct settings {
 	    .min = 1, .max = BK_ENSEMBLE_MAX}
 /* clang-format on */
 
-/* Those that were given, into a chain's record. */
+/* Copy the limits that were given into the metadata of a named log. */
 void settings_apply(const struct settings *s, struct bk_chain *c);
 
 #endif

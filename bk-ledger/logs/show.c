@@ -1,7 +1,9 @@
 /*
- * show.c - bk-ledger show: one ledger or name in full, a line a property. Of a
- * ledger that is not closed the end is not known without asking bookies, so
- * none is shown.
+ * show.c - "bk-ledger show": prints the metadata of a ledger or named log, one
+ * property per line or as JSON.
+ *
+ * The last entry and length are shown only for a closed ledger, because only
+ * the bookies know them while it is open.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -33,7 +35,7 @@ number(const char *name, int64_t value)
 	(void)printf("%s\t%" PRId64 "\n", name, value);
 }
 
-/* Entry ids a segment covers: "0-99", "100-" while nothing ends it. */
+/* Format the entry range of fragment i: "0-99", "100-" if open, or "none". */
 static void
 segment_range(const struct bk_ledger_meta *m, size_t i, char out[48])
 {
@@ -70,7 +72,7 @@ print_segments(const struct bk_ledger_meta *m)
 	}
 }
 
-/* Custom values are bytes: shown as they are when they are plain text. */
+/* Print custom metadata: UTF-8 values as quoted strings, others in base64. */
 static void
 print_custom(const struct bk_ledger_meta *m)
 {
@@ -180,7 +182,10 @@ json_property(const struct bk_custom *c, bool is_text)
 	bk_buf_fini(&text);
 }
 
-/* Custom metadata whose values are text, or the rest of it, as an object. */
+/*
+ * Print the UTF-8 custom values (is_text) or the binary ones as a JSON member
+ * called name. Print nothing if there are none.
+ */
 static void
 json_custom(const struct bk_ledger_meta *m, const char *name, bool is_text)
 {

@@ -1,7 +1,8 @@
 /*
- * truncate.c - bk-ledger truncate: drop the oldest ledgers of a name, never
- * the last one. Whole ledgers go: --before L:E keeps the ledger that has the
- * entry.
+ * truncate.c - "bk-ledger truncate": deletes the oldest ledgers of a named log.
+ *
+ * Only whole ledgers are deleted, and never the last one. "--before L:E"
+ * therefore keeps all of ledger L.
  */
 #include "bk-ledger/logs/truncate.h"
 
@@ -22,7 +23,7 @@ static struct {
 	int64_t older, size, count;
 } opt = {.size = -1, .count = -1};
 
-/* The ledger of "L" or "L:E". */
+/* Return the ledger id of the --before option, which is "L" or "L:E". */
 static int64_t
 before_ledger(void)
 {
@@ -39,7 +40,10 @@ before_ledger(void)
 	return (id);
 }
 
-/* How many of the places go by --before; -1 when the ledger is not there. */
+/*
+ * Raise *drop to the number of ledgers that precede the --before ledger. Return
+ * -1 if that ledger is not in the log.
+ */
 static int
 count_before(const struct bk_name_place *places, size_t n, size_t *drop)
 {
@@ -60,14 +64,18 @@ limits(void)
 	return ((struct bk_keep){
 	    .age_ms = opt.older / BK_MS,
 	    .bytes = opt.size > 0 ? opt.size : 0,
-	    /* Of none the last one stays. */
+	    /* A size or count of 0 still keeps the last ledger. */
 	    .count = opt.size == 0 || opt.count == 0 ? 1 :
 		opt.count > 0                        ? opt.count :
 						       0,
 	});
 }
 
-/* The places of a name, and how many of them go by keep. */
+/*
+ * List the ledgers of a named log, and count in *drop the oldest ones that
+ * exceed the limits in keep (the log's own limits if NULL). On success the
+ * caller frees *places.
+ */
 static enum bk_status
 find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
     bool dry_run, struct bk_name_place **places, size_t *n, size_t *drop)

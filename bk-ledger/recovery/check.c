@@ -1,8 +1,9 @@
 /*
- * check.c - bk-ledger check: has every stretch of a ledger its copies? What is
- * short of copies is printed with the bookies that lack it and the command that
- * mends it; exit status 1. Several ledgers are looked at at a time, and told of
- * in order.
+ * check.c - "bk-ledger check": reports under-replicated fragments.
+ *
+ * Each row gives the affected entries, the bookies that lack them and the
+ * command that repairs them. The exit status is 1 if there is any row. Several
+ * ledgers are checked at once, but they are reported in order.
  */
 #include "bk-ledger/recovery/check.h"
 #include "bk-ledger/core/call.h"
@@ -25,8 +26,8 @@
 #include <stdlib.h>
 #include <sysexits.h>
 
-#define DAMAGE 1 /* exit status: a clear "no" */
-#define SLOTS 8  /* ledgers at a time */
+#define DAMAGE 1 /* Exit status if replicas are missing. */
+#define SLOTS 8  /* Ledgers checked concurrently. */
 
 static struct {
 	bool deep, now;
@@ -42,34 +43,34 @@ static const struct bk_rows_column columns[] = {
     {'m', "mend", false, false},
 };
 
-/* Asking for an audit. */
+/* A wait for the lost-delay setting. */
 struct audit_call {
 	struct call_wait wait;
 	int64_t seconds;
 };
 
-/* One ledger under way. */
+/* The check of one ledger. */
 struct slot {
 	struct call_wait wait;
 	int64_t ledger_id;
-	struct bk_check *under_way; /* or NULL */
+	struct bk_check *under_way; /* NULL unless running. */
 	struct bk_checked *result;
 };
 
-/* All that is asked for: ledgers, as part of a name or by themselves. */
+/* The check of a list of ledgers. */
 struct checking {
 	struct bk_session *session;
 	struct bk_rows *out;
 	bool deep;
-	const char *name; /* NULL: by themselves */
+	const char *name; /* The named log they belong to, or NULL. */
 	const int64_t *ids;
 	size_t n;
-	bool must_be; /* a ledger that is not there is an error */
-	size_t done;  /* told of */
+	bool must_be; /* A missing ledger is an error. */
+	size_t done;  /* Number of ledgers reported so far. */
 	struct slot slots[SLOTS];
 };
 
-/* What is lacking, first to last. */
+/* Find the range of entries that covers all missing replicas of a fragment. */
 static void
 span(const struct bk_checked *c, const struct bk_fragment *f, int64_t *first,
     int64_t *last)
@@ -125,7 +126,9 @@ misplaced(const struct bk_checked *c, const struct bk_fragment *f)
 	return (false);
 }
 
-/* Bookies that are only away may have what nobody else has. */
+/*
+ * Return whether a bookie that is down or unresponsive may still have replicas.
+ */
 static bool
 may_come_back(const struct bk_checked *c, const struct bk_fragment *f)
 {
@@ -188,8 +191,11 @@ may_be_collected(const struct bk_checked *c)
 	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
 }
 
-/* bk_check() cannot count the copies in the last fragment of an open ledger. An
- * entry without any good copy is still reported, because it blocks readers. */
+/*
+ * A replica check cannot count the replicas in the last fragment of an open
+ * ledger. Still report an entry without any intact replica there, because it
+ * blocks readers.
+ */
 static int
 check_open(struct checking *k, const struct slot *slot)
 {
@@ -235,7 +241,7 @@ judge(struct checking *k, const struct slot *slot)
 	size_t i;
 
 	if (status == BK_ENOLEDGER && !k->must_be)
-		return (EX_OK); /* deleted meanwhile */
+		return (EX_OK); /* It was deleted after the listing. */
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
@@ -393,7 +399,10 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 	call_done(&a->wait, status);
 }
 
-/* The auditor looks when the delay is written again, whoever it is. */
+/*
+ * Request an audit by rewriting the lost-delay setting with its current value.
+ * Both this auditor and Apache's treat that as a request.
+ */
 static int
 ask_for_audit(struct bk_session *s)
 {

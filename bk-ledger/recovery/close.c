@@ -1,7 +1,9 @@
 /*
- * close.c - bk-ledger close and recover: end a ledger, or the last one of a
- * name, whose writer is gone. Both fence, find the end, close; a ledger closed
- * already is left as it is.
+ * close.c - "bk-ledger close" and "bk-ledger recover".
+ *
+ * Both commands fence a ledger, find its last entry and close it. For a named
+ * log they do so with its last ledger. A closed ledger is left unchanged. Only
+ * "recover" has --lose-entries, which accepts data loss.
  */
 #include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
@@ -26,7 +28,8 @@ static struct {
 	struct bk_password password;
 	bool has_password;
 	struct bk_rows_style style;
-	struct bk_progress *progress; /* hidden before anything is printed */
+	/* Must be hidden before printing to standard output. */
+	struct bk_progress *progress;
 } opt;
 
 static int
@@ -56,7 +59,10 @@ close_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
-/* Taking hold of the name, so that no writer comes in between. */
+/*
+ * A wait for the writer lock, which keeps new writers out while the log is
+ * closed.
+ */
 struct taking {
 	struct call_wait wait;
 	char holder[128];
@@ -202,7 +208,7 @@ end_all(struct bk_session *s, char **operands, int n)
 	};
 	int status = EX_OK, code;
 
-	/* What is lost shows its own. */
+	/* --lose-entries shows the progress of its own repair instead. */
 	if (!opt.lose && !opt.dry_run)
 		opt.progress = bk_progress_new(s->loop, &work);
 	for (int i = 0; i < n; i++, now.n++) {

@@ -1,6 +1,6 @@
 /*
- * follow.c - see follow.h: an auditor and a worker, one line an event on
- * standard error, the end by TERM or INT.
+ * repair_service.c - runs an auditor and a repair worker until SIGTERM or
+ * SIGINT, and logs their events.
  */
 #include "bk-ledger/recovery/follow.h"
 #include "bk-ledger/core/call.h"
@@ -28,7 +28,7 @@ struct service {
 	int code;
 };
 
-/* What the auditor says. */
+/* Events of the auditor. */
 
 static void
 elected(void *arg, bool auditor)
@@ -101,7 +101,7 @@ static const struct bk_auditor_events auditor_events = {
     .unreadable = unreadable,
 };
 
-/* What the worker says. */
+/* Events of the repair worker. */
 
 static void
 done(void *arg, int64_t ledger_id, enum bk_status status,
@@ -159,7 +159,7 @@ static const struct bk_worker_events worker_events = {
     .failed = worker_failed,
 };
 
-/* What the session says. */
+/* Events of the metadata session. */
 
 static void
 bookies_changed(void *arg)
@@ -196,7 +196,9 @@ on_signal(void *arg, int signo)
 	bk_loop_stop(s->session->loop);
 }
 
-/* Votes and locks go with the session. */
+/*
+ * Stop the auditor and worker. Closing the session removes any remaining locks.
+ */
 static void
 leave(struct service *s)
 {
@@ -238,7 +240,8 @@ begin(struct service *s, const struct follow_options *o)
 int
 follow(struct bk_session *s, const struct follow_options *o)
 {
-	static struct service service; /* the session's events may outlive us */
+	/* Session callbacks may run after this function returns. */
+	static struct service service;
 	struct call_wait w = {.session = s};
 	struct bk_signal *term, *interrupt;
 	struct bk_watchdog *watchdog;

@@ -1,4 +1,4 @@
-/* follow.h - repair as a service. */
+/* repair_service.h - the automatic repair service, "replicate --follow". */
 #ifndef LEDGER_FOLLOW_H
 #define LEDGER_FOLLOW_H
 
@@ -9,12 +9,16 @@
 struct follow_options {
 	struct bk_replicate_options replicate;
 	int jobs;
-	int64_t check_interval; /* ns; 0: never */
-	int ready_fd;           /* -1: none */
+	/* Nanoseconds between full checks; 0 for none. */
+	int64_t check_interval;
+	int ready_fd; /* Descriptor to signal readiness on, or -1. */
 };
 
-/* Find lost bookies and repair what is marked, until a signal ends it (0), or
- * the store fails for good. */
+/*
+ * Detect lost bookies and repair the ledgers that are marked as
+ * under-replicated. Return 0 after a signal, or another exit status if the
+ * metadata store fails permanently.
+ */
 int follow(struct bk_session *s, const struct follow_options *o);
 
 #endif

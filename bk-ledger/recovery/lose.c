@@ -1,4 +1,4 @@
-/* lose.c - see lose.h. */
+/* accept_loss.c - closes and repairs a ledger whose entries are partly lost. */
 #include "bk-ledger/recovery/lose.h"
 
 #include "bk-ledger/core/restored.h"
@@ -42,7 +42,10 @@ is_closed(struct bk_session *s, int64_t id)
 	return (result);
 }
 
-/* Without a loss, if that can be; else by what the bookies left have. */
+/*
+ * Close the ledger by normal recovery. If too few bookies remain for that,
+ * close it at the last entry that they have and print the loss.
+ */
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
@@ -93,7 +96,8 @@ lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
 }
 
 struct probe {
-	struct call_wait wait; /* first, so that call_done() accepts a probe */
+	/* First, so that bk_await_done() accepts this struct. */
+	struct call_wait wait;
 	struct bk_read_options options;
 	struct bk_reader *reader;
 	int64_t next;

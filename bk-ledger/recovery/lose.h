@@ -1,16 +1,18 @@
-/* lose.h - accepting a loss on purpose. */
+/* accept_loss.h - deliberately gives up entries that have no replica left. */
 #ifndef LEDGER_LOSE_H
 #define LEDGER_LOSE_H
 
 #include "bk-ledger/core/call.h"
 
 /*
- * Close a ledger by what is left of it, and give up the entries of which no
- * copy is left anywhere, so that the rest has its copies again. What is given
- * up is printed, a line each: ledger, entries, "lost"; and recorded in the
- * ledger's custom metadata. Bookies that are registered and do not answer now
- * are never given up. The exit status.
- * by_name means that the user specified the named log, not this ledger.
+ * Close a ledger with the bookies that remain, give up the entries that have no
+ * replica, and repair the rest. Each lost range is recorded in the ledger's
+ * custom metadata and printed as a line of ledger id, range and "lost". An
+ * entry is never given up while a registered but unresponsive bookie may have
+ * it.
+ *
+ * by_name means that the user specified the named log, not this ledger. Return
+ * an exit status.
  */
 int lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name);
 /* Read the last fragment of an open ledger whose metadata is m. Returns the first

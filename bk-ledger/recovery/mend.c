@@ -1,4 +1,6 @@
-/* mend.c - see mend.h. */
+/*
+ * repair_batch.c - runs ledger repairs concurrently and reports their results.
+ */
 #include "bk-ledger/recovery/mend.h"
 
 #include "bk-ledger/recovery/lose.h"
@@ -14,26 +16,26 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define NO 1 /* exit status: a clear "no" */
+#define NO 1 /* Exit status if an entry has no intact replica. */
 
 struct job {
 	struct call_wait wait;
 	struct mending *all;
 	int64_t ledger_id;
-	struct bk_replication *under_way; /* or NULL */
+	struct bk_replication *under_way; /* NULL unless running. */
 	struct bk_replicate_result result;
 };
 
-/* All that is to be mended. */
+/* The state of one repair_batch_run() call. */
 struct mending {
 	struct bk_session *session;
 	const struct mend_options *options;
 	const int64_t *ids;
 	size_t n;
-	struct job *jobs; /* options->jobs */
+	struct job *jobs; /* Array of options->jobs slots. */
 	struct bk_progress *progress;
-	size_t ended;   /* ledgers, well or not */
-	int64_t copied; /* bytes, for them */
+	size_t ended;   /* Ledgers finished, including failures. */
+	int64_t copied; /* Bytes copied for the finished ledgers. */
 };
 
 const char *
@@ -239,7 +241,7 @@ probe_open(struct mending *m, struct job *j)
 	bk_ledger_meta_fini(&meta);
 }
 
-/* Several at a time; told of in order. */
+/* Keep all job slots busy, and report the results in the order of the ids. */
 static int
 mend_all(struct mending *m)
 {

@@ -1,6 +1,6 @@
 /*
- * mend.h - ledgers repaired one after the other, several at a time, with a
- * line about each that could not be.
+ * repair_batch.h - repairs a list of ledgers, several at a time, and blocks
+ * until all have finished. Each failure is reported on standard error.
  */
 #ifndef LEDGER_MEND_H
 #define LEDGER_MEND_H
@@ -12,19 +12,25 @@
 #include <stddef.h>
 
 struct mend_options {
-	struct bk_replicate_options replicate; /* who is filled in */
-	int jobs;                              /* ledgers at a time, 1 to 64 */
-	const char *target;                    /* of this, for who watches */
-	bool *gave_up; /* set if entries are given up; required with lose */
+	/* The who field is set automatically. */
+	struct bk_replicate_options replicate;
+	int jobs;           /* Concurrent repairs, 1 to 64. */
+	const char *target; /* Label for the progress display. */
+	/* Set if entries are given up. Required with replicate.lose. */
+	bool *gave_up;
 };
 
-/* Repair these ledgers. The exit status; what was wrong has been reported. With
- * -v each stretch that was mended is told on standard error; what was given up
- * is printed: ledger, entries, "lost". */
+/*
+ * Repair the ledgers and return an exit status. With -v, log each repaired
+ * fragment. Each range of entries that is given up is printed on standard
+ * output as a line of ledger id, range and "lost".
+ */
 int mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
     const struct mend_options *options);
 
-/* "host pid 123", static. */
+/*
+ * Return "HOST pid PID", in a static buffer, to identify this process in locks.
+ */
 const char *mend_who(void);
 
 #endif

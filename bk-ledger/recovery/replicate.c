@@ -1,7 +1,6 @@
 /*
- * replicate.c - bk-ledger replicate: give back the copies that ledgers are
- * short of, now or as a service; and what there is to know and to switch about
- * that in the whole cluster.
+ * replicate.c - "bk-ledger replicate": repairs under-replicated ledgers, once
+ * or as a service. It also shows, enables and disables cluster-wide repair.
  */
 #include "bk-ledger/core/command.h"
 #include "bk-ledger/core/repair_state.h"
@@ -124,7 +123,7 @@ serve(struct bk_session *s)
 	return (follow(s, &f));
 }
 
-/* What is not about single ledgers. */
+/* Run the modes without operands: --follow, --status, --on and --off. */
 static int
 run_whole(struct bk_session *s)
 {

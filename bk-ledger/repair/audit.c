@@ -1,4 +1,9 @@
-/* audit.c - see audit.h. */
+/*
+ * audit.c - scans all ledger metadata for lost bookies.
+ *
+ * An audit syncs with the metadata store, lists the writable, read-only and
+ * retiring bookies, and then reads up to WINDOW ledgers at a time.
+ */
 #include "bk-ledger/repair/audit.h"
 
 #include "client/core/guard.h"
@@ -12,16 +17,16 @@
 
 #define WINDOW 64
 
-/* A growing set of bookies' ids. */
+/* A set of bookie ids. */
 struct ids {
 	char **id;
 	size_t n, cap;
 };
 
-/* One ledger being looked at. */
+/* The pending read, and possibly marking, of one ledger. */
 struct look {
 	struct bk_audit *audit;
-	struct bk_guard *guard; /* of the audit */
+	struct bk_guard *guard; /* Weak reference to the audit. */
 	int64_t ledger_id;
 };
 
@@ -106,7 +111,7 @@ bk_audit_abort(struct bk_audit *a)
 		dispose(a);
 }
 
-/* Ledgers. */
+/* Step 2: scanning the ledgers. */
 
 static bool
 is_lost(const struct bk_audit *a, const char *id)
@@ -156,8 +161,10 @@ marked(void *arg, enum bk_status status)
 {
 	struct look *l = arg;
 
-	/* A mark that cannot be read is for people to look at; the ledger is
-	 * marked by it. */
+	/*
+	 * An existing mark that cannot be decoded still marks the ledger. Leave
+	 * it for the operator to inspect.
+	 */
 	if (status == BK_EBADMETA)
 		status = BK_OK;
 	if (status == BK_OK && l->guard->owner != NULL)
@@ -175,7 +182,8 @@ got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 
 	(void)version;
 	if (a == NULL || status == BK_ENOLEDGER) {
-		look_over(l, BK_OK); /* deleted meanwhile */
+		/* The audit was aborted or the ledger deleted. */
+		look_over(l, BK_OK);
 		return;
 	}
 	a->result.ledgers++;
@@ -197,7 +205,8 @@ look_on(struct bk_audit *a)
 {
 	struct look *l;
 
-	a->looking++; /* without memory a look is over at once */
+	/* Keep the audit alive if a read below completes synchronously. */
+	a->looking++;
 	while (a->failure == BK_OK && a->next < a->nledgers &&
 	    a->looking <= WINDOW) {
 		if ((l = calloc(1, sizeof(*l))) == NULL) {
@@ -230,7 +239,7 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 	look_on(a);
 }
 
-/* Bookies. */
+/* Step 1: listing the bookies. */
 
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
@@ -266,7 +275,9 @@ children(struct bk_audit *a, const char *under, bk_meta_cb *cb)
 {
 	char path[BK_PATH_MAX + 1];
 
-	/* One that is too long is refused by the store. */
+	/*
+	 * Replace a truncated path with an empty one, which the store rejects.
+	 */
 	if (snprintf(path, sizeof(path), "%s%s", a->c->tree->root, under) >=
 	    (int)sizeof(path))
 		path[0] = '\0';

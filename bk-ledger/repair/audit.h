@@ -1,10 +1,12 @@
 /*
- * audit.h - which ledgers have lost bookies? One look at the whole cluster
- * (metadata.md 7.3): who is registered, read afresh; then every ledger's
- * record; each that names a bookie which is neither writable nor read-only, or
- * is to be retired, is marked for repair with the bookies it has lost.
+ * audit.h - one pass over the cluster that finds ledgers on lost bookies.
  *
- * A stretch without entries needs nobody, unless a writer may be at it.
+ * A bookie is lost if it is being retired or is registered neither as writable
+ * nor as read-only. The audit reads the registrations afresh, then reads the
+ * metadata of every ledger. A ledger that uses lost bookies is marked as
+ * under-replicated, with their ids. The audit does not contact any bookie.
+ *
+ * A fragment without entries is ignored, unless a writer may still add to it.
  */
 #ifndef BK_AUDIT_H
 #define BK_AUDIT_H
@@ -12,28 +14,38 @@
 #include "client/core/client.h"
 
 struct bk_audit_options {
-	const char *only; /* mark for this bookie alone, lost or not; or NULL */
-	int64_t now_ms;   /* wall clock, for people */
-	/* A record that cannot be read; the audit goes on. May be NULL. */
+	/*
+	 * If not NULL, treat exactly this bookie as lost, even if it is
+	 * running.
+	 */
+	const char *only;
+	int64_t now_ms; /* Wall-clock time to record in the marks. */
+	/*
+	 * Called for each ledger whose metadata cannot be decoded. May be NULL.
+	 */
 	void (*unreadable)(void *arg, int64_t ledger_id);
 };
 
 struct bk_audit_result {
-	size_t ledgers; /* looked at */
-	size_t marked;  /* that need repair */
+	size_t ledgers; /* Ledgers scanned. */
+	size_t marked;  /* Ledgers marked as under-replicated. */
 };
 
-/* BK_OK: all of them were looked at. Else what kept it from that; marks made
- * before stay. */
+/*
+ * Called when the audit ends. BK_OK means that every ledger was scanned. After
+ * an error, the marks that were already written remain.
+ */
 typedef void bk_audit_cb(void *arg, enum bk_status status,
     const struct bk_audit_result *result);
 
-/* Returns a handle, gone when the callback is called, to abort with; NULL when
- * out of memory. The under-replication tree must have been opened. */
+/*
+ * Start an audit. The under-replication tree must have been opened. Return a
+ * handle that is valid until the callback is called, or NULL if out of memory.
+ */
 struct bk_audit;
 struct bk_audit *bk_audit(struct bk_client *c,
     const struct bk_audit_options *options, bk_audit_cb *cb, void *arg);
-/* No callback after. NULL is fine. */
+/* Cancel the audit without calling its callback. a may be NULL. */
 void bk_audit_abort(struct bk_audit *a);
 
 #endif

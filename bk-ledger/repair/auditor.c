@@ -1,9 +1,10 @@
 /*
- * auditor.c - see auditor.h. Nothing is done that is not the auditor's; and
- * while repair is switched off, nothing at all.
+ * auditor.c - schedules audits and full checks while this process is elected.
  *
- * Whoever has a cookie and is registered nowhere is away. When someone is, for
- * as long as the delay says, the cluster is looked over.
+ * The auditor runs one operation at a time, and run_next() chooses it. A bookie
+ * is down if it has a cookie but is not registered. An audit becomes due when a
+ * bookie has been down for the lost-delay. No audit or check starts while
+ * repair is switched off.
  */
 #include "bk-ledger/repair/auditor.h"
 
@@ -14,7 +15,8 @@
 
 #include <stdlib.h>
 
-#define PAUSE (5 * BK_SECOND) /* after a failure, and while switched off */
+/* Retry delay after a failure and while repair is switched off. */
+#define PAUSE (5 * BK_SECOND)
 
 struct bk_auditor {
 	struct bk_client *c;
@@ -24,25 +26,27 @@ struct bk_auditor {
 	void *arg;
 	struct bk_election *election;
 	bool is_auditor;
-	struct bk_timer *timer; /* the next thing to do */
-	bool busy;              /* something is under way */
-	bool look;              /* at the bookies, when it is over */
+	struct bk_timer *timer; /* Calls run_next(). */
+	bool busy;              /* An operation is in progress. */
+	bool look; /* The bookies that are down must be recounted. */
 
-	int64_t delay;   /* ns; as set in the cluster */
-	int64_t delay_s; /* as last read; -1 never set */
+	int64_t delay;   /* The effective lost-delay, in nanoseconds. */
+	int64_t delay_s; /* The stored lost-delay as last read, or -1. */
 	bool delay_known;
-	size_t away; /* bookies */
-	int64_t due; /* of the audit for them; 0: none */
-	bool asked;  /* for an audit now */
+	size_t away; /* Number of bookies that are down. */
+	int64_t due; /* Time of the audit for those bookies, or 0. */
+	bool asked;  /* An immediate audit was requested. */
 	int64_t next_audit;
-	int64_t next_check; /* 0: not known yet */
+	int64_t next_check; /* 0 until the time of the last check is read. */
 	struct bk_audit *audit;
 	struct bk_check_all *check;
 };
 
 static void plan(struct bk_auditor *a);
 
-/* Something has ended: on to what is next. */
+/*
+ * Finish an operation. Start the next one now, or after a delay if it failed.
+ */
 static void
 over(struct bk_auditor *a, enum bk_status status)
 {
@@ -55,7 +59,7 @@ over(struct bk_auditor *a, enum bk_status status)
 		a->c->env->ops->timer_set(a->timer, PAUSE);
 }
 
-/* Looking the cluster over. */
+/* Audits. */
 
 static void
 audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
@@ -93,7 +97,7 @@ audit(struct bk_auditor *a)
 		over(a, BK_ENOMEM);
 }
 
-/* Checking every ledger. */
+/* Full checks. */
 
 static void
 check_noted(void *arg, enum bk_status status)
@@ -128,7 +132,10 @@ check_all(struct bk_auditor *a)
 		over(a, BK_ENOMEM);
 }
 
-/* When the last one was, by the wall clock: it only says when to work. */
+/*
+ * Schedule the next full check from the wall-clock time of the last one. Clock
+ * skew only shifts the schedule.
+ */
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
@@ -149,7 +156,7 @@ got_checked(void *arg, enum bk_status status, int64_t then_ms)
 	over(a, BK_OK);
 }
 
-/* Who is away? */
+/* Count the bookies that have a cookie but are not registered. */
 
 static size_t
 count_away(const struct bk_auditor *a, const struct bk_meta_reply *cookies)
@@ -179,7 +186,10 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	a->look = false;
 	if (away != a->away)
 		a->events->away(a->arg, away);
-	/* One more is lost: it has its time. All are back: nothing is due. */
+	/*
+	 * Restart the delay when another bookie goes down. Cancel the audit
+	 * when all bookies are back.
+	 */
 	if (away > a->away)
 		a->due = bk_now(a->c->env) + a->delay;
 	else if (away == 0)
@@ -188,12 +198,18 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	over(a, BK_OK);
 }
 
-/* The delay, which is also how an audit is asked for: it is written again. */
+/*
+ * The lost-delay setting. Writing its current value again, or writing 0,
+ * requests an immediate audit.
+ */
 
 static void on_delay_watch(void *arg, enum bk_watch_event event,
     const char *path);
 
-/* It was never set: as Java does it, the first auditor sets it. */
+/*
+ * Called after storing the default lost-delay. As in Apache BookKeeper, the
+ * first auditor creates the setting.
+ */
 static void
 delay_made(void *arg, enum bk_status status)
 {
@@ -241,7 +257,9 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct bk_auditor *a = arg;
 
 	(void)path;
-	/* A new session is no request. */
+	/*
+	 * Rereading the setting in a new session must not count as a request.
+	 */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;
@@ -249,7 +267,7 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/* What is next. */
+/* Scheduling. */
 
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
@@ -323,8 +341,11 @@ bk_auditor_bookies_changed(struct bk_auditor *a)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/* Who was auditor before may have looked at nothing for long; but bookies that
- * start at the same time as we do are given the delay. */
+/*
+ * Handle the result of the election. A new auditor schedules an audit, because
+ * the previous one may have stopped long ago. It waits for the default delay
+ * first, so that bookies starting at the same time are not taken for lost.
+ */
 static void
 chosen(void *arg, bool auditor)
 {

@@ -1,8 +1,11 @@
 /*
- * auditor.h - the cluster is looked over again and again, by one of all that
- * run (metadata.md 7.1, 7.3): when a bookie has been lost for some time, once a
- * day in any case, when it is asked for; and once a week every ledger is
- * checked.
+ * auditor.h - decides when the cluster is audited and checked.
+ *
+ * Every repair service takes part in an election, and only the winner acts as
+ * the auditor. It runs an audit (audit.h) when a bookie has been down for the
+ * lost-delay, when an audit is requested, and every audit_interval. It runs a
+ * full check (full_check.h) every check_interval. Both only mark ledgers as
+ * under-replicated; repair workers do the copying.
  */
 #ifndef BK_AUDITOR_H
 #define BK_AUDITOR_H
@@ -10,19 +13,19 @@
 #include "bk-ledger/repair/audit.h"
 
 struct bk_auditor_options {
-	const char *who;        /* for people */
-	int64_t delay;          /* ns a bookie may be away, where the cluster
-	                           does not say */
-	int64_t audit_interval; /* ns */
-	int64_t check_interval; /* ns; 0: every ledger is never checked */
-	int64_t (*wall)(void);  /* ms since the epoch */
+	const char *who; /* Identifies this process in the election. */
+	/* The lost-delay in nanoseconds, if the cluster has no such setting. */
+	int64_t delay;
+	int64_t audit_interval; /* In nanoseconds. */
+	int64_t check_interval; /* In nanoseconds; 0 disables full checks. */
+	int64_t (*wall)(void);  /* Returns milliseconds since the epoch. */
 };
 
 struct bk_auditor_events {
 	void (*elected)(void *arg, bool auditor);
-	/* Bookies are away: they are waited for; or none is. */
+	/* The number of bookies that are down has changed. It may be 0. */
 	void (*away)(void *arg, size_t bookies);
-	/* A look at the cluster, or a check of all ledgers, has ended. */
+	/* An audit, or a full check, has ended. */
 	void (*audited)(void *arg, enum bk_status status, size_t ledgers,
 	    size_t marked);
 	void (*checked)(void *arg, enum bk_status status, size_t ledgers,
@@ -31,16 +34,20 @@ struct bk_auditor_events {
 };
 
 struct bk_auditor;
-/* Runs until freed. options and events are kept by reference. NULL when out of
- * memory. */
+/*
+ * Join the election and run until freed. options and events must outlive the
+ * auditor. Return NULL if out of memory.
+ */
 struct bk_auditor *bk_auditor_new(struct bk_client *c,
     const struct bk_auditor_options *options,
     const struct bk_auditor_events *events, void *arg);
-/* The list of bookies has changed. */
+/* Call this when the set of registered bookies changes. */
 void bk_auditor_bookies_changed(struct bk_auditor *a);
-/* The store has a new session. */
+/*
+ * Call this when the metadata store has a new session, to rejoin the election.
+ */
 void bk_auditor_renew(struct bk_auditor *a);
-/* The vote is given back, before the store is closed. NULL is fine. */
+/* Leave the election and free a, which may be NULL. The store must be open. */
 void bk_auditor_free(struct bk_auditor *a);
 
 #endif

@@ -1,7 +1,14 @@
 /*
- * check.c - the course of a check: the record, how far it is confirmed, who is
- * registered; then what the bookies say (check_list.c, check_read.c); then the
- * sum of it.
+ * replica_check.c - drives the replica check of one ledger.
+ *
+ * The steps are:
+ *
+ * - Read the ledger metadata and, if the ledger is open, its LAC (last add
+ *   confirmed).
+ * - Find out which ensemble members are registered.
+ * - Fetch their entry lists (replica_check_list.c).
+ * - Read entries from them (replica_check_read.c).
+ * - Drop the healthy fragments from the result.
  */
 #include "bk-ledger/repair/check_impl.h"
 
@@ -60,8 +67,10 @@ copies_of(const struct bk_quorum *q, const struct bk_fragment *f, int64_t entry)
 	return (n);
 }
 
-/* It is enough to look at one turn of the striping, and at all entries that
- * anyone misses by name. */
+/*
+ * It is enough to examine one full cycle of the striping pattern, plus every
+ * entry that is individually listed as missing.
+ */
 int
 bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
 {
@@ -86,7 +95,7 @@ bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
 	return (fewest);
 }
 
-/* The result. */
+/* Building the result. */
 
 static void
 fragment_fini(struct bk_fragment *f, int ensemble_size)
@@ -121,7 +130,7 @@ judge_members(const struct bk_checked *r, struct bk_fragment *f)
 	for (p = 0; p < r->meta.ensemble_size; p++) {
 		struct bk_member_check *m = &f->members[p];
 
-		/* An empty stretch needs nobody, once it is closed. */
+		/* A closed fragment without entries needs no replicas. */
 		if (f->closed && f->last < f->first)
 			m->lack = BK_LACK_NONE;
 		if (m->lack != BK_LACK_NONE)
@@ -129,7 +138,9 @@ judge_members(const struct bk_checked *r, struct bk_fragment *f)
 	}
 }
 
-/* Of a stretch that is there in full. */
+/*
+ * Flag members of a fully replicated fragment that should be in another rack.
+ */
 static void
 judge_placement(const struct bk_check *k, struct bk_fragment *f)
 {
@@ -145,7 +156,7 @@ judge_placement(const struct bk_check *k, struct bk_fragment *f)
 			f->members[p].lack = BK_LACK_PLACE;
 }
 
-/* Only what is bad stays. */
+/* Classify every fragment, and keep only the faulty ones in the result. */
 static void
 sum_up(struct bk_check *k)
 {
@@ -208,7 +219,7 @@ bk_check_abort(struct bk_check *k)
 		dispose(k);
 }
 
-/* Who is named, and who of them is there. */
+/* Collecting the ensemble members and their registration state. */
 
 static bool
 to_be_emptied(const struct bk_check *k, const char *id)
@@ -310,8 +321,10 @@ step(void *arg)
 		begin_asking(k);
 }
 
-/* How far an open ledger is confirmed; without an answer, at least up to its
- * last segment. */
+/*
+ * Record the LAC of an open ledger. If the query fails, the check covers only
+ * the entries before the last fragment.
+ */
 
 static void
 got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)

@@ -1,16 +1,21 @@
 /*
- * check.h - has every stretch of a ledger its copies? (client-protocol.md 4.2,
- * metadata.md 7.5)
+ * replica_check.h - finds the missing and corrupt replicas of one ledger.
  *
- * A fragment is a segment with its entries. Of each member of it: is it
- * registered; does its list of entries have all that is striped to it; are the
- * first and the last of these there with a good digest; on request, every one.
- * A bookie that has no such list (v2, or too long) is judged by the first and
- * last entry alone.
+ * A fragment is a range of entries that share one ensemble; the ledger metadata
+ * calls it a segment. For each member of each ensemble, the check verifies
+ * that:
  *
- * The last segment of an open ledger has entries on their way, so of it only
- * lost members count. Entries that were given up on purpose (recover.h) are
- * nowhere and not missed.
+ * - the bookie is registered;
+ * - its entry list has every entry that is striped to it;
+ * - the first and last of those entries, or all of them in a deep check, can be
+ *   read with a valid digest.
+ *
+ * A bookie that returns no entry list (protocol version 2, or a list that is
+ * too long) is judged by the reads alone.
+ *
+ * Adds may be in flight to the last fragment of an open ledger, so missing
+ * entries are not reported there. Entries that were deliberately given up are
+ * never reported. The check changes nothing.
  */
 #ifndef BK_CHECK_H
 #define BK_CHECK_H
@@ -19,74 +24,79 @@
 #include "client/core/runs.h"
 #include "quorum/quorum.h"
 
-/* What is wrong with a member, the worst of it. */
+/* The fault of an ensemble member, in ascending order of severity. */
 enum bk_lack {
 	BK_LACK_NONE,
-	BK_LACK_PLACE,   /* nothing, but it should be in another rack */
-	BK_LACK_ENTRIES, /* it denies some, or cannot read them */
-	BK_LACK_DIGEST,  /* some are damaged */
-	BK_LACK_ANSWER,  /* it is registered, and silent */
-	BK_LACK_BOOKIE,  /* it is not registered, or is to be emptied */
+	BK_LACK_PLACE,   /* Complete, but should be in another rack. */
+	BK_LACK_ENTRIES, /* Some entries are missing or unreadable. */
+	BK_LACK_DIGEST,  /* Some entries have an invalid digest. */
+	BK_LACK_ANSWER,  /* Registered, but not responding. */
+	BK_LACK_BOOKIE,  /* Not registered, or being retired. */
 };
 
 struct bk_member_check {
 	enum bk_lack lack;
-	bool all;               /* it lacks all that is striped to it */
-	struct bk_runs missing; /* or these */
+	bool all;               /* It lacks every entry striped to it. */
+	struct bk_runs missing; /* Otherwise, the entries that it lacks. */
 };
 
 struct bk_fragment {
-	size_t segment;      /* index */
-	int64_t key;         /* the segment's first entry */
-	int64_t first, last; /* last < first: it holds nothing */
-	bool closed;         /* it may be copied: no writer is at it */
-	uint64_t bad;        /* positions that lack something */
-	struct bk_member_check *members; /* E */
+	size_t segment;      /* Index in meta.segments. */
+	int64_t key;         /* First entry id, which identifies the segment. */
+	int64_t first, last; /* Entry range; empty if last < first. */
+	bool closed;         /* No writer can add to it, so it may be copied. */
+	uint64_t bad;        /* Bit mask of the faulty ensemble positions. */
+	struct bk_member_check *members; /* One per ensemble position. */
 };
 
 struct bk_checked {
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_quorum quorum;
-	bool empty;          /* every bookie reports that it has no entry */
-	int64_t lac;         /* as far as it is known to be confirmed; -1 */
-	struct bk_runs lost; /* given up on purpose */
-	struct bk_fragment *fragments; /* what is wrong with it, ascending */
+	bool empty;          /* Every bookie reports that it has no entry. */
+	int64_t lac;         /* Last entry known to be confirmed, or -1. */
+	struct bk_runs lost; /* Entries that were deliberately given up. */
+	struct bk_fragment *fragments; /* The faulty fragments, ascending. */
 	size_t nfragments;
-	int64_t entries; /* that were read */
-	bool limbo;      /* a bookie reports that it may have lost entries */
+	int64_t entries; /* Number of replicas read and verified. */
+	bool limbo;      /* A bookie reports that it may have lost entries. */
 };
 
 struct bk_check_options {
-	bool deep;      /* read every entry of every member */
-	bool placement; /* copies that are all in one rack count, too */
-	/* Bookies that are to be emptied: they count as lost. */
+	bool deep;      /* Read every replica of every entry. */
+	bool placement; /* Also report replicas that all share one rack. */
+	/* Bookies to treat as lost, because they are being retired. */
 	const char *const *avoid;
 	size_t navoid;
 };
 
-/* Whether a fragment's member lacks an entry that is striped to it. */
+/* Return whether the entry is striped to this position but missing there. */
 bool bk_fragment_lacks(const struct bk_quorum *q, const struct bk_fragment *f,
     int position, int64_t entry);
-/* Good copies of the entry that has fewest. */
+/* Return the lowest number of intact replicas of any entry in the fragment. */
 int bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f);
 
 void bk_checked_free(struct bk_checked *c);
 
-/* BK_OK: the result, which is the callee's to free. ENOLEDGER: it is not
- * there. Else why the record could not be read; result is NULL. */
+/*
+ * Called when the check ends. With BK_OK, the callback owns the result and must
+ * free it. Otherwise result is NULL, and status is BK_ENOLEDGER if the ledger
+ * does not exist or gives the reason why the check could not run.
+ */
 typedef void bk_check_cb(void *arg, enum bk_status status,
     struct bk_checked *result);
 
-/* Check a ledger. The strings of options are used until the end. Returns a
- * handle, gone when the callback is called, to abort with; NULL when out of
- * memory. */
+/*
+ * Start checking a ledger. The bookie ids in options must outlive the check.
+ * Return a handle that is valid until the callback is called, or NULL if out of
+ * memory.
+ */
 struct bk_check;
 struct bk_check *bk_check(struct bk_client *c, int64_t ledger_id,
     const struct bk_check_options *options, bk_check_cb *cb, void *arg);
-/* How much of the ledger was looked at, 0 to 1. */
+/* Return the fraction of the ledger that has been checked, from 0 to 1. */
 double bk_check_share(const struct bk_check *k);
-/* No callback after. NULL is fine. */
+/* Cancel the check without calling its callback. k may be NULL. */
 void bk_check_abort(struct bk_check *k);
 
 #endif

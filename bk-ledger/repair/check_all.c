@@ -1,5 +1,6 @@
-/* check_all.c - see check_all.h: one ledger after the other, slowly enough not
- * to be in anyone's way. */
+/*
+ * full_check.c - checks one ledger at a time, to keep the load on bookies low.
+ */
 #include "bk-ledger/repair/check_all.h"
 
 #include "bk-ledger/repair/check.h"
@@ -60,7 +61,7 @@ marked(void *arg, enum bk_status status)
 	k->c->env->ops->timer_set(k->step, 0);
 }
 
-/* The bookies that lack anything, of all fragments. */
+/* Collect up to max distinct ids of faulty bookies, and return their number. */
 static size_t
 collect(const struct bk_checked *c, const char **ids, size_t max)
 {

@@ -1,6 +1,7 @@
 /*
- * check_all.h - every ledger checked, and those that are short of copies marked
- * for repair (metadata.md 7.3, the full check). Private to lib/client.
+ * full_check.h - runs a replica check on every ledger, and marks the ledgers
+ * that lack replicas as under-replicated. Unlike an audit, this finds entries
+ * that are missing from running bookies.
  */
 #ifndef BK_CHECK_ALL_H
 #define BK_CHECK_ALL_H
@@ -8,15 +9,20 @@
 #include "client/core/client.h"
 
 struct bk_check_all;
-/* BK_OK: all were looked at. A ledger whose record cannot be read is passed
- * over. */
+/*
+ * Called when the check ends. BK_OK means that all ledgers were visited; those
+ * with unreadable metadata are skipped.
+ */
 typedef void bk_check_all_cb(void *arg, enum bk_status status, size_t ledgers,
     size_t marked);
 
-/* NULL when out of memory. now_ms: wall clock, for people. */
+/*
+ * Start a full check. now_ms is the wall-clock time to record in the marks.
+ * Return NULL if out of memory.
+ */
 struct bk_check_all *bk_check_all(struct bk_client *c, int64_t now_ms,
     bk_check_all_cb *cb, void *arg);
-/* No callback after. NULL is fine. */
+/* Cancel the check without calling its callback. k may be NULL. */
 void bk_check_all_abort(struct bk_check_all *k);
 
 #endif

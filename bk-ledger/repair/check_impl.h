@@ -1,4 +1,4 @@
-/* check_impl.h - the inside of a check, for the files check*.c. */
+/* replica_check_impl.h - the state that the replica_check*.c files share. */
 #ifndef BK_CHECK_IMPL_H
 #define BK_CHECK_IMPL_H
 
@@ -8,21 +8,21 @@
 #include "client/core/limit.h"
 #include "client/core/unlock.h"
 
-/* One bookie that any segment names. */
+/* A bookie that appears in at least one ensemble of the ledger. */
 struct bk_check_bookie {
-	const char *id; /* the record's */
+	const char *id; /* Points into the ledger metadata. */
 	struct bk_check *check;
 	struct bk_peer *peer;
-	bool lost;        /* or to be emptied */
-	bool silent;      /* gave no answer */
-	bool listed;      /* the list below is true */
-	bool unsure;      /* it says that it may have lost something */
-	uint64_t answers; /* but that it is too busy */
+	bool lost;        /* Not registered, or being retired. */
+	bool silent;      /* A request to it got no usable response. */
+	bool listed;      /* The list in have is valid. */
+	bool unsure;      /* It reports that it may have lost entries. */
+	uint64_t answers; /* Number of responses other than "too busy". */
 	struct bk_runs have;
-	uint64_t ticket; /* of the question for the list */
+	uint64_t ticket; /* The pending list request, or 0. */
 };
 
-/* One question for an entry. */
+/* A read request for one replica of an entry. */
 struct bk_check_probe {
 	struct bk_check *check;
 	bool busy;
@@ -30,7 +30,7 @@ struct bk_check_probe {
 	size_t segment;
 	int position;
 	int64_t entry;
-	int tries; /* while it gave no other answer */
+	int tries; /* Retries since the bookie last made progress. */
 	uint64_t answers;
 	struct bk_timer *again;
 };
@@ -48,37 +48,44 @@ struct bk_check {
 	struct bk_unlocked ledger;
 	struct bk_lac_query *lac_query;
 
-	struct bk_checked *result; /* a fragment a segment, until the end */
+	/* Holds all fragments, healthy or not, until the check ends. */
+	struct bk_checked *result;
 	struct bk_check_bookie *bookies;
 	size_t nbookies;
-	size_t *who;    /* of segment s, position p: bookie at s * E + p */
-	size_t listing; /* lists under way */
+	/*
+	 * Index into bookies for fragment s and position p, at s * ensemble
+	 * size + p.
+	 */
+	size_t *who;
+	size_t listing; /* Number of pending list requests. */
 	bool reading;
 
-	/* The reading: what is to be asked next, and what is asked. */
+	/* The read phase: the next replica to read, and the pending reads. */
 	size_t segment;
-	int64_t entry; /* the next one, at the earliest */
-	int member;    /* deep: replica of the entry; else position */
+	int64_t entry; /* Lower bound of the next entry to read. */
+	int member; /* Ensemble position, or replica number in a deep check. */
 	struct bk_check_probe probes[BK_CHECK_WINDOW];
-	struct bk_limit limit; /* of those asked at a time */
+	struct bk_limit limit; /* Adaptive limit on pending reads. */
 	size_t asked;
 	enum bk_status failure;
 };
 
-/* check.c */
+/* Defined in replica_check.c. */
 void bk_check_finish(struct bk_check *k, enum bk_status status);
 struct bk_check_bookie *bk_check_bookie_at(const struct bk_check *k,
     size_t segment, int position);
-/* The entry is missing there, for a reason. */
+/* Record that the member at this position lacks the entry, and why. */
 void bk_check_miss(struct bk_check *k, size_t segment, int position,
     int64_t entry, enum bk_lack lack);
 
-/* check_list.c: what each bookie says it has. */
+/* Request the entry list of each bookie, or cancel those requests. */
 void bk_check_list(struct bk_check *k);
 void bk_check_list_stop(struct bk_check *k);
 
-/* check_read.c: entries read from each member; to be called as often as there
- * may be more to ask. */
+/*
+ * Send as many reads as the window allows, and finish the check when none
+ * remain. This is called again after each response.
+ */
 void bk_check_read(struct bk_check *k);
 void bk_check_read_stop(struct bk_check *k);
 

@@ -1,6 +1,7 @@
 /*
- * check_list.c - what each bookie says it has of the ledger: one question a
- * bookie, for all segments that name it. What is not in the list is missing.
+ * replica_check_list.c - compares each bookie's entry list with the entries
+ * that it should have. One request per bookie covers all fragments of the
+ * ledger.
  */
 #include "bk-ledger/repair/check_impl.h"
 
@@ -13,7 +14,10 @@ add_run(void *arg, int64_t first, int64_t count)
 		b->check->failure = BK_ENOMEM;
 }
 
-/* Another answer, and none: the bookie is not judged by its list. */
+/*
+ * Store a bookie's entry list. A "not found" response counts as an empty list.
+ * Return false if there is no usable list.
+ */
 static bool
 take_list(struct bk_check_bookie *b, const struct bk_response *resp)
 {
@@ -23,7 +27,9 @@ take_list(struct bk_check_bookie *b, const struct bk_response *resp)
 	    bk_availability_read(resp->body, add_run, b) == 0);
 }
 
-/* What of a stretch that the bookie does not have is striped to it. */
+/*
+ * The bookie lacks entries first to last. Record those that are striped to it.
+ */
 static void
 miss_gap(struct bk_check *k, size_t segment, int position, int64_t first,
     int64_t last)

@@ -1,11 +1,13 @@
 /*
- * check_read.c - entries read from the members that should have them: the
- * first and the last of each, or all, where that is wanted or a bookie is not
- * sure of itself; so many at a time.
+ * replica_check_read.c - reads replicas and verifies their digests.
+ *
+ * Normally only the first and last entry of each member of a fragment are read.
+ * All entries are read in a deep check, and from a bookie that reports that it
+ * may have lost some. A window limits the number of pending reads.
  */
 #include "bk-ledger/repair/check_impl.h"
 
-/* Whether it is to be asked: not where it is known to be missing. */
+/* Return false if the replica is already known to be missing or unreachable. */
 static bool
 worth_asking(const struct bk_check *k, size_t segment, int position,
     int64_t entry)
@@ -19,7 +21,7 @@ worth_asking(const struct bk_check *k, size_t segment, int position,
 	    !bk_runs_have(&k->result->lost, entry));
 }
 
-/* What is next: every replica of every entry. */
+/* Choose the next replica for a deep check. Return false if none remain. */
 static bool
 next_deep(struct bk_check *k, struct bk_check_probe *probe)
 {
@@ -45,8 +47,11 @@ next_deep(struct bk_check *k, struct bk_check_probe *probe)
 	return (false);
 }
 
-/* Or of each member the first and the last entry, and all of one that may have
- * lost some; -1: none is left. */
+/*
+ * Return the next entry to read from the current member, or -1. That is its
+ * first and then its last entry, or each entry if the bookie may have lost
+ * some.
+ */
 static int64_t
 next_on(const struct bk_check *k, const struct bk_fragment *f)
 {
@@ -102,7 +107,7 @@ take_status(struct bk_check *k, const struct bk_check_probe *p,
 	case BK_ENOLEDGER:
 	case BK_EIO:
 	case BK_EUNKNOWNSTATE:
-		/* Where a writer is, it may be on its way. */
+		/* In an open fragment, the add may still be in flight. */
 		if (!f->closed)
 			break;
 		bk_check_miss(k, p->segment, p->position, p->entry,
@@ -113,15 +118,18 @@ take_status(struct bk_check *k, const struct bk_check_probe *p,
 			    .all = true;
 		break;
 	default:
-		b->silent = true; /* it counts for all its segments */
+		/* This affects all fragments of the bookie. */
+		b->silent = true;
 		break;
 	}
 }
 
 static void ask(void *arg);
 
-/* A bookie that is too busy is asked again, and again as long as it answers
- * anything. */
+/*
+ * Schedule a retry after a "too busy" response. The retry limit restarts
+ * whenever the bookie serves another read. Return false to give up.
+ */
 static bool
 try_again(struct bk_check_probe *p)
 {
@@ -211,7 +219,9 @@ free_probe(struct bk_check *k)
 	return (NULL);
 }
 
-/* Who was silent to one question is not known to have anything. */
+/*
+ * Treat a bookie that failed to respond to any request as lacking all entries.
+ */
 static void
 count_silent(struct bk_check *k)
 {

@@ -1,4 +1,10 @@
-/* copy.c - see copy.h. */
+/*
+ * fragment_copy.c - copies missing replicas through a window of slots.
+ *
+ * Each slot reads one entry and then writes it to the targets. The window
+ * shrinks when bookies are busy, and is also bounded by bytes and by the rate
+ * limit.
+ */
 #include "bk-ledger/repair/copy.h"
 
 #include "client/core/limit.h"
@@ -9,38 +15,39 @@
 
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
-#define SCAN 65536 /* entries looked through in one go */
+#define SCAN 65536 /* Entries examined per loop iteration. */
 #define TRIES 5
 #define PAUSE (200 * BK_MS)
 
 enum doing { FREE, READING, WRITING };
 
-/* One entry on its way. */
+/* The state of one entry that is being copied. */
 struct slot {
 	struct bk_copy *copy;
 	enum doing doing;
 	int64_t entry;
-	int tries; /* since the last entry was copied */
+	int tries; /* Retries since any entry was last copied. */
 	int64_t copied;
 	struct bk_timer *again;
 
-	/* Reading: replicas in the order to ask. */
+	/* While reading: the ensemble positions to try, in order. */
 	int replicas[BK_ENSEMBLE_MAX];
 	int nreplicas, asked;
 	uint64_t ticket;
-	enum bk_status why; /* the most telling so far */
-	bool may_be;        /* somewhere that could not be asked */
+	enum bk_status why; /* The most informative error so far. */
+	/* A registered bookie that failed to respond may have the entry. */
+	bool may_be;
 
-	/* Writing. */
+	/* Writing the entry to the targets. */
 	uint8_t *data;
 	size_t len;
-	uint64_t owed; /* positions */
+	uint64_t owed; /* Bit mask of the positions still to be written. */
 	int nowed;
 	struct sending {
 		struct slot *slot;
 		int position;
 		uint64_t ticket;
-	} * sending; /* E */
+	} * sending; /* One per ensemble position. */
 };
 
 struct bk_copy {
@@ -49,16 +56,16 @@ struct bk_copy {
 	void *arg;
 	struct bk_env *env;
 	struct bk_timer *step;
-	struct bk_peer **members; /* E, of the segment */
-	struct bk_peer **targets; /* E */
-	uint64_t wanted;          /* positions with a target */
-	uint64_t fresh;           /* those with a target that has nothing yet */
+	struct bk_peer **members; /* The fragment's ensemble. */
+	struct bk_peer **targets; /* One per ensemble position. */
+	uint64_t wanted;          /* Bit mask of the positions with a target. */
+	uint64_t fresh;           /* Positions whose target is a new bookie. */
 	struct slot slots[WINDOW];
 	int64_t next;
-	size_t bytes;          /* held */
-	size_t busy;           /* slots */
-	struct bk_limit limit; /* of them */
-	int64_t pace;          /* no entry is begun before this time */
+	size_t bytes;          /* Entry bytes buffered in the slots. */
+	size_t busy;           /* Number of slots in use. */
+	struct bk_limit limit; /* Adaptive limit on the slots in use. */
+	int64_t pace; /* Rate limit: earliest start of the next entry. */
 	enum bk_status failure;
 	bool told;
 	struct bk_copy_result result;
@@ -93,7 +100,10 @@ slot_done(struct slot *s)
 	go_on(s->copy);
 }
 
-/* Who takes a member's place needs all that is striped to it. */
+/*
+ * Return whether the target at this position needs the entry. A replacement
+ * bookie needs every entry that is striped to the position.
+ */
 static bool
 needs(const struct bk_copy *p, int position, int64_t entry)
 {
@@ -106,7 +116,7 @@ needs(const struct bk_copy *p, int position, int64_t entry)
 	return (bk_fragment_lacks(q, p->config.fragment, position, entry));
 }
 
-/* Trying once more, after a while. */
+/* Retries after transient errors. */
 
 static bool
 may_pass(enum bk_status status)
@@ -148,7 +158,7 @@ try_again(struct slot *s)
 	return (true);
 }
 
-/* Writing. */
+/* Writing the entry to the targets. */
 
 static void
 written(struct slot *s)
@@ -161,7 +171,7 @@ written(struct slot *s)
 	slot_done(s);
 }
 
-/* Some have not taken it; all of these are tried again together. */
+/* Retry all failed writes of the entry together, or fail the copy. */
 static void
 not_taken(struct slot *s)
 {
@@ -212,7 +222,9 @@ write_to(struct slot *s, int position)
 	    .body = {s->data, s->len},
 	};
 
-	/* A member gets its own entries back, also when it is read-only. */
+	/*
+	 * High priority lets a read-only member accept its own missing entries.
+	 */
 	if (p->targets[position] == p->members[position])
 		req.flags |= BK_REQ_HIGH_PRIORITY;
 	to->slot = s;
@@ -223,7 +235,7 @@ write_to(struct slot *s, int position)
 		s->nowed++;
 }
 
-/* To all that do not have it yet. */
+/* Send the entry to every target that has not acknowledged it yet. */
 static void
 write_all(struct slot *s)
 {
@@ -239,7 +251,7 @@ write_all(struct slot *s)
 		not_taken(s);
 }
 
-/* Reading. */
+/* Reading the entry from an intact replica. */
 
 static void
 give_up(struct slot *s)
@@ -255,7 +267,10 @@ give_up(struct slot *s)
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
 	} else {
-		/* Those that are gone do not count as silent. */
+		/*
+		 * Only unregistered bookies were unreachable, so report the
+		 * entry as missing.
+		 */
 		if (!s->may_be && may_pass(s->why))
 			s->why = BK_ENOENTRY;
 		p->result.entry = s->entry;
@@ -353,8 +368,11 @@ read_next(struct slot *s)
 		give_up(s);
 }
 
-/* Those that have it first; then those of which that is not known; those that
- * denied it, or have it damaged, are asked again too, as the last hope. */
+/*
+ * Order the replicas to read from: first the healthy members, then unresponsive
+ * or lost ones, and last those whose replica the check found missing or
+ * corrupt.
+ */
 static void
 choose_replicas(struct slot *s)
 {
@@ -397,7 +415,9 @@ begin_entry(struct bk_copy *p, int64_t entry)
 	read_next(s);
 }
 
-/* The next entry that someone lacks, of the next SCAN; -1: none of them. */
+/*
+ * Return the next entry that a target needs, or -1 if the next SCAN have none.
+ */
 static int64_t
 next_needed(struct bk_copy *p)
 {

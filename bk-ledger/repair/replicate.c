@@ -1,17 +1,19 @@
 /*
- * replicate.c - the course of a repair:
+ * ledger_repair.c - the state machine that repairs one ledger.
+ *   mark    Read the under-replication mark. Its version is read before locking,
+ *           so that a mark that is updated later is not removed.
+ *   lock    Take the ephemeral repair lock, waiting up to lock_wait for it.
+ *   check   Check all fragments against fresh metadata (replica_check.c).
+ *   plan    Choose the targets of the next fragment (ledger_repair_plan.c).
+ *   copy    Copy the entries (fragment_copy.c).
+ *   verify  Confirm that this process still holds the lock.
+ *   write   Update the ensemble (ledger_repair_write.c), and return to plan.
  *
- *	mark     read it, since its version must be older than the lock
- *	lock     ephemeral; another's is waited for, if that is wanted
- *	check    all fragments, by a fresh record          client/check.c
- *	plan     who gets what, for one fragment after the other
- *	copy     the entries                               client/copy.c
- *	held     is the lock still ours?
- *	write    the record                                replicate_write.c
- *	check    again, until nothing is found; then the mark goes
+ * A round runs from check until all faulty fragments are handled. Rounds repeat
+ * until a check finds nothing, and the mark is then removed.
  *
- * Where a writer may be, nothing is copied: once his grace is over the ledger
- * is recovered, and then checked again.
+ * A fragment that may still have a writer is not copied. After the grace
+ * period, the ledger is recovered and checked again.
  */
 #include "bk-ledger/repair/replicate_impl.h"
 
@@ -46,7 +48,7 @@ bk_replicate_member(const struct bk_replication *r, int position)
 		    .bookies[position]);
 }
 
-/* The end. */
+/* Finishing a repair. */
 
 static void
 end_round(struct bk_replication *r)
@@ -90,7 +92,7 @@ unlocked(void *arg, enum bk_status status)
 {
 	struct bk_replication *r = bk_guard_release(arg);
 
-	(void)status; /* what is left goes with the session */
+	(void)status; /* A lock that remains expires with the session. */
 	if (r != NULL)
 		tell(r);
 }
@@ -102,7 +104,10 @@ mark_gone(void *arg, enum bk_status status)
 
 	if (r == NULL)
 		return;
-	/* It was marked again meanwhile: for the next one. */
+	/*
+	 * BK_EVERSION means that the ledger was marked again, for a later
+	 * repair.
+	 */
 	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
 		r->end = status;
 	bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
@@ -150,11 +155,14 @@ tell_wait(struct bk_replication *r, enum bk_status why, const char *who)
 	r->told |= UINT64_C(1) << why;
 }
 
-/* The lock. */
+/* Taking the repair lock. */
 
 static void read_mark(struct bk_replication *r);
 
-/* The lock may come when nobody is there to give it back any more. */
+/*
+ * A pending lock request. It has its own copy of what is needed to unlock,
+ * because the repair may be aborted before the lock is granted.
+ */
 struct locking {
 	struct bk_guard *guard;
 	const struct bk_tree *tree;
@@ -230,7 +238,7 @@ read_mark(struct bk_replication *r)
 	    bk_guard_hold(r->guard));
 }
 
-/* Checking. */
+/* Checking the replicas. */
 
 static void
 take_found(struct bk_replication *r)
@@ -270,7 +278,10 @@ checked(void *arg, enum bk_status status, struct bk_checked *found)
 		finish(r, status == BK_ENOLEDGER ? BK_OK : status);
 }
 
-/* A fresh record is read, not one that a follower may still have. */
+/*
+ * Start the check after a sync, so that it does not read stale metadata from a
+ * ZooKeeper follower.
+ */
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -297,7 +308,7 @@ check(struct bk_replication *r)
 	bk_meta_sync(r->c->tree->meta, path, synced, bk_guard_hold(r->guard));
 }
 
-/* Copying. */
+/* Copying a fragment. */
 
 static void
 held(void *arg, enum bk_status status)
@@ -375,7 +386,7 @@ copy(struct bk_replication *r)
 		finish(r, BK_ENOMEM);
 }
 
-/* The writer's fragment. */
+/* Handling the last fragment of an open ledger. */
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -403,7 +414,7 @@ recover(struct bk_replication *r)
 		finish(r, BK_ENOMEM);
 }
 
-/* Look again after a while. */
+/* Check the ledger again after a short delay, but no later than in left ns. */
 static void
 wait_a_while(struct bk_replication *r, enum bk_status why, int64_t left)
 {
@@ -413,7 +424,10 @@ wait_a_while(struct bk_replication *r, enum bk_status why, int64_t left)
 	    left < LOOK_AGAIN ? left : LOOK_AGAIN);
 }
 
-/* No spare: one may be about to start, or can be started. */
+/*
+ * If the round lacked a spare bookie, request one and wait for it to start.
+ * Return false if there is no reason or no time left to wait.
+ */
 static bool
 may_get_spare(struct bk_replication *r)
 {
@@ -428,7 +442,7 @@ may_get_spare(struct bk_replication *r)
 	return (true);
 }
 
-/* Nothing more can be done in this round. */
+/* After all fragments of a round, check again, recover, wait or fail. */
 static void
 conclude(struct bk_replication *r)
 {
@@ -447,9 +461,12 @@ conclude(struct bk_replication *r)
 	}
 }
 
-/* Of an open fragment: a member that is gone is for the writer to replace, and
- * for us if he does not; one that is silent may yet be with him, and what is
- * damaged can be mended once it is closed. */
+/*
+ * Examine the last fragment of an open ledger. The writer gets the grace period
+ * to replace a lost member before the ledger is recovered. An unresponsive
+ * member may still be reachable for the writer, so it does not cause recovery.
+ * Corrupt entries can be repaired only after the ledger is closed.
+ */
 static void
 look_at_open(struct bk_replication *r)
 {

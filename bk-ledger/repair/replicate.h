@@ -1,18 +1,20 @@
 /*
- * replicate.h - repair of one ledger: what is short of copies gets them back
- * (client-protocol.md 4, metadata.md 7.4 to 7.6). Safe to repeat, to run twice
- * at once, beside Java's workers, and to kill at any moment.
+ * ledger_repair.h - restores the missing replicas of one ledger.
  *
- * The ledger's lock is held all the time. Of each fragment that is closed, and
- * of which members are bad, every entry they lack is read from a good replica,
- * its digest checked, and written as it is to the member that lacks it, or to
- * a spare in place of one that is lost. When all that is durable there, and the
- * lock is still ours, the spares take their places in the record, by
- * compare-and-set. Then all is checked again.
+ * It is safe to repeat a repair, to start two at once, to run one beside
+ * Apache's replication workers, and to kill one at any moment.
  *
- * The last fragment of an open ledger is never copied: a writer may be at it,
- * who replaces a lost member by himself. If he has not after the grace, the
- * ledger is recovered, which fences him, and is closed then.
+ * A repair holds the ledger's repair lock throughout. For each closed fragment
+ * with faulty members, it reads every missing entry from an intact replica and
+ * verifies its digest. It writes the entry unchanged to the member that lacks
+ * it, or to a spare bookie if the member is lost. Only when all entries are
+ * durable, and the lock is still held, does a compare-and-set put the spares
+ * into the ensemble. The ledger is then checked again.
+ *
+ * The last fragment of an open ledger is never copied, because its writer may
+ * be running and replaces lost members itself. If the writer has not done so
+ * after the grace period, the repair recovers the ledger, which fences the
+ * writer and closes the ledger.
  */
 #ifndef BK_REPLICATE_H
 #define BK_REPLICATE_H
@@ -22,59 +24,76 @@
 #define BK_REPLICATE_GRACE (30 * BK_SECOND)
 
 struct bk_replicate_options {
-	struct bk_check_options check; /* its strings are used to the end */
-	int64_t grace;     /* ns, for a writer, and for a silent bookie */
-	int64_t lock_wait; /* ns to wait for another's lock */
-	const char *who;   /* for people: who has the lock */
-	bool lose;    /* give up entries of which no copy is left anywhere */
-	int64_t rate; /* bytes a second; 0: no limit */
+	/* The bookie ids in check.avoid must outlive the repair. */
+	struct bk_check_options check;
+	/* Nanoseconds to wait for a writer or an unresponsive bookie. */
+	int64_t grace;
+	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
+	const char *who;   /* Identifies this process in the lock. */
+	bool lose;         /* Give up entries that have no replica left. */
+	int64_t rate;      /* Bytes written per second; 0 for no limit. */
 };
 
 struct bk_replicate_events {
-	/* A fragment's position has its copies again: at the same bookie, or
-	 * at another one. */
+	/*
+	 * One ensemble position of a fragment has all its replicas again. from
+	 * and to are equal unless the bookie was replaced.
+	 */
 	void (*mended)(void *arg, int64_t first, int64_t last, const char *from,
 	    const char *to);
-	/* Entries were given up, and the record says so. */
+	/* Entries were given up, and the loss is recorded in the metadata. */
 	void (*lost)(void *arg, int64_t first, int64_t last);
-	/* Nothing goes on for a while: EHELD (who: the lock is another's),
-	 * ENOTCLOSED (a writer has his grace), EUNREACHABLE (so has a
-	 * bookie). Told once each. */
+	/*
+	 * The repair is waiting. Called at most once for each reason:
+	 *
+	 * - BK_EHELD: another process holds the lock
+	 * - BK_ENOTCLOSED: the writer is in its grace period
+	 * - BK_EUNREACHABLE: a bookie is in its grace period
+	 * - BK_ENOTENOUGH: no spare bookie is available yet
+	 */
 	void (*waits)(void *arg, enum bk_status why, const char *who);
 };
 
 struct bk_replicate_result {
-	int64_t copied;    /* entries */
-	int64_t bytes;     /* of them */
-	int64_t recovered; /* 1: the ledger was closed by us */
-	int64_t entry;     /* that could not be had, or -1 */
-	char bookie[256];  /* that could not be written to, or "" */
-	bool limbo;        /* a bookie reports that it may have lost entries */
+	int64_t copied;    /* Number of entries copied. */
+	int64_t bytes;     /* Total size of the copied entries. */
+	int64_t recovered; /* 1 if this repair closed the ledger. */
+	int64_t entry;     /* An entry that could not be read, or -1. */
+	char bookie[256];  /* A bookie that failed a write, or "". */
+	bool limbo;        /* A bookie reports that it may have lost entries. */
 };
 
 /*
- * BK_OK: it is whole, or gone, and its mark, if it had one, is taken away.
- * EHELD: another repairs it. ENOTENOUGH: there is no spare. ENOENTRY, EDIGEST:
- * of result->entry no good copy is left. EUNREACHABLE, ETIMEOUT, EIO: copies
- * are where they cannot be had now. ENOTCLOSED: what is damaged is where the
- * writer is. ESESSION: the lock was lost. Else why the store or a recovery
- * failed. What was mended before stays.
+ * Called when the repair ends. Fragments that were repaired stay repaired even
+ * after a failure. The status is:
+ *
+ * - BK_OK: the ledger is fully replicated or deleted, and its mark is removed
+ * - BK_EHELD: another process is repairing it
+ * - BK_ENOTENOUGH: there is no spare bookie
+ * - BK_ENOENTRY, BK_EDIGEST: result->entry has no intact replica
+ * - BK_EUNREACHABLE, BK_ETIMEOUT, BK_EIO: replicas cannot be read now
+ * - BK_ENOTCLOSED: the fault is in the fragment that the writer is using
+ * - BK_ESESSION: the lock was lost
+ * - any other error of the metadata store or of ledger recovery
  */
 typedef void bk_replicate_cb(void *arg, enum bk_status status,
     const struct bk_replicate_result *result);
 
-/* events (any of its functions may be NULL) is kept by reference. Returns a
- * handle, gone when the callback is called, to abort with; NULL when out of
- * memory. The under-replication tree must have been opened. */
+/*
+ * Start a repair. The under-replication tree must have been opened. events must
+ * outlive the repair, and any of its members may be NULL. Return a handle that
+ * is valid until the callback is called, or NULL if out of memory.
+ */
 struct bk_replication;
 struct bk_replication *bk_replicate(struct bk_client *c, int64_t ledger_id,
     const struct bk_replicate_options *options,
     const struct bk_replicate_events *events, bk_replicate_cb *cb, void *arg);
-/* Of what is short of copies, the share that is mended, 0 to 1; and the bytes that
- * were copied for that. */
+/*
+ * Return the repaired fraction of the faulty fragments, from 0 to 1, and set
+ * *bytes to the number of bytes copied.
+ */
 double bk_replicate_share(const struct bk_replication *r, int64_t *bytes);
-/* Crash-like, but that the lock is given back; no callback after. NULL is
- * fine. */
+/* Stop at once and release the lock, without a callback. r may be NULL. */
 void bk_replicate_abort(struct bk_replication *r);
 
 #endif

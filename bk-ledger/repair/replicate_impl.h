@@ -1,4 +1,4 @@
-/* replicate_impl.h - the inside of a repair, for the files replicate*.c. */
+/* ledger_repair_impl.h - the state that the ledger_repair*.c files share. */
 #ifndef BK_REPLICATE_IMPL_H
 #define BK_REPLICATE_IMPL_H
 
@@ -8,13 +8,13 @@
 #include "client/ledger/recover.h"
 
 enum bk_replicate_phase {
-	BK_REPLICATE_MARK, /* is it marked, and with which version? */
+	BK_REPLICATE_MARK, /* Reading the mark and its version. */
 	BK_REPLICATE_LOCK,
-	BK_REPLICATE_CHECK, /* begins a round */
-	BK_REPLICATE_PLAN,  /* the next fragment of the round */
+	BK_REPLICATE_CHECK, /* Starting a round. */
+	BK_REPLICATE_PLAN,  /* Choosing targets for the next fragment. */
 	BK_REPLICATE_COPY,
-	BK_REPLICATE_HELD,  /* is the lock still ours? */
-	BK_REPLICATE_WRITE, /* the record */
+	BK_REPLICATE_HELD,  /* Confirming that the lock is still held. */
+	BK_REPLICATE_WRITE, /* Updating the ledger metadata. */
 	BK_REPLICATE_WAIT,
 	BK_REPLICATE_RECOVER,
 	BK_REPLICATE_END,
@@ -32,42 +32,51 @@ struct bk_replication {
 	enum bk_replicate_phase phase;
 	int64_t began;
 	int64_t
-	    checked_at; /* the first look: what is seen then has its grace */
+	    /* Time of the first check, at which the grace period starts. */
+	    checked_at;
 	bool marked, locked;
 	int32_t mark_version;
-	uint64_t told; /* of waits: a bit a status */
+	/* One bit per status that was passed to the waiting event. */
+	uint64_t told;
 	struct bk_replicate_result result;
-	enum bk_status failure; /* the most telling of this round */
+	enum bk_status failure; /* The most informative error of this round. */
 	enum bk_status end;
 
-	/* A round. */
-	unsigned rounds; /* that copied something */
+	/* The current round. */
+	unsigned rounds; /* Completed rounds that copied or tried to. */
 	struct bk_check *check;
 	struct bk_checked *found;
 	struct bk_unlocked ledger;
-	size_t at; /* fragment in hand */
+	size_t at; /* Index of the current fragment in found. */
 	bool copied, open_bad, silent;
-	bool again; /* another spare may do better */
+	bool again; /* A target failed, so retry with another spare. */
 	struct bk_recovery *recovery;
 
-	/* The fragment in hand: who takes whose place, by position. */
+	/*
+	 * The current fragment. targets has the receiving bookie of each
+	 * position.
+	 */
 	char *targets[BK_ENSEMBLE_MAX];
 	struct bk_copy *copy;
 	struct bk_runs lost;
 };
 
-/* replicate.c */
+/* Continue with the current phase in the next loop iteration. */
 void bk_replicate_go_on(struct bk_replication *r);
 const struct bk_fragment *bk_replicate_fragment(const struct bk_replication *r);
-/* The bookie that has, or had, the position of the fragment in hand. */
+/*
+ * Return the bookie at this position of the current fragment, as last checked.
+ */
 const char *bk_replicate_member(const struct bk_replication *r, int position);
 
-/* replicate_plan.c: choose targets for the fragment in hand; whether there is
- * anything to be done for it. */
+/*
+ * Choose the targets for the current fragment. Return false if there is nothing
+ * to copy.
+ */
 bool bk_replicate_plan(struct bk_replication *r);
 void bk_replicate_forget_plan(struct bk_replication *r);
 
-/* replicate_write.c: put them into the record; goes on with phase PLAN. */
+/* Write the targets to the ledger metadata, then plan the next fragment. */
 void bk_replicate_write(struct bk_replication *r);
 
 #endif

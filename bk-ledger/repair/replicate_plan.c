@@ -1,9 +1,10 @@
 /*
- * replicate_plan.c - who gets the copies that a fragment's members lack: a
- * member that lacks some gets them back, the first time; one that is lost, or
- * to be emptied, or silent for longer than the grace, or still lacks them after
- * that, is replaced by a spare that is not in the segment yet. So is one that
- * has the same rack as all other copies.
+ * ledger_repair_plan.c - chooses the bookies that receive missing replicas.
+ *
+ * In the first round, a member with missing or corrupt entries gets them back.
+ * A member is replaced by a spare from outside the ensemble if it is lost, is
+ * being retired, stays unresponsive beyond the grace period, or is still faulty
+ * in a later round. A member is also replaced if all replicas share its rack.
  */
 #include "bk-ledger/repair/replicate_impl.h"
 
@@ -59,7 +60,7 @@ set_target(struct bk_replication *r, int position, const char *id)
 	return (true);
 }
 
-/* Spares for these positions, as far as there are any. */
+/* Assign spares to as many positions in the bit mask replace as possible. */
 static bool
 find_spares(struct bk_replication *r, uint64_t replace)
 {
@@ -84,8 +85,10 @@ find_spares(struct bk_replication *r, uint64_t replace)
 	return (any);
 }
 
-/* A place in another rack, for one whose copies are good where they are: none
- * is no failure. */
+/*
+ * Choose a spare in another rack for a healthy member. Finding none is not an
+ * error.
+ */
 static bool
 find_rack(struct bk_replication *r, int position)
 {

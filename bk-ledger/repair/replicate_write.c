@@ -1,7 +1,9 @@
 /*
- * replicate_write.c - the spares take their places in the record
- * (metadata.md 4.8): in the segment of this key, each where the old member
- * still is. Where it is not, someone else was first, and that stands.
+ * ledger_repair_write.c - records a repaired fragment in the ledger metadata.
+ *
+ * The fragment is looked up by its first entry id. A spare takes a position
+ * only if the old member is still there; a concurrent change by another process
+ * wins. Entries that were given up are recorded in the same update.
  */
 #include "bk-ledger/repair/replicate_impl.h"
 
@@ -19,7 +21,9 @@ find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
 	return (NULL);
 }
 
-/* Replace what is still to be replaced. */
+/*
+ * Put the spares into the ensemble, and set *changed if any position changes.
+ */
 static enum bk_status
 apply(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
 {
@@ -108,8 +112,10 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	if (r == NULL)
 		return;
-	/* EVERSION: a spare of ours has become a member by someone else; the
-	 * next round sees it. ENOLEDGER: so will it. */
+	/*
+	 * BK_EVERSION means that another process added one of the spares to the
+	 * ensemble. The next round handles that, as well as a deleted ledger.
+	 */
 	if (status == BK_OK)
 		tell_mended(r);
 	else if (status != BK_EVERSION && status != BK_ENOLEDGER)

@@ -1,4 +1,9 @@
-/* worker.c - see worker.h. */
+/*
+ * repair_worker.c - polls for under-replicated ledgers and repairs them.
+ *
+ * Each scan reads the repair switch, the retiring bookies and all marks, and
+ * then hands the marked ledgers to job slots as they become free.
+ */
 #include "bk-ledger/repair/worker.h"
 
 #include "client/core/guard.h"
@@ -16,10 +21,10 @@ struct job {
 	struct bk_worker *worker;
 	struct bk_replication *r;
 	int64_t ledger_id;
-	const char **avoid; /* as of its beginning */
+	const char **avoid; /* Retiring bookies when the job started. */
 };
 
-/* A ledger that could not be mended, and when it is tried again. */
+/* The retry schedule of a ledger whose repair failed. */
 struct failed {
 	int64_t ledger_id;
 	int64_t pause, until;
@@ -32,19 +37,20 @@ struct bk_worker {
 	const struct bk_worker_events *events;
 	void *arg;
 	struct bk_timer *timer;
-	bool looking; /* a look is under way */
-	bool walked;  /* and has all its marks */
-	bool again;   /* another is to follow */
+	bool looking; /* A scan is in progress. */
+	bool walked;  /* The scan has listed all marks. */
+	bool again;   /* Start the next scan without waiting. */
 	bool off;
 	struct job jobs[BK_WORKER_JOBS_MAX];
 	int busy;
 
-	/* The look: marks not yet begun, who is to be emptied. */
+	/* The marked ledgers and the retiring bookies of the current scan. */
 	int64_t *marks;
 	size_t nmarks, cap, next;
 	const char **avoid;
 	size_t navoid;
-	char **names; /* of all that ever were to be, since jobs use them */
+	/* Every retiring bookie id seen so far; running jobs point to these. */
+	char **names;
 	size_t nnames;
 	struct failed failed[FAILED_MAX];
 	size_t nfailed;
@@ -52,7 +58,7 @@ struct bk_worker {
 
 static void begin_jobs(struct bk_worker *w);
 
-/* A name that lives as long as the worker. */
+/* Return a copy of a bookie id that lives as long as the worker, or NULL. */
 static const char *
 keep_name(struct bk_worker *w, const char *id)
 {
@@ -71,7 +77,7 @@ keep_name(struct bk_worker *w, const char *id)
 	return (more[w->nnames++]);
 }
 
-/* What failed before. */
+/* Backoff after failed repairs. */
 
 static struct failed *
 find_failed(struct bk_worker *w, int64_t ledger_id)
@@ -84,7 +90,10 @@ find_failed(struct bk_worker *w, int64_t ledger_id)
 	return (NULL);
 }
 
-/* Room for one more: with so many, the one whose turn comes first is forgotten. */
+/*
+ * Allocate a backoff entry. If the table is full, reuse the one that expires
+ * first.
+ */
 static struct failed *
 new_failed(struct bk_worker *w)
 {
@@ -132,7 +141,7 @@ may_try(struct bk_worker *w, int64_t ledger_id)
 	return (f == NULL || f->until <= bk_now(w->c->env));
 }
 
-/* The end of a look: all its marks are being worked on, or have to wait. */
+/* End the scan and schedule the next one. Its jobs may still be running. */
 static void
 look_over(struct bk_worker *w)
 {
@@ -143,7 +152,7 @@ look_over(struct bk_worker *w)
 	w->c->env->ops->timer_set(w->timer, pause);
 }
 
-/* Jobs. */
+/* Repair jobs. */
 
 static void
 mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
@@ -224,7 +233,7 @@ begin_jobs(struct bk_worker *w)
 		look_over(w);
 }
 
-/* A look. */
+/* Scanning for marked ledgers. */
 
 static bool
 each_mark(void *arg, int64_t ledger_id)
@@ -256,7 +265,7 @@ look_failed(struct bk_worker *w, enum bk_status status)
 	look_over(w);
 }
 
-/* In an order of our own, so that several workers seldom meet. */
+/* Shuffle the ledgers, so that several workers rarely compete for one lock. */
 static void
 shuffle(struct bk_worker *w)
 {
