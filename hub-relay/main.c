@@ -2,7 +2,7 @@
 #include "daemon/process.h"
 #include "hub-relay/admin/list.h"
 #include "hub-relay/admin/wipe.h"
-#include "hub-relay/daemon/pass.h"
+#include "hub-relay/daemon/proxy.h"
 #include "hub-relay/daemon/relay.h"
 #include "tool/keys/known.h"
 

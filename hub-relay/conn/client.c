@@ -2,7 +2,7 @@
  * client.c - what is said to one connection.
  *
  * client_end() has it finished: queued answers, then a FIN. Its end comes from the
- * loop, to serve.c. The struct stays until the last answer on its way has found
+ * loop, to server.c. The struct stays until the last answer on its way has found
  * that nobody hears it.
  */
 #include "hub-relay/conn/client_impl.h"

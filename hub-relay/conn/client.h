@@ -19,7 +19,7 @@ LIST_HEAD(feed_list, feed);
 struct attach_list {
 	struct attach_queue served;
 	struct attach_queue waiting; /* until the connection takes more */
-	struct feed_list feeds;      /* feed.h: other regions */
+	struct feed_list feeds;      /* repl_source.h: other regions */
 };
 
 static inline void

@@ -1,12 +1,12 @@
-/* client_impl.h - the inside of the server and its connections, for serve.c,
- * client.c, request.c and moving.c. */
+/* client_impl.h - the inside of the server and its connections, for server.c,
+ * client.c, request.c and handover_queue.c. */
 #ifndef HUB_CLIENT_IMPL_H
 #define HUB_CLIENT_IMPL_H
 
 #include "daemon/guest.h"
 #include "hub-relay/conn/client.h"
-#include "hub-relay/server/moving.h"
-#include "hub-relay/server/serve.h"
+#include "hub-relay/network/handover_queue.h"
+#include "hub-relay/network/server.h"
 
 /* Why a connection is not read for now; bits. */
 enum {

@@ -5,7 +5,7 @@
 #define HUB_HUB_H
 
 #include "base/hist.h"
-#include "hub-relay/core/names.h"
+#include "hub-relay/core/intern.h"
 #include "meta/hub/hub_tree.h"
 #include "tool/connect/session.h"
 

@@ -22,7 +22,7 @@ struct remote {
 	LIST_ENTRY(remote) next;
 	char name[BK_REGION_NAME_MAX + 1];
 	char *addresses;   /* of some of its hubs, each ended by a newline */
-	bool is_apache;    /* of Apache's hubs: java.h */
+	bool is_apache;    /* of Apache's hubs: hedwig_bridge.h */
 	bool is_named;     /* now */
 	uint64_t received; /* messages of it that were stored here */
 	uint64_t repeated; /* that were here already */

@@ -5,10 +5,10 @@
 #include "daemon/web.h"
 #include "hub-relay/core/hub.h"
 #include "hub-relay/core/remote.h"
-#include "hub-relay/daemon/bookies.h"
+#include "hub-relay/daemon/bookie_probe.h"
 #include "hub-relay/daemon/relay.h"
-#include "hub-relay/ownership/own.h"
-#include "hub-relay/server/serve.h"
+#include "hub-relay/network/server.h"
+#include "hub-relay/ownership/ownership.h"
 
 enum { NSIGNALS = 5 };
 

@@ -39,7 +39,7 @@ struct attach_params {
 	struct client *client;
 	uint32_t client_id; /* constant across reconnects; 0: unknown */
 	uint32_t topic;
-	uint32_t subscriber; /* names.h; one use more while it is attached */
+	uint32_t subscriber; /* intern.h; one use more while it is attached */
 	uint64_t consumed;   /* delivery begins behind it */
 	uint32_t window;     /* messages not yet consumed; 0: no limit */
 	uint8_t tries;       /* how often the first one was delivered before */

@@ -2,7 +2,7 @@
  * deliver_impl.h - connected subscribers, shared by
  *   deliver.c         who there is, and messages as they are stored
  *   deliver_client.c  the subscriptions of one connection
- *   attaches.c        where they are kept and found
+ *   session_table.c        where they are kept and found
  *   catchup.c         who is behind
  *   window.c          what may be sent
  *   notice.c          reports of unreadable and lost messages
@@ -119,7 +119,7 @@ attach_become(struct attach *a, enum attach_state state)
 	a->deliver->nbehind += attach_is_behind(a);
 }
 
-/* attaches.c: by number, by topic and subscriber, and by topic. */
+/* session_table.c: by number, by topic and subscriber, and by topic. */
 
 /* A new one, zeroed but for its number; NULL when out of memory. */
 struct attach *attaches_new(struct deliver *d);

@@ -7,8 +7,8 @@
  */
 #include "hub-relay/index/index_impl.h"
 
-#include "hub-relay/index/stretch.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/index/segment.h"
+#include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
 #include <string.h>

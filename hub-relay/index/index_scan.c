@@ -6,8 +6,8 @@
  */
 #include "hub-relay/index/index_impl.h"
 
-#include "hub-relay/index/stretch.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/index/segment.h"
+#include "hub-relay/persistence/copy_table.h"
 
 static log_read_cb on_entry;
 

@@ -10,8 +10,8 @@
  * walk searches the older stretches one by one until it finds the topic again.
  */
 #include "hub-relay/index/index_impl.h"
-#include "hub-relay/index/stretch.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/index/segment.h"
+#include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
 

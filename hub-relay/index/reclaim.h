@@ -5,7 +5,7 @@
  * it is copied, in order, into one new ledger that takes its place in the chain by
  * one change of the shard's node; a crash before that costs an orphan, no message.
  *
- * Only positions that are stored count, if any can be (wanted.c). Ledgers from
+ * Only positions that are stored count, if any can be (watermark.c). Ledgers from
  * the snapshot on stay, since they are replayed: who writes none for long has
  * as many as he rolls.
  */

@@ -1,6 +1,6 @@
 /*
  * reclaim_copy.c - what lives at given places, into one new ledger: first the
- * table of the places (copy.h), then of each its entry, without the records that
+ * table of the places (copy_table.h), then of each its entry, without the records that
  * nobody wants any more.
  */
 #include "hub-relay/index/reclaim_impl.h"

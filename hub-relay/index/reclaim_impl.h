@@ -4,8 +4,8 @@
 
 #include "client/core/guard.h"
 #include "hub-relay/index/reclaim.h"
-#include "hub-relay/index/stretch.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/index/segment.h"
+#include "hub-relay/persistence/copy_table.h"
 
 /* A stretch that was looked at. */
 struct surveyed {

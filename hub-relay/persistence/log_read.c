@@ -9,7 +9,7 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "client/core/guard.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/record.h"
 
 #include <bsd/sys/tree.h>

@@ -28,7 +28,7 @@ enum record_type {
 	REC_KEEP,   /* topic, keep */
 	REC_INDEX,  /* body: index.h */
 	REC_SNAP,   /* id (piece, from 0), last, body: snapshot.h */
-	REC_REGION, /* name, body: regions.h */
+	REC_REGION, /* name, body: repl_state.h */
 	REC_VECTOR, /* the same */
 };
 

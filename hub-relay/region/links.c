@@ -9,7 +9,7 @@
 #include "hub-relay/region/links_impl.h"
 
 #include "hub-relay/core/region_wire.h"
-#include "hub-relay/ownership/own.h"
+#include "hub-relay/ownership/ownership.h"
 #include "hub-relay/shard/shard.h"
 
 #include <bsd/string.h>

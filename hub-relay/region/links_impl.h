@@ -6,9 +6,9 @@
 #define HUB_LINKS_IMPL_H
 
 #include "hub-relay/core/remote.h"
-#include "hub-relay/region/java.h"
+#include "hub-relay/region/hedwig_bridge.h"
 #include "hub-relay/region/links.h"
-#include "hub-relay/shard/follow.h"
+#include "hub-relay/region/repl_sink.h"
 #include "loop/conn/conn.h"
 #include "loop/conn/secure.h"
 #include "tool/report/complain.h"

@@ -6,7 +6,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/log.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
 

@@ -13,7 +13,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/log.h"
-#include "hub-relay/index/stretch.h"
+#include "hub-relay/index/segment.h"
 
 #include <inttypes.h>
 #include <stdio.h>

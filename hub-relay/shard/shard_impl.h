@@ -7,15 +7,15 @@
  *   subscribe.c  SUBSCRIBE, UNSUBSCRIBE, CLOSESUBSCRIPTION
  *   prefs.c      preferences of subscriptions
  *   positions.c  what subscribers consumed, and when it is logged
- *   ask.c        questions of our own clients
- *   answers.c    answers that wait for the log
- *   held.c       requests that wait for something else
- *   room.c       whether bookies take what is to be stored
+ *   query.c        questions of our own clients
+ *   responses.c    answers that wait for the log
+ *   deferred.c       requests that wait for something else
+ *   health.c       whether bookies take what is to be stored
  *   checkpoint.c snapshots, idle topics
- *   wanted.c     what may be reclaimed
- *   hold.c       what is kept for other regions
- *   feed.c       what they read; feed_ask.c what they ask for
- *   follow.c     what we read of them
+ *   watermark.c     what may be reclaimed
+ *   repl_retention.c       what is kept for other regions
+ *   repl_source.c       what they read; repl_source_request.c what they ask for
+ *   repl_sink.c     what we read of them
  */
 #ifndef HUB_SHARD_IMPL_H
 #define HUB_SHARD_IMPL_H
@@ -23,12 +23,12 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/index/reclaim.h"
-#include "hub-relay/shard/feed.h"
-#include "hub-relay/shard/follow.h"
+#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_source.h"
+#include "hub-relay/region/repl_state.h"
 #include "hub-relay/shard/shard.h"
-#include "hub-relay/subscriptions/keeping.h"
 #include "hub-relay/subscriptions/producers.h"
-#include "hub-relay/subscriptions/regions.h"
+#include "hub-relay/subscriptions/retention.h"
 #include "hub-relay/subscriptions/snapshot.h"
 
 /* The minimum number of log bytes between two snapshots, except at a handover. */
@@ -245,7 +245,7 @@ void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
  * out of memory, which ends the shard. */
 int message_put(struct shard *s, struct record *r, struct bk_hub_message *m);
 
-/* answers.c: each waits until all that is in the log now is stored. */
+/* responses.c: each waits until all that is in the log now is stored. */
 void answer_published(struct shard *s, struct client *c, uint64_t txn_id,
     uint64_t id);
 void answer_code(struct shard *s, struct client *c, uint64_t txn_id,
@@ -296,11 +296,11 @@ void positions_stored(struct shard *s, uint64_t ticket);
 void positions_tick(struct shard *s);
 void positions_fini(struct shard *s);
 
-/* ask.c */
+/* query.c */
 void ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct again *again);
 
-/* held.c */
+/* deferred.c */
 
 /* Try the request again when a connection has gone, or after a while. */
 void hold_busy(struct shard *s, struct client *c,
@@ -320,7 +320,7 @@ void held_retry(void *arg);
 void held_fail(struct shard *s);
 void held_fini(struct shard *s);
 
-/* room.c */
+/* health.c */
 
 /* Whether something put into the log is not stored yet. */
 bool room_waits(const struct shard *s);
@@ -336,7 +336,7 @@ void checkpoint_tick(struct shard *s);
 /* Write a last one if there is anything new; done() once it counts. */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
 
-/* wanted.c */
+/* watermark.c */
 uint64_t wanted_first(void *arg, uint32_t topic);
 void wanted_tick(struct shard *s);
 void wanted_stored(struct shard *s, uint64_t ticket);
@@ -345,7 +345,7 @@ void wanted_fini(struct shard *s);
  * or limit if that is lower. Such an id cannot belong to an earlier topic. */
 uint64_t wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit);
 
-/* hold.c */
+/* repl_retention.c */
 void hold_publish(struct shard *s);
 void hold_stored(struct shard *s, uint64_t ticket,
     const struct log_entry *entry);

@@ -4,7 +4,7 @@
  */
 #include "hub-relay/subscriptions/producers.h"
 
-#include "hub-relay/subscriptions/numbers.h"
+#include "hub-relay/subscriptions/seq_map.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #define HINT_MAX (1 << 20)
 
 struct loaded_sub {
-	uint32_t name; /* names.h */
+	uint32_t name; /* intern.h */
 	uint16_t prefs;
 	uint8_t tries, flags;
 	uint64_t consumed;

@@ -9,7 +9,7 @@
 #ifndef HUB_TOPICS_H
 #define HUB_TOPICS_H
 
-#include "hub-relay/core/names.h"
+#include "hub-relay/core/intern.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -35,7 +35,7 @@ struct topic {
 };
 
 struct sub {
-	uint32_t name; /* names.h */
+	uint32_t name; /* intern.h */
 	uint32_t
 	    consumed;   /* offset to the topic's base, see topics_consumed() */
 	uint16_t prefs; /* of few kinds: topics_prefs() */
@@ -84,7 +84,7 @@ struct bk_bytes topics_name(const struct topics *t, uint32_t number);
 uint64_t topics_floor(const struct topics *t);
 void topics_raise_floor(struct topics *t, uint64_t id);
 
-/* Subscriptions, sorted by names.h's number. topics_sub_find() goes by that; NULL if
+/* Subscriptions, sorted by intern.h's number. topics_sub_find() goes by that; NULL if
  * there is none. */
 struct sub *topics_subs(const struct topics *t, uint32_t number);
 struct sub *topics_sub_find(const struct topics *t, uint32_t number,
@@ -100,7 +100,7 @@ struct bk_bytes topics_prefs(const struct topics *t, const struct sub *s);
 
 /* The same for snapshots, which know strings by numbers. topics_prefs_use() gives
  * what sub.prefs holds, one use more, or -1 when out of memory. topics_sub_put() is
- * topics_sub_add() of a new one by such a number and one of names.h's; a use of both
+ * topics_sub_add() of a new one by such a number and one of intern.h's; a use of both
  * goes over to it, also when it fails. */
 int32_t topics_prefs_use(struct topics *t, struct bk_bytes prefs);
 void topics_prefs_again(struct topics *t, uint16_t prefs);
@@ -137,7 +137,7 @@ void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
 uint64_t topics_count_back(const struct topics *t, uint32_t number,
     uint64_t count);
 
-/* Bytes in use, for figures; names.h's are not in it. */
+/* Bytes in use, for figures; intern.h's are not in it. */
 size_t topics_bytes(const struct topics *t);
 
 #endif

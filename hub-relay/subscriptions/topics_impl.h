@@ -10,7 +10,7 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	uint32_t name; /* names.h; of a free one: the next free one, or 0 */
+	uint32_t name; /* intern.h; of a free one: the next free one, or 0 */
 	uint32_t uses;
 };
 

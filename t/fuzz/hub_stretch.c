@@ -1,7 +1,7 @@
 /* hub_stretch.c - any bytes as the index of a stretch, and as the table of a copied
  * ledger: all that is in them can be walked, and written again to the same. */
-#include "hub-relay/index/stretch.h"
-#include "hub-relay/persistence/copy.h"
+#include "hub-relay/index/segment.h"
+#include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
 #include <string.h>

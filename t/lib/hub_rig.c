@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/persistence/log.h"
-#include "hub-relay/shard/feed.h"
+#include "hub-relay/region/repl_source.h"
 
 #include <bsd/string.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* What another region gets of a shard's log, and what is kept for it. */
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
-#include "t/lib/fixtures/hub_talk.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
 #define KEEP_MS 60000

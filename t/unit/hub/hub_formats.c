@@ -1,9 +1,9 @@
 /* hub_formats.c - what is in the log of a hub's shard, as t/upgrade has it. */
-#include "hub-relay/persistence/copy.h"
-#include "hub-relay/subscriptions/keeping.h"
-#include "hub-relay/subscriptions/regions.h"
+#include "hub-relay/persistence/copy_table.h"
+#include "hub-relay/region/repl_state.h"
+#include "hub-relay/subscriptions/retention.h"
 #include "t/lib/fixtures/formats.h"
-#include "t/lib/fixtures/hub_shelf.h"
+#include "t/lib/fixtures/hub_indexed_log.h"
 
 #include <bsd/string.h>
 

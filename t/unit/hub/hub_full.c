@@ -2,7 +2,7 @@
  * hub_full.c - a shard whose bookies are all read-only, since their disks are full:
  * it serves what is stored, refuses what would have to be, and forgets nothing.
  */
-#include "t/lib/fixtures/hub_talk.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 
 #define BACKLOG 25000 /* more than may be unstored at other times */
 

@@ -3,7 +3,7 @@
  * shard's log, and walks from anywhere find each of them once, in order, where it
  * was stored; over stretches, restarts, snapshots and topics that are forgotten.
  */
-#include "t/lib/fixtures/hub_shelf.h"
+#include "t/lib/fixtures/hub_indexed_log.h"
 
 static void
 test_walks(void)

@@ -5,7 +5,7 @@
  *
  * hub_promise [SEED [LOUD]] runs one history.
  */
-#include "t/lib/fixtures/hub_talk.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 
 #include <inttypes.h>
 

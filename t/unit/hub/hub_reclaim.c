@@ -5,7 +5,7 @@
  */
 #include "hub-relay/index/reclaim.h"
 
-#include "t/lib/fixtures/hub_shelf.h"
+#include "t/lib/fixtures/hub_indexed_log.h"
 
 #define LEDGERS 2000 /* ids looked at */
 

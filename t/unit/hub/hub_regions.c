@@ -8,9 +8,9 @@
  */
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
-#include "hub-relay/shard/follow.h"
-#include "hub-relay/subscriptions/regions.h"
-#include "t/lib/fixtures/hub_talk.h"
+#include "hub-relay/region/repl_sink.h"
+#include "hub-relay/region/repl_state.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
 #include <inttypes.h>

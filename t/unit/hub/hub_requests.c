@@ -3,7 +3,7 @@
  * is answered once, and a hub that takes over finds the same subscriptions.
  * limit: 300 s
  */
-#include "t/lib/fixtures/hub_talk.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 
 #define CLIENTS 8
 #define TOPICS 5

@@ -2,8 +2,8 @@
  * hub_space.c - what a shard keeps: messages that somebody may still want, by
  * positions and by keep rules, and not much more. limit: 300 s
  */
-#include "hub-relay/subscriptions/keeping.h"
-#include "t/lib/fixtures/hub_talk.h"
+#include "hub-relay/subscriptions/retention.h"
+#include "t/lib/fixtures/hub_client_ops.h"
 
 #define SIZE 20000 /* of a message */
 

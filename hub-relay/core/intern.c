@@ -1,0 +1,342 @@
+/*
+ * intern.c - strings in cells that never move. A string's number is the place of
+ * its cell, in units of 4 bytes, so that a short one costs its length, some 4
+ * bytes, and its slot in the table.
+ *
+ * A cell: u8 uses, u8 length, text. Of more than 254 uses, multiples of CARRY are
+ * counted apart; a text of more than 254 bytes lies apart, and the cell has its
+ * address. Cells that were given up are listed by size, linked through their bytes.
+ */
+#include "hub-relay/core/intern.h"
+
+#include "hub-relay/core/table.h"
+
+#include <bsd/sys/queue.h>
+#include <sodium.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#define UNIT 4
+#define CHUNK_UNITS 16384 /* of 64 KiB */
+#define PARTS 1024        /* 10^7 names: the table grows by 10^4 at a time */
+#define CELL_HEAD 2
+#define APART 255     /* as length */
+#define CARRY 128     /* uses */
+#define UNCOUNTED 255 /* as uses: there was no memory to count more */
+#define CELL_UNITS_MAX ((CELL_HEAD + APART - 1 + UNIT - 1) / UNIT)
+
+struct long_text {
+	LIST_ENTRY(long_text) entry;
+	size_t len;
+	uint8_t text[];
+};
+
+struct many_uses {
+	uint32_t number;
+	uint32_t carries; /* at least 1 */
+	UT_hash_handle hh;
+};
+
+struct names {
+	struct table table;
+	uint8_t **chunks;
+	uint32_t nchunks;
+	uint32_t next;                     /* first unit never used */
+	uint32_t free[CELL_UNITS_MAX + 1]; /* by size; 0: none */
+	LIST_HEAD(, long_text) long_texts;
+	size_t long_bytes;
+	struct many_uses *many;
+};
+
+static uint8_t *
+cell_at(const struct names *n, uint32_t number)
+{
+	return (n->chunks[number / CHUNK_UNITS] +
+	    (size_t)(number % CHUNK_UNITS) * UNIT);
+}
+
+static struct long_text *
+long_text_of(const uint8_t *cell)
+{
+	uintptr_t address;
+
+	memcpy(&address, cell + CELL_HEAD, sizeof(address));
+	return ((struct long_text *)address);
+}
+
+struct bk_bytes
+names_text(const struct names *n, uint32_t number)
+{
+	const uint8_t *cell = cell_at(n, number);
+	const struct long_text *l;
+
+	if (cell[1] != APART)
+		return ((struct bk_bytes){cell + CELL_HEAD, cell[1]});
+	l = long_text_of(cell);
+	return ((struct bk_bytes){l->text, l->len});
+}
+
+static struct bk_bytes
+text_of(const void *owner, uint32_t number)
+{
+	return (names_text(owner, number));
+}
+
+struct names *
+names_new(void)
+{
+	struct names *n = calloc(1, sizeof(*n));
+	uint8_t key[16];
+
+	if (n == NULL)
+		return (NULL);
+	LIST_INIT(&n->long_texts);
+	randombytes_buf(key, sizeof(key));
+	if (table_init(&n->table, PARTS, key, text_of, n) == -1) {
+		free(n);
+		return (NULL);
+	}
+	return (n);
+}
+
+void
+names_free(struct names *n)
+{
+	struct many_uses *m, *next_m;
+	struct long_text *l, *next_l;
+
+	if (n == NULL)
+		return;
+	HASH_ITER(hh, n->many, m, next_m) {
+		HASH_DEL(n->many, m);
+		free(m);
+	}
+	LIST_FOREACH_SAFE(l, &n->long_texts, entry, next_l)
+		free(l);
+	table_fini(&n->table);
+	for (uint32_t i = 0; i < n->nchunks; i++)
+		free(n->chunks[i]);
+	free(n->chunks);
+	free(n);
+}
+
+/* Cells. */
+
+static uint32_t
+cell_units(size_t len)
+{
+	size_t size = len < APART ? len : sizeof(void *);
+
+	return ((uint32_t)((CELL_HEAD + size + UNIT - 1) / UNIT));
+}
+
+static void
+give_cell(struct names *n, uint32_t number, uint32_t nunits)
+{
+	memcpy(cell_at(n, number), &n->free[nunits], UNIT);
+	n->free[nunits] = number;
+}
+
+/* One more chunk. What is left of the last one becomes a free cell; the first
+ * begins with unit 1, as 0 is no number. */
+static int
+grow(struct names *n)
+{
+	uint32_t end = n->nchunks * CHUNK_UNITS;
+	uint8_t **chunks;
+
+	if (n->nchunks == UINT32_MAX / CHUNK_UNITS)
+		return (-1);
+	chunks = realloc(n->chunks, (n->nchunks + 1) * sizeof(uint8_t *));
+	if (chunks == NULL)
+		return (-1);
+	n->chunks = chunks;
+	chunks[n->nchunks] = malloc((size_t)CHUNK_UNITS * UNIT);
+	if (chunks[n->nchunks] == NULL)
+		return (-1);
+	if (n->next < end)
+		give_cell(n, n->next, end - n->next);
+	n->next = end == 0 ? 1 : end;
+	n->nchunks++;
+	return (0);
+}
+
+/* A cell of this size, or 0. */
+static uint32_t
+take_cell(struct names *n, uint32_t nunits)
+{
+	uint32_t number = n->free[nunits];
+
+	if (number != 0) {
+		memcpy(&n->free[nunits], cell_at(n, number), UNIT);
+		return (number);
+	}
+	if (n->next + nunits > n->nchunks * CHUNK_UNITS && grow(n) == -1)
+		return (0);
+	number = n->next;
+	n->next += nunits;
+	return (number);
+}
+
+static int
+put_long_text(struct names *n, uint8_t *cell, struct bk_bytes text)
+{
+	struct long_text *l = malloc(sizeof(*l) + text.len);
+	uintptr_t address = (uintptr_t)l;
+
+	if (l == NULL)
+		return (-1);
+	l->len = text.len;
+	memcpy(l->text, text.data, text.len);
+	LIST_INSERT_HEAD(&n->long_texts, l, entry);
+	n->long_bytes += sizeof(*l) + l->len;
+	memcpy(cell + CELL_HEAD, &address, sizeof(address));
+	return (0);
+}
+
+/* Free a cell and what it has elsewhere. */
+static void
+drop_cell(struct names *n, uint32_t number)
+{
+	uint8_t *cell = cell_at(n, number);
+	size_t len = cell[1];
+	struct long_text *l;
+
+	if (len == APART) {
+		l = long_text_of(cell);
+		n->long_bytes -= sizeof(*l) + l->len;
+		LIST_REMOVE(l, entry);
+		free(l);
+	}
+	give_cell(n, number, cell_units(len));
+}
+
+static uint32_t
+add(struct names *n, struct bk_bytes text)
+{
+	uint32_t nunits = cell_units(text.len);
+	uint32_t number = take_cell(n, nunits);
+	uint8_t *cell;
+
+	if (number == 0)
+		return (0);
+	cell = cell_at(n, number);
+	cell[0] = 1;
+	cell[1] = text.len < APART ? (uint8_t)text.len : APART;
+	if (cell[1] == APART && put_long_text(n, cell, text) == -1) {
+		give_cell(n, number, nunits);
+		return (0);
+	}
+	if (text.len > 0 && text.len < APART)
+		memcpy(cell + CELL_HEAD, text.data, text.len);
+	if (table_add(&n->table, text, number) == -1) {
+		drop_cell(n, number);
+		return (0);
+	}
+	return (number);
+}
+
+/* Uses. */
+
+uint32_t
+names_use(struct names *n, struct bk_bytes text)
+{
+	uint32_t number = names_find(n, text);
+
+	if (number == 0)
+		return (add(n, text));
+	names_again(n, number);
+	return (number);
+}
+
+uint32_t
+names_find(const struct names *n, struct bk_bytes text)
+{
+	uint32_t number = table_find(&n->table, text);
+
+	return (number == TABLE_NONE ? 0 : number);
+}
+
+static struct many_uses *
+find_many(const struct names *n, uint32_t number)
+{
+	struct many_uses *m;
+
+	HASH_FIND_INT(n->many, &number, m);
+	return (m);
+}
+
+/* Count CARRY uses apart from now on; false when out of memory. */
+static bool
+carry(struct names *n, uint32_t number)
+{
+	struct many_uses *m = find_many(n, number);
+
+	if (m == NULL) {
+		if ((m = calloc(1, sizeof(*m))) == NULL)
+			return (false);
+		m->number = number;
+		HASH_ADD_INT(n->many, number, m);
+		if (m->hh.tbl == NULL) {
+			free(m);
+			return (false);
+		}
+	}
+	m->carries++;
+	return (true);
+}
+
+/* Take back CARRY uses that were counted apart; false if there are none. */
+static bool
+borrow(struct names *n, uint32_t number)
+{
+	struct many_uses *m = find_many(n, number);
+
+	if (m == NULL)
+		return (false);
+	if (--m->carries == 0) {
+		HASH_DEL(n->many, m);
+		free(m);
+	}
+	return (true);
+}
+
+void
+names_again(struct names *n, uint32_t number)
+{
+	uint8_t *uses = cell_at(n, number);
+
+	if (*uses == UNCOUNTED)
+		return;
+	if (++*uses == UNCOUNTED && carry(n, number))
+		*uses -= CARRY;
+}
+
+void
+names_drop(struct names *n, uint32_t number)
+{
+	uint8_t *uses = cell_at(n, number);
+
+	/* What is not counted stays for good. */
+	if (*uses == UNCOUNTED || --*uses > 0)
+		return;
+	if (borrow(n, number)) {
+		*uses = CARRY;
+		return;
+	}
+	table_remove(&n->table, names_text(n, number), number);
+	drop_cell(n, number);
+}
+
+size_t
+names_bytes(const struct names *n)
+{
+	return (sizeof(*n) + table_bytes(&n->table) +
+	    n->nchunks * (CHUNK_UNITS * UNIT + sizeof(uint8_t *)) +
+	    n->long_bytes + HASH_OVERHEAD(hh, n->many) +
+	    HASH_COUNT(n->many) * sizeof(struct many_uses));
+}

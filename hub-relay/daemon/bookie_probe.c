@@ -1,0 +1,83 @@
+/*
+ * bookie_probe.c - the question is whether a ledger that does not exist is on disk: it
+ * costs nothing, and only who may add entries gets an answer.
+ */
+#include "hub-relay/daemon/bookie_probe.h"
+
+#include "base/log.h"
+
+#define LIMIT (4 * BK_SECOND) /* for an answer */
+#define AGAIN (5 * BK_SECOND) /* later than all answers to the round before */
+
+static void
+on_answer(void *arg, const struct bk_response *resp)
+{
+	struct bookies *b = arg;
+
+	switch (resp->status) {
+	case BK_EUNREACHABLE:
+	case BK_ETIMEOUT:
+	case BK_EPROTO:
+	case BK_ETLS:
+	case BK_ESASL:
+	case BK_EACCESS:
+		return;
+	default: /* older ones of Apache's do not know the question */
+		break;
+	}
+	if (++b->nserving != b->hub->session->client.ack_quorum)
+		return;
+	bk_timer_stop(b->timer);
+	b->serve(b->arg);
+}
+
+static void
+ask_all(struct bookies *b)
+{
+	const struct bk_request force = {.op = BK_OP_FORCE,
+	    .ledger_id = INT64_MAX};
+	const struct bk_registry *all = b->hub->session->registry;
+	struct bk_env *env = b->hub->session->env;
+	struct bk_peer *peer;
+	size_t i;
+
+	b->nserving = 0;
+	for (i = 0; i < bk_registry_count(all); i++) {
+		peer = env->ops->peer(env, bk_registry_at(all, i)->id);
+		if (peer != NULL)
+			(void)env->ops->send(env, peer, &force, LIMIT,
+			    on_answer, b);
+	}
+	bk_timer_set(b->timer, AGAIN);
+}
+
+static void
+again(void *arg)
+{
+	struct bookies *b = arg;
+
+	if (!b->is_told)
+		bk_log(BK_LOG_WARNING,
+		    "too few bookies accept requests from this hub; it "
+		    "cannot store messages yet");
+	b->is_told = true;
+	ask_all(b);
+}
+
+int
+bookies_ask(struct bookies *b, struct hub *hub, void (*serve)(void *arg),
+    void *arg)
+{
+	*b = (struct bookies){.hub = hub, .serve = serve, .arg = arg};
+	b->timer = bk_timer_new(hub->session->loop, again, b);
+	if (b->timer == NULL)
+		return (-1);
+	ask_all(b);
+	return (0);
+}
+
+void
+bookies_fini(struct bookies *b)
+{
+	bk_timer_free(b->timer);
+}

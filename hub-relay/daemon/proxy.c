@@ -1,0 +1,150 @@
+/* proxy.c - bytes from descriptor 0 to a hub, and back. */
+#include "hub-relay/daemon/proxy.h"
+
+#include "base/log.h"
+#include "loop/core/addr.h"
+#include "tool/connect/hubs.h"
+#include "tool/opt/common.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define DIAL_LIMIT (5 * BK_SECOND)
+
+struct way {
+	int from, to;
+	uint8_t bytes[65536];
+	size_t begin, end; /* of what is to be written */
+	bool is_over;
+};
+
+struct dialing {
+	int fd;
+	bool done;
+};
+
+static void
+on_dialed(void *arg, int fd, int error)
+{
+	struct dialing *d = arg;
+
+	d->fd = fd;
+	d->done = true;
+	errno = error;
+}
+
+/* A connection to "tcp://HOST:PORT" or "unix:PATH"; -1 if nobody is there. */
+static int
+dial(struct bk_loop *loop, const char *address)
+{
+	struct dialing d = {.fd = -1};
+	struct bk_dial *dial = NULL;
+	char host[256];
+	uint16_t port;
+
+	if (strncmp(address, "unix:", 5) == 0)
+		dial =
+		    bk_dial_unix(loop, address + 5, DIAL_LIMIT, on_dialed, &d);
+	else if (bk_addr_split(address + strlen("tcp://"), host, sizeof(host),
+		     &port) == 0)
+		dial = bk_dial(loop, host, port, DIAL_LIMIT, on_dialed, &d);
+	if (dial != NULL)
+		(void)bk_loop_run_until(loop, &d.done, BK_FOREVER);
+	return (d.fd);
+}
+
+/* Read or write what is possible without waiting. */
+static void
+move(struct way *w)
+{
+	ssize_t n;
+
+	if (w->begin == w->end) {
+		n = recv(w->from, w->bytes, sizeof(w->bytes), MSG_DONTWAIT);
+		if (n == 0 || (n == -1 && errno != EAGAIN && errno != EINTR)) {
+			w->is_over = true;
+			(void)shutdown(w->to, SHUT_WR);
+		}
+		w->begin = 0;
+		w->end = n > 0 ? (size_t)n : 0;
+	}
+	if (w->begin == w->end)
+		return;
+	n = send(w->to, w->bytes + w->begin, w->end - w->begin,
+	    MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (n > 0)
+		w->begin += (size_t)n;
+	else if (n == -1 && errno != EAGAIN && errno != EINTR) {
+		w->is_over = true;
+		(void)shutdown(w->from, SHUT_RD);
+	}
+}
+
+static void
+want(const struct way *w, struct pollfd *at)
+{
+	at->fd = -1;
+	if (w->is_over)
+		return;
+	at->fd = w->begin == w->end ? w->from : w->to;
+	at->events = w->begin == w->end ? POLLIN : POLLOUT;
+}
+
+static void
+relay(int hub)
+{
+	static struct way ways[2];
+	struct pollfd at[2];
+
+	ways[0].from = ways[1].to = STDIN_FILENO;
+	ways[0].to = ways[1].from = hub;
+	while (!ways[0].is_over || !ways[1].is_over) {
+		want(&ways[0], &at[0]);
+		want(&ways[1], &at[1]);
+		if (poll(at, 2, -1) == -1 && errno != EINTR)
+			return;
+		for (int i = 0; i < 2; i++)
+			if (at[i].fd != -1 && at[i].revents != 0)
+				move(&ways[i]);
+	}
+}
+
+/* A Unix socket serves whoever comes as its own user: not for a stranger, where it
+ * is said who may do what. */
+static bool
+is_open(const char *address)
+{
+	return (bk_common.peers_file == NULL ||
+	    strncmp(address, "unix:", 5) != 0 || bk_addr_is_unix(STDIN_FILENO));
+}
+
+int
+pass(const struct options *o)
+{
+	struct bk_hubs_config config = {.hub = o->hub,
+	    .cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file};
+	const struct bk_hub_events events = {0};
+	struct bk_hubs *hubs;
+	enum bk_status status = bk_hubs_open(&config, &events, NULL, &hubs);
+	int fd = -1;
+
+	if (status != BK_OK)
+		return (bk_status_exit(status));
+	for (size_t i = 0; i < hubs->naddresses && fd == -1; i++)
+		if (is_open(hubs->addresses[i]))
+			fd = dial(hubs->loop, hubs->addresses[i]);
+	bk_hubs_close(hubs);
+	if (fd == -1) {
+		bk_log(BK_LOG_ERROR,
+		    "cannot forward the connection: no hub is reachable");
+		return (EX_UNAVAILABLE);
+	}
+	relay(fd);
+	(void)close(fd);
+	return (EX_OK);
+}

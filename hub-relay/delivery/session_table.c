@@ -1,0 +1,163 @@
+/*
+ * session_table.c - a shard's connected subscribers: memory in chunks, so that they
+ * stay where they are and are known by a number; a hash table; and a list for
+ * each topic.
+ */
+#include "hub-relay/delivery/deliver_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define BUCKETS_FIRST 64
+#define LINES 128 /* two cache lines, which processors fetch together */
+
+_Static_assert(sizeof(struct attach) == LINES, "must fill two cache lines");
+
+static int
+grow_pool(struct deliver *d)
+{
+	struct attach **chunks, *chunk;
+
+	chunks =
+	    reallocarray(d->chunks, d->nchunks + 1, sizeof(struct attach *));
+	if (chunks == NULL)
+		return (-1);
+	d->chunks = chunks;
+	if ((chunk = aligned_alloc(LINES, POOL_CHUNK * sizeof(*chunk))) == NULL)
+		return (-1);
+	memset(chunk, 0, POOL_CHUNK * sizeof(*chunk));
+	chunks[d->nchunks++] = chunk;
+	return (0);
+}
+
+struct attach *
+attaches_new(struct deliver *d)
+{
+	struct attach *a;
+	uint32_t number = d->unused;
+
+	if (number != 0) {
+		d->unused = attach_at(d, number)->chain;
+	} else {
+		if (d->used == d->nchunks * POOL_CHUNK && grow_pool(d) == -1)
+			return (NULL);
+		number = ++d->used;
+	}
+	a = attach_at(d, number);
+	*a = (struct attach){.deliver = d, .number = number};
+	return (a);
+}
+
+void
+attaches_unused(struct attach *a)
+{
+	attach_become(a, ATTACH_FREE);
+	a->chain = a->deliver->unused;
+	a->deliver->unused = a->number;
+}
+
+static uint32_t *
+bucket(const struct deliver *d, uint32_t topic, uint32_t subscriber)
+{
+	uint64_t hash =
+	    ((uint64_t)topic << 32 | subscriber) * UINT64_C(0x9e3779b97f4a7c15);
+
+	/* The highest bits are the best mixed. */
+	return (&d->buckets[(hash >> 32) * d->nbuckets >> 32]);
+}
+
+static int
+grow_buckets(struct deliver *d)
+{
+	uint32_t i, next, *place, *old = d->buckets, n = d->nbuckets;
+	struct attach *a;
+
+	if ((d->buckets = calloc(n == 0 ? BUCKETS_FIRST : (size_t)n * 2,
+		 sizeof(*old))) == NULL) {
+		d->buckets = old;
+		return (-1);
+	}
+	d->nbuckets = n == 0 ? BUCKETS_FIRST : n * 2;
+	for (i = 0; i < n; i++)
+		for (next = old[i]; next != 0;) {
+			a = attach_at(d, next);
+			next = a->chain;
+			place = bucket(d, a->topic, a->subscriber);
+			a->chain = *place;
+			*place = a->number;
+		}
+	free(old);
+	return (0);
+}
+
+int
+attaches_add(struct attach *a)
+{
+	struct deliver *d = a->deliver;
+	struct topic *topic = topics_at(d->topics, a->topic);
+	uint32_t *place;
+
+	if (d->count >= d->nbuckets && grow_buckets(d) == -1)
+		return (-1);
+	place = bucket(d, a->topic, a->subscriber);
+	a->chain = *place;
+	*place = a->number;
+	a->topic_next = topic->attached;
+	if (topic->attached != 0)
+		attach_at(d, topic->attached)->topic_prev = a->number;
+	topic->attached = a->number;
+	d->count++;
+	d->evicted += a->state == ATTACH_EVICTED;
+	return (0);
+}
+
+void
+attaches_remove(struct attach *a)
+{
+	struct deliver *d = a->deliver;
+	uint32_t *place = bucket(d, a->topic, a->subscriber);
+
+	while (*place != a->number)
+		place = &attach_at(d, *place)->chain;
+	*place = a->chain;
+	if (a->topic_next != 0)
+		attach_at(d, a->topic_next)->topic_prev = a->topic_prev;
+	if (a->topic_prev != 0)
+		attach_at(d, a->topic_prev)->topic_next = a->topic_next;
+	else
+		topics_at(d->topics, a->topic)->attached = a->topic_next;
+	d->count--;
+	d->evicted -= a->state == ATTACH_EVICTED;
+}
+
+struct attach *
+attaches_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
+    const struct client *evicted)
+{
+	struct attach *a;
+	uint32_t i;
+
+	if (topics_at(d->topics, topic)->attached == 0)
+		return (NULL);
+	for (i = *bucket(d, topic, subscriber); i != 0; i = a->chain) {
+		a = attach_at(d, i);
+		if (a->topic != topic || a->subscriber != subscriber)
+			continue;
+		if (evicted == NULL ?
+			a->state != ATTACH_EVICTED :
+			a->state == ATTACH_EVICTED && a->client == evicted)
+			return (a);
+	}
+	return (NULL);
+}
+
+void
+attaches_fini(struct deliver *d)
+{
+	uint32_t i;
+
+	for (i = 0; i < d->nchunks; i++)
+		free(d->chunks[i]);
+	free(d->chunks);
+	free(d->buckets);
+}

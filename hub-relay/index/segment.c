@@ -1,0 +1,163 @@
+/* segment.c - see segment.h. */
+#include "hub-relay/index/segment.h"
+
+#define VERSION 1
+#define HEAD 28
+#define SLOT 8 /* topic and offset */
+
+enum bk_status
+stretch_open(struct bk_bytes body, struct stretch *s)
+{
+	struct bk_cursor c;
+	uint32_t version;
+
+	bk_cursor_init(&c, body.data, body.len);
+	version = bk_cursor_u32(&c) >> 24;
+	s->number = bk_cursor_u32(&c);
+	s->low = bk_cursor_u32(&c);
+	s->end.ledger = bk_cursor_u32(&c);
+	s->end.entry = bk_cursor_u32(&c);
+	s->bytes = bk_cursor_u32(&c);
+	s->ntopics = bk_cursor_u32(&c);
+	if (c.failed)
+		return (BK_EBADMETA);
+	if (version != VERSION)
+		return (BK_ENEWER);
+	s->table = bk_cursor_bytes(&c, (size_t)s->ntopics * SLOT).data;
+	s->rows = bk_cursor_bytes(&c, bk_cursor_left(&c));
+	return (c.failed || s->number == 0 ? BK_EBADMETA : BK_OK);
+}
+
+bool
+stretch_in(const struct log_entry *entry, uint32_t number, struct stretch *s)
+{
+	struct entry_reader e;
+	struct record r;
+
+	if (entry_open(&e, entry->payload) != BK_OK)
+		return (false);
+	while (entry_next(&e, &r) == BK_OK)
+		if (r.type == REC_INDEX && stretch_open(r.body, s) == BK_OK &&
+		    s->number == number)
+			return (true);
+	return (false);
+}
+
+static uint32_t
+topic_at(const struct stretch *s, uint32_t i)
+{
+	return (bk_be32_get(s->table + (size_t)i * SLOT));
+}
+
+bool
+stretch_at(const struct stretch *s, uint32_t i, struct stretch_row *row)
+{
+	uint32_t offset = bk_be32_get(s->table + (size_t)i * SLOT + 4);
+	uint64_t back, n;
+
+	if (offset > s->rows.len)
+		return (false);
+	bk_cursor_init(&row->at, s->rows.data + offset, s->rows.len - offset);
+	back = bk_cursor_varint(&row->at);
+	n = bk_cursor_varint(&row->at);
+	if (row->at.failed || back >= s->number || n > UINT32_MAX)
+		return (false);
+	row->topic = topic_at(s, i);
+	row->before = back == 0 ? 0 : s->number - (uint32_t)back;
+	row->left = (uint32_t)n;
+	row->hit = (struct index_hit){.place = {s->low, 0}};
+	return (true);
+}
+
+bool
+stretch_find(const struct stretch *s, uint32_t topic, struct stretch_row *row)
+{
+	uint32_t low = 0, high = s->ntopics, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (topic_at(s, mid) < topic)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low < s->ntopics && topic_at(s, low) == topic &&
+	    stretch_at(s, low, row));
+}
+
+bool
+stretch_next(struct stretch_row *row)
+{
+	struct index_hit *h = &row->hit;
+	uint32_t ledgers, entry;
+
+	if (row->left == 0)
+		return (false);
+	row->left--;
+	ledgers = (uint32_t)bk_cursor_varint(&row->at);
+	entry = (uint32_t)bk_cursor_varint(&row->at);
+	h->place.ledger += ledgers;
+	h->place.entry = ledgers == 0 ? h->place.entry + entry : entry;
+	h->first = h->last + bk_cursor_varint(&row->at);
+	h->last = h->first + bk_cursor_varint(&row->at);
+	return (!row->at.failed);
+}
+
+/* Writing. */
+
+int
+stretch_begin(struct stretch_writer *w, const struct stretch *s,
+    struct bk_buf *out)
+{
+	size_t len = HEAD + (size_t)s->ntopics * SLOT;
+	uint8_t *p = bk_buf_reserve(out, len);
+
+	if (p == NULL)
+		return (-1);
+	*w = (struct stretch_writer){.out = out,
+	    .start = bk_buf_len(out),
+	    .low = s->low,
+	    .ntopics = s->ntopics};
+	bk_be32_put(p, VERSION << 24);
+	bk_be32_put(p + 4, s->number);
+	bk_be32_put(p + 8, s->low);
+	bk_be32_put(p + 12, s->end.ledger);
+	bk_be32_put(p + 16, s->end.entry);
+	bk_be32_put(p + 20, s->bytes);
+	bk_be32_put(p + 24, s->ntopics);
+	bk_buf_commit(out, len);
+	return (0);
+}
+
+int
+stretch_put_topic(struct stretch_writer *w, uint32_t topic, uint32_t back,
+    uint32_t nhits)
+{
+	size_t rows = w->start + HEAD + (size_t)w->ntopics * SLOT;
+	uint8_t *slot =
+	    bk_buf_head(w->out) + w->start + HEAD + (size_t)w->i++ * SLOT;
+
+	bk_be32_put(slot, topic);
+	bk_be32_put(slot + 4, (uint32_t)(bk_buf_len(w->out) - rows));
+	w->last = (struct index_hit){.place = {w->low, 0}};
+	return (bk_buf_put_varint(w->out, back) == 0 ?
+		bk_buf_put_varint(w->out, nhits) :
+		-1);
+}
+
+int
+stretch_put_hit(struct stretch_writer *w, const struct index_hit *hit)
+{
+	const struct index_hit *last = &w->last;
+	uint32_t ledgers = hit->place.ledger - last->place.ledger;
+	uint8_t bytes[40], *p = bytes;
+
+	p += bk_varint_put(p, ledgers);
+	p += bk_varint_put(p,
+	    ledgers == 0 ? hit->place.entry - last->place.entry :
+			   hit->place.entry);
+	p += bk_varint_put(p, hit->first - last->last);
+	p += bk_varint_put(p, hit->last - hit->first);
+	w->last = *hit;
+	return (bk_buf_put(w->out, bytes, (size_t)(p - bytes)));
+}

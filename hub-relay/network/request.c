@@ -1,0 +1,334 @@
+/*
+ * request.c - one frame of a client: what it asks for, and who has it.
+ *
+ * The topic's shard is ours: shard.c serves it. It is another hub's: the client
+ * is told where. It is changing hands: the request is held.
+ *
+ * A client that was sent from hub to hub is not sent on again before the store
+ * was read anew: Apache's clients give up after two redirects, or when they are
+ * sent back (spec/hedwig.md 2.2).
+ */
+#include "hub-relay/conn/client_impl.h"
+#include "hub-relay/core/region_wire.h"
+#include "hub-relay/ownership/ownership.h"
+#include "hub-relay/region/links.h"
+#include "hub-relay/shard/shard.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define REDIRECTS_MAX 2
+
+static void
+respond(struct client *c, uint64_t txn_id, const struct bk_buf *answer)
+{
+	client_respond(c,
+	    &(struct bk_hub_response){.txn_id = txn_id,
+		.answer = {bk_buf_head(answer), bk_buf_len(answer)}});
+}
+
+static void
+ask_owners(struct client *c, const struct bk_hub_request *r)
+{
+	struct bk_buf answer;
+
+	bk_buf_init(&answer);
+	if (own_map(c->server->hub->own, r->relay.len > 0, &answer) == -1)
+		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	else
+		respond(c, r->txn_id, &answer);
+	bk_buf_fini(&answer);
+}
+
+void
+request_tell_hub(struct client *c, uint64_t txn_id)
+{
+	struct hub *hub = c->server->hub;
+
+	client_answer(c, txn_id,
+	    own_takes_shards(hub->own) ? BK_HUB_OK : BK_HUB_DOWN, hub->id);
+}
+
+/* Another hub has taken a shard, or, with epoch 0, only wants to know who is
+ * here: the answer names us. */
+static void
+ask_lost(struct client *c, const struct bk_hub_request *r)
+{
+	struct hub *hub = c->server->hub;
+
+	client_is_hub(c);
+	if (r->epoch > 0 && r->shard < hub->region.nshards)
+		own_told(hub->own, r->shard, r->epoch);
+	request_tell_hub(c, r->txn_id);
+}
+
+/* The first shard of ours from the one asked for on. */
+static void
+ask_topics(struct client *c, struct bk_hub_request *r)
+{
+	struct hub *hub = c->server->hub;
+	const struct bk_hub_topics_page none = {0};
+	struct shard *ours;
+	const char *address;
+	struct bk_buf answer;
+
+	for (; r->shard < hub->region.nshards; r->shard++, r->cursor = 0)
+		if (own_find(hub->own, r->shard, &ours, &address) == OWN_OURS) {
+			shard_request(ours, c, r);
+			return;
+		}
+	bk_buf_init(&answer);
+	if (bk_hub_topics_page_put(&none, &answer) == -1)
+		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	else
+		respond(c, r->txn_id, &answer);
+	bk_buf_fini(&answer);
+}
+
+/* Whether the client has been at this address ("HOST:PORT:-1") already, or at so
+ * many that it would not go on. */
+static bool
+is_tried(const struct bk_hub_request *r, const char *address)
+{
+	return (r->ntried >= REDIRECTS_MAX ||
+	    (r->ntried > 0 && r->tried.len < strlen(address) &&
+		address[r->tried.len] == ':' &&
+		memcmp(address, r->tried.data, r->tried.len) == 0));
+}
+
+static void
+redirect(struct client *c, const struct bk_hub_request *r, const char *address)
+{
+	if (address[0] == '\0' ||
+	    (!c->guest.is_local && strncmp(address, "unix:", 5) == 0)) {
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "the topic's owner has no address that this client "
+		    "can use");
+		return;
+	}
+	c->server->counts.redirects++;
+	client_answer(c, r->txn_id, BK_HUB_ELSEWHERE, address);
+}
+
+/* A request for a topic of another hub. */
+static void
+serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
+    const char *address, struct bk_bytes frame, bool again)
+{
+	struct server *s = c->server;
+
+	if (r->op == BK_HUB_CONSUME)
+		return;
+	if (r->op == BK_HUB_CLOSE && (r->sub_flags & BK_SUB_OURS) == 0)
+		client_answer(c, r->txn_id, BK_HUB_OK, NULL);
+	else if (!is_tried(r, address))
+		redirect(c, r, address);
+	else if (again)
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "the hubs disagree about the topic's owner; try "
+		    "again later");
+	else {
+		moving_hold(s->moving, shard, c, r, frame);
+		own_look(s->hub->own, shard);
+	}
+}
+
+static void
+serve_ours(struct client *c, const struct bk_hub_request *r,
+    struct shard *shard)
+{
+	shard_request(shard, c, r);
+	if (r->op != BK_HUB_CONSUME && shard_full(shard))
+		bk_guest_pause(&c->guest, PAUSED_ROOM, true);
+}
+
+static void
+serve_topic(struct client *c, const struct bk_hub_request *r,
+    struct bk_bytes frame, bool again)
+{
+	struct server *s = c->server;
+	uint32_t shard = bk_region_shard(&s->hub->region, r->topic);
+	enum own_state state;
+	struct shard *ours;
+	const char *address;
+
+	state = own_find(s->hub->own, shard, &ours, &address);
+	if (r->op != BK_HUB_CONSUME && moving_has(s->moving, shard))
+		state = OWN_MOVING;
+	switch (state) {
+	case OWN_OURS:
+		serve_ours(c, r, ours);
+		break;
+	case OWN_THEIRS:
+		serve_theirs(c, r, shard, address, frame, again);
+		break;
+	case OWN_MOVING:
+		moving_hold(s->moving, shard, c, r, frame);
+		break;
+	}
+}
+
+/* What its line in the file of known peers has to allow. Every client may know
+ * where topics are. */
+static bool
+is_permitted(struct client *c, const struct bk_hub_request *r)
+{
+	bool publishes = r->op == BK_HUB_PUBLISH ||
+	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
+
+	switch (r->ask) {
+	case BK_ASK_NONE:
+		return (bk_guest_may(&c->guest,
+		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
+	case BK_ASK_OWNERS:
+		return (true);
+	case BK_ASK_TOPIC:
+	case BK_ASK_TOPICS:
+	case BK_ASK_KEEP:
+	case BK_ASK_REGIONS:
+		return (bk_guest_may(&c->guest, BK_MAY_ADMIN, r->topic));
+	default:
+		return (bk_guest_may(&c->guest, BK_MAY_RELAY, r->topic));
+	}
+}
+
+static void
+forbid(struct client *c, const struct bk_hub_request *r)
+{
+	static const char text[] = "not permitted";
+
+	if (r->op != BK_HUB_CONSUME)
+		client_respond(c,
+		    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
+			.txn_id = r->txn_id,
+			.text = {(const uint8_t *)text, strlen(text)},
+			.forbidden = true});
+}
+
+static void
+ask_regions(struct client *c, const struct bk_hub_request *r)
+{
+	struct bk_buf answer;
+
+	bk_buf_init(&answer);
+	if (links_states(c->server->hub->links, &answer) == -1)
+		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	else
+		respond(c, r->txn_id, &answer);
+	bk_buf_fini(&answer);
+}
+
+/* Whether a connection is that of a region: by its key, or, where the file of peers
+ * says so, by its word. */
+static bool
+is_region(const struct client *c, struct bk_bytes relay)
+{
+	const struct bk_trust *trust = c->server->hub->trust;
+	const uint8_t *key = bk_conn_peer_key(c->guest.conn);
+	char name[BK_REGION_NAME_MAX + 1] = "";
+	struct bk_relay who;
+
+	if (bk_relay_decode(relay, &who) == BK_OK &&
+	    who.region.len < sizeof(name) && who.region.len > 0)
+		memcpy(name, who.region.data, who.region.len);
+	return (c->guest.is_local ||
+	    (key != NULL ? bk_trust_expects(trust, name, key) :
+			   bk_trust_way(trust, name) == BK_WAY_PLAIN));
+}
+
+/* Hubs of other regions, who name the shard. */
+static void
+serve_region(struct client *c, const struct bk_hub_request *r)
+{
+	struct hub *hub = c->server->hub;
+	struct shard *ours;
+	const char *address;
+
+	if (r->ask == BK_ASK_FOLLOW && !is_region(c, r->relay)) {
+		client_answer(c, r->txn_id, BK_HUB_UNEXPECTED,
+		    "the peers file there says another key of this region, or "
+		    "none");
+		return;
+	}
+	client_is_hub(c);
+	if (r->shard < hub->region.nshards &&
+	    own_find(hub->own, r->shard, &ours, &address) == OWN_OURS)
+		shard_request(ours, c, r);
+	else if (r->ask == BK_ASK_FOLLOW)
+		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		    "another hub owns the shard");
+}
+
+static void
+serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
+    bool again)
+{
+	if (!is_permitted(c, r)) {
+		forbid(c, r);
+		return;
+	}
+	switch (r->ask) {
+	case BK_ASK_OWNERS:
+		ask_owners(c, r);
+		break;
+	case BK_ASK_LOST:
+		ask_lost(c, r);
+		break;
+	case BK_ASK_TOPICS:
+		ask_topics(c, r);
+		break;
+	case BK_ASK_FOLLOW:
+	case BK_ASK_INTEREST:
+	case BK_ASK_CONFIRM:
+		serve_region(c, r);
+		break;
+	case BK_ASK_REGIONS:
+		ask_regions(c, r);
+		break;
+	default:
+		serve_topic(c, r, frame, again);
+		break;
+	}
+}
+
+static void
+refuse(struct client *c, const struct bk_hub_request *r)
+{
+	char text[40] = "malformed request";
+
+	if (r->op == BK_HUB_START_DELIVERY || r->op == BK_HUB_STOP_DELIVERY)
+		(void)snprintf(text, sizeof(text), "Request type %d unknown",
+		    (int)r->op);
+	client_answer(c, r->txn_id, BK_HUB_MALFORMED, text);
+}
+
+static bool
+decode_and_serve(struct client *c, struct bk_bytes frame, bool again)
+{
+	struct bk_hub_request r;
+	enum bk_status status =
+	    bk_hub_request_decode(frame.data, frame.len, &r);
+
+	if (status != BK_OK && status != BK_EBADREQ)
+		return (false);
+	if (status == BK_EBADREQ || r.op == BK_HUB_START_DELIVERY ||
+	    r.op == BK_HUB_STOP_DELIVERY)
+		refuse(c, &r);
+	else
+		serve(c, &r, frame, again);
+	return (true);
+}
+
+bool
+request_serve(struct client *c, const uint8_t *payload, size_t len)
+{
+	return (decode_and_serve(c, (struct bk_bytes){payload, len}, false));
+}
+
+void
+request_again(struct client *c, const uint8_t *payload, size_t len)
+{
+	if (client_out(c) != NULL)
+		(void)decode_and_serve(c, (struct bk_bytes){payload, len},
+		    true);
+}

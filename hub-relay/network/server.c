@@ -1,0 +1,275 @@
+/* server.c - connections: what each tells, what they may cost, and what becomes of
+ * all of them. */
+#include "hub-relay/network/server.h"
+
+#include "hub-relay/conn/client_impl.h"
+#include "hub-relay/delivery/deliver.h"
+#include "hub-relay/ownership/peers.h"
+#include "hub-relay/region/repl_source.h"
+
+#include <stdlib.h>
+
+#define FRAME_LIMIT (30 * BK_SECOND) /* for a frame once begun */
+
+/* Untaken by one connection, and by all of them: subscribers who do not read
+ * must not cost more than that, however many they are. */
+#define OUT_HIGH ((size_t)8 << 20)
+#define OUT_LOW ((size_t)16 * 1024)
+#define OUT_ALL ((size_t)256 << 20)
+
+/* It may take more than it could. */
+static void
+resume(struct client *c)
+{
+	if (client_full(c))
+		return;
+	bk_guest_pause(&c->guest, PAUSED_OUTPUT, false);
+	deliver_client_drained(c);
+	feed_client_drained(c);
+}
+
+/* A connection that was full by the old measure may not be by the new one, and
+ * nobody else would say so. */
+static void
+measure(struct server *s)
+{
+	size_t before = s->guests.config.out_high, high = OUT_HIGH;
+	struct client *c;
+
+	while (high > OUT_LOW && high * s->guests.n > OUT_ALL)
+		high /= 2;
+	s->guests.config.out_high = high;
+	if (high > before)
+		TAILQ_FOREACH(c, &s->all, all)
+			resume(c);
+}
+
+/* End it at once: its subscribers are detached, answers on their way find it
+ * gone. */
+static void
+drop(struct client *c)
+{
+	struct server *s = c->server;
+
+	deliver_client_gone(c);
+	feed_client_gone(c);
+	bk_conn_free(c->guest.conn);
+	c->guest.conn = NULL;
+	TAILQ_REMOVE(&s->all, c, all);
+	if (c->is_hub)
+		s->nhubs--;
+	bk_guests_left(&s->guests);
+	measure(s);
+	c->is_over = false;
+	client_unref(c);
+}
+
+/* What a connection tells, always from the loop. */
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct client *c = arg;
+
+	if (!request_serve(c, payload, len)) {
+		bk_guest_blame(&c->guest,
+		    "the frame is not a valid Hedwig request");
+		client_end(c, NULL);
+	}
+	return (true);
+}
+
+static void
+on_batch_end(void *arg)
+{
+	struct client *c = arg;
+
+	if (!c->is_hub)
+		c->server->guests.active = bk_clock_now();
+}
+
+/* Answers on their way still leave, also to a peer whose last frame was bad. */
+static bool
+on_input_over(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct client *c = arg;
+
+	if (why != BK_CONN_EOF)
+		bk_guest_blame(&c->guest, what);
+	deliver_client_gone(c);
+	feed_client_gone(c);
+	c->is_over = true;
+	return (c->refs > 1);
+}
+
+static void
+on_drained(void *arg)
+{
+	resume(arg);
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct client *c = arg;
+
+	bk_guest_over(&c->guest, why, what);
+	drop(c);
+}
+
+static const struct bk_conn_events events = {
+    .frame = on_frame,
+    .input_over = on_input_over,
+    .batch_end = on_batch_end,
+    .drained = on_drained,
+    .end = on_end,
+};
+
+static int
+take(void *arg, int fd)
+{
+	struct server *s = arg;
+	struct client *c = calloc(1, sizeof(*c));
+
+	if (c == NULL || bk_guest_init(&c->guest, &s->guests, fd, c) == -1) {
+		free(c);
+		return (-1);
+	}
+	c->server = s;
+	c->refs = 1;
+	attach_list_init(&c->attached);
+	TAILQ_INSERT_TAIL(&s->all, c, all);
+	measure(s);
+	return (0);
+}
+
+/* The server. */
+
+/* A subscriber may take its time with what it got (it stops reading for as long
+ * as it works): there is no limit for taking something. */
+struct server *
+server_new(struct hub *hub, size_t max_connections)
+{
+	struct server *s = calloc(1, sizeof(*s));
+
+	if (s == NULL)
+		return (NULL);
+	s->hub = hub;
+	s->guests = (struct bk_guests){
+	    .loop = hub->session->loop,
+	    .trust = hub->trust,
+	    .envelope = &bk_hub_envelope,
+	    .config =
+		{
+		    .max_frame = BK_HUB_FRAME_MAX,
+		    .out_high = OUT_HIGH,
+		    .frame_timeout = FRAME_LIMIT,
+		},
+	    .events = &events,
+	    .serve = take,
+	    .arg = s,
+	    .max = max_connections,
+	};
+	s->peers_generation = bk_trust_generation(hub->trust);
+	TAILQ_INIT(&s->all);
+	s->moving = moving_new(hub);
+	if (bk_guests_init(&s->guests) == -1 || s->moving == NULL) {
+		server_free(s);
+		return (NULL);
+	}
+	return (s);
+}
+
+void
+server_free(struct server *s)
+{
+	struct client *c;
+
+	if (s == NULL)
+		return;
+	moving_free(s->moving);
+	while ((c = TAILQ_FIRST(&s->all)) != NULL)
+		drop(c);
+	bk_guests_fini(&s->guests);
+	free(s);
+}
+
+void
+server_settled(struct server *s, uint32_t shard)
+{
+	moving_settled(s->moving, shard);
+}
+
+void
+server_room(struct server *s)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &s->all, all)
+		bk_guest_pause(&c->guest, PAUSED_ROOM, false);
+}
+
+void
+server_tell_hubs(struct server *s)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &s->all, all)
+		if (c->is_hub)
+			request_tell_hub(c, PEERS_GREETING);
+}
+
+void
+server_peers_again(struct server *s)
+{
+	uint64_t generation = bk_trust_generation(s->hub->trust);
+	struct client *c;
+
+	if (generation == s->peers_generation)
+		return;
+	s->peers_generation = generation;
+	TAILQ_FOREACH(c, &s->all, all)
+		if (!bk_guest_is_free(&c->guest))
+			client_end(c,
+			    "the permissions in the peers file have "
+			    "changed");
+}
+
+void
+server_end_subscribers(struct server *s, const char *why)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &s->all, all)
+		if (!attach_list_empty(&c->attached))
+			client_end(c, why);
+}
+
+void
+server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
+    void *arg)
+{
+	struct client *c;
+
+	bk_guests_stop(&s->guests, limit, stopped, arg);
+	TAILQ_FOREACH(c, &s->all, all)
+		client_end(c, NULL);
+}
+
+struct bk_guests *
+server_guests(struct server *s)
+{
+	return (&s->guests);
+}
+
+size_t
+server_clients(const struct server *s)
+{
+	return (s->guests.n - s->nhubs);
+}
+
+void
+server_counts(const struct server *s, struct server_counts *counts)
+{
+	*counts = s->counts;
+}

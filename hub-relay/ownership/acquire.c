@@ -1,0 +1,302 @@
+/*
+ * acquire.c - how a shard becomes ours, and how it ceases to be.
+ *
+ * Taking: make sure that the owner is not just too new for our list of hubs;
+ * read the node; change it (claim.h); open the shard. Whatever fails on the way,
+ * the node is read again and own_decide() begins anew, after a pause that grows.
+ */
+#include "base/log.h"
+#include "hub-relay/ownership/ownership_impl.h"
+#include "hub-relay/persistence/log.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PAUSE_MIN (100 * BK_MS)
+#define PAUSE_MAX (5 * BK_SECOND)
+#define AFTER_LOSS (30 * BK_SECOND)
+#define ERROR_LIFETIME (30 * BK_SECOND)
+
+static void on_current(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply);
+
+/* Nothing is under way any more: what does the store say? */
+static void
+back(struct slot *s)
+{
+	s->own->ntaking--;
+	s->state = SLOT_OTHER;
+	slot_read(s);
+}
+
+static void
+failed(struct slot *s, enum bk_status why)
+{
+	int64_t pause = PAUSE_MIN << (s->failures < 6 ? s->failures : 6);
+
+	if (s->failures++ == 3)
+		bk_log(BK_LOG_WARNING, "shard %u: cannot be served: %s",
+		    slot_number(s), bk_status_text(why));
+	s->not_before =
+	    bk_clock_now() + (pause < PAUSE_MAX ? pause : PAUSE_MAX);
+	own_looked(s);
+	back(s);
+}
+
+void
+slot_set_error(struct slot *s, enum bk_status status, const char *text)
+{
+	if (!log_is_damage(status) && status != BK_EUNDECIDED)
+		return;
+	(void)snprintf(s->error, sizeof(s->error),
+	    "shard %u: cannot be served: %s", slot_number(s),
+	    text[0] != '\0' ? text : bk_status_text(status));
+	s->error_until = bk_clock_now() + ERROR_LIFETIME;
+}
+
+const char *
+own_error(const struct own *o, uint32_t shard)
+{
+	const struct slot *s = &o->slots[shard];
+
+	return (bk_clock_now() < s->error_until ? s->error : NULL);
+}
+
+/* The shard's events. */
+
+static void
+on_opened(void *arg, enum bk_status status)
+{
+	struct slot *s = arg;
+	struct own *o = s->own;
+
+	if (status != BK_OK) {
+		slot_set_error(s, status, shard_error(s->shard));
+		shard_free(s->shard);
+		s->shard = NULL;
+		o->unable_since = bk_clock_now();
+		failed(s, status);
+		return;
+	}
+	o->ntaking--;
+	s->state = SLOT_OURS;
+	bk_log(BK_LOG_DEBUG,
+	    "shard %u: now served by this hub, in epoch %" PRIu64,
+	    slot_number(s), s->epoch);
+	s->failures = 0;
+	s->error_until = 0;
+	o->hub->counts.taken++;
+	own_changed(s);
+	own_looked(s);
+	o->events.settled(o->arg, slot_number(s));
+	own_decide_all(o); /* others may have waited for their turn */
+}
+
+static void
+on_lost(void *arg, enum bk_status status)
+{
+	struct slot *s = arg;
+	struct own *o = s->own;
+
+	shard_free(s->shard);
+	s->shard = NULL;
+	o->hub->counts.lost++;
+	/* What befalls all at once monitor.c tells in one line. */
+	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
+	    "shard %u: this hub lost ownership: %s", slot_number(s),
+	    bk_status_text(status));
+	if (status == BK_EFENCED)
+		s->not_back = bk_clock_now() + AFTER_LOSS;
+	if (status == BK_EOUTCOME || status == BK_ETIMEOUT)
+		o->unable_since = bk_clock_now();
+	s->state = SLOT_OTHER;
+	own_changed(s);
+	slot_read(s);
+}
+
+static void
+on_room(void *arg)
+{
+	struct slot *s = arg;
+
+	s->own->events.room(s->own->arg);
+}
+
+static const struct shard_events shard_events = {
+    .opened = on_opened,
+    .lost = on_lost,
+    .room = on_room,
+};
+
+/* Taking. */
+
+static void
+on_claimed(void *arg, enum bk_status status, struct claim *c)
+{
+	struct slot *s = arg;
+	struct own *o = s->own;
+	char former[BK_HUB_ID + 1];
+
+	if (status != BK_OK) {
+		s->claim = NULL;
+		if (status == BK_EVERSION)
+			back(s);
+		else
+			failed(s, status);
+		return;
+	}
+	(void)strlcpy(former, s->owner, sizeof(former));
+	if (strcmp(former, o->self.id) == 0)
+		former[0] = '\0';
+	(void)strlcpy(s->former, former, sizeof(s->former));
+	slot_note(s, o->self.id, claim_at(c)->epoch);
+	s->claim = c;
+	s->shard = shard_open(o->hub, c, &shard_events, s);
+	if (s->shard == NULL) {
+		claim_free(c);
+		s->claim = NULL;
+		failed(s, BK_ENOMEM);
+		return;
+	}
+	s->claim = NULL;
+	s->state = SLOT_OPENING;
+	own_tell(s);
+}
+
+static void
+claim_now(struct slot *s, const struct bk_shard *at, int32_t version)
+{
+	struct own *o = s->own;
+
+	s->claim = claim_take(o->tree, slot_number(s), at, version, o->self.id,
+	    on_claimed, s);
+}
+
+static void
+on_current(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct slot *s = arg;
+	struct bk_shard at = {0};
+	bool same;
+
+	if (!own_answered(s->own, status))
+		return;
+	if (status == BK_ENONODE && s->epoch == 0) {
+		claim_now(s, &at, -1);
+		return;
+	}
+	if (status == BK_OK)
+		status = bk_shard_decode(reply->data, &at);
+	if (status != BK_OK) {
+		failed(s, status);
+		return;
+	}
+	same = at.epoch == s->epoch && strcmp(at.owner, s->owner) == 0;
+	if (same)
+		claim_now(s, &at, reply->stat.version);
+	else
+		back(s);
+	bk_shard_fini(&at);
+}
+
+static void
+read_current(struct slot *s)
+{
+	char path[BK_PATH_MAX + 1];
+
+	(void)bk_shard_path(s->own->tree, slot_number(s), path);
+	own_call(s->own);
+	bk_meta_get(s->own->tree->meta, path, BK_NO_WATCH, on_current, s);
+}
+
+/* A hub is listed before it takes anything: if its node is there, then our list
+ * is late. */
+static void
+on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct slot *s = arg;
+
+	(void)reply;
+	if (!own_answered(s->own, status))
+		return;
+	if (status == BK_ENONODE)
+		read_current(s);
+	else
+		failed(s, status == BK_OK ? BK_EHELD : status);
+}
+
+void
+slot_take(struct slot *s)
+{
+	struct own *o = s->own;
+	char path[BK_PATH_MAX + 1];
+
+	s->state = SLOT_TAKING;
+	o->ntaking++;
+	bk_log(BK_LOG_DEBUG, "shard %u: taking ownership (previous owner: %s)",
+	    slot_number(s), s->owner[0] != '\0' ? s->owner : "none");
+	if (s->owner[0] == '\0' || strcmp(s->owner, o->self.id) == 0 ||
+	    peers_state(o->peers, s->owner) == PEER_DEAD) {
+		read_current(s);
+		return;
+	}
+	(void)bk_hub_path(o->tree, s->owner, path);
+	own_call(o);
+	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_owner, s);
+}
+
+/* Ceasing. */
+
+static void
+on_released(void *arg, enum bk_status status)
+{
+	struct slot *s = arg;
+	struct own *o = s->own;
+
+	shard_free(s->shard);
+	s->shard = NULL;
+	s->state = SLOT_OTHER;
+	if (status == BK_OK) {
+		o->hub->counts.released++;
+		slot_note(s, "", s->epoch);
+	}
+	own_changed(s);
+	slot_read(s);
+	own_decide_all(o);
+}
+
+void
+slot_release(struct slot *s)
+{
+	bk_log(BK_LOG_DEBUG, "shard %u: releasing ownership", slot_number(s));
+	s->state = SLOT_LEAVING;
+	own_changed(s);
+	shard_release(s->shard, on_released, s);
+}
+
+/* Its log and its claim will say so too; its clients are to know it now. */
+void
+slot_lose(struct slot *s)
+{
+	struct own *o = s->own;
+
+	bk_log(BK_LOG_WARNING, "shard %u: another hub has taken ownership",
+	    slot_number(s));
+	o->hub->counts.lost++;
+	s->not_back = bk_clock_now() + AFTER_LOSS;
+	if (s->state == SLOT_OPENING)
+		o->ntaking--;
+	slot_release(s);
+}
+
+void
+slot_drop(struct slot *s)
+{
+	slot_unwatch(s);
+	claim_free(s->claim);
+	shard_free(s->shard);
+	s->claim = NULL;
+	s->shard = NULL;
+}

@@ -1,0 +1,150 @@
+/* owner_map.c - who has which shard, as others are told. */
+#include "hub-relay/ownership/ownership_impl.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NOBODY 0xffff
+
+/* The owner that can be told: it is listed and answers. */
+static const struct bk_hub_info *
+owner(const struct slot *s)
+{
+	const struct own *o = s->own;
+	const struct bk_hub_info *info = bk_hub_list_find(o->list, s->owner);
+	enum peer_state state = peers_state(o->peers, s->owner);
+
+	return (state == PEER_DEAD || state == PEER_SILENT ? NULL : info);
+}
+
+enum own_state
+own_find(struct own *o, uint32_t shard, struct shard **ours,
+    const char **address)
+{
+	struct slot *s = &o->slots[shard];
+	const struct bk_hub_info *info;
+
+	if (o->is_cut_off)
+		return (OWN_MOVING);
+	if (s->state == SLOT_OURS) {
+		*ours = s->shard;
+		return (OWN_OURS);
+	}
+	if (s->state != SLOT_OTHER || s->owner[0] == '\0' ||
+	    strcmp(s->owner, o->self.id) == 0 || (info = owner(s)) == NULL)
+		return (OWN_MOVING);
+	/* Java splits at each colon: it has no use for an IPv6 address. */
+	if (info->tcp[0] != '\0' && info->tcp[0] != '[')
+		(void)snprintf(o->address, sizeof(o->address), "%s:-1",
+		    info->tcp);
+	else if (info->unix_path[0] != '\0')
+		(void)snprintf(o->address, sizeof(o->address), "unix:%s",
+		    info->unix_path);
+	else
+		o->address[0] = '\0';
+	*address = o->address;
+	return (OWN_THEIRS);
+}
+
+void
+own_look(struct own *o, uint32_t shard)
+{
+	slot_read(&o->slots[shard]);
+}
+
+/* The same at all hubs that have read the same nodes: an owner that comes or
+ * goes adds one. */
+static uint64_t
+version(const struct own *o)
+{
+	uint64_t sum = 0;
+	uint32_t i;
+
+	for (i = 0; i < o->hub->region.nshards; i++)
+		sum += 2 * o->slots[i].epoch + (o->slots[i].owner[0] == '\0');
+	return (sum);
+}
+
+static int
+put_hubs(const struct own *o, bool outside, struct bk_buf *hubs)
+{
+	size_t i;
+	int r = 0;
+
+	for (i = 0; i < bk_hub_list_count(o->list) && r == 0; i++) {
+		const struct bk_hub_info *h = bk_hub_list_at(o->list, i);
+
+		if (outside && h->outside[0] != '\0')
+			r = bk_buf_printf(hubs, "tcp://%s\n", h->outside);
+		else if (h->tcp[0] != '\0')
+			r = bk_buf_printf(hubs, "tcp://%s\n", h->tcp);
+		else
+			r = bk_buf_printf(hubs, "unix:%s\n", h->unix_path);
+	}
+	return (r);
+}
+
+/* Its place in the list, or NOBODY. */
+static uint16_t
+place(const struct own *o, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < bk_hub_list_count(o->list) && i < NOBODY; i++)
+		if (strcmp(bk_hub_list_at(o->list, i)->id, id) == 0)
+			return ((uint16_t)i);
+	return (NOBODY);
+}
+
+/* What we lost without having read to whom is not ours. Clients of a shard
+ * that cannot be opened are directed here, so that they learn the reason. */
+static uint16_t
+owner_index(const struct slot *s)
+{
+	if (s->state != SLOT_OURS &&
+	    (s->state != SLOT_OTHER || strcmp(s->owner, s->own->self.id) == 0 ||
+		owner(s) == NULL))
+		return (own_error(s->own, slot_number(s)) != NULL ?
+			place(s->own, s->own->self.id) :
+			NOBODY);
+	return (place(s->own, s->owner));
+}
+
+static int
+put_owners(const struct own *o, struct bk_buf *owners)
+{
+	uint32_t i;
+
+	for (i = 0; i < o->hub->region.nshards; i++)
+		if (bk_buf_put_u16(owners, owner_index(&o->slots[i])) == -1)
+			return (-1);
+	return (0);
+}
+
+int
+own_map(struct own *o, bool outside, struct bk_buf *answer)
+{
+	const struct bk_region *region = &o->hub->region;
+	uint16_t self = place(o, o->self.id);
+	struct bk_buf owners, hubs;
+	int r = -1;
+
+	bk_buf_init(&owners);
+	bk_buf_init(&hubs);
+	if (put_owners(o, &owners) == 0 && put_hubs(o, outside, &hubs) == 0)
+		r = bk_hub_owners_put(
+		    &(struct bk_hub_owners){
+			.region = {(const uint8_t *)region->name,
+			    strlen(region->name)},
+			.key = {region->key, sizeof(region->key)},
+			.nshards = region->nshards,
+			.version = version(o),
+			.self = self == NOBODY ? 0 : self + 1U,
+			.owners = {bk_buf_head(&owners), bk_buf_len(&owners)},
+			.hubs = {bk_buf_head(&hubs), bk_buf_len(&hubs)},
+		    },
+		    answer);
+	bk_buf_fini(&owners);
+	bk_buf_fini(&hubs);
+	return (r);
+}

@@ -1,0 +1,444 @@
+/*
+ * ownership.c - who is to have which shard, by what is known of hubs and nodes.
+ *
+ * A shard is free when its node names nobody, or a hub that does not live. Then
+ * the hubs take their turn by the hash of (shard, hub id), the highest at once,
+ * each further one TURN later: should a hub be stopped that is still listed, the
+ * next one has the shard. Who gave it up itself is last.
+ */
+#include "base/log.h"
+#include "hub-relay/ownership/ownership_impl.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TURN (3 * BK_SECOND)
+#define TAKING_MAX 32 /* at a time: each reads its log as fast as it can */
+#define HEIR_LIMIT (5 * BK_SECOND)
+#define BALANCE_EVERY (60 * BK_SECOND)
+#define AFTER_FAILURE (60 * BK_SECOND)
+#define BALANCE_CALM (2 * BK_SECOND) /* after the last change of the list */
+
+/* Who is to have it. */
+
+/* Whether a hub is listed and not proven dead. */
+static bool
+is_alive(const struct own *o, const char *id)
+{
+	return (strcmp(id, o->self.id) == 0 ||
+	    (bk_hub_list_find(o->list, id) != NULL &&
+		peers_state(o->peers, id) != PEER_DEAD));
+}
+
+static uint64_t
+weight(const struct slot *s, const char *id)
+{
+	uint8_t text[4 + BK_HUB_ID], hash[crypto_shorthash_BYTES];
+
+	bk_be32_put(text, slot_number(s));
+	memcpy(text + 4, id, BK_HUB_ID);
+	(void)crypto_shorthash(hash, text, sizeof(text),
+	    s->own->hub->region.key);
+	return (bk_be64_get(hash));
+}
+
+/* Whether a hub takes shards. */
+static bool
+takes(const struct own *o, const char *id)
+{
+	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
+}
+
+/* How many others come before us. */
+static unsigned
+rank(const struct slot *s)
+{
+	const struct own *o = s->own;
+	bool last = o->is_drained || strcmp(s->gave, o->self.id) == 0;
+	uint64_t ours = weight(s, o->self.id);
+	unsigned before = 0;
+	size_t i;
+
+	for (i = 0; i < bk_hub_list_count(o->list); i++) {
+		const char *id = bk_hub_list_at(o->list, i)->id;
+
+		if (strcmp(id, o->self.id) != 0 && strcmp(id, s->gave) != 0 &&
+		    takes(o, id) && (last || weight(s, id) > ours))
+			before++;
+	}
+	return (before);
+}
+
+static bool
+is_free(const struct slot *s)
+{
+	return (s->owner[0] == '\0' || strcmp(s->owner, s->own->self.id) == 0 ||
+	    !is_alive(s->own, s->owner));
+}
+
+void
+own_looked(struct slot *s)
+{
+	struct own *o = s->own;
+
+	if (s->looked)
+		return;
+	s->looked = true;
+	if (--o->unlooked == 0)
+		o->events.ready(o->arg);
+}
+
+void
+own_changed(struct slot *s)
+{
+	s->free_since = 0;
+}
+
+/* Whether a shard that we gave up is about to be taken by another hub: until
+ * then its requests are held here. */
+static bool
+has_heir(const struct slot *s)
+{
+	const struct own *o = s->own;
+
+	return (s->state == SLOT_OTHER && s->owner[0] == '\0' &&
+	    strcmp(s->gave, o->self.id) == 0 && peers_take(o->peers) &&
+	    bk_clock_now() - o->leaving_since < HEIR_LIMIT);
+}
+
+/* Leaving: shards that have just become ours go too, and then the hub. */
+static void
+leave(struct own *o)
+{
+	uint32_t i, busy = 0;
+
+	for (i = 0; i < o->hub->region.nshards; i++) {
+		if (o->slots[i].state == SLOT_OURS)
+			slot_release(&o->slots[i]);
+		busy += has_heir(&o->slots[i]) ||
+		    o->slots[i].state == SLOT_TAKING ||
+		    o->slots[i].state == SLOT_OPENING ||
+		    o->slots[i].state == SLOT_LEAVING;
+	}
+	if (busy == 0)
+		own_unregister(o);
+}
+
+void
+own_decide(struct slot *s)
+{
+	struct own *o = s->own;
+	int64_t now = bk_clock_now();
+	unsigned before;
+
+	if (o->left != NULL) {
+		leave(o);
+		return;
+	}
+	if (s->state != SLOT_OTHER || !o->list_known || !o->registered)
+		return;
+	if (!is_free(s)) {
+		s->free_since = 0;
+		own_looked(s);
+		return;
+	}
+	if (s->free_since == 0)
+		s->free_since = now;
+	before = rank(s);
+	if (before > 0)
+		own_looked(s);
+	if (now < s->not_back && strcmp(s->owner, o->self.id) != 0 &&
+	    bk_hub_list_find(o->list, s->owner) != NULL)
+		return;
+	if (now - s->free_since >= before * TURN && now >= s->not_before &&
+	    o->ntaking < TAKING_MAX)
+		slot_take(s);
+}
+
+void
+own_decide_all(struct own *o)
+{
+	uint32_t i;
+
+	if (o->left != NULL) {
+		leave(o);
+		return;
+	}
+	for (i = 0; i < o->hub->region.nshards; i++)
+		if (!o->slots[i].reading)
+			own_decide(&o->slots[i]);
+}
+
+static bool
+is_giving(const struct own *o)
+{
+	uint32_t i;
+
+	for (i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_LEAVING)
+			return (true);
+	return (false);
+}
+
+static uint32_t
+give_away(struct own *o, bool all)
+{
+	uint32_t i, n = 0;
+
+	for (i = 0; i < o->hub->region.nshards; i++) {
+		struct slot *s = &o->slots[i];
+
+		if (s->state != SLOT_OURS || rank(s) == 0 ||
+		    (!all && shard_is_entangled(s->shard)))
+			continue;
+		/* Positions that are not stored would be lost with it. */
+		if (shard_is_stuck(s->shard) && !o->is_drained)
+			continue;
+		slot_release(s);
+		n++;
+	}
+	return (n);
+}
+
+/* What others are to have goes to them in one batch, but for shards whose
+ * subscribers share a connection with those of other topics: that ends with any of
+ * them, so they go last, and all find the others in their new place. */
+void
+own_balance(struct own *o, int64_t now)
+{
+	bool all = o->rest_is_due;
+	uint32_t n;
+
+	if (o->left != NULL || o->ntaking > 0 || is_giving(o) ||
+	    now - o->list_changed < BALANCE_CALM ||
+	    (!all && o->balanced != 0 && now - o->balanced < BALANCE_EVERY))
+		return;
+	n = give_away(o, all);
+	if (n == 0 && !all)
+		n = give_away(o, all = true);
+	o->rest_is_due = !all;
+	if (n == 0)
+		return;
+	o->balanced = now;
+	bk_log(BK_LOG_INFO, "rebalancing: releasing %u shards to other hubs",
+	    n);
+}
+
+/* What other hubs say. */
+
+void
+own_settle_all(struct own *o, const char *owner)
+{
+	uint32_t i;
+
+	for (i = 0; i < o->hub->region.nshards; i++)
+		if (owner == NULL ||
+		    (o->slots[i].state == SLOT_OTHER &&
+			strcmp(o->slots[i].owner, owner) == 0))
+			o->events.settled(o->arg, i);
+}
+
+void
+own_tell(struct slot *s)
+{
+	struct own *o = s->own;
+
+	if (s->former[0] != '\0')
+		(void)peers_tell(o->peers, s->former, slot_number(s), s->epoch);
+}
+
+static void
+on_peer_changed(void *arg, const char *id)
+{
+	struct own *o = arg;
+
+	own_decide_all(o);
+	own_settle_all(o, id);
+}
+
+static void
+on_peer_connected(void *arg, const char *id)
+{
+	struct own *o = arg;
+	uint32_t i;
+
+	for (i = 0; i < o->hub->region.nshards; i++)
+		if (strcmp(o->slots[i].former, id) == 0)
+			own_tell(&o->slots[i]);
+}
+
+static void
+on_peer_confirmed(void *arg, const char *id, uint32_t shard)
+{
+	struct own *o = arg;
+
+	if (shard < o->hub->region.nshards &&
+	    strcmp(o->slots[shard].former, id) == 0)
+		o->slots[shard].former[0] = '\0';
+}
+
+void
+own_told(struct own *o, uint32_t shard, uint64_t epoch)
+{
+	struct slot *s = &o->slots[shard];
+
+	if (epoch <= s->epoch)
+		return;
+	slot_read(s);
+	if (s->state == SLOT_OURS && o->store_silence >= OWN_CUT_OFF)
+		shard_end_subscribers(s->shard,
+		    "another hub may own the topic");
+}
+
+/* Clients elsewhere, and the other hubs, would look for us on their own
+ * machines. */
+static void
+check_address(struct own *o)
+{
+	size_t i;
+
+	if (o->is_warned ||
+	    (strncmp(o->self.tcp, "127.", 4) != 0 &&
+		strncmp(o->self.tcp, "localhost:", 10) != 0))
+		return;
+	for (i = 0; i < bk_hub_list_count(o->list) && !o->is_warned; i++)
+		o->is_warned =
+		    strcmp(bk_hub_list_at(o->list, i)->host, o->self.host) != 0;
+	if (o->is_warned)
+		bk_log(BK_LOG_WARNING,
+		    "advertising the loopback address %s although hubs "
+		    "run on several machines; set a reachable address "
+		    "with --advertise",
+		    o->self.tcp);
+}
+
+static void
+on_list(void *arg)
+{
+	struct own *o = arg;
+
+	check_address(o);
+	o->list_changed = bk_clock_now();
+	peers_list(o->peers, o->list);
+	if (o->registered && o->left == NULL &&
+	    bk_hub_list_find(o->list, o->self.id) == NULL)
+		own_register(o);
+	own_decide_all(o);
+	own_settle_all(o, NULL);
+}
+
+static void
+on_list_ready(void *arg, enum bk_status status)
+{
+	struct own *o = arg;
+
+	if (status != BK_OK)
+		bk_log(BK_LOG_WARNING, "cannot read the list of hubs: %s",
+		    bk_status_text(status));
+	o->list_known = true;
+	on_list(o);
+}
+
+/* Making and ending it. */
+
+struct own *
+own_new(struct hub *hub, const struct bk_hub_info *self,
+    const struct own_events *events, void *arg)
+{
+	static const struct peers_events told = {on_peer_changed,
+	    on_peer_connected, on_peer_confirmed};
+	struct own *o = calloc(1, sizeof(*o));
+	uint32_t i;
+
+	if (o == NULL)
+		return (NULL);
+	o->hub = hub;
+	o->tree = &hub->session->tree;
+	o->self = *self;
+	o->events = *events;
+	o->arg = arg;
+	o->unlooked = hub->region.nshards;
+	o->list_changed = bk_clock_now();
+	o->slots = calloc(hub->region.nshards, sizeof(*o->slots));
+	o->timer = bk_timer_new(hub->session->loop, own_tick, o);
+	o->peers = peers_new(hub, self->id, &told, o);
+	for (i = 0; o->slots != NULL && i < hub->region.nshards; i++)
+		o->slots[i].own = o;
+	if (o->slots != NULL && o->timer != NULL && o->peers != NULL)
+		o->list = bk_hub_list_new(o->tree, on_list_ready, on_list, o);
+	if (o->list == NULL) {
+		own_free(o);
+		return (NULL);
+	}
+	for (i = 0; i < hub->region.nshards; i++)
+		slot_read(&o->slots[i]);
+	bk_timer_set(o->timer, OWN_TICK);
+	own_register(o);
+	return (o);
+}
+
+bool
+own_takes_shards(const struct own *o)
+{
+	return (o->left == NULL && !o->is_drained && !o->is_stalled &&
+	    (o->unable_since == 0 ||
+		bk_clock_now() - o->unable_since > AFTER_FAILURE));
+}
+
+const char *
+own_trouble(const struct own *o)
+{
+	if (o->is_cut_off)
+		return ("neither the store nor another hub is heard");
+	return (o->is_stalled ? "bookies do not answer" : NULL);
+}
+
+void
+own_drain(struct own *o, bool drain)
+{
+	o->is_drained = drain;
+	o->balanced = 0; /* with the next tick */
+}
+
+void
+own_leave(struct own *o, bk_done_cb *done, void *arg)
+{
+	o->left = done;
+	o->left_arg = arg;
+	o->leaving_since = bk_clock_now();
+	leave(o);
+}
+
+void
+own_renew(struct own *o)
+{
+	uint32_t i;
+
+	own_register(o);
+	for (i = 0; i < o->hub->region.nshards; i++)
+		slot_read(&o->slots[i]);
+}
+
+void
+own_figures(const struct own *o, struct own_figures *f)
+{
+	struct shard_figures one;
+	uint32_t i;
+
+	*f = (struct own_figures){
+	    .hubs = bk_hub_list_count(o->list),
+	    .store_silence = o->store_silence,
+	};
+	for (i = 0; i < o->hub->region.nshards; i++) {
+		if (o->slots[i].state != SLOT_OURS)
+			continue;
+		shard_figures(o->slots[i].shard, &one);
+		f->shards++;
+		f->in.topics += one.topics;
+		f->in.subscriptions += one.subscriptions;
+		f->in.attached += one.attached;
+		f->in.behind += one.behind;
+		f->in.bytes += one.bytes;
+	}
+}

@@ -1,0 +1,123 @@
+/*
+ * register.c - being in the list of hubs, and the end of all this.
+ *
+ * The node is ephemeral: it goes with our session, and is made anew in the next
+ * one. Its name was drawn by us, so one that is there already is ours.
+ */
+#include "base/log.h"
+#include "hub-relay/ownership/ownership_impl.h"
+
+#include <stdlib.h>
+
+#define PAUSE (200 * BK_MS)
+
+static void
+destroy(struct own *o)
+{
+	free(o->slots);
+	free(o);
+}
+
+bool
+own_answered(struct own *o, enum bk_status status)
+{
+	bool dead = o->dead || status == BK_ECANCELED;
+
+	o->calls--;
+	if (o->dead && o->calls == 0)
+		destroy(o);
+	return (!dead);
+}
+
+static void
+on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct own *o = arg;
+
+	(void)reply;
+	if (!own_answered(o, status))
+		return;
+	o->registering = false;
+	own_register(o);
+}
+
+static void
+on_registered(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct own *o = arg;
+
+	(void)reply;
+	if (!own_answered(o, status))
+		return;
+	if (status != BK_OK && status != BK_EEXIST) {
+		own_call(o);
+		bk_meta_pause(o->tree->meta, PAUSE, on_paused, o);
+		return;
+	}
+	o->registering = false;
+	o->registered = true;
+	own_decide_all(o);
+}
+
+void
+own_register(struct own *o)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text;
+
+	if (o->registering || o->left != NULL)
+		return;
+	o->registering = true;
+	bk_buf_init(&text);
+	/* An empty node would be passed over by all, and made anew by us. */
+	if (bk_hub_info_encode(&o->self, &text) == -1)
+		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
+	(void)bk_hub_path(o->tree, o->self.id, path);
+	own_call(o);
+	bk_meta_create_path(o->tree->meta, path,
+	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+	    BK_NODE_EPHEMERAL, BK_ACL_CONF, on_registered, o);
+	bk_buf_fini(&text);
+}
+
+static void
+on_unregistered(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct own *o = arg;
+
+	(void)reply;
+	if (own_answered(o, status))
+		o->left(o->left_arg, status == BK_ENONODE ? BK_OK : status);
+}
+
+void
+own_unregister(struct own *o)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (o->unregistering)
+		return;
+	o->unregistering = true;
+	(void)bk_hub_path(o->tree, o->self.id, path);
+	own_call(o);
+	bk_meta_remove(o->tree->meta, path, BK_ANY_VERSION, on_unregistered, o);
+}
+
+void
+own_free(struct own *o)
+{
+	uint32_t i;
+
+	if (o == NULL)
+		return;
+	for (i = 0; o->slots != NULL && i < o->hub->region.nshards; i++)
+		slot_drop(&o->slots[i]);
+	bk_hub_list_free(o->list);
+	peers_free(o->peers);
+	bk_timer_free(o->timer);
+	o->dead = true;
+	if (o->calls == 0)
+		destroy(o);
+}

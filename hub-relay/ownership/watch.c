@@ -1,0 +1,185 @@
+/* watch.c - the nodes of the shards, each watched. */
+#include "hub-relay/ownership/ownership_impl.h"
+
+#include <bsd/string.h>
+#include <string.h>
+
+#define PAUSE (200 * BK_MS)
+
+static void on_node(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply);
+
+void
+own_call(struct own *o)
+{
+	o->calls++;
+}
+
+static void
+on_event(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct slot *s = arg;
+
+	(void)event;
+	(void)path;
+	s->watched = false;
+	slot_read(s);
+}
+
+void
+slot_unwatch(struct slot *s)
+{
+	bk_meta_unwatch(s->own->tree->meta, on_event, s);
+}
+
+void
+slot_note(struct slot *s, const char *owner, uint64_t epoch)
+{
+	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
+
+	/* With another epoch there was an owner between of whom we have not
+	 * read. */
+	if (owner[0] != '\0' || epoch != s->epoch)
+		s->gave[0] = '\0';
+	else if (s->owner[0] != '\0')
+		(void)strlcpy(s->gave, s->owner, sizeof(s->gave));
+	(void)strlcpy(s->owner, owner, sizeof(s->owner));
+	s->epoch = epoch;
+	if (changed)
+		own_changed(s);
+}
+
+/* What was read may be older than what we wrote since. */
+static void
+take_in(struct slot *s, const char *owner, uint64_t epoch)
+{
+	if (epoch < s->epoch)
+		return;
+	switch (s->state) {
+	case SLOT_UNREAD:
+		s->state = SLOT_OTHER;
+		slot_note(s, owner, epoch);
+		break;
+	case SLOT_OTHER:
+		slot_note(s, owner, epoch);
+		break;
+	case SLOT_OPENING:
+	case SLOT_OURS:
+		if (epoch > s->epoch) {
+			slot_lose(s);
+			slot_note(s, owner, epoch);
+		}
+		break;
+	case SLOT_TAKING:
+	case SLOT_LEAVING:
+		break; /* its end has the node read again */
+	}
+}
+
+static void
+on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct slot *s = arg;
+
+	(void)reply;
+	if (!own_answered(s->own, status))
+		return;
+	s->reading = false;
+	slot_read(s);
+}
+
+static void
+read_over(struct slot *s)
+{
+	s->reading = false;
+	if (s->again) {
+		slot_read(s);
+		return;
+	}
+	own_decide(s);
+	if (s->state == SLOT_OTHER)
+		s->own->events.settled(s->own->arg, slot_number(s));
+}
+
+/* There was no node: has it come since? The watch is set either way. */
+static void
+on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct slot *s = arg;
+
+	(void)reply;
+	if (!own_answered(s->own, status))
+		return;
+	s->watched = status == BK_OK || status == BK_ENONODE;
+	if (status == BK_ENONODE)
+		take_in(s, "", 0);
+	else
+		s->again = true;
+	read_over(s);
+}
+
+static void
+read_node(struct slot *s)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_watch watch =
+	    s->watched ? BK_NO_WATCH : (struct bk_watch){on_event, s};
+
+	s->sets_watch = !s->watched;
+	(void)bk_shard_path(s->own->tree, slot_number(s), path);
+	own_call(s->own);
+	bk_meta_get(s->own->tree->meta, path, watch, on_node, s);
+}
+
+static void
+on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct slot *s = arg;
+	struct own *o = s->own;
+	struct bk_shard shard;
+	char path[BK_PATH_MAX + 1];
+
+	if (!own_answered(o, status))
+		return;
+	if (status == BK_ENONODE) {
+		(void)bk_shard_path(o->tree, slot_number(s), path);
+		own_call(o);
+		bk_meta_exists(o->tree->meta, path,
+		    (struct bk_watch){on_event, s}, on_exists, s);
+		return;
+	}
+	if (status == BK_OK) {
+		/* An event of the watch before may have come meanwhile. */
+		s->watched |= s->sets_watch;
+		status = bk_shard_decode(reply->data, &shard);
+	}
+	if (status == BK_EBADMETA || status == BK_ENEWER) {
+		bk_complain(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
+		    "shard %u: cannot read its node in the metadata "
+		    "store: %s",
+		    slot_number(s), bk_status_text(status));
+		slot_set_error(s, status, "");
+		if (o->registered)
+			own_looked(s); /* The other shards can be served. */
+	}
+	if (status != BK_OK) {
+		own_call(o);
+		bk_meta_pause(o->tree->meta, PAUSE, on_paused, s);
+		return;
+	}
+	take_in(s, shard.owner, shard.epoch);
+	bk_shard_fini(&shard);
+	read_over(s);
+}
+
+void
+slot_read(struct slot *s)
+{
+	if (s->reading) {
+		s->again = true;
+		return;
+	}
+	s->reading = true;
+	s->again = false;
+	read_node(s);
+}

@@ -1,0 +1,113 @@
+/* copy_table.c - see copy_table.h. */
+#include "hub-relay/persistence/copy_table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define VERSION 1
+
+void
+copy_table_fini(struct copy_table *t)
+{
+	free(t->places);
+	memset(t, 0, sizeof(*t));
+}
+
+int
+place_compare(struct bk_shard_place a, struct bk_shard_place b)
+{
+	if (a.ledger != b.ledger)
+		return (a.ledger < b.ledger ? -1 : 1);
+	return ((a.entry > b.entry) - (a.entry < b.entry));
+}
+
+int
+copy_table_encode(const struct copy_table *t, struct bk_buf *out)
+{
+	size_t len = 8 + 8 * t->n;
+	uint8_t *p = bk_buf_reserve(out, len);
+
+	if (p == NULL)
+		return (-1);
+	bk_be32_put(p, VERSION << 24);
+	bk_be32_put(p + 4, (uint32_t)t->n);
+	for (size_t i = 0; i < t->n; i++) {
+		bk_be32_put(p + 8 + 8 * i, t->places[i].ledger);
+		bk_be32_put(p + 12 + 8 * i, t->places[i].entry);
+	}
+	bk_buf_commit(out, len);
+	return (0);
+}
+
+/* Places ascend. */
+static enum bk_status
+take_places(struct bk_cursor *c, struct copy_table *t)
+{
+	for (size_t i = 0; i < t->n; i++) {
+		t->places[i].ledger = bk_cursor_u32(c);
+		t->places[i].entry = bk_cursor_u32(c);
+		if (i > 0 && place_compare(t->places[i - 1], t->places[i]) >= 0)
+			return (BK_EBADMETA);
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+copy_table_decode(struct bk_bytes entry, struct copy_table *t)
+{
+	enum bk_status status;
+	struct bk_cursor c;
+	uint32_t version;
+
+	memset(t, 0, sizeof(*t));
+	bk_cursor_init(&c, entry.data, entry.len);
+	version = bk_cursor_u32(&c) >> 24;
+	t->n = bk_cursor_u32(&c);
+	if (c.failed)
+		return (BK_EBADMETA);
+	if (version != VERSION)
+		return (BK_ENEWER);
+	if (t->n > COPY_PLACES_MAX || bk_cursor_left(&c) != 8 * t->n)
+		return (BK_EBADMETA);
+	t->places = reallocarray(NULL, t->n + 1, sizeof(*t->places));
+	if (t->places == NULL)
+		return (BK_ENOMEM);
+	if ((status = take_places(&c, t)) != BK_OK)
+		copy_table_fini(t);
+	return (status);
+}
+
+static size_t
+lower_bound(const struct copy_table *t, struct bk_shard_place place)
+{
+	size_t low = 0, high = t->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (place_compare(t->places[mid], place) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low);
+}
+
+uint32_t
+copy_table_gap_end(const struct copy_table *t, struct bk_shard_place place)
+{
+	size_t next = lower_bound(t, place);
+
+	if (next == t->n || t->places[next].ledger != place.ledger)
+		return (UINT32_MAX);
+	return (t->places[next].entry - 1);
+}
+
+int64_t
+copy_table_find(const struct copy_table *t, struct bk_shard_place place)
+{
+	size_t low = lower_bound(t, place);
+
+	if (low == t->n || place_compare(t->places[low], place) != 0)
+		return (-1);
+	return ((int64_t)low + 1);
+}

@@ -1,0 +1,145 @@
+/* interest.c - names in cells of their own, found through a table. */
+#include "hub-relay/region/interest.h"
+
+#include "hub-relay/core/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FIRST_SIZE 16
+#define AROUND 48 /* bytes of memory for each beside its name */
+
+struct wish {
+	uint64_t sent;
+	uint16_t len;
+	uint8_t name[];
+};
+
+struct interest {
+	struct table table;
+	struct wish **wishes;
+	uint32_t n, size;
+	uint32_t *unused; /* numbers */
+	uint32_t nunused;
+	size_t *taken;
+};
+
+static struct bk_bytes
+name_of(const void *owner, uint32_t number)
+{
+	const struct interest *in = owner;
+	const struct wish *w = in->wishes[number];
+
+	return ((struct bk_bytes){w->name, w->len});
+}
+
+struct interest *
+interest_new(const uint8_t key[16], size_t *taken)
+{
+	struct interest *in = calloc(1, sizeof(*in));
+
+	if (in == NULL)
+		return (NULL);
+	in->taken = taken;
+	if (table_init(&in->table, 1, key, name_of, in) == -1) {
+		free(in);
+		return (NULL);
+	}
+	return (in);
+}
+
+static void
+drop(struct interest *in, uint32_t number)
+{
+	if (in->wishes[number] == NULL)
+		return;
+	*in->taken -= in->wishes[number]->len + AROUND;
+	free(in->wishes[number]);
+	in->wishes[number] = NULL;
+}
+
+void
+interest_free(struct interest *in)
+{
+	if (in == NULL)
+		return;
+	for (uint32_t i = 0; i < in->n; i++)
+		drop(in, i);
+	free(in->wishes);
+	free(in->unused);
+	table_fini(&in->table);
+	free(in);
+}
+
+/* Room for one more, and for its number when it is given back. */
+static int
+grow(struct interest *in)
+{
+	uint32_t size = in->size == 0 ? FIRST_SIZE : in->size * 2;
+	struct wish **wishes;
+	uint32_t *unused;
+
+	if (in->n < in->size)
+		return (0);
+	wishes = reallocarray(in->wishes, size, sizeof(struct wish *));
+	if (wishes == NULL)
+		return (-1);
+	in->wishes = wishes;
+	unused = reallocarray(in->unused, size, sizeof(*unused));
+	if (unused == NULL)
+		return (-1);
+	in->unused = unused;
+	in->size = size;
+	return (0);
+}
+
+int
+interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
+{
+	uint64_t *known = interest_find(in, topic);
+	uint32_t number;
+	struct wish *w;
+
+	if (known != NULL) {
+		*known = sent > *known ? sent : *known;
+		return (0);
+	}
+	if ((in->nunused == 0 && grow(in) == -1) ||
+	    (w = malloc(offsetof(struct wish, name) + topic.len)) == NULL)
+		return (-1);
+	w->sent = sent;
+	w->len = (uint16_t)topic.len;
+	memcpy(w->name, topic.data, topic.len);
+	number = in->nunused > 0 ? in->unused[in->nunused - 1] : in->n;
+	in->wishes[number] = w;
+	*in->taken += topic.len + AROUND;
+	if (table_add(&in->table, topic, number) == -1) {
+		drop(in, number);
+		return (-1);
+	}
+	if (in->nunused > 0)
+		in->nunused--;
+	else
+		in->n++;
+	return (0);
+}
+
+void
+interest_remove(struct interest *in, struct bk_bytes topic)
+{
+	uint32_t number = table_find(&in->table, topic);
+
+	if (number == TABLE_NONE)
+		return;
+	table_remove(&in->table, topic, number);
+	drop(in, number);
+	in->unused[in->nunused++] = number;
+}
+
+uint64_t *
+interest_find(const struct interest *in, struct bk_bytes topic)
+{
+	uint32_t number = table_find(&in->table, topic);
+
+	return (number == TABLE_NONE ? NULL : &in->wishes[number]->sent);
+}

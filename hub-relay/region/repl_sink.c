@@ -1,0 +1,451 @@
+/*
+ * repl_sink.c - the messages of another region into the log.
+ *
+ * There are two places in the log over there: all up to heard was said; all up to
+ * far_region.from is in our log, and is where the next owner goes on. The second is
+ * behind the first while the other side does not know yet of a topic that is
+ * wanted: it will read its log once more from where we were when we wanted it.
+ */
+#include "hub-relay/region/repl_sink.h"
+
+#include "hub-relay/core/region_wire.h"
+#include "hub-relay/core/remote.h"
+#include "hub-relay/persistence/copy_table.h"
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PART ((size_t)64 << 10) /* bytes of an INTEREST, about */
+
+struct follow {
+	LIST_ENTRY(follow) next;
+	struct shard *shard;
+	struct remote *remote;
+	struct far_region *region;
+	const struct follow_events *events;
+	void *arg;
+	bool is_open;     /* the other side has said yes */
+	bool is_new_term; /* our log does not know of it yet */
+	struct bk_shard_place heard;
+
+	/* INTEREST: one is sent at a time; what changes meanwhile goes with the
+	 * next. */
+	uint64_t number;                          /* of the last */
+	bool is_sent;                             /* it does not count yet */
+	struct bk_shard_place sent_at, wanted_at; /* heard, as it was */
+	struct bk_buf wanted;
+
+	uint64_t ticket; /* of the record of from on its way; 0 */
+};
+
+static void
+release(struct follow *f)
+{
+	LIST_REMOVE(f, next);
+	bk_buf_fini(&f->wanted);
+	free(f);
+}
+
+/* why may be in what is freed. */
+static void
+end(struct follow *f, enum bk_hub_code code, const char *why)
+{
+	const struct follow_events *events = f->events;
+	void *arg = f->arg;
+
+	release(f);
+	events->ended(arg, code, why);
+}
+
+/* Asking. */
+
+static void
+request(struct follow *f, enum bk_hub_ask what, const struct bk_relay *relay)
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = what,
+	    .shard = claim_shard(f->shard->claim)};
+	struct bk_buf *out = &f->shard->scratch;
+
+	bk_buf_consume(out, bk_buf_len(out));
+	if (bk_relay_put(relay, out) == -1) {
+		shard_fail(f->shard, BK_ENOMEM);
+		return;
+	}
+	r.relay = (struct bk_bytes){bk_buf_head(out), bk_buf_len(out)};
+	f->events->send(f->arg, &r);
+}
+
+/* How much of what is gathered goes into one INTEREST: whole items. */
+static size_t
+part(const struct bk_buf *wanted)
+{
+	const uint8_t *start = bk_buf_head(wanted);
+	struct bk_relay_item item;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, start, bk_buf_len(wanted));
+	while ((size_t)(c.p - start) < PART && bk_relay_item_next(&c, &item))
+		continue;
+	return ((size_t)(c.p - start));
+}
+
+/* Send what is gathered. */
+static void
+ask_interest(struct follow *f)
+{
+	struct bk_relay relay = {
+	    .ledger = f->wanted_at.ledger,
+	    .entry = f->wanted_at.entry,
+	    .number = ++f->number,
+	};
+
+	do {
+		relay.items = (struct bk_bytes){bk_buf_head(&f->wanted),
+		    part(&f->wanted)};
+		relay.more = relay.items.len < bk_buf_len(&f->wanted);
+		request(f, BK_ASK_INTEREST, &relay);
+		bk_buf_consume(&f->wanted, relay.items.len);
+	} while (relay.more);
+	f->is_sent = true;
+	f->sent_at = f->wanted_at;
+}
+
+static void
+put_interest(struct follow *f, uint32_t topic, bool wanted)
+{
+	const struct bk_relay_item item = {
+	    .topic = topics_name(f->shard->topics, topic),
+	    .last = region_last(f->region, topic),
+	    .gone = !wanted,
+	};
+
+	if (bk_buf_len(&f->wanted) == 0)
+		f->wanted_at = f->heard;
+	if (bk_relay_item_put(&item, &f->wanted) == -1)
+		shard_fail(f->shard, BK_ENOMEM);
+}
+
+/* All that is wanted. */
+static void
+begin(struct follow *f)
+{
+	const struct topics *topics = f->shard->topics;
+	uint32_t i = topics_next(topics, 0);
+
+	f->wanted_at = f->heard;
+	for (; i != TOPIC_NONE; i = topics_next(topics, i + 1))
+		if (follow_wants(f->shard, i))
+			put_interest(f, i, true);
+	ask_interest(f);
+}
+
+struct follow *
+follow_new(struct shard *s, struct remote *remote,
+    const struct follow_events *events, void *arg)
+{
+	const struct bk_region *self = &s->hub->region;
+	struct follow *f;
+
+	if (s->state != SHARD_SERVING || s->is_stuck ||
+	    (f = calloc(1, sizeof(*f))) == NULL)
+		return (NULL);
+	hold_tick(s); /* it may have been named just now */
+	f->region = regions_find(&s->regions, bk_text_bytes(remote->name));
+	if (f->region == NULL) {
+		free(f);
+		return (NULL);
+	}
+	f->shard = s;
+	f->remote = remote;
+	f->events = events;
+	f->arg = arg;
+	LIST_INSERT_HEAD(&s->follows, f, next);
+	request(f, BK_ASK_FOLLOW,
+	    &(struct bk_relay){
+		.region = bk_text_bytes(self->name),
+		.instance = bk_text_bytes(self->instance),
+		.key = {self->key, sizeof(self->key)},
+		.nshards = self->nshards,
+		.epoch = claim_at(s->claim)->epoch,
+		.source = bk_text_bytes(f->region->instance),
+		.ledger = f->region->from.ledger,
+		.entry = f->region->from.entry,
+		.term = f->region->term,
+		.owner = f->region->owner,
+	    });
+	return (f);
+}
+
+/* Answers. */
+
+/* The stream is to begin here. */
+static bool
+opened(struct follow *f, const struct bk_relay *r)
+{
+	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
+	    r->instance.len != sizeof(f->region->instance) - 1) {
+		end(f, BK_HUB_UNEXPECTED, "the region there has another name");
+		return (false);
+	}
+	f->is_new_term =
+	    f->region->term != r->term || f->region->owner != r->owner;
+	f->region->term = r->term;
+	f->region->owner = r->owner;
+	if (!bk_bytes_equal(bk_text_bytes(f->region->instance), r->instance)) {
+		region_renew(f->region, r->instance);
+		hold_log(f->shard, f->region);
+		f->is_new_term = false;
+	}
+	if (r->more)
+		bk_log(BK_LOG_WARNING,
+		    "region %s: shard %u: that region no longer retains "
+		    "all messages after the requested position; some may "
+		    "be missing here",
+		    f->remote->name, claim_shard(f->shard->claim));
+	f->is_open = true;
+	f->heard = (struct bk_shard_place){r->ledger, r->entry};
+	begin(f);
+	return (true);
+}
+
+/* 0, or -1 when out of memory. */
+static int
+store(struct follow *f, const struct bk_relay_item *item)
+{
+	struct shard *s = f->shard;
+	uint32_t topic = topics_find(s->topics, item->topic);
+	struct bk_hub_message m;
+	struct record r = {.type = REC_MSG,
+	    .topic = topic,
+	    .producer = f->region->id};
+
+	if (bk_hub_message_decode(item->message, &m) != BK_OK || !m.has_id ||
+	    !bk_bytes_equal(bk_text_bytes(f->remote->name), m.region))
+		return (0);
+	if (topic == TOPIC_NONE)
+		return (0);
+	if (m.body.len > BK_HUB_BODY_MAX || m.header.len > BK_HUB_HEADER_MAX) {
+		/* Subscribers could not be sent it. */
+		bk_log(BK_LOG_WARNING,
+		    "region %s: topic %.*s: message %" PRIu64 " exceeds "
+		    "the size limit; skipping it",
+		    f->remote->name, (int)item->topic.len,
+		    (const char *)item->topic.data, m.id);
+		return (0);
+	}
+	if (!follow_wants(s, topic)) {
+		if (bk_buf_len(&f->wanted) < PART)
+			put_interest(f, topic, false);
+		return (0);
+	}
+	if (m.id <= region_last(f->region, topic) ||
+	    (m.time_ms != 0 && m.time_ms <= f->region->former_ms)) {
+		f->remote->repeated++;
+		return (0);
+	}
+	if (f->is_new_term) {
+		hold_log(s, f->region);
+		f->is_new_term = false;
+	}
+	r.number = m.id;
+	if (f->region->newest_ms < m.time_ms)
+		f->region->newest_ms = m.time_ms;
+	f->remote->received++;
+	return (region_note(f->region, topic, m.id) == -1 ||
+		    message_put(s, &r, &m) == -1 ?
+		-1 :
+		0);
+}
+
+/* The other region cannot know which topics the lost entries belonged to. */
+static void
+report_gap(const struct follow *f)
+{
+	char why[200];
+
+	(void)snprintf(why, sizeof(why),
+	    "region %s lost entries; messages published there may be missing",
+	    f->remote->name);
+	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->shard->claim),
+	    why);
+	deliver_notice_all(f->shard->deliver, why);
+}
+
+/* False when it makes no sense. */
+static bool
+heard(struct follow *f, const struct bk_relay *r)
+{
+	struct bk_relay_item item;
+	struct bk_cursor items;
+
+	bk_cursor_init(&items, r->items.data, r->items.len);
+	while (bk_relay_item_next(&items, &item))
+		if (store(f, &item) == -1) {
+			shard_fail(f->shard, BK_ENOMEM);
+			return (true);
+		}
+	if (items.failed)
+		return (false);
+	if (r->more)
+		report_gap(f);
+	if (r->number == 0)
+		return (true);
+	f->heard = (struct bk_shard_place){r->ledger, r->entry};
+	if (r->number == f->number)
+		f->is_sent = false;
+	if (!f->is_sent && bk_buf_len(&f->wanted) > 0)
+		ask_interest(f);
+	return (true);
+}
+
+bool
+follow_answer(struct follow *f, const struct bk_hub_response *r)
+{
+	struct bk_relay relay;
+	char why[200];
+
+	if (r->code != BK_HUB_OK) {
+		(void)snprintf(why, sizeof(why), "%.*s", (int)r->text.len,
+		    (const char *)r->text.data);
+		end(f, r->code, why);
+		return (false);
+	}
+	if (f->shard->state != SHARD_SERVING)
+		return (true);
+	if (f->shard->is_stuck) {
+		end(f, BK_HUB_DOWN,
+		    "too few writable bookies to store replicated "
+		    "messages");
+		return (false);
+	}
+	if (bk_relay_decode(r->answer, &relay) != BK_OK ||
+	    (f->is_open && !heard(f, &relay))) {
+		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
+		return (false);
+	}
+	return (f->is_open || opened(f, &relay));
+}
+
+bool
+follow_is_open(const struct follow *f)
+{
+	return (f->is_open);
+}
+
+bool
+follow_is_full(const struct follow *f)
+{
+	return (shard_full(f->shard));
+}
+
+/* For the shard. */
+
+bool
+follow_is_abroad(struct bk_bytes subscriber)
+{
+	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
+}
+
+/* Subscriptions of other regions' hubs are not ours. */
+bool
+follow_wants(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	const struct sub *subs = topics_subs(s->topics, topic);
+
+	for (uint32_t i = 0; i < t->nsubs; i++)
+		if (!follow_is_abroad(names_text(s->hub->names, subs[i].name)))
+			return (true);
+	return (t->nsubs == 0 && t->attached != 0);
+}
+
+void
+follows_changed(struct shard *s, uint32_t topic, bool wanted)
+{
+	struct follow *f;
+
+	LIST_FOREACH(f, &s->follows, next) {
+		if (!f->is_open)
+			continue;
+		put_interest(f, topic, wanted);
+		if (!f->is_sent)
+			ask_interest(f);
+	}
+}
+
+/* Up to where nothing has to be said again. */
+static struct bk_shard_place
+settled(const struct follow *f)
+{
+	struct bk_shard_place place = f->heard;
+
+	if (f->is_sent && place_compare(f->sent_at, place) < 0)
+		place = f->sent_at;
+	if (bk_buf_len(&f->wanted) > 0 &&
+	    place_compare(f->wanted_at, place) < 0)
+		place = f->wanted_at;
+	return (place);
+}
+
+/* Have our log say how far it is; false: it knows. */
+static bool
+note(struct follow *f)
+{
+	struct bk_shard_place place = settled(f);
+
+	if (!f->is_open || place_compare(f->region->from, place) >= 0)
+		return (false);
+	f->region->from = place;
+	hold_log(f->shard, f->region);
+	return (true);
+}
+
+void
+follows_tick(struct shard *s)
+{
+	struct follow *f;
+
+	LIST_FOREACH(f, &s->follows, next)
+		if (f->ticket == 0 && note(f))
+			f->ticket = log_tickets(s->log);
+}
+
+/* A region that has died may be restored: what we had of it last tells it that
+ * messages are missing. */
+void
+follow_free(struct follow *f)
+{
+	if (f == NULL)
+		return;
+	if (f->shard->state == SHARD_SERVING)
+		(void)note(f);
+	release(f);
+}
+
+void
+follows_stored(struct shard *s, uint64_t ticket)
+{
+	struct follow *f;
+
+	LIST_FOREACH(f, &s->follows, next) {
+		if (f->ticket == 0 || f->ticket > ticket)
+			continue;
+		f->ticket = 0;
+		request(f, BK_ASK_CONFIRM,
+		    &(struct bk_relay){.ledger = f->region->from.ledger,
+			.entry = f->region->from.entry});
+	}
+}
+
+void
+follows_end(struct shard *s)
+{
+	while (!LIST_EMPTY(&s->follows))
+		end(LIST_FIRST(&s->follows), BK_HUB_OK, "");
+}

@@ -1,0 +1,51 @@
+/*
+ * repl_sink.h - a shard follows the same shard of another region: its messages, on
+ * topics that somebody here wants, are stored here too, each once and in their
+ * order (relay.h). What carries requests there and answers back is the user's.
+ */
+#ifndef HUB_FOLLOW_H
+#define HUB_FOLLOW_H
+
+#include "wire/hedwig.h"
+
+#include <bsd/sys/queue.h>
+
+struct follow;
+struct remote;
+struct shard;
+LIST_HEAD(follow_list, follow);
+
+struct follow_events {
+	/* Send this; txn_id is the user's to fill in, always the same. Also
+	 * called inside follow_new(). */
+	void (*send)(void *arg, struct bk_hub_request *r);
+	/* It is over, and has been freed: the other side said no, which is DOWN
+	 * when that may change soon; or, with OK, the shard is not ours any
+	 * more. */
+	void (*ended)(void *arg, enum bk_hub_code code, const char *why);
+};
+
+/* events are kept by reference. NULL when the shard does not serve, or out of
+ * memory. */
+struct follow *follow_new(struct shard *s, struct remote *remote,
+    const struct follow_events *events, void *arg);
+/* The connection has gone. NULL is fine. */
+void follow_free(struct follow *f);
+/* What came with the txn id. False: it is over. */
+bool follow_answer(struct follow *f, const struct bk_hub_response *r);
+/* Whether the other side has said yes. */
+bool follow_is_open(const struct follow *f);
+/* Whether more came than the log takes: stop reading until shard_events.room(). */
+bool follow_is_full(const struct follow *f);
+
+/* Whether a subscriber of that name is a region of Apache's hubs. */
+bool follow_is_abroad(struct bk_bytes subscriber);
+/* For the shard. follow_wants(): whether a topic has anybody; then, once that has
+ * changed, tell the regions that are followed. */
+bool follow_wants(const struct shard *s, uint32_t topic);
+void follows_changed(struct shard *s, uint32_t topic, bool wanted);
+void follows_stored(struct shard *s, uint64_t ticket);
+void follows_tick(struct shard *s);
+void follows_end(struct shard *s);
+
+#endif

@@ -1,0 +1,295 @@
+/* repl_state.c - other regions, by name; their newest messages, by topic. */
+#include "hub-relay/region/repl_state.h"
+
+#include "wire/hedwig.h"
+
+#include <bsd/string.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define VECTOR_PIECE 65536 /* bytes of a REC_VECTOR, about */
+#define TOPICS_ROOM 1024
+
+static bool
+is_text(const char *s, struct bk_bytes bytes)
+{
+	return (
+	    strlen(s) == bytes.len && memcmp(s, bytes.data, bytes.len) == 0);
+}
+
+void
+regions_fini(struct regions *rs)
+{
+	struct far_region *f;
+
+	while ((f = LIST_FIRST(&rs->all)) != NULL) {
+		LIST_REMOVE(f, next);
+		free(f->last);
+		free(f);
+	}
+}
+
+struct far_region *
+regions_find(const struct regions *rs, struct bk_bytes name)
+{
+	struct far_region *f;
+
+	LIST_FOREACH(f, &rs->all, next)
+		if (is_text(f->name, name))
+			break;
+	return (f);
+}
+
+struct far_region *
+regions_add(struct regions *rs, struct bk_bytes name)
+{
+	struct far_region *f = calloc(1, sizeof(*f));
+
+	if (f == NULL || name.len >= sizeof(f->name)) {
+		free(f);
+		return (NULL);
+	}
+	memcpy(f->name, name.data, name.len);
+	LIST_INSERT_HEAD(&rs->all, f, next);
+	return (f);
+}
+
+struct far_region *
+regions_of(const struct regions *rs, uint64_t producer)
+{
+	struct far_region *f;
+
+	LIST_FOREACH(f, &rs->all, next)
+		if (f->id == producer && producer != 0)
+			break;
+	return (f);
+}
+
+/* What earlier programs took for the id: the first 8 bytes of the instance. */
+static bool
+is_former_id(const struct far_region *f, uint64_t producer)
+{
+	char begin[17];
+
+	(void)strlcpy(begin, f->instance, sizeof(begin));
+	return (begin[0] != '\0' && strtoull(begin, NULL, 16) == producer);
+}
+
+struct far_region *
+regions_source(const struct regions *rs, const struct record *m)
+{
+	struct far_region *f;
+
+	LIST_FOREACH(f, &rs->all, next)
+		if (m->producer != 0 &&
+		    (f->id == m->producer ||
+			(is_former_id(f, m->producer) &&
+			    bk_hub_message_is_of(m->body, f->name))))
+			break;
+	return (f);
+}
+
+/* The name is in the id: a region that claims the instance of another one must not
+ * pass for it. */
+static void
+set_instance(struct far_region *f, struct bk_bytes instance)
+{
+	uint8_t id[crypto_generichash_BYTES_MIN];
+
+	memcpy(f->instance, instance.data, instance.len);
+	f->instance[instance.len] = '\0';
+	(void)crypto_generichash(id, sizeof(id), (const uint8_t *)f->name,
+	    sizeof(f->name), instance.data, instance.len);
+	f->id = bk_be64_get(id);
+}
+
+void
+region_renew(struct far_region *f, struct bk_bytes instance)
+{
+	set_instance(f, instance);
+	f->from = (struct bk_shard_place){0, 0};
+	f->former_ms = f->newest_ms;
+	free(f->last);
+	f->last = NULL;
+	f->nlast = 0;
+}
+
+/* Vectors. */
+
+uint64_t
+region_last(const struct far_region *f, uint32_t topic)
+{
+	return (topic < f->nlast ? f->last[topic] : 0);
+}
+
+int
+region_note(struct far_region *f, uint32_t topic, uint64_t id)
+{
+	uint32_t n = f->nlast;
+	uint64_t *grown;
+
+	if (topic >= n) {
+		n = topic + topic / 2 + TOPICS_ROOM;
+		grown = reallocarray(f->last, n, sizeof(*grown));
+		if (grown == NULL)
+			return (-1);
+		memset(grown + f->nlast, 0, (n - f->nlast) * sizeof(*grown));
+		f->last = grown;
+		f->nlast = n;
+	}
+	if (f->last[topic] < id)
+		f->last[topic] = id;
+	return (0);
+}
+
+void
+regions_forget_topic(struct regions *rs, uint32_t topic)
+{
+	struct far_region *f;
+
+	LIST_FOREACH(f, &rs->all, next)
+		if (topic < f->nlast)
+			f->last[topic] = 0;
+}
+
+int
+regions_vector(const struct regions *rs, uint32_t topic, struct bk_buf *out)
+{
+	const struct far_region *f;
+
+	LIST_FOREACH(f, &rs->all, next)
+		if (region_last(f, topic) != 0 &&
+		    bk_hub_vector_put(out, bk_text_bytes(f->name),
+			region_last(f, topic)) == -1)
+			return (-1);
+	return (0);
+}
+
+/* Records. */
+
+static void
+empty(struct bk_buf *b)
+{
+	bk_buf_consume(b, bk_buf_len(b));
+}
+
+static int
+put(const struct far_region *f, enum record_type type, struct bk_buf *body,
+    region_put_fn *fn, void *arg)
+{
+	const struct record r = {.type = type,
+	    .name = bk_text_bytes(f->name),
+	    .body = {bk_buf_head(body), bk_buf_len(body)}};
+	int status = fn(arg, &r);
+
+	empty(body);
+	return (status);
+}
+
+int
+region_save(const struct far_region *f, struct bk_buf *body, region_put_fn *fn,
+    void *arg)
+{
+	size_t len = strlen(f->instance);
+
+	empty(body);
+	if (bk_buf_put_varint(body, len) == -1 ||
+	    bk_buf_put(body, f->instance, len) == -1 ||
+	    bk_buf_put_varint(body, f->from.ledger) == -1 ||
+	    bk_buf_put_varint(body, f->from.entry) == -1 ||
+	    bk_buf_put_varint(body, f->held.ledger) == -1 ||
+	    bk_buf_put_varint(body, f->held.entry) == -1 ||
+	    bk_buf_put_varint(body, (uint64_t)f->behind_ms) == -1 ||
+	    bk_buf_put_varint(body, (uint64_t)f->newest_ms) == -1 ||
+	    bk_buf_put_varint(body, (uint64_t)f->former_ms) == -1 ||
+	    bk_buf_put_varint(body, f->term) == -1 ||
+	    bk_buf_put_varint(body, f->owner) == -1)
+		return (-1);
+	return (put(f, REC_REGION, body, fn, arg));
+}
+
+int
+region_save_vector(const struct far_region *f, struct bk_buf *body,
+    region_put_fn *fn, void *arg)
+{
+	uint32_t i, before = 0;
+
+	empty(body);
+	for (i = 0; i < f->nlast; i++) {
+		if (f->last[i] == 0)
+			continue;
+		if (bk_buf_put_varint(body, i - before) == -1 ||
+		    bk_buf_put_varint(body, f->last[i]) == -1)
+			return (-1);
+		before = i;
+		if (bk_buf_len(body) < VECTOR_PIECE)
+			continue;
+		if (put(f, REC_VECTOR, body, fn, arg) == -1)
+			return (-1);
+		before = 0;
+	}
+	return (bk_buf_len(body) == 0 ? 0 : put(f, REC_VECTOR, body, fn, arg));
+}
+
+static struct bk_shard_place
+get_place(struct bk_cursor *c)
+{
+	struct bk_shard_place place;
+
+	place.ledger = (uint32_t)bk_cursor_varint(c);
+	place.entry = (uint32_t)bk_cursor_varint(c);
+	return (place);
+}
+
+static enum bk_status
+load_state(struct far_region *f, struct bk_cursor *c)
+{
+	struct bk_bytes instance = bk_cursor_bytes(c, bk_cursor_varint(c));
+
+	if (instance.len >= sizeof(f->instance))
+		return (BK_EBADMETA);
+	if (!is_text(f->instance, instance))
+		region_renew(f, instance);
+	f->from = get_place(c);
+	f->held = get_place(c);
+	f->behind_ms = (int64_t)bk_cursor_varint(c);
+	if (bk_cursor_left(c) > 0) {
+		f->newest_ms = (int64_t)bk_cursor_varint(c);
+		f->former_ms = (int64_t)bk_cursor_varint(c);
+	}
+	if (bk_cursor_left(c) > 0) {
+		f->term = bk_cursor_varint(c);
+		f->owner = bk_cursor_varint(c);
+	}
+	f->is_logged = true;
+	return (bk_cursor_done(c) ? BK_OK : BK_EBADMETA);
+}
+
+static enum bk_status
+load_vector(struct far_region *f, struct bk_cursor *c)
+{
+	uint64_t topic = 0;
+
+	while (bk_cursor_left(c) > 0 && !c->failed) {
+		topic += bk_cursor_varint(c);
+		if (topic >= TOPICS_MAX)
+			return (BK_EBADMETA);
+		if (region_note(f, (uint32_t)topic, bk_cursor_varint(c)) == -1)
+			return (BK_ENOMEM);
+	}
+	return (bk_cursor_done(c) ? BK_OK : BK_EBADMETA);
+}
+
+enum bk_status
+regions_load(struct regions *rs, const struct record *r)
+{
+	struct far_region *f = regions_find(rs, r->name);
+	struct bk_cursor c;
+
+	if (f == NULL && (f = regions_add(rs, r->name)) == NULL)
+		return (
+		    r->name.len > BK_REGION_NAME_MAX ? BK_EBADMETA : BK_ENOMEM);
+	bk_cursor_init(&c, r->body.data, r->body.len);
+	return (r->type == REC_VECTOR ? load_vector(f, &c) : load_state(f, &c));
+}

@@ -1,0 +1,185 @@
+/* query.c - what our own clients ask of a shard: one topic's state, names of
+ * topics, and a new keep rule. */
+#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/subscriptions/bound.h"
+
+#include <string.h>
+
+#define PAGE_BYTES 65536
+/* Subscriptions in an answer: one more still fits, and what is around them. */
+#define SUBS_MAX (BK_HUB_FRAME_MAX - BK_HUB_PREFS_MAX - 4096)
+
+static void
+give(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const char *text)
+{
+	struct bk_hub_response answer = {.txn_id = r->txn_id,
+	    .answer = {bk_buf_head(&s->scratch), bk_buf_len(&s->scratch)}};
+
+	if (text != NULL)
+		answer.text =
+		    (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+	answer_response(s, c, &answer);
+}
+
+static void
+refuse(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    enum bk_hub_code code, const char *text)
+{
+	answer_code(s, c, r->txn_id, code, text);
+}
+
+/* As many as fit into an answer; false when out of memory. */
+static bool
+put_subs(struct shard *s, uint32_t topic, bool *all)
+{
+	const struct sub *subs = topics_subs(s->topics, topic), *sub;
+	uint64_t first = bound_first(s->topics, topic);
+	uint32_t i, n = topics_at(s->topics, topic)->nsubs;
+	struct bk_hub_sub_state state;
+
+	for (i = 0; i < n; i++) {
+		sub = &subs[i];
+		state =
+		    (struct bk_hub_sub_state){.name = names_text(s->hub->names,
+						  sub->name),
+			.consumed = bound_consumed(first,
+			    topics_consumed(s->topics, topic, sub)),
+			.connected =
+			    deliver_find(s->deliver, topic, sub->name) != NULL};
+		if (bk_hub_prefs_decode(topics_prefs(s->topics, sub),
+			&state.prefs) != BK_OK ||
+		    bk_hub_sub_state_put(&state, &s->map) == -1)
+			return (false);
+		if (bk_buf_len(&s->map) > SUBS_MAX)
+			break;
+	}
+	*all = i == n;
+	return (true);
+}
+
+static void
+ask_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	uint32_t topic = topics_find(s->topics, r->topic);
+	struct keep keep;
+	struct bk_hub_topic_state state;
+	bool all;
+
+	if (topic == TOPIC_NONE) {
+		refuse(s, c, r, BK_HUB_NO_TOPIC, "no such topic");
+		return;
+	}
+	if (again == NULL || !again->has_first) {
+		hold_for_first(s, c, r, topic);
+		return;
+	}
+	keep = topics_keep(s->topics, topic);
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	if (!put_subs(s, topic, &all)) {
+		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+		return;
+	}
+	state = (struct bk_hub_topic_state){
+	    .shard = claim_shard(s->claim),
+	    .first = again->first,
+	    .last = topics_at(s->topics, topic)->last,
+	    .keep = {keep.age_ms, keep.bytes, keep.count},
+	    .subs = {bk_buf_head(&s->map), bk_buf_len(&s->map)},
+	};
+	if (bk_hub_topic_state_put(&state, &s->scratch) == -1)
+		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+	else
+		give(s, c, r,
+		    all ? NULL :
+			  "the subscription list is truncated: it exceeds the "
+			  "response size limit");
+}
+
+/* The cursor is the number of the next topic, and 1, since 0 is the end. Behind
+ * the last one it goes on in the next shard, whoever has that. */
+static void
+ask_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct bk_hub_topics_page page = {.shard = claim_shard(s->claim)};
+	uint32_t topic = r->cursor == 0 ? 0 : (uint32_t)(r->cursor - 1);
+	struct bk_bytes name;
+	bool ok = true;
+
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	topic = topics_next(s->topics, topic);
+	while (ok && topic != TOPIC_NONE && bk_buf_len(&s->map) < PAGE_BYTES) {
+		name = topics_name(s->topics, topic);
+		ok = bk_buf_put_u16(&s->map, (uint16_t)name.len) == 0 &&
+		    bk_buf_put(&s->map, name.data, name.len) == 0;
+		topic = topics_next(s->topics, topic + 1);
+	}
+	if (topic != TOPIC_NONE) {
+		page.next = (uint64_t)topic + 1;
+	} else if (page.shard + 1 < s->hub->region.nshards) {
+		page.shard++;
+		page.next = 1;
+	}
+	page.names =
+	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	if (!ok || bk_hub_topics_page_put(&page, &s->scratch) == -1)
+		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+	else
+		give(s, c, r, NULL);
+}
+
+static void
+ask_keep(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct keep keep = {r->keep.age_ms, r->keep.bytes, r->keep.count};
+	uint32_t topic;
+
+	if (keep.age_ms < 0 || keep.bytes < 0 || keep.count < 0) {
+		refuse(s, c, r, BK_HUB_MALFORMED,
+		    "invalid retention policy: limits must not be "
+		    "negative");
+		return;
+	}
+	if (s->is_stuck) {
+		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+		return;
+	}
+	topic = shard_topic(s, r->topic);
+	if (topic == TOPIC_NONE ||
+	    topics_set_keep(s->topics, topic, &keep) == -1 ||
+	    keeping_note(s->keeping, topic, topics_at(s->topics, topic)->last,
+		shard_clock_ms(s), 0) == -1 ||
+	    shard_put(s,
+		&(struct record){.type = REC_KEEP,
+		    .topic = topic,
+		    .keep_age_ms = keep.age_ms,
+		    .keep_bytes = keep.bytes,
+		    .keep_count = keep.count}) == 0)
+		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+	else
+		refuse(s, c, r, BK_HUB_OK, NULL);
+}
+
+void
+ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct again *again)
+{
+	switch (r->ask) {
+	case BK_ASK_TOPIC:
+		ask_topic(s, c, r, again);
+		break;
+	case BK_ASK_TOPICS:
+		ask_topics(s, c, r);
+		break;
+	case BK_ASK_KEEP:
+		ask_keep(s, c, r);
+		break;
+	default:
+		refuse(s, c, r, BK_HUB_MALFORMED,
+		    "this query is not supported for a topic");
+		break;
+	}
+}

@@ -1,0 +1,197 @@
+/*
+ * responses.c - answers wait in one queue for the log to store what they rest on:
+ * 32 bytes each, and those that are more than the id of a message are encoded at
+ * once into a buffer beside it.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/ring.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FIRST_SIZE 64
+#define FULL ((size_t)8 << 20) /* bytes: refusals put nothing into the log */
+
+/* What an answer is, in the two highest bits of what. */
+#define KIND UINT64_C(0xc000000000000000)
+#define PUBLISHED UINT64_C(0)              /* with this id */
+#define FRAME UINT64_C(0x4000000000000000) /* so many bytes of frames */
+#define START UINT64_C(0x8000000000000000) /* seal of an attach */
+
+struct answer {
+	uint64_t ticket;
+	struct client *client; /* NULL: START */
+	uint64_t txn_id;       /* START: number of the attach */
+	uint64_t what;
+};
+
+static size_t
+weight(const struct answers *q)
+{
+	return (q->n * sizeof(*q->ring) + bk_buf_len(&q->frames));
+}
+
+bool
+answers_full(const struct shard *s)
+{
+	return (weight(&s->answers) >= FULL);
+}
+
+static int
+grow(struct answers *q)
+{
+	struct answer *ring = bk_ring_grow(q->ring, sizeof(*ring), &q->first,
+	    &q->size, FIRST_SIZE);
+
+	if (ring == NULL)
+		return (-1);
+	q->ring = ring;
+	return (0);
+}
+
+static void
+push(struct shard *s, struct client *c, uint64_t txn_id, uint64_t what)
+{
+	struct answers *q = &s->answers;
+
+	if (q->n == q->size && grow(q) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
+	}
+	q->ring[(q->first + q->n++) & (q->size - 1)] =
+	    (struct answer){log_tickets(s->log), c, txn_id, what};
+	q->was_full = q->was_full || answers_full(s);
+	if (c != NULL)
+		client_ref(c);
+	if (log_stored(s->log) == log_tickets(s->log))
+		answers_stored(s, log_stored(s->log));
+}
+
+void
+answer_published(struct shard *s, struct client *c, uint64_t txn_id,
+    uint64_t id)
+{
+	push(s, c, txn_id, PUBLISHED | id);
+}
+
+void
+answer_response(struct shard *s, struct client *c,
+    const struct bk_hub_response *r)
+{
+	struct bk_buf *frames = &s->answers.frames;
+	size_t before = bk_buf_len(frames);
+
+	if (bk_hub_response_encode(r, frames) == -1) {
+		client_end(c,
+		    "cannot encode a response: too large, or out of "
+		    "memory");
+		return;
+	}
+	push(s, c, r->txn_id, FRAME | (bk_buf_len(frames) - before));
+}
+
+void
+answer_code(struct shard *s, struct client *c, uint64_t txn_id,
+    enum bk_hub_code code, const char *text)
+{
+	struct bk_hub_response r = {.code = code, .txn_id = txn_id};
+
+	if (text != NULL)
+		r.text = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+	answer_response(s, c, &r);
+}
+
+void
+answer_start(struct shard *s, uint32_t attach, uint64_t seal)
+{
+	push(s, NULL, attach, START | seal);
+}
+
+static void
+send_frame(struct shard *s, struct client *c, size_t len)
+{
+	struct bk_buf *frames = &s->answers.frames, *out = client_out(c);
+
+	if (out != NULL) {
+		if (bk_buf_put(out, bk_buf_head(frames), len) == -1)
+			client_end(c, "out of memory");
+		else
+			client_flush(c);
+	}
+	bk_buf_consume(frames, len);
+}
+
+static void
+let_go(struct shard *s, const struct answer *a)
+{
+	uint64_t value = a->what & ~KIND;
+
+	switch (a->what & KIND) {
+	case PUBLISHED:
+		client_respond(a->client,
+		    &(struct bk_hub_response){.txn_id = a->txn_id,
+			.has_id = true,
+			.id = value});
+		break;
+	case FRAME:
+		send_frame(s, a->client, value);
+		break;
+	default:
+		deliver_start(s->deliver, (uint32_t)a->txn_id, value);
+		break;
+	}
+	if (a->client != NULL)
+		client_unref(a->client);
+}
+
+void
+answers_stored(struct shard *s, uint64_t ticket)
+{
+	struct answers *q = &s->answers;
+	struct answer a;
+
+	while (q->n > 0 && q->ring[q->first].ticket <= ticket) {
+		a = q->ring[q->first];
+		q->first = (q->first + 1) & (q->size - 1);
+		q->n--;
+		let_go(s, &a);
+	}
+	if (q->was_full && weight(q) < FULL / 2) {
+		q->was_full = false;
+		shard_room(s);
+	}
+}
+
+void
+answers_fail(struct shard *s)
+{
+	struct answers *q = &s->answers;
+	const struct answer *a;
+
+	for (; q->n > 0; q->n--) {
+		a = &q->ring[q->first];
+		q->first = (q->first + 1) & (q->size - 1);
+		if (a->client == NULL)
+			continue;
+		if (a->txn_id != 0)
+			client_answer(a->client, a->txn_id, BK_HUB_DOWN,
+			    shard_end_text(s));
+		client_unref(a->client);
+	}
+	bk_buf_fini(&q->frames);
+}
+
+void
+answers_fini(struct shard *s)
+{
+	struct answers *q = &s->answers;
+
+	for (; q->n > 0; q->n--) {
+		if (q->ring[q->first].client != NULL)
+			client_unref(q->ring[q->first].client);
+		q->first = (q->first + 1) & (q->size - 1);
+	}
+	free(q->ring);
+	bk_buf_fini(&q->frames);
+}

@@ -1,0 +1,142 @@
+/*
+ * watermark.c - which messages somebody may still want, by positions that are
+ * stored: for a pass of reclaim they are written down as they are when all of
+ * them have been put into the log, and it begins when the log has stored that.
+ *
+ * While the shard is stuck no position can be stored, and those in memory count:
+ * a backlog that was read makes the room that all wait for. Should the hub die, a
+ * subscriber gets nothing again of what was given back, which it had consumed.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/log.h"
+#include "hub-relay/subscriptions/bound.h"
+
+#include <stdlib.h>
+
+#define TICKS 10      /* seconds between two passes, at least */
+#define TICKS_IDLE 60 /* when there was no snapshot: keep rules go by time */
+
+/* Return the lowest id that a subscription has not consumed, at most first. */
+static uint64_t
+first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	uint64_t id;
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		id = topics_consumed(s->topics, topic, &subs[i]) + 1;
+		if (id < first)
+			first = id;
+	}
+	return (first);
+}
+
+uint64_t
+wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit)
+{
+	uint64_t marked = keeping_oldest(s->keeping, topic);
+
+	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
+}
+
+/* What subscriptions and keep rule want; behind its last message: nothing. */
+static uint64_t
+first_of_topic(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	uint64_t first = first_unconsumed(s, topic, t->last + 1);
+	uint64_t bound = bound_first(s->topics, topic), id;
+
+	if (first < bound)
+		first = bound;
+	if (t->keeps) {
+		/* A message must be old by the local clock too. */
+		id = keeping_first(s->keeping, topic,
+		    shard_clock_ms(s) - s->ahead_ms);
+		if (id < first)
+			first = id;
+	}
+	return (first);
+}
+
+/* A topic that came since, or whose number has another now, has later ids. */
+uint64_t
+wanted_first(void *arg, uint32_t topic)
+{
+	const struct shard *s = arg;
+
+	return (topic < s->wanted.n ? s->wanted.first[topic] : 0);
+}
+
+static void
+write_down(struct shard *s)
+{
+	struct wanted *w = &s->wanted;
+	uint32_t i, last = 0;
+
+	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1))
+		last = i;
+	free(w->first);
+	w->n = 0;
+	if ((w->first = calloc((size_t)last + 1, sizeof(*w->first))) == NULL)
+		return;
+	w->n = last + 1;
+	for (i = 0; i <= last; i++)
+		w->first[i] = topics_has(s->topics, i) ?
+		    first_of_topic(s, i) :
+		    topics_floor(s->topics) + 1;
+}
+
+static void
+reclaimed(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	s->wanted.running = false;
+	/* To copy what lives needs room: later. */
+	if (status != BK_OK && status != BK_ENOTENOUGH)
+		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
+		    claim_shard(s->claim), bk_status_text(status));
+}
+
+void
+wanted_stored(struct shard *s, uint64_t ticket)
+{
+	struct wanted *w = &s->wanted;
+
+	if (!w->waits || w->ticket > ticket)
+		return;
+	w->waits = false;
+	w->running = true;
+	reclaim_run(w->reclaim, hold_ledger(s), reclaimed, s);
+}
+
+void
+wanted_tick(struct shard *s)
+{
+	struct wanted *w = &s->wanted;
+
+	/* The open ledger stays in any case. */
+	if (++w->ticks < (w->due || s->is_stuck ? TICKS : TICKS_IDLE) ||
+	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
+		return;
+	w->ticks = 0;
+	w->due = false;
+	positions_flush(s);
+	write_down(s);
+	if (w->first == NULL)
+		return;
+	w->waits = true;
+	w->ticket = log_tickets(s->log);
+	wanted_stored(s, log_stored(s->log));
+}
+
+void
+wanted_fini(struct shard *s)
+{
+	reclaim_free(s->wanted.reclaim);
+	free(s->wanted.first);
+	s->wanted = (struct wanted){.reclaim = NULL};
+}

@@ -1,0 +1,265 @@
+/* retention.c - marks along the ids of topics that have a rule, sorted by topic. */
+#include "hub-relay/subscriptions/retention.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MARKS 32
+#define STEPS 16 /* marks in what a rule holds, about */
+
+/* Messages up to id had come at that time; bytes of all of them. */
+struct mark {
+	uint64_t id, bytes;
+	int64_t time_ms;
+};
+
+struct keeper {
+	uint32_t topic;
+	uint32_t n;
+	uint64_t bytes;    /* of all messages so far */
+	int64_t newest_ms; /* when the last one came */
+	struct mark *marks;
+};
+
+struct keeping {
+	const struct topics *topics;
+	struct keeper *items;
+	size_t n, size;
+};
+
+struct keeping *
+keeping_new(const struct topics *topics)
+{
+	struct keeping *k = calloc(1, sizeof(*k));
+
+	if (k != NULL)
+		k->topics = topics;
+	return (k);
+}
+
+void
+keeping_free(struct keeping *k)
+{
+	size_t i;
+
+	if (k == NULL)
+		return;
+	for (i = 0; i < k->n; i++)
+		free(k->items[i].marks);
+	free(k->items);
+	free(k);
+}
+
+/* Where a topic is, or would be. */
+static size_t
+place(const struct keeping *k, uint32_t topic)
+{
+	size_t low = 0, high = k->n, mid;
+
+	while (low < high) {
+		mid = (low + high) / 2;
+		if (k->items[mid].topic < topic)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return (low);
+}
+
+static struct keeper *
+find(const struct keeping *k, uint32_t topic)
+{
+	size_t i = place(k, topic);
+
+	return (i < k->n && k->items[i].topic == topic ? &k->items[i] : NULL);
+}
+
+static struct keeper *
+add(struct keeping *k, uint32_t topic)
+{
+	size_t size = k->size == 0 ? 8 : k->size * 2, i = place(k, topic);
+	struct keeper *items;
+
+	if (k->n == k->size) {
+		items = reallocarray(k->items, size, sizeof(*items));
+		if (items == NULL)
+			return (NULL);
+		k->items = items;
+		k->size = size;
+	}
+	memmove(&k->items[i + 1], &k->items[i], (k->n - i) * sizeof(*k->items));
+	k->items[i] = (struct keeper){.topic = topic};
+	k->n++;
+	return (&k->items[i]);
+}
+
+/* Append a mark. When there are too many, the oldest and every second one stay.
+ * Returns 0, or -1 when out of memory. */
+static int
+push(struct keeper *q, const struct mark *m)
+{
+	struct mark *marks;
+	uint32_t i;
+
+	if (q->n == MARKS) {
+		for (i = 1; i <= MARKS / 2; i++)
+			q->marks[i] = q->marks[2 * i - 1];
+		q->n = MARKS / 2 + 1;
+	}
+	if ((marks = reallocarray(q->marks, q->n + 1, sizeof(*marks))) == NULL)
+		return (-1);
+	q->marks = marks;
+	q->marks[q->n++] = *m;
+	return (0);
+}
+
+int
+keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
+    size_t bytes)
+{
+	struct keep rule = topics_keep(k->topics, topic);
+	struct keeper *q = find(k, topic);
+	const struct mark *last;
+
+	if (rule.age_ms == 0 && rule.bytes == 0 && rule.count == 0) {
+		keeping_forget(k, topic);
+		return (0);
+	}
+	if (q == NULL && (q = add(k, topic)) == NULL)
+		return (-1);
+	q->bytes += bytes;
+	/* The clock went back: record how recent the earlier messages are. */
+	if (time_ms < q->newest_ms &&
+	    push(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
+		return (-1);
+	q->newest_ms = time_ms;
+	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
+	if (last == NULL || time_ms < last->time_ms ||
+	    (rule.age_ms != 0 &&
+		time_ms - last->time_ms >= rule.age_ms / STEPS) ||
+	    (rule.bytes != 0 &&
+		q->bytes - last->bytes >= (uint64_t)rule.bytes / STEPS))
+		return (push(q, &(struct mark){id, q->bytes, time_ms}));
+	return (0);
+}
+
+uint64_t
+keeping_oldest(const struct keeping *k, uint32_t topic)
+{
+	const struct keeper *q = find(k, topic);
+
+	if (q == NULL || q->n == 0)
+		return (UINT64_MAX);
+	/* A mark without bytes was set with the rule, before its first message. */
+	return (q->marks[0].id + (q->marks[0].bytes == 0));
+}
+
+void
+keeping_forget(struct keeping *k, uint32_t topic)
+{
+	struct keeper *q = find(k, topic);
+
+	if (q == NULL)
+		return;
+	free(q->marks);
+	k->n--;
+	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
+}
+
+/* Counts the leading marks that have expired by age. A recent mark protects all
+ * later ones, whatever their times. A mark in the future decides nothing. */
+static uint32_t
+count_expired(const struct keeper *q, int64_t age_ms, int64_t now_ms)
+{
+	uint32_t i, n = 0;
+
+	for (i = 0; i < q->n; i++) {
+		if (now_ms - q->marks[i].time_ms > age_ms)
+			n = i + 1;
+		else if (q->marks[i].time_ms <= now_ms)
+			break;
+	}
+	return (n);
+}
+
+uint64_t
+keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms)
+{
+	struct keep rule = topics_keep(k->topics, topic);
+	uint64_t last = topics_at(k->topics, topic)->last, first = 0;
+	struct keeper *q = find(k, topic);
+	uint32_t i;
+
+	if (rule.count != 0)
+		first =
+		    topics_count_back(k->topics, topic, (uint64_t)rule.count);
+	if (q == NULL)
+		return (first);
+	i = rule.age_ms != 0 ? count_expired(q, rule.age_ms, now_ms) : 0;
+	if (rule.age_ms != 0 && i == q->n &&
+	    now_ms - q->newest_ms > rule.age_ms)
+		return (last + 1);
+	while (rule.bytes != 0 && i < q->n &&
+	    q->bytes - q->marks[i].bytes >= (uint64_t)rule.bytes)
+		i++;
+	if (i == 0)
+		return (first);
+	if (q->marks[i - 1].id + 1 > first)
+		first = q->marks[i - 1].id + 1;
+	/* The last that is over still tells where the kept ones begin. */
+	q->n -= i - 1;
+	memmove(q->marks, &q->marks[i - 1], q->n * sizeof(*q->marks));
+	return (first);
+}
+
+int
+keeping_save(const struct keeping *k, struct bk_buf *out)
+{
+	const struct keeper *q;
+
+	if (bk_buf_put_u32(out, (uint32_t)k->n) == -1)
+		return (-1);
+	for (q = k->items; q < k->items + k->n; q++) {
+		if (bk_buf_put_u32(out, q->topic) == -1 ||
+		    bk_buf_put_u64(out, q->bytes) == -1 ||
+		    bk_buf_put_u64(out, (uint64_t)q->newest_ms) == -1 ||
+		    bk_buf_put_u32(out, q->n) == -1)
+			return (-1);
+		for (uint32_t i = 0; i < q->n; i++)
+			if (bk_buf_put_u64(out, q->marks[i].id) == -1 ||
+			    bk_buf_put_u64(out, q->marks[i].bytes) == -1 ||
+			    bk_buf_put_u64(out,
+				(uint64_t)q->marks[i].time_ms) == -1)
+				return (-1);
+	}
+	return (0);
+}
+
+enum bk_status
+keeping_load(struct keeping *k, struct bk_cursor *saved)
+{
+	uint32_t n = bk_cursor_u32(saved), topic, nmarks;
+	struct mark m;
+	struct keeper *q;
+
+	for (; n > 0 && !saved->failed; n--) {
+		topic = bk_cursor_u32(saved);
+		if (saved->failed || !topics_has(k->topics, topic) ||
+		    find(k, topic) != NULL)
+			return (BK_EBADMETA);
+		if ((q = add(k, topic)) == NULL)
+			return (BK_ENOMEM);
+		q->bytes = bk_cursor_u64(saved);
+		q->newest_ms = (int64_t)bk_cursor_u64(saved);
+		if ((nmarks = bk_cursor_u32(saved)) > MARKS)
+			return (BK_EBADMETA);
+		while (q->n < nmarks) {
+			m.id = bk_cursor_u64(saved);
+			m.bytes = bk_cursor_u64(saved);
+			m.time_ms = (int64_t)bk_cursor_u64(saved);
+			if (push(q, &m) == -1)
+				return (BK_ENOMEM);
+		}
+	}
+	return (saved->failed ? BK_EBADMETA : BK_OK);
+}

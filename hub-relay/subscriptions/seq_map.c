@@ -1,0 +1,242 @@
+/* seq_map.c - the newest run, and an array of those before it. */
+#include "hub-relay/subscriptions/seq_map.h"
+
+#include "hub-relay/subscriptions/producers.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define RUNS_MIN 4
+
+struct run {
+	uint64_t first, id;
+	uint32_t count;
+};
+
+/* Ascending: runs[start] to runs[end - 1]. */
+struct older_runs {
+	uint32_t start, end, cap;
+	struct run runs[];
+};
+
+void
+numbers_init(struct numbers *n, uint64_t first, uint64_t id)
+{
+	*n = (struct numbers){.first = first, .id = id, .count = 1};
+}
+
+void
+numbers_fini(struct numbers *n)
+{
+	free(n->older);
+	n->older = NULL;
+}
+
+static struct run
+newest(const struct numbers *n)
+{
+	return ((struct run){n->first, n->id, n->count});
+}
+
+static uint64_t
+last_of(struct run r)
+{
+	return (r.first + (r.count - 1));
+}
+
+/* Whether a number is so far behind the newest that it is not kept. */
+static bool
+is_past(const struct numbers *n, uint64_t number)
+{
+	uint64_t last = last_of(newest(n));
+
+	return (number < last && last - number >= PRODUCER_NUMBERS);
+}
+
+/* The index of the first older run that ends at this number or above. */
+static uint32_t
+older_index(const struct older_runs *o, uint64_t number)
+{
+	uint32_t low = o->start, high = o->end, middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (last_of(o->runs[middle]) < number)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (low);
+}
+
+bool
+numbers_seen(const struct numbers *n, uint64_t number, uint64_t *id)
+{
+	const struct older_runs *o = n->older;
+	struct run r = newest(n);
+	uint32_t i;
+
+	if (number < r.first && o != NULL) {
+		i = older_index(o, number);
+		if (i < o->end)
+			r = o->runs[i];
+	}
+	if (number >= r.first && number <= last_of(r)) {
+		*id = r.id + (number - r.first);
+		return (true);
+	}
+	*id = 0;
+	return (is_past(n, number));
+}
+
+void
+numbers_tidy(struct numbers *n)
+{
+	struct older_runs *o = n->older;
+
+	if (o == NULL)
+		return;
+	while (o->start < o->end && is_past(n, last_of(o->runs[o->start])))
+		o->start++;
+	if (o->start == o->end)
+		numbers_fini(n);
+}
+
+/* Room for one more older run at the end. */
+static int
+reserve_older(struct numbers *n)
+{
+	struct older_runs *o = n->older;
+	uint32_t cap = o == NULL ? RUNS_MIN : o->cap * 2;
+
+	if (o != NULL && o->end < o->cap)
+		return (0);
+	if (o != NULL && o->start >= o->cap / 2) {
+		memmove(o->runs, o->runs + o->start,
+		    (o->end - o->start) * sizeof(*o->runs));
+		o->end -= o->start;
+		o->start = 0;
+		return (0);
+	}
+	o = realloc(o, sizeof(*o) + cap * sizeof(*o->runs));
+	if (o == NULL)
+		return (-1);
+	if (n->older == NULL)
+		o->start = o->end = 0;
+	o->cap = cap;
+	n->older = o;
+	return (0);
+}
+
+/* Put an older run where it belongs, mostly at the end. */
+static int
+add_older(struct numbers *n, struct run r)
+{
+	struct older_runs *o;
+	uint32_t i;
+
+	numbers_tidy(n);
+	if (reserve_older(n) == -1)
+		return (-1);
+	o = n->older;
+	i = older_index(o, r.first);
+	memmove(&o->runs[i + 1], &o->runs[i], (o->end - i) * sizeof(*o->runs));
+	o->runs[i] = r;
+	o->end++;
+	return (0);
+}
+
+/* A run above all others. */
+static int
+add_newest(struct numbers *n, struct run r)
+{
+	if (add_older(n, newest(n)) == -1)
+		return (-1);
+	n->first = r.first;
+	n->id = r.id;
+	n->count = r.count;
+	return (0);
+}
+
+int
+numbers_add(struct numbers *n, uint64_t number, uint64_t id)
+{
+	struct run one = {number, id, 1};
+
+	if (number < n->first)
+		return (add_older(n, one));
+	if (number - n->first != n->count || id - n->id != n->count ||
+	    n->count == UINT32_MAX)
+		return (add_newest(n, one));
+	n->count++;
+	return (0);
+}
+
+/* As bytes: of each run, oldest first, how far its first number is from the last
+ * one before, its id from the one that would follow, and its count. */
+
+static int
+put_run(struct bk_buf *out, struct run *before, struct run r)
+{
+	uint64_t gap = r.first - last_of(*before);
+	uint64_t jump = r.id - before->id - before->count;
+
+	*before = r;
+	return (bk_buf_put_varint(out, gap) == -1 ||
+		    bk_buf_put_varint(out, jump) == -1 ||
+		    bk_buf_put_varint(out, r.count) == -1 ?
+		-1 :
+		0);
+}
+
+/* What the first run is told from. */
+static const struct run nothing = {.count = 1};
+
+int
+numbers_put(const struct numbers *n, struct bk_buf *out)
+{
+	const struct older_runs *o = n->older;
+	struct run before = nothing;
+	uint32_t i;
+
+	for (i = o == NULL ? 0 : o->start; o != NULL && i < o->end; i++)
+		if (put_run(out, &before, o->runs[i]) == -1)
+			return (-1);
+	return (put_run(out, &before, newest(n)));
+}
+
+/* False if it is none, or not above the one before. */
+static bool
+get_run(struct bk_cursor *c, struct run *before, bool is_first)
+{
+	uint64_t gap = bk_cursor_varint(c), jump = bk_cursor_varint(c);
+	uint64_t count = bk_cursor_varint(c), last = last_of(*before);
+	struct run r = {
+	    .first = last + gap,
+	    .id = before->id + before->count + jump,
+	    .count = (uint32_t)count,
+	};
+
+	*before = r;
+	return (!c->failed && count > 0 && count <= UINT32_MAX &&
+	    (gap > 0 || is_first) && r.first >= last && last_of(r) >= r.first);
+}
+
+enum bk_status
+numbers_get(struct numbers *n, struct bk_cursor *c)
+{
+	struct run r = nothing;
+	enum bk_status status = BK_OK;
+
+	if (!get_run(c, &r, true))
+		return (BK_EBADMETA);
+	*n = (struct numbers){.first = r.first, .id = r.id, .count = r.count};
+	while (status == BK_OK && bk_cursor_left(c) > 0)
+		if (!get_run(c, &r, false))
+			status = BK_EBADMETA;
+		else if (add_newest(n, r) == -1)
+			status = BK_ENOMEM;
+	if (status != BK_OK)
+		numbers_fini(n);
+	return (status);
+}

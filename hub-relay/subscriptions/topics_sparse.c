@@ -1,0 +1,253 @@
+/*
+ * topics_sparse.c - what only few topics and subscriptions have: positions that are
+ * out of reach of the topic's base, keep rules, and ids that were skipped after a loss.
+ */
+#include "hub-relay/subscriptions/topics_impl.h"
+
+#include <stdlib.h>
+
+/* When memory is out an element is not added, its hh.tbl NULL. */
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+#define FAR UINT32_MAX /* as sub.consumed */
+
+struct far_position {
+	uint64_t key; /* topic and name of the subscription */
+	uint64_t id;
+	UT_hash_handle hh;
+};
+
+struct keep_rule {
+	uint32_t topic;
+	struct keep keep;
+	UT_hash_handle hh;
+};
+
+struct skipped_ids {
+	uint32_t topic;
+	struct id_range range;
+	UT_hash_handle hh;
+};
+
+static struct far_position *
+find_far(const struct topics *t, uint32_t number, const struct sub *s)
+{
+	uint64_t key = (uint64_t)number << 32 | s->name;
+	struct far_position *f;
+
+	HASH_FIND(hh, t->far, &key, sizeof(key), f);
+	return (f);
+}
+
+uint64_t
+topics_consumed(const struct topics *t, uint32_t number, const struct sub *s)
+{
+	if (s->consumed != FAR)
+		return (t->items[number].base + s->consumed);
+	return (find_far(t, number, s)->id);
+}
+
+void
+topics_drop_position(struct topics *t, uint32_t number, struct sub *s)
+{
+	struct far_position *f;
+
+	if (s->consumed != FAR)
+		return;
+	f = find_far(t, number, s);
+	HASH_DEL(t->far, f);
+	free(f);
+	s->consumed = 0;
+}
+
+static int
+add_far(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
+{
+	struct far_position *f = calloc(1, sizeof(*f));
+
+	if (f == NULL)
+		return (-1);
+	f->key = (uint64_t)number << 32 | s->name;
+	f->id = id;
+	HASH_ADD(hh, t->far, key, sizeof(f->key), f);
+	if (f->hh.tbl == NULL) {
+		free(f);
+		return (-1);
+	}
+	s->consumed = FAR;
+	return (0);
+}
+
+int
+topics_consume(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
+{
+	uint64_t base = t->items[number].base;
+
+	if (id >= base && id - base < FAR) {
+		topics_drop_position(t, number, s);
+		s->consumed = (uint32_t)(id - base);
+		return (0);
+	}
+	if (s->consumed != FAR)
+		return (add_far(t, number, s, id));
+	find_far(t, number, s)->id = id;
+	return (0);
+}
+
+/* Keep rules. */
+
+static struct keep_rule *
+find_keep(const struct topics *t, uint32_t number)
+{
+	struct keep_rule *k;
+
+	HASH_FIND(hh, t->keeps, &number, sizeof(number), k);
+	return (k);
+}
+
+struct keep
+topics_keep(const struct topics *t, uint32_t number)
+{
+	if (!t->items[number].keeps)
+		return ((struct keep){0});
+	return (find_keep(t, number)->keep);
+}
+
+static void
+drop_keep(struct topics *t, uint32_t number)
+{
+	struct keep_rule *k;
+
+	if (!t->items[number].keeps)
+		return;
+	k = find_keep(t, number);
+	HASH_DEL(t->keeps, k);
+	free(k);
+	t->items[number].keeps = false;
+}
+
+int
+topics_set_keep(struct topics *t, uint32_t number, const struct keep *keep)
+{
+	struct keep_rule *k;
+
+	if (keep->age_ms == 0 && keep->bytes == 0 && keep->count == 0) {
+		drop_keep(t, number);
+		return (0);
+	}
+	if (t->items[number].keeps) {
+		find_keep(t, number)->keep = *keep;
+		return (0);
+	}
+	if ((k = calloc(1, sizeof(*k))) == NULL)
+		return (-1);
+	k->topic = number;
+	k->keep = *keep;
+	HASH_ADD(hh, t->keeps, topic, sizeof(k->topic), k);
+	if (k->hh.tbl == NULL) {
+		free(k);
+		return (-1);
+	}
+	t->items[number].keeps = true;
+	return (0);
+}
+
+/* Skipped ids. */
+
+static struct skipped_ids *
+find_skipped(const struct topics *t, uint32_t number)
+{
+	struct skipped_ids *s;
+
+	HASH_FIND(hh, t->skipped, &number, sizeof(number), s);
+	return (s);
+}
+
+struct id_range
+topics_skipped(const struct topics *t, uint32_t number)
+{
+	const struct skipped_ids *s = find_skipped(t, number);
+
+	return (s != NULL ? s->range : (struct id_range){0, 0});
+}
+
+int
+topics_skip(struct topics *t, uint32_t number, struct id_range range)
+{
+	struct skipped_ids *s = find_skipped(t, number);
+
+	if (s != NULL) {
+		s->range.last = range.last;
+		return (0);
+	}
+	if ((s = calloc(1, sizeof(*s))) == NULL)
+		return (-1);
+	s->topic = number;
+	s->range = range;
+	HASH_ADD(hh, t->skipped, topic, sizeof(s->topic), s);
+	if (s->hh.tbl == NULL) {
+		free(s);
+		return (-1);
+	}
+	return (0);
+}
+
+void
+topics_unskip(struct topics *t, uint32_t number, uint64_t from)
+{
+	struct skipped_ids *s = find_skipped(t, number);
+
+	if (s == NULL || from > s->range.last)
+		return;
+	if (from > s->range.first) {
+		s->range.last = from - 1;
+		return;
+	}
+	HASH_DEL(t->skipped, s);
+	free(s);
+}
+
+uint64_t
+topics_count_back(const struct topics *t, uint32_t number, uint64_t count)
+{
+	const struct skipped_ids *s = find_skipped(t, number);
+	uint64_t last = t->items[number].last;
+
+	if (s != NULL && count > last - s->range.last) {
+		count -= last - s->range.last;
+		last = s->range.first - 1;
+	}
+	return (last > count ? last - count + 1 : 0);
+}
+
+void
+topics_free_rare(struct topics *t)
+{
+	struct far_position *f, *next_f;
+	struct keep_rule *k, *next_k;
+	struct skipped_ids *s, *next_s;
+
+	HASH_ITER(hh, t->skipped, s, next_s) {
+		HASH_DEL(t->skipped, s);
+		free(s);
+	}
+	HASH_ITER(hh, t->far, f, next_f) {
+		HASH_DEL(t->far, f);
+		free(f);
+	}
+	HASH_ITER(hh, t->keeps, k, next_k) {
+		HASH_DEL(t->keeps, k);
+		free(k);
+	}
+}
+
+size_t
+topics_rare_bytes(const struct topics *t)
+{
+	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->keeps) +
+	    HASH_OVERHEAD(hh, t->skipped) +
+	    HASH_COUNT(t->skipped) * sizeof(*t->skipped) +
+	    HASH_COUNT(t->far) * sizeof(*t->far) +
+	    HASH_COUNT(t->keeps) * sizeof(*t->keeps));
+}
