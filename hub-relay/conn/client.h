@@ -22,6 +22,12 @@ struct attach_list {
 	struct feed_list feeds;      /* repl_source.h: other regions */
 };
 
+/* Request counters of the server. */
+struct server_counts {
+	uint64_t redirects;
+	uint64_t held; /* requests queued while their shard changed owner */
+};
+
 static inline void
 attach_list_init(struct attach_list *l)
 {

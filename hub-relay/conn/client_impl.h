@@ -4,9 +4,10 @@
 #define HUB_CLIENT_IMPL_H
 
 #include "daemon/guest.h"
+#include "daemon/guests.h"
 #include "hub-relay/conn/client.h"
-#include "hub-relay/network/handover_queue.h"
-#include "hub-relay/network/server.h"
+
+struct moving;
 
 /* Why a connection is not read for now; bits. */
 enum {
@@ -43,12 +44,5 @@ struct server {
 
 /* It has shown to be a hub. */
 void client_is_hub(struct client *c);
-
-/* Serve one frame; false: it is no request. */
-bool request_serve(struct client *c, const uint8_t *payload, size_t len);
-/* The same for one that was held. */
-void request_again(struct client *c, const uint8_t *payload, size_t len);
-/* Say to another hub who we are, and whether we take shards. */
-void request_tell_hub(struct client *c, uint64_t txn_id);
 
 #endif

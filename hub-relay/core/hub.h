@@ -15,6 +15,7 @@ struct links;
 struct own;
 struct remotes;
 struct shard;
+struct shard_observer;
 
 struct hub_counts {
 	uint64_t published, publish_bytes, duplicates;
@@ -40,6 +41,7 @@ struct hub {
 	struct own *own;
 	struct remotes *remotes; /* other regions; NULL: there are none */
 	struct links *links;
+	const struct shard_observer *observer; /* attached to every shard */
 	size_t ledger_size;      /* at which logs roll; 0: LOG_LEDGER */
 	uint32_t default_window; /* messages; 0: no limit */
 	struct hub_counts counts;

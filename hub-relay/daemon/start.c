@@ -12,6 +12,7 @@
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/links.h"
+#include "hub-relay/region/replication.h"
 #include "tool/connect/local.h"
 #include "tool/keys/known.h"
 #include "tool/opt/common.h"
@@ -408,6 +409,7 @@ serve(struct relay *r)
 		return (EX_CONFIG);
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = (size_t)r->options->ledger_size;
+	hub->observer = &replication_observer;
 	hub->names = names_new();
 	hub->cache = cache_new((size_t)r->options->memory);
 	r->server = server_new(hub, relay_connections(r->options));

@@ -2,6 +2,7 @@
 #include "hub-relay/network/handover_queue.h"
 
 #include "hub-relay/conn/client_impl.h"
+#include "hub-relay/network/request.h"
 #include "hub-relay/ownership/ownership.h"
 
 #include <stdlib.h>

@@ -8,8 +8,11 @@
  * was read anew: Apache's clients give up after two redirects, or when they are
  * sent back (spec/hedwig.md 2.2).
  */
+#include "hub-relay/network/request.h"
+
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/core/region_wire.h"
+#include "hub-relay/network/handover_queue.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/links.h"
 #include "hub-relay/shard/shard.h"

@@ -4,6 +4,8 @@
 
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/delivery/deliver.h"
+#include "hub-relay/network/handover_queue.h"
+#include "hub-relay/network/request.h"
 #include "hub-relay/ownership/peers.h"
 #include "hub-relay/region/repl_source.h"
 

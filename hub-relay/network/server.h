@@ -6,14 +6,9 @@
 #define HUB_SERVE_H
 
 #include "daemon/guests.h"
-#include "hub-relay/core/hub.h"
+#include "hub-relay/conn/client.h"
 
 struct server;
-
-struct server_counts {
-	uint64_t redirects;
-	uint64_t held; /* requests whose shard was changing hands */
-};
 
 /* NULL with errno ENOMEM. max_connections: the next ones wait outside. */
 struct server *server_new(struct hub *hub, size_t max_connections);

@@ -10,6 +10,7 @@
 
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/ownership/ownership.h"
+#include "hub-relay/region/replication.h"
 #include "hub-relay/shard/shard.h"
 
 #include <bsd/string.h>
@@ -483,7 +484,7 @@ count(const struct side *side, struct bk_relay_state *state)
 		    java_is_heard(side->java, i) :
 		    side->streams[i].follow != NULL &&
 			follow_is_open(side->streams[i].follow);
-		lag = shard_lag_ms(ours, side->remote->name);
+		lag = replication_lag_ms(ours, side->remote->name);
 		if (lag > state->lag_ms)
 			state->lag_ms = lag;
 	}

@@ -8,7 +8,7 @@
  * of it, and no ledger because of it.
  */
 #include "hub-relay/core/remote.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/region/replication_impl.h"
 
 #include "base/log.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -26,120 +26,103 @@ put(void *arg, const struct record *r)
 
 /* Tell the log how it is with a region; later, while nothing can be stored. */
 void
-hold_log(struct shard *s, struct far_region *f)
+hold_log(struct replication *rp, struct far_region *f)
 {
-	if (s->is_stuck) {
+	if (shard_is_stuck(rp->shard)) {
 		f->is_dirty = true;
 		return;
 	}
 	f->is_logged = true;
-	if (region_save(f, &s->map, put, s) == -1)
-		shard_fail(s, BK_ENOMEM);
+	if (region_save(f, &rp->scratch, put, rp->shard) == -1)
+		shard_fail(rp->shard, BK_ENOMEM);
 }
 
 /* A message is published here: its record comes next. */
 void
-hold_publish(struct shard *s)
+hold_publish(void *arg)
 {
-	struct hold *h = &s->hold;
+	struct replication *rp = arg;
 	struct far_region *f;
 
-	LIST_FOREACH(f, &s->regions.all, next)
+	LIST_FOREACH(f, &rp->regions.all, next)
 		if (!f->is_logged)
-			hold_log(s, f);
-	h->newest = log_tickets(s->log) + 1;
-	if (h->oldest == 0)
-		h->oldest = h->newest;
-	h->count++;
+			hold_log(rp, f);
+	rp->newest_pending = log_tickets(rp->log) + 1;
+	if (rp->oldest_pending == 0)
+		rp->oldest_pending = rp->newest_pending;
+	rp->npublished++;
 }
 
 void
-hold_stored(struct shard *s, uint64_t ticket, const struct log_entry *entry)
+hold_stored(struct replication *rp, uint64_t ticket)
 {
-	struct hold *h = &s->hold;
-
-	if (entry->place.ledger != h->head.ledger)
-		h->turned = h->head;
-	h->head = entry->place;
-	if (h->oldest == 0 || h->oldest > ticket)
+	if (rp->oldest_pending == 0 || rp->oldest_pending > ticket)
 		return;
-	h->published = entry->place;
-	h->oldest = h->newest > ticket ? ticket + 1 : 0;
+	rp->published = rp->marks->head;
+	rp->oldest_pending = rp->newest_pending > ticket ? ticket + 1 : 0;
 }
 
 /* A message that was published here is met in replay. */
 void
-hold_replayed(struct shard *s, struct bk_shard_place place, int64_t time_ms)
+hold_replayed(struct replication *rp, struct bk_shard_place place,
+    int64_t time_ms)
 {
 	struct far_region *f;
 
-	s->hold.published = place;
-	s->hold.count++;
-	LIST_FOREACH(f, &s->regions.all, next)
+	rp->published = place;
+	rp->npublished++;
+	LIST_FOREACH(f, &rp->regions.all, next)
 		if (f->behind_ms == 0 && place_compare(f->held, place) < 0)
 			f->behind_ms = time_ms;
 }
 
 static struct remote *
-find(const struct shard *s, const struct far_region *f)
+find(const struct replication *rp, const struct far_region *f)
 {
-	return (s->hub->remotes != NULL ?
-		remotes_find(s->hub->remotes, bk_text_bytes(f->name)) :
+	return (rp->hub->remotes != NULL ?
+		remotes_find(rp->hub->remotes, bk_text_bytes(f->name)) :
 		NULL);
 }
 
 /* It has subscriptions here, which keep what it needs. */
 static bool
-is_apache(const struct shard *s, const struct far_region *f)
+is_apache(const struct replication *rp, const struct far_region *f)
 {
-	const struct remote *r = find(s, f);
+	const struct remote *r = find(rp, f);
 
 	return (r != NULL && r->is_apache);
 }
 
 /* A region for which something is kept. */
 static struct remote *
-named(const struct shard *s, const struct far_region *f)
+named(const struct replication *rp, const struct far_region *f)
 {
-	return (is_apache(s, f) ? NULL : find(s, f));
+	return (is_apache(rp, f) ? NULL : find(rp, f));
 }
 
 bool
-hold_lacks(const struct shard *s, const struct far_region *f)
+hold_lacks(const struct replication *rp, const struct far_region *f)
 {
-	return (place_compare(f->held, s->hold.published) < 0);
+	return (place_compare(f->held, rp->published) < 0);
 }
 
-uint32_t
-hold_ledger(const struct shard *s)
+struct bk_shard_place
+hold_floor(void *arg)
 {
-	const struct far_region *f;
-	uint32_t ledger = UINT32_MAX;
-
-	LIST_FOREACH(f, &s->regions.all, next)
-		if (f->held.ledger < ledger && hold_lacks(s, f) &&
-		    named(s, f) != NULL)
-			ledger = f->held.ledger;
-	return (ledger);
-}
-
-/* What was said of topics before the last snapshot is known everywhere: the
- * numbers of those not used since may be given to others. */
-bool
-hold_forgets(const struct shard *s)
-{
+	const struct replication *rp = arg;
+	struct bk_shard_place floor = RETAIN_NOTHING;
 	const struct far_region *f;
 
-	LIST_FOREACH(f, &s->regions.all, next)
-		if (hold_lacks(s, f) &&
-		    place_compare(f->held, s->hold.snapshot) < 0 &&
-		    named(s, f) != NULL)
-			return (false);
-	return (true);
+	LIST_FOREACH(f, &rp->regions.all, next)
+		if (place_compare(f->held, floor) < 0 && hold_lacks(rp, f) &&
+		    named(rp, f) != NULL)
+			floor = f->held;
+	return (floor);
 }
 
 void
-hold_confirm(struct shard *s, struct far_region *f, struct bk_shard_place place)
+hold_confirm(struct replication *rp, struct far_region *f,
+    struct bk_shard_place place)
 {
 	bool turned = place.ledger > f->held.ledger;
 
@@ -149,107 +132,111 @@ hold_confirm(struct shard *s, struct far_region *f, struct bk_shard_place place)
 	f->is_dirty = true;
 	f->behind_ms = 0;
 	if (turned && f->is_logged)
-		hold_log(s, f);
+		hold_log(rp, f);
 }
 
 /* Whether it is away for longer than anything is kept for it. */
 static bool
-is_too_far(const struct shard *s, const struct far_region *f, int64_t now_ms)
+is_too_far(const struct replication *rp, const struct far_region *f,
+    int64_t now_ms)
 {
-	const struct remotes *rs = s->hub->remotes;
-	uint64_t ledgers = claim_at(s->claim)->next - f->held.ledger;
+	const struct remotes *rs = rp->hub->remotes;
+	uint64_t ledgers = claim_at(rp->claim)->next - f->held.ledger;
 	size_t size =
-	    s->hub->ledger_size != 0 ? s->hub->ledger_size : LOG_LEDGER;
+	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER;
 
 	return ((rs->keep_ms != 0 && now_ms - f->behind_ms > rs->keep_ms) ||
 	    (rs->keep_bytes != 0 && ledgers * size > rs->keep_bytes));
 }
 
 static void
-let_go(struct shard *s, struct far_region *f, struct remote *remote)
+let_go(struct replication *rp, struct far_region *f, struct remote *remote)
 {
-	uint64_t lost = s->hold.count - f->mark;
+	uint64_t lost = rp->npublished - f->mark;
 
 	bk_log(BK_LOG_WARNING,
 	    "region %s: shard %" PRIu32 ": replication lag exceeds "
 	    "--peer-keep or --peer-keep-size; up to %" PRIu64 " messages "
 	    "will not be sent to that region",
-	    f->name, claim_shard(s->claim), lost);
+	    f->name, claim_shard(rp->claim), lost);
 	remote->lost += lost;
-	f->held = s->hold.head;
+	f->held = rp->marks->head;
 	f->behind_ms = 0;
-	hold_log(s, f);
+	hold_log(rp, f);
 }
 
 static void
-look_after(struct shard *s, struct far_region *f, int64_t now_ms)
+look_after(struct replication *rp, struct far_region *f, int64_t now_ms)
 {
-	struct remote *remote = named(s, f);
+	struct remote *remote = named(rp, f);
 
-	if (is_apache(s, f) && hold_lacks(s, f)) {
-		f->held = s->hold.head;
+	if (is_apache(rp, f) && hold_lacks(rp, f)) {
+		f->held = rp->marks->head;
 		f->is_dirty = true;
 	}
-	if (remote == NULL || !hold_lacks(s, f)) {
+	if (remote == NULL || !hold_lacks(rp, f)) {
 		f->behind_ms = 0;
-		f->mark = s->hold.count;
+		f->mark = rp->npublished;
 	} else if (f->behind_ms == 0) {
 		f->behind_ms = now_ms;
-	} else if (is_too_far(s, f, now_ms)) {
-		let_go(s, f, remote);
+	} else if (is_too_far(rp, f, now_ms)) {
+		let_go(rp, f, remote);
 	}
-	if (f->is_dirty && s->hold.ticks % SAVE_TICKS == 0) {
+	if (f->is_dirty && rp->ticks % SAVE_TICKS == 0) {
 		f->is_dirty = false;
 		if (f->is_logged)
-			hold_log(s, f);
+			hold_log(rp, f);
 	}
 }
 
 void
-hold_tick(struct shard *s)
+hold_tick(struct replication *rp)
 {
 	const struct remote *remote;
 	struct far_region *f;
 	struct bk_bytes name;
 
-	if (s->hub->remotes == NULL)
+	if (rp->hub->remotes == NULL)
 		return;
-	LIST_FOREACH(remote, &s->hub->remotes->all, next) {
+	LIST_FOREACH(remote, &rp->hub->remotes->all, next) {
 		name = (struct bk_bytes){(const uint8_t *)remote->name,
 		    strlen(remote->name)};
-		if (!remote->is_named || regions_find(&s->regions, name))
+		if (!remote->is_named || regions_find(&rp->regions, name))
 			continue;
-		if ((f = regions_add(&s->regions, name)) != NULL)
-			f->held = s->hold.head;
+		if ((f = regions_add(&rp->regions, name)) != NULL)
+			f->held = rp->marks->head;
 	}
-	s->hold.ticks++;
-	LIST_FOREACH(f, &s->regions.all, next)
-		look_after(s, f, shard_clock_ms(s));
+	rp->ticks++;
+	LIST_FOREACH(f, &rp->regions.all, next)
+		look_after(rp, f, shard_clock_ms(rp->shard));
 }
 
 /* Behind the last piece of a snapshot, which does not count without it. */
 int
-hold_save(struct shard *s)
+hold_save(void *arg)
 {
+	struct replication *rp = arg;
 	struct far_region *f;
 
-	LIST_FOREACH(f, &s->regions.all, next)
+	LIST_FOREACH(f, &rp->regions.all, next)
 		if (f->is_logged &&
-		    (region_save(f, &s->map, put, s) == -1 ||
-			region_save_vector(f, &s->map, put, s) == -1))
+		    (region_save(f, &rp->scratch, put, rp->shard) == -1 ||
+			region_save_vector(f, &rp->scratch, put, rp->shard) ==
+			    -1))
 			return (-1);
 	return (0);
 }
 
 int64_t
-shard_lag_ms(const struct shard *s, const char *region)
+replication_lag_ms(const struct shard *shard, const char *region)
 {
-	const struct far_region *f = regions_find(&s->regions,
+	const struct replication *rp = shard_observer_state(shard);
+	const struct far_region *f = regions_find(&rp->regions,
 	    (struct bk_bytes){(const uint8_t *)region, strlen(region)});
 	int64_t lag;
 
-	if (f == NULL || named(s, f) == NULL || !hold_lacks(s, f))
+	if (f == NULL || named(rp, f) == NULL || !hold_lacks(rp, f))
 		return (0);
-	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(s) - f->behind_ms;
+	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(rp->shard) - f->behind_ms;
 	return (lag < 1 ? 1 : lag); /* it is not 0 */
 }

@@ -11,7 +11,7 @@
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/region/replication_impl.h"
 
 #include "base/log.h"
 
@@ -24,7 +24,7 @@
 
 struct follow {
 	LIST_ENTRY(follow) next;
-	struct shard *shard;
+	struct replication *rp;
 	struct remote *remote;
 	struct far_region *region;
 	const struct follow_events *events;
@@ -69,12 +69,12 @@ request(struct follow *f, enum bk_hub_ask what, const struct bk_relay *relay)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .ask = what,
-	    .shard = claim_shard(f->shard->claim)};
-	struct bk_buf *out = &f->shard->scratch;
+	    .shard = claim_shard(f->rp->claim)};
+	struct bk_buf *out = &f->rp->scratch;
 
 	bk_buf_consume(out, bk_buf_len(out));
 	if (bk_relay_put(relay, out) == -1) {
-		shard_fail(f->shard, BK_ENOMEM);
+		shard_fail(f->rp->shard, BK_ENOMEM);
 		return;
 	}
 	r.relay = (struct bk_bytes){bk_buf_head(out), bk_buf_len(out)};
@@ -120,7 +120,7 @@ static void
 put_interest(struct follow *f, uint32_t topic, bool wanted)
 {
 	const struct bk_relay_item item = {
-	    .topic = topics_name(f->shard->topics, topic),
+	    .topic = topics_name(f->rp->topics, topic),
 	    .last = region_last(f->region, topic),
 	    .gone = !wanted,
 	};
@@ -128,51 +128,52 @@ put_interest(struct follow *f, uint32_t topic, bool wanted)
 	if (bk_buf_len(&f->wanted) == 0)
 		f->wanted_at = f->heard;
 	if (bk_relay_item_put(&item, &f->wanted) == -1)
-		shard_fail(f->shard, BK_ENOMEM);
+		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
 /* All that is wanted. */
 static void
 begin(struct follow *f)
 {
-	const struct topics *topics = f->shard->topics;
+	const struct topics *topics = f->rp->topics;
 	uint32_t i = topics_next(topics, 0);
 
 	f->wanted_at = f->heard;
 	for (; i != TOPIC_NONE; i = topics_next(topics, i + 1))
-		if (follow_wants(f->shard, i))
+		if (shard_has_local_subscribers(f->rp->shard, i))
 			put_interest(f, i, true);
 	ask_interest(f);
 }
 
 struct follow *
-follow_new(struct shard *s, struct remote *remote,
+follow_new(struct shard *shard, struct remote *remote,
     const struct follow_events *events, void *arg)
 {
-	const struct bk_region *self = &s->hub->region;
+	struct replication *rp = shard_observer_state(shard);
+	const struct bk_region *self = &rp->hub->region;
 	struct follow *f;
 
-	if (s->state != SHARD_SERVING || s->is_stuck ||
+	if (!shard_is_serving(rp->shard) || shard_is_stuck(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	hold_tick(s); /* it may have been named just now */
-	f->region = regions_find(&s->regions, bk_text_bytes(remote->name));
+	hold_tick(rp); /* it may have been named just now */
+	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {
 		free(f);
 		return (NULL);
 	}
-	f->shard = s;
+	f->rp = rp;
 	f->remote = remote;
 	f->events = events;
 	f->arg = arg;
-	LIST_INSERT_HEAD(&s->follows, f, next);
+	LIST_INSERT_HEAD(&rp->follows, f, next);
 	request(f, BK_ASK_FOLLOW,
 	    &(struct bk_relay){
 		.region = bk_text_bytes(self->name),
 		.instance = bk_text_bytes(self->instance),
 		.key = {self->key, sizeof(self->key)},
 		.nshards = self->nshards,
-		.epoch = claim_at(s->claim)->epoch,
+		.epoch = claim_at(rp->claim)->epoch,
 		.source = bk_text_bytes(f->region->instance),
 		.ledger = f->region->from.ledger,
 		.entry = f->region->from.entry,
@@ -199,7 +200,7 @@ opened(struct follow *f, const struct bk_relay *r)
 	f->region->owner = r->owner;
 	if (!bk_bytes_equal(bk_text_bytes(f->region->instance), r->instance)) {
 		region_renew(f->region, r->instance);
-		hold_log(f->shard, f->region);
+		hold_log(f->rp, f->region);
 		f->is_new_term = false;
 	}
 	if (r->more)
@@ -207,7 +208,7 @@ opened(struct follow *f, const struct bk_relay *r)
 		    "region %s: shard %u: that region no longer retains "
 		    "all messages after the requested position; some may "
 		    "be missing here",
-		    f->remote->name, claim_shard(f->shard->claim));
+		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
 	f->heard = (struct bk_shard_place){r->ledger, r->entry};
 	begin(f);
@@ -218,8 +219,8 @@ opened(struct follow *f, const struct bk_relay *r)
 static int
 store(struct follow *f, const struct bk_relay_item *item)
 {
-	struct shard *s = f->shard;
-	uint32_t topic = topics_find(s->topics, item->topic);
+	struct replication *rp = f->rp;
+	uint32_t topic = topics_find(rp->topics, item->topic);
 	struct bk_hub_message m;
 	struct record r = {.type = REC_MSG,
 	    .topic = topic,
@@ -239,7 +240,7 @@ store(struct follow *f, const struct bk_relay_item *item)
 		    (const char *)item->topic.data, m.id);
 		return (0);
 	}
-	if (!follow_wants(s, topic)) {
+	if (!shard_has_local_subscribers(rp->shard, topic)) {
 		if (bk_buf_len(&f->wanted) < PART)
 			put_interest(f, topic, false);
 		return (0);
@@ -250,7 +251,7 @@ store(struct follow *f, const struct bk_relay_item *item)
 		return (0);
 	}
 	if (f->is_new_term) {
-		hold_log(s, f->region);
+		hold_log(rp, f->region);
 		f->is_new_term = false;
 	}
 	r.number = m.id;
@@ -258,7 +259,7 @@ store(struct follow *f, const struct bk_relay_item *item)
 		f->region->newest_ms = m.time_ms;
 	f->remote->received++;
 	return (region_note(f->region, topic, m.id) == -1 ||
-		    message_put(s, &r, &m) == -1 ?
+		    shard_put_message(rp->shard, &r, &m) == -1 ?
 		-1 :
 		0);
 }
@@ -272,9 +273,8 @@ report_gap(const struct follow *f)
 	(void)snprintf(why, sizeof(why),
 	    "region %s lost entries; messages published there may be missing",
 	    f->remote->name);
-	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->shard->claim),
-	    why);
-	deliver_notice_all(f->shard->deliver, why);
+	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->rp->claim), why);
+	shard_notify_subscribers(f->rp->shard, why);
 }
 
 /* False when it makes no sense. */
@@ -287,7 +287,7 @@ heard(struct follow *f, const struct bk_relay *r)
 	bk_cursor_init(&items, r->items.data, r->items.len);
 	while (bk_relay_item_next(&items, &item))
 		if (store(f, &item) == -1) {
-			shard_fail(f->shard, BK_ENOMEM);
+			shard_fail(f->rp->shard, BK_ENOMEM);
 			return (true);
 		}
 	if (items.failed)
@@ -316,9 +316,9 @@ follow_answer(struct follow *f, const struct bk_hub_response *r)
 		end(f, r->code, why);
 		return (false);
 	}
-	if (f->shard->state != SHARD_SERVING)
+	if (!shard_is_serving(f->rp->shard))
 		return (true);
-	if (f->shard->is_stuck) {
+	if (shard_is_stuck(f->rp->shard)) {
 		end(f, BK_HUB_DOWN,
 		    "too few writable bookies to store replicated "
 		    "messages");
@@ -341,36 +341,16 @@ follow_is_open(const struct follow *f)
 bool
 follow_is_full(const struct follow *f)
 {
-	return (shard_full(f->shard));
-}
-
-/* For the shard. */
-
-bool
-follow_is_abroad(struct bk_bytes subscriber)
-{
-	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
-}
-
-/* Subscriptions of other regions' hubs are not ours. */
-bool
-follow_wants(const struct shard *s, uint32_t topic)
-{
-	const struct topic *t = topics_at(s->topics, topic);
-	const struct sub *subs = topics_subs(s->topics, topic);
-
-	for (uint32_t i = 0; i < t->nsubs; i++)
-		if (!follow_is_abroad(names_text(s->hub->names, subs[i].name)))
-			return (true);
-	return (t->nsubs == 0 && t->attached != 0);
+	return (shard_full(f->rp->shard));
 }
 
 void
-follows_changed(struct shard *s, uint32_t topic, bool wanted)
+follows_changed(void *arg, uint32_t topic, bool wanted)
 {
+	struct replication *rp = arg;
 	struct follow *f;
 
-	LIST_FOREACH(f, &s->follows, next) {
+	LIST_FOREACH(f, &rp->follows, next) {
 		if (!f->is_open)
 			continue;
 		put_interest(f, topic, wanted);
@@ -402,18 +382,18 @@ note(struct follow *f)
 	if (!f->is_open || place_compare(f->region->from, place) >= 0)
 		return (false);
 	f->region->from = place;
-	hold_log(f->shard, f->region);
+	hold_log(f->rp, f->region);
 	return (true);
 }
 
 void
-follows_tick(struct shard *s)
+follows_tick(struct replication *rp)
 {
 	struct follow *f;
 
-	LIST_FOREACH(f, &s->follows, next)
+	LIST_FOREACH(f, &rp->follows, next)
 		if (f->ticket == 0 && note(f))
-			f->ticket = log_tickets(s->log);
+			f->ticket = log_tickets(rp->log);
 }
 
 /* A region that has died may be restored: what we had of it last tells it that
@@ -423,17 +403,17 @@ follow_free(struct follow *f)
 {
 	if (f == NULL)
 		return;
-	if (f->shard->state == SHARD_SERVING)
+	if (shard_is_serving(f->rp->shard))
 		(void)note(f);
 	release(f);
 }
 
 void
-follows_stored(struct shard *s, uint64_t ticket)
+follows_stored(struct replication *rp, uint64_t ticket)
 {
 	struct follow *f;
 
-	LIST_FOREACH(f, &s->follows, next) {
+	LIST_FOREACH(f, &rp->follows, next) {
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
 		f->ticket = 0;
@@ -444,8 +424,8 @@ follows_stored(struct shard *s, uint64_t ticket)
 }
 
 void
-follows_end(struct shard *s)
+follows_end(struct replication *rp)
 {
-	while (!LIST_EMPTY(&s->follows))
-		end(LIST_FIRST(&s->follows), BK_HUB_OK, "");
+	while (!LIST_EMPTY(&rp->follows))
+		end(LIST_FIRST(&rp->follows), BK_HUB_OK, "");
 }

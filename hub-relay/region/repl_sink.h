@@ -13,7 +13,6 @@
 struct follow;
 struct remote;
 struct shard;
-LIST_HEAD(follow_list, follow);
 
 struct follow_events {
 	/* Send this; txn_id is the user's to fill in, always the same. Also
@@ -37,15 +36,5 @@ bool follow_answer(struct follow *f, const struct bk_hub_response *r);
 bool follow_is_open(const struct follow *f);
 /* Whether more came than the log takes: stop reading until shard_events.room(). */
 bool follow_is_full(const struct follow *f);
-
-/* Whether a subscriber of that name is a region of Apache's hubs. */
-bool follow_is_abroad(struct bk_bytes subscriber);
-/* For the shard. follow_wants(): whether a topic has anybody; then, once that has
- * changed, tell the regions that are followed. */
-bool follow_wants(const struct shard *s, uint32_t topic);
-void follows_changed(struct shard *s, uint32_t topic, bool wanted);
-void follows_stored(struct shard *s, uint64_t ticket);
-void follows_tick(struct shard *s);
-void follows_end(struct shard *s);
 
 #endif

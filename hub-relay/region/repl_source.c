@@ -41,7 +41,7 @@ feed_end(struct feed *f, enum bk_hub_code code, const char *why)
 void
 feed_answer(struct feed *f, const struct bk_relay *relay)
 {
-	struct bk_buf *out = &f->shard->scratch;
+	struct bk_buf *out = &f->rp->scratch;
 
 	bk_buf_consume(out, bk_buf_len(out));
 	if (bk_relay_put(relay, out) == -1) {
@@ -79,12 +79,12 @@ send(struct feed *f, bool whole)
 static int
 take(struct feed *f, const struct record *r)
 {
-	const struct topics *topics = f->shard->topics;
+	const struct topics *topics = f->rp->topics;
 	struct bk_relay_item item = {.message = r->body};
 	uint64_t *sent;
 
 	if (!topics_has(topics, r->topic) ||
-	    !bk_hub_message_is_of(r->body, f->shard->hub->region.name))
+	    !bk_hub_message_is_of(r->body, f->rp->hub->region.name))
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
@@ -120,7 +120,7 @@ static bool
 has_news(const struct feed *f)
 {
 	return (f->counted != f->number ||
-	    (hold_lacks(f->shard, f->region) &&
+	    (hold_lacks(f->rp, f->region) &&
 		place_compare(f->told, f->at) < 0));
 }
 
@@ -131,21 +131,21 @@ static log_read_cb on_entry;
 void
 feed_go_on(struct feed *f)
 {
-	const struct hold *h = &f->shard->hold;
+	const struct replication *rp = f->rp;
 	struct bk_shard_place last = f->at;
 
 	if (f->read != NULL || !f->is_begun || f->is_partial ||
 	    client_full(f->client))
 		return;
-	if (place_compare(f->at, h->head) >= 0) {
+	if (place_compare(f->at, rp->marks->head) >= 0) {
 		if (bk_buf_len(&f->items) > 0 || has_news(f))
 			send(f, true);
 		return;
 	}
-	if (place_compare(last, h->turned) == 0)
+	if (place_compare(last, rp->previous_end) == 0)
 		last.entry = UINT32_MAX;
-	f->read = log_read(f->shard->log, log_after(f->shard->log, last),
-	    on_entry, f);
+	f->read =
+	    log_read(f->rp->log, log_after(f->rp->log, last), on_entry, f);
 	if (f->read == NULL)
 		feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
 }
@@ -156,7 +156,7 @@ report_gap(struct feed *f)
 	bk_log(BK_LOG_WARNING,
 	    "region %s: shard %u: entries were lost before they were "
 	    "replicated to that region; skipping them",
-	    f->remote->name, claim_shard(f->shard->claim));
+	    f->remote->name, claim_shard(f->rp->claim));
 	send(f, false);
 	feed_answer(f, &(struct bk_relay){.more = true});
 }
@@ -165,9 +165,9 @@ report_gap(struct feed *f)
 static void
 report_damage(struct feed *f)
 {
-	const char *error = log_error(f->shard->log);
+	const char *error = log_error(f->rp->log);
 
-	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->shard->claim),
+	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->rp->claim),
 	    error);
 	send(f, true);
 	feed_end(f, BK_HUB_UNEXPECTED, error);
@@ -200,12 +200,12 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 }
 
 void
-feeds_stored(struct shard *s, struct bk_shard_place before,
+feeds_stored(struct replication *rp, struct bk_shard_place before,
     const struct log_entry *entry)
 {
 	struct feed *f, *next;
 
-	LIST_FOREACH_SAFE(f, &s->feeds, of_shard, next) {
+	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next) {
 		if (!f->is_begun || f->is_partial || f->read != NULL ||
 		    place_compare(f->at, before) != 0 || client_full(f->client))
 			continue;
@@ -217,11 +217,11 @@ feeds_stored(struct shard *s, struct bk_shard_place before,
 }
 
 void
-feeds_tick(struct shard *s)
+feeds_tick(struct replication *rp)
 {
 	struct feed *f, *next;
 
-	LIST_FOREACH_SAFE(f, &s->feeds, of_shard, next)
+	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next)
 		if (f->remote->is_named)
 			feed_go_on(f);
 		else
@@ -230,10 +230,10 @@ feeds_tick(struct shard *s)
 }
 
 void
-feeds_end(struct shard *s, const char *why)
+feeds_end(struct replication *rp, const char *why)
 {
-	while (!LIST_EMPTY(&s->feeds))
-		feed_end(LIST_FIRST(&s->feeds), BK_HUB_DOWN, why);
+	while (!LIST_EMPTY(&rp->feeds))
+		feed_end(LIST_FIRST(&rp->feeds), BK_HUB_DOWN, why);
 }
 
 void

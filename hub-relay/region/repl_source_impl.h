@@ -5,7 +5,7 @@
 
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/region/repl_source.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/region/replication_impl.h"
 
 struct interest;
 struct remote;
@@ -13,7 +13,7 @@ struct remote;
 struct feed {
 	LIST_ENTRY(feed) of_shard;
 	LIST_ENTRY(feed) of_client;
-	struct shard *shard;
+	struct replication *rp;
 	struct client *client;
 	uint64_t txn_id;
 	uint64_t epoch; /* of who reads */

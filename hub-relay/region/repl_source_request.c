@@ -17,11 +17,11 @@
 #define NONSENSE "no region speaks like that"
 
 static struct feed *
-find(const struct shard *s, const struct client *c, uint64_t txn_id)
+find(const struct replication *rp, const struct client *c, uint64_t txn_id)
 {
 	struct feed *f;
 
-	LIST_FOREACH(f, &s->feeds, of_shard)
+	LIST_FOREACH(f, &rp->feeds, of_shard)
 		if (f->client == c && f->txn_id == txn_id)
 			break;
 	return (f);
@@ -29,12 +29,12 @@ find(const struct shard *s, const struct client *c, uint64_t txn_id)
 
 /* Why a region must not read, or NULL. */
 static const char *
-objection(const struct shard *s, const struct bk_relay *who)
+objection(const struct replication *rp, const struct bk_relay *who)
 {
-	const struct bk_region *self = &s->hub->region;
+	const struct bk_region *self = &rp->hub->region;
 
-	if (s->hub->remotes == NULL ||
-	    remotes_find(s->hub->remotes, who->region) == NULL)
+	if (rp->hub->remotes == NULL ||
+	    remotes_find(rp->hub->remotes, who->region) == NULL)
 		return ("no --peer of that name here");
 	if (who->nshards != self->nshards ||
 	    who->key.len != sizeof(self->key) ||
@@ -51,9 +51,9 @@ refuse(struct feed *f, const char *why)
 
 /* Whether what a region has was read from this log. */
 static bool
-is_of_us(const struct shard *s, const struct bk_relay *who)
+is_of_us(const struct replication *rp, const struct bk_relay *who)
 {
-	const char *instance = s->hub->region.instance;
+	const char *instance = rp->hub->region.instance;
 
 	return (who->source.len == strlen(instance) &&
 	    memcmp(who->source.data, instance, who->source.len) == 0);
@@ -64,13 +64,13 @@ is_of_us(const struct shard *s, const struct bk_relay *who)
  * that is too old, or of an older hub, only its end is known: it was before the next
  * one. */
 static bool
-is_our_past(const struct shard *s, const struct bk_relay *who)
+is_our_past(const struct replication *rp, const struct bk_relay *who)
 {
-	const struct bk_shard *node = claim_at(s->claim);
+	const struct bk_shard *node = claim_at(rp->claim);
 	const struct bk_shard_term *t = node->terms, *end = t + node->nterms;
 	const struct bk_shard_place has = {who->ledger, who->entry};
 
-	if (who->term == 0 || !is_of_us(s, who))
+	if (who->term == 0 || !is_of_us(rp, who))
 		return (true);
 	while (t < end && t->epoch < who->term)
 		t++;
@@ -88,30 +88,31 @@ is_our_past(const struct shard *s, const struct bk_relay *who)
  * restored, may be read again as long as the numbers of topics mean the same;
  * *gap: not all of it is there. */
 static struct bk_shard_place
-start(const struct shard *s, const struct far_region *region,
+start(const struct replication *rp, const struct far_region *region,
     const struct bk_relay *who, bool *gap)
 {
 	struct bk_shard_place from = {who->ledger, who->entry};
 
 	*gap = false;
-	if (from.ledger == 0 || !is_of_us(s, who))
+	if (from.ledger == 0 || !is_of_us(rp, who))
 		return (region->held);
 	if (place_compare(from, region->held) >= 0 ||
-	    place_compare(from, s->hold.forgot) >= 0)
+	    place_compare(from, rp->marks->topics_valid) >= 0)
 		return (from);
 	*gap = true;
-	return (place_compare(region->held, s->hold.forgot) < 0 ?
+	return (place_compare(region->held, rp->marks->topics_valid) < 0 ?
 		region->held :
-		s->hold.forgot);
+		rp->marks->topics_valid);
 }
 
 /* Its shard has a new owner: the former one is told, if it still reads. */
 static bool
-supersede(struct shard *s, const struct far_region *region, uint64_t epoch)
+supersede(struct replication *rp, const struct far_region *region,
+    uint64_t epoch)
 {
 	struct feed *f, *next;
 
-	LIST_FOREACH_SAFE(f, &s->feeds, of_shard, next) {
+	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next) {
 		if (f->region != region)
 			continue;
 		if (f->epoch > epoch)
@@ -126,8 +127,8 @@ supersede(struct shard *s, const struct far_region *region, uint64_t epoch)
 static void
 welcome(struct feed *f, bool gap)
 {
-	const struct bk_region *self = &f->shard->hub->region;
-	const struct bk_shard *node = claim_at(f->shard->claim);
+	const struct bk_region *self = &f->rp->hub->region;
+	const struct bk_shard *node = claim_at(f->rp->claim);
 
 	feed_answer(f,
 	    &(struct bk_relay){
@@ -143,10 +144,10 @@ welcome(struct feed *f, bool gap)
 }
 
 static void
-follow(struct shard *s, struct client *c, uint64_t txn_id,
+follow(struct replication *rp, struct client *c, uint64_t txn_id,
     const struct bk_relay *who)
 {
-	const char *no = objection(s, who);
+	const char *no = objection(rp, who);
 	struct far_region *region;
 	struct feed *f;
 	bool gap;
@@ -155,30 +156,30 @@ follow(struct shard *s, struct client *c, uint64_t txn_id,
 		client_answer(c, txn_id, BK_HUB_UNEXPECTED, no);
 		return;
 	}
-	hold_tick(s); /* it may have been named just now */
-	region = regions_find(&s->regions, who->region);
-	if (region == NULL || !supersede(s, region, who->epoch) ||
+	hold_tick(rp); /* it may have been named just now */
+	region = regions_find(&rp->regions, who->region);
+	if (region == NULL || !supersede(rp, region, who->epoch) ||
 	    (f = calloc(1, sizeof(*f))) == NULL) {
 		client_answer(c, txn_id, BK_HUB_DOWN,
 		    "the hub cannot start replication now; try again "
 		    "later");
 		return;
 	}
-	f->shard = s;
+	f->rp = rp;
 	f->client = c;
 	f->txn_id = txn_id;
 	f->epoch = who->epoch;
 	f->region = region;
-	f->remote = remotes_find(s->hub->remotes, who->region);
-	f->at = f->told = start(s, region, who, &gap);
-	LIST_INSERT_HEAD(&s->feeds, f, of_shard);
+	f->remote = remotes_find(rp->hub->remotes, who->region);
+	f->at = f->told = start(rp, region, who, &gap);
+	LIST_INSERT_HEAD(&rp->feeds, f, of_shard);
 	LIST_INSERT_HEAD(&client_attached(c)->feeds, f, of_client);
-	if (place_compare(f->at, s->hold.head) > 0 || !is_our_past(s, who))
+	if (place_compare(f->at, rp->marks->head) > 0 || !is_our_past(rp, who))
 		region->is_ahead = true;
 	if (region->is_ahead)
 		refuse(f, RESTORED);
-	else if ((f->interest =
-			 interest_new(s->hub->key, &f->remote->wanted)) == NULL)
+	else if ((f->interest = interest_new(rp->hub->key,
+		      &f->remote->wanted)) == NULL)
 		feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
 	else
 		welcome(f, gap);
@@ -186,13 +187,13 @@ follow(struct shard *s, struct client *c, uint64_t txn_id,
 
 /* Whether there are as many messages of a topic as the other side has. */
 static bool
-is_there(const struct shard *s, const struct bk_relay_item *item)
+is_there(const struct replication *rp, const struct bk_relay_item *item)
 {
-	uint32_t topic = topics_find(s->topics, item->topic);
+	uint32_t topic = topics_find(rp->topics, item->topic);
 
 	return (item->last <= (topic == TOPIC_NONE ?
-				      topics_floor(s->topics) :
-				      topics_at(s->topics, topic)->last));
+				      topics_floor(rp->topics) :
+				      topics_at(rp->topics, topic)->last));
 }
 
 /* Each hub lists those of its own shards: more hubs list more. */
@@ -201,7 +202,7 @@ refuse_topics(struct feed *f)
 {
 	bk_complain(&f->remote->refused, bk_clock_now(), BK_LOG_ERROR,
 	    "region %s: shard %u: " TOO_MANY, f->remote->name,
-	    claim_shard(f->shard->claim));
+	    claim_shard(f->rp->claim));
 	refuse(f, TOO_MANY);
 }
 
@@ -216,7 +217,7 @@ interest(struct feed *f, const struct bk_relay *relay)
 	while (bk_relay_item_next(&items, &item)) {
 		if (item.gone) {
 			interest_remove(f->interest, item.topic);
-		} else if (!is_there(f->shard, &item)) {
+		} else if (!is_there(f->rp, &item)) {
 			f->region->is_ahead = true;
 			refuse(f, RESTORED);
 			return;
@@ -250,19 +251,20 @@ interest(struct feed *f, const struct bk_relay *relay)
 }
 
 void
-feed_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
+feed_request(void *arg, struct client *c, const struct bk_hub_request *r)
 {
-	struct feed *f = find(s, c, r->txn_id);
+	struct replication *rp = arg;
+	struct feed *f = find(rp, c, r->txn_id);
 	struct bk_relay relay;
 
 	if (bk_relay_decode(r->relay, &relay) != BK_OK) {
 		client_end(c, NONSENSE);
 	} else if (r->ask == BK_ASK_FOLLOW && f == NULL) {
-		follow(s, c, r->txn_id, &relay);
+		follow(rp, c, r->txn_id, &relay);
 	} else if (f != NULL && r->ask == BK_ASK_INTEREST) {
 		interest(f, &relay);
 	} else if (f != NULL && r->ask == BK_ASK_CONFIRM) {
-		hold_confirm(s, f->region,
+		hold_confirm(rp, f->region,
 		    (struct bk_shard_place){relay.ledger, relay.entry});
 	}
 }

@@ -8,6 +8,8 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "hub-relay/persistence/copy_table.h"
+
 #define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
 
 /* Topics that had no use between two snapshots, and have nobody. */
@@ -17,7 +19,9 @@ forget_idle(struct shard *s)
 	uint32_t i = topics_next(s->topics, 0);
 	struct topic *t;
 
-	if (!hold_forgets(s))
+	/* A lagging region still needs the topic numbers in old records. */
+	if (place_compare(s->observer->retention_floor(s->observer_arg),
+		s->checkpoint.end) < 0)
 		return;
 	for (; i != TOPIC_NONE; i = topics_next(s->topics, i + 1)) {
 		t = topics_at(s->topics, i);
@@ -63,7 +67,8 @@ write_one(struct shard *s)
 	}
 	what.more =
 	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
-	if (snapshot_write(&what, put_piece, s) == -1 || hold_save(s) == -1)
+	if (snapshot_write(&what, put_piece, s) == -1 ||
+	    s->observer->save(s->observer_arg) == -1)
 		shard_fail(s, BK_ENOMEM);
 	cp->last = log_tickets(s->log);
 	bk_buf_fini(&s->map);
@@ -138,7 +143,7 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 		if (cp->last > ticket)
 			return;
 		cp->last = 0;
-		s->hold.snapshot = entry->place;
+		cp->end = entry->place;
 		cp->logged = 0;
 		cp->naming = true;
 		claim_change(s->claim, name_it, named, s);

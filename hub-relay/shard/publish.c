@@ -39,7 +39,7 @@ encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 {
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	bk_buf_consume(&s->map, bk_buf_len(&s->map));
-	if (regions_vector(&s->regions, topic, &s->map) == -1)
+	if (s->observer->put_vector(s->observer_arg, topic, &s->map) == -1)
 		return (-1);
 	m->vector =
 	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
@@ -47,7 +47,7 @@ encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 }
 
 int
-message_put(struct shard *s, struct record *r, struct bk_hub_message *m)
+shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 {
 	struct topic *t = topics_at(s->topics, r->topic);
 
@@ -83,8 +83,8 @@ put(struct shard *s, const struct bk_hub_request *q, struct record *r)
 	    .time_ms = shard_clock_ms(s),
 	};
 
-	hold_publish(s);
-	if (message_put(s, r, &m) == -1)
+	s->observer->publishing(s->observer_arg);
+	if (shard_put_message(s, r, &m) == -1)
 		return (-1);
 	if (r->producer != 0 &&
 	    producers_note(s->producers, r->topic, r->producer, r->number,
@@ -113,7 +113,7 @@ store(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .producer = r->producer,
 	    .number = r->number};
 
-	if (regions_of(&s->regions, r->producer) != NULL) {
+	if (s->observer->reserves_producer(s->observer_arg, r->producer)) {
 		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
 		    "the producer id is reserved for a remote region");
 		return;

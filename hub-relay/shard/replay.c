@@ -30,7 +30,7 @@ replay_begin(struct shard *s)
 {
 	struct replay *p = &s->replay;
 
-	s->hold.forgot = s->start.from;
+	s->marks.topics_valid = s->start.from;
 	if (s->start.snapshot.ledger == 0)
 		return (0);
 	p->loader = snapshot_loader_new(s->topics, s->producers, load_more, s);
@@ -95,10 +95,10 @@ before_state(struct shard *s, const struct record *r,
 {
 	enum bk_status status;
 
-	if (r->type == REC_MSG)
-		s->hold.published = place;
-	if (r->type == REC_MSG)
+	if (r->type == REC_MSG) {
+		s->observer->replay_skipped(s->observer_arg, place);
 		return (note_early(&s->replay, r, place));
+	}
 	if (r->type != REC_SNAP || place_compare(place, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
@@ -150,25 +150,19 @@ change_sub(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* Who published it: a producer here, or a region. */
+/* Record the producer of a message, unless it came from a remote region. */
 static int
 note_origin(struct shard *s, const struct record *r,
     struct bk_shard_place place)
 {
-	struct far_region *f = regions_source(&s->regions, r);
-	struct bk_hub_message m;
+	int remote = s->observer->replay_message(s->observer_arg, r, place);
 
-	if (f != NULL) {
-		if (bk_hub_message_decode(r->body, &m) == BK_OK &&
-		    f->newest_ms < m.time_ms)
-			f->newest_ms = m.time_ms;
-		return (region_note(f, r->topic, r->number));
-	}
-	hold_replayed(s, place, r->time_ms);
-	return (r->producer == 0 ?
-		0 :
-		producers_note(s->producers, r->topic, r->producer, r->number,
-		    r->id, r->time_ms));
+	if (remote == -1)
+		return (-1);
+	if (remote == 1 || r->producer == 0)
+		return (0);
+	return (producers_note(s->producers, r->topic, r->producer, r->number,
+	    r->id, r->time_ms));
 }
 
 static enum bk_status
@@ -210,7 +204,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 			BK_ENOMEM :
 			set_keep(s, r));
 	if (r->type == REC_REGION || r->type == REC_VECTOR)
-		return (regions_load(&s->regions, r));
+		return (s->observer->replay_state(s->observer_arg, r));
 	if (!topics_has(s->topics, r->topic))
 		return (BK_EBADMETA);
 	switch (r->type) {
@@ -244,7 +238,7 @@ replay_entry(void *arg, const struct log_entry *entry)
 		return;
 	s->checkpoint.logged += entry->payload.len;
 	p->offset += entry->payload.len;
-	s->hold.head = entry->place;
+	s->marks.head = entry->place;
 	if (entry->lost != 0) {
 		if (p->loader == NULL)
 			p->status = salvage_gap(s, entry);
@@ -275,7 +269,7 @@ replay_end(struct shard *s)
 	if (status == BK_OK && s->replay.loader != NULL)
 		status = BK_EBADMETA;
 	if (status == BK_OK && s->replay.lost.ledger != 0)
-		salvage_end(s);
+		s->loss_ms = shard_clock_ms(s);
 	replay_fini(s);
 	return (status);
 }

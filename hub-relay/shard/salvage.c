@@ -111,7 +111,8 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	/* A handover ends a ledger with a snapshot, however recent the last one is. */
 	if (!first && p->lost.ledger != gap->place.ledger)
 		end += SNAPSHOT_DISTANCE;
-	p->lost = s->hold.published = gap->place;
+	p->lost = gap->place;
+	s->observer->replay_skipped(s->observer_arg, gap->place);
 	topics_raise_floor(t, topics_floor(t) + ids);
 	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
 	     i = topics_next(t, i + 1)) {
@@ -250,19 +251,6 @@ salvage_record(struct shard *s, const struct record *r)
 	default:
 		return (BK_OK);
 	}
-}
-
-void
-salvage_end(struct shard *s)
-{
-	const struct far_region *f;
-
-	s->loss_ms = shard_clock_ms(s);
-	/* A new topic must not inherit a lost topic's ids in other regions. */
-	LIST_FOREACH(f, &s->regions.all, next)
-		for (uint32_t i = 0; i < f->nlast; i++)
-			if (!topics_has(s->topics, i))
-				regions_forget_topic(&s->regions, i);
 }
 
 void

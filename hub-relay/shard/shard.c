@@ -116,8 +116,7 @@ tell_end(void *arg)
 	held_fail(s);
 	answers_fail(s);
 	deliver_end_all(s->deliver, shard_end_text(s));
-	feeds_end(s, shard_end_text(s));
-	follows_end(s);
+	s->observer->ended(s->observer_arg, shard_end_text(s));
 	if (s->released != NULL)
 		s->released(s->released_arg, s->why);
 	else if (!s->opened || is_out_of_reach(s->why))
@@ -162,8 +161,8 @@ shard_forget_topic(struct shard *s, uint32_t topic)
 	topics_forget(s->topics, topic);
 	producers_forget_topic(s->producers, topic);
 	keeping_forget(s->keeping, topic);
-	regions_forget_topic(&s->regions, topic);
-	s->hold.forgot = s->hold.head;
+	s->observer->topic_removed(s->observer_arg, topic);
+	s->marks.topics_valid = s->marks.head;
 }
 
 static enum bk_status
@@ -214,7 +213,7 @@ static void
 stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 {
 	struct shard *s = arg;
-	struct bk_shard_place before = s->hold.head;
+	struct bk_shard_place previous = s->marks.head;
 	enum bk_status status;
 
 	if (s->state == SHARD_OVER)
@@ -225,13 +224,12 @@ stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 		shard_fail(s, status);
 		return;
 	}
-	hold_stored(s, ticket, entry);
+	s->marks.head = entry->place;
+	s->observer->stored(s->observer_arg, ticket, previous, entry);
 	answers_stored(s, ticket);
 	positions_stored(s, ticket);
 	wanted_stored(s, ticket);
 	checkpoint_stored(s, ticket, entry);
-	feeds_stored(s, before, entry);
-	follows_stored(s, ticket);
 }
 
 static void
@@ -275,12 +273,12 @@ replayed(void *arg, enum bk_status status)
 		shard_fail(s, status);
 		return;
 	}
-	claim_begins(s->claim, s->hold.head);
+	claim_begins(s->claim, s->marks.head);
 	s->state = SHARD_SERVING;
 	s->opened = true;
 	s->served_since = bk_now(s->hub->session->env);
 	room_look(s);
-	hold_tick(s);
+	s->observer->opened(s->observer_arg);
 	s->events.opened(s->arg, BK_OK);
 }
 
@@ -330,7 +328,11 @@ make_parts(struct shard *s)
 		return (false);
 	s->wanted.reclaim = reclaim_new(&s->hub->session->client, s->claim,
 	    s->log, s->index, wanted_first, s);
-	return (s->wanted.reclaim != NULL && replay_begin(s) == 0);
+	s->observer_arg = s->observer->create(s,
+	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
+		&s->marks});
+	return (s->wanted.reclaim != NULL && s->observer_arg != NULL &&
+	    replay_begin(s) == 0);
 }
 
 struct shard *
@@ -347,10 +349,8 @@ shard_open(struct hub *hub, struct claim *claim,
 	s->loss_ms = claim_at(claim)->loss_ms;
 	s->events = *events;
 	s->arg = arg;
+	s->observer = hub->observer;
 	LIST_INIT(&s->held);
-	LIST_INIT(&s->regions.all);
-	LIST_INIT(&s->feeds);
-	LIST_INIT(&s->follows);
 	set_clock(s);
 	if (!make_parts(s)) {
 		s->claim = NULL;
@@ -370,8 +370,8 @@ shard_free(struct shard *s)
 	if (s == NULL)
 		return;
 	ops = s->hub->session->env->ops;
-	feeds_end(s, "the hub is ending");
-	follows_end(s);
+	if (s->observer_arg != NULL)
+		s->observer->destroy(s->observer_arg);
 	held_fini(s);
 	answers_fini(s);
 	positions_fini(s);
@@ -380,7 +380,6 @@ shard_free(struct shard *s)
 	keeping_free(s->keeping);
 	producers_free(s->producers);
 	topics_free(s->topics);
-	regions_fini(&s->regions);
 	claim_free(s->claim);
 	ops->timer_free(s->hold_timer);
 	ops->timer_free(s->ending);
@@ -408,7 +407,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
 		if (r->ask >= BK_ASK_FOLLOW)
-			feed_request(s, c, r);
+			s->observer->request(s->observer_arg, c, r);
 		else if (r->ask != BK_ASK_NONE)
 			ask(s, c, r, again);
 		else
@@ -432,6 +431,24 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    "unsupported operation");
 		break;
 	}
+}
+
+void *
+shard_observer_state(const struct shard *s)
+{
+	return (s->observer_arg);
+}
+
+bool
+shard_is_serving(const struct shard *s)
+{
+	return (s->state == SHARD_SERVING);
+}
+
+void
+shard_notify_subscribers(struct shard *s, const char *text)
+{
+	deliver_notice_all(s->deliver, text);
 }
 
 bool
@@ -466,11 +483,9 @@ shard_tick(struct shard *s)
 	if (!s->is_stuck) {
 		positions_tick(s);
 		checkpoint_tick(s);
-		hold_tick(s);
-		follows_tick(s);
 	}
+	s->observer->tick(s->observer_arg);
 	wanted_tick(s);
-	feeds_tick(s);
 }
 
 static void
@@ -517,10 +532,8 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 	}
 	positions_flush(s);
 	deliver_end_all(s->deliver, "the topic is moving to another hub");
-	if (!s->is_stuck)
-		follows_tick(s);
-	follows_end(s);
-	feeds_end(s, "the topic is moving to another hub");
+	s->observer->ended(s->observer_arg,
+	    "the topic is moving to another hub");
 	held_fail(s);
 	s->state = SHARD_RELEASING;
 	if (s->is_stuck)

@@ -68,8 +68,4 @@ struct shard_figures {
 	size_t topics, subscriptions, attached, behind, bytes;
 };
 void shard_figures(const struct shard *s, struct shard_figures *f);
-/* For how long another region has not had all that was published here; 0: it
- * has. */
-int64_t shard_lag_ms(const struct shard *s, const char *region);
-
 #endif

@@ -23,10 +23,7 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/index/reclaim.h"
-#include "hub-relay/region/repl_sink.h"
-#include "hub-relay/region/repl_source.h"
-#include "hub-relay/region/repl_state.h"
-#include "hub-relay/shard/shard.h"
+#include "hub-relay/shard/observer.h"
 #include "hub-relay/subscriptions/producers.h"
 #include "hub-relay/subscriptions/retention.h"
 #include "hub-relay/subscriptions/snapshot.h"
@@ -76,6 +73,7 @@ struct checkpoint {
 	uint64_t size;   /* of the last */
 	uint64_t last;   /* ticket of the last piece of one on its way; 0 */
 	struct bk_shard_place place;   /* where replay has to begin for it */
+	struct bk_shard_place end;     /* last entry of the newest one */
 	bool naming;                   /* the shard's node is being changed */
 	uint64_t index;                /* ticket of a REC_INDEX on its way; 0 */
 	void (*done)(struct shard *s); /* of checkpoint_last() */
@@ -126,21 +124,6 @@ struct wanted {
 	bool due;
 };
 
-/* Places in our log, for other regions. */
-struct hold {
-	struct bk_shard_place head;      /* the last entry that is stored */
-	struct bk_shard_place turned;    /* the last one of the ledger before */
-	struct bk_shard_place published; /* the last one with a message that was
-	                                    published here */
-	struct bk_shard_place snapshot;  /* the end of the last one */
-	struct bk_shard_place forgot;    /* numbers of topics before it may mean
-	                                    others now */
-	/* Tickets of such messages on their way; 0: none. */
-	uint64_t oldest, newest;
-	uint64_t count; /* of such messages, since the shard is ours */
-	unsigned ticks;
-};
-
 struct shard {
 	struct hub *hub;
 	struct claim *claim;
@@ -177,10 +160,9 @@ struct shard {
 	int64_t loss_ms; /* for the node, with the next snapshot */
 	char error[128]; /* see shard_error() */
 	struct wanted wanted;
-	struct regions regions;
-	struct hold hold;
-	struct feed_list feeds;
-	struct follow_list follows;
+	struct shard_marks marks;
+	const struct shard_observer *observer;
+	void *observer_arg;
 	struct bk_buf scratch, map; /* for one call */
 
 	bk_done_cb *released; /* of shard_release() */
@@ -198,16 +180,11 @@ struct again;
 /* A request, maybe one that was held. */
 void shard_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct again *again);
-/* Put a record into the log; its ticket, or 0 when out of memory, which ends the
- * shard: its state would not be what the log says. */
-uint64_t shard_put(struct shard *s, const struct record *r);
-/* It is over, for this reason; told from the loop. */
-void shard_fail(struct shard *s, enum bk_status why);
 /* What clients are told of that. */
 const char *shard_end_text(const struct shard *s);
 /* Whoever waits since shard_full() may go on. */
 void shard_room(struct shard *s);
-int64_t shard_clock_ms(const struct shard *s);
+
 /* The number of a topic, made if there is none; TOPIC_NONE: out of memory. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
 /* Remove a topic and all state that refers to its number. */
@@ -232,18 +209,12 @@ enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
 /* After a gap, recreate what a record depends on. Returns BK_OK, ENOMEM, or
  * ENOENTRY if the record must be ignored. */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
-/* Finish a replay that had a gap. */
-void salvage_end(struct shard *s);
 /* Warn a client whose SUBSCRIBE names a subscription that may have been lost. */
 void salvage_warn(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 
 /* publish.c */
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
-/* Put a message into the log as the next of its topic: r has topic, producer and
- * number, m what is to be delivered but its id, and both get that. 0, or -1 when
- * out of memory, which ends the shard. */
-int message_put(struct shard *s, struct record *r, struct bk_hub_message *m);
 
 /* responses.c: each waits until all that is in the log now is stored. */
 void answer_published(struct shard *s, struct client *c, uint64_t txn_id,
@@ -344,24 +315,5 @@ void wanted_fini(struct shard *s);
 /* Return the oldest id that the topic's subscriptions and retention marks refer to,
  * or limit if that is lower. Such an id cannot belong to an earlier topic. */
 uint64_t wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit);
-
-/* repl_retention.c */
-void hold_publish(struct shard *s);
-void hold_stored(struct shard *s, uint64_t ticket,
-    const struct log_entry *entry);
-void hold_replayed(struct shard *s, struct bk_shard_place place,
-    int64_t time_ms);
-void hold_log(struct shard *s, struct far_region *f);
-int hold_save(struct shard *s);
-void hold_tick(struct shard *s);
-/* A region has all up to there. */
-void hold_confirm(struct shard *s, struct far_region *f,
-    struct bk_shard_place place);
-/* Whether there is something that it has not confirmed. */
-bool hold_lacks(const struct shard *s, const struct far_region *f);
-/* Ledgers from this one on have to stay; UINT32_MAX: none. */
-uint32_t hold_ledger(const struct shard *s);
-/* Whether topics may be forgotten. */
-bool hold_forgets(const struct shard *s);
 
 #endif

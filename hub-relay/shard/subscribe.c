@@ -29,6 +29,26 @@ struct request {
 	uint64_t consumed; /* where it is to be */
 };
 
+static bool
+is_remote_subscriber(struct bk_bytes subscriber)
+{
+	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
+}
+
+/* Subscriptions of other regions' hubs are not ours. */
+bool
+shard_has_local_subscribers(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	const struct sub *subs = topics_subs(s->topics, topic);
+
+	for (uint32_t i = 0; i < t->nsubs; i++)
+		if (!is_remote_subscriber(
+			names_text(s->hub->names, subs[i].name)))
+			return (true);
+	return (t->nsubs == 0 && t->attached != 0);
+}
+
 static void
 refuse(const struct request *q, enum bk_hub_code code, const char *text)
 {
@@ -81,7 +101,7 @@ is_mistaken(const struct request *q)
 {
 	struct bk_bytes name = q->r->subscriber;
 
-	if (!q->ours || q->quiet || !follow_is_abroad(name) ||
+	if (!q->ours || q->quiet || !is_remote_subscriber(name) ||
 	    q->s->hub->remotes == NULL)
 		return (false);
 	name.data += 2;
@@ -362,7 +382,7 @@ attach(const struct request *q, const struct bk_hub_prefs *prefs, uint8_t tries)
 	    .live = q->live,
 	    .filtered = prefs->has_filter && prefs->filter.len > 0,
 	    .options = prefs->options,
-	    .abroad = follow_is_abroad(q->r->subscriber),
+	    .abroad = is_remote_subscriber(q->r->subscriber),
 	    .seal = ++q->s->answers.seals,
 	};
 	struct attach *a;
@@ -393,7 +413,7 @@ carry_out(struct request *q)
 
 	if ((q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
 		return (false);
-	wanted = follow_wants(q->s, q->topic);
+	wanted = shard_has_local_subscribers(q->s, q->topic);
 	if (!q->live) {
 		if (!store(q) ||
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
@@ -410,8 +430,9 @@ carry_out(struct request *q)
 		welcome(q, &prefs);
 	else if (!attach(q, &prefs, tries))
 		return (false);
-	if (!wanted && follow_wants(q->s, q->topic))
-		follows_changed(q->s, q->topic, true);
+	if (!wanted && shard_has_local_subscribers(q->s, q->topic))
+		q->s->observer->interest_changed(q->s->observer_arg, q->topic,
+		    true);
 	return (true);
 }
 
@@ -426,7 +447,8 @@ is_retained(const struct request *q)
 	struct bk_hub_prefs p;
 
 	for (uint32_t i = 0; i < t->nsubs; i++) {
-		if (follow_is_abroad(names_text(s->hub->names, subs[i].name)) ||
+		if (is_remote_subscriber(
+			names_text(s->hub->names, subs[i].name)) ||
 		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
 			&p) != BK_OK)
 			continue;
@@ -503,8 +525,8 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	topics_sub_remove(s->topics, q.topic, q.subscriber);
 	s->subscriptions--;
 	s->hub->counts.unsubscribed++;
-	if (!follow_wants(s, q.topic))
-		follows_changed(s, q.topic, false);
+	if (!shard_has_local_subscribers(s, q.topic))
+		s->observer->interest_changed(s->observer_arg, q.topic, false);
 	refuse(&q, BK_HUB_OK, NULL);
 }
 

@@ -110,7 +110,8 @@ wanted_stored(struct shard *s, uint64_t ticket)
 		return;
 	w->waits = false;
 	w->running = true;
-	reclaim_run(w->reclaim, hold_ledger(s), reclaimed, s);
+	reclaim_run(w->reclaim,
+	    s->observer->retention_floor(s->observer_arg).ledger, reclaimed, s);
 }
 
 void

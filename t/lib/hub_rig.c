@@ -5,6 +5,7 @@
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/repl_source.h"
+#include "hub-relay/region/replication.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -106,6 +107,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	r->session->client = r->process->client;
 	r->session->client.tree = &r->session->tree;
 	r->hub.session = r->session;
+	r->hub.observer = &replication_observer;
 	(void)strlcpy(r->hub.region.name,
 	    r->region != NULL ? r->region : "here", sizeof(r->hub.region.name));
 	(void)snprintf(r->hub.region.instance, sizeof(r->hub.region.instance),
