@@ -84,20 +84,6 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	put(out);
 }
 
-struct waited {
-	bool done;
-	enum bk_status status;
-};
-
-static void
-on_listed(void *arg, enum bk_status status)
-{
-	struct waited *w = arg;
-
-	w->done = true;
-	w->status = status;
-}
-
 /* The owners of all shards, as their nodes say. */
 struct owners {
 	const struct bk_tree *tree;
@@ -106,7 +92,8 @@ struct owners {
 		char id[BK_HUB_ID + 1]; /* "": nobody */
 	} * of;                         /* nshards */
 	uint32_t nshards, unread;
-	struct waited *waited;
+	enum bk_status status;
+	struct bk_await wait;
 };
 
 static void
@@ -122,9 +109,10 @@ on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		memcpy(owner->id, shard.owner, sizeof(owner->id));
 		bk_shard_fini(&shard);
 	} else if (status != BK_ENONODE) {
-		all->waited->status = status;
+		all->status = status;
 	}
-	all->waited->done = --all->unread == 0;
+	if (--all->unread == 0)
+		bk_await_done(&all->wait, all->status);
 }
 
 static void
@@ -139,7 +127,8 @@ on_region(void *arg, enum bk_status status, const struct bk_region *region)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		/* Where no hub ever was there is no region. */
-		on_listed(all->waited, status == BK_ENONODE ? BK_OK : status);
+		bk_await_done(&all->wait,
+		    status == BK_ENONODE ? BK_OK : status);
 		return;
 	}
 	all->nshards = all->unread = region->nshards;
@@ -183,35 +172,30 @@ list_hubs(const struct options *o)
 {
 	struct bk_session_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
-	struct waited w = {.status = BK_OK};
-	struct owners owners = {.waited = &w};
+	struct owners owners = {.status = BK_OK};
+	struct bk_await listed = {0};
 	struct bk_hub_list *hubs;
 	struct bk_session *s;
+	enum bk_status status = bk_session_open(&config, &s);
 
-	w.status = bk_session_open(&config, &s);
-	if (w.status == BK_ENONODE)
-		return (EX_OK); /* nobody was ever here */
-	if (w.status != BK_OK)
-		return (bk_status_exit(w.status));
-	hubs = bk_hub_list_new(&s->tree, on_listed, NULL, &w);
-	if (hubs == NULL)
-		w.status = BK_ENOMEM;
-	else
-		(void)bk_loop_run_until(s->loop, &w.done, BK_FOREVER);
-	if (w.status == BK_OK) {
-		w.done = false;
+	if (status == BK_ENONODE)
+		return (EX_OK); /* The cluster does not exist yet. */
+	if (status != BK_OK)
+		return (bk_status_exit(status));
+	hubs = bk_hub_list_new(&s->tree, bk_await_done, NULL, &listed);
+	status = hubs != NULL ? bk_await(&listed, s->loop) : BK_ENOMEM;
+	if (status == BK_OK) {
 		owners.tree = &s->tree;
 		bk_region_open(&s->tree, NULL, on_region, &owners);
-		(void)bk_loop_run_until(s->loop, &w.done, BK_FOREVER);
+		status = bk_await(&owners.wait, s->loop);
 	}
-	if (w.status == BK_OK)
+	if (status == BK_OK)
 		put_hubs(o, hubs, &owners);
 	bk_hub_list_free(hubs);
 	bk_session_close(s);
 	free(owners.of);
-	return (w.status == BK_OK ?
-		EX_OK :
-		bk_session_fail(w.status, "cannot list hubs"));
+	return (status == BK_OK ? EX_OK :
+				  bk_session_fail(status, "cannot list hubs"));
 }
 
 /* Asking hubs. */
@@ -221,24 +205,23 @@ on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct asked *a = arg;
 
-	a->done = true;
-	/* A question has no outcome that could be in doubt. */
-	a->status = status == BK_EOUTCOME ? BK_EUNREACHABLE : status;
+	/* A query changes nothing, so its outcome is never in doubt. */
+	if (status == BK_EOUTCOME)
+		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;
 	if (r != NULL && r->answer.len > 0 &&
 	    bk_buf_put(&a->answer, r->answer.data, r->answer.len) == -1)
-		a->status = BK_ENOMEM;
+		status = BK_ENOMEM;
+	bk_await_done(&a->wait, status);
 }
 
 enum bk_status
 list_ask(struct asked *a, const char *address, const struct bk_hub_request *r)
 {
-	a->done = false;
 	bk_buf_consume(&a->answer, bk_buf_len(&a->answer));
 	if (bk_hub_ask(a->hubs->hub, address, r, on_answer, a) == -1)
 		return (BK_ENOMEM);
-	(void)bk_loop_run_until(a->hubs->loop, &a->done, BK_FOREVER);
-	return (a->status);
+	return (bk_await(&a->wait, a->hubs->loop));
 }
 
 struct bk_bytes

@@ -3,13 +3,13 @@
 #define HUB_LIST_IMPL_H
 
 #include "hub-relay/admin/list.h"
+#include "tool/connect/await.h"
 #include "tool/connect/hubs.h"
 
 struct asked {
 	struct bk_hubs *hubs;
 	struct bk_buf answer;
-	bool done;
-	enum bk_status status;
+	struct bk_await wait;
 	enum bk_hub_code code;
 };
 

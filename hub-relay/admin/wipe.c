@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "meta/hub/hub_tree.h"
+#include "tool/connect/await.h"
 #include "tool/connect/session.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
@@ -17,71 +18,21 @@
 #include <stdio.h>
 #include <sysexits.h>
 
-/* One call to the store, waited for. */
-struct answer {
-	bool done;
-	enum bk_status status;
-	struct bk_region region;
-	struct bk_shard shard;
-};
-
-static void
-on_done(void *arg, enum bk_status status)
-{
-	struct answer *a = arg;
-
-	a->done = true;
-	a->status = status;
-}
-
-static void
-on_region(void *arg, enum bk_status status, const struct bk_region *region)
-{
-	struct answer *a = arg;
-
-	if (status == BK_OK)
-		a->region = *region;
-	on_done(a, status);
-}
-
-static void
-on_shard(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct answer *a = arg;
-
-	if (status == BK_OK)
-		status = bk_shard_decode(reply->data, &a->shard);
-	on_done(a, status);
-}
-
-static void
-on_removed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	(void)reply;
-	on_done(arg, status == BK_ENONODE ? BK_OK : status);
-}
-
-static enum bk_status
-wait_for(struct bk_session *s, struct answer *a)
-{
-	(void)bk_loop_run_until(s->loop, &a->done, BK_FOREVER);
-	a->done = false;
-	return (a->status);
-}
-
+/* Return EX_OK if no hub is registered, or the exit status after logging why not. */
 static int
-refuse_living(struct bk_session *s, struct answer *a)
+check_no_hubs(struct bk_session *s)
 {
-	struct bk_hub_list *hubs = bk_hub_list_new(&s->tree, on_done, NULL, a);
+	struct bk_await w = {0};
+	struct bk_hub_list *hubs =
+	    bk_hub_list_new(&s->tree, bk_await_done, NULL, &w);
+	enum bk_status listed =
+	    hubs != NULL ? bk_await(&w, s->loop) : BK_ENOMEM;
 	const struct bk_hub_info *h;
 	int status = EX_OK;
 
-	if (hubs == NULL)
-		return (
-		    bk_session_fail(BK_ENOMEM, "cannot read the list of hubs"));
-	if (wait_for(s, a) != BK_OK) {
+	if (listed != BK_OK) {
 		status =
-		    bk_session_fail(a->status, "cannot read the list of hubs");
+		    bk_session_fail(listed, "cannot read the list of hubs");
 	} else if ((h = bk_hub_list_at(hubs, 0)) != NULL) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot wipe the region while a hub is running; stop "
@@ -94,77 +45,85 @@ refuse_living(struct bk_session *s, struct answer *a)
 }
 
 static enum bk_status
-remove_node(struct bk_session *s, struct answer *a, const char *path)
+remove_node(struct bk_session *s, const char *path)
 {
-	bk_meta_remove(s->meta, path, BK_ANY_VERSION, on_removed, a);
-	return (wait_for(s, a));
+	struct bk_await w = {0};
+	enum bk_status status;
+
+	bk_meta_remove(s->meta, path, BK_ANY_VERSION, bk_await_reply, &w);
+	status = bk_await(&w, s->loop);
+	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* The ledgers first: the shard's node is what tells of them. */
+/* Delete a shard's ledgers first, because only the shard's node lists them. */
 static enum bk_status
-remove_shard(struct bk_session *s, struct answer *a, uint32_t number)
+remove_shard(struct bk_session *s, uint32_t number)
 {
 	char path[BK_PATH_MAX + 1];
+	struct bk_await w = {0};
+	struct bk_shard shard;
 	enum bk_status status;
-	size_t i;
 
 	(void)bk_shard_path(&s->tree, number, path);
-	bk_meta_get(s->meta, path, BK_NO_WATCH, on_shard, a);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, bk_await_copy_reply, &w);
+	if ((status = bk_await(&w, s->loop)) == BK_OK)
+		status = bk_shard_decode(bk_await_data(&w), &shard);
+	bk_await_fini(&w);
 	/* The ledgers of an unreadable node become orphans. */
-	if ((status = wait_for(s, a)) == BK_EBADMETA)
-		return (remove_node(s, a, path));
+	if (status == BK_EBADMETA)
+		return (remove_node(s, path));
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? BK_OK : status);
-	for (i = 0; status == BK_OK && i < a->shard.nledgers; i++) {
-		bk_ledger_remove(&s->tree, a->shard.ledgers[i].ledger_id,
-		    on_done, a);
-		status = wait_for(s, a);
+	for (size_t i = 0; status == BK_OK && i < shard.nledgers; i++) {
+		bk_ledger_remove(&s->tree, shard.ledgers[i].ledger_id,
+		    bk_await_done, &w);
+		status = bk_await(&w, s->loop);
 	}
-	bk_shard_fini(&a->shard);
-	return (status == BK_OK ? remove_node(s, a, path) : status);
+	bk_shard_fini(&shard);
+	return (status == BK_OK ? remove_node(s, path) : status);
 }
 
 static int
-remove_region(struct bk_session *s, struct answer *a)
+remove_region(struct bk_session *s, const struct bk_region *region)
 {
 	char path[BK_PATH_MAX + 1];
-	enum bk_status status = BK_OK;
-	uint32_t i;
+	enum bk_status status;
 
-	for (i = 0; i < a->region.nshards; i++)
-		if ((status = remove_shard(s, a, i)) != BK_OK)
+	for (uint32_t i = 0; i < region->nshards; i++)
+		if ((status = remove_shard(s, i)) != BK_OK)
 			return (bk_session_fail(status,
 			    "cannot delete shard %" PRIu32, i));
 	(void)bk_region_path(&s->tree, path);
-	if ((status = remove_node(s, a, path)) != BK_OK)
+	if ((status = remove_node(s, path)) != BK_OK)
 		return (bk_session_fail(status, "cannot delete region %s",
-		    a->region.name));
+		    region->name));
 	return (EX_OK);
 }
 
 static int
-wipe_in(struct bk_session *s, const struct options *o)
+wipe_region(struct bk_session *s, const struct options *o)
 {
-	struct answer a = {.done = false};
+	struct bk_region_await w = {0};
+	enum bk_status opened;
 	int status;
 
-	bk_region_open(&s->tree, NULL, on_region, &a);
-	if (wait_for(s, &a) == BK_ENONODE) {
+	bk_region_open(&s->tree, NULL, bk_await_region, &w);
+	if ((opened = bk_await(&w.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "nothing to wipe: the cluster has no region");
 		return (EX_NOINPUT);
 	}
-	if (a.status != BK_OK)
-		return (bk_session_fail(a.status,
+	if (opened != BK_OK)
+		return (bk_session_fail(opened,
 		    "cannot read the region's metadata"));
-	if ((status = refuse_living(s, &a)) != EX_OK)
+	if ((status = check_no_hubs(s)) != EX_OK)
 		return (status);
 	bk_confirm(o->yes || o->dry_run,
 	    "delete region %s with all topics, messages and subscriptions",
-	    a.region.name);
-	if (!o->dry_run && (status = remove_region(s, &a)) != EX_OK)
+	    w.region.name);
+	if (!o->dry_run && (status = remove_region(s, &w.region)) != EX_OK)
 		return (status);
-	(void)printf("%s\n", a.region.name);
+	(void)printf("%s\n", w.region.name);
 	return (EX_OK);
 }
 
@@ -185,7 +144,7 @@ wipe(const struct options *o)
 	}
 	if (opened != BK_OK)
 		return (bk_status_exit(opened));
-	status = wipe_in(s, o);
+	status = wipe_region(s, o);
 	bk_session_close(s);
 	closed = bk_close_stdout();
 	return (closed != 0 ? closed : status);

@@ -9,6 +9,7 @@
  */
 #include "hub-relay/core/intern.h"
 
+#include "base/array.h"
 #include "hub-relay/core/table.h"
 
 #include <bsd/sys/queue.h>
@@ -147,16 +148,12 @@ static int
 grow(struct names *n)
 {
 	uint32_t end = n->nchunks * CHUNK_UNITS;
-	uint8_t **chunks;
 
-	if (n->nchunks == UINT32_MAX / CHUNK_UNITS)
+	if (n->nchunks == UINT32_MAX / CHUNK_UNITS ||
+	    BK_ARRAY_GROW(n->chunks, n->nchunks) == -1)
 		return (-1);
-	chunks = realloc(n->chunks, (n->nchunks + 1) * sizeof(uint8_t *));
-	if (chunks == NULL)
-		return (-1);
-	n->chunks = chunks;
-	chunks[n->nchunks] = malloc((size_t)CHUNK_UNITS * UNIT);
-	if (chunks[n->nchunks] == NULL)
+	n->chunks[n->nchunks] = malloc((size_t)CHUNK_UNITS * UNIT);
+	if (n->chunks[n->nchunks] == NULL)
 		return (-1);
 	if (n->next < end)
 		give_cell(n, n->next, end - n->next);

@@ -13,6 +13,7 @@
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/links.h"
 #include "hub-relay/region/replication.h"
+#include "tool/connect/await.h"
 #include "tool/connect/local.h"
 #include "tool/keys/known.h"
 #include "tool/opt/common.h"
@@ -178,21 +179,15 @@ watch_signals(struct relay *r)
 
 /* The region. */
 
-struct opening {
-	struct bk_region *region;
-	enum bk_status status;
-	bool done;
-};
-
-static void
-on_region(void *arg, enum bk_status status, const struct bk_region *region)
+/* Wait for a call to the metadata store; give up after REGION_LIMIT. */
+static enum bk_status
+await_store(struct relay *r, struct bk_await *w)
 {
-	struct opening *op = arg;
+	enum bk_status status = bk_await_until(w, r->hub.session->loop,
+	    bk_clock_now() + REGION_LIMIT);
 
-	op->status = status;
-	if (status == BK_OK)
-		*op->region = *region;
-	op->done = true;
+	return (status == BK_ETIMEOUT || status == BK_ECANCELED ? BK_ESTORE :
+								  status);
 }
 
 static void
@@ -228,20 +223,19 @@ name_region(const struct options *o, struct bk_region *r)
 static int
 find_region(struct relay *r)
 {
-	static struct opening op; /* the answer may come after the time */
+	/* Static, because the call may complete after the timeout. */
+	static struct bk_region_await w;
 	const struct options *o = r->options;
 	struct bk_region make;
+	enum bk_status opened;
 	int status = name_region(o, &make);
 
 	if (status != 0)
 		return (status);
-	op.region = &r->hub.region;
-	bk_region_open(&r->hub.session->tree, &make, on_region, &op);
-	if (!bk_loop_run_until(r->hub.session->loop, &op.done,
-		bk_clock_now() + REGION_LIMIT))
-		op.status = BK_ESTORE;
-	if (op.status != BK_OK)
-		return (bk_session_fail(op.status, "region %s", make.name));
+	bk_region_open(&r->hub.session->tree, &make, bk_await_region, &w);
+	if ((opened = await_store(r, &w.wait)) != BK_OK)
+		return (bk_session_fail(opened, "region %s", make.name));
+	r->hub.region = w.region;
 	if (o->region != NULL && strcmp(r->hub.region.name, o->region) != 0) {
 		bk_log(BK_LOG_ERROR,
 		    "--region %s does not match the cluster, whose "
@@ -257,25 +251,17 @@ find_region(struct relay *r)
 	return (0);
 }
 
-static void
-on_renewed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct opening *op = arg;
-
-	(void)reply;
-	op->status = status;
-	op->done = true;
-}
-
 /* It comes from a backup: other regions have more of it than there is, and must see
  * that it is not the one they know. */
 static int
 renew_region(struct relay *r)
 {
-	static struct opening op; /* the answer may come after the time */
+	/* Static, because the call may complete after the timeout. */
+	static struct bk_await w;
 	struct bk_session *session = r->hub.session;
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf record;
+	enum bk_status status;
 
 	if (!r->options->restored)
 		return (0);
@@ -286,14 +272,11 @@ renew_region(struct relay *r)
 		return (fail("cannot encode the region's metadata"));
 	bk_meta_set(session->tree.meta, path,
 	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)},
-	    BK_ANY_VERSION, on_renewed, &op);
+	    BK_ANY_VERSION, bk_await_reply, &w);
 	bk_buf_fini(&record);
-	if (!bk_loop_run_until(session->loop, &op.done,
-		bk_clock_now() + REGION_LIMIT))
-		op.status = BK_ESTORE;
-	if (op.status != BK_OK)
-		return (bk_session_fail(op.status, "region %s",
-		    r->hub.region.name));
+	if ((status = await_store(r, &w)) != BK_OK)
+		return (
+		    bk_session_fail(status, "region %s", r->hub.region.name));
 	return (0);
 }
 

@@ -8,6 +8,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "base/array.h"
 #include "hub-relay/subscriptions/bound.h"
 
 #include <stdlib.h>
@@ -279,16 +280,9 @@ found(void *arg, enum bk_status status, const struct index_hit *hits, size_t n)
 			failed(a, BK_ENOMEM);
 	} else if (status != BK_OK) {
 		failed(a, status);
+	} else if (BK_ARRAY_RESERVE(c->hits, c->size, n) == -1) {
+		failed(a, BK_ENOMEM);
 	} else {
-		if (n > c->size) {
-			free(c->hits);
-			c->size = n;
-			if ((c->hits = calloc(n, sizeof(*hits))) == NULL) {
-				c->size = 0;
-				failed(a, BK_ENOMEM);
-				return;
-			}
-		}
 		memcpy(c->hits, hits, n * sizeof(*hits));
 		c->n = n;
 		c->i = 0;

@@ -5,6 +5,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,17 +18,14 @@ _Static_assert(sizeof(struct attach) == LINES, "must fill two cache lines");
 static int
 grow_pool(struct deliver *d)
 {
-	struct attach **chunks, *chunk;
+	struct attach *chunk;
 
-	chunks =
-	    reallocarray(d->chunks, d->nchunks + 1, sizeof(struct attach *));
-	if (chunks == NULL)
+	if (BK_ARRAY_GROW(d->chunks, d->nchunks) == -1)
 		return (-1);
-	d->chunks = chunks;
 	if ((chunk = aligned_alloc(LINES, POOL_CHUNK * sizeof(*chunk))) == NULL)
 		return (-1);
 	memset(chunk, 0, POOL_CHUNK * sizeof(*chunk));
-	chunks[d->nchunks++] = chunk;
+	d->chunks[d->nchunks++] = chunk;
 	return (0);
 }
 

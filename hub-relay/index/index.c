@@ -7,6 +7,7 @@
  */
 #include "hub-relay/index/index_impl.h"
 
+#include "base/array.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 
@@ -27,16 +28,9 @@ static int
 push(struct index *ix, const struct item *item)
 {
 	struct topic *t = topics_at(ix->topics, item->topic);
-	size_t size = ix->size == 0 ? 16 : ix->size * 2;
-	struct item *grown;
 
-	if (ix->n == ix->size) {
-		grown = reallocarray(ix->items, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		ix->items = grown;
-		ix->size = size;
-	}
+	if (BK_ARRAY_RESERVE(ix->items, ix->size, ix->n + 1) == -1)
+		return (-1);
 	ix->items[ix->n] = *item;
 	ix->items[ix->n++].before = t->recent;
 	t->recent = (uint32_t)ix->n;
@@ -195,16 +189,9 @@ index_put(struct index *ix, struct bk_buf *out)
 static int
 add_stretch(struct index *ix, const struct index_stretch *s)
 {
-	size_t size = ix->stretches_size == 0 ? 4 : ix->stretches_size * 2;
-	struct index_stretch *grown;
-
-	if (ix->nstretches == ix->stretches_size) {
-		grown = reallocarray(ix->stretches, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		ix->stretches = grown;
-		ix->stretches_size = size;
-	}
+	if (BK_ARRAY_RESERVE(ix->stretches, ix->stretches_size,
+		ix->nstretches + 1) == -1)
+		return (-1);
 	ix->stretches[ix->nstretches++] = *s;
 	return (0);
 }

@@ -9,6 +9,7 @@
  * A stretch whose record is lost is scanned instead. Its link is lost too, so the
  * walk searches the older stretches one by one until it finds the topic again.
  */
+#include "base/array.h"
 #include "hub-relay/index/index_impl.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -52,16 +53,8 @@ answer(struct index_walk *w, enum bk_status status)
 static int
 add_hit(struct index_walk *w, const struct index_hit *hit)
 {
-	size_t size = w->hits_size == 0 ? 8 : w->hits_size * 2;
-	struct index_hit *grown;
-
-	if (w->nhits == w->hits_size) {
-		grown = reallocarray(w->hits, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		w->hits = grown;
-		w->hits_size = size;
-	}
+	if (BK_ARRAY_RESERVE(w->hits, w->hits_size, w->nhits + 1) == -1)
+		return (-1);
 	w->hits[w->nhits++] = *hit;
 	return (0);
 }
@@ -71,16 +64,8 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 static int
 note_ahead(struct index_walk *w, uint32_t number)
 {
-	size_t size = w->ahead_size == 0 ? 8 : w->ahead_size * 2;
-	uint32_t *grown;
-
-	if (w->nahead == w->ahead_size) {
-		grown = reallocarray(w->ahead, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		w->ahead = grown;
-		w->ahead_size = size;
-	}
+	if (BK_ARRAY_RESERVE(w->ahead, w->ahead_size, w->nahead + 1) == -1)
+		return (-1);
 	w->ahead[w->nahead++] = number;
 	return (0);
 }

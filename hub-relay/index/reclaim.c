@@ -9,6 +9,8 @@
  */
 #include "hub-relay/index/reclaim_impl.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 
 #define HALF (LOG_LEDGER / 2)
@@ -140,16 +142,8 @@ replaced(void *arg, enum bk_status status)
 static int
 add_gone(struct reclaim *r, int64_t ledger_id)
 {
-	size_t size = r->gone_size == 0 ? 16 : r->gone_size * 2;
-	int64_t *grown;
-
-	if (r->ngone == r->gone_size) {
-		grown = reallocarray(r->gone, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		r->gone = grown;
-		r->gone_size = size;
-	}
+	if (BK_ARRAY_RESERVE(r->gone, r->gone_size, r->ngone + 1) == -1)
+		return (-1);
 	r->gone[r->ngone++] = ledger_id;
 	return (0);
 }

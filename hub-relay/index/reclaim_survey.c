@@ -7,6 +7,8 @@
  */
 #include "hub-relay/index/reclaim_impl.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,19 +31,11 @@ survey_fini(struct survey *s)
 static int
 keep_place(struct survey *s, struct bk_shard_place place)
 {
-	size_t size = s->live_size == 0 ? 256 : s->live_size * 2;
-	struct bk_shard_place *grown;
-
 	if (s->live.n > 0 &&
 	    place_compare(s->live.places[s->live.n - 1], place) == 0)
 		return (0);
-	if (s->live.n == s->live_size) {
-		grown = reallocarray(s->live.places, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		s->live.places = grown;
-		s->live_size = size;
-	}
+	if (BK_ARRAY_RESERVE(s->live.places, s->live_size, s->live.n + 1) == -1)
+		return (-1);
 	s->live.places[s->live.n++] = place;
 	return (0);
 }
@@ -88,16 +82,8 @@ finish(struct reclaim *r)
 static int
 note(struct survey *s, const struct surveyed *what)
 {
-	size_t size = s->size == 0 ? 64 : s->size * 2;
-	struct surveyed *grown;
-
-	if (s->n == s->size) {
-		grown = reallocarray(s->stretches, size, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		s->stretches = grown;
-		s->size = size;
-	}
+	if (BK_ARRAY_RESERVE(s->stretches, s->size, s->n + 1) == -1)
+		return (-1);
 	s->stretches[s->n++] = *what;
 	return (0);
 }

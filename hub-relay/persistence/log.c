@@ -19,22 +19,6 @@
 static void send_due(struct log *l);
 
 void
-log_enter(struct log *l)
-{
-	l->calls++;
-}
-
-bool
-log_leave(struct log *l)
-{
-	bool of_use = !l->freed;
-
-	if (--l->calls == 0 && l->freed)
-		free(l);
-	return (of_use);
-}
-
-void
 log_wake(struct log *l)
 {
 	if (l->armed)
@@ -177,9 +161,9 @@ tell_stored(struct log *l, struct kept *k)
 
 	l->stored = k->ticket;
 	cache_add(l->cache, k);
-	log_enter(l);
+	bk_pin(&l->pins);
 	l->events.stored(l->arg, k->ticket, &k->entry);
-	of_use = log_leave(l);
+	of_use = bk_unpin(&l->pins, l);
 	kept_drop(k);
 	return (of_use);
 }
@@ -190,9 +174,9 @@ tell_room(struct log *l)
 	if (!l->was_full || l->waiting_bytes > FULL / 2)
 		return (true);
 	l->was_full = false;
-	log_enter(l);
+	bk_pin(&l->pins);
 	l->events.room(l->arg);
-	return (log_leave(l));
+	return (bk_unpin(&l->pins, l));
 }
 
 void
@@ -240,21 +224,21 @@ on_turn(void *arg)
 	bool idle;
 
 	l->armed = false;
-	log_enter(l);
+	bk_pin(&l->pins);
 	log_reads_answer(l);
-	if (!l->freed && l->status == BK_OK)
+	if (!l->pins.freed && l->status == BK_OK)
 		send_due(l);
-	if (!l->freed && l->closed != NULL) {
+	if (!l->pins.freed && l->closed != NULL) {
 		idle = l->nrecords == 0 && STAILQ_EMPTY(&l->waiting) &&
 		    l->nsent == 0;
 		if (idle)
 			log_ledgers_close(l);
 		if (l->status != BK_OK || (idle && !log_ledgers_open(l)))
 			tell_closed(l);
-	} else if (!l->freed && l->status != BK_OK && !l->told) {
+	} else if (!l->pins.freed && l->status != BK_OK && !l->told) {
 		tell_failed(l);
 	}
-	(void)log_leave(l);
+	(void)bk_unpin(&l->pins, l);
 }
 
 void
@@ -328,7 +312,5 @@ log_free(struct log *l)
 	drop_all(&l->sent);
 	bk_buf_fini(&l->out);
 	l->client->env->ops->timer_free(l->turn);
-	l->freed = true;
-	if (l->calls == 0)
-		free(l);
+	bk_free_when_unpinned(&l->pins, l);
 }

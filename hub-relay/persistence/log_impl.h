@@ -2,6 +2,7 @@
 #ifndef HUB_LOG_IMPL_H
 #define HUB_LOG_IMPL_H
 
+#include "base/pin.h"
 #include "client/ledger/reader.h"
 #include "client/ledger/recover.h"
 #include "client/ledger/writer.h"
@@ -66,15 +67,10 @@ struct log {
 	bool told;
 	bk_done_cb *closed; /* asked for */
 	void *closed_arg;
-	unsigned calls; /* into the user that have not returned */
-	bool freed;     /* in one of them: the memory goes with the last */
+	struct bk_pins pins; /* callbacks in progress */
 };
 
 /* log.c */
-/* Around a call of the user, who may free the log in it: leave tells whether it
- * is still of use. */
-void log_enter(struct log *l);
-bool log_leave(struct log *l);
 /* Have what is due done at the end of this turn. */
 void log_wake(struct log *l);
 /* It is over; the user is told from the loop. */

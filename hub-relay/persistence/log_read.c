@@ -114,12 +114,13 @@ log_reads_answer(struct log *l)
 	struct log_read *r, *last = TAILQ_LAST(&l->answers, read_queue);
 	bool more = last != NULL;
 
-	while (more && !l->freed && (r = TAILQ_FIRST(&l->answers)) != NULL) {
+	while (
+	    more && !l->pins.freed && (r = TAILQ_FIRST(&l->answers)) != NULL) {
 		more = r != last;
 		TAILQ_REMOVE(&l->answers, r, link.queue);
 		tell(r);
 	}
-	if (!l->freed && !TAILQ_EMPTY(&l->answers))
+	if (!l->pins.freed && !TAILQ_EMPTY(&l->answers))
 		log_wake(l);
 }
 

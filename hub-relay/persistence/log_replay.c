@@ -78,9 +78,9 @@ report(struct replay *r, const struct log_entry *entry)
 {
 	struct log *l = r->log;
 
-	log_enter(l);
+	bk_pin(&l->pins);
 	r->each(r->arg, entry);
-	return (log_leave(l));
+	return (bk_unpin(&l->pins, l));
 }
 
 /* Report the loss of everything from r->next to the end of ledger number last.

@@ -1,12 +1,12 @@
 /* interest.c - names in cells of their own, found through a table. */
 #include "hub-relay/region/interest.h"
 
+#include "base/array.h"
 #include "hub-relay/core/table.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST_SIZE 16
 #define AROUND 48 /* bytes of memory for each beside its name */
 
 struct wish {
@@ -18,7 +18,7 @@ struct wish {
 struct interest {
 	struct table table;
 	struct wish **wishes;
-	uint32_t n, size;
+	uint32_t n;
 	uint32_t *unused; /* numbers */
 	uint32_t nunused;
 	size_t *taken;
@@ -75,21 +75,9 @@ interest_free(struct interest *in)
 static int
 grow(struct interest *in)
 {
-	uint32_t size = in->size == 0 ? FIRST_SIZE : in->size * 2;
-	struct wish **wishes;
-	uint32_t *unused;
-
-	if (in->n < in->size)
-		return (0);
-	wishes = reallocarray(in->wishes, size, sizeof(struct wish *));
-	if (wishes == NULL)
+	if (BK_ARRAY_GROW(in->wishes, in->n) == -1 ||
+	    BK_ARRAY_GROW(in->unused, in->n) == -1)
 		return (-1);
-	in->wishes = wishes;
-	unused = reallocarray(in->unused, size, sizeof(*unused));
-	if (unused == NULL)
-		return (-1);
-	in->unused = unused;
-	in->size = size;
 	return (0);
 }
 

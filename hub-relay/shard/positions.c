@@ -6,6 +6,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "base/array.h"
 #include "base/ring.h"
 
 #include <stdlib.h>
@@ -36,19 +37,12 @@ static void
 mark(struct shard *s, struct sub *sub, struct mover m)
 {
 	struct positions *p = &s->positions;
-	size_t size = p->moved_size == 0 ? FIRST_SIZE : p->moved_size * 2;
-	struct mover *moved;
 
 	if ((sub->flags & SUB_DIRTY) != 0)
 		return;
-	if (p->nmoved == p->moved_size) {
-		moved = reallocarray(p->moved, size, sizeof(*moved));
-		if (moved == NULL) {
-			shard_fail(s, BK_ENOMEM);
-			return;
-		}
-		p->moved = moved;
-		p->moved_size = size;
+	if (BK_ARRAY_RESERVE(p->moved, p->moved_size, p->nmoved + 1) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return;
 	}
 	sub->flags |= SUB_DIRTY;
 	p->moved[p->nmoved++] = m;

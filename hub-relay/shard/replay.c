@@ -5,6 +5,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "base/array.h"
 #include "base/log.h"
 #include "hub-relay/persistence/copy_table.h"
 
@@ -50,16 +51,8 @@ static enum bk_status
 note_early(struct replay *p, const struct record *r,
     struct bk_shard_place place)
 {
-	struct early *early;
-	size_t size = p->size == 0 ? 256 : p->size * 2;
-
-	if (p->nearly == p->size) {
-		early = reallocarray(p->early, size, sizeof(*early));
-		if (early == NULL)
-			return (BK_ENOMEM);
-		p->early = early;
-		p->size = size;
-	}
+	if (BK_ARRAY_RESERVE(p->early, p->size, p->nearly + 1) == -1)
+		return (BK_ENOMEM);
 	p->early[p->nearly++] =
 	    (struct early){r->topic, r->id, place, r->body.len};
 	return (BK_OK);

@@ -12,6 +12,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "base/array.h"
 #include "base/log.h"
 #include "hub-relay/index/segment.h"
 
@@ -66,18 +67,10 @@ salvage_search(void *arg, const struct log_entry *entry)
 static enum bk_status
 start_history(struct replay *p, uint32_t topic, uint64_t last)
 {
-	struct topic_history *grown;
-	size_t n = 2 * (size_t)topic + 1;
-
 	if (topic >= TOPICS_MAX)
 		return (BK_EBADMETA);
-	if (topic >= p->nhistory) {
-		grown = reallocarray(p->history, n, sizeof(*grown));
-		if (grown == NULL)
-			return (BK_ENOMEM);
-		p->history = grown;
-		p->nhistory = n;
-	}
+	if (BK_ARRAY_RESERVE(p->history, p->nhistory, (size_t)topic + 1) == -1)
+		return (BK_ENOMEM);
 	p->history[topic] = (struct topic_history){.last_known = last};
 	return (BK_OK);
 }

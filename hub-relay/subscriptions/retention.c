@@ -1,6 +1,8 @@
 /* retention.c - marks along the ids of topics that have a rule, sorted by topic. */
 #include "hub-relay/subscriptions/retention.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,16 +79,10 @@ find(const struct keeping *k, uint32_t topic)
 static struct keeper *
 add(struct keeping *k, uint32_t topic)
 {
-	size_t size = k->size == 0 ? 8 : k->size * 2, i = place(k, topic);
-	struct keeper *items;
+	size_t i = place(k, topic);
 
-	if (k->n == k->size) {
-		items = reallocarray(k->items, size, sizeof(*items));
-		if (items == NULL)
-			return (NULL);
-		k->items = items;
-		k->size = size;
-	}
+	if (BK_ARRAY_RESERVE(k->items, k->size, k->n + 1) == -1)
+		return (NULL);
 	memmove(&k->items[i + 1], &k->items[i], (k->n - i) * sizeof(*k->items));
 	k->items[i] = (struct keeper){.topic = topic};
 	k->n++;

@@ -1,6 +1,7 @@
 /* snapshot_load.c - the state of a shard from its pieces. */
 #include "hub-relay/subscriptions/snapshot.h"
 
+#include "base/array.h"
 #include "hub-relay/subscriptions/snapshot_format.h"
 
 #include <errno.h>
@@ -239,22 +240,6 @@ load_skipped(struct snapshot_loader *l, struct bk_cursor *c)
 	    topics_skip(l->topics, l->topic, range) == 0 ? BK_OK : BK_ENOMEM);
 }
 
-static int
-reserve_sub(struct snapshot_loader *l)
-{
-	size_t cap = l->subs_cap == 0 ? 16 : l->subs_cap * 2;
-	struct loaded_sub *grown;
-
-	if (l->nsubs < l->subs_cap)
-		return (0);
-	grown = reallocarray(l->subs, cap, sizeof(*grown));
-	if (grown == NULL)
-		return (-1);
-	l->subs = grown;
-	l->subs_cap = cap;
-	return (0);
-}
-
 static enum bk_status
 load_sub(struct snapshot_loader *l, struct bk_cursor *c)
 {
@@ -267,7 +252,7 @@ load_sub(struct snapshot_loader *l, struct bk_cursor *c)
 	if (c->failed || l->topic == TOPIC_NONE || name == 0 ||
 	    !l->has_prefs[prefs])
 		return (BK_EBADMETA);
-	if (reserve_sub(l) == -1)
+	if (BK_ARRAY_RESERVE(l->subs, l->subs_cap, l->nsubs + 1) == -1)
 		return (BK_ENOMEM);
 	if (!l->is_unused[slot])
 		names_again(topics_names(l->topics), name);

@@ -64,9 +64,7 @@ replay_frame(const char *where, const char *hex, bool request, bool raw)
 		status = again(content(&once), request, &twice);
 		frame = content(&twice);
 	}
-	if (status != BK_OK)
-		ok(false, "%s: %s", where, bk_status_name(status));
-	else if (!bk_bytes_equal(content(&once), frame))
+	if (is_int(status, BK_OK, "%s is decoded and encoded", where))
 		is_mem(bk_buf_head(&once), bk_buf_len(&once), frame.data,
 		    frame.len, "%s comes out as it went in", where);
 	bk_buf_fini(&once);
@@ -208,8 +206,6 @@ frames_by_hand(void)
 	for (size_t i = 0; i < sizeof(worked) / sizeof(worked[0]); i++)
 		replay_frame(worked[i].what, worked[i].hex, worked[i].request,
 		    false);
-	ok(true, "%zu frames made by hand were replayed",
-	    sizeof(worked) / sizeof(worked[0]));
 }
 
 /* What is no frame. */
