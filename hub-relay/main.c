@@ -28,7 +28,7 @@ main(int argc, char **argv)
 		return (wipe(&options));
 	bk_daemon_ignore_signals();
 	if (in.how == BK_START_INETD_NOWAIT)
-		return (pass(&options));
+		return (proxy_run(&options));
 	if (options.run.background)
 		bk_daemon_begin();
 	status = relay_run(&options, &in);

@@ -21,7 +21,7 @@
 
 /* People get headers and bars. */
 static bool
-is_for_people(const struct options *o)
+is_terminal_table(const struct options *o)
 {
 	return (!o->json && isatty(STDOUT_FILENO));
 }
@@ -29,7 +29,7 @@ is_for_people(const struct options *o)
 void
 list_header(const struct options *o, const char *text)
 {
-	if (is_for_people(o))
+	if (is_terminal_table(o))
 		(void)printf("%s\n", text);
 }
 
@@ -40,7 +40,7 @@ put_end(const struct options *o, uint64_t part, uint64_t all,
 {
 	char bar[BK_BAR_SIZE];
 
-	if (is_for_people(o)) {
+	if (is_terminal_table(o)) {
 		bk_bar((int64_t)part, (int64_t)all, bar);
 		(void)bk_buf_printf(out, "\t%s", bar);
 	}
@@ -201,9 +201,9 @@ list_hubs(const struct options *o)
 /* Asking hubs. */
 
 static void
-on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
+on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
-	struct asked *a = arg;
+	struct query *a = arg;
 
 	/* A query changes nothing, so its outcome is never in doubt. */
 	if (status == BK_EOUTCOME)
@@ -216,16 +216,16 @@ on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
 }
 
 enum bk_status
-list_ask(struct asked *a, const char *address, const struct bk_hub_request *r)
+list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 {
 	bk_buf_consume(&a->answer, bk_buf_len(&a->answer));
-	if (bk_hub_ask(a->hubs->hub, address, r, on_answer, a) == -1)
+	if (bk_hub_ask(a->hubs->hub, address, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	return (bk_await(&a->wait, a->hubs->loop));
 }
 
 struct bk_bytes
-list_answer(const struct asked *a)
+list_response(const struct query *a)
 {
 	return (
 	    (struct bk_bytes){bk_buf_head(&a->answer), bk_buf_len(&a->answer)});
@@ -246,7 +246,7 @@ put_topic(const struct options *o, struct bk_bytes name, struct bk_buf *out)
 
 /* All topics of one hub. */
 static enum bk_status
-list_of(const struct options *o, struct asked *a, const char *address,
+list_hub_topics(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
@@ -258,9 +258,9 @@ list_of(const struct options *o, struct asked *a, const char *address,
 	(void)arg;
 	bk_buf_init(&out);
 	do {
-		if ((status = list_ask(a, address, &r)) == BK_OK)
+		if ((status = list_query(a, address, &r)) == BK_OK)
 			status =
-			    bk_hub_topics_page_decode(list_answer(a), &page);
+			    bk_hub_topics_page_decode(list_response(a), &page);
 		if (status != BK_OK)
 			break;
 		bk_cursor_init(&names, page.names.data, page.names.len);
@@ -277,15 +277,15 @@ list_of(const struct options *o, struct asked *a, const char *address,
 }
 
 int
-list_each(const struct options *o, struct asked *a, list_hub_fn *fn, void *arg)
+list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
 	struct bk_hub_owners owners;
-	enum bk_status status = list_ask(a, NULL, &r);
+	enum bk_status status = list_query(a, NULL, &r);
 	char *hubs, *line, *rest;
 
 	if (status == BK_OK)
-		status = bk_hub_owners_decode(list_answer(a), &owners);
+		status = bk_hub_owners_decode(list_response(a), &owners);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
@@ -323,15 +323,15 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 
 /* The address of the hub that has a shard now; null if none has. */
 static void
-put_owner(struct asked *a, uint32_t shard, struct bk_buf *out)
+put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
 	char *hubs = NULL, *line, *rest;
 	struct bk_hub_owners owners;
 	uint16_t i = 0;
 
-	if (list_ask(a, NULL, &r) == BK_OK &&
-	    bk_hub_owners_decode(list_answer(a), &owners) == BK_OK &&
+	if (list_query(a, NULL, &r) == BK_OK &&
+	    bk_hub_owners_decode(list_response(a), &owners) == BK_OK &&
 	    shard < owners.nshards) {
 		i = bk_be16_get(owners.owners.data + 2 * (size_t)shard);
 		hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
@@ -347,7 +347,7 @@ put_owner(struct asked *a, uint32_t shard, struct bk_buf *out)
 }
 
 static int
-list_topic(const struct options *o, struct asked *a)
+list_topic(const struct options *o, struct query *a)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .ask = BK_ASK_TOPIC,
@@ -356,7 +356,7 @@ list_topic(const struct options *o, struct asked *a)
 	struct bk_hub_sub_state s;
 	struct bk_cursor subs;
 	struct bk_buf out;
-	enum bk_status status = list_ask(a, NULL, &r);
+	enum bk_status status = list_query(a, NULL, &r);
 	bool first = true;
 
 	if (a->code == BK_HUB_NO_TOPIC) {
@@ -364,7 +364,7 @@ list_topic(const struct options *o, struct asked *a)
 		return (EX_NOINPUT);
 	}
 	if (status == BK_OK)
-		status = bk_hub_topic_state_decode(list_answer(a), &t);
+		status = bk_hub_topic_state_decode(list_response(a), &t);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", o->topic));
 	bk_buf_init(&out);
@@ -397,7 +397,7 @@ list(const struct options *o)
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
 	const struct bk_hub_events events = {0};
-	struct asked a = {0};
+	struct query a = {0};
 	enum bk_status opened;
 	int status, closed;
 
@@ -413,7 +413,7 @@ list(const struct options *o)
 		else if (strcmp(o->list, "regions") == 0)
 			status = list_regions(o, &a);
 		else
-			status = list_each(o, &a, list_of, NULL);
+			status = list_each(o, &a, list_hub_topics, NULL);
 		bk_buf_fini(&a.answer);
 		bk_hubs_close(a.hubs);
 	}

@@ -6,7 +6,7 @@
 #include "tool/connect/await.h"
 #include "tool/connect/hubs.h"
 
-struct asked {
+struct query {
 	struct bk_hubs *hubs;
 	struct bk_buf answer;
 	struct bk_await wait;
@@ -18,17 +18,17 @@ void list_header(const struct options *o, const char *text);
 
 /* Ask the hub at an address (NULL: any, or the topic's), and wait. The answer is
  * valid until the next question. */
-enum bk_status list_ask(struct asked *a, const char *address,
+enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
-struct bk_bytes list_answer(const struct asked *a);
+struct bk_bytes list_response(const struct query *a);
 
 /* Call for each hub until one fails; the exit status. */
-typedef enum bk_status list_hub_fn(const struct options *o, struct asked *a,
+typedef enum bk_status list_hub_fn(const struct options *o, struct query *a,
     const char *address, void *arg);
-int list_each(const struct options *o, struct asked *a, list_hub_fn *fn,
+int list_each(const struct options *o, struct query *a, list_hub_fn *fn,
     void *arg);
 
 /* list_regions.c */
-int list_regions(const struct options *o, struct asked *a);
+int list_regions(const struct options *o, struct query *a);
 
 #endif

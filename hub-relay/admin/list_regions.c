@@ -15,19 +15,19 @@
 #include <sysexits.h>
 
 /* Of one region, of all hubs so far. */
-struct sum {
-	struct bk_relay_state all; /* name and state are copies */
+struct region_total {
+	struct region_status all; /* name and state are copies */
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];
 };
 
-struct sums {
-	struct sum of[REMOTES_MAX];
+struct region_totals {
+	struct region_total of[REMOTES_MAX];
 	size_t n;
 };
 
-static struct sum *
-find(struct sums *s, struct bk_bytes name)
+static struct region_total *
+find(struct region_totals *s, struct bk_bytes name)
 {
 	size_t i;
 
@@ -43,7 +43,7 @@ find(struct sums *s, struct bk_bytes name)
 
 /* What is wrong at one hub is what is said. */
 static void
-add(struct sum *to, const struct bk_relay_state *s)
+add(struct region_total *to, const struct region_status *s)
 {
 	to->all.shards += s->shards;
 	to->all.followed += s->followed;
@@ -59,29 +59,29 @@ add(struct sum *to, const struct bk_relay_state *s)
 }
 
 static enum bk_status
-ask_hub(const struct options *o, struct asked *a, const char *address,
+query_hub(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .ask = BK_ASK_REGIONS};
-	enum bk_status status = list_ask(a, address, &r);
-	struct bk_relay_state state;
-	struct bk_bytes answer = list_answer(a);
+	enum bk_status status = list_query(a, address, &r);
+	struct region_status state;
+	struct bk_bytes answer = list_response(a);
 	struct bk_cursor all;
-	struct sum *to;
+	struct region_total *to;
 
 	(void)o;
 	bk_cursor_init(&all, answer.data, answer.len);
-	while (status == BK_OK && bk_relay_state_next(&all, &state))
+	while (status == BK_OK && region_status_next(&all, &state))
 		if ((to = find(arg, state.name)) != NULL)
 			add(to, &state);
 	return (status);
 }
 
 static void
-put(const struct options *o, const struct sum *s, struct bk_buf *out)
+put(const struct options *o, const struct region_total *s, struct bk_buf *out)
 {
-	const struct bk_relay_state *a = &s->all;
+	const struct region_status *a = &s->all;
 
 	if (!o->json) {
 		(void)printf("%s\t%s\t%" PRIu32 "/%" PRIu32 "\t%" PRIu64
@@ -108,24 +108,24 @@ put(const struct options *o, const struct sum *s, struct bk_buf *out)
 }
 
 int
-list_regions(const struct options *o, struct asked *a)
+list_regions(const struct options *o, struct query *a)
 {
-	struct sums *sums = calloc(1, sizeof(*sums));
+	struct region_totals *totals = calloc(1, sizeof(*totals));
 	struct bk_buf out;
 	int status;
 	size_t i;
 
-	if (sums == NULL)
+	if (totals == NULL)
 		return (EX_OSERR);
 	bk_buf_init(&out);
-	status = list_each(o, a, ask_hub, sums);
+	status = list_each(o, a, query_hub, totals);
 	if (status == EX_OK)
 		list_header(o,
 		    "region\tstate\tshards\treceived\tsent\tlag ms\trepeated"
 		    "\tlost");
-	for (i = 0; i < sums->n && status == EX_OK; i++)
-		put(o, &sums->of[i], &out);
+	for (i = 0; i < totals->n && status == EX_OK; i++)
+		put(o, &totals->of[i], &out);
 	bk_buf_fini(&out);
-	free(sums);
+	free(totals);
 	return (status);
 }

@@ -12,7 +12,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define PUSH ((size_t)128 * 1024) /* queued: what is written is still warm */
+#define PUSH_THRESHOLD \
+	((size_t)128 * 1024) /* queued: what is written is still warm */
 
 void
 client_ref(struct client *c)
@@ -22,9 +23,9 @@ client_ref(struct client *c)
 
 /* Whoever closed only its half gets what it had asked for, and the end. */
 static void
-settle(struct client *c)
+end_if_done(struct client *c)
 {
-	if (c->is_over && c->refs == 1)
+	if (c->input_closed && c->refs == 1)
 		client_end(c, NULL);
 }
 
@@ -34,13 +35,13 @@ client_unref(struct client *c)
 	if (--c->refs == 0)
 		free(c);
 	else
-		settle(c);
+		end_if_done(c);
 }
 
 void
-client_is_hub(struct client *c)
+client_mark_hub(struct client *c)
 {
-	if (!c->is_hub && c->guest.conn != NULL)
+	if (!c->is_hub && c->server_conn.conn != NULL)
 		c->server->nhubs++;
 	c->is_hub = true;
 }
@@ -48,34 +49,35 @@ client_is_hub(struct client *c)
 struct bk_buf *
 client_out(struct client *c)
 {
-	if (c->guest.conn == NULL || c->is_ended)
+	if (c->server_conn.conn == NULL || c->is_ended)
 		return (NULL);
-	return (bk_conn_out(c->guest.conn));
+	return (bk_conn_out(c->server_conn.conn));
 }
 
 void
 client_flush(struct client *c)
 {
-	struct bk_conn *conn = c->guest.conn;
+	struct bk_conn *conn = c->server_conn.conn;
 
 	if (conn == NULL)
 		return;
 	bk_conn_flush(conn);
-	if (bk_conn_queued(conn) > PUSH)
+	if (bk_conn_queued(conn) > PUSH_THRESHOLD)
 		bk_conn_push(conn);
-	if (bk_conn_queued(conn) > 2 * c->server->guests.config.out_high)
-		bk_guest_pause(&c->guest, PAUSED_OUTPUT, true);
+	if (bk_conn_queued(conn) > 2 * c->server->conns.config.out_high)
+		bk_guest_pause(&c->server_conn, PAUSED_OUTPUT, true);
 }
 
 bool
 client_full(const struct client *c)
 {
-	return (c->guest.conn == NULL ||
-	    bk_conn_queued(c->guest.conn) > c->server->guests.config.out_high);
+	return (c->server_conn.conn == NULL ||
+	    bk_conn_queued(c->server_conn.conn) >
+		c->server->conns.config.out_high);
 }
 
-struct attach_list *
-client_attached(struct client *c)
+struct client_streams *
+client_streams(struct client *c)
 {
 	return (&c->attached);
 }
@@ -83,25 +85,26 @@ client_attached(struct client *c)
 void
 client_end(struct client *c, const char *why)
 {
-	if (c->guest.conn == NULL || c->is_ended)
+	if (c->server_conn.conn == NULL || c->is_ended)
 		return;
 	if (why != NULL)
 		bk_log(BK_LOG_DEBUG, "closing the connection from %s: %s",
-		    c->guest.name, why);
+		    c->server_conn.name, why);
 	c->is_ended = true;
-	bk_conn_finish(c->guest.conn);
+	bk_conn_finish(c->server_conn.conn);
 }
 
 bool
 client_may_subscribe(struct client *c, struct bk_bytes topic)
 {
-	return (bk_guest_may(&c->guest, BK_MAY_SUBSCRIBE, topic));
+	return (bk_guest_may(&c->server_conn, BK_MAY_SUBSCRIBE, topic));
 }
 
 void
 client_probe(struct client *c)
 {
-	if (c->guest.conn != NULL && !bk_peer_probe(bk_conn_fd(c->guest.conn)))
+	if (c->server_conn.conn != NULL &&
+	    !bk_peer_probe(bk_conn_fd(c->server_conn.conn)))
 		client_end(c, "the client is no longer reachable");
 }
 
@@ -119,7 +122,7 @@ client_respond(struct client *c, const struct bk_hub_response *r)
 }
 
 void
-client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
+client_respond_code(struct client *c, uint64_t txn_id, enum bk_hub_code code,
     const char *text)
 {
 	struct bk_hub_response r = {.code = code, .txn_id = txn_id};

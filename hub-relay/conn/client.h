@@ -12,32 +12,32 @@
 #include <bsd/sys/queue.h>
 
 struct client;
-struct attach;
-struct feed;
-TAILQ_HEAD(attach_queue, attach);
-LIST_HEAD(feed_list, feed);
-struct attach_list {
-	struct attach_queue served;
-	struct attach_queue waiting; /* until the connection takes more */
-	struct feed_list feeds;      /* repl_source.h: other regions */
+struct sub_session;
+struct repl_source;
+TAILQ_HEAD(session_queue, sub_session);
+LIST_HEAD(repl_source_list, repl_source);
+struct client_streams {
+	struct session_queue served;
+	struct session_queue waiting;    /* until the connection takes more */
+	struct repl_source_list sources; /* repl_source.h: other regions */
 };
 
 /* Request counters of the server. */
-struct server_counts {
+struct server_counters {
 	uint64_t redirects;
-	uint64_t held; /* requests queued while their shard changed owner */
+	uint64_t queued; /* requests queued while their shard changed owner */
 };
 
 static inline void
-attach_list_init(struct attach_list *l)
+client_streams_init(struct client_streams *l)
 {
 	TAILQ_INIT(&l->served);
 	TAILQ_INIT(&l->waiting);
-	LIST_INIT(&l->feeds);
+	LIST_INIT(&l->sources);
 }
 
 static inline bool
-attach_list_empty(const struct attach_list *l)
+client_streams_empty(const struct client_streams *l)
 {
 	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting));
 }
@@ -55,7 +55,7 @@ void client_flush(struct client *c);
  * deliver_client_drained(). Answers are always taken. */
 bool client_full(const struct client *c);
 /* Its connected subscriptions, deliver.c's, and feeds. */
-struct attach_list *client_attached(struct client *c);
+struct client_streams *client_streams(struct client *c);
 /* Finish what is queued and end the connection; why is for the log, or NULL. */
 void client_end(struct client *c, const char *why);
 
@@ -67,8 +67,8 @@ void client_probe(struct client *c);
 bool client_may_subscribe(struct client *c, struct bk_bytes topic);
 
 /* Answer a request with a code and a text (may be NULL). */
-void client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
-    const char *text);
+void client_respond_code(struct client *c, uint64_t txn_id,
+    enum bk_hub_code code, const char *text);
 void client_respond(struct client *c, const struct bk_hub_response *r);
 
 #endif

@@ -7,42 +7,43 @@
 #include "daemon/guests.h"
 #include "hub-relay/conn/client.h"
 
-struct moving;
+struct handover_queue;
 
 /* Why a connection is not read for now; bits. */
 enum {
 	PAUSED_OUTPUT = 1 << 0, /* its peer takes no answers */
-	PAUSED_ROOM = 1 << 1,   /* a shard has more to store than it should */
-	PAUSED_HELD = 1 << 2,   /* enough of its requests are held */
+	PAUSED_BACKPRESSURE = 1
+	    << 1,                 /* a shard has more to store than it should */
+	PAUSED_HANDOVER = 1 << 2, /* enough of its requests are held */
 };
 
 struct client {
 	struct server *server;
-	struct bk_guest guest;
-	struct attach_list attached;
+	struct bk_guest server_conn;
+	struct client_streams attached;
 	unsigned refs; /* the server's, and one for each answer on its way */
-	size_t held;   /* bytes of its requests that are held */
+	size_t queued; /* bytes of its requests that are held */
 	bool is_ended; /* its last answers are on their way */
-	bool is_over;  /* its peer sends no more, and waits for answers */
-	bool is_hub;   /* another hub */
+	bool input_closed; /* its peer sends no more, and waits for answers */
+	bool is_hub;       /* another hub */
 	TAILQ_ENTRY(client) all;
 };
 TAILQ_HEAD(client_list, client);
 
 struct server {
 	struct hub *hub;
-	struct moving *moving;
+	struct handover_queue *handover;
 	/* Its config.out_high is how much a connection may leave untaken: from
 	 * there on it gets no more messages, and from twice as much its requests
 	 * are not read. It is less with many connections. */
-	struct bk_guests guests;
+	struct bk_guests conns;
 	struct client_list all;
 	size_t nhubs; /* those that are other hubs */
-	struct server_counts counts;
+	struct server_counters counters;
 	uint64_t peers_generation; /* of the file of known peers */
 };
 
 /* It has shown to be a hub. */
-void client_is_hub(struct client *c);
+void client_mark_hub(struct client *c);
 
 #endif

@@ -12,19 +12,19 @@
 struct bk_trust;
 struct cache;
 struct links;
-struct own;
+struct ownership;
 struct remotes;
 struct shard;
 struct shard_observer;
 
-struct hub_counts {
+struct hub_counters {
 	uint64_t published, publish_bytes, duplicates;
 	uint64_t delivered, delivered_bytes, consumed;
 	uint64_t subscribed, unsubscribed;
 	uint64_t taken, lost, released; /* shards */
 };
 
-struct hub_times { /* ns */
+struct hub_latency { /* ns */
 	struct bk_hist
 	    store;          /* of an entry of a log, from its first record on */
 	struct bk_hist lag; /* from publishing to delivery, in whole ms */
@@ -36,16 +36,16 @@ struct hub {
 	struct bk_trust *trust; /* whom we know */
 	char id[BK_HUB_ID + 1];
 	uint8_t key[16]; /* of hash tables, random */
-	struct names *names;
+	struct intern_table *names;
 	struct cache *cache;
-	struct own *own;
+	struct ownership *ownership;
 	struct remotes *remotes; /* other regions; NULL: there are none */
 	struct links *links;
 	const struct shard_observer *observer; /* attached to every shard */
-	size_t ledger_size;      /* at which logs roll; 0: LOG_LEDGER */
+	size_t ledger_size;      /* at which logs roll; 0: LOG_LEDGER_SIZE */
 	uint32_t default_window; /* messages; 0: no limit */
-	struct hub_counts counts;
-	struct hub_times times;
+	struct hub_counters counters;
+	struct hub_latency latency;
 };
 
 #endif

@@ -25,10 +25,10 @@
 #define CHUNK_UNITS 16384 /* of 64 KiB */
 #define PARTS 1024        /* 10^7 names: the table grows by 10^4 at a time */
 #define CELL_HEAD 2
-#define APART 255     /* as length */
+#define LONG_TEXT 255 /* as length */
 #define CARRY 128     /* uses */
 #define UNCOUNTED 255 /* as uses: there was no memory to count more */
-#define CELL_UNITS_MAX ((CELL_HEAD + APART - 1 + UNIT - 1) / UNIT)
+#define CELL_UNITS_MAX ((CELL_HEAD + LONG_TEXT - 1 + UNIT - 1) / UNIT)
 
 struct long_text {
 	LIST_ENTRY(long_text) entry;
@@ -36,13 +36,13 @@ struct long_text {
 	uint8_t text[];
 };
 
-struct many_uses {
+struct ref_overflow {
 	uint32_t number;
 	uint32_t carries; /* at least 1 */
 	UT_hash_handle hh;
 };
 
-struct names {
+struct intern_table {
 	struct table table;
 	uint8_t **chunks;
 	uint32_t nchunks;
@@ -50,11 +50,11 @@ struct names {
 	uint32_t free[CELL_UNITS_MAX + 1]; /* by size; 0: none */
 	LIST_HEAD(, long_text) long_texts;
 	size_t long_bytes;
-	struct many_uses *many;
+	struct ref_overflow *overflows;
 };
 
 static uint8_t *
-cell_at(const struct names *n, uint32_t number)
+cell_at(const struct intern_table *n, uint32_t number)
 {
 	return (n->chunks[number / CHUNK_UNITS] +
 	    (size_t)(number % CHUNK_UNITS) * UNIT);
@@ -70,12 +70,12 @@ long_text_of(const uint8_t *cell)
 }
 
 struct bk_bytes
-names_text(const struct names *n, uint32_t number)
+intern_text(const struct intern_table *n, uint32_t number)
 {
 	const uint8_t *cell = cell_at(n, number);
 	const struct long_text *l;
 
-	if (cell[1] != APART)
+	if (cell[1] != LONG_TEXT)
 		return ((struct bk_bytes){cell + CELL_HEAD, cell[1]});
 	l = long_text_of(cell);
 	return ((struct bk_bytes){l->text, l->len});
@@ -84,13 +84,13 @@ names_text(const struct names *n, uint32_t number)
 static struct bk_bytes
 text_of(const void *owner, uint32_t number)
 {
-	return (names_text(owner, number));
+	return (intern_text(owner, number));
 }
 
-struct names *
-names_new(void)
+struct intern_table *
+intern_new(void)
 {
-	struct names *n = calloc(1, sizeof(*n));
+	struct intern_table *n = calloc(1, sizeof(*n));
 	uint8_t key[16];
 
 	if (n == NULL)
@@ -105,15 +105,15 @@ names_new(void)
 }
 
 void
-names_free(struct names *n)
+intern_free(struct intern_table *n)
 {
-	struct many_uses *m, *next_m;
+	struct ref_overflow *m, *next_m;
 	struct long_text *l, *next_l;
 
 	if (n == NULL)
 		return;
-	HASH_ITER(hh, n->many, m, next_m) {
-		HASH_DEL(n->many, m);
+	HASH_ITER(hh, n->overflows, m, next_m) {
+		HASH_DEL(n->overflows, m);
 		free(m);
 	}
 	LIST_FOREACH_SAFE(l, &n->long_texts, entry, next_l)
@@ -130,13 +130,13 @@ names_free(struct names *n)
 static uint32_t
 cell_units(size_t len)
 {
-	size_t size = len < APART ? len : sizeof(void *);
+	size_t size = len < LONG_TEXT ? len : sizeof(void *);
 
 	return ((uint32_t)((CELL_HEAD + size + UNIT - 1) / UNIT));
 }
 
 static void
-give_cell(struct names *n, uint32_t number, uint32_t nunits)
+free_cell(struct intern_table *n, uint32_t number, uint32_t nunits)
 {
 	memcpy(cell_at(n, number), &n->free[nunits], UNIT);
 	n->free[nunits] = number;
@@ -145,7 +145,7 @@ give_cell(struct names *n, uint32_t number, uint32_t nunits)
 /* One more chunk. What is left of the last one becomes a free cell; the first
  * begins with unit 1, as 0 is no number. */
 static int
-grow(struct names *n)
+add_chunk(struct intern_table *n)
 {
 	uint32_t end = n->nchunks * CHUNK_UNITS;
 
@@ -156,7 +156,7 @@ grow(struct names *n)
 	if (n->chunks[n->nchunks] == NULL)
 		return (-1);
 	if (n->next < end)
-		give_cell(n, n->next, end - n->next);
+		free_cell(n, n->next, end - n->next);
 	n->next = end == 0 ? 1 : end;
 	n->nchunks++;
 	return (0);
@@ -164,7 +164,7 @@ grow(struct names *n)
 
 /* A cell of this size, or 0. */
 static uint32_t
-take_cell(struct names *n, uint32_t nunits)
+alloc_cell(struct intern_table *n, uint32_t nunits)
 {
 	uint32_t number = n->free[nunits];
 
@@ -172,7 +172,7 @@ take_cell(struct names *n, uint32_t nunits)
 		memcpy(&n->free[nunits], cell_at(n, number), UNIT);
 		return (number);
 	}
-	if (n->next + nunits > n->nchunks * CHUNK_UNITS && grow(n) == -1)
+	if (n->next + nunits > n->nchunks * CHUNK_UNITS && add_chunk(n) == -1)
 		return (0);
 	number = n->next;
 	n->next += nunits;
@@ -180,7 +180,7 @@ take_cell(struct names *n, uint32_t nunits)
 }
 
 static int
-put_long_text(struct names *n, uint8_t *cell, struct bk_bytes text)
+put_long_text(struct intern_table *n, uint8_t *cell, struct bk_bytes text)
 {
 	struct long_text *l = malloc(sizeof(*l) + text.len);
 	uintptr_t address = (uintptr_t)l;
@@ -197,41 +197,41 @@ put_long_text(struct names *n, uint8_t *cell, struct bk_bytes text)
 
 /* Free a cell and what it has elsewhere. */
 static void
-drop_cell(struct names *n, uint32_t number)
+destroy_cell(struct intern_table *n, uint32_t number)
 {
 	uint8_t *cell = cell_at(n, number);
 	size_t len = cell[1];
 	struct long_text *l;
 
-	if (len == APART) {
+	if (len == LONG_TEXT) {
 		l = long_text_of(cell);
 		n->long_bytes -= sizeof(*l) + l->len;
 		LIST_REMOVE(l, entry);
 		free(l);
 	}
-	give_cell(n, number, cell_units(len));
+	free_cell(n, number, cell_units(len));
 }
 
 static uint32_t
-add(struct names *n, struct bk_bytes text)
+add_string(struct intern_table *n, struct bk_bytes text)
 {
 	uint32_t nunits = cell_units(text.len);
-	uint32_t number = take_cell(n, nunits);
+	uint32_t number = alloc_cell(n, nunits);
 	uint8_t *cell;
 
 	if (number == 0)
 		return (0);
 	cell = cell_at(n, number);
 	cell[0] = 1;
-	cell[1] = text.len < APART ? (uint8_t)text.len : APART;
-	if (cell[1] == APART && put_long_text(n, cell, text) == -1) {
-		give_cell(n, number, nunits);
+	cell[1] = text.len < LONG_TEXT ? (uint8_t)text.len : LONG_TEXT;
+	if (cell[1] == LONG_TEXT && put_long_text(n, cell, text) == -1) {
+		free_cell(n, number, nunits);
 		return (0);
 	}
-	if (text.len > 0 && text.len < APART)
+	if (text.len > 0 && text.len < LONG_TEXT)
 		memcpy(cell + CELL_HEAD, text.data, text.len);
 	if (table_add(&n->table, text, number) == -1) {
-		drop_cell(n, number);
+		destroy_cell(n, number);
 		return (0);
 	}
 	return (number);
@@ -240,44 +240,44 @@ add(struct names *n, struct bk_bytes text)
 /* Uses. */
 
 uint32_t
-names_use(struct names *n, struct bk_bytes text)
+intern_string(struct intern_table *n, struct bk_bytes text)
 {
-	uint32_t number = names_find(n, text);
+	uint32_t number = intern_find(n, text);
 
 	if (number == 0)
-		return (add(n, text));
-	names_again(n, number);
+		return (add_string(n, text));
+	intern_ref(n, number);
 	return (number);
 }
 
 uint32_t
-names_find(const struct names *n, struct bk_bytes text)
+intern_find(const struct intern_table *n, struct bk_bytes text)
 {
 	uint32_t number = table_find(&n->table, text);
 
 	return (number == TABLE_NONE ? 0 : number);
 }
 
-static struct many_uses *
-find_many(const struct names *n, uint32_t number)
+static struct ref_overflow *
+find_overflow(const struct intern_table *n, uint32_t number)
 {
-	struct many_uses *m;
+	struct ref_overflow *m;
 
-	HASH_FIND_INT(n->many, &number, m);
+	HASH_FIND_INT(n->overflows, &number, m);
 	return (m);
 }
 
 /* Count CARRY uses apart from now on; false when out of memory. */
 static bool
-carry(struct names *n, uint32_t number)
+carry(struct intern_table *n, uint32_t number)
 {
-	struct many_uses *m = find_many(n, number);
+	struct ref_overflow *m = find_overflow(n, number);
 
 	if (m == NULL) {
 		if ((m = calloc(1, sizeof(*m))) == NULL)
 			return (false);
 		m->number = number;
-		HASH_ADD_INT(n->many, number, m);
+		HASH_ADD_INT(n->overflows, number, m);
 		if (m->hh.tbl == NULL) {
 			free(m);
 			return (false);
@@ -289,51 +289,51 @@ carry(struct names *n, uint32_t number)
 
 /* Take back CARRY uses that were counted apart; false if there are none. */
 static bool
-borrow(struct names *n, uint32_t number)
+borrow(struct intern_table *n, uint32_t number)
 {
-	struct many_uses *m = find_many(n, number);
+	struct ref_overflow *m = find_overflow(n, number);
 
 	if (m == NULL)
 		return (false);
 	if (--m->carries == 0) {
-		HASH_DEL(n->many, m);
+		HASH_DEL(n->overflows, m);
 		free(m);
 	}
 	return (true);
 }
 
 void
-names_again(struct names *n, uint32_t number)
+intern_ref(struct intern_table *n, uint32_t number)
 {
-	uint8_t *uses = cell_at(n, number);
+	uint8_t *refs = cell_at(n, number);
 
-	if (*uses == UNCOUNTED)
+	if (*refs == UNCOUNTED)
 		return;
-	if (++*uses == UNCOUNTED && carry(n, number))
-		*uses -= CARRY;
+	if (++*refs == UNCOUNTED && carry(n, number))
+		*refs -= CARRY;
 }
 
 void
-names_drop(struct names *n, uint32_t number)
+intern_unref(struct intern_table *n, uint32_t number)
 {
-	uint8_t *uses = cell_at(n, number);
+	uint8_t *refs = cell_at(n, number);
 
 	/* What is not counted stays for good. */
-	if (*uses == UNCOUNTED || --*uses > 0)
+	if (*refs == UNCOUNTED || --*refs > 0)
 		return;
 	if (borrow(n, number)) {
-		*uses = CARRY;
+		*refs = CARRY;
 		return;
 	}
-	table_remove(&n->table, names_text(n, number), number);
-	drop_cell(n, number);
+	table_remove(&n->table, intern_text(n, number), number);
+	destroy_cell(n, number);
 }
 
 size_t
-names_bytes(const struct names *n)
+intern_bytes(const struct intern_table *n)
 {
 	return (sizeof(*n) + table_bytes(&n->table) +
 	    n->nchunks * (CHUNK_UNITS * UNIT + sizeof(uint8_t *)) +
-	    n->long_bytes + HASH_OVERHEAD(hh, n->many) +
-	    HASH_COUNT(n->many) * sizeof(struct many_uses));
+	    n->long_bytes + HASH_OVERHEAD(hh, n->overflows) +
+	    HASH_COUNT(n->overflows) * sizeof(struct ref_overflow));
 }

@@ -29,7 +29,7 @@ static int argument_count;
 static char **arguments;
 
 static void
-take_operands(struct options *o, char **operands, int n)
+parse_operands(struct options *o, char **operands, int n)
 {
 	int wanted;
 
@@ -135,7 +135,7 @@ parse(struct options *o, bool again)
 	if (again)
 		return (bk_opt_reload(&program, argument_count, arguments));
 	first = bk_opt_parse(&program, argument_count, arguments);
-	take_operands(o, arguments + first, argument_count - first);
+	parse_operands(o, arguments + first, argument_count - first);
 	return (0);
 }
 

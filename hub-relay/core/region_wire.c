@@ -7,7 +7,7 @@
 #include <string.h>
 
 int
-bk_relay_put(const struct bk_relay *r, struct bk_buf *out)
+region_msg_put(const struct region_msg *r, struct bk_buf *out)
 {
 	uint8_t *start = bk_buf_reserve(out,
 	    r->region.len + r->instance.len + r->key.len + r->source.len +
@@ -35,7 +35,7 @@ bk_relay_put(const struct bk_relay *r, struct bk_buf *out)
 }
 
 static void
-take_number(struct bk_relay *r, uint32_t number, uint64_t v)
+set_number_field(struct region_msg *r, uint32_t number, uint64_t v)
 {
 	switch (number) {
 	case F_RELAY_NSHARDS:
@@ -68,7 +68,7 @@ take_number(struct bk_relay *r, uint32_t number, uint64_t v)
 }
 
 static void
-take_bytes(struct bk_relay *r, uint32_t number, struct bk_bytes bytes)
+set_bytes_field(struct region_msg *r, uint32_t number, struct bk_bytes bytes)
 {
 	switch (number) {
 	case F_RELAY_REGION:
@@ -90,7 +90,7 @@ take_bytes(struct bk_relay *r, uint32_t number, struct bk_bytes bytes)
 
 /* Items come last. */
 enum bk_status
-bk_relay_decode(struct bk_bytes bytes, struct bk_relay *r)
+region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 {
 	const uint8_t *before = bytes.data;
 	struct bk_cursor c;
@@ -105,15 +105,15 @@ bk_relay_decode(struct bk_bytes bytes, struct bk_relay *r)
 			return (BK_OK);
 		}
 		if (f.wire == BK_PB_VARINT)
-			take_number(r, f.number, f.varint);
+			set_number_field(r, f.number, f.varint);
 		else if (f.wire == BK_PB_BYTES)
-			take_bytes(r, f.number, f.bytes);
+			set_bytes_field(r, f.number, f.bytes);
 	}
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
 int
-bk_relay_item_put(const struct bk_relay_item *item, struct bk_buf *items)
+region_item_put(const struct region_item *item, struct bk_buf *items)
 {
 	uint8_t *start = bk_buf_reserve(items,
 	    item->topic.len + item->message.len + BK_HUB_SMALL);
@@ -134,7 +134,7 @@ bk_relay_item_put(const struct bk_relay_item *item, struct bk_buf *items)
 }
 
 static bool
-item_decode(struct bk_bytes bytes, struct bk_relay_item *item)
+item_decode(struct bk_bytes bytes, struct region_item *item)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -156,7 +156,7 @@ item_decode(struct bk_bytes bytes, struct bk_relay_item *item)
 }
 
 bool
-bk_relay_item_next(struct bk_cursor *items, struct bk_relay_item *item)
+region_item_next(struct bk_cursor *items, struct region_item *item)
 {
 	struct bk_pb_field f;
 
@@ -171,7 +171,7 @@ bk_relay_item_next(struct bk_cursor *items, struct bk_relay_item *item)
 }
 
 int
-bk_relay_state_put(const struct bk_relay_state *s, struct bk_buf *out)
+region_status_put(const struct region_status *s, struct bk_buf *out)
 {
 	uint8_t *start =
 	    bk_buf_reserve(out, s->name.len + s->state.len + BK_HUB_SMALL);
@@ -196,7 +196,7 @@ bk_relay_state_put(const struct bk_relay_state *s, struct bk_buf *out)
 }
 
 static void
-state_number(struct bk_relay_state *s, uint32_t number, uint64_t v)
+set_status_field(struct region_status *s, uint32_t number, uint64_t v)
 {
 	switch (number) {
 	case F_REGION_SHARDS:
@@ -226,7 +226,7 @@ state_number(struct bk_relay_state *s, uint32_t number, uint64_t v)
 }
 
 static bool
-state_decode(struct bk_bytes bytes, struct bk_relay_state *s)
+status_decode(struct bk_bytes bytes, struct region_status *s)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -239,20 +239,20 @@ state_decode(struct bk_bytes bytes, struct bk_relay_state *s)
 		else if (bk_pb_is(&f, F_REGION_STATE, BK_PB_BYTES))
 			s->state = f.bytes;
 		else if (f.wire == BK_PB_VARINT)
-			state_number(s, f.number, f.varint);
+			set_status_field(s, f.number, f.varint);
 	}
 	return (bk_cursor_done(&c));
 }
 
 bool
-bk_relay_state_next(struct bk_cursor *all, struct bk_relay_state *s)
+region_status_next(struct bk_cursor *all, struct region_status *s)
 {
 	struct bk_pb_field f;
 
 	if (!bk_pb_next(all, &f))
 		return (false);
 	if (!bk_pb_is(&f, F_REGIONS_ONE, BK_PB_BYTES) ||
-	    !state_decode(f.bytes, s))
+	    !status_decode(f.bytes, s))
 		all->failed = true;
 	return (!all->failed);
 }

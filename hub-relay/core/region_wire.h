@@ -12,14 +12,14 @@
  *              place: what was passed over from there on is sent first.
  *   CONFIRM    all up to a place is stored: neither is answered.
  *
- * All are a struct bk_relay: in a request's relay, in a response's answer.
+ * All are a struct region_msg: in a request's relay, in a response's answer.
  */
-#ifndef BK_RELAY_H
-#define BK_RELAY_H
+#ifndef HUB_REGION_WIRE_H
+#define HUB_REGION_WIRE_H
 
 #include "wire/hedwig.h"
 
-struct bk_relay {
+struct region_msg {
 	struct bk_bytes region; /* OWNERS, FOLLOW and its answer: who says it */
 	struct bk_bytes instance; /* and which of that name, 32 hex digits */
 	struct bk_bytes key;      /* FOLLOW: as in struct bk_hub_owners */
@@ -36,10 +36,10 @@ struct bk_relay {
 	bool more;
 	struct bk_bytes items; /* encoded items, one behind the other */
 };
-int bk_relay_put(const struct bk_relay *r, struct bk_buf *out);
-enum bk_status bk_relay_decode(struct bk_bytes bytes, struct bk_relay *r);
+int region_msg_put(const struct region_msg *r, struct bk_buf *out);
+enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 
-struct bk_relay_item {
+struct region_item {
 	struct bk_bytes topic;
 	struct bk_bytes message; /* the stream: an encoded Message */
 	uint64_t last; /* INTEREST: id there of the last message stored here */
@@ -47,11 +47,11 @@ struct bk_relay_item {
 };
 /* Append one; 0, or -1 ENOMEM. next(): false at the end, items->failed tells
  * whether that is one. */
-int bk_relay_item_put(const struct bk_relay_item *item, struct bk_buf *items);
-bool bk_relay_item_next(struct bk_cursor *items, struct bk_relay_item *item);
+int region_item_put(const struct region_item *item, struct bk_buf *items);
+bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
 /* The answer to BK_ASK_REGIONS: one behind the other. */
-struct bk_relay_state {
+struct region_status {
 	struct bk_bytes name;
 	struct bk_bytes state; /* for people: "up", or what is wrong */
 	uint32_t shards;       /* of this hub */
@@ -62,7 +62,7 @@ struct bk_relay_state {
 	int64_t lag_ms;        /* for how long it has not had all of ours */
 	uint64_t lost; /* messages it was away for too long to get, at most */
 };
-int bk_relay_state_put(const struct bk_relay_state *s, struct bk_buf *out);
-bool bk_relay_state_next(struct bk_cursor *all, struct bk_relay_state *s);
+int region_status_put(const struct region_status *s, struct bk_buf *out);
+bool region_status_next(struct bk_cursor *all, struct region_status *s);
 
 #endif

@@ -24,12 +24,12 @@ remotes_find(const struct remotes *rs, struct bk_bytes name)
 {
 	struct remote *r = find(rs, name);
 
-	return (r != NULL && r->is_named ? r : NULL);
+	return (r != NULL && r->is_configured ? r : NULL);
 }
 
 /* Whether this is "NAME=ADDR,..."; *name is its length. */
 static const char *
-objection(const char *peer, const char *self, size_t *name)
+validate_peer(const char *peer, const char *self, size_t *name)
 {
 	const char *at = strchr(peer, '=');
 	size_t len;
@@ -55,7 +55,7 @@ objection(const char *peer, const char *self, size_t *name)
 
 /* Name one, or add addresses to it. */
 static int
-add(struct remotes *rs, struct bk_bytes name, const char *addresses)
+add_addresses(struct remotes *rs, struct bk_bytes name, const char *addresses)
 {
 	struct remote *r = find(rs, name);
 	size_t old, len = strlen(addresses);
@@ -67,7 +67,7 @@ add(struct remotes *rs, struct bk_bytes name, const char *addresses)
 		memcpy(r->name, name.data, name.len);
 		LIST_INSERT_HEAD(&rs->all, r, next);
 	}
-	old = r->is_named ? strlen(r->addresses) : 0;
+	old = r->is_configured ? strlen(r->addresses) : 0;
 	if ((all = malloc(old + len + 2)) == NULL)
 		return (-1);
 	if (old > 0)
@@ -78,7 +78,7 @@ add(struct remotes *rs, struct bk_bytes name, const char *addresses)
 	all[old + len + 1] = '\0';
 	free(r->addresses);
 	r->addresses = all;
-	r->is_named = true;
+	r->is_configured = true;
 	return (0);
 }
 
@@ -90,13 +90,14 @@ remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
 	size_t i, name = 0;
 
 	for (i = 0; i < peers->n; i++)
-		if ((*why = objection(peers->values[i], self, &name)) != NULL)
+		if ((*why = validate_peer(peers->values[i], self, &name)) !=
+		    NULL)
 			return (-1);
 	LIST_FOREACH(r, &rs->all, next)
-		r->is_named = false;
+		r->is_configured = false;
 	for (i = 0; i < peers->n; i++) {
-		(void)objection(peers->values[i], self, &name);
-		if (add(rs,
+		(void)validate_peer(peers->values[i], self, &name);
+		if (add_addresses(rs,
 			(struct bk_bytes){(const uint8_t *)peers->values[i],
 			    name},
 			peers->values[i] + name + 1) == -1) {

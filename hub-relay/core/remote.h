@@ -16,19 +16,19 @@ struct bk_opt_list;
 #define REMOTES_MAX 32
 
 /* What a hub keeps of the topics that a region wants: names and 48 bytes for each. */
-#define REMOTE_WANTED_MAX ((size_t)1 << 30)
+#define REMOTE_INTEREST_MAX ((size_t)1 << 30)
 
 struct remote {
 	LIST_ENTRY(remote) next;
 	char name[BK_REGION_NAME_MAX + 1];
-	char *addresses;   /* of some of its hubs, each ended by a newline */
-	bool is_apache;    /* of Apache's hubs: hedwig_bridge.h */
-	bool is_named;     /* now */
-	uint64_t received; /* messages of it that were stored here */
-	uint64_t repeated; /* that were here already */
-	uint64_t sent;     /* messages that it was sent */
-	uint64_t lost;     /* that it was away for too long to get, at most */
-	size_t wanted;     /* bytes to know which topics it wants */
+	char *addresses;    /* of some of its hubs, each ended by a newline */
+	bool is_apache;     /* of Apache's hubs: hedwig_bridge.h */
+	bool is_configured; /* now */
+	uint64_t received;  /* messages of it that were stored here */
+	uint64_t repeated;  /* that were here already */
+	uint64_t sent;      /* messages that it was sent */
+	uint64_t lost;      /* that it was away for too long to get, at most */
+	size_t interest_bytes; /* bytes to know which topics it wants */
 	struct bk_complaint refused;
 };
 

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FREE, GONE, TAG_MIN }; /* a slot's tag, or a byte of the hash */
+enum { FREE, DELETED, TAG_MIN }; /* a slot's tag, or a byte of the hash */
 
 #define SLOTS_MIN 8
-#define TOGETHER 16
+#define REHASH_BATCH 16
 
-struct place {
+struct probe {
 	struct table_part *part;
 	uint32_t slot;
 	uint8_t tag;
@@ -19,11 +19,11 @@ struct place {
 
 /* Where the search for a string begins. Slot, part and tag come from different
  * bits of the hash. */
-static struct place
-place_of(const struct table *t, struct bk_bytes text)
+static struct probe
+probe_start(const struct table *t, struct bk_bytes text)
 {
 	uint8_t out[crypto_shorthash_BYTES];
-	struct place p;
+	struct probe p;
 	uint64_t hash;
 
 	(void)crypto_shorthash(out, text.data, text.len, t->key);
@@ -37,7 +37,7 @@ place_of(const struct table *t, struct bk_bytes text)
 }
 
 static void
-step(struct place *p)
+probe_next(struct probe *p)
 {
 	if (++p->slot == p->part->nslots)
 		p->slot = 0;
@@ -69,12 +69,12 @@ table_fini(struct table *t)
 uint32_t
 table_find(const struct table *t, struct bk_bytes text)
 {
-	struct place p = place_of(t, text);
+	struct probe p = probe_start(t, text);
 	uint32_t number;
 
 	if (p.part->nslots == 0)
 		return (TABLE_NONE);
-	for (; p.part->tags[p.slot] != FREE; step(&p)) {
+	for (; p.part->tags[p.slot] != FREE; probe_next(&p)) {
 		if (p.part->tags[p.slot] != p.tag)
 			continue;
 		number = p.part->numbers[p.slot];
@@ -85,10 +85,10 @@ table_find(const struct table *t, struct bk_bytes text)
 }
 
 static void
-take(struct place p, uint32_t number)
+insert_at(struct probe p, uint32_t number)
 {
 	while (p.part->tags[p.slot] >= TAG_MIN)
-		step(&p);
+		probe_next(&p);
 	if (p.part->tags[p.slot] == FREE)
 		p.part->taken++;
 	p.part->tags[p.slot] = p.tag;
@@ -99,14 +99,14 @@ take(struct place p, uint32_t number)
 /* Put what old has into the part that replaces it. Strings are looked up some at a
  * time, since each is a cache miss and those can be waited for together. */
 static void
-take_all(const struct table *t, const struct table_part *old)
+rehash(const struct table *t, const struct table_part *old)
 {
-	struct bk_bytes texts[TOGETHER];
-	uint32_t numbers[TOGETHER], i = 0;
+	struct bk_bytes texts[REHASH_BATCH];
+	uint32_t numbers[REHASH_BATCH], i = 0;
 	size_t n;
 
 	do {
-		for (n = 0; n < TOGETHER && i < old->nslots; i++) {
+		for (n = 0; n < REHASH_BATCH && i < old->nslots; i++) {
 			if (old->tags[i] < TAG_MIN)
 				continue;
 			numbers[n] = old->numbers[i];
@@ -114,7 +114,7 @@ take_all(const struct table *t, const struct table_part *old)
 			n++;
 		}
 		for (size_t k = 0; k < n; k++)
-			take(place_of(t, texts[k]), numbers[k]);
+			insert_at(probe_start(t, texts[k]), numbers[k]);
 	} while (i < old->nslots);
 }
 
@@ -134,7 +134,7 @@ rebuild(const struct table *t, struct table_part *part, uint32_t count)
 	    .nslots = nslots,
 	};
 	memset(part->tags, FREE, nslots);
-	take_all(t, &old);
+	rehash(t, &old);
 	free(old.numbers);
 	return (0);
 }
@@ -151,27 +151,27 @@ table_reserve(struct table *t, uint32_t count)
 int
 table_add(struct table *t, struct bk_bytes text, uint32_t number)
 {
-	struct place p = place_of(t, text);
+	struct probe p = probe_start(t, text);
 
 	/* One in eight stays free, so that every search ends soon. */
 	if (p.part->taken + 1 > p.part->nslots / 8 * 7) {
 		if (rebuild(t, p.part, p.part->count) == -1)
 			return (-1);
-		p = place_of(t, text);
+		p = probe_start(t, text);
 	}
-	take(p, number);
+	insert_at(p, number);
 	return (0);
 }
 
 void
 table_remove(struct table *t, struct bk_bytes text, uint32_t number)
 {
-	struct place p = place_of(t, text);
+	struct probe p = probe_start(t, text);
 
 	while (
 	    p.part->tags[p.slot] < TAG_MIN || p.part->numbers[p.slot] != number)
-		step(&p);
-	p.part->tags[p.slot] = GONE;
+		probe_next(&p);
+	p.part->tags[p.slot] = DELETED;
 	p.part->count--;
 }
 

@@ -6,13 +6,14 @@
 
 #include "base/log.h"
 
-#define LIMIT (4 * BK_SECOND) /* for an answer */
-#define AGAIN (5 * BK_SECOND) /* later than all answers to the round before */
+#define TIMEOUT (4 * BK_SECOND) /* for an answer */
+#define RETRY_DELAY \
+	(5 * BK_SECOND) /* later than all answers to the round before */
 
 static void
-on_answer(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
-	struct bookies *b = arg;
+	struct bookie_probe *b = arg;
 
 	switch (resp->status) {
 	case BK_EUNREACHABLE:
@@ -32,7 +33,7 @@ on_answer(void *arg, const struct bk_response *resp)
 }
 
 static void
-ask_all(struct bookies *b)
+probe_all(struct bookie_probe *b)
 {
 	const struct bk_request force = {.op = BK_OP_FORCE,
 	    .ledger_id = INT64_MAX};
@@ -45,39 +46,39 @@ ask_all(struct bookies *b)
 	for (i = 0; i < bk_registry_count(all); i++) {
 		peer = env->ops->peer(env, bk_registry_at(all, i)->id);
 		if (peer != NULL)
-			(void)env->ops->send(env, peer, &force, LIMIT,
-			    on_answer, b);
+			(void)env->ops->send(env, peer, &force, TIMEOUT,
+			    on_response, b);
 	}
-	bk_timer_set(b->timer, AGAIN);
+	bk_timer_set(b->timer, RETRY_DELAY);
 }
 
 static void
-again(void *arg)
+on_retry(void *arg)
 {
-	struct bookies *b = arg;
+	struct bookie_probe *b = arg;
 
-	if (!b->is_told)
+	if (!b->warned)
 		bk_log(BK_LOG_WARNING,
 		    "too few bookies accept requests from this hub; it "
 		    "cannot store messages yet");
-	b->is_told = true;
-	ask_all(b);
+	b->warned = true;
+	probe_all(b);
 }
 
 int
-bookies_ask(struct bookies *b, struct hub *hub, void (*serve)(void *arg),
-    void *arg)
+bookie_probe_start(struct bookie_probe *b, struct hub *hub,
+    void (*serve)(void *arg), void *arg)
 {
-	*b = (struct bookies){.hub = hub, .serve = serve, .arg = arg};
-	b->timer = bk_timer_new(hub->session->loop, again, b);
+	*b = (struct bookie_probe){.hub = hub, .serve = serve, .arg = arg};
+	b->timer = bk_timer_new(hub->session->loop, on_retry, b);
 	if (b->timer == NULL)
 		return (-1);
-	ask_all(b);
+	probe_all(b);
 	return (0);
 }
 
 void
-bookies_fini(struct bookies *b)
+bookie_probe_fini(struct bookie_probe *b)
 {
 	bk_timer_free(b->timer);
 }

@@ -10,39 +10,39 @@
 static void
 put_server(struct bk_metrics *m, struct server *server)
 {
-	const struct bk_guests *guests = server_guests(server);
-	struct server_counts c;
+	const struct bk_guests *conns = server_conns(server);
+	struct server_counters c;
 
-	server_counts(server, &c);
+	server_counters(server, &c);
 	bk_metrics_gauge(m, "connections", "Connections of clients now.",
 	    server_clients(server));
 	bk_metrics_count(m, "accepts", "Connections accepted.",
-	    guests->accepted);
+	    conns->accepted);
 	bk_metrics_count(m, "broken_connections",
-	    "Connections ended for what came by them.", guests->broken);
+	    "Connections ended for what came by them.", conns->broken);
 	bk_metrics_count(m, "redirects", "Requests sent on to another hub.",
 	    c.redirects);
 	bk_metrics_count(m, "held",
-	    "Requests that waited while their shard changed hands.", c.held);
+	    "Requests that waited while their shard changed hands.", c.queued);
 }
 
 static void
 put_shards(struct bk_metrics *m, const struct hub *hub)
 {
-	struct own_figures f;
+	struct ownership_stats f;
 
-	own_figures(hub->own, &f);
+	ownership_stats(hub->ownership, &f);
 	bk_metrics_gauge(m, "hubs", "Hubs of the region that it knows of.",
 	    f.hubs);
 	bk_metrics_gauge(m, "store_silence_seconds",
 	    "Since it heard the metadata store.", f.store_silence);
 	bk_metrics_gauge(m, "shards", "Shards it serves.", f.shards);
 	bk_metrics_count(m, "shards_taken", "Shards it took over.",
-	    hub->counts.taken);
+	    hub->counters.taken);
 	bk_metrics_count(m, "shards_lost", "Shards that were taken from it.",
-	    hub->counts.lost);
+	    hub->counters.lost);
 	bk_metrics_count(m, "shards_released", "Shards it gave to others.",
-	    hub->counts.released);
+	    hub->counters.released);
 	bk_metrics_gauge(m, "topics", "Topics of its shards.", f.in.topics);
 	bk_metrics_gauge(m, "subscriptions", "Subscriptions to them.",
 	    f.in.subscriptions);
@@ -55,7 +55,7 @@ put_shards(struct bk_metrics *m, const struct hub *hub)
 }
 
 static void
-put_messages(struct bk_metrics *m, const struct hub_counts *c)
+put_messages(struct bk_metrics *m, const struct hub_counters *c)
 {
 	bk_metrics_count(m, "published", "Messages published.", c->published);
 	bk_metrics_count(m, "publish_bytes", "Bytes of them.",
@@ -77,45 +77,45 @@ put_messages(struct bk_metrics *m, const struct hub_counts *c)
 /* Other regions. */
 
 static uint64_t
-not_followed(const struct bk_relay_state *s)
+not_followed(const struct region_status *s)
 {
 	return (s->shards - s->followed);
 }
 
 static uint64_t
-lag_seconds(const struct bk_relay_state *s)
+lag_seconds(const struct region_status *s)
 {
 	return ((uint64_t)s->lag_ms / 1000);
 }
 
 static uint64_t
-received(const struct bk_relay_state *s)
+received(const struct region_status *s)
 {
 	return (s->received);
 }
 
 static uint64_t
-sent(const struct bk_relay_state *s)
+sent(const struct region_status *s)
 {
 	return (s->sent);
 }
 
 static uint64_t
-lost(const struct bk_relay_state *s)
+lost(const struct region_status *s)
 {
 	return (s->lost);
 }
 
 static void
 put_each(struct bk_metrics *m, const struct bk_buf *all,
-    uint64_t (*value)(const struct bk_relay_state *s))
+    uint64_t (*value)(const struct region_status *s))
 {
 	struct bk_cursor c;
-	struct bk_relay_state s;
+	struct region_status s;
 	char name[BK_REGION_NAME_MAX + 1];
 
 	bk_cursor_init(&c, bk_buf_head(all), bk_buf_len(all));
-	while (bk_relay_state_next(&c, &s)) {
+	while (region_status_next(&c, &s)) {
 		(void)snprintf(name, sizeof(name), "%.*s", (int)s.name.len,
 		    (const char *)s.name.data);
 		bk_metrics_of(m, "region", name, value(&s));
@@ -128,7 +128,7 @@ put_regions(struct bk_metrics *m, const struct links *links)
 	struct bk_buf all;
 
 	bk_buf_init(&all);
-	if (links_states(links, &all) == -1 || bk_buf_len(&all) == 0)
+	if (links_put_status(links, &all) == -1 || bk_buf_len(&all) == 0)
 		goto out;
 	bk_metrics_each(m, "region_cut_off_shards",
 	    "Shards of this hub that do not hear the other region.");
@@ -155,19 +155,19 @@ relay_metrics(void *relay, struct bk_metrics *m)
 	const struct relay *r = relay;
 	const struct hub *hub = &r->hub;
 
-	if (hub->own == NULL)
+	if (hub->ownership == NULL)
 		return;
 	bk_metrics_prefix(m, "bk_hub");
 	bk_metrics_info(m, "id", "Its id, new with each start.", hub->id);
 	bk_metrics_info(m, "region", "Its region.", hub->region.name);
 	put_server(m, r->server);
 	put_shards(m, hub);
-	put_messages(m, &hub->counts);
+	put_messages(m, &hub->counters);
 	put_regions(m, hub->links);
 	bk_metrics_times(m, "store_seconds",
 	    "To have messages stored by bookies, some together.",
-	    &hub->times.store);
+	    &hub->latency.store);
 	bk_metrics_times(m, "lag_seconds",
 	    "From a message's publishing to its delivery, each time.",
-	    &hub->times.lag);
+	    &hub->latency.lag);
 }

@@ -15,11 +15,11 @@
 
 #define DIAL_LIMIT (5 * BK_SECOND)
 
-struct way {
+struct direction {
 	int from, to;
 	uint8_t bytes[65536];
 	size_t begin, end; /* of what is to be written */
-	bool is_over;
+	bool input_closed;
 };
 
 struct dialing {
@@ -59,14 +59,14 @@ dial(struct bk_loop *loop, const char *address)
 
 /* Read or write what is possible without waiting. */
 static void
-move(struct way *w)
+transfer(struct direction *w)
 {
 	ssize_t n;
 
 	if (w->begin == w->end) {
 		n = recv(w->from, w->bytes, sizeof(w->bytes), MSG_DONTWAIT);
 		if (n == 0 || (n == -1 && errno != EAGAIN && errno != EINTR)) {
-			w->is_over = true;
+			w->input_closed = true;
 			(void)shutdown(w->to, SHUT_WR);
 		}
 		w->begin = 0;
@@ -79,51 +79,51 @@ move(struct way *w)
 	if (n > 0)
 		w->begin += (size_t)n;
 	else if (n == -1 && errno != EAGAIN && errno != EINTR) {
-		w->is_over = true;
+		w->input_closed = true;
 		(void)shutdown(w->from, SHUT_RD);
 	}
 }
 
 static void
-want(const struct way *w, struct pollfd *at)
+set_poll_events(const struct direction *w, struct pollfd *at)
 {
 	at->fd = -1;
-	if (w->is_over)
+	if (w->input_closed)
 		return;
 	at->fd = w->begin == w->end ? w->from : w->to;
 	at->events = w->begin == w->end ? POLLIN : POLLOUT;
 }
 
 static void
-relay(int hub)
+copy_until_closed(int hub)
 {
-	static struct way ways[2];
+	static struct direction directions[2];
 	struct pollfd at[2];
 
-	ways[0].from = ways[1].to = STDIN_FILENO;
-	ways[0].to = ways[1].from = hub;
-	while (!ways[0].is_over || !ways[1].is_over) {
-		want(&ways[0], &at[0]);
-		want(&ways[1], &at[1]);
+	directions[0].from = directions[1].to = STDIN_FILENO;
+	directions[0].to = directions[1].from = hub;
+	while (!directions[0].input_closed || !directions[1].input_closed) {
+		set_poll_events(&directions[0], &at[0]);
+		set_poll_events(&directions[1], &at[1]);
 		if (poll(at, 2, -1) == -1 && errno != EINTR)
 			return;
 		for (int i = 0; i < 2; i++)
 			if (at[i].fd != -1 && at[i].revents != 0)
-				move(&ways[i]);
+				transfer(&directions[i]);
 	}
 }
 
 /* A Unix socket serves whoever comes as its own user: not for a stranger, where it
  * is said who may do what. */
 static bool
-is_open(const char *address)
+is_allowed(const char *address)
 {
 	return (bk_common.peers_file == NULL ||
 	    strncmp(address, "unix:", 5) != 0 || bk_addr_is_unix(STDIN_FILENO));
 }
 
 int
-pass(const struct options *o)
+proxy_run(const struct options *o)
 {
 	struct bk_hubs_config config = {.hub = o->hub,
 	    .cluster = bk_common.cluster,
@@ -136,7 +136,7 @@ pass(const struct options *o)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	for (size_t i = 0; i < hubs->naddresses && fd == -1; i++)
-		if (is_open(hubs->addresses[i]))
+		if (is_allowed(hubs->addresses[i]))
 			fd = dial(hubs->loop, hubs->addresses[i]);
 	bk_hubs_close(hubs);
 	if (fd == -1) {
@@ -144,7 +144,7 @@ pass(const struct options *o)
 		    "cannot forward the connection: no hub is reachable");
 		return (EX_UNAVAILABLE);
 	}
-	relay(fd);
+	copy_until_closed(fd);
 	(void)close(fd);
 	return (EX_OK);
 }

@@ -26,7 +26,7 @@
 
 #define LEAVE_LIMIT (20 * BK_SECOND) /* for the shards */
 #define STOP_LIMIT (2 * BK_SECOND)   /* for answers on their way */
-#define LOOK_MAX BK_SECOND
+#define IDLE_CHECK_MAX BK_SECOND
 
 /* The end. */
 
@@ -39,7 +39,7 @@ connections_ended(void *arg)
 }
 
 void
-relay_left(void *arg)
+relay_stop_server(void *arg)
 {
 	struct relay *r = arg;
 
@@ -48,13 +48,13 @@ relay_left(void *arg)
 }
 
 static void
-shards_left(void *arg, enum bk_status status)
+on_shards_released(void *arg, enum bk_status status)
 {
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "cannot remove this hub from the list of hubs: %s",
 		    bk_status_text(status));
-	relay_left(arg);
+	relay_stop_server(arg);
 }
 
 static void
@@ -64,30 +64,31 @@ stop(struct relay *r)
 		return;
 	r->is_stopping = true;
 	bk_notify("STOPPING=1");
-	if (r->hub.own == NULL) {
+	if (r->hub.ownership == NULL) {
 		bk_loop_stop(r->hub.session->loop);
 		return;
 	}
 	bk_timer_set(r->limit, LEAVE_LIMIT);
-	own_leave(r->hub.own, shards_left, r);
-	server_tell_hubs(r->server);
+	ownership_leave(r->hub.ownership, on_shards_released, r);
+	server_notify_hubs(r->server);
 }
 
 /* Used by nobody: leave, unless somebody has just come. */
 void
-relay_look_idle(void *arg)
+relay_check_idle(void *arg)
 {
 	struct relay *r = arg;
 	int64_t time = r->options->idle_exit;
-	int64_t pause = time / 4 < LOOK_MAX ? time / 4 + BK_MS : LOOK_MAX;
+	int64_t pause =
+	    time / 4 < IDLE_CHECK_MAX ? time / 4 + BK_MS : IDLE_CHECK_MAX;
 
 	if (time == 0 || r->is_stopping)
 		return;
 	bk_timer_set(r->idle, pause);
 	if (server_clients(r->server) > 0 ||
-	    bk_clock_now() - server_guests(r->server)->active < time)
+	    bk_clock_now() - server_conns(r->server)->active < time)
 		return;
-	bk_guests_drain(server_guests(r->server));
+	bk_guests_drain(server_conns(r->server));
 	if (server_clients(r->server) > 0)
 		return;
 	bk_log(BK_LOG_INFO,
@@ -118,14 +119,14 @@ on_ready(void *arg)
 {
 	struct relay *r = arg;
 
-	if (bookies_ask(&r->bookies, &r->hub, on_bookies, r) == -1) {
+	if (bookie_probe_start(&r->bookies, &r->hub, on_bookies, r) == -1) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		r->exit_status = EX_OSERR;
 		stop(r);
 	}
 	/* However long the start took, it was no time in which nobody came. */
-	server_guests(r->server)->active = bk_clock_now();
-	relay_look_idle(r);
+	server_conns(r->server)->active = bk_clock_now();
+	relay_check_idle(r);
 }
 
 static void
@@ -137,13 +138,13 @@ on_settled(void *arg, uint32_t shard)
 }
 
 static void
-on_room(void *arg)
+on_drained(void *arg)
 {
 	struct relay *r = arg;
 
-	server_room(r->server);
+	server_resume(r->server);
 	if (r->hub.links != NULL)
-		links_room(r->hub.links);
+		links_resume(r->hub.links);
 }
 
 static void
@@ -155,10 +156,10 @@ on_cut_off(void *arg)
 	    "the hub cannot reach the metadata store or any other hub");
 }
 
-const struct own_events relay_own_events = {
+const struct ownership_events relay_own_events = {
     .ready = on_ready,
     .settled = on_settled,
-    .room = on_room,
+    .drained = on_drained,
     .cut_off = on_cut_off,
 };
 
@@ -167,8 +168,8 @@ on_renewed(void *arg)
 {
 	struct relay *r = arg;
 
-	if (r->hub.own != NULL)
-		own_renew(r->hub.own);
+	if (r->hub.ownership != NULL)
+		ownership_renew(r->hub.ownership);
 }
 
 static void
@@ -181,26 +182,26 @@ on_failed(void *arg, enum bk_status status)
 }
 
 static const char *
-unready(void *arg)
+not_ready_reason(void *arg)
 {
 	const struct relay *r = arg;
 
 	if (r->is_stopping)
 		return ("ending");
 	if (r->is_ready)
-		return (own_trouble(r->hub.own));
-	return (r->bookies.is_told ? "too few bookies serve it" : "starting");
+		return (ownership_problem(r->hub.ownership));
+	return (r->bookies.warned ? "too few bookies serve it" : "starting");
 }
 
-const struct bk_web_pages relay_pages = {relay_metrics, unready};
+const struct bk_web_pages relay_pages = {relay_metrics, not_ready_reason};
 
 /* Signals. */
 
 static void
-tell_metrics(struct relay *r)
+print_metrics(struct relay *r)
 {
 	char *text =
-	    r->hub.own != NULL ? bk_metrics_json(relay_metrics, r) : NULL;
+	    r->hub.ownership != NULL ? bk_metrics_json(relay_metrics, r) : NULL;
 
 	if (text != NULL)
 		(void)fprintf(stderr, "%s\n", text);
@@ -208,16 +209,16 @@ tell_metrics(struct relay *r)
 }
 
 static void
-adopt(struct relay *r, const struct options *fresh)
+apply_options(struct relay *r, const struct options *fresh)
 {
 	*r->options = *fresh;
-	if (r->hub.own != NULL) {
+	if (r->hub.ownership != NULL) {
 		cache_resize(r->hub.cache, (size_t)fresh->memory);
-		bk_guests_limit(server_guests(r->server),
+		bk_guests_limit(server_conns(r->server),
 		    relay_connections(fresh));
-		server_peers_again(r->server);
+		server_reload_peers(r->server);
 	}
-	relay_look_idle(r);
+	relay_check_idle(r);
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
@@ -230,9 +231,9 @@ reload(struct relay *r)
 
 	if (r->is_ready)
 		bk_notify("RELOADING=1");
-	if (options_reload(&fresh) == 0 && relay_name_regions(r, &fresh) == 0 &&
+	if (options_reload(&fresh) == 0 && relay_set_remotes(r, &fresh) == 0 &&
 	    bk_known_reload() == 0)
-		adopt(r, &fresh);
+		apply_options(r, &fresh);
 	if (r->is_ready)
 		bk_notify("READY=1");
 }
@@ -241,11 +242,11 @@ reload(struct relay *r)
 static void
 drain(struct relay *r)
 {
-	if (r->hub.own == NULL || r->is_stopping)
+	if (r->hub.ownership == NULL || r->is_stopping)
 		return;
 	r->is_drained = !r->is_drained;
-	own_drain(r->hub.own, r->is_drained);
-	server_tell_hubs(r->server);
+	ownership_drain(r->hub.ownership, r->is_drained);
+	server_notify_hubs(r->server);
 	bk_log(BK_LOG_INFO,
 	    r->is_drained ? "draining: handing all shards to other hubs" :
 			    "draining ended: accepting shards again");
@@ -261,7 +262,7 @@ relay_signal(void *arg, int signo)
 		reload(r);
 		break;
 	case SIGUSR1:
-		tell_metrics(r);
+		print_metrics(r);
 		break;
 	case SIGUSR2:
 		drain(r);
@@ -282,13 +283,13 @@ finish(struct relay *r)
 	size_t i;
 
 	bk_web_free(r->web);
-	bookies_fini(&r->bookies);
+	bookie_probe_fini(&r->bookies);
 	server_free(r->server);
 	links_free(r->hub.links);
-	own_free(r->hub.own);
+	ownership_free(r->hub.ownership);
 	remotes_fini(&r->remotes);
 	cache_free(r->hub.cache);
-	names_free(r->hub.names);
+	intern_free(r->hub.names);
 	bk_watchdog_free(r->watchdog);
 	bk_timer_free(r->idle);
 	bk_timer_free(r->limit);

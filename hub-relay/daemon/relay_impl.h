@@ -22,7 +22,7 @@ struct relay {
 	struct bk_hub_info self;
 	struct server *server;
 	struct remotes remotes;
-	struct bookies bookies;
+	struct bookie_probe bookies;
 	struct bk_signal *signals[NSIGNALS];
 	struct bk_timer *idle;  /* when to look whether it is used */
 	struct bk_timer *limit; /* of leaving */
@@ -42,13 +42,13 @@ int relay_quorum(const struct options *o, struct bk_session *s);
 size_t relay_connections(const struct options *o);
 
 /* Take over which regions there are; 0, or the exit status after saying why. */
-int relay_name_regions(struct relay *r, const struct options *o);
+int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* relay.c */
 void relay_signal(void *arg, int signo);
-void relay_look_idle(void *arg);
-void relay_left(void *arg);
-extern const struct own_events relay_own_events;
+void relay_check_idle(void *arg);
+void relay_stop_server(void *arg);
+extern const struct ownership_events relay_own_events;
 extern const struct bk_web_pages relay_pages;
 
 #endif

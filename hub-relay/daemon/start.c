@@ -33,7 +33,7 @@
 
 /* The key by which topics are spread over the shards of a new region: every client
  * is told it, so it is no secret, and regions with the same can follow each other. */
-#define SPREAD "bk topics shards"
+#define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
 #define DESCRIPTORS_KEPT 256 /* for others than clients */
 
@@ -170,8 +170,8 @@ watch_signals(struct relay *r)
 		if (r->signals[i] == NULL)
 			return (fail("cannot watch signals"));
 	}
-	r->idle = bk_timer_new(loop, relay_look_idle, r);
-	r->limit = bk_timer_new(loop, relay_left, r);
+	r->idle = bk_timer_new(loop, relay_check_idle, r);
+	r->limit = bk_timer_new(loop, relay_stop_server, r);
 	return (r->idle == NULL || r->limit == NULL ?
 		fail("cannot create timers") :
 		0);
@@ -191,7 +191,7 @@ await_store(struct relay *r, struct bk_await *w)
 }
 
 static void
-draw_instance(struct bk_region *r)
+generate_instance(struct bk_region *r)
 {
 	uint8_t instance[16];
 
@@ -201,7 +201,7 @@ draw_instance(struct bk_region *r)
 }
 
 static int
-name_region(const struct options *o, struct bk_region *r)
+default_region(const struct options *o, struct bk_region *r)
 {
 	const char *name = o->region != NULL ? o->region : REGION;
 
@@ -212,8 +212,8 @@ name_region(const struct options *o, struct bk_region *r)
 		    BK_REGION_NAME_MAX);
 		return (EX_CONFIG);
 	}
-	draw_instance(r);
-	memcpy(r->key, SPREAD, sizeof(r->key));
+	generate_instance(r);
+	memcpy(r->key, SHARD_KEY, sizeof(r->key));
 	r->nshards = (uint32_t)o->shards;
 	if (r->nshards == 0)
 		r->nshards = is_local() ? BK_SHARDS_LOCAL : BK_SHARDS;
@@ -228,7 +228,7 @@ find_region(struct relay *r)
 	const struct options *o = r->options;
 	struct bk_region make;
 	enum bk_status opened;
-	int status = name_region(o, &make);
+	int status = default_region(o, &make);
 
 	if (status != 0)
 		return (status);
@@ -265,7 +265,7 @@ renew_region(struct relay *r)
 
 	if (!r->options->restored)
 		return (0);
-	draw_instance(&r->hub.region);
+	generate_instance(&r->hub.region);
 	(void)bk_region_path(&session->tree, path);
 	bk_buf_init(&record);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
@@ -281,7 +281,7 @@ renew_region(struct relay *r)
 }
 
 int
-relay_name_regions(struct relay *r, const struct options *o)
+relay_set_remotes(struct relay *r, const struct options *o)
 {
 	const char *why = "";
 
@@ -296,10 +296,10 @@ relay_name_regions(struct relay *r, const struct options *o)
 }
 
 static int
-name_others(struct relay *r)
+set_remotes(struct relay *r)
 {
 	r->hub.remotes = &r->remotes;
-	return (relay_name_regions(r, r->options));
+	return (relay_set_remotes(r, r->options));
 }
 
 /* Who we are. */
@@ -335,7 +335,7 @@ find_address(struct relay *r)
 }
 
 static int
-find_outside(struct relay *r)
+set_peer_address(struct relay *r)
 {
 	const char *told = r->options->peer_address;
 	char host[256];
@@ -351,7 +351,7 @@ find_outside(struct relay *r)
 }
 
 static int
-know_self(struct relay *r)
+init_self(struct relay *r)
 {
 	uint8_t id[BK_HUB_ID / 2];
 	size_t i;
@@ -365,7 +365,7 @@ know_self(struct relay *r)
 		if (strncmp(r->sockets.names[i], "unix:", 5) == 0)
 			(void)strlcpy(r->self.unix_path,
 			    r->sockets.names[i] + 5, sizeof(r->self.unix_path));
-	if (find_outside(r) != 0)
+	if (set_peer_address(r) != 0)
 		return (EX_CONFIG);
 	return (find_address(r));
 }
@@ -393,15 +393,15 @@ serve(struct relay *r)
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = (size_t)r->options->ledger_size;
 	hub->observer = &replication_observer;
-	hub->names = names_new();
+	hub->names = intern_new();
 	hub->cache = cache_new((size_t)r->options->memory);
 	r->server = server_new(hub, relay_connections(r->options));
 	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
 		return (fail("cannot start the hub"));
-	hub->own = own_new(hub, &r->self, &relay_own_events, r);
-	if (hub->own == NULL || (hub->links = links_new(hub)) == NULL)
+	hub->ownership = ownership_new(hub, &r->self, &relay_own_events, r);
+	if (hub->ownership == NULL || (hub->links = links_new(hub)) == NULL)
 		return (fail("cannot start the hub"));
-	if (bk_guests_listen(server_guests(r->server), &r->sockets) == -1)
+	if (bk_guests_listen(server_conns(r->server), &r->sockets) == -1)
 		return (fail("cannot start the hub"));
 	return (0);
 }
@@ -411,7 +411,7 @@ relay_start(struct relay *r)
 {
 	static int (*const steps[])(struct relay * r) = {listen_at,
 	    join_cluster, open_web, set_quorum, watch_signals, find_region,
-	    renew_region, name_others, know_self, serve};
+	    renew_region, set_remotes, init_self, serve};
 	size_t i;
 	int status = 0;
 

@@ -25,34 +25,34 @@ struct catchup {
 	uint64_t missing; /* last id in an entry that is lost or reclaimed */
 };
 
-static index_walk_cb found;
+static index_walk_cb on_hits;
 
 static void
-arm(struct deliver *d)
+arm_timer(struct deliver *d)
 {
-	if (d->turning || d->line_first == 0 || d->reading >= READING_MAX)
+	if (d->timer_armed || d->queue_first == 0 || d->reading >= READING_MAX)
 		return;
-	d->turning = true;
-	d->hub->session->env->ops->timer_set(d->turn, 0);
+	d->timer_armed = true;
+	d->hub->session->env->ops->timer_set(d->catchup_timer, 0);
 }
 
 void
-catchup_line(struct attach *a)
+catchup_enqueue(struct sub_session *a)
 {
 	struct deliver *d = a->deliver;
 
-	attach_become(a, ATTACH_LINE);
-	a->line_next = 0;
-	if (d->line_first == 0)
-		d->line_first = a->number;
+	session_set_state(a, SESSION_QUEUED);
+	a->queue_next = 0;
+	if (d->queue_first == 0)
+		d->queue_first = a->number;
 	else
-		attach_at(d, d->line_last)->line_next = a->number;
-	d->line_last = a->number;
-	arm(d);
+		session_at(d, d->queue_last)->queue_next = a->number;
+	d->queue_last = a->number;
+	arm_timer(d);
 }
 
 void
-catchup_stop(struct attach *a)
+catchup_stop(struct sub_session *a)
 {
 	struct catchup *c = a->catchup;
 
@@ -63,28 +63,28 @@ catchup_stop(struct attach *a)
 	free(c);
 	a->catchup = NULL;
 	a->deliver->reading--;
-	arm(a->deliver);
+	arm_timer(a->deliver);
 }
 
 static void
-again_later(struct attach *a)
+retry_later(struct sub_session *a)
 {
 	a->behind = true;
-	attach_become(a, ATTACH_RETRY);
+	session_set_state(a, SESSION_RETRY);
 	a->deliver->retries++;
 }
 
 static void
-failed(struct attach *a, enum bk_status status)
+failed(struct sub_session *a, enum bk_status status)
 {
 	notice_unreadable(a, status);
 	catchup_stop(a);
-	again_later(a);
+	retry_later(a);
 }
 
 /* From next on; what the bounds of the topic have given up is passed over. */
 static int
-walk(struct attach *a)
+start_walk(struct sub_session *a)
 {
 	struct deliver *d = a->deliver;
 	uint64_t first = bound_first(d->topics, a->topic);
@@ -92,52 +92,52 @@ walk(struct attach *a)
 	if (first > a->next) {
 		if (window_jump(a, first) == -1)
 			return (-1);
-		attach_passed(a);
+		session_skipped(a);
 	}
 	index_walk_free(a->catchup->walk);
 	a->catchup->walk = index_walk_new(d->index, a->topic, a->next);
 	if (a->catchup->walk == NULL)
 		return (-1);
 	a->behind = false;
-	index_walk_next(a->catchup->walk, found, a);
+	index_walk_next(a->catchup->walk, on_hits, a);
 	return (0);
 }
 
 static void
-begin(struct attach *a)
+start_catchup(struct sub_session *a)
 {
 	if (a->next > topics_at(a->deliver->topics, a->topic)->last) {
-		attach_caught_up(a);
+		session_caught_up(a);
 		return;
 	}
 	if (!window_open(a)) {
-		attach_block(a);
+		session_block(a);
 		return;
 	}
 	if ((a->catchup = calloc(1, sizeof(*a->catchup))) == NULL) {
-		again_later(a);
+		retry_later(a);
 		return;
 	}
-	attach_become(a, ATTACH_READING);
+	session_set_state(a, SESSION_READING);
 	a->deliver->reading++;
-	if (walk(a) == -1)
+	if (start_walk(a) == -1)
 		failed(a, BK_ENOMEM);
 }
 
 static void
-turn(void *arg)
+start_queued(void *arg)
 {
 	struct deliver *d = arg;
-	struct attach *a;
+	struct sub_session *a;
 
-	d->turning = false;
-	while (d->line_first != 0 && d->reading < READING_MAX) {
-		a = attach_at(d, d->line_first);
-		d->line_first = a->line_next;
-		if (a->state == ATTACH_LEFT)
-			attaches_unused(a);
+	d->timer_armed = false;
+	while (d->queue_first != 0 && d->reading < READING_MAX) {
+		a = session_at(d, d->queue_first);
+		d->queue_first = a->queue_next;
+		if (a->state == SESSION_DETACHED)
+			session_table_release(a);
 		else
-			begin(a);
+			start_catchup(a);
 	}
 }
 
@@ -146,42 +146,42 @@ catchup_init(struct deliver *d)
 {
 	struct bk_env *env = d->hub->session->env;
 
-	d->turn = env->ops->timer_new(env, turn, d);
-	return (d->turn == NULL ? -1 : 0);
+	d->catchup_timer = env->ops->timer_new(env, start_queued, d);
+	return (d->catchup_timer == NULL ? -1 : 0);
 }
 
 void
 deliver_tick(struct deliver *d)
 {
-	struct attach *a;
+	struct sub_session *a;
 	uint32_t i;
 
 	for (i = 1; i <= d->used && d->retries > 0; i++) {
-		a = attach_at(d, i);
-		if (a->state != ATTACH_RETRY)
+		a = session_at(d, i);
+		if (a->state != SESSION_RETRY)
 			continue;
 		d->retries--;
-		catchup_line(a);
+		catchup_enqueue(a);
 	}
 }
 
 /* Others are behind too, and may want the same message, which is at hand now. */
 static void
-share(const struct deliver *d, const struct record *m)
+share_message(const struct deliver *d, const struct record *m)
 {
 	uint32_t i = topics_at(d->topics, m->topic)->attached, n;
-	struct attach *a;
+	struct sub_session *a;
 
 	for (n = 0; i != 0 && n < SHARE_MAX; n++, i = a->topic_next) {
-		a = attach_at(d, i);
-		if (a->next == m->id && attach_is_behind(a) && window_open(a))
-			attach_hand(a, m);
+		a = session_at(d, i);
+		if (a->next == m->id && session_is_behind(a) && window_open(a))
+			session_send(a, m);
 	}
 }
 
 /* Hand over what is in an entry; false when it must not have more. */
 static bool
-hand_over(struct attach *a, struct entry_reader *reader)
+send_entry(struct sub_session *a, struct entry_reader *reader)
 {
 	struct deliver *d = a->deliver;
 	struct record r;
@@ -195,18 +195,18 @@ hand_over(struct attach *a, struct entry_reader *reader)
 		if (r.topic == a->topic && r.id >= a->next) {
 			if (!window_open(a))
 				return (false);
-			attach_hand(a, &r);
+			session_send(a, &r);
 		}
 		if (d->nbehind > 1)
-			share(d, &r);
+			share_message(d, &r);
 	}
 	return (true);
 }
 
-static log_read_cb have;
+static log_read_cb on_entry;
 
 static void
-read_next(struct attach *a)
+read_next(struct sub_session *a)
 {
 	struct catchup *c = a->catchup;
 
@@ -214,15 +214,15 @@ read_next(struct attach *a)
 		c->i++;
 	if (c->i < c->n) {
 		c->read =
-		    log_read(a->deliver->log, c->hits[c->i].place, have, a);
+		    log_read(a->deliver->log, c->hits[c->i].place, on_entry, a);
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
-	} else if (a->deliver->line_first != 0 && c->missing < a->next) {
+	} else if (a->deliver->queue_first != 0 && c->missing < a->next) {
 		catchup_stop(a);
 		a->behind = true;
-		catchup_line(a);
+		catchup_enqueue(a);
 	} else {
-		index_walk_next(c->walk, found, a);
+		index_walk_next(c->walk, on_hits, a);
 	}
 }
 
@@ -230,7 +230,7 @@ read_next(struct attach *a)
  * that follows it; report one at the end of the topic here. Messages that are
  * still being stored are not in the index either, and are not a gap. */
 static void
-finish(struct attach *a)
+finish(struct sub_session *a)
 {
 	const struct deliver *d = a->deliver;
 	const struct topic *t = topics_at(d->topics, a->topic);
@@ -238,13 +238,13 @@ finish(struct attach *a)
 
 	notice_gap(a, storing ? a->catchup->missing : t->last);
 	catchup_stop(a);
-	attach_caught_up(a);
+	session_caught_up(a);
 }
 
 static void
-have(void *arg, enum bk_status status, const struct log_entry *entry)
+on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 {
-	struct attach *a = arg;
+	struct sub_session *a = arg;
 	struct catchup *c = a->catchup;
 	struct entry_reader reader;
 
@@ -258,9 +258,9 @@ have(void *arg, enum bk_status status, const struct log_entry *entry)
 		read_next(a);
 	} else if (status != BK_OK) {
 		failed(a, status);
-	} else if (!hand_over(a, &reader)) {
+	} else if (!send_entry(a, &reader)) {
 		catchup_stop(a);
-		attach_block(a);
+		session_block(a);
 	} else {
 		c->i++;
 		read_next(a);
@@ -268,15 +268,16 @@ have(void *arg, enum bk_status status, const struct log_entry *entry)
 }
 
 static void
-found(void *arg, enum bk_status status, const struct index_hit *hits, size_t n)
+on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
+    size_t n)
 {
-	struct attach *a = arg;
+	struct sub_session *a = arg;
 	struct catchup *c = a->catchup;
 
 	if (status == BK_ENOENTRY && !a->behind) {
 		finish(a);
 	} else if (status == BK_ENOENTRY) {
-		if (walk(a) == -1)
+		if (start_walk(a) == -1)
 			failed(a, BK_ENOMEM);
 	} else if (status != BK_OK) {
 		failed(a, status);

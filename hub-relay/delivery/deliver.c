@@ -39,91 +39,91 @@ deliver_free(struct deliver *d)
 	if (d == NULL)
 		return;
 	for (i = 1; i <= d->used; i++)
-		if (attach_at(d, i)->client != NULL)
-			deliver_detach(attach_at(d, i));
-	d->hub->session->env->ops->timer_free(d->turn);
-	attaches_fini(d);
+		if (session_at(d, i)->client != NULL)
+			deliver_detach(session_at(d, i));
+	d->hub->session->env->ops->timer_free(d->catchup_timer);
+	session_table_fini(d);
 	free(d);
 }
 
-struct attach *
+struct sub_session *
 deliver_find(const struct deliver *d, uint32_t topic, uint32_t subscriber)
 {
-	return (attaches_find(d, topic, subscriber, NULL));
+	return (session_table_find(d, topic, subscriber, NULL));
 }
 
 struct client *
-attach_client(const struct attach *a)
+session_client(const struct sub_session *a)
 {
 	return (a->client);
 }
 
 bool
-attach_is_ours(const struct attach *a)
+session_is_native(const struct sub_session *a)
 {
-	return (a->ours);
+	return (a->is_native);
 }
 
 bool
-attach_is_live(const struct attach *a)
+session_is_transient(const struct sub_session *a)
 {
-	return (a->live);
+	return (a->is_transient);
 }
 
 uint32_t
-attach_number(const struct attach *a)
+session_number(const struct sub_session *a)
 {
 	return (a->number);
 }
 
-struct attach *
-deliver_attach(struct deliver *d, const struct attach_params *p)
+struct sub_session *
+deliver_attach(struct deliver *d, const struct session_params *p)
 {
-	struct attach *a = attaches_new(d);
+	struct sub_session *a = session_table_alloc(d);
 
 	if (a == NULL)
 		return (NULL);
-	attach_become(a, ATTACH_WAITING);
-	a->seal = p->seal;
+	session_set_state(a, SESSION_WAITING);
+	a->generation = p->generation;
 	a->topic = p->topic;
 	a->subscriber = p->subscriber;
 	a->next = p->consumed + 1;
 	a->sent = p->consumed;
 	a->window = p->window;
 	a->delivery = (uint16_t)(p->tries + 1);
-	a->live = p->live;
-	a->ours = p->ours;
-	a->abroad = p->abroad;
+	a->is_transient = p->is_transient;
+	a->is_native = p->is_native;
+	a->is_remote = p->is_remote;
 	a->behind = a->next <= topics_at(d->topics, p->topic)->last;
 	if ((p->filtered && (a->filter = filter_new(p->options)) == NULL) ||
-	    attaches_add(a) == -1) {
+	    session_table_add(a) == -1) {
 		filter_free(a->filter);
-		attaches_unused(a);
+		session_table_release(a);
 		return (NULL);
 	}
 	a->client = p->client;
 	a->client_id = p->client_id;
 	client_join(a);
-	names_again(d->hub->names, a->subscriber);
+	intern_ref(d->hub->names, a->subscriber);
 	return (a);
 }
 
 void
-deliver_start(struct deliver *d, uint32_t number, uint64_t seal)
+deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 {
-	struct attach *a = attach_at(d, number);
+	struct sub_session *a = session_at(d, number);
 
-	if (a->state == ATTACH_WAITING && a->seal == seal)
-		attach_go(a);
+	if (a->state == SESSION_WAITING && a->generation == generation)
+		session_resume(a);
 }
 
 /* Nothing more is read or remembered for it. */
 static void
-quiet(struct attach *a)
+release_resources(struct sub_session *a)
 {
-	if (a->state == ATTACH_READING)
+	if (a->state == SESSION_READING)
 		catchup_stop(a);
-	if (a->state == ATTACH_RETRY)
+	if (a->state == SESSION_RETRY)
 		a->deliver->retries--;
 	window_free(a);
 	filter_free(a->filter);
@@ -133,11 +133,12 @@ quiet(struct attach *a)
 /* Who leaves with all done that he was given was not given the next message: this
  * was no try of it. */
 static void
-uncount(const struct attach *a)
+undo_delivery_attempt(const struct sub_session *a)
 {
 	struct sub *sub;
 
-	if (a->live || a->state == ATTACH_EVICTED || a->outstanding != 0)
+	if (a->is_transient || a->state == SESSION_EVICTED ||
+	    a->outstanding != 0)
 		return;
 	sub = topics_sub_find(a->deliver->topics, a->topic, a->subscriber);
 	if (sub != NULL && sub->tries > 0)
@@ -145,41 +146,41 @@ uncount(const struct attach *a)
 }
 
 void
-deliver_detach(struct attach *a)
+deliver_detach(struct sub_session *a)
 {
-	bool reads = a->state == ATTACH_LINE || a->state == ATTACH_READING;
+	bool reads = a->state == SESSION_QUEUED || a->state == SESSION_READING;
 	struct client *c = a->client;
 
-	uncount(a);
-	quiet(a);
-	attaches_remove(a);
+	undo_delivery_attempt(a);
+	release_resources(a);
+	session_table_remove(a);
 	client_leave(a);
 	a->client = NULL;
-	names_drop(a->deliver->hub->names, a->subscriber);
-	if (a->state == ATTACH_LINE)
-		attach_become(a, ATTACH_LEFT);
+	intern_unref(a->deliver->hub->names, a->subscriber);
+	if (a->state == SESSION_QUEUED)
+		session_set_state(a, SESSION_DETACHED);
 	else
-		attaches_unused(a);
+		session_table_release(a);
 	if (reads)
 		client_wake(c, 1);
 }
 
 /* One in line cannot change its state: another takes its place. */
 void
-deliver_evict(struct attach *a)
+deliver_evict(struct sub_session *a)
 {
-	struct attach *mark = attaches_new(a->deliver);
+	struct sub_session *mark = session_table_alloc(a->deliver);
 
 	if (mark != NULL) {
-		attach_become(mark, ATTACH_EVICTED);
+		session_set_state(mark, SESSION_EVICTED);
 		mark->topic = a->topic;
 		mark->subscriber = a->subscriber;
-		if (attaches_add(mark) == 0) {
+		if (session_table_add(mark) == 0) {
 			mark->client = a->client;
 			client_join(mark);
-			names_again(a->deliver->hub->names, mark->subscriber);
+			intern_ref(a->deliver->hub->names, mark->subscriber);
 		} else {
-			attaches_unused(mark);
+			session_table_release(mark);
 		}
 	}
 	deliver_detach(a);
@@ -189,36 +190,36 @@ bool
 deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *c)
 {
-	struct attach *mark;
+	struct sub_session *mark;
 
 	if (d->evicted == 0 ||
-	    (mark = attaches_find(d, topic, subscriber, c)) == NULL)
+	    (mark = session_table_find(d, topic, subscriber, c)) == NULL)
 		return (false);
 	deliver_detach(mark);
 	return (true);
 }
 
 void
-attach_go(struct attach *a)
+session_resume(struct sub_session *a)
 {
 	if (a->behind)
-		catchup_line(a);
+		catchup_enqueue(a);
 	else
-		attach_become(a, ATTACH_LIVE);
+		session_set_state(a, SESSION_LIVE);
 }
 
 void
-attach_caught_up(struct attach *a)
+session_caught_up(struct sub_session *a)
 {
 	a->behind = false;
-	attach_become(a, ATTACH_LIVE);
+	session_set_state(a, SESSION_LIVE);
 	client_wake(a->client, 1);
 }
 
 void
-attach_block(struct attach *a)
+session_block(struct sub_session *a)
 {
-	attach_become(a, ATTACH_BLOCKED);
+	session_set_state(a, SESSION_BLOCKED);
 	a->behind = true;
 	if (client_full(a->client))
 		client_wait(a);
@@ -228,27 +229,27 @@ attach_block(struct attach *a)
 
 /* One thing that held it up is over: the connection may still be another. */
 static void
-unblock(struct attach *a)
+unblock(struct sub_session *a)
 {
-	if (a->state != ATTACH_BLOCKED)
+	if (a->state != SESSION_BLOCKED)
 		return;
 	if (window_open(a))
-		attach_go(a);
+		session_resume(a);
 	else if (client_full(a->client))
 		client_wait(a);
 }
 
 void
-attach_passed(struct attach *a)
+session_skipped(struct sub_session *a)
 {
-	if (a->outstanding != 0 || a->live || a->moved)
+	if (a->outstanding != 0 || a->is_transient || a->moved)
 		return;
 	a->moved = true;
 	a->deliver->events.moved(a->deliver->arg, a->topic, a->subscriber);
 }
 
 void
-attach_hand(struct attach *a, const struct record *m)
+session_send(struct sub_session *a, const struct record *m)
 {
 	struct deliver *d = a->deliver;
 	struct bk_buf *out;
@@ -257,16 +258,16 @@ attach_hand(struct attach *a, const struct record *m)
 	if (m->id > a->next)
 		notice_gap(a, m->id - 1);
 	if ((a->filter != NULL && !filter_passes(a->filter, m->body)) ||
-	    (a->abroad &&
+	    (a->is_remote &&
 		!bk_hub_message_is_of(m->body, d->hub->region.name))) {
 		a->next = m->id + 1;
-		attach_passed(a);
+		session_skipped(a);
 		return;
 	}
 	if ((out = client_out(a->client)) == NULL)
 		return;
 	if (bk_hub_delivery_put(m->body, topics_name(d->topics, a->topic),
-		names_text(d->hub->names, a->subscriber), a->delivery,
+		intern_text(d->hub->names, a->subscriber), a->delivery,
 		out) == -1 ||
 	    window_sent(a, m->id) == -1) {
 		client_end(a->client, "out of memory");
@@ -274,38 +275,38 @@ attach_hand(struct attach *a, const struct record *m)
 	}
 	a->delivery = 0;
 	client_flush(a->client);
-	d->hub->counts.delivered++;
-	d->hub->counts.delivered_bytes += m->body.len;
+	d->hub->counters.delivered++;
+	d->hub->counters.delivered_bytes += m->body.len;
 	if (d->now_ms >= m->time_ms)
-		bk_hist_add(&d->hub->times.lag,
+		bk_hist_add(&d->hub->latency.lag,
 		    (uint64_t)(d->now_ms - m->time_ms) * BK_MS);
 }
 
 static void
-offer(struct attach *a, const struct record *m)
+offer(struct sub_session *a, const struct record *m)
 {
 	if (m->id < a->next)
 		return;
-	if (a->state != ATTACH_LIVE)
+	if (a->state != SESSION_LIVE)
 		a->behind = true;
 	else if (window_open(a))
-		attach_hand(a, m);
+		session_send(a, m);
 	else
-		attach_block(a);
+		session_block(a);
 }
 
 /* The next subscriber of each topic, all fetched into the cache together; how many
  * there are. */
 static size_t
-fetch(const struct deliver *d, const uint32_t *next, size_t n)
+prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 {
-	const struct attach *a;
+	const struct sub_session *a;
 	size_t i, found = 0;
 
 	for (i = 0; i < n; i++) {
 		if (next[i] == 0)
 			continue;
-		a = attach_at(d, next[i]);
+		a = session_at(d, next[i]);
 		__builtin_prefetch(a, 1);
 		__builtin_prefetch(&a->sent, 1); /* its other line */
 		found++;
@@ -319,31 +320,31 @@ void
 deliver_messages(struct deliver *d, const struct record *m, size_t n)
 {
 	uint32_t next[DELIVER_MAX];
-	struct attach *a;
+	struct sub_session *a;
 	size_t i;
 
 	d->now_ms = d->events.clock(d->arg);
 	for (i = 0; i < n; i++)
 		next[i] = topics_at(d->topics, m[i].topic)->attached;
-	while (fetch(d, next, n) > 0)
+	while (prefetch_sessions(d, next, n) > 0)
 		for (i = 0; i < n; i++) {
 			if (next[i] == 0)
 				continue;
-			a = attach_at(d, next[i]);
+			a = session_at(d, next[i]);
 			next[i] = a->topic_next;
 			offer(a, &m[i]);
 		}
 }
 
 uint64_t
-deliver_position(struct attach *a)
+deliver_position(struct sub_session *a)
 {
 	a->moved = false;
 	return (a->outstanding == 0 ? a->next - 1 : 0);
 }
 
 uint64_t
-deliver_consumed(struct attach *a, uint64_t id)
+deliver_consumed(struct sub_session *a, uint64_t id)
 {
 	uint32_t before = a->outstanding, n;
 	uint64_t position;
@@ -352,8 +353,8 @@ deliver_consumed(struct attach *a, uint64_t id)
 		a->next = id + 1;
 	window_consumed(a, id);
 	n = before - a->outstanding;
-	a->deliver->hub->counts.consumed += n;
-	if (!a->live) {
+	a->deliver->hub->counters.consumed += n;
+	if (!a->is_transient) {
 		a->unstored += n;
 		a->unlogged += n;
 	}
@@ -363,20 +364,20 @@ deliver_consumed(struct attach *a, uint64_t id)
 }
 
 uint32_t
-deliver_unlogged(const struct attach *a)
+deliver_unlogged(const struct sub_session *a)
 {
 	return (a->unlogged);
 }
 
 void
-deliver_logged(struct attach *a)
+deliver_logged(struct sub_session *a)
 {
 	a->unlogged = 0;
 	a->logged++;
 }
 
 void
-deliver_saved(struct attach *a)
+deliver_saved(struct sub_session *a)
 {
 	if (a->logged == 0 || --a->logged > 0)
 		return;
@@ -388,26 +389,26 @@ static void
 unblock_all(struct deliver *d)
 {
 	for (uint32_t i = 1; i <= d->used; i++)
-		unblock(attach_at(d, i));
+		unblock(session_at(d, i));
 }
 
 void
-deliver_hold(struct deliver *d, bool hold)
+deliver_throttle(struct deliver *d, bool throttled)
 {
-	if (d->hold == hold)
+	if (d->throttled == throttled)
 		return;
-	d->hold = hold;
-	if (!hold)
+	d->throttled = throttled;
+	if (!throttled)
 		unblock_all(d);
 }
 
 void
-deliver_unbound(struct deliver *d, bool unbound)
+deliver_waive_limit(struct deliver *d, bool limit_waived)
 {
-	if (d->unbound == unbound)
+	if (d->limit_waived == limit_waived)
 		return;
-	d->unbound = unbound;
-	if (unbound)
+	d->limit_waived = limit_waived;
+	if (limit_waived)
 		unblock_all(d);
 }
 
@@ -427,5 +428,5 @@ size_t
 deliver_bytes(const struct deliver *d)
 {
 	return (sizeof(*d) + d->nbuckets * sizeof(*d->buckets) +
-	    d->nchunks * POOL_CHUNK * sizeof(struct attach));
+	    d->nchunks * POOL_CHUNK * sizeof(struct sub_session));
 }

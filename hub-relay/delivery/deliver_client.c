@@ -8,55 +8,55 @@
 #define WAKE 64 /* go on at once */
 
 void
-client_join(struct attach *a)
+client_join(struct sub_session *a)
 {
-	TAILQ_INSERT_TAIL(&client_attached(a->client)->served, a, on_client);
+	TAILQ_INSERT_TAIL(&client_streams(a->client)->served, a, on_client);
 }
 
 void
-client_leave(struct attach *a)
+client_leave(struct sub_session *a)
 {
-	struct attach_list *list = client_attached(a->client);
+	struct client_streams *list = client_streams(a->client);
 
 	TAILQ_REMOVE(a->waits ? &list->waiting : &list->served, a, on_client);
 	a->waits = false;
 }
 
 uint32_t
-attach_client_id(const struct attach *a)
+session_client_id(const struct sub_session *a)
 {
 	return (a->client_id);
 }
 
 void
-deliver_pause(struct attach *a)
+deliver_pause(struct sub_session *a)
 {
 	a->paused = true;
 }
 
 void
-client_wait(struct attach *a)
+client_wait(struct sub_session *a)
 {
 	if (a->waits)
 		return;
 	client_leave(a);
 	a->waits = true;
-	TAILQ_INSERT_TAIL(&client_attached(a->client)->waiting, a, on_client);
+	TAILQ_INSERT_TAIL(&client_streams(a->client)->waiting, a, on_client);
 }
 
 void
 client_wake(struct client *c, unsigned n)
 {
-	struct attach_queue *waiting = &client_attached(c)->waiting;
-	struct attach *a;
+	struct session_queue *waiting = &client_streams(c)->waiting;
+	struct sub_session *a;
 
 	while (n > 0 && (a = TAILQ_FIRST(waiting)) != NULL && !client_full(c)) {
 		client_leave(a);
 		client_join(a);
-		if (a->state != ATTACH_BLOCKED || !window_open(a))
+		if (a->state != SESSION_BLOCKED || !window_open(a))
 			continue;
-		attach_go(a);
-		n -= a->state == ATTACH_LINE;
+		session_resume(a);
+		n -= a->state == SESSION_QUEUED;
 	}
 }
 
@@ -67,10 +67,10 @@ deliver_client_drained(struct client *c)
 }
 
 static void
-let_go(struct attach_queue *q)
+detach_all(struct session_queue *q)
 {
 	struct deliver *d;
-	struct attach *a;
+	struct sub_session *a;
 
 	while ((a = TAILQ_FIRST(q)) != NULL) {
 		d = a->deliver;
@@ -82,17 +82,17 @@ let_go(struct attach_queue *q)
 void
 deliver_client_gone(struct client *c)
 {
-	let_go(&client_attached(c)->waiting);
-	let_go(&client_attached(c)->served);
+	detach_all(&client_streams(c)->waiting);
+	detach_all(&client_streams(c)->served);
 }
 
 /* Whether its connection serves another one. */
 static bool
-has_others(const struct attach *a)
+has_others(const struct sub_session *a)
 {
-	const struct attach_list *list = client_attached(a->client);
-	const struct attach *served = TAILQ_FIRST(&list->served);
-	const struct attach *waiting = TAILQ_FIRST(&list->waiting);
+	const struct client_streams *list = client_streams(a->client);
+	const struct sub_session *served = TAILQ_FIRST(&list->served);
+	const struct sub_session *waiting = TAILQ_FIRST(&list->waiting);
 
 	return (TAILQ_NEXT(a, on_client) != NULL ||
 	    (served != NULL && served != a) ||
@@ -100,14 +100,14 @@ has_others(const struct attach *a)
 }
 
 bool
-deliver_is_entangled(const struct deliver *d)
+deliver_shares_conn(const struct deliver *d)
 {
-	const struct attach *a;
+	const struct sub_session *a;
 	uint32_t i;
 
 	for (i = 1; i <= d->used; i++) {
-		a = attach_at(d, i);
-		if (a->client != NULL && !a->ours && has_others(a))
+		a = session_at(d, i);
+		if (a->client != NULL && !a->is_native && has_others(a))
 			return (true);
 	}
 	return (false);
@@ -117,15 +117,15 @@ void
 deliver_end_all(struct deliver *d, const char *why)
 {
 	struct client *c;
-	struct attach *a;
+	struct sub_session *a;
 	uint32_t i;
 	bool evicted;
 
 	for (i = 1; i <= d->used; i++) {
-		a = attach_at(d, i);
+		a = session_at(d, i);
 		if ((c = a->client) == NULL)
 			continue;
-		evicted = a->state == ATTACH_EVICTED;
+		evicted = a->state == SESSION_EVICTED;
 		deliver_detach(a);
 		if (!evicted)
 			client_end(c, why);

@@ -12,10 +12,10 @@ struct filter {
 bool
 filter_known(struct bk_bytes name)
 {
-	struct bk_bytes ours = {(const uint8_t *)BK_HUB_FILTER,
+	struct bk_bytes is_native = {(const uint8_t *)BK_HUB_FILTER,
 	    strlen(BK_HUB_FILTER)};
 
-	return (name.len == 0 || bk_bytes_equal(name, ours));
+	return (name.len == 0 || bk_bytes_equal(name, is_native));
 }
 
 struct filter *

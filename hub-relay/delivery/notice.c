@@ -13,21 +13,21 @@
 #define FAILURES_MAX 5 /* before a possibly transient failure is sent */
 
 static void
-send_notice(const struct attach *a, const char *text, uint64_t skipped)
+send_notice(const struct sub_session *a, const char *text, uint64_t skipped)
 {
 	const struct deliver *d = a->deliver;
 
-	if (a->ours)
+	if (a->is_native)
 		client_respond(a->client,
 		    &(struct bk_hub_response){.code = BK_HUB_UNEXPECTED,
 			.text = bk_text_bytes(text),
 			.topic = topics_name(d->topics, a->topic),
-			.subscriber = names_text(d->hub->names, a->subscriber),
+			.subscriber = intern_text(d->hub->names, a->subscriber),
 			.last = skipped});
 }
 
 void
-notice_unreadable(struct attach *a, enum bk_status status)
+notice_unreadable(struct sub_session *a, enum bk_status status)
 {
 	struct deliver *d = a->deliver;
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
@@ -49,7 +49,7 @@ notice_unreadable(struct attach *a, enum bk_status status)
 }
 
 void
-notice_gap(struct attach *a, uint64_t last)
+notice_gap(struct sub_session *a, uint64_t last)
 {
 	struct deliver *d = a->deliver;
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
@@ -71,13 +71,13 @@ notice_gap(struct attach *a, uint64_t last)
 	if (window_jump(a, last + 1) == -1)
 		client_end(a->client, "out of memory");
 	else
-		attach_passed(a);
+		session_skipped(a);
 }
 
 void
 deliver_notice_all(struct deliver *d, const char *text)
 {
 	for (uint32_t i = 1; i <= d->used; i++)
-		if (attach_at(d, i)->client != NULL)
-			send_notice(attach_at(d, i), text, 0);
+		if (session_at(d, i)->client != NULL)
+			send_notice(session_at(d, i), text, 0);
 }

@@ -11,46 +11,48 @@
 #include <string.h>
 
 #define BUCKETS_FIRST 64
-#define LINES 128 /* two cache lines, which processors fetch together */
+#define SESSION_SIZE 128 /* two cache lines, which processors fetch together */
 
-_Static_assert(sizeof(struct attach) == LINES, "must fill two cache lines");
+_Static_assert(sizeof(struct sub_session) == SESSION_SIZE,
+    "must fill two cache lines");
 
 static int
 grow_pool(struct deliver *d)
 {
-	struct attach *chunk;
+	struct sub_session *chunk;
 
 	if (BK_ARRAY_GROW(d->chunks, d->nchunks) == -1)
 		return (-1);
-	if ((chunk = aligned_alloc(LINES, POOL_CHUNK * sizeof(*chunk))) == NULL)
+	if ((chunk = aligned_alloc(SESSION_SIZE,
+		 POOL_CHUNK * sizeof(*chunk))) == NULL)
 		return (-1);
 	memset(chunk, 0, POOL_CHUNK * sizeof(*chunk));
 	d->chunks[d->nchunks++] = chunk;
 	return (0);
 }
 
-struct attach *
-attaches_new(struct deliver *d)
+struct sub_session *
+session_table_alloc(struct deliver *d)
 {
-	struct attach *a;
+	struct sub_session *a;
 	uint32_t number = d->unused;
 
 	if (number != 0) {
-		d->unused = attach_at(d, number)->chain;
+		d->unused = session_at(d, number)->chain;
 	} else {
 		if (d->used == d->nchunks * POOL_CHUNK && grow_pool(d) == -1)
 			return (NULL);
 		number = ++d->used;
 	}
-	a = attach_at(d, number);
-	*a = (struct attach){.deliver = d, .number = number};
+	a = session_at(d, number);
+	*a = (struct sub_session){.deliver = d, .number = number};
 	return (a);
 }
 
 void
-attaches_unused(struct attach *a)
+session_table_release(struct sub_session *a)
 {
-	attach_become(a, ATTACH_FREE);
+	session_set_state(a, SESSION_FREE);
 	a->chain = a->deliver->unused;
 	a->deliver->unused = a->number;
 }
@@ -68,8 +70,8 @@ bucket(const struct deliver *d, uint32_t topic, uint32_t subscriber)
 static int
 grow_buckets(struct deliver *d)
 {
-	uint32_t i, next, *place, *old = d->buckets, n = d->nbuckets;
-	struct attach *a;
+	uint32_t i, next, *link, *old = d->buckets, n = d->nbuckets;
+	struct sub_session *a;
 
 	if ((d->buckets = calloc(n == 0 ? BUCKETS_FIRST : (size_t)n * 2,
 		 sizeof(*old))) == NULL) {
@@ -79,79 +81,79 @@ grow_buckets(struct deliver *d)
 	d->nbuckets = n == 0 ? BUCKETS_FIRST : n * 2;
 	for (i = 0; i < n; i++)
 		for (next = old[i]; next != 0;) {
-			a = attach_at(d, next);
+			a = session_at(d, next);
 			next = a->chain;
-			place = bucket(d, a->topic, a->subscriber);
-			a->chain = *place;
-			*place = a->number;
+			link = bucket(d, a->topic, a->subscriber);
+			a->chain = *link;
+			*link = a->number;
 		}
 	free(old);
 	return (0);
 }
 
 int
-attaches_add(struct attach *a)
+session_table_add(struct sub_session *a)
 {
 	struct deliver *d = a->deliver;
 	struct topic *topic = topics_at(d->topics, a->topic);
-	uint32_t *place;
+	uint32_t *link;
 
 	if (d->count >= d->nbuckets && grow_buckets(d) == -1)
 		return (-1);
-	place = bucket(d, a->topic, a->subscriber);
-	a->chain = *place;
-	*place = a->number;
+	link = bucket(d, a->topic, a->subscriber);
+	a->chain = *link;
+	*link = a->number;
 	a->topic_next = topic->attached;
 	if (topic->attached != 0)
-		attach_at(d, topic->attached)->topic_prev = a->number;
+		session_at(d, topic->attached)->topic_prev = a->number;
 	topic->attached = a->number;
 	d->count++;
-	d->evicted += a->state == ATTACH_EVICTED;
+	d->evicted += a->state == SESSION_EVICTED;
 	return (0);
 }
 
 void
-attaches_remove(struct attach *a)
+session_table_remove(struct sub_session *a)
 {
 	struct deliver *d = a->deliver;
-	uint32_t *place = bucket(d, a->topic, a->subscriber);
+	uint32_t *link = bucket(d, a->topic, a->subscriber);
 
-	while (*place != a->number)
-		place = &attach_at(d, *place)->chain;
-	*place = a->chain;
+	while (*link != a->number)
+		link = &session_at(d, *link)->chain;
+	*link = a->chain;
 	if (a->topic_next != 0)
-		attach_at(d, a->topic_next)->topic_prev = a->topic_prev;
+		session_at(d, a->topic_next)->topic_prev = a->topic_prev;
 	if (a->topic_prev != 0)
-		attach_at(d, a->topic_prev)->topic_next = a->topic_next;
+		session_at(d, a->topic_prev)->topic_next = a->topic_next;
 	else
 		topics_at(d->topics, a->topic)->attached = a->topic_next;
 	d->count--;
-	d->evicted -= a->state == ATTACH_EVICTED;
+	d->evicted -= a->state == SESSION_EVICTED;
 }
 
-struct attach *
-attaches_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
+struct sub_session *
+session_table_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *evicted)
 {
-	struct attach *a;
+	struct sub_session *a;
 	uint32_t i;
 
 	if (topics_at(d->topics, topic)->attached == 0)
 		return (NULL);
 	for (i = *bucket(d, topic, subscriber); i != 0; i = a->chain) {
-		a = attach_at(d, i);
+		a = session_at(d, i);
 		if (a->topic != topic || a->subscriber != subscriber)
 			continue;
 		if (evicted == NULL ?
-			a->state != ATTACH_EVICTED :
-			a->state == ATTACH_EVICTED && a->client == evicted)
+			a->state != SESSION_EVICTED :
+			a->state == SESSION_EVICTED && a->client == evicted)
 			return (a);
 	}
 	return (NULL);
 }
 
 void
-attaches_fini(struct deliver *d)
+session_table_fini(struct deliver *d)
 {
 	uint32_t i;
 

@@ -10,13 +10,13 @@
 #define SPARSE_FIRST 16
 
 bool
-window_open(const struct attach *a)
+window_open(const struct sub_session *a)
 {
 	if (a->paused || (a->window != 0 && a->outstanding >= a->window))
 		return (false);
-	if (!a->deliver->unbound &&
+	if (!a->deliver->limit_waived &&
 	    (a->unstored >= UNSTORED_MAX ||
-		(a->deliver->hold && a->unstored != 0)))
+		(a->deliver->throttled && a->unstored != 0)))
 		return (false);
 	return (!client_full(a->client));
 }
@@ -41,7 +41,7 @@ push(struct sparse *s, uint64_t id)
 
 /* From now on ids have gaps. */
 static int
-remember(struct attach *a)
+track_ids(struct sub_session *a)
 {
 	uint32_t i;
 
@@ -56,9 +56,9 @@ remember(struct attach *a)
 }
 
 int
-window_sent(struct attach *a, uint64_t id)
+window_sent(struct sub_session *a, uint64_t id)
 {
-	if (a->filter != NULL && remember(a) == -1)
+	if (a->filter != NULL && track_ids(a) == -1)
 		return (-1);
 	if (a->sparse != NULL && push(a->sparse, id) == -1)
 		return (-1);
@@ -69,16 +69,16 @@ window_sent(struct attach *a, uint64_t id)
 }
 
 int
-window_jump(struct attach *a, uint64_t id)
+window_jump(struct sub_session *a, uint64_t id)
 {
-	if (a->outstanding != 0 && remember(a) == -1)
+	if (a->outstanding != 0 && track_ids(a) == -1)
 		return (-1);
 	a->next = id;
 	return (0);
 }
 
 void
-window_consumed(struct attach *a, uint64_t id)
+window_consumed(struct sub_session *a, uint64_t id)
 {
 	struct sparse *s = a->sparse;
 	uint64_t left = a->sent > id ? a->sent - id : 0;
@@ -98,7 +98,7 @@ window_consumed(struct attach *a, uint64_t id)
 }
 
 void
-window_free(struct attach *a)
+window_free(struct sub_session *a)
 {
 	if (a->sparse != NULL)
 		free(a->sparse->ids);

@@ -49,7 +49,7 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 		return (0); /* forgotten while it was on its way */
 	recent = topics_at(ix->topics, topic)->recent;
 	last = recent != 0 ? &ix->items[recent - 1] : NULL;
-	if (last == NULL || place_compare(last->place, place) != 0)
+	if (last == NULL || pos_compare(last->place, place) != 0)
 		return (push(ix,
 		    &(struct item){.topic = topic,
 			.place = place,
@@ -64,7 +64,7 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 bool
 index_due(const struct index *ix)
 {
-	return (!ix->put && ix->bytes >= INDEX_STRETCH);
+	return (!ix->put && ix->bytes >= INDEX_SEGMENT_SIZE);
 }
 
 /* Writing the open stretch. */
@@ -118,20 +118,20 @@ hit_of(const struct item *item)
 
 /* One topic's items, from the oldest on. */
 static int
-put_topic(const struct index *ix, struct stretch_writer *w, struct head head,
+put_topic(const struct index *ix, struct segment_writer *w, struct head head,
     uint32_t number, uint32_t *chain)
 {
-	uint32_t before = topics_at(ix->topics, head.topic)->stretch, n = 0;
+	uint32_t before = topics_at(ix->topics, head.topic)->segment, n = 0;
 	struct index_hit hit;
 
 	for (uint32_t i = head.item + 1; i != 0; i = ix->items[i - 1].before)
 		chain[n++] = i - 1;
-	if (stretch_put_topic(w, head.topic, before != 0 ? number - before : 0,
+	if (segment_put_topic(w, head.topic, before != 0 ? number - before : 0,
 		n) != 0)
 		return (-1);
 	while (n-- > 0) {
 		hit = hit_of(&ix->items[chain[n]]);
-		if (stretch_put_hit(w, &hit) != 0)
+		if (segment_put_hit(w, &hit) != 0)
 			return (-1);
 	}
 	return (0);
@@ -142,9 +142,9 @@ write_body(const struct index *ix, struct bk_buf *body)
 {
 	struct head *heads = reallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
 	uint32_t *chain = reallocarray(NULL, ix->n + 1, sizeof(*chain));
-	struct stretch s = {.number = index_end(ix),
+	struct segment s = {.number = index_end(ix),
 	    .bytes = (uint32_t)ix->bytes};
-	struct stretch_writer w;
+	struct segment_writer w;
 	int rc = -1;
 
 	if (heads == NULL || chain == NULL)
@@ -154,7 +154,7 @@ write_body(const struct index *ix, struct bk_buf *body)
 		s.end = ix->items[ix->n - 1].place;
 	}
 	s.ntopics = (uint32_t)find_heads(ix, heads);
-	rc = stretch_begin(&w, &s, body);
+	rc = segment_begin(&w, &s, body);
 	for (size_t i = 0; i < s.ntopics && rc == 0; i++)
 		rc = put_topic(ix, &w, heads[i], s.number, chain);
 out:
@@ -175,7 +175,7 @@ index_put(struct index *ix, struct bk_buf *out)
 	if (rc == 0) {
 		r.body =
 		    (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
-		log_cut(ix->log);
+		log_end_entry(ix->log);
 		(void)log_out(ix->log);
 		rc = record_put(&r, out);
 	}
@@ -187,12 +187,12 @@ index_put(struct index *ix, struct bk_buf *out)
 /* Finishing it. */
 
 static int
-add_stretch(struct index *ix, const struct index_stretch *s)
+add_segment(struct index *ix, const struct index_segment *s)
 {
-	if (BK_ARRAY_RESERVE(ix->stretches, ix->stretches_size,
-		ix->nstretches + 1) == -1)
+	if (BK_ARRAY_RESERVE(ix->segments, ix->segments_size,
+		ix->nsegments + 1) == -1)
 		return (-1);
-	ix->stretches[ix->nstretches++] = *s;
+	ix->segments[ix->nsegments++] = *s;
 	return (0);
 }
 
@@ -204,7 +204,7 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 {
 	size_t i, n = ix->n, covered = 0;
 
-	while (covered < n && place_compare(ix->items[covered].place, end) <= 0)
+	while (covered < n && pos_compare(ix->items[covered].place, end) <= 0)
 		covered++;
 	for (i = n; i-- > 0;) {
 		struct item *item = &ix->items[i];
@@ -216,8 +216,8 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 			continue;
 		}
 		t->recent = item->before;
-		if (i < covered && t->stretch != number)
-			t->stretch = number;
+		if (i < covered && t->segment != number)
+			t->segment = number;
 	}
 	ix->n = ix->bytes = 0;
 	for (i = covered; i < n; i++)
@@ -231,17 +231,17 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 }
 
 enum bk_status
-index_seen(struct index *ix, const struct record *r,
+index_apply(struct index *ix, const struct record *r,
     struct bk_shard_place place)
 {
-	struct stretch s;
-	enum bk_status status = stretch_open(r->body, &s);
+	struct segment s;
+	enum bk_status status = segment_open(r->body, &s);
 
 	if (status != BK_OK)
 		return (status);
 	if (s.number != index_end(ix))
 		return (BK_EBADMETA);
-	if (add_stretch(ix, &(struct index_stretch){place, s.low}) != 0)
+	if (add_segment(ix, &(struct index_segment){place, s.low}) != 0)
 		return (BK_ENOMEM);
 	ix->put = false;
 	close_items(ix, s.end, s.number);
@@ -252,16 +252,16 @@ int
 index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_place lost)
 {
-	struct index_stretch missing = {lost, index_open_ledger(ix)};
-	struct stretch next;
+	struct index_segment missing = {lost, index_open_ledger(ix)};
+	struct segment next;
 
-	if (stretch_open(r->body, &next) != BK_OK ||
+	if (segment_open(r->body, &next) != BK_OK ||
 	    next.number <= index_end(ix))
 		return (0);
 	if (missing.low > lost.ledger)
 		missing.low = lost.ledger;
 	while (index_end(ix) < next.number)
-		if (add_stretch(ix, &missing) != 0)
+		if (add_segment(ix, &missing) != 0)
 			return (-1);
 	close_items(ix, lost, next.number - 1);
 	return (0);
@@ -310,13 +310,13 @@ save_items(const struct index *ix, struct bk_buf *out)
 int
 index_save(const struct index *ix, struct bk_buf *out)
 {
-	const struct index_stretch *s;
+	const struct index_segment *s;
 
 	if (bk_buf_put_u32(out, SAVED_VERSION) != 0 ||
 	    bk_buf_put_u32(out, ix->first) != 0 ||
-	    bk_buf_put_u32(out, (uint32_t)ix->nstretches) != 0)
+	    bk_buf_put_u32(out, (uint32_t)ix->nsegments) != 0)
 		return (-1);
-	for (s = ix->stretches; s < ix->stretches + ix->nstretches; s++)
+	for (s = ix->segments; s < ix->segments + ix->nsegments; s++)
 		if (bk_buf_put_u32(out, s->place.ledger) != 0 ||
 		    bk_buf_put_u32(out, s->place.entry) != 0 ||
 		    bk_buf_put_u32(out, s->low) != 0)
@@ -347,7 +347,7 @@ load_items(struct index *ix, struct bk_cursor *c)
 enum bk_status
 index_load(struct index *ix, struct bk_bytes saved)
 {
-	struct index_stretch s;
+	struct index_segment s;
 	struct bk_cursor c;
 	uint32_t version, n;
 
@@ -363,7 +363,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 		s.place.ledger = bk_cursor_u32(&c);
 		s.place.entry = bk_cursor_u32(&c);
 		s.low = bk_cursor_u32(&c);
-		if (add_stretch(ix, &s) != 0)
+		if (add_segment(ix, &s) != 0)
 			return (BK_ENOMEM);
 	}
 	return (load_items(ix, &c));
@@ -380,15 +380,15 @@ index_first(const struct index *ix)
 uint32_t
 index_end(const struct index *ix)
 {
-	return (ix->first + (uint32_t)ix->nstretches);
+	return (ix->first + (uint32_t)ix->nsegments);
 }
 
-struct index_stretch
-index_stretch(const struct index *ix, uint32_t number)
+struct index_segment
+index_segment(const struct index *ix, uint32_t number)
 {
 	if (number < ix->first || number >= index_end(ix))
-		return ((struct index_stretch){.low = 0});
-	return (ix->stretches[number - ix->first]);
+		return ((struct index_segment){.low = 0});
+	return (ix->segments[number - ix->first]);
 }
 
 void
@@ -398,15 +398,15 @@ index_reclaimed(struct index *ix, uint32_t number)
 
 	if (number < ix->first || number >= index_end(ix))
 		return;
-	ix->stretches[number - ix->first].place.ledger = 0;
-	while (gone < ix->nstretches && ix->stretches[gone].place.ledger == 0)
+	ix->segments[number - ix->first].place.ledger = 0;
+	while (gone < ix->nsegments && ix->segments[gone].place.ledger == 0)
 		gone++;
 	if (gone == 0)
 		return;
-	ix->nstretches -= gone;
+	ix->nsegments -= gone;
 	ix->first += (uint32_t)gone;
-	memmove(ix->stretches, ix->stretches + gone,
-	    ix->nstretches * sizeof(*ix->stretches));
+	memmove(ix->segments, ix->segments + gone,
+	    ix->nsegments * sizeof(*ix->segments));
 }
 
 uint32_t
@@ -436,8 +436,8 @@ index_new(struct topics *topics, struct log *log)
 	ix->log = log;
 	ix->first = 1;
 	TAILQ_INIT(&ix->due);
-	ix->turn = env->ops->timer_new(env, index_walks_go_on, ix);
-	if (ix->turn == NULL) {
+	ix->walk_timer = env->ops->timer_new(env, index_walks_run, ix);
+	if (ix->walk_timer == NULL) {
 		free(ix);
 		return (NULL);
 	}
@@ -449,8 +449,8 @@ index_free(struct index *ix)
 {
 	if (ix == NULL)
 		return;
-	log_env(ix->log)->ops->timer_free(ix->turn);
+	log_env(ix->log)->ops->timer_free(ix->walk_timer);
 	free(ix->items);
-	free(ix->stretches);
+	free(ix->segments);
 	free(ix);
 }

@@ -1,7 +1,7 @@
 /*
  * index.h - where the messages of each topic lie in a shard's log.
  *
- * The log is cut into stretches of about INDEX_STRETCH bytes. The open one is
+ * The log is cut into stretches of about INDEX_SEGMENT_SIZE bytes. The open one is
  * indexed in memory; when it ends, its index becomes a REC_INDEX record: for
  * each topic with messages in it the stretch before that has some, and their ids
  * and places. So memory does not grow with what is kept, and a subscriber that
@@ -14,7 +14,7 @@
 #include "hub-relay/persistence/record.h"
 #include "hub-relay/subscriptions/topics.h"
 
-#define INDEX_STRETCH (1 << 20)
+#define INDEX_SEGMENT_SIZE (1 << 20)
 
 struct index;
 
@@ -27,13 +27,13 @@ int index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_place place, size_t bytes);
 /* The open stretch is long enough: append its REC_INDEX to out, which is the
  * log's, as the first record of an entry. It stays open until that record is stored
- * and index_seen() is told. 0, or -1 when out of memory. */
+ * and index_apply() is told. 0, or -1 when out of memory. */
 bool index_due(const struct index *ix);
 int index_put(struct index *ix, struct bk_buf *out);
 /* A REC_INDEX is stored, or was met in replay. */
-enum bk_status index_seen(struct index *ix, const struct record *r,
+enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_place place);
-/* Call before index_seen() in a replay that skipped lost entries, the last of
+/* Call before index_apply() in a replay that skipped lost entries, the last of
  * them at position lost. Finishes the stretches whose records were among them.
  * Returns 0, or -1 when out of memory. */
 int index_skip_lost(struct index *ix, const struct record *r,
@@ -45,13 +45,13 @@ int index_save(const struct index *ix, struct bk_buf *out);
 enum bk_status index_load(struct index *ix, struct bk_bytes saved);
 
 /* The finished stretches, for reclaim: numbers from first on, below end. */
-struct index_stretch {
+struct index_segment {
 	struct bk_shard_place place; /* of its REC_INDEX; ledger 0: reclaimed */
 	uint32_t low;                /* ledger of its first message */
 };
 uint32_t index_first(const struct index *ix);
 uint32_t index_end(const struct index *ix);
-struct index_stretch index_stretch(const struct index *ix, uint32_t number);
+struct index_segment index_segment(const struct index *ix, uint32_t number);
 /* Nobody wants anything in it any more. */
 void index_reclaimed(struct index *ix, uint32_t number);
 /* The ledger of the oldest message in the open stretch; UINT32_MAX: none. */
@@ -95,7 +95,7 @@ struct index_scan {
 	struct log *log;
 	struct log_read *read;
 	uint32_t number;
-	struct index_stretch stretch;
+	struct index_segment segment;
 };
 int index_scan(struct index *ix, uint32_t number, struct index_scan *scan);
 

@@ -26,15 +26,15 @@ struct index {
 	size_t bytes;
 	bool put; /* its record is on its way */
 
-	struct index_stretch *stretches; /* the finished ones, from first on */
-	size_t nstretches, stretches_size;
+	struct index_segment *segments; /* the finished ones, from first on */
+	size_t nsegments, segments_size;
 	uint32_t first;
 
 	struct walk_queue due; /* walks to be gone on with */
-	struct bk_timer *turn;
+	struct bk_timer *walk_timer;
 };
 
 /* index_walk.c */
-void index_walks_go_on(void *arg);
+void index_walks_run(void *arg);
 
 #endif

@@ -14,7 +14,7 @@ static log_read_cb on_entry;
 static void
 read_entry(struct index_scan *scan, struct bk_shard_place place)
 {
-	if (place_compare(place, scan->stretch.place) >= 0)
+	if (pos_compare(place, scan->segment.place) >= 0)
 		scan->done(scan->arg, BK_OK);
 	else if ((scan->read = log_read(scan->log, place, on_entry, scan)) ==
 	    NULL)
@@ -35,7 +35,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 		if (scan->each(scan->arg, &r, entry->place) == -1)
 			status = BK_ENOMEM;
 	if (status == BK_ENOENTRY || status == LOG_LOST)
-		read_entry(scan, log_after(scan->log, entry->place));
+		read_entry(scan, log_next_pos(scan->log, entry->place));
 	else
 		scan->done(scan->arg, status);
 }
@@ -44,13 +44,14 @@ static void
 on_previous(void *arg, enum bk_status status, const struct log_entry *entry)
 {
 	struct index_scan *scan = arg;
-	struct stretch previous;
+	struct segment previous;
 
 	scan->read = NULL;
-	if (status == BK_OK && stretch_in(entry, scan->number - 1, &previous))
-		read_entry(scan, log_after(scan->log, previous.end));
+	if (status == BK_OK &&
+	    segment_in_entry(entry, scan->number - 1, &previous))
+		read_entry(scan, log_next_pos(scan->log, previous.end));
 	else
-		read_entry(scan, (struct bk_shard_place){scan->stretch.low, 0});
+		read_entry(scan, (struct bk_shard_place){scan->segment.low, 0});
 }
 
 int
@@ -58,8 +59,8 @@ index_scan(struct index *ix, uint32_t number, struct index_scan *scan)
 {
 	scan->log = ix->log;
 	scan->number = number;
-	scan->stretch = index_stretch(ix, number);
-	scan->read = log_read(ix->log, index_stretch(ix, number - 1).place,
+	scan->segment = index_segment(ix, number);
+	scan->read = log_read(ix->log, index_segment(ix, number - 1).place,
 	    on_previous, scan);
 	return (scan->read == NULL ? -1 : 0);
 }

@@ -22,11 +22,11 @@ struct index_walk {
 	bool due; /* in ix->due */
 	uint32_t topic;
 	uint64_t from;
-	uint64_t limit;  /* see index_walk_limit() */
-	uint32_t done;   /* stretches up to this one were taken */
-	uint32_t back;   /* to be looked at while going back; 0: none */
-	uint32_t *ahead; /* to be taken, the oldest last */
-	size_t nahead, ahead_size;
+	uint64_t limit;    /* see index_walk_limit() */
+	uint32_t done;     /* stretches up to this one were taken */
+	uint32_t back;     /* to be looked at while going back; 0: none */
+	uint32_t *pending; /* to be taken, the oldest last */
+	size_t npending, pending_size;
 	struct log_read *read;
 	uint32_t reading; /* whose record */
 	struct index_scan scan;
@@ -37,11 +37,11 @@ struct index_walk {
 	void *arg;
 };
 
-static void go_on(struct index_walk *w);
+static void advance(struct index_walk *w);
 
 /* The last act: the user may free the walk. */
 static void
-answer(struct index_walk *w, enum bk_status status)
+complete(struct index_walk *w, enum bk_status status)
 {
 	size_t n = status == BK_OK ? w->nhits : 0;
 
@@ -62,47 +62,48 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 /* Finished stretches. */
 
 static int
-note_ahead(struct index_walk *w, uint32_t number)
+push_pending(struct index_walk *w, uint32_t number)
 {
-	if (BK_ARRAY_RESERVE(w->ahead, w->ahead_size, w->nahead + 1) == -1)
+	if (BK_ARRAY_RESERVE(w->pending, w->pending_size, w->npending + 1) ==
+	    -1)
 		return (-1);
-	w->ahead[w->nahead++] = number;
+	w->pending[w->npending++] = number;
 	return (0);
 }
 
 static void
-take_hits(struct index_walk *w)
+deliver_hits(struct index_walk *w)
 {
 	if (w->nhits > 0)
-		answer(w, BK_OK);
+		complete(w, BK_OK);
 	else
-		go_on(w);
+		advance(w);
 }
 
 static void
-take_row(struct index_walk *w, struct stretch_row *row)
+collect_row(struct index_walk *w, struct segment_row *row)
 {
 	w->done = w->reading;
 	w->nhits = 0;
-	while (stretch_next(row))
+	while (segment_next(row))
 		if (row->hit.last >= w->from && add_hit(w, &row->hit) != 0) {
-			answer(w, BK_ENOMEM);
+			complete(w, BK_ENOMEM);
 			return;
 		}
-	take_hits(w);
+	deliver_hits(w);
 }
 
 /* Whether the stretches before this row have nothing more for the walk. */
 static bool
-far_enough(const struct index_walk *w, struct stretch_row row)
+far_enough(const struct index_walk *w, struct segment_row row)
 {
 	return (row.before <= w->done ||
-	    (stretch_next(&row) && row.hit.first <= w->from));
+	    (segment_next(&row) && row.hit.first <= w->from));
 }
 
 /* It was reclaimed, and with it all that was before. */
 static void
-pass_over(struct index_walk *w, uint32_t number)
+skip_through(struct index_walk *w, uint32_t number)
 {
 	w->done = number;
 	w->back = 0;
@@ -117,7 +118,7 @@ on_scanned_record(void *arg, const struct record *r,
 	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
 		return (0);
 	if (w->nhits == 0 ||
-	    place_compare(w->hits[w->nhits - 1].place, place) != 0)
+	    pos_compare(w->hits[w->nhits - 1].place, place) != 0)
 		return (add_hit(w, &(struct index_hit){place, r->id, r->id}));
 	w->hits[w->nhits - 1].last = r->id;
 	return (0);
@@ -128,7 +129,7 @@ search_older(struct index_walk *w)
 {
 	w->back = w->reading - 1 > w->done ? w->reading - 1 : 0;
 	w->searching = w->back != 0;
-	go_on(w);
+	advance(w);
 }
 
 static void
@@ -137,13 +138,13 @@ on_scanned(void *arg, enum bk_status status)
 	struct index_walk *w = arg;
 
 	if (status != BK_OK) {
-		answer(w, status);
+		complete(w, status);
 	} else if (w->back == 0 ||
 	    (w->nhits > 0 && w->hits[0].first <= w->from)) {
-		pass_over(w, w->reading);
-		take_hits(w);
-	} else if (note_ahead(w, w->reading) != 0) {
-		answer(w, BK_ENOMEM);
+		skip_through(w, w->reading);
+		deliver_hits(w);
+	} else if (push_pending(w, w->reading) != 0) {
+		complete(w, BK_ENOMEM);
 	} else {
 		search_older(w);
 	}
@@ -153,11 +154,12 @@ static void
 on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 {
 	struct index_walk *w = arg;
-	struct stretch_row row;
-	struct stretch s;
+	struct segment_row row;
+	struct segment s;
 	bool searching = w->searching;
-	bool found = status == BK_OK && stretch_in(entry, w->reading, &s) &&
-	    stretch_find(&s, w->topic, &row);
+	bool found = status == BK_OK &&
+	    segment_in_entry(entry, w->reading, &s) &&
+	    segment_find(&s, w->topic, &row);
 
 	w->read = NULL;
 	w->searching = false;
@@ -169,23 +171,23 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 		    .done = on_scanned,
 		    .arg = w};
 		if (index_scan(w->ix, w->reading, &w->scan) == -1)
-			answer(w, BK_ENOMEM);
+			complete(w, BK_ENOMEM);
 	} else if (status != BK_OK && status != BK_ENOENTRY) {
-		answer(w, status);
+		complete(w, status);
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
 		/* A copy leaves out the rows that nobody wants. */
-		pass_over(w, w->reading);
-		go_on(w);
+		skip_through(w, w->reading);
+		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
 		w->back = 0;
-		take_row(w, &row);
-	} else if (note_ahead(w, w->back) != 0) {
-		answer(w, BK_ENOMEM);
+		collect_row(w, &row);
+	} else if (push_pending(w, w->back) != 0) {
+		complete(w, BK_ENOMEM);
 	} else {
 		w->back = row.before;
-		go_on(w);
+		advance(w);
 	}
 }
 
@@ -196,19 +198,19 @@ read_next(struct index_walk *w)
 	struct bk_shard_place place;
 	uint32_t number;
 
-	while (w->back != 0 || w->nahead > 0) {
-		number = w->back != 0 ? w->back : w->ahead[--w->nahead];
-		place = index_stretch(w->ix, number).place;
+	while (w->back != 0 || w->npending > 0) {
+		number = w->back != 0 ? w->back : w->pending[--w->npending];
+		place = index_segment(w->ix, number).place;
 		if (place.ledger == 0 &&
 		    (!w->searching || number < w->ix->first)) {
 			w->searching = false;
-			pass_over(w, number);
+			skip_through(w, number);
 			continue;
 		}
 		w->reading = number;
 		w->read = log_read(w->ix->log, place, on_record, w);
 		if (w->read == NULL)
-			answer(w, BK_ENOMEM);
+			complete(w, BK_ENOMEM);
 		return (true);
 	}
 	return (false);
@@ -217,7 +219,7 @@ read_next(struct index_walk *w)
 /* The open one. */
 
 static void
-take_open(struct index_walk *w)
+collect_open(struct index_walk *w)
 {
 	struct index *ix = w->ix;
 	const struct item *item;
@@ -232,7 +234,7 @@ take_open(struct index_walk *w)
 		if (hit.last < w->from)
 			break;
 		if (add_hit(w, &hit) != 0) {
-			answer(w, BK_ENOMEM);
+			complete(w, BK_ENOMEM);
 			return;
 		}
 	}
@@ -241,7 +243,7 @@ take_open(struct index_walk *w)
 		w->hits[i] = w->hits[w->nhits - 1 - i];
 		w->hits[w->nhits - 1 - i] = hit;
 	}
-	answer(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
+	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
 /* Whether the open stretch has all from where the walk is. */
@@ -259,25 +261,25 @@ open_suffices(const struct index_walk *w, uint32_t recent)
 }
 
 static void
-go_on(struct index_walk *w)
+advance(struct index_walk *w)
 {
 	const struct topic *t;
 
 	if (!topics_has(w->ix->topics, w->topic) ||
 	    (t = topics_at(w->ix->topics, w->topic))->last < w->from) {
-		answer(w, BK_ENOENTRY);
+		complete(w, BK_ENOENTRY);
 		return;
 	}
-	if (w->back == 0 && w->nahead == 0 && t->stretch > w->done &&
+	if (w->back == 0 && w->npending == 0 && t->segment > w->done &&
 	    !open_suffices(w, t->recent))
-		w->back = t->stretch;
+		w->back = t->segment;
 	if (!read_next(w))
-		take_open(w);
+		collect_open(w);
 }
 
 /* Those that are due now; what is asked for meanwhile has its own turn. */
 void
-index_walks_go_on(void *arg)
+index_walks_run(void *arg)
 {
 	struct index *ix = arg;
 	struct index_walk *w, *last = TAILQ_LAST(&ix->due, walk_queue);
@@ -287,7 +289,7 @@ index_walks_go_on(void *arg)
 		more = w != last;
 		TAILQ_REMOVE(&ix->due, w, entry);
 		w->due = false;
-		go_on(w);
+		advance(w);
 	}
 }
 
@@ -317,7 +319,7 @@ index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg)
 	w->arg = arg;
 	w->due = true;
 	TAILQ_INSERT_TAIL(&w->ix->due, w, entry);
-	log_env(w->ix->log)->ops->timer_set(w->ix->turn, 0);
+	log_env(w->ix->log)->ops->timer_set(w->ix->walk_timer, 0);
 }
 
 void
@@ -329,7 +331,7 @@ index_walk_free(struct index_walk *w)
 		TAILQ_REMOVE(&w->ix->due, w, entry);
 	log_read_cancel(w->read);
 	log_read_cancel(w->scan.read);
-	free(w->ahead);
+	free(w->pending);
 	free(w->hits);
 	free(w);
 }

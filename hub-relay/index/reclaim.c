@@ -13,15 +13,15 @@
 
 #include <stdlib.h>
 
-#define HALF (LOG_LEDGER / 2)
+#define HALF (LOG_LEDGER_SIZE / 2)
 #define MANY 4 /* ledgers that are worth being one */
 
 /* A run of ledgers in the shard's node. */
 struct run {
 	size_t first, n;
 	size_t live, dead; /* bytes, about */
-	size_t place;      /* of the first thing that lives in it */
-	size_t nplaces;
+	size_t first_live; /* of the first thing that lives in it */
+	size_t nlive;
 };
 
 static void copy_next(struct reclaim *r);
@@ -33,14 +33,14 @@ finish(struct reclaim *r, enum bk_status status)
 	bk_done_cb *done = r->done;
 
 	survey_fini(&r->survey);
-	copying_free(r->copying);
-	r->copying = NULL;
+	copier_free(r->copier);
+	r->copier = NULL;
 	r->done = NULL;
 	done(r->done_arg, status);
 }
 
 static void
-finish_well(struct reclaim *r)
+finish_ok(struct reclaim *r)
 {
 	finish(r, BK_OK);
 }
@@ -51,8 +51,8 @@ finish_well(struct reclaim *r)
 static void
 delete_next(struct reclaim *r)
 {
-	if (r->ngone > 0)
-		bk_ledger_remove(r->client->tree, r->gone[r->ngone - 1],
+	if (r->nobsolete > 0)
+		bk_ledger_remove(r->client->tree, r->obsolete[r->nobsolete - 1],
 		    ledger_removed, bk_guard_hold(r->guard));
 	else
 		r->then(r);
@@ -69,34 +69,34 @@ ledger_removed(void *arg, enum bk_status status)
 		finish(r, status);
 		return;
 	}
-	r->ngone--;
+	r->nobsolete--;
 	delete_next(r);
 }
 
 static void
-delete_gone(struct reclaim *r, void (*then)(struct reclaim *r))
+delete_obsolete(struct reclaim *r, void (*then)(struct reclaim *r))
 {
 	r->then = then;
 	delete_next(r);
 }
 
 static bool
-is_gone(const struct reclaim *r, int64_t ledger_id)
+is_obsolete(const struct reclaim *r, int64_t ledger_id)
 {
-	for (size_t i = 0; i < r->ngone; i++)
-		if (r->gone[i] == ledger_id)
+	for (size_t i = 0; i < r->nobsolete; i++)
+		if (r->obsolete[i] == ledger_id)
 			return (true);
 	return (false);
 }
 
 static bool
-replace(void *arg, struct bk_shard *s)
+replace_in_node(void *arg, struct bk_shard *s)
 {
 	struct reclaim *r = arg;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->nledgers; i++) {
-		if (!is_gone(r, s->ledgers[i].ledger_id))
+		if (!is_obsolete(r, s->ledgers[i].ledger_id))
 			s->ledgers[kept++] = s->ledgers[i];
 		else if (s->ledgers[i].first == r->copy.first)
 			s->ledgers[kept++] = r->copy;
@@ -117,7 +117,7 @@ ignore(void *arg, enum bk_status status)
 static void
 failed(struct reclaim *r, enum bk_status status)
 {
-	r->ngone = 0;
+	r->nobsolete = 0;
 	if (r->copy.ledger_id > 0)
 		bk_ledger_remove(r->client->tree, r->copy.ledger_id, ignore,
 		    NULL);
@@ -125,7 +125,7 @@ failed(struct reclaim *r, enum bk_status status)
 }
 
 static void
-replaced(void *arg, enum bk_status status)
+on_replaced(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 
@@ -136,15 +136,16 @@ replaced(void *arg, enum bk_status status)
 	if (status != BK_OK)
 		failed(r, status);
 	else
-		delete_gone(r, r->copy.first != 0 ? finish_well : copy_next);
+		delete_obsolete(r, r->copy.first != 0 ? finish_ok : copy_next);
 }
 
 static int
-add_gone(struct reclaim *r, int64_t ledger_id)
+add_obsolete(struct reclaim *r, int64_t ledger_id)
 {
-	if (BK_ARRAY_RESERVE(r->gone, r->gone_size, r->ngone + 1) == -1)
+	if (BK_ARRAY_RESERVE(r->obsolete, r->obsolete_size, r->nobsolete + 1) ==
+	    -1)
 		return (-1);
-	r->gone[r->ngone++] = ledger_id;
+	r->obsolete[r->nobsolete++] = ledger_id;
 	return (0);
 }
 
@@ -152,13 +153,13 @@ add_gone(struct reclaim *r, int64_t ledger_id)
 
 /* The first live place that is not before a ledger. */
 static size_t
-first_place(const struct survey *s, uint32_t ledger)
+first_live_index(const struct survey *s, uint32_t ledger)
 {
 	size_t low = 0, high = s->live.n, mid;
 
 	while (low < high) {
 		mid = low + (high - low) / 2;
-		if (s->live.places[mid].ledger < ledger)
+		if (s->live.positions[mid].ledger < ledger)
 			low = mid + 1;
 		else
 			high = mid;
@@ -167,24 +168,23 @@ first_place(const struct survey *s, uint32_t ledger)
 }
 
 static struct run
-weigh(const struct survey *s, const struct bk_shard_ledger *g)
+measure_ledger(const struct survey *s, const struct bk_shard_ledger *g)
 {
 	struct run run = {.n = 1};
 
-	run.place = first_place(s, g->first);
-	run.nplaces = first_place(s, g->last + 1) - run.place;
+	run.first_live = first_live_index(s, g->first);
+	run.nlive = first_live_index(s, g->last + 1) - run.first_live;
 	for (size_t i = 0; i < s->n; i++)
-		if (s->stretches[i].low >= g->first &&
-		    s->stretches[i].low <= g->last) {
-			run.live += s->stretches[i].live;
-			run.dead +=
-			    s->stretches[i].bytes - s->stretches[i].live;
+		if (s->segments[i].low >= g->first &&
+		    s->segments[i].low <= g->last) {
+			run.live += s->segments[i].live;
+			run.dead += s->segments[i].bytes - s->segments[i].live;
 		}
 	return (run);
 }
 
 static bool
-is_known(const struct survey *s, const struct bk_shard_ledger *g)
+is_surveyed(const struct survey *s, const struct bk_shard_ledger *g)
 {
 	return (g->first > s->above && g->last < s->below);
 }
@@ -192,9 +192,9 @@ is_known(const struct survey *s, const struct bk_shard_ledger *g)
 /* Copying. */
 
 static bool
-is_worth_it(const struct run *run)
+is_worth_copying(const struct run *run)
 {
-	return (run->nplaces > 0 &&
+	return (run->nlive > 0 &&
 	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
 }
 
@@ -204,18 +204,17 @@ candidate(const struct survey *s, const struct bk_shard_ledger *g)
 {
 	struct run none = {0}, run;
 
-	if (!is_known(s, g))
+	if (!is_surveyed(s, g))
 		return (none);
-	run = weigh(s, g);
-	return (
-	    run.live <= HALF && run.nplaces <= COPY_PLACES_MAX ? run : none);
+	run = measure_ledger(s, g);
+	return (run.live <= HALF && run.nlive <= COPY_ENTRIES_MAX ? run : none);
 }
 
 static bool
 fit_together(const struct run *a, const struct run *b)
 {
-	return (a->live + b->live <= LOG_LEDGER &&
-	    a->nplaces + b->nplaces <= COPY_PLACES_MAX);
+	return (a->live + b->live <= LOG_LEDGER_SIZE &&
+	    a->nlive + b->nlive <= COPY_ENTRIES_MAX);
 }
 
 /* The first run that is. Ledgers in it are small or mostly dead, and what lives
@@ -233,14 +232,14 @@ find_run(const struct reclaim *r)
 			run.n++;
 			run.live += one.live;
 			run.dead += one.dead;
-			run.nplaces += one.nplaces;
+			run.nlive += one.nlive;
 			continue;
 		}
-		if (is_worth_it(&run))
+		if (is_worth_copying(&run))
 			return (run);
 		run = one;
 	}
-	if (!is_worth_it(&run))
+	if (!is_worth_copying(&run))
 		run.n = 0;
 	return (run);
 }
@@ -250,8 +249,9 @@ copy_next(struct reclaim *r)
 {
 	const struct bk_shard_ledger *g = claim_at(r->claim)->ledgers;
 	struct run run = find_run(r);
-	struct copy_table places = {r->survey.live.places + run.place,
-	    run.nplaces};
+	struct copy_table positions = {r->survey.live.positions +
+		run.first_live,
+	    run.nlive};
 
 	if (run.n == 0) {
 		finish(r, BK_OK);
@@ -261,11 +261,11 @@ copy_next(struct reclaim *r)
 	    .last = g[run.first + run.n - 1].last,
 	    .copy = true};
 	for (size_t i = 0; i < run.n; i++)
-		if (add_gone(r, g[run.first + i].ledger_id) != 0) {
+		if (add_obsolete(r, g[run.first + i].ledger_id) != 0) {
 			failed(r, BK_ENOMEM);
 			return;
 		}
-	copying_begin(r, &places);
+	copier_start(r, &positions);
 }
 
 void
@@ -275,7 +275,7 @@ reclaim_copied(struct reclaim *r, enum bk_status status, int64_t ledger_id)
 	if (status != BK_OK)
 		failed(r, status);
 	else
-		claim_change(r->claim, replace, replaced, r);
+		claim_change(r->claim, replace_in_node, on_replaced, r);
 }
 
 /* A pass. */
@@ -288,21 +288,21 @@ reclaim_surveyed(struct reclaim *r, enum bk_status status)
 	for (size_t i = 0; i < node->nledgers && status == BK_OK; i++) {
 		const struct bk_shard_ledger *g = &node->ledgers[i];
 
-		if (is_known(&r->survey, g) &&
-		    weigh(&r->survey, g).nplaces == 0 &&
-		    add_gone(r, g->ledger_id) != 0)
+		if (is_surveyed(&r->survey, g) &&
+		    measure_ledger(&r->survey, g).nlive == 0 &&
+		    add_obsolete(r, g->ledger_id) != 0)
 			status = BK_ENOMEM;
 	}
 	if (status != BK_OK)
 		failed(r, status);
-	else if (r->ngone > 0)
-		claim_change(r->claim, replace, replaced, r);
+	else if (r->nobsolete > 0)
+		claim_change(r->claim, replace_in_node, on_replaced, r);
 	else
 		copy_next(r);
 }
 
 static void
-look(struct reclaim *r)
+start_survey(struct reclaim *r)
 {
 	if (claim_at(r->claim)->snapshot.ledger == 0)
 		finish(r, BK_OK);
@@ -313,13 +313,13 @@ look(struct reclaim *r)
 static void
 begin(void *arg)
 {
-	delete_gone(arg, look);
+	delete_obsolete(arg, start_survey);
 }
 
 void
 reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done, void *arg)
 {
-	r->held = ledger;
+	r->keep_from = ledger;
 	r->done = done;
 	r->done_arg = arg;
 	r->copy = (struct bk_shard_ledger){.first = 0};
@@ -328,7 +328,7 @@ reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done, void *arg)
 
 struct reclaim *
 reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
-    struct index *ix, reclaim_wanted_fn *wanted, void *arg)
+    struct index *ix, reclaim_watermark_fn *watermark, void *arg)
 {
 	struct reclaim *r = calloc(1, sizeof(*r));
 
@@ -338,8 +338,8 @@ reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
 	r->claim = claim;
 	r->log = log;
 	r->index = ix;
-	r->wanted = wanted;
-	r->wanted_arg = arg;
+	r->watermark = watermark;
+	r->watermark_arg = arg;
 	r->guard = bk_guard_new(r);
 	r->begin = c->env->ops->timer_new(c->env, begin, r);
 	if (r->guard == NULL || r->begin == NULL) {
@@ -354,12 +354,12 @@ reclaim_free(struct reclaim *r)
 {
 	if (r == NULL)
 		return;
-	claim_forget(r->claim, r);
+	claim_cancel(r->claim, r);
 	survey_fini(&r->survey);
-	copying_free(r->copying);
+	copier_free(r->copier);
 	bk_guard_drop(r->guard);
 	if (r->begin != NULL)
 		r->client->env->ops->timer_free(r->begin);
-	free(r->gone);
+	free(r->obsolete);
 	free(r);
 }

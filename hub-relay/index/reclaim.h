@@ -19,11 +19,12 @@ struct reclaim;
 /* The lowest id of a topic that somebody may still want, by stored positions
  * and keep rules; UINT64_MAX: nothing of it. Also asked for numbers that have no
  * topic any more. */
-typedef uint64_t reclaim_wanted_fn(void *arg, uint32_t topic);
+typedef uint64_t reclaim_watermark_fn(void *arg, uint32_t topic);
 
 /* NULL when out of memory. */
 struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
-    struct log *log, struct index *ix, reclaim_wanted_fn *wanted, void *arg);
+    struct log *log, struct index *ix, reclaim_watermark_fn *watermark,
+    void *arg);
 /* At any time; before index, log and claim. NULL is fine. */
 void reclaim_free(struct reclaim *r);
 /* One pass, which looks at so many stretches and copies at most one ledger; done()

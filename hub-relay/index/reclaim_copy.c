@@ -10,34 +10,34 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define AHEAD 16 /* entries read before their turn */
+#define READ_AHEAD 16 /* entries read before their turn */
 
 /* An entry between being read and being written. */
-struct carried {
-	struct copying *copying;
+struct copy_slot {
+	struct copier *copier;
 	struct log_read *read; /* NULL: it is in out */
 	struct bk_buf out;
 };
 
-struct copying {
+struct copier {
 	struct reclaim *reclaim;
-	struct copy_table places; /* the caller's */
+	struct copy_table positions; /* the caller's */
 	struct bk_writer *writer;
-	struct carried ring[AHEAD]; /* of place i at i modulo AHEAD */
-	size_t read, written;       /* places */
+	struct copy_slot ring[READ_AHEAD]; /* of place i at i modulo AHEAD */
+	size_t read, written;              /* places */
 	bool closing;
 };
 
-static void go_on(struct copying *c);
+static void pump(struct copier *c);
 
 static void
-end(struct copying *c, enum bk_status status)
+end(struct copier *c, enum bk_status status)
 {
 	struct reclaim *r = c->reclaim;
 	int64_t id = c->writer != NULL ? bk_writer_ledger(c->writer) : -1;
 
-	r->copying = NULL;
-	copying_free(c);
+	r->copier = NULL;
+	copier_free(c);
 	reclaim_copied(r, status, id);
 }
 
@@ -45,57 +45,57 @@ end(struct copying *c, enum bk_status status)
 
 /* Whether anything of a topic's row is left: kept entries. */
 static bool
-row_lives(const struct reclaim *r, struct stretch_row row, uint32_t *kept)
+count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 {
 	*kept = 0;
-	while (stretch_next(&row))
-		*kept += is_wanted(r, row.topic, &row.hit);
+	while (segment_next(&row))
+		*kept += is_live(r, row.topic, &row.hit);
 	return (*kept > 0);
 }
 
 static int
-put_row(const struct reclaim *r, const struct stretch *s,
-    struct stretch_row row, struct stretch_writer *w)
+put_row(const struct reclaim *r, const struct segment *s,
+    struct segment_row row, struct segment_writer *w)
 {
 	uint32_t kept, back = row.before != 0 ? s->number - row.before : 0;
 
-	if (!row_lives(r, row, &kept))
+	if (!count_live(r, row, &kept))
 		return (0);
-	if (stretch_put_topic(w, row.topic, back, kept) != 0)
+	if (segment_put_topic(w, row.topic, back, kept) != 0)
 		return (-1);
-	while (stretch_next(&row))
-		if (is_wanted(r, row.topic, &row.hit) &&
-		    stretch_put_hit(w, &row.hit) != 0)
+	while (segment_next(&row))
+		if (is_live(r, row.topic, &row.hit) &&
+		    segment_put_hit(w, &row.hit) != 0)
 			return (-1);
 	return (0);
 }
 
 /* The index of a stretch, with what lives. */
 static int
-keep_index(const struct reclaim *r, const struct record *rec,
+filter_index(const struct reclaim *r, const struct record *rec,
     struct bk_buf *out)
 {
 	struct record kept = {.type = REC_INDEX};
-	struct stretch s, left;
-	struct stretch_writer w;
-	struct stretch_row row;
+	struct segment s, left;
+	struct segment_writer w;
+	struct segment_row row;
 	struct bk_buf body;
 	uint32_t n;
 	int rc;
 
-	if (stretch_open(rec->body, &s) != BK_OK)
+	if (segment_open(rec->body, &s) != BK_OK)
 		return (0);
 	left = s;
 	left.ntopics = 0;
 	for (uint32_t i = 0; i < s.ntopics; i++)
 		left.ntopics +=
-		    stretch_at(&s, i, &row) && row_lives(r, row, &n);
+		    segment_row_at(&s, i, &row) && count_live(r, row, &n);
 	left.bytes = (uint32_t)((uint64_t)s.bytes * left.ntopics /
 	    (s.ntopics > 0 ? s.ntopics : 1));
 	bk_buf_init(&body);
-	rc = stretch_begin(&w, &left, &body);
+	rc = segment_begin(&w, &left, &body);
 	for (uint32_t i = 0; i < s.ntopics && rc == 0; i++)
-		if (stretch_at(&s, i, &row))
+		if (segment_row_at(&s, i, &row))
 			rc = put_row(r, &s, row, &w);
 	kept.body = (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
 	if (rc == 0)
@@ -105,7 +105,7 @@ keep_index(const struct reclaim *r, const struct record *rec,
 }
 
 static int
-keep_entry(const struct reclaim *r, const struct log_entry *entry,
+filter_entry(const struct reclaim *r, const struct log_entry *entry,
     struct bk_buf *out)
 {
 	struct entry_reader e;
@@ -123,8 +123,8 @@ keep_entry(const struct reclaim *r, const struct log_entry *entry,
 		struct index_hit hit = {.last = rec.id};
 
 		if (rec.type == REC_INDEX)
-			rc = keep_index(r, &rec, out);
-		else if (rec.type == REC_MSG && is_wanted(r, rec.topic, &hit))
+			rc = filter_index(r, &rec, out);
+		else if (rec.type == REC_MSG && is_live(r, rec.topic, &hit))
 			rc = record_put(&rec, out);
 		else
 			continue;
@@ -139,8 +139,8 @@ keep_entry(const struct reclaim *r, const struct log_entry *entry,
 static void
 on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 {
-	struct carried *at = arg;
-	struct copying *c = at->copying;
+	struct copy_slot *at = arg;
+	struct copier *c = at->copier;
 
 	at->read = NULL;
 	c->reclaim->copied_loss |= status == LOG_LOST;
@@ -151,16 +151,16 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 		    BK_OK :
 		    BK_ENOMEM;
 	else if (status == BK_OK &&
-	    keep_entry(c->reclaim, entry, &at->out) != 0)
+	    filter_entry(c->reclaim, entry, &at->out) != 0)
 		status = BK_ENOMEM;
 	if (status != BK_OK)
 		end(c, status);
 	else
-		go_on(c);
+		pump(c);
 }
 
 static void
-closed(void *arg, enum bk_status status)
+on_closed(void *arg, enum bk_status status)
 {
 	end(arg, status);
 }
@@ -168,9 +168,9 @@ closed(void *arg, enum bk_status status)
 /* Write the next entry: 1; 0 when it is not there, or room() or failed() comes; -1
  * when out of memory. */
 static int
-write_next(struct copying *c)
+write_next(struct copier *c)
 {
-	struct carried *at = &c->ring[c->written % AHEAD];
+	struct copy_slot *at = &c->ring[c->written % READ_AHEAD];
 	int64_t entry;
 
 	if (c->written == c->read || at->read != NULL)
@@ -184,9 +184,9 @@ write_next(struct copying *c)
 }
 
 static void
-go_on(struct copying *c)
+pump(struct copier *c)
 {
-	struct carried *at;
+	struct copy_slot *at;
 	int r;
 
 	while ((r = write_next(c)) == 1)
@@ -195,62 +195,62 @@ go_on(struct copying *c)
 		end(c, BK_ENOMEM);
 		return;
 	}
-	while (c->read < c->places.n && c->read < c->written + AHEAD) {
-		at = &c->ring[c->read % AHEAD];
-		at->copying = c;
-		at->read = log_read(c->reclaim->log, c->places.places[c->read],
-		    on_read, at);
+	while (c->read < c->positions.n && c->read < c->written + READ_AHEAD) {
+		at = &c->ring[c->read % READ_AHEAD];
+		at->copier = c;
+		at->read = log_read(c->reclaim->log,
+		    c->positions.positions[c->read], on_read, at);
 		if (at->read == NULL) {
 			end(c, BK_ENOMEM);
 			return;
 		}
 		c->read++;
 	}
-	if (c->written == c->places.n && !c->closing) {
+	if (c->written == c->positions.n && !c->closing) {
 		c->closing = true;
-		bk_writer_close(c->writer, closed, c);
+		bk_writer_close(c->writer, on_closed, c);
 	}
 }
 
 static void
-acked(void *arg, int64_t last_entry)
+on_acked(void *arg, int64_t last_entry)
 {
 	(void)arg;
 	(void)last_entry;
 }
 
 static void
-room(void *arg)
+on_writer_ready(void *arg)
 {
-	go_on(arg);
+	pump(arg);
 }
 
 static void
-failed(void *arg, enum bk_status status)
+on_writer_failed(void *arg, enum bk_status status)
 {
-	struct copying *c = arg;
+	struct copier *c = arg;
 
 	if (!c->closing)
 		end(c, status);
 }
 
 static void
-created(void *arg, enum bk_status status, struct bk_writer *w)
+on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
 	struct reclaim *r = bk_guard_release(arg);
 	struct bk_buf table;
-	struct copying *c;
+	struct copier *c;
 	int64_t entry;
 
 	if (r == NULL) {
 		bk_writer_free(w);
 		return;
 	}
-	c = r->copying;
+	c = r->copier;
 	c->writer = w;
 	bk_buf_init(&table);
 	if (status == BK_OK &&
-	    (copy_table_encode(&c->places, &table) != 0 ||
+	    (copy_table_encode(&c->positions, &table) != 0 ||
 		bk_writer_add(w, bk_buf_head(&table), bk_buf_len(&table),
 		    &entry) != 0))
 		status = BK_ENOMEM;
@@ -258,34 +258,34 @@ created(void *arg, enum bk_status status, struct bk_writer *w)
 	if (status != BK_OK)
 		end(c, status);
 	else
-		go_on(c);
+		pump(c);
 }
 
 void
-copying_begin(struct reclaim *r, const struct copy_table *places)
+copier_start(struct reclaim *r, const struct copy_table *positions)
 {
-	static const struct bk_writer_events events = {.acked = acked,
-	    .room = room,
-	    .failed = failed};
-	struct copying *c = calloc(1, sizeof(*c));
+	static const struct bk_writer_events events = {.acked = on_acked,
+	    .room = on_writer_ready,
+	    .failed = on_writer_failed};
+	struct copier *c = calloc(1, sizeof(*c));
 
 	if (c == NULL) {
 		reclaim_copied(r, BK_ENOMEM, -1);
 		return;
 	}
-	r->copying = c;
+	r->copier = c;
 	c->reclaim = r;
-	c->places = *places;
-	ledger_create(r->client, claim_shard(r->claim), &events, c, created,
+	c->positions = *positions;
+	ledger_create(r->client, claim_shard(r->claim), &events, c, on_created,
 	    bk_guard_hold(r->guard));
 }
 
 void
-copying_free(struct copying *c)
+copier_free(struct copier *c)
 {
 	if (c == NULL)
 		return;
-	for (size_t i = 0; i < AHEAD; i++) {
+	for (size_t i = 0; i < READ_AHEAD; i++) {
 		log_read_cancel(c->ring[i].read);
 		bk_buf_fini(&c->ring[i].out);
 	}

@@ -16,41 +16,41 @@ struct surveyed {
 
 /* What a pass has found out (reclaim_survey.c). */
 struct survey {
-	uint32_t next;          /* stretch to be looked at */
-	uint32_t above, below;  /* ledgers between these are known whole */
-	unsigned nlive, nlooks; /* stretches */
+	uint32_t next;             /* stretch to be looked at */
+	uint32_t above, below;     /* ledgers between these are known whole */
+	unsigned nlive, nexamined; /* stretches */
 	struct log_read *read;
 	struct index_scan scan; /* of a stretch whose index is lost */
 	struct surveyed scanned;
-	struct surveyed *stretches;
+	struct surveyed *segments;
 	size_t n, size;
 	struct copy_table live; /* places to be kept, ascending in the end */
 	size_t live_size;
 };
 
-struct copying;
+struct copier;
 
 struct reclaim {
 	struct bk_client *client;
 	struct claim *claim;
 	struct log *log;
 	struct index *index;
-	reclaim_wanted_fn *wanted;
-	void *wanted_arg;
+	reclaim_watermark_fn *watermark;
+	void *watermark_arg;
 	struct bk_guard *guard;
 	struct bk_timer *begin;
 	bk_done_cb *done; /* while a pass is under way */
 	void *done_arg;
 
-	uint32_t held; /* ledgers from this one on stay */
-	uint32_t from; /* stretch that the next survey begins with */
+	uint32_t keep_from; /* ledgers from this one on stay */
+	uint32_t from;      /* stretch that the next survey begins with */
 	struct survey survey;
-	struct copying *copying;
+	struct copier *copier;
 	bool copied_loss; /* a copy has a marker for a lost entry */
 
 	/* Ledgers that leave the chain, then are deleted. */
-	int64_t *gone;
-	size_t ngone, gone_size;
+	int64_t *obsolete;
+	size_t nobsolete, obsolete_size;
 	void (*then)(struct reclaim *r); /* when they are deleted */
 	struct bk_shard_ledger copy;     /* takes the place of the gone ones;
 	                                first 0: nothing does */
@@ -62,7 +62,7 @@ reclaim_end(const struct reclaim *r)
 {
 	uint32_t snapshot = claim_at(r->claim)->snapshot.ledger;
 
-	return (snapshot < r->held ? snapshot : r->held);
+	return (snapshot < r->keep_from ? snapshot : r->keep_from);
 }
 
 /* reclaim_survey.c */
@@ -72,16 +72,16 @@ void survey_fini(struct survey *s);
 void reclaim_surveyed(struct reclaim *r, enum bk_status status);
 /* Whether somebody may want any of these messages of a topic. */
 static inline bool
-is_wanted(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
+is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 {
-	return (hit->last >= r->wanted(r->wanted_arg, topic));
+	return (hit->last >= r->watermark(r->watermark_arg, topic));
 }
 
 /* reclaim_copy.c */
 /* Copy what lives at these places into a new ledger; then reclaim_copied(). The
  * places stay the caller's, as long as that. */
-void copying_begin(struct reclaim *r, const struct copy_table *places);
-void copying_free(struct copying *c);
+void copier_start(struct reclaim *r, const struct copy_table *positions);
+void copier_free(struct copier *c);
 void reclaim_copied(struct reclaim *r, enum bk_status status,
     int64_t ledger_id);
 

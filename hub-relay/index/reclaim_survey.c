@@ -12,53 +12,54 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIVE_MAX 128   /* stretches with something that lives */
-#define LOOKS_MAX 4096 /* stretches in all */
-#define PLACES_MAX ((size_t)4 * COPY_PLACES_MAX)
+#define LIVE_MAX 128      /* stretches with something that lives */
+#define EXAMINED_MAX 4096 /* stretches in all */
+#define POSITIONS_MAX ((size_t)4 * COPY_ENTRIES_MAX)
 
-static void look(struct reclaim *r);
+static void examine_next(struct reclaim *r);
 
 void
 survey_fini(struct survey *s)
 {
 	log_read_cancel(s->read);
 	log_read_cancel(s->scan.read);
-	free(s->stretches);
+	free(s->segments);
 	copy_table_fini(&s->live);
 	memset(s, 0, sizeof(*s));
 }
 
 static int
-keep_place(struct survey *s, struct bk_shard_place place)
+add_live_pos(struct survey *s, struct bk_shard_place place)
 {
 	if (s->live.n > 0 &&
-	    place_compare(s->live.places[s->live.n - 1], place) == 0)
+	    pos_compare(s->live.positions[s->live.n - 1], place) == 0)
 		return (0);
-	if (BK_ARRAY_RESERVE(s->live.places, s->live_size, s->live.n + 1) == -1)
+	if (BK_ARRAY_RESERVE(s->live.positions, s->live_size, s->live.n + 1) ==
+	    -1)
 		return (-1);
-	s->live.places[s->live.n++] = place;
+	s->live.positions[s->live.n++] = place;
 	return (0);
 }
 
 static int
-by_place(const void *a, const void *b)
+compare_positions(const void *a, const void *b)
 {
-	return (place_compare(*(const struct bk_shard_place *)a,
+	return (pos_compare(*(const struct bk_shard_place *)a,
 	    *(const struct bk_shard_place *)b));
 }
 
 /* Each place once, ascending. */
 static void
-sort_places(struct copy_table *t)
+sort_positions(struct copy_table *t)
 {
 	size_t kept = 0;
 
 	if (t->n == 0)
 		return;
-	qsort(t->places, t->n, sizeof(*t->places), by_place);
+	qsort(t->positions, t->n, sizeof(*t->positions), compare_positions);
 	for (size_t i = 1; i < t->n; i++)
-		if (place_compare(t->places[kept], t->places[i]) != 0)
-			t->places[++kept] = t->places[i];
+		if (pos_compare(t->positions[kept], t->positions[i]) != 0)
+			t->positions[++kept] = t->positions[i];
 	t->n = kept + 1;
 }
 
@@ -72,58 +73,58 @@ finish(struct reclaim *r)
 
 	s->below = stays < open ? stays : open;
 	if (s->next < index_end(r->index) &&
-	    index_stretch(r->index, s->next).low < s->below)
-		s->below = index_stretch(r->index, s->next).low;
+	    index_segment(r->index, s->next).low < s->below)
+		s->below = index_segment(r->index, s->next).low;
 	r->from = s->next;
-	sort_places(&s->live);
+	sort_positions(&s->live);
 	reclaim_surveyed(r, BK_OK);
 }
 
 static int
-note(struct survey *s, const struct surveyed *what)
+add_result(struct survey *s, const struct surveyed *what)
 {
-	if (BK_ARRAY_RESERVE(s->stretches, s->size, s->n + 1) == -1)
+	if (BK_ARRAY_RESERVE(s->segments, s->size, s->n + 1) == -1)
 		return (-1);
-	s->stretches[s->n++] = *what;
+	s->segments[s->n++] = *what;
 	return (0);
 }
 
 /* Record the result for the current stretch, and keep or release its index. */
 static int
-conclude(struct reclaim *r, bool needed, const struct surveyed *result)
+finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 {
 	struct survey *s = &r->survey;
 
 	if (!needed)
 		index_reclaimed(r->index, s->next);
-	else if (keep_place(s, index_stretch(r->index, s->next).place) != 0)
+	else if (add_live_pos(s, index_segment(r->index, s->next).place) != 0)
 		return (-1);
 	s->nlive += needed;
-	return (note(s, result));
+	return (add_result(s, result));
 }
 
 /* Note the positions of the wanted messages of a stretch. */
 static int
-judge(struct reclaim *r, const struct stretch *st)
+examine_segment(struct reclaim *r, const struct segment *st)
 {
 	struct survey *s = &r->survey;
 	uint64_t all = 0, live = 0, n;
-	struct stretch_row row;
+	struct segment_row row;
 
 	for (uint32_t i = 0; i < st->ntopics; i++) {
-		if (!stretch_at(st, i, &row))
+		if (!segment_row_at(st, i, &row))
 			continue;
-		while (stretch_next(&row)) {
+		while (segment_next(&row)) {
 			n = row.hit.last - row.hit.first + 1;
 			all += n;
-			if (!is_wanted(r, row.topic, &row.hit))
+			if (!is_live(r, row.topic, &row.hit))
 				continue;
 			live += n;
-			if (keep_place(s, row.hit.place) != 0)
+			if (add_live_pos(s, row.hit.place) != 0)
 				return (-1);
 		}
 	}
-	return (conclude(r, live > 0,
+	return (finish_segment(r, live > 0,
 	    &(struct surveyed){st->low, st->bytes,
 		live == 0 ? 0 : (size_t)(st->bytes * live / all)}));
 }
@@ -137,10 +138,10 @@ on_scanned_record(void *arg, const struct record *rec,
 	if (rec->type != REC_MSG)
 		return (0);
 	r->survey.scanned.bytes += rec->body.len;
-	if (!is_wanted(r, rec->topic, &(struct index_hit){.last = rec->id}))
+	if (!is_live(r, rec->topic, &(struct index_hit){.last = rec->id}))
 		return (0);
 	r->survey.scanned.live += rec->body.len;
-	return (keep_place(&r->survey, place));
+	return (add_live_pos(&r->survey, place));
 }
 
 /* The stretch stays while an older one does. Walks stop at a reclaimed stretch,
@@ -152,14 +153,14 @@ on_scanned(void *arg, enum bk_status status)
 	struct survey *s = &r->survey;
 	bool needed = s->scanned.live > 0 || s->next > index_first(r->index);
 
-	if (status == BK_OK && conclude(r, needed, &s->scanned) != 0)
+	if (status == BK_OK && finish_segment(r, needed, &s->scanned) != 0)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		reclaim_surveyed(r, status);
 		return;
 	}
 	s->next++;
-	look(r);
+	examine_next(r);
 }
 
 static void
@@ -168,12 +169,12 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	struct reclaim *r = arg;
 	struct survey *s = &r->survey;
 	uint32_t number = s->next;
-	struct stretch st;
+	struct segment st;
 
 	s->read = NULL;
 	if (status == LOG_LOST) {
 		s->scanned = (struct surveyed){
-		    .low = index_stretch(r->index, number).low};
+		    .low = index_segment(r->index, number).low};
 		s->scan = (struct index_scan){.each = on_scanned_record,
 		    .done = on_scanned,
 		    .arg = r};
@@ -183,9 +184,9 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (status == BK_ENOENTRY) {
 		/* Reclaimed by an owner who wrote no snapshot after that. */
 		index_reclaimed(r->index, number);
-	} else if (status == BK_OK && !stretch_in(entry, number, &st)) {
+	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;
-	} else if (status == BK_OK && judge(r, &st) != 0) {
+	} else if (status == BK_OK && examine_segment(r, &st) != 0) {
 		status = BK_ENOMEM;
 	}
 	if (status != BK_OK && status != BK_ENOENTRY) {
@@ -193,27 +194,27 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 		return;
 	}
 	s->next++;
-	look(r);
+	examine_next(r);
 }
 
 static void
-look(struct reclaim *r)
+examine_next(struct reclaim *r)
 {
 	uint32_t stays = reclaim_end(r);
 	struct survey *s = &r->survey;
-	struct index_stretch next;
+	struct index_segment next;
 
 	while (s->next < index_end(r->index) &&
-	    index_stretch(r->index, s->next).place.ledger == 0)
+	    index_segment(r->index, s->next).place.ledger == 0)
 		s->next++;
-	next = index_stretch(r->index, s->next);
+	next = index_segment(r->index, s->next);
 	if (s->next >= index_end(r->index) || next.low >= stays ||
-	    s->nlive >= LIVE_MAX || s->nlooks >= LOOKS_MAX ||
-	    s->live.n >= PLACES_MAX) {
+	    s->nlive >= LIVE_MAX || s->nexamined >= EXAMINED_MAX ||
+	    s->live.n >= POSITIONS_MAX) {
 		finish(r);
 		return;
 	}
-	s->nlooks++;
+	s->nexamined++;
 	s->read = log_read(r->log, next.place, on_index, r);
 	if (s->read == NULL)
 		reclaim_surveyed(r, BK_ENOMEM);
@@ -230,9 +231,9 @@ survey_begin(struct reclaim *r)
 	survey_fini(s);
 	s->next = r->from;
 	if (s->next < first || s->next >= end ||
-	    index_stretch(r->index, s->next).low >= stays)
+	    index_segment(r->index, s->next).low >= stays)
 		s->next = first;
 	for (uint32_t i = s->next; i > first && s->above == 0; i--)
-		s->above = index_stretch(r->index, i - 1).place.ledger;
-	look(r);
+		s->above = index_segment(r->index, i - 1).place.ledger;
+	examine_next(r);
 }

@@ -6,7 +6,7 @@
 #define SLOT 8 /* topic and offset */
 
 enum bk_status
-stretch_open(struct bk_bytes body, struct stretch *s)
+segment_open(struct bk_bytes body, struct segment *s)
 {
 	struct bk_cursor c;
 	uint32_t version;
@@ -29,7 +29,8 @@ stretch_open(struct bk_bytes body, struct stretch *s)
 }
 
 bool
-stretch_in(const struct log_entry *entry, uint32_t number, struct stretch *s)
+segment_in_entry(const struct log_entry *entry, uint32_t number,
+    struct segment *s)
 {
 	struct entry_reader e;
 	struct record r;
@@ -37,20 +38,20 @@ stretch_in(const struct log_entry *entry, uint32_t number, struct stretch *s)
 	if (entry_open(&e, entry->payload) != BK_OK)
 		return (false);
 	while (entry_next(&e, &r) == BK_OK)
-		if (r.type == REC_INDEX && stretch_open(r.body, s) == BK_OK &&
+		if (r.type == REC_INDEX && segment_open(r.body, s) == BK_OK &&
 		    s->number == number)
 			return (true);
 	return (false);
 }
 
 static uint32_t
-topic_at(const struct stretch *s, uint32_t i)
+topic_at(const struct segment *s, uint32_t i)
 {
 	return (bk_be32_get(s->table + (size_t)i * SLOT));
 }
 
 bool
-stretch_at(const struct stretch *s, uint32_t i, struct stretch_row *row)
+segment_row_at(const struct segment *s, uint32_t i, struct segment_row *row)
 {
 	uint32_t offset = bk_be32_get(s->table + (size_t)i * SLOT + 4);
 	uint64_t back, n;
@@ -70,7 +71,7 @@ stretch_at(const struct stretch *s, uint32_t i, struct stretch_row *row)
 }
 
 bool
-stretch_find(const struct stretch *s, uint32_t topic, struct stretch_row *row)
+segment_find(const struct segment *s, uint32_t topic, struct segment_row *row)
 {
 	uint32_t low = 0, high = s->ntopics, mid;
 
@@ -82,11 +83,11 @@ stretch_find(const struct stretch *s, uint32_t topic, struct stretch_row *row)
 			high = mid;
 	}
 	return (low < s->ntopics && topic_at(s, low) == topic &&
-	    stretch_at(s, low, row));
+	    segment_row_at(s, low, row));
 }
 
 bool
-stretch_next(struct stretch_row *row)
+segment_next(struct segment_row *row)
 {
 	struct index_hit *h = &row->hit;
 	uint32_t ledgers, entry;
@@ -106,7 +107,7 @@ stretch_next(struct stretch_row *row)
 /* Writing. */
 
 int
-stretch_begin(struct stretch_writer *w, const struct stretch *s,
+segment_begin(struct segment_writer *w, const struct segment *s,
     struct bk_buf *out)
 {
 	size_t len = HEAD + (size_t)s->ntopics * SLOT;
@@ -114,7 +115,7 @@ stretch_begin(struct stretch_writer *w, const struct stretch *s,
 
 	if (p == NULL)
 		return (-1);
-	*w = (struct stretch_writer){.out = out,
+	*w = (struct segment_writer){.out = out,
 	    .start = bk_buf_len(out),
 	    .low = s->low,
 	    .ntopics = s->ntopics};
@@ -130,7 +131,7 @@ stretch_begin(struct stretch_writer *w, const struct stretch *s,
 }
 
 int
-stretch_put_topic(struct stretch_writer *w, uint32_t topic, uint32_t back,
+segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
     uint32_t nhits)
 {
 	size_t rows = w->start + HEAD + (size_t)w->ntopics * SLOT;
@@ -146,7 +147,7 @@ stretch_put_topic(struct stretch_writer *w, uint32_t topic, uint32_t back,
 }
 
 int
-stretch_put_hit(struct stretch_writer *w, const struct index_hit *hit)
+segment_put_hit(struct segment_writer *w, const struct index_hit *hit)
 {
 	const struct index_hit *last = &w->last;
 	uint32_t ledgers = hit->place.ledger - last->place.ledger;

@@ -11,12 +11,12 @@
  * the one before if in the same ledger, first id minus the last before, last id
  * minus the first. Offsets are from the first row.
  */
-#ifndef HUB_STRETCH_H
-#define HUB_STRETCH_H
+#ifndef HUB_SEGMENT_H
+#define HUB_SEGMENT_H
 
 #include "hub-relay/index/index.h"
 
-struct stretch {
+struct segment {
 	uint32_t number;
 	uint32_t low;              /* ledger of its first message */
 	struct bk_shard_place end; /* of its last message */
@@ -27,13 +27,13 @@ struct stretch {
 };
 
 /* BK_OK, EBADMETA or ENEWER; s points into the body. */
-enum bk_status stretch_open(struct bk_bytes body, struct stretch *s);
+enum bk_status segment_open(struct bk_bytes body, struct segment *s);
 /* That of a number, in an entry of the log; false when it is not there. */
-bool stretch_in(const struct log_entry *entry, uint32_t number,
-    struct stretch *s);
+bool segment_in_entry(const struct log_entry *entry, uint32_t number,
+    struct segment *s);
 
 /* One topic's row: its entries are taken one by one. */
-struct stretch_row {
+struct segment_row {
 	uint32_t topic;
 	uint32_t before; /* the stretch before with messages of it; 0: none */
 	uint32_t left;   /* entries */
@@ -42,25 +42,26 @@ struct stretch_row {
 };
 /* The i-th, i < ntopics; or that of a topic. False when there is none, or its
  * bytes make no sense. */
-bool stretch_at(const struct stretch *s, uint32_t i, struct stretch_row *row);
-bool stretch_find(const struct stretch *s, uint32_t topic,
-    struct stretch_row *row);
+bool segment_row_at(const struct segment *s, uint32_t i,
+    struct segment_row *row);
+bool segment_find(const struct segment *s, uint32_t topic,
+    struct segment_row *row);
 /* The next entry, into row->hit; false at the end. */
-bool stretch_next(struct stretch_row *row);
+bool segment_next(struct segment_row *row);
 
 /* Writing: topics ascending, entries of each in their order. begin() appends to
  * out, which must not be used otherwise until end(). 0, or -1 ENOMEM. */
-struct stretch_writer {
+struct segment_writer {
 	struct bk_buf *out;
 	size_t start; /* of the body in out */
 	uint32_t low;
 	uint32_t ntopics, i;
 	struct index_hit last;
 };
-int stretch_begin(struct stretch_writer *w, const struct stretch *s,
+int segment_begin(struct segment_writer *w, const struct segment *s,
     struct bk_buf *out);
-int stretch_put_topic(struct stretch_writer *w, uint32_t topic, uint32_t back,
+int segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
     uint32_t nhits);
-int stretch_put_hit(struct stretch_writer *w, const struct index_hit *hit);
+int segment_put_hit(struct segment_writer *w, const struct index_hit *hit);
 
 #endif

@@ -8,35 +8,35 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATIENCE (10 * BK_SECOND)
-#define HELD_MAX ((size_t)64 << 20)      /* bytes, of all */
-#define HELD_OF_CLIENT ((size_t)4 << 20) /* then it is not read */
+#define QUEUE_TIMEOUT (10 * BK_SECOND)
+#define QUEUED_MAX ((size_t)64 << 20)       /* bytes, of all */
+#define CLIENT_QUEUED_MAX ((size_t)4 << 20) /* then it is not read */
 
-struct held {
-	TAILQ_ENTRY(held) of_shard;
-	TAILQ_ENTRY(held) by_time;
+struct queued_request {
+	TAILQ_ENTRY(queued_request) of_shard;
+	TAILQ_ENTRY(queued_request) by_time;
 	struct client *client;
 	uint64_t txn_id;
 	uint32_t shard;
-	bool has_answer; /* it expects one */
+	bool wants_response; /* it expects one */
 	int64_t until;
 	size_t len;
 	uint8_t payload[];
 };
-TAILQ_HEAD(held_list, held);
+TAILQ_HEAD(request_list, queued_request);
 
-struct moving {
+struct handover_queue {
 	struct hub *hub;
-	struct held_list *shards;
-	struct held_list all;
+	struct request_list *shards;
+	struct request_list all;
 	size_t bytes;
 	struct bk_timer *timer;
 };
 
 static void
-set_timer(struct moving *m)
+set_timer(struct handover_queue *m)
 {
-	struct held *h = TAILQ_FIRST(&m->all);
+	struct queued_request *h = TAILQ_FIRST(&m->all);
 
 	if (h != NULL)
 		bk_timer_set(m->timer, h->until - bk_clock_now());
@@ -44,46 +44,48 @@ set_timer(struct moving *m)
 
 /* Out of the queues; its client reference is still the caller's. */
 static void
-take_out(struct moving *m, struct held *h)
+dequeue(struct handover_queue *m, struct queued_request *h)
 {
 	struct client *c = h->client;
 
 	TAILQ_REMOVE(&m->shards[h->shard], h, of_shard);
 	TAILQ_REMOVE(&m->all, h, by_time);
 	m->bytes -= h->len;
-	c->held -= h->len;
-	if (c->held < HELD_OF_CLIENT)
-		bk_guest_pause(&c->guest, PAUSED_HELD, false);
+	c->queued -= h->len;
+	if (c->queued < CLIENT_QUEUED_MAX)
+		bk_guest_pause(&c->server_conn, PAUSED_HANDOVER, false);
 }
 
 static void
-give_up(struct moving *m, struct held *h, const char *error)
+fail_request(struct handover_queue *m, struct queued_request *h,
+    const char *error)
 {
-	take_out(m, h);
-	if (h->has_answer && error != NULL)
-		client_answer(h->client, h->txn_id, BK_HUB_UNEXPECTED, error);
-	else if (h->has_answer)
-		client_answer(h->client, h->txn_id, BK_HUB_DOWN,
+	dequeue(m, h);
+	if (h->wants_response && error != NULL)
+		client_respond_code(h->client, h->txn_id, BK_HUB_UNEXPECTED,
+		    error);
+	else if (h->wants_response)
+		client_respond_code(h->client, h->txn_id, BK_HUB_DOWN,
 		    "no hub is serving the topic at the moment");
 	client_unref(h->client);
 	free(h);
 }
 
 static void
-time_is_up(void *arg)
+on_timeout(void *arg)
 {
-	struct moving *m = arg;
-	struct held *h;
+	struct handover_queue *m = arg;
+	struct queued_request *h;
 
 	while ((h = TAILQ_FIRST(&m->all)) != NULL && h->until <= bk_clock_now())
-		give_up(m, h, NULL);
+		fail_request(m, h, NULL);
 	set_timer(m);
 }
 
-struct moving *
-moving_new(struct hub *hub)
+struct handover_queue *
+handover_new(struct hub *hub)
 {
-	struct moving *m = calloc(1, sizeof(*m));
+	struct handover_queue *m = calloc(1, sizeof(*m));
 	uint32_t i;
 
 	if (m == NULL)
@@ -91,9 +93,9 @@ moving_new(struct hub *hub)
 	m->hub = hub;
 	TAILQ_INIT(&m->all);
 	m->shards = calloc(hub->region.nshards, sizeof(*m->shards));
-	m->timer = bk_timer_new(hub->session->loop, time_is_up, m);
+	m->timer = bk_timer_new(hub->session->loop, on_timeout, m);
 	if (m->shards == NULL || m->timer == NULL) {
-		moving_free(m);
+		handover_free(m);
 		return (NULL);
 	}
 	for (i = 0; i < hub->region.nshards; i++)
@@ -102,48 +104,48 @@ moving_new(struct hub *hub)
 }
 
 void
-moving_free(struct moving *m)
+handover_free(struct handover_queue *m)
 {
-	struct held *h;
+	struct queued_request *h;
 
 	if (m == NULL)
 		return;
 	while ((h = TAILQ_FIRST(&m->all)) != NULL)
-		give_up(m, h, NULL);
+		fail_request(m, h, NULL);
 	bk_timer_free(m->timer);
 	free(m->shards);
 	free(m);
 }
 
 bool
-moving_has(const struct moving *m, uint32_t shard)
+handover_has(const struct handover_queue *m, uint32_t shard)
 {
 	return (!TAILQ_EMPTY(&m->shards[shard]));
 }
 
 /* Waiting does not help the requests for a damaged shard. */
 static void
-refuse_if_damaged(struct moving *m, uint32_t shard)
+refuse_if_damaged(struct handover_queue *m, uint32_t shard)
 {
-	const char *error = own_error(m->hub->own, shard);
-	struct held *h;
+	const char *error = ownership_error(m->hub->ownership, shard);
+	struct queued_request *h;
 
 	while (error != NULL && (h = TAILQ_FIRST(&m->shards[shard])) != NULL)
-		give_up(m, h, error);
+		fail_request(m, h, error);
 }
 
 void
-moving_hold(struct moving *m, uint32_t shard, struct client *c,
+handover_enqueue(struct handover_queue *m, uint32_t shard, struct client *c,
     const struct bk_hub_request *r, struct bk_bytes frame)
 {
-	bool has_answer = r->op != BK_HUB_CONSUME;
-	struct held *h = m->bytes + frame.len > HELD_MAX ?
+	bool wants_response = r->op != BK_HUB_CONSUME;
+	struct queued_request *h = m->bytes + frame.len > QUEUED_MAX ?
 	    NULL :
 	    malloc(sizeof(*h) + frame.len);
 
 	if (h == NULL) {
-		if (has_answer)
-			client_answer(c, r->txn_id, BK_HUB_DOWN,
+		if (wants_response)
+			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 			    "too many requests are waiting for topics "
 			    "that are changing owner; try again later");
 		return;
@@ -151,45 +153,46 @@ moving_hold(struct moving *m, uint32_t shard, struct client *c,
 	h->client = c;
 	h->txn_id = r->txn_id;
 	h->shard = shard;
-	h->has_answer = has_answer;
-	h->until = bk_clock_now() + PATIENCE;
+	h->wants_response = wants_response;
+	h->until = bk_clock_now() + QUEUE_TIMEOUT;
 	h->len = frame.len;
 	memcpy(h->payload, frame.data, frame.len);
 	client_ref(c);
 	if (TAILQ_EMPTY(&m->all))
-		bk_timer_set(m->timer, PATIENCE);
+		bk_timer_set(m->timer, QUEUE_TIMEOUT);
 	TAILQ_INSERT_TAIL(&m->shards[shard], h, of_shard);
 	TAILQ_INSERT_TAIL(&m->all, h, by_time);
 	m->bytes += frame.len;
-	c->held += frame.len;
-	c->server->counts.held++;
-	if (c->held >= HELD_OF_CLIENT)
-		bk_guest_pause(&c->guest, PAUSED_HELD, true);
+	c->queued += frame.len;
+	c->server->counters.queued++;
+	if (c->queued >= CLIENT_QUEUED_MAX)
+		bk_guest_pause(&c->server_conn, PAUSED_HANDOVER, true);
 	refuse_if_damaged(m, shard);
 }
 
 void
-moving_settled(struct moving *m, uint32_t shard)
+handover_flush(struct handover_queue *m, uint32_t shard)
 {
-	struct held_list *list = &m->shards[shard];
-	struct held_list ready = TAILQ_HEAD_INITIALIZER(ready);
+	struct request_list *list = &m->shards[shard];
+	struct request_list ready = TAILQ_HEAD_INITIALIZER(ready);
 	struct shard *ours;
 	const char *address;
-	struct held *h;
+	struct queued_request *h;
 
 	if (TAILQ_EMPTY(list) ||
-	    own_find(m->hub->own, shard, &ours, &address) == OWN_MOVING) {
+	    ownership_find(m->hub->ownership, shard, &ours, &address) ==
+		OWNER_CHANGING) {
 		refuse_if_damaged(m, shard);
 		return;
 	}
 	/* First all out of the queue: those served must not go behind it. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
-		take_out(m, h);
+		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);
 	}
 	while ((h = TAILQ_FIRST(&ready)) != NULL) {
 		TAILQ_REMOVE(&ready, h, of_shard);
-		request_again(h->client, h->payload, h->len);
+		request_serve_queued(h->client, h->payload, h->len);
 		client_unref(h->client);
 		free(h);
 	}

@@ -31,43 +31,45 @@ respond(struct client *c, uint64_t txn_id, const struct bk_buf *answer)
 }
 
 static void
-ask_owners(struct client *c, const struct bk_hub_request *r)
+serve_owners(struct client *c, const struct bk_hub_request *r)
 {
 	struct bk_buf answer;
 
 	bk_buf_init(&answer);
-	if (own_map(c->server->hub->own, r->relay.len > 0, &answer) == -1)
-		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	if (ownership_map(c->server->hub->ownership, r->relay.len > 0,
+		&answer) == -1)
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
 	else
 		respond(c, r->txn_id, &answer);
 	bk_buf_fini(&answer);
 }
 
 void
-request_tell_hub(struct client *c, uint64_t txn_id)
+request_send_hub_state(struct client *c, uint64_t txn_id)
 {
 	struct hub *hub = c->server->hub;
 
-	client_answer(c, txn_id,
-	    own_takes_shards(hub->own) ? BK_HUB_OK : BK_HUB_DOWN, hub->id);
+	client_respond_code(c, txn_id,
+	    ownership_takes_shards(hub->ownership) ? BK_HUB_OK : BK_HUB_DOWN,
+	    hub->id);
 }
 
 /* Another hub has taken a shard, or, with epoch 0, only wants to know who is
  * here: the answer names us. */
 static void
-ask_lost(struct client *c, const struct bk_hub_request *r)
+serve_lost(struct client *c, const struct bk_hub_request *r)
 {
 	struct hub *hub = c->server->hub;
 
-	client_is_hub(c);
+	client_mark_hub(c);
 	if (r->epoch > 0 && r->shard < hub->region.nshards)
-		own_told(hub->own, r->shard, r->epoch);
-	request_tell_hub(c, r->txn_id);
+		ownership_hint(hub->ownership, r->shard, r->epoch);
+	request_send_hub_state(c, r->txn_id);
 }
 
 /* The first shard of ours from the one asked for on. */
 static void
-ask_topics(struct client *c, struct bk_hub_request *r)
+serve_topics(struct client *c, struct bk_hub_request *r)
 {
 	struct hub *hub = c->server->hub;
 	const struct bk_hub_topics_page none = {0};
@@ -76,13 +78,14 @@ ask_topics(struct client *c, struct bk_hub_request *r)
 	struct bk_buf answer;
 
 	for (; r->shard < hub->region.nshards; r->shard++, r->cursor = 0)
-		if (own_find(hub->own, r->shard, &ours, &address) == OWN_OURS) {
+		if (ownership_find(hub->ownership, r->shard, &ours, &address) ==
+		    OWNER_SELF) {
 			shard_request(ours, c, r);
 			return;
 		}
 	bk_buf_init(&answer);
 	if (bk_hub_topics_page_put(&none, &answer) == -1)
-		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
 	else
 		respond(c, r->txn_id, &answer);
 	bk_buf_fini(&answer);
@@ -103,36 +106,36 @@ static void
 redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 {
 	if (address[0] == '\0' ||
-	    (!c->guest.is_local && strncmp(address, "unix:", 5) == 0)) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+	    (!c->server_conn.is_local && strncmp(address, "unix:", 5) == 0)) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the topic's owner has no address that this client "
 		    "can use");
 		return;
 	}
-	c->server->counts.redirects++;
-	client_answer(c, r->txn_id, BK_HUB_ELSEWHERE, address);
+	c->server->counters.redirects++;
+	client_respond_code(c, r->txn_id, BK_HUB_ELSEWHERE, address);
 }
 
 /* A request for a topic of another hub. */
 static void
 serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
-    const char *address, struct bk_bytes frame, bool again)
+    const char *address, struct bk_bytes frame, bool was_queued)
 {
 	struct server *s = c->server;
 
 	if (r->op == BK_HUB_CONSUME)
 		return;
 	if (r->op == BK_HUB_CLOSE && (r->sub_flags & BK_SUB_OURS) == 0)
-		client_answer(c, r->txn_id, BK_HUB_OK, NULL);
+		client_respond_code(c, r->txn_id, BK_HUB_OK, NULL);
 	else if (!is_tried(r, address))
 		redirect(c, r, address);
-	else if (again)
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+	else if (was_queued)
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hubs disagree about the topic's owner; try "
 		    "again later");
 	else {
-		moving_hold(s->moving, shard, c, r, frame);
-		own_look(s->hub->own, shard);
+		handover_enqueue(s->handover, shard, c, r, frame);
+		ownership_refresh(s->hub->ownership, shard);
 	}
 }
 
@@ -142,31 +145,31 @@ serve_ours(struct client *c, const struct bk_hub_request *r,
 {
 	shard_request(shard, c, r);
 	if (r->op != BK_HUB_CONSUME && shard_full(shard))
-		bk_guest_pause(&c->guest, PAUSED_ROOM, true);
+		bk_guest_pause(&c->server_conn, PAUSED_BACKPRESSURE, true);
 }
 
 static void
 serve_topic(struct client *c, const struct bk_hub_request *r,
-    struct bk_bytes frame, bool again)
+    struct bk_bytes frame, bool was_queued)
 {
 	struct server *s = c->server;
 	uint32_t shard = bk_region_shard(&s->hub->region, r->topic);
-	enum own_state state;
+	enum ownership_state state;
 	struct shard *ours;
 	const char *address;
 
-	state = own_find(s->hub->own, shard, &ours, &address);
-	if (r->op != BK_HUB_CONSUME && moving_has(s->moving, shard))
-		state = OWN_MOVING;
+	state = ownership_find(s->hub->ownership, shard, &ours, &address);
+	if (r->op != BK_HUB_CONSUME && handover_has(s->handover, shard))
+		state = OWNER_CHANGING;
 	switch (state) {
-	case OWN_OURS:
+	case OWNER_SELF:
 		serve_ours(c, r, ours);
 		break;
-	case OWN_THEIRS:
-		serve_theirs(c, r, shard, address, frame, again);
+	case OWNER_OTHER:
+		serve_theirs(c, r, shard, address, frame, was_queued);
 		break;
-	case OWN_MOVING:
-		moving_hold(s->moving, shard, c, r, frame);
+	case OWNER_CHANGING:
+		handover_enqueue(s->handover, shard, c, r, frame);
 		break;
 	}
 }
@@ -181,7 +184,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 
 	switch (r->ask) {
 	case BK_ASK_NONE:
-		return (bk_guest_may(&c->guest,
+		return (bk_guest_may(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
 	case BK_ASK_OWNERS:
 		return (true);
@@ -189,9 +192,9 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_ASK_TOPICS:
 	case BK_ASK_KEEP:
 	case BK_ASK_REGIONS:
-		return (bk_guest_may(&c->guest, BK_MAY_ADMIN, r->topic));
+		return (bk_guest_may(&c->server_conn, BK_MAY_ADMIN, r->topic));
 	default:
-		return (bk_guest_may(&c->guest, BK_MAY_RELAY, r->topic));
+		return (bk_guest_may(&c->server_conn, BK_MAY_RELAY, r->topic));
 	}
 }
 
@@ -209,13 +212,13 @@ forbid(struct client *c, const struct bk_hub_request *r)
 }
 
 static void
-ask_regions(struct client *c, const struct bk_hub_request *r)
+serve_regions(struct client *c, const struct bk_hub_request *r)
 {
 	struct bk_buf answer;
 
 	bk_buf_init(&answer);
-	if (links_states(c->server->hub->links, &answer) == -1)
-		client_answer(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	if (links_put_status(c->server->hub->links, &answer) == -1)
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
 	else
 		respond(c, r->txn_id, &answer);
 	bk_buf_fini(&answer);
@@ -227,14 +230,14 @@ static bool
 is_region(const struct client *c, struct bk_bytes relay)
 {
 	const struct bk_trust *trust = c->server->hub->trust;
-	const uint8_t *key = bk_conn_peer_key(c->guest.conn);
+	const uint8_t *key = bk_conn_peer_key(c->server_conn.conn);
 	char name[BK_REGION_NAME_MAX + 1] = "";
-	struct bk_relay who;
+	struct region_msg who;
 
-	if (bk_relay_decode(relay, &who) == BK_OK &&
+	if (region_msg_decode(relay, &who) == BK_OK &&
 	    who.region.len < sizeof(name) && who.region.len > 0)
 		memcpy(name, who.region.data, who.region.len);
-	return (c->guest.is_local ||
+	return (c->server_conn.is_local ||
 	    (key != NULL ? bk_trust_expects(trust, name, key) :
 			   bk_trust_way(trust, name) == BK_WAY_PLAIN));
 }
@@ -248,23 +251,24 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	const char *address;
 
 	if (r->ask == BK_ASK_FOLLOW && !is_region(c, r->relay)) {
-		client_answer(c, r->txn_id, BK_HUB_UNEXPECTED,
+		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
 		    "the peers file there says another key of this region, or "
 		    "none");
 		return;
 	}
-	client_is_hub(c);
+	client_mark_hub(c);
 	if (r->shard < hub->region.nshards &&
-	    own_find(hub->own, r->shard, &ours, &address) == OWN_OURS)
+	    ownership_find(hub->ownership, r->shard, &ours, &address) ==
+		OWNER_SELF)
 		shard_request(ours, c, r);
 	else if (r->ask == BK_ASK_FOLLOW)
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "another hub owns the shard");
 }
 
 static void
 serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
-    bool again)
+    bool was_queued)
 {
 	if (!is_permitted(c, r)) {
 		forbid(c, r);
@@ -272,13 +276,13 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 	}
 	switch (r->ask) {
 	case BK_ASK_OWNERS:
-		ask_owners(c, r);
+		serve_owners(c, r);
 		break;
 	case BK_ASK_LOST:
-		ask_lost(c, r);
+		serve_lost(c, r);
 		break;
 	case BK_ASK_TOPICS:
-		ask_topics(c, r);
+		serve_topics(c, r);
 		break;
 	case BK_ASK_FOLLOW:
 	case BK_ASK_INTEREST:
@@ -286,10 +290,10 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		serve_region(c, r);
 		break;
 	case BK_ASK_REGIONS:
-		ask_regions(c, r);
+		serve_regions(c, r);
 		break;
 	default:
-		serve_topic(c, r, frame, again);
+		serve_topic(c, r, frame, was_queued);
 		break;
 	}
 }
@@ -302,11 +306,11 @@ refuse(struct client *c, const struct bk_hub_request *r)
 	if (r->op == BK_HUB_START_DELIVERY || r->op == BK_HUB_STOP_DELIVERY)
 		(void)snprintf(text, sizeof(text), "Request type %d unknown",
 		    (int)r->op);
-	client_answer(c, r->txn_id, BK_HUB_MALFORMED, text);
+	client_respond_code(c, r->txn_id, BK_HUB_MALFORMED, text);
 }
 
 static bool
-decode_and_serve(struct client *c, struct bk_bytes frame, bool again)
+decode_and_serve(struct client *c, struct bk_bytes frame, bool was_queued)
 {
 	struct bk_hub_request r;
 	enum bk_status status =
@@ -318,7 +322,7 @@ decode_and_serve(struct client *c, struct bk_bytes frame, bool again)
 	    r.op == BK_HUB_STOP_DELIVERY)
 		refuse(c, &r);
 	else
-		serve(c, &r, frame, again);
+		serve(c, &r, frame, was_queued);
 	return (true);
 }
 
@@ -329,7 +333,7 @@ request_serve(struct client *c, const uint8_t *payload, size_t len)
 }
 
 void
-request_again(struct client *c, const uint8_t *payload, size_t len)
+request_serve_queued(struct client *c, const uint8_t *payload, size_t len)
 {
 	if (client_out(c) != NULL)
 		(void)decode_and_serve(c, (struct bk_bytes){payload, len},

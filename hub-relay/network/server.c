@@ -25,22 +25,22 @@ resume(struct client *c)
 {
 	if (client_full(c))
 		return;
-	bk_guest_pause(&c->guest, PAUSED_OUTPUT, false);
+	bk_guest_pause(&c->server_conn, PAUSED_OUTPUT, false);
 	deliver_client_drained(c);
-	feed_client_drained(c);
+	repl_source_client_drained(c);
 }
 
 /* A connection that was full by the old measure may not be by the new one, and
  * nobody else would say so. */
 static void
-measure(struct server *s)
+update_output_limit(struct server *s)
 {
-	size_t before = s->guests.config.out_high, high = OUT_HIGH;
+	size_t before = s->conns.config.out_high, high = OUT_HIGH;
 	struct client *c;
 
-	while (high > OUT_LOW && high * s->guests.n > OUT_ALL)
+	while (high > OUT_LOW && high * s->conns.n > OUT_ALL)
 		high /= 2;
-	s->guests.config.out_high = high;
+	s->conns.config.out_high = high;
 	if (high > before)
 		TAILQ_FOREACH(c, &s->all, all)
 			resume(c);
@@ -54,15 +54,15 @@ drop(struct client *c)
 	struct server *s = c->server;
 
 	deliver_client_gone(c);
-	feed_client_gone(c);
-	bk_conn_free(c->guest.conn);
-	c->guest.conn = NULL;
+	repl_source_client_gone(c);
+	bk_conn_free(c->server_conn.conn);
+	c->server_conn.conn = NULL;
 	TAILQ_REMOVE(&s->all, c, all);
 	if (c->is_hub)
 		s->nhubs--;
-	bk_guests_left(&s->guests);
-	measure(s);
-	c->is_over = false;
+	bk_guests_left(&s->conns);
+	update_output_limit(s);
+	c->input_closed = false;
 	client_unref(c);
 }
 
@@ -74,7 +74,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct client *c = arg;
 
 	if (!request_serve(c, payload, len)) {
-		bk_guest_blame(&c->guest,
+		bk_guest_blame(&c->server_conn,
 		    "the frame is not a valid Hedwig request");
 		client_end(c, NULL);
 	}
@@ -87,7 +87,7 @@ on_batch_end(void *arg)
 	struct client *c = arg;
 
 	if (!c->is_hub)
-		c->server->guests.active = bk_clock_now();
+		c->server->conns.active = bk_clock_now();
 }
 
 /* Answers on their way still leave, also to a peer whose last frame was bad. */
@@ -97,10 +97,10 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 	struct client *c = arg;
 
 	if (why != BK_CONN_EOF)
-		bk_guest_blame(&c->guest, what);
+		bk_guest_blame(&c->server_conn, what);
 	deliver_client_gone(c);
-	feed_client_gone(c);
-	c->is_over = true;
+	repl_source_client_gone(c);
+	c->input_closed = true;
 	return (c->refs > 1);
 }
 
@@ -115,7 +115,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct client *c = arg;
 
-	bk_guest_over(&c->guest, why, what);
+	bk_guest_over(&c->server_conn, why, what);
 	drop(c);
 }
 
@@ -128,20 +128,21 @@ static const struct bk_conn_events events = {
 };
 
 static int
-take(void *arg, int fd)
+on_accept(void *arg, int fd)
 {
 	struct server *s = arg;
 	struct client *c = calloc(1, sizeof(*c));
 
-	if (c == NULL || bk_guest_init(&c->guest, &s->guests, fd, c) == -1) {
+	if (c == NULL ||
+	    bk_guest_init(&c->server_conn, &s->conns, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}
 	c->server = s;
 	c->refs = 1;
-	attach_list_init(&c->attached);
+	client_streams_init(&c->attached);
 	TAILQ_INSERT_TAIL(&s->all, c, all);
-	measure(s);
+	update_output_limit(s);
 	return (0);
 }
 
@@ -157,7 +158,7 @@ server_new(struct hub *hub, size_t max_connections)
 	if (s == NULL)
 		return (NULL);
 	s->hub = hub;
-	s->guests = (struct bk_guests){
+	s->conns = (struct bk_guests){
 	    .loop = hub->session->loop,
 	    .trust = hub->trust,
 	    .envelope = &bk_hub_envelope,
@@ -168,14 +169,14 @@ server_new(struct hub *hub, size_t max_connections)
 		    .frame_timeout = FRAME_LIMIT,
 		},
 	    .events = &events,
-	    .serve = take,
+	    .serve = on_accept,
 	    .arg = s,
 	    .max = max_connections,
 	};
 	s->peers_generation = bk_trust_generation(hub->trust);
 	TAILQ_INIT(&s->all);
-	s->moving = moving_new(hub);
-	if (bk_guests_init(&s->guests) == -1 || s->moving == NULL) {
+	s->handover = handover_new(hub);
+	if (bk_guests_init(&s->conns) == -1 || s->handover == NULL) {
 		server_free(s);
 		return (NULL);
 	}
@@ -189,40 +190,40 @@ server_free(struct server *s)
 
 	if (s == NULL)
 		return;
-	moving_free(s->moving);
+	handover_free(s->handover);
 	while ((c = TAILQ_FIRST(&s->all)) != NULL)
 		drop(c);
-	bk_guests_fini(&s->guests);
+	bk_guests_fini(&s->conns);
 	free(s);
 }
 
 void
 server_settled(struct server *s, uint32_t shard)
 {
-	moving_settled(s->moving, shard);
+	handover_flush(s->handover, shard);
 }
 
 void
-server_room(struct server *s)
+server_resume(struct server *s)
 {
 	struct client *c;
 
 	TAILQ_FOREACH(c, &s->all, all)
-		bk_guest_pause(&c->guest, PAUSED_ROOM, false);
+		bk_guest_pause(&c->server_conn, PAUSED_BACKPRESSURE, false);
 }
 
 void
-server_tell_hubs(struct server *s)
+server_notify_hubs(struct server *s)
 {
 	struct client *c;
 
 	TAILQ_FOREACH(c, &s->all, all)
 		if (c->is_hub)
-			request_tell_hub(c, PEERS_GREETING);
+			request_send_hub_state(c, PEERS_HEARTBEAT);
 }
 
 void
-server_peers_again(struct server *s)
+server_reload_peers(struct server *s)
 {
 	uint64_t generation = bk_trust_generation(s->hub->trust);
 	struct client *c;
@@ -231,7 +232,7 @@ server_peers_again(struct server *s)
 		return;
 	s->peers_generation = generation;
 	TAILQ_FOREACH(c, &s->all, all)
-		if (!bk_guest_is_free(&c->guest))
+		if (!bk_guest_is_free(&c->server_conn))
 			client_end(c,
 			    "the permissions in the peers file have "
 			    "changed");
@@ -243,7 +244,7 @@ server_end_subscribers(struct server *s, const char *why)
 	struct client *c;
 
 	TAILQ_FOREACH(c, &s->all, all)
-		if (!attach_list_empty(&c->attached))
+		if (!client_streams_empty(&c->attached))
 			client_end(c, why);
 }
 
@@ -253,25 +254,25 @@ server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 {
 	struct client *c;
 
-	bk_guests_stop(&s->guests, limit, stopped, arg);
+	bk_guests_stop(&s->conns, limit, stopped, arg);
 	TAILQ_FOREACH(c, &s->all, all)
 		client_end(c, NULL);
 }
 
 struct bk_guests *
-server_guests(struct server *s)
+server_conns(struct server *s)
 {
-	return (&s->guests);
+	return (&s->conns);
 }
 
 size_t
 server_clients(const struct server *s)
 {
-	return (s->guests.n - s->nhubs);
+	return (s->conns.n - s->nhubs);
 }
 
 void
-server_counts(const struct server *s, struct server_counts *counts)
+server_counters(const struct server *s, struct server_counters *counters)
 {
-	*counts = s->counts;
+	*counters = s->counters;
 }

@@ -3,7 +3,7 @@
  *
  * Taking: make sure that the owner is not just too new for our list of hubs;
  * read the node; change it (claim.h); open the shard. Whatever fails on the way,
- * the node is read again and own_decide() begins anew, after a pause that grows.
+ * the node is read again and slot_decide() begins anew, after a pause that grows.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -24,9 +24,9 @@ static void on_current(void *arg, enum bk_status status,
 
 /* Nothing is under way any more: what does the store say? */
 static void
-back(struct slot *s)
+abort_acquire(struct slot *s)
 {
-	s->own->ntaking--;
+	s->ownership->ntaking--;
 	s->state = SLOT_OTHER;
 	slot_read(s);
 }
@@ -41,8 +41,8 @@ failed(struct slot *s, enum bk_status why)
 		    slot_number(s), bk_status_text(why));
 	s->not_before =
 	    bk_clock_now() + (pause < PAUSE_MAX ? pause : PAUSE_MAX);
-	own_looked(s);
-	back(s);
+	slot_mark_checked(s);
+	abort_acquire(s);
 }
 
 void
@@ -57,7 +57,7 @@ slot_set_error(struct slot *s, enum bk_status status, const char *text)
 }
 
 const char *
-own_error(const struct own *o, uint32_t shard)
+ownership_error(const struct ownership *o, uint32_t shard)
 {
 	const struct slot *s = &o->slots[shard];
 
@@ -70,7 +70,7 @@ static void
 on_opened(void *arg, enum bk_status status)
 {
 	struct slot *s = arg;
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	if (status != BK_OK) {
 		slot_set_error(s, status, shard_error(s->shard));
@@ -87,47 +87,47 @@ on_opened(void *arg, enum bk_status status)
 	    slot_number(s), s->epoch);
 	s->failures = 0;
 	s->error_until = 0;
-	o->hub->counts.taken++;
-	own_changed(s);
-	own_looked(s);
+	o->hub->counters.taken++;
+	slot_changed(s);
+	slot_mark_checked(s);
 	o->events.settled(o->arg, slot_number(s));
-	own_decide_all(o); /* others may have waited for their turn */
+	ownership_decide_all(o); /* others may have waited for their turn */
 }
 
 static void
 on_lost(void *arg, enum bk_status status)
 {
 	struct slot *s = arg;
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	shard_free(s->shard);
 	s->shard = NULL;
-	o->hub->counts.lost++;
+	o->hub->counters.lost++;
 	/* What befalls all at once monitor.c tells in one line. */
 	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
 	    "shard %u: this hub lost ownership: %s", slot_number(s),
 	    bk_status_text(status));
 	if (status == BK_EFENCED)
-		s->not_back = bk_clock_now() + AFTER_LOSS;
+		s->retake_after = bk_clock_now() + AFTER_LOSS;
 	if (status == BK_EOUTCOME || status == BK_ETIMEOUT)
 		o->unable_since = bk_clock_now();
 	s->state = SLOT_OTHER;
-	own_changed(s);
+	slot_changed(s);
 	slot_read(s);
 }
 
 static void
-on_room(void *arg)
+on_drained(void *arg)
 {
 	struct slot *s = arg;
 
-	s->own->events.room(s->own->arg);
+	s->ownership->events.drained(s->ownership->arg);
 }
 
 static const struct shard_events shard_events = {
     .opened = on_opened,
     .lost = on_lost,
-    .room = on_room,
+    .drained = on_drained,
 };
 
 /* Taking. */
@@ -136,13 +136,13 @@ static void
 on_claimed(void *arg, enum bk_status status, struct claim *c)
 {
 	struct slot *s = arg;
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 	char former[BK_HUB_ID + 1];
 
 	if (status != BK_OK) {
 		s->claim = NULL;
 		if (status == BK_EVERSION)
-			back(s);
+			abort_acquire(s);
 		else
 			failed(s, status);
 		return;
@@ -151,7 +151,7 @@ on_claimed(void *arg, enum bk_status status, struct claim *c)
 	if (strcmp(former, o->self.id) == 0)
 		former[0] = '\0';
 	(void)strlcpy(s->former, former, sizeof(s->former));
-	slot_note(s, o->self.id, claim_at(c)->epoch);
+	slot_set_owner(s, o->self.id, claim_at(c)->epoch);
 	s->claim = c;
 	s->shard = shard_open(o->hub, c, &shard_events, s);
 	if (s->shard == NULL) {
@@ -162,13 +162,13 @@ on_claimed(void *arg, enum bk_status status, struct claim *c)
 	}
 	s->claim = NULL;
 	s->state = SLOT_OPENING;
-	own_tell(s);
+	notify_former_owner(s);
 }
 
 static void
 claim_now(struct slot *s, const struct bk_shard *at, int32_t version)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	s->claim = claim_take(o->tree, slot_number(s), at, version, o->self.id,
 	    on_claimed, s);
@@ -181,7 +181,7 @@ on_current(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct bk_shard at = {0};
 	bool same;
 
-	if (!own_answered(s->own, status))
+	if (!ownership_end_call(s->ownership, status))
 		return;
 	if (status == BK_ENONODE && s->epoch == 0) {
 		claim_now(s, &at, -1);
@@ -197,7 +197,7 @@ on_current(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (same)
 		claim_now(s, &at, reply->stat.version);
 	else
-		back(s);
+		abort_acquire(s);
 	bk_shard_fini(&at);
 }
 
@@ -206,9 +206,9 @@ read_current(struct slot *s)
 {
 	char path[BK_PATH_MAX + 1];
 
-	(void)bk_shard_path(s->own->tree, slot_number(s), path);
-	own_call(s->own);
-	bk_meta_get(s->own->tree->meta, path, BK_NO_WATCH, on_current, s);
+	(void)bk_shard_path(s->ownership->tree, slot_number(s), path);
+	ownership_begin_call(s->ownership);
+	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
 /* A hub is listed before it takes anything: if its node is there, then our list
@@ -219,7 +219,7 @@ on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct slot *s = arg;
 
 	(void)reply;
-	if (!own_answered(s->own, status))
+	if (!ownership_end_call(s->ownership, status))
 		return;
 	if (status == BK_ENONODE)
 		read_current(s);
@@ -230,7 +230,7 @@ on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 void
 slot_take(struct slot *s)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 	char path[BK_PATH_MAX + 1];
 
 	s->state = SLOT_TAKING;
@@ -243,7 +243,7 @@ slot_take(struct slot *s)
 		return;
 	}
 	(void)bk_hub_path(o->tree, s->owner, path);
-	own_call(o);
+	ownership_begin_call(o);
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_owner, s);
 }
 
@@ -253,18 +253,18 @@ static void
 on_released(void *arg, enum bk_status status)
 {
 	struct slot *s = arg;
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	shard_free(s->shard);
 	s->shard = NULL;
 	s->state = SLOT_OTHER;
 	if (status == BK_OK) {
-		o->hub->counts.released++;
-		slot_note(s, "", s->epoch);
+		o->hub->counters.released++;
+		slot_set_owner(s, "", s->epoch);
 	}
-	own_changed(s);
+	slot_changed(s);
 	slot_read(s);
-	own_decide_all(o);
+	ownership_decide_all(o);
 }
 
 void
@@ -272,7 +272,7 @@ slot_release(struct slot *s)
 {
 	bk_log(BK_LOG_DEBUG, "shard %u: releasing ownership", slot_number(s));
 	s->state = SLOT_LEAVING;
-	own_changed(s);
+	slot_changed(s);
 	shard_release(s->shard, on_released, s);
 }
 
@@ -280,12 +280,12 @@ slot_release(struct slot *s)
 void
 slot_lose(struct slot *s)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	bk_log(BK_LOG_WARNING, "shard %u: another hub has taken ownership",
 	    slot_number(s));
-	o->hub->counts.lost++;
-	s->not_back = bk_clock_now() + AFTER_LOSS;
+	o->hub->counters.lost++;
+	s->retake_after = bk_clock_now() + AFTER_LOSS;
 	if (s->state == SLOT_OPENING)
 		o->ntaking--;
 	slot_release(s);

@@ -6,27 +6,28 @@
 #include "hub-relay/ownership/ownership_impl.h"
 
 /* Ticks. */
-#define FULL 3     /* without room: bookies may come back at once */
-#define SLOW 3     /* without an answer of bookies: not a hub to count on */
-#define STALLED 10 /* the same: a bookie that died was replaced before that */
+#define READ_ONLY_TICKS 3 /* without room: bookies may come back at once */
+#define SLOW_TICKS 3 /* without an answer of bookies: not a hub to count on */
+#define STALLED_TICKS \
+	10 /* the same: a bookie that died was replaced before that */
 
 static void
 on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	(void)reply;
-	if (!own_answered(o, status))
+	if (!ownership_end_call(o, status))
 		return;
 	o->probing = false;
 	if (status != BK_OK && status != BK_ENONODE)
 		return;
 	o->store_heard = true;
-	own_balance(o, bk_clock_now());
+	ownership_balance(o, bk_clock_now());
 }
 
 static void
-probe(struct own *o)
+probe(struct ownership *o)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -34,21 +35,21 @@ probe(struct own *o)
 		return;
 	o->probing = true;
 	(void)bk_region_path(o->tree, path);
-	own_call(o);
+	ownership_begin_call(o);
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 
 /* Both counted in ticks, not by the clock: after we were stopped ourselves, others
  * have their time to be heard. */
 static void
-check_touch(struct own *o)
+check_connectivity(struct ownership *o)
 {
 	bool heard = peers_heard(o->peers) || o->store_heard, cut_off;
 
 	o->silence = heard || !peers_any(o->peers) ? 0 : o->silence + 1;
 	o->store_silence = o->store_heard ? 0 : o->store_silence + 1;
 	o->store_heard = false;
-	cut_off = o->silence >= OWN_CUT_OFF;
+	cut_off = o->silence >= CUT_OFF_TICKS;
 	if (cut_off == o->is_cut_off)
 		return;
 	o->is_cut_off = cut_off;
@@ -60,36 +61,36 @@ check_touch(struct own *o)
 	} else {
 		bk_log(BK_LOG_INFO,
 		    "the metadata store or another hub is reachable again");
-		own_settle_all(o, NULL);
+		ownership_notify_all(o, NULL);
 	}
 }
 
 /* Shards that bookies take nothing for: one line when it begins, one when it is
  * over. */
 static void
-check_room(struct own *o)
+check_writable(struct ownership *o)
 {
 	const struct bk_client *c = &o->hub->session->client;
-	uint32_t i, ours = 0, stuck = 0;
+	uint32_t i, ours = 0, read_only = 0;
 
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		if (o->slots[i].state != SLOT_OURS)
 			continue;
 		ours++;
-		stuck += shard_is_stuck(o->slots[i].shard);
+		read_only += shard_is_read_only(o->slots[i].shard);
 	}
 	if (ours == 0)
 		return; /* on their way back to us, maybe */
-	if (stuck > 0 && c->candidates.need != NULL)
+	if (read_only > 0 && c->candidates.need != NULL)
 		c->candidates.need(c->candidates.arg);
-	o->stuck = stuck > 0 ? o->stuck + 1 : 0;
-	if (!o->is_full && o->stuck >= FULL) {
-		o->is_full = true;
+	o->read_only = read_only > 0 ? o->read_only + 1 : 0;
+	if (!o->read_only_logged && o->read_only >= READ_ONLY_TICKS) {
+		o->read_only_logged = true;
 		bk_log(BK_LOG_WARNING,
 		    "too few writable bookies; topics are read-only "
 		    "until enough bookies run and have disk space");
-	} else if (o->is_full && stuck == 0) {
-		o->is_full = false;
+	} else if (o->read_only_logged && read_only == 0) {
+		o->read_only_logged = false;
 		bk_log(BK_LOG_INFO,
 		    "enough writable bookies: topics can be written again");
 	}
@@ -99,7 +100,7 @@ check_room(struct own *o)
  * takes shards, which it does not while its own are in such a way: it reaches them,
  * or will know soon. */
 static void
-check_bookies(struct own *o)
+check_bookies(struct ownership *o)
 {
 	unsigned n, longest = 0;
 	uint32_t i, left = 0;
@@ -107,16 +108,16 @@ check_bookies(struct own *o)
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		struct slot *s = &o->slots[i];
 
-		n = s->state == SLOT_OURS ? shard_stalled(s->shard) : 0;
+		n = s->state == SLOT_OURS ? shard_stalled_ticks(s->shard) : 0;
 		if (n > longest)
 			longest = n;
-		if (n < STALLED || o->store_silence > 0 ||
-		    !peers_take(o->peers))
+		if (n < STALLED_TICKS || o->store_silence > 0 ||
+		    !peers_accept_shards(o->peers))
 			continue;
 		shard_abandon(s->shard);
 		left++;
 	}
-	o->is_stalled = longest >= SLOW;
+	o->is_stalled = longest >= SLOW_TICKS;
 	if (left > 0)
 		bk_log(BK_LOG_WARNING,
 		    "bookies are not responding to this hub; releasing "
@@ -125,25 +126,25 @@ check_bookies(struct own *o)
 }
 
 void
-own_tick(void *arg)
+ownership_tick(void *arg)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 	uint32_t i;
 
-	bk_timer_set(o->timer, OWN_TICK);
+	bk_timer_set(o->timer, OWNERSHIP_TICK);
 	probe(o);
-	check_touch(o);
+	check_connectivity(o);
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		struct slot *s = &o->slots[i];
 
 		if (s->state == SLOT_OURS)
 			shard_tick(s->shard);
 		if (s->former[0] != '\0' &&
-		    peers_state(o->peers, s->former) != PEER_LIVES &&
+		    peers_state(o->peers, s->former) != PEER_ALIVE &&
 		    peers_state(o->peers, s->former) != PEER_SILENT)
 			s->former[0] = '\0';
 	}
-	check_room(o);
+	check_writable(o);
 	check_bookies(o);
-	own_decide_all(o);
+	ownership_decide_all(o);
 }

@@ -8,31 +8,32 @@
 
 /* The owner that can be told: it is listed and answers. */
 static const struct bk_hub_info *
-owner(const struct slot *s)
+reachable_owner(const struct slot *s)
 {
-	const struct own *o = s->own;
+	const struct ownership *o = s->ownership;
 	const struct bk_hub_info *info = bk_hub_list_find(o->list, s->owner);
 	enum peer_state state = peers_state(o->peers, s->owner);
 
 	return (state == PEER_DEAD || state == PEER_SILENT ? NULL : info);
 }
 
-enum own_state
-own_find(struct own *o, uint32_t shard, struct shard **ours,
+enum ownership_state
+ownership_find(struct ownership *o, uint32_t shard, struct shard **ours,
     const char **address)
 {
 	struct slot *s = &o->slots[shard];
 	const struct bk_hub_info *info;
 
 	if (o->is_cut_off)
-		return (OWN_MOVING);
+		return (OWNER_CHANGING);
 	if (s->state == SLOT_OURS) {
 		*ours = s->shard;
-		return (OWN_OURS);
+		return (OWNER_SELF);
 	}
 	if (s->state != SLOT_OTHER || s->owner[0] == '\0' ||
-	    strcmp(s->owner, o->self.id) == 0 || (info = owner(s)) == NULL)
-		return (OWN_MOVING);
+	    strcmp(s->owner, o->self.id) == 0 ||
+	    (info = reachable_owner(s)) == NULL)
+		return (OWNER_CHANGING);
 	/* Java splits at each colon: it has no use for an IPv6 address. */
 	if (info->tcp[0] != '\0' && info->tcp[0] != '[')
 		(void)snprintf(o->address, sizeof(o->address), "%s:-1",
@@ -43,11 +44,11 @@ own_find(struct own *o, uint32_t shard, struct shard **ours,
 	else
 		o->address[0] = '\0';
 	*address = o->address;
-	return (OWN_THEIRS);
+	return (OWNER_OTHER);
 }
 
 void
-own_look(struct own *o, uint32_t shard)
+ownership_refresh(struct ownership *o, uint32_t shard)
 {
 	slot_read(&o->slots[shard]);
 }
@@ -55,7 +56,7 @@ own_look(struct own *o, uint32_t shard)
 /* The same at all hubs that have read the same nodes: an owner that comes or
  * goes adds one. */
 static uint64_t
-version(const struct own *o)
+version(const struct ownership *o)
 {
 	uint64_t sum = 0;
 	uint32_t i;
@@ -66,7 +67,7 @@ version(const struct own *o)
 }
 
 static int
-put_hubs(const struct own *o, bool outside, struct bk_buf *hubs)
+put_hubs(const struct ownership *o, bool outside, struct bk_buf *hubs)
 {
 	size_t i;
 	int r = 0;
@@ -86,7 +87,7 @@ put_hubs(const struct own *o, bool outside, struct bk_buf *hubs)
 
 /* Its place in the list, or NOBODY. */
 static uint16_t
-place(const struct own *o, const char *id)
+hub_index(const struct ownership *o, const char *id)
 {
 	size_t i;
 
@@ -102,16 +103,17 @@ static uint16_t
 owner_index(const struct slot *s)
 {
 	if (s->state != SLOT_OURS &&
-	    (s->state != SLOT_OTHER || strcmp(s->owner, s->own->self.id) == 0 ||
-		owner(s) == NULL))
-		return (own_error(s->own, slot_number(s)) != NULL ?
-			place(s->own, s->own->self.id) :
+	    (s->state != SLOT_OTHER ||
+		strcmp(s->owner, s->ownership->self.id) == 0 ||
+		reachable_owner(s) == NULL))
+		return (ownership_error(s->ownership, slot_number(s)) != NULL ?
+			hub_index(s->ownership, s->ownership->self.id) :
 			NOBODY);
-	return (place(s->own, s->owner));
+	return (hub_index(s->ownership, s->owner));
 }
 
 static int
-put_owners(const struct own *o, struct bk_buf *owners)
+put_owners(const struct ownership *o, struct bk_buf *owners)
 {
 	uint32_t i;
 
@@ -122,10 +124,10 @@ put_owners(const struct own *o, struct bk_buf *owners)
 }
 
 int
-own_map(struct own *o, bool outside, struct bk_buf *answer)
+ownership_map(struct ownership *o, bool outside, struct bk_buf *answer)
 {
 	const struct bk_region *region = &o->hub->region;
-	uint16_t self = place(o, o->self.id);
+	uint16_t self = hub_index(o, o->self.id);
 	struct bk_buf owners, hubs;
 	int r = -1;
 

@@ -13,18 +13,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TURN (3 * BK_SECOND)
+#define RANK_DELAY (3 * BK_SECOND)
 #define TAKING_MAX 32 /* at a time: each reads its log as fast as it can */
-#define HEIR_LIMIT (5 * BK_SECOND)
+#define SUCCESSOR_TIMEOUT (5 * BK_SECOND)
 #define BALANCE_EVERY (60 * BK_SECOND)
 #define AFTER_FAILURE (60 * BK_SECOND)
-#define BALANCE_CALM (2 * BK_SECOND) /* after the last change of the list */
+#define BALANCE_DELAY (2 * BK_SECOND) /* after the last change of the list */
 
 /* Who is to have it. */
 
 /* Whether a hub is listed and not proven dead. */
 static bool
-is_alive(const struct own *o, const char *id)
+is_alive(const struct ownership *o, const char *id)
 {
 	return (strcmp(id, o->self.id) == 0 ||
 	    (bk_hub_list_find(o->list, id) != NULL &&
@@ -32,20 +32,20 @@ is_alive(const struct own *o, const char *id)
 }
 
 static uint64_t
-weight(const struct slot *s, const char *id)
+score(const struct slot *s, const char *id)
 {
 	uint8_t text[4 + BK_HUB_ID], hash[crypto_shorthash_BYTES];
 
 	bk_be32_put(text, slot_number(s));
 	memcpy(text + 4, id, BK_HUB_ID);
 	(void)crypto_shorthash(hash, text, sizeof(text),
-	    s->own->hub->region.key);
+	    s->ownership->hub->region.key);
 	return (bk_be64_get(hash));
 }
 
 /* Whether a hub takes shards. */
 static bool
-takes(const struct own *o, const char *id)
+accepts_shards(const struct ownership *o, const char *id)
 {
 	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
 }
@@ -54,17 +54,18 @@ takes(const struct own *o, const char *id)
 static unsigned
 rank(const struct slot *s)
 {
-	const struct own *o = s->own;
-	bool last = o->is_drained || strcmp(s->gave, o->self.id) == 0;
-	uint64_t ours = weight(s, o->self.id);
+	const struct ownership *o = s->ownership;
+	bool last = o->is_drained || strcmp(s->released_by, o->self.id) == 0;
+	uint64_t ours = score(s, o->self.id);
 	unsigned before = 0;
 	size_t i;
 
 	for (i = 0; i < bk_hub_list_count(o->list); i++) {
 		const char *id = bk_hub_list_at(o->list, i)->id;
 
-		if (strcmp(id, o->self.id) != 0 && strcmp(id, s->gave) != 0 &&
-		    takes(o, id) && (last || weight(s, id) > ours))
+		if (strcmp(id, o->self.id) != 0 &&
+		    strcmp(id, s->released_by) != 0 && accepts_shards(o, id) &&
+		    (last || score(s, id) > ours))
 			before++;
 	}
 	return (before);
@@ -73,24 +74,25 @@ rank(const struct slot *s)
 static bool
 is_free(const struct slot *s)
 {
-	return (s->owner[0] == '\0' || strcmp(s->owner, s->own->self.id) == 0 ||
-	    !is_alive(s->own, s->owner));
+	return (s->owner[0] == '\0' ||
+	    strcmp(s->owner, s->ownership->self.id) == 0 ||
+	    !is_alive(s->ownership, s->owner));
 }
 
 void
-own_looked(struct slot *s)
+slot_mark_checked(struct slot *s)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
-	if (s->looked)
+	if (s->checked)
 		return;
-	s->looked = true;
-	if (--o->unlooked == 0)
+	s->checked = true;
+	if (--o->nunchecked == 0)
 		o->events.ready(o->arg);
 }
 
 void
-own_changed(struct slot *s)
+slot_changed(struct slot *s)
 {
 	s->free_since = 0;
 }
@@ -98,37 +100,38 @@ own_changed(struct slot *s)
 /* Whether a shard that we gave up is about to be taken by another hub: until
  * then its requests are held here. */
 static bool
-has_heir(const struct slot *s)
+awaits_successor(const struct slot *s)
 {
-	const struct own *o = s->own;
+	const struct ownership *o = s->ownership;
 
 	return (s->state == SLOT_OTHER && s->owner[0] == '\0' &&
-	    strcmp(s->gave, o->self.id) == 0 && peers_take(o->peers) &&
-	    bk_clock_now() - o->leaving_since < HEIR_LIMIT);
+	    strcmp(s->released_by, o->self.id) == 0 &&
+	    peers_accept_shards(o->peers) &&
+	    bk_clock_now() - o->leaving_since < SUCCESSOR_TIMEOUT);
 }
 
 /* Leaving: shards that have just become ours go too, and then the hub. */
 static void
-leave(struct own *o)
+leave(struct ownership *o)
 {
 	uint32_t i, busy = 0;
 
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		if (o->slots[i].state == SLOT_OURS)
 			slot_release(&o->slots[i]);
-		busy += has_heir(&o->slots[i]) ||
+		busy += awaits_successor(&o->slots[i]) ||
 		    o->slots[i].state == SLOT_TAKING ||
 		    o->slots[i].state == SLOT_OPENING ||
 		    o->slots[i].state == SLOT_LEAVING;
 	}
 	if (busy == 0)
-		own_unregister(o);
+		ownership_unregister(o);
 }
 
 void
-own_decide(struct slot *s)
+slot_decide(struct slot *s)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 	int64_t now = bk_clock_now();
 	unsigned before;
 
@@ -140,24 +143,24 @@ own_decide(struct slot *s)
 		return;
 	if (!is_free(s)) {
 		s->free_since = 0;
-		own_looked(s);
+		slot_mark_checked(s);
 		return;
 	}
 	if (s->free_since == 0)
 		s->free_since = now;
 	before = rank(s);
 	if (before > 0)
-		own_looked(s);
-	if (now < s->not_back && strcmp(s->owner, o->self.id) != 0 &&
+		slot_mark_checked(s);
+	if (now < s->retake_after && strcmp(s->owner, o->self.id) != 0 &&
 	    bk_hub_list_find(o->list, s->owner) != NULL)
 		return;
-	if (now - s->free_since >= before * TURN && now >= s->not_before &&
-	    o->ntaking < TAKING_MAX)
+	if (now - s->free_since >= before * RANK_DELAY &&
+	    now >= s->not_before && o->ntaking < TAKING_MAX)
 		slot_take(s);
 }
 
 void
-own_decide_all(struct own *o)
+ownership_decide_all(struct ownership *o)
 {
 	uint32_t i;
 
@@ -167,11 +170,11 @@ own_decide_all(struct own *o)
 	}
 	for (i = 0; i < o->hub->region.nshards; i++)
 		if (!o->slots[i].reading)
-			own_decide(&o->slots[i]);
+			slot_decide(&o->slots[i]);
 }
 
 static bool
-is_giving(const struct own *o)
+is_releasing(const struct ownership *o)
 {
 	uint32_t i;
 
@@ -182,7 +185,7 @@ is_giving(const struct own *o)
 }
 
 static uint32_t
-give_away(struct own *o, bool all)
+release_to_others(struct ownership *o, bool all)
 {
 	uint32_t i, n = 0;
 
@@ -190,10 +193,10 @@ give_away(struct own *o, bool all)
 		struct slot *s = &o->slots[i];
 
 		if (s->state != SLOT_OURS || rank(s) == 0 ||
-		    (!all && shard_is_entangled(s->shard)))
+		    (!all && shard_shares_conn(s->shard)))
 			continue;
 		/* Positions that are not stored would be lost with it. */
-		if (shard_is_stuck(s->shard) && !o->is_drained)
+		if (shard_is_read_only(s->shard) && !o->is_drained)
 			continue;
 		slot_release(s);
 		n++;
@@ -205,19 +208,19 @@ give_away(struct own *o, bool all)
  * subscribers share a connection with those of other topics: that ends with any of
  * them, so they go last, and all find the others in their new place. */
 void
-own_balance(struct own *o, int64_t now)
+ownership_balance(struct ownership *o, int64_t now)
 {
-	bool all = o->rest_is_due;
+	bool all = o->second_batch_due;
 	uint32_t n;
 
-	if (o->left != NULL || o->ntaking > 0 || is_giving(o) ||
-	    now - o->list_changed < BALANCE_CALM ||
+	if (o->left != NULL || o->ntaking > 0 || is_releasing(o) ||
+	    now - o->list_changed < BALANCE_DELAY ||
 	    (!all && o->balanced != 0 && now - o->balanced < BALANCE_EVERY))
 		return;
-	n = give_away(o, all);
+	n = release_to_others(o, all);
 	if (n == 0 && !all)
-		n = give_away(o, all = true);
-	o->rest_is_due = !all;
+		n = release_to_others(o, all = true);
+	o->second_batch_due = !all;
 	if (n == 0)
 		return;
 	o->balanced = now;
@@ -228,7 +231,7 @@ own_balance(struct own *o, int64_t now)
 /* What other hubs say. */
 
 void
-own_settle_all(struct own *o, const char *owner)
+ownership_notify_all(struct ownership *o, const char *owner)
 {
 	uint32_t i;
 
@@ -240,38 +243,39 @@ own_settle_all(struct own *o, const char *owner)
 }
 
 void
-own_tell(struct slot *s)
+notify_former_owner(struct slot *s)
 {
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 
 	if (s->former[0] != '\0')
-		(void)peers_tell(o->peers, s->former, slot_number(s), s->epoch);
+		(void)peers_notify_lost(o->peers, s->former, slot_number(s),
+		    s->epoch);
 }
 
 static void
 on_peer_changed(void *arg, const char *id)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
-	own_decide_all(o);
-	own_settle_all(o, id);
+	ownership_decide_all(o);
+	ownership_notify_all(o, id);
 }
 
 static void
 on_peer_connected(void *arg, const char *id)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 	uint32_t i;
 
 	for (i = 0; i < o->hub->region.nshards; i++)
 		if (strcmp(o->slots[i].former, id) == 0)
-			own_tell(&o->slots[i]);
+			notify_former_owner(&o->slots[i]);
 }
 
 static void
 on_peer_confirmed(void *arg, const char *id, uint32_t shard)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	if (shard < o->hub->region.nshards &&
 	    strcmp(o->slots[shard].former, id) == 0)
@@ -279,14 +283,14 @@ on_peer_confirmed(void *arg, const char *id, uint32_t shard)
 }
 
 void
-own_told(struct own *o, uint32_t shard, uint64_t epoch)
+ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch)
 {
 	struct slot *s = &o->slots[shard];
 
 	if (epoch <= s->epoch)
 		return;
 	slot_read(s);
-	if (s->state == SLOT_OURS && o->store_silence >= OWN_CUT_OFF)
+	if (s->state == SLOT_OURS && o->store_silence >= CUT_OFF_TICKS)
 		shard_end_subscribers(s->shard,
 		    "another hub may own the topic");
 }
@@ -294,7 +298,7 @@ own_told(struct own *o, uint32_t shard, uint64_t epoch)
 /* Clients elsewhere, and the other hubs, would look for us on their own
  * machines. */
 static void
-check_address(struct own *o)
+check_address(struct ownership *o)
 {
 	size_t i;
 
@@ -316,22 +320,22 @@ check_address(struct own *o)
 static void
 on_list(void *arg)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	check_address(o);
 	o->list_changed = bk_clock_now();
-	peers_list(o->peers, o->list);
+	peers_update(o->peers, o->list);
 	if (o->registered && o->left == NULL &&
 	    bk_hub_list_find(o->list, o->self.id) == NULL)
-		own_register(o);
-	own_decide_all(o);
-	own_settle_all(o, NULL);
+		ownership_register(o);
+	ownership_decide_all(o);
+	ownership_notify_all(o, NULL);
 }
 
 static void
 on_list_ready(void *arg, enum bk_status status)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING, "cannot read the list of hubs: %s",
@@ -342,13 +346,13 @@ on_list_ready(void *arg, enum bk_status status)
 
 /* Making and ending it. */
 
-struct own *
-own_new(struct hub *hub, const struct bk_hub_info *self,
-    const struct own_events *events, void *arg)
+struct ownership *
+ownership_new(struct hub *hub, const struct bk_hub_info *self,
+    const struct ownership_events *events, void *arg)
 {
-	static const struct peers_events told = {on_peer_changed,
+	static const struct peers_events callbacks = {on_peer_changed,
 	    on_peer_connected, on_peer_confirmed};
-	struct own *o = calloc(1, sizeof(*o));
+	struct ownership *o = calloc(1, sizeof(*o));
 	uint32_t i;
 
 	if (o == NULL)
@@ -358,28 +362,28 @@ own_new(struct hub *hub, const struct bk_hub_info *self,
 	o->self = *self;
 	o->events = *events;
 	o->arg = arg;
-	o->unlooked = hub->region.nshards;
+	o->nunchecked = hub->region.nshards;
 	o->list_changed = bk_clock_now();
 	o->slots = calloc(hub->region.nshards, sizeof(*o->slots));
-	o->timer = bk_timer_new(hub->session->loop, own_tick, o);
-	o->peers = peers_new(hub, self->id, &told, o);
+	o->timer = bk_timer_new(hub->session->loop, ownership_tick, o);
+	o->peers = peers_new(hub, self->id, &callbacks, o);
 	for (i = 0; o->slots != NULL && i < hub->region.nshards; i++)
-		o->slots[i].own = o;
+		o->slots[i].ownership = o;
 	if (o->slots != NULL && o->timer != NULL && o->peers != NULL)
 		o->list = bk_hub_list_new(o->tree, on_list_ready, on_list, o);
 	if (o->list == NULL) {
-		own_free(o);
+		ownership_free(o);
 		return (NULL);
 	}
 	for (i = 0; i < hub->region.nshards; i++)
 		slot_read(&o->slots[i]);
-	bk_timer_set(o->timer, OWN_TICK);
-	own_register(o);
+	bk_timer_set(o->timer, OWNERSHIP_TICK);
+	ownership_register(o);
 	return (o);
 }
 
 bool
-own_takes_shards(const struct own *o)
+ownership_takes_shards(const struct ownership *o)
 {
 	return (o->left == NULL && !o->is_drained && !o->is_stalled &&
 	    (o->unable_since == 0 ||
@@ -387,7 +391,7 @@ own_takes_shards(const struct own *o)
 }
 
 const char *
-own_trouble(const struct own *o)
+ownership_problem(const struct ownership *o)
 {
 	if (o->is_cut_off)
 		return ("neither the store nor another hub is heard");
@@ -395,14 +399,14 @@ own_trouble(const struct own *o)
 }
 
 void
-own_drain(struct own *o, bool drain)
+ownership_drain(struct ownership *o, bool drain)
 {
 	o->is_drained = drain;
 	o->balanced = 0; /* with the next tick */
 }
 
 void
-own_leave(struct own *o, bk_done_cb *done, void *arg)
+ownership_leave(struct ownership *o, bk_done_cb *done, void *arg)
 {
 	o->left = done;
 	o->left_arg = arg;
@@ -411,29 +415,29 @@ own_leave(struct own *o, bk_done_cb *done, void *arg)
 }
 
 void
-own_renew(struct own *o)
+ownership_renew(struct ownership *o)
 {
 	uint32_t i;
 
-	own_register(o);
+	ownership_register(o);
 	for (i = 0; i < o->hub->region.nshards; i++)
 		slot_read(&o->slots[i]);
 }
 
 void
-own_figures(const struct own *o, struct own_figures *f)
+ownership_stats(const struct ownership *o, struct ownership_stats *f)
 {
-	struct shard_figures one;
+	struct shard_stats one;
 	uint32_t i;
 
-	*f = (struct own_figures){
+	*f = (struct ownership_stats){
 	    .hubs = bk_hub_list_count(o->list),
 	    .store_silence = o->store_silence,
 	};
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		if (o->slots[i].state != SLOT_OURS)
 			continue;
-		shard_figures(o->slots[i].shard, &one);
+		shard_stats(o->slots[i].shard, &one);
 		f->shards++;
 		f->in.topics += one.topics;
 		f->in.subscriptions += one.subscriptions;

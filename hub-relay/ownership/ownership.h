@@ -9,21 +9,21 @@
  * minute. A hub that lost a shard to another, which is still listed, does not take
  * it back for 30 s: should each hold the other for dead, clients are served.
  */
-#ifndef HUB_OWN_H
-#define HUB_OWN_H
+#ifndef HUB_OWNERSHIP_H
+#define HUB_OWNERSHIP_H
 
 #include "hub-relay/core/hub.h"
 #include "hub-relay/shard/shard.h"
 
-struct own;
+struct ownership;
 
-enum own_state {
-	OWN_OURS,
-	OWN_THEIRS, /* address tells whose */
-	OWN_MOVING, /* hold the request until settled() */
+enum ownership_state {
+	OWNER_SELF,
+	OWNER_OTHER,    /* address tells whose */
+	OWNER_CHANGING, /* hold the request until settled() */
 };
 
-struct own_events {
+struct ownership_events {
 	/* Once: this hub is listed, and the first look at all shards is over:
 	 * those that are ours serve. */
 	void (*ready)(void *arg);
@@ -31,7 +31,7 @@ struct own_events {
 	 * tried again. */
 	void (*settled)(void *arg, uint32_t shard);
 	/* Shards of ours take more records: shard_full() ended. */
-	void (*room)(void *arg);
+	void (*drained)(void *arg);
 	/* Neither the store nor any other hub is heard, so that others may have
 	 * our shards: subscribers are better off elsewhere. */
 	void (*cut_off)(void *arg);
@@ -39,49 +39,49 @@ struct own_events {
 
 /* Register this hub and begin taking shards; self and events are copied. NULL
  * when out of memory. */
-struct own *own_new(struct hub *hub, const struct bk_hub_info *self,
-    const struct own_events *events, void *arg);
+struct ownership *ownership_new(struct hub *hub, const struct bk_hub_info *self,
+    const struct ownership_events *events, void *arg);
 /* Crash-like. To be called before the store is closed; NULL is fine. */
-void own_free(struct own *o);
+void ownership_free(struct ownership *o);
 
 /* Who has a shard. *address is for redirects: "HOST:PORT:-1", or "unix:PATH"
  * where the owner has no port, or "" when it has none that Java could use; valid
  * until the loop turns. */
-enum own_state own_find(struct own *o, uint32_t shard, struct shard **ours,
-    const char **address);
+enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
+    struct shard **ours, const char **address);
 /* If this hub recently failed to read or recover a shard's log, return the reason
  * as text for clients; otherwise NULL. */
-const char *own_error(const struct own *o, uint32_t shard);
+const char *ownership_error(const struct ownership *o, uint32_t shard);
 /* Read the shard's node anew, then settled(). */
-void own_look(struct own *o, uint32_t shard);
+void ownership_refresh(struct ownership *o, uint32_t shard);
 /* The map for our own clients, or for a hub of another region; 0, or -1 when out
  * of memory. */
-int own_map(struct own *o, bool outside, struct bk_buf *answer);
+int ownership_map(struct ownership *o, bool outside, struct bk_buf *answer);
 /* Somebody says that another hub has the shard since epoch. Only the store is
  * believed; while it is silent, the shard's subscribers are sent to look for
  * themselves: they come back if it is not true. */
-void own_told(struct own *o, uint32_t shard, uint64_t epoch);
+void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
 /* The store has a new session: register again, look again. */
-void own_renew(struct own *o);
+void ownership_renew(struct ownership *o);
 /* Release all shards in order, leave the list, then done. Requests are still
  * answered meanwhile. */
-void own_leave(struct own *o, bk_done_cb *done, void *arg);
+void ownership_leave(struct ownership *o, bk_done_cb *done, void *arg);
 /* Give all shards to the other hubs, and take none as long as one of them does; or
  * take part again. */
-void own_drain(struct own *o, bool drain);
+void ownership_drain(struct ownership *o, bool drain);
 /* Whether other hubs may count on us: not while leaving or drained, nor for a minute
  * after a shard could not be opened or kept here, since the bookies are not reached. */
-bool own_takes_shards(const struct own *o);
+bool ownership_takes_shards(const struct ownership *o);
 
 /* Why it cannot serve its shards for now, in a few words; NULL: it can. */
-const char *own_trouble(const struct own *o);
+const char *ownership_problem(const struct ownership *o);
 
-struct own_figures {
-	size_t hubs;             /* that live, with this one */
-	unsigned store_silence;  /* seconds since the store was heard */
-	size_t shards;           /* ours */
-	struct shard_figures in; /* of all of them */
+struct ownership_stats {
+	size_t hubs;            /* that live, with this one */
+	unsigned store_silence; /* seconds since the store was heard */
+	size_t shards;          /* ours */
+	struct shard_stats in;  /* of all of them */
 };
-void own_figures(const struct own *o, struct own_figures *f);
+void ownership_stats(const struct ownership *o, struct ownership_stats *f);
 
 #endif

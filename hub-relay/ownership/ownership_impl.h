@@ -3,8 +3,8 @@
  * (what the store says), acquire.c (becoming owner, and ceasing to be),
  * register.c (being listed), and monitor.c (once a second).
  */
-#ifndef HUB_OWN_IMPL_H
-#define HUB_OWN_IMPL_H
+#ifndef HUB_OWNERSHIP_IMPL_H
+#define HUB_OWNERSHIP_IMPL_H
 
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/ownership/peers.h"
@@ -21,7 +21,7 @@ enum slot_state {
 
 /* One shard as this hub sees it. */
 struct slot {
-	struct own *own;
+	struct ownership *ownership;
 	enum slot_state state;
 	/* Its node as last read or written. */
 	char owner[BK_HUB_ID + 1]; /* "": nobody */
@@ -35,34 +35,34 @@ struct slot {
 	struct shard *shard;
 	char
 	    former[BK_HUB_ID + 1]; /* who lost it to us and does not know; "" */
-	char gave[BK_HUB_ID + 1];  /* who gave it up last */
-	int64_t free_since;  /* monotonic ns since when it may be taken; 0 */
-	int64_t not_before;  /* the next try, after one that failed */
-	int64_t not_back;    /* we do not take it back earlier */
-	unsigned failures;   /* in a row */
-	bool looked;         /* the first look at it is over */
-	char error[160];     /* why the last attempt to open it failed */
-	int64_t error_until; /* monotonic ns at which that is out of date */
+	char released_by[BK_HUB_ID + 1]; /* who gave it up last */
+	int64_t free_since;   /* monotonic ns since when it may be taken; 0 */
+	int64_t not_before;   /* the next try, after one that failed */
+	int64_t retake_after; /* we do not take it back earlier */
+	unsigned failures;    /* in a row */
+	bool checked;         /* the first look at it is over */
+	char error[160];      /* why the last attempt to open it failed */
+	int64_t error_until;  /* monotonic ns at which that is out of date */
 };
 
-struct own {
+struct ownership {
 	struct hub *hub;
 	const struct bk_tree *tree;
 	struct bk_hub_info self;
-	struct own_events events;
+	struct ownership_events events;
 	void *arg;
 	struct bk_hub_list *list;
 	struct peers *peers;
 	struct bk_timer *timer;
 	struct slot *slots; /* region.nshards */
 	size_t ntaking;     /* being taken or opened */
-	size_t unlooked;
+	size_t nunchecked;
 	int64_t list_changed;  /* monotonic ns */
 	int64_t balanced;      /* when shards were given away last */
 	int64_t unable_since;  /* when one could not be opened last; 0: never */
 	int64_t leaving_since; /* monotonic ns */
 	unsigned silence;      /* ticks in which nobody was heard */
-	unsigned stuck;        /* ticks in which a shard was */
+	unsigned read_only;    /* ticks in which a shard was */
 	unsigned store_silence; /* ticks without the store */
 	bool store_heard;       /* in this tick */
 	bool list_known;
@@ -70,11 +70,11 @@ struct own {
 	bool registered;
 	bool unregistering;
 	bool is_cut_off;
-	bool is_full;    /* it was said */
-	bool is_stalled; /* bookies do not answer for a shard of ours */
+	bool read_only_logged; /* it was said */
+	bool is_stalled;       /* bookies do not answer for a shard of ours */
 	bool is_drained;
-	bool rest_is_due; /* of the shards that are given away */
-	bool is_warned;   /* of our address */
+	bool second_batch_due; /* of the shards that are given away */
+	bool is_warned;        /* of our address */
 	bool probing;
 	struct bk_complaint unreadable; /* nodes */
 	size_t calls;                   /* to the store, outstanding */
@@ -87,44 +87,44 @@ struct own {
 static inline uint32_t
 slot_number(const struct slot *s)
 {
-	return ((uint32_t)(s - s->own->slots));
+	return ((uint32_t)(s - s->ownership->slots));
 }
 
 /* Each call to the store is counted, and each callback passes here first: false
  * when all this was freed meanwhile. */
-void own_call(struct own *o);
-bool own_answered(struct own *o, enum bk_status status);
+void ownership_begin_call(struct ownership *o);
+bool ownership_end_call(struct ownership *o, enum bk_status status);
 
-#define OWN_TICK BK_SECOND
-#define OWN_CUT_OFF 3 /* ticks without a word from anybody */
+#define OWNERSHIP_TICK BK_SECOND
+#define CUT_OFF_TICKS 3 /* ticks without a word from anybody */
 
 /* ownership.c */
 /* Something about this shard has changed: take it if it is for us. */
-void own_decide(struct slot *s);
-void own_decide_all(struct own *o);
+void slot_decide(struct slot *s);
+void ownership_decide_all(struct ownership *o);
 /* The map says something new about a shard. */
-void own_changed(struct slot *s);
+void slot_changed(struct slot *s);
 /* The first look at it is over. */
-void own_looked(struct slot *s);
+void slot_mark_checked(struct slot *s);
 
 /* Give shards to the hubs that are to have them, if it is time. To be called when
  * the store has just answered: without it nobody could take them. */
-void own_balance(struct own *o, int64_t now);
+void ownership_balance(struct ownership *o, int64_t now);
 /* settled() for all shards, ours too, or for those that one hub has. */
-void own_settle_all(struct own *o, const char *owner);
+void ownership_notify_all(struct ownership *o, const char *owner);
 
 /* Tell the hub that lost it to us, if it can be told now. */
-void own_tell(struct slot *s);
+void notify_former_owner(struct slot *s);
 
 /* watch.c: read the node with a watch, then decide. */
 void slot_read(struct slot *s);
 void slot_unwatch(struct slot *s);
 /* Take over what a node says. */
-void slot_note(struct slot *s, const char *owner, uint64_t epoch);
+void slot_set_owner(struct slot *s, const char *owner, uint64_t epoch);
 
 /* acquire.c */
 void slot_take(struct slot *s);
-/* Remember why the shard cannot be served, for own_error(). */
+/* Remember why the shard cannot be served, for ownership_error(). */
 void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 /* Somebody else has it. */
 void slot_lose(struct slot *s);
@@ -134,10 +134,10 @@ void slot_release(struct slot *s);
 void slot_drop(struct slot *s);
 
 /* monitor.c: the timer's. */
-void own_tick(void *arg);
+void ownership_tick(void *arg);
 
 /* register.c */
-void own_register(struct own *o);
-void own_unregister(struct own *o);
+void ownership_register(struct ownership *o);
+void ownership_unregister(struct ownership *o);
 
 #endif

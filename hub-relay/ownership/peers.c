@@ -21,9 +21,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define GREET_EVERY BK_SECOND
+#define HEARTBEAT_INTERVAL BK_SECOND
 #define DIAL_LIMIT (2 * BK_SECOND)
-#define SILENCE 3 /* greetings without an answer */
+#define UNANSWERED_MAX 3 /* greetings without an answer */
 #define UNLISTED_LIMIT (600 * BK_SECOND)
 
 struct peer {
@@ -36,8 +36,8 @@ struct peer {
 	int64_t unlisted; /* since when; 0: it is listed */
 	struct bk_complaint refused;
 	enum peer_state state;
-	unsigned greeted; /* since its last answer */
-	bool is_new;      /* no answer on this connection yet */
+	unsigned unanswered; /* since its last answer */
+	bool is_new;         /* no answer on this connection yet */
 };
 
 struct peers {
@@ -70,11 +70,11 @@ find(const struct peers *ps, const char *id)
 }
 
 static void
-judge(struct peer *p, enum peer_state state)
+set_state(struct peer *p, enum peer_state state)
 {
 	static const char *const words[] = {
 	    [PEER_UNKNOWN] = "is in an unknown state",
-	    [PEER_LIVES] = "is available",
+	    [PEER_ALIVE] = "is available",
 	    [PEER_LEAVING] =
 		"accepts no shards: it is shutting down, drained or unable "
 		"to reach bookies",
@@ -84,7 +84,7 @@ judge(struct peer *p, enum peer_state state)
 
 	if (p->state == state)
 		return;
-	if (p->state != PEER_UNKNOWN || state != PEER_LIVES)
+	if (p->state != PEER_UNKNOWN || state != PEER_ALIVE)
 		bk_log(BK_LOG_INFO, "hub %s at %s %s", p->info.id,
 		    p->info.tcp[0] != '\0' ? p->info.tcp : p->info.unix_path,
 		    words[state]);
@@ -102,7 +102,7 @@ drop(struct peer *p)
 }
 
 static void
-ask(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
+send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .txn_id = txn_id,
@@ -127,16 +127,16 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		return (false);
 	if (r.text.len != strlen(p->info.id) ||
 	    memcmp(r.text.data, p->info.id, r.text.len) != 0) {
-		judge(p, PEER_DEAD);
+		set_state(p, PEER_DEAD);
 		return (false);
 	}
 	ps->heard = true;
-	p->greeted = 0;
+	p->unanswered = 0;
 	p->is_new = false;
-	judge(p, r.code == BK_HUB_OK ? PEER_LIVES : PEER_LEAVING);
+	set_state(p, r.code == BK_HUB_OK ? PEER_ALIVE : PEER_LEAVING);
 	if (is_new)
 		ps->events.connected(ps->arg, p->info.id);
-	if (r.txn_id < PEERS_GREETING)
+	if (r.txn_id < PEERS_HEARTBEAT)
 		ps->events.confirmed(ps->arg, p->info.id, (uint32_t)r.txn_id);
 	return (true);
 }
@@ -166,7 +166,7 @@ on_dialed(void *arg, int fd, int error)
 
 	p->dial = NULL;
 	if (error == ECONNREFUSED || error == ENOENT) {
-		judge(p, PEER_DEAD);
+		set_state(p, PEER_DEAD);
 		return;
 	}
 	if (fd == -1)
@@ -178,7 +178,7 @@ on_dialed(void *arg, int fd, int error)
 	}
 	bk_conn_secure(p->conn, &p->security);
 	p->is_new = true;
-	ask(p, PEERS_GREETING, 0, 0);
+	send_lost(p, PEERS_HEARTBEAT, 0, 0);
 }
 
 static void
@@ -196,7 +196,7 @@ dial(struct peer *p)
 }
 
 static void
-look_after(struct peer *p, int64_t now)
+check_peer(struct peer *p, int64_t now)
 {
 	if (p->unlisted != 0 &&
 	    (p->state == PEER_DEAD || now - p->unlisted > UNLISTED_LIMIT)) {
@@ -204,11 +204,11 @@ look_after(struct peer *p, int64_t now)
 		return;
 	}
 	if (p->conn != NULL)
-		ask(p, PEERS_GREETING, 0, 0);
+		send_lost(p, PEERS_HEARTBEAT, 0, 0);
 	else if (p->dial == NULL)
 		dial(p);
-	if (p->state != PEER_DEAD && ++p->greeted > SILENCE)
-		judge(p, PEER_SILENT);
+	if (p->state != PEER_DEAD && ++p->unanswered > UNANSWERED_MAX)
+		set_state(p, PEER_SILENT);
 }
 
 static void
@@ -219,14 +219,14 @@ tick(void *arg)
 
 	for (p = TAILQ_FIRST(&ps->all); p != NULL; p = next) {
 		next = TAILQ_NEXT(p, entry);
-		look_after(p, bk_clock_now());
+		check_peer(p, bk_clock_now());
 	}
-	bk_timer_set(ps->timer, GREET_EVERY);
+	bk_timer_set(ps->timer, HEARTBEAT_INTERVAL);
 }
 
 struct peers *
 peers_new(const struct hub *hub, const char *self_id,
-    const struct peers_events *told, void *arg)
+    const struct peers_events *callbacks, void *arg)
 {
 	struct peers *ps = calloc(1, sizeof(*ps));
 
@@ -235,14 +235,14 @@ peers_new(const struct hub *hub, const char *self_id,
 	ps->loop = hub->session->loop;
 	ps->trust = hub->trust;
 	(void)strlcpy(ps->self_id, self_id, sizeof(ps->self_id));
-	ps->events = *told;
+	ps->events = *callbacks;
 	ps->arg = arg;
 	TAILQ_INIT(&ps->all);
 	if ((ps->timer = bk_timer_new(ps->loop, tick, ps)) == NULL) {
 		free(ps);
 		return (NULL);
 	}
-	bk_timer_set(ps->timer, GREET_EVERY);
+	bk_timer_set(ps->timer, HEARTBEAT_INTERVAL);
 	return (ps);
 }
 
@@ -278,7 +278,7 @@ add(struct peers *ps, const struct bk_hub_info *info)
 }
 
 void
-peers_list(struct peers *ps, const struct bk_hub_list *list)
+peers_update(struct peers *ps, const struct bk_hub_list *list)
 {
 	const struct bk_hub_info *info;
 	struct peer *p;
@@ -306,13 +306,14 @@ peers_state(const struct peers *ps, const char *id)
 }
 
 bool
-peers_tell(struct peers *ps, const char *id, uint32_t shard, uint64_t epoch)
+peers_notify_lost(struct peers *ps, const char *id, uint32_t shard,
+    uint64_t epoch)
 {
 	struct peer *p = find(ps, id);
 
 	if (p == NULL || p->conn == NULL)
 		return (false);
-	ask(p, shard, shard, epoch);
+	send_lost(p, shard, shard, epoch);
 	return (true);
 }
 
@@ -328,12 +329,12 @@ peers_any(const struct peers *ps)
 }
 
 bool
-peers_take(const struct peers *ps)
+peers_accept_shards(const struct peers *ps)
 {
 	const struct peer *p;
 
 	TAILQ_FOREACH(p, &ps->all, entry)
-		if (p->unlisted == 0 && p->state == PEER_LIVES)
+		if (p->unlisted == 0 && p->state == PEER_ALIVE)
 			return (true);
 	return (false);
 }

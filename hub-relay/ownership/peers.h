@@ -12,7 +12,7 @@
 #include "hub-relay/core/hub.h"
 
 /* The txn id of what hubs say to each other that is about no shard. */
-#define PEERS_GREETING (UINT64_C(1) << 32)
+#define PEERS_HEARTBEAT (UINT64_C(1) << 32)
 
 struct peers;
 
@@ -27,7 +27,7 @@ struct peers_events {
 
 enum peer_state {
 	PEER_UNKNOWN, /* nobody of that id; or not heard of yet */
-	PEER_LIVES,
+	PEER_ALIVE,
 	PEER_LEAVING, /* it takes no shards: it leaves, is drained, or
 	               * cannot open them */
 	PEER_SILENT,
@@ -40,17 +40,17 @@ struct peers *peers_new(const struct hub *hub, const char *self_id,
 void peers_free(struct peers *p);
 /* The hubs that are listed now. One that is not any more is kept while its
  * connection lives. */
-void peers_list(struct peers *p, const struct bk_hub_list *list);
+void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);
 /* Tell it that this shard is ours since epoch; confirmed() follows. False: there
  * is no connection to it. */
-bool peers_tell(struct peers *p, const char *id, uint32_t shard,
+bool peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
 /* Whether there are others; and whether one was heard since the last call. */
 bool peers_any(const struct peers *p);
 bool peers_heard(struct peers *p);
 /* Whether one is there that takes shards. */
-bool peers_take(const struct peers *p);
+bool peers_accept_shards(const struct peers *p);
 
 #endif

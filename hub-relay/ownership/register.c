@@ -12,14 +12,14 @@
 #define PAUSE (200 * BK_MS)
 
 static void
-destroy(struct own *o)
+destroy(struct ownership *o)
 {
 	free(o->slots);
 	free(o);
 }
 
 bool
-own_answered(struct own *o, enum bk_status status)
+ownership_end_call(struct ownership *o, enum bk_status status)
 {
 	bool dead = o->dead || status == BK_ECANCELED;
 
@@ -32,36 +32,36 @@ own_answered(struct own *o, enum bk_status status)
 static void
 on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	(void)reply;
-	if (!own_answered(o, status))
+	if (!ownership_end_call(o, status))
 		return;
 	o->registering = false;
-	own_register(o);
+	ownership_register(o);
 }
 
 static void
 on_registered(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	(void)reply;
-	if (!own_answered(o, status))
+	if (!ownership_end_call(o, status))
 		return;
 	if (status != BK_OK && status != BK_EEXIST) {
-		own_call(o);
+		ownership_begin_call(o);
 		bk_meta_pause(o->tree->meta, PAUSE, on_paused, o);
 		return;
 	}
 	o->registering = false;
 	o->registered = true;
-	own_decide_all(o);
+	ownership_decide_all(o);
 }
 
 void
-own_register(struct own *o)
+ownership_register(struct ownership *o)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text;
@@ -74,7 +74,7 @@ own_register(struct own *o)
 	if (bk_hub_info_encode(&o->self, &text) == -1)
 		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
 	(void)bk_hub_path(o->tree, o->self.id, path);
-	own_call(o);
+	ownership_begin_call(o);
 	bk_meta_create_path(o->tree->meta, path,
 	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
 	    BK_NODE_EPHEMERAL, BK_ACL_CONF, on_registered, o);
@@ -85,15 +85,15 @@ static void
 on_unregistered(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct own *o = arg;
+	struct ownership *o = arg;
 
 	(void)reply;
-	if (own_answered(o, status))
+	if (ownership_end_call(o, status))
 		o->left(o->left_arg, status == BK_ENONODE ? BK_OK : status);
 }
 
 void
-own_unregister(struct own *o)
+ownership_unregister(struct ownership *o)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -101,12 +101,12 @@ own_unregister(struct own *o)
 		return;
 	o->unregistering = true;
 	(void)bk_hub_path(o->tree, o->self.id, path);
-	own_call(o);
+	ownership_begin_call(o);
 	bk_meta_remove(o->tree->meta, path, BK_ANY_VERSION, on_unregistered, o);
 }
 
 void
-own_free(struct own *o)
+ownership_free(struct ownership *o)
 {
 	uint32_t i;
 

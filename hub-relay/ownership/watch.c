@@ -10,7 +10,7 @@ static void on_node(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
 void
-own_call(struct own *o)
+ownership_begin_call(struct ownership *o)
 {
 	o->calls++;
 }
@@ -29,45 +29,45 @@ on_event(void *arg, enum bk_watch_event event, const char *path)
 void
 slot_unwatch(struct slot *s)
 {
-	bk_meta_unwatch(s->own->tree->meta, on_event, s);
+	bk_meta_unwatch(s->ownership->tree->meta, on_event, s);
 }
 
 void
-slot_note(struct slot *s, const char *owner, uint64_t epoch)
+slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
 	/* With another epoch there was an owner between of whom we have not
 	 * read. */
 	if (owner[0] != '\0' || epoch != s->epoch)
-		s->gave[0] = '\0';
+		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')
-		(void)strlcpy(s->gave, s->owner, sizeof(s->gave));
+		(void)strlcpy(s->released_by, s->owner, sizeof(s->released_by));
 	(void)strlcpy(s->owner, owner, sizeof(s->owner));
 	s->epoch = epoch;
 	if (changed)
-		own_changed(s);
+		slot_changed(s);
 }
 
 /* What was read may be older than what we wrote since. */
 static void
-take_in(struct slot *s, const char *owner, uint64_t epoch)
+apply_node(struct slot *s, const char *owner, uint64_t epoch)
 {
 	if (epoch < s->epoch)
 		return;
 	switch (s->state) {
 	case SLOT_UNREAD:
 		s->state = SLOT_OTHER;
-		slot_note(s, owner, epoch);
+		slot_set_owner(s, owner, epoch);
 		break;
 	case SLOT_OTHER:
-		slot_note(s, owner, epoch);
+		slot_set_owner(s, owner, epoch);
 		break;
 	case SLOT_OPENING:
 	case SLOT_OURS:
 		if (epoch > s->epoch) {
 			slot_lose(s);
-			slot_note(s, owner, epoch);
+			slot_set_owner(s, owner, epoch);
 		}
 		break;
 	case SLOT_TAKING:
@@ -82,23 +82,23 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct slot *s = arg;
 
 	(void)reply;
-	if (!own_answered(s->own, status))
+	if (!ownership_end_call(s->ownership, status))
 		return;
 	s->reading = false;
 	slot_read(s);
 }
 
 static void
-read_over(struct slot *s)
+finish_read(struct slot *s)
 {
 	s->reading = false;
 	if (s->again) {
 		slot_read(s);
 		return;
 	}
-	own_decide(s);
+	slot_decide(s);
 	if (s->state == SLOT_OTHER)
-		s->own->events.settled(s->own->arg, slot_number(s));
+		s->ownership->events.settled(s->ownership->arg, slot_number(s));
 }
 
 /* There was no node: has it come since? The watch is set either way. */
@@ -108,14 +108,14 @@ on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct slot *s = arg;
 
 	(void)reply;
-	if (!own_answered(s->own, status))
+	if (!ownership_end_call(s->ownership, status))
 		return;
 	s->watched = status == BK_OK || status == BK_ENONODE;
 	if (status == BK_ENONODE)
-		take_in(s, "", 0);
+		apply_node(s, "", 0);
 	else
 		s->again = true;
-	read_over(s);
+	finish_read(s);
 }
 
 static void
@@ -126,24 +126,24 @@ read_node(struct slot *s)
 	    s->watched ? BK_NO_WATCH : (struct bk_watch){on_event, s};
 
 	s->sets_watch = !s->watched;
-	(void)bk_shard_path(s->own->tree, slot_number(s), path);
-	own_call(s->own);
-	bk_meta_get(s->own->tree->meta, path, watch, on_node, s);
+	(void)bk_shard_path(s->ownership->tree, slot_number(s), path);
+	ownership_begin_call(s->ownership);
+	bk_meta_get(s->ownership->tree->meta, path, watch, on_node, s);
 }
 
 static void
 on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct slot *s = arg;
-	struct own *o = s->own;
+	struct ownership *o = s->ownership;
 	struct bk_shard shard;
 	char path[BK_PATH_MAX + 1];
 
-	if (!own_answered(o, status))
+	if (!ownership_end_call(o, status))
 		return;
 	if (status == BK_ENONODE) {
 		(void)bk_shard_path(o->tree, slot_number(s), path);
-		own_call(o);
+		ownership_begin_call(o);
 		bk_meta_exists(o->tree->meta, path,
 		    (struct bk_watch){on_event, s}, on_exists, s);
 		return;
@@ -160,16 +160,17 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    slot_number(s), bk_status_text(status));
 		slot_set_error(s, status, "");
 		if (o->registered)
-			own_looked(s); /* The other shards can be served. */
+			slot_mark_checked(
+			    s); /* The other shards can be served. */
 	}
 	if (status != BK_OK) {
-		own_call(o);
+		ownership_begin_call(o);
 		bk_meta_pause(o->tree->meta, PAUSE, on_paused, s);
 		return;
 	}
-	take_in(s, shard.owner, shard.epoch);
+	apply_node(s, shard.owner, shard.epoch);
 	bk_shard_fini(&shard);
-	read_over(s);
+	finish_read(s);
 }
 
 void

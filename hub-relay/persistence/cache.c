@@ -6,17 +6,17 @@
 #define BUCKETS_MIN 1024
 
 struct cache {
-	struct kept **buckets; /* a power of two */
+	struct cached_entry **buckets; /* a power of two */
 	size_t nbuckets;
 	size_t n;
 	size_t bytes, max;
-	TAILQ_HEAD(by_age, kept) ages; /* the latest first */
+	TAILQ_HEAD(lru_list, cached_entry) lru; /* the latest first */
 };
 
-struct kept *
-kept_new(uint32_t shard, uint8_t *data, size_t len)
+struct cached_entry *
+cached_new(uint32_t shard, uint8_t *data, size_t len)
 {
-	struct kept *k = calloc(1, sizeof(*k));
+	struct cached_entry *k = calloc(1, sizeof(*k));
 
 	if (k == NULL)
 		return (NULL);
@@ -27,15 +27,15 @@ kept_new(uint32_t shard, uint8_t *data, size_t len)
 	return (k);
 }
 
-struct kept *
-kept_hold(struct kept *k)
+struct cached_entry *
+cached_ref(struct cached_entry *k)
 {
 	k->refs++;
 	return (k);
 }
 
 void
-kept_drop(struct kept *k)
+cached_unref(struct cached_entry *k)
 {
 	if (k == NULL || --k->refs > 0)
 		return;
@@ -44,14 +44,14 @@ kept_drop(struct kept *k)
 }
 
 static size_t
-weight(const struct kept *k)
+entry_size(const struct cached_entry *k)
 {
 	return (sizeof(*k) + k->entry.payload.len);
 }
 
 /* Places are given by us, one after the other: any mixing does. The highest bits
  * have something of all others. */
-static struct kept **
+static struct cached_entry **
 bucket(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 {
 	uint64_t h = (uint64_t)place.ledger << 32 | place.entry;
@@ -60,10 +60,10 @@ bucket(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 	return (&c->buckets[((h >> 32) * c->nbuckets) >> 32]);
 }
 
-static struct kept **
+static struct cached_entry **
 slot(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 {
-	struct kept **at = bucket(c, shard, place);
+	struct cached_entry **at = bucket(c, shard, place);
 
 	while (*at != NULL &&
 	    ((*at)->shard != shard || (*at)->entry.place.entry != place.entry ||
@@ -73,13 +73,13 @@ slot(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 }
 
 static void
-evict(struct cache *c, struct kept *k)
+evict(struct cache *c, struct cached_entry *k)
 {
 	*slot(c, k->shard, k->entry.place) = k->next;
-	TAILQ_REMOVE(&c->ages, k, age);
+	TAILQ_REMOVE(&c->lru, k, lru_link);
 	c->n--;
-	c->bytes -= weight(k);
-	kept_drop(k);
+	c->bytes -= entry_size(k);
+	cached_unref(k);
 }
 
 /* Twice the table, if there is memory for it. */
@@ -87,14 +87,16 @@ static void
 grow(struct cache *c)
 {
 	size_t n = c->nbuckets * 2;
-	struct kept **buckets = calloc(n, sizeof(struct kept *)), **at, *k;
+	struct cached_entry **buckets =
+				calloc(n, sizeof(struct cached_entry *)),
+			    **at, *k;
 
 	if (buckets == NULL)
 		return;
 	free(c->buckets);
 	c->buckets = buckets;
 	c->nbuckets = n;
-	TAILQ_FOREACH(k, &c->ages, age) {
+	TAILQ_FOREACH(k, &c->lru, lru_link) {
 		at = bucket(c, k->shard, k->entry.place);
 		k->next = *at;
 		*at = k;
@@ -102,47 +104,47 @@ grow(struct cache *c)
 }
 
 static void
-make_room(struct cache *c)
+evict_to_limit(struct cache *c)
 {
 	while (c->bytes > c->max)
-		evict(c, TAILQ_LAST(&c->ages, by_age));
+		evict(c, TAILQ_LAST(&c->lru, lru_list));
 }
 
 void
 cache_resize(struct cache *c, size_t bytes)
 {
 	c->max = bytes;
-	make_room(c);
+	evict_to_limit(c);
 }
 
 void
-cache_add(struct cache *c, struct kept *k)
+cache_add(struct cache *c, struct cached_entry *k)
 {
-	struct kept **at;
+	struct cached_entry **at;
 
-	if (weight(k) > c->max / 4)
+	if (entry_size(k) > c->max / 4)
 		return;
 	if (c->n >= c->nbuckets)
 		grow(c);
 	at = slot(c, k->shard, k->entry.place);
 	if (*at != NULL)
 		return;
-	*at = kept_hold(k);
+	*at = cached_ref(k);
 	k->next = NULL;
-	TAILQ_INSERT_HEAD(&c->ages, k, age);
+	TAILQ_INSERT_HEAD(&c->lru, k, lru_link);
 	c->n++;
-	c->bytes += weight(k);
-	make_room(c);
+	c->bytes += entry_size(k);
+	evict_to_limit(c);
 }
 
-struct kept *
+struct cached_entry *
 cache_find(struct cache *c, uint32_t shard, struct bk_shard_place place)
 {
-	struct kept *k = *slot(c, shard, place);
+	struct cached_entry *k = *slot(c, shard, place);
 
 	if (k != NULL) {
-		TAILQ_REMOVE(&c->ages, k, age);
-		TAILQ_INSERT_HEAD(&c->ages, k, age);
+		TAILQ_REMOVE(&c->lru, k, lru_link);
+		TAILQ_INSERT_HEAD(&c->lru, k, lru_link);
 	}
 	return (k);
 }
@@ -156,8 +158,8 @@ cache_new(size_t bytes)
 		return (NULL);
 	c->nbuckets = BUCKETS_MIN;
 	c->max = bytes;
-	TAILQ_INIT(&c->ages);
-	c->buckets = calloc(c->nbuckets, sizeof(struct kept *));
+	TAILQ_INIT(&c->lru);
+	c->buckets = calloc(c->nbuckets, sizeof(struct cached_entry *));
 	if (c->buckets == NULL) {
 		free(c);
 		return (NULL);
@@ -168,11 +170,11 @@ cache_new(size_t bytes)
 void
 cache_free(struct cache *c)
 {
-	struct kept *k;
+	struct cached_entry *k;
 
 	if (c == NULL)
 		return;
-	while ((k = TAILQ_FIRST(&c->ages)) != NULL)
+	while ((k = TAILQ_FIRST(&c->lru)) != NULL)
 		evict(c, k);
 	free(c->buckets);
 	free(c);

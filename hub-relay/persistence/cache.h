@@ -10,29 +10,29 @@
 #include <bsd/sys/queue.h>
 
 /* An entry, as long as somebody holds it. */
-struct kept {
+struct cached_entry {
 	struct log_entry entry;
 	uint8_t *data; /* where the payload lies */
 	unsigned refs;
 	uint32_t shard;
-	uint64_t ticket;          /* log.c: of its last record */
-	STAILQ_ENTRY(kept) queue; /* log.c */
+	uint64_t ticket;                  /* log.c: of its last record */
+	STAILQ_ENTRY(cached_entry) queue; /* log.c */
 
-	struct kept *next; /* in its chain of the table */
-	TAILQ_ENTRY(kept) age;
+	struct cached_entry *next; /* in its chain of the table */
+	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
 /* An entry with one reference; it takes over data, from malloc. NULL when out of
  * memory, and data stays the caller's. */
-struct kept *kept_new(uint32_t shard, uint8_t *data, size_t len);
-struct kept *kept_hold(struct kept *k);
+struct cached_entry *cached_new(uint32_t shard, uint8_t *data, size_t len);
+struct cached_entry *cached_ref(struct cached_entry *k);
 /* NULL is fine. */
-void kept_drop(struct kept *k);
+void cached_unref(struct cached_entry *k);
 
 /* Put an entry in, unless its place is there already. */
-void cache_add(struct cache *c, struct kept *k);
+void cache_add(struct cache *c, struct cached_entry *k);
 /* The entry, to be held by who wants it beyond this turn; or NULL. */
-struct kept *cache_find(struct cache *c, uint32_t shard,
+struct cached_entry *cache_find(struct cache *c, uint32_t shard,
     struct bk_shard_place place);
 
 #endif

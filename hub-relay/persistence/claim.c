@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE (200 * BK_MS)
-#define RELEASE_PATIENCE (5 * BK_SECOND) /* the session ends it anyway */
+#define RETRY_DELAY (200 * BK_MS)
+#define RELEASE_TIMEOUT (5 * BK_SECOND) /* the session ends it anyway */
 
 struct change {
 	STAILQ_ENTRY(change) entry;
@@ -41,14 +41,14 @@ struct claim {
 	int64_t written_ms; /* the store's time of the last write; 0: unknown */
 	bool releasing;     /* next is without an owner */
 	bool busy;          /* an answer is outstanding, or a callback runs */
-	bool unsure;        /* an answer to this write was lost */
+	bool outcome_unknown; /* an answer to this write was lost */
 	bool fenced;
 	bool closed; /* the store is */
 	bool freed;  /* free when no longer busy */
 };
 
 static void write_next(struct claim *c);
-static void go_on(struct claim *c);
+static void schedule_next(struct claim *c);
 
 static void
 destroy(struct claim *c)
@@ -66,7 +66,7 @@ destroy(struct claim *c)
 
 /* Every answer passes here first: false when the claim was freed meanwhile. */
 static bool
-answered(struct claim *c)
+check_alive(struct claim *c)
 {
 	bool freed = c->freed;
 
@@ -76,7 +76,7 @@ answered(struct claim *c)
 }
 
 static void
-end_taking(struct claim *c, enum bk_status status)
+finish_acquire(struct claim *c, enum bk_status status)
 {
 	claim_cb *taken = c->taken;
 	void *arg = c->taken_arg;
@@ -113,10 +113,10 @@ end_release(struct claim *c, enum bk_status status)
 
 /* Tell whoever asked, then go on with what is due. */
 static void
-step_over(struct claim *c, enum bk_status status)
+finish_step(struct claim *c, enum bk_status status)
 {
 	bk_shard_fini(&c->next);
-	c->unsure = false;
+	c->outcome_unknown = false;
 	c->fenced = c->fenced || status == BK_EFENCED;
 	c->closed = status == BK_ECANCELED;
 	if (c->releasing) {
@@ -124,24 +124,24 @@ step_over(struct claim *c, enum bk_status status)
 		return;
 	}
 	if (c->taken != NULL)
-		end_taking(c, status);
+		finish_acquire(c, status);
 	else
 		end_change(c, status);
-	if (answered(c)) {
+	if (check_alive(c)) {
 		c->busy = false;
-		go_on(c);
+		schedule_next(c);
 	}
 }
 
 static void
-written(struct claim *c, const struct bk_node_stat *stat)
+commit_write(struct claim *c, const struct bk_node_stat *stat)
 {
 	bk_shard_fini(&c->at);
 	c->at = c->next;
 	memset(&c->next, 0, sizeof(c->next));
 	c->version = stat->version;
 	c->written_ms = stat->modified_ms;
-	step_over(c, BK_OK);
+	finish_step(c, BK_OK);
 }
 
 /* Looking after a lost answer. */
@@ -160,22 +160,22 @@ is_ours(const struct claim *c, struct bk_bytes node)
 }
 
 static void
-on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_reread(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct claim *c = arg;
 
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	if (status == BK_ENONODE && c->version == -1) {
 		write_next(c);
 	} else if (status != BK_OK) {
-		step_over(c, status == BK_ENONODE ? BK_EFENCED : status);
+		finish_step(c, status == BK_ENONODE ? BK_EFENCED : status);
 	} else if (reply->stat.version == c->version) {
 		write_next(c);
 	} else if (is_ours(c, reply->data)) {
-		written(c, &reply->stat);
+		commit_write(c, &reply->stat);
 	} else {
-		step_over(c, BK_EFENCED);
+		finish_step(c, BK_EFENCED);
 	}
 }
 
@@ -187,14 +187,14 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)status; /* reading may succeed all the same */
 	(void)reply;
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
-	bk_meta_get(c->tree->meta, path, BK_NO_WATCH, on_seen, c);
+	bk_meta_get(c->tree->meta, path, BK_NO_WATCH, on_reread, c);
 }
 
 static void
-look(struct claim *c)
+reread_node(struct claim *c)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -208,26 +208,26 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct claim *c = arg;
 
 	(void)reply;
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	if (status != BK_OK)
-		step_over(c, status);
+		finish_step(c, status);
 	else if (c->releasing)
 		write_next(c); /* refused: it is done, or another's */
 	else
-		look(c);
+		reread_node(c);
 }
 
 /* Writing. */
 
 static void
-answer_lost(struct claim *c, enum bk_status status)
+response_lost(struct claim *c, enum bk_status status)
 {
-	c->unsure = true;
+	c->outcome_unknown = true;
 	if (c->releasing && bk_meta_now(c->tree->meta) >= c->release_until)
-		step_over(c, status);
+		finish_step(c, status);
 	else
-		bk_meta_pause(c->tree->meta, PAUSE, on_paused, c);
+		bk_meta_pause(c->tree->meta, RETRY_DELAY, on_paused, c);
 }
 
 static void
@@ -237,33 +237,34 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bool refused = status == BK_EVERSION || status == BK_EEXIST ||
 	    status == BK_ENONODE;
 
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	if (bk_answer_lost(status))
-		answer_lost(c, status);
-	else if (refused && c->unsure && !c->releasing)
-		look(c);
+		response_lost(c, status);
+	else if (refused && c->outcome_unknown && !c->releasing)
+		reread_node(c);
 	else if (status != BK_OK)
-		step_over(c, refused ? BK_EFENCED : status);
+		finish_step(c, refused ? BK_EFENCED : status);
 	else if (c->version == -1)
-		look(c); /* the response to a create has no timestamp */
+		reread_node(c); /* the response to a create has no timestamp */
 	else
-		written(c, &reply->stat);
+		commit_write(c, &reply->stat);
 }
 
 /* What cannot be sent is told from the loop like anything else. */
 static void
-on_refused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_encode_failed(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct claim *c = arg;
 	bool full = c->next.nledgers > BK_SHARD_LEDGERS_MAX;
 
 	(void)reply;
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	if (status == BK_OK)
 		status = full ? BK_ETOOBIG : BK_ENOMEM;
-	step_over(c, status);
+	finish_step(c, status);
 }
 
 static void
@@ -276,7 +277,7 @@ write_next(struct claim *c)
 	bk_buf_init(&text);
 	if (bk_shard_encode(&c->next, &text) != 0) {
 		bk_buf_fini(&text);
-		bk_meta_pause(c->tree->meta, 0, on_refused, c);
+		bk_meta_pause(c->tree->meta, 0, on_encode_failed, c);
 		return;
 	}
 	node = (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)};
@@ -314,22 +315,23 @@ begin_change(struct claim *c)
 	struct change *ch = STAILQ_FIRST(&c->changes);
 
 	if (c->fenced)
-		step_over(c, BK_EFENCED);
+		finish_step(c, BK_EFENCED);
 	else if (bk_shard_copy(&c->at, &c->next) != 0)
-		step_over(c, BK_ENOMEM);
+		finish_step(c, BK_ENOMEM);
 	else if (ch->cb == NULL || !ch->change(ch->arg, &c->next))
-		step_over(c, BK_OK); /* nothing is to be written */
+		finish_step(c, BK_OK); /* nothing is to be written */
 	else
 		write_next(c);
 }
 
 static void
-on_turn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_scheduled(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct claim *c = arg;
 
 	(void)reply;
-	if (!answered(c))
+	if (!check_alive(c))
 		return;
 	if (status != BK_OK)
 		c->fenced = true;
@@ -341,13 +343,13 @@ on_turn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* Begin what is due, from the loop. */
 static void
-go_on(struct claim *c)
+schedule_next(struct claim *c)
 {
 	if (c->busy || c->closed ||
 	    (STAILQ_EMPTY(&c->changes) && c->released == NULL))
 		return;
 	c->busy = true;
-	bk_meta_pause(c->tree->meta, 0, on_turn, c);
+	bk_meta_pause(c->tree->meta, 0, on_scheduled, c);
 }
 
 struct claim *
@@ -411,7 +413,7 @@ claim_at(const struct claim *c)
 }
 
 void
-claim_begins(struct claim *c, struct bk_shard_place before)
+claim_set_term_start(struct claim *c, struct bk_shard_place before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
 	if (c->next.nterms > 0) /* it is being written */
@@ -430,11 +432,11 @@ claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
 	}
 	*ch = (struct change){.change = change, .cb = cb, .arg = arg};
 	STAILQ_INSERT_TAIL(&c->changes, ch, entry);
-	go_on(c);
+	schedule_next(c);
 }
 
 void
-claim_forget(struct claim *c, const void *arg)
+claim_cancel(struct claim *c, const void *arg)
 {
 	struct change *ch;
 
@@ -448,6 +450,6 @@ claim_release(struct claim *c, bk_done_cb *cb, void *arg)
 {
 	c->released = cb;
 	c->released_arg = arg;
-	c->release_until = bk_meta_now(c->tree->meta) + RELEASE_PATIENCE;
-	go_on(c);
+	c->release_until = bk_meta_now(c->tree->meta) + RELEASE_TIMEOUT;
+	schedule_next(c);
 }

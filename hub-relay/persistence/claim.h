@@ -37,7 +37,7 @@ int64_t claim_clock_offset(const struct claim *c);
 
 /* The last entry that former owners have left, or none: the next change of the node
  * says so too, which comes before the first entry of our own. */
-void claim_begins(struct claim *c, struct bk_shard_place before);
+void claim_set_term_start(struct claim *c, struct bk_shard_place before);
 
 /* Change it: change() gets a private copy to work on, from the loop, when the
  * changes asked for before are done; false: nothing is to be written after all.
@@ -49,7 +49,7 @@ void claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
     void *arg);
 /* Forget the changes asked for with this arg: none of their functions is called
  * any more. What is on its way may still be done. */
-void claim_forget(struct claim *c, const void *arg);
+void claim_cancel(struct claim *c, const void *arg);
 /* Give the shard up: owner "", then free the claim, then cb. BK_OK also when
  * somebody else has it already; ESTORE when the store does not answer for some
  * seconds: its session ends, and with it what we had. */

@@ -9,12 +9,12 @@
 void
 copy_table_fini(struct copy_table *t)
 {
-	free(t->places);
+	free(t->positions);
 	memset(t, 0, sizeof(*t));
 }
 
 int
-place_compare(struct bk_shard_place a, struct bk_shard_place b)
+pos_compare(struct bk_shard_place a, struct bk_shard_place b)
 {
 	if (a.ledger != b.ledger)
 		return (a.ledger < b.ledger ? -1 : 1);
@@ -32,8 +32,8 @@ copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 	bk_be32_put(p, VERSION << 24);
 	bk_be32_put(p + 4, (uint32_t)t->n);
 	for (size_t i = 0; i < t->n; i++) {
-		bk_be32_put(p + 8 + 8 * i, t->places[i].ledger);
-		bk_be32_put(p + 12 + 8 * i, t->places[i].entry);
+		bk_be32_put(p + 8 + 8 * i, t->positions[i].ledger);
+		bk_be32_put(p + 12 + 8 * i, t->positions[i].entry);
 	}
 	bk_buf_commit(out, len);
 	return (0);
@@ -41,12 +41,13 @@ copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 
 /* Places ascend. */
 static enum bk_status
-take_places(struct bk_cursor *c, struct copy_table *t)
+decode_positions(struct bk_cursor *c, struct copy_table *t)
 {
 	for (size_t i = 0; i < t->n; i++) {
-		t->places[i].ledger = bk_cursor_u32(c);
-		t->places[i].entry = bk_cursor_u32(c);
-		if (i > 0 && place_compare(t->places[i - 1], t->places[i]) >= 0)
+		t->positions[i].ledger = bk_cursor_u32(c);
+		t->positions[i].entry = bk_cursor_u32(c);
+		if (i > 0 &&
+		    pos_compare(t->positions[i - 1], t->positions[i]) >= 0)
 			return (BK_EBADMETA);
 	}
 	return (BK_OK);
@@ -67,12 +68,12 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 		return (BK_EBADMETA);
 	if (version != VERSION)
 		return (BK_ENEWER);
-	if (t->n > COPY_PLACES_MAX || bk_cursor_left(&c) != 8 * t->n)
+	if (t->n > COPY_ENTRIES_MAX || bk_cursor_left(&c) != 8 * t->n)
 		return (BK_EBADMETA);
-	t->places = reallocarray(NULL, t->n + 1, sizeof(*t->places));
-	if (t->places == NULL)
+	t->positions = reallocarray(NULL, t->n + 1, sizeof(*t->positions));
+	if (t->positions == NULL)
 		return (BK_ENOMEM);
-	if ((status = take_places(&c, t)) != BK_OK)
+	if ((status = decode_positions(&c, t)) != BK_OK)
 		copy_table_fini(t);
 	return (status);
 }
@@ -84,7 +85,7 @@ lower_bound(const struct copy_table *t, struct bk_shard_place place)
 
 	while (low < high) {
 		mid = low + (high - low) / 2;
-		if (place_compare(t->places[mid], place) < 0)
+		if (pos_compare(t->positions[mid], place) < 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -97,9 +98,9 @@ copy_table_gap_end(const struct copy_table *t, struct bk_shard_place place)
 {
 	size_t next = lower_bound(t, place);
 
-	if (next == t->n || t->places[next].ledger != place.ledger)
+	if (next == t->n || t->positions[next].ledger != place.ledger)
 		return (UINT32_MAX);
-	return (t->places[next].entry - 1);
+	return (t->positions[next].entry - 1);
 }
 
 int64_t
@@ -107,7 +108,7 @@ copy_table_find(const struct copy_table *t, struct bk_shard_place place)
 {
 	size_t low = lower_bound(t, place);
 
-	if (low == t->n || place_compare(t->places[low], place) != 0)
+	if (low == t->n || pos_compare(t->positions[low], place) != 0)
 		return (-1);
 	return ((int64_t)low + 1);
 }

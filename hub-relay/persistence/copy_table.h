@@ -9,16 +9,16 @@
  * An entry without records was reclaimed. An entry of COPY_LOST_SIZE bytes stands
  * for one that was lost before the copy was made.
  */
-#ifndef HUB_COPY_H
-#define HUB_COPY_H
+#ifndef HUB_COPY_TABLE_H
+#define HUB_COPY_TABLE_H
 
 #include "meta/hub/hub_tree.h"
 
-#define COPY_PLACES_MAX 65536
+#define COPY_ENTRIES_MAX 65536
 #define COPY_LOST_SIZE 1
 
 struct copy_table {
-	struct bk_shard_place *places;
+	struct bk_shard_place *positions;
 	size_t n;
 };
 void copy_table_fini(struct copy_table *t);
@@ -37,6 +37,6 @@ uint32_t copy_table_gap_end(const struct copy_table *t,
     struct bk_shard_place place);
 
 /* Below 0, 0 or above as a lies before, at or behind b. */
-int place_compare(struct bk_shard_place a, struct bk_shard_place b);
+int pos_compare(struct bk_shard_place a, struct bk_shard_place b);
 
 #endif

@@ -13,8 +13,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define FULL ((size_t)1 << 20) /* bytes gathered and not sent */
-#define SHRINK_ABOVE 4096      /* unused room in an entry that is kept */
+#define QUEUED_MAX ((size_t)1 << 20) /* bytes gathered and not sent */
+#define SHRINK_ABOVE 4096            /* unused room in an entry that is kept */
 
 static void send_due(struct log *l);
 
@@ -24,7 +24,7 @@ log_wake(struct log *l)
 	if (l->armed)
 		return;
 	l->armed = true;
-	l->client->env->ops->timer_set(l->turn, 0);
+	l->client->env->ops->timer_set(l->wake_timer, 0);
 }
 
 void
@@ -51,15 +51,15 @@ log_out(struct log *l)
 }
 
 void
-log_cut(struct log *l)
+log_end_entry(struct log *l)
 {
 	size_t len = bk_buf_len(&l->out);
-	struct kept *k;
+	struct cached_entry *k;
 	uint8_t *data;
 
 	if (l->nrecords == 0 || l->status != BK_OK)
 		return;
-	if ((k = kept_new(l->shard, l->out.data, len)) == NULL) {
+	if ((k = cached_new(l->shard, l->out.data, len)) == NULL) {
 		log_fail(l, BK_ENOMEM);
 		return;
 	}
@@ -83,8 +83,8 @@ log_put(struct log *l)
 	if (l->nrecords++ == 0)
 		l->since = bk_now(l->client->env);
 	l->tickets++;
-	if (bk_buf_len(&l->out) >= LOG_ENTRY) {
-		log_cut(l);
+	if (bk_buf_len(&l->out) >= LOG_ENTRY_SIZE) {
+		log_end_entry(l);
 		send_due(l);
 	} else if (l->nsent == 0) {
 		log_wake(l);
@@ -107,7 +107,7 @@ log_stored(const struct log *l)
 bool
 log_full(const struct log *l)
 {
-	return (l->waiting_bytes >= FULL);
+	return (l->waiting_bytes >= QUEUED_MAX);
 }
 
 /* Sending. */
@@ -116,7 +116,7 @@ log_full(const struct log *l)
 static bool
 send_one(struct log *l, struct log_ledger *to)
 {
-	struct kept *k = STAILQ_FIRST(&l->waiting);
+	struct cached_entry *k = STAILQ_FIRST(&l->waiting);
 	size_t len = k->entry.payload.len;
 	int64_t entry;
 
@@ -144,9 +144,9 @@ send_due(struct log *l)
 {
 	struct log_ledger *to;
 
-	while (l->status == BK_OK && l->nsent < LOG_FLIGHT) {
+	while (l->status == BK_OK && l->nsent < LOG_IN_FLIGHT_MAX) {
 		if (STAILQ_EMPTY(&l->waiting) && l->nsent == 0)
-			log_cut(l);
+			log_end_entry(l);
 		if (STAILQ_EMPTY(&l->waiting) || (to = log_ledger(l)) == NULL ||
 		    !send_one(l, to))
 			return;
@@ -155,77 +155,77 @@ send_due(struct log *l)
 
 /* The user may free the log when told: false then. */
 static bool
-tell_stored(struct log *l, struct kept *k)
+notify_stored(struct log *l, struct cached_entry *k)
 {
-	bool of_use;
+	bool alive;
 
 	l->stored = k->ticket;
 	cache_add(l->cache, k);
 	bk_pin(&l->pins);
 	l->events.stored(l->arg, k->ticket, &k->entry);
-	of_use = bk_unpin(&l->pins, l);
-	kept_drop(k);
-	return (of_use);
+	alive = bk_unpin(&l->pins, l);
+	cached_unref(k);
+	return (alive);
 }
 
 static bool
-tell_room(struct log *l)
+notify_drained(struct log *l)
 {
-	if (!l->was_full || l->waiting_bytes > FULL / 2)
+	if (!l->was_full || l->waiting_bytes > QUEUED_MAX / 2)
 		return (true);
 	l->was_full = false;
 	bk_pin(&l->pins);
-	l->events.room(l->arg);
+	l->events.drained(l->arg);
 	return (bk_unpin(&l->pins, l));
 }
 
 void
 log_acked(struct log *l, int64_t last_entry)
 {
-	struct kept *k;
+	struct cached_entry *k;
 
 	while ((k = STAILQ_FIRST(&l->sent)) != NULL &&
 	    (int64_t)k->entry.place.entry <= last_entry) {
 		STAILQ_REMOVE_HEAD(&l->sent, queue);
 		l->nsent--;
-		if (!tell_stored(l, k))
+		if (!notify_stored(l, k))
 			return;
 	}
 	send_due(l);
-	if (tell_room(l) && l->closed != NULL)
+	if (notify_drained(l) && l->closed != NULL)
 		log_wake(l);
 }
 
 /* The end of a turn. */
 
 static void
-tell_closed(struct log *l)
+notify_closed(struct log *l)
 {
 	bk_done_cb *closed = l->closed;
 
 	l->closed = NULL;
-	l->told = true;
+	l->end_reported = true;
 	closed(l->closed_arg, l->status);
 }
 
 static void
-tell_failed(struct log *l)
+notify_failed(struct log *l)
 {
-	l->told = true;
+	l->end_reported = true;
 	l->events.failed(l->arg, l->status);
 }
 
 /* All that the user is told outside of an answer, one after the other, since he
  * may free the log in each of them. */
 static void
-on_turn(void *arg)
+on_wake(void *arg)
 {
 	struct log *l = arg;
 	bool idle;
 
 	l->armed = false;
 	bk_pin(&l->pins);
-	log_reads_answer(l);
+	log_reads_complete(l);
 	if (!l->pins.freed && l->status == BK_OK)
 		send_due(l);
 	if (!l->pins.freed && l->closed != NULL) {
@@ -234,9 +234,9 @@ on_turn(void *arg)
 		if (idle)
 			log_ledgers_close(l);
 		if (l->status != BK_OK || (idle && !log_ledgers_open(l)))
-			tell_closed(l);
-	} else if (!l->pins.freed && l->status != BK_OK && !l->told) {
-		tell_failed(l);
+			notify_closed(l);
+	} else if (!l->pins.freed && l->status != BK_OK && !l->end_reported) {
+		notify_failed(l);
 	}
 	(void)bk_unpin(&l->pins, l);
 }
@@ -265,12 +265,13 @@ log_new(struct bk_client *c, struct claim *claim, struct cache *cache,
 	l->events = *events;
 	l->arg = arg;
 	l->shard = claim_shard(claim);
-	l->ledger_size = LOG_LEDGER;
+	l->ledger_size = LOG_LEDGER_SIZE;
 	bk_client_defaults(c);
 	STAILQ_INIT(&l->waiting);
 	STAILQ_INIT(&l->sent);
-	TAILQ_INIT(&l->answers);
-	if ((l->turn = c->env->ops->timer_new(c->env, on_turn, l)) == NULL) {
+	TAILQ_INIT(&l->completed);
+	if ((l->wake_timer = c->env->ops->timer_new(c->env, on_wake, l)) ==
+	    NULL) {
 		free(l);
 		return (NULL);
 	}
@@ -290,13 +291,13 @@ log_roll_at(struct log *l, size_t bytes)
 }
 
 static void
-drop_all(struct kept_queue *q)
+drop_all(struct entry_queue *q)
 {
-	struct kept *k;
+	struct cached_entry *k;
 
 	while ((k = STAILQ_FIRST(q)) != NULL) {
 		STAILQ_REMOVE_HEAD(q, queue);
-		kept_drop(k);
+		cached_unref(k);
 	}
 }
 
@@ -311,6 +312,6 @@ log_free(struct log *l)
 	drop_all(&l->waiting);
 	drop_all(&l->sent);
 	bk_buf_fini(&l->out);
-	l->client->env->ops->timer_free(l->turn);
+	l->client->env->ops->timer_free(l->wake_timer);
 	bk_free_when_unpinned(&l->pins, l);
 }

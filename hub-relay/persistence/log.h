@@ -4,9 +4,9 @@
  * back by their place.
  *
  * Records are gathered while an entry is on its way: one leaves when none is,
- * or when LOG_ENTRY bytes are there; at most LOG_FLIGHT are on their way. No
+ * or when LOG_ENTRY_SIZE bytes are there; at most LOG_IN_FLIGHT_MAX are on their way. No
  * timer. A ledger is in the shard's node before its first entry is sent. It
- * rolls at LOG_LEDGER bytes, or with the next record at LOG_AGE if it has a 32nd
+ * rolls at LOG_LEDGER_SIZE bytes, or with the next record at LOG_LEDGER_AGE if it has a 32nd
  * of them; while the store is away it goes on. After any failure the log is over:
  * what was not confirmed is unknown, and the shard has to be taken again.
  *
@@ -18,10 +18,10 @@
 #include "client/core/client.h"
 #include "hub-relay/persistence/claim.h"
 
-#define LOG_ENTRY 65536
-#define LOG_FLIGHT 4
-#define LOG_LEDGER (32 << 20)
-#define LOG_AGE (600 * BK_SECOND)
+#define LOG_ENTRY_SIZE 65536
+#define LOG_IN_FLIGHT_MAX 4
+#define LOG_LEDGER_SIZE (32 << 20)
+#define LOG_LEDGER_AGE (600 * BK_SECOND)
 
 /* The result of reading an entry that was given up with --lose-entries, or whose
  * ledger was deleted while the shard still needed it. */
@@ -46,7 +46,7 @@ struct log_events {
 	void (
 	    *stored)(void *arg, uint64_t ticket, const struct log_entry *entry);
 	/* log_full() was true and is not any more. */
-	void (*room)(void *arg);
+	void (*drained)(void *arg);
 	/* It is over. EFENCED: the shard has another owner; ECLOSED: somebody
 	 * closed its ledger, who may be that. */
 	void (*failed)(void *arg, enum bk_status status);
@@ -79,14 +79,14 @@ void log_replay_from(struct log *l, struct bk_shard_place from,
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
 /* End the entry being gathered: the next record begins another one. */
-void log_cut(struct log *l);
+void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* put in all */
 uint64_t log_stored(const struct log *l);  /* stored in all */
 /* More is gathered than should be: stop reading from publishers. */
 bool log_full(const struct log *l);
 /* Whether bookies would take what is put, by their list: enough are writable for
  * a new ledger, or the open one keeps its ack quorum. */
-bool log_takes(const struct log *l);
+bool log_is_writable(const struct log *l);
 
 /* Read an entry that is stored: from the cache, or from the bookies. The entry
  * lives until the callback returns; ENOENTRY: its ledger was dropped. Never
@@ -101,7 +101,7 @@ struct log_read *log_read(struct log *l, struct bk_shard_place place,
 /* NULL is fine. */
 void log_read_cancel(struct log_read *r);
 /* The next position to read after place in a sequential scan. */
-struct bk_shard_place log_after(const struct log *l,
+struct bk_shard_place log_next_pos(const struct log *l,
     struct bk_shard_place place);
 /* Describe the last failed read or replay: the ledger, the reason and the remedy.
  * Empty if none has failed. */

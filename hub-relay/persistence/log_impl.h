@@ -27,7 +27,7 @@ struct log_ledger {
 
 struct replay;
 struct source;
-STAILQ_HEAD(kept_queue, kept);
+STAILQ_HEAD(entry_queue, cached_entry);
 TAILQ_HEAD(read_queue, log_read);
 
 struct log {
@@ -45,26 +45,26 @@ struct log {
 	int64_t since; /* the first of them was put */
 	uint64_t tickets, stored;
 
-	struct kept_queue waiting; /* entries that are whole */
+	struct entry_queue waiting; /* entries that are whole */
 	size_t waiting_bytes;
-	struct kept_queue sent; /* in the present ledger */
+	struct entry_queue sent; /* in the present ledger */
 	unsigned nsent;
 	bool was_full;
 
-	struct log_ledger *now, *next;
+	struct log_ledger *current, *next;
 	LIST_HEAD(, log_ledger) closing;
 	int64_t create_after; /* the last try to create one failed */
 
 	struct replay *replay;
 	LIST_HEAD(, source) sources; /* log_read.c */
 	uint64_t nreads;             /* ever */
-	struct read_queue answers;   /* reads that are to be told */
+	struct read_queue completed; /* reads that are to be told */
 	char error[128];             /* see log_error() */
 
-	struct bk_timer *turn; /* log_wake() */
+	struct bk_timer *wake_timer; /* log_wake() */
 	bool armed;
 	enum bk_status status; /* not BK_OK: it is over */
-	bool told;
+	bool end_reported;
 	bk_done_cb *closed; /* asked for */
 	void *closed_arg;
 	struct bk_pins pins; /* callbacks in progress */
@@ -98,7 +98,7 @@ void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);
 void log_replay_free(struct log *l);
 
 /* log_read.c */
-void log_reads_answer(struct log *l);
+void log_reads_complete(struct log *l);
 void log_reads_free(struct log *l);
 
 #endif

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CREATE_PAUSE (1 * BK_SECOND)
+#define CREATE_RETRY_DELAY (1 * BK_SECOND)
 
 static void
 ledger_free(struct log_ledger *g)
@@ -26,16 +26,16 @@ ledger_free(struct log_ledger *g)
 /* What the writer tells. Only the present ledger has entries to be stored. */
 
 static void
-acked(void *arg, int64_t last_entry)
+on_acked(void *arg, int64_t last_entry)
 {
 	struct log_ledger *g = arg;
 
-	if (g == g->log->now)
+	if (g == g->log->current)
 		log_acked(g->log, last_entry);
 }
 
 static void
-room(void *arg)
+on_writer_ready(void *arg)
 {
 	struct log_ledger *g = arg;
 
@@ -45,24 +45,24 @@ room(void *arg)
 /* Somebody recovers the ledger, or has closed it: the next owner of the shard,
  * or a person with a tool. The shard's node tells which. */
 static enum bk_status
-reason(enum bk_status status)
+map_writer_error(enum bk_status status)
 {
 	return (status == BK_EFENCED ? BK_ECLOSED : status);
 }
 
 static void
-failed(void *arg, enum bk_status status)
+on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
 	if (g->state != LEDGER_CLOSING)
-		log_fail(g->log, reason(status));
+		log_fail(g->log, map_writer_error(status));
 }
 
 static const struct bk_writer_events events = {
-    .acked = acked,
-    .room = room,
-    .failed = failed,
+    .acked = on_acked,
+    .room = on_writer_ready,
+    .failed = on_writer_failed,
 };
 
 /* Creating. */
@@ -76,16 +76,16 @@ create_failed(struct log *l, enum bk_status status)
 
 	l->next = NULL;
 	ledger_free(g);
-	l->create_after = bk_now(l->client->env) + CREATE_PAUSE;
+	l->create_after = bk_now(l->client->env) + CREATE_RETRY_DELAY;
 	if (status == BK_EFENCED ||
-	    (l->now == NULL && !STAILQ_EMPTY(&l->waiting)))
+	    (l->current == NULL && !STAILQ_EMPTY(&l->waiting)))
 		log_fail(l, status);
 	else
 		log_wake(l);
 }
 
 static bool
-append(void *arg, struct bk_shard *s)
+append_to_node(void *arg, struct bk_shard *s)
 {
 	struct log_ledger *g = arg;
 	struct bk_shard_ledger *grown;
@@ -102,7 +102,7 @@ append(void *arg, struct bk_shard *s)
 }
 
 static void
-appended(void *arg, enum bk_status status)
+on_appended(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 	struct log *l = g->log;
@@ -118,7 +118,7 @@ appended(void *arg, enum bk_status status)
 }
 
 static void
-created(void *arg, enum bk_status status, struct bk_writer *w)
+on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
 	struct log_ledger *g = arg;
 
@@ -132,7 +132,7 @@ created(void *arg, enum bk_status status, struct bk_writer *w)
 		return;
 	}
 	g->state = LEDGER_ADDING;
-	claim_change(g->log->claim, append, appended, g);
+	claim_change(g->log->claim, append_to_node, on_appended, g);
 }
 
 static void
@@ -146,13 +146,13 @@ create(struct log *l)
 	}
 	g->log = l;
 	l->next = g;
-	ledger_create(l->client, l->shard, &events, g, created, g);
+	ledger_create(l->client, l->shard, &events, g, on_created, g);
 }
 
 /* Closing. */
 
 static void
-closed(void *arg, enum bk_status status)
+on_closed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 	struct log *l = g->log;
@@ -170,15 +170,15 @@ begin_close(struct log *l, struct log_ledger *g)
 {
 	g->state = LEDGER_CLOSING;
 	LIST_INSERT_HEAD(&l->closing, g, link);
-	bk_writer_close(g->writer, closed, g);
+	bk_writer_close(g->writer, on_closed, g);
 }
 
 void
 log_ledgers_close(struct log *l)
 {
-	if (l->now != NULL)
-		begin_close(l, l->now);
-	l->now = NULL;
+	if (l->current != NULL)
+		begin_close(l, l->current);
+	l->current = NULL;
 	if (l->next != NULL && l->next->state == LEDGER_READY) {
 		begin_close(l, l->next);
 		l->next = NULL;
@@ -188,7 +188,8 @@ log_ledgers_close(struct log *l)
 bool
 log_ledgers_open(const struct log *l)
 {
-	return (l->now != NULL || l->next != NULL || !LIST_EMPTY(&l->closing));
+	return (
+	    l->current != NULL || l->next != NULL || !LIST_EMPTY(&l->closing));
 }
 
 /* One that is being created is freed when that is over. */
@@ -200,11 +201,11 @@ log_ledgers_free(struct log *l)
 	if (l->next != NULL && l->next->state == LEDGER_CREATING) {
 		l->next->log = NULL;
 	} else if (l->next != NULL) {
-		claim_forget(l->claim, l->next);
+		claim_cancel(l->claim, l->next);
 		ledger_free(l->next);
 	}
-	if (l->now != NULL)
-		ledger_free(l->now);
+	if (l->current != NULL)
+		ledger_free(l->current);
 	while ((g = LIST_FIRST(&l->closing)) != NULL) {
 		LIST_REMOVE(g, link);
 		ledger_free(g);
@@ -239,16 +240,17 @@ has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
 }
 
 bool
-log_takes(const struct log *l)
+log_is_writable(const struct log *l)
 {
 	const struct bk_client *c = l->client;
 	const char *ids[BK_ENSEMBLE_MAX];
 	size_t n =
 	    c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX);
 
-	if (l->now == NULL)
+	if (l->current == NULL)
 		return (l->next != NULL || n >= (size_t)c->ensemble_size);
-	return (n >= (size_t)c->ack_quorum || !has_readonly(l->now, ids, n));
+	return (
+	    n >= (size_t)c->ack_quorum || !has_readonly(l->current, ids, n));
 }
 
 /* Which ledger the next entry goes to. */
@@ -258,30 +260,31 @@ static bool
 is_old(const struct log *l, const struct log_ledger *g)
 {
 	return (g->bytes >= l->ledger_size / 32 &&
-	    bk_now(l->client->env) - g->since >= LOG_AGE);
+	    bk_now(l->client->env) - g->since >= LOG_LEDGER_AGE);
 }
 
 /* Whether it is time for another ledger: ahead, to create it. */
 static bool
-is_due(const struct log *l, size_t size)
+needs_rollover(const struct log *l, size_t size)
 {
-	return (l->now == NULL || l->now->bytes >= size || is_old(l, l->now));
+	return (l->current == NULL || l->current->bytes >= size ||
+	    is_old(l, l->current));
 }
 
 struct log_ledger *
 log_ledger(struct log *l)
 {
-	if (l->next == NULL && is_due(l, l->ledger_size / 4 * 3) &&
+	if (l->next == NULL && needs_rollover(l, l->ledger_size / 4 * 3) &&
 	    bk_now(l->client->env) >= l->create_after)
 		create(l);
 	if (l->next == NULL || l->next->state != LEDGER_READY ||
-	    !is_due(l, l->ledger_size))
-		return (l->now);
+	    !needs_rollover(l, l->ledger_size))
+		return (l->current);
 	if (l->nsent > 0)
 		return (NULL);
-	if (l->now != NULL)
-		begin_close(l, l->now);
-	l->now = l->next;
+	if (l->current != NULL)
+		begin_close(l, l->current);
+	l->current = l->next;
 	l->next = NULL;
-	return (l->now);
+	return (l->current);
 }

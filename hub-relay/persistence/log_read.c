@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RUN 64         /* entries read together */
+#define RUN_MAX 64     /* entries read together */
 #define SOURCES_IDLE 2 /* readers kept of a log */
 
 struct log_read {
@@ -33,7 +33,7 @@ struct log_read {
 		TAILQ_ENTRY(log_read) queue;
 		RB_ENTRY(log_read) tree;
 	} link;
-	struct kept *have;
+	struct cached_entry *result;
 	enum bk_status status;
 };
 
@@ -50,8 +50,8 @@ struct source {
 	bool ready;              /* reader and table are there */
 	struct copy_table table; /* of a copy */
 	enum bk_status table_status;
-	struct read_queue early; /* reads until then */
-	struct read_tree reads;  /* and after */
+	struct read_queue waiting; /* reads until then */
+	struct read_tree reads;    /* and after */
 	bool reading;
 	int64_t next; /* entry that comes next, or where to go on */
 	int64_t last; /* of those being read */
@@ -68,33 +68,33 @@ by_entry(const struct log_read *a, const struct log_read *b)
 RB_PROTOTYPE(read_tree, log_read, link.tree, by_entry)
 RB_GENERATE(read_tree, log_read, link.tree, by_entry)
 
-static void submit(struct log_read *r, int64_t gone);
-static void go_on(struct source *s);
+static void submit(struct log_read *r, int64_t missing_ledger);
+static void read_next_run(struct source *s);
 
 /* Answers. */
 
 static void
-answer(struct log_read *r, enum bk_status status, struct kept *k)
+complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
 {
 	r->source = NULL;
 	r->status = status;
-	r->have = k != NULL ? kept_hold(k) : NULL;
-	TAILQ_INSERT_TAIL(&r->log->answers, r, link.queue);
+	r->result = k != NULL ? cached_ref(k) : NULL;
+	TAILQ_INSERT_TAIL(&r->log->completed, r, link.queue);
 	log_wake(r->log);
 }
 
 /* Fail a read with a result that applies to the rest of its ledger. */
 static void
-answer_rest(struct log_read *r, enum bk_status status)
+fail_rest_of_ledger(struct log_read *r, enum bk_status status)
 {
 	r->place.entry = UINT32_MAX;
-	answer(r, status, NULL);
+	complete_read(r, status, NULL);
 }
 
 static void
-tell(struct log_read *r)
+call_back(struct log_read *r)
 {
-	struct kept *k = r->have;
+	struct cached_entry *k = r->result;
 	log_read_cb *cb = r->cb;
 	enum bk_status status = r->status;
 	void *arg = r->arg;
@@ -104,23 +104,23 @@ tell(struct log_read *r)
 		log_set_error(r->log, r->ledger_id, status);
 	free(r);
 	cb(arg, status, k != NULL ? &k->entry : &missing);
-	kept_drop(k);
+	cached_unref(k);
 }
 
 /* Those that are there now; what is asked for meanwhile has its own turn. */
 void
-log_reads_answer(struct log *l)
+log_reads_complete(struct log *l)
 {
-	struct log_read *r, *last = TAILQ_LAST(&l->answers, read_queue);
+	struct log_read *r, *last = TAILQ_LAST(&l->completed, read_queue);
 	bool more = last != NULL;
 
-	while (
-	    more && !l->pins.freed && (r = TAILQ_FIRST(&l->answers)) != NULL) {
+	while (more && !l->pins.freed &&
+	    (r = TAILQ_FIRST(&l->completed)) != NULL) {
 		more = r != last;
-		TAILQ_REMOVE(&l->answers, r, link.queue);
-		tell(r);
+		TAILQ_REMOVE(&l->completed, r, link.queue);
+		call_back(r);
 	}
-	if (!l->pins.freed && !TAILQ_EMPTY(&l->answers))
+	if (!l->pins.freed && !TAILQ_EMPTY(&l->completed))
 		log_wake(l);
 }
 
@@ -131,8 +131,8 @@ source_free(struct source *s)
 {
 	struct log_read *r;
 
-	while ((r = TAILQ_FIRST(&s->early)) != NULL) {
-		TAILQ_REMOVE(&s->early, r, link.queue);
+	while ((r = TAILQ_FIRST(&s->waiting)) != NULL) {
+		TAILQ_REMOVE(&s->waiting, r, link.queue);
 		free(r);
 	}
 	while ((r = RB_MIN(read_tree, &s->reads)) != NULL) {
@@ -175,7 +175,7 @@ source_failed(struct source *s, enum bk_status status)
 	int64_t ledger_id = s->ledger_id;
 	struct log_read *r;
 
-	TAILQ_CONCAT(&reads, &s->early, link.queue);
+	TAILQ_CONCAT(&reads, &s->waiting, link.queue);
 	while ((r = RB_MIN(read_tree, &s->reads)) != NULL) {
 		RB_REMOVE(read_tree, &s->reads, r);
 		TAILQ_INSERT_TAIL(&reads, r, link.queue);
@@ -186,7 +186,7 @@ source_failed(struct source *s, enum bk_status status)
 		if (status == BK_ENOLEDGER)
 			submit(r, ledger_id);
 		else
-			answer_rest(r, status);
+			fail_rest_of_ledger(r, status);
 	}
 }
 
@@ -194,8 +194,8 @@ source_failed(struct source *s, enum bk_status status)
 
 /* Take out the reads of an entry. */
 static void
-answer_entry(struct source *s, int64_t entry_id, enum bk_status status,
-    struct kept *k)
+complete_entry(struct source *s, int64_t entry_id, enum bk_status status,
+    struct cached_entry *k)
 {
 	struct log_read *r, *next, from = {.entry_id = entry_id};
 
@@ -205,23 +205,24 @@ answer_entry(struct source *s, int64_t entry_id, enum bk_status status,
 		RB_REMOVE(read_tree, &s->reads, r);
 		if (k == NULL && !s->copy &&
 		    entry_id > bk_reader_lac(s->reader))
-			answer_rest(r, status);
+			fail_rest_of_ledger(r, status);
 		else
-			answer(r, status, k);
+			complete_read(r, status, k);
 	}
 }
 
-static struct kept *
-keep(struct source *s, struct bk_shard_place place, struct bk_bytes payload)
+static struct cached_entry *
+cache_payload(struct source *s, struct bk_shard_place place,
+    struct bk_bytes payload)
 {
 	uint8_t *data = malloc(payload.len + 1);
-	struct kept *k;
+	struct cached_entry *k;
 
 	if (data == NULL)
 		return (NULL);
 	if (payload.len > 0)
 		memcpy(data, payload.data, payload.len);
-	if ((k = kept_new(s->log->shard, data, payload.len)) == NULL) {
+	if ((k = cached_new(s->log->shard, data, payload.len)) == NULL) {
 		free(data);
 		return (NULL);
 	}
@@ -235,21 +236,21 @@ on_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct log_read *r, from = {.entry_id = e->entry_id};
 	struct source *s = arg;
-	struct kept *k;
+	struct cached_entry *k;
 
 	s->next = e->entry_id + 1;
 	r = RB_NFIND(read_tree, &s->reads, &from);
 	if (r == NULL || r->entry_id != e->entry_id)
 		return (true); /* cancelled */
 	if (s->copy && e->payload.len <= ENTRY_HEAD) {
-		answer_entry(s, e->entry_id,
+		complete_entry(s, e->entry_id,
 		    e->payload.len == COPY_LOST_SIZE ? LOG_LOST : BK_ENOENTRY,
 		    NULL);
 		return (true);
 	}
-	k = keep(s, r->place, e->payload);
-	answer_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
-	kept_drop(k);
+	k = cache_payload(s, r->place, e->payload);
+	complete_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
+	cached_unref(k);
 	return (true);
 }
 
@@ -278,12 +279,12 @@ on_end(void *arg, enum bk_status status)
 	if (status == BK_OK && s->next <= s->last)
 		status = BK_ENOENTRY; /* the ledger ends before it */
 	if (status != BK_OK)
-		answer_entry(s, s->next, classify(s, s->next, status), NULL);
-	go_on(s);
+		complete_entry(s, s->next, classify(s, s->next, status), NULL);
+	read_next_run(s);
 }
 
 static void
-go_on(struct source *s)
+read_next_run(struct source *s)
 {
 	/* What is asked for is known to be stored, whatever the bookies say
 	 * of an open ledger's end. */
@@ -299,7 +300,7 @@ go_on(struct source *s)
 		r = RB_MIN(read_tree, &s->reads);
 	first = s->last = r->entry_id;
 	while ((r = RB_NEXT(read_tree, &s->reads, r)) != NULL &&
-	    r->entry_id <= s->last + 1 && r->entry_id < first + RUN)
+	    r->entry_id <= s->last + 1 && r->entry_id < first + RUN_MAX)
 		s->last = r->entry_id;
 	s->reading = true;
 	s->next = first;
@@ -309,7 +310,7 @@ go_on(struct source *s)
 
 /* Put a read in its place among those of the ledger. */
 static void
-sort_in(struct log_read *r)
+insert_read(struct log_read *r)
 {
 	struct source *s = r->source;
 
@@ -317,13 +318,13 @@ sort_in(struct log_read *r)
 	    s->copy ? copy_table_find(&s->table, r->place) : r->place.entry;
 	if (r->entry_id < 0) {
 		r->place.entry = copy_table_gap_end(&s->table, r->place);
-		answer(r, BK_ENOENTRY, NULL);
+		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
 	/* Reading a given-up entry would put the ledger into limbo again. */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
-		answer(r, LOG_LOST, NULL);
+		complete_read(r, LOG_LOST, NULL);
 		return;
 	}
 	r->sorted = true;
@@ -338,11 +339,11 @@ source_ready(struct source *s)
 	struct log_read *r;
 
 	s->ready = true;
-	while ((r = TAILQ_FIRST(&s->early)) != NULL) {
-		TAILQ_REMOVE(&s->early, r, link.queue);
-		sort_in(r);
+	while ((r = TAILQ_FIRST(&s->waiting)) != NULL) {
+		TAILQ_REMOVE(&s->waiting, r, link.queue);
+		insert_read(r);
 	}
-	go_on(s);
+	read_next_run(s);
 }
 
 static bool
@@ -399,7 +400,7 @@ source_new(struct log *l, const struct bk_shard_ledger *g)
 	s->log = l;
 	s->ledger_id = g->ledger_id;
 	s->copy = g->copy;
-	TAILQ_INIT(&s->early);
+	TAILQ_INIT(&s->waiting);
 	RB_INIT(&s->reads);
 	LIST_INSERT_HEAD(&l->sources, s, link);
 	bk_reader_open(l->client, g->ledger_id, NULL, on_opened,
@@ -423,7 +424,7 @@ source_of(struct log *l, const struct bk_shard_ledger *g)
 }
 
 struct bk_shard_place
-log_after(const struct log *l, struct bk_shard_place place)
+log_next_pos(const struct log *l, struct bk_shard_place place)
 {
 	const struct bk_shard *node = claim_at(l->claim);
 	struct bk_shard_place next = {place.ledger + 1, 0};
@@ -440,36 +441,36 @@ log_after(const struct log *l, struct bk_shard_place place)
 
 /* Ask the ledger that has the place now; gone: one that was found missing. */
 static void
-submit(struct log_read *r, int64_t gone)
+submit(struct log_read *r, int64_t missing_ledger)
 {
 	const struct bk_shard_ledger *g;
 	struct source *s;
 
 	g = bk_shard_find(claim_at(r->log->claim), r->place.ledger);
-	if (g == NULL || g->ledger_id == gone) {
-		answer_rest(r, g == NULL ? BK_ENOENTRY : LOG_LOST);
+	if (g == NULL || g->ledger_id == missing_ledger) {
+		fail_rest_of_ledger(r, g == NULL ? BK_ENOENTRY : LOG_LOST);
 		return;
 	}
 	r->ledger_id = g->ledger_id;
 	if ((s = source_of(r->log, g)) == NULL) {
-		answer(r, BK_ENOMEM, NULL);
+		complete_read(r, BK_ENOMEM, NULL);
 		return;
 	}
 	r->source = s;
 	r->sorted = false;
 	if (!s->ready) {
-		TAILQ_INSERT_TAIL(&s->early, r, link.queue);
+		TAILQ_INSERT_TAIL(&s->waiting, r, link.queue);
 		return;
 	}
-	sort_in(r);
-	go_on(s);
+	insert_read(r);
+	read_next_run(s);
 }
 
 struct log_read *
 log_read(struct log *l, struct bk_shard_place place, log_read_cb *cb, void *arg)
 {
 	struct log_read *r = calloc(1, sizeof(*r));
-	struct kept *k;
+	struct cached_entry *k;
 
 	if (r == NULL)
 		return (NULL);
@@ -479,7 +480,7 @@ log_read(struct log *l, struct bk_shard_place place, log_read_cb *cb, void *arg)
 	r->cb = cb;
 	r->arg = arg;
 	if ((k = cache_find(l->cache, l->shard, place)) != NULL)
-		answer(r, BK_OK, k);
+		complete_read(r, BK_OK, k);
 	else
 		submit(r, -1);
 	return (r);
@@ -491,12 +492,12 @@ log_read_cancel(struct log_read *r)
 	if (r == NULL)
 		return;
 	if (r->source == NULL)
-		TAILQ_REMOVE(&r->log->answers, r, link.queue);
+		TAILQ_REMOVE(&r->log->completed, r, link.queue);
 	else if (r->sorted)
 		RB_REMOVE(read_tree, &r->source->reads, r);
 	else
-		TAILQ_REMOVE(&r->source->early, r, link.queue);
-	kept_drop(r->have);
+		TAILQ_REMOVE(&r->source->waiting, r, link.queue);
+	cached_unref(r->result);
 	free(r);
 }
 
@@ -505,9 +506,9 @@ log_reads_free(struct log *l)
 {
 	struct log_read *r;
 
-	while ((r = TAILQ_FIRST(&l->answers)) != NULL) {
-		TAILQ_REMOVE(&l->answers, r, link.queue);
-		kept_drop(r->have);
+	while ((r = TAILQ_FIRST(&l->completed)) != NULL) {
+		TAILQ_REMOVE(&l->completed, r, link.queue);
+		cached_unref(r->result);
 		free(r);
 	}
 	while (!LIST_EMPTY(&l->sources))

@@ -88,7 +88,7 @@ report(struct replay *r, const struct log_entry *entry)
 static bool
 report_lost_ledgers(struct replay *r, uint32_t last)
 {
-	uint64_t size = (uint64_t)r->log->ledger_size + LOG_LEDGER;
+	uint64_t size = (uint64_t)r->log->ledger_size + LOG_LEDGER_SIZE;
 	struct log_entry gap = {.place = {last, UINT32_MAX},
 	    .lost = size * (last - r->next.ledger + 1)};
 
@@ -104,7 +104,7 @@ report_lost_entries(struct replay *r, int64_t length)
 	struct log_entry gap = {.place = {r->next.ledger,
 				    (uint32_t)(r->entry - 1)},
 	    .lost = length > r->length ? (uint64_t)(length - r->length) :
-					 LOG_LEDGER};
+					 LOG_LEDGER_SIZE};
 
 	if (r->entry == r->next.entry)
 		return (true);

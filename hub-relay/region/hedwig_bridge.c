@@ -24,11 +24,11 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define AGAIN (5 * BK_SECOND)
-#define PATIENCE (INT64_C(1) << 60) /* ns: as long as it takes */
+#define RETRY_DELAY (5 * BK_SECOND)
+#define NO_TIMEOUT (INT64_C(1) << 60) /* ns: as long as it takes */
 #define ADDRESSES_MAX 64
 
-struct topic_there {
+struct remote_topic {
 	struct stream *stream;
 	struct bk_hub_sub *sub; /* or NULL */
 	int64_t due;            /* not to be subscribed to before */
@@ -40,30 +40,30 @@ struct topic_there {
 };
 
 /* A message that is not stored here yet. */
-struct owed {
-	STAILQ_ENTRY(owed) next;
+struct unconfirmed {
+	STAILQ_ENTRY(unconfirmed) next;
 	uint64_t place;
-	struct topic_there *topic; /* NULL: gone */
+	struct remote_topic *topic; /* NULL: gone */
 	uint64_t id;
 };
 
 struct stream {
-	struct java *java;
-	struct follow *follow; /* or NULL */
+	struct hedwig_bridge *bridge;
+	struct repl_sink *sink; /* or NULL */
 	int64_t due;
-	struct topic_there *topics;
-	STAILQ_HEAD(, owed) owed;
+	struct remote_topic *topics;
+	STAILQ_HEAD(, unconfirmed) unconfirmed;
 	uint64_t place; /* ledger and entry of the newest message */
 	uint64_t number;
-	bool is_asked; /* FOLLOW has no answer yet */
-	bool is_due;   /* something is to be said when the turn ends */
+	bool follow_pending; /* FOLLOW has no answer yet */
+	bool is_due;         /* something is to be said when the turn ends */
 	struct bk_buf items;
 };
 
-struct java {
+struct hedwig_bridge {
 	struct hub *hub;
 	struct remote *remote;
-	struct bk_hub *there;
+	struct bk_hub *client;
 	struct stream *streams; /* one for each shard */
 	char subscriber[BK_REGION_NAME_MAX + 3];
 	char instance[33];
@@ -75,31 +75,31 @@ struct java {
 /* Answers, at the end of a turn: nobody is called back inside a call. */
 
 static void
-say(void *arg)
+flush_stream(void *arg)
 {
 	struct stream *s = arg;
-	struct bk_relay relay = {
+	struct region_msg relay = {
 	    .ledger = (uint32_t)(s->place >> 32),
 	    .entry = (uint32_t)s->place,
 	};
 	struct bk_buf out;
 
 	s->is_due = false;
-	if (s->follow == NULL)
+	if (s->sink == NULL)
 		return;
-	if (s->is_asked) {
-		relay.region = bk_text_bytes(s->java->remote->name);
-		relay.instance = bk_text_bytes(s->java->instance);
+	if (s->follow_pending) {
+		relay.region = bk_text_bytes(s->bridge->remote->name);
+		relay.instance = bk_text_bytes(s->bridge->instance);
 	} else {
 		relay.number = s->number;
 		relay.items = (struct bk_bytes){bk_buf_head(&s->items),
 		    bk_buf_len(&s->items)};
 	}
-	s->is_asked = false;
+	s->follow_pending = false;
 	bk_buf_init(&out);
-	if (bk_relay_put(&relay, &out) == 0) {
+	if (region_msg_put(&relay, &out) == 0) {
 		bk_buf_consume(&s->items, bk_buf_len(&s->items));
-		(void)follow_answer(s->follow,
+		(void)repl_sink_receive(s->sink,
 		    &(struct bk_hub_response){
 			.answer = {bk_buf_head(&out), bk_buf_len(&out)}});
 	}
@@ -107,10 +107,10 @@ say(void *arg)
 }
 
 static void
-say_soon(struct stream *s)
+schedule_flush(struct stream *s)
 {
 	if (!s->is_due &&
-	    bk_loop_later(s->java->hub->session->loop, say, s) == 0)
+	    bk_loop_later(s->bridge->hub->session->loop, flush_stream, s) == 0)
 		s->is_due = true;
 }
 
@@ -118,10 +118,10 @@ say_soon(struct stream *s)
 
 /* Keep it until it is stored here; 0, or -1 when out of memory. */
 static int
-owe(struct topic_there *t, const struct bk_hub_message *m)
+queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
 	struct stream *s = t->stream;
-	struct owed *o = malloc(sizeof(*o));
+	struct unconfirmed *o = malloc(sizeof(*o));
 	struct bk_buf message;
 	int status;
 
@@ -131,18 +131,18 @@ owe(struct topic_there *t, const struct bk_hub_message *m)
 	status = bk_hub_message_put(m, &message);
 	if (status == 0)
 		status =
-		    bk_relay_item_put(&(struct bk_relay_item){.topic = {t->name,
-								  t->len},
-					  .message = {bk_buf_head(&message),
-					      bk_buf_len(&message)}},
+		    region_item_put(&(struct region_item){.topic = {t->name,
+							      t->len},
+					.message = {bk_buf_head(&message),
+					    bk_buf_len(&message)}},
 			&s->items);
 	bk_buf_fini(&message);
 	if (status == -1) {
 		free(o);
 		return (-1);
 	}
-	*o = (struct owed){.place = ++s->place, .topic = t, .id = m->id};
-	STAILQ_INSERT_TAIL(&s->owed, o, next);
+	*o = (struct unconfirmed){.place = ++s->place, .topic = t, .id = m->id};
+	STAILQ_INSERT_TAIL(&s->unconfirmed, o, next);
 	return (0);
 }
 
@@ -150,8 +150,8 @@ owe(struct topic_there *t, const struct bk_hub_message *m)
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
-	struct topic_there *t = arg;
-	struct java *j = t->stream->java;
+	struct remote_topic *t = arg;
+	struct hedwig_bridge *j = t->stream->bridge;
 	struct bk_hub_message m = delivery->message;
 
 	m.vector = (struct bk_bytes){NULL, 0};
@@ -165,12 +165,12 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		t->is_over = true;
 		return (false);
 	}
-	if (owe(t, &m) == -1) {
+	if (queue_message(t, &m) == -1) {
 		t->is_over = true;
 		return (false);
 	}
-	say_soon(t->stream);
-	t->is_paused = follow_is_full(t->stream->follow);
+	schedule_flush(t->stream);
+	t->is_paused = repl_sink_is_full(t->stream->sink);
 	return (!t->is_paused);
 }
 
@@ -178,11 +178,11 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {
-	struct topic_there *t = arg;
+	struct remote_topic *t = arg;
 
 	t->is_over = true;
 	if (status == BK_EBADREQ)
-		t->stream->java->is_over = true;
+		t->stream->bridge->is_over = true;
 }
 
 static void
@@ -200,11 +200,11 @@ static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
 
 /* Nothing of it is waited for any more. What was delivered comes again. */
 static void
-forget_sub(struct topic_there *t)
+forget_sub(struct remote_topic *t)
 {
-	struct owed *o;
+	struct unconfirmed *o;
 
-	STAILQ_FOREACH(o, &t->stream->owed, next)
+	STAILQ_FOREACH(o, &t->stream->unconfirmed, next)
 		if (o->topic == t)
 			o->topic = NULL;
 	bk_hub_sub_free(t->sub);
@@ -214,9 +214,9 @@ forget_sub(struct topic_there *t)
 }
 
 static void
-subscribe(struct topic_there *t)
+subscribe(struct remote_topic *t)
 {
-	struct java *j = t->stream->java;
+	struct hedwig_bridge *j = t->stream->bridge;
 	const struct bk_hub_sub_params p = {
 	    .topic = {t->name, t->len},
 	    .subscriber = bk_text_bytes(j->subscriber),
@@ -224,13 +224,13 @@ subscribe(struct topic_there *t)
 	    .force = true,
 	};
 
-	t->due = bk_clock_now() + AGAIN;
-	t->sub = bk_hub_subscribe(j->there, &p, &sub_events, t);
+	t->due = bk_clock_now() + RETRY_DELAY;
+	t->sub = bk_hub_subscribe(j->client, &p, &sub_events, t);
 }
 
 /* Names that ZooKeeper does not take end a hub of Apache's. */
 static bool
-is_harmless(struct bk_bytes name)
+is_valid_zk_name(struct bk_bytes name)
 {
 	char path[BK_PATH_MAX + 1] = "/";
 
@@ -242,12 +242,12 @@ is_harmless(struct bk_bytes name)
 }
 
 static void
-want(struct stream *s, struct bk_bytes name)
+add_topic(struct stream *s, struct bk_bytes name)
 {
-	struct topic_there *t;
+	struct remote_topic *t;
 
 	HASH_FIND(hh, s->topics, name.data, name.len, t);
-	if (t != NULL || !is_harmless(name) ||
+	if (t != NULL || !is_valid_zk_name(name) ||
 	    (t = calloc(1, sizeof(*t) + name.len)) == NULL)
 		return;
 	t->stream = s;
@@ -261,7 +261,7 @@ want(struct stream *s, struct bk_bytes name)
 }
 
 static void
-drop(struct topic_there *t)
+drop(struct remote_topic *t)
 {
 	forget_sub(t);
 	HASH_DELETE(hh, t->stream->topics, t);
@@ -270,16 +270,16 @@ drop(struct topic_there *t)
 
 /* Nobody here wants it any more: only then the subscription there ends. */
 static void
-leave(struct stream *s, struct bk_bytes name)
+remove_topic(struct stream *s, struct bk_bytes name)
 {
-	struct java *j = s->java;
-	struct topic_there *t;
+	struct hedwig_bridge *j = s->bridge;
+	struct remote_topic *t;
 
 	HASH_FIND(hh, s->topics, name.data, name.len, t);
 	if (t == NULL)
 		return;
 	drop(t);
-	(void)bk_hub_unsubscribe(j->there, name, bk_text_bytes(j->subscriber),
+	(void)bk_hub_unsubscribe(j->client, name, bk_text_bytes(j->subscriber),
 	    NULL, NULL);
 }
 
@@ -288,10 +288,11 @@ leave(struct stream *s, struct bk_bytes name)
 static void
 confirm(struct stream *s, uint64_t place)
 {
-	struct owed *o;
+	struct unconfirmed *o;
 
-	while ((o = STAILQ_FIRST(&s->owed)) != NULL && o->place <= place) {
-		STAILQ_REMOVE_HEAD(&s->owed, next);
+	while (
+	    (o = STAILQ_FIRST(&s->unconfirmed)) != NULL && o->place <= place) {
+		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		if (o->topic != NULL)
 			bk_hub_consume(o->topic->sub, o->id);
 		free(o);
@@ -302,12 +303,12 @@ static void
 on_send(void *arg, struct bk_hub_request *r)
 {
 	struct stream *s = arg;
-	struct bk_relay_item item;
-	struct bk_relay relay;
+	struct region_item item;
+	struct region_msg relay;
 	struct bk_cursor items;
 	uint64_t place;
 
-	if (bk_relay_decode(r->relay, &relay) != BK_OK)
+	if (region_msg_decode(r->relay, &relay) != BK_OK)
 		return;
 	place = (uint64_t)relay.ledger << 32 | relay.entry;
 	if (r->ask == BK_ASK_CONFIRM) {
@@ -315,28 +316,28 @@ on_send(void *arg, struct bk_hub_request *r)
 		return;
 	}
 	if (r->ask == BK_ASK_FOLLOW) {
-		s->is_asked = true;
+		s->follow_pending = true;
 		s->place = place == 0 ? UINT64_C(1) << 32 : place;
 	}
 	bk_cursor_init(&items, relay.items.data, relay.items.len);
-	while (bk_relay_item_next(&items, &item))
+	while (region_item_next(&items, &item))
 		if (item.gone)
-			leave(s, item.topic);
+			remove_topic(s, item.topic);
 		else
-			want(s, item.topic);
+			add_topic(s, item.topic);
 	s->number = relay.number;
-	say_soon(s);
+	schedule_flush(s);
 }
 
 static void
 clear(struct stream *s)
 {
-	struct topic_there *t, *next;
-	struct owed *o;
+	struct remote_topic *t, *next;
+	struct unconfirmed *o;
 
 	/* First, since each topic looks through all that is owed. */
-	while ((o = STAILQ_FIRST(&s->owed)) != NULL) {
-		STAILQ_REMOVE_HEAD(&s->owed, next);
+	while ((o = STAILQ_FIRST(&s->unconfirmed)) != NULL) {
+		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		free(o);
 	}
 	HASH_ITER(hh, s->topics, t, next)
@@ -351,26 +352,26 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 
 	(void)code;
 	(void)why;
-	s->follow = NULL;
+	s->sink = NULL;
 	s->due = bk_clock_now() + BK_SECOND;
 	clear(s);
 }
 
-static const struct follow_events follow_events = {on_send, on_ended};
+static const struct repl_sink_events repl_sink_events = {on_send, on_ended};
 
 /* The region. */
 
 static void
-look_after(struct stream *s, int64_t now)
+check_topics(struct stream *s, int64_t now)
 {
-	struct topic_there *t, *next;
+	struct remote_topic *t, *next;
 
 	HASH_ITER(hh, s->topics, t, next) {
 		if (t->is_over)
 			forget_sub(t);
 		if (t->sub == NULL && now >= t->due)
 			subscribe(t);
-		if (t->is_paused && !follow_is_full(s->follow)) {
+		if (t->is_paused && !repl_sink_is_full(s->sink)) {
 			t->is_paused = false;
 			bk_hub_sub_resume(t->sub);
 		}
@@ -378,7 +379,7 @@ look_after(struct stream *s, int64_t now)
 }
 
 void
-java_tick(struct java *j)
+bridge_tick(struct hedwig_bridge *j)
 {
 	int64_t now = bk_clock_now();
 	struct shard *ours;
@@ -388,19 +389,20 @@ java_tick(struct java *j)
 
 	for (i = 0; i < j->hub->region.nshards; i++) {
 		s = &j->streams[i];
-		if (s->follow != NULL)
-			look_after(s, now);
+		if (s->sink != NULL)
+			check_topics(s, now);
 		else if (now >= s->due &&
-		    own_find(j->hub->own, i, &ours, &address) == OWN_OURS)
-			s->follow =
-			    follow_new(ours, j->remote, &follow_events, s);
+		    ownership_find(j->hub->ownership, i, &ours, &address) ==
+			OWNER_SELF)
+			s->sink = repl_sink_new(ours, j->remote,
+			    &repl_sink_events, s);
 	}
 }
 
 static void
 on_trouble(void *arg, bool over, const char *what)
 {
-	struct java *j = arg;
+	struct hedwig_bridge *j = arg;
 
 	(void)strlcpy(j->trouble, over ? "" : what, sizeof(j->trouble));
 	if (over)
@@ -411,31 +413,31 @@ on_trouble(void *arg, bool over, const char *what)
 }
 
 static struct bk_hub *
-open_hubs(struct java *j)
+open_hubs(struct hedwig_bridge *j)
 {
 	static const struct bk_hub_events events = {.trouble = on_trouble};
 	char *all = strdup(j->remote->addresses), *rest = all;
 	const char *addresses[ADDRESSES_MAX];
 	struct bk_hub_config config = {
 	    .addresses = addresses,
-	    .patience = PATIENCE,
+	    .patience = NO_TIMEOUT,
 	    .trust = j->hub->trust,
 	};
-	struct bk_hub *there = NULL;
+	struct bk_hub *client = NULL;
 
 	while (
 	    all != NULL && config.naddresses < ADDRESSES_MAX && rest[0] != '\0')
 		addresses[config.naddresses++] = strsep(&rest, "\n");
 	if (all != NULL)
-		there = bk_hub_new(j->hub->session->loop, &config, &events, j);
+		client = bk_hub_new(j->hub->session->loop, &config, &events, j);
 	free(all);
-	return (there);
+	return (client);
 }
 
-struct java *
-java_new(struct hub *hub, struct remote *remote)
+struct hedwig_bridge *
+bridge_new(struct hub *hub, struct remote *remote)
 {
-	struct java *j = calloc(1, sizeof(*j));
+	struct hedwig_bridge *j = calloc(1, sizeof(*j));
 	uint8_t id[16];
 	uint32_t i;
 
@@ -449,52 +451,52 @@ java_new(struct hub *hub, struct remote *remote)
 	    strlen(remote->name), NULL, 0);
 	(void)sodium_bin2hex(j->instance, sizeof(j->instance), id, sizeof(id));
 	j->streams = calloc(hub->region.nshards, sizeof(*j->streams));
-	if (j->streams == NULL || (j->there = open_hubs(j)) == NULL) {
+	if (j->streams == NULL || (j->client = open_hubs(j)) == NULL) {
 		free(j->streams);
 		free(j);
 		return (NULL);
 	}
 	for (i = 0; i < hub->region.nshards; i++) {
-		j->streams[i].java = j;
-		STAILQ_INIT(&j->streams[i].owed);
+		j->streams[i].bridge = j;
+		STAILQ_INIT(&j->streams[i].unconfirmed);
 	}
 	return (j);
 }
 
 void
-java_free(struct java *j)
+bridge_free(struct hedwig_bridge *j)
 {
 	uint32_t i;
 
 	if (j == NULL)
 		return;
 	for (i = 0; i < j->hub->region.nshards; i++) {
-		bk_loop_later_cancel(j->hub->session->loop, say,
+		bk_loop_later_cancel(j->hub->session->loop, flush_stream,
 		    &j->streams[i]);
-		follow_free(j->streams[i].follow);
+		repl_sink_free(j->streams[i].sink);
 		clear(&j->streams[i]);
 	}
-	bk_hub_free(j->there);
+	bk_hub_free(j->client);
 	free(j->streams);
 	free(j);
 }
 
 const char *
-java_trouble(const struct java *j)
+bridge_problem(const struct hedwig_bridge *j)
 {
 	return (j->trouble);
 }
 
 bool
-java_is_over(const struct java *j)
+bridge_is_obsolete(const struct hedwig_bridge *j)
 {
 	return (j->is_over);
 }
 
 bool
-java_is_heard(const struct java *j, uint32_t shard)
+bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard)
 {
-	const struct follow *f = j->streams[shard].follow;
+	const struct repl_sink *f = j->streams[shard].sink;
 
-	return (f != NULL && follow_is_open(f) && j->trouble[0] == '\0');
+	return (f != NULL && repl_sink_is_open(f) && j->trouble[0] == '\0');
 }

@@ -4,25 +4,25 @@
  * our shards it looks like any other region (relay.h): a place in its log counts the
  * messages that came.
  */
-#ifndef HUB_JAVA_H
-#define HUB_JAVA_H
+#ifndef HUB_HEDWIG_BRIDGE_H
+#define HUB_HEDWIG_BRIDGE_H
 
 #include "hub-relay/core/hub.h"
 
-struct java;
+struct hedwig_bridge;
 struct remote;
 
 /* NULL when out of memory. */
-struct java *java_new(struct hub *hub, struct remote *remote);
+struct hedwig_bridge *bridge_new(struct hub *hub, struct remote *remote);
 /* Subscriptions there stay, for the next owners of our shards. NULL is fine. */
-void java_free(struct java *j);
+void bridge_free(struct hedwig_bridge *j);
 /* Some times a second: shards that are new begin, what failed is tried again. */
-void java_tick(struct java *j);
+void bridge_tick(struct hedwig_bridge *j);
 /* What is wrong, for people; "": nothing. */
-const char *java_trouble(const struct java *j);
+const char *bridge_problem(const struct hedwig_bridge *j);
 /* Whether hubs of ours have come in their place. */
-bool java_is_over(const struct java *j);
+bool bridge_is_obsolete(const struct hedwig_bridge *j);
 /* Whether this shard hears it. */
-bool java_is_heard(const struct java *j, uint32_t shard);
+bool bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard);
 
 #endif

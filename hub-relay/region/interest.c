@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AROUND 48 /* bytes of memory for each beside its name */
+#define OVERHEAD 48 /* bytes of memory for each beside its name */
 
-struct wish {
+struct wanted_topic {
 	uint64_t sent;
 	uint16_t len;
 	uint8_t name[];
@@ -17,7 +17,7 @@ struct wish {
 
 struct interest {
 	struct table table;
-	struct wish **wishes;
+	struct wanted_topic **topics;
 	uint32_t n;
 	uint32_t *unused; /* numbers */
 	uint32_t nunused;
@@ -28,7 +28,7 @@ static struct bk_bytes
 name_of(const void *owner, uint32_t number)
 {
 	const struct interest *in = owner;
-	const struct wish *w = in->wishes[number];
+	const struct wanted_topic *w = in->topics[number];
 
 	return ((struct bk_bytes){w->name, w->len});
 }
@@ -51,11 +51,11 @@ interest_new(const uint8_t key[16], size_t *taken)
 static void
 drop(struct interest *in, uint32_t number)
 {
-	if (in->wishes[number] == NULL)
+	if (in->topics[number] == NULL)
 		return;
-	*in->taken -= in->wishes[number]->len + AROUND;
-	free(in->wishes[number]);
-	in->wishes[number] = NULL;
+	*in->taken -= in->topics[number]->len + OVERHEAD;
+	free(in->topics[number]);
+	in->topics[number] = NULL;
 }
 
 void
@@ -65,7 +65,7 @@ interest_free(struct interest *in)
 		return;
 	for (uint32_t i = 0; i < in->n; i++)
 		drop(in, i);
-	free(in->wishes);
+	free(in->topics);
 	free(in->unused);
 	table_fini(&in->table);
 	free(in);
@@ -75,7 +75,7 @@ interest_free(struct interest *in)
 static int
 grow(struct interest *in)
 {
-	if (BK_ARRAY_GROW(in->wishes, in->n) == -1 ||
+	if (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
 	    BK_ARRAY_GROW(in->unused, in->n) == -1)
 		return (-1);
 	return (0);
@@ -86,21 +86,22 @@ interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 {
 	uint64_t *known = interest_find(in, topic);
 	uint32_t number;
-	struct wish *w;
+	struct wanted_topic *w;
 
 	if (known != NULL) {
 		*known = sent > *known ? sent : *known;
 		return (0);
 	}
 	if ((in->nunused == 0 && grow(in) == -1) ||
-	    (w = malloc(offsetof(struct wish, name) + topic.len)) == NULL)
+	    (w = malloc(offsetof(struct wanted_topic, name) + topic.len)) ==
+		NULL)
 		return (-1);
 	w->sent = sent;
 	w->len = (uint16_t)topic.len;
 	memcpy(w->name, topic.data, topic.len);
 	number = in->nunused > 0 ? in->unused[in->nunused - 1] : in->n;
-	in->wishes[number] = w;
-	*in->taken += topic.len + AROUND;
+	in->topics[number] = w;
+	*in->taken += topic.len + OVERHEAD;
 	if (table_add(&in->table, topic, number) == -1) {
 		drop(in, number);
 		return (-1);
@@ -129,5 +130,5 @@ interest_find(const struct interest *in, struct bk_bytes topic)
 {
 	uint32_t number = table_find(&in->table, topic);
 
-	return (number == TABLE_NONE ? NULL : &in->wishes[number]->sent);
+	return (number == TABLE_NONE ? NULL : &in->topics[number]->sent);
 }

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ASK_EVERY (2 * BK_SECOND)
+#define QUERY_INTERVAL (2 * BK_SECOND)
 #define SILENCE (30 * BK_SECOND)
 #define DIAL_LIMIT (10 * BK_SECOND)
 #define PAUSE_MIN (100 * BK_MS)
@@ -50,7 +50,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	k->heard = bk_clock_now();
 	k->failures = 0;
 	return (bk_hub_response_decode(payload, len, &r) == BK_OK &&
-	    links_answer(k, &r));
+	    links_receive(k, &r));
 }
 
 static void
@@ -68,17 +68,17 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 static const struct bk_conn_events events = {.frame = on_frame, .end = on_end};
 
 static void
-ask_owners(struct link *k, int64_t now)
+query_owners(struct link *k, int64_t now)
 {
-	const char *self = k->side->links->hub->region.name;
-	const struct bk_relay us = {
+	const char *self = k->rl->links->hub->region.name;
+	const struct region_msg us = {
 	    .region = {(const uint8_t *)self, strlen(self)}};
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
 	struct bk_buf relay;
 
-	k->asked = now;
+	k->queried = now;
 	bk_buf_init(&relay);
-	if (bk_relay_put(&us, &relay) == 0) {
+	if (region_msg_put(&us, &relay) == 0) {
 		r.relay =
 		    (struct bk_bytes){bk_buf_head(&relay), bk_buf_len(&relay)};
 		link_send(k, &r);
@@ -93,7 +93,7 @@ on_dialed(void *arg, int fd, int error)
 
 	k->dial = NULL;
 	if (error == 0) {
-		k->conn = bk_conn_new(k->side->links->hub->session->loop, fd,
+		k->conn = bk_conn_new(k->rl->links->hub->session->loop, fd,
 		    false, &config, &events, k);
 		if (k->conn == NULL) {
 			error = errno;
@@ -107,13 +107,13 @@ on_dialed(void *arg, int fd, int error)
 	bk_conn_secure(k->conn, &k->security);
 	k->is_wrong = k->is_refused = false;
 	k->heard = bk_clock_now();
-	ask_owners(k, k->heard);
+	query_owners(k, k->heard);
 }
 
 static void
 dial(struct link *k)
 {
-	struct bk_loop *loop = k->side->links->hub->session->loop;
+	struct bk_loop *loop = k->rl->links->hub->session->loop;
 	char host[256];
 	uint16_t port;
 
@@ -137,8 +137,8 @@ link_tick(struct link *k, int64_t now, bool wanted)
 		lost(k, NULL);
 	} else if (now - k->heard > SILENCE && !k->is_paused) {
 		lost(k, "does not answer");
-	} else if (now - k->asked >= ASK_EVERY) {
-		ask_owners(k, now);
+	} else if (now - k->queried >= QUERY_INTERVAL) {
+		query_owners(k, now);
 	}
 }
 
@@ -153,11 +153,11 @@ link_send(struct link *k, const struct bk_hub_request *r)
 }
 
 struct link *
-link_get(struct side *side, struct bk_bytes address)
+link_get(struct region_links *rl, struct bk_bytes address)
 {
 	struct link *k;
 
-	TAILQ_FOREACH(k, &side->hubs, next)
+	TAILQ_FOREACH(k, &rl->hubs, next)
 		if (strlen(k->address) == address.len &&
 		    memcmp(k->address, address.data, address.len) == 0)
 			return (k);
@@ -169,21 +169,21 @@ link_get(struct side *side, struct bk_bytes address)
 		free(k);
 		return (NULL);
 	}
-	k->side = side;
+	k->rl = rl;
 	k->security = (struct bk_security){
-	    .trust = side->links->hub->trust,
+	    .trust = rl->links->hub->trust,
 	    .envelope = &bk_hub_envelope,
-	    .name = side->remote->name,
+	    .name = rl->remote->name,
 	    .strict = true,
 	};
-	TAILQ_INSERT_TAIL(&side->hubs, k, next);
+	TAILQ_INSERT_TAIL(&rl->hubs, k, next);
 	return (k);
 }
 
 void
 link_free(struct link *k)
 {
-	TAILQ_REMOVE(&k->side->hubs, k, next);
+	TAILQ_REMOVE(&k->rl->hubs, k, next);
 	bk_dial_cancel(k->dial);
 	bk_conn_free(k->conn);
 	free(k->address);

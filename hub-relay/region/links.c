@@ -19,10 +19,10 @@
 #include <string.h>
 
 #define TICK (200 * BK_MS)
-#define AGAIN BK_SECOND          /* after "not now" */
-#define REFUSED (10 * BK_SECOND) /* after "no" */
+#define RETRY_DELAY BK_SECOND          /* after "not now" */
+#define REFUSED_DELAY (10 * BK_SECOND) /* after "no" */
 #define OLDER_MAX 5 /* then the region has begun anew, or was restored */
-#define FIRST_TURN (UINT64_C(1) << 20) /* peers.h has ids below that */
+#define FIRST_STREAM_ID (UINT64_C(1) << 20) /* peers.h has ids below that */
 #define SHARD_BITS 16
 
 /* Streams. */
@@ -38,13 +38,13 @@ on_send(void *arg, struct bk_hub_request *r)
 }
 
 static void
-not_followed(struct side *side, const struct link *k, const char *why)
+report_refusal(struct region_links *rl, const struct link *k, const char *why)
 {
-	(void)snprintf(side->why, sizeof(side->why), "%s (hub %s)", why,
+	(void)snprintf(rl->why, sizeof(rl->why), "%s (hub %s)", why,
 	    k->address);
-	bk_complain(&side->refused, bk_clock_now(), BK_LOG_ERROR,
+	bk_complain(&rl->refused, bk_clock_now(), BK_LOG_ERROR,
 	    "region %s: cannot replicate from that region: %s",
-	    side->remote->name, side->why);
+	    rl->remote->name, rl->why);
 }
 
 static void
@@ -53,37 +53,37 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 	struct stream *s = arg;
 	bool refused = code != BK_HUB_OK && code != BK_HUB_DOWN;
 
-	s->follow = NULL;
-	s->due = bk_clock_now() + (refused ? REFUSED : AGAIN);
+	s->sink = NULL;
+	s->due = bk_clock_now() + (refused ? REFUSED_DELAY : RETRY_DELAY);
 	if (refused)
-		not_followed(s->side, s->link, why);
+		report_refusal(s->rl, s->link, why);
 }
 
-static const struct follow_events events = {on_send, on_ended};
+static const struct repl_sink_events events = {on_send, on_ended};
 
 static void
 drop(struct stream *s)
 {
-	follow_free(s->follow);
-	s->follow = NULL;
+	repl_sink_free(s->sink);
+	s->sink = NULL;
 }
 
 static void
-look_after(struct stream *s, struct shard *ours, int64_t now)
+check_stream(struct stream *s, struct shard *ours, int64_t now)
 {
-	struct side *side = s->side;
-	uint32_t shard = (uint32_t)(s - side->streams);
+	struct region_links *rl = s->rl;
+	uint32_t shard = (uint32_t)(s - rl->streams);
 
-	if (s->follow != NULL && s->link != s->owner)
+	if (s->sink != NULL && s->link != s->owner)
 		drop(s);
-	if (s->follow != NULL || s->owner == NULL || s->owner->conn == NULL ||
+	if (s->sink != NULL || s->owner == NULL || s->owner->conn == NULL ||
 	    now < s->due)
 		return;
 	s->link = s->owner;
-	s->txn_id = side->links->turn++ << SHARD_BITS | shard;
-	s->follow = follow_new(ours, side->remote, &events, s);
-	if (s->follow == NULL)
-		s->due = now + AGAIN;
+	s->txn_id = rl->links->next_stream_id++ << SHARD_BITS | shard;
+	s->sink = repl_sink_new(ours, rl->remote, &events, s);
+	if (s->sink == NULL)
+		s->due = now + RETRY_DELAY;
 }
 
 /* Links. */
@@ -91,11 +91,11 @@ look_after(struct stream *s, struct shard *ours, int64_t now)
 /* One that is up, or that should be tried, if only to ask it who there is. At a
  * wrong address we stay only while there is no other to try. */
 static struct link *
-any(const struct side *side)
+pick_link(const struct region_links *rl)
 {
 	struct link *k, *best = NULL;
 
-	TAILQ_FOREACH(k, &side->hubs, next) {
+	TAILQ_FOREACH(k, &rl->hubs, next) {
 		if (k->dial != NULL || (k->conn != NULL && !k->is_wrong))
 			return (k);
 		if (best == NULL || k->due < best->due)
@@ -105,98 +105,101 @@ any(const struct side *side)
 }
 
 static void
-begin_java(struct side *side)
+start_bridge(struct region_links *rl)
 {
-	if (side->java != NULL)
+	if (rl->bridge != NULL)
 		return;
 	bk_log(BK_LOG_INFO,
 	    "region %s: runs Apache Hedwig; replicating through "
 	    "subscriptions",
-	    side->remote->name);
-	side->remote->is_apache = true;
-	side->java = java_new(side->links->hub, side->remote);
+	    rl->remote->name);
+	rl->remote->is_apache = true;
+	rl->bridge = bridge_new(rl->links->hub, rl->remote);
 }
 
 static void
-end_java(struct side *side)
+stop_bridge(struct region_links *rl)
 {
 	bk_log(BK_LOG_INFO,
 	    "region %s: no longer runs Apache Hedwig; switching to log "
 	    "replication",
-	    side->remote->name);
-	java_free(side->java);
-	side->java = NULL;
-	side->remote->is_apache = false;
+	    rl->remote->name);
+	bridge_free(rl->bridge);
+	rl->bridge = NULL;
+	rl->remote->is_apache = false;
 }
 
 static void
-side_tick(struct side *side, int64_t now)
+region_tick(struct region_links *rl, int64_t now)
 {
-	struct hub *hub = side->links->hub;
+	struct hub *hub = rl->links->hub;
 	struct shard *ours;
 	const char *address;
 	struct link *k, *one;
 	uint32_t i;
 
-	if (side->java != NULL && java_is_over(side->java))
-		end_java(side);
-	if (side->java != NULL) {
-		java_tick(side->java);
+	if (rl->bridge != NULL && bridge_is_obsolete(rl->bridge))
+		stop_bridge(rl);
+	if (rl->bridge != NULL) {
+		bridge_tick(rl->bridge);
 		return;
 	}
-	TAILQ_FOREACH(k, &side->hubs, next)
+	TAILQ_FOREACH(k, &rl->hubs, next)
 		k->shards = 0;
 	for (i = 0; i < hub->region.nshards; i++) {
-		if (own_find(hub->own, i, &ours, &address) != OWN_OURS)
+		if (ownership_find(hub->ownership, i, &ours, &address) !=
+		    OWNER_SELF)
 			continue;
-		if (side->streams[i].owner != NULL)
-			side->streams[i].owner->shards++;
-		look_after(&side->streams[i], ours, now);
+		if (rl->streams[i].owner != NULL)
+			rl->streams[i].owner->shards++;
+		check_stream(&rl->streams[i], ours, now);
 	}
-	one = any(side);
-	TAILQ_FOREACH(k, &side->hubs, next)
+	one = pick_link(rl);
+	TAILQ_FOREACH(k, &rl->hubs, next)
 		link_tick(k, now, k == one || k->shards > 0);
 }
 
 static void
-complain(struct side *side, const struct link *k, const char *why)
+complain(struct region_links *rl, const struct link *k, const char *why)
 {
-	if (side->java != NULL)
+	if (rl->bridge != NULL)
 		return;
-	(void)snprintf(side->why, sizeof(side->why), "%s: %s", k->address, why);
-	if (k->shards == 0 && any(side)->conn != NULL)
+	(void)snprintf(rl->why, sizeof(rl->why), "%s: %s", k->address, why);
+	if (k->shards == 0 && pick_link(rl)->conn != NULL)
 		return;
 	/* Another reason is told at once. */
-	if (strncmp(side->away_for, why, sizeof(side->away_for) - 1) != 0)
-		side->away = (struct bk_complaint){.last = 0};
-	(void)strlcpy(side->away_for, why, sizeof(side->away_for));
-	bk_complain(&side->away, bk_clock_now(), BK_LOG_WARNING,
-	    "region %s: %s", side->remote->name, side->why);
+	if (strncmp(rl->unreachable_reason, why,
+		sizeof(rl->unreachable_reason) - 1) != 0)
+		rl->unreachable = (struct bk_complaint){.last = 0};
+	(void)strlcpy(rl->unreachable_reason, why,
+	    sizeof(rl->unreachable_reason));
+	bk_complain(&rl->unreachable, bk_clock_now(), BK_LOG_WARNING,
+	    "region %s: %s", rl->remote->name, rl->why);
 }
 
 void
 links_down(struct link *k, const char *why)
 {
-	struct side *side = k->side;
+	struct region_links *rl = k->rl;
 	uint32_t i;
 
 	if (why != NULL)
-		complain(side, k, why);
-	for (i = 0; i < side->links->hub->region.nshards; i++)
-		if (side->streams[i].link == k)
-			drop(&side->streams[i]);
+		complain(rl, k, why);
+	for (i = 0; i < rl->links->hub->region.nshards; i++)
+		if (rl->streams[i].link == k)
+			drop(&rl->streams[i]);
 }
 
 /* Answers. */
 
 /* Why regions cannot follow each other, or NULL. */
 static const char *
-objection(const struct side *side, const struct bk_hub_owners *o)
+check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 {
-	const struct bk_region *self = &side->links->hub->region;
+	const struct bk_region *self = &rl->links->hub->region;
 
-	if (o->region.len != strlen(side->remote->name) ||
-	    memcmp(o->region.data, side->remote->name, o->region.len) != 0)
+	if (o->region.len != strlen(rl->remote->name) ||
+	    memcmp(o->region.data, rl->remote->name, o->region.len) != 0)
 		return ("the region there has another name");
 	if (o->nshards != self->nshards ||
 	    memcmp(o->key.data, self->key, sizeof(self->key)) != 0)
@@ -206,7 +209,7 @@ objection(const struct side *side, const struct bk_hub_owners *o)
 
 /* The hub of that index, or NULL. */
 static struct link *
-hub_at(struct side *side, struct bk_bytes hubs, uint16_t index)
+hub_at(struct region_links *rl, struct bk_bytes hubs, uint16_t index)
 {
 	const char *at = (const char *)hubs.data, *end = at + hubs.len, *line;
 
@@ -214,7 +217,7 @@ hub_at(struct side *side, struct bk_bytes hubs, uint16_t index)
 		if ((line = memchr(at, '\n', (size_t)(end - at))) == NULL)
 			return (NULL);
 		if (index-- == 0)
-			return (link_get(side,
+			return (link_get(rl,
 			    (struct bk_bytes){(const uint8_t *)at,
 				(size_t)(line - at)}));
 	}
@@ -224,10 +227,10 @@ hub_at(struct side *side, struct bk_bytes hubs, uint16_t index)
 static bool
 is_owner(const struct link *k)
 {
-	uint32_t i, n = k->side->links->hub->region.nshards;
+	uint32_t i, n = k->rl->links->hub->region.nshards;
 
 	for (i = 0; i < n; i++)
-		if (k->side->streams[i].owner == k)
+		if (k->rl->streams[i].owner == k)
 			return (true);
 	return (false);
 }
@@ -235,11 +238,11 @@ is_owner(const struct link *k)
 /* Hubs come and go over there, each with an address of its own. Those that the
  * operator named come back with the next tick. */
 static void
-forget_gone(struct side *side)
+drop_unused_links(struct region_links *rl)
 {
 	struct link *k, *next;
 
-	TAILQ_FOREACH_SAFE(k, &side->hubs, next, next)
+	TAILQ_FOREACH_SAFE(k, &rl->hubs, next, next)
 		if (k->conn == NULL && k->dial == NULL && !is_owner(k))
 			link_free(k);
 }
@@ -247,24 +250,24 @@ forget_gone(struct side *side)
 /* A hub that is still opening a shard does not name its owner, and the map has its
  * number already: what is missing comes later under the same. */
 static void
-learn(struct side *side, const struct bk_hub_owners *o)
+update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 {
-	bool is_new = o->version != side->version;
+	bool is_new = o->version != rl->version;
 	struct link *owner;
 	uint32_t i;
 
-	if (o->version < side->version && ++side->older < OLDER_MAX)
+	if (o->version < rl->version && ++rl->older < OLDER_MAX)
 		return;
-	side->older = 0;
-	side->version = o->version;
+	rl->older = 0;
+	rl->version = o->version;
 	for (i = 0; i < o->nshards; i++) {
 		owner =
-		    hub_at(side, o->hubs, bk_be16_get(o->owners.data + 2 * i));
+		    hub_at(rl, o->hubs, bk_be16_get(o->owners.data + 2 * i));
 		if (is_new || owner != NULL)
-			side->streams[i].owner = owner;
+			rl->streams[i].owner = owner;
 	}
 	if (is_new)
-		forget_gone(side);
+		drop_unused_links(rl);
 }
 
 /* Apache's hubs do not know the question. */
@@ -276,14 +279,14 @@ is_apache(const struct bk_hub_response *r)
 }
 
 static bool
-take_owners(struct link *k, const struct bk_hub_response *r)
+receive_owners(struct link *k, const struct bk_hub_response *r)
 {
-	struct side *side = k->side;
+	struct region_links *rl = k->rl;
 	struct bk_hub_owners o;
-	const char *no;
+	const char *error;
 
 	if (is_apache(r)) {
-		begin_java(side);
+		start_bridge(rl);
 		return (false); /* of no use any more */
 	}
 	k->is_refused = r->forbidden;
@@ -291,33 +294,33 @@ take_owners(struct link *k, const struct bk_hub_response *r)
 		return (!k->is_refused);
 	if (bk_hub_owners_decode(r->answer, &o) != BK_OK)
 		return (false);
-	no = objection(side, &o);
-	k->is_wrong = no != NULL;
-	if (no == NULL) {
-		learn(side, &o);
+	error = check_region(rl, &o);
+	k->is_wrong = error != NULL;
+	if (error == NULL) {
+		update_owners(rl, &o);
 		return (true);
 	}
-	k->due = bk_clock_now() + REFUSED;
-	not_followed(side, k, no);
+	k->due = bk_clock_now() + REFUSED_DELAY;
+	report_refusal(rl, k, error);
 	return (true);
 }
 
 bool
-links_answer(struct link *k, const struct bk_hub_response *r)
+links_receive(struct link *k, const struct bk_hub_response *r)
 {
-	struct side *side = k->side;
+	struct region_links *rl = k->rl;
 	uint32_t shard = r->txn_id & ((1U << SHARD_BITS) - 1);
 	struct stream *s;
 
 	if (r->txn_id == 0)
-		return (take_owners(k, r));
-	if (shard >= side->links->hub->region.nshards)
+		return (receive_owners(k, r));
+	if (shard >= rl->links->hub->region.nshards)
 		return (true);
-	s = &side->streams[shard];
-	if (s->follow == NULL || s->txn_id != r->txn_id ||
-	    !follow_answer(s->follow, r))
+	s = &rl->streams[shard];
+	if (s->sink == NULL || s->txn_id != r->txn_id ||
+	    !repl_sink_receive(s->sink, r))
 		return (true); /* of a former one, or the last of this */
-	if (follow_is_full(s->follow) && !k->is_paused) {
+	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;
 		bk_conn_pause(k->conn, true);
 	}
@@ -325,13 +328,13 @@ links_answer(struct link *k, const struct bk_hub_response *r)
 }
 
 void
-links_room(struct links *l)
+links_resume(struct links *l)
 {
-	struct side *side;
+	struct region_links *rl;
 	struct link *k;
 
-	LIST_FOREACH(side, &l->sides, next)
-		TAILQ_FOREACH(k, &side->hubs, next)
+	LIST_FOREACH(rl, &l->regions, next)
+		TAILQ_FOREACH(k, &rl->hubs, next)
 			if (k->is_paused) {
 				k->is_paused = false;
 				k->heard = bk_clock_now();
@@ -342,75 +345,73 @@ links_room(struct links *l)
 /* Regions come and go. */
 
 static void
-side_free(struct side *side)
+region_links_free(struct region_links *rl)
 {
 	uint32_t i;
 
-	java_free(side->java);
-	for (i = 0; i < side->links->hub->region.nshards; i++)
-		drop(&side->streams[i]);
-	while (!TAILQ_EMPTY(&side->hubs))
-		link_free(TAILQ_FIRST(&side->hubs));
-	LIST_REMOVE(side, next);
-	free(side->streams);
-	free(side->addresses);
-	free(side);
+	bridge_free(rl->bridge);
+	for (i = 0; i < rl->links->hub->region.nshards; i++)
+		drop(&rl->streams[i]);
+	while (!TAILQ_EMPTY(&rl->hubs))
+		link_free(TAILQ_FIRST(&rl->hubs));
+	LIST_REMOVE(rl, next);
+	free(rl->streams);
+	free(rl->addresses);
+	free(rl);
 }
 
-static struct side *
-side_of(const struct links *l, const struct remote *remote)
+static struct region_links *
+region_links_find(const struct links *l, const struct remote *remote)
 {
-	struct side *side;
+	struct region_links *rl;
 
-	LIST_FOREACH(side, &l->sides, next)
-		if (side->remote == remote)
+	LIST_FOREACH(rl, &l->regions, next)
+		if (rl->remote == remote)
 			break;
-	return (side);
+	return (rl);
 }
 
 /* NULL when out of memory: at the next tick, then. */
-static struct side *
-side_new(struct links *l, struct remote *remote)
+static struct region_links *
+region_links_new(struct links *l, struct remote *remote)
 {
-	struct side *side = calloc(1, sizeof(*side));
+	struct region_links *rl = calloc(1, sizeof(*rl));
 	uint32_t i, n = l->hub->region.nshards;
 
-	if (side == NULL ||
-	    (side->addresses = strdup(remote->addresses)) == NULL ||
-	    (side->streams = calloc(n, sizeof(*side->streams))) == NULL) {
-		if (side != NULL)
-			free(side->addresses);
-		free(side);
+	if (rl == NULL || (rl->addresses = strdup(remote->addresses)) == NULL ||
+	    (rl->streams = calloc(n, sizeof(*rl->streams))) == NULL) {
+		if (rl != NULL)
+			free(rl->addresses);
+		free(rl);
 		return (NULL);
 	}
 	for (i = 0; i < n; i++)
-		side->streams[i].side = side;
-	side->links = l;
-	side->remote = remote;
+		rl->streams[i].rl = rl;
+	rl->links = l;
+	rl->remote = remote;
 	remote->is_apache = false; /* until it says so */
-	TAILQ_INIT(&side->hubs);
-	(void)strlcpy(side->why, "not reached yet", sizeof(side->why));
-	LIST_INSERT_HEAD(&l->sides, side, next);
-	return (side);
+	TAILQ_INIT(&rl->hubs);
+	(void)strlcpy(rl->why, "not reached yet", sizeof(rl->why));
+	LIST_INSERT_HEAD(&l->regions, rl, next);
+	return (rl);
 }
 
 static void
-know_addresses(struct side *side)
+add_configured_links(struct region_links *rl)
 {
-	const char *at = side->remote->addresses;
+	const char *at = rl->remote->addresses;
 	size_t len;
 
 	for (; (len = strcspn(at, "\n")) > 0; at += len + 1)
-		(void)link_get(side,
-		    (struct bk_bytes){(const uint8_t *)at, len});
+		(void)link_get(rl, (struct bk_bytes){(const uint8_t *)at, len});
 }
 
 /* Whether the operator still means these hubs. */
 static bool
-is_meant(const struct side *side)
+is_current(const struct region_links *rl)
 {
-	return (side->remote->is_named &&
-	    strcmp(side->addresses, side->remote->addresses) == 0);
+	return (rl->remote->is_configured &&
+	    strcmp(rl->addresses, rl->remote->addresses) == 0);
 }
 
 static void
@@ -418,20 +419,20 @@ tick(void *arg)
 {
 	struct links *l = arg;
 	struct remote *remote;
-	struct side *side;
+	struct region_links *rl;
 
 	LIST_FOREACH(remote, &l->hub->remotes->all, next) {
-		side = side_of(l, remote);
-		if (side != NULL && !is_meant(side)) {
-			side_free(side);
-			side = NULL;
+		rl = region_links_find(l, remote);
+		if (rl != NULL && !is_current(rl)) {
+			region_links_free(rl);
+			rl = NULL;
 		}
-		if (side == NULL && remote->is_named)
-			side = side_new(l, remote);
-		if (side == NULL)
+		if (rl == NULL && remote->is_configured)
+			rl = region_links_new(l, remote);
+		if (rl == NULL)
 			continue;
-		know_addresses(side);
-		side_tick(side, bk_clock_now());
+		add_configured_links(rl);
+		region_tick(rl, bk_clock_now());
 	}
 	bk_timer_set(l->timer, TICK);
 }
@@ -444,8 +445,8 @@ links_new(struct hub *hub)
 	if (l == NULL)
 		return (NULL);
 	l->hub = hub;
-	l->turn = FIRST_TURN;
-	LIST_INIT(&l->sides);
+	l->next_stream_id = FIRST_STREAM_ID;
+	LIST_INIT(&l->regions);
 	if ((l->timer = bk_timer_new(hub->session->loop, tick, l)) == NULL) {
 		free(l);
 		return (NULL);
@@ -459,8 +460,8 @@ links_free(struct links *l)
 {
 	if (l == NULL)
 		return;
-	while (!LIST_EMPTY(&l->sides))
-		side_free(LIST_FIRST(&l->sides));
+	while (!LIST_EMPTY(&l->regions))
+		region_links_free(LIST_FIRST(&l->regions));
 	bk_timer_free(l->timer);
 	free(l);
 }
@@ -468,36 +469,37 @@ links_free(struct links *l)
 /* Figures. */
 
 static void
-count(const struct side *side, struct bk_relay_state *state)
+count(const struct region_links *rl, struct region_status *state)
 {
-	struct hub *hub = side->links->hub;
+	struct hub *hub = rl->links->hub;
 	struct shard *ours;
 	const char *address;
 	int64_t lag;
 	uint32_t i;
 
 	for (i = 0; i < hub->region.nshards; i++) {
-		if (own_find(hub->own, i, &ours, &address) != OWN_OURS)
+		if (ownership_find(hub->ownership, i, &ours, &address) !=
+		    OWNER_SELF)
 			continue;
 		state->shards++;
-		state->followed += side->java != NULL ?
-		    java_is_heard(side->java, i) :
-		    side->streams[i].follow != NULL &&
-			follow_is_open(side->streams[i].follow);
-		lag = replication_lag_ms(ours, side->remote->name);
+		state->followed += rl->bridge != NULL ?
+		    bridge_is_receiving(rl->bridge, i) :
+		    rl->streams[i].sink != NULL &&
+			repl_sink_is_open(rl->streams[i].sink);
+		lag = replication_lag_ms(ours, rl->remote->name);
 		if (lag > state->lag_ms)
 			state->lag_ms = lag;
 	}
 }
 
 int
-links_states(const struct links *l, struct bk_buf *out)
+links_put_status(const struct links *l, struct bk_buf *out)
 {
-	const struct side *side;
+	const struct region_links *rl;
 
-	LIST_FOREACH(side, &l->sides, next) {
-		const struct remote *r = side->remote;
-		struct bk_relay_state state = {
+	LIST_FOREACH(rl, &l->regions, next) {
+		const struct remote *r = rl->remote;
+		struct region_status state = {
 		    .name = {(const uint8_t *)r->name, strlen(r->name)},
 		    .received = r->received,
 		    .repeated = r->repeated,
@@ -505,16 +507,16 @@ links_states(const struct links *l, struct bk_buf *out)
 		    .lost = r->lost,
 		};
 		const char *how =
-		    side->java != NULL ? java_trouble(side->java) : side->why;
+		    rl->bridge != NULL ? bridge_problem(rl->bridge) : rl->why;
 
-		count(side, &state);
+		count(rl, &state);
 		if (state.followed == state.shards)
 			how = "up";
 		else if (how[0] == '\0')
 			how = "not reached yet";
 		state.state =
 		    (struct bk_bytes){(const uint8_t *)how, strlen(how)};
-		if (bk_relay_state_put(&state, out) == -1)
+		if (region_status_put(&state, out) == -1)
 			return (-1);
 	}
 	return (0);

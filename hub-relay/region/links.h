@@ -15,8 +15,8 @@ struct links *links_new(struct hub *hub);
 /* Before the shards. NULL is fine. */
 void links_free(struct links *l);
 /* Shards take more records. */
-void links_room(struct links *l);
+void links_resume(struct links *l);
 /* The answer to BK_ASK_REGIONS, appended; 0, or -1 when out of memory. */
-int links_states(const struct links *l, struct bk_buf *out);
+int links_put_status(const struct links *l, struct bk_buf *out);
 
 #endif

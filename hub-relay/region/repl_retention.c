@@ -26,9 +26,9 @@ put(void *arg, const struct record *r)
 
 /* Tell the log how it is with a region; later, while nothing can be stored. */
 void
-hold_log(struct replication *rp, struct far_region *f)
+repl_log_region(struct replication *rp, struct region_state *f)
 {
-	if (shard_is_stuck(rp->shard)) {
+	if (shard_is_read_only(rp->shard)) {
 		f->is_dirty = true;
 		return;
 	}
@@ -39,14 +39,14 @@ hold_log(struct replication *rp, struct far_region *f)
 
 /* A message is published here: its record comes next. */
 void
-hold_publish(void *arg)
+repl_retention_publish(void *arg)
 {
 	struct replication *rp = arg;
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rp->regions.all, next)
 		if (!f->is_logged)
-			hold_log(rp, f);
+			repl_log_region(rp, f);
 	rp->newest_pending = log_tickets(rp->log) + 1;
 	if (rp->oldest_pending == 0)
 		rp->oldest_pending = rp->newest_pending;
@@ -54,7 +54,7 @@ hold_publish(void *arg)
 }
 
 void
-hold_stored(struct replication *rp, uint64_t ticket)
+repl_retention_stored(struct replication *rp, uint64_t ticket)
 {
 	if (rp->oldest_pending == 0 || rp->oldest_pending > ticket)
 		return;
@@ -64,20 +64,20 @@ hold_stored(struct replication *rp, uint64_t ticket)
 
 /* A message that was published here is met in replay. */
 void
-hold_replayed(struct replication *rp, struct bk_shard_place place,
+repl_retention_replayed(struct replication *rp, struct bk_shard_place place,
     int64_t time_ms)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	rp->published = place;
 	rp->npublished++;
 	LIST_FOREACH(f, &rp->regions.all, next)
-		if (f->behind_ms == 0 && place_compare(f->held, place) < 0)
+		if (f->behind_ms == 0 && pos_compare(f->confirmed, place) < 0)
 			f->behind_ms = time_ms;
 }
 
 static struct remote *
-find(const struct replication *rp, const struct far_region *f)
+find(const struct replication *rp, const struct region_state *f)
 {
 	return (rp->hub->remotes != NULL ?
 		remotes_find(rp->hub->remotes, bk_text_bytes(f->name)) :
@@ -86,7 +86,7 @@ find(const struct replication *rp, const struct far_region *f)
 
 /* It has subscriptions here, which keep what it needs. */
 static bool
-is_apache(const struct replication *rp, const struct far_region *f)
+is_apache(const struct replication *rp, const struct region_state *f)
 {
 	const struct remote *r = find(rp, f);
 
@@ -95,62 +95,63 @@ is_apache(const struct replication *rp, const struct far_region *f)
 
 /* A region for which something is kept. */
 static struct remote *
-named(const struct replication *rp, const struct far_region *f)
+retained_remote(const struct replication *rp, const struct region_state *f)
 {
 	return (is_apache(rp, f) ? NULL : find(rp, f));
 }
 
 bool
-hold_lacks(const struct replication *rp, const struct far_region *f)
+repl_is_lagging(const struct replication *rp, const struct region_state *f)
 {
-	return (place_compare(f->held, rp->published) < 0);
+	return (pos_compare(f->confirmed, rp->published) < 0);
 }
 
 struct bk_shard_place
-hold_floor(void *arg)
+repl_retention_floor(void *arg)
 {
 	const struct replication *rp = arg;
 	struct bk_shard_place floor = RETAIN_NOTHING;
-	const struct far_region *f;
+	const struct region_state *f;
 
 	LIST_FOREACH(f, &rp->regions.all, next)
-		if (place_compare(f->held, floor) < 0 && hold_lacks(rp, f) &&
-		    named(rp, f) != NULL)
-			floor = f->held;
+		if (pos_compare(f->confirmed, floor) < 0 &&
+		    repl_is_lagging(rp, f) && retained_remote(rp, f) != NULL)
+			floor = f->confirmed;
 	return (floor);
 }
 
 void
-hold_confirm(struct replication *rp, struct far_region *f,
+repl_retention_confirm(struct replication *rp, struct region_state *f,
     struct bk_shard_place place)
 {
-	bool turned = place.ledger > f->held.ledger;
+	bool turned = place.ledger > f->confirmed.ledger;
 
-	if (place_compare(f->held, place) >= 0)
+	if (pos_compare(f->confirmed, place) >= 0)
 		return;
-	f->held = place;
+	f->confirmed = place;
 	f->is_dirty = true;
 	f->behind_ms = 0;
 	if (turned && f->is_logged)
-		hold_log(rp, f);
+		repl_log_region(rp, f);
 }
 
 /* Whether it is away for longer than anything is kept for it. */
 static bool
-is_too_far(const struct replication *rp, const struct far_region *f,
+exceeds_limits(const struct replication *rp, const struct region_state *f,
     int64_t now_ms)
 {
 	const struct remotes *rs = rp->hub->remotes;
-	uint64_t ledgers = claim_at(rp->claim)->next - f->held.ledger;
+	uint64_t ledgers = claim_at(rp->claim)->next - f->confirmed.ledger;
 	size_t size =
-	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER;
+	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER_SIZE;
 
 	return ((rs->keep_ms != 0 && now_ms - f->behind_ms > rs->keep_ms) ||
 	    (rs->keep_bytes != 0 && ledgers * size > rs->keep_bytes));
 }
 
 static void
-let_go(struct replication *rp, struct far_region *f, struct remote *remote)
+drop_backlog(struct replication *rp, struct region_state *f,
+    struct remote *remote)
 {
 	uint64_t lost = rp->npublished - f->mark;
 
@@ -160,40 +161,40 @@ let_go(struct replication *rp, struct far_region *f, struct remote *remote)
 	    "will not be sent to that region",
 	    f->name, claim_shard(rp->claim), lost);
 	remote->lost += lost;
-	f->held = rp->marks->head;
+	f->confirmed = rp->marks->head;
 	f->behind_ms = 0;
-	hold_log(rp, f);
+	repl_log_region(rp, f);
 }
 
 static void
-look_after(struct replication *rp, struct far_region *f, int64_t now_ms)
+check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 {
-	struct remote *remote = named(rp, f);
+	struct remote *remote = retained_remote(rp, f);
 
-	if (is_apache(rp, f) && hold_lacks(rp, f)) {
-		f->held = rp->marks->head;
+	if (is_apache(rp, f) && repl_is_lagging(rp, f)) {
+		f->confirmed = rp->marks->head;
 		f->is_dirty = true;
 	}
-	if (remote == NULL || !hold_lacks(rp, f)) {
+	if (remote == NULL || !repl_is_lagging(rp, f)) {
 		f->behind_ms = 0;
 		f->mark = rp->npublished;
 	} else if (f->behind_ms == 0) {
 		f->behind_ms = now_ms;
-	} else if (is_too_far(rp, f, now_ms)) {
-		let_go(rp, f, remote);
+	} else if (exceeds_limits(rp, f, now_ms)) {
+		drop_backlog(rp, f, remote);
 	}
 	if (f->is_dirty && rp->ticks % SAVE_TICKS == 0) {
 		f->is_dirty = false;
 		if (f->is_logged)
-			hold_log(rp, f);
+			repl_log_region(rp, f);
 	}
 }
 
 void
-hold_tick(struct replication *rp)
+repl_retention_tick(struct replication *rp)
 {
 	const struct remote *remote;
-	struct far_region *f;
+	struct region_state *f;
 	struct bk_bytes name;
 
 	if (rp->hub->remotes == NULL)
@@ -201,22 +202,22 @@ hold_tick(struct replication *rp)
 	LIST_FOREACH(remote, &rp->hub->remotes->all, next) {
 		name = (struct bk_bytes){(const uint8_t *)remote->name,
 		    strlen(remote->name)};
-		if (!remote->is_named || regions_find(&rp->regions, name))
+		if (!remote->is_configured || regions_find(&rp->regions, name))
 			continue;
 		if ((f = regions_add(&rp->regions, name)) != NULL)
-			f->held = rp->marks->head;
+			f->confirmed = rp->marks->head;
 	}
 	rp->ticks++;
 	LIST_FOREACH(f, &rp->regions.all, next)
-		look_after(rp, f, shard_clock_ms(rp->shard));
+		check_region(rp, f, shard_clock_ms(rp->shard));
 }
 
 /* Behind the last piece of a snapshot, which does not count without it. */
 int
-hold_save(void *arg)
+repl_retention_save(void *arg)
 {
 	struct replication *rp = arg;
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rp->regions.all, next)
 		if (f->is_logged &&
@@ -231,11 +232,12 @@ int64_t
 replication_lag_ms(const struct shard *shard, const char *region)
 {
 	const struct replication *rp = shard_observer_state(shard);
-	const struct far_region *f = regions_find(&rp->regions,
+	const struct region_state *f = regions_find(&rp->regions,
 	    (struct bk_bytes){(const uint8_t *)region, strlen(region)});
 	int64_t lag;
 
-	if (f == NULL || named(rp, f) == NULL || !hold_lacks(rp, f))
+	if (f == NULL || retained_remote(rp, f) == NULL ||
+	    !repl_is_lagging(rp, f))
 		return (0);
 	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(rp->shard) - f->behind_ms;
 	return (lag < 1 ? 1 : lag); /* it is not 0 */

@@ -2,7 +2,7 @@
  * repl_sink.c - the messages of another region into the log.
  *
  * There are two places in the log over there: all up to heard was said; all up to
- * far_region.from is in our log, and is where the next owner goes on. The second is
+ * region_state.from is in our log, and is where the next owner goes on. The second is
  * behind the first while the other side does not know yet of a topic that is
  * wanted: it will read its log once more from where we were when we wanted it.
  */
@@ -20,18 +20,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PART ((size_t)64 << 10) /* bytes of an INTEREST, about */
+#define CHUNK_SIZE ((size_t)64 << 10) /* bytes of an INTEREST, about */
 
-struct follow {
-	LIST_ENTRY(follow) next;
+struct repl_sink {
+	LIST_ENTRY(repl_sink) next;
 	struct replication *rp;
 	struct remote *remote;
-	struct far_region *region;
-	const struct follow_events *events;
+	struct region_state *region;
+	const struct repl_sink_events *events;
 	void *arg;
 	bool is_open;     /* the other side has said yes */
 	bool is_new_term; /* our log does not know of it yet */
-	struct bk_shard_place heard;
+	struct bk_shard_place received;
 
 	/* INTEREST: one is sent at a time; what changes meanwhile goes with the
 	 * next. */
@@ -44,7 +44,7 @@ struct follow {
 };
 
 static void
-release(struct follow *f)
+release(struct repl_sink *f)
 {
 	LIST_REMOVE(f, next);
 	bk_buf_fini(&f->wanted);
@@ -53,9 +53,9 @@ release(struct follow *f)
 
 /* why may be in what is freed. */
 static void
-end(struct follow *f, enum bk_hub_code code, const char *why)
+end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 {
-	const struct follow_events *events = f->events;
+	const struct repl_sink_events *events = f->events;
 	void *arg = f->arg;
 
 	release(f);
@@ -65,7 +65,8 @@ end(struct follow *f, enum bk_hub_code code, const char *why)
 /* Asking. */
 
 static void
-request(struct follow *f, enum bk_hub_ask what, const struct bk_relay *relay)
+send_request(struct repl_sink *f, enum bk_hub_ask what,
+    const struct region_msg *relay)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .ask = what,
@@ -73,7 +74,7 @@ request(struct follow *f, enum bk_hub_ask what, const struct bk_relay *relay)
 	struct bk_buf *out = &f->rp->scratch;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if (bk_relay_put(relay, out) == -1) {
+	if (region_msg_put(relay, out) == -1) {
 		shard_fail(f->rp->shard, BK_ENOMEM);
 		return;
 	}
@@ -83,23 +84,24 @@ request(struct follow *f, enum bk_hub_ask what, const struct bk_relay *relay)
 
 /* How much of what is gathered goes into one INTEREST: whole items. */
 static size_t
-part(const struct bk_buf *wanted)
+chunk_size(const struct bk_buf *wanted)
 {
 	const uint8_t *start = bk_buf_head(wanted);
-	struct bk_relay_item item;
+	struct region_item item;
 	struct bk_cursor c;
 
 	bk_cursor_init(&c, start, bk_buf_len(wanted));
-	while ((size_t)(c.p - start) < PART && bk_relay_item_next(&c, &item))
+	while (
+	    (size_t)(c.p - start) < CHUNK_SIZE && region_item_next(&c, &item))
 		continue;
 	return ((size_t)(c.p - start));
 }
 
 /* Send what is gathered. */
 static void
-ask_interest(struct follow *f)
+send_interest(struct repl_sink *f)
 {
-	struct bk_relay relay = {
+	struct region_msg relay = {
 	    .ledger = f->wanted_at.ledger,
 	    .entry = f->wanted_at.entry,
 	    .number = ++f->number,
@@ -107,9 +109,9 @@ ask_interest(struct follow *f)
 
 	do {
 		relay.items = (struct bk_bytes){bk_buf_head(&f->wanted),
-		    part(&f->wanted)};
+		    chunk_size(&f->wanted)};
 		relay.more = relay.items.len < bk_buf_len(&f->wanted);
-		request(f, BK_ASK_INTEREST, &relay);
+		send_request(f, BK_ASK_INTEREST, &relay);
 		bk_buf_consume(&f->wanted, relay.items.len);
 	} while (relay.more);
 	f->is_sent = true;
@@ -117,46 +119,46 @@ ask_interest(struct follow *f)
 }
 
 static void
-put_interest(struct follow *f, uint32_t topic, bool wanted)
+put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 {
-	const struct bk_relay_item item = {
+	const struct region_item item = {
 	    .topic = topics_name(f->rp->topics, topic),
 	    .last = region_last(f->region, topic),
 	    .gone = !wanted,
 	};
 
 	if (bk_buf_len(&f->wanted) == 0)
-		f->wanted_at = f->heard;
-	if (bk_relay_item_put(&item, &f->wanted) == -1)
+		f->wanted_at = f->received;
+	if (region_item_put(&item, &f->wanted) == -1)
 		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
 /* All that is wanted. */
 static void
-begin(struct follow *f)
+send_all_interest(struct repl_sink *f)
 {
 	const struct topics *topics = f->rp->topics;
 	uint32_t i = topics_next(topics, 0);
 
-	f->wanted_at = f->heard;
+	f->wanted_at = f->received;
 	for (; i != TOPIC_NONE; i = topics_next(topics, i + 1))
 		if (shard_has_local_subscribers(f->rp->shard, i))
 			put_interest(f, i, true);
-	ask_interest(f);
+	send_interest(f);
 }
 
-struct follow *
-follow_new(struct shard *shard, struct remote *remote,
-    const struct follow_events *events, void *arg)
+struct repl_sink *
+repl_sink_new(struct shard *shard, struct remote *remote,
+    const struct repl_sink_events *events, void *arg)
 {
 	struct replication *rp = shard_observer_state(shard);
 	const struct bk_region *self = &rp->hub->region;
-	struct follow *f;
+	struct repl_sink *f;
 
-	if (!shard_is_serving(rp->shard) || shard_is_stuck(rp->shard) ||
+	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	hold_tick(rp); /* it may have been named just now */
+	repl_retention_tick(rp); /* it may have been named just now */
 	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {
 		free(f);
@@ -166,9 +168,9 @@ follow_new(struct shard *shard, struct remote *remote,
 	f->remote = remote;
 	f->events = events;
 	f->arg = arg;
-	LIST_INSERT_HEAD(&rp->follows, f, next);
-	request(f, BK_ASK_FOLLOW,
-	    &(struct bk_relay){
+	LIST_INSERT_HEAD(&rp->sinks, f, next);
+	send_request(f, BK_ASK_FOLLOW,
+	    &(struct region_msg){
 		.region = bk_text_bytes(self->name),
 		.instance = bk_text_bytes(self->instance),
 		.key = {self->key, sizeof(self->key)},
@@ -187,7 +189,7 @@ follow_new(struct shard *shard, struct remote *remote,
 
 /* The stream is to begin here. */
 static bool
-opened(struct follow *f, const struct bk_relay *r)
+handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
 	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
 	    r->instance.len != sizeof(f->region->instance) - 1) {
@@ -200,7 +202,7 @@ opened(struct follow *f, const struct bk_relay *r)
 	f->region->owner = r->owner;
 	if (!bk_bytes_equal(bk_text_bytes(f->region->instance), r->instance)) {
 		region_renew(f->region, r->instance);
-		hold_log(f->rp, f->region);
+		repl_log_region(f->rp, f->region);
 		f->is_new_term = false;
 	}
 	if (r->more)
@@ -210,14 +212,14 @@ opened(struct follow *f, const struct bk_relay *r)
 		    "be missing here",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
-	f->heard = (struct bk_shard_place){r->ledger, r->entry};
-	begin(f);
+	f->received = (struct bk_shard_place){r->ledger, r->entry};
+	send_all_interest(f);
 	return (true);
 }
 
 /* 0, or -1 when out of memory. */
 static int
-store(struct follow *f, const struct bk_relay_item *item)
+store(struct repl_sink *f, const struct region_item *item)
 {
 	struct replication *rp = f->rp;
 	uint32_t topic = topics_find(rp->topics, item->topic);
@@ -241,7 +243,7 @@ store(struct follow *f, const struct bk_relay_item *item)
 		return (0);
 	}
 	if (!shard_has_local_subscribers(rp->shard, topic)) {
-		if (bk_buf_len(&f->wanted) < PART)
+		if (bk_buf_len(&f->wanted) < CHUNK_SIZE)
 			put_interest(f, topic, false);
 		return (0);
 	}
@@ -251,14 +253,14 @@ store(struct follow *f, const struct bk_relay_item *item)
 		return (0);
 	}
 	if (f->is_new_term) {
-		hold_log(rp, f->region);
+		repl_log_region(rp, f->region);
 		f->is_new_term = false;
 	}
 	r.number = m.id;
 	if (f->region->newest_ms < m.time_ms)
 		f->region->newest_ms = m.time_ms;
 	f->remote->received++;
-	return (region_note(f->region, topic, m.id) == -1 ||
+	return (region_record(f->region, topic, m.id) == -1 ||
 		    shard_put_message(rp->shard, &r, &m) == -1 ?
 		-1 :
 		0);
@@ -266,7 +268,7 @@ store(struct follow *f, const struct bk_relay_item *item)
 
 /* The other region cannot know which topics the lost entries belonged to. */
 static void
-report_gap(const struct follow *f)
+report_gap(const struct repl_sink *f)
 {
 	char why[200];
 
@@ -279,13 +281,13 @@ report_gap(const struct follow *f)
 
 /* False when it makes no sense. */
 static bool
-heard(struct follow *f, const struct bk_relay *r)
+receive_items(struct repl_sink *f, const struct region_msg *r)
 {
-	struct bk_relay_item item;
+	struct region_item item;
 	struct bk_cursor items;
 
 	bk_cursor_init(&items, r->items.data, r->items.len);
-	while (bk_relay_item_next(&items, &item))
+	while (region_item_next(&items, &item))
 		if (store(f, &item) == -1) {
 			shard_fail(f->rp->shard, BK_ENOMEM);
 			return (true);
@@ -296,18 +298,18 @@ heard(struct follow *f, const struct bk_relay *r)
 		report_gap(f);
 	if (r->number == 0)
 		return (true);
-	f->heard = (struct bk_shard_place){r->ledger, r->entry};
+	f->received = (struct bk_shard_place){r->ledger, r->entry};
 	if (r->number == f->number)
 		f->is_sent = false;
 	if (!f->is_sent && bk_buf_len(&f->wanted) > 0)
-		ask_interest(f);
+		send_interest(f);
 	return (true);
 }
 
 bool
-follow_answer(struct follow *f, const struct bk_hub_response *r)
+repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
 {
-	struct bk_relay relay;
+	struct region_msg relay;
 	char why[200];
 
 	if (r->code != BK_HUB_OK) {
@@ -318,114 +320,113 @@ follow_answer(struct follow *f, const struct bk_hub_response *r)
 	}
 	if (!shard_is_serving(f->rp->shard))
 		return (true);
-	if (shard_is_stuck(f->rp->shard)) {
+	if (shard_is_read_only(f->rp->shard)) {
 		end(f, BK_HUB_DOWN,
 		    "too few writable bookies to store replicated "
 		    "messages");
 		return (false);
 	}
-	if (bk_relay_decode(r->answer, &relay) != BK_OK ||
-	    (f->is_open && !heard(f, &relay))) {
+	if (region_msg_decode(r->answer, &relay) != BK_OK ||
+	    (f->is_open && !receive_items(f, &relay))) {
 		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
 		return (false);
 	}
-	return (f->is_open || opened(f, &relay));
+	return (f->is_open || handle_accept(f, &relay));
 }
 
 bool
-follow_is_open(const struct follow *f)
+repl_sink_is_open(const struct repl_sink *f)
 {
 	return (f->is_open);
 }
 
 bool
-follow_is_full(const struct follow *f)
+repl_sink_is_full(const struct repl_sink *f)
 {
 	return (shard_full(f->rp->shard));
 }
 
 void
-follows_changed(void *arg, uint32_t topic, bool wanted)
+repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 {
 	struct replication *rp = arg;
-	struct follow *f;
+	struct repl_sink *f;
 
-	LIST_FOREACH(f, &rp->follows, next) {
+	LIST_FOREACH(f, &rp->sinks, next) {
 		if (!f->is_open)
 			continue;
 		put_interest(f, topic, wanted);
 		if (!f->is_sent)
-			ask_interest(f);
+			send_interest(f);
 	}
 }
 
 /* Up to where nothing has to be said again. */
 static struct bk_shard_place
-settled(const struct follow *f)
+safe_position(const struct repl_sink *f)
 {
-	struct bk_shard_place place = f->heard;
+	struct bk_shard_place place = f->received;
 
-	if (f->is_sent && place_compare(f->sent_at, place) < 0)
+	if (f->is_sent && pos_compare(f->sent_at, place) < 0)
 		place = f->sent_at;
-	if (bk_buf_len(&f->wanted) > 0 &&
-	    place_compare(f->wanted_at, place) < 0)
+	if (bk_buf_len(&f->wanted) > 0 && pos_compare(f->wanted_at, place) < 0)
 		place = f->wanted_at;
 	return (place);
 }
 
 /* Have our log say how far it is; false: it knows. */
 static bool
-note(struct follow *f)
+log_position(struct repl_sink *f)
 {
-	struct bk_shard_place place = settled(f);
+	struct bk_shard_place place = safe_position(f);
 
-	if (!f->is_open || place_compare(f->region->from, place) >= 0)
+	if (!f->is_open || pos_compare(f->region->from, place) >= 0)
 		return (false);
 	f->region->from = place;
-	hold_log(f->rp, f->region);
+	repl_log_region(f->rp, f->region);
 	return (true);
 }
 
 void
-follows_tick(struct replication *rp)
+repl_sinks_tick(struct replication *rp)
 {
-	struct follow *f;
+	struct repl_sink *f;
 
-	LIST_FOREACH(f, &rp->follows, next)
-		if (f->ticket == 0 && note(f))
+	LIST_FOREACH(f, &rp->sinks, next)
+		if (f->ticket == 0 && log_position(f))
 			f->ticket = log_tickets(rp->log);
 }
 
 /* A region that has died may be restored: what we had of it last tells it that
  * messages are missing. */
 void
-follow_free(struct follow *f)
+repl_sink_free(struct repl_sink *f)
 {
 	if (f == NULL)
 		return;
 	if (shard_is_serving(f->rp->shard))
-		(void)note(f);
+		(void)log_position(f);
 	release(f);
 }
 
 void
-follows_stored(struct replication *rp, uint64_t ticket)
+repl_sinks_stored(struct replication *rp, uint64_t ticket)
 {
-	struct follow *f;
+	struct repl_sink *f;
 
-	LIST_FOREACH(f, &rp->follows, next) {
+	LIST_FOREACH(f, &rp->sinks, next) {
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
 		f->ticket = 0;
-		request(f, BK_ASK_CONFIRM,
-		    &(struct bk_relay){.ledger = f->region->from.ledger,
+		send_request(f, BK_ASK_CONFIRM,
+		    &(struct region_msg){.ledger = f->region->from.ledger,
 			.entry = f->region->from.entry});
 	}
 }
 
 void
-follows_end(struct replication *rp)
+repl_sinks_end(struct replication *rp)
 {
-	while (!LIST_EMPTY(&rp->follows))
-		end(LIST_FIRST(&rp->follows), BK_HUB_OK, "");
+	while (!LIST_EMPTY(&rp->sinks))
+		end(LIST_FIRST(&rp->sinks), BK_HUB_OK, "");
 }

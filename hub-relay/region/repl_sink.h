@@ -3,20 +3,20 @@
  * topics that somebody here wants, are stored here too, each once and in their
  * order (relay.h). What carries requests there and answers back is the user's.
  */
-#ifndef HUB_FOLLOW_H
-#define HUB_FOLLOW_H
+#ifndef HUB_REPL_SINK_H
+#define HUB_REPL_SINK_H
 
 #include "wire/hedwig.h"
 
 #include <bsd/sys/queue.h>
 
-struct follow;
+struct repl_sink;
 struct remote;
 struct shard;
 
-struct follow_events {
+struct repl_sink_events {
 	/* Send this; txn_id is the user's to fill in, always the same. Also
-	 * called inside follow_new(). */
+	 * called inside repl_sink_new(). */
 	void (*send)(void *arg, struct bk_hub_request *r);
 	/* It is over, and has been freed: the other side said no, which is DOWN
 	 * when that may change soon; or, with OK, the shard is not ours any
@@ -26,15 +26,15 @@ struct follow_events {
 
 /* events are kept by reference. NULL when the shard does not serve, or out of
  * memory. */
-struct follow *follow_new(struct shard *s, struct remote *remote,
-    const struct follow_events *events, void *arg);
+struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
+    const struct repl_sink_events *events, void *arg);
 /* The connection has gone. NULL is fine. */
-void follow_free(struct follow *f);
+void repl_sink_free(struct repl_sink *f);
 /* What came with the txn id. False: it is over. */
-bool follow_answer(struct follow *f, const struct bk_hub_response *r);
+bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
 /* Whether the other side has said yes. */
-bool follow_is_open(const struct follow *f);
+bool repl_sink_is_open(const struct repl_sink *f);
 /* Whether more came than the log takes: stop reading until shard_events.room(). */
-bool follow_is_full(const struct follow *f);
+bool repl_sink_is_full(const struct repl_sink *f);
 
 #endif

@@ -18,7 +18,7 @@
 #define FRAME ((size_t)64 << 10) /* a frame leaves with so much */
 
 static void
-feed_free(struct feed *f)
+repl_source_free(struct repl_source *f)
 {
 	LIST_REMOVE(f, of_shard);
 	LIST_REMOVE(f, of_client);
@@ -29,22 +29,22 @@ feed_free(struct feed *f)
 }
 
 void
-feed_end(struct feed *f, enum bk_hub_code code, const char *why)
+repl_source_end(struct repl_source *f, enum bk_hub_code code, const char *why)
 {
-	client_answer(f->client, f->txn_id, code, why);
-	feed_free(f);
+	client_respond_code(f->client, f->txn_id, code, why);
+	repl_source_free(f);
 }
 
 /* Sending. */
 
 /* Both are of use for one call. */
 void
-feed_answer(struct feed *f, const struct bk_relay *relay)
+repl_source_send(struct repl_source *f, const struct region_msg *relay)
 {
 	struct bk_buf *out = &f->rp->scratch;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if (bk_relay_put(relay, out) == -1) {
+	if (region_msg_put(relay, out) == -1) {
 		client_end(f->client, "out of memory");
 		return;
 	}
@@ -55,32 +55,32 @@ feed_answer(struct feed *f, const struct bk_relay *relay)
 
 /* What is gathered; and, if whole, that it is all up to here. */
 static void
-send(struct feed *f, bool whole)
+flush_items(struct repl_source *f, bool whole)
 {
-	struct bk_relay relay = {
+	struct region_msg relay = {
 	    .items = {bk_buf_head(&f->items), bk_buf_len(&f->items)},
 	};
 
-	if (place_compare(f->at, f->old) < 0)
+	if (pos_compare(f->at, f->rescan_end) < 0)
 		whole = false;
 	if (whole) {
 		relay.ledger = f->at.ledger;
 		relay.entry = f->at.entry;
 		relay.number = f->number;
-		f->told = f->at;
-		f->counted = f->number;
+		f->reported = f->at;
+		f->acked_number = f->number;
 	}
 	if (whole || relay.items.len > 0)
-		feed_answer(f, &relay);
+		repl_source_send(f, &relay);
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
 }
 
 /* 0, or -1 when out of memory. */
 static int
-take(struct feed *f, const struct record *r)
+add_message(struct repl_source *f, const struct record *r)
 {
 	const struct topics *topics = f->rp->topics;
-	struct bk_relay_item item = {.message = r->body};
+	struct region_item item = {.message = r->body};
 	uint64_t *sent;
 
 	if (!topics_has(topics, r->topic) ||
@@ -92,22 +92,22 @@ take(struct feed *f, const struct record *r)
 		return (0);
 	*sent = r->id;
 	f->remote->sent++;
-	if (bk_relay_item_put(&item, &f->items) == -1)
+	if (region_item_put(&item, &f->items) == -1)
 		return (-1);
 	if (bk_buf_len(&f->items) >= FRAME)
-		send(f, false);
+		flush_items(f, false);
 	return (0);
 }
 
 static enum bk_status
-look(struct feed *f, const struct log_entry *entry)
+scan_entry(struct repl_source *f, const struct log_entry *entry)
 {
 	struct entry_reader reader;
 	struct record r;
 	enum bk_status status = entry_open(&reader, entry->payload);
 
 	while (status == BK_OK && (status = entry_next(&reader, &r)) == BK_OK) {
-		if (r.type == REC_MSG && take(f, &r) == -1)
+		if (r.type == REC_MSG && add_message(f, &r) == -1)
 			return (BK_ENOMEM);
 	}
 	f->at = entry->place;
@@ -117,11 +117,11 @@ look(struct feed *f, const struct log_entry *entry)
 /* Whether there is something to say beside messages: that an INTEREST counts, or
  * that there is nothing more in what is waited for. */
 static bool
-has_news(const struct feed *f)
+has_progress(const struct repl_source *f)
 {
-	return (f->counted != f->number ||
-	    (hold_lacks(f->rp, f->region) &&
-		place_compare(f->told, f->at) < 0));
+	return (f->acked_number != f->number ||
+	    (repl_is_lagging(f->rp, f->region) &&
+		pos_compare(f->reported, f->at) < 0));
 }
 
 /* Reading. */
@@ -129,55 +129,55 @@ has_news(const struct feed *f)
 static log_read_cb on_entry;
 
 void
-feed_go_on(struct feed *f)
+repl_source_resume(struct repl_source *f)
 {
 	const struct replication *rp = f->rp;
 	struct bk_shard_place last = f->at;
 
-	if (f->read != NULL || !f->is_begun || f->is_partial ||
+	if (f->read != NULL || !f->is_started || f->is_partial ||
 	    client_full(f->client))
 		return;
-	if (place_compare(f->at, rp->marks->head) >= 0) {
-		if (bk_buf_len(&f->items) > 0 || has_news(f))
-			send(f, true);
+	if (pos_compare(f->at, rp->marks->head) >= 0) {
+		if (bk_buf_len(&f->items) > 0 || has_progress(f))
+			flush_items(f, true);
 		return;
 	}
-	if (place_compare(last, rp->previous_end) == 0)
+	if (pos_compare(last, rp->previous_end) == 0)
 		last.entry = UINT32_MAX;
 	f->read =
-	    log_read(f->rp->log, log_after(f->rp->log, last), on_entry, f);
+	    log_read(f->rp->log, log_next_pos(f->rp->log, last), on_entry, f);
 	if (f->read == NULL)
-		feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
+		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
 }
 
 static void
-report_gap(struct feed *f)
+report_gap(struct repl_source *f)
 {
 	bk_log(BK_LOG_WARNING,
 	    "region %s: shard %u: entries were lost before they were "
 	    "replicated to that region; skipping them",
 	    f->remote->name, claim_shard(f->rp->claim));
-	send(f, false);
-	feed_answer(f, &(struct bk_relay){.more = true});
+	flush_items(f, false);
+	repl_source_send(f, &(struct region_msg){.more = true});
 }
 
 /* The other region logs the reason and subscribes again after a pause. */
 static void
-report_damage(struct feed *f)
+report_damage(struct repl_source *f)
 {
 	const char *error = log_error(f->rp->log);
 
 	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->rp->claim),
 	    error);
-	send(f, true);
-	feed_end(f, BK_HUB_UNEXPECTED, error);
+	flush_items(f, true);
+	repl_source_end(f, BK_HUB_UNEXPECTED, error);
 }
 
 /* What cannot be read now is tried again at the next tick. */
 static void
 on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 {
-	struct feed *f = arg;
+	struct repl_source *f = arg;
 
 	f->read = NULL;
 	if (f->is_partial)
@@ -190,66 +190,68 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 		report_gap(f);
 	f->in_gap = status == LOG_LOST;
 	if (status == BK_OK)
-		status = look(f, entry);
+		status = scan_entry(f, entry);
 	else if (status == BK_ENOENTRY || f->in_gap)
 		f->at = entry->place;
 	if (status == BK_ENOMEM || status == BK_EBADMETA)
-		feed_end(f, BK_HUB_DOWN, "the hub cannot read the shard's log");
+		repl_source_end(f, BK_HUB_DOWN,
+		    "the hub cannot read the shard's log");
 	else if (status == BK_OK || status == BK_ENOENTRY || f->in_gap)
-		feed_go_on(f);
+		repl_source_resume(f);
 }
 
 void
-feeds_stored(struct replication *rp, struct bk_shard_place before,
+repl_sources_stored(struct replication *rp, struct bk_shard_place before,
     const struct log_entry *entry)
 {
-	struct feed *f, *next;
+	struct repl_source *f, *next;
 
-	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next) {
-		if (!f->is_begun || f->is_partial || f->read != NULL ||
-		    place_compare(f->at, before) != 0 || client_full(f->client))
+	LIST_FOREACH_SAFE(f, &rp->sources, of_shard, next) {
+		if (!f->is_started || f->is_partial || f->read != NULL ||
+		    pos_compare(f->at, before) != 0 || client_full(f->client))
 			continue;
-		if (look(f, entry) != BK_OK)
-			feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
+		if (scan_entry(f, entry) != BK_OK)
+			repl_source_end(f, BK_HUB_DOWN,
+			    "the hub is out of memory");
 		else if (bk_buf_len(&f->items) > 0)
-			send(f, true);
+			flush_items(f, true);
 	}
 }
 
 void
-feeds_tick(struct replication *rp)
+repl_sources_tick(struct replication *rp)
 {
-	struct feed *f, *next;
+	struct repl_source *f, *next;
 
-	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next)
-		if (f->remote->is_named)
-			feed_go_on(f);
+	LIST_FOREACH_SAFE(f, &rp->sources, of_shard, next)
+		if (f->remote->is_configured)
+			repl_source_resume(f);
 		else
-			feed_end(f, BK_HUB_UNEXPECTED,
+			repl_source_end(f, BK_HUB_UNEXPECTED,
 			    "no --peer of that name here");
 }
 
 void
-feeds_end(struct replication *rp, const char *why)
+repl_sources_end(struct replication *rp, const char *why)
 {
-	while (!LIST_EMPTY(&rp->feeds))
-		feed_end(LIST_FIRST(&rp->feeds), BK_HUB_DOWN, why);
+	while (!LIST_EMPTY(&rp->sources))
+		repl_source_end(LIST_FIRST(&rp->sources), BK_HUB_DOWN, why);
 }
 
 void
-feed_client_drained(struct client *c)
+repl_source_client_drained(struct client *c)
 {
-	struct feed *f, *next;
+	struct repl_source *f, *next;
 
-	LIST_FOREACH_SAFE(f, &client_attached(c)->feeds, of_client, next)
-		feed_go_on(f);
+	LIST_FOREACH_SAFE(f, &client_streams(c)->sources, of_client, next)
+		repl_source_resume(f);
 }
 
 void
-feed_client_gone(struct client *c)
+repl_source_client_gone(struct client *c)
 {
-	struct feed_list *feeds = &client_attached(c)->feeds;
+	struct repl_source_list *sources = &client_streams(c)->sources;
 
-	while (!LIST_EMPTY(feeds))
-		feed_free(LIST_FIRST(feeds));
+	while (!LIST_EMPTY(sources))
+		repl_source_free(LIST_FIRST(sources));
 }

@@ -16,12 +16,12 @@
 #define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
 #define NONSENSE "no region speaks like that"
 
-static struct feed *
+static struct repl_source *
 find(const struct replication *rp, const struct client *c, uint64_t txn_id)
 {
-	struct feed *f;
+	struct repl_source *f;
 
-	LIST_FOREACH(f, &rp->feeds, of_shard)
+	LIST_FOREACH(f, &rp->sources, of_shard)
 		if (f->client == c && f->txn_id == txn_id)
 			break;
 	return (f);
@@ -29,34 +29,34 @@ find(const struct replication *rp, const struct client *c, uint64_t txn_id)
 
 /* Why a region must not read, or NULL. */
 static const char *
-objection(const struct replication *rp, const struct bk_relay *who)
+check_region(const struct replication *rp, const struct region_msg *req)
 {
 	const struct bk_region *self = &rp->hub->region;
 
 	if (rp->hub->remotes == NULL ||
-	    remotes_find(rp->hub->remotes, who->region) == NULL)
+	    remotes_find(rp->hub->remotes, req->region) == NULL)
 		return ("no --peer of that name here");
-	if (who->nshards != self->nshards ||
-	    who->key.len != sizeof(self->key) ||
-	    memcmp(who->key.data, self->key, sizeof(self->key)) != 0)
+	if (req->nshards != self->nshards ||
+	    req->key.len != sizeof(self->key) ||
+	    memcmp(req->key.data, self->key, sizeof(self->key)) != 0)
 		return ("its topics are spread otherwise over its shards");
 	return (NULL);
 }
 
 static void
-refuse(struct feed *f, const char *why)
+refuse(struct repl_source *f, const char *why)
 {
-	feed_end(f, BK_HUB_UNEXPECTED, why);
+	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
 /* Whether what a region has was read from this log. */
 static bool
-is_of_us(const struct replication *rp, const struct bk_relay *who)
+is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
 	const char *instance = rp->hub->region.instance;
 
-	return (who->source.len == strlen(instance) &&
-	    memcmp(who->source.data, instance, who->source.len) == 0);
+	return (req->source.len == strlen(instance) &&
+	    memcmp(req->source.data, instance, req->source.len) == 0);
 }
 
 /* Whether the log still has the past that a region has read: when this one is
@@ -64,23 +64,23 @@ is_of_us(const struct replication *rp, const struct bk_relay *who)
  * that is too old, or of an older hub, only its end is known: it was before the next
  * one. */
 static bool
-is_our_past(const struct replication *rp, const struct bk_relay *who)
+has_same_history(const struct replication *rp, const struct region_msg *req)
 {
 	const struct bk_shard *node = claim_at(rp->claim);
 	const struct bk_shard_term *t = node->terms, *end = t + node->nterms;
-	const struct bk_shard_place has = {who->ledger, who->entry};
+	const struct bk_shard_place has = {req->ledger, req->entry};
 
-	if (who->term == 0 || !is_of_us(rp, who))
+	if (req->term == 0 || !is_same_instance(rp, req))
 		return (true);
-	while (t < end && t->epoch < who->term)
+	while (t < end && t->epoch < req->term)
 		t++;
 	if (t == end)
 		return (false);
-	if (t->epoch == who->term && t->owner != who->owner)
+	if (t->epoch == req->term && t->owner != req->owner)
 		return (false);
-	for (t += t->epoch == who->term; t < end; t++)
+	for (t += t->epoch == req->term; t < end; t++)
 		if (t->before.ledger != 0)
-			return (place_compare(has, t->before) <= 0);
+			return (pos_compare(has, t->before) <= 0);
 	return (true);
 }
 
@@ -88,36 +88,36 @@ is_our_past(const struct replication *rp, const struct bk_relay *who)
  * restored, may be read again as long as the numbers of topics mean the same;
  * *gap: not all of it is there. */
 static struct bk_shard_place
-start(const struct replication *rp, const struct far_region *region,
-    const struct bk_relay *who, bool *gap)
+start_position(const struct replication *rp, const struct region_state *region,
+    const struct region_msg *req, bool *gap)
 {
-	struct bk_shard_place from = {who->ledger, who->entry};
+	struct bk_shard_place from = {req->ledger, req->entry};
 
 	*gap = false;
-	if (from.ledger == 0 || !is_of_us(rp, who))
-		return (region->held);
-	if (place_compare(from, region->held) >= 0 ||
-	    place_compare(from, rp->marks->topics_valid) >= 0)
+	if (from.ledger == 0 || !is_same_instance(rp, req))
+		return (region->confirmed);
+	if (pos_compare(from, region->confirmed) >= 0 ||
+	    pos_compare(from, rp->marks->topics_valid) >= 0)
 		return (from);
 	*gap = true;
-	return (place_compare(region->held, rp->marks->topics_valid) < 0 ?
-		region->held :
+	return (pos_compare(region->confirmed, rp->marks->topics_valid) < 0 ?
+		region->confirmed :
 		rp->marks->topics_valid);
 }
 
 /* Its shard has a new owner: the former one is told, if it still reads. */
 static bool
-supersede(struct replication *rp, const struct far_region *region,
+supersede(struct replication *rp, const struct region_state *region,
     uint64_t epoch)
 {
-	struct feed *f, *next;
+	struct repl_source *f, *next;
 
-	LIST_FOREACH_SAFE(f, &rp->feeds, of_shard, next) {
+	LIST_FOREACH_SAFE(f, &rp->sources, of_shard, next) {
 		if (f->region != region)
 			continue;
 		if (f->epoch > epoch)
 			return (false);
-		feed_end(f, BK_HUB_DOWN,
+		repl_source_end(f, BK_HUB_DOWN,
 		    "a newer owner of the shard has taken over "
 		    "replication");
 	}
@@ -125,13 +125,13 @@ supersede(struct replication *rp, const struct far_region *region,
 }
 
 static void
-welcome(struct feed *f, bool gap)
+send_accept(struct repl_source *f, bool gap)
 {
 	const struct bk_region *self = &f->rp->hub->region;
 	const struct bk_shard *node = claim_at(f->rp->claim);
 
-	feed_answer(f,
-	    &(struct bk_relay){
+	repl_source_send(f,
+	    &(struct region_msg){
 		.region = {(const uint8_t *)self->name, strlen(self->name)},
 		.instance = {(const uint8_t *)self->instance,
 		    strlen(self->instance)},
@@ -144,23 +144,23 @@ welcome(struct feed *f, bool gap)
 }
 
 static void
-follow(struct replication *rp, struct client *c, uint64_t txn_id,
-    const struct bk_relay *who)
+handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
+    const struct region_msg *req)
 {
-	const char *no = objection(rp, who);
-	struct far_region *region;
-	struct feed *f;
+	const char *error = check_region(rp, req);
+	struct region_state *region;
+	struct repl_source *f;
 	bool gap;
 
-	if (no != NULL) {
-		client_answer(c, txn_id, BK_HUB_UNEXPECTED, no);
+	if (error != NULL) {
+		client_respond_code(c, txn_id, BK_HUB_UNEXPECTED, error);
 		return;
 	}
-	hold_tick(rp); /* it may have been named just now */
-	region = regions_find(&rp->regions, who->region);
-	if (region == NULL || !supersede(rp, region, who->epoch) ||
+	repl_retention_tick(rp); /* it may have been named just now */
+	region = regions_find(&rp->regions, req->region);
+	if (region == NULL || !supersede(rp, region, req->epoch) ||
 	    (f = calloc(1, sizeof(*f))) == NULL) {
-		client_answer(c, txn_id, BK_HUB_DOWN,
+		client_respond_code(c, txn_id, BK_HUB_DOWN,
 		    "the hub cannot start replication now; try again "
 		    "later");
 		return;
@@ -168,26 +168,27 @@ follow(struct replication *rp, struct client *c, uint64_t txn_id,
 	f->rp = rp;
 	f->client = c;
 	f->txn_id = txn_id;
-	f->epoch = who->epoch;
+	f->epoch = req->epoch;
 	f->region = region;
-	f->remote = remotes_find(rp->hub->remotes, who->region);
-	f->at = f->told = start(rp, region, who, &gap);
-	LIST_INSERT_HEAD(&rp->feeds, f, of_shard);
-	LIST_INSERT_HEAD(&client_attached(c)->feeds, f, of_client);
-	if (place_compare(f->at, rp->marks->head) > 0 || !is_our_past(rp, who))
+	f->remote = remotes_find(rp->hub->remotes, req->region);
+	f->at = f->reported = start_position(rp, region, req, &gap);
+	LIST_INSERT_HEAD(&rp->sources, f, of_shard);
+	LIST_INSERT_HEAD(&client_streams(c)->sources, f, of_client);
+	if (pos_compare(f->at, rp->marks->head) > 0 ||
+	    !has_same_history(rp, req))
 		region->is_ahead = true;
 	if (region->is_ahead)
 		refuse(f, RESTORED);
 	else if ((f->interest = interest_new(rp->hub->key,
-		      &f->remote->wanted)) == NULL)
-		feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
+		      &f->remote->interest_bytes)) == NULL)
+		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
 	else
-		welcome(f, gap);
+		send_accept(f, gap);
 }
 
 /* Whether there are as many messages of a topic as the other side has. */
 static bool
-is_there(const struct replication *rp, const struct bk_relay_item *item)
+has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {
 	uint32_t topic = topics_find(rp->topics, item->topic);
 
@@ -198,7 +199,7 @@ is_there(const struct replication *rp, const struct bk_relay_item *item)
 
 /* Each hub lists those of its own shards: more hubs list more. */
 static void
-refuse_topics(struct feed *f)
+refuse_topics(struct repl_source *f)
 {
 	bk_complain(&f->remote->refused, bk_clock_now(), BK_LOG_ERROR,
 	    "region %s: shard %u: " TOO_MANY, f->remote->name,
@@ -207,25 +208,26 @@ refuse_topics(struct feed *f)
 }
 
 static void
-interest(struct feed *f, const struct bk_relay *relay)
+handle_interest(struct repl_source *f, const struct region_msg *relay)
 {
 	const struct bk_shard_place since = {relay->ledger, relay->entry};
-	struct bk_relay_item item;
+	struct region_item item;
 	struct bk_cursor items;
 
 	bk_cursor_init(&items, relay->items.data, relay->items.len);
-	while (bk_relay_item_next(&items, &item)) {
+	while (region_item_next(&items, &item)) {
 		if (item.gone) {
 			interest_remove(f->interest, item.topic);
-		} else if (!is_there(f->rp, &item)) {
+		} else if (!has_messages_up_to(f->rp, &item)) {
 			f->region->is_ahead = true;
 			refuse(f, RESTORED);
 			return;
 		} else if (interest_add(f->interest, item.topic, item.last) ==
 		    -1) {
-			feed_end(f, BK_HUB_DOWN, "the hub is out of memory");
+			repl_source_end(f, BK_HUB_DOWN,
+			    "the hub is out of memory");
 			return;
-		} else if (f->remote->wanted > REMOTE_WANTED_MAX) {
+		} else if (f->remote->interest_bytes > REMOTE_INTEREST_MAX) {
 			refuse_topics(f);
 			return;
 		}
@@ -239,32 +241,32 @@ interest(struct feed *f, const struct bk_relay *relay)
 	if (relay->more)
 		return;
 	f->number = relay->number;
-	if (f->is_begun && place_compare(since, f->at) < 0) {
-		if (place_compare(f->old, f->at) < 0)
-			f->old = f->at;
+	if (f->is_started && pos_compare(since, f->at) < 0) {
+		if (pos_compare(f->rescan_end, f->at) < 0)
+			f->rescan_end = f->at;
 		f->at = since;
 		log_read_cancel(f->read);
 		f->read = NULL;
 	}
-	f->is_begun = true;
-	feed_go_on(f);
+	f->is_started = true;
+	repl_source_resume(f);
 }
 
 void
-feed_request(void *arg, struct client *c, const struct bk_hub_request *r)
+repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 {
 	struct replication *rp = arg;
-	struct feed *f = find(rp, c, r->txn_id);
-	struct bk_relay relay;
+	struct repl_source *f = find(rp, c, r->txn_id);
+	struct region_msg relay;
 
-	if (bk_relay_decode(r->relay, &relay) != BK_OK) {
+	if (region_msg_decode(r->relay, &relay) != BK_OK) {
 		client_end(c, NONSENSE);
 	} else if (r->ask == BK_ASK_FOLLOW && f == NULL) {
-		follow(rp, c, r->txn_id, &relay);
+		handle_follow(rp, c, r->txn_id, &relay);
 	} else if (f != NULL && r->ask == BK_ASK_INTEREST) {
-		interest(f, &relay);
+		handle_interest(f, &relay);
 	} else if (f != NULL && r->ask == BK_ASK_CONFIRM) {
-		hold_confirm(rp, f->region,
+		repl_retention_confirm(rp, f->region,
 		    (struct bk_shard_place){relay.ledger, relay.entry});
 	}
 }

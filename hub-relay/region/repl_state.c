@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define VECTOR_PIECE 65536 /* bytes of a REC_VECTOR, about */
-#define TOPICS_ROOM 1024
+#define TOPICS_SPARE 1024
 
 static bool
 is_text(const char *s, struct bk_bytes bytes)
@@ -19,9 +19,9 @@ is_text(const char *s, struct bk_bytes bytes)
 }
 
 void
-regions_fini(struct regions *rs)
+regions_fini(struct region_set *rs)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	while ((f = LIST_FIRST(&rs->all)) != NULL) {
 		LIST_REMOVE(f, next);
@@ -30,10 +30,10 @@ regions_fini(struct regions *rs)
 	}
 }
 
-struct far_region *
-regions_find(const struct regions *rs, struct bk_bytes name)
+struct region_state *
+regions_find(const struct region_set *rs, struct bk_bytes name)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
 		if (is_text(f->name, name))
@@ -41,10 +41,10 @@ regions_find(const struct regions *rs, struct bk_bytes name)
 	return (f);
 }
 
-struct far_region *
-regions_add(struct regions *rs, struct bk_bytes name)
+struct region_state *
+regions_add(struct region_set *rs, struct bk_bytes name)
 {
-	struct far_region *f = calloc(1, sizeof(*f));
+	struct region_state *f = calloc(1, sizeof(*f));
 
 	if (f == NULL || name.len >= sizeof(f->name)) {
 		free(f);
@@ -55,10 +55,10 @@ regions_add(struct regions *rs, struct bk_bytes name)
 	return (f);
 }
 
-struct far_region *
-regions_of(const struct regions *rs, uint64_t producer)
+struct region_state *
+regions_by_producer(const struct region_set *rs, uint64_t producer)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
 		if (f->id == producer && producer != 0)
@@ -68,7 +68,7 @@ regions_of(const struct regions *rs, uint64_t producer)
 
 /* What earlier programs took for the id: the first 8 bytes of the instance. */
 static bool
-is_former_id(const struct far_region *f, uint64_t producer)
+is_former_id(const struct region_state *f, uint64_t producer)
 {
 	char begin[17];
 
@@ -76,10 +76,10 @@ is_former_id(const struct far_region *f, uint64_t producer)
 	return (begin[0] != '\0' && strtoull(begin, NULL, 16) == producer);
 }
 
-struct far_region *
-regions_source(const struct regions *rs, const struct record *m)
+struct region_state *
+regions_source(const struct region_set *rs, const struct record *m)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
 		if (m->producer != 0 &&
@@ -93,7 +93,7 @@ regions_source(const struct regions *rs, const struct record *m)
 /* The name is in the id: a region that claims the instance of another one must not
  * pass for it. */
 static void
-set_instance(struct far_region *f, struct bk_bytes instance)
+set_instance(struct region_state *f, struct bk_bytes instance)
 {
 	uint8_t id[crypto_generichash_BYTES_MIN];
 
@@ -105,7 +105,7 @@ set_instance(struct far_region *f, struct bk_bytes instance)
 }
 
 void
-region_renew(struct far_region *f, struct bk_bytes instance)
+region_renew(struct region_state *f, struct bk_bytes instance)
 {
 	set_instance(f, instance);
 	f->from = (struct bk_shard_place){0, 0};
@@ -118,19 +118,19 @@ region_renew(struct far_region *f, struct bk_bytes instance)
 /* Vectors. */
 
 uint64_t
-region_last(const struct far_region *f, uint32_t topic)
+region_last(const struct region_state *f, uint32_t topic)
 {
 	return (topic < f->nlast ? f->last[topic] : 0);
 }
 
 int
-region_note(struct far_region *f, uint32_t topic, uint64_t id)
+region_record(struct region_state *f, uint32_t topic, uint64_t id)
 {
 	uint32_t n = f->nlast;
 	uint64_t *grown;
 
 	if (topic >= n) {
-		n = topic + topic / 2 + TOPICS_ROOM;
+		n = topic + topic / 2 + TOPICS_SPARE;
 		grown = reallocarray(f->last, n, sizeof(*grown));
 		if (grown == NULL)
 			return (-1);
@@ -144,9 +144,9 @@ region_note(struct far_region *f, uint32_t topic, uint64_t id)
 }
 
 void
-regions_forget_topic(struct regions *rs, uint32_t topic)
+regions_forget_topic(struct region_set *rs, uint32_t topic)
 {
-	struct far_region *f;
+	struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
 		if (topic < f->nlast)
@@ -154,9 +154,9 @@ regions_forget_topic(struct regions *rs, uint32_t topic)
 }
 
 int
-regions_vector(const struct regions *rs, uint32_t topic, struct bk_buf *out)
+regions_vector(const struct region_set *rs, uint32_t topic, struct bk_buf *out)
 {
-	const struct far_region *f;
+	const struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
 		if (region_last(f, topic) != 0 &&
@@ -169,13 +169,13 @@ regions_vector(const struct regions *rs, uint32_t topic, struct bk_buf *out)
 /* Records. */
 
 static void
-empty(struct bk_buf *b)
+clear_buf(struct bk_buf *b)
 {
 	bk_buf_consume(b, bk_buf_len(b));
 }
 
 static int
-put(const struct far_region *f, enum record_type type, struct bk_buf *body,
+put(const struct region_state *f, enum record_type type, struct bk_buf *body,
     region_put_fn *fn, void *arg)
 {
 	const struct record r = {.type = type,
@@ -183,23 +183,23 @@ put(const struct far_region *f, enum record_type type, struct bk_buf *body,
 	    .body = {bk_buf_head(body), bk_buf_len(body)}};
 	int status = fn(arg, &r);
 
-	empty(body);
+	clear_buf(body);
 	return (status);
 }
 
 int
-region_save(const struct far_region *f, struct bk_buf *body, region_put_fn *fn,
-    void *arg)
+region_save(const struct region_state *f, struct bk_buf *body,
+    region_put_fn *fn, void *arg)
 {
 	size_t len = strlen(f->instance);
 
-	empty(body);
+	clear_buf(body);
 	if (bk_buf_put_varint(body, len) == -1 ||
 	    bk_buf_put(body, f->instance, len) == -1 ||
 	    bk_buf_put_varint(body, f->from.ledger) == -1 ||
 	    bk_buf_put_varint(body, f->from.entry) == -1 ||
-	    bk_buf_put_varint(body, f->held.ledger) == -1 ||
-	    bk_buf_put_varint(body, f->held.entry) == -1 ||
+	    bk_buf_put_varint(body, f->confirmed.ledger) == -1 ||
+	    bk_buf_put_varint(body, f->confirmed.entry) == -1 ||
 	    bk_buf_put_varint(body, (uint64_t)f->behind_ms) == -1 ||
 	    bk_buf_put_varint(body, (uint64_t)f->newest_ms) == -1 ||
 	    bk_buf_put_varint(body, (uint64_t)f->former_ms) == -1 ||
@@ -210,12 +210,12 @@ region_save(const struct far_region *f, struct bk_buf *body, region_put_fn *fn,
 }
 
 int
-region_save_vector(const struct far_region *f, struct bk_buf *body,
+region_save_vector(const struct region_state *f, struct bk_buf *body,
     region_put_fn *fn, void *arg)
 {
 	uint32_t i, before = 0;
 
-	empty(body);
+	clear_buf(body);
 	for (i = 0; i < f->nlast; i++) {
 		if (f->last[i] == 0)
 			continue;
@@ -243,7 +243,7 @@ get_place(struct bk_cursor *c)
 }
 
 static enum bk_status
-load_state(struct far_region *f, struct bk_cursor *c)
+load_state(struct region_state *f, struct bk_cursor *c)
 {
 	struct bk_bytes instance = bk_cursor_bytes(c, bk_cursor_varint(c));
 
@@ -252,7 +252,7 @@ load_state(struct far_region *f, struct bk_cursor *c)
 	if (!is_text(f->instance, instance))
 		region_renew(f, instance);
 	f->from = get_place(c);
-	f->held = get_place(c);
+	f->confirmed = get_place(c);
 	f->behind_ms = (int64_t)bk_cursor_varint(c);
 	if (bk_cursor_left(c) > 0) {
 		f->newest_ms = (int64_t)bk_cursor_varint(c);
@@ -267,7 +267,7 @@ load_state(struct far_region *f, struct bk_cursor *c)
 }
 
 static enum bk_status
-load_vector(struct far_region *f, struct bk_cursor *c)
+load_vector(struct region_state *f, struct bk_cursor *c)
 {
 	uint64_t topic = 0;
 
@@ -275,16 +275,17 @@ load_vector(struct far_region *f, struct bk_cursor *c)
 		topic += bk_cursor_varint(c);
 		if (topic >= TOPICS_MAX)
 			return (BK_EBADMETA);
-		if (region_note(f, (uint32_t)topic, bk_cursor_varint(c)) == -1)
+		if (region_record(f, (uint32_t)topic, bk_cursor_varint(c)) ==
+		    -1)
 			return (BK_ENOMEM);
 	}
 	return (bk_cursor_done(c) ? BK_OK : BK_EBADMETA);
 }
 
 enum bk_status
-regions_load(struct regions *rs, const struct record *r)
+regions_load(struct region_set *rs, const struct record *r)
 {
-	struct far_region *f = regions_find(rs, r->name);
+	struct region_state *f = regions_find(rs, r->name);
 	struct bk_cursor c;
 
 	if (f == NULL && (f = regions_add(rs, r->name)) == NULL)

@@ -3,8 +3,8 @@
  * how far each has followed it, and of each topic the last message from there, so
  * that none is stored twice. It is made again by the shard's log.
  */
-#ifndef HUB_REGIONS_H
-#define HUB_REGIONS_H
+#ifndef HUB_REPL_STATE_H
+#define HUB_REPL_STATE_H
 
 #include "base/status.h"
 #include "hub-relay/persistence/record.h"
@@ -13,8 +13,8 @@
 
 #include <bsd/sys/queue.h>
 
-struct far_region {
-	LIST_ENTRY(far_region) next;
+struct region_state {
+	LIST_ENTRY(region_state) next;
 	char name[BK_REGION_NAME_MAX + 1];
 
 	/* We follow it. */
@@ -28,40 +28,42 @@ struct far_region {
 	uint32_t nlast;
 
 	/* It follows us. */
-	struct bk_shard_place held; /* up to there it has our log */
-	int64_t behind_ms;          /* since 1970: it lacks something; 0 */
+	struct bk_shard_place confirmed; /* up to there it has our log */
+	int64_t behind_ms;               /* since 1970: it lacks something; 0 */
 	uint64_t mark;  /* repl_retention.c: messages before it did */
 	bool is_ahead;  /* it had more than there is: for as long as we serve */
 	bool is_logged; /* the log knows of it */
 	bool is_dirty;  /* and not how far it is */
 };
 
-struct regions {
-	LIST_HEAD(, far_region) all;
+struct region_set {
+	LIST_HEAD(, region_state) all;
 };
 
-void regions_fini(struct regions *rs);
-struct far_region *regions_find(const struct regions *rs, struct bk_bytes name);
+void regions_fini(struct region_set *rs);
+struct region_state *regions_find(const struct region_set *rs,
+    struct bk_bytes name);
 /* A new one; NULL when out of memory. */
-struct far_region *regions_add(struct regions *rs, struct bk_bytes name);
+struct region_state *regions_add(struct region_set *rs, struct bk_bytes name);
 /* That of a producer, or NULL. */
-struct far_region *regions_of(const struct regions *rs, uint64_t producer);
+struct region_state *regions_by_producer(const struct region_set *rs,
+    uint64_t producer);
 /* Where a REC_MSG of the log comes from, also if an earlier program wrote it; NULL:
  * it was published here. */
-struct far_region *regions_source(const struct regions *rs,
+struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
 /* It is another instance, made of a backup: ids mean other messages from now on,
  * but for those that are older than what we have. */
-void region_renew(struct far_region *f, struct bk_bytes instance);
+void region_renew(struct region_state *f, struct bk_bytes instance);
 
 /* The newest message of a topic from there; 0: none. */
-uint64_t region_last(const struct far_region *f, uint32_t topic);
+uint64_t region_last(const struct region_state *f, uint32_t topic);
 /* 0, or -1 when out of memory. */
-int region_note(struct far_region *f, uint32_t topic, uint64_t id);
-void regions_forget_topic(struct regions *rs, uint32_t topic);
+int region_record(struct region_state *f, uint32_t topic, uint64_t id);
+void regions_forget_topic(struct region_set *rs, uint32_t topic);
 /* A topic's newest message from each, as a Message's vector, appended; 0, or -1
  * ENOMEM. */
-int regions_vector(const struct regions *rs, uint32_t topic,
+int regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 
 /*
@@ -72,11 +74,11 @@ int regions_vector(const struct regions *rs, uint32_t topic,
  * and the newest's id. body is used for one call. put(): 0, or -1.
  */
 typedef int region_put_fn(void *arg, const struct record *r);
-int region_save(const struct far_region *f, struct bk_buf *body,
+int region_save(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
-int region_save_vector(const struct far_region *f, struct bk_buf *body,
+int region_save_vector(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
 /* Either; BK_OK, EBADMETA or ENOMEM. */
-enum bk_status regions_load(struct regions *rs, const struct record *r);
+enum bk_status regions_load(struct region_set *rs, const struct record *r);
 
 #endif

@@ -17,8 +17,8 @@ create(struct shard *s, struct shard_parts parts)
 	rp->topics = parts.topics;
 	rp->marks = parts.marks;
 	LIST_INIT(&rp->regions.all);
-	LIST_INIT(&rp->feeds);
-	LIST_INIT(&rp->follows);
+	LIST_INIT(&rp->sources);
+	LIST_INIT(&rp->sinks);
 	return (rp);
 }
 
@@ -27,8 +27,8 @@ destroy(void *arg)
 {
 	struct replication *rp = arg;
 
-	feeds_end(rp, "the hub is shutting down");
-	follows_end(rp);
+	repl_sources_end(rp, "the hub is shutting down");
+	repl_sinks_end(rp);
 	regions_fini(&rp->regions);
 	bk_buf_fini(&rp->scratch);
 	free(rp);
@@ -46,17 +46,17 @@ static int
 replay_message(void *arg, const struct record *r, struct bk_shard_place place)
 {
 	struct replication *rp = arg;
-	struct far_region *f = regions_source(&rp->regions, r);
+	struct region_state *f = regions_source(&rp->regions, r);
 	struct bk_hub_message m;
 
 	if (f == NULL) {
-		hold_replayed(rp, place, r->time_ms);
+		repl_retention_replayed(rp, place, r->time_ms);
 		return (0);
 	}
 	if (bk_hub_message_decode(r->body, &m) == BK_OK &&
 	    f->newest_ms < m.time_ms)
 		f->newest_ms = m.time_ms;
-	return (region_note(f, r->topic, r->number) == -1 ? -1 : 1);
+	return (region_record(f, r->topic, r->number) == -1 ? -1 : 1);
 }
 
 static void
@@ -71,14 +71,14 @@ static void
 opened(void *arg)
 {
 	struct replication *rp = arg;
-	const struct far_region *f;
+	const struct region_state *f;
 
 	/* A new topic must not inherit the remote ids of a topic that was lost. */
 	LIST_FOREACH(f, &rp->regions.all, next)
 		for (uint32_t i = 0; i < f->nlast; i++)
 			if (!topics_has(rp->topics, i))
 				regions_forget_topic(&rp->regions, i);
-	hold_tick(rp);
+	repl_retention_tick(rp);
 }
 
 static bool
@@ -86,7 +86,7 @@ reserves_producer(void *arg, uint64_t producer)
 {
 	const struct replication *rp = arg;
 
-	return (regions_of(&rp->regions, producer) != NULL);
+	return (regions_by_producer(&rp->regions, producer) != NULL);
 }
 
 static int
@@ -113,9 +113,9 @@ stored(void *arg, uint64_t ticket, struct bk_shard_place previous,
 
 	if (entry->place.ledger != previous.ledger)
 		rp->previous_end = previous;
-	hold_stored(rp, ticket);
-	feeds_stored(rp, previous, entry);
-	follows_stored(rp, ticket);
+	repl_retention_stored(rp, ticket);
+	repl_sources_stored(rp, previous, entry);
+	repl_sinks_stored(rp, ticket);
 }
 
 static void
@@ -123,11 +123,11 @@ tick(void *arg)
 {
 	struct replication *rp = arg;
 
-	if (!shard_is_stuck(rp->shard)) {
-		hold_tick(rp);
-		follows_tick(rp);
+	if (!shard_is_read_only(rp->shard)) {
+		repl_retention_tick(rp);
+		repl_sinks_tick(rp);
 	}
-	feeds_tick(rp);
+	repl_sources_tick(rp);
 }
 
 static void
@@ -136,10 +136,10 @@ ended(void *arg, const char *why)
 	struct replication *rp = arg;
 
 	/* In an orderly release, save the sinks' positions for the next owner. */
-	if (shard_is_serving(rp->shard) && !shard_is_stuck(rp->shard))
-		follows_tick(rp);
-	follows_end(rp);
-	feeds_end(rp, why);
+	if (shard_is_serving(rp->shard) && !shard_is_read_only(rp->shard))
+		repl_sinks_tick(rp);
+	repl_sinks_end(rp);
+	repl_sources_end(rp, why);
 }
 
 const struct shard_observer replication_observer = {
@@ -149,15 +149,15 @@ const struct shard_observer replication_observer = {
     .replay_message = replay_message,
     .replay_skipped = replay_skipped,
     .opened = opened,
-    .request = feed_request,
+    .request = repl_source_request,
     .reserves_producer = reserves_producer,
-    .publishing = hold_publish,
+    .publishing = repl_retention_publish,
     .put_vector = put_vector,
-    .interest_changed = follows_changed,
+    .interest_changed = repl_sinks_changed,
     .topic_removed = topic_removed,
     .stored = stored,
     .tick = tick,
-    .save = hold_save,
-    .retention_floor = hold_floor,
+    .save = repl_retention_save,
+    .retention_floor = repl_retention_floor,
     .ended = ended,
 };

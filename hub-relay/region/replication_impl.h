@@ -16,7 +16,7 @@
 #include "hub-relay/region/repl_state.h"
 #include "hub-relay/region/replication.h"
 
-struct follow;
+struct repl_sink;
 
 struct replication {
 	struct shard *shard;
@@ -26,9 +26,9 @@ struct replication {
 	const struct topics *topics;
 	const struct shard_marks *marks;
 
-	struct regions regions;
-	struct feed_list feeds;
-	LIST_HEAD(, follow) follows;
+	struct region_set regions;
+	struct repl_source_list sources;
+	LIST_HEAD(, repl_sink) sinks;
 
 	/* The last entry of the ledger before the current one. */
 	struct bk_shard_place previous_end;
@@ -37,48 +37,50 @@ struct replication {
 	/* The range of tickets of local messages that are not stored yet, or 0. */
 	uint64_t oldest_pending, newest_pending;
 	uint64_t npublished; /* local messages published or replayed */
-	unsigned ticks;      /* calls of hold_tick() */
+	unsigned ticks;      /* calls of repl_retention_tick() */
 	struct bk_buf scratch;
 };
 
 /* repl_source_request.c */
-void feed_request(void *arg, struct client *c, const struct bk_hub_request *r);
+void repl_source_request(void *arg, struct client *c,
+    const struct bk_hub_request *r);
 
 /* repl_source.c */
 /* Pass a new entry to the sources that have read the log up to before. */
-void feeds_stored(struct replication *rp, struct bk_shard_place before,
+void repl_sources_stored(struct replication *rp, struct bk_shard_place before,
     const struct log_entry *entry);
 /* Resume reading, and end the sources of regions that are no longer configured. */
-void feeds_tick(struct replication *rp);
+void repl_sources_tick(struct replication *rp);
 /* End all sources with a temporary error, so that their regions try again. */
-void feeds_end(struct replication *rp, const char *why);
+void repl_sources_end(struct replication *rp, const char *why);
 
 /* repl_sink.c */
-void follows_changed(void *arg, uint32_t topic, bool wanted);
+void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
 /* Confirm the positions whose records are now stored to the remote regions. */
-void follows_stored(struct replication *rp, uint64_t ticket);
+void repl_sinks_stored(struct replication *rp, uint64_t ticket);
 /* Append the position of each sink that has advanced to the log. */
-void follows_tick(struct replication *rp);
+void repl_sinks_tick(struct replication *rp);
 /* Free all sinks, and call their ended() callbacks with BK_HUB_OK. */
-void follows_end(struct replication *rp);
+void repl_sinks_end(struct replication *rp);
 
 /* repl_retention.c */
-void hold_publish(void *arg);
-int hold_save(void *arg);
-struct bk_shard_place hold_floor(void *arg);
+void repl_retention_publish(void *arg);
+int repl_retention_save(void *arg);
+struct bk_shard_place repl_retention_floor(void *arg);
 /* Advance rp->published if a new entry holds locally published messages. */
-void hold_stored(struct replication *rp, uint64_t ticket);
+void repl_retention_stored(struct replication *rp, uint64_t ticket);
 /* Account for a replayed message that was published in this region. */
-void hold_replayed(struct replication *rp, struct bk_shard_place place,
-    int64_t time_ms);
+void repl_retention_replayed(struct replication *rp,
+    struct bk_shard_place place, int64_t time_ms);
 /* Append a region's state to the log, or postpone that while the log is read-only. */
-void hold_log(struct replication *rp, struct far_region *f);
+void repl_log_region(struct replication *rp, struct region_state *f);
 /* Add newly configured regions and enforce the retention limits. */
-void hold_tick(struct replication *rp);
+void repl_retention_tick(struct replication *rp);
 /* Record that a remote region has stored this log up to a position. */
-void hold_confirm(struct replication *rp, struct far_region *f,
+void repl_retention_confirm(struct replication *rp, struct region_state *f,
     struct bk_shard_place place);
 /* Return true if a remote region has not confirmed every local message. */
-bool hold_lacks(const struct replication *rp, const struct far_region *f);
+bool repl_is_lagging(const struct replication *rp,
+    const struct region_state *f);
 
 #endif

@@ -20,12 +20,12 @@ forget_idle(struct shard *s)
 	struct topic *t;
 
 	/* A lagging region still needs the topic numbers in old records. */
-	if (place_compare(s->observer->retention_floor(s->observer_arg),
+	if (pos_compare(s->observer->retention_floor(s->observer_arg),
 		s->checkpoint.end) < 0)
 		return;
 	for (; i != TOPIC_NONE; i = topics_next(s->topics, i + 1)) {
 		t = topics_at(s->topics, i);
-		if (t->nsubs != 0 || t->attached != 0 || t->keeps)
+		if (t->nsubs != 0 || t->attached != 0 || t->has_policy)
 			continue;
 		if (!t->idle) {
 			t->idle = true;
@@ -51,7 +51,7 @@ put_piece(void *arg, const struct record *piece)
 }
 
 static void
-write_one(struct shard *s)
+write_snapshot(struct shard *s)
 {
 	struct checkpoint *cp = &s->checkpoint;
 	struct snapshot what = {.topics = s->topics, .producers = s->producers};
@@ -59,19 +59,19 @@ write_one(struct shard *s)
 	forget_idle(s);
 	cp->size = 0;
 	cp->place.ledger = 0;
-	bk_buf_consume(&s->map, bk_buf_len(&s->map));
-	if (keeping_save(s->keeping, &s->map) == -1 ||
-	    index_save(s->index, &s->map) == -1) {
+	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
+	if (retention_save(s->retention, &s->scratch2) == -1 ||
+	    index_save(s->index, &s->scratch2) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
-	what.more =
-	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	what.extra = (struct bk_bytes){bk_buf_head(&s->scratch2),
+	    bk_buf_len(&s->scratch2)};
 	if (snapshot_write(&what, put_piece, s) == -1 ||
 	    s->observer->save(s->observer_arg) == -1)
 		shard_fail(s, BK_ENOMEM);
 	cp->last = log_tickets(s->log);
-	bk_buf_fini(&s->map);
+	bk_buf_fini(&s->scratch2);
 }
 
 static void
@@ -80,22 +80,22 @@ advance(struct shard *s)
 	struct checkpoint *cp = &s->checkpoint;
 	void (*done)(struct shard *) = cp->done;
 
-	if (cp->last != 0 || cp->naming || cp->index != 0)
+	if (cp->last != 0 || cp->committing || cp->index != 0)
 		return;
 	if ((done != NULL && cp->logged > 0) ||
 	    s->loss_ms != claim_at(s->claim)->loss_ms) {
-		write_one(s);
+		write_snapshot(s);
 	} else if (done != NULL) {
 		cp->done = NULL;
 		done(s);
 	} else if (cp->logged >= SNAPSHOT_DISTANCE &&
 	    cp->logged >= cp->size * LOGGED_FACTOR) {
-		write_one(s);
+		write_snapshot(s);
 	}
 }
 
 static bool
-name_it(void *arg, struct bk_shard *node)
+set_snapshot_in_node(void *arg, struct bk_shard *node)
 {
 	struct shard *s = arg;
 
@@ -106,21 +106,21 @@ name_it(void *arg, struct bk_shard *node)
 }
 
 static void
-named(void *arg, enum bk_status status)
+on_committed(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
-	s->checkpoint.naming = false;
+	s->checkpoint.committing = false;
 	if (status != BK_OK) {
 		shard_fail(s, status);
 		return;
 	}
-	s->wanted.due = true;
+	s->watermarks.due = true;
 	advance(s);
 }
 
 static void
-index_next(struct shard *s)
+write_index(struct shard *s)
 {
 	if (index_put(s->index, log_out(s->log)) == -1)
 		shard_fail(s, BK_ENOMEM);
@@ -145,10 +145,10 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 		cp->last = 0;
 		cp->end = entry->place;
 		cp->logged = 0;
-		cp->naming = true;
-		claim_change(s->claim, name_it, named, s);
+		cp->committing = true;
+		claim_change(s->claim, set_snapshot_in_node, on_committed, s);
 	} else if (cp->index == 0 && index_due(s->index)) {
-		index_next(s);
+		write_index(s);
 	}
 	advance(s);
 }

@@ -14,18 +14,18 @@
 
 #include <stdlib.h>
 
-#define BUSY_PATIENCE (500 * BK_MS)
+#define BUSY_TIMEOUT (500 * BK_MS)
 #define RETRY_EVERY (20 * BK_MS)
-#define HELD_MAX 1000                /* requests of a shard */
+#define DEFERRED_MAX 1000            /* requests of a shard */
 #define RESERVE_TIME (3 * BK_SECOND) /* twice a client's longest backoff */
-#define RESERVED_HOLD (1 * BK_SECOND)
+#define RESERVED_TIMEOUT (1 * BK_SECOND)
 
-struct held {
-	LIST_ENTRY(held) link;
+struct deferred {
+	LIST_ENTRY(deferred) link;
 	struct shard *s;
 	struct client *client;
 	struct bk_buf frame; /* the request */
-	struct again again;
+	struct deferral deferral;
 	bool for_first;
 	uint32_t topic;
 	uint64_t ticket, last; /* of the log and the topic when it came */
@@ -33,22 +33,22 @@ struct held {
 };
 
 static void
-held_free(struct held *h)
+deferred_free(struct deferred *h)
 {
 	LIST_REMOVE(h, link);
-	h->s->nheld--;
+	h->s->ndeferred--;
 	index_walk_free(h->walk);
 	client_unref(h->client);
 	bk_buf_fini(&h->frame);
 	free(h);
 }
 
-static struct held *
-hold(struct shard *s, struct client *c, const struct bk_hub_request *r)
+static struct deferred *
+deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
-	struct held *h;
+	struct deferred *h;
 
-	if (s->nheld >= HELD_MAX || (h = calloc(1, sizeof(*h))) == NULL)
+	if (s->ndeferred >= DEFERRED_MAX || (h = calloc(1, sizeof(*h))) == NULL)
 		return (NULL);
 	bk_buf_init(&h->frame);
 	if (bk_hub_request_encode(r, &h->frame) == -1) {
@@ -56,63 +56,65 @@ hold(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		return (NULL);
 	}
 	h->s = s;
-	h->again.txn_id = r->txn_id;
+	h->deferral.txn_id = r->txn_id;
 	h->client = c;
 	client_ref(c);
-	LIST_INSERT_HEAD(&s->held, h, link);
-	s->nheld++;
+	LIST_INSERT_HEAD(&s->deferred, h, link);
+	s->ndeferred++;
 	return (h);
 }
 
 /* Serve it now; it may be held anew. */
 static void
-serve(struct held *h)
+serve_again(struct deferred *h)
 {
 	struct bk_hub_request r;
 
 	if (client_out(h->client) != NULL &&
 	    bk_hub_request_decode(bk_buf_head(&h->frame) + sizeof(uint32_t),
 		bk_buf_len(&h->frame) - sizeof(uint32_t), &r) == BK_OK)
-		shard_serve(h->s, h->client, &r, &h->again);
-	held_free(h);
+		shard_serve(h->s, h->client, &r, &h->deferral);
+	deferred_free(h);
 }
 
 static void
 retry_in(struct shard *s, int64_t delay)
 {
-	s->hub->session->env->ops->timer_set(s->hold_timer, delay);
+	s->hub->session->env->ops->timer_set(s->retry_timer, delay);
 }
 
 /* Serve the request again shortly. Returns false if it cannot be held. */
 static bool
 defer(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+    const struct deferral *deferral)
 {
-	struct held *h = hold(s, c, r);
+	struct deferred *h = deferred_new(s, c, r);
 
 	if (h == NULL)
 		return (false);
-	if (again != NULL)
-		h->again = *again;
+	if (deferral != NULL)
+		h->deferral = *deferral;
 	else
-		h->again.since = bk_now(s->hub->session->env);
+		h->deferral.since = bk_now(s->hub->session->env);
 	retry_in(s, RETRY_EVERY);
 	return (true);
 }
 
 static int64_t
-time_held(const struct shard *s, const struct again *again)
+time_deferred(const struct shard *s, const struct deferral *deferral)
 {
-	return (
-	    again == NULL ? 0 : bk_now(s->hub->session->env) - again->since);
+	return (deferral == NULL ?
+		0 :
+		bk_now(s->hub->session->env) - deferral->since);
 }
 
 void
-hold_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct deferral *deferral)
 {
-	if (time_held(s, again) >= BUSY_PATIENCE || !defer(s, c, r, again))
-		answer_code(s, c, r->txn_id,
+	if (time_deferred(s, deferral) >= BUSY_TIMEOUT ||
+	    !defer(s, c, r, deferral))
+		respond_code(s, c, r->txn_id,
 		    r->mode == BK_HUB_CREATE ? BK_HUB_SUBSCRIBED : BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
 }
@@ -158,29 +160,30 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
  * id repeat a busy request for longer than a reservation lasts, so they get that
  * response meanwhile. */
 void
-hold_reserved(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+defer_reserved(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral)
 {
-	if (r->producer != 0 && time_held(s, again) >= RESERVED_HOLD)
-		client_answer(c, r->txn_id, BK_HUB_BUSY,
+	if (r->producer != 0 && time_deferred(s, deferral) >= RESERVED_TIMEOUT)
+		client_respond_code(c, r->txn_id, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
-	else if (!defer(s, c, r, again))
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+	else if (!defer(s, c, r, deferral))
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "too many requests are waiting for this shard; try "
 		    "again later");
 }
 
 static void
-found(void *arg, enum bk_status status, const struct index_hit *hits, size_t n)
+on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
+    size_t n)
 {
-	struct held *h = arg;
+	struct deferred *h = arg;
 
 	if (status == BK_OK && n > 0) {
-		h->again.first = hits[0].first;
+		h->deferral.first = hits[0].first;
 	} else if (status != BK_ENOENTRY) {
-		client_answer(h->client, h->again.txn_id, BK_HUB_DOWN,
+		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
 		    bk_status_text(status));
-		held_free(h);
+		deferred_free(h);
 		return;
 	} else if (log_stored(h->s->log) < h->ticket) {
 		index_walk_free(h->walk);
@@ -188,96 +191,96 @@ found(void *arg, enum bk_status status, const struct index_hit *hits, size_t n)
 		retry_in(h->s, RETRY_EVERY);
 		return;
 	} else {
-		h->again.first = h->last + 1;
+		h->deferral.first = h->last + 1;
 	}
-	h->again.has_first = true;
-	serve(h);
+	h->deferral.has_first = true;
+	serve_again(h);
 }
 
 static void
-look(struct held *h)
+find_first_id(struct deferred *h)
 {
 	h->walk = index_walk_new(h->s->index, h->topic, 0);
 	if (h->walk == NULL) {
-		found(h, BK_ENOMEM, NULL, 0);
+		on_first_id(h, BK_ENOMEM, NULL, 0);
 		return;
 	}
 	if (topics_has(h->s->topics, h->topic))
 		index_walk_limit(h->walk,
-		    wanted_oldest(h->s, h->topic,
+		    watermark_oldest_id(h->s, h->topic,
 			topics_floor(h->s->topics) + 1));
-	index_walk_next(h->walk, found, h);
+	index_walk_next(h->walk, on_first_id, h);
 }
 
 void
-hold_for_first(struct shard *s, struct client *c,
+defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic)
 {
-	struct held *h = hold(s, c, r);
+	struct deferred *h = deferred_new(s, c, r);
 
 	if (h == NULL) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "too many requests are waiting for this shard; try "
 		    "again later");
 		return;
 	}
-	h->again.since = bk_now(s->hub->session->env);
+	h->deferral.since = bk_now(s->hub->session->env);
 	h->for_first = true;
 	h->topic = topic;
 	h->ticket = log_tickets(s->log);
 	h->last = topics_at(s->topics, topic)->last;
 	topics_at(s->topics, topic)->idle = false;
-	look(h);
+	find_first_id(h);
 }
 
 void
-held_gone(void *arg)
+deferred_wake(void *arg)
 {
 	struct shard *s = arg;
 
-	if (s->nheld > 0)
+	if (s->ndeferred > 0)
 		retry_in(s, 0);
 }
 
 void
-held_retry(void *arg)
+deferred_retry(void *arg)
 {
 	struct shard *s = arg;
-	struct held *h, *next;
-	struct held_list all;
+	struct deferred *h, *next;
+	struct deferred_list all;
 
 	/* Those held again are put into the list anew. */
 	LIST_INIT(&all);
-	LIST_SWAP(&all, &s->held, held, link);
+	LIST_SWAP(&all, &s->deferred, deferred, link);
 	for (h = LIST_FIRST(&all); h != NULL; h = next) {
 		next = LIST_NEXT(h, link);
 		if (!h->for_first) {
-			serve(h);
+			serve_again(h);
 			continue;
 		}
 		LIST_REMOVE(h, link);
-		LIST_INSERT_HEAD(&s->held, h, link);
+		LIST_INSERT_HEAD(&s->deferred, h, link);
 		if (h->walk == NULL)
-			look(h);
+			find_first_id(h);
 	}
 }
 
 void
-held_fail(struct shard *s)
+deferred_fail(struct shard *s)
 {
-	struct held *h;
+	struct deferred *h;
 
-	while ((h = LIST_FIRST(&s->held)) != NULL) {
-		client_answer(h->client, h->again.txn_id, BK_HUB_DOWN,
+	while ((h = LIST_FIRST(&s->deferred)) != NULL) {
+		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
 		    shard_end_text(s));
-		held_free(h);
+		deferred_free(h);
 	}
 }
 
 void
-held_fini(struct shard *s)
+deferred_fini(struct shard *s)
 {
-	while (!LIST_EMPTY(&s->held))
-		held_free(LIST_FIRST(&s->held));
+	while (!LIST_EMPTY(&s->deferred))
+		deferred_free(LIST_FIRST(&s->deferred));
 	bk_hub_table_fini(&s->reservations);
 }

@@ -5,13 +5,13 @@
 #include "hub-relay/shard/shard_impl.h"
 
 bool
-shard_is_stuck(const struct shard *s)
+shard_is_read_only(const struct shard *s)
 {
-	return (s->is_stuck);
+	return (s->is_read_only);
 }
 
 unsigned
-shard_stalled(const struct shard *s)
+shard_stalled_ticks(const struct shard *s)
 {
 	return (s->stalled);
 }
@@ -23,28 +23,29 @@ shard_abandon(struct shard *s)
 }
 
 bool
-room_waits(const struct shard *s)
+has_unstored_records(const struct shard *s)
 {
 	return (log_stored(s->log) < log_tickets(s->log));
 }
 
 void
-room_look(struct shard *s)
+health_update(struct shard *s)
 {
-	s->is_stuck = !log_takes(s->log);
-	deliver_unbound(s->deliver, s->is_stuck);
+	s->is_read_only = !log_is_writable(s->log);
+	deliver_waive_limit(s->deliver, s->is_read_only);
 }
 
 bool
-room_tick(struct shard *s)
+health_tick(struct shard *s)
 {
-	bool was_stuck = s->is_stuck;
-	bool stalled = room_waits(s) && log_stored(s->log) == s->stored;
+	bool was_stuck = s->is_read_only;
+	bool stalled =
+	    has_unstored_records(s) && log_stored(s->log) == s->stored;
 
 	s->stalled = stalled ? s->stalled + 1 : 0;
 	s->stored = log_stored(s->log);
-	room_look(s);
-	if (!was_stuck || !s->is_stuck || !room_waits(s))
+	health_update(s);
+	if (!was_stuck || !s->is_read_only || !has_unstored_records(s))
 		return (true);
 	/* What is on its way may be stored or not. Who takes the shard anew knows,
 	 * and has a log that waits for nothing. */

@@ -15,7 +15,7 @@
 #define FIRST_SIZE 64
 
 static struct sub *
-sub_of(struct shard *s, struct mover m)
+sub_of(struct shard *s, struct sub_key m)
 {
 	if (!topics_has(s->topics, m.topic))
 		return (NULL);
@@ -24,17 +24,17 @@ sub_of(struct shard *s, struct mover m)
 
 /* Who is connected to a subscription. One without a subscription may have the
  * same name. */
-static struct attach *
-attach_of(const struct shard *s, struct mover m)
+static struct sub_session *
+session_of(const struct shard *s, struct sub_key m)
 {
-	struct attach *a = deliver_find(s->deliver, m.topic, m.subscriber);
+	struct sub_session *a = deliver_find(s->deliver, m.topic, m.subscriber);
 
-	return (a != NULL && !attach_is_live(a) ? a : NULL);
+	return (a != NULL && !session_is_transient(a) ? a : NULL);
 }
 
 /* It is to be logged. */
 static void
-mark(struct shard *s, struct sub *sub, struct mover m)
+mark_dirty(struct shard *s, struct sub *sub, struct sub_key m)
 {
 	struct positions *p = &s->positions;
 
@@ -51,19 +51,19 @@ mark(struct shard *s, struct sub *sub, struct mover m)
 void
 position_moved(void *arg, uint32_t topic, uint32_t subscriber)
 {
-	struct mover m = {topic, subscriber};
+	struct sub_key m = {topic, subscriber};
 	struct sub *sub = sub_of(arg, m);
 
 	if (sub != NULL)
-		mark(arg, sub, m);
+		mark_dirty(arg, sub, m);
 }
 
 /* Note it in the order of tickets: positions_stored(). */
 static void
-note(struct shard *s, uint64_t ticket, struct mover m)
+add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
 {
 	struct positions *p = &s->positions;
-	struct position *ring;
+	struct pending_position *ring;
 
 	if (p->n == p->size) {
 		ring = bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->size,
@@ -77,40 +77,41 @@ note(struct shard *s, uint64_t ticket, struct mover m)
 	if (p->n == 0)
 		p->since = bk_now(s->hub->session->env);
 	p->ring[(p->first + p->n++) & (p->size - 1)] =
-	    (struct position){ticket, m};
+	    (struct pending_position){ticket, m};
 }
 
 /* Log where a subscription is. */
 static void
-log_position(struct shard *s, struct mover m, struct sub *sub)
+log_position(struct shard *s, struct sub_key m, struct sub *sub)
 {
-	struct attach *a = attach_of(s, m);
+	struct sub_session *a = session_of(s, m);
 	uint64_t id = topics_consumed(s->topics, m.topic, sub), passed = 0,
 		 ticket;
 
 	sub->flags &= (uint8_t)~SUB_DIRTY;
 	if (a != NULL)
 		passed = deliver_position(a);
-	if (passed > id && topics_consume(s->topics, m.topic, sub, passed) == 0)
+	if (passed > id &&
+	    topics_set_consumed(s->topics, m.topic, sub, passed) == 0)
 		id = passed;
 	ticket = shard_put(s,
 	    &(struct record){.type = REC_POS,
 		.topic = m.topic,
-		.name = names_text(s->hub->names, m.subscriber),
+		.name = intern_text(s->hub->names, m.subscriber),
 		.id = id});
 	if (a != NULL && ticket != 0) {
 		deliver_logged(a);
-		note(s, ticket, m);
+		add_pending(s, ticket, m);
 	}
 }
 
 void
 position_flush(struct shard *s, uint32_t topic, uint32_t subscriber)
 {
-	struct mover m = {topic, subscriber};
+	struct sub_key m = {topic, subscriber};
 	struct sub *sub = sub_of(s, m);
 
-	if (!s->is_stuck && sub != NULL && (sub->flags & SUB_DIRTY) != 0)
+	if (!s->is_read_only && sub != NULL && (sub->flags & SUB_DIRTY) != 0)
 		log_position(s, m, sub);
 }
 
@@ -120,7 +121,7 @@ positions_flush(struct shard *s)
 	struct positions *p = &s->positions;
 	size_t i;
 
-	if (s->is_stuck)
+	if (s->is_read_only)
 		return;
 	for (i = 0; i < p->nmoved; i++)
 		position_flush(s, p->moved[i].topic, p->moved[i].subscriber);
@@ -135,7 +136,7 @@ positions_flush(struct shard *s)
 void
 position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 {
-	if (topics_consume(s->topics, topic, sub, id) == -1) {
+	if (topics_set_consumed(s->topics, topic, sub, id) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
@@ -143,7 +144,7 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 	(void)shard_put(s,
 	    &(struct record){.type = REC_POS,
 		.topic = topic,
-		.name = names_text(s->hub->names, sub->name),
+		.name = intern_text(s->hub->names, sub->name),
 		.id = id});
 }
 
@@ -151,10 +152,10 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 void
 consume(struct shard *s, const struct bk_hub_request *r)
 {
-	struct mover m = {topics_find(s->topics, r->topic),
-	    names_find(s->hub->names, r->subscriber)};
+	struct sub_key m = {topics_find(s->topics, r->topic),
+	    intern_find(s->hub->names, r->subscriber)};
 	uint64_t id = r->consumed, last;
-	struct attach *a;
+	struct sub_session *a;
 	struct sub *sub;
 
 	if (m.topic == TOPIC_NONE || m.subscriber == 0)
@@ -164,18 +165,19 @@ consume(struct shard *s, const struct bk_hub_request *r)
 		id = last;
 	if ((a = deliver_find(s->deliver, m.topic, m.subscriber)) != NULL)
 		id = deliver_consumed(a, id);
-	if (a != NULL && attach_is_live(a))
+	if (a != NULL && session_is_transient(a))
 		return;
 	sub = topics_sub_find(s->topics, m.topic, m.subscriber);
 	if (sub == NULL || id <= topics_consumed(s->topics, m.topic, sub))
 		return;
-	if (topics_consume(s->topics, m.topic, sub, id) == -1) {
+	if (topics_set_consumed(s->topics, m.topic, sub, id) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
 	sub->tries = a != NULL;
-	mark(s, sub, m);
-	if (a != NULL && deliver_unlogged(a) >= POSITION_STEP && !s->is_stuck)
+	mark_dirty(s, sub, m);
+	if (a != NULL && deliver_unlogged(a) >= POSITION_STEP &&
+	    !s->is_read_only)
 		log_position(s, m, sub);
 }
 
@@ -183,8 +185,8 @@ void
 positions_stored(struct shard *s, uint64_t ticket)
 {
 	struct positions *p = &s->positions;
-	struct attach *a;
-	struct mover m;
+	struct sub_session *a;
+	struct sub_key m;
 
 	if (p->n == 0 || p->ring[p->first].ticket > ticket)
 		return;
@@ -193,11 +195,11 @@ positions_stored(struct shard *s, uint64_t ticket)
 		p->first = (p->first + 1) & (p->size - 1);
 		p->n--;
 		if (topics_has(s->topics, m.topic) &&
-		    (a = attach_of(s, m)) != NULL)
+		    (a = session_of(s, m)) != NULL)
 			deliver_saved(a);
 	}
 	p->since = bk_now(s->hub->session->env);
-	deliver_hold(s->deliver, false);
+	deliver_throttle(s->deliver, false);
 }
 
 /* What is logged at one tick has to be stored before the next. */
@@ -209,7 +211,7 @@ positions_tick(struct shard *s)
 
 	positions_flush(s);
 	if (p->n > 0 && now - p->since > UNSTORED_AGE / 2)
-		deliver_hold(s->deliver, true);
+		deliver_throttle(s->deliver, true);
 }
 
 void

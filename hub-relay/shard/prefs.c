@@ -3,12 +3,12 @@
 #include "hub-relay/shard/shard_impl.h"
 
 static bool
-map_has(struct bk_bytes map, struct bk_bytes key)
+map_has(struct bk_bytes scratch2, struct bk_bytes key)
 {
 	struct bk_bytes k, v;
 	struct bk_cursor at;
 
-	bk_cursor_init(&at, map.data, map.len);
+	bk_cursor_init(&at, scratch2.data, scratch2.len);
 	while (bk_hub_map_next(&at, &k, &v))
 		if (bk_bytes_equal(k, key))
 			return (true);
@@ -30,7 +30,7 @@ merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 }
 
 static void
-empty(struct bk_buf *b)
+clear_buf(struct bk_buf *b)
 {
 	bk_buf_consume(b, bk_buf_len(b));
 }
@@ -44,15 +44,15 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 	if (given->has_filter)
 		merged->has_options = false;
 	if (given->has_options && given->options.len > 0) {
-		empty(&s->map);
+		clear_buf(&s->scratch2);
 		if (!merged->has_options)
 			merged->options.len = 0;
-		if (merge_options(merged->options, given->options, &s->map) ==
-		    -1)
+		if (merge_options(merged->options, given->options,
+			&s->scratch2) == -1)
 			return (false);
 		merged->has_options = true;
-		merged->options = (struct bk_bytes){bk_buf_head(&s->map),
-		    bk_buf_len(&s->map)};
+		merged->options = (struct bk_bytes){bk_buf_head(&s->scratch2),
+		    bk_buf_len(&s->scratch2)};
 	}
 	if (given->has_bound) {
 		merged->has_bound = true;
@@ -66,6 +66,6 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_window = true;
 		merged->window = given->window;
 	}
-	empty(&s->scratch);
+	clear_buf(&s->scratch);
 	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
 }

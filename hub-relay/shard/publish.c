@@ -8,16 +8,16 @@
 #include <string.h>
 
 static bool
-known(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    uint32_t topic)
+respond_if_duplicate(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t topic)
 {
 	uint64_t id;
 
 	if (r->producer == 0 ||
 	    !producers_seen(s->producers, topic, r->producer, r->number, &id))
 		return (false);
-	s->hub->counts.duplicates++;
-	answer_published(s, c, r->txn_id, id);
+	s->hub->counters.duplicates++;
+	respond_published(s, c, r->txn_id, id);
 	return (true);
 }
 
@@ -38,11 +38,11 @@ static int
 encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 {
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	bk_buf_consume(&s->map, bk_buf_len(&s->map));
-	if (s->observer->put_vector(s->observer_arg, topic, &s->map) == -1)
+	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
+	if (s->observer->put_vector(s->observer_arg, topic, &s->scratch2) == -1)
 		return (-1);
-	m->vector =
-	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	m->vector = (struct bk_bytes){bk_buf_head(&s->scratch2),
+	    bk_buf_len(&s->scratch2)};
 	return (bk_hub_message_put(m, &s->scratch));
 }
 
@@ -62,8 +62,8 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 		return (-1);
 	t->last = r->id;
 	t->written = true;
-	if (t->keeps &&
-	    keeping_note(s->keeping, r->topic, r->id, r->time_ms,
+	if (t->has_policy &&
+	    retention_record(s->retention, r->topic, r->id, r->time_ms,
 		r->body.len) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return (-1);
@@ -73,7 +73,7 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 
 /* It is published here. */
 static int
-put(struct shard *s, const struct bk_hub_request *q, struct record *r)
+put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 {
 	const char *region = s->hub->region.name;
 	struct bk_hub_message m = {
@@ -87,7 +87,7 @@ put(struct shard *s, const struct bk_hub_request *q, struct record *r)
 	if (shard_put_message(s, r, &m) == -1)
 		return (-1);
 	if (r->producer != 0 &&
-	    producers_note(s->producers, r->topic, r->producer, r->number,
+	    producers_record(s->producers, r->topic, r->producer, r->number,
 		r->id, r->time_ms) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return (-1);
@@ -101,8 +101,8 @@ refuse(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	uint32_t topic = topics_find(s->topics, r->topic);
 
-	if (topic == TOPIC_NONE || !known(s, c, r, topic))
-		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	if (topic == TOPIC_NONE || !respond_if_duplicate(s, c, r, topic))
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 }
 
 static void
@@ -114,34 +114,34 @@ store(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .number = r->number};
 
 	if (s->observer->reserves_producer(s->observer_arg, r->producer)) {
-		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
+		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
 		    "the producer id is reserved for a remote region");
 		return;
 	}
 	if (m.topic != TOPIC_NONE) {
-		if (known(s, c, r, m.topic))
+		if (respond_if_duplicate(s, c, r, m.topic))
 			return;
 		if (overtakes(s, r, m.topic)) {
-			answer_code(s, c, r->txn_id, BK_HUB_DOWN,
+			respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 			    "the producer's previous message was not "
 			    "stored; resend it first");
 			return;
 		}
 	}
-	if (m.topic == TOPIC_NONE || put(s, r, &m) == -1) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+	if (m.topic == TOPIC_NONE || put_local(s, r, &m) == -1) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
 		return;
 	}
-	s->hub->counts.published++;
-	s->hub->counts.publish_bytes += r->message.body.len;
-	answer_published(s, c, r->txn_id, m.id);
+	s->hub->counters.published++;
+	s->hub->counters.publish_bytes += r->message.body.len;
+	respond_published(s, c, r->txn_id, m.id);
 }
 
 void
 publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
-	if (s->is_stuck)
+	if (s->is_read_only)
 		refuse(s, c, r);
 	else
 		store(s, c, r);

@@ -10,8 +10,8 @@
 #define SUBS_MAX (BK_HUB_FRAME_MAX - BK_HUB_PREFS_MAX - 4096)
 
 static void
-give(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const char *text)
+respond_scratch(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const char *text)
 {
 	struct bk_hub_response answer = {.txn_id = r->txn_id,
 	    .answer = {bk_buf_head(&s->scratch), bk_buf_len(&s->scratch)}};
@@ -19,14 +19,14 @@ give(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	if (text != NULL)
 		answer.text =
 		    (struct bk_bytes){(const uint8_t *)text, strlen(text)};
-	answer_response(s, c, &answer);
+	respond_when_stored(s, c, &answer);
 }
 
 static void
 refuse(struct shard *s, struct client *c, const struct bk_hub_request *r,
     enum bk_hub_code code, const char *text)
 {
-	answer_code(s, c, r->txn_id, code, text);
+	respond_code(s, c, r->txn_id, code, text);
 }
 
 /* As many as fit into an answer; false when out of memory. */
@@ -41,7 +41,7 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 	for (i = 0; i < n; i++) {
 		sub = &subs[i];
 		state =
-		    (struct bk_hub_sub_state){.name = names_text(s->hub->names,
+		    (struct bk_hub_sub_state){.name = intern_text(s->hub->names,
 						  sub->name),
 			.consumed = bound_consumed(first,
 			    topics_consumed(s->topics, topic, sub)),
@@ -49,9 +49,9 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 			    deliver_find(s->deliver, topic, sub->name) != NULL};
 		if (bk_hub_prefs_decode(topics_prefs(s->topics, sub),
 			&state.prefs) != BK_OK ||
-		    bk_hub_sub_state_put(&state, &s->map) == -1)
+		    bk_hub_sub_state_put(&state, &s->scratch2) == -1)
 			return (false);
-		if (bk_buf_len(&s->map) > SUBS_MAX)
+		if (bk_buf_len(&s->scratch2) > SUBS_MAX)
 			break;
 	}
 	*all = i == n;
@@ -59,11 +59,11 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 }
 
 static void
-ask_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct deferral *deferral)
 {
 	uint32_t topic = topics_find(s->topics, r->topic);
-	struct keep keep;
+	struct retention_policy keep;
 	struct bk_hub_topic_state state;
 	bool all;
 
@@ -71,28 +71,28 @@ ask_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		refuse(s, c, r, BK_HUB_NO_TOPIC, "no such topic");
 		return;
 	}
-	if (again == NULL || !again->has_first) {
-		hold_for_first(s, c, r, topic);
+	if (deferral == NULL || !deferral->has_first) {
+		defer_for_first_id(s, c, r, topic);
 		return;
 	}
-	keep = topics_keep(s->topics, topic);
+	keep = topics_policy(s->topics, topic);
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (!put_subs(s, topic, &all)) {
 		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
 		return;
 	}
 	state = (struct bk_hub_topic_state){
 	    .shard = claim_shard(s->claim),
-	    .first = again->first,
+	    .first = deferral->first,
 	    .last = topics_at(s->topics, topic)->last,
 	    .keep = {keep.age_ms, keep.bytes, keep.count},
-	    .subs = {bk_buf_head(&s->map), bk_buf_len(&s->map)},
+	    .subs = {bk_buf_head(&s->scratch2), bk_buf_len(&s->scratch2)},
 	};
 	if (bk_hub_topic_state_put(&state, &s->scratch) == -1)
 		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
 	else
-		give(s, c, r,
+		respond_scratch(s, c, r,
 		    all ? NULL :
 			  "the subscription list is truncated: it exceeds the "
 			  "response size limit");
@@ -101,7 +101,7 @@ ask_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 /* The cursor is the number of the next topic, and 1, since 0 is the end. Behind
  * the last one it goes on in the next shard, whoever has that. */
 static void
-ask_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
+query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct bk_hub_topics_page page = {.shard = claim_shard(s->claim)};
 	uint32_t topic = r->cursor == 0 ? 0 : (uint32_t)(r->cursor - 1);
@@ -109,12 +109,13 @@ ask_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	bool ok = true;
 
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	bk_buf_consume(&s->map, bk_buf_len(&s->map));
+	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	topic = topics_next(s->topics, topic);
-	while (ok && topic != TOPIC_NONE && bk_buf_len(&s->map) < PAGE_BYTES) {
+	while (ok && topic != TOPIC_NONE &&
+	    bk_buf_len(&s->scratch2) < PAGE_BYTES) {
 		name = topics_name(s->topics, topic);
-		ok = bk_buf_put_u16(&s->map, (uint16_t)name.len) == 0 &&
-		    bk_buf_put(&s->map, name.data, name.len) == 0;
+		ok = bk_buf_put_u16(&s->scratch2, (uint16_t)name.len) == 0 &&
+		    bk_buf_put(&s->scratch2, name.data, name.len) == 0;
 		topic = topics_next(s->topics, topic + 1);
 	}
 	if (topic != TOPIC_NONE) {
@@ -123,18 +124,19 @@ ask_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		page.shard++;
 		page.next = 1;
 	}
-	page.names =
-	    (struct bk_bytes){bk_buf_head(&s->map), bk_buf_len(&s->map)};
+	page.names = (struct bk_bytes){bk_buf_head(&s->scratch2),
+	    bk_buf_len(&s->scratch2)};
 	if (!ok || bk_hub_topics_page_put(&page, &s->scratch) == -1)
 		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
 	else
-		give(s, c, r, NULL);
+		respond_scratch(s, c, r, NULL);
 }
 
 static void
-ask_keep(struct shard *s, struct client *c, const struct bk_hub_request *r)
+set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
-	struct keep keep = {r->keep.age_ms, r->keep.bytes, r->keep.count};
+	struct retention_policy keep = {r->keep.age_ms, r->keep.bytes,
+	    r->keep.count};
 	uint32_t topic;
 
 	if (keep.age_ms < 0 || keep.bytes < 0 || keep.count < 0) {
@@ -143,15 +145,16 @@ ask_keep(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		    "negative");
 		return;
 	}
-	if (s->is_stuck) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	if (s->is_read_only) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;
 	}
 	topic = shard_topic(s, r->topic);
 	if (topic == TOPIC_NONE ||
-	    topics_set_keep(s->topics, topic, &keep) == -1 ||
-	    keeping_note(s->keeping, topic, topics_at(s->topics, topic)->last,
-		shard_clock_ms(s), 0) == -1 ||
+	    topics_set_policy(s->topics, topic, &keep) == -1 ||
+	    retention_record(s->retention, topic,
+		topics_at(s->topics, topic)->last, shard_clock_ms(s),
+		0) == -1 ||
 	    shard_put(s,
 		&(struct record){.type = REC_KEEP,
 		    .topic = topic,
@@ -164,18 +167,18 @@ ask_keep(struct shard *s, struct client *c, const struct bk_hub_request *r)
 }
 
 void
-ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    const struct deferral *deferral)
 {
 	switch (r->ask) {
 	case BK_ASK_TOPIC:
-		ask_topic(s, c, r, again);
+		query_topic(s, c, r, deferral);
 		break;
 	case BK_ASK_TOPICS:
-		ask_topics(s, c, r);
+		query_topics(s, c, r);
 		break;
 	case BK_ASK_KEEP:
-		ask_keep(s, c, r);
+		set_retention(s, c, r);
 		break;
 	default:
 		refuse(s, c, r, BK_HUB_MALFORMED,

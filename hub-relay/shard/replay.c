@@ -13,14 +13,14 @@
 
 /* What a snapshot has beside topics and producers: checkpoint.c. */
 static enum bk_status
-load_more(void *arg, struct bk_bytes saved)
+load_extra(void *arg, struct bk_bytes saved)
 {
 	struct shard *s = arg;
 	struct bk_cursor at;
 	enum bk_status status;
 
 	bk_cursor_init(&at, saved.data, saved.len);
-	if ((status = keeping_load(s->keeping, &at)) != BK_OK)
+	if ((status = retention_load(s->retention, &at)) != BK_OK)
 		return (status);
 	return (
 	    index_load(s->index, (struct bk_bytes){at.p, bk_cursor_left(&at)}));
@@ -34,7 +34,7 @@ replay_begin(struct shard *s)
 	s->marks.topics_valid = s->start.from;
 	if (s->start.snapshot.ledger == 0)
 		return (0);
-	p->loader = snapshot_loader_new(s->topics, s->producers, load_more, s);
+	p->loader = snapshot_loader_new(s->topics, s->producers, load_extra, s);
 	return (p->loader == NULL ? -1 : 0);
 }
 
@@ -48,30 +48,29 @@ replay_fini(struct shard *s)
 }
 
 static enum bk_status
-note_early(struct replay *p, const struct record *r,
-    struct bk_shard_place place)
+add_early(struct replay *p, const struct record *r, struct bk_shard_place place)
 {
-	if (BK_ARRAY_RESERVE(p->early, p->size, p->nearly + 1) == -1)
+	if (BK_ARRAY_RESERVE(p->early, p->size, p->n_early + 1) == -1)
 		return (BK_ENOMEM);
-	p->early[p->nearly++] =
-	    (struct early){r->topic, r->id, place, r->body.len};
+	p->early[p->n_early++] =
+	    (struct early_message){r->topic, r->id, place, r->body.len};
 	return (BK_OK);
 }
 
 /* The snapshot is whole. */
 static enum bk_status
-loaded(struct shard *s)
+on_snapshot_loaded(struct shard *s)
 {
 	struct replay *p = &s->replay;
-	const struct early *e;
+	const struct early_message *e;
 	struct bk_shard_place indexed = index_open_end(s->index);
 	uint32_t i;
 
 	snapshot_loader_free(p->loader);
 	p->loader = NULL;
-	for (e = p->early; e < p->early + p->nearly; e++)
+	for (e = p->early; e < p->early + p->n_early; e++)
 		if (topics_has(s->topics, e->topic) &&
-		    place_compare(e->place, indexed) > 0 &&
+		    pos_compare(e->place, indexed) > 0 &&
 		    index_add(s->index, e->topic, e->id, e->place, e->bytes) ==
 			-1)
 			return (BK_ENOMEM);
@@ -83,27 +82,27 @@ loaded(struct shard *s)
 }
 
 static enum bk_status
-before_state(struct shard *s, const struct record *r,
+apply_before_snapshot(struct shard *s, const struct record *r,
     struct bk_shard_place place)
 {
 	enum bk_status status;
 
 	if (r->type == REC_MSG) {
 		s->observer->replay_skipped(s->observer_arg, place);
-		return (note_early(&s->replay, r, place));
+		return (add_early(&s->replay, r, place));
 	}
-	if (r->type != REC_SNAP || place_compare(place, s->start.snapshot) < 0)
+	if (r->type != REC_SNAP || pos_compare(place, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
 	status = snapshot_load(s->replay.loader, r);
-	return (status == BK_OK && r->last ? loaded(s) : status);
+	return (status == BK_OK && r->last ? on_snapshot_loaded(s) : status);
 }
 
 static enum bk_status
 set_sub(struct shard *s, const struct record *r)
 {
 	struct sub *sub = topics_sub_find(s->topics, r->topic,
-	    names_find(s->hub->names, r->name));
+	    intern_find(s->hub->names, r->name));
 
 	if (sub == NULL) {
 		sub = topics_sub_add(s->topics, r->topic, r->name, r->id,
@@ -113,7 +112,7 @@ set_sub(struct shard *s, const struct record *r)
 		sub->tries = r->open;
 		s->subscriptions++;
 	} else if (topics_set_prefs(s->topics, sub, r->body) == -1 ||
-	    topics_consume(s->topics, r->topic, sub, r->id) == -1) {
+	    topics_set_consumed(s->topics, r->topic, sub, r->id) == -1) {
 		return (BK_ENOMEM);
 	}
 	sub->flags = r->open ? SUB_OPEN : 0;
@@ -124,7 +123,7 @@ set_sub(struct shard *s, const struct record *r)
 static enum bk_status
 change_sub(struct shard *s, const struct record *r)
 {
-	uint32_t name = names_find(s->hub->names, r->name);
+	uint32_t name = intern_find(s->hub->names, r->name);
 	struct sub *sub = topics_sub_find(s->topics, r->topic, name);
 
 	if (sub == NULL)
@@ -136,7 +135,7 @@ change_sub(struct shard *s, const struct record *r)
 		sub->flags = r->open ? SUB_OPEN : 0;
 		sub->tries = (uint8_t)r->tries;
 	} else {
-		if (topics_consume(s->topics, r->topic, sub, r->id) == -1)
+		if (topics_set_consumed(s->topics, r->topic, sub, r->id) == -1)
 			return (BK_ENOMEM);
 		sub->tries = (sub->flags & SUB_OPEN) != 0;
 	}
@@ -145,7 +144,7 @@ change_sub(struct shard *s, const struct record *r)
 
 /* Record the producer of a message, unless it came from a remote region. */
 static int
-note_origin(struct shard *s, const struct record *r,
+record_origin(struct shard *s, const struct record *r,
     struct bk_shard_place place)
 {
 	int remote = s->observer->replay_message(s->observer_arg, r, place);
@@ -154,30 +153,33 @@ note_origin(struct shard *s, const struct record *r,
 		return (-1);
 	if (remote == 1 || r->producer == 0)
 		return (0);
-	return (producers_note(s->producers, r->topic, r->producer, r->number,
+	return (producers_record(s->producers, r->topic, r->producer, r->number,
 	    r->id, r->time_ms));
 }
 
 static enum bk_status
-message(struct shard *s, const struct record *r, struct bk_shard_place place)
+apply_message(struct shard *s, const struct record *r,
+    struct bk_shard_place place)
 {
 	topics_at(s->topics, r->topic)->last = r->id;
 	if (index_add(s->index, r->topic, r->id, place, r->body.len) == -1 ||
-	    note_origin(s, r, place) == -1 ||
-	    (topics_at(s->topics, r->topic)->keeps &&
-		keeping_note(s->keeping, r->topic, r->id, r->time_ms,
+	    record_origin(s, r, place) == -1 ||
+	    (topics_at(s->topics, r->topic)->has_policy &&
+		retention_record(s->retention, r->topic, r->id, r->time_ms,
 		    r->body.len) == -1))
 		return (BK_ENOMEM);
 	return (BK_OK);
 }
 
 static enum bk_status
-set_keep(struct shard *s, const struct record *r)
+apply_policy(struct shard *s, const struct record *r)
 {
-	struct keep keep = {r->keep_age_ms, r->keep_bytes, r->keep_count};
+	struct retention_policy keep = {r->keep_age_ms, r->keep_bytes,
+	    r->keep_count};
 
-	return (topics_set_keep(s->topics, r->topic, &keep) == -1 ? BK_ENOMEM :
-								    BK_OK);
+	return (topics_set_policy(s->topics, r->topic, &keep) == -1 ?
+		BK_ENOMEM :
+		BK_OK);
 }
 
 static enum bk_status
@@ -189,13 +191,13 @@ apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 	    (status = salvage_record(s, r)) != BK_OK)
 		return (status == BK_ENOENTRY ? BK_OK : status);
 	if (r->type == REC_INDEX)
-		return (index_seen(s->index, r, place));
+		return (index_apply(s->index, r, place));
 	if (r->type == REC_SNAP)
 		return (BK_OK); /* one that was never named */
 	if (r->type == REC_TOPIC)
 		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ?
 			BK_ENOMEM :
-			set_keep(s, r));
+			apply_policy(s, r));
 	if (r->type == REC_REGION || r->type == REC_VECTOR)
 		return (s->observer->replay_state(s->observer_arg, r));
 	if (!topics_has(s->topics, r->topic))
@@ -211,9 +213,9 @@ apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 	case REC_POS:
 		return (change_sub(s, r));
 	case REC_MSG:
-		return (message(s, r, place));
+		return (apply_message(s, r, place));
 	case REC_KEEP:
-		return (set_keep(s, r));
+		return (apply_policy(s, r));
 	default:
 		return (BK_EBADMETA);
 	}
@@ -235,7 +237,7 @@ replay_entry(void *arg, const struct log_entry *entry)
 	if (entry->lost != 0) {
 		if (p->loader == NULL)
 			p->status = salvage_gap(s, entry);
-		else if (place_compare(entry->place, s->start.snapshot) >= 0)
+		else if (pos_compare(entry->place, s->start.snapshot) >= 0)
 			p->status = LOG_LOST;
 		return;
 	}
@@ -243,7 +245,7 @@ replay_entry(void *arg, const struct log_entry *entry)
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK)
 		p->status = p->loader != NULL ?
-		    before_state(s, &r, entry->place) :
+		    apply_before_snapshot(s, &r, entry->place) :
 		    apply(s, &r, entry->place);
 	if (p->status == BK_ENOENTRY)
 		p->status = BK_OK;

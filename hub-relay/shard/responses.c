@@ -11,7 +11,8 @@
 #include <string.h>
 
 #define FIRST_SIZE 64
-#define FULL ((size_t)8 << 20) /* bytes: refusals put nothing into the log */
+#define QUEUED_MAX \
+	((size_t)8 << 20) /* bytes: refusals put nothing into the log */
 
 /* What an answer is, in the two highest bits of what. */
 #define KIND UINT64_C(0xc000000000000000)
@@ -19,7 +20,7 @@
 #define FRAME UINT64_C(0x4000000000000000) /* so many bytes of frames */
 #define START UINT64_C(0x8000000000000000) /* seal of an attach */
 
-struct answer {
+struct response {
 	uint64_t ticket;
 	struct client *client; /* NULL: START */
 	uint64_t txn_id;       /* START: number of the attach */
@@ -27,21 +28,21 @@ struct answer {
 };
 
 static size_t
-weight(const struct answers *q)
+queued_bytes(const struct response_queue *q)
 {
 	return (q->n * sizeof(*q->ring) + bk_buf_len(&q->frames));
 }
 
 bool
-answers_full(const struct shard *s)
+responses_full(const struct shard *s)
 {
-	return (weight(&s->answers) >= FULL);
+	return (queued_bytes(&s->responses) >= QUEUED_MAX);
 }
 
 static int
-grow(struct answers *q)
+grow(struct response_queue *q)
 {
-	struct answer *ring = bk_ring_grow(q->ring, sizeof(*ring), &q->first,
+	struct response *ring = bk_ring_grow(q->ring, sizeof(*ring), &q->first,
 	    &q->size, FIRST_SIZE);
 
 	if (ring == NULL)
@@ -53,33 +54,33 @@ grow(struct answers *q)
 static void
 push(struct shard *s, struct client *c, uint64_t txn_id, uint64_t what)
 {
-	struct answers *q = &s->answers;
+	struct response_queue *q = &s->responses;
 
 	if (q->n == q->size && grow(q) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
 	q->ring[(q->first + q->n++) & (q->size - 1)] =
-	    (struct answer){log_tickets(s->log), c, txn_id, what};
-	q->was_full = q->was_full || answers_full(s);
+	    (struct response){log_tickets(s->log), c, txn_id, what};
+	q->was_full = q->was_full || responses_full(s);
 	if (c != NULL)
 		client_ref(c);
 	if (log_stored(s->log) == log_tickets(s->log))
-		answers_stored(s, log_stored(s->log));
+		responses_stored(s, log_stored(s->log));
 }
 
 void
-answer_published(struct shard *s, struct client *c, uint64_t txn_id,
+respond_published(struct shard *s, struct client *c, uint64_t txn_id,
     uint64_t id)
 {
 	push(s, c, txn_id, PUBLISHED | id);
 }
 
 void
-answer_response(struct shard *s, struct client *c,
+respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r)
 {
-	struct bk_buf *frames = &s->answers.frames;
+	struct bk_buf *frames = &s->responses.frames;
 	size_t before = bk_buf_len(frames);
 
 	if (bk_hub_response_encode(r, frames) == -1) {
@@ -92,26 +93,26 @@ answer_response(struct shard *s, struct client *c,
 }
 
 void
-answer_code(struct shard *s, struct client *c, uint64_t txn_id,
+respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text)
 {
 	struct bk_hub_response r = {.code = code, .txn_id = txn_id};
 
 	if (text != NULL)
 		r.text = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
-	answer_response(s, c, &r);
+	respond_when_stored(s, c, &r);
 }
 
 void
-answer_start(struct shard *s, uint32_t attach, uint64_t seal)
+start_when_stored(struct shard *s, uint32_t attach, uint64_t generation)
 {
-	push(s, NULL, attach, START | seal);
+	push(s, NULL, attach, START | generation);
 }
 
 static void
 send_frame(struct shard *s, struct client *c, size_t len)
 {
-	struct bk_buf *frames = &s->answers.frames, *out = client_out(c);
+	struct bk_buf *frames = &s->responses.frames, *out = client_out(c);
 
 	if (out != NULL) {
 		if (bk_buf_put(out, bk_buf_head(frames), len) == -1)
@@ -123,7 +124,7 @@ send_frame(struct shard *s, struct client *c, size_t len)
 }
 
 static void
-let_go(struct shard *s, const struct answer *a)
+send_response(struct shard *s, const struct response *a)
 {
 	uint64_t value = a->what & ~KIND;
 
@@ -146,28 +147,28 @@ let_go(struct shard *s, const struct answer *a)
 }
 
 void
-answers_stored(struct shard *s, uint64_t ticket)
+responses_stored(struct shard *s, uint64_t ticket)
 {
-	struct answers *q = &s->answers;
-	struct answer a;
+	struct response_queue *q = &s->responses;
+	struct response a;
 
 	while (q->n > 0 && q->ring[q->first].ticket <= ticket) {
 		a = q->ring[q->first];
 		q->first = (q->first + 1) & (q->size - 1);
 		q->n--;
-		let_go(s, &a);
+		send_response(s, &a);
 	}
-	if (q->was_full && weight(q) < FULL / 2) {
+	if (q->was_full && queued_bytes(q) < QUEUED_MAX / 2) {
 		q->was_full = false;
-		shard_room(s);
+		shard_drained(s);
 	}
 }
 
 void
-answers_fail(struct shard *s)
+responses_fail(struct shard *s)
 {
-	struct answers *q = &s->answers;
-	const struct answer *a;
+	struct response_queue *q = &s->responses;
+	const struct response *a;
 
 	for (; q->n > 0; q->n--) {
 		a = &q->ring[q->first];
@@ -175,7 +176,7 @@ answers_fail(struct shard *s)
 		if (a->client == NULL)
 			continue;
 		if (a->txn_id != 0)
-			client_answer(a->client, a->txn_id, BK_HUB_DOWN,
+			client_respond_code(a->client, a->txn_id, BK_HUB_DOWN,
 			    shard_end_text(s));
 		client_unref(a->client);
 	}
@@ -183,9 +184,9 @@ answers_fail(struct shard *s)
 }
 
 void
-answers_fini(struct shard *s)
+responses_fini(struct shard *s)
 {
-	struct answers *q = &s->answers;
+	struct response_queue *q = &s->responses;
 
 	for (; q->n > 0; q->n--) {
 		if (q->ring[q->first].client != NULL)

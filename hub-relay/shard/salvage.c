@@ -42,7 +42,7 @@ salvage_search(void *arg, const struct log_entry *entry)
 	struct shard *s = arg;
 	struct snapshot_search *q = &s->search;
 	struct entry_reader reader;
-	struct stretch stretch;
+	struct segment segment;
 	struct record r;
 
 	if (entry->lost != 0 || entry_open(&reader, entry->payload) != BK_OK) {
@@ -51,8 +51,8 @@ salvage_search(void *arg, const struct log_entry *entry)
 	}
 	while (entry_next(&reader, &r) == BK_OK) {
 		if (r.type == REC_INDEX &&
-		    stretch_open(r.body, &stretch) == BK_OK)
-			q->indexed = log_after(s->log, stretch.end);
+		    segment_open(r.body, &segment) == BK_OK)
+			q->indexed = log_next_pos(s->log, segment.end);
 		if (r.type == REC_SNAP && r.id == 0)
 			q->candidate =
 			    (struct replay_start){q->indexed, entry->place};
@@ -83,7 +83,7 @@ check_reuse(struct shard *s, uint32_t topic, uint64_t end)
 {
 	const struct topic *t = topics_at(s->topics, topic);
 	struct topic_history *h = &s->replay.history[topic];
-	bool in_use = t->nsubs != 0 || t->keeps;
+	bool in_use = t->nsubs != 0 || t->has_policy;
 
 	if (in_use && !h->unseen)
 		h->idle_from = s->replay.offset;
@@ -128,7 +128,7 @@ restore_subscription(struct shard *s, uint32_t topic, struct bk_bytes name,
     uint64_t consumed)
 {
 	if (topics_sub_find(s->topics, topic,
-		names_find(s->hub->names, name)) != NULL)
+		intern_find(s->hub->names, name)) != NULL)
 		return (BK_OK);
 	if (topics_sub_add(s->topics, topic, name, consumed,
 		(struct bk_bytes){NULL, 0}) == NULL)
@@ -178,8 +178,8 @@ quarantine(struct shard *s, uint32_t topic)
 {
 	struct topic old = *topics_at(s->topics, topic), *t;
 	struct bk_bytes name = topics_name(s->topics, topic);
-	uint64_t first =
-	    wanted_oldest(s, topic, s->replay.history[topic].last_known + 1);
+	uint64_t first = watermark_oldest_id(s, topic,
+	    s->replay.history[topic].last_known + 1);
 	enum bk_status status;
 
 	bk_log(BK_LOG_WARNING,
@@ -191,7 +191,7 @@ quarantine(struct shard *s, uint32_t topic)
 		return (status);
 	t = topics_at(s->topics, topic);
 	t->last = old.last;
-	t->stretch = old.stretch;
+	t->segment = old.segment;
 	t->recent = old.recent;
 	return (BK_OK);
 }
@@ -258,7 +258,7 @@ salvage_warn(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	topic = topics_find(s->topics, r->topic);
 	if (topic == TOPIC_NONE ||
 	    topics_sub_find(s->topics, topic,
-		names_find(s->hub->names, r->subscriber)) == NULL)
+		intern_find(s->hub->names, r->subscriber)) == NULL)
 		client_respond(c,
 		    &(struct bk_hub_response){.code = BK_HUB_NO_TOPIC,
 			.text = bk_text_bytes(why),

@@ -48,10 +48,10 @@ shard_fail(struct shard *s, enum bk_status why)
 }
 
 void
-shard_room(struct shard *s)
+shard_drained(struct shard *s)
 {
-	if (s->events.room != NULL)
-		s->events.room(s->arg);
+	if (s->events.drained != NULL)
+		s->events.drained(s->arg);
 }
 
 static void
@@ -59,7 +59,7 @@ free_workers(struct shard *s)
 {
 	deliver_free(s->deliver);
 	s->deliver = NULL;
-	wanted_fini(s);
+	watermark_fini(s);
 	index_free(s->index);
 	s->index = NULL;
 	log_free(s->log);
@@ -67,7 +67,7 @@ free_workers(struct shard *s)
 }
 
 static void
-tell_given_up(void *arg, enum bk_status status)
+on_given_up(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
@@ -89,13 +89,13 @@ give_up(struct shard *s)
 	replay_fini(s);
 	free_workers(s);
 	s->claim = NULL;
-	claim_release(claim, tell_given_up, s);
+	claim_release(claim, on_given_up, s);
 }
 
 const char *
 shard_end_text(const struct shard *s)
 {
-	return (s->why == BK_ENOTENOUGH ? NO_ROOM :
+	return (s->why == BK_ENOTENOUGH ? NOT_WRITABLE :
 					  "the hub no longer owns the topic");
 }
 
@@ -108,13 +108,13 @@ is_out_of_reach(enum bk_status why)
 
 /* From the loop: whoever hears of it may free the shard. */
 static void
-tell_end(void *arg)
+report_failure(void *arg)
 {
 	struct shard *s = arg;
 
-	shard_room(s); /* its log will not say so any more */
-	held_fail(s);
-	answers_fail(s);
+	shard_drained(s); /* its log will not say so any more */
+	deferred_fail(s);
+	responses_fail(s);
 	deliver_end_all(s->deliver, shard_end_text(s));
 	s->observer->ended(s->observer_arg, shard_end_text(s));
 	if (s->released != NULL)
@@ -160,13 +160,13 @@ shard_forget_topic(struct shard *s, uint32_t topic)
 {
 	topics_forget(s->topics, topic);
 	producers_forget_topic(s->producers, topic);
-	keeping_forget(s->keeping, topic);
+	retention_forget(s->retention, topic);
 	s->observer->topic_removed(s->observer_arg, topic);
 	s->marks.topics_valid = s->marks.head;
 }
 
 static enum bk_status
-share_messages(struct shard *s, const struct log_entry *entry,
+index_and_deliver(struct shard *s, const struct log_entry *entry,
     const struct record *m, size_t n)
 {
 	size_t i;
@@ -182,7 +182,7 @@ share_messages(struct shard *s, const struct log_entry *entry,
 /* What an entry has for others than those who put it: messages, some at a time,
  * and the index of those before. */
 static enum bk_status
-share(struct shard *s, const struct log_entry *entry)
+dispatch_entry(struct shard *s, const struct log_entry *entry)
 {
 	struct record r[DELIVER_MAX];
 	struct entry_reader reader;
@@ -195,22 +195,22 @@ share(struct shard *s, const struct log_entry *entry)
 			__builtin_prefetch(topics_at(s->topics, r[n].topic));
 			if (++n < DELIVER_MAX)
 				continue;
-			status = share_messages(s, entry, r, n);
+			status = index_and_deliver(s, entry, r, n);
 			n = 0;
 		} else if (r[n].type == REC_INDEX) {
-			status = share_messages(s, entry, r, n);
+			status = index_and_deliver(s, entry, r, n);
 			if (status == BK_OK)
 				status =
-				    index_seen(s->index, &r[n], entry->place);
+				    index_apply(s->index, &r[n], entry->place);
 			n = 0;
 		}
 	}
 	return (
-	    status == BK_ENOENTRY ? share_messages(s, entry, r, n) : status);
+	    status == BK_ENOENTRY ? index_and_deliver(s, entry, r, n) : status);
 }
 
 static void
-stored(void *arg, uint64_t ticket, const struct log_entry *entry)
+on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 {
 	struct shard *s = arg;
 	struct bk_shard_place previous = s->marks.head;
@@ -218,24 +218,24 @@ stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 
 	if (s->state == SHARD_OVER)
 		return;
-	bk_hist_add(&s->hub->times.store,
+	bk_hist_add(&s->hub->latency.store,
 	    (uint64_t)(bk_now(s->hub->session->env) - entry->since));
-	if ((status = share(s, entry)) != BK_OK) {
+	if ((status = dispatch_entry(s, entry)) != BK_OK) {
 		shard_fail(s, status);
 		return;
 	}
 	s->marks.head = entry->place;
 	s->observer->stored(s->observer_arg, ticket, previous, entry);
-	answers_stored(s, ticket);
+	responses_stored(s, ticket);
 	positions_stored(s, ticket);
-	wanted_stored(s, ticket);
+	watermark_stored(s, ticket);
 	checkpoint_stored(s, ticket, entry);
 }
 
 static void
-log_has_room(void *arg)
+on_log_drained(void *arg)
 {
-	shard_room(arg);
+	shard_drained(arg);
 }
 
 static void
@@ -250,10 +250,10 @@ shard_error(const struct shard *s)
 	return (s->error);
 }
 
-static bk_done_cb searched;
+static bk_done_cb on_searched;
 
 static void
-replayed(void *arg, enum bk_status status)
+on_replayed(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
@@ -264,8 +264,8 @@ replayed(void *arg, enum bk_status status)
 	if (status == LOG_LOST && !s->search.started) {
 		s->search.started = true;
 		s->start = (struct replay_start){{0, 0}, {0, 0}};
-		log_replay_from(s->log, s->start.from, salvage_search, searched,
-		    s);
+		log_replay_from(s->log, s->start.from, salvage_search,
+		    on_searched, s);
 		return;
 	}
 	if (status != BK_OK) {
@@ -273,18 +273,18 @@ replayed(void *arg, enum bk_status status)
 		shard_fail(s, status);
 		return;
 	}
-	claim_begins(s->claim, s->marks.head);
+	claim_set_term_start(s->claim, s->marks.head);
 	s->state = SHARD_SERVING;
 	s->opened = true;
 	s->served_since = bk_now(s->hub->session->env);
-	room_look(s);
+	health_update(s);
 	s->observer->opened(s->observer_arg);
 	s->events.opened(s->arg, BK_OK);
 }
 
 /* Discard the partly loaded snapshot, and replay from the one that was found. */
 static void
-searched(void *arg, enum bk_status status)
+on_searched(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
@@ -294,44 +294,45 @@ searched(void *arg, enum bk_status status)
 	if (status == BK_OK && replay_begin(s) == -1)
 		status = BK_ENOMEM;
 	if (status == BK_OK)
-		log_replay_from(s->log, s->start.from, replay_entry, replayed,
-		    s);
+		log_replay_from(s->log, s->start.from, replay_entry,
+		    on_replayed, s);
 	else
-		replayed(s, status);
+		on_replayed(s, status);
 }
 
 static bool
-make_parts(struct shard *s)
+create_parts(struct shard *s)
 {
-	static const struct log_events events = {stored, log_has_room,
+	static const struct log_events events = {on_stored, on_log_drained,
 	    log_failed};
-	static const struct deliver_events told = {clock_ms, position_moved,
-	    held_gone};
+	static const struct deliver_events deliver_events = {clock_ms,
+	    position_moved, deferred_wake};
 	struct bk_env *env = s->hub->session->env;
 
-	s->ending = env->ops->timer_new(env, tell_end, s);
-	s->hold_timer = env->ops->timer_new(env, held_retry, s);
+	s->ending = env->ops->timer_new(env, report_failure, s);
+	s->retry_timer = env->ops->timer_new(env, deferred_retry, s);
 	s->topics = topics_new(s->hub->names, s->hub->key);
 	s->producers = producers_new();
-	s->keeping = keeping_new(s->topics);
+	s->retention = retention_new(s->topics);
 	s->log = log_new(&s->hub->session->client, s->claim, s->hub->cache,
 	    &events, s);
-	if (s->ending == NULL || s->hold_timer == NULL || s->topics == NULL ||
-	    s->producers == NULL || s->keeping == NULL || s->log == NULL)
+	if (s->ending == NULL || s->retry_timer == NULL || s->topics == NULL ||
+	    s->producers == NULL || s->retention == NULL || s->log == NULL)
 		return (false);
 	if (s->hub->ledger_size != 0)
 		log_roll_at(s->log, s->hub->ledger_size);
 	if ((s->index = index_new(s->topics, s->log)) == NULL)
 		return (false);
-	s->deliver = deliver_new(s->hub, s->topics, s->log, s->index, &told, s);
+	s->deliver = deliver_new(s->hub, s->topics, s->log, s->index,
+	    &deliver_events, s);
 	if (s->deliver == NULL)
 		return (false);
-	s->wanted.reclaim = reclaim_new(&s->hub->session->client, s->claim,
-	    s->log, s->index, wanted_first, s);
+	s->watermarks.reclaim = reclaim_new(&s->hub->session->client, s->claim,
+	    s->log, s->index, watermark_of, s);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
-	return (s->wanted.reclaim != NULL && s->observer_arg != NULL &&
+	return (s->watermarks.reclaim != NULL && s->observer_arg != NULL &&
 	    replay_begin(s) == 0);
 }
 
@@ -350,14 +351,14 @@ shard_open(struct hub *hub, struct claim *claim,
 	s->events = *events;
 	s->arg = arg;
 	s->observer = hub->observer;
-	LIST_INIT(&s->held);
+	LIST_INIT(&s->deferred);
 	set_clock(s);
-	if (!make_parts(s)) {
+	if (!create_parts(s)) {
 		s->claim = NULL;
 		shard_free(s);
 		return (NULL);
 	}
-	log_replay(s->log, replay_entry, replayed, s);
+	log_replay(s->log, replay_entry, on_replayed, s);
 	return (s);
 }
 
@@ -372,19 +373,19 @@ shard_free(struct shard *s)
 	ops = s->hub->session->env->ops;
 	if (s->observer_arg != NULL)
 		s->observer->destroy(s->observer_arg);
-	held_fini(s);
-	answers_fini(s);
+	deferred_fini(s);
+	responses_fini(s);
 	positions_fini(s);
 	replay_fini(s);
 	free_workers(s);
-	keeping_free(s->keeping);
+	retention_free(s->retention);
 	producers_free(s->producers);
 	topics_free(s->topics);
 	claim_free(s->claim);
-	ops->timer_free(s->hold_timer);
+	ops->timer_free(s->retry_timer);
 	ops->timer_free(s->ending);
 	bk_buf_fini(&s->scratch);
-	bk_buf_fini(&s->map);
+	bk_buf_fini(&s->scratch2);
 	free(s);
 }
 
@@ -396,11 +397,11 @@ shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 void
 shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+    const struct deferral *deferral)
 {
 	if (s->state != SHARD_SERVING) {
 		if (r->op != BK_HUB_CONSUME)
-			client_answer(c, r->txn_id, BK_HUB_DOWN,
+			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 			    "no hub is serving the topic at the moment");
 		return;
 	}
@@ -409,13 +410,13 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		if (r->ask >= BK_ASK_FOLLOW)
 			s->observer->request(s->observer_arg, c, r);
 		else if (r->ask != BK_ASK_NONE)
-			ask(s, c, r, again);
+			serve_query(s, c, r, deferral);
 		else
 			publish(s, c, r);
 		break;
 	case BK_HUB_SUBSCRIBE:
 		salvage_warn(s, c, r);
-		subscribe(s, c, r, again);
+		subscribe(s, c, r, deferral);
 		break;
 	case BK_HUB_CONSUME:
 		consume(s, r);
@@ -427,7 +428,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		close_subscription(s, c, r);
 		break;
 	default:
-		client_answer(c, r->txn_id, BK_HUB_MALFORMED,
+		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
 		    "unsupported operation");
 		break;
 	}
@@ -454,14 +455,14 @@ shard_notify_subscribers(struct shard *s, const char *text)
 bool
 shard_full(const struct shard *s)
 {
-	return (
-	    s->state == SHARD_SERVING && (log_full(s->log) || answers_full(s)));
+	return (s->state == SHARD_SERVING &&
+	    (log_full(s->log) || responses_full(s)));
 }
 
 bool
-shard_is_entangled(const struct shard *s)
+shard_shares_conn(const struct shard *s)
 {
-	return (s->deliver != NULL && deliver_is_entangled(s->deliver));
+	return (s->deliver != NULL && deliver_shares_conn(s->deliver));
 }
 
 void
@@ -476,20 +477,20 @@ shard_tick(struct shard *s)
 {
 	if (s->state != SHARD_SERVING)
 		return;
-	if (!room_tick(s))
+	if (!health_tick(s))
 		return;
 	producers_expire(s->producers, shard_clock_ms(s));
 	deliver_tick(s->deliver);
-	if (!s->is_stuck) {
+	if (!s->is_read_only) {
 		positions_tick(s);
 		checkpoint_tick(s);
 	}
 	s->observer->tick(s->observer_arg);
-	wanted_tick(s);
+	watermark_tick(s);
 }
 
 static void
-claim_gone(void *arg, enum bk_status status)
+on_claim_released(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
@@ -510,11 +511,11 @@ log_closed(void *arg, enum bk_status status)
 	}
 	free_workers(s);
 	s->claim = NULL;
-	claim_release(claim, claim_gone, s);
+	claim_release(claim, on_claim_released, s);
 }
 
 static void
-last_written(struct shard *s)
+close_log(struct shard *s)
 {
 	log_close(s->log, log_closed, s);
 }
@@ -525,8 +526,9 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 	s->released = done;
 	s->released_arg = arg;
 	if (s->state == SHARD_SERVING)
-		room_look(s);
-	if (s->state != SHARD_SERVING || (s->is_stuck && room_waits(s))) {
+		health_update(s);
+	if (s->state != SHARD_SERVING ||
+	    (s->is_read_only && has_unstored_records(s))) {
 		shard_fail(s, BK_ECANCELED);
 		return;
 	}
@@ -534,21 +536,21 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 	deliver_end_all(s->deliver, "the topic is moving to another hub");
 	s->observer->ended(s->observer_arg,
 	    "the topic is moving to another hub");
-	held_fail(s);
+	deferred_fail(s);
 	s->state = SHARD_RELEASING;
-	if (s->is_stuck)
-		last_written(s);
+	if (s->is_read_only)
+		close_log(s);
 	else
-		checkpoint_last(s, last_written);
+		checkpoint_last(s, close_log);
 }
 
 void
-shard_figures(const struct shard *s, struct shard_figures *f)
+shard_stats(const struct shard *s, struct shard_stats *f)
 {
-	*f = (struct shard_figures){.topics = 0};
+	*f = (struct shard_stats){.topics = 0};
 	if (s->claim == NULL)
 		return; /* given up */
-	*f = (struct shard_figures){
+	*f = (struct shard_stats){
 	    .topics = topics_count(s->topics),
 	    .subscriptions = s->subscriptions,
 	    .attached = deliver_count(s->deliver),

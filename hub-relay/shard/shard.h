@@ -21,7 +21,7 @@ struct shard_events {
 	void (*lost)(void *arg, enum bk_status status);
 	/* shard_full() was true and is not any more, also since all is over; may
 	 * be NULL. */
-	void (*room)(void *arg);
+	void (*drained)(void *arg);
 };
 
 /* Open a shard that was claimed: recover, replay, serve. The claim is its own
@@ -44,16 +44,16 @@ bool shard_full(const struct shard *s);
  * are full. What is stored is delivered all the same; publishes, and whatever else
  * would have to be stored, are refused; positions are held in memory, without a
  * bound, and stored when there is room. */
-bool shard_is_stuck(const struct shard *s);
+bool shard_is_read_only(const struct shard *s);
 
 /* Ticks in which bookies have stored nothing of what is on its way to them. */
-unsigned shard_stalled(const struct shard *s);
+unsigned shard_stalled_ticks(const struct shard *s);
 /* Leave it to another hub, which may reach them: lost() follows, with ETIMEOUT. */
 void shard_abandon(struct shard *s);
 
 /* Whether subscribers of its topics are connected through Apache's client on
  * connections that serve others too. */
-bool shard_is_entangled(const struct shard *s);
+bool shard_shares_conn(const struct shard *s);
 
 /* End the connections of all its subscribers. */
 void shard_end_subscribers(struct shard *s, const char *why);
@@ -64,8 +64,8 @@ void shard_tick(struct shard *s);
  * snapshot, close the log, release the claim; then done, and it is to be freed. */
 void shard_release(struct shard *s, bk_done_cb *done, void *arg);
 
-struct shard_figures {
+struct shard_stats {
 	size_t topics, subscriptions, attached, behind, bytes;
 };
-void shard_figures(const struct shard *s, struct shard_figures *f);
+void shard_stats(const struct shard *s, struct shard_stats *f);
 #endif

@@ -39,34 +39,34 @@ enum shard_state {
 };
 
 /* Answers in the order of their tickets. */
-struct answer;
-struct answers {
-	struct answer *ring;
+struct response;
+struct response_queue {
+	struct response *ring;
 	size_t first, n, size; /* size is a power of 2 */
 	struct bk_buf frames;  /* those encoded already, in order */
-	uint64_t seals;        /* given to attaches */
+	uint64_t generations;  /* given to attaches */
 	bool was_full;
 };
 
 /* A subscription whose position moved; one whose position is on its way into
  * the log. */
-struct mover {
+struct sub_key {
 	uint32_t topic, subscriber;
 };
-struct position {
+struct pending_position {
 	uint64_t ticket;
-	struct mover of;
+	struct sub_key of;
 };
 struct positions {
-	struct mover *moved;
+	struct sub_key *moved;
 	size_t nmoved, moved_size;
-	struct position *ring;
+	struct pending_position *ring;
 	size_t first, n, size;
 	int64_t since; /* the oldest in the ring was put */
 };
 
-struct held;
-LIST_HEAD(held_list, held);
+struct deferred;
+LIST_HEAD(deferred_list, deferred);
 
 struct checkpoint {
 	uint64_t logged; /* bytes of entries since the last snapshot */
@@ -74,14 +74,14 @@ struct checkpoint {
 	uint64_t last;   /* ticket of the last piece of one on its way; 0 */
 	struct bk_shard_place place;   /* where replay has to begin for it */
 	struct bk_shard_place end;     /* last entry of the newest one */
-	bool naming;                   /* the shard's node is being changed */
+	bool committing;               /* the shard's node is being changed */
 	uint64_t index;                /* ticket of a REC_INDEX on its way; 0 */
 	void (*done)(struct shard *s); /* of checkpoint_last() */
 };
 
 /* Messages that were on their way when the snapshot was written: they are
  * before it in the log, but not in its index. */
-struct early {
+struct early_message {
 	uint32_t topic;
 	uint64_t id;
 	struct bk_shard_place place;
@@ -89,8 +89,8 @@ struct early {
 };
 struct replay {
 	struct snapshot_loader *loader; /* until the last piece was read */
-	struct early *early;
-	size_t nearly, size;
+	struct early_message *early;
+	size_t n_early, size;
 	struct bk_shard_place lost; /* the last lost entry; ledger 0: none */
 	uint64_t offset; /* at least the bytes passed, including lost ones */
 	struct topic_history
@@ -113,7 +113,7 @@ struct snapshot_search {
 
 /* For a pass of reclaim: by topic number, the first message that somebody may
  * want by stored positions. */
-struct wanted {
+struct watermarks {
 	struct reclaim *reclaim;
 	uint64_t *first;
 	uint32_t n;
@@ -129,7 +129,7 @@ struct shard {
 	struct claim *claim;
 	struct topics *topics;
 	struct producers *producers;
-	struct keeping *keeping;
+	struct retention *retention;
 	struct log *log;
 	struct index *index;
 	struct deliver *deliver;
@@ -137,7 +137,7 @@ struct shard {
 	void *arg;
 	enum shard_state state;
 	bool opened;
-	bool is_stuck;      /* shard.h; looked at once a second */
+	bool is_read_only;  /* shard.h; looked at once a second */
 	unsigned stalled;   /* shard.h */
 	uint64_t stored;    /* at the last tick */
 	enum bk_status why; /* it is over */
@@ -146,44 +146,45 @@ struct shard {
 	int64_t epoch_ms;     /* wall clock at 0 of the env's clock */
 	int64_t ahead_ms;     /* how far that is ahead of the local clock */
 
-	struct answers answers;
+	struct response_queue responses;
 	struct positions positions;
-	struct held_list held;
-	size_t nheld;
+	struct deferred_list deferred;
+	size_t ndeferred;
 	struct bk_hub_table reservations; /* expiry times, by subscription */
 	int64_t reserved_until;           /* the latest of those times */
-	struct bk_timer *hold_timer;
+	struct bk_timer *retry_timer;
 	struct checkpoint checkpoint;
 	struct replay replay;
 	struct replay_start start;
 	struct snapshot_search search;
 	int64_t loss_ms; /* for the node, with the next snapshot */
 	char error[128]; /* see shard_error() */
-	struct wanted wanted;
+	struct watermarks watermarks;
 	struct shard_marks marks;
 	const struct shard_observer *observer;
 	void *observer_arg;
-	struct bk_buf scratch, map; /* for one call */
+	struct bk_buf scratch, scratch2; /* for one call */
 
 	bk_done_cb *released; /* of shard_release() */
 	void *released_arg;
 	size_t subscriptions;
 };
 
-struct again;
+struct deferral;
 
 /* What clients are told who ask for something to be stored when nothing can be. */
-#define NO_ROOM "too few writable bookies; check whether their disks are full"
+#define NOT_WRITABLE \
+	"too few writable bookies; check whether their disks are full"
 
 /* shard.c */
 
 /* A request, maybe one that was held. */
 void shard_serve(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct again *again);
+    const struct bk_hub_request *r, const struct deferral *deferral);
 /* What clients are told of that. */
 const char *shard_end_text(const struct shard *s);
 /* Whoever waits since shard_full() may go on. */
-void shard_room(struct shard *s);
+void shard_drained(struct shard *s);
 
 /* The number of a topic, made if there is none; TOPIC_NONE: out of memory. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
@@ -217,31 +218,31 @@ void salvage_warn(struct shard *s, struct client *c,
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
 
 /* responses.c: each waits until all that is in the log now is stored. */
-void answer_published(struct shard *s, struct client *c, uint64_t txn_id,
+void respond_published(struct shard *s, struct client *c, uint64_t txn_id,
     uint64_t id);
-void answer_code(struct shard *s, struct client *c, uint64_t txn_id,
+void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
-void answer_response(struct shard *s, struct client *c,
+void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
 /* Begin to deliver, behind the answers before. */
-void answer_start(struct shard *s, uint32_t attach, uint64_t seal);
+void start_when_stored(struct shard *s, uint32_t attach, uint64_t generation);
 /* More wait than should. */
-bool answers_full(const struct shard *s);
+bool responses_full(const struct shard *s);
 /* Let go what rests on records up to ticket. */
-void answers_stored(struct shard *s, uint64_t ticket);
+void responses_stored(struct shard *s, uint64_t ticket);
 /* None of it is known to be stored. */
-void answers_fail(struct shard *s);
-void answers_fini(struct shard *s);
+void responses_fail(struct shard *s);
+void responses_fini(struct shard *s);
 
 /* subscribe.c. again: what a request found that was held; NULL at first. */
-struct again {
+struct deferral {
 	int64_t since; /* it came */
 	uint64_t txn_id;
 	bool has_first;
 	uint64_t first; /* the oldest message that is kept */
 };
 void subscribe(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct again *again);
+    const struct bk_hub_request *r, const struct deferral *deferral);
 void unsubscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 void close_subscription(struct shard *s, struct client *c,
@@ -268,37 +269,37 @@ void positions_tick(struct shard *s);
 void positions_fini(struct shard *s);
 
 /* query.c */
-void ask(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again);
+void serve_query(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
 
 /* deferred.c */
 
 /* Try the request again when a connection has gone, or after a while. */
-void hold_busy(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct again *again);
+void defer_busy(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
 /* Reserve a contested subscription for its consumer, in case that disconnects. */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
 /* Defer a request for a reserved subscription, or make the client repeat it. */
-void hold_reserved(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, const struct again *again);
+void defer_reserved(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, const struct deferral *deferral);
 /* Try it again when the oldest message of its topic is known. */
-void hold_for_first(struct shard *s, struct client *c,
+void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
-void held_gone(void *arg);
-void held_retry(void *arg);
+void deferred_wake(void *arg);
+void deferred_retry(void *arg);
 /* Answer all DOWN. */
-void held_fail(struct shard *s);
-void held_fini(struct shard *s);
+void deferred_fail(struct shard *s);
+void deferred_fini(struct shard *s);
 
 /* health.c */
 
 /* Whether something put into the log is not stored yet. */
-bool room_waits(const struct shard *s);
+bool has_unstored_records(const struct shard *s);
 /* Find out whether it is stuck. */
-void room_look(struct shard *s);
+void health_update(struct shard *s);
 /* The same once a second; false: the shard is over, to be taken anew. */
-bool room_tick(struct shard *s);
+bool health_tick(struct shard *s);
 
 /* checkpoint.c */
 void checkpoint_stored(struct shard *s, uint64_t ticket,
@@ -308,12 +309,13 @@ void checkpoint_tick(struct shard *s);
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
 
 /* watermark.c */
-uint64_t wanted_first(void *arg, uint32_t topic);
-void wanted_tick(struct shard *s);
-void wanted_stored(struct shard *s, uint64_t ticket);
-void wanted_fini(struct shard *s);
+uint64_t watermark_of(void *arg, uint32_t topic);
+void watermark_tick(struct shard *s);
+void watermark_stored(struct shard *s, uint64_t ticket);
+void watermark_fini(struct shard *s);
 /* Return the oldest id that the topic's subscriptions and retention marks refer to,
  * or limit if that is lower. Such an id cannot belong to an earlier topic. */
-uint64_t wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit);
+uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
+    uint64_t limit);
 
 #endif

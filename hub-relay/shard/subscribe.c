@@ -21,11 +21,11 @@ struct request {
 	struct shard *s;
 	struct client *c;
 	const struct bk_hub_request *r;
-	const struct again *again;
+	const struct deferral *deferral;
 	uint32_t topic;      /* TOPIC_NONE: not there yet */
 	uint32_t subscriber; /* 0: a name that nobody has */
 	struct sub *sub;     /* NULL: there is none; gone after any change */
-	bool live, quiet, ours;
+	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* where it is to be */
 };
 
@@ -44,7 +44,7 @@ shard_has_local_subscribers(const struct shard *s, uint32_t topic)
 
 	for (uint32_t i = 0; i < t->nsubs; i++)
 		if (!is_remote_subscriber(
-			names_text(s->hub->names, subs[i].name)))
+			intern_text(s->hub->names, subs[i].name)))
 			return (true);
 	return (t->nsubs == 0 && t->attached != 0);
 }
@@ -52,30 +52,30 @@ shard_has_local_subscribers(const struct shard *s, uint32_t topic)
 static void
 refuse(const struct request *q, enum bk_hub_code code, const char *text)
 {
-	answer_code(q->s, q->c, q->r->txn_id, code, text);
+	respond_code(q->s, q->c, q->r->txn_id, code, text);
 }
 
 static struct request
-find(struct shard *s, struct client *c, const struct bk_hub_request *r)
+lookup(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct request q = {
 	    .s = s,
 	    .c = c,
 	    .r = r,
 	    .topic = topics_find(s->topics, r->topic),
-	    .subscriber = names_find(s->hub->names, r->subscriber),
-	    .live = (r->sub_flags & BK_SUB_LIVE) != 0,
+	    .subscriber = intern_find(s->hub->names, r->subscriber),
+	    .is_transient = (r->sub_flags & BK_SUB_LIVE) != 0,
 	    .quiet = (r->sub_flags & BK_SUB_QUIET) != 0,
-	    .ours = (r->sub_flags & BK_SUB_OURS) != 0,
+	    .is_native = (r->sub_flags & BK_SUB_OURS) != 0,
 	};
 
-	if (q.topic != TOPIC_NONE && q.subscriber != 0 && !q.live)
+	if (q.topic != TOPIC_NONE && q.subscriber != 0 && !q.is_transient)
 		q.sub = topics_sub_find(s->topics, q.topic, q.subscriber);
 	return (q);
 }
 
-static struct attach *
-attached(const struct request *q)
+static struct sub_session *
+current_session(const struct request *q)
 {
 	if (q->topic == TOPIC_NONE || q->subscriber == 0)
 		return (NULL);
@@ -84,7 +84,7 @@ attached(const struct request *q)
 
 /* Each SUBSCRIBE may add options to those that are there. */
 static bool
-is_overloaded(const struct request *q)
+has_too_many_options(const struct request *q)
 {
 	struct bk_bytes old = topics_prefs(q->s->topics, q->sub);
 	struct bk_hub_prefs merged;
@@ -97,11 +97,11 @@ is_overloaded(const struct request *q)
 /* Hubs of ours in a region that is named here, who take these for Apache's: nothing
  * has to be kept for a subscription of theirs, since they can follow. */
 static bool
-is_mistaken(const struct request *q)
+should_use_replication(const struct request *q)
 {
 	struct bk_bytes name = q->r->subscriber;
 
-	if (!q->ours || q->quiet || !is_remote_subscriber(name) ||
+	if (!q->is_native || q->quiet || !is_remote_subscriber(name) ||
 	    q->s->hub->remotes == NULL)
 		return (false);
 	name.data += 2;
@@ -113,9 +113,9 @@ is_mistaken(const struct request *q)
  * subscription that is open, and that no other connection has, it is an attach.
  * Who only asks leaves none open: what he finds was there. */
 static bool
-judge(const struct request *q)
+validate(const struct request *q)
 {
-	struct attach *a;
+	struct sub_session *a;
 
 	if (q->r->prefs.has_filter && !filter_known(q->r->prefs.filter)) {
 		refuse(q, BK_HUB_BAD_FILTER,
@@ -123,13 +123,13 @@ judge(const struct request *q)
 		    "\"");
 		return (false);
 	}
-	if (is_mistaken(q)) {
+	if (should_use_replication(q)) {
 		refuse(q, BK_HUB_MALFORMED,
 		    "this region does not run Apache Hedwig; use log "
 		    "replication instead of a subscription");
 		return (false);
 	}
-	if (q->live)
+	if (q->is_transient)
 		return (true);
 	if (q->sub == NULL && q->r->mode == BK_HUB_ATTACH) {
 		refuse(q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
@@ -137,11 +137,12 @@ judge(const struct request *q)
 	}
 	if (q->sub != NULL && q->r->mode == BK_HUB_CREATE &&
 	    (q->quiet || (q->sub->flags & SUB_OPEN) == 0 ||
-		((a = attached(q)) != NULL && attach_client(a) == q->c))) {
+		((a = current_session(q)) != NULL &&
+		    session_client(a) == q->c))) {
 		refuse(q, BK_HUB_SUBSCRIBED, "the subscription already exists");
 		return (false);
 	}
-	if (q->sub != NULL && is_overloaded(q)) {
+	if (q->sub != NULL && has_too_many_options(q)) {
 		refuse(q, BK_HUB_MALFORMED,
 		    "the subscription has too many options");
 		return (false);
@@ -151,7 +152,7 @@ judge(const struct request *q)
 
 /* Where it is to begin; false: the oldest message has to be known first. */
 static bool
-place(struct request *q)
+choose_position(struct request *q)
 {
 	const struct bk_hub_request *r = q->r;
 	uint64_t last = 0, id;
@@ -182,20 +183,20 @@ place(struct request *q)
 		break;
 	}
 	if (id < q->consumed && id < last) {
-		if (q->again == NULL || !q->again->has_first)
+		if (q->deferral == NULL || !q->deferral->has_first)
 			return (false);
-		if (id < q->again->first - 1)
-			id = q->again->first - 1;
+		if (id < q->deferral->first - 1)
+			id = q->deferral->first - 1;
 	}
 	q->consumed = id < last ? id : last;
 	return (true);
 }
 
 static void
-tell(const struct request *q, struct client *c, enum bk_hub_code code,
+send_event(const struct request *q, struct client *c, enum bk_hub_code code,
     enum bk_hub_event event)
 {
-	answer_response(q->s, c,
+	respond_when_stored(q->s, c,
 	    &(struct bk_hub_response){.code = code,
 		.topic = q->r->topic,
 		.subscriber = q->r->subscriber,
@@ -216,47 +217,49 @@ is_resuming(const struct bk_hub_request *r)
 static bool
 must_yield(const struct request *q)
 {
-	return (q->ours && !q->quiet && !q->r->force && !is_resuming(q->r) &&
-	    q->sub != NULL && (q->sub->flags & SUB_OPEN) != 0 &&
+	return (q->is_native && !q->quiet && !q->r->force &&
+	    !is_resuming(q->r) && q->sub != NULL &&
+	    (q->sub->flags & SUB_OPEN) != 0 &&
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
 /* Whether nobody else is served. Who only asks disturbs nobody. */
 static bool
-alone(const struct request *q)
+claim_exclusive(const struct request *q)
 {
-	struct attach *a = attached(q);
+	struct sub_session *a = current_session(q);
 	struct client *other;
 
 	if (q->quiet && q->r->seek == BK_SEEK_NONE)
 		return (true);
-	if (a != NULL && client_out(attach_client(a)) == NULL) {
+	if (a != NULL && client_out(session_client(a)) == NULL) {
 		deliver_detach(a);
 		a = NULL;
 	}
 	if (a == NULL) {
 		if (!must_yield(q))
 			return (true);
-		hold_reserved(q->s, q->c, q->r, q->again);
+		defer_reserved(q->s, q->c, q->r, q->deferral);
 		return (false);
 	}
-	other = attach_client(a);
+	other = session_client(a);
 	if (other == q->c) {
 		deliver_detach(a);
-	} else if (q->r->force && (q->live || q->r->mode != BK_HUB_CREATE)) {
+	} else if (q->r->force &&
+	    (q->is_transient || q->r->mode != BK_HUB_CREATE)) {
 		deliver_evict(a);
-		tell(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+		send_event(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 	} else if ((q->r->sub_flags & BK_SUB_RESUME) != 0 &&
-	    attach_client_id(a) != (uint32_t)q->r->producer) {
+	    session_client_id(a) != (uint32_t)q->r->producer) {
 		/* The client was replaced while it was disconnected. */
-		tell(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
+		send_event(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 		refuse(q, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
 		return (false);
 	} else {
 		reserve_subscription(q->s, q->topic, q->subscriber);
 		client_probe(other);
-		hold_busy(q->s, q->c, q->r, q->again);
+		defer_busy(q->s, q->c, q->r, q->deferral);
 		return (false);
 	}
 	return (true);
@@ -265,7 +268,7 @@ alone(const struct request *q)
 /* The preferences that it is to have, encoded, until the next call; false when out of
  * memory. */
 static bool
-merge(const struct request *q, struct bk_bytes *prefs, bool *same)
+merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 {
 	struct bk_bytes old = {NULL, 0};
 	struct bk_hub_prefs merged;
@@ -284,16 +287,16 @@ merge(const struct request *q, struct bk_bytes *prefs, bool *same)
 /* Whether something would have to be stored: what stands can be attached to
  * without. */
 static bool
-needs_room(const struct request *q)
+needs_write(const struct request *q)
 {
 	struct bk_bytes prefs;
 	bool same;
 
 	if (q->topic == TOPIC_NONE)
 		return (true);
-	return (!q->live &&
+	return (!q->is_transient &&
 	    (q->sub == NULL || q->r->seek != BK_SEEK_NONE ||
-		!merge(q, &prefs, &same) || !same));
+		!merge_prefs(q, &prefs, &same) || !same));
 }
 
 /* Make the subscription, or change what is asked for. */
@@ -309,7 +312,7 @@ store(struct request *q)
 	    .open = !q->quiet};
 	bool same;
 
-	if (!merge(q, &prefs, &same))
+	if (!merge_prefs(q, &prefs, &same))
 		return (false);
 	r.body = prefs;
 	if (q->sub == NULL) {
@@ -319,7 +322,7 @@ store(struct request *q)
 			return (false);
 		q->sub->flags = q->quiet ? 0 : SUB_OPEN;
 		q->s->subscriptions++;
-		q->s->hub->counts.subscribed++;
+		q->s->hub->counters.subscribed++;
 		return (shard_put(q->s, &r) != 0);
 	}
 	if (!same) {
@@ -337,11 +340,11 @@ store(struct request *q)
  * first record. Whoever attaches when that cannot be stored does not create, and
  * may attach again. */
 static void
-open_again(const struct request *q, bool created)
+mark_open(const struct request *q, bool created)
 {
 	if (q->sub->tries < UINT8_MAX)
 		q->sub->tries++;
-	if (q->s->is_stuck)
+	if (q->s->is_read_only)
 		return;
 	q->sub->flags |= SUB_OPEN;
 	if (!created)
@@ -355,11 +358,12 @@ open_again(const struct request *q, bool created)
 
 /* The log has what was consumed, and clients hear where the next message is. */
 static void
-welcome(const struct request *q, const struct bk_hub_prefs *prefs)
+respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs)
 {
-	uint64_t first = q->live ? 0 : bound_first(q->s->topics, q->topic);
+	uint64_t first =
+	    q->is_transient ? 0 : bound_first(q->s->topics, q->topic);
 
-	answer_response(q->s, q->c,
+	respond_when_stored(q->s, q->c,
 	    &(struct bk_hub_response){.txn_id = q->r->txn_id,
 		.has_prefs = true,
 		.prefs = *prefs,
@@ -368,43 +372,44 @@ welcome(const struct request *q, const struct bk_hub_prefs *prefs)
 }
 
 static bool
-attach(const struct request *q, const struct bk_hub_prefs *prefs, uint8_t tries)
+start_session(const struct request *q, const struct bk_hub_prefs *prefs,
+    uint8_t tries)
 {
-	struct attach_params p = {
+	struct session_params p = {
 	    .client = q->c,
 	    .client_id = (uint32_t)q->r->producer,
 	    .topic = q->topic,
-	    .subscriber = names_use(q->s->hub->names, q->r->subscriber),
+	    .subscriber = intern_string(q->s->hub->names, q->r->subscriber),
 	    .consumed = q->consumed,
 	    .window = q->s->hub->default_window,
 	    .tries = tries,
-	    .ours = q->ours,
-	    .live = q->live,
+	    .is_native = q->is_native,
+	    .is_transient = q->is_transient,
 	    .filtered = prefs->has_filter && prefs->filter.len > 0,
 	    .options = prefs->options,
-	    .abroad = is_remote_subscriber(q->r->subscriber),
-	    .seal = ++q->s->answers.seals,
+	    .is_remote = is_remote_subscriber(q->r->subscriber),
+	    .generation = ++q->s->responses.generations,
 	};
-	struct attach *a;
+	struct sub_session *a;
 
 	if (p.subscriber == 0)
 		return (false);
 	if (prefs->has_window)
 		p.window = prefs->window;
-	if (!q->ours && p.window > 0 && p.window < WINDOW_MIN)
+	if (!q->is_native && p.window > 0 && p.window < WINDOW_MIN)
 		p.window = WINDOW_MIN;
 	a = deliver_attach(q->s->deliver, &p);
-	names_drop(q->s->hub->names, p.subscriber);
+	intern_unref(q->s->hub->names, p.subscriber);
 	if (a == NULL)
 		return (false);
-	welcome(q, prefs);
-	answer_start(q->s, attach_number(a), p.seal);
+	respond_subscribed(q, prefs);
+	start_when_stored(q->s, session_number(a), p.generation);
 	return (true);
 }
 
 /* All is well: do it. */
 static bool
-carry_out(struct request *q)
+apply_subscribe(struct request *q)
 {
 	struct bk_hub_prefs prefs = q->r->prefs;
 	bool created = q->sub == NULL;
@@ -414,7 +419,7 @@ carry_out(struct request *q)
 	if ((q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
 		return (false);
 	wanted = shard_has_local_subscribers(q->s, q->topic);
-	if (!q->live) {
+	if (!q->is_transient) {
 		if (!store(q) ||
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
@@ -424,11 +429,11 @@ carry_out(struct request *q)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
 		if (!q->quiet)
-			open_again(q, created);
+			mark_open(q, created);
 	}
 	if (q->quiet)
-		welcome(q, &prefs);
-	else if (!attach(q, &prefs, tries))
+		respond_subscribed(q, &prefs);
+	else if (!start_session(q, &prefs, tries))
 		return (false);
 	if (!wanted && shard_has_local_subscribers(q->s, q->topic))
 		q->s->observer->interest_changed(q->s->observer_arg, q->topic,
@@ -448,7 +453,7 @@ is_retained(const struct request *q)
 
 	for (uint32_t i = 0; i < t->nsubs; i++) {
 		if (is_remote_subscriber(
-			names_text(s->hub->names, subs[i].name)) ||
+			intern_text(s->hub->names, subs[i].name)) ||
 		    bk_hub_prefs_decode(topics_prefs(s->topics, &subs[i]),
 			&p) != BK_OK)
 			continue;
@@ -456,65 +461,66 @@ is_retained(const struct request *q)
 		    (!p.has_filter || p.filter.len == 0))
 			return (true);
 	}
-	return (t->keeps && !client_may_subscribe(q->c, q->r->topic));
+	return (t->has_policy && !client_may_subscribe(q->c, q->r->topic));
 }
 
 void
 subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    const struct again *again)
+    const struct deferral *deferral)
 {
-	struct request q = find(s, c, r);
+	struct request q = lookup(s, c, r);
 
 	if ((r->sub_flags & BK_SUB_CHECK) != 0) {
 		if (q.topic != TOPIC_NONE && is_retained(&q))
-			answer_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+			respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 		else
 			refuse(&q, BK_HUB_NOT_SUBSCRIBED,
 			    "no such subscription");
 		return;
 	}
-	q.again = again;
+	q.deferral = deferral;
 	/* A Java client that lost it to another connection comes again over the
 	 * same one, and would close that if it succeeded. */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
-	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) && !q.ours) {
-		client_answer(c, r->txn_id, BK_HUB_BUSY,
+	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
+	    !q.is_native) {
+		client_respond_code(c, r->txn_id, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
 		client_end(c, NULL);
 		return;
 	}
-	if (!judge(&q))
+	if (!validate(&q))
 		return;
-	if (!place(&q)) {
-		hold_for_first(s, c, r, q.topic);
-		return;
-	}
-	if (s->is_stuck && needs_room(&q)) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	if (!choose_position(&q)) {
+		defer_for_first_id(s, c, r, q.topic);
 		return;
 	}
-	if (alone(&q) && !carry_out(&q))
-		client_answer(c, r->txn_id, BK_HUB_DOWN,
+	if (s->is_read_only && needs_write(&q)) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+		return;
+	}
+	if (claim_exclusive(&q) && !apply_subscribe(&q))
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
 }
 
 void
 unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
-	struct request q = find(s, c, r);
-	struct attach *a = attached(&q);
+	struct request q = lookup(s, c, r);
+	struct sub_session *a = current_session(&q);
 
 	if (q.sub == NULL) {
 		refuse(&q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
 		return;
 	}
-	if (s->is_stuck) {
-		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	if (s->is_read_only) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;
 	}
-	if (a != NULL && !attach_is_live(a)) {
-		if (attach_is_ours(a) && attach_client(a) != c)
-			tell(&q, attach_client(a), BK_HUB_NOT_SUBSCRIBED,
+	if (a != NULL && !session_is_transient(a)) {
+		if (session_is_native(a) && session_client(a) != c)
+			send_event(&q, session_client(a), BK_HUB_NOT_SUBSCRIBED,
 			    BK_HUB_NO_EVENT);
 		deliver_detach(a);
 	}
@@ -524,7 +530,7 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		.name = r->subscriber});
 	topics_sub_remove(s->topics, q.topic, q.subscriber);
 	s->subscriptions--;
-	s->hub->counts.unsubscribed++;
+	s->hub->counters.unsubscribed++;
 	if (!shard_has_local_subscribers(s, q.topic))
 		s->observer->interest_changed(s->observer_arg, q.topic, false);
 	refuse(&q, BK_HUB_OK, NULL);
@@ -535,18 +541,18 @@ void
 close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
 {
-	struct request q = find(s, c, r);
-	struct attach *a = attached(&q);
+	struct request q = lookup(s, c, r);
+	struct sub_session *a = current_session(&q);
 
 	if ((r->sub_flags & BK_SUB_PAUSE) != 0) {
-		if (a != NULL && attach_client(a) == c)
+		if (a != NULL && session_client(a) == c)
 			deliver_pause(a);
-	} else if (a == NULL || attach_client(a) == c) {
+	} else if (a == NULL || session_client(a) == c) {
 		if (q.sub != NULL)
 			position_flush(s, q.topic, q.subscriber);
 		if (a != NULL)
 			deliver_detach(a);
-		if (!s->is_stuck && q.sub != NULL &&
+		if (!s->is_read_only && q.sub != NULL &&
 		    (q.sub->flags & SUB_OPEN) != 0) {
 			q.sub->flags &= (uint8_t)~SUB_OPEN;
 			(void)shard_put(s,
@@ -556,8 +562,8 @@ close_subscription(struct shard *s, struct client *c,
 				.tries = q.sub->tries});
 		}
 	}
-	if (s->is_stuck && q.sub != NULL && (q.sub->flags & SUB_DIRTY) != 0)
-		client_answer(c, r->txn_id, BK_HUB_DOWN, NO_ROOM);
+	if (s->is_read_only && q.sub != NULL && (q.sub->flags & SUB_DIRTY) != 0)
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else
 		refuse(&q, BK_HUB_OK, NULL);
 }

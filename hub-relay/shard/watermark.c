@@ -33,9 +33,9 @@ first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
 }
 
 uint64_t
-wanted_oldest(const struct shard *s, uint32_t topic, uint64_t limit)
+watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 {
-	uint64_t marked = keeping_oldest(s->keeping, topic);
+	uint64_t marked = retention_oldest_id(s->retention, topic);
 
 	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
 }
@@ -50,9 +50,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 
 	if (first < bound)
 		first = bound;
-	if (t->keeps) {
+	if (t->has_policy) {
 		/* A message must be old by the local clock too. */
-		id = keeping_first(s->keeping, topic,
+		id = retention_first_id(s->retention, topic,
 		    shard_clock_ms(s) - s->ahead_ms);
 		if (id < first)
 			first = id;
@@ -62,17 +62,17 @@ first_of_topic(const struct shard *s, uint32_t topic)
 
 /* A topic that came since, or whose number has another now, has later ids. */
 uint64_t
-wanted_first(void *arg, uint32_t topic)
+watermark_of(void *arg, uint32_t topic)
 {
 	const struct shard *s = arg;
 
-	return (topic < s->wanted.n ? s->wanted.first[topic] : 0);
+	return (topic < s->watermarks.n ? s->watermarks.first[topic] : 0);
 }
 
 static void
-write_down(struct shard *s)
+compute_watermarks(struct shard *s)
 {
-	struct wanted *w = &s->wanted;
+	struct watermarks *w = &s->watermarks;
 	uint32_t i, last = 0;
 
 	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
@@ -90,11 +90,11 @@ write_down(struct shard *s)
 }
 
 static void
-reclaimed(void *arg, enum bk_status status)
+on_reclaimed(void *arg, enum bk_status status)
 {
 	struct shard *s = arg;
 
-	s->wanted.running = false;
+	s->watermarks.running = false;
 	/* To copy what lives needs room: later. */
 	if (status != BK_OK && status != BK_ENOTENOUGH)
 		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
@@ -102,42 +102,43 @@ reclaimed(void *arg, enum bk_status status)
 }
 
 void
-wanted_stored(struct shard *s, uint64_t ticket)
+watermark_stored(struct shard *s, uint64_t ticket)
 {
-	struct wanted *w = &s->wanted;
+	struct watermarks *w = &s->watermarks;
 
 	if (!w->waits || w->ticket > ticket)
 		return;
 	w->waits = false;
 	w->running = true;
 	reclaim_run(w->reclaim,
-	    s->observer->retention_floor(s->observer_arg).ledger, reclaimed, s);
+	    s->observer->retention_floor(s->observer_arg).ledger, on_reclaimed,
+	    s);
 }
 
 void
-wanted_tick(struct shard *s)
+watermark_tick(struct shard *s)
 {
-	struct wanted *w = &s->wanted;
+	struct watermarks *w = &s->watermarks;
 
 	/* The open ledger stays in any case. */
-	if (++w->ticks < (w->due || s->is_stuck ? TICKS : TICKS_IDLE) ||
+	if (++w->ticks < (w->due || s->is_read_only ? TICKS : TICKS_IDLE) ||
 	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
 		return;
 	w->ticks = 0;
 	w->due = false;
 	positions_flush(s);
-	write_down(s);
+	compute_watermarks(s);
 	if (w->first == NULL)
 		return;
 	w->waits = true;
 	w->ticket = log_tickets(s->log);
-	wanted_stored(s, log_stored(s->log));
+	watermark_stored(s, log_stored(s->log));
 }
 
 void
-wanted_fini(struct shard *s)
+watermark_fini(struct shard *s)
 {
-	reclaim_free(s->wanted.reclaim);
-	free(s->wanted.first);
-	s->wanted = (struct wanted){.reclaim = NULL};
+	reclaim_free(s->watermarks.reclaim);
+	free(s->watermarks.first);
+	s->watermarks = (struct watermarks){.reclaim = NULL};
 }

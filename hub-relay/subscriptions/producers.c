@@ -10,19 +10,19 @@
 #include <stdlib.h>
 
 #define PER_TOPIC 16       /* and all that were heard of lately, */
-#define LATELY_S 10        /* whose next message refers to the last, */
+#define ACTIVE_S 10        /* whose next message refers to the last, */
 #define PER_TOPIC_MAX 1024 /* but no more than that */
-#define KEPT_S 600         /* after the last message */
-#define CALLS 60 /* of producers_expire(), in which all are looked at */
+#define EXPIRY_S 600       /* after the last message */
+#define SWEEP_CALLS 60 /* of producers_expire(), in which all are looked at */
 #define NONE UINT32_MAX
-#define ROOM_MIN 16
+#define CAPACITY_MIN 16
 #define BITS_MIN 4
 
 enum { BY_TOPIC, BY_HASH, NCHAINS };
 
 struct producer {
 	uint64_t id;
-	struct numbers numbers;
+	struct seq_map numbers;
 	uint32_t topic;
 	uint32_t next[NCHAINS]; /* or NONE */
 	uint32_t seen_s;
@@ -58,7 +58,7 @@ producers_free(struct producers *p)
 	if (p == NULL)
 		return;
 	for (uint32_t i = 0; i < p->n; i++)
-		numbers_fini(&p->items[i].numbers);
+		seq_map_fini(&p->items[i].numbers);
 	free(p->items);
 	free(p->heads);
 	free(p->buckets);
@@ -119,7 +119,7 @@ remove_at(struct producers *p, uint32_t i)
 {
 	uint32_t last = p->n - 1;
 
-	numbers_fini(&p->items[i].numbers);
+	seq_map_fini(&p->items[i].numbers);
 	for (int chain = 0; chain < NCHAINS; chain++) {
 		*link_to(p, i, chain) = p->items[i].next[chain];
 		if (i != last)
@@ -130,10 +130,10 @@ remove_at(struct producers *p, uint32_t i)
 }
 
 static int
-reach_topic(struct producers *p, uint32_t topic)
+reserve_topic(struct producers *p, uint32_t topic)
 {
 	uint32_t *grown;
-	uint32_t cap = topic + topic / 8 + ROOM_MIN;
+	uint32_t cap = topic + topic / 8 + CAPACITY_MIN;
 
 	if (topic >= p->heads_cap) {
 		grown = realloc(p->heads, cap * sizeof(*grown));
@@ -149,7 +149,7 @@ reach_topic(struct producers *p, uint32_t topic)
 
 /* When a topic has as many as it may, the one that was silent longest goes. */
 static void
-make_room(struct producers *p, uint32_t topic, uint32_t now_s)
+evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 {
 	uint32_t i = p->heads[topic], oldest = i, n = 0;
 
@@ -157,7 +157,7 @@ make_room(struct producers *p, uint32_t topic, uint32_t now_s)
 		if (p->items[i].seen_s < p->items[oldest].seen_s)
 			oldest = i;
 	if (n >= PER_TOPIC_MAX ||
-	    (n >= PER_TOPIC && p->items[oldest].seen_s + LATELY_S < now_s))
+	    (n >= PER_TOPIC && p->items[oldest].seen_s + ACTIVE_S < now_s))
 		remove_at(p, oldest);
 }
 
@@ -206,10 +206,10 @@ add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t now_s)
 {
 	struct producer *q;
 
-	if (reach_topic(p, topic) == -1)
+	if (reserve_topic(p, topic) == -1)
 		return (NULL);
-	make_room(p, topic, now_s);
-	if (p->n == p->cap && resize(p, p->n + p->n / 8 + ROOM_MIN) == -1)
+	evict_if_full(p, topic, now_s);
+	if (p->n == p->cap && resize(p, p->n + p->n / 8 + CAPACITY_MIN) == -1)
 		return (NULL);
 	q = &p->items[p->n];
 	*q = (struct producer){.id = producer, .topic = topic};
@@ -225,11 +225,11 @@ producers_seen(const struct producers *p, uint32_t topic, uint64_t producer,
 {
 	uint32_t i = find(p, topic, producer);
 
-	return (i != NONE && numbers_seen(&p->items[i].numbers, number, id));
+	return (i != NONE && seq_map_seen(&p->items[i].numbers, number, id));
 }
 
 int
-producers_note(struct producers *p, uint32_t topic, uint64_t producer,
+producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms)
 {
 	uint32_t i = find(p, topic, producer);
@@ -240,11 +240,11 @@ producers_note(struct producers *p, uint32_t topic, uint64_t producer,
 		if ((q = add(p, topic, producer, (uint32_t)(now_ms / 1000))) ==
 		    NULL)
 			return (-1);
-		numbers_init(&q->numbers, number, id);
+		seq_map_init(&q->numbers, number, id);
 	} else {
 		q = &p->items[i];
-		if (!numbers_seen(&q->numbers, number, &known) &&
-		    numbers_add(&q->numbers, number, id) == -1)
+		if (!seq_map_seen(&q->numbers, number, &known) &&
+		    seq_map_add(&q->numbers, number, id) == -1)
 			return (-1);
 	}
 	q->seen_s = (uint32_t)(now_ms / 1000);
@@ -264,10 +264,11 @@ producers_expire(struct producers *p, int64_t now_ms)
 	int64_t now_s = now_ms / 1000;
 	struct producer *q;
 
-	for (uint32_t i = p->cap / CALLS + 1; i > 0 && p->cursor < p->n; i--) {
+	for (uint32_t i = p->cap / SWEEP_CALLS + 1; i > 0 && p->cursor < p->n;
+	     i--) {
 		q = &p->items[p->cursor];
-		numbers_tidy(&q->numbers);
-		if (now_s - q->seen_s > KEPT_S)
+		seq_map_trim(&q->numbers);
+		if (now_s - q->seen_s > EXPIRY_S)
 			remove_at(p, p->cursor);
 		else
 			p->cursor++;
@@ -275,8 +276,8 @@ producers_expire(struct producers *p, int64_t now_ms)
 	if (p->cursor < p->n)
 		return;
 	p->cursor = 0;
-	if (p->n + ROOM_MIN < p->cap / 2)
-		(void)resize(p, p->n + ROOM_MIN);
+	if (p->n + CAPACITY_MIN < p->cap / 2)
+		(void)resize(p, p->n + CAPACITY_MIN);
 }
 
 /* Snapshots: u32 when it was seen last, in seconds, and its numbers. */
@@ -294,7 +295,7 @@ producers_each(const struct producers *p, producers_each_fn *fn, void *arg)
 		bk_buf_consume(&body, bk_buf_len(&body));
 		r = bk_buf_put_u32(&body, q->seen_s);
 		if (r == 0)
-			r = numbers_put(&q->numbers, &body);
+			r = seq_map_put(&q->numbers, &body);
 		if (r == 0)
 			r = fn(arg, q->topic, q->id,
 			    (struct bk_bytes){bk_buf_head(&body),
@@ -308,7 +309,7 @@ enum bk_status
 producers_load(struct producers *p, uint32_t topic, uint64_t producer,
     struct bk_bytes body)
 {
-	struct numbers numbers;
+	struct seq_map numbers;
 	struct producer *q;
 	struct bk_cursor c;
 	enum bk_status status;
@@ -318,10 +319,10 @@ producers_load(struct producers *p, uint32_t topic, uint64_t producer,
 	seen_s = bk_cursor_u32(&c);
 	if (find(p, topic, producer) != NONE)
 		return (BK_EBADMETA);
-	if ((status = numbers_get(&numbers, &c)) != BK_OK)
+	if ((status = seq_map_get(&numbers, &c)) != BK_OK)
 		return (status);
 	if ((q = add(p, topic, producer, seen_s)) == NULL) {
-		numbers_fini(&numbers);
+		seq_map_fini(&numbers);
 		return (BK_ENOMEM);
 	}
 	q->numbers = numbers;

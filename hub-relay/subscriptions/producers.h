@@ -1,7 +1,7 @@
 /*
  * producers.h - which message of a producer was stored under which id, so that
  * one that is sent again is answered and not stored again. Kept by topic and
- * producer: the last PRODUCER_NUMBERS numbers, in runs, for 10 minutes after
+ * producer: the last DEDUP_WINDOW numbers, in runs, for 10 minutes after
  * the last one, of at most 16 producers a topic and those of the last seconds.
  */
 #ifndef HUB_PRODUCERS_H
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PRODUCER_NUMBERS 16384 /* hub.h of the clients: their largest window */
+#define DEDUP_WINDOW 16384 /* hub.h of the clients: their largest window */
 
 struct producers;
 
@@ -24,7 +24,7 @@ void producers_free(struct producers *p);
 bool producers_seen(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number, uint64_t *id);
 /* Note a message; 0, or -1 when out of memory. */
-int producers_note(struct producers *p, uint32_t topic, uint64_t producer,
+int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
 /* Drop what is too old: a part of it each time, all within 60 calls. */

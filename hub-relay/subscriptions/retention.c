@@ -15,7 +15,7 @@ struct mark {
 	int64_t time_ms;
 };
 
-struct keeper {
+struct topic_marks {
 	uint32_t topic;
 	uint32_t n;
 	uint64_t bytes;    /* of all messages so far */
@@ -23,16 +23,16 @@ struct keeper {
 	struct mark *marks;
 };
 
-struct keeping {
+struct retention {
 	const struct topics *topics;
-	struct keeper *items;
+	struct topic_marks *items;
 	size_t n, size;
 };
 
-struct keeping *
-keeping_new(const struct topics *topics)
+struct retention *
+retention_new(const struct topics *topics)
 {
-	struct keeping *k = calloc(1, sizeof(*k));
+	struct retention *k = calloc(1, sizeof(*k));
 
 	if (k != NULL)
 		k->topics = topics;
@@ -40,7 +40,7 @@ keeping_new(const struct topics *topics)
 }
 
 void
-keeping_free(struct keeping *k)
+retention_free(struct retention *k)
 {
 	size_t i;
 
@@ -54,7 +54,7 @@ keeping_free(struct keeping *k)
 
 /* Where a topic is, or would be. */
 static size_t
-place(const struct keeping *k, uint32_t topic)
+lower_bound(const struct retention *k, uint32_t topic)
 {
 	size_t low = 0, high = k->n, mid;
 
@@ -68,23 +68,23 @@ place(const struct keeping *k, uint32_t topic)
 	return (low);
 }
 
-static struct keeper *
-find(const struct keeping *k, uint32_t topic)
+static struct topic_marks *
+find(const struct retention *k, uint32_t topic)
 {
-	size_t i = place(k, topic);
+	size_t i = lower_bound(k, topic);
 
 	return (i < k->n && k->items[i].topic == topic ? &k->items[i] : NULL);
 }
 
-static struct keeper *
-add(struct keeping *k, uint32_t topic)
+static struct topic_marks *
+add(struct retention *k, uint32_t topic)
 {
-	size_t i = place(k, topic);
+	size_t i = lower_bound(k, topic);
 
 	if (BK_ARRAY_RESERVE(k->items, k->size, k->n + 1) == -1)
 		return (NULL);
 	memmove(&k->items[i + 1], &k->items[i], (k->n - i) * sizeof(*k->items));
-	k->items[i] = (struct keeper){.topic = topic};
+	k->items[i] = (struct topic_marks){.topic = topic};
 	k->n++;
 	return (&k->items[i]);
 }
@@ -92,7 +92,7 @@ add(struct keeping *k, uint32_t topic)
 /* Append a mark. When there are too many, the oldest and every second one stay.
  * Returns 0, or -1 when out of memory. */
 static int
-push(struct keeper *q, const struct mark *m)
+push_mark(struct topic_marks *q, const struct mark *m)
 {
 	struct mark *marks;
 	uint32_t i;
@@ -110,15 +110,15 @@ push(struct keeper *q, const struct mark *m)
 }
 
 int
-keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
-    size_t bytes)
+retention_record(struct retention *k, uint32_t topic, uint64_t id,
+    int64_t time_ms, size_t bytes)
 {
-	struct keep rule = topics_keep(k->topics, topic);
-	struct keeper *q = find(k, topic);
+	struct retention_policy policy = topics_policy(k->topics, topic);
+	struct topic_marks *q = find(k, topic);
 	const struct mark *last;
 
-	if (rule.age_ms == 0 && rule.bytes == 0 && rule.count == 0) {
-		keeping_forget(k, topic);
+	if (policy.age_ms == 0 && policy.bytes == 0 && policy.count == 0) {
+		retention_forget(k, topic);
 		return (0);
 	}
 	if (q == NULL && (q = add(k, topic)) == NULL)
@@ -126,23 +126,23 @@ keeping_note(struct keeping *k, uint32_t topic, uint64_t id, int64_t time_ms,
 	q->bytes += bytes;
 	/* The clock went back: record how recent the earlier messages are. */
 	if (time_ms < q->newest_ms &&
-	    push(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
+	    push_mark(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
 		return (-1);
 	q->newest_ms = time_ms;
 	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
 	if (last == NULL || time_ms < last->time_ms ||
-	    (rule.age_ms != 0 &&
-		time_ms - last->time_ms >= rule.age_ms / STEPS) ||
-	    (rule.bytes != 0 &&
-		q->bytes - last->bytes >= (uint64_t)rule.bytes / STEPS))
-		return (push(q, &(struct mark){id, q->bytes, time_ms}));
+	    (policy.age_ms != 0 &&
+		time_ms - last->time_ms >= policy.age_ms / STEPS) ||
+	    (policy.bytes != 0 &&
+		q->bytes - last->bytes >= (uint64_t)policy.bytes / STEPS))
+		return (push_mark(q, &(struct mark){id, q->bytes, time_ms}));
 	return (0);
 }
 
 uint64_t
-keeping_oldest(const struct keeping *k, uint32_t topic)
+retention_oldest_id(const struct retention *k, uint32_t topic)
 {
-	const struct keeper *q = find(k, topic);
+	const struct topic_marks *q = find(k, topic);
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
@@ -151,9 +151,9 @@ keeping_oldest(const struct keeping *k, uint32_t topic)
 }
 
 void
-keeping_forget(struct keeping *k, uint32_t topic)
+retention_forget(struct retention *k, uint32_t topic)
 {
-	struct keeper *q = find(k, topic);
+	struct topic_marks *q = find(k, topic);
 
 	if (q == NULL)
 		return;
@@ -165,7 +165,7 @@ keeping_forget(struct keeping *k, uint32_t topic)
 /* Counts the leading marks that have expired by age. A recent mark protects all
  * later ones, whatever their times. A mark in the future decides nothing. */
 static uint32_t
-count_expired(const struct keeper *q, int64_t age_ms, int64_t now_ms)
+count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {
 	uint32_t i, n = 0;
 
@@ -179,24 +179,24 @@ count_expired(const struct keeper *q, int64_t age_ms, int64_t now_ms)
 }
 
 uint64_t
-keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms)
+retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 {
-	struct keep rule = topics_keep(k->topics, topic);
+	struct retention_policy policy = topics_policy(k->topics, topic);
 	uint64_t last = topics_at(k->topics, topic)->last, first = 0;
-	struct keeper *q = find(k, topic);
+	struct topic_marks *q = find(k, topic);
 	uint32_t i;
 
-	if (rule.count != 0)
+	if (policy.count != 0)
 		first =
-		    topics_count_back(k->topics, topic, (uint64_t)rule.count);
+		    topics_count_back(k->topics, topic, (uint64_t)policy.count);
 	if (q == NULL)
 		return (first);
-	i = rule.age_ms != 0 ? count_expired(q, rule.age_ms, now_ms) : 0;
-	if (rule.age_ms != 0 && i == q->n &&
-	    now_ms - q->newest_ms > rule.age_ms)
+	i = policy.age_ms != 0 ? count_expired(q, policy.age_ms, now_ms) : 0;
+	if (policy.age_ms != 0 && i == q->n &&
+	    now_ms - q->newest_ms > policy.age_ms)
 		return (last + 1);
-	while (rule.bytes != 0 && i < q->n &&
-	    q->bytes - q->marks[i].bytes >= (uint64_t)rule.bytes)
+	while (policy.bytes != 0 && i < q->n &&
+	    q->bytes - q->marks[i].bytes >= (uint64_t)policy.bytes)
 		i++;
 	if (i == 0)
 		return (first);
@@ -209,9 +209,9 @@ keeping_first(struct keeping *k, uint32_t topic, int64_t now_ms)
 }
 
 int
-keeping_save(const struct keeping *k, struct bk_buf *out)
+retention_save(const struct retention *k, struct bk_buf *out)
 {
-	const struct keeper *q;
+	const struct topic_marks *q;
 
 	if (bk_buf_put_u32(out, (uint32_t)k->n) == -1)
 		return (-1);
@@ -232,11 +232,11 @@ keeping_save(const struct keeping *k, struct bk_buf *out)
 }
 
 enum bk_status
-keeping_load(struct keeping *k, struct bk_cursor *saved)
+retention_load(struct retention *k, struct bk_cursor *saved)
 {
 	uint32_t n = bk_cursor_u32(saved), topic, nmarks;
 	struct mark m;
-	struct keeper *q;
+	struct topic_marks *q;
 
 	for (; n > 0 && !saved->failed; n--) {
 		topic = bk_cursor_u32(saved);
@@ -253,7 +253,7 @@ keeping_load(struct keeping *k, struct bk_cursor *saved)
 			m.id = bk_cursor_u64(saved);
 			m.bytes = bk_cursor_u64(saved);
 			m.time_ms = (int64_t)bk_cursor_u64(saved);
-			if (push(q, &m) == -1)
+			if (push_mark(q, &m) == -1)
 				return (BK_ENOMEM);
 		}
 	}

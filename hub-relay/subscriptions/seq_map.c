@@ -20,20 +20,20 @@ struct older_runs {
 };
 
 void
-numbers_init(struct numbers *n, uint64_t first, uint64_t id)
+seq_map_init(struct seq_map *n, uint64_t first, uint64_t id)
 {
-	*n = (struct numbers){.first = first, .id = id, .count = 1};
+	*n = (struct seq_map){.first = first, .id = id, .count = 1};
 }
 
 void
-numbers_fini(struct numbers *n)
+seq_map_fini(struct seq_map *n)
 {
 	free(n->older);
 	n->older = NULL;
 }
 
 static struct run
-newest(const struct numbers *n)
+newest(const struct seq_map *n)
 {
 	return ((struct run){n->first, n->id, n->count});
 }
@@ -46,11 +46,11 @@ last_of(struct run r)
 
 /* Whether a number is so far behind the newest that it is not kept. */
 static bool
-is_past(const struct numbers *n, uint64_t number)
+is_outside_window(const struct seq_map *n, uint64_t number)
 {
 	uint64_t last = last_of(newest(n));
 
-	return (number < last && last - number >= PRODUCER_NUMBERS);
+	return (number < last && last - number >= DEDUP_WINDOW);
 }
 
 /* The index of the first older run that ends at this number or above. */
@@ -70,7 +70,7 @@ older_index(const struct older_runs *o, uint64_t number)
 }
 
 bool
-numbers_seen(const struct numbers *n, uint64_t number, uint64_t *id)
+seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id)
 {
 	const struct older_runs *o = n->older;
 	struct run r = newest(n);
@@ -86,25 +86,26 @@ numbers_seen(const struct numbers *n, uint64_t number, uint64_t *id)
 		return (true);
 	}
 	*id = 0;
-	return (is_past(n, number));
+	return (is_outside_window(n, number));
 }
 
 void
-numbers_tidy(struct numbers *n)
+seq_map_trim(struct seq_map *n)
 {
 	struct older_runs *o = n->older;
 
 	if (o == NULL)
 		return;
-	while (o->start < o->end && is_past(n, last_of(o->runs[o->start])))
+	while (o->start < o->end &&
+	    is_outside_window(n, last_of(o->runs[o->start])))
 		o->start++;
 	if (o->start == o->end)
-		numbers_fini(n);
+		seq_map_fini(n);
 }
 
 /* Room for one more older run at the end. */
 static int
-reserve_older(struct numbers *n)
+reserve_older(struct seq_map *n)
 {
 	struct older_runs *o = n->older;
 	uint32_t cap = o == NULL ? RUNS_MIN : o->cap * 2;
@@ -130,12 +131,12 @@ reserve_older(struct numbers *n)
 
 /* Put an older run where it belongs, mostly at the end. */
 static int
-add_older(struct numbers *n, struct run r)
+add_older(struct seq_map *n, struct run r)
 {
 	struct older_runs *o;
 	uint32_t i;
 
-	numbers_tidy(n);
+	seq_map_trim(n);
 	if (reserve_older(n) == -1)
 		return (-1);
 	o = n->older;
@@ -148,7 +149,7 @@ add_older(struct numbers *n, struct run r)
 
 /* A run above all others. */
 static int
-add_newest(struct numbers *n, struct run r)
+add_newest(struct seq_map *n, struct run r)
 {
 	if (add_older(n, newest(n)) == -1)
 		return (-1);
@@ -159,7 +160,7 @@ add_newest(struct numbers *n, struct run r)
 }
 
 int
-numbers_add(struct numbers *n, uint64_t number, uint64_t id)
+seq_map_add(struct seq_map *n, uint64_t number, uint64_t id)
 {
 	struct run one = {number, id, 1};
 
@@ -190,13 +191,13 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 }
 
 /* What the first run is told from. */
-static const struct run nothing = {.count = 1};
+static const struct run initial_run = {.count = 1};
 
 int
-numbers_put(const struct numbers *n, struct bk_buf *out)
+seq_map_put(const struct seq_map *n, struct bk_buf *out)
 {
 	const struct older_runs *o = n->older;
-	struct run before = nothing;
+	struct run before = initial_run;
 	uint32_t i;
 
 	for (i = o == NULL ? 0 : o->start; o != NULL && i < o->end; i++)
@@ -223,20 +224,20 @@ get_run(struct bk_cursor *c, struct run *before, bool is_first)
 }
 
 enum bk_status
-numbers_get(struct numbers *n, struct bk_cursor *c)
+seq_map_get(struct seq_map *n, struct bk_cursor *c)
 {
-	struct run r = nothing;
+	struct run r = initial_run;
 	enum bk_status status = BK_OK;
 
 	if (!get_run(c, &r, true))
 		return (BK_EBADMETA);
-	*n = (struct numbers){.first = r.first, .id = r.id, .count = r.count};
+	*n = (struct seq_map){.first = r.first, .id = r.id, .count = r.count};
 	while (status == BK_OK && bk_cursor_left(c) > 0)
 		if (!get_run(c, &r, false))
 			status = BK_EBADMETA;
 		else if (add_newest(n, r) == -1)
 			status = BK_ENOMEM;
 	if (status != BK_OK)
-		numbers_fini(n);
+		seq_map_fini(n);
 	return (status);
 }

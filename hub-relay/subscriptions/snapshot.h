@@ -16,19 +16,19 @@
 struct snapshot {
 	struct topics *topics;
 	struct producers *producers;
-	struct bk_bytes more;
+	struct bk_bytes extra;
 };
 
 /* Hand over each piece as a record to put; 0, or -1 (ENOMEM, or put()'s). */
 typedef int snapshot_put_fn(void *arg, const struct record *piece);
 int snapshot_write(const struct snapshot *s, snapshot_put_fn *put, void *arg);
 
-/* Take in the pieces, in order, into empty tables. more() gets the caller's bytes
+/* Take in the pieces, in order, into empty tables. extra() gets the caller's bytes
  * behind the last. BK_OK: go on with the next record; EBADMETA. */
 struct snapshot_loader;
 struct snapshot_loader *snapshot_loader_new(struct topics *topics,
     struct producers *producers,
-    enum bk_status (*more)(void *arg, struct bk_bytes saved), void *arg);
+    enum bk_status (*extra)(void *arg, struct bk_bytes saved), void *arg);
 enum bk_status snapshot_load(struct snapshot_loader *l,
     const struct record *piece);
 void snapshot_loader_free(struct snapshot_loader *l);

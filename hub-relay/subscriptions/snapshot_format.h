@@ -22,7 +22,7 @@ enum snapshot_item {
 	ITEM_SUB,   /* name's slot; last id less position; preferences' slot;
 	               tries * 2, + 1 if open: of the topic before */
 	ITEM_PRODUCER, /* topic, producer, bytes: producers.h */
-	ITEM_MORE,     /* bytes: a part of what else the shard has */
+	ITEM_EXTRA,    /* bytes: a part of what else the shard has */
 	ITEM_SKIPPED,  /* first id, last id: skipped by the topic before */
 };
 

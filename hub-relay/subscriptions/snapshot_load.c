@@ -19,7 +19,7 @@ struct loaded_sub {
 struct snapshot_loader {
 	struct topics *topics;
 	struct producers *producers;
-	enum bk_status (*more)(void *arg, struct bk_bytes saved);
+	enum bk_status (*extra)(void *arg, struct bk_bytes saved);
 	void *arg;
 	uint64_t npieces;
 	bool done;
@@ -30,12 +30,12 @@ struct snapshot_loader {
 	uint32_t topic;          /* the last one, or TOPIC_NONE */
 	struct loaded_sub *subs; /* of it; one use each of what they name */
 	size_t nsubs, nput, subs_cap;
-	struct bk_buf saved; /* for more() */
+	struct bk_buf saved; /* for extra() */
 };
 
 struct snapshot_loader *
 snapshot_loader_new(struct topics *topics, struct producers *producers,
-    enum bk_status (*more)(void *arg, struct bk_bytes saved), void *arg)
+    enum bk_status (*extra)(void *arg, struct bk_bytes saved), void *arg)
 {
 	struct snapshot_loader *l = calloc(1, sizeof(*l));
 
@@ -43,7 +43,7 @@ snapshot_loader_new(struct topics *topics, struct producers *producers,
 		return (NULL);
 	l->topics = topics;
 	l->producers = producers;
-	l->more = more;
+	l->extra = extra;
 	l->arg = arg;
 	l->topic = TOPIC_NONE;
 	l->has_prefs[0] = true;
@@ -53,20 +53,20 @@ snapshot_loader_new(struct topics *topics, struct producers *producers,
 void
 snapshot_loader_free(struct snapshot_loader *l)
 {
-	struct names *names;
+	struct intern_table *names;
 
 	if (l == NULL)
 		return;
 	names = topics_names(l->topics);
 	for (; l->nput < l->nsubs; l->nput++) {
-		names_drop(names, l->subs[l->nput].name);
-		topics_prefs_drop(l->topics, l->subs[l->nput].prefs);
+		intern_unref(names, l->subs[l->nput].name);
+		topics_prefs_unref(l->topics, l->subs[l->nput].prefs);
 	}
 	for (size_t i = 0; i < NAME_SLOTS; i++)
 		if (l->is_unused[i])
-			names_drop(names, l->names[i]);
+			intern_unref(names, l->names[i]);
 	for (size_t i = 0; i < PREFS_SLOTS; i++)
-		topics_prefs_drop(l->topics, l->prefs[i]);
+		topics_prefs_unref(l->topics, l->prefs[i]);
 	bk_buf_fini(&l->saved);
 	free(l->subs);
 	free(l);
@@ -148,29 +148,29 @@ static enum bk_status
 load_head(struct snapshot_loader *l, struct bk_cursor *c)
 {
 	uint64_t floor = bk_cursor_varint(c);
-	struct topics_room room;
+	struct topics_capacity capacity;
 
-	room.numbers = get_hint(c);
-	room.subs = get_hint(c);
-	room.text = get_hint(c);
+	capacity.numbers = get_hint(c);
+	capacity.subs = get_hint(c);
+	capacity.text = get_hint(c);
 	if (c->failed || topics_count(l->topics) > 0)
 		return (BK_EBADMETA);
 	topics_raise_floor(l->topics, floor);
-	return (topics_reserve(l->topics, &room) == 0 ? BK_OK : BK_ENOMEM);
+	return (topics_reserve(l->topics, &capacity) == 0 ? BK_OK : BK_ENOMEM);
 }
 
 static enum bk_status
 load_name(struct snapshot_loader *l, struct bk_cursor *c)
 {
-	struct names *names = topics_names(l->topics);
+	struct intern_table *names = topics_names(l->topics);
 	uint64_t slot = get_below(c, NAME_SLOTS);
 	struct bk_bytes text = get_bytes(c);
 
 	if (c->failed)
 		return (BK_EBADMETA);
 	if (l->is_unused[slot])
-		names_drop(names, l->names[slot]);
-	l->names[slot] = names_use(names, text);
+		intern_unref(names, l->names[slot]);
+	l->names[slot] = intern_string(names, text);
 	l->is_unused[slot] = l->names[slot] != 0;
 	return (l->names[slot] == 0 ? BK_ENOMEM : BK_OK);
 }
@@ -184,9 +184,9 @@ load_prefs(struct snapshot_loader *l, struct bk_cursor *c)
 
 	if (c->failed || slot == 0)
 		return (BK_EBADMETA);
-	if ((prefs = topics_prefs_use(l->topics, text)) == -1)
+	if ((prefs = topics_prefs_intern(l->topics, text)) == -1)
 		return (BK_ENOMEM);
-	topics_prefs_drop(l->topics, l->prefs[slot]);
+	topics_prefs_unref(l->topics, l->prefs[slot]);
 	l->prefs[slot] = (uint16_t)prefs;
 	l->has_prefs[slot] = true;
 	return (BK_OK);
@@ -198,14 +198,14 @@ load_topic(struct snapshot_loader *l, struct bk_cursor *c)
 	enum bk_status status = put_subs(l);
 	uint32_t number = (uint32_t)get_below(c, TOPICS_MAX);
 	uint64_t last = bk_cursor_varint(c);
-	uint32_t stretch = (uint32_t)get_below(c, 1ULL << 32);
+	uint32_t segment = (uint32_t)get_below(c, 1ULL << 32);
 	struct bk_bytes name = get_bytes(c);
 
 	if (status != BK_OK || c->failed)
 		return (status != BK_OK ? status : BK_EBADMETA);
 	if (topics_put(l->topics, number, name, last) == -1)
 		return (errno == EINVAL ? BK_EBADMETA : BK_ENOMEM);
-	topics_at(l->topics, number)->stretch = stretch;
+	topics_at(l->topics, number)->segment = segment;
 	l->topic = number;
 	return (BK_OK);
 }
@@ -213,15 +213,15 @@ load_topic(struct snapshot_loader *l, struct bk_cursor *c)
 static enum bk_status
 load_keep(struct snapshot_loader *l, struct bk_cursor *c)
 {
-	struct keep k;
+	struct retention_policy k;
 
 	k.age_ms = (int64_t)get_below(c, 1ULL << 63);
 	k.bytes = (int64_t)get_below(c, 1ULL << 63);
 	k.count = (int64_t)get_below(c, 1ULL << 63);
 	if (c->failed || l->topic == TOPIC_NONE)
 		return (BK_EBADMETA);
-	return (
-	    topics_set_keep(l->topics, l->topic, &k) == 0 ? BK_OK : BK_ENOMEM);
+	return (topics_set_policy(l->topics, l->topic, &k) == 0 ? BK_OK :
+								  BK_ENOMEM);
 }
 
 static enum bk_status
@@ -255,9 +255,9 @@ load_sub(struct snapshot_loader *l, struct bk_cursor *c)
 	if (BK_ARRAY_RESERVE(l->subs, l->subs_cap, l->nsubs + 1) == -1)
 		return (BK_ENOMEM);
 	if (!l->is_unused[slot])
-		names_again(topics_names(l->topics), name);
+		intern_ref(topics_names(l->topics), name);
 	l->is_unused[slot] = false;
-	topics_prefs_again(l->topics, l->prefs[prefs]);
+	topics_prefs_ref(l->topics, l->prefs[prefs]);
 	l->subs[l->nsubs++] = (struct loaded_sub){
 	    .name = name,
 	    .prefs = l->prefs[prefs],
@@ -281,7 +281,7 @@ load_producer(struct snapshot_loader *l, struct bk_cursor *c)
 }
 
 static enum bk_status
-load_more(struct snapshot_loader *l, struct bk_cursor *c)
+load_extra(struct snapshot_loader *l, struct bk_cursor *c)
 {
 	struct bk_bytes part = get_bytes(c);
 
@@ -309,8 +309,8 @@ load_item(struct snapshot_loader *l, struct bk_cursor *c)
 		return (load_sub(l, c));
 	case ITEM_PRODUCER:
 		return (load_producer(l, c));
-	case ITEM_MORE:
-		return (load_more(l, c));
+	case ITEM_EXTRA:
+		return (load_extra(l, c));
 	case ITEM_SKIPPED:
 		return (load_skipped(l, c));
 	default:
@@ -334,6 +334,6 @@ snapshot_load(struct snapshot_loader *l, const struct record *piece)
 	l->done = true;
 	if ((status = put_subs(l)) != BK_OK)
 		return (status);
-	return (l->more(l->arg,
+	return (l->extra(l->arg,
 	    (struct bk_bytes){bk_buf_head(&l->saved), bk_buf_len(&l->saved)}));
 }

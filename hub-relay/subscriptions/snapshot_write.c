@@ -8,7 +8,7 @@
 
 #define NUMBERS_MAX 5 /* of an item, the length of its bytes too */
 #define VARINT_MAX 10
-#define MORE_MAX (64 << 10)
+#define EXTRA_MAX (64 << 10)
 #define SPREAD 2654435769U /* names have numbers that are multiples of a few */
 
 struct writer {
@@ -76,7 +76,7 @@ put_name(struct writer *w, uint32_t name, uint64_t *slot)
 	if (w->names[*slot] == name)
 		return (0);
 	w->names[*slot] = name;
-	text = names_text(topics_names(w->topics), name);
+	text = intern_text(topics_names(w->topics), name);
 	return (put_item(w, ITEM_NAME, slot, 1, &text));
 }
 
@@ -113,7 +113,7 @@ put_sub(struct writer *w, uint32_t number, const struct sub *s)
 static int
 put_keep(struct writer *w, uint32_t number)
 {
-	struct keep k = topics_keep(w->topics, number);
+	struct retention_policy k = topics_policy(w->topics, number);
 	uint64_t numbers[3] = {(uint64_t)k.age_ms, (uint64_t)k.bytes,
 	    (uint64_t)k.count};
 
@@ -126,14 +126,14 @@ put_topic(struct writer *w, uint32_t number)
 	const struct topic *t = topics_at(w->topics, number);
 	const struct sub *subs = topics_subs(w->topics, number);
 	struct bk_bytes name = topics_name(w->topics, number);
-	uint64_t numbers[3] = {number, t->last, t->stretch};
+	uint64_t numbers[3] = {number, t->last, t->segment};
 	struct id_range skipped = topics_skipped(w->topics, number);
 	uint64_t range[2] = {skipped.first, skipped.last};
 
 	if (put_item(w, ITEM_TOPIC, numbers, 3, &name) == -1 ||
 	    (skipped.first != 0 &&
 		put_item(w, ITEM_SKIPPED, range, 2, NULL) == -1) ||
-	    (t->keeps && put_keep(w, number) == -1))
+	    (t->has_policy && put_keep(w, number) == -1))
 		return (-1);
 	for (uint32_t i = 0; i < t->nsubs; i++)
 		if (put_sub(w, number, &subs[i]) == -1)
@@ -150,14 +150,14 @@ put_producer(void *arg, uint32_t topic, uint64_t producer, struct bk_bytes body)
 }
 
 static int
-put_more(struct writer *w, struct bk_bytes more)
+put_extra(struct writer *w, struct bk_bytes extra)
 {
-	struct bk_bytes part = more;
+	struct bk_bytes part = extra;
 
-	for (; more.len > 0; more.data += part.len, more.len -= part.len) {
-		part.data = more.data;
-		part.len = more.len < MORE_MAX ? more.len : MORE_MAX;
-		if (put_item(w, ITEM_MORE, NULL, 0, &part) == -1)
+	for (; extra.len > 0; extra.data += part.len, extra.len -= part.len) {
+		part.data = extra.data;
+		part.len = extra.len < EXTRA_MAX ? extra.len : EXTRA_MAX;
+		if (put_item(w, ITEM_EXTRA, NULL, 0, &part) == -1)
 			return (-1);
 	}
 	return (0);
@@ -166,7 +166,7 @@ put_more(struct writer *w, struct bk_bytes more)
 static int
 put_all(struct writer *w, const struct snapshot *s)
 {
-	struct topics_room used = topics_used(s->topics);
+	struct topics_capacity used = topics_used(s->topics);
 	uint64_t head[4] = {topics_floor(s->topics), used.numbers, used.subs,
 	    used.text};
 	uint32_t i = topics_next(s->topics, 0);
@@ -177,7 +177,7 @@ put_all(struct writer *w, const struct snapshot *s)
 		if (put_topic(w, i) == -1)
 			return (-1);
 	if (producers_each(s->producers, put_producer, w) == -1 ||
-	    put_more(w, s->more) == -1)
+	    put_extra(w, s->extra) == -1)
 		return (-1);
 	return (put_piece(w, true));
 }

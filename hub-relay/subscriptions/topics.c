@@ -8,15 +8,15 @@
 #include <string.h>
 
 #define PARTS 16 /* of the table: 10^6 topics in 16 shards grow by 4000 */
-#define ROOM_MIN 32
+#define CAPACITY_MIN 32
 #define REACH (1ULL << 31) /* of positions, to either side of the last id */
 
 uint32_t
-topics_grown(uint32_t live, uint32_t need)
+topics_next_capacity(uint32_t live, uint32_t need)
 {
-	uint64_t room = (uint64_t)live + live / 8 + need + ROOM_MIN;
+	uint64_t capacity = (uint64_t)live + live / 8 + need + CAPACITY_MIN;
 
-	return (room > UINT32_MAX ? 0 : (uint32_t)room);
+	return (capacity > UINT32_MAX ? 0 : (uint32_t)capacity);
 }
 
 static struct bk_bytes
@@ -26,7 +26,7 @@ name_of(const void *owner, uint32_t number)
 }
 
 struct topics *
-topics_new(struct names *names, const uint8_t key[16])
+topics_new(struct intern_table *names, const uint8_t key[16])
 {
 	struct topics *t = calloc(1, sizeof(*t));
 
@@ -48,7 +48,7 @@ topics_free(struct topics *t)
 	for (uint32_t i = 0; i < t->n; i++)
 		topics_drop_subs(t, i);
 	topics_free_prefs(t);
-	topics_free_rare(t);
+	topics_free_sparse(t);
 	table_fini(&t->table);
 	for (uint32_t i = 0; i < t->nparts; i++) {
 		free(t->parts[i].subs);
@@ -59,7 +59,7 @@ topics_free(struct topics *t)
 	free(t);
 }
 
-struct names *
+struct intern_table *
 topics_names(const struct topics *t)
 {
 	return (t->names);
@@ -125,10 +125,11 @@ reserve_numbers(struct topics *t, uint32_t cap)
 
 /* Have numbers up to this one. */
 static int
-reach_number(struct topics *t, uint32_t number)
+extend_to(struct topics *t, uint32_t number)
 {
 	if (number >= t->cap &&
-	    reserve_numbers(t, topics_grown(t->n, number - t->n + 1)) == -1)
+	    reserve_numbers(t, topics_next_capacity(t->n, number - t->n + 1)) ==
+		-1)
 		return (-1);
 	if (number >= t->n) {
 		memset(&t->items[t->n], 0,
@@ -138,29 +139,30 @@ reach_number(struct topics *t, uint32_t number)
 	return (0);
 }
 
-struct topics_room
+struct topics_capacity
 topics_used(const struct topics *t)
 {
-	struct topics_room room = {.numbers = t->n};
+	struct topics_capacity capacity = {.numbers = t->n};
 
 	for (uint32_t i = 0; i < t->nparts; i++) {
-		room.subs += t->parts[i].subs_live;
-		room.text += t->parts[i].text_live;
+		capacity.subs += t->parts[i].subs_live;
+		capacity.text += t->parts[i].text_live;
 	}
-	return (room);
+	return (capacity);
 }
 
 int
-topics_reserve(struct topics *t, const struct topics_room *room)
+topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 {
 	if (t->n > 0)
 		return (0); /* The table was used before; do not shrink it. */
-	if (reserve_numbers(t, room->numbers + ROOM_MIN) == -1 ||
-	    table_reserve(&t->table, room->numbers) == -1)
+	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
+	    table_reserve(&t->table, capacity->numbers) == -1)
 		return (-1);
 	for (uint32_t i = 0; i < t->nparts; i++)
-		if (topics_reserve_text(t, i, room->text / t->nparts) == -1 ||
-		    topics_reserve_subs(t, i, room->subs / t->nparts) == -1)
+		if (topics_reserve_text(t, i, capacity->text / t->nparts) ==
+			-1 ||
+		    topics_reserve_subs(t, i, capacity->subs / t->nparts) == -1)
 			return (-1);
 	return (0);
 }
@@ -177,7 +179,7 @@ topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 		errno = EINVAL;
 		return (-1);
 	}
-	if (reach_number(t, number) == -1 ||
+	if (extend_to(t, number) == -1 ||
 	    topics_put_text(t, number, name, &text) == -1)
 		return (-1);
 	if (table_add(&t->table, name, number) == -1) {
@@ -211,7 +213,7 @@ topics_forget(struct topics *t, uint32_t number)
 	struct bk_bytes name = topics_name(t, number);
 
 	topics_drop_subs(t, number);
-	(void)topics_set_keep(t, number, &(struct keep){0});
+	(void)topics_set_policy(t, number, &(struct retention_policy){0});
 	topics_unskip(t, number, 0);
 	topics_raise_floor(t, topic->last);
 	table_remove(&t->table, name, number);
@@ -241,7 +243,7 @@ topics_bytes(const struct topics *t)
 	size_t bytes = sizeof(*t) + t->cap * sizeof(*t->items) +
 	    t->nparts * sizeof(*t->parts) + t->nkinds * sizeof(*t->kinds) +
 	    table_bytes(&t->table) + table_bytes(&t->kinds_table) +
-	    topics_rare_bytes(t);
+	    topics_sparse_bytes(t);
 
 	for (uint32_t i = 0; i < t->nparts; i++)
 		bytes += t->parts[i].text_cap +

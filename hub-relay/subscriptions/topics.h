@@ -25,10 +25,10 @@ struct topic {
 	uint32_t subs; /* where its subscriptions lie */
 	uint32_t nsubs : 28;
 	bool used : 1;
-	bool keeps : 1;    /* has a keep rule */
-	bool idle : 1;     /* not used since the last snapshot */
-	bool written : 1;  /* this owner of the shard has logged a message */
-	uint32_t stretch;  /* index.c: the newest finished stretch with messages
+	bool has_policy : 1; /* has a keep rule */
+	bool idle : 1;       /* not used since the last snapshot */
+	bool written : 1;    /* this owner of the shard has logged a message */
+	uint32_t segment;  /* index.c: the newest finished stretch with messages
 	                        of it; 0: none */
 	uint32_t recent;   /* index.c: the newest message since; 0: none */
 	uint32_t attached; /* deliver.c: its first connected subscriber; 0 */
@@ -50,19 +50,19 @@ enum {
 struct topics;
 
 /* key: 16 random bytes of the process, so that hostile names do no harm. */
-struct topics *topics_new(struct names *names, const uint8_t key[16]);
+struct topics *topics_new(struct intern_table *names, const uint8_t key[16]);
 void topics_free(struct topics *t);
-struct names *topics_names(const struct topics *t);
+struct intern_table *topics_names(const struct topics *t);
 
 /* What there is room for; to have that at once in a table that is empty makes adding
  * cheaper. reserve(): 0, or -1 when out of memory. */
-struct topics_room {
+struct topics_capacity {
 	uint32_t numbers; /* of topics */
 	uint32_t subs;
 	uint32_t text; /* of names, bytes */
 };
-struct topics_room topics_used(const struct topics *t);
-int topics_reserve(struct topics *t, const struct topics_room *room);
+struct topics_capacity topics_used(const struct topics *t);
+int topics_reserve(struct topics *t, const struct topics_capacity *capacity);
 size_t topics_count(const struct topics *t);
 /* The lowest number from this on that is in use, or TOPIC_NONE. */
 uint32_t topics_next(const struct topics *t, uint32_t number);
@@ -98,13 +98,13 @@ void topics_sub_remove(struct topics *t, uint32_t number, uint32_t name);
 int topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs);
 struct bk_bytes topics_prefs(const struct topics *t, const struct sub *s);
 
-/* The same for snapshots, which know strings by numbers. topics_prefs_use() gives
+/* The same for snapshots, which know strings by numbers. topics_prefs_intern() gives
  * what sub.prefs holds, one use more, or -1 when out of memory. topics_sub_put() is
  * topics_sub_add() of a new one by such a number and one of intern.h's; a use of both
  * goes over to it, also when it fails. */
-int32_t topics_prefs_use(struct topics *t, struct bk_bytes prefs);
-void topics_prefs_again(struct topics *t, uint16_t prefs);
-void topics_prefs_drop(struct topics *t, uint16_t prefs);
+int32_t topics_prefs_intern(struct topics *t, struct bk_bytes prefs);
+void topics_prefs_ref(struct topics *t, uint16_t prefs);
+void topics_prefs_unref(struct topics *t, uint16_t prefs);
 struct sub *topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
     uint64_t consumed, uint16_t prefs);
 
@@ -112,15 +112,16 @@ uint64_t topics_consumed(const struct topics *t, uint32_t number,
     const struct sub *s);
 /* Move a position to any id; 0, or -1 when out of memory. Tries and flags are the
  * caller's. */
-int topics_consume(struct topics *t, uint32_t number, struct sub *s,
+int topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id);
 
 /* Keep rules, of the few topics that have one; all 0: none. */
-struct keep {
+struct retention_policy {
 	int64_t age_ms, bytes, count;
 };
-struct keep topics_keep(const struct topics *t, uint32_t number);
-int topics_set_keep(struct topics *t, uint32_t number, const struct keep *k);
+struct retention_policy topics_policy(const struct topics *t, uint32_t number);
+int topics_set_policy(struct topics *t, uint32_t number,
+    const struct retention_policy *k);
 
 /* The ids that a topic skipped after a loss; first is 0 if there are none. */
 struct id_range {

@@ -15,7 +15,7 @@ struct prefs_kind {
 };
 
 struct far_position;
-struct keep_rule;
+struct policy_entry;
 struct skipped_ids;
 
 /*
@@ -34,7 +34,7 @@ struct topics_part {
 };
 
 struct topics {
-	struct names *names;
+	struct intern_table *names;
 	struct topic *items;
 	uint32_t n, cap; /* numbers given so far, and room */
 	uint32_t count;
@@ -50,7 +50,7 @@ struct topics {
 
 	/* Of few topics only. */
 	struct far_position *far; /* out of reach of topic.base */
-	struct keep_rule *keeps;
+	struct policy_entry *has_policy;
 	struct skipped_ids *skipped;
 };
 
@@ -62,7 +62,7 @@ topics_part_of(const struct topics *t, uint32_t number)
 
 /* Room for an array of which live items are in use and need more are wanted; 0:
  * more than 32 bits can number. */
-uint32_t topics_grown(uint32_t live, uint32_t need);
+uint32_t topics_next_capacity(uint32_t live, uint32_t need);
 
 /* Keep a name, and tell where; or have room in a part for so many bytes more; 0, or
  * -1. And let go of it, while it is there still. */
@@ -80,7 +80,7 @@ int topics_init_prefs(struct topics *t, const uint8_t key[16]);
 
 /* Forget what a subscription has out of reach, and all of that at the end. */
 void topics_drop_position(struct topics *t, uint32_t number, struct sub *s);
-void topics_free_rare(struct topics *t);
-size_t topics_rare_bytes(const struct topics *t);
+void topics_free_sparse(struct topics *t);
+size_t topics_sparse_bytes(const struct topics *t);
 
 #endif

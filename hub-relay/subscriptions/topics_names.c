@@ -30,7 +30,7 @@ int
 topics_reserve_text(struct topics *t, uint32_t part, uint32_t need)
 {
 	struct topics_part *p = &t->parts[part];
-	uint32_t cap = topics_grown(p->text_live, need), len = 0, size;
+	uint32_t cap = topics_next_capacity(p->text_live, need), len = 0, size;
 	uint32_t i = part * PART_TOPICS, end = i + PART_TOPICS;
 	uint8_t *text = cap == 0 ? NULL : malloc(cap);
 

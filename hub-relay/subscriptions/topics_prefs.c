@@ -11,7 +11,7 @@ text_of(const void *owner, uint32_t kind)
 {
 	const struct topics *t = owner;
 
-	return (names_text(t->names, t->kinds[kind].name));
+	return (intern_text(t->names, t->kinds[kind].name));
 }
 
 int
@@ -55,14 +55,14 @@ add(struct topics *t, struct bk_bytes prefs)
 
 	if (t->free_kind == 0 && grow(t) == -1)
 		return (-1);
-	if ((name = names_use(t->names, prefs)) == 0)
+	if ((name = intern_string(t->names, prefs)) == 0)
 		return (-1);
 	kind = t->free_kind;
 	next = t->kinds[kind].name;
 	t->kinds[kind] = (struct prefs_kind){.name = name, .uses = 1};
 	if (table_add(&t->kinds_table, prefs, kind) == -1) {
 		t->kinds[kind] = (struct prefs_kind){.name = next};
-		names_drop(t->names, name);
+		intern_unref(t->names, name);
 		return (-1);
 	}
 	t->free_kind = next;
@@ -70,7 +70,7 @@ add(struct topics *t, struct bk_bytes prefs)
 }
 
 int32_t
-topics_prefs_use(struct topics *t, struct bk_bytes prefs)
+topics_prefs_intern(struct topics *t, struct bk_bytes prefs)
 {
 	uint32_t kind;
 
@@ -84,14 +84,14 @@ topics_prefs_use(struct topics *t, struct bk_bytes prefs)
 }
 
 void
-topics_prefs_again(struct topics *t, uint16_t prefs)
+topics_prefs_ref(struct topics *t, uint16_t prefs)
 {
 	if (prefs != 0)
 		t->kinds[prefs].uses++;
 }
 
 void
-topics_prefs_drop(struct topics *t, uint16_t prefs)
+topics_prefs_unref(struct topics *t, uint16_t prefs)
 {
 	struct prefs_kind *k;
 
@@ -100,8 +100,8 @@ topics_prefs_drop(struct topics *t, uint16_t prefs)
 	k = &t->kinds[prefs];
 	if (--k->uses > 0)
 		return;
-	table_remove(&t->kinds_table, names_text(t->names, k->name), prefs);
-	names_drop(t->names, k->name);
+	table_remove(&t->kinds_table, intern_text(t->names, k->name), prefs);
+	intern_unref(t->names, k->name);
 	k->name = t->free_kind;
 	t->free_kind = prefs;
 }
@@ -109,11 +109,11 @@ topics_prefs_drop(struct topics *t, uint16_t prefs)
 int
 topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs)
 {
-	int32_t kind = topics_prefs_use(t, prefs);
+	int32_t kind = topics_prefs_intern(t, prefs);
 
 	if (kind == -1)
 		return (-1);
-	topics_prefs_drop(t, s->prefs);
+	topics_prefs_unref(t, s->prefs);
 	s->prefs = (uint16_t)kind;
 	return (0);
 }

@@ -18,9 +18,9 @@ struct far_position {
 	UT_hash_handle hh;
 };
 
-struct keep_rule {
+struct policy_entry {
 	uint32_t topic;
-	struct keep keep;
+	struct retention_policy keep;
 	UT_hash_handle hh;
 };
 
@@ -80,7 +80,8 @@ add_far(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
 }
 
 int
-topics_consume(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
+topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
+    uint64_t id)
 {
 	uint64_t base = t->items[number].base;
 
@@ -97,59 +98,60 @@ topics_consume(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
 
 /* Keep rules. */
 
-static struct keep_rule *
-find_keep(const struct topics *t, uint32_t number)
+static struct policy_entry *
+find_policy(const struct topics *t, uint32_t number)
 {
-	struct keep_rule *k;
+	struct policy_entry *k;
 
-	HASH_FIND(hh, t->keeps, &number, sizeof(number), k);
+	HASH_FIND(hh, t->has_policy, &number, sizeof(number), k);
 	return (k);
 }
 
-struct keep
-topics_keep(const struct topics *t, uint32_t number)
+struct retention_policy
+topics_policy(const struct topics *t, uint32_t number)
 {
-	if (!t->items[number].keeps)
-		return ((struct keep){0});
-	return (find_keep(t, number)->keep);
+	if (!t->items[number].has_policy)
+		return ((struct retention_policy){0});
+	return (find_policy(t, number)->keep);
 }
 
 static void
-drop_keep(struct topics *t, uint32_t number)
+drop_policy(struct topics *t, uint32_t number)
 {
-	struct keep_rule *k;
+	struct policy_entry *k;
 
-	if (!t->items[number].keeps)
+	if (!t->items[number].has_policy)
 		return;
-	k = find_keep(t, number);
-	HASH_DEL(t->keeps, k);
+	k = find_policy(t, number);
+	HASH_DEL(t->has_policy, k);
 	free(k);
-	t->items[number].keeps = false;
+	t->items[number].has_policy = false;
 }
 
 int
-topics_set_keep(struct topics *t, uint32_t number, const struct keep *keep)
+topics_set_policy(struct topics *t, uint32_t number,
+    const struct retention_policy *keep)
 {
-	struct keep_rule *k;
+	struct policy_entry *k;
 
 	if (keep->age_ms == 0 && keep->bytes == 0 && keep->count == 0) {
-		drop_keep(t, number);
+		drop_policy(t, number);
 		return (0);
 	}
-	if (t->items[number].keeps) {
-		find_keep(t, number)->keep = *keep;
+	if (t->items[number].has_policy) {
+		find_policy(t, number)->keep = *keep;
 		return (0);
 	}
 	if ((k = calloc(1, sizeof(*k))) == NULL)
 		return (-1);
 	k->topic = number;
 	k->keep = *keep;
-	HASH_ADD(hh, t->keeps, topic, sizeof(k->topic), k);
+	HASH_ADD(hh, t->has_policy, topic, sizeof(k->topic), k);
 	if (k->hh.tbl == NULL) {
 		free(k);
 		return (-1);
 	}
-	t->items[number].keeps = true;
+	t->items[number].has_policy = true;
 	return (0);
 }
 
@@ -222,10 +224,10 @@ topics_count_back(const struct topics *t, uint32_t number, uint64_t count)
 }
 
 void
-topics_free_rare(struct topics *t)
+topics_free_sparse(struct topics *t)
 {
 	struct far_position *f, *next_f;
-	struct keep_rule *k, *next_k;
+	struct policy_entry *k, *next_k;
 	struct skipped_ids *s, *next_s;
 
 	HASH_ITER(hh, t->skipped, s, next_s) {
@@ -236,18 +238,18 @@ topics_free_rare(struct topics *t)
 		HASH_DEL(t->far, f);
 		free(f);
 	}
-	HASH_ITER(hh, t->keeps, k, next_k) {
-		HASH_DEL(t->keeps, k);
+	HASH_ITER(hh, t->has_policy, k, next_k) {
+		HASH_DEL(t->has_policy, k);
 		free(k);
 	}
 }
 
 size_t
-topics_rare_bytes(const struct topics *t)
+topics_sparse_bytes(const struct topics *t)
 {
-	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->keeps) +
+	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->has_policy) +
 	    HASH_OVERHEAD(hh, t->skipped) +
 	    HASH_COUNT(t->skipped) * sizeof(*t->skipped) +
 	    HASH_COUNT(t->far) * sizeof(*t->far) +
-	    HASH_COUNT(t->keeps) * sizeof(*t->keeps));
+	    HASH_COUNT(t->has_policy) * sizeof(*t->has_policy));
 }

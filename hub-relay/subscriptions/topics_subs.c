@@ -14,7 +14,7 @@
 
 /* How many places a topic with n subscriptions has. */
 static uint32_t
-places(uint32_t n)
+slots_for(uint32_t n)
 {
 	uint32_t step = 1;
 
@@ -75,7 +75,7 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 		return (at);
 	memcpy(to + at, topics_subs(t, number), topic->nsubs * sizeof(*to));
 	topic->subs = at;
-	return (at + places(topic->nsubs));
+	return (at + slots_for(topic->nsubs));
 }
 
 /* Copy a part's to an array with this much room behind them. The topic that grows,
@@ -84,7 +84,7 @@ static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
 	struct topics_part *p = &t->parts[part];
-	uint32_t cap = topics_grown(p->subs_live, need), len = 0;
+	uint32_t cap = topics_next_capacity(p->subs_live, need), len = 0;
 	uint32_t i = part * PART_TOPICS, end = i + PART_TOPICS;
 	struct sub *subs = cap == 0 ? NULL : malloc(cap * sizeof(*subs));
 
@@ -115,7 +115,8 @@ reserve(struct topics *t, uint32_t number)
 {
 	struct topics_part *p = topics_part_of(t, number);
 	struct topic *topic = &t->items[number];
-	uint32_t has = places(topic->nsubs), wants = places(topic->nsubs + 1);
+	uint32_t has = slots_for(topic->nsubs),
+		 wants = slots_for(topic->nsubs + 1);
 	uint32_t more = wants - has, left = p->subs_cap - p->subs_len;
 	bool at_end = has > 0 && topic->subs + has == p->subs_len;
 
@@ -148,8 +149,8 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 	struct sub *s;
 
 	if (reserve(t, number) == -1) {
-		names_drop(t->names, name);
-		topics_prefs_drop(t, prefs);
+		intern_unref(t->names, name);
+		topics_prefs_unref(t, prefs);
 		return (NULL);
 	}
 	s = topics_part_of(t, number)->subs + topic->subs + i;
@@ -157,7 +158,7 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 		memmove(s + 1, s, (topic->nsubs - i) * sizeof(*s));
 	*s = (struct sub){.name = name, .prefs = prefs};
 	topic->nsubs = (topic->nsubs + 1) & NSUBS_MAX;
-	if (topics_consume(t, number, s, consumed) == 0)
+	if (topics_set_consumed(t, number, s, consumed) == 0)
 		return (s);
 	topics_sub_remove(t, number, name);
 	return (NULL);
@@ -165,14 +166,14 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 
 /* One that is there gets another position and other preferences, or neither. */
 static struct sub *
-change(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
+update_sub(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
     uint16_t prefs)
 {
-	if (topics_consume(t, number, s, consumed) == -1) {
-		topics_prefs_drop(t, prefs);
+	if (topics_set_consumed(t, number, s, consumed) == -1) {
+		topics_prefs_unref(t, prefs);
 		return (NULL);
 	}
-	topics_prefs_drop(t, s->prefs);
+	topics_prefs_unref(t, s->prefs);
 	s->prefs = prefs;
 	return (s);
 }
@@ -181,30 +182,30 @@ struct sub *
 topics_sub_add(struct topics *t, uint32_t number, struct bk_bytes name,
     uint64_t consumed, struct bk_bytes prefs)
 {
-	uint32_t name_number = names_use(t->names, name);
+	uint32_t name_number = intern_string(t->names, name);
 	int32_t kind;
 	struct sub *s;
 
 	if (name_number == 0)
 		return (NULL);
-	if ((kind = topics_prefs_use(t, prefs)) == -1) {
-		names_drop(t->names, name_number);
+	if ((kind = topics_prefs_intern(t, prefs)) == -1) {
+		intern_unref(t->names, name_number);
 		return (NULL);
 	}
 	s = topics_sub_find(t, number, name_number);
 	if (s == NULL)
 		return (topics_sub_put(t, number, name_number, consumed,
 		    (uint16_t)kind));
-	names_drop(t->names, name_number);
-	return (change(t, number, s, consumed, (uint16_t)kind));
+	intern_unref(t->names, name_number);
+	return (update_sub(t, number, s, consumed, (uint16_t)kind));
 }
 
 static void
-drop(struct topics *t, uint32_t number, struct sub *s)
+release_sub(struct topics *t, uint32_t number, struct sub *s)
 {
 	topics_drop_position(t, number, s);
-	topics_prefs_drop(t, s->prefs);
-	names_drop(t->names, s->name);
+	topics_prefs_unref(t, s->prefs);
+	intern_unref(t->names, s->name);
 }
 
 /* A topic's places became fewer: give memory back when more than half of its part
@@ -224,15 +225,15 @@ topics_sub_remove(struct topics *t, uint32_t number, uint32_t name)
 {
 	struct topic *topic = &t->items[number];
 	struct sub *s = topics_sub_find(t, number, name);
-	uint32_t behind, had = topic->nsubs;
+	uint32_t following, had = topic->nsubs;
 
 	if (s == NULL)
 		return;
-	drop(t, number, s);
-	behind = had - (uint32_t)(s - topics_subs(t, number)) - 1;
-	memmove(s, s + 1, behind * sizeof(*s));
+	release_sub(t, number, s);
+	following = had - (uint32_t)(s - topics_subs(t, number)) - 1;
+	memmove(s, s + 1, following * sizeof(*s));
 	topic->nsubs = (had - 1) & NSUBS_MAX;
-	shrink(t, number, places(had) - places(had - 1));
+	shrink(t, number, slots_for(had) - slots_for(had - 1));
 }
 
 void
@@ -243,8 +244,8 @@ topics_drop_subs(struct topics *t, uint32_t number)
 	uint32_t had = topic->nsubs;
 
 	for (uint32_t i = 0; i < topic->nsubs; i++)
-		drop(t, number, &subs[i]);
+		release_sub(t, number, &subs[i]);
 	topic->nsubs = 0;
 	if (had > 0)
-		shrink(t, number, places(had));
+		shrink(t, number, slots_for(had));
 }

@@ -36,7 +36,7 @@ struct shard_state {
 };
 
 static const uint8_t key[16] = "a benchmark's";
-static struct names *names;
+static struct intern_table *names;
 static struct shard_state *shards;
 
 /* Seconds of one core, whatever else the machine does. */
@@ -64,7 +64,7 @@ resident(void)
 static double
 counted(void)
 {
-	size_t bytes = names_bytes(names);
+	size_t bytes = intern_bytes(names);
 
 	for (unsigned i = 0; i < opt.shards; i++)
 		bytes += topics_bytes(shards[i].topics);
@@ -74,7 +74,7 @@ counted(void)
 static void
 begin(void)
 {
-	names = names_new();
+	names = intern_new();
 	for (unsigned i = 0; i < opt.shards; i++) {
 		shards[i].topics = topics_new(names, key);
 		shards[i].producers = producers_new();
@@ -90,7 +90,7 @@ end(void)
 		topics_free(shards[i].topics);
 		producers_free(shards[i].producers);
 	}
-	names_free(names);
+	intern_free(names);
 }
 
 static struct bk_bytes

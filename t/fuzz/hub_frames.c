@@ -72,18 +72,18 @@ response(const uint8_t *data, size_t size)
 static void
 relay(struct bk_bytes bytes)
 {
-	struct bk_relay_state state;
-	struct bk_relay_item item;
-	struct bk_relay r;
+	struct region_status state;
+	struct region_item item;
+	struct region_msg r;
 	struct bk_cursor c;
 
 	bk_cursor_init(&c, bytes.data, bytes.len);
-	while (bk_relay_state_next(&c, &state))
+	while (region_status_next(&c, &state))
 		continue;
-	if (bk_relay_decode(bytes, &r) != BK_OK)
+	if (region_msg_decode(bytes, &r) != BK_OK)
 		return;
 	bk_cursor_init(&c, r.items.data, r.items.len);
-	while (bk_relay_item_next(&c, &item))
+	while (region_item_next(&c, &item))
 		require(item.topic.len > 0);
 }
 

@@ -7,7 +7,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 struct state {
-	struct names *names;
+	struct intern_table *names;
 	struct topics *topics;
 	struct producers *producers;
 	struct snapshot_loader *loader;
@@ -26,7 +26,7 @@ state_init(struct state *s)
 {
 	static const uint8_t key[16];
 
-	s->names = names_new();
+	s->names = intern_new();
 	s->topics = topics_new(s->names, key);
 	s->producers = producers_new();
 	s->loader =
@@ -41,7 +41,7 @@ state_fini(struct state *s)
 	snapshot_loader_free(s->loader);
 	topics_free(s->topics);
 	producers_free(s->producers);
-	names_free(s->names);
+	intern_free(s->names);
 }
 
 static int

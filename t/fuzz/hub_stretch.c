@@ -9,18 +9,18 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-walk(const struct stretch *s)
+walk(const struct segment *s)
 {
-	struct stretch_row row, found;
+	struct segment_row row, found;
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < s->ntopics; i++) {
-		if (!stretch_at(s, i, &row))
+		if (!segment_row_at(s, i, &row))
 			continue;
 		if (row.before >= s->number)
 			abort();
-		(void)stretch_find(s, row.topic, &found);
-		while (n < 100000 && stretch_next(&row))
+		(void)segment_find(s, row.topic, &found);
+		while (n < 100000 && segment_next(&row))
 			n++;
 	}
 }
@@ -34,7 +34,7 @@ check_table(struct bk_bytes data)
 	if (copy_table_decode(data, &t) != BK_OK)
 		return;
 	for (size_t i = 0; i < t.n; i++)
-		if (copy_table_find(&t, t.places[i]) != (int64_t)i + 1)
+		if (copy_table_find(&t, t.positions[i]) != (int64_t)i + 1)
 			abort();
 	bk_buf_init(&out);
 	if (copy_table_encode(&t, &out) != 0 || bk_buf_len(&out) != data.len ||
@@ -48,9 +48,9 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bk_bytes bytes = {data, size};
-	struct stretch s;
+	struct segment s;
 
-	if (stretch_open(bytes, &s) == BK_OK)
+	if (segment_open(bytes, &s) == BK_OK)
 		walk(&s);
 	check_table(bytes);
 	return (0);

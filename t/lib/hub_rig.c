@@ -56,11 +56,11 @@ on_lost(void *arg, enum bk_status status)
 }
 
 static void
-on_room(void *arg)
+on_drained(void *arg)
 {
 	struct rig *r = arg;
 
-	r->has_room = true;
+	r->was_drained = true;
 }
 
 static void
@@ -75,7 +75,8 @@ on_released(void *arg, enum bk_status status)
 static void
 on_claim(void *arg, enum bk_status status, struct claim *claim)
 {
-	static const struct shard_events events = {on_opened, on_lost, on_room};
+	static const struct shard_events events = {on_opened, on_lost,
+	    on_drained};
 	struct rig *r = arg;
 
 	r->claim = claim;
@@ -86,7 +87,7 @@ on_claim(void *arg, enum bk_status status, struct claim *claim)
 	}
 	r->shard = sim_need(shard_open(&r->hub, claim, &events, r));
 	r->claim = NULL;
-	if (r->hasty)
+	if (r->release_at_once)
 		shard_release(r->shard, on_released, r);
 }
 
@@ -115,7 +116,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	r->hub.region.nshards = 1;
 	(void)snprintf(r->hub.id, sizeof(r->hub.id), "%016lx",
 	    strtoul(id, NULL, 16));
-	r->hub.names = sim_need(names_new());
+	r->hub.names = sim_need(intern_new());
 	r->hub.cache = sim_need(cache_new(1 << 20));
 	(void)bk_shard_path(&r->session->tree, r->number, path);
 	if (mem_get(c->store, path, &text, &stat) &&
@@ -141,7 +142,7 @@ rig_kill(struct rig *r)
 	shard_free(r->shard);
 	claim_free(r->claim);
 	cache_free(r->hub.cache);
-	names_free(r->hub.names);
+	intern_free(r->hub.names);
 	if (ndead == RIGS_MAX)
 		abort();
 	dead[ndead++] = r->session;
@@ -165,7 +166,7 @@ rig_release(struct rig *r)
 }
 
 void
-rig_rest(const struct rig *r, int64_t ns)
+rig_advance(const struct rig *r, int64_t ns)
 {
 	sim_cluster_pass(r->c, ns);
 }
@@ -212,8 +213,8 @@ client_full(const struct client *c)
 	return (c->was_full || (c->room != 0 && bk_buf_len(&c->out) > c->room));
 }
 
-struct attach_list *
-client_attached(struct client *c)
+struct client_streams *
+client_streams(struct client *c)
 {
 	return (&c->attached);
 }
@@ -225,7 +226,7 @@ hang_up(void *arg)
 
 	if (!c->gone) {
 		deliver_client_gone(c);
-		feed_client_gone(c);
+		repl_source_client_gone(c);
 	}
 	c->gone = true;
 }
@@ -265,7 +266,7 @@ client_respond(struct client *c, const struct bk_hub_response *r)
 }
 
 void
-client_answer(struct client *c, uint64_t txn_id, enum bk_hub_code code,
+client_respond_code(struct client *c, uint64_t txn_id, enum bk_hub_code code,
     const char *text)
 {
 	client_respond(c,
@@ -284,7 +285,7 @@ rig_connect(struct rig *r)
 	c->rig = r;
 	c->refs = 1;
 	c->last = &c->first;
-	attach_list_init(&c->attached);
+	client_streams_init(&c->attached);
 	bk_buf_init(&c->out);
 	return (c);
 }
@@ -318,7 +319,7 @@ rig_send(struct client *c, struct bk_hub_request r)
 	bk_buf_fini(&frame);
 	status = bk_hub_request_decode(payload, len, &decoded);
 	if (status != BK_OK)
-		client_answer(c, r.txn_id, BK_HUB_MALFORMED, NULL);
+		client_respond_code(c, r.txn_id, BK_HUB_MALFORMED, NULL);
 	else
 		shard_request(c->rig->shard, c, &decoded);
 	free(payload);
@@ -346,19 +347,19 @@ rig_read(struct client *c)
 	if (c->was_full && !c->gone) {
 		c->was_full = false;
 		deliver_client_drained(c);
-		feed_client_drained(c);
+		repl_source_client_drained(c);
 	}
 }
 
 static struct rig_frame *
-take(struct client *c, int64_t patience)
+take(struct client *c, int64_t timeout)
 {
-	int64_t until = sim_now(c->rig->c->sim) + patience;
+	int64_t until = sim_now(c->rig->c->sim) + timeout;
 	struct rig_frame *f;
 
 	for (rig_read(c); c->first == NULL && sim_now(c->rig->c->sim) < until;
 	     rig_read(c))
-		rig_rest(c->rig, BK_MS);
+		rig_advance(c->rig, BK_MS);
 	if ((f = c->first) != NULL && (c->first = f->next) == NULL)
 		c->last = &c->first;
 	return (f);

@@ -22,8 +22,9 @@ struct rig {
 	bool told; /* it serves, or does not */
 	enum bk_status status;
 	bool lost, released;
-	bool hasty; /* to be set: gives the shard up as soon as it opens it */
-	bool has_room;      /* was told so */
+	bool
+	    release_at_once; /* to be set: gives the shard up as soon as it opens it */
+	bool was_drained;   /* was told so */
 	uint32_t number;    /* to be set: of the shard; a region has one */
 	const char *region; /* to be set: its name; NULL: "here" */
 	enum bk_status why;
@@ -41,7 +42,7 @@ enum bk_status rig_release(struct rig *r);
 /* Free the cluster, and what was still on its way for hubs that were killed: a
  * ledger that is being opened cannot be let go before it is. */
 void rig_finish(struct sim_cluster *c);
-void rig_rest(const struct rig *r, int64_t ns);
+void rig_advance(const struct rig *r, int64_t ns);
 
 /* One frame that a client got. */
 struct rig_frame {
@@ -54,7 +55,7 @@ struct rig_frame {
 struct client {
 	struct rig *rig;
 	unsigned refs;
-	struct attach_list attached;
+	struct client_streams attached;
 	struct bk_buf out;
 	size_t room; /* it is full with more bytes than that; 0: never */
 	bool was_full;

@@ -111,7 +111,7 @@ test_forget(void)
 	(void)owner_claim(&a, c, "a");
 	claim_change(a.claim, add_one, owner_done, &other);
 	claim_change(a.claim, add_one, owner_done, &a);
-	claim_forget(a.claim, &other);
+	claim_cancel(a.claim, &other);
 	is_int(owner_wait(&a), BK_OK, "a change after one that is forgotten");
 	ok(other.put == 0 && !other.done, "which is not heard of any more");
 	claim_change(a.claim, add_one, owner_done, &a);

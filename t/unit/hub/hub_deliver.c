@@ -11,12 +11,13 @@ windowed(struct world *w, const char *subscriber, uint32_t window,
     unsigned flags)
 {
 	struct client *c = rig_connect(&w->hub);
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", subscriber);
+	struct bk_hub_request r =
+	    make_request(BK_HUB_SUBSCRIBE, "t", subscriber);
 
 	r.prefs.has_window = true;
 	r.prefs.window = window;
 	r.sub_flags = flags;
-	is_int(ask_code(c, r), BK_HUB_OK, "a window of %u", window);
+	is_int(request_code(c, r), BK_HUB_OK, "a window of %u", window);
 	return (c);
 }
 
@@ -26,7 +27,7 @@ windows(void)
 	struct world w;
 	struct client *c, *d, *free_one;
 
-	begin(&w);
+	world_begin(&w);
 	c = windowed(&w, "java", 2, 0);
 	d = windowed(&w, "ours", 2, BK_SUB_OURS);
 	free_one = windowed(&w, "free", 0, 0);
@@ -47,7 +48,7 @@ windows(void)
 	rig_close(c);
 	rig_close(d);
 	rig_close(free_one);
-	end(&w, "windows");
+	world_end(&w, "windows");
 }
 
 static void
@@ -60,7 +61,7 @@ publish_kind(struct client *c, const char *kind)
 	(void)bk_hub_map_put(&map, rig_text("kind"), rig_text(kind));
 	(void)bk_hub_header_put(&header,
 	    (struct bk_bytes){bk_buf_head(&map), bk_buf_len(&map)});
-	(void)ask_code(c,
+	(void)request_code(c,
 	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
 		.topic = rig_text("t"),
 		.message = {.body = rig_text("m"),
@@ -74,12 +75,12 @@ filters(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	struct bk_buf map;
 	int i;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	bk_buf_init(&map);
 	(void)bk_hub_map_put(&map, rig_text("kind"), rig_text("red"));
@@ -89,7 +90,7 @@ filters(void)
 	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
 	    .has_window = true,
 	    .window = 5};
-	is_int(ask_code(c, r), BK_HUB_OK, "a filter");
+	is_int(request_code(c, r), BK_HUB_OK, "a filter");
 	for (i = 0; i < 60; i++)
 		publish_kind(w.pub, i % 10 == 9 ? "red" : "blue");
 	is_int(next_id(c), 10, "only what is asked for comes");
@@ -101,7 +102,7 @@ filters(void)
 	send_consume(c, "t", "s", 60);
 	for (i = 0; i < 15; i++)
 		publish_kind(w.pub, "blue");
-	rig_rest(&w.hub, 2 * BK_SECOND);
+	rig_advance(&w.hub, 2 * BK_SECOND);
 	r.sub_flags = BK_SUB_QUIET;
 	r.prefs = (struct bk_hub_prefs){.has_filter = false};
 	(void)rig_send(w.pub, r);
@@ -111,7 +112,7 @@ filters(void)
 	free(f);
 	rig_close(c);
 	bk_buf_fini(&map);
-	end(&w, "filters");
+	world_end(&w, "filters");
 }
 
 static void
@@ -119,16 +120,16 @@ bounds(void)
 {
 	struct world w;
 	struct client *c = NULL;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	begin(&w);
+	world_begin(&w);
 	r.prefs.has_bound = true;
 	r.prefs.bound = 10;
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(ask_code(w.pub, r), BK_HUB_OK, "a bound of 10");
+	is_int(request_code(w.pub, r), BK_HUB_OK, "a bound of 10");
 	r.subscriber = rig_text("r");
 	r.prefs.bound = 20;
-	is_int(ask_code(w.pub, r), BK_HUB_OK, "and one of 20");
+	is_int(request_code(w.pub, r), BK_HUB_OK, "and one of 20");
 	publish_many(w.pub, "t", 100);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
@@ -139,7 +140,7 @@ bounds(void)
 	(void)subscribe_to(c, "t", "r");
 	is_int(count_from(c, 1), 100, "but only if all have one");
 	rig_close(c);
-	end(&w, "bounds");
+	world_end(&w, "bounds");
 }
 
 static void
@@ -148,7 +149,7 @@ stalled(void)
 	struct world w;
 	struct client *c, *d;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "slow");
@@ -165,7 +166,7 @@ stalled(void)
 	is_int(next_id(c), 1, "of each of its subscriptions");
 	rig_close(c);
 	rig_close(d);
-	end(&w, "stalled");
+	world_end(&w, "stalled");
 }
 
 /* The window opens while the connection is full of other messages. */
@@ -176,7 +177,7 @@ held_up_twice(void)
 	struct client *c;
 	int i;
 
-	begin(&w);
+	world_begin(&w);
 	c = windowed(&w, "s", 5, BK_SUB_OURS);
 	(void)subscribe_to(c, "u", "s");
 	publish_many(w.pub, "t", 10);
@@ -185,12 +186,12 @@ held_up_twice(void)
 	publish_many(w.pub, "u", 10);
 	ok(client_full(c), "then the connection is full");
 	send_consume(c, "t", "s", 5);
-	rig_rest(&w.hub, BK_SECOND);
+	rig_advance(&w.hub, BK_SECOND);
 	for (i = 0; next_id(c) != 0;)
 		i++;
 	is_int(i, 15, "when it takes more, it gets the rest of both topics");
 	rig_close(c);
-	end(&w, "held up twice");
+	world_end(&w, "held up twice");
 }
 
 static void
@@ -201,7 +202,7 @@ away(void)
 	char name[16];
 	int i, all = 0;
 
-	begin(&w);
+	world_begin(&w);
 	for (i = 0; i < 10; i++) {
 		(void)snprintf(name, sizeof(name), "s%d", i);
 		c[i] = rig_connect(&w.hub);
@@ -218,7 +219,7 @@ away(void)
 	for (i = 0; i < 10; i++) {
 		(void)snprintf(name, sizeof(name), "s%d", i);
 		c[i] = rig_connect(&w.hub);
-		(void)rig_send(c[i], about(BK_HUB_SUBSCRIBE, "t", name));
+		(void)rig_send(c[i], make_request(BK_HUB_SUBSCRIBE, "t", name));
 	}
 	for (i = 0; i < 10; i++) {
 		is_int(next_code(c[i]), BK_HUB_OK, "back after a while");
@@ -231,7 +232,7 @@ away(void)
 	for (i = 0; i < 10; i++)
 		rig_close(c[i]);
 	rig_close(d);
-	end(&w, "away");
+	world_end(&w, "away");
 }
 
 /* Read and consume for a while; how many came. */
@@ -243,7 +244,7 @@ work(struct client *c, int64_t step, int steps)
 	int n = 0;
 
 	while (steps-- > 0) {
-		rig_rest(c->rig, step);
+		rig_advance(c->rig, step);
 		rig_read(c);
 		for (id = 0; c->first != NULL; n++) {
 			f = rig_next(c);
@@ -265,7 +266,7 @@ unstored(int64_t step, int most)
 	struct client *c;
 	int i, n;
 
-	begin(&w);
+	world_begin(&w);
 	c = windowed(&w, "s", 100, BK_SUB_OURS);
 	for (i = 0; i < 15; i++)
 		publish_many(w.pub, "t", 1000);
@@ -280,7 +281,7 @@ unstored(int64_t step, int most)
 		n += work(c, BK_MS, 1000);
 	is_int(n, 15000, "all the others come when that is over");
 	rig_close(c);
-	end(&w, "unstored");
+	world_end(&w, "unstored");
 }
 
 /* A subscriber that consumes 100 messages each 100 ms, and a hub that dies. */
@@ -292,7 +293,7 @@ repeats(void)
 	uint64_t done = 0, id;
 	int i;
 
-	begin(&w);
+	world_begin(&w);
 	c = windowed(&w, "s", 100, BK_SUB_OURS);
 	for (i = 0; i < 10; i++)
 		publish_many(w.pub, "t", 1000);
@@ -307,7 +308,7 @@ repeats(void)
 	    "what comes again are those of the last 2 s (%d)",
 	    (int)(done + 1 - id));
 	rig_close(c);
-	end(&w, "repeats");
+	world_end(&w, "repeats");
 }
 
 int

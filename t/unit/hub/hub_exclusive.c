@@ -9,7 +9,7 @@ enum { CONSUMER = 1, STANDBY = 2, TOPICS = 100 };
 static struct bk_hub_request
 attach_request(const char *topic, uint64_t client_id, unsigned flags)
 {
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, topic, "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, topic, "s");
 
 	r.mode = BK_HUB_ATTACH;
 	r.producer = client_id;
@@ -26,30 +26,31 @@ reconnects(void)
 	struct client *consumer, *standby, *again;
 	struct world w;
 
-	begin(&w);
-	rig_rest(&w.hub, 5 * BK_SECOND);
+	world_begin(&w);
+	rig_advance(&w.hub, 5 * BK_SECOND);
 	consumer = rig_connect(&w.hub);
 	standby = rig_connect(&w.hub);
 	is_int(subscribe_to(consumer, "t", "s"), BK_HUB_OK,
 	    "a consumer subscribes");
 	rig_close(consumer);
 	consumer = rig_connect(&w.hub);
-	is_int(ask_code(consumer, attach_request("t", CONSUMER, 0)), BK_HUB_OK,
-	    "without a standby, a restarted consumer does not wait");
-	is_int(ask_code(standby, wait), BK_HUB_BUSY, "a standby is refused");
+	is_int(request_code(consumer, attach_request("t", CONSUMER, 0)),
+	    BK_HUB_OK, "without a standby, a restarted consumer does not wait");
+	is_int(request_code(standby, wait), BK_HUB_BUSY,
+	    "a standby is refused");
 	again = rig_connect(&w.hub);
-	is_int(ask_code(again, resume), BK_HUB_BUSY,
+	is_int(request_code(again, resume), BK_HUB_BUSY,
 	    "the consumer's stale connection does not count as a takeover");
 	rig_close(consumer);
-	is_int(ask_code(standby, wait), BK_HUB_BUSY,
+	is_int(request_code(standby, wait), BK_HUB_BUSY,
 	    "the standby is refused while the consumer reconnects");
-	is_int(ask_code(again, resume), BK_HUB_OK, "the consumer resumes");
+	is_int(request_code(again, resume), BK_HUB_OK, "the consumer resumes");
 	rig_close(again);
-	rig_rest(&w.hub, 3 * BK_SECOND);
-	is_int(ask_code(standby, wait), BK_HUB_OK,
+	rig_advance(&w.hub, 3 * BK_SECOND);
+	is_int(request_code(standby, wait), BK_HUB_OK,
 	    "the standby takes over when the reservation expires");
 	rig_close(standby);
-	end(&w, "reconnects");
+	world_end(&w, "reconnects");
 }
 
 static void
@@ -60,7 +61,7 @@ shard_moves(void)
 	struct world w;
 	int resumed = 0;
 
-	begin(&w);
+	world_begin(&w);
 	consumer = rig_connect(&w.hub);
 	for (int i = 0; i < TOPICS; i++) {
 		(void)snprintf(topics[i], sizeof(topics[i]), "t%d", i);
@@ -72,38 +73,38 @@ shard_moves(void)
 	standby = rig_connect(&w.hub);
 	for (int i = 0; i < TOPICS; i++)
 		(void)rig_send(standby, attach_request(topics[i], STANDBY, 0));
-	rig_rest(&w.hub, BK_SECOND);
+	rig_advance(&w.hub, BK_SECOND);
 	for (int i = 0; i < TOPICS; i++)
-		resumed += ask_code(consumer,
+		resumed += request_code(consumer,
 			       attach_request(topics[i], CONSUMER,
 				   BK_SUB_RESUME)) == BK_HUB_OK;
 	is_int(resumed, TOPICS,
 	    "a standby that reaches the new hub first gets no topic");
 	rig_close(consumer);
 	rig_close(standby);
-	end(&w, "shard moves");
+	world_end(&w, "shard moves");
 }
 
 static void
 pauses(void)
 {
-	struct bk_hub_request pause = about(BK_HUB_CLOSE, "t", "s");
+	struct bk_hub_request pause = make_request(BK_HUB_CLOSE, "t", "s");
 	struct client *consumer, *other;
 	struct world w;
 
-	begin(&w);
+	world_begin(&w);
 	consumer = rig_connect(&w.hub);
 	other = rig_connect(&w.hub);
 	(void)subscribe_to(consumer, "t", "s");
 	pause.sub_flags = BK_SUB_PAUSE;
-	is_int(ask_code(consumer, pause), BK_HUB_OK, "a consumer pauses");
+	is_int(request_code(consumer, pause), BK_HUB_OK, "a consumer pauses");
 	ok(publish_to(other, "t", "m") != 0, "a message is published");
 	is_int(next_code(consumer), -1, "the paused consumer receives nothing");
 	is_int(subscribe_to(other, "t", "s"), BK_HUB_BUSY,
 	    "the paused consumer keeps the subscription");
 	rig_close(consumer);
 	rig_close(other);
-	end(&w, "pauses");
+	world_end(&w, "pauses");
 }
 
 int

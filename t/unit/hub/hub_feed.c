@@ -11,10 +11,10 @@ static struct sim_cluster *cluster;
 static struct remotes remotes;
 static const uint8_t key[16];
 
-static struct bk_relay
+static struct region_msg
 us(void)
 {
-	return ((struct bk_relay){.region = rig_text("fra"),
+	return ((struct region_msg){.region = rig_text("fra"),
 	    .instance = rig_text("0123456789abcdef0123456789abcdef"),
 	    .key = {key, sizeof(key)},
 	    .nshards = 1,
@@ -24,12 +24,12 @@ us(void)
 /* Send a request of the stream with this txn id. */
 static void
 ask(struct client *c, uint64_t txn_id, enum bk_hub_ask what,
-    const struct bk_relay *relay)
+    const struct region_msg *relay)
 {
 	struct bk_buf out;
 
 	bk_buf_init(&out);
-	if (bk_relay_put(relay, &out) == -1)
+	if (region_msg_put(relay, &out) == -1)
 		abort();
 	c->txn_id = txn_id - 1;
 	(void)rig_send(c,
@@ -44,13 +44,13 @@ static void
 want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
     uint64_t number)
 {
-	const struct bk_relay_item item = {.topic = rig_text(topic),
+	const struct region_item item = {.topic = rig_text(topic),
 	    .last = last};
-	struct bk_relay relay = {.number = number};
+	struct region_msg relay = {.number = number};
 	struct bk_buf items;
 
 	bk_buf_init(&items);
-	if (bk_relay_item_put(&item, &items) == -1)
+	if (region_item_put(&item, &items) == -1)
 		abort();
 	relay.items =
 	    (struct bk_bytes){bk_buf_head(&items), bk_buf_len(&items)};
@@ -60,16 +60,16 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 
 /* The next frame of the stream; false when it was refused. */
 static bool
-next(struct client *c, struct bk_relay *relay, struct rig_frame **f)
+next(struct client *c, struct region_msg *relay, struct rig_frame **f)
 {
 	*f = rig_next(c);
 	return (*f != NULL && (*f)->r.code == BK_HUB_OK &&
-	    bk_relay_decode((*f)->r.answer, relay) == BK_OK);
+	    region_msg_decode((*f)->r.answer, relay) == BK_OK);
 }
 
 static bool
-is_followed(struct client *c, uint64_t txn_id, const struct bk_relay *who,
-    struct bk_relay *answer)
+is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
+    struct region_msg *answer)
 {
 	struct rig_frame *f;
 	bool good;
@@ -83,9 +83,9 @@ is_followed(struct client *c, uint64_t txn_id, const struct bk_relay *who,
 
 /* How many messages come until all has been said; *place: up to where. */
 static int
-count(struct client *c, struct bk_relay *place)
+count(struct client *c, struct region_msg *place)
 {
-	struct bk_relay_item item;
+	struct region_item item;
 	struct bk_cursor items;
 	struct rig_frame *f;
 	int n = 0;
@@ -96,7 +96,7 @@ count(struct client *c, struct bk_relay *place)
 			return (-1);
 		}
 		bk_cursor_init(&items, place->items.data, place->items.len);
-		while (bk_relay_item_next(&items, &item))
+		while (region_item_next(&items, &item))
 			n++;
 		free(f);
 	} while (place->number == 0);
@@ -108,7 +108,7 @@ static void
 who_may(struct rig *r)
 {
 	struct client *c = rig_connect(r);
-	struct bk_relay who = us(), answer;
+	struct region_msg who = us(), answer;
 
 	who.region = rig_text("rom");
 	ok(!is_followed(c, 1, &who, &answer), "a region that is not named");
@@ -124,7 +124,7 @@ what_comes(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct client *other = rig_connect(r);
-	struct bk_relay who = us(), place;
+	struct region_msg who = us(), place;
 
 	(void)publish_to(here, "a", "1");
 	(void)publish_to(here, "b", "2");
@@ -154,11 +154,11 @@ what_is_kept(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
-	struct bk_relay who = us(), place;
+	struct region_msg who = us(), place;
 
-	rig_rest(r, KEEP_MS / 2 * BK_MS);
+	rig_advance(r, KEEP_MS / 2 * BK_MS);
 	is_int(remote->lost, 0, "a region is away, and nothing is given up");
-	rig_rest(r, KEEP_MS * BK_MS);
+	rig_advance(r, KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "after the time for that three messages are");
 	(void)publish_to(here, "a", "4");
 	who.epoch = 4;
@@ -166,7 +166,7 @@ what_is_kept(struct rig *r)
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &place), 1, "and gets what was published since");
 	ask(c, 1, BK_ASK_CONFIRM, &place);
-	rig_rest(r, 2 * KEEP_MS * BK_MS);
+	rig_advance(r, 2 * KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "what it has confirmed is not missed");
 	rig_close(c);
 	rig_close(here);
@@ -177,7 +177,7 @@ static void
 it_is_ahead(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
-	struct bk_relay who = us(), place;
+	struct region_msg who = us(), place;
 
 	who.epoch = 100;
 	ok(is_followed(c, 1, &who, &place), "a region follows");
@@ -197,19 +197,19 @@ too_many_topics(struct rig *r)
 {
 	struct client *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
-	struct bk_relay who = us(), place;
-	size_t before = remote->wanted;
+	struct region_msg who = us(), place;
+	size_t before = remote->interest_bytes;
 
 	who.epoch = 6;
-	remote->wanted = REMOTE_WANTED_MAX - 70;
+	remote->interest_bytes = REMOTE_INTEREST_MAX - 70;
 	ok(is_followed(c, 1, &who, &place), "a region follows");
 	want(c, 1, "a", 0, 1);
 	ok(count(c, &place) >= 0, "as long as its topics are not too many");
 	want(c, 1, "b", 0, 2);
 	is_int(next_code(c), BK_HUB_UNEXPECTED, "and then is refused");
-	is_int(remote->wanted, REMOTE_WANTED_MAX - 70,
+	is_int(remote->interest_bytes, REMOTE_INTEREST_MAX - 70,
 	    "which gives back what they took");
-	remote->wanted = before;
+	remote->interest_bytes = before;
 	rig_close(c);
 }
 
@@ -219,7 +219,7 @@ not_named(struct rig *r, const struct bk_opt_list *peers)
 {
 	const struct bk_opt_list none = {.n = 0};
 	struct client *c = rig_connect(r);
-	struct bk_relay who = us(), place;
+	struct region_msg who = us(), place;
 	const char *why;
 
 	who.epoch = 5;
@@ -246,11 +246,11 @@ too_much_is_kept(void)
 	is_int(rig_open(&r, cluster, "3"), BK_OK, "another hub");
 	here = rig_connect(&r);
 	(void)publish_to(here, "much", text);
-	rig_rest(&r, 2 * BK_SECOND);
+	rig_advance(&r, 2 * BK_SECOND);
 	is_int(remote->lost, before, "a region is away, and has some kept");
 	for (int i = 0; i < 10; i++) {
 		(void)publish_to(here, "much", text);
-		rig_rest(&r, BK_SECOND);
+		rig_advance(&r, BK_SECOND);
 	}
 	ok(remote->lost > before, "what takes more than it may is given up");
 	remotes.keep_bytes = 0;
@@ -265,7 +265,7 @@ full_disks(void)
 	static char text[LEDGER];
 	struct rig r = {.hub.remotes = &remotes, .hub.ledger_size = LEDGER};
 	struct client *here, *c;
-	struct bk_relay who = us(), place;
+	struct region_msg who = us(), place;
 	uint32_t first;
 
 	memset(text, 'x', sizeof(text) - 1);
@@ -280,16 +280,16 @@ full_disks(void)
 	first = place.ledger;
 	for (int i = 0; i < 100 && place.ledger == first; i++) {
 		(void)publish_to(here, "full", text);
-		rig_rest(&r, BK_SECOND);
+		rig_advance(&r, BK_SECOND);
 		(void)count(c, &place);
 	}
 	ok(place.ledger > first, "through several ledgers");
 	for (int i = 0; i < cluster->nbookies; i++)
 		sim_bookie_mood(cluster->bookies[i])->readonly = true;
-	rig_rest(&r, 3 * BK_SECOND);
-	ok(shard_is_stuck(r.shard), "until the disks are full");
+	rig_advance(&r, 3 * BK_SECOND);
+	ok(shard_is_read_only(r.shard), "until the disks are full");
 	ask(c, 1, BK_ASK_CONFIRM, &place);
-	rig_rest(&r, 10 * BK_SECOND);
+	rig_advance(&r, 10 * BK_SECOND);
 	ok(!r.lost, "what it confirms then does not end the shard");
 	rig_close(c);
 	rig_close(here);

@@ -46,11 +46,11 @@ records(void)
 static void
 region(void)
 {
-	struct far_region f = {.name = "east",
+	struct region_state f = {.name = "east",
 	    .from = {1, 2},
 	    .term = 3,
 	    .owner = 4,
-	    .held = {5, 6},
+	    .confirmed = {5, 6},
 	    .behind_ms = 7};
 	struct bk_buf b, body;
 
@@ -59,7 +59,7 @@ region(void)
 	region_renew(&f, bk_text_bytes("0123456789abcdef0123456789abcdef"));
 	f.newest_ms = 8;
 	f.former_ms = 9;
-	if (region_note(&f, 10, 11) == -1 || bk_buf_put_u64(&b, f.id) == -1)
+	if (region_record(&f, 10, 11) == -1 || bk_buf_put_u64(&b, f.id) == -1)
 		errx(1, "a region");
 	format_put("another region",
 	    region_save(&f, &body, put_into, &b) == 0 ?
@@ -72,17 +72,18 @@ region(void)
 
 /* A topic with all that it may have, and a message. */
 static void
-fill(struct shelf *s, struct keeping *keeping)
+fill(struct indexed_log *s, struct retention *retention)
 {
 	uint32_t t;
 
 	topics_raise_floor(s->topics, 42);
 	t = topics_add(s->topics, bk_text_bytes("news"), 300);
-	if (topics_set_keep(s->topics, t, &(struct keep){1, 2, 3}) == -1 ||
+	if (topics_set_policy(s->topics, t,
+		&(struct retention_policy){1, 2, 3}) == -1 ||
 	    topics_sub_add(s->topics, t, bk_text_bytes("me"), 200,
 		bk_text_bytes("prefs")) == NULL ||
-	    producers_note(s->producers, t, 9, 1, 300, 5000) == -1 ||
-	    keeping_note(keeping, t, 300, 5000, 10) == -1 ||
+	    producers_record(s->producers, t, 9, 1, 300, 5000) == -1 ||
+	    retention_record(retention, t, 300, 5000, 10) == -1 ||
 	    index_add(s->index, t, 299, (struct bk_shard_place){1, 2}, 10) ==
 		-1)
 		errx(1, "a topic");
@@ -92,23 +93,23 @@ static void
 index_and_snapshot(void)
 {
 	struct sim_cluster *c = sim_cluster_new(1, 3);
-	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
-	struct keeping *keeping;
-	struct bk_buf b, more;
+	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct retention *retention;
+	struct bk_buf b, extra;
 
 	bk_buf_init(&b);
-	bk_buf_init(&more);
-	if (shelf_open(s, c, "a") != BK_OK)
+	bk_buf_init(&extra);
+	if (indexed_log_open(s, c, "a") != BK_OK)
 		errx(1, "a shard");
-	keeping = sim_need(keeping_new(s->topics));
-	fill(s, keeping);
+	retention = sim_need(retention_new(s->topics));
+	fill(s, retention);
 	format_put("index of a shard's log", index_put(s->index, &b), &b);
-	if (keeping_save(keeping, &more) == -1 ||
-	    index_save(s->index, &more) == -1)
+	if (retention_save(retention, &extra) == -1 ||
+	    index_save(s->index, &extra) == -1)
 		errx(1, "a snapshot");
 	format_put("snapshot of a shard",
 	    snapshot_write(&(struct snapshot){s->topics, s->producers,
-			       {bk_buf_head(&more), bk_buf_len(&more)}},
+			       {bk_buf_head(&extra), bk_buf_len(&extra)}},
 		put_into, &b),
 	    &b);
 	if (topics_skip(s->topics, 0, (struct id_range){210, 290}) == -1)
@@ -118,9 +119,9 @@ index_and_snapshot(void)
 			       {NULL, 0}},
 		put_into, &b),
 	    &b);
-	bk_buf_fini(&more);
-	keeping_free(keeping);
-	shelf_drop(s);
+	bk_buf_fini(&extra);
+	retention_free(retention);
+	indexed_log_drop(s);
 	free(s);
 	sim_cluster_free(c);
 }
@@ -128,8 +129,8 @@ index_and_snapshot(void)
 static void
 copy(void)
 {
-	struct bk_shard_place places[] = {{1, 2}, {3, 4}};
-	struct copy_table table = {places, 2};
+	struct bk_shard_place positions[] = {{1, 2}, {3, 4}};
+	struct copy_table table = {positions, 2};
 	struct bk_buf b;
 
 	bk_buf_init(&b);

@@ -42,16 +42,16 @@ says_why(struct client *c)
 static void
 refusals(struct client *c)
 {
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
 	ok(says_why(c), "a publish is refused, and told why");
 	is_int(subscribe_to(c, "t", "new"), BK_HUB_DOWN,
 	    "so is a new subscription");
 	is_int(subscribe_to(c, "new", "s"), BK_HUB_DOWN, "a new topic");
-	is_int(ask_code(c, about(BK_HUB_UNSUBSCRIBE, "t", "s")), BK_HUB_DOWN,
-	    "the end of a subscription");
+	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	    BK_HUB_DOWN, "the end of a subscription");
 	r.seek = BK_SEEK_END;
-	is_int(ask_code(c, r), BK_HUB_DOWN, "and a new place for it");
+	is_int(request_code(c, r), BK_HUB_DOWN, "and a new place for it");
 }
 
 static void
@@ -60,28 +60,28 @@ backlog(void)
 	struct sim_cluster *c = sim_cluster_new(3, 3);
 	struct rig hub = {0};
 	struct client *pub, *sub;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
 	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(ask_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
 	publish_many(pub, "t", BACKLOG);
 	set_readonly(c, true);
-	rig_rest(&hub, 3 * BK_SECOND);
+	rig_advance(&hub, 3 * BK_SECOND);
 	refusals(pub);
 	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "who is there may come");
 	is_int(read_backlog(sub), BACKLOG, "and gets all that is stored");
-	is_int(ask_code(sub, about(BK_HUB_CLOSE, "t", "s")), BK_HUB_DOWN,
-	    "a position that is not stored is not said to be");
-	rig_rest(&hub, 30 * BK_SECOND);
+	is_int(request_code(sub, make_request(BK_HUB_CLOSE, "t", "s")),
+	    BK_HUB_DOWN, "a position that is not stored is not said to be");
+	rig_advance(&hub, 30 * BK_SECOND);
 	ok(!hub.lost, "the hub keeps the shard");
 
 	set_readonly(c, false);
-	rig_rest(&hub, 3 * BK_SECOND);
+	rig_advance(&hub, 3 * BK_SECOND);
 	is_int(publish_to(pub, "t", "x"), BACKLOG + 1, "with room it goes on");
-	rig_rest(&hub, 2 * BK_SECOND);
+	rig_advance(&hub, 2 * BK_SECOND);
 	rig_close(pub);
 	rig_close(sub);
 	rig_kill(&hub);
@@ -111,14 +111,14 @@ under_way(void)
 	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
 	pub = rig_connect(&hub);
 	is_int(subscribe_to(pub, "t", "s"), BK_HUB_OK, "a subscription");
-	is_int(ask_code(pub, about(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK,
-	    "that is closed");
+	is_int(request_code(pub, make_request(BK_HUB_CLOSE, "t", "s")),
+	    BK_HUB_OK, "that is closed");
 	for (int i = 0; i < 1000; i++) {
 		if (i == 500)
 			set_readonly(c, true);
 		(void)send_publish(pub, "t", "m");
 		if (i % 10 == 0)
-			rig_rest(&hub, BK_MS);
+			rig_advance(&hub, BK_MS);
 	}
 	for (int i = 0; i < 1000 && (f = rig_next(pub)) != NULL; i++) {
 		if (f->r.code == BK_HUB_OK)

@@ -20,13 +20,13 @@
 
 #define BOOKIES 3
 #define HUBS 2
-#define REGIONS 0         /* in place of a number of hubs: two regions */
-#define FIRST_PORT 4080   /* of the first hub in the captures */
-#define REGIONS_PORT 4101 /* and of the first one of two regions */
-#define CONNS 64          /* to a hub */
-#define PATIENCE 30000    /* ms for what must come */
-#define SILENCE 3000      /* and where the list says that nothing does */
-#define STEPS 128         /* of a case */
+#define REGIONS 0            /* in place of a number of hubs: two regions */
+#define FIRST_PORT 4080      /* of the first hub in the captures */
+#define REGIONS_PORT 4101    /* and of the first one of two regions */
+#define CONNS 64             /* to a hub */
+#define TIMEOUT 30000        /* ms for what must come */
+#define SILENCE_TIMEOUT 3000 /* and where the list says that nothing does */
+#define STEPS 128            /* of a case */
 #define PERHAPS "perhaps "
 
 /* One line: "CASE DIRECTION CONNECTION HEX READING", where a connection to one of
@@ -134,7 +134,7 @@ is_early(const char *answer)
 
 /* A redirect has the address of another hub, theirs or ours. */
 static char *
-reading(const uint8_t *frame, size_t len)
+describe(const uint8_t *frame, size_t len)
 {
 	char *text = hub_text(frame, len), *at = strstr(text, " at="), *named;
 	int port;
@@ -184,13 +184,13 @@ send_step(const struct step *s)
 
 /* The next answer's reading, "closed" or "nothing". */
 static char *
-receive(int fd, int patience)
+receive(int fd, int timeout)
 {
 	struct pollfd poller = {.fd = fd, .events = POLLIN};
 	uint8_t frame[8192];
 	size_t len;
 
-	if (poll(&poller, 1, patience) != 1)
+	if (poll(&poller, 1, timeout) != 1)
 		return (strdup("nothing"));
 	if (recv(fd, frame, 4, MSG_WAITALL) != 4)
 		return (strdup("closed"));
@@ -198,7 +198,7 @@ receive(int fd, int patience)
 	if (len > sizeof(frame) - 4 ||
 	    recv(fd, frame + 4, len, MSG_WAITALL) != (ssize_t)len)
 		return (strdup("closed"));
-	return (reading(frame, len + 4));
+	return (describe(frame, len + 4));
 }
 
 /* Cases. */
@@ -226,11 +226,11 @@ is_step_of(const char *line, const char *name, struct step *s)
 }
 
 static char *
-their_answer(const struct step *s)
+captured_response(const struct step *s)
 {
 	size_t len;
 	uint8_t *bytes = golden_bytes(s->hex, &len);
-	char *text = reading(bytes, len);
+	char *text = describe(bytes, len);
 
 	free(bytes);
 	return (text);
@@ -257,7 +257,7 @@ was_expected(struct step *steps, size_t from, size_t n, const char *got)
 		if (s->sign != '<' || s->seen || s->hex[0] == '-' ||
 		    s->conn != steps[from].conn)
 			continue;
-		theirs = their_answer(s);
+		theirs = captured_response(s);
 		s->seen = strcmp(theirs, got) == 0;
 		free(theirs);
 		if (s->seen)
@@ -269,9 +269,9 @@ was_expected(struct step *steps, size_t from, size_t n, const char *got)
 /* Whether we say something else where they answered this. A message too many, or
  * the answer to another request, does not stand for it. */
 static bool
-stands_for(const struct step *s, const char *got)
+replaces_response(const struct step *s, const char *got)
 {
-	char *theirs = their_answer(s);
+	char *theirs = captured_response(s);
 	const char *txn = strstr(theirs, " txn "), *ours = strstr(got, " txn ");
 	bool same = strstr(got, " message ") == NULL &&
 	    (txn == NULL || ours == NULL ||
@@ -282,22 +282,22 @@ stands_for(const struct step *s, const char *got)
 }
 
 static void
-say(struct bk_buf *verdict, const char *got)
+add_difference(struct bk_buf *differences, const char *got)
 {
-	(void)bk_buf_printf(verdict, "%s%s",
-	    bk_buf_len(verdict) > 0 ? "; " : "", got);
+	(void)bk_buf_printf(differences, "%s%s",
+	    bk_buf_len(differences) > 0 ? "; " : "", got);
 }
 
 static void
-await(struct step *steps, size_t i, size_t n, int patience,
-    struct bk_buf *verdict)
+await(struct step *steps, size_t i, size_t n, int timeout,
+    struct bk_buf *differences)
 {
 	while (!steps[i].seen) {
-		char *got = receive(t.conns[steps[i].conn], patience);
+		char *got = receive(t.conns[steps[i].conn], timeout);
 
 		if (!is_early(got) && !was_expected(steps, i, n, got)) {
-			say(verdict, got);
-			steps[i].seen = stands_for(&steps[i], got);
+			add_difference(differences, got);
+			steps[i].seen = replaces_response(&steps[i], got);
 		}
 		free(got);
 	}
@@ -305,8 +305,8 @@ await(struct step *steps, size_t i, size_t n, int patience,
 
 /* The hub's end of a connection counts if it came first. */
 static void
-await_end(const struct step *steps, size_t i, size_t n, int patience,
-    struct bk_buf *verdict)
+await_end(const struct step *steps, size_t i, size_t n, int timeout,
+    struct bk_buf *differences)
 {
 	char *got;
 
@@ -314,9 +314,9 @@ await_end(const struct step *steps, size_t i, size_t n, int patience,
 		if (steps[j].conn == steps[i].conn && steps[j].sign == '>' &&
 		    steps[j].is_end)
 			return;
-	got = receive(t.conns[steps[i].conn], patience);
+	got = receive(t.conns[steps[i].conn], timeout);
 	if (strcmp(got, "closed") != 0)
-		say(verdict, got);
+		add_difference(differences, got);
 	free(got);
 }
 
@@ -336,7 +336,7 @@ listed(const char *section, const char *name, size_t *at)
 }
 
 static void
-judge(const char *section, const char *name, const char *ours)
+check_case(const char *section, const char *name, const char *ours)
 {
 	size_t at, len = strlen(ours);
 	const char *list = listed(section, name, &at);
@@ -357,8 +357,8 @@ judge(const char *section, const char *name, const char *ours)
 }
 
 static void
-do_step(struct step *steps, size_t i, size_t n, int patience,
-    struct bk_buf *verdict)
+do_step(struct step *steps, size_t i, size_t n, int timeout,
+    struct bk_buf *differences)
 {
 	struct step *s = &steps[i];
 	bool is_frame = strcmp(s->hex, "-") != 0;
@@ -366,9 +366,9 @@ do_step(struct step *steps, size_t i, size_t n, int patience,
 	if (t.of_hubs[s->conn])
 		return;
 	if (s->sign == '<' && is_frame) {
-		await(steps, i, n, patience, verdict);
+		await(steps, i, n, timeout, differences);
 	} else if (s->sign == '<') {
-		await_end(steps, i, n, patience, verdict);
+		await_end(steps, i, n, timeout, differences);
 	} else if (is_frame) {
 		if (t.conns[s->conn] == -1)
 			t.conns[s->conn] =
@@ -383,10 +383,10 @@ static char **
 replay_case(const char *section, char **lines)
 {
 	static struct step steps[STEPS];
-	struct bk_buf verdict;
+	struct bk_buf differences;
 	const char *list;
 	size_t n = 0, at;
-	int patience;
+	int timeout;
 
 	while (n < STEPS && *lines != NULL &&
 	    is_step_of(*lines, n == 0 ? NULL : steps[0].name, &steps[n])) {
@@ -394,14 +394,16 @@ replay_case(const char *section, char **lines)
 		n++;
 	}
 	list = listed(section, steps[0].name, &at);
-	patience = list != NULL && strstr(list, "nothing") != NULL ? SILENCE :
-								     PATIENCE;
-	bk_buf_init(&verdict);
+	timeout = list != NULL && strstr(list, "nothing") != NULL ?
+	    SILENCE_TIMEOUT :
+	    TIMEOUT;
+	bk_buf_init(&differences);
 	for (size_t i = 0; i < n; i++)
-		do_step(steps, i, n, patience, &verdict);
-	(void)bk_buf_put_u8(&verdict, '\0');
-	judge(section, steps[0].name, (const char *)bk_buf_head(&verdict));
-	bk_buf_fini(&verdict);
+		do_step(steps, i, n, timeout, &differences);
+	(void)bk_buf_put_u8(&differences, '\0');
+	check_case(section, steps[0].name,
+	    (const char *)bk_buf_head(&differences));
+	bk_buf_fini(&differences);
 	return (lines);
 }
 

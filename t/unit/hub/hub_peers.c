@@ -73,7 +73,7 @@ main(void)
 
 	ps = peers_new(&hub, "fedcba9876543210", &events, NULL);
 	ok(fd != -1 && ps != NULL, "a hub has a peer");
-	peers_list(ps, NULL);
+	peers_update(ps, NULL);
 	/* An iteration lasts at least 1 ms, so a slow run needs fewer of them. */
 	for (int i = 0; i < 10000 && n < 3; i++) {
 		(void)bk_loop_run_until(session.loop, &never,

@@ -22,7 +22,7 @@ static void
 note(struct producers *p, uint32_t topic, uint64_t producer, uint64_t number,
     uint64_t id)
 {
-	if (producers_note(p, topic, producer, number, id, 1000) != 0)
+	if (producers_record(p, topic, producer, number, id, 1000) != 0)
 		abort();
 }
 
@@ -61,16 +61,16 @@ runs(void)
 static void
 bounds(void)
 {
-	const uint64_t last = 3 * PRODUCER_NUMBERS;
+	const uint64_t last = 3 * DEDUP_WINDOW;
 	struct producers *p = producers_new();
 	uint64_t number, known = 0;
 
 	for (number = 1; number <= last; number++)
 		note(p, 0, 1, number, 2 * number);
-	for (number = last - PRODUCER_NUMBERS + 1; number <= last; number++)
+	for (number = last - DEDUP_WINDOW + 1; number <= last; number++)
 		known += seen(p, 0, 1, number) == 2 * number;
-	is_int(known, PRODUCER_NUMBERS, "so many messages are known");
-	is_int(seen(p, 0, 1, last - PRODUCER_NUMBERS - 1), 0,
+	is_int(known, DEDUP_WINDOW, "so many messages are known");
+	is_int(seen(p, 0, 1, last - DEDUP_WINDOW - 1), 0,
 	    "those before were seen too long ago");
 	note(p, 0, 1, 5, 77);
 	is_int(seen(p, 0, 1, 5), 0, "and stays so");
@@ -78,7 +78,7 @@ bounds(void)
 
 	p = producers_new();
 	for (uint64_t i = 1; i <= 17; i++)
-		if (producers_note(p, 5, i, 1, i,
+		if (producers_record(p, 5, i, 1, i,
 			(int64_t)(i == 17 ? 200 : 100 - i) * 1000))
 			abort();
 	is_int(seen(p, 5, 16, 1), UNSEEN, "the 17th takes the place");
@@ -100,7 +100,7 @@ ages(void)
 	uint64_t left = 0;
 
 	for (uint32_t i = 0; i < n; i++)
-		if (producers_note(p, i / 2, i, 1, i + 1,
+		if (producers_record(p, i / 2, i, 1, i + 1,
 			i % 3 == 0 ? 1000 : 500000) != 0)
 			abort();
 	for (int64_t ms = 600000; ms <= 601000; ms += 1000)

@@ -252,7 +252,7 @@ subscriber_acts(struct run *r, struct subscriber *s)
 	if (sim_chance(r->c->sim, 300))
 		s->c->room = 500;
 	(void)rig_send(s->c,
-	    about(BK_HUB_SUBSCRIBE, topics[s->topic], s->name));
+	    make_request(BK_HUB_SUBSCRIBE, topics[s->topic], s->name));
 }
 
 /* Hubs. */

@@ -12,7 +12,7 @@
 static uint64_t
 wanted(void *arg, uint32_t topic)
 {
-	const struct shelf *s = arg;
+	const struct indexed_log *s = arg;
 
 	return (topic < TOPICS ? s->begin[topic] : UINT64_MAX);
 }
@@ -20,7 +20,7 @@ wanted(void *arg, uint32_t topic)
 /* Subscribers take some of what there is: those of the first topics nearly all,
  * those of every seventh nothing. */
 static void
-consume(struct shelf *s)
+consume(struct indexed_log *s)
 {
 	struct sim *sim = s->o.c->sim;
 
@@ -38,14 +38,14 @@ consume(struct shelf *s)
 }
 
 static struct reclaim *
-new_reclaim(struct shelf *s)
+new_reclaim(struct indexed_log *s)
 {
 	return (sim_need(reclaim_new(&s->o.p->client, s->o.claim, s->o.log,
 	    s->index, wanted, s)));
 }
 
 static enum bk_status
-run(struct shelf *s, struct reclaim *r)
+run(struct indexed_log *s, struct reclaim *r)
 {
 	reclaim_run(r, UINT32_MAX, owner_done, &s->o);
 	return (owner_wait(&s->o));
@@ -53,7 +53,7 @@ run(struct shelf *s, struct reclaim *r)
 
 /* Ledgers in the store, and how many of them the shard's node does not have. */
 static int
-count_ledgers(struct shelf *s, int *orphans, int64_t *bytes)
+count_ledgers(struct indexed_log *s, int *orphans, int64_t *bytes)
 {
 	const struct bk_shard *node = claim_at(s->o.claim);
 	struct bk_ledger_meta m;
@@ -81,20 +81,20 @@ static void
 test_space(void)
 {
 	struct sim_cluster *c = sim_cluster_new(21, 3);
-	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	int before, after, orphans, copies = 0;
 	int64_t full, left;
 
 	s->roll = 300000;
-	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	is_int(indexed_log_open(s, c, "a"), BK_OK, "a shard");
 	r = new_reclaim(s);
 	publish_some(s, 3000);
 	is_int(run(s, r), BK_OK, "without a snapshot");
 	before = count_ledgers(s, &orphans, &full);
 	ok(before > 15 && orphans == 0, "all %d ledgers stay", before);
 	consume(s);
-	is_int(shelf_snapshot(s), BK_OK, "with one");
+	is_int(indexed_log_snapshot(s), BK_OK, "with one");
 	for (int i = 0; i < 5; i++)
 		is_int(run(s, r), BK_OK, "a pass");
 	after = count_ledgers(s, &orphans, &left);
@@ -104,26 +104,26 @@ test_space(void)
 	for (size_t i = 0; i < claim_at(s->o.claim)->nledgers; i++)
 		copies += claim_at(s->o.claim)->ledgers[i].copy;
 	ok(copies > 0, "some of them copies");
-	ok(shelf_good(s), "all that is wanted is there");
+	ok(indexed_log_check(s), "all that is wanted is there");
 	reclaim_free(r);
-	shelf_drop(s);
+	indexed_log_drop(s);
 
-	is_int(shelf_open(s, c, "b"), BK_OK, "another owner");
-	ok(shelf_good(s), "finds it too");
+	is_int(indexed_log_open(s, c, "b"), BK_OK, "another owner");
+	ok(indexed_log_check(s), "finds it too");
 	r = new_reclaim(s);
 	for (uint32_t t = 0; t < TOPICS; t++)
 		if (topics_has(s->topics, t))
 			s->begin[t] = topics_at(s->topics, t)->last + 1;
 	publish_some(s, 1000);
-	is_int(shelf_snapshot(s), BK_OK, "a newer snapshot");
+	is_int(indexed_log_snapshot(s), BK_OK, "a newer snapshot");
 	for (int i = 0; i < 5; i++)
 		is_int(run(s, r), BK_OK, "a pass");
 	after = count_ledgers(s, &orphans, &left);
 	ok(after < 10 && orphans == 0, "what all have consumed is gone (%d)",
 	    after);
-	ok(shelf_good(s), "the rest is there");
+	ok(indexed_log_check(s), "the rest is there");
 	reclaim_free(r);
-	shelf_drop(s);
+	indexed_log_drop(s);
 	sim_cluster_free(c);
 	free(s);
 }
@@ -146,17 +146,17 @@ static void
 test_left(void)
 {
 	struct sim_cluster *c = sim_cluster_new(22, 3);
-	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	int orphans, refused = 0;
 	int64_t bytes;
 
 	s->roll = 300000;
-	is_int(shelf_open(s, c, "a"), BK_OK, "a shard");
+	is_int(indexed_log_open(s, c, "a"), BK_OK, "a shard");
 	r = new_reclaim(s);
 	publish_some(s, 1000);
 	consume(s);
-	(void)shelf_snapshot(s);
+	(void)indexed_log_snapshot(s);
 	mem_store_plan(c->store, no_removal, &refused);
 	is_int(run(s, r), BK_EACCESS, "ledgers that cannot be deleted");
 	(void)count_ledgers(s, &orphans, &bytes);
@@ -165,9 +165,9 @@ test_left(void)
 	is_int(run(s, r), BK_OK, "and go");
 	(void)count_ledgers(s, &orphans, &bytes);
 	is_int(orphans, 0, "in the next pass");
-	ok(shelf_good(s), "all that is wanted is there");
+	ok(indexed_log_check(s), "all that is wanted is there");
 	reclaim_free(r);
-	shelf_drop(s);
+	indexed_log_drop(s);
 	sim_cluster_free(c);
 	free(s);
 }
@@ -199,7 +199,7 @@ static int
 taken_after(int n, int *missing)
 {
 	struct sim_cluster *c = sim_cluster_new(23, 3);
-	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
 	struct owner other = {0};
 	struct loss loss = {.n = n};
 	struct reclaim *r;
@@ -208,11 +208,11 @@ taken_after(int n, int *missing)
 	int copies = 0;
 
 	s->roll = 300000;
-	(void)shelf_open(s, c, "a");
+	(void)indexed_log_open(s, c, "a");
 	r = new_reclaim(s);
 	publish_some(s, 3000);
 	consume(s);
-	(void)shelf_snapshot(s);
+	(void)indexed_log_snapshot(s);
 	mem_store_plan(c->store, lose_one, &loss);
 	reclaim_run(r, UINT32_MAX, owner_done, &s->o);
 	(void)sim_cluster_run(c, &loss.is_lost, MINUTE);
@@ -229,7 +229,7 @@ taken_after(int n, int *missing)
 			++*missing;
 	}
 	reclaim_free(r);
-	shelf_drop(s);
+	indexed_log_drop(s);
 	claim_free(other.claim);
 	sim_cluster_free(c);
 	free(s);
@@ -252,7 +252,7 @@ static bool
 lives(uint64_t seed)
 {
 	struct sim_cluster *c = sim_cluster_new(seed, 4);
-	struct shelf *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	bool good = true, never = false;
 	char id[16];
@@ -261,15 +261,15 @@ lives(uint64_t seed)
 	s->roll = 200000;
 	for (int life = 1; life < 7 && good; life++) {
 		(void)snprintf(id, sizeof(id), "%d", life);
-		while (shelf_open(s, c, id) != BK_OK) {
-			shelf_drop(s);
+		while (indexed_log_open(s, c, id) != BK_OK) {
+			indexed_log_drop(s);
 			owner_rest(&s->o, BK_SECOND);
 		}
-		good = shelf_good(s);
+		good = indexed_log_check(s);
 		r = new_reclaim(s);
 		publish_some(s, 500);
 		consume(s);
-		(void)shelf_snapshot(s);
+		(void)indexed_log_snapshot(s);
 		reclaim_run(r, UINT32_MAX, owner_done, &s->o);
 		(void)sim_cluster_run(c,
 		    sim_chance(c->sim, 200) ? &s->o.done : &never,
@@ -280,9 +280,9 @@ lives(uint64_t seed)
 		}
 		s->o.done = false;
 		if (sim_chance(c->sim, 300))
-			good = good && shelf_good(s);
+			good = good && indexed_log_check(s);
 		reclaim_free(r);
-		shelf_drop(s);
+		indexed_log_drop(s);
 		s->o.done = false;
 	}
 	if (!good)

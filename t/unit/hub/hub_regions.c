@@ -48,7 +48,7 @@ struct run {
 	struct told topics[TOPICS];
 	/* The line. */
 	struct client *far; /* its end there */
-	struct follow *follow;
+	struct repl_sink *sink;
 	struct bk_buf up; /* requests on their way */
 	uint64_t txn_id;
 	unsigned cuts, takeovers, days;
@@ -79,7 +79,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 {
 	struct run *run = arg;
 
-	run->follow = NULL;
+	run->sink = NULL;
 	if (run->is_restored && strstr(why, "restored") != NULL)
 		run->refused++;
 	else if (code == BK_HUB_UNEXPECTED)
@@ -89,8 +89,8 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 static void
 cut(struct run *run)
 {
-	follow_free(run->follow);
-	run->follow = NULL;
+	repl_sink_free(run->sink);
+	run->sink = NULL;
 	if (run->far != NULL)
 		rig_close(run->far);
 	run->far = NULL;
@@ -100,14 +100,14 @@ cut(struct run *run)
 static void
 link_up(struct run *run)
 {
-	static const struct follow_events events = {on_send, on_ended};
+	static const struct repl_sink_events events = {on_send, on_ended};
 
-	if (run->follow != NULL)
+	if (run->sink != NULL)
 		return;
 	cut(run);
 	run->far = rig_connect(hub(&run->there));
 	run->txn_id++;
-	run->follow = follow_new(hub(&run->here)->shard,
+	run->sink = repl_sink_new(hub(&run->here)->shard,
 	    LIST_FIRST(&run->here.remotes.all), &events, run);
 }
 
@@ -139,8 +139,8 @@ pass(struct run *run)
 	rig_read(run->far);
 	while (run->far->first != NULL) {
 		f = rig_next(run->far);
-		if (run->follow != NULL && f->r.txn_id == run->txn_id)
-			(void)follow_answer(run->follow, &f->r);
+		if (run->sink != NULL && f->r.txn_id == run->txn_id)
+			(void)repl_sink_receive(run->sink, &f->r);
 		free(f);
 	}
 }
@@ -150,7 +150,7 @@ rest(struct run *run, int64_t ns)
 {
 	for (; ns > 0; ns -= STEP) {
 		pass(run);
-		rig_rest(hub(&run->here), STEP);
+		rig_advance(hub(&run->here), STEP);
 	}
 }
 
@@ -247,7 +247,7 @@ be_apart(struct run *run)
 		(void)snprintf(topic, sizeof(topic), "day%u", run->days++);
 		for (int i = 0; i < 45; i++)
 			(void)publish_to(run->there.c, topic, body);
-		rig_rest(hub(&run->there), 12 * BK_SECOND);
+		rig_advance(hub(&run->there), 12 * BK_SECOND);
 	}
 }
 
@@ -255,12 +255,13 @@ static void
 subscribe_here(struct run *run, int topic)
 {
 	struct told *t = &run->topics[topic];
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, topics[topic], "x");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_SUBSCRIBE, topics[topic], "x");
 
 	if (t->before != UINT32_MAX)
 		return;
 	r.sub_flags = BK_SUB_QUIET;
-	if (ask_code(run->here.c, r) != BK_HUB_OK)
+	if (request_code(run->here.c, r) != BK_HUB_OK)
 		sim_blame(run->cluster, "no subscription");
 	t->before = t->n;
 }
@@ -273,8 +274,9 @@ unsubscribe_here(struct run *run, int topic)
 
 	if (t->before == UINT32_MAX)
 		return;
-	if (ask_code(run->here.c,
-		about(BK_HUB_UNSUBSCRIBE, topics[topic], "x")) != BK_HUB_OK)
+	if (request_code(run->here.c,
+		make_request(BK_HUB_UNSUBSCRIBE, topics[topic], "x")) !=
+	    BK_HUB_OK)
 		sim_blame(run->cluster, "no end of a subscription");
 	t->before = UINT32_MAX;
 }
@@ -317,7 +319,8 @@ static void
 check(struct run *run, int topic)
 {
 	struct told *t = &run->topics[topic];
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, topics[topic], "x");
+	struct bk_hub_request r =
+	    make_request(BK_HUB_SUBSCRIBE, topics[topic], "x");
 	uint32_t last = 0, number, i;
 	struct rig_frame *f;
 	char text[16];
@@ -491,13 +494,14 @@ pretends(void)
 {
 	const struct bk_bytes one =
 	    rig_text("0123456789abcdef0123456789abcdef");
-	struct regions rs = {.all = LIST_HEAD_INITIALIZER(rs.all)};
-	struct far_region *ams = regions_add(&rs, rig_text("ams"));
-	struct far_region *fra = regions_add(&rs, rig_text("fra"));
+	struct region_set rs = {.all = LIST_HEAD_INITIALIZER(rs.all)};
+	struct region_state *ams = regions_add(&rs, rig_text("ams"));
+	struct region_state *fra = regions_add(&rs, rig_text("fra"));
 
 	region_renew(ams, one);
 	region_renew(fra, one);
-	ok(regions_of(&rs, ams->id) == ams && regions_of(&rs, fra->id) == fra,
+	ok(regions_by_producer(&rs, ams->id) == ams &&
+		regions_by_producer(&rs, fra->id) == fra,
 	    "messages of two regions are kept apart, whatever instance they "
 	    "claim");
 	regions_fini(&rs);

@@ -35,8 +35,8 @@ name(const struct run *r, uint64_t n)
 static struct bk_hub_request
 any_subscribe(const struct run *r)
 {
-	struct bk_hub_request q =
-	    about(BK_HUB_SUBSCRIBE, name(r, TOPICS), name(r, SUBSCRIBERS));
+	struct bk_hub_request q = make_request(BK_HUB_SUBSCRIBE,
+	    name(r, TOPICS), name(r, SUBSCRIBERS));
 
 	q.mode = (enum bk_hub_mode)chance(r, 3);
 	q.force = chance(r, 2) != 0;
@@ -61,7 +61,7 @@ any(const struct run *r)
 	static const enum bk_hub_ask asks[] = {BK_ASK_TOPIC, BK_ASK_TOPICS,
 	    BK_ASK_KEEP};
 	struct bk_hub_request q =
-	    about(BK_HUB_PUBLISH, name(r, TOPICS), name(r, SUBSCRIBERS));
+	    make_request(BK_HUB_PUBLISH, name(r, TOPICS), name(r, SUBSCRIBERS));
 
 	switch (chance(r, 12)) {
 	case 0:
@@ -127,7 +127,7 @@ act(struct run *r)
 	(void)rig_send(r->clients[i], q);
 	r->asked[i] += q.op != BK_HUB_CONSUME;
 	if (chance(r, 3) == 0)
-		rig_rest(&r->hub, (int64_t)chance(r, 20) * BK_MS);
+		rig_advance(&r->hub, (int64_t)chance(r, 20) * BK_MS);
 	if (chance(r, 3) == 0)
 		look(r, (int)chance(r, CLIENTS));
 }
@@ -181,13 +181,13 @@ history(uint64_t seed)
 		act(r);
 	for (i = 0; i < 20 * CLIENTS; i++) {
 		look(r, i % CLIENTS);
-		rig_rest(&r->hub, 100 * BK_MS);
+		rig_advance(&r->hub, 100 * BK_MS);
 	}
 	for (i = 0; i < CLIENTS; i++) {
 		mute += !r->clients[i]->gone && r->asked[i] != r->answered[i];
 		rig_close(r->clients[i]);
 	}
-	rig_rest(&r->hub, 2 * BK_SECOND);
+	rig_advance(&r->hub, 2 * BK_SECOND);
 	before = state(r);
 	rig_kill(&r->hub);
 	memset(&r->hub, 0, sizeof(r->hub));

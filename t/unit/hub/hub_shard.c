@@ -11,10 +11,10 @@ publishing(void)
 	struct client *c;
 	struct rig_frame *f;
 
-	begin(&w);
+	world_begin(&w);
 	is_int(publish_to(w.pub, "t", "first"), 1, "the first message is 1");
 	c = rig_connect(&w.hub);
-	(void)rig_send(c, about(BK_HUB_SUBSCRIBE, "t", "s"));
+	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
 	(void)send_publish(w.pub, "t", "second");
 	f = rig_next(c);
 	ok(f != NULL && !f->r.has_message && f->r.has_prefs && f->r.last == 1,
@@ -31,7 +31,7 @@ publishing(void)
 	is_int(f->r.delivery, 1, "for the first time");
 	free(f);
 	rig_close(c);
-	end(&w, "publishing");
+	world_end(&w, "publishing");
 }
 
 static void
@@ -39,9 +39,9 @@ modes(void)
 {
 	struct world w;
 	struct client *c, *d;
-	struct bk_hub_request cut = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request cut = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
 	cut.mode = BK_HUB_CREATE;
@@ -51,25 +51,26 @@ modes(void)
 	is_int(subscribe_as(d, "t", "s", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
 	    "not twice");
 	(void)rig_send(d, cut);
-	rig_rest(&w.hub, 50 * BK_MS);
+	rig_advance(&w.hub, 50 * BK_MS);
 	rig_close(c);
 	is_int(next_code(d), BK_HUB_OK,
 	    "but after a lost connection CREATE attaches");
-	is_int(ask_code(d, about(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK, "closed");
+	is_int(request_code(d, make_request(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK,
+	    "closed");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
 	    "a closed one exists");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_ATTACH), BK_HUB_OK,
 	    "and can be attached to");
-	is_int(ask_code(w.pub, about(BK_HUB_UNSUBSCRIBE, "t", "s")), BK_HUB_OK,
-	    "ended, from another connection");
-	is_int(ask_code(w.pub, about(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
+	    BK_HUB_OK, "ended, from another connection");
+	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
 	    BK_HUB_NOT_SUBSCRIBED, "once");
 	(void)publish_to(w.pub, "t", "x");
 	ok(rig_silent(d), "its connection gets nothing more");
 	is_int(subscribe_to(w.pub, "t", "__hub"), BK_HUB_OK,
 	    "names of hubs are accepted");
 	rig_close(d);
-	end(&w, "modes");
+	world_end(&w, "modes");
 }
 
 static void
@@ -77,22 +78,22 @@ one_connection(void)
 {
 	struct world w;
 	struct client *c, *d;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
 	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "one connection has it");
 	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY, "a second is refused");
 	(void)rig_send(d, r);
-	rig_rest(&w.hub, 50 * BK_MS);
+	rig_advance(&w.hub, 50 * BK_MS);
 	rig_close(c);
 	is_int(next_code(d), BK_HUB_OK, "not when the first is just ending");
 
 	c = rig_connect(&w.hub);
 	r.force = true;
-	is_int(ask_code(c, r), BK_HUB_OK, "force takes it");
+	is_int(request_code(c, r), BK_HUB_OK, "force takes it");
 	f = rig_next(d);
 	ok(f != NULL && f->r.event == BK_HUB_FORCED_CLOSED,
 	    "the old connection is told");
@@ -101,18 +102,18 @@ one_connection(void)
 	(void)publish_to(w.pub, "t", "x");
 	is_int(next_id(c), 1, "the new one gets what comes");
 	ok(rig_silent(d), "the old one does not");
-	is_int(ask_code(d, r), BK_HUB_BUSY, "nor can it take it back");
-	rig_rest(&w.hub, BK_MS);
+	is_int(request_code(d, r), BK_HUB_BUSY, "nor can it take it back");
+	rig_advance(&w.hub, BK_MS);
 	ok(d->gone, "over a connection that its client would close");
 	rig_close(d);
 	d = rig_connect(&w.hub);
 	c->vanished = true;
 	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY, "one that has vanished");
-	rig_rest(&w.hub, 3 * BK_SECOND);
+	rig_advance(&w.hub, 3 * BK_SECOND);
 	is_int(subscribe_to(d, "t", "s"), BK_HUB_OK, "is soon out of the way");
 	rig_close(c);
 	rig_close(d);
-	end(&w, "one connection");
+	world_end(&w, "one connection");
 }
 
 static void
@@ -120,15 +121,16 @@ preferences(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	struct bk_buf map;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	r.prefs.has_filter = true;
 	r.prefs.filter = rig_text("org.apache.Filter");
-	is_int(ask_code(c, r), BK_HUB_BAD_FILTER, "an unknown filter is no");
+	is_int(request_code(c, r), BK_HUB_BAD_FILTER,
+	    "an unknown filter is no");
 	is_int(subscribe_as(c, "t", "s", BK_HUB_ATTACH), BK_HUB_NOT_SUBSCRIBED,
 	    "and nothing was stored");
 	bk_buf_init(&map);
@@ -137,18 +139,19 @@ preferences(void)
 	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
 	    .has_window = true,
 	    .window = 50};
-	is_int(ask_code(c, r), BK_HUB_OK, "a subscription with preferences");
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "a subscription with preferences");
 	bk_buf_consume(&map, bk_buf_len(&map));
 	(void)bk_hub_map_put(&map, rig_text("b"), rig_text("2"));
 	r.prefs = (struct bk_hub_prefs){.has_options = true,
 	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
 	    .has_bound = true,
 	    .bound = 100};
-	is_int(ask_code(c, r), BK_HUB_OK, "and others");
+	is_int(request_code(c, r), BK_HUB_OK, "and others");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
-	(void)rig_send(c, about(BK_HUB_SUBSCRIBE, "t", "s"));
+	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
 	f = rig_next(c);
 	ok(f != NULL && f->r.prefs.window == 50 && f->r.prefs.bound == 100,
 	    "are merged, and outlast the hub");
@@ -160,7 +163,7 @@ preferences(void)
 	free(f);
 	bk_buf_fini(&map);
 	rig_close(c);
-	end(&w, "preferences");
+	world_end(&w, "preferences");
 }
 
 /* Options that are added by one SUBSCRIBE after the other. */
@@ -169,11 +172,11 @@ many_preferences(void)
 {
 	static const uint8_t value[30000];
 	struct world w;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct bk_buf map;
 	int codes[3];
 
-	begin(&w);
+	world_begin(&w);
 	for (int i = 0; i < 3; i++) {
 		bk_buf_init(&map);
 		(void)bk_hub_map_put(&map,
@@ -181,14 +184,14 @@ many_preferences(void)
 		    (struct bk_bytes){value, sizeof(value)});
 		r.prefs = (struct bk_hub_prefs){.has_options = true,
 		    .options = {bk_buf_head(&map), bk_buf_len(&map)}};
-		codes[i] = ask_code(w.pub, r);
+		codes[i] = request_code(w.pub, r);
 		bk_buf_fini(&map);
 	}
 	ok(codes[0] == BK_HUB_OK && codes[1] == BK_HUB_OK,
 	    "a subscription may have some options");
 	is_int(codes[2], BK_HUB_MALFORMED, "but not more and more");
 	is_int(subscribe_to(w.pub, "t", "s"), BK_HUB_OK, "it is still there");
-	end(&w, "many preferences");
+	world_end(&w, "many preferences");
 }
 
 static void
@@ -197,7 +200,7 @@ positions(void)
 	struct world w;
 	struct client *c;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	publish_many(w.pub, "t", 10);
@@ -216,19 +219,19 @@ positions(void)
 	is_int(publish_to(w.pub, "t", "x"), 11, "one more");
 	is_int(next_id(c), 11, "nobody consumes what is not there yet");
 	rig_close(c);
-	rig_rest(&w.hub, 3 * BK_SECOND);
+	rig_advance(&w.hub, 3 * BK_SECOND);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	is_int(count_from(c, 11), 1, "positions outlast the hub");
 	rig_close(c);
-	end(&w, "positions");
+	world_end(&w, "positions");
 }
 
 static uint64_t
 seek(struct client *c, enum bk_hub_seek how, uint64_t to)
 {
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 	uint64_t consumed = UINT64_MAX;
 
@@ -248,9 +251,9 @@ seeking(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "live");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "live");
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	is_int(seek(c, BK_SEEK_NONE, 0), 0, "a quiet subscription is made");
 	publish_many(w.pub, "t", 20);
@@ -265,13 +268,13 @@ seeking(void)
 	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "who attaches then");
 	is_int(count_from(c, 15), 6, "gets what is behind it");
 	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
-	is_int(ask_code(w.pub, r), BK_HUB_OK, "a live one");
-	is_int(ask_code(c, about(BK_HUB_UNSUBSCRIBE, "t", "live")),
+	is_int(request_code(w.pub, r), BK_HUB_OK, "a live one");
+	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "live")),
 	    BK_HUB_NOT_SUBSCRIBED, "leaves no subscription");
 	(void)send_publish(c, "t", "x");
 	is_int(next_id(w.pub), 21, "and gets what comes");
 	rig_close(c);
-	end(&w, "seeking");
+	world_end(&w, "seeking");
 }
 
 static void
@@ -285,7 +288,7 @@ once(void)
 	    .number = 1};
 	struct rig_frame *f;
 
-	begin(&w);
+	world_begin(&w);
 	(void)rig_send(w.pub, r);
 	(void)rig_send(w.pub, r);
 	free(rig_next(w.pub));
@@ -299,12 +302,12 @@ once(void)
 	free(f);
 	r.number = 3;
 	r.follows = true;
-	is_int(ask_code(w.pub, r), BK_HUB_DOWN,
+	is_int(request_code(w.pub, r), BK_HUB_DOWN,
 	    "one whose forerunner was refused is refused");
 	r.number = 2;
-	is_int(ask_code(w.pub, r), BK_HUB_OK, "the next is taken");
+	is_int(request_code(w.pub, r), BK_HUB_OK, "the next is taken");
 	is_int(publish_to(w.pub, "t", "y"), 3, "and nothing was stored twice");
-	end(&w, "once");
+	world_end(&w, "once");
 }
 
 static void
@@ -320,11 +323,11 @@ asking(void)
 	struct bk_cursor subs;
 	struct rig_frame *f;
 
-	begin(&w);
-	is_int(ask_code(w.pub, r), BK_HUB_NO_TOPIC, "an unknown topic");
+	world_begin(&w);
+	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC, "an unknown topic");
 	r.ask = BK_ASK_KEEP;
 	r.keep.count = 5;
-	is_int(ask_code(w.pub, r), BK_HUB_OK, "a keep rule makes one");
+	is_int(request_code(w.pub, r), BK_HUB_OK, "a keep rule makes one");
 	(void)subscribe_to(w.pub, "t", "s");
 	(void)subscribe_to(w.pub, "u", "s");
 	r.ask = BK_ASK_TOPIC;
@@ -347,7 +350,7 @@ asking(void)
 	    "all topics");
 	is_mem(page.names.data, page.names.len, "\0\1t\0\1u", 6, "by name");
 	free(f);
-	end(&w, "asking");
+	world_end(&w, "asking");
 }
 
 /* A live subscriber has nothing to do with a subscription of its name. */
@@ -356,23 +359,23 @@ namesakes(void)
 {
 	struct world w;
 	struct client *c;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	begin(&w);
+	world_begin(&w);
 	(void)seek(w.pub, BK_SEEK_NONE, 0);
 	c = rig_connect(&w.hub);
 	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
-	is_int(ask_code(c, r), BK_HUB_OK, "live, by a name that is taken");
+	is_int(request_code(c, r), BK_HUB_OK, "live, by a name that is taken");
 	publish_many(w.pub, "t", 5);
 	is_int(count_from(c, 1), 5, "it gets what comes");
 	send_consume(c, "t", "s", 5);
-	rig_rest(&w.hub, 2 * BK_SECOND);
+	rig_advance(&w.hub, 2 * BK_SECOND);
 	rig_close(c);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	is_int(count_from(c, 1), 5, "and the subscription has lost nothing");
 	rig_close(c);
-	end(&w, "namesakes");
+	world_end(&w, "namesakes");
 }
 
 /* Answers wait for the log, too. */
@@ -382,21 +385,22 @@ refusals(void)
 	struct world w;
 	int i;
 
-	begin(&w);
+	world_begin(&w);
 	is_int(publish_to(w.pub, "t", "x"), 1, "a topic");
 	for (i = 0; i < 3; i++)
 		sim_cluster_kill(w.c, i, false, true);
 	(void)send_publish(w.pub, "t", "y");
 	for (i = 0; i < 200000 && !shard_full(w.hub.shard); i++)
-		(void)rig_send(w.pub, about(BK_HUB_UNSUBSCRIBE, "t", "s"));
+		(void)rig_send(w.pub,
+		    make_request(BK_HUB_UNSUBSCRIBE, "t", "s"));
 	ok(i < 200000, "no more requests are read while bookies are away");
-	ok(!w.hub.has_room, "for as long");
+	ok(!w.hub.was_drained, "for as long");
 	for (i = 0; i < 3; i++)
 		sim_cluster_start(w.c, i);
-	ok(sim_cluster_run(w.c, &w.hub.has_room, 60 * BK_SECOND) &&
+	ok(sim_cluster_run(w.c, &w.hub.was_drained, 60 * BK_SECOND) &&
 		!shard_full(w.hub.shard),
 	    "then they are");
-	end(&w, "refusals");
+	world_end(&w, "refusals");
 }
 
 int

@@ -12,10 +12,10 @@ static const uint8_t key[16] = "0123456789abcde";
 
 /* The tables of a shard, and the pieces of a snapshot. */
 struct state {
-	struct names *names;
+	struct intern_table *names;
 	struct topics *topics;
 	struct producers *producers;
-	struct bk_buf more;
+	struct bk_buf extra;
 	int calls_of_more;
 };
 
@@ -34,10 +34,10 @@ text(const char *s)
 static void
 state_init(struct state *s)
 {
-	s->names = names_new();
+	s->names = intern_new();
 	s->topics = topics_new(s->names, key);
 	s->producers = producers_new();
-	bk_buf_init(&s->more);
+	bk_buf_init(&s->extra);
 	s->calls_of_more = 0;
 }
 
@@ -46,8 +46,8 @@ state_fini(struct state *s)
 {
 	topics_free(s->topics);
 	producers_free(s->producers);
-	names_free(s->names);
-	bk_buf_fini(&s->more);
+	intern_free(s->names);
+	bk_buf_fini(&s->extra);
 }
 
 static int
@@ -82,7 +82,7 @@ static int
 write_to(const struct state *s, struct pieces *p)
 {
 	struct snapshot what = {s->topics, s->producers,
-	    {bk_buf_head(&s->more), bk_buf_len(&s->more)}};
+	    {bk_buf_head(&s->extra), bk_buf_len(&s->extra)}};
 
 	return (snapshot_write(&what, keep_piece, p));
 }
@@ -93,8 +93,8 @@ take_more(void *arg, struct bk_bytes saved)
 	struct state *s = arg;
 
 	s->calls_of_more++;
-	return (bk_buf_put(&s->more, saved.data, saved.len) == 0 ? BK_OK :
-								   BK_ENOMEM);
+	return (bk_buf_put(&s->extra, saved.data, saved.len) == 0 ? BK_OK :
+								    BK_ENOMEM);
 }
 
 /* Load pieces until one is refused. */
@@ -118,7 +118,7 @@ sub_same(const struct state *a, const struct state *b, uint32_t topic,
     const struct sub *x)
 {
 	const struct sub *y = topics_sub_find(b->topics, topic,
-	    names_find(b->names, names_text(a->names, x->name)));
+	    intern_find(b->names, intern_text(a->names, x->name)));
 
 	return (y != NULL && x->tries == y->tries &&
 	    (x->flags & SUB_OPEN) == y->flags &&
@@ -133,10 +133,10 @@ topic_same(const struct state *a, const struct state *b, uint32_t i)
 {
 	const struct topic *x = topics_at(a->topics, i);
 	const struct topic *y = topics_at(b->topics, i);
-	struct keep k = topics_keep(a->topics, i),
-		    l = topics_keep(b->topics, i);
+	struct retention_policy k = topics_policy(a->topics, i),
+				l = topics_policy(b->topics, i);
 
-	if (x->last != y->last || x->stretch != y->stretch ||
+	if (x->last != y->last || x->segment != y->segment ||
 	    x->nsubs != y->nsubs || memcmp(&k, &l, sizeof(k)) != 0 ||
 	    topics_find(b->topics, topics_name(a->topics, i)) != i)
 		return (false);
@@ -157,9 +157,9 @@ state_same(const struct state *a, const struct state *b)
 	for (; i != TOPIC_NONE; i = topics_next(a->topics, i + 1))
 		if (topics_next(b->topics, i) != i || !topic_same(a, b, i))
 			return (false);
-	return (bk_bytes_equal((struct bk_bytes){bk_buf_head(&a->more),
-				   bk_buf_len(&a->more)},
-	    (struct bk_bytes){bk_buf_head(&b->more), bk_buf_len(&b->more)}));
+	return (bk_bytes_equal((struct bk_bytes){bk_buf_head(&a->extra),
+				   bk_buf_len(&a->extra)},
+	    (struct bk_bytes){bk_buf_head(&b->extra), bk_buf_len(&b->extra)}));
 }
 
 /* What there may be. */
@@ -190,14 +190,14 @@ fill(struct state *s)
 	for (unsigned i = 0; i < 3000; i++) {
 		(void)snprintf(name, sizeof(name), "topic-%u", i);
 		t = topics_add(s->topics, text(name), i + 100);
-		topics_at(s->topics, t)->stretch = i / 2;
+		topics_at(s->topics, t)->segment = i / 2;
 		for (unsigned j = 0; j < i % 20; j++)
 			add_sub(s, t, (i * 7 + j * 1000) % 20000, i + j);
 		if (i % 10 == 0)
-			(void)topics_set_keep(s->topics, t,
-			    &(struct keep){i + 1, 2, INT64_MAX});
+			(void)topics_set_policy(s->topics, t,
+			    &(struct retention_policy){i + 1, 2, INT64_MAX});
 		if (i % 3 == 0)
-			(void)producers_note(s->producers, t, i, 1, i + 7, 0);
+			(void)producers_record(s->producers, t, i, 1, i + 7, 0);
 	}
 	for (unsigned j = 0; j < 20000; j++)
 		add_sub(s, 5, j, (uint64_t)j << 30);
@@ -206,7 +206,7 @@ fill(struct state *s)
 		producers_forget_topic(s->producers, t);
 	}
 	for (unsigned i = 0; i < 300000; i++)
-		(void)bk_buf_put_u8(&s->more, (uint8_t)(i / 3));
+		(void)bk_buf_put_u8(&s->extra, (uint8_t)(i / 3));
 }
 
 static void
@@ -225,7 +225,7 @@ all_comes_back(void)
 		char name[32];
 
 		(void)snprintf(name, sizeof(name), "subscriber-%u", i);
-		if (names_use(b.names, text(name)) == 0)
+		if (intern_string(b.names, text(name)) == 0)
 			abort();
 	}
 	is_int(write_to(&a, &p), 0, "a snapshot is written");
@@ -293,13 +293,14 @@ the_format(void)
 	state_init(&s);
 	topics_raise_floor(s.topics, 42);
 	(void)topics_add(s.topics, text("news"), 300);
-	topics_at(s.topics, 0)->stretch = 3;
-	(void)topics_set_keep(s.topics, 0, &(struct keep){1, 2, 3});
+	topics_at(s.topics, 0)->segment = 3;
+	(void)topics_set_policy(s.topics, 0,
+	    &(struct retention_policy){1, 2, 3});
 	sub = topics_sub_add(s.topics, 0, text("me"), 200, text("prefs"));
 	sub->tries = 2;
 	sub->flags = SUB_OPEN;
-	(void)producers_note(s.producers, 0, 9, 1, 300, 5000);
-	(void)bk_buf_put(&s.more, "index", 5);
+	(void)producers_record(s.producers, 0, 9, 1, 300, 5000);
+	(void)bk_buf_put(&s.extra, "index", 5);
 	is_int(write_to(&s, &p), 0, "a small state is written");
 	is_mem(p.items[0].body.data, p.items[0].body.len, want,
 	    sizeof(want) - 1, "to these bytes");

@@ -11,37 +11,37 @@ static const uint8_t key[16];
 
 /* A topic with a message of 100 bytes each second, up to id 1000. */
 static uint64_t
-first_kept(const struct keep *rule, int64_t now_s, bool again)
+first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 {
-	struct names *names = names_new();
+	struct intern_table *names = intern_new();
 	struct topics *topics = topics_new(names, key);
 	uint32_t t = topics_add(topics, rig_text("t"), 0);
-	struct keeping *k = keeping_new(topics), *other;
+	struct retention *k = retention_new(topics), *other;
 	struct bk_buf saved;
 	struct bk_cursor at;
 	uint64_t id, first;
 
-	(void)topics_set_keep(topics, t, rule);
-	(void)keeping_note(k, t, 0, 0, 0);
+	(void)topics_set_policy(topics, t, rule);
+	(void)retention_record(k, t, 0, 0, 0);
 	for (id = 1; id <= 1000; id++) {
 		topics_at(topics, t)->last = id;
-		(void)keeping_note(k, t, id, (int64_t)id * 1000, 100);
+		(void)retention_record(k, t, id, (int64_t)id * 1000, 100);
 	}
 	if (again) {
 		bk_buf_init(&saved);
-		(void)keeping_save(k, &saved);
+		(void)retention_save(k, &saved);
 		bk_cursor_init(&at, bk_buf_head(&saved), bk_buf_len(&saved));
-		other = keeping_new(topics);
-		is_int(keeping_load(other, &at), BK_OK, "marks are saved");
+		other = retention_new(topics);
+		is_int(retention_load(other, &at), BK_OK, "marks are saved");
 		ok(bk_cursor_done(&at), "with nothing left over");
-		keeping_free(k);
+		retention_free(k);
 		k = other;
 		bk_buf_fini(&saved);
 	}
-	first = keeping_first(k, t, now_s * 1000);
-	keeping_free(k);
+	first = retention_first_id(k, t, now_s * 1000);
+	retention_free(k);
 	topics_free(topics);
-	names_free(names);
+	intern_free(names);
 	return (first);
 }
 
@@ -50,18 +50,22 @@ rules(void)
 {
 	uint64_t first;
 
-	is_int(first_kept(&(struct keep){.count = 10}, 1000, false), 991,
-	    "10 messages are the last ten");
-	first = first_kept(&(struct keep){.age_ms = 100000}, 1000, false);
+	is_int(first_kept(&(struct retention_policy){.count = 10}, 1000, false),
+	    991, "10 messages are the last ten");
+	first = first_kept(&(struct retention_policy){.age_ms = 100000}, 1000,
+	    false);
 	ok(first > 880 && first <= 901, "100 seconds are the last 100 (%d)",
 	    (int)first);
-	is_int(first_kept(&(struct keep){.age_ms = 100000}, 2000, false), 1001,
-	    "and nothing when it is all older");
-	first = first_kept(&(struct keep){.bytes = 20000}, 1000, true);
+	is_int(first_kept(&(struct retention_policy){.age_ms = 100000}, 2000,
+		   false),
+	    1001, "and nothing when it is all older");
+	first =
+	    first_kept(&(struct retention_policy){.bytes = 20000}, 1000, true);
 	ok(first > 780 && first <= 801, "20 kB are the last 200 (%d)",
 	    (int)first);
 	first =
-	    first_kept(&(struct keep){.bytes = 20000, .count = 5}, 1000, false);
+	    first_kept(&(struct retention_policy){.bytes = 20000, .count = 5},
+		1000, false);
 	is_int(first, 996, "the strictest rule counts");
 }
 
@@ -70,21 +74,22 @@ rules(void)
 static uint64_t
 first_with_times(const int64_t seconds[3], int64_t now_s)
 {
-	struct names *names = names_new();
+	struct intern_table *names = intern_new();
 	struct topics *topics = topics_new(names, key);
 	uint32_t t = topics_add(topics, rig_text("t"), 0);
-	struct keeping *k = keeping_new(topics);
+	struct retention *k = retention_new(topics);
 	uint64_t first;
 
-	(void)topics_set_keep(topics, t, &(struct keep){.age_ms = 100000});
+	(void)topics_set_policy(topics, t,
+	    &(struct retention_policy){.age_ms = 100000});
 	for (uint64_t id = 1; id <= 3; id++) {
 		topics_at(topics, t)->last = id;
-		(void)keeping_note(k, t, id, seconds[id - 1] * 1000, 100);
+		(void)retention_record(k, t, id, seconds[id - 1] * 1000, 100);
 	}
-	first = keeping_first(k, t, now_s * 1000);
-	keeping_free(k);
+	first = retention_first_id(k, t, now_s * 1000);
+	retention_free(k);
 	topics_free(topics);
-	names_free(names);
+	intern_free(names);
 	return (first);
 }
 
@@ -117,7 +122,7 @@ publish_big(struct client *c, const char *topic, int n)
 			.topic = rig_text(topic),
 			.message.body = {(const uint8_t *)body, SIZE}});
 		if (i % 10 == 9)
-			rig_rest(c->rig, 5 * BK_MS);
+			rig_advance(c->rig, 5 * BK_MS);
 	}
 	for (i = 0; i < n; i++)
 		free(rig_next(c));
@@ -148,24 +153,24 @@ given_back(void)
 	struct sim_cluster *c = sim_cluster_new(9, 3);
 	struct rig hub = {0};
 	struct client *pub, *sub;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	size_t before;
 
 	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(ask_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
 	publish_big(pub, "t", 7000);
 	before = ledgers(&hub);
 	ok(before >= 4, "140 MB take some ledgers (%zu)", before);
-	rig_rest(&hub, 200 * BK_SECOND);
+	rig_advance(&hub, 200 * BK_SECOND);
 	ok(ledgers(&hub) >= before, "they stay while somebody wants them");
 	(void)subscribe_to(sub, "t", "s");
 	is_int(count_from(sub, 1), 7000, "who gets them");
 	send_consume(sub, "t", "s", 7000);
 	publish_big(pub, "t", 300);
-	rig_rest(&hub, 200 * BK_SECOND);
+	rig_advance(&hub, 200 * BK_SECOND);
 	ok(ledgers(&hub) <= 2, "and go when all are consumed (%zu)",
 	    ledgers(&hub));
 	is_int(count_from(sub, 7001), 300, "what was not is there");
@@ -192,26 +197,26 @@ given_back_full(void)
 	struct sim_cluster *c = sim_cluster_new(11, 3);
 	struct rig hub = {.hub.ledger_size = 1 << 20};
 	struct client *pub, *sub;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	size_t before;
 
 	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(ask_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
 	publish_big(pub, "t", 500);
-	rig_rest(&hub, 5 * BK_SECOND);
+	rig_advance(&hub, 5 * BK_SECOND);
 	before = ledgers(&hub);
 	for (int i = 0; i < c->nbookies; i++)
 		sim_bookie_mood(c->bookies[i])->readonly = true;
-	rig_rest(&hub, 60 * BK_SECOND);
+	rig_advance(&hub, 60 * BK_SECOND);
 	ok(before > 8 && ledgers(&hub) == before,
 	    "full disks: %zu ledgers that somebody wants stay", before);
 	(void)subscribe_to(sub, "t", "s");
 	is_int(count_from(sub, 1), 500, "who reads them");
 	send_consume(sub, "t", "s", 500);
-	rig_rest(&hub, 60 * BK_SECOND);
+	rig_advance(&hub, 60 * BK_SECOND);
 	ok(ledgers(&hub) < before / 2, "makes room (%zu ledgers are left)",
 	    ledgers(&hub));
 	is_str(c->fault, "", "nothing to blame");
@@ -243,21 +248,21 @@ given_back_idle(void)
 
 	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
 	pub = rig_connect(&hub);
-	is_int(ask_code(pub,
+	is_int(request_code(pub,
 		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
 		       .topic = rig_text("t"),
 		       .ask = BK_ASK_KEEP,
 		       .keep.age_ms = 100000}),
 	    BK_HUB_OK, "a topic keeps what is younger than 100 s");
 	publish_big(pub, "t", 500);
-	rig_rest(&hub, 5 * BK_SECOND);
+	rig_advance(&hub, 5 * BK_SECOND);
 	rig_close(pub);
 	rig_kill(&hub);
 
 	hub = (struct rig){.hub.ledger_size = 1 << 20};
 	is_int(rig_open(&hub, c, "b"), BK_OK, "another hub has it");
 	before = ledgers(&hub);
-	rig_rest(&hub, 300 * BK_SECOND);
+	rig_advance(&hub, 300 * BK_SECOND);
 	ok(before > 8 && ledgers(&hub) < before / 2,
 	    "it goes by time alone (%zu of %zu ledgers are left)",
 	    ledgers(&hub), before);

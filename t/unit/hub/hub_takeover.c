@@ -10,11 +10,11 @@ open_ones(void)
 	struct world w;
 	struct client *c;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK, "created");
 	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_OK, "another");
-	is_int(ask_code(c, about(BK_HUB_CLOSE, "t", "r")), BK_HUB_OK,
+	is_int(request_code(c, make_request(BK_HUB_CLOSE, "t", "r")), BK_HUB_OK,
 	    "which is closed");
 	rig_close(c);
 	take_over(&w);
@@ -24,7 +24,7 @@ open_ones(void)
 	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
 	    "one of a closed subscription does not");
 	rig_close(c);
-	end(&w, "open ones");
+	world_end(&w, "open ones");
 }
 
 /* A hub dies while one subscriber has a subscription, and another one is refused
@@ -34,23 +34,23 @@ heirs(void)
 {
 	struct world w;
 	struct client *had, *wants;
-	struct bk_hub_request r = about(BK_HUB_SUBSCRIBE, "t", "s");
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	begin(&w);
+	world_begin(&w);
 	r.sub_flags = BK_SUB_OURS;
 	had = rig_connect(&w.hub);
 	wants = rig_connect(&w.hub);
-	is_int(ask_code(had, r), BK_HUB_OK, "one has it");
-	is_int(ask_code(wants, r), BK_HUB_BUSY, "another does not get it");
+	is_int(request_code(had, r), BK_HUB_OK, "one has it");
+	is_int(request_code(wants, r), BK_HUB_BUSY, "another does not get it");
 	rig_close(had);
 	rig_close(wants);
 	take_over(&w);
 	had = rig_connect(&w.hub);
 	wants = rig_connect(&w.hub);
 	(void)rig_send(wants, r);
-	rig_rest(&w.hub, BK_SECOND);
+	rig_advance(&w.hub, BK_SECOND);
 	r.mode = BK_HUB_ATTACH;
-	is_int(ask_code(had, r), BK_HUB_OK,
+	is_int(request_code(had, r), BK_HUB_OK,
 	    "nor when it is first at a new hub");
 	is_int(next_code(wants), BK_HUB_BUSY, "where it is refused again");
 	rig_close(had);
@@ -58,9 +58,10 @@ heirs(void)
 	take_over(&w);
 	wants = rig_connect(&w.hub);
 	r.mode = BK_HUB_CREATE_OR_ATTACH;
-	is_int(ask_code(wants, r), BK_HUB_OK, "unless the first never comes");
+	is_int(request_code(wants, r), BK_HUB_OK,
+	    "unless the first never comes");
 	rig_close(wants);
-	end(&w, "heirs");
+	world_end(&w, "heirs");
 }
 
 static void
@@ -69,7 +70,7 @@ releasing(void)
 	struct world w;
 	struct client *c;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	publish_many(w.pub, "t", 10);
@@ -86,7 +87,7 @@ releasing(void)
 	is_int(publish_to(w.pub, "t", "x"), 11, "and ids go on");
 	is_int(next_id(c), 11, "as do deliveries");
 	rig_close(c);
-	end(&w, "releasing");
+	world_end(&w, "releasing");
 }
 
 /* Two hubs believe that they have the shard. */
@@ -97,7 +98,7 @@ losing(void)
 	struct rig other = {0};
 	struct client *c;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	is_int(publish_to(w.pub, "t", "x"), 1, "one hub has it");
@@ -105,7 +106,7 @@ losing(void)
 	(void)send_publish(w.pub, "t", "y");
 	is_int(next_code(w.pub), BK_HUB_DOWN, "the first cannot publish");
 	ok(sim_cluster_run(w.c, &w.hub.lost, 10 * BK_SECOND), "and is told");
-	rig_rest(&w.hub, BK_MS);
+	rig_advance(&w.hub, BK_MS);
 	ok(c->gone && !w.pub->gone, "it ends its subscribers' connections");
 	rig_close(c);
 	c = rig_connect(&other);
@@ -113,7 +114,7 @@ losing(void)
 	is_int(count_from(c, 1), 1, "what was acknowledged is there");
 	rig_close(c);
 	rig_kill(&other);
-	end(&w, "losing");
+	world_end(&w, "losing");
 }
 
 /* Whether somebody has the shard, by its node. */
@@ -142,7 +143,7 @@ out_of_reach(bool left)
 	struct world w;
 	struct client *c;
 
-	begin(&w);
+	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	is_int(publish_to(w.pub, "t", "x"), 1, "a hub has a shard");
@@ -151,8 +152,8 @@ out_of_reach(bool left)
 		    true);
 	(void)send_publish(w.pub, "t", "y");
 	if (left) {
-		rig_rest(&w.hub, 6 * BK_SECOND);
-		ok(shard_stalled(w.hub.shard) >= 4, "it notices");
+		rig_advance(&w.hub, 6 * BK_SECOND);
+		ok(shard_stalled_ticks(w.hub.shard) >= 4, "it notices");
 		shard_abandon(w.hub.shard);
 	}
 	ok(sim_cluster_run(w.c, &w.hub.lost, (left ? 1 : 25) * BK_SECOND),
@@ -164,7 +165,7 @@ out_of_reach(bool left)
 	(void)subscribe_to(c, "t", "s");
 	ok(count_from(c, 1) >= 1, "with what was acknowledged");
 	rig_close(c);
-	end(&w, "out of reach");
+	world_end(&w, "out of reach");
 }
 
 /* A publisher that waits for room is not forgotten when the shard is lost. */
@@ -175,27 +176,27 @@ losing_when_full(void)
 	struct rig other = {0};
 	char body[100001];
 
-	begin(&w);
+	world_begin(&w);
 	(void)memset(body, 'x', sizeof(body) - 1);
 	body[sizeof(body) - 1] = '\0';
 	rig_begin(&other, w.c, "b");
 	while (other.shard == NULL)
-		rig_rest(&w.hub, BK_MS / 100);
+		rig_advance(&w.hub, BK_MS / 100);
 	for (int i = 0; i < 30; i++)
 		(void)send_publish(w.pub, "t", body);
 	ok(shard_full(w.hub.shard), "more is published than can be stored");
 	ok(sim_cluster_run(w.c, &w.hub.lost, 10 * BK_SECOND),
 	    "then another hub has the shard");
-	ok(w.hub.has_room && !shard_full(w.hub.shard),
+	ok(w.hub.was_drained && !shard_full(w.hub.shard),
 	    "and publishers are heard again");
 	rig_kill(&other);
-	end(&w, "losing when full");
+	world_end(&w, "losing when full");
 }
 
 static void
 releasing_at_once(void)
 {
-	struct world w = {.hub.hasty = true};
+	struct world w = {.hub.release_at_once = true};
 
 	w.c = sim_cluster_new(7, 3);
 	rig_begin(&w.hub, w.c, "a");
@@ -203,7 +204,7 @@ releasing_at_once(void)
 	    "a shard is given up while it is opened");
 	ok(!w.hub.told, "and does not claim to serve");
 	w.pub = rig_connect(&w.hub);
-	end(&w, "releasing at once");
+	world_end(&w, "releasing at once");
 }
 
 int

@@ -22,27 +22,28 @@ text(const char *s)
 static void
 names_by_uses(void)
 {
-	struct names *n = names_new();
-	uint32_t a = names_use(n, text("a")), b = names_use(n, text("b"));
+	struct intern_table *n = intern_new();
+	uint32_t a = intern_string(n, text("a")),
+		 b = intern_string(n, text("b"));
 
 	ok(a != 0 && b != 0 && a != b, "strings get numbers");
-	is_int(names_use(n, text("a")), a, "the same string the same one");
-	ok(bk_bytes_equal(names_text(n, a), text("a")),
+	is_int(intern_string(n, text("a")), a, "the same string the same one");
+	ok(bk_bytes_equal(intern_text(n, a), text("a")),
 	    "which tells the string");
-	names_drop(n, a);
-	is_int(names_find(n, text("a")), a, "it stays with its last use");
-	names_drop(n, a);
-	is_int(names_find(n, text("a")), 0, "and goes with it");
-	is_int(names_find(n, text("b")), b, "alone");
+	intern_unref(n, a);
+	is_int(intern_find(n, text("a")), a, "it stays with its last use");
+	intern_unref(n, a);
+	is_int(intern_find(n, text("a")), 0, "and goes with it");
+	is_int(intern_find(n, text("b")), b, "alone");
 	for (int i = 1; i < 1000; i++)
-		names_again(n, b);
+		intern_ref(n, b);
 	for (int i = 1; i < 1000; i++)
-		names_drop(n, b);
-	is_int(names_find(n, text("b")), b, "a thousand uses are counted");
-	names_drop(n, b);
-	is_int(names_find(n, text("b")), 0, "to the last");
-	names_free(n);
-	names_free(NULL);
+		intern_unref(n, b);
+	is_int(intern_find(n, text("b")), b, "a thousand uses are counted");
+	intern_unref(n, b);
+	is_int(intern_find(n, text("b")), 0, "to the last");
+	intern_free(n);
+	intern_free(NULL);
 }
 
 static void
@@ -50,7 +51,7 @@ names_of_all_lengths(void)
 {
 	static uint8_t bytes[2000];
 	uint32_t number[300];
-	struct names *n = names_new();
+	struct intern_table *n = intern_new();
 	size_t before = 0;
 	bool good = true;
 
@@ -58,21 +59,21 @@ names_of_all_lengths(void)
 		bytes[i] = (uint8_t)(i * 7);
 	for (int round = 0; round < 2; round++) {
 		for (size_t len = 0; len < 300; len++)
-			number[len] = names_use(n,
+			number[len] = intern_string(n,
 			    (struct bk_bytes){bytes, len == 299 ? 2000 : len});
 		for (size_t len = 0; len < 300; len++)
 			good = good &&
-			    bk_bytes_equal(names_text(n, number[len]),
+			    bk_bytes_equal(intern_text(n, number[len]),
 				(struct bk_bytes){bytes,
 				    len == 299 ? 2000 : len});
 		if (round == 0)
-			before = names_bytes(n);
+			before = intern_bytes(n);
 		for (size_t len = 0; len < 300; len++)
-			names_drop(n, number[len]);
+			intern_unref(n, number[len]);
 	}
 	ok(good, "strings of 0 to 2000 bytes are kept");
-	ok(names_bytes(n) <= before, "and their memory is used again");
-	names_free(n);
+	ok(intern_bytes(n) <= before, "and their memory is used again");
+	intern_free(n);
 }
 
 /* Topics. */
@@ -80,7 +81,7 @@ names_of_all_lengths(void)
 static void
 topics_by_name(void)
 {
-	struct names *n = names_new();
+	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 
 	is_int(topics_find(t, text("a")), TOPIC_NONE, "no topic yet");
@@ -104,13 +105,13 @@ topics_by_name(void)
 	is_int(topics_add(t, text("d"), 6), 2, "then the next free one");
 	topics_free(t);
 	topics_free(NULL);
-	names_free(n);
+	intern_free(n);
 }
 
 static void
 subscriptions(void)
 {
-	struct names *n = names_new();
+	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 	uint32_t a = topics_add(t, text("a"), 100), me;
 	struct sub *s;
@@ -118,7 +119,7 @@ subscriptions(void)
 	ok(topics_subs(t, a) == NULL && topics_sub_find(t, a, 1) == NULL,
 	    "no subscription yet");
 	s = topics_sub_add(t, a, text("me"), 100, text("prefs"));
-	me = names_find(n, text("me"));
+	me = intern_find(n, text("me"));
 	ok(me != 0 && s != NULL && s->name == me, "one is made");
 	ok(topics_sub_find(t, a, me) == s, "and found");
 	is_int(topics_consumed(t, a, s), 100, "at its position");
@@ -129,14 +130,14 @@ subscriptions(void)
 	is_int(topics_at(t, a)->nsubs, 1, "again: it is the same one");
 	is_int(topics_consumed(t, a, s), 90, "at another position");
 	is_int(topics_prefs(t, s).len, 0, "with other preferences");
-	is_int(names_find(n, text("prefs")), 0, "the old ones are gone");
+	is_int(intern_find(n, text("prefs")), 0, "the old ones are gone");
 	topics_sub_remove(t, a, me);
 	is_int(topics_at(t, a)->nsubs, 0, "it is removed");
-	is_int(names_find(n, text("me")), 0, "with its name");
+	is_int(intern_find(n, text("me")), 0, "with its name");
 	topics_sub_remove(t, a, me);
 	is_int(topics_at(t, a)->nsubs, 0, "which is harmless again");
 	topics_free(t);
-	names_free(n);
+	intern_free(n);
 }
 
 static void
@@ -144,37 +145,38 @@ positions_and_rules(void)
 {
 	static const uint64_t ids[] = {0, 1, UINT32_MAX, 1ULL << 32, 1ULL << 40,
 	    (1ULL << 40) + UINT32_MAX, UINT64_MAX};
-	struct names *n = names_new();
+	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 	uint32_t a = topics_add(t, text("a"), 1ULL << 40);
 	struct sub *s = topics_sub_add(t, a, text("me"), 0, text(""));
-	struct keep keep = {1, 2, 3};
+	struct retention_policy keep = {1, 2, 3};
 
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
-		is_int(topics_consume(t, a, s, ids[i]), 0, "position %zu", i);
+		is_int(topics_set_consumed(t, a, s, ids[i]), 0, "position %zu",
+		    i);
 		is_int(topics_consumed(t, a, s), ids[i], "is kept");
 	}
-	is_int(topics_keep(t, a).count, 0, "no keep rule yet");
-	is_int(topics_set_keep(t, a, &keep), 0, "one is made");
+	is_int(topics_policy(t, a).count, 0, "no keep rule yet");
+	is_int(topics_set_policy(t, a, &keep), 0, "one is made");
 	keep.bytes = 4;
-	is_int(topics_set_keep(t, a, &keep), 0, "and changed");
-	keep = topics_keep(t, a);
+	is_int(topics_set_policy(t, a, &keep), 0, "and changed");
+	keep = topics_policy(t, a);
 	ok(keep.age_ms == 1 && keep.bytes == 4 && keep.count == 3 &&
-		topics_at(t, a)->keeps,
+		topics_at(t, a)->has_policy,
 	    "to this");
 	topics_forget(t, a);
 	is_int(topics_add(t, text("b"), 0), a, "the number's next topic");
-	ok(!topics_at(t, a)->keeps && topics_keep(t, a).age_ms == 0,
+	ok(!topics_at(t, a)->has_policy && topics_policy(t, a).age_ms == 0,
 	    "does not inherit it");
 	topics_free(t);
-	names_free(n);
+	intern_free(n);
 }
 
 /* Many kinds of preferences, as many as there can be. */
 static void
 kinds_of_preferences(void)
 {
-	struct names *n = names_new();
+	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 	uint32_t a = topics_add(t, text("a"), 0);
 	char name[16];
@@ -187,12 +189,12 @@ kinds_of_preferences(void)
 	}
 	is_int(made, 65535, "so many kinds of preferences");
 	is_int(topics_at(t, a)->nsubs, 65535, "one more changes nothing");
-	is_int(names_find(n, text("65535")), 0, "and leaves no name");
-	topics_sub_remove(t, a, names_find(n, text("7")));
+	is_int(intern_find(n, text("65535")), 0, "and leaves no name");
+	topics_sub_remove(t, a, intern_find(n, text("7")));
 	ok(topics_sub_add(t, a, text("x"), 0, text("x")) != NULL,
 	    "one that goes makes room");
 	topics_free(t);
-	names_free(n);
+	intern_free(n);
 }
 
 /* The model: every topic and subscription that can be, in plain arrays. */
@@ -210,13 +212,13 @@ struct model_topic {
 	bool used;
 	uint32_t number;
 	uint64_t last;
-	struct keep keep;
+	struct retention_policy keep;
 	struct model_sub subs[NSUBS];
 };
 
 struct run {
 	uint64_t state; /* of the random numbers */
-	struct names *names;
+	struct intern_table *names;
 	struct topics *topics;
 	struct model_topic model[NTOPICS];
 	uint64_t floor;
@@ -265,8 +267,8 @@ change_topic(struct run *r, struct model_topic *m, struct bk_bytes name)
 			r->floor = m->last;
 		*m = (struct model_topic){0};
 	} else if (m->used) {
-		m->keep = (struct keep){draw(r, 2), draw(r, 2), 0};
-		return (topics_set_keep(r->topics, m->number, &m->keep) == 0);
+		m->keep = (struct retention_policy){draw(r, 2), draw(r, 2), 0};
+		return (topics_set_policy(r->topics, m->number, &m->keep) == 0);
 	} else {
 		m->last = draw_id(r);
 		m->number = topics_add(r->topics, name, m->last);
@@ -279,7 +281,7 @@ static bool
 change_sub(struct run *r, struct model_topic *m, struct model_sub *s,
     struct bk_bytes name)
 {
-	uint32_t number = names_find(r->names, name);
+	uint32_t number = intern_find(r->names, name);
 	struct sub *sub =
 	    number == 0 ? NULL : topics_sub_find(r->topics, m->number, number);
 	char buf[64];
@@ -293,7 +295,7 @@ change_sub(struct run *r, struct model_topic *m, struct model_sub *s,
 	}
 	s->consumed = draw_id(r);
 	if (s->used && draw(r, 2) == 0)
-		return (topics_consume(r->topics, m->number, sub,
+		return (topics_set_consumed(r->topics, m->number, sub,
 			    s->consumed) == 0);
 	s->used = true;
 	s->prefs = draw(r, 4);
@@ -306,7 +308,7 @@ sub_agrees(const struct run *r, const struct model_topic *m, unsigned i)
 {
 	const struct model_sub *s = &m->subs[i];
 	char buf[64];
-	uint32_t name = names_find(r->names, numbered(buf, "sub", i));
+	uint32_t name = intern_find(r->names, numbered(buf, "sub", i));
 	const struct sub *sub =
 	    name == 0 ? NULL : topics_sub_find(r->topics, m->number, name);
 
@@ -325,14 +327,14 @@ topic_agrees(const struct run *r, unsigned i)
 	struct bk_bytes name = numbered(buf, "topic", i);
 	uint32_t number = topics_find(r->topics, name);
 	unsigned nsubs = 0;
-	struct keep keep;
+	struct retention_policy keep;
 
 	if (!m->used)
 		return (number == TOPIC_NONE);
 	if (number != m->number ||
 	    !bk_bytes_equal(topics_name(r->topics, number), name))
 		return (false);
-	keep = topics_keep(r->topics, number);
+	keep = topics_policy(r->topics, number);
 	for (unsigned s = 0; s < NSUBS; s++) {
 		nsubs += m->subs[s].used;
 		if (!sub_agrees(r, m, s))
@@ -380,7 +382,7 @@ random_run(uint64_t seed)
 	char buf[64];
 	int i;
 
-	r.names = names_new();
+	r.names = intern_new();
 	r.topics = topics_new(r.names, key);
 	for (i = 0; i < 30000 && good; i++)
 		good = step(&r) && (i % 100 != 0 || all_agree(&r));
@@ -389,9 +391,9 @@ random_run(uint64_t seed)
 	topics_free(r.topics);
 	for (unsigned s = 0; s < NSUBS; s++)
 		good =
-		    good && names_find(r.names, numbered(buf, "sub", s)) == 0;
+		    good && intern_find(r.names, numbered(buf, "sub", s)) == 0;
 	ok(good, "and no name is left in use");
-	names_free(r.names);
+	intern_free(r.names);
 }
 
 int

@@ -495,43 +495,43 @@ relays(void)
 				       "\x5a\x05\x0a\x01"
 				       "b"
 				       "\x12\x00";
-	const struct bk_relay_item gone = {.topic = BYTES("news"),
+	const struct region_item gone = {.topic = BYTES("news"),
 	    .last = 9,
 	    .gone = true};
-	const struct bk_relay_item empty = {.topic = BYTES("b"),
+	const struct region_item empty = {.topic = BYTES("b"),
 	    .message = BYTES("")};
-	struct bk_relay r = {.region = BYTES("fra"),
+	struct region_msg r = {.region = BYTES("fra"),
 	    .nshards = 16,
 	    .ledger = 7,
 	    .entry = 8};
-	struct bk_relay_item item;
+	struct region_item item;
 	struct bk_buf items, out;
 	struct bk_cursor c;
 	size_t len, sound = 0;
 
 	bk_buf_init(&items);
 	bk_buf_init(&out);
-	ok(bk_relay_item_put(&gone, &items) == 0 &&
-		bk_relay_item_put(&empty, &items) == 0,
+	ok(region_item_put(&gone, &items) == 0 &&
+		region_item_put(&empty, &items) == 0,
 	    "two items");
 	r.items = content(&items);
-	ok(bk_relay_put(&r, &out) == 0, "a message between regions");
+	ok(region_msg_put(&r, &out) == 0, "a message between regions");
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), bytes, sizeof(bytes) - 1,
 	    "has these bytes");
-	ok(bk_relay_decode(content(&out), &r) == BK_OK &&
+	ok(region_msg_decode(content(&out), &r) == BK_OK &&
 		bk_bytes_equal(r.region, BYTES("fra")) && r.nshards == 16 &&
 		r.ledger == 7 && r.entry == 8,
 	    "and is read as written");
 	bk_cursor_init(&c, r.items.data, r.items.len);
-	ok(bk_relay_item_next(&c, &item) &&
+	ok(region_item_next(&c, &item) &&
 		bk_bytes_equal(item.topic, BYTES("news")) && item.last == 9 &&
-		item.gone && bk_relay_item_next(&c, &item) &&
+		item.gone && region_item_next(&c, &item) &&
 		bk_bytes_equal(item.topic, BYTES("b")) && !item.gone &&
-		!bk_relay_item_next(&c, &item) && !c.failed,
+		!region_item_next(&c, &item) && !c.failed,
 	    "with its items");
 	for (len = 0; len < r.items.len; len++) {
 		bk_cursor_init(&c, r.items.data, len);
-		while (bk_relay_item_next(&c, &item))
+		while (region_item_next(&c, &item))
 			continue;
 		sound += !c.failed;
 	}
@@ -543,7 +543,7 @@ relays(void)
 static void
 states_of_regions(void)
 {
-	const struct bk_relay_state s = {.name = BYTES("fra"),
+	const struct region_status s = {.name = BYTES("fra"),
 	    .state = BYTES("up"),
 	    .shards = 1,
 	    .followed = 2,
@@ -552,18 +552,18 @@ states_of_regions(void)
 	    .sent = 5,
 	    .lag_ms = 6,
 	    .lost = 7};
-	struct bk_relay_state got;
+	struct region_status got;
 	struct bk_cursor c;
 	struct bk_buf out;
 
 	bk_buf_init(&out);
-	ok(bk_relay_state_put(&s, &out) == 0, "a region's state");
+	ok(region_status_put(&s, &out) == 0, "a region's state");
 	bk_cursor_init(&c, bk_buf_head(&out), bk_buf_len(&out));
-	ok(bk_relay_state_next(&c, &got) && bk_bytes_equal(got.name, s.name) &&
+	ok(region_status_next(&c, &got) && bk_bytes_equal(got.name, s.name) &&
 		bk_bytes_equal(got.state, s.state) && got.shards == 1 &&
 		got.followed == 2 && got.received == 3 && got.repeated == 4 &&
 		got.sent == 5 && got.lag_ms == 6 && got.lost == 7 &&
-		!bk_relay_state_next(&c, &got) && bk_cursor_done(&c),
+		!region_status_next(&c, &got) && bk_cursor_done(&c),
 	    "is read as written");
 	bk_buf_fini(&out);
 }
