@@ -29,11 +29,12 @@ take_key(struct bk_seal *s, char *line, const char **why)
 	int r;
 
 	if (kind == NULL || hex == NULL || !bk_text_same_name(kind, KIND)) {
-		*why = "this is no key of 'bk-ledger keygen'";
+		*why = "invalid key line; create a key with 'bk-ledger "
+		       "keygen'";
 		return (-1);
 	}
 	if (s->nkeys == BK_SEAL_KEYS_MAX) {
-		*why = "more than 64 keys";
+		*why = "too many keys; the limit is 64";
 		return (-1);
 	}
 	r = sodium_hex2bin(secret, sizeof(secret), hex, strlen(hex), " \t", &n,
@@ -41,7 +42,7 @@ take_key(struct bk_seal *s, char *line, const char **why)
 	if (r == 0 && n == sizeof(secret))
 		bk_seal_key_init(&s->keys[s->nkeys++], secret);
 	else
-		*why = "a key has 64 hexadecimal digits";
+		*why = "invalid key: expected 64 hexadecimal digits";
 	sodium_memzero(secret, sizeof(secret));
 	return (r == 0 && n == sizeof(secret) ? 0 : -1);
 }
@@ -66,7 +67,7 @@ bk_seal_init(struct bk_seal *s, struct bk_bytes file, const char **why,
 		return (-1);
 	}
 	*line = 0;
-	*why = "no key in it";
+	*why = "the file contains no key; create one with 'bk-ledger keygen'";
 	return (s->nkeys > 0 ? 0 : -1);
 }
 

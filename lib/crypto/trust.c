@@ -84,13 +84,13 @@ take_line(struct lines *l, char *rest, const char **missing)
 	/* An "=" ends the name only if the key follows it: "CN=web1" is a name. */
 	separators = take_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
-	*missing = "takes NAME and a public key or 'plain'";
+	*missing = "expected NAME followed by a public key or 'plain'";
 	if ((name = take_peer(&rest, separators, &line)) == NULL) {
 		errno = EINVAL;
 		return (-1);
 	}
-	*missing = "rights are add[=NAME], read[=NAME], publish[=TOPIC], "
-		   "subscribe[=TOPIC], admin and relay";
+	*missing = "invalid right; expected add[=NAME], read[=NAME], "
+		   "publish[=TOPIC], subscribe[=TOPIC], admin or relay";
 	if (bk_rights_parse(&line.rights, rest) == -1)
 		return (-1);
 	all = reallocarray(l->all, l->n + 1, sizeof(*all));
@@ -141,8 +141,9 @@ read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
 	for (size_t i = 0; i < l->n && !t->has_key; i++)
 		if (!l->all[i].is_plain) {
 			say(why,
-			    "%s: names keys: a key-file of our own is "
-			    "needed, too",
+			    "%s: the peers file lists public keys, so "
+			    "this program needs its own key; set "
+			    "--key-file",
 			    t->file);
 			return (-1);
 		}
@@ -167,9 +168,13 @@ read_key(const char *path, struct bk_identity *self, char why[BK_TRUST_WHY])
 	if (status == BK_ESYS)
 		say(why, "%s: %s", path, strerror(errno));
 	else if (status == BK_EACCESS)
-		say(why, "%s: others may read it: chmod 600", path);
+		say(why,
+		    "%s: the key file is accessible to other users; run "
+		    "chmod 600 on it",
+		    path);
 	else
-		say(why, "%s: no key made by --keygen", path);
+		say(why, "%s: not a valid key file; create one with --keygen",
+		    path);
 	return (-1);
 }
 

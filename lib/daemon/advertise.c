@@ -93,7 +93,8 @@ find_host(const struct bk_advertise *s, char *host, size_t len,
 		(void)strlcpy(host, "127.0.0.1", len);
 		return (0);
 	}
-	*why = "this machine has no address but loopback; use --advertise";
+	*why = "cannot choose an address to advertise: this host has only a "
+	       "loopback address; set --advertise";
 	return (-1);
 }
 
@@ -143,7 +144,8 @@ bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
 	*port = 0;
 	host[0] = '\0';
 	if (bound != NULL && bk_addr_split(bound, host, len, port) == -1) {
-		*why = "cannot read our own address";
+		*why = "cannot parse the address of the listening socket; "
+		       "set --advertise";
 		return (-1);
 	}
 	if (s->asked == NULL) {
@@ -154,7 +156,7 @@ bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
 		return (1);
 	}
 	if (bk_advertise_read(s->asked, host, len, port) == -1) {
-		*why = "--advertise needs HOST:PORT";
+		*why = "invalid --advertise address: expected HOST:PORT";
 		return (-1);
 	}
 	return (1);
@@ -169,6 +171,6 @@ bk_advertise_test(const char *asked)
 	if (asked == NULL ||
 	    bk_advertise_read(asked, host, sizeof(host), &port) == 0)
 		return (0);
-	bk_log(BK_LOG_ERROR, "--advertise needs HOST:PORT");
+	bk_log(BK_LOG_ERROR, "invalid --advertise address: expected HOST:PORT");
 	return (EX_CONFIG);
 }

@@ -44,7 +44,7 @@ bk_guest_blame(struct bk_guest *g, const char *why)
 {
 	g->all->broken++;
 	bk_complain(&g->all->nonsense, bk_clock_now(), BK_LOG_WARNING,
-	    "connection of %s: %s: ended", g->name, why);
+	    "connection from %s: %s; closing the connection", g->name, why);
 }
 
 /* Who is not let in must not be lost among the complaints about others: what says
@@ -57,7 +57,7 @@ bk_guest_over(struct bk_guest *g, enum bk_conn_end why, const char *what)
 	else if (why == BK_CONN_REFUSED) {
 		g->all->broken++;
 		bk_complain(&g->all->strangers, bk_clock_now(), BK_LOG_WARNING,
-		    "connection of %s: %s", g->name, what);
+		    "connection from %s: %s", g->name, what);
 	}
 }
 

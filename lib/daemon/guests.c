@@ -14,7 +14,9 @@ stop_is_over(void *arg)
 	void (*stopped)(void *) = all->stopped;
 
 	if (all->n > 0)
-		bk_log(BK_LOG_WARNING, "%zu connections did not end in time",
+		bk_log(BK_LOG_WARNING,
+		    "shutdown: timed out waiting for %zu connections to "
+		    "close",
 		    all->n);
 	all->stopped = NULL;
 	stopped(all->stopped_arg);
@@ -55,7 +57,8 @@ keep_count(struct bk_guests *all)
 		bk_listener_pause(all->listeners[i], full);
 	if (full)
 		bk_complain(&all->crowd, bk_clock_now(), BK_LOG_WARNING,
-		    "%zu connections: no more are accepted until one ends",
+		    "connection limit of %zu reached; new connections "
+		    "wait until one closes",
 		    all->n);
 }
 

@@ -47,7 +47,7 @@ bk_daemon_begin(void)
 	pid_t child;
 
 	if (pipe2(ends, O_CLOEXEC) == -1 || (child = fork()) == -1) {
-		bk_log(BK_LOG_ERROR, "cannot go to the background: %s",
+		bk_log(BK_LOG_ERROR, "cannot start a background process: %s",
 		    strerror(errno));
 		exit(EX_OSERR);
 	}
@@ -76,7 +76,9 @@ bk_daemon_ready(void)
 	}
 	/* A parent that has gone does not want to know. */
 	if (write(parent, "\n", 1) == -1)
-		bk_log(BK_LOG_DEBUG, "the parent has gone");
+		bk_log(BK_LOG_DEBUG,
+		    "cannot report readiness: the parent process has "
+		    "exited");
 	(void)close(parent);
 	parent = -1;
 }
@@ -103,7 +105,9 @@ bk_daemon_pidfile(const char *path)
 		return (EX_CANTCREAT);
 	}
 	if (flock(fd, LOCK_EX | LOCK_NB) == -1) {
-		bk_log(BK_LOG_ERROR, "%s: locked: another one is running",
+		bk_log(BK_LOG_ERROR,
+		    "%s: the pid file is locked; another instance is "
+		    "running",
 		    path);
 		return (EX_CONFIG);
 	}
@@ -167,7 +171,7 @@ bk_daemon_become(const char *user)
 		return (EX_CONFIG);
 	}
 	if (switch_to(name, uid, gid) == -1) {
-		bk_log(BK_LOG_ERROR, "cannot become %s: %s", user,
+		bk_log(BK_LOG_ERROR, "cannot switch to user %s: %s", user,
 		    strerror(errno));
 		return (EX_NOPERM);
 	}

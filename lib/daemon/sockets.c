@@ -62,8 +62,10 @@ bind_one(struct bk_sockets *s, const char *text)
 	}
 	for (i = 0; i < n && status == 0; i++) {
 		if (s->n == BK_LISTEN_MAX) {
-			bk_log(BK_LOG_ERROR, "%s: more than %d sockets", text,
-			    BK_LISTEN_MAX);
+			bk_log(BK_LOG_ERROR,
+			    "%s: too many listening sockets; the limit "
+			    "is %d",
+			    text, BK_LISTEN_MAX);
 			status = EX_CONFIG;
 		} else
 			status = add(s, fds[i], text);
@@ -123,9 +125,12 @@ bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
 		status = take_all(s, in, false);
 	if (!s->is_bound && asked->n > 0)
 		bk_log(BK_LOG_WARNING,
-		    "--listen is overridden by the sockets handed in");
+		    "ignoring --listen because inetd or systemd passed "
+		    "in sockets");
 	if (status == 0 && s->n == 0) {
-		bk_log(BK_LOG_ERROR, "no socket to serve was handed in");
+		bk_log(BK_LOG_ERROR,
+		    "no inherited socket is for clients; pass one that "
+		    "is not named 'metrics' or 'admin'");
 		status = EX_CONFIG;
 	}
 	if (status != 0)
@@ -146,7 +151,8 @@ bk_sockets_open_web(struct bk_sockets *s, const char *asked,
 		status = bind_one(s, asked);
 	else if (status == 0 && asked != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "--metrics is overridden by the sockets handed in");
+		    "ignoring --metrics because systemd passed in a "
+		    "metrics socket");
 	if (status != 0)
 		bk_sockets_close(s);
 	return (status);

@@ -80,7 +80,8 @@ test_address(const char *text)
 {
 	if (bk_listen_is_address(text))
 		return (0);
-	bk_log(BK_LOG_ERROR, "%s: neither PORT, HOST:PORT nor unix:PATH", text);
+	bk_log(BK_LOG_ERROR,
+	    "%s: invalid address; expected PORT, HOST:PORT or unix:PATH", text);
 	return (EX_CONFIG);
 }
 

@@ -31,24 +31,28 @@ struct bk_daemon_options {
 #define BK_LISTEN_OPT(o, port) \
 	{0, "listen", BK_OPT_LIST, BK_OPT_CONFIG, .value = &(o)->listen, \
 	    .arg = "ADDR", \
-	    .help = "HOST:PORT or unix:PATH (repeatable; " port ")"}
+	    .help = "HOST:PORT or unix:PATH; repeatable (default " port ")"}
 #define BK_DAEMON_OPTS(o) \
 	{0, "metrics", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(o)->metrics, \
-	    .arg = "ADDR", .help = "HTTP for /metrics, /ready, /live"}, \
+	    .arg = "ADDR", \
+	    .help = "serve /metrics, /ready and /live over HTTP"}, \
 	{'u', "user", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(o)->user, \
-	    .arg = "USER[:GROUP]", .help = "run as, once bound"}, \
+	    .arg = "USER[:GROUP]", \
+	    .help = "switch to this user after binding the sockets"}, \
 	{0, "daemon", BK_OPT_FLAG, .value = &(o)->background, \
-	    .help = "go to the background once ready"}, \
+	    .help = "run in the background once ready"}, \
 	{0, "pidfile", BK_OPT_TEXT, BK_OPT_HIDDEN, \
 	    .value = &(o)->pidfile, .arg = "FILE", \
-	    .help = "keep the process id in FILE, locked"}, \
+	    .help = "write the process id to FILE and lock it"}, \
 	{0, "ready-fd", BK_OPT_INT, .value = &(o)->ready_fd, .arg = "FD", \
-	    .help = "newline to FD when ready", .min = 0, .max = INT32_MAX}, \
+	    .help = "write a newline to FD when ready", \
+	    .min = 0, .max = INT32_MAX}, \
 	{0, "ports-file", BK_OPT_TEXT, BK_OPT_HIDDEN, \
 	    .value = &(o)->ports_file, .arg = "FILE", \
 	    .help = "write the bound addresses to FILE"}, \
 	{0, "log-time", BK_OPT_FLAG, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
-	    .value = &(o)->log_time, .help = "date and time in each log line"}, \
+	    .value = &(o)->log_time, \
+	    .help = "start each log line with the date and time"}, \
 	{0, "syslog", BK_OPT_FLAG, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */

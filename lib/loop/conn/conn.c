@@ -143,7 +143,8 @@ frame_guard_due(void *arg)
 	if (kept(c) == 0 || c->paused)
 		return;
 	if (c->frame_guard.mark == c->in.frames)
-		over(c, BK_CONN_STALLED, "no end of a frame");
+		over(c, BK_CONN_STALLED,
+		    "timed out waiting for the rest of a frame");
 	else
 		bk_guard_start(&c->frame_guard, c->in.frames);
 }
@@ -159,7 +160,8 @@ write_guard_due(void *arg)
 	else if (left_to_write(c) == 0)
 		return;
 	else if (c->write_guard.mark == c->written)
-		over(c, BK_CONN_STALLED, "takes no more output");
+		over(c, BK_CONN_STALLED,
+		    "timed out waiting for the peer to read its data");
 	else
 		bk_guard_start(&c->write_guard, c->written);
 }
@@ -355,8 +357,9 @@ at_unfit(struct bk_conn *c)
 static void
 at_eof(struct bk_conn *c)
 {
-	const char *what = kept(c) > 0 ? "closed in the middle of a frame" :
-					 "closed by the peer";
+	const char *what = kept(c) > 0 ?
+	    "the peer closed the connection in the middle of a frame" :
+	    "connection closed by the peer";
 
 	c->eof = true;
 	if (c->state == LINGERING)
@@ -490,7 +493,8 @@ bk_conn_free(struct bk_conn *c)
 static void
 handshake_due(void *arg)
 {
-	over(arg, BK_CONN_STALLED, "no end of the handshake");
+	over(arg, BK_CONN_STALLED,
+	    "timed out waiting for the encryption handshake");
 }
 
 /* Whoever is not in the file of peers any more gets nothing more, either. */
@@ -502,7 +506,8 @@ peers_changed(void *arg)
 	if (bk_secure_is_welcome(c->how, c->secure))
 		return;
 	bk_outq_fini(&c->out);
-	begin_finish(c, BK_CONN_REFUSED, "not in the peers-file any more");
+	begin_finish(c, BK_CONN_REFUSED,
+	    "the peer was removed from the peers file");
 }
 
 void

@@ -76,7 +76,7 @@ file(const struct bk_secure *s)
 {
 	const char *name = bk_trust_file(s->how->trust);
 
-	return (name != NULL ? name : "the peers-file");
+	return (name != NULL ? name : "the peers file");
 }
 
 /* The peer's key is not one we know: say what would make it one. */
@@ -89,17 +89,19 @@ explain_key(struct bk_secure *s)
 	bk_public_key_print(bk_channel_peer(s->channel), key);
 	if (how->accepts)
 		(void)snprintf(s->why, sizeof(s->why),
-		    "not known; to let it in, add to %s: NAME %s", file(s),
-		    key);
+		    "unknown peer key; to accept it, add this line to "
+		    "%s: NAME %s",
+		    file(s), key);
 	else if (bk_trust_way(how->trust, how->name) == BK_WAY_KEY)
 		(void)snprintf(s->why, sizeof(s->why),
-		    "has the key %s, not the one in %s: someone else may be "
-		    "answering",
+		    "the peer's key %s does not match the key in %s; "
+		    "another host may be impersonating the peer",
 		    key, file(s));
 	else
 		(void)snprintf(s->why, sizeof(s->why),
-		    "not known; to trust it, add to %s: %s %s", file(s),
-		    how->name, key);
+		    "unknown peer key; to trust it, add this line to %s: "
+		    "%s %s",
+		    file(s), how->name, key);
 }
 
 static bool
@@ -146,7 +148,8 @@ static void
 explain_plain(struct bk_secure *s)
 {
 	(void)snprintf(s->why, sizeof(s->why),
-	    "speaks plain, which %s does not allow", file(s));
+	    "the peer does not use encryption, and %s does not allow that",
+	    file(s));
 }
 
 /* A frame of the peer that opened the connection. Returns whether the next one
@@ -170,7 +173,8 @@ accept_frame(struct bk_secure *s, struct bk_bytes frame)
 	}
 	s->stage = SHAKES;
 	if (bk_channel_shake(s->channel, message, answer, &len) != BK_OK)
-		return (refuse(s, "sent what is no handshake of this kind"));
+		return (
+		    refuse(s, "the peer sent an invalid encryption handshake"));
 	if (bk_channel_peer(s->channel) != NULL && !is_known(s)) {
 		explain_key(s);
 		return (turn_away(s, frame));
@@ -193,17 +197,20 @@ not_answered(struct bk_secure *s)
 	    bk_trust_way(s->how->trust, s->how->name) == BK_WAY_KEY) {
 		/* One more line would not help. */
 		(void)snprintf(s->why, sizeof(s->why),
-		    "offers no encryption, though %s has a key for it",
+		    "the peer does not offer encryption, although %s "
+		    "lists a key for it",
 		    file(s));
 	} else if (bk_channel_peer(s->channel) == NULL) {
 		(void)snprintf(s->why, sizeof(s->why),
-		    "offers no encryption; to go on without, add to %s: %s "
-		    "plain",
+		    "the peer does not offer encryption; to connect "
+		    "without it, add this line to %s: %s plain",
 		    file(s), s->how->name);
 	} else {
 		bk_public_key_print(bk_trust_self(s->how->trust)->public, key);
 		(void)snprintf(s->why, sizeof(s->why),
-		    "does not let in our key, %s", key);
+		    "the peer rejected this program's key; add it to the "
+		    "peers file there: %s",
+		    key);
 	}
 	return (refuse(s, NULL));
 }
@@ -221,7 +228,8 @@ answer_frame(struct bk_secure *s, struct bk_bytes frame)
 	if (!envelope->answered(frame, &message))
 		return (not_answered(s));
 	if (bk_channel_shake(s->channel, message, next, &len) != BK_OK)
-		return (refuse(s, "sent what is no handshake of this kind"));
+		return (
+		    refuse(s, "the peer sent an invalid encryption handshake"));
 	if (bk_channel_takes(s->channel)) {
 		s->stage = OPEN;
 		return (false);
@@ -265,7 +273,9 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	struct bk_bytes plain;
 
 	if (bk_channel_open(s->channel, payload, len, &plain) != BK_OK)
-		return (refuse(s, "sent what was altered on its way"));
+		return (refuse(s,
+		    "cannot decrypt data from the peer: it was modified "
+		    "in transit"));
 	s->result =
 	    bk_inq_feed(s->in, (uint8_t *)plain.data, plain.len, on_frame, s);
 	return (s->wanted && s->result == BK_INQ_TOOK);
@@ -292,7 +302,9 @@ take_sealed(struct bk_secure *s, int fd)
 	r = fd == -1 ? bk_inq_again(&s->wire, on_batch, s) :
 		       bk_inq_read(&s->wire, fd, on_batch, s);
 	if (r == BK_INQ_UNFIT)
-		(void)refuse(s, "sent what was altered on its way");
+		(void)refuse(s,
+		    "cannot decrypt data from the peer: it was modified "
+		    "in transit");
 	return (r != BK_INQ_TOOK ? r : s->result);
 }
 

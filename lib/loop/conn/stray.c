@@ -24,12 +24,15 @@ bk_stray_tell(const uint8_t head[4], char text[BK_STRAY_TEXT])
 	    head[1] == TLS_MAJOR;
 
 	if (is_tls)
-		(void)snprintf(text, BK_STRAY_TEXT, "speaks TLS");
+		(void)snprintf(text, BK_STRAY_TEXT,
+		    "the peer uses TLS, which is not supported");
 	else if (is_http(head))
-		(void)snprintf(text, BK_STRAY_TEXT, "speaks HTTP");
+		(void)snprintf(text, BK_STRAY_TEXT,
+		    "wrong protocol: the peer uses HTTP");
 	else
 		(void)snprintf(text, BK_STRAY_TEXT,
-		    "announces a frame of %" PRIu32 " bytes",
+		    "the peer announced an oversized frame of %" PRIu32 " "
+		    "bytes",
 		    bk_be32_get(head));
 	return (is_tls);
 }

@@ -42,7 +42,8 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	/* With each connection that ends one more is accepted. */
 	if ((l->told == 0 || now - l->told >= QUIET) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
-		bk_log(BK_LOG_WARNING, "%s: accepting pauses: %s", name,
+		bk_log(BK_LOG_WARNING,
+		    "%s: temporarily unable to accept connections: %s", name,
 		    strerror(error));
 		l->told = now;
 	}

@@ -86,7 +86,7 @@ take_systemd(struct bk_inherited *in, const char *count, const char *names,
 
 	n = (size_t)strtonum(count, 1, BK_LISTEN_MAX, &wrong);
 	if (wrong != NULL) {
-		*why = "LISTEN_FDS makes no sense or names too many sockets";
+		*why = "LISTEN_FDS must be a number from 1 to 16";
 		return (-1);
 	}
 	in->how = BK_START_SYSTEMD;
@@ -95,13 +95,15 @@ take_systemd(struct bk_inherited *in, const char *count, const char *names,
 	for (size_t i = 0; i < n; i++) {
 		in->fds[i] = FIRST_FD + (int)i;
 		if (close_on_exec(in->fds[i]) == -1) {
-			*why = "LISTEN_FDS names descriptors that are not open";
+			*why = "LISTEN_FDS includes a descriptor that is "
+			       "not open";
 			return (-1);
 		}
 		if (is_listening(in->fds[i]))
 			continue;
 		if (n != 1 || !is_accepted(in->fds[i])) {
-			*why = "LISTEN_FDS names what is no listening socket";
+			*why = "LISTEN_FDS includes a descriptor that is "
+			       "not a listening socket";
 			return (-1);
 		}
 		in->how = BK_START_INETD_NOWAIT;

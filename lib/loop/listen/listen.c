@@ -59,9 +59,9 @@ static void
 complain_in_use(const struct binding *b, pid_t owner)
 {
 	if (owner > 0)
-		complain(b, "in use by process %ld", (long)owner);
+		complain(b, "address in use by process %ld", (long)owner);
 	else
-		complain(b, "in use");
+		complain(b, "address in use");
 }
 
 static int
@@ -309,7 +309,9 @@ bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
 	if (strncmp(text, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
 		return (listen_path(&b, text + strlen(UNIX_PREFIX)));
 	if (bk_addr_split(text, host, sizeof(host), &port) == -1) {
-		complain(&b, "neither PORT, HOST:PORT nor unix:PATH");
+		complain(&b,
+		    "invalid address; expected PORT, HOST:PORT or "
+		    "unix:PATH");
 		errno = EINVAL;
 		return (-1);
 	}

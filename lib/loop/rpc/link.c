@@ -140,8 +140,11 @@ not_permitted(struct bk_link *link)
 
 	if (!link->refusal_said)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
-		    is_known ? "does not permit that to our key" :
-			       "serves only peers that it knows");
+		    is_known ?
+			"request denied: this program's key lacks the right "
+			"in the bookie's peers file" :
+			"request denied: the bookie serves only "
+			"authenticated peers");
 	link->refusal_said = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
@@ -198,7 +201,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 		link_failed(link, BK_EPROTO, what);
 		break;
 	case BK_CONN_CLOSED: /* by ourselves: see on_frame() */
-		link_failed(link, BK_EPROTO, "sent what is no answer");
+		link_failed(link, BK_EPROTO, "received an invalid response");
 		break;
 	case BK_CONN_EOF:
 	case BK_CONN_ERROR:

@@ -82,7 +82,8 @@ take_named(struct hubs *h)
 		if (!bk_hub_address_valid(
 			(struct bk_bytes){(const uint8_t *)at, len})) {
 			bk_log(BK_LOG_ERROR,
-			    "hub %.*s: neither tcp://HOST:PORT nor unix:/PATH",
+			    "hub %.*s: invalid address; expected "
+			    "tcp://HOST:PORT or unix:/PATH",
 			    (int)len, at);
 			return (BK_ECONFIG);
 		}
@@ -158,12 +159,12 @@ open_list(struct hubs *h)
 		h->status = BK_EUNREACHABLE;
 	if (h->status == BK_EUNREACHABLE)
 		bk_log(BK_LOG_ERROR,
-		    "cluster %s: no hub is there; start "
-		    "one with 'hub-relay'",
+		    "cluster %s: no hub is running; start one with "
+		    "'hub-relay'",
 		    h->config.cluster);
 	else if (h->status != BK_OK)
-		bk_log(BK_LOG_ERROR, "cluster %s: hubs: %s", h->config.cluster,
-		    bk_status_text(h->status));
+		bk_log(BK_LOG_ERROR, "cluster %s: cannot list the hubs: %s",
+		    h->config.cluster, bk_status_text(h->status));
 	return (h->status);
 }
 
@@ -216,8 +217,9 @@ open_own(struct hubs *h)
 	bk_local_entered(&h->local);
 	if (h->local.is_new)
 		bk_log(BK_LOG_WARNING,
-		    "nothing is configured: a hub and %d small bookies under "
-		    "%s keep the messages, all on this one disk",
+		    "no cluster is configured; using a local hub and %d "
+		    "local bookies, which keep all messages on one disk, "
+		    "under %s",
 		    BK_LOCAL_BOOKIES, h->local.dir);
 	status = add(&h->found, bk_local_hub_address(h->local.dir));
 	if (status != BK_OK || bk_local_is_up(&h->local, BK_LOCAL_HUB))
@@ -315,7 +317,8 @@ bk_hubs_open(const struct bk_hubs_config *config,
 	if (status == BK_OK && !config->look)
 		status = open_hub(h);
 	if (status == BK_ENOMEM || status == BK_ESYS)
-		bk_log(BK_LOG_ERROR, "hub: %s", strerror(errno));
+		bk_log(BK_LOG_ERROR, "cannot create the hub client: %s",
+		    strerror(errno));
 	h->h.addresses = (const char *const *)h->found.texts;
 	h->h.naddresses = h->found.n;
 	if (status == BK_OK)

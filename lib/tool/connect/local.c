@@ -107,7 +107,9 @@ take_lock(struct bk_local *l)
 		if (errno != EWOULDBLOCK && errno != EINTR)
 			return (no_dir(l->dir, strerror(errno)));
 		if (bk_clock_now() > end) {
-			bk_log(BK_LOG_ERROR, "%s: held by another process",
+			bk_log(BK_LOG_ERROR,
+			    "%s: timed out waiting for another process "
+			    "to release this lock",
 			    path);
 			return (BK_EHELD);
 		}

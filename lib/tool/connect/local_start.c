@@ -76,7 +76,9 @@ report(const struct bk_starter *st, int up)
 		bk_log(up == 0 ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s%s %s; see %s/%s.log", st->local->hub ? "" : "bookie ",
 		    bk_local_name(st->births[i].number, name),
-		    st->births[i].status == 0 ? "ended at once" : what,
+		    st->births[i].status == 0 ?
+			"is not running after its start" :
+			what,
 		    st->local->dir, st->local->hub ? "hub" : "bookie");
 	}
 }

@@ -53,7 +53,7 @@ static void
 connected(struct bk_session_in *in, enum bk_status status)
 {
 	if (in->lost)
-		bk_log(BK_LOG_INFO, "metadata store: in touch again");
+		bk_log(BK_LOG_INFO, "metadata store: reconnected");
 	in->lost = false;
 	in->connected.status = status;
 	in->connected.done = true;
@@ -183,7 +183,7 @@ make_tree(struct bk_session_in *in)
 	if (status != BK_OK && status != BK_EEXIST)
 		return (status);
 	if (status == BK_OK && in->config.cluster != NULL)
-		bk_log(BK_LOG_INFO, "cluster %s: made", cluster_text(in));
+		bk_log(BK_LOG_INFO, "cluster %s: created", cluster_text(in));
 	bk_tree_open(&in->s.tree, in->uri.layout, bk_session_step_done, in);
 	return (bk_session_await(in, &in->step));
 }
@@ -208,9 +208,12 @@ open_tree(struct bk_session_in *in)
 		return (status);
 	if (status == BK_ENONODE)
 		return (fail(in, BK_ECONFIG,
-		    "not there; make it with 'bk-ledger cluster init'"));
+		    "not initialized; create it with 'bk-ledger cluster "
+		    "init'"));
 	if (status == BK_ECONFIG)
-		return (fail(in, status, "its LAYOUT is another one"));
+		return (fail(in, status,
+		    "the stored ledger layout (LAYOUT node) does not "
+		    "match the cluster URI"));
 	return (fail(in, status, bk_status_text(status)));
 }
 
@@ -239,7 +242,8 @@ bk_session_open(const struct bk_session_config *config,
 		status = open_tree(in);
 	/* Who named it may have misspelt it: it is not an empty one. */
 	if (status == BK_ENONODE && config->cluster != NULL) {
-		bk_log(BK_LOG_ERROR, "cluster %s: not there", config->cluster);
+		bk_log(BK_LOG_ERROR, "cluster %s: does not exist",
+		    config->cluster);
 		status = BK_ENOLEDGER;
 	}
 	if (status == BK_OK) {
@@ -333,7 +337,7 @@ bk_session_nothing(const char *object)
 {
 	char *dir = bk_local_dir();
 
-	bk_log(BK_LOG_ERROR, "%s: not there: nothing is stored under %s yet",
+	bk_log(BK_LOG_ERROR, "%s: not found: nothing is stored under %s yet",
 	    object, dir != NULL ? dir : "");
 	free(dir);
 	return (bk_status_exit(BK_ENONAME));

@@ -144,8 +144,8 @@ warn_once(const struct bk_session_in *in)
 {
 	if (in->local.is_new)
 		bk_log(BK_LOG_WARNING,
-		    "nothing is configured: %d small bookies under %s keep "
-		    "the copies, all on this one disk",
+		    "no cluster is configured; using %d local bookies, "
+		    "which keep all replicas on one disk, under %s",
 		    BK_LOCAL_BOOKIES, in->local.dir);
 }
 
@@ -176,7 +176,7 @@ watch_bookies(struct bk_session_in *in)
 		return (BK_ENOMEM);
 	status = bk_session_await(in, &in->step);
 	if (status != BK_OK)
-		bk_log(BK_LOG_ERROR, "list of bookies: %s",
+		bk_log(BK_LOG_ERROR, "cannot list the bookies: %s",
 		    bk_status_text(status));
 	return (status);
 }

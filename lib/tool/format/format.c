@@ -63,7 +63,8 @@ parse_encoding(const char **text, enum bk_encoding *encoding)
 			return (0);
 		}
 	(void)snprintf(problem, sizeof(problem),
-	    "unknown encoding '{%.20s'; there are {hex} {b64} {json} {iso}",
+	    "unknown encoding '{%.20s'; expected {hex}, {b64}, {json} or "
+	    "{iso}",
 	    name);
 	return (-1);
 }
@@ -75,13 +76,14 @@ parse_token(const char **text, const char *tokens, struct bk_piece *p)
 	char letter = *(*text)++;
 
 	if (letter == '\0') {
-		(void)snprintf(problem, sizeof(problem), "ends in %%");
+		(void)snprintf(problem, sizeof(problem),
+		    "the format ends in %% without a token letter");
 		return (-1);
 	}
 	if (strchr(tokens, letter) == NULL) {
 		(void)snprintf(problem, sizeof(problem),
-		    "unknown token %%%c; there are %%%% and, each with %%: "
-		    "%s",
+		    "unknown token %%%c; expected %%%% or %% followed by "
+		    "one of the letters %s",
 		    letter, tokens);
 		return (-1);
 	}
@@ -107,8 +109,8 @@ parse(struct bk_format *f, const char *text, const char *tokens)
 			text++;
 		if (byte == '\\' && (byte = bk_escape_parse(&text)) == -1) {
 			(void)snprintf(problem, sizeof(problem),
-			    "unknown escape; there are \\n \\t \\r \\0 \\\\ "
-			    "\\xNN");
+			    "unknown escape; expected \\n"
+			    ", \\t, \\r, \\0, \\\\ or \\xNN");
 			return (-1);
 		}
 		if (bk_buf_put_u8(&f->literals, (uint8_t)byte) == -1)

@@ -26,14 +26,15 @@ bk_format_scans(const struct bk_format *f, const char **why)
 	for (const struct bk_piece *p = f->pieces; p < end; p++) {
 		if (p->letter == '\0')
 			continue;
-		*why = "only {hex} and {b64} can be read";
+		*why = "an input format supports only the encodings {hex} "
+		       "and {b64}";
 		if (p->encoding == BK_JSON || p->encoding == BK_ISO)
 			return (false);
-		*why = "each token may stand there once";
+		*why = "an input format may contain each token only once";
 		for (const struct bk_piece *q = f->pieces; q < p; q++)
 			if (q->letter == p->letter)
 				return (false);
-		*why = "something must stand between two tokens";
+		*why = "an input format needs a separator between tokens";
 		if (p > f->pieces && p->len == 0)
 			return (false);
 	}
@@ -93,12 +94,18 @@ take_token(const struct bk_format *f, const struct bk_piece *p,
 	ssize_t end = find_end(*line, behind);
 
 	if (end == -1)
-		return (mismatch("not what the format says behind", p));
+		return (mismatch(
+		    "input does not match the format: missing separator "
+		    "after",
+		    p));
 	*value = (struct bk_bytes){line->data, (size_t)end};
 	line->data += value->len + behind.len;
 	line->len -= value->len + behind.len;
 	if (decode(p->encoding, scratch, value) == -1)
-		return (mismatch("not in the encoding of", p));
+		return (
+		    mismatch("input does not match the format: invalid hex or "
+			     "base64 value for",
+			p));
 	return (0);
 }
 
@@ -117,7 +124,8 @@ bk_format_scan(const struct bk_format *f, struct bk_bytes line,
 	if (line.len < begin.len ||
 	    (begin.len > 0 && memcmp(line.data, begin.data, begin.len) != 0)) {
 		(void)snprintf(problem, sizeof(problem),
-		    "does not begin as the format does");
+		    "input does not match the format: missing the text "
+		    "at the start");
 		return (-1);
 	}
 	line.data += begin.len;
@@ -130,6 +138,6 @@ bk_format_scan(const struct bk_format *f, struct bk_bytes line,
 	if (line.len == 0)
 		return (0);
 	(void)snprintf(problem, sizeof(problem),
-	    "goes on behind the end of the format");
+	    "input does not match the format: unexpected text at the end");
 	return (-1);
 }

@@ -18,8 +18,9 @@ take_delimiter(const struct bk_framing_opts *given, struct bk_framing_spec *f)
 	f->delim[0] = given->null ? '\0' : '\n';
 	if (given->delim != NULL &&
 	    bk_delim_parse(given->delim, f->delim, &f->delim_len) == -1)
-		bk_usage("option --delimiter: '%s' is not 1 to %d bytes, "
-			 "with \\n \\t \\r \\0 \\\\ \\xNN",
+		bk_usage("option --delimiter: '%s' is invalid; expected 1 to "
+			 "%d bytes, with the escapes \\n"
+			 " \\t \\r \\0 \\\\ \\xNN",
 		    given->delim, BK_DELIM_MAX);
 }
 
@@ -49,7 +50,8 @@ bk_framing_take(const struct bk_framing_opts *given, size_t max,
 	    given->whole + (given->raw != NULL);
 
 	if (ways > 1)
-		bk_usage("only one of -0, -d, -r, -w and --raw");
+		bk_usage("options -0, -d, -r, -w and --raw are mutually "
+			 "exclusive");
 	memset(f, 0, sizeof(*f));
 	f->max = max;
 	f->split = given->split;

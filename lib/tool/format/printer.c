@@ -15,7 +15,8 @@ bk_printer_take(const struct bk_printer_opts *given, const char *tokens,
 	if (f->null + (f->delim != NULL) + f->framed + (f->raw != NULL) +
 		given->json + (given->format != NULL) >
 	    1)
-		bk_usage("only one of -0, -d, -r, --raw, -J and -o");
+		bk_usage("options -0, -d, -r, --raw, -J and -o are mutually "
+			 "exclusive");
 	bk_framing_take(f, SIZE_MAX, &p->framing);
 	p->json = given->json;
 	if (given->format == NULL)

@@ -2,6 +2,7 @@
 #include "tool/format/rows.h"
 
 #include "base/buf.h"
+#include "base/log.h"
 #include "tool/format/format.h"
 
 #include <inttypes.h>
@@ -35,7 +36,7 @@ struct bk_rows {
 static void
 no_memory(void)
 {
-	(void)fputs("bk-ledger: out of memory\n", stderr);
+	bk_log(BK_LOG_ERROR, "out of memory");
 	exit(EX_OSERR);
 }
 

@@ -29,15 +29,15 @@ struct bk_rows_style {
 	const char *format;
 };
 
+/* clang-format off */
 #define BK_ROWS_OPTS(style) \
 	{'J', "json", BK_OPT_FLAG, .value = &(style).json, \
-	    .help = "one JSON object a line"}, \
-	    {'o', "format", BK_OPT_TEXT, .value = &(style).format, \
-		.arg = "FORMAT", .help = "what to print of each"}, \
-	{ \
-		0, "human", BK_OPT_FLAG, .value = &(style).human, \
-					 .help = "sizes as 71G" \
-	}
+	    .help = "print one JSON object per line"}, \
+	{'o', "format", BK_OPT_TEXT, .value = &(style).format, \
+	    .arg = "FORMAT", .help = "print each row in this format"}, \
+	{0, "human", BK_OPT_FLAG, .value = &(style).human, \
+	    .help = "print sizes with units, such as 71G"}
+/* clang-format on */
 
 /* Whether people look: rows become a table on a terminal. */
 bool bk_rows_is_table(const struct bk_rows_style *style);

@@ -11,7 +11,7 @@
 /* clang-format off */
 #define BK_PASSWORD_OPT(path) \
 	{0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(path), \
-	    .arg = "FILE", .help = "the ledger's password is in FILE", \
+	    .arg = "FILE", .help = "read the ledger password from FILE", \
 	    .env = "BK_PASSWORD_FILE"}
 /* clang-format on */
 

@@ -22,8 +22,8 @@ check_mode(const char *path, int fd)
 	if (mode == 0)
 		return;
 	bk_log(BK_LOG_ERROR,
-	    "key file %s: mode %04o: others can read it, so it is not used; "
-	    "chmod 600",
+	    "key file %s: mode %04o gives other users access; run chmod "
+	    "600 on it",
 	    path, mode);
 	exit(EX_NOPERM);
 }
@@ -53,7 +53,8 @@ bk_seal_file_take(const char *path)
 	if (path == NULL)
 		return (NULL);
 	if (sodium_init() == -1) {
-		bk_log(BK_LOG_ERROR, "no random numbers");
+		bk_log(BK_LOG_ERROR,
+		    "cannot initialize the libsodium cryptography library");
 		exit(EX_OSERR);
 	}
 	read_file(path, &file);
@@ -74,11 +75,12 @@ bk_unseal_text(const struct bk_seal *seal, enum bk_status status)
 	static char why[80];
 
 	if (status == BK_EBADVERSION)
-		return ("sealed in a way that this version does not know");
+		return ("the data is encrypted in a format that this version "
+			"does not support");
 	if (status != BK_ENOKEY || seal == NULL)
 		return (bk_status_text(status));
 	(void)snprintf(why, sizeof(why),
-	    "sealed with key %08" PRIx32 ", which is not in the key file",
+	    "encrypted with key %08" PRIx32 ", which is not in the key file",
 	    seal->wanted);
 	return (why);
 }

@@ -33,26 +33,29 @@ extern struct bk_common bk_common;
 	    .env = "BK_CONFIG"}, \
 	{0, "cluster", BK_OPT_TEXT, BK_OPT_CONFIG, \
 	    .value = &bk_common.cluster, .arg = "URI", \
-	    .help = "zk://HOST,.../ROOT or local:DIR", .env = "BK_CLUSTER"}, \
+	    .help = "metadata store: zk://HOST,.../ROOT or local:DIR", \
+	    .env = "BK_CLUSTER"}, \
 	{0, "auth-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.auth_file, .arg = "FILE", \
-	    .help = "ZooKeeper digest USER:PASSWORD in FILE"}, \
+	    .help = "read the ZooKeeper USER:PASSWORD from FILE"}, \
 	{0, "key-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.key_file, .arg = "FILE", \
-	    .help = "our own key, made by --keygen"}, \
+	    .help = "read this program's key (see --keygen) from FILE"}, \
 	{0, "peers-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.peers_file, .arg = "FILE", \
-	    .help = "known peers: their keys and rights"}, \
+	    .help = "read the keys and rights of peers from FILE"}, \
 	{'q', "quiet", BK_OPT_FLAG, .value = &bk_common.quiet, \
-	    .help = "errors only"}, \
+	    .help = "log errors only"}, \
 	{'v', "verbose", BK_OPT_COUNT, .value = &bk_common.verbose, \
-	    .help = "say more; -vv for all"}, \
+	    .help = "log more detail; -vv adds debug messages"}, \
 	{'h', "help", BK_OPT_FLAG, BK_OPT_HIDDEN, .value = &bk_common.help, \
-	    .help = "this text"}, \
+	    .help = "print this help"}, \
 	{'V', "version", BK_OPT_FLAG, BK_OPT_HIDDEN, \
-	    .value = &bk_common.version, .help = "version and formats"}, \
+	    .value = &bk_common.version, \
+	    .help = "print the version and the supported formats"}, \
 	{0, "complete", BK_OPT_FLAG, BK_OPT_HIDDEN, \
-	    .value = &bk_common.complete, .help = "words for completion"}
+	    .value = &bk_common.complete, \
+	    .help = "print candidates for shell completion"}
 /* clang-format on */
 
 #endif

@@ -45,16 +45,17 @@ include(const struct source *s, const char *file, const char *where)
 	int dir = 0;
 
 	if (file == NULL || *file == '\0')
-		return (refuse(s, "%s: include needs a file", where));
+		return (refuse(s, "%s: include needs a file name", where));
 	if (s->depth >= BK_CONFIG_DEPTH)
-		return (refuse(s, "%s: more than %d files include each other",
-		    where, BK_CONFIG_DEPTH));
+		return (
+		    refuse(s, "%s: includes are nested more than %d files deep",
+			where, BK_CONFIG_DEPTH));
 	file = bk_opt_expand_home(file);
 	if (*file != '/' && slash != NULL)
 		dir = (int)(slash - s->name) + 1;
 	if ((size_t)snprintf(path, sizeof(path), "%.*s%s", dir, s->name,
 		file) >= sizeof(path))
-		return (refuse(s, "%s: include: name too long", where));
+		return (refuse(s, "%s: include: file name too long", where));
 	inner.name = path;
 	inner.depth++;
 	if (read_file(&inner) == -1) {
@@ -99,7 +100,7 @@ take_line(const struct source *s, char *text, const char *literal,
 {
 	char where[PATH_MAX + 16], *value;
 	struct bk_config_line line = {.literal = literal, .where = where};
-	const char *why = "is refused";
+	const char *why = "invalid setting";
 
 	(void)snprintf(where, sizeof(where), "%s:%u", s->name, number);
 	if (*text == '[')

@@ -20,7 +20,9 @@ bk_confirm(bool yes, const char *fmt, ...)
 	(void)vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
 	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-		bk_usage("%s: no terminal to ask, give -y", what);
+		bk_usage("%s: cannot ask for confirmation without a terminal; "
+			 "use -y to confirm",
+		    what);
 	(void)fprintf(stderr, "%s? [y/N] ", what);
 	if (fgets(answer, sizeof(answer), stdin) == NULL ||
 	    (answer[0] != 'y' && answer[0] != 'Y'))

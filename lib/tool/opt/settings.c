@@ -108,7 +108,7 @@ const struct bk_setting bk_settings[] = {
 
 _Static_assert(sizeof(bk_settings) / sizeof(*bk_settings) <=
 	BK_SETTINGS_MAX + 1,
-    "an option that is no setting of a machine needs no config file");
+    "too many settings; keep per-run options out of the config file");
 
 const struct bk_setting *
 bk_setting_find(const char *name)

@@ -23,7 +23,7 @@ bk_complain(struct bk_complaint *k, int64_t now, enum bk_severity severity,
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	if (k->unsaid > 0)
-		bk_log(severity, "%s; %" PRIu64 " more since the last line",
+		bk_log(severity, "%s (%" PRIu64 " similar messages suppressed)",
 		    text, k->unsaid);
 	else
 		bk_log(severity, "%s", text);

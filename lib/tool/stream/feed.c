@@ -204,7 +204,8 @@ on_signal(struct bk_feed *f, int signo)
 	if (signo == SIGPIPE || signo == SIGXFSZ) {
 		again = false;
 	} else {
-		bk_log(BK_LOG_INFO, "%s: asked to end", f->spec->target);
+		bk_log(BK_LOG_INFO, "%s: received a signal; stopping",
+		    f->spec->target);
 		f->asked_to_end = true;
 	}
 	if (f->signo == 0 || f->signo == SIGTERM)

@@ -26,11 +26,12 @@ bk_feed_take(const struct bk_feed_opts *given, size_t max, const char *tokens,
 	spec->tee = given->tee;
 	spec->unacked = given->unacked;
 	if (spec->tee && given->format != NULL)
-		bk_usage("only one of -o and -T");
+		bk_usage("options -o and -T are mutually exclusive");
 	if (in->message != NULL && in->nfiles > 0)
-		bk_usage("-m and FILE: only one of them");
+		bk_usage("option -m cannot be used with a FILE operand");
 	if (spec->unacked != NULL && given->framing.whole && in->nfiles > 1)
-		bk_usage("--unacked takes no more than one FILE with -w");
+		bk_usage("options --unacked and -w together allow at most one "
+			 "FILE");
 	if (given->format != NULL)
 		take_format(given->format, tokens, spec);
 }

@@ -67,8 +67,8 @@ check_close(struct bk_feed *f)
 		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
 		    bk_status_text(f->failed));
 	} else
-		bk_log(BK_LOG_WARNING, "%s: not closed: %s", f->spec->target,
-		    bk_status_text(f->closed));
+		bk_log(BK_LOG_WARNING, "%s: could not be closed: %s",
+		    f->spec->target, bk_status_text(f->closed));
 }
 
 static int

@@ -332,10 +332,13 @@ refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 	const char *place = bk_input_place(in, in->source, number);
 
 	if (status == BK_ETOOBIG)
-		bk_log(BK_LOG_ERROR, "%s: over the limit of %zu bytes", place,
-		    in->spec->framing.max);
+		bk_log(BK_LOG_ERROR, "%s: exceeds the size limit of %zu bytes",
+		    place, in->spec->framing.max);
 	else
-		bk_log(BK_LOG_ERROR, "%s: the input ends within it", place);
+		bk_log(BK_LOG_ERROR,
+		    "%s: truncated: the input ends in the middle of the "
+		    "frame",
+		    place);
 	return (bad(in, EX_DATAERR));
 }
 
@@ -583,8 +586,8 @@ try_hand_over(const struct bk_input *in)
 		return (false);
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s: the unread input is not in the --unacked file; start a "
-	    "successor to read it",
+	    "%s: the unread input is not in the --unacked file; start "
+	    "another writer to read it",
 	    name);
 	return (true);
 }

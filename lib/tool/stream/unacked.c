@@ -51,7 +51,8 @@ is_input(const char *path, const struct bk_input_spec *input)
 
 	if (stat(path, &st) == -1 || !bk_input_reads(input, &st))
 		return (false);
-	bk_log(BK_LOG_ERROR, "%s: is read, and cannot take the rest", path);
+	bk_log(BK_LOG_ERROR,
+	    "%s: the --unacked file must not also be an input file", path);
 	return (true);
 }
 

@@ -194,12 +194,17 @@ test_files(void)
 		unsigned line;
 		const char *why;
 	} bad[] = {
-	    {"", 0, "no key in it"},
-	    {"# nothing\n\n", 0, "no key in it"},
-	    {OLD "\nkey\n", 2, "this is no key of 'bk-ledger keygen'"},
-	    {"bk-seal-1 00\n", 1, "a key has 64 hexadecimal digits"},
-	    {"\n" OLD "00\n", 2, "a key has 64 hexadecimal digits"},
-	    {"bk-seal-1 xy\n", 1, "a key has 64 hexadecimal digits"},
+	    {"", 0,
+		"the file contains no key; create one with 'bk-ledger keygen'"},
+	    {"# nothing\n\n", 0,
+		"the file contains no key; create one with 'bk-ledger keygen'"},
+	    {OLD "\nkey\n", 2,
+		"invalid key line; create a key with 'bk-ledger keygen'"},
+	    {"bk-seal-1 00\n", 1,
+		"invalid key: expected 64 hexadecimal digits"},
+	    {"\n" OLD "00\n", 2, "invalid key: expected 64 hexadecimal digits"},
+	    {"bk-seal-1 xy\n", 1,
+		"invalid key: expected 64 hexadecimal digits"},
 	};
 	struct bk_seal s;
 	const char *why;

@@ -85,13 +85,19 @@ bad_starts(struct bk_loop *loop)
 		const char *what;
 	} bad[] = {
 	    {"\0\x0f\xff\xfd", 4, BK_CONN_OVERSIZE,
-		"announces a frame of 1048573 bytes"},
+		"the peer announced an oversized frame of 1048573 "
+		"bytes"},
 	    {"\xff\xff\xff\xff", 4, BK_CONN_OVERSIZE,
-		"announces a frame of 4294967295 bytes"},
-	    {"GET / HTTP/1.1\r\n", 16, BK_CONN_OVERSIZE, "speaks HTTP"},
-	    {"HTTP/1.1 400 \r\n", 15, BK_CONN_OVERSIZE, "speaks HTTP"},
-	    {"\x16\x03\x01\x02\x00\x01", 6, BK_CONN_TLS, "speaks TLS"},
-	    {"\x15\x03\x03\x00\x02\x02\x28", 7, BK_CONN_TLS, "speaks TLS"},
+		"the peer announced an oversized frame of 4294967295 "
+		"bytes"},
+	    {"GET / HTTP/1.1\r\n", 16, BK_CONN_OVERSIZE,
+		"wrong protocol: the peer uses HTTP"},
+	    {"HTTP/1.1 400 \r\n", 15, BK_CONN_OVERSIZE,
+		"wrong protocol: the peer uses HTTP"},
+	    {"\x16\x03\x01\x02\x00\x01", 6, BK_CONN_TLS,
+		"the peer uses TLS, which is not supported"},
+	    {"\x15\x03\x03\x00\x02\x02\x28", 7, BK_CONN_TLS,
+		"the peer uses TLS, which is not supported"},
 	};
 	struct side s;
 

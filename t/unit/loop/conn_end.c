@@ -84,7 +84,7 @@ half_closing(struct bk_loop *loop)
 	ok(same(&got, &frames), "answers reach a peer that closed one half");
 	run_until(&s, s.ended);
 	is_int(s.why, BK_CONN_EOF, "which is an end of input");
-	is_str(s.what, "closed by the peer", "said in words");
+	is_str(s.what, "connection closed by the peer", "said in words");
 	side_fini(&s);
 	bk_buf_fini(&got);
 	bk_buf_fini(&frames);
@@ -130,7 +130,9 @@ peer_leaves(struct bk_loop *loop)
 	s.peer = -1;
 	run_until(&s, s.ended);
 	is_int(s.why, BK_CONN_EOF, "an end within a frame");
-	is_str(s.what, "closed in the middle of a frame", "is named");
+	is_str(s.what,
+	    "the peer closed the connection in the middle of a frame",
+	    "is named");
 	side_fini(&s);
 
 	/* The write fails while input is still there. */

@@ -102,7 +102,7 @@ binds_tcp(void)
 		is_int(bind_text(again), -1, "a port in use is refused");
 		is_int(errno, EADDRINUSE, "with its errno");
 		(void)snprintf(again, sizeof(again),
-		    "%s: in use by process %ld", name, (long)getpid());
+		    "%s: address in use by process %ld", name, (long)getpid());
 		is_str(why, again, "and its owner's pid");
 		colon = strrchr(name, ':');
 		is_int(bind_text(colon), -1, "also for all addresses");
@@ -149,8 +149,8 @@ binds_unix(void)
 	    "its name is its path");
 	fd = fds[0];
 	is_int(bind_text(text), -1, "but not twice");
-	(void)snprintf(want, sizeof(want), "%s: in use by process %ld", text,
-	    (long)getpid());
+	(void)snprintf(want, sizeof(want), "%s: address in use by process %ld",
+	    text, (long)getpid());
 	is_str(why, want, "the owner is named");
 	(void)close(fd);
 	is_int(bind_text(text), 0, "what a dead process left is replaced");

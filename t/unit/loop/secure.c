@@ -294,7 +294,8 @@ names(void)
 	(void)fprintf(f, "x %064d\n", 0);
 	(void)fclose(f);
 	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
-		strstr(why, "names:1: takes NAME and a public key") != NULL,
+		strstr(why,
+		    "names:1: expected NAME followed by a public key") != NULL,
 	    "a key that is too long is told as no key: %s", why);
 	if ((f = fopen(path("names"), "w")) == NULL)
 		abort();
@@ -327,11 +328,12 @@ refused(const char *key, const char *peers, const char *other_key,
 static void
 strangers(void)
 {
-	refused("a", "knows-b", "b", "knows-b", "does not let in our key",
+	refused("a", "knows-b", "b", "knows-b", "rejected this program's key",
 	    "who is not known is not let in");
-	refused("a", "knows-b", "a", "knows-a", "someone else",
+	refused("a", "knows-b", "a", "knows-a", "may be impersonating",
 	    "who has another key than ours of him is not believed");
-	refused("a", "knows-none", "b", "knows-a", "to trust it, add to ",
+	refused("a", "knows-none", "b", "knows-a",
+	    "to trust it, add this line to ",
 	    "who is called and not known is refused with the line to add");
 }
 
@@ -396,7 +398,7 @@ plain_caller(const char *peers, size_t len, bool may)
 		    "plain is served where the file says so");
 	else
 		ok(b.frames == 0 && b.why == BK_CONN_REFUSED &&
-			strstr(b.what, "speaks plain") != NULL,
+			strstr(b.what, "does not use encryption") != NULL,
 		    "and nowhere else: %s", b.what);
 	end_fini(&a);
 	end_fini(&b);

@@ -88,7 +88,7 @@ test_files(void)
 	write_file(dir, "deep", "include wrong\n");
 	write_file(dir, "wrong", "ok 1\nbad 2\n");
 	reads(dir, "a", "x=1@a:1;z=3@b:1;y=2@a:3;");
-	reads(dir, "loop", "!more than 8 files include each other");
+	reads(dir, "loop", "!includes are nested more than 8 files deep");
 	reads(dir, "lost", "!nowhere: No such file");
 	reads(dir, "deep", "!/wrong:2: bad: no good");
 	reads(dir, ".", "!: Is a directory");
@@ -114,7 +114,7 @@ main(void)
 	GIVES("x 1\n\nbad 2\n", "!c:3: bad: no good");
 	GIVES("x 1\nb\0d 2\n",
 	    "!c:2: not text: found a NUL byte; save the file as UTF-8");
-	GIVES("include\n", "!c:1: include needs a file");
+	GIVES("include\n", "!c:1: include needs a file name");
 	memset(wide, 'x', sizeof(wide));
 	gives(wide, sizeof(wide),
 	    "!c:1: the line is too long; check that this is the right file");
