@@ -1,6 +1,7 @@
 /* start.c - lists the ledgers of a source and finds the first entry to read. */
 #include "bk-read/read.h"
 
+#include "base/array.h"
 #include "base/log.h"
 
 #include <stdlib.h>
@@ -9,15 +10,8 @@
 static int
 add_place(struct places *p, const struct place *place)
 {
-	struct place *grown;
-
-	if (p->n == p->cap) {
-		p->cap = p->cap == 0 ? 16 : p->cap * 2;
-		grown = reallocarray(p->items, p->cap, sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		p->items = grown;
-	}
+	if (BK_ARRAY_GROW(p->items, p->n) != 0)
+		return (-1);
 	p->items[p->n++] = *place;
 	return (0);
 }

@@ -128,7 +128,7 @@ checkpoint_finish(struct checkpoint *c)
 			prune(c, output_written(r->out));
 			break;
 		}
-		reading_pause(r, pause);
+		bk_await_sleep(r->s->loop, pause);
 		pause = MIN(pause * 2, POLL_MAX);
 	}
 	return (checkpoint_save(c));

@@ -25,7 +25,6 @@ reading_probe(struct reading *r, int64_t entry)
 	enum bk_status status;
 
 	do {
-		r->waiting = true;
 		bk_reader_read(r->reader, entry, entry, &options, discard_entry,
 		    reading_done, r);
 		status = reading_wait(r);
@@ -129,7 +128,6 @@ read_run(struct reading *r, int64_t last)
 		r->next = last + 1;
 		return (BK_OK);
 	}
-	r->waiting = true;
 	bk_reader_read(r->reader, r->next, last, &options, got_entry,
 	    reading_done, r);
 	return (reading_wait_or_stop(r));
@@ -220,7 +218,7 @@ read_ledger(struct reading *r, int64_t limit)
 		report_restored_end(r);
 	while (status == BK_OK && r->o->follow && !r->stop &&
 	    !is_finished(r, limit)) {
-		r->waiting = r->caught_up = true;
+		r->caught_up = true;
 		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
 		    r);
 		status = reading_wait_or_stop(r);

@@ -114,7 +114,6 @@ main(int argc, char **argv)
 	/* With -c 0, the only work is to save the position that -n selects. */
 	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
 	code = read_sources(&r);
-	r.over = true;
 	bk_session_close(r.s);
 	return (code);
 }

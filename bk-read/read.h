@@ -11,6 +11,7 @@
 #define READ_READ_H
 
 #include "client/name/name.h"
+#include "tool/connect/await.h"
 #include "tool/connect/session.h"
 #include "tool/format/printer.h"
 #include "tool/report/progress.h"
@@ -101,18 +102,16 @@ struct reading {
 	int64_t nread, nbytes;    /* Entries and payload bytes output. */
 	int64_t ntotal;           /* Expected entry count, or 0 if unknown. */
 	struct checkpoint *checkpoint; /* NULL if no cursor is saved. */
-	struct cursor at;   /* The position after the queued output. */
-	bool caught_up;     /* All available entries are queued. */
-	bool complete;      /* The last source has been read. */
-	bool following;     /* -f or -F is set and a ledger was opened. */
-	int64_t away_since; /* When the bookies stopped responding, or 0. */
-	bool revived;       /* Local bookies have been restarted once. */
-	bool retried;       /* The last request timed out and was retried. */
-	bool gap;           /* Entries were missing, so exit with status 1. */
-	bool stop;          /* --count was reached, or the output failed. */
-	bool waiting;
-	bool over;
-	enum bk_status status;
+	struct cursor at;     /* The position after the queued output. */
+	bool caught_up;       /* All available entries are queued. */
+	bool complete;        /* The last source has been read. */
+	bool following;       /* -f or -F is set and a ledger was opened. */
+	int64_t away_since;   /* When the bookies stopped responding, or 0. */
+	bool revived;         /* Local bookies have been restarted once. */
+	bool retried;         /* The last request timed out and was retried. */
+	bool gap;             /* Entries were missing, so exit with status 1. */
+	bool stop;            /* --count was reached, or the output failed. */
+	struct bk_await wait; /* The pending request. */
 };
 
 /* walk.c: reads one source to its end and returns an exit status. */
@@ -122,7 +121,6 @@ enum bk_status reading_wait(struct reading *r);
 /* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
 enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
-void reading_pause(struct reading *r, int64_t ns);
 /* Ends the reading of all sources. */
 void reading_stop(struct reading *r);
 /* Opens a ledger as r->reader, retrying as reading_retry() allows. */
@@ -157,7 +155,7 @@ void report_restored_end(struct reading *r);
 /* start.c: the current ledgers of a source, and where reading starts. */
 struct places {
 	struct place *items; /* The caller frees this, even after an error. */
-	size_t n, cap;
+	size_t n;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
 struct begin {

@@ -197,7 +197,7 @@ verify_entries(struct reading *r, int64_t first, int64_t last)
 		for (; v.asked <= last && v.asked < v.judged + WINDOW;
 		     v.asked++)
 			ask(&v, v.asked);
-		r->waiting = v.missing[v.judged % WINDOW] > 0;
+		r->wait.done = v.missing[v.judged % WINDOW] == 0;
 		(void)reading_wait(r);
 		judge(&v, v.judged);
 	}

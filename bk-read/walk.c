@@ -31,11 +31,7 @@ reading_done(void *arg, enum bk_status status)
 {
 	struct reading *r = arg;
 
-	if (r->over)
-		return;
-	r->status = status;
-	r->waiting = false;
-	bk_loop_stop(r->s->loop);
+	bk_await_done(&r->wait, status);
 }
 
 void
@@ -52,33 +48,18 @@ reading_stop(struct reading *r)
 enum bk_status
 reading_wait(struct reading *r)
 {
-	bool never = false;
-
-	while (r->waiting)
-		(void)bk_loop_run_until(r->s->loop, &never, BK_FOREVER);
-	return (r->status);
+	while (!bk_loop_run_until(r->s->loop, &r->wait.done, BK_FOREVER))
+		continue;
+	return (bk_await(&r->wait, r->s->loop));
 }
 
 /* The request may remain pending; freeing its reader cancels it. */
 enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
-	bool never = false;
-
-	while (r->waiting && !r->stop)
-		(void)bk_loop_run_until(r->s->loop, &never, BK_FOREVER);
-	if (!r->waiting)
-		return (r->status);
-	r->waiting = false;
-	return (BK_ECANCELED);
-}
-
-void
-reading_pause(struct reading *r, int64_t ns)
-{
-	bool never = false;
-
-	(void)bk_loop_run_until(r->s->loop, &never, bk_clock_now() + ns);
+	if (r->stop && !r->wait.done)
+		return (BK_ECANCELED);
+	return (bk_await(&r->wait, r->s->loop));
 }
 
 /* Opening ledgers. */
@@ -106,7 +87,6 @@ revive(struct reading *r)
 	if (r->revived || !r->s->demand)
 		return (false);
 	r->revived = true;
-	r->waiting = true;
 	bk_session_revive(r->s, reading_done, r);
 	return (reading_wait(r) == BK_OK);
 }
@@ -131,7 +111,7 @@ outlast(struct reading *r)
 	}
 	if (now - r->away_since >= OUTLAST)
 		return (false);
-	reading_pause(r, LOOK_EVERY);
+	bk_await_sleep(r->s->loop, LOOK_EVERY);
 	return (true);
 }
 
@@ -156,7 +136,6 @@ reading_open(struct reading *r, int64_t ledger_id)
 
 	r->ledger_id = ledger_id;
 	do {
-		r->waiting = true;
 		bk_reader_open(&r->s->client, ledger_id,
 		    r->o->has_password ? &r->o->password : NULL, opened, r);
 		status = reading_wait(r);
@@ -205,7 +184,6 @@ reading_place(struct reading *r, uint64_t position, struct place *place)
 	struct placing g = {.r = r};
 	enum bk_status status;
 
-	r->waiting = true;
 	bk_name_reader_at(r->chain, position, got_place, &g);
 	status = reading_wait(r);
 	*place = g.place;
@@ -218,7 +196,6 @@ open_source(struct reading *r)
 	enum bk_status status;
 
 	if (r->name != NULL) {
-		r->waiting = true;
 		bk_name_reader_open(&r->s->client, r->name, got_chain, r);
 		return (reading_wait(r));
 	}
@@ -243,7 +220,7 @@ await_source(struct reading *r, int64_t timeout)
 
 	while (is_missing(status = open_source(r)) && !r->stop &&
 	    bk_clock_now() < deadline)
-		reading_pause(r, LOOK_EVERY);
+		bk_await_sleep(r->s->loop, LOOK_EVERY);
 	return (status);
 }
 
@@ -304,7 +281,6 @@ next_place(struct reading *r, uint64_t position, struct place *place)
 			position = 0;
 			status = reopen_name(r);
 		} else {
-			r->waiting = true;
 			bk_name_reader_wait(r->chain, reading_done, r);
 			status = reading_wait_or_stop(r);
 		}
@@ -410,7 +386,6 @@ recover_last(struct reading *r, const struct places *p)
 	if (!r->o->recover || p->n == 0)
 		return (BK_OK);
 	do {
-		r->waiting = true;
 		if (bk_recover(&r->s->client, p->items[p->n - 1].ledger_id,
 			r->o->has_password ? &r->o->password : NULL, recovered,
 			r) == NULL)

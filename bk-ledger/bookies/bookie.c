@@ -10,8 +10,8 @@
 #include "bk-ledger/bookies/retire.h"
 #include "bk-ledger/bookies/scrub.h"
 #include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
 #include "bk-ledger/core/order.h"
 
 #include "base/log.h"
@@ -36,16 +36,16 @@ print_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	if (status == BK_OK)
 		(void)fwrite(r->data.data, 1, r->data.len, stdout);
-	call_done(arg, status);
+	bk_await_done(arg, status);
 }
 
 static int
 show_cookie(struct bk_session *s, const char *id)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
 	bk_cookie_read(&s->tree, id, print_cookie, &w);
-	if (call_result(&w) != BK_OK)
+	if (bk_await(&w, s->loop) != BK_OK)
 		return (bk_session_fail(w.status, "bookie %s: cookie", id));
 	return (EX_OK);
 }
@@ -53,7 +53,7 @@ show_cookie(struct bk_session *s, const char *id)
 static int
 delete_cookie(struct bk_session *s, const char *id)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
 	if (bk_registry_find(s->registry, id) != NULL) {
 		bk_log(BK_LOG_ERROR,
@@ -68,8 +68,8 @@ delete_cookie(struct bk_session *s, const char *id)
 	    id);
 	if (opt.dry_run)
 		return (show_cookie(s, id));
-	bk_cookie_remove(&s->tree, id, call_replied, &w);
-	if (call_result(&w) != BK_OK)
+	bk_cookie_remove(&s->tree, id, bk_await_reply, &w);
+	if (bk_await(&w, s->loop) != BK_OK)
 		return (bk_session_fail(w.status, "bookie %s: cookie", id));
 	return (EX_OK);
 }
@@ -81,12 +81,12 @@ delete_cookie(struct bk_session *s, const char *id)
 static bool
 is_known(struct bk_session *s, const char *id)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
 	if (bk_registry_find(s->registry, id) != NULL)
 		return (true);
-	bk_cookie_read(&s->tree, id, call_replied, &w);
-	return (call_result(&w) != BK_ENONODE);
+	bk_cookie_read(&s->tree, id, bk_await_reply, &w);
+	return (bk_await(&w, s->loop) != BK_ENONODE);
 }
 
 /*

@@ -7,8 +7,9 @@
  * cron(8) job. Options show the status of compaction, limit its rate or pause
  * it.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/name_list.h"
 #include "bk-ledger/core/order.h"
 #include "bk-ledger/core/words.h"
 #include "bk-ledger/logs/truncate.h"

@@ -12,11 +12,11 @@
  * A run that finds the rename record resumes an interrupted rename.
  */
 #include "bk-ledger/bookies/rename.h"
-
-#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/ledger.h"
 
 #include "base/log.h"
 #include "meta/bookie/renamed.h"
+#include "tool/connect/await.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,35 +25,15 @@
 #include <sysexits.h>
 
 struct renaming {
-	struct call_wait wait;
+	struct bk_session *session;
+	struct bk_await wait;
 	const char *old, *new;
-	struct bk_buf text;
 };
-
-static void
-answered(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct renaming *r = arg;
-
-	if (status == BK_OK && reply != NULL && reply->data.len > 0 &&
-	    bk_buf_put(&r->text, reply->data.data, reply->data.len) != 0)
-		status = BK_ENOMEM;
-	call_done(&r->wait, status);
-}
-
-static void
-done(void *arg, enum bk_status status)
-{
-	answered(arg, status, NULL);
-}
 
 static enum bk_status
 result(struct renaming *r)
 {
-	enum bk_status status = call_result(&r->wait);
-
-	r->wait.done = false;
-	return (status);
+	return (bk_await(&r->wait, r->session->loop));
 }
 
 /*
@@ -64,14 +44,14 @@ static enum bk_status
 read_note(struct renaming *r, bool *noted, bool *same)
 {
 	enum bk_status status;
-	size_t len = strlen(r->new);
 
-	bk_renamed_read(&r->wait.session->tree, r->old, answered, r);
+	bk_renamed_read(&r->session->tree, r->old, bk_await_copy_reply,
+	    &r->wait);
 	status = result(r);
 	*noted = status == BK_OK;
-	*same = *noted && bk_buf_len(&r->text) == len &&
-	    memcmp(bk_buf_head(&r->text), r->new, len) == 0;
-	bk_buf_fini(&r->text);
+	*same = *noted &&
+	    bk_bytes_equal(bk_await_data(&r->wait), bk_text_bytes(r->new));
+	bk_await_fini(&r->wait);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
@@ -80,10 +60,7 @@ static enum bk_status
 copy_cookie(struct renaming *r)
 {
 	struct bk_cookie c;
-	enum bk_status status =
-	    bk_cookie_decode((struct bk_bytes){bk_buf_head(&r->text),
-				 bk_buf_len(&r->text)},
-		&c);
+	enum bk_status status = bk_cookie_decode(bk_await_data(&r->wait), &c);
 	struct bk_buf b;
 
 	if (status != BK_OK)
@@ -93,9 +70,9 @@ copy_cookie(struct renaming *r)
 	bk_buf_init(&b);
 	status = BK_ENOMEM;
 	if (c.bookie_id != NULL && bk_cookie_encode(&c, &b) == 0) {
-		bk_cookie_create(&r->wait.session->tree, r->new,
-		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)}, done,
-		    r);
+		bk_cookie_create(&r->session->tree, r->new,
+		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)},
+		    bk_await_done, &r->wait);
 		status = result(r);
 	}
 	bk_buf_fini(&b);
@@ -107,23 +84,23 @@ copy_cookie(struct renaming *r)
 static enum bk_status
 move_cookie(struct renaming *r, bool resumed)
 {
-	const struct bk_tree *tree = &r->wait.session->tree;
+	const struct bk_tree *tree = &r->session->tree;
 	enum bk_status status = BK_OK;
 
 	if (!resumed) {
-		bk_renamed_note(tree, r->old, r->new, answered, r);
+		bk_renamed_note(tree, r->old, r->new, bk_await_reply, &r->wait);
 		status = result(r);
 	}
 	if (status == BK_OK)
 		status = copy_cookie(r);
 	if (status == BK_EEXIST && !resumed) {
-		bk_renamed_forget(tree, r->old, answered, r);
+		bk_renamed_forget(tree, r->old, bk_await_reply, &r->wait);
 		(void)result(r);
 		return (BK_EEXIST);
 	}
 	if (status != BK_OK && status != BK_EEXIST)
 		return (status);
-	bk_cookie_remove(tree, r->old, answered, r);
+	bk_cookie_remove(tree, r->old, bk_await_reply, &r->wait);
 	return (result(r));
 }
 
@@ -141,13 +118,14 @@ change_identity(struct renaming *r)
 		return (status);
 	if (noted && !same)
 		return (BK_EEXIST);
-	bk_cookie_read(&r->wait.session->tree, r->old, answered, r);
+	bk_cookie_read(&r->session->tree, r->old, bk_await_copy_reply,
+	    &r->wait);
 	status = result(r);
 	if (status == BK_OK)
 		status = move_cookie(r, same);
 	else if (status == BK_ENONODE && same)
 		status = BK_OK;
-	bk_buf_fini(&r->text);
+	bk_await_fini(&r->wait);
 	return (status);
 }
 
@@ -178,9 +156,11 @@ static void
 updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
+	struct renaming *r = arg;
+
 	(void)m;
 	(void)version;
-	done(arg, status == BK_ENOLEDGER ? BK_OK : status);
+	bk_await_done(&r->wait, status == BK_ENOLEDGER ? BK_OK : status);
 }
 
 static bool
@@ -188,10 +168,9 @@ names_old(struct renaming *r, int64_t ledger_id, enum bk_status *status)
 {
 	struct bk_ledger_meta m;
 	enum bk_status ignored;
-	int32_t version;
 	bool names;
 
-	*status = call_read(r->wait.session, ledger_id, &m, &version);
+	*status = call_read(r->session, ledger_id, &m, NULL);
 	if (*status == BK_ENOLEDGER)
 		*status = BK_OK;
 	else if (*status == BK_OK) {
@@ -205,7 +184,7 @@ names_old(struct renaming *r, int64_t ledger_id, enum bk_status *status)
 static int
 change_ledgers(struct renaming *r, bool dry)
 {
-	struct bk_session *s = r->wait.session;
+	struct bk_session *s = r->session;
 	int64_t *ids;
 	size_t i, n;
 	enum bk_status status = call_walk(s, &ids, &n);
@@ -230,7 +209,7 @@ change_ledgers(struct renaming *r, bool dry)
 int
 rename_bookie(struct bk_session *s, const char *old, const char *new, bool dry)
 {
-	struct renaming r = {.wait = {.session = s}, .old = old, .new = new};
+	struct renaming r = {.session = s, .old = old, .new = new};
 	const char *const ids[] = {old, new};
 	enum bk_status status;
 

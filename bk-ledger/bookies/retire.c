@@ -11,8 +11,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "bk-ledger/core/ledger.h"
 #include "bk-ledger/repair/audit.h"
 #include "meta/underrep/under.h"
+#include "tool/connect/await.h"
 #include "tool/report/progress.h"
 
 #include <inttypes.h>
@@ -49,11 +51,10 @@ find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
 	};
 	struct bk_progress *progress = bk_progress_new(s->loop, &work);
 	struct bk_ledger_meta m;
-	int32_t version;
 	size_t i, kept = 0;
 
 	for (i = 0; status == BK_OK && i < *n; now.n = ++i) {
-		status = call_read(s, (*ids)[i], &m, &version);
+		status = call_read(s, (*ids)[i], &m, NULL);
 		if (status == BK_ENOLEDGER) {
 			status = BK_OK;
 			continue;
@@ -91,24 +92,23 @@ static void
 audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
 {
 	(void)result;
-	call_done(arg, status);
+	bk_await_done(arg, status);
 }
 
 /* Mark the bookie's ledgers as under-replicated, for the repair services. */
 static enum bk_status
 mark_all(struct bk_session *s, const char *bookie)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	struct bk_audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
 	enum bk_status status;
 
-	bk_under_open(&s->tree, call_done, &w);
-	if ((status = call_result(&w)) != BK_OK)
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if ((status = bk_await(&w, s->loop)) != BK_OK)
 		return (status);
-	w.done = false;
 	if (bk_audit(&s->client, &o, audited, &w) == NULL)
 		return (BK_ENOMEM);
-	return (call_result(&w));
+	return (bk_await(&w, s->loop));
 }
 
 /* Repair ledgers until none depends on the bookie or a repair fails. */
@@ -156,20 +156,20 @@ static void
 removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	(void)r;
-	call_done(arg, status == BK_ENONODE ? BK_OK : status);
+	bk_await_done(arg, status == BK_ENONODE ? BK_OK : status);
 }
 
 static int
 forget(struct bk_session *s, const char *bookie)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
 	bk_cookie_remove(&s->tree, bookie, removed, &w);
-	if (call_result(&w) == BK_OK) {
-		w.done = false;
-		bk_orders_forget(&s->tree, bookie, call_done, &w);
+	if (bk_await(&w, s->loop) == BK_OK) {
+		bk_orders_forget(&s->tree, bookie, bk_await_done, &w);
+		(void)bk_await(&w, s->loop);
 	}
-	if (call_result(&w) != BK_OK)
+	if (w.status != BK_OK)
 		return (bk_session_fail(w.status, "bookie %s", bookie));
 	return (EX_OK);
 }

@@ -2,7 +2,7 @@
 #ifndef LEDGER_RETIRE_H
 #define LEDGER_RETIRE_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 /*
  * Set the retire flag, which makes the bookie read-only, and mark all its

@@ -7,9 +7,10 @@
  */
 #include "bk-ledger/cluster/destroy.h"
 #include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
 #include "bk-ledger/core/counter.h"
+#include "bk-ledger/core/ledger.h"
 #include "bk-ledger/core/repair_state.h"
 #include "bk-ledger/core/restored.h"
 #include "tool/format/rows.h"
@@ -62,7 +63,7 @@ layout_name(enum bk_layout layout)
 }
 
 struct instance {
-	struct call_wait wait;
+	struct bk_await wait;
 	char id[64];
 };
 
@@ -73,7 +74,7 @@ got_instance(void *arg, enum bk_status status, const char *text)
 
 	if (status == BK_OK)
 		(void)snprintf(i->id, sizeof(i->id), "%s", text);
-	call_done(&i->wait, status);
+	bk_await_done(&i->wait, status);
 }
 
 /*
@@ -83,11 +84,11 @@ got_instance(void *arg, enum bk_status status, const char *text)
 static int
 verify(struct bk_session *s)
 {
-	struct call_wait wait = {.session = s};
+	struct bk_await wait = {0};
 	enum bk_status status;
 
-	bk_meta_verify(s->meta, call_replied, &wait);
-	status = call_result(&wait);
+	bk_meta_verify(s->meta, bk_await_reply, &wait);
+	status = bk_await(&wait, s->loop);
 	if (status == BK_EBADMETA)
 		return (EXIT_FAILURE);
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "cluster"));
@@ -96,7 +97,7 @@ verify(struct bk_session *s)
 static int
 show(struct bk_session *s)
 {
-	struct instance instance = {.wait = {.session = s}};
+	struct instance instance = {0};
 	struct repair_state repair;
 	struct bookie_list l;
 	struct bk_rows *o;
@@ -105,7 +106,7 @@ show(struct bk_session *s)
 	size_t n, i;
 
 	bk_tree_instance(&s->tree, got_instance, &instance);
-	status = call_result(&instance.wait);
+	status = bk_await(&instance.wait, s->loop);
 	if (status != BK_OK && status != BK_ENONODE)
 		return (bk_session_fail(status, "cluster"));
 	if ((status = bookie_list_read(s, &l)) != BK_OK)
@@ -142,8 +143,8 @@ show(struct bk_session *s)
  */
 
 struct store {
-	struct call_wait wait;
-	struct bk_session session;
+	struct bk_await wait;
+	struct bk_loop *loop;
 	struct bk_tree tree;
 };
 
@@ -155,9 +156,9 @@ state_changed(void *arg, enum bk_meta_state state, enum bk_status status,
 
 	if (state == BK_META_FAILED) {
 		bk_log(BK_LOG_ERROR, "cluster: %s", reason);
-		call_done(&st->wait, status);
+		bk_await_done(&st->wait, status);
 	} else if (state == BK_META_NEW_SESSION || state == BK_META_CONNECTED) {
-		call_done(&st->wait, BK_OK);
+		bk_await_done(&st->wait, BK_OK);
 	}
 }
 
@@ -169,14 +170,13 @@ init_in(struct store *st, const struct bk_cluster_uri *uri)
 	if (uri->layout != NULL &&
 	    bk_layout_by_name(uri->layout, &st->tree.layout) != 0)
 		bk_usage("unknown ledger layout '%s'", uri->layout);
-	if ((status = call_result(&st->wait)) != BK_OK)
+	if ((status = bk_await(&st->wait, st->loop)) != BK_OK)
 		return (bk_status_exit(status));
 	(void)strlcpy(st->tree.root, uri->root, sizeof(st->tree.root));
 	if (opt.dry_run)
 		return (EX_OK);
-	st->wait.done = false;
-	bk_tree_init(&st->tree, call_done, &st->wait);
-	if ((status = call_result(&st->wait)) != BK_OK)
+	bk_tree_init(&st->tree, bk_await_done, &st->wait);
+	if ((status = bk_await(&st->wait, st->loop)) != BK_OK)
 		return (bk_session_fail(status, "cluster %s", uri->root));
 	return (EX_OK);
 }
@@ -200,11 +200,10 @@ init(void)
 	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) != 0)
 		bk_usage("cluster '%s': %s", bk_common.cluster, why);
 	memset(&st, 0, sizeof(st));
-	st.wait.session = &st.session;
-	if ((st.session.loop = bk_loop_new()) == NULL)
+	if ((st.loop = bk_loop_new()) == NULL)
 		return (bk_session_fail(BK_ESYS, "cluster"));
-	st.tree.meta = bk_meta_open(st.session.loop, &uri, &config,
-	    state_changed, &st, &status, &why);
+	st.tree.meta = bk_meta_open(st.loop, &uri, &config, state_changed, &st,
+	    &status, &why);
 	if (st.tree.meta == NULL) {
 		bk_log(BK_LOG_ERROR, "cluster: %s", why);
 		code = bk_status_exit(status);
@@ -212,7 +211,7 @@ init(void)
 		code = init_in(&st, &uri);
 	}
 	bk_meta_close(st.tree.meta);
-	bk_loop_free(st.session.loop);
+	bk_loop_free(st.loop);
 	bk_cluster_uri_fini(&uri);
 	return (code);
 }
@@ -221,7 +220,7 @@ init(void)
 static int
 set(struct bk_session *s, const char *setting)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	const char *name, *why;
 	char copy[128], *value;
 	int64_t delay;
@@ -236,12 +235,13 @@ set(struct bk_session *s, const char *setting)
 		bk_usage("'%s' %s", value, why);
 	if (opt.dry_run)
 		return (EX_OK);
-	bk_under_open(&s->tree, call_done, &w);
-	if (call_result(&w) == BK_OK) {
-		w.done = false;
-		bk_under_set_delay(&s->tree, delay / BK_SECOND, call_done, &w);
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if (bk_await(&w, s->loop) == BK_OK) {
+		bk_under_set_delay(&s->tree, delay / BK_SECOND, bk_await_done,
+		    &w);
+		(void)bk_await(&w, s->loop);
 	}
-	if (call_result(&w) != BK_OK)
+	if (w.status != BK_OK)
 		return (bk_session_fail(w.status, "cluster"));
 	return (EX_OK);
 }

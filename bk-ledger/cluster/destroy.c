@@ -5,12 +5,12 @@
  * an interrupted command can be run again.
  */
 #include "bk-ledger/cluster/destroy.h"
-
-#include "bk-ledger/core/call.h"
+#include "bk-ledger/core/name_list.h"
 
 #include "base/log.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 
@@ -21,10 +21,10 @@
 static enum bk_status
 remove_node(struct bk_session *s, const char *path)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
-	bk_meta_remove(s->meta, path, BK_ANY_VERSION, call_replied, &w);
-	return (call_result(&w) == BK_ENONODE ? BK_OK : w.status);
+	bk_meta_remove(s->meta, path, BK_ANY_VERSION, bk_await_reply, &w);
+	return (bk_await(&w, s->loop) == BK_ENONODE ? BK_OK : w.status);
 }
 
 /* Return whether this child of the root is needed to open a session. */
@@ -72,7 +72,7 @@ remove_last(struct bk_session *s)
 	    "/LAYOUT", ""};
 	char paths[4][BK_PATH_MAX + 16];
 	struct bk_meta_op ops[4];
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	size_t i;
 
 	for (i = 0; i < 4; i++) {
@@ -82,8 +82,8 @@ remove_last(struct bk_session *s)
 		    .path = paths[i],
 		    .version = BK_ANY_VERSION};
 	}
-	bk_meta_multi(s->meta, ops, 4, call_replied, &w);
-	return (call_result(&w));
+	bk_meta_multi(s->meta, ops, 4, bk_await_reply, &w);
+	return (bk_await(&w, s->loop));
 }
 
 static enum bk_status
@@ -132,7 +132,7 @@ refuse_served(struct bk_session *s)
 }
 
 struct instance {
-	struct call_wait wait;
+	struct bk_await wait;
 	const char *want;
 };
 
@@ -143,13 +143,13 @@ got_instance(void *arg, enum bk_status status, const char *text)
 
 	if (status == BK_OK && strcmp(text, i->want) != 0)
 		status = BK_ECONFIG;
-	call_done(&i->wait, status);
+	bk_await_done(&i->wait, status);
 }
 
 int
 destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 {
-	struct instance i = {.wait = {.session = s}, .want = id};
+	struct instance i = {.want = id};
 	enum bk_status status;
 	int code;
 
@@ -157,7 +157,7 @@ destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 		bk_usage("destroy does not apply to an embedded cluster; "
 			 "remove its directory instead");
 	bk_tree_instance(&s->tree, got_instance, &i);
-	if ((status = call_result(&i.wait)) == BK_ECONFIG) {
+	if ((status = bk_await(&i.wait, s->loop)) == BK_ECONFIG) {
 		bk_log(BK_LOG_ERROR,
 		    "cluster %s: its id is not %s; run 'bk-ledger "
 		    "cluster' to see the id",

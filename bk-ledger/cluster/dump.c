@@ -12,8 +12,11 @@
  *   region    -          BASE64
  *   shard     NUMBER     BASE64
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/name_list.h"
+#include "bk-ledger/core/named_log.h"
 #include "bk-ledger/core/restored.h"
 
 #include "meta/hub/hub_tree.h"
@@ -36,7 +39,7 @@ static struct {
 } output;
 
 struct node {
-	struct call_wait wait;
+	struct bk_await wait;
 	const char *kind, *key;
 };
 
@@ -61,18 +64,18 @@ got_node(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 			status = BK_ENOMEM;
 		bk_buf_fini(&buf);
 	}
-	call_done(&n->wait, status);
+	bk_await_done(&n->wait, status);
 }
 
 static enum bk_status
 dump_node(struct bk_session *s, const char *path, const char *kind,
     const char *key)
 {
-	struct node n = {.wait = {.session = s}, .kind = kind, .key = key};
+	struct node n = {.kind = kind, .key = key};
 	enum bk_status status;
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, got_node, &n);
-	status = call_result(&n.wait);
+	status = bk_await(&n.wait, s->loop);
 	if (status == BK_EBADMETA) {
 		damaged = true;
 		(void)bk_session_fail(status, "%s %s", kind, key);

@@ -6,10 +6,12 @@
  * and reported if they differ from the dump. If the dump has ids that the store
  * has not issued yet, the id counter is advanced past them.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
 #include "bk-ledger/core/counter.h"
 #include "bk-ledger/core/damaged.h"
+#include "bk-ledger/core/name_list.h"
+#include "bk-ledger/core/ownership.h"
 #include "bk-ledger/core/restored.h"
 
 #include "base/log.h"
@@ -54,7 +56,7 @@ struct loading {
 };
 
 struct node {
-	struct call_wait wait;
+	struct bk_await wait;
 	const uint8_t *data;
 	size_t len;
 	bool same;
@@ -134,7 +136,7 @@ got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 		if (bk_chain_decode(r->data, &n->old) != BK_OK)
 			n->old = (struct bk_chain){0};
 	}
-	call_done(&n->wait, status);
+	bk_await_done(&n->wait, status);
 }
 
 /*
@@ -157,11 +159,10 @@ bring_back(struct bk_session *s, const char *path, struct node *n)
 	if (bk_chain_encode(&c, &text) == -1) {
 		status = BK_ENOMEM;
 	} else {
-		n->wait.done = false;
 		bk_meta_set(s->meta, path,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
-		    n->version, call_replied, &n->wait);
-		status = call_result(&n->wait);
+		    n->version, bk_await_reply, &n->wait);
+		status = bk_await(&n->wait, s->loop);
 	}
 	bk_buf_fini(&text);
 	return (status);
@@ -193,11 +194,11 @@ static int
 load_node(struct bk_session *s, struct loading *l, const char *kind,
     const char *key, const char *path, const uint8_t *data, size_t len)
 {
-	struct node n = {.wait = {.session = s}, .data = data, .len = len};
+	struct node n = {.data = data, .len = len};
 	enum bk_status status;
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
-	status = call_result(&n.wait);
+	status = bk_await(&n.wait, s->loop);
 	if (status == BK_OK && !n.same &&
 	    damaged_replace(s, kind, path, (struct bk_bytes){data, len},
 		opt.dry_run) == BK_OK)
@@ -220,10 +221,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		    bring_back(s, path, &n) :
 		    BK_EEXIST;
 	else if (status == BK_ENONODE && !opt.dry_run) {
-		n.wait.done = false;
 		bk_meta_create_path(s->meta, path, (struct bk_bytes){data, len},
-		    BK_NODE_PERSISTENT, BK_ACL_CONF, call_replied, &n.wait);
-		status = call_result(&n.wait);
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, bk_await_reply, &n.wait);
+		status = bk_await(&n.wait, s->loop);
 	}
 	if (status == BK_OK || status == BK_ENONODE)
 		return (EX_OK);
@@ -232,18 +232,19 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	return (bk_session_fail(status, "%s %s", kind, key));
 }
 
-struct count {
-	struct call_wait wait;
-	size_t n;
-};
-
-static void
-counted(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+/* Find out whether any bookie has joined the cluster. */
+static enum bk_status
+has_cookies(struct bk_session *s, bool *found)
 {
-	struct count *c = arg;
+	char path[BK_PATH_MAX + sizeof("/cookies")], **ids;
+	enum bk_status status;
+	size_t n;
 
-	c->n = status == BK_OK ? r->nchildren : 0;
-	call_done(&c->wait, status == BK_ENONODE ? BK_OK : status);
+	(void)snprintf(path, sizeof(path), "%s/cookies", s->tree.root);
+	status = call_children(s, path, &ids, &n);
+	call_names_free(ids, n);
+	*found = n > 0;
+	return (status == BK_ENONODE ? BK_OK : status);
 }
 
 /*
@@ -254,20 +255,19 @@ static int
 load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
     size_t len)
 {
-	struct node n = {.wait = {.session = s}, .data = data, .len = len};
-	struct count cookies = {.wait = {.session = s}};
+	struct node n = {.data = data, .len = len};
+	bool has_bookies = false;
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
 	(void)snprintf(path, sizeof(path), "%.480s/INSTANCEID", s->tree.root);
 	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
-	status = call_result(&n.wait);
+	status = bk_await(&n.wait, s->loop);
 	if (status == BK_OK && n.same)
 		return (EX_OK);
-	bk_cookie_list(&s->tree, counted, &cookies);
 	if (status == BK_OK)
-		status = call_result(&cookies.wait);
-	if (status == BK_OK && cookies.n > 0) {
+		status = has_cookies(s, &has_bookies);
+	if (status == BK_OK && has_bookies) {
 		bk_log(BK_LOG_ERROR,
 		    "the dump is from another cluster, and this cluster "
 		    "already has bookies; load the dump into an empty "
@@ -280,10 +280,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 
 		if (code != EX_OK)
 			return (code);
-		n.wait.done = false;
 		bk_meta_set(s->meta, path, (struct bk_bytes){data, len},
-		    BK_ANY_VERSION, call_replied, &n.wait);
-		status = call_result(&n.wait);
+		    BK_ANY_VERSION, bk_await_reply, &n.wait);
+		status = bk_await(&n.wait, s->loop);
 	}
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "instance"));
 }
@@ -410,16 +409,16 @@ read_input(struct bk_session *s, struct loading *l)
 static int
 check_complete(struct bk_session *s, const struct loading *l)
 {
-	struct count cookies = {.wait = {.session = s}};
+	enum bk_status status;
+	bool has_bookies;
 
 	if (l->read == 0)
 		bk_log(BK_LOG_WARNING, "the dump is empty; nothing was loaded");
 	if (l->complete >= (uint64_t)l->expected)
 		return (EX_OK);
-	bk_cookie_list(&s->tree, counted, &cookies);
-	if (call_result(&cookies.wait) != BK_OK)
-		return (bk_session_fail(cookies.wait.status, "cluster"));
-	if (cookies.n > 0) {
+	if ((status = has_cookies(s, &has_bookies)) != BK_OK)
+		return (bk_session_fail(status, "cluster"));
+	if (has_bookies) {
 		bk_log(BK_LOG_WARNING,
 		    "the dump has only %" PRIu64 " of %" PRId64 " lines; "
 		    "unless you filtered it, load a complete dump",

@@ -5,8 +5,9 @@
  * single HTTP request under inetd.
  */
 #include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
 #include "bk-ledger/core/repair_state.h"
 
 #include "daemon/inetd.h"

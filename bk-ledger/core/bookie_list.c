@@ -4,9 +4,9 @@
  */
 #include "bk-ledger/core/bookie_list.h"
 
-#include "bk-ledger/core/call.h"
-
+#include "base/array.h"
 #include "base/log.h"
+#include "tool/connect/await.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -18,10 +18,9 @@
 #define ASK_TIMEOUT (4 * BK_SECOND)
 
 struct gathering {
-	struct call_wait wait;
+	struct bk_await wait;
 	struct bk_session *session;
 	struct bookie_list *list;
-	size_t cap;
 	size_t asked;
 };
 
@@ -44,20 +43,14 @@ bookie_unknown(const char *id)
 }
 
 static struct bookie_item *
-find_or_add(struct gathering *g, const char *id)
+find_or_add(struct bookie_list *l, const char *id)
 {
-	struct bookie_list *l = g->list;
 	struct bookie_item *b = bookie_list_find(l, id);
 
 	if (b != NULL)
 		return (b);
-	if (l->n == g->cap) {
-		g->cap = g->cap == 0 ? 16 : g->cap * 2;
-		b = reallocarray(l->item, g->cap, sizeof(*b));
-		if (b == NULL)
-			return (NULL);
-		l->item = b;
-	}
+	if (BK_ARRAY_GROW(l->item, l->n) != 0)
+		return (NULL);
 	b = &l->item[l->n++];
 	memset(b, 0, sizeof(*b));
 	(void)strlcpy(b->id, id, sizeof(b->id));
@@ -76,20 +69,19 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	size_t i;
 
 	for (i = 0; status == BK_OK && i < r->nchildren; i++) {
-		if ((b = find_or_add(g, r->children[i])) == NULL)
+		if ((b = find_or_add(g->list, r->children[i])) == NULL)
 			status = BK_ENOMEM;
 		else
 			b->has_cookie = true;
 	}
-	call_done(&g->wait, status == BK_ENONODE ? BK_OK : status);
+	bk_await_done(&g->wait, status == BK_ENONODE ? BK_OK : status);
 }
 
 static enum bk_status
 gather_cookies(struct gathering *g)
 {
-	g->wait.done = false;
 	bk_cookie_list(&g->session->tree, got_cookies, g);
-	return (call_result(&g->wait));
+	return (bk_await(&g->wait, g->session->loop));
 }
 
 static void
@@ -117,7 +109,7 @@ gather_registered(struct gathering *g)
 
 	for (i = 0; i < n; i++) {
 		info = bk_registry_at(g->session->registry, i);
-		if ((b = find_or_add(g, info->id)) == NULL)
+		if ((b = find_or_add(g->list, info->id)) == NULL)
 			return (BK_ENOMEM);
 		b->registered = true;
 		b->writable = info->writable;
@@ -155,7 +147,7 @@ got_info(void *arg, const struct bk_response *resp)
 	if (b->answered && (resp->present & BK_RESP_FREE) != 0)
 		b->free = resp->free_space;
 	if (--g->asked == 0)
-		call_done(&g->wait, BK_OK);
+		bk_await_done(&g->wait, BK_OK);
 }
 
 static void
@@ -183,7 +175,7 @@ ask(struct gathering *g, struct bookie_item *b)
 enum bk_status
 bookie_list_read(struct bk_session *s, struct bookie_list *l)
 {
-	struct gathering g = {.wait = {.session = s}, .session = s, .list = l};
+	struct gathering g = {.session = s, .list = l};
 	enum bk_status status;
 	size_t i;
 
@@ -195,11 +187,10 @@ bookie_list_read(struct bk_session *s, struct bookie_list *l)
 	}
 	if (l->n > 0)
 		qsort(l->item, l->n, sizeof(*l->item), by_id);
-	g.wait.done = false;
 	for (i = 0; i < l->n; i++)
 		if (l->item[i].registered)
 			ask(&g, &l->item[i]);
-	return (g.asked == 0 ? BK_OK : call_result(&g.wait));
+	return (g.asked == 0 ? BK_OK : bk_await(&g.wait, s->loop));
 }
 
 void

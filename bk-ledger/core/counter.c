@@ -1,9 +1,9 @@
 /* id_counter.c - reads and advances the cluster's ledger id counter. */
 #include "bk-ledger/core/counter.h"
-#include "bk-ledger/core/call.h"
 
 #include "base/clock.h"
 #include "meta/ledger/tree_call.h"
+#include "tool/connect/await.h"
 
 #include <sysexits.h>
 
@@ -12,7 +12,7 @@
 #define SPREAD_END (INT64_C(1) << 51)
 
 struct reply {
-	struct call_wait wait;
+	struct bk_await wait;
 	int64_t *value;
 };
 
@@ -22,13 +22,13 @@ on_value(void *arg, enum bk_status status, int64_t value)
 	struct reply *r = arg;
 
 	*r->value = value;
-	call_done(&r->wait, status);
+	bk_await_done(&r->wait, status);
 }
 
 static int
-await_reply(struct reply *r)
+await_reply(struct bk_session *s, struct reply *r)
 {
-	enum bk_status status = call_result(&r->wait);
+	enum bk_status status = bk_await(&r->wait, s->loop);
 
 	return (status == BK_OK ? EX_OK :
 				  bk_session_fail(status, "ledger id counter"));
@@ -37,22 +37,22 @@ await_reply(struct reply *r)
 int
 counter_read(struct bk_session *s, int64_t *counter)
 {
-	struct reply r = {.wait = {.session = s}};
+	struct reply r = {0};
 
 	r.value = counter;
 	bk_id_counter_read(&s->tree, on_value, &r);
-	return (await_reply(&r));
+	return (await_reply(s, &r));
 }
 
 int
 counter_advance(struct bk_session *s, int64_t id)
 {
-	struct reply r = {.wait = {.session = s}, .value = &id};
+	struct reply r = {.value = &id};
 
 	/* A backup does not record earlier restores of it. The clock makes each
 	 * restore continue in a different block of ids. */
 	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
 		id += (bk_wall_ms() % BLOCKS) << 32;
 	bk_id_counter_advance(&s->tree, id, on_value, &r);
-	return (await_reply(&r));
+	return (await_reply(s, &r));
 }

@@ -1,7 +1,10 @@
 /* corrupt_metadata.c - detects and replaces undecodable metadata nodes. */
 #include "bk-ledger/core/damaged.h"
+#include "bk-ledger/core/name_list.h"
+#include "bk-ledger/core/named_log.h"
 
 #include "meta/hub/hub_tree.h"
+#include "tool/connect/await.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +14,7 @@
 #define LEDGER_FORMAT_MAX 3
 
 struct node {
-	struct call_wait wait;
+	struct bk_await wait;
 	const char *kind;
 	bool damaged;
 	int32_t version;
@@ -64,16 +67,16 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		n->damaged = is_damaged(n->kind, reply->data);
 		n->version = reply->stat.version;
 	}
-	call_done(&n->wait, status);
+	bk_await_done(&n->wait, status);
 }
 
 static struct node
 read_node(struct bk_session *s, const char *kind, const char *path)
 {
-	struct node n = {.wait = {.session = s}, .kind = kind};
+	struct node n = {.kind = kind};
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, on_node, &n);
-	(void)call_result(&n.wait);
+	(void)bk_await(&n.wait, s->loop);
 	return (n);
 }
 
@@ -82,14 +85,14 @@ damaged_replace(struct bk_session *s, const char *kind, const char *path,
     struct bk_bytes data, bool dry_run)
 {
 	struct node n = read_node(s, kind, path);
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
 	if (!n.damaged || is_damaged(kind, data))
 		return (BK_EEXIST);
 	if (dry_run)
 		return (BK_OK);
-	bk_meta_set(s->meta, path, data, n.version, call_replied, &w);
-	return (call_result(&w));
+	bk_meta_set(s->meta, path, data, n.version, bk_await_reply, &w);
+	return (bk_await(&w, s->loop));
 }
 
 static int

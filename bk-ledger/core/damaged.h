@@ -2,7 +2,7 @@
 #ifndef LEDGER_DAMAGED_H
 #define LEDGER_DAMAGED_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 /* Report each named log and shard whose metadata cannot be read. Returns an exit
  * status. */

@@ -2,6 +2,7 @@
 #include "bk-ledger/core/order.h"
 
 #include "base/log.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 
 #include <bsd/string.h>
@@ -14,7 +15,7 @@
 #define LOOK (20 * BK_MS)
 
 struct giving {
-	struct call_wait wait;
+	struct bk_await wait;
 	const char *bookie;
 	char *text;
 	size_t size;
@@ -36,21 +37,18 @@ answered(void *arg, enum bk_status status, const char *text)
 	struct giving *g = arg;
 
 	(void)strlcpy(g->text, text, g->size);
-	call_done(&g->wait, status);
+	bk_await_done(&g->wait, status);
 }
 
 enum bk_status
 order_give(struct bk_session *s, const char *bookie, const char *verb,
     const char *arg, char *text, size_t size)
 {
-	struct giving g = {.wait = {.session = s},
-	    .bookie = bookie,
-	    .text = text,
-	    .size = size};
+	struct giving g = {.bookie = bookie, .text = text, .size = size};
 
 	bk_order_give(&s->tree, bookie, verb, arg, TAKE_LIMIT, told, answered,
 	    &g);
-	return (call_result(&g.wait));
+	return (bk_await(&g.wait, s->loop));
 }
 
 int
@@ -80,14 +78,14 @@ order_fail(const char *bookie, enum bk_status status, const char *text)
 enum bk_status
 order_stand(struct bk_session *s, const char *bookie, unsigned which, bool on)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
-	bk_standing_set(&s->tree, bookie, which, on, call_done, &w);
-	return (call_result(&w));
+	bk_standing_set(&s->tree, bookie, which, on, bk_await_done, &w);
+	return (bk_await(&w, s->loop));
 }
 
 struct looking {
-	struct call_wait wait;
+	struct bk_await wait;
 	unsigned which;
 };
 
@@ -97,17 +95,17 @@ got_standing(void *arg, enum bk_status status, unsigned which)
 	struct looking *l = arg;
 
 	l->which = which;
-	call_done(&l->wait, status);
+	bk_await_done(&l->wait, status);
 }
 
 enum bk_status
 order_standing(struct bk_session *s, const char *bookie, unsigned *which)
 {
-	struct looking l = {.wait = {.session = s}};
+	struct looking l = {0};
 	enum bk_status status;
 
 	bk_standing_read(&s->tree, bookie, got_standing, &l);
-	status = call_result(&l.wait);
+	status = bk_await(&l.wait, s->loop);
 	*which = l.which;
 	return (status);
 }
@@ -119,11 +117,9 @@ order_standing(struct bk_session *s, const char *bookie, unsigned *which)
 static bool
 look_again(struct bk_session *s, int64_t end)
 {
-	bool never = false;
-
 	if (bk_now(s->env) > end)
 		return (false);
-	(void)bk_loop_run_until(s->loop, &never, bk_now(s->env) + LOOK);
+	bk_await_sleep(s->loop, LOOK);
 	return (true);
 }
 

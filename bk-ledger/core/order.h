@@ -8,7 +8,7 @@
 #ifndef LEDGER_ORDER_H
 #define LEDGER_ORDER_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 #include "meta/bookie/order.h"
 

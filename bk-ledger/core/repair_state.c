@@ -3,8 +3,10 @@
 
 #include "tool/format/rows.h"
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "meta/underrep/under.h"
+#include "tool/connect/await.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -23,7 +25,7 @@ time_text(int64_t ms, char text[BK_ROWS_TIME])
 }
 
 struct reading {
-	struct call_wait wait;
+	struct bk_await wait;
 	struct repair_state *state;
 	int64_t number;
 };
@@ -37,7 +39,7 @@ got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 		r->state->off = s->off;
 		r->state->until_ms = s->until_ms;
 	}
-	call_done(&r->wait, status);
+	bk_await_done(&r->wait, status);
 }
 
 static void
@@ -48,7 +50,7 @@ got_auditor(void *arg, enum bk_status status, const char *text)
 	if (status == BK_OK)
 		(void)strlcpy(r->state->auditor, text,
 		    sizeof(r->state->auditor));
-	call_done(&r->wait, status);
+	bk_await_done(&r->wait, status);
 }
 
 static void
@@ -57,14 +59,13 @@ got_number(void *arg, enum bk_status status, int64_t number)
 	struct reading *r = arg;
 
 	r->number = status == BK_OK ? number : -1;
-	call_done(&r->wait, status);
+	bk_await_done(&r->wait, status);
 }
 
 static bool
-failed(struct reading *r, enum bk_status *status)
+failed(struct bk_session *s, struct reading *r, enum bk_status *status)
 {
-	*status = call_result(&r->wait);
-	r->wait.done = false;
+	*status = bk_await(&r->wait, s->loop);
 	return (*status != BK_OK && *status != BK_ENONODE &&
 	    *status != BK_EBADMETA);
 }
@@ -72,22 +73,22 @@ failed(struct reading *r, enum bk_status *status)
 enum bk_status
 repair_state_read(struct bk_session *s, struct repair_state *state)
 {
-	struct reading r = {.wait = {.session = s}, .state = state};
+	struct reading r = {.state = state};
 	enum bk_status status;
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
 	bk_under_switch(&s->tree, bk_wall_ms(), got_switch, &r);
-	if (failed(&r, &status))
+	if (failed(s, &r, &status))
 		return (status);
 	bk_election_auditor(&s->tree, got_auditor, &r);
-	if (failed(&r, &status))
+	if (failed(s, &r, &status))
 		return (status);
 	bk_under_delay(&s->tree, BK_NO_WATCH, got_number, &r);
-	if (failed(&r, &status))
+	if (failed(s, &r, &status))
 		return (status);
 	state->delay_s = r.number;
 	bk_under_checked(&s->tree, got_number, &r);
-	if (failed(&r, &status))
+	if (failed(s, &r, &status))
 		return (status);
 	state->checked_ms = r.number;
 	return (BK_OK);
@@ -96,26 +97,20 @@ repair_state_read(struct bk_session *s, struct repair_state *state)
 /* The ids of the ledgers that are marked as under-replicated. */
 
 struct marks {
-	struct call_wait wait;
+	struct bk_await wait;
 	int64_t *ids;
-	size_t n, cap;
-	bool full;
+	size_t n;
+	bool out_of_memory;
 };
 
 static bool
 each_mark(void *arg, int64_t ledger_id)
 {
 	struct marks *m = arg;
-	int64_t *more;
 
-	if (m->n == m->cap) {
-		m->cap = m->cap == 0 ? 64 : m->cap * 2;
-		more = reallocarray(m->ids, m->cap, sizeof(*more));
-		if (more == NULL) {
-			m->full = true;
-			return (false);
-		}
-		m->ids = more;
+	if (BK_ARRAY_GROW(m->ids, m->n) != 0) {
+		m->out_of_memory = true;
+		return (false);
 	}
 	m->ids[m->n++] = ledger_id;
 	return (true);
@@ -126,12 +121,12 @@ marks_walked(void *arg, enum bk_status status)
 {
 	struct marks *m = arg;
 
-	call_done(&m->wait, m->full ? BK_ENOMEM : status);
+	bk_await_done(&m->wait, m->out_of_memory ? BK_ENOMEM : status);
 }
 
 /* The under-replication mark of one ledger. */
 struct mark {
-	struct call_wait wait;
+	struct bk_await wait;
 	/* Comma-separated ids of the bookies that lack replicas. */
 	char missing[1024];
 	int64_t ctime_ms;
@@ -151,7 +146,7 @@ got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 		(void)strlcat(m->missing, mark->missing[i], sizeof(m->missing));
 	}
 	m->ctime_ms = status == BK_OK ? mark->ctime_ms : 0;
-	call_done(&m->wait, status);
+	bk_await_done(&m->wait, status);
 }
 
 static void
@@ -162,7 +157,7 @@ got_holder(void *arg, enum bk_status status, const char *text)
 	if (status == BK_OK)
 		(void)strlcpy(m->holder, text[0] != '\0' ? text : "someone",
 		    sizeof(m->holder));
-	call_done(&m->wait, status);
+	bk_await_done(&m->wait, status);
 }
 
 /* Read a mark. BK_ENONODE means that the ledger has been repaired since. */
@@ -171,13 +166,12 @@ read_mark(struct bk_session *s, int64_t id, struct mark *m)
 {
 	enum bk_status status;
 
-	*m = (struct mark){.wait = {.session = s}};
+	*m = (struct mark){0};
 	bk_under_read(&s->tree, id, got_mark, m);
-	if ((status = call_result(&m->wait)) != BK_OK)
+	if ((status = bk_await(&m->wait, s->loop)) != BK_OK)
 		return (status);
-	m->wait.done = false;
 	bk_under_holder(&s->tree, id, got_holder, m);
-	status = call_result(&m->wait);
+	status = bk_await(&m->wait, s->loop);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
@@ -239,9 +233,9 @@ print_json(json_t *object)
 static enum bk_status
 read_marks(struct bk_session *s, struct marks *marks)
 {
-	*marks = (struct marks){.wait = {.session = s}};
+	*marks = (struct marks){0};
 	bk_under_walk(&s->tree, each_mark, marks_walked, marks);
-	return (call_result(&marks->wait));
+	return (bk_await(&marks->wait, s->loop));
 }
 
 enum bk_status
@@ -299,17 +293,17 @@ repair_status(struct bk_session *s, bool json)
 int
 repair_switch(struct bk_session *s, int64_t off_for)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	int64_t until = 0;
 
 	if (off_for > 0)
 		until = bk_wall_ms() + off_for / BK_MS;
-	bk_under_open(&s->tree, call_done, &w);
-	if (call_result(&w) == BK_OK) {
-		w.done = false;
-		bk_under_set_switch(&s->tree, until, call_done, &w);
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if (bk_await(&w, s->loop) == BK_OK) {
+		bk_under_set_switch(&s->tree, until, bk_await_done, &w);
+		(void)bk_await(&w, s->loop);
 	}
-	if (call_result(&w) != BK_OK)
+	if (w.status != BK_OK)
 		return (bk_session_fail(w.status,
 		    "cannot switch automatic repair on or off"));
 	return (EX_OK);

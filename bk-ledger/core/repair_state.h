@@ -7,7 +7,7 @@
 #ifndef LEDGER_REPAIR_STATE_H
 #define LEDGER_REPAIR_STATE_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 struct repair_state {
 	bool off;

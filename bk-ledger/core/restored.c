@@ -1,8 +1,10 @@
 /* restored.c - adds and removes the "restored" mark in ledger metadata. */
 #include "bk-ledger/core/restored.h"
+#include "bk-ledger/core/ledger.h"
 
 #include "client/core/lost.h"
 #include "client/ledger/recover.h"
+#include "tool/connect/await.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +12,7 @@
 #include <sysexits.h>
 
 struct update {
-	struct call_wait
+	struct bk_await
 	    wait; /* First, so that bk_await_done() accepts this struct. */
 	bool gave_up;
 };
@@ -49,7 +51,7 @@ on_updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 {
 	(void)m;
 	(void)version;
-	call_done(arg, status);
+	bk_await_done(arg, status);
 }
 
 static enum bk_update
@@ -68,12 +70,13 @@ restored_mark_all(struct bk_session *s)
 	enum bk_status status = call_walk(s, &ids, &n);
 
 	for (size_t i = 0; status == BK_OK && i < n; i++) {
-		struct call_wait w = {.session = s};
+		struct bk_await w = {0};
 
 		bk_ledger_update(&s->tree, ids[i], NULL, 0, add_mark,
 		    on_updated, &w);
 		/* The check that follows a restore reports damaged metadata. */
-		if (call_result(&w) != BK_ENOLEDGER && w.status != BK_EBADMETA)
+		if (bk_await(&w, s->loop) != BK_ENOLEDGER &&
+		    w.status != BK_EBADMETA)
 			status = w.status;
 	}
 	free(ids);
@@ -100,11 +103,11 @@ add_loss(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 enum bk_status
 restored_give_up(struct bk_session *s, int64_t ledger_id)
 {
-	struct update u = {.wait = {.session = s}};
+	struct update u = {0};
 
 	bk_ledger_update(&s->tree, ledger_id, NULL, 0, add_loss, on_updated,
 	    &u);
-	if (call_result(&u.wait) == BK_OK && u.gave_up)
+	if (bk_await(&u.wait, s->loop) == BK_OK && u.gave_up)
 		(void)printf("%" PRId64 "\t0-\tlost\n", ledger_id);
 	return (u.wait.status);
 }

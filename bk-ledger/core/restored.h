@@ -6,7 +6,7 @@
 #ifndef LEDGER_RESTORED_H
 #define LEDGER_RESTORED_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 /* Return a node's data with the mark added or removed. Anything other than an open
  * ledger is returned unchanged. This initializes buf; the caller must free it. */

@@ -2,8 +2,9 @@
  * create.c - "bk-ledger create": creates an empty ledger for bk-add and prints
  * its id, or creates a named log with its own settings.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/operand.h"
 #include "bk-ledger/logs/set.h"
 
 #include "base/log.h"
@@ -58,7 +59,7 @@ free_properties(struct bk_custom *c)
 }
 
 struct making {
-	struct call_wait wait;
+	struct bk_await wait;
 	struct bk_writer *writer;
 	int64_t id;
 };
@@ -69,7 +70,7 @@ made_ledger(void *arg, enum bk_status status, struct bk_writer *w)
 	struct making *m = arg;
 
 	m->writer = w;
-	call_done(&m->wait, status);
+	bk_await_done(&m->wait, status);
 }
 
 static void
@@ -98,11 +99,11 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 	static const struct bk_writer_events events = {.acked = ignore_acked,
 	    .room = ignore_room,
 	    .failed = ignore_failed};
-	struct making m = {.wait = {.session = s}};
+	struct making m = {0};
 	enum bk_status status;
 
 	bk_writer_create(&s->client, p, &events, NULL, made_ledger, &m);
-	if ((status = call_result(&m.wait)) != BK_OK) {
+	if ((status = bk_await(&m.wait, s->loop)) != BK_OK) {
 		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
 		    bk_session_text(s, status));
 		return (bk_status_exit(status));
@@ -118,14 +119,14 @@ made_name(void *arg, enum bk_status status, int64_t id)
 	struct making *m = arg;
 
 	m->id = id;
-	call_done(&m->wait, status);
+	bk_await_done(&m->wait, status);
 }
 
 static int
 create_name(struct bk_session *s, const char *name,
     const struct bk_ledger_params *p)
 {
-	struct making m = {.wait = {.session = s}};
+	struct making m = {0};
 	struct bk_chain chain;
 	enum bk_status status;
 
@@ -136,7 +137,7 @@ create_name(struct bk_session *s, const char *name,
 	chain.ack_quorum = p->ack_quorum;
 	settings_apply(&opt.settings, &chain);
 	bk_name_create(&s->tree, name, &chain, made_name, &m);
-	if ((status = call_result(&m.wait)) != BK_OK)
+	if ((status = bk_await(&m.wait, s->loop)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);
 	return (EX_OK);

@@ -4,8 +4,12 @@
  * Without --force, the command exits 77 for a ledger that a named log or hub
  * shard still uses, because deleting it would leave a gap in that log.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 
 #include "base/log.h"
 #include "base/text.h"
@@ -46,13 +50,14 @@ delete_ledger(struct bk_session *s, int64_t id)
 static int
 delete_damaged_name(struct bk_session *s, const char *name)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	char path[BK_PATH_MAX + 1];
 
 	if (!opt.dry_run) {
 		(void)bk_name_path(&s->tree, name, path);
-		bk_meta_remove(s->meta, path, BK_ANY_VERSION, call_replied, &w);
-		if (call_result(&w) != BK_OK)
+		bk_meta_remove(s->meta, path, BK_ANY_VERSION, bk_await_reply,
+		    &w);
+		if (bk_await(&w, s->loop) != BK_OK)
 			return (bk_session_fail(w.status, "%s", name));
 	}
 	(void)printf("%s\n", name);
@@ -62,7 +67,7 @@ delete_damaged_name(struct bk_session *s, const char *name)
 static int
 delete_name(struct bk_session *s, const char *name)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	struct bk_chain chain;
 	enum bk_status status;
 
@@ -71,8 +76,8 @@ delete_name(struct bk_session *s, const char *name)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (!opt.dry_run) {
-		bk_name_delete(&s->client, name, call_done, &w);
-		status = call_result(&w);
+		bk_name_delete(&s->client, name, bk_await_done, &w);
+		status = bk_await(&w, s->loop);
 	}
 	if (status == BK_EHELD)
 		return (call_fail_held(name, chain.holder));

@@ -4,11 +4,15 @@
  * The usage of a ledger is its length times its write quorum. An open ledger
  * counts as 0, because its metadata has no length yet.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
-#include "bk-ledger/core/ledgers.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 #include "tool/format/rows.h"
 
+#include "base/array.h"
 #include "tool/opt/common.h"
 
 #include <stdlib.h>
@@ -35,7 +39,7 @@ struct share {
 struct shares {
 	struct bk_session *s;
 	struct share *all;
-	size_t n, cap;
+	size_t n;
 	bool failed;
 };
 
@@ -49,16 +53,9 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	(void)id;
 	if (sh->failed)
 		return;
-	if (sh->n == sh->cap) {
-		size_t cap = sh->cap == 0 ? 1024 : sh->cap * 2;
-
-		one = reallocarray(sh->all, cap, sizeof(*one));
-		if (one == NULL) {
-			sh->failed = true;
-			return;
-		}
-		sh->all = one;
-		sh->cap = cap;
+	if (BK_ARRAY_GROW(sh->all, sh->n) != 0) {
+		sh->failed = true;
+		return;
 	}
 	one = &sh->all[sh->n++];
 	*one = (struct share){.ledgers = 1};

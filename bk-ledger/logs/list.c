@@ -2,9 +2,13 @@
  * list.c - "bk-ledger list": lists all ledgers, the ledgers of one named log,
  * or, with --names, the named logs.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
-#include "bk-ledger/core/ledgers.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/name_list.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 #include "tool/format/rows.h"
 
 #include "base/clock.h"

@@ -15,7 +15,10 @@
  */
 #include "bk-ledger/logs/map.h"
 
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
 #include "bk-ledger/repair/check.h"
+#include "tool/connect/await.h"
 #include "tool/report/progress.h"
 
 #include <inttypes.h>
@@ -53,7 +56,7 @@ struct map {
 };
 
 struct look {
-	struct call_wait wait;
+	struct bk_await wait;
 	struct bk_checked *checked;
 };
 
@@ -63,7 +66,7 @@ checked(void *arg, enum bk_status status, struct bk_checked *result)
 	struct look *l = arg;
 
 	l->checked = result;
-	call_done(&l->wait, status);
+	bk_await_done(&l->wait, status);
 }
 
 /* Check one ledger and append it to the map. */
@@ -72,12 +75,12 @@ static enum bk_status
 look_at(struct bk_session *s, struct map *m, int64_t ledger_id)
 {
 	const struct bk_check_options options = {.deep = false};
-	struct look l = {.wait = {.session = s}};
+	struct look l = {0};
 	enum bk_status status;
 
 	if (bk_check(&s->client, ledger_id, &options, checked, &l) == NULL)
 		return (BK_ENOMEM);
-	if ((status = call_result(&l.wait)) != BK_OK)
+	if ((status = bk_await(&l.wait, s->loop)) != BK_OK)
 		return (status);
 	m->parts[m->nparts++] = (struct part){l.checked, m->entries};
 	m->entries += l.checked->lac + 1;

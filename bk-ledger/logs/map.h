@@ -5,7 +5,9 @@
 #ifndef LEDGER_MAP_H
 #define LEDGER_MAP_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
+
+#include "bk-ledger/core/operand.h"
 
 /*
  * Query the bookies and print the map. Report errors and return an exit status.

@@ -1,6 +1,8 @@
 /* owner.c - "bk-ledger owner": prints the named log or shard using a ledger. */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 #include "tool/format/rows.h"
 
 #include "tool/opt/common.h"

@@ -7,8 +7,10 @@
  */
 #include "bk-ledger/logs/set.h"
 
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
 
 #include "tool/opt/common.h"
 
@@ -67,13 +69,13 @@ take_quorum(struct bk_chain *c)
 static int
 set(struct bk_session *s, const char *name, const struct bk_chain *settings)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	struct bk_chain chain;
 	enum bk_status status = call_chain(s, name, &chain);
 
 	if (status == BK_OK && !opt.dry_run) {
-		bk_name_set(&s->client, name, settings, call_done, &w);
-		status = call_result(&w);
+		bk_name_set(&s->client, name, settings, bk_await_done, &w);
+		status = bk_await(&w, s->loop);
 	}
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }

@@ -5,8 +5,12 @@
  * The last entry and length are shown only for a closed ledger, because only
  * the bookies know them while it is open.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 #include "bk-ledger/logs/map.h"
 #include "tool/format/rows.h"
 

@@ -6,8 +6,10 @@
  */
 #include "bk-ledger/logs/truncate.h"
 
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
 
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
@@ -97,10 +99,10 @@ find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
 static enum bk_status
 drop_before(struct bk_session *s, const char *name, uint64_t position)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
-	bk_name_truncate(&s->client, name, position, call_done, &w);
-	return (call_result(&w));
+	bk_name_truncate(&s->client, name, position, bk_await_done, &w);
+	return (bk_await(&w, s->loop));
 }
 
 static int

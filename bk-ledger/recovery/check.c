@@ -6,13 +6,16 @@
  * ledgers are checked at once, but they are reported in order.
  */
 #include "bk-ledger/recovery/check.h"
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
 #include "bk-ledger/core/damaged.h"
 #include "bk-ledger/recovery/lose.h"
 #include "tool/format/rows.h"
 
 #include "base/log.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
 #include "bk-ledger/repair/check.h"
 #include "client/core/lost.h"
 #include "meta/hub/hub_tree.h"
@@ -45,13 +48,13 @@ static const struct bk_rows_column columns[] = {
 
 /* A wait for the lost-delay setting. */
 struct audit_call {
-	struct call_wait wait;
+	struct bk_await wait;
 	int64_t seconds;
 };
 
 /* The check of one ledger. */
 struct slot {
-	struct call_wait wait;
+	struct bk_await wait;
 	int64_t ledger_id;
 	struct bk_check *under_way; /* NULL unless running. */
 	struct bk_checked *result;
@@ -262,7 +265,7 @@ checked(void *arg, enum bk_status status, struct bk_checked *result)
 
 	slot->under_way = NULL;
 	slot->result = result;
-	call_done(&slot->wait, status);
+	bk_await_done(&slot->wait, status);
 }
 
 static void
@@ -270,12 +273,11 @@ begin(struct checking *k, struct slot *slot, int64_t ledger_id)
 {
 	struct bk_check_options options = {.deep = k->deep, .placement = true};
 
-	*slot = (struct slot){.wait = {.session = k->session},
-	    .ledger_id = ledger_id};
+	*slot = (struct slot){.ledger_id = ledger_id};
 	slot->under_way =
 	    bk_check(&k->session->client, ledger_id, &options, checked, slot);
 	if (slot->under_way == NULL)
-		call_done(&slot->wait, BK_ENOMEM);
+		bk_await_done(&slot->wait, BK_ENOMEM);
 }
 
 static void
@@ -312,7 +314,7 @@ check_ledgers(struct checking *k)
 			begin(k, &k->slots[begun % SLOTS], k->ids[begun]);
 			begun++;
 		}
-		(void)call_result(&slot->wait);
+		(void)bk_await(&slot->wait, k->session->loop);
 		one = judge(k, slot);
 		code = one != EX_OK ? one : code;
 		bk_checked_free(slot->result);
@@ -396,7 +398,7 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 	struct audit_call *a = arg;
 
 	a->seconds = seconds;
-	call_done(&a->wait, status);
+	bk_await_done(&a->wait, status);
 }
 
 /*
@@ -406,20 +408,19 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 static int
 ask_for_audit(struct bk_session *s)
 {
-	struct audit_call a = {.wait = {.session = s}};
+	struct audit_call a = {0};
 	enum bk_status status;
 
 	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
-	if ((status = call_result(&a.wait)) == BK_ENONODE) {
+	if ((status = bk_await(&a.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot request an audit: the cluster has no "
 		    "auditor; run 'bk-ledger replicate --follow'");
 		return (EX_UNAVAILABLE);
 	}
 	if (status == BK_OK) {
-		a.wait.done = false;
-		bk_under_set_delay(&s->tree, a.seconds, call_done, &a.wait);
-		status = call_result(&a.wait);
+		bk_under_set_delay(&s->tree, a.seconds, bk_await_done, &a.wait);
+		status = bk_await(&a.wait, s->loop);
 	}
 	return (status == BK_OK ?
 		EX_OK :

@@ -5,8 +5,12 @@
  * log they do so with its last ledger. A closed ledger is left unchanged. Only
  * "recover" has --lose-entries, which accepts data loss.
  */
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
+#include "bk-ledger/core/ownership.h"
 #include "bk-ledger/recovery/check.h"
 #include "bk-ledger/recovery/lose.h"
 #include "tool/opt/confirm.h"
@@ -38,10 +42,9 @@ close_ledger(struct bk_session *s, int64_t id)
 	struct bk_ledger_meta m;
 	enum bk_status status;
 	int64_t last = -1, length = 0;
-	int32_t version;
 
 	if (opt.dry_run) {
-		if ((status = call_read(s, id, &m, &version)) != BK_OK)
+		if ((status = call_read(s, id, &m, NULL)) != BK_OK)
 			return (bk_session_fail(status, "ledger %lld",
 			    (long long)id));
 		(void)printf("%" PRId64 "\t%s\n", id,
@@ -64,7 +67,7 @@ close_ledger(struct bk_session *s, int64_t id)
  * closed.
  */
 struct taking {
-	struct call_wait wait;
+	struct bk_await wait;
 	char holder[128];
 };
 
@@ -75,7 +78,7 @@ taken(void *arg, enum bk_status status, const char *holder)
 
 	if (holder != NULL)
 		(void)snprintf(t->holder, sizeof(t->holder), "%s", holder);
-	call_done(&t->wait, status);
+	bk_await_done(&t->wait, status);
 }
 
 static int
@@ -101,7 +104,7 @@ static int
 end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
 {
 	const struct bk_chain_at *at = bk_hold_chain(hold);
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	int code = EX_OK;
 
 	if (opt.lose)
@@ -109,8 +112,8 @@ end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
 	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
 		code =
 		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
-	bk_hold_release(hold, code == EX_OK, call_done, &w);
-	if (call_result(&w) != BK_OK && code == EX_OK)
+	bk_hold_release(hold, code == EX_OK, bk_await_done, &w);
+	if (bk_await(&w, s->loop) != BK_OK && code == EX_OK)
 		code = bk_session_fail(w.status, "%s", name);
 	return (code);
 }
@@ -118,7 +121,7 @@ end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
 static int
 close_name(struct bk_session *s, const char *name)
 {
-	struct taking t = {.wait = {.session = s}};
+	struct taking t = {0};
 	struct bk_chain chain;
 	struct bk_hold *hold;
 	enum bk_status status;
@@ -139,7 +142,7 @@ close_name(struct bk_session *s, const char *name)
 	    bk_hold_open(&s->client, name, &chain, opt.fence, NULL, taken, &t);
 	if (hold == NULL)
 		return (bk_session_fail(BK_ENOMEM, "%s", name));
-	if ((status = call_result(&t.wait)) == BK_OK)
+	if ((status = bk_await(&t.wait, s->loop)) == BK_OK)
 		code = end_name(s, hold, name);
 	else if (status == BK_EHELD && t.holder[0] != '\0')
 		code = call_fail_held(name, t.holder);
@@ -155,9 +158,8 @@ lose(struct bk_session *s, const char *operand)
 	struct target t = call_target(operand);
 	struct bk_ledger_meta m;
 	enum bk_status status;
-	int32_t version;
 
-	status = call_read(s, t.ledger_id, &m, &version);
+	status = call_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
 	if (call_shard_owner(s, t.ledger_id, &m) != NULL)

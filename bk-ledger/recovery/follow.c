@@ -3,7 +3,6 @@
  * SIGINT, and logs their events.
  */
 #include "bk-ledger/recovery/follow.h"
-#include "bk-ledger/core/call.h"
 #include "bk-ledger/recovery/mend.h"
 
 #include "base/clock.h"
@@ -13,6 +12,7 @@
 #include "daemon/watchdog.h"
 #include "loop/listen/listen.h"
 #include "meta/underrep/under.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 
 #include <inttypes.h>
@@ -242,15 +242,15 @@ follow(struct bk_session *s, const struct follow_options *o)
 {
 	/* Session callbacks may run after this function returns. */
 	static struct service service;
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 	struct bk_signal *term, *interrupt;
 	struct bk_watchdog *watchdog;
 
 	service.session = s;
 	bk_log_init("bk-ledger", bk_common.quiet ? BK_LOG_WARNING : BK_LOG_INFO,
 	    true);
-	bk_under_open(&s->tree, call_done, &w);
-	if (call_result(&w) != BK_OK)
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if (bk_await(&w, s->loop) != BK_OK)
 		return (bk_session_fail(w.status, "under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
 	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);

@@ -1,6 +1,7 @@
 /* accept_loss.c - closes and repairs a ledger whose entries are partly lost. */
 #include "bk-ledger/recovery/lose.h"
 
+#include "bk-ledger/core/ledger.h"
 #include "bk-ledger/core/restored.h"
 #include "bk-ledger/recovery/mend.h"
 
@@ -8,13 +9,14 @@
 #include "client/core/lost.h"
 #include "client/ledger/reader.h"
 #include "client/ledger/recover.h"
+#include "tool/connect/await.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <sysexits.h>
 
 struct closing {
-	struct call_wait wait;
+	struct bk_await wait;
 	int64_t last;
 };
 
@@ -25,17 +27,16 @@ closed(void *arg, enum bk_status status, int64_t last, int64_t length)
 
 	(void)length;
 	c->last = last;
-	call_done(&c->wait, status);
+	bk_await_done(&c->wait, status);
 }
 
 static bool
 is_closed(struct bk_session *s, int64_t id)
 {
 	struct bk_ledger_meta m;
-	int32_t version;
 	bool result;
 
-	if (call_read(s, id, &m, &version) != BK_OK)
+	if (call_read(s, id, &m, NULL) != BK_OK)
 		return (false);
 	result = m.state == BK_LEDGER_CLOSED;
 	bk_ledger_meta_fini(&m);
@@ -49,7 +50,7 @@ is_closed(struct bk_session *s, int64_t id)
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
-	struct closing c = {.wait = {.session = s}};
+	struct closing c = {0};
 	int64_t length;
 	enum bk_status status = call_recover(s, id, NULL, &c.last, &length);
 
@@ -59,7 +60,7 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 		return (status);
 	if (bk_recover_lossy(&s->client, id, closed, &c) == NULL)
 		return (BK_ENOMEM);
-	status = call_result(&c.wait);
+	status = bk_await(&c.wait, s->loop);
 	*gave_up = status == BK_OK;
 	if (*gave_up)
 		(void)printf("%" PRId64 "\t%" PRId64 "-\tlost\n", id,
@@ -97,7 +98,7 @@ lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
 
 struct probe {
 	/* First, so that bk_await_done() accepts this struct. */
-	struct call_wait wait;
+	struct bk_await wait;
 	struct bk_read_options options;
 	struct bk_reader *reader;
 	int64_t next;
@@ -120,9 +121,9 @@ on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
 	p->reader = reader;
 	if (status == BK_OK)
 		bk_reader_read(reader, p->next, INT64_MAX, &p->options,
-		    on_entry, call_done, p);
+		    on_entry, bk_await_done, p);
 	else
-		call_done(p, status);
+		bk_await_done(p, status);
 }
 
 int64_t
@@ -130,7 +131,6 @@ lose_first_damaged(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct probe p = {
-	    .wait = {.session = s},
 	    /* A recovery needs the unconfirmed entries too. */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
 	    .next = m->segments[m->nsegments - 1].first_entry,
@@ -138,7 +138,7 @@ lose_first_damaged(struct bk_session *s, int64_t ledger_id,
 	enum bk_status status;
 
 	bk_reader_open(&s->client, ledger_id, NULL, on_opened, &p);
-	status = call_result(&p.wait);
+	status = bk_await(&p.wait, s->loop);
 	bk_reader_free(p.reader);
 	return (
 	    bk_lost_is_damage(status) || status == BK_ENOENTRY ? p.next : -1);

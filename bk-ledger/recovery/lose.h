@@ -2,7 +2,7 @@
 #ifndef LEDGER_LOSE_H
 #define LEDGER_LOSE_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 /*
  * Close a ledger with the bookies that remain, give up the entries that have no

@@ -3,10 +3,12 @@
  */
 #include "bk-ledger/recovery/mend.h"
 
+#include "bk-ledger/core/ledger.h"
 #include "bk-ledger/recovery/lose.h"
 
 #include "base/log.h"
 #include "meta/underrep/under.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 #include "tool/report/progress.h"
 
@@ -19,7 +21,7 @@
 #define NO 1 /* Exit status if an entry has no intact replica. */
 
 struct job {
-	struct call_wait wait;
+	struct bk_await wait;
 	struct mending *all;
 	int64_t ledger_id;
 	struct bk_replication *under_way; /* NULL unless running. */
@@ -101,11 +103,11 @@ repaired(void *arg, enum bk_status status,
 	j->result = *result;
 	j->all->ended++;
 	j->all->copied += result->bytes;
-	call_done(&j->wait, status);
+	bk_await_done(&j->wait, status);
 }
 
 struct holder {
-	struct call_wait wait;
+	struct bk_await wait;
 	char who[128];
 };
 
@@ -116,16 +118,16 @@ got_holder(void *arg, enum bk_status status, const char *text)
 
 	(void)snprintf(h->who, sizeof(h->who), "%s",
 	    text != NULL ? text : "another process");
-	call_done(&h->wait, status);
+	bk_await_done(&h->wait, status);
 }
 
 static int
 fail_held(struct bk_session *s, const struct job *j)
 {
-	struct holder h = {.wait = {.session = s}};
+	struct holder h = {0};
 
 	bk_under_holder(&s->tree, j->ledger_id, got_holder, &h);
-	(void)call_result(&h.wait);
+	(void)bk_await(&h.wait, s->loop);
 	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
 	    j->ledger_id, h.who);
 	return (EX_TEMPFAIL);
@@ -185,23 +187,22 @@ static void
 begin(struct mending *m, struct job *j, int64_t ledger_id)
 {
 	*j = (struct job){
-	    .wait = {.session = m->session},
 	    .all = m,
 	    .ledger_id = ledger_id,
 	};
 	j->under_way = bk_replicate(&m->session->client, ledger_id,
 	    &m->options->replicate, &events, repaired, j);
 	if (j->under_way == NULL)
-		call_done(&j->wait, BK_ENOMEM);
+		bk_await_done(&j->wait, BK_ENOMEM);
 }
 
 static enum bk_status
 open_tree(struct bk_session *s)
 {
-	struct call_wait w = {.session = s};
+	struct bk_await w = {0};
 
-	bk_under_open(&s->tree, call_done, &w);
-	return (call_result(&w));
+	bk_under_open(&s->tree, bk_await_done, &w);
+	return (bk_await(&w, s->loop));
 }
 
 static void
@@ -227,10 +228,9 @@ static void
 probe_open(struct mending *m, struct job *j)
 {
 	struct bk_ledger_meta meta;
-	int32_t version;
 
 	if ((!j->result.limbo && !m->options->replicate.check.deep) ||
-	    call_read(m->session, j->ledger_id, &meta, &version) != BK_OK)
+	    call_read(m->session, j->ledger_id, &meta, NULL) != BK_OK)
 		return;
 	if (meta.state != BK_LEDGER_CLOSED) {
 		j->result.entry =
@@ -255,7 +255,7 @@ mend_all(struct mending *m)
 			begin(m, &m->jobs[begun % njobs], m->ids[begun]);
 			begun++;
 		}
-		if (call_result(&j->wait) == BK_OK)
+		if (bk_await(&j->wait, m->session->loop) == BK_OK)
 			probe_open(m, j);
 		if (j->wait.status != BK_OK)
 			code = fail(m->session, j);

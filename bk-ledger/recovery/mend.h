@@ -5,7 +5,7 @@
 #ifndef LEDGER_MEND_H
 #define LEDGER_MEND_H
 
-#include "bk-ledger/core/call.h"
+#include "tool/connect/session.h"
 
 #include "bk-ledger/repair/replicate.h"
 

@@ -3,6 +3,10 @@
  * or as a service. It also shows, enables and disables cluster-wide repair.
  */
 #include "bk-ledger/core/command.h"
+#include "bk-ledger/core/connection.h"
+#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/core/named_log.h"
+#include "bk-ledger/core/operand.h"
 #include "bk-ledger/core/repair_state.h"
 #include "bk-ledger/recovery/check.h"
 #include "bk-ledger/recovery/follow.h"
@@ -66,11 +70,10 @@ mend_one(struct bk_session *s, const char *operand,
 	struct target t = call_target(operand);
 	struct bk_ledger_meta m;
 	enum bk_status status;
-	int32_t version;
 
 	if (t.is_name)
 		return (mend_name(s, t.text, o));
-	status = call_read(s, t.ledger_id, &m, &version);
+	status = call_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
 	bk_ledger_meta_fini(&m);

@@ -6,6 +6,7 @@
  */
 #include "bk-ledger/repair/audit.h"
 
+#include "base/array.h"
 #include "client/core/guard.h"
 #include "meta/bookie/order.h"
 #include "meta/ledger/all_ledgers.h"
@@ -20,7 +21,7 @@
 /* A set of bookie ids. */
 struct ids {
 	char **id;
-	size_t n, cap;
+	size_t n;
 };
 
 /* The pending read, and possibly marking, of one ledger. */
@@ -49,16 +50,8 @@ static void look_on(struct bk_audit *a);
 static int
 ids_add(struct ids *s, const char *id)
 {
-	size_t cap = s->cap == 0 ? 16 : s->cap * 2;
-	char **more;
-
-	if (s->n == s->cap) {
-		if ((more = reallocarray(s->id, cap, sizeof(*more))) == NULL)
-			return (-1);
-		s->id = more;
-		s->cap = cap;
-	}
-	if ((s->id[s->n] = strdup(id)) == NULL)
+	if (BK_ARRAY_GROW(s->id, s->n) != 0 ||
+	    (s->id[s->n] = strdup(id)) == NULL)
 		return (-1);
 	s->n++;
 	return (0);
@@ -178,7 +171,7 @@ got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 {
 	struct look *l = arg;
 	struct bk_audit *a = l->guard->owner;
-	struct ids lost = {NULL, 0, 0};
+	struct ids lost = {0};
 
 	(void)version;
 	if (a == NULL || status == BK_ENOLEDGER) {

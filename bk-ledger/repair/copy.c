@@ -10,6 +10,7 @@
 #include "client/core/limit.h"
 #include "client/core/telling.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -403,6 +404,7 @@ begin_entry(struct bk_copy *p, int64_t entry)
 {
 	struct slot *s = p->slots;
 
+	assert(p->busy < WINDOW);
 	while (s->doing != FREE)
 		s++;
 	s->doing = READING;
@@ -514,6 +516,8 @@ bk_copy_new(const struct bk_copy_config *config, bk_copy_cb *cb, void *arg)
 {
 	struct bk_copy *p = calloc(1, sizeof(*p));
 
+	/* A writer could still add entries that the copy would miss. */
+	assert(config->fragment->closed);
 	if (p == NULL)
 		return (NULL);
 	p->config = *config;

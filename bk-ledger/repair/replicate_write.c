@@ -9,6 +9,7 @@
 
 #include "client/core/lost.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -129,6 +130,7 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 void
 bk_replicate_write(struct bk_replication *r)
 {
+	assert(r->locked && r->phase == BK_REPLICATE_HELD);
 	r->phase = BK_REPLICATE_WRITE;
 	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, decide, updated,
 	    bk_guard_hold(r->guard));

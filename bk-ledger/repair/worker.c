@@ -6,6 +6,7 @@
  */
 #include "bk-ledger/repair/worker.h"
 
+#include "base/array.h"
 #include "client/core/guard.h"
 #include "meta/bookie/order.h"
 #include "meta/underrep/under.h"
@@ -62,19 +63,15 @@ static void begin_jobs(struct bk_worker *w);
 static const char *
 keep_name(struct bk_worker *w, const char *id)
 {
-	char **more;
 	size_t i;
 
 	for (i = 0; i < w->nnames; i++)
 		if (strcmp(w->names[i], id) == 0)
 			return (w->names[i]);
-	more = reallocarray(w->names, w->nnames + 1, sizeof(*more));
-	if (more == NULL)
+	if (BK_ARRAY_GROW(w->names, w->nnames) != 0 ||
+	    (w->names[w->nnames] = strdup(id)) == NULL)
 		return (NULL);
-	w->names = more;
-	if ((more[w->nnames] = strdup(id)) == NULL)
-		return (NULL);
-	return (more[w->nnames++]);
+	return (w->names[w->nnames++]);
 }
 
 /* Backoff after failed repairs. */
@@ -240,19 +237,9 @@ each_mark(void *arg, int64_t ledger_id)
 {
 	const struct bk_guard *g = arg;
 	struct bk_worker *w = g->owner;
-	int64_t *more;
 
-	if (w == NULL)
+	if (w == NULL || BK_ARRAY_RESERVE(w->marks, w->cap, w->nmarks + 1) != 0)
 		return (false);
-	if (w->nmarks == w->cap) {
-		w->cap = w->cap == 0 ? 256 : w->cap * 2;
-		more = reallocarray(w->marks, w->cap, sizeof(*more));
-		if (more == NULL) {
-			w->cap = w->nmarks;
-			return (false);
-		}
-		w->marks = more;
-	}
 	w->marks[w->nmarks++] = ledger_id;
 	return (true);
 }

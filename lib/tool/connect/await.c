@@ -12,13 +12,13 @@ bk_await(struct bk_await *w, struct bk_loop *loop)
 enum bk_status
 bk_await_until(struct bk_await *w, struct bk_loop *loop, int64_t deadline)
 {
-	if (bk_loop_run_until(loop, &w->done, deadline)) {
+	if (bk_loop_run_until(loop, &w->done, deadline))
 		w->done = false;
-		return (w->status);
-	}
-	if (deadline != BK_FOREVER && bk_clock_now() >= deadline)
-		return (BK_ETIMEOUT);
-	return (BK_ECANCELED);
+	else if (deadline != BK_FOREVER && bk_clock_now() >= deadline)
+		w->status = BK_ETIMEOUT;
+	else
+		w->status = BK_ECANCELED;
+	return (w->status);
 }
 
 void

@@ -26,7 +26,7 @@
 
 struct bk_await {
 	bool done;             /* The call has completed. */
-	enum bk_status status; /* The status of the last completed call. */
+	enum bk_status status; /* The result of the last call or wait. */
 	struct bk_buf data;    /* See bk_await_data(). */
 };
 

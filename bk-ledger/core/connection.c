@@ -1,0 +1,47 @@
+/* connection.c - the start and the end of a subcommand's cluster session. */
+#include "bk-ledger/core/connection.h"
+
+#include "tool/opt/common.h"
+#include "tool/opt/opt.h"
+
+#include <stdlib.h>
+
+struct bk_session *
+call_open(enum call_need need)
+{
+	struct bk_session_config config = {
+	    .cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file,
+	    .bookies = need >= CALL_BOOKIES,
+	    .need_any = need == CALL_ANSWERS,
+	    .need_all = need == CALL_REPAIRS,
+	    .need_bookies = need == CALL_WRITES,
+	    .create = need == CALL_NEW_STORE,
+	};
+	struct bk_session *s;
+	enum bk_status status = bk_session_open(&config, &s);
+
+	if (status != BK_OK && status != BK_ENONODE)
+		exit(bk_status_exit(status));
+	return (s);
+}
+
+int
+call_nothing(int noperands, char **operands)
+{
+	int i, status = bk_close_stdout();
+
+	for (i = 0; i < noperands; i++)
+		status = bk_session_nothing(operands[i]);
+	return (status);
+}
+
+int
+call_end(struct bk_session *s, int status)
+{
+	int closed;
+
+	bk_session_close(s);
+	closed = bk_close_stdout();
+	return (closed != 0 ? closed : status);
+}

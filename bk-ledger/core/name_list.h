@@ -1,0 +1,20 @@
+/*
+ * name_list.h - blocking calls that list names in the metadata store.
+ *
+ * The caller frees a list with name_list_free(), even after a failure.
+ */
+#ifndef LEDGER_NAME_LIST_H
+#define LEDGER_NAME_LIST_H
+
+#include "tool/connect/session.h"
+
+/* List the names of all named logs, sorted. */
+enum bk_status call_names(struct bk_session *s, char ***list, size_t *n);
+
+/* List the children of a node. Return BK_ENONODE if the node does not exist. */
+enum bk_status call_children(struct bk_session *s, const char *path,
+    char ***list, size_t *n);
+
+void call_names_free(char **list, size_t n);
+
+#endif

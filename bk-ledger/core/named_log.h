@@ -1,0 +1,46 @@
+/*
+ * named_log.h - blocking operations on named logs.
+ *
+ * A named log is a name that refers to a chain, which holds the log's settings
+ * and its sequence of ledgers. Functions that return enum bk_status do not
+ * report errors, and return BK_ENONAME if the log does not exist.
+ */
+#ifndef LEDGER_NAMED_LOG_H
+#define LEDGER_NAMED_LOG_H
+
+#include "client/name/name.h"
+#include "tool/connect/session.h"
+
+/* Read the chain of a named log. */
+enum bk_status call_chain(struct bk_session *s, const char *name,
+    struct bk_chain *chain);
+
+/* List the ledgers of a log, oldest first. The caller frees *places. */
+enum bk_status call_places(struct bk_session *s, const char *name,
+    struct bk_name_place **places, size_t *n);
+
+/* Like named_log_ledgers(), but return only the ids. The caller frees *ids. */
+enum bk_status call_name_ids(struct bk_session *s, const char *name,
+    int64_t **ids, size_t *n);
+
+/*
+ * Find the position of the oldest ledger that the retention limits keep. If
+ * limits is NULL, use the log's own limits.
+ */
+enum bk_status call_keep(struct bk_session *s, const char *name,
+    const struct bk_keep *limits, bool dry_run, uint64_t *position);
+
+/* Return "writing" or "ended". */
+const char *call_chain_state(const struct bk_chain *chain);
+
+/*
+ * Describe the owner of a log's writer lock as "process 12 on HOST", followed by
+ * ", gone" if it is known to have exited. The text is "" if there is no owner.
+ */
+#define CALL_HOLDER (BK_HOLDER_TEXT + 8)
+void call_holder(const char *holder, char out[CALL_HOLDER]);
+
+/* Report that another process holds the writer lock. Return EX_TEMPFAIL. */
+int call_fail_held(const char *name, const char *holder);
+
+#endif
