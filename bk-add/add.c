@@ -22,7 +22,7 @@ struct add {
 /* Callbacks of the input loop. */
 
 static int
-add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
+add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
     int64_t *entry_id)
 {
 	struct add *a = arg;
@@ -31,7 +31,7 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 }
 
 static void
-end(void *arg, bk_done_cb *done, void *done_arg)
+close_sink(void *arg, bk_done_cb *done, void *done_arg)
 {
 	struct add *a = arg;
 
@@ -39,7 +39,7 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 }
 
 static void
-token(void *arg, char letter, struct bk_value *v)
+format_value(void *arg, char letter, struct bk_value *v)
 {
 	const struct add *a = arg;
 	const struct bk_pending *pending = bk_feed_pending(a->feed);
@@ -66,9 +66,9 @@ token(void *arg, char letter, struct bk_value *v)
 }
 
 static const struct bk_feed_ops feed_ops = {
-    .add = add,
-    .close = end,
-    .value = token,
+    .add = add_entry,
+    .close = close_sink,
+    .value = format_value,
 };
 
 /* Callbacks of the sink. */

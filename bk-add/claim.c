@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MARK "bk.writer" /* Custom metadata key of the writer mark. */
+#define WRITER_KEY "bk.writer" /* Custom metadata key of the writer mark. */
 
 struct claim {
 	struct bk_session *s;
@@ -51,10 +51,10 @@ refuse(struct claim *c, enum bk_status status, const char *why)
 
 /* Return why the ledger belongs to someone else, or NULL if it is unclaimed. */
 static const char *
-owner(const struct bk_ledger_meta *m)
+ownership_conflict(const struct bk_ledger_meta *m)
 {
 	static char why[256];
-	const struct bk_custom *mark = bk_ledger_meta_custom(m, MARK);
+	const struct bk_custom *mark = bk_ledger_meta_custom(m, WRITER_KEY);
 
 	if (bk_ledger_meta_custom(m, BK_CHAIN_KEY) != NULL)
 		return ("belongs to a named log; write to the log by its name");
@@ -69,9 +69,9 @@ owner(const struct bk_ledger_meta *m)
 }
 
 static enum bk_update
-decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_custom *mark = bk_ledger_meta_custom(m, MARK);
+	const struct bk_custom *mark = bk_ledger_meta_custom(m, WRITER_KEY);
 	struct claim *c = arg;
 
 	/* An earlier attempt succeeded, but its response was lost. */
@@ -82,7 +82,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		*status = BK_ECLOSED;
 		return (BK_UPDATE_STOP);
 	}
-	if (owner(m) != NULL) {
+	if (ownership_conflict(m) != NULL) {
 		*status = BK_EACCESS;
 		return (BK_UPDATE_STOP);
 	}
@@ -92,7 +92,8 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		return (BK_UPDATE_STOP);
 	}
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
-	if (bk_ledger_meta_set_custom(m, MARK, c->self, strlen(c->self)) == 0 &&
+	if (bk_ledger_meta_set_custom(m, WRITER_KEY, c->self,
+		strlen(c->self)) == 0 &&
 	    (c->o->params.seal == NULL ||
 		bk_ledger_meta_set_custom(m, BK_SEAL_MARK, BK_SEAL_MARK_VALUE,
 		    strlen(BK_SEAL_MARK_VALUE)) == 0))
@@ -112,13 +113,13 @@ marked(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		finish(c, status, m, version);
 		return;
 	}
-	if (status == BK_EACCESS && m != NULL && owner(m) != NULL)
-		why = owner(m);
+	if (status == BK_EACCESS && m != NULL && ownership_conflict(m) != NULL)
+		why = ownership_conflict(m);
 	refuse(c, status, why);
 }
 
 static bool
-see_entry(void *arg, const struct bk_read_entry *entry)
+on_entry(void *arg, const struct bk_read_entry *entry)
 {
 	struct claim *c = arg;
 
@@ -128,7 +129,7 @@ see_entry(void *arg, const struct bk_read_entry *entry)
 }
 
 static void
-entry_looked_for(void *arg, enum bk_status status)
+first_entry_probed(void *arg, enum bk_status status)
 {
 	struct claim *c = arg;
 
@@ -139,8 +140,8 @@ entry_looked_for(void *arg, enum bk_status status)
 	else if (!bk_status_negative(status) && status != BK_OK)
 		refuse(c, status, bk_status_text(status));
 	else
-		bk_ledger_update(&c->s->tree, c->o->ledger_id, NULL, 0, decide,
-		    marked, c);
+		bk_ledger_update(&c->s->tree, c->o->ledger_id, NULL, 0,
+		    add_writer_mark, marked, c);
 }
 
 static void
@@ -154,14 +155,14 @@ opened(void *arg, enum bk_status status, struct bk_reader *r)
 		refuse(c, status, bk_status_text(status));
 	else if (bk_reader_closed(r))
 		refuse(c, BK_ECLOSED, bk_status_text(BK_ECLOSED));
-	else if (owner(bk_reader_meta(r)) != NULL)
-		refuse(c, BK_EACCESS, owner(bk_reader_meta(r)));
+	else if (ownership_conflict(bk_reader_meta(r)) != NULL)
+		refuse(c, BK_EACCESS, ownership_conflict(bk_reader_meta(r)));
 	else if (bk_reader_lac(r) >= 0)
 		refuse(c, BK_EACCESS,
 		    "already has entries; bk-add can only write to an "
 		    "empty ledger");
 	else
-		bk_reader_read(r, 0, 0, &any, see_entry, entry_looked_for, c);
+		bk_reader_read(r, 0, 0, &any, on_entry, first_entry_probed, c);
 }
 
 void

@@ -10,16 +10,16 @@
 #include <string.h>
 
 /* An episode ends after this long without a failure. */
-#define CALM (10 * BK_SECOND)
+#define QUIET_PERIOD (10 * BK_SECOND)
 
 /* Record a failed bookie. Return whether it already failed in this episode. */
 static bool
-was_lost(struct losses *l, const char *id)
+record_failure(struct bookie_failures *l, const char *id)
 {
 	for (size_t i = 0; i < l->nknown; i++)
 		if (strcmp(l->known[i], id) == 0)
 			return (true);
-	if (l->nknown == LOSSES_KNOWN)
+	if (l->nknown == BOOKIE_FAILURES_MAX)
 		return (true);
 	l->known[l->nknown] = strdup(id);
 	if (l->known[l->nknown] != NULL)
@@ -28,17 +28,17 @@ was_lost(struct losses *l, const char *id)
 }
 
 static void
-forget(struct losses *l)
+end_episode(struct bookie_failures *l)
 {
 	while (l->nknown > 0)
 		free(l->known[--l->nknown]);
-	l->nagain = 0;
-	l->again = (struct bk_complaint){0};
+	l->nrepeats = 0;
+	l->repeats = (struct bk_complaint){0};
 }
 
 void
-losses_note(struct losses *l, int64_t now, const char *target, const char *lost,
-    const char *spare, int64_t entry)
+bookie_failures_report(struct bookie_failures *l, int64_t now,
+    const char *target, const char *lost, const char *spare, int64_t entry)
 {
 	char what[160];
 
@@ -49,34 +49,35 @@ losses_note(struct losses *l, int64_t now, const char *target, const char *lost,
 	if (l->nknown == 0)
 		l->began = now;
 	l->latest = now;
-	if (was_lost(l, lost)) {
-		l->nagain++;
-		bk_complain(&l->again, now, BK_LOG_WARNING,
+	if (record_failure(l, lost)) {
+		l->nrepeats++;
+		bk_complain(&l->repeats, now, BK_LOG_WARNING,
 		    "%s: bookie %s lost again at entry %" PRId64 "; %s", target,
 		    lost, entry, what);
 		return;
 	}
 	bk_log(BK_LOG_WARNING, "%s: bookie %s lost at entry %" PRId64 "; %s",
 	    target, lost, entry, what);
-	l->again.last = now;
+	l->repeats.last = now;
 }
 
 void
-losses_stored(struct losses *l, int64_t now, const char *target)
+bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
+    const char *target)
 {
-	if (l->nknown == 0 || now - l->latest < CALM)
+	if (l->nknown == 0 || now - l->latest < QUIET_PERIOD)
 		return;
-	if (l->nagain > 0)
+	if (l->nrepeats > 0)
 		bk_log(BK_LOG_WARNING,
 		    "%s: writes are stable again after %" PRIu64 " bookie "
 		    "failures in %" PRId64 " s",
-		    target, l->nagain + l->nknown,
+		    target, l->nrepeats + l->nknown,
 		    (l->latest - l->began) / BK_SECOND);
-	forget(l);
+	end_episode(l);
 }
 
 void
-losses_fini(struct losses *l)
+bookie_failures_fini(struct bookie_failures *l)
 {
-	forget(l);
+	end_episode(l);
 }

@@ -13,25 +13,28 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { LOSSES_KNOWN = 32 }; /* Failures of further bookies count as repeats. */
+enum {
+	BOOKIE_FAILURES_MAX = 32
+}; /* Failures of further bookies count as repeats. */
 
 /* The current episode of failures. The owner initializes it to zero. */
-struct losses {
-	char *known[LOSSES_KNOWN]; /* Ids of the bookies that failed. */
+struct bookie_failures {
+	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;
-	struct bk_complaint again;
-	uint64_t nagain; /* Number of repeated failures. */
-	int64_t began;   /* Monotonic time of the first failure. */
-	int64_t latest;  /* Monotonic time of the latest failure. */
+	struct bk_complaint repeats;
+	uint64_t nrepeats; /* Number of repeated failures. */
+	int64_t began;     /* Monotonic time of the first failure. */
+	int64_t latest;    /* Monotonic time of the latest failure. */
 };
 
 /* Report that the bookie lost failed. spare is its replacement, or NULL. */
-void losses_note(struct losses *l, int64_t now, const char *target,
-    const char *lost, const char *spare, int64_t entry);
+void bookie_failures_report(struct bookie_failures *l, int64_t now,
+    const char *target, const char *lost, const char *spare, int64_t entry);
 /*
  * Call this when entries are acknowledged. It ends an episode that has calmed.
  */
-void losses_stored(struct losses *l, int64_t now, const char *target);
-void losses_fini(struct losses *l);
+void bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
+    const char *target);
+void bookie_failures_fini(struct bookie_failures *l);
 
 #endif

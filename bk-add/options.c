@@ -100,7 +100,7 @@ static const struct bk_program program = {
  * fills in the missing ones later.
  */
 static void
-take_quorum(struct bk_ledger_params *p)
+parse_quorum(struct bk_ledger_params *p)
 {
 	p->ensemble_size = (int)given.ensemble;
 	p->write_quorum = (int)given.write_quorum;
@@ -117,10 +117,10 @@ take_quorum(struct bk_ledger_params *p)
 }
 
 static void
-take_params(struct bk_ledger_params *p)
+parse_ledger_params(struct bk_ledger_params *p)
 {
 	p->ledger_id = -1;
-	take_quorum(p);
+	parse_quorum(p);
 	p->digest = BK_DIGEST_CRC32C;
 	if (given.digest != NULL &&
 	    bk_digest_parse(given.digest, &p->digest) == -1)
@@ -129,7 +129,7 @@ take_params(struct bk_ledger_params *p)
 }
 
 static void
-take_password(struct bk_ledger_params *p)
+read_password(struct bk_ledger_params *p)
 {
 	char failed[512];
 	enum bk_status status;
@@ -148,7 +148,7 @@ take_password(struct bk_ledger_params *p)
  * Parse the target operand: a number is a ledger id, anything else a log name.
  */
 static void
-take_target(struct options *o, const char *target)
+parse_target(struct options *o, const char *target)
 {
 	o->target = target;
 	if (isdigit((unsigned char)*target) &&
@@ -165,7 +165,7 @@ take_target(struct options *o, const char *target)
  * ledgers.
  */
 static void
-check_fixed(const struct options *o)
+reject_new_ledger_options(const struct options *o)
 {
 	static const char *const fixed[] = {"ensemble", "write-quorum",
 	    "ack-quorum", "digest", "roll-size", "roll-time"};
@@ -178,14 +178,14 @@ check_fixed(const struct options *o)
 }
 
 static void
-check(const struct options *o)
+check_target_options(const struct options *o)
 {
 	if (o->is_name)
 		return;
 	if (o->fence)
 		bk_usage("--fence applies only to named logs; a ledger cannot "
 			 "change its writer");
-	check_fixed(o);
+	reject_new_ledger_options(o);
 }
 
 void
@@ -196,7 +196,7 @@ options_parse(struct options *o, int argc, char **argv)
 	memset(o, 0, sizeof(*o));
 	if (first == argc)
 		bk_usage("missing ledger id or log name");
-	take_target(o, argv[first]);
+	parse_target(o, argv[first]);
 	o->feed = (struct bk_feed_spec){
 	    .target = o->target,
 	    .what = "entries stored",
@@ -215,12 +215,12 @@ options_parse(struct options *o, int argc, char **argv)
 	if (given.window != NULL)
 		bk_window_take(given.window, &o->window_entries,
 		    &o->window_bytes);
-	take_params(&o->params);
+	parse_ledger_params(&o->params);
 	bk_feed_save_at_exit(o->dry_run ? NULL : &o->feed);
-	take_password(&o->params);
+	read_password(&o->params);
 	o->params.seal = bk_seal_file_take(given.seal);
 	bk_feed_save_at_exit(NULL);
-	check(o);
+	check_target_options(o);
 }
 
 void

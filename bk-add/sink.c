@@ -19,14 +19,14 @@ struct sink {
 	struct bk_writer *ledger;
 	/* Weak reference for the ledger claim, which cannot be cancelled. */
 	struct bk_guard *claim;
-	struct losses losses;
+	struct bookie_failures failures;
 	bool closing;
 };
 
 static void
 acked(struct sink *k, int64_t ledger_id, int64_t entry_id)
 {
-	losses_stored(&k->losses, bk_clock_now(), k->o->target);
+	bookie_failures_on_ack(&k->failures, bk_clock_now(), k->o->target);
 	k->events.acked(k->arg, ledger_id, entry_id);
 }
 
@@ -74,8 +74,8 @@ on_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 {
 	struct sink *k = arg;
 
-	losses_note(&k->losses, bk_clock_now(), k->o->target, lost, spare,
-	    entry);
+	bookie_failures_report(&k->failures, bk_clock_now(), k->o->target, lost,
+	    spare, entry);
 }
 
 static const struct bk_name_events name_events = {
@@ -178,7 +178,7 @@ sink_free(struct sink *k)
 	bk_guard_drop(k->claim);
 	bk_name_writer_free(k->name);
 	bk_writer_free(k->ledger);
-	losses_fini(&k->losses);
+	bookie_failures_fini(&k->failures);
 	free(k);
 }
 

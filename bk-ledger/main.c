@@ -88,7 +88,7 @@ print_commands(void)
  * --version are valid there.
  */
 static int
-no_command(int argc, char **argv)
+run_without_command(int argc, char **argv)
 {
 	struct bk_opt opts[] = {BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
@@ -121,12 +121,12 @@ no_command(int argc, char **argv)
  * it.
  */
 static void
-turn_to_command(int argc, char **argv)
+route_completion(int argc, char **argv)
 {
-	static char ask[] = "--complete", end[] = "--";
+	static char option[] = "--complete", end[] = "--";
 	size_t i;
 
-	if (argc < 4 || strcmp(argv[1], ask) != 0 || argv[3][0] == '-')
+	if (argc < 4 || strcmp(argv[1], option) != 0 || argv[3][0] == '-')
 		return;
 	if (argc == 4) {
 		bk_complete_begin(argv[3]);
@@ -135,7 +135,7 @@ turn_to_command(int argc, char **argv)
 		bk_complete_end();
 	}
 	argv[1] = argv[3];
-	argv[2] = ask;
+	argv[2] = option;
 	argv[3] = end;
 }
 
@@ -146,9 +146,9 @@ main(int argc, char **argv)
 
 	bk_log_init("bk-ledger", BK_LOG_WARNING, false);
 	bk_complete_from(bk_words_of_store);
-	turn_to_command(argc, argv);
+	route_completion(argc, argv);
 	for (i = 0; argc > 1 && i < NCOMMANDS; i++)
 		if (strcmp(argv[1], commands[i].name) == 0)
 			return (commands[i].run(argc - 1, argv + 1));
-	return (no_command(argc, argv));
+	return (run_without_command(argc, argv));
 }

@@ -8,29 +8,29 @@
 #include <sys/param.h>
 
 static int
-add_place(struct places *p, const struct place *place)
+append_ledger(struct ledger_list *p, const struct source_ledger *ledger)
 {
 	if (BK_ARRAY_GROW(p->items, p->n) != 0)
 		return (-1);
-	p->items[p->n++] = *place;
+	p->items[p->n++] = *ledger;
 	return (0);
 }
 
 enum bk_status
-places_list(struct reading *r, struct places *p)
+list_ledgers(struct reading *r, struct ledger_list *p)
 {
-	struct place place;
+	struct source_ledger ledger;
 	enum bk_status status;
 	uint64_t position = 0;
 
 	if (r->chain == NULL) {
-		place = (struct place){0, r->ledger_id};
-		return (add_place(p, &place) == 0 ? BK_OK : BK_ENOMEM);
+		ledger = (struct source_ledger){0, r->ledger_id};
+		return (append_ledger(p, &ledger) == 0 ? BK_OK : BK_ENOMEM);
 	}
-	while ((status = reading_place(r, position, &place)) == BK_OK) {
-		if (add_place(p, &place) == -1)
+	while ((status = reading_ledger_at(r, position, &ledger)) == BK_OK) {
+		if (append_ledger(p, &ledger) == -1)
 			return (BK_ENOMEM);
-		position = place.position + 1;
+		position = ledger.position + 1;
 	}
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
@@ -38,7 +38,8 @@ places_list(struct reading *r, struct places *p)
 /* Counts the entries of ledger i. The last ledger is counted only once, which
  * fixes the end. A deleted ledger counts as empty; the walk reports it. */
 static enum bk_status
-count_entries(struct reading *r, const struct places *p, size_t i, int64_t *n)
+count_entries(struct reading *r, const struct ledger_list *p, size_t i,
+    int64_t *n)
 {
 	enum bk_status status;
 	int64_t last = -1;
@@ -61,8 +62,8 @@ chain_id(const struct reading *r)
 }
 
 static enum bk_status
-begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
-    struct begin *b)
+start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
+    struct start *b)
 {
 	struct cursor start = {CURSOR_START, .id = chain_id(r)};
 	enum bk_status status;
@@ -71,7 +72,7 @@ begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
 	for (size_t i = p->n; i-- > 0; wanted -= n) {
 		if ((status = count_entries(r, p, i, &n)) != BK_OK)
 			return (status);
-		b->place = i;
+		b->ledger = i;
 		b->entry = n > wanted ? n - wanted : 0;
 		start.index = (int64_t)p->items[i].position;
 		if (b->entry > 0)
@@ -88,14 +89,15 @@ begin_at_last(struct reading *r, const struct places *p, int64_t wanted,
 }
 
 int64_t
-places_count(struct reading *r, const struct places *p, const struct begin *b)
+count_remaining(struct reading *r, const struct ledger_list *p,
+    const struct start *b)
 {
 	int64_t n = 0, first = b->from, end = b->counted;
 
-	for (size_t i = b->place; i < p->n; i++) {
+	for (size_t i = b->ledger; i < p->n; i++) {
 		if (count_entries(r, p, i, &n) != BK_OK)
 			return (0);
-		if (i == b->place)
+		if (i == b->ledger)
 			first += b->counted + MIN(b->entry, n);
 		end += n;
 	}
@@ -118,20 +120,20 @@ check_cursor(struct reading *r, const struct cursor *at)
 }
 
 static bool
-holds_cursor(const struct reading *r, const struct place *place,
+holds_cursor(const struct reading *r, const struct source_ledger *ledger,
     const struct cursor *at)
 {
 	if (at->kind == CURSOR_AFTER)
-		return (place->ledger_id == at->id);
+		return (ledger->ledger_id == at->id);
 	return (
-	    chain_id(r) == at->id && place->position == (uint64_t)at->index);
+	    chain_id(r) == at->id && ledger->position == (uint64_t)at->index);
 }
 
 static enum bk_status
-begin_at_cursor(struct reading *r, const struct places *p,
-    const struct cursor *at, struct begin *b)
+start_at_cursor(struct reading *r, const struct ledger_list *p,
+    const struct cursor *at, struct start *b)
 {
-	const struct place unwritten = {0, -1};
+	const struct source_ledger unwritten = {0, -1};
 	enum bk_status status;
 	int64_t n;
 
@@ -139,9 +141,9 @@ begin_at_cursor(struct reading *r, const struct places *p,
 	if (at->successor > 0 && at->chain == chain_id(r) && p->n > 0 &&
 	    p->items[0].position == (uint64_t)at->successor)
 		return (BK_OK);
-	while (b->place < p->n && !holds_cursor(r, &p->items[b->place], at))
-		b->place++;
-	if (b->place == p->n &&
+	while (b->ledger < p->n && !holds_cursor(r, &p->items[b->ledger], at))
+		b->ledger++;
+	if (b->ledger == p->n &&
 	    (p->n > 0 || !holds_cursor(r, &unwritten, at))) {
 		bk_log(BK_LOG_ERROR,
 		    "%s: the ledger recorded in cursor %s no longer "
@@ -149,10 +151,10 @@ begin_at_cursor(struct reading *r, const struct places *p,
 		    "oldest entry",
 		    r->source, r->o->cursor);
 		r->gap = true;
-		b->place = 0;
+		b->ledger = 0;
 		return (BK_OK);
 	}
-	for (size_t i = 0; r->o->to != INT64_MAX && i < b->place; i++) {
+	for (size_t i = 0; r->o->to != INT64_MAX && i < b->ledger; i++) {
 		if ((status = count_entries(r, p, i, &n)) != BK_OK)
 			return (status);
 		b->counted += n;
@@ -171,17 +173,17 @@ begin_at_cursor(struct reading *r, const struct places *p,
 	/* Replace the cursor even if the ledger is empty: it may still grow. */
 	checkpoint_advance(r->checkpoint,
 	    (struct cursor){CURSOR_START, .id = chain_id(r),
-		.index = (int64_t)p->items[b->place].position});
+		.index = (int64_t)p->items[b->ledger].position});
 	return (BK_OK);
 }
 
 enum bk_status
-places_begin(struct reading *r, struct places *p, const struct cursor *at,
-    int64_t last, struct begin *b)
+find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
+    int64_t last, struct start *b)
 {
 	int64_t n;
 
-	*b = (struct begin){0};
+	*b = (struct start){0};
 	/* An unreadable last ledger must not block the ledgers before it. The
 	 * walk reports the error if it gets that far. */
 	p->last_size = -1;
@@ -189,9 +191,9 @@ places_begin(struct reading *r, struct places *p, const struct cursor *at,
 	    count_entries(r, p, p->n - 1, &n) == BK_OK)
 		p->last_size = n;
 	if (at->kind != CURSOR_NONE)
-		return (begin_at_cursor(r, p, at, b));
+		return (start_at_cursor(r, p, at, b));
 	if (last >= 0)
-		return (begin_at_last(r, p, last, b));
+		return (start_at_last(r, p, last, b));
 	b->from = r->o->from;
 	/* Without a position, the next run could not detect a truncation. */
 	if (r->checkpoint != NULL && b->from == 0 &&

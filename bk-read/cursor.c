@@ -41,7 +41,7 @@ fail(const char *path)
 
 struct line {
 	char source[BK_NAME_MAX + 1];
-	struct cursor place;
+	struct cursor cursor;
 };
 
 /* Parses one line of a cursor file. Returns false if it is malformed. */
@@ -53,22 +53,22 @@ parse(char *text, struct line *l)
 	if (at == NULL)
 		return (false);
 	*at++ = '\0';
-	l->place = (struct cursor){.kind = CURSOR_AFTER};
+	l->cursor = (struct cursor){.kind = CURSOR_AFTER};
 	if ((end = strchr(text, '/')) != NULL &&
 	    strcmp(end, START_SUFFIX) == 0) {
-		l->place.kind = CURSOR_START;
+		l->cursor.kind = CURSOR_START;
 		*end = '\0';
 	}
 	if (strlcpy(l->source, text, sizeof(l->source)) >= sizeof(l->source))
 		return (false);
 	errno = 0;
-	l->place.id = strtoll(at, &end, 10);
-	if (end == at || *end != ' ' || l->place.id < 0 || errno != 0)
+	l->cursor.id = strtoll(at, &end, 10);
+	if (end == at || *end != ' ' || l->cursor.id < 0 || errno != 0)
 		return (false);
 	at = end + 1;
-	l->place.index = strtoll(at, &end, 10);
-	return (end > at && strcmp(end, "\n") == 0 && l->place.index >= 0 &&
-	    l->place.index <= LOST_END_ENTRY);
+	l->cursor.index = strtoll(at, &end, 10);
+	return (end > at && strcmp(end, "\n") == 0 && l->cursor.index >= 0 &&
+	    l->cursor.index <= LOST_END_ENTRY);
 }
 
 static void
@@ -105,17 +105,17 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 		if (l.source[0] != '\0') {
 			matches = strcmp(l.source, source) == 0;
 			if (matches)
-				*c = l.place;
+				*c = l.cursor;
 		} else if (!after_source) {
 			/* This continuation line has no source line. */
 			continue;
 		} else if (matches) {
-			c->chain = l.place.id;
-			c->successor = l.place.index;
+			c->chain = l.cursor.id;
+			c->successor = l.cursor.index;
 		}
 		after_source = l.source[0] != '\0';
 		if (!matches && out != NULL)
-			put_line(out, l.source, &l.place);
+			put_line(out, l.source, &l.cursor);
 	}
 	return (ferror(in) ? fail(path) : EX_OK);
 }
@@ -141,7 +141,7 @@ cursor_read(const char *path, const char *source, struct cursor *c)
 }
 
 static bool
-is_at(int fd, const char *path)
+is_same_file(int fd, const char *path)
 {
 	struct stat ours, there;
 
@@ -155,13 +155,13 @@ is_at(int fd, const char *path)
  * set, even if the only problem is a file system without locks.
  */
 static int
-lock_next(const char *path)
+lock_temporary(const char *path)
 {
 	int fd, error;
 
 	while ((fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666)) != -1) {
 		error = flock(fd, LOCK_EX) == 0 ? 0 : errno;
-		if (error == 0 && is_at(fd, path))
+		if (error == 0 && is_same_file(fd, path))
 			return (fd);
 		/*
 		 * Another process may have renamed the file while this one
@@ -177,9 +177,9 @@ lock_next(const char *path)
 }
 
 static FILE *
-open_next(const char *path)
+open_temporary(const char *path)
 {
-	int fd = lock_next(path), error;
+	int fd = lock_temporary(path), error;
 	FILE *f;
 
 	if (fd == -1)
@@ -193,7 +193,7 @@ open_next(const char *path)
 }
 
 static int
-write_next(FILE *next, const char *path, const char *source,
+write_temporary(FILE *next, const char *path, const char *source,
     const struct cursor *c)
 {
 	struct cursor before;
@@ -219,9 +219,9 @@ cursor_write(const char *path, const char *source, const struct cursor *c)
 		errno = ENAMETOOLONG;
 		return (fail(path));
 	}
-	if ((next = open_next(temporary)) == NULL)
+	if ((next = open_temporary(temporary)) == NULL)
 		return (fail(temporary));
-	status = write_next(next, path, source, c);
+	status = write_temporary(next, path, source, c);
 	if (status == EX_OK && rename(temporary, path) == -1)
 		status = fail(path);
 	(void)fclose(next); /* This releases the lock. */

@@ -85,7 +85,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	advance(r, e->entry_id);
 	r->nread++;
 	r->nbytes += (int64_t)e->payload.len;
-	r->away_since = 0;
+	r->unreachable_since = 0;
 	r->retried = false;
 	if (r->left > 0 && --r->left == 0) {
 		reading_stop(r);
@@ -100,7 +100,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
  * --verify can compare encrypted replicas without a key.
  */
 static enum bk_status
-check_seal(const struct reading *r)
+check_encryption(const struct reading *r)
 {
 	bool sealed = bk_ledger_meta_custom(bk_reader_meta(r->reader),
 			  BK_SEAL_MARK) != NULL;
@@ -118,7 +118,7 @@ read_run(struct reading *r, int64_t last)
 	struct bk_read_options options = {.unconfirmed = true,
 	    .bookie = r->o->bookie,
 	    .seal = r->o->seal};
-	enum bk_status status = check_seal(r);
+	enum bk_status status = check_encryption(r);
 
 	if (status != BK_OK)
 		return (status);

@@ -41,7 +41,7 @@ failed(void *arg)
 }
 
 static void
-look(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_now *now)
 {
 	const struct reading *r = arg;
 
@@ -56,7 +56,7 @@ read_sources(struct reading *r)
 	const struct bk_progress_work work = {
 	    .target = r->o->sources[0],
 	    .what = "entries read",
-	    .look = look,
+	    .look = get_progress,
 	    .arg = r,
 	    .prints = true,
 	};

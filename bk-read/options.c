@@ -15,14 +15,14 @@ static struct {
 	struct bk_printer_opts print;
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
 	    *seal;
-	bool raw, follow, for_ever, verify, recover, unconfirmed;
+	bool raw, follow, follow_name, verify, recover, unconfirmed;
 	int64_t count;
 } given = {.count = -1};
 
 static struct bk_opt table[] = {
     {'f', "follow", BK_OPT_FLAG, .value = &given.follow,
 	.help = "wait for new entries until the writer finishes"},
-    {'F', "follow-name", BK_OPT_FLAG, .value = &given.for_ever,
+    {'F', "follow-name", BK_OPT_FLAG, .value = &given.follow_name,
 	.help = "like -f, but also wait for later writers"},
     {'n', "number", BK_OPT_TEXT, .value = &given.number, .arg = "[+]N",
 	.help = "print the last N entries; +N skips the first N"},
@@ -80,7 +80,7 @@ static const struct bk_program program = {
 
 /* Parses --range FROM:TO. Either bound may be omitted. */
 static void
-take_range(struct options *o)
+parse_range(struct options *o)
 {
 	char text[64], *colon;
 
@@ -101,7 +101,7 @@ take_range(struct options *o)
 }
 
 static void
-take_number(struct options *o)
+parse_number(struct options *o)
 {
 	const char *n = given.number;
 
@@ -116,7 +116,7 @@ take_number(struct options *o)
 }
 
 static void
-take_wait(struct options *o)
+parse_wait(struct options *o)
 {
 	const char *why;
 
@@ -128,7 +128,7 @@ take_wait(struct options *o)
 }
 
 static void
-take_password(struct options *o)
+read_password(struct options *o)
 {
 	char failed[512];
 	enum bk_status status = bk_password_read(given.password_file,
@@ -151,13 +151,13 @@ options_parse(struct options *o, int argc, char **argv)
 	if (given.raw)
 		given.print.framing.raw = "";
 	bk_printer_take(&given.print, TOKENS, &o->printer);
-	take_range(o);
-	take_number(o);
-	take_wait(o);
-	take_password(o);
+	parse_range(o);
+	parse_number(o);
+	parse_wait(o);
+	read_password(o);
 	o->seal = bk_seal_file_take(given.seal);
-	o->follow = given.follow || given.for_ever;
-	o->for_ever = given.for_ever;
+	o->follow = given.follow || given.follow_name;
+	o->follow_name = given.follow_name;
 	o->verify = given.verify;
 	o->recover = given.recover;
 	o->unconfirmed = given.unconfirmed;

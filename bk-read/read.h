@@ -21,7 +21,7 @@
 
 struct options {
 	struct bk_printer printer; /* output.c sets the callbacks. */
-	bool follow, for_ever, verify, recover, unconfirmed, wait;
+	bool follow, follow_name, verify, recover, unconfirmed, wait;
 	const char *bookie; /* Read only from this bookie, unless NULL. */
 	const char *cursor; /* Path of the cursor file, or NULL. */
 	int64_t from, to;   /* Entry range; defaults to 0 and INT64_MAX. */
@@ -39,7 +39,7 @@ struct options {
 void options_parse(struct options *o, int argc, char **argv);
 
 /* One ledger of a source. */
-struct place {
+struct source_ledger {
 	uint64_t position; /* Position in the named log; 0 for a ledger id. */
 	int64_t ledger_id;
 };
@@ -102,12 +102,13 @@ struct reading {
 	int64_t nread, nbytes;    /* Entries and payload bytes output. */
 	int64_t ntotal;           /* Expected entry count, or 0 if unknown. */
 	struct checkpoint *checkpoint; /* NULL if no cursor is saved. */
-	struct cursor at;     /* The position after the queued output. */
-	bool caught_up;       /* All available entries are queued. */
-	bool complete;        /* The last source has been read. */
-	bool following;       /* -f or -F is set and a ledger was opened. */
-	int64_t away_since;   /* When the bookies stopped responding, or 0. */
-	bool revived;         /* Local bookies have been restarted once. */
+	struct cursor at; /* The position after the queued output. */
+	bool caught_up;   /* All available entries are queued. */
+	bool complete;    /* The last source has been read. */
+	bool following;   /* -f or -F is set and a ledger was opened. */
+	int64_t
+	    unreachable_since;  /* When the bookies stopped responding, or 0. */
+	bool restarted_bookies; /* Local bookies have been restarted once. */
 	bool retried;         /* The last request timed out and was retried. */
 	bool gap;             /* Entries were missing, so exit with status 1. */
 	bool stop;            /* --count was reached, or the output failed. */
@@ -133,8 +134,8 @@ bool reading_retry(struct reading *r, enum bk_status status);
  * Finds the first ledger of the named log at or after a position. Returns
  * BK_ENOENTRY if there is none.
  */
-enum bk_status reading_place(struct reading *r, uint64_t position,
-    struct place *place);
+enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
+    struct source_ledger *ledger);
 
 /* entries.c: reads r->reader from entry r->next to last. */
 enum bk_status read_to(struct reading *r, int64_t last);
@@ -153,27 +154,28 @@ void report_lost_end(struct reading *r);
 void report_restored_end(struct reading *r);
 
 /* start.c: the current ledgers of a source, and where reading starts. */
-struct places {
-	struct place *items; /* The caller frees this, even after an error. */
+struct ledger_list {
+	struct source_ledger
+	    *items; /* The caller frees this, even after an error. */
 	size_t n;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
-struct begin {
-	size_t place;    /* Index of the first ledger to open. */
+struct start {
+	size_t ledger;   /* Index of the first ledger to open. */
 	int64_t entry;   /* First entry to read in that ledger. */
 	int64_t counted; /* Entries of the source before that ledger. */
 	int64_t from;    /* Entries of the source to skip. */
 };
-enum bk_status places_list(struct reading *r, struct places *p);
+enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
 /* Fixes the end of the source and finds the start: after the cursor if there is
  * one, else at the last `last` entries, or, if that is -1, as --range says. */
-enum bk_status places_begin(struct reading *r, struct places *p,
-    const struct cursor *at, int64_t last, struct begin *b);
+enum bk_status find_start(struct reading *r, struct ledger_list *p,
+    const struct cursor *at, int64_t last, struct start *b);
 /*
  * Returns the number of entries that will be read from b on, or 0 if unknown.
  */
-int64_t places_count(struct reading *r, const struct places *p,
-    const struct begin *b);
+int64_t count_remaining(struct reading *r, const struct ledger_list *p,
+    const struct start *b);
 
 /* checkpoint.c: saves the cursor periodically and on HUP, INT and TERM. */
 struct checkpoint *checkpoint_new(struct reading *r);

@@ -26,7 +26,7 @@
 #define WHY_SIZE 80
 
 /* The result of reading one replica of an entry. */
-struct copy {
+struct replica {
 	struct verify *v;
 	int64_t entry;
 	const char *bookie;
@@ -44,25 +44,26 @@ struct fault {
 
 struct verify {
 	struct reading *r;
-	struct copy *copies;   /* Ring buffer for WINDOW entries. */
-	int missing[WINDOW];   /* Pending responses per entry. */
-	int64_t asked, judged; /* Next entry to request, and to evaluate. */
+	struct replica *replicas; /* Ring buffer for WINDOW entries. */
+	int missing[WINDOW];      /* Pending responses per entry. */
+	int64_t requested,
+	    compared; /* Next entry to request, and to evaluate. */
 	struct bk_quorum quorum;
 	struct fault faults[BK_ENSEMBLE_MAX];
 	size_t nfaults;
 	int status;
 };
 
-static struct copy *
-copies_of(const struct verify *v, int64_t entry)
+static struct replica *
+replicas_of(const struct verify *v, int64_t entry)
 {
-	return (&v->copies[entry % WINDOW * v->quorum.write_quorum]);
+	return (&v->replicas[entry % WINDOW * v->quorum.write_quorum]);
 }
 
 static void
-got_copy(void *arg, enum bk_status status, const struct bk_read_entry *e)
+got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
 {
-	struct copy *c = arg;
+	struct replica *c = arg;
 	struct verify *v = c->v;
 	struct bk_seal *seal = v->r->o->seal;
 	struct bk_bytes opened;
@@ -79,17 +80,17 @@ got_copy(void *arg, enum bk_status status, const struct bk_read_entry *e)
 	} else
 		(void)strlcpy(c->why, bk_unseal_text(seal, status),
 		    sizeof(c->why));
-	if (--v->missing[c->entry % WINDOW] == 0 && c->entry == v->judged)
+	if (--v->missing[c->entry % WINDOW] == 0 && c->entry == v->compared)
 		reading_done(v->r, BK_OK);
 }
 
 static void
-ask(struct verify *v, int64_t entry)
+read_replicas(struct verify *v, int64_t entry)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(v->r->reader);
 	const struct bk_segment *s =
 	    &m->segments[bk_ledger_meta_segment(m, entry)];
-	struct copy *c = copies_of(v, entry);
+	struct replica *c = replicas_of(v, entry);
 	int i;
 
 	v->missing[entry % WINDOW] = v->quorum.write_quorum;
@@ -98,14 +99,14 @@ ask(struct verify *v, int64_t entry)
 		c[i].entry = entry;
 		bk_reader_read_from(v->r->reader,
 		    s->bookies[bk_quorum_position(&v->quorum, entry, i)], entry,
-		    got_copy, &c[i]);
+		    got_replica, &c[i]);
 	}
 }
 
 /* Logs a run of faults and removes it from the list. */
 
 static void
-tell(struct verify *v, struct fault *f)
+report_fault(struct verify *v, struct fault *f)
 {
 	long long id = (long long)v->r->ledger_id;
 
@@ -133,12 +134,12 @@ fault_of(struct verify *v, const char *bookie)
 
 /* Records the fault of a bookie's next replica; why is "" for a valid one. */
 static void
-note(struct verify *v, const struct copy *c, const char *why)
+record_fault(struct verify *v, const struct replica *c, const char *why)
 {
 	struct fault *f = fault_of(v, c->bookie);
 
 	if (f != NULL && strcmp(f->why, why) != 0) {
-		tell(v, f);
+		report_fault(v, f);
 		f = NULL;
 	}
 	if (why[0] == '\0')
@@ -146,7 +147,7 @@ note(struct verify *v, const struct copy *c, const char *why)
 	v->status = DIFFERENCE;
 	if (f == NULL) {
 		if (v->nfaults == BK_ENSEMBLE_MAX)
-			tell(v, &v->faults[0]);
+			report_fault(v, &v->faults[0]);
 		f = &v->faults[v->nfaults++];
 		f->bookie = c->bookie;
 		f->first = c->entry;
@@ -156,16 +157,16 @@ note(struct verify *v, const struct copy *c, const char *why)
 }
 
 static bool
-same(const struct copy *a, const struct copy *b)
+same(const struct replica *a, const struct replica *b)
 {
 	return (a->length == b->length &&
 	    memcmp(a->hash, b->hash, sizeof(a->hash)) == 0);
 }
 
 static void
-judge(struct verify *v, int64_t entry)
+compare_replicas(struct verify *v, int64_t entry)
 {
-	const struct copy *c = copies_of(v, entry), *good = NULL;
+	const struct replica *c = replicas_of(v, entry), *good = NULL;
 	const char *why;
 	int i;
 
@@ -175,7 +176,7 @@ judge(struct verify *v, int64_t entry)
 			good = c;
 		if (why[0] == '\0' && !same(c, good))
 			why = "replica differs from the first valid replica";
-		note(v, c, why);
+		record_fault(v, c, why);
 	}
 }
 
@@ -184,25 +185,25 @@ verify_entries(struct reading *r, int64_t first, int64_t last)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(r->reader);
 	struct verify v = {.r = r,
-	    .asked = first,
-	    .judged = first,
+	    .requested = first,
+	    .compared = first,
 	    .quorum = {m->ensemble_size, m->write_quorum, m->ack_quorum}};
 
-	v.copies =
-	    calloc((size_t)(WINDOW * m->write_quorum), sizeof(*v.copies));
-	if (v.copies == NULL)
+	v.replicas =
+	    calloc((size_t)(WINDOW * m->write_quorum), sizeof(*v.replicas));
+	if (v.replicas == NULL)
 		return (bk_session_fail(BK_ENOMEM, "ledger %lld",
 		    (long long)r->ledger_id));
-	for (; v.judged <= last; v.judged++) {
-		for (; v.asked <= last && v.asked < v.judged + WINDOW;
-		     v.asked++)
-			ask(&v, v.asked);
-		r->wait.done = v.missing[v.judged % WINDOW] == 0;
+	for (; v.compared <= last; v.compared++) {
+		for (; v.requested <= last && v.requested < v.compared + WINDOW;
+		     v.requested++)
+			read_replicas(&v, v.requested);
+		r->wait.done = v.missing[v.compared % WINDOW] == 0;
 		(void)reading_wait(r);
-		judge(&v, v.judged);
+		compare_replicas(&v, v.compared);
 	}
 	while (v.nfaults > 0)
-		tell(&v, &v.faults[0]);
-	free(v.copies);
+		report_fault(&v, &v.faults[0]);
+	free(v.replicas);
 	return (v.status);
 }

@@ -20,9 +20,9 @@
 #include <sysexits.h>
 
 /* Poll interval for a missing source or bookie. */
-#define LOOK_EVERY (100 * BK_MS)
+#define POLL_INTERVAL (100 * BK_MS)
 /* How long -f and -F wait for unreachable bookies. */
-#define OUTLAST (60 * BK_SECOND)
+#define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
 
 /* Waiting for requests. */
 
@@ -74,7 +74,7 @@ opened(void *arg, enum bk_status status, struct bk_reader *reader)
 }
 
 static bool
-nobody_there(enum bk_status status)
+is_unreachable(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT ||
 	    status == BK_ENOTENOUGH);
@@ -82,11 +82,11 @@ nobody_there(enum bk_status status)
 
 /* Restarts on-demand local bookies that have exited, at most once per run. */
 static bool
-revive(struct reading *r)
+restart_local_bookies(struct reading *r)
 {
-	if (r->revived || !r->s->demand)
+	if (r->restarted_bookies || !r->s->demand)
 		return (false);
-	r->revived = true;
+	r->restarted_bookies = true;
 	bk_session_revive(r->s, reading_done, r);
 	return (reading_wait(r) == BK_OK);
 }
@@ -96,22 +96,22 @@ revive(struct reading *r)
  * until they have been unreachable for FOLLOW_RETRY_LIMIT.
  */
 static bool
-outlast(struct reading *r)
+wait_for_bookies(struct reading *r)
 {
 	int64_t now = bk_clock_now();
 
 	if (!r->following || r->stop)
 		return (false);
-	if (r->away_since == 0) {
-		r->away_since = now;
+	if (r->unreachable_since == 0) {
+		r->unreachable_since = now;
 		bk_log(BK_LOG_WARNING,
 		    "%s: ledger %lld: its bookies are not responding; "
 		    "trying again",
 		    r->source, (long long)r->ledger_id);
 	}
-	if (now - r->away_since >= OUTLAST)
+	if (now - r->unreachable_since >= FOLLOW_RETRY_LIMIT)
 		return (false);
-	bk_await_sleep(r->s->loop, LOOK_EVERY);
+	bk_await_sleep(r->s->loop, POLL_INTERVAL);
 	return (true);
 }
 
@@ -126,7 +126,8 @@ reading_retry(struct reading *r, enum bk_status status)
 		r->retried = true;
 		return (true);
 	}
-	return (nobody_there(status) && (revive(r) || outlast(r)));
+	return (is_unreachable(status) &&
+	    (restart_local_bookies(r) || wait_for_bookies(r)));
 }
 
 enum bk_status
@@ -141,7 +142,7 @@ reading_open(struct reading *r, int64_t ledger_id)
 		status = reading_wait(r);
 	} while (reading_retry(r, status));
 	if (status == BK_OK)
-		r->away_since = 0;
+		r->unreachable_since = 0;
 	return (status);
 }
 
@@ -163,30 +164,31 @@ got_chain(void *arg, enum bk_status status, struct bk_name_reader *chain)
 	reading_done(r, status);
 }
 
-struct placing {
+struct position_wait {
 	struct reading *r;
-	struct place place;
+	struct source_ledger ledger;
 };
 
 static void
-got_place(void *arg, enum bk_status status, const struct bk_name_place *p)
+got_ledger(void *arg, enum bk_status status, const struct bk_name_place *p)
 {
-	struct placing *g = arg;
+	struct position_wait *g = arg;
 
 	if (status == BK_OK)
-		g->place = (struct place){p->position, p->ledger_id};
+		g->ledger = (struct source_ledger){p->position, p->ledger_id};
 	reading_done(g->r, status);
 }
 
 enum bk_status
-reading_place(struct reading *r, uint64_t position, struct place *place)
+reading_ledger_at(struct reading *r, uint64_t position,
+    struct source_ledger *ledger)
 {
-	struct placing g = {.r = r};
+	struct position_wait g = {.r = r};
 	enum bk_status status;
 
-	bk_name_reader_at(r->chain, position, got_place, &g);
+	bk_name_reader_at(r->chain, position, got_ledger, &g);
 	status = reading_wait(r);
-	*place = g.place;
+	*ledger = g.ledger;
 	return (status);
 }
 
@@ -220,7 +222,7 @@ await_source(struct reading *r, int64_t timeout)
 
 	while (is_missing(status = open_source(r)) && !r->stop &&
 	    bk_clock_now() < deadline)
-		bk_await_sleep(r->s->loop, LOOK_EVERY);
+		bk_await_sleep(r->s->loop, POLL_INTERVAL);
 	return (status);
 }
 
@@ -228,7 +230,7 @@ await_source(struct reading *r, int64_t timeout)
 
 /* Reports entries that truncation removed before they were read. */
 static void
-tell_gap(struct reading *r, int64_t lac)
+report_gap(struct reading *r, int64_t lac)
 {
 	r->gap = true;
 	if (lac >= r->next)
@@ -259,7 +261,7 @@ reopen_name(struct reading *r)
 /* Waits for the ledger at a position of the chain, and reports ledgers that were
  * dropped unread. Returns BK_ENOENTRY when following has ended. */
 static enum bk_status
-next_place(struct reading *r, uint64_t position, struct place *place)
+next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 {
 	const struct bk_chain *chain;
 	enum bk_status status;
@@ -267,13 +269,13 @@ next_place(struct reading *r, uint64_t position, struct place *place)
 	if (r->chain == NULL || !r->o->follow)
 		return (BK_ENOENTRY);
 	do {
-		status = reading_place(r, position, place);
+		status = reading_ledger_at(r, position, ledger);
 		chain = bk_name_reader_chain(r->chain);
-		if ((status == BK_OK ? place->position : chain->first) >
+		if ((status == BK_OK ? ledger->position : chain->first) >
 		    position)
-			tell_gap(r, -1);
+			report_gap(r, -1);
 		if (status != BK_ENOENTRY || r->stop ||
-		    (!r->o->for_ever && chain->state != BK_CHAIN_WRITING))
+		    (!r->o->follow_name && chain->state != BK_CHAIN_WRITING))
 			return (status);
 		r->caught_up = true;
 		if (chain->state == BK_CHAIN_DELETED ||
@@ -291,20 +293,20 @@ next_place(struct reading *r, uint64_t position, struct place *place)
 /* If the cursor is at the end of this ledger, records which ledger follows, so
  * that truncating this one is not mistaken for a gap. */
 static void
-record_successor(struct reading *r, const struct place *place)
+record_successor(struct reading *r, const struct source_ledger *ledger)
 {
 	struct cursor at = r->at;
 	int64_t end =
 	    reading_end_lost(r) ? LOST_END_ENTRY : bk_reader_lac(r->reader);
 	bool at_end = at.kind == CURSOR_START ?
-	    at.index == (int64_t)place->position && end == -1 :
-	    at.kind == CURSOR_AFTER && at.id == place->ledger_id &&
+	    at.index == (int64_t)ledger->position && end == -1 :
+	    at.kind == CURSOR_AFTER && at.id == ledger->ledger_id &&
 		at.index == end;
 
 	if (!at_end || !bk_reader_closed(r->reader))
 		return;
 	at.chain = bk_name_reader_chain(r->chain)->id;
-	at.successor = (int64_t)place->position + 1;
+	at.successor = (int64_t)ledger->position + 1;
 	if (at.chain != r->at.chain || at.successor != r->at.successor)
 		checkpoint_advance(r->checkpoint, at);
 }
@@ -312,12 +314,12 @@ record_successor(struct reading *r, const struct place *place)
 /* Reads the selected entries of one ledger and moves b to the next ledger. size
  * is the ledger's size when reading began, or -1 to read to its end. */
 static enum bk_status
-read_place(struct reading *r, const struct place *place, int64_t size,
-    struct begin *b)
+read_source_ledger(struct reading *r, const struct source_ledger *ledger,
+    int64_t size, struct start *b)
 {
 	int64_t first = b->from - b->counted, limit = r->o->to - b->counted;
 	int64_t lac = -1;
-	enum bk_status status = reading_open(r, place->ledger_id);
+	enum bk_status status = reading_open(r, ledger->ledger_id);
 
 	r->next = MAX(b->entry, first);
 	if (status == BK_OK) {
@@ -331,9 +333,9 @@ read_place(struct reading *r, const struct place *place, int64_t size,
 	if (status == BK_OK && !r->stop && limit > lac)
 		report_restored_end(r);
 	if (r->reader != NULL && r->chain != NULL)
-		record_successor(r, place);
+		record_successor(r, ledger);
 	if (status == BK_ENOLEDGER && r->chain != NULL) {
-		tell_gap(r, lac);
+		report_gap(r, lac);
 		status = BK_OK;
 	}
 	/* The range may end among unconfirmed entries, or before the cursor. */
@@ -342,30 +344,30 @@ read_place(struct reading *r, const struct place *place, int64_t size,
 	    limit + 1 :
 	    lac + 1;
 	b->entry = 0;
-	b->place++;
+	b->ledger++;
 	reading_close(r);
 	return (status);
 }
 
 static enum bk_status
-walk_places(struct reading *r, const struct places *p, struct begin *b)
+walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 {
-	uint64_t position = p->n > 0 ? p->items[b->place].position : 0;
-	struct place place;
+	uint64_t position = p->n > 0 ? p->items[b->ledger].position : 0;
+	struct source_ledger ledger;
 	enum bk_status status = BK_OK;
 
 	while (status == BK_OK && !r->stop && b->counted <= r->o->to) {
-		if (b->place < p->n) {
-			place = p->items[b->place];
-			if (place.position != position)
-				tell_gap(r, -1);
-		} else if ((status = next_place(r, position, &place)) !=
+		if (b->ledger < p->n) {
+			ledger = p->items[b->ledger];
+			if (ledger.position != position)
+				report_gap(r, -1);
+		} else if ((status = next_ledger(r, position, &ledger)) !=
 		    BK_OK) {
 			return (status == BK_ENOENTRY ? BK_OK : status);
 		}
-		position = place.position + 1;
-		status = read_place(r, &place,
-		    b->place + 1 == p->n ? p->last_size : -1, b);
+		position = ledger.position + 1;
+		status = read_source_ledger(r, &ledger,
+		    b->ledger + 1 == p->n ? p->last_size : -1, b);
 	}
 	return (status);
 }
@@ -379,7 +381,7 @@ recovered(void *arg, enum bk_status status, int64_t last, int64_t length)
 }
 
 static enum bk_status
-recover_last(struct reading *r, const struct places *p)
+recover_last(struct reading *r, const struct ledger_list *p)
 {
 	enum bk_status status;
 
@@ -391,12 +393,12 @@ recover_last(struct reading *r, const struct places *p)
 			r) == NULL)
 			return (BK_ENOMEM);
 		status = reading_wait(r);
-	} while (nobody_there(status) && revive(r));
+	} while (is_unreachable(status) && restart_local_bookies(r));
 	return (status);
 }
 
 static int
-report(const struct reading *r, enum bk_status status)
+report_error(const struct reading *r, enum bk_status status)
 {
 	if (r->chain != NULL || r->name == NULL)
 		if (status != BK_ENOLEDGER && status != BK_ENONAME &&
@@ -418,7 +420,7 @@ report(const struct reading *r, enum bk_status status)
 }
 
 static void
-take_source(struct reading *r, const char *source)
+parse_source(struct reading *r, const char *source)
 {
 	r->source = source;
 	r->name = NULL;
@@ -433,8 +435,8 @@ take_source(struct reading *r, const char *source)
 static enum bk_status
 walk(struct reading *r, const struct cursor *at)
 {
-	struct places p = {.n = 0};
-	struct begin b;
+	struct ledger_list p = {.n = 0};
+	struct start b;
 	int64_t last = r->o->last;
 	enum bk_status status = open_source(r);
 
@@ -447,11 +449,11 @@ walk(struct reading *r, const struct cursor *at)
 			last = INT64_MAX;
 	}
 	if (status == BK_OK)
-		status = places_list(r, &p);
+		status = list_ledgers(r, &p);
 	if (status == BK_OK)
 		status = recover_last(r, &p);
 	if (status == BK_OK)
-		status = places_begin(r, &p, at, last, &b);
+		status = find_start(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
 		bk_log(BK_LOG_INFO, "%s: following", r->source);
 	/*
@@ -459,9 +461,9 @@ walk(struct reading *r, const struct cursor *at)
 	 */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_seen(r->progress))
-		r->ntotal = places_count(r, &p, &b);
+		r->ntotal = count_remaining(r, &p, &b);
 	if (status == BK_OK && r->left != 0)
-		status = walk_places(r, &p, &b);
+		status = walk_ledgers(r, &p, &b);
 	free(p.items);
 	return (status);
 }
@@ -484,7 +486,7 @@ walk_source(struct reading *r, const char *source)
 	enum bk_status status;
 	int code, saved;
 
-	take_source(r, source);
+	parse_source(r, source);
 	r->next = 0;
 	if (r->o->cursor != NULL &&
 	    (code = cursor_read(r->o->cursor, source, &at)) != EX_OK)
@@ -492,7 +494,7 @@ walk_source(struct reading *r, const char *source)
 	r->at = at;
 	status = walk(r, &at);
 	reading_close(r);
-	code = status == BK_OK || r->stop ? EX_OK : report(r, status);
+	code = status == BK_OK || r->stop ? EX_OK : report_error(r, status);
 	bk_name_reader_free(r->chain);
 	r->chain = NULL;
 	saved = save_at_end(r);

@@ -104,14 +104,14 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 		    readonly ? "read-only" : "writable");
 		return (EX_OK);
 	}
-	status = order_stand(s, id, BK_STANDING_READ_ONLY, readonly);
+	status = admin_flags_set(s, id, BK_STANDING_READ_ONLY, readonly);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", id));
 	if (bk_registry_find(s->registry, id) == NULL ||
-	    order_await_mode(s, id, readonly))
+	    admin_await_mode(s, id, readonly))
 		return (EX_OK);
 	/* The flags only improve the error message, so ignore a failure. */
-	(void)order_standing(s, id, &which);
+	(void)admin_flags_read(s, id, &which);
 	if (!readonly && (which & BK_STANDING_RETIRE) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: cannot become writable because it is "
@@ -127,7 +127,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 }
 
 static const char *
-ordered_text(unsigned which)
+flags_text(unsigned which)
 {
 	if ((which & BK_STANDING_RETIRE) != 0)
 		return ("retire");
@@ -149,7 +149,7 @@ print_bookie(const struct bookie_item *b, const char *ordered)
 		    b->address);
 	if (b->pid > 0)
 		(void)printf("pid\t%" PRId64 "\n", b->pid);
-	if (b->answered)
+	if (b->responded)
 		(void)printf("free\t%" PRId64 "\ntotal\t%" PRId64 "\n", b->free,
 		    b->total);
 	(void)printf("cookie\t%s\nordered\t%s\n", b->has_cookie ? "yes" : "no",
@@ -158,7 +158,7 @@ print_bookie(const struct bookie_item *b, const char *ordered)
 
 /* Return a JSON integer, or NULL so that json_pack() omits the member. */
 static json_t *
-known(bool is_known, int64_t value)
+optional_integer(bool is_known, int64_t value)
 {
 	return (is_known ? json_integer(value) : NULL);
 }
@@ -171,8 +171,9 @@ json_bookie(const struct bookie_item *b, const char *ordered)
 		"bookie", b->id, "state", bookie_state(b), "mode",
 		b->registered ? mode_text(b) : NULL, "address",
 		b->registered ? b->address : NULL, "pid",
-		known(b->pid > 0, b->pid), "free", known(b->answered, b->free),
-		"total", known(b->answered, b->total), "cookie",
+		optional_integer(b->pid > 0, b->pid), "free",
+		optional_integer(b->responded, b->free), "total",
+		optional_integer(b->responded, b->total), "cookie",
 		(int)b->has_cookie, "ordered", ordered);
 	int code = o == NULL ? bk_session_fail(BK_ENOMEM, "%s", b->id) : EX_OK;
 
@@ -196,14 +197,14 @@ show_bookie(struct bk_session *s, const char *id)
 	if (status != BK_OK)
 		code = bk_session_fail(status, "cannot list the bookies");
 	else if (b == NULL)
-		code = bookie_unknown(id);
-	else if ((status = order_standing(s, id, &which)) != BK_OK)
+		code = bookie_report_unknown(id);
+	else if ((status = admin_flags_read(s, id, &which)) != BK_OK)
 		code = bk_session_fail(status,
 		    "bookie %s: cannot read its admin flags", id);
 	else if (opt.json)
-		code = json_bookie(b, ordered_text(which));
+		code = json_bookie(b, flags_text(which));
 	else
-		print_bookie(b, ordered_text(which));
+		print_bookie(b, flags_text(which));
 	bookie_list_fini(&l);
 	return (code);
 }
@@ -212,11 +213,11 @@ static int
 run(struct bk_session *s, const char *id)
 {
 	if ((opt.retire || opt.read_only || opt.writable) && !is_known(s, id))
-		return (bookie_unknown(id));
+		return (bookie_report_unknown(id));
 	if (opt.scrub)
 		return (scrub_bookie(s, id));
 	if (opt.retire)
-		return (retire(s, id, opt.wait, opt.dry_run));
+		return (retire_bookie(s, id, opt.wait, opt.dry_run));
 	if (opt.rename != NULL)
 		return (rename_bookie(s, id, opt.rename, opt.dry_run));
 	if (opt.read_only || opt.writable)
@@ -285,8 +286,8 @@ command_bookie(int argc, char **argv)
 		bk_usage("--wait requires --retire");
 	if (!bk_bookie_id_valid(argv[i]))
 		bk_usage("'%s' is not a valid bookie id", argv[i]);
-	if ((s = call_open(CALL_BOOKIES)) == NULL)
-		return (call_nothing(1, argv + i));
+	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
+		return (finish_without_cluster(1, argv + i));
 	status = run(s, argv[i]);
-	return (call_end(s, status));
+	return (finish_command(s, status));
 }

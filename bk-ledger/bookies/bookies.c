@@ -50,7 +50,7 @@ put_bookie(struct bk_rows *o, const struct bookie_item *b, bool with_bar)
 }
 
 static bool
-named(const char *id, char **names, int n)
+is_selected(const char *id, char **names, int n)
 {
 	int i;
 
@@ -61,7 +61,7 @@ named(const char *id, char **names, int n)
 }
 
 static int
-list(struct bk_session *s, char **names, int n)
+list_bookies(struct bk_session *s, char **names, int n)
 {
 	struct bookie_list l;
 	enum bk_status got = bookie_list_read(s, &l);
@@ -74,11 +74,11 @@ list(struct bk_session *s, char **names, int n)
 		return (bk_session_fail(got, "cannot list the bookies"));
 	o = bk_rows_open(columns, table ? NCOLUMNS : NCOLUMNS - 1, &opt.style);
 	for (k = 0; k < l.n; k++)
-		if (named(l.item[k].id, names, n))
+		if (is_selected(l.item[k].id, names, n))
 			put_bookie(o, &l.item[k], table);
 	for (i = 0; i < n; i++)
 		if (bookie_list_find(&l, names[i]) == NULL)
-			status = bookie_unknown(names[i]);
+			status = bookie_report_unknown(names[i]);
 	bookie_list_fini(&l);
 	return (bk_rows_close(o, status));
 }
@@ -101,11 +101,11 @@ command_bookies(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
-	struct bk_session *s = call_open(CALL_BOOKIES);
+	struct bk_session *s = connect_cluster(NEED_REGISTRY);
 
 	if (s == NULL)
-		return (call_nothing(argc - i, argv + i));
-	status = list(s, argv + i, argc - i);
+		return (finish_without_cluster(argc - i, argv + i));
+	status = list_bookies(s, argv + i, argc - i);
 	bk_session_close(s);
 	return (status);
 }

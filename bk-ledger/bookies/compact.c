@@ -51,12 +51,12 @@ static const struct bk_rows_column columns[] = {
 static void
 put_row(struct bk_rows *o, const char *bookie, const char *text)
 {
-	char value[WORDS_VALUE];
+	char value[REPLY_FIELD_SIZE];
 	int64_t n;
 
 	bk_rows_text(o, 'b', bookie);
 	for (size_t i = 1; i < NCOLUMNS; i++) {
-		if (!words_find(text, columns[i].name, value))
+		if (!reply_field(text, columns[i].name, value))
 			continue;
 		if (bk_parse_int(value, 0, INT64_MAX, &n) == 0)
 			bk_rows_int(o, columns[i].letter, n);
@@ -70,10 +70,10 @@ put_row(struct bk_rows *o, const char *bookie, const char *text)
  * Report problems in a bookie's reply. Return exit status 1 if there are any.
  */
 static int
-complain(const char *bookie, const char *text)
+report_problems(const char *bookie, const char *text)
 {
-	int64_t held = words_number(text, "held");
-	int64_t damaged = words_number(text, "damaged");
+	int64_t held = reply_field_number(text, "held");
+	int64_t damaged = reply_field_number(text, "damaged");
 
 	if (held > 0)
 		bk_log(BK_LOG_ERROR,
@@ -91,7 +91,7 @@ complain(const char *bookie, const char *text)
 }
 
 static void
-order_text(char *arg, size_t size)
+format_command_arg(char *arg, size_t size)
 {
 	if (opt.pause >= 0)
 		(void)snprintf(arg, size, "pause %" PRId64, opt.pause);
@@ -111,20 +111,23 @@ compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
 	char arg[64], text[BK_ORDER_TEXT_MAX + 1] = "";
 	enum bk_status status = BK_OK;
 
-	order_text(arg, sizeof(arg));
+	format_command_arg(arg, sizeof(arg));
 	if (opt.rate >= 0 && strncmp(arg, "rate", 4) != 0) {
 		char rate[64];
 
 		(void)snprintf(rate, sizeof(rate), "rate %" PRId64, opt.rate);
-		status = order_give(s, id, "compact", rate, text, sizeof(text));
+		status = admin_command_send(s, id, "compact", rate, text,
+		    sizeof(text));
 	}
 	if (status == BK_OK)
-		status = order_give(s, id, "compact", arg, text, sizeof(text));
+		status = admin_command_send(s, id, "compact", arg, text,
+		    sizeof(text));
 	if (status != BK_OK)
-		return (order_fail(id, status, text));
+		return (admin_command_report(id, status, text));
 	if (opt.status)
 		put_row(o, id, text);
-	return (opt.status || opt.pause >= 0 ? EX_OK : complain(id, text));
+	return (
+	    opt.status || opt.pause >= 0 ? EX_OK : report_problems(id, text));
 }
 
 static int
@@ -158,7 +161,7 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
  * array.
  */
 static char **
-list_bookies(struct bk_session *s, size_t *n)
+list_bookie_ids(struct bk_session *s, size_t *n)
 {
 	size_t count = bk_registry_count(s->registry);
 	char **ids = calloc(count + 1, sizeof(char *));
@@ -175,7 +178,7 @@ static int
 compact_all(struct bk_session *s, struct bk_rows *o)
 {
 	size_t n;
-	char **ids = list_bookies(s, &n);
+	char **ids = list_bookie_ids(s, &n);
 	int status = compact_bookies(s, (const char *const *)ids, n, o);
 
 	for (size_t i = 0; i < n; i++)
@@ -189,11 +192,11 @@ compact_all(struct bk_session *s, struct bk_rows *o)
  * so that the bookies reclaim the space of the deleted ledgers in the same run.
  */
 static int
-trim_names(struct bk_session *s)
+apply_retention(struct bk_session *s)
 {
 	char **names;
 	size_t n;
-	enum bk_status result = call_names(s, &names, &n);
+	enum bk_status result = name_list_logs(s, &names, &n);
 	int status = EX_OK, code;
 
 	if (result != BK_OK)
@@ -202,7 +205,7 @@ trim_names(struct bk_session *s)
 		code = truncate_to_limits(s, names[i], opt.dry_run);
 		status = code != EX_OK ? code : status;
 	}
-	call_names_free(names, n);
+	name_list_free(names, n);
 	return (status);
 }
 
@@ -211,7 +214,7 @@ run_all(struct bk_session *s, struct bk_rows *o)
 {
 	bool compacts = !opt.status && opt.pause < 0 &&
 	    (opt.rate < 0 || opt.now || opt.confirm);
-	int status = compacts ? trim_names(s) : EX_OK;
+	int status = compacts ? apply_retention(s) : EX_OK;
 	int code = compact_all(s, o);
 
 	return (code != EX_OK ? code : status);
@@ -289,8 +292,8 @@ command_compact(int argc, char **argv)
 	if (i < argc)
 		bk_usage("unexpected operand '%s'", argv[i]);
 	check_options();
-	if ((s = call_open(CALL_BOOKIES)) == NULL)
-		return (call_nothing(0, NULL));
+	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
+		return (finish_without_cluster(0, NULL));
 	status = run(s);
 	bk_session_close(s);
 	return (status);

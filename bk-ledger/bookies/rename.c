@@ -31,7 +31,7 @@ struct renaming {
 };
 
 static enum bk_status
-result(struct renaming *r)
+await_call(struct renaming *r)
 {
 	return (bk_await(&r->wait, r->session->loop));
 }
@@ -41,13 +41,13 @@ result(struct renaming *r)
  * *same if it has the requested new id.
  */
 static enum bk_status
-read_note(struct renaming *r, bool *noted, bool *same)
+read_rename_record(struct renaming *r, bool *noted, bool *same)
 {
 	enum bk_status status;
 
 	bk_renamed_read(&r->session->tree, r->old, bk_await_copy_reply,
 	    &r->wait);
-	status = result(r);
+	status = await_call(r);
 	*noted = status == BK_OK;
 	*same = *noted &&
 	    bk_bytes_equal(bk_await_data(&r->wait), bk_text_bytes(r->new));
@@ -73,7 +73,7 @@ copy_cookie(struct renaming *r)
 		bk_cookie_create(&r->session->tree, r->new,
 		    (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)},
 		    bk_await_done, &r->wait);
-		status = result(r);
+		status = await_call(r);
 	}
 	bk_buf_fini(&b);
 	bk_cookie_fini(&c);
@@ -89,19 +89,19 @@ move_cookie(struct renaming *r, bool resumed)
 
 	if (!resumed) {
 		bk_renamed_note(tree, r->old, r->new, bk_await_reply, &r->wait);
-		status = result(r);
+		status = await_call(r);
 	}
 	if (status == BK_OK)
 		status = copy_cookie(r);
 	if (status == BK_EEXIST && !resumed) {
 		bk_renamed_forget(tree, r->old, bk_await_reply, &r->wait);
-		(void)result(r);
+		(void)await_call(r);
 		return (BK_EEXIST);
 	}
 	if (status != BK_OK && status != BK_EEXIST)
 		return (status);
 	bk_cookie_remove(tree, r->old, bk_await_reply, &r->wait);
-	return (result(r));
+	return (await_call(r));
 }
 
 /*
@@ -114,13 +114,13 @@ change_identity(struct renaming *r)
 	enum bk_status status;
 	bool noted, same;
 
-	if ((status = read_note(r, &noted, &same)) != BK_OK)
+	if ((status = read_rename_record(r, &noted, &same)) != BK_OK)
 		return (status);
 	if (noted && !same)
 		return (BK_EEXIST);
 	bk_cookie_read(&r->session->tree, r->old, bk_await_copy_reply,
 	    &r->wait);
-	status = result(r);
+	status = await_call(r);
 	if (status == BK_OK)
 		status = move_cookie(r, same);
 	else if (status == BK_ENONODE && same)
@@ -132,7 +132,7 @@ change_identity(struct renaming *r)
 /* Replace the old id with the new id in every ensemble of a ledger. */
 
 static enum bk_update
-put_new(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+replace_id(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct renaming *r = arg;
 	enum bk_update what = BK_UPDATE_DONE;
@@ -164,17 +164,17 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static bool
-names_old(struct renaming *r, int64_t ledger_id, enum bk_status *status)
+uses_old_id(struct renaming *r, int64_t ledger_id, enum bk_status *status)
 {
 	struct bk_ledger_meta m;
 	enum bk_status ignored;
 	bool names;
 
-	*status = call_read(r->session, ledger_id, &m, NULL);
+	*status = ledger_read(r->session, ledger_id, &m, NULL);
 	if (*status == BK_ENOLEDGER)
 		*status = BK_OK;
 	else if (*status == BK_OK) {
-		names = put_new(r, &m, &ignored) != BK_UPDATE_DONE;
+		names = replace_id(r, &m, &ignored) != BK_UPDATE_DONE;
 		bk_ledger_meta_fini(&m);
 		return (names);
 	}
@@ -187,17 +187,17 @@ change_ledgers(struct renaming *r, bool dry)
 	struct bk_session *s = r->session;
 	int64_t *ids;
 	size_t i, n;
-	enum bk_status status = call_walk(s, &ids, &n);
+	enum bk_status status = ledger_list_all(s, &ids, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
 		if (dry) {
-			if (names_old(r, ids[i], &status))
+			if (uses_old_id(r, ids[i], &status))
 				(void)printf("%" PRId64 "\n", ids[i]);
 			continue;
 		}
-		bk_ledger_update(&s->tree, ids[i], NULL, 0, put_new, updated,
+		bk_ledger_update(&s->tree, ids[i], NULL, 0, replace_id, updated,
 		    r);
-		status = result(r);
+		status = await_call(r);
 	}
 	if (status != BK_OK)
 		(void)bk_session_fail(status, "ledger %" PRId64,

@@ -26,7 +26,7 @@
 #define JOBS 4
 
 static bool
-needs(const struct bk_ledger_meta *m, const char *bookie)
+depends_on(const struct bk_ledger_meta *m, const char *bookie)
 {
 	size_t s;
 
@@ -39,9 +39,10 @@ needs(const struct bk_ledger_meta *m, const char *bookie)
 
 /* List the ledgers that still depend on the bookie. The caller frees *ids. */
 static enum bk_status
-find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
+find_dependent_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
+    size_t *n)
 {
-	enum bk_status status = call_walk(s, ids, n);
+	enum bk_status status = ledger_list_all(s, ids, n);
 	struct bk_progress_now now = {.total = *n};
 	const struct bk_progress_work work = {
 	    .target = bookie,
@@ -54,14 +55,14 @@ find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
 	size_t i, kept = 0;
 
 	for (i = 0; status == BK_OK && i < *n; now.n = ++i) {
-		status = call_read(s, (*ids)[i], &m, NULL);
+		status = ledger_read(s, (*ids)[i], &m, NULL);
 		if (status == BK_ENOLEDGER) {
 			status = BK_OK;
 			continue;
 		}
 		if (status != BK_OK)
 			break;
-		if (needs(&m, bookie))
+		if (depends_on(&m, bookie))
 			(*ids)[kept++] = (*ids)[i];
 		bk_ledger_meta_fini(&m);
 	}
@@ -71,11 +72,11 @@ find_needing(struct bk_session *s, const char *bookie, int64_t **ids, size_t *n)
 }
 
 static int
-print_needing(struct bk_session *s, const char *bookie)
+print_dependent_ledgers(struct bk_session *s, const char *bookie)
 {
 	int64_t *ids = NULL;
 	size_t i, n;
-	enum bk_status status = find_needing(s, bookie, &ids, &n);
+	enum bk_status status = find_dependent_ledgers(s, bookie, &ids, &n);
 
 	if (status != BK_OK) {
 		free(ids);
@@ -89,7 +90,7 @@ print_needing(struct bk_session *s, const char *bookie)
 }
 
 static void
-audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
+audited(void *arg, enum bk_status status, const struct audit_result *result)
 {
 	(void)result;
 	bk_await_done(arg, status);
@@ -100,28 +101,28 @@ static enum bk_status
 mark_all(struct bk_session *s, const char *bookie)
 {
 	struct bk_await w = {0};
-	struct bk_audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
+	struct audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
 	enum bk_status status;
 
 	bk_under_open(&s->tree, bk_await_done, &w);
 	if ((status = bk_await(&w, s->loop)) != BK_OK)
 		return (status);
-	if (bk_audit(&s->client, &o, audited, &w) == NULL)
+	if (audit_start(&s->client, &o, audited, &w) == NULL)
 		return (BK_ENOMEM);
 	return (bk_await(&w, s->loop));
 }
 
 /* Repair ledgers until none depends on the bookie or a repair fails. */
 static int
-empty(struct bk_session *s, const char *bookie)
+move_ledgers(struct bk_session *s, const char *bookie)
 {
 	const char *avoid[] = {bookie};
-	struct mend_options o = {
+	struct repair_batch_options o = {
 	    .replicate =
 		{
 		    .check = {.avoid = avoid, .navoid = 1},
-		    .grace = BK_REPLICATE_GRACE,
-		    .lock_wait = 2 * BK_REPLICATE_GRACE,
+		    .grace = LEDGER_REPAIR_GRACE,
+		    .lock_wait = 2 * LEDGER_REPAIR_GRACE,
 		},
 	    .jobs = JOBS,
 	    .target = bookie,
@@ -131,7 +132,8 @@ empty(struct bk_session *s, const char *bookie)
 	for (round = 0; round < ROUNDS; round++) {
 		int64_t *ids = NULL;
 		size_t n = 0;
-		enum bk_status status = find_needing(s, bookie, &ids, &n);
+		enum bk_status status =
+		    find_dependent_ledgers(s, bookie, &ids, &n);
 
 		if (status != BK_OK || n == 0) {
 			free(ids);
@@ -140,7 +142,7 @@ empty(struct bk_session *s, const char *bookie)
 				bk_session_fail(status,
 				    "cannot find the ledgers of the bookie"));
 		}
-		code = mend_ledgers(s, ids, n, &o);
+		code = repair_batch_run(s, ids, n, &o);
 		free(ids);
 		if (code != EX_OK)
 			return (code);
@@ -160,7 +162,7 @@ removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 }
 
 static int
-forget(struct bk_session *s, const char *bookie)
+remove_identity(struct bk_session *s, const char *bookie)
 {
 	struct bk_await w = {0};
 
@@ -179,14 +181,15 @@ forget(struct bk_session *s, const char *bookie)
  * flags. The operator must stop a bookie that does not accept admin commands.
  */
 static int
-dismiss(struct bk_session *s, const char *bookie)
+stop_and_remove(struct bk_session *s, const char *bookie)
 {
 	char text[256];
 
 	if (bk_registry_find(s->registry, bookie) != NULL)
-		(void)order_give(s, bookie, "leave", "", text, sizeof(text));
-	if (order_await_gone(s, bookie))
-		return (forget(s, bookie));
+		(void)admin_command_send(s, bookie, "leave", "", text,
+		    sizeof(text));
+	if (admin_await_exit(s, bookie))
+		return (remove_identity(s, bookie));
 	bk_log(BK_LOG_ERROR,
 	    "bookie %s: no ledger uses it any more, but it is still "
 	    "running; stop it, then run this command again",
@@ -195,19 +198,19 @@ dismiss(struct bk_session *s, const char *bookie)
 }
 
 int
-retire(struct bk_session *s, const char *bookie, bool wait, bool dry)
+retire_bookie(struct bk_session *s, const char *bookie, bool wait, bool dry)
 {
-	bool runs = bk_registry_find(s->registry, bookie) != NULL;
+	bool is_running = bk_registry_find(s->registry, bookie) != NULL;
 	enum bk_status status;
 	int code;
 
 	if (dry)
-		return (print_needing(s, bookie));
-	status = order_stand(s, bookie, BK_STANDING_RETIRE, true);
+		return (print_dependent_ledgers(s, bookie));
+	status = admin_flags_set(s, bookie, BK_STANDING_RETIRE, true);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", bookie));
-	if (runs && !order_await_mode(s, bookie, true)) {
-		(void)order_stand(s, bookie, BK_STANDING_RETIRE, false);
+	if (is_running && !admin_await_mode(s, bookie, true)) {
+		(void)admin_flags_set(s, bookie, BK_STANDING_RETIRE, false);
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: did not become read-only, so it cannot "
 		    "be retired while running; stop it first",
@@ -218,6 +221,6 @@ retire(struct bk_session *s, const char *bookie, bool wait, bool dry)
 		return (bk_session_fail(status, "bookie %s", bookie));
 	if (!wait)
 		return (EX_OK);
-	code = empty(s, bookie);
-	return (code == EX_OK ? dismiss(s, bookie) : code);
+	code = move_ledgers(s, bookie);
+	return (code == EX_OK ? stop_and_remove(s, bookie) : code);
 }

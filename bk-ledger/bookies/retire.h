@@ -12,6 +12,7 @@
  * delete its cookie. With dry, only print the ledgers that depend on the
  * bookie. Return an exit status.
  */
-int retire(struct bk_session *s, const char *bookie, bool wait, bool dry);
+int retire_bookie(struct bk_session *s, const char *bookie, bool wait,
+    bool dry);
 
 #endif

@@ -14,12 +14,12 @@ scrub_bookie(struct bk_session *s, const char *bookie)
 {
 	char text[BK_ORDER_TEXT_MAX + 1] = "";
 	enum bk_status status =
-	    order_give(s, bookie, "scrub", "now", text, sizeof(text));
+	    admin_command_send(s, bookie, "scrub", "now", text, sizeof(text));
 	int64_t damaged;
 
 	if (status != BK_OK)
-		return (order_fail(bookie, status, text));
-	damaged = words_number(text, "damaged");
+		return (admin_command_report(bookie, status, text));
+	damaged = reply_field_number(text, "damaged");
 	if (damaged == 0)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,

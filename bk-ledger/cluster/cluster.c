@@ -111,7 +111,7 @@ show(struct bk_session *s)
 		return (bk_session_fail(status, "cluster"));
 	if ((status = bookie_list_read(s, &l)) != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
-	if ((status = call_walk(s, &ids, &n)) != BK_OK)
+	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
 		return (bk_session_fail(status, "cannot list the ledgers"));
 	if ((status = repair_state_read(s, &repair)) != BK_OK)
 		return (
@@ -163,7 +163,7 @@ state_changed(void *arg, enum bk_meta_state state, enum bk_status status,
 }
 
 static int
-init_in(struct store *st, const struct bk_cluster_uri *uri)
+create_tree(struct store *st, const struct bk_cluster_uri *uri)
 {
 	enum bk_status status;
 
@@ -208,7 +208,7 @@ init(void)
 		bk_log(BK_LOG_ERROR, "cluster: %s", why);
 		code = bk_status_exit(status);
 	} else {
-		code = init_in(&st, &uri);
+		code = create_tree(&st, &uri);
 	}
 	bk_meta_close(st.tree.meta);
 	bk_loop_free(st.loop);
@@ -218,7 +218,7 @@ init(void)
 
 /* Apply a cluster-wide setting. The only one is "lost-delay=TIME". */
 static int
-set(struct bk_session *s, const char *setting)
+apply_setting(struct bk_session *s, const char *setting)
 {
 	struct bk_await w = {0};
 	const char *name, *why;
@@ -247,19 +247,19 @@ set(struct bk_session *s, const char *setting)
 }
 
 static int
-restored(struct bk_session *s)
+finish_restore(struct bk_session *s)
 {
 	int64_t counter;
-	int status = counter_read(s, &counter);
+	int status = id_counter_read(s, &counter);
 
 	if (status != EX_OK || opt.dry_run)
 		return (status);
-	status = counter_advance(s, counter);
+	status = id_counter_advance(s, counter);
 	return (status == EX_OK ? restored_mark_all(s) : status);
 }
 
 static int
-look(struct bk_session *s)
+verify_and_show(struct bk_session *s)
 {
 	int status = opt.verify ? verify(s) : EX_OK;
 
@@ -306,14 +306,15 @@ command_cluster(int argc, char **argv)
 		bk_usage("destroy and --id ID must be used together");
 	if (inits)
 		return (init());
-	if ((s = call_open(CALL_BOOKIES)) == NULL)
-		return (call_nothing(0, argv));
+	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
+		return (finish_without_cluster(0, argv));
 	if (ends)
-		status = destroy(s, opt.id, opt.yes, opt.dry_run);
+		status = destroy_cluster(s, opt.id, opt.yes, opt.dry_run);
 	else if (restores)
-		status = restored(s);
+		status = finish_restore(s);
 	else
-		status = sets ? set(s, argv[i + 1]) : look(s);
+		status =
+		    sets ? apply_setting(s, argv[i + 1]) : verify_and_show(s);
 	bk_session_close(s);
 	return (status);
 }

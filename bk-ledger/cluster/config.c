@@ -30,7 +30,7 @@ static const struct bk_rows_column columns[] = {
 };
 
 /* The effective value of each setting, in the order of bk_settings. */
-static struct found {
+static struct effective_value {
 	char value[1024];
 	char where[1024]; /* The source, or "" for the default value. */
 	int64_t number;
@@ -38,17 +38,17 @@ static struct found {
 
 static int exit_status;
 
-static struct found *
-found_of(const char *name)
+static struct effective_value *
+effective_of(const char *name)
 {
 	return (&found[bk_setting_find(name) - bk_settings]);
 }
 
 /* Validate a value and record it, replacing a value of lower precedence. */
 static void
-record(const struct bk_setting *s, const struct bk_config_line *line)
+record_value(const struct bk_setting *s, const struct bk_config_line *line)
 {
-	struct found *f = &found[s - bk_settings];
+	struct effective_value *f = &found[s - bk_settings];
 	const char *why = config_check(s, line, &f->number);
 
 	if (why != NULL) {
@@ -61,11 +61,11 @@ record(const struct bk_setting *s, const struct bk_config_line *line)
 }
 
 static int
-take(void *arg, const struct bk_config_line *line, const char **why)
+on_config_line(void *arg, const struct bk_config_line *line, const char **why)
 {
 	const struct bk_setting *s = bk_setting_find(line->name);
 	size_t file_len = (size_t)(strrchr(line->where, ':') - line->where);
-	const struct found *f;
+	const struct effective_value *f;
 
 	(void)arg;
 	if (s == NULL) {
@@ -78,14 +78,15 @@ take(void *arg, const struct bk_config_line *line, const char **why)
 		bk_log(BK_LOG_WARNING,
 		    "%s: %s: overrides the value at %s; remove one of the lines",
 		    line->where, s->name, f->where);
-	record(s, line);
+	record_value(s, line);
 	return (0);
 }
 
 static void
 check_order(const char *smaller, const char *larger)
 {
-	const struct found *a = found_of(smaller), *b = found_of(larger);
+	const struct effective_value *a = effective_of(smaller),
+				     *b = effective_of(larger);
 
 	if (b->number == 0 || a->number <= b->number)
 		return;
@@ -98,9 +99,9 @@ check_order(const char *smaller, const char *larger)
 static void
 check_combinations(void)
 {
-	const struct found *memory = found_of("memory");
-	bool has_bookie = found_of("data")->where[0] != '\0' ||
-	    found_of("journal")->where[0] != '\0';
+	const struct effective_value *memory = effective_of("memory");
+	bool has_bookie = effective_of("data")->where[0] != '\0' ||
+	    effective_of("journal")->where[0] != '\0';
 
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
@@ -151,12 +152,12 @@ put_builtin(struct bk_rows *o, const struct bk_setting *s)
 }
 
 static void
-look_in(const char *path)
+read_file(const char *path)
 {
 	char why[1024];
 
 	if (path[0] != '\0' &&
-	    bk_config_read(path, take, NULL, why, sizeof(why)) != 0 &&
+	    bk_config_read(path, on_config_line, NULL, why, sizeof(why)) != 0 &&
 	    errno != ENOENT) {
 		(void)fprintf(stderr, "bk-ledger: %s\n", why);
 		exit(EX_CONFIG);
@@ -168,7 +169,7 @@ look_in(const char *path)
  * this command accepts as options are strings.
  */
 static const char *
-given(const struct bk_program *p, const char *name)
+command_line_value(const struct bk_program *p, const char *name)
 {
 	const struct bk_opt *o = bk_opt_find(p, name);
 
@@ -184,27 +185,27 @@ collect(const struct bk_program *p)
 	char user[PATH_MAX];
 
 	if (bk_common.config != NULL) {
-		look_in(bk_common.config);
+		read_file(bk_common.config);
 	} else {
 		bk_config_user(user);
-		look_in(BK_CONFIG_SYSTEM);
-		look_in(user);
+		read_file(BK_CONFIG_SYSTEM);
+		read_file(user);
 	}
 	for (const struct bk_setting *s = bk_settings; s->name != NULL; s++) {
 		const char *variable = variable_of(s->name);
-		struct bk_config_line line = {s->name, given(p, s->name), NULL,
-		    "command line"};
+		struct bk_config_line line = {s->name,
+		    command_line_value(p, s->name), NULL, "command line"};
 
 		if (line.value != NULL ||
 		    (variable != NULL && bk_config_variable(variable, &line)))
-			record(s, &line);
+			record_value(s, &line);
 	}
 }
 
 static void
 put_setting(struct bk_rows *o, const struct bk_setting *s)
 {
-	const struct found *f = &found[s - bk_settings];
+	const struct effective_value *f = &found[s - bk_settings];
 
 	bk_rows_text(o, 'n', s->name);
 	if (f->where[0] != '\0') {

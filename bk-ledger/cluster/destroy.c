@@ -29,7 +29,7 @@ remove_node(struct bk_session *s, const char *path)
 
 /* Return whether this child of the root is needed to open a session. */
 static bool
-is_last(const char *name)
+is_needed_by_sessions(const char *name)
 {
 	return (strcmp(name, "available") == 0 ||
 	    strcmp(name, "INSTANCEID") == 0 || strcmp(name, "LAYOUT") == 0);
@@ -44,14 +44,14 @@ remove_below(struct bk_session *s, const char *path)
 	bool is_root = strcmp(path, s->tree.root) == 0;
 	char child[2 * BK_PATH_MAX], **names;
 	size_t i, n;
-	enum bk_status status = call_children(s, path, &names, &n);
+	enum bk_status status = name_list_children(s, path, &names, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
 		(void)snprintf(child, sizeof(child), "%s/%s", path, names[i]);
-		if (!is_root || !is_last(names[i]))
+		if (!is_root || !is_needed_by_sessions(names[i]))
 			status = remove_tree(s, child);
 	}
-	call_names_free(names, n);
+	name_list_free(names, n);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
@@ -66,7 +66,7 @@ remove_tree(struct bk_session *s, const char *path)
 }
 
 static enum bk_status
-remove_last(struct bk_session *s)
+remove_identity(struct bk_session *s)
 {
 	static const char *const names[] = {"/available", "/INSTANCEID",
 	    "/LAYOUT", ""};
@@ -101,12 +101,12 @@ remove_all(struct bk_session *s)
 	    s->tree.root);
 	if ((status = remove_tree(s, path)) != BK_OK)
 		return (status);
-	return (remove_last(s));
+	return (remove_identity(s));
 }
 
 /* Fail with an exit status if any bookie or hub is running. */
 static int
-refuse_served(struct bk_session *s)
+refuse_if_running(struct bk_session *s)
 {
 	char path[BK_PATH_MAX + 1], **hubs;
 	const char *who = NULL;
@@ -116,8 +116,8 @@ refuse_served(struct bk_session *s)
 	if (bk_registry_count(s->registry) > 0)
 		who = "bookie";
 	(void)bk_hubs_path(&s->tree, path);
-	status = call_children(s, path, &hubs, &n);
-	call_names_free(hubs, n);
+	status = name_list_children(s, path, &hubs, &n);
+	name_list_free(hubs, n);
 	if (status != BK_OK && status != BK_ENONODE)
 		return (bk_session_fail(status, "cannot list the hubs"));
 	if (n > 0)
@@ -147,7 +147,7 @@ got_instance(void *arg, enum bk_status status, const char *text)
 }
 
 int
-destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
+destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
 {
 	struct instance i = {.want = id};
 	enum bk_status status;
@@ -166,7 +166,7 @@ destroy(struct bk_session *s, const char *id, bool yes, bool dry_run)
 	}
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cluster"));
-	if ((code = refuse_served(s)) != EX_OK)
+	if ((code = refuse_if_running(s)) != EX_OK)
 		return (code);
 	bk_confirm(yes || dry_run,
 	    "destroy cluster %s and the metadata of all its ledgers, "

@@ -9,6 +9,7 @@
  * and no running bookie or hub. Ask for confirmation unless yes or dry_run is
  * set. Return an exit status.
  */
-int destroy(struct bk_session *s, const char *id, bool yes, bool dry_run);
+int destroy_cluster(struct bk_session *s, const char *id, bool yes,
+    bool dry_run);
 
 #endif

@@ -94,13 +94,13 @@ dump_children(struct bk_session *s, const char *dir, const char *kind)
 	size_t i, n;
 
 	(void)snprintf(path, sizeof(path), "%s%s", s->tree.root, dir);
-	status = call_children(s, path, &ids, &n);
+	status = name_list_children(s, path, &ids, &n);
 	for (i = 0; status == BK_OK && i < n; i++) {
 		(void)snprintf(path, sizeof(path), "%s%s/%s", s->tree.root, dir,
 		    ids[i]);
 		status = dump_node(s, path, kind, ids[i]);
 	}
-	call_names_free(ids, n);
+	name_list_free(ids, n);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
@@ -140,7 +140,7 @@ dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
 	char path[BK_PATH_MAX + 1], key[24];
 	int64_t *ids;
 	size_t i, j = 0, n;
-	enum bk_status status = call_walk(s, &ids, &n);
+	enum bk_status status = ledger_list_all(s, &ids, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
 		while (j < *nseen && (*seen)[j] < ids[i])
@@ -185,13 +185,13 @@ dump_names(struct bk_session *s)
 	char path[BK_PATH_MAX + 1], **names;
 	struct bk_chain chain;
 	size_t i, n;
-	enum bk_status status = call_names(s, &names, &n);
+	enum bk_status status = name_list_logs(s, &names, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
 		if (bk_name_path(&s->tree, names[i], path) == 0)
 			status = dump_node(s, path, "name", names[i]);
 		if (status == BK_OK)
-			status = call_chain(s, names[i], &chain);
+			status = named_log_chain(s, names[i], &chain);
 		if (status == BK_OK)
 			status = dump_chain(s, &chain);
 		if (status == BK_EBADMETA || status == BK_ENEWER) {
@@ -202,7 +202,7 @@ dump_names(struct bk_session *s)
 			status = BK_OK; /* It was deleted during the dump. */
 		}
 	}
-	call_names_free(names, n);
+	name_list_free(names, n);
 	return (status);
 }
 
@@ -240,8 +240,8 @@ command_dump(int argc, char **argv)
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
 		bk_usage("dump takes no operands");
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(0, argv));
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(0, argv));
 	bk_buf_init(&output.text);
 	if ((status = dump_identity(s)) == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
@@ -259,5 +259,5 @@ command_dump(int argc, char **argv)
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);
 	print_output(code != EX_OK);
-	return (call_end(s, code));
+	return (finish_command(s, code));
 }

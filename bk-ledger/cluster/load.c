@@ -29,7 +29,7 @@
 #include <sysexits.h>
 
 /* Limit on individually reported bad lines; a wrong file has nothing else. */
-#define BAD_NAMED 3
+#define BAD_LINES_REPORTED 3
 
 static struct {
 	bool dry_run;
@@ -117,7 +117,7 @@ creation_time(struct bk_bytes data)
 }
 
 static void
-got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+compare_stored(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	struct node *n = arg;
 
@@ -144,7 +144,7 @@ got_old(void *arg, enum bk_status status, const struct bk_meta_reply *r)
  * higher epoch is kept, so that writers from before the deletion stay fenced.
  */
 static enum bk_status
-bring_back(struct bk_session *s, const char *path, struct node *n)
+undelete_chain(struct bk_session *s, const char *path, struct node *n)
 {
 	struct bk_bytes data = {n->data, n->len};
 	struct bk_chain c;
@@ -175,7 +175,7 @@ report_conflict(struct bk_session *s, const char *kind, const char *key)
 	const char *name = NULL;
 
 	if (strcmp(kind, "chain") == 0 || strcmp(kind, "page") == 0)
-		name = call_chain_name(s, strtoll(key, NULL, 10));
+		name = ownership_chain_name(s, strtoll(key, NULL, 10));
 	if (name != NULL)
 		bk_log(BK_LOG_ERROR,
 		    "named log %s (%s %s): changed since the dump and not "
@@ -197,11 +197,11 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	struct node n = {.data = data, .len = len};
 	enum bk_status status;
 
-	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, compare_stored, &n);
 	status = bk_await(&n.wait, s->loop);
 	if (status == BK_OK && !n.same &&
-	    damaged_replace(s, kind, path, (struct bk_bytes){data, len},
-		opt.dry_run) == BK_OK)
+	    corrupt_metadata_replace(s, kind, path,
+		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
 		return (EX_OK);
 	/* Running hubs change their shards all the time; that is no conflict. */
 	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
@@ -218,7 +218,7 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	}
 	if (status == BK_OK)
 		status = n.old.state == BK_CHAIN_DELETED ?
-		    bring_back(s, path, &n) :
+		    undelete_chain(s, path, &n) :
 		    BK_EEXIST;
 	else if (status == BK_ENONODE && !opt.dry_run) {
 		bk_meta_create_path(s->meta, path, (struct bk_bytes){data, len},
@@ -241,8 +241,8 @@ has_cookies(struct bk_session *s, bool *found)
 	size_t n;
 
 	(void)snprintf(path, sizeof(path), "%s/cookies", s->tree.root);
-	status = call_children(s, path, &ids, &n);
-	call_names_free(ids, n);
+	status = name_list_children(s, path, &ids, &n);
+	name_list_free(ids, n);
 	*found = n > 0;
 	return (status == BK_ENONODE ? BK_OK : status);
 }
@@ -261,7 +261,7 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 	enum bk_status status;
 
 	(void)snprintf(path, sizeof(path), "%.480s/INSTANCEID", s->tree.root);
-	bk_meta_get(s->meta, path, BK_NO_WATCH, got_old, &n);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, compare_stored, &n);
 	status = bk_await(&n.wait, s->loop);
 	if (status == BK_OK && n.same)
 		return (EX_OK);
@@ -276,7 +276,7 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 	}
 	if (status == BK_OK && !opt.dry_run) {
 		/* Bookies can join as soon as the instance id matches. */
-		int code = counter_advance(s, l->counter);
+		int code = id_counter_advance(s, l->counter);
 
 		if (code != EX_OK)
 			return (code);
@@ -343,7 +343,7 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 		node_path(s, kind, key, path) != 0) ||
 	    sodium_base642bin(data, BK_NODE_MAX, base64, strlen(base64), "\r",
 		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0) {
-		if (++l->bad <= BAD_NAMED)
+		if (++l->bad <= BAD_LINES_REPORTED)
 			bk_log(BK_LOG_ERROR,
 			    "line %" PRIu64 ": not in the format that "
 			    "'bk-ledger dump' writes",
@@ -389,7 +389,7 @@ read_input(struct bk_session *s, struct loading *l)
 		code = parse_line(s, line, l, data);
 		status = code != EX_OK ? code : status;
 	}
-	if (l->bad > BAD_NAMED)
+	if (l->bad > BAD_LINES_REPORTED)
 		bk_log(BK_LOG_ERROR,
 		    "%" PRIu64 " of %" PRIu64 " input lines are not in the "
 		    "dump format",
@@ -465,7 +465,7 @@ load(struct bk_session *s)
 
 	if (!l.stopped &&
 	    ((code = check_complete(s, &l)) != EX_OK ||
-		(code = counter_read(s, &l.counter)) != EX_OK)) {
+		(code = id_counter_read(s, &l.counter)) != EX_OK)) {
 		status = code;
 		l.stopped = true;
 	}
@@ -477,7 +477,7 @@ load(struct bk_session *s)
 		free(p);
 	}
 	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
-	    (code = counter_advance(s, l.highest)) != EX_OK)
+	    (code = id_counter_advance(s, l.highest)) != EX_OK)
 		status = code;
 	return (status);
 }
@@ -506,7 +506,7 @@ command_load(int argc, char **argv)
 
 	if (bk_opt_parse(&program, argc, argv) != argc)
 		bk_usage("load takes no operands; it reads standard input");
-	s = call_open(CALL_NEW_STORE);
+	s = connect_cluster(NEED_NEW_STORE);
 	status = load(s);
 	bk_session_close(s);
 	return (status);

@@ -48,7 +48,7 @@ put_each(struct bk_metrics *m, const struct bookie_list *l, const char *name,
 static int64_t
 is_up(const struct bookie_item *b)
 {
-	return (b->answered);
+	return (b->responded);
 }
 
 static int64_t
@@ -70,7 +70,7 @@ size_bytes(const struct bookie_item *b)
 }
 
 static void
-list(void *arg, struct bk_metrics *m)
+put_metrics(void *arg, struct bk_metrics *m)
 {
 	const struct cluster *c = arg;
 	const struct bookie_list *l = &c->bookies;
@@ -96,10 +96,10 @@ gather(struct bk_session *s, struct bk_buf *out)
 
 	if ((status = bookie_list_read(s, &c.bookies)) != BK_OK)
 		return (status);
-	if ((status = repair_marked(s, &c.marked)) == BK_OK &&
-	    (status = call_walk(s, &ids, &c.ledgers)) == BK_OK) {
+	if ((status = repair_state_count_marked(s, &c.marked)) == BK_OK &&
+	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
 		free(ids);
-		if (bk_metrics_text(list, &c, out) == -1)
+		if (bk_metrics_text(put_metrics, &c, out) == -1)
 			status = BK_ENOMEM;
 	}
 	bookie_list_fini(&c.bookies);
@@ -124,7 +124,7 @@ read_request(void)
 }
 
 static int
-print(const struct bk_buf *text, bool complete)
+print_response(const struct bk_buf *text, bool complete)
 {
 	if (opt.http)
 		(void)printf("HTTP/1.0 %s\r\nContent-Type: text/plain; "
@@ -165,11 +165,11 @@ command_metrics(int argc, char **argv)
 		read_request();
 	}
 	bk_buf_init(&text);
-	s = call_open(CALL_BOOKIES);
+	s = connect_cluster(NEED_REGISTRY);
 	if (s != NULL && (status = gather(s, &text)) != BK_OK)
 		code = bk_session_fail(status, "metrics");
 	bk_session_close(s);
-	closed = print(&text, code == EX_OK);
+	closed = print_response(&text, code == EX_OK);
 	bk_buf_fini(&text);
 	return (closed != EX_OK ? closed : code);
 }

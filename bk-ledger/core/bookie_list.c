@@ -15,9 +15,9 @@
 #include <sysexits.h>
 
 /* Long enough for a busy bookie to respond. */
-#define ASK_TIMEOUT (4 * BK_SECOND)
+#define QUERY_TIMEOUT (4 * BK_SECOND)
 
-struct gathering {
+struct list_builder {
 	struct bk_await wait;
 	struct bk_session *session;
 	struct bookie_list *list;
@@ -36,7 +36,7 @@ bookie_list_find(const struct bookie_list *l, const char *id)
 }
 
 int
-bookie_unknown(const char *id)
+bookie_report_unknown(const char *id)
 {
 	bk_log(BK_LOG_ERROR, "bookie %s: no such bookie", id);
 	return (EX_NOINPUT);
@@ -64,7 +64,7 @@ find_or_add(struct bookie_list *l, const char *id)
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
-	struct gathering *g = arg;
+	struct list_builder *g = arg;
 	struct bookie_item *b;
 	size_t i;
 
@@ -78,14 +78,14 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 }
 
 static enum bk_status
-gather_cookies(struct gathering *g)
+add_cookies(struct list_builder *g)
 {
 	bk_cookie_list(&g->session->tree, got_cookies, g);
 	return (bk_await(&g->wait, g->session->loop));
 }
 
 static void
-take_address(struct bookie_item *b, const struct bk_service_info *info)
+set_address(struct bookie_item *b, const struct bk_service_info *info)
 {
 	const struct bk_endpoint *e;
 
@@ -101,7 +101,7 @@ take_address(struct bookie_item *b, const struct bk_service_info *info)
 }
 
 static enum bk_status
-gather_registered(struct gathering *g)
+add_registered(struct list_builder *g)
 {
 	const struct bk_bookie_info *info;
 	struct bookie_item *b;
@@ -113,7 +113,7 @@ gather_registered(struct gathering *g)
 			return (BK_ENOMEM);
 		b->registered = true;
 		b->writable = info->writable;
-		take_address(b, info->service);
+		set_address(b, info->service);
 	}
 	return (BK_OK);
 }
@@ -127,38 +127,38 @@ by_id(const void *a, const void *b)
 
 /* One pending request for the disk space of a bookie. */
 
-struct question {
-	struct gathering *gathering;
+struct space_query {
+	struct list_builder *gathering;
 	struct bookie_item *bookie;
 };
 
 static void
 got_info(void *arg, const struct bk_response *resp)
 {
-	struct question *q = arg;
-	struct gathering *g = q->gathering;
+	struct space_query *q = arg;
+	struct list_builder *g = q->gathering;
 	struct bookie_item *b = q->bookie;
 
 	free(q);
-	b->answered = resp->status == BK_OK;
+	b->responded = resp->status == BK_OK;
 	b->refused = resp->status == BK_EUNREACHABLE;
-	if (b->answered && (resp->present & BK_RESP_TOTAL) != 0)
+	if (b->responded && (resp->present & BK_RESP_TOTAL) != 0)
 		b->total = resp->total_space;
-	if (b->answered && (resp->present & BK_RESP_FREE) != 0)
+	if (b->responded && (resp->present & BK_RESP_FREE) != 0)
 		b->free = resp->free_space;
 	if (--g->asked == 0)
 		bk_await_done(&g->wait, BK_OK);
 }
 
 static void
-ask(struct gathering *g, struct bookie_item *b)
+query_space(struct list_builder *g, struct bookie_item *b)
 {
 	struct bk_env *env = g->session->env;
 	struct bk_request req = {.op = BK_OP_BOOKIE_INFO,
 	    .version = 3,
 	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE};
 	struct bk_peer *peer = env->ops->peer(env, b->id);
-	struct question *q = malloc(sizeof(*q));
+	struct space_query *q = malloc(sizeof(*q));
 
 	if (q == NULL || peer == NULL) {
 		free(q);
@@ -166,7 +166,7 @@ ask(struct gathering *g, struct bookie_item *b)
 	}
 	q->gathering = g;
 	q->bookie = b;
-	if (env->ops->send(env, peer, &req, ASK_TIMEOUT, got_info, q) == 0)
+	if (env->ops->send(env, peer, &req, QUERY_TIMEOUT, got_info, q) == 0)
 		free(q);
 	else
 		g->asked++;
@@ -175,13 +175,13 @@ ask(struct gathering *g, struct bookie_item *b)
 enum bk_status
 bookie_list_read(struct bk_session *s, struct bookie_list *l)
 {
-	struct gathering g = {.session = s, .list = l};
+	struct list_builder g = {.session = s, .list = l};
 	enum bk_status status;
 	size_t i;
 
 	memset(l, 0, sizeof(*l));
-	if ((status = gather_cookies(&g)) != BK_OK ||
-	    (status = gather_registered(&g)) != BK_OK) {
+	if ((status = add_cookies(&g)) != BK_OK ||
+	    (status = add_registered(&g)) != BK_OK) {
 		bookie_list_fini(l);
 		return (status);
 	}
@@ -189,7 +189,7 @@ bookie_list_read(struct bk_session *s, struct bookie_list *l)
 		qsort(l->item, l->n, sizeof(*l->item), by_id);
 	for (i = 0; i < l->n; i++)
 		if (l->item[i].registered)
-			ask(&g, &l->item[i]);
+			query_space(&g, &l->item[i]);
 	return (g.asked == 0 ? BK_OK : bk_await(&g.wait, s->loop));
 }
 
@@ -205,5 +205,5 @@ bookie_state(const struct bookie_item *b)
 {
 	if (!b->registered || b->refused)
 		return ("down");
-	return (b->answered ? "up" : "silent");
+	return (b->responded ? "up" : "silent");
 }

@@ -14,7 +14,7 @@ struct bookie_item {
 	char id[256];
 	bool has_cookie;
 	bool registered, writable;
-	bool answered;       /* It responded to the disk space query in time. */
+	bool responded;      /* It responded to the disk space query in time. */
 	bool refused;        /* The connection failed. */
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */
@@ -37,7 +37,7 @@ void bookie_list_fini(struct bookie_list *l);
 struct bookie_item *bookie_list_find(const struct bookie_list *l,
     const char *id);
 /* Report that no bookie has this id, and return the exit status. */
-int bookie_unknown(const char *id);
+int bookie_report_unknown(const char *id);
 /*
  * Return "up", "down", or "silent" if the bookie is registered but timed out.
  */

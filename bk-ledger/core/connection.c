@@ -7,16 +7,16 @@
 #include <stdlib.h>
 
 struct bk_session *
-call_open(enum call_need need)
+connect_cluster(enum cluster_need need)
 {
 	struct bk_session_config config = {
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
-	    .bookies = need >= CALL_BOOKIES,
-	    .need_any = need == CALL_ANSWERS,
-	    .need_all = need == CALL_REPAIRS,
-	    .need_bookies = need == CALL_WRITES,
-	    .create = need == CALL_NEW_STORE,
+	    .bookies = need >= NEED_REGISTRY,
+	    .need_any = need == NEED_ANY_BOOKIE,
+	    .need_all = need == NEED_ALL_BOOKIES,
+	    .need_bookies = need == NEED_WRITABLE_CLUSTER,
+	    .create = need == NEED_NEW_STORE,
 	};
 	struct bk_session *s;
 	enum bk_status status = bk_session_open(&config, &s);
@@ -27,7 +27,7 @@ call_open(enum call_need need)
 }
 
 int
-call_nothing(int noperands, char **operands)
+finish_without_cluster(int noperands, char **operands)
 {
 	int i, status = bk_close_stdout();
 
@@ -37,7 +37,7 @@ call_nothing(int noperands, char **operands)
 }
 
 int
-call_end(struct bk_session *s, int status)
+finish_command(struct bk_session *s, int status)
 {
 	int closed;
 

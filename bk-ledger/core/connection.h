@@ -11,13 +11,13 @@
 #include "tool/connect/session.h"
 
 /* What a subcommand needs. Only the default local cluster starts bookies. */
-enum call_need {
-	CALL_STORE,     /* The metadata store. */
-	CALL_NEW_STORE, /* The store, which is created if local and missing. */
-	CALL_BOOKIES,   /* The store and the list of registered bookies. */
-	CALL_ANSWERS,   /* Also start the local bookies if none is running. */
-	CALL_REPAIRS,   /* Also start every local bookie that is not running. */
-	CALL_WRITES,    /* Like NEED_ALL_BOOKIES, and create a local store. */
+enum cluster_need {
+	NEED_STORE,      /* The metadata store. */
+	NEED_NEW_STORE,  /* The store, which is created if local and missing. */
+	NEED_REGISTRY,   /* The store and the list of registered bookies. */
+	NEED_ANY_BOOKIE, /* Also start the local bookies if none is running. */
+	NEED_ALL_BOOKIES, /* Also start every local bookie that is not running. */
+	NEED_WRITABLE_CLUSTER, /* Like NEED_ALL_BOOKIES, and create a local store. */
 };
 
 /*
@@ -25,18 +25,18 @@ enum call_need {
  * and exit. Return NULL if no cluster was specified and the default local
  * cluster does not exist yet.
  */
-struct bk_session *call_open(enum call_need need);
+struct bk_session *connect_cluster(enum cluster_need need);
 
 /*
  * Finish a subcommand after connect_cluster() returned NULL. Report each operand
  * as not found and return EX_NOINPUT. Having no operands is not an error.
  */
-int call_nothing(int noperands, char **operands);
+int finish_without_cluster(int noperands, char **operands);
 
 /*
  * Close the session and standard output. Return status, or EX_IOERR if standard
  * output could not be written.
  */
-int call_end(struct bk_session *s, int status);
+int finish_command(struct bk_session *s, int status);
 
 #endif

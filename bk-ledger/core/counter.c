@@ -35,7 +35,7 @@ await_reply(struct bk_session *s, struct reply *r)
 }
 
 int
-counter_read(struct bk_session *s, int64_t *counter)
+id_counter_read(struct bk_session *s, int64_t *counter)
 {
 	struct reply r = {0};
 
@@ -45,7 +45,7 @@ counter_read(struct bk_session *s, int64_t *counter)
 }
 
 int
-counter_advance(struct bk_session *s, int64_t id)
+id_counter_advance(struct bk_session *s, int64_t id)
 {
 	struct reply r = {.value = &id};
 

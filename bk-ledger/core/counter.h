@@ -8,8 +8,8 @@
 
 #include "tool/connect/session.h"
 
-int counter_read(struct bk_session *s, int64_t *counter);
+int id_counter_read(struct bk_session *s, int64_t *counter);
 /* Advance the counter well past id, so that a restore does not reuse ids. */
-int counter_advance(struct bk_session *s, int64_t id);
+int id_counter_advance(struct bk_session *s, int64_t id);
 
 #endif

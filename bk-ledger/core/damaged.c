@@ -81,8 +81,8 @@ read_node(struct bk_session *s, const char *kind, const char *path)
 }
 
 enum bk_status
-damaged_replace(struct bk_session *s, const char *kind, const char *path,
-    struct bk_bytes data, bool dry_run)
+corrupt_metadata_replace(struct bk_session *s, const char *kind,
+    const char *path, struct bk_bytes data, bool dry_run)
 {
 	struct node n = read_node(s, kind, path);
 	struct bk_await w = {0};
@@ -101,19 +101,19 @@ check_names(struct bk_session *s)
 	char **names;
 	size_t n, nids;
 	int64_t *ids;
-	enum bk_status status = call_names(s, &names, &n);
+	enum bk_status status = name_list_logs(s, &names, &n);
 	int code = status == BK_OK ?
 	    EX_OK :
 	    bk_session_fail(status, "cannot list the named logs");
 
 	for (size_t i = 0; i < n; i++) {
-		status = call_name_ids(s, names[i], &ids, &nids);
+		status = named_log_ledger_ids(s, names[i], &ids, &nids);
 		if (status == BK_OK)
 			free(ids);
 		else if (status == BK_EBADMETA)
 			code = bk_session_fail(status, "%s", names[i]);
 	}
-	call_names_free(names, n);
+	name_list_free(names, n);
 	return (code);
 }
 
@@ -128,7 +128,7 @@ check_shards(struct bk_session *s)
 	if (bk_shard_path(&s->tree, 0, path) != 0)
 		return (EX_OK);
 	*strrchr(path, '/') = '\0';
-	status = call_children(s, path, &shards, &n);
+	status = name_list_children(s, path, &shards, &n);
 	if (status != BK_OK && status != BK_ENONODE)
 		code = bk_session_fail(status, "cannot list the hub shards");
 	for (size_t i = 0; i < n; i++) {
@@ -140,12 +140,12 @@ check_shards(struct bk_session *s)
 		if (node.damaged || node.wait.status == BK_EBADMETA)
 			code = bk_session_fail(BK_EBADMETA, "shard %u", number);
 	}
-	call_names_free(shards, n);
+	name_list_free(shards, n);
 	return (code);
 }
 
 int
-damaged_check(struct bk_session *s)
+corrupt_metadata_report(struct bk_session *s)
 {
 	int names = check_names(s), shards = check_shards(s);
 

@@ -6,13 +6,13 @@
 
 /* Report each named log and shard whose metadata cannot be read. Returns an exit
  * status. */
-int damaged_check(struct bk_session *s);
+int corrupt_metadata_report(struct bk_session *s);
 /*
  * Overwrite a corrupt node with data from a dump line of the given kind. Return
  * BK_EEXIST, and change nothing, if the stored node is intact or the new data
  * is corrupt too.
  */
-enum bk_status damaged_replace(struct bk_session *s, const char *kind,
+enum bk_status corrupt_metadata_replace(struct bk_session *s, const char *kind,
     const char *path, struct bk_bytes data, bool dry_run);
 
 #endif

@@ -31,7 +31,7 @@ got_ids(void *arg, enum bk_status status, int64_t *ids, size_t n)
 }
 
 enum bk_status
-call_walk(struct bk_session *s, int64_t **ids, size_t *n)
+ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n)
 {
 	struct ids_wait w = {0};
 	enum bk_status status;
@@ -63,7 +63,7 @@ got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 enum bk_status
-call_read(struct bk_session *s, int64_t ledger_id, struct bk_ledger_meta *m,
+ledger_read(struct bk_session *s, int64_t ledger_id, struct bk_ledger_meta *m,
     int32_t *version)
 {
 	struct metadata_wait w = {0};
@@ -78,8 +78,8 @@ call_read(struct bk_session *s, int64_t ledger_id, struct bk_ledger_meta *m,
 }
 
 int
-ledgers_read(struct bk_session *s, const int64_t *ids, size_t n, ledgers_fn *fn,
-    void *arg)
+ledger_read_each(struct bk_session *s, const int64_t *ids, size_t n,
+    ledger_visitor *fn, void *arg)
 {
 	struct metadata_wait *reads = calloc(BATCH, sizeof(*reads));
 	int code = EX_OK;
@@ -122,7 +122,7 @@ recovered(void *arg, enum bk_status status, int64_t last, int64_t length)
 }
 
 enum bk_status
-call_recover(struct bk_session *s, int64_t ledger_id,
+ledger_recover(struct bk_session *s, int64_t ledger_id,
     const struct bk_password *password, int64_t *last, int64_t *length)
 {
 	struct recovery_wait w = {0};
@@ -137,7 +137,7 @@ call_recover(struct bk_session *s, int64_t ledger_id,
 }
 
 enum bk_status
-call_remove(struct bk_session *s, int64_t ledger_id)
+ledger_remove(struct bk_session *s, int64_t ledger_id)
 {
 	struct bk_await w = {0};
 
@@ -146,7 +146,7 @@ call_remove(struct bk_session *s, int64_t ledger_id)
 }
 
 int64_t
-call_custom_id(const struct bk_ledger_meta *m, const char *key)
+ledger_custom_id(const struct bk_ledger_meta *m, const char *key)
 {
 	const struct bk_custom *c = bk_ledger_meta_custom(m, key);
 	char text[24];
@@ -160,7 +160,7 @@ call_custom_id(const struct bk_ledger_meta *m, const char *key)
 }
 
 int64_t
-call_chain_id(const struct bk_ledger_meta *m)
+ledger_chain_id(const struct bk_ledger_meta *m)
 {
-	return (call_custom_id(m, BK_CHAIN_KEY));
+	return (ledger_custom_id(m, BK_CHAIN_KEY));
 }

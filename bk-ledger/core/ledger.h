@@ -9,39 +9,40 @@
 #include "tool/connect/session.h"
 
 /* List all ledger ids in ascending order. The caller frees *ids. */
-enum bk_status call_walk(struct bk_session *s, int64_t **ids, size_t *n);
+enum bk_status ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n);
 
 /*
  * Read a ledger's metadata and, unless version is NULL, the version of its node.
  * On success, the caller frees m with bk_ledger_meta_fini().
  */
-enum bk_status call_read(struct bk_session *s, int64_t ledger_id,
+enum bk_status ledger_read(struct bk_session *s, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);
 
 /* Receives the metadata of one ledger, which is valid only during the call. */
-typedef void ledgers_fn(void *arg, int64_t id, const struct bk_ledger_meta *m);
+typedef void ledger_visitor(void *arg, int64_t id,
+    const struct bk_ledger_meta *m);
 
 /*
  * Read the metadata of many ledgers in batches, and call fn for each in order.
  * Skip deleted ledgers, report unreadable ones, and return an exit status.
  */
-int ledgers_read(struct bk_session *s, const int64_t *ids, size_t n,
-    ledgers_fn *fn, void *arg);
+int ledger_read_each(struct bk_session *s, const int64_t *ids, size_t n,
+    ledger_visitor *fn, void *arg);
 
 /*
  * Fence and close a ledger, and store its last entry id and its length. If
  * password is NULL, use the one in the ledger metadata.
  */
-enum bk_status call_recover(struct bk_session *s, int64_t ledger_id,
+enum bk_status ledger_recover(struct bk_session *s, int64_t ledger_id,
     const struct bk_password *password, int64_t *last, int64_t *length);
 
 /* Delete a ledger's metadata. The bookies collect its entries later. */
-enum bk_status call_remove(struct bk_session *s, int64_t ledger_id);
+enum bk_status ledger_remove(struct bk_session *s, int64_t ledger_id);
 
 /* Return the number stored under a key of the custom metadata, or -1. */
-int64_t call_custom_id(const struct bk_ledger_meta *m, const char *key);
+int64_t ledger_custom_id(const struct bk_ledger_meta *m, const char *key);
 
 /* Return the chain id of the named log that created the ledger, or -1. */
-int64_t call_chain_id(const struct bk_ledger_meta *m);
+int64_t ledger_chain_id(const struct bk_ledger_meta *m);
 
 #endif

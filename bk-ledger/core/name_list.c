@@ -49,7 +49,7 @@ take_names(struct bk_session *s, struct name_list *l, char ***list, size_t *n)
 }
 
 enum bk_status
-call_names(struct bk_session *s, char ***list, size_t *n)
+name_list_logs(struct bk_session *s, char ***list, size_t *n)
 {
 	struct name_list l = {0};
 
@@ -58,7 +58,8 @@ call_names(struct bk_session *s, char ***list, size_t *n)
 }
 
 enum bk_status
-call_children(struct bk_session *s, const char *path, char ***list, size_t *n)
+name_list_children(struct bk_session *s, const char *path, char ***list,
+    size_t *n)
 {
 	struct name_list l = {0};
 
@@ -67,7 +68,7 @@ call_children(struct bk_session *s, const char *path, char ***list, size_t *n)
 }
 
 void
-call_names_free(char **list, size_t n)
+name_list_free(char **list, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		free(list[i]);

@@ -9,12 +9,12 @@
 #include "tool/connect/session.h"
 
 /* List the names of all named logs, sorted. */
-enum bk_status call_names(struct bk_session *s, char ***list, size_t *n);
+enum bk_status name_list_logs(struct bk_session *s, char ***list, size_t *n);
 
 /* List the children of a node. Return BK_ENONODE if the node does not exist. */
-enum bk_status call_children(struct bk_session *s, const char *path,
+enum bk_status name_list_children(struct bk_session *s, const char *path,
     char ***list, size_t *n);
 
-void call_names_free(char **list, size_t n);
+void name_list_free(char **list, size_t n);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* A wait for any of the calls in this file. */
-struct answer {
+struct log_wait {
 	struct bk_await wait;
 	struct bk_name_reader *reader;
 	struct bk_name_place place;
@@ -17,16 +17,16 @@ struct answer {
 static void
 got_reader(void *arg, enum bk_status status, struct bk_name_reader *r)
 {
-	struct answer *a = arg;
+	struct log_wait *a = arg;
 
 	a->reader = r;
 	bk_await_done(&a->wait, status);
 }
 
 enum bk_status
-call_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
+named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
 {
-	struct answer a = {0};
+	struct log_wait a = {0};
 	enum bk_status status;
 
 	bk_name_reader_open(&s->client, name, got_reader, &a);
@@ -40,7 +40,7 @@ call_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
 static void
 got_place(void *arg, enum bk_status status, const struct bk_name_place *place)
 {
-	struct answer *a = arg;
+	struct log_wait *a = arg;
 
 	if (status == BK_OK)
 		a->place = *place;
@@ -48,10 +48,10 @@ got_place(void *arg, enum bk_status status, const struct bk_name_place *place)
 }
 
 enum bk_status
-call_places(struct bk_session *s, const char *name,
+named_log_ledgers(struct bk_session *s, const char *name,
     struct bk_name_place **places, size_t *n)
 {
-	struct answer a = {0};
+	struct log_wait a = {0};
 	enum bk_status status;
 	uint64_t position = 0;
 
@@ -78,10 +78,11 @@ call_places(struct bk_session *s, const char *name,
 }
 
 enum bk_status
-call_name_ids(struct bk_session *s, const char *name, int64_t **ids, size_t *n)
+named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
+    size_t *n)
 {
 	struct bk_name_place *places;
-	enum bk_status status = call_places(s, name, &places, n);
+	enum bk_status status = named_log_ledgers(s, name, &places, n);
 	size_t i;
 
 	*ids = NULL;
@@ -97,17 +98,17 @@ call_name_ids(struct bk_session *s, const char *name, int64_t **ids, size_t *n)
 static void
 got_position(void *arg, enum bk_status status, uint64_t position)
 {
-	struct answer *a = arg;
+	struct log_wait *a = arg;
 
 	a->place.position = position;
 	bk_await_done(&a->wait, status);
 }
 
 enum bk_status
-call_keep(struct bk_session *s, const char *name, const struct bk_keep *limits,
-    bool dry_run, uint64_t *position)
+named_log_retention_start(struct bk_session *s, const char *name,
+    const struct bk_keep *limits, bool dry_run, uint64_t *position)
 {
-	struct answer a = {0};
+	struct log_wait a = {0};
 	enum bk_status status;
 
 	bk_name_keep(&s->client, name, limits, dry_run, got_position, &a);
@@ -117,21 +118,21 @@ call_keep(struct bk_session *s, const char *name, const struct bk_keep *limits,
 }
 
 const char *
-call_chain_state(const struct bk_chain *chain)
+named_log_state(const struct bk_chain *chain)
 {
 	return (chain->state == BK_CHAIN_WRITING ? "writing" : "ended");
 }
 
 void
-call_holder(const char *holder, char out[CALL_HOLDER])
+named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT])
 {
 	bk_holder_text(holder, out);
 	if (bk_holder_dead(holder))
-		(void)strlcat(out, ", gone", CALL_HOLDER);
+		(void)strlcat(out, ", gone", LOCK_OWNER_TEXT);
 }
 
 int
-call_fail_held(const char *name, const char *holder)
+named_log_report_locked(const char *name, const char *holder)
 {
 	char who[BK_HOLDER_TEXT];
 

@@ -12,35 +12,35 @@
 #include "tool/connect/session.h"
 
 /* Read the chain of a named log. */
-enum bk_status call_chain(struct bk_session *s, const char *name,
+enum bk_status named_log_chain(struct bk_session *s, const char *name,
     struct bk_chain *chain);
 
 /* List the ledgers of a log, oldest first. The caller frees *places. */
-enum bk_status call_places(struct bk_session *s, const char *name,
+enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
     struct bk_name_place **places, size_t *n);
 
 /* Like named_log_ledgers(), but return only the ids. The caller frees *ids. */
-enum bk_status call_name_ids(struct bk_session *s, const char *name,
+enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
     int64_t **ids, size_t *n);
 
 /*
  * Find the position of the oldest ledger that the retention limits keep. If
  * limits is NULL, use the log's own limits.
  */
-enum bk_status call_keep(struct bk_session *s, const char *name,
+enum bk_status named_log_retention_start(struct bk_session *s, const char *name,
     const struct bk_keep *limits, bool dry_run, uint64_t *position);
 
 /* Return "writing" or "ended". */
-const char *call_chain_state(const struct bk_chain *chain);
+const char *named_log_state(const struct bk_chain *chain);
 
 /*
  * Describe the owner of a log's writer lock as "process 12 on HOST", followed by
  * ", gone" if it is known to have exited. The text is "" if there is no owner.
  */
-#define CALL_HOLDER (BK_HOLDER_TEXT + 8)
-void call_holder(const char *holder, char out[CALL_HOLDER]);
+#define LOCK_OWNER_TEXT (BK_HOLDER_TEXT + 8)
+void named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT]);
 
 /* Report that another process holds the writer lock. Return EX_TEMPFAIL. */
-int call_fail_held(const char *name, const char *holder);
+int named_log_report_locked(const char *name, const char *holder);
 
 #endif

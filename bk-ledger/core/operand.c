@@ -7,9 +7,9 @@
 #include <ctype.h>
 
 bool
-call_parse(const char *text, struct target *t)
+operand_parse(const char *text, struct operand *t)
 {
-	*t = (struct target){.text = text};
+	*t = (struct operand){.text = text};
 	if (isdigit((unsigned char)text[0]) &&
 	    bk_parse_int(text, 0, INT64_MAX, &t->ledger_id) == 0)
 		return (true);
@@ -17,21 +17,21 @@ call_parse(const char *text, struct target *t)
 	return (bk_name_valid(text));
 }
 
-struct target
-call_target(const char *operand)
+struct operand
+operand_require(const char *operand)
 {
-	struct target t;
+	struct operand t;
 
-	if (!call_parse(operand, &t))
+	if (!operand_parse(operand, &t))
 		bk_usage("'%s' is not a valid ledger id or log name", operand);
 	return (t);
 }
 
 void
-call_expect_names(char **operands, int n)
+operand_require_names(char **operands, int n)
 {
 	for (int i = 0; i < n; i++)
-		if (!call_target(operands[i]).is_name)
+		if (!operand_require(operands[i]).is_name)
 			bk_usage("'%s' is a ledger id; expected a log name",
 			    operands[i]);
 }

@@ -5,19 +5,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct target {
+struct operand {
 	const char *text; /* The operand as typed. */
 	bool is_name;
 	int64_t ledger_id; /* Valid unless is_name is set. */
 };
 
 /* Return false if text is neither a ledger id nor a valid log name. */
-bool call_parse(const char *text, struct target *t);
+bool operand_parse(const char *text, struct operand *t);
 
 /* Like operand_parse(), but exit with a usage error for an invalid operand. */
-struct target call_target(const char *operand);
+struct operand operand_require(const char *operand);
 
 /* Exit with a usage error unless all n operands are log names. */
-void call_expect_names(char **operands, int n);
+void operand_require_names(char **operands, int n);
 
 #endif

@@ -8,13 +8,13 @@
 #include <bsd/string.h>
 #include <sysexits.h>
 
-#define TAKE_LIMIT (5 * BK_SECOND)
+#define PICKUP_TIMEOUT (5 * BK_SECOND)
 /* Time for a bookie to re-register in a new mode. */
-#define MODE_LIMIT (10 * BK_SECOND)
-#define LEAVE_LIMIT (60 * BK_SECOND)
-#define LOOK (20 * BK_MS)
+#define MODE_TIMEOUT (10 * BK_SECOND)
+#define EXIT_TIMEOUT (60 * BK_SECOND)
+#define POLL_INTERVAL (20 * BK_MS)
 
-struct giving {
+struct command_wait {
 	struct bk_await wait;
 	const char *bookie;
 	char *text;
@@ -22,9 +22,9 @@ struct giving {
 };
 
 static void
-told(void *arg, enum bk_status status, const char *text)
+on_progress(void *arg, enum bk_status status, const char *text)
 {
-	const struct giving *g = arg;
+	const struct command_wait *g = arg;
 
 	(void)status;
 	if (bk_common.verbose > 0)
@@ -32,27 +32,28 @@ told(void *arg, enum bk_status status, const char *text)
 }
 
 static void
-answered(void *arg, enum bk_status status, const char *text)
+on_reply(void *arg, enum bk_status status, const char *text)
 {
-	struct giving *g = arg;
+	struct command_wait *g = arg;
 
 	(void)strlcpy(g->text, text, g->size);
 	bk_await_done(&g->wait, status);
 }
 
 enum bk_status
-order_give(struct bk_session *s, const char *bookie, const char *verb,
+admin_command_send(struct bk_session *s, const char *bookie, const char *verb,
     const char *arg, char *text, size_t size)
 {
-	struct giving g = {.bookie = bookie, .text = text, .size = size};
+	struct command_wait g = {.bookie = bookie, .text = text, .size = size};
 
-	bk_order_give(&s->tree, bookie, verb, arg, TAKE_LIMIT, told, answered,
-	    &g);
+	bk_order_give(&s->tree, bookie, verb, arg, PICKUP_TIMEOUT, on_progress,
+	    on_reply, &g);
 	return (bk_await(&g.wait, s->loop));
 }
 
 int
-order_fail(const char *bookie, enum bk_status status, const char *text)
+admin_command_report(const char *bookie, enum bk_status status,
+    const char *text)
 {
 	switch (status) {
 	case BK_ENONODE:
@@ -76,7 +77,8 @@ order_fail(const char *bookie, enum bk_status status, const char *text)
 }
 
 enum bk_status
-order_stand(struct bk_session *s, const char *bookie, unsigned which, bool on)
+admin_flags_set(struct bk_session *s, const char *bookie, unsigned which,
+    bool on)
 {
 	struct bk_await w = {0};
 
@@ -84,27 +86,27 @@ order_stand(struct bk_session *s, const char *bookie, unsigned which, bool on)
 	return (bk_await(&w, s->loop));
 }
 
-struct looking {
+struct flags_wait {
 	struct bk_await wait;
 	unsigned which;
 };
 
 static void
-got_standing(void *arg, enum bk_status status, unsigned which)
+got_flags(void *arg, enum bk_status status, unsigned which)
 {
-	struct looking *l = arg;
+	struct flags_wait *l = arg;
 
 	l->which = which;
 	bk_await_done(&l->wait, status);
 }
 
 enum bk_status
-order_standing(struct bk_session *s, const char *bookie, unsigned *which)
+admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
 {
-	struct looking l = {0};
+	struct flags_wait l = {0};
 	enum bk_status status;
 
-	bk_standing_read(&s->tree, bookie, got_standing, &l);
+	bk_standing_read(&s->tree, bookie, got_flags, &l);
 	status = bk_await(&l.wait, s->loop);
 	*which = l.which;
 	return (status);
@@ -115,18 +117,18 @@ order_standing(struct bk_session *s, const char *bookie, unsigned *which)
  * instead if the deadline end has passed.
  */
 static bool
-look_again(struct bk_session *s, int64_t end)
+poll_until(struct bk_session *s, int64_t end)
 {
 	if (bk_now(s->env) > end)
 		return (false);
-	bk_await_sleep(s->loop, LOOK);
+	bk_await_sleep(s->loop, POLL_INTERVAL);
 	return (true);
 }
 
 bool
-order_await_mode(struct bk_session *s, const char *bookie, bool readonly)
+admin_await_mode(struct bk_session *s, const char *bookie, bool readonly)
 {
-	int64_t end = bk_now(s->env) + MODE_LIMIT;
+	int64_t end = bk_now(s->env) + MODE_TIMEOUT;
 	const struct bk_bookie_info *b;
 
 	do {
@@ -134,18 +136,18 @@ order_await_mode(struct bk_session *s, const char *bookie, bool readonly)
 		if (b != NULL && b->writable == !readonly &&
 		    b->readonly == readonly)
 			return (true);
-	} while (look_again(s, end));
+	} while (poll_until(s, end));
 	return (false);
 }
 
 bool
-order_await_gone(struct bk_session *s, const char *bookie)
+admin_await_exit(struct bk_session *s, const char *bookie)
 {
-	int64_t end = bk_now(s->env) + LEAVE_LIMIT;
+	int64_t end = bk_now(s->env) + EXIT_TIMEOUT;
 
 	do {
 		if (bk_registry_find(s->registry, bookie) == NULL)
 			return (true);
-	} while (look_again(s, end));
+	} while (poll_until(s, end));
 	return (false);
 }

@@ -24,23 +24,24 @@
  * - BK_ETIMEOUT if it does not pick up the command in time
  * - BK_EUNREACHABLE if it exits before replying
  */
-enum bk_status order_give(struct bk_session *s, const char *bookie,
+enum bk_status admin_command_send(struct bk_session *s, const char *bookie,
     const char *verb, const char *arg, char *text, size_t size);
 
 /* Report a failed admin command and return the exit status. */
-int order_fail(const char *bookie, enum bk_status status, const char *text);
+int admin_command_report(const char *bookie, enum bk_status status,
+    const char *text);
 
 /* Set, clear or read the admin flags of a bookie. which is a bit mask. */
-enum bk_status order_stand(struct bk_session *s, const char *bookie,
+enum bk_status admin_flags_set(struct bk_session *s, const char *bookie,
     unsigned which, bool on);
-enum bk_status order_standing(struct bk_session *s, const char *bookie,
+enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
     unsigned *which);
 
 /*
  * Wait up to 10 seconds for the bookie to be registered in the given mode, or
  * up to a minute for it to be unregistered. Return false on timeout.
  */
-bool order_await_mode(struct bk_session *s, const char *bookie, bool readonly);
-bool order_await_gone(struct bk_session *s, const char *bookie);
+bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
+bool admin_await_exit(struct bk_session *s, const char *bookie);
 
 #endif

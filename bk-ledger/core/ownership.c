@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct name_of {
+struct chain_name {
 	int64_t chain_id; /* -1 if the name could not be read. */
 	char name[BK_NAME_MAX + 1];
 };
@@ -22,7 +22,7 @@ struct name_of {
 static struct {
 	bool read;
 	bool unsure; /* At least one name could not be read. */
-	struct name_of *all;
+	struct chain_name *all;
 	size_t n;
 } names;
 
@@ -45,7 +45,7 @@ read_names(struct bk_session *s)
 {
 	char **list;
 	size_t n;
-	enum bk_status status = call_names(s, &list, &n);
+	enum bk_status status = name_list_logs(s, &list, &n);
 
 	names.read = true;
 	if (status == BK_OK)
@@ -55,7 +55,7 @@ read_names(struct bk_session *s)
 	names.unsure = names.all == NULL;
 	for (; names.all != NULL && names.n < n; names.n++) {
 		struct chain_id_wait a = {0};
-		struct name_of *of = &names.all[names.n];
+		struct chain_name *of = &names.all[names.n];
 
 		(void)strlcpy(of->name, list[names.n], sizeof(of->name));
 		bk_name_lookup(&s->tree, of->name, got_chain_id, &a);
@@ -64,11 +64,11 @@ read_names(struct bk_session *s)
 		if (status != BK_OK && status != BK_ENONODE)
 			names.unsure = true;
 	}
-	call_names_free(list, n);
+	name_list_free(list, n);
 }
 
 const char *
-call_chain_name(struct bk_session *s, int64_t chain_id)
+ownership_chain_name(struct bk_session *s, int64_t chain_id)
 {
 	size_t i;
 
@@ -81,9 +81,9 @@ call_chain_name(struct bk_session *s, int64_t chain_id)
 }
 
 bool
-call_chain_is_lost(struct bk_session *s, int64_t chain_id)
+ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id)
 {
-	return (call_chain_name(s, chain_id) == NULL && !names.unsure);
+	return (ownership_chain_name(s, chain_id) == NULL && !names.unsure);
 }
 
 /* The shard that was read last. Consecutive ledgers often share a shard. */
@@ -96,7 +96,7 @@ static struct {
 } last;
 
 static void
-got_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+got_shard(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	(void)arg;
 	if (status == BK_OK)
@@ -105,7 +105,7 @@ got_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-read_node(struct bk_session *s, int64_t number)
+read_shard(struct bk_session *s, int64_t number)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -115,47 +115,47 @@ read_node(struct bk_session *s, int64_t number)
 	last.read = true;
 	last.number = number;
 	(void)bk_shard_path(&s->tree, (uint32_t)number, path);
-	bk_meta_get(s->meta, path, BK_NO_WATCH, got_node, NULL);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, got_shard, NULL);
 	last.status = bk_await(&last.wait, s->loop);
 }
 
 const char *
-call_shard_owner(struct bk_session *s, int64_t ledger_id,
+ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	static char text[40];
-	int64_t number = call_custom_id(m, BK_SHARD_KEY);
-	bool held;
+	int64_t number = ledger_custom_id(m, BK_SHARD_KEY);
+	bool in_use;
 
 	if (number < 0 || number >= BK_SHARDS_MAX)
 		return (NULL);
-	read_node(s, number);
-	held = last.status != BK_OK && last.status != BK_ENONODE;
+	read_shard(s, number);
+	in_use = last.status != BK_OK && last.status != BK_ENONODE;
 	for (size_t i = 0; i < last.shard.nledgers; i++)
-		held = held || last.shard.ledgers[i].ledger_id == ledger_id;
+		in_use = in_use || last.shard.ledgers[i].ledger_id == ledger_id;
 	(void)snprintf(text, sizeof(text), "shard %" PRId64 " of the hubs",
 	    number);
-	return (held ? text : NULL);
+	return (in_use ? text : NULL);
 }
 
 static const char *
-owner_by(struct bk_session *s, int64_t ledger_id,
+find_owner(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct bk_name_place *places;
-	int64_t chain = call_chain_id(m);
+	int64_t chain = ledger_chain_id(m);
 	const char *name;
 	enum bk_status status;
 	size_t i, n;
 	bool found = false;
 
 	if (chain < 0)
-		return (call_shard_owner(s, ledger_id, m));
-	if (call_chain_is_lost(s, chain))
+		return (ownership_find_shard(s, ledger_id, m));
+	if (ownership_chain_is_orphan(s, chain))
 		return (NULL);
-	if ((name = call_chain_name(s, chain)) == NULL)
+	if ((name = ownership_chain_name(s, chain)) == NULL)
 		return ("a name that cannot be read");
-	if ((status = call_places(s, name, &places, &n)) != BK_OK)
+	if ((status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
 		return (status == BK_ENONAME ? NULL : name);
 	for (i = 0; i < n; i++)
 		found = found || places[i].ledger_id == ledger_id;
@@ -164,14 +164,14 @@ owner_by(struct bk_session *s, int64_t ledger_id,
 }
 
 enum bk_status
-call_owner(struct bk_session *s, int64_t ledger_id, const char **owner)
+ownership_find(struct bk_session *s, int64_t ledger_id, const char **owner)
 {
 	struct bk_ledger_meta m;
-	enum bk_status status = call_read(s, ledger_id, &m, NULL);
+	enum bk_status status = ledger_read(s, ledger_id, &m, NULL);
 
 	if (status != BK_OK)
 		return (status);
-	*owner = owner_by(s, ledger_id, &m);
+	*owner = find_owner(s, ledger_id, &m);
 	bk_ledger_meta_fini(&m);
 	return (BK_OK);
 }

@@ -24,7 +24,7 @@ time_text(int64_t ms, char text[BK_ROWS_TIME])
 		bk_rows_time(ms, text);
 }
 
-struct reading {
+struct state_wait {
 	struct bk_await wait;
 	struct repair_state *state;
 	int64_t number;
@@ -33,7 +33,7 @@ struct reading {
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 {
-	struct reading *r = arg;
+	struct state_wait *r = arg;
 
 	if (status == BK_OK) {
 		r->state->off = s->off;
@@ -45,7 +45,7 @@ got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 static void
 got_auditor(void *arg, enum bk_status status, const char *text)
 {
-	struct reading *r = arg;
+	struct state_wait *r = arg;
 
 	if (status == BK_OK)
 		(void)strlcpy(r->state->auditor, text,
@@ -56,14 +56,14 @@ got_auditor(void *arg, enum bk_status status, const char *text)
 static void
 got_number(void *arg, enum bk_status status, int64_t number)
 {
-	struct reading *r = arg;
+	struct state_wait *r = arg;
 
 	r->number = status == BK_OK ? number : -1;
 	bk_await_done(&r->wait, status);
 }
 
 static bool
-failed(struct bk_session *s, struct reading *r, enum bk_status *status)
+await_failed(struct bk_session *s, struct state_wait *r, enum bk_status *status)
 {
 	*status = bk_await(&r->wait, s->loop);
 	return (*status != BK_OK && *status != BK_ENONODE &&
@@ -73,22 +73,22 @@ failed(struct bk_session *s, struct reading *r, enum bk_status *status)
 enum bk_status
 repair_state_read(struct bk_session *s, struct repair_state *state)
 {
-	struct reading r = {.state = state};
+	struct state_wait r = {.state = state};
 	enum bk_status status;
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
 	bk_under_switch(&s->tree, bk_wall_ms(), got_switch, &r);
-	if (failed(s, &r, &status))
+	if (await_failed(s, &r, &status))
 		return (status);
 	bk_election_auditor(&s->tree, got_auditor, &r);
-	if (failed(s, &r, &status))
+	if (await_failed(s, &r, &status))
 		return (status);
 	bk_under_delay(&s->tree, BK_NO_WATCH, got_number, &r);
-	if (failed(s, &r, &status))
+	if (await_failed(s, &r, &status))
 		return (status);
 	state->delay_s = r.number;
 	bk_under_checked(&s->tree, got_number, &r);
-	if (failed(s, &r, &status))
+	if (await_failed(s, &r, &status))
 		return (status);
 	state->checked_ms = r.number;
 	return (BK_OK);
@@ -239,7 +239,7 @@ read_marks(struct bk_session *s, struct marks *marks)
 }
 
 enum bk_status
-repair_marked(struct bk_session *s, size_t *n)
+repair_state_count_marked(struct bk_session *s, size_t *n)
 {
 	struct marks marks;
 	enum bk_status status = read_marks(s, &marks);
@@ -250,7 +250,7 @@ repair_marked(struct bk_session *s, size_t *n)
 }
 
 int
-repair_status(struct bk_session *s, bool json)
+repair_state_print(struct bk_session *s, bool json)
 {
 	struct marks marks = {.n = 0};
 	struct repair_state state;
@@ -291,7 +291,7 @@ repair_status(struct bk_session *s, bool json)
 }
 
 int
-repair_switch(struct bk_session *s, int64_t off_for)
+repair_state_switch(struct bk_session *s, int64_t off_for)
 {
 	struct bk_await w = {0};
 	int64_t until = 0;

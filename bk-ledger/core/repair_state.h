@@ -21,13 +21,13 @@ struct repair_state {
 /* Read the state. Return BK_OK or the error of the metadata store. */
 enum bk_status repair_state_read(struct bk_session *s, struct repair_state *r);
 /* Print the state and every under-replicated ledger. Return an exit status. */
-int repair_status(struct bk_session *s, bool json);
+int repair_state_print(struct bk_session *s, bool json);
 /* Count the ledgers that are marked as under-replicated. */
-enum bk_status repair_marked(struct bk_session *s, size_t *n);
+enum bk_status repair_state_count_marked(struct bk_session *s, size_t *n);
 /*
  * Disable automatic repair for off_for nanoseconds, or enable it if off_for is
  * 0. Return an exit status.
  */
-int repair_switch(struct bk_session *s, int64_t off_for);
+int repair_state_switch(struct bk_session *s, int64_t off_for);
 
 #endif

@@ -67,7 +67,7 @@ restored_mark_all(struct bk_session *s)
 {
 	int64_t *ids;
 	size_t n;
-	enum bk_status status = call_walk(s, &ids, &n);
+	enum bk_status status = ledger_list_all(s, &ids, &n);
 
 	for (size_t i = 0; status == BK_OK && i < n; i++) {
 		struct bk_await w = {0};

@@ -6,13 +6,13 @@
 #include <string.h>
 
 bool
-words_find(const char *text, const char *key, char value[WORDS_VALUE])
+reply_field(const char *text, const char *key, char value[REPLY_FIELD_SIZE])
 {
 	size_t len = strlen(key), n;
 
 	while (*text != '\0') {
 		n = strcspn(text, " ");
-		if (n > len + 1 && n - len - 1 < WORDS_VALUE &&
+		if (n > len + 1 && n - len - 1 < REPLY_FIELD_SIZE &&
 		    text[len] == '=' && strncmp(text, key, len) == 0) {
 			memcpy(value, text + len + 1, n - len - 1);
 			value[n - len - 1] = '\0';
@@ -24,12 +24,12 @@ words_find(const char *text, const char *key, char value[WORDS_VALUE])
 }
 
 int64_t
-words_number(const char *text, const char *key)
+reply_field_number(const char *text, const char *key)
 {
-	char value[WORDS_VALUE];
+	char value[REPLY_FIELD_SIZE];
 	int64_t n;
 
-	if (!words_find(text, key, value) ||
+	if (!reply_field(text, key, value) ||
 	    bk_parse_int(value, 0, INT64_MAX, &n) != 0)
 		return (0);
 	return (n);

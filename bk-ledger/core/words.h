@@ -9,13 +9,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define WORDS_VALUE 32
+#define REPLY_FIELD_SIZE 32
 
 /*
  * Copy the value of a field. Return false if it is missing, empty or too long.
  */
-bool words_find(const char *text, const char *key, char value[WORDS_VALUE]);
+bool reply_field(const char *text, const char *key,
+    char value[REPLY_FIELD_SIZE]);
 /* Return the value of a field as a number, or 0 if it is missing or invalid. */
-int64_t words_number(const char *text, const char *key);
+int64_t reply_field_number(const char *text, const char *key);
 
 #endif

@@ -22,7 +22,7 @@ static struct {
 	int64_t ensemble, write, ack, id;
 	const char *digest, *password_file;
 	struct bk_opt_list properties;
-	struct settings settings;
+	struct log_settings settings;
 	bool dry_run;
 } opt = {.id = -1, .digest = "crc32c"};
 
@@ -58,16 +58,16 @@ free_properties(struct bk_custom *c)
 	free(c);
 }
 
-struct making {
+struct create_wait {
 	struct bk_await wait;
 	struct bk_writer *writer;
 	int64_t id;
 };
 
 static void
-made_ledger(void *arg, enum bk_status status, struct bk_writer *w)
+ledger_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
-	struct making *m = arg;
+	struct create_wait *m = arg;
 
 	m->writer = w;
 	bk_await_done(&m->wait, status);
@@ -99,10 +99,10 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 	static const struct bk_writer_events events = {.acked = ignore_acked,
 	    .room = ignore_room,
 	    .failed = ignore_failed};
-	struct making m = {0};
+	struct create_wait m = {0};
 	enum bk_status status;
 
-	bk_writer_create(&s->client, p, &events, NULL, made_ledger, &m);
+	bk_writer_create(&s->client, p, &events, NULL, ledger_created, &m);
 	if ((status = bk_await(&m.wait, s->loop)) != BK_OK) {
 		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
 		    bk_session_text(s, status));
@@ -114,19 +114,19 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 }
 
 static void
-made_name(void *arg, enum bk_status status, int64_t id)
+log_created(void *arg, enum bk_status status, int64_t id)
 {
-	struct making *m = arg;
+	struct create_wait *m = arg;
 
 	m->id = id;
 	bk_await_done(&m->wait, status);
 }
 
 static int
-create_name(struct bk_session *s, const char *name,
+create_named_log(struct bk_session *s, const char *name,
     const struct bk_ledger_params *p)
 {
-	struct making m = {0};
+	struct create_wait m = {0};
 	struct bk_chain chain;
 	enum bk_status status;
 
@@ -135,8 +135,8 @@ create_name(struct bk_session *s, const char *name,
 	chain.ensemble_size = p->ensemble_size;
 	chain.write_quorum = p->write_quorum;
 	chain.ack_quorum = p->ack_quorum;
-	settings_apply(&opt.settings, &chain);
-	bk_name_create(&s->tree, name, &chain, made_name, &m);
+	log_settings_apply(&opt.settings, &chain);
+	bk_name_create(&s->tree, name, &chain, log_created, &m);
 	if ((status = bk_await(&m.wait, s->loop)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);
@@ -174,7 +174,7 @@ create(struct bk_session *s, const char *name)
 	p.custom = properties = parse_properties();
 	p.ncustom = opt.properties.n;
 	if (!opt.dry_run)
-		code = name != NULL ? create_name(s, name, &p) :
+		code = name != NULL ? create_named_log(s, name, &p) :
 				      create_ledger(s, &p);
 	free_properties(properties);
 	return (code);
@@ -187,7 +187,7 @@ command_create(int argc, char **argv)
 	    "bk-ledger create -E 3 -W 3 -A 2 --digest hmac",
 	    "bk-ledger create --roll-size 1G mylog", NULL};
 	struct bk_opt opts[] = {
-	    COPIES_OPTS(opt, BK_OPT_CONFIG),
+	    QUORUM_OPTS(opt, BK_OPT_CONFIG),
 	    {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &opt.digest,
 		.arg = "TYPE",
 		.help = "entry checksum: crc32c, crc32, hmac or dummy"},
@@ -216,11 +216,11 @@ command_create(int argc, char **argv)
 
 	if (argc - i > 1)
 		bk_usage("expected at most one log name");
-	if (i < argc && !call_target(argv[i]).is_name)
+	if (i < argc && !operand_require(argv[i]).is_name)
 		bk_usage("'%s' is not a log name; use --id to choose a ledger "
 			 "id",
 		    argv[i]);
-	s = call_open(CALL_WRITES);
+	s = connect_cluster(NEED_WRITABLE_CLUSTER);
 	status = create(s, i < argc ? argv[i] : NULL);
-	return (call_end(s, status));
+	return (finish_command(s, status));
 }

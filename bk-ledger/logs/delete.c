@@ -28,7 +28,7 @@ static int
 delete_ledger(struct bk_session *s, int64_t id)
 {
 	const char *owner = NULL;
-	enum bk_status status = call_owner(s, id, &owner);
+	enum bk_status status = ownership_find(s, id, &owner);
 
 	if (status != BK_OK && (status != BK_EBADMETA || !opt.force))
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
@@ -39,7 +39,7 @@ delete_ledger(struct bk_session *s, int64_t id)
 		    (long long)id, owner);
 		return (EX_NOPERM);
 	}
-	if (!opt.dry_run && (status = call_remove(s, id)) != BK_OK)
+	if (!opt.dry_run && (status = ledger_remove(s, id)) != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
 	(void)printf("%lld\n", (long long)id);
 	return (EX_OK);
@@ -48,7 +48,7 @@ delete_ledger(struct bk_session *s, int64_t id)
 /* Without readable metadata the ledgers of a named log are unknown. Only the name
  * is removed, and they become orphans. */
 static int
-delete_damaged_name(struct bk_session *s, const char *name)
+delete_corrupt_log(struct bk_session *s, const char *name)
 {
 	struct bk_await w = {0};
 	char path[BK_PATH_MAX + 1];
@@ -65,14 +65,15 @@ delete_damaged_name(struct bk_session *s, const char *name)
 }
 
 static int
-delete_name(struct bk_session *s, const char *name)
+delete_named_log(struct bk_session *s, const char *name)
 {
 	struct bk_await w = {0};
 	struct bk_chain chain;
 	enum bk_status status;
 
-	if ((status = call_chain(s, name, &chain)) == BK_EBADMETA && opt.force)
-		return (delete_damaged_name(s, name));
+	if ((status = named_log_chain(s, name, &chain)) == BK_EBADMETA &&
+	    opt.force)
+		return (delete_corrupt_log(s, name));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (!opt.dry_run) {
@@ -80,7 +81,7 @@ delete_name(struct bk_session *s, const char *name)
 		status = bk_await(&w, s->loop);
 	}
 	if (status == BK_EHELD)
-		return (call_fail_held(name, chain.holder));
+		return (named_log_report_locked(name, chain.holder));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);
@@ -88,18 +89,18 @@ delete_name(struct bk_session *s, const char *name)
 }
 
 static int
-delete_one(struct bk_session *s, const struct target *t)
+delete_one(struct bk_session *s, const struct operand *t)
 {
 	if (s == NULL)
 		return (bk_session_nothing(t->text));
-	return (t->is_name ? delete_name(s, t->text) :
+	return (t->is_name ? delete_named_log(s, t->text) :
 			     delete_ledger(s, t->ledger_id));
 }
 
 static int
 delete_operand(struct bk_session *s, const char *operand)
 {
-	struct target t = call_target(operand);
+	struct operand t = operand_require(operand);
 
 	return (delete_one(s, &t));
 }
@@ -107,7 +108,7 @@ delete_operand(struct bk_session *s, const char *operand)
 /* Parses the first column of a line, so that "list | delete -y -" works. Returns why
  * the line is invalid, or NULL. */
 static const char *
-take_column(char *line, bool has_ending, struct target *t)
+parse_first_column(char *line, bool has_ending, struct operand *t)
 {
 	const char *why = "not a valid ledger id or log name";
 	size_t len = strcspn(line, "\t");
@@ -117,10 +118,10 @@ take_column(char *line, bool has_ending, struct target *t)
 			"end the line");
 	line[len] = '\0';
 	/* A valid name is taken literally: it may contain typographic quotes. */
-	if (call_parse(line, t))
+	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);
-	return (line != NULL && call_parse(line, t) ? NULL : why);
+	return (line != NULL && operand_parse(line, t) ? NULL : why);
 }
 
 /*
@@ -133,11 +134,11 @@ delete_stdin(struct bk_session *s)
 {
 	int status = EX_OK, code;
 	struct bk_text text = {.comments = BK_COMMENTS_NONE};
-	struct target t;
+	struct operand t;
 	char *line;
 
 	while ((line = bk_text_read(&text, stdin)) != NULL &&
-	    (text.why = take_column(line, text.more, &t)) == NULL) {
+	    (text.why = parse_first_column(line, text.more, &t)) == NULL) {
 		code = delete_one(s, &t);
 		status = code != EX_OK ? code : status;
 	}
@@ -184,14 +185,14 @@ command_delete(int argc, char **argv)
 	/* Validate all operands before deleting anything. */
 	for (int k = i; k < argc; k++)
 		if (strcmp(argv[k], "-") != 0)
-			(void)call_target(argv[k]);
+			(void)operand_require(argv[k]);
 	bk_confirm(opt.yes || opt.dry_run, "delete %s%s", argv[i],
 	    argc - i > 1 ? " and more" : "");
-	s = call_open(CALL_STORE);
+	s = connect_cluster(NEED_STORE);
 	for (; i < argc; i++) {
 		code = strcmp(argv[i], "-") == 0 ? delete_stdin(s) :
 						   delete_operand(s, argv[i]);
 		status = code != EX_OK ? code : status;
 	}
-	return (call_end(s, status));
+	return (finish_command(s, status));
 }

@@ -31,14 +31,14 @@ static const struct bk_rows_column columns[] = {
 };
 
 /* The usage of one ledger, or the sum for one named log. */
-struct share {
+struct usage {
 	const char *name; /* NULL for ledgers outside any named log. */
 	int64_t stored, length, ledgers;
 };
 
-struct shares {
+struct usage_list {
 	struct bk_session *s;
-	struct share *all;
+	struct usage *all;
 	size_t n;
 	bool failed;
 };
@@ -46,9 +46,9 @@ struct shares {
 static void
 add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 {
-	struct shares *sh = arg;
-	int64_t chain = call_chain_id(m);
-	struct share *one;
+	struct usage_list *sh = arg;
+	int64_t chain = ledger_chain_id(m);
+	struct usage *one;
 
 	(void)id;
 	if (sh->failed)
@@ -58,9 +58,9 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 		return;
 	}
 	one = &sh->all[sh->n++];
-	*one = (struct share){.ledgers = 1};
+	*one = (struct usage){.ledgers = 1};
 	if (chain >= 0)
-		one->name = call_chain_name(sh->s, chain);
+		one->name = ownership_chain_name(sh->s, chain);
 	if (m->state == BK_LEDGER_CLOSED) {
 		one->length = m->length;
 		one->stored = m->length * m->write_quorum;
@@ -69,10 +69,10 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 
 /* Sort by log name, with the ledgers outside any named log last. */
 static int
-compare(const void *a, const void *b)
+by_log_name(const void *a, const void *b)
 {
-	const char *x = ((const struct share *)a)->name;
-	const char *y = ((const struct share *)b)->name;
+	const char *x = ((const struct usage *)a)->name;
+	const char *y = ((const struct usage *)b)->name;
 
 	if (x == NULL || y == NULL)
 		return ((x == NULL) - (y == NULL));
@@ -80,16 +80,16 @@ compare(const void *a, const void *b)
 }
 
 static void
-put_shares(struct bk_rows *o, struct shares *sh)
+put_totals(struct bk_rows *o, struct usage_list *sh)
 {
-	struct share sum;
+	struct usage sum;
 	size_t i = 0;
 
 	if (sh->n > 0)
-		qsort(sh->all, sh->n, sizeof(*sh->all), compare);
+		qsort(sh->all, sh->n, sizeof(*sh->all), by_log_name);
 	while (i < sh->n) {
 		sum = sh->all[i++];
-		for (; i < sh->n && compare(&sum, &sh->all[i]) == 0; i++) {
+		for (; i < sh->n && by_log_name(&sum, &sh->all[i]) == 0; i++) {
 			sum.stored += sh->all[i].stored;
 			sum.length += sh->all[i].length;
 			sum.ledgers++;
@@ -105,7 +105,7 @@ put_shares(struct bk_rows *o, struct shares *sh)
 
 /* Collect the ledgers of a named log, or all ledgers if name is NULL. */
 static int
-gather(struct shares *sh, const char *name)
+gather(struct usage_list *sh, const char *name)
 {
 	enum bk_status status;
 	int64_t *ids;
@@ -113,13 +113,13 @@ gather(struct shares *sh, const char *name)
 	int code;
 
 	if (name != NULL)
-		status = call_name_ids(sh->s, name, &ids, &n);
+		status = named_log_ledger_ids(sh->s, name, &ids, &n);
 	else
-		status = call_walk(sh->s, &ids, &n);
+		status = ledger_list_all(sh->s, &ids, &n);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s",
 		    name != NULL ? name : "ledgers"));
-	code = ledgers_read(sh->s, ids, n, add_ledger, sh);
+	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);
 	free(ids);
 	return (sh->failed ? bk_session_fail(BK_ENOMEM, "ledgers") : code);
 }
@@ -140,12 +140,12 @@ command_du(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
-	struct shares sh = {.n = 0};
+	struct usage_list sh = {.n = 0};
 	struct bk_rows *o;
 
-	call_expect_names(argv + i, argc - i);
-	if ((sh.s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	operand_require_names(argv + i, argc - i);
+	if ((sh.s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	if (i == argc)
 		status = gather(&sh, NULL);
 	for (k = i; k < argc; k++) {
@@ -154,7 +154,7 @@ command_du(int argc, char **argv)
 	}
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
 	    &opt.style);
-	put_shares(o, &sh);
+	put_totals(o, &sh);
 	free(sh.all);
 	bk_session_close(sh.s);
 	return (bk_rows_close(o, status));

@@ -67,14 +67,15 @@ age_ns(const struct bk_ledger_meta *m)
 static bool
 is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 {
-	if (call_chain_id(m) >= 0)
-		return (call_chain_is_lost(s, call_chain_id(m)));
-	return (call_custom_id(m, BK_SHARD_KEY) >= 0 &&
-	    call_shard_owner(s, id, m) == NULL);
+	if (ledger_chain_id(m) >= 0)
+		return (ownership_chain_is_orphan(s, ledger_chain_id(m)));
+	return (ledger_custom_id(m, BK_SHARD_KEY) >= 0 &&
+	    ownership_find_shard(s, id, m) == NULL);
 }
 
 static bool
-wanted(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
+matches_filters(struct bk_session *s, int64_t id,
+    const struct bk_ledger_meta *m)
 {
 	if (opt.open && m->state == BK_LEDGER_CLOSED)
 		return (false);
@@ -122,10 +123,10 @@ put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	struct bk_rows *o = l->o;
 	const char *name = NULL;
 
-	if (!wanted(l->s, id, m))
+	if (!matches_filters(l->s, id, m))
 		return;
-	if (call_chain_id(m) >= 0)
-		name = call_chain_name(l->s, call_chain_id(m));
+	if (ledger_chain_id(m) >= 0)
+		name = ownership_chain_name(l->s, ledger_chain_id(m));
 	bk_rows_int(o, 'l', id);
 	bk_rows_text(o, 'S', bk_ledger_state_name(m->state));
 	if (m->state == BK_LEDGER_CLOSED) {
@@ -148,7 +149,7 @@ list_ids(struct bk_session *s, const int64_t *ids, size_t n)
 {
 	struct listing l = {s,
 	    bk_rows_open(columns, COUNT(columns), &opt.style)};
-	int status = ledgers_read(s, ids, n, put_ledger, &l);
+	int status = ledger_read_each(s, ids, n, put_ledger, &l);
 
 	return (bk_rows_close(l.o, status));
 }
@@ -161,7 +162,7 @@ list_all(struct bk_session *s)
 	size_t n;
 	int code;
 
-	if ((status = call_walk(s, &ids, &n)) != BK_OK)
+	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
 		code = bk_session_fail(status, "cannot list the ledgers");
 	else
 		code = list_ids(s, ids, n);
@@ -170,14 +171,14 @@ list_all(struct bk_session *s)
 }
 
 static int
-list_name(struct bk_session *s, const char *name)
+list_log_ledgers(struct bk_session *s, const char *name)
 {
 	enum bk_status status;
 	int64_t *ids;
 	size_t n;
 	int code;
 
-	if ((status = call_name_ids(s, name, &ids, &n)) != BK_OK)
+	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	code = list_ids(s, ids, n);
 	free(ids);
@@ -185,29 +186,29 @@ list_name(struct bk_session *s, const char *name)
 }
 
 static int
-list_names(struct bk_session *s)
+list_named_logs(struct bk_session *s)
 {
-	char **names, holder[CALL_HOLDER];
+	char **names, holder[LOCK_OWNER_TEXT];
 	struct bk_chain chain;
 	enum bk_status status;
 	struct bk_rows *o;
 	size_t i, n;
 
-	if ((status = call_names(s, &names, &n)) != BK_OK)
+	if ((status = name_list_logs(s, &names, &n)) != BK_OK)
 		return (bk_session_fail(status, "cannot list the named logs"));
 	o = bk_rows_open(name_columns, COUNT(name_columns), &opt.style);
 	for (i = 0; i < n; i++) {
-		if (call_chain(s, names[i], &chain) == BK_OK) {
+		if (named_log_chain(s, names[i], &chain) == BK_OK) {
 			bk_rows_text(o, 'n', names[i]);
-			bk_rows_text(o, 'S', call_chain_state(&chain));
+			bk_rows_text(o, 'S', named_log_state(&chain));
 			bk_rows_int(o, 'N',
 			    (int64_t)(chain.count - chain.first));
-			call_holder(chain.holder, holder);
+			named_log_lock_owner(chain.holder, holder);
 			bk_rows_text(o, 'h', holder);
 			bk_rows_emit(o);
 		}
 	}
-	call_names_free(names, n);
+	name_list_free(names, n);
 	return (bk_rows_close(o, EX_OK));
 }
 
@@ -247,15 +248,15 @@ command_list(int argc, char **argv)
 
 	if (argc - i > 1)
 		bk_usage("expected at most one log name");
-	call_expect_names(argv + i, argc - i);
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	operand_require_names(argv + i, argc - i);
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	if (opt.names)
-		status = list_names(s);
+		status = list_named_logs(s);
 	else if (i == argc)
 		status = list_all(s);
 	else
-		status = list_name(s, argv[i]);
+		status = list_log_ledgers(s, argv[i]);
 	bk_session_close(s);
 	return (status);
 }

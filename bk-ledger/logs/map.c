@@ -29,12 +29,12 @@
 
 #define WIDTH 79
 #define LABEL_MAX 24
-#define HELD '#'
-#define LACKS '!'
+#define CELL_STORED '#'
+#define CELL_MISSING '!'
 
 /* One checked ledger, and the number of entries in the ledgers before it. */
 struct part {
-	struct bk_checked *checked;
+	struct check_result *checked;
 	int64_t before;
 };
 
@@ -44,7 +44,7 @@ struct row {
 };
 
 struct map {
-	const struct target *target;
+	const struct operand *target;
 	struct part *parts;
 	size_t nparts;
 	int64_t entries;
@@ -55,15 +55,15 @@ struct map {
 	bool lacks;
 };
 
-struct look {
+struct check_wait {
 	struct bk_await wait;
-	struct bk_checked *checked;
+	struct check_result *checked;
 };
 
 static void
-checked(void *arg, enum bk_status status, struct bk_checked *result)
+checked(void *arg, enum bk_status status, struct check_result *result)
 {
-	struct look *l = arg;
+	struct check_wait *l = arg;
 
 	l->checked = result;
 	bk_await_done(&l->wait, status);
@@ -72,13 +72,14 @@ checked(void *arg, enum bk_status status, struct bk_checked *result)
 /* Check one ledger and append it to the map. */
 
 static enum bk_status
-look_at(struct bk_session *s, struct map *m, int64_t ledger_id)
+check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
 {
-	const struct bk_check_options options = {.deep = false};
-	struct look l = {0};
+	const struct replica_check_options options = {.deep = false};
+	struct check_wait l = {0};
 	enum bk_status status;
 
-	if (bk_check(&s->client, ledger_id, &options, checked, &l) == NULL)
+	if (replica_check_start(&s->client, ledger_id, &options, checked, &l) ==
+	    NULL)
 		return (BK_ENOMEM);
 	if ((status = bk_await(&l.wait, s->loop)) != BK_OK)
 		return (status);
@@ -88,7 +89,7 @@ look_at(struct bk_session *s, struct map *m, int64_t ledger_id)
 }
 
 static enum bk_status
-look_at_all(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
+check_ledgers(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 {
 	struct bk_progress_now now = {.total = n};
 	const struct bk_progress_work work = {
@@ -104,7 +105,7 @@ look_at_all(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 	if (m->parts == NULL)
 		status = BK_ENOMEM;
 	for (size_t i = 0; i < n && status == BK_OK; now.n = ++i) {
-		status = look_at(s, m, ids[i]);
+		status = check_ledger(s, m, ids[i]);
 		/* A named log may have been truncated since it was listed. */
 		if (status == BK_ENOLEDGER && m->target->is_name)
 			status = BK_OK;
@@ -114,14 +115,15 @@ look_at_all(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 }
 
 static enum bk_status
-look_at_name(struct bk_session *s, struct map *m)
+check_named_log(struct bk_session *s, struct map *m)
 {
 	int64_t *ids;
 	size_t n;
-	enum bk_status status = call_name_ids(s, m->target->text, &ids, &n);
+	enum bk_status status =
+	    named_log_ledger_ids(s, m->target->text, &ids, &n);
 
 	if (status == BK_OK)
-		status = look_at_all(s, m, ids, n);
+		status = check_ledgers(s, m, ids, n);
 	free(ids);
 	return (status);
 }
@@ -187,8 +189,8 @@ measure(struct map *m)
 }
 
 /* Return the check's findings for a fragment, or NULL if it is healthy. */
-static const struct bk_fragment *
-fault_of(const struct bk_checked *c, size_t segment)
+static const struct fragment *
+fault_of(const struct check_result *c, size_t segment)
 {
 	for (size_t i = 0; i < c->nfragments; i++)
 		if (c->fragments[i].segment == segment)
@@ -197,11 +199,11 @@ fault_of(const struct bk_checked *c, size_t segment)
 }
 
 static bool
-lacks(const struct bk_member_check *k, int64_t first, int64_t last)
+lacks_range(const struct member_check *k, int64_t first, int64_t last)
 {
 	int64_t next;
 
-	if (k->lack <= BK_LACK_PLACE)
+	if (k->fault <= FAULT_MISPLACED)
 		return (false);
 	next = bk_runs_next(&k->missing, first);
 	return (k->all || k->missing.n == 0 || (next != -1 && next <= last));
@@ -209,22 +211,22 @@ lacks(const struct bk_member_check *k, int64_t first, int64_t last)
 
 /* Draw entries first to last of a fragment into one column. */
 static void
-draw_cell(struct map *m, const struct bk_checked *c, size_t segment, int column,
-    int64_t first, int64_t last)
+draw_cell(struct map *m, const struct check_result *c, size_t segment,
+    int column, int64_t first, int64_t last)
 {
-	const struct bk_fragment *f = fault_of(c, segment);
+	const struct fragment *f = fault_of(c, segment);
 	int copies = c->quorum.write_quorum;
 
 	for (int p = 0; p < c->meta.ensemble_size; p++) {
 		char *cell = &find_row(m, c->meta.segments[segment].bookies[p])
 				  ->cells[column];
 
-		if (f != NULL && lacks(&f->members[p], first, last)) {
-			*cell = LACKS;
-			copies = bk_fragment_copies(c, f);
+		if (f != NULL && lacks_range(&f->members[p], first, last)) {
+			*cell = CELL_MISSING;
+			copies = fragment_min_replicas(c, f);
 			m->lacks = true;
-		} else if (*cell != LACKS) {
-			*cell = HELD;
+		} else if (*cell != CELL_MISSING) {
+			*cell = CELL_STORED;
 		}
 	}
 	if (m->copies[column] == -1 || copies < m->copies[column])
@@ -233,7 +235,7 @@ draw_cell(struct map *m, const struct bk_checked *c, size_t segment, int column,
 
 /* Return the first entry of a column, counted over all ledgers. */
 static int64_t
-begin_of(const struct map *m, int column)
+column_start(const struct map *m, int column)
 {
 	return ((int64_t)((double)m->entries * column / m->width));
 }
@@ -241,7 +243,7 @@ begin_of(const struct map *m, int column)
 static void
 draw_part(struct map *m, const struct part *part)
 {
-	const struct bk_checked *c = part->checked;
+	const struct check_result *c = part->checked;
 	const struct bk_ledger_meta *l = &c->meta;
 
 	for (size_t s = 0; s < l->nsegments; s++) {
@@ -251,8 +253,8 @@ draw_part(struct map *m, const struct part *part)
 		    c->lac;
 
 		for (int i = 0; i < m->width; i++) {
-			int64_t from = begin_of(m, i) - part->before,
-				to = begin_of(m, i + 1) - part->before - 1;
+			int64_t from = column_start(m, i) - part->before,
+				to = column_start(m, i + 1) - part->before - 1;
 
 			if (from < first)
 				from = first;
@@ -299,7 +301,7 @@ print(const struct map *m)
 	    m->entries > 1 ? end : "");
 	if (m->lacks)
 		(void)printf("%c lacks entries; mend: bk-ledger replicate %s\n",
-		    LACKS, m->target->text);
+		    CELL_MISSING, m->target->text);
 }
 
 static enum bk_status
@@ -323,17 +325,17 @@ draw(struct map *m)
 }
 
 int
-map_show(struct bk_session *s, const struct target *t)
+map_show(struct bk_session *s, const struct operand *t)
 {
 	struct map m = {.target = t};
 	enum bk_status status = t->is_name ?
-	    look_at_name(s, &m) :
-	    look_at_all(s, &m, &t->ledger_id, 1);
+	    check_named_log(s, &m) :
+	    check_ledgers(s, &m, &t->ledger_id, 1);
 
 	if (status == BK_OK)
 		status = draw(&m);
 	for (size_t i = 0; i < m.nparts; i++)
-		bk_checked_free(m.parts[i].checked);
+		check_result_free(m.parts[i].checked);
 	free(m.parts);
 	free(m.rows);
 	if (status == BK_OK)

@@ -12,6 +12,6 @@
 /*
  * Query the bookies and print the map. Report errors and return an exit status.
  */
-int map_show(struct bk_session *s, const struct target *t);
+int map_show(struct bk_session *s, const struct operand *t);
 
 #endif

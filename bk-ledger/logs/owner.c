@@ -24,7 +24,7 @@ static int
 put_owner(struct bk_session *s, struct bk_rows *o, int64_t id)
 {
 	const char *owner;
-	enum bk_status status = call_owner(s, id, &owner);
+	enum bk_status status = ownership_find(s, id, &owner);
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
@@ -58,14 +58,14 @@ command_owner(int argc, char **argv)
 	if (i == argc)
 		bk_usage("missing ledger id");
 	for (k = i; k < argc; k++)
-		if (call_target(argv[k]).is_name)
+		if (operand_require(argv[k]).is_name)
 			bk_usage("'%s' is not a ledger id", argv[k]);
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
 	    &opt.style);
 	for (k = i; k < argc; k++) {
-		code = put_owner(s, o, call_target(argv[k]).ledger_id);
+		code = put_owner(s, o, operand_require(argv[k]).ledger_id);
 		status = code > status ? code : status;
 	}
 	bk_session_close(s);

@@ -19,12 +19,12 @@
 
 static struct {
 	int64_t ensemble, write, ack;
-	struct settings settings;
+	struct log_settings settings;
 	bool dry_run;
 } opt = {.settings = SETTINGS_NOT_GIVEN};
 
 void
-settings_apply(const struct settings *s, struct bk_chain *c)
+log_settings_apply(const struct log_settings *s, struct bk_chain *c)
 {
 	if (s->roll_size >= 0)
 		c->roll_bytes = s->roll_size;
@@ -41,7 +41,7 @@ settings_apply(const struct settings *s, struct bk_chain *c)
 static bool
 is_anything_given(void)
 {
-	const struct settings *s = &opt.settings;
+	const struct log_settings *s = &opt.settings;
 
 	return (opt.ensemble != 0 || s->roll_size >= 0 || s->roll_time >= 0 ||
 	    s->keep_size >= 0 || s->keep_time >= 0 || s->keep_count >= 0);
@@ -49,7 +49,7 @@ is_anything_given(void)
 
 /* Copy -E, -W and -A into the chain. Either all three or none must be given. */
 static void
-take_quorum(struct bk_chain *c)
+parse_quorum(struct bk_chain *c)
 {
 	struct bk_ledger_params p = {.ensemble_size = (int)opt.ensemble,
 	    .write_quorum = (int)opt.write,
@@ -67,11 +67,12 @@ take_quorum(struct bk_chain *c)
 }
 
 static int
-set(struct bk_session *s, const char *name, const struct bk_chain *settings)
+update_log(struct bk_session *s, const char *name,
+    const struct bk_chain *settings)
 {
 	struct bk_await w = {0};
 	struct bk_chain chain;
-	enum bk_status status = call_chain(s, name, &chain);
+	enum bk_status status = named_log_chain(s, name, &chain);
 
 	if (status == BK_OK && !opt.dry_run) {
 		bk_name_set(&s->client, name, settings, bk_await_done, &w);
@@ -88,7 +89,7 @@ command_set(int argc, char **argv)
 		"bk-ledger set --keep-size 10G --roll-size 1G mylog",
 		"bk-ledger set --keep-time 0 mylog", NULL};
 	struct bk_opt opts[] = {
-	    COPIES_OPTS(opt, 0),
+	    QUORUM_OPTS(opt, 0),
 	    SETTINGS_OPTS(opt.settings),
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
 		.help = "check the options, but change nothing"},
@@ -107,18 +108,18 @@ command_set(int argc, char **argv)
 	struct bk_session *s;
 
 	memset(&settings, -1, sizeof(settings));
-	take_quorum(&settings);
-	settings_apply(&opt.settings, &settings);
+	parse_quorum(&settings);
+	log_settings_apply(&opt.settings, &settings);
 	if (i == argc)
 		bk_usage("missing log name");
 	if (!is_anything_given())
 		bk_usage("nothing to change; give a quorum, --roll-* or "
 			 "--keep-* option");
-	call_expect_names(argv + i, argc - i);
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	operand_require_names(argv + i, argc - i);
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	for (; i < argc; i++) {
-		code = set(s, argv[i], &settings);
+		code = update_log(s, argv[i], &settings);
 		status = code != EX_OK ? code : status;
 	}
 	bk_session_close(s);

@@ -9,7 +9,7 @@
  * Rollover and retention limits. Sizes are in bytes, times in nanoseconds and
  * the count in ledgers. 0 means no limit, and -1 that the option was not given.
  */
-struct settings {
+struct log_settings {
 	int64_t roll_size, roll_time, keep_size, keep_time, keep_count;
 };
 
@@ -35,7 +35,7 @@ struct settings {
 	    .max = INT64_MAX}
 
 /* The options for the ensemble size, write quorum and ack quorum. */
-#define COPIES_OPTS(o, flags) \
+#define QUORUM_OPTS(o, flags) \
 	{'E', "ensemble", BK_OPT_INT, flags, .value = &(o).ensemble, \
 	    .arg = "N", \
 	    .help = "number of bookies to stripe the entries over", \
@@ -51,6 +51,6 @@ struct settings {
 /* clang-format on */
 
 /* Copy the limits that were given into the metadata of a named log. */
-void settings_apply(const struct settings *s, struct bk_chain *c);
+void log_settings_apply(const struct log_settings *s, struct bk_chain *c);
 
 #endif

@@ -28,13 +28,13 @@ static struct {
 } opt;
 
 static void
-line(const char *name, const char *value)
+print_text(const char *name, const char *value)
 {
 	(void)printf("%s\t%s\n", name, value);
 }
 
 static void
-number(const char *name, int64_t value)
+print_number(const char *name, int64_t value)
 {
 	(void)printf("%s\t%" PRId64 "\n", name, value);
 }
@@ -103,24 +103,25 @@ print_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
 {
 	char text[BK_ROWS_TIME];
 
-	number("ledger", id);
-	line("state", bk_ledger_state_name(m->state));
+	print_number("ledger", id);
+	print_text("state", bk_ledger_state_name(m->state));
 	if (m->state == BK_LEDGER_CLOSED) {
-		number("last", m->last_entry);
-		number("length", m->length);
+		print_number("last", m->last_entry);
+		print_number("length", m->length);
 	}
 	if (name != NULL)
-		line("name", name);
+		print_text("name", name);
 	(void)printf("quorum\t%d/%d/%d\n", m->ensemble_size, m->write_quorum,
 	    m->ack_quorum);
-	line("digest", bk_digest_name(m->digest));
-	line("password", m->has_password && m->password_len > 0 ? "yes" : "no");
+	print_text("digest", bk_digest_name(m->digest));
+	print_text("password",
+	    m->has_password && m->password_len > 0 ? "yes" : "no");
 	if (m->has_ctime) {
 		bk_rows_time(m->ctime_ms, text);
-		line("created", text);
+		print_text("created", text);
 	}
-	number("format", m->format);
-	number("version", version);
+	print_number("format", m->format);
+	print_number("version", version);
 	print_segments(m);
 	print_custom(m);
 }
@@ -253,10 +254,11 @@ show_ledger(struct bk_session *s, int64_t id)
 	const char *name;
 	int32_t version;
 
-	if ((status = call_read(s, id, &m, &version)) != BK_OK)
+	if ((status = ledger_read(s, id, &m, &version)) != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
-	name = call_chain_id(&m) < 0 ? NULL :
-				       call_chain_name(s, call_chain_id(&m));
+	name = ledger_chain_id(&m) < 0 ?
+	    NULL :
+	    ownership_chain_name(s, ledger_chain_id(&m));
 	if (opt.json)
 		json_ledger(id, &m, version, name);
 	else
@@ -266,34 +268,34 @@ show_ledger(struct bk_session *s, int64_t id)
 }
 
 static void
-print_name(const char *name, const struct bk_chain *c,
+print_named_log(const char *name, const struct bk_chain *c,
     const struct bk_name_place *places, size_t n)
 {
-	char holder[CALL_HOLDER];
+	char holder[LOCK_OWNER_TEXT];
 	size_t i;
 
-	line("name", name);
-	number("chain", c->id);
-	line("state", call_chain_state(c));
+	print_text("name", name);
+	print_number("chain", c->id);
+	print_text("state", named_log_state(c));
 	if (c->holder[0] != '\0') {
-		call_holder(c->holder, holder);
-		line("holder", holder);
+		named_log_lock_owner(c->holder, holder);
+		print_text("holder", holder);
 	}
 	if (c->ensemble_size > 0)
 		(void)printf("quorum\t%d/%d/%d\n", c->ensemble_size,
 		    c->write_quorum, c->ack_quorum);
-	number("roll-size", c->roll_bytes);
-	number("roll-time", c->roll_age_ms / 1000);
-	number("keep-size", c->keep_bytes);
-	number("keep-time", c->keep_age_ms / 1000);
-	number("keep-count", c->keep_count);
+	print_number("roll-size", c->roll_bytes);
+	print_number("roll-time", c->roll_age_ms / 1000);
+	print_number("keep-size", c->keep_bytes);
+	print_number("keep-time", c->keep_age_ms / 1000);
+	print_number("keep-count", c->keep_count);
 	for (i = 0; i < n; i++)
 		(void)printf("ledger\t%" PRIu64 "\t%" PRId64 "\n",
 		    places[i].position, places[i].ledger_id);
 }
 
 static void
-json_name(const char *name, const struct bk_chain *c,
+json_named_log(const char *name, const struct bk_chain *c,
     const struct bk_name_place *places, size_t n)
 {
 	size_t i;
@@ -301,7 +303,7 @@ json_name(const char *name, const struct bk_chain *c,
 	(void)printf("{");
 	json_text("name", name);
 	(void)printf(",\"chain\":%" PRId64 ",", c->id);
-	json_text("state", call_chain_state(c));
+	json_text("state", named_log_state(c));
 	(void)printf(",");
 	json_text("holder", c->holder);
 	(void)printf(",\"ensemble\":%d,\"write\":%d,\"ack\":%d,"
@@ -319,20 +321,20 @@ json_name(const char *name, const struct bk_chain *c,
 }
 
 static int
-show_name(struct bk_session *s, const char *name)
+show_named_log(struct bk_session *s, const char *name)
 {
 	struct bk_name_place *places;
 	struct bk_chain chain;
 	enum bk_status status;
 	size_t n;
 
-	if ((status = call_chain(s, name, &chain)) != BK_OK ||
-	    (status = call_places(s, name, &places, &n)) != BK_OK)
+	if ((status = named_log_chain(s, name, &chain)) != BK_OK ||
+	    (status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (opt.json)
-		json_name(name, &chain, places, n);
+		json_named_log(name, &chain, places, n);
 	else
-		print_name(name, &chain, places, n);
+		print_named_log(name, &chain, places, n);
 	free(places);
 	return (EX_OK);
 }
@@ -364,15 +366,16 @@ command_show(int argc, char **argv)
 		bk_usage("missing ledger id or log name");
 	if (opt.json && opt.map)
 		bk_usage("use only one of -J and --map");
-	if ((s = call_open(opt.map ? CALL_ANSWERS : CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	if ((s = connect_cluster(opt.map ? NEED_ANY_BOOKIE : NEED_STORE)) ==
+	    NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	for (; i < argc; i++) {
-		struct target t = call_target(argv[i]);
+		struct operand t = operand_require(argv[i]);
 
 		code = opt.map ? map_show(s, &t) :
-		    t.is_name  ? show_name(s, t.text) :
+		    t.is_name  ? show_named_log(s, t.text) :
 				 show_ledger(s, t.ledger_id);
 		status = code != EX_OK ? code : status;
 	}
-	return (call_end(s, status));
+	return (finish_command(s, status));
 }

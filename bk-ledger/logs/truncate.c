@@ -61,7 +61,7 @@ count_before(const struct bk_name_place *places, size_t n, size_t *drop)
 }
 
 static struct bk_keep
-limits(void)
+limits_from_options(void)
 {
 	return ((struct bk_keep){
 	    .age_ms = opt.older / BK_MS,
@@ -82,13 +82,14 @@ static enum bk_status
 find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
     bool dry_run, struct bk_name_place **places, size_t *n, size_t *drop)
 {
-	enum bk_status status = call_places(s, name, places, n);
+	enum bk_status status = named_log_ledgers(s, name, places, n);
 	uint64_t position = 0;
 
 	*drop = 0;
 	if (status != BK_OK)
 		return (status);
-	if ((status = call_keep(s, name, keep, dry_run, &position)) != BK_OK)
+	if ((status = named_log_retention_start(s, name, keep, dry_run,
+		 &position)) != BK_OK)
 		free(*places);
 	while (status == BK_OK && *drop + 1 < *n &&
 	    (*places)[*drop].position < position)
@@ -106,9 +107,9 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 }
 
 static int
-truncate_name(struct bk_session *s, const char *name)
+truncate_log(struct bk_session *s, const char *name)
 {
-	struct bk_keep keep = limits();
+	struct bk_keep keep = limits_from_options();
 	struct bk_name_place *places;
 	enum bk_status status;
 	size_t n, drop;
@@ -186,14 +187,14 @@ command_truncate(int argc, char **argv)
 	    opt.count < 0)
 		bk_usage("missing limit; give --before, --older, --size or "
 			 "--count");
-	call_expect_names(argv + i, argc - i);
+	operand_require_names(argv + i, argc - i);
 	bk_confirm(opt.yes || opt.dry_run, "truncate %s%s", argv[i],
 	    argc - i > 1 ? " and more" : "");
-	if ((s = call_open(CALL_STORE)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	for (; i < argc; i++) {
-		code = truncate_name(s, argv[i]);
+		code = truncate_log(s, argv[i]);
 		status = code != EX_OK ? code : status;
 	}
-	return (call_end(s, status));
+	return (finish_command(s, status));
 }

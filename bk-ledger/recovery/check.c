@@ -29,8 +29,8 @@
 #include <stdlib.h>
 #include <sysexits.h>
 
-#define DAMAGE 1 /* Exit status if replicas are missing. */
-#define SLOTS 8  /* Ledgers checked concurrently. */
+#define EXIT_UNDERREPLICATED 1 /* Exit status if replicas are missing. */
+#define SLOTS 8                /* Ledgers checked concurrently. */
 
 static struct {
 	bool deep, now;
@@ -47,7 +47,7 @@ static const struct bk_rows_column columns[] = {
 };
 
 /* A wait for the lost-delay setting. */
-struct audit_call {
+struct delay_wait {
 	struct bk_await wait;
 	int64_t seconds;
 };
@@ -56,8 +56,8 @@ struct audit_call {
 struct slot {
 	struct bk_await wait;
 	int64_t ledger_id;
-	struct bk_check *under_way; /* NULL unless running. */
-	struct bk_checked *result;
+	struct replica_check *running; /* NULL unless running. */
+	struct check_result *result;
 };
 
 /* The check of a list of ledgers. */
@@ -68,25 +68,25 @@ struct checking {
 	const char *name; /* The named log they belong to, or NULL. */
 	const int64_t *ids;
 	size_t n;
-	bool must_be; /* A missing ledger is an error. */
-	size_t done;  /* Number of ledgers reported so far. */
+	bool must_exist; /* A missing ledger is an error. */
+	size_t done;     /* Number of ledgers reported so far. */
 	struct slot slots[SLOTS];
 };
 
 /* Find the range of entries that covers all missing replicas of a fragment. */
 static void
-span(const struct bk_checked *c, const struct bk_fragment *f, int64_t *first,
-    int64_t *last)
+missing_range(const struct check_result *c, const struct fragment *f,
+    int64_t *first, int64_t *last)
 {
 	int p;
 
 	*first = f->last;
 	*last = f->first;
 	for (p = 0; p < c->quorum.ensemble_size; p++) {
-		const struct bk_member_check *m = &f->members[p];
+		const struct member_check *m = &f->members[p];
 		const struct bk_runs *r = &m->missing;
 
-		if (m->lack == BK_LACK_NONE)
+		if (m->fault == FAULT_NONE)
 			continue;
 		if (m->all || r->n == 0) {
 			*first = f->first;
@@ -101,8 +101,8 @@ span(const struct bk_checked *c, const struct bk_fragment *f, int64_t *first,
 }
 
 static void
-put_lacking(struct bk_rows *out, const struct bk_checked *c,
-    const struct bk_fragment *f)
+put_lacking(struct bk_rows *out, const struct check_result *c,
+    const struct fragment *f)
 {
 	struct bk_buf bookies;
 	int i;
@@ -119,12 +119,12 @@ put_lacking(struct bk_rows *out, const struct bk_checked *c,
 }
 
 static bool
-misplaced(const struct bk_checked *c, const struct bk_fragment *f)
+misplaced(const struct check_result *c, const struct fragment *f)
 {
 	int p;
 
 	for (p = 0; p < c->quorum.ensemble_size; p++)
-		if (f->members[p].lack == BK_LACK_PLACE)
+		if (f->members[p].fault == FAULT_MISPLACED)
 			return (true);
 	return (false);
 }
@@ -133,37 +133,38 @@ misplaced(const struct bk_checked *c, const struct bk_fragment *f)
  * Return whether a bookie that is down or unresponsive may still have replicas.
  */
 static bool
-may_come_back(const struct bk_checked *c, const struct bk_fragment *f)
+may_come_back(const struct check_result *c, const struct fragment *f)
 {
 	int p;
 
 	for (p = 0; p < c->quorum.ensemble_size; p++)
-		if (f->members[p].lack == BK_LACK_ANSWER ||
-		    f->members[p].lack == BK_LACK_BOOKIE)
+		if (f->members[p].fault == FAULT_UNRESPONSIVE ||
+		    f->members[p].fault == FAULT_LOST)
 			return (true);
 	return (false);
 }
 
 /* The recovery of a restored ledger needs all bookies of its last fragment. */
 static bool
-blocks_recovery(const struct bk_checked *c, const struct bk_fragment *f)
+blocks_recovery(const struct check_result *c, const struct fragment *f)
 {
 	return (bk_is_restored_open(&c->meta) && may_come_back(c, f) &&
 	    f->first >= c->meta.segments[c->meta.nsegments - 1].first_entry);
 }
 
 static void
-report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
+report_fragment(struct checking *k, const struct slot *slot,
+    const struct fragment *f)
 {
-	const struct bk_checked *c = slot->result;
-	int copies = bk_fragment_copies(c, f);
+	const struct check_result *c = slot->result;
+	int copies = fragment_min_replicas(c, f);
 	char of[24], text[BK_NAME_MAX + 64];
 	int64_t first, last;
 
 	(void)snprintf(of, sizeof(of), "%" PRId64, slot->ledger_id);
 	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : of);
 	bk_rows_int(k->out, 'l', slot->ledger_id);
-	span(c, f, &first, &last);
+	missing_range(c, f, &first, &last);
 	if (last >= first)
 		(void)snprintf(text, sizeof(text), "%" PRId64 "-%" PRId64,
 		    first, last);
@@ -188,7 +189,7 @@ report(struct checking *k, const struct slot *slot, const struct bk_fragment *f)
 
 /* Whether no bookie has any entry of a ledger that a restore left open. */
 static bool
-may_be_collected(const struct bk_checked *c)
+may_be_collected(const struct check_result *c)
 {
 	return (
 	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
@@ -200,13 +201,13 @@ may_be_collected(const struct bk_checked *c)
  * blocks readers.
  */
 static int
-check_open(struct checking *k, const struct slot *slot)
+check_open_fragment(struct checking *k, const struct slot *slot)
 {
 	int64_t id = slot->ledger_id;
 	bool collected = may_be_collected(slot->result);
 	int64_t entry = collected ?
 	    0 :
-	    lose_first_damaged(k->session, id, &slot->result->meta);
+	    find_unreadable_entry(k->session, id, &slot->result->meta);
 	char text[80];
 
 	if (entry < 0)
@@ -219,8 +220,8 @@ check_open(struct checking *k, const struct slot *slot)
 		    "close %" PRId64 "' if it was never written",
 		    id, id, id);
 	/* Users create standalone ledgers in advance, so empty ones are common. */
-	if (collected && call_chain_id(&slot->result->meta) < 0 &&
-	    call_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
+	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
+	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);
 	(void)snprintf(text, sizeof(text), "%" PRId64, id);
 	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : text);
@@ -234,62 +235,64 @@ check_open(struct checking *k, const struct slot *slot)
 	    "give up: bk-ledger recover --lose-entries %" PRId64, id);
 	bk_rows_text(k->out, 'm', text);
 	bk_rows_emit(k->out);
-	return (DAMAGE);
+	return (EXIT_UNDERREPLICATED);
 }
 
 static int
-judge(struct checking *k, const struct slot *slot)
+report_ledger(struct checking *k, const struct slot *slot)
 {
 	enum bk_status status = slot->wait.status;
 	size_t i;
 
-	if (status == BK_ENOLEDGER && !k->must_be)
+	if (status == BK_ENOLEDGER && !k->must_exist)
 		return (EX_OK); /* It was deleted after the listing. */
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
 	if (may_be_collected(slot->result))
-		return (check_open(k, slot));
+		return (check_open_fragment(k, slot));
 	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&
 	    slot->result->meta.state != BK_LEDGER_CLOSED)
-		return (check_open(k, slot));
+		return (check_open_fragment(k, slot));
 	for (i = 0; i < slot->result->nfragments; i++)
-		report(k, slot, &slot->result->fragments[i]);
-	return (slot->result->nfragments > 0 ? DAMAGE : EX_OK);
+		report_fragment(k, slot, &slot->result->fragments[i]);
+	return (slot->result->nfragments > 0 ? EXIT_UNDERREPLICATED : EX_OK);
 }
 
 static void
-checked(void *arg, enum bk_status status, struct bk_checked *result)
+checked(void *arg, enum bk_status status, struct check_result *result)
 {
 	struct slot *slot = arg;
 
-	slot->under_way = NULL;
+	slot->running = NULL;
 	slot->result = result;
 	bk_await_done(&slot->wait, status);
 }
 
 static void
-begin(struct checking *k, struct slot *slot, int64_t ledger_id)
+start_check(struct checking *k, struct slot *slot, int64_t ledger_id)
 {
-	struct bk_check_options options = {.deep = k->deep, .placement = true};
+	struct replica_check_options options = {.deep = k->deep,
+	    .placement = true};
 
 	*slot = (struct slot){.ledger_id = ledger_id};
-	slot->under_way =
-	    bk_check(&k->session->client, ledger_id, &options, checked, slot);
-	if (slot->under_way == NULL)
+	slot->running = replica_check_start(&k->session->client, ledger_id,
+	    &options, checked, slot);
+	if (slot->running == NULL)
 		bk_await_done(&slot->wait, BK_ENOMEM);
 }
 
 static void
-look(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_now *now)
 {
 	const struct checking *k = arg;
 
 	now->n = k->done;
 	now->total = k->n;
 	for (size_t i = 0; i < SLOTS; i++)
-		if (k->slots[i].under_way != NULL)
-			now->part += bk_check_share(k->slots[i].under_way);
+		if (k->slots[i].running != NULL)
+			now->part +=
+			    replica_check_progress(k->slots[i].running);
 		else if (k->slots[i].result != NULL)
 			now->part++;
 }
@@ -300,7 +303,7 @@ check_ledgers(struct checking *k)
 	const struct bk_progress_work work = {
 	    .target = k->name != NULL ? k->name : "check",
 	    .what = "ledgers checked",
-	    .look = look,
+	    .look = get_progress,
 	    .arg = k,
 	};
 	struct bk_progress *progress = bk_progress_new(k->session->loop, &work);
@@ -311,13 +314,13 @@ check_ledgers(struct checking *k)
 		struct slot *slot = &k->slots[k->done % SLOTS];
 
 		while (begun < k->n && begun < k->done + SLOTS) {
-			begin(k, &k->slots[begun % SLOTS], k->ids[begun]);
+			start_check(k, &k->slots[begun % SLOTS], k->ids[begun]);
 			begun++;
 		}
 		(void)bk_await(&slot->wait, k->session->loop);
-		one = judge(k, slot);
+		one = report_ledger(k, slot);
 		code = one != EX_OK ? one : code;
-		bk_checked_free(slot->result);
+		check_result_free(slot->result);
 		slot->result = NULL;
 	}
 	bk_progress_free(progress);
@@ -325,13 +328,13 @@ check_ledgers(struct checking *k)
 }
 
 static int
-check_name(struct checking *k, const char *name)
+check_named_log(struct checking *k, const char *name)
 {
 	enum bk_status status;
 	int64_t *ids;
 	int code;
 
-	status = call_name_ids(k->session, name, &ids, &k->n);
+	status = named_log_ledger_ids(k->session, name, &ids, &k->n);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	k->ids = ids;
@@ -342,25 +345,25 @@ check_name(struct checking *k, const char *name)
 }
 
 static int
-check_one(const struct checking *like, const char *operand)
+check_one(const struct checking *defaults, const char *operand)
 {
-	struct target t = call_target(operand);
-	struct checking k = *like;
+	struct operand t = operand_require(operand);
+	struct checking k = *defaults;
 
 	if (t.is_name)
-		return (check_name(&k, t.text));
+		return (check_named_log(&k, t.text));
 	k.ids = &t.ledger_id;
 	k.n = 1;
-	k.must_be = true;
+	k.must_exist = true;
 	return (check_ledgers(&k));
 }
 
 static int
-check_all(const struct checking *like)
+check_all(const struct checking *defaults)
 {
-	struct checking k = *like;
+	struct checking k = *defaults;
 	int64_t *ids;
-	enum bk_status status = call_walk(k.session, &ids, &k.n);
+	enum bk_status status = ledger_list_all(k.session, &ids, &k.n);
 	int code;
 
 	k.ids = ids;
@@ -382,7 +385,7 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	    bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
 	if (n == 0) {
 		status = check_all(&k);
-		if ((code = damaged_check(s)) != EX_OK)
+		if ((code = corrupt_metadata_report(s)) != EX_OK)
 			status = code;
 	}
 	for (i = 0; i < n; i++) {
@@ -395,7 +398,7 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 static void
 got_delay(void *arg, enum bk_status status, int64_t seconds)
 {
-	struct audit_call *a = arg;
+	struct delay_wait *a = arg;
 
 	a->seconds = seconds;
 	bk_await_done(&a->wait, status);
@@ -406,9 +409,9 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
  * Both this auditor and Apache's treat that as a request.
  */
 static int
-ask_for_audit(struct bk_session *s)
+request_audit(struct bk_session *s)
 {
-	struct audit_call a = {0};
+	struct delay_wait a = {0};
 	enum bk_status status;
 
 	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
@@ -454,10 +457,11 @@ command_check(int argc, char **argv)
 
 	if (opt.now && i < argc)
 		bk_usage("--now takes no operands");
-	if ((s = call_open(opt.now ? CALL_BOOKIES : CALL_REPAIRS)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	if ((s = connect_cluster(opt.now ? NEED_REGISTRY : NEED_ALL_BOOKIES)) ==
+	    NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	if (opt.now)
-		status = ask_for_audit(s);
+		status = request_audit(s);
 	else
 		status =
 		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);

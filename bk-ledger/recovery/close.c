@@ -44,7 +44,7 @@ close_ledger(struct bk_session *s, int64_t id)
 	int64_t last = -1, length = 0;
 
 	if (opt.dry_run) {
-		if ((status = call_read(s, id, &m, NULL)) != BK_OK)
+		if ((status = ledger_read(s, id, &m, NULL)) != BK_OK)
 			return (bk_session_fail(status, "ledger %lld",
 			    (long long)id));
 		(void)printf("%" PRId64 "\t%s\n", id,
@@ -52,7 +52,7 @@ close_ledger(struct bk_session *s, int64_t id)
 		bk_ledger_meta_fini(&m);
 		return (EX_OK);
 	}
-	status = call_recover(s, id, opt.has_password ? &opt.password : NULL,
+	status = ledger_recover(s, id, opt.has_password ? &opt.password : NULL,
 	    &last, &length);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
@@ -66,15 +66,15 @@ close_ledger(struct bk_session *s, int64_t id)
  * A wait for the writer lock, which keeps new writers out while the log is
  * closed.
  */
-struct taking {
+struct lock_wait {
 	struct bk_await wait;
 	char holder[128];
 };
 
 static void
-taken(void *arg, enum bk_status status, const char *holder)
+on_locked(void *arg, enum bk_status status, const char *holder)
 {
-	struct taking *t = arg;
+	struct lock_wait *t = arg;
 
 	if (holder != NULL)
 		(void)snprintf(t->holder, sizeof(t->holder), "%s", holder);
@@ -82,17 +82,17 @@ taken(void *arg, enum bk_status status, const char *holder)
 }
 
 static int
-lose_in_name(struct bk_session *s, const char *name)
+accept_loss_in_log(struct bk_session *s, const char *name)
 {
 	int64_t *ids;
 	size_t n;
-	enum bk_status status = call_name_ids(s, name, &ids, &n);
+	enum bk_status status = named_log_ledger_ids(s, name, &ids, &n);
 	int code = EX_OK;
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	for (size_t i = 0; i < n; i++) {
-		int one = lose_entries(s, ids[i], true);
+		int one = accept_loss(s, ids[i], true);
 
 		code = one != EX_OK ? one : code;
 	}
@@ -101,14 +101,14 @@ lose_in_name(struct bk_session *s, const char *name)
 }
 
 static int
-end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
+close_locked_log(struct bk_session *s, struct bk_hold *hold, const char *name)
 {
 	const struct bk_chain_at *at = bk_hold_chain(hold);
 	struct bk_await w = {0};
 	int code = EX_OK;
 
 	if (opt.lose)
-		code = lose_in_name(s, name);
+		code = accept_loss_in_log(s, name);
 	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
 		code =
 		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
@@ -119,18 +119,18 @@ end_name(struct bk_session *s, struct bk_hold *hold, const char *name)
 }
 
 static int
-close_name(struct bk_session *s, const char *name)
+close_named_log(struct bk_session *s, const char *name)
 {
-	struct taking t = {0};
+	struct lock_wait t = {0};
 	struct bk_chain chain;
 	struct bk_hold *hold;
 	enum bk_status status;
 	int code;
 
-	if ((status = call_chain(s, name, &chain)) != BK_OK)
+	if ((status = named_log_chain(s, name, &chain)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (opt.dry_run) {
-		(void)printf("%s\t%s\n", name, call_chain_state(&chain));
+		(void)printf("%s\t%s\n", name, named_log_state(&chain));
 		return (EX_OK);
 	}
 	if (opt.lose)
@@ -138,14 +138,14 @@ close_name(struct bk_session *s, const char *name)
 		    "permanently give up the entries of %s that have no "
 		    "replica left",
 		    name);
-	hold =
-	    bk_hold_open(&s->client, name, &chain, opt.fence, NULL, taken, &t);
+	hold = bk_hold_open(&s->client, name, &chain, opt.fence, NULL,
+	    on_locked, &t);
 	if (hold == NULL)
 		return (bk_session_fail(BK_ENOMEM, "%s", name));
 	if ((status = bk_await(&t.wait, s->loop)) == BK_OK)
-		code = end_name(s, hold, name);
+		code = close_locked_log(s, hold, name);
 	else if (status == BK_EHELD && t.holder[0] != '\0')
-		code = call_fail_held(name, t.holder);
+		code = named_log_report_locked(name, t.holder);
 	else
 		code = bk_session_fail(status, "%s", name);
 	bk_hold_free(hold);
@@ -153,16 +153,16 @@ close_name(struct bk_session *s, const char *name)
 }
 
 static int
-lose(struct bk_session *s, const char *operand)
+accept_loss_in_ledger(struct bk_session *s, const char *operand)
 {
-	struct target t = call_target(operand);
+	struct operand t = operand_require(operand);
 	struct bk_ledger_meta m;
 	enum bk_status status;
 
-	status = call_read(s, t.ledger_id, &m, NULL);
+	status = ledger_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
-	if (call_shard_owner(s, t.ledger_id, &m) != NULL)
+	if (ownership_find_shard(s, t.ledger_id, &m) != NULL)
 		bk_log(BK_LOG_WARNING,
 		    "ledger %s: a loss in a hub's log can remove subscriptions; "
 		    "before publishing resumes, create each again with "
@@ -173,7 +173,7 @@ lose(struct bk_session *s, const char *operand)
 	    "permanently give up the entries of ledger %s that have no "
 	    "replica left",
 	    operand);
-	return (lose_entries(s, t.ledger_id, false));
+	return (accept_loss(s, t.ledger_id, false));
 }
 
 static void
@@ -188,18 +188,18 @@ read_password(void)
 }
 
 static int
-end_one(struct bk_session *s, const char *operand)
+close_operand(struct bk_session *s, const char *operand)
 {
-	struct target t = call_target(operand);
+	struct operand t = operand_require(operand);
 
 	if (opt.lose && !t.is_name)
-		return (lose(s, operand));
-	return (
-	    t.is_name ? close_name(s, t.text) : close_ledger(s, t.ledger_id));
+		return (accept_loss_in_ledger(s, operand));
+	return (t.is_name ? close_named_log(s, t.text) :
+			    close_ledger(s, t.ledger_id));
 }
 
 static int
-end_all(struct bk_session *s, char **operands, int n)
+close_operands(struct bk_session *s, char **operands, int n)
 {
 	struct bk_progress_now now = {.total = (uint64_t)n};
 	const struct bk_progress_work work = {
@@ -214,7 +214,7 @@ end_all(struct bk_session *s, char **operands, int n)
 	if (!opt.lose && !opt.dry_run)
 		opt.progress = bk_progress_new(s->loop, &work);
 	for (int i = 0; i < n; i++, now.n++) {
-		code = end_one(s, operands[i]);
+		code = close_operand(s, operands[i]);
 		status = code != EX_OK ? code : status;
 	}
 	bk_progress_free(opt.progress);
@@ -230,15 +230,15 @@ run(const struct bk_program *program, int argc, char **argv)
 	if (i == argc)
 		bk_usage("missing ledger id or log name");
 	read_password();
-	if ((s = call_open(CALL_REPAIRS)) == NULL)
-		return (call_nothing(argc - i, argv + i));
+	if ((s = connect_cluster(NEED_ALL_BOOKIES)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
 	if (opt.lose && opt.dry_run) {
 		code = check_operands(s, argv + i, argc - i, true, &opt.style);
 		bk_session_close(s);
 		return (code);
 	}
-	code = end_all(s, argv + i, argc - i);
-	return (call_end(s, code));
+	code = close_operands(s, argv + i, argc - i);
+	return (finish_command(s, code));
 }
 
 static struct bk_opt options[] = {

@@ -23,15 +23,15 @@
 
 struct service {
 	struct bk_session *session;
-	struct bk_auditor *auditor;
-	struct bk_worker *worker;
+	struct auditor *auditor;
+	struct repair_worker *worker;
 	int code;
 };
 
 /* Events of the auditor. */
 
 static void
-elected(void *arg, bool auditor)
+on_elected(void *arg, bool auditor)
 {
 	(void)arg;
 	bk_log(BK_LOG_INFO, "this process is %s the auditor",
@@ -39,7 +39,7 @@ elected(void *arg, bool auditor)
 }
 
 static void
-away(void *arg, size_t bookies)
+on_bookies_down(void *arg, size_t bookies)
 {
 	(void)arg;
 	if (bookies > 0)
@@ -56,7 +56,7 @@ away(void *arg, size_t bookies)
 }
 
 static void
-tell_look(struct service *s, const char *what, enum bk_status status,
+log_scan_result(struct service *s, const char *what, enum bk_status status,
     size_t ledgers, size_t marked)
 {
 	if (status != BK_OK) {
@@ -68,23 +68,23 @@ tell_look(struct service *s, const char *what, enum bk_status status,
 	bk_log(marked > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
 	    "%s: %zu of %zu ledgers need repair", what, marked, ledgers);
 	if (marked > 0)
-		bk_worker_kick(s->worker);
+		repair_worker_wake(s->worker);
 }
 
 static void
-audited(void *arg, enum bk_status status, size_t ledgers, size_t marked)
+on_audited(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 {
-	tell_look(arg, "audit", status, ledgers, marked);
+	log_scan_result(arg, "audit", status, ledgers, marked);
 }
 
 static void
-checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
+on_checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 {
-	tell_look(arg, "check", status, ledgers, marked);
+	log_scan_result(arg, "check", status, ledgers, marked);
 }
 
 static void
-unreadable(void *arg, int64_t ledger_id)
+on_unreadable(void *arg, int64_t ledger_id)
 {
 	(void)arg;
 	bk_log(BK_LOG_WARNING,
@@ -93,18 +93,18 @@ unreadable(void *arg, int64_t ledger_id)
 	    ledger_id);
 }
 
-static const struct bk_auditor_events auditor_events = {
-    .elected = elected,
-    .away = away,
-    .audited = audited,
-    .checked = checked,
-    .unreadable = unreadable,
+static const struct auditor_events auditor_events = {
+    .elected = on_elected,
+    .bookies_down = on_bookies_down,
+    .audited = on_audited,
+    .checked = on_checked,
+    .unreadable = on_unreadable,
 };
 
 /* Events of the repair worker. */
 
 static void
-done(void *arg, int64_t ledger_id, enum bk_status status,
+on_repair_done(void *arg, int64_t ledger_id, enum bk_status status,
     const struct bk_replicate_result *result)
 {
 	(void)arg;
@@ -125,7 +125,7 @@ done(void *arg, int64_t ledger_id, enum bk_status status,
 }
 
 static void
-mended(void *arg, int64_t ledger_id, int64_t first, int64_t last,
+on_fragment_repaired(void *arg, int64_t ledger_id, int64_t first, int64_t last,
     const char *from, const char *to)
 {
 	(void)arg;
@@ -136,7 +136,7 @@ mended(void *arg, int64_t ledger_id, int64_t first, int64_t last,
 }
 
 static void
-switched(void *arg, bool off)
+on_switched(void *arg, bool off)
 {
 	(void)arg;
 	bk_log(BK_LOG_INFO, "automatic repair is switched %s",
@@ -152,10 +152,10 @@ worker_failed(void *arg, enum bk_status status)
 	    bk_status_text(status));
 }
 
-static const struct bk_worker_events worker_events = {
-    .done = done,
-    .mended = mended,
-    .switched = switched,
+static const struct repair_worker_events worker_events = {
+    .done = on_repair_done,
+    .fragment_repaired = on_fragment_repaired,
+    .switched = on_switched,
     .failed = worker_failed,
 };
 
@@ -166,7 +166,7 @@ bookies_changed(void *arg)
 {
 	struct service *s = arg;
 
-	bk_auditor_bookies_changed(s->auditor);
+	auditor_bookies_changed(s->auditor);
 }
 
 static void
@@ -174,7 +174,7 @@ renewed(void *arg)
 {
 	struct service *s = arg;
 
-	bk_auditor_renew(s->auditor);
+	auditor_renew(s->auditor);
 }
 
 static void
@@ -200,45 +200,45 @@ on_signal(void *arg, int signo)
  * Stop the auditor and worker. Closing the session removes any remaining locks.
  */
 static void
-leave(struct service *s)
+stop_service(struct service *s)
 {
 	s->session->bookies_changed = NULL;
 	s->session->renewed = NULL;
 	s->session->failed = NULL;
-	bk_worker_free(s->worker);
-	bk_auditor_free(s->auditor);
+	repair_worker_free(s->worker);
+	auditor_free(s->auditor);
 }
 
 static int
-begin(struct service *s, const struct follow_options *o)
+start_service(struct service *s, const struct repair_service_options *o)
 {
-	static struct bk_auditor_options audit;
-	struct bk_worker_options work = {
+	static struct auditor_options audit;
+	struct repair_worker_options work = {
 	    .replicate = o->replicate,
 	    .jobs = o->jobs,
 	    .interval = INTERVAL,
 	    .wall = bk_wall_ms,
 	};
 
-	audit = (struct bk_auditor_options){
-	    .who = mend_who(),
+	audit = (struct auditor_options){
+	    .who = repair_process_name(),
 	    .delay = o->replicate.grace,
 	    .audit_interval = DAY,
 	    .check_interval = o->check_interval,
 	    .wall = bk_wall_ms,
 	};
-	work.replicate.who = mend_who();
+	work.replicate.who = repair_process_name();
 	s->auditor =
-	    bk_auditor_new(&s->session->client, &audit, &auditor_events, s);
+	    auditor_new(&s->session->client, &audit, &auditor_events, s);
 	if (s->auditor == NULL)
 		return (-1);
 	s->worker =
-	    bk_worker_new(&s->session->client, &work, &worker_events, s);
+	    repair_worker_new(&s->session->client, &work, &worker_events, s);
 	return (s->worker == NULL ? -1 : 0);
 }
 
 int
-follow(struct bk_session *s, const struct follow_options *o)
+repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 {
 	/* Session callbacks may run after this function returns. */
 	static struct service service;
@@ -254,7 +254,8 @@ follow(struct bk_session *s, const struct follow_options *o)
 		return (bk_session_fail(w.status, "under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
 	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);
-	if (term == NULL || interrupt == NULL || begin(&service, o) != 0) {
+	if (term == NULL || interrupt == NULL ||
+	    start_service(&service, o) != 0) {
 		service.code = bk_session_fail(BK_ENOMEM, "replicate");
 	} else {
 		s->arg = &service;
@@ -266,7 +267,7 @@ follow(struct bk_session *s, const struct follow_options *o)
 		(void)bk_loop_run(s->loop);
 		bk_watchdog_free(watchdog);
 	}
-	leave(&service);
+	stop_service(&service);
 	bk_signal_free(term);
 	bk_signal_free(interrupt);
 	return (service.code);

@@ -6,7 +6,7 @@
 
 #include "bk-ledger/repair/replicate.h"
 
-struct follow_options {
+struct repair_service_options {
 	struct bk_replicate_options replicate;
 	int jobs;
 	/* Nanoseconds between full checks; 0 for none. */
@@ -19,6 +19,7 @@ struct follow_options {
  * under-replicated. Return 0 after a signal, or another exit status if the
  * metadata store fails permanently.
  */
-int follow(struct bk_session *s, const struct follow_options *o);
+int repair_service_run(struct bk_session *s,
+    const struct repair_service_options *o);
 
 #endif

@@ -36,7 +36,7 @@ is_closed(struct bk_session *s, int64_t id)
 	struct bk_ledger_meta m;
 	bool result;
 
-	if (call_read(s, id, &m, NULL) != BK_OK)
+	if (ledger_read(s, id, &m, NULL) != BK_OK)
 		return (false);
 	result = m.state == BK_LEDGER_CLOSED;
 	bk_ledger_meta_fini(&m);
@@ -52,7 +52,7 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
 	struct closing c = {0};
 	int64_t length;
-	enum bk_status status = call_recover(s, id, NULL, &c.last, &length);
+	enum bk_status status = ledger_recover(s, id, NULL, &c.last, &length);
 
 	if (status == BK_OK)
 		return (restored_give_up(s, id));
@@ -69,10 +69,10 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 }
 
 int
-lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
+accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 {
 	bool gave_up = false;
-	struct mend_options o = {
+	struct repair_batch_options o = {
 	    .replicate = {.lose = true, .check = {.deep = true}},
 	    .jobs = 1,
 	    .target = "recover",
@@ -86,7 +86,7 @@ lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name)
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
-	code = mend_ledgers(s, &ledger_id, 1, &o);
+	code = repair_batch_run(s, &ledger_id, 1, &o);
 	if (code != EX_OK && gave_up)
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": the printed loss is recorded, but the "
@@ -127,7 +127,7 @@ on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
 }
 
 int64_t
-lose_first_damaged(struct bk_session *s, int64_t ledger_id,
+find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct probe p = {

@@ -14,10 +14,10 @@
  * by_name means that the user specified the named log, not this ledger. Return
  * an exit status.
  */
-int lose_entries(struct bk_session *s, int64_t ledger_id, bool by_name);
+int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
 /* Read the last fragment of an open ledger whose metadata is m. Returns the first
  * entry that damage makes unreadable, or -1. */
-int64_t lose_first_damaged(struct bk_session *s, int64_t ledger_id,
+int64_t find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
 #endif

@@ -18,20 +18,20 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define NO 1 /* Exit status if an entry has no intact replica. */
+#define EXIT_DATA_LOSS 1 /* Exit status if an entry has no intact replica. */
 
 struct job {
 	struct bk_await wait;
-	struct mending *all;
+	struct batch *all;
 	int64_t ledger_id;
-	struct bk_replication *under_way; /* NULL unless running. */
+	struct bk_replication *running; /* NULL unless running. */
 	struct bk_replicate_result result;
 };
 
 /* The state of one repair_batch_run() call. */
-struct mending {
+struct batch {
 	struct bk_session *session;
-	const struct mend_options *options;
+	const struct repair_batch_options *options;
 	const int64_t *ids;
 	size_t n;
 	struct job *jobs; /* Array of options->jobs slots. */
@@ -41,7 +41,7 @@ struct mending {
 };
 
 const char *
-mend_who(void)
+repair_process_name(void)
 {
 	static char text[128];
 	char host[64] = "";
@@ -52,7 +52,8 @@ mend_who(void)
 }
 
 static void
-mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
+on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
+    const char *to)
 {
 	const struct job *j = arg;
 
@@ -64,7 +65,7 @@ mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
 }
 
 static void
-lost(void *arg, int64_t first, int64_t last)
+on_lost(void *arg, int64_t first, int64_t last)
 {
 	const struct job *j = arg;
 
@@ -75,7 +76,7 @@ lost(void *arg, int64_t first, int64_t last)
 }
 
 static void
-waits(void *arg, enum bk_status why, const char *who)
+on_waiting(void *arg, enum bk_status why, const char *who)
 {
 	const struct job *j = arg;
 
@@ -88,33 +89,33 @@ waits(void *arg, enum bk_status why, const char *who)
 }
 
 static const struct bk_replicate_events events = {
-    .mended = mended,
-    .lost = lost,
-    .waits = waits,
+    .fragment_repaired = on_fragment_repaired,
+    .lost = on_lost,
+    .waiting = on_waiting,
 };
 
 static void
-repaired(void *arg, enum bk_status status,
+on_job_done(void *arg, enum bk_status status,
     const struct bk_replicate_result *result)
 {
 	struct job *j = arg;
 
-	j->under_way = NULL;
+	j->running = NULL;
 	j->result = *result;
 	j->all->ended++;
 	j->all->copied += result->bytes;
 	bk_await_done(&j->wait, status);
 }
 
-struct holder {
+struct lock_owner_wait {
 	struct bk_await wait;
 	char who[128];
 };
 
 static void
-got_holder(void *arg, enum bk_status status, const char *text)
+got_lock_owner(void *arg, enum bk_status status, const char *text)
 {
-	struct holder *h = arg;
+	struct lock_owner_wait *h = arg;
 
 	(void)snprintf(h->who, sizeof(h->who), "%s",
 	    text != NULL ? text : "another process");
@@ -122,11 +123,11 @@ got_holder(void *arg, enum bk_status status, const char *text)
 }
 
 static int
-fail_held(struct bk_session *s, const struct job *j)
+report_locked(struct bk_session *s, const struct job *j)
 {
-	struct holder h = {0};
+	struct lock_owner_wait h = {0};
 
-	bk_under_holder(&s->tree, j->ledger_id, got_holder, &h);
+	bk_under_holder(&s->tree, j->ledger_id, got_lock_owner, &h);
 	(void)bk_await(&h.wait, s->loop);
 	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
 	    j->ledger_id, h.who);
@@ -134,14 +135,14 @@ fail_held(struct bk_session *s, const struct job *j)
 }
 
 static int
-fail(struct bk_session *s, const struct job *j)
+report_failure(struct bk_session *s, const struct job *j)
 {
 	enum bk_status status = j->wait.status;
 	const struct bk_replicate_result *r = &j->result;
 
 	switch (status) {
 	case BK_EHELD:
-		return (fail_held(s, j));
+		return (report_locked(s, j));
 	case BK_ENOTENOUGH:
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": not enough bookies: no spare "
@@ -162,7 +163,7 @@ fail(struct bk_session *s, const struct job *j)
 		    "accept the loss with: bk-ledger recover "
 		    "--lose-entries %" PRId64,
 		    j->ledger_id, r->entry, j->ledger_id);
-		return (NO);
+		return (EXIT_DATA_LOSS);
 	case BK_EUNREACHABLE:
 	case BK_ETIMEOUT:
 		if (r->entry < 0)
@@ -184,15 +185,15 @@ fail(struct bk_session *s, const struct job *j)
 }
 
 static void
-begin(struct mending *m, struct job *j, int64_t ledger_id)
+start_job(struct batch *m, struct job *j, int64_t ledger_id)
 {
 	*j = (struct job){
 	    .all = m,
 	    .ledger_id = ledger_id,
 	};
-	j->under_way = bk_replicate(&m->session->client, ledger_id,
-	    &m->options->replicate, &events, repaired, j);
-	if (j->under_way == NULL)
+	j->running = bk_replicate(&m->session->client, ledger_id,
+	    &m->options->replicate, &events, on_job_done, j);
+	if (j->running == NULL)
 		bk_await_done(&j->wait, BK_ENOMEM);
 }
 
@@ -206,17 +207,17 @@ open_tree(struct bk_session *s)
 }
 
 static void
-look(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_now *now)
 {
-	const struct mending *m = arg;
+	const struct batch *m = arg;
 	int64_t bytes = m->copied, more;
 
 	now->n = m->ended;
 	now->total = m->n;
 	for (int i = 0; i < m->options->jobs; i++)
-		if (m->jobs[i].under_way != NULL) {
+		if (m->jobs[i].running != NULL) {
 			now->part +=
-			    bk_replicate_share(m->jobs[i].under_way, &more);
+			    ledger_repair_progress(m->jobs[i].running, &more);
 			bytes += more;
 		}
 	now->bytes = (uint64_t)bytes;
@@ -225,16 +226,16 @@ look(void *arg, struct bk_progress_now *now)
 /* A repair skips the last fragment of an open ledger. Fail the job if damage
  * makes that fragment unreadable. */
 static void
-probe_open(struct mending *m, struct job *j)
+probe_open(struct batch *m, struct job *j)
 {
 	struct bk_ledger_meta meta;
 
 	if ((!j->result.limbo && !m->options->replicate.check.deep) ||
-	    call_read(m->session, j->ledger_id, &meta, NULL) != BK_OK)
+	    ledger_read(m->session, j->ledger_id, &meta, NULL) != BK_OK)
 		return;
 	if (meta.state != BK_LEDGER_CLOSED) {
 		j->result.entry =
-		    lose_first_damaged(m->session, j->ledger_id, &meta);
+		    find_unreadable_entry(m->session, j->ledger_id, &meta);
 		if (j->result.entry >= 0)
 			j->wait.status = BK_EIO;
 	}
@@ -243,7 +244,7 @@ probe_open(struct mending *m, struct job *j)
 
 /* Keep all job slots busy, and report the results in the order of the ids. */
 static int
-mend_all(struct mending *m)
+run_jobs(struct batch *m)
 {
 	size_t njobs = (size_t)m->options->jobs, begun = 0;
 	int code = EX_OK;
@@ -252,27 +253,27 @@ mend_all(struct mending *m)
 		struct job *j = &m->jobs[i % njobs];
 
 		while (begun < m->n && begun < i + njobs) {
-			begin(m, &m->jobs[begun % njobs], m->ids[begun]);
+			start_job(m, &m->jobs[begun % njobs], m->ids[begun]);
 			begun++;
 		}
 		if (bk_await(&j->wait, m->session->loop) == BK_OK)
 			probe_open(m, j);
 		if (j->wait.status != BK_OK)
-			code = fail(m->session, j);
+			code = report_failure(m->session, j);
 	}
 	return (code);
 }
 
 int
-mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
-    const struct mend_options *options)
+repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct repair_batch_options *options)
 {
-	struct mend_options o = *options;
-	struct mending m = {.session = s, .options = &o, .ids = ids, .n = n};
+	struct repair_batch_options o = *options;
+	struct batch m = {.session = s, .options = &o, .ids = ids, .n = n};
 	const struct bk_progress_work work = {
 	    .target = o.target,
 	    .what = "ledgers repaired",
-	    .look = look,
+	    .look = get_progress,
 	    .arg = &m,
 	};
 	enum bk_status status = open_tree(s);
@@ -284,9 +285,9 @@ mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
 		return (bk_session_fail(m.jobs == NULL ? BK_ENOMEM : status,
 		    "under-replicated ledgers"));
 	}
-	o.replicate.who = mend_who();
+	o.replicate.who = repair_process_name();
 	m.progress = bk_progress_new(s->loop, &work);
-	code = mend_all(&m);
+	code = run_jobs(&m);
 	bk_progress_free(m.progress);
 	free(m.jobs);
 	return (code);

@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-struct mend_options {
+struct repair_batch_options {
 	/* The who field is set automatically. */
 	struct bk_replicate_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
@@ -25,12 +25,12 @@ struct mend_options {
  * fragment. Each range of entries that is given up is printed on standard
  * output as a line of ledger id, range and "lost".
  */
-int mend_ledgers(struct bk_session *s, const int64_t *ids, size_t n,
-    const struct mend_options *options);
+int repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct repair_batch_options *options);
 
 /*
  * Return "HOST pid PID", in a static buffer, to identify this process in locks.
  */
-const char *mend_who(void);
+const char *repair_process_name(void);
 
 #endif

@@ -26,16 +26,16 @@ static struct {
 	struct bk_rows_style style;
 } opt = {
     .jobs = 4,
-    .grace = BK_REPLICATE_GRACE,
+    .grace = LEDGER_REPAIR_GRACE,
     .wait = LOCK_WAIT,
     .check_every = 7 * 86400 * BK_SECOND,
     .ready_fd = -1,
 };
 
 static void
-take_options(struct mend_options *o)
+init_batch_options(struct repair_batch_options *o)
 {
-	*o = (struct mend_options){
+	*o = (struct repair_batch_options){
 	    .replicate =
 		{
 		    .check = {.deep = opt.deep, .placement = !opt.follow},
@@ -49,45 +49,46 @@ take_options(struct mend_options *o)
 }
 
 static int
-mend_name(struct bk_session *s, const char *name, const struct mend_options *o)
+repair_named_log(struct bk_session *s, const char *name,
+    const struct repair_batch_options *o)
 {
 	enum bk_status status;
 	int64_t *ids;
 	size_t n;
 	int code;
 
-	if ((status = call_name_ids(s, name, &ids, &n)) != BK_OK)
+	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
-	code = mend_ledgers(s, ids, n, o);
+	code = repair_batch_run(s, ids, n, o);
 	free(ids);
 	return (code);
 }
 
 static int
-mend_one(struct bk_session *s, const char *operand,
-    const struct mend_options *o)
+repair_operand(struct bk_session *s, const char *operand,
+    const struct repair_batch_options *o)
 {
-	struct target t = call_target(operand);
+	struct operand t = operand_require(operand);
 	struct bk_ledger_meta m;
 	enum bk_status status;
 
 	if (t.is_name)
-		return (mend_name(s, t.text, o));
-	status = call_read(s, t.ledger_id, &m, NULL);
+		return (repair_named_log(s, t.text, o));
+	status = ledger_read(s, t.ledger_id, &m, NULL);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %s", operand));
 	bk_ledger_meta_fini(&m);
-	return (mend_ledgers(s, &t.ledger_id, 1, o));
+	return (repair_batch_run(s, &t.ledger_id, 1, o));
 }
 
 static int
-mend_all(struct bk_session *s, const struct mend_options *o)
+repair_all(struct bk_session *s, const struct repair_batch_options *o)
 {
 	int64_t *ids;
 	size_t n;
-	enum bk_status status = call_walk(s, &ids, &n);
+	enum bk_status status = ledger_list_all(s, &ids, &n);
 	int code = status == BK_OK ?
-	    mend_ledgers(s, ids, n, o) :
+	    repair_batch_run(s, ids, n, o) :
 	    bk_session_fail(status, "cannot list the ledgers");
 
 	free(ids);
@@ -95,16 +96,16 @@ mend_all(struct bk_session *s, const struct mend_options *o)
 }
 
 static int
-mend_operands(struct bk_session *s, char **operands, int n)
+repair_operands(struct bk_session *s, char **operands, int n)
 {
-	struct mend_options o;
+	struct repair_batch_options o;
 	int i, status = EX_OK, code;
 
-	take_options(&o);
+	init_batch_options(&o);
 	if (n == 0)
-		status = mend_all(s, &o);
+		status = repair_all(s, &o);
 	for (i = 0; i < n; i++) {
-		code = mend_one(s, operands[i], &o);
+		code = repair_operand(s, operands[i], &o);
 		status = code != EX_OK ? code : status;
 	}
 	code = bk_close_stdout();
@@ -112,33 +113,34 @@ mend_operands(struct bk_session *s, char **operands, int n)
 }
 
 static int
-serve(struct bk_session *s)
+run_service(struct bk_session *s)
 {
-	struct mend_options o;
-	struct follow_options f = {
+	struct repair_batch_options o;
+	struct repair_service_options f = {
 	    .jobs = (int)opt.jobs,
 	    .check_interval = opt.check_every,
 	    .ready_fd = (int)opt.ready_fd,
 	};
 
-	take_options(&o);
+	init_batch_options(&o);
 	f.replicate = o.replicate;
-	return (follow(s, &f));
+	return (repair_service_run(s, &f));
 }
 
 /* Run the modes without operands: --follow, --status, --on and --off. */
 static int
-run_whole(struct bk_session *s)
+run_cluster_wide(struct bk_session *s)
 {
 	int status, code;
 
 	if (opt.follow)
-		return (serve(s));
+		return (run_service(s));
 	if (opt.status)
-		status = repair_status(s, opt.style.json);
+		status = repair_state_print(s, opt.style.json);
 	else
-		status = opt.dry_run ? EX_OK :
-				       repair_switch(s, opt.on ? 0 : opt.off);
+		status = opt.dry_run ?
+		    EX_OK :
+		    repair_state_switch(s, opt.on ? 0 : opt.off);
 	code = bk_close_stdout();
 	return (code != EX_OK ? code : status);
 }
@@ -193,23 +195,23 @@ command_replicate(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
-	bool whole = opt.follow || opt.status || opt.on || opt.off > 0;
+	bool cluster_wide = opt.follow || opt.status || opt.on || opt.off > 0;
 	struct bk_session *s;
 
 	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
 		bk_usage("use only one of --follow, --status, --on and --off");
-	if (whole && i < argc)
+	if (cluster_wide && i < argc)
 		bk_usage("--follow, --status, --on and --off take no operands");
-	s = call_open(whole ? CALL_BOOKIES : CALL_REPAIRS);
+	s = connect_cluster(cluster_wide ? NEED_REGISTRY : NEED_ALL_BOOKIES);
 	if (s == NULL)
-		return (call_nothing(argc - i, argv + i));
-	if (whole)
-		status = run_whole(s);
+		return (finish_without_cluster(argc - i, argv + i));
+	if (cluster_wide)
+		status = run_cluster_wide(s);
 	else if (opt.dry_run)
 		status =
 		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
 	else
-		status = mend_operands(s, argv + i, argc - i);
+		status = repair_operands(s, argv + i, argc - i);
 	bk_session_close(s);
 	return (status);
 }

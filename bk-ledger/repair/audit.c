@@ -25,27 +25,27 @@ struct ids {
 };
 
 /* The pending read, and possibly marking, of one ledger. */
-struct look {
-	struct bk_audit *audit;
+struct ledger_scan {
+	struct audit *audit;
 	struct bk_guard *guard; /* Weak reference to the audit. */
 	int64_t ledger_id;
 };
 
-struct bk_audit {
+struct audit {
 	struct bk_client *c;
 	struct bk_guard *guard;
-	struct bk_audit_options options;
-	bk_audit_cb *cb;
+	struct audit_options options;
+	audit_cb *cb;
 	void *arg;
 	struct ids present, retiring;
 	int64_t *ledgers;
 	size_t nledgers, next;
-	size_t looking;
+	size_t scanning;
 	enum bk_status failure;
-	struct bk_audit_result result;
+	struct audit_result result;
 };
 
-static void look_on(struct bk_audit *a);
+static void scan_more(struct audit *a);
 
 static int
 ids_add(struct ids *s, const char *id)
@@ -77,7 +77,7 @@ ids_fini(struct ids *s)
 }
 
 static void
-dispose(struct bk_audit *a)
+free_audit(struct audit *a)
 {
 	ids_fini(&a->present);
 	ids_fini(&a->retiring);
@@ -87,27 +87,27 @@ dispose(struct bk_audit *a)
 }
 
 static void
-finish(struct bk_audit *a, enum bk_status status)
+finish(struct audit *a, enum bk_status status)
 {
-	bk_audit_cb *cb = a->cb;
+	audit_cb *cb = a->cb;
 	void *arg = a->arg;
-	struct bk_audit_result result = a->result;
+	struct audit_result result = a->result;
 
-	dispose(a);
+	free_audit(a);
 	cb(arg, status, &result);
 }
 
 void
-bk_audit_abort(struct bk_audit *a)
+audit_abort(struct audit *a)
 {
 	if (a != NULL)
-		dispose(a);
+		free_audit(a);
 }
 
 /* Step 2: scanning the ledgers. */
 
 static bool
-is_lost(const struct bk_audit *a, const char *id)
+is_lost(const struct audit *a, const char *id)
 {
 	if (a->options.only != NULL)
 		return (strcmp(a->options.only, id) == 0);
@@ -115,7 +115,7 @@ is_lost(const struct bk_audit *a, const char *id)
 }
 
 static int
-find_lost(const struct bk_audit *a, const struct bk_ledger_meta *m,
+find_lost(const struct audit *a, const struct bk_ledger_meta *m,
     struct ids *lost)
 {
 	size_t s;
@@ -136,23 +136,23 @@ find_lost(const struct bk_audit *a, const struct bk_ledger_meta *m,
 }
 
 static void
-look_over(struct look *l, enum bk_status status)
+scan_done(struct ledger_scan *l, enum bk_status status)
 {
-	struct bk_audit *a = bk_guard_release(l->guard);
+	struct audit *a = bk_guard_release(l->guard);
 
 	free(l);
 	if (a == NULL)
 		return;
-	a->looking--;
+	a->scanning--;
 	if (status != BK_OK && a->failure == BK_OK)
 		a->failure = status;
-	look_on(a);
+	scan_more(a);
 }
 
 static void
 marked(void *arg, enum bk_status status)
 {
-	struct look *l = arg;
+	struct ledger_scan *l = arg;
 
 	/*
 	 * An existing mark that cannot be decoded still marks the ledger. Leave
@@ -162,21 +162,21 @@ marked(void *arg, enum bk_status status)
 		status = BK_OK;
 	if (status == BK_OK && l->guard->owner != NULL)
 		l->audit->result.marked++;
-	look_over(l, status);
+	scan_done(l, status);
 }
 
 static void
-got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct look *l = arg;
-	struct bk_audit *a = l->guard->owner;
+	struct ledger_scan *l = arg;
+	struct audit *a = l->guard->owner;
 	struct ids lost = {0};
 
 	(void)version;
 	if (a == NULL || status == BK_ENOLEDGER) {
 		/* The audit was aborted or the ledger deleted. */
-		look_over(l, BK_OK);
+		scan_done(l, BK_OK);
 		return;
 	}
 	a->result.ledgers++;
@@ -189,19 +189,19 @@ got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		    (const char *const *)lost.id, lost.n, a->options.now_ms,
 		    marked, l);
 	else
-		look_over(l, status == BK_EBADMETA ? BK_OK : status);
+		scan_done(l, status == BK_EBADMETA ? BK_OK : status);
 	ids_fini(&lost);
 }
 
 static void
-look_on(struct bk_audit *a)
+scan_more(struct audit *a)
 {
-	struct look *l;
+	struct ledger_scan *l;
 
 	/* Keep the audit alive if a read below completes synchronously. */
-	a->looking++;
+	a->scanning++;
 	while (a->failure == BK_OK && a->next < a->nledgers &&
-	    a->looking <= WINDOW) {
+	    a->scanning <= WINDOW) {
 		if ((l = calloc(1, sizeof(*l))) == NULL) {
 			a->failure = BK_ENOMEM;
 			break;
@@ -209,18 +209,18 @@ look_on(struct bk_audit *a)
 		l->audit = a;
 		l->guard = bk_guard_hold(a->guard);
 		l->ledger_id = a->ledgers[a->next++];
-		a->looking++;
+		a->scanning++;
 		bk_ledger_read(a->c->tree, l->ledger_id, BK_NO_WATCH,
-		    got_record, l);
+		    got_metadata, l);
 	}
-	if (--a->looking == 0)
+	if (--a->scanning == 0)
 		finish(a, a->failure);
 }
 
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {
-	struct bk_audit *a = bk_guard_release(arg);
+	struct audit *a = bk_guard_release(arg);
 
 	if (a == NULL) {
 		free(ids);
@@ -229,7 +229,7 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 	a->ledgers = ids;
 	a->nledgers = n;
 	a->failure = status;
-	look_on(a);
+	scan_more(a);
 }
 
 /* Step 1: listing the bookies. */
@@ -237,7 +237,7 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 {
-	struct bk_audit *a = bk_guard_release(arg);
+	struct audit *a = bk_guard_release(arg);
 	size_t i;
 
 	if (a == NULL)
@@ -253,7 +253,7 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 }
 
 static enum bk_status
-take_present(struct bk_audit *a, const struct bk_meta_reply *reply)
+add_registered(struct audit *a, const struct bk_meta_reply *reply)
 {
 	size_t i;
 
@@ -264,7 +264,7 @@ take_present(struct bk_audit *a, const struct bk_meta_reply *reply)
 }
 
 static void
-children(struct bk_audit *a, const char *under, bk_meta_cb *cb)
+list_children(struct audit *a, const char *under, bk_meta_cb *cb)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -282,12 +282,12 @@ static void
 got_readonly(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct bk_audit *a = bk_guard_release(arg);
+	struct audit *a = bk_guard_release(arg);
 
 	if (a == NULL)
 		return;
 	if (status == BK_OK)
-		status = take_present(a, reply);
+		status = add_registered(a, reply);
 	if (status != BK_OK && status != BK_ENONODE)
 		finish(a, status);
 	else
@@ -299,22 +299,22 @@ static void
 got_writable(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct bk_audit *a = bk_guard_release(arg);
+	struct audit *a = bk_guard_release(arg);
 
 	if (a == NULL)
 		return;
 	if (status == BK_OK)
-		status = take_present(a, reply);
+		status = add_registered(a, reply);
 	if (status != BK_OK)
 		finish(a, status);
 	else
-		children(a, "/available/readonly", got_readonly);
+		list_children(a, "/available/readonly", got_readonly);
 }
 
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_audit *a = bk_guard_release(arg);
+	struct audit *a = bk_guard_release(arg);
 
 	(void)reply;
 	if (a == NULL)
@@ -322,14 +322,14 @@ synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish(a, status);
 	else
-		children(a, "/available", got_writable);
+		list_children(a, "/available", got_writable);
 }
 
-struct bk_audit *
-bk_audit(struct bk_client *c, const struct bk_audit_options *options,
-    bk_audit_cb *cb, void *arg)
+struct audit *
+audit_start(struct bk_client *c, const struct audit_options *options,
+    audit_cb *cb, void *arg)
 {
-	struct bk_audit *a = calloc(1, sizeof(*a));
+	struct audit *a = calloc(1, sizeof(*a));
 
 	if (a == NULL)
 		return (NULL);

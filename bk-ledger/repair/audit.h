@@ -13,7 +13,7 @@
 
 #include "client/core/client.h"
 
-struct bk_audit_options {
+struct audit_options {
 	/*
 	 * If not NULL, treat exactly this bookie as lost, even if it is
 	 * running.
@@ -26,7 +26,7 @@ struct bk_audit_options {
 	void (*unreadable)(void *arg, int64_t ledger_id);
 };
 
-struct bk_audit_result {
+struct audit_result {
 	size_t ledgers; /* Ledgers scanned. */
 	size_t marked;  /* Ledgers marked as under-replicated. */
 };
@@ -35,17 +35,17 @@ struct bk_audit_result {
  * Called when the audit ends. BK_OK means that every ledger was scanned. After
  * an error, the marks that were already written remain.
  */
-typedef void bk_audit_cb(void *arg, enum bk_status status,
-    const struct bk_audit_result *result);
+typedef void audit_cb(void *arg, enum bk_status status,
+    const struct audit_result *result);
 
 /*
  * Start an audit. The under-replication tree must have been opened. Return a
  * handle that is valid until the callback is called, or NULL if out of memory.
  */
-struct bk_audit;
-struct bk_audit *bk_audit(struct bk_client *c,
-    const struct bk_audit_options *options, bk_audit_cb *cb, void *arg);
+struct audit;
+struct audit *audit_start(struct bk_client *c,
+    const struct audit_options *options, audit_cb *cb, void *arg);
 /* Cancel the audit without calling its callback. a may be NULL. */
-void bk_audit_abort(struct bk_audit *a);
+void audit_abort(struct audit *a);
 
 #endif

@@ -16,120 +16,120 @@
 #include <stdlib.h>
 
 /* Retry delay after a failure and while repair is switched off. */
-#define PAUSE (5 * BK_SECOND)
+#define RETRY_DELAY (5 * BK_SECOND)
 
-struct bk_auditor {
+struct auditor {
 	struct bk_client *c;
 	struct bk_guard *guard;
-	const struct bk_auditor_options *options;
-	const struct bk_auditor_events *events;
+	const struct auditor_options *options;
+	const struct auditor_events *events;
 	void *arg;
 	struct bk_election *election;
 	bool is_auditor;
 	struct bk_timer *timer; /* Calls run_next(). */
 	bool busy;              /* An operation is in progress. */
-	bool look; /* The bookies that are down must be recounted. */
+	bool recount; /* The bookies that are down must be recounted. */
 
 	int64_t delay;   /* The effective lost-delay, in nanoseconds. */
 	int64_t delay_s; /* The stored lost-delay as last read, or -1. */
 	bool delay_known;
-	size_t away; /* Number of bookies that are down. */
-	int64_t due; /* Time of the audit for those bookies, or 0. */
-	bool asked;  /* An immediate audit was requested. */
+	size_t bookies_down;  /* Number of bookies that are down. */
+	int64_t due;          /* Time of the audit for those bookies, or 0. */
+	bool audit_requested; /* An immediate audit was requested. */
 	int64_t next_audit;
 	int64_t next_check; /* 0 until the time of the last check is read. */
-	struct bk_audit *audit;
-	struct bk_check_all *check;
+	struct audit *audit;
+	struct full_check *check;
 };
 
-static void plan(struct bk_auditor *a);
+static void run_next(struct auditor *a);
 
 /*
  * Finish an operation. Start the next one now, or after a delay if it failed.
  */
 static void
-over(struct bk_auditor *a, enum bk_status status)
+operation_done(struct auditor *a, enum bk_status status)
 {
 	a->busy = false;
 	if (!a->is_auditor)
 		return;
 	if (status == BK_OK)
-		plan(a);
+		run_next(a);
 	else if (status != BK_ECANCELED)
-		a->c->env->ops->timer_set(a->timer, PAUSE);
+		a->c->env->ops->timer_set(a->timer, RETRY_DELAY);
 }
 
 /* Audits. */
 
 static void
-audited(void *arg, enum bk_status status, const struct bk_audit_result *result)
+audited(void *arg, enum bk_status status, const struct audit_result *result)
 {
-	struct bk_auditor *a = arg;
+	struct auditor *a = arg;
 
 	a->audit = NULL;
 	a->events->audited(a->arg, status, result->ledgers, result->marked);
 	if (status == BK_OK) {
-		a->asked = false;
+		a->audit_requested = false;
 		a->due = 0;
 		a->next_audit = bk_now(a->c->env) + a->options->audit_interval;
 	}
-	over(a, status);
+	operation_done(a, status);
 }
 
 static void
 unreadable(void *arg, int64_t ledger_id)
 {
-	struct bk_auditor *a = arg;
+	struct auditor *a = arg;
 
 	a->events->unreadable(a->arg, ledger_id);
 }
 
 static void
-audit(struct bk_auditor *a)
+start_audit(struct auditor *a)
 {
-	struct bk_audit_options o = {
+	struct audit_options o = {
 	    .now_ms = a->options->wall(),
 	    .unreadable = unreadable,
 	};
 
-	a->audit = bk_audit(a->c, &o, audited, a);
+	a->audit = audit_start(a->c, &o, audited, a);
 	if (a->audit == NULL)
-		over(a, BK_ENOMEM);
+		operation_done(a, BK_ENOMEM);
 }
 
 /* Full checks. */
 
 static void
-check_noted(void *arg, enum bk_status status)
+check_time_stored(void *arg, enum bk_status status)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_guard_release(arg);
 
 	if (a != NULL)
-		over(a, status);
+		operation_done(a, status);
 }
 
 static void
 checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 {
-	struct bk_auditor *a = arg;
+	struct auditor *a = arg;
 
 	a->check = NULL;
 	a->events->checked(a->arg, status, ledgers, marked);
 	if (status != BK_OK) {
-		over(a, status);
+		operation_done(a, status);
 		return;
 	}
 	a->next_check = bk_now(a->c->env) + a->options->check_interval;
-	bk_under_set_checked(a->c->tree, a->options->wall(), check_noted,
+	bk_under_set_checked(a->c->tree, a->options->wall(), check_time_stored,
 	    bk_guard_hold(a->guard));
 }
 
 static void
-check_all(struct bk_auditor *a)
+start_full_check(struct auditor *a)
 {
-	a->check = bk_check_all(a->c, a->options->wall(), checked, a);
+	a->check = full_check_start(a->c, a->options->wall(), checked, a);
 	if (a->check == NULL)
-		over(a, BK_ENOMEM);
+		operation_done(a, BK_ENOMEM);
 }
 
 /*
@@ -139,13 +139,13 @@ check_all(struct bk_auditor *a)
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_guard_release(arg);
 	int64_t age;
 
 	if (a == NULL)
 		return;
 	if (status != BK_OK && status != BK_ENONODE && status != BK_EBADMETA) {
-		over(a, status);
+		operation_done(a, status);
 		return;
 	}
 	age = status == BK_OK ? (a->options->wall() - then_ms) * BK_MS :
@@ -153,13 +153,13 @@ got_checked(void *arg, enum bk_status status, int64_t then_ms)
 	if (age < 0)
 		age = 0;
 	a->next_check = bk_now(a->c->env) + a->options->check_interval - age;
-	over(a, BK_OK);
+	operation_done(a, BK_OK);
 }
 
 /* Count the bookies that have a cookie but are not registered. */
 
 static size_t
-count_away(const struct bk_auditor *a, const struct bk_meta_reply *cookies)
+count_down(const struct auditor *a, const struct bk_meta_reply *cookies)
 {
 	const struct bk_candidates *known = &a->c->candidates;
 	size_t i, n = 0;
@@ -172,30 +172,30 @@ count_away(const struct bk_auditor *a, const struct bk_meta_reply *cookies)
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
-	size_t away = 0;
+	struct auditor *a = bk_guard_release(arg);
+	size_t down = 0;
 
 	if (a == NULL)
 		return;
 	if (status == BK_OK)
-		away = count_away(a, reply);
+		down = count_down(a, reply);
 	else if (status != BK_ENONODE) {
-		over(a, status);
+		operation_done(a, status);
 		return;
 	}
-	a->look = false;
-	if (away != a->away)
-		a->events->away(a->arg, away);
+	a->recount = false;
+	if (down != a->bookies_down)
+		a->events->bookies_down(a->arg, down);
 	/*
 	 * Restart the delay when another bookie goes down. Cancel the audit
 	 * when all bookies are back.
 	 */
-	if (away > a->away)
+	if (down > a->bookies_down)
 		a->due = bk_now(a->c->env) + a->delay;
-	else if (away == 0)
+	else if (down == 0)
 		a->due = 0;
-	a->away = away;
-	over(a, BK_OK);
+	a->bookies_down = down;
+	operation_done(a, BK_OK);
 }
 
 /*
@@ -211,41 +211,41 @@ static void on_delay_watch(void *arg, enum bk_watch_event event,
  * first auditor creates the setting.
  */
 static void
-delay_made(void *arg, enum bk_status status)
+default_delay_stored(void *arg, enum bk_status status)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_guard_release(arg);
 
 	if (a != NULL)
-		over(a, status);
+		operation_done(a, status);
 }
 
 static void
 got_delay(void *arg, enum bk_status status, int64_t seconds)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_guard_release(arg);
 
 	if (a == NULL)
 		return;
 	if (status == BK_ENONODE) {
 		bk_under_set_delay(a->c->tree, a->options->delay / BK_SECOND,
-		    delay_made, bk_guard_hold(a->guard));
+		    default_delay_stored, bk_guard_hold(a->guard));
 		return;
 	}
 	if (status != BK_OK && status != BK_EBADMETA) {
-		over(a, status);
+		operation_done(a, status);
 		return;
 	}
 	if (a->delay_s >= 0 && (seconds == 0 || seconds == a->delay_s))
-		a->asked = true;
+		a->audit_requested = true;
 	a->delay_s = seconds;
 	a->delay_known = true;
 	a->delay = seconds >= 0 && seconds < INT32_MAX ? seconds * BK_SECOND :
 							 a->options->delay;
-	over(a, BK_OK);
+	operation_done(a, BK_OK);
 }
 
 static void
-read_delay(struct bk_auditor *a)
+read_delay(struct auditor *a)
 {
 	bk_under_delay(a->c->tree, (struct bk_watch){on_delay_watch, a},
 	    got_delay, bk_guard_hold(a->guard));
@@ -254,7 +254,7 @@ read_delay(struct bk_auditor *a)
 static void
 on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 {
-	struct bk_auditor *a = arg;
+	struct auditor *a = arg;
 
 	(void)path;
 	/*
@@ -272,28 +272,29 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 {
-	struct bk_auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_guard_release(arg);
 	int64_t now;
 
 	if (a == NULL)
 		return;
 	if (status != BK_OK || s->off) {
-		over(a, status != BK_OK ? status : BK_EHELD);
+		operation_done(a, status != BK_OK ? status : BK_EHELD);
 		return;
 	}
 	now = bk_now(a->c->env);
-	if (a->asked || (a->due != 0 && a->due <= now) || a->next_audit <= now)
-		audit(a);
+	if (a->audit_requested || (a->due != 0 && a->due <= now) ||
+	    a->next_audit <= now)
+		start_audit(a);
 	else
-		check_all(a);
+		start_full_check(a);
 }
 
 static int64_t
-time_left(const struct bk_auditor *a)
+time_left(const struct auditor *a)
 {
 	int64_t at = a->next_audit;
 
-	if (a->asked)
+	if (a->audit_requested)
 		return (0);
 	if (a->due != 0 && a->due < at)
 		at = a->due;
@@ -303,7 +304,7 @@ time_left(const struct bk_auditor *a)
 }
 
 static void
-plan(struct bk_auditor *a)
+run_next(struct auditor *a)
 {
 	int64_t left;
 
@@ -312,7 +313,7 @@ plan(struct bk_auditor *a)
 	a->busy = true;
 	if (!a->delay_known) {
 		read_delay(a);
-	} else if (a->look) {
+	} else if (a->recount) {
 		bk_cookie_list(a->c->tree, got_cookies,
 		    bk_guard_hold(a->guard));
 	} else if (a->next_check == 0 && a->options->check_interval > 0) {
@@ -328,15 +329,15 @@ plan(struct bk_auditor *a)
 }
 
 static void
-on_time(void *arg)
+on_timer(void *arg)
 {
-	plan(arg);
+	run_next(arg);
 }
 
 void
-bk_auditor_bookies_changed(struct bk_auditor *a)
+auditor_bookies_changed(struct auditor *a)
 {
-	a->look = true;
+	a->recount = true;
 	if (!a->busy)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
@@ -347,19 +348,19 @@ bk_auditor_bookies_changed(struct bk_auditor *a)
  * first, so that bookies starting at the same time are not taken for lost.
  */
 static void
-chosen(void *arg, bool auditor)
+on_election(void *arg, bool auditor)
 {
-	struct bk_auditor *a = arg;
+	struct auditor *a = arg;
 
 	a->is_auditor = auditor;
 	a->events->elected(a->arg, auditor);
-	a->look = true;
-	a->away = 0;
+	a->recount = true;
+	a->bookies_down = 0;
 	a->next_check = 0;
 	a->next_audit = bk_now(a->c->env) + a->options->delay;
 	if (!auditor) {
-		bk_audit_abort(a->audit);
-		bk_check_all_abort(a->check);
+		audit_abort(a->audit);
+		full_check_abort(a->check);
 		if (a->audit != NULL || a->check != NULL)
 			a->busy = false;
 		a->audit = NULL;
@@ -370,11 +371,11 @@ chosen(void *arg, bool auditor)
 	}
 }
 
-struct bk_auditor *
-bk_auditor_new(struct bk_client *c, const struct bk_auditor_options *options,
-    const struct bk_auditor_events *events, void *arg)
+struct auditor *
+auditor_new(struct bk_client *c, const struct auditor_options *options,
+    const struct auditor_events *events, void *arg)
 {
-	struct bk_auditor *a = calloc(1, sizeof(*a));
+	struct auditor *a = calloc(1, sizeof(*a));
 
 	if (a == NULL)
 		return (NULL);
@@ -383,32 +384,33 @@ bk_auditor_new(struct bk_client *c, const struct bk_auditor_options *options,
 	a->events = events;
 	a->arg = arg;
 	a->delay_s = -1;
-	a->timer = c->env->ops->timer_new(c->env, on_time, a);
+	a->timer = c->env->ops->timer_new(c->env, on_timer, a);
 	a->guard = bk_guard_new(a);
 	if (a->timer != NULL && a->guard != NULL)
-		a->election = bk_election_new(c->tree, options->who, chosen, a);
+		a->election =
+		    bk_election_new(c->tree, options->who, on_election, a);
 	if (a->election == NULL) {
-		bk_auditor_free(a);
+		auditor_free(a);
 		return (NULL);
 	}
 	return (a);
 }
 
 void
-bk_auditor_renew(struct bk_auditor *a)
+auditor_renew(struct auditor *a)
 {
 	bk_election_renew(a->election);
 }
 
 void
-bk_auditor_free(struct bk_auditor *a)
+auditor_free(struct auditor *a)
 {
 	if (a == NULL)
 		return;
 	bk_meta_unwatch(a->c->tree->meta, on_delay_watch, a);
 	bk_election_free(a->election);
-	bk_audit_abort(a->audit);
-	bk_check_all_abort(a->check);
+	audit_abort(a->audit);
+	full_check_abort(a->check);
 	if (a->timer != NULL)
 		a->c->env->ops->timer_free(a->timer);
 	bk_guard_drop(a->guard);

@@ -12,7 +12,7 @@
 
 #include "bk-ledger/repair/audit.h"
 
-struct bk_auditor_options {
+struct auditor_options {
 	const char *who; /* Identifies this process in the election. */
 	/* The lost-delay in nanoseconds, if the cluster has no such setting. */
 	int64_t delay;
@@ -21,10 +21,10 @@ struct bk_auditor_options {
 	int64_t (*wall)(void);  /* Returns milliseconds since the epoch. */
 };
 
-struct bk_auditor_events {
+struct auditor_events {
 	void (*elected)(void *arg, bool auditor);
 	/* The number of bookies that are down has changed. It may be 0. */
-	void (*away)(void *arg, size_t bookies);
+	void (*bookies_down)(void *arg, size_t bookies);
 	/* An audit, or a full check, has ended. */
 	void (*audited)(void *arg, enum bk_status status, size_t ledgers,
 	    size_t marked);
@@ -33,21 +33,21 @@ struct bk_auditor_events {
 	void (*unreadable)(void *arg, int64_t ledger_id);
 };
 
-struct bk_auditor;
+struct auditor;
 /*
  * Join the election and run until freed. options and events must outlive the
  * auditor. Return NULL if out of memory.
  */
-struct bk_auditor *bk_auditor_new(struct bk_client *c,
-    const struct bk_auditor_options *options,
-    const struct bk_auditor_events *events, void *arg);
+struct auditor *auditor_new(struct bk_client *c,
+    const struct auditor_options *options, const struct auditor_events *events,
+    void *arg);
 /* Call this when the set of registered bookies changes. */
-void bk_auditor_bookies_changed(struct bk_auditor *a);
+void auditor_bookies_changed(struct auditor *a);
 /*
  * Call this when the metadata store has a new session, to rejoin the election.
  */
-void bk_auditor_renew(struct bk_auditor *a);
+void auditor_renew(struct auditor *a);
 /* Leave the election and free a, which may be NULL. The store must be open. */
-void bk_auditor_free(struct bk_auditor *a);
+void auditor_free(struct auditor *a);
 
 #endif

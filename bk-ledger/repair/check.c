@@ -19,37 +19,38 @@
 #include <string.h>
 
 static bool
-is_last(const struct bk_checked *r, size_t segment)
+is_last(const struct check_result *r, size_t segment)
 {
 	return (segment + 1 == r->meta.nsegments);
 }
 
-struct bk_check_bookie *
-bk_check_bookie_at(const struct bk_check *k, size_t segment, int position)
+struct replica_check_bookie *
+replica_check_bookie_at(const struct replica_check *k, size_t segment,
+    int position)
 {
-	return (&k->bookies[k->who[segment *
+	return (&k->bookies[k->bookie_index[segment *
 		(size_t)k->result->quorum.ensemble_size +
 	    (size_t)position]]);
 }
 
 void
-bk_check_miss(struct bk_check *k, size_t segment, int position, int64_t entry,
-    enum bk_lack lack)
+replica_check_record_missing(struct replica_check *k, size_t segment,
+    int position, int64_t entry, enum member_fault fault)
 {
-	struct bk_member_check *m =
+	struct member_check *m =
 	    &k->result->fragments[segment].members[position];
 
-	if (lack > m->lack)
-		m->lack = lack;
+	if (fault > m->fault)
+		m->fault = fault;
 	if (bk_runs_add(&m->missing, entry, entry) != 0)
 		k->failure = BK_ENOMEM;
 }
 
 bool
-bk_fragment_lacks(const struct bk_quorum *q, const struct bk_fragment *f,
+fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
     int position, int64_t entry)
 {
-	const struct bk_member_check *m = &f->members[position];
+	const struct member_check *m = &f->members[position];
 
 	if ((bk_quorum_write_set(q, entry) >> position & 1) == 0)
 		return (false);
@@ -57,12 +58,13 @@ bk_fragment_lacks(const struct bk_quorum *q, const struct bk_fragment *f,
 }
 
 static int
-copies_of(const struct bk_quorum *q, const struct bk_fragment *f, int64_t entry)
+count_replicas(const struct bk_quorum *q, const struct fragment *f,
+    int64_t entry)
 {
 	int i, n = 0;
 
 	for (i = 0; i < q->write_quorum; i++)
-		n += !bk_fragment_lacks(q, f, bk_quorum_position(q, entry, i),
+		n += !fragment_lacks(q, f, bk_quorum_position(q, entry, i),
 		    entry);
 	return (n);
 }
@@ -72,7 +74,7 @@ copies_of(const struct bk_quorum *q, const struct bk_fragment *f, int64_t entry)
  * entry that is individually listed as missing.
  */
 int
-bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
+fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 {
 	const struct bk_quorum *q = &c->quorum;
 	int fewest = q->write_quorum, n, p;
@@ -80,7 +82,7 @@ bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
 
 	for (e = f->first; e <= f->last && e - f->first < q->ensemble_size;
 	     e++) {
-		n = copies_of(q, f, e);
+		n = count_replicas(q, f, e);
 		fewest = n < fewest ? n : fewest;
 	}
 	for (p = 0; p < q->ensemble_size; p++) {
@@ -88,7 +90,7 @@ bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
 
 		for (e = bk_runs_next(r, f->first); e >= 0 && e <= f->last;
 		     e = bk_runs_next(r, e + 1)) {
-			n = copies_of(q, f, e);
+			n = count_replicas(q, f, e);
 			fewest = n < fewest ? n : fewest;
 		}
 	}
@@ -98,7 +100,7 @@ bk_fragment_copies(const struct bk_checked *c, const struct bk_fragment *f)
 /* Building the result. */
 
 static void
-fragment_fini(struct bk_fragment *f, int ensemble_size)
+fragment_fini(struct fragment *f, int ensemble_size)
 {
 	int p;
 
@@ -108,7 +110,7 @@ fragment_fini(struct bk_fragment *f, int ensemble_size)
 }
 
 void
-bk_checked_free(struct bk_checked *c)
+check_result_free(struct check_result *c)
 {
 	size_t i;
 
@@ -123,17 +125,17 @@ bk_checked_free(struct bk_checked *c)
 }
 
 static void
-judge_members(const struct bk_checked *r, struct bk_fragment *f)
+mark_faulty_members(const struct check_result *r, struct fragment *f)
 {
 	int p;
 
 	for (p = 0; p < r->meta.ensemble_size; p++) {
-		struct bk_member_check *m = &f->members[p];
+		struct member_check *m = &f->members[p];
 
 		/* A closed fragment without entries needs no replicas. */
 		if (f->closed && f->last < f->first)
-			m->lack = BK_LACK_NONE;
-		if (m->lack != BK_LACK_NONE)
+			m->fault = FAULT_NONE;
+		if (m->fault != FAULT_NONE)
 			f->bad |= UINT64_C(1) << p;
 	}
 }
@@ -142,9 +144,9 @@ judge_members(const struct bk_checked *r, struct bk_fragment *f)
  * Flag members of a fully replicated fragment that should be in another rack.
  */
 static void
-judge_placement(const struct bk_check *k, struct bk_fragment *f)
+mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 	int p;
 
 	if (f->bad != 0 || !f->closed || f->last < f->first)
@@ -153,22 +155,22 @@ judge_placement(const struct bk_check *k, struct bk_fragment *f)
 	    (const char *const *)r->meta.segments[f->segment].bookies);
 	for (p = 0; p < r->meta.ensemble_size; p++)
 		if ((f->bad >> p & 1) != 0)
-			f->members[p].lack = BK_LACK_PLACE;
+			f->members[p].fault = FAULT_MISPLACED;
 }
 
 /* Classify every fragment, and keep only the faulty ones in the result. */
 static void
-sum_up(struct bk_check *k)
+finalize_result(struct replica_check *k)
 {
-	struct bk_checked *r = k->result;
+	struct check_result *r = k->result;
 	size_t i, n = 0;
 
 	for (i = 0; i < r->nfragments; i++) {
-		struct bk_fragment *f = &r->fragments[i];
+		struct fragment *f = &r->fragments[i];
 
-		judge_members(r, f);
+		mark_faulty_members(r, f);
 		if (k->options.placement)
-			judge_placement(k, f);
+			mark_misplaced_members(k, f);
 		if (f->bad == 0)
 			fragment_fini(f, r->meta.ensemble_size);
 		else
@@ -178,18 +180,18 @@ sum_up(struct bk_check *k)
 }
 
 static void
-dispose(struct bk_check *k)
+free_check(struct replica_check *k)
 {
 	size_t i;
 
-	bk_check_list_stop(k);
-	bk_check_read_stop(k);
+	replica_check_list_stop(k);
+	replica_check_read_stop(k);
 	bk_lac_query_free(k->lac_query);
 	for (i = 0; i < k->nbookies; i++)
 		bk_runs_fini(&k->bookies[i].have);
 	free(k->bookies);
-	free(k->who);
-	bk_checked_free(k->result);
+	free(k->bookie_index);
+	check_result_free(k->result);
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
 	bk_guard_drop(k->guard);
@@ -197,32 +199,32 @@ dispose(struct bk_check *k)
 }
 
 void
-bk_check_finish(struct bk_check *k, enum bk_status status)
+replica_check_finish(struct replica_check *k, enum bk_status status)
 {
-	bk_check_cb *cb = k->cb;
+	replica_check_cb *cb = k->cb;
 	void *arg = k->arg;
-	struct bk_checked *result = NULL;
+	struct check_result *result = NULL;
 
 	if (status == BK_OK) {
-		sum_up(k);
+		finalize_result(k);
 		result = k->result;
 		k->result = NULL;
 	}
-	dispose(k);
+	free_check(k);
 	cb(arg, status, result);
 }
 
 void
-bk_check_abort(struct bk_check *k)
+replica_check_abort(struct replica_check *k)
 {
 	if (k != NULL)
-		dispose(k);
+		free_check(k);
 }
 
 /* Collecting the ensemble members and their registration state. */
 
 static bool
-to_be_emptied(const struct bk_check *k, const char *id)
+is_avoided(const struct replica_check *k, const char *id)
 {
 	size_t i;
 
@@ -233,10 +235,10 @@ to_be_emptied(const struct bk_check *k, const char *id)
 }
 
 static size_t
-note_bookie(struct bk_check *k, const char *id)
+find_or_add_bookie(struct replica_check *k, const char *id)
 {
 	struct bk_candidates *candidates = &k->c->candidates;
-	struct bk_check_bookie *b;
+	struct replica_check_bookie *b;
 	size_t i;
 
 	for (i = k->nbookies; i > 0; i--)
@@ -245,43 +247,43 @@ note_bookie(struct bk_check *k, const char *id)
 	b = &k->bookies[k->nbookies];
 	b->id = id;
 	b->check = k;
-	b->lost =
-	    !candidates->known(candidates->arg, id) || to_be_emptied(k, id);
+	b->lost = !candidates->known(candidates->arg, id) || is_avoided(k, id);
 	if (!b->lost)
 		b->peer = k->c->env->ops->peer(k->c->env, id);
 	return (k->nbookies++);
 }
 
 static void
-note_member(struct bk_check *k, size_t segment, int position)
+init_member(struct replica_check *k, size_t segment, int position)
 {
-	struct bk_checked *r = k->result;
+	struct check_result *r = k->result;
 	size_t slot =
 	    segment * (size_t)r->meta.ensemble_size + (size_t)position;
-	struct bk_member_check *m = &r->fragments[segment].members[position];
+	struct member_check *m = &r->fragments[segment].members[position];
 
-	k->who[slot] =
-	    note_bookie(k, r->meta.segments[segment].bookies[position]);
-	if (k->bookies[k->who[slot]].lost) {
-		m->lack = BK_LACK_BOOKIE;
+	k->bookie_index[slot] =
+	    find_or_add_bookie(k, r->meta.segments[segment].bookies[position]);
+	if (k->bookies[k->bookie_index[slot]].lost) {
+		m->fault = FAULT_LOST;
 		m->all = true;
 	}
 }
 
 static int
-lay_out(struct bk_check *k)
+init_fragments(struct replica_check *k)
 {
-	struct bk_checked *r = k->result;
+	struct check_result *r = k->result;
 	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nsegments, i;
 	int p;
 
 	r->fragments = calloc(n, sizeof(*r->fragments));
 	k->bookies = calloc(n * e, sizeof(*k->bookies));
-	k->who = calloc(n * e, sizeof(*k->who));
-	if (r->fragments == NULL || k->bookies == NULL || k->who == NULL)
+	k->bookie_index = calloc(n * e, sizeof(*k->bookie_index));
+	if (r->fragments == NULL || k->bookies == NULL ||
+	    k->bookie_index == NULL)
 		return (-1);
 	for (r->nfragments = 0; r->nfragments < n; r->nfragments++) {
-		struct bk_fragment *f = &r->fragments[i = r->nfragments];
+		struct fragment *f = &r->fragments[i = r->nfragments];
 
 		f->members = calloc(e, sizeof(*f->members));
 		if (f->members == NULL)
@@ -293,32 +295,32 @@ lay_out(struct bk_check *k)
 		    r->lac :
 		    r->meta.segments[i + 1].first_entry - 1;
 		for (p = 0; p < r->meta.ensemble_size; p++)
-			note_member(k, i, p);
+			init_member(k, i, p);
 	}
 	return (0);
 }
 
 static void
-begin_asking(struct bk_check *k)
+query_bookies(struct replica_check *k)
 {
 	bk_lac_query_free(k->lac_query);
 	k->lac_query = NULL;
-	if (lay_out(k) != 0 ||
+	if (init_fragments(k) != 0 ||
 	    bk_lost_read(&k->result->meta, &k->result->lost) != 0)
-		bk_check_finish(k, BK_ENOMEM);
+		replica_check_finish(k, BK_ENOMEM);
 	else
-		bk_check_list(k);
+		replica_check_list(k);
 }
 
 static void
 step(void *arg)
 {
-	struct bk_check *k = arg;
+	struct replica_check *k = arg;
 
 	if (k->reading)
-		bk_check_read(k);
+		replica_check_read(k);
 	else
-		begin_asking(k);
+		query_bookies(k);
 }
 
 /*
@@ -329,7 +331,7 @@ step(void *arg)
 static void
 got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {
-	struct bk_check *k = arg;
+	struct replica_check *k = arg;
 
 	if (status == BK_OK && result->lac > k->result->lac)
 		k->result->lac = result->lac;
@@ -337,9 +339,9 @@ got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 }
 
 static void
-ask_lac(struct bk_check *k)
+query_lac(struct replica_check *k)
 {
-	struct bk_checked *r = k->result;
+	struct check_result *r = k->result;
 	struct bk_lac_config config = {
 	    .c = k->c,
 	    .ledger_id = k->ledger_id,
@@ -350,14 +352,15 @@ ask_lac(struct bk_check *k)
 
 	r->lac = config.segment->first_entry - 1;
 	if ((k->lac_query = bk_lac_query_new(&config, got_lac, k)) == NULL)
-		bk_check_finish(k, BK_ENOMEM);
+		replica_check_finish(k, BK_ENOMEM);
 }
 
 static enum bk_status
-take_record(struct bk_check *k, const struct bk_ledger_meta *m, int32_t version)
+store_metadata(struct replica_check *k, const struct bk_ledger_meta *m,
+    int32_t version)
 {
 	const struct bk_credential stored = {.given = false};
-	struct bk_checked *r = calloc(1, sizeof(*r));
+	struct check_result *r = calloc(1, sizeof(*r));
 
 	if (r == NULL)
 		return (BK_ENOMEM);
@@ -374,28 +377,29 @@ take_record(struct bk_check *k, const struct bk_ledger_meta *m, int32_t version)
 }
 
 static void
-got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_check *k = bk_guard_release(arg);
+	struct replica_check *k = bk_guard_release(arg);
 
 	if (k == NULL)
 		return;
 	if (status == BK_OK)
-		status = take_record(k, m, version);
+		status = store_metadata(k, m, version);
 	if (status != BK_OK)
-		bk_check_finish(k, status);
+		replica_check_finish(k, status);
 	else if (m->state == BK_LEDGER_CLOSED)
-		begin_asking(k);
+		query_bookies(k);
 	else
-		ask_lac(k);
+		query_lac(k);
 }
 
-struct bk_check *
-bk_check(struct bk_client *c, int64_t ledger_id,
-    const struct bk_check_options *options, bk_check_cb *cb, void *arg)
+struct replica_check *
+replica_check_start(struct bk_client *c, int64_t ledger_id,
+    const struct replica_check_options *options, replica_check_cb *cb,
+    void *arg)
 {
-	struct bk_check *k = calloc(1, sizeof(*k));
+	struct replica_check *k = calloc(1, sizeof(*k));
 
 	bk_client_defaults(c);
 	if (k == NULL)
@@ -407,19 +411,19 @@ bk_check(struct bk_client *c, int64_t ledger_id,
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
 	if ((k->guard = bk_guard_new(k)) == NULL || k->step == NULL) {
-		dispose(k);
+		free_check(k);
 		return (NULL);
 	}
-	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_record,
+	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_metadata,
 	    bk_guard_hold(k->guard));
 	return (k);
 }
 
 double
-bk_check_share(const struct bk_check *k)
+replica_check_progress(const struct replica_check *k)
 {
-	const struct bk_checked *r = k->result;
-	const struct bk_fragment *f;
+	const struct check_result *r = k->result;
+	const struct fragment *f;
 
 	if (!k->reading || k->segment >= r->nfragments)
 		return (k->reading ? 1 : 0);

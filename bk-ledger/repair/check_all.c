@@ -11,23 +11,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct bk_check_all {
+struct full_check {
 	struct bk_client *c;
 	struct bk_guard *guard;
 	int64_t now_ms;
-	bk_check_all_cb *cb;
+	full_check_cb *cb;
 	void *arg;
 	struct bk_timer *step;
 	int64_t *ledgers;
 	size_t n, next;
-	size_t looked, marked;
-	struct bk_check *check;
+	size_t visited, marked;
+	struct replica_check *check;
 };
 
 static void
-dispose(struct bk_check_all *k)
+free_check(struct full_check *k)
 {
-	bk_check_abort(k->check);
+	replica_check_abort(k->check);
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
 	free(k->ledgers);
@@ -36,20 +36,20 @@ dispose(struct bk_check_all *k)
 }
 
 static void
-finish(struct bk_check_all *k, enum bk_status status)
+finish(struct full_check *k, enum bk_status status)
 {
-	bk_check_all_cb *cb = k->cb;
+	full_check_cb *cb = k->cb;
 	void *arg = k->arg;
-	size_t looked = k->looked, marked = k->marked;
+	size_t visited = k->visited, marked = k->marked;
 
-	dispose(k);
-	cb(arg, status, looked, marked);
+	free_check(k);
+	cb(arg, status, visited, marked);
 }
 
 static void
 marked(void *arg, enum bk_status status)
 {
-	struct bk_check_all *k = bk_guard_release(arg);
+	struct full_check *k = bk_guard_release(arg);
 
 	if (k == NULL)
 		return;
@@ -63,13 +63,14 @@ marked(void *arg, enum bk_status status)
 
 /* Collect up to max distinct ids of faulty bookies, and return their number. */
 static size_t
-collect(const struct bk_checked *c, const char **ids, size_t max)
+collect_faulty_bookies(const struct check_result *c, const char **ids,
+    size_t max)
 {
 	size_t f, i, n = 0;
 	int p;
 
 	for (f = 0; f < c->nfragments; f++) {
-		const struct bk_fragment *at = &c->fragments[f];
+		const struct fragment *at = &c->fragments[f];
 
 		for (p = 0; p < c->quorum.ensemble_size; p++) {
 			const char *id =
@@ -87,9 +88,9 @@ collect(const struct bk_checked *c, const char **ids, size_t max)
 }
 
 static void
-checked(void *arg, enum bk_status status, struct bk_checked *result)
+checked(void *arg, enum bk_status status, struct check_result *result)
 {
-	struct bk_check_all *k = arg;
+	struct full_check *k = arg;
 	const char *ids[BK_ENSEMBLE_MAX];
 	size_t n;
 
@@ -99,28 +100,29 @@ checked(void *arg, enum bk_status status, struct bk_checked *result)
 		finish(k, status);
 		return;
 	}
-	k->looked++;
+	k->visited++;
 	if (result != NULL && result->nfragments > 0) {
-		n = collect(result, ids, BK_ENSEMBLE_MAX);
+		n = collect_faulty_bookies(result, ids, BK_ENSEMBLE_MAX);
 		bk_under_mark(k->c->tree, k->ledgers[k->next - 1], ids, n,
 		    k->now_ms, marked, bk_guard_hold(k->guard));
 	} else {
 		k->c->env->ops->timer_set(k->step, 0);
 	}
-	bk_checked_free(result);
+	check_result_free(result);
 }
 
 static void
 step(void *arg)
 {
-	static const struct bk_check_options plain = {.deep = false};
-	struct bk_check_all *k = arg;
+	static const struct replica_check_options plain = {.deep = false};
+	struct full_check *k = arg;
 
 	if (k->next == k->n) {
 		finish(k, BK_OK);
 		return;
 	}
-	k->check = bk_check(k->c, k->ledgers[k->next++], &plain, checked, k);
+	k->check = replica_check_start(k->c, k->ledgers[k->next++], &plain,
+	    checked, k);
 	if (k->check == NULL)
 		finish(k, BK_ENOMEM);
 }
@@ -128,7 +130,7 @@ step(void *arg)
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {
-	struct bk_check_all *k = bk_guard_release(arg);
+	struct full_check *k = bk_guard_release(arg);
 
 	if (k == NULL) {
 		free(ids);
@@ -142,11 +144,11 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 		k->c->env->ops->timer_set(k->step, 0);
 }
 
-struct bk_check_all *
-bk_check_all(struct bk_client *c, int64_t now_ms, bk_check_all_cb *cb,
+struct full_check *
+full_check_start(struct bk_client *c, int64_t now_ms, full_check_cb *cb,
     void *arg)
 {
-	struct bk_check_all *k = calloc(1, sizeof(*k));
+	struct full_check *k = calloc(1, sizeof(*k));
 
 	if (k == NULL)
 		return (NULL);
@@ -156,7 +158,7 @@ bk_check_all(struct bk_client *c, int64_t now_ms, bk_check_all_cb *cb,
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
 	if (k->step == NULL || (k->guard = bk_guard_new(k)) == NULL) {
-		dispose(k);
+		free_check(k);
 		return (NULL);
 	}
 	bk_all_ledgers(c->tree, got_ledgers, bk_guard_hold(k->guard));
@@ -164,8 +166,8 @@ bk_check_all(struct bk_client *c, int64_t now_ms, bk_check_all_cb *cb,
 }
 
 void
-bk_check_all_abort(struct bk_check_all *k)
+full_check_abort(struct full_check *k)
 {
 	if (k != NULL)
-		dispose(k);
+		free_check(k);
 }

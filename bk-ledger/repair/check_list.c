@@ -8,7 +8,7 @@
 static void
 add_run(void *arg, int64_t first, int64_t count)
 {
-	struct bk_check_bookie *b = arg;
+	struct replica_check_bookie *b = arg;
 
 	if (bk_runs_add(&b->have, first, first + (count - 1)) != 0)
 		b->check->failure = BK_ENOMEM;
@@ -19,7 +19,7 @@ add_run(void *arg, int64_t first, int64_t count)
  * Return false if there is no usable list.
  */
 static bool
-take_list(struct bk_check_bookie *b, const struct bk_response *resp)
+store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 {
 	if (bk_status_negative(resp->status))
 		return (true);
@@ -31,42 +31,43 @@ take_list(struct bk_check_bookie *b, const struct bk_response *resp)
  * The bookie lacks entries first to last. Record those that are striped to it.
  */
 static void
-miss_gap(struct bk_check *k, size_t segment, int position, int64_t first,
+record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
     int64_t last)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 	int64_t e;
 
 	for (e = first; e <= last; e++)
 		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
 		    !bk_runs_have(&r->lost, e))
-			bk_check_miss(k, segment, position, e, BK_LACK_ENTRIES);
+			replica_check_record_missing(k, segment, position, e,
+			    FAULT_MISSING_ENTRIES);
 }
 
 static void
-compare(struct bk_check *k, size_t segment, int position)
+compare(struct replica_check *k, size_t segment, int position)
 {
-	const struct bk_fragment *f = &k->result->fragments[segment];
+	const struct fragment *f = &k->result->fragments[segment];
 	const struct bk_runs *have =
-	    &bk_check_bookie_at(k, segment, position)->have;
+	    &replica_check_bookie_at(k, segment, position)->have;
 	int64_t at = f->first;
 	size_t i;
 
 	for (i = 0; i < have->n && have->run[i].first <= f->last; i++) {
 		if (have->run[i].last < at)
 			continue;
-		miss_gap(k, segment, position, at, have->run[i].first - 1);
+		record_gap(k, segment, position, at, have->run[i].first - 1);
 		if (have->run[i].last >= f->last)
 			return;
 		at = have->run[i].last + 1;
 	}
-	miss_gap(k, segment, position, at, f->last);
+	record_gap(k, segment, position, at, f->last);
 }
 
 static void
-compare_all(struct bk_check *k)
+compare_all(struct replica_check *k)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 	size_t s;
 	int p;
 
@@ -74,8 +75,8 @@ compare_all(struct bk_check *k)
 		if (!r->fragments[s].closed)
 			continue;
 		for (p = 0; p < r->meta.ensemble_size; p++) {
-			const struct bk_check_bookie *b =
-			    bk_check_bookie_at(k, s, p);
+			const struct replica_check_bookie *b =
+			    replica_check_bookie_at(k, s, p);
 
 			if (b->listed)
 				compare(k, s, p);
@@ -84,14 +85,14 @@ compare_all(struct bk_check *k)
 }
 
 static void
-lists_are_there(struct bk_check *k)
+all_lists_received(struct replica_check *k)
 {
 	k->result->empty = true;
 	for (size_t i = 0; i < k->nbookies; i++)
 		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
 			k->result->empty = false;
 	compare_all(k);
-	k->limit = (struct bk_limit){BK_CHECK_WINDOW, BK_CHECK_WINDOW};
+	k->limit = (struct bk_limit){CHECK_WINDOW, CHECK_WINDOW};
 	k->reading = true;
 	k->c->env->ops->timer_set(k->step, 0);
 }
@@ -99,20 +100,21 @@ lists_are_there(struct bk_check *k)
 static void
 got_list(void *arg, const struct bk_response *resp)
 {
-	struct bk_check_bookie *b = arg;
-	struct bk_check *k = b->check;
+	struct replica_check_bookie *b = arg;
+	struct replica_check *k = b->check;
 
 	b->ticket = 0;
-	b->silent = resp->status == BK_EUNREACHABLE;
-	b->listed = !b->silent && take_list(b, resp);
-	b->unsure = resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
-	k->result->limbo |= b->unsure;
+	b->unresponsive = resp->status == BK_EUNREACHABLE;
+	b->listed = !b->unresponsive && store_list(b, resp);
+	b->in_limbo =
+	    resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
+	k->result->limbo |= b->in_limbo;
 	if (--k->listing == 0)
-		lists_are_there(k);
+		all_lists_received(k);
 }
 
 void
-bk_check_list(struct bk_check *k)
+replica_check_list(struct replica_check *k)
 {
 	struct bk_env *env = k->c->env;
 	struct bk_request req = {
@@ -123,7 +125,7 @@ bk_check_list(struct bk_check *k)
 	size_t i;
 
 	for (i = 0; i < k->nbookies; i++) {
-		struct bk_check_bookie *b = &k->bookies[i];
+		struct replica_check_bookie *b = &k->bookies[i];
 
 		if (b->lost)
 			continue;
@@ -133,14 +135,14 @@ bk_check_list(struct bk_check *k)
 		if (b->ticket != 0)
 			k->listing++;
 		else
-			b->silent = true;
+			b->unresponsive = true;
 	}
 	if (k->listing == 0)
-		lists_are_there(k);
+		all_lists_received(k);
 }
 
 void
-bk_check_list_stop(struct bk_check *k)
+replica_check_list_stop(struct replica_check *k)
 {
 	size_t i;
 

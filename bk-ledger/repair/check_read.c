@@ -9,26 +9,26 @@
 
 /* Return false if the replica is already known to be missing or unreachable. */
 static bool
-worth_asking(const struct bk_check *k, size_t segment, int position,
+should_read(const struct replica_check *k, size_t segment, int position,
     int64_t entry)
 {
-	const struct bk_fragment *f = &k->result->fragments[segment];
-	const struct bk_check_bookie *b =
-	    bk_check_bookie_at(k, segment, position);
+	const struct fragment *f = &k->result->fragments[segment];
+	const struct replica_check_bookie *b =
+	    replica_check_bookie_at(k, segment, position);
 
-	return (!b->lost && !b->silent &&
-	    !bk_fragment_lacks(&k->result->quorum, f, position, entry) &&
+	return (!b->lost && !b->unresponsive &&
+	    !fragment_lacks(&k->result->quorum, f, position, entry) &&
 	    !bk_runs_have(&k->result->lost, entry));
 }
 
 /* Choose the next replica for a deep check. Return false if none remain. */
 static bool
-next_deep(struct bk_check *k, struct bk_check_probe *probe)
+next_deep(struct replica_check *k, struct replica_check_probe *probe)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 
 	for (; k->segment < r->nfragments; k->segment++) {
-		const struct bk_fragment *f = &r->fragments[k->segment];
+		const struct fragment *f = &r->fragments[k->segment];
 
 		if (k->entry < f->first)
 			k->entry = f->first;
@@ -38,7 +38,7 @@ next_deep(struct bk_check *k, struct bk_check_probe *probe)
 				probe->entry = k->entry;
 				probe->position = bk_quorum_position(&r->quorum,
 				    k->entry, k->member++);
-				if (worth_asking(k, k->segment, probe->position,
+				if (should_read(k, k->segment, probe->position,
 					k->entry))
 					return (true);
 			}
@@ -53,32 +53,34 @@ next_deep(struct bk_check *k, struct bk_check_probe *probe)
  * some.
  */
 static int64_t
-next_on(const struct bk_check *k, const struct bk_fragment *f)
+next_entry_of_member(const struct replica_check *k, const struct fragment *f)
 {
 	const struct bk_quorum *q = &k->result->quorum;
 	int64_t from = k->entry < f->first ? f->first : k->entry;
 	bool begins = from == f->first;
 
-	if (begins || bk_check_bookie_at(k, k->segment, k->member)->unsure)
+	if (begins ||
+	    replica_check_bookie_at(k, k->segment, k->member)->in_limbo)
 		return (bk_quorum_first_on(q, k->member, from, f->last));
 	return (bk_quorum_last_on(q, k->member, from, f->last));
 }
 
 static bool
-next_end(struct bk_check *k, struct bk_check_probe *probe)
+next_sample(struct replica_check *k, struct replica_check_probe *probe)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 
 	for (; k->segment < r->nfragments; k->segment++, k->member = 0) {
-		const struct bk_fragment *f = &r->fragments[k->segment];
+		const struct fragment *f = &r->fragments[k->segment];
 
 		for (; f->closed && k->member < r->quorum.ensemble_size;
 		     k->member++, k->entry = 0) {
-			while ((probe->entry = next_on(k, f)) >= 0) {
+			while (
+			    (probe->entry = next_entry_of_member(k, f)) >= 0) {
 				k->entry = probe->entry + 1;
 				probe->segment = k->segment;
 				probe->position = k->member;
-				if (worth_asking(k, k->segment, k->member,
+				if (should_read(k, k->segment, k->member,
 					probe->entry))
 					return (true);
 			}
@@ -88,20 +90,20 @@ next_end(struct bk_check *k, struct bk_check_probe *probe)
 }
 
 static void
-take_status(struct bk_check *k, const struct bk_check_probe *p,
+record_result(struct replica_check *k, const struct replica_check_probe *p,
     enum bk_status status)
 {
-	const struct bk_fragment *f = &k->result->fragments[p->segment];
-	struct bk_check_bookie *b =
-	    bk_check_bookie_at(k, p->segment, p->position);
+	const struct fragment *f = &k->result->fragments[p->segment];
+	struct replica_check_bookie *b =
+	    replica_check_bookie_at(k, p->segment, p->position);
 
 	switch (status) {
 	case BK_OK:
 		k->result->entries++;
 		break;
 	case BK_EDIGEST:
-		bk_check_miss(k, p->segment, p->position, p->entry,
-		    BK_LACK_DIGEST);
+		replica_check_record_missing(k, p->segment, p->position,
+		    p->entry, FAULT_BAD_DIGEST);
 		break;
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:
@@ -110,71 +112,72 @@ take_status(struct bk_check *k, const struct bk_check_probe *p,
 		/* In an open fragment, the add may still be in flight. */
 		if (!f->closed)
 			break;
-		bk_check_miss(k, p->segment, p->position, p->entry,
-		    BK_LACK_ENTRIES);
-		if (!b->listed && !b->unsure)
+		replica_check_record_missing(k, p->segment, p->position,
+		    p->entry, FAULT_MISSING_ENTRIES);
+		if (!b->listed && !b->in_limbo)
 			k->result->fragments[p->segment]
 			    .members[p->position]
 			    .all = true;
 		break;
 	default:
 		/* This affects all fragments of the bookie. */
-		b->silent = true;
+		b->unresponsive = true;
 		break;
 	}
 }
 
-static void ask(void *arg);
+static void send_read(void *arg);
 
 /*
  * Schedule a retry after a "too busy" response. The retry limit restarts
  * whenever the bookie serves another read. Return false to give up.
  */
 static bool
-try_again(struct bk_check_probe *p)
+schedule_retry(struct replica_check_probe *p)
 {
-	struct bk_check *k = p->check;
+	struct replica_check *k = p->check;
 	struct bk_env *env = k->c->env;
-	uint64_t answers =
-	    bk_check_bookie_at(k, p->segment, p->position)->answers;
+	uint64_t responses =
+	    replica_check_bookie_at(k, p->segment, p->position)->responses;
 
 	bk_limit_cut(&k->limit);
-	if (p->answers != answers)
+	if (p->responses != responses)
 		p->tries = 0;
-	p->answers = answers;
+	p->responses = responses;
 	if (++p->tries > BK_LIMIT_TRIES)
 		return (false);
-	if (p->again == NULL)
-		p->again = env->ops->timer_new(env, ask, p);
-	if (p->again == NULL)
+	if (p->retry_timer == NULL)
+		p->retry_timer = env->ops->timer_new(env, send_read, p);
+	if (p->retry_timer == NULL)
 		return (false);
-	env->ops->timer_set(p->again, bk_limit_pause(p->tries));
+	env->ops->timer_set(p->retry_timer, bk_limit_pause(p->tries));
 	return (true);
 }
 
 static void
-probe_over(struct bk_check_probe *p, enum bk_status status)
+probe_done(struct replica_check_probe *p, enum bk_status status)
 {
-	struct bk_check *k = p->check;
+	struct replica_check *k = p->check;
 	struct bk_env *env = k->c->env;
 
-	if (status == BK_ETOOMANY && try_again(p))
+	if (status == BK_ETOOMANY && schedule_retry(p))
 		return;
 	if (status != BK_ETOOMANY) {
-		bk_check_bookie_at(k, p->segment, p->position)->answers++;
+		replica_check_bookie_at(k, p->segment, p->position)
+		    ->responses++;
 		bk_limit_grow(&k->limit);
 	}
-	take_status(k, p, status);
+	record_result(k, p, status);
 	p->busy = false;
-	k->asked--;
+	k->pending--;
 	env->ops->timer_set(k->step, 0);
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
-	struct bk_check_probe *p = arg;
-	const struct bk_check *k = p->check;
+	struct replica_check_probe *p = arg;
+	const struct replica_check *k = p->check;
 	enum bk_status status = resp->status;
 	struct bk_entry_header h;
 	struct bk_bytes payload;
@@ -183,17 +186,17 @@ answered(void *arg, const struct bk_response *resp)
 	if (status == BK_OK)
 		status = bk_entry_verify(&k->ledger.digester, resp->body,
 		    k->ledger_id, p->entry, &h, &payload);
-	probe_over(p, status);
+	probe_done(p, status);
 }
 
 static void
-ask(void *arg)
+send_read(void *arg)
 {
-	struct bk_check_probe *p = arg;
-	struct bk_check *k = p->check;
+	struct replica_check_probe *p = arg;
+	struct replica_check *k = p->check;
 	struct bk_env *env = k->c->env;
 	struct bk_peer *peer =
-	    bk_check_bookie_at(k, p->segment, p->position)->peer;
+	    replica_check_bookie_at(k, p->segment, p->position)->peer;
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)k->c->wire_version,
@@ -203,17 +206,17 @@ ask(void *arg)
 
 	if (peer != NULL)
 		p->ticket = env->ops->send(env, peer, &req,
-		    k->c->request_timeout, answered, p);
+		    k->c->request_timeout, on_response, p);
 	if (p->ticket == 0)
-		probe_over(p, BK_EUNREACHABLE);
+		probe_done(p, BK_EUNREACHABLE);
 }
 
-static struct bk_check_probe *
-free_probe(struct bk_check *k)
+static struct replica_check_probe *
+find_idle_probe(struct replica_check *k)
 {
 	size_t i;
 
-	for (i = 0; i < BK_CHECK_WINDOW; i++)
+	for (i = 0; i < CHECK_WINDOW; i++)
 		if (!k->probes[i].busy)
 			return (&k->probes[i]);
 	return (NULL);
@@ -223,55 +226,55 @@ free_probe(struct bk_check *k)
  * Treat a bookie that failed to respond to any request as lacking all entries.
  */
 static void
-count_silent(struct bk_check *k)
+mark_unresponsive(struct replica_check *k)
 {
-	const struct bk_checked *r = k->result;
+	const struct check_result *r = k->result;
 	size_t s;
 	int p;
 
 	for (s = 0; s < r->nfragments; s++) {
 		for (p = 0; p < r->quorum.ensemble_size; p++) {
-			struct bk_member_check *m = &r->fragments[s].members[p];
+			struct member_check *m = &r->fragments[s].members[p];
 
-			if (!bk_check_bookie_at(k, s, p)->silent)
+			if (!replica_check_bookie_at(k, s, p)->unresponsive)
 				continue;
-			m->lack = BK_LACK_ANSWER;
+			m->fault = FAULT_UNRESPONSIVE;
 			m->all = true;
 		}
 	}
 }
 
 void
-bk_check_read(struct bk_check *k)
+replica_check_read(struct replica_check *k)
 {
-	struct bk_check_probe *p;
+	struct replica_check_probe *p;
 
-	while (k->failure == BK_OK && k->asked < k->limit.now &&
-	    (p = free_probe(k)) != NULL) {
-		if (!(k->options.deep ? next_deep(k, p) : next_end(k, p)))
+	while (k->failure == BK_OK && k->pending < k->limit.now &&
+	    (p = find_idle_probe(k)) != NULL) {
+		if (!(k->options.deep ? next_deep(k, p) : next_sample(k, p)))
 			break;
 		p->check = k;
 		p->busy = true;
 		p->tries = 0;
-		k->asked++;
-		ask(p);
+		k->pending++;
+		send_read(p);
 	}
-	if (k->asked > 0)
+	if (k->pending > 0)
 		return;
-	count_silent(k);
-	bk_check_finish(k, k->failure);
+	mark_unresponsive(k);
+	replica_check_finish(k, k->failure);
 }
 
 void
-bk_check_read_stop(struct bk_check *k)
+replica_check_read_stop(struct replica_check *k)
 {
 	struct bk_env *env = k->c->env;
 	size_t i;
 
-	for (i = 0; i < BK_CHECK_WINDOW; i++) {
+	for (i = 0; i < CHECK_WINDOW; i++) {
 		if (k->probes[i].ticket != 0)
 			env->ops->cancel(env, k->probes[i].ticket);
-		if (k->probes[i].again != NULL)
-			env->ops->timer_free(k->probes[i].again);
+		if (k->probes[i].retry_timer != NULL)
+			env->ops->timer_free(k->probes[i].retry_timer);
 	}
 }

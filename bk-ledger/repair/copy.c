@@ -18,42 +18,42 @@
 #define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
 #define SCAN 65536 /* Entries examined per loop iteration. */
 #define TRIES 5
-#define PAUSE (200 * BK_MS)
+#define RETRY_DELAY (200 * BK_MS)
 
-enum doing { FREE, READING, WRITING };
+enum slot_state { FREE, READING, WRITING };
 
 /* The state of one entry that is being copied. */
 struct slot {
-	struct bk_copy *copy;
-	enum doing doing;
+	struct fragment_copy *copy;
+	enum slot_state state;
 	int64_t entry;
 	int tries; /* Retries since any entry was last copied. */
 	int64_t copied;
-	struct bk_timer *again;
+	struct bk_timer *retry_timer;
 
 	/* While reading: the ensemble positions to try, in order. */
 	int replicas[BK_ENSEMBLE_MAX];
 	int nreplicas, asked;
 	uint64_t ticket;
-	enum bk_status why; /* The most informative error so far. */
+	enum bk_status error; /* The most informative error so far. */
 	/* A registered bookie that failed to respond may have the entry. */
-	bool may_be;
+	bool may_exist;
 
 	/* Writing the entry to the targets. */
 	uint8_t *data;
 	size_t len;
-	uint64_t owed; /* Bit mask of the positions still to be written. */
-	int nowed;
-	struct sending {
+	uint64_t unacked; /* Bit mask of the positions still to be written. */
+	int npending;
+	struct pending_add {
 		struct slot *slot;
 		int position;
 		uint64_t ticket;
 	} * sending; /* One per ensemble position. */
 };
 
-struct bk_copy {
-	struct bk_copy_config config;
-	bk_copy_cb *cb;
+struct fragment_copy {
+	struct fragment_copy_config config;
+	fragment_copy_cb *cb;
 	void *arg;
 	struct bk_env *env;
 	struct bk_timer *step;
@@ -68,25 +68,25 @@ struct bk_copy {
 	struct bk_limit limit; /* Adaptive limit on the slots in use. */
 	int64_t pace; /* Rate limit: earliest start of the next entry. */
 	enum bk_status failure;
-	bool told;
-	struct bk_copy_result result;
+	bool completed;
+	struct fragment_copy_result result;
 };
 
 static void read_next(struct slot *s);
 static void write_all(struct slot *s);
 
 static void
-go_on(struct bk_copy *p)
+schedule_step(struct fragment_copy *p)
 {
 	p->env->ops->timer_set(p->step, 0);
 }
 
 static void
-fail(struct bk_copy *p, enum bk_status status)
+fail(struct fragment_copy *p, enum bk_status status)
 {
 	if (p->failure == BK_OK)
 		p->failure = status;
-	go_on(p);
+	schedule_step(p);
 }
 
 static void
@@ -96,9 +96,9 @@ slot_done(struct slot *s)
 	free(s->data);
 	s->data = NULL;
 	s->len = 0;
-	s->doing = FREE;
+	s->state = FREE;
 	s->copy->busy--;
-	go_on(s->copy);
+	schedule_step(s->copy);
 }
 
 /*
@@ -106,7 +106,7 @@ slot_done(struct slot *s)
  * bookie needs every entry that is striped to the position.
  */
 static bool
-needs(const struct bk_copy *p, int position, int64_t entry)
+needs(const struct fragment_copy *p, int position, int64_t entry)
 {
 	const struct bk_quorum *q = &p->config.checked->quorum;
 
@@ -114,48 +114,48 @@ needs(const struct bk_copy *p, int position, int64_t entry)
 		return (false);
 	if ((p->fresh >> position & 1) != 0)
 		return ((bk_quorum_write_set(q, entry) >> position & 1) != 0);
-	return (bk_fragment_lacks(q, p->config.fragment, position, entry));
+	return (fragment_lacks(q, p->config.fragment, position, entry));
 }
 
 /* Retries after transient errors. */
 
 static bool
-may_pass(enum bk_status status)
+is_transient(enum bk_status status)
 {
 	return (status == BK_ETOOMANY || status == BK_EUNREACHABLE ||
 	    status == BK_ETIMEOUT);
 }
 
 static void
-again(void *arg)
+retry(void *arg)
 {
 	struct slot *s = arg;
 
-	if (s->doing == READING)
+	if (s->state == READING)
 		read_next(s);
 	else
 		write_all(s);
 }
 
 static bool
-try_again(struct slot *s)
+schedule_retry(struct slot *s)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 	struct bk_env *env = p->env;
 	bool busy;
 
 	if (s->copied != p->result.copied)
 		s->tries = 0;
 	s->copied = p->result.copied;
-	busy = s->why == BK_ETOOMANY;
+	busy = s->error == BK_ETOOMANY;
 	if (p->failure != BK_OK || ++s->tries > (busy ? BK_LIMIT_TRIES : TRIES))
 		return (false);
-	if (s->again == NULL)
-		s->again = env->ops->timer_new(env, again, s);
-	if (s->again == NULL)
+	if (s->retry_timer == NULL)
+		s->retry_timer = env->ops->timer_new(env, retry, s);
+	if (s->retry_timer == NULL)
 		return (false);
-	env->ops->timer_set(s->again,
-	    busy ? bk_limit_pause(s->tries) : s->tries * PAUSE);
+	env->ops->timer_set(s->retry_timer,
+	    busy ? bk_limit_pause(s->tries) : s->tries * RETRY_DELAY);
 	return (true);
 }
 
@@ -164,7 +164,7 @@ try_again(struct slot *s)
 static void
 written(struct slot *s)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 
 	p->result.copied++;
 	p->result.bytes += (int64_t)s->len;
@@ -174,44 +174,44 @@ written(struct slot *s)
 
 /* Retry all failed writes of the entry together, or fail the copy. */
 static void
-not_taken(struct slot *s)
+write_failed(struct slot *s)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 
-	if (may_pass(s->why) && try_again(s))
+	if (is_transient(s->error) && schedule_retry(s))
 		return;
-	p->result.target = p->config.targets[__builtin_ctzll(s->owed)];
-	fail(p, s->why);
+	p->result.target = p->config.targets[__builtin_ctzll(s->unacked)];
+	fail(p, s->error);
 	slot_done(s);
 }
 
 static void
-added(void *arg, const struct bk_response *resp)
+on_add_response(void *arg, const struct bk_response *resp)
 {
-	struct sending *to = arg;
+	struct pending_add *to = arg;
 	struct slot *s = to->slot;
 
 	to->ticket = 0;
-	s->nowed--;
+	s->npending--;
 	if (resp->status == BK_ETOOMANY)
 		bk_limit_cut(&s->copy->limit);
 	if (resp->status == BK_OK)
-		s->owed &= ~(UINT64_C(1) << to->position);
-	else if (may_pass(s->why))
-		s->why = resp->status;
-	if (s->nowed > 0)
+		s->unacked &= ~(UINT64_C(1) << to->position);
+	else if (is_transient(s->error))
+		s->error = resp->status;
+	if (s->npending > 0)
 		return;
-	if (s->owed == 0)
+	if (s->unacked == 0)
 		written(s);
 	else
-		not_taken(s);
+		write_failed(s);
 }
 
 static void
 write_to(struct slot *s, int position)
 {
-	struct bk_copy *p = s->copy;
-	struct sending *to = &s->sending[position];
+	struct fragment_copy *p = s->copy;
+	struct pending_add *to = &s->sending[position];
 	const struct bk_unlocked *ledger = p->config.ledger;
 	struct bk_request req = {
 	    .op = BK_OP_ADD,
@@ -231,9 +231,9 @@ write_to(struct slot *s, int position)
 	to->slot = s;
 	to->position = position;
 	to->ticket = p->env->ops->send(p->env, p->targets[position], &req,
-	    p->config.c->request_timeout, added, to);
+	    p->config.c->request_timeout, on_add_response, to);
 	if (to->ticket != 0)
-		s->nowed++;
+		s->npending++;
 }
 
 /* Send the entry to every target that has not acknowledged it yet. */
@@ -242,29 +242,29 @@ write_all(struct slot *s)
 {
 	int e = s->copy->config.checked->quorum.ensemble_size, i;
 
-	s->doing = WRITING;
-	s->why = BK_EUNREACHABLE;
-	s->nowed = 0;
+	s->state = WRITING;
+	s->error = BK_EUNREACHABLE;
+	s->npending = 0;
 	for (i = 0; i < e; i++)
-		if ((s->owed >> i & 1) != 0)
+		if ((s->unacked >> i & 1) != 0)
 			write_to(s, i);
-	if (s->nowed == 0)
-		not_taken(s);
+	if (s->npending == 0)
+		write_failed(s);
 }
 
 /* Reading the entry from an intact replica. */
 
 static void
-give_up(struct slot *s)
+read_failed(struct slot *s)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 
-	if (s->may_be && try_again(s)) {
+	if (s->may_exist && schedule_retry(s)) {
 		s->asked = 0;
-		s->may_be = false;
+		s->may_exist = false;
 		return;
 	}
-	if (p->config.lose && !s->may_be) {
+	if (p->config.lose && !s->may_exist) {
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
 	} else {
@@ -272,10 +272,10 @@ give_up(struct slot *s)
 		 * Only unregistered bookies were unreachable, so report the
 		 * entry as missing.
 		 */
-		if (!s->may_be && may_pass(s->why))
-			s->why = BK_ENOENTRY;
+		if (!s->may_exist && is_transient(s->error))
+			s->error = BK_ENOENTRY;
 		p->result.entry = s->entry;
-		fail(p, s->why);
+		fail(p, s->error);
 	}
 	slot_done(s);
 }
@@ -283,7 +283,7 @@ give_up(struct slot *s)
 static void
 begin_writing(struct slot *s, struct bk_bytes entry)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 	int e = p->config.checked->quorum.ensemble_size, i;
 
 	if ((s->data = malloc(entry.len)) == NULL) {
@@ -295,38 +295,38 @@ begin_writing(struct slot *s, struct bk_bytes entry)
 	s->len = entry.len;
 	p->bytes += entry.len;
 	s->tries = 0;
-	s->owed = 0;
+	s->unacked = 0;
 	for (i = 0; i < e; i++)
 		if (needs(p, i, s->entry))
-			s->owed |= UINT64_C(1) << i;
+			s->unacked |= UINT64_C(1) << i;
 	if (p->config.rate > 0)
 		p->pace += (int64_t)((double)entry.len *
-		    (double)__builtin_popcountll(s->owed) * (double)BK_SECOND /
-		    (double)p->config.rate);
+		    (double)__builtin_popcountll(s->unacked) *
+		    (double)BK_SECOND / (double)p->config.rate);
 	write_all(s);
 }
 
 static void
 note_failure(struct slot *s, int position, enum bk_status status)
 {
-	const struct bk_copy *p = s->copy;
+	const struct fragment_copy *p = s->copy;
 	const struct bk_candidates *candidates = &p->config.c->candidates;
 	const char *id =
 	    p->config.checked->meta.segments[p->config.fragment->segment]
 		.bookies[position];
 
-	s->why = bk_more_telling(s->why, status);
+	s->error = bk_more_telling(s->error, status);
 	if (status == BK_ETOOMANY)
 		bk_limit_cut(&s->copy->limit);
-	if (may_pass(status) && candidates->known(candidates->arg, id))
-		s->may_be = true;
+	if (is_transient(status) && candidates->known(candidates->arg, id))
+		s->may_exist = true;
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_read_response(void *arg, const struct bk_response *resp)
 {
 	struct slot *s = arg;
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 	enum bk_status status = resp->status;
 	struct bk_entry_header h;
 	struct bk_bytes payload;
@@ -346,7 +346,7 @@ answered(void *arg, const struct bk_response *resp)
 static void
 read_next(struct slot *s)
 {
-	struct bk_copy *p = s->copy;
+	struct fragment_copy *p = s->copy;
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)p->config.c->wire_version,
@@ -361,12 +361,12 @@ read_next(struct slot *s)
 		if (p->members[position] != NULL)
 			s->ticket = p->env->ops->send(p->env,
 			    p->members[position], &req,
-			    p->config.c->request_timeout, answered, s);
+			    p->config.c->request_timeout, on_read_response, s);
 		if (s->ticket == 0)
 			note_failure(s, position, BK_EUNREACHABLE);
 	}
 	if (s->ticket == 0)
-		give_up(s);
+		read_failed(s);
 }
 
 /*
@@ -377,9 +377,9 @@ read_next(struct slot *s)
 static void
 choose_replicas(struct slot *s)
 {
-	const struct bk_copy *p = s->copy;
+	const struct fragment_copy *p = s->copy;
 	const struct bk_quorum *q = &p->config.checked->quorum;
-	const struct bk_fragment *f = p->config.fragment;
+	const struct fragment *f = p->config.fragment;
 	int i, rank, position;
 
 	s->nreplicas = s->asked = 0;
@@ -389,10 +389,11 @@ choose_replicas(struct slot *s)
 			int is;
 
 			position = bk_quorum_position(q, s->entry, i);
-			lacks = bk_fragment_lacks(q, f, position, s->entry);
-			is = !lacks                                     ? 0 :
-			    f->members[position].lack >= BK_LACK_ANSWER ? 1 :
-									  2;
+			lacks = fragment_lacks(q, f, position, s->entry);
+			is = !lacks ? 0 :
+			    f->members[position].fault >= FAULT_UNRESPONSIVE ?
+				      1 :
+				      2;
 			if (is == rank)
 				s->replicas[s->nreplicas++] = position;
 		}
@@ -400,18 +401,18 @@ choose_replicas(struct slot *s)
 }
 
 static void
-begin_entry(struct bk_copy *p, int64_t entry)
+begin_entry(struct fragment_copy *p, int64_t entry)
 {
 	struct slot *s = p->slots;
 
 	assert(p->busy < WINDOW);
-	while (s->doing != FREE)
+	while (s->state != FREE)
 		s++;
-	s->doing = READING;
+	s->state = READING;
 	s->entry = entry;
 	s->tries = 0;
-	s->why = BK_ENOENTRY;
-	s->may_be = false;
+	s->error = BK_ENOENTRY;
+	s->may_exist = false;
 	p->busy++;
 	choose_replicas(s);
 	read_next(s);
@@ -421,9 +422,9 @@ begin_entry(struct bk_copy *p, int64_t entry)
  * Return the next entry that a target needs, or -1 if the next SCAN have none.
  */
 static int64_t
-next_needed(struct bk_copy *p)
+next_needed(struct fragment_copy *p)
 {
-	const struct bk_checked *c = p->config.checked;
+	const struct check_result *c = p->config.checked;
 	int64_t end = p->next + SCAN;
 	uint64_t left;
 
@@ -439,7 +440,7 @@ next_needed(struct bk_copy *p)
 }
 
 static bool
-may_begin(const struct bk_copy *p)
+may_begin(const struct fragment_copy *p)
 {
 	return (p->failure == BK_OK && p->busy < p->limit.now &&
 	    (p->bytes < WINDOW_BYTES || p->busy == 0) &&
@@ -449,7 +450,7 @@ may_begin(const struct bk_copy *p)
 static void
 step(void *arg)
 {
-	struct bk_copy *p = arg;
+	struct fragment_copy *p = arg;
 	int64_t now = bk_now(p->env), entry;
 
 	while (may_begin(p)) {
@@ -464,26 +465,26 @@ step(void *arg)
 			continue;
 		}
 		if (p->next <= p->config.fragment->last) {
-			go_on(p);
+			schedule_step(p);
 			return;
 		}
 	}
-	if (p->busy > 0 || p->told)
+	if (p->busy > 0 || p->completed)
 		return;
-	p->told = true;
+	p->completed = true;
 	p->cb(p->arg, p->failure, &p->result);
 }
 
 static struct bk_peer *
-peer_of(struct bk_copy *p, const char *id)
+peer_of(struct fragment_copy *p, const char *id)
 {
 	return (p->env->ops->peer(p->env, id));
 }
 
 static int
-make_peers(struct bk_copy *p)
+make_peers(struct fragment_copy *p)
 {
-	const struct bk_checked *c = p->config.checked;
+	const struct check_result *c = p->config.checked;
 	size_t e = (size_t)c->quorum.ensemble_size, i, k;
 
 	p->members = calloc(e, sizeof(struct bk_peer *));
@@ -504,17 +505,18 @@ make_peers(struct bk_copy *p)
 	}
 	for (k = 0; k < WINDOW; k++) {
 		p->slots[k].copy = p;
-		p->slots[k].sending = calloc(e, sizeof(struct sending));
+		p->slots[k].sending = calloc(e, sizeof(struct pending_add));
 		if (p->slots[k].sending == NULL)
 			return (-1);
 	}
 	return (0);
 }
 
-struct bk_copy *
-bk_copy_new(const struct bk_copy_config *config, bk_copy_cb *cb, void *arg)
+struct fragment_copy *
+fragment_copy_new(const struct fragment_copy_config *config,
+    fragment_copy_cb *cb, void *arg)
 {
-	struct bk_copy *p = calloc(1, sizeof(*p));
+	struct fragment_copy *p = calloc(1, sizeof(*p));
 
 	/* A writer could still add entries that the copy would miss. */
 	assert(config->fragment->closed);
@@ -529,15 +531,15 @@ bk_copy_new(const struct bk_copy_config *config, bk_copy_cb *cb, void *arg)
 	p->limit = (struct bk_limit){WINDOW, WINDOW};
 	p->step = p->env->ops->timer_new(p->env, step, p);
 	if (p->step == NULL || make_peers(p) != 0) {
-		bk_copy_free(p);
+		fragment_copy_free(p);
 		return (NULL);
 	}
-	go_on(p);
+	schedule_step(p);
 	return (p);
 }
 
 static void
-slot_free(struct bk_copy *p, struct slot *s)
+slot_free(struct fragment_copy *p, struct slot *s)
 {
 	int e = p->config.checked->quorum.ensemble_size, i;
 
@@ -546,14 +548,14 @@ slot_free(struct bk_copy *p, struct slot *s)
 	for (i = 0; s->sending != NULL && i < e; i++)
 		if (s->sending[i].ticket != 0)
 			p->env->ops->cancel(p->env, s->sending[i].ticket);
-	if (s->again != NULL)
-		p->env->ops->timer_free(s->again);
+	if (s->retry_timer != NULL)
+		p->env->ops->timer_free(s->retry_timer);
 	free(s->sending);
 	free(s->data);
 }
 
 void
-bk_copy_free(struct bk_copy *p)
+fragment_copy_free(struct fragment_copy *p)
 {
 	size_t i;
 
@@ -569,8 +571,8 @@ bk_copy_free(struct bk_copy *p)
 	free(p);
 }
 
-const struct bk_copy_result *
-bk_copy_so_far(const struct bk_copy *p, int64_t *next)
+const struct fragment_copy_result *
+fragment_copy_progress(const struct fragment_copy *p, int64_t *next)
 {
 	*next = p->next;
 	return (&p->result);

@@ -13,12 +13,12 @@
 #include "bk-ledger/repair/check.h"
 #include "client/core/unlock.h"
 
-struct bk_copy_config {
+struct fragment_copy_config {
 	struct bk_client *c;
 	int64_t ledger_id;
 	const struct bk_unlocked *ledger;
-	const struct bk_checked *checked;
-	const struct bk_fragment *fragment;
+	const struct check_result *checked;
+	const struct fragment *fragment;
 	/*
 	 * Per ensemble position: the bookie that receives its missing entries,
 	 * or NULL.
@@ -28,7 +28,7 @@ struct bk_copy_config {
 	int64_t rate;
 };
 
-struct bk_copy_result {
+struct fragment_copy_result {
 	int64_t copied, bytes;
 	int64_t entry;       /* An entry that could not be read, or -1. */
 	const char *target;  /* A bookie that failed a write, or NULL. */
@@ -39,25 +39,26 @@ struct bk_copy_result {
  * Called when the copy ends. BK_OK means that every entry was copied, except
  * those in result->lost. The result is valid only during the call.
  */
-typedef void bk_copy_cb(void *arg, enum bk_status status,
-    const struct bk_copy_result *result);
+typedef void fragment_copy_cb(void *arg, enum bk_status status,
+    const struct fragment_copy_result *result);
 
 /*
  * Start copying. Everything that config points to must outlive the copy. Return
  * NULL if out of memory.
  */
-struct bk_copy;
-struct bk_copy *bk_copy_new(const struct bk_copy_config *config, bk_copy_cb *cb,
-    void *arg);
+struct fragment_copy;
+struct fragment_copy *fragment_copy_new(const struct fragment_copy_config
+					    *config,
+    fragment_copy_cb *cb, void *arg);
 /*
  * Return the totals so far, and set *next to the first entry not yet started.
  */
-const struct bk_copy_result *bk_copy_so_far(const struct bk_copy *p,
-    int64_t *next);
+const struct fragment_copy_result *fragment_copy_progress(
+    const struct fragment_copy *p, int64_t *next);
 /*
  * Cancel any pending requests and free p, which may be NULL. This is also
  * needed after the callback, but must not be called from within it.
  */
-void bk_copy_free(struct bk_copy *p);
+void fragment_copy_free(struct fragment_copy *p);
 
 #endif

@@ -26,25 +26,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_AGAIN BK_SECOND
+#define RECHECK_INTERVAL BK_SECOND
 #define ROUNDS_MAX 6
 
 void
-bk_replicate_go_on(struct bk_replication *r)
+ledger_repair_continue(struct bk_replication *r)
 {
 	r->c->env->ops->timer_set(r->step, 0);
 }
 
-const struct bk_fragment *
-bk_replicate_fragment(const struct bk_replication *r)
+const struct fragment *
+ledger_repair_fragment(const struct bk_replication *r)
 {
 	return (&r->found->fragments[r->at]);
 }
 
 const char *
-bk_replicate_member(const struct bk_replication *r, int position)
+ledger_repair_member(const struct bk_replication *r, int position)
 {
-	return (r->found->meta.segments[bk_replicate_fragment(r)->segment]
+	return (r->found->meta.segments[ledger_repair_fragment(r)->segment]
 		    .bookies[position]);
 }
 
@@ -53,20 +53,20 @@ bk_replicate_member(const struct bk_replication *r, int position)
 static void
 end_round(struct bk_replication *r)
 {
-	bk_check_abort(r->check);
+	replica_check_abort(r->check);
 	r->check = NULL;
-	bk_copy_free(r->copy);
+	fragment_copy_free(r->copy);
 	r->copy = NULL;
 	bk_recover_abort(r->recovery);
 	r->recovery = NULL;
-	bk_replicate_forget_plan(r);
+	ledger_repair_clear_plan(r);
 	bk_runs_fini(&r->lost);
-	bk_checked_free(r->found);
+	check_result_free(r->found);
 	r->found = NULL;
 }
 
 static void
-dispose(struct bk_replication *r)
+free_repair(struct bk_replication *r)
 {
 	end_round(r);
 	if (r->step != NULL)
@@ -76,14 +76,14 @@ dispose(struct bk_replication *r)
 }
 
 static void
-tell(struct bk_replication *r)
+complete(struct bk_replication *r)
 {
-	bk_replicate_cb *cb = r->cb;
+	ledger_repair_cb *cb = r->cb;
 	void *arg = r->arg;
 	struct bk_replicate_result result = r->result;
 	enum bk_status status = r->end;
 
-	dispose(r);
+	free_repair(r);
 	cb(arg, status, &result);
 }
 
@@ -94,11 +94,11 @@ unlocked(void *arg, enum bk_status status)
 
 	(void)status; /* A lock that remains expires with the session. */
 	if (r != NULL)
-		tell(r);
+		complete(r);
 }
 
 static void
-mark_gone(void *arg, enum bk_status status)
+mark_removed(void *arg, enum bk_status status)
 {
 	struct bk_replication *r = bk_guard_release(arg);
 
@@ -118,20 +118,20 @@ static void
 finish(struct bk_replication *r, enum bk_status status)
 {
 	end_round(r);
-	r->phase = BK_REPLICATE_END;
+	r->phase = PHASE_END;
 	r->end = status;
 	if (!r->locked)
-		tell(r);
+		complete(r);
 	else if (status == BK_OK && r->marked)
 		bk_under_whole(r->c->tree, r->ledger_id, r->mark_version,
-		    mark_gone, bk_guard_hold(r->guard));
+		    mark_removed, bk_guard_hold(r->guard));
 	else
 		bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
 		    bk_guard_hold(r->guard));
 }
 
 static void
-nothing(void *arg, enum bk_status status)
+ignore_result(void *arg, enum bk_status status)
 {
 	(void)arg;
 	(void)status;
@@ -143,16 +143,16 @@ bk_replicate_abort(struct bk_replication *r)
 	if (r == NULL)
 		return;
 	if (r->locked)
-		bk_under_unlock(r->c->tree, r->ledger_id, nothing, NULL);
-	dispose(r);
+		bk_under_unlock(r->c->tree, r->ledger_id, ignore_result, NULL);
+	free_repair(r);
 }
 
 static void
-tell_wait(struct bk_replication *r, enum bk_status why, const char *who)
+notify_waiting(struct bk_replication *r, enum bk_status why, const char *who)
 {
-	if ((r->told >> why & 1) == 0 && r->events->waits != NULL)
-		r->events->waits(r->arg, why, who);
-	r->told |= UINT64_C(1) << why;
+	if ((r->reported_waits >> why & 1) == 0 && r->events->waiting != NULL)
+		r->events->waiting(r->arg, why, who);
+	r->reported_waits |= UINT64_C(1) << why;
 }
 
 /* Taking the repair lock. */
@@ -163,7 +163,7 @@ static void read_mark(struct bk_replication *r);
  * A pending lock request. It has its own copy of what is needed to unlock,
  * because the repair may be aborted before the lock is granted.
  */
-struct locking {
+struct lock_request {
 	struct bk_guard *guard;
 	const struct bk_tree *tree;
 	int64_t ledger_id;
@@ -172,20 +172,21 @@ struct locking {
 static void
 locked(void *arg, enum bk_status status)
 {
-	struct locking l = *(struct locking *)arg;
+	struct lock_request l = *(struct lock_request *)arg;
 	struct bk_replication *r = bk_guard_release(l.guard);
 	int64_t left;
 
 	free(arg);
 	if (r == NULL) {
 		if (status == BK_OK)
-			bk_under_unlock(l.tree, l.ledger_id, nothing, NULL);
+			bk_under_unlock(l.tree, l.ledger_id, ignore_result,
+			    NULL);
 		return;
 	}
 	if (status == BK_OK) {
 		r->locked = true;
-		r->phase = BK_REPLICATE_CHECK;
-		bk_replicate_go_on(r);
+		r->phase = PHASE_CHECK;
+		ledger_repair_continue(r);
 		return;
 	}
 	left = r->began + r->options.lock_wait - bk_now(r->c->env);
@@ -193,24 +194,24 @@ locked(void *arg, enum bk_status status)
 		finish(r, status);
 		return;
 	}
-	tell_wait(r, BK_EHELD, "");
-	r->phase = BK_REPLICATE_MARK;
+	notify_waiting(r, BK_EHELD, "");
+	r->phase = PHASE_MARK;
 	r->c->env->ops->timer_set(r->step,
-	    left < LOOK_AGAIN / 4 ? left : LOOK_AGAIN / 4);
+	    left < RECHECK_INTERVAL / 4 ? left : RECHECK_INTERVAL / 4);
 }
 
 static void
 take_lock(struct bk_replication *r)
 {
-	struct locking *l = malloc(sizeof(*l));
+	struct lock_request *l = malloc(sizeof(*l));
 
 	if (l == NULL) {
 		finish(r, BK_ENOMEM);
 		return;
 	}
-	*l =
-	    (struct locking){bk_guard_hold(r->guard), r->c->tree, r->ledger_id};
-	r->phase = BK_REPLICATE_LOCK;
+	*l = (struct lock_request){bk_guard_hold(r->guard), r->c->tree,
+	    r->ledger_id};
+	r->phase = PHASE_LOCK;
 	bk_under_lock(r->c->tree, r->ledger_id, r->options.who, locked, l);
 }
 
@@ -241,7 +242,7 @@ read_mark(struct bk_replication *r)
 /* Checking the replicas. */
 
 static void
-take_found(struct bk_replication *r)
+start_round(struct bk_replication *r)
 {
 	const struct bk_credential stored = {.given = false};
 	enum bk_status status;
@@ -257,14 +258,15 @@ take_found(struct bk_replication *r)
 		return;
 	}
 	r->at = 0;
-	r->copied = r->open_bad = r->silent = r->again = false;
+	r->copied = r->open_member_lost = r->unresponsive = r->retry_spare =
+	    false;
 	r->failure = BK_OK;
-	r->phase = BK_REPLICATE_PLAN;
-	bk_replicate_go_on(r);
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
 }
 
 static void
-checked(void *arg, enum bk_status status, struct bk_checked *found)
+checked(void *arg, enum bk_status status, struct check_result *found)
 {
 	struct bk_replication *r = arg;
 
@@ -273,7 +275,7 @@ checked(void *arg, enum bk_status status, struct bk_checked *found)
 	if (r->checked_at == 0)
 		r->checked_at = bk_now(r->c->env);
 	if (status == BK_OK)
-		take_found(r);
+		start_round(r);
 	else
 		finish(r, status == BK_ENOLEDGER ? BK_OK : status);
 }
@@ -291,19 +293,19 @@ synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (r == NULL)
 		return;
 	if (status == BK_OK)
-		r->check =
-		    bk_check(r->c, r->ledger_id, &r->options.check, checked, r);
+		r->check = replica_check_start(r->c, r->ledger_id,
+		    &r->options.check, checked, r);
 	if (r->check == NULL)
 		finish(r, status != BK_OK ? status : BK_ENOMEM);
 }
 
 static void
-check(struct bk_replication *r)
+start_check(struct bk_replication *r)
 {
 	char path[BK_PATH_MAX + 1];
 
 	end_round(r);
-	r->phase = BK_REPLICATE_CHECK;
+	r->phase = PHASE_CHECK;
 	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
 	bk_meta_sync(r->c->tree->meta, path, synced, bk_guard_hold(r->guard));
 }
@@ -311,14 +313,14 @@ check(struct bk_replication *r)
 /* Copying a fragment. */
 
 static void
-held(void *arg, enum bk_status status)
+lock_verified(void *arg, enum bk_status status)
 {
 	struct bk_replication *r = bk_guard_release(arg);
 
 	if (r == NULL)
 		return;
 	if (status == BK_OK)
-		bk_replicate_write(r);
+		ledger_repair_write(r);
 	else if (status == BK_EHELD || status == BK_ENONODE)
 		finish(r, BK_ESESSION);
 	else
@@ -326,7 +328,7 @@ held(void *arg, enum bk_status status)
 }
 
 static int
-keep_lost(struct bk_replication *r, const struct bk_runs *lost)
+save_lost(struct bk_replication *r, const struct bk_runs *lost)
 {
 	size_t i;
 
@@ -339,17 +341,18 @@ keep_lost(struct bk_replication *r, const struct bk_runs *lost)
 }
 
 static void
-copied(void *arg, enum bk_status status, const struct bk_copy_result *result)
+copied(void *arg, enum bk_status status,
+    const struct fragment_copy_result *result)
 {
 	struct bk_replication *r = arg;
 
 	r->result.copied += result->copied;
 	r->result.bytes += result->bytes;
-	if (status == BK_OK && keep_lost(r, &result->lost) != 0)
+	if (status == BK_OK && save_lost(r, &result->lost) != 0)
 		status = BK_ENOMEM;
 	if (status == BK_OK) {
-		r->phase = BK_REPLICATE_HELD;
-		bk_replicate_go_on(r);
+		r->phase = PHASE_VERIFY_LOCK;
+		ledger_repair_continue(r);
 		return;
 	}
 	if (result->entry >= 0)
@@ -358,31 +361,31 @@ copied(void *arg, enum bk_status status, const struct bk_copy_result *result)
 		(void)strlcpy(r->result.bookie, result->target,
 		    sizeof(r->result.bookie));
 		bk_pick_shun(r->c, result->target);
-		r->again = true;
+		r->retry_spare = true;
 	}
 	r->failure = bk_more_telling(r->failure, status);
 	r->at++;
-	r->phase = BK_REPLICATE_PLAN;
-	bk_replicate_go_on(r);
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
 }
 
 static void
-copy(struct bk_replication *r)
+start_copy(struct bk_replication *r)
 {
-	struct bk_copy_config config = {
+	struct fragment_copy_config config = {
 	    .c = r->c,
 	    .ledger_id = r->ledger_id,
 	    .ledger = &r->ledger,
 	    .checked = r->found,
-	    .fragment = bk_replicate_fragment(r),
+	    .fragment = ledger_repair_fragment(r),
 	    .targets = (const char *const *)r->targets,
 	    .lose = r->options.lose,
 	    .rate = r->options.rate,
 	};
 
-	bk_copy_free(r->copy);
-	r->phase = BK_REPLICATE_COPY;
-	if ((r->copy = bk_copy_new(&config, copied, r)) == NULL)
+	fragment_copy_free(r->copy);
+	r->phase = PHASE_COPY;
+	if ((r->copy = fragment_copy_new(&config, copied, r)) == NULL)
 		finish(r, BK_ENOMEM);
 }
 
@@ -401,14 +404,14 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 		return;
 	}
 	r->result.recovered = 1;
-	check(r);
+	start_check(r);
 }
 
 static void
-recover(struct bk_replication *r)
+start_recovery(struct bk_replication *r)
 {
 	end_round(r);
-	r->phase = BK_REPLICATE_RECOVER;
+	r->phase = PHASE_RECOVER;
 	r->recovery = bk_recover(r->c, r->ledger_id, NULL, recovered, r);
 	if (r->recovery == NULL)
 		finish(r, BK_ENOMEM);
@@ -416,12 +419,12 @@ recover(struct bk_replication *r)
 
 /* Check the ledger again after a short delay, but no later than in left ns. */
 static void
-wait_a_while(struct bk_replication *r, enum bk_status why, int64_t left)
+recheck_later(struct bk_replication *r, enum bk_status why, int64_t left)
 {
-	tell_wait(r, why, "");
-	r->phase = BK_REPLICATE_WAIT;
+	notify_waiting(r, why, "");
+	r->phase = PHASE_WAIT;
 	r->c->env->ops->timer_set(r->step,
-	    left < LOOK_AGAIN ? left : LOOK_AGAIN);
+	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
 }
 
 /*
@@ -429,7 +432,7 @@ wait_a_while(struct bk_replication *r, enum bk_status why, int64_t left)
  * Return false if there is no reason or no time left to wait.
  */
 static bool
-may_get_spare(struct bk_replication *r)
+wait_for_spare(struct bk_replication *r)
 {
 	struct bk_candidates *candidates = &r->c->candidates;
 	int64_t left = r->began + r->c->replace_timeout - bk_now(r->c->env);
@@ -438,25 +441,26 @@ may_get_spare(struct bk_replication *r)
 		return (false);
 	if (candidates->need != NULL)
 		candidates->need(candidates->arg);
-	wait_a_while(r, BK_ENOTENOUGH, left);
+	recheck_later(r, BK_ENOTENOUGH, left);
 	return (true);
 }
 
 /* After all fragments of a round, check again, recover, wait or fail. */
 static void
-conclude(struct bk_replication *r)
+conclude_round(struct bk_replication *r)
 {
 	int64_t left = r->checked_at + r->options.grace - bk_now(r->c->env);
 
-	if (r->copied || (r->again && r->rounds < ROUNDS_MAX)) {
+	if (r->copied || (r->retry_spare && r->rounds < ROUNDS_MAX)) {
 		r->rounds++;
-		check(r);
-	} else if (r->open_bad && left <= 0) {
-		recover(r);
-	} else if (r->open_bad || (r->silent && left > 0)) {
-		wait_a_while(r, r->open_bad ? BK_ENOTCLOSED : BK_EUNREACHABLE,
+		start_check(r);
+	} else if (r->open_member_lost && left <= 0) {
+		start_recovery(r);
+	} else if (r->open_member_lost || (r->unresponsive && left > 0)) {
+		recheck_later(r,
+		    r->open_member_lost ? BK_ENOTCLOSED : BK_EUNREACHABLE,
 		    left);
-	} else if (!may_get_spare(r)) {
+	} else if (!wait_for_spare(r)) {
 		finish(r, r->failure != BK_OK ? r->failure : BK_ENOTCLOSED);
 	}
 }
@@ -468,17 +472,17 @@ conclude(struct bk_replication *r)
  * Corrupt entries can be repaired only after the ledger is closed.
  */
 static void
-look_at_open(struct bk_replication *r)
+examine_open_fragment(struct bk_replication *r)
 {
-	const struct bk_fragment *f = bk_replicate_fragment(r);
+	const struct fragment *f = ledger_repair_fragment(r);
 	int i;
 
 	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
-		if (f->members[i].lack == BK_LACK_BOOKIE)
-			r->open_bad = true;
-		if (f->members[i].lack != BK_LACK_ANSWER)
+		if (f->members[i].fault == FAULT_LOST)
+			r->open_member_lost = true;
+		if (f->members[i].fault != FAULT_UNRESPONSIVE)
 			continue;
-		r->silent = true;
+		r->unresponsive = true;
 		r->failure = bk_more_telling(r->failure, BK_EUNREACHABLE);
 	}
 }
@@ -487,14 +491,14 @@ static void
 plan(struct bk_replication *r)
 {
 	for (; r->at < r->found->nfragments; r->at++) {
-		if (!bk_replicate_fragment(r)->closed)
-			look_at_open(r);
-		else if (bk_replicate_plan(r)) {
-			copy(r);
+		if (!ledger_repair_fragment(r)->closed)
+			examine_open_fragment(r);
+		else if (ledger_repair_plan(r)) {
+			start_copy(r);
 			return;
 		}
 	}
-	conclude(r);
+	conclude_round(r);
 }
 
 static void
@@ -503,18 +507,18 @@ step(void *arg)
 	struct bk_replication *r = arg;
 
 	switch (r->phase) {
-	case BK_REPLICATE_MARK:
+	case PHASE_MARK:
 		read_mark(r);
 		break;
-	case BK_REPLICATE_CHECK:
-	case BK_REPLICATE_WAIT:
-		check(r);
+	case PHASE_CHECK:
+	case PHASE_WAIT:
+		start_check(r);
 		break;
-	case BK_REPLICATE_PLAN:
+	case PHASE_PLAN:
 		plan(r);
 		break;
-	case BK_REPLICATE_HELD:
-		bk_under_held(r->c->tree, r->ledger_id, held,
+	case PHASE_VERIFY_LOCK:
+		bk_under_held(r->c->tree, r->ledger_id, lock_verified,
 		    bk_guard_hold(r->guard));
 		break;
 	default:
@@ -525,7 +529,7 @@ step(void *arg)
 struct bk_replication *
 bk_replicate(struct bk_client *c, int64_t ledger_id,
     const struct bk_replicate_options *options,
-    const struct bk_replicate_events *events, bk_replicate_cb *cb, void *arg)
+    const struct bk_replicate_events *events, ledger_repair_cb *cb, void *arg)
 {
 	struct bk_replication *r = calloc(1, sizeof(*r));
 
@@ -542,32 +546,32 @@ bk_replicate(struct bk_client *c, int64_t ledger_id,
 	r->result.entry = -1;
 	r->step = c->env->ops->timer_new(c->env, step, r);
 	if ((r->guard = bk_guard_new(r)) == NULL || r->step == NULL) {
-		dispose(r);
+		free_repair(r);
 		errno = ENOMEM;
 		return (NULL);
 	}
-	bk_replicate_go_on(r);
+	ledger_repair_continue(r);
 	return (r);
 }
 
 double
-bk_replicate_share(const struct bk_replication *r, int64_t *bytes)
+ledger_repair_progress(const struct bk_replication *r, int64_t *bytes)
 {
-	const struct bk_copy_result *copying;
+	const struct fragment_copy_result *copying;
 	int64_t done = 0, all = 0, next;
 
 	*bytes = r->result.bytes;
 	for (size_t i = 0; r->found != NULL && i < r->found->nfragments; i++) {
-		const struct bk_fragment *f = &r->found->fragments[i];
+		const struct fragment *f = &r->found->fragments[i];
 
 		all += f->last - f->first + 1;
 		if (i < r->at)
 			done += f->last - f->first + 1;
 	}
-	if (r->phase == BK_REPLICATE_COPY) {
-		copying = bk_copy_so_far(r->copy, &next);
+	if (r->phase == PHASE_COPY) {
+		copying = fragment_copy_progress(r->copy, &next);
 		*bytes += copying->bytes;
-		done += next - bk_replicate_fragment(r)->first;
+		done += next - ledger_repair_fragment(r)->first;
 	}
 	return (all > 0 ? (double)done / (double)all : 0);
 }

@@ -16,16 +16,16 @@
  * after the grace period, the repair recovers the ledger, which fences the
  * writer and closes the ledger.
  */
-#ifndef BK_REPLICATE_H
-#define BK_REPLICATE_H
+#ifndef PHASE_H
+#define PHASE_H
 
 #include "bk-ledger/repair/check.h"
 
-#define BK_REPLICATE_GRACE (30 * BK_SECOND)
+#define LEDGER_REPAIR_GRACE (30 * BK_SECOND)
 
 struct bk_replicate_options {
 	/* The bookie ids in check.avoid must outlive the repair. */
-	struct bk_check_options check;
+	struct replica_check_options check;
 	/* Nanoseconds to wait for a writer or an unresponsive bookie. */
 	int64_t grace;
 	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
@@ -39,8 +39,8 @@ struct bk_replicate_events {
 	 * One ensemble position of a fragment has all its replicas again. from
 	 * and to are equal unless the bookie was replaced.
 	 */
-	void (*mended)(void *arg, int64_t first, int64_t last, const char *from,
-	    const char *to);
+	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
+	    const char *from, const char *to);
 	/* Entries were given up, and the loss is recorded in the metadata. */
 	void (*lost)(void *arg, int64_t first, int64_t last);
 	/*
@@ -51,7 +51,7 @@ struct bk_replicate_events {
 	 * - BK_EUNREACHABLE: a bookie is in its grace period
 	 * - BK_ENOTENOUGH: no spare bookie is available yet
 	 */
-	void (*waits)(void *arg, enum bk_status why, const char *who);
+	void (*waiting)(void *arg, enum bk_status why, const char *who);
 };
 
 struct bk_replicate_result {
@@ -76,7 +76,7 @@ struct bk_replicate_result {
  * - BK_ESESSION: the lock was lost
  * - any other error of the metadata store or of ledger recovery
  */
-typedef void bk_replicate_cb(void *arg, enum bk_status status,
+typedef void ledger_repair_cb(void *arg, enum bk_status status,
     const struct bk_replicate_result *result);
 
 /*
@@ -87,12 +87,12 @@ typedef void bk_replicate_cb(void *arg, enum bk_status status,
 struct bk_replication;
 struct bk_replication *bk_replicate(struct bk_client *c, int64_t ledger_id,
     const struct bk_replicate_options *options,
-    const struct bk_replicate_events *events, bk_replicate_cb *cb, void *arg);
+    const struct bk_replicate_events *events, ledger_repair_cb *cb, void *arg);
 /*
  * Return the repaired fraction of the faulty fragments, from 0 to 1, and set
  * *bytes to the number of bytes copied.
  */
-double bk_replicate_share(const struct bk_replication *r, int64_t *bytes);
+double ledger_repair_progress(const struct bk_replication *r, int64_t *bytes);
 /* Stop at once and release the lock, without a callback. r may be NULL. */
 void bk_replicate_abort(struct bk_replication *r);
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 void
-bk_replicate_forget_plan(struct bk_replication *r)
+ledger_repair_clear_plan(struct bk_replication *r)
 {
 	int i;
 
@@ -24,27 +24,27 @@ bk_replicate_forget_plan(struct bk_replication *r)
 	}
 }
 
-enum way { NOTHING, REFILL, REPLACE, MOVE };
+enum action { NOTHING, REFILL, REPLACE, MOVE };
 
-static enum way
-way_of(struct bk_replication *r, const struct bk_member_check *m)
+static enum action
+choose_action(struct bk_replication *r, const struct member_check *m)
 {
 	int64_t now = bk_now(r->c->env);
 
-	switch (m->lack) {
-	case BK_LACK_NONE:
+	switch (m->fault) {
+	case FAULT_NONE:
 		return (NOTHING);
-	case BK_LACK_PLACE:
+	case FAULT_MISPLACED:
 		return (MOVE);
-	case BK_LACK_ENTRIES:
-	case BK_LACK_DIGEST:
+	case FAULT_MISSING_ENTRIES:
+	case FAULT_BAD_DIGEST:
 		return (r->rounds == 0 ? REFILL : REPLACE);
-	case BK_LACK_ANSWER:
+	case FAULT_UNRESPONSIVE:
 		if (now - r->checked_at >= r->options.grace)
 			return (REPLACE);
-		r->silent = true;
+		r->unresponsive = true;
 		return (NOTHING);
-	case BK_LACK_BOOKIE:
+	case FAULT_LOST:
 		return (REPLACE);
 	}
 	return (NOTHING);
@@ -65,7 +65,7 @@ static bool
 find_spares(struct bk_replication *r, uint64_t replace)
 {
 	const struct bk_segment *s =
-	    &r->found->meta.segments[bk_replicate_fragment(r)->segment];
+	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
 	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
 	const char *spares[BK_ENSEMBLE_MAX];
 	bool any = false;
@@ -90,10 +90,10 @@ find_spares(struct bk_replication *r, uint64_t replace)
  * error.
  */
 static bool
-find_rack(struct bk_replication *r, int position)
+find_spare_in_other_rack(struct bk_replication *r, int position)
 {
 	const struct bk_segment *s =
-	    &r->found->meta.segments[bk_replicate_fragment(r)->segment];
+	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
 	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
 	size_t n = 0;
 	int i;
@@ -108,27 +108,27 @@ find_rack(struct bk_replication *r, int position)
 }
 
 bool
-bk_replicate_plan(struct bk_replication *r)
+ledger_repair_plan(struct bk_replication *r)
 {
-	const struct bk_fragment *f = bk_replicate_fragment(r);
+	const struct fragment *f = ledger_repair_fragment(r);
 	uint64_t replace = 0;
 	bool any = false;
 	int i;
 
-	bk_replicate_forget_plan(r);
+	ledger_repair_clear_plan(r);
 	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
-		switch (way_of(r, &f->members[i])) {
+		switch (choose_action(r, &f->members[i])) {
 		case NOTHING:
 			break;
 		case REFILL:
 			any =
-			    set_target(r, i, bk_replicate_member(r, i)) || any;
+			    set_target(r, i, ledger_repair_member(r, i)) || any;
 			break;
 		case REPLACE:
 			replace |= UINT64_C(1) << i;
 			break;
 		case MOVE:
-			any = find_rack(r, i) || any;
+			any = find_spare_in_other_rack(r, i) || any;
 			break;
 		}
 	}

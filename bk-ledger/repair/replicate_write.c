@@ -26,17 +26,18 @@ find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
  * Put the spares into the ensemble, and set *changed if any position changes.
  */
 static enum bk_status
-apply(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
+apply_targets(const struct bk_replication *r, struct bk_ledger_meta *m,
+    bool *changed)
 {
 	size_t index;
 	const struct bk_segment *s =
-	    find_segment(m, bk_replicate_fragment(r)->key, &index);
+	    find_segment(m, ledger_repair_fragment(r)->key, &index);
 	int i;
 
 	if (s == NULL || m->ensemble_size != r->found->quorum.ensemble_size)
 		return (BK_EBADMETA);
 	for (i = 0; i < m->ensemble_size; i++) {
-		const char *was = bk_replicate_member(r, i);
+		const char *was = ledger_repair_member(r, i);
 		const char *is = r->targets[i];
 
 		if (is == NULL || strcmp(was, is) == 0 ||
@@ -46,13 +47,14 @@ apply(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
 			return (BK_EVERSION);
 		if (bk_ledger_meta_replace(m, index, i, is) != 0)
 			return (BK_ENOMEM);
-		*news = true;
+		*changed = true;
 	}
 	return (BK_OK);
 }
 
 static enum bk_status
-apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
+apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m,
+    bool *changed)
 {
 	struct bk_runs known = {NULL, 0, 0};
 	enum bk_status status = BK_OK;
@@ -63,34 +65,34 @@ apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m, bool *news)
 	for (i = 0; i < r->lost.n && status == BK_OK; i++)
 		if (!bk_runs_cover(&known, r->lost.run[i].first,
 			r->lost.run[i].last))
-			*news = true;
+			*changed = true;
 	bk_runs_fini(&known);
-	if (status == BK_OK && *news && r->lost.n > 0 &&
+	if (status == BK_OK && *changed && r->lost.n > 0 &&
 	    bk_lost_write(m, &r->lost) != 0)
 		status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
 	return (status);
 }
 
 static enum bk_update
-decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_guard *g = arg;
 	const struct bk_replication *r = g->owner;
-	bool news = false;
+	bool changed = false;
 
 	*status = BK_ECANCELED;
 	if (r == NULL)
 		return (BK_UPDATE_STOP);
-	if ((*status = apply(r, m, &news)) != BK_OK ||
-	    (*status = apply_lost(r, m, &news)) != BK_OK)
+	if ((*status = apply_targets(r, m, &changed)) != BK_OK ||
+	    (*status = apply_lost(r, m, &changed)) != BK_OK)
 		return (BK_UPDATE_STOP);
-	return (news ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
+	return (changed ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
 }
 
 static void
-tell_mended(struct bk_replication *r)
+notify_repaired(struct bk_replication *r)
 {
-	const struct bk_fragment *f = bk_replicate_fragment(r);
+	const struct fragment *f = ledger_repair_fragment(r);
 	size_t k;
 	int i;
 
@@ -98,9 +100,10 @@ tell_mended(struct bk_replication *r)
 		r->events->lost(r->arg, r->lost.run[k].first,
 		    r->lost.run[k].last);
 	for (i = 0; i < r->found->quorum.ensemble_size; i++)
-		if (r->targets[i] != NULL && r->events->mended != NULL)
-			r->events->mended(r->arg, f->first, f->last,
-			    bk_replicate_member(r, i), r->targets[i]);
+		if (r->targets[i] != NULL &&
+		    r->events->fragment_repaired != NULL)
+			r->events->fragment_repaired(r->arg, f->first, f->last,
+			    ledger_repair_member(r, i), r->targets[i]);
 }
 
 static void
@@ -118,20 +121,20 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	 * ensemble. The next round handles that, as well as a deleted ledger.
 	 */
 	if (status == BK_OK)
-		tell_mended(r);
+		notify_repaired(r);
 	else if (status != BK_EVERSION && status != BK_ENOLEDGER)
 		r->failure = status;
 	r->copied = true;
 	r->at++;
-	r->phase = BK_REPLICATE_PLAN;
-	bk_replicate_go_on(r);
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
 }
 
 void
-bk_replicate_write(struct bk_replication *r)
+ledger_repair_write(struct bk_replication *r)
 {
-	assert(r->locked && r->phase == BK_REPLICATE_HELD);
-	r->phase = BK_REPLICATE_WRITE;
-	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, decide, updated,
-	    bk_guard_hold(r->guard));
+	assert(r->locked && r->phase == PHASE_VERIFY_LOCK);
+	r->phase = PHASE_WRITE;
+	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, update_metadata,
+	    updated, bk_guard_hold(r->guard));
 }

@@ -14,35 +14,35 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST_PAUSE (10 * BK_SECOND)
-#define PAUSE_MAX (300 * BK_SECOND)
-#define FAILED_MAX 4096
+#define BACKOFF_MIN (10 * BK_SECOND)
+#define BACKOFF_MAX (300 * BK_SECOND)
+#define BACKOFF_SLOTS 4096
 
 struct job {
-	struct bk_worker *worker;
+	struct repair_worker *worker;
 	struct bk_replication *r;
 	int64_t ledger_id;
 	const char **avoid; /* Retiring bookies when the job started. */
 };
 
 /* The retry schedule of a ledger whose repair failed. */
-struct failed {
+struct backoff {
 	int64_t ledger_id;
 	int64_t pause, until;
 };
 
-struct bk_worker {
+struct repair_worker {
 	struct bk_client *c;
 	struct bk_guard *guard;
-	struct bk_worker_options options;
-	const struct bk_worker_events *events;
+	struct repair_worker_options options;
+	const struct repair_worker_events *events;
 	void *arg;
 	struct bk_timer *timer;
-	bool looking; /* A scan is in progress. */
-	bool walked;  /* The scan has listed all marks. */
-	bool again;   /* Start the next scan without waiting. */
+	bool scanning; /* A scan is in progress. */
+	bool walked;   /* The scan has listed all marks. */
+	bool again;    /* Start the next scan without waiting. */
 	bool off;
-	struct job jobs[BK_WORKER_JOBS_MAX];
+	struct job jobs[REPAIR_WORKER_JOBS_MAX];
 	int busy;
 
 	/* The marked ledgers and the retiring bookies of the current scan. */
@@ -53,15 +53,15 @@ struct bk_worker {
 	/* Every retiring bookie id seen so far; running jobs point to these. */
 	char **names;
 	size_t nnames;
-	struct failed failed[FAILED_MAX];
+	struct backoff failed[BACKOFF_SLOTS];
 	size_t nfailed;
 };
 
-static void begin_jobs(struct bk_worker *w);
+static void start_jobs(struct repair_worker *w);
 
 /* Return a copy of a bookie id that lives as long as the worker, or NULL. */
 static const char *
-keep_name(struct bk_worker *w, const char *id)
+intern_id(struct repair_worker *w, const char *id)
 {
 	size_t i;
 
@@ -76,8 +76,8 @@ keep_name(struct bk_worker *w, const char *id)
 
 /* Backoff after failed repairs. */
 
-static struct failed *
-find_failed(struct bk_worker *w, int64_t ledger_id)
+static struct backoff *
+find_backoff(struct repair_worker *w, int64_t ledger_id)
 {
 	size_t i;
 
@@ -91,12 +91,12 @@ find_failed(struct bk_worker *w, int64_t ledger_id)
  * Allocate a backoff entry. If the table is full, reuse the one that expires
  * first.
  */
-static struct failed *
-new_failed(struct bk_worker *w)
+static struct backoff *
+new_backoff(struct repair_worker *w)
 {
-	struct failed *first = &w->failed[0];
+	struct backoff *first = &w->failed[0];
 
-	if (w->nfailed < FAILED_MAX)
+	if (w->nfailed < BACKOFF_SLOTS)
 		return (&w->failed[w->nfailed++]);
 	for (size_t i = 1; i < w->nfailed; i++)
 		if (w->failed[i].until < first->until)
@@ -105,9 +105,10 @@ new_failed(struct bk_worker *w)
 }
 
 static void
-note_result(struct bk_worker *w, int64_t ledger_id, enum bk_status status)
+update_backoff(struct repair_worker *w, int64_t ledger_id,
+    enum bk_status status)
 {
-	struct failed *f = find_failed(w, ledger_id);
+	struct backoff *f = find_backoff(w, ledger_id);
 
 	if (status == BK_OK) {
 		if (f != NULL)
@@ -115,21 +116,21 @@ note_result(struct bk_worker *w, int64_t ledger_id, enum bk_status status)
 		return;
 	}
 	if (f == NULL) {
-		f = new_failed(w);
-		*f = (struct failed){ledger_id, FIRST_PAUSE / 2, 0};
+		f = new_backoff(w);
+		*f = (struct backoff){ledger_id, BACKOFF_MIN / 2, 0};
 	}
-	if (status != BK_EHELD && f->pause < PAUSE_MAX)
+	if (status != BK_EHELD && f->pause < BACKOFF_MAX)
 		f->pause *= 2;
-	if (f->pause > PAUSE_MAX)
-		f->pause = PAUSE_MAX;
+	if (f->pause > BACKOFF_MAX)
+		f->pause = BACKOFF_MAX;
 	f->until = bk_now(w->c->env) +
 	    (status == BK_EHELD ? w->options.interval : f->pause);
 }
 
 static bool
-may_try(struct bk_worker *w, int64_t ledger_id)
+may_try(struct repair_worker *w, int64_t ledger_id)
 {
-	const struct failed *f = find_failed(w, ledger_id);
+	const struct backoff *f = find_backoff(w, ledger_id);
 	int i;
 
 	for (i = 0; i < w->options.jobs; i++)
@@ -140,11 +141,11 @@ may_try(struct bk_worker *w, int64_t ledger_id)
 
 /* End the scan and schedule the next one. Its jobs may still be running. */
 static void
-look_over(struct bk_worker *w)
+scan_done(struct repair_worker *w)
 {
 	int64_t pause = w->again ? 0 : w->options.interval;
 
-	w->looking = false;
+	w->scanning = false;
 	w->again = false;
 	w->c->env->ops->timer_set(w->timer, pause);
 }
@@ -152,35 +153,37 @@ look_over(struct bk_worker *w)
 /* Repair jobs. */
 
 static void
-mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
+on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
+    const char *to)
 {
 	const struct job *j = arg;
 
-	j->worker->events->mended(j->worker->arg, j->ledger_id, first, last,
-	    from, to);
+	j->worker->events->fragment_repaired(j->worker->arg, j->ledger_id,
+	    first, last, from, to);
 }
 
-static const struct bk_replicate_events job_events = {.mended = mended};
+static const struct bk_replicate_events job_events = {
+    .fragment_repaired = on_fragment_repaired};
 
 static void
 job_done(void *arg, enum bk_status status,
     const struct bk_replicate_result *result)
 {
 	struct job *j = arg;
-	struct bk_worker *w = j->worker;
+	struct repair_worker *w = j->worker;
 
 	j->r = NULL;
 	w->busy--;
-	note_result(w, j->ledger_id, status);
+	update_backoff(w, j->ledger_id, status);
 	free(j->avoid);
 	j->avoid = NULL;
 	w->events->done(w->arg, j->ledger_id, status, result);
-	if (w->looking && w->walked)
-		begin_jobs(w);
+	if (w->scanning && w->walked)
+		start_jobs(w);
 }
 
 static struct job *
-free_job(struct bk_worker *w)
+find_idle_job(struct repair_worker *w)
 {
 	int i;
 
@@ -191,7 +194,7 @@ free_job(struct bk_worker *w)
 }
 
 static bool
-begin_job(struct bk_worker *w, struct job *j, int64_t ledger_id)
+start_job(struct repair_worker *w, struct job *j, int64_t ledger_id)
 {
 	struct bk_replicate_options o = w->options.replicate;
 
@@ -216,18 +219,18 @@ begin_job(struct bk_worker *w, struct job *j, int64_t ledger_id)
 }
 
 static void
-begin_jobs(struct bk_worker *w)
+start_jobs(struct repair_worker *w)
 {
 	struct job *j;
 
-	while (w->next < w->nmarks && (j = free_job(w)) != NULL) {
+	while (w->next < w->nmarks && (j = find_idle_job(w)) != NULL) {
 		int64_t id = w->marks[w->next++];
 
-		if (may_try(w, id) && !begin_job(w, j, id))
-			note_result(w, id, BK_ENOMEM);
+		if (may_try(w, id) && !start_job(w, j, id))
+			update_backoff(w, id, BK_ENOMEM);
 	}
 	if (w->next >= w->nmarks)
-		look_over(w);
+		scan_done(w);
 }
 
 /* Scanning for marked ledgers. */
@@ -236,7 +239,7 @@ static bool
 each_mark(void *arg, int64_t ledger_id)
 {
 	const struct bk_guard *g = arg;
-	struct bk_worker *w = g->owner;
+	struct repair_worker *w = g->owner;
 
 	if (w == NULL || BK_ARRAY_RESERVE(w->marks, w->cap, w->nmarks + 1) != 0)
 		return (false);
@@ -245,16 +248,16 @@ each_mark(void *arg, int64_t ledger_id)
 }
 
 static void
-look_failed(struct bk_worker *w, enum bk_status status)
+scan_failed(struct repair_worker *w, enum bk_status status)
 {
 	if (status != BK_ECANCELED)
 		w->events->failed(w->arg, status);
-	look_over(w);
+	scan_done(w);
 }
 
 /* Shuffle the ledgers, so that several workers rarely compete for one lock. */
 static void
-shuffle(struct bk_worker *w)
+shuffle(struct repair_worker *w)
 {
 	size_t i, k;
 	int64_t id;
@@ -270,23 +273,23 @@ shuffle(struct bk_worker *w)
 static void
 walked(void *arg, enum bk_status status)
 {
-	struct bk_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_guard_release(arg);
 
 	if (w == NULL)
 		return;
 	if (status != BK_OK) {
-		look_failed(w, status);
+		scan_failed(w, status);
 		return;
 	}
 	shuffle(w);
 	w->walked = true;
-	begin_jobs(w);
+	start_jobs(w);
 }
 
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 {
-	struct bk_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_guard_release(arg);
 
 	if (w == NULL)
 		return;
@@ -296,11 +299,11 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 	if (status == BK_OK && w->avoid == NULL)
 		status = BK_ENOMEM;
 	for (; status == BK_OK && w->navoid < n; w->navoid++)
-		if ((w->avoid[w->navoid] = keep_name(w, ids[w->navoid])) ==
+		if ((w->avoid[w->navoid] = intern_id(w, ids[w->navoid])) ==
 		    NULL)
 			status = BK_ENOMEM;
 	if (status != BK_OK) {
-		look_failed(w, status);
+		scan_failed(w, status);
 		return;
 	}
 	w->nmarks = w->next = 0;
@@ -310,49 +313,50 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 {
-	struct bk_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_guard_release(arg);
 
 	if (w == NULL)
 		return;
 	if (status != BK_OK) {
-		look_failed(w, status);
+		scan_failed(w, status);
 		return;
 	}
 	if (s->off != w->off)
 		w->events->switched(w->arg, s->off);
 	w->off = s->off;
 	if (w->off)
-		look_over(w);
+		scan_done(w);
 	else
 		bk_retiring_list(w->c->tree, got_retiring,
 		    bk_guard_hold(w->guard));
 }
 
 static void
-look(void *arg)
+start_scan(void *arg)
 {
-	struct bk_worker *w = arg;
+	struct repair_worker *w = arg;
 
-	w->looking = true;
+	w->scanning = true;
 	w->walked = false;
 	bk_under_switch(w->c->tree, w->options.wall(), got_switch,
 	    bk_guard_hold(w->guard));
 }
 
 void
-bk_worker_kick(struct bk_worker *w)
+repair_worker_wake(struct repair_worker *w)
 {
-	if (w->looking)
+	if (w->scanning)
 		w->again = true;
 	else
 		w->c->env->ops->timer_set(w->timer, 0);
 }
 
-struct bk_worker *
-bk_worker_new(struct bk_client *c, const struct bk_worker_options *options,
-    const struct bk_worker_events *events, void *arg)
+struct repair_worker *
+repair_worker_new(struct bk_client *c,
+    const struct repair_worker_options *options,
+    const struct repair_worker_events *events, void *arg)
 {
-	struct bk_worker *w = calloc(1, sizeof(*w));
+	struct repair_worker *w = calloc(1, sizeof(*w));
 
 	if (w == NULL)
 		return (NULL);
@@ -360,9 +364,9 @@ bk_worker_new(struct bk_client *c, const struct bk_worker_options *options,
 	w->options = *options;
 	w->events = events;
 	w->arg = arg;
-	w->timer = c->env->ops->timer_new(c->env, look, w);
+	w->timer = c->env->ops->timer_new(c->env, start_scan, w);
 	if ((w->guard = bk_guard_new(w)) == NULL || w->timer == NULL) {
-		bk_worker_free(w);
+		repair_worker_free(w);
 		return (NULL);
 	}
 	c->env->ops->timer_set(w->timer, 0);
@@ -370,13 +374,13 @@ bk_worker_new(struct bk_client *c, const struct bk_worker_options *options,
 }
 
 void
-bk_worker_free(struct bk_worker *w)
+repair_worker_free(struct repair_worker *w)
 {
 	int i;
 
 	if (w == NULL)
 		return;
-	for (i = 0; i < BK_WORKER_JOBS_MAX; i++) {
+	for (i = 0; i < REPAIR_WORKER_JOBS_MAX; i++) {
 		bk_replicate_abort(w->jobs[i].r);
 		free(w->jobs[i].avoid);
 	}

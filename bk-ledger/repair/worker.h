@@ -11,7 +11,7 @@
 
 #include "bk-ledger/repair/replicate.h"
 
-struct bk_worker_options {
+struct repair_worker_options {
 	/*
 	 * The worker itself sets check.avoid (retiring bookies) and lock_wait.
 	 */
@@ -20,13 +20,13 @@ struct bk_worker_options {
 	int64_t interval; /* Nanoseconds between scans for marks. */
 	int64_t (*wall)(void); /* Returns milliseconds since the epoch. */
 };
-#define BK_WORKER_JOBS_MAX 64
+#define REPAIR_WORKER_JOBS_MAX 64
 
-struct bk_worker_events {
+struct repair_worker_events {
 	/* The repair of a marked ledger has succeeded or failed. */
 	void (*done)(void *arg, int64_t ledger_id, enum bk_status status,
 	    const struct bk_replicate_result *result);
-	void (*mended)(void *arg, int64_t ledger_id, int64_t first,
+	void (*fragment_repaired)(void *arg, int64_t ledger_id, int64_t first,
 	    int64_t last, const char *from, const char *to);
 	/* Cluster-wide repair was switched off or on. */
 	void (*switched)(void *arg, bool off);
@@ -34,17 +34,17 @@ struct bk_worker_events {
 	void (*failed)(void *arg, enum bk_status status);
 };
 
-struct bk_worker;
+struct repair_worker;
 /*
  * Start a worker that runs until freed. events must outlive it. Return NULL if
  * out of memory.
  */
-struct bk_worker *bk_worker_new(struct bk_client *c,
-    const struct bk_worker_options *options,
-    const struct bk_worker_events *events, void *arg);
+struct repair_worker *repair_worker_new(struct bk_client *c,
+    const struct repair_worker_options *options,
+    const struct repair_worker_events *events, void *arg);
 /* Scan for marks as soon as possible instead of waiting for the interval. */
-void bk_worker_kick(struct bk_worker *w);
+void repair_worker_wake(struct repair_worker *w);
 /* Abort all repairs, release their locks and free w, which may be NULL. */
-void bk_worker_free(struct bk_worker *w);
+void repair_worker_free(struct repair_worker *w);
 
 #endif

@@ -26,11 +26,11 @@ wall(void)
 /* A process with an auditor and a worker. */
 struct service {
 	struct sim_process *process;
-	struct bk_auditor *auditor;
-	struct bk_worker *worker;
+	struct auditor *auditor;
+	struct repair_worker *worker;
 	bool elected;
-	size_t away;
-	int audits, checks, mended, failed;
+	size_t bookies_down;
+	int audits, checks, fragment_repaired, failed;
 	size_t marked;
 	bool off;
 };
@@ -52,11 +52,11 @@ elected(void *arg, bool auditor)
 }
 
 static void
-away(void *arg, size_t bookies)
+bookies_down(void *arg, size_t bookies)
 {
 	struct service *s = arg;
 
-	s->away = bookies;
+	s->bookies_down = bookies;
 }
 
 static void
@@ -69,7 +69,7 @@ audited(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 		s->audits++;
 	s->marked += marked;
 	if (marked > 0)
-		bk_worker_kick(s->worker);
+		repair_worker_wake(s->worker);
 }
 
 static void
@@ -90,9 +90,9 @@ unreadable(void *arg, int64_t ledger_id)
 	(void)ledger_id;
 }
 
-static const struct bk_auditor_events auditor_events = {
+static const struct auditor_events auditor_events = {
     .elected = elected,
-    .away = away,
+    .bookies_down = bookies_down,
     .audited = audited,
     .checked = checked,
     .unreadable = unreadable,
@@ -110,7 +110,7 @@ job_done(void *arg, int64_t ledger_id, enum bk_status status,
 }
 
 static void
-mended(void *arg, int64_t ledger_id, int64_t first, int64_t last,
+fragment_repaired(void *arg, int64_t ledger_id, int64_t first, int64_t last,
     const char *from, const char *to)
 {
 	struct service *s = arg;
@@ -120,7 +120,7 @@ mended(void *arg, int64_t ledger_id, int64_t first, int64_t last,
 	(void)last;
 	(void)from;
 	(void)to;
-	s->mended++;
+	s->fragment_repaired++;
 }
 
 static void
@@ -138,9 +138,9 @@ failed(void *arg, enum bk_status status)
 	(void)status;
 }
 
-static const struct bk_worker_events worker_events = {
+static const struct repair_worker_events worker_events = {
     .done = job_done,
-    .mended = mended,
+    .fragment_repaired = fragment_repaired,
     .switched = switched,
     .failed = failed,
 };
@@ -165,14 +165,14 @@ wait_done(struct world *w)
 static void
 serve(struct world *w, struct service *s)
 {
-	static const struct bk_auditor_options options = {
+	static const struct auditor_options options = {
 	    .who = "test",
 	    .delay = 20 * BK_SECOND,
 	    .audit_interval = 86400 * BK_SECOND,
 	    .check_interval = 7 * 86400 * BK_SECOND,
 	    .wall = wall,
 	};
-	struct bk_worker_options work = {
+	struct repair_worker_options work = {
 	    .replicate = {.grace = 5 * BK_SECOND, .who = "test"},
 	    .jobs = 2,
 	    .interval = 5 * BK_SECOND,
@@ -183,16 +183,16 @@ serve(struct world *w, struct service *s)
 	bk_under_open(&s->process->tree, done, w);
 	(void)wait_done(w);
 	s->auditor = sim_need(
-	    bk_auditor_new(&s->process->client, &options, &auditor_events, s));
+	    auditor_new(&s->process->client, &options, &auditor_events, s));
 	s->worker = sim_need(
-	    bk_worker_new(&s->process->client, &work, &worker_events, s));
+	    repair_worker_new(&s->process->client, &work, &worker_events, s));
 }
 
 static void
 leave(struct service *s)
 {
-	bk_worker_free(s->worker);
-	bk_auditor_free(s->auditor);
+	repair_worker_free(s->worker);
+	auditor_free(s->auditor);
 	s->worker = NULL;
 	s->auditor = NULL;
 }
@@ -202,9 +202,9 @@ static void
 tell(struct world *w)
 {
 	if (w->one.auditor != NULL)
-		bk_auditor_bookies_changed(w->one.auditor);
+		auditor_bookies_changed(w->one.auditor);
 	if (w->two.auditor != NULL)
-		bk_auditor_bookies_changed(w->two.auditor);
+		auditor_bookies_changed(w->two.auditor);
 }
 
 static void
@@ -314,7 +314,7 @@ a_lost_bookie(void)
 	sim_cluster_pass(w.c, BK_SECOND);
 	tell(&w);
 	sim_cluster_pass(w.c, 15 * BK_SECOND);
-	is_int((int64_t)w.one.away, 1, "it is missed");
+	is_int((int64_t)w.one.bookies_down, 1, "it is missed");
 	is_int(w.one.audits, 1, "and waited for");
 	sim_cluster_pass(w.c, MINUTE);
 	is_int(w.one.audits, 2, "then looked for");
@@ -342,7 +342,7 @@ who_comes_back(void)
 	tell(&w);
 	sim_cluster_pass(w.c, 5 * MINUTE);
 	is_int(w.one.audits, 1, "who comes back in time is not looked for");
-	is_int(w.one.mended, 0, "and nothing is copied");
+	is_int(w.one.fragment_repaired, 0, "and nothing is copied");
 	end(&w, "who comes back");
 }
 
@@ -430,7 +430,7 @@ the_weekly_check(void)
 	ok(w.one.checks == 2 && w.one.audits >= 7,
 	    "after a week all is checked again: %d, %d", w.one.checks,
 	    w.one.audits);
-	is_int(w.one.mended, 1, "and a hole is filled");
+	is_int(w.one.fragment_repaired, 1, "and a hole is filled");
 	end(&w, "the weekly check");
 }
 

@@ -25,7 +25,7 @@ struct repair {
 	bool ended;
 	enum bk_status status;
 	struct bk_replicate_result result;
-	int mended, waits;
+	int fragment_repaired, waiting;
 	struct bk_runs lost;
 };
 
@@ -38,7 +38,8 @@ struct world {
 };
 
 static void
-mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
+fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
+    const char *to)
 {
 	struct repair *r = arg;
 
@@ -46,7 +47,7 @@ mended(void *arg, int64_t first, int64_t last, const char *from, const char *to)
 	(void)last;
 	(void)from;
 	(void)to;
-	r->mended++;
+	r->fragment_repaired++;
 }
 
 static void
@@ -58,19 +59,19 @@ lost(void *arg, int64_t first, int64_t last)
 }
 
 static void
-waits(void *arg, enum bk_status why, const char *who)
+waiting(void *arg, enum bk_status why, const char *who)
 {
 	struct repair *r = arg;
 
 	(void)why;
 	(void)who;
-	r->waits++;
+	r->waiting++;
 }
 
 static const struct bk_replicate_events events = {
-    .mended = mended,
+    .fragment_repaired = fragment_repaired,
     .lost = lost,
-    .waits = waits,
+    .waiting = waiting,
 };
 
 static void
@@ -121,7 +122,7 @@ static void
 start(struct world *w, struct repair *r)
 {
 	r->ended = false;
-	r->mended = 0;
+	r->fragment_repaired = 0;
 	r->r = sim_need(bk_replicate(&r->process->client, w->a.ledger_id,
 	    &w->options, &events, repaired, r));
 }
@@ -239,7 +240,7 @@ a_lost_bookie(int e, int qw, int qa)
 	sim_cluster_pass(w.c, BK_SECOND);
 	mark(&w);
 	is_int(run(&w, &w.one), BK_OK, "a bookie is lost: mended");
-	is_int(w.one.mended, 1, "one position");
+	is_int(w.one.fragment_repaired, 1, "one position");
 	is_int(w.one.result.copied, (700 * qw + e - 1) / e,
 	    "what is striped to it is copied");
 	ok(!is_named(&w, dead), "nothing names it any more");
@@ -328,7 +329,7 @@ an_open_ledger(bool alive)
 	sim_cluster_pass(w.c, BK_SECOND);
 	start(&w, &w.one);
 	sim_cluster_pass(w.c, BK_SECOND);
-	ok(!w.one.ended && w.one.waits == 1, "an open ledger has its grace");
+	ok(!w.one.ended && w.one.waiting == 1, "an open ledger has its grace");
 	if (alive)
 		sim_writer_more(&w.a, 400);
 	ok(sim_cluster_run(w.c, &w.one.ended, MINUTE) && w.one.status == BK_OK,
@@ -368,7 +369,8 @@ two_at_once(void)
 	(void)sim_cluster_run(w.c, &w.two.ended, 5 * MINUTE);
 	ok(w.one.ended && w.one.status == BK_OK, "two at once: the one");
 	ok(w.two.ended && w.two.status == BK_OK, "and the other");
-	ok(w.one.mended == 0 || w.two.mended == 0, "one of them does it");
+	ok(w.one.fragment_repaired == 0 || w.two.fragment_repaired == 0,
+	    "one of them does it");
 	is_int(short_of_copies(&w), 0, "each entry has its copies");
 	w.options.lock_wait = 0;
 	mem_put(w.c->store, LOCK, "bookieId: \"java\"\n");
