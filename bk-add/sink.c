@@ -2,7 +2,7 @@
 #include "bk-add/sink.h"
 
 #include "base/log.h"
-#include "bk-add/losses.h"
+#include "bk-add/bookie_failures.h"
 #include "client/core/guard.h"
 #include "client/name/name.h"
 

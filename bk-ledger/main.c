@@ -1,5 +1,5 @@
 /* main.c - the entry point of bk-ledger, which dispatches to a subcommand. */
-#include "bk-ledger/core/command.h"
+#include "bk-ledger/common/command.h"
 
 #include "base/log.h"
 #include "tool/opt/common.h"

@@ -1,7 +1,7 @@
 /* bookies.c - "bk-ledger bookies": lists the bookies and their status. */
-#include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
+#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
 #include "tool/format/rows.h"
 
 #include "tool/opt/common.h"

@@ -7,12 +7,12 @@
  * cron(8) job. Options show the status of compaction, limit its rate or pause
  * it.
  */
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
-#include "bk-ledger/core/name_list.h"
-#include "bk-ledger/core/order.h"
-#include "bk-ledger/core/words.h"
-#include "bk-ledger/logs/truncate.h"
+#include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/ledgers/truncate.h"
 #include "tool/format/rows.h"
 
 #include "base/log.h"

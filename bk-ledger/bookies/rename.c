@@ -12,7 +12,7 @@
  * A run that finds the rename record resumes an interrupted rename.
  */
 #include "bk-ledger/bookies/rename.h"
-#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/common/ledger.h"
 
 #include "base/log.h"
 #include "meta/bookie/renamed.h"

@@ -5,13 +5,13 @@
  * but without the old data from starting.
  */
 #include "bk-ledger/bookies/retire.h"
-#include "bk-ledger/core/order.h"
-#include "bk-ledger/core/repair_state.h"
-#include "bk-ledger/recovery/mend.h"
+#include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/repair_state.h"
+#include "bk-ledger/integrity/repair_batch.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "bk-ledger/core/ledger.h"
+#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/repair/audit.h"
 #include "meta/underrep/under.h"
 #include "tool/connect/await.h"

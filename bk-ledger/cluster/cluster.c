@@ -6,13 +6,13 @@
  * the ledger ids that may have been issued since a backup was taken.
  */
 #include "bk-ledger/cluster/destroy.h"
-#include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
-#include "bk-ledger/core/counter.h"
-#include "bk-ledger/core/ledger.h"
-#include "bk-ledger/core/repair_state.h"
-#include "bk-ledger/core/restored.h"
+#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/id_counter.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/repair_state.h"
+#include "bk-ledger/common/restored.h"
 #include "tool/format/rows.h"
 
 #include "base/log.h"

@@ -3,7 +3,7 @@
  * prints each one with its effective value and the source of that value.
  */
 #include "bk-ledger/cluster/config_check.h"
-#include "bk-ledger/core/command.h"
+#include "bk-ledger/common/command.h"
 #include "tool/format/rows.h"
 
 #include "base/log.h"

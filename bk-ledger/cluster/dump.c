@@ -12,12 +12,12 @@
  *   region    -          BASE64
  *   shard     NUMBER     BASE64
  */
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
-#include "bk-ledger/core/ledger.h"
-#include "bk-ledger/core/name_list.h"
-#include "bk-ledger/core/named_log.h"
-#include "bk-ledger/core/restored.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/restored.h"
 
 #include "meta/hub/hub_tree.h"
 #include "tool/format/format.h"

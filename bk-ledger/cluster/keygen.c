@@ -4,7 +4,7 @@
  * The key goes to a new file that only its owner can read, and its id is
  * printed.
  */
-#include "bk-ledger/core/command.h"
+#include "bk-ledger/common/command.h"
 
 #include "base/dir.h"
 #include "base/log.h"

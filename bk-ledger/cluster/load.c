@@ -6,13 +6,13 @@
  * and reported if they differ from the dump. If the dump has ids that the store
  * has not issued yet, the id counter is advanced past them.
  */
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
-#include "bk-ledger/core/counter.h"
-#include "bk-ledger/core/damaged.h"
-#include "bk-ledger/core/name_list.h"
-#include "bk-ledger/core/ownership.h"
-#include "bk-ledger/core/restored.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/corrupt_metadata.h"
+#include "bk-ledger/common/id_counter.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/restored.h"
 
 #include "base/log.h"
 #include "base/text.h"

@@ -4,11 +4,11 @@
  * The output suits the textfile collector. With --http, the command serves a
  * single HTTP request under inetd.
  */
-#include "bk-ledger/core/bookie_list.h"
-#include "bk-ledger/core/command.h"
-#include "bk-ledger/core/connection.h"
-#include "bk-ledger/core/ledger.h"
-#include "bk-ledger/core/repair_state.h"
+#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/repair_state.h"
 
 #include "daemon/inetd.h"
 #include "tool/opt/common.h"

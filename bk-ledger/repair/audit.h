@@ -8,8 +8,8 @@
  *
  * A fragment without entries is ignored, unless a writer may still add to it.
  */
-#ifndef BK_AUDIT_H
-#define BK_AUDIT_H
+#ifndef LEDGER_AUDIT_H
+#define LEDGER_AUDIT_H
 
 #include "client/core/client.h"
 

@@ -8,7 +8,7 @@
  */
 #include "bk-ledger/repair/auditor.h"
 
-#include "bk-ledger/repair/check_all.h"
+#include "bk-ledger/repair/full_check.h"
 #include "client/core/guard.h"
 #include "meta/bookie/registry.h"
 #include "meta/underrep/under.h"

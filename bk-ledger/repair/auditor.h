@@ -7,8 +7,8 @@
  * full check (full_check.h) every check_interval. Both only mark ledgers as
  * under-replicated; repair workers do the copying.
  */
-#ifndef BK_AUDITOR_H
-#define BK_AUDITOR_H
+#ifndef LEDGER_AUDITOR_H
+#define LEDGER_AUDITOR_H
 
 #include "bk-ledger/repair/audit.h"
 

@@ -16,10 +16,10 @@
  * after the grace period, the repair recovers the ledger, which fences the
  * writer and closes the ledger.
  */
-#ifndef PHASE_H
-#define PHASE_H
+#ifndef LEDGER_LEDGER_REPAIR_H
+#define LEDGER_LEDGER_REPAIR_H
 
-#include "bk-ledger/repair/check.h"
+#include "bk-ledger/repair/replica_check.h"
 
 #define LEDGER_REPAIR_GRACE (30 * BK_SECOND)
 

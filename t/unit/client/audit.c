@@ -4,7 +4,7 @@
  * holes that the weekly check finds, retiring bookies.
  */
 #include "bk-ledger/repair/auditor.h"
-#include "bk-ledger/repair/worker.h"
+#include "bk-ledger/repair/repair_worker.h"
 #include "meta/bookie/order.h"
 #include "meta/underrep/under.h"
 #include "t/lib/tap.h"

@@ -1,0 +1,83 @@
+/* bookie_failures.c - logs a bookie's first failure and counts the repeats. */
+#include "bk-add/bookie_failures.h"
+
+#include "env/env.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* An episode ends after this long without a failure. */
+#define QUIET_PERIOD (10 * BK_SECOND)
+
+/* Record a failed bookie. Return whether it already failed in this episode. */
+static bool
+record_failure(struct bookie_failures *l, const char *id)
+{
+	for (size_t i = 0; i < l->nknown; i++)
+		if (strcmp(l->known[i], id) == 0)
+			return (true);
+	if (l->nknown == BOOKIE_FAILURES_MAX)
+		return (true);
+	l->known[l->nknown] = strdup(id);
+	if (l->known[l->nknown] != NULL)
+		l->nknown++;
+	return (false);
+}
+
+static void
+end_episode(struct bookie_failures *l)
+{
+	while (l->nknown > 0)
+		free(l->known[--l->nknown]);
+	l->nrepeats = 0;
+	l->repeats = (struct bk_complaint){0};
+}
+
+void
+bookie_failures_report(struct bookie_failures *l, int64_t now,
+    const char *target, const char *lost, const char *spare, int64_t entry)
+{
+	char what[160];
+
+	if (spare != NULL)
+		(void)snprintf(what, sizeof(what), "replaced by %s", spare);
+	else
+		(void)snprintf(what, sizeof(what), "continuing without it");
+	if (l->nknown == 0)
+		l->began = now;
+	l->latest = now;
+	if (record_failure(l, lost)) {
+		l->nrepeats++;
+		bk_complain(&l->repeats, now, BK_LOG_WARNING,
+		    "%s: bookie %s lost again at entry %" PRId64 "; %s", target,
+		    lost, entry, what);
+		return;
+	}
+	bk_log(BK_LOG_WARNING, "%s: bookie %s lost at entry %" PRId64 "; %s",
+	    target, lost, entry, what);
+	l->repeats.last = now;
+}
+
+void
+bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
+    const char *target)
+{
+	if (l->nknown == 0 || now - l->latest < QUIET_PERIOD)
+		return;
+	if (l->nrepeats > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: writes are stable again after %" PRIu64 " bookie "
+		    "failures in %" PRId64 " s",
+		    target, l->nrepeats + l->nknown,
+		    (l->latest - l->began) / BK_SECOND);
+	end_episode(l);
+}
+
+void
+bookie_failures_fini(struct bookie_failures *l)
+{
+	end_episode(l);
+}

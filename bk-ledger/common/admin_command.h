@@ -1,0 +1,47 @@
+/*
+ * admin_command.h - blocking wrappers for administering a bookie.
+ *
+ * Both mechanisms go through the metadata store. An admin command is executed
+ * once by a running bookie. An admin flag persists, and a bookie that is down
+ * applies it when it starts.
+ */
+#ifndef LEDGER_ADMIN_COMMAND_H
+#define LEDGER_ADMIN_COMMAND_H
+
+#include "tool/connect/session.h"
+
+#include "meta/bookie/order.h"
+
+#include <stddef.h>
+
+/*
+ * Send an admin command and wait for the reply, whose text is copied to text
+ * (size bytes). With -v, log the progress reports of the bookie.
+ *
+ * Return the status that the bookie reports, or:
+ *
+ * - BK_ENONODE if the bookie does not accept admin commands
+ * - BK_ETIMEOUT if it does not pick up the command in time
+ * - BK_EUNREACHABLE if it exits before replying
+ */
+enum bk_status admin_command_send(struct bk_session *s, const char *bookie,
+    const char *verb, const char *arg, char *text, size_t size);
+
+/* Report a failed admin command and return the exit status. */
+int admin_command_report(const char *bookie, enum bk_status status,
+    const char *text);
+
+/* Set, clear or read the admin flags of a bookie. which is a bit mask. */
+enum bk_status admin_flags_set(struct bk_session *s, const char *bookie,
+    unsigned which, bool on);
+enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
+    unsigned *which);
+
+/*
+ * Wait up to 10 seconds for the bookie to be registered in the given mode, or
+ * up to a minute for it to be unregistered. Return false on timeout.
+ */
+bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
+bool admin_await_exit(struct bk_session *s, const char *bookie);
+
+#endif

@@ -1,0 +1,209 @@
+/*
+ * bookie_list.c - merges the cookies and registrations of all bookies, and
+ * queries the registered ones for their disk space.
+ */
+#include "bk-ledger/common/bookie_list.h"
+
+#include "base/array.h"
+#include "base/log.h"
+#include "tool/connect/await.h"
+
+#include <bsd/string.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* Long enough for a busy bookie to respond. */
+#define QUERY_TIMEOUT (4 * BK_SECOND)
+
+struct list_builder {
+	struct bk_await wait;
+	struct bk_session *session;
+	struct bookie_list *list;
+	size_t asked;
+};
+
+struct bookie_item *
+bookie_list_find(const struct bookie_list *l, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < l->n; i++)
+		if (strcmp(l->item[i].id, id) == 0)
+			return (&l->item[i]);
+	return (NULL);
+}
+
+int
+bookie_report_unknown(const char *id)
+{
+	bk_log(BK_LOG_ERROR, "bookie %s: no such bookie", id);
+	return (EX_NOINPUT);
+}
+
+static struct bookie_item *
+find_or_add(struct bookie_list *l, const char *id)
+{
+	struct bookie_item *b = bookie_list_find(l, id);
+
+	if (b != NULL)
+		return (b);
+	if (BK_ARRAY_GROW(l->item, l->n) != 0)
+		return (NULL);
+	b = &l->item[l->n++];
+	memset(b, 0, sizeof(*b));
+	(void)strlcpy(b->id, id, sizeof(b->id));
+	b->total = b->free = -1;
+	return (b);
+}
+
+/*
+ * Every bookie that has joined the cluster has a cookie, even while it is down.
+ */
+static void
+got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+{
+	struct list_builder *g = arg;
+	struct bookie_item *b;
+	size_t i;
+
+	for (i = 0; status == BK_OK && i < r->nchildren; i++) {
+		if ((b = find_or_add(g->list, r->children[i])) == NULL)
+			status = BK_ENOMEM;
+		else
+			b->has_cookie = true;
+	}
+	bk_await_done(&g->wait, status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+add_cookies(struct list_builder *g)
+{
+	bk_cookie_list(&g->session->tree, got_cookies, g);
+	return (bk_await(&g->wait, g->session->loop));
+}
+
+static void
+set_address(struct bookie_item *b, const struct bk_service_info *info)
+{
+	const struct bk_endpoint *e;
+
+	if (info == NULL || (e = bk_service_endpoint(info)) == NULL)
+		return;
+	b->pid = info->pid;
+	if (strcmp(e->protocol, "bookie-unix") == 0)
+		(void)snprintf(b->address, sizeof(b->address), "unix:%s",
+		    e->host);
+	else
+		(void)snprintf(b->address, sizeof(b->address), "%s:%u", e->host,
+		    (unsigned)e->port);
+}
+
+static enum bk_status
+add_registered(struct list_builder *g)
+{
+	const struct bk_bookie_info *info;
+	struct bookie_item *b;
+	size_t i, n = bk_registry_count(g->session->registry);
+
+	for (i = 0; i < n; i++) {
+		info = bk_registry_at(g->session->registry, i);
+		if ((b = find_or_add(g->list, info->id)) == NULL)
+			return (BK_ENOMEM);
+		b->registered = true;
+		b->writable = info->writable;
+		set_address(b, info->service);
+	}
+	return (BK_OK);
+}
+
+static int
+by_id(const void *a, const void *b)
+{
+	return (strcmp(((const struct bookie_item *)a)->id,
+	    ((const struct bookie_item *)b)->id));
+}
+
+/* One pending request for the disk space of a bookie. */
+
+struct space_query {
+	struct list_builder *gathering;
+	struct bookie_item *bookie;
+};
+
+static void
+got_info(void *arg, const struct bk_response *resp)
+{
+	struct space_query *q = arg;
+	struct list_builder *g = q->gathering;
+	struct bookie_item *b = q->bookie;
+
+	free(q);
+	b->responded = resp->status == BK_OK;
+	b->refused = resp->status == BK_EUNREACHABLE;
+	if (b->responded && (resp->present & BK_RESP_TOTAL) != 0)
+		b->total = resp->total_space;
+	if (b->responded && (resp->present & BK_RESP_FREE) != 0)
+		b->free = resp->free_space;
+	if (--g->asked == 0)
+		bk_await_done(&g->wait, BK_OK);
+}
+
+static void
+query_space(struct list_builder *g, struct bookie_item *b)
+{
+	struct bk_env *env = g->session->env;
+	struct bk_request req = {.op = BK_OP_BOOKIE_INFO,
+	    .version = 3,
+	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE};
+	struct bk_peer *peer = env->ops->peer(env, b->id);
+	struct space_query *q = malloc(sizeof(*q));
+
+	if (q == NULL || peer == NULL) {
+		free(q);
+		return;
+	}
+	q->gathering = g;
+	q->bookie = b;
+	if (env->ops->send(env, peer, &req, QUERY_TIMEOUT, got_info, q) == 0)
+		free(q);
+	else
+		g->asked++;
+}
+
+enum bk_status
+bookie_list_read(struct bk_session *s, struct bookie_list *l)
+{
+	struct list_builder g = {.session = s, .list = l};
+	enum bk_status status;
+	size_t i;
+
+	memset(l, 0, sizeof(*l));
+	if ((status = add_cookies(&g)) != BK_OK ||
+	    (status = add_registered(&g)) != BK_OK) {
+		bookie_list_fini(l);
+		return (status);
+	}
+	if (l->n > 0)
+		qsort(l->item, l->n, sizeof(*l->item), by_id);
+	for (i = 0; i < l->n; i++)
+		if (l->item[i].registered)
+			query_space(&g, &l->item[i]);
+	return (g.asked == 0 ? BK_OK : bk_await(&g.wait, s->loop));
+}
+
+void
+bookie_list_fini(struct bookie_list *l)
+{
+	free(l->item);
+	memset(l, 0, sizeof(*l));
+}
+
+const char *
+bookie_state(const struct bookie_item *b)
+{
+	if (!b->registered || b->refused)
+		return ("down");
+	return (b->responded ? "up" : "silent");
+}

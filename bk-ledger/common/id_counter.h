@@ -1,0 +1,15 @@
+/*
+ * id_counter.h - blocking access to the counter that allocates ledger ids.
+ *
+ * Both functions report any failure and return an exit status.
+ */
+#ifndef LEDGER_ID_COUNTER_H
+#define LEDGER_ID_COUNTER_H
+
+#include "tool/connect/session.h"
+
+int id_counter_read(struct bk_session *s, int64_t *counter);
+/* Advance the counter well past id, so that a restore does not reuse ids. */
+int id_counter_advance(struct bk_session *s, int64_t id);
+
+#endif

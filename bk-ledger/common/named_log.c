@@ -1,0 +1,141 @@
+/* named_log.c - reads the chain, the ledgers and the lock owner of a named log. */
+#include "bk-ledger/common/named_log.h"
+
+#include "base/array.h"
+#include "tool/connect/await.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+
+/* A wait for any of the calls in this file. */
+struct log_wait {
+	struct bk_await wait;
+	struct bk_name_reader *reader;
+	struct bk_name_place place;
+};
+
+static void
+got_reader(void *arg, enum bk_status status, struct bk_name_reader *r)
+{
+	struct log_wait *a = arg;
+
+	a->reader = r;
+	bk_await_done(&a->wait, status);
+}
+
+enum bk_status
+named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
+{
+	struct log_wait a = {0};
+	enum bk_status status;
+
+	bk_name_reader_open(&s->client, name, got_reader, &a);
+	if ((status = bk_await(&a.wait, s->loop)) != BK_OK)
+		return (status);
+	*chain = *bk_name_reader_chain(a.reader);
+	bk_name_reader_free(a.reader);
+	return (BK_OK);
+}
+
+static void
+got_place(void *arg, enum bk_status status, const struct bk_name_place *place)
+{
+	struct log_wait *a = arg;
+
+	if (status == BK_OK)
+		a->place = *place;
+	bk_await_done(&a->wait, status);
+}
+
+enum bk_status
+named_log_ledgers(struct bk_session *s, const char *name,
+    struct bk_name_place **places, size_t *n)
+{
+	struct log_wait a = {0};
+	enum bk_status status;
+	uint64_t position = 0;
+
+	*places = NULL;
+	*n = 0;
+	bk_name_reader_open(&s->client, name, got_reader, &a);
+	status = bk_await(&a.wait, s->loop);
+	while (status == BK_OK) {
+		bk_name_reader_at(a.reader, position, got_place, &a);
+		if ((status = bk_await(&a.wait, s->loop)) != BK_OK)
+			break;
+		if (BK_ARRAY_GROW(*places, *n) == 0)
+			(*places)[(*n)++] = a.place;
+		else
+			status = BK_ENOMEM;
+		position = a.place.position + 1;
+	}
+	bk_name_reader_free(a.reader);
+	if (status == BK_ENOENTRY)
+		return (BK_OK);
+	free(*places);
+	*places = NULL;
+	return (status);
+}
+
+enum bk_status
+named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
+    size_t *n)
+{
+	struct bk_name_place *places;
+	enum bk_status status = named_log_ledgers(s, name, &places, n);
+	size_t i;
+
+	*ids = NULL;
+	if (status != BK_OK)
+		return (status);
+	*ids = calloc(*n + 1, sizeof(**ids));
+	for (i = 0; *ids != NULL && i < *n; i++)
+		(*ids)[i] = places[i].ledger_id;
+	free(places);
+	return (*ids != NULL ? BK_OK : BK_ENOMEM);
+}
+
+static void
+got_position(void *arg, enum bk_status status, uint64_t position)
+{
+	struct log_wait *a = arg;
+
+	a->place.position = position;
+	bk_await_done(&a->wait, status);
+}
+
+enum bk_status
+named_log_retention_start(struct bk_session *s, const char *name,
+    const struct bk_keep *limits, bool dry_run, uint64_t *position)
+{
+	struct log_wait a = {0};
+	enum bk_status status;
+
+	bk_name_keep(&s->client, name, limits, dry_run, got_position, &a);
+	status = bk_await(&a.wait, s->loop);
+	*position = a.place.position;
+	return (status);
+}
+
+const char *
+named_log_state(const struct bk_chain *chain)
+{
+	return (chain->state == BK_CHAIN_WRITING ? "writing" : "ended");
+}
+
+void
+named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT])
+{
+	bk_holder_text(holder, out);
+	if (bk_holder_dead(holder))
+		(void)strlcat(out, ", gone", LOCK_OWNER_TEXT);
+}
+
+int
+named_log_report_locked(const char *name, const char *holder)
+{
+	char who[BK_HOLDER_TEXT];
+
+	bk_holder_text(holder, who);
+	return (bk_session_fail(BK_EHELD, "%s: %s", name, who));
+}

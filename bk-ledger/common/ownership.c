@@ -1,0 +1,177 @@
+/* ownership.c - looks up the owners of ledgers, with caches for long listings. */
+#include "bk-ledger/common/ownership.h"
+
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/named_log.h"
+
+#include "meta/hub/hub_tree.h"
+#include "tool/connect/await.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct chain_name {
+	int64_t chain_id; /* -1 if the name could not be read. */
+	char name[BK_NAME_MAX + 1];
+};
+
+/* All log names with their chain ids, read on first use. */
+static struct {
+	bool read;
+	bool unsure; /* At least one name could not be read. */
+	struct chain_name *all;
+	size_t n;
+} names;
+
+struct chain_id_wait {
+	struct bk_await wait;
+	int64_t id;
+};
+
+static void
+got_chain_id(void *arg, enum bk_status status, int64_t id)
+{
+	struct chain_id_wait *a = arg;
+
+	a->id = id;
+	bk_await_done(&a->wait, status);
+}
+
+static void
+read_names(struct bk_session *s)
+{
+	char **list;
+	size_t n;
+	enum bk_status status = name_list_logs(s, &list, &n);
+
+	names.read = true;
+	if (status == BK_OK)
+		names.all = calloc(n + 1, sizeof(*names.all));
+	else
+		(void)bk_session_fail(status, "cannot list the named logs");
+	names.unsure = names.all == NULL;
+	for (; names.all != NULL && names.n < n; names.n++) {
+		struct chain_id_wait a = {0};
+		struct chain_name *of = &names.all[names.n];
+
+		(void)strlcpy(of->name, list[names.n], sizeof(of->name));
+		bk_name_lookup(&s->tree, of->name, got_chain_id, &a);
+		status = bk_await(&a.wait, s->loop);
+		of->chain_id = status == BK_OK ? a.id : -1;
+		if (status != BK_OK && status != BK_ENONODE)
+			names.unsure = true;
+	}
+	name_list_free(list, n);
+}
+
+const char *
+ownership_chain_name(struct bk_session *s, int64_t chain_id)
+{
+	size_t i;
+
+	if (!names.read)
+		read_names(s);
+	for (i = 0; i < names.n; i++)
+		if (names.all[i].chain_id == chain_id)
+			return (names.all[i].name);
+	return (NULL);
+}
+
+bool
+ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id)
+{
+	return (ownership_chain_name(s, chain_id) == NULL && !names.unsure);
+}
+
+/* The shard that was read last. Consecutive ledgers often share a shard. */
+static struct {
+	struct bk_await wait;
+	bool read;
+	int64_t number;
+	enum bk_status status;
+	struct bk_shard shard;
+} last;
+
+static void
+got_shard(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	(void)arg;
+	if (status == BK_OK)
+		status = bk_shard_decode(reply->data, &last.shard);
+	bk_await_done(&last.wait, status);
+}
+
+static void
+read_shard(struct bk_session *s, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (last.read && last.number == number)
+		return;
+	bk_shard_fini(&last.shard);
+	last.read = true;
+	last.number = number;
+	(void)bk_shard_path(&s->tree, (uint32_t)number, path);
+	bk_meta_get(s->meta, path, BK_NO_WATCH, got_shard, NULL);
+	last.status = bk_await(&last.wait, s->loop);
+}
+
+const char *
+ownership_find_shard(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	static char text[40];
+	int64_t number = ledger_custom_id(m, BK_SHARD_KEY);
+	bool in_use;
+
+	if (number < 0 || number >= BK_SHARDS_MAX)
+		return (NULL);
+	read_shard(s, number);
+	in_use = last.status != BK_OK && last.status != BK_ENONODE;
+	for (size_t i = 0; i < last.shard.nledgers; i++)
+		in_use = in_use || last.shard.ledgers[i].ledger_id == ledger_id;
+	(void)snprintf(text, sizeof(text), "shard %" PRId64 " of the hubs",
+	    number);
+	return (in_use ? text : NULL);
+}
+
+static const char *
+find_owner(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	struct bk_name_place *places;
+	int64_t chain = ledger_chain_id(m);
+	const char *name;
+	enum bk_status status;
+	size_t i, n;
+	bool found = false;
+
+	if (chain < 0)
+		return (ownership_find_shard(s, ledger_id, m));
+	if (ownership_chain_is_orphan(s, chain))
+		return (NULL);
+	if ((name = ownership_chain_name(s, chain)) == NULL)
+		return ("a name that cannot be read");
+	if ((status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
+		return (status == BK_ENONAME ? NULL : name);
+	for (i = 0; i < n; i++)
+		found = found || places[i].ledger_id == ledger_id;
+	free(places);
+	return (found ? name : NULL);
+}
+
+enum bk_status
+ownership_find(struct bk_session *s, int64_t ledger_id, const char **owner)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status = ledger_read(s, ledger_id, &m, NULL);
+
+	if (status != BK_OK)
+		return (status);
+	*owner = find_owner(s, ledger_id, &m);
+	bk_ledger_meta_fini(&m);
+	return (BK_OK);
+}

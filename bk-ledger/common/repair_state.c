@@ -1,0 +1,310 @@
+/* repair_state.c - reads and prints the cluster-wide state of repair. */
+#include "bk-ledger/common/repair_state.h"
+
+#include "tool/format/rows.h"
+
+#include "base/array.h"
+#include "base/clock.h"
+#include "meta/underrep/under.h"
+#include "tool/connect/await.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+/* Format a wall-clock time. An unknown time (ms <= 0) yields "". */
+static void
+time_text(int64_t ms, char text[BK_ROWS_TIME])
+{
+	text[0] = '\0';
+	if (ms > 0)
+		bk_rows_time(ms, text);
+}
+
+struct state_wait {
+	struct bk_await wait;
+	struct repair_state *state;
+	int64_t number;
+};
+
+static void
+got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
+{
+	struct state_wait *r = arg;
+
+	if (status == BK_OK) {
+		r->state->off = s->off;
+		r->state->until_ms = s->until_ms;
+	}
+	bk_await_done(&r->wait, status);
+}
+
+static void
+got_auditor(void *arg, enum bk_status status, const char *text)
+{
+	struct state_wait *r = arg;
+
+	if (status == BK_OK)
+		(void)strlcpy(r->state->auditor, text,
+		    sizeof(r->state->auditor));
+	bk_await_done(&r->wait, status);
+}
+
+static void
+got_number(void *arg, enum bk_status status, int64_t number)
+{
+	struct state_wait *r = arg;
+
+	r->number = status == BK_OK ? number : -1;
+	bk_await_done(&r->wait, status);
+}
+
+static bool
+await_failed(struct bk_session *s, struct state_wait *r, enum bk_status *status)
+{
+	*status = bk_await(&r->wait, s->loop);
+	return (*status != BK_OK && *status != BK_ENONODE &&
+	    *status != BK_EBADMETA);
+}
+
+enum bk_status
+repair_state_read(struct bk_session *s, struct repair_state *state)
+{
+	struct state_wait r = {.state = state};
+	enum bk_status status;
+
+	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
+	bk_under_switch(&s->tree, bk_wall_ms(), got_switch, &r);
+	if (await_failed(s, &r, &status))
+		return (status);
+	bk_election_auditor(&s->tree, got_auditor, &r);
+	if (await_failed(s, &r, &status))
+		return (status);
+	bk_under_delay(&s->tree, BK_NO_WATCH, got_number, &r);
+	if (await_failed(s, &r, &status))
+		return (status);
+	state->delay_s = r.number;
+	bk_under_checked(&s->tree, got_number, &r);
+	if (await_failed(s, &r, &status))
+		return (status);
+	state->checked_ms = r.number;
+	return (BK_OK);
+}
+
+/* The ids of the ledgers that are marked as under-replicated. */
+
+struct marks {
+	struct bk_await wait;
+	int64_t *ids;
+	size_t n;
+	bool out_of_memory;
+};
+
+static bool
+each_mark(void *arg, int64_t ledger_id)
+{
+	struct marks *m = arg;
+
+	if (BK_ARRAY_GROW(m->ids, m->n) != 0) {
+		m->out_of_memory = true;
+		return (false);
+	}
+	m->ids[m->n++] = ledger_id;
+	return (true);
+}
+
+static void
+marks_walked(void *arg, enum bk_status status)
+{
+	struct marks *m = arg;
+
+	bk_await_done(&m->wait, m->out_of_memory ? BK_ENOMEM : status);
+}
+
+/* The under-replication mark of one ledger. */
+struct mark {
+	struct bk_await wait;
+	/* Comma-separated ids of the bookies that lack replicas. */
+	char missing[1024];
+	int64_t ctime_ms;
+	/* Owner of the repair lock, or "" if it is unlocked. */
+	char holder[256];
+};
+
+static void
+got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
+{
+	struct mark *m = arg;
+	size_t i;
+
+	for (i = 0; status == BK_OK && i < mark->nmissing; i++) {
+		if (i > 0)
+			(void)strlcat(m->missing, ",", sizeof(m->missing));
+		(void)strlcat(m->missing, mark->missing[i], sizeof(m->missing));
+	}
+	m->ctime_ms = status == BK_OK ? mark->ctime_ms : 0;
+	bk_await_done(&m->wait, status);
+}
+
+static void
+got_holder(void *arg, enum bk_status status, const char *text)
+{
+	struct mark *m = arg;
+
+	if (status == BK_OK)
+		(void)strlcpy(m->holder, text[0] != '\0' ? text : "someone",
+		    sizeof(m->holder));
+	bk_await_done(&m->wait, status);
+}
+
+/* Read a mark. BK_ENONODE means that the ledger has been repaired since. */
+static enum bk_status
+read_mark(struct bk_session *s, int64_t id, struct mark *m)
+{
+	enum bk_status status;
+
+	*m = (struct mark){0};
+	bk_under_read(&s->tree, id, got_mark, m);
+	if ((status = bk_await(&m->wait, s->loop)) != BK_OK)
+		return (status);
+	bk_under_holder(&s->tree, id, got_holder, m);
+	status = bk_await(&m->wait, s->loop);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static void
+print_state(const struct repair_state *r)
+{
+	char text[BK_ROWS_TIME];
+
+	time_text(r->until_ms, text);
+	(void)printf("repair\t%s%s%s\n", r->off ? "off" : "on",
+	    text[0] != '\0' ? " until " : "", text);
+	(void)printf("auditor\t%s\n", r->auditor);
+	if (r->delay_s >= 0)
+		(void)printf("lost-delay\t%" PRId64 "\n", r->delay_s);
+	time_text(r->checked_ms, text);
+	(void)printf("checked\t%s\n", text);
+}
+
+static void
+print_mark(int64_t id, const struct mark *m)
+{
+	char text[BK_ROWS_TIME];
+
+	time_text(m->ctime_ms, text);
+	(void)printf("ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
+	    m->holder[0] != '\0' ? "by " : "waiting", m->holder, m->missing,
+	    text);
+}
+
+static json_t *
+state_json(const struct repair_state *r)
+{
+	return (json_pack("{s:b, s:I, s:s, s:I, s:I}", "off", r->off, "until",
+	    (json_int_t)r->until_ms, "auditor", r->auditor, "lost_delay",
+	    (json_int_t)r->delay_s, "checked", (json_int_t)r->checked_ms));
+}
+
+static json_t *
+mark_json(int64_t id, const struct mark *m)
+{
+	return (json_pack("{s:I, s:s, s:s, s:I}", "ledger", (json_int_t)id,
+	    "by", m->holder, "missing", m->missing, "since",
+	    (json_int_t)m->ctime_ms));
+}
+
+static int
+print_json(json_t *object)
+{
+	char *text = object != NULL ? json_dumps(object, JSON_COMPACT) : NULL;
+
+	json_decref(object);
+	if (text == NULL)
+		return (bk_session_fail(BK_ENOMEM, "replicate"));
+	(void)puts(text);
+	free(text);
+	return (EX_OK);
+}
+
+static enum bk_status
+read_marks(struct bk_session *s, struct marks *marks)
+{
+	*marks = (struct marks){0};
+	bk_under_walk(&s->tree, each_mark, marks_walked, marks);
+	return (bk_await(&marks->wait, s->loop));
+}
+
+enum bk_status
+repair_state_count_marked(struct bk_session *s, size_t *n)
+{
+	struct marks marks;
+	enum bk_status status = read_marks(s, &marks);
+
+	*n = marks.n;
+	free(marks.ids);
+	return (status);
+}
+
+int
+repair_state_print(struct bk_session *s, bool json)
+{
+	struct marks marks = {.n = 0};
+	struct repair_state state;
+	struct mark mark;
+	enum bk_status status = repair_state_read(s, &state);
+	json_t *object = NULL, *list = NULL;
+	size_t i;
+	int code = EX_OK;
+
+	if (status == BK_OK)
+		status = read_marks(s, &marks);
+	if (status != BK_OK) {
+		free(marks.ids);
+		return (
+		    bk_session_fail(status, "cannot read the repair status"));
+	}
+	if (json) {
+		object = state_json(&state);
+		list = json_array();
+	} else {
+		print_state(&state);
+	}
+	for (i = 0; i < marks.n; i++) {
+		if (read_mark(s, marks.ids[i], &mark) != BK_OK)
+			continue;
+		if (json)
+			(void)json_array_append_new(list,
+			    mark_json(marks.ids[i], &mark));
+		else
+			print_mark(marks.ids[i], &mark);
+	}
+	free(marks.ids);
+	if (json) {
+		(void)json_object_set_new(object, "marked", list);
+		code = print_json(object);
+	}
+	return (code);
+}
+
+int
+repair_state_switch(struct bk_session *s, int64_t off_for)
+{
+	struct bk_await w = {0};
+	int64_t until = 0;
+
+	if (off_for > 0)
+		until = bk_wall_ms() + off_for / BK_MS;
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if (bk_await(&w, s->loop) == BK_OK) {
+		bk_under_set_switch(&s->tree, until, bk_await_done, &w);
+		(void)bk_await(&w, s->loop);
+	}
+	if (w.status != BK_OK)
+		return (bk_session_fail(w.status,
+		    "cannot switch automatic repair on or off"));
+	return (EX_OK);
+}

@@ -1,0 +1,145 @@
+/* accept_loss.c - closes and repairs a ledger whose entries are partly lost. */
+#include "bk-ledger/integrity/accept_loss.h"
+
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/restored.h"
+#include "bk-ledger/integrity/repair_batch.h"
+
+#include "base/log.h"
+#include "client/core/lost.h"
+#include "client/ledger/reader.h"
+#include "client/ledger/recover.h"
+#include "tool/connect/await.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sysexits.h>
+
+struct closing {
+	struct bk_await wait;
+	int64_t last;
+};
+
+static void
+closed(void *arg, enum bk_status status, int64_t last, int64_t length)
+{
+	struct closing *c = arg;
+
+	(void)length;
+	c->last = last;
+	bk_await_done(&c->wait, status);
+}
+
+static bool
+is_closed(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	bool result;
+
+	if (ledger_read(s, id, &m, NULL) != BK_OK)
+		return (false);
+	result = m.state == BK_LEDGER_CLOSED;
+	bk_ledger_meta_fini(&m);
+	return (result);
+}
+
+/*
+ * Close the ledger by normal recovery. If too few bookies remain for that,
+ * close it at the last entry that they have and print the loss.
+ */
+static enum bk_status
+close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
+{
+	struct closing c = {0};
+	int64_t length;
+	enum bk_status status = ledger_recover(s, id, NULL, &c.last, &length);
+
+	if (status == BK_OK)
+		return (restored_give_up(s, id));
+	if (status != BK_EUNDECIDED && status != BK_ENOTENOUGH)
+		return (status);
+	if (bk_recover_lossy(&s->client, id, closed, &c) == NULL)
+		return (BK_ENOMEM);
+	status = bk_await(&c.wait, s->loop);
+	*gave_up = status == BK_OK;
+	if (*gave_up)
+		(void)printf("%" PRId64 "\t%" PRId64 "-\tlost\n", id,
+		    c.last + 1);
+	return (status);
+}
+
+int
+accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
+{
+	bool gave_up = false;
+	struct repair_batch_options o = {
+	    .replicate = {.lose = true, .check = {.deep = true}},
+	    .jobs = 1,
+	    .target = "recover",
+	    .gave_up = &gave_up,
+	};
+	enum bk_status status = BK_OK;
+	int code;
+
+	/* The user may have closed a restored ledger because it was never written. */
+	if (!by_name || !is_closed(s, ledger_id))
+		status = close_with_loss(s, ledger_id, &gave_up);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %" PRId64, ledger_id));
+	code = repair_batch_run(s, &ledger_id, 1, &o);
+	if (code != EX_OK && gave_up)
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": the printed loss is recorded, but the "
+		    "repair is incomplete; fix the error above and run this "
+		    "command again",
+		    ledger_id);
+	return (code);
+}
+
+struct probe {
+	/* First, so that bk_await_done() accepts this struct. */
+	struct bk_await wait;
+	struct bk_read_options options;
+	struct bk_reader *reader;
+	int64_t next;
+};
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *entry)
+{
+	struct probe *p = arg;
+
+	p->next = entry->entry_id + 1;
+	return (true);
+}
+
+static void
+on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct probe *p = arg;
+
+	p->reader = reader;
+	if (status == BK_OK)
+		bk_reader_read(reader, p->next, INT64_MAX, &p->options,
+		    on_entry, bk_await_done, p);
+	else
+		bk_await_done(p, status);
+}
+
+int64_t
+find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	struct probe p = {
+	    /* A recovery needs the unconfirmed entries too. */
+	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
+	    .next = m->segments[m->nsegments - 1].first_entry,
+	};
+	enum bk_status status;
+
+	bk_reader_open(&s->client, ledger_id, NULL, on_opened, &p);
+	status = bk_await(&p.wait, s->loop);
+	bk_reader_free(p.reader);
+	return (
+	    bk_lost_is_damage(status) || status == BK_ENOENTRY ? p.next : -1);
+}

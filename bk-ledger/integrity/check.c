@@ -1,0 +1,470 @@
+/*
+ * check.c - "bk-ledger check": reports under-replicated fragments.
+ *
+ * Each row gives the affected entries, the bookies that lack them and the
+ * command that repairs them. The exit status is 1 if there is any row. Several
+ * ledgers are checked at once, but they are reported in order.
+ */
+#include "bk-ledger/integrity/check.h"
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/corrupt_metadata.h"
+#include "bk-ledger/integrity/accept_loss.h"
+#include "tool/format/rows.h"
+
+#include "base/log.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/repair/replica_check.h"
+#include "client/core/lost.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/underrep/under.h"
+#include "tool/keys/password.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#define EXIT_UNDERREPLICATED 1 /* Exit status if replicas are missing. */
+#define SLOTS 8                /* Ledgers checked concurrently. */
+
+static struct {
+	bool deep, now;
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'n', "of", false, false},
+    {'l', "ledger", false, false},
+    {'r', "entries", false, false},
+    {'k', "copies", false, false},
+    {'b', "lacking", false, false},
+    {'m', "mend", false, false},
+};
+
+/* A wait for the lost-delay setting. */
+struct delay_wait {
+	struct bk_await wait;
+	int64_t seconds;
+};
+
+/* The check of one ledger. */
+struct slot {
+	struct bk_await wait;
+	int64_t ledger_id;
+	struct replica_check *running; /* NULL unless running. */
+	struct check_result *result;
+};
+
+/* The check of a list of ledgers. */
+struct checking {
+	struct bk_session *session;
+	struct bk_rows *out;
+	bool deep;
+	const char *name; /* The named log they belong to, or NULL. */
+	const int64_t *ids;
+	size_t n;
+	bool must_exist; /* A missing ledger is an error. */
+	size_t done;     /* Number of ledgers reported so far. */
+	struct slot slots[SLOTS];
+};
+
+/* Find the range of entries that covers all missing replicas of a fragment. */
+static void
+missing_range(const struct check_result *c, const struct fragment *f,
+    int64_t *first, int64_t *last)
+{
+	int p;
+
+	*first = f->last;
+	*last = f->first;
+	for (p = 0; p < c->quorum.ensemble_size; p++) {
+		const struct member_check *m = &f->members[p];
+		const struct bk_runs *r = &m->missing;
+
+		if (m->fault == FAULT_NONE)
+			continue;
+		if (m->all || r->n == 0) {
+			*first = f->first;
+			*last = f->last;
+			return;
+		}
+		if (r->run[0].first < *first)
+			*first = r->run[0].first;
+		if (r->run[r->n - 1].last > *last)
+			*last = r->run[r->n - 1].last;
+	}
+}
+
+static void
+put_lacking(struct bk_rows *out, const struct check_result *c,
+    const struct fragment *f)
+{
+	struct bk_buf bookies;
+	int i;
+
+	bk_buf_init(&bookies);
+	for (i = 0; i < c->quorum.ensemble_size; i++)
+		if ((f->bad >> i & 1) != 0)
+			(void)bk_buf_printf(&bookies, "%s%s",
+			    bk_buf_len(&bookies) > 0 ? "," : "",
+			    c->meta.segments[f->segment].bookies[i]);
+	if (bk_buf_put(&bookies, "", 1) == 0)
+		bk_rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
+	bk_buf_fini(&bookies);
+}
+
+static bool
+misplaced(const struct check_result *c, const struct fragment *f)
+{
+	int p;
+
+	for (p = 0; p < c->quorum.ensemble_size; p++)
+		if (f->members[p].fault == FAULT_MISPLACED)
+			return (true);
+	return (false);
+}
+
+/*
+ * Return whether a bookie that is down or unresponsive may still have replicas.
+ */
+static bool
+may_come_back(const struct check_result *c, const struct fragment *f)
+{
+	int p;
+
+	for (p = 0; p < c->quorum.ensemble_size; p++)
+		if (f->members[p].fault == FAULT_UNRESPONSIVE ||
+		    f->members[p].fault == FAULT_LOST)
+			return (true);
+	return (false);
+}
+
+/* The recovery of a restored ledger needs all bookies of its last fragment. */
+static bool
+blocks_recovery(const struct check_result *c, const struct fragment *f)
+{
+	return (bk_is_restored_open(&c->meta) && may_come_back(c, f) &&
+	    f->first >= c->meta.segments[c->meta.nsegments - 1].first_entry);
+}
+
+static void
+report_fragment(struct checking *k, const struct slot *slot,
+    const struct fragment *f)
+{
+	const struct check_result *c = slot->result;
+	int copies = fragment_min_replicas(c, f);
+	char of[24], text[BK_NAME_MAX + 64];
+	int64_t first, last;
+
+	(void)snprintf(of, sizeof(of), "%" PRId64, slot->ledger_id);
+	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : of);
+	bk_rows_int(k->out, 'l', slot->ledger_id);
+	missing_range(c, f, &first, &last);
+	if (last >= first)
+		(void)snprintf(text, sizeof(text), "%" PRId64 "-%" PRId64,
+		    first, last);
+	else
+		(void)snprintf(text, sizeof(text), "%" PRId64 "-", f->first);
+	bk_rows_text(k->out, 'r', text);
+	(void)snprintf(text, sizeof(text), "%d of %d copies%s", copies,
+	    c->quorum.write_quorum, misplaced(c, f) ? " in one rack" : "");
+	bk_rows_text(k->out, 'k', text);
+	put_lacking(k->out, c, f);
+	if ((copies > 0 || last < first) && !blocks_recovery(c, f))
+		(void)snprintf(text, sizeof(text),
+		    "mend: bk-ledger replicate %s%s", k->deep ? "--deep " : "",
+		    k->name != NULL ? k->name : of);
+	else
+		(void)snprintf(text, sizeof(text),
+		    "%sgive up: bk-ledger recover --lose-entries %s",
+		    may_come_back(c, f) ? "start these bookies, or " : "", of);
+	bk_rows_text(k->out, 'm', text);
+	bk_rows_emit(k->out);
+}
+
+/* Whether no bookie has any entry of a ledger that a restore left open. */
+static bool
+may_be_collected(const struct check_result *c)
+{
+	return (
+	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
+}
+
+/*
+ * A replica check cannot count the replicas in the last fragment of an open
+ * ledger. Still report an entry without any intact replica there, because it
+ * blocks readers.
+ */
+static int
+check_open_fragment(struct checking *k, const struct slot *slot)
+{
+	int64_t id = slot->ledger_id;
+	bool collected = may_be_collected(slot->result);
+	int64_t entry = collected ?
+	    0 :
+	    find_unreadable_entry(k->session, id, &slot->result->meta);
+	char text[80];
+
+	if (entry < 0)
+		return (EX_OK);
+	if (collected)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": open in the restored backup, but no "
+		    "bookie has entries of it; run 'bk-ledger recover "
+		    "--lose-entries %" PRId64 "', or 'bk-ledger "
+		    "close %" PRId64 "' if it was never written",
+		    id, id, id);
+	/* Users create standalone ledgers in advance, so empty ones are common. */
+	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
+	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
+		return (EX_OK);
+	(void)snprintf(text, sizeof(text), "%" PRId64, id);
+	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : text);
+	bk_rows_int(k->out, 'l', id);
+	(void)snprintf(text, sizeof(text), "%" PRId64 "-", entry);
+	bk_rows_text(k->out, 'r', text);
+	(void)snprintf(text, sizeof(text), "0 of %d copies",
+	    slot->result->quorum.write_quorum);
+	bk_rows_text(k->out, 'k', text);
+	(void)snprintf(text, sizeof(text),
+	    "give up: bk-ledger recover --lose-entries %" PRId64, id);
+	bk_rows_text(k->out, 'm', text);
+	bk_rows_emit(k->out);
+	return (EXIT_UNDERREPLICATED);
+}
+
+static int
+report_ledger(struct checking *k, const struct slot *slot)
+{
+	enum bk_status status = slot->wait.status;
+	size_t i;
+
+	if (status == BK_ENOLEDGER && !k->must_exist)
+		return (EX_OK); /* It was deleted after the listing. */
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld",
+		    (long long)slot->ledger_id));
+	if (may_be_collected(slot->result))
+		return (check_open_fragment(k, slot));
+	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&
+	    slot->result->meta.state != BK_LEDGER_CLOSED)
+		return (check_open_fragment(k, slot));
+	for (i = 0; i < slot->result->nfragments; i++)
+		report_fragment(k, slot, &slot->result->fragments[i]);
+	return (slot->result->nfragments > 0 ? EXIT_UNDERREPLICATED : EX_OK);
+}
+
+static void
+checked(void *arg, enum bk_status status, struct check_result *result)
+{
+	struct slot *slot = arg;
+
+	slot->running = NULL;
+	slot->result = result;
+	bk_await_done(&slot->wait, status);
+}
+
+static void
+start_check(struct checking *k, struct slot *slot, int64_t ledger_id)
+{
+	struct replica_check_options options = {.deep = k->deep,
+	    .placement = true};
+
+	*slot = (struct slot){.ledger_id = ledger_id};
+	slot->running = replica_check_start(&k->session->client, ledger_id,
+	    &options, checked, slot);
+	if (slot->running == NULL)
+		bk_await_done(&slot->wait, BK_ENOMEM);
+}
+
+static void
+get_progress(void *arg, struct bk_progress_now *now)
+{
+	const struct checking *k = arg;
+
+	now->n = k->done;
+	now->total = k->n;
+	for (size_t i = 0; i < SLOTS; i++)
+		if (k->slots[i].running != NULL)
+			now->part +=
+			    replica_check_progress(k->slots[i].running);
+		else if (k->slots[i].result != NULL)
+			now->part++;
+}
+
+static int
+check_ledgers(struct checking *k)
+{
+	const struct bk_progress_work work = {
+	    .target = k->name != NULL ? k->name : "check",
+	    .what = "ledgers checked",
+	    .look = get_progress,
+	    .arg = k,
+	};
+	struct bk_progress *progress = bk_progress_new(k->session->loop, &work);
+	int code = EX_OK, one;
+	size_t begun = 0;
+
+	for (; k->done < k->n; k->done++) {
+		struct slot *slot = &k->slots[k->done % SLOTS];
+
+		while (begun < k->n && begun < k->done + SLOTS) {
+			start_check(k, &k->slots[begun % SLOTS], k->ids[begun]);
+			begun++;
+		}
+		(void)bk_await(&slot->wait, k->session->loop);
+		one = report_ledger(k, slot);
+		code = one != EX_OK ? one : code;
+		check_result_free(slot->result);
+		slot->result = NULL;
+	}
+	bk_progress_free(progress);
+	return (code);
+}
+
+static int
+check_named_log(struct checking *k, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	int code;
+
+	status = named_log_ledger_ids(k->session, name, &ids, &k->n);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	k->ids = ids;
+	k->name = name;
+	code = check_ledgers(k);
+	free(ids);
+	return (code);
+}
+
+static int
+check_one(const struct checking *defaults, const char *operand)
+{
+	struct operand t = operand_require(operand);
+	struct checking k = *defaults;
+
+	if (t.is_name)
+		return (check_named_log(&k, t.text));
+	k.ids = &t.ledger_id;
+	k.n = 1;
+	k.must_exist = true;
+	return (check_ledgers(&k));
+}
+
+static int
+check_all(const struct checking *defaults)
+{
+	struct checking k = *defaults;
+	int64_t *ids;
+	enum bk_status status = ledger_list_all(k.session, &ids, &k.n);
+	int code;
+
+	k.ids = ids;
+	code = status == BK_OK ?
+	    check_ledgers(&k) :
+	    bk_session_fail(status, "cannot list the ledgers");
+	free(ids);
+	return (code);
+}
+
+int
+check_operands(struct bk_session *s, char **operands, int n, bool deep,
+    const struct bk_rows_style *style)
+{
+	struct checking k = {.session = s, .deep = deep};
+	int i, status = EX_OK, code;
+
+	k.out =
+	    bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]), style);
+	if (n == 0) {
+		status = check_all(&k);
+		if ((code = corrupt_metadata_report(s)) != EX_OK)
+			status = code;
+	}
+	for (i = 0; i < n; i++) {
+		code = check_one(&k, operands[i]);
+		status = code != EX_OK ? code : status;
+	}
+	return (bk_rows_close(k.out, status));
+}
+
+static void
+got_delay(void *arg, enum bk_status status, int64_t seconds)
+{
+	struct delay_wait *a = arg;
+
+	a->seconds = seconds;
+	bk_await_done(&a->wait, status);
+}
+
+/*
+ * Request an audit by rewriting the lost-delay setting with its current value.
+ * Both this auditor and Apache's treat that as a request.
+ */
+static int
+request_audit(struct bk_session *s)
+{
+	struct delay_wait a = {0};
+	enum bk_status status;
+
+	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
+	if ((status = bk_await(&a.wait, s->loop)) == BK_ENONODE) {
+		bk_log(BK_LOG_ERROR,
+		    "cannot request an audit: the cluster has no "
+		    "auditor; run 'bk-ledger replicate --follow'");
+		return (EX_UNAVAILABLE);
+	}
+	if (status == BK_OK) {
+		bk_under_set_delay(&s->tree, a.seconds, bk_await_done, &a.wait);
+		status = bk_await(&a.wait, s->loop);
+	}
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot request an audit"));
+}
+
+int
+command_check(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger check",
+	    "bk-ledger check numbers", "bk-ledger check --deep 12", NULL};
+	struct bk_opt opts[] = {
+	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
+		.help = "read and verify every replica of every entry"},
+	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
+		.help = "make the auditor look for lost bookies now"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "check",
+	    .usage = "[OPTION...] [LEDGER|NAME...]",
+	    .purpose =
+		"list under-replicated ledger fragments; exit 1 if there are "
+		"any",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s;
+
+	if (opt.now && i < argc)
+		bk_usage("--now takes no operands");
+	if ((s = connect_cluster(opt.now ? NEED_REGISTRY : NEED_ALL_BOOKIES)) ==
+	    NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	if (opt.now)
+		status = request_audit(s);
+	else
+		status =
+		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,298 @@
+/*
+ * close.c - "bk-ledger close" and "bk-ledger recover".
+ *
+ * Both commands fence a ledger, find its last entry and close it. For a named
+ * log they do so with its last ledger. A closed ledger is left unchanged. Only
+ * "recover" has --lose-entries, which accepts data loss.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/integrity/accept_loss.h"
+#include "bk-ledger/integrity/check.h"
+#include "tool/opt/confirm.h"
+
+#include "base/log.h"
+#include "client/name/hold.h"
+#include "tool/keys/password.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	bool dry_run, fence, lose, yes;
+	const char *password_file;
+	struct bk_password password;
+	bool has_password;
+	struct bk_rows_style style;
+	/* Must be hidden before printing to standard output. */
+	struct bk_progress *progress;
+} opt;
+
+static int
+close_ledger(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status;
+	int64_t last = -1, length = 0;
+
+	if (opt.dry_run) {
+		if ((status = ledger_read(s, id, &m, NULL)) != BK_OK)
+			return (bk_session_fail(status, "ledger %lld",
+			    (long long)id));
+		(void)printf("%" PRId64 "\t%s\n", id,
+		    bk_ledger_state_name(m.state));
+		bk_ledger_meta_fini(&m);
+		return (EX_OK);
+	}
+	status = ledger_recover(s, id, opt.has_password ? &opt.password : NULL,
+	    &last, &length);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	bk_progress_hide(opt.progress);
+	(void)printf("%" PRId64 "\tCLOSED\t%" PRId64 "\t%" PRId64 "\n", id,
+	    last, length);
+	return (EX_OK);
+}
+
+/*
+ * A wait for the writer lock, which keeps new writers out while the log is
+ * closed.
+ */
+struct lock_wait {
+	struct bk_await wait;
+	char holder[128];
+};
+
+static void
+on_locked(void *arg, enum bk_status status, const char *holder)
+{
+	struct lock_wait *t = arg;
+
+	if (holder != NULL)
+		(void)snprintf(t->holder, sizeof(t->holder), "%s", holder);
+	bk_await_done(&t->wait, status);
+}
+
+static int
+accept_loss_in_log(struct bk_session *s, const char *name)
+{
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = named_log_ledger_ids(s, name, &ids, &n);
+	int code = EX_OK;
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	for (size_t i = 0; i < n; i++) {
+		int one = accept_loss(s, ids[i], true);
+
+		code = one != EX_OK ? one : code;
+	}
+	free(ids);
+	return (code);
+}
+
+static int
+close_locked_log(struct bk_session *s, struct bk_hold *hold, const char *name)
+{
+	const struct bk_chain_at *at = bk_hold_chain(hold);
+	struct bk_await w = {0};
+	int code = EX_OK;
+
+	if (opt.lose)
+		code = accept_loss_in_log(s, name);
+	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
+		code =
+		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
+	bk_hold_release(hold, code == EX_OK, bk_await_done, &w);
+	if (bk_await(&w, s->loop) != BK_OK && code == EX_OK)
+		code = bk_session_fail(w.status, "%s", name);
+	return (code);
+}
+
+static int
+close_named_log(struct bk_session *s, const char *name)
+{
+	struct lock_wait t = {0};
+	struct bk_chain chain;
+	struct bk_hold *hold;
+	enum bk_status status;
+	int code;
+
+	if ((status = named_log_chain(s, name, &chain)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	if (opt.dry_run) {
+		(void)printf("%s\t%s\n", name, named_log_state(&chain));
+		return (EX_OK);
+	}
+	if (opt.lose)
+		bk_confirm(opt.yes,
+		    "permanently give up the entries of %s that have no "
+		    "replica left",
+		    name);
+	hold = bk_hold_open(&s->client, name, &chain, opt.fence, NULL,
+	    on_locked, &t);
+	if (hold == NULL)
+		return (bk_session_fail(BK_ENOMEM, "%s", name));
+	if ((status = bk_await(&t.wait, s->loop)) == BK_OK)
+		code = close_locked_log(s, hold, name);
+	else if (status == BK_EHELD && t.holder[0] != '\0')
+		code = named_log_report_locked(name, t.holder);
+	else
+		code = bk_session_fail(status, "%s", name);
+	bk_hold_free(hold);
+	return (code);
+}
+
+static int
+accept_loss_in_ledger(struct bk_session *s, const char *operand)
+{
+	struct operand t = operand_require(operand);
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	status = ledger_read(s, t.ledger_id, &m, NULL);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %s", operand));
+	if (ownership_find_shard(s, t.ledger_id, &m) != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %s: a loss in a hub's log can remove subscriptions; "
+		    "before publishing resumes, create each again with "
+		    "'hub-sub -s NAME -c 0 TOPIC'",
+		    operand);
+	bk_ledger_meta_fini(&m);
+	bk_confirm(opt.yes,
+	    "permanently give up the entries of ledger %s that have no "
+	    "replica left",
+	    operand);
+	return (accept_loss(s, t.ledger_id, false));
+}
+
+static void
+read_password(void)
+{
+	char failed[512];
+	enum bk_status status = bk_password_read(opt.password_file,
+	    &opt.password, &opt.has_password, failed);
+
+	if (status != BK_OK)
+		exit(bk_session_fail(status, "%s", failed));
+}
+
+static int
+close_operand(struct bk_session *s, const char *operand)
+{
+	struct operand t = operand_require(operand);
+
+	if (opt.lose && !t.is_name)
+		return (accept_loss_in_ledger(s, operand));
+	return (t.is_name ? close_named_log(s, t.text) :
+			    close_ledger(s, t.ledger_id));
+}
+
+static int
+close_operands(struct bk_session *s, char **operands, int n)
+{
+	struct bk_progress_now now = {.total = (uint64_t)n};
+	const struct bk_progress_work work = {
+	    .target = "recover",
+	    .what = "ledgers closed",
+	    .look = bk_progress_copy,
+	    .arg = &now,
+	};
+	int status = EX_OK, code;
+
+	/* --lose-entries shows the progress of its own repair instead. */
+	if (!opt.lose && !opt.dry_run)
+		opt.progress = bk_progress_new(s->loop, &work);
+	for (int i = 0; i < n; i++, now.n++) {
+		code = close_operand(s, operands[i]);
+		status = code != EX_OK ? code : status;
+	}
+	bk_progress_free(opt.progress);
+	return (status);
+}
+
+static int
+run(const struct bk_program *program, int argc, char **argv)
+{
+	int i = bk_opt_parse(program, argc, argv), code;
+	struct bk_session *s;
+
+	if (i == argc)
+		bk_usage("missing ledger id or log name");
+	read_password();
+	if ((s = connect_cluster(NEED_ALL_BOOKIES)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	if (opt.lose && opt.dry_run) {
+		code = check_operands(s, argv + i, argc - i, true, &opt.style);
+		bk_session_close(s);
+		return (code);
+	}
+	code = close_operands(s, argv + i, argc - i);
+	return (finish_command(s, code));
+}
+
+static struct bk_opt options[] = {
+    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+	.help = "show the current state, but change nothing"},
+    {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
+	.help = "close a named log even if its writer is running"},
+    BK_PASSWORD_OPT(opt.password_file),
+    BK_COMMON_OPTS,
+    BK_OPT_END,
+};
+
+int
+command_close(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger close 12",
+	    "bk-ledger close numbers", "bk-ledger close --fence numbers", NULL};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "close",
+	    .usage = "[OPTION...] LEDGER|NAME...",
+	    .purpose = "close a ledger or named log whose writer has stopped",
+	    .examples = examples,
+	    .opts = options};
+
+	return (run(&program, argc, argv));
+}
+
+int
+command_recover(int argc, char **argv)
+{
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "show the current state, but change nothing"},
+	    {0, "fence", BK_OPT_FLAG, .value = &opt.fence,
+		.help = "close a named log even if its writer is running"},
+	    {0, "lose-entries", BK_OPT_FLAG, .value = &opt.lose,
+		.help = "permanently give up entries with no replica left"},
+	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
+		.help = "do not ask for confirmation"},
+	    BK_PASSWORD_OPT(opt.password_file),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	static const char *const examples[] = {"bk-ledger recover 12",
+	    "bk-ledger recover --lose-entries -y 12",
+	    "bk-ledger recover numbers", NULL};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "recover",
+	    .usage = "[OPTION...] LEDGER|NAME...",
+	    .purpose =
+		"fence a ledger or named log, find its last entry and close "
+		"it",
+	    .examples = examples,
+	    .opts = opts};
+
+	return (run(&program, argc, argv));
+}

@@ -1,0 +1,294 @@
+/*
+ * repair_batch.c - runs ledger repairs concurrently and reports their results.
+ */
+#include "bk-ledger/integrity/repair_batch.h"
+
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/integrity/accept_loss.h"
+
+#include "base/log.h"
+#include "meta/underrep/under.h"
+#include "tool/connect/await.h"
+#include "tool/opt/common.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define EXIT_DATA_LOSS 1 /* Exit status if an entry has no intact replica. */
+
+struct job {
+	struct bk_await wait;
+	struct batch *all;
+	int64_t ledger_id;
+	struct bk_replication *running; /* NULL unless running. */
+	struct bk_replicate_result result;
+};
+
+/* The state of one repair_batch_run() call. */
+struct batch {
+	struct bk_session *session;
+	const struct repair_batch_options *options;
+	const int64_t *ids;
+	size_t n;
+	struct job *jobs; /* Array of options->jobs slots. */
+	struct bk_progress *progress;
+	size_t ended;   /* Ledgers finished, including failures. */
+	int64_t copied; /* Bytes copied for the finished ledgers. */
+};
+
+const char *
+repair_process_name(void)
+{
+	static char text[128];
+	char host[64] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	(void)snprintf(text, sizeof(text), "%s pid %ld", host, (long)getpid());
+	return (text);
+}
+
+static void
+on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
+    const char *to)
+{
+	const struct job *j = arg;
+
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO,
+		    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64 ": "
+		    "replicas of bookie %s copied to %s",
+		    j->ledger_id, first, last, from, to);
+}
+
+static void
+on_lost(void *arg, int64_t first, int64_t last)
+{
+	const struct job *j = arg;
+
+	*j->all->options->gave_up = true;
+	bk_progress_hide(j->all->progress);
+	(void)printf("%" PRId64 "\t%" PRId64 "-%" PRId64 "\tlost\n",
+	    j->ledger_id, first, last);
+}
+
+static void
+on_waiting(void *arg, enum bk_status why, const char *who)
+{
+	const struct job *j = arg;
+
+	(void)who;
+	if (bk_common.verbose > 0)
+		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": waiting: %s",
+		    j->ledger_id,
+		    why == BK_EHELD ? "another process is repairing it" :
+				      bk_status_text(why));
+}
+
+static const struct bk_replicate_events events = {
+    .fragment_repaired = on_fragment_repaired,
+    .lost = on_lost,
+    .waiting = on_waiting,
+};
+
+static void
+on_job_done(void *arg, enum bk_status status,
+    const struct bk_replicate_result *result)
+{
+	struct job *j = arg;
+
+	j->running = NULL;
+	j->result = *result;
+	j->all->ended++;
+	j->all->copied += result->bytes;
+	bk_await_done(&j->wait, status);
+}
+
+struct lock_owner_wait {
+	struct bk_await wait;
+	char who[128];
+};
+
+static void
+got_lock_owner(void *arg, enum bk_status status, const char *text)
+{
+	struct lock_owner_wait *h = arg;
+
+	(void)snprintf(h->who, sizeof(h->who), "%s",
+	    text != NULL ? text : "another process");
+	bk_await_done(&h->wait, status);
+}
+
+static int
+report_locked(struct bk_session *s, const struct job *j)
+{
+	struct lock_owner_wait h = {0};
+
+	bk_under_holder(&s->tree, j->ledger_id, got_lock_owner, &h);
+	(void)bk_await(&h.wait, s->loop);
+	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
+	    j->ledger_id, h.who);
+	return (EX_TEMPFAIL);
+}
+
+static int
+report_failure(struct bk_session *s, const struct job *j)
+{
+	enum bk_status status = j->wait.status;
+	const struct bk_replicate_result *r = &j->result;
+
+	switch (status) {
+	case BK_EHELD:
+		return (report_locked(s, j));
+	case BK_ENOTENOUGH:
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 ": not enough bookies: no spare "
+		    "bookie can take the missing replicas; start another "
+		    "writable bookie",
+		    j->ledger_id);
+		return (EX_UNAVAILABLE);
+	case BK_ENOENTRY:
+	case BK_ENOLEDGER:
+	case BK_EDIGEST:
+	case BK_EIO:
+	case BK_EUNKNOWNSTATE:
+		if (r->entry < 0)
+			break;
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 " entry %" PRId64 ": no running bookie "
+		    "has an intact replica; start the other bookies, or "
+		    "accept the loss with: bk-ledger recover "
+		    "--lose-entries %" PRId64,
+		    j->ledger_id, r->entry, j->ledger_id);
+		return (EXIT_DATA_LOSS);
+	case BK_EUNREACHABLE:
+	case BK_ETIMEOUT:
+		if (r->entry < 0)
+			break;
+		bk_log(BK_LOG_ERROR,
+		    "ledger %" PRId64 " entry %" PRId64 ": the bookies that "
+		    "may have it are unreachable; start them, or accept "
+		    "the loss with: bk-ledger recover --lose-entries "
+		    "%" PRId64,
+		    j->ledger_id, r->entry, j->ledger_id);
+		return (EX_TEMPFAIL);
+	default:
+		break;
+	}
+	if (r->bookie[0] != '\0')
+		return (bk_session_fail(status, "ledger %" PRId64 ": bookie %s",
+		    j->ledger_id, r->bookie));
+	return (bk_session_fail(status, "ledger %" PRId64, j->ledger_id));
+}
+
+static void
+start_job(struct batch *m, struct job *j, int64_t ledger_id)
+{
+	*j = (struct job){
+	    .all = m,
+	    .ledger_id = ledger_id,
+	};
+	j->running = bk_replicate(&m->session->client, ledger_id,
+	    &m->options->replicate, &events, on_job_done, j);
+	if (j->running == NULL)
+		bk_await_done(&j->wait, BK_ENOMEM);
+}
+
+static enum bk_status
+open_tree(struct bk_session *s)
+{
+	struct bk_await w = {0};
+
+	bk_under_open(&s->tree, bk_await_done, &w);
+	return (bk_await(&w, s->loop));
+}
+
+static void
+get_progress(void *arg, struct bk_progress_now *now)
+{
+	const struct batch *m = arg;
+	int64_t bytes = m->copied, more;
+
+	now->n = m->ended;
+	now->total = m->n;
+	for (int i = 0; i < m->options->jobs; i++)
+		if (m->jobs[i].running != NULL) {
+			now->part +=
+			    ledger_repair_progress(m->jobs[i].running, &more);
+			bytes += more;
+		}
+	now->bytes = (uint64_t)bytes;
+}
+
+/* A repair skips the last fragment of an open ledger. Fail the job if damage
+ * makes that fragment unreadable. */
+static void
+probe_open(struct batch *m, struct job *j)
+{
+	struct bk_ledger_meta meta;
+
+	if ((!j->result.limbo && !m->options->replicate.check.deep) ||
+	    ledger_read(m->session, j->ledger_id, &meta, NULL) != BK_OK)
+		return;
+	if (meta.state != BK_LEDGER_CLOSED) {
+		j->result.entry =
+		    find_unreadable_entry(m->session, j->ledger_id, &meta);
+		if (j->result.entry >= 0)
+			j->wait.status = BK_EIO;
+	}
+	bk_ledger_meta_fini(&meta);
+}
+
+/* Keep all job slots busy, and report the results in the order of the ids. */
+static int
+run_jobs(struct batch *m)
+{
+	size_t njobs = (size_t)m->options->jobs, begun = 0;
+	int code = EX_OK;
+
+	for (size_t i = 0; i < m->n; i++) {
+		struct job *j = &m->jobs[i % njobs];
+
+		while (begun < m->n && begun < i + njobs) {
+			start_job(m, &m->jobs[begun % njobs], m->ids[begun]);
+			begun++;
+		}
+		if (bk_await(&j->wait, m->session->loop) == BK_OK)
+			probe_open(m, j);
+		if (j->wait.status != BK_OK)
+			code = report_failure(m->session, j);
+	}
+	return (code);
+}
+
+int
+repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct repair_batch_options *options)
+{
+	struct repair_batch_options o = *options;
+	struct batch m = {.session = s, .options = &o, .ids = ids, .n = n};
+	const struct bk_progress_work work = {
+	    .target = o.target,
+	    .what = "ledgers repaired",
+	    .look = get_progress,
+	    .arg = &m,
+	};
+	enum bk_status status = open_tree(s);
+	int code;
+
+	m.jobs = calloc((size_t)o.jobs, sizeof(*m.jobs));
+	if (m.jobs == NULL || status != BK_OK) {
+		free(m.jobs);
+		return (bk_session_fail(m.jobs == NULL ? BK_ENOMEM : status,
+		    "under-replicated ledgers"));
+	}
+	o.replicate.who = repair_process_name();
+	m.progress = bk_progress_new(s->loop, &work);
+	code = run_jobs(&m);
+	bk_progress_free(m.progress);
+	free(m.jobs);
+	return (code);
+}

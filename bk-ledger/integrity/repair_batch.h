@@ -1,0 +1,36 @@
+/*
+ * repair_batch.h - repairs a list of ledgers, several at a time, and blocks
+ * until all have finished. Each failure is reported on standard error.
+ */
+#ifndef LEDGER_REPAIR_BATCH_H
+#define LEDGER_REPAIR_BATCH_H
+
+#include "tool/connect/session.h"
+
+#include "bk-ledger/repair/replicate.h"
+
+#include <stddef.h>
+
+struct repair_batch_options {
+	/* The who field is set automatically. */
+	struct bk_replicate_options replicate;
+	int jobs;           /* Concurrent repairs, 1 to 64. */
+	const char *target; /* Label for the progress display. */
+	/* Set if entries are given up. Required with replicate.lose. */
+	bool *gave_up;
+};
+
+/*
+ * Repair the ledgers and return an exit status. With -v, log each repaired
+ * fragment. Each range of entries that is given up is printed on standard
+ * output as a line of ledger id, range and "lost".
+ */
+int repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct repair_batch_options *options);
+
+/*
+ * Return "HOST pid PID", in a static buffer, to identify this process in locks.
+ */
+const char *repair_process_name(void);
+
+#endif

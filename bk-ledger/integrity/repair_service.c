@@ -1,0 +1,274 @@
+/*
+ * repair_service.c - runs an auditor and a repair worker until SIGTERM or
+ * SIGINT, and logs their events.
+ */
+#include "bk-ledger/integrity/repair_service.h"
+#include "bk-ledger/integrity/repair_batch.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "bk-ledger/repair/auditor.h"
+#include "bk-ledger/repair/repair_worker.h"
+#include "daemon/watchdog.h"
+#include "loop/listen/listen.h"
+#include "meta/underrep/under.h"
+#include "tool/connect/await.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <signal.h>
+
+#define DAY (86400 * BK_SECOND)
+#define INTERVAL (5 * BK_SECOND)
+
+struct service {
+	struct bk_session *session;
+	struct auditor *auditor;
+	struct repair_worker *worker;
+	int code;
+};
+
+/* Events of the auditor. */
+
+static void
+on_elected(void *arg, bool auditor)
+{
+	(void)arg;
+	bk_log(BK_LOG_INFO, "this process is %s the auditor",
+	    auditor ? "now" : "no longer");
+}
+
+static void
+on_bookies_down(void *arg, size_t bookies)
+{
+	(void)arg;
+	if (bookies > 0)
+		bk_log(BK_LOG_WARNING,
+		    bookies == 1 ?
+			"%zu bookie is down; its ledgers will be repaired "
+			"unless it returns in time" :
+			"%zu bookies are down; their ledgers "
+			"will be repaired unless they return in "
+			"time",
+		    bookies);
+	else
+		bk_log(BK_LOG_INFO, "all bookies are registered again");
+}
+
+static void
+log_scan_result(struct service *s, const char *what, enum bk_status status,
+    size_t ledgers, size_t marked)
+{
+	if (status != BK_OK) {
+		bk_log(BK_LOG_WARNING,
+		    "%s of all ledgers failed: %s; trying again", what,
+		    bk_status_text(status));
+		return;
+	}
+	bk_log(marked > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
+	    "%s: %zu of %zu ledgers need repair", what, marked, ledgers);
+	if (marked > 0)
+		repair_worker_wake(s->worker);
+}
+
+static void
+on_audited(void *arg, enum bk_status status, size_t ledgers, size_t marked)
+{
+	log_scan_result(arg, "audit", status, ledgers, marked);
+}
+
+static void
+on_checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
+{
+	log_scan_result(arg, "check", status, ledgers, marked);
+}
+
+static void
+on_unreadable(void *arg, int64_t ledger_id)
+{
+	(void)arg;
+	bk_log(BK_LOG_WARNING,
+	    "ledger %" PRId64 ": skipped by the audit because its metadata "
+	    "is unreadable",
+	    ledger_id);
+}
+
+static const struct auditor_events auditor_events = {
+    .elected = on_elected,
+    .bookies_down = on_bookies_down,
+    .audited = on_audited,
+    .checked = on_checked,
+    .unreadable = on_unreadable,
+};
+
+/* Events of the repair worker. */
+
+static void
+on_repair_done(void *arg, int64_t ledger_id, enum bk_status status,
+    const struct bk_replicate_result *result)
+{
+	(void)arg;
+	if (status == BK_OK)
+		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": fully replicated%s",
+		    ledger_id,
+		    result->recovered ? " and closed by recovery" : "");
+	else if (status != BK_EHELD && result->entry >= 0)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 " entry %" PRId64 ": cannot read any "
+		    "replica: %s; trying again later",
+		    ledger_id, result->entry, bk_status_text(status));
+	else if (status != BK_EHELD)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64 ": repair failed: %s; trying again "
+		    "later",
+		    ledger_id, bk_status_text(status));
+}
+
+static void
+on_fragment_repaired(void *arg, int64_t ledger_id, int64_t first, int64_t last,
+    const char *from, const char *to)
+{
+	(void)arg;
+	bk_log(BK_LOG_INFO,
+	    "ledger %" PRId64 " entries %" PRId64 "-%" PRId64 ": replicas of "
+	    "bookie %s copied to %s",
+	    ledger_id, first, last, from, to);
+}
+
+static void
+on_switched(void *arg, bool off)
+{
+	(void)arg;
+	bk_log(BK_LOG_INFO, "automatic repair is switched %s",
+	    off ? "off" : "on");
+}
+
+static void
+worker_failed(void *arg, enum bk_status status)
+{
+	(void)arg;
+	bk_log(BK_LOG_WARNING,
+	    "cannot list the under-replicated ledgers: %s; trying again",
+	    bk_status_text(status));
+}
+
+static const struct repair_worker_events worker_events = {
+    .done = on_repair_done,
+    .fragment_repaired = on_fragment_repaired,
+    .switched = on_switched,
+    .failed = worker_failed,
+};
+
+/* Events of the metadata session. */
+
+static void
+bookies_changed(void *arg)
+{
+	struct service *s = arg;
+
+	auditor_bookies_changed(s->auditor);
+}
+
+static void
+renewed(void *arg)
+{
+	struct service *s = arg;
+
+	auditor_renew(s->auditor);
+}
+
+static void
+store_failed(void *arg, enum bk_status status)
+{
+	struct service *s = arg;
+
+	s->code = bk_status_exit(status);
+	bk_loop_stop(s->session->loop);
+}
+
+static void
+on_signal(void *arg, int signo)
+{
+	struct service *s = arg;
+
+	bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
+	bk_notify("STOPPING=1");
+	bk_loop_stop(s->session->loop);
+}
+
+/*
+ * Stop the auditor and worker. Closing the session removes any remaining locks.
+ */
+static void
+stop_service(struct service *s)
+{
+	s->session->bookies_changed = NULL;
+	s->session->renewed = NULL;
+	s->session->failed = NULL;
+	repair_worker_free(s->worker);
+	auditor_free(s->auditor);
+}
+
+static int
+start_service(struct service *s, const struct repair_service_options *o)
+{
+	static struct auditor_options audit;
+	struct repair_worker_options work = {
+	    .replicate = o->replicate,
+	    .jobs = o->jobs,
+	    .interval = INTERVAL,
+	    .wall = bk_wall_ms,
+	};
+
+	audit = (struct auditor_options){
+	    .who = repair_process_name(),
+	    .delay = o->replicate.grace,
+	    .audit_interval = DAY,
+	    .check_interval = o->check_interval,
+	    .wall = bk_wall_ms,
+	};
+	work.replicate.who = repair_process_name();
+	s->auditor =
+	    auditor_new(&s->session->client, &audit, &auditor_events, s);
+	if (s->auditor == NULL)
+		return (-1);
+	s->worker =
+	    repair_worker_new(&s->session->client, &work, &worker_events, s);
+	return (s->worker == NULL ? -1 : 0);
+}
+
+int
+repair_service_run(struct bk_session *s, const struct repair_service_options *o)
+{
+	/* Session callbacks may run after this function returns. */
+	static struct service service;
+	struct bk_await w = {0};
+	struct bk_signal *term, *interrupt;
+	struct bk_watchdog *watchdog;
+
+	service.session = s;
+	bk_log_init("bk-ledger", bk_common.quiet ? BK_LOG_WARNING : BK_LOG_INFO,
+	    true);
+	bk_under_open(&s->tree, bk_await_done, &w);
+	if (bk_await(&w, s->loop) != BK_OK)
+		return (bk_session_fail(w.status, "under-replicated ledgers"));
+	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
+	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);
+	if (term == NULL || interrupt == NULL ||
+	    start_service(&service, o) != 0) {
+		service.code = bk_session_fail(BK_ENOMEM, "replicate");
+	} else {
+		s->arg = &service;
+		s->bookies_changed = bookies_changed;
+		s->renewed = renewed;
+		s->failed = store_failed;
+		watchdog = bk_watchdog_new(s->loop);
+		bk_ready_tell(o->ready_fd);
+		(void)bk_loop_run(s->loop);
+		bk_watchdog_free(watchdog);
+	}
+	stop_service(&service);
+	bk_signal_free(term);
+	bk_signal_free(interrupt);
+	return (service.code);
+}

@@ -1,0 +1,217 @@
+/*
+ * replicate.c - "bk-ledger replicate": repairs under-replicated ledgers, once
+ * or as a service. It also shows, enables and disables cluster-wide repair.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/repair_state.h"
+#include "bk-ledger/integrity/check.h"
+#include "bk-ledger/integrity/repair_batch.h"
+#include "bk-ledger/integrity/repair_service.h"
+
+#include "tool/opt/common.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <sysexits.h>
+
+#define LOCK_WAIT (60 * BK_SECOND)
+
+static struct {
+	bool deep, dry_run, follow, status, on;
+	int64_t jobs, rate, grace, wait, off, check_every, ready_fd;
+	struct bk_rows_style style;
+} opt = {
+    .jobs = 4,
+    .grace = LEDGER_REPAIR_GRACE,
+    .wait = LOCK_WAIT,
+    .check_every = 7 * 86400 * BK_SECOND,
+    .ready_fd = -1,
+};
+
+static void
+init_batch_options(struct repair_batch_options *o)
+{
+	*o = (struct repair_batch_options){
+	    .replicate =
+		{
+		    .check = {.deep = opt.deep, .placement = !opt.follow},
+		    .grace = opt.grace,
+		    .lock_wait = opt.wait,
+		    .rate = opt.rate,
+		},
+	    .jobs = (int)opt.jobs,
+	    .target = "replicate",
+	};
+}
+
+static int
+repair_named_log(struct bk_session *s, const char *name,
+    const struct repair_batch_options *o)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	code = repair_batch_run(s, ids, n, o);
+	free(ids);
+	return (code);
+}
+
+static int
+repair_operand(struct bk_session *s, const char *operand,
+    const struct repair_batch_options *o)
+{
+	struct operand t = operand_require(operand);
+	struct bk_ledger_meta m;
+	enum bk_status status;
+
+	if (t.is_name)
+		return (repair_named_log(s, t.text, o));
+	status = ledger_read(s, t.ledger_id, &m, NULL);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %s", operand));
+	bk_ledger_meta_fini(&m);
+	return (repair_batch_run(s, &t.ledger_id, 1, o));
+}
+
+static int
+repair_all(struct bk_session *s, const struct repair_batch_options *o)
+{
+	int64_t *ids;
+	size_t n;
+	enum bk_status status = ledger_list_all(s, &ids, &n);
+	int code = status == BK_OK ?
+	    repair_batch_run(s, ids, n, o) :
+	    bk_session_fail(status, "cannot list the ledgers");
+
+	free(ids);
+	return (code);
+}
+
+static int
+repair_operands(struct bk_session *s, char **operands, int n)
+{
+	struct repair_batch_options o;
+	int i, status = EX_OK, code;
+
+	init_batch_options(&o);
+	if (n == 0)
+		status = repair_all(s, &o);
+	for (i = 0; i < n; i++) {
+		code = repair_operand(s, operands[i], &o);
+		status = code != EX_OK ? code : status;
+	}
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+static int
+run_service(struct bk_session *s)
+{
+	struct repair_batch_options o;
+	struct repair_service_options f = {
+	    .jobs = (int)opt.jobs,
+	    .check_interval = opt.check_every,
+	    .ready_fd = (int)opt.ready_fd,
+	};
+
+	init_batch_options(&o);
+	f.replicate = o.replicate;
+	return (repair_service_run(s, &f));
+}
+
+/* Run the modes without operands: --follow, --status, --on and --off. */
+static int
+run_cluster_wide(struct bk_session *s)
+{
+	int status, code;
+
+	if (opt.follow)
+		return (run_service(s));
+	if (opt.status)
+		status = repair_state_print(s, opt.style.json);
+	else
+		status = opt.dry_run ?
+		    EX_OK :
+		    repair_state_switch(s, opt.on ? 0 : opt.off);
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+int
+command_replicate(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger replicate numbers",
+	    "bk-ledger replicate --follow --rate 50M",
+	    "bk-ledger replicate --off=2h", NULL};
+	struct bk_opt opts[] = {
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "only list the under-replicated fragments"},
+	    {'j', "jobs", BK_OPT_INT, .value = &opt.jobs, .arg = "N",
+		.help = "repair N ledgers at a time (default 4)", .min = 1,
+		.max = 64},
+	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
+		.help = "read and verify every replica of every entry"},
+	    {0, "grace", BK_OPT_TIME, .value = &opt.grace, .arg = "TIME",
+		.help = "wait TIME for a writer or bookie (default 30s)"},
+	    {0, "rate", BK_OPT_SIZE, .value = &opt.rate, .arg = "SIZE",
+		.help = "limit each job to SIZE bytes per second"},
+	    {0, "wait", BK_OPT_TIME, .value = &opt.wait, .arg = "TIME",
+		.help = "wait TIME for another repair's lock (default 60s)"},
+	    {0, "follow", BK_OPT_FLAG, .value = &opt.follow,
+		.help = "run as a service that finds and repairs losses"},
+	    {0, "check-every", BK_OPT_TIME, BK_OPT_HIDDEN, &opt.check_every,
+		.arg = "TIME",
+		.help = "with --follow: full check interval (default 7d)"},
+	    {0, "ready-fd", BK_OPT_INT, BK_OPT_HIDDEN, &opt.ready_fd,
+		.arg = "FD",
+		.help = "with --follow: write a newline to FD when ready",
+		.min = 0, .max = INT_MAX},
+	    {0, "status", BK_OPT_FLAG, .value = &opt.status,
+		.help = "show the auditor and the ledgers awaiting repair"},
+	    {0, "on", BK_OPT_FLAG, .value = &opt.on,
+		.help = "enable automatic repair in the whole cluster"},
+	    {0, "off", BK_OPT_TIME, .value = &opt.off, .arg = "TIME",
+		.help = "disable automatic repair for TIME", .min = BK_SECOND,
+		.max = 365 * 86400 * BK_SECOND},
+	    {'J', "json", BK_OPT_FLAG, BK_OPT_HIDDEN, &opt.style.json,
+		.help = "with --status or -n: print JSON"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "replicate",
+	    .usage = "[OPTION...] [LEDGER|NAME...]",
+	    .purpose =
+		"repair under-replicated ledgers by copying their missing "
+		"replicas",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	bool cluster_wide = opt.follow || opt.status || opt.on || opt.off > 0;
+	struct bk_session *s;
+
+	if (opt.follow + opt.status + opt.on + (opt.off > 0) > 1)
+		bk_usage("use only one of --follow, --status, --on and --off");
+	if (cluster_wide && i < argc)
+		bk_usage("--follow, --status, --on and --off take no operands");
+	s = connect_cluster(cluster_wide ? NEED_REGISTRY : NEED_ALL_BOOKIES);
+	if (s == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	if (cluster_wide)
+		status = run_cluster_wide(s);
+	else if (opt.dry_run)
+		status =
+		    check_operands(s, argv + i, argc - i, opt.deep, &opt.style);
+	else
+		status = repair_operands(s, argv + i, argc - i);
+	bk_session_close(s);
+	return (status);
+}

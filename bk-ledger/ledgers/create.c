@@ -1,0 +1,226 @@
+/*
+ * create.c - "bk-ledger create": creates an empty ledger for bk-add and prints
+ * its id, or creates a named log with its own settings.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/ledgers/set.h"
+
+#include "base/log.h"
+#include "client/ledger/writer.h"
+#include "tool/keys/password.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	int64_t ensemble, write, ack, id;
+	const char *digest, *password_file;
+	struct bk_opt_list properties;
+	struct log_settings settings;
+	bool dry_run;
+} opt = {.id = -1, .digest = "crc32c"};
+
+/* Convert the --property options to custom metadata; see free_properties(). */
+static struct bk_custom *
+parse_properties(void)
+{
+	struct bk_custom *c = calloc(opt.properties.n + 1, sizeof(*c));
+	size_t i;
+
+	for (i = 0; c != NULL && i < opt.properties.n; i++) {
+		char *text = strdup(opt.properties.values[i]);
+		char *eq = text == NULL ? NULL : strchr(text, '=');
+
+		if (eq == NULL || eq == text)
+			bk_usage("property '%s' is not KEY=VALUE",
+			    opt.properties.values[i]);
+		*eq = '\0';
+		c[i].key = text;
+		c[i].value = (uint8_t *)eq + 1;
+		c[i].len = strlen(eq + 1);
+	}
+	return (c);
+}
+
+static void
+free_properties(struct bk_custom *c)
+{
+	size_t i;
+
+	for (i = 0; c != NULL && i < opt.properties.n; i++)
+		free(c[i].key); /* The value shares this allocation. */
+	free(c);
+}
+
+struct create_wait {
+	struct bk_await wait;
+	struct bk_writer *writer;
+	int64_t id;
+};
+
+static void
+ledger_created(void *arg, enum bk_status status, struct bk_writer *w)
+{
+	struct create_wait *m = arg;
+
+	m->writer = w;
+	bk_await_done(&m->wait, status);
+}
+
+static void
+ignore_acked(void *arg, int64_t last)
+{
+	(void)arg;
+	(void)last;
+}
+
+static void
+ignore_room(void *arg)
+{
+	(void)arg;
+}
+
+static void
+ignore_failed(void *arg, enum bk_status status)
+{
+	(void)arg;
+	(void)status;
+}
+
+static int
+create_ledger(struct bk_session *s, struct bk_ledger_params *p)
+{
+	static const struct bk_writer_events events = {.acked = ignore_acked,
+	    .room = ignore_room,
+	    .failed = ignore_failed};
+	struct create_wait m = {0};
+	enum bk_status status;
+
+	bk_writer_create(&s->client, p, &events, NULL, ledger_created, &m);
+	if ((status = bk_await(&m.wait, s->loop)) != BK_OK) {
+		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
+		    bk_session_text(s, status));
+		return (bk_status_exit(status));
+	}
+	(void)printf("%" PRId64 "\n", bk_writer_ledger(m.writer));
+	bk_writer_free(m.writer);
+	return (EX_OK);
+}
+
+static void
+log_created(void *arg, enum bk_status status, int64_t id)
+{
+	struct create_wait *m = arg;
+
+	m->id = id;
+	bk_await_done(&m->wait, status);
+}
+
+static int
+create_named_log(struct bk_session *s, const char *name,
+    const struct bk_ledger_params *p)
+{
+	struct create_wait m = {0};
+	struct bk_chain chain;
+	enum bk_status status;
+
+	memset(&chain, 0, sizeof(chain));
+	chain.state = BK_CHAIN_ENDED;
+	chain.ensemble_size = p->ensemble_size;
+	chain.write_quorum = p->write_quorum;
+	chain.ack_quorum = p->ack_quorum;
+	log_settings_apply(&opt.settings, &chain);
+	bk_name_create(&s->tree, name, &chain, log_created, &m);
+	if ((status = bk_await(&m.wait, s->loop)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	(void)printf("%s\n", name);
+	return (EX_OK);
+}
+
+static int
+create(struct bk_session *s, const char *name)
+{
+	struct bk_ledger_params p;
+	struct bk_custom *properties;
+	bool has_password;
+	char failed[512];
+	enum bk_status status;
+	int code = EX_OK;
+
+	memset(&p, 0, sizeof(p));
+	p.ledger_id = opt.id;
+	p.ensemble_size = (int)opt.ensemble;
+	p.write_quorum = (int)opt.write;
+	p.ack_quorum = (int)opt.ack;
+	bk_session_quorum(s, &p);
+	if (bk_ledger_params_check(&p) != BK_OK)
+		bk_usage("invalid quorum -E %d -W %d -A %d; expected %d >= E "
+			 ">= W >= A >= 1",
+		    p.ensemble_size, p.write_quorum, p.ack_quorum,
+		    BK_ENSEMBLE_MAX);
+	if (bk_digest_parse(opt.digest, &p.digest) != 0)
+		bk_refuse("digest", opt.digest,
+		    "is not crc32c, crc32, hmac or dummy");
+	status = bk_password_read(opt.password_file, &p.password, &has_password,
+	    failed);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", failed));
+	p.custom = properties = parse_properties();
+	p.ncustom = opt.properties.n;
+	if (!opt.dry_run)
+		code = name != NULL ? create_named_log(s, name, &p) :
+				      create_ledger(s, &p);
+	free_properties(properties);
+	return (code);
+}
+
+int
+command_create(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger create",
+	    "bk-ledger create -E 3 -W 3 -A 2 --digest hmac",
+	    "bk-ledger create --roll-size 1G mylog", NULL};
+	struct bk_opt opts[] = {
+	    QUORUM_OPTS(opt, BK_OPT_CONFIG),
+	    {0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &opt.digest,
+		.arg = "TYPE",
+		.help = "entry checksum: crc32c, crc32, hmac or dummy"},
+	    BK_PASSWORD_OPT(opt.password_file),
+	    {0, "property", BK_OPT_LIST, .value = &opt.properties,
+		.arg = "KEY=VALUE",
+		.help = "add custom ledger metadata (repeatable)"},
+	    {0, "id", BK_OPT_INT, .value = &opt.id, .arg = "ID",
+		.help = "use this ledger id instead of the next free one",
+		.max = INT64_MAX},
+	    SETTINGS_OPTS(opt.settings),
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "check the options, but create nothing"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "create",
+	    .usage = "[OPTION...] [NAME]",
+	    .purpose = "create an empty ledger and print its id, or create the "
+		       "named log NAME",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status;
+	struct bk_session *s;
+
+	if (argc - i > 1)
+		bk_usage("expected at most one log name");
+	if (i < argc && !operand_require(argv[i]).is_name)
+		bk_usage("'%s' is not a log name; use --id to choose a ledger "
+			 "id",
+		    argv[i]);
+	s = connect_cluster(NEED_WRITABLE_CLUSTER);
+	status = create(s, i < argc ? argv[i] : NULL);
+	return (finish_command(s, status));
+}

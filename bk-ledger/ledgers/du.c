@@ -1,0 +1,161 @@
+/*
+ * du.c - "bk-ledger du": prints the disk usage of each named log.
+ *
+ * The usage of a ledger is its length times its write quorum. An open ledger
+ * counts as 0, because its metadata has no length yet.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+#include "tool/format/rows.h"
+
+#include "base/array.h"
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'n', "name", false, false},
+    {'s', "stored", true, false},
+    {'N', "ledgers", false, false},
+    {'L', "length", true, true},
+};
+
+/* The usage of one ledger, or the sum for one named log. */
+struct usage {
+	const char *name; /* NULL for ledgers outside any named log. */
+	int64_t stored, length, ledgers;
+};
+
+struct usage_list {
+	struct bk_session *s;
+	struct usage *all;
+	size_t n;
+	bool failed;
+};
+
+static void
+add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct usage_list *sh = arg;
+	int64_t chain = ledger_chain_id(m);
+	struct usage *one;
+
+	(void)id;
+	if (sh->failed)
+		return;
+	if (BK_ARRAY_GROW(sh->all, sh->n) != 0) {
+		sh->failed = true;
+		return;
+	}
+	one = &sh->all[sh->n++];
+	*one = (struct usage){.ledgers = 1};
+	if (chain >= 0)
+		one->name = ownership_chain_name(sh->s, chain);
+	if (m->state == BK_LEDGER_CLOSED) {
+		one->length = m->length;
+		one->stored = m->length * m->write_quorum;
+	}
+}
+
+/* Sort by log name, with the ledgers outside any named log last. */
+static int
+by_log_name(const void *a, const void *b)
+{
+	const char *x = ((const struct usage *)a)->name;
+	const char *y = ((const struct usage *)b)->name;
+
+	if (x == NULL || y == NULL)
+		return ((x == NULL) - (y == NULL));
+	return (strcmp(x, y));
+}
+
+static void
+put_totals(struct bk_rows *o, struct usage_list *sh)
+{
+	struct usage sum;
+	size_t i = 0;
+
+	if (sh->n > 0)
+		qsort(sh->all, sh->n, sizeof(*sh->all), by_log_name);
+	while (i < sh->n) {
+		sum = sh->all[i++];
+		for (; i < sh->n && by_log_name(&sum, &sh->all[i]) == 0; i++) {
+			sum.stored += sh->all[i].stored;
+			sum.length += sh->all[i].length;
+			sum.ledgers++;
+		}
+		if (sum.name != NULL)
+			bk_rows_text(o, 'n', sum.name);
+		bk_rows_int(o, 's', sum.stored);
+		bk_rows_int(o, 'N', sum.ledgers);
+		bk_rows_int(o, 'L', sum.length);
+		bk_rows_emit(o);
+	}
+}
+
+/* Collect the ledgers of a named log, or all ledgers if name is NULL. */
+static int
+gather(struct usage_list *sh, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if (name != NULL)
+		status = named_log_ledger_ids(sh->s, name, &ids, &n);
+	else
+		status = ledger_list_all(sh->s, &ids, &n);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s",
+		    name != NULL ? name : "ledgers"));
+	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);
+	free(ids);
+	return (sh->failed ? bk_session_fail(BK_ENOMEM, "ledgers") : code);
+}
+
+int
+command_du(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger du --human",
+	    "bk-ledger du numbers", "bk-ledger du -o '%s %n\\n' | sort -n",
+	    NULL};
+	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+	    BK_OPT_END};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "du",
+	    .usage = "[OPTION...] [NAME...]",
+	    .purpose = "show the disk usage of each named log, summed over all "
+		       "bookies",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
+	struct usage_list sh = {.n = 0};
+	struct bk_rows *o;
+
+	operand_require_names(argv + i, argc - i);
+	if ((sh.s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	if (i == argc)
+		status = gather(&sh, NULL);
+	for (k = i; k < argc; k++) {
+		code = gather(&sh, argv[k]);
+		status = code != EX_OK ? code : status;
+	}
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
+	    &opt.style);
+	put_totals(o, &sh);
+	free(sh.all);
+	bk_session_close(sh.s);
+	return (bk_rows_close(o, status));
+}

@@ -1,0 +1,262 @@
+/*
+ * list.c - "bk-ledger list": lists all ledgers, the ledgers of one named log,
+ * or, with --names, the named logs.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+#include "tool/format/rows.h"
+
+#include "base/clock.h"
+#include "meta/hub/hub_tree.h"
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	bool open, closed, names, orphans;
+	const char *bookie;
+	int64_t older;
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'l', "ledger", false, false},
+    {'S', "state", false, false},
+    {'e', "last", false, false},
+    {'L', "length", true, false},
+    {'n', "name", false, false},
+    {'E', "ensemble", false, true},
+    {'W', "write", false, true},
+    {'A', "ack", false, true},
+    {'d', "digest", false, true},
+    {'c', "created", false, true},
+    {'b', "bookies", false, true},
+};
+
+static const struct bk_rows_column name_columns[] = {
+    {'n', "name", false, false},
+    {'S', "state", false, false},
+    {'N', "ledgers", false, false},
+    {'h', "holder", false, false},
+};
+
+#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
+
+/* The argument of put_ledger(). */
+struct listing {
+	struct bk_session *s;
+	struct bk_rows *o;
+};
+
+static int64_t
+age_ns(const struct bk_ledger_meta *m)
+{
+	return ((bk_wall_ms() - m->ctime_ms) * BK_MS);
+}
+
+/*
+ * Return whether the ledger was created for a named log that no longer exists,
+ * or for a hub shard that no longer lists it.
+ */
+static bool
+is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
+{
+	if (ledger_chain_id(m) >= 0)
+		return (ownership_chain_is_orphan(s, ledger_chain_id(m)));
+	return (ledger_custom_id(m, BK_SHARD_KEY) >= 0 &&
+	    ownership_find_shard(s, id, m) == NULL);
+}
+
+static bool
+matches_filters(struct bk_session *s, int64_t id,
+    const struct bk_ledger_meta *m)
+{
+	if (opt.open && m->state == BK_LEDGER_CLOSED)
+		return (false);
+	if (opt.closed && m->state != BK_LEDGER_CLOSED)
+		return (false);
+	if (opt.bookie != NULL && !bk_ledger_meta_names(m, opt.bookie))
+		return (false);
+	if (opt.older > 0 && (!m->has_ctime || age_ns(m) < opt.older))
+		return (false);
+	return (!opt.orphans || is_orphan(s, id, m));
+}
+
+/* Set the column that lists the ensemble of the last fragment. */
+static void
+put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
+{
+	const struct bk_segment *last = &m->segments[m->nsegments - 1];
+	struct bk_buf text;
+	int i;
+
+	bk_buf_init(&text);
+	for (i = 0; i < m->ensemble_size; i++)
+		(void)bk_buf_printf(&text, "%s%s", i == 0 ? "" : ",",
+		    last->bookies[i]);
+	(void)bk_buf_put(&text, "", 1);
+	bk_rows_text(o, 'b', (const char *)bk_buf_head(&text));
+	bk_buf_fini(&text);
+}
+
+static void
+put_created(struct bk_rows *o, const struct bk_ledger_meta *m)
+{
+	char text[BK_ROWS_TIME];
+
+	if (!m->has_ctime)
+		return;
+	bk_rows_time(m->ctime_ms, text);
+	bk_rows_text(o, 'c', text);
+}
+
+static void
+put_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct listing *l = arg;
+	struct bk_rows *o = l->o;
+	const char *name = NULL;
+
+	if (!matches_filters(l->s, id, m))
+		return;
+	if (ledger_chain_id(m) >= 0)
+		name = ownership_chain_name(l->s, ledger_chain_id(m));
+	bk_rows_int(o, 'l', id);
+	bk_rows_text(o, 'S', bk_ledger_state_name(m->state));
+	if (m->state == BK_LEDGER_CLOSED) {
+		bk_rows_int(o, 'e', m->last_entry);
+		bk_rows_int(o, 'L', m->length);
+	}
+	if (name != NULL)
+		bk_rows_text(o, 'n', name);
+	bk_rows_int(o, 'E', m->ensemble_size);
+	bk_rows_int(o, 'W', m->write_quorum);
+	bk_rows_int(o, 'A', m->ack_quorum);
+	bk_rows_text(o, 'd', bk_digest_name(m->digest));
+	put_created(o, m);
+	put_bookies(o, m);
+	bk_rows_emit(o);
+}
+
+static int
+list_ids(struct bk_session *s, const int64_t *ids, size_t n)
+{
+	struct listing l = {s,
+	    bk_rows_open(columns, COUNT(columns), &opt.style)};
+	int status = ledger_read_each(s, ids, n, put_ledger, &l);
+
+	return (bk_rows_close(l.o, status));
+}
+
+static int
+list_all(struct bk_session *s)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
+		code = bk_session_fail(status, "cannot list the ledgers");
+	else
+		code = list_ids(s, ids, n);
+	free(ids);
+	return (code);
+}
+
+static int
+list_log_ledgers(struct bk_session *s, const char *name)
+{
+	enum bk_status status;
+	int64_t *ids;
+	size_t n;
+	int code;
+
+	if ((status = named_log_ledger_ids(s, name, &ids, &n)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	code = list_ids(s, ids, n);
+	free(ids);
+	return (code);
+}
+
+static int
+list_named_logs(struct bk_session *s)
+{
+	char **names, holder[LOCK_OWNER_TEXT];
+	struct bk_chain chain;
+	enum bk_status status;
+	struct bk_rows *o;
+	size_t i, n;
+
+	if ((status = name_list_logs(s, &names, &n)) != BK_OK)
+		return (bk_session_fail(status, "cannot list the named logs"));
+	o = bk_rows_open(name_columns, COUNT(name_columns), &opt.style);
+	for (i = 0; i < n; i++) {
+		if (named_log_chain(s, names[i], &chain) == BK_OK) {
+			bk_rows_text(o, 'n', names[i]);
+			bk_rows_text(o, 'S', named_log_state(&chain));
+			bk_rows_int(o, 'N',
+			    (int64_t)(chain.count - chain.first));
+			named_log_lock_owner(chain.holder, holder);
+			bk_rows_text(o, 'h', holder);
+			bk_rows_emit(o);
+		}
+	}
+	name_list_free(names, n);
+	return (bk_rows_close(o, EX_OK));
+}
+
+int
+command_list(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger list",
+	    "bk-ledger list --open --bookie b1", "bk-ledger list -J numbers",
+	    NULL};
+	struct bk_opt opts[] = {
+	    {0, "open", BK_OPT_FLAG, .value = &opt.open,
+		.help = "list only ledgers that are not closed"},
+	    {0, "closed", BK_OPT_FLAG, .value = &opt.closed,
+		.help = "list only closed ledgers"},
+	    {0, "bookie", BK_OPT_TEXT, .value = &opt.bookie, .arg = "BOOKIE",
+		.help = "list only ledgers stored on this bookie"},
+	    {0, "older", BK_OPT_TIME, .value = &opt.older, .arg = "TIME",
+		.help = "list only ledgers created more than TIME ago"},
+	    {0, "orphans", BK_OPT_FLAG, .value = &opt.orphans,
+		.help = "list only ledgers left behind by a log or hub"},
+	    {0, "names", BK_OPT_FLAG, .value = &opt.names,
+		.help = "list named logs instead of ledgers"},
+	    BK_ROWS_OPTS(opt.style),
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "list",
+	    .usage = "[OPTION...] [NAME]",
+	    .purpose =
+		"list all ledgers, or those of the named log NAME, one per "
+		"line",
+	    .examples = examples,
+	    .opts = opts};
+	struct bk_session *s;
+	int i = bk_opt_parse(&program, argc, argv), status;
+
+	if (argc - i > 1)
+		bk_usage("expected at most one log name");
+	operand_require_names(argv + i, argc - i);
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	if (opt.names)
+		status = list_named_logs(s);
+	else if (i == argc)
+		status = list_all(s);
+	else
+		status = list_log_ledgers(s, argv[i]);
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,17 @@
+/*
+ * map.h - draws, in 80 columns, which bookie stores which entries of a ledger
+ * or named log, and which replicas are missing.
+ */
+#ifndef LEDGER_MAP_H
+#define LEDGER_MAP_H
+
+#include "tool/connect/session.h"
+
+#include "bk-ledger/common/operand.h"
+
+/*
+ * Query the bookies and print the map. Report errors and return an exit status.
+ */
+int map_show(struct bk_session *s, const struct operand *t);
+
+#endif

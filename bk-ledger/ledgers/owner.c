@@ -1,0 +1,73 @@
+/* owner.c - "bk-ledger owner": prints the named log or shard using a ledger. */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+#include "tool/format/rows.h"
+
+#include "tool/opt/common.h"
+
+#include <stdlib.h>
+#include <sysexits.h>
+
+static struct {
+	struct bk_rows_style style;
+} opt;
+
+static const struct bk_rows_column columns[] = {
+    {'l', "ledger", false, false},
+    {'n', "owner", false, false},
+};
+
+/* Print the row of one ledger. Return exit status 1 if it has no owner. */
+static int
+put_owner(struct bk_session *s, struct bk_rows *o, int64_t id)
+{
+	const char *owner;
+	enum bk_status status = ownership_find(s, id, &owner);
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	bk_rows_int(o, 'l', id);
+	if (owner != NULL)
+		bk_rows_text(o, 'n', owner);
+	bk_rows_emit(o);
+	return (owner != NULL ? EX_OK : EXIT_FAILURE);
+}
+
+int
+command_owner(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger owner 12",
+	    "bk-ledger owner -o '%n\\n' 12 13",
+	    "bk-ledger list --open -o '%l\\n' | xargs bk-ledger owner", NULL};
+	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
+	    BK_OPT_END};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "owner",
+	    .usage = "[OPTION...] LEDGER...",
+	    .purpose =
+		"show the named log or hub shard that owns a ledger; exit 1 "
+		"if none does",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
+	struct bk_session *s;
+	struct bk_rows *o;
+
+	if (i == argc)
+		bk_usage("missing ledger id");
+	for (k = i; k < argc; k++)
+		if (operand_require(argv[k]).is_name)
+			bk_usage("'%s' is not a ledger id", argv[k]);
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
+	    &opt.style);
+	for (k = i; k < argc; k++) {
+		code = put_owner(s, o, operand_require(argv[k]).ledger_id);
+		status = code > status ? code : status;
+	}
+	bk_session_close(s);
+	return (bk_rows_close(o, status));
+}

@@ -1,0 +1,127 @@
+/*
+ * set.c - "bk-ledger set": changes the quorum, rollover and retention settings
+ * of named logs.
+ *
+ * A running writer applies new retention limits from its next ledger on, and
+ * the other settings when it is restarted.
+ */
+#include "bk-ledger/ledgers/set.h"
+
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+
+#include "tool/opt/common.h"
+
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	int64_t ensemble, write, ack;
+	struct log_settings settings;
+	bool dry_run;
+} opt = {.settings = SETTINGS_NOT_GIVEN};
+
+void
+log_settings_apply(const struct log_settings *s, struct bk_chain *c)
+{
+	if (s->roll_size >= 0)
+		c->roll_bytes = s->roll_size;
+	if (s->roll_time >= 0)
+		c->roll_age_ms = s->roll_time / BK_MS;
+	if (s->keep_size >= 0)
+		c->keep_bytes = s->keep_size;
+	if (s->keep_time >= 0)
+		c->keep_age_ms = s->keep_time / BK_MS;
+	if (s->keep_count >= 0)
+		c->keep_count = s->keep_count;
+}
+
+static bool
+is_anything_given(void)
+{
+	const struct log_settings *s = &opt.settings;
+
+	return (opt.ensemble != 0 || s->roll_size >= 0 || s->roll_time >= 0 ||
+	    s->keep_size >= 0 || s->keep_time >= 0 || s->keep_count >= 0);
+}
+
+/* Copy -E, -W and -A into the chain. Either all three or none must be given. */
+static void
+parse_quorum(struct bk_chain *c)
+{
+	struct bk_ledger_params p = {.ensemble_size = (int)opt.ensemble,
+	    .write_quorum = (int)opt.write,
+	    .ack_quorum = (int)opt.ack};
+
+	if (opt.ensemble == 0 && opt.write == 0 && opt.ack == 0)
+		return;
+	if (bk_ledger_params_check(&p) != BK_OK)
+		bk_usage("-E, -W and -A must be given together, with %d >= E "
+			 ">= W >= A >= 1",
+		    BK_ENSEMBLE_MAX);
+	c->ensemble_size = p.ensemble_size;
+	c->write_quorum = p.write_quorum;
+	c->ack_quorum = p.ack_quorum;
+}
+
+static int
+update_log(struct bk_session *s, const char *name,
+    const struct bk_chain *settings)
+{
+	struct bk_await w = {0};
+	struct bk_chain chain;
+	enum bk_status status = named_log_chain(s, name, &chain);
+
+	if (status == BK_OK && !opt.dry_run) {
+		bk_name_set(&s->client, name, settings, bk_await_done, &w);
+		status = bk_await(&w, s->loop);
+	}
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+}
+
+int
+command_set(int argc, char **argv)
+{
+	static const char *const examples[] =
+	    {"bk-ledger set --keep-time 30d mylog",
+		"bk-ledger set --keep-size 10G --roll-size 1G mylog",
+		"bk-ledger set --keep-time 0 mylog", NULL};
+	struct bk_opt opts[] = {
+	    QUORUM_OPTS(opt, 0),
+	    SETTINGS_OPTS(opt.settings),
+	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
+		.help = "check the options, but change nothing"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "set",
+	    .usage = "[OPTION...] NAME...",
+	    .purpose = "change a named log's quorum, rollover and retention; 0 "
+		       "removes a limit",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
+	struct bk_chain settings;
+	struct bk_session *s;
+
+	memset(&settings, -1, sizeof(settings));
+	parse_quorum(&settings);
+	log_settings_apply(&opt.settings, &settings);
+	if (i == argc)
+		bk_usage("missing log name");
+	if (!is_anything_given())
+		bk_usage("nothing to change; give a quorum, --roll-* or "
+			 "--keep-* option");
+	operand_require_names(argv + i, argc - i);
+	if ((s = connect_cluster(NEED_STORE)) == NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	for (; i < argc; i++) {
+		code = update_log(s, argv[i], &settings);
+		status = code != EX_OK ? code : status;
+	}
+	bk_session_close(s);
+	return (status);
+}

@@ -1,0 +1,381 @@
+/*
+ * show.c - "bk-ledger show": prints the metadata of a ledger or named log, one
+ * property per line or as JSON.
+ *
+ * The last entry and length are shown only for a closed ledger, because only
+ * the bookies know them while it is open.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/ledgers/map.h"
+#include "tool/format/rows.h"
+
+#include "tool/format/format.h"
+#include "tool/opt/common.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+static struct {
+	bool json, map;
+} opt;
+
+static void
+print_text(const char *name, const char *value)
+{
+	(void)printf("%s\t%s\n", name, value);
+}
+
+static void
+print_number(const char *name, int64_t value)
+{
+	(void)printf("%s\t%" PRId64 "\n", name, value);
+}
+
+/* Format the entry range of fragment i: "0-99", "100-" if open, or "none". */
+static void
+segment_range(const struct bk_ledger_meta *m, size_t i, char out[48])
+{
+	int64_t first = m->segments[i].first_entry, last = -1;
+
+	if (i + 1 < m->nsegments)
+		last = m->segments[i + 1].first_entry - 1;
+	else if (m->state == BK_LEDGER_CLOSED)
+		last = m->last_entry;
+	else {
+		(void)snprintf(out, 48, "%" PRId64 "-", first);
+		return;
+	}
+	if (last < first)
+		(void)snprintf(out, 48, "none");
+	else
+		(void)snprintf(out, 48, "%" PRId64 "-%" PRId64, first, last);
+}
+
+static void
+print_segments(const struct bk_ledger_meta *m)
+{
+	char range[48];
+	size_t i;
+	int k;
+
+	for (i = 0; i < m->nsegments; i++) {
+		segment_range(m, i, range);
+		(void)printf("segment\t%s\t", range);
+		for (k = 0; k < m->ensemble_size; k++)
+			(void)printf("%s%s", k == 0 ? "" : ",",
+			    m->segments[i].bookies[k]);
+		(void)printf("\n");
+	}
+}
+
+/* Print custom metadata: UTF-8 values as quoted strings, others in base64. */
+static void
+print_custom(const struct bk_ledger_meta *m)
+{
+	struct bk_buf text;
+	size_t i;
+
+	for (i = 0; i < m->ncustom; i++) {
+		struct bk_bytes v = {m->custom[i].value, m->custom[i].len};
+
+		bk_buf_init(&text);
+		if (bk_utf8_valid(v))
+			(void)bk_json_string(&text, v);
+		else
+			(void)bk_put_base64(&text, v);
+		(void)printf("property\t%s\t%.*s\n", m->custom[i].key,
+		    (int)bk_buf_len(&text), (char *)bk_buf_head(&text));
+		bk_buf_fini(&text);
+	}
+}
+
+static void
+print_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
+    const char *name)
+{
+	char text[BK_ROWS_TIME];
+
+	print_number("ledger", id);
+	print_text("state", bk_ledger_state_name(m->state));
+	if (m->state == BK_LEDGER_CLOSED) {
+		print_number("last", m->last_entry);
+		print_number("length", m->length);
+	}
+	if (name != NULL)
+		print_text("name", name);
+	(void)printf("quorum\t%d/%d/%d\n", m->ensemble_size, m->write_quorum,
+	    m->ack_quorum);
+	print_text("digest", bk_digest_name(m->digest));
+	print_text("password",
+	    m->has_password && m->password_len > 0 ? "yes" : "no");
+	if (m->has_ctime) {
+		bk_rows_time(m->ctime_ms, text);
+		print_text("created", text);
+	}
+	print_number("format", m->format);
+	print_number("version", version);
+	print_segments(m);
+	print_custom(m);
+}
+
+static void
+json_text(const char *name, const char *value)
+{
+	struct bk_buf text;
+	struct bk_bytes v = {(const uint8_t *)value, strlen(value)};
+
+	bk_buf_init(&text);
+	(void)bk_json_string(&text, v);
+	(void)printf("\"%s\":%.*s", name, (int)bk_buf_len(&text),
+	    (char *)bk_buf_head(&text));
+	bk_buf_fini(&text);
+}
+
+static void
+json_segments(const struct bk_ledger_meta *m)
+{
+	struct bk_buf text;
+	size_t i;
+	int k;
+
+	(void)printf(",\"segments\":[");
+	for (i = 0; i < m->nsegments; i++) {
+		(void)printf("%s{\"first\":%" PRId64 ",\"bookies\":[",
+		    i == 0 ? "" : ",", m->segments[i].first_entry);
+		for (k = 0; k < m->ensemble_size; k++) {
+			const char *b = m->segments[i].bookies[k];
+
+			bk_buf_init(&text);
+			(void)bk_json_string(&text,
+			    (struct bk_bytes){(const uint8_t *)b, strlen(b)});
+			(void)printf("%s%.*s", k == 0 ? "" : ",",
+			    (int)bk_buf_len(&text), (char *)bk_buf_head(&text));
+			bk_buf_fini(&text);
+		}
+		(void)printf("]}");
+	}
+	(void)printf("]");
+}
+
+static void
+json_property(const struct bk_custom *c, bool is_text)
+{
+	struct bk_bytes key = {(const uint8_t *)c->key, strlen(c->key)};
+	struct bk_bytes value = {c->value, c->len};
+	struct bk_buf text;
+
+	bk_buf_init(&text);
+	(void)bk_json_string(&text, key);
+	(void)bk_buf_put(&text, ":", 1);
+	if (is_text)
+		(void)bk_json_string(&text, value);
+	else {
+		(void)bk_buf_put(&text, "\"", 1);
+		(void)bk_put_base64(&text, value);
+		(void)bk_buf_put(&text, "\"", 1);
+	}
+	(void)printf("%.*s", (int)bk_buf_len(&text),
+	    (char *)bk_buf_head(&text));
+	bk_buf_fini(&text);
+}
+
+/*
+ * Print the UTF-8 custom values (is_text) or the binary ones as a JSON member
+ * called name. Print nothing if there are none.
+ */
+static void
+json_custom(const struct bk_ledger_meta *m, const char *name, bool is_text)
+{
+	const char *before = "{";
+	size_t i;
+
+	for (i = 0; i < m->ncustom; i++) {
+		const struct bk_custom *c = &m->custom[i];
+
+		if (bk_utf8_valid((struct bk_bytes){c->value, c->len}) !=
+		    is_text)
+			continue;
+		if (*before == '{')
+			(void)printf(",\"%s\":", name);
+		(void)printf("%s", before);
+		json_property(c, is_text);
+		before = ",";
+	}
+	if (*before == ',')
+		(void)printf("}");
+}
+
+static void
+json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
+    const char *name)
+{
+	char text[BK_ROWS_TIME];
+
+	(void)printf("{\"ledger\":%" PRId64 ",", id);
+	json_text("state", bk_ledger_state_name(m->state));
+	if (m->state == BK_LEDGER_CLOSED)
+		(void)printf(",\"last\":%" PRId64 ",\"length\":%" PRId64,
+		    m->last_entry, m->length);
+	if (name != NULL) {
+		(void)printf(",");
+		json_text("name", name);
+	}
+	(void)printf(",\"ensemble\":%d,\"write\":%d,\"ack\":%d,",
+	    m->ensemble_size, m->write_quorum, m->ack_quorum);
+	json_text("digest", bk_digest_name(m->digest));
+	(void)printf(",\"password\":%s",
+	    m->has_password && m->password_len > 0 ? "true" : "false");
+	if (m->has_ctime) {
+		bk_rows_time(m->ctime_ms, text);
+		(void)printf(",");
+		json_text("created", text);
+		(void)printf(",\"ts\":%" PRId64, m->ctime_ms);
+	}
+	(void)printf(",\"format\":%d,\"version\":%d", m->format, version);
+	json_segments(m);
+	json_custom(m, "properties", true);
+	json_custom(m, "properties_b64", false);
+	(void)printf("}\n");
+}
+
+static int
+show_ledger(struct bk_session *s, int64_t id)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status;
+	const char *name;
+	int32_t version;
+
+	if ((status = ledger_read(s, id, &m, &version)) != BK_OK)
+		return (bk_session_fail(status, "ledger %lld", (long long)id));
+	name = ledger_chain_id(&m) < 0 ?
+	    NULL :
+	    ownership_chain_name(s, ledger_chain_id(&m));
+	if (opt.json)
+		json_ledger(id, &m, version, name);
+	else
+		print_ledger(id, &m, version, name);
+	bk_ledger_meta_fini(&m);
+	return (EX_OK);
+}
+
+static void
+print_named_log(const char *name, const struct bk_chain *c,
+    const struct bk_name_place *places, size_t n)
+{
+	char holder[LOCK_OWNER_TEXT];
+	size_t i;
+
+	print_text("name", name);
+	print_number("chain", c->id);
+	print_text("state", named_log_state(c));
+	if (c->holder[0] != '\0') {
+		named_log_lock_owner(c->holder, holder);
+		print_text("holder", holder);
+	}
+	if (c->ensemble_size > 0)
+		(void)printf("quorum\t%d/%d/%d\n", c->ensemble_size,
+		    c->write_quorum, c->ack_quorum);
+	print_number("roll-size", c->roll_bytes);
+	print_number("roll-time", c->roll_age_ms / 1000);
+	print_number("keep-size", c->keep_bytes);
+	print_number("keep-time", c->keep_age_ms / 1000);
+	print_number("keep-count", c->keep_count);
+	for (i = 0; i < n; i++)
+		(void)printf("ledger\t%" PRIu64 "\t%" PRId64 "\n",
+		    places[i].position, places[i].ledger_id);
+}
+
+static void
+json_named_log(const char *name, const struct bk_chain *c,
+    const struct bk_name_place *places, size_t n)
+{
+	size_t i;
+
+	(void)printf("{");
+	json_text("name", name);
+	(void)printf(",\"chain\":%" PRId64 ",", c->id);
+	json_text("state", named_log_state(c));
+	(void)printf(",");
+	json_text("holder", c->holder);
+	(void)printf(",\"ensemble\":%d,\"write\":%d,\"ack\":%d,"
+		     "\"roll_size\":%" PRId64 ",\"roll_time_ms\":%" PRId64
+		     ",\"keep_size\":%" PRId64 ",\"keep_time_ms\":%" PRId64
+		     ",\"keep_count\":%" PRId64 ",\"first\":%" PRIu64
+		     ",\"ledgers\":[",
+	    c->ensemble_size, c->write_quorum, c->ack_quorum, c->roll_bytes,
+	    c->roll_age_ms, c->keep_bytes, c->keep_age_ms, c->keep_count,
+	    c->first);
+	for (i = 0; i < n; i++)
+		(void)printf("%s%" PRId64, i == 0 ? "" : ",",
+		    places[i].ledger_id);
+	(void)printf("]}\n");
+}
+
+static int
+show_named_log(struct bk_session *s, const char *name)
+{
+	struct bk_name_place *places;
+	struct bk_chain chain;
+	enum bk_status status;
+	size_t n;
+
+	if ((status = named_log_chain(s, name, &chain)) != BK_OK ||
+	    (status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	if (opt.json)
+		json_named_log(name, &chain, places, n);
+	else
+		print_named_log(name, &chain, places, n);
+	free(places);
+	return (EX_OK);
+}
+
+int
+command_show(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger show 12",
+	    "bk-ledger show numbers", "bk-ledger show -J numbers | jq .ledgers",
+	    NULL};
+	struct bk_opt opts[] = {
+	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
+		.help = "print one JSON object per line"},
+	    {0, "map", BK_OPT_FLAG, .value = &opt.map,
+		.help = "draw a map of the stored and missing replicas"},
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "show",
+	    .usage = "[-J | --map] LEDGER|NAME...",
+	    .purpose = "show the metadata of ledgers or named logs",
+	    .examples = examples,
+	    .opts = opts};
+	int i = bk_opt_parse(&program, argc, argv), status = EX_OK, code;
+	struct bk_session *s;
+
+	if (i == argc)
+		bk_usage("missing ledger id or log name");
+	if (opt.json && opt.map)
+		bk_usage("use only one of -J and --map");
+	if ((s = connect_cluster(opt.map ? NEED_ANY_BOOKIE : NEED_STORE)) ==
+	    NULL)
+		return (finish_without_cluster(argc - i, argv + i));
+	for (; i < argc; i++) {
+		struct operand t = operand_require(argv[i]);
+
+		code = opt.map ? map_show(s, &t) :
+		    t.is_name  ? show_named_log(s, t.text) :
+				 show_ledger(s, t.ledger_id);
+		status = code != EX_OK ? code : status;
+	}
+	return (finish_command(s, status));
+}

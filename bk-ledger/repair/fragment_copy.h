@@ -1,0 +1,64 @@
+/*
+ * fragment_copy.h - copies the missing replicas of one closed fragment.
+ *
+ * Each entry is read from a replica, verified, and written unchanged, including
+ * its LAC field, to every target that needs it. The adds carry the recovery
+ * flag, so fencing does not reject them. An entry counts as copied once all its
+ * targets have stored it durably. Entries are copied concurrently and in no
+ * fixed order. The ledger metadata is not changed.
+ */
+#ifndef LEDGER_FRAGMENT_COPY_H
+#define LEDGER_FRAGMENT_COPY_H
+
+#include "bk-ledger/repair/replica_check.h"
+#include "client/core/unlock.h"
+
+struct fragment_copy_config {
+	struct bk_client *c;
+	int64_t ledger_id;
+	const struct bk_unlocked *ledger;
+	const struct check_result *checked;
+	const struct fragment *fragment;
+	/*
+	 * Per ensemble position: the bookie that receives its missing entries,
+	 * or NULL.
+	 */
+	const char *const *targets;
+	bool lose;
+	int64_t rate;
+};
+
+struct fragment_copy_result {
+	int64_t copied, bytes;
+	int64_t entry;       /* An entry that could not be read, or -1. */
+	const char *target;  /* A bookie that failed a write, or NULL. */
+	struct bk_runs lost; /* With lose: entries without any replica. */
+};
+
+/*
+ * Called when the copy ends. BK_OK means that every entry was copied, except
+ * those in result->lost. The result is valid only during the call.
+ */
+typedef void fragment_copy_cb(void *arg, enum bk_status status,
+    const struct fragment_copy_result *result);
+
+/*
+ * Start copying. Everything that config points to must outlive the copy. Return
+ * NULL if out of memory.
+ */
+struct fragment_copy;
+struct fragment_copy *fragment_copy_new(const struct fragment_copy_config
+					    *config,
+    fragment_copy_cb *cb, void *arg);
+/*
+ * Return the totals so far, and set *next to the first entry not yet started.
+ */
+const struct fragment_copy_result *fragment_copy_progress(
+    const struct fragment_copy *p, int64_t *next);
+/*
+ * Cancel any pending requests and free p, which may be NULL. This is also
+ * needed after the callback, but must not be called from within it.
+ */
+void fragment_copy_free(struct fragment_copy *p);
+
+#endif

@@ -1,0 +1,577 @@
+/*
+ * ledger_repair.c - the state machine that repairs one ledger.
+ *   mark    Read the under-replication mark. Its version is read before locking,
+ *           so that a mark that is updated later is not removed.
+ *   lock    Take the ephemeral repair lock, waiting up to lock_wait for it.
+ *   check   Check all fragments against fresh metadata (replica_check.c).
+ *   plan    Choose the targets of the next fragment (ledger_repair_plan.c).
+ *   copy    Copy the entries (fragment_copy.c).
+ *   verify  Confirm that this process still holds the lock.
+ *   write   Update the ensemble (ledger_repair_write.c), and return to plan.
+ *
+ * A round runs from check until all faulty fragments are handled. Rounds repeat
+ * until a check finds nothing, and the mark is then removed.
+ *
+ * A fragment that may still have a writer is not copied. After the grace
+ * period, the ledger is recovered and checked again.
+ */
+#include "bk-ledger/repair/ledger_repair_impl.h"
+
+#include "client/core/pick.h"
+#include "client/core/telling.h"
+#include "meta/underrep/under.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RECHECK_INTERVAL BK_SECOND
+#define ROUNDS_MAX 6
+
+void
+ledger_repair_continue(struct bk_replication *r)
+{
+	r->c->env->ops->timer_set(r->step, 0);
+}
+
+const struct fragment *
+ledger_repair_fragment(const struct bk_replication *r)
+{
+	return (&r->found->fragments[r->at]);
+}
+
+const char *
+ledger_repair_member(const struct bk_replication *r, int position)
+{
+	return (r->found->meta.segments[ledger_repair_fragment(r)->segment]
+		    .bookies[position]);
+}
+
+/* Finishing a repair. */
+
+static void
+end_round(struct bk_replication *r)
+{
+	replica_check_abort(r->check);
+	r->check = NULL;
+	fragment_copy_free(r->copy);
+	r->copy = NULL;
+	bk_recover_abort(r->recovery);
+	r->recovery = NULL;
+	ledger_repair_clear_plan(r);
+	bk_runs_fini(&r->lost);
+	check_result_free(r->found);
+	r->found = NULL;
+}
+
+static void
+free_repair(struct bk_replication *r)
+{
+	end_round(r);
+	if (r->step != NULL)
+		r->c->env->ops->timer_free(r->step);
+	bk_guard_drop(r->guard);
+	free(r);
+}
+
+static void
+complete(struct bk_replication *r)
+{
+	ledger_repair_cb *cb = r->cb;
+	void *arg = r->arg;
+	struct bk_replicate_result result = r->result;
+	enum bk_status status = r->end;
+
+	free_repair(r);
+	cb(arg, status, &result);
+}
+
+static void
+unlocked(void *arg, enum bk_status status)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	(void)status; /* A lock that remains expires with the session. */
+	if (r != NULL)
+		complete(r);
+}
+
+static void
+mark_removed(void *arg, enum bk_status status)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	if (r == NULL)
+		return;
+	/*
+	 * BK_EVERSION means that the ledger was marked again, for a later
+	 * repair.
+	 */
+	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
+		r->end = status;
+	bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
+	    bk_guard_hold(r->guard));
+}
+
+static void
+finish(struct bk_replication *r, enum bk_status status)
+{
+	end_round(r);
+	r->phase = PHASE_END;
+	r->end = status;
+	if (!r->locked)
+		complete(r);
+	else if (status == BK_OK && r->marked)
+		bk_under_whole(r->c->tree, r->ledger_id, r->mark_version,
+		    mark_removed, bk_guard_hold(r->guard));
+	else
+		bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
+		    bk_guard_hold(r->guard));
+}
+
+static void
+ignore_result(void *arg, enum bk_status status)
+{
+	(void)arg;
+	(void)status;
+}
+
+void
+bk_replicate_abort(struct bk_replication *r)
+{
+	if (r == NULL)
+		return;
+	if (r->locked)
+		bk_under_unlock(r->c->tree, r->ledger_id, ignore_result, NULL);
+	free_repair(r);
+}
+
+static void
+notify_waiting(struct bk_replication *r, enum bk_status why, const char *who)
+{
+	if ((r->reported_waits >> why & 1) == 0 && r->events->waiting != NULL)
+		r->events->waiting(r->arg, why, who);
+	r->reported_waits |= UINT64_C(1) << why;
+}
+
+/* Taking the repair lock. */
+
+static void read_mark(struct bk_replication *r);
+
+/*
+ * A pending lock request. It has its own copy of what is needed to unlock,
+ * because the repair may be aborted before the lock is granted.
+ */
+struct lock_request {
+	struct bk_guard *guard;
+	const struct bk_tree *tree;
+	int64_t ledger_id;
+};
+
+static void
+locked(void *arg, enum bk_status status)
+{
+	struct lock_request l = *(struct lock_request *)arg;
+	struct bk_replication *r = bk_guard_release(l.guard);
+	int64_t left;
+
+	free(arg);
+	if (r == NULL) {
+		if (status == BK_OK)
+			bk_under_unlock(l.tree, l.ledger_id, ignore_result,
+			    NULL);
+		return;
+	}
+	if (status == BK_OK) {
+		r->locked = true;
+		r->phase = PHASE_CHECK;
+		ledger_repair_continue(r);
+		return;
+	}
+	left = r->began + r->options.lock_wait - bk_now(r->c->env);
+	if (status != BK_EHELD || left <= 0) {
+		finish(r, status);
+		return;
+	}
+	notify_waiting(r, BK_EHELD, "");
+	r->phase = PHASE_MARK;
+	r->c->env->ops->timer_set(r->step,
+	    left < RECHECK_INTERVAL / 4 ? left : RECHECK_INTERVAL / 4);
+}
+
+static void
+take_lock(struct bk_replication *r)
+{
+	struct lock_request *l = malloc(sizeof(*l));
+
+	if (l == NULL) {
+		finish(r, BK_ENOMEM);
+		return;
+	}
+	*l = (struct lock_request){bk_guard_hold(r->guard), r->c->tree,
+	    r->ledger_id};
+	r->phase = PHASE_LOCK;
+	bk_under_lock(r->c->tree, r->ledger_id, r->options.who, locked, l);
+}
+
+static void
+got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	if (r == NULL)
+		return;
+	if (status != BK_OK && status != BK_ENONODE) {
+		finish(r, status);
+		return;
+	}
+	r->marked = status == BK_OK;
+	if (r->marked)
+		r->mark_version = mark->version;
+	take_lock(r);
+}
+
+static void
+read_mark(struct bk_replication *r)
+{
+	bk_under_read(r->c->tree, r->ledger_id, got_mark,
+	    bk_guard_hold(r->guard));
+}
+
+/* Checking the replicas. */
+
+static void
+start_round(struct bk_replication *r)
+{
+	const struct bk_credential stored = {.given = false};
+	enum bk_status status;
+
+	r->result.limbo = r->found->limbo;
+	status = bk_unlock(&r->found->meta, &stored, &r->ledger);
+	if (status != BK_OK || r->found->nfragments == 0) {
+		finish(r, status);
+		return;
+	}
+	if (r->rounds > ROUNDS_MAX) {
+		finish(r, BK_EIO);
+		return;
+	}
+	r->at = 0;
+	r->copied = r->open_member_lost = r->unresponsive = r->retry_spare =
+	    false;
+	r->failure = BK_OK;
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
+}
+
+static void
+checked(void *arg, enum bk_status status, struct check_result *found)
+{
+	struct bk_replication *r = arg;
+
+	r->check = NULL;
+	r->found = found;
+	if (r->checked_at == 0)
+		r->checked_at = bk_now(r->c->env);
+	if (status == BK_OK)
+		start_round(r);
+	else
+		finish(r, status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+/*
+ * Start the check after a sync, so that it does not read stale metadata from a
+ * ZooKeeper follower.
+ */
+static void
+synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	(void)reply;
+	if (r == NULL)
+		return;
+	if (status == BK_OK)
+		r->check = replica_check_start(r->c, r->ledger_id,
+		    &r->options.check, checked, r);
+	if (r->check == NULL)
+		finish(r, status != BK_OK ? status : BK_ENOMEM);
+}
+
+static void
+start_check(struct bk_replication *r)
+{
+	char path[BK_PATH_MAX + 1];
+
+	end_round(r);
+	r->phase = PHASE_CHECK;
+	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
+	bk_meta_sync(r->c->tree->meta, path, synced, bk_guard_hold(r->guard));
+}
+
+/* Copying a fragment. */
+
+static void
+lock_verified(void *arg, enum bk_status status)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	if (r == NULL)
+		return;
+	if (status == BK_OK)
+		ledger_repair_write(r);
+	else if (status == BK_EHELD || status == BK_ENONODE)
+		finish(r, BK_ESESSION);
+	else
+		finish(r, status);
+}
+
+static int
+save_lost(struct bk_replication *r, const struct bk_runs *lost)
+{
+	size_t i;
+
+	bk_runs_fini(&r->lost);
+	for (i = 0; i < lost->n; i++)
+		if (bk_runs_add(&r->lost, lost->run[i].first,
+			lost->run[i].last) != 0)
+			return (-1);
+	return (0);
+}
+
+static void
+copied(void *arg, enum bk_status status,
+    const struct fragment_copy_result *result)
+{
+	struct bk_replication *r = arg;
+
+	r->result.copied += result->copied;
+	r->result.bytes += result->bytes;
+	if (status == BK_OK && save_lost(r, &result->lost) != 0)
+		status = BK_ENOMEM;
+	if (status == BK_OK) {
+		r->phase = PHASE_VERIFY_LOCK;
+		ledger_repair_continue(r);
+		return;
+	}
+	if (result->entry >= 0)
+		r->result.entry = result->entry;
+	if (result->target != NULL) {
+		(void)strlcpy(r->result.bookie, result->target,
+		    sizeof(r->result.bookie));
+		bk_pick_shun(r->c, result->target);
+		r->retry_spare = true;
+	}
+	r->failure = bk_more_telling(r->failure, status);
+	r->at++;
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
+}
+
+static void
+start_copy(struct bk_replication *r)
+{
+	struct fragment_copy_config config = {
+	    .c = r->c,
+	    .ledger_id = r->ledger_id,
+	    .ledger = &r->ledger,
+	    .checked = r->found,
+	    .fragment = ledger_repair_fragment(r),
+	    .targets = (const char *const *)r->targets,
+	    .lose = r->options.lose,
+	    .rate = r->options.rate,
+	};
+
+	fragment_copy_free(r->copy);
+	r->phase = PHASE_COPY;
+	if ((r->copy = fragment_copy_new(&config, copied, r)) == NULL)
+		finish(r, BK_ENOMEM);
+}
+
+/* Handling the last fragment of an open ledger. */
+
+static void
+recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
+{
+	struct bk_replication *r = arg;
+
+	(void)last_entry;
+	(void)length;
+	r->recovery = NULL;
+	if (status != BK_OK && status != BK_ENOLEDGER) {
+		finish(r, status);
+		return;
+	}
+	r->result.recovered = 1;
+	start_check(r);
+}
+
+static void
+start_recovery(struct bk_replication *r)
+{
+	end_round(r);
+	r->phase = PHASE_RECOVER;
+	r->recovery = bk_recover(r->c, r->ledger_id, NULL, recovered, r);
+	if (r->recovery == NULL)
+		finish(r, BK_ENOMEM);
+}
+
+/* Check the ledger again after a short delay, but no later than in left ns. */
+static void
+recheck_later(struct bk_replication *r, enum bk_status why, int64_t left)
+{
+	notify_waiting(r, why, "");
+	r->phase = PHASE_WAIT;
+	r->c->env->ops->timer_set(r->step,
+	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
+}
+
+/*
+ * If the round lacked a spare bookie, request one and wait for it to start.
+ * Return false if there is no reason or no time left to wait.
+ */
+static bool
+wait_for_spare(struct bk_replication *r)
+{
+	struct bk_candidates *candidates = &r->c->candidates;
+	int64_t left = r->began + r->c->replace_timeout - bk_now(r->c->env);
+
+	if (r->failure != BK_ENOTENOUGH || left <= 0)
+		return (false);
+	if (candidates->need != NULL)
+		candidates->need(candidates->arg);
+	recheck_later(r, BK_ENOTENOUGH, left);
+	return (true);
+}
+
+/* After all fragments of a round, check again, recover, wait or fail. */
+static void
+conclude_round(struct bk_replication *r)
+{
+	int64_t left = r->checked_at + r->options.grace - bk_now(r->c->env);
+
+	if (r->copied || (r->retry_spare && r->rounds < ROUNDS_MAX)) {
+		r->rounds++;
+		start_check(r);
+	} else if (r->open_member_lost && left <= 0) {
+		start_recovery(r);
+	} else if (r->open_member_lost || (r->unresponsive && left > 0)) {
+		recheck_later(r,
+		    r->open_member_lost ? BK_ENOTCLOSED : BK_EUNREACHABLE,
+		    left);
+	} else if (!wait_for_spare(r)) {
+		finish(r, r->failure != BK_OK ? r->failure : BK_ENOTCLOSED);
+	}
+}
+
+/*
+ * Examine the last fragment of an open ledger. The writer gets the grace period
+ * to replace a lost member before the ledger is recovered. An unresponsive
+ * member may still be reachable for the writer, so it does not cause recovery.
+ * Corrupt entries can be repaired only after the ledger is closed.
+ */
+static void
+examine_open_fragment(struct bk_replication *r)
+{
+	const struct fragment *f = ledger_repair_fragment(r);
+	int i;
+
+	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
+		if (f->members[i].fault == FAULT_LOST)
+			r->open_member_lost = true;
+		if (f->members[i].fault != FAULT_UNRESPONSIVE)
+			continue;
+		r->unresponsive = true;
+		r->failure = bk_more_telling(r->failure, BK_EUNREACHABLE);
+	}
+}
+
+static void
+plan(struct bk_replication *r)
+{
+	for (; r->at < r->found->nfragments; r->at++) {
+		if (!ledger_repair_fragment(r)->closed)
+			examine_open_fragment(r);
+		else if (ledger_repair_plan(r)) {
+			start_copy(r);
+			return;
+		}
+	}
+	conclude_round(r);
+}
+
+static void
+step(void *arg)
+{
+	struct bk_replication *r = arg;
+
+	switch (r->phase) {
+	case PHASE_MARK:
+		read_mark(r);
+		break;
+	case PHASE_CHECK:
+	case PHASE_WAIT:
+		start_check(r);
+		break;
+	case PHASE_PLAN:
+		plan(r);
+		break;
+	case PHASE_VERIFY_LOCK:
+		bk_under_held(r->c->tree, r->ledger_id, lock_verified,
+		    bk_guard_hold(r->guard));
+		break;
+	default:
+		break;
+	}
+}
+
+struct bk_replication *
+bk_replicate(struct bk_client *c, int64_t ledger_id,
+    const struct bk_replicate_options *options,
+    const struct bk_replicate_events *events, ledger_repair_cb *cb, void *arg)
+{
+	struct bk_replication *r = calloc(1, sizeof(*r));
+
+	bk_client_defaults(c);
+	if (r == NULL)
+		return (NULL);
+	r->c = c;
+	r->ledger_id = ledger_id;
+	r->options = *options;
+	r->events = events;
+	r->cb = cb;
+	r->arg = arg;
+	r->began = bk_now(c->env);
+	r->result.entry = -1;
+	r->step = c->env->ops->timer_new(c->env, step, r);
+	if ((r->guard = bk_guard_new(r)) == NULL || r->step == NULL) {
+		free_repair(r);
+		errno = ENOMEM;
+		return (NULL);
+	}
+	ledger_repair_continue(r);
+	return (r);
+}
+
+double
+ledger_repair_progress(const struct bk_replication *r, int64_t *bytes)
+{
+	const struct fragment_copy_result *copying;
+	int64_t done = 0, all = 0, next;
+
+	*bytes = r->result.bytes;
+	for (size_t i = 0; r->found != NULL && i < r->found->nfragments; i++) {
+		const struct fragment *f = &r->found->fragments[i];
+
+		all += f->last - f->first + 1;
+		if (i < r->at)
+			done += f->last - f->first + 1;
+	}
+	if (r->phase == PHASE_COPY) {
+		copying = fragment_copy_progress(r->copy, &next);
+		*bytes += copying->bytes;
+		done += next - ledger_repair_fragment(r)->first;
+	}
+	return (all > 0 ? (double)done / (double)all : 0);
+}

@@ -1,0 +1,82 @@
+/* ledger_repair_impl.h - the state that the ledger_repair*.c files share. */
+#ifndef LEDGER_LEDGER_REPAIR_IMPL_H
+#define LEDGER_LEDGER_REPAIR_IMPL_H
+
+#include "bk-ledger/repair/fragment_copy.h"
+#include "bk-ledger/repair/replicate.h"
+#include "client/core/guard.h"
+#include "client/ledger/recover.h"
+
+enum repair_phase {
+	PHASE_MARK, /* Reading the mark and its version. */
+	PHASE_LOCK,
+	PHASE_CHECK, /* Starting a round. */
+	PHASE_PLAN,  /* Choosing targets for the next fragment. */
+	PHASE_COPY,
+	PHASE_VERIFY_LOCK, /* Confirming that the lock is still held. */
+	PHASE_WRITE,       /* Updating the ledger metadata. */
+	PHASE_WAIT,
+	PHASE_RECOVER,
+	PHASE_END,
+};
+
+struct bk_replication {
+	struct bk_client *c;
+	struct bk_guard *guard;
+	int64_t ledger_id;
+	struct bk_replicate_options options;
+	const struct bk_replicate_events *events;
+	ledger_repair_cb *cb;
+	void *arg;
+	struct bk_timer *step;
+	enum repair_phase phase;
+	int64_t began;
+	int64_t
+	    /* Time of the first check, at which the grace period starts. */
+	    checked_at;
+	bool marked, locked;
+	int32_t mark_version;
+	/* One bit per status that was passed to the waiting event. */
+	uint64_t reported_waits;
+	struct bk_replicate_result result;
+	enum bk_status failure; /* The most informative error of this round. */
+	enum bk_status end;
+
+	/* The current round. */
+	unsigned rounds; /* Completed rounds that copied or tried to. */
+	struct replica_check *check;
+	struct check_result *found;
+	struct bk_unlocked ledger;
+	size_t at; /* Index of the current fragment in found. */
+	bool copied, open_member_lost, unresponsive;
+	bool retry_spare; /* A target failed, so retry with another spare. */
+	struct bk_recovery *recovery;
+
+	/*
+	 * The current fragment. targets has the receiving bookie of each
+	 * position.
+	 */
+	char *targets[BK_ENSEMBLE_MAX];
+	struct fragment_copy *copy;
+	struct bk_runs lost;
+};
+
+/* Continue with the current phase in the next loop iteration. */
+void ledger_repair_continue(struct bk_replication *r);
+const struct fragment *ledger_repair_fragment(const struct bk_replication *r);
+/*
+ * Return the bookie at this position of the current fragment, as last checked.
+ */
+const char *ledger_repair_member(const struct bk_replication *r, int position);
+
+/*
+ * Choose the targets for the current fragment. Return false if there is nothing
+ * to copy.
+ */
+bool ledger_repair_plan(struct bk_replication *r);
+void ledger_repair_clear_plan(struct bk_replication *r);
+
+/* Write the targets to the ledger metadata, then plan the next fragment. */
+void ledger_repair_write(struct bk_replication *r);
+
+#endif

@@ -1,0 +1,141 @@
+/*
+ * ledger_repair_plan.c - chooses the bookies that receive missing replicas.
+ *
+ * In the first round, a member with missing or corrupt entries gets them back.
+ * A member is replaced by a spare from outside the ensemble if it is lost, is
+ * being retired, stays unresponsive beyond the grace period, or is still faulty
+ * in a later round. A member is also replaced if all replicas share its rack.
+ */
+#include "bk-ledger/repair/ledger_repair_impl.h"
+
+#include "client/core/pick.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void
+ledger_repair_clear_plan(struct bk_replication *r)
+{
+	int i;
+
+	for (i = 0; i < BK_ENSEMBLE_MAX; i++) {
+		free(r->targets[i]);
+		r->targets[i] = NULL;
+	}
+}
+
+enum action { NOTHING, REFILL, REPLACE, MOVE };
+
+static enum action
+choose_action(struct bk_replication *r, const struct member_check *m)
+{
+	int64_t now = bk_now(r->c->env);
+
+	switch (m->fault) {
+	case FAULT_NONE:
+		return (NOTHING);
+	case FAULT_MISPLACED:
+		return (MOVE);
+	case FAULT_MISSING_ENTRIES:
+	case FAULT_BAD_DIGEST:
+		return (r->rounds == 0 ? REFILL : REPLACE);
+	case FAULT_UNRESPONSIVE:
+		if (now - r->checked_at >= r->options.grace)
+			return (REPLACE);
+		r->unresponsive = true;
+		return (NOTHING);
+	case FAULT_LOST:
+		return (REPLACE);
+	}
+	return (NOTHING);
+}
+
+static bool
+set_target(struct bk_replication *r, int position, const char *id)
+{
+	if ((r->targets[position] = strdup(id)) == NULL) {
+		r->failure = BK_ENOMEM;
+		return (false);
+	}
+	return (true);
+}
+
+/* Assign spares to as many positions in the bit mask replace as possible. */
+static bool
+find_spares(struct bk_replication *r, uint64_t replace)
+{
+	const struct bk_segment *s =
+	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
+	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
+	const char *spares[BK_ENSEMBLE_MAX];
+	bool any = false;
+	int i;
+
+	n = bk_pick(r->c, (const char *const *)s->bookies, e,
+	    (size_t)__builtin_popcountll(replace), true, spares);
+	for (i = 0; (size_t)i < e; i++) {
+		if ((replace >> i & 1) == 0)
+			continue;
+		if (used == n) {
+			r->failure = BK_ENOTENOUGH;
+			break;
+		}
+		any = set_target(r, i, spares[used++]) || any;
+	}
+	return (any);
+}
+
+/*
+ * Choose a spare in another rack for a healthy member. Finding none is not an
+ * error.
+ */
+static bool
+find_spare_in_other_rack(struct bk_replication *r, int position)
+{
+	const struct bk_segment *s =
+	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
+	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
+	size_t n = 0;
+	int i;
+
+	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
+		taken[n++] = s->bookies[i];
+		if (r->targets[i] != NULL)
+			taken[n++] = r->targets[i];
+	}
+	spare = bk_pick_elsewhere(r->c, s->bookies[position], taken, n);
+	return (spare != NULL && set_target(r, position, spare));
+}
+
+bool
+ledger_repair_plan(struct bk_replication *r)
+{
+	const struct fragment *f = ledger_repair_fragment(r);
+	uint64_t replace = 0;
+	bool any = false;
+	int i;
+
+	ledger_repair_clear_plan(r);
+	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
+		switch (choose_action(r, &f->members[i])) {
+		case NOTHING:
+			break;
+		case REFILL:
+			any =
+			    set_target(r, i, ledger_repair_member(r, i)) || any;
+			break;
+		case REPLACE:
+			replace |= UINT64_C(1) << i;
+			break;
+		case MOVE:
+			any = find_spare_in_other_rack(r, i) || any;
+			break;
+		}
+	}
+	if (replace != 0)
+		any = find_spares(r, replace) || any;
+	/* A loss is permanent, so a repair that cannot succeed records none. */
+	if (r->options.lose && r->failure == BK_ENOTENOUGH)
+		return (false);
+	return (any);
+}

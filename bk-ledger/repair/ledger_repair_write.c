@@ -1,0 +1,140 @@
+/*
+ * ledger_repair_write.c - records a repaired fragment in the ledger metadata.
+ *
+ * The fragment is looked up by its first entry id. A spare takes a position
+ * only if the old member is still there; a concurrent change by another process
+ * wins. Entries that were given up are recorded in the same update.
+ */
+#include "bk-ledger/repair/ledger_repair_impl.h"
+
+#include "client/core/lost.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <string.h>
+
+static struct bk_segment *
+find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
+{
+	for (*index = 0; *index < m->nsegments; (*index)++)
+		if (m->segments[*index].first_entry == key)
+			return (&m->segments[*index]);
+	return (NULL);
+}
+
+/*
+ * Put the spares into the ensemble, and set *changed if any position changes.
+ */
+static enum bk_status
+apply_targets(const struct bk_replication *r, struct bk_ledger_meta *m,
+    bool *changed)
+{
+	size_t index;
+	const struct bk_segment *s =
+	    find_segment(m, ledger_repair_fragment(r)->key, &index);
+	int i;
+
+	if (s == NULL || m->ensemble_size != r->found->quorum.ensemble_size)
+		return (BK_EBADMETA);
+	for (i = 0; i < m->ensemble_size; i++) {
+		const char *was = ledger_repair_member(r, i);
+		const char *is = r->targets[i];
+
+		if (is == NULL || strcmp(was, is) == 0 ||
+		    strcmp(s->bookies[i], was) != 0)
+			continue;
+		if (bk_segment_names(m, s, is))
+			return (BK_EVERSION);
+		if (bk_ledger_meta_replace(m, index, i, is) != 0)
+			return (BK_ENOMEM);
+		*changed = true;
+	}
+	return (BK_OK);
+}
+
+static enum bk_status
+apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m,
+    bool *changed)
+{
+	struct bk_runs known = {NULL, 0, 0};
+	enum bk_status status = BK_OK;
+	size_t i;
+
+	if (bk_lost_read(m, &known) != 0)
+		status = BK_ENOMEM;
+	for (i = 0; i < r->lost.n && status == BK_OK; i++)
+		if (!bk_runs_cover(&known, r->lost.run[i].first,
+			r->lost.run[i].last))
+			*changed = true;
+	bk_runs_fini(&known);
+	if (status == BK_OK && *changed && r->lost.n > 0 &&
+	    bk_lost_write(m, &r->lost) != 0)
+		status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
+	return (status);
+}
+
+static enum bk_update
+update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+{
+	const struct bk_guard *g = arg;
+	const struct bk_replication *r = g->owner;
+	bool changed = false;
+
+	*status = BK_ECANCELED;
+	if (r == NULL)
+		return (BK_UPDATE_STOP);
+	if ((*status = apply_targets(r, m, &changed)) != BK_OK ||
+	    (*status = apply_lost(r, m, &changed)) != BK_OK)
+		return (BK_UPDATE_STOP);
+	return (changed ? BK_UPDATE_WRITE : BK_UPDATE_DONE);
+}
+
+static void
+notify_repaired(struct bk_replication *r)
+{
+	const struct fragment *f = ledger_repair_fragment(r);
+	size_t k;
+	int i;
+
+	for (k = 0; r->events->lost != NULL && k < r->lost.n; k++)
+		r->events->lost(r->arg, r->lost.run[k].first,
+		    r->lost.run[k].last);
+	for (i = 0; i < r->found->quorum.ensemble_size; i++)
+		if (r->targets[i] != NULL &&
+		    r->events->fragment_repaired != NULL)
+			r->events->fragment_repaired(r->arg, f->first, f->last,
+			    ledger_repair_member(r, i), r->targets[i]);
+}
+
+static void
+updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct bk_replication *r = bk_guard_release(arg);
+
+	(void)m;
+	(void)version;
+	if (r == NULL)
+		return;
+	/*
+	 * BK_EVERSION means that another process added one of the spares to the
+	 * ensemble. The next round handles that, as well as a deleted ledger.
+	 */
+	if (status == BK_OK)
+		notify_repaired(r);
+	else if (status != BK_EVERSION && status != BK_ENOLEDGER)
+		r->failure = status;
+	r->copied = true;
+	r->at++;
+	r->phase = PHASE_PLAN;
+	ledger_repair_continue(r);
+}
+
+void
+ledger_repair_write(struct bk_replication *r)
+{
+	assert(r->locked && r->phase == PHASE_VERIFY_LOCK);
+	r->phase = PHASE_WRITE;
+	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, update_metadata,
+	    updated, bk_guard_hold(r->guard));
+}

@@ -1,0 +1,433 @@
+/*
+ * replica_check.c - drives the replica check of one ledger.
+ *
+ * The steps are:
+ *
+ * - Read the ledger metadata and, if the ledger is open, its LAC (last add
+ *   confirmed).
+ * - Find out which ensemble members are registered.
+ * - Fetch their entry lists (replica_check_list.c).
+ * - Read entries from them (replica_check_read.c).
+ * - Drop the healthy fragments from the result.
+ */
+#include "bk-ledger/repair/replica_check_impl.h"
+
+#include "client/core/lost.h"
+#include "client/core/pick.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool
+is_last(const struct check_result *r, size_t segment)
+{
+	return (segment + 1 == r->meta.nsegments);
+}
+
+struct replica_check_bookie *
+replica_check_bookie_at(const struct replica_check *k, size_t segment,
+    int position)
+{
+	return (&k->bookies[k->bookie_index[segment *
+		(size_t)k->result->quorum.ensemble_size +
+	    (size_t)position]]);
+}
+
+void
+replica_check_record_missing(struct replica_check *k, size_t segment,
+    int position, int64_t entry, enum member_fault fault)
+{
+	struct member_check *m =
+	    &k->result->fragments[segment].members[position];
+
+	if (fault > m->fault)
+		m->fault = fault;
+	if (bk_runs_add(&m->missing, entry, entry) != 0)
+		k->failure = BK_ENOMEM;
+}
+
+bool
+fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
+    int position, int64_t entry)
+{
+	const struct member_check *m = &f->members[position];
+
+	if ((bk_quorum_write_set(q, entry) >> position & 1) == 0)
+		return (false);
+	return (m->all || bk_runs_have(&m->missing, entry));
+}
+
+static int
+count_replicas(const struct bk_quorum *q, const struct fragment *f,
+    int64_t entry)
+{
+	int i, n = 0;
+
+	for (i = 0; i < q->write_quorum; i++)
+		n += !fragment_lacks(q, f, bk_quorum_position(q, entry, i),
+		    entry);
+	return (n);
+}
+
+/*
+ * It is enough to examine one full cycle of the striping pattern, plus every
+ * entry that is individually listed as missing.
+ */
+int
+fragment_min_replicas(const struct check_result *c, const struct fragment *f)
+{
+	const struct bk_quorum *q = &c->quorum;
+	int fewest = q->write_quorum, n, p;
+	int64_t e;
+
+	for (e = f->first; e <= f->last && e - f->first < q->ensemble_size;
+	     e++) {
+		n = count_replicas(q, f, e);
+		fewest = n < fewest ? n : fewest;
+	}
+	for (p = 0; p < q->ensemble_size; p++) {
+		const struct bk_runs *r = &f->members[p].missing;
+
+		for (e = bk_runs_next(r, f->first); e >= 0 && e <= f->last;
+		     e = bk_runs_next(r, e + 1)) {
+			n = count_replicas(q, f, e);
+			fewest = n < fewest ? n : fewest;
+		}
+	}
+	return (fewest);
+}
+
+/* Building the result. */
+
+static void
+fragment_fini(struct fragment *f, int ensemble_size)
+{
+	int p;
+
+	for (p = 0; f->members != NULL && p < ensemble_size; p++)
+		bk_runs_fini(&f->members[p].missing);
+	free(f->members);
+}
+
+void
+check_result_free(struct check_result *c)
+{
+	size_t i;
+
+	if (c == NULL)
+		return;
+	for (i = 0; i < c->nfragments; i++)
+		fragment_fini(&c->fragments[i], c->meta.ensemble_size);
+	free(c->fragments);
+	bk_runs_fini(&c->lost);
+	bk_ledger_meta_fini(&c->meta);
+	free(c);
+}
+
+static void
+mark_faulty_members(const struct check_result *r, struct fragment *f)
+{
+	int p;
+
+	for (p = 0; p < r->meta.ensemble_size; p++) {
+		struct member_check *m = &f->members[p];
+
+		/* A closed fragment without entries needs no replicas. */
+		if (f->closed && f->last < f->first)
+			m->fault = FAULT_NONE;
+		if (m->fault != FAULT_NONE)
+			f->bad |= UINT64_C(1) << p;
+	}
+}
+
+/*
+ * Flag members of a fully replicated fragment that should be in another rack.
+ */
+static void
+mark_misplaced_members(const struct replica_check *k, struct fragment *f)
+{
+	const struct check_result *r = k->result;
+	int p;
+
+	if (f->bad != 0 || !f->closed || f->last < f->first)
+		return;
+	f->bad = bk_pick_misplaced(k->c, &r->quorum,
+	    (const char *const *)r->meta.segments[f->segment].bookies);
+	for (p = 0; p < r->meta.ensemble_size; p++)
+		if ((f->bad >> p & 1) != 0)
+			f->members[p].fault = FAULT_MISPLACED;
+}
+
+/* Classify every fragment, and keep only the faulty ones in the result. */
+static void
+finalize_result(struct replica_check *k)
+{
+	struct check_result *r = k->result;
+	size_t i, n = 0;
+
+	for (i = 0; i < r->nfragments; i++) {
+		struct fragment *f = &r->fragments[i];
+
+		mark_faulty_members(r, f);
+		if (k->options.placement)
+			mark_misplaced_members(k, f);
+		if (f->bad == 0)
+			fragment_fini(f, r->meta.ensemble_size);
+		else
+			r->fragments[n++] = *f;
+	}
+	r->nfragments = n;
+}
+
+static void
+free_check(struct replica_check *k)
+{
+	size_t i;
+
+	replica_check_list_stop(k);
+	replica_check_read_stop(k);
+	bk_lac_query_free(k->lac_query);
+	for (i = 0; i < k->nbookies; i++)
+		bk_runs_fini(&k->bookies[i].have);
+	free(k->bookies);
+	free(k->bookie_index);
+	check_result_free(k->result);
+	if (k->step != NULL)
+		k->c->env->ops->timer_free(k->step);
+	bk_guard_drop(k->guard);
+	free(k);
+}
+
+void
+replica_check_finish(struct replica_check *k, enum bk_status status)
+{
+	replica_check_cb *cb = k->cb;
+	void *arg = k->arg;
+	struct check_result *result = NULL;
+
+	if (status == BK_OK) {
+		finalize_result(k);
+		result = k->result;
+		k->result = NULL;
+	}
+	free_check(k);
+	cb(arg, status, result);
+}
+
+void
+replica_check_abort(struct replica_check *k)
+{
+	if (k != NULL)
+		free_check(k);
+}
+
+/* Collecting the ensemble members and their registration state. */
+
+static bool
+is_avoided(const struct replica_check *k, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < k->options.navoid; i++)
+		if (strcmp(k->options.avoid[i], id) == 0)
+			return (true);
+	return (false);
+}
+
+static size_t
+find_or_add_bookie(struct replica_check *k, const char *id)
+{
+	struct bk_candidates *candidates = &k->c->candidates;
+	struct replica_check_bookie *b;
+	size_t i;
+
+	for (i = k->nbookies; i > 0; i--)
+		if (strcmp(k->bookies[i - 1].id, id) == 0)
+			return (i - 1);
+	b = &k->bookies[k->nbookies];
+	b->id = id;
+	b->check = k;
+	b->lost = !candidates->known(candidates->arg, id) || is_avoided(k, id);
+	if (!b->lost)
+		b->peer = k->c->env->ops->peer(k->c->env, id);
+	return (k->nbookies++);
+}
+
+static void
+init_member(struct replica_check *k, size_t segment, int position)
+{
+	struct check_result *r = k->result;
+	size_t slot =
+	    segment * (size_t)r->meta.ensemble_size + (size_t)position;
+	struct member_check *m = &r->fragments[segment].members[position];
+
+	k->bookie_index[slot] =
+	    find_or_add_bookie(k, r->meta.segments[segment].bookies[position]);
+	if (k->bookies[k->bookie_index[slot]].lost) {
+		m->fault = FAULT_LOST;
+		m->all = true;
+	}
+}
+
+static int
+init_fragments(struct replica_check *k)
+{
+	struct check_result *r = k->result;
+	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nsegments, i;
+	int p;
+
+	r->fragments = calloc(n, sizeof(*r->fragments));
+	k->bookies = calloc(n * e, sizeof(*k->bookies));
+	k->bookie_index = calloc(n * e, sizeof(*k->bookie_index));
+	if (r->fragments == NULL || k->bookies == NULL ||
+	    k->bookie_index == NULL)
+		return (-1);
+	for (r->nfragments = 0; r->nfragments < n; r->nfragments++) {
+		struct fragment *f = &r->fragments[i = r->nfragments];
+
+		f->members = calloc(e, sizeof(*f->members));
+		if (f->members == NULL)
+			return (-1);
+		f->segment = i;
+		f->key = f->first = r->meta.segments[i].first_entry;
+		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
+		f->last = is_last(r, i) ?
+		    r->lac :
+		    r->meta.segments[i + 1].first_entry - 1;
+		for (p = 0; p < r->meta.ensemble_size; p++)
+			init_member(k, i, p);
+	}
+	return (0);
+}
+
+static void
+query_bookies(struct replica_check *k)
+{
+	bk_lac_query_free(k->lac_query);
+	k->lac_query = NULL;
+	if (init_fragments(k) != 0 ||
+	    bk_lost_read(&k->result->meta, &k->result->lost) != 0)
+		replica_check_finish(k, BK_ENOMEM);
+	else
+		replica_check_list(k);
+}
+
+static void
+step(void *arg)
+{
+	struct replica_check *k = arg;
+
+	if (k->reading)
+		replica_check_read(k);
+	else
+		query_bookies(k);
+}
+
+/*
+ * Record the LAC of an open ledger. If the query fails, the check covers only
+ * the entries before the last fragment.
+ */
+
+static void
+got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
+{
+	struct replica_check *k = arg;
+
+	if (status == BK_OK && result->lac > k->result->lac)
+		k->result->lac = result->lac;
+	k->c->env->ops->timer_set(k->step, 0);
+}
+
+static void
+query_lac(struct replica_check *k)
+{
+	struct check_result *r = k->result;
+	struct bk_lac_config config = {
+	    .c = k->c,
+	    .ledger_id = k->ledger_id,
+	    .quorum = r->quorum,
+	    .segment = &r->meta.segments[r->meta.nsegments - 1],
+	    .digester = &k->ledger.digester,
+	};
+
+	r->lac = config.segment->first_entry - 1;
+	if ((k->lac_query = bk_lac_query_new(&config, got_lac, k)) == NULL)
+		replica_check_finish(k, BK_ENOMEM);
+}
+
+static enum bk_status
+store_metadata(struct replica_check *k, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	const struct bk_credential stored = {.given = false};
+	struct check_result *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (BK_ENOMEM);
+	if (bk_ledger_meta_copy(&r->meta, m) != 0) {
+		free(r);
+		return (BK_ENOMEM);
+	}
+	k->result = r;
+	r->version = version;
+	r->lac = m->last_entry;
+	r->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
+	    m->ack_quorum};
+	return (bk_unlock(&r->meta, &stored, &k->ledger));
+}
+
+static void
+got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct replica_check *k = bk_guard_release(arg);
+
+	if (k == NULL)
+		return;
+	if (status == BK_OK)
+		status = store_metadata(k, m, version);
+	if (status != BK_OK)
+		replica_check_finish(k, status);
+	else if (m->state == BK_LEDGER_CLOSED)
+		query_bookies(k);
+	else
+		query_lac(k);
+}
+
+struct replica_check *
+replica_check_start(struct bk_client *c, int64_t ledger_id,
+    const struct replica_check_options *options, replica_check_cb *cb,
+    void *arg)
+{
+	struct replica_check *k = calloc(1, sizeof(*k));
+
+	bk_client_defaults(c);
+	if (k == NULL)
+		return (NULL);
+	k->c = c;
+	k->ledger_id = ledger_id;
+	k->options = *options;
+	k->cb = cb;
+	k->arg = arg;
+	k->step = c->env->ops->timer_new(c->env, step, k);
+	if ((k->guard = bk_guard_new(k)) == NULL || k->step == NULL) {
+		free_check(k);
+		return (NULL);
+	}
+	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_metadata,
+	    bk_guard_hold(k->guard));
+	return (k);
+}
+
+double
+replica_check_progress(const struct replica_check *k)
+{
+	const struct check_result *r = k->result;
+	const struct fragment *f;
+
+	if (!k->reading || k->segment >= r->nfragments)
+		return (k->reading ? 1 : 0);
+	f = &r->fragments[k->segment];
+	return ((double)(k->entry < f->first ? f->first : k->entry) /
+	    (double)(r->fragments[r->nfragments - 1].last + 1));
+}

@@ -1,0 +1,104 @@
+/*
+ * replica_check.h - finds the missing and corrupt replicas of one ledger.
+ *
+ * A fragment is a range of entries that share one ensemble; the ledger metadata
+ * calls it a segment. For each member of each ensemble, the check verifies
+ * that:
+ *
+ * - the bookie is registered;
+ * - its entry list has every entry that is striped to it;
+ * - the first and last of those entries, or all of them in a deep check, can be
+ *   read with a valid digest.
+ *
+ * A bookie that returns no entry list (protocol version 2, or a list that is
+ * too long) is judged by the reads alone.
+ *
+ * Adds may be in flight to the last fragment of an open ledger, so missing
+ * entries are not reported there. Entries that were deliberately given up are
+ * never reported. The check changes nothing.
+ */
+#ifndef LEDGER_REPLICA_CHECK_H
+#define LEDGER_REPLICA_CHECK_H
+
+#include "client/core/client.h"
+#include "client/core/runs.h"
+#include "quorum/quorum.h"
+
+/* The fault of an ensemble member, in ascending order of severity. */
+enum member_fault {
+	FAULT_NONE,
+	FAULT_MISPLACED,       /* Complete, but should be in another rack. */
+	FAULT_MISSING_ENTRIES, /* Some entries are missing or unreadable. */
+	FAULT_BAD_DIGEST,      /* Some entries have an invalid digest. */
+	FAULT_UNRESPONSIVE,    /* Registered, but not responding. */
+	FAULT_LOST,            /* Not registered, or being retired. */
+};
+
+struct member_check {
+	enum member_fault fault;
+	bool all;               /* It lacks every entry striped to it. */
+	struct bk_runs missing; /* Otherwise, the entries that it lacks. */
+};
+
+struct fragment {
+	size_t segment;      /* Index in meta.segments. */
+	int64_t key;         /* First entry id, which identifies the segment. */
+	int64_t first, last; /* Entry range; empty if last < first. */
+	bool closed;         /* No writer can add to it, so it may be copied. */
+	uint64_t bad;        /* Bit mask of the faulty ensemble positions. */
+	struct member_check *members; /* One per ensemble position. */
+};
+
+struct check_result {
+	struct bk_ledger_meta meta;
+	int32_t version;
+	struct bk_quorum quorum;
+	bool empty;          /* Every bookie reports that it has no entry. */
+	int64_t lac;         /* Last entry known to be confirmed, or -1. */
+	struct bk_runs lost; /* Entries that were deliberately given up. */
+	struct fragment *fragments; /* The faulty fragments, ascending. */
+	size_t nfragments;
+	int64_t entries; /* Number of replicas read and verified. */
+	bool limbo;      /* A bookie reports that it may have lost entries. */
+};
+
+struct replica_check_options {
+	bool deep;      /* Read every replica of every entry. */
+	bool placement; /* Also report replicas that all share one rack. */
+	/* Bookies to treat as lost, because they are being retired. */
+	const char *const *avoid;
+	size_t navoid;
+};
+
+/* Return whether the entry is striped to this position but missing there. */
+bool fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
+    int position, int64_t entry);
+/* Return the lowest number of intact replicas of any entry in the fragment. */
+int fragment_min_replicas(const struct check_result *c,
+    const struct fragment *f);
+
+void check_result_free(struct check_result *c);
+
+/*
+ * Called when the check ends. With BK_OK, the callback owns the result and must
+ * free it. Otherwise result is NULL, and status is BK_ENOLEDGER if the ledger
+ * does not exist or gives the reason why the check could not run.
+ */
+typedef void replica_check_cb(void *arg, enum bk_status status,
+    struct check_result *result);
+
+/*
+ * Start checking a ledger. The bookie ids in options must outlive the check.
+ * Return a handle that is valid until the callback is called, or NULL if out of
+ * memory.
+ */
+struct replica_check;
+struct replica_check *replica_check_start(struct bk_client *c,
+    int64_t ledger_id, const struct replica_check_options *options,
+    replica_check_cb *cb, void *arg);
+/* Return the fraction of the ledger that has been checked, from 0 to 1. */
+double replica_check_progress(const struct replica_check *k);
+/* Cancel the check without calling its callback. k may be NULL. */
+void replica_check_abort(struct replica_check *k);
+
+#endif

@@ -1,0 +1,93 @@
+/* replica_check_impl.h - the state that the replica_check*.c files share. */
+#ifndef LEDGER_REPLICA_CHECK_IMPL_H
+#define LEDGER_REPLICA_CHECK_IMPL_H
+
+#include "bk-ledger/repair/replica_check.h"
+#include "client/core/guard.h"
+#include "client/core/lac.h"
+#include "client/core/limit.h"
+#include "client/core/unlock.h"
+
+/* A bookie that appears in at least one ensemble of the ledger. */
+struct replica_check_bookie {
+	const char *id; /* Points into the ledger metadata. */
+	struct replica_check *check;
+	struct bk_peer *peer;
+	bool lost;          /* Not registered, or being retired. */
+	bool unresponsive;  /* A request to it got no usable response. */
+	bool listed;        /* The list in have is valid. */
+	bool in_limbo;      /* It reports that it may have lost entries. */
+	uint64_t responses; /* Number of responses other than "too busy". */
+	struct bk_runs have;
+	uint64_t ticket; /* The pending list request, or 0. */
+};
+
+/* A read request for one replica of an entry. */
+struct replica_check_probe {
+	struct replica_check *check;
+	bool busy;
+	uint64_t ticket;
+	size_t segment;
+	int position;
+	int64_t entry;
+	int tries; /* Retries since the bookie last made progress. */
+	uint64_t responses;
+	struct bk_timer *retry_timer;
+};
+
+#define CHECK_WINDOW 64
+
+struct replica_check {
+	struct bk_client *c;
+	struct bk_guard *guard;
+	int64_t ledger_id;
+	struct replica_check_options options;
+	replica_check_cb *cb;
+	void *arg;
+	struct bk_timer *step;
+	struct bk_unlocked ledger;
+	struct bk_lac_query *lac_query;
+
+	/* Holds all fragments, healthy or not, until the check ends. */
+	struct check_result *result;
+	struct replica_check_bookie *bookies;
+	size_t nbookies;
+	/*
+	 * Index into bookies for fragment s and position p, at s * ensemble
+	 * size + p.
+	 */
+	size_t *bookie_index;
+	size_t listing; /* Number of pending list requests. */
+	bool reading;
+
+	/* The read phase: the next replica to read, and the pending reads. */
+	size_t segment;
+	int64_t entry; /* Lower bound of the next entry to read. */
+	int member; /* Ensemble position, or replica number in a deep check. */
+	struct replica_check_probe probes[CHECK_WINDOW];
+	struct bk_limit limit; /* Adaptive limit on pending reads. */
+	size_t pending;
+	enum bk_status failure;
+};
+
+/* Defined in replica_check.c. */
+void replica_check_finish(struct replica_check *k, enum bk_status status);
+struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
+							 *k,
+    size_t segment, int position);
+/* Record that the member at this position lacks the entry, and why. */
+void replica_check_record_missing(struct replica_check *k, size_t segment,
+    int position, int64_t entry, enum member_fault fault);
+
+/* Request the entry list of each bookie, or cancel those requests. */
+void replica_check_list(struct replica_check *k);
+void replica_check_list_stop(struct replica_check *k);
+
+/*
+ * Send as many reads as the window allows, and finish the check when none
+ * remain. This is called again after each response.
+ */
+void replica_check_read(struct replica_check *k);
+void replica_check_read_stop(struct replica_check *k);
+
+#endif

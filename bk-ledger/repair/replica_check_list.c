@@ -1,0 +1,152 @@
+/*
+ * replica_check_list.c - compares each bookie's entry list with the entries
+ * that it should have. One request per bookie covers all fragments of the
+ * ledger.
+ */
+#include "bk-ledger/repair/replica_check_impl.h"
+
+static void
+add_run(void *arg, int64_t first, int64_t count)
+{
+	struct replica_check_bookie *b = arg;
+
+	if (bk_runs_add(&b->have, first, first + (count - 1)) != 0)
+		b->check->failure = BK_ENOMEM;
+}
+
+/*
+ * Store a bookie's entry list. A "not found" response counts as an empty list.
+ * Return false if there is no usable list.
+ */
+static bool
+store_list(struct replica_check_bookie *b, const struct bk_response *resp)
+{
+	if (bk_status_negative(resp->status))
+		return (true);
+	return (resp->status == BK_OK &&
+	    bk_availability_read(resp->body, add_run, b) == 0);
+}
+
+/*
+ * The bookie lacks entries first to last. Record those that are striped to it.
+ */
+static void
+record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
+    int64_t last)
+{
+	const struct check_result *r = k->result;
+	int64_t e;
+
+	for (e = first; e <= last; e++)
+		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
+		    !bk_runs_have(&r->lost, e))
+			replica_check_record_missing(k, segment, position, e,
+			    FAULT_MISSING_ENTRIES);
+}
+
+static void
+compare(struct replica_check *k, size_t segment, int position)
+{
+	const struct fragment *f = &k->result->fragments[segment];
+	const struct bk_runs *have =
+	    &replica_check_bookie_at(k, segment, position)->have;
+	int64_t at = f->first;
+	size_t i;
+
+	for (i = 0; i < have->n && have->run[i].first <= f->last; i++) {
+		if (have->run[i].last < at)
+			continue;
+		record_gap(k, segment, position, at, have->run[i].first - 1);
+		if (have->run[i].last >= f->last)
+			return;
+		at = have->run[i].last + 1;
+	}
+	record_gap(k, segment, position, at, f->last);
+}
+
+static void
+compare_all(struct replica_check *k)
+{
+	const struct check_result *r = k->result;
+	size_t s;
+	int p;
+
+	for (s = 0; s < r->nfragments; s++) {
+		if (!r->fragments[s].closed)
+			continue;
+		for (p = 0; p < r->meta.ensemble_size; p++) {
+			const struct replica_check_bookie *b =
+			    replica_check_bookie_at(k, s, p);
+
+			if (b->listed)
+				compare(k, s, p);
+		}
+	}
+}
+
+static void
+all_lists_received(struct replica_check *k)
+{
+	k->result->empty = true;
+	for (size_t i = 0; i < k->nbookies; i++)
+		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
+			k->result->empty = false;
+	compare_all(k);
+	k->limit = (struct bk_limit){CHECK_WINDOW, CHECK_WINDOW};
+	k->reading = true;
+	k->c->env->ops->timer_set(k->step, 0);
+}
+
+static void
+got_list(void *arg, const struct bk_response *resp)
+{
+	struct replica_check_bookie *b = arg;
+	struct replica_check *k = b->check;
+
+	b->ticket = 0;
+	b->unresponsive = resp->status == BK_EUNREACHABLE;
+	b->listed = !b->unresponsive && store_list(b, resp);
+	b->in_limbo =
+	    resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
+	k->result->limbo |= b->in_limbo;
+	if (--k->listing == 0)
+		all_lists_received(k);
+}
+
+void
+replica_check_list(struct replica_check *k)
+{
+	struct bk_env *env = k->c->env;
+	struct bk_request req = {
+	    .op = BK_OP_LIST,
+	    .version = 3,
+	    .ledger_id = k->ledger_id,
+	};
+	size_t i;
+
+	for (i = 0; i < k->nbookies; i++) {
+		struct replica_check_bookie *b = &k->bookies[i];
+
+		if (b->lost)
+			continue;
+		if (b->peer != NULL)
+			b->ticket = env->ops->send(env, b->peer, &req,
+			    k->c->request_timeout, got_list, b);
+		if (b->ticket != 0)
+			k->listing++;
+		else
+			b->unresponsive = true;
+	}
+	if (k->listing == 0)
+		all_lists_received(k);
+}
+
+void
+replica_check_list_stop(struct replica_check *k)
+{
+	size_t i;
+
+	for (i = 0; i < k->nbookies; i++)
+		if (k->bookies[i].ticket != 0)
+			k->c->env->ops->cancel(k->c->env, k->bookies[i].ticket);
+}
