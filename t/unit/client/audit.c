@@ -1,7 +1,6 @@
 /*
- * audit.c - lost bookies are found, ledgers marked and mended by themselves in
- * a simulated cluster: the grace, who comes back, several at once, the switch,
- * holes that the weekly check finds, retiring bookies.
+ * audit.c - tests the auditor and the repair worker in a simulated cluster,
+ * where together they must find and repair losses without any operator.
  */
 #include "bk-ledger/repair/auditor.h"
 #include "bk-ledger/repair/repair_worker.h"
@@ -163,7 +162,7 @@ wait_done(struct world *w)
 }
 
 static void
-serve(struct world *w, struct service *s)
+start_service(struct world *w, struct service *s)
 {
 	static const struct auditor_options options = {
 	    .who = "test",
@@ -189,7 +188,7 @@ serve(struct world *w, struct service *s)
 }
 
 static void
-leave(struct service *s)
+stop_service(struct service *s)
 {
 	repair_worker_free(s->worker);
 	auditor_free(s->auditor);
@@ -197,9 +196,12 @@ leave(struct service *s)
 	s->auditor = NULL;
 }
 
-/* The simulated cluster tells writers only. */
+/*
+ * Pass a registration change to the auditors; the simulator informs only
+ * writers.
+ */
 static void
-tell(struct world *w)
+notify_auditors(struct world *w)
 {
 	if (w->one.auditor != NULL)
 		auditor_bookies_changed(w->one.auditor);
@@ -208,7 +210,7 @@ tell(struct world *w)
 }
 
 static void
-begin(struct world *w, int nbookies)
+setup(struct world *w, int nbookies)
 {
 	int i;
 
@@ -231,26 +233,27 @@ begin(struct world *w, int nbookies)
 		sim_writer_start(&w->a[i]);
 	}
 	sim_cluster_pass(w->c, 5 * BK_SECOND);
-	serve(w, &w->one);
+	start_service(w, &w->one);
 }
 
 static void
-end(struct world *w, const char *what)
+teardown(struct world *w, const char *what)
 {
 	int i;
 
-	leave(&w->one);
-	leave(&w->two);
+	stop_service(&w->one);
+	stop_service(&w->two);
 	sim_cluster_pass(w->c, BK_SECOND);
-	is_str(w->c->fault, "", "%s: nothing to blame", what);
+	is_str(w->c->fault, "", "%s: the simulator found no protocol violation",
+	    what);
 	for (i = 0; i < LEDGERS; i++)
 		sim_writer_stop(&w->a[i]);
 	sim_cluster_free(w->c);
 }
 
-/* Ledgers that name the bookie. */
+/* Count the ledgers that have the bookie in an ensemble. */
 static int
-naming(const struct world *w, int bookie)
+ledgers_on(const struct world *w, int bookie)
 {
 	struct bk_ledger_meta m;
 	int32_t version;
@@ -267,7 +270,7 @@ naming(const struct world *w, int bookie)
 }
 
 static int
-marks(const struct world *w)
+count_marks(const struct world *w)
 {
 	struct bk_node_stat stat;
 	struct bk_bytes data;
@@ -284,143 +287,153 @@ marks(const struct world *w)
 	return (n);
 }
 
-/* The bookie that most ledgers name. */
+/* Return the bookie that is in the most ledgers. */
 static int
 busiest(const struct world *w)
 {
 	int i, best = 0;
 
 	for (i = 1; i < w->c->nbookies; i++)
-		if (naming(w, i) > naming(w, best))
+		if (ledgers_on(w, i) > ledgers_on(w, best))
 			best = i;
 	return (best);
 }
 
 static void
-a_lost_bookie(void)
+test_lost_bookie(void)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, 5);
+	tap_case(
+	    "the ledgers of a lost bookie are repaired after the lost-delay");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
-	ok(w.one.elected, "somebody is the auditor");
-	is_int(w.one.audits, 1, "who looks the cluster over");
-	is_int(w.one.checks, 1, "and checks it for the first time");
-	is_int(marks(&w), 0, "and finds nothing");
+	ok(w.one.elected, "the only service is elected auditor");
+	is_int(w.one.audits, 1, "it runs one audit");
+	is_int(w.one.checks, 1, "it runs the first full check");
+	is_int(count_marks(&w), 0, "no ledger is marked");
 	dead = busiest(&w);
-	ok(naming(&w, dead) > 0, "a bookie is in use");
+	ok(ledgers_on(&w, dead) > 0, "a bookie is in use");
 	sim_cluster_kill(w.c, dead, false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
-	tell(&w);
+	notify_auditors(&w);
 	sim_cluster_pass(w.c, 15 * BK_SECOND);
-	is_int((int64_t)w.one.bookies_down, 1, "it is missed");
-	is_int(w.one.audits, 1, "and waited for");
+	is_int((int64_t)w.one.bookies_down, 1,
+	    "the auditor counts one bookie as down");
+	is_int(w.one.audits, 1, "no audit runs before the lost-delay");
 	sim_cluster_pass(w.c, MINUTE);
-	is_int(w.one.audits, 2, "then looked for");
-	is_int(naming(&w, dead), 0, "and all is mended");
-	is_int(marks(&w), 0, "no mark is left");
+	is_int(w.one.audits, 2, "an audit runs after the lost-delay");
+	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
+	is_int(count_marks(&w), 0, "no mark is left");
 	is_int(w.one.failed, 0, "nothing failed");
-	end(&w, "a lost bookie");
+	teardown(&w, "a lost bookie");
 }
 
 static void
-who_comes_back(void)
+test_bookie_returns(void)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, 5);
+	tap_case(
+	    "a bookie that returns within the lost-delay causes no repair");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, false);
 	sim_cluster_pass(w.c, BK_SECOND);
-	tell(&w);
+	notify_auditors(&w);
 	sim_cluster_pass(w.c, 10 * BK_SECOND);
 	sim_cluster_start(w.c, dead);
 	sim_cluster_pass(w.c, BK_SECOND);
-	tell(&w);
+	notify_auditors(&w);
 	sim_cluster_pass(w.c, 5 * MINUTE);
-	is_int(w.one.audits, 1, "who comes back in time is not looked for");
-	is_int(w.one.fragment_repaired, 0, "and nothing is copied");
-	end(&w, "who comes back");
+	is_int(w.one.audits, 1, "no further audit runs");
+	is_int(w.one.fragment_repaired, 0, "nothing is copied");
+	teardown(&w, "a restarted bookie");
 }
 
 static void
-several_services(void)
+test_several_services(void)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, 6);
-	serve(&w, &w.two);
+	tap_case("another service takes over when the auditor exits");
+	setup(&w, 6);
+	start_service(&w, &w.two);
 	sim_cluster_pass(w.c, MINUTE);
 	ok(w.one.elected && !w.two.elected, "one of two is the auditor");
-	leave(&w.one);
+	stop_service(&w.one);
 	sim_cluster_pass(w.c, 2 * BK_SECOND);
-	ok(w.two.elected, "the other one when that leaves");
-	serve(&w, &w.one);
+	ok(w.two.elected, "the second service takes over");
+	start_service(&w, &w.one);
 	sim_cluster_pass(w.c, MINUTE);
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
-	tell(&w);
+	notify_auditors(&w);
 	sim_cluster_pass(w.c, 2 * MINUTE);
-	is_int(naming(&w, dead), 0, "both mend what is lost");
-	is_int(marks(&w), 0, "no mark is left");
-	end(&w, "several services");
+	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
+	is_int(count_marks(&w), 0, "no mark is left");
+	teardown(&w, "several services");
 }
 
 static void
-the_switch(void)
+test_repair_switch(void)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, 5);
+	tap_case("nothing is repaired while repair is switched off");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	bk_under_set_switch(&w.one.process->tree, wall() + 600000, done, &w);
 	is_int(wait_done(&w), BK_OK, "repair is off for ten minutes");
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
-	tell(&w);
+	notify_auditors(&w);
 	sim_cluster_pass(w.c, 9 * MINUTE);
-	ok(w.one.off && naming(&w, dead) > 0, "nothing is done");
+	ok(w.one.off && ledgers_on(&w, dead) > 0,
+	    "nothing is repaired while repair is off");
 	sim_cluster_pass(w.c, 3 * MINUTE);
-	ok(!w.one.off, "then it is on again");
-	is_int(naming(&w, dead), 0, "and all is mended");
-	end(&w, "the switch");
+	ok(!w.one.off, "repair resumes after ten minutes");
+	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
+	teardown(&w, "the switch");
 }
 
-/* A request, as Java's shell makes it: the delay is written again. */
+/* Apache's shell requests an audit by rewriting the lost-delay setting. */
 static void
-on_request(void)
+test_audit_request(void)
 {
 	struct world w;
 
-	begin(&w, 5);
+	tap_case("rewriting the lost-delay setting triggers an audit");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	bk_under_set_delay(&w.one.process->tree, 40, done, &w);
 	is_int(wait_done(&w), BK_OK, "the delay is set");
 	sim_cluster_pass(w.c, 10 * BK_SECOND);
-	is_int(w.one.audits, 1, "which is no request");
+	is_int(w.one.audits, 1, "a new value does not trigger an audit");
 	bk_under_set_delay(&w.one.process->tree, 40, done, &w);
-	is_int(wait_done(&w), BK_OK, "it is written again");
+	is_int(wait_done(&w), BK_OK, "the same delay is written again");
 	sim_cluster_pass(w.c, 10 * BK_SECOND);
-	is_int(w.one.audits, 2, "which is one");
-	end(&w, "on request");
+	is_int(w.one.audits, 2, "rewriting the value triggers an audit");
+	teardown(&w, "on request");
 }
 
 static void
-the_weekly_check(void)
+test_full_check(void)
 {
 	struct world w;
 	struct bk_ledger_meta m;
 	int32_t version;
 	int which;
 
-	begin(&w, 5);
+	tap_case("the weekly full check finds a missing entry");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	(void)sim_cluster_record(w.c, w.a[0].ledger_id, &m, &version);
 	which = sim_cluster_find(w.c, m.segments[0].bookies[1]);
@@ -428,45 +441,48 @@ the_weekly_check(void)
 	(void)sim_bookie_drop(w.c->bookies[which], w.a[0].ledger_id, 50);
 	sim_cluster_pass(w.c, 7 * 86400 * BK_SECOND);
 	ok(w.one.checks == 2 && w.one.audits >= 7,
-	    "after a week all is checked again: %d, %d", w.one.checks,
+	    "after a week: %d full checks, %d audits", w.one.checks,
 	    w.one.audits);
-	is_int(w.one.fragment_repaired, 1, "and a hole is filled");
-	end(&w, "the weekly check");
+	is_int(w.one.fragment_repaired, 1, "the missing entry is restored");
+	teardown(&w, "the weekly check");
 }
 
 static void
-retiring(void)
+test_retiring_bookie(void)
 {
 	struct world w;
 	int which;
 
-	begin(&w, 5);
+	tap_case("ledgers are moved off a retiring bookie");
+	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	which = busiest(&w);
 	sim_bookie_mood(w.c->bookies[which])->readonly = true;
 	bk_standing_set(&w.one.process->tree,
 	    sim_bookie_id(w.c->bookies[which]), BK_STANDING_RETIRE, true, done,
 	    &w);
-	is_int(wait_done(&w), BK_OK, "a bookie is to be retired");
+	is_int(wait_done(&w), BK_OK, "the retire flag is set");
 	bk_under_set_delay(&w.one.process->tree, 0, done, &w);
-	is_int(wait_done(&w), BK_OK, "and an audit asked for");
+	is_int(wait_done(&w), BK_OK, "the delay is set to 0");
 	bk_under_set_delay(&w.one.process->tree, 0, done, &w);
-	is_int(wait_done(&w), BK_OK, "now");
+	is_int(wait_done(&w), BK_OK,
+	    "the delay is written again to request an audit");
 	sim_cluster_pass(w.c, MINUTE);
-	is_int(naming(&w, which), 0, "nothing names it any more");
-	ok(sim_bookie_running(w.c->bookies[which]), "it still runs");
-	end(&w, "retiring");
+	is_int(ledgers_on(&w, which), 0, "no ledger uses the retiring bookie");
+	ok(sim_bookie_running(w.c->bookies[which]),
+	    "the bookie is still running");
+	teardown(&w, "retiring");
 }
 
 int
 main(void)
 {
-	a_lost_bookie();
-	who_comes_back();
-	several_services();
-	the_switch();
-	on_request();
-	the_weekly_check();
-	retiring();
+	test_lost_bookie();
+	test_bookie_returns();
+	test_several_services();
+	test_repair_switch();
+	test_audit_request();
+	test_full_check();
+	test_retiring_bookie();
 	return (tap_done());
 }

@@ -1,8 +1,4 @@
-/*
- * replicate.c - repair of a ledger in a simulated cluster: lost and emptied
- * members, holes, damage, an open last fragment, two repairers, one that is
- * killed, no spare, nothing left (client-protocol.md 4, 7.2).
- */
+/* replicate.c - tests the repair of a single ledger in a simulated cluster. */
 #include "bk-ledger/repair/replicate.h"
 #include "client/core/lost.h"
 #include "t/lib/tap.h"
@@ -87,7 +83,7 @@ repaired(void *arg, enum bk_status status,
 }
 
 static void
-begin(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries,
+setup(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries,
     bool close)
 {
 	memset(w, 0, sizeof(*w));
@@ -136,7 +132,7 @@ run(struct world *w, struct repair *r)
 }
 
 static void
-end(struct world *w, const char *what)
+teardown(struct world *w, const char *what)
 {
 	struct bk_node_stat stat;
 	struct bk_bytes data;
@@ -147,14 +143,15 @@ end(struct world *w, const char *what)
 	bk_replicate_abort(w->two.r);
 	bk_runs_fini(&w->one.lost);
 	bk_runs_fini(&w->two.lost);
-	is_str(w->c->fault, "", "%s: nothing to blame", what);
+	is_str(w->c->fault, "", "%s: the simulator found no protocol violation",
+	    what);
 	sim_writer_stop(&w->a);
 	sim_oracle_fini(&w->oracle);
 	sim_cluster_free(w->c);
 }
 
 static void
-record(const struct world *w, struct bk_ledger_meta *m)
+read_metadata(const struct world *w, struct bk_ledger_meta *m)
 {
 	int32_t version;
 
@@ -163,27 +160,30 @@ record(const struct world *w, struct bk_ledger_meta *m)
 }
 
 static bool
-is_named(const struct world *w, int bookie)
+is_member(const struct world *w, int bookie)
 {
 	struct bk_ledger_meta m;
 	bool named;
 
-	record(w, &m);
+	read_metadata(w, &m);
 	named = bk_ledger_meta_names(&m, sim_bookie_id(w->c->bookies[bookie]));
 	bk_ledger_meta_fini(&m);
 	return (named);
 }
 
-/* Entries that do not have all their copies, good ones, on living members. */
+/*
+ * Count the entries with fewer intact replicas on running bookies than the
+ * write quorum.
+ */
 static int
-short_of_copies(const struct world *w)
+count_underreplicated(const struct world *w)
 {
 	struct bk_ledger_meta m;
 	struct bk_digester d;
 	int wrong = 0, i;
 	int64_t e;
 
-	record(w, &m);
+	read_metadata(w, &m);
 	(void)bk_digester_init(&d, m.digest, m.password, m.password_len);
 	for (e = 0; e <= m.last_entry; e++) {
 		struct bk_quorum q = {m.ensemble_size, m.write_quorum,
@@ -226,39 +226,42 @@ is_marked(const struct world *w)
 }
 
 static void
-a_lost_bookie(int e, int qw, int qa)
+test_lost_bookie(int e, int qw, int qa)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, e + 2, e, qw, qa, 700, true);
-	is_int(run(&w, &w.one), BK_OK, "%d/%d/%d: a whole ledger is whole", e,
-	    qw, qa);
+	tap_case("a spare replaces a lost bookie with quorum %d/%d/%d", e, qw,
+	    qa);
+	setup(&w, e + 2, e, qw, qa, 700, true);
+	is_int(run(&w, &w.one), BK_OK,
+	    "%d/%d/%d: repairing a healthy ledger succeeds", e, qw, qa);
 	is_int(w.one.result.copied, 0, "nothing is copied");
 	dead = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, dead, false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
 	mark(&w);
-	is_int(run(&w, &w.one), BK_OK, "a bookie is lost: mended");
-	is_int(w.one.fragment_repaired, 1, "one position");
+	is_int(run(&w, &w.one), BK_OK,
+	    "the repair succeeds after a bookie is lost");
+	is_int(w.one.fragment_repaired, 1, "one ensemble position is repaired");
 	is_int(w.one.result.copied, (700 * qw + e - 1) / e,
-	    "what is striped to it is copied");
-	ok(!is_named(&w, dead), "nothing names it any more");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
+	    "exactly the entries striped to that position are copied");
+	ok(!is_member(&w, dead), "the lost bookie is in no ensemble");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
 	ok(!is_marked(&w), "the mark is gone");
 	sim_oracle_judge(&w.oracle, &w.a);
-	end(&w, "a lost bookie");
+	teardown(&w, "a lost bookie");
 }
 
-/* A bookie that serves, but is to be emptied. */
 static void
-a_retiring_bookie(void)
+test_retiring_bookie(void)
 {
 	const char *avoid[1];
 	struct world w;
 	int which;
 
-	begin(&w, 4, 2, 2, 2, 300, true);
+	tap_case("a retiring bookie is read from and then replaced");
+	setup(&w, 4, 2, 2, 2, 300, true);
 	which = sim_writer_member(&w.a, 0);
 	sim_bookie_mood(w.c->bookies[which])->readonly = true;
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, false);
@@ -267,61 +270,70 @@ a_retiring_bookie(void)
 	w.options.check.avoid = avoid;
 	w.options.check.navoid = 1;
 	is_int(run(&w, &w.one), BK_OK,
-	    "a bookie to be emptied gives what it alone has");
-	ok(!is_named(&w, which), "and is named no more");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "a retiring bookie");
+	    "the repair reads from the retiring bookie, which has the "
+	    "only replicas");
+	ok(!is_member(&w, which), "the retiring bookie is in no ensemble");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "a retiring bookie");
 }
 
-/* Entries that one member never got, in the middle. */
 static void
-holes(void)
+test_missing_entries(void)
 {
 	struct world w;
 	int which;
 	size_t i;
 
-	begin(&w, 5, 3, 3, 2, 900, true);
+	tap_case("entries that one member lacks are copied back to it");
+	setup(&w, 5, 3, 3, 2, 900, true);
 	which = sim_writer_member(&w.a, 2);
 	for (i = 0; i < 5; i++)
 		ok(sim_bookie_drop(w.c->bookies[which], w.a.ledger_id,
 		       100 + (int64_t)i),
-		    "an entry is not there");
-	is_int(run(&w, &w.one), BK_OK, "holes are found and filled");
-	is_int(w.one.result.copied, 5, "and only they");
-	ok(is_named(&w, which), "the member stays");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "holes");
+		    "an entry is removed from one member");
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
+	is_int(w.one.result.copied, 5, "only the missing entries are copied");
+	ok(is_member(&w, which), "the member stays in the ensemble");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "holes");
 }
 
 static void
-damage(void)
+test_corrupt_entry(void)
 {
 	struct world w;
 	int which;
 
-	begin(&w, 4, 3, 3, 2, 500, true);
+	tap_case("only a deep repair finds a corrupt entry in mid-ledger");
+	setup(&w, 4, 3, 3, 2, 500, true);
 	which = sim_writer_member(&w.a, 0);
 	(void)sim_bookie_spoil(w.c->bookies[which], w.a.ledger_id, 77);
-	is_int(run(&w, &w.one), BK_OK, "damage in the middle");
-	is_int(w.one.result.copied, 0, "is not looked for by default");
+	is_int(run(&w, &w.one), BK_OK, "the default repair succeeds");
+	is_int(w.one.result.copied, 0,
+	    "the default repair does not notice the corrupt entry");
 	w.options.check.deep = true;
-	is_int(run(&w, &w.one), BK_OK, "it is found when every entry is read");
-	/* The simulated bookie keeps the first it got, as a Java one may. */
-	ok(!is_named(&w, which), "a bookie that keeps it is replaced");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "damage");
+	is_int(run(&w, &w.one), BK_OK, "the deep repair succeeds");
+	/*
+	 * The simulated bookie never overwrites an entry, as a Java bookie may
+	 * not.
+	 */
+	ok(!is_member(&w, which),
+	    "the bookie that keeps the corrupt replica is replaced");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "damage");
 }
 
-/* A writer is at the last segment. */
 static void
-an_open_ledger(bool alive)
+test_open_ledger(bool alive)
 {
 	struct bk_ledger_meta m;
 	struct world w;
 	int dead;
 
-	begin(&w, 6, 3, 3, 2, 200, false);
+	tap_case("an open ledger with a lost member is %s",
+	    alive ? "left to its running writer" :
+		    "recovered if its writer is dead");
+	setup(&w, 6, 3, 3, 2, 200, false);
 	if (!alive)
 		sim_writer_stop(&w.a);
 	dead = sim_writer_member(&w.a, 0);
@@ -329,37 +341,42 @@ an_open_ledger(bool alive)
 	sim_cluster_pass(w.c, BK_SECOND);
 	start(&w, &w.one);
 	sim_cluster_pass(w.c, BK_SECOND);
-	ok(!w.one.ended && w.one.waiting == 1, "an open ledger has its grace");
+	ok(!w.one.ended && w.one.waiting == 1,
+	    "the repair waits for the writer");
 	if (alive)
 		sim_writer_more(&w.a, 400);
 	ok(sim_cluster_run(w.c, &w.one.ended, MINUTE) && w.one.status == BK_OK,
-	    "then it is mended: %s", bk_status_name(w.one.status));
-	record(&w, &m);
+	    "the repair then succeeds: %s", bk_status_name(w.one.status));
+	read_metadata(&w, &m);
 	if (alive) {
-		is_int(m.state, BK_LEDGER_OPEN, "a living writer goes on");
-		ok(m.nsegments == 2, "in a segment of his own making");
-		ok(!w.a.failed, "undisturbed");
-		is_int(w.one.result.recovered, 0, "nobody recovered");
+		is_int(m.state, BK_LEDGER_OPEN, "the ledger stays open");
+		ok(m.nsegments == 2, "the writer has started a new fragment");
+		ok(!w.a.failed, "the writer has not failed");
+		is_int(w.one.result.recovered, 0,
+		    "the repair did not recover the ledger");
 		sim_writer_more(&w.a, 600);
 		sim_cluster_pass(w.c, BK_SECOND);
-		is_int(w.a.acked, 599, "to the end");
+		is_int(w.a.acked, 599, "all later entries are acknowledged");
 	} else {
-		is_int(m.state, BK_LEDGER_CLOSED, "a dead writer's is closed");
-		is_int(m.last_entry, 199, "with all its entries");
-		is_int(w.one.result.recovered, 1, "by a recovery");
-		is_int(short_of_copies(&w), 0, "each entry has its copies");
+		is_int(m.state, BK_LEDGER_CLOSED, "the ledger is closed");
+		is_int(m.last_entry, 199, "no entry is lost");
+		is_int(w.one.result.recovered, 1,
+		    "the repair recovered the ledger");
+		is_int(count_underreplicated(&w), 0,
+		    "every entry is fully replicated");
 	}
 	bk_ledger_meta_fini(&m);
-	ok(!is_named(&w, dead), "nothing names the lost bookie any more");
-	end(&w, "an open ledger");
+	ok(!is_member(&w, dead), "the lost bookie is in no ensemble");
+	teardown(&w, "an open ledger");
 }
 
 static void
-two_at_once(void)
+test_concurrent_repairs(void)
 {
 	struct world w;
 
-	begin(&w, 6, 4, 3, 2, 2000, true);
+	tap_case("the repair lock keeps concurrent repairs apart");
+	setup(&w, 6, 4, 3, 2, 2000, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 3), false, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
 	sim_cluster_pass(w.c, BK_SECOND);
@@ -367,27 +384,29 @@ two_at_once(void)
 	start(&w, &w.two);
 	(void)sim_cluster_run(w.c, &w.one.ended, 5 * MINUTE);
 	(void)sim_cluster_run(w.c, &w.two.ended, 5 * MINUTE);
-	ok(w.one.ended && w.one.status == BK_OK, "two at once: the one");
-	ok(w.two.ended && w.two.status == BK_OK, "and the other");
+	ok(w.one.ended && w.one.status == BK_OK, "the first repair succeeds");
+	ok(w.two.ended && w.two.status == BK_OK, "the second repair succeeds");
 	ok(w.one.fragment_repaired == 0 || w.two.fragment_repaired == 0,
-	    "one of them does it");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
+	    "only one of them copies entries");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
 	w.options.lock_wait = 0;
 	mem_put(w.c->store, LOCK, "bookieId: \"java\"\n");
-	is_int(run(&w, &w.one), BK_EHELD, "a lock that stays is respected");
+	is_int(run(&w, &w.one), BK_EHELD,
+	    "a lock held by a Java worker is respected");
 	mem_remove(w.c->store, LOCK);
-	end(&w, "two at once");
+	teardown(&w, "two at once");
 }
 
 static void
-killed_halfway(void)
+test_killed_repair(void)
 {
 	struct world w;
 	int dead;
 	int64_t i;
 
+	tap_case("a second repair completes one that was killed");
 	for (i = 1; i < 6; i++) {
-		begin(&w, 5, 3, 3, 2, 3000, true);
+		setup(&w, 5, 3, 3, 2, 3000, true);
 		dead = sim_writer_member(&w.a, 0);
 		sim_cluster_kill(w.c, dead, false, true);
 		sim_cluster_pass(w.c, BK_SECOND);
@@ -398,26 +417,30 @@ killed_halfway(void)
 		w.one.r = NULL;
 		mem_client_expire(w.one.process->tree.meta);
 		sim_cluster_pass(w.c, BK_SECOND);
-		ok(is_marked(&w) || !is_named(&w, dead),
-		    "killed after %d ms: the mark stays until it is done",
+		ok(is_marked(&w) || !is_member(&w, dead),
+		    "killed after %d ms: the mark stays unless the "
+		    "repair was complete",
 		    (int)i * 15);
-		is_int(run(&w, &w.two), BK_OK, "another one ends it");
-		ok(!is_named(&w, dead) && !is_marked(&w), "whole, unmarked");
-		is_int(short_of_copies(&w), 0, "each entry has its copies");
+		is_int(run(&w, &w.two), BK_OK, "a second repair succeeds");
+		ok(!is_member(&w, dead) && !is_marked(&w),
+		    "the lost bookie is replaced and the mark is removed");
+		is_int(count_underreplicated(&w), 0,
+		    "every entry is fully replicated");
 		sim_oracle_judge(&w.oracle, &w.a);
-		end(&w, "killed halfway");
+		teardown(&w, "killed halfway");
 	}
 }
 
-/* The session ends while it copies: somebody else may have the lock. */
+/* Once the session has expired, another process may hold the lock. */
 static void
-lock_lost(void)
+test_lost_lock(void)
 {
 	struct bk_ledger_meta m;
 	struct world w;
 	int dead;
 
-	begin(&w, 5, 3, 3, 2, 3000, true);
+	tap_case("a repair that loses its lock does not change the metadata");
+	setup(&w, 5, 3, 3, 2, 3000, true);
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
 	sim_cluster_pass(w.c, BK_SECOND);
@@ -425,170 +448,187 @@ lock_lost(void)
 	sim_cluster_pass(w.c, 30 * BK_MS);
 	mem_client_expire(w.one.process->tree.meta);
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
-	is_int(w.one.status, BK_ESESSION, "a lost lock ends it");
-	ok(is_named(&w, dead), "before the record is changed");
-	is_int(run(&w, &w.one), BK_OK, "the next one does it");
-	record(&w, &m);
-	is_int((int64_t)m.nsegments, 1, "in its segment");
+	is_int(w.one.status, BK_ESESSION,
+	    "the repair fails when its session expires");
+	ok(is_member(&w, dead), "the ledger metadata is unchanged");
+	is_int(run(&w, &w.one), BK_OK, "the next repair succeeds");
+	read_metadata(&w, &m);
+	is_int((int64_t)m.nsegments, 1, "no fragment is added");
 	bk_ledger_meta_fini(&m);
-	end(&w, "lock lost");
+	teardown(&w, "lock lost");
 }
 
 static void
-no_spare(void)
+test_no_spare(void)
 {
 	struct world w;
 	int dead;
 
-	begin(&w, 3, 3, 3, 2, 300, true);
+	tap_case("without a spare, a repair fails or waits for the bookie");
+	setup(&w, 3, 3, 3, 2, 300, true);
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
 	sim_cluster_pass(w.c, BK_SECOND);
 	mark(&w);
-	is_int(run(&w, &w.one), BK_ENOTENOUGH, "no spare is told");
+	is_int(run(&w, &w.one), BK_ENOTENOUGH,
+	    "the repair reports that there is no spare");
 	ok(is_marked(&w), "the mark stays");
 	start(&w, &w.one);
 	sim_cluster_pass(w.c, 2 * BK_SECOND);
 	sim_cluster_start(w.c, dead);
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
-	is_int(w.one.status, BK_OK, "it comes back: nothing is to be done");
-	ok(is_named(&w, dead) && !is_marked(&w), "it is where it was");
-	end(&w, "no spare");
+	is_int(w.one.status, BK_OK,
+	    "the repair succeeds when the bookie returns");
+	ok(is_member(&w, dead) && !is_marked(&w),
+	    "the bookie stays in the ensemble and the mark is removed");
+	teardown(&w, "no spare");
 }
 
 static void
-a_silent_bookie(void)
+test_unresponsive_bookie(void)
 {
 	struct world w;
 	int which;
 
-	begin(&w, 4, 3, 3, 2, 300, true);
+	tap_case("an unresponsive bookie is replaced after the grace period");
+	setup(&w, 4, 3, 3, 2, 300, true);
 	which = sim_writer_member(&w.a, 0);
 	sim_bookie_kill(w.c->bookies[which], false, true);
 	start(&w, &w.one);
 	sim_cluster_pass(w.c, 4 * BK_SECOND);
-	ok(!w.one.ended && is_named(&w, which),
-	    "a registered bookie that is silent is waited for");
+	ok(!w.one.ended && is_member(&w, which),
+	    "the repair waits for the unresponsive bookie");
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
-	is_int(w.one.status, BK_OK, "for the grace");
-	ok(!is_named(&w, which), "then it is replaced");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "a silent bookie");
+	is_int(w.one.status, BK_OK,
+	    "the repair succeeds after the grace period");
+	ok(!is_member(&w, which), "the unresponsive bookie is replaced");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "a silent bookie");
 }
 
 static void
-nothing_left(void)
+test_no_replica_left(void)
 {
 	struct bk_ledger_meta m;
 	struct bk_runs given = {NULL, 0, 0};
 	struct world w;
 	int a, b;
 
-	begin(&w, 6, 3, 2, 2, 300, true);
+	tap_case("entries without a replica are given up only on request");
+	setup(&w, 6, 3, 2, 2, 300, true);
 	a = sim_writer_member(&w.a, 0);
 	b = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, a, false, true);
 	sim_cluster_kill(w.c, b, false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
-	ok(run(&w, &w.one) != BK_OK, "no copy left: %s",
+	ok(run(&w, &w.one) != BK_OK, "the repair fails: %s",
 	    bk_status_name(w.one.status));
-	is_int(w.one.result.entry % 3, 0, "of an entry that only they had");
-	ok(is_named(&w, a) && is_named(&w, b), "nothing is changed");
+	is_int(w.one.result.entry % 3, 0,
+	    "it reports an entry that only the lost bookies had");
+	ok(is_member(&w, a) && is_member(&w, b), "nothing is changed");
 	w.options.lose = true;
-	is_int(run(&w, &w.one), BK_OK, "given up on purpose");
-	is_int(w.one.lost.n, 100, "each is told");
-	record(&w, &m);
-	is_int(bk_lost_read(&m, &given), 0, "and recorded");
-	is_int(given.n, 100, "all of them");
-	ok(bk_runs_have(&given, 0) && !bk_runs_have(&given, 1), "no others");
-	is_int(m.last_entry, 299, "the end is as it was");
+	is_int(run(&w, &w.one), BK_OK,
+	    "the repair succeeds with the lose option");
+	is_int(w.one.lost.n, 100, "every lost entry is reported");
+	read_metadata(&w, &m);
+	is_int(bk_lost_read(&m, &given), 0,
+	    "the metadata has a list of lost entries");
+	is_int(given.n, 100, "the list has every lost entry");
+	ok(bk_runs_have(&given, 0) && !bk_runs_have(&given, 1),
+	    "the list omits entries that have a replica");
+	is_int(m.last_entry, 299, "the last entry id is unchanged");
 	bk_ledger_meta_fini(&m);
 	bk_runs_fini(&given);
-	ok(!is_named(&w, a) && !is_named(&w, b), "the lost are gone from it");
+	ok(!is_member(&w, a) && !is_member(&w, b),
+	    "the lost bookies are in no ensemble");
 	w.options.lose = false;
-	is_int(run(&w, &w.one), BK_OK, "after that it is whole");
-	is_int(w.one.result.copied, 0, "with nothing more to do");
-	is_int(short_of_copies(&w), 100, "but for what was given up");
-	end(&w, "nothing left");
+	is_int(run(&w, &w.one), BK_OK, "a later repair succeeds");
+	is_int(w.one.result.copied, 0, "the later repair copies nothing");
+	is_int(count_underreplicated(&w), 100,
+	    "only the lost entries lack replicas");
+	teardown(&w, "nothing left");
 }
 
-/* A copy that cannot be reached now is no copy that is lost. */
 static void
-not_lost(void)
+test_unreachable_replica(void)
 {
 	struct world w;
 	int a, b;
 
-	begin(&w, 5, 2, 2, 2, 100, true);
+	tap_case("an entry that a registered bookie may have is not given up");
+	setup(&w, 5, 2, 2, 2, 100, true);
 	a = sim_writer_member(&w.a, 0);
 	b = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, a, false, true);
 	sim_bookie_kill(w.c->bookies[b], false, true);
 	sim_cluster_pass(w.c, BK_SECOND);
 	w.options.lose = true;
-	ok(run(&w, &w.one) != BK_OK, "a registered bookie may have it: %s",
+	ok(run(&w, &w.one) != BK_OK,
+	    "the repair fails while a registered bookie is unresponsive: "
+	    "%s",
 	    bk_status_name(w.one.status));
-	is_int(w.one.lost.n, 0, "so nothing is given up");
+	is_int(w.one.lost.n, 0, "no entry is given up");
 	sim_cluster_start(w.c, b);
 	sim_cluster_pass(w.c, BK_SECOND);
-	is_int(run(&w, &w.one), BK_OK, "when it is back all is mended");
-	is_int(w.one.lost.n, 0, "and nothing was lost");
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "not lost");
+	is_int(run(&w, &w.one), BK_OK,
+	    "the repair succeeds when the bookie returns");
+	is_int(w.one.lost.n, 0, "no entry was lost");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "not lost");
 }
 
 static void
-deleted(void)
+test_deleted_ledger(void)
 {
 	struct world w;
 
-	begin(&w, 4, 3, 3, 2, 10, true);
+	tap_case("the mark of a deleted ledger is removed");
+	setup(&w, 4, 3, 3, 2, 10, true);
 	mem_remove(w.c->store, "/ledgers/00/0000/L0000");
 	mark(&w);
-	is_int(run(&w, &w.one), BK_OK, "a deleted ledger is whole");
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
 	ok(!is_marked(&w), "its mark is gone");
-	end(&w, "deleted");
+	teardown(&w, "deleted");
 }
 
-/* Bookies that refuse half of what they are asked get all of it in the end. */
 static void
-busy_bookies(void)
+test_busy_bookies(void)
 {
 	struct world w;
 	int i;
 
-	begin(&w, 4, 3, 3, 2, 300, true);
+	tap_case("a repair completes when bookies reject half of all requests");
+	setup(&w, 4, 3, 3, 2, 300, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), true, true);
 	for (i = 0; i < w.c->nbookies; i++)
 		sim_bookie_mood(w.c->bookies[i])->busy = 500;
 	w.options.check.deep = true;
-	is_int(run(&w, &w.one), BK_OK,
-	    "busy bookies are repaired from, and to");
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
 	for (i = 0; i < w.c->nbookies; i++)
 		sim_bookie_mood(w.c->bookies[i])->busy = 0;
-	is_int(short_of_copies(&w), 0, "each entry has its copies");
-	end(&w, "busy");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	teardown(&w, "busy");
 }
 
 int
 main(void)
 {
-	a_lost_bookie(3, 3, 2);
-	a_lost_bookie(2, 2, 2);
-	a_lost_bookie(5, 3, 2);
-	a_retiring_bookie();
-	holes();
-	damage();
-	an_open_ledger(true);
-	an_open_ledger(false);
-	two_at_once();
-	killed_halfway();
-	lock_lost();
-	no_spare();
-	a_silent_bookie();
-	busy_bookies();
-	nothing_left();
-	not_lost();
-	deleted();
+	test_lost_bookie(3, 3, 2);
+	test_lost_bookie(2, 2, 2);
+	test_lost_bookie(5, 3, 2);
+	test_retiring_bookie();
+	test_missing_entries();
+	test_corrupt_entry();
+	test_open_ledger(true);
+	test_open_ledger(false);
+	test_concurrent_repairs();
+	test_killed_repair();
+	test_lost_lock();
+	test_no_spare();
+	test_unresponsive_bookie();
+	test_busy_bookies();
+	test_no_replica_left();
+	test_unreachable_replica();
+	test_deleted_ledger();
 	return (tap_done());
 }
