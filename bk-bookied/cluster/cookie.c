@@ -11,10 +11,10 @@
  */
 #include "bk-bookied/cluster/cookie.h"
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/witness.h"
 #include "meta/bookie/renamed.h"
+#include "tool/connect/await.h"
 #include "tool/opt/config.h"
 
 #include <errno.h>
@@ -163,15 +163,14 @@ was_renamed(const struct check *k, const char *before)
 {
 	const char *id = k->subject->bookie_id;
 	struct bk_bytes now;
-	struct await w;
+	struct bk_await w = {0};
 	bool is;
 
-	await_init(&w);
-	bk_renamed_read(k->tree, before, await_reply, &w);
-	is = await(&w, k->loop) == BK_OK;
-	now = await_data(&w);
+	bk_renamed_read(k->tree, before, bk_await_copy_reply, &w);
+	is = bk_await(&w, k->loop) == BK_OK;
+	now = bk_await_data(&w);
 	is = is && now.len == strlen(id) && memcmp(now.data, id, now.len) == 0;
-	await_fini(&w);
+	bk_await_fini(&w);
 	return (is);
 }
 
@@ -262,15 +261,14 @@ check_stored(struct check *k)
 	const char *id = k->subject->bookie_id, *why = "";
 	char where[320];
 	struct bk_cookie stored;
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_cookie_read(k->tree, id, await_reply, &w);
-	status = await(&w, k->loop);
+	bk_cookie_read(k->tree, id, bk_await_copy_reply, &w);
+	status = bk_await(&w, k->loop);
 	if (status == BK_OK) {
 		k->stored = true;
-		status = bk_cookie_decode(await_data(&w), &stored);
+		status = bk_cookie_decode(bk_await_data(&w), &stored);
 		if (status == BK_OK) {
 			(void)snprintf(where, sizeof(where),
 			    "cookie of bookie %s in the metadata store", id);
@@ -289,7 +287,7 @@ check_stored(struct check *k)
 		    "cannot access the cookie of bookie %s in the "
 		    "metadata store: %s",
 		    id, bk_status_text(status));
-	await_fini(&w);
+	bk_await_fini(&w);
 	return (status);
 }
 
@@ -297,13 +295,11 @@ check_stored(struct check *k)
 static enum bk_status
 forget_renamed(struct check *k)
 {
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_renamed_forget(k->tree, k->subject->bookie_id, await_reply, &w);
-	status = await(&w, k->loop);
-	await_fini(&w);
+	bk_renamed_forget(k->tree, k->subject->bookie_id, bk_await_reply, &w);
+	status = bk_await(&w, k->loop);
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
 	bk_log(BK_LOG_ERROR,
@@ -317,13 +313,11 @@ static enum bk_status
 create_stored(struct check *k, struct bk_bytes text)
 {
 	const char *id = k->subject->bookie_id;
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_cookie_create(k->tree, id, text, await_done, &w);
-	status = await(&w, k->loop);
-	await_fini(&w);
+	bk_cookie_create(k->tree, id, text, bk_await_done, &w);
+	status = bk_await(&w, k->loop);
 	if (status == BK_EEXIST)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: another process created a bookie with "

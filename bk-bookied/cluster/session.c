@@ -7,8 +7,8 @@
  */
 #include "bk-bookied/cluster/session.h"
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "bk-bookied/cluster/listed.h"
+#include "tool/connect/await.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -24,11 +24,13 @@ struct session {
 	struct bk_meta *meta;
 	struct bk_tree tree;
 	char *instance;
-	struct await connected; /* the first time */
-	int64_t lost;           /* monotonic ns since when; 0: in touch */
+	struct bk_await connected; /* The wait for the first connection. */
+	bool was_connected;        /* That wait has completed. */
+	int64_t lost;              /* monotonic ns since when; 0: in touch */
 	struct bk_registration *registration;
-	struct listed *listed;   /* instead of it, if the bookie stays listed */
-	struct await registered; /* the first time */
+	struct listed *listed; /* instead of it, if the bookie stays listed */
+	struct bk_await registered; /* The wait for the first registration. */
+	bool was_registered;        /* That wait has completed. */
 	bool is_closing;
 	void (*left)(void *arg);
 	void *left_arg;
@@ -42,16 +44,17 @@ in_touch(struct session *s)
 		    "metadata store: reconnected after %" PRId64 " s",
 		    (bk_clock_now() - s->lost) / BK_SECOND);
 	s->lost = 0;
-	if (!s->connected.done)
-		await_done(&s->connected, BK_OK);
+	if (!s->was_connected)
+		bk_await_done(&s->connected, BK_OK);
 	else if (s->config.reconnected != NULL)
 		s->config.reconnected(s->config.arg);
+	s->was_connected = true;
 }
 
 static void
 out_of_touch(struct session *s, const char *reason)
 {
-	if (s->lost != 0 || !s->connected.done)
+	if (s->lost != 0 || !s->was_connected)
 		return;
 	s->lost = bk_clock_now();
 	bk_log(BK_LOG_WARNING,
@@ -63,10 +66,11 @@ static void
 has_failed(struct session *s, enum bk_status status, const char *reason)
 {
 	bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster, reason);
-	if (!s->connected.done)
-		await_done(&s->connected, status);
+	if (!s->was_connected)
+		bk_await_done(&s->connected, status);
 	else
 		s->config.failed(s->config.arg, status);
+	s->was_connected = true;
 }
 
 static void
@@ -120,22 +124,20 @@ connect_store(struct session *s)
 		bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster, why);
 		return (status);
 	}
-	return (await(&s->connected, s->loop));
+	return (bk_await(&s->connected, s->loop));
 }
 
 static enum bk_status
 await_tree(struct session *s, bool make)
 {
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
 	if (make)
-		bk_tree_init(&s->tree, await_done, &w);
+		bk_tree_init(&s->tree, bk_await_done, &w);
 	else
-		bk_tree_open(&s->tree, s->uri.layout, await_done, &w);
-	status = await(&w, s->loop);
-	await_fini(&w);
+		bk_tree_open(&s->tree, s->uri.layout, bk_await_done, &w);
+	status = bk_await(&w, s->loop);
 	return (status);
 }
 
@@ -175,20 +177,19 @@ static enum bk_status
 learn_instance(struct session *s)
 {
 	struct bk_bytes text;
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_tree_instance(&s->tree, await_text, &w);
-	status = await(&w, s->loop);
-	text = await_data(&w);
+	bk_tree_instance(&s->tree, bk_await_copy_text, &w);
+	status = bk_await(&w, s->loop);
+	text = bk_await_data(&w);
 	if (status == BK_OK) {
 		s->instance = strndup((const char *)text.data, text.len);
 		if (s->instance == NULL)
 			status = BK_ENOMEM;
 	} else if (status == BK_ENONODE)
 		status = BK_OK;
-	await_fini(&w);
+	bk_await_fini(&w);
 	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR,
 		    "cluster %s: cannot read the instance id: %s",
@@ -219,8 +220,6 @@ session_open(struct bk_loop *loop, const struct session_config *config,
 		return (BK_ENOMEM);
 	s->loop = loop;
 	s->config = *config;
-	await_init(&s->connected);
-	await_init(&s->registered);
 	status = parse_cluster(s);
 	if (status == BK_OK)
 		status = connect_store(s);
@@ -304,8 +303,9 @@ registration_state(void *arg, enum bk_status status)
 
 	if (s->is_closing)
 		return;
-	if (!s->registered.done) {
-		await_done(&s->registered, status);
+	if (!s->was_registered) {
+		s->was_registered = true;
+		bk_await_done(&s->registered, status);
 		return;
 	}
 	if (status == BK_OK)
@@ -349,7 +349,7 @@ session_register(struct session *s, const char *bookie_id,
 	    begin_registration(s, bookie_id, info, readonly, stays);
 
 	if (status == BK_OK)
-		status = await(&s->registered, s->loop);
+		status = bk_await(&s->registered, s->loop);
 	/* A predecessor's node lists us until ours takes its place. */
 	if (status == BK_EEXIST)
 		status = BK_OK;

@@ -2,8 +2,8 @@
 #include "bk-bookied/cluster/witness.h"
 
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "meta/ledger/tree_call.h"
+#include "tool/connect/await.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@ struct node {
 };
 
 /* This is static because a response can arrive after an interrupted wait. */
-static struct await response;
+static struct bk_await response;
 
 static void
 node_init(struct node *n, const struct bk_tree *tree, const char *bookie_id,
@@ -28,7 +28,7 @@ node_init(struct node *n, const struct bk_tree *tree, const char *bookie_id,
 static enum bk_status
 finish(const char *bookie_id, enum bk_status status)
 {
-	await_fini(&response);
+	bk_await_fini(&response);
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
 	if (status != BK_ECANCELED)
@@ -57,11 +57,12 @@ witness_read(struct bk_loop *loop, const struct bk_tree *tree,
 	struct node n;
 
 	node_init(&n, tree, bookie_id, 0);
-	await_init(&response);
+	bk_await_fini(&response);
 	bk_meta_sync(tree->meta, tree->root, ignore_reply, NULL);
-	bk_meta_get(tree->meta, n.path, BK_NO_WATCH, await_reply, &response);
-	status = await(&response, loop);
-	data = await_data(&response);
+	bk_meta_get(tree->meta, n.path, BK_NO_WATCH, bk_await_copy_reply,
+	    &response);
+	status = bk_await(&response, loop);
+	data = bk_await_data(&response);
 	if (data.len > 0)
 		(void)snprintf(n.text, sizeof(n.text), "%.*s", (int)data.len,
 		    (const char *)data.data);
@@ -77,19 +78,18 @@ witness_write(struct bk_loop *loop, const struct bk_tree *tree,
 	struct node n;
 
 	node_init(&n, tree, bookie_id, generation);
-	await_init(&response);
+	bk_await_fini(&response);
 	if (generation == 0)
-		bk_meta_remove(tree->meta, n.path, BK_ANY_VERSION, await_reply,
-		    &response);
+		bk_meta_remove(tree->meta, n.path, BK_ANY_VERSION,
+		    bk_await_reply, &response);
 	else
 		bk_meta_set(tree->meta, n.path, bk_text_bytes(n.text),
-		    BK_ANY_VERSION, await_reply, &response);
-	status = await(&response, loop);
+		    BK_ANY_VERSION, bk_await_reply, &response);
+	status = bk_await(&response, loop);
 	if (status == BK_ENONODE && generation != 0) {
-		await_init(&response);
 		bk_meta_create_path(tree->meta, n.path, bk_text_bytes(n.text),
-		    BK_NODE_PERSISTENT, BK_ACL_CONF, await_reply, &response);
-		status = await(&response, loop);
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, bk_await_reply, &response);
+		status = bk_await(&response, loop);
 	}
 	return (finish(bookie_id, status));
 }

@@ -6,7 +6,6 @@
  */
 #include "base/dir.h"
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "bk-bookied/cluster/cookie.h"
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/id_check.h"
@@ -23,6 +22,7 @@
 #include "bk-bookied/server/serve.h"
 #include "daemon/process.h"
 #include "daemon/watchdog.h"
+#include "tool/connect/await.h"
 #include "tool/keys/known.h"
 #include "tool/opt/common.h"
 
@@ -322,14 +322,13 @@ serve(struct bookie *b)
 static int
 take_orders(struct bookie *b)
 {
-	static struct await known; /* must stay until the store is closed */
+	static struct bk_await known; /* must stay until the store is closed */
 	enum bk_status status = BK_ENOMEM;
 
-	await_init(&known);
 	b->orders = orders_new(session_tree(b->session), b->identity.id, b,
-	    await_done, &known);
+	    bk_await_done, &known);
 	if (b->orders != NULL)
-		status = await(&known, b->loop);
+		status = bk_await(&known, b->loop);
 	if (status == BK_OK)
 		return (0);
 	if (status != BK_ECANCELED)
@@ -344,11 +343,11 @@ take_orders(struct bookie *b)
 static int
 check_ids(struct bookie *b)
 {
-	static struct await checked; /* must stay until the store is closed */
+	static struct bk_await
+	    checked; /* must stay until the store is closed */
 
-	await_init(&checked);
-	id_check(session_tree(b->session), b->store, await_done, &checked);
-	(void)await(&checked, b->loop);
+	id_check(session_tree(b->session), b->store, bk_await_done, &checked);
+	(void)bk_await(&checked, b->loop);
 	return (0);
 }
 

@@ -8,7 +8,6 @@
 #include "bk-bookied/offline/mode.h"
 
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/offline/modestore.h"

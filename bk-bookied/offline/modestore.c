@@ -2,11 +2,11 @@
 #include "bk-bookied/offline/modestore.h"
 
 #include "base/log.h"
-#include "bk-bookied/cluster/await.h"
 #include "bk-bookied/cluster/session.h"
 #include "bk-bookied/conf/options.h"
 #include "loop/core/loop.h"
 #include "meta/ledger/all_ledgers.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 
 #include <errno.h>
@@ -68,15 +68,14 @@ modestore_close(struct modestore *m)
 int
 modestore_cookie(struct modestore *m, const char *id, struct bk_cookie *c)
 {
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_cookie_read(session_tree(m->session), id, await_reply, &w);
-	status = await(&w, m->loop);
+	bk_cookie_read(session_tree(m->session), id, bk_await_copy_reply, &w);
+	status = bk_await(&w, m->loop);
 	if (status == BK_OK)
-		status = bk_cookie_decode(await_data(&w), c);
-	await_fini(&w);
+		status = bk_cookie_decode(bk_await_data(&w), c);
+	bk_await_fini(&w);
 	if (status == BK_ENONODE)
 		return (EX_NOINPUT);
 	return (status == BK_OK ? EX_OK : say(id, status));
@@ -85,26 +84,22 @@ modestore_cookie(struct modestore *m, const char *id, struct bk_cookie *c)
 int
 modestore_set_cookie(struct modestore *m, const char *id, struct bk_bytes text)
 {
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_cookie_set(session_tree(m->session), id, text, await_reply, &w);
-	status = await(&w, m->loop);
-	await_fini(&w);
+	bk_cookie_set(session_tree(m->session), id, text, bk_await_reply, &w);
+	status = bk_await(&w, m->loop);
 	return (status == BK_OK ? EX_OK : say(id, status));
 }
 
 int
 modestore_remove_cookie(struct modestore *m, const char *id)
 {
-	struct await w;
+	struct bk_await w = {0};
 	enum bk_status status;
 
-	await_init(&w);
-	bk_cookie_remove(session_tree(m->session), id, await_reply, &w);
-	status = await(&w, m->loop);
-	await_fini(&w);
+	bk_cookie_remove(session_tree(m->session), id, bk_await_reply, &w);
+	status = bk_await(&w, m->loop);
 	if (status == BK_ENONODE)
 		status = BK_OK;
 	return (status == BK_OK ? EX_OK : say(id, status));
@@ -113,7 +108,7 @@ modestore_remove_cookie(struct modestore *m, const char *id)
 /* Ledgers. */
 
 struct ids {
-	struct await await;
+	struct bk_await await;
 	int64_t *items;
 	size_t n;
 };
@@ -125,11 +120,11 @@ on_ids(void *arg, enum bk_status status, int64_t *items, size_t n)
 
 	ids->items = items;
 	ids->n = n;
-	await_done(&ids->await, status);
+	bk_await_done(&ids->await, status);
 }
 
 struct reading {
-	struct await await;
+	struct bk_await await;
 	const char *bookie_id;
 	bool is_named;
 };
@@ -146,7 +141,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	    (status == BK_OK && bk_ledger_meta_names(m, r->bookie_id));
 	if (status == BK_ENOLEDGER || status == BK_EBADMETA)
 		status = BK_OK;
-	await_done(&r->await, status);
+	bk_await_done(&r->await, status);
 }
 
 static int
@@ -157,10 +152,9 @@ count(struct modestore *m, const struct ids *ids, const char *bookie_id,
 	enum bk_status status = BK_OK;
 
 	for (size_t i = 0; status == BK_OK && i < ids->n; i++) {
-		await_init(&r.await);
 		bk_ledger_read(session_tree(m->session), ids->items[i],
 		    BK_NO_WATCH, on_ledger, &r);
-		status = await(&r.await, m->loop);
+		status = bk_await(&r.await, m->loop);
 		if (status == BK_OK && r.is_named) {
 			*one = ids->items[i];
 			(*n)++;
@@ -180,9 +174,8 @@ modestore_count(struct modestore *m, const char *bookie_id, size_t *n,
 	int code;
 
 	*n = 0;
-	await_init(&ids.await);
 	bk_all_ledgers(session_tree(m->session), on_ids, &ids);
-	status = await(&ids.await, m->loop);
+	status = bk_await(&ids.await, m->loop);
 	code = status == BK_OK ?
 	    count(m, &ids, bookie_id, n, one) :
 	    say("cannot read the cluster's ledgers", status);
