@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/options.h"
+#include "bk-bookied/offline/locks.h"
 #include "bk-bookied/offline/modestore.h"
 
 #include <errno.h>

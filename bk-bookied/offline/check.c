@@ -15,6 +15,7 @@
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/inspect.h"
+#include "bk-bookied/offline/locks.h"
 #include "bk-bookied/table/gone.h"
 
 #include <errno.h>

@@ -18,15 +18,6 @@ bool mode_asked(const struct options *o);
 /* Exit status; why it is not 0 has been reported. */
 int mode_run(struct options *o, const struct bk_inherited *in);
 
-/* The locks of all of a bookie's directories, those of them that are there. */
-struct mode_locks {
-	int *fds;
-	size_t n;
-};
-/* 0, or the exit status after saying who has one. */
-int mode_lock(const struct place *p, struct mode_locks *locks);
-void mode_unlock(struct mode_locks *locks);
-
 /* Read everything, 1 if something is damaged: each thing is named. */
 int check_run(const struct place *p);
 /* Log each file that does not match the manifest. Return 1 if there is one, and

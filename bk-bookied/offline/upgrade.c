@@ -10,6 +10,7 @@
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/names.h"
 #include "bk-bookied/journal/segment.h"
+#include "bk-bookied/offline/locks.h"
 
 #include <errno.h>
 #include <string.h>

@@ -13,6 +13,7 @@
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/offline/locks.h"
 #include "bk-bookied/offline/modestore.h"
 #include "tool/opt/confirm.h"
 

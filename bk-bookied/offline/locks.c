@@ -1,0 +1,60 @@
+/* locks.c - locks each of a bookie's directories once. */
+#include "bk-bookied/offline/locks.h"
+
+#include "base/log.h"
+#include "bk-bookied/io/dirlock.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* Return whether dir is the same directory as one of the first k data directories. */
+static bool
+is_seen(const struct place *p, size_t k, const char *dir)
+{
+	struct stat a, b;
+
+	for (size_t i = 0; i < k && i < p->ndata; i++)
+		if (stat(p->data_current[i], &a) == 0 && stat(dir, &b) == 0 &&
+		    a.st_dev == b.st_dev && a.st_ino == b.st_ino)
+			return (true);
+	return (false);
+}
+
+int
+mode_lock(const struct place *p, struct mode_locks *locks)
+{
+	enum bk_status status;
+	char why[512];
+	const char *dir;
+
+	locks->n = 0;
+	locks->fds = calloc(p->ndata + p->njournal + 1, sizeof(int));
+	if (locks->fds == NULL)
+		return (EX_OSERR);
+	for (size_t i = 0; i < p->ndata + p->njournal; i++) {
+		dir = i < p->ndata ? p->data_current[i] :
+				     p->journal_current[i - p->ndata];
+		if (access(dir, F_OK) == -1 || is_seen(p, i, dir))
+			continue;
+		status =
+		    dirlock_take(dir, &locks->fds[locks->n], why, sizeof(why));
+		if (status != BK_OK) {
+			bk_log(BK_LOG_ERROR, "%s", why);
+			mode_unlock(locks);
+			return (bk_status_exit(status));
+		}
+		locks->n++;
+	}
+	return (EX_OK);
+}
+
+void
+mode_unlock(struct mode_locks *locks)
+{
+	for (size_t i = 0; i < locks->n; i++)
+		(void)close(locks->fds[i]);
+	free(locks->fds);
+	*locks = (struct mode_locks){0};
+}
