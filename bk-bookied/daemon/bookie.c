@@ -15,10 +15,10 @@
 #include "bk-bookied/daemon/idle.h"
 #include "bk-bookied/daemon/metrics.h"
 #include "bk-bookied/daemon/orders.h"
-#include "bk-bookied/daemon/upkeep.h"
 #include "bk-bookied/server/serve.h"
 #include "daemon/advertise.h"
 #include "daemon/watchdog.h"
+#include "meta/bookie/order.h"
 #include "meta/store/meta.h"
 #include "tool/keys/known.h"
 
@@ -259,8 +259,10 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 /* An order to retire is not taken back: what is copied from here is no longer
  * looked for here. */
 void
-bookie_standing(struct bookie *b, unsigned which)
+bookie_standing(void *arg, unsigned which)
 {
+	struct bookie *b = arg;
+
 	if ((which & BK_STANDING_RETIRE) != 0)
 		b->is_retired = true;
 	set_readonly(b, which != 0 || b->options->read_only || b->is_retired,
@@ -268,10 +270,10 @@ bookie_standing(struct bookie *b, unsigned which)
 }
 
 void
-bookie_retire(struct bookie *b)
+bookie_retire(void *arg)
 {
 	bk_log(BK_LOG_INFO, "the bookie has been retired; shutting down");
-	stop(b);
+	stop(arg);
 }
 
 /* Take over what may change while running. */
@@ -339,7 +341,6 @@ finish(struct bookie *b)
 	gc_free(b->gc);
 	settle_free(b->settle);
 	orders_free(b->orders);
-	upkeep_free(b->upkeep);
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);
 	admin_free(b->admin);

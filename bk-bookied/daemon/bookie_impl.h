@@ -32,7 +32,6 @@ struct bookie {
 	struct settle *settle;
 	struct idle *idle;
 	struct orders *orders;
-	struct upkeep *upkeep;
 	struct bk_timer *leave_limit;
 	struct bk_watchdog *watchdog;
 	bool must_be_new;
@@ -61,8 +60,8 @@ void bookie_signal(void *arg, int signo);
 void bookie_leave(void *arg); /* unused */
 void bookie_left(void *arg);  /* off the list, or time is up */
 /* The standing orders have changed. */
-void bookie_standing(struct bookie *b, unsigned which);
+void bookie_standing(void *arg, unsigned which);
 /* Nothing is left to do for this bookie. */
-void bookie_retire(struct bookie *b);
+void bookie_retire(void *arg);
 
 #endif

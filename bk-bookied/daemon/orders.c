@@ -1,81 +1,94 @@
-/* orders.c - a table of orders. */
+/* orders.c - dispatches admin commands by verb and sends their replies. */
 #include "bk-bookied/daemon/orders.h"
+
 #include "base/log.h"
-#include "bk-bookied/daemon/bookie_impl.h"
 #include "bk-bookied/daemon/upkeep.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct orders {
-	struct bookie *bookie;
-	struct bk_orders *taken;
+	struct orders_config config;
+	struct bk_orders *receiver;
+	struct upkeep *upkeep;
 	bk_done_cb *ready;
-	void *arg;
-};
-
-/* One order: carried out at once, or begun; in any case answered with
- * orders_answer(), some time. */
-typedef void obey_fn(struct orders *o, uint64_t id, const char *arg);
-
-/* Retired: nothing lies here any more that anyone needs. */
-static void
-obey_leave(struct orders *o, uint64_t id, const char *arg)
-{
-	(void)arg;
-	orders_answer(o, id, BK_OK, "");
-	bookie_retire(o->bookie);
-}
-
-static void
-obey_compact(struct orders *o, uint64_t id, const char *arg)
-{
-	upkeep_compact(o->bookie->upkeep, id, arg);
-}
-
-static void
-obey_scrub(struct orders *o, uint64_t id, const char *arg)
-{
-	upkeep_scrub(o->bookie->upkeep, id, arg);
-}
-
-static const struct {
-	const char *verb;
-	obey_fn *obey;
-} table[] = {
-    {"leave", obey_leave},
-    {"compact", obey_compact},
-    {"scrub", obey_scrub},
+	void *ready_arg;
 };
 
 static void
-on_order(void *arg, uint64_t id, const char *verb, const char *order_arg)
+send_progress(void *arg, uint64_t id, const char *text)
 {
 	struct orders *o = arg;
-	size_t i;
 
-	for (i = 0; i < sizeof(table) / sizeof(*table); i++) {
+	bk_order_progress(o->receiver, id, text);
+}
+
+static void
+send_reply(void *arg, uint64_t id, enum bk_status status, const char *text)
+{
+	struct orders *o = arg;
+
+	bk_order_answer(o->receiver, id, status, text);
+}
+
+/* bk-ledger sends "leave" once no ledger needs this bookie's entries. */
+static void
+run_leave(struct orders *o, uint64_t id, const char *arg)
+{
+	(void)arg;
+	send_reply(o, id, BK_OK, "");
+	o->config.retired(o->config.arg);
+}
+
+static void
+run_compact(struct orders *o, uint64_t id, const char *arg)
+{
+	upkeep_compact(o->upkeep, id, arg);
+}
+
+static void
+run_scrub(struct orders *o, uint64_t id, const char *arg)
+{
+	upkeep_scrub(o->upkeep, id, arg);
+}
+
+/* Each handler replies to its command, either immediately or when it is done. */
+static const struct {
+	const char *verb;
+	void (*run)(struct orders *o, uint64_t id, const char *arg);
+} table[] = {
+    {"leave", run_leave},
+    {"compact", run_compact},
+    {"scrub", run_scrub},
+};
+
+static void
+on_command(void *arg, uint64_t id, const char *verb, const char *command_arg)
+{
+	struct orders *o = arg;
+
+	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++) {
 		if (strcmp(verb, table[i].verb) != 0)
 			continue;
-		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, order_arg);
-		table[i].obey(o, id, order_arg);
+		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
+		table[i].run(o, id, command_arg);
 		return;
 	}
 	bk_log(BK_LOG_WARNING, "ignored unknown admin command '%s'", verb);
-	orders_answer(o, id, BK_EINVAL, "this bookie knows no such order");
+	send_reply(o, id, BK_EINVAL, "this bookie knows no such order");
 }
 
 static void
-on_standing(void *arg, unsigned which)
+on_flags(void *arg, unsigned flags)
 {
 	struct orders *o = arg;
 
-	bookie_standing(o->bookie, which);
+	o->config.flags_changed(o->config.arg, flags);
 }
 
 static const struct bk_orders_events events = {
-    .order = on_order,
-    .standing = on_standing,
+    .order = on_command,
+    .standing = on_flags,
 };
 
 static void
@@ -83,33 +96,45 @@ on_ready(void *arg, enum bk_status status)
 {
 	struct orders *o = arg;
 
-	o->ready(o->arg, status);
+	o->ready(o->ready_arg, status);
 }
 
 struct orders *
-orders_new(const struct bk_tree *tree, const char *bookie_id, struct bookie *b,
-    bk_done_cb *ready, void *arg)
+orders_new(struct bk_loop *loop, const struct orders_config *config,
+    bk_done_cb *ready, void *ready_arg)
 {
 	struct orders *o = calloc(1, sizeof(*o));
+	struct upkeep_config upkeep = {
+	    .store = config->store,
+	    .gc = config->gc,
+	    .progress = send_progress,
+	    .reply = send_reply,
+	    .arg = o,
+	};
 
 	if (o == NULL)
 		return (NULL);
-	o->bookie = b;
+	o->config = *config;
 	o->ready = ready;
-	o->arg = arg;
-	o->taken = bk_orders_new(tree, bookie_id, &events, on_ready, o);
-	if (o->taken == NULL) {
-		free(o);
-		return (NULL);
-	}
-	return (o);
+	o->ready_arg = ready_arg;
+	o->upkeep = upkeep_new(loop, &upkeep);
+	if (o->upkeep != NULL)
+		o->receiver = bk_orders_new(config->tree, config->bookie_id,
+		    &events, on_ready, o);
+	if (o->receiver != NULL)
+		return (o);
+	upkeep_free(o->upkeep);
+	free(o);
+	return (NULL);
 }
 
 void
 orders_stop(struct orders *o)
 {
-	if (o != NULL)
-		bk_orders_stop(o->taken);
+	if (o == NULL)
+		return;
+	bk_orders_stop(o->receiver);
+	upkeep_stop(o->upkeep);
 }
 
 void
@@ -117,19 +142,7 @@ orders_free(struct orders *o)
 {
 	if (o == NULL)
 		return;
-	bk_orders_free(o->taken);
+	bk_orders_free(o->receiver);
+	upkeep_free(o->upkeep);
 	free(o);
-}
-
-void
-orders_progress(struct orders *o, uint64_t id, const char *text)
-{
-	bk_order_progress(o->taken, id, text);
-}
-
-void
-orders_answer(struct orders *o, uint64_t id, enum bk_status status,
-    const char *text)
-{
-	bk_order_answer(o->taken, id, status, text);
 }

@@ -8,23 +8,32 @@
 
 #include "meta/bookie/order.h"
 
-struct bookie;
-
+struct gc;
 struct orders;
+struct store;
 
-/* Take orders from now on. ready as bk_orders_new()'s, with the bookie as its
- * argument's owner: what stood before has been carried out then. NULL when out
- * of memory. */
-struct orders *orders_new(const struct bk_tree *tree, const char *bookie_id,
-    struct bookie *b, bk_done_cb *ready, void *arg);
-/* No more orders. */
+struct orders_config {
+	const struct bk_tree *tree;
+	const char *bookie_id;
+	struct store *store;
+	struct gc *gc;
+	/* Called when the admin flags (BK_STANDING_READ_ONLY and others) change. */
+	void (*flags_changed)(void *arg, unsigned flags);
+	/* Called when the bookie has been retired and must shut down. */
+	void (*retired)(void *arg);
+	void *arg;
+};
+
+/*
+ * Start to execute admin commands. ready(ready_arg, status) is called once the
+ * admin flags that are already set have been applied. Return NULL if memory
+ * runs out.
+ */
+struct orders *orders_new(struct bk_loop *loop,
+    const struct orders_config *config, bk_done_cb *ready, void *ready_arg);
+/* Stop executing commands and using the ledger storage. o may be NULL. */
 void orders_stop(struct orders *o);
-/* Only when the metadata store is closed. NULL is fine. */
+/* Call this only after the metadata store is closed. o may be NULL. */
 void orders_free(struct orders *o);
-
-/* For those who carry out an order: how far it is, and its end. */
-void orders_progress(struct orders *o, uint64_t id, const char *text);
-void orders_answer(struct orders *o, uint64_t id, enum bk_status status,
-    const char *text);
 
 #endif

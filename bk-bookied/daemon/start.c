@@ -17,7 +17,6 @@
 #include "bk-bookied/daemon/extend.h"
 #include "bk-bookied/daemon/idle.h"
 #include "bk-bookied/daemon/orders.h"
-#include "bk-bookied/daemon/upkeep.h"
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/server/serve.h"
 #include "daemon/process.h"
@@ -323,10 +322,18 @@ static int
 take_orders(struct bookie *b)
 {
 	static struct bk_await known; /* must stay until the store is closed */
+	struct orders_config config = {
+	    .tree = session_tree(b->session),
+	    .bookie_id = b->identity.id,
+	    .store = b->store,
+	    .gc = b->gc,
+	    .flags_changed = bookie_standing,
+	    .retired = bookie_retire,
+	    .arg = b,
+	};
 	enum bk_status status = BK_ENOMEM;
 
-	b->orders = orders_new(session_tree(b->session), b->identity.id, b,
-	    bk_await_done, &known);
+	b->orders = orders_new(b->loop, &config, bk_await_done, &known);
 	if (b->orders != NULL)
 		status = bk_await(&known, b->loop);
 	if (status == BK_OK)
@@ -379,8 +386,7 @@ look_after(struct bookie *b)
 
 	b->gc = gc_new(b->loop, &gc);
 	b->settle = settle_new(b->loop, &settle);
-	b->upkeep = upkeep_new(b->loop, b);
-	if (b->gc != NULL && b->settle != NULL && b->upkeep != NULL)
+	if (b->gc != NULL && b->settle != NULL)
 		return (0);
 	bk_log(BK_LOG_ERROR, "out of memory");
 	return (EX_OSERR);

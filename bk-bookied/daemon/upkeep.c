@@ -5,8 +5,8 @@
 #include "bk-bookied/daemon/upkeep.h"
 
 #include "bk-bookied/cluster/gc.h"
-#include "bk-bookied/daemon/bookie_impl.h"
-#include "bk-bookied/daemon/orders.h"
+#include "bk-bookied/store/store.h"
+#include "meta/bookie/order.h"
 #include "tool/opt/opt.h"
 
 #include <inttypes.h>
@@ -21,7 +21,7 @@
 enum phase { IDLE, COLLECTING, COMPACTING };
 
 struct upkeep {
-	struct bookie *bookie;
+	struct upkeep_config config;
 	struct bk_timer *look;
 	enum phase phase;
 	unsigned looks;
@@ -47,7 +47,7 @@ tell(const struct upkeep *u, char text[BK_ORDER_TEXT_MAX])
 {
 	struct store_compaction c;
 
-	store_compaction(u->bookie->store, &c);
+	store_compaction(u->config.store, &c);
 	(void)snprintf(text, BK_ORDER_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
@@ -63,7 +63,7 @@ answer(struct upkeep *u, uint64_t order, enum bk_status status)
 	char text[BK_ORDER_TEXT_MAX] = "";
 
 	tell(u, text);
-	orders_answer(u->bookie->orders, order, status, text);
+	u->config.reply(u->config.arg, order, status, text);
 }
 
 static void
@@ -82,9 +82,7 @@ look(void *arg)
 	char text[BK_ORDER_TEXT_MAX];
 	struct store_compaction c;
 
-	if (u->bookie->is_stopping)
-		return;
-	store_compaction(u->bookie->store, &c);
+	store_compaction(u->config.store, &c);
 	if (!c.is_running) {
 		answer_waiting(u, BK_OK);
 		return;
@@ -92,7 +90,7 @@ look(void *arg)
 	if (++u->looks % PROGRESS_EVERY == 0) {
 		tell(u, text);
 		for (size_t i = 0; i < u->nwaiting; i++)
-			orders_progress(u->bookie->orders, u->waiting[i], text);
+			u->config.progress(u->config.arg, u->waiting[i], text);
 	}
 	bk_timer_set(u->look, LOOK_EVERY);
 }
@@ -104,7 +102,7 @@ collected(void *arg, const struct gc_found *found)
 
 	u->found = *found;
 	u->phase = COMPACTING;
-	store_compact(u->bookie->store);
+	store_compact(u->config.store);
 	bk_timer_set(u->look, BK_MS);
 }
 
@@ -117,19 +115,19 @@ begin(struct upkeep *u, uint64_t order, bool confirmed)
 	}
 	u->waiting[u->nwaiting++] = order;
 	if (confirmed)
-		gc_confirm(u->bookie->gc);
+		gc_confirm(u->config.gc);
 	if (u->phase == COLLECTING)
 		return;
 	/* Also in the middle of a compaction: there may be more now. */
 	u->phase = COLLECTING;
 	bk_timer_stop(u->look);
-	gc_run(u->bookie->gc, collected, u);
+	gc_run(u->config.gc, collected, u);
 }
 
 void
 upkeep_compact(struct upkeep *u, uint64_t order, const char *arg)
 {
-	struct store *store = u->bookie->store;
+	struct store *store = u->config.store;
 	enum bk_status status = BK_OK;
 	int64_t n;
 
@@ -155,7 +153,7 @@ tell_scrub(const struct upkeep *u, char text[BK_ORDER_TEXT_MAX])
 {
 	struct store_scrubbing f;
 
-	store_scrubbing(u->bookie->store, &f);
+	store_scrubbing(u->config.store, &f);
 	(void)snprintf(text, BK_ORDER_TEXT_MAX,
 	    "state=%s passes=%" PRIu64 " done=%" PRIu64 " total=%" PRIu64
 	    " damaged=%" PRIu64,
@@ -169,7 +167,7 @@ answer_scrub(struct upkeep *u, uint64_t order, enum bk_status status)
 	char text[BK_ORDER_TEXT_MAX] = "";
 
 	tell_scrub(u, text);
-	orders_answer(u->bookie->orders, order, status, text);
+	u->config.reply(u->config.arg, order, status, text);
 }
 
 static void
@@ -179,13 +177,11 @@ look_at_scrub(void *arg)
 	char text[BK_ORDER_TEXT_MAX];
 	struct store_scrubbing f;
 
-	if (u->bookie->is_stopping)
-		return;
-	store_scrubbing(u->bookie->store, &f);
+	store_scrubbing(u->config.store, &f);
 	if (f.is_running) {
 		tell_scrub(u, text);
 		for (size_t i = 0; i < u->nscrubs; i++)
-			orders_progress(u->bookie->orders, u->scrubs[i], text);
+			u->config.progress(u->config.arg, u->scrubs[i], text);
 		bk_timer_set(u->scrub_look, BK_SECOND);
 		return;
 	}
@@ -207,18 +203,18 @@ upkeep_scrub(struct upkeep *u, uint64_t order, const char *arg)
 		return;
 	}
 	u->scrubs[u->nscrubs++] = order;
-	store_scrub(u->bookie->store);
+	store_scrub(u->config.store);
 	bk_timer_set(u->scrub_look, BK_MS);
 }
 
 struct upkeep *
-upkeep_new(struct bk_loop *loop, struct bookie *b)
+upkeep_new(struct bk_loop *loop, const struct upkeep_config *config)
 {
 	struct upkeep *u = calloc(1, sizeof(*u));
 
 	if (u == NULL)
 		return (NULL);
-	u->bookie = b;
+	u->config = *config;
 	u->look = bk_timer_new(loop, look, u);
 	u->scrub_look = bk_timer_new(loop, look_at_scrub, u);
 	if (u->look == NULL || u->scrub_look == NULL) {
@@ -226,6 +222,13 @@ upkeep_new(struct bk_loop *loop, struct bookie *b)
 		return (NULL);
 	}
 	return (u);
+}
+
+void
+upkeep_stop(struct upkeep *u)
+{
+	bk_timer_stop(u->look);
+	bk_timer_stop(u->scrub_look);
 }
 
 void

@@ -15,14 +15,31 @@
 #ifndef BOOKIE_UPKEEP_H
 #define BOOKIE_UPKEEP_H
 
+#include "base/status.h"
+
 #include <stdint.h>
 
 struct bk_loop;
-struct bookie;
+struct gc;
+struct store;
 struct upkeep;
 
-/* NULL when out of memory. */
-struct upkeep *upkeep_new(struct bk_loop *loop, struct bookie *b);
+struct upkeep_config {
+	struct store *store;
+	struct gc *gc;
+	/* Report the progress of the command with this id. */
+	void (*progress)(void *arg, uint64_t id, const char *text);
+	/* Complete the command with this id. */
+	void (*reply)(void *arg, uint64_t id, enum bk_status status,
+	    const char *text);
+	void *arg;
+};
+
+/* Return NULL if memory runs out. */
+struct upkeep *upkeep_new(struct bk_loop *loop,
+    const struct upkeep_config *config);
+/* Stop polling the ledger storage. Commands in progress get no reply. */
+void upkeep_stop(struct upkeep *u);
 void upkeep_free(struct upkeep *u);
 
 /* Carry out an order to compact, or to scrub. */
