@@ -13,6 +13,7 @@
  */
 #include "bk-bookied/cluster/settle.h"
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "bk-bookied/store/store.h"
@@ -311,17 +312,9 @@ static bool
 each_ledger(void *arg, int64_t ledger_id)
 {
 	struct settle *s = arg;
-	int64_t *more;
 
-	if (s->n == s->cap) {
-		s->cap = s->cap * 2 + 1024;
-		more = reallocarray(s->ids, s->cap, sizeof(*more));
-		if (more == NULL) {
-			s->cap = s->n;
-			return (false);
-		}
-		s->ids = more;
-	}
+	if (BK_ARRAY_RESERVE(s->ids, s->cap, s->n + 1) == -1)
+		return (false);
 	s->ids[s->n++] = ledger_id;
 	return (!s->is_stopping);
 }

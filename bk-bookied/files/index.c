@@ -4,6 +4,7 @@
  */
 #include "bk-bookied/files/index.h"
 
+#include "base/array.h"
 #include "bk-bookied/files/filter.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/index_impl.h"
@@ -48,7 +49,6 @@ static int
 take_replaced(struct index *ix, uint32_t number)
 {
 	_Alignas(8) uint8_t page[INDEX_PAGE];
-	uint32_t *grown;
 	unsigned n;
 
 	if (read_page(ix, number, INDEX_REPLACED, true, page) == -1)
@@ -56,13 +56,12 @@ take_replaced(struct index *ix, uint32_t number)
 	n = bk_be16_get(page + 6);
 	if (n > PAGE_REPLACED)
 		return (damaged());
-	grown = realloc(ix->replaced, (ix->nreplaced + n + 1) * sizeof(*grown));
-	if (grown == NULL)
-		return (-1);
-	ix->replaced = grown;
-	for (unsigned i = 0; i < n; i++)
-		grown[ix->nreplaced++] =
+	for (unsigned i = 0; i < n; i++) {
+		if (BK_ARRAY_GROW(ix->replaced, ix->nreplaced) == -1)
+			return (-1);
+		ix->replaced[ix->nreplaced++] =
 		    bk_be32_get(page + PAGE_HEAD + (size_t)i * 4);
+	}
 	return (0);
 }
 
@@ -269,16 +268,8 @@ index_replaced(const struct index *ix, size_t *n)
 int
 records_add(struct records *r, const struct record *record)
 {
-	size_t cap = r->cap == 0 ? 16 : r->cap * 2;
-	struct record *grown;
-
-	if (r->n == r->cap) {
-		grown = realloc(r->items, cap * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		r->items = grown;
-		r->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
+		return (-1);
 	r->items[r->n++] = *record;
 	return (0);
 }

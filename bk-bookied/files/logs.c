@@ -1,6 +1,7 @@
 /* logs.c - a sorted array of logs; open ones in the order of their last use. */
 #include "bk-bookied/files/logs.h"
 
+#include "base/array.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/manifest.h"
@@ -115,17 +116,7 @@ find(const struct logs *logs, uint32_t number)
 static int
 grow(struct logs *logs)
 {
-	size_t cap = logs->cap == 0 ? 16 : logs->cap * 2;
-	struct log **grown;
-
-	if (logs->n < logs->cap)
-		return (0);
-	grown = realloc(logs->logs, cap * sizeof(struct log *));
-	if (grown == NULL)
-		return (-1);
-	logs->logs = grown;
-	logs->cap = cap;
-	return (0);
+	return (BK_ARRAY_RESERVE(logs->logs, logs->cap, logs->n + 1));
 }
 
 static struct log *
@@ -302,17 +293,8 @@ is_replaced(const struct logs *logs, uint32_t number)
 static int
 grow_replaced(struct logs *logs, size_t n)
 {
-	size_t cap = (logs->nreplaced + n) * 2;
-	uint32_t *grown;
-
-	if (logs->nreplaced + n <= logs->replaced_cap)
-		return (0);
-	grown = realloc(logs->replaced, cap * sizeof(*grown));
-	if (grown == NULL)
-		return (-1);
-	logs->replaced = grown;
-	logs->replaced_cap = cap;
-	return (0);
+	return (BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
+	    logs->nreplaced + n));
 }
 
 static void

@@ -9,6 +9,7 @@
  */
 #include "bk-bookied/jobs/compact.h"
 
+#include "base/array.h"
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
@@ -223,26 +224,9 @@ write_pending(struct compact *c)
 static int
 pending_room(struct pending *p, size_t n)
 {
-	struct extent_item *items;
-	struct loaded **extents;
-	size_t cap = p->n + n;
-
-	if (cap > p->cap) {
-		items = realloc(p->items, cap * 2 * sizeof(*items));
-		if (items == NULL)
-			return (-1);
-		p->items = items;
-		p->cap = cap * 2;
-	}
-	if (p->nextents == p->extents_cap) {
-		cap = p->extents_cap * 2 + 16;
-		extents = realloc(p->extents, cap * sizeof(struct loaded *));
-		if (extents == NULL)
-			return (-1);
-		p->extents = extents;
-		p->extents_cap = cap;
-	}
-	return (0);
+	if (BK_ARRAY_RESERVE(p->items, p->cap, p->n + n) == -1)
+		return (-1);
+	return (BK_ARRAY_RESERVE(p->extents, p->extents_cap, p->nextents + 1));
 }
 
 /* Entries of one ledger go together as long as their ids rise, and they fit. */

@@ -4,6 +4,7 @@
  */
 #include "bk-bookied/jobs/flush.h"
 
+#include "base/array.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 
@@ -36,15 +37,8 @@ count_ledgers(const struct memtable_item *items, size_t n)
 static int
 gather(struct flush *f, const struct memtable_item *items, size_t n)
 {
-	struct extent_item *grown;
-
-	if (n > f->cap) {
-		grown = realloc(f->items, n * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		f->items = grown;
-		f->cap = n;
-	}
+	if (BK_ARRAY_RESERVE(f->items, f->cap, n) == -1)
+		return (-1);
 	for (size_t i = 0; i < n; i++) {
 		f->items[i].entry_id = (int64_t)items[i].entry_id;
 		f->items[i].bytes = memtable_at(f->memtable, items[i].ref);

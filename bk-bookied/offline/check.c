@@ -5,6 +5,7 @@
  */
 #include "bk-bookied/offline/mode.h"
 
+#include "base/array.h"
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
@@ -62,15 +63,10 @@ text_of(int error)
 static void
 add_bad_log(struct check *c, struct bad_log log)
 {
-	struct bad_log *grown =
-	    reallocarray(c->bad_logs, c->nbad_logs + 1, sizeof(*grown));
-
-	if (grown == NULL) {
+	if (BK_ARRAY_GROW(c->bad_logs, c->nbad_logs) == -1)
 		c->status = EX_OSERR;
-		return;
-	}
-	c->bad_logs = grown;
-	grown[c->nbad_logs++] = log;
+	else
+		c->bad_logs[c->nbad_logs++] = log;
 }
 
 /* Resume the scan after each repaired extent. Returns whether it finds other
@@ -123,13 +119,9 @@ check_log(struct check *c, const char *dir, uint32_t number)
 static int
 keep_file(struct check *c, struct index *ix)
 {
-	struct index **grown;
-
-	grown = realloc(c->files, (c->nfiles + 1) * sizeof(struct index *));
-	if (grown == NULL)
+	if (BK_ARRAY_GROW(c->files, c->nfiles) == -1)
 		return (-1);
-	c->files = grown;
-	grown[c->nfiles++] = ix;
+	c->files[c->nfiles++] = ix;
 	return (0);
 }
 

@@ -10,6 +10,7 @@
  */
 #include "bk-bookied/store/store_tidy.h"
 
+#include "base/array.h"
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/jobs/compact.h"
@@ -78,17 +79,14 @@ is_bad(const struct store_tidy *t, uint32_t log)
 static void
 add_bad(struct store_tidy *t, const uint32_t *logs, size_t n)
 {
-	uint32_t *grown;
-
-	grown = reallocarray(t->bad_logs, t->nbad_logs + n + 1, sizeof(*grown));
-	if (grown == NULL)
-		return; /* they are found bad once more */
-	t->bad_logs = grown;
-	for (size_t i = 0; i < n; i++)
-		if (!is_bad(t, logs[i])) {
-			grown[t->nbad_logs++] = logs[i];
-			t->figures.set_aside++;
-		}
+	for (size_t i = 0; i < n; i++) {
+		/* Without memory, a later compaction finds the damage again. */
+		if (is_bad(t, logs[i]) ||
+		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
+			continue;
+		t->bad_logs[t->nbad_logs++] = logs[i];
+		t->figures.set_aside++;
+	}
 }
 
 static uint64_t

@@ -8,6 +8,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/array.h"
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/jobs/flush.h"
@@ -139,17 +140,10 @@ void
 store_flush_without(struct store *s, uint32_t ref)
 {
 	struct store_flush *f = s->flush;
-	uint32_t *grown;
-	size_t cap;
 
-	if (f->nremoved == f->cap) {
-		cap = f->cap == 0 ? 64 : f->cap * 2;
-		grown = reallocarray(f->removed, cap, sizeof(*grown));
-		if (grown == NULL)
-			return; /* they are written, and not found */
-		f->removed = grown;
-		f->cap = cap;
-	}
+	/* Without memory, the entries are flushed, but reads ignore them. */
+	if (BK_ARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1) == -1)
+		return;
 	f->removed[f->nremoved++] = ref;
 	f->removed_position = s->last_position;
 }

@@ -5,6 +5,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/array.h"
 #include "bk-bookied/files/lookup.h"
 
 #include <errno.h>
@@ -33,9 +34,6 @@ struct contents {
 static int
 runs_add(struct runs *r, int64_t first, int64_t last)
 {
-	size_t cap = r->cap == 0 ? 64 : r->cap * 2;
-	struct store_run *grown;
-
 	/* Ids mostly come in order, either way. */
 	if (r->n > 0 && r->items[r->n - 1].last + 1 == first) {
 		r->items[r->n - 1].last = last;
@@ -45,13 +43,8 @@ runs_add(struct runs *r, int64_t first, int64_t last)
 		r->items[r->n - 1].first = first;
 		return (0);
 	}
-	if (r->n == r->cap) {
-		grown = realloc(r->items, cap * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		r->items = grown;
-		r->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
+		return (-1);
 	r->items[r->n++] = (struct store_run){first, last};
 	return (0);
 }

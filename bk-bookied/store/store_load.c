@@ -9,6 +9,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/array.h"
 #include "base/dir.h"
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
@@ -83,16 +84,8 @@ fail_file(struct start *st, const char *dir, const char *name)
 static int
 founds_add(struct founds *f, const struct found *item)
 {
-	size_t cap = f->cap == 0 ? 64 : f->cap * 2;
-	struct found *grown;
-
-	if (f->n == f->cap) {
-		grown = realloc(f->items, cap * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		f->items = grown;
-		f->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(f->items, f->cap, f->n + 1) == -1)
+		return (-1);
 	f->items[f->n++] = *item;
 	return (0);
 }

@@ -1,21 +1,15 @@
 /* gone.c - a sorted array of removed ledgers. */
 #include "bk-bookied/table/gone.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 
 int
 gone_add(struct gone_table *t, const struct gone *item)
 {
-	size_t cap = t->cap == 0 ? 64 : t->cap * 2;
-	struct gone *grown;
-
-	if (t->n == t->cap) {
-		grown = realloc(t->items, cap * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
-		t->items = grown;
-		t->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(t->items, t->cap, t->n + 1) == -1)
+		return (-1);
 	t->items[t->n++] = *item;
 	return (0);
 }

@@ -1,6 +1,7 @@
 /* keys.c - a hash of keys by their bytes, and an array of them by number. */
 #include "bk-bookied/table/keys.h"
 
+#include "base/array.h"
 #include "bk-bookied/io/hash.h"
 
 #include <sodium.h>
@@ -20,7 +21,7 @@ struct keys {
 	struct key *table;
 	struct key **by_number; /* [0] is never used */
 	uint32_t n;             /* numbers given out, 0 included */
-	uint32_t cap;
+	size_t cap, unused_cap;
 	uint32_t *unused; /* numbers below n without a key */
 	uint32_t nunused;
 };
@@ -53,24 +54,12 @@ keys_free(struct keys *k)
 static int
 grow(struct keys *k)
 {
-	uint32_t cap = k->cap == 0 ? 16 : k->cap * 2;
-	struct key **by_number;
-	uint32_t *unused;
-
-	if (k->nunused > 0 || k->n < k->cap)
+	if (k->nunused > 0)
 		return (0);
-	if (k->n > KEYS_MAX)
+	if (k->n > KEYS_MAX ||
+	    BK_ARRAY_RESERVE(k->by_number, k->cap, k->n + 1) == -1)
 		return (-1);
-	by_number = realloc(k->by_number, cap * sizeof(struct key *));
-	if (by_number == NULL)
-		return (-1);
-	k->by_number = by_number;
-	unused = realloc(k->unused, cap * sizeof(*unused));
-	if (unused == NULL)
-		return (-1);
-	k->unused = unused;
-	k->cap = cap;
-	return (0);
+	return (BK_ARRAY_RESERVE(k->unused, k->unused_cap, k->n + 1));
 }
 
 static struct key *

@@ -8,6 +8,7 @@
  */
 #include "bk-bookied/table/memtable.h"
 
+#include "base/array.h"
 #include "bk-bookied/io/mix.h"
 #include "bk-bookied/table/memtable_sort.h"
 
@@ -59,7 +60,8 @@ struct memtable {
 	uint32_t number;
 	uint32_t base;
 	struct chunk *chunks;
-	uint32_t nchunks, chunks_cap;
+	size_t chunks_cap;
+	uint32_t nchunks;
 	uint32_t filling; /* the chunk that takes small records */
 	uint8_t *big;     /* memory for a prepared big cell */
 	size_t big_size;
@@ -105,20 +107,10 @@ pool_take(struct memtable_pool *pool)
 static void
 pool_give(struct memtable_pool *pool, uint8_t *chunk)
 {
-	uint8_t **grown;
-	size_t cap;
-
-	if (pool->n == pool->cap) {
-		cap = pool->cap == 0 ? 64 : pool->cap * 2;
-		grown = realloc(pool->chunks, cap * sizeof(uint8_t *));
-		if (grown == NULL) {
-			free(chunk);
-			return;
-		}
-		pool->chunks = grown;
-		pool->cap = cap;
-	}
-	pool->chunks[pool->n++] = chunk;
+	if (BK_ARRAY_RESERVE(pool->chunks, pool->cap, pool->n + 1) == -1)
+		free(chunk);
+	else
+		pool->chunks[pool->n++] = chunk;
 }
 
 struct memtable *
@@ -227,19 +219,7 @@ cell_size(uint32_t len)
 static int
 chunks_reserve(struct memtable *m, uint32_t n)
 {
-	uint32_t cap = m->chunks_cap == 0 ? 16 : m->chunks_cap;
-	struct chunk *grown;
-
-	if (m->nchunks + n <= m->chunks_cap)
-		return (0);
-	while (cap < m->nchunks + n)
-		cap *= 2;
-	grown = realloc(m->chunks, cap * sizeof(*grown));
-	if (grown == NULL)
-		return (-1);
-	m->chunks = grown;
-	m->chunks_cap = cap;
-	return (0);
+	return (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + n));
 }
 
 static int

@@ -1,5 +1,6 @@
 /* journal_fixture.c - a journal for tests, and what it said. */
 #include "t/lib/journal_fixture.h"
+#include "base/array.h"
 #include "bk-bookied/io/disk.h"
 #include "t/lib/test_dir.h"
 
@@ -95,9 +96,7 @@ journal_fixture_fini(struct journal_fixture *f)
 static void
 keep(struct journal_fixture *f, char *text)
 {
-	f->replayed =
-	    realloc(f->replayed, (f->nreplayed + 1) * sizeof(*f->replayed));
-	if (f->replayed == NULL)
+	if (BK_ARRAY_GROW(f->replayed, f->nreplayed) == -1)
 		err(1, "replay");
 	f->replayed[f->nreplayed++] = text;
 }
