@@ -30,7 +30,6 @@ struct check {
 	bool stored; /* the store has a cookie of this id */
 	size_t ndirs;
 	size_t nwith;        /* directories with a cookie */
-	size_t ndata;        /* with data */
 	const char *without; /* one without a cookie, or NULL */
 	const char *data;    /* one with data, or NULL */
 };

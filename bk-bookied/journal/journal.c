@@ -51,6 +51,7 @@ journal_deliver(struct journal *j)
 	const char *what = what_failed(j);
 	uint64_t synced = syncer_synced(j->syncer);
 
+	assert(j->reported <= synced && synced < j->next);
 	if (j->failed)
 		return;
 	if (what != NULL) {

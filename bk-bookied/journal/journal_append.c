@@ -14,6 +14,7 @@
  */
 #include "bk-bookied/journal/journal_impl.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -28,7 +29,9 @@ fix_end(struct journal *j)
 {
 	const struct slot *slot = j->filling;
 
+	assert(slot->segment == j->current && slot->batch.records > 0);
 	j->current->end = slot->offset + batch_padded(slot->batch.len);
+	assert(j->current->end <= j->current->size);
 }
 
 static void
@@ -90,6 +93,7 @@ begin_batch(struct journal *j, bool reserve)
 {
 	struct slot *slot;
 
+	assert(j->filling == NULL && !j->offered);
 	if (batch_limit(j->current) < BATCH_BLOCK &&
 	    next_segment(j, reserve) == -1)
 		return (-1);
@@ -103,6 +107,7 @@ begin_batch(struct journal *j, bool reserve)
 	slot->number = j->next++;
 	j->current->last = slot->number;
 	j->limit = batch_limit(j->current);
+	assert(slot->offset % BATCH_BLOCK == 0 && j->limit >= BATCH_BLOCK);
 	j->filling = slot;
 	return (0);
 }
@@ -199,6 +204,7 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
 	size_t room = room_in_batch(j);
 	size_t len = from->left < room ? from->left : room;
 
+	assert(!j->offered && room > 0);
 	take(from, batch_open_record(b, len), len);
 	if (from->left > 0)
 		flags |= BATCH_UNFINISHED;

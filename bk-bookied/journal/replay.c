@@ -10,6 +10,7 @@
 #include "bk-bookied/journal/replay.h"
 #include "bk-bookied/io/disk.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -21,7 +22,6 @@
 
 struct replay {
 	const struct replay_rules *rules;
-	struct segment_list *segments;
 	struct journal_found *found;
 	char *why;
 	struct window window;
@@ -99,8 +99,10 @@ hand_over(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 static void
 join_segments(struct segment *first, struct segment *until, uint64_t position)
 {
-	for (; first != until; first = TAILQ_NEXT(first, link))
+	for (; first != until; first = TAILQ_NEXT(first, link)) {
+		assert(first != NULL);
 		first->last = position;
+	}
 }
 
 static enum bk_status
@@ -235,6 +237,7 @@ take_batch(struct replay *r, struct segment *s, uint64_t offset,
 	r->tail_len = batch_padded(b->len);
 	s->last = b->number;
 	s->end = offset + r->tail_len;
+	assert(offset % BATCH_BLOCK == 0 && s->end <= s->size);
 	return (take_records(r, s, bytes, b));
 }
 
@@ -268,6 +271,7 @@ pass_gap(struct replay *r, struct segment *s, enum batch_verdict verdict,
 	uint64_t at = *offset, next = at + BATCH_BLOCK;
 	enum bk_status status = BK_OK;
 
+	assert(verdict != BATCH_VALID);
 	if (search(r, s, &next)) {
 		*offset = next;
 		return (damage(r, s, at,
@@ -324,6 +328,7 @@ make_sure_of_tail(struct replay *r)
 
 	if (s == NULL)
 		return (BK_OK);
+	assert(r->tail_offset + len == s->end);
 	copy = calloc(1, len + BATCH_BLOCK);
 	if (copy == NULL)
 		return (no_memory(r));
@@ -345,7 +350,7 @@ replay_run(struct segment_list *segments, const struct replay_rules *rules,
     struct journal_found *found, char why[SEGMENT_WHY])
 {
 	struct replay r = {.rules = rules,
-	    .segments = segments,
+
 	    .found = found,
 	    .why = why};
 	enum bk_status status = BK_OK;

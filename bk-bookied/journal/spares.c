@@ -12,6 +12,7 @@
 #include "bk-bookied/io/disk.h"
 #include "loop/core/loop.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -411,6 +412,7 @@ note_taken(struct spares *p, const struct segment *s, uint64_t number)
 		p->size = p->config.size_max;
 	p->taken = now;
 	p->number = number;
+	assert(p->nready > 0);
 	p->nready--;
 }
 

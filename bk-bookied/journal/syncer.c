@@ -11,6 +11,7 @@
 #include "bk-bookied/journal/segment.h"
 #include "loop/core/loop.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -104,6 +105,7 @@ syncer_slot(struct syncer *y)
 static void
 put_back(struct syncer *y, struct slot *slot)
 {
+	assert(y->nused > 0);
 	y->nused--;
 	if (y->npool >= SLOTS_KEPT) {
 		slot_free(slot);
@@ -151,6 +153,9 @@ write_slot(struct syncer *y, struct slot *slot)
 	    .key = s->key};
 	size_t len = batch_seal(&slot->batch, &place);
 
+	/* A batch is written only after its predecessor is durable. */
+	assert(slot->number == syncer_synced(y) + 1);
+	assert(slot->offset >= SEGMENT_BEGIN && slot->offset + len <= s->size);
 	if (disk_write_direct(s->fd, slot->bytes, len, slot->offset) == -1) {
 		if (disk_is_full(errno))
 			return (NO_SPACE);
@@ -288,6 +293,7 @@ syncer_offer(struct syncer *y, struct slot *slot)
 	bool waits;
 
 	(void)pthread_mutex_lock(&y->lock);
+	assert(y->offered == NULL);
 	y->offered = slot;
 	waits = y->waits_for_work;
 	(void)pthread_mutex_unlock(&y->lock);
