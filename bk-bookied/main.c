@@ -1,4 +1,4 @@
-/* main.c - bk-bookied: how it was started, and on to the bookie. */
+/* main.c - parses the options of bk-bookied and selects how to run. */
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/conf/place.h"
 #include "bk-bookied/daemon/bookie.h"
@@ -11,7 +11,7 @@
 
 #include <sysexits.h>
 
-/* One connection, for the bookie that runs. */
+/* Pass inetd's connection to the bookie that is already running. */
 static int
 pass_on(const struct options *o)
 {

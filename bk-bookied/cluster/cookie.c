@@ -1,13 +1,12 @@
 /*
- * cookie.c - validation at start (metadata.md 5.6), and a new bookie's
- * cookies.
+ * cookie.c - validates cookies at startup, and creates those of a new bookie.
  *
- * A new bookie writes VERSION to every directory first and the store's cookie
- * last. So a crash in between leaves directories that hold nothing but VERSION
- * and no cookie in the store, which is still a new bookie.
+ * A new bookie writes VERSION to every directory first, and the cookie in the
+ * metadata store last. A crash in between leaves directories that contain only
+ * VERSION, which still counts as a new bookie.
  *
- * A bookie that was given another id (meta/renamed.h) finds the old one in its
- * directories and puts the new one there.
+ * A bookie that was renamed (see meta/bookie/renamed.h) finds its old id in its
+ * directories and replaces it.
  */
 #include "bk-bookied/cluster/cookie.h"
 #include "base/log.h"
@@ -27,14 +26,14 @@ struct check {
 	const struct bk_tree *tree;
 	const struct cookie_subject *subject;
 	struct bk_cookie ours;
-	bool stored; /* the store has a cookie of this id */
+	bool stored; /* The metadata store has a cookie for this id. */
 	size_t ndirs;
-	size_t nwith;        /* directories with a cookie */
-	const char *without; /* one without a cookie, or NULL */
-	const char *data;    /* one with data, or NULL */
+	size_t nwith;        /* Number of directories with a cookie. */
+	const char *without; /* A directory without a cookie, or NULL. */
+	const char *data;    /* A directory that holds data, or NULL. */
 };
 
-/* Directory i of all, journals first. */
+/* Return directory number i, counting the journal directories first. */
 static const char *
 dir_at(const struct cookie_subject *s, size_t i)
 {
@@ -42,7 +41,7 @@ dir_at(const struct cookie_subject *s, size_t i)
 				       s->ledger_dirs[i - s->njournal_dirs]);
 }
 
-/* "A,B" or "2\tA\tB"; NULL when out of memory. */
+/* Join dirs as "A,B", or as "2\tA\tB" if counted. Return NULL on ENOMEM. */
 static char *
 join(const char *const *dirs, size_t n, bool counted)
 {
@@ -132,7 +131,7 @@ or_none(const char *text)
 	return (text != NULL ? text : "none");
 }
 
-/* Say what in a cookie is not ours, the plainest first. */
+/* Log the most basic difference between cookie c and the expected cookie. */
 static enum bk_status
 mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
     const char *why)
@@ -156,7 +155,7 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
 	return (BK_ECONFIG);
 }
 
-/* Whether the store says that this bookie had the id of before. */
+/* Return whether the metadata store records a rename from before to this id. */
 static bool
 was_renamed(const struct check *k, const char *before)
 {
@@ -190,7 +189,10 @@ write_file(const char *dir, const struct bk_cookie *c)
 	return (status);
 }
 
-/* A directory whose cookie is not ours. */
+/*
+ * Handle a directory whose cookie does not match. Rewrite the cookie if the
+ * bookie was renamed, and otherwise report the mismatch.
+ */
 static enum bk_status
 take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
     const char *why)
@@ -253,7 +255,7 @@ check_files(struct check *k)
 	return (status);
 }
 
-/* The store's cookie of this id, if it has one. */
+/* Check this id's cookie in the metadata store, if there is one. */
 static enum bk_status
 check_stored(struct check *k)
 {
@@ -290,7 +292,9 @@ check_stored(struct check *k)
 	return (status);
 }
 
-/* The id may have been another bookie's, which was renamed. */
+/*
+ * Remove the rename record that an earlier bookie with this id may have left.
+ */
 static enum bk_status
 forget_renamed(struct check *k)
 {
@@ -356,7 +360,10 @@ make_new(struct check *k)
 	return (status);
 }
 
-/* All that was found matches: is it complete? */
+/*
+ * All existing cookies match. Decide whether the bookie is complete, new or
+ * missing a cookie.
+ */
 static enum bk_status
 conclude(struct check *k)
 {

@@ -1,10 +1,11 @@
 /*
- * cookie.h - "this disk is that bookie's": the cookie in the store and the
- * VERSION file in every directory must say the same (metadata.md 5.4 to 5.6).
+ * cookie.h - verifies that a bookie's directories belong to it.
  *
- * Each directory DIR has its cookie in DIR/current/VERSION. A bookie without
- * any is new; what else may be wrong has a line of its own each, and none of
- * it is repaired by guessing: a directory that lost its cookie lost entries.
+ * A cookie records the bookie's id, directories and cluster. The copy in the
+ * metadata store must match DIR/current/VERSION in every directory. A bookie
+ * without any cookie is new. Every other inconsistency is reported and never
+ * repaired automatically, because a directory that lost its cookie may also
+ * have lost entries.
  */
 #ifndef BOOKIE_COOKIE_H
 #define BOOKIE_COOKIE_H
@@ -23,13 +24,15 @@ struct cookie_subject {
 	size_t njournal_dirs;
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
-	const char *instance_id; /* of the cluster, or NULL */
-	bool must_be_new;        /* BK_EEXIST when it is not */
+	const char *instance_id; /* The cluster's instance id, or NULL. */
+	bool must_be_new;        /* Fail with BK_EEXIST if the bookie exists. */
 };
 
-/* Validate, or make the cookies of a new bookie, directories and their current
- * included. Runs the loop for what it asks of the store. BK_OK, BK_ECONFIG
- * (already reported, in one line), or why it could not be done (reported). */
+/*
+ * Validate the cookies, or create the directories and cookies of a new bookie.
+ * This runs the event loop while it waits for the metadata store. Return BK_OK,
+ * BK_ECONFIG for an inconsistency, or another error. Failures are logged.
+ */
 enum bk_status cookie_check(struct bk_loop *loop, const struct bk_tree *tree,
     const struct cookie_subject *subject);
 

@@ -23,7 +23,7 @@ ends_with(const char *name, const char *end)
 	return (n >= m && strcmp(name + n - m, end) == 0);
 }
 
-/* Data of the layout before current/ came (metadata.md 5.4). */
+/* Match the files of Apache's old layout, which had no "current" directory. */
 static bool
 is_old_data(const char *name)
 {
@@ -38,7 +38,7 @@ is_current_data(const char *name)
 	    strcmp(name, VERSION) != 0 && strcmp(name, VERSION_NEW) != 0);
 }
 
-/* Whether a directory has an entry that is data. 0 or 1, -1 with errno. */
+/* Return 1 if is_data() matches a name in the directory, 0 if not, or -1. */
 static int
 holds(int at, const char *path, bool (*is_data)(const char *name))
 {
@@ -60,7 +60,7 @@ holds(int at, const char *path, bool (*is_data)(const char *name))
 	return (r);
 }
 
-/* The file's text, appended. 1, 0 when there is no file, -1 with errno. */
+/* Append the cookie file to out. Return 1, 0 if it does not exist, or -1. */
 static int
 slurp(int at, struct bk_buf *out)
 {

@@ -1,6 +1,4 @@
-/*
- * cookiefile.h - the cookie of one directory: DIR/current/VERSION.
- */
+/* cookiefile.h - reads and writes a directory's cookie, DIR/current/VERSION. */
 #ifndef BOOKIE_COOKIEFILE_H
 #define BOOKIE_COOKIEFILE_H
 
@@ -10,18 +8,23 @@
 
 #include <stdbool.h>
 
-/* What is known of a directory before anything is changed in it. */
+/* The state of a directory, as found by cookiefile_read(). */
 struct cookiefile {
-	bool exists;   /* VERSION is there, and cookie is filled */
-	bool has_data; /* anything but VERSION is there */
+	bool exists;   /* VERSION exists, and cookie holds its contents. */
+	bool has_data; /* The directory holds data besides VERSION. */
 	struct bk_cookie cookie;
 };
 
-/* Look. BK_OK; BK_ECONFIG (VERSION is no cookie) or BK_ESYS with errno. */
+/*
+ * Examine dir without changing it. Return BK_OK, BK_ECONFIG if VERSION is not a
+ * valid cookie, or BK_ESYS with errno set.
+ */
 enum bk_status cookiefile_read(const char *dir, struct cookiefile *f);
 void cookiefile_fini(struct cookiefile *f);
-/* Make DIR, with its parents, and DIR/current, and write VERSION, durably. 0,
- * or -1 with errno. */
+/*
+ * Create dir/current with its parents, and durably write VERSION. Return 0, or
+ * -1 with errno set.
+ */
 int cookiefile_write(const char *dir, struct bk_bytes text);
 
 #endif

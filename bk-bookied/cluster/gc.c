@@ -1,14 +1,17 @@
 /*
- * gc.c - one pass of collection after another.
+ * gc.c - finds and removes the local ledgers that have been deleted.
  *
- * A pass: the local list first, so that a ledger made meanwhile is not on it;
- * then INSTANCEID, lest another cluster's list be believed; the store's own
- * check of itself; all ledgers; and each local one that is not among them is
- * looked up by itself behind a sync. Whatever goes wrong ends the pass without
- * a removal: a list that is too short would destroy entries.
+ * A pass takes these steps:
  *
- * A ledger goes when it was absent in this pass and the one before, unless
- * replication holds its lock, or so many would go that a mistake is likelier.
+ * - List the local ledgers first, so that ledgers created later are ignored.
+ * - Check the cluster's instance id, so that another cluster is not trusted.
+ * - Have the metadata store verify its own integrity.
+ * - List the cluster's ledgers.
+ * - Sync, and individually look up each local ledger that was not listed.
+ *
+ * Any error ends the pass, because an incomplete list would destroy data. A
+ * ledger is removed when it is absent in two consecutive passes, unless it is
+ * locked for replication or so many are absent that a mistake is likely.
  */
 #include "bk-bookied/cluster/gc.h"
 #include "base/log.h"
@@ -18,12 +21,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* More than this many, and this share of all: stop. */
+/* Removing over MANY ledgers, and over 1/SHARE of all, needs confirmation. */
 #define MANY 100
 #define SHARE 20
 
 struct ids {
-	int64_t *id; /* ascending */
+	int64_t *id; /* In ascending order. */
 	size_t n;
 };
 
@@ -31,19 +34,20 @@ struct gc {
 	struct gc_config config;
 	struct bk_timer *timer;
 	struct ids local;
-	struct ids missing; /* of this pass, to be looked up */
-	struct ids absent;  /* of this pass, looked up */
-	struct ids before;  /* absent in the last pass */
-	size_t merged;      /* of local: compared with the walk so far */
-	size_t at;          /* of missing or absent: in hand */
-	size_t held_back;   /* reported last: too many to go */
+	struct ids missing; /* Local ledgers that the cluster did not list. */
+	struct ids absent;  /* Those whose absence a lookup confirmed. */
+	struct ids before;  /* The absent ledgers of the previous pass. */
+	size_t merged;      /* Local ids already compared with the list. */
+	size_t at;          /* Current index in missing or absent. */
+	size_t held_back;   /* Count in the last mass removal warning. */
 	struct gc_found found;
 	bool is_running;
-	bool is_confirmed; /* as many as there are may go */
+	bool is_confirmed; /* gc_confirm() has been called. */
 	bool is_stopping;
-	void (*done)(void *arg, const struct gc_found *found); /* asked for */
+	/* The callback of gc_run(), or NULL. */
+	void (*done)(void *arg, const struct gc_found *found);
 	void *arg;
-	bool is_asked; /* the pass that is for done() has begun */
+	bool is_asked; /* The pass that gc_run() requested has started. */
 };
 
 static void
@@ -53,7 +57,7 @@ ids_fini(struct ids *s)
 	*s = (struct ids){NULL, 0};
 }
 
-/* Room for as many as there are local ledgers was made before. */
+/* Append an id. The array was allocated for all local ledgers. */
 static void
 ids_add(struct ids *s, int64_t id)
 {
@@ -83,7 +87,10 @@ ids_have(const struct ids *s, int64_t id)
 	    s->n > 0 && bsearch(&id, s->id, s->n, sizeof(id), compare) != NULL);
 }
 
-/* Tell who asked for this pass; who asked during it gets the next one. */
+/*
+ * Call gc_run()'s callback, or start another pass if the request came during
+ * this one.
+ */
 static void
 pass_tell(struct gc *g)
 {
@@ -100,7 +107,7 @@ pass_tell(struct gc *g)
 	done(g->arg, &g->found);
 }
 
-/* The end of a pass. whole: its absent ones count for the next. */
+/* End a pass. If it was complete (whole), remember its absent ledgers. */
 static void
 pass_end(struct gc *g, bool whole)
 {
@@ -120,7 +127,7 @@ pass_end(struct gc *g, bool whole)
 	pass_tell(g);
 }
 
-/* Whether the pass goes on after an answer. */
+/* Return whether the pass can continue. If not, end it and log any error. */
 static bool
 goes_on(struct gc *g, enum bk_status status, const char *what)
 {
@@ -224,7 +231,7 @@ remove_absent(struct gc *g)
 	remove_next(g);
 }
 
-/* Looking up each missing one by itself. */
+/* Looking up each unlisted ledger. */
 
 static void look_up_next(struct gc *g);
 
@@ -240,7 +247,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		ids_add(&g->absent, g->missing.id[g->at]);
 		status = BK_OK;
 	} else if (status == BK_EBADMETA)
-		status = BK_OK; /* it is there, whatever it says */
+		status = BK_OK; /* Unparsable metadata still exists. */
 	if (!goes_on(g, status, "read ledger metadata"))
 		return;
 	g->at++;
@@ -270,7 +277,7 @@ on_second_sync(void *arg, enum bk_status status,
 	look_up_next(g);
 }
 
-/* The walk over all ledgers, merged with the local list. */
+/* Comparing the cluster's ledger list with the local list. */
 
 static void
 skip_to(struct gc *g, int64_t ledger_id)

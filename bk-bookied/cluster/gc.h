@@ -1,6 +1,6 @@
 /*
- * gc.h - collection: ledgers whose metadata is gone are removed from this
- * bookie (design/bookie.md 5, metadata.md 2.6).
+ * gc.h - garbage collection, which periodically removes the local data of
+ * ledgers whose metadata has been deleted. It runs on the event loop thread.
  */
 #ifndef BOOKIE_GC_H
 #define BOOKIE_GC_H
@@ -15,33 +15,38 @@ struct store;
 struct gc_config {
 	const struct bk_tree *tree;
 	struct store *store;
-	const char
-	    *instance_id; /* the cluster this bookie belongs to, or NULL */
-	int64_t interval; /* ns between the passes */
+	const char *instance_id; /* The cluster's instance id, or NULL. */
+	int64_t interval;        /* Time between passes, in ns. */
 };
 
-/* Start; the first pass comes after one interval. NULL when out of memory.
- * config's pointers stay the caller's. */
+/*
+ * Start the collector; its first pass runs after one interval. The objects that
+ * config points to must outlive it. Return NULL if memory runs out.
+ */
 struct gc *gc_new(struct bk_loop *loop, const struct gc_config *config);
-/* Stop: the store is not used any more, and a pass in progress ends at its next
- * answer. */
+/* Stop using the ledger storage. A running pass ends at its next callback. */
 void gc_stop(struct gc *g);
-/* Only when the metadata store is closed, so that no answer can come. NULL is
- * fine. */
+/*
+ * Call this only after the metadata store is closed, so that no callback is
+ * outstanding. g may be NULL.
+ */
 void gc_free(struct gc *g);
 void gc_set_interval(struct gc *g, int64_t interval);
 
-/* What a pass came to. */
+/* The result of a pass. */
 struct gc_found {
 	size_t removed;
-	size_t waiting; /* absent for the first time: to go in the next pass */
-	size_t held_back; /* so many that they wait for gc_confirm() */
+	/* Newly absent ledgers, due for removal in the next pass. */
+	size_t waiting;
+	size_t held_back; /* Ledgers whose mass removal awaits gc_confirm(). */
 };
-/* Make a pass now, or once the one under way is over, and tell; one call at a
- * time. */
+/*
+ * Run a pass now, or after the current one, and then call done. Only one such
+ * request may be outstanding.
+ */
 void gc_run(struct gc *g, void (*done)(void *arg, const struct gc_found *found),
     void *arg);
-/* The next whole pass may remove as many as there are. */
+/* Allow the next complete pass to remove any number of ledgers. */
 void gc_confirm(struct gc *g);
 
 #endif

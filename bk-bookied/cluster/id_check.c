@@ -18,9 +18,9 @@
 
 struct check {
 	const struct bk_tree *tree;
-	int64_t *ids; /* ascending */
+	int64_t *ids; /* In ascending order. */
 	size_t n;
-	size_t lookups; /* done so far, from the highest id down */
+	size_t lookups; /* Lookups so far, from the highest id down. */
 	int64_t counter;
 	bk_done_cb *done;
 	void *arg;

@@ -1,7 +1,7 @@
 /*
- * listed.c - the persistent registration, one step after another: make the
- * node in the list that is wanted, set its payload, remove it from the other.
- * A change of mind starts the steps again.
+ * listed.c - maintains a persistent registration in three steps: create the
+ * node in the wanted list, set its payload, and remove the node from the other
+ * list. A mode change during these steps restarts them.
  */
 #include "bk-bookied/cluster/listed.h"
 
@@ -16,17 +16,17 @@ struct listed {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly; /* what is wanted */
-	bool is_busy;  /* steps are on their way */
-	bool again;    /* wanted has changed meanwhile */
-	bool refused;  /* by a store that takes nothing now */
+	bool readonly; /* The wanted mode. */
+	bool is_busy;  /* The steps are in progress. */
+	bool again;    /* The mode changed during the steps. */
+	bool refused;  /* The metadata store is refusing writes. */
 	bk_done_cb *state;
 	void *arg;
 };
 
 static void begin(struct listed *l);
 
-/* -1 when too long. */
+/* Format the path of the bookie's node. Return -1 if it is too long. */
 static int
 path_of(const struct listed *l, bool readonly, char path[BK_PATH_MAX + 1])
 {
@@ -44,7 +44,7 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		begin(arg);
 }
 
-/* The store was lost: look again later, as often as it takes. */
+/* Restart the steps after a pause. There is no limit on retries. */
 static void
 try_later(struct listed *l)
 {
@@ -54,13 +54,13 @@ try_later(struct listed *l)
 static void
 end(struct listed *l, enum bk_status status)
 {
-	if (status == BK_ECANCELED) /* the store is being closed */
+	if (status == BK_ECANCELED) /* The metadata store is closing. */
 		return;
 	if (l->again) {
 		begin(l);
 		return;
 	}
-	/* The embedded store takes nothing now; told once. */
+	/* The embedded store is full or locked. Report that once, and retry. */
 	if (status == BK_ENOSPACE || status == BK_EHELD) {
 		if (!l->refused)
 			l->state(l->arg, status);
@@ -112,7 +112,7 @@ on_set(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		remove_other(l);
 	else if (status == BK_ENONODE)
-		begin(l); /* it was ephemeral, and has gone */
+		begin(l); /* An ephemeral node has just expired. */
 	else if (is_lost(status))
 		try_later(l);
 	else
@@ -131,7 +131,7 @@ on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    (struct bk_bytes){l->payload, l->len}, BK_ANY_VERSION,
 		    on_set, l);
 	else if (status == BK_OK || is_lost(status))
-		try_later(l); /* a predecessor's, until its session ends */
+		try_later(l); /* Wait for an old ephemeral node to expire. */
 	else
 		on_set(l, status, NULL);
 }

@@ -1,7 +1,9 @@
 /*
- * listed.h - a registration that outlives its session, for a bookie that
- * leaves when idle and is started again by whoever connects (--stay-listed).
- * A dead machine stays listed too.
+ * listed.h - a bookie registration that outlives its session.
+ *
+ * It implements --stay-listed, for a bookie that exits when idle and is
+ * restarted by the next connection. The bookie stays listed even if its machine
+ * fails.
  */
 #ifndef BOOKIE_LISTED_H
 #define BOOKIE_LISTED_H
@@ -10,15 +12,22 @@
 
 struct listed;
 
-/* Put a persistent node in the writable or read-only list, or take over the
- * one that is there. state(arg, BK_OK) once it stands, or why it does not.
- * NULL when out of memory. The payload is copied. */
+/*
+ * Create or take over a persistent node in the list of writable or read-only
+ * bookies. state(arg, status) reports each outcome. The payload is copied.
+ * Return NULL if memory runs out.
+ */
 struct listed *listed_new(const struct bk_tree *tree, const char *bookie_id,
     struct bk_bytes payload, bool readonly, bk_done_cb *state, void *arg);
-/* Change lists: the new node is made before the old one goes. */
+/*
+ * Move to the other list. The new node is created before the old one is
+ * removed.
+ */
 void listed_mode(struct listed *l, bool readonly);
-/* Forget it; the node stays. NULL is fine. Only once the store is
- * closed, so that no answer can come any more. */
+/*
+ * Free l, which may be NULL, and leave the node in place. Call this only after
+ * the metadata store is closed, so that no callback is outstanding.
+ */
 void listed_free(struct listed *l);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * session.c - the metadata store at start, while running, and at the end.
+ * session.c - connects to the metadata store and maintains the registration.
  *
- * A lost connection is waited out: the session lives, and adds go on. A lost
- * session is replaced by the store's client, which says so, and the bookie
- * registers again. Only a store that refuses us ends the bookie.
+ * The bookie keeps serving while the connection is down. If the session
+ * expires, the metadata client opens a new one and the bookie registers again.
+ * Only a permanent failure, such as rejected credentials, stops the bookie.
  */
 #include "bk-bookied/cluster/session.h"
 #include "base/log.h"
@@ -26,9 +26,9 @@ struct session {
 	char *instance;
 	struct bk_await connected; /* The wait for the first connection. */
 	bool was_connected;        /* That wait has completed. */
-	int64_t lost;              /* monotonic ns since when; 0: in touch */
+	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	struct listed *listed; /* instead of it, if the bookie stays listed */
+	struct listed *listed; /* Replaces registration with --stay-listed. */
 	struct bk_await registered; /* The wait for the first registration. */
 	bool was_registered;        /* That wait has completed. */
 	bool is_closing;
@@ -141,7 +141,7 @@ await_tree(struct session *s, bool make)
 	return (status);
 }
 
-/* An embedded store is made whole by the first who comes. */
+/* The first process that opens an embedded store initializes its tree. */
 static enum bk_status
 open_tree(struct session *s)
 {
@@ -164,8 +164,8 @@ open_tree(struct session *s)
 	}
 	if (status == BK_ECONFIG)
 		bk_log(BK_LOG_ERROR,
-		    "cluster %s: its LAYOUT node names an unsupported "
-		    "ledger layout, or not the one in the cluster URI",
+		    "cluster %s: its LAYOUT node names a different "
+		    "ledger layout than the cluster URI does",
 		    s->config.cluster);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster,
@@ -279,7 +279,7 @@ session_store_dir(const struct session *s)
 	return (session_is_local(s) ? s->uri.dir : NULL);
 }
 
-/* The embedded store takes nothing now. */
+/* Return whether the embedded store is only temporarily full or locked. */
 static bool
 may_pass(enum bk_status status)
 {
@@ -295,7 +295,7 @@ tell_refused(enum bk_status status)
 	    bk_status_text(status));
 }
 
-/* Each time the node stands, and when it was given up. */
+/* Called whenever the registration succeeds or fails. */
 static void
 registration_state(void *arg, enum bk_status status)
 {
@@ -350,7 +350,10 @@ session_register(struct session *s, const char *bookie_id,
 
 	if (status == BK_OK)
 		status = bk_await(&s->registered, s->loop);
-	/* A predecessor's node lists us until ours takes its place. */
+	/*
+	 * The previous run's node lists the bookie until the new one replaces
+	 * it.
+	 */
 	if (status == BK_EEXIST)
 		status = BK_OK;
 	if (may_pass(status)) {
@@ -372,7 +375,7 @@ session_mode(struct session *s, bool readonly)
 		listed_mode(s->listed, readonly);
 }
 
-/* Whatever came of it: the end of the session removes what is left. */
+/* Ignore errors, because closing the session removes the node anyway. */
 static void
 has_left(void *arg, enum bk_status status)
 {

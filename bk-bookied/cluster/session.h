@@ -1,6 +1,6 @@
 /*
- * session.h - the bookie and its cluster's metadata store: opening it at
- * start, being registered while it runs, leaving it (design/bookie.md 6).
+ * session.h - the bookie's session with the metadata store. It opens the store
+ * at startup, keeps the bookie registered and deregisters it at shutdown.
  */
 #ifndef BOOKIE_SESSION_H
 #define BOOKIE_SESSION_H
@@ -13,45 +13,51 @@
 struct session;
 
 struct session_config {
-	const char *cluster;     /* a BK_CLUSTER text */
-	const char *auth_file;   /* ZooKeeper digest, or NULL */
-	int64_t session_timeout; /* ns */
-	int64_t connect_timeout; /* ns */
-	/* The store cannot come back: the bookie has to end. */
+	const char *cluster;     /* The cluster, in BK_CLUSTER syntax. */
+	const char *auth_file;   /* ZooKeeper credentials file, or NULL. */
+	int64_t session_timeout; /* In ns. */
+	int64_t connect_timeout; /* In ns. */
+	/* The metadata store failed permanently, so the bookie must exit. */
 	void (*failed)(void *arg, enum bk_status status);
 	/* The connection was established again. May be NULL. */
 	void (*reconnected)(void *arg);
 	void *arg;
 };
 
-/* Open the store, and its tree, which is made in an embedded store that has
- * none. Runs the loop until that is done. BK_OK, ECANCELED (the loop was
- * stopped), or the reason, which has been reported. */
+/*
+ * Connect and open the cluster's tree, which is created if an embedded store
+ * has none. This runs the event loop until it is done. Return BK_OK,
+ * BK_ECANCELED if the loop was stopped, or an error that has been logged.
+ */
 enum bk_status session_open(struct bk_loop *loop,
     const struct session_config *config, struct session **session);
-/* End the session; what it registered goes with it. NULL is fine. */
+/*
+ * Close the session, which removes its ephemeral registration. s may be NULL.
+ */
 void session_close(struct session *s);
 
 const struct bk_tree *session_tree(const struct session *s);
-/* The cluster's instance id, or NULL if it has none. */
+/* Return the cluster's instance id, or NULL if it has none. */
 const char *session_instance(const struct session *s);
-/* Whether the store is the embedded one. */
+/* Return whether the cluster uses the embedded metadata store. */
 bool session_is_local(const struct session *s);
-/* Directory of the embedded store, or NULL. */
+/* Return the directory of the embedded store, or NULL with ZooKeeper. */
 const char *session_store_dir(const struct session *s);
 
-/* Whether the store answers. */
+/* Return whether the metadata store is currently reachable. */
 bool session_in_touch(const struct session *s);
 
-/* Register, and stay so over the loss of sessions. Runs the loop until the
- * bookie is listed, by this node or by one a predecessor left. stays: the node
- * outlives the session. BK_OK, ECANCELED, or the reason, reported. */
+/*
+ * Register the bookie, and register it again whenever the session expires. If
+ * stays is true, the registration outlives the session. This runs the event
+ * loop until the bookie is listed, possibly by a node that its previous run
+ * left. The result is as for session_open().
+ */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
-/* Change from one list to the other. */
+/* Move the bookie between the lists of writable and read-only bookies. */
 void session_mode(struct session *s, bool readonly);
-/* Take the bookie off the lists, unless it stays listed; then done(arg), from
- * the loop. */
+/* Deregister the bookie, unless it stays listed, and then call done(arg). */
 void session_leave(struct session *s, void (*done)(void *arg), void *arg);
 
 #endif

@@ -1,15 +1,14 @@
 /*
- * settle.c - see settle.h. A pass goes through the ledgers in doubt, one after
- * the other:
+ * settle.c - checks the ledgers in limbo one at a time:
  *
- *	mark      it has one: whoever repairs it is waited for
- *	record    closed? which of its entries should be here?
- *	read      each of these
- *	          all are there: settled; else it is marked
+ * - Skip the ledger if it is already marked as under-replicated.
+ * - Read its metadata, and skip it unless it is closed.
+ * - Read each entry that this bookie should have. If all are present, end the
+ *   limbo; otherwise mark the ledger as under-replicated.
  *
- * Where all ledgers are in doubt, those not known included, the cluster's
- * records come first: only ledgers that name this bookie can have lost anything
- * here.
+ * If all ledgers are in limbo, including unknown ones, a pass first reads the
+ * metadata of the whole cluster. Only ledgers that have this bookie in an
+ * ensemble can have lost entries here.
  */
 #include "bk-bookied/cluster/settle.h"
 
@@ -32,21 +31,23 @@
 
 struct settle {
 	struct settle_config config;
-	struct bk_timer *timer; /* the next pass, or more to read */
+	struct bk_timer *timer; /* Starts a pass or resumes the reads. */
 	int64_t pause;
 	bool is_running, is_stopping;
-	bool is_woken;  /* another pass is to follow at once */
-	bool can_mark;  /* the tree for it was opened */
-	size_t settled; /* in this pass */
+	bool is_woken;  /* Another pass must follow immediately. */
+	bool can_mark;  /* The under-replication tree is open. */
+	size_t settled; /* Ledgers that left limbo in this pass. */
 
-	int64_t *ids; /* in doubt; or, with all, every ledger there is */
+	/* The ledgers in limbo or, if all is set, the cluster's ledgers. */
+	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	size_t named; /* with all: those so far that name us, at the front */
+	/* If all is set, ids[0] to ids[named - 1] use this bookie. */
+	size_t named;
 
-	/* The ledger in hand. */
+	/* The ledger that is being checked. */
 	struct bk_ledger_meta meta;
-	struct bk_runs lost; /* given up on purpose */
+	struct bk_runs lost; /* Entries that were declared lost. */
 	size_t segment;
 	int position;
 	int64_t entry;
@@ -77,7 +78,7 @@ pass_over(struct settle *s)
 	s->is_woken = false;
 }
 
-/* Whether the pass goes on after an answer. */
+/* Return whether the pass can continue after status, and end it if not. */
 static bool
 goes_on(struct settle *s, enum bk_status status)
 {
@@ -96,7 +97,7 @@ ledger_over(struct settle *s)
 	next(s);
 }
 
-/* Something is missing here. */
+/* Marking a ledger that lacks entries. */
 
 static void
 marked(void *arg, enum bk_status status)
@@ -118,9 +119,12 @@ mark(struct settle *s)
 	    bk_wall_ms(), marked, s);
 }
 
-/* Reading what should be here. */
+/* Reading the entries that this bookie should have. */
 
-/* The next entry that should, from the place reached on; false: no more. */
+/*
+ * Advance s->entry to the next entry assigned to this bookie, starting at the
+ * current one. Return false at the end of the ledger.
+ */
 static bool
 find_entry(struct settle *s)
 {
@@ -149,7 +153,10 @@ find_entry(struct settle *s)
 	return (false);
 }
 
-/* Whether the reading goes on. */
+/*
+ * Process the result of a read. Return false if the entry is missing, in which
+ * case the ledger is marked as under-replicated.
+ */
 static bool
 take_entry(struct settle *s, struct store_entry *entry)
 {
@@ -206,7 +213,7 @@ read_on(struct settle *s)
 	bk_timer_set(s->timer, BK_MS);
 }
 
-/* One ledger in doubt. */
+/* Checking one ledger. */
 
 static void
 got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
@@ -219,7 +226,10 @@ got_record(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		pass_over(s);
 		return;
 	}
-	/* What was deleted is for the collection, what is open for later. */
+	/*
+	 * Garbage collection handles deleted ledgers, and open ones are retried
+	 * later.
+	 */
 	if (status != BK_OK || m->state != BK_LEDGER_CLOSED ||
 	    bk_ledger_meta_copy(&s->meta, m) != 0) {
 		s->at++;
@@ -253,7 +263,7 @@ got_mark(void *arg, enum bk_status status, const struct bk_mark *mark_there)
 	next(s);
 }
 
-/* All ledgers: which of them name this bookie? */
+/* Finding the ledgers that have this bookie in an ensemble. */
 
 static bool
 names_us(const struct settle *s, const struct bk_ledger_meta *m)
@@ -328,7 +338,7 @@ walked(void *arg, enum bk_status status)
 		next(s);
 }
 
-/* A list that is behind would miss ledgers. */
+/* The ledgers are listed after a sync, because a stale list could omit some. */
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -339,7 +349,7 @@ synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		bk_ledger_walk(s->config.tree, each_ledger, walked, s);
 }
 
-/* A pass. */
+/* Starting a pass. */
 
 static void
 begin(struct settle *s)
@@ -348,7 +358,7 @@ begin(struct settle *s)
 		next(s);
 		return;
 	}
-	s->n = 0; /* the cluster's instead */
+	s->n = 0; /* List the cluster's ledgers instead. */
 	bk_meta_sync(s->config.tree->meta, s->config.tree->root, synced, s);
 }
 
@@ -383,7 +393,7 @@ due(void *arg)
 	if (s->n == 0 && !s->all) {
 		free(s->ids);
 		s->ids = NULL;
-		s->is_running = false; /* until woken */
+		s->is_running = false; /* Idle until limbo_repair_wake(). */
 	} else if (s->can_mark) {
 		begin(s);
 	} else {

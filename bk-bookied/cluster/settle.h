@@ -1,8 +1,9 @@
 /*
- * settle.h - the end of doubts (bk-disk(5)). A ledger of which something may
- * have been lost is marked as short of copies, for those who repair
- * (meta/under.h); when it is closed, and all that it should have here is read
- * back, or its record does not name this bookie, it is in doubt no more.
+ * settle.h - takes ledgers out of limbo; see bk-disk(5).
+ *
+ * A ledger in limbo that lacks entries is marked as under-replicated, so that a
+ * replication worker restores them. Limbo ends once the ledger is closed and
+ * every entry that its metadata assigns to this bookie has been read back.
  */
 #ifndef BOOKIE_SETTLE_H
 #define BOOKIE_SETTLE_H
@@ -18,16 +19,21 @@ struct settle_config {
 	const char *bookie_id;
 };
 
-/* Look now, and again as long as there are doubts, or when woken. NULL when out
- * of memory. config's pointers stay the caller's. */
+/*
+ * Start a pass now, and repeat it while any ledger is in limbo. The objects
+ * that config points to must outlive the result. Return NULL if memory runs
+ * out.
+ */
 struct settle *settle_new(struct bk_loop *loop,
     const struct settle_config *config);
-/* There are new doubts. NULL is fine. */
+/* Schedule a pass because more ledgers entered limbo. s may be NULL. */
 void settle_wake(struct settle *s);
-/* The store is not used any more. NULL is fine. */
+/* Stop using the ledger storage. s may be NULL. */
 void settle_stop(struct settle *s);
-/* Only when the metadata store is closed, so that no answer can come. NULL is
- * fine. */
+/*
+ * Call this only after the metadata store is closed, so that no callback is
+ * outstanding. s may be NULL.
+ */
 void settle_free(struct settle *s);
 
 #endif

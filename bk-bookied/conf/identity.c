@@ -1,5 +1,4 @@
-/* identity.c - the addresses of ours that others can reach, and the id made of
- * them. */
+/* identity.c - builds the advertised endpoints and derives the bookie id. */
 #include "bk-bookied/conf/identity.h"
 #include "daemon/advertise.h"
 

@@ -1,6 +1,5 @@
 /*
- * identity.h - a bookie's id and the addresses it tells clients
- * (metadata.md 5.1, 5.2).
+ * identity.h - determines a bookie's id and the addresses that it advertises.
  */
 #ifndef BOOKIE_IDENTITY_H
 #define BOOKIE_IDENTITY_H
@@ -16,16 +15,19 @@ struct identity {
 };
 
 struct identity_subject {
-	const char *id;           /* asked for, or NULL: the address */
+	const char *id; /* The configured id, or NULL to use the address. */
 	const char *advertise;    /* HOST, HOST:PORT, [V6]:PORT, or NULL */
-	const char *rack;         /* or NULL */
-	const char *const *names; /* addresses bound, "unix:PATH" among them */
+	const char *rack;         /* Rack name, or NULL. */
+	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
-	bool is_local; /* embedded store: loopback is as good as
-	                                any, Unix sockets and pid are told */
+	/*
+	 * With the embedded metadata store, loopback addresses are acceptable,
+	 * and the Unix socket and the pid are advertised too.
+	 */
+	bool is_local;
 };
 
-/* Work out both. 0, or -1 with *why (static or thread-local text). */
+/* Fill in *i. Return 0, or -1 with *why set to static or thread-local text. */
 int identity_find(struct identity *i, const struct identity_subject *subject,
     const char **why);
 

@@ -28,12 +28,14 @@ static const struct options defaults = {
     .run.ready_fd = -1,
 };
 
-/* Kept for parsing once more. */
+/* The command line, saved for options_reload(). */
 static int argument_count;
 static char **arguments;
 
-/* Parse into o, which has its defaults: at start, or once more. What usage
- * errors refer to lives on. */
+/*
+ * Parse into o, which holds the defaults; again is true for a reload. The table
+ * is static because later usage errors refer to it.
+ */
 static int
 parse(struct options *o, bool again)
 {

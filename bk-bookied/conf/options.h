@@ -1,5 +1,6 @@
 /*
- * options.h - what bk-bookied is told, by command line and config files.
+ * options.h - the options of bk-bookied, from the command line and the
+ * configuration files.
  */
 #ifndef BOOKIE_OPTIONS_H
 #define BOOKIE_OPTIONS_H
@@ -10,41 +11,47 @@
 #include <stdint.h>
 
 struct options {
-	struct bk_opt_list journal; /* directories */
+	struct bk_opt_list journal; /* Journal directories. */
 	struct bk_opt_list data;
 	const char *advertise; /* HOST or HOST:PORT */
 	const char *id;
 	const char *rack;
 	bool read_only;
 	bool accept_damage;
-	int64_t memory;       /* bytes of a memtable */
-	int64_t journal_size; /* bytes a journal segment grows to */
-	int64_t ballast;      /* bytes per data directory; -1: default */
-	int64_t gc_interval;  /* ns; -1: default */
-	int64_t compact_rate; /* bytes a second; 0: any */
-	int64_t scrub_every;  /* ns; 0: never */
-	int64_t idle_exit;    /* ns; 0: never */
+	int64_t memory;       /* Size of a memtable in bytes. */
+	int64_t journal_size; /* Maximum journal segment size in bytes. */
+	int64_t ballast;     /* Bytes per data directory; -1 for the default. */
+	int64_t gc_interval; /* In ns; -1 for the default. */
+	int64_t compact_rate; /* Bytes per second; 0 is unlimited. */
+	int64_t scrub_every;  /* In ns; 0 means never. */
+	int64_t idle_exit;    /* In ns; 0 means never. */
 	bool stay_listed;
 	int64_t max_connections;
-	int64_t session_timeout; /* ns */
+	int64_t session_timeout; /* In ns. */
 
-	const char *keygen; /* a file to make */
+	const char *keygen; /* Key file to create. */
 	bool test;
-	/* What to do in place of serving; at most one. */
+	/*
+	 * Offline commands, which run instead of the server. At most one is
+	 * set.
+	 */
 	bool inspect, check, rebuild_index, wipe, init, upgrade;
 	const char *add_dir;
-	bool json, live; /* with inspect */
+	bool json, live; /* Modifiers of --inspect. */
 	bool yes, dry_run;
-	char **operands; /* files to inspect */
+	char **operands; /* Files to inspect. */
 	int noperands;
 
-	int64_t local; /* number of bookies; 0: one, ourselves */
+	int64_t local; /* Bookies to start with --local, or 0. */
 	struct bk_daemon_options run;
 };
 
-/* Parse; exits as bk_opt_parse() does, and on what makes no sense. */
+/* Parse the options. Exit on usage errors, and whenever bk_opt_parse() does. */
 void options_parse(struct options *o, int argc, char **argv);
-/* Read the config files again, into a fresh o. 0, or -1 after saying why. */
+/*
+ * Parse the configuration files and the command line again into o. Return 0, or
+ * -1 after logging the error.
+ */
 int options_reload(struct options *o);
 
 #endif

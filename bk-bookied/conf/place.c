@@ -1,4 +1,4 @@
-/* place.c - the names of directories and sockets. */
+/* place.c - derives directory and socket names from the options. */
 #include "bk-bookied/conf/place.h"
 #include "base/log.h"
 #include "bk-bookied/conf/options.h"
@@ -70,7 +70,7 @@ copy(const struct bk_opt_list *list, char ***names, char ***current, size_t *n)
 	return (0);
 }
 
-/* One kind of directory serves as the other where that one is not named. */
+/* If only --journal or only --data is given, use its directories for both. */
 static int
 take_dirs(struct place *p, const struct options *o)
 {
@@ -87,7 +87,7 @@ take_dirs(struct place *p, const struct options *o)
 	return (status);
 }
 
-/* Nothing is said: a directory by the bookie's id beside the store. */
+/* With no directory configured, use STATE/ID, next to the embedded store. */
 static int
 take_state(struct place *p, const struct options *o, const char *state)
 {
@@ -130,7 +130,10 @@ find_named(struct place *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
 		bk_usage("--cluster requires --data");
-	/* Off the list nobody connects, and nobody is asked to start it. */
+	/*
+	 * An unregistered bookie gets no connections, so nothing would restart
+	 * it.
+	 */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
 		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "
@@ -140,7 +143,7 @@ find_named(struct place *p, const struct options *o)
 	return (take_dirs(p, o));
 }
 
-/* The embedded cluster needs no port; a cluster does. */
+/* Default to a Unix socket in an embedded cluster, and to TCP otherwise. */
 static int
 choose_socket(struct place *p)
 {

@@ -1,7 +1,6 @@
 /*
- * place.h - where a bookie's things lie: its cluster, directories, socket and
- * id, from the options or, with nothing configured, in the state directory of
- * the embedded cluster (design/meta.md 4).
+ * place.h - resolves a bookie's cluster, directories, socket and id. They come
+ * from the options, or default to the state directory of the embedded cluster.
  */
 #ifndef BOOKIE_PLACE_H
 #define BOOKIE_PLACE_H
@@ -12,26 +11,28 @@
 struct options;
 
 struct place {
-	char *cluster;          /* a BK_CLUSTER text */
-	bool is_local;          /* it is an embedded one */
-	const char *id;         /* asked for, or NULL */
-	char *listen;           /* where to listen if nothing is said */
-	char **journal;         /* directories as configured */
-	char **journal_current; /* DIR/current of each */
+	char *cluster;          /* The cluster, in BK_CLUSTER syntax. */
+	bool is_local;          /* The cluster uses the embedded store. */
+	const char *id;         /* The configured id, or NULL. */
+	char *listen;           /* The default listen address. */
+	char **journal;         /* Journal directories as configured. */
+	char **journal_current; /* DIR/current for each of them. */
 	size_t njournal;
 	char **data;
 	char **data_current;
 	size_t ndata;
 };
 
-/* 0, or the exit status after saying why. */
+/* Fill in *p. Return 0, or an exit status after logging the error. */
 int place_find(struct place *p, const struct options *o);
 void place_fini(struct place *p);
 
-/* The state directory, as in tool/local.h; the caller frees it. NULL after
- * saying why. */
+/*
+ * Return the result of bk_local_dir(), which the caller frees, or NULL after
+ * logging the error.
+ */
 char *place_state_dir(void);
-/* "A/B"; the caller frees it. NULL when out of memory. */
+/* Return "a/b", which the caller frees, or NULL if memory runs out. */
 char *place_join(const char *a, const char *b);
 
 #endif

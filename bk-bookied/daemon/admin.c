@@ -1,4 +1,4 @@
-/* admin.c - datagrams with a byte, and a descriptor, in them. */
+/* admin.c - sends and receives the datagrams of the admin socket. */
 #include "bk-bookied/daemon/admin.h"
 #include "base/log.h"
 #include "loop/core/addr.h"
@@ -15,7 +15,7 @@
 
 enum { CONNECTION = 'c', LEAVE = 'l' };
 
-/* How long a sender waits for room in the bookie's queue. */
+/* The send timeout for when the bookie's receive queue is full. */
 #define SEND_SECONDS 5
 
 struct admin {
@@ -26,7 +26,7 @@ struct admin {
 	void *arg;
 };
 
-/* Room for one descriptor and the sender's identity. */
+/* Control message space for one descriptor and the sender's credentials. */
 union control {
 	struct cmsghdr align;
 	char room[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(struct ucred))];
@@ -43,7 +43,7 @@ path_of(const char *dir, char path[PATH_MAX])
 	return (-1);
 }
 
-/* The descriptor that came with a message, or -1, and who sent it. */
+/* Get the sender's credentials, and return the passed descriptor or -1. */
 static int
 take_control(struct msghdr *msg, struct ucred *sender)
 {
@@ -115,7 +115,7 @@ bind_to(const char *path)
 
 	if (fd == -1)
 		return (-1);
-	/* What lies there is a dead bookie's: the directory is locked. */
+	/* The directory is locked, so an existing socket is stale. */
 	if (unlink(path) == -1 && errno != ENOENT)
 		goto fail;
 	if (setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) == -1 ||

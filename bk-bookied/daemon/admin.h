@@ -1,8 +1,10 @@
 /*
- * admin.h - a running bookie's own small socket, DIR/admin in its first data
- * directory: datagrams of one byte, from its own user or root. A connection is
- * handed over (inetd nowait), or the bookie is asked to leave with the others
- * of an unused local cluster.
+ * admin.h - the control socket of a running bookie, DIR/admin in its first data
+ * directory.
+ *
+ * It accepts one-byte datagrams from root and from the bookie's own user. A
+ * datagram either passes a client connection from inetd, or asks the bookie to
+ * exit together with the rest of an idle local cluster.
  */
 #ifndef BOOKIE_ADMIN_H
 #define BOOKIE_ADMIN_H
@@ -14,20 +16,25 @@
 struct admin;
 
 struct admin_events {
-	/* Serve this connection, which is the callee's from now on. */
+	/* Serve a client connection. The callee takes ownership of fd. */
 	void (*connection)(void *arg, int fd);
-	/* The local cluster leaves. */
+	/* The local cluster is idle and is shutting down. */
 	void (*leave)(void *arg);
 };
 
-/* Bind DIR/admin; the directory is known to be ours alone. NULL with errno. */
+/*
+ * Bind dir/admin. The caller must hold the directory's lock. Return NULL with
+ * errno set on failure.
+ */
 struct admin *admin_new(struct bk_loop *loop, const char *dir,
     const struct admin_events *events, void *arg);
-/* Close and remove the socket. NULL is fine. */
+/* Close and remove the socket. a may be NULL. */
 void admin_free(struct admin *a);
 
-/* What others send to the bookie of DIR. 0, or -1 with errno: ECONNREFUSED or
- * ENOENT when there is none. */
+/*
+ * Send a message to the bookie that runs on dir. Return 0, or -1 with errno
+ * set; ECONNREFUSED and ENOENT mean that no bookie is running.
+ */
 int admin_send_connection(const char *dir, int fd);
 int admin_send_leave(const char *dir);
 

@@ -1,7 +1,9 @@
 /*
- * bookie.c - what the parts of a bookie tell each other, signals, and the end:
- * no more connections, answers already earned leave, the store is flushed, the
- * registration goes.
+ * bookie.c - routes events between the bookie's components, and handles signals
+ * and shutdown.
+ *
+ * Shutdown stops accepting connections, sends the outstanding responses,
+ * flushes the ledger storage and finally deregisters the bookie.
  */
 #include "bk-bookied/daemon/bookie.h"
 #include "base/log.h"
@@ -30,10 +32,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define STOP_LIMIT (5 * BK_SECOND)  /* for answers on their way */
-#define LEAVE_LIMIT (2 * BK_SECOND) /* for the metadata store */
+#define STOP_LIMIT (5 * BK_SECOND)  /* To send outstanding responses. */
+#define LEAVE_LIMIT (2 * BK_SECOND) /* To deregister. */
 
-/* The end. */
+/* Shutdown. */
 
 void
 bookie_left(void *arg)
@@ -96,7 +98,7 @@ bookie_leave(void *arg)
 	stop(b);
 }
 
-/* What the parts tell each other. */
+/* Events from the components. */
 
 static void
 update_mode(struct bookie *b)
@@ -133,7 +135,10 @@ on_mode(void *arg, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* Nothing may be answered any more, so nothing can be finished either. */
+/*
+ * No response may be sent after a storage failure, so skip the orderly
+ * shutdown.
+ */
 static void
 on_store_failed(void *arg, const char *what)
 {
@@ -203,7 +208,7 @@ on_handed_over(void *arg, int fd)
 		    strerror(errno));
 }
 
-/* The cluster of its machine leaves; somebody may still be here by name. */
+/* The local cluster is shutting down. Stay if a client is still connected. */
 static void
 on_asked_to_leave(void *arg)
 {
@@ -256,8 +261,10 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* An order to retire is not taken back: what is copied from here is no longer
- * looked for here. */
+/*
+ * Retirement cannot be undone, because clients no longer look here for the
+ * entries that were copied away.
+ */
 void
 bookie_standing(void *arg, unsigned which)
 {
@@ -276,7 +283,7 @@ bookie_retire(void *arg)
 	stop(arg);
 }
 
-/* Take over what may change while running. */
+/* Apply the settings that can change at run time. */
 static void
 adopt(struct bookie *b, const struct options *fresh)
 {
@@ -291,7 +298,7 @@ adopt(struct bookie *b, const struct options *fresh)
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
-/* A configuration that is bad is refused, and the old one kept. */
+/* Reload the configuration, but keep the old one if the new one is invalid. */
 static void
 reload(struct bookie *b)
 {
@@ -322,7 +329,10 @@ bookie_signal(void *arg, int signo)
 		    "set by SIGUSR2");
 		break;
 	default:
-		/* Whoever cannot wait gets what a crash would give: replay. */
+		/*
+		 * A second signal exits immediately. The next start replays the
+		 * journal.
+		 */
 		if (b->is_stopping)
 			_exit(EX_OK);
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
@@ -378,7 +388,11 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 		}
 		status = b->exit_status;
 	} else if (b->is_stopping) {
-		/* Answers may be outstanding for callers that have gone. */
+		/*
+		 * Startup was interrupted. Exit without cleanup, because
+		 * outstanding callbacks may refer to stack frames that no
+		 * longer exist.
+		 */
 		bk_sockets_close(&b->sockets);
 		bk_sockets_close(&b->web_sockets);
 		_exit(status);

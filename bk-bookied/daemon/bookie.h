@@ -1,20 +1,21 @@
-/*
- * bookie.h - one bookie, put together: start order, what its parts tell each
- * other, signals, the end.
- */
+/* bookie.h - the entry points that run, initialize or test a whole bookie. */
 #ifndef BOOKIE_BOOKIE_H
 #define BOOKIE_BOOKIE_H
 
 struct bk_inherited;
 struct options;
 
-/* Start, serve until told to end, and end. Returns the exit status; why it is
- * not 0 has been reported. o may change when it is read again. */
+/*
+ * Start the bookie and serve until it is stopped. Return the exit status;
+ * errors have been logged. A configuration reload modifies *o.
+ */
 int bookie_run(struct options *o, const struct bk_inherited *in);
-/* Make a new bookie, its directories and cookies, and no more: 73 when there is
- * one. */
+/*
+ * Create a new bookie's directories and cookies. Return the exit status, which
+ * is EX_CANTCREAT if the bookie already exists.
+ */
 int bookie_init(struct options *o, const struct bk_inherited *in);
-/* As bookie_run(), up to where something would be touched. */
+/* Check the configuration without changing anything. Return the exit status. */
 int bookie_test(const struct options *o);
 
 #endif

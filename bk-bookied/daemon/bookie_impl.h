@@ -1,5 +1,6 @@
 /*
- * bookie_impl.h - what start.c and bookie.c share: the bookie as a whole.
+ * bookie_impl.h - the state of a whole bookie, shared by start.c, bookie.c and
+ * metrics.c.
  */
 #ifndef BOOKIE_IMPL_H
 #define BOOKIE_IMPL_H
@@ -38,30 +39,33 @@ struct bookie {
 	bool is_serving;
 	bool is_stopping;
 	bool operator_readonly;
-	bool is_retired; /* read-only for good */
+	bool is_retired; /* The bookie is permanently read-only. */
 	int exit_status;
 };
 
-/* Start, in order: bind, become the user, cluster, identity and cookies,
- * replay, serve, register, say so. 0, or the exit status after saying why; 0
- * with is_stopping set when it was told to end meanwhile. */
+/*
+ * Bind the sockets, drop privileges, connect to the cluster, check the cookies,
+ * replay the journal, start serving, register and report readiness. Return 0,
+ * or an exit status after logging the error. If a signal interrupts the
+ * startup, the result is 0 and is_stopping is set.
+ */
 int bookie_start(struct bookie *b);
-/* The first of these steps only: a new bookie's cookies. */
+/* Run only the startup steps that create a new bookie's cookies. */
 int bookie_make(struct bookie *b);
-/* Time between two passes of collection. */
+/* Return the time between garbage collection passes, in nanoseconds. */
 int64_t bookie_gc_interval(const struct options *o);
 
-/* What the parts call: bookie.c. */
+/* The callbacks in bookie.c that start.c passes to the components. */
 extern const struct store_events bookie_store_events;
 extern const struct admin_events bookie_admin_events;
 extern const struct bk_web_pages bookie_pages;
 void bookie_session_failed(void *arg, enum bk_status status);
 void bookie_signal(void *arg, int signo);
-void bookie_leave(void *arg); /* unused */
-void bookie_left(void *arg);  /* off the list, or time is up */
-/* The standing orders have changed. */
+void bookie_leave(void *arg); /* The idle timeout expired. */
+void bookie_left(void *arg);  /* Deregistration finished or timed out. */
+/* Apply changed admin flags. */
 void bookie_standing(void *arg, unsigned which);
-/* Nothing is left to do for this bookie. */
+/* Shut down a bookie whose retirement is complete. */
 void bookie_retire(void *arg);
 
 #endif

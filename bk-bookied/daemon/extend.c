@@ -1,4 +1,4 @@
-/* extend.c - a thread that lives as long as replay. */
+/* extend.c - a thread that notifies the service manager during replay. */
 #include "bk-bookied/daemon/extend.h"
 #include "base/thread.h"
 #include "loop/listen/listen.h"

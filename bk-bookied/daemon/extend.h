@@ -1,14 +1,17 @@
 /*
- * extend.h - ask the service manager for patience while replay keeps the loop
- * (EXTEND_TIMEOUT_USEC, cli.md 3.6).
+ * extend.h - extends systemd's start timeout with EXTEND_TIMEOUT_USEC while
+ * journal replay blocks the event loop.
  */
 #ifndef BOOKIE_EXTEND_H
 #define BOOKIE_EXTEND_H
 
 struct extend;
 
-/* Ask now and every few seconds until extend_stop(). NULL: nobody to ask, or
- * no thread to be had; replay goes on all the same. */
+/*
+ * Extend the timeout now and every few seconds until start_timeout_stop().
+ * Return NULL if there is no service manager or no thread can be started; the
+ * caller may ignore that.
+ */
 struct extend *extend_start(void);
 void extend_stop(struct extend *e);
 

@@ -1,6 +1,7 @@
 /*
- * idle.c - one look after another; on the embedded store a look lists the
- * bookies, learns their sessions, and counts the files of all sessions.
+ * idle.c - checks periodically whether the bookie is idle. With the embedded
+ * metadata store, each check also looks for session files that belong to no
+ * registered bookie.
  */
 #include "bk-bookied/daemon/idle.h"
 #include "base/dir.h"
@@ -18,21 +19,21 @@
 
 #define LOOK_MIN (20 * BK_MS)
 #define LOOK_MAX (1 * BK_SECOND)
-/* An embedded cluster has three bookies, and some more for trying out. */
+/* An embedded cluster normally has three bookies; --local can start more. */
 #define BOOKIES_MAX 128
 
 struct fellow {
 	uint64_t session;
-	char dir[256]; /* of its admin socket, or "" */
+	char dir[256]; /* Directory of its admin socket, or "". */
 };
 
 struct idle {
 	struct bk_loop *loop;
 	struct idle_config config;
 	struct bk_timer *timer;
-	int64_t used; /* monotonic ns when it was last seen in use */
-	int lock;     /* start.lock, held; or -1 */
-	bool is_sure; /* nobody can come while we look */
+	int64_t used; /* Monotonic time of the last activity, in ns. */
+	int lock;     /* Descriptor of the held start.lock, or -1. */
+	bool is_sure; /* No new client can start during this check. */
 	bool is_stopped;
 	char names[BOOKIES_MAX][256]; /* "ID" or "readonly/ID" */
 	size_t nnames;
@@ -71,7 +72,7 @@ seen_in_use(struct idle *i)
 	look_again(i);
 }
 
-/* The end of a look that found nobody. With the lock held it counts. */
+/* Handle a check that found no client. Shut down if the timeout has expired. */
 static void
 seen_unused(struct idle *i)
 {
@@ -92,14 +93,14 @@ seen_unused(struct idle *i)
 	i->config.leave(i->config.arg);
 }
 
-/* The embedded store. */
+/* Checks that apply only to the embedded store. */
 
 static bool
 is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* Ours may have no node of its own: --stay-listed. */
+	/* With --stay-listed, this bookie's session owns no node. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
 	for (n = 0; n < i->nfellows; n++)
@@ -108,8 +109,10 @@ is_bookie(const struct idle *i, uint64_t session)
 	return (false);
 }
 
-/* Whether a session's file is not that of a bookie. Files not yet named after
- * their session are of somebody who comes. */
+/*
+ * Return whether some session file belongs to a client rather than a bookie. A
+ * file that is not yet named after its session belongs to a connecting client.
+ */
 static bool
 has_guest(const struct idle *i)
 {
@@ -130,8 +133,10 @@ has_guest(const struct idle *i)
 	return (found || r == -1);
 }
 
-/* The lock beside the store's directory, without waiting. Where none can be
- * made, nobody starts bookies either. */
+/*
+ * Try to take start.lock, next to the store's directory, without blocking. If
+ * the file cannot be created, clients cannot start bookies either, so go ahead.
+ */
 static bool
 take_lock(struct idle *i)
 {
@@ -158,14 +163,14 @@ all_known(struct idle *i)
 	else if (i->is_sure || bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
-		list_bookies(i); /* once more, now that nobody comes */
+		list_bookies(i); /* Check again while holding the lock. */
 	else
 		look_again(i);
 }
 
 static void learn_next(struct idle *i);
 
-/* The directory its socket lies in. */
+/* Record the directory of another bookie's Unix socket. */
 static void
 note_dir(struct fellow *f, const struct bk_service_info *info)
 {

@@ -1,11 +1,11 @@
 /*
- * idle.h - leaving when unused (--idle-exit; design/meta.md 4, cli.md 3.6).
+ * idle.h - implements --idle-exit, which shuts down an unused bookie.
  *
- * Unused is a bookie that had neither connection nor request for the time
- * given, and, on the embedded store, whose cluster had no session but the
- * bookies' own. The bookies of such a cluster leave as one: the first to
- * notice takes start.lock, which keeps clients from starting and connecting,
- * and asks the others to come along.
+ * A bookie is idle if it has had no connection and no request for the given
+ * time. With the embedded metadata store, the cluster must also have had no
+ * sessions except those of its bookies. Such bookies exit together: the first
+ * to notice takes start.lock, which keeps new clients out, and asks the others
+ * to exit too.
  */
 #ifndef BOOKIE_IDLE_H
 #define BOOKIE_IDLE_H
@@ -18,20 +18,26 @@ struct idle;
 struct server;
 
 struct idle_config {
-	int64_t time; /* ns */
+	int64_t time; /* The idle timeout, in ns. */
 	const struct bk_tree *tree;
-	const char *store_dir; /* of the embedded store, or NULL */
+	const char *store_dir; /* Directory of the embedded store, or NULL. */
 	struct server *server;
-	void (*leave)(void *arg); /* may be called again until it is done */
+	/* Starts the shutdown; may be called repeatedly. */
+	void (*leave)(void *arg);
 	void *arg;
 };
 
-/* NULL when out of memory. config's pointers stay the caller's. */
+/*
+ * The objects that config points to must outlive the result. Return NULL if
+ * memory runs out.
+ */
 struct idle *idle_new(struct bk_loop *loop, const struct idle_config *config);
-/* Stop looking. */
+/* Stop the periodic checks. */
 void idle_stop(struct idle *i);
-/* Only with the metadata store closed. NULL is fine. The lock lasts until the
- * process ends, so that nobody comes in between. */
+/*
+ * Call this only after the metadata store is closed. i may be NULL. start.lock
+ * stays locked until the process exits, so that no client connects in between.
+ */
 void idle_free(struct idle *i);
 
 #endif

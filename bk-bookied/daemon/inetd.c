@@ -1,4 +1,4 @@
-/* inetd.c - passing on inetd's connection. */
+/* inetd.c - passes a connection from inetd to the running bookie. */
 #include "bk-bookied/daemon/inetd.h"
 #include "base/log.h"
 #include "bk-bookied/daemon/admin.h"

@@ -1,9 +1,11 @@
-/* inetd.h - started by inetd (cli.md 3.6). */
+/* inetd.h - support for being started by inetd in nowait mode. */
 #ifndef BOOKIE_INETD_H
 #define BOOKIE_INETD_H
 
-/* Descriptor 0 is one connection: hand it to the bookie that runs on DIR.
- * Returns the exit status. */
+/*
+ * Pass the connection on standard input to the bookie that runs on dir. Return
+ * the exit status.
+ */
 int inetd_pass_on(const char *dir);
 
 #endif

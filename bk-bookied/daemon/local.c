@@ -1,7 +1,7 @@
 /*
- * local.c - start N of ourselves, say when all are ready, hand signals on, and
- * end with the last of them. A bookie that dies is not started again: that is
- * what there is to try out.
+ * local.c - starts N bookies, reports when all are ready and forwards signals
+ * to them. A bookie that dies is not restarted, so that users can try out
+ * failures.
  */
 #include "bk-bookied/daemon/local.h"
 #include "base/log.h"
@@ -26,15 +26,15 @@
 #define READY_FD 3
 
 struct child {
-	pid_t pid; /* 0: has ended */
-	int ready; /* its word comes from here */
+	pid_t pid; /* 0 once the child has exited. */
+	int ready; /* Pipe on which the child reports readiness. */
 	char id[24];
 };
 
 static struct child children[BOOKIES_MAX];
 static size_t nchildren;
 
-/* Signals are handed on as they come; nothing else is done here. */
+/* Forward a signal to all children. This is also the signal handler. */
 static void
 hand_on(int signo)
 {
@@ -57,7 +57,7 @@ catch_signals(void)
 		(void)sigaction(caught[i], &action, NULL);
 }
 
-/* The child: becomes a bookie of its own. */
+/* Execute bk-bookied in the child process. */
 static void
 become_bookie(const struct child *c, const char *cluster, const char *dir,
     const struct options *o, int ready)
@@ -118,7 +118,9 @@ fail:
 	return (-1);
 }
 
-/* Whether a child became ready; it says so, or ends. */
+/*
+ * Wait until the child reports readiness or exits. Return whether it is ready.
+ */
 static bool
 is_ready(struct child *c)
 {
@@ -132,7 +134,7 @@ is_ready(struct child *c)
 	return (n == 1);
 }
 
-/* The first status that is not 0, of all that end. */
+/* Wait for all children, and return the first nonzero exit status, or 0. */
 static int
 wait_for_all(void)
 {
@@ -186,7 +188,9 @@ start_all(const struct options *o, const char *cluster, const char *state)
 	return (0);
 }
 
-/* "local:DIR/store" keeps its bookies in DIR, as with nothing configured. */
+/*
+ * Return DIR for "local:DIR/store". The bookies' directories are created there.
+ */
 static char *
 state_of(const char *cluster)
 {

@@ -1,13 +1,13 @@
 /*
- * local.h - several bookies for trying out, each a child process over the
- * embedded store (--local N).
+ * local.h - implements --local N, which runs a test cluster of N bookies as
+ * child processes on the embedded metadata store.
  */
 #ifndef BOOKIE_LOCAL_H
 #define BOOKIE_LOCAL_H
 
 struct options;
 
-/* Run them until all have ended. Returns the exit status. */
+/* Run the bookies until all have exited. Return the exit status. */
 int local_run(const struct options *o);
 
 #endif

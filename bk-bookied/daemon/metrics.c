@@ -1,4 +1,4 @@
-/* metrics.c - the list of what a bookie measures (bk-metrics(7)). */
+/* metrics.c - defines the bookie's metrics; see bk-metrics(7). */
 #include "bk-bookied/daemon/metrics.h"
 
 #include "bk-bookied/cluster/session.h"

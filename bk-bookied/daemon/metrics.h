@@ -1,10 +1,12 @@
-/* metrics.h - the bookie in figures: GET /metrics, SIGUSR1. */
+/* metrics.h - the bookie's metrics, for GET /metrics and SIGUSR1. */
 #ifndef BOOKIE_METRICS_H
 #define BOOKIE_METRICS_H
 
 #include "tool/report/metrics.h"
 
-/* All of a struct bookie that serves; nothing before. A bk_metrics_cb. */
+/*
+ * A bk_metrics_cb for a struct bookie. It adds nothing until the bookie serves.
+ */
 void bookie_metrics(void *bookie, struct bk_metrics *m);
 
 #endif

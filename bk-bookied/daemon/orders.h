@@ -1,7 +1,7 @@
 /*
- * orders.h - orders given to this bookie through the metadata store (order.h):
- * which there are, and who does them. A standing order makes it read-only, as
- * an operator's word would.
+ * orders.h - executes the admin commands that bk-ledger sends to this bookie
+ * through the metadata store, and reports changes of its admin flags. A set
+ * admin flag makes the bookie read-only.
  */
 #ifndef BOOKIE_ORDERS_H
 #define BOOKIE_ORDERS_H

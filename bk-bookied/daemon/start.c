@@ -1,8 +1,8 @@
 /*
- * start.c - the start of a bookie, one step a function.
+ * start.c - the bookie's startup sequence, with one function per step.
  *
- * Connections wait in the backlog until there is something to serve them with;
- * the bookie is registered when it serves.
+ * Connections wait in the listen backlog until the ledger storage is open. The
+ * bookie registers only once it can serve requests.
  */
 #include "base/dir.h"
 #include "base/log.h"
@@ -33,9 +33,9 @@
 #include <sysexits.h>
 
 #define MIB ((size_t)1024 * 1024)
-#define CONNECT_LIMIT (10 * BK_SECOND) /* the same, at start */
-#define FRAME_LIMIT (30 * BK_SECOND)   /* for a frame once begun */
-#define WRITE_LIMIT (60 * BK_SECOND)   /* for a peer to take something */
+#define CONNECT_LIMIT (10 * BK_SECOND) /* To reach the metadata store. */
+#define FRAME_LIMIT (30 * BK_SECOND)   /* To receive a started frame. */
+#define WRITE_LIMIT (60 * BK_SECOND)   /* For stalled output to resume. */
 #define OWED_LIMIT (256 * MIB)
 #define GC_INTERVAL (600 * BK_SECOND)
 
@@ -55,7 +55,7 @@ watch_signals(struct bookie *b)
 	return (0);
 }
 
-/* A bookie that leaves when idle has to have time for two passes before. */
+/* With --idle-exit, two passes must fit in the idle timeout. */
 int64_t
 bookie_gc_interval(const struct options *o)
 {
@@ -66,7 +66,7 @@ bookie_gc_interval(const struct options *o)
 	return (GC_INTERVAL);
 }
 
-/* The steps; each returns 0 or the exit status. */
+/* The startup steps. Each returns 0 or an exit status. */
 
 static int
 fail(enum bk_status status)
@@ -88,8 +88,10 @@ begin(struct bookie *b)
 	return (0);
 }
 
-/* Whether a socket is to be made in the data directory, as it is by default
- * over the embedded store. */
+/*
+ * Return whether a listening socket is inside the first data directory, which
+ * is the default with the embedded metadata store.
+ */
 static bool
 lies_in_data(const struct bookie *b)
 {
@@ -117,7 +119,7 @@ bind_and_become(struct bookie *b)
 	    &b->sockets, &b->web_sockets));
 }
 
-/* From now on, so that it can be asked what the start waits for. */
+/* Start the HTTP server early, so that /ready can report the startup. */
 static int
 open_web(struct bookie *b)
 {
@@ -234,8 +236,10 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/* Of the descriptors we may have, for entry logs; as many are for all other
- * files, and the rest for connections. */
+/*
+ * Return the number of descriptors for entry logs. The same number is reserved
+ * for other files, and connections get the rest.
+ */
 static size_t
 log_descriptors(long all)
 {
@@ -317,11 +321,15 @@ serve(struct bookie *b)
 	return (0);
 }
 
-/* Before it is registered: in which list, is for the standing orders to say. */
+/*
+ * This precedes registration, because the admin flags decide whether the bookie
+ * registers as read-only.
+ */
 static int
 take_orders(struct bookie *b)
 {
-	static struct bk_await known; /* must stay until the store is closed */
+	/* The callback may run after an interrupted wait, so this is static. */
+	static struct bk_await known;
 	struct orders_config config = {
 	    .tree = session_tree(b->session),
 	    .bookie_id = b->identity.id,
@@ -351,7 +359,8 @@ static int
 check_ids(struct bookie *b)
 {
 	static struct bk_await
-	    checked; /* must stay until the store is closed */
+	    /* The callback may run after an interrupted wait, so this is static. */
+	    checked;
 
 	id_check(session_tree(b->session), b->store, bk_await_done, &checked);
 	(void)bk_await(&checked, b->loop);
@@ -392,7 +401,9 @@ look_after(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/* It is unused from now on, and not while it starts. */
+/*
+ * Start the idle timer last, so that the startup does not count as idle time.
+ */
 static int
 count_idle(struct bookie *b)
 {

@@ -1,6 +1,6 @@
 /*
- * upkeep.c - one compaction at a time for all who ask: those who come while
- * one is under way are answered with it.
+ * upkeep.c - starts compactions and scrubs, and polls them until they finish.
+ * Commands that arrive during a run get their replies when that run ends.
  */
 #include "bk-bookied/daemon/upkeep.h"
 
@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define LOOK_EVERY (200 * BK_MS)
-#define PROGRESS_EVERY 25 /* looks */
+#define PROGRESS_EVERY 25 /* Polls between progress reports. */
 #define WAITING_MAX 32
 
 enum phase { IDLE, COLLECTING, COMPACTING };
@@ -25,11 +25,11 @@ struct upkeep {
 	struct bk_timer *look;
 	enum phase phase;
 	unsigned looks;
-	struct gc_found found; /* by the last collection asked for */
+	struct gc_found found; /* Result of the last requested collection. */
 	uint64_t waiting[WAITING_MAX];
 	size_t nwaiting;
 	struct bk_timer *scrub_look;
-	uint64_t scrubs[WAITING_MAX]; /* who waits for one */
+	uint64_t scrubs[WAITING_MAX]; /* Commands that wait for the scrub. */
 	size_t nscrubs;
 };
 
@@ -41,7 +41,7 @@ state_of(const struct store_compaction *c)
 	return (c->pause > 0 ? "paused" : "idle");
 }
 
-/* All that is known, as words. */
+/* Format the compaction statistics as "key=value" fields. */
 static void
 tell(const struct upkeep *u, char text[BK_ORDER_TEXT_MAX])
 {
@@ -118,7 +118,9 @@ begin(struct upkeep *u, uint64_t order, bool confirmed)
 		gc_confirm(u->config.gc);
 	if (u->phase == COLLECTING)
 		return;
-	/* Also in the middle of a compaction: there may be more now. */
+	/*
+	 * Collect again even during a compaction; more ledgers may be deleted.
+	 */
 	u->phase = COLLECTING;
 	bk_timer_stop(u->look);
 	gc_run(u->config.gc, collected, u);

@@ -1,16 +1,16 @@
 /*
- * upkeep.h - orders about what a bookie keeps (orders.h):
+ * upkeep.h - executes the admin commands for compaction and scrubbing:
  *
- *   compact now       look for ledgers that were deleted, then compact
- *   compact confirm   the same, also when surprisingly many are gone
- *   compact pause NS  no compaction for so long; 0 ends that
- *   compact rate N    bytes a second from now on; 0: any
- *   compact status
- *   scrub now         read and check everything
- *   scrub status
+ *    compact now       collect deleted ledgers, then compact
+ *    compact confirm   the same, even if suspiciously many ledgers are deleted
+ *    compact pause NS  pause compaction for NS nanoseconds; 0 resumes it
+ *    compact rate N    limit compaction to N bytes per second; 0 is unlimited
+ *    compact status    report the state of compaction
+ *    scrub now         read and verify all files
+ *    scrub status      report the state of the scrub
  *
- * Each is answered, those "now" and "confirm" when they are done, with figures as
- * "key=value" words: upkeep.c lists them.
+ * Each reply carries statistics as "key=value" fields. The "now" and "confirm"
+ * commands get their replies when the work is finished.
  */
 #ifndef BOOKIE_UPKEEP_H
 #define BOOKIE_UPKEEP_H
@@ -42,7 +42,7 @@ struct upkeep *upkeep_new(struct bk_loop *loop,
 void upkeep_stop(struct upkeep *u);
 void upkeep_free(struct upkeep *u);
 
-/* Carry out an order to compact, or to scrub. */
+/* Execute a "compact" or "scrub" command with the given id and argument. */
 void upkeep_compact(struct upkeep *u, uint64_t order, const char *arg);
 void upkeep_scrub(struct upkeep *u, uint64_t order, const char *arg);
 

@@ -1,4 +1,4 @@
-/* cache.c - the extents used last, found by ledger. */
+/* cache.c - an LRU cache of extents, hashed by ledger id. */
 #include "bk-bookied/files/cache.h"
 
 #include "bk-bookied/io/mix.h"
@@ -6,14 +6,20 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* Extents of one ledger: a reader needs two, and who reads much is to leave others
- * theirs. They are looked through one by one. */
+/*
+ * Bounds on the extents cached per ledger. A reader needs two. The limit stops
+ * one busy ledger from evicting all others, and keeps its linear search short.
+ */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
-#define LEDGER_SHARE 16 /* in between: this part of the cache */
+/* Within those bounds, a ledger gets 1/16 of the cache. */
+#define LEDGER_SHARE 16
 
-/* What an extent counts at least, in bytes, and a chain is for: many small ones would
- * take long to drop, all at once, and a small one is soon read again. */
+/*
+ * The minimum size charged for an extent, and the cache size per hash chain.
+ * Emptying a cache of many tiny extents would block the event loop, and tiny
+ * extents are cheap to read again.
+ */
 #define COUNTS_MIN 4096
 
 TAILQ_HEAD(loaded_queue, loaded);
@@ -21,11 +27,11 @@ LIST_HEAD(loaded_list, loaded);
 
 struct cache {
 	struct mix_key mix;
-	size_t size, used;          /* bytes */
-	unsigned ledger_max;        /* extents of one */
-	struct loaded_queue by_use; /* the one used last comes first */
+	size_t size, used;          /* In bytes. */
+	unsigned ledger_max;        /* Limit on extents per ledger. */
+	struct loaded_queue by_use; /* Most recently used first. */
 	size_t nchains;
-	struct loaded_list chains[]; /* by ledger, in the same order */
+	struct loaded_list chains[]; /* Hash chains, also in LRU order. */
 };
 
 static unsigned
@@ -87,7 +93,9 @@ drop(struct cache *c, struct loaded *x)
 	loaded_unref(x);
 }
 
-/* Drop what a ledger has besides the extents used last. */
+/*
+ * Evict a ledger's extents, except the given number of most recently used ones.
+ */
 static void
 drop_older(struct cache *c, int64_t ledger_id, unsigned kept)
 {

@@ -1,6 +1,6 @@
 /*
- * cache.h - extents read lately, so that readers who go on in order, however
- * many they are, read each but once. Loop thread only.
+ * cache.h - a cache of recently read extents, so that sequential readers load
+ * each extent from disk only once. Only the event loop thread may use it.
  */
 #ifndef BOOKIE_CACHE_H
 #define BOOKIE_CACHE_H
@@ -9,16 +9,21 @@
 
 struct cache;
 
-/* A cache of this many bytes. NULL with errno ENOMEM. */
+/* Create a cache of size bytes. Return NULL if memory runs out. */
 struct cache *cache_new(size_t size);
 void cache_free(struct cache *c);
-/* Keep an extent that is not kept yet, as one more user, in place of those that
- * were not used for longest. */
+/*
+ * Add an extent that is not cached yet, taking a reference to it. The least
+ * recently used extents are evicted as needed.
+ */
 void cache_put(struct cache *c, struct loaded *x);
-/* An extent here that has the entry, not one user more; NULL. */
+/*
+ * Return a cached extent that contains the entry and set *entry, or return
+ * NULL. No reference is added.
+ */
 struct loaded *cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id,
     struct bk_bytes *entry);
-/* Drop what there is of a ledger; or of all. */
+/* Evict the extents of one ledger, or of all ledgers. */
 void cache_forget(struct cache *c, int64_t ledger_id);
 void cache_empty(struct cache *c);
 

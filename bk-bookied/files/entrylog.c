@@ -1,18 +1,19 @@
 /*
- * entrylog.c - writing an entry log, in steps of a megabyte, and reading one
- * from end to end.
+ * entrylog.c - writes entry logs through a 1 MiB buffer, and scans them.
  *
- * head    magic 8, version 4, number 4, seed 4, sum of these 4
- * extents see extent.c
- * block   magic 4, sum of the rest 4, log 4, offset 4, length 4, count 4, then
- *         states, see state.c
- * end     a block without states, but with the position 8 and the numbers of
- *         replaced logs, 4 each
+ * The parts of a log are, with field sizes in bytes:
  *
- * All sums but the head's start from the seed, a random number, so that no
- * entry's bytes can pass for an extent. Whole blocks go around the page cache:
- * nothing piles up there for the journal's syncs to wait for, and no page is
- * taken for what is read late or never.
+ *  header   magic 8, version 4, log number 4, seed 4, checksum 4
+ *  extents  see extent.c
+ *  block    magic 4, checksum of the rest 4, log number 4, offset 4, length 4,
+ *           count 4, then ledger states (see state.c)
+ *  trailer  a block with count 0, then the journal position 8 and the numbers
+ *           of the replaced logs, 4 each
+ *
+ * All checksums except the header's start from the log's random seed, so an
+ * entry's payload cannot be mistaken for an extent. Whole disk blocks bypass
+ * the page cache. This avoids dirty pages that would delay journal syncs, and
+ * avoids caching data that may never be read.
  */
 #include "bk-bookied/files/entrylog.h"
 
@@ -41,11 +42,11 @@ struct entrylog {
 	uint32_t number;
 	uint32_t seed;
 	int fd;
-	uint64_t written; /* bytes in the file */
-	uint8_t *buffer;  /* bytes to follow */
+	uint64_t written; /* Bytes written to the file. */
+	uint8_t *buffer;  /* Bytes not written yet. */
 	size_t used, cap;
-	size_t block;          /* where in the buffer a block began */
-	uint32_t block_states; /* 0: none is being filled */
+	size_t block;          /* Buffer offset of the open state block. */
+	uint32_t block_states; /* States in that block; 0 if none is open. */
 };
 
 static int
@@ -114,7 +115,7 @@ entrylog_abort(struct entrylog *w)
 		return;
 	name_log(name, w->number);
 	name_temporary(temporary, name);
-	/* If it stays, the next start removes it. */
+	/* If this fails, the next start removes the file. */
 	(void)disk_remove(w->dir, temporary);
 	entrylog_free(w);
 	errno = saved;
@@ -127,12 +128,12 @@ entrylog_drop(const char *dir, uint32_t number)
 	int saved = errno;
 
 	name_log(name, number);
-	/* If it stays, the next start finds that nothing needs it. */
+	/* If this fails, the next start reclaims the unused log. */
 	(void)disk_remove(dir, name);
 	errno = saved;
 }
 
-/* Write out the whole blocks of the buffer. */
+/* Write the complete disk blocks in the buffer to the file. */
 static int
 write_blocks(struct entrylog *w)
 {
@@ -146,7 +147,7 @@ write_blocks(struct entrylog *w)
 	return (0);
 }
 
-/* Room for len more bytes in the buffer. */
+/* Make sure that the buffer has space for len more bytes. */
 static int
 make_room(struct entrylog *w, size_t len)
 {
@@ -223,7 +224,9 @@ entrylog_state(struct entrylog *w, struct bk_bytes state)
 	return (0);
 }
 
-/* A failed sync is never "disk full": nothing of it may be tried again. */
+/*
+ * Report ENOSPC from a sync as EIO, because a failed sync must not be retried.
+ */
 static int
 failed_sync(void)
 {
@@ -232,7 +235,7 @@ failed_sync(void)
 	return (-1);
 }
 
-/* What is left, no whole blocks, goes by way of the page cache. */
+/* Write the rest of the buffer through the page cache, then sync and rename. */
 static int
 make_durable(struct entrylog *w)
 {
@@ -338,19 +341,21 @@ entrylog_seed(const char *dir, uint32_t number, uint32_t *seed)
 	return (fd == -1 ? -1 : close_log(fd, entrylog_head(fd, number, seed)));
 }
 
-/* A window of the log that moves forward. */
+/* A read buffer that slides forward over the log. */
 struct window {
 	int fd;
 	uint32_t number, seed;
 	uint8_t *data;
 	size_t size;
-	uint64_t offset; /* of data in the log */
+	uint64_t offset; /* File offset of data[0]. */
 	size_t len;
 };
 
 #define WINDOW (8 * 1024 * 1024)
 
-/* The bytes from at on, at least len of them if the log has them. */
+/*
+ * Return at least len bytes from offset at. A log that is too short is EBADMSG.
+ */
 static int
 window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 {
@@ -397,7 +402,9 @@ scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 	    scan->extent == NULL || scan->extent(scan->arg, &record) ? 0 : -1);
 }
 
-/* The content of a block, and how many states there are. */
+/*
+ * Verify the block at offset, and return its contents and its number of states.
+ */
 static int
 check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
     struct bk_bytes *content, uint32_t *n)
@@ -475,7 +482,7 @@ scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
 	return (0);
 }
 
-/* Up to the end, or until the offset is not below stop. */
+/* Scan until the offset reaches stop (return 1) or the log ends (return 0). */
 static int
 scan_to(struct window *v, struct entrylog_scan *scan, uint64_t stop)
 {

@@ -1,6 +1,8 @@
 /*
- * entrylog.h - entry logs: written once, front to back, then never changed
- * (bk-disk(5)). Extents, then blocks of ledger states, then an end mark.
+ * entrylog.h - writes and reads entry logs, the files that store entries.
+ *
+ * An entry log is written once, sequentially, and never modified. It contains
+ * extents, then blocks of ledger states, then a trailer; see bk-disk(5).
  */
 #ifndef BOOKIE_ENTRYLOG_H
 #define BOOKIE_ENTRYLOG_H
@@ -14,68 +16,92 @@
 
 #define ENTRYLOG_VERSION 1
 #define ENTRYLOG_HEAD 24
-/* Places in a log are 32-bit numbers. */
+/* Offsets in a log are 32-bit numbers. */
 #define ENTRYLOG_MAX UINT32_MAX
 
 struct entrylog;
 
-/* Begin log number in dir, under its temporary name. NULL with errno set. */
+/*
+ * Create a log in dir under a temporary name. Return NULL with errno set on
+ * failure.
+ */
 struct entrylog *entrylog_new(const char *dir, uint32_t number);
-/* Give up: remove what was written. NULL is fine. */
+/* Remove an unfinished log and free w, which may be NULL. */
 void entrylog_abort(struct entrylog *w);
-/* Remove a finished log whose index found no room: it will be written again, maybe in
- * another directory. errno stays. */
+/*
+ * Remove a finished log whose index did not fit on the disk, so that it can be
+ * written again, possibly in another directory. errno is preserved.
+ */
 void entrylog_drop(const char *dir, uint32_t number);
-/* Append one extent of these items (all of them, extent_fit()); record tells
- * the ledger and gets the rest. -1 with errno set, EFBIG if the log is
- * full. */
+/*
+ * Append one extent of the n items; n and size come from extent_fit(). The
+ * caller sets location->ledger_id, and this function sets the other fields.
+ * Return 0, or -1 with errno set (EFBIG if the log is full).
+ */
 int entrylog_extent(struct entrylog *w, const struct extent_item *items,
     size_t n, size_t size, struct record *record);
-/* Append the encoded state of a ledger; no extent may follow. */
+/* Append an encoded ledger state. No extent may be appended after it. */
 int entrylog_state(struct entrylog *w, struct bk_bytes state);
-/* What the end of a log says. */
+/* The contents of a log's trailer. */
 struct entrylog_end {
-	uint64_t position; /* with it and older logs the journal up to there is
-	                       safe */
-	const uint32_t *replaced; /* logs whose place it takes */
-	size_t nreplaced;         /* at most ENTRYLOG_REPLACED */
+	/* This log and older logs cover the journal up to this position. */
+	uint64_t position;
+	/* Logs that compaction replaced by this one. */
+	const uint32_t *replaced;
+	size_t nreplaced; /* At most ENTRYLOG_REPLACED. */
 };
 #define ENTRYLOG_REPLACED 1024
 
-/* End it, make it durable under its name, free it; bytes is its size. -1 with
- * errno set: then it was given up. */
+/*
+ * Write the trailer, sync the log, give it its final name and store its size in
+ * *bytes. On failure, remove it and return -1 with errno set. w is always
+ * freed.
+ */
 int entrylog_finish(struct entrylog *w, const struct entrylog_end *end,
     uint64_t *bytes);
-/* Bytes of it so far. */
+/* Return the size of the log so far. */
 uint64_t entrylog_bytes(const struct entrylog *w);
 
-/* Check the head of a log and tell its seed: 0, or -1 with errno EBADMSG, or
- * ENOTSUP if the version is newer. */
+/*
+ * Validate a log's header and return its checksum seed in *seed. Return 0, or
+ * -1 with errno set: EBADMSG if it is damaged, ENOTSUP if its version is newer.
+ */
 int entrylog_head(int fd, uint32_t number, uint32_t *seed);
 /* Apply entrylog_head() to the log with this number in dir. */
 int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
-/* What lies at offset: 1 with *record if it looks like an extent, of which
- * nothing is checked yet; 0 if the extents end there, which is checked; -1 with
- * errno EBADMSG or another. */
+/*
+ * Examine the log at offset. Return 1 and set *location if an extent seems to
+ * start there; its checksums are not verified. Return 0 if a valid state block
+ * or trailer starts there. Otherwise return -1 with errno set (EBADMSG for
+ * damage).
+ */
 int entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
     struct record *record);
 
-/* What a scan finds, in order; a false return ends it with ECANCELED. NULL: not
- * wanted. */
+/*
+ * The callbacks and progress of a sequential scan. Each callback may be NULL,
+ * and may return false to end the scan with ECANCELED.
+ */
 struct entrylog_scan {
 	bool (*extent)(void *arg, const struct record *record);
 	bool (*state)(void *arg, struct bk_bytes encoded);
 	bool (*replaced)(void *arg, uint32_t log);
 	void *arg;
-	uint64_t offset;   /* how far it was read */
-	uint64_t position; /* as given to entrylog_finish(), 0 until the end */
+	uint64_t offset; /* End of the part that has been verified. */
+	/* Journal position in the trailer; 0 until it is read. */
+	uint64_t position;
 };
-/* Read a whole log, every byte checked. 0, or -1 with errno: EBADMSG if it is
- * damaged from offset on. */
+/*
+ * Read a whole log and verify all checksums. Return 0, or -1 with errno set.
+ * EBADMSG means that the log is damaged at scan->offset.
+ */
 int entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan);
-/* Go on from scan->offset, 0 or what the call before left there, for about so
- * many bytes: 1 if there is more, 0 at the end, -1 as entrylog_scan(). */
+/*
+ * Scan about the given number of bytes from scan->offset, which is 0 or the
+ * value left by the previous call. Return 1 if more remains, 0 at the end, or
+ * -1 as entrylog_scan() does.
+ */
 int entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
     uint64_t bytes);
 /* Scan the log with this number in dir from scan->offset to its end. The result

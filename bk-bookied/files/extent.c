@@ -1,12 +1,13 @@
 /*
- * extent.c - extents to bytes and back.
+ * extent.c - encodes and decodes extents. The layout, by byte offset, is:
  *
- *   0 magic    4 sum of head (from 8) and table   8 ledger   16 first
- *  24 span    28 LAC gap    32 log    36 offset    40 length   44 count
- *  48 table: per entry its id less the first, and its place in the extent;
- *     then the entries, then the sum of the entries in the last 4 bytes.
+ *    0 magic    4 checksum of bytes 8 to the end of the table
+ *    8 ledger id    16 first entry id    24 span    28 LAC gap
+ *   32 log    36 offset    40 length    44 count
+ *   48 table: for each entry, its id minus the first id, and its offset
  *
- * 8 to 47 are the index record of the extent, as it is.
+ * The entries follow the table, and the last 4 bytes are their checksum. Bytes
+ * 8 to 47 are a copy of the extent's index entry.
  */
 #include "bk-bookied/files/extent.h"
 
@@ -17,7 +18,7 @@
 #define MAGIC 0x424b7831U /* "BKx1" */
 #define SUM_AT 4
 #define RECORD_AT 8
-#define LAC_AT 16 /* in an entry */
+#define LAC_AT 16 /* Offset of the LAC in an entry. */
 
 static const uint8_t *
 slot_at(struct bk_bytes extent, uint32_t i)
@@ -45,7 +46,7 @@ extent_fit(const struct extent_item *items, size_t n, size_t *size)
 	return (i);
 }
 
-/* The greatest LAC in the headers of these entries, -1 if none. */
+/* Return the highest LAC in the headers of the entries, or -1. */
 static int64_t
 greatest_lac(const struct extent_item *items, size_t n)
 {
@@ -116,7 +117,7 @@ place_at(struct bk_bytes extent, uint32_t i)
 	return (bk_be32_get(slot_at(extent, i) + 4));
 }
 
-/* Whether ids and places rise, up to the last id, within the extent. */
+/* Return whether ids and offsets ascend and stay within the extent's bounds. */
 static bool
 is_table_sound(struct bk_bytes extent, const struct record *record)
 {

@@ -1,7 +1,9 @@
 /*
- * extent.h - an extent: entries of one ledger, together in a log, with a table
- * of their ids and places and checksums over all of it (bk-disk(5)). At most
- * EXTENT_MAX bytes, unless it holds a single entry.
+ * extent.h - encodes, verifies and searches extents; see bk-disk(5).
+ *
+ * An extent is a group of entries of one ledger that are stored together in an
+ * entry log. It has a table of their ids and offsets, and checksums that cover
+ * every byte. Only an extent with a single entry may exceed EXTENT_MAX bytes.
  */
 #ifndef BOOKIE_EXTENT_H
 #define BOOKIE_EXTENT_H
@@ -16,42 +18,53 @@
 
 #define EXTENT_MAX 65536
 #define EXTENT_HEAD 48
-#define EXTENT_SLOT 8 /* of the table, one an entry */
+#define EXTENT_SLOT 8 /* Table bytes per entry. */
 #define EXTENT_TAIL 4
-/* The largest there can be: one entry of BK_ENTRY_MAX bytes. */
+/*
+ * The size of the largest extent, which holds one entry of BK_ENTRY_MAX bytes.
+ */
 #define EXTENT_LIMIT (EXTENT_HEAD + EXTENT_SLOT + BK_ENTRY_MAX + EXTENT_TAIL)
 
-/* One entry that goes into an extent. */
+/* An entry of an extent. */
 struct extent_item {
 	int64_t entry_id;
 	struct bk_bytes bytes;
 };
 
-/* How many of the items, from the first on, go into one extent, 1 or more if n
- * is; its size. */
+/*
+ * Return how many of the leading items fit in one extent, and store its size in
+ * *size. The result is at least 1 unless n is 0.
+ */
 size_t extent_fit(const struct extent_item *items, size_t n, size_t *size);
-/* Write an extent of exactly these items, whose ids rise; record tells ledger,
- * log and offset and gets the rest. The checksums start from seed. */
+/*
+ * Encode n items with ascending ids as one extent, with checksums that start
+ * from seed. The caller sets the ledger_id, log and offset of *location, and
+ * this function sets the other fields.
+ */
 void extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
     uint8_t *out, size_t size, struct record *record);
 
-/* Read the head of an extent at record's log and offset, unchecked but for
- * plausible sizes: false if there is none. */
+/*
+ * Decode an extent's header into *location, whose log and offset must be set.
+ * Return false if the header is implausible. Checksums are not verified.
+ */
 bool extent_peek(const uint8_t head[EXTENT_HEAD], struct record *record);
-/* Bytes of head and table. */
+/* Return the combined size of the extent's header and table. */
 size_t extent_table_size(const struct record *record);
-/* Check an extent against its record: its head and table, of which the bytes
- * must be here, or all of it. True if every byte is as written. */
+/*
+ * Return whether the extent is intact and matches its index entry.
+ * extent_check_table() needs and verifies only the header and the table.
+ */
 bool extent_check_table(struct bk_bytes extent, uint32_t seed,
     const struct record *record);
 bool extent_check(struct bk_bytes extent, uint32_t seed,
     const struct record *record);
 
-/* The entry with this id in a checked extent; data NULL if it is not there. */
+/* Look up an entry in a verified extent. data is NULL if it is not found. */
 struct bk_bytes extent_find(struct bk_bytes extent, int64_t entry_id);
-/* The i-th of its entries. */
+/* Return entry number i of a verified extent. */
 struct extent_item extent_item(struct bk_bytes extent, uint32_t i);
-/* Id of the i-th of its entries; head and table will do. */
+/* Return the id of entry number i. Only the header and table are needed. */
 int64_t extent_id(struct bk_bytes extent, uint32_t i);
 
 #endif

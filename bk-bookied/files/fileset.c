@@ -1,4 +1,4 @@
-/* fileset.c - sets of index files. */
+/* fileset.c - immutable sets of index files. */
 #include "bk-bookied/files/fileset.h"
 
 #include <stdbool.h>

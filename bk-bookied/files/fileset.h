@@ -1,6 +1,7 @@
 /*
- * fileset.h - the index files in use at a time, newest first. A set never
- * changes; a flush or a merge makes another one, and readers keep theirs.
+ * fileset.h - a reference-counted, immutable list of the index files in use,
+ * newest first. A flush or merge creates a new set, and readers keep using
+ * theirs.
  */
 #ifndef BOOKIE_FILESET_H
 #define BOOKIE_FILESET_H
@@ -15,17 +16,15 @@ struct fileset {
 	struct index *files[];
 };
 
-/* A set of these files, each of which is used once more. NULL with errno
- * ENOMEM. */
+/* Create a set that holds a reference to each file. Return NULL on ENOMEM. */
 struct fileset *fileset_new(struct index *const *files, size_t n);
 struct fileset *fileset_ref(struct fileset *set);
-/* NULL is fine. */
+/* Release a reference. set may be NULL. */
 void fileset_unref(struct fileset *set);
-/* Another set: with file in place of all those whose logs it covers. */
+/* Return a new set in which file replaces all files whose logs it covers. */
 struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
-/* Where an entry, or any entry of a ledger, may lie: as index_find(), over all
- * files; records of newer files come first. */
+/* Apply index_find() to every file. Results from newer files come first. */
 int fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
     int64_t last, uint32_t floor, bool may_wait, struct records *found,
     struct index_damage *damage);

@@ -1,4 +1,4 @@
-/* filter.c - six bits in one block for each ledger. */
+/* filter.c - a blocked Bloom filter that sets six bits per ledger. */
 #include "bk-bookied/files/filter.h"
 
 #include "bk-bookied/io/mix.h"
@@ -7,7 +7,7 @@
 #define PROBES 6
 #define BLOCK_BITS (FILTER_BLOCK * 8)
 
-/* The filter is kept on disk, so its hash is the same everywhere. */
+/* Filters are stored on disk, so the hash key must be a constant. */
 static const struct mix_key fixed = {UINT64_C(0x9e3779b97f4a7c15),
     UINT64_C(0xd6e8feb86659fd93)};
 
@@ -24,7 +24,7 @@ block_of(uint64_t hash, size_t size)
 	    FILTER_BLOCK);
 }
 
-/* The probes take nine bits each of what a second turn makes of the hash. */
+/* Each probe takes nine bits from a second hash of the first hash. */
 void
 filter_add(uint8_t *filter, size_t size, int64_t ledger_id)
 {

@@ -1,7 +1,7 @@
 /*
- * filter.h - which ledgers an index file has: a Bloom filter in blocks of a
- * cache line, ten bits a ledger. "No" is certain, "yes" is wrong about once in
- * a hundred.
+ * filter.h - a Bloom filter of the ledger ids in an index file. It uses ten
+ * bits per ledger, in blocks of one cache line. About 1% of lookups are false
+ * positives, and there are no false negatives.
  */
 #ifndef BOOKIE_FILTER_H
 #define BOOKIE_FILTER_H
@@ -12,9 +12,9 @@
 
 #define FILTER_BLOCK 64
 
-/* Bytes for this many ledgers: whole blocks. */
+/* Return the filter size for nledgers ledgers, a multiple of BLOOM_BLOCK. */
 size_t filter_size(size_t nledgers);
-/* Both want size bytes of a filter, which begin as zeros. */
+/* filter points to size bytes, which must initially be zero. */
 void filter_add(uint8_t *filter, size_t size, int64_t ledger_id);
 bool filter_has(const uint8_t *filter, size_t size, int64_t ledger_id);
 

@@ -1,6 +1,6 @@
 /*
- * index.c - an index file as readers see it: the first key of each page of
- * records and the filter in memory, pages read and checked when wanted.
+ * index.c - opens and searches index files. The Bloom filter and the first key
+ * of each page stay in memory. Pages are read and verified on demand.
  */
 #include "bk-bookied/files/index.h"
 
@@ -25,7 +25,7 @@ damaged(void)
 	return (-1);
 }
 
-/* Read a page and check it. */
+/* Read a page, and verify its checksum and kind. */
 static int
 read_page(const struct index *ix, uint32_t number, enum index_kind kind,
     bool may_wait, uint8_t page[INDEX_PAGE])
@@ -44,7 +44,7 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 	return (0);
 }
 
-/* Take the numbers of logs from a page of them. */
+/* Load a page that lists replaced logs. */
 static int
 take_replaced(struct index *ix, uint32_t number)
 {
@@ -65,7 +65,7 @@ take_replaced(struct index *ix, uint32_t number)
 	return (0);
 }
 
-/* Note a page by what is in it, as its slot of the table tells. */
+/* Register a page according to its slot in the page table. */
 static int
 take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 {
@@ -89,7 +89,7 @@ take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 	}
 }
 
-/* Take table and filter, just read, into memory. */
+/* Load the page table and the Bloom filter from the bytes that were read. */
 static int
 take_table(struct index *ix, const uint8_t *table)
 {
@@ -297,10 +297,11 @@ records_fini(struct records *r)
 	*r = (struct records){0};
 }
 
-/* Finding. */
+/* Searching. */
 
-/* The last page whose first record is not above (ledger, entry); -1 if
- * none. */
+/*
+ * Return the last page whose first key is at most (ledger_id, entry_id), or -1.
+ */
 static ssize_t
 page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 {
@@ -320,7 +321,7 @@ page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 	return ((ssize_t)low - 1);
 }
 
-/* Append what matches of one page. */
+/* Append the matching index entries of one page to found. */
 static int
 match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
     uint32_t floor, struct records *found)

@@ -1,7 +1,4 @@
-/*
- * index_cursor.c - all pages of one kind of an index file, in order; and all of
- * them, to see that they are sound.
- */
+/* index_cursor.c - iterates over an index file and verifies its pages. */
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/index_impl.h"
@@ -15,11 +12,11 @@
 struct index_cursor {
 	const struct index *ix;
 	enum index_kind kind;
-	size_t next, n; /* page to read after those here, of so many */
+	size_t next, n; /* Next page to read, and the page count. */
 	uint8_t *pages;
-	uint32_t first;        /* number of the first one here */
-	unsigned npages, at;   /* here, and which of them is next */
-	struct bk_cursor left; /* of the page in hand */
+	uint32_t first;        /* Page number of pages[0]. */
+	unsigned npages, at;   /* Buffered pages, and the next to decode. */
+	struct bk_cursor left; /* Unread part of the current page. */
 	unsigned nleft;
 };
 
@@ -30,7 +27,7 @@ damaged(void)
 	return (-1);
 }
 
-/* Number of the i-th page of the cursor's kind. */
+/* Return the page number of the i-th page of the cursor's kind. */
 static uint32_t
 page_number(const struct index_cursor *c, size_t i)
 {
@@ -66,7 +63,7 @@ index_cursor_free(struct index_cursor *c)
 	free(c);
 }
 
-/* Read n pages from number on. */
+/* Read n consecutive pages, starting at page number. */
 static int
 read_pages(const struct index *ix, uint32_t number, uint32_t n, uint8_t *pages)
 {
@@ -79,7 +76,7 @@ read_pages(const struct index *ix, uint32_t number, uint32_t n, uint8_t *pages)
 	return ((size_t)got == (size_t)n * INDEX_PAGE ? 0 : damaged());
 }
 
-/* Read the next pages, as many as lie behind each other. */
+/* Refill the buffer with the next run of consecutive pages. */
 static int
 cursor_read(struct index_cursor *c)
 {
@@ -97,7 +94,7 @@ cursor_read(struct index_cursor *c)
 	return (0);
 }
 
-/* Go to the next page: 1, 0 at the end, -1. */
+/* Advance to the next page. Return 1, 0 at the end, or -1 with errno set. */
 static int
 cursor_page(struct index_cursor *c)
 {

@@ -1,18 +1,18 @@
 /*
- * index_format.h - bytes of an index file, for its writer and its reader.
+ * index_format.h - the layout of an index file, with field sizes in bytes:
  *
- * pages   4096 bytes: sum 4, kind 2, count 2, then records, states or numbers
- *         of replaced logs; in the order they filled
- * table   24 bytes a page: ledger 8 and first entry 8 of its first record (or
- *         ledger of its first state, 0), the first page with a record that
- *         reaches into this one 4, kind 4
- * filter  filter.h
- * foot    magic 8, version 4, low 4, high 4, tier 4, seed 4, pages 4,
- *         records 8, ledgers 8, position 8, filter's size 4, sum of table
- *         and filter 4, sum of the foot 4
+ *  pages   4096 bytes each: checksum 4, kind 2, count 2, then index entries,
+ *          ledger states or numbers of replaced logs; kinds are interleaved
+ *  table   24 bytes per page: ledger id 8 and entry id 8 of its first item
+ *          (entry id 0 for a state), the first page with an extent that
+ *          overlaps this page's range 4, kind 4
+ *  filter  see bloom.h
+ *  footer  magic 8, version 4, low 4, high 4, tier 4, seed 4, pages 4,
+ *          index entries 8, ledgers 8, journal position 8, filter size 4,
+ *          checksum of table and filter 4, checksum of the footer 4
  *
- * The sum of a page starts from the seed plus the page's number, that of table
- * and filter from the seed.
+ * A page's checksum starts from the seed plus the page number. The checksum of
+ * the table and filter starts from the seed.
  */
 #ifndef BOOKIE_INDEX_FORMAT_H
 #define BOOKIE_INDEX_FORMAT_H

@@ -1,6 +1,6 @@
 /*
- * index_impl.h - an index file in memory: what its readers share. Nothing else
- * includes this.
+ * index_impl.h - the in-memory form of an open index file, shared by index.c
+ * and index_cursor.c.
  */
 #ifndef BOOKIE_INDEX_IMPL_H
 #define BOOKIE_INDEX_IMPL_H
@@ -9,11 +9,11 @@
 
 #include <stdatomic.h>
 
-/* What is kept of a page of records. */
+/* The first key of a page of index entries. */
 struct fence {
-	int64_t ledger_id; /* of its first record */
+	int64_t ledger_id;
 	int64_t first;
-	uint32_t from; /* first page that reaches into this one */
+	uint32_t from; /* First page with an extent that overlaps this page. */
 	uint32_t page;
 };
 
@@ -29,7 +29,7 @@ struct index {
 	size_t nfences;
 	uint32_t *state_pages;
 	size_t nstate_pages;
-	uint32_t *replaced; /* logs, ascending */
+	uint32_t *replaced; /* Numbers of the replaced logs. */
 	size_t nreplaced;
 	uint8_t *filter;
 	size_t filter_size;

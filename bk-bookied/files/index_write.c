@@ -1,6 +1,6 @@
 /*
- * index_write.c - writing an index file: pages of records and of states as
- * they fill, then what the reader keeps in memory.
+ * index_write.c - writes an index file: each page as soon as it is full, then
+ * the page table, the Bloom filter and the footer.
  */
 #include "bk-bookied/files/filter.h"
 #include "bk-bookied/files/index.h"
@@ -22,9 +22,9 @@ struct page {
 	uint8_t bytes[INDEX_PAGE];
 	size_t used;
 	unsigned count;
-	int64_t ledger_id; /* of the first in it */
+	int64_t ledger_id; /* Ledger of the page's first item. */
 	int64_t first;
-	int64_t reach; /* greatest last entry of the last ledger in it */
+	int64_t reach; /* Highest entry id of the page's last ledger. */
 };
 
 struct index_writer {
@@ -42,10 +42,13 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nrecords, nledgers;
 	struct page records, states, replaced;
-	/* For the ledger in hand: how far its pages reach, from first_page
-	 * on, and which is the first that may still matter. */
+	/*
+	 * The pages written for the current ledger, each with the highest entry
+	 * id that it covers. reach_at skips the pages that cannot overlap any
+	 * later page.
+	 */
 	int64_t ledger_id;
-	struct bk_buf reaches; /* page 4, reach 8 */
+	struct bk_buf reaches; /* Pairs of u32 page and u64 entry id. */
 	size_t reach_at;
 };
 
@@ -116,7 +119,7 @@ index_writer_abort(struct index_writer *w)
 	if (w == NULL)
 		return;
 	name_temporary(temporary, w->name);
-	/* If it stays, the next start removes it. */
+	/* If this fails, the next start removes the file. */
 	if (w->fd != -1)
 		(void)disk_remove(w->dir, temporary);
 	writer_free(w);
@@ -142,9 +145,11 @@ write_buffer(struct index_writer *w)
 	return (0);
 }
 
-/* The first page with a record of its ledger that reaches up to first; this
- * page itself if there is none. Pages are asked for in order, so that what
- * does not reach this far never matters again. */
+/*
+ * Return the first page with an extent of the ledger that ends at or after
+ * first, or the current page if there is none. Calls come in ascending order,
+ * so pages that end earlier are skipped permanently.
+ */
 static uint32_t
 reached_from(struct index_writer *w, int64_t ledger_id, int64_t first)
 {
@@ -160,7 +165,7 @@ reached_from(struct index_writer *w, int64_t ledger_id, int64_t first)
 	return (w->npages);
 }
 
-/* Note how far the records of the last ledger in a page reach. */
+/* Record the highest entry id that the current page has for its last ledger. */
 static int
 note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 {
@@ -326,7 +331,7 @@ index_writer_finish(struct index_writer *w)
 	name_temporary(temporary, w->name);
 	if (disk_sync(w->fd) == -1 ||
 	    disk_rename(w->dir, temporary, w->name) == -1) {
-		/* A failed sync is never "disk full": see entrylog.c. */
+		/* Report EIO, because a failed sync must not be retried. */
 		if (disk_is_full(errno))
 			errno = EIO;
 		index_writer_abort(w);

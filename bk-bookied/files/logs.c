@@ -1,4 +1,4 @@
-/* logs.c - a sorted array of logs; open ones in the order of their last use. */
+/* logs.c - a sorted array of entry logs, with an LRU list of the open ones. */
 #include "bk-bookied/files/logs.h"
 
 #include "base/array.h"
@@ -20,22 +20,22 @@ struct log {
 	uint32_t number;
 	uint32_t seed;
 	uint64_t bytes;
-	int fd; /* -1: not open */
+	int fd; /* -1 if the log is not open. */
 	unsigned users;
 	bool is_preserved;
-	bool is_removed; /* to be freed by its last user */
+	bool is_removed; /* The last user frees the struct. */
 	TAILQ_ENTRY(log) by_use;
 };
 TAILQ_HEAD(log_list, log);
 
 struct logs {
 	pthread_mutex_t lock;
-	struct log **logs; /* by number */
+	struct log **logs; /* Sorted by number. */
 	size_t n, cap;
 	uint64_t bytes;
-	uint32_t *replaced; /* ascending */
+	uint32_t *replaced; /* Sorted numbers of the replaced logs. */
 	size_t nreplaced, replaced_cap;
-	struct log_list open; /* longest unused first */
+	struct log_list open; /* Least recently used first. */
 	size_t nopen, open_max;
 	struct news *news;
 	struct manifest *manifest;
@@ -86,7 +86,7 @@ logs_free(struct logs *logs)
 	free(logs);
 }
 
-/* Place of the first log not below number. */
+/* Return the index of the first log whose number is at least number. */
 static size_t
 place(const struct logs *logs, uint32_t number)
 {
@@ -133,7 +133,7 @@ log_new(const char *dir, uint32_t number, uint64_t bytes)
 	return (log);
 }
 
-/* Room was made before. */
+/* Insert a log. The caller has already reserved space in the array. */
 static void
 insert(struct logs *logs, struct log *log)
 {
@@ -264,7 +264,9 @@ logs_bytes(struct logs *logs)
 	return (bytes);
 }
 
-/* Place of the first replaced one not below number. */
+/*
+ * Return the index of the first replaced log whose number is at least number.
+ */
 static size_t
 replaced_place(const struct logs *logs, uint32_t number)
 {
@@ -289,7 +291,7 @@ is_replaced(const struct logs *logs, uint32_t number)
 	return (i < logs->nreplaced && logs->replaced[i] == number);
 }
 
-/* Room for n more replaced ones. */
+/* Reserve space for n more replaced logs. */
 static int
 grow_replaced(struct logs *logs, size_t n)
 {
@@ -374,7 +376,7 @@ logs_list(struct logs *logs, struct log_size **list, size_t *n)
 	return (items == NULL ? -1 : 0);
 }
 
-/* Close logs that nobody uses, longest unused first, until few are open. */
+/* Close idle logs in LRU order until fewer than open_max are open. */
 static void
 close_some(struct logs *logs)
 {
@@ -436,7 +438,7 @@ logs_use(struct logs *logs, uint32_t number, bool may_open, struct log_use *use)
 	struct log *log;
 	int r;
 
-	/* Who opens a log holds the lock while the disk works. */
+	/* Another thread may hold the lock during a slow open(2). */
 	if (may_open)
 		(void)pthread_mutex_lock(&logs->lock);
 	else if (pthread_mutex_trylock(&logs->lock) != 0) {

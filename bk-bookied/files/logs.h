@@ -1,6 +1,6 @@
 /*
- * logs.h - the entry logs there are, and their open descriptors, of which only
- * so many are kept. May be used from any thread.
+ * logs.h - the set of existing entry logs, with a bounded cache of their file
+ * descriptors. Any thread may call these functions.
  */
 #ifndef BOOKIE_LOGS_H
 #define BOOKIE_LOGS_H
@@ -15,8 +15,10 @@ struct news;
 
 #define LOGS_OPEN_MAX 256
 
-/* At most open_max are open while they are not used. NULL with errno ENOMEM.
- * Directories are kept by reference. */
+/*
+ * Create a set that keeps at most open_max idle logs open. Directory names
+ * passed to the set must outlive it. Return NULL if memory runs out.
+ */
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
 
@@ -28,49 +30,59 @@ void logs_preserve(struct logs *logs, uint32_t number);
 /* Close a log unless it is in use, so that its next use opens it by name. */
 void logs_close_idle(struct logs *logs, uint32_t number);
 
-/* A log that is complete; -1 when out of memory. bytes is its size. */
+/* Add a finished log of the given size. Return -1 if memory runs out. */
 int logs_add(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes);
-/* Forget a log and remove its file. -1 with errno set if that fails; those who
- * use it may go on. */
+/*
+ * Remove a log from the manifest, the set and the disk. Current users can keep
+ * reading it. Return 0, or -1 with errno set.
+ */
 int logs_remove(struct logs *logs, uint32_t number);
 bool logs_has(struct logs *logs, uint32_t number);
-/* Note that another log has taken this one's place: nothing of it counts any
- * more, and nobody misses it. -1 when out of memory. */
+/*
+ * Mark a log as replaced by compaction. Its contents are then obsolete, and its
+ * absence is not an error. Return -1 if memory runs out.
+ */
 int logs_replace(struct logs *logs, uint32_t number);
-/* A log that is complete takes the place of others, all at once: -1 when out of
- * memory, and nothing has changed. */
+/*
+ * Atomically add a finished log and mark other logs as replaced. Return -1 with
+ * nothing changed if memory runs out.
+ */
 int logs_take_place(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced);
 bool logs_is_replaced(struct logs *logs, uint32_t number);
 
-/* Which damaged places were told lately. */
+/* Return the rate limiter for corruption reports. */
 struct news *logs_news(struct logs *logs);
 
 size_t logs_count(struct logs *logs);
 uint64_t logs_bytes(struct logs *logs);
 
-/* One of them. */
+/* A description of one log, as returned by logs_list(). */
 struct log_size {
 	uint32_t number;
 	uint64_t bytes;
 	bool is_replaced;
 	bool is_preserved;
 };
-/* All, by number, the caller's to free; -1 when out of memory. */
+/* List all logs by number. The caller frees *list. Return -1 on ENOMEM. */
 int logs_list(struct logs *logs, struct log_size **list, size_t *n);
 
-/* A log in use. */
+/* A handle on an open log, valid until logs_release(). */
 struct log_use {
 	struct log *log;
 	int fd;
-	uint32_t seed; /* of the checksums in it */
+	uint32_t seed; /* The log's checksum seed. */
 };
 
-/* Use a log: 0, or -1 with errno: ENOENT if there is none, ESTALE if another
- * has taken its place, EAGAIN if it would
- * have to be opened and may_open is false, EBADMSG if its head is damaged, or
- * what open(2) says. */
+/*
+ * Get a handle on a log. Return 0, or -1 with errno set by open(2) or to:
+ *
+ * - ENOENT if the log does not exist
+ * - ESTALE if it has been replaced
+ * - EAGAIN if may_open is false and the call would block
+ * - EBADMSG if its header is damaged
+ */
 int logs_use(struct logs *logs, uint32_t number, bool may_open,
     struct log_use *use);
 void logs_done(struct logs *logs, const struct log_use *use);

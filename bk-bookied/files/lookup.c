@@ -1,4 +1,4 @@
-/* lookup.c - from an entry's id to the extent that has it. */
+/* lookup.c - finds and loads the extent that contains an entry. */
 #include "bk-bookied/files/lookup.h"
 
 #include "base/log.h"
@@ -58,7 +58,7 @@ load_bytes(const struct log_use *use, bool may_wait, struct loaded *x)
 	return (0);
 }
 
-/* Read the first len bytes of an extent and check them. */
+/* Read the first len bytes of an extent, and verify them with check(). */
 static int
 load(struct logs *logs, const struct record *record, size_t len, bool may_wait,
     bool (*check)(struct bk_bytes extent, uint32_t seed,
@@ -120,7 +120,7 @@ note_damage(struct lookup *l, int64_t low, int64_t high)
 	l->is_damaged = true;
 }
 
-/* Newest first. */
+/* Order extents from newest to oldest. */
 static int
 by_age(const void *a, const void *b)
 {
@@ -160,7 +160,7 @@ say_page(const struct lookup *l, const struct index *file,
 		    damage->low, damage->high, text_of(error));
 }
 
-/* Try the extents one file has for the entry. */
+/* Search the candidate extents from one index file, newest first. */
 static enum lookup_result
 try_records(struct lookup *l, struct records *records, struct loaded **found)
 {
@@ -178,7 +178,7 @@ try_records(struct lookup *l, struct records *records, struct loaded **found)
 		} else if (errno == EAGAIN) {
 			return (LOOKUP_WOULD_WAIT);
 		} else if (errno == ESTALE) {
-			continue; /* a newer file has it, or nobody */
+			continue; /* If it is live, a newer file has it. */
 		} else if (lookup_is_damage(errno)) {
 			say_extent(l, r, errno);
 			note_damage(l, l->ledger_id, l->ledger_id);
@@ -207,8 +207,10 @@ try_file(struct lookup *l, const struct index *file, struct records *records,
 	return (LOOKUP_ABSENT);
 }
 
-/* Whether newer files, or this one, may have other entries of the extent again.
- * What cannot be told counts as yes. */
+/*
+ * Return whether another extent in the first nfiles files may supersede entries
+ * of extent r. Return true if the index cannot be read.
+ */
 static bool
 is_overlapped(const struct lookup *l, size_t nfiles, const struct record *r,
     struct records *records)
@@ -220,7 +222,7 @@ is_overlapped(const struct lookup *l, size_t nfiles, const struct record *r,
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
 			r->last, r->log, l->may_wait, records, &damage) == -1)
 			return (true);
-	/* It found itself. */
+	/* The search always finds r itself. */
 	return (records->n > 1);
 }
 

@@ -1,6 +1,8 @@
 /*
- * lookup.h - find an entry in the index files and read the extent it is in.
- * For the loop, if everything is in memory, or for the read thread.
+ * lookup.h - finds an entry in the index files and loads its extent.
+ *
+ * The event loop thread first tries a lookup that uses only the page cache. If
+ * that would block, the reader thread repeats it.
  */
 #ifndef BOOKIE_LOOKUP_H
 #define BOOKIE_LOOKUP_H
@@ -13,51 +15,57 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* An extent that was read and checked. Users are counted on one thread. */
+/* A verified extent in memory. Its reference count is not thread-safe. */
 struct loaded {
 	unsigned users;
-	bool
-	    is_overlapped; /* newer extents may have some of its entries, too */
+	bool is_overlapped; /* Newer extents may supersede some entries. */
 	struct record record;
-	TAILQ_ENTRY(loaded) by_use; /* in the cache, and its chain there */
+	TAILQ_ENTRY(loaded) by_use; /* Links that cache.c uses. */
 	LIST_ENTRY(loaded) chain;
-	struct bk_bytes bytes; /* = data */
+	struct bk_bytes bytes; /* Points to data. */
 	uint8_t data[];
 };
 
 void loaded_unref(struct loaded *x);
 
-/* What to find, and what came of it. */
+/* The parameters of a lookup, and the damage that it encountered. */
 struct lookup {
 	const struct fileset *set;
 	struct logs *logs;
 	int64_t ledger_id;
 	int64_t entry_id;
-	uint32_t floor; /* logs below it are another ledger's */
-	bool may_wait;  /* false: only what is in memory */
+	uint32_t floor; /* Ignore extents in lower-numbered logs. */
+	bool may_wait;  /* If false, use only the page cache. */
 
-	/* Which ledgers something unreadable may concern; a miss then proves
-	 * nothing. */
+	/*
+	 * Set if unreadable data was found, with the ledgers that it may
+	 * affect. A miss then does not prove that the entry is absent.
+	 */
 	bool is_damaged;
 	struct index_damage damage;
 };
 
 enum lookup_result {
 	LOOKUP_FOUND,
-	LOOKUP_ABSENT, /* proven, unless is_damaged */
+	LOOKUP_ABSENT, /* Certain only if is_damaged is false. */
 	LOOKUP_WOULD_WAIT,
-	LOOKUP_FAILED, /* errno: lack of memory or descriptors */
+	LOOKUP_FAILED, /* Out of memory or descriptors; see errno. */
 };
 
-/* FOUND: *found is the extent, with one user. Damage is logged. */
+/*
+ * Look up an entry and log any damage. After LOOKUP_FOUND, the caller owns one
+ * reference to the extent *found.
+ */
 enum lookup_result lookup_entry(struct lookup *l, struct loaded **found);
 
-/* Read one extent: 0, or -1 with errno: EAGAIN (would wait), EBADMSG
- * (damaged), ENOENT (no such log), ESTALE (another log took its place), EIO,
- * ... */
+/*
+ * Read and verify one extent. Return 0, or -1 with errno set to EAGAIN (would
+ * block), EBADMSG (damaged), ENOENT (no such log), ESTALE (the log was
+ * replaced) or another system error.
+ */
 int lookup_load(struct logs *logs, const struct record *record, bool may_wait,
     struct loaded **loaded);
-/* The same of its table alone: what extent_id() wants. */
+/* Like lookup_load(), but read only the header and table, for extent_id(). */
 int lookup_load_table(struct logs *logs, const struct record *record,
     struct loaded **loaded);
 
@@ -67,8 +75,7 @@ int lookup_load_table(struct logs *logs, const struct record *record,
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct record *damaged);
 
-/* Whether an errno says that data is bad, not that this process lacks
- * something. */
+/* Return whether error indicates bad data rather than a lack of resources. */
 bool lookup_is_damage(int error);
 
 #endif

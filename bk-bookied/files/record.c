@@ -1,9 +1,9 @@
-/* record.c - a place of an extent to bytes and back. */
+/* record.c - encodes, decodes and compares index entries. */
 #include "bk-bookied/files/record.h"
 
 #define LAC_UNKNOWN UINT32_MAX
 
-/* The LAC is kept by its distance from the last entry. */
+/* The LAC is stored as its distance from the last entry id. */
 static uint32_t
 lac_gap(const struct record *r)
 {

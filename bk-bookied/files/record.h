@@ -1,6 +1,6 @@
 /*
- * record.h - where an extent lies: what an index file keeps of each, in 40
- * bytes (bk-disk(5)).
+ * record.h - an index entry: the 40 bytes in which an index file stores the
+ * location and the entry id range of one extent; see bk-disk(5).
  */
 #ifndef BOOKIE_RECORD_H
 #define BOOKIE_RECORD_H
@@ -14,29 +14,31 @@
 
 struct record {
 	int64_t ledger_id;
-	int64_t first; /* lowest and highest entry id in it; not more than */
-	int64_t last;  /* RECORD_SPAN_MAX apart; there may be holes */
-	int64_t lac;   /* greatest LAC of its entries, or something lower */
+	int64_t first; /* Lowest entry id in the extent. */
+	int64_t last;  /* Highest entry id. Ids in between may be missing. */
+	int64_t lac;   /* At most the highest LAC in its entries. */
 	uint32_t log;
-	uint32_t offset; /* in the log */
-	uint32_t length; /* of the extent, table and all */
-	uint32_t count;  /* entries in it */
+	uint32_t offset; /* Offset of the extent in the log. */
+	uint32_t length; /* Total size of the extent. */
+	uint32_t count;  /* Number of entries in the extent. */
 };
 
 #define RECORD_SPAN_MAX UINT32_MAX
 
 void record_encode(const struct record *r, uint8_t out[RECORD_SIZE]);
-/* False if no extent can be like that. */
+/* Decode an index entry. Return false if its fields are inconsistent. */
 bool record_decode(const uint8_t in[RECORD_SIZE], struct record *r);
 
-/* Whether it has every id from first to last. */
+/* Return whether the extent has every entry id from first to last. */
 static inline bool
 record_is_dense(const struct record *r)
 {
 	return ((uint64_t)(r->last - r->first) + 1 == r->count);
 }
 
-/* Order of records in an index file: ledger, first, then age, newest first. */
+/*
+ * The order within an index file: by ledger, by first entry, then newest first.
+ */
 int record_compare(const struct record *a, const struct record *b);
 
 #endif

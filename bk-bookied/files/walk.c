@@ -1,13 +1,13 @@
-/* walk.c - a merge of cursors: the least of what each stands at. */
+/* walk.c - an n-way merge of index cursors. */
 #include "bk-bookied/files/walk.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-/* A file, and what the walk takes from it next. */
+/* One input file and its next item. */
 struct source {
 	struct index_cursor *cursor;
-	bool is_read; /* false: to be taken from the cursor */
+	bool is_read; /* The next item has been read from the cursor. */
 	bool at_end;
 	struct record record;
 	struct ledger_state state;
@@ -16,7 +16,7 @@ struct source {
 
 struct walk {
 	size_t n;
-	struct source sources[]; /* newest file first */
+	struct source sources[]; /* Newest file first. */
 };
 
 struct walk *
@@ -75,7 +75,7 @@ walk_record(struct walk *w, struct record *record)
 	return (1);
 }
 
-/* States are in the order of ids as unsigned numbers: STATE_ALL is last. */
+/* States are sorted by unsigned ledger id, so STATE_ALL comes last. */
 static bool
 is_before(const struct source *a, const struct source *b)
 {

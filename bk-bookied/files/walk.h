@@ -1,5 +1,6 @@
 /*
- * walk.h - all records, or the newest states, of several index files, in order.
+ * walk.h - iterates over several index files in merged order, returning either
+ * all index entries or the newest state of each ledger.
  */
 #ifndef BOOKIE_WALK_H
 #define BOOKIE_WALK_H
@@ -8,14 +9,19 @@
 
 struct walk;
 
-/* Over files, newest first, which must outlive it. NULL with errno ENOMEM. */
+/*
+ * files must be ordered newest first and must outlive the walk. Return NULL if
+ * memory runs out.
+ */
 struct walk *walk_new(struct index *const *files, size_t n,
     enum index_kind kind);
 void walk_free(struct walk *w);
 
-/* The next one: 1, 0 at the end, -1 with errno set (EBADMSG: damaged). Records
- * come in the order of record_compare(); of the states of a ledger only the
- * newest comes, its bytes good until the next call. */
+/*
+ * Read the next item. Return 1, 0 at the end, or -1 with errno set (EBADMSG for
+ * damage). Index entries come in the order of index_entry_compare(). The bytes
+ * of a state are valid until the next call.
+ */
 int walk_record(struct walk *w, struct record *record);
 int walk_state(struct walk *w, struct ledger_state *state,
     struct bk_bytes *encoded);

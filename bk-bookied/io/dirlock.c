@@ -1,4 +1,4 @@
-/* dirlock.c - a lock on a file in the directory, with the pid in it. */
+/* dirlock.c - locks the directory's LOCK file and writes the pid into it. */
 #include "bk-bookied/io/dirlock.h"
 
 #include "bk-bookied/io/disk.h"
@@ -35,7 +35,10 @@ say_errno(const char *what, char *why, size_t why_size)
 	(void)snprintf(why, why_size, "%s: %s", what, strerror(errno));
 }
 
-/* One who was killed just now may hold it until its memory is given back. */
+/*
+ * Retry for a while, because a process that was just killed keeps its lock
+ * until the kernel has freed its memory.
+ */
 static int
 lock_patiently(int fd)
 {
@@ -51,7 +54,7 @@ lock_patiently(int fd)
 	return (0);
 }
 
-/* The lock goes with the open file, so it ends with the process. */
+/* The lock belongs to the open file, so process exit releases it. */
 enum bk_status
 dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 {
@@ -72,7 +75,7 @@ dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 		return (BK_ESYS);
 	}
 	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
-	/* On a full disk the text may be missing; the lock holds. */
+	/* On a full disk the pid may not be written, but the lock is held. */
 	if (ftruncate(*fd, 0) == 0)
 		(void)disk_write(*fd, pid, (size_t)n, 0);
 	return (BK_OK);

@@ -1,6 +1,4 @@
-/*
- * dirlock.h - one process at a time on a directory of a bookie.
- */
+/* dirlock.h - a lock that lets only one process use a bookie directory. */
 #ifndef BOOKIE_DIRLOCK_H
 #define BOOKIE_DIRLOCK_H
 
@@ -8,8 +6,11 @@
 
 #include <stddef.h>
 
-/* Lock dir; the lock ends with the descriptor. BK_OK, BK_ECONFIG (in use, by
- * whom) or BK_ESYS, with why filled. */
+/*
+ * Lock dir until *fd is closed or the process exits. Return BK_OK, BK_ECONFIG
+ * if another process holds the lock, or BK_ESYS. After a failure, why describes
+ * it and names the lock owner's pid if that is known.
+ */
 enum bk_status dirlock_take(const char *dir, int *fd, char *why,
     size_t why_size);
 

@@ -1,4 +1,4 @@
-/* disk.c - disk calls that do all they were asked or say why not. */
+/* disk.c - file system calls with restarts and a fault-injection hook. */
 #include "bk-bookied/io/disk.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@
 
 #define FILL_STEP (1024 * 1024)
 
-/* File systems that never overwrite, not all of them in linux/magic.h. */
+/* Copy-on-write file systems that linux/magic.h may not define. */
 #define MAGIC_ZFS 0x2fc12fc1
 #define MAGIC_BCACHEFS 0xca451a4e
 
@@ -25,7 +25,7 @@ disk_set_hook(disk_hook *fn, void *arg)
 	hook_arg = arg;
 }
 
-/* Whether the call may be made; if not, errno says why. */
+/* Run the test hook. Return false with errno set if it fails the call. */
 static bool
 allowed(const struct disk_call *call)
 {
@@ -112,7 +112,7 @@ disk_write(int fd, const void *data, size_t len, uint64_t offset)
 	return (allowed(&call) ? write_all(fd, data, len, offset) : -1);
 }
 
-/* A descriptor of ours has no other flag that this could clear. */
+/* The bookie sets no other file status flags, so F_SETFL clears none. */
 static void
 set_direct(int fd, bool direct)
 {
@@ -154,7 +154,7 @@ disk_sync(int fd)
 	return (allowed(&call) ? fdatasync(fd) : -1);
 }
 
-/* Blocks for the whole file first: a full disk shows before any work. */
+/* Allocate the whole file first, so that a full disk is detected early. */
 static int
 allocate(int fd, uint64_t size)
 {
@@ -166,7 +166,7 @@ allocate(int fd, uint64_t size)
 int
 disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 {
-	/* Not const: no part of the program's file. */
+	/* A const array would enlarge the executable. */
 	static _Alignas(DISK_BLOCK) uint8_t zeros[FILL_STEP];
 	struct disk_call call = {.op = DISK_FILL, .fd = fd, .len = size};
 	uint64_t at;
@@ -183,8 +183,10 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 		}
 		if (write_direct(fd, zeros, n, at) == -1)
 			return (-1);
-		/* Where that went to the page cache this paces the disk: the
-		 * caller's sync is what counts. */
+		/*
+		 * If O_DIRECT is unsupported, this limits the number of dirty
+		 * pages. Durability still comes from the caller's sync.
+		 */
 		(void)sync_file_range(fd, (off_t)at, (off_t)n,
 		    SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
 	}

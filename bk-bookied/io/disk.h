@@ -1,9 +1,10 @@
 /*
- * disk.h - the bookie's disk calls. Journal and store touch files through
- * these only, so that a test can fail or record the n-th call.
+ * disk.h - wrappers for the system calls that access the bookie's files.
  *
- * All of them may be called from any thread. They return 0 or a count, or -1
- * with errno set; an interrupted or partial call is carried on.
+ * The journal and the ledger storage use these wrappers so that tests can
+ * record or fail any call. Any thread may call them. They return 0 or a byte
+ * count, or -1 with errno set. Interrupted and partial system calls are
+ * resumed.
  */
 #ifndef BOOKIE_DISK_H
 #define BOOKIE_DISK_H
@@ -16,50 +17,67 @@
 
 enum { DISK_BLOCK = 4096 };
 
-/* Open (O_CLOEXEC is added); the descriptor is closed by disk_close(). */
+/* Open a file with O_CLOEXEC added. Close it with disk_close(). */
 int disk_open(const char *path, int flags, mode_t mode);
-/* Accepts -1. What was not synced may be lost: an error here tells nothing. */
+/*
+ * Close fd unless it is -1. Errors are ignored, because only disk_sync()
+ * guarantees that data is stored.
+ */
 void disk_close(int fd);
 
-/* As many bytes as there are, fewer than len only at the end of the file. */
+/* Read len bytes. The result is less than len only at the end of the file. */
 ssize_t disk_read(int fd, void *data, size_t len, uint64_t offset);
-/* All len bytes, or -1: then any part of them may be written. */
+/* Write all len bytes. After a failure, any part may have been written. */
 int disk_write(int fd, const void *data, size_t len, uint64_t offset);
-/* The same around the page cache where the file system can: for what is written
- * once, in whole blocks, and read late. Buffer, length and offset are multiples
- * of DISK_BLOCK. The caller has the descriptor to itself. */
+/*
+ * Like disk_write(), but bypass the page cache if the file system allows it.
+ * This suits data that is written once and is unlikely to be read soon. The
+ * buffer address, len and offset must be multiples of DISK_BLOCK, and no other
+ * thread may use fd during the call.
+ */
 int disk_write_direct(int fd, const void *data, size_t len, uint64_t offset);
-/* Make what was written durable, the file's size with it. Never call it again
- * after a failure: the system may have dropped the data and then say yes. */
+/*
+ * Make the file's data and size durable. Never retry after a failure: the
+ * kernel may have dropped the data and report success the second time.
+ */
 int disk_sync(int fd);
 
-/* Blocks for bytes 0 to size, written with zeros, a megabyte at a time so that
- * little is ever waiting for the disk; not synced. Given up with ECANCELED when
- * *cancel becomes true (NULL: never). */
+/*
+ * Allocate size bytes and fill them with zeros, without syncing. Writing one
+ * MiB at a time keeps the disk's queue short. Fail with ECANCELED once *cancel
+ * is true; cancel may be NULL.
+ */
 int disk_fill(int fd, uint64_t size, const atomic_bool *cancel);
 
-/* dir/name; -1 with ENAMETOOLONG if it does not fit into PATH_MAX bytes. */
+/* Write "dir/name" to path. Fail with ENAMETOOLONG if it exceeds PATH_MAX. */
 int disk_path(char *path, const char *dir, const char *name);
-/* Make the names in a directory durable. */
+/* Make the entries of a directory durable. */
 int disk_sync_dir(const char *dir);
-/* Rename within a directory, then make it durable. */
+/* Rename a file within dir, and sync dir. */
 int disk_rename(const char *dir, const char *from, const char *to);
-/* Remove a file, then make it durable. */
+/* Remove a file from dir, and sync dir. */
 int disk_remove(const char *dir, const char *name);
 
-/* Whether an overwrite goes to the blocks the file has: 1, or 0 on a
- * file system that allocates others (btrfs, zfs and their kind). */
+/*
+ * Return 1 if dir's file system overwrites data in place, or 0 if it allocates
+ * new blocks, as btrfs and ZFS do.
+ */
 int disk_overwrites(const char *dir);
-/* Bytes of the file system; UINT64_MAX if it does not say. */
+/* Return the size of dir's file system in bytes, or UINT64_MAX if unknown. */
 uint64_t disk_size(const char *dir);
 
-/* What errno says of any of these: the disk is full; or the system lacks memory or
- * descriptors at the moment. Both may pass, nothing else does. */
+/*
+ * Classify an errno value: the disk is full, or the system is out of memory or
+ * file descriptors. These are the only errors that are worth retrying.
+ */
 bool disk_is_full(int error);
 bool disk_is_lack(int error);
 
-/* For tests: a hook sees each call before it is made, and fails it by
- * returning an errno value. Set it while no other thread is running. */
+/*
+ * A test can install a hook that runs before each call and makes it fail by
+ * returning an errno value. Each operation below lists the fields of struct
+ * disk_call that it sets.
+ */
 enum disk_op {
 	DISK_OPEN,     /* path */
 	DISK_READ,     /* fd, len, offset */
@@ -82,7 +100,7 @@ struct disk_call {
 };
 
 typedef int disk_hook(void *arg, const struct disk_call *call);
-/* NULL takes it away. */
+/* Install a hook, or remove it with NULL. No other thread may be running. */
 void disk_set_hook(disk_hook *hook, void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-/* disk_hint.c - reads without waiting, early write-back, read-ahead. */
+/* disk_hint.c - non-blocking reads and early write-back. */
 #include "bk-bookied/io/disk_hint.h"
 
 #include <errno.h>
@@ -12,8 +12,10 @@ disk_read_now(int fd, void *data, size_t len, uint64_t offset)
 	ssize_t n;
 
 	n = preadv2(fd, &iov, 1, (off_t)offset, RWF_NOWAIT);
-	/* A short count may mean the end of the file or of what is in memory;
-	 * a file system without RWF_NOWAIT is asked the other way. */
+	/*
+	 * A short read may mean end of file or uncached data, and some file
+	 * systems lack RWF_NOWAIT. EAGAIN makes the caller use a blocking read.
+	 */
 	if ((n >= 0 && (size_t)n < len) || (n == -1 && errno == EOPNOTSUPP)) {
 		errno = EAGAIN;
 		return (-1);

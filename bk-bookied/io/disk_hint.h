@@ -1,6 +1,6 @@
 /*
- * disk_hint.h - disk calls that do not wait, or say what will be wanted. They
- * may be called from any thread.
+ * disk_hint.h - non-blocking reads and early write-back. Any thread may call
+ * these functions.
  */
 #ifndef BOOKIE_DISK_HINT_H
 #define BOOKIE_DISK_HINT_H
@@ -9,11 +9,15 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* As disk_read(), if all of it is in memory; else -1 with errno EAGAIN. */
+/*
+ * Like disk_read(), but fail with EAGAIN unless all data is in the page cache.
+ */
 ssize_t disk_read_now(int fd, void *data, size_t len, uint64_t offset);
 
-/* Send what was written here to the disk, without waiting for it. Not a sync:
- * only so that little is left for it. 0, or -1 with errno set. */
+/*
+ * Start writing a range of the file to disk without waiting, so that a later
+ * sync has less to do. This guarantees nothing. Return 0, or -1 with errno set.
+ */
 int disk_push(int fd, uint64_t offset, uint64_t len);
 
 #endif

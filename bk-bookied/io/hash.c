@@ -1,4 +1,4 @@
-/* hash.c - the keyed hash behind uthash. Loop thread only. */
+/* hash.c - the keyed hash function for uthash. Event loop thread only. */
 #include "bk-bookied/io/hash.h"
 
 #include <sodium.h>

@@ -1,7 +1,9 @@
 /*
- * hash.h - uthash as the store uses it: keyed, since keys come from strangers,
- * and without an end of the program when memory is short. An element has a
- * member "bool lost", which is set if it could not be added.
+ * hash.h - configures uthash for the ledger storage.
+ *
+ * The hash function is keyed, because clients choose the table keys and could
+ * otherwise force collisions. Running out of memory is not fatal: every element
+ * must have a member "bool add_failed", which is set if it could not be added.
  */
 #ifndef BOOKIE_HASH_H
 #define BOOKIE_HASH_H
@@ -9,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A short hash with a secret key of this process. */
+/* Return a SipHash of the data under a random per-process key. */
 unsigned hash_bytes(const void *data, size_t len);
 
 #define HASH_FUNCTION(data, len, hash) \

@@ -1,6 +1,6 @@
 /*
- * mix.h - the keyed hash of ledger and entry ids, and the checksum of what the
- * store keeps on disk.
+ * mix.h - a fast keyed hash for ledger and entry ids, and the checksum that
+ * entry logs, index files and the manifest use.
  */
 #ifndef BOOKIE_MIX_H
 #define BOOKIE_MIX_H
@@ -9,14 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A secret key, drawn at start: ids come from strangers, who must not be able
- * to choose ids that fall together. */
+/*
+ * In-memory tables use a random key, so that clients cannot choose ids that
+ * collide.
+ */
 struct mix_key {
 	uint64_t a;
 	uint64_t b;
 };
 
-/* The 128 bits of a product, folded into 64. */
+/* Multiply x by y, and fold the 128-bit product into 64 bits. */
 static inline uint64_t
 mix_fold(uint64_t x, uint64_t y)
 {
@@ -38,7 +40,7 @@ mix_two(const struct mix_key *key, uint64_t x, uint64_t y)
 	return (mix_fold(mix_fold(x ^ key->a, key->b) ^ y, key->a | 1));
 }
 
-/* CRC32C over data that fits an int, carried on from seed. */
+/* Continue a CRC32C from seed. len must fit in an int. */
 static inline uint32_t
 mix_sum(uint32_t seed, const void *data, size_t len)
 {

@@ -1,4 +1,4 @@
-/* names.c - names of the store's files, made and read. */
+/* names.c - formats and parses the names of entry logs and index files. */
 #include "bk-bookied/io/names.h"
 
 #include <bsd/string.h>
@@ -27,8 +27,10 @@ name_temporary(char temporary[NAME_SIZE], const char *name)
 	(void)strlcat(temporary, NAME_TEMPORARY, NAME_SIZE);
 }
 
-/* Exactly eight hexadecimal digits; what a strange name yields does not make
- * the same name again. */
+/*
+ * Parse up to eight hexadecimal digits. The callers detect malformed names by
+ * formatting the result again and comparing.
+ */
 static uint32_t
 digits(const char *s)
 {

@@ -1,6 +1,7 @@
 /*
- * names.h - names of the store's files in a ledger directory (bk-disk(5)).
- * A file is written under a temporary name and renamed when it is durable.
+ * names.h - formats and parses the names of the files in a data directory; see
+ * bk-disk(5). A file is written under a temporary name and renamed once it is
+ * durable.
  */
 #ifndef BOOKIE_NAMES_H
 #define BOOKIE_NAMES_H
@@ -16,14 +17,17 @@
 #define NAME_BAD ".bad"
 #define NAME_TEMPORARY ".new"
 
-/* "0000002a.log", the log of that number. */
+/* Format the name of an entry log, such as "0000002a.log". */
 void name_log(char name[NAME_SIZE], uint32_t number);
-/* "00000001-0000002a.index", the index of logs low to high. */
+/*
+ * Format the name of the index of logs low to high, such as
+ * "00000001-0000002a.index".
+ */
 void name_index(char name[NAME_SIZE], uint32_t low, uint32_t high);
-/* The same with NAME_TEMPORARY. */
+/* Append FILENAME_TEMPORARY to name. */
 void name_temporary(char temporary[NAME_SIZE], const char *name);
 
-/* Whether a name is one of those; fills what it says. */
+/* Return whether name has the given form, and extract its log numbers. */
 bool name_is_log(const char *name, uint32_t *number);
 bool name_is_index(const char *name, uint32_t *low, uint32_t *high);
 bool name_is_temporary(const char *name);

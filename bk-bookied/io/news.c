@@ -1,6 +1,7 @@
 /*
- * news.c - the places told lately. Two that share a slot drive each other out,
- * which costs a line too many, never one too few.
+ * news.c - a direct-mapped table of recently reported locations. A collision
+ * evicts the older location, which can repeat a report but never suppresses
+ * one.
  */
 #include "bk-bookied/io/news.h"
 
@@ -14,7 +15,7 @@
 
 struct slot {
 	uint64_t a, b;
-	int64_t told; /* 0: never */
+	int64_t told; /* Time of the last report, or 0. */
 };
 
 struct news {

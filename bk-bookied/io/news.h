@@ -1,5 +1,6 @@
 /*
- * news.h - damage is met again at each read: a place is told once a minute.
+ * news.h - limits corruption reports to one per location per minute. Without
+ * it, every read of a corrupt location would log an error.
  */
 #ifndef BOOKIE_NEWS_H
 #define BOOKIE_NEWS_H
@@ -9,11 +10,13 @@
 
 struct news;
 
-/* NULL with errno ENOMEM. */
+/* Return NULL if memory runs out. */
 struct news *news_new(void);
 void news_free(struct news *n);
-/* Whether the place, by two numbers, was not told in the last minute; it counts
- * as told now. On any thread. */
+/*
+ * Return whether the location identified by a and b should be reported now, and
+ * if so record the report. Any thread may call this.
+ */
 bool news_is(struct news *n, uint64_t a, uint64_t b);
 
 #endif

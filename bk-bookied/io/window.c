@@ -1,4 +1,4 @@
-/* window.c - read a file through one buffer, around blocks that are bad. */
+/* window.c - buffered reading of a file that tolerates unreadable blocks. */
 #include "bk-bookied/io/window.h"
 #include "bk-bookied/io/disk.h"
 
@@ -43,7 +43,7 @@ note_bad(struct window *w, uint64_t offset)
 	w->unreadable = true;
 }
 
-/* Block by block, zeros for what is not given. */
+/* Read one block at a time, and substitute zeros for blocks that fail. */
 static void
 read_around(struct window *w, uint64_t offset, size_t len)
 {

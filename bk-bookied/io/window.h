@@ -1,5 +1,6 @@
 /*
- * window.h - a stretch of a file in memory, moved along as it is read.
+ * window.h - a sliding read buffer over a file. Blocks that cannot be read
+ * appear as zeros, so a scan can continue past disk errors.
  */
 #ifndef BOOKIE_WINDOW_H
 #define BOOKIE_WINDOW_H
@@ -10,23 +11,26 @@
 
 struct window {
 	int fd;
-	uint64_t size; /* of the file */
+	uint64_t size; /* Size of the file. */
 	uint8_t *bytes;
 	size_t cap;
 	uint64_t start;
 	size_t len;
-	bool unreadable;     /* a block could not be read: zeros instead, */
-	uint64_t bad_offset; /* the first of them here */
+	bool unreadable;     /* Some block could not be read. */
+	uint64_t bad_offset; /* Offset of the first such block. */
 };
 
-/* Room for cap bytes (a multiple of 4096). -1 when out of memory. */
+/* Allocate cap bytes, a multiple of 4096. Return -1 if memory runs out. */
 int window_init(struct window *w, size_t cap);
 void window_fini(struct window *w);
-/* Begin with another file. */
+/* Switch the window to a file of the given size. */
 void window_open(struct window *w, int fd, uint64_t size);
-/* At least want bytes (up to cap) from offset, fewer only at the end of the
- * file; *len says how many. The bytes stay until the next call. A block that
- * the disk does not give counts as zeros and sets unreadable. */
+/*
+ * Return the file's bytes at offset, and store their number in *len. That is at
+ * least want, which must not exceed the capacity, unless the file ends first.
+ * The bytes are valid until the next call. An unreadable block is returned as
+ * zeros and sets w->unreadable.
+ */
 const uint8_t *window_at(struct window *w, uint64_t offset, size_t want,
     size_t *len);
 

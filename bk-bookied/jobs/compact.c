@@ -1,11 +1,11 @@
 /*
- * compact.c - the extents of several logs, merged by ledger and first entry.
+ * compact.c - merges the extents of several logs by ledger and first entry id.
  *
- * Each log is read front to back. An extent lives if its ledger does and the
- * index has it; an entry of it that a newer extent has too, and readable, is
- * left out: the new log passes for newer than all that there is. Small extents
- * of a ledger become larger ones. The newest states that the old logs pin
- * follow, then the index file is written.
+ * Each log is read sequentially. An extent is live if the index lists it and
+ * its ledger has not been deleted. An entry is skipped if a newer, readable
+ * extent also has it, because the output log counts as newer than all existing
+ * logs. Small extents of a ledger are combined. Finally, the current ledger
+ * states in the input logs are copied and the index file is written.
  */
 #include "bk-bookied/jobs/compact.h"
 
@@ -22,20 +22,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_EVERY 4096 /* states */
+#define PAUSE_EVERY 4096 /* States between calls of pause(). */
 
-/* An old log that is being read. */
+/* An input log and the read position in it. */
 struct source {
 	struct log_use use;
 	uint32_t number;
-	bool is_used; /* use is to be given back */
+	bool is_used; /* The handle must be released. */
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
-	struct record next; /* its extent there, unless at_end */
+	struct record next; /* The extent at offset, unless at_end is set. */
 };
 
-/* Extents whose entries wait to be written as one. */
+/*
+ * Entries that will be written as one extent, and the extents that hold them.
+ */
 struct pending {
 	int64_t ledger_id;
 	struct extent_item *items;
@@ -51,14 +53,17 @@ struct compact {
 	struct entrylog *log;
 	struct pending pending;
 	struct records written;
-	struct records newer; /* for one extent at a time */
+	struct records newer; /* Newer extents that overlap the current one. */
 	struct compacted result;
-	uint64_t read; /* in this step */
+	uint64_t read; /* Bytes read in the current step. */
 };
 
 /* Damage. */
 
-/* The log cannot be replaced: 0, or -1 if it is not its own fault. */
+/*
+ * Exclude an unreadable log from the compaction and return 0. Return -1 instead
+ * if errno shows a lack of memory or descriptors.
+ */
 static int
 set_aside(struct compact *c, struct source *s)
 {
@@ -75,7 +80,9 @@ set_aside(struct compact *c, struct source *s)
 	return (0);
 }
 
-/* An index page is bad, so that nobody knows what lives. */
+/*
+ * Report a damaged index page, which makes it unknown which extents are live.
+ */
 static void
 note_damage(struct compact *c, const struct index_damage *damage)
 {
@@ -94,7 +101,7 @@ note_damage(struct compact *c, const struct index_damage *damage)
 
 /* Reading. */
 
-/* Look at what lies at the source's offset. */
+/* Read the header of the extent at the source's offset. */
 static int
 source_peek(struct compact *c, struct source *s)
 {
@@ -117,7 +124,7 @@ source_open(struct compact *c, struct source *s, uint32_t number)
 	return (source_peek(c, s));
 }
 
-/* The source whose extent is next. */
+/* Return the source whose next extent sorts first, or NULL at the end. */
 static struct source *
 least_source(struct compact *c)
 {
@@ -134,7 +141,7 @@ least_source(struct compact *c)
 	return (least);
 }
 
-/* What of an extent lives. */
+/* Finding the live entries of an extent. */
 
 static bool
 is_same(const struct record *a, const struct record *b)
@@ -148,8 +155,10 @@ is_newer(const struct record *a, const struct record *b)
 	return (a->log > b->log || (a->log == b->log && a->offset > b->offset));
 }
 
-/* Whether the extent lives; newer gets those that may have the same entries.
- * -1 with errno set if the index cannot tell. */
+/*
+ * Return 1 if the extent is live and 0 if not, and fill c->newer with the newer
+ * extents that overlap it. Return -1 with errno set if the index is unreadable.
+ */
 static int
 find_newer(struct compact *c, const struct record *r)
 {
@@ -178,7 +187,7 @@ find_newer(struct compact *c, const struct record *r)
 	return (lives);
 }
 
-/* Take out of the items those that this extent has. */
+/* Remove from items the entries that the newer extent also contains. */
 static int
 drop_had(struct compact *c, const struct record *newer,
     struct extent_item *items, size_t *n)
@@ -187,7 +196,7 @@ drop_had(struct compact *c, const struct record *newer,
 	size_t kept = 0;
 
 	if (lookup_load(c->config.logs, newer, true, &x) == -1)
-		/* What cannot be read, or is not there, replaces nothing. */
+		/* An unreadable or missing extent supersedes nothing. */
 		return (disk_is_lack(errno) ? -1 : 0);
 	for (size_t i = 0; i < *n; i++)
 		if (extent_find(x->bytes, items[i].entry_id).data == NULL)
@@ -229,7 +238,7 @@ pending_room(struct pending *p, size_t n)
 	return (BK_ARRAY_RESERVE(p->extents, p->extents_cap, p->nextents + 1));
 }
 
-/* Entries of one ledger go together as long as their ids rise, and they fit. */
+/* Return whether x fits in the pending extent, with ids still ascending. */
 static bool
 joins(const struct pending *p, const struct loaded *x)
 {
@@ -239,7 +248,10 @@ joins(const struct pending *p, const struct loaded *x)
 		p->bytes + x->record.length <= EXTENT_MAX));
 }
 
-/* Add what lives of an extent; it is kept, or given back. */
+/*
+ * Add the live entries of x to the pending extent. This consumes the reference
+ * to x.
+ */
 static int
 add_living(struct compact *c, struct loaded *x)
 {
@@ -260,7 +272,7 @@ add_living(struct compact *c, struct loaded *x)
 		if (drop_had(c, &c->newer.items[i], items, &n) == -1)
 			return (-1);
 	if (n == 0) {
-		/* It may be one of many that came again later. */
+		/* Free it now: a log may hold many superseded extents. */
 		loaded_unref(p->extents[--p->nextents]);
 		return (0);
 	}
@@ -279,7 +291,7 @@ copy_extent(struct compact *c, struct source *s)
 	lives = find_newer(c, &s->next);
 	if (lives == -1)
 		return (set_aside(c, s));
-	/* The head of one that does not live leads on to the next, too. */
+	/* Verify even a dead extent's header, which locates the next extent. */
 	if ((lives ? lookup_load(c->config.logs, &s->next, true, &x) :
 		     lookup_load_table(c->config.logs, &s->next, &x)) == -1)
 		return (set_aside(c, s));
@@ -348,7 +360,7 @@ copy_states(struct compact *c, struct index_writer *w)
 	return (r);
 }
 
-/* The end. */
+/* Finishing the output files. */
 
 static int
 by_record(const void *a, const void *b)
@@ -372,7 +384,7 @@ put_records(struct compact *c, struct index_writer *w)
 	return (0);
 }
 
-/* The log first, and when that is durable, the index. */
+/* Make the log durable before its index. */
 static int
 finish_files(struct compact *c, struct index_writer *w)
 {
@@ -418,7 +430,7 @@ finish(struct compact *c)
 	return (-1);
 }
 
-/* As a whole. */
+/* The public interface. */
 
 struct compact *
 compact_new(const struct compact_config *config)

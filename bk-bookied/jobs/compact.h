@@ -1,14 +1,14 @@
 /*
- * compact.h - what lives of some logs is copied to a new one, in the order of
- * ledgers; then nothing of the old ones is needed. In steps, for the writer
- * thread.
+ * compact.h - copies the live data of several entry logs to one new log, sorted
+ * by ledger, so that the old logs can be removed. It runs in steps on the
+ * writer thread.
  *
- * The new log and its index file name the logs that they replace. Once both
- * are durable the old logs may go at any time; until then the old ones count,
- * and the new log, should it be there already, says the same again.
+ * The new log and its index both list the logs that they replace. Once both are
+ * durable, the old logs may be removed at any time. Until then the old logs
+ * stay valid, and the new log only duplicates their contents.
  *
- * A log that is damaged is left where it is, readable as far as it can be read;
- * the others are replaced all the same.
+ * A damaged log is kept, so that its intact parts remain readable. The other
+ * logs are still replaced.
  */
 #ifndef BOOKIE_COMPACT_H
 #define BOOKIE_COMPACT_H
@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The logs of one compaction. */
+/* The maximum number of input logs of one compaction. */
 #define COMPACT_LOGS 64
 
 struct compact;
@@ -30,37 +30,47 @@ struct compact_config {
 	const struct fileset *set;
 	struct logs *logs;
 	const struct gone_table *gone;
-	const uint32_t *old; /* at most COMPACT_LOGS, ascending */
+	const uint32_t *old; /* Input logs, in ascending order. */
 	size_t nold;
-	const char *dir; /* where the new log goes */
-	uint32_t number; /* of it: above all logs in the set, below all that
-	                     are still to be flushed */
-	bool (*pause)(void *arg); /* as for merge_files() */
+	const char *dir; /* Directory for the new log. */
+	/*
+	 * Number of the new log. It must be above all logs in the set and below
+	 * those of all unflushed memtables.
+	 */
+	uint32_t number;
+	bool (*pause)(void *arg); /* See merge_files(). */
 	void *arg;
 };
 
-/* What came of it. */
+/* The result of a compaction. */
 struct compacted {
-	struct index *index; /* NULL: nothing was replaced */
-	uint64_t log_bytes;  /* of the new log */
+	struct index *index; /* NULL if no log was replaced. */
+	uint64_t log_bytes;  /* Size of the new log. */
 	uint32_t replaced[COMPACT_LOGS];
 	size_t nreplaced;
-	uint32_t bad[COMPACT_LOGS]; /* left where they are: damaged */
+	uint32_t bad[COMPACT_LOGS]; /* Damaged logs that were kept. */
 	size_t nbad;
-	bool is_damaged; /* an index page is, too, which concerns these */
+	bool is_damaged; /* An index page is damaged; see damage. */
 	struct index_damage damage;
 };
 
-/* What config points to must outlive it. NULL with errno set. */
+/*
+ * Everything that config points to must outlive the compaction. Return NULL
+ * with errno set on failure.
+ */
 struct compact *compact_new(const struct compact_config *config);
-/* Go on for about so many bytes, read and written; *bytes becomes what it
- * was. 1: there is more to do, 0: done, -1 with errno set: ECANCELED, ENOSPC,
- * ... */
+/*
+ * Read and write about *bytes bytes in total, and store the actual amount in
+ * *bytes. Return 1 if more remains, 0 when finished, or -1 with errno set (for
+ * example ECANCELED or ENOSPC).
+ */
 int compact_step(struct compact *c, uint64_t *bytes);
-/* After 0 from compact_step(); the index is the caller's. */
+/* Get the result after compact_step() returned 0. The caller owns its index. */
 void compact_take(struct compact *c, struct compacted *result);
-/* Whatever was written and not taken is removed, but for a log that is
- * complete, and does no harm. NULL is fine. */
+/*
+ * Free c, which may be NULL, and remove its unfinished files. A completed log
+ * stays on disk, where it is harmless.
+ */
 void compact_free(struct compact *c);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * flush.c - all entries of a memtable by ledger, then the states of ledgers:
- * the log first, and when that is durable, the index.
+ * flush.c - writes a memtable's entries, sorted by ledger, and then its ledger
+ * states. The log is made durable before its index.
  */
 #include "bk-bookied/jobs/flush.h"
 
@@ -16,12 +16,12 @@ struct flush {
 	const struct memtable *memtable;
 	struct entrylog *log;
 	struct index_writer *index;
-	/* Entries of one ledger, for one extent after the other. */
+	/* The entries of the ledger that is being written. */
 	struct extent_item *items;
 	size_t nitems, cap;
 };
 
-/* Ledgers among sorted items. */
+/* Count the distinct ledgers in a sorted array of items. */
 static size_t
 count_ledgers(const struct memtable_item *items, size_t n)
 {
@@ -33,7 +33,7 @@ count_ledgers(const struct memtable_item *items, size_t n)
 	return (ledgers);
 }
 
-/* Gather a ledger's entries, the first n items. */
+/* Load f->items with the first n items, which belong to one ledger. */
 static int
 gather(struct flush *f, const struct memtable_item *items, size_t n)
 {
@@ -47,7 +47,7 @@ gather(struct flush *f, const struct memtable_item *items, size_t n)
 	return (0);
 }
 
-/* Write a ledger's entries as extents, in order. */
+/* Write f->items as one or more extents. */
 static int
 write_ledger(struct flush *f, int64_t ledger_id)
 {

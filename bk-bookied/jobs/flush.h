@@ -1,6 +1,6 @@
 /*
- * flush.h - a memtable becomes an entry log and an index file, both durable
- * (bk-disk(5)).
+ * flush.h - writes a memtable to disk as one entry log and one index file; see
+ * bk-disk(5).
  */
 #ifndef BOOKIE_FLUSH_H
 #define BOOKIE_FLUSH_H
@@ -15,10 +15,14 @@ struct flushed {
 	uint64_t log_bytes;
 };
 
-/* Write a frozen memtable to dir, on any thread. position goes into the index:
- * the journal up to it is covered. 0, or -1 with errno set: ENOSPC or EDQUOT if
- * the disk is full, ENOMEM; anything else is the end. Nothing is left behind
- * then but perhaps the log, complete, which another try replaces. */
+/*
+ * Durably write a frozen memtable to dir. Any thread may call this. position is
+ * stored in both files, and says how much of the journal they cover.
+ *
+ * Return 0, or -1 with errno set. A full disk or a lack of memory or
+ * descriptors may be retried; other errors are fatal. A failure leaves at most
+ * a complete log behind, which a retry replaces.
+ */
 int flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
     struct flushed *flushed);
 

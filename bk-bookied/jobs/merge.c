@@ -1,16 +1,19 @@
-/* merge.c - a walk over index files, what lives of it written to a new one. */
+/* merge.c - copies the live items of several index files to a new one. */
 #include "bk-bookied/jobs/merge.h"
 
 #include "bk-bookied/files/walk.h"
 
 #include <errno.h>
 
-#define PAUSE_EVERY 4096 /* records or states */
+#define PAUSE_EVERY 4096 /* Items between calls of pause(). */
 
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	struct record cover; /* of those put, a dense one that reaches far */
+	/*
+	 * The gapless extent written so far that has the highest last entry id.
+	 */
+	struct record cover;
 	bool (*pause)(void *arg);
 	void *arg;
 	unsigned since_pause;
@@ -28,7 +31,9 @@ take_breath(struct merging *g)
 	return (-1);
 }
 
-/* Whether a newer extent, which begins no later, has all that this one has. */
+/*
+ * Return whether a newer extent that was already written has all entries of r.
+ */
 static bool
 is_covered(const struct merging *g, const struct record *r)
 {
@@ -66,8 +71,10 @@ merge_records(struct merging *g)
 	return (r);
 }
 
-/* A removed ledger needs no state when nothing older can have extents of it,
- * and nobody has to be told that it was fenced. */
+/*
+ * A tombstone can be dropped once no older file can hold extents of the ledger
+ * and its fence, if any, has expired.
+ */
 static bool
 is_over(const struct merging *g, const struct ledger_state *state)
 {
@@ -99,7 +106,7 @@ merge_states(struct merging *g)
 	return (r);
 }
 
-/* Older files may yet have records of the replaced logs. */
+/* Keep the list of replaced logs while older files may still refer to them. */
 static int
 merge_replaced(struct merging *g)
 {

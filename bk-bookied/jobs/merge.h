@@ -1,7 +1,7 @@
 /*
- * merge.h - several index files become one. What newer extents cover, what
- * belonged to removed ledgers and what lay in replaced logs is dropped; logs are
- * not touched.
+ * merge.h - merges several index files into one. The result omits extents that
+ * are superseded, belong to deleted ledgers or are in replaced logs. Entry logs
+ * are not modified.
  */
 #ifndef BOOKIE_MERGE_H
 #define BOOKIE_MERGE_H
@@ -13,16 +13,19 @@
 #include <stdbool.h>
 
 struct merge {
-	struct index *const *files; /* newest first, neighbours in number */
+	struct index *const *files; /* Adjacent files, newest first. */
 	size_t n;
-	const char *dir; /* where the new one goes */
+	const char *dir; /* Directory for the new file. */
 	struct logs *logs;
 	const struct gone_table *gone;
-	bool is_oldest; /* no file is older than these */
+	bool is_oldest; /* The inputs include the oldest index file. */
 };
 
-/* Merge, on any thread. pause() is called now and then; false gives up with
- * ECANCELED. The new file, durable; or NULL with errno set. */
+/*
+ * Merge the files; any thread may call this. pause() is called periodically,
+ * and cancels the merge with ECANCELED by returning false. Return the new,
+ * durable file, or NULL with errno set.
+ */
 struct index *merge_files(const struct merge *m, bool (*pause)(void *arg),
     void *arg);
 

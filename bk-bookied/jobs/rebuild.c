@@ -1,4 +1,7 @@
-/* rebuild.c - gather what a log has, sort it, write it as an index. */
+/*
+ * rebuild.c - collects a log's extents and states, sorts them and writes an
+ * index file.
+ */
 #include "bk-bookied/jobs/rebuild.h"
 
 #include "base/log.h"
@@ -10,7 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Where a state lies in the buffer. */
+/* The location of an encoded state in rebuild.states. */
 struct kept {
 	int64_t ledger_id;
 	size_t at, len;
@@ -18,8 +21,8 @@ struct kept {
 
 struct rebuild {
 	struct records records;
-	struct bk_buf states; /* encoded, one after the other */
-	struct bk_buf kept;   /* struct kept of each */
+	struct bk_buf states; /* The encoded states, concatenated. */
+	struct bk_buf kept;   /* One struct state_ref per state. */
 	uint32_t replaced[ENTRYLOG_REPLACED];
 	size_t nreplaced;
 };
@@ -60,7 +63,10 @@ by_record(const void *a, const void *b)
 	return (record_compare(a, b));
 }
 
-/* What could not be read may have been of any ledger. */
+/*
+ * Put all ledgers in limbo, because the unreadable part may have held any
+ * ledger.
+ */
 static bool
 doubt_all(struct rebuild *r, uint32_t number)
 {
@@ -73,7 +79,7 @@ doubt_all(struct rebuild *r, uint32_t number)
 	return (take_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
 }
 
-/* In the order of a flush: by ledger as an unsigned number. */
+/* Sort states as a flush does, by unsigned ledger id. */
 static int
 by_ledger(const void *a, const void *b)
 {

@@ -1,6 +1,4 @@
-/*
- * rebuild.h - the index of one log, made anew from the log itself.
- */
+/* rebuild.h - rebuilds the index file of one entry log by scanning the log. */
 #ifndef BOOKIE_REBUILD_H
 #define BOOKIE_REBUILD_H
 

@@ -1,4 +1,4 @@
-/* reclaim.c - one log after the other, each removal durable. */
+/* reclaim.c - removes unused entry logs, syncing each removal. */
 #include "bk-bookied/jobs/reclaim.h"
 
 #include <errno.h>

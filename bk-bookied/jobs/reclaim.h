@@ -1,13 +1,13 @@
-/*
- * reclaim.h - logs that nothing needs any more are removed.
- */
+/* reclaim.h - removes entry logs that hold no live data. */
 #ifndef BOOKIE_RECLAIM_H
 #define BOOKIE_RECLAIM_H
 
 #include "bk-bookied/jobs/usage.h"
 
-/* Remove those of the logs that are over, their number into *removed; pause as
- * for merge_files(). 0, or -1 with errno set. */
+/*
+ * Remove the logs that are unused according to u, and count them in *removed.
+ * pause is as for merge_files(). Return 0, or -1 with errno set.
+ */
 int reclaim_logs(const struct usage *u, struct logs *logs, size_t *removed,
     bool (*pause)(void *arg), void *arg);
 

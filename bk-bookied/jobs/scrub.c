@@ -1,6 +1,7 @@
 /*
- * scrub.c - a log is read front to back. Where that ends in damage, the index
- * says which extents there are, and each of them is read by itself.
+ * scrub.c - verifies entry logs and index files. A log is scanned sequentially.
+ * If the scan hits damage, each extent that the index lists for that log is
+ * checked separately.
  */
 #include "bk-bookied/jobs/scrub.h"
 
@@ -20,7 +21,7 @@ text_of(int error)
 	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
-/* One more; when there is no room, the last ones are taken together. */
+/* Record a damaged location. If the array is full, widen its last range. */
 static void
 note(struct scrub *s, int64_t low, int64_t high)
 {
@@ -38,7 +39,7 @@ note(struct scrub *s, int64_t low, int64_t high)
 	last->high = high > last->high ? high : last->high;
 }
 
-/* Extent by extent. */
+/* Checking a log's extents through the index. */
 
 static int
 gather(const struct scrub *s, const struct index *ix, struct records *records)
@@ -54,7 +55,7 @@ gather(const struct scrub *s, const struct index *ix, struct records *records)
 			break;
 		}
 	index_cursor_free(c);
-	/* That the index is damaged, too, is found when it is its turn. */
+	/* Damage to the index is reported when the index itself is scrubbed. */
 	return (r == -1 && lookup_is_damage(errno) ? 0 : r);
 }
 
@@ -122,7 +123,10 @@ by_index(struct scrub *s, uint64_t offset, bool missing)
 		return (1);
 	}
 	if (!missing || !repaired) {
-		/* Nothing that lives, or states, of which the index has more. */
+		/*
+		 * Only dead extents, or states that the index also has, are
+		 * damaged.
+		 */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: entry log %08" PRIx32 ": damaged at offset "
 		    "%" PRIu64 ", but no live entry is affected",
@@ -142,7 +146,7 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	/* An open descriptor would hide that the file has been deleted. */
 	logs_close_idle(s->logs, s->log);
 	if (logs_use(s->logs, s->log, true, &use) == -1) {
-		/* Replaced, or not needed any more. */
+		/* The log was compacted or reclaimed in the meantime. */
 		if (errno == ESTALE || !logs_has(s->logs, s->log))
 			return (0);
 		return (lookup_is_damage(errno) ?
@@ -160,7 +164,7 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	return (lookup_is_damage(error) ? by_index(s, scan.offset, false) : -1);
 }
 
-/* Page by page: a bad one does not keep the next ones from being read. */
+/* Verify an index file's pages, continuing after damaged ones. */
 static int
 scrub_index(struct scrub *s, uint64_t bytes)
 {

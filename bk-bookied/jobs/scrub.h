@@ -1,5 +1,6 @@
 /*
- * scrub.h - part of a log or an index file read and checked, on any thread.
+ * scrub.h - reads part of an entry log or index file and verifies its
+ * checksums. Any thread may do this.
  */
 #ifndef BOOKIE_SCRUB_H
 #define BOOKIE_SCRUB_H
@@ -9,27 +10,30 @@
 
 #include <stdbool.h>
 
-/* What was found: ledgers that a damaged place is about. */
+/* The maximum number of damaged ledger ranges that one call reports. */
 #define SCRUB_FOUND 64
 
 struct scrub {
 	const struct fileset *set;
 	struct logs *logs;
-	bool (*pause)(void *arg); /* as for merge_files() */
+	bool (*pause)(void *arg); /* See merge_files(). */
 	void *arg;
-	uint32_t log;             /* the file: a log, */
-	const struct index *file; /* or one of the set, if not NULL */
-	uint64_t offset;          /* where to go on; moves on */
-	/* Results. */
-	uint64_t bytes; /* that were read */
+	uint32_t log;             /* The log to check, if file is NULL. */
+	const struct index *file; /* The index file to check, or NULL. */
+	uint64_t offset;          /* Where to resume; updated by each call. */
+	/* Results of the last call. */
+	uint64_t bytes; /* Bytes read. */
 	struct index_damage found[SCRUB_FOUND];
-	size_t nfound;     /* of those; */
-	uint64_t ndamaged; /* places, also those of no ledger */
+	size_t nfound; /* Elements used in found. */
+	/* Damaged locations, even if no ledger is affected. */
+	uint64_t ndamaged;
 };
 
-/* Go on for about so many bytes: 1 if there is more of the file, 0 if not, or
- * it is gone; -1 with errno set: ECANCELED, or lack of something. Damage is
- * logged, and no error. */
+/*
+ * Check about the given number of bytes. Return 1 if more of the file remains,
+ * or 0 if it is finished or was removed. Damage is logged and is not an error.
+ * Return -1 with errno set if the job is cancelled or lacks resources.
+ */
 int scrub_part(struct scrub *s, uint64_t bytes);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * usage.c - a walk over all index files, a sum for each log.
+ * usage.c - sums the live bytes of each log over all index files.
  *
- * A log with the newest state of a ledger is needed, too: should an index file
- * be lost, keys and fences come from there.
+ * A log that holds a ledger's current state is kept even without live extents.
+ * If an index file is lost, master keys and fences are recovered from that log.
  */
 #include "bk-bookied/jobs/usage.h"
 
@@ -11,13 +11,13 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define PAUSE_EVERY 4096 /* records or states */
+#define PAUSE_EVERY 4096 /* Items between calls of pause(). */
 
 struct counting {
 	struct usage *u;
 	const struct fileset *set;
 	const struct gone_table *gone;
-	size_t last; /* looked at last: mostly it is the next */
+	size_t last; /* Index of the last match, which is tried first. */
 	bool (*pause)(void *arg);
 	void *arg;
 	unsigned since_pause;
@@ -120,8 +120,10 @@ count_states(struct counting *c)
 	return (r);
 }
 
-/* Logs above the newest file of the set came later. Preserved logs are left
- * out, so that they are neither reclaimed nor compacted. */
+/*
+ * Logs above the newest file of the set were created later and are left out. So
+ * are preserved logs, which must be neither reclaimed nor compacted.
+ */
 static int
 take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {

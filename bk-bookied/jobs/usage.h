@@ -1,5 +1,5 @@
 /*
- * usage.h - what lives in each log, counted over all index files.
+ * usage.h - computes how much of each entry log is live, from the index files.
  */
 #ifndef BOOKIE_USAGE_H
 #define BOOKIE_USAGE_H
@@ -12,28 +12,30 @@
 
 struct log_usage {
 	uint32_t number;
-	uint32_t extents; /* of ledgers that are there */
-	uint64_t bytes;   /* of the file */
-	uint64_t live;    /* of those extents, and of states */
-	bool is_pinned;   /* has the newest state of a ledger */
-	bool is_replaced; /* by another log, which has all that lives of it */
+	uint32_t extents; /* Number of live extents. */
+	uint64_t bytes;   /* Size of the file. */
+	uint64_t live;    /* Bytes of live extents and current states. */
+	bool is_pinned;   /* It holds the current state of some ledger. */
+	bool is_replaced; /* Compaction has copied its live data. */
 };
 
 struct usage {
-	struct log_usage *logs; /* by number */
+	struct log_usage *logs; /* Sorted by number. */
 	size_t n;
-	uint64_t live;    /* in all logs */
-	uint64_t records; /* in all index files, */
-	uint64_t dead;    /* and those of nothing that lives */
+	uint64_t live;    /* Live bytes in all logs. */
+	uint64_t records; /* Index entries in all files. */
+	uint64_t dead;    /* Index entries of dead extents. */
 };
 
-/* Count the logs that the set's files cover, on any thread; pause as for
- * merge_files(). 0, or -1 with errno set. */
+/*
+ * Compute the usage of the logs that set covers; any thread may call this.
+ * pause is as for merge_files(). Return 0, or -1 with errno set.
+ */
 int usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
     const struct gone_table *gone, bool (*pause)(void *arg), void *arg);
 void usage_fini(struct usage *u);
 
-/* Whether nothing needs the log. */
+/* Return whether the log can be removed. */
 static inline bool
 log_usage_is_over(const struct log_usage *l)
 {

@@ -1,4 +1,4 @@
-/* batch.c - put a journal batch together, and judge one that is found. */
+/* batch.c - encodes and validates journal batches. */
 #include "bk-bookied/journal/batch.h"
 
 #include <assert.h>
@@ -14,7 +14,7 @@ static_assert(BATCH_KEY == crypto_shorthash_KEYBYTES, "SipHash's key");
 static uint32_t
 crc32c(const uint8_t *data, size_t len, uint32_t crc)
 {
-	/* The function wants a plain pointer and an int, and writes nothing. */
+	/* crc32_iscsi() takes a non-const pointer but does not write to it. */
 	return (~crc32_iscsi((unsigned char *)(uintptr_t)data, (int)len, ~crc));
 }
 
@@ -90,8 +90,7 @@ batch_length(const uint8_t *p, const struct batch_place *place)
 	return (sodium_memcmp(seal, p + SEALED, sizeof(seal)) == 0 ? len : 0);
 }
 
-/* Whether the block is the beginning of a batch of this epoch and place, true
- * or not. */
+/* Return whether the magic, epoch and offset match, ignoring the MAC. */
 static bool
 looks_like(const uint8_t *p, const struct batch_place *place)
 {
@@ -99,7 +98,7 @@ looks_like(const uint8_t *p, const struct batch_place *place)
 	    bk_be64_get(p + 24) == place->offset);
 }
 
-/* Take the next record; its checksum is at data[-BATCH_RECORD]. */
+/* Decode one record. Its checksum is at payload.data[-BATCH_RECORD]. */
 static bool
 take(struct bk_cursor *c, struct batch_record *record)
 {

@@ -1,21 +1,21 @@
 /*
- * batch.h - the bytes of a journal batch (bk-disk(5)): a header and records,
- * padded to whole blocks. Pure: no I/O, no state but the caller's.
+ * batch.h - encodes and validates journal batches, without any I/O. A batch is
+ * a header followed by records, padded to whole blocks; see bk-disk(5).
  *
  *	header, 64 bytes               record, 12 bytes and its payload
  *	 0  u32 magic                   0  u32 CRC32C of all that follows
  *	 4  u32 length, header included 4  u32 payload length
  *	 8  u64 epoch of the segment    8  u8 kind
  *	16  u64 number of the batch     9  u8 flags
- *	24  u64 place in the segment   10  u16 zero
+ *	24  u64 offset in the segment  10  u16 zero
  *	32  u32 count of records       12  payload
  *	36  u32 CRC32C of the records' checksums, in order
  *	40  zero
- *	56  u64 seal: keyed hash of bytes 0 to 55
+ *	56  u64 MAC of bytes 0 to 55
  *
- * The seal is SipHash under the key of the segment's epoch. Whoever writes an
- * entry does not know that key, so no entry's bytes pass for a batch, and no
- * batch of an earlier use of the segment passes for one of this.
+ * The MAC is a SipHash under the random key of the segment's epoch. Clients do
+ * not know that key, so an entry's payload cannot be mistaken for a batch. Nor
+ * can a batch left over from an earlier use of a recycled segment.
  */
 #ifndef BOOKIE_BATCH_H
 #define BOOKIE_BATCH_H
@@ -29,19 +29,21 @@
 enum {
 	BATCH_BLOCK = 4096,
 	BATCH_HEADER = 64,
-	BATCH_RECORD = 12,           /* what a record adds to its payload */
-	BATCH_MAX = 4 * 1024 * 1024, /* bytes of a batch, padding included */
+	BATCH_RECORD = 12,           /* Size of a record's header. */
+	BATCH_MAX = 4 * 1024 * 1024, /* Size limit, with padding. */
 	BATCH_KEY = 16,
 };
 
-/* A record longer than the room left is cut, and goes on as the first record
- * of the next batch. */
+/*
+ * Record flags. A record that does not fit in a batch is split, and continues
+ * as the first record of the next batch.
+ */
 enum {
-	BATCH_CONTINUES = 1,  /* begins in the batch before */
-	BATCH_UNFINISHED = 2, /* goes on in the next batch */
+	BATCH_CONTINUES = 1,  /* The record began in the previous batch. */
+	BATCH_UNFINISHED = 2, /* The record continues in the next batch. */
 };
 
-/* Where a batch stands, and under which key. */
+/* The location of a batch in the journal, and the key of its segment. */
 struct batch_place {
 	uint64_t epoch;
 	uint64_t number;
@@ -49,7 +51,7 @@ struct batch_place {
 	const uint8_t *key; /* BATCH_KEY bytes */
 };
 
-/* A batch being filled. bytes is the caller's, BATCH_MAX of them. */
+/* A batch under construction, in a caller-owned buffer of BATCH_MAX bytes. */
 struct batch {
 	uint8_t *bytes;
 	size_t len;
@@ -64,33 +66,39 @@ batch_padded(size_t len)
 }
 
 void batch_init(struct batch *b, uint8_t *bytes);
-/* Append a record. Its payload is left open at the returned place, to be
- * filled by the caller before batch_close_record(); the caller has checked that
- * BATCH_RECORD + len bytes are left. */
+/*
+ * Start a record and return the address of its payload, which the caller fills
+ * in before calling batch_close_record(). The batch must have space for
+ * BATCH_RECORD + len more bytes.
+ */
 uint8_t *batch_open_record(struct batch *b, size_t len);
 void batch_close_record(struct batch *b, size_t len, uint8_t kind,
     uint8_t flags);
-/* Write header, seal and padding. Returns the padded length, which is what is
- * to be written. */
+/* Fill in the header and padding. Return the number of bytes to write. */
 size_t batch_seal(struct batch *b, const struct batch_place *place);
 
 enum batch_verdict {
 	BATCH_VALID,
-	BATCH_TORN, /* a header of this epoch and place, but not a whole batch */
-	BATCH_NONE, /* nothing of this epoch */
+	BATCH_TORN, /* The header is current, but the batch is invalid. */
+	BATCH_NONE, /* No batch of this epoch starts here. */
 };
 
 struct batch_found {
 	uint64_t number;
-	size_t len; /* not padded */
+	size_t len; /* Length without padding. */
 	uint32_t records;
 };
 
-/* Length of the batch whose header is at bytes (BATCH_HEADER of them), if the
- * header is genuine and belongs at place (number is not looked at); else 0. */
+/*
+ * Return the length of the batch whose BATCH_HEADER bytes of header are at
+ * bytes. Return 0 unless the header's MAC is valid and its epoch and offset
+ * match the given location. The batch number is not checked.
+ */
 size_t batch_length(const uint8_t *bytes, const struct batch_place *place);
-/* Judge what is at place, of which len bytes are at hand (at least
- * BATCH_HEADER). *found is set if valid. */
+/*
+ * Validate the len bytes read from the given location; len must be at least
+ * BATCH_HEADER. Set *found if they start with a valid batch.
+ */
 enum batch_verdict batch_check(const uint8_t *bytes, size_t len,
     const struct batch_place *place, struct batch_found *found);
 
@@ -100,8 +108,10 @@ struct batch_record {
 	struct bk_bytes payload;
 };
 
-/* The records of a valid batch one by one; c is begun over bytes
- * BATCH_HEADER to found.len. False at the end. */
+/*
+ * Decode the next record of a valid batch, or return false at its end. The
+ * cursor must initially cover bytes BATCH_HEADER to found.len.
+ */
 bool batch_next(struct bk_cursor *c, struct batch_record *record);
 
 #endif

@@ -1,11 +1,11 @@
 /*
- * journal.c - open the journal, tell the store what is durable, give back what
- * is not needed, close.
+ * journal.c - opens and closes the journal, delivers its events and releases
+ * segments that a checkpoint covers.
  *
- * There is one stream of batches. With several directories, segments are made
- * in them by turns, and replay reads all of them in order of their epochs. Two
- * threads work for the loop: the syncer writes batches, the spares make and
- * recycle segments. A failure of either is the last thing the store hears.
+ * Even with several directories there is one sequence of batches, which replay
+ * reads in the order of the segments' epochs. Two threads assist the event
+ * loop: syncer.c writes batches, and spares.c creates and recycles segments. If
+ * either fails, failed() is the last event that is delivered.
  */
 #include "bk-bookied/journal/journal_impl.h"
 
@@ -20,9 +20,9 @@
 #include <string.h>
 
 #define SYNC_GAP (BK_MS / 2)
-#define DISK_SHARE 32 /* a segment has at most this part of its disk */
+#define DISK_SHARE 32 /* A segment takes at most 1/32 of its disk. */
 
-/* Give back segments that hold nothing that is wanted. */
+/* Recycle the segments whose records are all durable and checkpointed. */
 static void
 release(struct journal *j)
 {
@@ -77,7 +77,7 @@ woken(void *arg)
 	journal_deliver(arg);
 }
 
-/* On one of the threads. */
+/* Called on the syncer thread or the spares thread. */
 static void
 wake_loop(void *arg)
 {
@@ -123,7 +123,7 @@ journal_times(const struct journal *j, struct bk_hist *times)
 	syncer_times(j->syncer, times);
 }
 
-/* Open and close. */
+/* Opening and closing. */
 
 static _Thread_local char why_text[SEGMENT_WHY];
 
@@ -139,7 +139,7 @@ cannot_start(const struct journal *j)
 	return (errno == ENOMEM ? BK_ENOMEM : BK_ESYS);
 }
 
-/* Segments with batches stay in the list; the others go to the spares. */
+/* Move the segments that hold no batches to the spares. */
 static void
 give_unused(struct journal *j)
 {
@@ -154,7 +154,7 @@ give_unused(struct journal *j)
 	}
 }
 
-/* Number of the first batch to come: after all that may still be there. */
+/* Choose the next batch number, above any number that may still be on disk. */
 static uint64_t
 first_number(const struct journal *j, const struct journal_config *config,
     const struct journal_found *found)
@@ -178,7 +178,7 @@ clamp(uint64_t n, uint64_t min, uint64_t max)
 	return (n < min ? min : n > max ? max : n);
 }
 
-/* Segments that wait to be used again must not fill a small disk. */
+/* Limit the segment size so that spare segments cannot fill a small disk. */
 static uint64_t
 size_limit(const struct journal_config *config)
 {
@@ -321,7 +321,7 @@ journal_release_replayed(struct journal *j, const char **why)
 	return (spares_drain(j->spares) == 0 ? BK_OK : cannot_start(j));
 }
 
-/* Nothing in it is wanted any more: let the next start find nothing. */
+/* Empty all segments, so that the next start has nothing to replay. */
 static int
 empty_segments(struct journal *j)
 {

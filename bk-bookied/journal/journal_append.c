@@ -1,16 +1,15 @@
 /*
- * journal_append.c - put records into the batch that is filling.
+ * journal_append.c - appends records to the open batch.
  *
- * The normal course: journal_append() copies a record into the batch, whose
- * place in the current segment is known from its first record on.
- * journal_turn_end() writes the batch here and now, or offers it to the syncer,
- * from which the next append takes it back unless it is being written by then;
- * so whatever comes during a sync forms the next batch. A record that does not
- * fit is cut and goes on in the next batch, perhaps in the next segment, which
- * the spares have ready.
+ * journal_append() copies a record into the open batch, whose offset in the
+ * current segment is fixed by its first record. journal_end_iteration() either
+ * writes the batch directly or offers it to the syncer thread. The next append
+ * takes an offered batch back unless the thread has started to write it, so all
+ * records that arrive during one sync share the next batch.
  *
- * What can fail: no spare, or too much waits; the caller is told to come again,
- * or that the disk is full.
+ * A record that does not fit is split across batches, and if necessary across
+ * segments. Space is checked first: if no spare segment is ready or too many
+ * batches are queued, the append fails with EAGAIN or ENOSPC.
  */
 #include "bk-bookied/journal/journal_impl.h"
 
@@ -18,12 +17,12 @@
 #include <errno.h>
 #include <string.h>
 
-#define INLINE_RECORDS 3 /* one request: a key, an entry, a fence */
-#define WAITING_MAX 8    /* batches, before callers are told to wait */
+#define INLINE_RECORDS 3 /* One request logs at most a key, entry and fence. */
+#define WAITING_MAX 8    /* Queued batches at which appends get EAGAIN. */
 
-/* The filling batch. */
+/* The open batch. */
 
-/* The next one begins behind it. */
+/* Move the segment's end to the block after the open batch. */
 static void
 fix_end(struct journal *j)
 {
@@ -44,7 +43,7 @@ push_filling(struct journal *j)
 	syncer_push(j->syncer, slot);
 }
 
-/* After this, the filling batch is ours, or there is none. */
+/* Withdraw an offered batch. If the syncer took it, there is no open batch. */
 static void
 take_back(struct journal *j)
 {
@@ -66,7 +65,7 @@ room_in_batch(const struct journal *j)
 	return (used < j->limit ? j->limit - used : 0);
 }
 
-/* Bytes that a batch may have which begins at the end of the segment. */
+/* Return the size limit of a batch that starts at the segment's current end. */
 static size_t
 batch_limit(const struct segment *s)
 {
@@ -112,7 +111,9 @@ begin_batch(struct journal *j, bool reserve)
 	return (0);
 }
 
-/* Bytes left in the current segment, the filling batch's among them. */
+/*
+ * Return the free bytes in the current segment after the open batch's records.
+ */
 static uint64_t
 room_in_segment(const struct journal *j)
 {
@@ -123,8 +124,10 @@ room_in_segment(const struct journal *j)
 	return (s != NULL ? s->size - s->end : 0);
 }
 
-/* Whether a record of len bytes that does not fit into the filling batch will
- * find room in this and the next segments; more is made ready if not. */
+/*
+ * Return whether the current segment and the ready spares can hold a record of
+ * len bytes. If not, request more spares.
+ */
 static bool
 room_beyond(struct journal *j, size_t len, bool reserve)
 {
@@ -148,7 +151,7 @@ refuse(struct journal *j, int error)
 	return (0);
 }
 
-/* 0 if a record of this length can be appended now, else the errno. */
+/* Return 0 if a record of len bytes can be appended now, or an errno value. */
 static int
 check_room(struct journal *j, size_t len, bool reserve)
 {
@@ -167,11 +170,11 @@ check_room(struct journal *j, size_t len, bool reserve)
 
 /* Records. */
 
-/* The pieces of a record, and how much of them is taken. */
+/* A read position in the pieces that make up a record. */
 struct source {
 	const struct bk_bytes *pieces;
-	size_t at;   /* in the first of them */
-	size_t left; /* in all */
+	size_t at;   /* Offset in the first piece. */
+	size_t left; /* Bytes left in all pieces. */
 };
 
 static void
@@ -195,7 +198,7 @@ take(struct source *from, uint8_t *to, size_t len)
 	}
 }
 
-/* As much as fits into the filling batch. */
+/* Append as much of the record as fits in the open batch. */
 static void
 put_part(struct journal *j, enum journal_kind kind, struct source *from,
     uint8_t flags)
@@ -211,7 +214,9 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
 	batch_close_record(b, len, (uint8_t)kind, flags);
 }
 
-/* A record is wanted as long as its last part is. */
+/*
+ * Keep all segments of a split record until a checkpoint covers its last part.
+ */
 static void
 hold_segments(struct journal *j, struct segment *first)
 {
@@ -286,7 +291,7 @@ journal_turn_end(struct journal *j)
 uint64_t
 journal_filling(const struct journal *j)
 {
-	/* An offered batch may be written and gone by now. */
+	/* The syncer may already have written and freed an offered batch. */
 	if (j->offered)
 		return (j->offered_number);
 	return (j->filling != NULL ? j->filling->number : j->next);

@@ -1,6 +1,6 @@
 /*
- * journal_impl.h - what the files of the journal share: journal.c opens,
- * delivers and closes, journal_append.c fills batches.
+ * journal_impl.h - the state that journal.c and journal_append.c share. It
+ * belongs to the event loop thread.
  */
 #ifndef BOOKIE_JOURNAL_INTERNAL_H
 #define BOOKIE_JOURNAL_INTERNAL_H
@@ -16,23 +16,23 @@ struct journal {
 	struct bk_wake *wake;
 	struct spares *spares;
 	struct syncer *syncer;
-	struct segment_list live; /* hold batches; the last is current */
-	struct segment *current;  /* NULL before the first batch */
+	struct segment_list live; /* Segments in use, oldest first. */
+	struct segment *current;  /* Segment being appended to, or NULL. */
 	struct slot *filling;
-	size_t limit; /* bytes that the filling batch may have */
-	bool offered; /* and the syncer may have taken it */
+	size_t limit; /* Size limit of the open batch. */
+	bool offered; /* The syncer may have taken the open batch. */
 	uint64_t offered_number;
-	uint64_t next;     /* number of the next batch */
-	uint64_t reported; /* by synced() */
+	uint64_t next;     /* Number of the next batch. */
+	uint64_t reported; /* Last position passed to synced(). */
 	uint64_t checkpoint;
 	bool full;
-	bool refused; /* since then, room() is owed */
+	bool refused; /* An append was refused, so a capacity() event is due. */
 	bool failed;
 };
 
-/* Tell the store what has happened: synced, failed, room. */
+/* Deliver the failed(), synced() and capacity() events that are due. */
 void journal_deliver(struct journal *j);
-/* Hand over what is filling, for good. */
+/* Close the open batch, if any, and queue it for writing. */
 void journal_push(struct journal *j);
 
 #endif

@@ -1,11 +1,10 @@
 /*
- * replay.c - read the journal back.
+ * replay.c - reads the journal at startup.
  *
- * Batches are numbered without gaps, and stand one behind the other. So at each
- * place the number that must come next is known, and what is found there is
- * that batch, or the segment ends there. It ends well if no later batch stands
- * in the rest of the segment, and the next one that follows in a later segment
- * is the one awaited. Else batches are missing: damage.
+ * Batches are contiguous and numbered without gaps, so the next number is
+ * always known. The first invalid block normally marks the end of a segment. It
+ * is damage if a valid batch follows in the same segment, or if the next
+ * segment does not continue with the expected number.
  */
 #include "bk-bookied/journal/replay.h"
 #include "bk-bookied/io/disk.h"
@@ -25,10 +24,13 @@ struct replay {
 	struct journal_found *found;
 	char *why;
 	struct window window;
-	uint64_t awaited; /* number of the next batch; 0: any. Before the
-	                          first one: none above it */
+	/*
+	 * The number that the next batch must have, or 0 for any. The first
+	 * batch may also have a lower number.
+	 */
+	uint64_t awaited;
 
-	/* The beginning of a record that goes on in the next batch. */
+	/* The parts read so far of a record that is split across batches. */
 	struct bk_buf part;
 	bool has_part;
 	uint8_t part_kind;
@@ -37,7 +39,7 @@ struct replay {
 	/* The last valid batch. */
 	struct segment *tail;
 	uint64_t tail_offset;
-	size_t tail_len; /* padded */
+	size_t tail_len; /* Includes the padding. */
 };
 
 /* Describe damage in r->why. Replay stops unless damage is accepted, in which
@@ -95,7 +97,9 @@ hand_over(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 	return (no_memory(r));
 }
 
-/* No segment that holds a part of a record may go before its last part. */
+/*
+ * Keep all segments of a split record until a checkpoint covers its last part.
+ */
 static void
 join_segments(struct segment *first, struct segment *until, uint64_t position)
 {
@@ -118,7 +122,7 @@ take_part(struct replay *r, struct segment *s, uint64_t number,
 		r->part_kind = record->kind;
 		r->part_begins = s;
 	}
-	/* Without a beginning: that was in a segment not needed any more. */
+	/* Skip the rest of a record that began in a recycled segment. */
 	if (!r->has_part)
 		return (BK_OK);
 	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX ||
@@ -173,7 +177,9 @@ replay_look(struct window *w, const struct segment *s, uint64_t offset,
 	return (batch_check(*bytes, len, &place, b));
 }
 
-/* The first valid batch at offset or after it in this segment. */
+/*
+ * Advance *offset to the next valid batch in s. Return false if there is none.
+ */
 static bool
 search(struct replay *r, const struct segment *s, uint64_t *offset)
 {
@@ -187,8 +193,10 @@ search(struct replay *r, const struct segment *s, uint64_t *offset)
 	return (false);
 }
 
-/* Whether the number may come here. Batches that the store says are safe
- * elsewhere may be missing; without its word, any number may be the first. */
+/*
+ * Check the sequence of batch numbers. Batches that the checkpoint covers may
+ * be missing. Without a checkpoint, the first batch may have any number.
+ */
 static enum bk_status
 check_number(struct replay *r, struct segment *s, uint64_t offset,
     uint64_t number)
@@ -241,7 +249,7 @@ take_batch(struct replay *r, struct segment *s, uint64_t offset,
 	return (take_records(r, s, bytes, b));
 }
 
-/* Remember where a batch was begun and not finished. */
+/* Record the location of an incompletely written batch. */
 static void
 note_torn(struct replay *r, const struct segment *s, uint64_t offset)
 {
@@ -262,8 +270,10 @@ note_torn(struct replay *r, const struct segment *s, uint64_t offset)
 	f->torn_bytes = len > 0 ? batch_padded(len) : BATCH_BLOCK;
 }
 
-/* Nothing valid at offset: the end of the segment, or damage. *offset goes to
- * where reading carries on, or to the end of the segment. */
+/*
+ * Decide whether the invalid block at *offset is the end of the segment or
+ * damage. Advance *offset to the next valid batch or to the end of the file.
+ */
 static enum bk_status
 pass_gap(struct replay *r, struct segment *s, enum batch_verdict verdict,
     uint64_t *offset)
@@ -317,7 +327,9 @@ replay_segment(struct replay *r, struct segment *s)
 	return (status);
 }
 
-/* Write the last batch again where it stands, zeros behind it. */
+/*
+ * Rewrite the last batch in place, followed by a block of zeros, and sync it.
+ */
 static enum bk_status
 make_sure_of_tail(struct replay *r)
 {

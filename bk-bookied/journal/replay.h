@@ -1,6 +1,6 @@
 /*
- * replay.h - read the journal's segments back: every record of every valid
- * batch, in order; tell a torn tail from damage (bk-disk(5)).
+ * replay.h - reads the records of all valid journal batches in order, and
+ * distinguishes a torn last write from damage; see bk-disk(5).
  */
 #ifndef BOOKIE_REPLAY_H
 #define BOOKIE_REPLAY_H
@@ -10,23 +10,26 @@
 #include "bk-bookied/journal/segment.h"
 
 struct replay_rules {
-	uint64_t checkpoint; /* batches up to here may be missing */
+	uint64_t checkpoint; /* Batches up to this one may be missing. */
 	bool accept_damage;
 	bool (*each)(void *arg, const struct journal_record *record);
 	void *arg;
 };
 
-/* What stands at offset of a segment, the window being opened on it; *b is set
- * if it is a valid batch, of which *bytes are good until the next call. */
+/*
+ * Validate the batch at offset in segment s, on which w must be open. If it is
+ * valid, set *b and *bytes. The bytes are valid until the next call.
+ */
 enum batch_verdict replay_look(struct window *w, const struct segment *s,
     uint64_t offset, const uint8_t **bytes, struct batch_found *b);
 
 /*
- * Replay all segments of the list, which is in order of epochs. Sets end and
- * last of each segment, and *found. Then makes sure of the end: the last batch
- * may be in the page cache only, and what stands after it must never count, so
- * the batch is written again, with a block of zeros behind it, and synced.
- * Result as of journal_open().
+ * Replay the segments, which must be sorted by epoch. Fill in *found and each
+ * segment's end and last fields. The result is as for journal_open().
+ *
+ * Finally, rewrite the last batch followed by a block of zeros, and sync it.
+ * The batch may have existed only in the page cache, and a torn batch after it
+ * must never be accepted later.
  */
 enum bk_status replay_run(struct segment_list *segments,
     const struct replay_rules *rules, struct journal_found *found,

@@ -1,13 +1,14 @@
 /*
- * segment.c - make, recycle, remove and find segments of the journal.
+ * segment.c - creates, recycles, removes and opens journal segments.
  *
- * The header, 64 bytes at the begin of each of the first two blocks:
+ * Each of the first two blocks starts with a copy of the 64-byte header:
  *
  *	 0  u32 magic       8  u64 epoch    24  u64 base     48  u32 CRC32C of
  *	 4  u32 version    16  u64 size     32  key, 16          bytes 0 to 47
  *
- * The two copies are written and synced one after the other, so that at any
- * time one of them can be read: a segment without any is damaged, not empty.
+ * The copies are written and synced one after the other, so a crash always
+ * leaves one intact. A segment without a valid copy is therefore damaged, not
+ * empty.
  */
 #include "bk-bookied/journal/segment.h"
 #include "base/dir.h"
@@ -116,7 +117,7 @@ segment_list_free(struct segment_list *list)
 	}
 }
 
-/* Take up a new epoch in memory. */
+/* Reset the in-memory state for a new epoch, and generate a new key. */
 static void
 begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 {
@@ -138,7 +139,10 @@ header_of(const struct segment *s, struct header *h)
 	memcpy(h->key, s->key, BATCH_KEY);
 }
 
-/* Both copies; with a sync between them unless the file has no name yet. */
+/*
+ * Write both header copies and sync. one_by_one adds a sync between them, which
+ * is unnecessary while the file has a temporary name.
+ */
 static int
 write_header(const struct segment *s, bool one_by_one)
 {
@@ -156,7 +160,7 @@ write_header(const struct segment *s, bool one_by_one)
 	return (disk_sync(s->fd));
 }
 
-/* Fill a file that has only its unfinished name. */
+/* Create the file under its temporary name, fill it and write the headers. */
 static int
 make_file(struct segment *s, const char *unfinished, const atomic_bool *cancel)
 {
@@ -191,7 +195,7 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	    disk_rename(dir, unfinished, name) == 0)
 		return (s);
 	error = errno;
-	(void)disk_remove(dir, unfinished); /* else the next start does */
+	(void)disk_remove(dir, unfinished); /* Retried at startup. */
 	segment_free(s);
 	errno = error;
 	return (NULL);
@@ -226,9 +230,9 @@ segment_remove(struct segment *s)
 	return (rc);
 }
 
-/* Finding them again. */
+/* Opening existing segments. */
 
-/* The epoch in a file's name; *unfinished if it is one being made. */
+/* Extract the epoch from a file name. Set *unfinished for a temporary name. */
 static bool
 parse_name(const char *name, uint64_t *epoch, bool *unfinished)
 {
@@ -254,7 +258,7 @@ adopt(struct segment *s, const struct header *h)
 	memcpy(s->key, h->key, BATCH_KEY);
 }
 
-/* Read both copies: one that confirms the name wins. */
+/* Set s->state from the headers. One copy that matches the name is enough. */
 static enum bk_status
 read_header(struct segment *s, char why[SEGMENT_WHY])
 {
@@ -313,7 +317,7 @@ open_segment(struct segment *s, const char *name, int flags,
 	return (read_header(s, why));
 }
 
-/* Into the list by epoch. */
+/* Insert s into the list, which is sorted by epoch. */
 static enum bk_status
 insert(struct segment_list *list, struct segment *s, char why[SEGMENT_WHY])
 {

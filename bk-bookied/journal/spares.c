@@ -1,10 +1,11 @@
 /*
- * spares.c - the thread that makes and recycles segments.
+ * spares.c - the thread that creates and recycles journal segments.
  *
- * It keeps the reserve and one more ready. A segment given back gets a new
- * epoch, unless it is smaller than what is made by now, there are many, or the
- * file system would allocate anew anyway: then it is removed. The size doubles
- * when segments of it are used up within a second.
+ * The thread keeps the reserve and one more segment ready. A released segment
+ * is recycled under a new epoch. It is removed instead if it is smaller than
+ * the current size, if enough segments are ready, or if the file system is
+ * copy-on-write. The size doubles whenever a segment is used up within a
+ * second.
  */
 #include "bk-bookied/journal/spares.h"
 #include "base/log.h"
@@ -23,7 +24,7 @@
 
 #define READY_WANTED (SPARES_RESERVE + 1)
 #define READY_MAX 8
-#define RETRY_SECONDS 1 /* when none could be made */
+#define RETRY_SECONDS 1 /* Delay after failing to create a segment. */
 #define SHORT_LIFE INT64_C(1000000000)
 
 struct spares {
@@ -33,20 +34,20 @@ struct spares {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 	atomic_bool stop;
-	bool full; /* none can be made now; tried again */
+	bool full; /* Creation failed and will be retried. */
 	char error[256];
-	struct segment_list given; /* by spares_give(), oldest first */
-	struct segment_list ready; /* in order of epochs */
+	struct segment_list given; /* Awaiting recycling, oldest first. */
+	struct segment_list ready; /* Sorted by epoch. */
 	size_t nready;
-	uint64_t size;   /* of what is made next */
-	uint64_t wanted; /* bytes outside of the reserve */
+	uint64_t size;   /* Size of the next new segment. */
+	uint64_t wanted; /* Bytes to keep ready beyond the reserve. */
 	uint64_t number;
-	int64_t taken; /* when the last one was; 0 never */
+	int64_t taken; /* Time of the last spares_take(), or 0. */
 
-	/* The maker's own. */
+	/* The remaining fields belong to the background thread. */
 	uint64_t next_epoch;
 	size_t next_dir;
-	bool is_stuck; /* The oldest given segment could not be unlisted. */
+	bool is_stuck; /* The oldest released segment could not be unlisted. */
 };
 
 struct spares *
@@ -79,8 +80,10 @@ spares_free(struct spares *p)
 	free(p);
 }
 
-/* How many can be taken now. The very first may be one of the reserve: that
- * is then whole without it, or the disk is full from the beginning. */
+/*
+ * Return how many segments can be taken now. The first segment after startup
+ * may come from the reserve, which is then refilled unless the disk is full.
+ */
 static size_t
 usable(const struct spares *p, bool reserve)
 {
@@ -102,7 +105,7 @@ room(const struct spares *p, size_t n)
 	return (bytes);
 }
 
-/* The maker: each of these does its disk work without the lock. */
+/* The background thread. It does not hold the lock during disk I/O. */
 
 static void
 fail(struct spares *p, const char *doing, const char *dir)
@@ -115,7 +118,7 @@ fail(struct spares *p, const char *doing, const char *dir)
 	(void)pthread_mutex_unlock(&p->lock);
 }
 
-/* Room may be made, and descriptors or memory be given back. */
+/* Return whether the error may go away, so that a retry makes sense. */
 static bool
 may_pass(int error)
 {
@@ -190,7 +193,7 @@ spares_adopt(struct spares *p, struct segment_list *found)
 	return (0);
 }
 
-/* In the first directory, in turn, that has room. */
+/* Create a segment in the next directory of the rotation that has space. */
 static struct segment *
 create_somewhere(struct spares *p, uint64_t size, uint64_t number)
 {
@@ -239,7 +242,10 @@ unlist_segment(struct spares *p, const struct segment *s)
 	return (r);
 }
 
-/* A new epoch for it if it is worth it; NULL if it is gone. */
+/*
+ * Recycle s if that is worthwhile and return it. Otherwise remove it and return
+ * NULL.
+ */
 static struct segment *
 renew(struct spares *p, struct segment *s, uint64_t number, bool keep)
 {
@@ -273,8 +279,10 @@ enough(const struct spares *p, size_t count)
 	return (p->nready >= count && room(p, usable(p, false)) >= p->wanted);
 }
 
-/* Do one thing, with the lock held at begin and end; false if there was
- * nothing to do, or nothing that could be done. */
+/*
+ * Recycle, remove or create one segment. Return false if nothing was needed or
+ * possible. The lock is held on entry and on return.
+ */
 static bool
 make_one(struct spares *p)
 {
@@ -318,7 +326,7 @@ wait_for_work(struct spares *p)
 	(void)pthread_cond_timedwait(&p->cond, &p->lock, &t);
 }
 
-/* What was given back is dealt with before the end. */
+/* The thread processes all released segments before it exits. */
 static bool
 at_end(const struct spares *p)
 {
@@ -389,7 +397,7 @@ spares_drain(struct spares *p)
 	return (spares_start(p));
 }
 
-/* The loop's side. */
+/* Functions for the event loop thread. */
 
 void
 spares_give(struct spares *p, struct segment *s)
@@ -400,7 +408,7 @@ spares_give(struct spares *p, struct segment *s)
 	(void)pthread_mutex_unlock(&p->lock);
 }
 
-/* Grow while segments are used up fast. */
+/* Account for a taken segment, and double the size if segments fill quickly. */
 static void
 note_taken(struct spares *p, const struct segment *s, uint64_t number)
 {

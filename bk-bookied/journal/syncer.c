@@ -1,9 +1,9 @@
 /*
- * syncer.c - write batches and sync them.
+ * syncer.c - writes and syncs journal batches.
  *
- * A batch is written only after the one before it is synced, so that at most
- * one is ever in doubt. Any failure but a full disk is final; so is a failed
- * sync, always.
+ * A batch is written only after its predecessor is synced, so a crash can tear
+ * at most one batch. A write that finds the disk full is retried. Any other
+ * write error, and every sync error, is fatal.
  */
 #include "bk-bookied/journal/syncer.h"
 #include "base/thread.h"
@@ -21,8 +21,9 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-#define LOADED 64      /* records waiting from which syncs are spaced */
-#define QUICK (1 * MS) /* a sync that the loop may do itself */
+#define LOADED 64 /* Batches of this many records wait for the sync gap. */
+/* The event loop syncs by itself if syncs take less than this. */
+#define QUICK (1 * MS)
 #define RETRY_FULL (200 * MS)
 #define SLOTS_KEPT 3
 
@@ -35,16 +36,16 @@ struct syncer {
 	bool running;
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
-	STAILQ_HEAD(, slot) queue; /* pushed */
+	STAILQ_HEAD(, slot) queue; /* Complete batches. */
 	struct slot *offered;
-	bool writing;        /* the thread is */
-	bool waits_for_work; /* the thread does */
+	bool writing;        /* The thread is writing a batch. */
+	bool waits_for_work; /* The thread is sleeping without a timeout. */
 	bool stop;
 	bool full;
-	char error[512]; /* "" if all is well */
+	char error[512]; /* The fatal error, or "". */
 	int64_t last_start;
-	int64_t sync_ns;      /* running mean */
-	struct bk_hist times; /* of all */
+	int64_t sync_ns;      /* Moving average of the sync time. */
+	struct bk_hist times; /* All sync times. */
 	atomic_uint_fast64_t synced;
 	STAILQ_HEAD(, slot) pool;
 	size_t npool;
@@ -101,7 +102,7 @@ syncer_slot(struct syncer *y)
 	return (NULL);
 }
 
-/* With the lock held. */
+/* Return a slot to the pool. The caller holds the lock. */
 static void
 put_back(struct syncer *y, struct slot *slot)
 {
@@ -175,7 +176,7 @@ write_slot(struct syncer *y, struct slot *slot)
 	return (WRITTEN);
 }
 
-/* A batch was written and synced since the time began. With the lock held. */
+/* Publish a durable batch whose write started at began. The lock is held. */
 static void
 note_written(struct syncer *y, struct slot *slot, int64_t began)
 {
@@ -189,9 +190,9 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 	put_back(y, slot);
 }
 
-/* The thread. */
+/* The background thread. */
 
-/* Sleep until a time, or for ever (0), or until somebody calls. */
+/* Sleep until signalled or until the time when; 0 means no timeout. */
 static void
 sleep_until(struct syncer *y, int64_t when)
 {
@@ -205,7 +206,10 @@ sleep_until(struct syncer *y, int64_t when)
 	y->waits_for_work = false;
 }
 
-/* The next batch to write; NULL to wait, until *when if that is not 0. */
+/*
+ * Return the next batch to write. If there is none, return NULL and set *when
+ * to the time to check again, or to 0 to wait for a signal.
+ */
 static struct slot *
 next_slot(struct syncer *y, int64_t *when)
 {
@@ -228,8 +232,10 @@ next_slot(struct syncer *y, int64_t *when)
 	return (slot);
 }
 
-/* Write one, waiting for space if need be. With the lock held at begin and
- * end, not between. */
+/*
+ * Write one batch, or requeue it and pause if the disk is full. The lock is
+ * held on entry and on return, but not during the I/O.
+ */
 static void
 serve(struct syncer *y, struct slot *slot)
 {
@@ -276,7 +282,7 @@ run(void *arg)
 	return (NULL);
 }
 
-/* The loop's side. */
+/* Functions for the event loop thread. */
 
 void
 syncer_push(struct syncer *y, struct slot *slot)
@@ -331,7 +337,7 @@ syncer_write_now(struct syncer *y, struct slot *slot)
 	int64_t began = bk_clock_now();
 	enum outcome outcome;
 
-	/* The thread has nothing, and gets nothing while we are here. */
+	/* Only this thread submits batches, so an idle syncer stays idle. */
 	if (!may_write_now(y))
 		return (false);
 	outcome = write_slot(y, slot);
@@ -382,7 +388,7 @@ syncer_times(struct syncer *y, struct bk_hist *times)
 	(void)pthread_mutex_unlock(&y->lock);
 }
 
-/* Life. */
+/* Starting and stopping. */
 
 struct syncer *
 syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,

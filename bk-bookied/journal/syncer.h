@@ -1,10 +1,10 @@
 /*
- * syncer.h - write batches and sync them, one after the other: by a thread,
- * or by the caller when that is quicker (design/bookie.md 1).
+ * syncer.h - writes and syncs journal batches, one at a time and in order.
  *
- * A batch that is still filling is offered at the end of each turn of the loop;
- * the thread takes it when it is free, and until then the loop may take it back
- * to go on filling.
+ * A background thread does this, or the event loop thread itself when that is
+ * faster. The event loop offers its open batch at the end of each iteration.
+ * The background thread takes the batch when it is idle; until then, the event
+ * loop may take it back and append more records.
  */
 #ifndef BOOKIE_SYNCER_H
 #define BOOKIE_SYNCER_H
@@ -21,48 +21,59 @@ struct manifest;
 struct segment;
 struct syncer;
 
-/* A batch and where it goes. */
+/* A batch buffer and the location to which it will be written. */
 struct slot {
 	STAILQ_ENTRY(slot) link;
 	struct batch batch;
-	struct segment *segment; /* stays open until the batch is synced */
+	struct segment *segment; /* Must stay open until the batch is synced. */
 	uint64_t number;
 	uint64_t offset;
-	uint8_t *bytes; /* BATCH_MAX */
+	uint8_t *bytes; /* BATCH_MAX bytes. */
 };
 
-/* gap: ns between the starts of two syncs under load; synced: what
- * syncer_synced() says until more is. done() is called on the thread after each
- * batch, and after a failure. NULL with errno. */
+/*
+ * Start the thread. gap is the minimum time in nanoseconds between the starts
+ * of two syncs under load, and synced is the last position that is already
+ * durable. done() is called on the thread after each batch and after a failure.
+ * Return NULL with errno set on failure.
+ */
 struct syncer *syncer_new(struct manifest *manifest, int64_t gap,
     uint64_t synced, void (*done)(void *arg), void *arg);
-/* Write what was pushed, end the thread. */
+/* Write the queued batches and stop the thread. */
 void syncer_stop(struct syncer *y);
 void syncer_free(struct syncer *y);
 
-/* A slot to fill; the syncer's again once it is written. NULL if there is no
- * memory. */
+/*
+ * Return an empty slot, or NULL if memory runs out. The syncer frees the slot
+ * after writing it.
+ */
 struct slot *syncer_slot(struct syncer *y);
-/* Slots that are being filled or wait. */
+/*
+ * Return the number of slots that are being filled or have yet to be written.
+ */
 size_t syncer_waiting(struct syncer *y);
 
-/* Write this one, in the order of pushing. */
+/* Queue a complete batch. Batches are written in the order of the calls. */
 void syncer_push(struct syncer *y, struct slot *slot);
-/* Write this one after all that were pushed, whenever it suits. */
+/* Allow the thread to write an open batch once the queue is empty. */
 void syncer_offer(struct syncer *y, struct slot *slot);
-/* Whether the offered one is the caller's again; else it was taken. */
+/*
+ * Withdraw the offered batch. Return false if the thread has already taken it.
+ */
 bool syncer_take_back(struct syncer *y, struct slot *slot);
-/* Write and sync it here and now, if nothing else is being written and syncs
- * are quick of late; false if not. */
+/*
+ * Write and sync the batch on the calling thread, provided that the syncer is
+ * idle and recent syncs were fast. Return false if the caller still owns it.
+ */
 bool syncer_write_now(struct syncer *y, struct slot *slot);
 
-/* Number of the last batch that is durable. Any thread. */
+/* Return the number of the last durable batch. Any thread may call this. */
 uint64_t syncer_synced(const struct syncer *y);
-/* What failed, or NULL. Nothing is written after that. */
+/* Return a description of the fatal error that stopped all writing, or NULL. */
 const char *syncer_error(struct syncer *y);
-/* Whether a write waits for disk space. */
+/* Return whether a write is waiting for disk space. */
 bool syncer_full(struct syncer *y);
-/* How long it took to write and sync a batch, in ns. */
+/* Copy the histogram of write and sync times per batch, in nanoseconds. */
 void syncer_times(struct syncer *y, struct bk_hist *times);
 
 #endif

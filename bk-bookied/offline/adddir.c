@@ -1,9 +1,9 @@
 /*
- * adddir.c - bk-bookied --add-dir: the cookies of all directories, and the one
- * in the store, name a further data directory from now on.
+ * adddir.c - implements --add-dir, which adds a data directory to the cookies
+ * in all directories and in the metadata store.
  *
- * Every cookie must be what it was or what it is to be: so what was cut off in
- * the middle is finished by the same command.
+ * Each cookie may be in either the old or the new state, so running the command
+ * again completes an interrupted run.
  */
 #include "bk-bookied/offline/mode.h"
 
@@ -22,12 +22,12 @@
 struct adding {
 	const char *dir;
 	const struct place *place;
-	bool journals_too;    /* the journal uses the data directories */
-	struct bk_cookie old; /* as one of the directories has it */
+	bool journals_too;    /* The journal shares the data directories. */
+	struct bk_cookie old; /* The cookie without the new directory. */
 	struct bk_cookie new;
 };
 
-/* The list of data directories with one more. */
+/* Return a copy of a cookie's list of data directories with dir appended. */
 static char *
 longer_list(const char *list, const char *dir)
 {
@@ -62,8 +62,9 @@ say(const char *what, const char *why, int status)
 	return (status);
 }
 
-/* A cookie that does not name the directory yet; if all do, there is nothing
- * to do but to see that all the others say the same. */
+/*
+ * Find a cookie that does not list the new directory yet. Fail if all list it.
+ */
 static int
 find_old(struct adding *a)
 {
@@ -152,7 +153,7 @@ write_file(const char *dir, struct bk_bytes text)
 	return (say(dir, strerror(errno), EX_CANTCREAT));
 }
 
-/* The new directory first: only then may others name it. */
+/* Write the new directory's cookie before the cookies that refer to it. */
 static int
 write_files(const struct adding *a, struct bk_bytes text)
 {
@@ -177,8 +178,10 @@ write_all(const struct adding *a, struct modestore *m)
 	if (bk_cookie_encode(&a->new, &b) == -1)
 		return (say("cookie", "out of memory", EX_OSERR));
 	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
-	/* A data directory is last, so that find_old() finds one until all is
-	 * done. */
+	/*
+	 * Update a data directory last, so that find_old() succeeds until the
+	 * command is complete.
+	 */
 	status = modestore_set_cookie(m, a->old.bookie_id, text);
 	if (status == EX_OK)
 		status = write_files(a, text);

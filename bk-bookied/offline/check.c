@@ -1,7 +1,7 @@
 /*
- * check.c - every byte of a bookie's files read, and the index held against
- * the logs: each extent that it names of a ledger that is there must be there,
- * whole.
+ * check.c - implements --check, which verifies all checksums in a bookie's
+ * files. It also checks that every live extent in the index is intact in its
+ * entry log, and that the files match the manifest.
  */
 #include "bk-bookied/offline/mode.h"
 
@@ -37,11 +37,11 @@ struct bad_log {
 struct check {
 	struct bad_log *bad_logs;
 	size_t nbad_logs;
-	struct records repaired; /* damaged extents that have newer copies */
+	struct records repaired; /* Damaged extents that have newer copies. */
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;
-	struct gone_table floors; /* of ledgers that were removed before */
+	struct gone_table floors; /* The ledgers that were ever deleted. */
 	int status;
 };
 
@@ -189,7 +189,7 @@ check_dir(struct check *c, const char *dir)
 		(void)closedir(d);
 }
 
-/* The index held against the logs. */
+/* Comparing the index with the logs. */
 
 static int
 newest_first(const void *a, const void *b)

@@ -1,4 +1,4 @@
-/* inspect.c - which file is what. */
+/* inspect.c - lists a bookie's files, and dispatches on the kind of file. */
 #include "bk-bookied/offline/inspect.h"
 
 #include "base/log.h"
@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* Files by name, with "FILE" for those that are nothing else. */
+/* Return the kind of a file according to its name. */
 
 static const char *
 kind_of(const char *name)
@@ -47,7 +47,7 @@ put_file(const struct inspect *i, const char *dir, const char *name)
 	struct stat st;
 
 	(void)snprintf(path, sizeof(path), "%s/%s", dir, name);
-	/* What is gone meanwhile is gone. */
+	/* Skip files that were removed since the directory was read. */
 	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode))
 		return;
 	row_begin(i->row, kind_of(name));

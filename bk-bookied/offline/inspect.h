@@ -1,7 +1,7 @@
 /*
- * inspect.h - bk-bookied --inspect: what is in a bookie's files, read without
- * touching them. Also while the bookie runs: files of entries and index files
- * never change, and of the journal what is written is there.
+ * inspect.h - implements --inspect, which prints the contents of a bookie's
+ * files without modifying them. It is safe while the bookie runs, because entry
+ * logs and index files are immutable and journal batches are only appended.
  */
 #ifndef BOOKIE_INSPECT_H
 #define BOOKIE_INSPECT_H
@@ -12,16 +12,22 @@
 #include <stdbool.h>
 
 struct inspect {
-	const struct place *place; /* whose index tells what is live */
+	const struct place *place; /* The bookie whose index --live uses. */
 	struct row *row;
-	bool live; /* of a log only what the index needs */
+	bool live; /* Print only the extents that the index lists. */
 };
 
-/* All files of the bookie, or one: exit status; 1 if it is damaged. */
+/*
+ * List all of the bookie's files, or print one file. Return the exit status,
+ * which is 1 if the file is damaged.
+ */
 int inspect_all(const struct inspect *i);
 int inspect_file(const struct inspect *i, const char *path);
 
-/* One kind each: the file is name in dir. */
+/*
+ * Print one file in dir, identified by its numbers. The result is as for
+ * inspect_file().
+ */
 int inspect_log(const struct inspect *i, const char *dir, uint32_t number);
 int inspect_index(const struct inspect *i, const char *dir, uint32_t low,
     uint32_t high);

@@ -1,6 +1,6 @@
 /*
- * inspect_journal.c - a segment of the journal: its batches and their records.
- * The first place where none stands is the end, unless one follows.
+ * inspect_journal.c - prints the batches and records of a journal segment. An
+ * invalid block is reported as damage only if a valid batch follows it.
  */
 #include "bk-bookied/offline/inspect.h"
 

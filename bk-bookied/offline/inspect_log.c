@@ -1,6 +1,6 @@
 /*
- * inspect_log.c - an entry log: its extents and states, all or those that live;
- * and an index file.
+ * inspect_log.c - prints the extents and ledger states in an entry log or an
+ * index file.
  */
 #include "bk-bookied/offline/inspect.h"
 
@@ -56,10 +56,10 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 	row_end(row);
 }
 
-/* What is live of a log. */
+/* Finding the extents of a log that the index lists. */
 
 struct live {
-	struct records records; /* of this log, by offset */
+	struct records records; /* Sorted by offset. */
 };
 
 static int
@@ -145,7 +145,7 @@ read_live(struct live *live, const struct place *p, uint32_t number)
 
 struct scanning {
 	const struct inspect *inspect;
-	const struct live *live; /* NULL: all is wanted */
+	const struct live *live; /* NULL to print everything. */
 };
 
 static bool

@@ -1,4 +1,4 @@
-/* mode.c - which mode, and the locks they share. */
+/* mode.c - dispatches to the selected offline command. */
 #include "bk-bookied/offline/mode.h"
 
 #include "bk-bookied/conf/apache.h"

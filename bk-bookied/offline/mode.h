@@ -1,6 +1,7 @@
 /*
- * mode.h - what bk-bookied does in place of serving: look into its files, check
- * them, make them anew, delete them. But to look, the bookie must not run.
+ * mode.h - the offline commands, which bk-bookied runs instead of serving. All
+ * except --inspect require that the bookie is stopped. The functions return an
+ * exit status, and log every error.
  */
 #ifndef BOOKIE_MODE_H
 #define BOOKIE_MODE_H
@@ -15,21 +16,25 @@ struct bk_inherited;
 struct options;
 
 bool mode_asked(const struct options *o);
-/* Exit status; why it is not 0 has been reported. */
+/* Run the offline command that the options select. */
 int mode_run(struct options *o, const struct bk_inherited *in);
 
-/* Read everything, 1 if something is damaged: each thing is named. */
+/* --check: verify all files, log each problem and return 1 if there is any. */
 int check_run(const struct place *p);
 /* Log each file that does not match the manifest. Return 1 if there is one, and
  * 0 otherwise. */
 int check_manifest(const struct place *p);
-/* Make all index files anew, from logs that are sound. */
+/*
+ * --rebuild-index: rebuild all index files, provided that the logs are intact.
+ */
 int rebuild_run(const struct options *o, const struct place *p);
-/* A further data directory for an existing bookie. */
+/* --add-dir: add a data directory to an existing bookie. */
 int adddir_run(const struct options *o, const struct place *p);
-/* Delete a bookie's files and its cookie, unless a ledger names it. */
+/* --wipe: delete a bookie's files and cookie, unless a ledger still uses it. */
 int wipe_run(const struct options *o, const struct place *p);
-/* Whether all files are of this version; there is none to bring up yet. */
+/*
+ * --upgrade: check that this version can read all files. None needs conversion.
+ */
 int upgrade_run(const struct place *p);
 
 #endif

@@ -1,4 +1,4 @@
-/* modestore.c - one call of the store after the other. */
+/* modestore.c - synchronous wrappers for metadata store operations. */
 #include "bk-bookied/offline/modestore.h"
 
 #include "base/log.h"
@@ -136,7 +136,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	struct reading *r = arg;
 
 	(void)version;
-	/* What cannot be read may name it. */
+	/* Assume that a ledger with unparsable metadata uses the bookie. */
 	r->is_named = status == BK_EBADMETA ||
 	    (status == BK_OK && bk_ledger_meta_names(m, r->bookie_id));
 	if (status == BK_ENOLEDGER || status == BK_EBADMETA)

@@ -1,6 +1,6 @@
 /*
- * modestore.h - the metadata store for a mode that needs it: a bookie's cookie,
- * and whether a ledger names it. Each runs a loop of its own until it is done.
+ * modestore.h - blocking access to the metadata store for offline commands.
+ * Each function runs a private event loop until its operation completes.
  */
 #ifndef BOOKIE_MODESTORE_H
 #define BOOKIE_MODESTORE_H
@@ -17,20 +17,26 @@ struct modestore {
 	struct session *session;
 };
 
-/* All return 0, or the exit status after saying why. Close after a failure,
- * too. */
+/*
+ * These functions return 0, or an exit status after logging the error. Call
+ * offline_meta_close() even if opening failed.
+ */
 int modestore_open(struct modestore *m, const struct place *p,
     const struct options *o);
 void modestore_close(struct modestore *m);
 
-/* The cookie of a bookie, to be freed; 66 when there is none, without a
- * word. */
+/*
+ * Read a bookie's cookie, which the caller frees. Return EX_NOINPUT without
+ * logging if there is none.
+ */
 int modestore_cookie(struct modestore *m, const char *bookie_id,
     struct bk_cookie *c);
 int modestore_set_cookie(struct modestore *m, const char *bookie_id,
     struct bk_bytes text);
 int modestore_remove_cookie(struct modestore *m, const char *bookie_id);
-/* Count the ledgers that name the bookie, and tell one of them. */
+/*
+ * Count the ledgers that have the bookie in an ensemble. *one is one of them.
+ */
 int modestore_count(struct modestore *m, const char *bookie_id, size_t *n,
     int64_t *one);
 

@@ -1,7 +1,9 @@
 /*
- * rebuild_mode.c - bk-bookied --rebuild-index: index files removed, and made
- * anew from the logs, as a start does where one is missing. A log that is
- * damaged keeps them all: the index still knows what lies behind the damage.
+ * rebuild_mode.c - implements --rebuild-index. It removes the index files and
+ * opens the ledger storage, which rebuilds them from the entry logs.
+ *
+ * If any log is damaged, nothing is removed, because only the existing index
+ * can locate the extents after the damage.
  */
 #include "bk-bookied/offline/mode.h"
 
@@ -20,7 +22,7 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* 0, or the exit status. */
+/* Scan a log for damage. Return 0 or an exit status. */
 static int
 check_log(const char *dir, const char *name, uint32_t number)
 {
@@ -84,7 +86,7 @@ do_dirs(const struct options *o, enum doing doing, const struct place *p)
 	return (status);
 }
 
-/* Nobody is there to be told anything. */
+/* The storage events, which need no handling in an offline command. */
 
 static void
 no_position(void *arg, uint64_t position)
@@ -123,7 +125,7 @@ no_move(void *arg, int64_t ledger_id, bool fenced, bool gone)
 	(void)gone;
 }
 
-/* A start and an orderly end: what is missing is made. */
+/* Open and close the ledger storage, which rebuilds all missing index files. */
 static int
 start_and_end(const struct options *o, const struct place *p)
 {

@@ -1,4 +1,4 @@
-/* row.c - one row after the other on standard output. */
+/* row.c - prints rows of text or JSON on standard output. */
 #include "bk-bookied/offline/row.h"
 
 #include <inttypes.h>
@@ -8,7 +8,7 @@
 
 struct row {
 	bool is_json;
-	json_t *object; /* in progress */
+	json_t *object; /* The JSON row being built. */
 };
 
 struct row *
@@ -56,7 +56,9 @@ row_text(struct row *r, const char *name, const char *value)
 		(void)printf("\t%s", value);
 }
 
-/* Its name, where it holds. */
+/*
+ * In text output, a flag is printed as its name if set, and otherwise omitted.
+ */
 void
 row_flag(struct row *r, const char *name, bool value)
 {

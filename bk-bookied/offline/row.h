@@ -1,6 +1,7 @@
 /*
- * row.h - rows of what a mode of bk-bookied prints: values split by tabs, or
- * with json one object a line.
+ * row.h - prints the rows of --inspect, as tab-separated values or as one JSON
+ * object per line. Unlike the tables of tool/format/rows.h, each row has its
+ * own set of fields, which may include booleans.
  */
 #ifndef BOOKIE_ROW_H
 #define BOOKIE_ROW_H
@@ -10,10 +11,9 @@
 
 struct row;
 
-/* NULL when out of memory; NULL is fine for the others, which then do
- * nothing. */
+/* Return NULL if memory runs out. The other functions ignore a NULL row. */
 struct row *row_new(bool json);
-/* Begin with the kind of thing it is, then its values in order, then end. */
+/* Print a row by calling row_begin(), one function per field, and row_end(). */
 void row_begin(struct row *r, const char *kind);
 void row_int(struct row *r, const char *name, int64_t value);
 void row_text(struct row *r, const char *name, const char *value);

@@ -1,10 +1,12 @@
 /*
- * wipe.c - bk-bookied --wipe: the end of a bookie whose entries nobody needs.
+ * wipe.c - implements --wipe, which deletes all data of a bookie.
  *
- * As long as a ledger names the bookie, what it would say after a wipe, that
- * there is no such entry, could make a recovery lose what others still have: so
- * that is refused. The store's cookie goes first: then a start finds data that
- * the cluster does not know, and refuses, until the rest is gone.
+ * The command is refused while any ledger has the bookie in an ensemble. A
+ * wiped bookie would report the ledger's entries as absent, which could make
+ * recovery truncate the ledger.
+ *
+ * The cookie in the metadata store is removed first. After an interruption, the
+ * bookie then refuses to start until the wipe is completed.
  */
 #include "bk-bookied/offline/mode.h"
 
@@ -26,7 +28,7 @@
 
 #define COOKIE "VERSION"
 
-/* Whose directories they are; "" if none says so. */
+/* Read the bookie id from the first data directory that has a cookie. */
 static int
 find_id(const struct place *p, char *id, size_t size)
 {
@@ -70,7 +72,10 @@ check_unneeded(struct modestore *m, const char *id)
 	return (EX_NOPERM);
 }
 
-/* All files of the directory: those of the bookie, and nothing else. */
+/*
+ * Remove the cookie if cookie_only is set, and otherwise all other files except
+ * dot files.
+ */
 static int
 wipe_dir(const char *dir, bool cookie_too)
 {

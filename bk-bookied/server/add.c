@@ -1,6 +1,6 @@
 /*
- * add.c - ADD: check, insert and journal in one step of the store. One whose sync may
- * be deferred waits for it like the others: batches are synced as they are written.
+ * add.c - handles ADD requests. An add that allows a deferred sync still waits
+ * for the sync, because the journal syncs every batch that it writes.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"

@@ -1,9 +1,9 @@
 /*
- * answer.c - encode answers, keep those that wait, let them go with the sync.
+ * answer.c - encodes responses and queues those that wait for a journal sync.
  *
- * An answer that waits is encoded at once into its connection's own buffer,
- * so that what waits costs a few bytes and no allocation of its own, and a
- * sync moves the whole of it on in one copy.
+ * A pending response is encoded immediately into a per-connection buffer. It
+ * thus needs no allocation of its own, and one copy releases all responses
+ * after a sync.
  */
 #include "bk-bookied/server/answer.h"
 #include "bk-bookied/server/client.h"
@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Bodies from this size on are sent from where they lie. */
+/* Bodies of at least this size are sent without copying. */
 #define LEND_MIN 16384
 
 void
@@ -33,7 +33,7 @@ held_is_empty(const struct held *h)
 	return (h->n == 0);
 }
 
-/* The bytes appended last wait for position, and for what came before. */
+/* Make the bytes just appended wait for position and for all earlier bytes. */
 static void
 held_mark(struct held *h, uint64_t position)
 {
@@ -56,7 +56,7 @@ held_mark(struct held *h, uint64_t position)
 	h->n++;
 }
 
-/* How many bytes at the front may leave now. */
+/* Consume the marks that are durable, and return how many bytes may be sent. */
 static size_t
 held_ripe(struct held *h, uint64_t synced, struct times *times, int64_t now)
 {
@@ -83,7 +83,7 @@ let_go(struct client *c, int64_t now)
 	if (client_hears(c)) {
 		if (bk_buf_put(bk_conn_out(c->guest.conn),
 			bk_buf_head(&h->bytes), ripe) == -1) {
-			/* Nothing is held of it any more. */
+			/* client_break() drops the pending responses. */
 			client_break(c, "out of memory");
 			client_account(c);
 			return;
@@ -124,7 +124,7 @@ answer_order(const struct client *c, const struct bk_request *req)
 	return (ledger.unsynced);
 }
 
-/* Where an answer that rests on position is to be appended. */
+/* Return the buffer for a response that depends on position. */
 static struct bk_buf *
 place(struct client *c, uint64_t position)
 {
@@ -133,7 +133,7 @@ place(struct client *c, uint64_t position)
 	return (&c->held.bytes);
 }
 
-/* An answer was appended to its place. */
+/* Send or queue the response that was just appended to buffer_for(). */
 static void
 placed(struct client *c, uint64_t position)
 {
@@ -207,7 +207,9 @@ answer_add(struct client *c, const struct bk_request *req,
 	adds->came += (uint64_t)came;
 }
 
-/* Append head and body, or the head alone and lend the body. */
+/*
+ * Append the header and the body. Set *lent if the body is queued by reference.
+ */
 static int
 put_with_body(struct client *c, const struct bk_response *resp,
     uint64_t position, bool *lent, void (*release)(void *arg), void *arg)

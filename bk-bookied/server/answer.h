@@ -1,11 +1,10 @@
 /*
- * answer.h - answers to requests, held back until the journal position they
- * rest on is on disk (design/bookie.md 1).
+ * answer.h - sends responses, delaying each one until the journal position on
+ * which it depends is durable.
  *
- * Held answers of a connection leave in the order they were given, each as
- * soon as its position and those before it are synced. An answer that need
- * not wait may leave before held ones: the protocol knows no order, but see
- * answer_order().
+ * A connection's pending responses are sent in the order in which they were
+ * created. A response that does not have to wait may overtake them, which the
+ * protocol allows; response_position() handles the exception.
  */
 #ifndef BOOKIE_ANSWER_H
 #define BOOKIE_ANSWER_H
@@ -19,50 +18,67 @@
 struct client;
 struct server;
 
-/* Positions that can be unsynced at a time are few; beyond these, answers
- * wait for a later position, which does no harm. */
+/*
+ * The number of distinct positions tracked per connection. Few are unsynced at
+ * a time. Beyond this limit, responses wait for a later position, which is
+ * safe.
+ */
 #define HELD_MARKS 8
 
-/* Encoded answers that wait: marks[i] says up to which byte of all that ever
- * passed here position i must be synced. */
+/*
+ * A connection's encoded responses that wait for a journal sync. Once
+ * marks[i].position is durable, the bytes up to marks[i].end may be sent.
+ * Offsets count all bytes that were ever queued here.
+ */
 struct held {
 	struct bk_buf bytes;
 	struct {
 		uint64_t position;
 		uint64_t end;
-		struct adds adds; /* among them */
+		struct adds adds; /* The adds among those responses. */
 	} marks[HELD_MARKS];
 	unsigned first;
 	unsigned n;
-	uint64_t passed; /* bytes that have left */
+	uint64_t passed; /* Bytes released so far. */
 };
 
 void held_init(struct held *h);
 void held_fini(struct held *h);
 
-/* Answer with a status alone, or with a whole response, when position is
- * synced; 0: at once. An answer too long for a frame becomes EIO. */
+/*
+ * Send a bare status or a complete response once position is durable, or
+ * immediately if it is 0. A response that exceeds the frame size becomes
+ * BK_EIO.
+ */
 void answer_status(struct client *c, const struct bk_request *req,
     enum bk_status status, uint64_t position);
 void answer(struct client *c, const struct bk_response *resp,
     uint64_t position);
-/* Answer an add that came then. */
+/*
+ * Like respond_status(), but also measure the latency of an add that arrived at
+ * the given time.
+ */
 void answer_add(struct client *c, const struct bk_request *req,
     enum bk_status status, uint64_t position, int64_t came);
-/* The same with the body of a READ or BATCH_READ, which may be sent from where
- * it lies: release(arg) is called when it is no longer needed. */
+/*
+ * Send a READ or BATCH_READ response, possibly without copying its body.
+ * release(arg) is called when the body is no longer needed.
+ */
 void answer_body(struct client *c, const struct bk_response *resp,
     uint64_t position, void (*release)(void *arg), void *arg);
-/* The same with an entry as the body of a READ; it is released in time. */
+/* Send a READ response with entry as its body, and release the entry. */
 void answer_entry(struct client *c, struct bk_response *resp,
     struct store_entry *entry, uint64_t position);
 
-/* The position that the answer to a reading request rests on: if it fences, its
- * ledger's youngest change; if not, nothing, except that it must not overtake
- * the answer to a change it may show, given on its own connection. */
+/*
+ * Return the position for which the response to a read must wait, or 0. It
+ * waits for the ledger's last change if the read fences, or if the connection
+ * has pending responses: a read must not reveal a change before that change is
+ * acknowledged on the same connection.
+ */
 uint64_t answer_order(const struct client *c, const struct bk_request *req);
 
-/* The journal is synced up to position: let go what waited for it. */
+/* Send the pending responses that waited for positions up to position. */
 void answers_release(struct server *s, uint64_t position);
 
 #endif

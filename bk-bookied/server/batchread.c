@@ -1,31 +1,31 @@
 /*
- * batchread.c - BATCH_READ: consecutive entries in one answer, up to a count and a
- * size (bookie-protocol.md 2.7).
+ * batchread.c - handles BATCH_READ, which returns consecutive entries up to a
+ * count limit and a size limit.
  *
- * The first entry is always there, whatever its size; if it cannot be read,
- * the answer is the one READ would give. The batch ends silently at the first
- * entry that is absent, unreadable or too much.
+ * The first entry is returned whatever its size. If it cannot be read, the
+ * status is the one that READ would return. The batch ends without an error at
+ * the first later entry that is absent, unreadable or over a limit.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
 #include <stdlib.h>
 
-/* Counted as if each answer had the longest head there is. */
+/* The size limit assumes the longest possible response header. */
 #define ANSWER_HEAD 36
 #define ENTRY_HEAD 4
 
 struct batchread {
 	struct client *client;
 	struct bk_request req;
-	uint64_t position; /* the answer waits for it */
-	int64_t next;      /* entry to read, -1 for the last one */
-	int64_t left;      /* entries that may still be taken */
-	size_t size;       /* of the answer so far */
+	uint64_t position; /* The response waits for this position. */
+	int64_t next;      /* Next entry id to read; -1 is the last entry. */
+	int64_t left;      /* Entries still allowed by the count limit. */
+	size_t size;       /* Size of the response so far. */
 	size_t limit;
 	struct bk_buf body;
-	size_t counted;        /* bytes of it, in server.owed */
-	enum bk_status status; /* of the first entry */
+	size_t counted;        /* Bytes added to server.queued_bytes. */
+	enum bk_status status; /* Status of reading the first entry. */
 };
 
 static void batchread_go_on(struct batchread *b);
@@ -53,13 +53,15 @@ batchread_answer(struct batchread *b)
 		resp.body.data = bk_buf_head(&b->body);
 		resp.body.len = bk_buf_len(&b->body);
 		answer_body(c, &resp, b->position, free, b->body.data);
-		bk_buf_init(&b->body); /* what it held has been given away */
+		bk_buf_init(&b->body); /* respond_body() now owns the data. */
 	} else
 		answer(c, &resp, b->position);
 	batchread_free(b);
 }
 
-/* Take an entry that was read; false when the batch is at its end. */
+/*
+ * Append an entry to the batch and release it. Return whether to read another.
+ */
 static bool
 batchread_take(struct batchread *b, struct store_entry *entry)
 {
@@ -166,7 +168,7 @@ batch_read(struct client *c, const struct bk_request *req)
 	    .limit = size_limit(req->max_size),
 	};
 	bk_buf_init(&b->body);
-	if (req->entry_id == -1) /* the last one has none behind it */
+	if (req->entry_id == -1) /* No entry follows the last one. */
 		b->left = 1;
 	batchread_go_on(b);
 	return (SERVED);

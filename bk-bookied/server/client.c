@@ -1,18 +1,18 @@
 /*
- * client.c - one connection's life: frames to requests, what stops it being
- * read, how it ends.
+ * client.c - dispatches a connection's frames, applies backpressure and closes
+ * it.
  *
- * An end takes three steps. client_end() stops requests; once nothing is held
- * back or on its way from the read thread, the connection is finished (queued
- * answers, then a FIN); its end puts the client among the gone, who are freed
- * when the turn is over, since callers up the stack may still look at them.
+ * Closing takes three steps. client_end() stops reading requests. Once no
+ * response waits for a sync or a disk read, the queued output and a FIN are
+ * sent. The client then moves to the closed list. It is freed at the end of the
+ * loop iteration, because callers up the stack may still refer to it.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
 #include <stdlib.h>
 
-/* Reads of one connection that the read thread may owe. */
+/* The limit on disk reads in progress per connection. */
 #define READING_MAX 32
 
 void
@@ -88,7 +88,7 @@ drop_held(struct client *c)
 	held_init(&c->held);
 }
 
-/* Nothing more can be said to it. */
+/* Drop the client's long polls, deferred request and pending responses. */
 static void
 drop_all(struct client *c)
 {
@@ -150,7 +150,9 @@ wait_among(struct client *c, struct client_list *list)
 	TAILQ_INSERT_TAIL(list, c, waiting);
 }
 
-/* Keep a request whole until it can be served, and read nothing behind it. */
+/*
+ * Copy a request for a later retry, and stop reading the connection until then.
+ */
 static void
 put_back(struct client *c, const uint8_t *payload, size_t len,
     struct client_list *list)
@@ -213,8 +215,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/* Answers on their way still leave: to a peer that closed only its half, and
- * to one whose last frame was bad. */
+/* Outstanding responses are still sent after a half-close or a bad frame. */
 static bool
 on_input_over(void *arg, enum bk_conn_end why, const char *what)
 {

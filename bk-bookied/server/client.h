@@ -1,7 +1,7 @@
 /*
- * client.h - what the protocol side of the bookie keeps: the server and each
- * of its connections. serve.c makes and ends them; requests, answers and long
- * polls use them. Nothing else includes this.
+ * client.h - the private state of the protocol server and of its client
+ * connections. Only the files in this folder include it, and only the event
+ * loop thread uses it.
  */
 #ifndef BOOKIE_CLIENT_H
 #define BOOKIE_CLIENT_H
@@ -15,12 +15,12 @@
 
 #include <bsd/sys/queue.h>
 
-/* Why a connection is not read for now; bits. */
+/* Flags for the reasons why a connection is not being read. */
 enum {
-	PAUSED_OUTPUT = 1 << 0, /* its peer takes no answers */
-	PAUSED_ROOM = 1 << 1,   /* a request was put back */
-	PAUSED_READS = 1 << 2,  /* enough reads on their way */
-	PAUSED_END = 1 << 3,    /* nothing more is wanted of it */
+	PAUSED_OUTPUT = 1 << 0, /* Too many response bytes are queued. */
+	PAUSED_ROOM = 1 << 1,   /* A request is deferred. */
+	PAUSED_READS = 1 << 2,  /* Too many disk reads are in progress. */
+	PAUSED_END = 1 << 3,    /* The connection is closing. */
 };
 
 TAILQ_HEAD(client_list, client);
@@ -28,19 +28,24 @@ TAILQ_HEAD(client_list, client);
 struct client {
 	struct server *server;
 	struct bk_guest guest;
-	struct held held;        /* answers that wait for the journal */
-	unsigned reading;        /* reads on their way; they keep the client */
-	struct bk_buf put_back;  /* the request to be served again, */
-	int64_t since;           /* and when it came */
-	struct poll_list polls;  /* its long polls */
-	size_t counted;          /* its bytes in server.owed */
-	TAILQ_ENTRY(client) all; /* or among the gone */
-	TAILQ_ENTRY(client) holding; /* while held is not empty */
-	TAILQ_ENTRY(client) waiting; /* while put_back is not empty, */
-	struct client_list *waits; /* in server.waiting or .asking; else NULL */
+	struct held held; /* Responses that wait for a sync. */
+	/* Disk reads in progress; they keep this struct alive. */
+	unsigned reading;
+	struct bk_buf put_back;      /* Copy of the deferred request. */
+	int64_t since;               /* Arrival time of the deferred request. */
+	struct poll_list polls;      /* Its waiting long polls. */
+	size_t counted;              /* Its share of server.queued_bytes. */
+	TAILQ_ENTRY(client) all;     /* In server.all or server.closed. */
+	TAILQ_ENTRY(client) holding; /* In server.with_pending. */
+	TAILQ_ENTRY(client) waiting; /* In the list that waits points to. */
+	/*
+	 * &server.waiting or &server.awaiting_name while a request is deferred,
+	 * else NULL.
+	 */
+	struct client_list *waits;
 	bool is_holding;
-	bool is_broken;    /* its output is cut short: nothing more */
-	bool is_finishing; /* its last answers are on their way */
+	bool is_broken;    /* No more responses can be sent. */
+	bool is_finishing; /* The last responses are being sent. */
 	bool is_gone;
 };
 
@@ -51,50 +56,68 @@ struct server {
 	struct client_list holding;
 	struct client_list waiting;
 	struct client_list asking;
-	struct client_list gone; /* to be freed at the end of this turn */
-	size_t owed;             /* bytes of answers nobody has taken yet; */
-	size_t max_owed;         /* reads are refused above */
-	uint64_t synced;         /* journal position that is on disk */
+	struct client_list gone; /* Freed at the end of the loop iteration. */
+	size_t owed;             /* Unsent response bytes of all clients. */
+	size_t max_owed;         /* Above this, reads are refused. */
+	uint64_t synced;         /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
 	struct server_counts counts;
 	struct times times;
-	bool is_reaping; /* reap is due */
+	bool is_reaping; /* free_closed() is scheduled. */
 };
 
-/* Bytes of answers above which a connection is not read. */
+/*
+ * A connection is not read while it has more unsent response bytes than this.
+ */
 #define CLIENT_OWED_MAX (1024 * 1024)
 
-/* What a connection tells its client, and how a server gets another one. */
+/* The connection callbacks, and the function that serves a new connection. */
 extern const struct bk_conn_events client_events;
 int client_serve(void *server, int fd);
-/* End it at once, whatever it waits for. Its reads must be back. */
+/*
+ * Close and free a client immediately. It must have no disk read in progress.
+ */
 void client_free(struct client *c);
-/* Serve the request that was put back; false: it waits on for the same. */
+/*
+ * Retry the deferred request. Return false if it still waits for the same
+ * reason.
+ */
 bool client_try_again(struct client *c);
-/* The connection is over and nothing refers to the client any more: take it
- * off the lists and have it freed when the turn is over. */
+/*
+ * Schedule a closed client that nothing refers to for freeing at the end of the
+ * loop iteration.
+ */
 void server_bury(struct client *c);
 
-/* Answers were queued, sent or dropped: keep the bounds. */
+/*
+ * Update the queued byte counts and the backpressure after responses were
+ * queued, sent or dropped.
+ */
 void client_account(struct client *c);
-/* So much is owed that nobody gets entries now. */
+/* Return whether so many response bytes are queued that reads are refused. */
 static inline bool
 server_owes_much(const struct server *s)
 {
 	return (s->owed > s->max_owed);
 }
-/* An entry that came back late may be too much by now: it is ETOOMANY then. */
+/*
+ * Replace the result of a disk read by BK_ETOOMANY if the server has become
+ * overloaded in the meantime.
+ */
 void client_bound(const struct client *c, struct store_entry *entry);
-/* Whether an answer can still reach it. */
+/* Return whether a response can still be sent to the client. */
 static inline bool
 client_hears(const struct client *c)
 {
 	return (c->guest.conn != NULL && !c->is_broken);
 }
 
-/* Whether its peer may do that to a ledger: BK_OK, or what to answer; ECANCELED:
- * not known yet, see ledger_name(). */
+/*
+ * Check that the peer has the given right on the ledger. Return BK_OK or the
+ * status of the response. BK_ECANCELED means that the ledger's name is still
+ * being looked up; see ledger_name().
+ */
 enum bk_status client_may_by_name(struct client *c, enum bk_right right,
     int64_t ledger_id);
 static inline enum bk_status
@@ -105,17 +128,21 @@ client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 	return (client_may_by_name(c, right, ledger_id));
 }
 
-/* Take no more requests; the connection ends once every answer already earned
- * has left. why, if not NULL, is what its peer did wrong. A client is freed at
- * the end of the turn at the earliest. */
+/*
+ * Stop reading requests, and close the connection once all outstanding
+ * responses have been sent. why describes the peer's protocol error, or is
+ * NULL. The client stays valid until the end of the loop iteration.
+ */
 void client_end(struct client *c, const char *why);
-/* No further answer can be given, for a reason on this side: end at once. */
+/* Log a local error, drop the pending responses and close the connection. */
 void client_break(struct client *c, const char *why);
-/* A read went to the read thread, or came back from it. It keeps the client
- * until client_settle(), which follows the latter. */
+/*
+ * Count the start and the end of a disk read. Call client_check_close() after
+ * client_read_finished(); the client stays valid until then.
+ */
 void client_fetching(struct client *c);
 void client_fetched(struct client *c);
-/* Something the end of the client may have waited for is done. */
+/* Continue closing the client if it no longer waits for reads or for a sync. */
 void client_settle(struct client *c);
 
 #endif

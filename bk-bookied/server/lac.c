@@ -1,8 +1,8 @@
-/* lac.c - WRITE_LAC and READ_LAC (bookie-protocol.md 5.8). */
+/* lac.c - handles WRITE_LAC and READ_LAC requests. */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
-/* Ledger id and LAC, before the digest (4.5). */
+/* An explicit-LAC packet has a ledger id and a LAC before its digest. */
 #define PACKET_MIN 16
 
 enum served
@@ -28,8 +28,9 @@ write_lac(struct client *c, const struct bk_request *req)
 }
 
 /*
- * The explicit LAC and the last entry, whichever there are. Neither: ENOENTRY,
- * but only if that is known; what could not be read is never called absent.
+ * Respond with the explicit LAC and the last entry, or whichever exists. If
+ * both are known to be absent, respond with BK_ENOENTRY. An unreadable entry is
+ * never reported as absent.
  */
 static void
 read_lac_done(const struct fetch *f, struct store_entry *last)

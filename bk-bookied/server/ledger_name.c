@@ -1,10 +1,11 @@
 /*
- * ledger_name.c - see ledger_name.h. Two ledgers that share a slot drive each other
- * out, which costs reading a record again.
+ * ledger_name.c - a direct-mapped cache of ledger names.
  *
- * A ledger's first request comes right after its record was made, maybe by way of
- * another server of the store: so the record is read behind a sync. That there is
- * none is told to those who wait, and forgotten: it may be made the next moment.
+ * A collision only costs another metadata read. A ledger's first request
+ * arrives just after its creation, which may have gone through another
+ * ZooKeeper server, so each read is preceded by a sync. A failure is reported
+ * to the waiting requests but not cached, because the ledger may be created at
+ * any moment.
  */
 #include "bk-bookied/server/ledger_name.h"
 
@@ -28,7 +29,7 @@ struct ledger_names {
 	const struct bk_tree *tree;
 	void (*known)(void *arg);
 	void *arg;
-	bool is_asking; /* an answer now comes at once */
+	bool is_asking; /* A callback that runs now is synchronous. */
 	struct slot slots[SLOTS];
 };
 

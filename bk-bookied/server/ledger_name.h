@@ -1,7 +1,9 @@
 /*
- * ledger_name.h - the name that a ledger was made for, asked when a peer may add or
- * read by name only (bk(7), Keys and peers). The ledger's record in the metadata
- * store says it, and never says another one, so what was learnt is kept.
+ * ledger_name.h - looks up the named log to which a ledger belongs.
+ *
+ * The bookie needs the name when a peer's permissions are limited to certain
+ * names; see "Keys and peers" in bk(7). The name is stored in the ledger's
+ * metadata and never changes, so results are cached.
  */
 #ifndef BOOKIE_LEDGER_NAME_H
 #define BOOKIE_LEDGER_NAME_H
@@ -10,16 +12,23 @@
 
 struct ledger_names;
 
-/* known(arg) is called from the loop when something is known that was asked for.
- * NULL with errno ENOMEM. */
+/*
+ * known(arg) is called from the event loop whenever a lookup completes. Return
+ * NULL if memory runs out.
+ */
 struct ledger_names *ledger_names_new(const struct bk_tree *tree,
     void (*known)(void *arg), void *arg);
-/* To be called when the metadata store is closed. NULL is fine. */
+/* Call this only after the metadata store is closed. n may be NULL. */
 void ledger_names_free(struct ledger_names *n);
 
-/* BK_OK with the name, empty if it has none, until the next call. ECANCELED: not
- * known yet; ask again inside of each known(). EUA: there is no such ledger.
- * ETOOMANY: it cannot be told now. */
+/*
+ * Get a ledger's name, which is valid until the next call. The result is:
+ *
+ * - BK_OK; the name is empty if the ledger belongs to no named log
+ * - BK_ECANCELED if the lookup is in progress; call again from each known()
+ * - BK_EUA if the ledger does not exist
+ * - BK_ETOOMANY if the lookup failed and may be retried later
+ */
 enum bk_status ledger_name(struct ledger_names *n, int64_t ledger_id,
     struct bk_bytes *name);
 

@@ -1,4 +1,7 @@
-/* list.c - LIST: which entries of a ledger are here (bookie-protocol.md 3.5). */
+/*
+ * list.c - handles LIST requests, which return the ids of a ledger's entries
+ * that this bookie stores.
+ */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 

@@ -1,11 +1,9 @@
 /*
- * longpoll.c - who waits for which ledger, what wakes them, what they are
- * told.
+ * longpoll.c - tracks the long polls of each ledger and responds to them.
  *
- * The store's word that a ledger moved only marks the ledger; at the end of
- * the turn each marked ledger is looked at once and its polls are answered. So
- * a batch of adds costs one look, and the store is never asked from inside its
- * own change.
+ * A change only marks its ledger. At the end of the loop iteration, each marked
+ * ledger is examined once. A batch of adds thus costs one check, and the ledger
+ * storage is never re-entered during a change.
  */
 #include "bk-bookied/server/longpoll.h"
 #include "bk-bookied/server/client.h"
@@ -18,7 +16,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-/* Nobody waits longer than this, whatever it asks for. */
+/* The upper limit on the timeout that a request may ask for. */
 #define WAIT_MAX_MS (INT64_C(24) * 3600 * 1000)
 
 struct polled_ledger {
@@ -27,23 +25,24 @@ struct polled_ledger {
 	UT_hash_handle hh;
 	TAILQ_ENTRY(polled_ledger) moved;
 	bool is_moved;
-	bool is_fenced; /* or gone: all its polls end */
+	bool is_fenced; /* Fenced or deleted, which ends all its polls. */
 };
 
 struct longpoll {
 	struct client *client;
 	struct bk_request req;
 	struct bk_timer *timer;
-	struct polled_ledger *ledger; /* NULL: taken out, to be answered */
+	/* NULL once the poll is in the due list. */
+	struct polled_ledger *ledger;
 	TAILQ_ENTRY(longpoll) of_ledger;
 	TAILQ_ENTRY(longpoll) of_client;
 };
 
 struct longpolls {
 	struct bk_loop *loop;
-	struct polled_ledger *ledgers; /* by id */
+	struct polled_ledger *ledgers; /* Hashed by id. */
 	TAILQ_HEAD(, polled_ledger) moved;
-	struct poll_list due; /* linked by of_ledger */
+	struct poll_list due; /* Woken polls, linked by of_ledger. */
 	size_t count;
 	bool is_scheduled;
 };
@@ -101,7 +100,7 @@ need_ledger(struct longpolls *l, int64_t id)
 	return (ledger);
 }
 
-/* A ledger nobody waits for is forgotten. */
+/* Free a ledger's struct if it has no polls. */
 static void
 drop_if_idle(struct longpolls *l, struct polled_ledger *ledger)
 {
@@ -113,7 +112,7 @@ drop_if_idle(struct longpolls *l, struct polled_ledger *ledger)
 	free(ledger);
 }
 
-/* Unlink a poll from wherever it is and free it. */
+/* Remove a poll from its lists and free it. */
 static void
 poll_free(struct longpolls *l, struct longpoll *p)
 {
@@ -138,7 +137,10 @@ longpolls_drop(struct client *c)
 		poll_free(c->server->polls, p);
 }
 
-/* OK, or why there is nothing to wait for; absent only if that is sure. */
+/*
+ * Return BK_OK if the ledger has an entry or an explicit LAC, and otherwise the
+ * error status. A ledger in limbo is never reported as absent.
+ */
 static enum bk_status
 status_of(const struct store_ledger *ledger)
 {
@@ -172,7 +174,7 @@ answer_empty(struct client *c, const struct bk_request *req,
 	answer(c, &resp, 0);
 }
 
-/* The entry right after previous_lac was looked for. */
+/* Respond with the entry after previous_lac, whose read has completed. */
 static void
 hit(const struct fetch *f, struct store_entry *entry)
 {
@@ -200,8 +202,10 @@ hit(const struct fetch *f, struct store_entry *entry)
 	answer_entry(c, &resp, entry, answer_order(c, &f->req));
 }
 
-/* Waited enough: say what there is, if it may still be said. lac_time_ms is when
- * the LAC rose, 0 if it is not what ended the wait. */
+/*
+ * Respond to a poll, after checking the peer's permission again. lac_time_ms is
+ * the time of the change that woke the poll, or 0 if no change did.
+ */
 static void
 answer_poll(struct client *c, const struct bk_request *req, int64_t lac_time_ms)
 {
@@ -230,7 +234,7 @@ answer_poll(struct client *c, const struct bk_request *req, int64_t lac_time_ms)
 	}
 }
 
-/* Answer one poll and forget it. */
+/* Free a poll and send its response. */
 static void
 poll_finish(struct longpolls *l, struct longpoll *p, int64_t lac_time_ms)
 {
@@ -249,7 +253,7 @@ poll_timed_out(void *arg)
 	poll_finish(p->client->server->polls, p, 0);
 }
 
-/* Take the polls out that a move of their ledger ends. */
+/* Move the polls that the ledger's change completes to the due list. */
 static void
 wake_ledger(struct longpolls *l, struct polled_ledger *ledger)
 {
@@ -303,12 +307,12 @@ longpolls_moved(struct longpolls *l, int64_t ledger_id, bool fenced, bool gone)
 		ledger->is_moved = true;
 		TAILQ_INSERT_TAIL(&l->moved, ledger, moved);
 	}
-	/* Should the loop refuse, the polls end with their time. */
+	/* If scheduling fails, the polls still end at their timeouts. */
 	if (!l->is_scheduled && bk_loop_later(l->loop, wake_moved, l) == 0)
 		l->is_scheduled = true;
 }
 
-/* Put a poll under its ledger. -1 when out of memory. */
+/* Register a poll with its ledger. Return -1 if memory runs out. */
 static int
 poll_wait(struct longpolls *l, struct client *c, const struct bk_request *req)
 {

@@ -1,10 +1,9 @@
 /*
- * longpoll.h - reads that wait for a ledger's LAC to pass what their reader
- * knows (bookie-protocol.md 5.8).
+ * longpoll.h - long polls: reads that wait for a ledger's LAC to advance.
  *
- * A poll waits under its ledger until the LAC is above previous_lac, the
- * ledger is fenced or removed, or its time is up; then it is answered, from
- * the end of that turn of the loop.
+ * A poll waits until the LAC exceeds the request's previous_lac, the ledger is
+ * fenced or deleted, or the timeout expires. Woken polls get their responses at
+ * the end of the loop iteration.
  */
 #ifndef BOOKIE_LONGPOLL_H
 #define BOOKIE_LONGPOLL_H
@@ -17,7 +16,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Polls that wait at a time, in the whole bookie; above, ETOOMANY. */
+/*
+ * The limit on waiting polls in the whole bookie. More fail with BK_ETOOMANY.
+ */
 #define LONGPOLL_MAX 100000
 
 struct client;
@@ -25,18 +26,20 @@ struct longpoll;
 struct longpolls;
 TAILQ_HEAD(poll_list, longpoll);
 
-/* Serve a READ that carries previous_lac and no fence: answer or wait. */
+/* Handle a READ that has previous_lac set and does not fence. */
 void longpoll_read(struct client *c, const struct bk_request *req);
 
-/* NULL with errno ENOMEM. */
+/* Return NULL if memory runs out. */
 struct longpolls *longpolls_new(struct bk_loop *loop);
-/* All polls have been dropped before. */
+/* All polls must have been dropped first. */
 void longpolls_free(struct longpolls *l);
-/* The ledger's LAC rose, or it was fenced, or it is gone. Only marks: nothing
- * is answered and nothing asked of the store inside the call. */
+/*
+ * Note that a ledger's LAC advanced, or that it was fenced or deleted. This
+ * only marks the ledger; it neither responds nor calls the ledger storage.
+ */
 void longpolls_moved(struct longpolls *l, int64_t ledger_id, bool fenced,
     bool gone);
-/* Drop a client's polls without answering: it is gone. */
+/* Drop the polls of a closing client without responding. */
 void longpolls_drop(struct client *c);
 size_t longpolls_count(const struct longpolls *l);
 

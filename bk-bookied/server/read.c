@@ -1,10 +1,10 @@
 /*
- * read.c - READ, plain and fencing, and the fetching of entries that other
- * requests share.
+ * read.c - handles plain and fencing READ requests, and provides fetch().
  *
- * Order of a fencing read: key, fence, start of its journey to disk, then the
- * entry; no answer of it, not even ENOENTRY, leaves before the fence is on
- * disk, since recovery counts each of them (5.3).
+ * A fencing read checks the master key, appends the fence to the journal and
+ * then reads the entry. No response, not even BK_ENOENTRY, is sent before the
+ * fence is durable, because ledger recovery counts each response as proof of a
+ * fence.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"

@@ -1,6 +1,6 @@
 /*
- * request.c - from a frame to the function of its operation; the operations
- * that need no file of their own.
+ * request.c - checks permissions and dispatches requests by operation. The
+ * simplest operations are implemented here.
  */
 #include "bk-bookied/server/request.h"
 #include "bk-bookied/server/client.h"
@@ -9,7 +9,7 @@
 
 static const char auth_disabled[] = "AuthDisabledPlugin";
 
-/* Answered when everything of the ledger so far is on disk. */
+/* Respond once all earlier changes to the ledger are durable. */
 static enum served
 force_ledger(struct client *c, const struct bk_request *req)
 {
@@ -36,7 +36,7 @@ bookie_info(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/* A server without authentication lets everyone in (6.2). */
+/* Accept every AUTH request, as Apache's bookie does without an auth plugin. */
 static enum served
 authenticate(struct client *c, const struct bk_request *req)
 {
@@ -57,8 +57,10 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/* A client that asks for what is not built finds its way back only from the
- * end of the connection (design/bookie.md 8). */
+/*
+ * Close the connection after an unsupported operation. That is the only failure
+ * from which clients that send one recover.
+ */
 static enum served
 not_built(struct client *c, const struct bk_request *req)
 {
@@ -67,12 +69,12 @@ not_built(struct client *c, const struct bk_request *req)
 	return (SERVED_BROKEN);
 }
 
-/* What an operation is about, as bits. */
+/* Flags that describe an operation. */
 enum {
-	OF_LEDGER = 1,   /* ledger_id means something */
-	FOR_ENTRIES = 2, /* its answer may be long */
-	FOR_WRITERS = 4, /* who does it must be allowed to add, */
-	FOR_READERS = 8, /* or to read */
+	OF_LEDGER = 1,   /* It refers to a ledger. */
+	FOR_ENTRIES = 2, /* Its response may be large. */
+	FOR_WRITERS = 4, /* It requires the right to add. */
+	FOR_READERS = 8, /* It requires the right to read. */
 };
 
 static const struct operation {
@@ -92,7 +94,9 @@ static const struct operation {
     [BK_OP_UNSUPPORTED] = {not_built, 0},
 };
 
-/* Fencing a ledger ends its writer, so it is as much as adding to it. */
+/*
+ * Check permissions. Fencing stops the writer, so it requires the right to add.
+ */
 static enum bk_status
 permit(struct client *c, const struct bk_request *req,
     const struct operation *op)
@@ -106,8 +110,10 @@ permit(struct client *c, const struct bk_request *req,
 	return (status);
 }
 
-/* What is not permitted gets nothing but a header, where there is one: it is no
- * wrong password. */
+/*
+ * Refuse a request. In protocol v3, a permission error is sent as a bare
+ * header, so that clients can tell it from a wrong ledger password.
+ */
 static enum served
 turn_down(struct client *c, const struct bk_request *req, enum bk_status status)
 {
@@ -122,14 +128,14 @@ turn_down(struct client *c, const struct bk_request *req, enum bk_status status)
 	return (SERVED);
 }
 
-/* Whether the request can be served, before its operation looks at it. */
+/* Apply the checks that are common to all operations. */
 static enum bk_status
 admit(struct client *c, const struct bk_request *req,
     const struct operation *op)
 {
 	const struct server *s = c->server;
 
-	/* Negative ids are journal marks elsewhere, and nobody's here (5.2). */
+	/* Apache's journal reserves negative ids, so no ledger has one. */
 	if ((op->about & OF_LEDGER) != 0 && req->ledger_id < 0)
 		return (BK_EBADREQ);
 	if ((op->about & FOR_ENTRIES) != 0 && server_owes_much(s))

@@ -1,7 +1,4 @@
-/*
- * request.h - one request of the bookie protocol: decode, do, answer
- * (bookie-protocol.md 2, 3, 5).
- */
+/* request.h - decodes and handles the requests of the bookie protocol. */
 #ifndef BOOKIE_REQUEST_H
 #define BOOKIE_REQUEST_H
 
@@ -14,16 +11,16 @@ struct client;
 struct store_entry;
 
 enum served {
-	SERVED,          /* answered, or will be */
-	SERVED_PUT_BACK, /* nothing was done: no room; serve it again later */
-	SERVED_ASKING,   /* the same: its ledger's name is not known yet */
-	SERVED_BROKEN,   /* not our protocol: the connection must end */
+	SERVED,          /* A response was sent or will be sent. */
+	SERVED_PUT_BACK, /* No capacity; retry the request later. */
+	SERVED_ASKING,   /* Retry once the ledger's name is known. */
+	SERVED_BROKEN,   /* Protocol error; close the connection. */
 };
 
-/* Serve the payload of one frame. */
+/* Handle the request in the payload of one frame. */
 enum served request_serve(struct client *c, const uint8_t *payload, size_t len);
 
-/* One function an operation, in the file named beside it. */
+/* The handlers of the individual operations. */
 enum served add_entry(struct client *c, const struct bk_request *req);
 enum served read_entry(struct client *c, const struct bk_request *req);
 enum served batch_read(struct client *c, const struct bk_request *req);
@@ -32,26 +29,30 @@ enum served read_lac(struct client *c, const struct bk_request *req);
 enum served list_entries(struct client *c, const struct bk_request *req);
 
 /*
- * An entry read on behalf of a request: at once, or when the read thread has
- * it. done() gets it back, with the entry, which it owns; it is not called
- * when the client has gone meanwhile.
+ * A read of one entry on behalf of a request. fetch() calls done() immediately
+ * or after the disk read, and done() must release the entry. done() is not
+ * called if the client disconnects during the read.
  */
 struct fetch {
 	struct client *client;
-	struct bk_request req; /* as asked; its slices are gone in done() */
-	int64_t entry_id;      /* the one to read */
-	uint64_t position;     /* the answer waits for it */
-	int64_t came;          /* the request, monotonic ns */
-	int64_t lac_time_ms;   /* of a long poll: when the LAC rose; else 0 */
+	struct bk_request req; /* Its byte slices are invalid in done(). */
+	int64_t entry_id;      /* The entry to read. */
+	uint64_t position;     /* The response waits for this position. */
+	int64_t came;          /* Monotonic arrival time in ns. */
+	int64_t lac_time_ms;   /* For a long poll, when the LAC rose; else 0. */
 	void (*done)(const struct fetch *f, struct store_entry *entry);
 };
 void fetch(const struct fetch *f);
 
-/* Carry out the fence a request asks for. OK with *position to wait for, or
- * the status to answer, also at *position. Without BK_REQ_FENCE: OK and 0. */
+/*
+ * Fence the ledger if the request has BK_REQ_FENCE set. Return BK_OK or an
+ * error status; either way, the response must wait for *position.
+ */
 enum bk_status fence_first(struct client *c, const struct bk_request *req,
     uint64_t *position);
-/* Read and answer as a plain or fencing READ. */
+/*
+ * Read the requested entry, and send a READ response once position is durable.
+ */
 void read_and_answer(struct client *c, const struct bk_request *req,
     uint64_t position);
 

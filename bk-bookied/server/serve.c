@@ -1,13 +1,15 @@
 /*
- * serve.c - the server: what becomes of all connections when the store speaks or
- * the bookie leaves.
+ * serve.c - creates and stops the server, and passes storage events on to its
+ * connections.
  */
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/server/client.h"
 
 #include <stdlib.h>
 
-/* Each who waits for a name: it may have been another's. */
+/*
+ * Retry all requests that wait for a name; any of them may be the one resolved.
+ */
 static void
 name_known(void *arg)
 {
@@ -115,7 +117,7 @@ server_synced(struct server *s, uint64_t position)
 	answers_release(s, position);
 }
 
-/* In the order in which they were put back, while there is room. */
+/* Retry deferred requests in arrival order until one is deferred again. */
 void
 server_room(struct server *s)
 {

@@ -1,4 +1,7 @@
-/* times.c - one look at the clock for many requests. */
+/*
+ * times.c - latency histograms that share one clock reading among many
+ * requests.
+ */
 #include "bk-bookied/server/times.h"
 
 #include "loop/core/loop.h"

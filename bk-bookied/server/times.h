@@ -1,8 +1,9 @@
 /*
- * times.h - how long requests take, from their coming to their answer's leaving.
+ * times.h - measures request latency from arrival to response.
  *
- * Requests come in batches, all that one read of a connection gave; the clock is
- * read once at the begin of a batch, and once when something of it is done.
+ * The requests returned by one read from a connection form a batch. To keep the
+ * overhead low, the clock is read once when a batch starts and once for each
+ * group of responses.
  */
 #ifndef BOOKIE_TIMES_H
 #define BOOKIE_TIMES_H
@@ -14,20 +15,22 @@
 #include <stdint.h>
 
 struct times {
-	int64_t came;             /* monotonic ns: the last batch */
-	bool in_batch;            /* which is being served */
-	unsigned reads;           /* of it, answered already */
-	struct bk_hist add, read; /* ns */
+	int64_t came;   /* Monotonic start of the last batch, in ns. */
+	bool in_batch;  /* That batch is still being handled. */
+	unsigned reads; /* Reads of that batch already completed. */
+	struct bk_hist add, read; /* Latencies in ns. */
 };
 
-/* A request is about to be served, and all of its batch were. */
+/* Call these before each request, and after the last request of a batch. */
 void times_request(struct times *t);
 void times_batch_end(struct times *t);
-/* A read that came then is answered. */
+/* Record the completion of a read that arrived at the given time. */
 void times_read(struct times *t, int64_t came);
 
-/* Adds that are answered together: how many, and the sum of when they came, modulo
- * 2^64. Each counts as what they took on the average. */
+/*
+ * A group of adds that are acknowledged together: the sum of their arrival
+ * times modulo 2^64, and their number. Each is recorded with the mean latency.
+ */
 struct adds {
 	uint64_t came;
 	uint32_t n;

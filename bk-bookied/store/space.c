@@ -1,9 +1,9 @@
 /*
- * space.c - directories locked, disks watched.
+ * space.c - locks directories and checks their disk usage periodically.
  *
- * A directory is full when its file system is used above the high mark, or was
- * found full by a write; it is so until usage is below the low mark. Reasons
- * to look again: time.
+ * A directory becomes full when its file system's usage reaches the high mark
+ * or a write fails with ENOSPC. It stays full until the usage is below the low
+ * mark.
  */
 #include "bk-bookied/store/space.h"
 
@@ -28,18 +28,18 @@
 
 struct place {
 	const char *dir;
-	int lock; /* -1: shares another's */
+	int lock; /* -1 if an earlier element locks the same directory. */
 	dev_t device;
 	bool is_full;
 	bool has_ballast;
-	bool owes_ballast; /* it was given up: room comes first for that */
+	bool owes_ballast; /* The ballast was removed and needs space again. */
 	uint64_t total, avail;
-	double usage; /* 0 to 1, of what is not reserved for root */
+	double usage; /* From 0 to 1, excluding blocks reserved for root. */
 };
 
 struct space {
 	struct bk_timer *timer;
-	struct place *places; /* ledger directories first */
+	struct place *places; /* Data directories first. */
 	size_t nplaces, nledgers;
 	size_t ballast_bytes, flush_bytes;
 	double high_mark, low_mark;
@@ -115,7 +115,7 @@ drop_ballast(struct place *p)
 		    p->dir);
 }
 
-/* What an earlier run left. One of another size is made anew. */
+/* Keep the ballast of an earlier run, unless it has the wrong size. */
 static void
 find_ballast(const struct space *sp, struct place *p)
 {
@@ -130,7 +130,9 @@ find_ballast(const struct space *sp, struct place *p)
 		(void)unlink(path);
 }
 
-/* Without ballast things still work, but a full disk is met with less. */
+/*
+ * Failure is tolerated: the bookie then has no reserve when the disk fills up.
+ */
 static void
 make_ballast(const struct space *sp, struct place *p)
 {
@@ -154,9 +156,12 @@ make_ballast(const struct space *sp, struct place *p)
 	disk_close(fd);
 }
 
-/* Whether there would still be room with the ballast back in its place: else
- * the bookie would turn writable by giving it up. A disk that is smaller than
- * memory never has room for all of that. */
+/*
+ * Return whether the directory would have enough space even with its ballast
+ * restored. Otherwise removing the ballast would make the bookie writable
+ * again. The flush allowance is capped, because a small disk may never have
+ * that much.
+ */
 static bool
 has_room(const struct space *sp, const struct place *p)
 {
@@ -181,7 +186,7 @@ update_full(struct space *sp, struct place *p)
 		make_ballast(sp, p);
 }
 
-/* Read-only when every directory is full. */
+/* The bookie is read-only while all data directories are full. */
 static void
 update_mode(struct space *sp)
 {

@@ -1,10 +1,10 @@
 /*
- * space.h - the ledger directories and the room on their disks: locks, usage
- * marks, ballast (design/bookie.md 5). Loop thread only.
+ * space.h - locks the bookie's directories and monitors their disk usage. Only
+ * the event loop thread may call these functions.
  *
- * Each directory holds a ballast file, blocks set aside that are given up when
- * the disk is found full, so that memory can still be flushed, and taken back
- * when there is room again.
+ * Each data directory holds a ballast file that reserves disk space. The file
+ * is removed when a write finds the disk full, so that the memtable can still
+ * be flushed. It is recreated when space is available again.
  */
 #ifndef BOOKIE_SPACE_H
 #define BOOKIE_SPACE_H
@@ -24,15 +24,17 @@ struct space_config {
 	const char *const *journal_dirs;
 	size_t njournal_dirs;
 	size_t ballast_bytes;
-	size_t flush_bytes; /* what flushing memory may take, at most */
+	size_t flush_bytes; /* The most disk space that one flush needs. */
 	double high_mark;
 	double low_mark;
 };
 
-/* Lock all directories, made if they do not exist; look at the disks, now and
- * then every few seconds, after which looked() is called; make ballast. BK_OK,
- * BK_ECONFIG (in use by another process), BK_ESYS, BK_ENOMEM with why
- * filled. */
+/*
+ * Create and lock all directories, and create the ballast files. Check the disk
+ * usage now and every few seconds, and call checked() after each check. Return
+ * BK_OK, BK_ECONFIG if another process uses a directory, BK_ESYS or BK_ENOMEM;
+ * why describes a failure.
+ */
 enum bk_status space_open(struct bk_loop *loop,
     const struct space_config *config, void (*looked)(void *arg), void *arg,
     struct space **space, char *why, size_t why_size);
@@ -40,21 +42,30 @@ void space_close(struct space *sp);
 
 size_t space_ndirs(const struct space *sp);
 const char *space_dir(const struct space *sp, size_t i);
-/* The directory for the next file: in turn those that are not full, or, if all
- * are, the one with the most room. */
+/*
+ * Choose the data directory for a new file. Directories that are not full are
+ * used in rotation. If all are full, choose the one with the most free space.
+ */
 const char *space_choose(struct space *sp);
-/* A write to this directory found the disk full: give up its ballast, and be
- * read-only until there is room again. */
+/*
+ * Report that a write to dir found the disk full. This removes its ballast and
+ * marks it as full until space is available again.
+ */
 void space_full(struct space *sp, const char *dir);
 
-/* Whether no directory takes more; why says so in one line. */
+/*
+ * Return whether all data directories are full; space_why() gives the details.
+ */
 bool space_readonly(const struct space *sp);
 const char *space_why(const struct space *sp);
-/* Whether a directory's disk is used above the low mark. */
+/* Return whether some data directory is full or above the low usage mark. */
 bool space_is_tight(const struct space *sp);
-/* Bytes free for a directory, as of the last look. */
+/* Return the free bytes in dir as of the last check. */
 uint64_t space_avail(const struct space *sp, const char *dir);
-/* Total and free bytes, each file system once; -1 with errno set. */
+/*
+ * Get the total and free bytes of the data directories, counting each file
+ * system once. Return 0, or -1 with errno set.
+ */
 int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
 
 #endif

@@ -1,4 +1,7 @@
-/* store.c - the store opened and closed, and what is known of it. */
+/*
+ * store.c - opens and closes the ledger storage, forwards its events and
+ * implements the simple queries.
+ */
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/log.h"
@@ -9,7 +12,8 @@
 #include <string.h>
 #include <time.h>
 
-#define MEMTABLE_MIN ((size_t)2 * 1024 * 1024) /* its memory comes by the MiB */
+/* Memtables grow in 1 MiB chunks. */
+#define MEMTABLE_MIN ((size_t)2 * 1024 * 1024)
 #define MEMTABLE_MAX ((size_t)1024 * 1024 * 1024)
 #define JOURNAL_MIN ((size_t)1024 * 1024)
 
@@ -55,7 +59,7 @@ store_room(struct store *s)
 	s->events.room(s->arg);
 }
 
-/* Why changes are refused for lack of space; NULL if they are not. */
+/* Return why changes are refused for lack of disk space, or NULL. */
 static const char *
 why_full(const struct store *s)
 {
@@ -64,7 +68,9 @@ why_full(const struct store *s)
 	return (journal_full(s->journal) ? "no room for the journal" : NULL);
 }
 
-/* The disks may have become too full, or not so any more: tell, if so. */
+/*
+ * Deliver the mode() event if the disks have become full or have space again.
+ */
 static void
 tell_mode(struct store *s)
 {
@@ -110,8 +116,11 @@ journal_room(void *arg)
 	store_room(arg);
 }
 
-/* The journal keeps what memory was given, and may be what fills the disk: when
- * most of that is not needed any more, the rest is worth writing. */
+/*
+ * The journal itself may be what fills the disk. If most of the memtable
+ * belongs to deleted ledgers, flush the rest so that journal segments can be
+ * released.
+ */
 static void
 trade_journal(struct store *s)
 {
@@ -120,13 +129,13 @@ trade_journal(struct store *s)
 		(void)store_freeze(s);
 }
 
-/* The disks were looked at, as they are from time to time. */
+/* Called after each periodic check of the disk usage. */
 static void
 space_looked(void *arg)
 {
 	struct store *s = arg;
 
-	/* While the store opens, there is nobody to tell. */
+	/* No events are delivered before store_open() has finished. */
 	if (s->reads == NULL)
 		return;
 	tell_mode(s);
@@ -186,7 +195,7 @@ open_space(struct store *s, const struct store_config *c)
 	    why_text, sizeof(why_text)));
 }
 
-/* What needs nothing but memory. */
+/* Create the components that need no disk access. */
 static int
 make_parts(struct store *s, size_t open_logs)
 {
@@ -205,7 +214,7 @@ make_parts(struct store *s, size_t open_logs)
 		-1);
 }
 
-/* The greatest journal position that is safe in files. */
+/* Return the highest journal position that the index files cover. */
 static uint64_t
 safe_position(const struct store *s)
 {
@@ -288,7 +297,7 @@ commit_loss(struct store *s)
 	return (status);
 }
 
-/* Directories, files, journal, in this order. */
+/* Lock the directories, load the files and then replay the journal. */
 static enum bk_status
 open_all(struct store *s, const struct store_config *c,
     struct store_replay *replay)
@@ -326,7 +335,7 @@ open_all(struct store *s, const struct store_config *c,
 	report(s, &found, replay);
 	store_compact_rate(s, c->compact_rate);
 	store_scrub_every(s, c->scrub_every);
-	/* From here on changes of it are told. */
+	/* The mode() event reports only changes from this initial state. */
 	s->was_full = why_full(s) != NULL;
 	store_advance_now(s);
 	/* If commit_loss() found the disks full, retry in the background. */
@@ -412,11 +421,14 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 
 /* Closing. */
 
-/* What is in memory goes to files, so that the journal can be emptied. */
+/* Flush both memtables, so that the journal can be emptied. */
 static void
 flush_all(struct store *s)
 {
-	/* The older one first; after a failure the journal keeps both. */
+	/*
+	 * Flush the older memtable first. If that fails, the journal keeps
+	 * both.
+	 */
 	if (s->frozen != NULL &&
 	    store_flush_now(s, s->frozen, s->frozen_position) != 0)
 		return;
@@ -446,7 +458,7 @@ store_close(struct store *s)
 	store_free(s);
 }
 
-/* What is known. */
+/* Queries. */
 
 void
 store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)

@@ -1,13 +1,15 @@
 /*
- * store.h - the bookie's storage as its protocol side sees it: add, fence,
- * read, explicit LAC, force, list, removal. Knows nothing of connections.
+ * store.h - the ledger storage: the bookie's storage engine, as the protocol
+ * server sees it. It knows nothing about connections.
  *
- * Everything here is called on the loop thread. A change is made in one step
- * (check of key and fence, insert, journal append: design/bookie.md 1) and
- * returns the journal position its answer rests on; the caller holds the
- * answer back until on_synced() covers it. Reads answer at once when memory
- * or the page cache has the entry, else from the read thread through a
- * callback on the loop.
+ * Call all functions on the event loop thread. A change is one atomic step that
+ * checks the master key and the fence, appends to the journal and updates the
+ * memtable. It returns the journal position on which its response depends. The
+ * caller must not send the response before the synced() event covers that
+ * position.
+ *
+ * A read completes immediately if the entry is in memory or in the page cache.
+ * Otherwise the reader thread loads it, and a callback runs on the event loop.
  */
 #ifndef BOOKIE_STORE_H
 #define BOOKIE_STORE_H
@@ -29,200 +31,245 @@ struct store_config {
 	size_t njournal_dirs;
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
-	size_t memtable_bytes; /* flush above this; two may exist */
-	size_t journal_max;    /* bytes a segment grows to, 64 MB */
-	size_t ballast_bytes;  /* per ledger directory; 64 MB, 1 MB on demand */
-	double high_mark;      /* usage above which it turns read-only, 0.95 */
-	double low_mark;       /* below which it turns writable, 0.90 */
+	/* Flush threshold. Two memtables may exist at once. */
+	size_t memtable_bytes;
+	size_t journal_max;   /* Maximum size of a journal segment. */
+	size_t ballast_bytes; /* Reserved space per data directory. */
+	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
+	double low_mark;  /* Disk usage below which writing resumes. */
 	bool accept_damage; /* Start after a loss, with all ledgers in limbo. */
 	uint64_t generation;   /* The lowest acceptable manifest generation. */
-	uint64_t compact_rate; /* bytes a second, read and written; 0: any */
-	int64_t scrub_every;   /* ns; 0: never */
-	size_t open_logs;      /* descriptors for them; 0: as many as pay */
+	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
+	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
+	size_t open_logs; /* Limit on open entry logs; 0 for the default. */
 };
 
 struct store_events {
 	/* Every change up to and including position is durable. */
 	void (*synced)(void *arg, uint64_t position);
-	/* Memory has room again after store_add() said BK_ECANCELED. */
+	/* A change that failed with BK_ECANCELED may now be retried. */
 	void (*room)(void *arg);
-	/* Disk space made the store turn read-only or writable; why is text. */
+	/*
+	 * The disks became full or have space again; why describes the change.
+	 */
 	void (*mode)(void *arg, bool readonly, const char *why);
-	/* The journal or store failed for good: the bookie must end at once
-	 * without another answer (overview.md 2, point 5). */
+	/*
+	 * The journal or the storage failed permanently. The bookie must exit
+	 * immediately, without sending another response.
+	 */
 	void (*failed)(void *arg, const char *what);
-	/* The LAC of a ledger rose, or it was fenced (fenced = true), or it was
-	 * removed (gone = true): long polls look again. */
+	/*
+	 * A ledger's LAC advanced, or the ledger was fenced or deleted. Long
+	 * polls on the ledger must be checked again.
+	 */
 	void (*moved)(void *arg, int64_t ledger_id, bool fenced, bool gone);
-	/* Ledgers from low to high may have lost something (NULL: not
-	 * wanted). */
+	/* Ledgers in the range low to high entered limbo. May be NULL. */
 	void (*doubted)(void *arg, int64_t low, int64_t high);
 	/* The manifest has a new, durable generation. This is also called from
 	 * store_open() and store_close(). If NULL, the generation is constant. */
 	void (*advanced)(void *arg, uint64_t generation);
 };
 
-struct store_replay { /* what the start found, for one log line */
+struct store_replay { /* Summary of the journal replay. */
 	uint64_t batches;
 	uint64_t entries;
-	uint64_t torn_bytes;   /* cut off the end */
-	const char *torn_file; /* NULL if nothing was cut */
+	uint64_t torn_bytes;   /* Bytes discarded from a torn last write. */
+	const char *torn_file; /* NULL if no write was torn. */
 	uint64_t torn_offset;
 };
 
-/* Open: lock directories, replay the journal, build the index in memory.
- * BK_OK, or BK_ECONFIG (in use, newer disk format), BK_EDAMAGE, BK_ESYS,
- * BK_ENOMEM with *why (thread-local text). Blocks. */
+/*
+ * Lock the directories, load the index files and replay the journal. This
+ * blocks until it is done. Return BK_OK, BK_ECONFIG (a directory is in use or
+ * has a newer format), BK_EDAMAGE, BK_ESYS or BK_ENOMEM. After a failure, *why
+ * points to a thread-local description.
+ */
 enum bk_status store_open(struct bk_loop *loop,
     const struct store_config *config, const struct store_events *events,
     void *arg, struct store **store, struct store_replay *replay,
     const char **why);
-/* Flush, checkpoint, close and free; after it the journal is empty. */
+/*
+ * Flush the memtables, close and free. A successful flush empties the journal.
+ */
 void store_close(struct store *s);
 
-/* How an add is made. */
+/* The parameters of an add. */
 struct store_add {
 	struct bk_bytes master_key;
-	struct bk_bytes entry; /* ledger and entry id are in its bytes */
-	bool recovery;         /* allowed when fenced */
-	bool high_priority;    /* passes read-only */
+	struct bk_bytes entry; /* Starts with the ledger id and entry id. */
+	bool recovery;         /* Allowed even if the ledger is fenced. */
+	bool high_priority;    /* Allowed even in read-only mode. */
 };
 
 /*
- * Add one entry. Returns OK with *position to wait for (0: answer now), or the
- * answer to give: EUA, EFENCED, EIO (ledger in doubt), EREADONLY, EBADREQ
- * (negative ids, too short, over BK_ENTRY_MAX), which also wait for *position
- * when it is not 0. BK_ECANCELED: no memory now; put the whole request back
- * and call again after room(). An entry that conflicts with the stored one gets
- * EFENCED, or EIO in a recovery add.
+ * Add an entry and return the status of the response. The response must wait
+ * until *position is durable, unless that is 0. The status is:
+ *
+ * - BK_OK, or BK_EREADONLY
+ * - BK_EUA if the master key is wrong
+ * - BK_EFENCED if the ledger is fenced, or has a different entry with this id
+ * - BK_EIO if the ledger is in limbo, or a recovery add meets such a conflict
+ * - BK_EBADREQ if an id is negative or the entry is too short or too long
+ * - BK_ECANCELED if the storage is out of capacity; send no response, and retry
+ *   the request after the capacity() event
  */
 enum bk_status store_add(struct store *s, const struct store_add *add,
     uint64_t *position);
 
-/* Set the fence of a ledger (created if unknown). OK, or EUA, EIO, EBADREQ
- * (negative id), ENOLEDGER (was fenced and removed); wait for *position before
- * any answer that rests on it. */
+/*
+ * Fence a ledger, creating it if it is unknown. Return BK_OK, BK_EUA, BK_EIO,
+ * BK_EBADREQ for a negative id, or BK_ENOLEDGER if the ledger was fenced and
+ * then deleted. The response must wait until *position is durable.
+ */
 enum bk_status store_fence(struct store *s, int64_t ledger_id,
     struct bk_bytes master_key, uint64_t *position);
 
-/* Store an explicit-LAC packet (ledger from its bytes 0..7, LAC from 8..15).
- * Answers as store_add(), and ENOLEDGER (was fenced and removed). */
+/*
+ * Store an explicit-LAC packet, which starts with the 8-byte ledger id and the
+ * 8-byte LAC. The result is as for store_add(), or BK_ENOLEDGER if the ledger
+ * was fenced and then deleted.
+ */
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
 
-/* The position that covers everything of this ledger so far (FORCE). */
+/* Return the position of the ledger's last change, or 0 if that is durable. */
 uint64_t store_force(struct store *s, int64_t ledger_id);
 
-/* What is known of a ledger, without I/O. */
+/* The in-memory state of a ledger, as returned by store_ledger(). */
 struct store_ledger {
 	bool known;
 	bool fenced;
 	bool in_doubt;
-	int64_t last_entry; /* -1 if none */
-	int64_t lac;        /* greatest seen; -1 */
+	int64_t last_entry; /* Highest stored entry id, or -1. */
+	int64_t lac;        /* Highest LAC seen, or -1. */
 	bool has_explicit_lac;
-	uint64_t unsynced; /* youngest unsynced change, 0 if none */
+	uint64_t unsynced; /* Position of the last change, or 0 if durable. */
 };
 void store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *l);
-/* The explicit-LAC packet, copied out; its length, 0 if none. */
+/* Copy the ledger's explicit-LAC packet. Return its length, or 0 if none. */
 size_t store_explicit_lac(struct store *s, int64_t ledger_id,
     uint8_t packet[BK_LAC_PACKET_MAX]);
 
-/* An entry that was read: bytes valid until store_entry_release(), which may
- * be called on the loop thread only. A lent entry may hold up to 64 KiB of its
- * neighbours in memory. */
+/*
+ * The result of a read. The bytes are valid until store_entry_release(), which
+ * must be called on the event loop thread. Until then, the entry may keep an
+ * extent of up to 64 KiB in memory.
+ */
 struct store_entry {
-	enum bk_status status; /* OK, ENOLEDGER, ENOENTRY, EBADREQ, EIO,
-	                           EUNKNOWNSTATE (in doubt, not found),
-	                           ETOOMANY (too many reads wait) */
+	/*
+	 * BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO,
+	 * BK_EUNKNOWNSTATE (not found, but the ledger is in limbo) or
+	 * BK_ETOOMANY (too many queued reads).
+	 */
+	enum bk_status status;
 	struct bk_bytes bytes;
-	void *owner; /* opaque */
+	void *owner; /* Private to the storage. */
 };
 void store_entry_release(struct store_entry *e);
 typedef void store_read_cb(void *arg, struct store_entry *entry);
 
-/* Read an entry; entry_id -1: the one with the highest id. Returns true with
- * *entry filled when it could be answered at once; false when cb will be
- * called from the loop. urgent: fencing and recovery reads go first. */
+/*
+ * Read an entry; entry_id -1 selects the highest stored id. Return true if
+ * *entry was filled immediately, or false if cb will be called from the event
+ * loop. Urgent reads, used for fencing and recovery, run before other reads.
+ */
 bool store_read(struct store *s, int64_t ledger_id, int64_t entry_id,
     bool urgent, struct store_entry *entry, store_read_cb *cb, void *arg);
-/* Entries with consecutive ids. */
+/* A range of consecutive entry ids. */
 struct store_run {
 	int64_t first, last;
 };
-/* Which entries of a ledger are stored, as runs, ascending and apart; they die
- * when the call returns. OK, ENOLEDGER, EIO (also in doubt), ENOMEM, ETOOMANY.
- * The index is read on the read thread: cb always comes later, from the
- * loop. */
+/*
+ * List a ledger's stored entries as ascending, disjoint ranges, which are valid
+ * only during the callback. The status is BK_OK, BK_ENOLEDGER, BK_EIO (also for
+ * a ledger in limbo) or BK_ENOMEM. cb is called later from the event loop, or
+ * immediately if memory runs out.
+ */
 typedef void store_list_cb(void *arg, enum bk_status status,
     const struct store_run *runs, size_t n);
 void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
     void *arg);
 
-/* All ledgers stored here, ascending; the array is the caller's to free.
- * -1 when out of memory. */
+/*
+ * List the ids of all stored ledgers in ascending order. The caller frees *ids.
+ * Return -1 if memory runs out.
+ */
 int store_ledgers(struct store *s, int64_t **ids, size_t *n);
 /* Like store_ledgers(), but include removed ledgers that have a tombstone. */
 int store_used_ids(struct store *s, int64_t **ids, size_t *n);
-/* Remove a ledger whose metadata is gone. A fenced one is remembered for 7
- * days (bookie-protocol.md 5.1). */
+/*
+ * Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
+ * 7 days after its last use, so that its old writer cannot resume.
+ */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 
-/* Ledgers of which something may have been lost; the array is the caller's to
- * free. *all: of those that are not known, too. -1 when out of memory. */
+/*
+ * List the ledgers in limbo, which are those that may have lost entries. *all
+ * is set if unknown ledgers are in limbo too. The caller frees *ids. Return -1
+ * if memory runs out.
+ */
 int store_doubts(const struct store *s, int64_t **ids, size_t *n, bool *all);
-/* Not all that are not known, but these, and all that are. -1: try again. */
+/*
+ * Replace the limbo of all ledgers by the limbo of the stored ledgers and those
+ * in ids. Return -1 if the call must be retried.
+ */
 int store_doubt_only(struct store *s, const int64_t *ids, size_t n);
-/* The ledger is closed, and all is here of it that should be: it is in doubt no
- * more. -1: try again. */
+/*
+ * End the limbo of a closed ledger after verifying that this bookie has all the
+ * entries it should have. Return -1 if the call must be retried.
+ */
 int store_settle(struct store *s, int64_t ledger_id);
 
-void store_set_readonly(struct store *s, bool readonly); /* the operator's */
+void store_set_readonly(struct store *s, bool readonly); /* Manual override. */
 bool store_readonly(const struct store *s, const char **why);
-/* Total and usable bytes over ledger directories, each file system once. */
+/* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
 
-/* Compaction: what lives of logs that mostly do not is copied together. It
- * begins by itself; this asks for it now, and for fuller logs too. */
+/*
+ * Start compaction now. Compaction also starts automatically for logs that are
+ * mostly dead; this request includes logs with less dead data.
+ */
 void store_compact(struct store *s);
-/* None for so long; 0 ends that. */
+/* Pause compaction for ns nanoseconds, or resume it if ns is 0. */
 void store_compact_pause(struct store *s, int64_t ns);
 void store_compact_rate(struct store *s, uint64_t bytes);
 struct store_compaction {
-	bool is_running;     /* or asked for, and not done */
-	int64_t pause;       /* ns left */
-	uint64_t rate;       /* bytes a second; 0: any */
-	uint64_t log_bytes;  /* of all logs, */
-	uint64_t live_bytes; /* and of what is needed in them */
-	uint64_t replaced;   /* since the start: logs, */
-	uint64_t copied;     /* bytes written, */
-	uint64_t freed;      /* and gained */
-	uint64_t set_aside;  /* logs that are damaged, left as they are */
+	bool is_running;     /* Running or requested. */
+	int64_t pause;       /* Remaining pause in ns. */
+	uint64_t rate;       /* Bytes per second; 0 is unlimited. */
+	uint64_t log_bytes;  /* Total size of all entry logs. */
+	uint64_t live_bytes; /* Live data in those logs. */
+	uint64_t replaced;   /* Logs replaced since startup. */
+	uint64_t copied;     /* Bytes written since startup. */
+	uint64_t freed;      /* Bytes freed since startup. */
+	uint64_t set_aside;  /* Damaged logs excluded from compaction. */
 };
 void store_compaction(const struct store *s, struct store_compaction *f);
 
-/* Scrub: everything in the files is read and checked, once in so long; what
- * turns out to be damaged is named, and its ledgers are in doubt. 0: never. */
+/*
+ * Set the period in which all files are read and verified once, or disable
+ * scrubbing with 0. Damage is logged and puts the affected ledgers in limbo.
+ */
 void store_scrub_every(struct store *s, int64_t ns);
-/* Begin now, and do not spare the disk. */
+/* Start a scrub now and run it at full speed. */
 void store_scrub(struct store *s);
 struct store_scrubbing {
 	bool is_running;
-	uint64_t passes;      /* ended since the start */
-	uint64_t done, total; /* bytes of this one */
-	uint64_t damaged;     /* places found in this one, or in the last */
-	int64_t every;        /* ns */
+	uint64_t passes;      /* Passes completed since startup. */
+	uint64_t done, total; /* Progress of the current pass, in bytes. */
+	uint64_t damaged; /* Damaged locations in the current or last pass. */
+	int64_t every;    /* Scrub period in ns. */
 };
 void store_scrubbing(const struct store *s, struct store_scrubbing *f);
 
-/* Figures, for metrics and USR1. */
+/* Statistics for the metrics page and for SIGUSR1. */
 struct store_figures {
 	uint64_t adds, add_bytes, reads, flushes, merges;
 	uint64_t memtable_bytes, journal_bytes, ledgers, index_files, log_files;
 	uint64_t log_bytes, live_bytes;
 };
 void store_figures(const struct store *s, struct store_figures *f);
-/* How long each sync of the journal took, in ns. */
+/* Copy the histogram of journal sync latencies, in nanoseconds. */
 void store_sync_times(const struct store *s, struct bk_hist *times);
 
 #endif

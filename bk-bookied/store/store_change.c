@@ -1,9 +1,9 @@
 /*
- * store_change.c - changes that clients ask for: add, fence, explicit LAC; and
- * removal.
+ * store_change.c - adds, fences, explicit LACs and ledger removal.
  *
- * A change is one step of the loop (design/bookie.md 1): check, reserve memory,
- * append to the journal, then what cannot fail.
+ * Each change runs without yielding to the event loop. It validates the
+ * request, reserves memory, appends to the journal, and only then updates the
+ * in-memory state, which cannot fail.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -14,13 +14,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Use of a ledger that was removed is noted once a day. */
+/* The fence of a deleted ledger is extended at most once a day. */
 #define REMEMBER_STEP (INT64_C(24) * 3600)
 
-#define ENTRY_HEAD 24 /* ledger id, entry id, LAC: the least an entry has */
+#define ENTRY_HEAD 24 /* Minimum entry: ledger id, entry id and LAC. */
 #define PACKET_HEAD 16
 
-/* The journal position an answer about this ledger rests on; 0 if durable. */
+/* Return the position that a response about l must wait for, or 0 if none. */
 static uint64_t
 rests_on(const struct store *s, const struct ledger *l)
 {
@@ -57,7 +57,7 @@ store_append(struct store *s, enum journal_kind kind, int64_t ledger_id,
 	return (append(s, kind, pieces, rest.len > 0 ? 2 : 1, reserve));
 }
 
-/* What to answer when the journal did not take a change. */
+/* Map the errno of a failed journal append to the status of the response. */
 static enum bk_status
 refused(struct store *s)
 {
@@ -82,9 +82,12 @@ no_memory(struct store *s)
 	return (refused(s));
 }
 
-/* Ledgers come into being. */
+/* Creating ledgers and checking their keys. */
 
-/* A removed and fenced ledger is still remembered; this counts as its use. */
+/*
+ * Return whether l is a deleted ledger that is still fenced. If so, extend the
+ * fence to 7 days from now.
+ */
 static bool
 is_remembered(struct store *s, struct ledger *l)
 {
@@ -105,8 +108,10 @@ is_remembered(struct store *s, struct ledger *l)
 	return (true);
 }
 
-/* Give a ledger that is new here (*found is NULL), was removed, or has lost its
- * key this one. OK with *found where it is, or what to answer. */
+/*
+ * Set the master key of a ledger that is new (*found is NULL), was deleted or
+ * has lost its key. Return BK_OK and set *found, or return the response status.
+ */
 static enum bk_status
 adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
     bool recovery, struct ledger **found)
@@ -133,7 +138,9 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	}
 	if (l->gone)
 		store_revive(s, l);
-	/* What is lost of ledgers not known may be of this one. */
+	/*
+	 * While all ledgers are in limbo, this one may have lost entries too.
+	 */
 	if (s->doubt_all)
 		l->doubt = 1;
 	l->key = number & KEYS_MAX;
@@ -144,9 +151,10 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 }
 
 /*
- * The ledger a change is for, its key checked or, if it has none, adopted. A
- * ledger that may have been lost is begun anew, and a key that was lost
- * replaced, by a recovery only. OK, or what to answer at *position.
+ * Find the ledger for a change and check its master key, or adopt the key if it
+ * has none. Only a recovery may recreate a ledger that may have been lost, or
+ * replace a lost key. Return BK_OK, or the status to send once *position is
+ * durable.
  */
 static enum bk_status
 ledger_for(struct store *s, int64_t ledger_id, struct bk_bytes key,
@@ -184,9 +192,11 @@ check_entry(const struct store_add *add)
 	return (BK_OK);
 }
 
-/* Before anything is looked at: may this add be made now at all? On a full disk
- * an urgent one may, unless memory is full for good: the journal keeps segments
- * for it. */
+/*
+ * Check whether the storage can accept an add now. A high-priority add is
+ * allowed on a full disk, because the journal reserves segments for it, unless
+ * the memtables are full and cannot be flushed.
+ */
 static enum bk_status
 check_mode(struct store *s, const struct store_add *add)
 {
@@ -200,7 +210,9 @@ check_mode(struct store *s, const struct store_add *add)
 	return (BK_ECANCELED);
 }
 
-/* May the ledger take this add? */
+/*
+ * Check that the ledger is neither fenced nor in limbo, except for a recovery.
+ */
 static enum bk_status
 check_ledger(struct store *s, const struct store_add *add,
     const struct ledger *l)
@@ -314,8 +326,10 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 
 	*position = 0;
 	status = check_entry(add);
-	/* With many ledgers neither table is in the processor's cache: one is
-	 * fetched while the other is looked into. */
+	/*
+	 * With many ledgers, both tables miss the CPU cache. Prefetch the
+	 * memtable slot while the ledger is looked up.
+	 */
 	if (status == BK_OK)
 		memtable_prefetch(s->active,
 		    (int64_t)bk_be64_get(add->entry.data),
@@ -350,7 +364,7 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 		return (BK_EBADREQ);
 	status = ledger_for(s, ledger_id, master_key, true, BK_ENOLEDGER, &l,
 	    position);
-	/* Read-only for lack of space is no answer to a fencing read. */
+	/* EREADONLY is not a valid response to a fencing read. */
 	if (status != BK_OK)
 		return (status == BK_EREADONLY ? BK_EIO : status);
 	if (l->fenced) {
@@ -427,7 +441,7 @@ store_remove(struct store *s, int64_t ledger_id)
 	if (more == NULL || store_prepare_state(s) == -1)
 		return (no_memory(s));
 	flag = l->fenced;
-	/* Also where only the reserve is left: it gives space back. */
+	/* A removal frees disk space, so it may use the journal's reserve. */
 	position = store_append(s, JOURNAL_REMOVE, ledger_id, rest, true);
 	if (position == 0)
 		return (refused(s));

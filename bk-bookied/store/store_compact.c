@@ -1,12 +1,14 @@
 /*
- * store_compact.c - when logs are compacted, which, and how fast.
+ * store_compact.c - decides when to compact, which logs and how fast.
  *
- * Logs of which half is not needed are compacted by themselves, fuller ones
- * when the disks fill up or somebody asks. The new log needs a number above all
- * that is in files, as its entries are the newest there are, and below all that
- * is still to be flushed: a ledger removed meanwhile must stay removed, and a
- * state that changes must count. So the memtable is flushed first, and the next
- * one leaves a number out.
+ * Logs that are at least half dead are compacted automatically. The threshold
+ * is lower when the disks are nearly full or an operator requests compaction.
+ *
+ * The output log needs a number above all existing logs, because it holds the
+ * newest copies of its entries. The number must also be below those of all
+ * unflushed memtables, so that deletions and state changes made in the meantime
+ * take precedence. The active memtable is therefore flushed first, and its
+ * successor skips one number.
  */
 #include "bk-bookied/store/store_tidy.h"
 
@@ -22,20 +24,25 @@
 
 #define MIB (UINT64_C(1024) * 1024)
 
-/* What a log must have that is not needed, in percent, to be compacted: by
- * itself, on disks that fill up, when asked. */
+/*
+ * The percentage of dead bytes at which a log is compacted: normally, when the
+ * disks are nearly full, and on request.
+ */
 #define SHARE_ALONE 50
 #define SHARE_TIGHT 10
 #define SHARE_ASKED 5
-#define WORTH (4 * MIB)                    /* to be gained, by itself, */
-#define WORTH_TIGHT (128 * UINT64_C(1024)) /* and on disks that fill up */
-#define OVERHEAD 8192 /* of a log: its head, and what it replaced */
+#define WORTH (4 * MIB)                    /* Minimum gain, normally. */
+#define WORTH_TIGHT (128 * UINT64_C(1024)) /* On nearly full disks. */
+#define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
-/* So many logs of less than this become one in any case. */
+/* SMALL_MANY logs of less than SMALL bytes are combined even if fully live. */
 #define SMALL MIB
 #define SMALL_MANY 16
 
-/* One compaction, which others wait for: so many seconds' worth of bytes. */
+/*
+ * A compaction blocks other tasks, so its size is limited to TARGET_SECONDS of
+ * work at the configured rate.
+ */
 #define TARGET_SECONDS 8
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
@@ -46,14 +53,14 @@
 #define RETRY_AFTER (60 * BK_SECOND)
 
 struct compacting {
-	struct chore chore; /* first, so that it is the whole */
+	struct chore chore; /* This member must be the first. */
 	struct compact_config config;
-	struct compact *compact; /* NULL before the first step */
+	struct compact *compact; /* NULL before the first step. */
 	struct compacted result;
 	uint32_t old[COMPACT_LOGS];
-	uint64_t bytes; /* of a step */
-	int64_t began;  /* it */
-	int more;       /* 1: there is more to do */
+	uint64_t bytes; /* Size of the current step. */
+	int64_t began;  /* Start time of the current step. */
+	int more;       /* The result of the last compact_step(). */
 };
 
 static void
@@ -65,7 +72,7 @@ compacting_free(struct compacting *c)
 	free(c);
 }
 
-/* Which logs. */
+/* Choosing the input logs. */
 
 static bool
 is_bad(const struct store_tidy *t, uint32_t log)
@@ -97,7 +104,7 @@ waste(const struct log_usage *l)
 	return (need < l->bytes ? l->bytes - need : 0);
 }
 
-/* The one with the least that lives first. */
+/* Sort logs by their fraction of dead bytes, highest first. */
 static int
 by_waste(const void *a, const void *b)
 {
@@ -116,7 +123,9 @@ wanted_share(const struct store *s)
 	return (space_is_tight(s->space) ? SHARE_TIGHT : SHARE_ALONE);
 }
 
-/* Whether the log can be compacted at all; bytes 0: it was, or will be gone. */
+/*
+ * Return whether l can be compacted. A size of 0 marks a log already compacted.
+ */
 static bool
 is_open(const struct store_tidy *t, const struct log_usage *l)
 {
@@ -135,7 +144,7 @@ has_many_small(const struct store_tidy *t)
 	return (n == SMALL_MANY);
 }
 
-/* Those worth it, the best ones first; the array is the caller's. */
+/* List the logs worth compacting, best first. The caller frees the array. */
 static struct log_usage **
 list_wasteful(const struct store *s, bool small, size_t *n)
 {
@@ -158,8 +167,10 @@ list_wasteful(const struct store *s, bool small, size_t *n)
 	return (list);
 }
 
-/* What there is to be gained. On a full disk there is room for the least log alone
- * at first, and that is how there comes to be more. */
+/*
+ * Return the minimum number of bytes that a compaction must free. The minimum
+ * is low on a nearly full disk, where at first only a small compaction fits.
+ */
 static uint64_t
 wanted_gain(const struct store *s)
 {
@@ -189,7 +200,9 @@ by_number(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-/* Choose logs for one compaction: whether there are any. */
+/*
+ * Choose the input logs of one compaction. Return false if none is worthwhile.
+ */
 static bool
 choose(struct store *s, struct compacting *c)
 {
@@ -213,14 +226,14 @@ choose(struct store *s, struct compacting *c)
 	free(list);
 	if (!small && gain < wanted_gain(s))
 		return (false);
-	/* One small log alone would only become another one. */
+	/* Compacting a single fully live log gains nothing. */
 	if (gain == 0 && c->config.nold < 2)
 		return (false);
 	qsort(c->old, c->config.nold, sizeof(c->old[0]), by_number);
 	return (c->config.nold > 0);
 }
 
-/* The number of the new log. */
+/* Reserving the number of the output log. */
 
 static bool
 is_number_good(const struct store *s)
@@ -232,12 +245,12 @@ is_number_good(const struct store *s)
 	    (s->frozen == NULL || memtable_number(s->frozen) > number));
 }
 
-/* Set a number apart, or begin to. */
+/* Reserve a log number. It becomes usable once older memtables are flushed. */
 static void
 find_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		return; /* when it is flushed, this is tried again */
+		return; /* This is retried after the flush. */
 	s->tidy->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
 		memtable_renumber(s->active, s->next_log++);
@@ -245,7 +258,7 @@ find_number(struct store *s)
 		s->tidy->number = 0;
 }
 
-/* Its course. */
+/* Running a compaction. */
 
 static void
 compact_run(struct bk_job *job)
@@ -279,7 +292,7 @@ next_step(struct store *s, struct compacting *c)
 		bk_timer_set(s->tidy->compact, BK_SECOND);
 }
 
-/* The compaction is over; others may begin. */
+/* Free the compaction, and allow other tasks to start. */
 static void
 end(struct store *s, struct compacting *c)
 {
@@ -309,7 +322,9 @@ compact_failed(struct store *s, struct compacting *c)
 	end(s, c);
 }
 
-/* The logs are not to be chosen again; their bytes. */
+/*
+ * Exclude the given logs from later compactions, and return their total size.
+ */
 static uint64_t
 strike_out(struct store_tidy *t, const uint32_t *logs, size_t n)
 {
@@ -327,8 +342,10 @@ strike_out(struct store_tidy *t, const uint32_t *logs, size_t n)
 	return (bytes);
 }
 
-/* Readers see the new log, and the old ones no more, from one moment on. -1
- * when out of memory. */
+/*
+ * Atomically switch readers from the input logs to the output log. Return -1 if
+ * memory runs out.
+ */
 static int
 take_over(struct store *s, const struct compacting *c)
 {
@@ -370,7 +387,10 @@ compact_finish(struct store *s, struct compacting *c)
 	size_t n = c->result.nreplaced;
 
 	if (c->result.index != NULL && take_over(s, c) == -1) {
-		/* The files are there, so nothing else may be done first. */
+		/*
+		 * The new files exist, so no other task may run before this
+		 * succeeds.
+		 */
 		bk_timer_set(s->tidy->compact, BK_SECOND);
 		return;
 	}
@@ -382,7 +402,7 @@ compact_finish(struct store *s, struct compacting *c)
 	add_bad(s->tidy, c->result.bad, c->result.nbad);
 	memcpy(replaced, c->result.replaced, n * sizeof(replaced[0]));
 	end(s, c);
-	/* Should it fail, the next count finds them. */
+	/* If the removal fails, the next usage count removes the logs. */
 	if (n == 0 || !tidy_drop(s, replaced, n))
 		tidy_next(s);
 	store_reclaim(s);
@@ -397,7 +417,7 @@ compact_done(struct bk_job *job)
 	int64_t next = c->began;
 
 	if (!job->was_run || s->is_closing)
-		return; /* it is freed with the store */
+		return; /* store_close() frees the compaction. */
 	if (c->more == -1) {
 		compact_failed(s, c);
 	} else if (c->more == 0) {
@@ -428,7 +448,9 @@ tidy_compact_due(void *arg)
 		next_step(t->s, c);
 }
 
-/* Whether it has to wait, and if so, that it is thought of again. */
+/*
+ * Return whether compaction is paused or backing off, and if so set its timer.
+ */
 static bool
 is_held(struct store_tidy *t)
 {
@@ -442,7 +464,7 @@ is_held(struct store_tidy *t)
 	return (true);
 }
 
-/* Whether there is a number for the new log; if not, there will be one. */
+/* Return whether a log number is ready. If not, start to reserve one. */
 static bool
 has_number(struct store *s)
 {
@@ -451,7 +473,7 @@ has_number(struct store *s)
 	return (is_number_good(s));
 }
 
-/* Give it all that it needs. -1 when out of memory. */
+/* Initialize the compaction's task and configuration. Return -1 on ENOMEM. */
 static int
 prepare(struct store *s, struct compacting *c)
 {
@@ -478,7 +500,10 @@ tidy_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose(s, c)) {
-		/* What was asked for is done, unless a count is to come. */
+		/*
+		 * The request is complete, unless a usage count is still
+		 * pending.
+		 */
 		t->is_ordered = t->is_ordered && t->count_asked;
 		free(c);
 		return (false);
@@ -501,7 +526,7 @@ tidy_compact_free(struct store_tidy *t)
 	free(t->bad_logs);
 }
 
-/* What others ask for. */
+/* The public interface. */
 
 void
 store_compact(struct store *s)
@@ -511,7 +536,7 @@ store_compact(struct store *s)
 	t->is_ordered = true;
 	t->paused_until = 0;
 	t->retry_at = 0;
-	/* What was damaged may have been put right. */
+	/* Retry the damaged logs, which may have been repaired since. */
 	t->nbad_logs = 0;
 	t->figures.set_aside = 0;
 	t->count_asked = true;
@@ -523,7 +548,7 @@ void
 store_compact_pause(struct store *s, int64_t ns)
 {
 	s->tidy->paused_until = ns > 0 ? bk_clock_now() + ns : 0;
-	/* One that is under way sees it at its next step. */
+	/* A running compaction notices the pause at its next step. */
 	if (s->tidy->compacting == NULL)
 		tidy_next(s);
 }

@@ -1,7 +1,10 @@
 /*
- * store_doubt.c - ledgers of which something may have been lost (bk-disk(5)):
- * put in doubt one by one, or all of them, those not known included; and how
- * that ends.
+ * store_doubt.c - tracks the ledgers in limbo; see bk-disk(5).
+ *
+ * A ledger is in limbo if this bookie may have lost some of its entries or its
+ * fence. The bookie then never claims that an entry is absent. After a loss of
+ * unknown extent, all ledgers are in limbo, including those the bookie does not
+ * know.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -76,7 +79,7 @@ doubt_in_range(void *arg, struct ledger *l)
 	r->n++;
 	if (store_doubt(r->s, l->id, true) == 0)
 		return;
-	/* It stays in memory, and is found again after a restart. */
+	/* Set the flag in memory only. A restart detects the damage again. */
 	l->doubt = 1;
 	bk_log(BK_LOG_WARNING,
 	    "ledger %" PRId64 ": cannot record that the ledger is in limbo "
@@ -138,7 +141,7 @@ store_keep_doubts(struct store *s)
 	return (true);
 }
 
-/* The end of it. */
+/* Ending limbo. */
 
 struct collect {
 	int64_t *ids;
@@ -188,7 +191,10 @@ store_doubt_only(struct store *s, const int64_t *ids, size_t n)
 	return (r == 0 ? store_doubt(s, STATE_ALL, false) : -1);
 }
 
-/* Its fence may have been what was lost. One without a key has nothing. */
+/*
+ * Fence the ledger, because its fence may have been lost. A ledger without a
+ * master key has no data here, and is removed.
+ */
 int
 store_settle(struct store *s, int64_t ledger_id)
 {

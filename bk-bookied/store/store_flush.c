@@ -1,10 +1,11 @@
 /*
- * store_flush.c - memory becomes files.
+ * store_flush.c - schedules the flushing of memtables.
  *
- * A full memtable is frozen and the next one begun; the writer thread makes a
- * log and an index file of it; the loop takes these over and moves the
- * journal's checkpoint. A full disk only delays that: the frozen memtable
- * stays, and is tried again. Any other failure is the end.
+ * A full memtable is frozen and replaced by an empty one. The writer thread
+ * writes it to an entry log and an index file. The event loop then installs
+ * those files and advances the journal's checkpoint. If disk space, memory or
+ * descriptors run out, the frozen memtable is kept and the flush is retried.
+ * Any other failure is fatal.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -21,27 +22,30 @@
 
 #define RETRY_AFTER BK_SECOND
 
-/* Positions are kept by their low halves: see ledgers_age(). */
+/* Ledgers store only 32 bits of a position; see ledgers_age(). */
 #define AGE_EVERY (UINT64_C(1) << 30)
-/* References to memory begin anew above this, well before they end. */
+/* Memtable references restart at this limit, well before they overflow. */
 #define REF_LIMIT 0xe0000000U
 
 struct store_flush {
-	struct bk_job job; /* first, so that it is the whole */
+	struct bk_job job; /* This member must be the first. */
 	struct store *s;
 	struct bk_timer *retry;
 	const char *dir;
 	struct flushed flushed;
-	int error;    /* errno; 0: done */
-	size_t nfull; /* times in a row that a disk was full */
+	int error;    /* The errno of the last attempt, or 0. */
+	size_t nfull; /* Consecutive attempts that found a disk full. */
 
-	/* Of ledgers removed since: their newest entries in the memtable. */
+	/*
+	 * For each ledger deleted since the memtable was frozen, the reference
+	 * of its newest entry in that memtable.
+	 */
 	uint32_t *removed;
 	size_t nremoved, cap;
-	uint64_t removed_position; /* of the last one, in the journal */
+	uint64_t removed_position; /* Journal position of the last deletion. */
 };
 
-/* Take over what a memtable was flushed to. */
+/* Install the entry log and the index file that a flush has written. */
 static int
 take_flushed(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed)
@@ -148,7 +152,10 @@ store_flush_without(struct store *s, uint32_t ref)
 	f->removed_position = s->last_position;
 }
 
-/* The writer thread has not got the memtable now. */
+/*
+ * Discard the frozen entries of durably deleted ledgers. The writer thread must
+ * not be using the memtable.
+ */
 static void
 kill_removed(struct store_flush *f)
 {
@@ -202,14 +209,14 @@ store_flush_free(struct store_flush *f)
 	free(f);
 }
 
-/* Each directory was tried, and once more for the ballast that was given up. */
+/* Every directory has failed, plus one retry after removing ballast. */
 bool
 store_flush_is_stuck(const struct store *s)
 {
 	return (s->flush->nfull > space_ndirs(s->space));
 }
 
-/* Going on to the next memtable. */
+/* Switching to the next memtable. */
 
 static void
 forget_ref(void *arg, struct ledger *l)
@@ -220,9 +227,12 @@ forget_ref(void *arg, struct ledger *l)
 		l->newest = 0;
 }
 
-/* The memtable after the active one. Where references begin anew, ledgers forget
- * those that are not in it; those that are, when the memtable after it is full: it
- * is flushed by then, and other entries will have their references one day. */
+/*
+ * Create the successor of the active memtable. When references restart, they
+ * will eventually be reused, so ledgers must drop stale ones. References
+ * outside the active memtable are cleared at the restart. The rest are cleared
+ * one switch later, when that memtable has been flushed.
+ */
 static struct memtable *
 next_memtable(struct store *s)
 {
@@ -250,7 +260,7 @@ age(struct store *s)
 int
 store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 {
-	/* Each directory, and once more for the ballast that was given up. */
+	/* Try every directory, plus one retry after removing ballast. */
 	size_t tries = space_ndirs(s->space) + 1;
 	struct flushed flushed;
 	const char *dir;

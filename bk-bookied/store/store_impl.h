@@ -1,7 +1,8 @@
 /*
- * store_impl.h - the store from within: what its files share. All of it
- * belongs to the loop thread but the run functions of jobs. Nothing else
- * includes this but a test of what takes days from outside.
+ * store_impl.h - the internal state and functions of the ledger storage.
+ *
+ * Everything here belongs to the event loop thread, except for what the run
+ * functions of jobs use. Outside this folder, only tests may include this file.
  */
 #ifndef BOOKIE_STORE_INTERNAL_H
 #define BOOKIE_STORE_INTERNAL_H
@@ -17,11 +18,12 @@
 #include "bk-bookied/table/state.h"
 #include "loop/core/worker.h"
 
-/* A removed ledger that was fenced is remembered for 7 days from its last use
- * (bookie-protocol.md 5.1). */
+/*
+ * A deleted ledger that was fenced stays fenced for 7 days after its last use.
+ */
 #define STORE_REMEMBER (INT64_C(7) * 24 * 3600)
 
-/* Room for why something failed, in one line. */
+/* The size of a buffer for a one-line error description. */
 #define STORE_WHY 1024
 
 struct store_flush;
@@ -44,7 +46,7 @@ struct store {
 	struct store_events events;
 	void *arg;
 	char *
-	    *dirs; /* copies of the configured ones, ledger directories first */
+	    *dirs; /* Copies of the directory names, data directories first. */
 	size_t ndirs;
 
 	/* The record of the files that must exist. */
@@ -56,25 +58,25 @@ struct store {
 	uint64_t generation_position; /* The journal position that it covers. */
 	struct store_advance advance;
 
-	/* What is known of ledgers. */
+	/* The in-memory state of all ledgers. */
 	struct ledgers *ledgers;
-	bool doubt_all; /* of ledgers not known, too */
+	bool doubt_all; /* All ledgers are in limbo, even unknown ones. */
 
-	/* Changes on their way to disk. */
-	struct journal *journal; /* NULL while it is replayed */
-	bool turn_asked;         /* journal_turn_end() will be called */
-	uint64_t last_position;  /* of the last record appended */
-	uint64_t aged_position;  /* ledgers_age() was called there */
+	/* The journal. */
+	struct journal *journal; /* NULL during replay. */
+	bool turn_asked;         /* journal_end_iteration() is scheduled. */
+	uint64_t last_position;  /* Position of the last appended record. */
+	uint64_t aged_position;  /* Position at the last ledgers_age(). */
 
-	/* Changes in memory. */
+	/* The memtables. */
 	struct memtable_pool *pool;
 	struct memtable *active;
-	struct memtable *frozen;  /* being flushed; NULL if none is */
-	uint64_t frozen_position; /* the journal it covers */
-	size_t memtable_bytes;    /* active is flushed above this */
-	bool wants_room;          /* somebody was told BK_ECANCELED */
+	struct memtable *frozen;  /* The memtable being flushed, or NULL. */
+	uint64_t frozen_position; /* The journal position that it covers. */
+	size_t memtable_bytes;    /* Size at which active is flushed. */
+	bool wants_room;          /* A change failed with BK_ECANCELED. */
 
-	/* Changes in files. */
+	/* The entry logs and index files, and the jobs that work on them. */
 	uint32_t next_log;
 	struct fileset *set;
 	struct logs *logs;
@@ -85,74 +87,95 @@ struct store {
 	struct store_flush *flush;
 	struct store_tidy *tidy;
 	struct store_scrub *scrub;
-	struct store_reads *reads; /* NULL while the store opens */
-	bool is_readonly;          /* the operator's */
-	bool was_full;             /* as told by events.mode */
+	struct store_reads *reads; /* NULL until the storage is open. */
+	bool is_readonly;          /* Set by the operator. */
+	bool was_full;             /* The state last reported by events.mode. */
 	bool has_failed;
 	bool is_closing;
 
-	struct store_figures figures; /* those counted here */
+	struct store_figures figures; /* Counters since startup. */
 	char torn_file[256];
 };
 
 /* store_state.c */
 
-/* Lowest log whose extents are the ledger's. */
+/* Return the lowest log number whose extents can belong to the ledger. */
 uint32_t store_floor(const struct store *s, const struct ledger *l);
-/* Whether a ledger (NULL: there is none) was removed since this was its floor, also
- * if it came back. */
+/*
+ * Return whether the ledger has been deleted since store_min_log() returned
+ * min_log, even if it was recreated afterwards. l is NULL if it no longer
+ * exists.
+ */
 bool store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t floor);
-/* Make sure that the state of one ledger can be kept; -1 when out of memory. */
+/* Reserve memtable space for one ledger state. Return -1 if memory runs out. */
 int store_prepare_state(struct store *s);
-/* Keep a ledger's state as it is now, prepared just before; or this one. */
+/*
+ * Write the ledger's current state, or the given state, to the active memtable.
+ * Call store_prepare_state() just before.
+ */
 void store_keep_state(struct store *s, const struct ledger *l);
 void store_put_state(struct store *s, const struct ledger_state *state);
-/* The same with a new explicit LAC. */
+/* Set the ledger's explicit LAC, and then call store_save_state(). */
 void store_keep_packet(struct store *s, struct ledger *l,
     struct ledger_more *more, struct bk_bytes packet);
-/* Take over a state found in a file, if none newer was before. -1 when out of
- * memory. */
+/*
+ * Load a state from an index file. The ledger must not be in the table yet.
+ * Return -1 if memory runs out.
+ */
 int store_take_state(struct store *s, const struct ledger_state *state);
-/* A removed ledger is there again, with nothing of what it was. */
+/* Turn a tombstone back into an empty, unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
-/* Forget a ledger but for its removal, and until when it is remembered as
- * fenced (0: it is not); what is flushed of it so far lies below the floor.
- * Prepared just before. */
+/*
+ * Replace a ledger by a tombstone that hides all its flushed extents. It stays
+ * fenced until the Unix time until, or not at all if that is 0. Call
+ * store_prepare_state() just before.
+ */
 void store_forget(struct store *s, struct ledger *l, struct ledger_more *more,
     int64_t until);
 
 /* store_doubt.c */
 
-/* Whether what is not found of the ledger (NULL: not known) may be lost. */
+/*
+ * Return whether the ledger may have lost entries. l is NULL if it is unknown.
+ */
 bool store_in_doubt(const struct store *s, const struct ledger *l);
-/* Put a ledger, or with STATE_ALL all, in doubt or out of it; one that is not
- * known is, then. Durable with the
- * journal; while there is none, with the next flush. -1 with errno set. */
+/*
+ * Set or clear the limbo flag of a ledger, or of all ledgers with STATE_ALL.
+ * Setting it creates an unknown ledger. The change becomes durable through the
+ * journal or, during replay, with the next flush. Return 0, or -1 with errno
+ * set.
+ */
 int store_doubt(struct store *s, int64_t ledger_id, bool doubt);
-/* Put the known ledgers from low to high in doubt. */
+/* Put the stored ledgers with ids from low to high in limbo. */
 void store_doubt_range(struct store *s, int64_t low, int64_t high);
-/* After loading and replay: what is in doubt is kept as such, ledgers whose key
- * was lost among them. False when out of memory. */
+/*
+ * After replay, put ledgers without a master key in limbo, and write all limbo
+ * flags to the memtable. Return false if memory runs out.
+ */
 bool store_keep_doubts(struct store *s);
 
 /* store_change.c */
 
-/* Append a record that is a ledger id and the rest to the journal. 0 with errno
- * set, as journal_append(). */
+/*
+ * Append a journal record that consists of the ledger id followed by rest. The
+ * result is as for journal_append().
+ */
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
-/* Put an entry that is in the journal at position into its prepared place. */
+/* Insert an entry that was journaled at position into its prepared slot. */
 void store_insert(struct store *s, struct ledger *l,
     const struct memtable_place *place, struct bk_bytes entry, int64_t entry_id,
     uint64_t position);
 
-/* store_replay.c: make a change that replay found. False when out of memory. */
+/* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
 bool store_replay_record(void *arg, const struct journal_record *record);
 
-/* store_load.c: what is in the directories; ledgers get their states and last
- * entries. BK_OK or as store_open(). */
+/*
+ * store_load.c: open the files in the data directories, and load each ledger's
+ * state and last entry id. The result is as for store_open().
+ */
 enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
 /* store_manifest.c */
@@ -183,23 +206,34 @@ void store_advance_if_due(struct store *s);
 
 /* store_flush.c */
 
-/* NULL when out of memory. */
+/* Return NULL if memory runs out. */
 struct store_flush *store_flush_new(struct store *s);
 void store_flush_free(struct store_flush *f);
-/* If the active memtable is full, begin to flush it. False if it is, and the
- * one before is not flushed yet, or there is no memory. */
+/*
+ * Make sure that the active memtable has space, freezing it if it is full.
+ * Return false if the previous flush is still running or memory runs out.
+ */
 bool store_make_room(struct store *s);
-/* Whether full disks keep the frozen memtable from being flushed: there is no point
- * in waiting for room in memory. */
+/*
+ * Return whether full disks block the flush, so that waiting for memtable space
+ * is pointless.
+ */
 bool store_flush_is_stuck(const struct store *s);
-/* A ledger is being removed, whose newest entry in the frozen memtable this is: if
- * disks are full, and once that is durable, the next try writes none of them. */
+/*
+ * Note that a deleted ledger's newest entry in the frozen memtable is ref. If
+ * the flush is retried after the deletion is durable, it skips that ledger's
+ * entries.
+ */
 void store_flush_without(struct store *s, uint32_t ref);
-/* Begin to flush the active memtable, whatever is in it; none may be flushed
- * now. False when out of memory. */
+/*
+ * Freeze the active memtable and start to flush it, even if it is not full. No
+ * other flush may be in progress. Return false if memory runs out.
+ */
 bool store_freeze(struct store *s);
-/* Flush a memtable here and now; position as for flush_memtable(). 0, 1 if the
- * disks are full, or -1; the latter two are logged. */
+/*
+ * Flush a memtable on the calling thread; position is as for flush_memtable().
+ * Return 0, 1 if the disks are full, or -1. Both failures are logged.
+ */
 int store_flush_now(struct store *s, const struct memtable *m,
     uint64_t position);
 /* During startup, flush the active memtable with store_flush_now() and replace
@@ -210,9 +244,9 @@ int store_flush_active(struct store *s, uint64_t position);
 
 struct store_tidy *store_tidy_new(struct store *s);
 void store_tidy_free(struct store_tidy *t);
-/* There is a new file: merge if there are enough of them. */
+/* Start an index merge if one is due. Call this after adding an index file. */
 void store_merge(struct store *s);
-/* Something was removed: soon, look for logs that nothing needs any more. */
+/* Schedule a search for entry logs that deletions have left unused. */
 void store_reclaim(struct store *s);
 
 /* store_scrub.c */
@@ -229,20 +263,22 @@ void store_reads_free(struct store_reads *r);
  * next change. */
 void store_find(struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry);
-/* Entries came to the files: what was read may be read from there now. */
+/*
+ * Empty the extent cache, because a flush may have superseded cached entries.
+ */
 void store_reads_flushed(struct store *s);
-/* A ledger was removed: forget what was read of it. */
+/* Evict a deleted ledger's extents from the cache. */
 void store_reads_forget(struct store *s, int64_t ledger_id);
 
 /* store.c */
 
-/* Something was appended to the journal: have journal_turn_end() called. */
+/* Schedule journal_end_iteration() after an append to the journal. */
 void store_turn(struct store *s);
-/* There may be room again: tell who waits for it. */
+/* Deliver the capacity() event if a change is waiting for it. */
 void store_room(struct store *s);
-/* The store failed for good; told once. */
+/* Deliver the failed() event, at most once. */
 void store_failed(struct store *s, const char *what);
-/* Seconds of the real-time clock. */
+/* Return the Unix time in seconds. */
 int64_t store_wall_clock(void);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * store_list.c - which entries of a ledger are stored: those in memory at once,
- * the others on the reader thread, from the index and, where an extent has
- * holes, from its table.
+ * store_list.c - lists the stored entry ids of a ledger.
+ *
+ * The memtables are listed on the event loop thread. The reader thread adds the
+ * ids from the index files, and reads the table of each extent that has gaps.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -24,7 +25,7 @@ struct contents {
 	struct fileset *set;
 	struct runs runs;
 	bool is_damaged;
-	bool is_stale; /* logs of the set were replaced meanwhile */
+	bool is_stale; /* Compaction replaced a log during the listing. */
 	struct index_damage damage;
 	enum bk_status status;
 	store_list_cb *cb;
@@ -34,7 +35,7 @@ struct contents {
 static int
 runs_add(struct runs *r, int64_t first, int64_t last)
 {
-	/* Ids mostly come in order, either way. */
+	/* Ids usually arrive in ascending or descending order. */
 	if (r->n > 0 && r->items[r->n - 1].last + 1 == first) {
 		r->items[r->n - 1].last = last;
 		return (0);
@@ -57,7 +58,7 @@ by_first(const void *a, const void *b)
 	return (x->first < y->first ? -1 : x->first > y->first);
 }
 
-/* In order, and what touches or overlaps put together. */
+/* Sort the ranges, and merge those that touch or overlap. */
 static void
 runs_settle(struct runs *r)
 {
@@ -75,8 +76,10 @@ runs_settle(struct runs *r)
 	r->n = kept + 1;
 }
 
-/* The entries of one memtable, along the chain from ref; *ref is where it
- * leaves. */
+/*
+ * Add the entries in m on the chain from *ref. Leave *ref at the first
+ * reference outside m.
+ */
 static int
 add_memory(const struct memtable *m, uint32_t *ref, struct runs *runs)
 {
@@ -173,14 +176,14 @@ contents_answer(struct contents *c)
 	free(c);
 }
 
-/* From the loop, also for what was clear at once. */
+/* Deliver an immediate failure from the event loop, like any other result. */
 static void
 answer_later(void *arg)
 {
 	contents_answer(arg);
 }
 
-/* Read once more, from the files there are now. */
+/* Repeat the listing with the current set of index files. */
 static int
 contents_again(struct contents *c)
 {
@@ -210,7 +213,7 @@ contents_done(struct bk_job *job)
 	contents_answer(c);
 }
 
-/* Begin with what is in memory: OK, or what to answer. */
+/* List the memtables and start the job. Return BK_OK or the response status. */
 static enum bk_status
 begin(struct contents *c)
 {

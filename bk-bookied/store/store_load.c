@@ -1,11 +1,11 @@
 /*
- * store_load.c - what is on disk when the store opens.
+ * store_load.c - loads the entry logs and index files at startup.
  *
- * The logs found in the directories are checked against the manifest. Temporary
- * files are leftovers of a crash, as is an index file whose logs another index
- * also covers. A log without a readable index gets a new one.
- * Then all index files are read: first states, newest file first, then
- * records, for the last entry and LAC of each ledger.
+ * The logs found in the directories are checked against the manifest. Leftovers
+ * of a crash are removed: temporary files, and index files whose logs another
+ * index also covers. A log without a readable index gets a new one. Then all
+ * index files are read, first for the ledger states (newest file first), and
+ * then for each ledger's last entry id and LAC.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -24,10 +24,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* A file found by its name. */
+/* An entry log or index file found in a data directory. */
 struct found {
 	const char *dir;
-	uint32_t low, high; /* the same for a log */
+	uint32_t low, high; /* Range of log numbers; equal for a log. */
 	uint64_t bytes;
 	uint64_t indexed_end; /* The end of the last extent in any index. */
 	bool is_listed;       /* The manifest has a record of this log. */
@@ -43,7 +43,7 @@ struct founds {
 struct start {
 	struct store *s;
 	struct founds logs, indexes;
-	struct index **files; /* open, newest first */
+	struct index **files; /* The open index files, newest first. */
 	size_t nfiles;
 	struct found *rebuilding; /* The log whose index is being rebuilt. */
 	uint32_t last_listed;     /* The highest log number in the manifest. */
@@ -79,7 +79,7 @@ fail_file(struct start *st, const char *dir, const char *name)
 	return (fail_errno(st, path));
 }
 
-/* Names. */
+/* Listing the directories. */
 
 static int
 founds_add(struct founds *f, const struct found *item)
@@ -135,7 +135,7 @@ read_names(struct start *st, const char *dir)
 
 /* Index files. */
 
-/* Newest first; of those that begin alike the one that covers more. */
+/* Sort newest first and, for equal high numbers, widest range first. */
 static int
 newest_first(const void *a, const void *b)
 {
@@ -146,7 +146,7 @@ newest_first(const void *a, const void *b)
 	return (x->low < y->low ? -1 : x->low > y->low);
 }
 
-/* The file is damaged: out of the way with it, its logs tell the same. */
+/* Rename a damaged index file to "*.bad". It will be rebuilt from its logs. */
 static enum bk_status
 set_aside(struct start *st, const struct found *f)
 {
@@ -162,7 +162,10 @@ set_aside(struct start *st, const struct found *f)
 	return (BK_OK);
 }
 
-/* Logs that are replaced count no more, wherever they are still named. */
+/*
+ * Register the logs that ix marks as replaced, which older files may still
+ * list.
+ */
 static int
 take_replaced(struct start *st, const struct index *ix)
 {
@@ -216,7 +219,7 @@ remove_index(struct start *st, const struct found *f)
 	return (BK_OK);
 }
 
-/* Those that cover more come first, so that what they cover can go. */
+/* Open wider index files first, and remove the files that they cover. */
 static enum bk_status
 open_indexes(struct start *st)
 {
@@ -433,7 +436,10 @@ index_newest_first(const void *a, const void *b)
 						  0);
 }
 
-/* Newest first: what a log says of those it replaces is known before them. */
+/*
+ * Register all logs and rebuild missing indexes. Newer logs come first, so that
+ * no index is rebuilt for a log that they replace.
+ */
 static enum bk_status
 cover_logs(struct start *st)
 {
@@ -480,7 +486,7 @@ load_states(struct start *st, const struct index *ix, bool *seen_all)
 	return (r == 0 ? BK_OK : fail_errno(st, index_dir(ix)));
 }
 
-/* One extent that the ledger has. */
+/* Update a ledger's last entry id and LAC from one index entry. */
 static int
 load_record(struct start *st, const struct record *record)
 {
@@ -493,7 +499,7 @@ load_record(struct start *st, const struct record *record)
 	if (logs_is_replaced(s->logs, record->log))
 		return (0);
 	if (l == NULL) {
-		/* Its state was lost, and its key with it. */
+		/* The ledger's state was lost, including its master key. */
 		l = ledgers_add(s->ledgers, record->ledger_id);
 		if (l == NULL)
 			return (-1);
@@ -544,7 +550,7 @@ load_ledgers(struct start *st)
 	return (status);
 }
 
-/* The number of the next log is above all there were. */
+/* Choose a next log number above every number that has been used. */
 static void
 set_next_log(struct start *st)
 {

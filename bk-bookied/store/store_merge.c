@@ -1,4 +1,7 @@
-/* store_merge.c - many index files become few. */
+/*
+ * store_merge.c - schedules index merges, which keep the number of index files
+ * small.
+ */
 #include "bk-bookied/store/store_tidy.h"
 
 #include "base/log.h"
@@ -12,10 +15,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TIER 8 /* files of a tier that become one */
+#define TIER 8 /* This many files of one tier are merged at once. */
 
 struct merging {
-	struct chore chore; /* first, so that it is the whole */
+	struct chore chore; /* This member must be the first. */
 	struct merge merge;
 	struct index *merged;
 };
@@ -36,7 +39,7 @@ remove_inputs(const struct merge *m)
 	for (size_t i = 0; i < m->n; i++) {
 		name_index(name, index_low(m->files[i]),
 		    index_high(m->files[i]));
-		/* If it stays, the next start removes it. */
+		/* If this fails, the next start removes the file. */
 		(void)disk_remove(index_dir(m->files[i]), name);
 	}
 }
@@ -53,8 +56,11 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/* Nothing of ledgers removed before is left in any file: their floors, and
- * those of them that need not be remembered, can go. */
+/*
+ * After a merge that included the oldest file, no index refers to the extents
+ * of earlier deletions. Drop expired tombstones, and clear the min_log of
+ * recreated ledgers.
+ */
 static void
 drop_gone(struct store *s, const struct merging *m)
 {
@@ -103,7 +109,7 @@ take_merged(struct store *s, const struct merging *m)
 {
 	struct fileset *set = fileset_with(s->set, m->merged);
 
-	/* Without memory the old files stay in use: they are open. */
+	/* Without memory, keep using the old files, which are still open. */
 	if (set == NULL)
 		return;
 	fileset_unref(s->set);
@@ -131,7 +137,10 @@ merge_done(struct bk_job *job)
 		tidy_next(s);
 }
 
-/* The oldest TIER neighbours of one tier: place of the newest of them, or n. */
+/*
+ * Find the oldest TIER adjacent files of one tier. Return the index of the
+ * newest of them, or set->n if there is no such run.
+ */
 static size_t
 find_run(const struct store *s)
 {

@@ -1,9 +1,11 @@
 /*
- * store_read.c - reading entries: memory, then the index and one extent, on the
- * loop if the page cache has them, else on the reader thread.
+ * store_read.c - reads entries from the memtables, the extent cache or the
+ * files.
  *
- * At most one read of a ledger is on its way at a time; others of the ledger
- * wait for it, and then mostly find what they want in its extent.
+ * Files are read on the event loop thread if the data is in the page cache, and
+ * otherwise on the reader thread. Each ledger has at most one ordinary and one
+ * urgent disk read in progress. Further reads queue behind it, and usually find
+ * their entry in the extent that it loaded.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -14,10 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WAITING_MAX 16384 /* reads that may wait; above, ETOOMANY */
+#define WAITING_MAX 16384 /* More queued reads fail with BK_ETOOMANY. */
 #define IDLE_AFTER (10 * BK_SECOND)
 
-/* A read that waits. */
+/* A queued read. */
 struct waiter {
 	int64_t entry_id;
 	bool is_urgent;
@@ -27,20 +29,22 @@ struct waiter {
 };
 STAILQ_HEAD(waiter_list, waiter);
 
-/* A ledger that the reader thread reads for, and who waits for that. Urgent
- * reads of it are a reading of their own. */
+/*
+ * The disk read in progress for one ledger, and the reads queued behind it.
+ * Urgent reads have a separate queue.
+ */
 struct reading {
 	struct bk_job job;
 	struct store *s;
 	UT_hash_handle hh;
-	uint64_t key; /* ledger id, doubled, 1 more if urgent */
+	uint64_t key; /* Twice the ledger id, plus 1 if urgent. */
 	int64_t ledger_id;
-	struct waiter_list waiters; /* the first one is being served */
+	struct waiter_list waiters; /* The first one is being served. */
 	struct fileset *set;
 	struct lookup lookup;
 	enum lookup_result result;
 	struct loaded *found;
-	bool lost; /* the table had no memory for it */
+	bool lost; /* Set by uthash if memory ran out. */
 };
 
 struct store_reads {
@@ -49,7 +53,7 @@ struct store_reads {
 	struct cache *cache;
 	struct bk_timer *idle;
 	size_t nwaiting;
-	bool was_used; /* since the idle timer was set */
+	bool was_used; /* An extent was loaded since the idle timer was set. */
 };
 
 static void
@@ -105,7 +109,7 @@ store_reads_forget(struct store *s, int64_t ledger_id)
 	cache_forget(s->reads->cache, ledger_id);
 }
 
-/* Answers. */
+/* Filling in results. */
 
 static void
 answer_status(struct store_entry *entry, enum bk_status status)
@@ -123,7 +127,7 @@ answer_loaded(struct store_entry *entry, struct loaded *x,
 	    (struct store_entry){.status = BK_OK, .bytes = bytes, .owner = x};
 }
 
-/* An entry in memory is copied: a flush may end at any time. */
+/* Copy an entry out of a memtable, which a flush may free at any time. */
 static void
 answer_copy(struct store_entry *entry, struct bk_bytes bytes)
 {
@@ -146,9 +150,14 @@ store_entry_release(struct store_entry *entry)
 	entry->owner = NULL;
 }
 
-/* Where an entry may be, in turn. Each returns true with *entry filled. */
+/*
+ * The sources of an entry, in search order. Each from_*() function returns true
+ * if it has filled in *entry.
+ */
 
-/* What the hot table alone can tell; *entry_id -1 becomes the last one. */
+/*
+ * Handle the cases that the ledger table decides. Resolve an *entry_id of -1.
+ */
 static bool
 from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
     struct store_entry *entry)
@@ -220,13 +229,13 @@ lookup_init(const struct store *s, const struct ledger *l, int64_t entry_id,
 	};
 }
 
-/* Answer with what a lookup came to; the ledger is still as it was then. */
+/* Fill in *entry from a lookup. The ledger must not have been deleted since. */
 static void
 answer_lookup(struct store *s, const struct ledger *l,
     const struct lookup *lookup, enum lookup_result result,
     struct loaded *found, struct store_entry *entry)
 {
-	/* All ledgers are looked through for that: not at each read. */
+	/* Marking a range scans all ledgers, so skip it once l is in limbo. */
 	if (lookup->is_damaged && !l->doubt)
 		store_doubt_range(s, lookup->damage.low, lookup->damage.high);
 	if (result == LOOKUP_FOUND)
@@ -242,7 +251,7 @@ answer_lookup(struct store *s, const struct ledger *l,
 static void
 keep(struct store_reads *r, struct loaded *found)
 {
-	/* Of an entry that there is twice, the cache may not have the newer. */
+	/* Do not cache an extent whose entries may have newer copies. */
 	if (found->bytes.len <= EXTENT_MAX && !found->is_overlapped)
 		cache_put(r->cache, found);
 	if (!r->was_used)
@@ -270,7 +279,9 @@ from_files(struct store *s, const struct ledger *l, int64_t entry_id,
 	return (true);
 }
 
-/* Whether the entry can be answered at once. */
+/*
+ * Try to read the entry without blocking. Return whether *entry is filled in.
+ */
 static bool
 from_anywhere(struct store *s, int64_t ledger_id, int64_t *entry_id,
     struct store_entry *entry)
@@ -307,7 +318,7 @@ store_find(struct store *s, const struct ledger *l, int64_t entry_id,
 		entry->status = BK_EIO;
 }
 
-/* The reader thread. */
+/* Reads on the reader thread. */
 
 static void reading_done(struct bk_job *job);
 
@@ -319,7 +330,7 @@ reading_run(struct bk_job *job)
 	g->result = lookup_entry(&g->lookup, &g->found);
 }
 
-/* Read for the first one who waits. */
+/* Start the disk read for the first waiter. */
 static int
 reading_start(struct reading *g)
 {
@@ -351,7 +362,10 @@ reading_free(struct reading *g)
 	free(g);
 }
 
-/* The first waiter is answered by what was read, unless it was overtaken. */
+/*
+ * Complete the first waiter, unless its miss may be due to an outdated file
+ * set.
+ */
 static void
 serve_first(struct reading *g)
 {
@@ -365,14 +379,14 @@ serve_first(struct reading *g)
 	else if (store_was_removed(s, l, g->lookup.floor))
 		answer_status(&entry, BK_ENOLEDGER);
 	else if (g->result != LOOKUP_FOUND && g->set != s->set)
-		/* A merge may have dropped what the old files named. */
+		/* A merge or compaction may have moved the entry, so retry. */
 		return;
 	else
 		answer_lookup(s, l, &g->lookup, g->result, g->found, &entry);
 	waiter_answer(g, w, &entry);
 }
 
-/* Answer those whose entries can be had now; the next one is read for. */
+/* Complete waiters until one needs the disk, and start its read. */
 static void
 serve_others(struct reading *g)
 {
@@ -393,8 +407,10 @@ serve_others(struct reading *g)
 	reading_free(g);
 }
 
-/* Whether others may have what was found: the files are the same, and it is not
- * of a ledger that went meanwhile. */
+/*
+ * Return whether the loaded extent may be cached: the file set is unchanged and
+ * the ledger has not been deleted.
+ */
 static bool
 is_for_others(const struct reading *g)
 {
@@ -445,7 +461,7 @@ reading_new(struct store *s, int64_t ledger_id, bool is_urgent)
 	return (g);
 }
 
-/* Queue a read. OK, or what to answer at once. */
+/* Queue a read. Return BK_OK, or the status with which it fails immediately. */
 static enum bk_status
 wait_for(struct store *s, int64_t ledger_id, const struct waiter *what)
 {

@@ -1,6 +1,6 @@
 /*
- * store_reclaim.c - what lives in the logs is counted, and those that nothing
- * needs any more go.
+ * store_reclaim.c - background tasks that count the live data in each entry log
+ * and remove the unused logs.
  */
 #include "bk-bookied/store/store_tidy.h"
 
@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT_SHARE 20 /* times as long as one took, until the next */
+#define COUNT_SHARE 20 /* Pause 20 times the duration of a count. */
 
 struct counting {
-	struct chore chore; /* first, so that it is the whole */
+	struct chore chore; /* This member must be the first. */
 	struct usage usage;
 	size_t removed;
 	int64_t took;
@@ -51,7 +51,7 @@ take_count(struct store *s, struct counting *c)
 		    c->removed);
 }
 
-/* It is tried again after each removal: told once. */
+/* Every deletion triggers another count, so log a repeated error only once. */
 static void
 count_failed(struct store_tidy *t, int error)
 {
@@ -108,7 +108,7 @@ tidy_count(struct store *s)
 /* Removing logs that were replaced. */
 
 struct dropping {
-	struct chore chore; /* first, so that it is the whole */
+	struct chore chore; /* This member must be the first. */
 	size_t n;
 	uint32_t logs[];
 };

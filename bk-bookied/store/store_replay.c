@@ -1,6 +1,6 @@
 /*
- * store_replay.c - changes that the journal still has, made again. Replaying a
- * change that is in the files already does no harm.
+ * store_replay.c - applies replayed journal records to the in-memory state.
+ * Replaying a change that was already flushed is harmless.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -9,8 +9,9 @@
 #define ENTRY_HEAD 24
 #define PACKET_HEAD 16
 
-/* The ledger with this id, made if it is not known, back if it was removed.
- * NULL when out of memory. */
+/*
+ * Return the ledger, creating or reviving it if necessary, or NULL on ENOMEM.
+ */
 static struct ledger *
 ledger_here(struct store *s, int64_t ledger_id)
 {

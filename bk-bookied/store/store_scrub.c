@@ -1,10 +1,10 @@
 /*
- * store_scrub.c - a pass over all files, a little at a time.
+ * store_scrub.c - schedules scrub passes, which verify all files in small
+ * steps.
  *
- * A pass takes the list of what there is at its beginning: what is written
- * later was just checked, and is next time's. Its parts are so large that it
- * ends in half of the time it has; when somebody asked for it, as large as does
- * no harm.
+ * A pass covers the files that exist when it starts; newer files are left to
+ * the next pass. Steps are sized so that a periodic pass takes half of the
+ * scrub period. A pass that an operator requested uses the largest step size.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -24,16 +24,16 @@
 #define RETRY_AFTER (60 * BK_SECOND)
 
 struct store_scrub {
-	struct bk_job job; /* first, so that it is the whole */
+	struct bk_job job; /* This member must be the first. */
 	struct store *s;
 	struct bk_timer *timer;
-	struct fileset *set; /* of the pass; NULL: none is under way */
+	struct fileset *set; /* Index files of the pass; NULL between passes. */
 	struct log_size *logs;
-	size_t nlogs, at; /* files of the set come behind the logs */
+	size_t nlogs, at; /* at counts the logs first, then the index files. */
 	struct scrub part;
-	uint64_t bytes; /* of a part */
+	uint64_t bytes; /* Size of the current step. */
 	int result, error;
-	bool is_busy; /* on the thread */
+	bool is_busy; /* A step is running on the writer thread. */
 	bool is_hurried;
 	bool must_restart; /* a requested pass replaces the periodic one */
 	uint32_t awaited;  /* memtable to flush before the pass, or 0 */
@@ -57,7 +57,7 @@ scrub_run(struct bk_job *job)
 	c->error = errno;
 }
 
-/* The pass. */
+/* Running a pass. */
 
 static void
 aim(struct store_scrub *c)

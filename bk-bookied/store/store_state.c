@@ -1,9 +1,8 @@
 /*
- * store_state.c - the state of ledgers: from the table into the memtable, from
- * files into the table; removal.
+ * store_state.c - saves, loads and deletes the state of ledgers.
  *
- * Every change of a ledger's state puts its whole new state into the memtable,
- * which is what a flush keeps of it.
+ * Every state change writes the ledger's complete new state to the active
+ * memtable, from where a flush stores it on disk.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -22,11 +21,11 @@ store_floor(const struct store *s, const struct ledger *l)
 bool
 store_was_removed(const struct store *s, const struct ledger *l, uint32_t floor)
 {
-	/* A merge lowers the floor of a ledger that came back. */
+	/* A merge may lower min_log, so only an increase means a deletion. */
 	return (l == NULL || l->gone || store_floor(s, l) > floor);
 }
 
-/* States in memory. */
+/* Saving and loading states. */
 
 static void
 state_of(const struct store *s, const struct ledger *l,
@@ -132,8 +131,10 @@ store_revive(struct store *s, struct ledger *l)
 
 /* Removal. */
 
-/* Take the ledger's entries out of memory; those that are being flushed, when
- * that is tried again. */
+/*
+ * Discard the ledger's entries in the active memtable. Those in the frozen
+ * memtable are discarded if its flush is retried.
+ */
 static void
 kill_entries(struct store *s, const struct ledger *l)
 {

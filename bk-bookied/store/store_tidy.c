@@ -1,6 +1,6 @@
 /*
- * store_tidy.c - chores in general: what each of them takes along, and which is
- * next.
+ * store_tidy.c - takes the snapshots for background tasks and picks the next
+ * task.
  */
 #include "bk-bookied/store/store_tidy.h"
 
@@ -11,11 +11,11 @@ struct listing {
 	struct store *s;
 	struct gone_table *gone;
 	uint64_t synced;
-	bool is_partial; /* not all that was removed is durable yet */
+	bool is_partial; /* Some deletion is not durable yet. */
 	bool failed;
 };
 
-/* What was removed, if that is durable. */
+/* Add the ledger's tombstone to the snapshot, if its deletion is durable. */
 static void
 list_gone(void *arg, struct ledger *l)
 {
@@ -87,8 +87,10 @@ chore_pause(void *arg)
 	return (bk_worker_thread_pause(s->writer));
 }
 
-/* Compaction sets a number apart, so that nothing may be merged across it
- * while it lasts: one chore at a time is simple, and enough. */
+/*
+ * Tasks run one at a time, because no merge may span the log number that a
+ * running compaction has reserved.
+ */
 void
 tidy_next(struct store *s)
 {
@@ -132,7 +134,7 @@ store_tidy_new(struct store *s)
 	if (t == NULL)
 		return (NULL);
 	t->s = s;
-	t->count_pause = BK_SECOND; /* after a removal; more may follow it */
+	t->count_pause = BK_SECOND; /* Lets more deletions accumulate. */
 	t->count = bk_timer_new(s->loop, count_is_due, t);
 	t->compact = bk_timer_new(s->loop, tidy_compact_due, t);
 	if (t->count == NULL || t->compact == NULL) {

@@ -1,7 +1,9 @@
 /*
- * store_tidy.h - chores of the store: merges, counts, compactions. One at a
- * time, on the writer thread, behind flushes. What the files of the chores
- * share; nothing else includes this.
+ * store_tidy.h - the background tasks of the ledger storage: index merges,
+ * usage counts and compactions.
+ *
+ * One task runs at a time, on the writer thread, with lower priority than
+ * flushes. This header is private to the files that implement the tasks.
  */
 #ifndef BOOKIE_STORE_TIDY_H
 #define BOOKIE_STORE_TIDY_H
@@ -14,61 +16,75 @@ struct compacting;
 
 struct store_tidy {
 	struct store *s;
-	bool is_busy; /* with a chore */
+	bool is_busy; /* A task is in progress. */
 	/* Merging. */
-	uint32_t bad_high; /* files up to here are not merged, one of them being
-	                       damaged, until the next start */
-	/* Counting, and removing what nothing needs. */
+	/*
+	 * Index files up to this log number are not merged until the next
+	 * start, because one of them is damaged.
+	 */
+	uint32_t bad_high;
+	/* Counting live data and removing unused logs. */
 	struct bk_timer *count;
-	int64_t count_pause; /* ns until the next one */
+	int64_t count_pause; /* Delay before the next count, in ns. */
 	bool count_asked, count_due;
-	int count_error; /* errno of the last one; 0: it went well */
+	int count_error; /* The errno of the last count, or 0. */
 	/* Compaction. */
-	struct bk_timer *compact; /* for the next step, or the end of a pause */
-	struct usage usage;       /* as counted last, less what was compacted */
-	uint64_t rate;            /* bytes a second; 0: any */
+	/* Fires for the next step or after a pause. */
+	struct bk_timer *compact;
+	struct usage usage; /* The last count, minus compacted logs. */
+	uint64_t rate;      /* Bytes per second; 0 is unlimited. */
 	int64_t paused_until;
-	int64_t retry_at;   /* after a failure */
-	uint32_t number;    /* set apart for the next log; 0: none */
-	uint32_t *bad_logs; /* damaged: left as they are until the next start */
+	int64_t retry_at;   /* Earliest retry after a failure. */
+	uint32_t number;    /* Number reserved for the output log, or 0. */
+	uint32_t *bad_logs; /* Damaged logs that compaction skips. */
 	size_t nbad_logs;
-	bool is_ordered;               /* somebody asked for it */
-	struct compacting *compacting; /* NULL: none is under way */
+	bool is_ordered;               /* An operator requested compaction. */
+	struct compacting *compacting; /* The running compaction, or NULL. */
 	struct store_compaction figures;
 };
 
-/* One piece of work; what it needs stays as it was when it began. First in what
- * is made of it. */
+/*
+ * The common part of all tasks, which must be the first member of each task's
+ * struct. It holds a snapshot of the index files and tombstones.
+ */
 struct chore {
 	struct bk_job job;
 	struct store *s;
 	struct fileset *set;
 	struct gone_table gone;
-	bool is_partial; /* something was removed that is not durable yet */
-	int error;       /* errno; 0: done */
+	/* The snapshot omits a deletion that is not durable yet. */
+	bool is_partial;
+	int error; /* The errno of a failure, or 0. */
 };
 
-/* Fill a chore, zeroed before; -1 when out of memory. */
+/* Initialize a zeroed task and take its snapshot. Return -1 on ENOMEM. */
 int chore_init(struct chore *c, struct store *s,
     void (*run)(struct bk_job *job), void (*done)(struct bk_job *job));
 void chore_fini(struct chore *c);
-/* Give it to the writer thread. -1 with errno set. */
+/* Submit the task to the writer thread. Return 0, or -1 with errno set. */
 int chore_start(struct chore *c);
-/* It came back; others may begin. */
+/* Mark the task as finished, so that another one may start. */
 void chore_end(struct chore *c);
-/* What long work calls now and then, its chore's store for arg. */
+/*
+ * The pause callback for long jobs; see merge_files(). arg is the struct store.
+ */
 bool chore_pause(void *arg);
 
-/* Begin what there is to do of a kind, unless a chore is under way. */
+/*
+ * Start a task of one kind if one is due, and return whether it was started. No
+ * other task may be in progress.
+ */
 bool tidy_merge(struct store *s);
 bool tidy_count(struct store *s);
 bool tidy_compact(struct store *s);
-/* Begin whatever there is to do. */
+/* Start the most important task that is due, unless one is in progress. */
 void tidy_next(struct store *s);
-/* Timer of the compaction; and the end of what it has. */
+/*
+ * The compaction timer's callback, and the destructor of the compaction state.
+ */
 void tidy_compact_due(void *arg);
 void tidy_compact_free(struct store_tidy *t);
-/* Remove logs, of which nothing is needed. */
+/* Start a task that removes the given logs. Return whether it was started. */
 bool tidy_drop(struct store *s, const uint32_t *logs, size_t n);
 
 #endif

@@ -1,4 +1,4 @@
-/* gone.c - a sorted array of removed ledgers. */
+/* gone.c - a sorted array of the tombstones of deleted ledgers. */
 #include "bk-bookied/table/gone.h"
 
 #include "base/array.h"

@@ -1,5 +1,6 @@
 /*
- * gone.h - which ledgers were removed, as a table for the writer thread.
+ * gone.h - a sorted snapshot of the deleted ledgers. Background jobs use it
+ * because they may not access the ledger table.
  */
 #ifndef BOOKIE_GONE_H
 #define BOOKIE_GONE_H
@@ -10,8 +11,8 @@
 
 struct gone {
 	int64_t ledger_id;
-	uint32_t floor; /* its extents in lower logs are not its own */
-	bool is_over;   /* nothing of it needs to be remembered */
+	uint32_t floor; /* Extents in lower-numbered logs are deleted. */
+	bool is_over;   /* The tombstone itself may be dropped. */
 };
 
 struct gone_table {
@@ -19,11 +20,11 @@ struct gone_table {
 	size_t n, cap;
 };
 
-/* -1 when out of memory. */
+/* Return -1 if memory runs out. */
 int gone_add(struct gone_table *t, const struct gone *item);
-/* After the last gone_add(), before the first look-up. */
+/* Call this after the last tombstones_add() and before any lookup. */
 void gone_sort(struct gone_table *t);
-/* The ledger's entry, or NULL. */
+/* Return the ledger's tombstone, or NULL. */
 const struct gone *gone_find(const struct gone_table *t, int64_t ledger_id);
 void gone_fini(struct gone_table *t);
 

@@ -1,4 +1,4 @@
-/* keys.c - a hash of keys by their bytes, and an array of them by number. */
+/* keys.c - master keys, indexed by a hash table and by number. */
 #include "bk-bookied/table/keys.h"
 
 #include "base/array.h"
@@ -12,17 +12,17 @@ struct key {
 	UT_hash_handle hh;
 	uint32_t number;
 	uint32_t uses;
-	bool lost; /* the table had no memory for it */
+	bool lost; /* Set by uthash if memory ran out. */
 	size_t len;
 	uint8_t bytes[];
 };
 
 struct keys {
 	struct key *table;
-	struct key **by_number; /* [0] is never used */
-	uint32_t n;             /* numbers given out, 0 included */
+	struct key **by_number; /* Element 0 is unused. */
+	uint32_t n;             /* Highest number issued, plus 1. */
 	size_t cap, unused_cap;
-	uint32_t *unused; /* numbers below n without a key */
+	uint32_t *unused; /* Numbers below n that are free for reuse. */
 	uint32_t nunused;
 };
 
@@ -50,7 +50,7 @@ keys_free(struct keys *k)
 	free(k);
 }
 
-/* Room for one more number, in both arrays. */
+/* Make sure that both arrays can hold one more key number. */
 static int
 grow(struct keys *k)
 {

@@ -1,6 +1,6 @@
 /*
- * keys.h - master keys of ledgers, each different one kept once. Most ledgers
- * of a bookie share a few.
+ * keys.h - a reference-counted set of master keys. Most ledgers share a few
+ * keys, so each distinct key is stored once and ledgers refer to it by number.
  */
 #ifndef BOOKIE_KEYS_H
 #define BOOKIE_KEYS_H
@@ -10,25 +10,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The longest key taken; clients send 20 bytes (bookie-protocol.md 4.3). */
+/* The longest accepted key. Clients send 20 bytes. */
 #define KEY_MAX 1024
-/* Different keys at a time: the number must fit struct ledger. */
+/* Limit on distinct keys, so that a key number fits in struct ledger. */
 #define KEYS_MAX ((1U << 28) - 1)
 
 struct keys;
 
-/* NULL with errno ENOMEM. */
+/* Return NULL if memory runs out. */
 struct keys *keys_new(void);
 void keys_free(struct keys *k);
 
-/* The number of this key, 1 or more, counted as used once more; 0 when out of
- * memory. The key is copied. */
+/*
+ * Add a reference to the key, copying it if it is new. Return its number, which
+ * is at least 1, or 0 if memory runs out.
+ */
 uint32_t keys_take(struct keys *k, struct bk_bytes key);
-/* Used once less; 0 is ignored. */
+/* Release a reference. The number 0 is ignored. */
 void keys_drop(struct keys *k, uint32_t number);
-/* The key with this number; valid while it is used. */
+/* Return the key with this number. It is valid while it has references. */
 struct bk_bytes keys_get(const struct keys *k, uint32_t number);
-/* Whether it is that key. The time taken tells nothing of its bytes. */
+/* Compare key with the stored key, in time independent of their contents. */
 bool keys_match(const struct keys *k, uint32_t number, struct bk_bytes key);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * ledgers.c - the hot table: an extendible hash of small segments.
+ * ledgers.c - the ledger table, implemented with extendible hashing.
  *
- * The top bits of a ledger's hash choose a place of the directory, which points
- * to a segment; the low bits a place in the segment, with linear probing from
- * there. A full segment splits by one more top bit; when it already uses as
- * many as the directory, the directory doubles first.
+ * The top bits of a ledger's hash select a directory element, which points to a
+ * segment. The low bits select the slot in that segment at which linear probing
+ * starts. A full segment is split by one more top bit. If it already uses as
+ * many bits as the directory, the directory is doubled first.
  */
 #include "bk-bookied/table/ledgers.h"
 
@@ -15,25 +15,26 @@
 #include <stdlib.h>
 
 #define SEGMENT_SLOTS 1024
-#define SEGMENT_FULL 800 /* splits when it holds so many */
-#define DEPTH_MAX 26     /* of the directory: never reached by chance */
+#define SEGMENT_FULL 800 /* A segment is split at this many ledgers. */
+#define DEPTH_MAX 26     /* Limit on the directory's depth. */
 #define LAC_IN_MORE INT32_MIN
 #define CACHE_LINE 64
 
 struct segment {
-	unsigned depth; /* top bits that all its ledgers share */
+	unsigned depth; /* Number of top hash bits that its ledgers share. */
 	unsigned n;
 	_Alignas(CACHE_LINE) struct ledger slots[SEGMENT_SLOTS];
 };
 
 struct ledgers {
 	struct segment **directory;
-	unsigned depth; /* the directory has 1 << depth places */
+	unsigned depth; /* The directory has 1 << depth elements. */
 	size_t n;
 	struct mix_key mix;
 	struct keys *keys;
 	struct ledger_more *more;
-	uint32_t born; /* low half of a durable position, for new ledgers */
+	/* Initial changed field of new ledgers; a durable position. */
+	uint32_t born;
 };
 
 static struct segment *
@@ -84,7 +85,7 @@ ledgers_free(struct ledgers *t)
 		HASH_DEL(t->more, more);
 		free(more);
 	}
-	/* Places that share a segment are neighbours. */
+	/* Directory elements that share a segment are adjacent. */
 	for (size_t i = 0; t->directory != NULL && i < (size_t)1 << t->depth;
 	     i++) {
 		if (t->directory[i] != last) {
@@ -156,7 +157,7 @@ directory_double(struct ledgers *t)
 	return (0);
 }
 
-/* Give half of what the segment at this place may hold to a new one. */
+/* Replace the segment at this directory index by two segments. */
 static int
 split(struct ledgers *t, size_t place)
 {
@@ -208,7 +209,7 @@ ledgers_add(struct ledgers *t, int64_t id)
 	return (l);
 }
 
-/* Free a slot, and move up what was probed past it. */
+/* Free a slot, and shift back the ledgers that probed past it. */
 static void
 segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 {
@@ -216,7 +217,7 @@ segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 
 	for (i = next_slot(hole); s->slots[i].id != -1; i = next_slot(i)) {
 		home = slot_of(mix_one(&t->mix, (uint64_t)s->slots[i].id));
-		/* It stays if its home lies after the hole. */
+		/* A ledger whose home slot is after the hole must stay. */
 		if (((i - home) & (SEGMENT_SLOTS - 1)) <
 		    ((i - hole) & (SEGMENT_SLOTS - 1)))
 			continue;
@@ -348,7 +349,9 @@ ledgers_lac(const struct ledgers *t, const struct ledger *l)
 	return (more != NULL ? more->lac : -1);
 }
 
-/* Express this LAC against the last entry as it is now. */
+/*
+ * Store lac relative to last_entry, or in the extra state if it does not fit.
+ */
 static void
 put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 {
@@ -360,7 +363,7 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 		l->lac_gap = (int32_t)gap;
 		return;
 	}
-	/* Without memory for it the LAC is -1: too low is harmless. */
+	/* If the allocation fails, the LAC reads as -1, which is safe. */
 	l->lac_gap = LAC_IN_MORE;
 	more = ledgers_more_make(t, l);
 	if (more != NULL)

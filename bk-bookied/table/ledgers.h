@@ -1,9 +1,10 @@
 /*
- * ledgers.h - the hot table: what is known of each ledger, in 32 bytes, for
- * all ledgers stored here. Loop thread only.
+ * ledgers.h - the ledger table, which keeps 32 bytes of state in memory for
+ * every ledger on this bookie. Only the event loop thread may use it.
  *
- * The table is cut into segments that split one at a time when full, so that
- * growing never stops the loop for long and an idle bookie stays small.
+ * The table consists of segments that are split one at a time when they fill
+ * up. Growth therefore never blocks the event loop for long, and an idle bookie
+ * stays small.
  */
 #ifndef BOOKIE_LEDGERS_H
 #define BOOKIE_LEDGERS_H
@@ -17,88 +18,118 @@
 #include <stdint.h>
 
 /*
- * One ledger. A ledger that is "gone" was removed: it is kept until nothing of
- * it is left in an index file (floor in struct ledger_more), and for 7 days if
- * it was fenced.
+ * The state of one ledger. A deleted ledger remains as a tombstone until no
+ * index file refers to its extents, and for at least 7 days if it was fenced.
  */
 struct ledger {
-	int64_t id;         /* -1: a free place */
-	int64_t last_entry; /* highest entry id stored, -1 if none */
-	int32_t lac_gap;    /* LAC = last_entry - lac_gap; or see more.lac */
-	uint32_t changed;   /* low half of the position of its youngest change;
-	                        see ledger_changed_at() */
-	uint32_t newest;    /* its newest entry in a memtable; see memtable.h */
-	uint32_t key : 28;  /* number in keys.h; 0: not known */
+	int64_t id;         /* -1 marks a free slot. */
+	int64_t last_entry; /* Highest stored entry id, or -1. */
+	/*
+	 * last_entry minus the last add confirmed (LAC), unless the LAC is in
+	 * struct ledger_extra.
+	 */
+	int32_t lac_gap;
+	/*
+	 * Low 32 bits of the journal position of the last change; see
+	 * ledger_changed_at().
+	 */
+	uint32_t changed;
+	uint32_t newest; /* Memtable reference of its newest entry. */
+	/* Master key number (see keys.h), or 0 if unknown. */
+	uint32_t key : 28;
 	uint32_t fenced : 1;
 	uint32_t doubt : 1;
 	uint32_t gone : 1;
-	uint32_t more : 1; /* has a struct ledger_more */
+	uint32_t more : 1; /* It has a struct ledger_extra. */
 };
 
-/* What only few ledgers have. */
+/* State that few ledgers need, kept in a separate hash table. */
 struct ledger_more {
 	UT_hash_handle hh;
 	int64_t id;
-	int64_t lac;        /* if lac_gap cannot express it */
-	int64_t gone_until; /* gone and fenced: remembered until then, seconds
-	                        of the real-time clock */
-	uint32_t floor;     /* extents in logs below it are not this ledger's,
-	                        but of one removed before */
-	uint8_t packet_len; /* explicit LAC, 0 if none */
+	int64_t lac; /* The LAC, if it does not fit in lac_gap. */
+	/* Unix time until which a deleted ledger stays fenced. */
+	int64_t gone_until;
+	/*
+	 * Extents in lower-numbered logs belong to a deleted ledger with the
+	 * same id.
+	 */
+	uint32_t floor;
+	uint8_t packet_len; /* Length of the explicit-LAC packet, or 0. */
 	uint8_t packet[BK_LAC_PACKET_MAX];
-	bool lost; /* the hash table had no memory for it */
+	bool lost; /* Set by uthash if memory ran out. */
 };
 
 struct ledgers;
 
-/* NULL with errno ENOMEM. */
+/* Return NULL if memory runs out. */
 struct ledgers *ledgers_new(void);
 void ledgers_free(struct ledgers *t);
 
-/* The ledger, gone or not, or NULL. Pointers die at the next add or drop. */
+/*
+ * Return the ledger or its tombstone, or NULL. The next ledgers_add() or
+ * ledgers_drop() invalidates all pointers to ledgers.
+ */
 struct ledger *ledgers_find(const struct ledgers *t, int64_t id);
-/* A new ledger with nothing known of it; it must not be there. NULL with errno
- * ENOMEM. */
+/*
+ * Add an empty ledger, whose id must not be in the table yet. Return NULL with
+ * errno ENOMEM on failure.
+ */
 struct ledger *ledgers_add(struct ledgers *t, int64_t id);
-/* Forget a ledger, its more and its use of a key. */
+/* Remove a ledger, free its extra state and release its key. */
 void ledgers_drop(struct ledgers *t, struct ledger *l);
 
-/* Ledgers in the table, those gone included. */
+/* Return the number of ledgers, including tombstones. */
 size_t ledgers_count(const struct ledgers *t);
-/* Each ledger in no order; fn may change it but must not add or drop. */
+/*
+ * Call fn for each ledger, in no particular order. fn may modify the ledger,
+ * but must not add or drop any.
+ */
 void ledgers_each(const struct ledgers *t,
     void (*fn)(void *arg, struct ledger *l), void *arg);
 
-/* Keys of the ledgers. */
+/* Return the set of master keys to which the ledgers refer. */
 struct keys *ledgers_keys(const struct ledgers *t);
-/* Give the ledger this key in place of the one it had; -1 when out of memory
- * and nothing changed. */
+/*
+ * Replace the ledger's master key. Return -1 with nothing changed if memory
+ * runs out.
+ */
 int ledgers_set_key(struct ledgers *t, struct ledger *l, struct bk_bytes key);
 void ledgers_drop_key(struct ledgers *t, struct ledger *l);
 
-/* The rest of a ledger: NULL if it has none; made empty (with lac -1) if it
- * has none, or NULL with errno ENOMEM. */
+/*
+ * Return the ledger's extra state. If it has none, ledgers_extra() returns
+ * NULL, while ledgers_extra_create() allocates it and returns NULL only on
+ * ENOMEM.
+ */
 struct ledger_more *ledgers_more(const struct ledgers *t,
     const struct ledger *l);
 struct ledger_more *ledgers_more_make(struct ledgers *t, struct ledger *l);
-/* Free it if nothing in it matters any more. */
+/* Free the ledger's extra state if none of its fields is in use. */
 void ledgers_more_trim(struct ledgers *t, struct ledger *l);
 
-/* The greatest LAC seen, -1 if none. */
+/* Return the highest LAC seen for the ledger, or -1. */
 int64_t ledgers_lac(const struct ledgers *t, const struct ledger *l);
-/* Raise the LAC, if it is higher: whether it was. Lack of memory leaves it,
- * the LAC being a hint. */
+/*
+ * Raise the LAC to lac, and return whether that was higher. If memory runs out,
+ * the stored LAC may end up too low, which is safe.
+ */
 bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
-/* Raise the last entry, if it is higher. */
+/* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 
-/* Note that everything up to synced is durable, so that positions kept by
- * their low halves stay clear: to be called once the journal is open, and then
- * before 2^31 positions have passed. */
+/*
+ * Move the changed field of all durable ledgers up to synced, so that its 32
+ * bits stay unambiguous. Call this once the journal is open, and then at least
+ * every 2^31 positions.
+ */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
-/* The position of the youngest change of the ledger, or an older one that is
- * durable; filling is the position the journal gives out now. */
+/*
+ * Return the journal position of the ledger's last change. If that change is
+ * durable, the result may be any durable position. filling is the current value
+ * of journal_filling().
+ */
 static inline uint64_t
 ledger_changed_at(const struct ledger *l, uint64_t filling)
 {

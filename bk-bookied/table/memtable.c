@@ -1,10 +1,10 @@
 /*
- * memtable.c - an arena of chunks, and a hash of references to its entries.
+ * memtable.c - an arena of chunks, with a hash table of references to entries.
  *
- * Eight entries with consecutive ids share a cache line of the hash, so that a
- * ledger added to in order touches few lines; what else falls there spills
- * into the lines after. A slot holds 32 bits of the hash, enough to grow the
- * table without a look at the entries.
+ * Eight consecutive entry ids of a ledger hash to the same cache line, so
+ * sequential adds touch few cache lines. Collisions are resolved by linear
+ * probing. Each slot stores 32 bits of the hash, so the table can grow without
+ * reading the entries.
  */
 #include "bk-bookied/table/memtable.h"
 
@@ -21,37 +21,37 @@
 #define UNIT 8
 #define CHUNK_UNITS (1U << 17)
 #define CHUNK ((size_t)CHUNK_UNITS * UNIT)
-#define BIG (CHUNK / 4) /* what is larger gets memory of its own */
+#define BIG (CHUNK / 4) /* Larger cells are allocated separately. */
 #define SLOTS_MIN 1024
 #define NO_CHUNK UINT32_MAX
-#define NEIGHBOURS 8 /* entries that share a cache line of slots */
-#define AHEAD 8      /* cells that are fetched while one is looked at */
+#define NEIGHBOURS 8 /* Entry ids per cache line of slots. */
+#define AHEAD 8      /* Prefetch distance, in cells. */
 
 #define CELL_LEN 0x3fffffffU
 #define CELL_DEAD (1U << 30)
 #define CELL_STATE (1U << 31)
 
 struct cell {
-	uint32_t len;      /* of bytes, with the two bits above */
-	uint32_t previous; /* reference of its ledger's entry before */
+	uint32_t len; /* Length of bytes[], plus CELL_DEAD and CELL_STATE. */
+	uint32_t previous; /* Reference of the ledger's previous entry. */
 	uint8_t bytes[];
 };
 
 struct chunk {
 	uint8_t *data;
-	size_t used; /* more than CHUNK if big */
+	size_t used; /* May exceed CHUNK if is_big is set. */
 	bool is_big;
 };
 
 struct slot {
 	uint32_t tag;
-	uint32_t ref; /* 0: free */
+	uint32_t ref; /* 0 marks a free slot. */
 };
 
 struct memtable_pool {
 	uint8_t **chunks;
 	size_t n, cap;
-	uint32_t slots; /* what the last memtable grew to */
+	uint32_t slots; /* Hash table size of the last freed memtable. */
 	struct mix_key mix;
 };
 
@@ -62,15 +62,15 @@ struct memtable {
 	struct chunk *chunks;
 	size_t chunks_cap;
 	uint32_t nchunks;
-	uint32_t filling; /* the chunk that takes small records */
-	uint8_t *big;     /* memory for a prepared big cell */
+	uint32_t filling; /* The chunk that receives small cells. */
+	uint8_t *big;     /* Memory reserved for a big cell. */
 	size_t big_size;
 	struct slot *slots;
-	uint32_t nslots; /* power of two */
+	uint32_t nslots; /* A power of two. */
 	uint32_t nentries;
 	uint32_t nstates;
 	size_t bytes;
-	size_t killed; /* of them */
+	size_t killed; /* Part of bytes that discarded entries occupy. */
 };
 
 struct memtable_pool *
@@ -215,7 +215,7 @@ cell_size(uint32_t len)
 	    (sizeof(struct cell) + (len & CELL_LEN) + UNIT - 1) / UNIT * UNIT);
 }
 
-/* Room in the table for n more chunks. */
+/* Make sure that the chunk array can hold n more chunks. */
 static int
 chunks_reserve(struct memtable *m, uint32_t n)
 {
@@ -237,7 +237,7 @@ reserve_big(struct memtable *m, size_t size)
 	return (0);
 }
 
-/* Make sure that cell_new() will find room for this many bytes. */
+/* Reserve size bytes, so that the next cell_new() cannot fail. */
 static int
 reserve(struct memtable *m, size_t size)
 {
@@ -258,7 +258,7 @@ reserve(struct memtable *m, size_t size)
 	return (0);
 }
 
-/* The prepared memory becomes as many chunks as it spans. */
+/* Add the reserved big cell. It takes one chunk number per CHUNK bytes. */
 static uint32_t
 place_big(struct memtable *m)
 {
@@ -285,7 +285,7 @@ place_small(struct memtable *m, size_t size)
 	return (ref);
 }
 
-/* A copy of the bytes in the arena; room is reserved. */
+/* Copy bytes into previously reserved space, and return the reference. */
 static uint32_t
 cell_new(struct memtable *m, struct bk_bytes bytes, uint32_t bits,
     uint32_t previous)
@@ -302,7 +302,7 @@ cell_new(struct memtable *m, struct bk_bytes bytes, uint32_t bits,
 	return (ref);
 }
 
-/* The hash. */
+/* The hash table. */
 
 static uint32_t
 tag_of(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
@@ -323,7 +323,7 @@ is_entry(const struct cell *cell, int64_t ledger_id, int64_t entry_id)
 	    (cell->len & CELL_DEAD) == 0);
 }
 
-/* The slot of an entry, or the free one where it would go. */
+/* Return the entry's slot, or the free slot in which it would be stored. */
 static uint32_t
 probe(const struct memtable *m, uint32_t tag, int64_t ledger_id,
     int64_t entry_id)
@@ -473,9 +473,12 @@ memtable_kill(struct memtable *m, uint32_t ref)
 	cell->len |= CELL_DEAD;
 }
 
-/* In order, for the flush. */
+/* Sorted listings for the flush. */
 
-/* Collect what has these bits, in the order it was put (big ones apart). */
+/*
+ * List the cells whose flags equal bits. Small cells are listed in insertion
+ * order.
+ */
 static size_t
 collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 {
@@ -489,7 +492,7 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 		     at += cell_size(cell->len)) {
 			ref = m->base + i * CHUNK_UNITS + (uint32_t)(at / UNIT);
 			cell = cell_at(m, ref);
-			/* Where a cell to come begins if they are alike. */
+			/* Prefetch on the guess that cells have equal sizes. */
 			__builtin_prefetch((const uint8_t *)cell +
 			    AHEAD * cell_size(cell->len));
 			if ((cell->len & ~CELL_LEN) != bits)

@@ -1,12 +1,14 @@
 /*
- * memtable.h - what has been added and not yet flushed: entries found by
- * (ledger, entry), and states of ledgers, in one growing arena.
+ * memtable.h - an in-memory table of the entries and ledger states that have
+ * not been flushed yet. Entries are looked up by ledger id and entry id.
  *
- * The loop thread fills the active memtable; once frozen it does not change,
- * and the flush thread may read it too. Everything in it has a reference, a
- * number in units of 8 bytes; the next memtable goes on where the one before
- * ended, so that the entries of a ledger form one chain through both, newest
- * first, from ledger.newest on.
+ * The event loop thread fills the active memtable. A frozen memtable does not
+ * change while the writer thread is flushing it.
+ *
+ * Each stored item has a reference, which is its arena offset in units of 8
+ * bytes. A memtable's references continue where those of its predecessor ended.
+ * The entries of a ledger thus form one chain through both memtables, from
+ * ledger.newest back to the oldest.
  */
 #ifndef BOOKIE_MEMTABLE_H
 #define BOOKIE_MEMTABLE_H
@@ -20,33 +22,40 @@
 struct memtable;
 struct memtable_pool;
 
-/* Pieces of memory for the arenas, kept for the next one. NULL with errno
- * ENOMEM. */
+/*
+ * Create a pool that keeps arena chunks for reuse by later memtables. Return
+ * NULL if memory runs out.
+ */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 
-/* An empty memtable, whose log will have this number; its references begin at
- * base, which is the end of the one before or memtable_base_first(). NULL with
- * errno ENOMEM. */
+/*
+ * Create a memtable that will be flushed to the entry log with this number. Its
+ * references start at base, which is either memtable_end() of its predecessor
+ * or memtable_base_first(). Return NULL with errno ENOMEM on failure.
+ */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
 uint32_t memtable_base_first(void);
-/* Its memory goes back to the pool. */
+/* Free a memtable and return its chunks to the pool. */
 void memtable_free(struct memtable *m);
 
 uint32_t memtable_number(const struct memtable *m);
-/* Give an empty one another number. */
+/* Change the log number of an empty memtable. */
 void memtable_renumber(struct memtable *m, uint32_t number);
-/* The reference after the last: what a next memtable begins at. */
+/* Return the base for the next memtable's references. */
 uint32_t memtable_end(const struct memtable *m);
-/* Memory in use, the rest of the last chunk (1 MB) not counted: a memtable of
- * one entry must not look full; and entries and states in it. */
+/*
+ * Return the bytes in use, and the number of entries and states. The unused
+ * part of the last 1 MiB chunk is not counted, so that a memtable with one
+ * entry does not appear full.
+ */
 size_t memtable_bytes(const struct memtable *m);
 size_t memtable_count(const struct memtable *m);
-/* How much of that memory entries have that were taken out. */
+/* Return the bytes occupied by entries that memtable_discard() removed. */
 size_t memtable_killed(const struct memtable *m);
 
-/* Where an entry is to go. */
+/* The hash table slot that memtable_prepare() chose for an entry. */
 struct memtable_place {
 	uint32_t slot;
 	uint32_t tag;
@@ -54,47 +63,57 @@ struct memtable_place {
 
 enum memtable_room { MEMTABLE_FREE, MEMTABLE_HAS, MEMTABLE_ENOMEM };
 
-/* Make sure that an entry of len bytes can be put, and find its place, which
- * is good until the next prepare. HAS: it is there already. */
+/*
+ * Reserve memory for an entry of len bytes and find its slot, which is valid
+ * until the next call. Return MEMTABLE_EXISTS if the entry is already stored.
+ */
 enum memtable_room memtable_prepare(struct memtable *m, int64_t ledger_id,
     int64_t entry_id, size_t len, struct memtable_place *place);
-/* Put a prepared entry: a copy of its bytes, which begin with ledger and entry
- * id. previous is the ledger's newest reference before. Returns its own. */
+/*
+ * Copy a prepared entry, which starts with its ledger id and entry id, and
+ * return its reference. previous is the reference of the ledger's newest entry
+ * so far.
+ */
 uint32_t memtable_put(struct memtable *m, const struct memtable_place *place,
     struct bk_bytes entry, uint32_t previous);
 /* Replace the entry that memtable_prepare() found, if the lengths are equal. */
 void memtable_overwrite(struct memtable *m, const struct memtable_place *place,
     struct bk_bytes entry);
-/* Make sure that one state of len bytes can be put; -1 when out of memory. */
+/* Reserve memory for one ledger state of len bytes. Return -1 on failure. */
 int memtable_prepare_state(struct memtable *m, size_t len);
-/* Put the encoded state of a ledger (state.h), prepared just before. */
+/* Store an encoded ledger state. Call memtable_prepare_state() just before. */
 void memtable_put_state(struct memtable *m, struct bk_bytes state);
 
-/* An entry; data NULL if it is not here. */
+/* Look up an entry. The result's data is NULL if it is not found. */
 struct bk_bytes memtable_find(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
 void memtable_prefetch(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
 
-/* Whether a reference is in this memtable. */
+/* Return whether ref belongs to this memtable. */
 bool memtable_holds(const struct memtable *m, uint32_t ref);
-/* The entry or state at a reference; data NULL if it was killed. */
+/* Return the entry or state at ref. Its data is NULL if it was discarded. */
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
-/* The reference of the entry before it of the same ledger. */
+/* Return the reference of the same ledger's previously added entry. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
-/* Take an entry out: its ledger was removed. Not while the flush thread reads
- * it. */
+/*
+ * Discard an entry of a deleted ledger. The writer thread must not be reading
+ * the memtable.
+ */
 void memtable_kill(struct memtable *m, uint32_t ref);
 
-/* One thing in a memtable, as the flush wants it. */
+/* The sort key and reference of an entry or a ledger state. */
 struct memtable_item {
 	uint64_t ledger_id;
 	uint64_t entry_id;
-	uint32_t ref; /* for memtable_at() */
+	uint32_t ref; /* See memtable_at(). */
 };
 
-/* All entries, by ledger and entry id; and the newest state of each ledger, by
- * ledger. The arrays are the caller's to free. -1 when out of memory. */
+/*
+ * List all entries, sorted by ledger id and entry id, or the newest state of
+ * each ledger, sorted by ledger id. The caller frees *items. Return -1 if
+ * memory runs out.
+ */
 int memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n);
 int memtable_states(const struct memtable *m, struct memtable_item **items,

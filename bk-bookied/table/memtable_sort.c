@@ -1,7 +1,7 @@
-/* memtable_sort.c - see memtable_sort.h. */
+/* memtable_sort.c - a least-significant-digit radix sort of memtable items. */
 #include "bk-bookied/table/memtable_sort.h"
 
-/* Byte number b of an item's key, 0 the lowest of the entry id. */
+/* Return byte b of the sort key. Byte 0 is the lowest byte of the entry id. */
 static inline unsigned
 key_byte(const struct memtable_item *item, unsigned b)
 {
@@ -10,7 +10,7 @@ key_byte(const struct memtable_item *item, unsigned b)
 	return ((half >> (b % 8 * 8)) & 0xff);
 }
 
-/* One stable pass by one byte of the key. */
+/* Stably sort the items by byte b of the key. */
 static void
 pass(const struct memtable_item *from, struct memtable_item *to, size_t n,
     unsigned b)
@@ -30,7 +30,7 @@ pass(const struct memtable_item *from, struct memtable_item *to, size_t n,
 		to[place[key_byte(&from[i], b)]++] = from[i];
 }
 
-/* By the bytes that differ: ids are mostly alike. */
+/* Most key bytes are equal in all items, so those passes are skipped. */
 struct memtable_item *
 memtable_sort(struct memtable_item *a, struct memtable_item *b, size_t n)
 {

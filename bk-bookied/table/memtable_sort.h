@@ -1,11 +1,13 @@
-/* memtable_sort.h - what is in a memtable, in the order of the flush. */
+/* memtable_sort.h - sorts memtable items into the order of an entry log. */
 #ifndef BOOKIE_MEMTABLE_SORT_H
 #define BOOKIE_MEMTABLE_SORT_H
 
 #include "bk-bookied/table/memtable.h"
 
-/* Sort n items in a by ledger and entry id; those alike keep their order. b has
- * room for as many. Returns which of the two holds the result. */
+/*
+ * Stably sort the n items in a by ledger id and entry id, using b as scratch
+ * space of the same size. Return a or b, whichever holds the result.
+ */
 struct memtable_item *memtable_sort(struct memtable_item *a,
     struct memtable_item *b, size_t n);
 

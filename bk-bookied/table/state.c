@@ -1,4 +1,4 @@
-/* state.c - the state of a ledger to bytes and back. */
+/* state.c - encodes and decodes ledger states. */
 #include "bk-bookied/table/state.h"
 
 #include <string.h>

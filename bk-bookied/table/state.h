@@ -1,7 +1,9 @@
 /*
- * state.h - the state of a ledger as it is kept on disk, in entry logs and
- * index files: key, fence, explicit LAC, doubt, removal (bk-disk(5)). Of
- * several states of a ledger the one from the highest log counts.
+ * state.h - the on-disk form of a ledger's state: its master key, explicit LAC,
+ * and its fenced, limbo and deleted flags; see bk-disk(5).
+ *
+ * States are stored in entry logs and index files. If a ledger has several, the
+ * one with the highest log number is current.
  */
 #ifndef BOOKIE_STATE_H
 #define BOOKIE_STATE_H
@@ -15,29 +17,33 @@
 #include <stdint.h>
 
 struct ledger_state {
-	int64_t ledger_id; /* STATE_ALL: of all ledgers, doubt only */
-	uint32_t log;      /* log it was flushed with */
-	uint32_t floor;    /* extents in lower logs are not its own */
+	/* STATE_ALL stores the limbo flag for all ledgers. */
+	int64_t ledger_id;
+	uint32_t log;   /* The entry log that holds this state. */
+	uint32_t floor; /* Extents in lower-numbered logs are deleted. */
 	bool fenced;
 	bool doubt;
-	bool gone;          /* removed */
-	bool has_key;       /* false: the key is not known */
-	int64_t gone_until; /* gone and fenced: kept until, real-time s */
+	bool gone;    /* The state is a tombstone. */
+	bool has_key; /* The master key is known. */
+	/* Unix time until which a deleted ledger stays fenced. */
+	int64_t gone_until;
 	struct bk_bytes key;
-	struct bk_bytes packet; /* explicit LAC; empty if none */
+	struct bk_bytes packet; /* The explicit LAC, or empty. */
 };
 
 #define STATE_ALL INT64_C(-1)
 #define STATE_HEAD 28
 #define STATE_MAX (STATE_HEAD + KEY_MAX + BK_LAC_PACKET_MAX)
 
-/* Bytes that it takes, at most STATE_MAX. */
+/* Return the encoded size, which is at most STATE_MAX. */
 size_t state_size(const struct ledger_state *s);
 void state_encode(const struct ledger_state *s, uint8_t *out);
-/* Take one off the cursor; key and packet are slices of its bytes. False if
- * it is malformed. */
+/*
+ * Decode one state from the cursor, or return false if it is malformed. The key
+ * and packet point into the cursor's buffer.
+ */
 bool state_decode(struct bk_cursor *r, struct ledger_state *s);
-/* Write another log number into an encoded state. */
+/* Change the log number in an encoded state. */
 void state_set_log(uint8_t *encoded, uint32_t log);
 
 #endif
