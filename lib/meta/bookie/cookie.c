@@ -236,24 +236,14 @@ bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
 }
 
 struct cookie_call {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
 	bool lost; /* a try whose outcome is unknown */
 	char path[BK_PATH_MAX + 1];
-	bk_done_cb *cb;
-	void *arg;
 	size_t len;
 	uint8_t text[];
 };
 
-static void create(struct cookie_call *op);
-
-static void
-finish(struct cookie_call *op, enum bk_status status)
-{
-	op->cb(op->arg, status);
-	free(op);
-}
+static bk_step_fn create;
 
 /* There is one, and a try of ours was lost: it is ours if it says the same. */
 static void
@@ -265,19 +255,7 @@ on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	    (reply->data.len != op->len ||
 		memcmp(reply->data.data, op->text, op->len) != 0))
 		status = BK_EEXIST;
-	finish(op, status);
-}
-
-static void
-on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct cookie_call *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		create(op);
-	else
-		finish(op, status);
+	bk_tree_call_finish(op, status);
 }
 
 static void
@@ -286,22 +264,21 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct cookie_call *op = arg;
 
 	(void)reply;
-	if (bk_answer_lost(status)) {
-		op->lost = true;
-		if (bk_retry_later(op->tree, &op->retry, on_again, op))
-			return;
-	}
+	op->lost |= bk_answer_lost(status);
+	if (bk_tree_call_retry(op, status, create))
+		return;
 	if (status == BK_EEXIST && op->lost)
-		bk_meta_get(op->tree->meta, op->path, BK_NO_WATCH, on_existing,
-		    op);
+		bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH,
+		    on_existing, op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
-create(struct cookie_call *op)
+create(void *arg)
 {
-	bk_meta_create_path(op->tree->meta, op->path,
+	struct cookie_call *op = arg;
+	bk_meta_create_path(op->call.tree->meta, op->path,
 	    (struct bk_bytes){op->text, op->len}, BK_NODE_PERSISTENT,
 	    BK_ACL_CONF, on_created, op);
 }
@@ -310,15 +287,11 @@ void
 bk_cookie_create(const struct bk_tree *tree, const char *bookie_id,
     struct bk_bytes text, bk_done_cb *cb, void *arg)
 {
-	struct cookie_call *op = calloc(1, sizeof(*op) + text.len);
+	struct cookie_call *op =
+	    bk_tree_call_new(sizeof(*op) + text.len, tree, cb, arg);
 
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	op->tree = tree;
-	op->cb = cb;
-	op->arg = arg;
 	op->len = text.len;
 	if (text.len > 0)
 		memcpy(op->text, text.data, text.len);

@@ -12,86 +12,17 @@ name_of(unsigned which)
 	return (which == BK_STANDING_RETIRE ? "retire" : "read-only");
 }
 
-struct change {
-	const struct bk_tree *tree;
-	char path[BK_PATH_MAX + 1];
-	bool on;
-	struct bk_retry retry;
-	bk_done_cb *cb;
-	void *arg;
-};
-
-static void change(struct change *c);
-
-static void
-on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct change *c = arg;
-
-	(void)reply;
-	if (status == BK_OK) {
-		change(c);
-		return;
-	}
-	c->cb(c->arg, status);
-	free(c);
-}
-
-static void
-on_changed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct change *c = arg;
-
-	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(c->tree, &c->retry, on_again, c))
-		return;
-	if (status == (c->on ? BK_EEXIST : BK_ENONODE))
-		status = BK_OK;
-	c->cb(c->arg, status);
-	free(c);
-}
-
-static void
-change(struct change *c)
-{
-	static const struct bk_bytes no_data = {NULL, 0};
-
-	if (c->on)
-		bk_meta_create_path(c->tree->meta, c->path, no_data,
-		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_changed, c);
-	else
-		bk_meta_remove(c->tree->meta, c->path, BK_ANY_VERSION,
-		    on_changed, c);
-}
-
-static struct change *
-change_new(const struct bk_tree *tree, const char *bookie_id, const char *name,
-    bool on, bk_done_cb *cb, void *arg)
-{
-	struct change *c = calloc(1, sizeof(*c));
-
-	if (c == NULL)
-		return (NULL);
-	c->tree = tree;
-	c->on = on;
-	c->cb = cb;
-	c->arg = arg;
-	bk_order_path(tree, bookie_id, name, c->path);
-	return (c);
-}
-
 void
 bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bool on, bk_done_cb *cb, void *arg)
 {
-	struct change *c =
-	    change_new(tree, bookie_id, name_of(which), on, cb, arg);
+	char path[BK_PATH_MAX + 1];
 
-	if (c == NULL)
-		cb(arg, BK_ENOMEM);
+	bk_order_path(tree, bookie_id, name_of(which), path);
+	if (on)
+		bk_tree_ensure(tree, path, (struct bk_bytes){NULL, 0}, cb, arg);
 	else
-		change(c);
+		bk_tree_delete(tree, path, BK_ANY_VERSION, cb, arg);
 }
 
 /* Reading. */
@@ -164,11 +95,9 @@ list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
  * keeps it. */
 
 struct forgetting {
-	const struct bk_tree *tree;
-	char *bookie_id;
+	struct bk_tree_call call;
 	int step;
-	bk_done_cb *cb;
-	void *arg;
+	char bookie_id[];
 };
 
 static void
@@ -176,36 +105,27 @@ on_step(void *arg, enum bk_status status)
 {
 	static const char *const names[] = {"read-only", "retire", ""};
 	struct forgetting *f = arg;
-	struct change *c;
+	char path[BK_PATH_MAX + 1];
 
-	if (status == BK_OK && f->step < 3) {
-		c = change_new(f->tree, f->bookie_id, names[f->step++], false,
-		    on_step, f);
-		if (c != NULL) {
-			change(c);
-			return;
-		}
-		status = BK_ENOMEM;
+	if (status != BK_OK || f->step == 3) {
+		bk_tree_call_finish(f, status == BK_ENOTEMPTY ? BK_OK : status);
+		return;
 	}
-	f->cb(f->arg, status == BK_ENOTEMPTY ? BK_OK : status);
-	free(f->bookie_id);
-	free(f);
+	bk_order_path(f->call.tree, f->bookie_id, names[f->step++], path);
+	bk_tree_delete(f->call.tree, path, BK_ANY_VERSION, on_step, f);
 }
 
 void
 bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg)
 {
-	struct forgetting *f = calloc(1, sizeof(*f));
+	size_t size = strlen(bookie_id) + 1;
+	struct forgetting *f =
+	    bk_tree_call_new(sizeof(*f) + size, tree, cb, arg);
 
-	if (f == NULL || (f->bookie_id = strdup(bookie_id)) == NULL) {
-		free(f);
-		cb(arg, BK_ENOMEM);
+	if (f == NULL)
 		return;
-	}
-	f->tree = tree;
-	f->cb = cb;
-	f->arg = arg;
+	memcpy(f->bookie_id, bookie_id, size);
 	on_step(f, BK_OK);
 }
 

@@ -233,8 +233,8 @@ wait_for_predecessor(struct bk_registration *r)
 {
 	if (!r->told) {
 		bk_log(BK_LOG_INFO,
-		    "bookie %s: an earlier session's registration stands: "
-		    "waiting for it to go",
+		    "bookie %s: still registered by an earlier session; "
+		    "waiting for that session to expire",
 		    r->id);
 		r->state(r->arg, BK_EEXIST);
 	}

@@ -9,6 +9,7 @@
 #include "meta/ledger/tree_call.h"
 #include "meta/store/children.h"
 
+#include "base/array.h"
 #include "env/env.h"
 
 #include <stdio.h>
@@ -128,13 +129,11 @@ find(const struct bk_registry *r, const char *id)
 static struct bookie *
 add(struct bk_registry *r, const char *id)
 {
-	struct bookie **grown, *b;
+	struct bookie *b;
 	size_t at = place_of(r, id);
 
-	grown = reallocarray(r->bookies, r->n + 1, sizeof(struct bookie *));
-	if (grown == NULL)
+	if (BK_ARRAY_GROW(r->bookies, r->n) != 0)
 		return (NULL);
-	r->bookies = grown;
 	if ((b = calloc(1, sizeof(*b))) == NULL)
 		return (NULL);
 	if ((b->id = strdup(id)) == NULL) {
@@ -142,9 +141,9 @@ add(struct bk_registry *r, const char *id)
 		return (NULL);
 	}
 	b->info.id = b->id;
-	memmove(&grown[at + 1], &grown[at],
+	memmove(&r->bookies[at + 1], &r->bookies[at],
 	    (r->n - at) * sizeof(struct bookie *));
-	grown[at] = b;
+	r->bookies[at] = b;
 	r->n++;
 	return (b);
 }

@@ -67,8 +67,7 @@ bk_name_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
 /* Making a name. */
 
 struct new_name {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
 	struct bk_chain chain;
 	char path[BK_PATH_MAX + 1]; /* of the name */
 	bk_id_cb *cb;
@@ -79,10 +78,11 @@ static void draw_id(struct new_name *op);
 static void make_both(struct new_name *op);
 
 static void
-finish(struct new_name *op, enum bk_status status)
+report_created(void *arg, enum bk_status status)
 {
+	struct new_name *op = arg;
+
 	op->cb(op->arg, status, status == BK_OK ? op->chain.id : -1);
-	free(op);
 }
 
 static void
@@ -93,23 +93,19 @@ on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_ENONODE)
 		make_both(op);
 	else if (status != BK_OK)
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 	else
-		finish(op,
+		bk_tree_call_finish(op,
 		    id_of(reply->data) == op->chain.id ? BK_OK : BK_EEXIST);
 }
 
+/* After a lost response, read the name node to learn who created it. */
 static void
-on_lost(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+check_creator(void *arg)
 {
 	struct new_name *op = arg;
 
-	(void)reply;
-	if (status == BK_OK)
-		bk_meta_get(op->tree->meta, op->path, BK_NO_WATCH, on_whose,
-		    op);
-	else
-		finish(op, status);
+	bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH, on_whose, op);
 }
 
 static void
@@ -119,13 +115,12 @@ on_chains_made(void *arg, enum bk_status status,
 	struct new_name *op = arg;
 
 	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_lost, op))
+	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_OK || status == BK_EEXIST)
 		make_both(op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
@@ -139,9 +134,9 @@ on_names_made(void *arg, enum bk_status status,
 		on_chains_made(op, status, reply);
 		return;
 	}
-	bk_tree_path(op->tree, path, "-bk/chains");
-	bk_meta_create_path(op->tree->meta, path, no_data, BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, on_chains_made, op);
+	bk_tree_path(op->call.tree, path, "-bk/chains");
+	bk_meta_create_path(op->call.tree->meta, path, no_data,
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_chains_made, op);
 }
 
 /* The first name of a cluster. */
@@ -150,9 +145,9 @@ make_parents(struct new_name *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	bk_tree_path(op->tree, path, "-bk/names");
-	bk_meta_create_path(op->tree->meta, path, no_data, BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, on_names_made, op);
+	bk_tree_path(op->call.tree, path, "-bk/names");
+	bk_meta_create_path(op->call.tree->meta, path, no_data,
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_names_made, op);
 }
 
 static void
@@ -162,15 +157,14 @@ on_both_made(void *arg, enum bk_status status,
 	struct new_name *op = arg;
 	bool chain_failed = reply->failed == 0;
 
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_lost, op))
+	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_ENONODE)
 		make_parents(op);
 	else if (status == BK_EEXIST && chain_failed)
 		draw_id(op); /* numbers began anew since that chain was made */
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
@@ -186,15 +180,15 @@ make_both(struct new_name *op)
 	bk_buf_init(&record);
 	if (bk_chain_encode(&op->chain, &record) != 0) {
 		bk_buf_fini(&record);
-		finish(op, BK_ENOMEM);
+		bk_tree_call_finish(op, BK_ENOMEM);
 		return;
 	}
-	(void)bk_chain_path(op->tree, op->chain.id, chain_path);
+	(void)bk_chain_path(op->call.tree, op->chain.id, chain_path);
 	(void)snprintf(id, sizeof(id), "%" PRId64, op->chain.id);
 	ops[0].data =
 	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)};
 	ops[1].data = (struct bk_bytes){(const uint8_t *)id, strlen(id)};
-	bk_meta_multi(op->tree->meta, ops, 2, on_both_made, op);
+	bk_meta_multi(op->call.tree->meta, ops, 2, on_both_made, op);
 	bk_buf_fini(&record);
 }
 
@@ -207,26 +201,26 @@ on_id(void *arg, enum bk_status status, int64_t id)
 	if (status == BK_OK)
 		make_both(op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
 draw_id(struct new_name *op)
 {
-	bk_ledger_new_id(op->tree, on_id, op);
+	bk_ledger_new_id(op->call.tree, on_id, op);
 }
 
 void
 bk_name_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg)
 {
-	struct new_name *op = calloc(1, sizeof(*op));
+	struct new_name *op =
+	    bk_tree_call_alloc(sizeof(*op), t, report_created);
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, -1);
 		return;
 	}
-	op->tree = t;
 	op->chain = *settings;
 	op->chain.epoch = op->chain.first = op->chain.count = 0;
 	op->chain.holder[0] = '\0';

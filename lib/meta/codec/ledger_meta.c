@@ -1,6 +1,7 @@
 /* ledger_meta.c - a ledger's record in memory: its life, reading it, changing
  * it. */
 #include "meta/codec/ledger_meta.h"
+#include "base/array.h"
 #include "meta/codec/ledger_meta_codec.h"
 
 #include <errno.h>
@@ -89,13 +90,11 @@ struct bk_segment *
 bk_ledger_meta_add_segment(struct bk_ledger_meta *m, int64_t first_entry,
     size_t n)
 {
-	struct bk_segment *grown, *s;
+	struct bk_segment *s;
 
-	grown = reallocarray(m->segments, m->nsegments + 1, sizeof(*grown));
-	if (grown == NULL)
+	if (BK_ARRAY_GROW(m->segments, m->nsegments) != 0)
 		return (NULL);
-	m->segments = grown;
-	s = &grown[m->nsegments];
+	s = &m->segments[m->nsegments];
 	s->first_entry = first_entry;
 	if ((s->bookies = calloc(n > 0 ? n : 1, sizeof(*s->bookies))) == NULL)
 		return (NULL);
@@ -197,17 +196,15 @@ bk_ledger_meta_custom(const struct bk_ledger_meta *m, const char *key)
 static struct bk_custom *
 add_custom(struct bk_ledger_meta *m, const char *key)
 {
-	struct bk_custom *grown, *pair;
+	struct bk_custom *pair;
 
 	if (m->ncustom == BK_CUSTOM_MAX) {
 		errno = E2BIG;
 		return (NULL);
 	}
-	grown = reallocarray(m->custom, m->ncustom + 1, sizeof(*grown));
-	if (grown == NULL)
+	if (BK_ARRAY_GROW(m->custom, m->ncustom) != 0)
 		return (NULL);
-	m->custom = grown;
-	pair = &grown[m->ncustom];
+	pair = &m->custom[m->ncustom];
 	*pair = (struct bk_custom){.key = strdup(key)};
 	if (pair->key == NULL)
 		return (NULL);

@@ -51,14 +51,17 @@ fault_of_segments(const struct bk_ledger_meta *m)
 	int64_t before = -1;
 
 	if (m->nsegments == 0)
-		return ("no segment");
+		return ("the ledger metadata lists no fragments");
 	for (size_t i = 0; i < m->nsegments; i++) {
 		if (m->segments[i].first_entry <= before)
-			return ("segments do not ascend");
+			return ("the fragments of the ledger are not in "
+				"ascending order");
 		before = m->segments[i].first_entry;
 		for (int32_t j = 0; j < m->ensemble_size; j++)
 			if (!bk_bookie_id_valid(m->segments[i].bookies[j]))
-				return ("a bookie id is malformed");
+				return (
+				    "an ensemble contains an invalid bookie "
+				    "id");
 	}
 	return (NULL);
 }
@@ -69,12 +72,14 @@ static const char *
 fault_of(const struct bk_ledger_meta *m)
 {
 	if (m->ensemble_size > BK_ENSEMBLE_MAX)
-		return ("the ensemble is too large");
+		return ("the ensemble has more than 64 bookies");
 	if (m->ack_quorum < 1 || m->write_quorum < m->ack_quorum ||
 	    m->ensemble_size < m->write_quorum)
-		return ("the quorums make no sense");
+		return ("invalid quorums: expected ensemble size >= write "
+			"quorum >= ack quorum >= 1");
 	if (m->last_entry < -1 || m->length < 0)
-		return ("the end of the ledger makes no sense");
+		return ("the last entry id or the length of the ledger is "
+			"out of range");
 	return (fault_of_segments(m));
 }
 
@@ -90,7 +95,8 @@ decode_body(int version, struct bk_bytes body, struct bk_ledger_meta *m,
 	case 3:
 		return (bk_ledger_meta_v3_decode(body, m, why));
 	default:
-		*why = "the format is unknown";
+		*why = "unknown ledger metadata format version: expected 1, "
+		       "2 or 3";
 		return (BK_EBADMETA);
 	}
 }
@@ -106,7 +112,8 @@ bk_ledger_meta_decode(struct bk_bytes data, struct bk_ledger_meta *m,
 
 	bk_ledger_meta_init(m);
 	if (split_header(data, &version, &body) != 0) {
-		fault = "no header of ledger metadata";
+		fault = "the ledger metadata does not start with a format "
+			"version header";
 		status = BK_EBADMETA;
 	} else {
 		m->format = version;

@@ -19,7 +19,7 @@ _Static_assert((int)BK_LEDGER_OPEN == (int)NUMBER_OF(STATE__OPEN) &&
 	(int)BK_DIGEST_HMAC == (int)NUMBER_OF(DIGEST_TYPE__HMAC) &&
 	(int)BK_DIGEST_CRC32C == (int)NUMBER_OF(DIGEST_TYPE__CRC32C) &&
 	(int)BK_DIGEST_DUMMY == (int)NUMBER_OF(DIGEST_TYPE__DUMMY),
-    "the record's numbers are the message's");
+    "the state and digest enums must match the protobuf schema");
 
 static enum bk_status
 bad(const char **why, const char *what)
@@ -33,7 +33,9 @@ static enum bk_status
 copy_text(const ProtobufCBinaryData *text, char **copy, const char **why)
 {
 	if (text->len > 0 && memchr(text->data, '\0', text->len) != NULL)
-		return (bad(why, "a NUL in a text"));
+		return (bad(why,
+		    "a bookie id or custom metadata key contains a NUL "
+		    "byte"));
 	*copy = strndup(text->len > 0 ? (char *)text->data : "", text->len);
 	return (*copy != NULL ? BK_OK : BK_ENOMEM);
 }
@@ -47,7 +49,9 @@ take_segment(const Bk__LedgerMetadataFormat__Segment *from,
 	struct bk_segment *s;
 
 	if (n != (size_t)m->ensemble_size)
-		return (bad(why, "a segment is not of the ensemble's size"));
+		return (bad(why,
+		    "the number of bookies in a fragment differs from "
+		    "the ensemble size"));
 	if ((s = bk_ledger_meta_add_segment(m, from->firstentryid, n)) == NULL)
 		return (BK_ENOMEM);
 	for (size_t i = 0; i < n && status == BK_OK; i++)
@@ -66,9 +70,11 @@ take_custom(const Bk__LedgerMetadataFormat__Custom *from,
 	if (status != BK_OK)
 		return (status);
 	if (bk_ledger_meta_custom(m, key) != NULL)
-		status = bad(why, "a key of custom metadata twice");
+		status =
+		    bad(why, "duplicate key in the ledger's custom metadata");
 	else if (m->ncustom == BK_CUSTOM_MAX)
-		status = bad(why, "too much custom metadata");
+		status = bad(why,
+		    "the ledger has more than 256 custom metadata keys");
 	else if (bk_ledger_meta_set_custom(m, key, from->value.data,
 		     from->value.len) != 0)
 		status = BK_ENOMEM;
@@ -100,7 +106,9 @@ take_numbers(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
 		return (bad(why, "the ensemble size is out of range"));
 	if (from->state < NUMBER_OF(STATE__OPEN) ||
 	    from->state > NUMBER_OF(STATE__CLOSED))
-		return (bad(why, "the state is unknown"));
+		return (bad(why,
+		    "unknown ledger state: expected OPEN, IN_RECOVERY or "
+		    "CLOSED"));
 	m->ensemble_size = from->ensemblesize;
 	m->write_quorum = from->quorumsize;
 	m->ack_quorum =
@@ -123,7 +131,8 @@ take_password(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
 	if (!from->has_password)
 		return (BK_OK);
 	if (from->password.len > BK_PASSWORD_MAX)
-		return (bad(why, "the password is too long"));
+		return (
+		    bad(why, "the ledger password is longer than 4096 bytes"));
 	if (bk_ledger_meta_set_password(m, from->password.data,
 		from->password.len) != 0)
 		return (BK_ENOMEM);
@@ -173,13 +182,14 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	bk_cursor_init(&r, body.data, body.len);
 	len = bk_cursor_varint(&r);
 	if (r.failed)
-		return (bad(why, "no length"));
+		return (bad(why, "the ledger metadata has no length prefix"));
 	/* Java takes a length beyond the end, and bytes behind the message. */
 	if (len > bk_cursor_left(&r))
 		len = bk_cursor_left(&r);
 	message = bk__ledger_metadata_format__unpack(NULL, (size_t)len, r.p);
 	if (message == NULL)
-		return (bad(why, "not a message of ledger metadata"));
+		return (bad(why,
+		    "the ledger metadata is not a valid protobuf message"));
 	status = take_message(message, m, why);
 	bk__ledger_metadata_format__free_unpacked(message, NULL);
 	return (status);

@@ -91,13 +91,16 @@ parse_segment(struct bk_bytes rest, int64_t first, struct bk_ledger_meta *m,
 	for (int32_t i = 0; i < n; i++) {
 		if (!take_until(&rest, '\t', &id) ||
 		    memchr(id.data, '\0', id.len) != NULL)
-			return (bad(why, "a segment has too few bookies"));
+			return (bad(why,
+			    "a fragment has fewer bookies than the "
+			    "ensemble size"));
 		s->bookies[i] = strndup((const char *)id.data, id.len);
 		if (s->bookies[i] == NULL)
 			return (BK_ENOMEM);
 	}
 	if (rest.len > 0)
-		return (bad(why, "a segment has too many bookies"));
+		return (bad(why,
+		    "a fragment has more bookies than the ensemble size"));
 	return (BK_OK);
 }
 
@@ -124,7 +127,9 @@ parse_segments(struct bk_bytes text, struct bk_ledger_meta *m, const char **why)
 	while (take_line(&text, &line)) {
 		if (!take_until(&line, '\t', &field) ||
 		    !parse_number(field, INT64_MIN, INT64_MAX, &number))
-			return (bad(why, "a segment has no first entry"));
+			return (bad(why,
+			    "a fragment does not start with a valid "
+			    "entry id"));
 		if (line.len == 6 && memcmp(line.data, "CLOSED", 6) == 0) {
 			parse_end(number, m);
 			break;
@@ -145,7 +150,9 @@ bk_ledger_meta_v1_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	if (!take_number(&body, 1, BK_ENSEMBLE_MAX, &quorum) ||
 	    !take_number(&body, 1, BK_ENSEMBLE_MAX, &ensemble) ||
 	    !take_number(&body, INT64_MIN, INT64_MAX, &m->length))
-		return (bad(why, "a number is missing or out of range"));
+		return (bad(why,
+		    "the quorum, ensemble size or ledger length is "
+		    "missing or out of range"));
 	m->write_quorum = (int32_t)quorum;
 	m->ack_quorum = (int32_t)quorum;
 	m->ensemble_size = (int32_t)ensemble;

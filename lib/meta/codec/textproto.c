@@ -5,6 +5,8 @@
  */
 #include "meta/codec/textproto.h"
 
+#include "base/array.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdint.h>
@@ -99,14 +101,15 @@ read_name(struct scan *s, char name[WORD_MAX])
 
 	skip_space(s);
 	if (is_digit(peek(s)))
-		return (fail(s, "a name is missing"));
+		return (fail(s, "expected a protobuf field or enum name"));
 	for (; is_word(peek(s)); s->p++) {
 		if (n + 1 == WORD_MAX)
-			return (fail(s, "a name is too long"));
+			return (fail(s,
+			    "a protobuf field or enum name is too long"));
 		name[n++] = (char)*s->p;
 	}
 	name[n] = '\0';
-	return (n > 0 || fail(s, "a name is missing"));
+	return (n > 0 || fail(s, "expected a protobuf field or enum name"));
 }
 
 static bool
@@ -120,16 +123,20 @@ read_integer(struct scan *s, int64_t min, int64_t max, int64_t *value)
 	skip_space(s);
 	for (; is_word(peek(s)) || peek(s) == '-'; s->p++) {
 		if (n + 1 == WORD_MAX)
-			return (fail(s, "a number is too long"));
+			return (fail(s,
+			    "a number in a protobuf field has too many "
+			    "digits"));
 		text[n++] = (char)*s->p;
 	}
 	text[n] = '\0';
 	errno = 0;
 	v = strtoll(text, &rest, 0);
 	if (n == 0 || *rest != '\0')
-		return (fail(s, "a number is missing"));
+		return (fail(s,
+		    "expected a number as the value of a protobuf field"));
 	if (errno != 0 || v < min || v > max)
-		return (fail(s, "a number is out of range"));
+		return (
+		    fail(s, "a number is out of range for its protobuf field"));
 	*value = v;
 	return (true);
 }
@@ -155,7 +162,8 @@ read_byte(struct scan *s, int base, int max, uint8_t *byte)
 	for (n = 0; n < max && digit_value(peek(s)) < base; n++)
 		v = v * base + digit_value(*s->p++);
 	*byte = (uint8_t)v;
-	return (n > 0 || fail(s, "an escape has no digits"));
+	return (n > 0 ||
+	    fail(s, "a numeric escape sequence in a string has no digits"));
 }
 
 /* What follows a backslash. */
@@ -171,7 +179,7 @@ read_escape(struct scan *s, uint8_t *byte)
 		return (read_byte(s, 8, 3, byte));
 	if (c <= 0 || (at = strchr(names, c)) == NULL) {
 		if (c != 'x' && c != 'X')
-			return (fail(s, "an escape is unknown"));
+			return (fail(s, "unknown escape sequence in a string"));
 		s->p++;
 		return (read_byte(s, 16, 2, byte));
 	}
@@ -188,7 +196,7 @@ read_literal(struct scan *s)
 
 	while (peek(s) != quote) {
 		if (peek(s) < 0 || peek(s) == '\n')
-			return (fail(s, "a string does not end"));
+			return (fail(s, "a string has no closing quote"));
 		byte = *s->p++;
 		if (byte == '\\' && !read_escape(s, &byte))
 			return (false);
@@ -206,7 +214,9 @@ read_string(struct scan *s)
 	bk_buf_consume(&s->literal, bk_buf_len(&s->literal));
 	skip_space(s);
 	if (peek(s) != '"' && peek(s) != '\'')
-		return (fail(s, "a string is missing"));
+		return (fail(s,
+		    "expected a quoted string as the value of a protobuf "
+		    "field"));
 	while (peek(s) == '"' || peek(s) == '\'') {
 		if (!read_literal(s))
 			return (false);
@@ -254,7 +264,7 @@ parse_enum(struct scan *s, const ProtobufCEnumDescriptor *type, int *slot)
 		    protobuf_c_enum_descriptor_get_value_by_name(type, name);
 	}
 	if (value == NULL)
-		return (fail(s, "a value is unknown"));
+		return (fail(s, "unknown value in a protobuf enum field"));
 	*slot = value->value;
 	return (true);
 }
@@ -267,7 +277,9 @@ parse_message(struct scan *s, const ProtobufCMessageDescriptor *type,
 
 	if (!take(s, '{')) {
 		if (!take(s, '<'))
-			return (fail(s, "a brace is missing"));
+			return (fail(s,
+			    "expected '{' at the start of a nested "
+			    "protobuf message"));
 		closer = '>';
 	}
 	if ((*slot = malloc(type->sizeof_message)) == NULL)
@@ -327,15 +339,10 @@ parse_element(struct scan *s, ProtobufCMessage *m,
 	size_t *count = (size_t *)((char *)m + field->quantifier_offset);
 	char **array = (char **)((char *)m + field->offset);
 	size_t size = value_size(field);
-	char *grown, *slot;
+	char *slot;
 
-	if ((*count & (*count - 1)) == 0) {
-		grown =
-		    reallocarray(*array, *count == 0 ? 1 : *count * 2, size);
-		if (grown == NULL)
-			return (fail_memory(s));
-		*array = grown;
-	}
+	if (bk_array_grow(array, *count, size) != 0)
+		return (fail_memory(s));
 	slot = *array + *count * size;
 	memset(slot, 0, size);
 	(*count)++;
@@ -353,7 +360,8 @@ parse_list(struct scan *s, ProtobufCMessage *m,
 		if (!parse_element(s, m, field))
 			return (false);
 	} while (take(s, ','));
-	return (take(s, ']') || fail(s, "a list does not end"));
+	return (take(s, ']') ||
+	    fail(s, "expected ']' at the end of a list of values"));
 }
 
 static bool
@@ -363,7 +371,7 @@ parse_field(struct scan *s, ProtobufCMessage *m,
 	bool colon = take(s, ':');
 
 	if (!colon && field->type != PROTOBUF_C_TYPE_MESSAGE)
-		return (fail(s, "a colon is missing"));
+		return (fail(s, "expected ':' after a protobuf field name"));
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
 		return (take(s, '[') ? parse_list(s, m, field) :
 				       parse_element(s, m, field));
@@ -380,7 +388,8 @@ nothing_missing(struct scan *s, const ProtobufCMessageDescriptor *type,
 	for (unsigned i = 0; i < type->n_fields; i++)
 		if (type->fields[i].label == PROTOBUF_C_LABEL_REQUIRED &&
 		    (seen & UINT32_C(1) << i) == 0)
-			return (fail(s, "a required field is missing"));
+			return (
+			    fail(s, "a required protobuf field is missing"));
 	return (true);
 }
 
@@ -402,7 +411,7 @@ parse_fields(struct scan *s, ProtobufCMessage *m, char closer)
 		field = protobuf_c_message_descriptor_get_field_by_name(
 		    m->descriptor, name);
 		if (field == NULL)
-			return (fail(s, "a field is unknown"));
+			return (fail(s, "unknown protobuf field name"));
 		seen |= UINT32_C(1) << (field - m->descriptor->fields);
 		if (!parse_field(s, m, field))
 			return (false);

@@ -6,6 +6,7 @@
  * While reads are outstanding nothing is reported: then all that changed is
  * one change.
  */
+#include "base/array.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"
 #include "meta/store/children.h"
@@ -93,18 +94,16 @@ static void
 add(struct bk_hub_list *l, const struct bk_hub_info *info)
 {
 	size_t at = place_of(l, info->id);
-	struct bk_hub_info **grown, *h;
+	struct bk_hub_info *h;
 
-	grown = reallocarray(l->hubs, l->n + 1, sizeof(struct bk_hub_info *));
-	if (grown == NULL)
+	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
 		return; /* the next event finds it missing */
-	l->hubs = grown;
 	if ((h = malloc(sizeof(*h))) == NULL)
 		return;
 	*h = *info;
-	memmove(&grown[at + 1], &grown[at],
+	memmove(&l->hubs[at + 1], &l->hubs[at],
 	    (l->n - at) * sizeof(struct bk_hub_info *));
-	grown[at] = h;
+	l->hubs[at] = h;
 	l->n++;
 	l->changed = true;
 }

@@ -17,6 +17,7 @@
  * The node of a shard that has lost entries has version 2, which keeps away hubs
  * that would misread its log. It can have a line "loss MS" (bk-disk(5)).
  */
+#include "base/array.h"
 #include "meta/codec/lines.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"
@@ -185,7 +186,7 @@ take_u32(const char **text, char end, uint32_t *v)
 static bool
 take_ledger(struct bk_shard *s, const char *value, bool copy, size_t *room)
 {
-	struct bk_shard_ledger l = {.copy = copy}, *grown;
+	struct bk_shard_ledger l = {.copy = copy};
 	bool several = strchr(value, '-') != NULL;
 
 	if (!take_u32(&value, several ? '-' : ' ', &l.first))
@@ -196,13 +197,8 @@ take_ledger(struct bk_shard *s, const char *value, bool copy, size_t *room)
 	if ((l.ledger_id = bk_digits_value(value)) < 0 ||
 	    s->nledgers == BK_SHARD_LEDGERS_MAX)
 		return (false);
-	if (s->nledgers == *room) {
-		*room = *room == 0 ? 4 : *room * 2;
-		grown = reallocarray(s->ledgers, *room, sizeof(*grown));
-		if (grown == NULL)
-			return (false);
-		s->ledgers = grown;
-	}
+	if (BK_ARRAY_RESERVE(s->ledgers, *room, s->nledgers + 1) != 0)
+		return (false);
 	s->ledgers[s->nledgers++] = l;
 	return (true);
 }

@@ -1,6 +1,8 @@
 /* all_ledgers.c - see all_ledgers.h. */
 #include "meta/ledger/all_ledgers.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 
 struct gathering {
@@ -15,17 +17,9 @@ static bool
 each(void *arg, int64_t ledger_id)
 {
 	struct gathering *g = arg;
-	size_t cap = g->cap == 0 ? 1024 : g->cap * 2;
-	int64_t *more;
-
-	if (g->n == g->cap) {
-		more = reallocarray(g->ids, cap, sizeof(*more));
-		if (more == NULL) {
-			g->full = true;
-			return (false);
-		}
-		g->ids = more;
-		g->cap = cap;
+	if (BK_ARRAY_RESERVE(g->ids, g->cap, g->n + 1) != 0) {
+		g->full = true;
+		return (false);
 	}
 	g->ids[g->n++] = ledger_id;
 	return (true);

@@ -14,52 +14,16 @@
 static const struct bk_bytes no_data = {NULL, 0};
 
 struct cluster_call {
-	struct bk_tree *tree;
-	struct bk_retry retry;
-	bool demanded; /* tree->layout is what must be found */
+	struct bk_tree_call call;
+	struct bk_tree *tree; /* call.tree, but writable */
+	bool demanded;        /* tree->layout is what must be found */
 	char instance[UUID_LEN + 1];
-	bk_done_cb *cb;
-	void *arg;
 };
 
-static void read_layout(struct cluster_call *op);
+static bk_step_fn read_layout;
 static void make_root(struct cluster_call *op);
 
-static void
-finish(struct cluster_call *op, enum bk_status status)
-{
-	op->cb(op->arg, status);
-	free(op);
-}
-
-static struct cluster_call *
-call_new(struct bk_tree *tree, bk_done_cb *cb, void *arg)
-{
-	struct cluster_call *op = calloc(1, sizeof(*op));
-
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
-		return (NULL);
-	}
-	op->tree = tree;
-	op->cb = cb;
-	op->arg = arg;
-	return (op);
-}
-
 /* LAYOUT, read and made where it is missing. */
-
-static void
-on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct cluster_call *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		read_layout(op);
-	else
-		finish(op, status);
-}
 
 /* Made by us or by another, it is read again. */
 static void
@@ -69,18 +33,18 @@ on_layout_made(void *arg, enum bk_status status,
 	struct cluster_call *op = arg;
 
 	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_again, op))
+	if (bk_tree_call_retry(op, status, read_layout))
 		return;
 	if (status == BK_OK || status == BK_EEXIST)
 		read_layout(op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
-make_layout(struct cluster_call *op)
+make_layout(void *arg)
 {
+	struct cluster_call *op = arg;
 	char path[BK_PATH_MAX + 1];
 	const char *text;
 
@@ -94,43 +58,27 @@ make_layout(struct cluster_call *op)
 }
 
 static void
-on_root(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct cluster_call *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		make_layout(op);
-	else
-		finish(op, status);
-}
-
-static void
 settle_layout(struct cluster_call *op, struct bk_bytes text)
 {
 	enum bk_layout found;
 
 	if (bk_layout_parse(text, &found) != 0) {
-		finish(op, BK_EBADMETA);
+		bk_tree_call_finish(op, BK_EBADMETA);
 	} else if (op->demanded && op->tree->layout != found) {
-		finish(op, BK_ECONFIG);
+		bk_tree_call_finish(op, BK_ECONFIG);
 	} else {
 		op->tree->layout = found;
-		finish(op, BK_OK);
+		bk_tree_call_finish(op, BK_OK);
 	}
 }
 
 static void
-on_verified(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+check_root(void *arg)
 {
 	struct cluster_call *op = arg;
 
-	(void)reply;
-	if (status == BK_OK)
-		bk_meta_exists(op->tree->meta, op->tree->root, BK_NO_WATCH,
-		    on_root, op);
-	else
-		finish(op, status);
+	bk_meta_exists(op->tree->meta, op->tree->root, BK_NO_WATCH,
+	    bk_tree_call_then(op, make_layout), op);
 }
 
 /* In a damaged store what is there may not be found, and must not be made anew. */
@@ -142,14 +90,16 @@ on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		settle_layout(op, reply->data);
 	else if (status == BK_ENONODE)
-		bk_meta_verify(op->tree->meta, on_verified, op);
+		bk_meta_verify(op->tree->meta,
+		    bk_tree_call_then(op, check_root), op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
-read_layout(struct cluster_call *op)
+read_layout(void *arg)
 {
+	struct cluster_call *op = arg;
 	char path[BK_PATH_MAX + 1];
 
 	bk_tree_path(op->tree, path, "/LAYOUT");
@@ -157,39 +107,29 @@ read_layout(struct cluster_call *op)
 }
 
 static void
-on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct cluster_call *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		read_layout(op);
-	else
-		finish(op, status);
-}
-
-static void
 on_unknown_name(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	(void)reply;
-	finish(arg, status == BK_OK ? BK_ECONFIG : status);
+	bk_tree_call_finish(arg, status == BK_OK ? BK_ECONFIG : status);
 }
 
 void
 bk_tree_open(struct bk_tree *tree, const char *demanded_name, bk_done_cb *cb,
     void *arg)
 {
-	struct cluster_call *op = call_new(tree, cb, arg);
+	struct cluster_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
 	if (op == NULL)
 		return;
+	op->tree = tree;
 	op->demanded = demanded_name != NULL;
 	if (op->demanded &&
 	    bk_layout_by_name(demanded_name, &tree->layout) != 0)
 		bk_meta_pause(tree->meta, 0, on_unknown_name, op);
 	else
-		bk_meta_sync(tree->meta, tree->root, on_synced, op);
+		bk_meta_sync(tree->meta, tree->root,
+		    bk_tree_call_then(op, read_layout), op);
 }
 
 /* A new cluster. Its instance id, drawn once, tells whether a lost multi was
@@ -218,26 +158,20 @@ on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_ENONODE)
 		make_root(op);
 	else if (status != BK_OK)
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 	else if (reply->data.len == UUID_LEN &&
 	    memcmp(reply->data.data, op->instance, UUID_LEN) == 0)
 		make_layout(op);
 	else
-		finish(op, BK_EEXIST);
+		bk_tree_call_finish(op, BK_EEXIST);
 }
 
 static void
-on_lost_root(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
+check_creator(void *arg)
 {
 	struct cluster_call *op = arg;
 	char path[BK_PATH_MAX + 1];
 
-	(void)reply;
-	if (status != BK_OK) {
-		finish(op, status);
-		return;
-	}
 	bk_tree_path(op->tree, path, "/INSTANCEID");
 	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_whose, op);
 }
@@ -249,13 +183,12 @@ on_root_made(void *arg, enum bk_status status,
 	struct cluster_call *op = arg;
 
 	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_lost_root, op))
+	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_OK)
 		make_layout(op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
@@ -290,18 +223,19 @@ on_parents_made(void *arg, enum bk_status status,
 	if (status == BK_OK || status == BK_EEXIST)
 		make_root(op);
 	else
-		finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 void
 bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg)
 {
-	struct cluster_call *op = call_new(tree, cb, arg);
+	struct cluster_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 	char parent[BK_PATH_MAX + 1];
 	char *slash;
 
 	if (op == NULL)
 		return;
+	op->tree = tree;
 	op->demanded = true;
 	draw_uuid(op->instance);
 	(void)snprintf(parent, sizeof(parent), "%s", tree->root);

@@ -20,8 +20,8 @@
 #define HIGH_KEPT 3 /* upper halves that stay when old ones are cleared */
 
 struct new_id {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
+	int64_t id;   /* the result */
 	bool large;   /* below idgen-long */
 	int64_t high; /* the upper half then */
 	bk_id_cb *cb;
@@ -29,7 +29,7 @@ struct new_id {
 };
 
 static void list_high(struct new_id *op);
-static void draw(struct new_id *op);
+static bk_step_fn draw;
 
 static void
 ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -40,10 +40,11 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-finish(struct new_id *op, enum bk_status status, int64_t id)
+report_id(void *arg, enum bk_status status)
 {
-	op->cb(op->arg, status, id);
-	free(op);
+	struct new_id *op = arg;
+
+	op->cb(op->arg, status, status == BK_OK ? op->id : -1);
 }
 
 bool
@@ -98,7 +99,7 @@ on_high_made(void *arg, enum bk_status status,
 	if (status == BK_OK || status == BK_EEXIST || bk_answer_lost(status))
 		list_high(op);
 	else
-		finish(op, status, -1);
+		bk_tree_call_finish(op, status);
 }
 
 static void
@@ -107,12 +108,13 @@ make_high(struct new_id *op, int64_t high)
 	char path[BK_PATH_MAX + 1];
 
 	if (high > HIGH_MAX) {
-		finish(op, BK_ETOOBIG, -1);
+		bk_tree_call_finish(op, BK_ETOOBIG);
 		return;
 	}
-	bk_idgen_path(op->tree, high, "", path);
-	bk_meta_create_path(op->tree->meta, path, (struct bk_bytes){NULL, 0},
-	    BK_NODE_PERSISTENT, BK_ACL_OPEN, on_high_made, op);
+	bk_idgen_path(op->call.tree, high, "", path);
+	bk_meta_create_path(op->call.tree->meta, path,
+	    (struct bk_bytes){NULL, 0}, BK_NODE_PERSISTENT, BK_ACL_OPEN,
+	    on_high_made, op);
 }
 
 /* Delete all upper halves but the highest; those in use have children and
@@ -138,7 +140,7 @@ on_high_listed(void *arg, enum bk_status status,
 	int64_t high = status == BK_OK ? bk_idgen_high(reply) : 0;
 
 	if (status != BK_OK && status != BK_ENONODE) {
-		finish(op, status, -1);
+		bk_tree_call_finish(op, status);
 		return;
 	}
 	if (high == 0) {
@@ -147,7 +149,7 @@ on_high_listed(void *arg, enum bk_status status,
 	}
 	op->high = high;
 	draw(op);
-	clear_high(op->tree, reply);
+	clear_high(op->call.tree, reply);
 }
 
 static void
@@ -156,8 +158,9 @@ list_high(struct new_id *op)
 	char path[BK_PATH_MAX + 1];
 
 	op->large = true;
-	bk_tree_path(op->tree, path, "/idgen-long");
-	bk_meta_children(op->tree->meta, path, BK_NO_WATCH, on_high_listed, op);
+	bk_tree_path(op->call.tree, path, "/idgen-long");
+	bk_meta_children(op->call.tree->meta, path, BK_NO_WATCH, on_high_listed,
+	    op);
 }
 
 /* Whatever came of making it, idgen-long is there now, or the next step
@@ -167,7 +170,7 @@ on_switched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	(void)reply;
 	if (status == BK_ECANCELED)
-		finish(arg, status, -1);
+		bk_tree_call_finish(arg, status);
 	else
 		list_high(arg);
 }
@@ -179,26 +182,14 @@ overflow(struct new_id *op)
 
 	if (op->large) {
 		make_high(op, op->high + 1);
-	} else if (!bk_idgen_is_long(op->tree)) {
-		finish(op, BK_ETOOBIG, -1);
+	} else if (!bk_idgen_is_long(op->call.tree)) {
+		bk_tree_call_finish(op, BK_ETOOBIG);
 	} else {
-		bk_tree_path(op->tree, path, "/idgen-long");
-		bk_meta_create_path(op->tree->meta, path,
+		bk_tree_path(op->call.tree, path, "/idgen-long");
+		bk_meta_create_path(op->call.tree->meta, path,
 		    (struct bk_bytes){NULL, 0}, BK_NODE_PERSISTENT, BK_ACL_OPEN,
 		    on_switched, op);
 	}
-}
-
-static void
-on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct new_id *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		draw(op);
-	else
-		finish(op, status, -1);
 }
 
 /* The number behind "ID-"; negative ones are -1. */
@@ -218,31 +209,34 @@ on_drawn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct new_id *op = arg;
 	int64_t low;
 
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_again, op))
+	if (bk_tree_call_retry(op, status, draw))
 		return;
 	if (status != BK_OK) {
-		finish(op, status, -1);
+		bk_tree_call_finish(op, status);
 		return;
 	}
 	low = number_of(reply->path);
-	bk_meta_remove(op->tree->meta, reply->path, BK_ANY_VERSION, ignore,
+	bk_meta_remove(op->call.tree->meta, reply->path, BK_ANY_VERSION, ignore,
 	    NULL);
-	if (low < 0 || low >= LOW_END)
+	if (low < 0 || low >= LOW_END) {
 		overflow(op);
-	else
-		finish(op, BK_OK, op->large ? op->high << 32 | low : low);
+		return;
+	}
+	op->id = op->large ? op->high << 32 | low : low;
+	bk_tree_call_finish(op, BK_OK);
 }
 
 /* Have the store number a node. */
 static void
-draw(struct new_id *op)
+draw(void *arg)
 {
+	struct new_id *op = arg;
 	char path[BK_PATH_MAX + 1];
 
-	bk_idgen_path(op->tree, op->high, "/ID-", path);
-	bk_meta_create_path(op->tree->meta, path, (struct bk_bytes){NULL, 0},
-	    BK_NODE_EPHEMERAL_SEQUENTIAL, BK_ACL_CONF, on_drawn, op);
+	bk_idgen_path(op->call.tree, op->high, "/ID-", path);
+	bk_meta_create_path(op->call.tree->meta, path,
+	    (struct bk_bytes){NULL, 0}, BK_NODE_EPHEMERAL_SEQUENTIAL,
+	    BK_ACL_CONF, on_drawn, op);
 }
 
 static void
@@ -256,7 +250,7 @@ on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	else if (status == BK_ENONODE)
 		draw(op);
 	else
-		finish(op, status, -1);
+		bk_tree_call_finish(op, status);
 }
 
 /* Java remembers that there was no idgen-long; we look each time, so that the
@@ -264,14 +258,13 @@ on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {
-	struct new_id *op = calloc(1, sizeof(*op));
+	struct new_id *op = bk_tree_call_alloc(sizeof(*op), tree, report_id);
 	char path[BK_PATH_MAX + 1];
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, -1);
 		return;
 	}
-	op->tree = tree;
 	op->cb = cb;
 	op->arg = arg;
 	if (bk_idgen_is_long(tree)) {

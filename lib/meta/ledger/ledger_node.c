@@ -12,8 +12,7 @@
 #include <string.h>
 
 struct create {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
 	bool generated;
 	int64_t id;
 	int64_t token;
@@ -22,15 +21,15 @@ struct create {
 	void *arg;
 };
 
-static void make_node(struct create *op);
 static void choose_id(struct create *op);
 
 static void
-create_finish(struct create *op, enum bk_status status)
+report_created(void *arg, enum bk_status status)
 {
+	struct create *op = arg;
+
 	op->cb(op->arg, status, status == BK_OK ? op->id : -1);
 	bk_buf_fini(&op->record);
-	free(op);
 }
 
 /* The node is there, and not by us. */
@@ -40,7 +39,7 @@ clash(struct create *op)
 	if (op->generated)
 		choose_id(op);
 	else
-		create_finish(op, BK_EEXIST);
+		bk_tree_call_finish(op, BK_EEXIST);
 }
 
 static void
@@ -51,7 +50,7 @@ on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bool ours;
 
 	if (status != BK_OK && status != BK_ENONODE) {
-		create_finish(op, status);
+		bk_tree_call_finish(op, status);
 		return;
 	}
 	if (status == BK_ENONODE ||
@@ -62,7 +61,7 @@ on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	ours = m.format == 3 && m.ctoken == op->token;
 	bk_ledger_meta_fini(&m);
 	if (ours)
-		create_finish(op, BK_OK);
+		bk_tree_call_finish(op, BK_OK);
 	else
 		clash(op);
 }
@@ -72,49 +71,29 @@ look_whose(struct create *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	(void)bk_ledger_path(op->tree, op->id, path); /* "" is refused */
-	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_existing, op);
+	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	bk_meta_get(op->call.tree->meta, path, BK_NO_WATCH, on_existing, op);
 }
 
 static void
-on_create_again(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
+on_node_made(void *arg, enum bk_status status)
 {
-	struct create *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		make_node(op);
-	else
-		create_finish(op, status);
-}
-
-static void
-on_node_made(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
-{
-	struct create *op = arg;
-
-	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_create_again, op))
-		return;
 	if (status == BK_EEXIST)
-		look_whose(op);
+		look_whose(arg);
 	else
-		create_finish(op, status);
+		bk_tree_call_finish(arg, status);
 }
 
 static void
 make_node(struct create *op)
 {
-	struct bk_bytes record = {bk_buf_head(&op->record),
-	    bk_buf_len(&op->record)};
 	char path[BK_PATH_MAX + 1];
+	struct bk_meta_op request = {.kind = BK_OP_CREATE,
+	    .path = path,
+	    .data = bk_buf_content(&op->record)};
 
-	(void)bk_ledger_path(op->tree, op->id, path); /* "" is refused */
-	bk_meta_create_path(op->tree->meta, path, record, BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, on_node_made, op);
+	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	bk_tree_write(op->call.tree, &request, BK_OK, on_node_made, op);
 }
 
 static void
@@ -126,13 +105,13 @@ on_id(void *arg, enum bk_status status, int64_t id)
 	if (status == BK_OK)
 		make_node(op);
 	else
-		create_finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
 choose_id(struct create *op)
 {
-	bk_ledger_new_id(op->tree, on_id, op);
+	bk_ledger_new_id(op->call.tree, on_id, op);
 }
 
 /* Random and never 0, which is what an updated record carries. */
@@ -159,13 +138,13 @@ void
 bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
     const struct bk_ledger_meta *m, bk_id_cb *cb, void *arg)
 {
-	struct create *op = calloc(1, sizeof(*op));
+	struct create *op =
+	    bk_tree_call_alloc(sizeof(*op), tree, report_created);
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, -1);
 		return;
 	}
-	op->tree = tree;
 	op->generated = ledger_id == -1;
 	op->id = ledger_id;
 	op->token = draw_token();
@@ -173,7 +152,7 @@ bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
 	op->arg = arg;
 	bk_buf_init(&op->record);
 	if (encode_with_token(op, m) != 0)
-		create_finish(op, BK_ENOMEM);
+		bk_tree_call_finish(op, BK_ENOMEM);
 	else if (op->generated)
 		choose_id(op);
 	else
@@ -223,22 +202,11 @@ bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id, struct bk_watch w,
 /* Deleting: the node, then its directories as long as they are empty. */
 
 struct removal {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
-	bk_done_cb *cb;
-	void *arg;
+	struct bk_tree_call call;
 	char path[BK_PATH_MAX + 1];
 };
 
-static void remove_node(struct removal *op);
 static void prune(struct removal *op);
-
-static void
-removal_finish(struct removal *op, enum bk_status status)
-{
-	op->cb(op->arg, status);
-	free(op);
-}
 
 static void
 on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -249,7 +217,7 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		prune(op);
 	else
-		removal_finish(op, BK_OK);
+		bk_tree_call_finish(op, BK_OK);
 }
 
 static void
@@ -259,10 +227,10 @@ on_directory(void *arg, enum bk_status status,
 	struct removal *op = arg;
 
 	if (status == BK_OK && reply->stat.nchildren == 0)
-		bk_meta_remove(op->tree->meta, op->path, BK_ANY_VERSION,
+		bk_meta_remove(op->call.tree->meta, op->path, BK_ANY_VERSION,
 		    on_pruned, op);
 	else
-		removal_finish(op, BK_OK);
+		bk_tree_call_finish(op, BK_OK);
 }
 
 /* The directory above path. What goes wrong here only leaves it empty. */
@@ -271,65 +239,36 @@ prune(struct removal *op)
 {
 	char *slash = strrchr(op->path, '/');
 
-	if (slash == op->path + strlen(op->tree->root)) {
-		removal_finish(op, BK_OK);
+	if (slash == op->path + strlen(op->call.tree->root)) {
+		bk_tree_call_finish(op, BK_OK);
 		return;
 	}
 	*slash = '\0';
-	bk_meta_exists(op->tree->meta, op->path, BK_NO_WATCH, on_directory, op);
+	bk_meta_exists(op->call.tree->meta, op->path, BK_NO_WATCH, on_directory,
+	    op);
 }
 
 static void
-on_remove_again(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
+on_removed(void *arg, enum bk_status status)
 {
 	struct removal *op = arg;
+	enum bk_layout layout = op->call.tree->layout;
 
-	(void)reply;
-	if (status == BK_OK)
-		remove_node(op);
-	else
-		removal_finish(op, status);
-}
-
-static void
-on_removed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct removal *op = arg;
-
-	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_remove_again, op))
-		return;
-	if (status != BK_OK && status != BK_ENONODE)
-		removal_finish(op, status);
-	else if (op->tree->layout == BK_LAYOUT_HIERARCHICAL ||
-	    op->tree->layout == BK_LAYOUT_LONG)
+	if (status == BK_OK &&
+	    (layout == BK_LAYOUT_HIERARCHICAL || layout == BK_LAYOUT_LONG))
 		prune(op);
 	else
-		removal_finish(op, BK_OK);
-}
-
-static void
-remove_node(struct removal *op)
-{
-	bk_meta_remove(op->tree->meta, op->path, BK_ANY_VERSION, on_removed,
-	    op);
+		bk_tree_call_finish(op, status);
 }
 
 void
 bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
     void *arg)
 {
-	struct removal *op = calloc(1, sizeof(*op));
+	struct removal *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	op->tree = tree;
-	op->cb = cb;
-	op->arg = arg;
 	(void)bk_ledger_path(tree, ledger_id, op->path); /* "" is refused */
-	remove_node(op);
+	bk_tree_delete(tree, op->path, BK_ANY_VERSION, on_removed, op);
 }

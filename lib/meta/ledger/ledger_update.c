@@ -12,8 +12,9 @@
 #include <stdlib.h>
 
 struct update {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
+	const struct bk_ledger_meta
+	    *result; /* for the callback; NULL on error */
 	int64_t id;
 	struct bk_ledger_meta m;    /* as last known */
 	struct bk_ledger_meta next; /* as decided, while it is written */
@@ -24,15 +25,23 @@ struct update {
 };
 
 static void
-finish(struct update *op, enum bk_status status, const struct bk_ledger_meta *m)
+report_update(void *arg, enum bk_status status)
 {
-	op->cb(op->arg, status, m, op->version);
+	struct update *op = arg;
+
+	op->cb(op->arg, status, op->result, op->version);
 	bk_ledger_meta_fini(&op->m);
 	bk_ledger_meta_fini(&op->next);
-	free(op);
 }
 
-static void decide(struct update *op);
+static void
+finish(struct update *op, enum bk_status status, const struct bk_ledger_meta *m)
+{
+	op->result = m;
+	bk_tree_call_finish(op, status);
+}
+
+static bk_step_fn decide;
 
 static void
 on_reread(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
@@ -54,21 +63,10 @@ on_reread(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-reread(struct update *op)
-{
-	bk_ledger_read(op->tree, op->id, BK_NO_WATCH, on_reread, op);
-}
-
-static void
-on_again(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+reread(void *arg)
 {
 	struct update *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		reread(op);
-	else
-		finish(op, status, NULL);
+	bk_ledger_read(op->call.tree, op->id, BK_NO_WATCH, on_reread, op);
 }
 
 static void
@@ -80,8 +78,7 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		reread(op);
 		return;
 	}
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_again, op))
+	if (bk_tree_call_retry(op, status, reread))
 		return;
 	if (status != BK_OK) {
 		finish(op, status == BK_ENONODE ? BK_ENOLEDGER : status, NULL);
@@ -107,14 +104,16 @@ write_next(struct update *op)
 		return;
 	}
 	record = (struct bk_bytes){bk_buf_head(&out), bk_buf_len(&out)};
-	(void)bk_ledger_path(op->tree, op->id, path); /* "" is refused */
-	bk_meta_set(op->tree->meta, path, record, op->version, on_written, op);
+	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	bk_meta_set(op->call.tree->meta, path, record, op->version, on_written,
+	    op);
 	bk_buf_fini(&out);
 }
 
 static void
-decide(struct update *op)
+decide(void *arg)
 {
+	struct update *op = arg;
 	enum bk_status status = BK_ECANCELED;
 
 	bk_ledger_meta_fini(&op->next);
@@ -135,31 +134,18 @@ decide(struct update *op)
 	}
 }
 
-/* The first decision, from the loop like all that follow. */
-static void
-on_begin(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct update *op = arg;
-
-	(void)reply;
-	if (status == BK_OK)
-		decide(op);
-	else
-		finish(op, status, NULL);
-}
-
 void
 bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
     const struct bk_ledger_meta *m, int32_t version, bk_update_fn *decide_fn,
     bk_ledger_meta_cb *cb, void *arg)
 {
-	struct update *op = calloc(1, sizeof(*op));
+	struct update *op =
+	    bk_tree_call_alloc(sizeof(*op), tree, report_update);
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, NULL, 0);
 		return;
 	}
-	op->tree = tree;
 	op->id = ledger_id;
 	op->version = version;
 	op->decide = decide_fn;
@@ -175,5 +161,6 @@ bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 		finish(op, BK_ENOMEM, NULL);
 		return;
 	}
-	bk_meta_pause(tree->meta, 0, on_begin, op);
+	/* Defer the first decision, so that no callback runs inside this call. */
+	bk_meta_pause(tree->meta, 0, bk_tree_call_then(op, decide), op);
 }

@@ -36,4 +36,64 @@ struct bk_retry {
 bool bk_retry_later(const struct bk_tree *tree, struct bk_retry *r,
     bk_meta_cb *cb, void *arg);
 
+/*
+ * The common part of an asynchronous operation with several steps. It must be
+ * the first member of the operation's struct. The op argument of the functions
+ * below, and the argument of each step, points to that struct.
+ */
+typedef void bk_step_fn(void *op);
+struct bk_tree_call {
+	const struct bk_tree *tree;
+	struct bk_retry retry;
+	bk_step_fn *next; /* runs after the pending request or retry delay */
+	bk_done_cb *cb;   /* receives the result of the operation */
+	void *arg;
+};
+
+/*
+ * Allocate a zeroed operation of size bytes that ends by calling cb. When out
+ * of memory, call cb with BK_ENOMEM and return NULL.
+ */
+void *bk_tree_call_new(size_t size, const struct bk_tree *tree, bk_done_cb *cb,
+    void *arg);
+
+/*
+ * Allocate a zeroed operation that ends by calling report(op, status). Use this
+ * if the user's callback has another type or the operation owns other memory.
+ * When out of memory, return NULL without calling report.
+ */
+void *bk_tree_call_alloc(size_t size, const struct bk_tree *tree,
+    bk_done_cb *report);
+
+/* Report the result of an operation and free it. */
+void bk_tree_call_finish(void *op, enum bk_status status);
+
+/*
+ * Return a callback for a store request whose argument is op. The callback runs
+ * next if the request succeeds, and otherwise finishes op with the error.
+ */
+bk_meta_cb *bk_tree_call_then(void *op, bk_step_fn *next);
+
+/*
+ * If status means that a response was lost and the retry timeout has not
+ * expired, schedule next to run after a delay and return true.
+ */
+bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
+
+/*
+ * Create (with missing parents), set or delete one node, and repeat the request
+ * while its response is lost. The status also_ok is reported as BK_OK; a
+ * repeated create, for example, may get BK_EEXIST. The path and data are copied.
+ */
+void bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *request,
+    enum bk_status also_ok, bk_done_cb *cb, void *arg);
+
+/* Create a persistent node with bk_tree_write(). It may already exist. */
+void bk_tree_ensure(const struct bk_tree *tree, const char *path,
+    struct bk_bytes data, bk_done_cb *cb, void *arg);
+
+/* Delete a node with bk_tree_write(). It may already be missing. */
+void bk_tree_delete(const struct bk_tree *tree, const char *path,
+    int32_t version, bk_done_cb *cb, void *arg);
+
 #endif

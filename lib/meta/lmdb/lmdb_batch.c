@@ -37,7 +37,7 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 
 /* Sets *apart when it had changed something before it was refused. */
 static enum bk_status
-apply_multi(struct bk_lmdb_txn *tx, struct bk_call *call, uint64_t session,
+apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *apart)
 {
 	size_t before = bk_buf_len(&tx->touched);
@@ -54,31 +54,32 @@ apply_multi(struct bk_lmdb_txn *tx, struct bk_call *call, uint64_t session,
 }
 
 static enum bk_status
-apply_create(struct bk_lmdb_txn *tx, struct bk_call *call, uint64_t session)
+apply_create(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
+    uint64_t session)
 {
 	char made[BK_PATH_MAX + 1];
 	enum bk_status status;
 
 	status = bk_lmdb_create(tx, call->path, call->data, call->node, session,
 	    made);
-	if (status == BK_OK && bk_call_keep_path(call, made) != 0)
+	if (status == BK_OK && bk_meta_call_keep_path(call, made) != 0)
 		status = bk_lmdb_fail(tx, ENOMEM);
 	return (status);
 }
 
 static enum bk_status
-apply(struct bk_lmdb_txn *tx, struct bk_call *call, uint64_t session,
+apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *apart)
 {
 	switch (call->kind) {
-	case BK_CALL_CREATE:
+	case BK_META_CALL_CREATE:
 		return (apply_create(tx, call, session));
-	case BK_CALL_SET:
+	case BK_META_CALL_SET:
 		return (bk_lmdb_set(tx, call->path, call->data, call->version,
 		    &call->reply.stat));
-	case BK_CALL_REMOVE:
+	case BK_META_CALL_REMOVE:
 		return (bk_lmdb_delete(tx, call->path, call->version));
-	case BK_CALL_MULTI:
+	case BK_META_CALL_MULTI:
 		return (apply_multi(tx, call, session, apart));
 	default:
 		return (BK_EINVAL);
@@ -90,13 +91,13 @@ apply(struct bk_lmdb_txn *tx, struct bk_call *call, uint64_t session,
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	size_t failed;
 
 	STAILQ_FOREACH(call, &batch->calls, next) {
 		if (call->settled)
 			continue;
-		bk_call_reset(call);
+		bk_meta_call_reset(call);
 		tx->zxid = tx->state.zxid + 1;
 		call->status = apply(tx, call, batch->session->id, again);
 		if (tx->error != 0)
@@ -104,7 +105,7 @@ apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 		if (*again) {
 			call->settled = true;
 			failed = call->reply.failed;
-			bk_call_reset(call);
+			bk_meta_call_reset(call);
 			call->reply.failed = failed;
 			return (BK_OK);
 		}
@@ -161,7 +162,7 @@ static void
 run(struct bk_lmdb_batch *batch)
 {
 	enum bk_status status = BK_OK;
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	bool again;
 
 	if (batch->open_session)
@@ -176,7 +177,7 @@ run(struct bk_lmdb_batch *batch)
 	batch->status = status;
 	STAILQ_FOREACH(call, &batch->calls, next) {
 		if (status != BK_OK && !call->settled) {
-			bk_call_reset(call);
+			bk_meta_call_reset(call);
 			call->status = status;
 		}
 	}
@@ -185,8 +186,8 @@ run(struct bk_lmdb_batch *batch)
 static void
 run_singly(struct bk_lmdb_batch *batch)
 {
-	struct bk_calls calls = STAILQ_HEAD_INITIALIZER(calls), done;
-	struct bk_call *call;
+	struct bk_meta_calls calls = STAILQ_HEAD_INITIALIZER(calls), done;
+	struct bk_meta_call *call;
 
 	STAILQ_INIT(&done);
 	STAILQ_CONCAT(&calls, &batch->calls);
@@ -201,7 +202,7 @@ run_singly(struct bk_lmdb_batch *batch)
 }
 
 static bool
-several(const struct bk_calls *calls)
+several(const struct bk_meta_calls *calls)
 {
 	return (!STAILQ_EMPTY(calls) &&
 	    STAILQ_NEXT(STAILQ_FIRST(calls), next) != NULL);

@@ -114,7 +114,8 @@ bk_lmdb_strerror(int rc)
 {
 	/* The same pid number in another namespace (13.7). */
 	if (rc == EAGAIN)
-		return ("used from another pid namespace");
+		return ("the metadata store is in use from another pid "
+			"namespace");
 	return (mdb_strerror(rc));
 }
 
@@ -240,15 +241,19 @@ bk_lmdb_check_format(struct bk_lmdb *s, const char **why)
 	rc = bk_lmdb_read_format(s, &version);
 	if (rc == MDB_NOTFOUND || rc == MDB_CORRUPTED)
 		return (bk_lmdb_refuse(why, BK_EDAMAGE,
-		    "%s: damaged: the store has lost its mark", s->dir));
+		    "%s: the metadata store is corrupt: its format "
+		    "record is missing or invalid",
+		    s->dir));
 	if (rc != 0)
 		return (bk_lmdb_refuse(why,
 		    rc == EAGAIN ? BK_ECONFIG : bk_lmdb_status(rc), "%s: %s",
 		    s->dir, bk_lmdb_strerror(rc)));
 	if (version > BK_LMDB_FORMAT)
 		return (bk_lmdb_refuse(why, BK_ECONFIG,
-		    "%s: has format %u, this program knows up to %d", s->dir,
-		    (unsigned)version, BK_LMDB_FORMAT));
+		    "%s: the metadata store has format %u, but this "
+		    "program supports only formats up to %d; upgrade the "
+		    "program",
+		    s->dir, (unsigned)version, BK_LMDB_FORMAT));
 	return (BK_OK);
 }
 
@@ -281,7 +286,9 @@ bk_lmdb_make(struct bk_lmdb *s, const char **why)
 	enum bk_status status;
 
 	if (!bk_lmdb_wait_lock(s, BK_LMDB_PATIENCE))
-		return (bk_lmdb_refuse(why, BK_EHELD, "%s: store held by %s",
+		return (bk_lmdb_refuse(why, BK_EHELD,
+		    "%s: timed out waiting for the metadata store's "
+		    "write lock, held by %s",
 		    s->dir, bk_lmdb_holder(s)));
 	status = bk_lmdb_fill_lock_file(s, why);
 	if (status == BK_OK)

@@ -29,8 +29,9 @@ crashed(int signo)
 	inside = NULL;
 	if (dir != NULL) {
 		bk_log(BK_LOG_ERROR,
-		    "store %s: damaged: it cannot be read; see dump and load "
-		    "in bk-ledger(1)",
+		    "metadata store %s: corrupt: LMDB crashed while "
+		    "accessing it; to restore it, see dump and load in "
+		    "bk-ledger(1)",
 		    dir);
 		_exit(bk_status_exit(BK_EDAMAGE));
 	}

@@ -70,8 +70,10 @@ bk_lmdb_node_decode(const struct bk_lmdb_key *key, struct bk_bytes value,
 static enum bk_status
 damaged(struct bk_lmdb_txn *tx, const char *path)
 {
-	bk_log(BK_LOG_ERROR, "store %s: node %s: damaged", tx->store->dir,
-	    path);
+	bk_log(BK_LOG_ERROR,
+	    "metadata store %s: node %s: corrupt: invalid record or "
+	    "checksum mismatch",
+	    tx->store->dir, path);
 	return (BK_EBADMETA);
 }
 

@@ -187,7 +187,9 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 			return (status);
 		if (!session_dead(tx->store, id))
 			continue;
-		bk_log(BK_LOG_DEBUG, "store %s: session %" PRIu64 " is dead",
+		bk_log(BK_LOG_DEBUG,
+		    "metadata store %s: removing session %" PRIu64 ", "
+		    "whose process has exited",
 		    tx->store->dir, id);
 		status = bk_lmdb_session_delete(tx, id);
 		if (status != BK_OK)

@@ -72,13 +72,14 @@ check_dir(struct bk_lmdb *s, const char **why)
 	network = network_name((long)fs.f_type);
 	if (network != NULL)
 		return (bk_lmdb_refuse(why, BK_ECONFIG,
-		    "%s: on %s file system; the embedded store needs a local "
-		    "one",
+		    "%s: the directory is on %s file system, but the "
+		    "embedded metadata store needs a local file system",
 		    s->dir, network));
 	if (st.st_uid != geteuid())
-		return (
-		    bk_lmdb_refuse(why, BK_EACCESS, "%s: belongs to user %lu",
-			s->dir, (unsigned long)st.st_uid));
+		return (bk_lmdb_refuse(why, BK_EACCESS,
+		    "%s: the directory belongs to user %lu; only that "
+		    "user can open the metadata store",
+		    s->dir, (unsigned long)st.st_uid));
 	return (BK_OK);
 }
 

@@ -263,7 +263,8 @@ bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
 		return (bk_lmdb_fail(tx, rc));
 	if (status == BK_OK && names->n != node->nchildren) {
 		bk_log(BK_LOG_ERROR,
-		    "store %s: node %s: damaged: %zu of %u children",
+		    "metadata store %s: node %s: corrupt: found %zu "
+		    "children, expected %u",
 		    tx->store->dir, path, names->n, (unsigned)node->nchildren);
 		status = BK_EBADMETA;
 	}
@@ -289,7 +290,9 @@ verify_node(struct bk_lmdb_txn *tx, const MDB_val *k, const MDB_val *v,
 	if (status == BK_OK)
 		status = bk_lmdb_node_data(tx, path, &node, &data);
 	if (status != BK_OK) {
-		bk_log(BK_LOG_ERROR, "store %s: node %s: damaged",
+		bk_log(BK_LOG_ERROR,
+		    "metadata store %s: node %s: corrupt: invalid record "
+		    "or checksum mismatch",
 		    tx->store->dir, path);
 		return (status);
 	}
@@ -323,8 +326,8 @@ bk_lmdb_verify(struct bk_lmdb_txn *tx)
 	if (status == BK_OK &&
 	    (found.nodes != tx->state.nodes || found.sum != tx->state.sum)) {
 		bk_log(BK_LOG_ERROR,
-		    "store %s: damaged: %" PRIu64 " nodes of %" PRIu64
-		    ", or other ones",
+		    "metadata store %s: corrupt: node count or checksum "
+		    "mismatch (found %" PRIu64 " nodes, expected %" PRIu64 ")",
 		    tx->store->dir, found.nodes, tx->state.nodes);
 		status = BK_EBADMETA;
 	}

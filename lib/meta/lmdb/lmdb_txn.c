@@ -32,7 +32,7 @@ bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 		tx->store->panic = true;
 	if (tx->error == 0) {
 		tx->error = rc;
-		bk_log(BK_LOG_WARNING, "store %s: %s", tx->store->dir,
+		bk_log(BK_LOG_WARNING, "metadata store %s: %s", tx->store->dir,
 		    bk_lmdb_strerror(rc));
 	}
 	return (bk_lmdb_status(rc));
@@ -51,7 +51,9 @@ load_state(struct bk_lmdb_txn *tx)
 	meta_key(&key, "state");
 	status = bk_lmdb_get_summed(tx, &key, &value);
 	if (status != BK_OK) {
-		bk_log(BK_LOG_ERROR, "store %s: damaged: its state is lost",
+		bk_log(BK_LOG_ERROR,
+		    "metadata store %s: corrupt: its state record is "
+		    "missing or invalid",
 		    tx->store->dir);
 		return (tx->error != 0 ? status : BK_EBADMETA);
 	}

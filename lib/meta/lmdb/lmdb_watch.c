@@ -238,7 +238,8 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 		return (status);
 	}
 	if (bk_lmdb_foreign(&tx)) {
-		*why = "the store is used from another pid namespace";
+		*why = "the metadata store is in use from another pid "
+		       "namespace";
 		status = BK_ECONFIG;
 	}
 	m->seen = tx.state.zxid;

@@ -61,11 +61,11 @@ bk_lmdb_deliver_events(struct meta_lmdb *m)
 static void
 take_changes(struct meta_lmdb *m)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	size_t n = 0, size = 0;
 
 	while ((call = STAILQ_FIRST(&m->q.calls)) != NULL &&
-	    !bk_call_reads(call) && n++ < BK_LMDB_BATCH_CALLS &&
+	    !bk_meta_call_reads(call) && n++ < BK_LMDB_BATCH_CALLS &&
 	    (size += call->size) < BK_LMDB_BATCH_BYTES) {
 		STAILQ_REMOVE_HEAD(&m->q.calls, next);
 		STAILQ_INSERT_TAIL(&m->batch.calls, call, next);
@@ -86,11 +86,15 @@ batch_reason(struct meta_lmdb *m)
 	const char *what = bk_status_text(m->batch.status);
 
 	if (m->batch.status == BK_EHELD)
-		(void)snprintf(reason, sizeof(reason), "%s: store held by %s",
+		(void)snprintf(reason, sizeof(reason),
+		    "%s: timed out waiting for the metadata store's "
+		    "write lock, held by %s",
 		    m->store->dir, bk_lmdb_holder(m->store));
 	else if (m->batch.status == BK_ECONFIG)
 		(void)snprintf(reason, sizeof(reason),
-		    "%s: used from another pid namespace", m->store->dir);
+		    "%s: the metadata store is in use from another pid "
+		    "namespace",
+		    m->store->dir);
 	else
 		(void)snprintf(reason, sizeof(reason), "%s: %s", m->store->dir,
 		    what);
@@ -163,30 +167,51 @@ batch_done(struct meta_lmdb *m)
 		bk_lmdb_look(m);
 	if (!m->q.closed && m->batch.status == BK_ESESSION)
 		session_lost(m);
-	bk_calls_answer(&m->batch.calls);
+	bk_meta_calls_finish(&m->batch.calls);
 	if (!m->q.closed)
 		bk_lmdb_schedule(m);
 	bk_meta_leave(&m->q);
 }
 
+/* Fail a batch that timed out waiting for the writer lock. */
 static void
-worker_done(void *arg)
+fail_locked_out(struct bk_lmdb_batch *batch)
 {
-	struct meta_lmdb *m = arg;
+	struct bk_meta_call *call;
 
-	if (m->working && bk_lmdb_worker_idle(m->worker))
-		batch_done(m);
+	batch->status = BK_EHELD;
+	STAILQ_FOREACH(call, &batch->calls, next)
+		call->status = BK_EHELD;
 }
 
-static void
-give_up_batch(struct meta_lmdb *m)
+static struct meta_lmdb *
+store_of_job(struct bk_job *job)
 {
-	struct bk_call *call;
+	return ((void *)((char *)job - offsetof(struct meta_lmdb, job)));
+}
 
-	m->batch.status = BK_EHELD;
-	STAILQ_FOREACH(call, &m->batch.calls, next)
-		call->status = BK_EHELD;
-	batch_done(m);
+/* Run the batch on the worker thread, which may block on the writer lock. */
+static void
+run_job(struct bk_job *job)
+{
+	struct bk_lmdb_batch *batch = &store_of_job(job)->batch;
+
+	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_PATIENCE)) {
+		bk_lmdb_batch_run(batch);
+		bk_lmdb_unlock(batch->store);
+	} else {
+		fail_locked_out(batch);
+	}
+}
+
+/* If the store is closing, lmdb_close() cancels the calls of the batch. */
+static void
+on_job_done(struct bk_job *job)
+{
+	struct meta_lmdb *m = store_of_job(job);
+
+	if (!m->q.closed)
+		batch_done(m);
 }
 
 /* Run the batch in this thread, as soon as the lock is had; meanwhile the loop
@@ -199,7 +224,8 @@ try_batch(struct meta_lmdb *m)
 		bk_lmdb_unlock(m->store);
 		batch_done(m);
 	} else if (bk_clock_now() >= m->give_up) {
-		give_up_batch(m);
+		fail_locked_out(&m->batch);
+		batch_done(m);
 	} else {
 		bk_timer_set(m->retry, WRITER_RETRY);
 	}
@@ -209,7 +235,7 @@ static void
 refuse_changes(struct meta_lmdb *m)
 {
 	take_changes(m);
-	bk_calls_finish(&m->batch.calls, BK_EINVAL);
+	bk_meta_calls_fail(&m->batch.calls, BK_EINVAL);
 }
 
 static void
@@ -222,9 +248,8 @@ start_batch(struct meta_lmdb *m)
 	if (!m->read_only)
 		take_changes(m);
 	m->give_up = bk_clock_now() + BK_LMDB_PATIENCE;
-	if (m->worker != NULL)
-		bk_lmdb_worker_run(m->worker, &m->batch);
-	else
+	if (m->worker == NULL ||
+	    bk_worker_thread_do(m->worker, &m->job, false) != 0)
 		try_batch(m);
 }
 
@@ -243,7 +268,7 @@ static void
 pump(void *arg)
 {
 	struct meta_lmdb *m = arg;
-	struct bk_call *first = STAILQ_FIRST(&m->q.calls);
+	struct bk_meta_call *first = STAILQ_FIRST(&m->q.calls);
 
 	m->scheduled = false;
 	if (m->working)
@@ -252,12 +277,12 @@ pump(void *arg)
 	if (m->read_only && !m->told_connected)
 		tell_connected(m, BK_META_CONNECTED);
 	if (m->failed != BK_OK)
-		bk_calls_finish(&m->q.calls, m->failed);
+		bk_meta_calls_fail(&m->q.calls, m->failed);
 	else if (bk_lmdb_wants_session(m) || m->reap)
 		start_batch(m);
-	else if (first != NULL && !bk_call_reads(first) && m->read_only)
+	else if (first != NULL && !bk_meta_call_reads(first) && m->read_only)
 		refuse_changes(m);
-	else if (first != NULL && !bk_call_reads(first))
+	else if (first != NULL && !bk_meta_call_reads(first))
 		start_batch(m);
 	else if (first != NULL)
 		bk_lmdb_run_reads(m);
@@ -269,7 +294,7 @@ pump(void *arg)
 static void
 lmdb_unwatch(struct bk_meta *m, bk_watch_cb *fn, void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	bk_watches_drop(&of(m)->watches, fn, arg);
 	STAILQ_FOREACH(call, &of(m)->q.calls, next) {
@@ -291,15 +316,15 @@ lmdb_session(struct bk_meta *m)
 static void
 end_session(struct meta_lmdb *m)
 {
-	struct bk_calls calls = STAILQ_HEAD_INITIALIZER(calls);
+	struct bk_meta_calls calls = STAILQ_HEAD_INITIALIZER(calls);
 
 	if (m->session.id != 0 && bk_lmdb_wait_lock(m->store, END_PATIENCE)) {
-		STAILQ_SWAP(&calls, &m->batch.calls, bk_call);
+		STAILQ_SWAP(&calls, &m->batch.calls, bk_meta_call);
 		m->batch.open_session = m->batch.reap = false;
 		m->batch.end_session = true;
 		bk_lmdb_batch_run(&m->batch);
 		bk_lmdb_unlock(m->store);
-		STAILQ_SWAP(&calls, &m->batch.calls, bk_call);
+		STAILQ_SWAP(&calls, &m->batch.calls, bk_meta_call);
 	}
 	bk_lmdb_session_drop(m->store, &m->session);
 }
@@ -312,15 +337,15 @@ lmdb_close(struct bk_meta *base)
 	bk_meta_enter(&m->q);
 	m->q.closed = true;
 	bk_loop_later_cancel(m->q.loop, pump, m);
-	bk_lmdb_worker_free(m->worker);
+	bk_worker_thread_free(m->worker);
 	bk_timer_free(m->retry);
 	bk_lmdb_watch_end(m);
 	bk_watches_fini(&m->watches);
 	end_session(m);
 	bk_pauses_cancel(&m->q.pauses);
-	bk_calls_finish(&m->reading, BK_ECANCELED);
-	bk_calls_finish(&m->batch.calls, BK_ECANCELED);
-	bk_calls_finish(&m->q.calls, BK_ECANCELED);
+	bk_meta_calls_fail(&m->reading, BK_ECANCELED);
+	bk_meta_calls_fail(&m->batch.calls, BK_ECANCELED);
+	bk_meta_calls_fail(&m->q.calls, BK_ECANCELED);
 	bk_lmdb_close(m->store);
 	bk_meta_leave(&m->q);
 }
@@ -332,7 +357,7 @@ gone(struct bk_meta_queue *q)
 }
 
 static void
-called(struct bk_meta_queue *q, struct bk_call *call)
+called(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
 	(void)call;
 	bk_lmdb_schedule((struct meta_lmdb *)q);
@@ -366,10 +391,11 @@ start(struct meta_lmdb *m, const struct bk_meta_config *config,
 	if (m->retry == NULL)
 		return (BK_ENOMEM);
 	if (config->own_thread && !config->read_only) {
-		m->worker = bk_lmdb_worker_new(m->q.loop, BK_LMDB_PATIENCE,
-		    worker_done, m);
+		m->job = (struct bk_job){.run = run_job, .done = on_job_done};
+		m->worker = bk_worker_thread_new(m->q.loop);
 		if (m->worker == NULL) {
-			*why = "no thread for the store";
+			*why = "cannot set up the writer thread of the "
+			       "metadata store";
 			return (BK_ESYS);
 		}
 	}

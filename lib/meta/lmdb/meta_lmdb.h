@@ -6,6 +6,7 @@
 #ifndef BK_META_LMDB_H
 #define BK_META_LMDB_H
 
+#include "loop/core/worker.h"
 #include "meta/lmdb/lmdb_batch.h"
 #include "meta/lmdb/lmdb_notice.h"
 #include "meta/store/meta_queue.h"
@@ -18,10 +19,11 @@ struct meta_lmdb {
 	enum bk_status failed; /* BK_OK, or why for good */
 	bool told_connected;   /* the last that was told */
 
-	struct bk_calls reading; /* reads being answered */
+	struct bk_meta_calls reading; /* reads being answered */
 	struct bk_lmdb_batch batch;
-	struct bk_lmdb_worker *worker; /* NULL: batches run in the loop */
-	bool working;                  /* the batch is not done */
+	struct bk_job job; /* runs the batch on the worker thread */
+	struct bk_worker_thread *worker; /* NULL: batches run in the loop */
+	bool working;                    /* the batch is not done */
 	bool scheduled;
 	int64_t give_up; /* when the lock has been waited for enough */
 	struct bk_timer *retry;

@@ -49,7 +49,8 @@ parse_layout(const char *text, size_t len, struct bk_cluster_uri *uri,
 			return (uri->layout == NULL ? -1 : 0);
 		}
 	}
-	*why = "unknown layout after zk+";
+	*why = "unknown layout after zk+: expected flat, hierarchical, "
+	       "longhierarchical, ms or null";
 	return (-1);
 }
 
@@ -83,7 +84,8 @@ parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 	const char *end = text + len, *port;
 	bool valid;
 
-	*why = "malformed host";
+	*why = "invalid host: expected a host name, an IPv4 address or an "
+	       "IPv6 address in brackets";
 	if (len > 0 && text[0] == '[') {
 		port = memchr(text, ']', len);
 		if (port == NULL)
@@ -99,7 +101,7 @@ parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 	if (!valid)
 		return (-1);
 	if (port != end) {
-		*why = "malformed port";
+		*why = "invalid port: expected a number from 1 to 65535";
 		if (*port != ':' ||
 		    !port_valid(port + 1, (size_t)(end - port) - 1))
 			return (-1);
@@ -130,7 +132,7 @@ parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
 		if (step > (size_t)(end - text))
 			step = (size_t)(end - text);
 		if (step > 0) {
-			*why = "too many hosts";
+			*why = "too many hosts: the limit is 64";
 			r = ++n > HOSTS_MAX ? -1 : 0;
 			if (r == 0)
 				r = parse_host(text, step, &hosts, why);
@@ -138,7 +140,7 @@ parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
 		text += step + (text + step < end);
 	}
 	if (r == 0) {
-		*why = "no host";
+		*why = "missing host: expected zk://HOST/ROOT";
 		r = n > 0 ? bk_buf_put_u8(&hosts, 0) : -1;
 	}
 	if (r == 0) {
@@ -157,7 +159,7 @@ parse_zk(const char *text, struct bk_cluster_uri *uri, const char **why)
 
 	uri->kind = BK_CLUSTER_ZK;
 	if (authority == NULL) {
-		*why = "\"://\" expected after zk";
+		*why = "missing \"://\": expected zk://HOST/ROOT";
 		return (-1);
 	}
 	if (parse_layout(text, (size_t)(authority - text), uri, why) != 0)
@@ -167,11 +169,13 @@ parse_zk(const char *text, struct bk_cluster_uri *uri, const char **why)
 	if (parse_hosts(authority, (size_t)(root - authority), uri, why) != 0)
 		return (-1);
 	if (root[0] == '\0' || root[1] == '\0') {
-		*why = "the path of the ledgers root is missing";
+		*why = "missing ledgers root path: expected zk://HOST/ROOT, "
+		       "such as zk://localhost/ledgers";
 		return (-1);
 	}
 	if (!bk_meta_path_valid(root)) {
-		*why = "malformed path of the ledgers root";
+		*why = "invalid ledgers root path: expected a ZooKeeper "
+		       "path such as /ledgers";
 		return (-1);
 	}
 	*why = "out of memory";
@@ -184,7 +188,7 @@ parse_local(const char *dir, struct bk_cluster_uri *uri, const char **why)
 {
 	uri->kind = BK_CLUSTER_LOCAL;
 	if (dir[0] == '\0') {
-		*why = "a directory is expected after local:";
+		*why = "missing directory: expected local:DIR";
 		return (-1);
 	}
 	*why = "out of memory";
@@ -201,14 +205,15 @@ bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
 
 	memset(uri, 0, sizeof(*uri));
 	if (strlen(text) > TEXT_MAX)
-		*why = "too long";
+		*why = "the cluster URI is longer than 20000 bytes";
 	else if (strncasecmp(text, "zk", 2) == 0 && strchr(":+", text[2]) &&
 	    text[2] != '\0')
 		r = parse_zk(text + 2, uri, why);
 	else if (strncasecmp(text, "local:", 6) == 0)
 		r = parse_local(text + 6, uri, why);
 	else
-		*why = "neither zk://HOST/ROOT nor local:DIR";
+		*why = "invalid cluster URI: expected zk://HOST/ROOT or "
+		       "local:DIR";
 	if (r != 0)
 		bk_cluster_uri_fini(uri);
 	return (r);

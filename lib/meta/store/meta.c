@@ -4,8 +4,6 @@
  */
 #include "meta/store/meta.h"
 
-#include "meta/store/meta_stores.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,24 +14,6 @@
 #define CREATE_TRIES 100
 
 static const struct bk_meta_reply no_reply;
-
-struct bk_meta *
-bk_meta_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
-    const struct bk_meta_config *config, bk_meta_state_cb *on_state, void *arg,
-    enum bk_status *status, const char **why)
-{
-	struct bk_meta *m;
-
-	if (uri->kind == BK_CLUSTER_ZK)
-		m = bk_meta_zk_open(loop, uri, config, status, why);
-	else
-		m = bk_meta_lmdb_open(loop, uri, config, status, why);
-	if (m == NULL)
-		return (NULL);
-	m->on_state = on_state;
-	m->state_arg = arg;
-	return (m);
-}
 
 void
 bk_meta_close(struct bk_meta *m)

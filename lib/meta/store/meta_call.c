@@ -1,13 +1,15 @@
 /* meta_call.c - calls kept until their answer. */
 #include "meta/store/meta_call.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-static struct bk_call *
-new_call(enum bk_call_kind kind, size_t extra, bk_meta_cb *cb, void *arg)
+static struct bk_meta_call *
+new_call(enum bk_meta_call_kind kind, size_t extra, bk_meta_cb *cb, void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	call = malloc(sizeof(*call) + extra);
 	if (call == NULL)
@@ -31,12 +33,12 @@ put(char **at, const void *data, size_t len)
 	return (copy);
 }
 
-struct bk_call *
-bk_call_new(enum bk_call_kind kind, const char *path, struct bk_bytes data,
-    bk_meta_cb *cb, void *arg)
+struct bk_meta_call *
+bk_meta_call_new(enum bk_meta_call_kind kind, const char *path,
+    struct bk_bytes data, bk_meta_cb *cb, void *arg)
 {
 	size_t pathlen = strlen(path) + 1;
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	char *at;
 
 	call = new_call(kind, pathlen + data.len, cb, arg);
@@ -48,18 +50,18 @@ bk_call_new(enum bk_call_kind kind, const char *path, struct bk_bytes data,
 	return (call);
 }
 
-struct bk_call *
-bk_call_new_multi(const struct bk_meta_op *ops, size_t nops, bk_meta_cb *cb,
-    void *arg)
+struct bk_meta_call *
+bk_meta_call_new_multi(const struct bk_meta_op *ops, size_t nops,
+    bk_meta_cb *cb, void *arg)
 {
 	size_t extra = nops * sizeof(*ops);
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	struct bk_meta_op *op;
 	char *at;
 
 	for (size_t i = 0; i < nops; i++)
 		extra += strlen(ops[i].path) + 1 + ops[i].data.len;
-	call = new_call(BK_CALL_MULTI, extra, cb, arg);
+	call = new_call(BK_META_CALL_MULTI, extra, cb, arg);
 	if (call == NULL)
 		return (NULL);
 	at = (char *)(call + 1);
@@ -75,7 +77,7 @@ bk_call_new_multi(const struct bk_meta_op *ops, size_t nops, bk_meta_cb *cb,
 }
 
 void
-bk_call_free(struct bk_call *call)
+bk_meta_call_free(struct bk_meta_call *call)
 {
 	if (call == NULL)
 		return;
@@ -84,13 +86,13 @@ bk_call_free(struct bk_call *call)
 }
 
 bool
-bk_call_reads(const struct bk_call *call)
+bk_meta_call_reads(const struct bk_meta_call *call)
 {
-	return (call->kind <= BK_CALL_VERIFY);
+	return (call->kind <= BK_META_CALL_VERIFY);
 }
 
 int
-bk_call_keep_data(struct bk_call *call, const void *data, size_t len)
+bk_meta_call_keep_data(struct bk_meta_call *call, const void *data, size_t len)
 {
 	if (len == 0)
 		return (0);
@@ -103,7 +105,7 @@ bk_call_keep_data(struct bk_call *call, const void *data, size_t len)
 }
 
 int
-bk_call_keep_path(struct bk_call *call, const char *path)
+bk_meta_call_keep_path(struct bk_meta_call *call, const char *path)
 {
 	call->owned = strdup(path);
 	if (call->owned == NULL)
@@ -113,7 +115,7 @@ bk_call_keep_path(struct bk_call *call, const char *path)
 }
 
 void
-bk_call_reset(struct bk_call *call)
+bk_meta_call_reset(struct bk_meta_call *call)
 {
 	free(call->owned);
 	call->owned = NULL;
@@ -121,34 +123,34 @@ bk_call_reset(struct bk_call *call)
 }
 
 void
-bk_call_finish(struct bk_call *call)
+bk_meta_call_finish(struct bk_meta_call *call)
 {
 	if (call->cb != NULL)
 		call->cb(call->arg, call->status, &call->reply);
-	bk_call_free(call);
+	bk_meta_call_free(call);
 }
 
 void
-bk_calls_finish(struct bk_calls *calls, enum bk_status status)
+bk_meta_calls_fail(struct bk_meta_calls *calls, enum bk_status status)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	while ((call = STAILQ_FIRST(calls)) != NULL) {
 		STAILQ_REMOVE_HEAD(calls, next);
-		bk_call_reset(call);
+		bk_meta_call_reset(call);
 		call->status = status;
-		bk_call_finish(call);
+		bk_meta_call_finish(call);
 	}
 }
 
 void
-bk_calls_answer(struct bk_calls *calls)
+bk_meta_calls_finish(struct bk_meta_calls *calls)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	while ((call = STAILQ_FIRST(calls)) != NULL) {
 		STAILQ_REMOVE_HEAD(calls, next);
-		bk_call_finish(call);
+		bk_meta_call_finish(call);
 	}
 }
 
@@ -157,17 +159,9 @@ bk_calls_answer(struct bk_calls *calls)
 int
 bk_names_add(struct bk_names *names, const char *name, size_t len)
 {
-	size_t cap;
-	char *text;
-
-	if (names->cap - names->len < len + 1) {
-		cap = names->cap * 2 + len + 64;
-		text = realloc(names->text, cap);
-		if (text == NULL)
-			return (-1);
-		names->text = text;
-		names->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(names->text, names->cap, names->len + len + 1) !=
+	    0)
+		return (-1);
 	memcpy(names->text + names->len, name, len);
 	names->text[names->len + len] = '\0';
 	names->len += len + 1;
@@ -190,7 +184,7 @@ compare_names(const void *a, const void *b)
 
 /* One block: the pointers, then what they point to. */
 int
-bk_call_keep_names(struct bk_call *call, const struct bk_names *names)
+bk_meta_call_keep_names(struct bk_meta_call *call, const struct bk_names *names)
 {
 	const char **list;
 	char *text;

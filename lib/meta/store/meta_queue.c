@@ -40,12 +40,12 @@ queue_of(struct bk_meta *m)
 }
 
 static void
-enqueue(struct bk_meta *m, struct bk_call *call, bk_meta_cb *cb, void *arg)
+enqueue(struct bk_meta *m, struct bk_meta_call *call, bk_meta_cb *cb, void *arg)
 {
 	struct bk_meta_queue *q = queue_of(m);
 
 	if (call == NULL || q->closed) {
-		bk_call_free(call);
+		bk_meta_call_free(call);
 		cb(arg, q->closed ? BK_ECANCELED : BK_ENOMEM, &no_reply);
 		return;
 	}
@@ -54,24 +54,24 @@ enqueue(struct bk_meta *m, struct bk_call *call, bk_meta_cb *cb, void *arg)
 }
 
 static void
-enqueue_read(struct bk_meta *m, enum bk_call_kind kind, const char *path,
+enqueue_read(struct bk_meta *m, enum bk_meta_call_kind kind, const char *path,
     struct bk_watch w, bk_meta_cb *cb, void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
-	call = bk_call_new(kind, path, no_data, cb, arg);
+	call = bk_meta_call_new(kind, path, no_data, cb, arg);
 	if (call != NULL)
 		call->watch = w;
 	enqueue(m, call, cb, arg);
 }
 
 static void
-enqueue_change(struct bk_meta *m, enum bk_call_kind kind, const char *path,
+enqueue_change(struct bk_meta *m, enum bk_meta_call_kind kind, const char *path,
     struct bk_bytes data, int32_t version, bk_meta_cb *cb, void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
-	call = bk_call_new(kind, path, data, cb, arg);
+	call = bk_meta_call_new(kind, path, data, cb, arg);
 	if (call != NULL)
 		call->version = version;
 	enqueue(m, call, cb, arg);
@@ -81,9 +81,9 @@ void
 bk_meta_queue_create(struct bk_meta *m, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, enum bk_node_acl acl, bk_meta_cb *cb, void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
-	call = bk_call_new(BK_CALL_CREATE, path, data, cb, arg);
+	call = bk_meta_call_new(BK_META_CALL_CREATE, path, data, cb, arg);
 	if (call != NULL) {
 		call->node = kind;
 		call->acl = acl;
@@ -95,55 +95,55 @@ void
 bk_meta_queue_get(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enqueue_read(m, BK_CALL_GET, path, w, cb, arg);
+	enqueue_read(m, BK_META_CALL_GET, path, w, cb, arg);
 }
 
 void
 bk_meta_queue_exists(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enqueue_read(m, BK_CALL_EXISTS, path, w, cb, arg);
+	enqueue_read(m, BK_META_CALL_EXISTS, path, w, cb, arg);
 }
 
 void
 bk_meta_queue_set(struct bk_meta *m, const char *path, struct bk_bytes data,
     int32_t version, bk_meta_cb *cb, void *arg)
 {
-	enqueue_change(m, BK_CALL_SET, path, data, version, cb, arg);
+	enqueue_change(m, BK_META_CALL_SET, path, data, version, cb, arg);
 }
 
 void
 bk_meta_queue_remove(struct bk_meta *m, const char *path, int32_t version,
     bk_meta_cb *cb, void *arg)
 {
-	enqueue_change(m, BK_CALL_REMOVE, path, no_data, version, cb, arg);
+	enqueue_change(m, BK_META_CALL_REMOVE, path, no_data, version, cb, arg);
 }
 
 void
 bk_meta_queue_children(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enqueue_read(m, BK_CALL_CHILDREN, path, w, cb, arg);
+	enqueue_read(m, BK_META_CALL_CHILDREN, path, w, cb, arg);
 }
 
 void
 bk_meta_queue_multi(struct bk_meta *m, const struct bk_meta_op *ops,
     size_t nops, bk_meta_cb *cb, void *arg)
 {
-	enqueue(m, bk_call_new_multi(ops, nops, cb, arg), cb, arg);
+	enqueue(m, bk_meta_call_new_multi(ops, nops, cb, arg), cb, arg);
 }
 
 void
 bk_meta_queue_sync(struct bk_meta *m, const char *path, bk_meta_cb *cb,
     void *arg)
 {
-	enqueue_read(m, BK_CALL_SYNC, path, BK_NO_WATCH, cb, arg);
+	enqueue_read(m, BK_META_CALL_SYNC, path, BK_NO_WATCH, cb, arg);
 }
 
 void
 bk_meta_queue_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg)
 {
-	enqueue_read(m, BK_CALL_VERIFY, "/", BK_NO_WATCH, cb, arg);
+	enqueue_read(m, BK_META_CALL_VERIFY, "/", BK_NO_WATCH, cb, arg);
 }
 
 void

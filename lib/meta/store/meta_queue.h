@@ -1,6 +1,6 @@
 /*
  * meta_queue.h - what stores have in common that keep calls in a queue: the
- * functions of the face that turn a call into a struct bk_call, pauses, and
+ * functions of the face that turn a call into a struct bk_meta_call, pauses, and
  * being closed by a callback.
  */
 #ifndef BK_META_QUEUE_H
@@ -12,12 +12,12 @@
 struct bk_meta_queue {
 	struct bk_meta base;
 	struct bk_loop *loop;
-	struct bk_calls calls; /* made, not begun */
+	struct bk_meta_calls calls; /* made, not begun */
 	struct bk_pauses pauses;
 	bool closed;    /* nothing more is called back */
 	unsigned depth; /* of callbacks being called */
 	/* There is a new call at the end of calls. */
-	void (*called)(struct bk_meta_queue *q, struct bk_call *call);
+	void (*called)(struct bk_meta_queue *q, struct bk_meta_call *call);
 	/* Closed, and no callback runs any more: free it. */
 	void (*gone)(struct bk_meta_queue *q);
 };

@@ -133,7 +133,7 @@ on_told(void *arg, enum bk_status status)
 static void
 tell_all(struct bk_election *e)
 {
-	struct bk_under_write w = {.tree = e->tree};
+	struct bk_meta_op request;
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text;
 
@@ -142,11 +142,11 @@ tell_all(struct bk_election *e)
 	if (bk_under_who_encode(e->who, &text) != 0) {
 		end_round(e, BK_ENOMEM);
 	} else {
-		w.op = (struct bk_meta_op){.kind = BK_OP_SET,
+		request = (struct bk_meta_op){.kind = BK_OP_SET,
 		    .path = path,
 		    .data = {bk_buf_head(&text), bk_buf_len(&text)},
 		    .version = BK_ANY_VERSION};
-		bk_under_do(&w, on_told, e);
+		bk_tree_write(e->tree, &request, BK_OK, on_told, e);
 	}
 	bk_buf_fini(&text);
 }

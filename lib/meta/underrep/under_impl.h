@@ -13,16 +13,4 @@
 int bk_under_who_encode(const char *who, struct bk_buf *out);
 int bk_under_who_decode(struct bk_bytes data, char *who, size_t size);
 
-/*
- * A write that is repeated while its answer is lost. fine: what counts as done
- * although it was not us, or our own lost try (BK_OK: nothing).
- */
-struct bk_under_write {
-	const struct bk_tree *tree;
-	struct bk_meta_op op; /* CREATE (with parents), SET, DELETE */
-	enum bk_status fine;
-};
-/* Path and data are copied. */
-void bk_under_do(const struct bk_under_write *w, bk_done_cb *cb, void *arg);
-
 #endif

@@ -12,174 +12,144 @@ lock_path(const struct bk_tree *tree, int64_t ledger_id,
 	    ledger_id);
 }
 
-struct asking {
-	const struct bk_tree *tree;
-	bk_done_cb *cb;
-	bk_text_cb *text_cb;
-	void *arg;
+struct lock_call {
+	struct bk_tree_call call;
 	int64_t ledger_id;
 };
-
-static struct asking *
-asking_new(const struct bk_tree *tree, int64_t ledger_id, void *arg)
-{
-	struct asking *a = calloc(1, sizeof(*a));
-
-	if (a != NULL)
-		*a = (struct asking){.tree = tree,
-		    .ledger_id = ledger_id,
-		    .arg = arg};
-	return (a);
-}
 
 static void
 on_held(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct asking a = *(struct asking *)arg;
+	struct bk_tree_call *call = arg;
 
-	free(arg);
 	if (status == BK_OK &&
-	    reply->stat.owner != bk_meta_session(a.tree->meta))
+	    reply->stat.owner != bk_meta_session(call->tree->meta))
 		status = BK_EHELD;
-	a.cb(a.arg, status);
-}
-
-static void
-look(struct asking *a)
-{
-	char path[BK_PATH_MAX + 1];
-
-	lock_path(a->tree, a->ledger_id, path);
-	bk_meta_exists(a->tree->meta, path, BK_NO_WATCH, on_held, a);
+	bk_tree_call_finish(call, status);
 }
 
 void
 bk_under_held(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
     void *arg)
 {
-	struct asking *a = asking_new(tree, ledger_id, arg);
+	struct bk_tree_call *call =
+	    bk_tree_call_new(sizeof(*call), tree, cb, arg);
+	char path[BK_PATH_MAX + 1];
 
-	if (a == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (call == NULL)
 		return;
-	}
-	a->cb = cb;
-	look(a);
+	lock_path(tree, ledger_id, path);
+	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_held, call);
 }
 
-/* It may be our own, by a try whose answer was lost; and one that was there
- * may be gone when it is looked at, which is as good as held: try later. */
+/* If the lock has just been released, report it as held: the caller retries. */
 static void
-on_looked(void *arg, enum bk_status status)
+on_owner_checked(void *arg, enum bk_status status)
 {
-	struct asking a = *(struct asking *)arg;
-
-	free(arg);
-	a.cb(a.arg, status == BK_ENONODE ? BK_EHELD : status);
+	bk_tree_call_finish(arg, status == BK_ENONODE ? BK_EHELD : status);
 }
 
+/* An existing lock may come from our own attempt whose response was lost. */
 static void
 on_locked(void *arg, enum bk_status status)
 {
-	struct asking *a = arg;
-	struct asking done = *a;
+	struct lock_call *op = arg;
 
-	if (status == BK_EEXIST) {
-		bk_under_held(a->tree, a->ledger_id, on_looked, a);
-		return;
-	}
-	free(a);
-	done.cb(done.arg, status);
+	if (status == BK_EEXIST)
+		bk_under_held(op->call.tree, op->ledger_id, on_owner_checked,
+		    op);
+	else
+		bk_tree_call_finish(op, status);
 }
 
 void
 bk_under_lock(const struct bk_tree *tree, int64_t ledger_id, const char *who,
     bk_done_cb *cb, void *arg)
 {
-	struct asking *a = asking_new(tree, ledger_id, arg);
-	struct bk_under_write w = {.tree = tree};
+	struct lock_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 	char path[BK_PATH_MAX + 1];
+	struct bk_meta_op request = {.kind = BK_OP_CREATE,
+	    .path = path,
+	    .node = BK_NODE_EPHEMERAL};
 	struct bk_buf text;
 
-	bk_buf_init(&text);
-	if (a == NULL || bk_under_who_encode(who, &text) != 0) {
-		free(a);
-		bk_buf_fini(&text);
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	a->cb = cb;
+	op->ledger_id = ledger_id;
 	lock_path(tree, ledger_id, path);
-	w.op = (struct bk_meta_op){.kind = BK_OP_CREATE,
-	    .path = path,
-	    .data = {bk_buf_head(&text), bk_buf_len(&text)},
-	    .node = BK_NODE_EPHEMERAL,
-	    .acl = BK_ACL_CONF};
-	bk_under_do(&w, on_locked, a);
+	bk_buf_init(&text);
+	if (bk_under_who_encode(who, &text) != 0) {
+		bk_tree_call_finish(op, BK_ENOMEM);
+	} else {
+		request.data = bk_buf_content(&text);
+		bk_tree_write(tree, &request, BK_OK, on_locked, op);
+	}
 	bk_buf_fini(&text);
 }
 
-/* Only our own: a lock that was lost with its session may be another's now. */
+/*
+ * Delete the lock only if this session owns it. After a session expiry, another
+ * process may have taken it.
+ */
 static void
-on_ours(void *arg, enum bk_status status)
+unlock_if_owner(void *arg, enum bk_status status)
 {
-	struct asking a = *(struct asking *)arg;
-	struct bk_under_write w = {.tree = a.tree, .fine = BK_ENONODE};
+	struct lock_call *op = arg;
 	char path[BK_PATH_MAX + 1];
 
-	free(arg);
-	if (status != BK_OK) {
-		a.cb(a.arg,
-		    status == BK_EHELD || status == BK_ENONODE ? BK_OK :
-								 status);
-		return;
+	if (status == BK_OK) {
+		lock_path(op->call.tree, op->ledger_id, path);
+		bk_tree_delete(op->call.tree, path, BK_ANY_VERSION,
+		    bk_tree_call_finish, op);
+	} else if (status == BK_EHELD || status == BK_ENONODE) {
+		bk_tree_call_finish(op, BK_OK);
+	} else {
+		bk_tree_call_finish(op, status);
 	}
-	lock_path(a.tree, a.ledger_id, path);
-	w.op = (struct bk_meta_op){.kind = BK_OP_DELETE,
-	    .path = path,
-	    .version = BK_ANY_VERSION};
-	bk_under_do(&w, a.cb, a.arg);
 }
 
 void
 bk_under_unlock(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
     void *arg)
 {
-	struct asking *a = asking_new(tree, ledger_id, arg);
+	struct lock_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
-	if (a == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	a->cb = cb;
-	bk_under_held(tree, ledger_id, on_ours, a);
+	op->ledger_id = ledger_id;
+	bk_under_held(tree, ledger_id, unlock_if_owner, op);
 }
+
+struct owner_read {
+	bk_text_cb *cb;
+	void *arg;
+};
 
 static void
 on_holder(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct asking a = *(struct asking *)arg;
+	struct owner_read a = *(struct owner_read *)arg;
 	char who[256] = "";
 
 	free(arg);
 	if (status == BK_OK &&
 	    bk_under_who_decode(reply->data, who, sizeof(who)) != 0)
 		who[0] = '\0';
-	a.text_cb(a.arg, status, status == BK_OK ? who : NULL);
+	a.cb(a.arg, status, status == BK_OK ? who : NULL);
 }
 
 void
 bk_under_holder(const struct bk_tree *tree, int64_t ledger_id, bk_text_cb *cb,
     void *arg)
 {
-	struct asking *a = asking_new(tree, ledger_id, arg);
+	struct owner_read *a = malloc(sizeof(*a));
 	char path[BK_PATH_MAX + 1];
 
 	if (a == NULL) {
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
-	a->text_cb = cb;
+	*a = (struct owner_read){cb, arg};
 	lock_path(tree, ledger_id, path);
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_holder, a);
 }

@@ -1,5 +1,6 @@
 /* under_mark.c - marks of ledgers that are short of copies (metadata.md 7.2,
  * 7.4). */
+#include "base/array.h"
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/under_impl.h"
@@ -111,8 +112,7 @@ decode(struct bk_bytes data, size_t more, struct decoded *d)
 /* Marking. */
 
 struct marking {
-	const struct bk_tree *tree;
-	struct bk_retry retry;
+	struct bk_tree_call call;
 	int64_t now_ms;
 	bk_done_cb *cb;
 	void *arg;
@@ -121,29 +121,18 @@ struct marking {
 	size_t n;
 };
 
-static void make_mark(struct marking *op);
+static bk_step_fn make_mark;
 
 static void
-marking_finish(struct marking *op, enum bk_status status)
+report_marked(void *arg, enum bk_status status)
 {
+	struct marking *op = arg;
 	size_t i;
 
 	op->cb(op->arg, status);
 	for (i = 0; op->missing != NULL && i < op->n; i++)
 		free(op->missing[i]);
 	free(op->missing);
-	free(op);
-}
-
-static void
-on_mark_again(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
-{
-	(void)reply;
-	if (status == BK_OK)
-		make_mark(arg);
-	else
-		marking_finish(arg, status);
 }
 
 /* After a write: done, or once more from the start. */
@@ -154,13 +143,12 @@ on_mark_written(void *arg, enum bk_status status,
 	struct marking *op = arg;
 
 	(void)reply;
-	if (bk_answer_lost(status) &&
-	    bk_retry_later(op->tree, &op->retry, on_mark_again, op))
+	if (bk_tree_call_retry(op, status, make_mark))
 		return;
 	if (status == BK_EVERSION || status == BK_ENONODE)
 		make_mark(op);
 	else
-		marking_finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static bool
@@ -215,12 +203,12 @@ on_mark_read(void *arg, enum bk_status status,
 		status = BK_ENOMEM;
 	decoded_fini(&d);
 	if (status == BK_OK && news)
-		bk_meta_set(op->tree->meta, op->path,
+		bk_meta_set(op->call.tree->meta, op->path,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
 		    reply->stat.version, on_mark_written, op);
 	bk_buf_fini(&text);
 	if (status != BK_OK || !news)
-		marking_finish(op, status);
+		bk_tree_call_finish(op, status);
 }
 
 static void
@@ -230,23 +218,24 @@ on_mark_made(void *arg, enum bk_status status,
 	struct marking *op = arg;
 
 	if (status == BK_EEXIST)
-		bk_meta_get(op->tree->meta, op->path, BK_NO_WATCH, on_mark_read,
-		    op);
+		bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH,
+		    on_mark_read, op);
 	else
 		on_mark_written(op, status, reply);
 }
 
 static void
-make_mark(struct marking *op)
+make_mark(void *arg)
 {
+	struct marking *op = arg;
 	struct bk_buf text;
 
 	bk_buf_init(&text);
 	if (encode((const char *const *)op->missing, op->n, op->now_ms,
 		&text) != 0)
-		marking_finish(op, BK_ENOMEM);
+		bk_tree_call_finish(op, BK_ENOMEM);
 	else
-		bk_meta_create_path(op->tree->meta, op->path,
+		bk_meta_create_path(op->call.tree->meta, op->path,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
 		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_mark_made, op);
 	bk_buf_fini(&text);
@@ -257,13 +246,13 @@ bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
     const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
     void *arg)
 {
-	struct marking *op = calloc(1, sizeof(*op));
+	struct marking *op =
+	    bk_tree_call_alloc(sizeof(*op), tree, report_marked);
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM);
 		return;
 	}
-	op->tree = tree;
 	op->now_ms = now_ms;
 	op->cb = cb;
 	op->arg = arg;
@@ -273,7 +262,7 @@ bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
 		if ((op->missing[op->n] = strdup(missing[op->n])) == NULL)
 			break;
 	if (op->missing == NULL || op->n < nmissing)
-		marking_finish(op, BK_ENOMEM);
+		bk_tree_call_finish(op, BK_ENOMEM);
 	else
 		make_mark(op);
 }
@@ -327,11 +316,9 @@ bk_under_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
 /* Taking a mark away, then the directories that are left empty by it. */
 
 struct removing {
-	const struct bk_tree *tree;
+	struct bk_tree_call call;
 	int64_t ledger_id;
 	int components;
-	bk_done_cb *cb;
-	void *arg;
 };
 
 static void prune(struct removing *op);
@@ -346,8 +333,8 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		prune(op);
 		return;
 	}
-	op->cb(op->arg, BK_OK); /* not empty, or for another time */
-	free(op);
+	/* The mark is gone, so a directory that remains is not an error. */
+	bk_tree_call_finish(op, BK_OK);
 }
 
 /* A directory is removed at the version it was seen at, as Java does. */
@@ -361,9 +348,9 @@ on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		on_pruned(op, status == BK_OK ? BK_ENOTEMPTY : status, NULL);
 		return;
 	}
-	mark_path(op->tree, op->ledger_id, op->components, path);
-	bk_meta_remove(op->tree->meta, path, reply->stat.version, on_pruned,
-	    op);
+	mark_path(op->call.tree, op->ledger_id, op->components, path);
+	bk_meta_remove(op->call.tree->meta, path, reply->stat.version,
+	    on_pruned, op);
 }
 
 static void
@@ -372,45 +359,35 @@ prune(struct removing *op)
 	char path[BK_PATH_MAX + 1];
 
 	if (--op->components == 0) {
-		op->cb(op->arg, BK_OK);
-		free(op);
+		bk_tree_call_finish(op, BK_OK);
 		return;
 	}
-	mark_path(op->tree, op->ledger_id, op->components, path);
-	bk_meta_exists(op->tree->meta, path, BK_NO_WATCH, on_seen, op);
+	mark_path(op->call.tree, op->ledger_id, op->components, path);
+	bk_meta_exists(op->call.tree->meta, path, BK_NO_WATCH, on_seen, op);
 }
 
 static void
 on_removed(void *arg, enum bk_status status)
 {
-	struct removing *op = arg;
-
-	if (status == BK_OK) {
-		prune(op);
-		return;
-	}
-	op->cb(op->arg, status);
-	free(op);
+	if (status == BK_OK)
+		prune(arg);
+	else
+		bk_tree_call_finish(arg, status);
 }
 
 void
 bk_under_whole(const struct bk_tree *tree, int64_t ledger_id, int32_t version,
     bk_done_cb *cb, void *arg)
 {
-	struct removing *op = calloc(1, sizeof(*op));
+	struct removing *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 	char path[BK_PATH_MAX + 1];
-	struct bk_under_write w = {.tree = tree, .fine = BK_ENONODE};
 
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	*op = (struct removing){tree, ledger_id, LEVELS + 1, cb, arg};
+	op->ledger_id = ledger_id;
+	op->components = LEVELS + 1;
 	mark_path(tree, ledger_id, LEVELS + 1, path);
-	w.op = (struct bk_meta_op){.kind = BK_OP_DELETE,
-	    .path = path,
-	    .version = version};
-	bk_under_do(&w, on_removed, op);
+	bk_tree_delete(tree, path, version, on_removed, op);
 }
 
 /* All of them: directories still to be read are kept in a list. */
@@ -440,15 +417,10 @@ walk_finish(struct walk *w, enum bk_status status)
 static int
 walk_push(struct walk *w, const char *above, const char *name)
 {
-	char **todo, *path;
+	char *path;
 
-	if (w->n == w->cap) {
-		w->cap = w->cap == 0 ? 64 : w->cap * 2;
-		todo = reallocarray(w->todo, w->cap, sizeof(*todo));
-		if (todo == NULL)
-			return (-1);
-		w->todo = todo;
-	}
+	if (BK_ARRAY_RESERVE(w->todo, w->cap, w->n + 1) != 0)
+		return (-1);
 	if (asprintf(&path, "%s%s%s", above, name[0] != '\0' ? "/" : "",
 		name) == -1)
 		return (-1);

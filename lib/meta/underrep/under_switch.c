@@ -13,38 +13,31 @@
 
 #define LAYOUT "type: \"BASIC\"\nversion: 1\n"
 #define DISABLE "/underreplication/disable"
+#define DELAY "/underreplication/lostBookieRecoveryDelay"
+#define LAST_CHECK "/underreplication/checkallledgersctime"
+#define NUMBER_MAX 32 /* bytes of an encoded number */
 #define UNTIL "-bk/replication-off"
 
 static const struct bk_bytes no_data = {NULL, 0};
 
 static void
-put(const struct bk_tree *tree, const char *under, struct bk_bytes data,
-    enum bk_node_acl acl, bk_done_cb *cb, void *arg)
+ensure_node(const struct bk_tree *tree, const char *suffix,
+    struct bk_bytes data, bk_done_cb *cb, void *arg)
 {
-	struct bk_under_write w = {.tree = tree, .fine = BK_EEXIST};
 	char path[BK_PATH_MAX + 1];
 
-	bk_tree_path(tree, path, "%s", under);
-	w.op = (struct bk_meta_op){.kind = BK_OP_CREATE,
-	    .path = path,
-	    .data = data,
-	    .node = BK_NODE_PERSISTENT,
-	    .acl = acl};
-	bk_under_do(&w, cb, arg);
+	bk_tree_path(tree, path, "%s", suffix);
+	bk_tree_ensure(tree, path, data, cb, arg);
 }
 
 static void
-take_away(const struct bk_tree *tree, const char *under, bk_done_cb *cb,
+delete_node(const struct bk_tree *tree, const char *suffix, bk_done_cb *cb,
     void *arg)
 {
-	struct bk_under_write w = {.tree = tree, .fine = BK_ENONODE};
 	char path[BK_PATH_MAX + 1];
 
-	bk_tree_path(tree, path, "%s", under);
-	w.op = (struct bk_meta_op){.kind = BK_OP_DELETE,
-	    .path = path,
-	    .version = BK_ANY_VERSION};
-	bk_under_do(&w, cb, arg);
+	bk_tree_path(tree, path, "%s", suffix);
+	bk_tree_delete(tree, path, BK_ANY_VERSION, cb, arg);
 }
 
 static int64_t
@@ -63,10 +56,8 @@ number_of(struct bk_bytes data)
 /* Opening. */
 
 struct opening {
-	const struct bk_tree *tree;
+	struct bk_tree_call call;
 	int step;
-	bk_done_cb *cb;
-	void *arg;
 };
 
 static const char *const parts[] = {"/underreplication",
@@ -75,20 +66,13 @@ static const char *const parts[] = {"/underreplication",
 enum { NPARTS = sizeof(parts) / sizeof(*parts) };
 
 static void
-open_finish(struct opening *op, enum bk_status status)
-{
-	op->cb(op->arg, status);
-	free(op);
-}
-
-static void
 on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	if (status == BK_OK &&
 	    (reply->data.len != strlen(LAYOUT) ||
 		memcmp(reply->data.data, LAYOUT, reply->data.len) != 0))
 		status = BK_ECONFIG;
-	open_finish(arg, status);
+	bk_tree_call_finish(arg, status);
 }
 
 static void
@@ -99,15 +83,16 @@ on_part(void *arg, enum bk_status status)
 	struct bk_bytes data = no_data;
 
 	if (status != BK_OK) {
-		open_finish(op, status);
+		bk_tree_call_finish(op, status);
 	} else if (op->step == NPARTS) {
-		bk_tree_path(op->tree, path, "%s", parts[NPARTS - 1]);
-		bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_layout, op);
+		bk_tree_path(op->call.tree, path, "%s", parts[NPARTS - 1]);
+		bk_meta_get(op->call.tree->meta, path, BK_NO_WATCH, on_layout,
+		    op);
 	} else {
 		if (op->step == NPARTS - 1)
 			data = (struct bk_bytes){(const uint8_t *)LAYOUT,
 			    strlen(LAYOUT)};
-		put(op->tree, parts[op->step++], data, BK_ACL_CONF, on_part,
+		ensure_node(op->call.tree, parts[op->step++], data, on_part,
 		    op);
 	}
 }
@@ -115,32 +100,28 @@ on_part(void *arg, enum bk_status status)
 void
 bk_under_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
 {
-	struct opening *op = calloc(1, sizeof(*op));
+	struct opening *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
-		return;
-	}
-	*op = (struct opening){tree, 0, cb, arg};
-	on_part(op, BK_OK);
+	if (op != NULL)
+		on_part(op, BK_OK);
 }
 
 /* The switch. */
 
 struct switching {
-	const struct bk_tree *tree;
+	struct bk_tree_call call;
 	struct bk_under_switch s;
 	int64_t now_ms;
-	bk_under_switch_cb *seen;
-	bk_done_cb *cb;
+	bk_under_switch_cb *cb;
 	void *arg;
 };
 
 static void
-switch_tell(struct switching *op, enum bk_status status)
+report_switch(void *arg, enum bk_status status)
 {
-	op->seen(op->arg, status, status == BK_OK ? &op->s : NULL);
-	free(op);
+	struct switching *op = arg;
+
+	op->cb(op->arg, status, status == BK_OK ? &op->s : NULL);
 }
 
 static void
@@ -149,7 +130,7 @@ on_ended(void *arg, enum bk_status status)
 	struct switching *op = arg;
 
 	op->s = (struct bk_under_switch){false, 0};
-	switch_tell(op, status);
+	bk_tree_call_finish(op, status);
 }
 
 static void
@@ -160,13 +141,13 @@ on_until(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		op->s.until_ms = number_of(reply->data);
 	else if (status != BK_ENONODE) {
-		switch_tell(op, status);
+		bk_tree_call_finish(op, status);
 		return;
 	}
 	if (op->s.until_ms > 0 && op->s.until_ms <= op->now_ms)
-		bk_under_set_switch(op->tree, 0, on_ended, op);
+		bk_under_set_switch(op->call.tree, 0, on_ended, op);
 	else
-		switch_tell(op, BK_OK);
+		bk_tree_call_finish(op, BK_OK);
 }
 
 static void
@@ -177,40 +158,31 @@ on_disable(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	if (status != BK_OK) {
-		switch_tell(op, status == BK_ENONODE ? BK_OK : status);
+		bk_tree_call_finish(op, status == BK_ENONODE ? BK_OK : status);
 		return;
 	}
 	op->s.off = true;
-	bk_tree_path(op->tree, path, UNTIL);
-	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_until, op);
+	bk_tree_path(op->call.tree, path, UNTIL);
+	bk_meta_get(op->call.tree->meta, path, BK_NO_WATCH, on_until, op);
 }
 
 void
 bk_under_switch(const struct bk_tree *tree, int64_t now_ms,
     bk_under_switch_cb *cb, void *arg)
 {
-	struct switching *op = calloc(1, sizeof(*op));
+	struct switching *op =
+	    bk_tree_call_alloc(sizeof(*op), tree, report_switch);
 	char path[BK_PATH_MAX + 1];
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
-	op->tree = tree;
 	op->now_ms = now_ms;
-	op->seen = cb;
+	op->cb = cb;
 	op->arg = arg;
 	bk_tree_path(tree, path, DISABLE);
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
-}
-
-static void
-on_set(void *arg, enum bk_status status)
-{
-	struct switching op = *(struct switching *)arg;
-
-	free(arg);
-	op.cb(op.arg, status);
 }
 
 /* Off: the end first, so that none is without one. On: the switch first. */
@@ -220,11 +192,12 @@ on_first_half(void *arg, enum bk_status status)
 	struct switching *op = arg;
 
 	if (status != BK_OK)
-		on_set(op, status);
+		bk_tree_call_finish(op, status);
 	else if (op->s.until_ms > 0)
-		put(op->tree, DISABLE, no_data, BK_ACL_CONF, on_set, op);
+		ensure_node(op->call.tree, DISABLE, no_data,
+		    bk_tree_call_finish, op);
 	else
-		take_away(op->tree, UNTIL, on_set, op);
+		delete_node(op->call.tree, UNTIL, bk_tree_call_finish, op);
 }
 
 static void
@@ -235,44 +208,33 @@ on_old_end_gone(void *arg, enum bk_status status)
 	int n = snprintf(text, sizeof(text), "%" PRId64, op->s.until_ms);
 
 	if (status != BK_OK)
-		on_set(op, status);
+		bk_tree_call_finish(op, status);
 	else
-		put(op->tree, UNTIL,
+		ensure_node(op->call.tree, UNTIL,
 		    (struct bk_bytes){(const uint8_t *)text, (size_t)n},
-		    BK_ACL_CONF, on_first_half, op);
+		    on_first_half, op);
 }
 
 void
 bk_under_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg)
 {
-	struct switching *op = calloc(1, sizeof(*op));
+	struct switching *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
-	if (op == NULL) {
-		cb(arg, BK_ENOMEM);
+	if (op == NULL)
 		return;
-	}
-	op->tree = tree;
 	op->s.until_ms = until_ms;
-	op->cb = cb;
-	op->arg = arg;
 	if (until_ms > 0)
-		take_away(tree, UNTIL, on_old_end_gone, op);
+		delete_node(tree, UNTIL, on_old_end_gone, op);
 	else
-		take_away(tree, DISABLE, on_first_half, op);
+		delete_node(tree, DISABLE, on_first_half, op);
 }
 
 /* Numbers: the delay, as text; the time of the last check, as a message. */
 
 struct number {
-	const struct bk_tree *tree;
-	bk_under_delay_cb *cb;
-	bk_done_cb *done;
+	bk_id_cb *cb;
 	void *arg;
-	char path[BK_PATH_MAX + 1];
-	enum bk_node_acl acl;
-	size_t len;
-	uint8_t data[32];
 };
 
 static void
@@ -307,123 +269,100 @@ on_checked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	n.cb(n.arg, status, v);
 }
 
-static struct number *
-number_new(const struct bk_tree *tree, const char *under, void *arg)
+/* Read a node and pass the response to decode, which calls cb. */
+static void
+read_number(const struct bk_tree *tree, const char *suffix, struct bk_watch w,
+    bk_meta_cb *decode, struct number target)
 {
-	struct number *n = calloc(1, sizeof(*n));
+	struct number *n = malloc(sizeof(*n));
+	char path[BK_PATH_MAX + 1];
 
-	if (n == NULL)
-		return (NULL);
-	n->tree = tree;
-	n->arg = arg;
-	bk_tree_path(tree, n->path, "%s", under);
-	return (n);
+	if (n == NULL) {
+		target.cb(target.arg, BK_ENOMEM, -1);
+		return;
+	}
+	*n = target;
+	bk_tree_path(tree, path, "%s", suffix);
+	bk_meta_get(tree->meta, path, w, decode, n);
 }
 
 void
 bk_under_delay(const struct bk_tree *tree, struct bk_watch w,
     bk_under_delay_cb *cb, void *arg)
 {
-	struct number *n =
-	    number_new(tree, "/underreplication/lostBookieRecoveryDelay", arg);
-
-	if (n == NULL) {
-		cb(arg, BK_ENOMEM, -1);
-		return;
-	}
-	n->cb = cb;
-	bk_meta_get(tree->meta, n->path, w, on_delay, n);
+	read_number(tree, DELAY, w, on_delay, (struct number){cb, arg});
 }
 
 void
 bk_under_checked(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {
-	struct number *n =
-	    number_new(tree, "/underreplication/checkallledgersctime", arg);
-
-	if (n == NULL) {
-		cb(arg, BK_ENOMEM, -1);
-		return;
-	}
-	n->cb = cb;
-	bk_meta_get(tree->meta, n->path, BK_NO_WATCH, on_checked, n);
+	read_number(tree, LAST_CHECK, BK_NO_WATCH, on_checked,
+	    (struct number){cb, arg});
 }
 
-static void
-on_number_set(void *arg, enum bk_status status)
-{
-	struct number n = *(struct number *)arg;
+struct upsert {
+	struct bk_tree_call call;
+	struct bk_meta_op request; /* points to path and data below */
+	char path[BK_PATH_MAX + 1];
+	uint8_t data[NUMBER_MAX];
+};
 
-	free(arg);
-	n.done(n.arg, status);
-}
-
-/* Set what is there, or make it. */
 static void
-on_number_tried(void *arg, enum bk_status status)
+create_if_missing(void *arg, enum bk_status status)
 {
-	struct number *n = arg;
-	struct bk_under_write w = {.tree = n->tree};
+	struct upsert *op = arg;
 
 	if (status != BK_ENONODE) {
-		on_number_set(n, status);
+		bk_tree_call_finish(op, status);
 		return;
 	}
-	w.op = (struct bk_meta_op){.kind = BK_OP_CREATE,
-	    .path = n->path,
-	    .data = {n->data, n->len},
-	    .node = BK_NODE_PERSISTENT,
-	    .acl = n->acl};
-	bk_under_do(&w, on_number_set, n);
+	op->request.kind = BK_OP_CREATE;
+	bk_tree_write(op->call.tree, &op->request, BK_OK, bk_tree_call_finish,
+	    op);
 }
 
+/* Store an encoded number in a node, and create the node if it is missing. */
 static void
-number_set(struct number *n)
+write_number(const struct bk_tree *tree, const char *suffix,
+    struct bk_bytes data, enum bk_node_acl acl, bk_done_cb *cb, void *arg)
 {
-	struct bk_under_write w = {.tree = n->tree};
+	struct upsert *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
-	w.op = (struct bk_meta_op){.kind = BK_OP_SET,
-	    .path = n->path,
-	    .data = {n->data, n->len},
-	    .version = BK_ANY_VERSION};
-	bk_under_do(&w, on_number_tried, n);
+	if (op == NULL)
+		return;
+	bk_tree_path(tree, op->path, "%s", suffix);
+	memcpy(op->data, data.data, data.len);
+	op->request = (struct bk_meta_op){.kind = BK_OP_SET,
+	    .path = op->path,
+	    .data = {op->data, data.len},
+	    .version = BK_ANY_VERSION,
+	    .acl = acl};
+	bk_tree_write(tree, &op->request, BK_OK, create_if_missing, op);
 }
 
 void
 bk_under_set_delay(const struct bk_tree *tree, int64_t seconds, bk_done_cb *cb,
     void *arg)
 {
-	struct number *n =
-	    number_new(tree, "/underreplication/lostBookieRecoveryDelay", arg);
+	char text[NUMBER_MAX];
+	int len = snprintf(text, sizeof(text), "%" PRId64, seconds);
 
-	if (n == NULL) {
-		cb(arg, BK_ENOMEM);
-		return;
-	}
-	n->done = cb;
-	n->acl = BK_ACL_OPEN;
-	n->len = (size_t)snprintf((char *)n->data, sizeof(n->data), "%" PRId64,
-	    seconds);
-	number_set(n);
+	write_number(tree, DELAY,
+	    (struct bk_bytes){(const uint8_t *)text, (size_t)len}, BK_ACL_OPEN,
+	    cb, arg);
 }
 
 void
 bk_under_set_checked(const struct bk_tree *tree, int64_t now_ms, bk_done_cb *cb,
     void *arg)
 {
-	struct number *n =
-	    number_new(tree, "/underreplication/checkallledgersctime", arg);
 	Bk__CheckAllLedgersFormat m;
-
-	if (n == NULL) {
-		cb(arg, BK_ENOMEM);
-		return;
-	}
+	uint8_t data[NUMBER_MAX];
+	size_t len;
 	bk__check_all_ledgers_format__init(&m);
 	m.has_checkallledgersctime = true;
 	m.checkallledgersctime = now_ms;
-	n->done = cb;
-	n->acl = BK_ACL_CONF;
-	n->len = bk__check_all_ledgers_format__pack(&m, n->data);
-	number_set(n);
+	len = bk__check_all_ledgers_format__pack(&m, data);
+	write_number(tree, LAST_CHECK, (struct bk_bytes){data, len},
+	    BK_ACL_CONF, cb, arg);
 }

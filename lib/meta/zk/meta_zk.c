@@ -28,7 +28,7 @@ bk_zk_deliver_events(struct meta_zk *m)
 
 /* A call may wait for a connection as long as a session may. */
 static void
-called(struct bk_meta_queue *q, struct bk_call *call)
+called(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
 	struct meta_zk *m = (struct meta_zk *)q;
 	int64_t now = bk_clock_now();
@@ -41,9 +41,9 @@ called(struct bk_meta_queue *q, struct bk_call *call)
 }
 
 static void
-forget_watch(struct bk_calls *calls, bk_watch_cb *fn, const void *arg)
+forget_watch(struct bk_meta_calls *calls, bk_watch_cb *fn, const void *arg)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	STAILQ_FOREACH(call, calls, next) {
 		if (call->watch.fn == fn && call->watch.arg == arg)
@@ -84,7 +84,7 @@ static void
 cancel_flight(struct meta_zk *m)
 {
 	static const struct bk_meta_reply nothing;
-	struct bk_call *call;
+	struct bk_meta_call *call;
 	bk_meta_cb *cb;
 
 	STAILQ_FOREACH(call, &m->flight, next) {
@@ -107,8 +107,8 @@ zk_close(struct bk_meta *base)
 	bk_zk_ephemerals_clear(&m->ephemerals);
 	bk_pauses_cancel(&m->q.pauses);
 	cancel_flight(m);
-	bk_calls_finish(&m->again, BK_ECANCELED);
-	bk_calls_finish(&m->q.calls, BK_ECANCELED);
+	bk_meta_calls_fail(&m->again, BK_ECANCELED);
+	bk_meta_calls_fail(&m->q.calls, BK_ECANCELED);
 	bk_meta_leave(&m->q);
 }
 

@@ -58,8 +58,8 @@ struct meta_zk {
 	int64_t probe_due;
 	int64_t resolve_due;
 
-	struct bk_calls again;  /* reads to be repeated, before new ones */
-	struct bk_calls flight; /* sent */
+	struct bk_meta_calls again;  /* reads to be repeated, before new ones */
+	struct bk_meta_calls flight; /* sent */
 	size_t outstanding;
 
 	struct bk_watches watches;

@@ -52,9 +52,9 @@ is_ephemeral(enum bk_node_kind kind)
 }
 
 bool
-bk_zk_makes_ephemeral(const struct bk_call *call)
+bk_zk_makes_ephemeral(const struct bk_meta_call *call)
 {
-	return (call->kind == BK_CALL_CREATE && is_ephemeral(call->node));
+	return (call->kind == BK_META_CALL_CREATE && is_ephemeral(call->node));
 }
 
 void
@@ -64,18 +64,20 @@ bk_zk_fail_by_sasl(struct meta_zk *m)
 	char reason[200];
 
 	(void)snprintf(reason, sizeof(reason),
-	    "%s: the server demands a login by SASL", server);
+	    "%s: the ZooKeeper server requires SASL authentication, "
+	    "which is not supported",
+	    server);
 	bk_zk_fail(m, BK_ESASL, reason);
 }
 
 static struct meta_zk *
-store_of(const struct bk_call *call)
+store_of(const struct bk_meta_call *call)
 {
 	return (call->store);
 }
 
 static void
-set_stat(struct bk_call *call, const struct Stat *stat)
+set_stat(struct bk_meta_call *call, const struct Stat *stat)
 {
 	call->reply.stat = (struct bk_node_stat){
 	    .version = stat->version,
@@ -88,12 +90,12 @@ set_stat(struct bk_call *call, const struct Stat *stat)
 }
 
 static enum bk_status
-set_watch(struct meta_zk *m, struct bk_call *call)
+set_watch(struct meta_zk *m, struct bk_meta_call *call)
 {
 	static const struct bk_watch_seen unused;
 	enum bk_watch_kind kind = BK_WATCH_NODE;
 
-	if (call->kind == BK_CALL_CHILDREN)
+	if (call->kind == BK_META_CALL_CHILDREN)
 		kind = BK_WATCH_LIST;
 	if (bk_watches_add(&m->watches, call->path, kind, call->watch,
 		&unused) != 0)
@@ -102,32 +104,33 @@ set_watch(struct meta_zk *m, struct bk_call *call)
 }
 
 static bool
-watch_is_set(const struct bk_call *call)
+watch_is_set(const struct bk_meta_call *call)
 {
 	return (call->status == BK_OK ||
-	    (call->status == BK_ENONODE && call->kind == BK_CALL_EXISTS));
+	    (call->status == BK_ENONODE && call->kind == BK_META_CALL_EXISTS));
 }
 
 static bool
-to_repeat(struct meta_zk *m, struct bk_call *call)
+to_repeat(struct meta_zk *m, struct bk_meta_call *call)
 {
-	return (bk_call_reads(call) && !m->q.closed && m->failed == BK_OK &&
+	return (bk_meta_call_reads(call) && !m->q.closed &&
+	    m->failed == BK_OK &&
 	    (call->status == BK_ESTORE || call->status == BK_ESESSION) &&
 	    call->tries < BK_ZK_TRIES && call->deadline > bk_clock_now());
 }
 
 static void
-completed(struct bk_call *call, int rc)
+completed(struct bk_meta_call *call, int rc)
 {
 	struct meta_zk *m = store_of(call);
 
-	STAILQ_REMOVE(&m->flight, call, bk_call, next);
+	STAILQ_REMOVE(&m->flight, call, bk_meta_call, next);
 	m->outstanding--;
 	call->status = bk_zk_status(rc);
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
 	if (call->cb == NULL) { /* cancelled when the store was closed */
-		bk_call_free(call);
+		bk_meta_call_free(call);
 		return;
 	}
 	if (to_repeat(m, call)) {
@@ -140,16 +143,16 @@ completed(struct bk_call *call, int rc)
 	if (call->status == BK_ESASL)
 		bk_zk_fail_by_sasl(m);
 	bk_meta_enter(&m->q);
-	bk_call_finish(call);
+	bk_meta_call_finish(call);
 	bk_meta_leave(&m->q);
 }
 
 void
 bk_zk_void_done(int rc, const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 
-	if (call->kind == BK_CALL_REMOVE && (rc == ZOK || rc == ZNONODE))
+	if (call->kind == BK_META_CALL_REMOVE && (rc == ZOK || rc == ZNONODE))
 		bk_zk_ephemerals_remove(&store_of(call)->ephemerals,
 		    call->path);
 	completed(call, rc);
@@ -158,7 +161,7 @@ bk_zk_void_done(int rc, const void *data)
 void
 bk_zk_stat_done(int rc, const struct Stat *stat, const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 
 	if (rc == ZOK && stat != NULL)
 		set_stat(call, stat);
@@ -169,7 +172,7 @@ void
 bk_zk_data_done(int rc, const char *value, int len, const struct Stat *stat,
     const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 
 	if (rc == ZOK && stat != NULL)
 		set_stat(call, stat);
@@ -182,9 +185,9 @@ bk_zk_data_done(int rc, const char *value, int len, const struct Stat *stat,
 void
 bk_zk_string_done(int rc, const char *value, const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 
-	if (rc == ZOK && call->kind == BK_CALL_CREATE && value != NULL) {
+	if (rc == ZOK && call->kind == BK_META_CALL_CREATE && value != NULL) {
 		call->reply.path = value;
 		if (bk_zk_makes_ephemeral(call))
 			bk_zk_ephemerals_add(&store_of(call)->ephemerals,
@@ -204,7 +207,7 @@ void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 
 	if (rc == ZOK && stat != NULL)
 		set_stat(call, stat);
@@ -221,7 +224,7 @@ bk_zk_strings_done(int rc, const struct String_vector *strings,
 void
 bk_zk_multi_done(int rc, const void *data)
 {
-	struct bk_call *call = (struct bk_call *)(uintptr_t)data;
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 	struct bk_zk_ephemerals *e = &store_of(call)->ephemerals;
 	const zoo_op_result_t *results = call->owned;
 	const struct bk_meta_op *op;

@@ -1,6 +1,6 @@
 /*
  * zk_answer.h - completions that ZooKeeper's C client calls, each with the
- * struct bk_call as its data, whose store is set.
+ * struct bk_meta_call as its data, whose store is set.
  */
 #ifndef BK_ZK_ANSWER_H
 #define BK_ZK_ANSWER_H
@@ -25,6 +25,6 @@ enum bk_status bk_zk_status(int rc);
 /* The server wants another login. */
 void bk_zk_fail_by_sasl(struct meta_zk *m);
 
-bool bk_zk_makes_ephemeral(const struct bk_call *call);
+bool bk_zk_makes_ephemeral(const struct bk_meta_call *call);
 
 #endif

@@ -21,11 +21,13 @@ fault(const struct stat *st, const char *line)
 	const char *colon = strchr(line, ':');
 
 	if (!S_ISREG(st->st_mode) && !S_ISFIFO(st->st_mode))
-		return ("not a file");
+		return ("the credentials file is not a regular file or a pipe");
 	if (S_ISREG(st->st_mode) && (st->st_mode & S_IRWXO) != 0)
-		return ("open to everybody; chmod o-rwx it");
+		return ("the credentials file is accessible to all users; "
+			"run chmod o-rwx on it");
 	if (colon == NULL || colon == line || colon[1] == '\0')
-		return ("\"user:password\" expected on its first line");
+		return ("expected \"user:password\" on the first line of the "
+			"credentials file");
 	return (NULL);
 }
 

@@ -225,7 +225,7 @@ bk_zk_hosts_unknown(const struct bk_zk_hosts *h, const char **why)
 		if (h->hosts[i].naddresses > 0)
 			continue;
 		*why = h->hosts[i].denied ? "unknown host" :
-					    "the name server does not answer";
+					    "no response from the DNS server";
 		return (h->hosts[i].name);
 	}
 	return (NULL);

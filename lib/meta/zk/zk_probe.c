@@ -96,17 +96,21 @@ answered(void *arg, int fd, int what)
 		return;
 	if (n >= 2 && (record[0] == 0x15 || record[0] == 0x16) &&
 	    record[1] == 0x03)
-		found(p, BK_ETLS, "the server demands TLS");
+		found(p, BK_ETLS,
+		    "the ZooKeeper server requires TLS, which is not "
+		    "supported");
 	else if (n > 0)
 		found(p, BK_ESTORE, "not a ZooKeeper server");
 	else
-		found(p, BK_ESTORE, "the server closes connections at once");
+		found(p, BK_ESTORE,
+		    "the server closed the connection without responding");
 }
 
 static void
 no_answer(void *arg)
 {
-	found(arg, BK_ESTORE, "the server accepts, but does not answer");
+	found(arg, BK_ESTORE,
+	    "the server accepted the connection but did not respond");
 }
 
 static void

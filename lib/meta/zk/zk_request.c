@@ -55,13 +55,13 @@ set_op(const struct meta_zk *m, const struct bk_meta_op *op, zoo_op_t *zop)
 
 /* The results must live until the completion, so the call keeps them. */
 static int
-send_multi(struct meta_zk *m, struct bk_call *call)
+send_multi(struct meta_zk *m, struct bk_meta_call *call)
 {
 	zoo_op_result_t *results;
 	zoo_op_t *zops;
 	int rc;
 
-	bk_call_reset(call);
+	bk_meta_call_reset(call);
 	results = calloc(call->nops + 1, sizeof(*results));
 	zops = calloc(call->nops + 1, sizeof(*zops));
 	if (results == NULL || zops == NULL) {
@@ -81,37 +81,37 @@ send_multi(struct meta_zk *m, struct bk_call *call)
 /* Sending. */
 
 static int
-hand_over(struct meta_zk *m, struct bk_call *call)
+hand_over(struct meta_zk *m, struct bk_meta_call *call)
 {
 	watcher_fn watcher = call->watch.fn != NULL ? bk_zk_watcher : NULL;
 	const char *data = (const char *)call->data.data;
 	int len = (int)call->data.len;
 
 	switch (call->kind) {
-	case BK_CALL_GET:
+	case BK_META_CALL_GET:
 		return (zoo_awget(m->zh, call->path, watcher, m,
 		    bk_zk_data_done, call));
-	case BK_CALL_EXISTS:
+	case BK_META_CALL_EXISTS:
 		return (zoo_awexists(m->zh, call->path, watcher, m,
 		    bk_zk_stat_done, call));
-	case BK_CALL_CHILDREN:
+	case BK_META_CALL_CHILDREN:
 		return (zoo_awget_children2(m->zh, call->path, watcher, m,
 		    bk_zk_strings_done, call));
-	case BK_CALL_SYNC:
+	case BK_META_CALL_SYNC:
 		return (zoo_async(m->zh, call->path, bk_zk_string_done, call));
-	case BK_CALL_CREATE:
+	case BK_META_CALL_CREATE:
 		return (zoo_acreate(m->zh, call->path, data, len,
 		    acl_of(m, call->acl), flags_of(call->node),
 		    bk_zk_string_done, call));
-	case BK_CALL_SET:
+	case BK_META_CALL_SET:
 		return (zoo_aset(m->zh, call->path, data, len, call->version,
 		    bk_zk_stat_done, call));
-	case BK_CALL_REMOVE:
+	case BK_META_CALL_REMOVE:
 		return (zoo_adelete(m->zh, call->path, call->version,
 		    bk_zk_void_done, call));
-	case BK_CALL_MULTI:
+	case BK_META_CALL_MULTI:
 		return (send_multi(m, call));
-	case BK_CALL_VERIFY:
+	case BK_META_CALL_VERIFY:
 		break;
 	}
 	return (ZBADARGUMENTS);
@@ -119,7 +119,7 @@ hand_over(struct meta_zk *m, struct bk_call *call)
 
 /* Bounds that the server would answer by hanging up on everybody. */
 static enum bk_status
-check_bounds(struct meta_zk *m, const struct bk_call *call)
+check_bounds(struct meta_zk *m, const struct bk_meta_call *call)
 {
 	size_t watched = m->watches.bytes + 4 * m->watches.n;
 
@@ -133,18 +133,18 @@ check_bounds(struct meta_zk *m, const struct bk_call *call)
 }
 
 static void
-refuse(struct meta_zk *m, struct bk_call *call, enum bk_status status)
+refuse(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 {
 	call->status = status;
-	bk_call_reset(call);
+	bk_meta_call_reset(call);
 	bk_meta_enter(&m->q);
-	bk_call_finish(call);
+	bk_meta_call_finish(call);
 	bk_meta_leave(&m->q);
 }
 
 /* False when the client takes nothing more. */
 static bool
-send_call(struct meta_zk *m, struct bk_call *call)
+send_call(struct meta_zk *m, struct bk_meta_call *call)
 {
 	enum bk_status status = check_bounds(m, call);
 	int rc;
@@ -160,7 +160,7 @@ send_call(struct meta_zk *m, struct bk_call *call)
 	rc = hand_over(m, call);
 	if (rc == ZOK)
 		return (true);
-	STAILQ_REMOVE(&m->flight, call, bk_call, next);
+	STAILQ_REMOVE(&m->flight, call, bk_meta_call, next);
 	m->outstanding--;
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
@@ -172,11 +172,11 @@ send_call(struct meta_zk *m, struct bk_call *call)
 	return (true);
 }
 
-static struct bk_call *
+static struct bk_meta_call *
 take_next(struct meta_zk *m)
 {
-	struct bk_calls *calls = &m->again;
-	struct bk_call *call;
+	struct bk_meta_calls *calls = &m->again;
+	struct bk_meta_call *call;
 
 	if (STAILQ_EMPTY(calls))
 		calls = &m->q.calls;
@@ -189,7 +189,7 @@ take_next(struct meta_zk *m)
 void
 bk_zk_pump(struct meta_zk *m)
 {
-	struct bk_call *call;
+	struct bk_meta_call *call;
 
 	while (m->serving && !m->q.closed && !m->expired &&
 	    m->outstanding < BK_ZK_OUTSTANDING &&
@@ -202,12 +202,12 @@ bk_zk_pump(struct meta_zk *m)
 /* Calls that are not sent. */
 
 static void
-finish_where(struct meta_zk *m, struct bk_calls *calls,
-    bool (*match)(const struct bk_call *, int64_t), int64_t arg,
+finish_where(struct meta_zk *m, struct bk_meta_calls *calls,
+    bool (*match)(const struct bk_meta_call *, int64_t), int64_t arg,
     enum bk_status status)
 {
-	struct bk_calls matched = STAILQ_HEAD_INITIALIZER(matched), rest;
-	struct bk_call *call;
+	struct bk_meta_calls matched = STAILQ_HEAD_INITIALIZER(matched), rest;
+	struct bk_meta_call *call;
 
 	STAILQ_INIT(&rest);
 	while ((call = STAILQ_FIRST(calls)) != NULL) {
@@ -219,21 +219,21 @@ finish_where(struct meta_zk *m, struct bk_calls *calls,
 	}
 	STAILQ_CONCAT(calls, &rest);
 	bk_meta_enter(&m->q);
-	bk_calls_finish(&matched, status);
+	bk_meta_calls_fail(&matched, status);
 	bk_meta_leave(&m->q);
 }
 
 static bool
-is_late(const struct bk_call *call, int64_t now)
+is_late(const struct bk_meta_call *call, int64_t now)
 {
 	return (call->deadline <= now);
 }
 
 static bool
-is_change(const struct bk_call *call, int64_t unused)
+is_change(const struct bk_meta_call *call, int64_t unused)
 {
 	(void)unused;
-	return (!bk_call_reads(call));
+	return (!bk_meta_call_reads(call));
 }
 
 void

@@ -76,7 +76,8 @@ set_lost(struct meta_zk *m)
 	m->connected = m->serving = false;
 	bk_timer_set(m->tick, TICK);
 	m->resolve_due = bk_clock_now() + RESOLVE_AGAIN;
-	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESTORE, "connection lost");
+	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESTORE,
+	    "the connection to ZooKeeper was lost");
 }
 
 /* Events of a connection may be missing or come twice: its state counts. */
@@ -147,7 +148,8 @@ session_event(zhandle_t *zh, int type, int state, const char *path, void *ctx)
 	if (state == ZOO_EXPIRED_SESSION_STATE)
 		m->expired = true;
 	else if (state == ZOO_AUTH_FAILED_STATE)
-		bk_zk_fail(m, BK_EACCESS, "the server refuses this login");
+		bk_zk_fail(m, BK_EACCESS,
+		    "the ZooKeeper server rejected the credentials");
 }
 
 static int
@@ -180,7 +182,9 @@ open_client(struct meta_zk *m)
 	}
 	(void)zoo_set_servers_resolution_delay(m->zh, -1);
 	if (add_auth(m) != ZOK) {
-		bk_zk_fail(m, BK_ENOMEM, "cannot log in");
+		bk_zk_fail(m, BK_ENOMEM,
+		    "cannot pass the credentials to the ZooKeeper client "
+		    "library");
 		return;
 	}
 	bk_zk_schedule(m);
@@ -223,7 +227,8 @@ check_lease(struct meta_zk *m, int64_t now)
 		return;
 	m->lease_over = true;
 	(void)snprintf(reason, sizeof(reason),
-	    "no answer for %lld s, the session may be lost",
+	    "no response from ZooKeeper for %lld s; the session may have "
+	    "expired",
 	    (long long)(m->lease / BK_SECOND));
 	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
@@ -239,8 +244,8 @@ end_failed(struct meta_zk *m)
 	if (!m->failure_told)
 		bk_meta_tell(&m->q, BK_META_FAILED, m->failed, m->reason);
 	m->failure_told = true;
-	bk_calls_finish(&m->again, m->failed);
-	bk_calls_finish(&m->q.calls, m->failed);
+	bk_meta_calls_fail(&m->again, m->failed);
+	bk_meta_calls_fail(&m->q.calls, m->failed);
 	bk_meta_leave(&m->q);
 }
 
@@ -267,8 +272,9 @@ give_up(struct meta_zk *m)
 		    why);
 	} else if (m->reason[0] == '\0') {
 		host = bk_zk_hosts_name(m->hosts, 0, &port);
-		(void)snprintf(m->reason, sizeof(m->reason), "%s:%u: no answer",
-		    host, (unsigned)port);
+		(void)snprintf(m->reason, sizeof(m->reason),
+		    "%s:%u: no response from the ZooKeeper server", host,
+		    (unsigned)port);
 	}
 	bk_zk_fail(m, BK_ESTORE, m->reason);
 }

@@ -47,7 +47,8 @@ refuses(const char *text, const char *reason)
 
 	ok(bk_cluster_uri_parse(text, &uri, &why) == -1, "\"%.40s\" is not",
 	    text);
-	is_str(why, reason, "and why");
+	ok(strncmp(why, reason, strlen(reason)) == 0,
+	    "the message \"%s\" starts with \"%s\"", why, reason);
 	ok(uri.hosts == NULL && uri.dir == NULL && uri.root == NULL,
 	    "nothing is left behind");
 }
@@ -60,7 +61,7 @@ refuses_long(void)
 	memset(text, 'x', 30000);
 	memcpy(text, "local:", 6);
 	text[30000] = '\0';
-	refuses(text, "too long");
+	refuses(text, "the cluster URI is longer");
 	free(text);
 }
 
@@ -94,31 +95,31 @@ main(void)
 	takes_local("local:/var/lib/bk", "/var/lib/bk");
 	takes_local("LOCAL:here", "here");
 
-	refuses("", "neither zk://HOST/ROOT nor local:DIR");
-	refuses("zk", "neither zk://HOST/ROOT nor local:DIR");
-	refuses("zks://h/l", "neither zk://HOST/ROOT nor local:DIR");
-	refuses("etcd://h/l", "neither zk://HOST/ROOT nor local:DIR");
-	refuses("zk:h/l", "\"://\" expected after zk");
-	refuses("zk+://h/l", "unknown layout after zk+");
-	refuses("zk+legacyhierarchical://h/l", "unknown layout after zk+");
-	refuses("zk:///l", "no host");
-	refuses("zk://,/l", "no host");
-	refuses("zk://h", "the path of the ledgers root is missing");
-	refuses("zk://h/", "the path of the ledgers root is missing");
-	refuses("zk://h/l/", "malformed path of the ledgers root");
-	refuses("zk://h//l", "malformed path of the ledgers root");
-	refuses("zk://h/../l", "malformed path of the ledgers root");
-	refuses("zk://h:/l", "malformed port");
-	refuses("zk://h:0/l", "malformed port");
-	refuses("zk://h:65536/l", "malformed port");
-	refuses("zk://h:2181x/l", "malformed port");
-	refuses("zk://u@h/l", "malformed host");
-	refuses("zk://h h/l", "malformed host");
-	refuses("zk://[::1/l", "malformed host");
-	refuses("zk://[]/l", "malformed host");
-	refuses("zk://[::1]2/l", "malformed port");
-	refuses("zk://::1/l", "malformed host");
-	refuses("local:", "a directory is expected after local:");
+	refuses("", "invalid cluster URI");
+	refuses("zk", "invalid cluster URI");
+	refuses("zks://h/l", "invalid cluster URI");
+	refuses("etcd://h/l", "invalid cluster URI");
+	refuses("zk:h/l", "missing \"://\"");
+	refuses("zk+://h/l", "unknown layout");
+	refuses("zk+legacyhierarchical://h/l", "unknown layout");
+	refuses("zk:///l", "missing host");
+	refuses("zk://,/l", "missing host");
+	refuses("zk://h", "missing ledgers root path");
+	refuses("zk://h/", "missing ledgers root path");
+	refuses("zk://h/l/", "invalid ledgers root path");
+	refuses("zk://h//l", "invalid ledgers root path");
+	refuses("zk://h/../l", "invalid ledgers root path");
+	refuses("zk://h:/l", "invalid port");
+	refuses("zk://h:0/l", "invalid port");
+	refuses("zk://h:65536/l", "invalid port");
+	refuses("zk://h:2181x/l", "invalid port");
+	refuses("zk://u@h/l", "invalid host");
+	refuses("zk://h h/l", "invalid host");
+	refuses("zk://[::1/l", "invalid host");
+	refuses("zk://[]/l", "invalid host");
+	refuses("zk://[::1]2/l", "invalid port");
+	refuses("zk://::1/l", "invalid host");
+	refuses("local:", "missing directory");
 	refuses_long();
 	refuses_many();
 	return (tap_done());

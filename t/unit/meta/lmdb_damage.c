@@ -55,7 +55,7 @@ truncated(void)
 	meta_client_close(&c);
 	is_int(truncate(file_of(cluster, "data.mdb"), 0), 0,
 	    "a store whose data is gone");
-	refuses(cluster, &config, BK_EDAMAGE, "has lost its mark");
+	refuses(cluster, &config, BK_EDAMAGE, "its format record is missing");
 	is_int(truncate(file_of(cluster, "data.mdb"), 4096), 0, "or cut");
 	refuses(cluster, &config, BK_EBADMETA, "MDB_INVALID");
 }

@@ -64,7 +64,7 @@ stopped_writer(const struct bk_meta_config *how)
 	is_int(a.status, BK_EHELD, "then it is given up");
 	is_int(c.state_status, BK_EHELD, "and said why");
 	(void)snprintf(reason, sizeof(reason),
-	    "store held by pid %ld (stopped)", (long)pid);
+	    "write lock, held by pid %ld (stopped)", (long)pid);
 	if (!ok(strstr(c.reason, reason) != NULL, "by whom"))
 		printf("# %s\n", c.reason);
 	is_int(meta_exists(&c, "/a", BK_NO_WATCH), BK_ENONODE,

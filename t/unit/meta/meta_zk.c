@@ -234,7 +234,9 @@ silent_server(void)
 	for (int i = 0; i < 100 && c.state_status != BK_ESESSION; i++)
 		(void)meta_pause(&c, 100 * BK_MS);
 	is_int(c.state_status, BK_ESESSION, "in time we are warned");
-	is_str(c.reason, "no answer for 1 s, the session may be lost",
+	is_str(c.reason,
+	    "no response from ZooKeeper for 1 s; the session may have "
+	    "expired",
 	    "of what");
 	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ESTORE,
 	    "a read is given up some time");
@@ -385,11 +387,14 @@ logins(void)
 	meta_client_close(&e);
 
 	bad_auth(auth_file("bk:secret", 0644),
-	    "open to everybody; chmod o-rwx it");
+	    "the credentials file is accessible to all users; run chmod "
+	    "o-rwx on it");
 	bad_auth(auth_file("secret", 0600),
-	    "\"user:password\" expected on its first line");
+	    "expected \"user:password\" on the first line of the "
+	    "credentials file");
 	bad_auth(auth_file("", 0600),
-	    "\"user:password\" expected on its first line");
+	    "expected \"user:password\" on the first line of the "
+	    "credentials file");
 	bad_auth("/nowhere/auth", "No such file or directory");
 	bad_auth("/", "Is a directory");
 }

@@ -132,8 +132,7 @@ unknown_name(void)
 	is_int(meta_sync(&c), BK_ESTORE, "with a name that is none");
 	ok(strcmp(c.reason, "nowhere.invalid: unknown host") == 0 ||
 		strcmp(c.reason,
-		    "nowhere.invalid: the name server does not "
-		    "answer") == 0,
+		    "nowhere.invalid: no response from the DNS server") == 0,
 	    "it says \"%s\"", c.reason);
 	meta_client_close(&c);
 }
@@ -154,19 +153,21 @@ not_there(void)
 	unknown_name();
 	at = fake_start(NULL, 0);
 	fails_at(at, &some, BK_ESTORE, at,
-	    "the server accepts, but does not answer");
+	    "the server accepted the connection but did not respond");
 	fake_stop();
 	at = fake_start("", 0);
 	fails_at(at, &impatient, BK_ESTORE, at,
-	    "the server closes connections at once");
+	    "the server closed the connection without responding");
 	fake_stop();
 	at = fake_start(http, sizeof(http) - 1);
 	fails_at(at, &impatient, BK_ESTORE, at, "not a ZooKeeper server");
 	fake_stop();
 	at = fake_start(alert, sizeof(alert) - 1);
-	fails_at(at, &patient, BK_ETLS, at, "the server demands TLS");
+	fails_at(at, &patient, BK_ETLS, at,
+	    "the ZooKeeper server requires TLS, which is not supported");
 	(void)snprintf(both, sizeof(both), "127.0.0.1:1,%s", at);
-	fails_at(both, &patient, BK_ETLS, at, "the server demands TLS");
+	fails_at(both, &patient, BK_ETLS, at,
+	    "the ZooKeeper server requires TLS, which is not supported");
 	fake_stop();
 }
 
@@ -182,7 +183,8 @@ demands_sasl(void)
 	if (!ok(zookeeper_start(&other, lines), "a server that demands SASL"))
 		return;
 	fails_at(other.address, &config, BK_ESASL, other.address,
-	    "the server demands a login by SASL");
+	    "the ZooKeeper server requires SASL authentication, which is "
+	    "not supported");
 	zookeeper_end(&other);
 }
 

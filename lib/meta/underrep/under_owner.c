@@ -1,0 +1,44 @@
+/* under_write.c - single writes of the under-replication tree, and the text
+ * that says who. */
+#include "meta/codec/textproto.h"
+#include "meta/ledger.pb-c.h"
+#include "meta/underrep/under_impl.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Locks and votes are alike but for the name of the message. */
+int
+bk_under_who_encode(const char *who, struct bk_buf *out)
+{
+	Bk__LockDataFormat m;
+	uint8_t bytes[256];
+	size_t len = strlcpy((char *)bytes, who, sizeof(bytes));
+
+	bk__lock_data_format__init(&m);
+	m.has_bookieid = true;
+	m.bookieid.data = bytes;
+	m.bookieid.len = len < sizeof(bytes) ? len : sizeof(bytes) - 1;
+	return (bk_text_encode(&m.base, out));
+}
+
+int
+bk_under_who_decode(struct bk_bytes data, char *who, size_t size)
+{
+	ProtobufCMessage *message;
+	const Bk__LockDataFormat *m;
+	size_t n = 0;
+
+	if (bk_text_decode(data, &bk__lock_data_format__descriptor, &message,
+		NULL) != BK_OK)
+		return (-1);
+	m = (const Bk__LockDataFormat *)message;
+	if (m->has_bookieid)
+		n = m->bookieid.len < size ? m->bookieid.len : size - 1;
+	if (n > 0)
+		memcpy(who, m->bookieid.data, n);
+	who[n] = '\0';
+	protobuf_c_message_free_unpacked(message, NULL);
+	return (0);
+}
