@@ -1,4 +1,4 @@
-/* main.c - hub-relay: how it was started, and on to the hub. */
+/* main.c - parses the options of hub-relay and runs the mode they select. */
 #include "daemon/process.h"
 #include "hub-relay/admin/list.h"
 #include "hub-relay/admin/wipe.h"

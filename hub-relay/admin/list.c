@@ -1,7 +1,9 @@
 /*
- * list.c - which hubs live, as the store says, without starting any; topics and
- * positions as the hubs that own them say, page by page, so that there may be
- * millions.
+ * list.c - lists hubs, topics and subscriptions.
+ *
+ * Hubs are listed from the metadata store, without starting any. Topics and
+ * positions come from the hubs that own them. Topics are fetched page by page,
+ * so there may be millions.
  */
 #include "hub-relay/admin/list_impl.h"
 
@@ -19,7 +21,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* People get headers and bars. */
+/*
+ * Return true if the output goes to a terminal as a table, with a header and
+ * bars.
+ */
 static bool
 is_terminal_table(const struct options *o)
 {
@@ -33,7 +38,10 @@ list_header(const struct options *o, const char *text)
 		(void)printf("%s\n", text);
 }
 
-/* The end of a line, behind a picture of a share if people see it. */
+/*
+ * End a line. On a terminal, first add a bar that shows part as a fraction of
+ * all.
+ */
 static void
 put_end(const struct options *o, uint64_t part, uint64_t all,
     struct bk_buf *out)
@@ -55,7 +63,7 @@ put(struct bk_buf *out)
 	bk_buf_consume(out, bk_buf_len(out));
 }
 
-/* Hubs. */
+/* Listing hubs. */
 
 static void
 put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
@@ -84,13 +92,13 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	put(out);
 }
 
-/* The owners of all shards, as their nodes say. */
+/* The owner of each shard, according to its node in the metadata store. */
 struct owners {
 	const struct bk_tree *tree;
 	struct owner {
 		struct owners *all;
-		char id[BK_HUB_ID + 1]; /* "": nobody */
-	} * of;                         /* nshards */
+		char id[BK_HUB_ID + 1]; /* "" if there is no owner */
+	} * of;                         /* one per shard */
 	uint32_t nshards, unread;
 	enum bk_status status;
 	struct bk_await wait;
@@ -126,7 +134,10 @@ on_region(void *arg, enum bk_status status, const struct bk_region *region)
 	    (all->of = calloc(region->nshards, sizeof(*all->of))) == NULL)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
-		/* Where no hub ever was there is no region. */
+		/*
+		 * A cluster has no region until its first hub starts, which is
+		 * not an error.
+		 */
 		bk_await_done(&all->wait,
 		    status == BK_ENONODE ? BK_OK : status);
 		return;
@@ -198,7 +209,7 @@ list_hubs(const struct options *o)
 				  bk_session_fail(status, "cannot list hubs"));
 }
 
-/* Asking hubs. */
+/* Querying hubs. */
 
 static void
 on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
@@ -244,7 +255,7 @@ put_topic(const struct options *o, struct bk_bytes name, struct bk_buf *out)
 	}
 }
 
-/* All topics of one hub. */
+/* Print all topics of one hub. */
 static enum bk_status
 list_hub_topics(const struct options *o, struct query *a, const char *address,
     void *arg)
@@ -299,7 +310,7 @@ list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 		bk_session_fail(status, "cannot list %s", o->list));
 }
 
-/* One topic. */
+/* Listing one topic. */
 
 static void
 put_sub(const struct options *o, const struct bk_hub_topic_state *t,
@@ -321,7 +332,10 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 	    s->connected ? "true" : "false");
 }
 
-/* The address of the hub that has a shard now; null if none has. */
+/*
+ * Append the address of a shard's owner as a JSON string, or null if it has
+ * none.
+ */
 static void
 put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {

@@ -1,4 +1,4 @@
-/* list_impl.h - what list.c and list_regions.c share: asking hubs. */
+/* list_impl.h - the blocking queries that list.c and list_regions.c share. */
 #ifndef HUB_LIST_IMPL_H
 #define HUB_LIST_IMPL_H
 
@@ -13,16 +13,22 @@ struct query {
 	enum bk_hub_code code;
 };
 
-/* The line above a table, if somebody looks at it. */
+/* Print a table's header line if the output is a table on a terminal. */
 void list_header(const struct options *o, const char *text);
 
-/* Ask the hub at an address (NULL: any, or the topic's), and wait. The answer is
- * valid until the next question. */
+/*
+ * Send a request to the hub at address and wait for the response, which is
+ * valid until the next query. If address is NULL, the topic's owner or any hub
+ * is used.
+ */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
 struct bk_bytes list_response(const struct query *a);
 
-/* Call for each hub until one fails; the exit status. */
+/*
+ * Call fn for each hub of the region until one call fails. Return the exit
+ * status.
+ */
 typedef enum bk_status list_hub_fn(const struct options *o, struct query *a,
     const char *address, void *arg);
 int list_each(const struct options *o, struct query *a, list_hub_fn *fn,

@@ -1,6 +1,8 @@
 /*
- * list_regions.c - the links to other regions: each hub knows its own shards, and
- * what is printed is all of them together.
+ * list_regions.c - lists the replication status of remote regions.
+ *
+ * Each hub reports only on its own shards, so the reports of all hubs are added
+ * up.
  */
 #include "hub-relay/admin/list_impl.h"
 
@@ -14,9 +16,9 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* Of one region, of all hubs so far. */
+/* The status of one remote region, summed over the hubs queried so far. */
 struct region_total {
-	struct region_status all; /* name and state are copies */
+	struct region_status all; /* the counters; the texts are copied below */
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];
 };
@@ -41,7 +43,7 @@ find(struct region_totals *s, struct bk_bytes name)
 	return (&s->of[s->n++]);
 }
 
-/* What is wrong at one hub is what is said. */
+/* Add one hub's report. A problem at any hub replaces the state "up". */
 static void
 add(struct region_total *to, const struct region_status *s)
 {

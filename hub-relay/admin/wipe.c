@@ -1,9 +1,9 @@
 /*
- * wipe.c - hub-relay --wipe: the end of a region, with all its topics. The next hub
- * makes a new one, which may have another name and other shards.
+ * wipe.c - deletes a region with all of its shards and ledgers.
  *
- * Its record goes last: whoever was killed halfway is started again. Not while a hub
- * lives, whose shards they are.
+ * The region's own node is deleted last, so an interrupted wipe can be run
+ * again. The next hub creates a new region, which may have a different name and
+ * number of shards. A wipe is refused while any hub is running.
  */
 #include "hub-relay/admin/wipe.h"
 

@@ -1,9 +1,10 @@
 /*
- * client.c - what is said to one connection.
+ * client.c - sends responses on a client connection and manages its lifetime.
  *
- * client_end() has it finished: queued answers, then a FIN. Its end comes from the
- * loop, to server.c. The struct stays until the last answer on its way has found
- * that nobody hears it.
+ * client_end() sends the queued output and then a FIN. The end of the
+ * connection is reported to server.c from the event loop. The struct is
+ * reference-counted and outlives the connection until the last pending response
+ * has been discarded.
  */
 #include "hub-relay/conn/client_impl.h"
 
@@ -13,15 +14,21 @@
 #include <sys/socket.h>
 
 #define PUSH_THRESHOLD \
-	((size_t)128 * 1024) /* queued: what is written is still warm */
+/*
+	 * Write at once above this size, while the data is still in the CPU
+	 * cache.
+	 */
+((size_t)128 * 1024)
 
-void
-client_ref(struct client *c)
+    void client_ref(struct client *c)
 {
 	c->refs++;
 }
 
-/* Whoever closed only its half gets what it had asked for, and the end. */
+/*
+ * End a half-closed connection once all of its pending responses have been
+ * sent.
+ */
 static void
 end_if_done(struct client *c)
 {

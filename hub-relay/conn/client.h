@@ -1,7 +1,9 @@
 /*
- * client.h - one connection to the hub, as those see it who answer and deliver:
- * it may be gone at any time, and takes only so much. That it has gone or takes
- * more is told from the loop, never inside one of these calls.
+ * client.h - one connection to the hub, as shards and delivery see it.
+ *
+ * A connection can close at any time and has a limited output buffer. Both its
+ * closing and the draining of its buffer are reported from the event loop,
+ * never from inside one of these functions.
  */
 #ifndef HUB_CLIENT_H
 #define HUB_CLIENT_H
@@ -18,8 +20,10 @@ TAILQ_HEAD(session_queue, sub_session);
 LIST_HEAD(repl_source_list, repl_source);
 struct client_streams {
 	struct session_queue served;
-	struct session_queue waiting;    /* until the connection takes more */
-	struct repl_source_list sources; /* repl_source.h: other regions */
+	/* Sessions blocked by a full output buffer. */
+	struct session_queue waiting;
+	/* Replication streams to a remote region. */
+	struct repl_source_list sources;
 };
 
 /* Request counters of the server. */
@@ -42,31 +46,48 @@ client_streams_empty(const struct client_streams *l)
 	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting));
 }
 
-/* Keep it while an answer is on its way: the struct stays, the connection may
- * go. */
+/*
+ * Take or drop a reference. A reference keeps the struct valid while a response
+ * is pending, but does not keep the connection open.
+ */
 void client_ref(struct client *c);
 void client_unref(struct client *c);
 
-/* Where frames to it are appended, then client_flush(); NULL when the
- * connection is gone. */
+/*
+ * Return the output buffer, or NULL if the connection has ended. The caller
+ * appends frames and then calls client_flush().
+ */
 struct bk_buf *client_out(struct client *c);
 void client_flush(struct client *c);
-/* It has not taken what it got: deliver no more until
- * deliver_client_drained(). Answers are always taken. */
+/*
+ * Return true if the output buffer is full. Delivery must then wait for
+ * deliver_client_drained(), but responses may always be sent.
+ */
 bool client_full(const struct client *c);
-/* Its connected subscriptions, deliver.c's, and feeds. */
+/*
+ * Return the subscriber sessions and replication streams that use this
+ * connection.
+ */
 struct client_streams *client_streams(struct client *c);
-/* Finish what is queued and end the connection; why is for the log, or NULL. */
+/*
+ * Send the queued output and close the connection. why is logged unless it is
+ * NULL.
+ */
 void client_end(struct client *c, const char *why);
 
-/* Somebody else wants what it has: make sure that a peer that vanished without a
- * word is noticed within seconds. */
+/*
+ * Probe the connection, so that a peer that vanished without closing it is
+ * detected within seconds. This is used when another client wants its
+ * subscription.
+ */
 void client_probe(struct client *c);
 
-/* Whether the peers file allows the client to subscribe to the topic. */
+/* Return true if the peers file allows the client to subscribe to the topic. */
 bool client_may_subscribe(struct client *c, struct bk_bytes topic);
 
-/* Answer a request with a code and a text (may be NULL). */
+/*
+ * Send a response that consists of a status code and a text, which may be NULL.
+ */
 void client_respond_code(struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void client_respond(struct client *c, const struct bk_hub_response *r);

@@ -1,5 +1,7 @@
-/* client_impl.h - the inside of the server and its connections, for server.c,
- * client.c, request.c and handover_queue.c. */
+/*
+ * client_impl.h - the state of the server and its connections, shared by
+ * client.c and the files in network/.
+ */
 #ifndef HUB_CLIENT_IMPL_H
 #define HUB_CLIENT_IMPL_H
 
@@ -9,23 +11,23 @@
 
 struct handover_queue;
 
-/* Why a connection is not read for now; bits. */
+/* Flags for the reasons why reading from a connection is paused. */
 enum {
-	PAUSED_OUTPUT = 1 << 0, /* its peer takes no answers */
-	PAUSED_BACKPRESSURE = 1
-	    << 1,                 /* a shard has more to store than it should */
-	PAUSED_HANDOVER = 1 << 2, /* enough of its requests are held */
+	PAUSED_OUTPUT = 1 << 0, /* the peer is not reading its responses */
+	PAUSED_BACKPRESSURE = 1 << 1, /* a shard has too much unstored data */
+	/* Too many of its requests wait for a shard handover. */
+	PAUSED_HANDOVER = 1 << 2,
 };
 
 struct client {
 	struct server *server;
 	struct bk_guest server_conn;
 	struct client_streams attached;
-	unsigned refs; /* the server's, and one for each answer on its way */
-	size_t queued; /* bytes of its requests that are held */
-	bool is_ended; /* its last answers are on their way */
-	bool input_closed; /* its peer sends no more, and waits for answers */
-	bool is_hub;       /* another hub */
+	unsigned refs;     /* one for the server and one per pending response */
+	size_t queued;     /* bytes of its requests in the handover queue */
+	bool is_ended;     /* client_end() has been called */
+	bool input_closed; /* the peer closed its side and awaits responses */
+	bool is_hub;       /* the peer is another hub */
 	TAILQ_ENTRY(client) all;
 };
 TAILQ_HEAD(client_list, client);
@@ -33,17 +35,21 @@ TAILQ_HEAD(client_list, client);
 struct server {
 	struct hub *hub;
 	struct handover_queue *handover;
-	/* Its config.out_high is how much a connection may leave untaken: from
-	 * there on it gets no more messages, and from twice as much its requests
-	 * are not read. It is less with many connections. */
+	/*
+	 * conns.config.out_high limits the unsent output of each connection.
+	 * Above it, a connection gets no more messages, and above twice that
+	 * its requests are not read. The limit shrinks as the number of
+	 * connections grows.
+	 */
 	struct bk_guests conns;
 	struct client_list all;
-	size_t nhubs; /* those that are other hubs */
+	size_t nhubs; /* connections from other hubs */
 	struct server_counters counters;
-	uint64_t peers_generation; /* of the file of known peers */
+	/* Version of the peers file that was applied last. */
+	uint64_t peers_generation;
 };
 
-/* It has shown to be a hub. */
+/* Mark the connection as coming from another hub rather than from a client. */
 void client_mark_hub(struct client *c);
 
 #endif

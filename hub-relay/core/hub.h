@@ -1,5 +1,9 @@
 /*
- * hub.h - what the parts of a hub share.
+ * hub.h - the state that all parts of a hub share.
+ *
+ * A hub serves the topics of one region. Topics are hashed to a fixed number of
+ * shards, and one hub at a time owns each shard. A process has one struct hub,
+ * which is used only on the thread of the event loop.
  */
 #ifndef HUB_HUB_H
 #define HUB_HUB_H
@@ -21,29 +25,32 @@ struct hub_counters {
 	uint64_t published, publish_bytes, duplicates;
 	uint64_t delivered, delivered_bytes, consumed;
 	uint64_t subscribed, unsubscribed;
-	uint64_t taken, lost, released; /* shards */
+	uint64_t taken, lost, released; /* changes of shard ownership */
 };
 
-struct hub_latency { /* ns */
+struct hub_latency { /* histograms, in ns */
 	struct bk_hist
-	    store;          /* of an entry of a log, from its first record on */
-	struct bk_hist lag; /* from publishing to delivery, in whole ms */
+	    store; /* from an entry's first record until it is stored */
+	struct bk_hist lag; /* from publish to delivery, with ms resolution */
 };
 
 struct hub {
-	struct bk_session *session; /* loop, store, client of bookies */
+	/* Event loop, metadata store and bookie client. */
+	struct bk_session *session;
 	struct bk_region region;
-	struct bk_trust *trust; /* whom we know */
+	struct bk_trust *trust; /* known peers and their keys */
 	char id[BK_HUB_ID + 1];
-	uint8_t key[16]; /* of hash tables, random */
+	uint8_t key[16]; /* random key for hash tables */
 	struct intern_table *names;
 	struct cache *cache;
 	struct ownership *ownership;
-	struct remotes *remotes; /* other regions; NULL: there are none */
+	struct remotes *remotes; /* remote regions, or NULL if there are none */
 	struct links *links;
 	const struct shard_observer *observer; /* attached to every shard */
-	size_t ledger_size;      /* at which logs roll; 0: LOG_LEDGER_SIZE */
-	uint32_t default_window; /* messages; 0: no limit */
+	/* Ledger rollover size in bytes; 0 means LOG_LEDGER_SIZE. */
+	size_t ledger_size;
+	/* Delivery window in messages; 0 means no limit. */
+	uint32_t default_window;
 	struct hub_counters counters;
 	struct hub_latency latency;
 };

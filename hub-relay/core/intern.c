@@ -1,11 +1,14 @@
 /*
- * intern.c - strings in cells that never move. A string's number is the place of
- * its cell, in units of 4 bytes, so that a short one costs its length, some 4
- * bytes, and its slot in the table.
+ * intern.c - stores interned strings in cells that never move.
  *
- * A cell: u8 uses, u8 length, text. Of more than 254 uses, multiples of CARRY are
- * counted apart; a text of more than 254 bytes lies apart, and the cell has its
- * address. Cells that were given up are listed by size, linked through their bytes.
+ * A string's number is the offset of its cell in units of 4 bytes. A short
+ * string therefore costs its length, about 4 more bytes, and one hash table
+ * slot.
+ *
+ * A cell holds a u8 reference count, a u8 length and the text. If the count
+ * exceeds 254, multiples of CARRY move to an overflow table. A text longer than
+ * 254 bytes is allocated separately, and the cell holds its address. Free cells
+ * are kept in one list per size, linked through their first bytes.
  */
 #include "hub-relay/core/intern.h"
 
@@ -22,12 +25,14 @@
 #include <uthash.h>
 
 #define UNIT 4
-#define CHUNK_UNITS 16384 /* of 64 KiB */
-#define PARTS 1024        /* 10^7 names: the table grows by 10^4 at a time */
+#define CHUNK_UNITS 16384 /* units per 64 KiB chunk */
+/* Hash table parts; with 10^7 strings, one resize moves 10^4. */
+#define PARTS 1024
 #define CELL_HEAD 2
-#define LONG_TEXT 255 /* as length */
-#define CARRY 128     /* uses */
-#define UNCOUNTED 255 /* as uses: there was no memory to count more */
+#define LONG_TEXT 255 /* length byte of a separately allocated text */
+#define CARRY 128     /* references moved to the overflow table at once */
+/* Reference count after the overflow table ran out of memory. */
+#define UNCOUNTED 255
 #define CELL_UNITS_MAX ((CELL_HEAD + LONG_TEXT - 1 + UNIT - 1) / UNIT)
 
 struct long_text {
@@ -38,7 +43,7 @@ struct long_text {
 
 struct ref_overflow {
 	uint32_t number;
-	uint32_t carries; /* at least 1 */
+	uint32_t carries; /* multiples of CARRY; at least 1 */
 	UT_hash_handle hh;
 };
 
@@ -46,8 +51,9 @@ struct intern_table {
 	struct table table;
 	uint8_t **chunks;
 	uint32_t nchunks;
-	uint32_t next;                     /* first unit never used */
-	uint32_t free[CELL_UNITS_MAX + 1]; /* by size; 0: none */
+	uint32_t next; /* first unit that was never used */
+	/* Free list for each cell size; 0 if empty. */
+	uint32_t free[CELL_UNITS_MAX + 1];
 	LIST_HEAD(, long_text) long_texts;
 	size_t long_bytes;
 	struct ref_overflow *overflows;
@@ -125,7 +131,7 @@ intern_free(struct intern_table *n)
 	free(n);
 }
 
-/* Cells. */
+/* Cell allocation. */
 
 static uint32_t
 cell_units(size_t len)
@@ -142,8 +148,10 @@ free_cell(struct intern_table *n, uint32_t number, uint32_t nunits)
 	n->free[nunits] = number;
 }
 
-/* One more chunk. What is left of the last one becomes a free cell; the first
- * begins with unit 1, as 0 is no number. */
+/*
+ * Allocate another chunk. The rest of the previous chunk becomes a free cell.
+ * The first chunk starts at unit 1, because 0 is not a valid string number.
+ */
 static int
 add_chunk(struct intern_table *n)
 {
@@ -162,7 +170,9 @@ add_chunk(struct intern_table *n)
 	return (0);
 }
 
-/* A cell of this size, or 0. */
+/*
+ * Allocate a cell of nunits units. Return its number, or 0 when out of memory.
+ */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)
 {
@@ -195,7 +205,7 @@ put_long_text(struct intern_table *n, uint8_t *cell, struct bk_bytes text)
 	return (0);
 }
 
-/* Free a cell and what it has elsewhere. */
+/* Free a cell and its separately allocated text, if it has one. */
 static void
 destroy_cell(struct intern_table *n, uint32_t number)
 {
@@ -237,7 +247,7 @@ add_string(struct intern_table *n, struct bk_bytes text)
 	return (number);
 }
 
-/* Uses. */
+/* Reference counting. */
 
 uint32_t
 intern_string(struct intern_table *n, struct bk_bytes text)
@@ -267,7 +277,9 @@ find_overflow(const struct intern_table *n, uint32_t number)
 	return (m);
 }
 
-/* Count CARRY uses apart from now on; false when out of memory. */
+/*
+ * Add CARRY references to the overflow table. Return false when out of memory.
+ */
 static bool
 carry(struct intern_table *n, uint32_t number)
 {
@@ -287,7 +299,9 @@ carry(struct intern_table *n, uint32_t number)
 	return (true);
 }
 
-/* Take back CARRY uses that were counted apart; false if there are none. */
+/*
+ * Take CARRY references from the overflow table. Return false if it has none.
+ */
 static bool
 borrow(struct intern_table *n, uint32_t number)
 {
@@ -318,7 +332,7 @@ intern_unref(struct intern_table *n, uint32_t number)
 {
 	uint8_t *refs = cell_at(n, number);
 
-	/* What is not counted stays for good. */
+	/* A string whose reference count was lost is never freed. */
 	if (*refs == UNCOUNTED || --*refs > 0)
 		return;
 	if (borrow(n, number)) {

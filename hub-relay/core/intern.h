@@ -1,7 +1,9 @@
 /*
- * intern.h - byte strings that are the same in many places, kept once for the
- * whole hub: subscriber ids, and preferences of subscriptions. A string is
- * known by a number from 1 on, and goes with its last use.
+ * intern.h - a table of interned, reference-counted byte strings.
+ *
+ * Subscriber ids and subscription preferences repeat across many topics, so the
+ * hub stores each distinct value once. A string is identified by a nonzero
+ * number, and is freed when its last reference is dropped.
  */
 #ifndef HUB_INTERN_H
 #define HUB_INTERN_H
@@ -12,19 +14,28 @@
 
 struct intern_table;
 
-/* NULL when out of memory. */
+/* Return an empty table, or NULL when out of memory. */
 struct intern_table *intern_new(void);
 void intern_free(struct intern_table *n);
-/* The number of a string, one use more; 0 when out of memory. */
+/*
+ * Intern a string and take a reference. Return its number, or 0 when out of
+ * memory.
+ */
 uint32_t intern_string(struct intern_table *n, struct bk_bytes text);
-/* One use more of a number; one less. */
+/* Take or drop one reference to an interned string. */
 void intern_ref(struct intern_table *n, uint32_t number);
 void intern_unref(struct intern_table *n, uint32_t number);
-/* The number if it is in use, or 0; no use more. */
+/*
+ * Return a string's number without taking a reference, or 0 if it is not
+ * interned.
+ */
 uint32_t intern_find(const struct intern_table *n, struct bk_bytes text);
-/* Valid until the last use ends. */
+/*
+ * Return a string's bytes, which stay valid until its last reference is
+ * dropped.
+ */
 struct bk_bytes intern_text(const struct intern_table *n, uint32_t number);
-/* Bytes in use, for figures. */
+/* Return the table's memory use in bytes. */
 size_t intern_bytes(const struct intern_table *n);
 
 #endif

@@ -1,4 +1,4 @@
-/* options.c - the option table of hub-relay. */
+/* options.c - defines and parses the options of hub-relay. */
 #include "hub-relay/core/options.h"
 
 #include "env/env.h"
@@ -24,7 +24,7 @@ static const struct options defaults = {
     .run.ready_fd = -1,
 };
 
-/* Kept for parsing once more. */
+/* The command line, saved so that a reload can parse it again. */
 static int argument_count;
 static char **arguments;
 
@@ -47,8 +47,10 @@ parse_operands(struct options *o, char **operands, int n)
 		o->topic = operands[0];
 }
 
-/* Parse into o, which has its defaults: at start, or once more. What usage
- * errors refer to lives on. */
+/*
+ * Parse the options into o, which already holds the defaults. again is true for
+ * a reload. The tables are static because later usage errors refer to them.
+ */
 static int
 parse(struct options *o, bool again)
 {

@@ -1,4 +1,4 @@
-/* region_wire.c - what hubs of two regions say, as bytes and back. */
+/* region_wire.c - encodes and decodes the messages between regions. */
 #include "hub-relay/core/region_wire.h"
 
 #include "wire/hedwig_codec.h"
@@ -88,7 +88,10 @@ set_bytes_field(struct region_msg *r, uint32_t number, struct bk_bytes bytes)
 	}
 }
 
-/* Items come last. */
+/*
+ * The items are the last fields of a message, so decoding stops at the first
+ * item.
+ */
 enum bk_status
 region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 {

@@ -1,18 +1,23 @@
 /*
- * region_wire.h - what hubs of two regions say to each other (bk-wire(7)).
+ * region_wire.h - the protocol between hubs of two regions; see bk-wire(7).
  *
- * The owner of a shard follows the owner of the same shard in another region:
+ * The owner of a shard (the sink) replicates from the owner of the same shard
+ * in another region (the source). The sink sends three kinds of request:
  *
- *   FOLLOW     who asks, how its topics are spread, and up to where it has the
- *              other's log. The answer says where the stream begins. What comes
- *              then has the same txn id: messages in the order of the log, and
- *              up to which place of it all has been said.
- *   INTEREST   topics that are wanted, and that are not any more; numbered. The
- *              stream begins when the first is whole. Later ones say since which
- *              place: what was passed over from there on is sent first.
- *   CONFIRM    all up to a place is stored: neither is answered.
+ * - FOLLOW identifies the sink's region, its topic-to-shard mapping and how far
+ *   it has stored the source's log. The response gives the position where the
+ *   stream starts. Stream frames then use the same transaction id. They carry
+ *   messages in log order, and the position up to which the stream is complete.
+ * - INTEREST adds and removes topics that the sink wants. These requests are
+ *   numbered, and the stream starts once the first is complete. Each later one
+ *   gives a position, and the source first sends what it skipped after that
+ *   position.
+ * - CONFIRM reports that the sink has stored everything up to a position.
  *
- * All are a struct region_msg: in a request's relay, in a response's answer.
+ * INTEREST and CONFIRM have no response. Every message is a struct region_msg,
+ * carried in the relay field of a request or the answer field of a response.
+ * Decoded structs point into the input. The put functions append to a buffer
+ * and return 0, or -1 when out of memory.
  */
 #ifndef HUB_REGION_WIRE_H
 #define HUB_REGION_WIRE_H
@@ -20,47 +25,65 @@
 #include "wire/hedwig.h"
 
 struct region_msg {
-	struct bk_bytes region; /* OWNERS, FOLLOW and its answer: who says it */
-	struct bk_bytes instance; /* and which of that name, 32 hex digits */
-	struct bk_bytes key;      /* FOLLOW: as in struct bk_hub_owners */
+	/* OWNERS, FOLLOW and its response: the sender's region. */
+	struct bk_bytes region;
+	struct bk_bytes instance; /* the region's instance id, 32 hex digits */
+	struct bk_bytes key; /* FOLLOW: the key that hashes topics to shards */
 	uint32_t nshards;
-	uint64_t epoch;         /* FOLLOW: of the shard's owner who asks */
-	struct bk_bytes source; /* FOLLOW: the instance whose log it has */
-	/* A place in the log of who is followed; ledger 0: none. */
+	uint64_t epoch; /* FOLLOW: the sink's ownership epoch */
+	/* FOLLOW: the source instance that the sink last read. */
+	struct bk_bytes source;
+	/* A position in the source's log. Ledger 0 means no position. */
 	uint32_t ledger, entry;
-	/* FOLLOW and its answer: in whose term of the shard that was the log; 0: not
-	 * known. */
+	/*
+	 * FOLLOW and its response: the epoch and owner of the source shard when
+	 * the position was read, or 0 if unknown.
+	 */
 	uint64_t term, owner;
-	uint64_t number; /* INTEREST; the stream: the last one counted */
-	/* INTEREST: goes on in the next one; the stream: entries were lost here. */
+	/*
+	 * The number of this INTEREST; in the stream, of the last one applied.
+	 */
+	uint64_t number;
+	/*
+	 * In an INTEREST: the list continues in the next request. In the
+	 * stream: log entries were lost at this point.
+	 */
 	bool more;
-	struct bk_bytes items; /* encoded items, one behind the other */
+	struct bk_bytes items; /* concatenated encoded items */
 };
 int region_msg_put(const struct region_msg *r, struct bk_buf *out);
 enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 
 struct region_item {
 	struct bk_bytes topic;
-	struct bk_bytes message; /* the stream: an encoded Message */
-	uint64_t last; /* INTEREST: id there of the last message stored here */
-	bool gone;     /* INTEREST: not wanted any more */
+	struct bk_bytes message; /* stream: an encoded Message */
+	/*
+	 * INTEREST: the source's id of the last message that the sink stored.
+	 */
+	uint64_t last;
+	bool gone; /* INTEREST: remove the topic */
 };
-/* Append one; 0, or -1 ENOMEM. next(): false at the end, items->failed tells
- * whether that is one. */
+/*
+ * Append or decode one item. region_item_next() returns false after the last
+ * item, and also sets items->failed if the input is malformed.
+ */
 int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
-/* The answer to BK_ASK_REGIONS: one behind the other. */
+/*
+ * The status of one remote region. BK_ASK_REGIONS returns a sequence of these.
+ */
 struct region_status {
 	struct bk_bytes name;
-	struct bk_bytes state; /* for people: "up", or what is wrong */
-	uint32_t shards;       /* of this hub */
-	uint32_t followed;     /* of those, shards that hear the region */
-	uint64_t received;     /* its messages that were stored here */
-	uint64_t repeated;     /* those that were here already */
-	uint64_t sent;         /* messages sent there */
-	int64_t lag_ms;        /* for how long it has not had all of ours */
-	uint64_t lost; /* messages it was away for too long to get, at most */
+	struct bk_bytes state; /* "up", or a description of the problem */
+	uint32_t shards;       /* shards that this hub owns */
+	uint32_t followed;     /* owned shards that replicate from the region */
+	uint64_t received;     /* messages stored from the region */
+	uint64_t repeated;     /* duplicates received from it */
+	uint64_t sent;         /* messages sent to it */
+	int64_t lag_ms;        /* how long it has been missing local messages */
+	/* Upper bound of the messages dropped because it lagged too far. */
+	uint64_t lost;
 };
 int region_status_put(const struct region_status *s, struct bk_buf *out);
 bool region_status_next(struct bk_cursor *all, struct region_status *s);

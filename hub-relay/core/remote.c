@@ -1,4 +1,4 @@
-/* remote.c - what --peer says. */
+/* remote.c - parses --peer options into the list of remote regions. */
 #include "hub-relay/core/remote.h"
 
 #include "client/hub/hub.h"
@@ -27,7 +27,10 @@ remotes_find(const struct remotes *rs, struct bk_bytes name)
 	return (r != NULL && r->is_configured ? r : NULL);
 }
 
-/* Whether this is "NAME=ADDR,..."; *name is its length. */
+/*
+ * Check the syntax "NAME=ADDR,..." and set *name to the length of NAME. Return
+ * a description of the error, or NULL if the value is valid.
+ */
 static const char *
 validate_peer(const char *peer, const char *self, size_t *name)
 {
@@ -53,7 +56,10 @@ validate_peer(const char *peer, const char *self, size_t *name)
 	return (NULL);
 }
 
-/* Name one, or add addresses to it. */
+/*
+ * Mark a region as configured, creating it if necessary, and add addresses to
+ * it.
+ */
 static int
 add_addresses(struct remotes *rs, struct bk_bytes name, const char *addresses)
 {

@@ -1,7 +1,8 @@
 /*
- * remote.h - the other regions, as the operator names them (--peer), and what
- * went to and fro between them and this hub. One that is named no more stays,
- * since shards may still point to it.
+ * remote.h - the remote regions configured with --peer, and their counters.
+ *
+ * A region that is removed from the configuration stays in the list with
+ * is_configured cleared, because shards may still point to it.
  */
 #ifndef HUB_REMOTE_H
 #define HUB_REMOTE_H
@@ -15,35 +16,42 @@ struct bk_opt_list;
 
 #define REMOTES_MAX 32
 
-/* What a hub keeps of the topics that a region wants: names and 48 bytes for each. */
+/*
+ * Limit on the memory that a hub uses for the list of topics that one remote
+ * region wants. Each topic counts as the length of its name plus 48 bytes.
+ */
 #define REMOTE_INTEREST_MAX ((size_t)1 << 30)
 
 struct remote {
 	LIST_ENTRY(remote) next;
 	char name[BK_REGION_NAME_MAX + 1];
-	char *addresses;    /* of some of its hubs, each ended by a newline */
-	bool is_apache;     /* of Apache's hubs: hedwig_bridge.h */
-	bool is_configured; /* now */
-	uint64_t received;  /* messages of it that were stored here */
-	uint64_t repeated;  /* that were here already */
-	uint64_t sent;      /* messages that it was sent */
-	uint64_t lost;      /* that it was away for too long to get, at most */
-	size_t interest_bytes; /* bytes to know which topics it wants */
+	char *addresses;    /* hub addresses, each ending in a newline */
+	bool is_apache;     /* runs Apache Hedwig; see hedwig_bridge.h */
+	bool is_configured; /* listed in the current --peer options */
+	uint64_t received;  /* messages stored from the region */
+	uint64_t repeated;  /* duplicates received from it */
+	uint64_t sent;      /* messages sent to it */
+	/* Upper bound of the messages dropped because it lagged too far. */
+	uint64_t lost;
+	size_t interest_bytes; /* memory for its list of wanted topics */
 	struct bk_complaint refused;
 };
 
 struct remotes {
 	LIST_HEAD(, remote) all;
-	int64_t keep_ms; /* how long a region that is away has its messages */
-	uint64_t keep_bytes; /* and how much of a shard's log; 0: any */
+	int64_t keep_ms;     /* retention time for a lagging region */
+	uint64_t keep_bytes; /* retention limit per shard; 0 means no limit */
 };
 
-/* Take over what is named now: "NAME=ADDR[,ADDR...]", ADDR "tcp://HOST:PORT" or
- * "unix:PATH". 0, or -1 with *why, and all stays as it was. */
+/*
+ * Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where
+ * ADDR is "tcp://HOST:PORT" or "unix:PATH". Return 0, or -1 with the reason in
+ * *why. An invalid value leaves the list unchanged.
+ */
 int remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why);
 void remotes_fini(struct remotes *rs);
-/* One that is named now, or NULL. */
+/* Return the currently configured region with this name, or NULL. */
 struct remote *remotes_find(const struct remotes *rs, struct bk_bytes name);
 
 #endif

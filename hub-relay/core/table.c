@@ -1,4 +1,6 @@
-/* table.c - open addressing with linear probing, in parts by the hash. */
+/*
+ * table.c - a hash table with linear probing, split into parts by hash value.
+ */
 #include "hub-relay/core/table.h"
 
 #include <sodium.h>
@@ -6,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FREE, DELETED, TAG_MIN }; /* a slot's tag, or a byte of the hash */
+/* Tags from TAG_MIN up are a byte of the hash. */
+enum { FREE, DELETED, TAG_MIN };
 
 #define SLOTS_MIN 8
 #define REHASH_BATCH 16
@@ -17,8 +20,10 @@ struct probe {
 	uint8_t tag;
 };
 
-/* Where the search for a string begins. Slot, part and tag come from different
- * bits of the hash. */
+/*
+ * Return the slot where the search for a string starts. The slot, the part and
+ * the tag come from different bits of the hash.
+ */
 static struct probe
 probe_start(const struct table *t, struct bk_bytes text)
 {
@@ -96,8 +101,10 @@ insert_at(struct probe p, uint32_t number)
 	p.part->count++;
 }
 
-/* Put what old has into the part that replaces it. Strings are looked up some at a
- * time, since each is a cache miss and those can be waited for together. */
+/*
+ * Insert the entries of old into the part that replaces it. Strings are fetched
+ * in batches, because each fetch is a cache miss and the CPU can overlap them.
+ */
 static void
 rehash(const struct table *t, const struct table_part *old)
 {
@@ -118,7 +125,7 @@ rehash(const struct table *t, const struct table_part *old)
 	} while (i < old->nslots);
 }
 
-/* Give a part as many slots as leave a third of them free with count strings. */
+/* Reallocate a part so that count strings leave a third of its slots free. */
 static int
 rebuild(const struct table *t, struct table_part *part, uint32_t count)
 {
@@ -153,7 +160,7 @@ table_add(struct table *t, struct bk_bytes text, uint32_t number)
 {
 	struct probe p = probe_start(t, text);
 
-	/* One in eight stays free, so that every search ends soon. */
+	/* Keep one slot in eight free, so that probe sequences stay short. */
 	if (p.part->taken + 1 > p.part->nslots / 8 * 7) {
 		if (rebuild(t, p.part, p.part->count) == -1)
 			return (-1);

@@ -1,7 +1,10 @@
 /*
- * table.h - finds byte strings by their hash. The strings lie elsewhere and are
- * known by numbers; a slot holds a number and a byte of the hash, 6 to 7 bytes
- * for each string. It grows in parts, so that no single add takes long.
+ * table.h - a compact hash table that maps byte strings to numbers.
+ *
+ * The caller stores the strings and returns them through a callback. A slot
+ * holds only a number and one byte of the hash, so the table costs 6 to 7 bytes
+ * per string. The table is split into parts that are resized separately, which
+ * bounds the time of a single insertion.
  */
 #ifndef HUB_TABLE_H
 #define HUB_TABLE_H
@@ -13,37 +16,45 @@
 
 #define TABLE_NONE UINT32_MAX
 
-/* The string of a number that is in the table. */
+/* Return the string that belongs to a number in the table. */
 typedef struct bk_bytes table_text_fn(const void *owner, uint32_t number);
 
 struct table_part {
 	uint32_t *numbers;
-	uint8_t *tags; /* behind the numbers */
+	uint8_t *tags; /* in the same allocation, after numbers */
 	uint32_t nslots;
 	uint32_t count;
-	uint32_t taken; /* slots that are or were in use */
+	uint32_t taken; /* slots that are used or marked deleted */
 };
 
 struct table {
 	struct table_part *parts;
-	uint32_t nparts; /* power of two, at most 65536 */
+	uint32_t nparts; /* a power of two, at most 65536 */
 	uint8_t key[16];
 	table_text_fn *text;
 	const void *owner;
 };
 
-/* 0, or -1 when out of memory: then there is nothing to free. */
+/*
+ * Return 0, or -1 when out of memory, in which case there is nothing to free.
+ */
 int table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner);
 void table_fini(struct table *t);
 
-/* Have room for count strings at once, in a table that is empty; 0, or -1. */
+/*
+ * Preallocate an empty table for count strings. Return 0, or -1 when out of
+ * memory.
+ */
 int table_reserve(struct table *t, uint32_t count);
-/* The number of a string, or TABLE_NONE. */
+/* Return the number of a string, or TABLE_NONE. */
 uint32_t table_find(const struct table *t, struct bk_bytes text);
-/* Add a string that is not there; 0, or -1 when out of memory. */
+/*
+ * Add a string that is not yet in the table. Return 0, or -1 when out of
+ * memory.
+ */
 int table_add(struct table *t, struct bk_bytes text, uint32_t number);
-/* Remove one that is there. */
+/* Remove a string, which must be in the table. */
 void table_remove(struct table *t, struct bk_bytes text, uint32_t number);
 size_t table_bytes(const struct table *t);
 

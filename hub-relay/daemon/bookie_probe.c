@@ -1,14 +1,17 @@
 /*
- * bookie_probe.c - the question is whether a ledger that does not exist is on disk: it
- * costs nothing, and only who may add entries gets an answer.
+ * bookie_probe.c - probes the bookies with a force request for a nonexistent
+ * ledger.
+ *
+ * The request costs a bookie nothing, and only a client that may add entries
+ * passes its access check.
  */
 #include "hub-relay/daemon/bookie_probe.h"
 
 #include "base/log.h"
 
-#define TIMEOUT (4 * BK_SECOND) /* for an answer */
+#define TIMEOUT (4 * BK_SECOND) /* timeout of one request */
 #define RETRY_DELAY \
-	(5 * BK_SECOND) /* later than all answers to the round before */
+	(5 * BK_SECOND) /* longer than TIMEOUT, so that rounds do not overlap */
 
 static void
 on_response(void *arg, const struct bk_response *resp)
@@ -23,7 +26,11 @@ on_response(void *arg, const struct bk_response *resp)
 	case BK_ESASL:
 	case BK_EACCESS:
 		return;
-	default: /* older ones of Apache's do not know the question */
+	/*
+	 * Any other error counts as access; older Apache bookies do not know
+	 * the request.
+	 */
+	default:
 		break;
 	}
 	if (++b->nserving != b->hub->session->client.ack_quorum)

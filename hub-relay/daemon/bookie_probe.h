@@ -1,6 +1,8 @@
 /*
- * bookie_probe.h - whether a hub that starts may store anything: it asks the bookies, and
- * says that it serves only when enough of them serve it.
+ * bookie_probe.h - checks at startup that bookies accept this hub's writes.
+ *
+ * The hub reports that it is ready only after enough bookies have passed the
+ * check.
  */
 #ifndef HUB_BOOKIE_PROBE_H
 #define HUB_BOOKIE_PROBE_H
@@ -12,16 +14,18 @@ struct bookie_probe {
 	void (*serve)(void *arg);
 	void *arg;
 	struct bk_timer *timer;
-	int nserving; /* in this round */
-	bool warned;  /* that they are too few */
+	int nserving; /* bookies that passed in this round */
+	bool warned;  /* the lack of bookies has been logged */
 };
 
-/* Ask until as many as acknowledge an entry permit it; serve(arg) is called from the
- * loop then, once. b stays where it is as long as the hub's session. 0, or -1 when out
- * of memory. */
+/*
+ * Probe all bookies repeatedly until an ack quorum of them accepts this hub,
+ * and then call serve(arg) once from the event loop. b must stay valid as long
+ * as the hub's session. Return 0, or -1 when out of memory.
+ */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);
-/* Stop asking. Also before it began. */
+/* Stop probing. This is also safe on a zeroed struct. */
 void bookie_probe_fini(struct bookie_probe *b);
 
 #endif

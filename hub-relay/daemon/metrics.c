@@ -1,4 +1,4 @@
-/* metrics.c - the list of what a hub measures (bk-metrics(7)). */
+/* metrics.c - defines the hub's metrics, which bk-metrics(7) describes. */
 #include "hub-relay/daemon/metrics.h"
 
 #include "hub-relay/core/region_wire.h"
@@ -74,7 +74,7 @@ put_messages(struct bk_metrics *m, const struct hub_counters *c)
 	    c->unsubscribed);
 }
 
-/* Other regions. */
+/* Metrics for each remote region. */
 
 static uint64_t
 not_followed(const struct region_status *s)

@@ -1,4 +1,4 @@
-/* proxy.c - bytes from descriptor 0 to a hub, and back. */
+/* proxy.c - copies bytes in both directions between descriptor 0 and a hub. */
 #include "hub-relay/daemon/proxy.h"
 
 #include "base/log.h"
@@ -18,7 +18,7 @@
 struct direction {
 	int from, to;
 	uint8_t bytes[65536];
-	size_t begin, end; /* of what is to be written */
+	size_t begin, end; /* range of bytes that is not written yet */
 	bool input_closed;
 };
 
@@ -37,7 +37,7 @@ on_dialed(void *arg, int fd, int error)
 	errno = error;
 }
 
-/* A connection to "tcp://HOST:PORT" or "unix:PATH"; -1 if nobody is there. */
+/* Connect to "tcp://HOST:PORT" or "unix:PATH". Return the descriptor, or -1. */
 static int
 dial(struct bk_loop *loop, const char *address)
 {
@@ -57,7 +57,7 @@ dial(struct bk_loop *loop, const char *address)
 	return (d.fd);
 }
 
-/* Read or write what is possible without waiting. */
+/* Read and write as much as is possible without blocking. */
 static void
 transfer(struct direction *w)
 {
@@ -113,8 +113,11 @@ copy_until_closed(int hub)
 	}
 }
 
-/* A Unix socket serves whoever comes as its own user: not for a stranger, where it
- * is said who may do what. */
+/*
+ * Return true if the client may be forwarded to this address. A hub trusts
+ * every client of its Unix socket, so a network client must not be forwarded
+ * there if a peers file restricts access.
+ */
 static bool
 is_allowed(const char *address)
 {

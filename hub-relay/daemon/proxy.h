@@ -1,11 +1,13 @@
-/* proxy.h - one connection, as inetd hands it over, for a hub that runs. */
+/* proxy.h - forwards one connection from inetd (nowait) to a running hub. */
 #ifndef HUB_PROXY_H
 #define HUB_PROXY_H
 
 #include "hub-relay/core/options.h"
 
-/* Connect descriptor 0 with a hub, o->hub's or one of the cluster, until either
- * end is over. Returns the exit status. */
+/*
+ * Forward descriptor 0 to o->hub, or to any hub of the cluster, until the
+ * connection ends. Return the exit status.
+ */
 int proxy_run(const struct options *o);
 
 #endif

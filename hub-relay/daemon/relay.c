@@ -1,7 +1,9 @@
 /*
- * relay.c - the hub's life: what its parts tell each other, signals, and the
- * end: shards are given up in order while their requests are still answered or
- * sent on, then the connections end.
+ * relay.c - runs the hub: connects its parts, handles signals and shuts it
+ * down.
+ *
+ * A shutdown first releases the shards, while requests are still served or
+ * redirected, and then closes the connections.
  */
 #include "hub-relay/daemon/relay.h"
 
@@ -24,11 +26,12 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define LEAVE_LIMIT (20 * BK_SECOND) /* for the shards */
-#define STOP_LIMIT (2 * BK_SECOND)   /* for answers on their way */
+#define LEAVE_LIMIT (20 * BK_SECOND) /* time limit for releasing the shards */
+/* Time limit for sending the last responses. */
+#define STOP_LIMIT (2 * BK_SECOND)
 #define IDLE_CHECK_MAX BK_SECOND
 
-/* The end. */
+/* Shutdown. */
 
 static void
 connections_ended(void *arg)
@@ -73,7 +76,10 @@ stop(struct relay *r)
 	server_notify_hubs(r->server);
 }
 
-/* Used by nobody: leave, unless somebody has just come. */
+/*
+ * Shut down after --idle-exit without clients, unless a connection has just
+ * arrived.
+ */
 void
 relay_check_idle(void *arg)
 {
@@ -96,7 +102,7 @@ relay_check_idle(void *arg)
 	stop(r);
 }
 
-/* What the parts tell. */
+/* Callbacks from the hub's parts. */
 
 static void
 on_bookies(void *arg)
@@ -124,7 +130,7 @@ on_ready(void *arg)
 		r->exit_status = EX_OSERR;
 		stop(r);
 	}
-	/* However long the start took, it was no time in which nobody came. */
+	/* The time spent starting does not count as idle time. */
 	server_conns(r->server)->active = bk_clock_now();
 	relay_check_idle(r);
 }
@@ -222,8 +228,11 @@ apply_options(struct relay *r, const struct options *fresh)
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
-/* A configuration that is bad is refused, and the old one kept: also who may do
- * what, so that is read last. */
+/*
+ * Reload the configuration, and keep the old one if the new one is invalid. The
+ * peers file is read last, so that permissions do not change when an option is
+ * rejected.
+ */
 static void
 reload(struct relay *r)
 {
@@ -238,7 +247,10 @@ reload(struct relay *r)
 		bk_notify("READY=1");
 }
 
-/* Before work on the machine, and after it. */
+/*
+ * Toggle draining, which moves the shards to other hubs before machine
+ * maintenance.
+ */
 static void
 drain(struct relay *r)
 {
@@ -268,7 +280,10 @@ relay_signal(void *arg, int signo)
 		drain(r);
 		break;
 	default:
-		/* Whoever cannot wait gets what a crash would give. */
+		/*
+		 * A second signal exits at once, with the same effect on the
+		 * shards as a crash.
+		 */
 		if (r->is_stopping)
 			_exit(EX_OK);
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
@@ -310,7 +325,7 @@ relay_run(struct options *o, const struct bk_inherited *in)
 		return (EX_OSERR);
 	r->options = o;
 	r->inherited = in;
-	/* Until the loop watches them. */
+	/* Ignore these signals until the event loop handles them. */
 	(void)signal(SIGHUP, SIG_IGN);
 	(void)signal(SIGUSR1, SIG_IGN);
 	(void)signal(SIGUSR2, SIG_IGN);

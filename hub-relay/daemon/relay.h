@@ -1,12 +1,15 @@
-/* relay.h - the hub as a whole: starting, serving, ending. */
+/* relay.h - the hub daemon's entry points. */
 #ifndef HUB_RELAY_H
 #define HUB_RELAY_H
 
 #include "hub-relay/core/options.h"
 
-/* Serve until told to end. Returns the exit status. */
+/* Run the hub until it shuts down. Return the exit status. */
 int relay_run(struct options *o, const struct bk_inherited *in);
-/* Whether the configuration makes sense; the exit status. */
+/*
+ * Check the configuration without starting the hub (--test). Return the exit
+ * status.
+ */
 int relay_test(const struct options *o);
 
 #endif

@@ -1,4 +1,6 @@
-/* relay_impl.h - what start.c and relay.c share: the hub as a whole. */
+/*
+ * relay_impl.h - the state of the hub daemon, shared by the files in daemon/.
+ */
 #ifndef HUB_RELAY_IMPL_H
 #define HUB_RELAY_IMPL_H
 
@@ -24,8 +26,8 @@ struct relay {
 	struct remotes remotes;
 	struct bookie_probe bookies;
 	struct bk_signal *signals[NSIGNALS];
-	struct bk_timer *idle;  /* when to look whether it is used */
-	struct bk_timer *limit; /* of leaving */
+	struct bk_timer *idle;  /* timer for the --idle-exit check */
+	struct bk_timer *limit; /* timeout for releasing the shards */
 	struct bk_watchdog *watchdog;
 	bool is_ready;
 	bool is_drained;
@@ -33,15 +35,27 @@ struct relay {
 	int exit_status;
 };
 
-/* start.c: one step after another; 0, or the exit status after saying why. */
+/*
+ * Start the hub (start.c). Return 0, or the exit status after logging the
+ * error.
+ */
 int relay_start(struct relay *r);
-/* How many copies there are of what topics hold, as the options say, and the
- * session where they do not. 0, or the exit status after saying why. */
+/*
+ * Set the ensemble and quorum sizes of the session's client from the options,
+ * with the session's defaults for the rest. Return 0, or the exit status after
+ * logging the error.
+ */
 int relay_quorum(const struct options *o, struct bk_session *s);
-/* How many connections there may be: as the options and the system permit. */
+/*
+ * Return the connection limit that --max-connections and the descriptor limit
+ * allow.
+ */
 size_t relay_connections(const struct options *o);
 
-/* Take over which regions there are; 0, or the exit status after saying why. */
+/*
+ * Apply the --peer options. Return 0, or the exit status after logging the
+ * error.
+ */
 int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* relay.c */

@@ -1,9 +1,9 @@
 /*
- * start.c - the start of a hub, one step a function.
+ * start.c - starts a hub, with one function for each step.
  *
- * Connections wait in the backlog until there is something to serve them with;
- * requests are held until it is known whose their shards are. It says that it is
- * ready when its own shards serve.
+ * Connections wait in the listen backlog until the server exists, and requests
+ * are queued until the owners of their shards are known. The hub reports that
+ * it is ready once its own shards are serving.
  */
 #include "base/dir.h"
 #include "base/log.h"
@@ -28,14 +28,18 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define REGION "standalone" /* as Hedwig calls it */
+#define REGION "standalone" /* Hedwig's default region name */
 #define PORT "4080"
 
-/* The key by which topics are spread over the shards of a new region: every client
- * is told it, so it is no secret, and regions with the same can follow each other. */
+/*
+ * The key that hashes topics to shards in a new region. It is not secret, since
+ * every client receives it. Regions must share the key to replicate from each
+ * other.
+ */
 #define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
-#define DESCRIPTORS_KEPT 256 /* for others than clients */
+/* Descriptors reserved for uses other than clients. */
+#define DESCRIPTORS_KEPT 256
 
 static int
 fail(const char *what)
@@ -44,8 +48,11 @@ fail(const char *what)
 	return (EX_OSERR);
 }
 
-/* The socket where programs look for the hub of an embedded cluster; NULL and an
- * exit status after saying what its directory lacks. */
+/*
+ * Create the hub's directory in an embedded cluster, and return the socket
+ * address where clients look for the hub. On failure, log the error, set
+ * *status and return NULL.
+ */
 static char *
 local_address(int *status)
 {
@@ -177,7 +184,7 @@ watch_signals(struct relay *r)
 		0);
 }
 
-/* The region. */
+/* Opening the region. */
 
 /* Wait for a call to the metadata store; give up after REGION_LIMIT. */
 static enum bk_status
@@ -251,8 +258,11 @@ find_region(struct relay *r)
 	return (0);
 }
 
-/* It comes from a backup: other regions have more of it than there is, and must see
- * that it is not the one they know. */
+/*
+ * With --restored, give the region a new instance id. Remote regions may have
+ * messages that the backup lacks, and must see that this is not the log that
+ * they know.
+ */
 static int
 renew_region(struct relay *r)
 {
@@ -302,7 +312,7 @@ set_remotes(struct relay *r)
 	return (relay_set_remotes(r, r->options));
 }
 
-/* Who we are. */
+/* The hub's identity and addresses. */
 
 static int
 find_address(struct relay *r)
@@ -370,7 +380,7 @@ init_self(struct relay *r)
 	return (find_address(r));
 }
 
-/* Serving. */
+/* Starting the server. */
 
 size_t
 relay_connections(const struct options *o)

@@ -1,10 +1,14 @@
 /*
- * catchup.c - subscribers that are behind: each walks the index from where it
- * is, and reads only entries with messages of its topic, until there is none
- * that it has not had. Then it is live.
+ * catchup.c - delivers messages from the log to subscribers that are behind.
  *
- * So many read at a time, others wait in line; who has read a few entries goes
- * to its end. Memory is that of those who read, whoever else is behind.
+ * Such a subscriber walks the index from its position and reads only the
+ * entries that hold messages of its topic. When it reaches the end, it returns
+ * to live delivery.
+ *
+ * At most READING_MAX sessions read at a time, and the others wait in a queue.
+ * A reader goes to the back of the queue after each batch of entries. Memory
+ * use therefore depends on the number of readers, not on the number of
+ * subscribers that are behind.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -15,7 +19,7 @@
 #include <string.h>
 
 #define READING_MAX 64
-#define SHARE_MAX 64 /* subscribers of a topic that are looked at */
+#define SHARE_MAX 64 /* sessions of a topic that share_message() checks */
 
 struct catchup {
 	struct index_walk *walk;
@@ -82,7 +86,10 @@ failed(struct sub_session *a, enum bk_status status)
 	retry_later(a);
 }
 
-/* From next on; what the bounds of the topic have given up is passed over. */
+/*
+ * Start a walk at a->next, skipping any messages outside the topic's message
+ * bound.
+ */
 static int
 start_walk(struct sub_session *a)
 {
@@ -165,7 +172,10 @@ deliver_tick(struct deliver *d)
 	}
 }
 
-/* Others are behind too, and may want the same message, which is at hand now. */
+/*
+ * Also send a message that was just read to other lagging sessions that need it
+ * next.
+ */
 static void
 share_message(const struct deliver *d, const struct record *m)
 {
@@ -179,7 +189,10 @@ share_message(const struct deliver *d, const struct record *m)
 	}
 }
 
-/* Hand over what is in an entry; false when it must not have more. */
+/*
+ * Send a session its messages from one entry. Return false if it becomes
+ * blocked.
+ */
 static bool
 send_entry(struct sub_session *a, struct entry_reader *reader)
 {
@@ -252,7 +265,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	if (status == BK_OK)
 		status = entry_open(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
-		read_next(a); /* another one has shared it */
+		/* share_message() already sent this entry's messages. */
+		read_next(a);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		c->missing = c->hits[c->i++].last;
 		read_next(a);

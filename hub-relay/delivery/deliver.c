@@ -1,10 +1,11 @@
 /*
- * deliver.c - who is connected, and messages as they are stored.
+ * deliver.c - manages subscriber sessions and delivers newly stored messages.
  *
- * A subscriber that keeps up gets each message in the turn in which the log has
- * stored it: one copy into its connection's buffer. One that may not have more
- * (its window is used up, its connection is full, its position is not stored)
- * is passed over, and reads from the log later: catchup.c.
+ * A subscriber that keeps up gets each message in the loop iteration in which
+ * the log stores it, at the cost of one copy into its output buffer. A session
+ * is skipped if its window is exhausted, its connection is full, or too much of
+ * its progress is unstored. It later reads the missed messages from the log
+ * (catchup.c).
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -117,7 +118,7 @@ deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 		session_resume(a);
 }
 
-/* Nothing more is read or remembered for it. */
+/* Stop a session's catch-up, and free its window state and filter. */
 static void
 release_resources(struct sub_session *a)
 {
@@ -130,8 +131,10 @@ release_resources(struct sub_session *a)
 	a->filter = NULL;
 }
 
-/* Who leaves with all done that he was given was not given the next message: this
- * was no try of it. */
+/*
+ * Attaching counts as a delivery attempt. Undo that if the subscriber detaches
+ * with no unacknowledged messages, because it never received the next one.
+ */
 static void
 undo_delivery_attempt(const struct sub_session *a)
 {
@@ -165,7 +168,10 @@ deliver_detach(struct sub_session *a)
 		client_wake(c, 1);
 }
 
-/* One in line cannot change its state: another takes its place. */
+/*
+ * A new session serves as the eviction marker, because a queued session cannot
+ * be taken out of the catch-up queue and reused.
+ */
 void
 deliver_evict(struct sub_session *a)
 {
@@ -227,7 +233,10 @@ session_block(struct sub_session *a)
 		client_wake(a->client, 1);
 }
 
-/* One thing that held it up is over: the connection may still be another. */
+/*
+ * Resume a blocked session if nothing else blocks it. If its connection is
+ * full, make it wait for that.
+ */
 static void
 unblock(struct sub_session *a)
 {
@@ -295,8 +304,10 @@ offer(struct sub_session *a, const struct record *m)
 		session_block(a);
 }
 
-/* The next subscriber of each topic, all fetched into the cache together; how many
- * there are. */
+/*
+ * Prefetch the next session of each topic into the CPU cache, and return how
+ * many topics have one.
+ */
 static size_t
 prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 {
@@ -308,14 +319,16 @@ prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 			continue;
 		a = session_at(d, next[i]);
 		__builtin_prefetch(a, 1);
-		__builtin_prefetch(&a->sent, 1); /* its other line */
+		__builtin_prefetch(&a->sent, 1); /* the second cache line */
 		found++;
 	}
 	return (found);
 }
 
-/* Side by side, one subscriber of each topic at a time. Of two messages of one
- * topic the first is always ahead. */
+/*
+ * Walk the session lists of all messages in lockstep, so that their cache
+ * misses overlap. Two messages of one topic still reach each session in order.
+ */
 void
 deliver_messages(struct deliver *d, const struct record *m, size_t n)
 {

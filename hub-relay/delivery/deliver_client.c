@@ -1,11 +1,13 @@
 /*
- * deliver_client.c - the subscriptions of one connection, of whatever shards: those
- * that are served, and those that wait until it takes more. Some of these go on at a
- * time, each in its turn, so that a million of them cost no more than a few.
+ * deliver_client.c - manages the sessions of one connection, across all shards.
+ *
+ * A connection lists its sessions in two queues: those being served, and those
+ * waiting for its output buffer to drain. Waiting sessions are resumed a few at
+ * a time and in order, so the cost does not depend on how many are waiting.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#define WAKE 64 /* go on at once */
+#define WAKE 64 /* sessions resumed when a connection drains */
 
 void
 client_join(struct sub_session *a)
@@ -86,7 +88,7 @@ deliver_client_gone(struct client *c)
 	detach_all(&client_streams(c)->served);
 }
 
-/* Whether its connection serves another one. */
+/* Return true if a session's connection carries any other session. */
 static bool
 has_others(const struct sub_session *a)
 {

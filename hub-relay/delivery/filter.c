@@ -1,11 +1,11 @@
-/* filter.c - the filter of a subscription that is served. */
+/* filter.c - matches message headers against a subscription's filter. */
 #include "hub-relay/delivery/filter.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct filter {
-	struct bk_bytes wanted; /* in map */
+	struct bk_bytes wanted; /* points into map */
 	uint8_t map[];
 };
 

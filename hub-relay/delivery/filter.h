@@ -1,6 +1,8 @@
 /*
- * filter.h - the filter that hubs have: messages whose header has all wanted
- * properties with the wanted values (BK_HUB_FILTER).
+ * filter.h - the hub's only message filter, BK_HUB_FILTER.
+ *
+ * A message passes if its header has every wanted property with the wanted
+ * value.
  */
 #ifndef HUB_FILTER_H
 #define HUB_FILTER_H
@@ -9,12 +11,15 @@
 
 struct filter;
 
-/* Whether a hub has the filter of that name; the empty name is none, and fine. */
+/* Return true if name is BK_HUB_FILTER, or is empty, which means no filter. */
 bool filter_known(struct bk_bytes name);
-/* wanted is an encoded Map, copied; NULL when out of memory. */
+/*
+ * Create a filter from an encoded Map, which is copied. Return NULL when out of
+ * memory.
+ */
 struct filter *filter_new(struct bk_bytes wanted);
 void filter_free(struct filter *f);
-/* message is an encoded Message. */
+/* Return true if an encoded Message passes the filter. */
 bool filter_passes(const struct filter *f, struct bk_bytes message);
 
 #endif

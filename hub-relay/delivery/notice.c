@@ -10,7 +10,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define FAILURES_MAX 5 /* before a possibly transient failure is sent */
+/* Failed reads before a possibly transient error is sent to the subscriber. */
+#define FAILURES_MAX 5
 
 static void
 send_notice(const struct sub_session *a, const char *text, uint64_t skipped)

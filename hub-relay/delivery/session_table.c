@@ -1,7 +1,9 @@
 /*
- * session_table.c - a shard's connected subscribers: memory in chunks, so that they
- * stay where they are and are known by a number; a hash table; and a list for
- * each topic.
+ * session_table.c - allocates a shard's subscriber sessions and finds them.
+ *
+ * Sessions are allocated in chunks, so they never move and can be identified by
+ * a number. Each session is in a hash table by topic and subscriber, and in a
+ * list for its topic.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -63,7 +65,7 @@ bucket(const struct deliver *d, uint32_t topic, uint32_t subscriber)
 	uint64_t hash =
 	    ((uint64_t)topic << 32 | subscriber) * UINT64_C(0x9e3779b97f4a7c15);
 
-	/* The highest bits are the best mixed. */
+	/* Use the high bits, because a multiplicative hash mixes them best. */
 	return (&d->buckets[(hash >> 32) * d->nbuckets >> 32]);
 }
 

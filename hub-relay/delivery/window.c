@@ -1,7 +1,8 @@
 /*
- * window.c - how far a subscriber may be ahead of what it consumed, counted in
- * messages. Ids mostly have no gaps, so that two numbers tell; where a filter or
- * a bound makes gaps, the ids are remembered.
+ * window.c - limits how many unconsumed messages a subscriber is sent.
+ *
+ * The sent ids usually have no gaps, so the last id and a count describe them.
+ * If a filter or a message bound causes gaps, each id is tracked.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -39,7 +40,7 @@ push(struct sparse *s, uint64_t id)
 	return (0);
 }
 
-/* From now on ids have gaps. */
+/* Start tracking the outstanding ids individually, because gaps will follow. */
 static int
 track_ids(struct sub_session *a)
 {

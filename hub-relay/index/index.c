@@ -1,9 +1,9 @@
 /*
- * index.c - the open stretch, and the directory of the finished ones.
+ * index.c - maintains the open segment and the directory of finished segments.
  *
- * Items of one topic form a chain, newest first, that begins in the topic. A
- * topic that was forgotten has taken the beginning with it, so that whoever has
- * its number now does not see them.
+ * In the open segment, the items of a topic form a list that starts at
+ * topic.recent, newest first. Removing a topic discards the head of that list,
+ * so a later topic with the same number does not see the old items.
  */
 #include "hub-relay/index/index_impl.h"
 
@@ -14,15 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MESSAGE_COST 32 /* what a message weighs beyond its bytes */
+#define MESSAGE_COST 32 /* bytes counted per message in addition to its body */
 #define SAVED_VERSION 1
-#define RADIX_BITS 12 /* twice: numbers of topics have 24 */
+#define RADIX_BITS 12 /* two passes sort 24-bit topic numbers */
 #define RADIX (1 << RADIX_BITS)
 
 _Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
     "two radix passes must cover a topic number");
 
-/* Adding. */
+/* Adding messages. */
 
 static int
 push(struct index *ix, const struct item *item)
@@ -46,7 +46,8 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 	uint32_t weight = (uint32_t)bytes + MESSAGE_COST, recent;
 
 	if (!topics_has(ix->topics, topic))
-		return (0); /* forgotten while it was on its way */
+		/* The topic was removed while the message was in flight. */
+		return (0);
 	recent = topics_at(ix->topics, topic)->recent;
 	last = recent != 0 ? &ix->items[recent - 1] : NULL;
 	if (last == NULL || pos_compare(last->place, place) != 0)
@@ -67,7 +68,7 @@ index_due(const struct index *ix)
 	return (!ix->put && ix->bytes >= INDEX_SEGMENT_SIZE);
 }
 
-/* Writing the open stretch. */
+/* Encoding the open segment. */
 
 struct head {
 	uint32_t topic;
@@ -90,8 +91,10 @@ sort_pass(const struct head *from, struct head *to, size_t n, int shift)
 		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
 }
 
-/* The newest item of each topic, topics ascending, in the first half of heads,
- * which has room for twice as many as there are items. */
+/*
+ * Collect the newest item of each topic in heads, sorted by topic, and return
+ * their number. heads must have space for twice the number of items.
+ */
 static size_t
 find_heads(const struct index *ix, struct head *heads)
 {
@@ -116,7 +119,7 @@ hit_of(const struct item *item)
 	    item->first + item->more});
 }
 
-/* One topic's items, from the oldest on. */
+/* Encode the items of one topic, oldest first. */
 static int
 put_topic(const struct index *ix, struct segment_writer *w, struct head head,
     uint32_t number, uint32_t *chain)
@@ -184,7 +187,7 @@ index_put(struct index *ix, struct bk_buf *out)
 	return (rc);
 }
 
-/* Finishing it. */
+/* Finishing a segment. */
 
 static int
 add_segment(struct index *ix, const struct index_segment *s)
@@ -196,9 +199,11 @@ add_segment(struct index *ix, const struct index_segment *s)
 	return (0);
 }
 
-/* Items up to a place are in the stretch of that number now. From the newest to
- * the oldest each chain is taken apart, which tells what is still in one; what
- * came later is put together anew. */
+/*
+ * Remove the items up to position end, which now belong to the finished segment
+ * number. Unlinking all items from newest to oldest reveals which ones belong
+ * to removed topics. The remaining items after end are then linked again.
+ */
 static void
 close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 {
@@ -212,7 +217,7 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 
 		if (!topics_has(ix->topics, item->topic) ||
 		    (t = topics_at(ix->topics, item->topic))->recent != i + 1) {
-			item->bytes = 0; /* a topic's that was forgotten */
+			item->bytes = 0; /* marks an item of a removed topic */
 			continue;
 		}
 		t->recent = item->before;
@@ -222,7 +227,8 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 	ix->n = ix->bytes = 0;
 	for (i = covered; i < n; i++)
 		if (ix->items[i].bytes != 0)
-			(void)push(ix, &ix->items[i]); /* there is room */
+			/* Cannot fail, because the array does not grow. */
+			(void)push(ix, &ix->items[i]);
 	if (ix->n == 0) {
 		free(ix->items);
 		ix->items = NULL;
@@ -283,8 +289,10 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/* Those that are in their topics' chains, from the newest on: each tells of the
- * one before. */
+/*
+ * Save the items that are reachable from a topic. One pass from newest to
+ * oldest finds them, because each item links to its predecessor.
+ */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {
@@ -369,7 +377,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 	return (load_items(ix, &c));
 }
 
-/* The directory. */
+/* The directory of finished segments. */
 
 uint32_t
 index_first(const struct index *ix)
@@ -421,8 +429,6 @@ index_open_end(const struct index *ix)
 	return (ix->n > 0 ? ix->items[ix->n - 1].place :
 			    (struct bk_shard_place){0, 0});
 }
-
-/* Making and freeing. */
 
 struct index *
 index_new(struct topics *topics, struct log *log)

@@ -1,11 +1,12 @@
 /*
- * index.h - where the messages of each topic lie in a shard's log.
+ * index.h - finds the messages of each topic in a shard's log.
  *
- * The log is cut into stretches of about INDEX_SEGMENT_SIZE bytes. The open one is
- * indexed in memory; when it ends, its index becomes a REC_INDEX record: for
- * each topic with messages in it the stretch before that has some, and their ids
- * and places. So memory does not grow with what is kept, and a subscriber that
- * was away reads only entries with messages for him.
+ * The log is divided into segments of about INDEX_SEGMENT_SIZE bytes. The open
+ * segment is indexed in memory. When it is finished, its index is appended to
+ * the log as a REC_INDEX record. For each topic with messages in the segment,
+ * that record lists their ids and positions and links to the topic's previous
+ * segment. Memory use therefore barely grows with the backlog, and a subscriber
+ * that catches up reads only the entries that hold its messages.
  */
 #ifndef HUB_INDEX_H
 #define HUB_INDEX_H
@@ -21,49 +22,70 @@ struct index;
 struct index *index_new(struct topics *topics, struct log *log);
 void index_free(struct index *ix);
 
-/* A message is stored: also while the log is replayed. Ids of a topic ascend, and
- * places. 0, or -1 when out of memory. */
+/*
+ * Index a stored or replayed message. Log positions, and the ids of each topic,
+ * must ascend. Return 0, or -1 when out of memory.
+ */
 int index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_place place, size_t bytes);
-/* The open stretch is long enough: append its REC_INDEX to out, which is the
- * log's, as the first record of an entry. It stays open until that record is stored
- * and index_apply() is told. 0, or -1 when out of memory. */
+/*
+ * index_due() returns true when the open segment is large enough to finish.
+ * index_put() then appends its REC_INDEX to out, the log's buffer, as the first
+ * record of an entry; it returns 0, or -1 when out of memory. The segment stays
+ * open until the stored record is passed to index_apply().
+ */
 bool index_due(const struct index *ix);
 int index_put(struct index *ix, struct bk_buf *out);
-/* A REC_INDEX is stored, or was met in replay. */
+/* Finish the segment that a stored or replayed REC_INDEX describes. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_place place);
-/* Call before index_apply() in a replay that skipped lost entries, the last of
- * them at position lost. Finishes the stretches whose records were among them.
- * Returns 0, or -1 when out of memory. */
+/*
+ * Call before index_apply() in a replay that skipped lost entries, the last of
+ * them at position lost. Finishes the segments whose records were among them.
+ * Returns 0, or -1 when out of memory.
+ */
 int index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_place lost);
-/* The directory of stretches, and what is open, for snapshots; to be loaded when
- * all topics are there. 0, or -1 when out of memory; BK_OK, EBADMETA, ENEWER or
- * ENOMEM. */
+/*
+ * Save or load the directory and the open segment as part of a snapshot.
+ * index_save() returns 0, or -1 when out of memory. index_load() requires that
+ * the topics are loaded, and returns BK_OK, BK_EBADMETA, BK_ENEWER or
+ * BK_ENOMEM.
+ */
 int index_save(const struct index *ix, struct bk_buf *out);
 enum bk_status index_load(struct index *ix, struct bk_bytes saved);
 
-/* The finished stretches, for reclaim: numbers from first on, below end. */
+/*
+ * A finished segment. Their numbers run from index_first() to index_end() - 1.
+ */
 struct index_segment {
-	struct bk_shard_place place; /* of its REC_INDEX; ledger 0: reclaimed */
-	uint32_t low;                /* ledger of its first message */
+	/* Position of its REC_INDEX; ledger 0 if reclaimed. */
+	struct bk_shard_place place;
+	uint32_t low; /* ledger of its first message */
 };
 uint32_t index_first(const struct index *ix);
 uint32_t index_end(const struct index *ix);
 struct index_segment index_segment(const struct index *ix, uint32_t number);
-/* Nobody wants anything in it any more. */
+/*
+ * Mark a segment as reclaimed, because none of its messages is needed any more.
+ */
 void index_reclaimed(struct index *ix, uint32_t number);
-/* The ledger of the oldest message in the open stretch; UINT32_MAX: none. */
+/*
+ * Return the ledger of the oldest message in the open segment, or UINT32_MAX.
+ */
 uint32_t index_open_ledger(const struct index *ix);
-/* The position of the newest message in the open stretch; ledger 0: none. */
+/*
+ * Return the position of the newest message in the open segment (ledger 0 if
+ * none).
+ */
 struct bk_shard_place index_open_end(const struct index *ix);
 
 /*
- * Walk over a topic's messages, ascending from an id. next() gives a few more
- * places: each entry once, with the ids of the first and last message of the
- * topic in it; ENOENTRY when there is none yet. One next() at a time; freeing
- * cancels it. What was reclaimed is passed over.
+ * A walk finds a topic's messages in ascending order, starting at an id. Each
+ * index_walk_next() reports a batch of hits. A hit is one log entry, with the
+ * ids of the topic's first and last message in it. The status is BK_ENOENTRY if
+ * there are no further messages yet. Reclaimed segments are skipped. Only one
+ * index_walk_next() may be pending, and freeing the walk cancels it.
  */
 struct index_hit {
 	struct bk_shard_place place;
@@ -82,10 +104,11 @@ void index_walk_free(struct index_walk *w);
 void index_walk_limit(struct index_walk *w, uint64_t id);
 
 /*
- * Read the surviving records of a stretch whose REC_INDEX is lost, and possibly
- * some of its neighbours' records. each() returns 0, or -1 when out of memory.
- * Returns 0 and calls done() from the loop, or returns -1 when out of memory.
- * The caller sets the first three fields, and cancels with log_read_cancel(read).
+ * Read the surviving records of a segment whose REC_INDEX is lost, and possibly
+ * some records of its neighbours. each() returns 0, or -1 when out of memory.
+ * index_scan() returns 0 and calls done() from the event loop, or returns -1
+ * when out of memory. The caller sets the first three fields, and cancels with
+ * log_read_cancel(read).
  */
 struct index_scan {
 	int (*each)(void *arg, const struct record *r,

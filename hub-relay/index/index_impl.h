@@ -1,4 +1,6 @@
-/* index_impl.h - the inside of an index, for index.c and index_walk.c. */
+/*
+ * index_impl.h - the private state of an index, shared by the files index*.c.
+ */
 #ifndef HUB_INDEX_IMPL_H
 #define HUB_INDEX_IMPL_H
 
@@ -6,10 +8,10 @@
 
 #include <bsd/sys/queue.h>
 
-/* Messages of one topic in one entry of the open stretch. */
+/* The messages of one topic in one entry of the open segment. */
 struct item {
 	uint32_t topic;
-	uint32_t before; /* the item before of that topic, + 1; 0: none */
+	uint32_t before; /* index + 1 of the topic's previous item, or 0 */
 	struct bk_shard_place place;
 	uint64_t first;
 	uint32_t more; /* the last id is first + more */
@@ -19,22 +21,24 @@ struct item {
 TAILQ_HEAD(walk_queue, index_walk);
 
 struct index {
-	struct topics *topics; /* topic.recent: its newest item, + 1 */
+	/* topic.recent is the index + 1 of its newest item. */
+	struct topics *topics;
 	struct log *log;
-	struct item *items; /* of the open stretch, in the log's order */
+	struct item *items; /* the open segment, in log order */
 	size_t n, size;
 	size_t bytes;
-	bool put; /* its record is on its way */
+	bool put; /* the segment's REC_INDEX is in flight */
 
-	struct index_segment *segments; /* the finished ones, from first on */
+	/* Finished segments, starting with number first. */
+	struct index_segment *segments;
 	size_t nsegments, segments_size;
 	uint32_t first;
 
-	struct walk_queue due; /* walks to be gone on with */
+	struct walk_queue due; /* walks waiting for walk_timer */
 	struct bk_timer *walk_timer;
 };
 
-/* index_walk.c */
+/* Advance the walks that are due. This is the callback of walk_timer. */
 void index_walks_run(void *arg);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * index_scan.c - reads a stretch entry by entry when its index record is lost.
+ * index_scan.c - reads a segment entry by entry when its index record is lost.
  *
- * The stretch starts where the previous index record says that its own ends. If
- * that record is unavailable too, the scan starts at the beginning of the ledger.
+ * The segment starts where the previous index record says that its own segment
+ * ends. If that record is unavailable too, the scan starts at the beginning of
+ * the ledger.
  */
 #include "hub-relay/index/index_impl.h"
 

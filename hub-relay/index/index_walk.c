@@ -1,13 +1,16 @@
 /*
- * index_walk.c - the places of a topic's messages, ascending.
+ * index_walk.c - finds the log positions of a topic's messages, in ascending
+ * order.
  *
- * The newest finished stretch with messages of the topic names the one before,
- * and so on: the walk goes back as far as it has to, remembers the numbers, and
- * takes them from the oldest on; then what the open stretch has. Stretches that
- * were finished meanwhile are walked in the same way.
+ * Each finished segment links to the previous segment that has messages of the
+ * topic. A walk follows these links backwards until it reaches its starting id,
+ * and remembers the segment numbers. It then reports those segments oldest
+ * first, and finally the open segment. Segments that are finished in the
+ * meantime are handled in the same way.
  *
- * A stretch whose record is lost is scanned instead. Its link is lost too, so the
- * walk searches the older stretches one by one until it finds the topic again.
+ * A segment whose record is lost is scanned instead. Its link is lost too, so
+ * the walk searches the older segments one by one until it finds the topic
+ * again.
  */
 #include "base/array.h"
 #include "hub-relay/index/index_impl.h"
@@ -19,18 +22,18 @@
 struct index_walk {
 	struct index *ix;
 	TAILQ_ENTRY(index_walk) entry;
-	bool due; /* in ix->due */
+	bool due; /* queued in ix->due */
 	uint32_t topic;
 	uint64_t from;
 	uint64_t limit;    /* see index_walk_limit() */
-	uint32_t done;     /* stretches up to this one were taken */
-	uint32_t back;     /* to be looked at while going back; 0: none */
-	uint32_t *pending; /* to be taken, the oldest last */
+	uint32_t done;     /* last segment already reported */
+	uint32_t back;     /* next segment of the backward phase, or 0 */
+	uint32_t *pending; /* stack of segments to report, oldest on top */
 	size_t npending, pending_size;
 	struct log_read *read;
-	uint32_t reading; /* whose record */
+	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
-	bool searching; /* back was not named by a link */
+	bool searching; /* back is a guess rather than a link */
 	struct index_hit *hits;
 	size_t nhits, hits_size;
 	index_walk_cb *cb;
@@ -39,7 +42,10 @@ struct index_walk {
 
 static void advance(struct index_walk *w);
 
-/* The last act: the user may free the walk. */
+/*
+ * Call the walk's callback. This must be the last step, because it may free the
+ * walk.
+ */
 static void
 complete(struct index_walk *w, enum bk_status status)
 {
@@ -59,7 +65,7 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 	return (0);
 }
 
-/* Finished stretches. */
+/* Walking the finished segments. */
 
 static int
 push_pending(struct index_walk *w, uint32_t number)
@@ -93,7 +99,9 @@ collect_row(struct index_walk *w, struct segment_row *row)
 	deliver_hits(w);
 }
 
-/* Whether the stretches before this row have nothing more for the walk. */
+/*
+ * Return true if the segments before this row have nothing that the walk needs.
+ */
 static bool
 far_enough(const struct index_walk *w, struct segment_row row)
 {
@@ -101,7 +109,7 @@ far_enough(const struct index_walk *w, struct segment_row row)
 	    (segment_next(&row) && row.hit.first <= w->from));
 }
 
-/* It was reclaimed, and with it all that was before. */
+/* Mark a segment and all older ones as done, and end the backward phase. */
 static void
 skip_through(struct index_walk *w, uint32_t number)
 {
@@ -177,7 +185,10 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/* A copy leaves out the rows that nobody wants. */
+		/*
+		 * Reclamation omits the rows of unneeded messages when it
+		 * copies an index.
+		 */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -191,7 +202,9 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	}
 }
 
-/* Read the next one to look at or to take; false when there is none. */
+/*
+ * Start reading the next segment's index record. Return false if there is none.
+ */
 static bool
 read_next(struct index_walk *w)
 {
@@ -216,7 +229,7 @@ read_next(struct index_walk *w)
 	return (false);
 }
 
-/* The open one. */
+/* Walking the open segment. */
 
 static void
 collect_open(struct index_walk *w)
@@ -246,7 +259,10 @@ collect_open(struct index_walk *w)
 	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
-/* Whether the open stretch has all from where the walk is. */
+/*
+ * Return true if the open segment reaches back to the next id that the walk
+ * needs.
+ */
 static bool
 open_suffices(const struct index_walk *w, uint32_t recent)
 {
@@ -277,7 +293,10 @@ advance(struct index_walk *w)
 		collect_open(w);
 }
 
-/* Those that are due now; what is asked for meanwhile has its own turn. */
+/*
+ * Walks that become due during these callbacks wait for the next loop
+ * iteration.
+ */
 void
 index_walks_run(void *arg)
 {

@@ -1,11 +1,14 @@
 /*
- * reclaim.c - a pass: look at what lives (reclaim_survey.c); take ledgers in which
- * nothing does out of the shard's node, then delete them; copy what lives in a run
- * of ledgers that is not worth its space into a new one (reclaim_copy.c), put that
- * into the node in their place, then delete them too.
+ * reclaim.c - runs a reclamation pass.
  *
- * The node changes before any ledger goes: a crash leaves ledgers that no chain
- * holds, never a chain that holds ledgers that are gone.
+ * A pass first surveys the log for live messages (reclaim_survey.c). It removes
+ * ledgers without any from the shard's node and deletes them. It then picks a
+ * run of small or mostly dead ledgers, copies their live entries to a new
+ * ledger (reclaim_copy.c), replaces the run with the copy in the node, and
+ * deletes the run.
+ *
+ * The node always changes before a ledger is deleted. A crash can therefore
+ * leave orphan ledgers, but never a node that lists a deleted ledger.
  */
 #include "hub-relay/index/reclaim_impl.h"
 
@@ -14,13 +17,13 @@
 #include <stdlib.h>
 
 #define HALF (LOG_LEDGER_SIZE / 2)
-#define MANY 4 /* ledgers that are worth being one */
+#define MANY 4 /* a run of this many ledgers is always worth merging */
 
-/* A run of ledgers in the shard's node. */
+/* A run of consecutive ledgers in the shard's node. */
 struct run {
 	size_t first, n;
-	size_t live, dead; /* bytes, about */
-	size_t first_live; /* of the first thing that lives in it */
+	size_t live, dead; /* estimated bytes */
+	size_t first_live; /* index of its first position in survey.live */
 	size_t nlive;
 };
 
@@ -45,8 +48,10 @@ finish_ok(struct reclaim *r)
 	finish(r, BK_OK);
 }
 
-/* Ledgers leave the node, then the store. Those that could not be deleted are
- * left for the next pass. */
+/*
+ * Deleting the ledgers that were removed from the node. If a deletion fails,
+ * the next pass retries it.
+ */
 
 static void
 delete_next(struct reclaim *r)
@@ -113,7 +118,7 @@ ignore(void *arg, enum bk_status status)
 	(void)status;
 }
 
-/* The node does not have the copy, if there is one. */
+/* End a failed pass, and delete the copy ledger if its id is set. */
 static void
 failed(struct reclaim *r, enum bk_status status)
 {
@@ -129,8 +134,11 @@ on_replaced(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 
-	/* The node may have been changed after all, and then be another owner's:
-	 * whichever ledgers it does not have are left. */
+	/*
+	 * After these errors the node may list the copy and belong to another
+	 * hub. Delete nothing, because it is unknown which ledgers are still in
+	 * use.
+	 */
 	if (status != BK_OK && status != BK_ENOMEM && status != BK_ETOOBIG)
 		r->copy.ledger_id = 0;
 	if (status != BK_OK)
@@ -149,9 +157,12 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 	return (0);
 }
 
-/* What a survey says of a ledger. */
+/* Evaluating ledgers with the results of a survey. */
 
-/* The first live place that is not before a ledger. */
+/*
+ * Return the index of the first live position in the given ledger or a later
+ * one.
+ */
 static size_t
 first_live_index(const struct survey *s, uint32_t ledger)
 {
@@ -189,7 +200,7 @@ is_surveyed(const struct survey *s, const struct bk_shard_ledger *g)
 	return (g->first > s->above && g->last < s->below);
 }
 
-/* Copying. */
+/* Choosing the ledgers to copy. */
 
 static bool
 is_worth_copying(const struct run *run)
@@ -198,7 +209,10 @@ is_worth_copying(const struct run *run)
 	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
 }
 
-/* A run of one ledger, or of none when that is to stay as it is. */
+/*
+ * Return a run of just this ledger, or an empty run if the ledger should not be
+ * copied.
+ */
 static struct run
 candidate(const struct survey *s, const struct bk_shard_ledger *g)
 {
@@ -217,8 +231,10 @@ fit_together(const struct run *a, const struct run *b)
 	    a->nlive + b->nlive <= COPY_ENTRIES_MAX);
 }
 
-/* The first run that is. Ledgers in it are small or mostly dead, and what lives
- * in all of them fits into one. */
+/*
+ * Return the first run that is worth copying, or an empty run. The ledgers of a
+ * run are small or mostly dead, and their live data fits into one ledger.
+ */
 static struct run
 find_run(const struct reclaim *r)
 {
@@ -278,7 +294,7 @@ reclaim_copied(struct reclaim *r, enum bk_status status, int64_t ledger_id)
 		claim_change(r->claim, replace_in_node, on_replaced, r);
 }
 
-/* A pass. */
+/* The steps of a pass. */
 
 void
 reclaim_surveyed(struct reclaim *r, enum bk_status status)

@@ -1,13 +1,16 @@
 /*
- * reclaim.h - gives back the space of what nobody needs: ledgers in which every
- * message was consumed, and is kept by no rule, leave the shard's chain and are
- * deleted. Where a run of closed ledgers is mostly dead, or small, what lives in
- * it is copied, in order, into one new ledger that takes its place in the chain by
- * one change of the shard's node; a crash before that costs an orphan, no message.
+ * reclaim.h - frees the log space of messages that are no longer needed.
  *
- * Only positions that are stored count, if any can be (watermark.c). Ledgers from
- * the snapshot on stay, since they are replayed: who writes none for long has
- * as many as he rolls.
+ * A message is live while a subscription has not consumed it or a retention
+ * policy keeps it. Ledgers without live messages are removed from the shard's
+ * chain and deleted. If a run of closed ledgers is small or mostly dead, its
+ * live data is copied in order to one new ledger, which replaces the run in a
+ * single change of the shard's node. A crash before that change leaves an
+ * orphan ledger but loses no message.
+ *
+ * watermark.c decides which messages are live. Ledgers from the snapshot
+ * onwards are needed for replay and are never reclaimed, so they accumulate
+ * until the next snapshot.
  */
 #ifndef HUB_RECLAIM_H
 #define HUB_RECLAIM_H
@@ -16,20 +19,28 @@
 
 struct reclaim;
 
-/* The lowest id of a topic that somebody may still want, by stored positions
- * and keep rules; UINT64_MAX: nothing of it. Also asked for numbers that have no
- * topic any more. */
+/*
+ * Return a topic's low watermark: the lowest message id that is still needed,
+ * or UINT64_MAX if none is. This is also called for the numbers of removed
+ * topics.
+ */
 typedef uint64_t reclaim_watermark_fn(void *arg, uint32_t topic);
 
-/* NULL when out of memory. */
+/* Create the reclamation state of a shard. Return NULL when out of memory. */
 struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
     struct log *log, struct index *ix, reclaim_watermark_fn *watermark,
     void *arg);
-/* At any time; before index, log and claim. NULL is fine. */
+/*
+ * Cancel any running pass and free r, which may be NULL. Call this before
+ * freeing the index, the log and the claim.
+ */
 void reclaim_free(struct reclaim *r);
-/* One pass, which looks at so many stretches and copies at most one ledger; done()
- * from the loop. One at a time. Ledgers from this one on stay as they are. An error
- * has cost no message. */
+/*
+ * Start a pass, which examines a bounded number of segments and writes at most
+ * one copy ledger. Ledgers with the given number or a higher one are left
+ * alone. done() is called from the event loop. Only one pass may run at a time.
+ * A failed pass loses no message.
+ */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
 

@@ -1,7 +1,8 @@
 /*
- * reclaim_copy.c - what lives at given places, into one new ledger: first the
- * table of the places (copy_table.h), then of each its entry, without the records that
- * nobody wants any more.
+ * reclaim_copy.c - copies live entries into a new ledger.
+ *
+ * The ledger starts with the table of original positions (see copy_table.h).
+ * Each entry follows without the records that are no longer needed.
  */
 #include "hub-relay/index/reclaim_impl.h"
 
@@ -10,21 +11,22 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define READ_AHEAD 16 /* entries read before their turn */
+#define READ_AHEAD 16 /* entries read ahead of the writer */
 
-/* An entry between being read and being written. */
+/* An entry that is being read or is waiting to be written. */
 struct copy_slot {
 	struct copier *copier;
-	struct log_read *read; /* NULL: it is in out */
+	struct log_read *read; /* NULL once out holds the entry */
 	struct bk_buf out;
 };
 
 struct copier {
 	struct reclaim *reclaim;
-	struct copy_table positions; /* the caller's */
+	struct copy_table positions; /* owned by the caller */
 	struct bk_writer *writer;
-	struct copy_slot ring[READ_AHEAD]; /* of place i at i modulo AHEAD */
-	size_t read, written;              /* places */
+	/* Position i uses slot i % READ_AHEAD. */
+	struct copy_slot ring[READ_AHEAD];
+	size_t read, written; /* reads started and entries written */
 	bool closing;
 };
 
@@ -41,9 +43,11 @@ end(struct copier *c, enum bk_status status)
 	reclaim_copied(r, status, id);
 }
 
-/* What is kept of an entry. */
+/* Removing dead records from an entry. */
 
-/* Whether anything of a topic's row is left: kept entries. */
+/*
+ * Count the live hits of a topic's row in *kept. Return true if there are any.
+ */
 static bool
 count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 {
@@ -70,7 +74,7 @@ put_row(const struct reclaim *r, const struct segment *s,
 	return (0);
 }
 
-/* The index of a stretch, with what lives. */
+/* Append a copy of a REC_INDEX that lists only the live messages. */
 static int
 filter_index(const struct reclaim *r, const struct record *rec,
     struct bk_buf *out)
@@ -134,7 +138,7 @@ filter_entry(const struct reclaim *r, const struct log_entry *entry,
 	return (rc);
 }
 
-/* From one ledger into the other. */
+/* Reading the old entries and writing the copy. */
 
 static void
 on_read(void *arg, enum bk_status status, const struct log_entry *entry)
@@ -145,7 +149,8 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 	at->read = NULL;
 	c->reclaim->copied_loss |= status == LOG_LOST;
 	if (status == BK_ENOENTRY)
-		status = BK_OK; /* wanted again, too late: it stays empty */
+		/* Already reclaimed, so copy it as an empty entry. */
+		status = BK_OK;
 	else if (status == LOG_LOST)
 		status = bk_buf_put(&at->out, "", COPY_LOST_SIZE) == 0 ?
 		    BK_OK :
@@ -165,8 +170,11 @@ on_closed(void *arg, enum bk_status status)
 	end(arg, status);
 }
 
-/* Write the next entry: 1; 0 when it is not there, or room() or failed() comes; -1
- * when out of memory. */
+/*
+ * Write the next entry and return 1. Return 0 if its read is incomplete, or if
+ * the writer is full or has failed; a callback then follows. Return -1 when out
+ * of memory.
+ */
 static int
 write_next(struct copier *c)
 {

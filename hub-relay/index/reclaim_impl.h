@@ -1,4 +1,4 @@
-/* reclaim_impl.h - the inside of a reclaim, for the files reclaim*.c. */
+/* reclaim_impl.h - the private state shared by the files reclaim*.c. */
 #ifndef HUB_RECLAIM_IMPL_H
 #define HUB_RECLAIM_IMPL_H
 
@@ -7,24 +7,26 @@
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 
-/* A stretch that was looked at. */
+/* The result of examining one index segment. */
 struct surveyed {
 	uint32_t low; /* ledger of its first message */
-	size_t bytes; /* of its messages */
-	size_t live;  /* of those that somebody may want, about */
+	size_t bytes; /* total size of its messages */
+	size_t live;  /* estimated size of its live messages */
 };
 
-/* What a pass has found out (reclaim_survey.c). */
+/* The findings of a pass about which parts of the log are live. */
 struct survey {
-	uint32_t next;             /* stretch to be looked at */
-	uint32_t above, below;     /* ledgers between these are known whole */
-	unsigned nlive, nexamined; /* stretches */
+	uint32_t next; /* next segment to examine */
+	/* The ledgers strictly between these were examined completely. */
+	uint32_t above, below;
+	unsigned nlive, nexamined; /* counts of live and of examined segments */
 	struct log_read *read;
-	struct index_scan scan; /* of a stretch whose index is lost */
+	struct index_scan scan; /* used for a segment whose index is lost */
 	struct surveyed scanned;
 	struct surveyed *segments;
 	size_t n, size;
-	struct copy_table live; /* places to be kept, ascending in the end */
+	/* Live positions; sorted when the survey ends. */
+	struct copy_table live;
 	size_t live_size;
 };
 
@@ -39,24 +41,31 @@ struct reclaim {
 	void *watermark_arg;
 	struct bk_guard *guard;
 	struct bk_timer *begin;
-	bk_done_cb *done; /* while a pass is under way */
+	bk_done_cb *done; /* set while a pass is running */
 	void *done_arg;
 
-	uint32_t keep_from; /* ledgers from this one on stay */
-	uint32_t from;      /* stretch that the next survey begins with */
+	uint32_t keep_from; /* first ledger that this pass must not touch */
+	uint32_t from;      /* segment where the next survey starts */
 	struct survey survey;
 	struct copier *copier;
 	bool copied_loss; /* a copy has a marker for a lost entry */
 
-	/* Ledgers that leave the chain, then are deleted. */
+	/*
+	 * Ids of the ledgers to remove from the shard's node and then delete.
+	 */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;
-	void (*then)(struct reclaim *r); /* when they are deleted */
-	struct bk_shard_ledger copy;     /* takes the place of the gone ones;
-	                                first 0: nothing does */
+	void (*then)(struct reclaim *r); /* next step after the deletions */
+	/*
+	 * The ledger that replaces the obsolete ones; first is 0 if there is
+	 * none.
+	 */
+	struct bk_shard_ledger copy;
 };
 
-/* The first ledger that stays: those from the snapshot on are replayed. */
+/*
+ * Return the first ledger that must stay, either for replay or for the caller.
+ */
 static inline uint32_t
 reclaim_end(const struct reclaim *r)
 {
@@ -66,11 +75,13 @@ reclaim_end(const struct reclaim *r)
 }
 
 /* reclaim_survey.c */
-/* Look at stretches; then reclaim_surveyed(). */
+/* Start a survey, which calls reclaim_surveyed() when it ends. */
 void survey_begin(struct reclaim *r);
 void survey_fini(struct survey *s);
 void reclaim_surveyed(struct reclaim *r, enum bk_status status);
-/* Whether somebody may want any of these messages of a topic. */
+/*
+ * Return true if any message of a hit is at or above the topic's low watermark.
+ */
 static inline bool
 is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 {
@@ -78,8 +89,10 @@ is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 }
 
 /* reclaim_copy.c */
-/* Copy what lives at these places into a new ledger; then reclaim_copied(). The
- * places stay the caller's, as long as that. */
+/*
+ * Copy the live data at the given positions to a new ledger, and then call
+ * reclaim_copied(). The positions must stay valid until then.
+ */
 void copier_start(struct reclaim *r, const struct copy_table *positions);
 void copier_free(struct copier *c);
 void reclaim_copied(struct reclaim *r, enum bk_status status,

@@ -1,9 +1,10 @@
 /*
- * reclaim_survey.c - what of the log lives: the indexes of finished stretches are
- * read, one after the other, and the places of what somebody may want are noted.
+ * reclaim_survey.c - finds the live entries of a shard's log.
  *
- * A survey goes on where the last one ended. Dead stretches cost little and are
- * passed quickly, so that ledgers go as fast as they are filled.
+ * A survey reads the indexes of finished segments in order and collects the
+ * positions of live messages. It continues where the previous survey stopped.
+ * Dead segments have a much higher limit per survey than live ones, so that
+ * ledgers can be deleted as fast as they are filled.
  */
 #include "hub-relay/index/reclaim_impl.h"
 
@@ -12,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIVE_MAX 128      /* stretches with something that lives */
-#define EXAMINED_MAX 4096 /* stretches in all */
+#define LIVE_MAX 128      /* live segments per survey */
+#define EXAMINED_MAX 4096 /* segments per survey */
 #define POSITIONS_MAX ((size_t)4 * COPY_ENTRIES_MAX)
 
 static void examine_next(struct reclaim *r);
@@ -48,7 +49,7 @@ compare_positions(const void *a, const void *b)
 	    *(const struct bk_shard_place *)b));
 }
 
-/* Each place once, ascending. */
+/* Sort the positions and remove duplicates. */
 static void
 sort_positions(struct copy_table *t)
 {
@@ -63,7 +64,7 @@ sort_positions(struct copy_table *t)
 	t->n = kept + 1;
 }
 
-/* All that was to be looked at has been. */
+/* End the survey, and determine which ledgers it covered completely. */
 static void
 finish(struct reclaim *r)
 {
@@ -89,7 +90,7 @@ add_result(struct survey *s, const struct surveyed *what)
 	return (0);
 }
 
-/* Record the result for the current stretch, and keep or release its index. */
+/* Record the result for the current segment, and keep or release its index. */
 static int
 finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 {
@@ -103,7 +104,7 @@ finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 	return (add_result(s, result));
 }
 
-/* Note the positions of the wanted messages of a stretch. */
+/* Collect the positions of a segment's live messages. */
 static int
 examine_segment(struct reclaim *r, const struct segment *st)
 {
@@ -144,8 +145,11 @@ on_scanned_record(void *arg, const struct record *rec,
 	return (add_live_pos(&r->survey, place));
 }
 
-/* The stretch stays while an older one does. Walks stop at a reclaimed stretch,
- * and its lost messages may be a topic's only link to the older ones. */
+/*
+ * A scanned segment is kept as long as an older segment exists. Walks stop at a
+ * reclaimed segment, and its lost messages may be a topic's only link to older
+ * ones.
+ */
 static void
 on_scanned(void *arg, enum bk_status status)
 {
@@ -182,7 +186,10 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 			return;
 		status = BK_ENOMEM;
 	} else if (status == BK_ENOENTRY) {
-		/* Reclaimed by an owner who wrote no snapshot after that. */
+		/*
+		 * An earlier owner reclaimed the segment but wrote no snapshot
+		 * afterwards.
+		 */
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;
@@ -220,7 +227,7 @@ examine_next(struct reclaim *r)
 		reclaim_surveyed(r, BK_ENOMEM);
 }
 
-/* From the oldest on when the last one came to the end. */
+/* Start again at the oldest segment if the previous survey reached the end. */
 void
 survey_begin(struct reclaim *r)
 {

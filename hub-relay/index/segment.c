@@ -1,9 +1,9 @@
-/* segment.c - see segment.h. */
+/* segment.c - encodes and decodes the index of a segment. */
 #include "hub-relay/index/segment.h"
 
 #define VERSION 1
 #define HEAD 28
-#define SLOT 8 /* topic and offset */
+#define SLOT 8 /* size of a table slot: topic and row offset */
 
 enum bk_status
 segment_open(struct bk_bytes body, struct segment *s)
@@ -104,7 +104,7 @@ segment_next(struct segment_row *row)
 	return (!row->at.failed);
 }
 
-/* Writing. */
+/* Encoding. */
 
 int
 segment_begin(struct segment_writer *w, const struct segment *s,

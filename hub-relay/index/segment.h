@@ -1,15 +1,20 @@
 /*
- * segment.h - the index of one stretch of a shard's log, as the body of a
- * REC_INDEX: which topics have messages in it, and where.
+ * segment.h - the format of a REC_INDEX, which indexes one segment of the log.
  *
- * u8 version 1, u8 0, u16 0; u32 number of the stretch, from 1; u32 number of the
- * first ledger with messages in it; u32 ledger, u32 entry of its last message;
- * u32 bytes of its messages; u32 number of topics; of each, ascending: u32
- * topic, u32 offset of its row. A row, in varints: how many stretches back
- * there are messages of the topic before these, 0 if there are none; number of
- * entries; of each: ledger minus that of the entry before, entry minus that of
- * the one before if in the same ledger, first id minus the last before, last id
- * minus the first. Offsets are from the first row.
+ * The header is: u8 version 1, u8 0, u16 0, u32 segment number (from 1), u32
+ * ledger of the first message, u32 ledger and u32 entry of the last message,
+ * u32 bytes of all messages, and u32 number of topics. A table follows with a
+ * u32 topic and a u32 row offset for each topic, sorted by topic. Offsets count
+ * from the first row.
+ *
+ * A row consists of varints. It starts with the distance to the topic's
+ * previous segment (0 if there is none) and the number of entries. Each entry
+ * then has:
+ *
+ * - its ledger minus that of the previous entry
+ * - its entry id, minus that of the previous entry if the ledger is the same
+ * - its first message id minus the previous entry's last id
+ * - its last message id minus its first id
  */
 #ifndef HUB_SEGMENT_H
 #define HUB_SEGMENT_H
@@ -19,41 +24,56 @@
 struct segment {
 	uint32_t number;
 	uint32_t low;              /* ledger of its first message */
-	struct bk_shard_place end; /* of its last message */
-	uint32_t bytes;            /* of its messages, about */
+	struct bk_shard_place end; /* position of its last message */
+	uint32_t bytes;            /* approximate size of its messages */
 	uint32_t ntopics;
 	const uint8_t *table;
 	struct bk_bytes rows;
 };
 
-/* BK_OK, EBADMETA or ENEWER; s points into the body. */
+/*
+ * Decode a REC_INDEX body, into which s then points. Return BK_OK, BK_EBADMETA
+ * or BK_ENEWER.
+ */
 enum bk_status segment_open(struct bk_bytes body, struct segment *s);
-/* That of a number, in an entry of the log; false when it is not there. */
+/*
+ * Find the index of segment number in a log entry. Return false if it is not
+ * there.
+ */
 bool segment_in_entry(const struct log_entry *entry, uint32_t number,
     struct segment *s);
 
-/* One topic's row: its entries are taken one by one. */
+/*
+ * An iterator over the log entries that hold one topic's messages in a segment.
+ */
 struct segment_row {
 	uint32_t topic;
-	uint32_t before; /* the stretch before with messages of it; 0: none */
-	uint32_t left;   /* entries */
+	uint32_t before; /* the topic's previous segment, or 0 */
+	uint32_t left;   /* entries not yet decoded */
 	struct bk_cursor at;
-	struct index_hit hit; /* the last one taken */
+	struct index_hit hit; /* the entry decoded last */
 };
-/* The i-th, i < ntopics; or that of a topic. False when there is none, or its
- * bytes make no sense. */
+/*
+ * Open a row by its index (i < ntopics) or by its topic. Return false if the
+ * row does not exist or is malformed.
+ */
 bool segment_row_at(const struct segment *s, uint32_t i,
     struct segment_row *row);
 bool segment_find(const struct segment *s, uint32_t topic,
     struct segment_row *row);
-/* The next entry, into row->hit; false at the end. */
+/*
+ * Decode the row's next entry into row->hit. Return false after the last entry.
+ */
 bool segment_next(struct segment_row *row);
 
-/* Writing: topics ascending, entries of each in their order. begin() appends to
- * out, which must not be used otherwise until end(). 0, or -1 ENOMEM. */
+/*
+ * An encoder that appends a REC_INDEX body to out. The caller adds topics in
+ * ascending order, each followed by its hits in log order, and must not change
+ * out in between. The functions return 0, or -1 when out of memory.
+ */
 struct segment_writer {
 	struct bk_buf *out;
-	size_t start; /* of the body in out */
+	size_t start; /* offset of the body in out */
 	uint32_t low;
 	uint32_t ntopics, i;
 	struct index_hit last;

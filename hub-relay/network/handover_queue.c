@@ -1,4 +1,7 @@
-/* handover_queue.c - a queue a shard, and one of all by their time. */
+/*
+ * handover_queue.c - keeps one queue of requests per shard, and a list of all
+ * requests in order of expiry.
+ */
 #include "hub-relay/network/handover_queue.h"
 
 #include "hub-relay/conn/client_impl.h"
@@ -9,8 +12,9 @@
 #include <string.h>
 
 #define QUEUE_TIMEOUT (10 * BK_SECOND)
-#define QUEUED_MAX ((size_t)64 << 20)       /* bytes, of all */
-#define CLIENT_QUEUED_MAX ((size_t)4 << 20) /* then it is not read */
+#define QUEUED_MAX ((size_t)64 << 20) /* limit on all queued bytes */
+/* Queued bytes at which reading from a client pauses. */
+#define CLIENT_QUEUED_MAX ((size_t)4 << 20)
 
 struct queued_request {
 	TAILQ_ENTRY(queued_request) of_shard;
@@ -18,7 +22,7 @@ struct queued_request {
 	struct client *client;
 	uint64_t txn_id;
 	uint32_t shard;
-	bool wants_response; /* it expects one */
+	bool wants_response; /* false for a CONSUME */
 	int64_t until;
 	size_t len;
 	uint8_t payload[];
@@ -42,7 +46,10 @@ set_timer(struct handover_queue *m)
 		bk_timer_set(m->timer, h->until - bk_clock_now());
 }
 
-/* Out of the queues; its client reference is still the caller's. */
+/*
+ * Remove a request from the queues. The caller must still drop its client
+ * reference.
+ */
 static void
 dequeue(struct handover_queue *m, struct queued_request *h)
 {
@@ -123,7 +130,10 @@ handover_has(const struct handover_queue *m, uint32_t shard)
 	return (!TAILQ_EMPTY(&m->shards[shard]));
 }
 
-/* Waiting does not help the requests for a damaged shard. */
+/*
+ * Fail the queued requests of a damaged shard at once, because waiting will not
+ * help.
+ */
 static void
 refuse_if_damaged(struct handover_queue *m, uint32_t shard)
 {
@@ -185,7 +195,10 @@ handover_flush(struct handover_queue *m, uint32_t shard)
 		refuse_if_damaged(m, shard);
 		return;
 	}
-	/* First all out of the queue: those served must not go behind it. */
+	/*
+	 * Empty the queue first, or the requests that are served would be
+	 * queued behind it again.
+	 */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);

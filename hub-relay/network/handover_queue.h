@@ -1,7 +1,9 @@
 /*
- * handover_queue.h - requests for shards that are changing hands: they are held for some
- * seconds and served, in order, when it is known by whom; to their clients that
- * is a slow answer, not an error.
+ * handover_queue.h - queues the requests for shards that are changing owner.
+ *
+ * Requests wait for up to ten seconds, and are served or redirected in order
+ * once the owner is known. A client therefore sees a handover as a slow
+ * response rather than an error.
  */
 #ifndef HUB_HANDOVER_QUEUE_H
 #define HUB_HANDOVER_QUEUE_H
@@ -10,17 +12,22 @@
 
 struct handover_queue;
 
-/* NULL when out of memory. */
+/* Create an empty queue. Return NULL when out of memory. */
 struct handover_queue *handover_new(struct hub *hub);
 void handover_free(struct handover_queue *m);
 
-/* Whether some are held for this shard: later ones go behind them. */
+/*
+ * Return true if a shard has queued requests. Later ones must then be queued
+ * too.
+ */
 bool handover_has(const struct handover_queue *m, uint32_t shard);
-/* Keep the frame of a request; unless it is a CONSUME, it is answered DOWN at once
- * where there is no room, or later when its time is up. */
+/*
+ * Queue a copy of a request's frame. The client gets BK_HUB_DOWN if the queue
+ * is full or the request times out, except that a CONSUME is dropped silently.
+ */
 void handover_enqueue(struct handover_queue *m, uint32_t shard,
     struct client *c, const struct bk_hub_request *r, struct bk_bytes frame);
-/* Serve what was held for a shard, unless it still moves. */
+/* Serve a shard's queued requests, unless its owner is still unknown. */
 void handover_flush(struct handover_queue *m, uint32_t shard);
 
 #endif

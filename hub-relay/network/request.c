@@ -1,12 +1,13 @@
 /*
- * request.c - one frame of a client: what it asks for, and who has it.
+ * request.c - decodes a request, checks its permission and routes it.
  *
- * The topic's shard is ours: shard.c serves it. It is another hub's: the client
- * is told where. It is changing hands: the request is held.
+ * A request for a topic goes to the shard if this hub owns it. If another hub
+ * does, the client is redirected. If the shard is changing owner, the request
+ * is queued.
  *
- * A client that was sent from hub to hub is not sent on again before the store
- * was read anew: Apache's clients give up after two redirects, or when they are
- * sent back (spec/hedwig.md 2.2).
+ * Apache's clients give up after two redirects, or when they are sent back to a
+ * hub that they have tried. Before such a redirect, the request is therefore
+ * queued and the shard's node is read again.
  */
 #include "hub-relay/network/request.h"
 
@@ -54,8 +55,10 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
 	    hub->id);
 }
 
-/* Another hub has taken a shard, or, with epoch 0, only wants to know who is
- * here: the answer names us. */
+/*
+ * Serve another hub's report that it took a shard, or its heartbeat (epoch 0).
+ * The response carries this hub's id.
+ */
 static void
 serve_lost(struct client *c, const struct bk_hub_request *r)
 {
@@ -67,7 +70,10 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
 	request_send_hub_state(c, r->txn_id);
 }
 
-/* The first shard of ours from the one asked for on. */
+/*
+ * List the topics of the first owned shard whose number is at least the
+ * requested one.
+ */
 static void
 serve_topics(struct client *c, struct bk_hub_request *r)
 {
@@ -91,8 +97,10 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 	bk_buf_fini(&answer);
 }
 
-/* Whether the client has been at this address ("HOST:PORT:-1") already, or at so
- * many that it would not go on. */
+/*
+ * Return true if the client has already tried this address ("HOST:PORT:-1"), or
+ * would give up at another redirect.
+ */
 static bool
 is_tried(const struct bk_hub_request *r, const char *address)
 {
@@ -116,7 +124,7 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 	client_respond_code(c, r->txn_id, BK_HUB_ELSEWHERE, address);
 }
 
-/* A request for a topic of another hub. */
+/* Handle a request for a topic that another hub owns. */
 static void
 serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
     const char *address, struct bk_bytes frame, bool was_queued)
@@ -174,8 +182,10 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 	}
 }
 
-/* What its line in the file of known peers has to allow. Every client may know
- * where topics are. */
+/*
+ * Return true if the peers file permits the request. Every client may read the
+ * owner map.
+ */
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {
@@ -224,8 +234,11 @@ serve_regions(struct client *c, const struct bk_hub_request *r)
 	bk_buf_fini(&answer);
 }
 
-/* Whether a connection is that of a region: by its key, or, where the file of peers
- * says so, by its word. */
+/*
+ * Return true if the connection belongs to the region that the request names.
+ * The proof is its key. The name is accepted without proof on a local
+ * connection, or if the peers file allows plain connections for that region.
+ */
 static bool
 is_region(const struct client *c, struct bk_bytes relay)
 {
@@ -242,7 +255,7 @@ is_region(const struct client *c, struct bk_bytes relay)
 			   bk_trust_way(trust, name) == BK_WAY_PLAIN));
 }
 
-/* Hubs of other regions, who name the shard. */
+/* Serve a replication request, which names a shard instead of a topic. */
 static void
 serve_region(struct client *c, const struct bk_hub_request *r)
 {

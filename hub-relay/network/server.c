@@ -1,5 +1,7 @@
-/* server.c - connections: what each tells, what they may cost, and what becomes of
- * all of them. */
+/*
+ * server.c - accepts connections, handles their events and limits their
+ * buffers.
+ */
 #include "hub-relay/network/server.h"
 
 #include "hub-relay/conn/client_impl.h"
@@ -11,15 +13,22 @@
 
 #include <stdlib.h>
 
-#define FRAME_LIMIT (30 * BK_SECOND) /* for a frame once begun */
+/* Time limit for receiving the rest of a frame. */
+#define FRAME_LIMIT (30 * BK_SECOND)
 
-/* Untaken by one connection, and by all of them: subscribers who do not read
- * must not cost more than that, however many they are. */
+/*
+ * Limits on unsent output. The limit per connection shrinks from OUT_HIGH to as
+ * little as OUT_LOW, so that subscribers that do not read use about OUT_ALL in
+ * total.
+ */
 #define OUT_HIGH ((size_t)8 << 20)
 #define OUT_LOW ((size_t)16 * 1024)
 #define OUT_ALL ((size_t)256 << 20)
 
-/* It may take more than it could. */
+/*
+ * Resume reading, delivery and replication on a connection, unless it is still
+ * full.
+ */
 static void
 resume(struct client *c)
 {
@@ -30,8 +39,11 @@ resume(struct client *c)
 	repl_source_client_drained(c);
 }
 
-/* A connection that was full by the old measure may not be by the new one, and
- * nobody else would say so. */
+/*
+ * Adjust the output limit to the number of connections. If the limit rises,
+ * resume the connections that are no longer full, because no other event would
+ * do that.
+ */
 static void
 update_output_limit(struct server *s)
 {
@@ -46,8 +58,10 @@ update_output_limit(struct server *s)
 			resume(c);
 }
 
-/* End it at once: its subscribers are detached, answers on their way find it
- * gone. */
+/*
+ * Close a connection at once and detach its sessions. Pending responses are
+ * discarded.
+ */
 static void
 drop(struct client *c)
 {
@@ -66,7 +80,7 @@ drop(struct client *c)
 	client_unref(c);
 }
 
-/* What a connection tells, always from the loop. */
+/* Callbacks of a connection, which are always called from the event loop. */
 
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
@@ -90,7 +104,10 @@ on_batch_end(void *arg)
 		c->server->conns.active = bk_clock_now();
 }
 
-/* Answers on their way still leave, also to a peer whose last frame was bad. */
+/*
+ * After the end of input, keep the connection open until the pending responses
+ * are sent, even if the last frame was invalid.
+ */
 static bool
 on_input_over(void *arg, enum bk_conn_end why, const char *what)
 {
@@ -146,10 +163,12 @@ on_accept(void *arg, int fd)
 	return (0);
 }
 
-/* The server. */
+/* The server as a whole. */
 
-/* A subscriber may take its time with what it got (it stops reading for as long
- * as it works): there is no limit for taking something. */
+/*
+ * There is no write timeout, because a subscriber may stop reading for as long
+ * as it takes to process a message.
+ */
 struct server *
 server_new(struct hub *hub, size_t max_connections)
 {

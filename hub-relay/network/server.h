@@ -1,6 +1,8 @@
 /*
- * server.h - the hub's server: listening, connections, and the bounds on what
- * they may cost. Nothing that one connection does is noticed by another.
+ * server.h - the hub's network server.
+ *
+ * The server accepts connections and bounds the memory that each may use, so
+ * that a slow or misbehaving client does not affect the others.
  */
 #ifndef HUB_SERVER_H
 #define HUB_SERVER_H
@@ -10,34 +12,50 @@
 
 struct server;
 
-/* NULL with errno ENOMEM. max_connections: the next ones wait outside. */
+/*
+ * Create a server. Connections beyond max_connections wait in the listen
+ * backlog. Return NULL with errno set to ENOMEM when out of memory.
+ */
 struct server *server_new(struct hub *hub, size_t max_connections);
-/* End everything at once and free. NULL is fine. */
+/* Close all connections at once and free the server, which may be NULL. */
 void server_free(struct server *s);
 
-/* Its connections: where they come in, how many there are; when one of a client
- * came last, or a request. */
+/*
+ * Return the set of connections, which holds the listening sockets, the
+ * connection counts and the time of the last client activity.
+ */
 struct bk_guests *server_conns(struct server *s);
 
-/* A shard has changed hands, or been looked at again: serve what was held for
- * it. */
+/*
+ * Retry the queued requests of a shard whose owner has changed or been read
+ * again.
+ */
 void server_settled(struct server *s, uint32_t shard);
-/* A shard's log takes more: go on reading from publishers. */
+/*
+ * Resume reading from the clients that were paused by a shard's backpressure.
+ */
 void server_resume(struct server *s);
-/* Tell the other hubs whether we take shards. */
+/* Tell all connected hubs whether this hub accepts shards. */
 void server_notify_hubs(struct server *s);
-/* The file of known peers was read again. If it has changed, the connections of
- * those who may not do everything are ended: they come back, or do not. */
+/*
+ * Apply a reloaded peers file. If it has changed, close the connections of all
+ * clients with restricted permissions, so that they are checked again when they
+ * reconnect.
+ */
 void server_reload_peers(struct server *s);
-/* End every connection that has subscribers. */
+/* Close every connection that has a subscriber session. */
 void server_end_subscribers(struct server *s, const char *why);
 
-/* Stop accepting and reading; stopped(arg) is called from the loop once what is
- * queued has been taken, or after limit ns. */
+/*
+ * Stop accepting and reading. stopped(arg) is called from the event loop once
+ * all queued output has been sent, or after limit ns.
+ */
 void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
     void *arg);
 
-/* Connections of clients; those of other hubs do not count. */
+/*
+ * Return the number of client connections, not counting those from other hubs.
+ */
 size_t server_clients(const struct server *s);
 void server_counters(const struct server *s, struct server_counters *counters);
 

@@ -1,9 +1,9 @@
 /*
- * acquire.c - how a shard becomes ours, and how it ceases to be.
+ * acquire.c - acquires and releases shards.
  *
- * Taking: make sure that the owner is not just too new for our list of hubs;
- * read the node; change it (claim.h); open the shard. Whatever fails on the way,
- * the node is read again and slot_decide() begins anew, after a pause that grows.
+ * To acquire a shard, the hub checks that the old owner is really gone, reads
+ * the shard's node, claims it (claim.h) and opens the shard. If any step fails,
+ * the node is read again, and slot_decide() retries with exponential backoff.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -22,7 +22,7 @@
 static void on_current(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
-/* Nothing is under way any more: what does the store say? */
+/* End an attempt to acquire a shard, and read its node again. */
 static void
 abort_acquire(struct slot *s)
 {
@@ -64,7 +64,7 @@ ownership_error(const struct ownership *o, uint32_t shard)
 	return (bk_clock_now() < s->error_until ? s->error : NULL);
 }
 
-/* The shard's events. */
+/* Callbacks of the shard. */
 
 static void
 on_opened(void *arg, enum bk_status status)
@@ -91,7 +91,8 @@ on_opened(void *arg, enum bk_status status)
 	slot_changed(s);
 	slot_mark_checked(s);
 	o->events.settled(o->arg, slot_number(s));
-	ownership_decide_all(o); /* others may have waited for their turn */
+	/* Other shards may have waited because of TAKING_MAX. */
+	ownership_decide_all(o);
 }
 
 static void
@@ -103,7 +104,10 @@ on_lost(void *arg, enum bk_status status)
 	shard_free(s->shard);
 	s->shard = NULL;
 	o->hub->counters.lost++;
-	/* What befalls all at once monitor.c tells in one line. */
+	/*
+	 * A lack of writable bookies affects all shards, and monitor.c logs it
+	 * once.
+	 */
 	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
 	    "shard %u: this hub lost ownership: %s", slot_number(s),
 	    bk_status_text(status));
@@ -130,7 +134,7 @@ static const struct shard_events shard_events = {
     .drained = on_drained,
 };
 
-/* Taking. */
+/* Acquiring a shard. */
 
 static void
 on_claimed(void *arg, enum bk_status status, struct claim *c)
@@ -211,8 +215,10 @@ read_current(struct slot *s)
 	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
-/* A hub is listed before it takes anything: if its node is there, then our list
- * is late. */
+/*
+ * A hub registers before it acquires any shard. If the owner's registration
+ * exists, the owner is alive and this hub's list of hubs is out of date.
+ */
 static void
 on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -247,7 +253,7 @@ slot_take(struct slot *s)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_owner, s);
 }
 
-/* Ceasing. */
+/* Releasing a shard. */
 
 static void
 on_released(void *arg, enum bk_status status)
@@ -276,7 +282,10 @@ slot_release(struct slot *s)
 	shard_release(s->shard, on_released, s);
 }
 
-/* Its log and its claim will say so too; its clients are to know it now. */
+/*
+ * The shard's next write would fail anyway, but releasing it now redirects
+ * clients sooner.
+ */
 void
 slot_lose(struct slot *s)
 {

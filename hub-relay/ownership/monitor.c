@@ -1,18 +1,25 @@
 /*
- * monitor.c - what a hub looks at once a second: whether it is in touch with
- * anybody, and whether bookies take what its shards have to store.
+ * monitor.c - checks once a second whether the hub can reach the metadata store
+ * and other hubs, and whether bookies accept the writes of its shards.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
-/* Ticks. */
-#define READ_ONLY_TICKS 3 /* without room: bookies may come back at once */
-#define SLOW_TICKS 3 /* without an answer of bookies: not a hub to count on */
+/* Thresholds, in ticks of one second. */
+/* Before warning that shards are read-only; bookies may return quickly. */
+#define READ_ONLY_TICKS 3
+/* Without bookie responses before accepting no more shards. */
+#define SLOW_TICKS 3
 #define STALLED_TICKS \
-	10 /* the same: a bookie that died was replaced before that */
+/*
+	 * Without bookie responses before abandoning a shard; enough to replace
+	 * a dead bookie.
+	 */
+10
 
-static void
-on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+    static void
+    on_probe(void *arg, enum bk_status status,
+	const struct bk_meta_reply *reply)
 {
 	struct ownership *o = arg;
 
@@ -39,8 +46,11 @@ probe(struct ownership *o)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 
-/* Both counted in ticks, not by the clock: after we were stopped ourselves, others
- * have their time to be heard. */
+/*
+ * Detect that the hub is cut off. Silence is counted in ticks rather than by
+ * the clock, so that peers get time to respond after this process was itself
+ * suspended.
+ */
 static void
 check_connectivity(struct ownership *o)
 {
@@ -65,8 +75,9 @@ check_connectivity(struct ownership *o)
 	}
 }
 
-/* Shards that bookies take nothing for: one line when it begins, one when it is
- * over. */
+/*
+ * Log once when shards become read-only, and once when all are writable again.
+ */
 static void
 check_writable(struct ownership *o)
 {
@@ -80,7 +91,8 @@ check_writable(struct ownership *o)
 		read_only += shard_is_read_only(o->slots[i].shard);
 	}
 	if (ours == 0)
-		return; /* on their way back to us, maybe */
+		/* The shards may be in the middle of being acquired again. */
+		return;
 	if (read_only > 0 && c->candidates.need != NULL)
 		c->candidates.need(c->candidates.arg);
 	o->read_only = read_only > 0 ? o->read_only + 1 : 0;
@@ -96,9 +108,11 @@ check_writable(struct ownership *o)
 	}
 }
 
-/* The bookies have stored nothing of a shard for long, and another hub says that it
- * takes shards, which it does not while its own are in such a way: it reaches them,
- * or will know soon. */
+/*
+ * Abandon shards whose writes have stalled for a long time, if another hub
+ * accepts shards. A hub with stalled shards accepts none, so that hub either
+ * reaches the bookies or will soon find out that it does not.
+ */
 static void
 check_bookies(struct ownership *o)
 {

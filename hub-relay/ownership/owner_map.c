@@ -1,4 +1,6 @@
-/* owner_map.c - who has which shard, as others are told. */
+/*
+ * owner_map.c - reports the owners of shards to clients and to other regions.
+ */
 #include "hub-relay/ownership/ownership_impl.h"
 
 #include <stdio.h>
@@ -6,7 +8,10 @@
 
 #define NOBODY 0xffff
 
-/* The owner that can be told: it is listed and answers. */
+/*
+ * Return a shard's owner if it is registered and responsive, and otherwise
+ * NULL.
+ */
 static const struct bk_hub_info *
 reachable_owner(const struct slot *s)
 {
@@ -34,7 +39,10 @@ ownership_find(struct ownership *o, uint32_t shard, struct shard **ours,
 	    strcmp(s->owner, o->self.id) == 0 ||
 	    (info = reachable_owner(s)) == NULL)
 		return (OWNER_CHANGING);
-	/* Java splits at each colon: it has no use for an IPv6 address. */
+	/*
+	 * Apache's client splits the address at every colon, so it cannot use
+	 * IPv6.
+	 */
 	if (info->tcp[0] != '\0' && info->tcp[0] != '[')
 		(void)snprintf(o->address, sizeof(o->address), "%s:-1",
 		    info->tcp);
@@ -53,8 +61,11 @@ ownership_refresh(struct ownership *o, uint32_t shard)
 	slot_read(&o->slots[shard]);
 }
 
-/* The same at all hubs that have read the same nodes: an owner that comes or
- * goes adds one. */
+/*
+ * Return the version of the owner map. It is the same on all hubs that have
+ * read the same nodes, and grows by one whenever a shard is acquired or
+ * released.
+ */
 static uint64_t
 version(const struct ownership *o)
 {
@@ -85,7 +96,7 @@ put_hubs(const struct ownership *o, bool outside, struct bk_buf *hubs)
 	return (r);
 }
 
-/* Its place in the list, or NOBODY. */
+/* Return a hub's index in the list of hubs, or NOBODY. */
 static uint16_t
 hub_index(const struct ownership *o, const char *id)
 {
@@ -97,8 +108,11 @@ hub_index(const struct ownership *o, const char *id)
 	return (NOBODY);
 }
 
-/* What we lost without having read to whom is not ours. Clients of a shard
- * that cannot be opened are directed here, so that they learn the reason. */
+/*
+ * Return the index of a shard's owner, or NOBODY. A shard that this hub has
+ * lost has no owner until its node is read again. Clients of a shard that
+ * cannot be opened are directed here, so that they learn the reason.
+ */
 static uint16_t
 owner_index(const struct slot *s)
 {

@@ -1,10 +1,11 @@
 /*
- * ownership.c - who is to have which shard, by what is known of hubs and nodes.
+ * ownership.c - decides which shards this hub should acquire or release.
  *
- * A shard is free when its node names nobody, or a hub that does not live. Then
- * the hubs take their turn by the hash of (shard, hub id), the highest at once,
- * each further one TURN later: should a hub be stopped that is still listed, the
- * next one has the shard. Who gave it up itself is last.
+ * A shard is free if its node names no owner or a dead one. Hubs are ranked by
+ * the hash of the shard number and the hub id. The first hub acquires a free
+ * shard at once, and each further hub waits RANK_DELAY longer. If a hub is
+ * registered but frozen, the next one therefore takes the shard. The hub that
+ * released a shard ranks last.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -14,15 +15,16 @@
 #include <string.h>
 
 #define RANK_DELAY (3 * BK_SECOND)
-#define TAKING_MAX 32 /* at a time: each reads its log as fast as it can */
+/* Concurrent acquisitions, each of which replays a log at full speed. */
+#define TAKING_MAX 32
 #define SUCCESSOR_TIMEOUT (5 * BK_SECOND)
 #define BALANCE_EVERY (60 * BK_SECOND)
 #define AFTER_FAILURE (60 * BK_SECOND)
-#define BALANCE_DELAY (2 * BK_SECOND) /* after the last change of the list */
+#define BALANCE_DELAY (2 * BK_SECOND) /* wait after the list of hubs changes */
 
-/* Who is to have it. */
+/* Ranking the hubs for a shard. */
 
-/* Whether a hub is listed and not proven dead. */
+/* Return true if a hub is registered and not known to be dead. */
 static bool
 is_alive(const struct ownership *o, const char *id)
 {
@@ -43,14 +45,14 @@ score(const struct slot *s, const char *id)
 	return (bk_be64_get(hash));
 }
 
-/* Whether a hub takes shards. */
+/* Return true if a hub is alive and willing to acquire shards. */
 static bool
 accepts_shards(const struct ownership *o, const char *id)
 {
 	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
 }
 
-/* How many others come before us. */
+/* Return the number of hubs that have priority over this one for a shard. */
 static unsigned
 rank(const struct slot *s)
 {
@@ -97,8 +99,10 @@ slot_changed(struct slot *s)
 	s->free_since = 0;
 }
 
-/* Whether a shard that we gave up is about to be taken by another hub: until
- * then its requests are held here. */
+/*
+ * Return true if another hub is expected to acquire a shard that this hub
+ * released. Until then, this hub stays up and queues the shard's requests.
+ */
 static bool
 awaits_successor(const struct slot *s)
 {
@@ -110,7 +114,10 @@ awaits_successor(const struct slot *s)
 	    bk_clock_now() - o->leaving_since < SUCCESSOR_TIMEOUT);
 }
 
-/* Leaving: shards that have just become ours go too, and then the hub. */
+/*
+ * Advance the shutdown: release all shards, including any that were just
+ * acquired, and unregister the hub once none is left.
+ */
 static void
 leave(struct ownership *o)
 {
@@ -195,7 +202,10 @@ release_to_others(struct ownership *o, bool all)
 		if (s->state != SLOT_OURS || rank(s) == 0 ||
 		    (!all && shard_shares_conn(s->shard)))
 			continue;
-		/* Positions that are not stored would be lost with it. */
+		/*
+		 * Releasing a read-only shard would lose its unstored consume
+		 * positions.
+		 */
 		if (shard_is_read_only(s->shard) && !o->is_drained)
 			continue;
 		slot_release(s);
@@ -204,9 +214,12 @@ release_to_others(struct ownership *o, bool all)
 	return (n);
 }
 
-/* What others are to have goes to them in one batch, but for shards whose
- * subscribers share a connection with those of other topics: that ends with any of
- * them, so they go last, and all find the others in their new place. */
+/*
+ * Release the shards that belong to other hubs in two batches. Shards whose
+ * subscribers share a connection with other topics go second. Releasing one
+ * closes the whole connection, and its client then finds the other topics
+ * already at their new hubs.
+ */
 void
 ownership_balance(struct ownership *o, int64_t now)
 {
@@ -228,7 +241,7 @@ ownership_balance(struct ownership *o, int64_t now)
 	    n);
 }
 
-/* What other hubs say. */
+/* Events from other hubs. */
 
 void
 ownership_notify_all(struct ownership *o, const char *owner)
@@ -295,8 +308,10 @@ ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch)
 		    "another hub may own the topic");
 }
 
-/* Clients elsewhere, and the other hubs, would look for us on their own
- * machines. */
+/*
+ * Warn if this hub advertises a loopback address while hubs run on several
+ * machines. Remote clients and hubs would connect to their own machine instead.
+ */
 static void
 check_address(struct ownership *o)
 {
@@ -343,8 +358,6 @@ on_list_ready(void *arg, enum bk_status status)
 	o->list_known = true;
 	on_list(o);
 }
-
-/* Making and ending it. */
 
 struct ownership *
 ownership_new(struct hub *hub, const struct bk_hub_info *self,
@@ -402,7 +415,7 @@ void
 ownership_drain(struct ownership *o, bool drain)
 {
 	o->is_drained = drain;
-	o->balanced = 0; /* with the next tick */
+	o->balanced = 0; /* rebalance at the next tick */
 }
 
 void

@@ -1,13 +1,16 @@
 /*
- * ownership.h - which hub serves which shard.
+ * ownership.h - assigns shards to hubs.
  *
- * All hubs draw the same conclusion from the list of those that live: a shard
- * belongs to the hub with the highest hash of (shard, hub id). That hub takes it
- * at once when nobody owns it, or when its owner is proven dead (peers.h) or
- * gone from the list; should it not, the next one does a little later. An owner
- * that lives gives shards that belong to others in one batch, at most once a
- * minute. A hub that lost a shard to another, which is still listed, does not take
- * it back for 30 s: should each hold the other for dead, clients are served.
+ * All hubs derive the same assignment from the list of live hubs: a shard
+ * belongs to the hub with the highest hash of the shard number and the hub id.
+ * That hub acquires the shard at once if it has no owner, or if its owner is
+ * known to be dead (see peers.h) or no longer registered. If that hub fails to
+ * act, the next one does so a little later.
+ *
+ * A live owner releases the shards that belong to other hubs at most once a
+ * minute. A hub that lost a shard to a hub that is still registered does not
+ * take it back for 30 seconds. Clients are therefore served even if two hubs
+ * consider each other dead.
  */
 #ifndef HUB_OWNERSHIP_H
 #define HUB_OWNERSHIP_H
@@ -19,68 +22,103 @@ struct ownership;
 
 enum ownership_state {
 	OWNER_SELF,
-	OWNER_OTHER,    /* address tells whose */
-	OWNER_CHANGING, /* hold the request until settled() */
+	OWNER_OTHER,    /* another hub, at the returned address */
+	OWNER_CHANGING, /* unknown; queue the request until settled() */
 };
 
 struct ownership_events {
-	/* Once: this hub is listed, and the first look at all shards is over:
-	 * those that are ours serve. */
+	/*
+	 * Called once, when this hub is registered, has checked every shard,
+	 * and serves the shards that it acquired.
+	 */
 	void (*ready)(void *arg);
-	/* It is known who has this shard now: requests that were held are to be
-	 * tried again. */
+	/*
+	 * A shard's owner may be known now, so its queued requests should be
+	 * retried.
+	 */
 	void (*settled)(void *arg, uint32_t shard);
-	/* Shards of ours take more records: shard_full() ended. */
+	/* Backpressure has ended on one of this hub's shards. */
 	void (*drained)(void *arg);
-	/* Neither the store nor any other hub is heard, so that others may have
-	 * our shards: subscribers are better off elsewhere. */
+	/*
+	 * The hub reaches neither the metadata store nor any other hub. Its
+	 * shards may have new owners, so subscribers should reconnect
+	 * elsewhere.
+	 */
 	void (*cut_off)(void *arg);
 };
 
-/* Register this hub and begin taking shards; self and events are copied. NULL
- * when out of memory. */
+/*
+ * Register this hub and start acquiring shards. self and events are copied.
+ * Return NULL when out of memory.
+ */
 struct ownership *ownership_new(struct hub *hub, const struct bk_hub_info *self,
     const struct ownership_events *events, void *arg);
-/* Crash-like. To be called before the store is closed; NULL is fine. */
+/*
+ * Free all shards without releasing them. Call this before the metadata store
+ * is closed. o may be NULL.
+ */
 void ownership_free(struct ownership *o);
 
-/* Who has a shard. *address is for redirects: "HOST:PORT:-1", or "unix:PATH"
- * where the owner has no port, or "" when it has none that Java could use; valid
- * until the loop turns. */
+/*
+ * Look up a shard's owner. For OWNER_SELF, set *ours. For OWNER_OTHER, set
+ * *address to the text of a redirect, which is valid until the next loop
+ * iteration: "HOST:PORT:-1", "unix:PATH" if the owner has no usable port, or ""
+ * if it has neither.
+ */
 enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
     struct shard **ours, const char **address);
 /* If this hub recently failed to read or recover a shard's log, return the reason
  * as text for clients; otherwise NULL. */
 const char *ownership_error(const struct ownership *o, uint32_t shard);
-/* Read the shard's node anew, then settled(). */
+/*
+ * Read a shard's node again. settled() follows if another hub owns the shard.
+ */
 void ownership_refresh(struct ownership *o, uint32_t shard);
-/* The map for our own clients, or for a hub of another region; 0, or -1 when out
- * of memory. */
+/*
+ * Append the encoded owner map to answer. outside selects the addresses for
+ * remote regions. Return 0, or -1 when out of memory.
+ */
 int ownership_map(struct ownership *o, bool outside, struct bk_buf *answer);
-/* Somebody says that another hub has the shard since epoch. Only the store is
- * believed; while it is silent, the shard's subscribers are sent to look for
- * themselves: they come back if it is not true. */
+/*
+ * Handle another hub's report that it has owned a shard since epoch. Only the
+ * metadata store is trusted, so the node is read again. If the store is
+ * unreachable, the shard's subscribers are also disconnected; they return if
+ * the report was wrong.
+ */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
-/* The store has a new session: register again, look again. */
+/*
+ * Register again and read all shards' nodes, after the metadata session was
+ * replaced.
+ */
 void ownership_renew(struct ownership *o);
-/* Release all shards in order, leave the list, then done. Requests are still
- * answered meanwhile. */
+/*
+ * Release all shards, unregister the hub and then call done(). Requests are
+ * still served or redirected in the meantime.
+ */
 void ownership_leave(struct ownership *o, bk_done_cb *done, void *arg);
-/* Give all shards to the other hubs, and take none as long as one of them does; or
- * take part again. */
+/*
+ * Start or stop draining. A drained hub hands all shards to the other hubs, and
+ * acquires none as long as one of them accepts shards.
+ */
 void ownership_drain(struct ownership *o, bool drain);
-/* Whether other hubs may count on us: not while leaving or drained, nor for a minute
- * after a shard could not be opened or kept here, since the bookies are not reached. */
+/*
+ * Return true if this hub accepts shards. It does not while it is shutting
+ * down, drained or stalled, nor for a minute after it failed to open a shard or
+ * lost contact with the bookies.
+ */
 bool ownership_takes_shards(const struct ownership *o);
 
-/* Why it cannot serve its shards for now, in a few words; NULL: it can. */
+/*
+ * Return a short reason why the hub cannot serve its shards now, or NULL if it
+ * can.
+ */
 const char *ownership_problem(const struct ownership *o);
 
 struct ownership_stats {
-	size_t hubs;            /* that live, with this one */
-	unsigned store_silence; /* seconds since the store was heard */
-	size_t shards;          /* ours */
-	struct shard_stats in;  /* of all of them */
+	size_t hubs;            /* registered hubs, including this one */
+	unsigned store_silence; /* seconds since the metadata store responded */
+	size_t shards;          /* shards that this hub serves */
+	struct shard_stats in;  /* totals over those shards */
 };
 void ownership_stats(const struct ownership *o, struct ownership_stats *f);
 

@@ -1,7 +1,12 @@
 /*
- * ownership_impl.h - the inside of ownership.h, for ownership.c (who is to have what), watch.c
- * (what the store says), acquire.c (becoming owner, and ceasing to be),
- * register.c (being listed), and monitor.c (once a second).
+ * ownership_impl.h - the private state of shard ownership, shared by these
+ * files:
+ *   ownership.c  decides which shards to acquire or release
+ *   watch.c      reads and watches the shards' nodes
+ *   acquire.c    acquires and releases one shard
+ *   register.c   registers the hub in the list of hubs
+ *   monitor.c    runs the periodic health checks
+ *   owner_map.c  reports the owners of shards
  */
 #ifndef HUB_OWNERSHIP_IMPL_H
 #define HUB_OWNERSHIP_IMPL_H
@@ -11,38 +16,41 @@
 #include "tool/report/complain.h"
 
 enum slot_state {
-	SLOT_UNREAD, /* its node has not been read yet */
-	SLOT_OTHER,  /* not ours: owner tells whose, or nobody's */
-	SLOT_TAKING, /* the node is being changed, if its owner has gone */
+	SLOT_UNREAD, /* the shard's node has not been read yet */
+	SLOT_OTHER,  /* owned by another hub or by none; see slot.owner */
+	SLOT_TAKING, /* this hub is trying to claim the shard */
 	SLOT_OPENING,
 	SLOT_OURS,
 	SLOT_LEAVING,
 };
 
-/* One shard as this hub sees it. */
+/* This hub's view of one shard. */
 struct slot {
 	struct ownership *ownership;
 	enum slot_state state;
-	/* Its node as last read or written. */
-	char owner[BK_HUB_ID + 1]; /* "": nobody */
+	/* The owner and epoch in the shard's node, as last read or written. */
+	char owner[BK_HUB_ID + 1]; /* "" if there is no owner */
 	uint64_t epoch;
 	bool reading;
-	bool again; /* the node changed while it was read */
+	bool again; /* the node changed during the current read */
 	bool watched;
-	bool sets_watch; /* the read under way does */
+	bool sets_watch; /* the current read sets a watch */
 
-	struct claim *claim; /* until the shard has it */
+	struct claim *claim; /* set until the shard takes it over */
 	struct shard *shard;
 	char
-	    former[BK_HUB_ID + 1]; /* who lost it to us and does not know; "" */
-	char released_by[BK_HUB_ID + 1]; /* who gave it up last */
-	int64_t free_since;   /* monotonic ns since when it may be taken; 0 */
-	int64_t not_before;   /* the next try, after one that failed */
-	int64_t retake_after; /* we do not take it back earlier */
-	unsigned failures;    /* in a row */
-	bool checked;         /* the first look at it is over */
-	char error[160];      /* why the last attempt to open it failed */
-	int64_t error_until;  /* monotonic ns at which that is out of date */
+	    /* Previous owner that has yet to be notified, or "". */
+	    former[BK_HUB_ID + 1];
+	char released_by[BK_HUB_ID + 1]; /* hub that last released the shard */
+	/* When the shard became free (monotonic ns), or 0. */
+	int64_t free_since;
+	int64_t not_before; /* earliest retry after a failure */
+	/* Earliest time to take it back from another hub. */
+	int64_t retake_after;
+	unsigned failures;   /* consecutive failures to acquire it */
+	bool checked;        /* the initial check at startup is done */
+	char error[160];     /* why the last attempt to open it failed */
+	int64_t error_until; /* monotonic ns at which error expires */
 };
 
 struct ownership {
@@ -54,32 +62,36 @@ struct ownership {
 	struct bk_hub_list *list;
 	struct peers *peers;
 	struct bk_timer *timer;
-	struct slot *slots; /* region.nshards */
-	size_t ntaking;     /* being taken or opened */
+	struct slot *slots; /* one per shard */
+	size_t ntaking;     /* shards being claimed or opened */
 	size_t nunchecked;
-	int64_t list_changed;  /* monotonic ns */
-	int64_t balanced;      /* when shards were given away last */
-	int64_t unable_since;  /* when one could not be opened last; 0: never */
-	int64_t leaving_since; /* monotonic ns */
-	unsigned silence;      /* ticks in which nobody was heard */
-	unsigned read_only;    /* ticks in which a shard was */
-	unsigned store_silence; /* ticks without the store */
-	bool store_heard;       /* in this tick */
+	/* When the list of hubs last changed, in monotonic ns. */
+	int64_t list_changed;
+	int64_t balanced; /* time of the last rebalancing */
+	/* When a shard last failed to open or to reach its bookies, or 0. */
+	int64_t unable_since;
+	int64_t leaving_since; /* start of the shutdown, in monotonic ns */
+	/* Ticks without contact to any hub or the metadata store. */
+	unsigned silence;
+	unsigned read_only; /* consecutive ticks with a read-only shard */
+	/* Ticks without contact to the metadata store. */
+	unsigned store_silence;
+	bool store_heard; /* the metadata store responded in this tick */
 	bool list_known;
 	bool registering;
 	bool registered;
 	bool unregistering;
 	bool is_cut_off;
-	bool read_only_logged; /* it was said */
-	bool is_stalled;       /* bookies do not answer for a shard of ours */
+	bool read_only_logged;
+	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	bool second_batch_due; /* of the shards that are given away */
-	bool is_warned;        /* of our address */
+	bool second_batch_due; /* see ownership_balance() */
+	bool is_warned;        /* check_address() has logged its warning */
 	bool probing;
-	struct bk_complaint unreadable; /* nodes */
-	size_t calls;                   /* to the store, outstanding */
-	bool dead;                      /* freed but for those */
-	bk_done_cb *left;               /* leaving */
+	struct bk_complaint unreadable; /* rate limit for errors about nodes */
+	size_t calls; /* pending calls to the metadata store */
+	bool dead;    /* freed; the memory stays until those calls complete */
+	bk_done_cb *left; /* set by ownership_leave() */
 	void *left_arg;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
 };
@@ -90,50 +102,73 @@ slot_number(const struct slot *s)
 	return ((uint32_t)(s - s->ownership->slots));
 }
 
-/* Each call to the store is counted, and each callback passes here first: false
- * when all this was freed meanwhile. */
+/*
+ * Call ownership_begin_call() before each call to the metadata store, and
+ * ownership_end_call() first in its callback. If that returns false, the
+ * ownership state was freed or the store was closed, and the callback must
+ * return at once.
+ */
 void ownership_begin_call(struct ownership *o);
 bool ownership_end_call(struct ownership *o, enum bk_status status);
 
 #define OWNERSHIP_TICK BK_SECOND
-#define CUT_OFF_TICKS 3 /* ticks without a word from anybody */
+/* Silent ticks after which the hub considers itself cut off. */
+#define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/* Something about this shard has changed: take it if it is for us. */
+/*
+ * Start acquiring a shard if it is free and this hub's delay for it has passed.
+ */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
-/* The map says something new about a shard. */
+/* Restart a shard's takeover delay, because its owner has changed. */
 void slot_changed(struct slot *s);
-/* The first look at it is over. */
+/*
+ * Mark a shard's initial check as done, and call ready() after the last shard.
+ */
 void slot_mark_checked(struct slot *s);
 
-/* Give shards to the hubs that are to have them, if it is time. To be called when
- * the store has just answered: without it nobody could take them. */
+/*
+ * Release shards that belong to other hubs, if a rebalancing is due. Call this
+ * only just after the metadata store has responded, because no hub could
+ * acquire them otherwise.
+ */
 void ownership_balance(struct ownership *o, int64_t now);
-/* settled() for all shards, ours too, or for those that one hub has. */
+/*
+ * Call settled() for the shards of the hub owner, or for all shards if owner is
+ * NULL.
+ */
 void ownership_notify_all(struct ownership *o, const char *owner);
 
-/* Tell the hub that lost it to us, if it can be told now. */
+/*
+ * Tell a shard's previous owner that it has lost the shard, if it is connected.
+ */
 void notify_former_owner(struct slot *s);
 
-/* watch.c: read the node with a watch, then decide. */
+/*
+ * watch.c
+ *
+ * Read a shard's node and set a watch on it, and then call slot_decide().
+ */
 void slot_read(struct slot *s);
 void slot_unwatch(struct slot *s);
-/* Take over what a node says. */
+/* Update a slot with the owner and epoch from the shard's node. */
 void slot_set_owner(struct slot *s, const char *owner, uint64_t epoch);
 
 /* acquire.c */
 void slot_take(struct slot *s);
 /* Remember why the shard cannot be served, for ownership_error(). */
 void slot_set_error(struct slot *s, enum bk_status status, const char *text);
-/* Somebody else has it. */
+/* Stop serving a shard that another hub has taken. */
 void slot_lose(struct slot *s);
-/* Give it up in order. */
+/* Start the orderly release of a shard. */
 void slot_release(struct slot *s);
-/* End whatever is under way. */
+/*
+ * Cancel a slot's watch, and free its claim and shard without releasing them.
+ */
 void slot_drop(struct slot *s);
 
-/* monitor.c: the timer's. */
+/* monitor.c */
 void ownership_tick(void *arg);
 
 /* register.c */

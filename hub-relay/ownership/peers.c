@@ -1,9 +1,11 @@
 /*
- * peers.c - dialing, greeting once a second, judging.
+ * peers.c - connects to the other hubs and sends them a heartbeat once a
+ * second.
  *
- * The greeting is an ASK_LOST of epoch 0, which tells nothing; the answer names
- * the hub that gives it, and is DOWN when that hub leaves or is drained; when that
- * changes it comes also without a greeting.
+ * A heartbeat is a BK_ASK_LOST request with epoch 0, which reports no loss. The
+ * response carries the responding hub's id, and has the code BK_HUB_DOWN if
+ * that hub accepts no shards. A hub also sends this response unsolicited when
+ * it starts or stops accepting shards.
  */
 #include "hub-relay/ownership/peers.h"
 
@@ -23,7 +25,7 @@
 
 #define HEARTBEAT_INTERVAL BK_SECOND
 #define DIAL_LIMIT (2 * BK_SECOND)
-#define UNANSWERED_MAX 3 /* greetings without an answer */
+#define UNANSWERED_MAX 3 /* missed heartbeats before a peer counts as silent */
 #define UNLISTED_LIMIT (600 * BK_SECOND)
 
 struct peer {
@@ -33,11 +35,11 @@ struct peer {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	int64_t unlisted; /* since when; 0: it is listed */
+	int64_t unlisted; /* when its registration disappeared, or 0 */
 	struct bk_complaint refused;
 	enum peer_state state;
-	unsigned unanswered; /* since its last answer */
-	bool is_new;         /* no answer on this connection yet */
+	unsigned unanswered; /* heartbeats since its last response */
+	bool is_new;         /* no response on this connection yet */
 };
 
 struct peers {
@@ -48,7 +50,7 @@ struct peers {
 	void *arg;
 	TAILQ_HEAD(, peer) all;
 	struct bk_timer *timer;
-	bool heard; /* since it was asked for */
+	bool heard; /* a peer responded since the last peers_heard() */
 };
 
 static const struct bk_conn_config config = {
@@ -110,7 +112,10 @@ send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 	    .shard = shard,
 	    .epoch = epoch};
 
-	/* What does not fit into memory is asked again a second later. */
+	/*
+	 * When out of memory, skip the request; the next heartbeat follows in a
+	 * second.
+	 */
 	if (bk_hub_request_encode(&r, bk_conn_out(p->conn)) == 0)
 		bk_conn_flush(p->conn);
 }
@@ -141,8 +146,11 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/* At once again: who died refuses. Who does not know us, or we it, lives, and is
- * tried again by the second, as is one that hangs up without a word. */
+/*
+ * Reconnect at once, because a refused connection proves that the peer is dead.
+ * If authentication failed or the peer hung up without responding, wait for the
+ * next tick instead.
+ */
 static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {
@@ -265,7 +273,7 @@ add(struct peers *ps, const struct bk_hub_info *info)
 	struct peer *p = calloc(1, sizeof(*p));
 
 	if (p == NULL)
-		return; /* with the next change of the list */
+		return; /* retried when the list of hubs next changes */
 	p->peers = ps;
 	p->info = *info;
 	p->security = (struct bk_security){

@@ -1,56 +1,73 @@
 /*
- * peers.h - the other hubs, each on one connection, to know at once when one has
- * died, and to tell those that lost a shard without noticing.
+ * peers.h - connections to the other hubs of the region.
  *
- * Proof of death is a connection that ended and a new one that is refused, or
- * that finds another hub at the address. A hub that only keeps silent may be
- * stopped, or far away: the store says when its session is over.
+ * The hub keeps one connection to each peer, to detect its death quickly and to
+ * notify it when it has lost a shard. A peer is dead if a new connection to it
+ * is refused, or if a different hub responds at its address. A silent peer may
+ * only be suspended or unreachable, so it keeps its shards until its session in
+ * the metadata store expires.
  */
 #ifndef HUB_PEERS_H
 #define HUB_PEERS_H
 
 #include "hub-relay/core/hub.h"
 
-/* The txn id of what hubs say to each other that is about no shard. */
+/* The transaction id of a heartbeat. Lower ids are shard numbers. */
 #define PEERS_HEARTBEAT (UINT64_C(1) << 32)
 
 struct peers;
 
 struct peers_events {
-	/* This hub is dead, or, after all, is not, or has fallen silent. */
+	/* A peer's state has changed; see peers_state(). */
 	void (*changed)(void *arg, const char *id);
-	/* A connection to it stands: what it has to be told can be told. */
+	/*
+	 * A peer has responded on a new connection, so pending notifications
+	 * can be sent.
+	 */
 	void (*connected)(void *arg, const char *id);
-	/* It knows that it lost a shard. */
+	/* A peer has acknowledged that it lost a shard. */
 	void (*confirmed)(void *arg, const char *id, uint32_t shard);
 };
 
 enum peer_state {
-	PEER_UNKNOWN, /* nobody of that id; or not heard of yet */
+	PEER_UNKNOWN, /* unknown id, or no response yet */
 	PEER_ALIVE,
-	PEER_LEAVING, /* it takes no shards: it leaves, is drained, or
-	               * cannot open them */
+	/*
+	 * Accepts no shards: it is shutting down, drained or unable to open
+	 * them.
+	 */
+	PEER_LEAVING,
 	PEER_SILENT,
 	PEER_DEAD,
 };
 
-/* events are copied. NULL when out of memory. */
+/*
+ * Create an empty set of peers. events is copied. Return NULL when out of
+ * memory.
+ */
 struct peers *peers_new(const struct hub *hub, const char *self_id,
     const struct peers_events *events, void *arg);
 void peers_free(struct peers *p);
-/* The hubs that are listed now. One that is not any more is kept while its
- * connection lives. */
+/*
+ * Update the peers from the list of registered hubs. A hub that is no longer
+ * registered is kept until it is dead, but for at most ten minutes.
+ */
 void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);
-/* Tell it that this shard is ours since epoch; confirmed() follows. False: there
- * is no connection to it. */
+/*
+ * Tell a peer that this hub has owned a shard since epoch. confirmed() follows
+ * when the peer responds. Return false if there is no connection to the peer.
+ */
 bool peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
-/* Whether there are others; and whether one was heard since the last call. */
+/*
+ * peers_any() returns true if any registered peer is not dead. peers_heard()
+ * returns true if any peer has responded since its previous call.
+ */
 bool peers_any(const struct peers *p);
 bool peers_heard(struct peers *p);
-/* Whether one is there that takes shards. */
+/* Return true if any registered peer accepts shards. */
 bool peers_accept_shards(const struct peers *p);
 
 #endif

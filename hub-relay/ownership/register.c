@@ -1,8 +1,10 @@
 /*
- * register.c - being in the list of hubs, and the end of all this.
+ * register.c - registers this hub in the list of hubs, and frees the ownership
+ * state.
  *
- * The node is ephemeral: it goes with our session, and is made anew in the next
- * one. Its name was drawn by us, so one that is there already is ours.
+ * The registration is an ephemeral node, which disappears with the metadata
+ * session and is created again in the next one. Its name is the hub's random
+ * id, so a node that already exists was created by this hub.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -70,7 +72,10 @@ ownership_register(struct ownership *o)
 		return;
 	o->registering = true;
 	bk_buf_init(&text);
-	/* An empty node would be passed over by all, and made anew by us. */
+	/*
+	 * If encoding fails, the node is empty. All hubs ignore it, and this
+	 * hub registers again.
+	 */
 	if (bk_hub_info_encode(&o->self, &text) == -1)
 		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
 	(void)bk_hub_path(o->tree, o->self.id, path);

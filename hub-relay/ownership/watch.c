@@ -1,4 +1,4 @@
-/* watch.c - the nodes of the shards, each watched. */
+/* watch.c - reads and watches the node of each shard in the metadata store. */
 #include "hub-relay/ownership/ownership_impl.h"
 
 #include <bsd/string.h>
@@ -37,8 +37,10 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
-	/* With another epoch there was an owner between of whom we have not
-	 * read. */
+	/*
+	 * If the epoch changed, there was an owner that this hub never saw, so
+	 * it is unknown which hub released the shard.
+	 */
 	if (owner[0] != '\0' || epoch != s->epoch)
 		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')
@@ -49,7 +51,9 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 		slot_changed(s);
 }
 
-/* What was read may be older than what we wrote since. */
+/*
+ * Apply a node that was read, unless this hub has since written a newer epoch.
+ */
 static void
 apply_node(struct slot *s, const char *owner, uint64_t epoch)
 {
@@ -72,7 +76,7 @@ apply_node(struct slot *s, const char *owner, uint64_t epoch)
 		break;
 	case SLOT_TAKING:
 	case SLOT_LEAVING:
-		break; /* its end has the node read again */
+		break; /* the node is read again when this state ends */
 	}
 }
 
@@ -101,7 +105,10 @@ finish_read(struct slot *s)
 		s->ownership->events.settled(s->ownership->arg, slot_number(s));
 }
 
-/* There was no node: has it come since? The watch is set either way. */
+/*
+ * Handle the check that follows a missing node. It sets a watch whether or not
+ * the node has appeared since.
+ */
 static void
 on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -149,7 +156,10 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (status == BK_OK) {
-		/* An event of the watch before may have come meanwhile. */
+		/*
+		 * Do not set the flag blindly: an earlier watch may have fired
+		 * during this read.
+		 */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}

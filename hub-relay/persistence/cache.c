@@ -1,4 +1,4 @@
-/* cache.c - a hash table of entries, and a list by their last use. */
+/* cache.c - implements the entry cache as a hash table and an LRU list. */
 #include "hub-relay/persistence/cache.h"
 
 #include <stdlib.h>
@@ -6,11 +6,11 @@
 #define BUCKETS_MIN 1024
 
 struct cache {
-	struct cached_entry **buckets; /* a power of two */
+	struct cached_entry **buckets; /* the count is a power of two */
 	size_t nbuckets;
 	size_t n;
 	size_t bytes, max;
-	TAILQ_HEAD(lru_list, cached_entry) lru; /* the latest first */
+	TAILQ_HEAD(lru_list, cached_entry) lru; /* most recently used first */
 };
 
 struct cached_entry *
@@ -49,8 +49,10 @@ entry_size(const struct cached_entry *k)
 	return (sizeof(*k) + k->entry.payload.len);
 }
 
-/* Places are given by us, one after the other: any mixing does. The highest bits
- * have something of all others. */
+/*
+ * Positions are sequential and clients cannot choose them, so a multiplicative
+ * hash is enough. Its high bits depend on all input bits.
+ */
 static struct cached_entry **
 bucket(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 {
@@ -82,7 +84,7 @@ evict(struct cache *c, struct cached_entry *k)
 	cached_unref(k);
 }
 
-/* Twice the table, if there is memory for it. */
+/* Double the number of buckets. When out of memory, keep the old ones. */
 static void
 grow(struct cache *c)
 {

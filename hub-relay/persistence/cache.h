@@ -1,6 +1,8 @@
 /*
- * cache.h - entries of shards' logs in memory, shared by reference: those
- * written or read lately, of all shards, the least used going first.
+ * cache.h - an LRU cache of log entries that all shards of a hub share.
+ *
+ * Entries are reference-counted, so an entry that is in use survives its
+ * eviction. log.h declares the functions that create and resize the cache.
  */
 #ifndef HUB_CACHE_H
 #define HUB_CACHE_H
@@ -9,29 +11,38 @@
 
 #include <bsd/sys/queue.h>
 
-/* An entry, as long as somebody holds it. */
+/* A reference-counted log entry. */
 struct cached_entry {
 	struct log_entry entry;
-	uint8_t *data; /* where the payload lies */
+	uint8_t *data; /* the allocation that holds the payload */
 	unsigned refs;
 	uint32_t shard;
-	uint64_t ticket;                  /* log.c: of its last record */
-	STAILQ_ENTRY(cached_entry) queue; /* log.c */
+	uint64_t ticket; /* ticket of the entry's last record */
+	STAILQ_ENTRY(cached_entry) queue; /* link in the log's write queues */
 
-	struct cached_entry *next; /* in its chain of the table */
+	struct cached_entry *next; /* next entry in the hash bucket */
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
-/* An entry with one reference; it takes over data, from malloc. NULL when out of
- * memory, and data stays the caller's. */
+/*
+ * Return an entry with one reference that takes ownership of data, which must
+ * come from malloc(). Return NULL when out of memory; the caller then still
+ * owns data.
+ */
 struct cached_entry *cached_new(uint32_t shard, uint8_t *data, size_t len);
 struct cached_entry *cached_ref(struct cached_entry *k);
-/* NULL is fine. */
+/* Drop a reference. k may be NULL. */
 void cached_unref(struct cached_entry *k);
 
-/* Put an entry in, unless its place is there already. */
+/*
+ * Add an entry, unless its position is already cached or the entry exceeds a
+ * quarter of the cache size.
+ */
 void cache_add(struct cache *c, struct cached_entry *k);
-/* The entry, to be held by who wants it beyond this turn; or NULL. */
+/*
+ * Return the cached entry at a position, or NULL. To keep the entry beyond the
+ * current loop iteration, the caller must take a reference.
+ */
 struct cached_entry *cache_find(struct cache *c, uint32_t shard,
     struct bk_shard_place place);
 

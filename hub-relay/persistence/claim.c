@@ -1,10 +1,14 @@
 /*
- * claim.c - one change of a shard's node after the other.
+ * claim.c - updates a shard's node in the metadata store, one change at a time.
  *
- * A write is: encode, compare-and-set, done. When an answer is lost, or a write
- * is refused after one was, the node is read behind a sync: it is as before, and
- * the write is made again; or its owner and epoch are those that only our write
- * can have put there; or it is another's.
+ * Each change is a compare-and-set of the encoded node. If the response is
+ * lost, or a retry is then rejected, the node is read again after a sync. There
+ * are three outcomes:
+ *
+ * - The version is unchanged, so the write is repeated.
+ * - The node has the owner and epoch that only this claim writes, so the write
+ *   succeeded.
+ * - Another hub owns the shard, so the claim is fenced.
  */
 #include "hub-relay/persistence/claim.h"
 
@@ -16,35 +20,37 @@
 #include <string.h>
 
 #define RETRY_DELAY (200 * BK_MS)
-#define RELEASE_TIMEOUT (5 * BK_SECOND) /* the session ends it anyway */
+/* After this, session expiry releases the shard. */
+#define RELEASE_TIMEOUT (5 * BK_SECOND)
 
 struct change {
 	STAILQ_ENTRY(change) entry;
 	claim_change_fn *change;
-	bk_done_cb *cb; /* NULL: forgotten */
+	bk_done_cb *cb; /* NULL if cancelled */
 	void *arg;
 };
 
 struct claim {
 	const struct bk_tree *tree;
 	uint32_t shard;
-	int32_t version; /* -1: there is no node yet */
+	int32_t version; /* -1 if the node does not exist yet */
 	struct bk_shard at;
-	struct bk_shard next; /* what is being written */
+	struct bk_shard next; /* the value being written */
 	STAILQ_HEAD(, change) changes;
-	claim_cb *taken; /* until we are the owner */
+	claim_cb *taken; /* set until the shard is acquired */
 	void *taken_arg;
-	bk_done_cb *released; /* asked for */
+	bk_done_cb *released; /* set once a release is requested */
 	void *released_arg;
 	int64_t release_until;
-	int64_t began_ms;   /* local time before the first write */
-	int64_t written_ms; /* the store's time of the last write; 0: unknown */
-	bool releasing;     /* next is without an owner */
-	bool busy;          /* an answer is outstanding, or a callback runs */
-	bool outcome_unknown; /* an answer to this write was lost */
+	int64_t began_ms; /* local time before the first write */
+	/* The metadata store's time of the last write; 0 if unknown. */
+	int64_t written_ms;
+	bool releasing;       /* the release is being written */
+	bool busy;            /* a request or a callback is in progress */
+	bool outcome_unknown; /* a response to the current write was lost */
 	bool fenced;
-	bool closed; /* the store is */
-	bool freed;  /* free when no longer busy */
+	bool closed; /* the metadata store was closed */
+	bool freed;  /* destroy the claim once it is not busy */
 };
 
 static void write_next(struct claim *c);
@@ -64,7 +70,10 @@ destroy(struct claim *c)
 	free(c);
 }
 
-/* Every answer passes here first: false when the claim was freed meanwhile. */
+/*
+ * Every metadata callback calls this first. If the claim was freed in the
+ * meantime, destroy it and return false.
+ */
 static bool
 check_alive(struct claim *c)
 {
@@ -86,7 +95,7 @@ finish_acquire(struct claim *c, enum bk_status status)
 		taken(arg, BK_OK, c);
 		return;
 	}
-	c->freed = true; /* when this call is over */
+	c->freed = true; /* finish_step() then destroys the claim */
 	taken(arg, status == BK_EFENCED ? BK_EVERSION : status, NULL);
 }
 
@@ -111,7 +120,10 @@ end_release(struct claim *c, enum bk_status status)
 	released(arg, status == BK_EFENCED ? BK_OK : status);
 }
 
-/* Tell whoever asked, then go on with what is due. */
+/*
+ * Report the result of the current step to its caller, then schedule the next
+ * step.
+ */
 static void
 finish_step(struct claim *c, enum bk_status status)
 {
@@ -144,7 +156,7 @@ commit_write(struct claim *c, const struct bk_node_stat *stat)
 	finish_step(c, BK_OK);
 }
 
-/* Looking after a lost answer. */
+/* Finding out whether a write with a lost response took effect. */
 
 static bool
 is_ours(const struct claim *c, struct bk_bytes node)
@@ -185,11 +197,12 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct claim *c = arg;
 	char path[BK_PATH_MAX + 1];
 
-	(void)status; /* reading may succeed all the same */
+	(void)status; /* the read may succeed even if the sync failed */
 	(void)reply;
 	if (!check_alive(c))
 		return;
-	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	/* A failure leaves an empty path, which the store rejects. */
+	(void)bk_shard_path(c->tree, c->shard, path);
 	bk_meta_get(c->tree->meta, path, BK_NO_WATCH, on_reread, c);
 }
 
@@ -198,7 +211,8 @@ reread_node(struct claim *c)
 {
 	char path[BK_PATH_MAX + 1];
 
-	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	/* A failure leaves an empty path, which the store rejects. */
+	(void)bk_shard_path(c->tree, c->shard, path);
 	bk_meta_sync(c->tree->meta, path, on_synced, c);
 }
 
@@ -213,12 +227,15 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish_step(c, status);
 	else if (c->releasing)
-		write_next(c); /* refused: it is done, or another's */
+		/*
+		 * If the store rejects this retry, the shard is no longer ours.
+		 */
+		write_next(c);
 	else
 		reread_node(c);
 }
 
-/* Writing. */
+/* Writing the node. */
 
 static void
 response_lost(struct claim *c, enum bk_status status)
@@ -251,7 +268,7 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		commit_write(c, &reply->stat);
 }
 
-/* What cannot be sent is told from the loop like anything else. */
+/* Report an encoding failure from the event loop, like any other result. */
 static void
 on_encode_failed(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -281,7 +298,8 @@ write_next(struct claim *c)
 		return;
 	}
 	node = (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)};
-	(void)bk_shard_path(c->tree, c->shard, path); /* "" is refused */
+	/* A failure leaves an empty path, which the store rejects. */
+	(void)bk_shard_path(c->tree, c->shard, path);
 	if (c->version == -1)
 		bk_meta_create_path(c->tree->meta, path, node,
 		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_written, c);
@@ -291,7 +309,9 @@ write_next(struct claim *c)
 	bk_buf_fini(&text);
 }
 
-/* Changes, in their order; the release after them. */
+/*
+ * Changes run in the order of submission, and a release runs after all of them.
+ */
 
 static void
 begin_release(struct claim *c)
@@ -319,7 +339,7 @@ begin_change(struct claim *c)
 	else if (bk_shard_copy(&c->at, &c->next) != 0)
 		finish_step(c, BK_ENOMEM);
 	else if (ch->cb == NULL || !ch->change(ch->arg, &c->next))
-		finish_step(c, BK_OK); /* nothing is to be written */
+		finish_step(c, BK_OK); /* there is nothing to write */
 	else
 		write_next(c);
 }
@@ -341,7 +361,7 @@ on_scheduled(void *arg, enum bk_status status,
 		begin_release(c);
 }
 
-/* Begin what is due, from the loop. */
+/* Schedule the next queued change, or the release, on the event loop. */
 static void
 schedule_next(struct claim *c)
 {
@@ -416,7 +436,7 @@ void
 claim_set_term_start(struct claim *c, struct bk_shard_place before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
-	if (c->next.nterms > 0) /* it is being written */
+	if (c->next.nterms > 0) /* a write is in progress */
 		c->next.terms[c->next.nterms - 1].before = before;
 }
 

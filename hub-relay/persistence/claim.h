@@ -1,11 +1,15 @@
 /*
- * claim.h - our hold on a shard: its node in the store, changed only by us, one
- * compare-and-set at a time. Whoever takes the shard from us makes the next
- * change fail, and that is the end of the claim (EFENCED).
+ * claim.h - this hub's exclusive ownership of one shard.
  *
- * Callbacks come from the loop, once for each call; only ENOMEM of claim_take()
- * may come at once. A change whose answer is lost is looked after until it is
- * known what became of it: while the store is away nobody can take the shard.
+ * A shard's node in the metadata store records its owner, its epoch and its
+ * ledgers. Only the owner changes the node, one compare-and-set at a time. When
+ * another hub takes the shard, the next change fails with BK_EFENCED and the
+ * claim is over.
+ *
+ * Each call produces one callback, from the event loop. Only BK_ENOMEM may be
+ * reported before the call returns. If the response to a change is lost, the
+ * claim retries until it knows the outcome. That is safe because no other hub
+ * can take the shard while the metadata store is unreachable.
  */
 #ifndef HUB_CLAIM_H
 #define HUB_CLAIM_H
@@ -16,43 +20,68 @@ struct claim;
 
 typedef void claim_cb(void *arg, enum bk_status status, struct claim *c);
 
-/* Become the owner of a shard whose node is as was read (version -1: there is
- * none yet); at is copied. EVERSION: somebody was faster. Whether the old owner
- * may lose it is for the caller to know. The old owner's epoch + 1 is ours.
- * Returns what claim_free() gives up with; on an error it is gone when cb, with
- * NULL, is called. */
+/*
+ * Become the owner of a shard, with the old epoch plus one. at and version are
+ * the node as the caller read it; version is -1 if there is no node. at is
+ * copied. The caller decides whether the old owner may be replaced.
+ *
+ * cb gets BK_EVERSION if another hub changed the node first. The returned claim
+ * can be passed to claim_free() to cancel. On an error, cb gets NULL and the
+ * claim is freed.
+ */
 struct claim *claim_take(const struct bk_tree *t, uint32_t shard,
     const struct bk_shard *at, int32_t version, const char *hub_id,
     claim_cb *cb, void *arg);
-/* Forget it (crash-like); no callbacks after. NULL is fine. */
+/*
+ * Free the claim without releasing the shard. No callback follows. c may be
+ * NULL.
+ */
 void claim_free(struct claim *c);
 
 uint32_t claim_shard(const struct claim *c);
-/* The node as it is now. Valid until the loop turns. */
+/*
+ * Return the current node. The pointer is valid until the next loop iteration.
+ */
 const struct bk_shard *claim_at(const struct claim *c);
 
-/* Returns how many milliseconds the metadata store's clock is provably ahead of
- * the local clock (negative: behind). To be called when the claim is taken. */
+/*
+ * Return how many milliseconds the metadata store's clock is provably ahead of
+ * the local clock (negative if behind). Call this right after the shard is
+ * acquired.
+ */
 int64_t claim_clock_offset(const struct claim *c);
 
-/* The last entry that former owners have left, or none: the next change of the node
- * says so too, which comes before the first entry of our own. */
+/*
+ * Record the last log entry that earlier owners wrote (ledger 0 if there is
+ * none). It is stored with the next change of the node, which always precedes
+ * this owner's first entry.
+ */
 void claim_set_term_start(struct claim *c, struct bk_shard_place before);
 
-/* Change it: change() gets a private copy to work on, from the loop, when the
- * changes asked for before are done; false: nothing is to be written after all.
- * Then cb: BK_OK; EFENCED: the shard has another owner; ETOOBIG: its node would
- * be; ENOMEM. After the last two the node is as it was; after EFENCED the other
- * owner may have got it with the change. */
+/*
+ * Queue a change of the node. After all earlier changes, change() is called
+ * from the event loop to edit a private copy; it returns false if there is
+ * nothing to write. Then cb gets one of these results:
+ *
+ * - BK_OK.
+ * - BK_EFENCED: another hub owns the shard. The change may have been applied.
+ * - BK_ETOOBIG: the node would be too large. It is unchanged.
+ * - BK_ENOMEM: the node is unchanged.
+ */
 typedef bool claim_change_fn(void *arg, struct bk_shard *s);
 void claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
     void *arg);
-/* Forget the changes asked for with this arg: none of their functions is called
- * any more. What is on its way may still be done. */
+/*
+ * Cancel the callbacks of all changes that were queued with this arg. A write
+ * that is already in progress may still take effect.
+ */
 void claim_cancel(struct claim *c, const void *arg);
-/* Give the shard up: owner "", then free the claim, then cb. BK_OK also when
- * somebody else has it already; ESTORE when the store does not answer for some
- * seconds: its session ends, and with it what we had. */
+/*
+ * Clear the owner in the node, free the claim, and then call cb. The result is
+ * BK_OK even if another hub already owns the shard. It is BK_ESTORE if the
+ * metadata store does not respond for several seconds; the expiry of the
+ * session then releases the shard.
+ */
 void claim_release(struct claim *c, bk_done_cb *cb, void *arg);
 
 #endif

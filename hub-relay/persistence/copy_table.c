@@ -1,4 +1,4 @@
-/* copy_table.c - see copy_table.h. */
+/* copy_table.c - encodes, decodes and searches the table of a copy ledger. */
 #include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
@@ -39,7 +39,7 @@ copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 	return (0);
 }
 
-/* Places ascend. */
+/* Decode the positions and check that they are strictly ascending. */
 static enum bk_status
 decode_positions(struct bk_cursor *c, struct copy_table *t)
 {

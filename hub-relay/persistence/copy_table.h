@@ -1,13 +1,16 @@
 /*
- * copy_table.h - a ledger into which was copied what lived in others of its shard.
+ * copy_table.h - the format of a copy ledger.
  *
- * Its first entry is a table of the places the others come from, ascending:
- * entry i + 1 was at place i. So a place stays what it is, whatever becomes of
- * the ledger it was in. The table: u8 version 1, u8 0, u16 0, u32 number of
- * places; u32 ledger, u32 entry of each.
+ * Reclamation copies the live entries of several ledgers of a shard into one
+ * copy ledger. Its first entry is a table of the original log positions in
+ * ascending order, and entry i + 1 came from position i of the table. A log
+ * position therefore stays valid after its original ledger is deleted.
  *
- * An entry without records was reclaimed. An entry of COPY_LOST_SIZE bytes stands
- * for one that was lost before the copy was made.
+ * The table is: u8 version 1, u8 0, u16 0, u32 number of positions, and then a
+ * u32 ledger and a u32 entry for each position.
+ *
+ * A copied entry without records was reclaimed. An entry of COPY_LOST_SIZE
+ * bytes stands for an entry that was lost before the copy was made.
  */
 #ifndef HUB_COPY_TABLE_H
 #define HUB_COPY_TABLE_H
@@ -23,12 +26,14 @@ struct copy_table {
 };
 void copy_table_fini(struct copy_table *t);
 
-/* Appended; 0, or -1 ENOMEM. */
+/* Append the encoded table to out. Return 0, or -1 when out of memory. */
 int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
-/* BK_OK, EBADMETA, ENEWER or ENOMEM; t is to be freed only
- * when it is BK_OK. */
+/*
+ * Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
+ * must call copy_table_fini() only after BK_OK.
+ */
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
-/* Where the entry of a place is, or -1. */
+/* Return the entry id that a log position has in the copy ledger, or -1. */
 int64_t copy_table_find(const struct copy_table *t,
     struct bk_shard_place place);
 /* For a position that is not in the table, return the last entry of the same
@@ -36,7 +41,7 @@ int64_t copy_table_find(const struct copy_table *t,
 uint32_t copy_table_gap_end(const struct copy_table *t,
     struct bk_shard_place place);
 
-/* Below 0, 0 or above as a lies before, at or behind b. */
+/* Compare two log positions, with a result like that of strcmp(). */
 int pos_compare(struct bk_shard_place a, struct bk_shard_place b);
 
 #endif

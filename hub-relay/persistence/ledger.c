@@ -1,4 +1,4 @@
-/* ledger.c - see ledger.h. */
+/* ledger.c - creates the ledgers of shards. */
 #include "hub-relay/persistence/ledger.h"
 
 #include "meta/hub/hub_tree.h"

@@ -1,10 +1,10 @@
 /*
- * log.c - records in, entries out, in order.
+ * log.c - batches records into entries and writes the entries in order.
  *
- * Records gather in one buffer. It becomes an entry when nothing is on its way
- * at the end of the turn, or when it is long enough, and is handed over as it
- * lies: to the ledger's writer, which makes the only copy, to who is told that
- * it is stored, and to the cache.
+ * Records accumulate in one buffer. The buffer becomes an entry when it is
+ * large enough, or at the end of a loop iteration if no entry is in flight. The
+ * same memory is then passed to the ledger writer, the stored() callback and
+ * the cache. Only the ledger writer copies it.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -13,8 +13,10 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define QUEUED_MAX ((size_t)1 << 20) /* bytes gathered and not sent */
-#define SHRINK_ABOVE 4096            /* unused room in an entry that is kept */
+/* Unsent bytes at which log_full() is true. */
+#define QUEUED_MAX ((size_t)1 << 20)
+/* Unused bytes at which an entry's buffer is shrunk. */
+#define SHRINK_ABOVE 4096
 
 static void send_due(struct log *l);
 
@@ -36,7 +38,7 @@ log_fail(struct log *l, enum bk_status status)
 	log_wake(l);
 }
 
-/* Gathering. */
+/* Batching records. */
 
 struct bk_buf *
 log_out(struct log *l)
@@ -110,9 +112,12 @@ log_full(const struct log *l)
 	return (l->waiting_bytes >= QUEUED_MAX);
 }
 
-/* Sending. */
+/* Sending entries. */
 
-/* Hand an entry to the ledger; false when it has to wait, or all is over. */
+/*
+ * Pass the first waiting entry to a ledger. Return false if the writer is full
+ * or has failed.
+ */
 static bool
 send_one(struct log *l, struct log_ledger *to)
 {
@@ -125,7 +130,10 @@ send_one(struct log *l, struct log_ledger *to)
 			log_fail(l, BK_ETOOBIG);
 		else if (errno == ENOMEM)
 			log_fail(l, BK_ENOMEM);
-		return (false); /* EPIPE: the writer tells why */
+		/*
+		 * After EPIPE, the writer's failed() callback gives the reason.
+		 */
+		return (false);
 	}
 	if (to->since == 0)
 		to->since = bk_now(l->client->env);
@@ -138,7 +146,7 @@ send_one(struct log *l, struct log_ledger *to)
 	return (true);
 }
 
-/* Send what may be sent. */
+/* Send waiting entries until the in-flight limit is reached. */
 static void
 send_due(struct log *l)
 {
@@ -153,7 +161,10 @@ send_due(struct log *l)
 	}
 }
 
-/* The user may free the log when told: false then. */
+/*
+ * Cache a stored entry and call stored(). Return false if the callback freed
+ * the log.
+ */
 static bool
 notify_stored(struct log *l, struct cached_entry *k)
 {
@@ -196,7 +207,7 @@ log_acked(struct log *l, int64_t last_entry)
 		log_wake(l);
 }
 
-/* The end of a turn. */
+/* Work that is deferred to the end of a loop iteration. */
 
 static void
 notify_closed(struct log *l)
@@ -215,8 +226,10 @@ notify_failed(struct log *l)
 	l->events.failed(l->arg, l->status);
 }
 
-/* All that the user is told outside of an answer, one after the other, since he
- * may free the log in each of them. */
+/*
+ * Complete finished reads, send entries, and report a close or a failure. Any
+ * callback may free the log, so each step checks for that first.
+ */
 static void
 on_wake(void *arg)
 {
@@ -248,8 +261,6 @@ log_close(struct log *l, bk_done_cb *cb, void *arg)
 	l->closed_arg = arg;
 	log_wake(l);
 }
-
-/* Making and freeing. */
 
 struct log *
 log_new(struct bk_client *c, struct claim *claim, struct cache *cache,

@@ -1,4 +1,4 @@
-/* log_impl.h - the inside of a log, for the files log*.c. */
+/* log_impl.h - the private state of a log, shared by the files log*.c. */
 #ifndef HUB_LOG_IMPL_H
 #define HUB_LOG_IMPL_H
 
@@ -9,19 +9,19 @@
 #include "hub-relay/persistence/cache.h"
 #include "hub-relay/persistence/log.h"
 
-/* A ledger of ours that is open (log_ledger.c). */
+/* A ledger that this log has open for writing. */
 struct log_ledger {
-	LIST_ENTRY(log_ledger) link; /* while it is closing */
-	struct log *log;             /* NULL: gone before it was created */
+	LIST_ENTRY(log_ledger) link; /* in log.closing */
+	struct log *log; /* NULL if the log was freed during the creation */
 	struct bk_writer *writer;
 	enum {
 		LEDGER_CREATING,
-		LEDGER_ADDING, /* to the shard's node */
+		LEDGER_ADDING, /* being added to the shard's node */
 		LEDGER_READY,
 		LEDGER_CLOSING,
 	} state;
 	uint32_t number;
-	int64_t since; /* its first entry was sent; 0: none was */
+	int64_t since; /* when the first entry was sent, or 0 */
 	size_t bytes;
 };
 
@@ -39,52 +39,60 @@ struct log {
 	uint32_t shard;
 	size_t ledger_size;
 
-	/* Records being gathered, behind room for the head of an entry. */
+	/*
+	 * The entry being built: space for its header, followed by the records.
+	 */
 	struct bk_buf out;
 	uint32_t nrecords;
-	int64_t since; /* the first of them was put */
+	int64_t since; /* when its first record was appended */
 	uint64_t tickets, stored;
 
-	struct entry_queue waiting; /* entries that are whole */
+	struct entry_queue waiting; /* complete entries that are not sent yet */
 	size_t waiting_bytes;
-	struct entry_queue sent; /* in the present ledger */
+	struct entry_queue sent; /* entries in flight to the current ledger */
 	unsigned nsent;
 	bool was_full;
 
 	struct log_ledger *current, *next;
 	LIST_HEAD(, log_ledger) closing;
-	int64_t create_after; /* the last try to create one failed */
+	/* Earliest time to retry a failed ledger creation. */
+	int64_t create_after;
 
 	struct replay *replay;
-	LIST_HEAD(, source) sources; /* log_read.c */
-	uint64_t nreads;             /* ever */
-	struct read_queue completed; /* reads that are to be told */
+	LIST_HEAD(, source) sources; /* ledgers open for reading */
+	uint64_t nreads;             /* reads started so far */
+	struct read_queue completed; /* reads whose callback is due */
 	char error[128];             /* see log_error() */
 
-	struct bk_timer *wake_timer; /* log_wake() */
+	struct bk_timer *wake_timer; /* see log_wake() */
 	bool armed;
-	enum bk_status status; /* not BK_OK: it is over */
+	enum bk_status status; /* the failure that ended the log, or BK_OK */
 	bool end_reported;
-	bk_done_cb *closed; /* asked for */
+	bk_done_cb *closed; /* set by log_close() */
 	void *closed_arg;
 	struct bk_pins pins; /* callbacks in progress */
 };
 
 /* log.c */
-/* Have what is due done at the end of this turn. */
+/* Schedule the log's pending work for the end of this loop iteration. */
 void log_wake(struct log *l);
-/* It is over; the user is told from the loop. */
+/* Mark the log as failed. The failed() callback follows from the event loop. */
 void log_fail(struct log *l, enum bk_status status);
 
 /* log_ledger.c */
-/* The ledger for the next entry, or NULL: there is none yet, or entries of the
- * one before must be stored first. */
+/*
+ * Return the ledger for the next entry. Return NULL if none is ready yet, or if
+ * the entries of the previous ledger must be stored first.
+ */
 struct log_ledger *log_ledger(struct log *l);
-/* Close what is open, without waiting: log_ledgers_open() tells. */
+/*
+ * Start closing all open ledgers. log_ledgers_open() is true until that is
+ * done.
+ */
 void log_ledgers_close(struct log *l);
 bool log_ledgers_open(const struct log *l);
 void log_ledgers_free(struct log *l);
-/* Entries of the present ledger up to this one are stored. */
+/* Report the entries of the current ledger up to last_entry as stored. */
 void log_acked(struct log *l, int64_t last_entry);
 
 /* log_damage.c */

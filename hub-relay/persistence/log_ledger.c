@@ -1,11 +1,11 @@
 /*
- * log_ledger.c - the ledgers of a log, one after the other.
+ * log_ledger.c - creates, rolls over and closes the ledgers of a log.
  *
- * The next one is created when the present one is three quarters full, or old:
- * created, then put into the shard's node, then ready. Entries go on into the
- * present one until then, and past its size if the store is away. The change
- * itself waits until all that was sent is stored, so that no ledger holds an
- * entry while one before it may still lose some.
+ * The next ledger is prepared when the current one is three quarters full or
+ * old: it is created and then added to the shard's node. Until it is ready,
+ * entries go to the current ledger, even beyond the size limit. The switch
+ * waits until all sent entries are stored, so that a ledger never has an entry
+ * while an earlier ledger can still lose one.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -23,7 +23,10 @@ ledger_free(struct log_ledger *g)
 	free(g);
 }
 
-/* What the writer tells. Only the present ledger has entries to be stored. */
+/*
+ * Callbacks of the ledger writers. Only the current ledger has entries in
+ * flight.
+ */
 
 static void
 on_acked(void *arg, int64_t last_entry)
@@ -42,8 +45,10 @@ on_writer_ready(void *arg)
 	log_wake(g->log);
 }
 
-/* Somebody recovers the ledger, or has closed it: the next owner of the shard,
- * or a person with a tool. The shard's node tells which. */
+/*
+ * A fenced ledger was recovered either by the shard's next owner or by an
+ * operator's tool. Only the shard's node can tell which, so report BK_ECLOSED.
+ */
 static enum bk_status
 map_writer_error(enum bk_status status)
 {
@@ -65,10 +70,12 @@ static const struct bk_writer_events events = {
     .failed = on_writer_failed,
 };
 
-/* Creating. */
+/* Creating a ledger. */
 
-/* No harm unless an entry waits for it: the present ledger, if there is one,
- * goes on meanwhile. */
+/*
+ * A failed creation is retried later. It fails the log only if the shard is
+ * fenced, or if an entry is waiting and there is no current ledger.
+ */
 static void
 create_failed(struct log *l, enum bk_status status)
 {
@@ -149,7 +156,7 @@ create(struct log *l)
 	ledger_create(l->client, l->shard, &events, g, on_created, g);
 }
 
-/* Closing. */
+/* Closing a ledger. */
 
 static void
 on_closed(void *arg, enum bk_status status)
@@ -157,7 +164,10 @@ on_closed(void *arg, enum bk_status status)
 	struct log_ledger *g = arg;
 	struct log *l = g->log;
 
-	/* All its entries are stored: whoever needs its end recovers it. */
+	/*
+	 * A failed close is harmless: all entries are stored, and a replay
+	 * recovers the ledger.
+	 */
 	(void)status;
 	LIST_REMOVE(g, link);
 	ledger_free(g);
@@ -192,7 +202,7 @@ log_ledgers_open(const struct log *l)
 	    l->current != NULL || l->next != NULL || !LIST_EMPTY(&l->closing));
 }
 
-/* One that is being created is freed when that is over. */
+/* A ledger that is still being created is freed later, by on_created(). */
 void
 log_ledgers_free(struct log *l)
 {
@@ -212,7 +222,7 @@ log_ledgers_free(struct log *l)
 	}
 }
 
-/* Whether bookies take anything. */
+/* Checking whether bookies accept writes. */
 
 static bool
 is_among(const char *id, const char *const *ids, size_t n)
@@ -223,8 +233,10 @@ is_among(const char *id, const char *const *ids, size_t n)
 	return (false);
 }
 
-/* One that is gone may be back in a moment; one that is read-only says that it
- * takes nothing. */
+/*
+ * Return true if a bookie of the ledger's ensemble is registered as read-only.
+ * An unregistered bookie does not count, because it may be back in a moment.
+ */
 static bool
 has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
 {
@@ -253,9 +265,9 @@ log_is_writable(const struct log *l)
 	    n >= (size_t)c->ack_quorum || !has_readonly(l->current, ids, n));
 }
 
-/* Which ledger the next entry goes to. */
+/* Choosing the ledger for the next entry. */
 
-/* Whether a ledger is old, and has something whose space may be given back. */
+/* Return true if a ledger is old, and large enough to be worth reclaiming. */
 static bool
 is_old(const struct log *l, const struct log_ledger *g)
 {
@@ -263,7 +275,9 @@ is_old(const struct log *l, const struct log_ledger *g)
 	    bk_now(l->client->env) - g->since >= LOG_LEDGER_AGE);
 }
 
-/* Whether it is time for another ledger: ahead, to create it. */
+/*
+ * Return true if there is no current ledger, or if it is old or has size bytes.
+ */
 static bool
 needs_rollover(const struct log *l, size_t size)
 {

@@ -1,10 +1,10 @@
 /*
- * log_read.c - entries read back by their place.
+ * log_read.c - reads log entries by position.
  *
- * What is not in the cache is read from its ledger: all reads of one ledger
- * share a reader, which takes the lowest entries first and those that follow
- * each other together. A ledger may go while it is read, since what lives in it
- * is copied into another: then the shard's node tells which.
+ * An entry that is not cached is read from its ledger. All reads of one ledger
+ * share a reader, which serves them in ascending order and fetches consecutive
+ * entries together. Reclamation may replace a ledger with a copy during a read.
+ * The read is then retried on the ledger that the shard's node now lists.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -16,19 +16,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RUN_MAX 64     /* entries read together */
-#define SOURCES_IDLE 2 /* readers kept of a log */
+#define RUN_MAX 64     /* maximum entries fetched together */
+#define SOURCES_IDLE 2 /* idle readers kept open per log */
 
 struct log_read {
 	struct log *log;
 	struct bk_shard_place place;
 	log_read_cb *cb;
 	void *arg;
-	struct source *source; /* NULL: it is to be answered */
-	bool sorted;           /* in the source's tree, not yet in its queue */
-	int64_t ledger_id;     /* of the source */
-	int64_t entry_id;      /* in the source's ledger, when sorted */
-	uint64_t number;       /* from 1: the first comes first */
+	struct source *source; /* NULL once the read is complete */
+	bool sorted;           /* in source.reads rather than source.waiting */
+	int64_t ledger_id;     /* id of the source's ledger */
+	int64_t entry_id;      /* entry id in that ledger, once sorted */
+	uint64_t number;       /* submission order, starting at 1 */
 	union {
 		TAILQ_ENTRY(log_read) queue;
 		RB_ENTRY(log_read) tree;
@@ -39,22 +39,22 @@ struct log_read {
 
 RB_HEAD(read_tree, log_read);
 
-/* A ledger that is read. */
+/* A ledger that is open for reading. */
 struct source {
-	LIST_ENTRY(source) link; /* the latest used first */
+	LIST_ENTRY(source) link; /* most recently used first */
 	struct log *log;
 	struct bk_guard *guard;
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
-	bool ready;              /* reader and table are there */
-	struct copy_table table; /* of a copy */
+	bool ready; /* the reader is open and the table is loaded */
+	struct copy_table table; /* only for a copy ledger */
 	enum bk_status table_status;
-	struct read_queue waiting; /* reads until then */
-	struct read_tree reads;    /* and after */
+	struct read_queue waiting; /* reads submitted before it was ready */
+	struct read_tree reads;    /* pending reads, ordered by entry id */
 	bool reading;
-	int64_t next; /* entry that comes next, or where to go on */
-	int64_t last; /* of those being read */
+	int64_t next; /* next entry id to read */
+	int64_t last; /* last entry id of the current run */
 };
 
 static int
@@ -71,7 +71,7 @@ RB_GENERATE(read_tree, log_read, link.tree, by_entry)
 static void submit(struct log_read *r, int64_t missing_ledger);
 static void read_next_run(struct source *s);
 
-/* Answers. */
+/* Completing reads. */
 
 static void
 complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
@@ -107,7 +107,10 @@ call_back(struct log_read *r)
 	cached_unref(k);
 }
 
-/* Those that are there now; what is asked for meanwhile has its own turn. */
+/*
+ * Call back the reads that are complete now. Reads that complete during these
+ * callbacks wait for the next loop iteration.
+ */
 void
 log_reads_complete(struct log *l)
 {
@@ -124,7 +127,7 @@ log_reads_complete(struct log *l)
 		log_wake(l);
 }
 
-/* Sources. */
+/* Managing open ledgers. */
 
 static void
 source_free(struct source *s)
@@ -152,7 +155,7 @@ is_idle(const struct source *s)
 	return (s->ready && !s->reading && RB_EMPTY(&s->reads));
 }
 
-/* Let go of those not used for long. */
+/* Close the least recently used idle readers beyond SOURCES_IDLE. */
 static void
 drop_idle(struct log *l)
 {
@@ -166,8 +169,10 @@ drop_idle(struct log *l)
 	}
 }
 
-/* The ledger is gone, or cannot be opened: its reads are answered, or looked
- * for anew. */
+/*
+ * Handle a ledger that cannot be read. If it was deleted, look up its reads in
+ * the shard's node again; otherwise fail them.
+ */
 static void
 source_failed(struct source *s, enum bk_status status)
 {
@@ -190,9 +195,9 @@ source_failed(struct source *s, enum bk_status status)
 	}
 }
 
-/* Reading. */
+/* Reading entries. */
 
-/* Take out the reads of an entry. */
+/* Complete all pending reads of one entry. */
 static void
 complete_entry(struct source *s, int64_t entry_id, enum bk_status status,
     struct cached_entry *k)
@@ -241,7 +246,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	s->next = e->entry_id + 1;
 	r = RB_NFIND(read_tree, &s->reads, &from);
 	if (r == NULL || r->entry_id != e->entry_id)
-		return (true); /* cancelled */
+		return (true); /* the read was cancelled */
 	if (s->copy && e->payload.len <= ENTRY_HEAD) {
 		complete_entry(s, e->entry_id,
 		    e->payload.len == COPY_LOST_SIZE ? LOG_LOST : BK_ENOENTRY,
@@ -277,7 +282,7 @@ on_end(void *arg, enum bk_status status)
 		return;
 	}
 	if (status == BK_OK && s->next <= s->last)
-		status = BK_ENOENTRY; /* the ledger ends before it */
+		status = BK_ENOENTRY; /* the ledger ends before this entry */
 	if (status != BK_OK)
 		complete_entry(s, s->next, classify(s, s->next, status), NULL);
 	read_next_run(s);
@@ -286,8 +291,10 @@ on_end(void *arg, enum bk_status status)
 static void
 read_next_run(struct source *s)
 {
-	/* What is asked for is known to be stored, whatever the bookies say
-	 * of an open ledger's end. */
+	/*
+	 * The requested entries are known to be stored, so ignore the last add
+	 * confirmed that the bookies report for an open ledger.
+	 */
 	static const struct bk_read_options options = {.unconfirmed = true};
 	struct log_read *r, from = {.entry_id = s->next};
 	int64_t first;
@@ -308,7 +315,10 @@ read_next_run(struct source *s)
 	    s);
 }
 
-/* Put a read in its place among those of the ledger. */
+/*
+ * Translate a read's position to an entry id, and add the read to the source's
+ * tree.
+ */
 static void
 insert_read(struct log_read *r)
 {
@@ -331,7 +341,7 @@ insert_read(struct log_read *r)
 	RB_INSERT(read_tree, &s->reads, r);
 }
 
-/* Opening. */
+/* Opening a ledger. */
 
 static void
 source_ready(struct source *s)
@@ -439,7 +449,10 @@ log_next_pos(const struct log *l, struct bk_shard_place place)
 	return (next);
 }
 
-/* Ask the ledger that has the place now; gone: one that was found missing. */
+/*
+ * Start a read on the ledger that now holds its position. missing_ledger is the
+ * id of a ledger that was just found to be deleted, or -1.
+ */
 static void
 submit(struct log_read *r, int64_t missing_ledger)
 {

@@ -1,10 +1,11 @@
 /*
- * log_replay.c - a shard's log from its snapshot on, read by its new owner.
+ * log_replay.c - replays a shard's log for its new owner, starting at the
+ * snapshot.
  *
- * Ledger by ledger: recovered, which fences whoever still writes to it, then
- * read to its end. The chain cannot grow meanwhile, since it is claimed. All but
- * the last ledgers are closed as a rule; recovering those is one look at their
- * records.
+ * Each ledger is first recovered, which fences any previous writer, and then
+ * read to its end. The chain cannot grow meanwhile, because this hub holds the
+ * claim. Usually all but the last ledgers are closed, and recovering a closed
+ * ledger costs only one metadata read.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -15,17 +16,18 @@
 #include <stdlib.h>
 
 #define WINDOW_ENTRIES 256
-#define WINDOW_BYTES ((size_t)512 << 10) /* many shards are read at once */
+/* Small, because many shards replay at once. */
+#define WINDOW_BYTES ((size_t)512 << 10)
 
 struct replay {
 	struct log *log;
 	log_entry_cb *each;
 	bk_done_cb *done;
 	void *arg;
-	size_t i;                   /* of the ledger in the shard's node */
+	size_t i; /* index of the current ledger in the shard's node */
 	struct bk_shard_place next; /* the first position not reported yet */
-	int64_t entry;  /* being read; entries from next up to it are lost */
-	int64_t length; /* of the ledger, through the last entry read */
+	int64_t entry; /* entry being read; those from next up to it are lost */
+	int64_t length; /* ledger length through the last entry read */
 	struct bk_recovery *recovery;
 	struct bk_reader *reader;
 	struct bk_guard *guard;

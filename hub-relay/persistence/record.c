@@ -1,9 +1,9 @@
 /*
- * record.c - records and entries of a shard's log, as bytes.
+ * record.c - encodes and decodes the records and entries of a shard's log.
  *
- * The fields of a record follow each other in one order, whatever its type;
- * a table tells which of them a type has. Numbers are varints, a name has its
- * length before it, and the body is what is left.
+ * The fields of every record type have the same order, and a table says which
+ * fields each type has. Numbers are varints, a name is preceded by its length,
+ * and the body takes the rest of the record.
  */
 #include "hub-relay/persistence/record.h"
 
@@ -11,8 +11,8 @@
 
 #define ENTRY_VERSION 1
 #define VARINT_MAX 10
-#define NUMBERS_MAX 10 /* numeric fields of a record */
-#define FLAG_SET 1     /* open, or last */
+#define NUMBERS_MAX 10 /* maximum numeric fields per record */
+#define FLAG_SET 1     /* the value of a true open or last field */
 
 enum {
 	HAS_TOPIC = 1 << 0,
@@ -45,7 +45,7 @@ static const unsigned fields[] = {
 };
 #define NTYPES (sizeof(fields) / sizeof(*fields))
 
-/* Put the numeric fields at p; their size. */
+/* Encode the numeric fields at p and return their size. */
 static size_t
 put_numbers(const struct record *r, unsigned has, uint8_t *p)
 {
@@ -133,7 +133,7 @@ entry_open(struct entry_reader *e, struct bk_bytes payload)
 	return (e->at.failed ? BK_EBADMETA : BK_OK);
 }
 
-/* A varint that is at most max. */
+/* Decode a varint. Fail the cursor if the value exceeds max. */
 static uint64_t
 get(struct bk_cursor *c, uint64_t max)
 {
@@ -173,7 +173,7 @@ get_numbers(struct bk_cursor *c, unsigned has, struct record *r)
 	}
 }
 
-/* All of a record's fields; false if they are not what its type says. */
+/* Decode a record's fields. Return false if they do not match its type. */
 static bool
 get_fields(struct bk_bytes bytes, struct record *r)
 {

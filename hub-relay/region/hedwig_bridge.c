@@ -1,9 +1,11 @@
 /*
- * hedwig_bridge.c - subscriptions in a region of Apache's hubs, as the stream of a shard.
+ * hedwig_bridge.c - presents subscriptions in an Apache Hedwig region as a
+ * replication stream.
  *
- * What repl_sink.c asks for is answered here: INTEREST makes and ends subscriptions, a
- * message that is delivered goes on as one of the stream, CONFIRM consumes it there.
- * So it is kept there until it is stored here, whoever dies.
+ * The bridge serves the requests of a replication sink locally. INTEREST
+ * creates and removes remote subscriptions, each delivered message becomes a
+ * stream item, and CONFIRM consumes the messages remotely. The remote region
+ * thus retains each message until it is stored here, even if a hub crashes.
  */
 #include "hub-relay/region/hedwig_bridge.h"
 
@@ -25,38 +27,38 @@
 #include <uthash.h>
 
 #define RETRY_DELAY (5 * BK_SECOND)
-#define NO_TIMEOUT (INT64_C(1) << 60) /* ns: as long as it takes */
+#define NO_TIMEOUT (INT64_C(1) << 60) /* in ns; effectively unlimited */
 #define ADDRESSES_MAX 64
 
 struct remote_topic {
 	struct stream *stream;
-	struct bk_hub_sub *sub; /* or NULL */
-	int64_t due;            /* not to be subscribed to before */
-	bool is_over;           /* sub is of no use any more */
+	struct bk_hub_sub *sub; /* NULL while not subscribed */
+	int64_t due;            /* earliest time to subscribe again */
+	bool is_over;           /* sub has failed and must be replaced */
 	bool is_paused;
 	UT_hash_handle hh;
 	size_t len;
 	uint8_t name[];
 };
 
-/* A message that is not stored here yet. */
+/* A received message that is not yet known to be stored in this region. */
 struct unconfirmed {
 	STAILQ_ENTRY(unconfirmed) next;
 	uint64_t place;
-	struct remote_topic *topic; /* NULL: gone */
+	struct remote_topic *topic; /* NULL if its subscription has ended */
 	uint64_t id;
 };
 
 struct stream {
 	struct hedwig_bridge *bridge;
-	struct repl_sink *sink; /* or NULL */
+	struct repl_sink *sink; /* NULL while the shard is not replicating */
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
-	uint64_t place; /* ledger and entry of the newest message */
+	uint64_t place; /* synthetic log position of the newest message */
 	uint64_t number;
-	bool follow_pending; /* FOLLOW has no answer yet */
-	bool is_due;         /* something is to be said when the turn ends */
+	bool follow_pending; /* FOLLOW has no response yet */
+	bool is_due;         /* flush_stream() is scheduled */
 	struct bk_buf items;
 };
 
@@ -64,7 +66,7 @@ struct hedwig_bridge {
 	struct hub *hub;
 	struct remote *remote;
 	struct bk_hub *client;
-	struct stream *streams; /* one for each shard */
+	struct stream *streams; /* one per shard */
 	char subscriber[BK_REGION_NAME_MAX + 3];
 	char instance[33];
 	char trouble[200];
@@ -72,7 +74,10 @@ struct hedwig_bridge {
 	struct bk_complaint misnamed;
 };
 
-/* Answers, at the end of a turn: nobody is called back inside a call. */
+/*
+ * Responses to the sink. They are sent at the end of the loop iteration, so
+ * that the sink is never called back from inside one of its own requests.
+ */
 
 static void
 flush_stream(void *arg)
@@ -114,9 +119,12 @@ schedule_flush(struct stream *s)
 		s->is_due = true;
 }
 
-/* Messages. */
+/* Receiving messages. */
 
-/* Keep it until it is stored here; 0, or -1 when out of memory. */
+/*
+ * Add a message to the stream and to the unconfirmed list. Return 0, or -1 when
+ * out of memory.
+ */
 static int
 queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
@@ -146,7 +154,11 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 	return (0);
 }
 
-/* Without memory, or under another name than ours for it, it has to wait there. */
+/*
+ * Accept a delivered message. When out of memory, or if the message's region
+ * name differs from the one in --peer, drop the subscription and leave the
+ * message unconsumed.
+ */
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
@@ -174,7 +186,10 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/* Hubs of ours refuse what Apache's never do: subscribe.c. */
+/*
+ * BK_EBADREQ means that the remote hub is a hub-relay, which refuses this
+ * subscription (see subscribe.c). Apache's hubs never do.
+ */
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {
@@ -196,9 +211,12 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
     on_sub_ended, NULL};
 
-/* Topics. */
+/* Managing remote subscriptions. */
 
-/* Nothing of it is waited for any more. What was delivered comes again. */
+/*
+ * Close a remote subscription. Its unconfirmed messages will be delivered
+ * again.
+ */
 static void
 forget_sub(struct remote_topic *t)
 {
@@ -228,7 +246,10 @@ subscribe(struct remote_topic *t)
 	t->sub = bk_hub_subscribe(j->client, &p, &sub_events, t);
 }
 
-/* Names that ZooKeeper does not take end a hub of Apache's. */
+/*
+ * Return true if ZooKeeper accepts a topic name. Other names crash Apache's
+ * hubs.
+ */
 static bool
 is_valid_zk_name(struct bk_bytes name)
 {
@@ -268,7 +289,7 @@ drop(struct remote_topic *t)
 	free(t);
 }
 
-/* Nobody here wants it any more: only then the subscription there ends. */
+/* Unsubscribe from a remote topic that no local subscriber wants any more. */
 static void
 remove_topic(struct stream *s, struct bk_bytes name)
 {
@@ -283,7 +304,7 @@ remove_topic(struct stream *s, struct bk_bytes name)
 	    NULL, NULL);
 }
 
-/* Requests of repl_sink.c. */
+/* Serving the requests of the sink. */
 
 static void
 confirm(struct stream *s, uint64_t place)
@@ -335,7 +356,10 @@ clear(struct stream *s)
 	struct remote_topic *t, *next;
 	struct unconfirmed *o;
 
-	/* First, since each topic looks through all that is owed. */
+	/*
+	 * Free the unconfirmed list first, because dropping each topic scans
+	 * it.
+	 */
 	while ((o = STAILQ_FIRST(&s->unconfirmed)) != NULL) {
 		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		free(o);
@@ -359,7 +383,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 
 static const struct repl_sink_events repl_sink_events = {on_send, on_ended};
 
-/* The region. */
+/* The bridge as a whole. */
 
 static void
 check_topics(struct stream *s, int64_t now)

@@ -1,8 +1,11 @@
 /*
- * hedwig_bridge.h - a region of Apache's hubs, which follow no log: each topic is subscribed
- * to there, as "__" and our region's name, all on one connection for each hub. To
- * our shards it looks like any other region (relay.h): a place in its log counts the
- * messages that came.
+ * hedwig_bridge.h - replication from a region that runs Apache Hedwig.
+ *
+ * Apache's hubs cannot stream a log. The bridge instead subscribes to each
+ * wanted topic there, under the name "__" followed by the local region's name,
+ * with one connection per remote hub. To the local shards it looks like any
+ * other source (see region_wire.h), with a message counter in place of the log
+ * position.
  */
 #ifndef HUB_HEDWIG_BRIDGE_H
 #define HUB_HEDWIG_BRIDGE_H
@@ -12,17 +15,29 @@
 struct hedwig_bridge;
 struct remote;
 
-/* NULL when out of memory. */
+/* Create a bridge to a remote region. Return NULL when out of memory. */
 struct hedwig_bridge *bridge_new(struct hub *hub, struct remote *remote);
-/* Subscriptions there stay, for the next owners of our shards. NULL is fine. */
+/*
+ * Free a bridge, which may be NULL. The remote subscriptions remain, for the
+ * next owners of this hub's shards.
+ */
 void bridge_free(struct hedwig_bridge *j);
-/* Some times a second: shards that are new begin, what failed is tried again. */
+/*
+ * Start replication for new shards and retry failures. Call this several times
+ * a second.
+ */
 void bridge_tick(struct hedwig_bridge *j);
-/* What is wrong, for people; "": nothing. */
+/*
+ * Return a description of the current connection problem, or "" if there is
+ * none.
+ */
 const char *bridge_problem(const struct hedwig_bridge *j);
-/* Whether hubs of ours have come in their place. */
+/*
+ * Return true if the remote region now runs hub-relay, so that no bridge is
+ * needed.
+ */
 bool bridge_is_obsolete(const struct hedwig_bridge *j);
-/* Whether this shard hears it. */
+/* Return true if a shard is currently replicating through the bridge. */
 bool bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard);
 
 #endif

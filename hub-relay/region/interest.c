@@ -1,4 +1,7 @@
-/* interest.c - names in cells of their own, found through a table. */
+/*
+ * interest.c - stores each wanted topic in its own allocation, indexed by a
+ * hash table.
+ */
 #include "hub-relay/region/interest.h"
 
 #include "base/array.h"
@@ -7,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OVERHEAD 48 /* bytes of memory for each beside its name */
+#define OVERHEAD 48 /* bytes counted per topic in addition to its name */
 
 struct wanted_topic {
 	uint64_t sent;
@@ -19,7 +22,7 @@ struct interest {
 	struct table table;
 	struct wanted_topic **topics;
 	uint32_t n;
-	uint32_t *unused; /* numbers */
+	uint32_t *unused; /* stack of free indexes in topics */
 	uint32_t nunused;
 	size_t *taken;
 };
@@ -71,7 +74,9 @@ interest_free(struct interest *in)
 	free(in);
 }
 
-/* Room for one more, and for its number when it is given back. */
+/*
+ * Make room for one more topic, and for its index on the stack of free indexes.
+ */
 static int
 grow(struct interest *in)
 {

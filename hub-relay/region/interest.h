@@ -1,6 +1,8 @@
 /*
- * interest.h - the topics of a shard that another region wants, by name: they need
- * not exist here yet.
+ * interest.h - the set of a shard's topics that a remote region wants.
+ *
+ * Topics are identified by name, because they need not exist in this region
+ * yet.
  */
 #ifndef HUB_INTEREST_H
 #define HUB_INTEREST_H
@@ -9,16 +11,24 @@
 
 struct interest;
 
-/* key: 16 random bytes. *taken, kept by reference, is kept up to date with the bytes
- * that this takes, as one of several. NULL when out of memory. */
+/*
+ * Create an empty set. key is a random hash key. The set adds its memory use to
+ * *taken, which several sets may share and which must outlive the set. Return
+ * NULL when out of memory.
+ */
 struct interest *interest_new(const uint8_t key[16], size_t *taken);
 void interest_free(struct interest *in);
-/* Want a topic; of its messages those up to id sent are there already. 0, or -1
- * when out of memory. */
+/*
+ * Add a topic whose messages up to id sent are already in the remote region.
+ * Return 0, or -1 when out of memory.
+ */
 int interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent);
 void interest_remove(struct interest *in, struct bk_bytes topic);
-/* The id of its last message that was sent, to be changed in place; NULL: it is
- * not wanted. Valid until the next add or remove. */
+/*
+ * Return a pointer to the id of the topic's last sent message, which the caller
+ * may update, or NULL if the topic is not wanted. The pointer is valid until
+ * the next addition or removal.
+ */
 uint64_t *interest_find(const struct interest *in, struct bk_bytes topic);
 
 #endif

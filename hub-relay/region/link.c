@@ -1,6 +1,7 @@
 /*
- * link.c - one connection to a hub of another region. The question who owns which
- * shard also shows whether it still answers.
+ * link.c - maintains one connection to a hub of a remote region.
+ *
+ * The link regularly requests the owner map, which also serves as a heartbeat.
  */
 #include "hub-relay/region/links_impl.h"
 
@@ -16,16 +17,19 @@
 #define SILENCE (30 * BK_SECOND)
 #define DIAL_LIMIT (10 * BK_SECOND)
 #define PAUSE_MIN (100 * BK_MS)
-#define PAUSE_STEPS 6 /* doubled so often */
+#define PAUSE_STEPS 6 /* times that the reconnect delay is doubled */
 
 static const struct bk_conn_config config = {
     .max_frame = BK_HUB_FRAME_MAX,
-    .out_high = SIZE_MAX, /* interest is bounded by what we have */
+    .out_high = SIZE_MAX, /* the number of local topics bounds the output */
     .frame_timeout = 2 * SILENCE,
     .write_timeout = 2 * SILENCE,
 };
 
-/* What the connection said of its end goes with it. */
+/*
+ * Close the connection and schedule a reconnect. what is copied first, because
+ * it may point into the connection.
+ */
 static void
 lost(struct link *k, const char *what)
 {
@@ -145,7 +149,10 @@ link_tick(struct link *k, int64_t now, bool wanted)
 void
 link_send(struct link *k, const struct bk_hub_request *r)
 {
-	/* Out of memory: the other side hears nothing, and we hear no more. */
+	/*
+	 * When out of memory, close the connection rather than silently lose a
+	 * request.
+	 */
 	if (bk_hub_request_encode(r, bk_conn_out(k->conn)) == -1)
 		bk_conn_finish(k->conn);
 	else

@@ -1,10 +1,12 @@
 /*
- * links.c - which shard follows where.
+ * links.c - connects each local shard to its counterpart in every remote
+ * region.
  *
- * Some times a second each shard of ours is looked at: it follows the hub that has
- * the same shard over there, by the newest map of owners that any hub there gave.
- * When that changes, or a connection ends, the old stream is given up before
- * another begins; what still comes of it is known by its txn id.
+ * Several times a second, each shard of this hub is checked. It should
+ * replicate from the remote owner of the same shard, according to the newest
+ * owner map from that region. When the owner changes or a connection ends, the
+ * old stream is dropped before a new one starts. Late frames of an old stream
+ * are recognized by their transaction id.
  */
 #include "hub-relay/region/links_impl.h"
 
@@ -19,13 +21,17 @@
 #include <string.h>
 
 #define TICK (200 * BK_MS)
-#define RETRY_DELAY BK_SECOND          /* after "not now" */
-#define REFUSED_DELAY (10 * BK_SECOND) /* after "no" */
-#define OLDER_MAX 5 /* then the region has begun anew, or was restored */
-#define FIRST_STREAM_ID (UINT64_C(1) << 20) /* peers.h has ids below that */
+#define RETRY_DELAY BK_SECOND          /* after a temporary error */
+#define REFUSED_DELAY (10 * BK_SECOND) /* after a refusal */
+/*
+ * Outdated maps in a row that mean that the region was recreated or restored.
+ */
+#define OLDER_MAX 5
+/* Keeps transaction ids above those in peers.h. */
+#define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
-/* Streams. */
+/* Replication streams. */
 
 static void
 on_send(void *arg, struct bk_hub_request *r)
@@ -86,10 +92,13 @@ check_stream(struct stream *s, struct shard *ours, int64_t now)
 		s->due = now + RETRY_DELAY;
 }
 
-/* Links. */
+/* Connections. */
 
-/* One that is up, or that should be tried, if only to ask it who there is. At a
- * wrong address we stay only while there is no other to try. */
+/*
+ * Choose the link that is kept open to fetch the owner map. Prefer one that is
+ * connected or connecting, and otherwise take the one whose retry is due first.
+ * A link to an unsuitable hub is kept only if there is no other to try.
+ */
 static struct link *
 pick_link(const struct region_links *rl)
 {
@@ -167,7 +176,7 @@ complain(struct region_links *rl, const struct link *k, const char *why)
 	(void)snprintf(rl->why, sizeof(rl->why), "%s: %s", k->address, why);
 	if (k->shards == 0 && pick_link(rl)->conn != NULL)
 		return;
-	/* Another reason is told at once. */
+	/* Reset the rate limit, so that a new reason is logged at once. */
 	if (strncmp(rl->unreachable_reason, why,
 		sizeof(rl->unreachable_reason) - 1) != 0)
 		rl->unreachable = (struct bk_complaint){.last = 0};
@@ -190,9 +199,12 @@ links_down(struct link *k, const char *why)
 			drop(&rl->streams[i]);
 }
 
-/* Answers. */
+/* Responses. */
 
-/* Why regions cannot follow each other, or NULL. */
+/*
+ * Return why this region cannot replicate from the one that sent a map, or NULL
+ * if it can.
+ */
 static const char *
 check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -207,7 +219,7 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 	return (NULL);
 }
 
-/* The hub of that index, or NULL. */
+/* Return the link for an index in the owner map's list of hubs, or NULL. */
 static struct link *
 hub_at(struct region_links *rl, struct bk_bytes hubs, uint16_t index)
 {
@@ -235,8 +247,11 @@ is_owner(const struct link *k)
 	return (false);
 }
 
-/* Hubs come and go over there, each with an address of its own. Those that the
- * operator named come back with the next tick. */
+/*
+ * Free the links that are disconnected and own no shard, since remote hubs come
+ * and go with different addresses. Links to configured addresses are recreated
+ * at the next tick.
+ */
 static void
 drop_unused_links(struct region_links *rl)
 {
@@ -247,8 +262,11 @@ drop_unused_links(struct region_links *rl)
 			link_free(k);
 }
 
-/* A hub that is still opening a shard does not name its owner, and the map has its
- * number already: what is missing comes later under the same. */
+/*
+ * Apply an owner map unless it is outdated. A map omits the owner of a shard
+ * that is still being opened, so a later map with the same version may fill in
+ * missing owners.
+ */
 static void
 update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -270,7 +288,10 @@ update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 		drop_unused_links(rl);
 }
 
-/* Apache's hubs do not know the question. */
+/*
+ * Return true if a response to BK_ASK_OWNERS shows that the hub runs Apache
+ * Hedwig, which does not know that request.
+ */
 static bool
 is_apache(const struct bk_hub_response *r)
 {
@@ -287,7 +308,8 @@ receive_owners(struct link *k, const struct bk_hub_response *r)
 
 	if (is_apache(r)) {
 		start_bridge(rl);
-		return (false); /* of no use any more */
+		/* Close the link; the bridge has its own connections. */
+		return (false);
 	}
 	k->is_refused = r->forbidden;
 	if (r->code != BK_HUB_OK)
@@ -319,7 +341,8 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	s = &rl->streams[shard];
 	if (s->sink == NULL || s->txn_id != r->txn_id ||
 	    !repl_sink_receive(s->sink, r))
-		return (true); /* of a former one, or the last of this */
+		/* The frame belongs to an old stream, or ended this one. */
+		return (true);
 	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;
 		bk_conn_pause(k->conn, true);
@@ -342,7 +365,7 @@ links_resume(struct links *l)
 			}
 }
 
-/* Regions come and go. */
+/* Adding and removing remote regions. */
 
 static void
 region_links_free(struct region_links *rl)
@@ -371,7 +394,10 @@ region_links_find(const struct links *l, const struct remote *remote)
 	return (rl);
 }
 
-/* NULL when out of memory: at the next tick, then. */
+/*
+ * Create the state for a remote region. When out of memory, return NULL; the
+ * next tick retries.
+ */
 static struct region_links *
 region_links_new(struct links *l, struct remote *remote)
 {
@@ -389,7 +415,7 @@ region_links_new(struct links *l, struct remote *remote)
 		rl->streams[i].rl = rl;
 	rl->links = l;
 	rl->remote = remote;
-	remote->is_apache = false; /* until it says so */
+	remote->is_apache = false; /* until a response shows otherwise */
 	TAILQ_INIT(&rl->hubs);
 	(void)strlcpy(rl->why, "not reached yet", sizeof(rl->why));
 	LIST_INSERT_HEAD(&l->regions, rl, next);
@@ -406,7 +432,7 @@ add_configured_links(struct region_links *rl)
 		(void)link_get(rl, (struct bk_bytes){(const uint8_t *)at, len});
 }
 
-/* Whether the operator still means these hubs. */
+/* Return true if the region is still configured with the same addresses. */
 static bool
 is_current(const struct region_links *rl)
 {
@@ -466,7 +492,7 @@ links_free(struct links *l)
 	free(l);
 }
 
-/* Figures. */
+/* Status reports. */
 
 static void
 count(const struct region_links *rl, struct region_status *state)

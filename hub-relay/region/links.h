@@ -1,6 +1,9 @@
 /*
- * links.h - other regions' hubs: which of them has which shard, and one connection
- * to each of them, on which all our shards follow theirs.
+ * links.h - the connections to the hubs of remote regions.
+ *
+ * This module tracks which remote hub owns each shard, and keeps one connection
+ * to each hub that it needs. All replication streams from that hub share the
+ * connection.
  */
 #ifndef HUB_LINKS_H
 #define HUB_LINKS_H
@@ -9,14 +12,19 @@
 
 struct links;
 
-/* Follow the regions that hub->remotes names, also later ones; hub->own must be
- * there. NULL when out of memory. */
+/*
+ * Start replicating from the regions in hub->remotes, including any that are
+ * added later. hub->ownership must be set. Return NULL when out of memory.
+ */
 struct links *links_new(struct hub *hub);
-/* Before the shards. NULL is fine. */
+/* Close all links. Call this before the shards are freed. l may be NULL. */
 void links_free(struct links *l);
-/* Shards take more records. */
+/* Resume reading from the links that were paused by a shard's backpressure. */
 void links_resume(struct links *l);
-/* The answer to BK_ASK_REGIONS, appended; 0, or -1 when out of memory. */
+/*
+ * Append the response to BK_ASK_REGIONS to out. Return 0, or -1 when out of
+ * memory.
+ */
 int links_put_status(const struct links *l, struct bk_buf *out);
 
 #endif

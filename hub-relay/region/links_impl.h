@@ -1,6 +1,6 @@
 /*
- * links_impl.h - the inside of links.h, for links.c (which shard follows where) and
- * link.c (one connection).
+ * links_impl.h - the private state shared by links.c, which manages the
+ * streams, and link.c, which manages one connection.
  */
 #ifndef HUB_LINKS_IMPL_H
 #define HUB_LINKS_IMPL_H
@@ -15,7 +15,7 @@
 
 struct bk_dial;
 
-/* A connection to one hub over there. */
+/* A connection to one hub of a remote region. */
 struct link {
 	TAILQ_ENTRY(link) next;
 	struct region_links *rl;
@@ -23,65 +23,78 @@ struct link {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	int64_t due;     /* not to be dialed before */
-	int64_t heard;   /* when something came last */
-	int64_t queried; /* when OWNERS was sent last */
+	int64_t due;     /* earliest time to reconnect */
+	int64_t heard;   /* when a frame last arrived */
+	int64_t queried; /* when the owner map was last requested */
 	unsigned failures;
-	unsigned shards; /* that it has, by the last map */
-	bool is_wrong;   /* who answers is not of that region, or of no use */
-	bool is_refused; /* who answers does not let us in */
-	bool is_paused;  /* since a shard of ours is full */
+	unsigned shards; /* local shards that replicate from this hub */
+	/* The hub is in another region or has a different shard layout. */
+	bool is_wrong;
+	bool is_refused; /* the hub denied access */
+	bool is_paused;  /* paused by a local shard's backpressure */
 };
 TAILQ_HEAD(link_list, link);
 
-/* One of our shards, and where it is followed. */
+/* The replication of one local shard from one remote region. */
 struct stream {
 	struct region_links *rl;
-	struct link *owner;     /* who has it, by the last map; or NULL */
-	struct link *link;      /* where follow is */
-	struct repl_sink *sink; /* or NULL */
+	struct link *owner;     /* the remote owner by the last map, or NULL */
+	struct link *link;      /* the link that sink uses */
+	struct repl_sink *sink; /* NULL while not replicating */
 	uint64_t txn_id;
-	int64_t due; /* not to be tried before */
+	int64_t due; /* earliest time to retry */
 };
 
-/* Another region. */
+/* The links and streams of one remote region. */
 struct region_links {
 	LIST_ENTRY(region_links) next;
 	struct links *links;
 	struct remote *remote;
-	char *addresses; /* as the operator named them when we began */
+	char *addresses; /* the configured addresses when this was created */
 	struct link_list hubs;
-	struct hedwig_bridge *bridge; /* it is one of Apache's; or NULL */
-	struct stream *streams;       /* one for each shard */
-	uint64_t version;             /* of the map of owners */
-	unsigned older;               /* maps in a row that were older */
-	char why[200];                /* what is wrong, for people; "" */
+	struct hedwig_bridge *bridge; /* set if the region runs Apache Hedwig */
+	struct stream *streams;       /* one per shard */
+	uint64_t version;             /* version of the owner map */
+	unsigned older; /* consecutive maps with a lower version */
+	char why[200];  /* the last problem, for --list regions */
 	struct bk_complaint refused, unreachable;
-	char unreachable_reason[200]; /* the reason that was told last */
+	char unreachable_reason[200]; /* the reason that was logged last */
 };
 
 struct links {
 	struct hub *hub;
 	LIST_HEAD(, region_links) regions;
 	struct bk_timer *timer;
-	uint64_t next_stream_id; /* of txn ids: none comes twice */
+	uint64_t next_stream_id; /* makes transaction ids unique */
 };
 
 /* link.c */
 
-/* The one of that address, made if there is none; NULL when out of memory. */
+/*
+ * Return the link to an address, creating it if needed, or NULL when out of
+ * memory.
+ */
 struct link *link_get(struct region_links *rl, struct bk_bytes address);
 void link_free(struct link *k);
-/* Dial, ask who owns what, notice that nobody answers: some times a second. */
+/*
+ * Connect or disconnect as wanted, request the owner map, and detect a silent
+ * peer. Call this several times a second.
+ */
 void link_tick(struct link *k, int64_t now, bool wanted);
-/* Send a request. */
+/* Send a request on a connected link. */
 void link_send(struct link *k, const struct bk_hub_request *r);
 
 /* links.c */
 
-/* What came on a link: false when it makes no sense. */
+/*
+ * Handle a response from a link. Return false if the connection should be
+ * closed.
+ */
 bool links_receive(struct link *k, const struct bk_hub_response *r);
-/* Its connection has gone; why NULL: it was of no use. */
+/*
+ * Drop the streams of a link that has closed. why is NULL if the link was not
+ * needed.
+ */
 void links_down(struct link *k, const char *why);
 
 #endif

@@ -1,11 +1,13 @@
 /*
- * repl_retention.c - what a shard's log keeps for other regions: all from the first message
- * on that was published here and that one of them has not confirmed, for as long
- * as the operator says.
+ * repl_retention.c - retains a shard's log for remote regions.
  *
- * A region counts from the moment it is named. The log hears of it before the next
- * message that it has to get: so a shard where nothing is published has no record
- * of it, and no ledger because of it.
+ * The log is kept from the first locally published message that a configured
+ * region has not confirmed, within the limits of --peer-keep and
+ * --peer-keep-size.
+ *
+ * Retention for a region starts when the region is configured. Its first
+ * REC_REGION is written only before the next locally published message, so an
+ * unused shard needs neither a record nor a ledger for it.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/replication_impl.h"
@@ -16,7 +18,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SAVE_TICKS 60 /* seconds between two records of how far they are */
+#define SAVE_TICKS 60 /* seconds between saves of the confirmed positions */
 
 static int
 put(void *arg, const struct record *r)
@@ -24,7 +26,6 @@ put(void *arg, const struct record *r)
 	return (shard_put(arg, r) == 0 ? -1 : 0);
 }
 
-/* Tell the log how it is with a region; later, while nothing can be stored. */
 void
 repl_log_region(struct replication *rp, struct region_state *f)
 {
@@ -37,7 +38,10 @@ repl_log_region(struct replication *rp, struct region_state *f)
 		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-/* A message is published here: its record comes next. */
+/*
+ * Log the regions that the log does not mention yet, and note the ticket that
+ * the message will get.
+ */
 void
 repl_retention_publish(void *arg)
 {
@@ -62,7 +66,6 @@ repl_retention_stored(struct replication *rp, uint64_t ticket)
 	rp->oldest_pending = rp->newest_pending > ticket ? ticket + 1 : 0;
 }
 
-/* A message that was published here is met in replay. */
 void
 repl_retention_replayed(struct replication *rp, struct bk_shard_place place,
     int64_t time_ms)
@@ -84,7 +87,10 @@ find(const struct replication *rp, const struct region_state *f)
 		NULL);
 }
 
-/* It has subscriptions here, which keep what it needs. */
+/*
+ * Return true if a region runs Apache Hedwig. Its subscriptions here retain its
+ * messages.
+ */
 static bool
 is_apache(const struct replication *rp, const struct region_state *f)
 {
@@ -93,7 +99,10 @@ is_apache(const struct replication *rp, const struct region_state *f)
 	return (r != NULL && r->is_apache);
 }
 
-/* A region for which something is kept. */
+/*
+ * Return a region's configuration if the log must be retained for it, or else
+ * NULL.
+ */
 static struct remote *
 retained_remote(const struct replication *rp, const struct region_state *f)
 {
@@ -135,7 +144,7 @@ repl_retention_confirm(struct replication *rp, struct region_state *f,
 		repl_log_region(rp, f);
 }
 
-/* Whether it is away for longer than anything is kept for it. */
+/* Return true if a region lags by more than --peer-keep or --peer-keep-size. */
 static bool
 exceeds_limits(const struct replication *rp, const struct region_state *f,
     int64_t now_ms)
@@ -212,7 +221,10 @@ repl_retention_tick(struct replication *rp)
 		check_region(rp, f, shard_clock_ms(rp->shard));
 }
 
-/* Behind the last piece of a snapshot, which does not count without it. */
+/*
+ * The region records directly follow a snapshot, which is not used until they
+ * are stored.
+ */
 int
 repl_retention_save(void *arg)
 {
@@ -240,5 +252,6 @@ replication_lag_ms(const struct shard *shard, const char *region)
 	    !repl_is_lagging(rp, f))
 		return (0);
 	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(rp->shard) - f->behind_ms;
-	return (lag < 1 ? 1 : lag); /* it is not 0 */
+	/* 0 would mean that the region is up to date. */
+	return (lag < 1 ? 1 : lag);
 }

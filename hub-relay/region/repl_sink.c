@@ -1,10 +1,11 @@
 /*
- * repl_sink.c - the messages of another region into the log.
+ * repl_sink.c - stores the messages of a remote region in a shard's log.
  *
- * There are two places in the log over there: all up to heard was said; all up to
- * region_state.from is in our log, and is where the next owner goes on. The second is
- * behind the first while the other side does not know yet of a topic that is
- * wanted: it will read its log once more from where we were when we wanted it.
+ * The sink tracks two positions in the remote log. received is how far the
+ * stream has arrived. region_state.from is how far the local log is complete,
+ * and is where the next owner resumes. It stays behind received while the
+ * source has not yet applied an INTEREST, because the source will then read its
+ * log again from the position at which the topic became wanted.
  */
 #include "hub-relay/region/repl_sink.h"
 
@@ -20,7 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CHUNK_SIZE ((size_t)64 << 10) /* bytes of an INTEREST, about */
+/* Approximate size of one INTEREST request. */
+#define CHUNK_SIZE ((size_t)64 << 10)
 
 struct repl_sink {
 	LIST_ENTRY(repl_sink) next;
@@ -29,18 +31,22 @@ struct repl_sink {
 	struct region_state *region;
 	const struct repl_sink_events *events;
 	void *arg;
-	bool is_open;     /* the other side has said yes */
-	bool is_new_term; /* our log does not know of it yet */
+	bool is_open; /* the source has accepted the FOLLOW */
+	/* The source's epoch has changed and is not logged yet. */
+	bool is_new_term;
 	struct bk_shard_place received;
 
-	/* INTEREST: one is sent at a time; what changes meanwhile goes with the
-	 * next. */
-	uint64_t number;                          /* of the last */
-	bool is_sent;                             /* it does not count yet */
-	struct bk_shard_place sent_at, wanted_at; /* heard, as it was */
+	/*
+	 * Only one INTEREST is outstanding at a time. Later changes accumulate
+	 * in wanted.
+	 */
+	uint64_t number; /* number of the last INTEREST */
+	bool is_sent;    /* the source has not applied it yet */
+	/* Received at the first change in that INTEREST, and in wanted. */
+	struct bk_shard_place sent_at, wanted_at;
 	struct bk_buf wanted;
 
-	uint64_t ticket; /* of the record of from on its way; 0 */
+	uint64_t ticket; /* ticket of the position record in flight, or 0 */
 };
 
 static void
@@ -51,7 +57,10 @@ release(struct repl_sink *f)
 	free(f);
 }
 
-/* why may be in what is freed. */
+/*
+ * Free the sink and call its ended() callback. why must not point into the
+ * sink.
+ */
 static void
 end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 {
@@ -62,7 +71,7 @@ end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 	events->ended(arg, code, why);
 }
 
-/* Asking. */
+/* Sending requests. */
 
 static void
 send_request(struct repl_sink *f, enum bk_hub_ask what,
@@ -82,7 +91,10 @@ send_request(struct repl_sink *f, enum bk_hub_ask what,
 	f->events->send(f->arg, &r);
 }
 
-/* How much of what is gathered goes into one INTEREST: whole items. */
+/*
+ * Return the size of the leading whole items of wanted that go into one
+ * request.
+ */
 static size_t
 chunk_size(const struct bk_buf *wanted)
 {
@@ -97,7 +109,10 @@ chunk_size(const struct bk_buf *wanted)
 	return ((size_t)(c.p - start));
 }
 
-/* Send what is gathered. */
+/*
+ * Send the accumulated changes as one INTEREST, split into several requests if
+ * needed.
+ */
 static void
 send_interest(struct repl_sink *f)
 {
@@ -133,7 +148,9 @@ put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
-/* All that is wanted. */
+/*
+ * Send the first INTEREST, which lists every topic that has a local subscriber.
+ */
 static void
 send_all_interest(struct repl_sink *f)
 {
@@ -158,7 +175,8 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	repl_retention_tick(rp); /* it may have been named just now */
+	/* The region may have been configured since the last tick. */
+	repl_retention_tick(rp);
 	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {
 		free(f);
@@ -185,9 +203,12 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	return (f);
 }
 
-/* Answers. */
+/* Handling responses. */
 
-/* The stream is to begin here. */
+/*
+ * Handle the response to FOLLOW, which gives the start of the stream. Return
+ * false if the sink has ended.
+ */
 static bool
 handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
@@ -217,7 +238,10 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 	return (true);
 }
 
-/* 0, or -1 when out of memory. */
+/*
+ * Append a remote message to the log, unless it is invalid, unwanted or a
+ * duplicate. Return 0, or -1 when out of memory.
+ */
 static int
 store(struct repl_sink *f, const struct region_item *item)
 {
@@ -234,7 +258,7 @@ store(struct repl_sink *f, const struct region_item *item)
 	if (topic == TOPIC_NONE)
 		return (0);
 	if (m.body.len > BK_HUB_BODY_MAX || m.header.len > BK_HUB_HEADER_MAX) {
-		/* Subscribers could not be sent it. */
+		/* The message would not fit into a delivery frame. */
 		bk_log(BK_LOG_WARNING,
 		    "region %s: topic %.*s: message %" PRIu64 " exceeds "
 		    "the size limit; skipping it",
@@ -266,7 +290,7 @@ store(struct repl_sink *f, const struct region_item *item)
 		0);
 }
 
-/* The other region cannot know which topics the lost entries belonged to. */
+/* The remote region cannot know which topics the lost entries belonged to. */
 static void
 report_gap(const struct repl_sink *f)
 {
@@ -279,7 +303,7 @@ report_gap(const struct repl_sink *f)
 	shard_notify_subscribers(f->rp->shard, why);
 }
 
-/* False when it makes no sense. */
+/* Handle a frame of the stream. Return false if it is malformed. */
 static bool
 receive_items(struct repl_sink *f, const struct region_msg *r)
 {
@@ -361,7 +385,10 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 	}
 }
 
-/* Up to where nothing has to be said again. */
+/*
+ * Return the remote position up to which the source will not have to resend
+ * anything.
+ */
 static struct bk_shard_place
 safe_position(const struct repl_sink *f)
 {
@@ -374,7 +401,9 @@ safe_position(const struct repl_sink *f)
 	return (place);
 }
 
-/* Have our log say how far it is; false: it knows. */
+/*
+ * Append the sink's position to the log. Return false if it has not advanced.
+ */
 static bool
 log_position(struct repl_sink *f)
 {
@@ -397,8 +426,10 @@ repl_sinks_tick(struct replication *rp)
 			f->ticket = log_tickets(rp->log);
 }
 
-/* A region that has died may be restored: what we had of it last tells it that
- * messages are missing. */
+/*
+ * Log the position first. If the remote region has failed and is later restored
+ * from a backup, this position reveals that it is missing messages.
+ */
 void
 repl_sink_free(struct repl_sink *f)
 {

@@ -1,7 +1,9 @@
 /*
- * repl_sink.h - a shard follows the same shard of another region: its messages, on
- * topics that somebody here wants, are stored here too, each once and in their
- * order (relay.h). What carries requests there and answers back is the user's.
+ * repl_sink.h - the receiving end of cross-region replication.
+ *
+ * A sink replicates the same shard of a remote region into a local shard. Each
+ * remote message on a topic that has a local subscriber is stored once and in
+ * order. The caller transports the requests and responses (see region_wire.h).
  */
 #ifndef HUB_REPL_SINK_H
 #define HUB_REPL_SINK_H
@@ -15,26 +17,43 @@ struct remote;
 struct shard;
 
 struct repl_sink_events {
-	/* Send this; txn_id is the user's to fill in, always the same. Also
-	 * called inside repl_sink_new(). */
+	/*
+	 * Send a request to the source. The callback fills in txn_id, with the
+	 * same value every time. It is first called from inside
+	 * repl_sink_new().
+	 */
 	void (*send)(void *arg, struct bk_hub_request *r);
-	/* It is over, and has been freed: the other side said no, which is DOWN
-	 * when that may change soon; or, with OK, the shard is not ours any
-	 * more. */
+	/*
+	 * The sink has ended and has been freed. code is BK_HUB_OK if the local
+	 * shard has stopped serving, BK_HUB_DOWN for a temporary error, and any
+	 * other value if the source refused.
+	 */
 	void (*ended)(void *arg, enum bk_hub_code code, const char *why);
 };
 
-/* events are kept by reference. NULL when the shard does not serve, or out of
- * memory. */
+/*
+ * Create a sink and send its FOLLOW request. events must outlive the sink.
+ * Return NULL if the shard is not serving or is read-only, or when out of
+ * memory.
+ */
 struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
     const struct repl_sink_events *events, void *arg);
-/* The connection has gone. NULL is fine. */
+/*
+ * Free a sink without calling ended(), after its connection closed. f may be
+ * NULL.
+ */
 void repl_sink_free(struct repl_sink *f);
-/* What came with the txn id. False: it is over. */
+/*
+ * Handle a response with the sink's transaction id. Return false if the sink
+ * has ended.
+ */
 bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
-/* Whether the other side has said yes. */
+/* Return true if the source has accepted the FOLLOW request. */
 bool repl_sink_is_open(const struct repl_sink *f);
-/* Whether more came than the log takes: stop reading until shard_events.room(). */
+/*
+ * Return true if the caller should stop reading until shard_events.drained() is
+ * called.
+ */
 bool repl_sink_is_full(const struct repl_sink *f);
 
 #endif

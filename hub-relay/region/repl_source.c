@@ -1,10 +1,12 @@
 /*
- * repl_source.c - reads the log for another region, and sends what is wanted there.
+ * repl_source.c - reads a shard's log and sends the wanted messages to a remote
+ * region.
  *
- * Who keeps up is handed each entry as it is stored. Who is behind has entries read
- * one after the other. A topic that is wanted only now may have messages in what
- * was passed over while that was on its way here: then the log is read once more
- * from where the other side was, and of each topic only what was not sent before.
+ * A source that keeps up is given each entry as it is stored. One that is
+ * behind reads the entries one at a time. A newly wanted topic may have
+ * messages that were skipped while the INTEREST was in flight. The source then
+ * reads the log again from the position in the INTEREST, and sends only the
+ * messages that it has not sent before.
  */
 #include "hub-relay/region/repl_source_impl.h"
 
@@ -15,7 +17,7 @@
 
 #include <stdlib.h>
 
-#define FRAME ((size_t)64 << 10) /* a frame leaves with so much */
+#define FRAME ((size_t)64 << 10) /* batch size at which a frame is sent */
 
 static void
 repl_source_free(struct repl_source *f)
@@ -35,9 +37,9 @@ repl_source_end(struct repl_source *f, enum bk_hub_code code, const char *why)
 	repl_source_free(f);
 }
 
-/* Sending. */
+/* Sending frames. */
 
-/* Both are of use for one call. */
+/* Encode a message and send it as a frame of the stream. */
 void
 repl_source_send(struct repl_source *f, const struct region_msg *relay)
 {
@@ -53,7 +55,10 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 		.answer = {bk_buf_head(out), bk_buf_len(out)}});
 }
 
-/* What is gathered; and, if whole, that it is all up to here. */
+/*
+ * Send the batched messages. If whole is true, also report the position up to
+ * which the stream is complete, unless a rescan is in progress.
+ */
 static void
 flush_items(struct repl_source *f, bool whole)
 {
@@ -75,7 +80,10 @@ flush_items(struct repl_source *f, bool whole)
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
 }
 
-/* 0, or -1 when out of memory. */
+/*
+ * Add a message to the batch if it is local, wanted and not sent yet. Return 0,
+ * or -1 when out of memory.
+ */
 static int
 add_message(struct repl_source *f, const struct record *r)
 {
@@ -114,8 +122,10 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Whether there is something to say beside messages: that an INTEREST counts, or
- * that there is nothing more in what is waited for. */
+/*
+ * Return true if a frame is needed even without messages, to acknowledge an
+ * INTEREST or to report a position that the remote region has yet to confirm.
+ */
 static bool
 has_progress(const struct repl_source *f)
 {
@@ -124,7 +134,7 @@ has_progress(const struct repl_source *f)
 		pos_compare(f->reported, f->at) < 0));
 }
 
-/* Reading. */
+/* Reading the log. */
 
 static log_read_cb on_entry;
 
@@ -161,7 +171,10 @@ report_gap(struct repl_source *f)
 	repl_source_send(f, &(struct region_msg){.more = true});
 }
 
-/* The other region logs the reason and subscribes again after a pause. */
+/*
+ * End the stream with the read error. The remote region logs it and retries
+ * after a pause.
+ */
 static void
 report_damage(struct repl_source *f)
 {
@@ -173,7 +186,7 @@ report_damage(struct repl_source *f)
 	repl_source_end(f, BK_HUB_UNEXPECTED, error);
 }
 
-/* What cannot be read now is tried again at the next tick. */
+/* After a transient read error, the next tick retries the read. */
 static void
 on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 {
@@ -181,7 +194,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 
 	f->read = NULL;
 	if (f->is_partial)
-		return; /* it is read again */
+		/* The entry is read again once the INTEREST is complete. */
+		return;
 	if (log_is_damage(status)) {
 		report_damage(f);
 		return;

@@ -1,13 +1,20 @@
 /*
- * repl_source.h - a shard's log as another region reads it: what was first published
- * here, of the topics that are wanted there, in the order of the log (relay.h).
+ * repl_source.h - the sending end of cross-region replication.
+ *
+ * A source streams a shard's log to a remote region, in log order. It sends
+ * only messages that were published in this region, on topics that the remote
+ * region wants. A FOLLOW request creates a source (see region_wire.h), which
+ * lasts until its connection or its shard ends.
  */
 #ifndef HUB_REPL_SOURCE_H
 #define HUB_REPL_SOURCE_H
 
 #include "hub-relay/conn/client.h"
 
-/* The connection takes more; it is gone. */
+/*
+ * Resume a connection's sources after its output drained, or free them after it
+ * closed.
+ */
 void repl_source_client_drained(struct client *c);
 void repl_source_client_gone(struct client *c);
 

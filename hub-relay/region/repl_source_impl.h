@@ -1,5 +1,7 @@
-/* repl_source_impl.h - the inside of repl_source.h, for repl_source.c (the log is read, and sent) and
- * repl_source_request.c (what the other region asks for). */
+/*
+ * repl_source_impl.h - the state of a replication source, shared by
+ * repl_source.c and repl_source_request.c.
+ */
 #ifndef HUB_REPL_SOURCE_IMPL_H
 #define HUB_REPL_SOURCE_IMPL_H
 
@@ -16,27 +18,34 @@ struct repl_source {
 	struct replication *rp;
 	struct client *client;
 	uint64_t txn_id;
-	uint64_t epoch; /* of who reads */
+	uint64_t epoch; /* ownership epoch of the remote shard */
 	struct region_state *region;
 	struct remote *remote;
 	struct interest *interest;
-	bool is_partial;          /* the rest of an INTEREST is still to come */
-	bool is_started;          /* its interest is whole */
-	uint64_t number;          /* of the last INTEREST */
-	uint64_t acked_number;    /* of the last that was said to count */
-	struct bk_shard_place at; /* all up to there was looked at */
-	struct bk_shard_place rescan_end; /* up to there once more; or passed */
+	bool is_partial;       /* the rest of an INTEREST has yet to arrive */
+	bool is_started;       /* the first INTEREST is complete */
+	uint64_t number;       /* number of the last INTEREST received */
+	uint64_t acked_number; /* number of the last INTEREST acknowledged */
+	struct bk_shard_place at; /* last entry scanned */
+	/* Entries up to here are being scanned a second time. */
+	struct bk_shard_place rescan_end;
 	struct bk_shard_place reported;
 	bool in_gap; /* the last entry read was lost */
 	struct log_read *read;
 	struct bk_buf items;
 };
 
-/* Free it, and tell its reader. */
+/*
+ * Send the remote region a final response with this code and text, and free the
+ * source.
+ */
 void repl_source_end(struct repl_source *f, enum bk_hub_code code,
     const char *why);
 void repl_source_send(struct repl_source *f, const struct region_msg *relay);
-/* Read on, if it may be sent more. It may be freed then. */
+/*
+ * Continue reading the log if the connection has capacity. This may free the
+ * source.
+ */
 void repl_source_resume(struct repl_source *f);
 
 #endif

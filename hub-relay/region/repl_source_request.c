@@ -1,6 +1,8 @@
 /*
- * repl_source_request.c - a region begins to read, says which topics it wants, and how far it
- * has what was sent.
+ * repl_source_request.c - serves a remote region's FOLLOW, INTEREST and CONFIRM
+ * requests.
+ *
+ * The texts of refusals appear in the remote region's output of --list regions.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -27,7 +29,10 @@ find(const struct replication *rp, const struct client *c, uint64_t txn_id)
 	return (f);
 }
 
-/* Why a region must not read, or NULL. */
+/*
+ * Return why a remote region may not replicate from this shard, or NULL if it
+ * may.
+ */
 static const char *
 check_region(const struct replication *rp, const struct region_msg *req)
 {
@@ -49,7 +54,9 @@ refuse(struct repl_source *f, const char *why)
 	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
-/* Whether what a region has was read from this log. */
+/*
+ * Return true if the request's position refers to this instance of the region.
+ */
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
@@ -59,10 +66,13 @@ is_same_instance(const struct replication *rp, const struct region_msg *req)
 	    memcmp(req->source.data, instance, req->source.len) == 0);
 }
 
-/* Whether the log still has the past that a region has read: when this one is
- * restored, its shards get other owners than they had after the backup. Of a term
- * that is too old, or of an older hub, only its end is known: it was before the next
- * one. */
+/*
+ * Return true if the log still has the history that the remote region has read.
+ * After a restore from a backup, the shard's sequence of owners (terms) differs
+ * from the original one. If the remote region's term is no longer listed, only
+ * its end is known: it ended before the next listed term. A request without a
+ * term, from an older hub, is accepted.
+ */
 static bool
 has_same_history(const struct replication *rp, const struct region_msg *req)
 {
@@ -84,9 +94,12 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 	return (true);
 }
 
-/* Where a region goes on. What it had confirmed, and has no more, since it was
- * restored, may be read again as long as the numbers of topics mean the same;
- * *gap: not all of it is there. */
+/*
+ * Return the position after which a remote region's stream starts. A region
+ * that was restored may ask again for entries that it had confirmed. They are
+ * sent as far back as the topic numbers are still valid, and *gap is set if
+ * that is not far enough.
+ */
 static struct bk_shard_place
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
@@ -105,7 +118,10 @@ start_position(const struct replication *rp, const struct region_state *region,
 		rp->marks->topics_valid);
 }
 
-/* Its shard has a new owner: the former one is told, if it still reads. */
+/*
+ * End the region's existing sources, because its shard has a new owner. Return
+ * false if an existing source has a higher epoch than the request.
+ */
 static bool
 supersede(struct replication *rp, const struct region_state *region,
     uint64_t epoch)
@@ -156,7 +172,8 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		client_respond_code(c, txn_id, BK_HUB_UNEXPECTED, error);
 		return;
 	}
-	repl_retention_tick(rp); /* it may have been named just now */
+	/* The region may have been configured since the last tick. */
+	repl_retention_tick(rp);
 	region = regions_find(&rp->regions, req->region);
 	if (region == NULL || !supersede(rp, region, req->epoch) ||
 	    (f = calloc(1, sizeof(*f))) == NULL) {
@@ -186,7 +203,10 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		send_accept(f, gap);
 }
 
-/* Whether there are as many messages of a topic as the other side has. */
+/*
+ * Return true if this region has assigned the last id that the remote region
+ * has stored.
+ */
 static bool
 has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {
@@ -197,7 +217,10 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 				      topics_at(rp->topics, topic)->last));
 }
 
-/* Each hub lists those of its own shards: more hubs list more. */
+/*
+ * Refuse a region that wants too many topics. The limit is per hub, so adding
+ * hubs helps.
+ */
 static void
 refuse_topics(struct repl_source *f)
 {
@@ -236,7 +259,10 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		client_end(f->client, NONSENSE);
 		return;
 	}
-	/* Nothing is sent before it is known since when all of it is wanted. */
+	/*
+	 * Send nothing until the last part of the INTEREST has given its
+	 * starting position.
+	 */
 	f->is_partial = relay->more;
 	if (relay->more)
 		return;

@@ -1,4 +1,7 @@
-/* repl_state.c - other regions, by name; their newest messages, by topic. */
+/*
+ * repl_state.c - stores, saves and loads a shard's state for each remote
+ * region.
+ */
 #include "hub-relay/region/repl_state.h"
 
 #include "wire/hedwig.h"
@@ -8,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VECTOR_PIECE 65536 /* bytes of a REC_VECTOR, about */
+#define VECTOR_PIECE 65536 /* approximate size limit of a REC_VECTOR */
 #define TOPICS_SPARE 1024
 
 static bool
@@ -66,7 +69,10 @@ regions_by_producer(const struct region_set *rs, uint64_t producer)
 	return (f);
 }
 
-/* What earlier programs took for the id: the first 8 bytes of the instance. */
+/*
+ * Return true if producer is the id that older versions of the hub derived for
+ * a region: the first 8 bytes of its instance id.
+ */
 static bool
 is_former_id(const struct region_state *f, uint64_t producer)
 {
@@ -90,8 +96,10 @@ regions_source(const struct region_set *rs, const struct record *m)
 	return (f);
 }
 
-/* The name is in the id: a region that claims the instance of another one must not
- * pass for it. */
+/*
+ * Set a region's instance and derive its producer id. The hash includes the
+ * name, so that a region cannot impersonate another by claiming its instance.
+ */
 static void
 set_instance(struct region_state *f, struct bk_bytes instance)
 {
@@ -115,7 +123,7 @@ region_renew(struct region_state *f, struct bk_bytes instance)
 	f->nlast = 0;
 }
 
-/* Vectors. */
+/* The newest remote message id of each topic. */
 
 uint64_t
 region_last(const struct region_state *f, uint32_t topic)
@@ -166,7 +174,7 @@ regions_vector(const struct region_set *rs, uint32_t topic, struct bk_buf *out)
 	return (0);
 }
 
-/* Records. */
+/* Saving and loading log records. */
 
 static void
 clear_buf(struct bk_buf *b)

@@ -1,7 +1,10 @@
 /*
- * repl_state.h - what a shard knows of other regions: how far it has followed each,
- * how far each has followed it, and of each topic the last message from there, so
- * that none is stored twice. It is made again by the shard's log.
+ * repl_state.h - the persistent replication state of one shard.
+ *
+ * For each remote region, the state says how far each side has replicated the
+ * other's log. It also holds the newest remote message id of each topic, so
+ * that no message is stored twice. A replay of the shard's log rebuilds all of
+ * it.
  */
 #ifndef HUB_REPL_STATE_H
 #define HUB_REPL_STATE_H
@@ -17,23 +20,32 @@ struct region_state {
 	LIST_ENTRY(region_state) next;
 	char name[BK_REGION_NAME_MAX + 1];
 
-	/* We follow it. */
-	char instance[33];          /* which of that name; "": not heard yet */
-	uint64_t id;                /* stands for that as a producer; 0: none */
-	struct bk_shard_place from; /* up to there its log is in ours */
-	uint64_t term, owner; /* of the shard there when we heard it last; 0 */
-	int64_t newest_ms;    /* its time of the newest message from there */
-	int64_t former_ms;    /* those up to then came of a former instance */
-	uint64_t *last; /* by topic: the id there of its newest message here */
+	/* Replication from the remote region to this one. */
+	char instance[33]; /* its instance id; "" before the first contact */
+	uint64_t id; /* producer id of its messages in the local log, or 0 */
+	/* Its log is stored here up to this position. */
+	struct bk_shard_place from;
+	/* The remote shard's last known epoch and owner, or 0. */
+	uint64_t term, owner;
+	int64_t newest_ms; /* remote timestamp of its newest message */
+	/* Messages up to this time came from an earlier instance. */
+	int64_t former_ms;
+	/* Remote id of the newest stored message, by topic number. */
+	uint64_t *last;
 	uint32_t nlast;
 
-	/* It follows us. */
-	struct bk_shard_place confirmed; /* up to there it has our log */
-	int64_t behind_ms;               /* since 1970: it lacks something; 0 */
-	uint64_t mark;  /* repl_retention.c: messages before it did */
-	bool is_ahead;  /* it had more than there is: for as long as we serve */
-	bool is_logged; /* the log knows of it */
-	bool is_dirty;  /* and not how far it is */
+	/* Replication from this region to the remote one. */
+	/* It has stored the local log up to this position. */
+	struct bk_shard_place confirmed;
+	int64_t behind_ms; /* Unix time in ms since which it has lagged, or 0 */
+	uint64_t mark; /* count of local messages when it was last up to date */
+	/*
+	 * It has messages that this log lacks; stays set until the shard is
+	 * reopened.
+	 */
+	bool is_ahead;
+	bool is_logged; /* the log has a REC_REGION for it */
+	bool is_dirty;  /* the state has changed since it was logged */
 };
 
 struct region_set {
@@ -43,42 +55,59 @@ struct region_set {
 void regions_fini(struct region_set *rs);
 struct region_state *regions_find(const struct region_set *rs,
     struct bk_bytes name);
-/* A new one; NULL when out of memory. */
+/*
+ * Add a region with empty state. Return NULL when out of memory or if the name
+ * is too long.
+ */
 struct region_state *regions_add(struct region_set *rs, struct bk_bytes name);
-/* That of a producer, or NULL. */
+/* Return the region that has this producer id, or NULL. */
 struct region_state *regions_by_producer(const struct region_set *rs,
     uint64_t producer);
-/* Where a REC_MSG of the log comes from, also if an earlier program wrote it; NULL:
- * it was published here. */
+/*
+ * Return the region that a logged REC_MSG came from, or NULL if it was
+ * published locally. This also recognizes records that older versions of the
+ * hub wrote.
+ */
 struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
-/* It is another instance, made of a backup: ids mean other messages from now on,
- * but for those that are older than what we have. */
+/*
+ * Switch to a new instance of a region, after its restore from a backup. Its
+ * ids and positions are reset, and messages no newer than those already stored
+ * count as duplicates.
+ */
 void region_renew(struct region_state *f, struct bk_bytes instance);
 
-/* The newest message of a topic from there; 0: none. */
+/* Return the remote id of a topic's newest message from a region, or 0. */
 uint64_t region_last(const struct region_state *f, uint32_t topic);
-/* 0, or -1 when out of memory. */
+/* Record a stored message's remote id. Return 0, or -1 when out of memory. */
 int region_record(struct region_state *f, uint32_t topic, uint64_t id);
 void regions_forget_topic(struct region_set *rs, uint32_t topic);
-/* A topic's newest message from each, as a Message's vector, appended; 0, or -1
- * ENOMEM. */
+/*
+ * Append the newest id of a topic from each region to out, encoded as the
+ * vector of a Message. Return 0, or -1 when out of memory.
+ */
 int regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 
 /*
- * As records. REC_REGION: name; body: bytes instance, then varints ledger and
- * entry of from, the same of held, behind_ms, newest_ms and former_ms, term and
- * owner; of the last four, two or all may be missing. REC_VECTOR: name; body:
- * varints, of each topic with messages from there its number less the one before,
- * and the newest's id. body is used for one call. put(): 0, or -1.
+ * Encode a region's state as records and pass them to put(). body is a scratch
+ * buffer. All three functions return 0, or -1 on failure.
+ *
+ * The body of a REC_REGION is the length-prefixed instance id and then these
+ * varints: the ledger and entry of from, the ledger and entry of confirmed,
+ * behind_ms, newest_ms, former_ms, term and owner. The last two or the last
+ * four may be missing.
+ *
+ * The body of a REC_VECTOR has two varints for each topic with messages from
+ * the region: the topic number minus the previous one, and the newest remote
+ * id.
  */
 typedef int region_put_fn(void *arg, const struct record *r);
 int region_save(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
 int region_save_vector(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
-/* Either; BK_OK, EBADMETA or ENOMEM. */
+/* Apply a REC_REGION or REC_VECTOR. Return BK_OK, BK_EBADMETA or BK_ENOMEM. */
 enum bk_status regions_load(struct region_set *rs, const struct record *r);
 
 #endif

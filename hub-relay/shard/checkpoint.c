@@ -1,10 +1,14 @@
 /*
- * checkpoint.c - so that a take-over is short: the state of the shard is written
- * into its log now and then, and its node says from where to replay.
+ * checkpoint.c - writes snapshots and index records, so that a takeover is
+ * fast.
  *
- * A snapshot holds all that was put into the log before it, stored or not. What
- * was on its way then is in the log before it, but not in its index: so the
- * replay begins at the first entry that was stored after it was written.
+ * The shard's state is periodically appended to its log as a snapshot, and the
+ * shard's node then records where a replay must start.
+ *
+ * A snapshot reflects every record appended before it, stored or not. Messages
+ * that were still in flight precede the snapshot in the log but are missing
+ * from its index. The replay therefore starts at the first entry that was
+ * stored after the snapshot was taken.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -12,7 +16,10 @@
 
 #define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
 
-/* Topics that had no use between two snapshots, and have nobody. */
+/*
+ * Remove topics that have no subscriber and no retention policy, and that were
+ * not used between two snapshots.
+ */
 static void
 forget_idle(struct shard *s)
 {

@@ -1,14 +1,17 @@
 /*
- * deferred.c - requests that cannot be decided yet, kept as they came and served
- * again:
- *   busy   another connection serves the subscription. Its end may be on its way
- *          (a client that closes and subscribes anew is often faster than that),
- *          so the refusal waits a little.
- *   first  the oldest message of the topic has to be looked up in the index.
- *   reserved  the consumer lost its connection or its hub and has priority while it
- *          reconnects. All subscriptions of a shard that has just moved are
- *          reserved. Otherwise only contested ones are, so that a consumer
- *          without a standby can be restarted without delay.
+ * deferred.c - keeps requests that a shard cannot decide yet, and retries them.
+ *
+ * A request is deferred for one of three reasons:
+ *
+ * - Another connection has the subscription. A client that reconnects often
+ *   arrives before its old connection is seen to close, so the refusal is
+ *   delayed.
+ * - The topic's oldest message id must first be looked up in the index.
+ * - The subscription is reserved for its previous subscriber, which lost its
+ *   connection or its hub and has priority while it reconnects. All
+ *   subscriptions of a shard that has just moved are reserved. Otherwise only
+ *   contested ones are, so that a subscriber without a standby can be restarted
+ *   without delay.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -16,7 +19,7 @@
 
 #define BUSY_TIMEOUT (500 * BK_MS)
 #define RETRY_EVERY (20 * BK_MS)
-#define DEFERRED_MAX 1000            /* requests of a shard */
+#define DEFERRED_MAX 1000            /* deferred requests per shard */
 #define RESERVE_TIME (3 * BK_SECOND) /* twice a client's longest backoff */
 #define RESERVED_TIMEOUT (1 * BK_SECOND)
 
@@ -24,11 +27,12 @@ struct deferred {
 	LIST_ENTRY(deferred) link;
 	struct shard *s;
 	struct client *client;
-	struct bk_buf frame; /* the request */
+	struct bk_buf frame; /* the encoded request */
 	struct deferral deferral;
 	bool for_first;
 	uint32_t topic;
-	uint64_t ticket, last; /* of the log and the topic when it came */
+	/* Last log ticket and topic id when the request arrived. */
+	uint64_t ticket, last;
 	struct index_walk *walk;
 };
 
@@ -64,7 +68,7 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	return (h);
 }
 
-/* Serve it now; it may be held anew. */
+/* Serve a deferred request again and free it. Serving may defer a new copy. */
 static void
 serve_again(struct deferred *h)
 {
@@ -83,7 +87,7 @@ retry_in(struct shard *s, int64_t delay)
 	s->hub->session->env->ops->timer_set(s->retry_timer, delay);
 }
 
-/* Serve the request again shortly. Returns false if it cannot be held. */
+/* Schedule a retry of the request. Return false if it cannot be deferred. */
 static bool
 defer(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
@@ -249,7 +253,10 @@ deferred_retry(void *arg)
 	struct deferred *h, *next;
 	struct deferred_list all;
 
-	/* Those held again are put into the list anew. */
+	/*
+	 * Work on a detached list, because requests that are deferred again
+	 * rejoin s->deferred.
+	 */
 	LIST_INIT(&all);
 	LIST_SWAP(&all, &s->deferred, deferred, link);
 	for (h = LIST_FIRST(&all); h != NULL; h = next) {

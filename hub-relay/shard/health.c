@@ -1,6 +1,8 @@
 /*
- * health.c - whether bookies take what a shard has to store. They may not answer; or
- * all be read-only, since their disks are full: then it is stuck (shard.h).
+ * health.c - detects whether the bookies accept a shard's writes.
+ *
+ * A shard is stalled if the bookies do not respond. It is read-only if too few
+ * bookies are writable, usually because their disks are full.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -47,8 +49,10 @@ health_tick(struct shard *s)
 	health_update(s);
 	if (!was_stuck || !s->is_read_only || !has_unstored_records(s))
 		return (true);
-	/* What is on its way may be stored or not. Who takes the shard anew knows,
-	 * and has a log that waits for nothing. */
+	/*
+	 * The records in flight may or may not be stored. Fail the shard, so
+	 * that a new replay finds out and starts with no pending writes.
+	 */
 	shard_fail(s, BK_ENOTENOUGH);
 	return (false);
 }

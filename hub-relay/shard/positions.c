@@ -1,8 +1,10 @@
 /*
- * positions.c - what subscribers consumed. It changes in memory at once, and is
- * logged once a second, or after POSITION_STEP messages, for those that moved;
- * deliver.h bounds what may be unstored. While the shard is stuck, those that moved
- * stay marked, and memory alone has them.
+ * positions.c - tracks and logs the consume positions of subscriptions.
+ *
+ * A position changes in memory at once. Changed positions are appended to the
+ * log once a second, or after POSITION_STEP messages. deliver.h limits how far
+ * a subscriber may get beyond its stored position. While the shard is
+ * read-only, changed positions stay marked dirty and exist only in memory.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -22,8 +24,10 @@ sub_of(struct shard *s, struct sub_key m)
 	return (topics_sub_find(s->topics, m.topic, m.subscriber));
 }
 
-/* Who is connected to a subscription. One without a subscription may have the
- * same name. */
+/*
+ * Return the session of a subscription, or NULL. A transient session with the
+ * same subscriber name does not count.
+ */
 static struct sub_session *
 session_of(const struct shard *s, struct sub_key m)
 {
@@ -32,7 +36,7 @@ session_of(const struct shard *s, struct sub_key m)
 	return (a != NULL && !session_is_transient(a) ? a : NULL);
 }
 
-/* It is to be logged. */
+/* Add a subscription to the list of those whose position must be logged. */
 static void
 mark_dirty(struct shard *s, struct sub *sub, struct sub_key m)
 {
@@ -58,7 +62,7 @@ position_moved(void *arg, uint32_t topic, uint32_t subscriber)
 		mark_dirty(arg, sub, m);
 }
 
-/* Note it in the order of tickets: positions_stored(). */
+/* Remember a position record that is in flight, for positions_stored(). */
 static void
 add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
 {
@@ -80,7 +84,7 @@ add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
 	    (struct pending_position){ticket, m};
 }
 
-/* Log where a subscription is. */
+/* Append a subscription's current position to the log. */
 static void
 log_position(struct shard *s, struct sub_key m, struct sub *sub)
 {
@@ -148,7 +152,10 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 		.id = id});
 }
 
-/* Advice: it may be late, out of order, beyond the end, for what is gone. */
+/*
+ * A CONSUME has no response and is only advisory. It may be late, out of order,
+ * beyond the last message, or for a subscription that no longer exists.
+ */
 void
 consume(struct shard *s, const struct bk_hub_request *r)
 {
@@ -202,7 +209,10 @@ positions_stored(struct shard *s, uint64_t ticket)
 	deliver_throttle(s->deliver, false);
 }
 
-/* What is logged at one tick has to be stored before the next. */
+/*
+ * Log the dirty positions. Throttle delivery if earlier ones are still not
+ * stored.
+ */
 void
 positions_tick(struct shard *s)
 {

@@ -1,5 +1,9 @@
-/* prefs.c - what a SUBSCRIBE gives replaces what was there; options key by key,
- * but all of them when it names a filter. */
+/*
+ * prefs.c - merges the preferences of a SUBSCRIBE into the stored ones.
+ *
+ * Each given preference replaces the stored value. Options are merged key by
+ * key, except that a request that names a filter replaces all of them.
+ */
 #include "hub-relay/shard/shard_impl.h"
 
 static bool
@@ -15,7 +19,10 @@ map_has(struct bk_bytes scratch2, struct bk_bytes key)
 	return (false);
 }
 
-/* Old entries whose key is not given again, then all that are given. */
+/*
+ * Append the old options whose keys are not in given, and then all given
+ * options.
+ */
 static int
 merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 {

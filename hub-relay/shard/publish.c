@@ -1,7 +1,9 @@
 /*
- * publish.c - a message gets the topic's next id, the region and the time, and
- * goes into the log as the Message that subscribers will be sent. One that its
- * producer numbered, and that is there already, is only answered.
+ * publish.c - serves PUBLISH requests.
+ *
+ * A message gets the topic's next id, the region name and a timestamp. It is
+ * logged as the encoded Message that subscribers will receive. A duplicate from
+ * a producer that numbers its messages is acknowledged but not stored again.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -21,8 +23,10 @@ respond_if_duplicate(struct shard *s, struct client *c,
 	return (true);
 }
 
-/* Its producer has sent more at once, and an earlier one was refused: this one
- * must not overtake it. */
+/*
+ * Return true if the producer pipelined this message after one that was
+ * refused. Storing it would reorder the producer's messages.
+ */
 static bool
 overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 {
@@ -33,7 +37,7 @@ overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 		&id));
 }
 
-/* The record's body, in the scratch buffer. */
+/* Encode a message, with its vector of remote ids, into s->scratch. */
 static int
 encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 {
@@ -71,7 +75,10 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (0);
 }
 
-/* It is published here. */
+/*
+ * Log a message that was published in this region, and record it for
+ * deduplication.
+ */
 static int
 put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 {
@@ -95,7 +102,7 @@ put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 	return (0);
 }
 
-/* Nothing can be stored: whoever asks for what is stored already is told so. */
+/* Refuse a publish on a read-only shard, but still acknowledge a duplicate. */
 static void
 refuse(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {

@@ -1,12 +1,18 @@
-/* query.c - what our own clients ask of a shard: one topic's state, names of
- * topics, and a new keep rule. */
+/*
+ * query.c - serves the admin requests that read a topic's state, list a shard's
+ * topics and set a retention policy. These requests are extensions to Hedwig's
+ * protocol.
+ */
 #include "hub-relay/shard/shard_impl.h"
 #include "hub-relay/subscriptions/bound.h"
 
 #include <string.h>
 
 #define PAGE_BYTES 65536
-/* Subscriptions in an answer: one more still fits, and what is around them. */
+/*
+ * Byte limit for the subscription list in a response. It leaves space for one
+ * more subscription and the enclosing fields.
+ */
 #define SUBS_MAX (BK_HUB_FRAME_MAX - BK_HUB_PREFS_MAX - 4096)
 
 static void
@@ -29,7 +35,10 @@ refuse(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	respond_code(s, c, r->txn_id, code, text);
 }
 
-/* As many as fit into an answer; false when out of memory. */
+/*
+ * Encode as many of a topic's subscriptions as fit into a response, and set
+ * *all if none is left out. Return false when out of memory.
+ */
 static bool
 put_subs(struct shard *s, uint32_t topic, bool *all)
 {
@@ -98,8 +107,11 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			  "response size limit");
 }
 
-/* The cursor is the number of the next topic, and 1, since 0 is the end. Behind
- * the last one it goes on in the next shard, whoever has that. */
+/*
+ * Send one page of topic names. The cursor is the next topic number plus 1,
+ * because 0 marks the end. After the last topic, it points to the next shard,
+ * whichever hub owns that.
+ */
 static void
 query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {

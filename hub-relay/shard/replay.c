@@ -1,7 +1,10 @@
 /*
- * replay.c - the records of the log make the state again, the newest snapshot
- * first. Before its first piece there may be entries that were on their way when
- * it was written: of those only the messages count, for the index.
+ * replay.c - rebuilds a shard's state from its newest snapshot and later
+ * records.
+ *
+ * The first piece of the snapshot may be preceded by entries that were in
+ * flight when it was taken. The snapshot already reflects their records, so
+ * only their messages are used, to complete the index.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -11,7 +14,7 @@
 
 #include <stdlib.h>
 
-/* What a snapshot has beside topics and producers: checkpoint.c. */
+/* Load the snapshot's extra data: the retention marks and the index. */
 static enum bk_status
 load_extra(void *arg, struct bk_bytes saved)
 {
@@ -57,7 +60,10 @@ add_early(struct replay *p, const struct record *r, struct bk_shard_place place)
 	return (BK_OK);
 }
 
-/* The snapshot is whole. */
+/*
+ * After the last piece of the snapshot, index the early messages and count
+ * subscriptions.
+ */
 static enum bk_status
 on_snapshot_loaded(struct shard *s)
 {
@@ -119,7 +125,7 @@ set_sub(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* A record about a subscription that exists. */
+/* Apply a REC_UNSUB, REC_OPEN or REC_POS to an existing subscription. */
 static enum bk_status
 change_sub(struct shard *s, const struct record *r)
 {
@@ -193,7 +199,8 @@ apply(struct shard *s, const struct record *r, struct bk_shard_place place)
 	if (r->type == REC_INDEX)
 		return (index_apply(s->index, r, place));
 	if (r->type == REC_SNAP)
-		return (BK_OK); /* one that was never named */
+		/* Ignore a snapshot that the node does not point to. */
+		return (BK_OK);
 	if (r->type == REC_TOPIC)
 		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ?
 			BK_ENOMEM :

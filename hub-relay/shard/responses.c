@@ -1,7 +1,10 @@
 /*
- * responses.c - answers wait in one queue for the log to store what they rest on:
- * 32 bytes each, and those that are more than the id of a message are encoded at
- * once into a buffer beside it.
+ * responses.c - delays responses until the records that they depend on are
+ * stored.
+ *
+ * Pending responses form one queue in ticket order, with 32 bytes each. A
+ * response that carries more than a message id is encoded immediately into a
+ * separate buffer.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -12,18 +15,25 @@
 
 #define FIRST_SIZE 64
 #define QUEUED_MAX \
-	((size_t)8 << 20) /* bytes: refusals put nothing into the log */
-
-/* What an answer is, in the two highest bits of what. */
+/*
+	 * Queued bytes that cause backpressure; refusals fill this queue but
+	 * not the log.
+	 */
+((size_t)8 << 20)
+/*
+ * The two highest bits of response.what give its kind, and the rest is a value.
+ */
 #define KIND UINT64_C(0xc000000000000000)
-#define PUBLISHED UINT64_C(0)              /* with this id */
-#define FRAME UINT64_C(0x4000000000000000) /* so many bytes of frames */
-#define START UINT64_C(0x8000000000000000) /* seal of an attach */
+#define PUBLISHED UINT64_C(0) /* the value is a message id */
+/* The value is the size of an encoded response. */
+#define FRAME UINT64_C(0x4000000000000000)
+/* The value is a session's generation. */
+#define START UINT64_C(0x8000000000000000)
 
-struct response {
+    struct response {
 	uint64_t ticket;
-	struct client *client; /* NULL: START */
-	uint64_t txn_id;       /* START: number of the attach */
+	struct client *client; /* NULL for START */
+	uint64_t txn_id;       /* for START, the session number */
 	uint64_t what;
 };
 

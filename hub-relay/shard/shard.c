@@ -1,11 +1,16 @@
 /*
- * shard.c - the life of a shard.
+ * shard.c - opens a shard, dispatches its requests and releases it.
  *
- * OPENING: the log is recovered and replayed. SERVING: a request changes the
- * state as its record is put into the log; when the log has stored the record,
- * stored() delivers what there is to deliver and lets the answers go. RELEASING:
- * subscribers are sent away, a last snapshot is written, ledger and claim are
- * given up. OVER: the log or the claim failed; what had no answer is refused.
+ * A shard passes through these states:
+ *
+ * - SHARD_OPENING: the log is being recovered and replayed.
+ * - SHARD_SERVING: a request changes the state as its record is appended to the
+ *   log. Once the record is stored, on_stored() delivers messages and sends the
+ *   responses.
+ * - SHARD_RELEASING: subscribers are disconnected, a final snapshot is written,
+ *   the ledger is closed and the claim is released.
+ * - SHARD_OVER: the log or the claim has failed, and pending requests are
+ *   refused.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -80,7 +85,10 @@ on_given_up(void *arg, enum bk_status status)
 		s->events.opened(s->arg, s->why);
 }
 
-/* Another hub may reach the bookies that we do not. */
+/*
+ * Release the claim after a failure, because another hub may be able to reach
+ * the bookies.
+ */
 static void
 give_up(struct shard *s)
 {
@@ -99,20 +107,26 @@ shard_end_text(const struct shard *s)
 					  "the hub no longer owns the topic");
 }
 
-/* Bookies are listed, and do not answer us. */
+/*
+ * Return true if an error means that registered bookies do not respond to this
+ * hub.
+ */
 static bool
 is_out_of_reach(enum bk_status why)
 {
 	return (why == BK_EOUTCOME || why == BK_ETIMEOUT);
 }
 
-/* From the loop: whoever hears of it may free the shard. */
+/*
+ * Notify clients and the shard's user of a failure. This runs from a timer,
+ * because the user may free the shard.
+ */
 static void
 report_failure(void *arg)
 {
 	struct shard *s = arg;
 
-	shard_drained(s); /* its log will not say so any more */
+	shard_drained(s); /* the failed log will not end the backpressure */
 	deferred_fail(s);
 	responses_fail(s);
 	deliver_end_all(s->deliver, shard_end_text(s));
@@ -179,8 +193,10 @@ index_and_deliver(struct shard *s, const struct log_entry *entry,
 	return (BK_OK);
 }
 
-/* What an entry has for others than those who put it: messages, some at a time,
- * and the index of those before. */
+/*
+ * Index and deliver the messages of a stored entry in batches, and apply its
+ * index record.
+ */
 static enum bk_status
 dispatch_entry(struct shard *s, const struct log_entry *entry)
 {
@@ -258,7 +274,7 @@ on_replayed(void *arg, enum bk_status status)
 	struct shard *s = arg;
 
 	if (s->state == SHARD_OVER)
-		return; /* given up meanwhile */
+		return; /* the shard failed or was released during the replay */
 	if (status == BK_OK)
 		status = replay_end(s);
 	if (status == LOG_LOST && !s->search.started) {
@@ -362,7 +378,10 @@ shard_open(struct hub *hub, struct claim *claim,
 	return (s);
 }
 
-/* All that works on the log, which works on the claim. */
+/*
+ * Free each part before those that it uses: the log after its users, and the
+ * claim last.
+ */
 void
 shard_free(struct shard *s)
 {
@@ -549,7 +568,7 @@ shard_stats(const struct shard *s, struct shard_stats *f)
 {
 	*f = (struct shard_stats){.topics = 0};
 	if (s->claim == NULL)
-		return; /* given up */
+		return; /* the shard has been released */
 	*f = (struct shard_stats){
 	    .topics = topics_count(s->topics),
 	    .subscriptions = s->subscriptions,

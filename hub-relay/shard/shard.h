@@ -1,7 +1,10 @@
 /*
- * shard.h - one shard that is ours: its topics, subscriptions and log, and every
- * operation on them. Its state is changed as records are put into the log; what
- * it answers and delivers waits until the log has stored all that it rests on.
+ * shard.h - a shard that this hub owns: its topics, subscriptions and log.
+ *
+ * A request changes the shard's state in memory and appends the matching
+ * records to the log at the same time. Responses and deliveries wait until the
+ * log has stored every record that they depend on, so no client sees state that
+ * a crash could undo.
  */
 #ifndef HUB_SHARD_H
 #define HUB_SHARD_H
@@ -12,56 +15,91 @@
 struct shard;
 
 struct shard_events {
-	/* Once: it serves, or why it cannot; then its claim was released. */
+	/*
+	 * Called once, when the shard starts serving (BK_OK) or has failed to
+	 * open. After a failure its claim has been released.
+	 */
 	void (*opened)(void *arg, enum bk_status status);
-	/* It is no longer ours (EFENCED), or must be taken anew; EOUTCOME or
-	 * ETIMEOUT: we do not reach the bookies, and its claim was released for
-	 * another hub. All its subscribers' connections have been ended, its
-	 * publishers answered DOWN. To be freed, from the loop. */
+	/*
+	 * The shard has stopped serving and must be freed. BK_EFENCED means
+	 * that another hub owns it. BK_EOUTCOME and BK_ETIMEOUT mean that the
+	 * bookies are unreachable, and the claim was released for another hub.
+	 * After any other error, the shard must be acquired again. Subscribers
+	 * have been disconnected, and pending requests have received
+	 * BK_HUB_DOWN.
+	 */
 	void (*lost)(void *arg, enum bk_status status);
-	/* shard_full() was true and is not any more, also since all is over; may
-	 * be NULL. */
+	/*
+	 * Called when backpressure ends, and when the shard fails, so that
+	 * paused clients can resume. May be NULL.
+	 */
 	void (*drained)(void *arg);
 };
 
-/* Open a shard that was claimed: recover, replay, serve. The claim is its own
- * from now on. NULL when out of memory, and the claim stays the caller's. */
+/*
+ * Start recovering and replaying a claimed shard, which takes ownership of the
+ * claim. Return NULL when out of memory; the caller then still owns the claim.
+ */
 struct shard *shard_open(struct hub *hub, struct claim *claim,
     const struct shard_events *events, void *arg);
-/* Crash-like: its clients hear nothing. NULL is fine. */
+/*
+ * Free a shard without responding to its clients or releasing it. s may be
+ * NULL.
+ */
 void shard_free(struct shard *s);
-/* The reason and the remedy if its log could not be replayed; otherwise empty. */
+/*
+ * Return the reason and the remedy if the log could not be replayed, and
+ * otherwise "".
+ */
 const char *shard_error(const struct shard *s);
 
-/* Serve a request on one of its topics; it is answered now or later. The
- * payload dies with the call. */
+/*
+ * Serve a request for one of the shard's topics. The response may be sent
+ * later, but the request need not stay valid after the call.
+ */
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/* Whether more waits for its log than should. */
+/*
+ * Return true if so much waits for the log that the caller should stop reading
+ * requests.
+ */
 bool shard_full(const struct shard *s);
 
-/* Whether bookies take nothing for it, as when all are read-only since their disks
- * are full. What is stored is delivered all the same; publishes, and whatever else
- * would have to be stored, are refused; positions are held in memory, without a
- * bound, and stored when there is room. */
+/*
+ * Return true if too few bookies are writable, for example because their disks
+ * are full. Stored messages are still delivered, but requests that need a log
+ * write are refused. Consume positions are kept in memory without limit, and
+ * are logged once bookies are writable again.
+ */
 bool shard_is_read_only(const struct shard *s);
 
-/* Ticks in which bookies have stored nothing of what is on its way to them. */
+/*
+ * Return for how many ticks in a row the bookies have stored none of the
+ * pending records.
+ */
 unsigned shard_stalled_ticks(const struct shard *s);
-/* Leave it to another hub, which may reach them: lost() follows, with ETIMEOUT. */
+/*
+ * Give up a stalled shard so that another hub can try. lost() follows with
+ * BK_ETIMEOUT.
+ */
 void shard_abandon(struct shard *s);
 
-/* Whether subscribers of its topics are connected through Apache's client on
- * connections that serve others too. */
+/*
+ * Return true if an Apache client subscribes to one of the shard's topics on a
+ * connection that also carries another subscription.
+ */
 bool shard_shares_conn(const struct shard *s);
 
-/* End the connections of all its subscribers. */
+/* Close the connections of all of the shard's subscribers. */
 void shard_end_subscribers(struct shard *s, const char *why);
 
-/* Once a second: positions are logged, snapshots written, space reclaimed. */
+/* Log positions, write snapshots and reclaim space. Call this once a second. */
 void shard_tick(struct shard *s);
-/* Give it up in order: end its subscribers' connections, log positions, write a
- * snapshot, close the log, release the claim; then done, and it is to be freed. */
+/*
+ * Release the shard in an orderly way: log positions, disconnect subscribers,
+ * write a snapshot, close the log and release the claim. The caller must free
+ * the shard once done() has been called.
+ */
 void shard_release(struct shard *s, bk_done_cb *done, void *arg);
 
 struct shard_stats {

@@ -1,21 +1,18 @@
 /*
- * shard_impl.h - what the files of a shard share. Each has one concern:
- *   shard.c      its life: opened, serving, released or lost
- *   replay.c     records of the log into its state
- *   salvage.c    repairs that state when entries are lost
- *   publish.c    messages
- *   subscribe.c  SUBSCRIBE, UNSUBSCRIBE, CLOSESUBSCRIPTION
- *   prefs.c      preferences of subscriptions
- *   positions.c  what subscribers consumed, and when it is logged
- *   query.c        questions of our own clients
- *   responses.c    answers that wait for the log
- *   deferred.c       requests that wait for something else
- *   health.c       whether bookies take what is to be stored
- *   checkpoint.c snapshots, idle topics
- *   watermark.c     what may be reclaimed
- *   repl_retention.c       what is kept for other regions
- *   repl_source.c       what they read; repl_source_request.c what they ask for
- *   repl_sink.c     what we read of them
+ * shard_impl.h - the private state of a shard, shared by these files:
+ *   shard.c       opening, request dispatch, release and failure
+ *   replay.c      rebuilds the state from the log
+ *   salvage.c     repairs the state when entries are lost
+ *   publish.c     PUBLISH
+ *   subscribe.c   SUBSCRIBE, UNSUBSCRIBE and CLOSESUBSCRIPTION
+ *   prefs.c       merges subscription preferences
+ *   positions.c   CONSUME, and logging of consume positions
+ *   query.c       admin requests
+ *   responses.c   responses that wait for the log
+ *   deferred.c    requests that are retried later
+ *   health.c      detects read-only and unresponsive bookies
+ *   checkpoint.c  snapshots, index records and removal of idle topics
+ *   watermark.c   decides what may be reclaimed
  */
 #ifndef HUB_SHARD_IMPL_H
 #define HUB_SHARD_IMPL_H
@@ -38,18 +35,19 @@ enum shard_state {
 	SHARD_OVER,
 };
 
-/* Answers in the order of their tickets. */
+/* The queue of responses that wait for the log, in ticket order. */
 struct response;
 struct response_queue {
 	struct response *ring;
-	size_t first, n, size; /* size is a power of 2 */
-	struct bk_buf frames;  /* those encoded already, in order */
-	uint64_t generations;  /* given to attaches */
+	size_t first, n, size; /* ring buffer; size is a power of 2 */
+	struct bk_buf frames;  /* encoded responses, in queue order */
+	uint64_t generations;  /* last generation given to a session */
 	bool was_full;
 };
 
-/* A subscription whose position moved; one whose position is on its way into
- * the log. */
+/*
+ * Identifies a subscription by its topic number and interned subscriber name.
+ */
 struct sub_key {
 	uint32_t topic, subscriber;
 };
@@ -62,25 +60,30 @@ struct positions {
 	size_t nmoved, moved_size;
 	struct pending_position *ring;
 	size_t first, n, size;
-	int64_t since; /* the oldest in the ring was put */
+	/* When the ring last became non-empty or made progress. */
+	int64_t since;
 };
 
 struct deferred;
 LIST_HEAD(deferred_list, deferred);
 
 struct checkpoint {
-	uint64_t logged; /* bytes of entries since the last snapshot */
-	uint64_t size;   /* of the last */
-	uint64_t last;   /* ticket of the last piece of one on its way; 0 */
-	struct bk_shard_place place;   /* where replay has to begin for it */
-	struct bk_shard_place end;     /* last entry of the newest one */
-	bool committing;               /* the shard's node is being changed */
-	uint64_t index;                /* ticket of a REC_INDEX on its way; 0 */
-	void (*done)(struct shard *s); /* of checkpoint_last() */
+	uint64_t logged; /* log bytes since the last snapshot */
+	uint64_t size;   /* size of the last snapshot */
+	uint64_t last; /* ticket that completes the snapshot in flight, or 0 */
+	/* Where a replay of that snapshot must start. */
+	struct bk_shard_place place;
+	struct bk_shard_place end; /* last entry of the newest snapshot */
+	/* The snapshot's position is being written to the shard's node. */
+	bool committing;
+	uint64_t index; /* ticket of a REC_INDEX in flight, or 0 */
+	void (*done)(struct shard *s); /* set by checkpoint_last() */
 };
 
-/* Messages that were on their way when the snapshot was written: they are
- * before it in the log, but not in its index. */
+/*
+ * A message that was in flight when the snapshot was taken. It precedes the
+ * snapshot in the log, but is missing from the snapshot's index.
+ */
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
@@ -88,13 +91,15 @@ struct early_message {
 	size_t bytes;
 };
 struct replay {
-	struct snapshot_loader *loader; /* until the last piece was read */
+	/* Set until the snapshot's last piece is read. */
+	struct snapshot_loader *loader;
 	struct early_message *early;
 	size_t n_early, size;
 	struct bk_shard_place lost; /* the last lost entry; ledger 0: none */
-	uint64_t offset; /* at least the bytes passed, including lost ones */
+	/* Upper bound of the bytes replayed, including lost ones. */
+	uint64_t offset;
 	struct topic_history
-	    *history; /* by topic number, once there is a gap */
+	    *history; /* indexed by topic number; allocated at the first gap */
 	size_t nhistory;
 	enum bk_status status;
 };
@@ -111,16 +116,19 @@ struct snapshot_search {
 	struct replay_start candidate;
 };
 
-/* For a pass of reclaim: by topic number, the first message that somebody may
- * want by stored positions. */
+/*
+ * The low watermarks for a reclamation pass. first is indexed by topic number
+ * and holds the oldest message id that is still needed.
+ */
 struct watermarks {
 	struct reclaim *reclaim;
 	uint64_t *first;
 	uint32_t n;
-	bool waits;      /* a pass, until ticket is stored */
-	uint64_t ticket; /* 0: nothing was put since the shard is ours */
+	bool waits; /* a pass starts once ticket is stored */
+	/* Last record appended when the watermarks were computed. */
+	uint64_t ticket;
 	bool running;
-	unsigned ticks; /* since the last one */
+	unsigned ticks; /* ticks since the last pass */
 	bool due;
 };
 
@@ -137,14 +145,16 @@ struct shard {
 	void *arg;
 	enum shard_state state;
 	bool opened;
-	bool is_read_only;  /* shard.h; looked at once a second */
-	unsigned stalled;   /* shard.h */
-	uint64_t stored;    /* at the last tick */
-	enum bk_status why; /* it is over */
+	bool is_read_only; /* see shard_is_read_only(); updated once a second */
+	unsigned stalled;  /* see shard_stalled_ticks() */
+	uint64_t stored;   /* log_stored() at the last tick */
+	enum bk_status why; /* the reason for SHARD_OVER */
 	struct bk_timer *ending;
-	int64_t served_since; /* monotonic ns */
-	int64_t epoch_ms;     /* wall clock at 0 of the env's clock */
-	int64_t ahead_ms;     /* how far that is ahead of the local clock */
+	int64_t served_since; /* when the shard opened, in monotonic ns */
+	/* Offset from the monotonic clock to shard_clock_ms(). */
+	int64_t epoch_ms;
+	/* How far shard_clock_ms() is ahead of the local clock. */
+	int64_t ahead_ms;
 
 	struct response_queue responses;
 	struct positions positions;
@@ -157,47 +167,59 @@ struct shard {
 	struct replay replay;
 	struct replay_start start;
 	struct snapshot_search search;
-	int64_t loss_ms; /* for the node, with the next snapshot */
+	/*
+	 * When entries were last found lost; stored in the node with the next
+	 * snapshot.
+	 */
+	int64_t loss_ms;
 	char error[128]; /* see shard_error() */
 	struct watermarks watermarks;
 	struct shard_marks marks;
 	const struct shard_observer *observer;
 	void *observer_arg;
-	struct bk_buf scratch, scratch2; /* for one call */
+	struct bk_buf scratch, scratch2; /* temporary buffers for encoding */
 
-	bk_done_cb *released; /* of shard_release() */
+	bk_done_cb *released; /* set by shard_release() */
 	void *released_arg;
 	size_t subscriptions;
 };
 
 struct deferral;
 
-/* What clients are told who ask for something to be stored when nothing can be. */
+/*
+ * The error text for a request that needs a log write while the shard is
+ * read-only.
+ */
 #define NOT_WRITABLE \
 	"too few writable bookies; check whether their disks are full"
 
 /* shard.c */
 
-/* A request, maybe one that was held. */
+/* Serve a request. deferral is NULL unless the request was deferred earlier. */
 void shard_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/* What clients are told of that. */
+/* Return the error text that clients get after the shard has failed. */
 const char *shard_end_text(const struct shard *s);
-/* Whoever waits since shard_full() may go on. */
+/* Tell the shard's user that backpressure has ended. */
 void shard_drained(struct shard *s);
 
-/* The number of a topic, made if there is none; TOPIC_NONE: out of memory. */
+/*
+ * Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
+ * of memory.
+ */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
 /* Remove a topic and all state that refers to its number. */
 void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* replay.c */
 
-/* Before the first entry; -1 when out of memory. */
+/* Prepare for the first entry. Return 0, or -1 when out of memory. */
 int replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
-/* After the last: whether all of it made sense. LOG_LOST means that entries
- * were lost before the snapshot was complete. */
+/*
+ * Finish the replay and return its result. LOG_LOST means that entries were
+ * lost before the snapshot was complete.
+ */
 enum bk_status replay_end(struct shard *s);
 void replay_fini(struct shard *s);
 
@@ -217,29 +239,36 @@ void salvage_warn(struct shard *s, struct client *c,
 /* publish.c */
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
 
-/* responses.c: each waits until all that is in the log now is stored. */
+/*
+ * responses.c
+ *
+ * Each of these responses is sent once all records appended so far are stored.
+ */
 void respond_published(struct shard *s, struct client *c, uint64_t txn_id,
     uint64_t id);
 void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
-/* Begin to deliver, behind the answers before. */
+/* Start delivery to a session, after all responses that are queued so far. */
 void start_when_stored(struct shard *s, uint32_t attach, uint64_t generation);
-/* More wait than should. */
+/* Return true if so many responses are queued that backpressure is needed. */
 bool responses_full(const struct shard *s);
-/* Let go what rests on records up to ticket. */
+/* Send the responses that depend only on records up to ticket. */
 void responses_stored(struct shard *s, uint64_t ticket);
-/* None of it is known to be stored. */
+/*
+ * Replace all queued responses with BK_HUB_DOWN, because their records may be
+ * lost.
+ */
 void responses_fail(struct shard *s);
 void responses_fini(struct shard *s);
 
-/* subscribe.c. again: what a request found that was held; NULL at first. */
+/* The state that a deferred request carries from one attempt to the next. */
 struct deferral {
-	int64_t since; /* it came */
+	int64_t since; /* when the request arrived */
 	uint64_t txn_id;
 	bool has_first;
-	uint64_t first; /* the oldest message that is kept */
+	uint64_t first; /* the topic's oldest retained id, if has_first */
 };
 void subscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
@@ -250,18 +279,22 @@ void close_subscription(struct shard *s, struct client *c,
 
 /* prefs.c */
 
-/* What is given now over what was there, encoded in s->scratch; false when out
- * of memory. */
+/*
+ * Merge the given preferences into the old ones, and encode the result in
+ * s->scratch. Return false when out of memory.
+ */
 bool prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, struct bk_hub_prefs *merged);
 
 /* positions.c */
 void consume(struct shard *s, const struct bk_hub_request *r);
-/* Move a subscription to a position, also back, at once into the log. */
+/*
+ * Move a subscription's position forwards or backwards, and log it immediately.
+ */
 void position_set(struct shard *s, uint32_t topic, struct sub *sub,
     uint64_t id);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
-/* Log all that moved. */
+/* Log all positions that have changed. */
 void positions_flush(struct shard *s);
 void position_flush(struct shard *s, uint32_t topic, uint32_t subscriber);
 void positions_stored(struct shard *s, uint64_t ticket);
@@ -274,38 +307,52 @@ void serve_query(struct shard *s, struct client *c,
 
 /* deferred.c */
 
-/* Try the request again when a connection has gone, or after a while. */
+/*
+ * Defer a request for a subscription that is in use, or refuse it after
+ * BUSY_TIMEOUT.
+ */
 void defer_busy(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/* Reserve a contested subscription for its consumer, in case that disconnects. */
+/*
+ * Reserve a contested subscription for its subscriber, in case that
+ * disconnects.
+ */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
 /* Defer a request for a reserved subscription, or make the client repeat it. */
 void defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/* Try it again when the oldest message of its topic is known. */
+/*
+ * Look up the oldest retained id of a topic, and then serve the request again.
+ */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
 void deferred_wake(void *arg);
 void deferred_retry(void *arg);
-/* Answer all DOWN. */
+/* Refuse all deferred requests with BK_HUB_DOWN. */
 void deferred_fail(struct shard *s);
 void deferred_fini(struct shard *s);
 
 /* health.c */
 
-/* Whether something put into the log is not stored yet. */
+/* Return true if any appended record is not stored yet. */
 bool has_unstored_records(const struct shard *s);
-/* Find out whether it is stuck. */
+/* Update is_read_only from the bookie registry. */
 void health_update(struct shard *s);
-/* The same once a second; false: the shard is over, to be taken anew. */
+/*
+ * Update the stall count and is_read_only once a second. Return false if the
+ * shard has failed and must be acquired again.
+ */
 bool health_tick(struct shard *s);
 
 /* checkpoint.c */
 void checkpoint_stored(struct shard *s, uint64_t ticket,
     const struct log_entry *entry);
 void checkpoint_tick(struct shard *s);
-/* Write a last one if there is anything new; done() once it counts. */
+/*
+ * Write a final snapshot if the log has changed, and call done() once the
+ * shard's node points to it.
+ */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
 
 /* watermark.c */

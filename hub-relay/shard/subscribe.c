@@ -1,12 +1,16 @@
 /*
- * subscribe.c - subscriptions are made, attached to, moved, closed and ended.
+ * subscribe.c - serves SUBSCRIBE, UNSUBSCRIBE and CLOSESUBSCRIPTION.
  *
- * A SUBSCRIBE passes these steps, and changes nothing before the last of them:
- *   judge   is there such a filter; may it create, or attach
- *   first   where it may begin, if that is back in the log (held meanwhile)
- *   others  the connection that serves it now: gone, ended by force, or busy
- *   store   topic, preferences, position, and that it is open
- *   attach  delivery begins once the answer is out
+ * A SUBSCRIBE passes through these steps, and leaves the subscription unchanged
+ * until the last one:
+ *
+ * - validate() checks the filter and whether the mode allows creating or
+ *   attaching.
+ * - choose_position() computes the starting position. A backward seek is
+ *   deferred until the topic's oldest id is known.
+ * - claim_exclusive() deals with any connection that has the subscription now.
+ * - apply_subscribe() logs the topic, preferences, position and open flag, and
+ *   creates the session. Delivery starts after the response is sent.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/delivery/filter.h"
@@ -15,18 +19,23 @@
 
 #include <string.h>
 
-#define WINDOW_MIN 5 /* Java's client consumes every fifth message */
+/* Apache's client sends a CONSUME only for every fifth message. */
+#define WINDOW_MIN 5
 
 struct request {
 	struct shard *s;
 	struct client *c;
 	const struct bk_hub_request *r;
 	const struct deferral *deferral;
-	uint32_t topic;      /* TOPIC_NONE: not there yet */
-	uint32_t subscriber; /* 0: a name that nobody has */
-	struct sub *sub;     /* NULL: there is none; gone after any change */
+	uint32_t topic;      /* TOPIC_NONE if the topic does not exist yet */
+	uint32_t subscriber; /* interned name, or 0 if it is not interned */
+	/*
+	 * NULL if there is none; invalid once subscriptions are added or
+	 * removed.
+	 */
+	struct sub *sub;
 	bool is_transient, quiet, is_native;
-	uint64_t consumed; /* where it is to be */
+	uint64_t consumed; /* the position to start from */
 };
 
 static bool
@@ -35,7 +44,10 @@ is_remote_subscriber(struct bk_bytes subscriber)
 	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
 }
 
-/* Subscriptions of other regions' hubs are not ours. */
+/*
+ * The subscriptions of remote regions, whose names start with "__", do not
+ * count.
+ */
 bool
 shard_has_local_subscribers(const struct shard *s, uint32_t topic)
 {
@@ -82,7 +94,10 @@ current_session(const struct request *q)
 	return (deliver_find(q->s->deliver, q->topic, q->subscriber));
 }
 
-/* Each SUBSCRIBE may add options to those that are there. */
+/*
+ * Return true if merging the request's options would exceed the size limit.
+ * Each SUBSCRIBE can add options to the stored ones.
+ */
 static bool
 has_too_many_options(const struct request *q)
 {
@@ -94,8 +109,11 @@ has_too_many_options(const struct request *q)
 	    !bk_hub_prefs_fit(&merged));
 }
 
-/* Hubs of ours in a region that is named here, who take these for Apache's: nothing
- * has to be kept for a subscription of theirs, since they can follow. */
+/*
+ * Return true if the subscriber is a hub-relay in a configured remote region
+ * that mistakes this region for Apache Hedwig. It can replicate the log
+ * instead, which needs no subscription to retain messages.
+ */
 static bool
 should_use_replication(const struct request *q)
 {
@@ -109,9 +127,15 @@ should_use_replication(const struct request *q)
 	return (remotes_find(q->s->hub->remotes, name) != NULL);
 }
 
-/* After a lost connection Java's client repeats a CREATE as it was: of a
- * subscription that is open, and that no other connection has, it is an attach.
- * Who only asks leaves none open: what he finds was there. */
+/*
+ * Check a SUBSCRIBE against the existing subscription, or refuse it and return
+ * false.
+ *
+ * Apache's client repeats its CREATE unchanged after a lost connection. A
+ * CREATE for an open subscription is therefore treated as an attach, unless
+ * this connection already has it. A quiet request never leaves a subscription
+ * open, so for it an existing subscription is always an error.
+ */
 static bool
 validate(const struct request *q)
 {
@@ -150,7 +174,10 @@ validate(const struct request *q)
 	return (true);
 }
 
-/* Where it is to begin; false: the oldest message has to be known first. */
+/*
+ * Set q->consumed to the starting position. Return false if the topic's oldest
+ * id must be looked up first.
+ */
 static bool
 choose_position(struct request *q)
 {
@@ -203,8 +230,10 @@ send_event(const struct request *q, struct client *c, enum bk_hub_code code,
 		.event = event});
 }
 
-/* Whether the client was the consumer before. A client without an id does not
- * say so, but it always reconnects in ATTACH mode. */
+/*
+ * Return true if the client was the previous subscriber. A client without an id
+ * does not say so, but it always reconnects in ATTACH mode.
+ */
 static bool
 is_resuming(const struct bk_hub_request *r)
 {
@@ -213,7 +242,10 @@ is_resuming(const struct bk_hub_request *r)
 	return ((r->sub_flags & BK_SUB_RESUME) != 0);
 }
 
-/* Whether the request must wait for a consumer that may be reconnecting. */
+/*
+ * Return true if the request must wait for a previous subscriber that may be
+ * reconnecting.
+ */
 static bool
 must_yield(const struct request *q)
 {
@@ -223,7 +255,11 @@ must_yield(const struct request *q)
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
-/* Whether nobody else is served. Who only asks disturbs nobody. */
+/*
+ * Make sure that no other session has the subscription, evicting one if the
+ * request forces that. Return false if the request was deferred or refused. A
+ * quiet request without a seek leaves the current session alone.
+ */
 static bool
 claim_exclusive(const struct request *q)
 {
@@ -265,8 +301,11 @@ claim_exclusive(const struct request *q)
 	return (true);
 }
 
-/* The preferences that it is to have, encoded, until the next call; false when out of
- * memory. */
+/*
+ * Set *prefs to the merged preferences, which point into the shard's scratch
+ * buffer, and *same to whether they are unchanged. Return false when out of
+ * memory.
+ */
 static bool
 merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 {
@@ -284,8 +323,10 @@ merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 	return (true);
 }
 
-/* Whether something would have to be stored: what stands can be attached to
- * without. */
+/*
+ * Return true if the request needs a log write. Attaching to an unchanged
+ * subscription does not.
+ */
 static bool
 needs_write(const struct request *q)
 {
@@ -299,7 +340,10 @@ needs_write(const struct request *q)
 		!merge_prefs(q, &prefs, &same) || !same));
 }
 
-/* Make the subscription, or change what is asked for. */
+/*
+ * Create or update the subscription and log it. Return false when out of
+ * memory.
+ */
 static bool
 store(struct request *q)
 {
@@ -336,9 +380,12 @@ store(struct request *q)
 	return (true);
 }
 
-/* One attach more since its position moved: a new subscription is open by its
- * first record. Whoever attaches when that cannot be stored does not create, and
- * may attach again. */
+/*
+ * Count a delivery attempt and log that the subscription is open; a new
+ * subscription's REC_SUB already says so. On a read-only shard the flag is not
+ * set. That is safe, because a client that only attaches does not need it to
+ * attach again.
+ */
 static void
 mark_open(const struct request *q, bool created)
 {
@@ -356,7 +403,10 @@ mark_open(const struct request *q, bool created)
 			.tries = q->sub->tries});
 }
 
-/* The log has what was consumed, and clients hear where the next message is. */
+/*
+ * Queue the success response, with the effective consume position and the
+ * topic's last id.
+ */
 static void
 respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs)
 {
@@ -407,7 +457,10 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 	return (true);
 }
 
-/* All is well: do it. */
+/*
+ * Carry out a SUBSCRIBE that has passed all checks. Return false when out of
+ * memory.
+ */
 static bool
 apply_subscribe(struct request *q)
 {
@@ -424,7 +477,10 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/* Nothing is there that could have been delivered. */
+		/*
+		 * With no unconsumed message, there was no earlier delivery
+		 * attempt.
+		 */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -441,8 +497,10 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Whether a subscription of this region keeps every message until it is consumed.
- * For a client that may not create one, the administrator's keep rule suffices. */
+/*
+ * Return true if a subscription of this region keeps every message until it is
+ * consumed. For a client that may not create one, a retention policy is enough.
+ */
 static bool
 is_retained(const struct request *q)
 {
@@ -479,8 +537,11 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		return;
 	}
 	q.deferral = deferral;
-	/* A Java client that lost it to another connection comes again over the
-	 * same one, and would close that if it succeeded. */
+	/*
+	 * An evicted Apache client retries on the same connection, and would
+	 * close that connection if the retry succeeded. Refuse it and
+	 * disconnect instead.
+	 */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
 	    !q.is_native) {
@@ -536,7 +597,10 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	refuse(&q, BK_HUB_OK, NULL);
 }
 
-/* A client that another one has replaced must not silence it. */
+/*
+ * A CLOSESUBSCRIPTION from a replaced client must not stop delivery to its
+ * successor.
+ */
 void
 close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r)

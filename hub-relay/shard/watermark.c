@@ -1,11 +1,16 @@
 /*
- * watermark.c - which messages somebody may still want, by positions that are
- * stored: for a pass of reclaim they are written down as they are when all of
- * them have been put into the log, and it begins when the log has stored that.
+ * watermark.c - computes each topic's low watermark and starts reclamation
+ * passes.
  *
- * While the shard is stuck no position can be stored, and those in memory count:
- * a backlog that was read makes the room that all wait for. Should the hub die, a
- * subscriber gets nothing again of what was given back, which it had consumed.
+ * The low watermark is the oldest message id that is still needed. It may rely
+ * only on stored consume positions. So all positions are first appended to the
+ * log, the watermarks are computed, and the pass starts when those records are
+ * stored.
+ *
+ * A read-only shard cannot store positions, so it uses those in memory.
+ * Consuming a backlog can then free the disk space that writes are waiting for.
+ * If the hub crashes, the reclaimed messages are not redelivered, but they had
+ * been consumed.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -14,8 +19,12 @@
 
 #include <stdlib.h>
 
-#define TICKS 10      /* seconds between two passes, at least */
-#define TICKS_IDLE 60 /* when there was no snapshot: keep rules go by time */
+#define TICKS 10 /* minimum seconds between two passes */
+/*
+ * Seconds between passes without a new snapshot, since messages also expire by
+ * age.
+ */
+#define TICKS_IDLE 60
 
 /* Return the lowest id that a subscription has not consumed, at most first. */
 static uint64_t
@@ -40,7 +49,10 @@ watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
 }
 
-/* What subscriptions and keep rule want; behind its last message: nothing. */
+/*
+ * Return the oldest id that the topic's subscriptions or retention policy need,
+ * or the last id plus 1 if they need none.
+ */
 static uint64_t
 first_of_topic(const struct shard *s, uint32_t topic)
 {
@@ -60,7 +72,10 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	return (first);
 }
 
-/* A topic that came since, or whose number has another now, has later ids. */
+/*
+ * A topic that was created after the watermarks were computed has higher ids
+ * than the watermark of its number, so its messages count as live.
+ */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {
@@ -95,7 +110,10 @@ on_reclaimed(void *arg, enum bk_status status)
 	struct shard *s = arg;
 
 	s->watermarks.running = false;
-	/* To copy what lives needs room: later. */
+	/*
+	 * BK_ENOTENOUGH only means that no copy can be written now; a later
+	 * pass retries.
+	 */
 	if (status != BK_OK && status != BK_ENOTENOUGH)
 		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
 		    claim_shard(s->claim), bk_status_text(status));
@@ -120,7 +138,10 @@ watermark_tick(struct shard *s)
 {
 	struct watermarks *w = &s->watermarks;
 
-	/* The open ledger stays in any case. */
+	/*
+	 * The open ledger is never reclaimed, so a pass needs at least two
+	 * ledgers.
+	 */
 	if (++w->ticks < (w->due || s->is_read_only ? TICKS : TICKS_IDLE) ||
 	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
 		return;

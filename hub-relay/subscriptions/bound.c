@@ -1,4 +1,7 @@
-/* bound.c - the largest bound counts, and only if every subscription has one. */
+/*
+ * bound.c - computes the effect of the message bounds of a topic's
+ * subscriptions.
+ */
 #include "hub-relay/subscriptions/bound.h"
 
 #include "wire/hedwig.h"

@@ -1,18 +1,25 @@
 /*
- * bound.h - message bounds: a topic whose subscriptions all have one keeps no
- * more messages for them than the largest; slower subscribers jump ahead.
+ * bound.h - Hedwig's message bounds.
+ *
+ * A subscription with a bound of N asks for only the newest N messages. If
+ * every subscription of a topic has a bound, the topic retains as many messages
+ * as the largest bound, and slower subscribers skip ahead.
  */
 #ifndef HUB_BOUND_H
 #define HUB_BOUND_H
 
 #include "hub-relay/subscriptions/topics.h"
 
-/* The first message that the bounds of a topic's subscriptions leave; 0: there
- * is no bound. */
+/*
+ * Return the oldest message id within the topic's bound, or 0 if none is cut
+ * off.
+ */
 uint64_t bound_first(const struct topics *t, uint32_t topic);
 
-/* How far a subscription is that has consumed so much: bounds take it along.
- * first is bound_first() of its topic. */
+/*
+ * Return a subscription's effective consume position, after skipping the
+ * messages outside the bound. first is the topic's bound_first().
+ */
 uint64_t bound_consumed(uint64_t first, uint64_t consumed);
 
 #endif

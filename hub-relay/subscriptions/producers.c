@@ -1,6 +1,8 @@
 /*
- * producers.c - producers in one array. Each is in two chains: that of its topic,
- * and a short one of those whose topic and id have the same hash.
+ * producers.c - keeps the deduplication state of all producers in one array.
+ *
+ * Each producer is on two linked lists: the list of its topic, and a hash
+ * bucket that is chosen by topic and producer id.
  */
 #include "hub-relay/subscriptions/producers.h"
 
@@ -9,11 +11,15 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#define PER_TOPIC 16       /* and all that were heard of lately, */
-#define ACTIVE_S 10        /* whose next message refers to the last, */
-#define PER_TOPIC_MAX 1024 /* but no more than that */
-#define EXPIRY_S 600       /* after the last message */
-#define SWEEP_CALLS 60 /* of producers_expire(), in which all are looked at */
+#define PER_TOPIC 16 /* producers per topic before eviction starts */
+/*
+ * A producer seen within this many seconds is not evicted, because its next
+ * message may depend on its last.
+ */
+#define ACTIVE_S 10
+#define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
+#define EXPIRY_S 600       /* seconds that an idle producer is remembered */
+#define SWEEP_CALLS 60     /* calls of producers_expire() per full sweep */
 #define NONE UINT32_MAX
 #define CAPACITY_MIN 16
 #define BITS_MIN 4
@@ -24,19 +30,20 @@ struct producer {
 	uint64_t id;
 	struct seq_map numbers;
 	uint32_t topic;
-	uint32_t next[NCHAINS]; /* or NONE */
+	uint32_t next[NCHAINS]; /* next index on each list, or NONE */
 	uint32_t seen_s;
 };
 
 struct producers {
-	struct producer *items; /* without gaps, in no order */
+	struct producer *items; /* dense and unordered */
 	uint32_t n, cap;
-	uint32_t *heads; /* by topic: its first producer, or NONE */
+	uint32_t *heads; /* first producer of each topic, or NONE */
 	uint32_t nheads, heads_cap;
-	uint32_t *buckets;  /* the same by hash */
-	unsigned bits;      /* of the hash that choose one */
-	uint64_t secret[2]; /* odd: so that no client can choose a bucket */
-	uint32_t cursor;    /* of producers_expire() */
+	uint32_t *buckets; /* first producer of each hash bucket, or NONE */
+	unsigned bits;     /* log2 of the number of buckets */
+	/* Random odd multipliers, so that clients cannot force collisions. */
+	uint64_t secret[2];
+	uint32_t cursor; /* where producers_expire() continues */
 };
 
 struct producers *
@@ -64,8 +71,6 @@ producers_free(struct producers *p)
 	free(p->buckets);
 	free(p);
 }
-
-/* Chains. */
 
 static uint32_t *
 bucket_of(const struct producers *p, uint32_t topic, uint64_t producer)
@@ -102,7 +107,10 @@ link_in(struct producers *p, uint32_t i, int chain)
 	*head = i;
 }
 
-/* What refers to producer i: a head, or the one before it. */
+/*
+ * Return the link that points to producer i: a list head or its predecessor's
+ * next.
+ */
 static uint32_t *
 link_to(struct producers *p, uint32_t i, int chain)
 {
@@ -113,7 +121,7 @@ link_to(struct producers *p, uint32_t i, int chain)
 	return (link);
 }
 
-/* The last one takes the place of one that goes. */
+/* Remove producer i by moving the last producer into its slot. */
 static void
 remove_at(struct producers *p, uint32_t i)
 {
@@ -147,7 +155,7 @@ reserve_topic(struct producers *p, uint32_t topic)
 	return (0);
 }
 
-/* When a topic has as many as it may, the one that was silent longest goes. */
+/* If a topic is at its limit, evict the producer that has been idle longest. */
 static void
 evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 {
@@ -161,7 +169,10 @@ evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 		remove_at(p, oldest);
 }
 
-/* As many buckets as there is room for producers, or up to twice as many. */
+/*
+ * Resize the hash table to the smallest power of two that is at least the
+ * capacity.
+ */
 static int
 fit_buckets(struct producers *p)
 {
@@ -196,11 +207,14 @@ resize(struct producers *p, uint32_t cap)
 	p->cap = cap;
 	if (fit_buckets(p) == 0)
 		return (0);
-	p->cap = p->n; /* to be tried again */
+	p->cap = p->n; /* makes the next add() retry the resize */
 	return (-1);
 }
 
-/* A new producer, its numbers still to be set; NULL when out of memory. */
+/*
+ * Add a producer, whose sequence map the caller must initialize. Return NULL
+ * when out of memory.
+ */
 static struct producer *
 add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t now_s)
 {
@@ -280,7 +294,10 @@ producers_expire(struct producers *p, int64_t now_ms)
 		(void)resize(p, p->n + CAPACITY_MIN);
 }
 
-/* Snapshots: u32 when it was seen last, in seconds, and its numbers. */
+/*
+ * In a snapshot, a producer is a u32 time of its last message in seconds,
+ * followed by its sequence map.
+ */
 
 int
 producers_each(const struct producers *p, producers_each_fn *fn, void *arg)

@@ -1,8 +1,12 @@
 /*
- * producers.h - which message of a producer was stored under which id, so that
- * one that is sent again is answered and not stored again. Kept by topic and
- * producer: the last DEDUP_WINDOW numbers, in runs, for 10 minutes after
- * the last one, of at most 16 producers a topic and those of the last seconds.
+ * producers.h - deduplication of published messages.
+ *
+ * A producer numbers its messages. For each topic and producer, this module
+ * remembers the message id that each sequence number received, so that a resent
+ * message is acknowledged without being stored again. It keeps the last
+ * DEDUP_WINDOW numbers for 10 minutes after the producer's last message. A
+ * topic keeps 16 producers, and more while they were active in the last few
+ * seconds.
  */
 #ifndef HUB_PRODUCERS_H
 #define HUB_PRODUCERS_H
@@ -13,23 +17,28 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DEDUP_WINDOW 16384 /* hub.h of the clients: their largest window */
+#define DEDUP_WINDOW 16384 /* the largest publish window of a client */
 
 struct producers;
 
 struct producers *producers_new(void);
 void producers_free(struct producers *p);
-/* Whether this number was seen; *id is then what it got, or 0 if that is too
- * long ago to know. */
+/*
+ * Return true if this sequence number was already stored. *id is then its
+ * message id, or 0 if the number is too old for the id to be known.
+ */
 bool producers_seen(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number, uint64_t *id);
-/* Note a message; 0, or -1 when out of memory. */
+/* Record the id of a stored message. Return 0, or -1 when out of memory. */
 int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
-/* Drop what is too old: a part of it each time, all within 60 calls. */
+/* Remove expired producers incrementally. A full sweep takes 60 calls. */
 void producers_expire(struct producers *p, int64_t now_ms);
-/* For snapshots: each producer's state as bytes. */
+/*
+ * Save and load snapshots: producers_each() passes each producer's encoded
+ * state to fn, and producers_load() restores it.
+ */
 typedef int producers_each_fn(void *arg, uint32_t topic, uint64_t producer,
     struct bk_bytes body);
 int producers_each(const struct producers *p, producers_each_fn *fn, void *arg);

@@ -1,4 +1,7 @@
-/* retention.c - marks along the ids of topics that have a rule, sorted by topic. */
+/*
+ * retention.c - keeps the marks of topics with a retention policy, sorted by
+ * topic.
+ */
 #include "hub-relay/subscriptions/retention.h"
 
 #include "base/array.h"
@@ -7,9 +10,12 @@
 #include <string.h>
 
 #define MARKS 32
-#define STEPS 16 /* marks in what a rule holds, about */
+#define STEPS 16 /* approximate marks per retention period or size */
 
-/* Messages up to id had come at that time; bytes of all of them. */
+/*
+ * A sample of a topic's history: at time_ms, it had received the messages up to
+ * id, with this total size.
+ */
 struct mark {
 	uint64_t id, bytes;
 	int64_t time_ms;
@@ -18,8 +24,8 @@ struct mark {
 struct topic_marks {
 	uint32_t topic;
 	uint32_t n;
-	uint64_t bytes;    /* of all messages so far */
-	int64_t newest_ms; /* when the last one came */
+	uint64_t bytes;    /* total size of the topic's messages */
+	int64_t newest_ms; /* time of the last message */
 	struct mark *marks;
 };
 
@@ -52,7 +58,7 @@ retention_free(struct retention *k)
 	free(k);
 }
 
-/* Where a topic is, or would be. */
+/* Return the index where a topic is or would be inserted. */
 static size_t
 lower_bound(const struct retention *k, uint32_t topic)
 {
@@ -146,7 +152,10 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* A mark without bytes was set with the rule, before its first message. */
+	/*
+	 * A mark with no bytes was made when the policy was set, before its
+	 * first message.
+	 */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -162,8 +171,10 @@ retention_forget(struct retention *k, uint32_t topic)
 	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
 }
 
-/* Counts the leading marks that have expired by age. A recent mark protects all
- * later ones, whatever their times. A mark in the future decides nothing. */
+/*
+ * Count the leading marks that have expired by age. A recent mark protects all
+ * later ones, whatever their times. A mark in the future decides nothing.
+ */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {
@@ -202,7 +213,10 @@ retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 		return (first);
 	if (q->marks[i - 1].id + 1 > first)
 		first = q->marks[i - 1].id + 1;
-	/* The last that is over still tells where the kept ones begin. */
+	/*
+	 * Keep the last expired mark, which shows where the retained messages
+	 * start.
+	 */
 	q->n -= i - 1;
 	memmove(q->marks, &q->marks[i - 1], q->n * sizeof(*q->marks));
 	return (first);

@@ -1,8 +1,10 @@
 /*
- * retention.h - which messages the keep rules of topics hold. Rules by age and size
- * need to know when a message came and how much came after it: for the few topics
- * that have one, some marks along their ids are remembered. So a little more may
- * be kept than asked for, never less.
+ * retention.h - decides which messages a topic's retention policy keeps.
+ *
+ * Limits by age and size require the time of each message and the bytes that
+ * followed it. Instead of tracking every message, this module keeps a few
+ * samples, called marks, for each topic that has a policy. A topic may
+ * therefore retain slightly more than its policy asks for, but never less.
  */
 #ifndef HUB_RETENTION_H
 #define HUB_RETENTION_H
@@ -15,20 +17,27 @@ struct retention;
 
 struct retention *retention_new(const struct topics *topics);
 void retention_free(struct retention *k);
-/* A topic that has a rule got a message, or its rule has just changed: then id is
- * its last and bytes 0. 0, or -1 when out of memory. */
+/*
+ * Account for a new message of a topic that has a policy. After a change of the
+ * policy, call this with the topic's last id and 0 bytes. Return 0, or -1 when
+ * out of memory.
+ */
 int retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
-/* Return the oldest message id that the topic's marks cover, or UINT64_MAX. A rule by
- * count has a mark only for this purpose. */
+/*
+ * Return the oldest message id that the topic's marks cover, or UINT64_MAX. A
+ * policy by count has a mark only for this purpose.
+ */
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
-/* The first message that the rule holds. */
+/* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,
     int64_t now_ms);
 
-/* For snapshots: append it all; and take it from the front of what was saved,
- * after the topics were loaded. */
+/*
+ * Append all marks to a snapshot, or load them from one. The topics must be
+ * loaded first.
+ */
 int retention_save(const struct retention *k, struct bk_buf *out);
 enum bk_status retention_load(struct retention *k, struct bk_cursor *saved);
 

@@ -1,4 +1,7 @@
-/* seq_map.c - the newest run, and an array of those before it. */
+/*
+ * seq_map.c - stores the newest run inline and the older runs in a sorted
+ * array.
+ */
 #include "hub-relay/subscriptions/seq_map.h"
 
 #include "hub-relay/subscriptions/producers.h"
@@ -13,7 +16,7 @@ struct run {
 	uint32_t count;
 };
 
-/* Ascending: runs[start] to runs[end - 1]. */
+/* runs[start] to runs[end - 1] are valid, in ascending order. */
 struct older_runs {
 	uint32_t start, end, cap;
 	struct run runs[];
@@ -44,7 +47,7 @@ last_of(struct run r)
 	return (r.first + (r.count - 1));
 }
 
-/* Whether a number is so far behind the newest that it is not kept. */
+/* Return true if a sequence number is too old to be remembered. */
 static bool
 is_outside_window(const struct seq_map *n, uint64_t number)
 {
@@ -53,7 +56,7 @@ is_outside_window(const struct seq_map *n, uint64_t number)
 	return (number < last && last - number >= DEDUP_WINDOW);
 }
 
-/* The index of the first older run that ends at this number or above. */
+/* Return the index of the first older run that ends at or after number. */
 static uint32_t
 older_index(const struct older_runs *o, uint64_t number)
 {
@@ -103,7 +106,7 @@ seq_map_trim(struct seq_map *n)
 		seq_map_fini(n);
 }
 
-/* Room for one more older run at the end. */
+/* Make room to append one older run. Return 0, or -1 when out of memory. */
 static int
 reserve_older(struct seq_map *n)
 {
@@ -129,7 +132,7 @@ reserve_older(struct seq_map *n)
 	return (0);
 }
 
-/* Put an older run where it belongs, mostly at the end. */
+/* Insert a run among the older runs. It usually goes at the end. */
 static int
 add_older(struct seq_map *n, struct run r)
 {
@@ -147,7 +150,7 @@ add_older(struct seq_map *n, struct run r)
 	return (0);
 }
 
-/* A run above all others. */
+/* Add a run whose sequence numbers are higher than all others. */
 static int
 add_newest(struct seq_map *n, struct run r)
 {
@@ -173,8 +176,11 @@ seq_map_add(struct seq_map *n, uint64_t number, uint64_t id)
 	return (0);
 }
 
-/* As bytes: of each run, oldest first, how far its first number is from the last
- * one before, its id from the one that would follow, and its count. */
+/*
+ * Runs are encoded oldest first, as three varints each: the distance of the
+ * first number from the previous run's last number, the distance of the id from
+ * the id that would continue the previous run, and the count.
+ */
 
 static int
 put_run(struct bk_buf *out, struct run *before, struct run r)
@@ -190,7 +196,7 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 		0);
 }
 
-/* What the first run is told from. */
+/* The imaginary predecessor against which the first run is encoded. */
 static const struct run initial_run = {.count = 1};
 
 int
@@ -206,7 +212,9 @@ seq_map_put(const struct seq_map *n, struct bk_buf *out)
 	return (put_run(out, &before, newest(n)));
 }
 
-/* False if it is none, or not above the one before. */
+/*
+ * Decode a run. Return false if it is malformed or overlaps the previous run.
+ */
 static bool
 get_run(struct bk_cursor *c, struct run *before, bool is_first)
 {

@@ -1,8 +1,9 @@
 /*
- * seq_map.h - which ids the messages of one producer got: runs of numbers that
- * got ids in step, as far back as DEDUP_WINDOW. A producer that is alone on
- * its topic has one run, however much it sends, and that takes no memory of its
- * own.
+ * seq_map.h - maps one producer's sequence numbers to message ids.
+ *
+ * The map covers the last DEDUP_WINDOW numbers. It consists of runs in which
+ * both the number and the id increase by one. The only producer of a topic
+ * therefore needs a single run, which requires no allocation.
  */
 #ifndef HUB_SEQ_MAP_H
 #define HUB_SEQ_MAP_H
@@ -16,23 +17,31 @@
 struct older_runs;
 
 struct seq_map {
-	/* The newest run: message first + i got id + i, for i < count. */
+	/*
+	 * The newest run maps number first + i to message id + i, for i <
+	 * count.
+	 */
 	uint64_t first, id;
-	struct older_runs *older; /* or NULL */
-	uint32_t count;           /* at least 1 */
+	struct older_runs *older; /* NULL if there is only one run */
+	uint32_t count;           /* length of the newest run; at least 1 */
 };
 
 void seq_map_init(struct seq_map *n, uint64_t first, uint64_t id);
 void seq_map_fini(struct seq_map *n);
-/* Whether a number was seen; *id as producers_seen() gives it. */
+/*
+ * Return true if a number is in the map, and set *id as producers_seen() does.
+ */
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
-/* Add a number that was not seen; 0, or -1 when out of memory. */
+/* Add a number that is not in the map. Return 0, or -1 when out of memory. */
 int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id);
-/* Free memory of what is too far back. */
+/* Free the runs that have left the deduplication window. */
 void seq_map_trim(struct seq_map *n);
 
-/* Append them to out; 0, or -1. get(): what put() gave, up to the end of c; n is
- * initialized when it is BK_OK. */
+/*
+ * seq_map_put() appends the encoded map to out and returns 0, or -1 when out of
+ * memory. seq_map_get() decodes the rest of c, and initializes n if it returns
+ * BK_OK.
+ */
 int seq_map_put(const struct seq_map *n, struct bk_buf *out);
 enum bk_status seq_map_get(struct seq_map *n, struct bk_cursor *c);
 

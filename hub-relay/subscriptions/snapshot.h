@@ -1,7 +1,9 @@
 /*
- * snapshot.h - the whole state of a shard as REC_SNAP records, written in one
- * turn of the loop, so that nothing stands between them. A snapshot without its
- * last piece does not exist.
+ * snapshot.h - saves and loads the whole state of a shard as REC_SNAP records.
+ *
+ * Each record is one piece of the snapshot. All pieces are appended in one loop
+ * iteration, so no other record comes between them. A snapshot whose last piece
+ * is missing is ignored.
  */
 #ifndef HUB_SNAPSHOT_H
 #define HUB_SNAPSHOT_H
@@ -12,19 +14,27 @@
 
 #define SNAPSHOT_PIECE (256 << 10)
 
-/* What is in it. more: bytes of the caller's, for what else he has. */
+/*
+ * The content of a snapshot. extra is opaque data for the caller's other state.
+ */
 struct snapshot {
 	struct topics *topics;
 	struct producers *producers;
 	struct bk_bytes extra;
 };
 
-/* Hand over each piece as a record to put; 0, or -1 (ENOMEM, or put()'s). */
+/*
+ * Encode a snapshot and pass each piece to put(). Return 0, or -1 when out of
+ * memory or when put() fails.
+ */
 typedef int snapshot_put_fn(void *arg, const struct record *piece);
 int snapshot_write(const struct snapshot *s, snapshot_put_fn *put, void *arg);
 
-/* Take in the pieces, in order, into empty tables. extra() gets the caller's bytes
- * behind the last. BK_OK: go on with the next record; EBADMETA. */
+/*
+ * A loader fills empty tables from the pieces, which must be given in order.
+ * After the last piece it passes the caller's data to extra(). snapshot_load()
+ * returns BK_OK, BK_EBADMETA for a malformed piece, or BK_ENOMEM.
+ */
 struct snapshot_loader;
 struct snapshot_loader *snapshot_loader_new(struct topics *topics,
     struct producers *producers,

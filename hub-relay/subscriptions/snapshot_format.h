@@ -1,29 +1,36 @@
 /*
- * snapshot_format.h - what the pieces of a snapshot hold (bk-disk(5)).
+ * snapshot_format.h - the encoding of snapshot pieces; see bk-disk(5).
  *
- * A piece is a row of items, each a u8 kind and its fields, varints unless said
- * otherwise; bytes have their length before them. No item is cut. What an item is
- * about may stand in an earlier piece.
+ * A piece is a sequence of items. Each item is a u8 kind followed by its
+ * fields, which are varints or length-prefixed bytes. An item never spans
+ * pieces, but it may refer to an item in an earlier piece.
  *
- * A string that many subscriptions have is written when it is first needed, with
- * the number of a slot, and known by that as long as no other takes the slot.
+ * A string that many subscriptions share is written once, with a slot number.
+ * Later items refer to it by that number until another string takes the slot.
  */
 #ifndef HUB_SNAPSHOT_FORMAT_H
 #define HUB_SNAPSHOT_FORMAT_H
 
 enum snapshot_item {
 	ITEM_HEAD =
-	    1,      /* id above which new topics begin; how much will come, as a
-	                  hint: topics, subscriptions, bytes of topics' names */
-	ITEM_NAME,  /* slot, bytes: a subscriber's name */
-	ITEM_PREFS, /* slot, bytes: preferences; slot 0 stands for none */
-	ITEM_TOPIC, /* number; last id; newest finished stretch; bytes: name */
-	ITEM_KEEP,  /* age, bytes, count: of the topic before */
-	ITEM_SUB,   /* name's slot; last id less position; preferences' slot;
-	               tries * 2, + 1 if open: of the topic before */
-	ITEM_PRODUCER, /* topic, producer, bytes: producers.h */
-	ITEM_EXTRA,    /* bytes: a part of what else the shard has */
-	ITEM_SKIPPED,  /* first id, last id: skipped by the topic before */
+	    /*
+	 * Id floor for new topics; then size hints: topics, subscriptions,
+	 * bytes of topic names.
+	 */
+	1,
+	ITEM_NAME,  /* slot, subscriber name */
+	ITEM_PREFS, /* slot (0 is reserved for none), encoded preferences */
+	ITEM_TOPIC, /* number, last id, newest finished segment, name */
+	/* Age, bytes and count of the preceding topic's retention policy. */
+	ITEM_KEEP,
+	/*
+	 * Subscription to the preceding topic: name slot, last id minus consume
+	 * position, preferences slot, tries * 2 plus 1 if open.
+	 */
+	ITEM_SUB,
+	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
+	ITEM_EXTRA,    /* a part of the caller's extra data */
+	ITEM_SKIPPED,  /* first and last id that the preceding topic skipped */
 };
 
 #define NAME_SLOT_BITS 14

@@ -1,4 +1,7 @@
-/* snapshot_load.c - the state of a shard from its pieces. */
+/*
+ * snapshot_load.c - restores the state of a shard from the pieces of a
+ * snapshot.
+ */
 #include "hub-relay/subscriptions/snapshot.h"
 
 #include "base/array.h"
@@ -10,7 +13,7 @@
 #define HINT_MAX (1 << 20)
 
 struct loaded_sub {
-	uint32_t name; /* intern.h */
+	uint32_t name; /* interned subscriber name */
 	uint16_t prefs;
 	uint8_t tries, flags;
 	uint64_t consumed;
@@ -23,14 +26,18 @@ struct snapshot_loader {
 	void *arg;
 	uint64_t npieces;
 	bool done;
-	uint32_t names[NAME_SLOTS]; /* 0: none there */
-	bool is_unused[NAME_SLOTS]; /* we have its use, no subscription has */
+	uint32_t names[NAME_SLOTS]; /* interned name in each slot, or 0 */
+	/* The loader still holds the slot's reference. */
+	bool is_unused[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 	bool has_prefs[PREFS_SLOTS];
-	uint32_t topic;          /* the last one, or TOPIC_NONE */
-	struct loaded_sub *subs; /* of it; one use each of what they name */
+	uint32_t topic; /* the topic being loaded, or TOPIC_NONE */
+	/*
+	 * Its subscriptions; each holds references to its name and preferences.
+	 */
+	struct loaded_sub *subs;
 	size_t nsubs, nput, subs_cap;
-	struct bk_buf saved; /* for extra() */
+	struct bk_buf saved; /* data for extra() */
 };
 
 struct snapshot_loader *
@@ -80,7 +87,10 @@ by_name(const void *a, const void *b)
 	return ((x->name > y->name) - (x->name < y->name));
 }
 
-/* They were sorted by numbers of names that may be others now. */
+/*
+ * Sort the subscriptions by interned name. They were saved in that order, but
+ * the names may have different numbers in this process.
+ */
 static void
 sort_subs(struct snapshot_loader *l)
 {
@@ -91,7 +101,7 @@ sort_subs(struct snapshot_loader *l)
 		}
 }
 
-/* Put the subscriptions of the last topic. */
+/* Add the collected subscriptions to the topic that is being loaded. */
 static enum bk_status
 put_subs(struct snapshot_loader *l)
 {
@@ -115,7 +125,9 @@ put_subs(struct snapshot_loader *l)
 	return (BK_OK);
 }
 
-/* Items. Each takes its fields from c, which fails when they are not there. */
+/*
+ * Item decoders. Each reads its fields from c, which fails if they are missing.
+ */
 
 static struct bk_bytes
 get_bytes(struct bk_cursor *c)
@@ -123,7 +135,7 @@ get_bytes(struct bk_cursor *c)
 	return (bk_cursor_bytes(c, bk_cursor_varint(c)));
 }
 
-/* A varint below max. */
+/* Decode a varint. Fail the cursor unless the value is less than max. */
 static uint64_t
 get_below(struct bk_cursor *c, uint64_t max)
 {
@@ -135,7 +147,7 @@ get_below(struct bk_cursor *c, uint64_t max)
 	return (0);
 }
 
-/* A hint is believed up to HINT_MAX. */
+/* Decode a size hint, and limit it to HINT_MAX because it is not trusted. */
 static uint32_t
 get_hint(struct bk_cursor *c)
 {

@@ -1,4 +1,6 @@
-/* snapshot_write.c - the state of a shard as pieces. */
+/*
+ * snapshot_write.c - encodes the state of a shard as the pieces of a snapshot.
+ */
 #include "hub-relay/subscriptions/snapshot.h"
 
 #include "hub-relay/subscriptions/snapshot_format.h"
@@ -6,10 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NUMBERS_MAX 5 /* of an item, the length of its bytes too */
+#define NUMBERS_MAX 5 /* varints per item, including a length */
 #define VARINT_MAX 10
 #define EXTRA_MAX (64 << 10)
-#define SPREAD 2654435769U /* names have numbers that are multiples of a few */
+/* Hash multiplier; name numbers are not evenly distributed. */
+#define SPREAD 2654435769U
 
 struct writer {
 	const struct topics *topics;
@@ -17,7 +20,10 @@ struct writer {
 	void *arg;
 	uint64_t npieces;
 	struct bk_buf out;
-	/* What the loader has in its slots; 0: nothing. */
+	/*
+	 * The string that the loader will have in each slot, or 0 for an empty
+	 * slot.
+	 */
 	uint32_t names[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 };
@@ -38,7 +44,10 @@ put_piece(struct writer *w, bool last)
 	return (0);
 }
 
-/* Append an item: its numbers, then bytes with their length, unless NULL. */
+/*
+ * Append an item with n numbers, followed by length-prefixed bytes unless bytes
+ * is NULL.
+ */
 static int
 put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
     size_t n, const struct bk_bytes *bytes)
@@ -66,7 +75,10 @@ put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
 	return (0);
 }
 
-/* The slot in which the loader finds a name. */
+/*
+ * Set *slot to the slot of a name, and write the name first if the slot lacks
+ * it.
+ */
 static int
 put_name(struct writer *w, uint32_t name, uint64_t *slot)
 {

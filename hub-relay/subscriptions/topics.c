@@ -1,4 +1,4 @@
-/* topics.c - the topics of a shard by number and by name. */
+/* topics.c - stores the topics of a shard and finds them by number or name. */
 #include "hub-relay/subscriptions/topics.h"
 
 #include "hub-relay/subscriptions/topics_impl.h"
@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PARTS 16 /* of the table: 10^6 topics in 16 shards grow by 4000 */
+/* Hash table parts; with 10^6 topics in 16 shards, one resize moves 4000. */
+#define PARTS 16
 #define CAPACITY_MIN 32
-#define REACH (1ULL << 31) /* of positions, to either side of the last id */
+/* Distance from topic.base to the topic's initial last id. */
+#define REACH (1ULL << 31)
 
 uint32_t
 topics_next_capacity(uint32_t live, uint32_t need)
@@ -97,9 +99,9 @@ topics_at(const struct topics *t, uint32_t number)
 	return (&t->items[number]);
 }
 
-/* Adding. */
+/* Adding topics. */
 
-/* Room for so many numbers. */
+/* Allocate space for cap topics. Return 0, or -1 when out of memory. */
 static int
 reserve_numbers(struct topics *t, uint32_t cap)
 {
@@ -123,7 +125,7 @@ reserve_numbers(struct topics *t, uint32_t cap)
 	return (0);
 }
 
-/* Have numbers up to this one. */
+/* Extend the array of topics so that it includes this number. */
 static int
 extend_to(struct topics *t, uint32_t number)
 {

@@ -1,10 +1,13 @@
 /*
- * topics.h - the topics of one shard and their subscriptions, as small as can
- * be: 10^6 topics with 10 subscriptions each are to fit into some 200 MB.
+ * topics.h - the topics of one shard and their subscriptions.
  *
- * A topic is known by its number, an index; subscriptions of a topic lie side
- * by side. Pointers are valid until the next add or remove. Pure data: what
- * the records of the log say is done by shard.c, and nothing here waits.
+ * The structures are compact, so that 10^6 topics with 10 subscriptions each
+ * fit into about 200 MB. A topic is identified by its number, which is an array
+ * index. The subscriptions of a topic are contiguous. Pointers to topics and
+ * subscriptions are valid only until the next addition or removal.
+ *
+ * This module only stores data. It does no I/O, and the shard is responsible
+ * for logging each change.
  */
 #ifndef HUB_TOPICS_H
 #define HUB_TOPICS_H
@@ -16,92 +19,119 @@
 #include <stdint.h>
 
 #define TOPIC_NONE UINT32_MAX
-#define TOPICS_MAX (1 << 24) /* of a shard */
+#define TOPICS_MAX (1 << 24) /* topics per shard */
 
 struct topic {
-	uint64_t last; /* id of the last message put into the log */
-	uint64_t base; /* positions of subscriptions count from here */
-	uint32_t name; /* where in the shard's names */
-	uint32_t subs; /* where its subscriptions lie */
+	uint64_t last; /* id of the last message appended to the log */
+	uint64_t base; /* origin of the offsets in sub.consumed */
+	uint32_t name; /* offset of the name in its part's text */
+	uint32_t subs; /* index of its first subscription in its part */
 	uint32_t nsubs : 28;
 	bool used : 1;
-	bool has_policy : 1; /* has a keep rule */
-	bool idle : 1;       /* not used since the last snapshot */
+	bool has_policy : 1; /* has a retention policy */
+	bool idle : 1;       /* unused since the last snapshot */
 	bool written : 1;    /* this owner of the shard has logged a message */
-	uint32_t segment;  /* index.c: the newest finished stretch with messages
-	                        of it; 0: none */
-	uint32_t recent;   /* index.c: the newest message since; 0: none */
-	uint32_t attached; /* deliver.c: its first connected subscriber; 0 */
+	/* Newest finished index segment with a message of this topic, or 0. */
+	uint32_t segment;
+	uint32_t recent;   /* newest item in the open index segment, or 0 */
+	uint32_t attached; /* number of its first subscriber session, or 0 */
 };
 
 struct sub {
-	uint32_t name; /* intern.h */
-	uint32_t
-	    consumed;   /* offset to the topic's base, see topics_consumed() */
-	uint16_t prefs; /* of few kinds: topics_prefs() */
-	uint8_t tries; /* attaches that may have had the next message; or 255 */
+	uint32_t name;     /* interned subscriber name */
+	uint32_t consumed; /* offset from topic.base; use topics_consumed() */
+	uint16_t prefs;    /* kind of preferences; use topics_prefs() */
+	/* Delivery attempts of the next message; saturates at 255. */
+	uint8_t tries;
 	uint8_t flags;
 };
 enum {
-	SUB_OPEN = 1, /* attached, and neither closed nor ended by its client */
-	SUB_DIRTY = 2, /* its position has moved since it was logged */
+	/* A client attached and has not closed the subscription. */
+	SUB_OPEN = 1,
+	/* The consume position has changed since it was logged. */
+	SUB_DIRTY = 2,
 };
 
 struct topics;
 
-/* key: 16 random bytes of the process, so that hostile names do no harm. */
+/*
+ * Return an empty set of topics, or NULL when out of memory. key is a random
+ * hash key, which prevents clients from choosing names that collide.
+ */
 struct topics *topics_new(struct intern_table *names, const uint8_t key[16]);
 void topics_free(struct topics *t);
 struct intern_table *topics_names(const struct topics *t);
 
-/* What there is room for; to have that at once in a table that is empty makes adding
- * cheaper. reserve(): 0, or -1 when out of memory. */
+/*
+ * The sizes of the arrays. topics_used() reports them, and topics_reserve()
+ * preallocates them in an empty set to speed up loading. topics_reserve()
+ * returns 0, or -1 when out of memory.
+ */
 struct topics_capacity {
-	uint32_t numbers; /* of topics */
+	uint32_t numbers; /* topic numbers */
 	uint32_t subs;
-	uint32_t text; /* of names, bytes */
+	uint32_t text; /* bytes of topic names */
 };
 struct topics_capacity topics_used(const struct topics *t);
 int topics_reserve(struct topics *t, const struct topics_capacity *capacity);
 size_t topics_count(const struct topics *t);
-/* The lowest number from this on that is in use, or TOPIC_NONE. */
+/*
+ * Return the lowest topic number in use that is at least number, or TOPIC_NONE.
+ */
 uint32_t topics_next(const struct topics *t, uint32_t number);
 bool topics_has(const struct topics *t, uint32_t number);
 uint32_t topics_find(const struct topics *t, struct bk_bytes name);
-/* A new topic; its number is the lowest that is free. last: where its ids go
- * on. TOPIC_NONE when out of memory. */
+/*
+ * Add a topic whose first message will have id last + 1, and give it the lowest
+ * free number. Return that number, or TOPIC_NONE when out of memory.
+ */
 uint32_t topics_add(struct topics *t, struct bk_bytes name, uint64_t last);
-/* The same with a number that a record gives. 0, or -1: ENOMEM; EINVAL: number or
- * name are in use, or the number is TOPICS_MAX or more. */
+/*
+ * Like topics_add(), but with the number that a log record specifies. Return 0,
+ * or -1 with errno set to ENOMEM, or to EINVAL if the number or name is in use
+ * or the number is not below TOPICS_MAX.
+ */
 int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
     uint64_t last);
-/* Gone with its subscriptions. Its last id counts for topics_floor(). */
+/*
+ * Remove a topic and its subscriptions, and raise topics_floor() to its last
+ * id.
+ */
 void topics_forget(struct topics *t, uint32_t number);
 struct topic *topics_at(const struct topics *t, uint32_t number);
 struct bk_bytes topics_name(const struct topics *t, uint32_t number);
-/* The highest last id of the topics that were forgotten: a new topic begins
- * above it, so that no id comes twice under one name. */
+/*
+ * The floor is the highest message id of any removed topic. A new topic starts
+ * above it, so that a topic that is recreated never reuses an id.
+ */
 uint64_t topics_floor(const struct topics *t);
 void topics_raise_floor(struct topics *t, uint64_t id);
 
-/* Subscriptions, sorted by intern.h's number. topics_sub_find() goes by that; NULL if
- * there is none. */
+/*
+ * Return a topic's subscriptions, sorted by interned name. topics_sub_find()
+ * looks one up by that name, and returns NULL if it does not exist.
+ */
 struct sub *topics_subs(const struct topics *t, uint32_t number);
 struct sub *topics_sub_find(const struct topics *t, uint32_t number,
     uint32_t name);
-/* A new one, or one that is there with other position and preferences. prefs: an
- * encoded SubscriptionPreferences, kept once for all that have the same. NULL when
- * out of memory (or over 65535 kinds of preferences); then nothing has changed. */
+/*
+ * Add a subscription, or update the position and preferences of an existing
+ * one. prefs is an encoded SubscriptionPreferences; equal values are stored
+ * once. Return NULL and change nothing when out of memory, or if the shard
+ * would have more than 65535 distinct preferences.
+ */
 struct sub *topics_sub_add(struct topics *t, uint32_t number,
     struct bk_bytes name, uint64_t consumed, struct bk_bytes prefs);
 void topics_sub_remove(struct topics *t, uint32_t number, uint32_t name);
 int topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs);
 struct bk_bytes topics_prefs(const struct topics *t, const struct sub *s);
 
-/* The same for snapshots, which know strings by numbers. topics_prefs_intern() gives
- * what sub.prefs holds, one use more, or -1 when out of memory. topics_sub_put() is
- * topics_sub_add() of a new one by such a number and one of intern.h's; a use of both
- * goes over to it, also when it fails. */
+/*
+ * Variants for loading snapshots, which refer to strings by number.
+ * topics_prefs_intern() takes a reference and returns the value for sub.prefs,
+ * or -1 when out of memory. topics_sub_put() adds a new subscription. It takes
+ * over one reference to name and one to prefs, even if it fails.
+ */
 int32_t topics_prefs_intern(struct topics *t, struct bk_bytes prefs);
 void topics_prefs_ref(struct topics *t, uint16_t prefs);
 void topics_prefs_unref(struct topics *t, uint16_t prefs);
@@ -110,12 +140,16 @@ struct sub *topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 
 uint64_t topics_consumed(const struct topics *t, uint32_t number,
     const struct sub *s);
-/* Move a position to any id; 0, or -1 when out of memory. Tries and flags are the
- * caller's. */
+/*
+ * Set a subscription's consume position, without changing its tries or flags.
+ * Return 0, or -1 when out of memory.
+ */
 int topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id);
 
-/* Keep rules, of the few topics that have one; all 0: none. */
+/*
+ * A topic's retention policy. A limit of 0 is unset; all zeros mean no policy.
+ */
 struct retention_policy {
 	int64_t age_ms, bytes, count;
 };
@@ -138,7 +172,7 @@ void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
 uint64_t topics_count_back(const struct topics *t, uint32_t number,
     uint64_t count);
 
-/* Bytes in use, for figures; intern.h's are not in it. */
+/* Return the memory use in bytes, not counting interned strings. */
 size_t topics_bytes(const struct topics *t);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * topics_impl.h - what the files of topics.h share.
- */
+/* topics_impl.h - the private state shared by the files topics*.c. */
 #ifndef HUB_TOPICS_IMPL_H
 #define HUB_TOPICS_IMPL_H
 
@@ -10,7 +8,8 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	uint32_t name; /* intern.h; of a free one: the next free one, or 0 */
+	/* Interned preferences; in a free slot, the next free slot or 0. */
+	uint32_t name;
 	uint32_t uses;
 };
 
@@ -19,15 +18,17 @@ struct policy_entry;
 struct skipped_ids;
 
 /*
- * What PART_TOPICS topics with consecutive numbers have: an array of their names
- * and one of their subscriptions. What grows is appended anew and leaves a hole; a
- * full array is copied without its holes to one that has an eighth more. So there
- * are no sizes to fit, an add costs a few copies, and none takes long.
+ * Topics are grouped into parts of PART_TOPICS consecutive numbers. Each part
+ * has one array of names and one of subscriptions. A topic's data that grows is
+ * appended again and leaves a hole. A full array is compacted into a new one
+ * with an eighth of spare capacity. This needs no size classes, keeps the
+ * amortized cost of an addition low, and bounds the time of any single
+ * addition.
  */
 #define PART_TOPICS 4096
 
 struct topics_part {
-	uint8_t *text; /* names: varint length, bytes */
+	uint8_t *text; /* names, each a varint length and bytes */
 	uint32_t text_len, text_cap, text_live;
 	uint32_t subs_len, subs_cap, subs_live;
 	struct sub *subs;
@@ -36,9 +37,9 @@ struct topics_part {
 struct topics {
 	struct intern_table *names;
 	struct topic *items;
-	uint32_t n, cap; /* numbers given so far, and room */
+	uint32_t n, cap; /* used length and capacity of items */
 	uint32_t count;
-	uint32_t lowest; /* none below it is free */
+	uint32_t lowest; /* no number below this is free */
 	uint64_t floor;
 	struct topics_part *parts;
 	uint32_t nparts;
@@ -48,8 +49,8 @@ struct topics {
 	uint32_t nkinds, free_kind;
 	struct table kinds_table;
 
-	/* Of few topics only. */
-	struct far_position *far; /* out of reach of topic.base */
+	/* Hash tables for data that few topics or subscriptions have. */
+	struct far_position *far; /* positions too far from topic.base */
 	struct policy_entry *has_policy;
 	struct skipped_ids *skipped;
 };
@@ -60,25 +61,33 @@ topics_part_of(const struct topics *t, uint32_t number)
 	return (&t->parts[number / PART_TOPICS]);
 }
 
-/* Room for an array of which live items are in use and need more are wanted; 0:
- * more than 32 bits can number. */
+/*
+ * Return the capacity for an array that has live items and needs space for need
+ * more, or 0 if that does not fit into 32 bits.
+ */
 uint32_t topics_next_capacity(uint32_t live, uint32_t need);
 
-/* Keep a name, and tell where; or have room in a part for so many bytes more; 0, or
- * -1. And let go of it, while it is there still. */
+/*
+ * topics_put_text() stores a topic's name and sets *at to its offset.
+ * topics_reserve_text() compacts a part and leaves space for need more bytes.
+ * Both return 0, or -1 when out of memory. topics_drop_text() accounts for a
+ * removed name.
+ */
 int topics_put_text(struct topics *t, uint32_t number, struct bk_bytes name,
     uint32_t *at);
 int topics_reserve_text(struct topics *t, uint32_t part, uint32_t need);
 void topics_drop_text(struct topics *t, uint32_t number, size_t len);
 
-/* Room in a part for so many subscriptions more; 0, or -1. */
+/*
+ * Compact a part and leave space for need more subscriptions. Return 0 or -1.
+ */
 int topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need);
-/* Forget all subscriptions of a topic. */
+/* Remove all subscriptions of a topic. */
 void topics_drop_subs(struct topics *t, uint32_t number);
 void topics_free_prefs(struct topics *t);
 int topics_init_prefs(struct topics *t, const uint8_t key[16]);
 
-/* Forget what a subscription has out of reach, and all of that at the end. */
+/* Free a subscription's entry in the table of far positions, if it has one. */
 void topics_drop_position(struct topics *t, uint32_t number, struct sub *s);
 void topics_free_sparse(struct topics *t);
 size_t topics_sparse_bytes(const struct topics *t);

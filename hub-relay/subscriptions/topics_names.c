@@ -1,4 +1,4 @@
-/* topics_names.c - names of topics: bytes with their length before them. */
+/* topics_names.c - stores topic names as length-prefixed byte strings. */
 #include "hub-relay/subscriptions/topics_impl.h"
 
 #include <stdlib.h>
@@ -17,7 +17,7 @@ topics_name(const struct topics *t, uint32_t number)
 	return (bk_cursor_bytes(&c, bk_cursor_varint(&c)));
 }
 
-/* The size of a name with the length before it. */
+/* Return the stored size of a name, including its length prefix. */
 static uint32_t
 text_size(size_t len)
 {

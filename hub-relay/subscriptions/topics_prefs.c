@@ -1,6 +1,8 @@
 /*
- * topics_prefs.c - preferences of subscriptions: each kind once, by a number that
- * a subscription has room for. Kind 0 is the empty one, which is not counted.
+ * topics_prefs.c - stores each distinct value of subscription preferences once.
+ *
+ * Each value, or kind, has a 16-bit number that fits into struct sub. Kind 0
+ * means no preferences and has no reference count.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
@@ -27,7 +29,7 @@ topics_free_prefs(struct topics *t)
 	free(t->kinds);
 }
 
-/* Twice as many kinds, the new ones free. */
+/* Double the array of kinds, and add the new slots to the free list. */
 static int
 grow(struct topics *t)
 {

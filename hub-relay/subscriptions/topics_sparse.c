@@ -1,19 +1,23 @@
 /*
- * topics_sparse.c - what only few topics and subscriptions have: positions that are
- * out of reach of the topic's base, keep rules, and ids that were skipped after a loss.
+ * topics_sparse.c - stores data that few topics and subscriptions have: consume
+ * positions too far from the topic's base, retention policies, and ids that
+ * were skipped after a loss.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
 #include <stdlib.h>
 
-/* When memory is out an element is not added, its hh.tbl NULL. */
+/*
+ * When out of memory, uthash then sets the element's hh.tbl to NULL instead of
+ * exiting.
+ */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define FAR UINT32_MAX /* as sub.consumed */
+#define FAR UINT32_MAX /* sub.consumed of a far position */
 
 struct far_position {
-	uint64_t key; /* topic and name of the subscription */
+	uint64_t key; /* topic number and subscriber name */
 	uint64_t id;
 	UT_hash_handle hh;
 };
@@ -96,7 +100,7 @@ topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
 	return (0);
 }
 
-/* Keep rules. */
+/* Retention policies. */
 
 static struct policy_entry *
 find_policy(const struct topics *t, uint32_t number)

@@ -1,7 +1,9 @@
 /*
- * topics_subs.c - subscriptions: those of a topic side by side in the array of
- * their part, sorted by name, exactly as many as there are. Only topics with more than
- * SMALL have up to an eighth of room to grow.
+ * topics_subs.c - stores the subscriptions of topics.
+ *
+ * A topic's subscriptions are contiguous in the array of its part, sorted by
+ * interned name. A topic with up to SMALL subscriptions has no spare slots. A
+ * larger one has up to an eighth more slots than it needs.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
@@ -10,9 +12,11 @@
 
 #define SMALL 16
 #define SHRINK_MIN 1024
-#define NSUBS_MAX ((1U << 28) - 1) /* what topic.nsubs holds */
+#define NSUBS_MAX ((1U << 28) - 1) /* limit of the topic.nsubs bit field */
 
-/* How many places a topic with n subscriptions has. */
+/*
+ * Return the number of array slots that a topic with n subscriptions occupies.
+ */
 static uint32_t
 slots_for(uint32_t n)
 {
@@ -33,14 +37,14 @@ topics_subs(const struct topics *t, uint32_t number)
 		topics_part_of(t, number)->subs + topic->subs);
 }
 
-/* The index of the first one whose name is not below this. */
+/* Return the index of the first subscription whose name is at least name. */
 static uint32_t
 index_of(const struct topics *t, uint32_t number, uint32_t name)
 {
 	const struct sub *subs = topics_subs(t, number);
 	uint32_t low = 0, high = t->items[number].nsubs, middle;
 
-	/* New names have the highest numbers. */
+	/* Fast path: a newly interned name usually has the highest number. */
 	if (high > 0 && subs[high - 1].name < name)
 		return (high);
 	while (low < high) {
@@ -65,7 +69,10 @@ topics_sub_find(const struct topics *t, uint32_t number, uint32_t name)
 	return (s->name == name ? s : NULL);
 }
 
-/* Copy a topic's to another array of its part; returns where the next go. */
+/*
+ * Copy a topic's subscriptions to index at of a new array. Return the next free
+ * index.
+ */
 static uint32_t
 copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 {
@@ -78,8 +85,11 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 	return (at + slots_for(topic->nsubs));
 }
 
-/* Copy a part's to an array with this much room behind them. The topic that grows,
- * unless TOPIC_NONE, comes last. */
+/*
+ * Compact a part's subscriptions into a new array with space for need more.
+ * Unless grows is TOPIC_NONE, that topic is put last so that it can grow in
+ * place.
+ */
 static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
@@ -108,8 +118,10 @@ topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need)
 	return (move_subs(t, part, TOPIC_NONE, need));
 }
 
-/* Have places for one more subscription of a topic: behind those it has, if the
- * array ends there, or all of them at the end. */
+/*
+ * Make room for one more subscription of a topic. Grow in place if the topic is
+ * last in the array; otherwise move its subscriptions to the end.
+ */
 static int
 reserve(struct topics *t, uint32_t number)
 {
@@ -164,7 +176,10 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 	return (NULL);
 }
 
-/* One that is there gets another position and other preferences, or neither. */
+/*
+ * Update the position and preferences of an existing subscription. On failure,
+ * change neither and return NULL.
+ */
 static struct sub *
 update_sub(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
     uint16_t prefs)
@@ -208,8 +223,10 @@ release_sub(struct topics *t, uint32_t number, struct sub *s)
 	intern_unref(t->names, s->name);
 }
 
-/* A topic's places became fewer: give memory back when more than half of its part
- * is holes. */
+/*
+ * Account for slots that a topic no longer needs, and compact its part if more
+ * than half of the array is unused.
+ */
 static void
 shrink(struct topics *t, uint32_t number, uint32_t fewer)
 {

@@ -1,12 +1,11 @@
 /*
- * hub_log.c - a shard's log on a running cluster ($BK_CLUSTER, or the local one):
- * messages put as fast as they are taken, then the replay of all of them by the
- * next owner.
+ * hub_log.c - measures the write and replay throughput of a shard's log.
+ *   hub_log [-s SIZE] [-m MEGABYTES] [-b BURST]
  *
- *	hub_log [-s SIZE] [-m MEGABYTES] [-b BURST]
- *
- * Prints one line: messages a second and MB a second put, and of the replay. BURST
- * messages are put in a turn of the loop. Each run has a shard of its own.
+ * The benchmark uses a running cluster ($BK_CLUSTER, or the local one) and a
+ * new shard for each run. It appends messages as fast as the log accepts them,
+ * BURST per loop iteration, and then replays them as the next owner. It prints
+ * one line with the messages and MB per second of both phases.
  */
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/persistence/record.h"

@@ -1,19 +1,19 @@
 /*
- * hub_scale.c - clients of a hub with topics by the million.
+ * hub_scale.c - measures a hub that has millions of topics.
+ *   hub_scale [-t TOPICS] [-s SUBSCRIBERS] [-n MESSAGES] [-b BYTES]
+ *       [-c CONNECTIONS] [-o OUTSTANDING] WHAT HOST:PORT
  *
- *	hub_scale [-t TOPICS] [-s SUBSCRIBERS] [-n MESSAGES] [-b BYTES]
- *	    [-c CONNECTIONS] [-o OUTSTANDING] WHAT HOST:PORT
+ * WHAT is one of these:
  *
- * WHAT is
- *	subscribe  make a subscription of each subscriber to each topic
- *	publish    MESSAGES to all topics in turn
- *	deliver    the same, with all subscribers of all topics connected
- *	read       the first subscriber of each topic gets what it has not had:
- *	           MESSAGES in all
+ * - subscribe: subscribe each subscriber to each topic.
+ * - publish: publish MESSAGES messages to the topics in rotation.
+ * - deliver: like publish, with all subscribers of all topics connected.
+ * - read: the first subscriber of each topic reads its backlog, MESSAGES in
+ *   total.
  *
- * Prints how many a second: subscriptions, messages stored, or messages
- * delivered. Ids ascend by one in each topic, each subscriber gets each message
- * once, and none is missing that was acknowledged; else it fails.
+ * The output is the rate per second of subscriptions, stored messages or
+ * delivered messages. The benchmark fails unless the ids of each topic increase
+ * by one and each subscriber gets every acknowledged message exactly once.
  */
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
@@ -27,7 +27,7 @@
 
 #define CONNECTIONS_MAX 64
 #define PATIENCE (300 * BK_SECOND)
-#define CONSUME_EVERY 10 /* messages of a subscription */
+#define CONSUME_EVERY 10 /* messages per CONSUME of a subscription */
 #define DIGITS 7
 #define TOPIC "sensor/"
 #define SUBSCRIBER "reader-"
@@ -38,13 +38,13 @@ static struct {
 	size_t size;
 } opt = {1000000, 10, 1000000, 16384, 4, 128};
 
-/* One way to the hub. */
+/* One connection to the hub. */
 struct link {
 	struct bk_conn *conn;
 	bool pumping;
 };
 
-/* One request after the other: what it is follows from its number. */
+/* A sequence of requests, each of which is derived from its index. */
 struct phase {
 	void (*make)(uint64_t number, struct bk_hub_request *r);
 	void (*answered)(uint64_t number, const struct bk_hub_response *r);
@@ -57,13 +57,13 @@ static struct {
 	struct phase phase;
 	uint64_t sent, answers;
 	bool pumping, done;
-	uint64_t *stored; /* by topic: the last id that was acknowledged */
-	uint64_t *had;    /* by topic and subscriber: the last one delivered */
+	uint64_t *stored; /* last acknowledged id of each topic */
+	uint64_t *had;    /* last delivered id of each topic and subscriber */
 	uint64_t expected, delivered;
 	uint8_t *body;
 } run;
 
-/* Names are a word and a number of DIGITS digits. */
+/* A name consists of a prefix and a number with DIGITS digits. */
 struct name {
 	char text[16];
 };
@@ -104,7 +104,7 @@ send_request(struct link *l, const struct bk_hub_request *r)
 	bk_conn_flush(l->conn);
 }
 
-/* Requests, as many as may be without an answer. */
+/* Sending requests, up to the limit on outstanding requests. */
 
 static void
 pump(void *arg)
@@ -146,7 +146,7 @@ look_whether_done(void)
 		bk_loop_stop(run.loop);
 }
 
-/* Have this phase done; the seconds it took. */
+/* Run a phase to completion and return its duration in seconds. */
 static double
 carry_out(const struct phase *p)
 {
@@ -165,7 +165,7 @@ carry_out(const struct phase *p)
 	return ((double)(bk_clock_now() - began) / (double)BK_SECOND);
 }
 
-/* Frames. */
+/* Receiving frames. */
 
 static void
 consume(uint64_t topic, uint64_t subscriber, uint64_t id)
@@ -277,7 +277,8 @@ connect_all(const char *address)
 
 /* The requests of each phase. */
 
-static struct name topic_name, subscriber_name; /* of the one being made */
+/* Names for the request being built. */
+static struct name topic_name, subscriber_name;
 
 static void
 make_subscribe(uint64_t number, struct bk_hub_request *r)
@@ -340,7 +341,7 @@ published(uint64_t number, const struct bk_hub_response *r)
 	*stored = r->id;
 }
 
-/* What is measured; operations a second. */
+/* The measurements. Each returns operations per second. */
 
 static double
 measure_subscribe(void)
@@ -366,7 +367,10 @@ attach(void)
 	return (carry_out(&p));
 }
 
-/* So that nothing of it comes again. */
+/*
+ * Consume the remaining messages and close the subscriptions, so that a later
+ * run gets no redeliveries.
+ */
 static void
 leave(void)
 {

@@ -1,15 +1,16 @@
 /*
- * hub_state.c - what a hub keeps in memory, alone: topics with subscriptions made
- * in rounds over all topics, then snapshots of all shards, then those loaded by an
- * empty hub.
+ * hub_state.c - measures the memory use and snapshot speed of a hub's state,
+ * without I/O.
+ *   hub_state [-t TOPICS] [-s SUBSCRIPTIONS] [-n SHARDS] [-u NAMES]
  *
- *	hub_state [-t TOPICS] [-s SUBSCRIPTIONS] [-n SHARDS] [-u NAMES]
+ * The benchmark creates subscriptions in rounds over all topics, takes a
+ * snapshot of every shard, and loads the snapshots into an empty hub. NAMES is
+ * the number of distinct subscriber names, which are used evenly; 0 gives each
+ * subscription its own name.
  *
- * NAMES is how many subscribers there are, drawn from evenly; 0: every subscription
- * has a name of its own. Prints subscriptions a second, and how long the slowest few
- * took; bytes a topic, resident and counted, of the first hub and of the
- * second; subscriptions a second and the longest of them; bytes of the
- * snapshots, and seconds to write and to load them.
+ * It prints the subscriptions per second and the time of the slowest batch, the
+ * resident and the counted bytes per topic of both hubs, and the size of the
+ * snapshots with the seconds needed to write and to load them.
  */
 #include "hub-relay/subscriptions/snapshot.h"
 
@@ -22,8 +23,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SPREAD 2654435769U /* as a hash would, so that shards grow in turn */
-#define BATCH 32           /* subscriptions between two looks at the clock */
+/* Scatters topics like a hash, so that all shards grow evenly. */
+#define SPREAD 2654435769U
+#define BATCH 32 /* subscriptions between two clock readings */
 
 static struct {
 	unsigned topics, subs, shards, names;
@@ -32,14 +34,17 @@ static struct {
 struct shard_state {
 	struct topics *topics;
 	struct producers *producers;
-	struct bk_buf snapshot; /* u32 length before each piece */
+	struct bk_buf snapshot; /* pieces, each preceded by a u32 length */
 };
 
 static const uint8_t key[16] = "a benchmark's";
 static struct intern_table *names;
 static struct shard_state *shards;
 
-/* Seconds of one core, whatever else the machine does. */
+/*
+ * Return the CPU time in seconds, which does not depend on the load of the
+ * machine.
+ */
 static double
 now(void)
 {
@@ -101,7 +106,7 @@ numbered(char buf[32], const char *what, unsigned i)
 	return ((struct bk_bytes){(const uint8_t *)buf, (size_t)n});
 }
 
-/* One subscription as a hub makes it: look for the topic, make it if need be. */
+/* Add one subscription as a hub does, creating the topic if necessary. */
 static void
 subscribe(unsigned i, unsigned round)
 {

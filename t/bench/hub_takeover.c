@@ -1,13 +1,14 @@
 /*
- * hub_takeover.c - how long topics stand still when their hub is killed.
+ * hub_takeover.c - measures how long topics are unavailable after their hub is
+ * killed.
+ *   hub_takeover [-t TOPICS] [-a EVERY] [-s SUBSCRIBERS] HOST:PORT
  *
- *	hub_takeover [-t TOPICS] [-a EVERY] [-s SUBSCRIBERS] HOST:PORT
- *
- * Connects all subscribers of every EVERYth topic to the hub, has a message of
- * each delivered, says "ready", and reads a line: "PID HOST:PORT", the hub's
- * process and another hub. It kills the process and publishes to all these topics
- * at once. Prints the milliseconds until all of that was acknowledged, and until all
- * subscribers had it.
+ * The benchmark connects all subscribers of every EVERYth topic to the hub and
+ * delivers one message on each. It prints "ready" and reads a line "PID
+ * HOST:PORT" with the hub's process id and the address of another hub. It then
+ * kills the process and publishes to all of these topics at once. It prints the
+ * milliseconds until all messages were acknowledged, and until all subscribers
+ * had received them.
  */
 #include "client/hub/hub.h"
 
@@ -27,12 +28,13 @@ static struct {
 static struct {
 	struct bk_loop *loop;
 	struct bk_hub *hub;
-	unsigned active, next; /* topics; of them published to */
+	/* Topics in use, and how many were published to. */
+	unsigned active, next;
 	uint64_t connected, stored, delivered;
-	uint64_t wanted; /* of the one that is waited for */
+	uint64_t wanted; /* target value of the counter being waited for */
 	const uint64_t *waits;
 	bool done;
-	int64_t acknowledged; /* when the last one was */
+	int64_t acknowledged; /* time of the last acknowledgement */
 } run;
 
 static void
@@ -78,7 +80,11 @@ publish_more(void *arg)
 		if (bk_hub_publish(run.hub, topic(text, run.next),
 			(struct bk_bytes){body, sizeof(body)},
 			(struct bk_bytes){NULL, 0}, NULL) == -1)
-			return; /* full: room() */
+			/*
+			 * The client is full, and its callback resumes
+			 * publishing.
+			 */
+			return;
 }
 
 static void

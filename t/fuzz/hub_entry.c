@@ -1,5 +1,7 @@
-/* hub_entry.c - any bytes as an entry of a shard's log: each record that is read is
- * written and read to the same again. */
+/*
+ * hub_entry.c - decodes arbitrary bytes as an entry of a shard's log. Every
+ * record that decodes must survive encoding and decoding unchanged.
+ */
 #include "hub-relay/persistence/record.h"
 
 #include <stdlib.h>

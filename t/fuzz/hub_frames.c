@@ -1,8 +1,7 @@
 /*
- * hub_frames.c - any frame to or from a hub, and any answer to our questions.
- * What is understood can be said again, and is then understood the same.
- *
- * The first byte says what the rest is.
+ * hub_frames.c - decodes arbitrary bytes as a hub request, a response or the
+ * body of an admin response. The first byte selects the decoder. Any input that
+ * decodes must survive encoding and decoding unchanged.
  */
 #include "hub-relay/core/region_wire.h"
 
@@ -18,7 +17,7 @@ require(bool holds)
 		abort();
 }
 
-/* Said once and said again are the same bytes. */
+/* Check that the first and the second encoding are identical. */
 static void
 same(const struct bk_buf *a, const struct bk_buf *b)
 {
@@ -68,7 +67,7 @@ response(const uint8_t *data, size_t size)
 	bk_buf_fini(&twice);
 }
 
-/* Between regions. */
+/* Fuzz the messages between regions. */
 static void
 relay(struct bk_bytes bytes)
 {

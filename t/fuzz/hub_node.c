@@ -1,5 +1,7 @@
-/* hub_node.c - any bytes as the nodes of hubs in the store: what is read is written
- * and read to the same again. */
+/*
+ * hub_node.c - decodes arbitrary bytes as the hubs' nodes in the metadata
+ * store. Any input that decodes must survive encoding and decoding unchanged.
+ */
 #include "meta/hub/hub_tree.h"
 
 #include <stdlib.h>

@@ -1,5 +1,8 @@
-/* hub_snapshot.c - any bytes as a snapshot of two pieces: refused, or loaded to a
- * state that is written and loaded again. */
+/*
+ * hub_snapshot.c - loads arbitrary bytes as a snapshot of two pieces. If the
+ * snapshot is accepted, the resulting state must be possible to save and load
+ * again.
+ */
 #include "hub-relay/subscriptions/snapshot.h"
 
 #include <stdlib.h>

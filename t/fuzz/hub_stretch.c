@@ -1,5 +1,8 @@
-/* hub_stretch.c - any bytes as the index of a stretch, and as the table of a copied
- * ledger: all that is in them can be walked, and written again to the same. */
+/*
+ * hub_stretch.c - decodes arbitrary bytes as the index of a segment and as the
+ * table of a copy ledger. Accepted input must be safe to iterate over and must
+ * encode to the same content again.
+ */
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 

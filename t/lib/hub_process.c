@@ -1,4 +1,4 @@
-/* hub_process.c - start a hub. */
+/* hub_process.c - starts a hub-relay process for a test. */
 #include "t/lib/hub_process.h"
 
 #include <err.h>

@@ -1,4 +1,4 @@
-/* hub_process.h - a real hub as a test's child, as bookie_process.h has bookies. */
+/* hub_process.h - runs a real hub as a child process of a test. */
 #ifndef T_HUB_PROCESS_H
 #define T_HUB_PROCESS_H
 
@@ -6,9 +6,11 @@
 
 #define HUB_OPTIONS_MAX 16
 
-/* Start what bookie_process_init() has made as a hub, over the bookies with the
- * same dir; options end in NULL. Returns once it serves; it is reached and stopped
- * as a bookie is. */
+/*
+ * Start a hub that uses the bookies in the same directory, and return once it
+ * serves. h must come from bookie_process_init(), and options ends with NULL.
+ * Use the functions of bookie_process.h to connect to the hub and to stop it.
+ */
 void hub_process_start(struct bookie_process *h, const char *const *options);
 
 #endif

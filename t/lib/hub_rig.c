@@ -1,4 +1,4 @@
-/* hub_rig.c - see hub_rig.h. */
+/* hub_rig.c - implements simulated hubs and their in-memory connections. */
 #include "t/lib/hub_rig.h"
 
 #include "base/log.h"
@@ -24,7 +24,7 @@ rig_text(const char *text)
 	return ((struct bk_bytes){(const uint8_t *)text, strlen(text)});
 }
 
-/* A hub. */
+/* The simulated hub. */
 
 static void
 tick(void *arg)
@@ -99,7 +99,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	struct bk_bytes text;
 	char path[BK_PATH_MAX + 1];
 
-	bk_log_level(BK_LOG_ERROR); /* time-outs are part of the game */
+	bk_log_level(BK_LOG_ERROR); /* warnings about timeouts are expected */
 	r->c = c;
 	r->process = sim_process_new(c, 3);
 	r->session = sim_need(calloc(1, sizeof(*r->session)));
@@ -171,7 +171,10 @@ rig_advance(const struct rig *r, int64_t ns)
 	sim_cluster_pass(r->c, ns);
 }
 
-/* A connection as the hub sees it: client.h. */
+/*
+ * The hub's side of a connection. These functions replace
+ * hub-relay/conn/client.c.
+ */
 
 void
 client_ref(struct client *c)
@@ -275,7 +278,7 @@ client_respond_code(struct client *c, uint64_t txn_id, enum bk_hub_code code,
 		.text = rig_text(text == NULL ? "" : text)});
 }
 
-/* And as its client does. */
+/* The client's side of a connection. */
 
 struct client *
 rig_connect(struct rig *r)
@@ -312,7 +315,10 @@ rig_send(struct client *c, struct bk_hub_request r)
 	bk_buf_init(&frame);
 	if (bk_hub_request_encode(&r, &frame) == -1)
 		abort();
-	/* Nothing of it lives longer than the call. */
+	/*
+	 * Use a short-lived copy, so that sanitizers catch a shard that keeps
+	 * the payload.
+	 */
 	len = bk_buf_len(&frame) - sizeof(uint32_t);
 	payload = sim_need(malloc(len));
 	memcpy(payload, bk_buf_head(&frame) + sizeof(uint32_t), len);

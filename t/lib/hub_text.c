@@ -1,4 +1,4 @@
-/* hub_text.c - answers of hubs as text: what of them counts. */
+/* hub_text.c - formats the significant fields of a hub's response as text. */
 #include "t/lib/hub_text.h"
 
 #include "wire/hedwig.h"
@@ -50,7 +50,7 @@ hub_text(const uint8_t *frame, size_t len)
 		(void)bk_buf_printf(&out, " txn %llu",
 		    (unsigned long long)r.txn_id);
 	}
-	/* A redirect's text is for programs. */
+	/* The text of a redirect is an address, so it is significant. */
 	if (r.code == BK_HUB_ELSEWHERE)
 		put_bytes(&out, "at", r.text);
 	if (r.topic.len > 0)

@@ -1,4 +1,4 @@
-/* region_process.c - two regions with one copy of everything. */
+/* region_process.c - starts two regions with one bookie and one hub each. */
 #include "t/lib/region_process.h"
 
 #include <err.h>
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOOK_EVERY 50000 /* microseconds */
+#define LOOK_EVERY 50000 /* polling interval in microseconds */
 #define LOOKS 1200
 
 static const char *const names[] = {"west", "east"};
@@ -43,7 +43,7 @@ start_region(const char *dir, int i, struct bookie_process *bookie,
 	hub_process_start(hub, options);
 }
 
-/* Whether it follows the other one in all its shards. */
+/* Return true if a hub's only shard is replicating from the other region. */
 static bool
 is_linked(const struct bookie_process *hub)
 {

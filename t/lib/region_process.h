@@ -1,4 +1,7 @@
-/* region_process.h - two regions, west and east, as a test's children. */
+/*
+ * region_process.h - runs two regions, west and east, as child processes of a
+ * test.
+ */
 #ifndef T_REGION_PROCESS_H
 #define T_REGION_PROCESS_H
 
@@ -6,8 +9,11 @@
 
 #include <stdbool.h>
 
-/* Start a bookie and a hub for each, below dir, and wait until each region follows
- * the other; false if that takes over a minute. */
+/*
+ * Start a bookie and a hub for each region under dir, and wait until each
+ * region replicates from the other. Return false if that takes more than a
+ * minute.
+ */
 bool region_processes_start(const char *dir, struct bookie_process bookies[2],
     struct bookie_process hubs[2]);
 

@@ -1,10 +1,11 @@
 /*
- * hub_claim.c - a shard's owner changes its node step by step, whatever answers of
- * the store are lost, until somebody else has taken it.
+ * hub_claim.c - tests that a claim changes a shard's node one step at a time,
+ * even if responses of the metadata store are lost, until another hub takes the
+ * shard.
  */
 #include "t/lib/fixtures/hub_owner.h"
 
-/* One more ledger. */
+/* A change that appends one ledger to the node. */
 static bool
 add_one(void *arg, struct bk_shard *s)
 {
@@ -50,7 +51,7 @@ test_owner(void)
 	is_int(a.put, 0, "nothing happens inside the call");
 	is_int(change(&a), BK_OK, "a change");
 	owner_rest(&a, BK_SECOND);
-	a.done = false; /* of the others */
+	a.done = false; /* discard the completions of the earlier changes */
 	is_int(claim_at(a.claim)->nledgers, 3, "and those before, in order");
 	claim_change(a.claim, nothing, owner_done, &a);
 	is_int(owner_wait(&a), BK_OK, "a change that is none");
@@ -76,7 +77,6 @@ test_owner(void)
 	sim_cluster_free(c);
 }
 
-/* Two at once. */
 static void
 test_race(void)
 {
@@ -122,7 +122,6 @@ test_forget(void)
 	sim_cluster_free(c);
 }
 
-/* The store is away, for longer than anybody's patience. */
 static void
 test_away(void)
 {
@@ -142,7 +141,6 @@ test_away(void)
 	sim_cluster_free(c);
 }
 
-/* With lost answers a change is made once, not twice. */
 static void
 test_losses(void)
 {

@@ -1,11 +1,13 @@
 /*
- * hub_deliver.c - how messages reach connected subscribers: windows, filters,
- * bounds, connections that take nothing, and who has been away. limit: 300 s
+ * hub_deliver.c - tests delivery to subscribers: windows, filters, message
+ * bounds, full connections and catch-up.
+ *
+ * limit: 300 s
  */
 #include "hub-relay/delivery/deliver.h"
 #include "t/lib/fixtures/hub_world.h"
 
-/* Subscribe with a window. */
+/* Open a connection and subscribe to topic "t" with the given window. */
 static struct client *
 windowed(struct world *w, const char *subscriber, uint32_t window,
     unsigned flags)
@@ -169,7 +171,6 @@ stalled(void)
 	world_end(&w, "stalled");
 }
 
-/* The window opens while the connection is full of other messages. */
 static void
 held_up_twice(void)
 {
@@ -235,7 +236,10 @@ away(void)
 	world_end(&w, "away");
 }
 
-/* Read and consume for a while; how many came. */
+/*
+ * Read and consume for steps periods of step ns. Return the number of messages
+ * received.
+ */
 static int
 work(struct client *c, int64_t step, int steps)
 {
@@ -257,8 +261,10 @@ work(struct client *c, int64_t step, int steps)
 	return (n);
 }
 
-/* While the log stands still a subscriber must not run further ahead of its
- * stored position than what a hub's death may repeat. */
+/*
+ * While the log cannot be written, a subscriber must receive no more than most
+ * messages, which bounds what a hub crash would redeliver.
+ */
 static void
 unstored(int64_t step, int most)
 {
@@ -284,7 +290,7 @@ unstored(int64_t step, int most)
 	world_end(&w, "unstored");
 }
 
-/* A subscriber that consumes 100 messages each 100 ms, and a hub that dies. */
+/* The subscriber consumes 100 messages every 100 ms until the hub is killed. */
 static void
 repeats(void)
 {

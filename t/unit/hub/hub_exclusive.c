@@ -1,5 +1,7 @@
-/* hub_exclusive.c - a subscription stays with its consumer across pauses and
- * reconnects. Time is simulated. */
+/*
+ * hub_exclusive.c - tests that a subscription stays with its consumer across
+ * pauses and reconnects. Time is simulated.
+ */
 #include "t/lib/fixtures/hub_world.h"
 
 #include <stdio.h>

@@ -1,11 +1,14 @@
-/* What another region gets of a shard's log, and what is kept for it. */
+/*
+ * hub_feed.c - tests the replication source: which messages a remote region
+ * receives, and how long the log is retained for it.
+ */
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
 #define KEEP_MS 60000
-#define LEDGER 3000 /* bytes */
+#define LEDGER 3000 /* ledger size in bytes */
 
 static struct sim_cluster *cluster;
 static struct remotes remotes;
@@ -21,7 +24,7 @@ us(void)
 	    .epoch = 1});
 }
 
-/* Send a request of the stream with this txn id. */
+/* Send a replication request with the given transaction id. */
 static void
 ask(struct client *c, uint64_t txn_id, enum bk_hub_ask what,
     const struct region_msg *relay)
@@ -39,7 +42,10 @@ ask(struct client *c, uint64_t txn_id, enum bk_hub_ask what,
 	bk_buf_fini(&out);
 }
 
-/* Want a topic of which we have messages up to last. */
+/*
+ * Send an INTEREST for a topic whose messages up to id last are already
+ * replicated.
+ */
 static void
 want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
     uint64_t number)
@@ -58,7 +64,10 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 	bk_buf_fini(&items);
 }
 
-/* The next frame of the stream; false when it was refused. */
+/*
+ * Decode the next frame of the stream. Return false if it is missing or is a
+ * refusal.
+ */
 static bool
 next(struct client *c, struct region_msg *relay, struct rig_frame **f)
 {
@@ -81,7 +90,10 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
 	return (good);
 }
 
-/* How many messages come until all has been said; *place: up to where. */
+/*
+ * Count the messages up to the next frame that reports a position, and store
+ * that frame in *place. Return -1 if the stream ends first.
+ */
 static int
 count(struct client *c, struct region_msg *place)
 {
@@ -148,7 +160,7 @@ what_comes(struct rig *r)
 	rig_close(here);
 }
 
-/* It has confirmed nothing so far. */
+/* The remote region has not confirmed anything in the earlier tests. */
 static void
 what_is_kept(struct rig *r)
 {
@@ -172,7 +184,10 @@ what_is_kept(struct rig *r)
 	rig_close(here);
 }
 
-/* It has messages that are not here: this region was restored. */
+/*
+ * The remote region has messages that this one lacks, as after a restore from a
+ * backup.
+ */
 static void
 it_is_ahead(struct rig *r)
 {
@@ -191,7 +206,6 @@ it_is_ahead(struct rig *r)
 	rig_close(here);
 }
 
-/* Names that are listed take memory here. */
 static void
 too_many_topics(struct rig *r)
 {
@@ -213,7 +227,6 @@ too_many_topics(struct rig *r)
 	rig_close(c);
 }
 
-/* The operator takes it off the list. */
 static void
 not_named(struct rig *r, const struct bk_opt_list *peers)
 {
@@ -231,7 +244,6 @@ not_named(struct rig *r, const struct bk_opt_list *peers)
 	rig_close(c);
 }
 
-/* Long before the time for that is over. */
 static void
 too_much_is_kept(void)
 {
@@ -258,7 +270,10 @@ too_much_is_kept(void)
 	rig_kill(&r);
 }
 
-/* That a region has all of a ledger is to be stored, which can wait. */
+/*
+ * Confirming a whole ledger normally writes a record, which must wait while
+ * disks are full.
+ */
 static void
 full_disks(void)
 {

@@ -1,4 +1,7 @@
-/* hub_formats.c - what is in the log of a hub's shard, as t/upgrade has it. */
+/*
+ * hub_formats.c - checks that t/upgrade has a sample of each format in a
+ * shard's log.
+ */
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/region/repl_state.h"
 #include "hub-relay/subscriptions/retention.h"
@@ -13,7 +16,7 @@ put_into(void *arg, const struct record *r)
 	return (record_put(r, arg));
 }
 
-/* One of each that is about topics. */
+/* Encode one record of each type that concerns topics. */
 static void
 records(void)
 {
@@ -70,7 +73,10 @@ region(void)
 	free(f.last);
 }
 
-/* A topic with all that it may have, and a message. */
+/*
+ * Create a topic with a policy, a subscription, a producer and an indexed
+ * message.
+ */
 static void
 fill(struct indexed_log *s, struct retention *retention)
 {

@@ -1,10 +1,11 @@
 /*
- * hub_full.c - a shard whose bookies are all read-only, since their disks are full:
- * it serves what is stored, refuses what would have to be, and forgets nothing.
+ * hub_full.c - tests a shard whose bookies are all read-only because their
+ * disks are full. It must deliver stored messages, refuse writes and lose
+ * nothing.
  */
 #include "t/lib/fixtures/hub_client_ops.h"
 
-#define BACKLOG 25000 /* more than may be unstored at other times */
+#define BACKLOG 25000 /* exceeds UNSTORED_MAX */
 
 static void
 set_readonly(struct sim_cluster *c, bool readonly)
@@ -13,7 +14,10 @@ set_readonly(struct sim_cluster *c, bool readonly)
 		sim_bookie_mood(c->bookies[i])->readonly = readonly;
 }
 
-/* Messages and their positions; how many came, ascending from 1. */
+/*
+ * Read and consume the backlog. Return how many messages arrived in order from
+ * id 1.
+ */
 static int
 read_backlog(struct client *c)
 {
@@ -97,7 +101,6 @@ backlog(void)
 	rig_finish(c);
 }
 
-/* Messages are on their way when the last bookie is full. */
 static void
 under_way(void)
 {

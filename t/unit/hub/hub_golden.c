@@ -1,7 +1,10 @@
 /*
- * hub_golden.c - what clients sent to a real Hedwig hub (4.3.2) is sent to ours:
- * each answer means the same, or is on the list of intended differences, with the
- * reason. Texts of errors are for people and not compared.
+ * hub_golden.c - replays requests that clients sent to Apache Hedwig 4.3.2
+ * against hub-relay.
+ *
+ * Each response must be equivalent to the captured one, or appear with a reason
+ * in the list of intended differences. Error texts are not compared.
+ *
  * limit: 300 s
  */
 #include "t/lib/golden.h"
@@ -20,20 +23,24 @@
 
 #define BOOKIES 3
 #define HUBS 2
-#define REGIONS 0            /* in place of a number of hubs: two regions */
-#define FIRST_PORT 4080      /* of the first hub in the captures */
-#define REGIONS_PORT 4101    /* and of the first one of two regions */
-#define CONNS 64             /* to a hub */
-#define TIMEOUT 30000        /* ms for what must come */
-#define SILENCE_TIMEOUT 3000 /* and where the list says that nothing does */
-#define STEPS 128            /* of a case */
+#define REGIONS 0       /* as a number of hubs, selects two regions */
+#define FIRST_PORT 4080 /* port of the first hub in the captures */
+/* Port of the first hub in the captures of two regions. */
+#define REGIONS_PORT 4101
+#define CONNS 64      /* maximum connections per hub */
+#define TIMEOUT 30000 /* ms to wait for an expected response */
+/* Ms to wait in a case where no response is expected. */
+#define SILENCE_TIMEOUT 3000
+#define STEPS 128 /* maximum steps per case */
 #define PERHAPS "perhaps "
 
-/* One line: "CASE DIRECTION CONNECTION HEX READING", where a connection to one of
- * several hubs has its port: "4081/c2". */
+/*
+ * One line of a capture: "CASE DIRECTION CONNECTION HEX READING". With several
+ * hubs, the connection includes the port, as in "4081/c2".
+ */
 struct step {
 	char name[64], sign, hex[4096];
-	int conn; /* CONNS for each hub */
+	int conn; /* hub index * CONNS + connection number */
 	bool is_end, seen;
 };
 
@@ -41,14 +48,15 @@ static struct {
 	char dir[PATH_MAX - 128];
 	struct bookie_process bookies[BOOKIES], hubs[HUBS];
 	int conns[HUBS * CONNS];
-	bool of_hubs[HUBS * CONNS]; /* between hubs: ours see to that */
+	/* Connections between hubs, which are not replayed. */
+	bool of_hubs[HUBS * CONNS];
 	bool are_regions;
 	char **differences; /* "SECTION | CASE | OURS | REASON" */
 	bool used[256];
 	int same, intended;
 } t;
 
-/* The last one has all topics, as in the captures. */
+/* Start the hubs so that the last one owns all topics, as in the captures. */
 static void
 start_hubs(int nhubs)
 {
@@ -64,7 +72,7 @@ start_hubs(int nhubs)
 		(void)snprintf(id, sizeof(id), "h%d", i + 1);
 		bookie_process_init(&t.hubs[i], t.dir, id);
 		hub_process_start(&t.hubs[i], none);
-		/* It leaves shards to others, now and later. */
+		/* Drain this hub so that it never acquires a shard. */
 		if (i < nhubs - 1)
 			(void)kill(t.hubs[i].pid, SIGUSR2);
 	}
@@ -90,9 +98,12 @@ stop_hubs(void)
 	test_dir_remove(t.dir);
 }
 
-/* Answers. */
+/* Normalizing responses. */
 
-/* Cut out what follows a word, and of the word all but its first bytes. */
+/*
+ * Remove a word and the value that follows it from text, except for the first
+ * keep bytes.
+ */
 static void
 cut(char *text, const char *word, size_t keep)
 {
@@ -105,8 +116,11 @@ cut(char *text, const char *word, size_t keep)
 	memmove(at + keep, end, strlen(end) + 1);
 }
 
-/* Regions have names of their own; two of them count for themselves, and what is
- * early counts, too. */
+/*
+ * Remove the fields that legitimately differ: the region name with one region,
+ * and the message ids with two, because ids depend on which early messages were
+ * replicated.
+ */
 static void
 cut_what_differs(char *text)
 {
@@ -118,8 +132,10 @@ cut_what_differs(char *text)
 	cut(text, " id ", strlen(" id "));
 }
 
-/* What one region published before the first subscription in the other: it may come
- * there, or not. */
+/*
+ * Return true for a message that was published before the other region
+ * subscribed. Such a message may or may not be replicated.
+ */
 static bool
 is_early(const char *answer)
 {
@@ -132,7 +148,10 @@ is_early(const char *answer)
 	return (false);
 }
 
-/* A redirect has the address of another hub, theirs or ours. */
+/*
+ * Describe a response as text. The address in a redirect becomes the number of
+ * the hub.
+ */
 static char *
 describe(const uint8_t *frame, size_t len)
 {
@@ -153,9 +172,9 @@ describe(const uint8_t *frame, size_t len)
 	return (text);
 }
 
-/* The wire. */
+/* Sending and receiving frames. */
 
-/* What was cut out of a capture were zeros. */
+/* Send a captured frame. A frame that ends in "..." is padded with zeros. */
 static void
 send_step(const struct step *s)
 {
@@ -174,7 +193,11 @@ send_step(const struct step *s)
 		ssize_t n = send(t.conns[s->conn], all + done, whole - done,
 		    MSG_NOSIGNAL);
 		if (n == -1)
-			break; /* it closed: what is awaited will tell */
+			/*
+			 * The hub closed the connection, which the next step
+			 * detects.
+			 */
+			break;
 		done += (size_t)n;
 	}
 	free(all);
@@ -182,7 +205,10 @@ send_step(const struct step *s)
 	free(hex);
 }
 
-/* The next answer's reading, "closed" or "nothing". */
+/*
+ * Return a description of the next response, or "closed", or "nothing" after a
+ * timeout.
+ */
 static char *
 receive(int fd, int timeout)
 {
@@ -201,7 +227,7 @@ receive(int fd, int timeout)
 	return (describe(frame, len + 4));
 }
 
-/* Cases. */
+/* Replaying cases. */
 
 static bool
 is_step_of(const char *line, const char *name, struct step *s)
@@ -236,7 +262,10 @@ captured_response(const struct step *s)
 	return (text);
 }
 
-/* The subscriber of a region's hub is named "__" and the region. */
+/*
+ * Mark a connection as coming from a remote hub if its subscriber name starts
+ * with "__".
+ */
 static void
 note_hub(const char *line)
 {
@@ -246,7 +275,9 @@ note_hub(const char *line)
 		t.of_hubs[s.conn] = true;
 }
 
-/* Answers of one connection may come in another order than they did. */
+/*
+ * Match a response against the remaining steps of its connection, in any order.
+ */
 static bool
 was_expected(struct step *steps, size_t from, size_t n, const char *got)
 {
@@ -266,8 +297,10 @@ was_expected(struct step *steps, size_t from, size_t n, const char *got)
 	return (false);
 }
 
-/* Whether we say something else where they answered this. A message too many, or
- * the answer to another request, does not stand for it. */
+/*
+ * Return true if a differing response takes the place of the captured one. An
+ * extra delivery or the response to another request does not.
+ */
 static bool
 replaces_response(const struct step *s, const char *got)
 {
@@ -303,7 +336,10 @@ await(struct step *steps, size_t i, size_t n, int timeout,
 	}
 }
 
-/* The hub's end of a connection counts if it came first. */
+/*
+ * Expect the hub to close the connection, unless the captured client closed it
+ * too.
+ */
 static void
 await_end(const struct step *steps, size_t i, size_t n, int timeout,
     struct bk_buf *differences)
@@ -320,8 +356,11 @@ await_end(const struct step *steps, size_t i, size_t n, int timeout,
 	free(got);
 }
 
-/* What the list has of a case: "OURS | REASON", or "perhaps OURS | REASON" where
- * it may be lost; NULL if it is not there. */
+/*
+ * Return a case's entry in the list of differences, or NULL. An entry is "OURS
+ * | REASON", or "perhaps OURS | REASON" if the difference does not always
+ * occur.
+ */
 static const char *
 listed(const char *section, const char *name, size_t *at)
 {
@@ -436,7 +475,7 @@ replay_section(char **lines, const char *section, int nhubs)
 	    section, t.same, t.intended);
 }
 
-/* A difference that is none any more must leave the list. */
+/* Fail if the list has an entry for a difference that did not occur. */
 static void
 check_list(void)
 {

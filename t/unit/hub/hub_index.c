@@ -1,7 +1,7 @@
 /*
- * hub_index.c - where messages lie: random messages of random topics go through a
- * shard's log, and walks from anywhere find each of them once, in order, where it
- * was stored; over stretches, restarts, snapshots and topics that are forgotten.
+ * hub_index.c - tests that index walks find every message once, in order and at
+ * its stored position, across segments, takeovers, snapshots and the reuse of
+ * topic numbers.
  */
 #include "t/lib/fixtures/hub_indexed_log.h"
 
@@ -65,7 +65,6 @@ test_snapshot(void)
 	free(s);
 }
 
-/* A number that has another topic now: nothing of the old one is seen. */
 static void
 test_forgotten(void)
 {

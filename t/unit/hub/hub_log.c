@@ -1,6 +1,8 @@
 /*
- * hub_log.c - a shard's log in a simulated cluster: what leaves together, rolls,
- * takeovers at any moment, and entries read back. limit: 300 s
+ * hub_log.c - tests a shard's log in a simulated cluster: batching, rollover,
+ * takeovers at any moment, and reads.
+ *
+ * limit: 300 s
  */
 #include "t/lib/fixtures/hub_owner.h"
 
@@ -95,7 +97,6 @@ test_roll(void)
 	sim_cluster_free(c);
 }
 
-/* Two owners: the first does not know that it lost the shard. */
 static void
 test_fenced(void)
 {
@@ -191,8 +192,11 @@ test_reads(void)
 	is_int(all.answers, 402, "after the end nothing is told");
 }
 
-/* One life after the other, each ended at any moment, with bookies that die,
- * answers of the store that are lost, and old owners that go on for a while. */
+/*
+ * Run a series of owners that each stop at a random moment, while bookies
+ * crash, metadata responses are lost and old owners keep writing. Return true
+ * if no record is lost.
+ */
 static bool
 lives(uint64_t seed)
 {

@@ -1,6 +1,6 @@
 /*
- * Hubs that greet each other: one whose connections all end at once, as behind a
- * balancer that has no hub, is not dialled without a pause.
+ * hub_peers.c - tests that a hub waits before it reconnects to a peer that
+ * closes every connection at once, as a load balancer without a backend does.
  */
 #include "hub-relay/ownership/peers.h"
 #include "t/lib/tap.h"
@@ -11,7 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* In place of the list in the store. */
+/*
+ * This hub and the functions below replace the list of hubs in the metadata
+ * store.
+ */
 static struct bk_hub_info there = {.id = "0123456789abcdef"};
 
 size_t

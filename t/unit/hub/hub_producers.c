@@ -1,5 +1,8 @@
-/* What hubs remember of producers: which message got which id, how far back, for
- * how many and how long, and that it survives a snapshot. */
+/*
+ * hub_producers.c - tests the deduplication state: the id of each sequence
+ * number, the limits on numbers, producers and age, and saving it in a
+ * snapshot.
+ */
 #include "hub-relay/subscriptions/producers.h"
 
 #include "t/lib/tap.h"
@@ -8,7 +11,7 @@
 
 static const uint64_t UNSEEN = UINT64_MAX;
 
-/* The id of a message, 0 when it is too long ago, or UNSEEN. */
+/* Return the id of a message, 0 if it is outside the window, or UNSEEN. */
 static uint64_t
 seen(const struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number)
@@ -57,7 +60,7 @@ runs(void)
 	producers_free(NULL);
 }
 
-/* Each message has an id apart from the last: as many runs as there can be. */
+/* The ids are not consecutive, so that every message needs a run of its own. */
 static void
 bounds(void)
 {
@@ -134,8 +137,7 @@ stop(void *arg, uint32_t topic, uint64_t producer, struct bk_bytes body)
 	return (-1);
 }
 
-/* Random notes with gaps, late ones and restarts; a copy made by a snapshot knows
- * the same. */
+/* The random sequence numbers have gaps and arrive out of order. */
 static void
 copies(void)
 {

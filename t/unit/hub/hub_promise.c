@@ -1,9 +1,11 @@
 /*
- * hub_promise.c - the promise of topics under random faults: every message whose
- * publisher got its success reaches every subscription that existed, in order,
- * whatever becomes of hubs, bookies and connections. limit: 600 s
+ * hub_promise.c - tests the delivery guarantee under random faults.
  *
- * hub_promise [SEED [LOUD]] runs one history.
+ * Every acknowledged message must reach every existing subscription in order,
+ * whatever happens to hubs, bookies and connections. "hub_promise SEED [LOUD]"
+ * runs one history.
+ *
+ * limit: 600 s
  */
 #include "t/lib/fixtures/hub_client_ops.h"
 
@@ -13,19 +15,19 @@
 #define PUBLISHERS 2
 #define SUBSCRIBERS 3
 #define HUBS 24
-#define MESSAGES 300 /* of a publisher, for each topic */
+#define MESSAGES 300 /* per publisher and topic */
 #define WINDOW 5
-#define BIG 30000 /* bytes of a message, in some histories */
+#define BIG 30000 /* maximum message size in every fourth history */
 #define STEP (5 * BK_MS)
 #define HISTORIES 100
 
 static const char *const topics[TOPICS] = {"a", "b", "c"};
 
-/* What one publisher sends to one topic. */
+/* The messages that one publisher sends to one topic. */
 struct stream {
-	uint64_t acked, sent; /* numbers */
-	uint64_t first_txn;   /* of acked + 1 */
-	unsigned answers;     /* still to come */
+	uint64_t acked, sent; /* sequence numbers */
+	uint64_t first_txn;   /* transaction id of number acked + 1 */
+	unsigned answers;     /* responses still outstanding */
 	bool refused;
 };
 
@@ -36,7 +38,7 @@ struct publisher {
 	struct {
 		uint8_t topic;
 		uint64_t number;
-	} asked[1 << 16]; /* by transaction */
+	} asked[1 << 16]; /* indexed by transaction id */
 };
 
 struct subscriber {
@@ -44,13 +46,14 @@ struct subscriber {
 	int topic;
 	struct client *c;
 	bool stands, asked;
-	uint64_t seen, last; /* in all, on this connection */
+	/* Highest id overall, and last id on this connection. */
+	uint64_t seen, last;
 	unsigned repeats;
-	int64_t again; /* not before */
+	int64_t again; /* earliest time to reconnect */
 };
 
 struct message {
-	uint64_t number; /* 0: nobody has seen it */
+	uint64_t number; /* 0 if the message has not been seen */
 	int publisher;
 	bool acked;
 };
@@ -58,17 +61,19 @@ struct message {
 struct run {
 	struct sim_cluster *c;
 	struct rig hubs[HUBS];
-	int nhubs, serving; /* the newest that opened */
+	int nhubs, serving; /* serving is the newest hub that has opened */
 	struct publisher pubs[PUBLISHERS];
 	struct subscriber subs[TOPICS * SUBSCRIBERS];
 	struct message got[TOPICS][PUBLISHERS * MESSAGES + 1];
 	uint64_t ids[TOPICS][PUBLISHERS][MESSAGES + 1];
 	bool calm;
-	size_t size; /* of messages, at most */
+	size_t size; /* maximum message size */
 	unsigned repeats, takeovers;
 };
 
-/* An id is one message's, and a message has one id, whoever tells it. */
+/*
+ * Record a message's id, and check that ids and messages correspond one to one.
+ */
 static void
 learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 {
@@ -93,8 +98,10 @@ learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 	m->publisher = publisher;
 }
 
-/* Publishers: as lib/client does it, a few in flight, and again from the first
- * that was refused. */
+/*
+ * Publishers behave like lib/client: they pipeline a few messages, and resend
+ * from the first one that is refused.
+ */
 
 static void
 take_answers(struct run *r, int i)
@@ -122,7 +129,9 @@ take_answers(struct run *r, int i)
 	}
 }
 
-/* Its text says whose it is; the rest are zeros. */
+/*
+ * Return a message body that names its publisher and number, padded with zeros.
+ */
 static struct bk_bytes
 compose(struct run *r, const struct publisher *p, uint64_t number)
 {

@@ -1,13 +1,15 @@
 /*
- * hub_reclaim.c - space is given back, and nothing that somebody wants: messages
- * are published, consumed at very different speed and reclaimed, by owners that
- * may die at any moment of it. limit: 300 s
+ * hub_reclaim.c - tests that reclamation frees space and never loses a needed
+ * message, with subscribers of very different speeds and owners that crash at
+ * any moment.
+ *
+ * limit: 300 s
  */
 #include "hub-relay/index/reclaim.h"
 
 #include "t/lib/fixtures/hub_indexed_log.h"
 
-#define LEDGERS 2000 /* ids looked at */
+#define LEDGERS 2000 /* ledger ids that count_ledgers() checks */
 
 static uint64_t
 wanted(void *arg, uint32_t topic)
@@ -17,8 +19,10 @@ wanted(void *arg, uint32_t topic)
 	return (topic < TOPICS ? s->begin[topic] : UINT64_MAX);
 }
 
-/* Subscribers take some of what there is: those of the first topics nearly all,
- * those of every seventh nothing. */
+/*
+ * Consume part of each topic: all of the first 20 topics, a random amount of
+ * the others, and nothing of every seventh.
+ */
 static void
 consume(struct indexed_log *s)
 {
@@ -51,7 +55,10 @@ run(struct indexed_log *s, struct reclaim *r)
 	return (owner_wait(&s->o));
 }
 
-/* Ledgers in the store, and how many of them the shard's node does not have. */
+/*
+ * Return the number of ledgers in the metadata store. Set *orphans to the
+ * number that the shard's node does not list, and *bytes to their total length.
+ */
 static int
 count_ledgers(struct indexed_log *s, int *orphans, int64_t *bytes)
 {
@@ -128,7 +135,7 @@ test_space(void)
 	free(s);
 }
 
-/* The store refuses to delete for a while. */
+/* Make the metadata store refuse every deletion. */
 static struct mem_plan
 no_removal(void *arg, const struct mem_call *call)
 {
@@ -172,7 +179,7 @@ test_left(void)
 	free(s);
 }
 
-/* The answer to the n-th change of the shard's node is lost. */
+/* State for losing the response to the n-th change of the shard's node. */
 struct loss {
 	int n;
 	bool is_lost;
@@ -192,9 +199,11 @@ lose_one(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/* Another owner takes the shard before the first one knows what became of a
- * change. Returns how many copies the node has; *missing: ledgers that it has and
- * the store has not. */
+/*
+ * Let another hub take the shard while the outcome of the n-th change is
+ * unknown. Return the number of copy ledgers in the node, and add the number of
+ * listed but deleted ledgers to *missing.
+ */
 static int
 taken_after(int n, int *missing)
 {
@@ -247,7 +256,10 @@ test_taken(void)
 	is_int(missing, 0, "and no ledger that the node has is deleted");
 }
 
-/* One owner after the other dies in the middle of it. */
+/*
+ * Run a series of owners that crash during a pass. Return true if no message is
+ * lost.
+ */
 static bool
 lives(uint64_t seed)
 {

@@ -1,4 +1,7 @@
-/* Records of a shard's log: the bytes of each type, entries, and what is refused. */
+/*
+ * hub_record.c - tests the encoding of each log record type and of entries, and
+ * the rejection of malformed input.
+ */
 #include "hub-relay/persistence/record.h"
 
 #include "t/lib/tap.h"
@@ -91,7 +94,10 @@ same(const struct record *a, const struct record *b)
 	    a->tries == b->tries && a->open == b->open && a->last == b->last);
 }
 
-/* An entry of these bytes as so many records. */
+/*
+ * Return an entry that has these record bytes and claims to hold nrecords
+ * records.
+ */
 static struct bk_bytes
 entry(struct bk_buf *b, uint32_t nrecords, struct bk_bytes records)
 {
@@ -164,7 +170,7 @@ heads(void)
 	    BK_EBADMETA, "what is zero must be");
 }
 
-/* Read an entry to its end or to the first thing wrong. */
+/* Decode an entry up to its end or its first error, and return that status. */
 static enum bk_status
 walk(struct bk_bytes payload)
 {

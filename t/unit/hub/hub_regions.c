@@ -1,10 +1,12 @@
 /*
- * hub_regions.c - a region follows another, whatever becomes of the hubs on both
- * sides and of the line: what was published there after a topic was subscribed to
- * here comes here, once and in order; and it notices when the other one was restored
- * from a backup. limit: 600 s
+ * hub_regions.c - tests cross-region replication under random faults.
  *
- * hub_regions [SEED [LOUD]] runs one history.
+ * The region "here" replicates from the region "there". Every message published
+ * there after its topic was subscribed to here must arrive once and in order,
+ * whatever happens to the hubs and the connection. A restore of the source from
+ * a backup must be detected. "hub_regions SEED [LOUD]" runs one history.
+ *
+ * limit: 600 s
  */
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
@@ -21,38 +23,43 @@
 #define STEPS 2000
 #define HISTORIES 60
 #define STEP (5 * BK_MS)
-#define LEDGER 3000   /* bytes: space is given back all the time */
-#define BULK 30000    /* bytes of a message */
-#define MESSAGES 2000 /* of a topic, at most */
+#define LEDGER 3000   /* small, so that ledgers are reclaimed all the time */
+#define BULK 30000    /* size of a large message */
+#define MESSAGES 2000 /* maximum per topic */
 
 static const char *const topics[TOPICS] = {"a", "b", "c", "d"};
 
-/* A region: a hub after the other. */
+/* A region and its successive hubs. */
 struct side {
-	struct rig hubs[HUBS + 1]; /* one may need a second try */
+	struct rig hubs[HUBS + 1]; /* one extra for a retried open */
 	int n;
 	struct remotes remotes;
-	struct client *c; /* who publishes and subscribes */
+	struct client *c; /* connection that publishes and subscribes */
 };
 
-/* What was published in the region that is followed. */
+/* The messages published on one topic in the source region. */
 struct told {
 	uint32_t n;
 	bool acked[MESSAGES + 1];
-	uint32_t before; /* when it was subscribed to; UINT32_MAX: it is not */
+	/*
+	 * Messages published before the subscription; UINT32_MAX if not
+	 * subscribed.
+	 */
+	uint32_t before;
 };
 
 struct run {
 	struct sim_cluster *cluster;
 	struct side there, here;
 	struct told topics[TOPICS];
-	/* The line. */
-	struct client *far; /* its end there */
+	/* The connection between the regions. */
+	struct client *far; /* its end at the source */
 	struct repl_sink *sink;
-	struct bk_buf up; /* requests on their way */
+	struct bk_buf up; /* requests in transit */
 	uint64_t txn_id;
 	unsigned cuts, takeovers, days;
-	bool is_restored; /* there: that is to be refused */
+	/* The source was restored, so refusals are expected. */
+	bool is_restored;
 	unsigned refused;
 };
 
@@ -62,7 +69,7 @@ hub(struct side *s)
 	return (&s->hubs[s->n - 1]);
 }
 
-/* The line. */
+/* The connection between the regions. */
 
 static void
 on_send(void *arg, struct bk_hub_request *r)
@@ -117,7 +124,9 @@ pass_requests(struct run *run)
 	struct bk_hub_request r;
 	size_t len;
 
-	/* They take their time, so that much may happen before they arrive. */
+	/*
+	 * Delay requests at random, so that much can happen before they arrive.
+	 */
 	while (bk_buf_len(&run->up) > 0 && sim_chance(run->cluster->sim, 50)) {
 		len = bk_be32_get(bk_buf_head(&run->up));
 		if (bk_hub_request_decode(bk_buf_head(&run->up) + 4, len, &r) !=
@@ -156,7 +165,10 @@ rest(struct run *run, int64_t ns)
 
 /* Hubs. */
 
-/* The former one may still have changed the shard's node: then once more. */
+/*
+ * Open a new hub for a region. Retry if a late write of the old hub changes the
+ * node.
+ */
 static void
 open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
 {
@@ -182,7 +194,7 @@ open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
 	s->c = rig_connect(r);
 }
 
-/* Another hub takes over, after a crash or in order. */
+/* Replace a region's hub, after a crash or an orderly release. */
 static void
 replace_hub(struct run *run, struct side *s, bool in_order)
 {
@@ -199,7 +211,7 @@ replace_hub(struct run *run, struct side *s, bool in_order)
 	open_hub(run, s, r->region, r->number);
 }
 
-/* What happens. */
+/* The random events. */
 
 static void
 publish_there(struct run *run, int topic, bool wait)
@@ -233,8 +245,10 @@ publish_some(struct run *run, int topic)
 	}
 }
 
-/* So much on topics of one day that snapshots are written, old ledgers go, and
- * numbers of topics are used again, while the other side hears nothing. */
+/*
+ * Cut the connection, and publish so much on short-lived topics that the source
+ * writes snapshots, reclaims ledgers and reuses topic numbers.
+ */
 static void
 be_apart(struct run *run)
 {
@@ -266,7 +280,7 @@ subscribe_here(struct run *run, int topic)
 	t->before = t->n;
 }
 
-/* Nobody wants the topic here any more, for now. */
+/* Remove the only local subscription of a topic. */
 static void
 unsubscribe_here(struct run *run, int topic)
 {
@@ -314,7 +328,10 @@ step(struct run *run, struct sim *sim)
 		pass(run);
 }
 
-/* All that a subscriber finds of a topic. */
+/*
+ * Read a replicated topic, and check that no message is missing or out of
+ * order.
+ */
 static void
 check(struct run *run, int topic)
 {
@@ -421,7 +438,7 @@ history(uint64_t seed, bool loud)
 	return (good);
 }
 
-/* The shard's node there, as it is now; to be freed. */
+/* Return a copy of the source shard's node, which the caller must free. */
 static char *
 backup(struct run *run, char path[BK_PATH_MAX + 1])
 {
@@ -445,10 +462,13 @@ publish_and_rest(struct run *run, int n, int64_t ns)
 	}
 }
 
-/* The log there loses its end, and has grown past it before it is followed again:
- * the same ids and places are those of other messages then. The end is all that an
- * owner has written, who took the shard after the backup, or just before. It was
- * there for so long. */
+/*
+ * Restore the source from a backup, and let its log grow beyond the lost part,
+ * so that the same ids and positions now mean other messages. The lost part is
+ * all that one owner wrote. If after is true, that owner took the shard after
+ * the backup. ns is the length of each of the five pauses for replication
+ * during its term.
+ */
 static void
 restored(bool after, int64_t ns)
 {
@@ -488,7 +508,6 @@ restored(bool after, int64_t ns)
 	finish(run);
 }
 
-/* What a region says of itself does not make it another one. */
 static void
 pretends(void)
 {

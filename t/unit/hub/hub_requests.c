@@ -1,6 +1,8 @@
 /*
- * hub_requests.c - any requests in any order, of clients that come and go: each
- * is answered once, and a hub that takes over finds the same subscriptions.
+ * hub_requests.c - sends random requests from clients that come and go. Each
+ * request must get one response, and a hub that takes over must find the same
+ * subscriptions.
+ *
  * limit: 300 s
  */
 #include "t/lib/fixtures/hub_client_ops.h"
@@ -93,7 +95,10 @@ any(const struct run *r)
 	return (q);
 }
 
-/* Take what came; answers have a transaction. */
+/*
+ * Read a client's frames and count the responses, which have a nonzero
+ * transaction id.
+ */
 static void
 look(struct run *r, int i)
 {
@@ -132,7 +137,10 @@ act(struct run *r)
 		look(r, (int)chance(r, CLIENTS));
 }
 
-/* Each subscription's name and position, in no order: a sum. */
+/*
+ * Return an order-independent checksum of the topics' last ids and the
+ * subscriptions.
+ */
 static uint64_t
 state(struct run *r)
 {

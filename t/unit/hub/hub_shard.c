@@ -1,6 +1,6 @@
 /*
- * hub_shard.c - every operation on a shard's topics: what it answers, and what
- * is there after another hub has taken it.
+ * hub_shard.c - tests the response to each operation on a shard, and the state
+ * that a new owner of the shard finds.
  */
 #include "t/lib/fixtures/hub_world.h"
 
@@ -166,7 +166,6 @@ preferences(void)
 	world_end(&w, "preferences");
 }
 
-/* Options that are added by one SUBSCRIBE after the other. */
 static void
 many_preferences(void)
 {
@@ -353,7 +352,6 @@ asking(void)
 	world_end(&w, "asking");
 }
 
-/* A live subscriber has nothing to do with a subscription of its name. */
 static void
 namesakes(void)
 {
@@ -378,7 +376,6 @@ namesakes(void)
 	world_end(&w, "namesakes");
 }
 
-/* Answers wait for the log, too. */
 static void
 refusals(void)
 {

@@ -1,6 +1,6 @@
 /*
- * Snapshots: what was written comes back, into a hub with other names too; its
- * bytes are the documented ones; and what is damaged or out of order is refused.
+ * hub_snapshot.c - tests that snapshots have the documented encoding, restore
+ * the saved state, and are rejected if they are malformed or out of order.
  */
 #include "hub-relay/subscriptions/snapshot.h"
 
@@ -10,7 +10,7 @@
 
 static const uint8_t key[16] = "0123456789abcde";
 
-/* The tables of a shard, and the pieces of a snapshot. */
+/* The state of a shard that a snapshot covers. */
 struct state {
 	struct intern_table *names;
 	struct topics *topics;
@@ -22,7 +22,7 @@ struct state {
 struct pieces {
 	struct record *items;
 	size_t n;
-	size_t fail_at; /* 0: never */
+	size_t fail_at; /* number of the piece that fails, from 1; 0 for none */
 };
 
 static struct bk_bytes
@@ -97,7 +97,7 @@ take_more(void *arg, struct bk_bytes saved)
 								    BK_ENOMEM);
 }
 
-/* Load pieces until one is refused. */
+/* Load pieces until one is rejected, and return the last status. */
 static enum bk_status
 load(struct state *s, const struct record *pieces, size_t n)
 {
@@ -111,7 +111,7 @@ load(struct state *s, const struct record *pieces, size_t n)
 	return (status);
 }
 
-/* Comparing. */
+/* Comparing two states. */
 
 static bool
 sub_same(const struct state *a, const struct state *b, uint32_t topic,
@@ -162,7 +162,7 @@ state_same(const struct state *a, const struct state *b)
 	    (struct bk_bytes){bk_buf_head(&b->extra), bk_buf_len(&b->extra)}));
 }
 
-/* What there may be. */
+/* Building a large state. */
 
 static void
 add_sub(struct state *s, uint32_t topic, unsigned i, uint64_t consumed)
@@ -180,7 +180,10 @@ add_sub(struct state *s, uint32_t topic, unsigned i, uint64_t consumed)
 	sub->flags = i % 2 ? SUB_OPEN | SUB_DIRTY : SUB_DIRTY;
 }
 
-/* More subscribers than a snapshot has slots, topics with none and with many. */
+/*
+ * Create more subscriber names than a snapshot has slots, and topics with no
+ * subscriptions and with many.
+ */
 static void
 fill(struct state *s)
 {
@@ -220,7 +223,7 @@ all_comes_back(void)
 	state_init(&a);
 	state_init(&b);
 	fill(&a);
-	/* The other hub met some of the names before, in another order. */
+	/* Give the loading hub some of the names under different numbers. */
 	for (unsigned i = 20000; i > 0; i -= 2) {
 		char name[32];
 
@@ -273,14 +276,14 @@ nothing_comes_back(void)
 	state_fini(&b);
 }
 
-/* The bytes, as bk-disk(5) has them. */
+/* The expected bytes follow bk-disk(5). */
 static void
 the_format(void)
 {
 	static const char want[] =
 	    "\x01\x2a\x01\x01\x05"         /* floor 42; 1 topic */
 	    "\x04\x00\xac\x02\x03\x04news" /* topic 0, last 300 */
-	    "\x05\x01\x02\x03"             /* keep */
+	    "\x05\x01\x02\x03"             /* retention policy */
 	    "\x02\x8d\x4f\x02me"           /* name, slot 0x278d */
 	    "\x03\x02\x05prefs"            /* preferences, slot 2 */
 	    "\x06\x8d\x4f\x64\x02\x05"     /* 100 behind, 2 tries, open */

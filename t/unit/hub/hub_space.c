@@ -1,15 +1,21 @@
 /*
- * hub_space.c - what a shard keeps: messages that somebody may still want, by
- * positions and by keep rules, and not much more. limit: 300 s
+ * hub_space.c - tests that a shard retains the messages that subscriptions and
+ * retention policies need, and reclaims the rest.
+ *
+ * limit: 300 s
  */
 #include "hub-relay/subscriptions/retention.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 
-#define SIZE 20000 /* of a message */
+#define SIZE 20000 /* message size in bytes */
 
 static const uint8_t key[16];
 
-/* A topic with a message of 100 bytes each second, up to id 1000. */
+/*
+ * Return the first retained id at time now_s, of 1000 messages of 100 bytes
+ * that arrived one per second. If again is true, the marks are saved and loaded
+ * first.
+ */
 static uint64_t
 first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 {
@@ -128,7 +134,7 @@ publish_big(struct client *c, const char *topic, int n)
 		free(rig_next(c));
 }
 
-/* Ledgers of the shard in the store. */
+/* Return the number of ledgers in the shard's node. */
 static size_t
 ledgers(const struct rig *r)
 {
@@ -189,8 +195,10 @@ given_back(void)
 	rig_finish(c);
 }
 
-/* All bookies are read-only, since their disks are full: what was read makes the
- * room that all wait for, though no position can be stored. */
+/*
+ * On full disks no position can be stored, but consumed messages must still be
+ * reclaimed.
+ */
 static void
 given_back_full(void)
 {
@@ -237,7 +245,6 @@ given_back_full(void)
 	rig_finish(c);
 }
 
-/* A hub that has taken the shard, and is asked nothing. */
 static void
 given_back_idle(void)
 {

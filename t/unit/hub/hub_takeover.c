@@ -1,6 +1,7 @@
 /*
- * hub_takeover.c - a shard goes from hub to hub: given up, lost, cut off from the
- * bookies; who had a subscription keeps it.
+ * hub_takeover.c - tests how a shard moves between hubs when it is released,
+ * lost or cut off from the bookies, and that subscribers keep their
+ * subscriptions.
  */
 #include "t/lib/fixtures/hub_world.h"
 
@@ -27,8 +28,6 @@ open_ones(void)
 	world_end(&w, "open ones");
 }
 
-/* A hub dies while one subscriber has a subscription, and another one is refused
- * it: whichever comes to the next hub first, the one that had it keeps it. */
 static void
 heirs(void)
 {
@@ -90,7 +89,6 @@ releasing(void)
 	world_end(&w, "releasing");
 }
 
-/* Two hubs believe that they have the shard. */
 static void
 losing(void)
 {
@@ -117,7 +115,7 @@ losing(void)
 	world_end(&w, "losing");
 }
 
-/* Whether somebody has the shard, by its node. */
+/* Return true if the shard's node names an owner. */
 static bool
 is_owned(const struct world *w)
 {
@@ -136,7 +134,9 @@ is_owned(const struct world *w)
 	return (owned);
 }
 
-/* left: before its log has given up on the bookies. */
+/*
+ * If left is true, the shard is abandoned before its log times out by itself.
+ */
 static void
 out_of_reach(bool left)
 {
@@ -168,7 +168,6 @@ out_of_reach(bool left)
 	world_end(&w, "out of reach");
 }
 
-/* A publisher that waits for room is not forgotten when the shard is lost. */
 static void
 losing_when_full(void)
 {

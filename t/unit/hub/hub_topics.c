@@ -1,6 +1,7 @@
 /*
- * Topics and subscriptions of a shard, and the names they share: what each call
- * promises, and long random runs against a model that is too simple to be wrong.
+ * hub_topics.c - tests interned strings and the tables of topics and
+ * subscriptions, both call by call and in long random runs against a simple
+ * model.
  */
 #include "hub-relay/subscriptions/topics.h"
 
@@ -17,7 +18,7 @@ text(const char *s)
 	return ((struct bk_bytes){(const uint8_t *)s, strlen(s)});
 }
 
-/* Names. */
+/* Interned strings. */
 
 static void
 names_by_uses(void)
@@ -172,7 +173,6 @@ positions_and_rules(void)
 	intern_free(n);
 }
 
-/* Many kinds of preferences, as many as there can be. */
 static void
 kinds_of_preferences(void)
 {
@@ -197,7 +197,7 @@ kinds_of_preferences(void)
 	intern_free(n);
 }
 
-/* The model: every topic and subscription that can be, in plain arrays. */
+/* The model stores every possible topic and subscription in plain arrays. */
 
 #define NTOPICS 60
 #define NSUBS 80
@@ -217,12 +217,12 @@ struct model_topic {
 };
 
 struct run {
-	uint64_t state; /* of the random numbers */
+	uint64_t state; /* state of the random number generator */
 	struct intern_table *names;
 	struct topics *topics;
 	struct model_topic model[NTOPICS];
 	uint64_t floor;
-	unsigned busy; /* topics in use among the first so many */
+	unsigned busy; /* only this many topics are changed for now */
 };
 
 static unsigned
@@ -232,7 +232,10 @@ draw(struct run *r, unsigned below)
 	return ((unsigned)((r->state >> 33) % below));
 }
 
-/* Ids in reach of each other, and some that are not. */
+/*
+ * Return a random id that is usually near the others and sometimes far from
+ * them.
+ */
 static uint64_t
 draw_id(struct run *r)
 {
@@ -359,7 +362,7 @@ all_agree(const struct run *r)
 	    topics_floor(r->topics) == r->floor);
 }
 
-/* One change; the topics in use become more and fewer over time. */
+/* Apply one random change to both the tables and the model. */
 static bool
 step(struct run *r)
 {

@@ -1,7 +1,7 @@
 /*
- * hub_wire.c - the frames of hubs and their clients: those that Apache's own
- * peers exchanged come out as they went in, ours keep every field, and bytes
- * that are no such frame are refused.
+ * hub_wire.c - tests the codec of the hub protocol. Frames captured from Apache
+ * Hedwig must re-encode to the same bytes, extensions must keep every field,
+ * and malformed frames must be rejected.
  */
 #include "hub-relay/core/region_wire.h"
 #include "t/lib/golden.h"
@@ -18,9 +18,9 @@ content(const struct bk_buf *b)
 	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
 }
 
-/* Frames of Apache's. */
+/* Frames captured from Apache Hedwig. */
 
-/* A frame taken apart and put together: its status, and the bytes in out. */
+/* Decode a frame and encode it again into out. Return the status. */
 static enum bk_status
 again(struct bk_bytes frame, bool request, struct bk_buf *out)
 {
@@ -44,9 +44,11 @@ again(struct bk_bytes frame, bool request, struct bk_buf *out)
 	return (bk_hub_response_encode(&res, out) == 0 ? BK_OK : BK_ESYS);
 }
 
-/* Whole frames of Java's clients and hubs come out byte for byte. What a raw
- * client left out gets its default, so the second round must be like the
- * first. */
+/*
+ * Check that a frame of an Apache client or hub re-encodes to the same bytes. A
+ * raw frame may omit fields that then get defaults, so its first and second
+ * encodings are compared instead.
+ */
 static void
 replay_frame(const char *where, const char *hex, bool request, bool raw)
 {
@@ -72,7 +74,7 @@ replay_frame(const char *where, const char *hex, bool request, bool raw)
 	free(bytes);
 }
 
-/* Not a Java client's requests. */
+/* Return true for a case whose requests did not come from Apache's client. */
 static bool
 is_raw(const char *name)
 {
@@ -80,7 +82,7 @@ is_raw(const char *name)
 	    strncmp(name, "raw-", 4) == 0 || strncmp(name, "proxy-", 6) == 0);
 }
 
-/* "case > c1 HEX reading" */
+/* Parse a line of the form "case > c1 HEX reading". */
 static bool
 parse_line(char *line, char **name, bool *request, char **hex)
 {
@@ -97,7 +99,10 @@ parse_line(char *line, char **name, bool *request, char **hex)
 	    *hex != NULL && strspn(*hex, "0123456789abcdef") == strlen(*hex));
 }
 
-/* The raw client's requests without the part they need, and its garbage. */
+/*
+ * Return true for a captured request that is deliberately incomplete or
+ * garbage.
+ */
 static bool
 is_unfit(const char *name, bool request)
 {
@@ -132,7 +137,7 @@ frames_of_java(void)
 	golden_free(lines);
 }
 
-/* Frames made by hand (> to the hub, < from it), each with what it says. */
+/* Handwritten frames: requests, responses and a description of each. */
 static const struct {
 	bool request;
 	const char *hex;
@@ -208,7 +213,7 @@ frames_by_hand(void)
 		    false);
 }
 
-/* What is no frame. */
+/* Malformed frames. */
 
 #define HEAD "0801 1000 2001 "
 #define TOPIC "320174 "
@@ -216,7 +221,7 @@ frames_by_hand(void)
 static const struct {
 	enum bk_status status;
 	bool request;
-	const char *hex; /* without the length */
+	const char *hex; /* without the length prefix */
 	const char *what;
 } bad[] = {
     {BK_EPROTO, true, "-", "nothing"},
@@ -273,7 +278,7 @@ what_is_no_frame(void)
 	}
 }
 
-/* Ours. */
+/* The extensions of this implementation. */
 
 static void
 our_requests(void)
@@ -366,7 +371,6 @@ limits(void)
 	bk_buf_fini(&out);
 }
 
-/* Deliveries around a Message are what a response would be. */
 static void
 deliveries(void)
 {
@@ -482,7 +486,6 @@ answers(void)
 	bk_buf_fini(&subs);
 }
 
-/* What regions say to each other: bytes, and back. */
 static void
 relays(void)
 {
