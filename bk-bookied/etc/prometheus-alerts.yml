@@ -1,5 +1,5 @@
-# What is worth waking somebody for, as rules of Prometheus. "job" is as in the
-# example of bk-metrics(7).
+# Prometheus alerting rules for bookies. The "job" label matches the example in
+# bk-metrics(7).
 groups:
   - name: bookies
     rules:
@@ -9,10 +9,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Bookie {{ $labels.instance }} does not answer"
+          summary: "Bookie {{ $labels.instance }} is unreachable"
           description: >-
-            Writers go on with the others. Start it again; if its disk is lost,
-            have its entries copied: bk-ledger replicate.
+            Writers continue on the other bookies. Restart this bookie or, if its
+            disk is lost, restore its entries with bk-ledger replicate.
 
       - alert: BookiesTooFew
         expr: sum(bk_cluster_bookie_writable) < 3
@@ -20,10 +20,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Only {{ $value }} bookies take entries"
+          summary: "Only {{ $value }} bookies are writable"
           description: >-
-            A new ledger wants 3 by default, so that writers may be refused. See
-            who is missing: bk-ledger bookies.
+            A new ledger needs 3 bookies by default, so writers may fail. Find
+            the missing bookies with bk-ledger bookies.
 
       - alert: LedgersUnderreplicated
         expr: bk_cluster_underreplicated_ledgers > 0
@@ -31,10 +31,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} ledgers are short of copies"
+          summary: "{{ $value }} ledgers are under-replicated"
           description: >-
-            Nobody has mended them for half an hour. See whether repair is on
-            and runs: bk-ledger replicate --status.
+            The ledgers have not been repaired for 30 minutes. Check that repair
+            is enabled and running with bk-ledger replicate --status.
 
       - alert: BookieReadOnly
         expr: bk_bookie_readonly == 1
@@ -42,9 +42,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Bookie {{ $labels.instance }} takes no new entries"
+          summary: "Bookie {{ $labels.instance }} is read-only"
           description: >-
-            By order, or its disks are full: bk_bookie_readonly_why_info tells.
+            An operator made it read-only, or its disks are full. The reason is
+            in bk_bookie_readonly_why_info.
 
       - alert: BookieDiskFills
         expr: bk_bookie_disk_free_bytes / bk_bookie_disk_size_bytes < 0.15
@@ -52,10 +53,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Bookie {{ $labels.instance }} has {{ $value | humanizePercentage }} of its disks left"
+          summary: "Bookie {{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk space left"
           description: >-
-            At 5 % it takes no new entries. Delete or truncate what nobody needs,
-            add a directory or a bookie.
+            The bookie becomes read-only at 5% free space. Delete or truncate
+            unneeded data, or add a directory or a bookie.
 
       - alert: BookieDamaged
         expr: bk_bookie_damaged_places + bk_bookie_damaged_files > 0
@@ -64,8 +65,8 @@ groups:
         annotations:
           summary: "Bookie {{ $labels.instance }} found damage in its files"
           description: >-
-            Other copies are read in its place. Its log names the files; the disk
-            may be failing.
+            Clients read other replicas instead. The bookie's log names the
+            damaged files. The disk may be failing.
 
       - alert: BookieSyncsSlowly
         expr: >-
@@ -75,9 +76,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Bookie {{ $labels.instance }} waits {{ $value | humanizeDuration }} for its journal's disk"
+          summary: "Bookie {{ $labels.instance }} waits {{ $value | humanizeDuration }} for journal syncs"
           description: >-
-            Every writer waits as long. Look for others who use that disk.
+            Every add waits for a journal sync. Check whether other programs use
+            the journal disk.
 
       - alert: BookieOutOfTouch
         expr: bk_bookie_in_touch == 0
@@ -85,7 +87,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Bookie {{ $labels.instance }} does not reach the metadata store"
+          summary: "Bookie {{ $labels.instance }} cannot reach the metadata store"
           description: >-
-            It goes on serving, but new clients do not find it. Look at ZooKeeper,
-            and at the network between them.
+            The bookie keeps serving, but new clients cannot find it. Check
+            ZooKeeper and the network path to it.
