@@ -85,7 +85,10 @@ make_ours(struct check *k)
 	return (BK_OK);
 }
 
-/* Whether each name in a cookie's list is, or means, the configured directory. */
+/*
+ * Return whether each name in a cookie's list denotes the corresponding
+ * configured directory; see bk_config_means_dir().
+ */
 static bool
 means_dirs(const char *list, const char *separator, const char *const *dirs,
     size_t n)
@@ -93,7 +96,10 @@ means_dirs(const char *list, const char *separator, const char *const *dirs,
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
-		/* The tab after the "=" of a misread name is not a separator. */
+		/*
+		 * A name misread from "data = DIR" may have a tab after its
+		 * "=".
+		 */
 		name.len = strspn(list, "=: \t");
 		name.len +=
 		    strcspn(list + name.len, i + 1 < n ? separator : "");
@@ -105,8 +111,11 @@ means_dirs(const char *list, const char *separator, const char *const *dirs,
 	return (true);
 }
 
-/* Compares a cookie with ours. The cookie of a bookie that was moved out of a
- * misread path, such as "= /srv/bk", still names that path. */
+/*
+ * Compare a cookie with the expected one. If a configuration line was once
+ * misread as a path such as "= /srv/bk" and the data was then moved to /srv/bk,
+ * the cookie still has the old path, which is accepted.
+ */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)
 {

@@ -67,7 +67,7 @@ uint64_t entrylog_bytes(const struct entrylog *w);
  * -1 with errno set: EBADMSG if it is damaged, ENOTSUP if its version is newer.
  */
 int entrylog_head(int fd, uint32_t number, uint32_t *seed);
-/* Apply entrylog_head() to the log with this number in dir. */
+/* Apply entrylog_read_header() to the log with this number in dir. */
 int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
 /*

@@ -35,8 +35,8 @@ struct store_scrub {
 	int result, error;
 	bool is_busy; /* A step is running on the writer thread. */
 	bool is_hurried;
-	bool must_restart; /* a requested pass replaces the periodic one */
-	uint32_t awaited;  /* memtable to flush before the pass, or 0 */
+	bool must_restart; /* A requested pass replaces the periodic one. */
+	uint32_t awaited;  /* Memtable to flush before the pass, or 0. */
 	struct store_scrubbing figures;
 };
 

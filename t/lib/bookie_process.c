@@ -1,4 +1,4 @@
-/* bookie_process.c - start, stop and reach a bookie. */
+/* bookie_process.c - starts, stops and connects to a bk-bookied process. */
 #include "t/lib/bookie_process.h"
 #include "t/lib/free_port.h"
 
@@ -25,7 +25,7 @@ bookie_process_init(struct bookie_process *b, const char *dir, const char *id)
 	(void)snprintf(b->home, sizeof(b->home), "%s", dir);
 }
 
-/* In the child. */
+/* Execute bk-bookied in the child process. */
 static void
 become_bookie(const struct bookie_process *b, int ready)
 {
@@ -71,7 +71,7 @@ bookie_process_start(struct bookie_process *b)
 	}
 	(void)close(ready[1]);
 	if (read(ready[0], &c, 1) != 1)
-		errx(1, "bookie %s does not start: see %s/%s.log", b->id,
+		errx(1, "bookie %s failed to start; see %s/%s.log", b->id,
 		    b->home, b->id);
 	(void)close(ready[0]);
 }

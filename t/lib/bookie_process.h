@@ -1,6 +1,6 @@
 /*
- * bookie_process.h - a real bookie as a test's child, on loopback, over an
- * embedded store in a folder of its own. What cannot be started ends the test.
+ * bookie_process.h - runs a real bookie as a child of the test, on the loopback
+ * interface and with an embedded metadata store. Any failure ends the test.
  */
 #ifndef T_BOOKIE_PROCESS_H
 #define T_BOOKIE_PROCESS_H
@@ -10,20 +10,24 @@
 
 struct bookie_process {
 	char id[16];
-	char home[PATH_MAX - 64]; /* store, journal and data are below it */
-	int port;                 /* 0 before the first start, then kept */
-	pid_t pid;                /* 0: not running */
+	char home[PATH_MAX - 64]; /* Parent of all its directories. */
+	int port;                 /* Chosen at the first start, then reused. */
+	pid_t pid;                /* 0 while it is not running. */
 };
 
-/* A bookie of the cluster below dir, not started. Bookies with one dir share a
- * store. */
+/*
+ * Set up a bookie without starting it. Bookies with the same dir share one
+ * metadata store.
+ */
 void bookie_process_init(struct bookie_process *b, const char *dir,
     const char *id);
-/* Returns once it serves. */
+/* Start the bookie, and wait until it is ready. */
 void bookie_process_start(struct bookie_process *b);
-/* Send a signal and wait for the end; nothing if it does not run. */
+/*
+ * Send a signal and wait for the bookie to exit. Do nothing if it is stopped.
+ */
 void bookie_process_stop(struct bookie_process *b, int signo);
-/* A connection to it, blocking. */
+/* Return a blocking socket that is connected to the bookie. */
 int bookie_process_dial(const struct bookie_process *b);
 
 #endif

@@ -1,4 +1,4 @@
-/* disk_fault.c - a hook that counts disk calls, and fails some. */
+/* disk_fault.c - a disk hook that counts calls and injects failures. */
 #include "t/lib/disk_fault.h"
 
 #include <limits.h>
@@ -24,7 +24,7 @@ ends_in(const char *path, const char *end)
 	return (n >= m && strcmp(path + n - m, end) == 0);
 }
 
-/* Whether the call is made on the file that the fault names. */
+/* Return whether the call operates on the file that the fault selects. */
 static bool
 is_on_file(const struct disk_call *call)
 {
@@ -43,7 +43,7 @@ is_on_file(const struct disk_call *call)
 	return (ends_in(path, armed.file));
 }
 
-/* With the lock held: whether this call fails. */
+/* Return whether this call must fail. The caller holds the lock. */
 static bool
 hits(const struct disk_call *call)
 {
@@ -55,7 +55,7 @@ hits(const struct disk_call *call)
 	return (true);
 }
 
-/* A disk that takes a part of a write before it fails. */
+/* Simulate a write that stores part of its data before it fails. */
 static void
 write_part(const struct disk_call *call)
 {

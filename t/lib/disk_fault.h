@@ -1,9 +1,8 @@
 /*
- * disk_fault.h - make chosen disk calls fail.
+ * disk_fault.h - makes selected calls of bk-bookied/io/disk.h fail.
  *
- * Which calls is said by their kind and by the file they are made on, never by
- * their number among all: threads that work on other files at the same time
- * then change nothing.
+ * Calls are selected by operation and file, so that the result does not depend
+ * on what other threads do to other files.
  */
 #ifndef T_DISK_FAULT_H
 #define T_DISK_FAULT_H
@@ -12,23 +11,25 @@
 
 struct disk_fault {
 	enum disk_op op;
-	const char *file; /* end of the file's path, the caller's; NULL: any */
-	int skip;         /* calls that pass before the first that fails */
-	int times;        /* calls that fail; -1: all from then on */
+	/* Suffix of the path (not copied), or NULL for any. */
+	const char *file;
+	int skip;  /* Matching calls that succeed first. */
+	int times; /* Calls that then fail, or -1 for all. */
 	int error;
-	size_t part; /* bytes of a failing write that reach the file */
+	size_t part; /* Bytes that a failing write still stores. */
 };
 
-/* Watch all disk calls from now on; before any thread is started. */
+/* Install the disk hook. Call this before any thread is started. */
 void disk_fault_watch(void);
-/* One fault at a time; the last one counts. */
+/* Activate a fault, replacing the previous one. */
 void disk_fault_arm(const struct disk_fault *fault);
 void disk_fault_disarm(void);
-/* Calls so far that the armed fault, or the last one, is about: those that
- * passed and those that failed. */
+/*
+ * Return how many calls matched the latest fault, and how many of them failed.
+ */
 int disk_fault_seen(void);
 int disk_fault_failed(void);
-/* Calls of this kind since disk_fault_watch(). */
+/* Return the number of calls of this operation since disk_fault_watch(). */
 int disk_fault_count(enum disk_op op);
 
 #endif

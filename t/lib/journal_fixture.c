@@ -1,4 +1,7 @@
-/* journal_fixture.c - a journal for tests, and what it said. */
+/*
+ * journal_fixture.c - runs a journal and records its events and replayed
+ * records.
+ */
 #include "t/lib/journal_fixture.h"
 #include "base/array.h"
 #include "bk-bookied/io/disk.h"
@@ -13,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SHOWN 40 /* bytes of a record that are kept */
+#define SHOWN 40 /* Bytes kept of each replayed record. */
 #define LIMIT (30 * BK_SECOND)
 
 static void

@@ -1,4 +1,4 @@
-/* store_fixture.c - a store for tests; what cannot be set up ends the test. */
+/* store_fixture.c - blocking wrappers around the ledger storage, for tests. */
 #include "t/lib/store_fixture.h"
 #include "t/lib/test_dir.h"
 
@@ -156,7 +156,7 @@ st_reopen(struct store_fixture *f)
 
 /* Waiting. */
 
-/* Run the loop until *done, at most some seconds. */
+/* Run the loop until *done is true or 30 seconds have passed. */
 static bool
 run_until(struct store_fixture *f, const bool *done)
 {
@@ -290,7 +290,7 @@ st_read(struct store_fixture *f, int64_t ledger_id, int64_t entry_id)
 	if (!store_read(f->store, ledger_id, entry_id, false, &r.entry, on_read,
 		&r) &&
 	    !run_until(f, &r.done))
-		die("read does not come back");
+		die("timed out waiting for a read");
 	return (r.entry);
 }
 
@@ -340,7 +340,7 @@ st_list(struct store_fixture *f, int64_t ledger_id)
 	l = (struct listing){.done = false};
 	store_list(f->store, ledger_id, on_list, &l);
 	if (!run_until(f, &l.done))
-		die("list does not come back");
+		die("timed out waiting for a listing");
 	return (l.text);
 }
 
@@ -374,7 +374,7 @@ st_add_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 		    BK_ECANCELED) {
 			f->has_room = false;
 			if (!run_until(f, &f->has_room))
-				die("no room");
+				die("timed out waiting for memtable space");
 		}
 		if (status != BK_OK) {
 			fprintf(stderr, "add: %s\n", bk_status_name(status));
@@ -382,7 +382,7 @@ st_add_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 		}
 	}
 	if (!st_wait(f, position))
-		die("not synced");
+		die("timed out waiting for a sync");
 }
 
 int64_t
@@ -399,7 +399,7 @@ st_check_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 
 /* Files. */
 
-/* Each directory with one suffix becomes a copy of that with the other. */
+/* Replace each directory DIR<to> by a copy of DIR<from>. */
 static void
 copy_dirs(const struct store_fixture *f, const char *from, const char *to)
 {

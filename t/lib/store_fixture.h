@@ -1,6 +1,7 @@
 /*
- * store_fixture.h - a bookie's store in a directory of its own, on a loop, with
- * calls that wait for their outcome.
+ * store_fixture.h - ledger storage in a temporary directory, with functions
+ * that run the event loop until their operation completes. A setup failure ends
+ * the test.
  */
 #ifndef STORE_FIXTURE_H
 #define STORE_FIXTURE_H
@@ -16,53 +17,59 @@
 
 struct store_fixture {
 	struct bk_loop *loop;
-	struct store *store;        /* NULL while closed */
-	struct store_config config; /* to be changed before opening */
+	struct store *store;        /* NULL while closed. */
+	struct store_config config; /* May be changed before st_open(). */
 	char root[ST_PATH];
 	char paths[ST_DIRS][ST_PATH];
 	const char *journal_dirs[1];
 	const char *ledger_dirs[ST_DIRS - 1];
-	struct store_replay replay; /* of the last open */
+	struct store_replay replay; /* Result of the last replay. */
 	const char *why;
-	/* What events told. */
+	/* The results of the events so far. */
 	uint64_t synced;
 	bool has_room;
 	bool has_failed;
 	bool is_readonly;
 	unsigned nmodes;
-	int64_t moved; /* ledger, last */
+	int64_t moved; /* Ledger id of the last ledger_changed() event. */
 	bool moved_fenced, moved_gone;
 };
 
-/* A new temporary directory with a journal and nledger_dirs for ledgers; ends
- * the test if there is none. */
+/* Create one journal directory and nledger_dirs data directories. */
 void st_init(struct store_fixture *f, size_t nledger_dirs);
-/* Close if open, and remove everything. */
+/* Close the storage if it is open, and remove all directories. */
 void st_fini(struct store_fixture *f);
 enum bk_status st_open(struct store_fixture *f);
 void st_close(struct store_fixture *f);
-/* Close and open: ends the test if that fails. */
+/* Close and reopen the storage. A failure ends the test. */
 void st_reopen(struct store_fixture *f);
 
-/* Run the loop until the position is synced (0: at once). False if the store
- * failed, or after some seconds. */
+/*
+ * Run the loop until position is durable. Return false if the storage fails or
+ * 30 seconds pass.
+ */
 bool st_wait(struct store_fixture *f, uint64_t position);
-/* Let the loop turn for so long. */
+/* Run the loop for ns nanoseconds. */
 void st_turn(struct store_fixture *f, int64_t ns);
 
-/* An entry: header with this LAC, no digest, then len bytes that depend on
- * ledger, entry and seed. Returns its size; out has room for it. */
+/*
+ * Write a test entry to out and return its size. It has a 32-byte header, no
+ * digest, and len bytes derived from the ids and the seed.
+ */
 size_t st_entry(uint8_t *out, int64_t ledger_id, int64_t entry_id, int64_t lac,
     size_t len, unsigned seed);
-/* Whether these bytes are that entry. */
+/*
+ * Return whether bytes is the entry that st_entry() creates, ignoring the LAC.
+ */
 bool st_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id,
     size_t len, unsigned seed);
 
-/* Key of all ledgers unless a test says otherwise. */
+/* The default master key of all test ledgers. */
 extern const struct bk_bytes st_key;
 
-/* Add an entry of 100 bytes with seed 0, and LAC entry_id - 1; waits for room
- * and for the sync. */
+/*
+ * Add a 100-byte entry with seed 0 and LAC entry_id - 1, and wait for the sync.
+ */
 enum bk_status st_add(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
 enum bk_status st_recovery_add(struct store_fixture *f, int64_t ledger_id,
@@ -70,34 +77,41 @@ enum bk_status st_recovery_add(struct store_fixture *f, int64_t ledger_id,
 enum bk_status st_add_as(struct store_fixture *f, struct store_add *add,
     int64_t ledger_id, int64_t entry_id, size_t len, unsigned seed);
 enum bk_status st_fence(struct store_fixture *f, int64_t ledger_id);
-/* Read, and wait for it; to be released. */
+/* Read an entry and wait for the result, which the caller must release. */
 struct store_entry st_read(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
-/* Read, compare with an entry of st_add(), release. The status, or EDIGEST
- * if it was another entry. */
+/*
+ * Read an entry and compare it with what st_add() writes. Return the status of
+ * the read, or BK_EDIGEST if the contents differ.
+ */
 enum bk_status st_check(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
-/* Ids of a ledger's entries as "0-3 5 8-9"; "ENOLEDGER" and so on. Static. */
+/*
+ * Return a ledger's entry ids as "0-3 5 8-9", or the name of an error such as
+ * "ENOLEDGER". The buffer is static.
+ */
 const char *st_list(struct store_fixture *f, int64_t ledger_id);
 
-/* Ask for compaction, and wait until it is done. */
+/* Request a compaction and wait for it. Return whether it finished. */
 bool st_compact(struct store_fixture *f);
-/* Add entries first to last of a ledger, without waiting for each sync. */
+/* Add entries first to last of a ledger, and wait only for the last sync. */
 void st_add_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
     int64_t last);
-/* Check them all: the first that is not as added, or last + 1. */
+/* Return the first id in the range that fails st_check(), or last + 1. */
 int64_t st_check_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
     int64_t last);
 
-/* Keep a copy of the closed store's directories beside them; have it back. */
+/* Save a copy of the closed storage's directories, and restore that copy. */
 #define ST_KEPT "-kept"
 void st_keep(const struct store_fixture *f);
 void st_put_back(const struct store_fixture *f);
 
-/* Files in the ledger directories whose names end so. */
+/* Count the files in the data directories whose names end in suffix. */
 size_t st_files(const struct store_fixture *f, const char *suffix);
-/* Change one byte in the i-th of them, in order of names, at this offset, or if
- * it is negative so far from the end. */
+/*
+ * Corrupt one byte of, or remove, the i-th such file in name order. A negative
+ * offset counts from the end of the file.
+ */
 bool st_damage(const struct store_fixture *f, const char *suffix, size_t i,
     long offset);
 bool st_remove(const struct store_fixture *f, const char *suffix, size_t i);

@@ -1,7 +1,7 @@
 /*
- * bookie_golden.c - whole conversations that Java clients and hand-made frames
- * had with real 4.17.3 bookies, sent again to ours: each answer is the same, or
- * is on the list of intended differences, with the reason.
+ * bookie_golden.c - replays conversations recorded with Apache BookKeeper
+ * 4.17.3 against bk-bookied. Each response must be identical to the recorded
+ * one, or be explained in the list of intended differences.
  */
 #include "t/lib/bookie_process.h"
 #include "t/lib/golden.h"
@@ -25,7 +25,7 @@ static struct {
 	struct replay replay;
 	char **differences; /* "FILE | SECTION | CASE | OURS | REASON" */
 	bool used[1024];
-	char **before; /* "## FILE SECTION", then what to send first */
+	char **before; /* Requests that set up each section. */
 	char **whole;
 } t;
 
@@ -35,7 +35,7 @@ struct place {
 	const char *title;
 };
 
-/* Whether two titles are the same up to a "|" in the list. */
+/* If the next field of *line equals want, skip it and return true. */
 static bool
 field_is(const char **line, const char *want)
 {
@@ -48,8 +48,10 @@ field_is(const char **line, const char *want)
 	return (true);
 }
 
-/* What the list says of a case, up to its reason; NULL if it is not there. The
- * same title may stand there several times: each counts once. */
+/*
+ * Return the OURS and REASON fields of a case's listed difference, or NULL. A
+ * title may be listed several times, and each line is used once.
+ */
 static const char *
 listed(const struct place *p)
 {
@@ -74,14 +76,17 @@ all_equal(const char *verdict)
 	return (true);
 }
 
-/* One case ended so. */
+/*
+ * Check the verdict of one replayed case, and count it as identical or as an
+ * intended difference.
+ */
 static void
 judge(const struct place *p, const char *verdict, int counts[2])
 {
 	const char *ours;
 
 	if (*verdict == '\0')
-		return; /* nothing went over the wire */
+		return; /* The case has no traffic. */
 	if (all_equal(verdict)) {
 		counts[0]++;
 		return;
@@ -94,10 +99,13 @@ judge(const struct place *p, const char *verdict, int counts[2])
 	ok(false, "%s | %s | %s | %s | ?", p->file, p->section, p->title,
 	    verdict);
 	if (ours != NULL)
-		printf("# the list says: %s\n", ours);
+		printf("# expected difference: %s\n", ours);
 }
 
-/* A whole section that is on the list: what it needs, no bookie of ours has. */
+/*
+ * Return whether the section is listed as needing a feature that bk-bookied
+ * lacks.
+ */
 static bool
 skipped(struct place *p)
 {
@@ -116,7 +124,7 @@ next_section(char **lines)
 	return (lines);
 }
 
-/* The cases of one section, or of a file without any. */
+/* Replay the cases up to the next section heading, and return that line. */
 static char **
 replay_section(struct place *p, char **lines, bool keep_open, int counts[2])
 {
@@ -160,7 +168,7 @@ stop_bookies(int n)
 	test_dir_remove(t.dir);
 }
 
-/* Send what a section presumes. */
+/* Send the requests that set up a section's initial state. */
 static void
 send_before(const struct place *p)
 {
@@ -171,13 +179,14 @@ send_before(const struct place *p)
 		if (strcmp(*line, head) != 0)
 			continue;
 		(void)replay_case(&t.replay, line + 1, &verdict);
-		ok(all_equal(verdict), "%s is prepared (%s)", head, verdict);
+		ok(all_equal(verdict), "the setup of %s succeeds (%s)", head,
+		    verdict);
 		free(verdict);
 		replay_close_all(&t.replay);
 	}
 }
 
-/* Whether it takes an add, of a ledger that no capture has. */
+/* Return whether the bookie accepts an add to a ledger that no capture uses. */
 static bool
 takes_adds(const struct bookie_process *b)
 {
@@ -192,7 +201,7 @@ takes_adds(const struct bookie_process *b)
 	bytes = golden_bytes(add, &len);
 	if (send(fd, bytes, len, MSG_NOSIGNAL) != (ssize_t)len ||
 	    recv(fd, answer, sizeof(answer), MSG_WAITALL) != sizeof(answer))
-		errx(1, "no answer to an add");
+		errx(1, "no response to an add");
 	free(bytes);
 	(void)close(fd);
 	return (bk_be32_get(answer + 8) == 0);
@@ -212,7 +221,7 @@ toggle_readonly(struct bookie_process *b)
 	    before ? "read-only" : "writable");
 }
 
-/* What a section needs before its first case. */
+/* Put the bookie in the state that a section expects. */
 static void
 prepare(const struct place *p)
 {
@@ -229,8 +238,10 @@ prepare(const struct place *p)
 	}
 }
 
-/* File t/data/peer/NAME.txt; several bookies' connections stay open from case
- * to case, hand-made frames have a new connection each. */
+/*
+ * Replay t/data/peer/NAME.txt. If keep_open is false, each case uses new
+ * connections.
+ */
 static void
 replay_file(const char *name, int bookies, bool keep_open)
 {
@@ -238,11 +249,12 @@ replay_file(const char *name, int bookies, bool keep_open)
 	char path[64], **lines, **at;
 	int counts[2] = {0, 0};
 
+	tap_case("the responses match the capture %s", name);
 	(void)snprintf(path, sizeof(path), "peer/%s.txt", name);
 	at = lines = golden_lines(path);
 	start_bookies(bookies);
 	if (strncmp(at[1], "# ", 2) == 0)
-		at += 2; /* the file explains its notation */
+		at += 2; /* Skip the file's description. */
 	prepare(&p);
 	at = replay_section(&p, at, keep_open, counts);
 	while (*at != NULL) {
@@ -257,24 +269,26 @@ replay_file(const char *name, int bookies, bool keep_open)
 	}
 	stop_bookies(bookies);
 	golden_free(lines);
-	ok(counts[0] > 0, "%s: %d cases answered the same, %d as intended",
+	ok(counts[0] > 0, "%s: %d cases are identical, %d differ as intended",
 	    name, counts[0], counts[1]);
 }
 
-/* A difference that is none any more must leave the list. */
+/* Every listed difference must have occurred. */
 static void
 check_list(void)
 {
 	size_t i, stale = 0;
 
+	tap_case("the list of intended differences has no obsolete line");
 	for (i = 0; t.differences[i] != NULL; i++) {
 		if (t.differences[i][0] == '#' || t.differences[i][0] == '\0' ||
 		    t.used[i])
 			continue;
-		printf("# no difference: %s\n", t.differences[i]);
+		printf("# listed difference did not occur: %s\n",
+		    t.differences[i]);
 		stale++;
 	}
-	is_int(stale, 0, "every difference on the list is one");
+	is_int(stale, 0, "no listed difference is obsolete");
 }
 
 int

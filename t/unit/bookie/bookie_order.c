@@ -1,17 +1,19 @@
 /*
- * bookie_order.c - what a bookie answers when: after which sync, in which
- * order, and before which end (design/bookie.md 1 and 8).
+ * bookie_order.c - tests the order of a bookie's responses relative to journal
+ * syncs, to each other and to the end of the connection.
  */
 #include "t/lib/fixtures/fakepeer.h"
 
-/* Two entries of ledger 1, for those who read. */
+/* Add two entries to ledger 1 for the later tests to read. */
 static void
-prepare(void)
+test_pipelined_adds(void)
 {
 	int fd = dial();
 
+	tap_case("two pipelined adds are acknowledged");
 	ask(fd, ADD2("0000", KEY_EMPTY, HELLO) ADD2("0000", KEY_EMPTY, WORLD),
-	    ADDED2(OK2, L1, E0) ADDED2(OK2, L1, E1), "two entries");
+	    ADDED2(OK2, L1, E0) ADDED2(OK2, L1, E1),
+	    "both adds are acknowledged");
 	hang_up(fd);
 }
 
@@ -20,10 +22,11 @@ test_order(void)
 {
 	int fd = dial(), other = dial();
 
+	tap_case("responses wait for the journal sync that they depend on");
 	say(fd, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E0, MINUS1)));
 	expect_silence(fd, "an add is not answered before its sync");
 	say(fd, READ2(L9, E0));
-	expect_silence(fd, "nor a read behind it on the same connection");
+	expect_silence(fd, "a later read on the same connection waits too");
 	say(other, READ2(L9, E0));
 	expect(other,
 	    "00000041 02020000 00000000" L9 E0 HELLO_OF(L9, E0, MINUS1),
@@ -32,39 +35,41 @@ test_order(void)
 	expect(fd,
 	    ADDED2(OK2, L9, E0) "00000041 02020000 00000000" L9 E0 HELLO_OF(L9,
 		E0, MINUS1),
-	    "with the sync both leave, in their order");
+	    "after the sync, both responses are sent in order");
 	say(fd, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
 	say(other, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
 	say(other, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E1, E0)));
 	expect_silence(fd, "ENOENTRY of a fencing read waits for the fence");
-	expect_silence(other, "so does that of the next, and EFENCED");
+	expect_silence(other,
+	    "a second fencing read and EFENCED also wait for the fence");
 	sync_all();
 	expect(fd, READ2_FAILED(ENOENTRY2, L9, "0000000000000005"),
-	    "then it is told");
+	    "ENOENTRY is sent once the fence is durable");
 	expect(other,
 	    READ2_FAILED(ENOENTRY2, L9, "0000000000000005")
 		ADDED2(EFENCED2, L9, E1),
-	    "and to the other one too");
+	    "the second connection gets its responses too");
 	hang_up(fd);
 	hang_up(other);
 }
 
 static void
-test_put_back(void)
+test_deferred_add(void)
 {
 	int fd = dial(), other = dial();
 
+	tap_case("an add is deferred while the storage has no capacity");
 	fake.full = true;
 	say(fd,
 	    ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000a", E0, MINUS1))
 		FREAD2(KEY_EMPTY, "000000000000000a", E0));
 	sync_all();
-	expect_silence(fd, "without room an add waits, and all behind it");
+	expect_silence(fd, "an add that lacks capacity blocks its connection");
 	say(other, READ2("000000000000000a", E0));
 	expect(other, READ2_FAILED(ENOLEDGER2, "000000000000000a", E0),
-	    "nothing of it was done");
+	    "the deferred add has no effect yet");
 	server_room(server);
-	expect_silence(fd, "room that is none changes nothing");
+	expect_silence(fd, "a spurious capacity event changes nothing");
 	fake.full = false;
 	server_room(server);
 	turns();
@@ -73,7 +78,7 @@ test_put_back(void)
 	    ADDED2(OK2, "000000000000000a",
 		E0) "00000041 02020000 00000000 000000000000000a" E0
 		HELLO_OF("000000000000000a", E0, MINUS1),
-	    "with room it is stored, and then the fence set");
+	    "with capacity, the add and then the fence are applied");
 	fake.full = true;
 	say(fd,
 	    ADD2("0006", KEY_EMPTY, HELLO_OF("000000000000000a", E0, MINUS1)));
@@ -82,18 +87,17 @@ test_put_back(void)
 	say(fd,
 	    ADD2("0006", KEY_EMPTY,
 		HELLO_OF("000000000000000a", E1, E0)) "7fffffff");
-	expect_silence(fd,
-	    "bad bytes behind an add that waits are not looked at");
+	expect_silence(fd, "a bad frame after a deferred add is not read yet");
 	fake.full = false;
 	server_room(server);
 	turns();
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000a", E1),
-	    "before it has its answer");
-	expect_end(fd, "then they end the connection");
+	    "the deferred add is acknowledged first");
+	expect_end(fd, "the bad frame then closes the connection");
 	hang_up(other);
 	is_int(server_guests(server)->n, 0,
-	    "a peer that left meanwhile is noticed");
+	    "a peer that disconnected while deferred is freed");
 }
 
 static void
@@ -101,37 +105,39 @@ test_bad_frames(void)
 {
 	int fd = dial();
 
+	tap_case("outstanding responses are sent before a connection closes");
 	say(fd,
 	    ADD2("0000", KEY_EMPTY,
 		HELLO_OF("000000000000000b", E0,
 		    MINUS1)) "00000014 02090000" L1 E0 READ2(L1, E0));
-	expect_silence(fd, "an answer is earned, and a bad frame came behind");
+	expect_silence(fd, "an add before a bad frame waits for its sync");
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000b", E0),
-	    "the answer leaves first");
-	expect_end(fd, "then the connection ends, and not by a reset");
+	    "the add is acknowledged before the close");
+	expect_end(fd, "the connection is closed without a reset");
 	fd = dial();
 	say(fd,
 	    ADD2("0000", KEY_EMPTY,
 		HELLO_OF("000000000000000b", E1,
 		    E0)) "474554202f20485454502f312e310d0a");
 	sync_all();
-	expect(fd, ADDED2(OK2, "000000000000000b", E1), "the same with HTTP");
-	expect_end(fd, "which ends it");
+	expect(fd, ADDED2(OK2, "000000000000000b", E1),
+	    "an add before an HTTP request is acknowledged");
+	expect_end(fd, "the HTTP request closes the connection");
 	fd = dial();
 	say(fd, ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000b", E2, E1)));
 	(void)shutdown(fd, SHUT_WR);
 	turns();
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000b", E2),
-	    "a peer that closed its half still gets its answer");
-	expect_end(fd, "and then the end");
+	    "a half-closed peer still gets its response");
+	expect_end(fd, "the half-closed connection is then closed");
 	fd = dial();
 	say(fd, "00000018 02020000" L1 E0 "01020304");
-	expect_end(fd, "left-over bytes end the connection");
+	expect_end(fd, "trailing bytes in a request close the connection");
 	fd = dial();
 	say(fd, "00000011 0a06 0803 100c 1871 a20606 08e09d25 1000");
-	expect_end(fd, "so does an operation that is not built");
+	expect_end(fd, "an unsupported operation closes the connection");
 }
 
 static void
@@ -140,6 +146,7 @@ test_slow_reads(void)
 	int fd = dial(), gone = dial();
 	int before = fake.reads - fake.releases;
 
+	tap_case("disk reads complete later and release their entries");
 	fake.slow = true;
 	say(gone, READ2(L1, E0));
 	hang_up(gone);
@@ -147,20 +154,20 @@ test_slow_reads(void)
 	say(fd,
 	    "00000028 02070000" L1 E0
 	    "000000000000002a 00000002 0000000000500000");
-	expect_silence(fd, "reads are on their way");
+	expect_silence(fd, "no response is sent during the disk reads");
 	fake_reads_done();
 	expect(fd,
 	    READ2_OK(E0, HELLO) "0000007a 02070000 00000000" L1 E0
 				"000000000000002a 00000029" HELLO
 				"00000029" WORLD,
-	    "they are answered when they come, a batch entry by entry");
+	    "the read and the batch read complete");
 	fake.slow = false;
 	say(fd, READ2(L1, E1) "00000014 02090000" L1 E0);
 	expect(fd, READ2_OK(E1, WORLD),
 	    "a read before a bad frame is answered");
-	expect_end(fd, "and the connection ends");
+	expect_end(fd, "the bad frame closes the connection");
 	is_int(fake.reads - fake.releases, before,
-	    "every entry read was given back, also a gone peer's");
+	    "every entry is released, even for a closed connection");
 }
 
 #define POLL(timeout, previous) \
@@ -182,38 +189,39 @@ test_long_poll(void)
 	uint8_t got[80];
 	bool ended;
 
+	tap_case("long polls end on a higher LAC, a fence or a timeout");
 	ask(fd, POLL("e807", "00"),
 	    "0000001e 0a06 0803 1001 1806 109203 a20610 089203 100c 18" V_MINUS1,
 	    "a poll of an unknown ledger is ENOLEDGER at once");
 	ask(other, ADD3("01", E0, MINUS1) ADD3("02", E1, E0),
-	    ADDED3("01") ADDED3("02"), "entries 0 and 1, LAC 0");
+	    ADDED3("01") ADDED3("02"), "entries 0 and 1 are added, with LAC 0");
 	ask(fd, POLL("8a01", "00"), POLL_EMPTY("00"),
-	    "a poll ends empty with its time");
+	    "a poll that times out returns no entry");
 	say(fd, POLL("ff7f", "00"));
 	say(gone, POLL("ff7f", "00"));
 	say(gone, POLL("ff7f", "00"));
 	expect_silence(fd, "a poll waits");
-	is_int(server_polls(server), 3, "as do two of another peer");
+	is_int(server_polls(server), 3, "another peer's two polls wait too");
 	hang_up(gone);
-	is_int(server_polls(server), 1, "which leaves, and they with it");
+	is_int(server_polls(server), 1, "a disconnect drops that peer's polls");
 	say(other, ADD3("03", E2, E1));
-	is_int(hear(fd, got, 75, &ended), 75, "a rising LAC wakes it");
+	is_int(hear(fd, got, 75, &ended), 75, "a higher LAC wakes the poll");
 	is_mem(got + 4, 10, "\x0a\x06\x08\x03\x10\x01\x18\x06\x10\x00", 10,
-	    "with EOK");
+	    "the poll's status is EOK");
 	is_mem(got + 17, 6, "\x08\x00\x10\x0c\x18\x01", 6,
-	    "and the entry right after what its reader knew");
+	    "the poll returns the entry after its previous LAC");
 	sync_all();
 	expect(other, ADDED3("03"), "the add itself waited for its sync");
 	say(fd, POLL("ff7f", "01"));
 	say(other,
 	    "00000031 0a06 0803 1001 1805 a20626 080c 10" V_MINUS1
 	    "1a14" KEY_EMPTY "a00601");
-	expect(fd, POLL_EMPTY("01"), "a fence ends a poll, empty");
+	expect(fd, POLL_EMPTY("01"), "a fence ends a poll without an entry");
 	is_int(server_polls(server), 0, "no poll is left");
 	ask(fd,
 	    "00000017 0a06 0803 1001 1806 a2060c 080c 1000 2000 28ac02 a00602",
 	    "00000015 0a06 0803 1001 1806 109403 a20607 089403 100c 1800",
-	    "a poll with its entry must ask for -1");
+	    "a piggyback poll must use entry id -1");
 	hang_up(fd);
 	hang_up(other);
 }
@@ -230,20 +238,22 @@ test_stop(void)
 	int fd = dial(), idle = dial();
 	bool done = false;
 
+	tap_case("shutdown sends pending responses before closing connections");
 	say(fd,
 	    ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000d", E0, MINUS1)));
 	server_stop(server, LIMIT, stopped, &done);
 	turns();
-	ok(!done, "a bookie that ends waits for answers on their way");
+	ok(!done, "shutdown waits for pending responses");
 	sync_all();
-	expect(fd, ADDED2(OK2, "000000000000000d", E0), "which still leave");
-	expect_end(fd, "then it hangs up");
-	expect_end(idle, "on everyone");
+	expect(fd, ADDED2(OK2, "000000000000000d", E0),
+	    "the pending response is sent");
+	expect_end(fd, "the active connection is then closed");
+	expect_end(idle, "the idle connection is closed");
 	ok(bk_loop_run_until(loop, &done, bk_clock_now() + LIMIT),
-	    "and is done");
+	    "shutdown completes");
 }
 
-/* Three entries of 300000 bytes. */
+/* Add three entries of 300000 bytes. */
 static void
 add_large(int64_t ledger_id)
 {
@@ -259,15 +269,18 @@ add_large(int64_t ledger_id)
 	sync_all();
 }
 
-/* Many ask before anything comes back. A million bytes may be owed. */
+/*
+ * Send many reads before any completes. The limit on queued responses is 1 MB.
+ */
 static void
-test_late(const char *request, const char *claim)
+test_overload(const char *request, const char *claim)
 {
 	static uint8_t got[8000000];
 	int fds[4];
 	size_t n = 0;
 	bool ended;
 
+	tap_case("%s", claim);
 	fake.slow = true;
 	for (int i = 0; i < 4; i++) {
 		fds[i] = dial();
@@ -288,18 +301,18 @@ int
 main(void)
 {
 	begin("bookie_order");
-	prepare();
+	test_pipelined_adds();
 	test_order();
-	test_put_back();
+	test_deferred_add();
 	test_bad_frames();
 	test_slow_reads();
 	test_long_poll();
 	add_large(99);
-	test_late(READ2("0000000000000063", E0),
-	    "reads that come late are refused when too much is owed");
-	test_late("00000028 02070000 0000000000000063" E0
-		  "000000000000002a 00000003 0000000000500000",
-	    "batches end");
+	test_overload(READ2("0000000000000063", E0),
+	    "disk reads are refused while too many bytes are queued");
+	test_overload("00000028 02070000 0000000000000063" E0
+		      "000000000000002a 00000003 0000000000500000",
+	    "batch reads stop while too many bytes are queued");
 	test_stop();
 	finish();
 	return (tap_done());

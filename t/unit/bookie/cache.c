@@ -1,4 +1,4 @@
-/* cache.c - which extents a bookie keeps of those it has read. */
+/* cache.c - tests the bookie's extent cache. */
 #include "bk-bookied/files/cache.h"
 
 #include "bk-bookied/files/extent.h"
@@ -7,12 +7,11 @@
 #include <stdlib.h>
 
 #define LEDGERS 400
-#define ENTRIES 3 /* of an extent */
+#define ENTRIES 3 /* Entries per extent. */
 #define ENTRY 1500
-#define ROOM (LEDGERS * (ENTRIES * ENTRY + 500)) /* one extent of each ledger */
+#define ROOM (LEDGERS * (ENTRIES * ENTRY + 500)) /* One extent per ledger. */
 
-/* An extent as it was read: ENTRIES entries of a ledger, from first on, each of len
- * bytes. */
+/* Create an extent of ENTRIES entries of len bytes, starting at id first. */
 static struct loaded *
 read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 {
@@ -59,7 +58,7 @@ has(struct cache *c, int64_t ledger_id, int64_t entry_id)
 	    entry.len == ENTRY);
 }
 
-/* How many of the ledgers have this entry here. */
+/* Count the ledgers for which this entry id is cached. */
 static int
 count(struct cache *c, int64_t entry_id)
 {
@@ -71,76 +70,87 @@ count(struct cache *c, int64_t entry_id)
 }
 
 static void
-many_readers(struct cache *c)
+test_many_ledgers(struct cache *c)
 {
+	tap_case("the cache holds one extent for each of many ledgers");
 	for (int64_t id = 0; id < LEDGERS; id++)
 		keep(c, id, 0);
-	is_int(count(c, 0), LEDGERS, "%d readers in order find the first entry",
-	    LEDGERS);
-	is_int(count(c, ENTRIES - 1), LEDGERS, "and the last of their extents");
-	is_int(count(c, ENTRIES), 0, "and none behind them");
+	is_int(count(c, 0), LEDGERS,
+	    "the first entry of each of %d ledgers is cached", LEDGERS);
+	is_int(count(c, ENTRIES - 1), LEDGERS,
+	    "the last entry of each extent is cached");
+	is_int(count(c, ENTRIES), 0,
+	    "entries after the extents are not cached");
 }
 
 static void
-one_reader(struct cache *c)
+test_busy_ledger(struct cache *c)
 {
+	tap_case("one busy ledger does not evict the others");
 	for (int64_t first = 0; first < 1000; first += ENTRIES)
 		keep(c, LEDGERS, first);
-	ok(has(c, LEDGERS, 999), "one who reads much finds its last entry");
-	ok(count(c, 0) > LEDGERS * 9 / 10, "and leaves the others theirs");
+	ok(has(c, LEDGERS, 999), "the busy ledger's last entry is cached");
+	ok(count(c, 0) > LEDGERS * 9 / 10,
+	    "over 90%% of the other ledgers stay cached");
 }
 
 static void
-what_goes(struct cache *c)
+test_eviction(struct cache *c)
 {
-	ok(has(c, 7, 0), "who has been used just now");
+	tap_case("extents are evicted in LRU order and on request");
+	ok(has(c, 7, 0), "ledger 7 is cached, which marks it as used");
 	for (int64_t id = LEDGERS + 1; id < 2 * LEDGERS - 1; id++)
 		keep(c, id, 0);
-	ok(has(c, 7, 0), "stays when others come");
-	ok(!has(c, 6, 0) && !has(c, 8, 0), "and who was not goes");
+	ok(has(c, 7, 0), "the recently used ledger survives new insertions");
+	ok(!has(c, 6, 0) && !has(c, 8, 0), "unused ledgers are evicted");
 	cache_forget(c, 7);
-	ok(!has(c, 7, 0), "a ledger can be forgotten");
-	ok(has(c, 2 * LEDGERS - 2, 0), "and others are not");
+	ok(!has(c, 7, 0), "cache_forget() evicts the ledger");
+	ok(has(c, 2 * LEDGERS - 2, 0), "cache_forget() keeps other ledgers");
 	cache_empty(c);
-	ok(!has(c, 2 * LEDGERS - 2, 0), "until all are");
+	ok(!has(c, 2 * LEDGERS - 2, 0), "cache_empty() evicts everything");
 }
 
 static void
-too_large(void)
+test_oversized_extent(void)
 {
 	struct cache *c = cache_new(ENTRY);
 	struct loaded *x = read_extent(1, 0);
 
+	tap_case("an extent larger than the cache is not kept");
 	cache_put(c, x);
-	ok(!has(c, 1, 0), "what is larger than the cache is not kept");
-	is_int(x->users, 1, "and its reader still has it");
+	ok(!has(c, 1, 0), "the extent is not cached");
+	is_int(x->users, 1, "the reader's reference remains");
 	loaded_unref(x);
 	cache_free(c);
 }
 
 static void
-readers_of_one(void)
+test_many_readers(void)
 {
 	struct cache *c = cache_new(64 << 20);
 	int n = 0;
 
+	tap_case("many readers of one ledger keep their extents");
 	for (int64_t i = 0; i < 40; i++)
 		keep(c, 1, i * 1000);
 	for (int64_t i = 0; i < 40; i++)
 		n += has(c, 1, i * 1000 + 1);
-	is_int(n, 40, "40 readers of one ledger find what is theirs");
+	is_int(n, 40, "all 40 extents are cached");
 	cache_free(c);
 }
 
-/* All are dropped in one turn of the loop. */
+/*
+ * Emptying the cache blocks the event loop, so its item count must be bounded.
+ */
 static void
-small_ones(void)
+test_tiny_extents(void)
 {
 	struct cache *c = cache_new(1 << 20);
 	struct bk_bytes entry;
 	struct loaded *x;
 	int n = 0;
 
+	tap_case("tiny extents are charged a minimum size");
 	for (int64_t id = 0; id < 5000; id++) {
 		x = read_extent_of(id, 0, 24);
 		cache_put(c, x);
@@ -148,7 +158,8 @@ small_ones(void)
 	}
 	for (int64_t id = 0; id < 5000; id++)
 		n += cache_find(c, id, 0, &entry) != NULL;
-	ok(n > 100 && n < 300, "of the smallest extents not too many: %d", n);
+	ok(n > 100 && n < 300, "the number of cached extents is bounded: %d",
+	    n);
 	cache_free(c);
 }
 
@@ -159,12 +170,12 @@ main(void)
 
 	if (c == NULL)
 		return (1);
-	many_readers(c);
-	one_reader(c);
-	what_goes(c);
+	test_many_ledgers(c);
+	test_busy_ledger(c);
+	test_eviction(c);
 	cache_free(c);
-	too_large();
-	readers_of_one();
-	small_ones();
+	test_oversized_extent();
+	test_many_readers();
+	test_tiny_extents();
 	return (tap_done());
 }

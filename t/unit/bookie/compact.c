@@ -1,7 +1,6 @@
 /*
- * Compaction: what lives of logs that mostly do not is copied, whatever
- * happened to it before and happens meanwhile; a crash at any of its steps
- * loses nothing and leaves nothing behind.
+ * compact.c - tests that compaction preserves all live data, despite concurrent
+ * changes, damaged logs and a crash at any disk call.
  */
 #include "bk-bookied/io/disk.h"
 #include "t/lib/store_fixture.h"
@@ -16,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define RUN 400 /* entries */
+#define RUN 400 /* Entries per run. */
 
 static int
 write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
@@ -62,8 +61,9 @@ has_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
 }
 
 /*
- * Six logs: 1 and 2 stay, 3 goes, 4 was fenced, 5 has holes and an explicit
- * LAC, 6 has an entry that came again later, 7 was removed and made anew.
+ * Write five logs. Ledgers 1 and 2 stay, 3 is to be deleted, 4 is fenced, 5 has
+ * gaps and an explicit LAC, 6 has a rewritten entry, and 7 is deleted and
+ * recreated.
  */
 static void
 fill(struct store_fixture *f)
@@ -101,23 +101,30 @@ check(struct store_fixture *f, const char *when)
 	struct store_ledger l;
 
 	is_int(st_check_run(f, 1, 0, 2 * RUN - 1), 2 * RUN,
-	    "%s ledger 1 is whole", when);
-	is_int(st_check_run(f, 2, 0, RUN - 1), RUN, "%s ledger 2 is whole",
+	    "%s ledger 1 is complete", when);
+	is_int(st_check_run(f, 2, 0, RUN - 1), RUN, "%s ledger 2 is complete",
 	    when);
-	is_int(st_check(f, 4, 0), BK_OK, "%s ledger 4 too", when);
-	is_int(st_add(f, 4, 1), BK_EFENCED, "%s it is fenced", when);
-	is_int(st_check(f, 5, 0), BK_OK, "%s an entry beside a hole", when);
-	is_int(st_check(f, 5, 1), BK_OK, "%s one from another log", when);
-	is_int(st_check(f, 5, 2), BK_ENOENTRY, "%s a hole", when);
+	is_int(st_check(f, 4, 0), BK_OK, "%s ledger 4 is readable", when);
+	is_int(st_add(f, 4, 1), BK_EFENCED, "%s ledger 4 is fenced", when);
+	is_int(st_check(f, 5, 0), BK_OK,
+	    "%s an entry next to a gap is readable", when);
+	is_int(st_check(f, 5, 1), BK_OK,
+	    "%s an entry from another log is readable", when);
+	is_int(st_check(f, 5, 2), BK_ENOENTRY, "%s an entry in a gap is absent",
+	    when);
 	store_ledger(f->store, 5, &l);
-	ok(l.has_explicit_lac && !l.in_doubt, "%s an explicit LAC", when);
-	ok(has_seed(f, 6, 0, 2), "%s the entry that came later counts", when);
-	ok(has_seed(f, 6, 1, 1), "%s its neighbour is there", when);
-	is_str(st_list(f, 7), "5", "%s a ledger made anew", when);
-	is_str(st_list(f, 1), "0-799", "%s a list", when);
+	ok(l.has_explicit_lac && !l.in_doubt, "%s the explicit LAC is kept",
+	    when);
+	ok(has_seed(f, 6, 0, 2), "%s the newer copy of an entry is read", when);
+	ok(has_seed(f, 6, 1, 1), "%s the entry after the rewritten one is kept",
+	    when);
+	is_str(st_list(f, 7), "5",
+	    "%s a recreated ledger has only its new entry", when);
+	is_str(st_list(f, 1), "0-799", "%s ledger 1 lists all its entries",
+	    when);
 }
 
-/* Figures of a bookie tell how many logs there are. */
+/* Return the number of entry logs. */
 static uint64_t
 logs(struct store_fixture *f)
 {
@@ -128,50 +135,53 @@ logs(struct store_fixture *f)
 }
 
 static void
-compacts(struct store_fixture *f)
+test_compaction(struct store_fixture *f)
 {
 	struct store_compaction c;
 	uint64_t before;
 
+	tap_case("compaction frees dead data and keeps all live data");
 	fill(f);
 	check(f, "before:");
 	before = logs(f);
-	is_int(store_remove(f->store, 3), BK_OK, "the bulk of it is removed");
+	is_int(store_remove(f->store, 3), BK_OK,
+	    "the largest ledger is removed");
 	ok(st_compact(f), "compaction ends");
 	store_compaction(f->store, &c);
 	ok(c.replaced >= 4, "logs were replaced: %d", (int)c.replaced);
-	is_int(c.set_aside, 0, "none was set aside");
+	is_int(c.set_aside, 0, "no log is reported as damaged");
 	ok(c.freed > (uint64_t)100 * RUN * 16, "space was gained");
 	ok(logs(f) < before, "there are fewer logs");
 	check(f, "compacted:");
-	is_int(st_check(f, 3, 0), BK_ENOLEDGER, "what was removed is gone");
+	is_int(st_check(f, 3, 0), BK_ENOLEDGER, "the removed ledger is absent");
 	st_reopen(f);
 	is_int(f->replay.batches, 0, "the journal is empty");
-	check(f, "after a start:");
-	is_int(st_check(f, 3, 0), BK_ENOLEDGER, "and stays away");
+	check(f, "after a restart:");
+	is_int(st_check(f, 3, 0), BK_ENOLEDGER,
+	    "the removed ledger is absent after a restart");
 	is_int(st_files(f, ".bad"), 0, "no file was found bad");
-	ok(st_compact(f), "once more");
+	ok(st_compact(f), "a second compaction ends");
 	store_compaction(f->store, &c);
-	is_int(c.replaced, 0, "there is nothing to gain");
+	is_int(c.replaced, 0, "the second compaction replaces no log");
 }
 
-/* All index files gone: the logs tell which of them count. */
 static void
-rebuilds(struct store_fixture *f)
+test_index_rebuild(struct store_fixture *f)
 {
+	tap_case("indexes rebuilt after compaction ignore replaced logs");
 	st_close(f);
 	while (st_remove(f, ".index", 0))
 		continue;
 	st_reopen(f);
-	check(f, "indexes made anew:");
+	check(f, "after rebuilding the indexes:");
 }
 
-/* A removal while it works, and changes of state. */
 static void
-meanwhile(struct store_fixture *f)
+test_concurrent_changes(struct store_fixture *f)
 {
 	struct store_compaction c;
 
+	tap_case("removals and fences during a compaction take effect");
 	st_add_run(f, 20, 0, RUN * 8);
 	st_add_run(f, 21, 0, RUN * 8);
 	st_add_run(f, 22, 0, 9);
@@ -185,53 +195,65 @@ meanwhile(struct store_fixture *f)
 	} while (c.is_running && c.replaced == 0 && st_fence(f, 22) == BK_OK &&
 	    store_remove(f->store, 21) == BK_OK && st_add(f, 21, 4) == BK_OK);
 	store_compact_rate(f->store, 0);
-	ok(st_compact(f), "a compaction with changes meanwhile ends");
-	is_str(st_list(f, 21), "4", "what was removed meanwhile is gone");
-	is_int(st_check(f, 21, 3), BK_ENOENTRY, "and its entries");
-	is_int(st_add(f, 22, 10), BK_EFENCED, "what was fenced is");
+	ok(st_compact(f), "the compaction ends");
+	is_str(st_list(f, 21), "4",
+	    "the recreated ledger lists only its new entry");
+	is_int(st_check(f, 21, 3), BK_ENOENTRY,
+	    "the recreated ledger's old entries are absent");
+	is_int(st_add(f, 22, 10), BK_EFENCED,
+	    "the fence set during compaction holds");
 	st_reopen(f);
-	is_str(st_list(f, 21), "4", "after a start too");
-	is_int(st_add(f, 22, 10), BK_EFENCED, "and that");
-	is_int(st_check_run(f, 22, 0, 9), 10, "its entries are there");
+	is_str(st_list(f, 21), "4",
+	    "the recreated ledger is unchanged after a restart");
+	is_int(st_add(f, 22, 10), BK_EFENCED,
+	    "the fence holds after a restart");
+	is_int(st_check_run(f, 22, 0, 9), 10,
+	    "the fenced ledger's entries are readable");
 }
 
 static void
-bad_log(struct store_fixture *f)
+test_damaged_log(struct store_fixture *f)
 {
 	struct store_compaction c;
 
+	tap_case("compaction keeps a damaged log and replaces the others");
 	st_add_run(f, 30, 0, RUN * 4);
 	st_add_run(f, 31, 0, RUN * 2);
 	st_reopen(f);
 	st_add_run(f, 30, RUN * 5, RUN * 9);
 	st_add_run(f, 32, 0, RUN);
 	st_close(f);
-	/* The last entries of the last but one are ledger 31's. */
+	/* The second newest log ends with entries of ledger 31. */
 	ok(st_damage(f, ".log", st_files(f, ".log") - 2, -3000),
 	    "a log is damaged");
 	st_reopen(f);
 	(void)store_remove(f->store, 30);
-	ok(st_compact(f), "compaction goes on without it");
+	ok(st_compact(f), "compaction ends despite the damage");
 	store_compaction(f->store, &c);
-	is_int(c.set_aside, 1, "it is set aside");
-	ok(c.replaced >= 1, "the other is replaced");
-	is_int(st_check_run(f, 32, 0, RUN), RUN + 1, "and its ledger whole");
-	is_int(st_check(f, 31, 0), BK_OK, "what can be read of it is read");
-	ok(st_check(f, 31, RUN * 2) == BK_EIO, "what cannot is an error");
+	is_int(c.set_aside, 1, "the damaged log is excluded");
+	ok(c.replaced >= 1, "the intact log is replaced");
+	is_int(st_check_run(f, 32, 0, RUN), RUN + 1,
+	    "the intact log's ledger is complete");
+	is_int(st_check(f, 31, 0), BK_OK,
+	    "intact entries of the damaged log are readable");
+	ok(st_check(f, 31, RUN * 2) == BK_EIO, "a damaged entry is EIO");
 }
 
-/* An eighth of each log is not needed any more: too little to be compacted, but
- * not on a disk that fills up, as all are above a mark of 0. */
+/*
+ * An eighth of each log is dead, which triggers compaction only on a nearly
+ * full disk. A low mark of 0 makes every disk count as nearly full.
+ */
 static void
-fills_up(void)
+test_nearly_full_disk(void)
 {
 	int64_t limit = bk_clock_now() + 30 * BK_SECOND;
 	struct store_compaction c = {.replaced = 0};
 	struct store_fixture f;
 
+	tap_case("a nearly full disk triggers compaction of mostly live logs");
 	st_init(&f, 1);
 	f.config.low_mark = 0;
-	is_int(st_open(&f), BK_OK, "a store on a disk that fills up opens");
+	is_int(st_open(&f), BK_OK, "the storage opens");
 	for (int64_t i = 0; i < 400; i++) {
 		st_add_run(&f, 1, i * 700, i * 700 + 699);
 		st_add_run(&f, 2, i * 100, i * 100 + 99);
@@ -241,12 +263,15 @@ fills_up(void)
 		st_turn(&f, BK_MS);
 		store_compaction(f.store, &c);
 	}
-	ok(c.freed > 4 << 20, "an eighth comes back by itself: %d bytes",
-	    (int)c.freed);
+	ok(c.freed > 4 << 20,
+	    "the dead eighth is freed automatically: %d bytes", (int)c.freed);
 	st_fini(&f);
 }
 
-/* The most memory this process had, in MiB. A sanitizer keeps what was freed. */
+/*
+ * Return the peak memory use in MiB, or 0 under a sanitizer, which delays
+ * frees.
+ */
 static long
 peak(void)
 {
@@ -260,18 +285,21 @@ peak(void)
 #endif
 }
 
-/* All of a ledger came again: of the log that had it first nothing is copied, and
- * nothing kept until the end. */
+/*
+ * Every entry of ledger 1 is written twice. Compaction must neither copy the
+ * older copies nor keep them in memory.
+ */
 static void
-came_again(void)
+test_superseded_entries(void)
 {
 	struct store_compaction c;
 	struct store_fixture f;
 	long before;
 
+	tap_case("superseded entries are compacted in bounded memory");
 	st_init(&f, 1);
 	f.config.memtable_bytes = 64 << 20;
-	is_int(st_open(&f), BK_OK, "a store with much memory opens");
+	is_int(st_open(&f), BK_OK, "the storage opens with a large memtable");
 	st_add_run(&f, 1, 0, 249999);
 	st_add_run(&f, 2, 0, 49999);
 	st_reopen(&f);
@@ -279,15 +307,17 @@ came_again(void)
 	st_reopen(&f);
 	(void)store_remove(f.store, 2);
 	before = peak();
-	ok(st_compact(&f), "a log of what came again is compacted");
+	ok(st_compact(&f), "compaction ends");
 	store_compaction(f.store, &c);
-	is_int((long long)c.replaced, 1, "it is replaced");
-	ok(peak() - before < 8, "in little memory: %ld MiB", peak() - before);
-	is_int(st_check_run(&f, 1, 0, 999), 1000, "its ledger is whole");
+	is_int((long long)c.replaced, 1, "the superseded log is replaced");
+	ok(peak() - before < 8, "peak memory grows by less than 8 MiB: %ld MiB",
+	    peak() - before);
+	is_int(st_check_run(&f, 1, 0, 999), 1000,
+	    "the rewritten ledger is readable");
 	st_fini(&f);
 }
 
-/* A crash at the n-th disk call. */
+/* Crashing at the n-th disk call. */
 
 static atomic_int calls_left;
 
@@ -302,7 +332,10 @@ crash_at(void *arg, const struct disk_call *call)
 	return (0);
 }
 
-/* Compact, and crash at the n-th call: whether it came to that. */
+/*
+ * Compact in a child that exits at the n-th modifying disk call. Return whether
+ * it reached that call.
+ */
 static bool
 crash(struct store_fixture *f, int n)
 {
@@ -327,12 +360,13 @@ crash(struct store_fixture *f, int n)
 }
 
 static void
-crashes(void)
+test_crashes(void)
 {
 	struct store_fixture f;
 	char name[32];
 	int n;
 
+	tap_case("a crash at any step of a compaction loses nothing");
 	st_init(&f, 1);
 	f.config.journal_max = 1 << 20;
 	f.config.ballast_bytes = 0;
@@ -346,11 +380,12 @@ crashes(void)
 		(void)snprintf(name, sizeof(name), "crash %d:", n);
 		st_reopen(&f);
 		check(&f, name);
-		is_int(st_files(&f, ".new"), 0, "%s nothing lies about", name);
+		is_int(st_files(&f, ".new"), 0, "%s no temporary file remains",
+		    name);
 		st_close(&f);
 		st_put_back(&f);
 	}
-	ok(n > 10, "it can crash in %d places", n - 1);
+	ok(n > 10, "%d crash points were tested", n - 1);
 	st_fini(&f);
 }
 
@@ -359,15 +394,17 @@ main(void)
 {
 	struct store_fixture f;
 
-	crashes();
-	fills_up();
-	came_again();
+	test_crashes();
+	test_nearly_full_disk();
+	test_superseded_entries();
+	tap_case("the storage opens with two data directories");
 	st_init(&f, 2);
 	is_int(st_open(&f), BK_OK, "a store opens");
-	compacts(&f);
-	rebuilds(&f);
-	meanwhile(&f);
-	bad_log(&f);
+	test_compaction(&f);
+	test_index_rebuild(&f);
+	test_concurrent_changes(&f);
+	test_damaged_log(&f);
+	tap_case("the storage never reports a fatal error");
 	ok(!f.has_failed, "nothing failed");
 	st_fini(&f);
 	return (tap_done());

@@ -1,12 +1,13 @@
 /*
- * Damage at every so many bytes of every file that a bookie keeps: the store
- * starts, if need be when told to accept it, and of what was acknowledged each
- * entry is right or an error: never wrong, and never said not to be there. The
- * same after another start. A fence holds, or the ledger takes nothing. What is
- * lost is named.
+ * damage.c - corrupts each of a bookie's files at regular offsets.
  *
- * The last batch of the journal is let off: damage in it cannot be told from a
- * torn write. It has an entry that nobody asks for.
+ * The storage must open, if necessary with accept_damage. Each acknowledged
+ * entry must then read correctly or fail with an error; it must never be wrong
+ * or reported as absent. Fenced ledgers must refuse adds, and any loss must be
+ * logged. The same must hold after another restart.
+ *
+ * Damage in the last journal batch looks like a torn write, so that batch holds
+ * an entry that is never checked.
  *
  * limit: 300 s
  */
@@ -23,9 +24,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LAST_BATCH 99 /* its ledger */
+#define LAST_BATCH 99 /* Ledger of the entry in the last batch. */
 
-/* What was acknowledged. */
+/* The acknowledged entries. */
 static const struct {
 	int64_t ledger_id, first, last;
 } known[] = {
@@ -40,11 +41,11 @@ static const struct {
 enum kind { FLIP, ZERO };
 
 static struct {
-	char path[2 * ST_PATH]; /* of the file */
+	char path[2 * ST_PATH]; /* The file to corrupt. */
 	long offset;
 	enum kind kind;
-	/* What happened. */
-	bool was_told; /* a line names a file, a log or a ledger */
+	/* The outcome of the current trial. */
+	bool was_told; /* The damage was reported. */
 	char said[256];
 	unsigned lost, absent, wrong;
 	bool let_in;
@@ -62,7 +63,9 @@ hear(void *arg, enum bk_severity severity, const char *line)
 		fprintf(stderr, "# %s\n", line);
 }
 
-/* Two flushes, and a journal that has not been flushed; then a crash. */
+/*
+ * Write two logs and some unflushed journal records, then exit without closing.
+ */
 static void
 fill(struct store_fixture *f)
 {
@@ -90,7 +93,7 @@ fill(struct store_fixture *f)
 		_exit(0);
 	}
 	if (waitpid(pid, &status, 0) != pid || status != 0) {
-		ok(false, "a bookie's files: status %d", status);
+		ok(false, "cannot create the test files: status %d", status);
 		exit(1);
 	}
 }
@@ -140,8 +143,10 @@ check_entries(struct store_fixture *f)
 	    now.let_in || st_add(f, 4, 1) == BK_OK || st_add(f, 6, 1) == BK_OK;
 }
 
-/* Start, accepting the damage if it is refused; then everything is read, and
- * again after another start. */
+/*
+ * Open the storage, accepting the damage if necessary, and check all entries.
+ * Then restart and check them again.
+ */
 static void
 try(struct store_fixture *f)
 {
@@ -157,8 +162,8 @@ try(struct store_fixture *f)
 		status = st_open(f);
 	}
 	if (status != BK_OK) {
-		ok(false, "%s of %s at %ld: no start: %s", what, now.path,
-		    now.offset, f->why);
+		ok(false, "%s of %s at %ld: cannot open the storage: %s", what,
+		    now.path, now.offset, f->why);
 		return;
 	}
 	check_entries(f);
@@ -172,19 +177,24 @@ try(struct store_fixture *f)
 	if (now.absent + now.wrong > 0 || now.let_in ||
 	    (now.lost > 0 && !now.was_told))
 		ok(false,
-		    "%s of %s at %ld: %u lost, %u absent, %u wrong%s, told: %s",
+		    "%s of %s at %ld: %u lost, %u absent, %u wrong%s, "
+		    "reported: %s",
 		    what, now.path, now.offset, now.lost, now.absent, now.wrong,
-		    now.let_in ? ", a fence is gone" : "",
+		    now.let_in ? ", a fence was lost" : "",
 		    now.was_told ? now.said : "nothing");
 }
 
-/* Every so many bytes of a file, from an odd place on. */
+/*
+ * Flip a bit at every step-th byte of a file, and zero every fourth such block.
+ */
 static void
 try_file(struct store_fixture *f, const char *path, long size, long step)
 {
 	int before = tap_failed, n = 0;
 	unsigned lost = 0;
 
+	tap_case("damage to %s never yields a wrong or absent entry",
+	    strrchr(path, '/') + 1);
 	for (long at = step / 3; at < size; at += step)
 		for (enum kind kind = FLIP; kind <= ZERO; kind++) {
 			if (kind == ZERO && n++ % 4 != 0)
@@ -198,13 +208,13 @@ try_file(struct store_fixture *f, const char *path, long size, long step)
 			try(f);
 			lost += now.lost;
 		}
-	ok(tap_failed == before, "%s: nothing wrong, nothing said to be absent",
+	ok(tap_failed == before, "%s: no entry is wrong or reported as absent",
 	    strrchr(path, '/') + 1);
-	ok(n > 0, "damaged at %d places, %u entries could not be read", n,
+	ok(n > 0, "damaged at %d offsets; %u entries could not be read", n,
 	    lost);
 }
 
-/* Bytes of the file up to the last that is not zero. */
+/* Return the length of a file without its trailing zeros. */
 static long
 used(const char *path)
 {
@@ -262,6 +272,7 @@ main(void)
 {
 	struct store_fixture f;
 
+	tap_case("undamaged files hold all acknowledged entries");
 	st_init(&f, 1);
 	bk_log_to(hear, NULL);
 	f.config.journal_max = 1 << 20;
@@ -269,7 +280,7 @@ main(void)
 	fill(&f);
 	st_keep(&f);
 	try(&f);
-	ok(now.absent + now.wrong + now.lost == 0, "undamaged all is there");
+	ok(now.absent + now.wrong + now.lost == 0, "all entries are readable");
 	try_dir(&f, 0);
 	try_dir(&f, 1);
 	st_fini(&f);

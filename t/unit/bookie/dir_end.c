@@ -1,6 +1,6 @@
 /*
- * A directory that cannot be read to its end is an error, not an empty one: where
- * a bookie's data were not seen, it would be given a new cookie.
+ * dir_end.c - tests that a readdir() error is not mistaken for an empty
+ * directory. Otherwise a bookie with data could be given a new cookie.
  */
 #include "base/dir.h"
 #include "bk-bookied/cluster/cookiefile.h"
@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-/* In place of the system's, as on a bad disk. */
+/* Replace the C library's readdir() by one that simulates a disk error. */
 struct dirent *
 readdir(DIR *d)
 {
@@ -27,14 +27,16 @@ main(void)
 	const char *name;
 	DIR *d;
 
+	tap_case(
+	    "a directory read error is not mistaken for an empty directory");
 	test_dir_make(root, sizeof(root));
 	(void)snprintf(current, sizeof(current), "%s/current", root);
-	is_int(bk_dir_make(current, NULL), 0, "a bookie's directory");
+	is_int(bk_dir_make(current, NULL), 0, "the directory is created");
 	d = opendir(current);
-	is_int(bk_dir_next(d, &name), -1, "it cannot be read");
+	is_int(bk_dir_next(d, &name), -1, "bk_dir_next() reports the error");
 	(void)closedir(d);
 	is_int(cookiefile_read(root, &f), BK_ESYS,
-	    "so that nobody knows whether it has data");
+	    "cookiefile_read() reports the error");
 	cookiefile_fini(&f);
 	test_dir_remove(root);
 	return (tap_done());

@@ -1,6 +1,7 @@
 /*
- * formats.c - the files of a bookie, the embedded store, and the nodes of the store
- * that are ours: each as t/upgrade has it. Those of hubs: hub_formats.c.
+ * formats.c - checks that t/upgrade has a sample of each persistent format: the
+ * bookie's files, the embedded metadata store and this project's metadata
+ * nodes. The hub's logs are covered by hub_formats.c.
  */
 #include "t/lib/fixtures/formats.h"
 #include "bk-bookied/files/entrylog.h"
@@ -32,7 +33,9 @@ needs(bool good, const char *what)
 		err(1, "%s", what);
 }
 
-/* The beginning of a file in dir, which is removed. */
+/*
+ * Apply format_is() to the first 64 KiB of a file in dir, and remove the file.
+ */
 static void
 file_is(const char *name, const char *file)
 {

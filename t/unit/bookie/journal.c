@@ -1,4 +1,6 @@
-/* journal.c - what is appended comes back; room, segments, directories. */
+/*
+ * journal.c - tests journal appends, replay, checkpoints and segment handling.
+ */
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
 #include "t/lib/journal_fixture.h"
@@ -13,8 +15,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Segments and their bytes, as the directory shows them: the journal may be
- * open, and its spares come and go meanwhile. */
+/*
+ * Count the segment files in a directory, and sum their sizes. Spare segments
+ * may appear and disappear during the count.
+ */
 static size_t
 count_segments(struct journal_fixture *f, size_t dir, uint64_t *bytes)
 {
@@ -45,12 +49,12 @@ count_segments(struct journal_fixture *f, size_t dir, uint64_t *bytes)
 static void
 test_empty(struct journal_fixture *f)
 {
-	is_int(journal_fixture_open(f), BK_OK,
-	    "an empty directory is a journal");
-	is_int(f->found.batches, 0, "with nothing in it");
+	tap_case("an empty directory opens as an empty journal");
+	is_int(journal_fixture_open(f), BK_OK, "the journal opens");
+	is_int(f->found.batches, 0, "no batch is replayed");
 	is_int(journal_synced(f->journal), 0, "nothing is synced");
 	is_int(journal_filling(f->journal), 1, "the first batch will be 1");
-	is_int(journal_fixture_close(f), 0, "it closes");
+	is_int(journal_fixture_close(f), 0, "the journal closes");
 }
 
 static void
@@ -60,38 +64,41 @@ test_records(struct journal_fixture *f)
 	    {(const uint8_t *)"bc", 2}};
 	uint64_t position;
 
+	tap_case("appended records are replayed in order");
 	(void)journal_fixture_open(f);
 	position = journal_fixture_put(f, "one", 3);
 	journal_turn_end(f->journal);
 	is_int(f->synced, position,
-	    "when idle, one record is durable as the turn ends");
+	    "a lone record is durable at the end of the iteration");
 	is_int(journal_fixture_add(f, "two", 3), position + 1,
 	    "the next batch has the next position");
 	position = journal_append(f->journal, JOURNAL_FENCE, three, 3, false);
 	is_int(journal_fixture_put(f, "three", 5), position,
-	    "records of one turn share a batch");
-	is_int(journal_filling(f->journal), position, "it is the filling one");
+	    "records of one iteration share a batch");
+	is_int(journal_filling(f->journal), position,
+	    "that batch is still open");
 	is_int(journal_append(f->journal, JOURNAL_LAC, NULL, 0, true), position,
 	    "a record may be empty");
-	ok(journal_fixture_wait(f, position), "they are synced");
+	ok(journal_fixture_wait(f, position), "the batch is synced");
 	(void)journal_fixture_close(f);
 
-	is_int(journal_fixture_open(f), BK_OK, "it opens again");
+	is_int(journal_fixture_open(f), BK_OK, "the journal reopens");
 	is_int(f->found.batches, 3, "there are three batches");
-	is_int(f->found.last, position, "up to the last");
-	is_int(f->nreplayed, 5, "five records come back");
-	is_str(f->replayed[0], "1:one", "the first");
-	is_str(f->replayed[1], "1:two", "the second");
-	is_str(f->replayed[2], "3:abc", "one in pieces, whole");
-	is_str(f->replayed[3], "1:three", "in order");
-	is_str(f->replayed[4], "4:", "an empty one");
-	is_int(journal_synced(f->journal), position, "all that is durable");
+	is_int(f->found.last, position, "the last batch has the last position");
+	is_int(f->nreplayed, 5, "five records are replayed");
+	is_str(f->replayed[0], "1:one", "the first record is replayed");
+	is_str(f->replayed[1], "1:two", "the second record is replayed");
+	is_str(f->replayed[2], "3:abc", "the pieces of a record are joined");
+	is_str(f->replayed[3], "1:three", "records are replayed in order");
+	is_str(f->replayed[4], "4:", "an empty record is replayed");
+	is_int(journal_synced(f->journal), position,
+	    "all replayed batches are durable");
 	is_int(journal_fixture_add(f, "x", 1), position + 1,
-	    "positions go on from there");
+	    "positions continue after the replayed ones");
 	(void)journal_fixture_close(f);
 }
 
-/* Many batches over many segments, some records cut in two. */
+/* Some of these records are split across segments. */
 static void
 test_many(struct journal_fixture *f)
 {
@@ -100,6 +107,7 @@ test_many(struct journal_fixture *f)
 	bool grows = true, same = true;
 	size_t i;
 
+	tap_case("records are replayed across many segments");
 	(void)journal_fixture_open(f);
 	for (i = 0; i < 1000; i++) {
 		uint64_t position;
@@ -109,17 +117,18 @@ test_many(struct journal_fixture *f)
 		grows = grows && position >= last;
 		last = position;
 	}
-	ok(grows, "positions never fall");
+	ok(grows, "positions never decrease");
 	(void)journal_fixture_close(f);
 	is_int(journal_fixture_open(f), BK_OK,
 	    "a journal of many segments is replayed");
-	is_int(f->nreplayed, 1000, "every record of it");
+	is_int(f->nreplayed, 1000, "every record is replayed");
 	for (i = 0; i < f->nreplayed; i++) {
 		(void)snprintf(text, sizeof(text), "1:%05zu", i);
 		same = same && strncmp(f->replayed[i], text, 7) == 0;
 	}
-	ok(same, "in order");
-	ok(journal_live_bytes(f->journal) > 4000000, "replay reads all of it");
+	ok(same, "records are replayed in order");
+	ok(journal_live_bytes(f->journal) > 4000000,
+	    "all records count as live bytes");
 }
 
 static void
@@ -128,46 +137,51 @@ test_checkpoint(struct journal_fixture *f)
 	uint64_t bytes, half = f->found.last / 2, last = f->found.last;
 	size_t before = count_segments(f, 0, &bytes), left;
 
+	tap_case("a checkpoint releases the segments that it covers");
 	journal_checkpoint(f->journal, half);
 	(void)journal_fixture_close(f);
 	(void)journal_fixture_open(f);
 	left = f->nreplayed;
 	ok(f->found.first > 1 && f->found.first <= half + 1,
-	    "a checkpoint lets older segments go, and no later ones");
+	    "only segments before the checkpoint are released");
 	ok(count_segments(f, 0, &bytes) < before,
-	    "spare ones beyond a few are removed");
+	    "surplus spare segments are removed");
 
 	journal_checkpoint(f->journal, last);
-	is_int(journal_fixture_close(f), 0, "after a checkpoint of everything");
+	is_int(journal_fixture_close(f), 0,
+	    "the journal closes after a complete checkpoint");
 	(void)journal_fixture_open(f);
-	is_int(f->nreplayed, 0, "the journal is empty (not %zu)", left);
+	is_int(f->nreplayed, 0, "none of the %zu remaining records is replayed",
+	    left);
 	ok(journal_filling(f->journal) > last, "positions do not repeat");
-	ok(count_segments(f, 0, &bytes) <= 12, "a few segments stay");
+	ok(count_segments(f, 0, &bytes) <= 12, "at most 12 segments remain");
 	(void)journal_fixture_close(f);
 }
 
-/* An entry of 5 MB among segments of 64 KiB. */
+/* The segments have 64 KiB each. */
 static void
 test_large(struct journal_fixture *f)
 {
 	struct bk_bytes big = {(const uint8_t *)"", JOURNAL_RECORD_MAX + 1};
 	uint64_t first;
 
+	tap_case("a large record is split across segments and reassembled");
 	(void)journal_fixture_open(f);
 	is_int(journal_append(f->journal, JOURNAL_ENTRY, &big, 1, false), 0,
 	    "a record over the limit is refused");
-	is_int(errno, EMSGSIZE, "as such");
+	is_int(errno, EMSGSIZE, "the error is EMSGSIZE");
 	first = journal_fixture_add(f, "before", 6);
 	ok(journal_fixture_add(f, "large", 5 << 20) > first + 50,
-	    "one of 5 MB goes over many segments");
+	    "a 5 MB record spans many segments");
 	(void)journal_fixture_add(f, "after", 5);
 	journal_checkpoint(f->journal, first + 1);
 	(void)journal_fixture_close(f);
-	is_int(journal_fixture_open(f), BK_OK, "they are replayed");
+	is_int(journal_fixture_open(f), BK_OK, "the journal reopens");
 	is_int(f->nreplayed, 3,
-	    "all three, since the large one has no part"
-	    " before its last that could go");
-	is_int(strncmp(f->replayed[1], "1:largeeee", 10), 0, "the large one");
+	    "a checkpoint inside the large record releases none of its "
+	    "parts");
+	is_int(strncmp(f->replayed[1], "1:largeeee", 10), 0,
+	    "the large record is reassembled");
 	journal_checkpoint(f->journal, journal_filling(f->journal) - 1);
 	(void)journal_fixture_close(f);
 }
@@ -178,6 +192,7 @@ test_dirs(struct journal_fixture *f)
 	uint64_t a, b, c;
 	size_t i;
 
+	tap_case("segments are spread over several directories");
 	f->config.ndirs = 2;
 	(void)journal_fixture_open(f);
 	for (i = 0; i < 50; i++)
@@ -187,29 +202,33 @@ test_dirs(struct journal_fixture *f)
 	    "with two directories, segments are in both");
 	f->config.ndirs = 3;
 	is_int(journal_fixture_open(f), BK_OK, "a third directory is added");
-	is_int(f->nreplayed, 50, "all is replayed");
+	is_int(f->nreplayed, 50, "all records are replayed");
 	for (i = 0; i < 50; i++)
 		(void)journal_fixture_add(f, "in three", 9000);
 	(void)journal_fixture_close(f);
-	ok(count_segments(f, 2, &c) > 2, "it gets segments");
-	is_int(journal_fixture_open(f), BK_OK, "three are replayed");
-	is_int(f->nreplayed, 100, "in one order");
+	ok(count_segments(f, 2, &c) > 2, "the new directory gets segments");
+	is_int(journal_fixture_open(f), BK_OK,
+	    "the journal opens with three directories");
+	is_int(f->nreplayed, 100,
+	    "the records of all directories are replayed");
 	is_str(strncmp(f->replayed[0], "1:in two", 8) == 0 ? "two" : "three",
-	    "two", "of the batches");
+	    "two", "the oldest record comes first");
 	(void)journal_fixture_close(f);
 
 	f->config.ndirs = 1;
 	is_int(journal_fixture_open(f), BK_EDAMAGE,
-	    "without one of them, batches are missing");
-	ok(strstr(f->why, "missing") != NULL, "and it says so: %s", f->why);
+	    "a missing directory is reported as damage");
+	ok(strstr(f->why, "missing") != NULL,
+	    "the error mentions the missing batches: %s", f->why);
 	f->dir_list[1] = "/nonexistent";
 	f->config.ndirs = 2;
 	is_int(journal_fixture_open(f), BK_ESYS,
-	    "a directory that is not there is an error");
-	ok(strstr(f->why, "/nonexistent") != NULL, "that names it");
+	    "a nonexistent directory is an error");
+	ok(strstr(f->why, "/nonexistent") != NULL,
+	    "the error names the directory");
 	f->dir_list[1] = f->dir_list[0];
 	is_int(journal_fixture_open(f), BK_ECONFIG,
-	    "so is one that is named twice");
+	    "a directory that is named twice is an error");
 	f->dir_list[1] = f->dirs[1];
 	f->config.ndirs = 1;
 }
@@ -231,6 +250,7 @@ test_growth(struct journal_fixture *f)
 {
 	const uint64_t max = UINT64_C(512) * 1024;
 
+	tap_case("segments grow under load");
 	f->config.segment_max = max;
 	(void)journal_fixture_open(f);
 	for (size_t i = 0; i < 500 && mean_size(f) <= max / 2; i++)

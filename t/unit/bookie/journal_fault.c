@@ -1,10 +1,9 @@
 /*
- * journal_fault.c - a disk that fails under the journal: nothing that is not
- * durable is acknowledged, a failure of the disk is final, and a full one is
- * waited for.
+ * journal_fault.c - tests the journal on a failing disk. It must acknowledge
+ * only durable records, stop after an I/O error and resume after a full disk.
  *
- * The faults are aimed at the segment that takes the batches, by its name; the
- * thread that makes the next ones works on other files.
+ * Faults select the active segment by name, so that they do not affect the
+ * thread that prepares spare segments.
  */
 #include "t/lib/disk_fault.h"
 #include "t/lib/journal_fixture.h"
@@ -14,9 +13,11 @@
 #include <time.h>
 
 #define FIRST "journal.0000000000000001"
-#define BIG ((size_t)3 << 20) /* four of these take more than three batches */
+#define BIG ((size_t)3 << 20) /* Four such records need over three batches. */
 
-/* A new journal with one durable record, "before". */
+/*
+ * Create a journal with one durable record, "before", and return its position.
+ */
 static uint64_t
 open_new(struct journal_fixture *f)
 {
@@ -38,41 +39,45 @@ arm(enum disk_op op, int skip, int times, int error)
 	disk_fault_arm(&fault);
 }
 
-/* After failed(): for good, whatever is asked of it. */
+/* Check that a failed journal refuses all further work. */
 static void
 is_final(struct journal_fixture *f, uint64_t durable, const char *what)
 {
 	int calls = disk_fault_seen();
 
-	is_int(f->failures, 1, "%s: the store is told, once", what);
+	is_int(f->failures, 1, "%s: failed() is called once", what);
 	is_int(journal_synced(f->journal), (int64_t)durable,
-	    "%s: nothing of it counts as durable", what);
-	is_int(f->synced, (int64_t)durable, "%s: nor is said to be", what);
-	is_int(journal_fixture_put(f, "more", 4), 0, "%s: nothing is taken",
-	    what);
-	is_int(errno, EIO, "%s: with EIO", what);
+	    "%s: the durable position does not advance", what);
+	is_int(f->synced, (int64_t)durable, "%s: synced() is not called", what);
+	is_int(journal_fixture_put(f, "more", 4), 0,
+	    "%s: further appends are refused", what);
+	is_int(errno, EIO, "%s: appends fail with EIO", what);
 	journal_turn_end(f->journal);
-	is_int(journal_fixture_close(f), -1, "%s: it does not close well",
+	is_int(journal_fixture_close(f), -1, "%s: closing reports an error",
 	    what);
-	is_int(errno, EIO, "%s: with EIO too", what);
-	is_int(disk_fault_seen(), calls, "%s: nothing is tried again", what);
+	is_int(errno, EIO, "%s: closing fails with EIO", what);
+	is_int(disk_fault_seen(), calls, "%s: the failed call is not retried",
+	    what);
 }
 
-/* What was durable before is there; what failed may be, whole, or not. */
+/*
+ * Check that the durable record is replayed. The failed batch may or may not
+ * be.
+ */
 static void
 is_replayed(struct journal_fixture *f, const char *what)
 {
 	disk_fault_disarm();
-	is_int(journal_fixture_open(f), BK_OK, "%s: it opens again", what);
+	is_int(journal_fixture_open(f), BK_OK, "%s: the journal reopens", what);
 	ok(f->nreplayed >= 1 && strcmp(f->replayed[0], "1:before") == 0,
-	    "%s: with what was durable", what);
+	    "%s: the durable record is replayed", what);
 	(void)journal_fixture_close(f);
 }
 
-/* One batch of two records that does not reach the disk. */
+/* Fail the write or the sync of one batch with two records. */
 static void
-test_one(struct journal_fixture *f, enum disk_op op, int error, size_t part,
-    const char *what)
+test_batch_failure(struct journal_fixture *f, enum disk_op op, int error,
+    size_t part, const char *what)
 {
 	struct disk_fault fault = {.op = op,
 	    .file = FIRST,
@@ -81,10 +86,12 @@ test_one(struct journal_fixture *f, enum disk_op op, int error, size_t part,
 	    .part = part};
 	uint64_t durable = open_new(f), position;
 
+	tap_case("a batch failure is fatal: %s", what);
 	disk_fault_arm(&fault);
 	(void)journal_fixture_put(f, "lost", 4);
 	position = journal_fixture_put(f, "lost too", 6000);
-	ok(!journal_fixture_wait(f, position), "%s: it is not durable", what);
+	ok(!journal_fixture_wait(f, position),
+	    "%s: the batch is not reported as durable", what);
 	is_int(disk_fault_failed(), 1, "%s: one call failed", what);
 	ok(f->why != NULL && strstr(f->why, FIRST) != NULL,
 	    "%s: the file is named: %s", what, f->why);
@@ -92,51 +99,54 @@ test_one(struct journal_fixture *f, enum disk_op op, int error, size_t part,
 	is_replayed(f, what);
 }
 
-/* The same on the journal's own thread: too many records for the loop. */
+/* A batch of 100 records is too large for the event loop thread to write. */
 static void
 test_thread(struct journal_fixture *f)
 {
 	uint64_t durable = open_new(f), position = 0;
 	int i;
 
+	tap_case("a sync failure on the syncer thread is fatal");
 	arm(DISK_SYNC, 0, 1, EIO);
 	for (i = 0; i < 100; i++)
 		position = journal_fixture_put(f, "lost", 4);
-	ok(!journal_fixture_wait(f, position), "a hundred: not durable");
-	is_final(f, durable, "a hundred");
-	is_replayed(f, "a hundred");
+	ok(!journal_fixture_wait(f, position),
+	    "the batch is not reported as durable");
+	is_final(f, durable, "large batch");
+	is_replayed(f, "large batch");
 }
 
-/* Of a row of batches, the second fails: the first is durable, and of those
- * behind nothing is written. */
 static void
-test_row(struct journal_fixture *f)
+test_queued_batches(struct journal_fixture *f)
 {
 	uint64_t durable, last = 0;
 	int i;
 
+	tap_case("no batch is written after a failed sync");
 	f->config.segment_min = f->config.segment_max = 32 << 20;
 	durable = open_new(f);
 	arm(DISK_SYNC, 1, -1, EIO);
 	for (i = 0; i < 4; i++)
 		last = journal_fixture_put(f, "big", BIG);
 	ok(last >= durable + 3, "there are three batches or more");
-	ok(!journal_fixture_wait(f, last), "a row: not all is durable");
-	is_int(f->failures, 1, "a row: the store is told, once");
+	ok(!journal_fixture_wait(f, last),
+	    "the last batch is not reported as durable");
+	is_int(f->failures, 1, "failed() is called once");
 	is_int(journal_synced(f->journal), (int64_t)durable + 1,
-	    "a row: the batch before the failed one is durable");
-	is_int(journal_fixture_close(f), -1, "a row: it does not close well");
-	is_int(disk_fault_seen(), 2, "a row: no later batch is synced");
+	    "the batch before the failed one is durable");
+	is_int(journal_fixture_close(f), -1, "closing reports an error");
+	is_int(disk_fault_seen(), 2, "no later batch is synced");
 	disk_fault_disarm();
-	is_int(journal_fixture_open(f), BK_OK, "a row: it opens again");
+	is_int(journal_fixture_open(f), BK_OK, "the journal reopens");
 	ok(f->nreplayed >= 2 && f->nreplayed <= 3,
-	    "a row: with the whole records of two batches at most");
-	is_int(f->found.first, (int64_t)durable, "a row: from the first");
+	    "only complete records of at most two batches are replayed");
+	is_int(f->found.first, (int64_t)durable,
+	    "replay starts at the first batch");
 	(void)journal_fixture_close(f);
 	f->config.segment_min = f->config.segment_max = 64 * 1024;
 }
 
-/* Run until the journal says whether it is full, of which there is no event. */
+/* Poll until journal_full() returns full; no event reports that change. */
 static void
 run_until_full(struct journal_fixture *f, bool full)
 {
@@ -147,51 +157,53 @@ run_until_full(struct journal_fixture *f, bool full)
 		(void)bk_loop_run_until(f->loop, &f->event,
 		    bk_clock_now() + 20 * BK_MS);
 	}
-	is_int(journal_full(f->journal), full, "it is %sfull",
+	is_int(journal_full(f->journal), full, "the journal is %sfull",
 	    full ? "" : "no longer ");
 }
 
-/* A write finds no space: it waits, and goes on when there is some. */
 static void
 test_full_write(struct journal_fixture *f)
 {
 	uint64_t durable = open_new(f), position;
 
+	tap_case("a write on a full disk is retried until there is space");
 	arm(DISK_WRITE, 0, -1, ENOSPC);
 	position = journal_fixture_put(f, "waits", 5);
 	journal_turn_end(f->journal);
 	run_until_full(f, true);
-	is_int(f->failures, 0, "a full disk is no failure");
+	is_int(f->failures, 0, "a full disk is not a fatal error");
 	is_int(journal_synced(f->journal), (int64_t)durable,
-	    "what waits is not durable");
-	is_int(journal_fixture_put(f, "more", 4), 0, "more is refused");
-	is_int(errno, ENOSPC, "as full");
+	    "the waiting batch is not durable");
+	is_int(journal_fixture_put(f, "more", 4), 0,
+	    "further appends are refused");
+	is_int(errno, ENOSPC, "the error is ENOSPC");
 	disk_fault_disarm();
-	ok(journal_fixture_wait(f, position), "with space it is written");
+	ok(journal_fixture_wait(f, position),
+	    "the batch is written once there is space");
 	run_until_full(f, false);
 	is_int(journal_fixture_add(f, "after", 5), (int64_t)position + 1,
-	    "and what comes then is taken");
-	is_int(journal_fixture_close(f), 0, "it closes");
+	    "appends succeed again");
+	is_int(journal_fixture_close(f), 0, "the journal closes");
 	(void)journal_fixture_open(f);
-	is_int(f->nreplayed, 3, "all is replayed");
+	is_int(f->nreplayed, 3, "all records are replayed");
 	(void)journal_fixture_close(f);
 }
 
-/* It is ended while full: what waited is not durable, and that is told. */
 static void
-test_full_end(struct journal_fixture *f)
+test_close_when_full(struct journal_fixture *f)
 {
+	tap_case("closing on a full disk reports the unwritten batch");
 	(void)open_new(f);
 	arm(DISK_WRITE, 0, -1, EDQUOT);
 	(void)journal_fixture_put(f, "waits", 5);
 	journal_turn_end(f->journal);
 	run_until_full(f, true);
-	is_int(journal_fixture_close(f), -1, "ended while full: told");
-	is_replayed(f, "ended while full");
-	is_int(f->found.last, 1, "ended while full: nothing of the rest");
+	is_int(journal_fixture_close(f), -1, "closing reports an error");
+	is_replayed(f, "closed on a full disk");
+	is_int(f->found.last, 1, "the waiting batch is not replayed");
 }
 
-/* Wait until the thread has this many segments ready, named or made. */
+/* Wait until n segments have been given their final names. */
 static void
 wait_for_segments(int n)
 {
@@ -215,7 +227,6 @@ add_fence(struct journal_fixture *f)
 	return (position);
 }
 
-/* No segment can be made: adds end before the reserve, fences go on. */
 static void
 test_no_segment(struct journal_fixture *f)
 {
@@ -226,31 +237,31 @@ test_no_segment(struct journal_fixture *f)
 	uint64_t last;
 	int fences = 0;
 
+	tap_case("fences can use the reserve when no segment can be created");
 	(void)open_new(f);
 	wait_for_segments(made + 4);
 	disk_fault_arm(&fault);
 	while (journal_fixture_add(f, "fills", 40000) != 0)
 		;
-	is_int(errno, ENOSPC, "no segment: adds are refused as full");
-	is_int(f->failures, 0, "no segment: which is no failure");
+	is_int(errno, ENOSPC, "adds are refused with ENOSPC");
+	is_int(f->failures, 0, "a full disk is not a fatal error");
 	last = journal_synced(f->journal);
 	while (add_fence(f) != 0)
 		fences++;
-	is_int(errno, ENOSPC, "no segment: at last fences are too");
-	ok(fences >= 2, "no segment: the reserve took %d", fences);
+	is_int(errno, ENOSPC, "fences are refused once the reserve is used up");
+	ok(fences >= 2, "the reserve held %d fences", fences);
 	disk_fault_disarm();
 	run_until_full(f, false);
 	ok(journal_fixture_add(f, "after", 5) > last,
-	    "no segment: with space adds go on");
+	    "adds resume once there is space");
 	(void)journal_fixture_close(f);
 	(void)journal_fixture_open(f);
-	ok(f->nreplayed > (size_t)fences + 2, "no segment: all is replayed");
+	ok(f->nreplayed > (size_t)fences + 2, "all records are replayed");
 	(void)journal_fixture_close(f);
 }
 
-/* The system has no descriptor for a new segment at the moment. */
 static void
-test_lack(struct journal_fixture *f)
+test_no_descriptor(struct journal_fixture *f)
 {
 	struct disk_fault fault = {.op = DISK_OPEN,
 	    .file = ".new",
@@ -258,21 +269,20 @@ test_lack(struct journal_fixture *f)
 	    .error = EMFILE};
 	int made = disk_fault_count(DISK_RENAME);
 
+	tap_case("segment creation is retried after EMFILE");
 	(void)open_new(f);
 	wait_for_segments(made + 4);
 	disk_fault_arm(&fault);
 	while (disk_fault_failed() == 0 &&
 	    journal_fixture_add(f, "fills", 40000) != 0)
 		;
-	is_int(disk_fault_failed(), 1, "no descriptor for a new segment");
+	is_int(disk_fault_failed(), 1, "creating a segment fails with EMFILE");
 	run_until_full(f, false);
-	ok(journal_fixture_add(f, "after", 5) != 0,
-	    "no descriptor: it goes on");
-	is_int(f->failures, 0, "no descriptor: which is no failure");
+	ok(journal_fixture_add(f, "after", 5) != 0, "appends continue");
+	is_int(f->failures, 0, "EMFILE is not a fatal error");
 	(void)journal_fixture_close(f);
 }
 
-/* A segment cannot be made for another reason than space. */
 static void
 test_bad_segment(struct journal_fixture *f, enum disk_op op, const char *what)
 {
@@ -283,16 +293,17 @@ test_bad_segment(struct journal_fixture *f, enum disk_op op, const char *what)
 	int made = disk_fault_count(DISK_RENAME);
 	bool more = true;
 
+	tap_case("an I/O error in the %s of a new segment is fatal", what);
 	(void)open_new(f);
 	wait_for_segments(made + 4);
 	disk_fault_arm(&fault);
 	while (more && f->failures == 0)
 		more = journal_fixture_add(f, "fills", 40000) != 0;
-	is_int(f->failures, 1, "%s of a new segment: the store is told", what);
+	is_int(f->failures, 1, "%s of a new segment: failed() is called", what);
 	ok(f->why != NULL && strstr(f->why, "create a segment") != NULL,
-	    "%s of a new segment: in words: %s", what, f->why);
+	    "%s of a new segment: the error names the step: %s", what, f->why);
 	is_int(journal_fixture_put(f, "more", 4), 0,
-	    "%s of a new segment: nothing is taken", what);
+	    "%s of a new segment: further appends are refused", what);
 	(void)journal_fixture_close(f);
 	is_replayed(f, what);
 }
@@ -304,17 +315,18 @@ main(void)
 
 	disk_fault_watch();
 	journal_fixture_init(&f);
-	test_one(&f, DISK_WRITE, EIO, 0, "failed write");
-	test_one(&f, DISK_WRITE, EIO, 4096, "half a write");
-	test_one(&f, DISK_WRITE, EIO, 1000000, "write that says it failed");
-	test_one(&f, DISK_SYNC, EIO, 0, "failed sync");
-	test_one(&f, DISK_SYNC, ENOSPC, 0, "sync without space");
+	test_batch_failure(&f, DISK_WRITE, EIO, 0, "failed write");
+	test_batch_failure(&f, DISK_WRITE, EIO, 4096, "half a write");
+	test_batch_failure(&f, DISK_WRITE, EIO, 1000000,
+	    "complete write that reports an error");
+	test_batch_failure(&f, DISK_SYNC, EIO, 0, "failed sync");
+	test_batch_failure(&f, DISK_SYNC, ENOSPC, 0, "sync without space");
 	test_thread(&f);
-	test_row(&f);
+	test_queued_batches(&f);
 	test_full_write(&f);
-	test_full_end(&f);
+	test_close_when_full(&f);
 	test_no_segment(&f);
-	test_lack(&f);
+	test_no_descriptor(&f);
 	test_bad_segment(&f, DISK_FILL, "fill");
 	test_bad_segment(&f, DISK_WRITE, "write");
 	test_bad_segment(&f, DISK_SYNC, "sync");

@@ -1,7 +1,4 @@
-/*
- * ledger_name.c - what a bookie learns of a ledger's name, from a store that has
- * it, does not have it yet, or is away.
- */
+/* ledger_name.c - tests the bookie's lookup and caching of ledger names. */
 #include "bk-bookied/server/ledger_name.h"
 #include "meta/chain/chain.h"
 #include "t/lib/mem_fixture.h"
@@ -12,7 +9,7 @@
 static struct fixture f;
 static struct ledger_names *names;
 static int64_t wanted;
-static enum bk_status told; /* of the wanted one */
+static enum bk_status told; /* Status of the last lookup. */
 static char name[BK_NAME_MAX + 1];
 
 static enum bk_status
@@ -34,7 +31,7 @@ known(void *arg)
 	(void)ask(wanted);
 }
 
-/* What is told in the end. */
+/* Look up a ledger's name, and wait for the final status. */
 static enum bk_status
 learn(int64_t ledger_id)
 {
@@ -67,30 +64,35 @@ main(void)
 	names = ledger_names_new(&f.tree, known, NULL);
 	make(1, "orders");
 	make(2, NULL);
-	is_int(ask(1), BK_ECANCELED, "a name is asked for");
-	is_int(learn(1), BK_OK, "and told");
-	is_str(name, "orders", "as the record has it");
-	is_int(ask(1), BK_OK, "then it is remembered");
-	is_int(learn(2), BK_OK, "a ledger may have none");
-	is_str(name, "", "that is told");
+	tap_case("a ledger's name is looked up and cached");
+	is_int(ask(1), BK_ECANCELED, "the first call starts a lookup");
+	is_int(learn(1), BK_OK, "the lookup succeeds");
+	is_str(name, "orders", "the name comes from the ledger's metadata");
+	is_int(ask(1), BK_OK, "the name is cached");
+	is_int(learn(2), BK_OK, "the lookup of an unnamed ledger succeeds");
+	is_str(name, "", "an unnamed ledger has an empty name");
 
-	is_int(learn(3), BK_EUA, "one that is not there is nobody's");
+	tap_case("the absence of a ledger is not cached");
+	is_int(learn(3), BK_EUA, "a nonexistent ledger is EUA");
 	make(3, "news");
-	is_int(learn(3), BK_OK, "until it is made");
-	is_str(name, "news", "for a name");
-	is_int(learn(-1), BK_EUA, "a negative one never is");
+	is_int(learn(3), BK_OK, "the lookup succeeds once the ledger exists");
+	is_str(name, "news", "the new ledger's name is returned");
+	is_int(learn(-1), BK_EUA, "a negative ledger id is EUA");
 
+	tap_case("a failed lookup is retried");
 	make(4, "late");
 	fixture_lose(&f, &away);
-	is_int(learn(4), BK_ETOOMANY, "a store that is away tells nothing");
+	is_int(learn(4), BK_ETOOMANY,
+	    "an unreachable metadata store is ETOOMANY");
 	fixture_lose(&f, NULL);
-	is_int(learn(4), BK_OK, "and is asked again");
+	is_int(learn(4), BK_OK, "the next lookup succeeds");
 
+	tap_case("ledgers that share a cache slot keep their own names");
 	make(1 + 4096, "far");
-	is_int(learn(1 + 4096), BK_OK, "one may drive out another");
-	is_str(name, "far", "and has its own name");
-	is_int(learn(1), BK_OK, "which is asked for again");
-	is_str(name, "orders", "and is the same");
+	is_int(learn(1 + 4096), BK_OK, "a colliding ledger is looked up");
+	is_str(name, "far", "the colliding ledger has its own name");
+	is_int(learn(1), BK_OK, "the evicted ledger is looked up again");
+	is_str(name, "orders", "the evicted ledger's name is unchanged");
 	bk_meta_close(f.tree.meta);
 	ledger_names_free(names);
 	f.tree.meta = NULL;

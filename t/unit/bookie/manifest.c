@@ -1,4 +1,6 @@
-/* The manifest grows, reuses its slots, and detects damage. */
+/*
+ * manifest.c - tests that the manifest grows, reuses slots and detects damage.
+ */
 #include "bk-bookied/io/manifest.h"
 #include "bk-bookied/io/disk.h"
 #include "t/lib/store_fixture.h"
@@ -54,6 +56,7 @@ test_records(const char *dir)
 	struct manifest_file f = {0};
 	unsigned n = 0;
 
+	tap_case("manifest records survive a reopen and reuse free slots");
 	ok(m != NULL && add_logs(m, 1, NLOGS) &&
 		manifest_remove(m, MANIFEST_LOG, 7) == 0 &&
 		add_logs(m, NLOGS, NLOGS + 1) &&
@@ -79,6 +82,8 @@ test_damage(const char *dir)
 	off_t size = fd != -1 ? lseek(fd, 0, SEEK_END) : 0;
 	bool detected = size > 0;
 
+	tap_case(
+	    "a damaged manifest is rejected, and a torn record is tolerated");
 	for (off_t at = 9; detected && at < size; at += 64)
 		detected = flip(fd, at) && flip(fd, at + 32) &&
 		    is_rejected(dir) && flip(fd, at) && flip(fd, at + 32);

@@ -1,6 +1,6 @@
 /*
- * Scrub: everything is read in the time that was set, or when asked; what is
- * damaged is found wherever it is, its ledgers are in doubt, and no others.
+ * scrub.c - tests that requested and periodic scrubs read all files, find
+ * damage and put only the affected ledgers in limbo.
  */
 #include "t/lib/store_fixture.h"
 #include "t/lib/tap.h"
@@ -41,68 +41,77 @@ fill(struct store_fixture *f)
 }
 
 static void
-sound(struct store_fixture *f)
+test_intact_files(struct store_fixture *f)
 {
 	struct store_scrubbing s = scrub(f);
 
+	tap_case("a scrub reads all of the intact files");
 	ok(!s.is_running, "a scrub ends");
-	is_int(s.passes, 1, "and is counted");
+	is_int(s.passes, 1, "the pass is counted");
 	is_int(s.damaged, 0, "nothing is damaged");
-	ok(s.total > 3 * RUN * 100, "there is something to read");
-	ok(s.done >= s.total, "all of it was read: %d of %d", (int)s.done,
+	ok(s.total > 3 * RUN * 100, "the total size covers the entries");
+	ok(s.done >= s.total, "all bytes were read: %d of %d", (int)s.done,
 	    (int)s.total);
 }
 
-/* The middle of the log is ledger 2's. */
+/* The middle of the log holds entries of ledger 2. */
 static void
-damaged_log(struct store_fixture *f)
+test_damaged_log(struct store_fixture *f)
 {
 	struct store_scrubbing s;
 
+	tap_case("a damaged log puts only the affected ledger in limbo");
 	st_close(f);
 	ok(st_damage(f, ".log", 0, (3 * RUN * 140) / 2), "a log is damaged");
 	st_reopen(f);
 	s = scrub(f);
-	is_int(s.damaged, 1, "one place is found");
-	ok(in_doubt(f, 2), "its ledger is in doubt");
-	ok(!in_doubt(f, 1) && !in_doubt(f, 3), "others are not");
-	is_int(st_check_run(f, 1, 0, RUN), RUN + 1, "they are whole");
-	is_int(st_check_run(f, 3, 0, RUN), RUN + 1, "both of them");
-	is_int(st_check(f, 2, RUN / 2), BK_EIO, "what is lost is an error");
-	is_int(st_check(f, 2, 0), BK_OK, "what is not is read");
-	is_int(st_add(f, 2, RUN + 1), BK_EIO, "the ledger takes no new ones");
-	is_int(st_recovery_add(f, 2, RUN / 2), BK_OK, "but a copy again");
-	is_int(st_check(f, 2, RUN / 2), BK_OK, "which is read then");
+	is_int(s.damaged, 1, "one damaged location is found");
+	ok(in_doubt(f, 2), "the affected ledger is in limbo");
+	ok(!in_doubt(f, 1) && !in_doubt(f, 3),
+	    "the other ledgers are not in limbo");
+	is_int(st_check_run(f, 1, 0, RUN), RUN + 1, "ledger 1 is complete");
+	is_int(st_check_run(f, 3, 0, RUN), RUN + 1, "ledger 3 is complete");
+	is_int(st_check(f, 2, RUN / 2), BK_EIO, "a damaged entry is EIO");
+	is_int(st_check(f, 2, 0), BK_OK, "an intact entry is readable");
+	is_int(st_add(f, 2, RUN + 1), BK_EIO,
+	    "the ledger in limbo refuses ordinary adds");
+	is_int(st_recovery_add(f, 2, RUN / 2), BK_OK,
+	    "a recovery add repairs the damaged entry");
+	is_int(st_check(f, 2, RUN / 2), BK_OK,
+	    "the repaired entry is readable");
 	st_reopen(f);
-	ok(in_doubt(f, 2), "the doubt is there after a start");
+	ok(in_doubt(f, 2), "the ledger is still in limbo after a restart");
 }
 
 static void
-damaged_index(struct store_fixture *f)
+test_damaged_index(struct store_fixture *f)
 {
 	struct store_scrubbing s = scrub(f);
 	uint64_t before = s.damaged;
 
+	tap_case("a damaged index is found and rebuilt at the next start");
 	ok(st_damage(f, ".index", 0, 100), "an index file is damaged");
 	s = scrub(f);
-	ok(s.damaged > before, "which is found");
+	ok(s.damaged > before, "the scrub finds the damage");
 	st_reopen(f);
-	is_int(st_check_run(f, 1, 0, RUN), RUN + 1, "it is made anew");
-	is_int(st_files(f, ".bad"), 1, "the damaged one is kept");
+	is_int(st_check_run(f, 1, 0, RUN), RUN + 1,
+	    "the index is rebuilt after a restart");
+	is_int(st_files(f, ".bad"), 1, "the damaged index is kept as *.bad");
 }
 
 static void
-by_itself(struct store_fixture *f)
+test_periodic_scrub(struct store_fixture *f)
 {
 	int64_t limit = bk_clock_now() + 30 * BK_SECOND;
 	struct store_scrubbing s;
 
+	tap_case("a periodic scrub starts without a request");
 	store_scrub_every(f->store, 100 * BK_MS);
 	do {
 		st_turn(f, BK_MS);
 		store_scrubbing(f->store, &s);
 	} while (s.passes < 1 && bk_clock_now() < limit);
-	ok(s.passes >= 1, "it begins by itself");
+	ok(s.passes >= 1, "a periodic pass completes");
 	store_scrub_every(f->store, 0);
 }
 
@@ -111,13 +120,16 @@ main(void)
 {
 	struct store_fixture f;
 
+	tap_case("the storage opens");
 	st_init(&f, 1);
 	is_int(st_open(&f), BK_OK, "a store opens");
 	fill(&f);
-	sound(&f);
-	damaged_log(&f);
-	damaged_index(&f);
-	by_itself(&f);
+	test_intact_files(&f);
+	st_reopen(&f);
+	test_periodic_scrub(&f);
+	test_damaged_log(&f);
+	test_damaged_index(&f);
+	tap_case("the storage never reports a fatal error");
 	ok(!f.has_failed, "nothing failed");
 	st_fini(&f);
 	return (tap_done());

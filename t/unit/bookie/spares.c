@@ -83,6 +83,8 @@ main(void)
 	    .number = 1,
 	    .changed = changed};
 
+	tap_case(
+	    "the spares thread notices a segment taken as it becomes idle");
 	test_dir_make(dir, sizeof(dir));
 	spares = spares_new(&config);
 	if (sodium_init() == -1 || spares == NULL || spares_start(spares) == -1)

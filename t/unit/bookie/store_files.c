@@ -1,6 +1,6 @@
 /*
- * Making log and index files, and merging those of the index, when something comes
- * between.
+ * store_files.c - tests flushes, compactions and index merges that meet disk
+ * errors or run concurrently with reads.
  */
 #include "base/log.h"
 #include "bk-bookied/io/names.h"
@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TIER 8 /* flushes until there is something to merge */
+#define TIER 8 /* The number of flushes that triggers a merge. */
 
-/* Keeps the reader thread from what is asked of it after this. */
+/* A job that blocks the reader thread until its semaphore is posted. */
 struct hold {
 	struct bk_job job;
 	sem_t is_over;
@@ -74,25 +74,28 @@ wait_merge(struct store_fixture *f)
 	return (merges(f) == 1);
 }
 
-/* The first directory has room for the log, not for its index. */
+/* The first directory has space for the log, but not for its index. */
 static void
 test_full(void)
 {
 	struct store_fixture f;
 
+	tap_case("a flush moves to another directory when one is full");
 	st_init(&f, 2);
 	st_reopen(&f);
 	disk_fault_arm(&(struct disk_fault){.op = DISK_WRITE,
 	    .file = ".index.new",
 	    .times = 1,
 	    .error = ENOSPC});
-	ok(flush_some(&f, 1, 1), "what does not fit is flushed elsewhere");
-	is_int(disk_fault_failed(), 1, "at the second try");
+	ok(flush_some(&f, 1, 1), "the flush succeeds in the other directory");
+	is_int(disk_fault_failed(), 1, "the first attempt failed");
 	disk_fault_disarm();
-	is_int((long long)st_files(&f, ".log"), 1, "nothing is left behind");
-	is_int(st_check(&f, 1, 0), BK_OK, "the entry is there");
+	is_int((long long)st_files(&f, ".log"), 1,
+	    "the first attempt's log is removed");
+	is_int(st_check(&f, 1, 0), BK_OK, "the entry is readable");
 	st_reopen(&f);
-	is_int(st_check(&f, 1, 0), BK_OK, "also after a start");
+	is_int(st_check(&f, 1, 0), BK_OK,
+	    "the entry is readable after a restart");
 	st_fini(&f);
 }
 
@@ -101,13 +104,14 @@ test_compact_full(void)
 {
 	struct store_fixture f;
 
+	tap_case("a compaction that finds the disk full removes its log");
 	st_init(&f, 2);
 	st_reopen(&f);
-	is_int(st_add(&f, 1, 0), BK_OK, "one ledger stays");
+	is_int(st_add(&f, 1, 0), BK_OK, "ledger 1 gets an entry");
 	st_add_run(&f, 2, 0, 1999);
-	ok(flush(&f), "and another one in the same log");
-	is_int(store_remove(f.store, 2), BK_OK, "goes");
-	ok(flush_some(&f, 3, 1), "durably");
+	ok(flush(&f), "ledgers 1 and 2 are flushed to one log");
+	is_int(store_remove(f.store, 2), BK_OK, "ledger 2 is removed");
+	ok(flush_some(&f, 3, 1), "the removal is flushed");
 	disk_fault_arm(&(struct disk_fault){.op = DISK_WRITE,
 	    .file = ".index.new",
 	    .times = 1,
@@ -115,22 +119,23 @@ test_compact_full(void)
 	store_compact(f.store);
 	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
 		st_turn(&f, BK_MS);
-	is_int(disk_fault_failed(), 1, "compaction has no room for an index");
+	is_int(disk_fault_failed(), 1, "writing the compaction's index fails");
 	for (int i = 0; st_files(&f, ".log") != 2 && i < 3000; i++)
 		st_turn(&f, BK_MS);
 	disk_fault_disarm();
 	is_int((long long)st_files(&f, ".log"), 2, "no log is left behind");
-	is_int(st_check(&f, 1, 0), BK_OK, "what stays is there");
+	is_int(st_check(&f, 1, 0), BK_OK, "the live entry is readable");
 	st_fini(&f);
 }
 
 static void
-test_lack(void)
+test_merge_retry(void)
 {
 	char name[NAME_SIZE], temporary[NAME_SIZE];
 	struct store_fixture f;
 	const struct fileset *set;
 
+	tap_case("an index merge is retried after EMFILE");
 	st_init(&f, 1);
 	st_reopen(&f);
 	ok(flush_some(&f, 1, TIER - 1), "a merge is due after one more flush");
@@ -142,14 +147,14 @@ test_lack(void)
 	    .file = temporary,
 	    .times = 1,
 	    .error = EMFILE});
-	ok(flush_some(&f, 2, 1), "it is flushed");
+	ok(flush_some(&f, 2, 1), "the next flush succeeds");
 	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
 		st_turn(&f, BK_MS);
-	is_int(disk_fault_failed(), 1, "the merge gets no descriptor");
+	is_int(disk_fault_failed(), 1, "the merge fails with EMFILE");
 	disk_fault_disarm();
-	ok(flush_some(&f, 3, 1), "the store goes on");
-	ok(wait_merge(&f), "and merges later");
-	ok(!f.has_failed, "it has not failed");
+	ok(flush_some(&f, 3, 1), "a later flush succeeds");
+	ok(wait_merge(&f), "the merge is retried");
+	ok(!f.has_failed, "the storage has not failed");
 	is_str(st_list(&f, 1), "0-6", "all entries are there");
 	st_fini(&f);
 }
@@ -168,31 +173,34 @@ on_list(void *arg, enum bk_status status, const struct store_run *runs,
 	*(struct listing *)arg = (struct listing){status, n, true};
 }
 
-/* The merge finds that nothing is left of what the ledger was before. */
+/*
+ * The merge clears the min_log of a recreated ledger while a listing is queued.
+ */
 static void
-test_returned(void)
+test_list_during_merge(void)
 {
 	struct hold hold = {.job = {.run = hold_run, .done = hold_done}};
 	struct listing listing = {.done = false};
 	struct store_fixture f;
 
+	tap_case("a recreated ledger can be listed during a merge");
 	(void)sem_init(&hold.is_over, 0, 0);
 	st_init(&f, 1);
 	st_reopen(&f);
 	ok(flush_some(&f, 1, 1), "a ledger has an entry");
-	is_int(store_remove(f.store, 1), BK_OK, "is removed");
-	ok(flush_some(&f, 1, 1), "and comes back");
+	is_int(store_remove(f.store, 1), BK_OK, "the ledger is removed");
+	ok(flush_some(&f, 1, 1), "the ledger is recreated");
 	ok(flush_some(&f, 2, TIER - 3), "a merge is due after one more flush");
 	is_int(bk_worker_thread_do(f.store->reader, &hold.job, true), 0,
-	    "reading takes long");
+	    "the reader thread is blocked");
 	store_list(f.store, 1, on_list, &listing);
 	ok(flush_some(&f, 3, 1) && wait_merge(&f),
-	    "meanwhile files are merged");
+	    "the files are merged while the listing waits");
 	(void)sem_post(&hold.is_over);
 	for (int i = 0; !listing.done && i < 3000; i++)
 		st_turn(&f, BK_MS);
-	is_int(listing.status, BK_OK, "the ledger is still there");
-	is_int((long long)listing.n, 1, "with its entry");
+	is_int(listing.status, BK_OK, "the listing succeeds");
+	is_int((long long)listing.n, 1, "the listing has the new entry");
 	st_fini(&f);
 	(void)sem_destroy(&hold.is_over);
 }
@@ -203,36 +211,37 @@ on_read(void *arg, struct store_entry *entry)
 	*(struct store_entry *)arg = *entry;
 }
 
-/* What is read when its ledger goes is another ledger's once there is one. */
 static void
-test_removed(void)
+test_read_during_removal(void)
 {
 	struct hold hold = {.job = {.run = hold_run, .done = hold_done}};
 	struct store_entry entry = {.status = BK_NSTATUS};
 	struct store_fixture f;
 
+	tap_case("a read in progress does not leak into a recreated ledger");
 	(void)sem_init(&hold.is_over, 0, 0);
 	st_init(&f, 1);
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 1);
-	ok(flush(&f), "a ledger of two entries is in the files");
+	ok(flush(&f), "two entries are flushed");
 	is_int(bk_worker_thread_do(f.store->reader, &hold.job, true), 0,
-	    "reading takes long");
+	    "the reader thread is blocked");
 	ok(!store_read(f.store, 1, 0, false, &entry, on_read, &entry),
-	    "an entry is read");
-	is_int(store_remove(f.store, 1), BK_OK, "meanwhile the ledger goes");
-	is_int(st_add(&f, 1, 1), BK_OK, "and another one begins");
+	    "a read is queued");
+	is_int(store_remove(f.store, 1), BK_OK,
+	    "the ledger is removed during the read");
+	is_int(st_add(&f, 1, 1), BK_OK, "the ledger is recreated");
 	(void)sem_post(&hold.is_over);
 	for (int i = 0; entry.status == BK_NSTATUS && i < 3000; i++)
 		st_turn(&f, BK_MS);
-	is_int(entry.status, BK_ENOLEDGER, "the reader is told so");
+	is_int(entry.status, BK_ENOLEDGER, "the read fails with ENOLEDGER");
 	is_int(st_check(&f, 1, 0), BK_ENOENTRY,
-	    "the new one has no such entry");
+	    "the recreated ledger lacks the old entry");
 	st_fini(&f);
 	(void)sem_destroy(&hold.is_over);
 }
 
-/* An entry in each of many ledgers. */
+/* Add one entry to each of n ledgers. */
 static void
 add_ledgers(struct store_fixture *f, int64_t n)
 {
@@ -256,7 +265,7 @@ count_line(void *arg, enum bk_severity severity, const char *line)
 	*(int *)arg += strstr(line, "unused entry logs: an index") != NULL;
 }
 
-/* Remove a ledger, and wait until it was looked for logs that can go. */
+/* Remove a ledger, and wait for the usage count that follows. */
 static void
 remove_one(struct store_fixture *f, int64_t ledger_id)
 {
@@ -267,23 +276,26 @@ remove_one(struct store_fixture *f, int64_t ledger_id)
 		st_turn(f, BK_MS);
 }
 
-/* What a damaged index page names may still be needed. */
+/*
+ * The extents on a damaged index page may be live, so their logs must be kept.
+ */
 static void
-test_damaged(void)
+test_damaged_index_page(void)
 {
 	struct store_fixture f;
 	int lines = 0;
 
+	tap_case("a damaged index page blocks log removal with one warning");
 	st_init(&f, 1);
 	st_reopen(&f);
 	add_ledgers(&f, 2000);
 	ok(flush(&f) && st_damage(&f, ".index", 0, 100),
 	    "an index page of 2000 ledgers is damaged");
-	is_int(st_check(&f, 0, 0), BK_EIO, "one of that page cannot be read");
+	is_int(st_check(&f, 0, 0), BK_EIO, "a read through that page is EIO");
 	bk_log_to(count_line, &lines);
 	remove_one(&f, 1000);
 	remove_one(&f, 1001);
-	is_int(lines, 1, "that logs are kept for it is said once");
+	is_int(lines, 1, "the failure to remove logs is logged once");
 	st_fini(&f);
 }
 
@@ -293,9 +305,9 @@ main(void)
 	disk_fault_watch();
 	test_full();
 	test_compact_full();
-	test_lack();
-	test_returned();
-	test_removed();
-	test_damaged();
+	test_merge_retry();
+	test_list_during_merge();
+	test_read_during_removal();
+	test_damaged_index_page();
 	return (tap_done());
 }

@@ -79,6 +79,7 @@ test_replayed_limbo(void)
 {
 	struct store_fixture f;
 
+	tap_case("an old journal record does not end a newer limbo");
 	st_init(&f, 1);
 	st_reopen(&f);
 	st_close(&f);
@@ -152,6 +153,9 @@ test_crash_after_accepting(size_t runs, size_t lost, off_t size)
 {
 	struct store_fixture f;
 
+	tap_case(
+	    "accepted damage survives a crash (segment %zu of %zu cut to %jd bytes)",
+	    lost + 1, runs, (intmax_t)size);
 	st_init(&f, 1);
 	fill_segments(&f, runs);
 	truncate_segment(&f, lost, size);
@@ -186,6 +190,8 @@ test_accepting_without_flush(int error, enum bk_status expected)
 {
 	struct store_fixture f;
 
+	tap_case("accepted damage survives a failed flush: %s",
+	    strerror(error));
 	st_init(&f, 1);
 	fill_segments(&f, 2);
 	truncate_segment(&f, 0, 0);
@@ -209,6 +215,7 @@ test_last_entry(void)
 	struct store_fixture f;
 	struct store_ledger ledger;
 
+	tap_case("a ledger keeps its last entry id when a log is lost");
 	st_init(&f, 1);
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 9);
@@ -263,6 +270,7 @@ test_full_manifest_disk(void)
 	struct full_disk d = {0};
 	char path[PATH_MAX];
 
+	tap_case("a full manifest disk releases its own ballast");
 	st_init(&f, 2);
 	f.config.ballast_bytes = DISK_BLOCK;
 	st_reopen(&f);
@@ -275,7 +283,9 @@ test_full_manifest_disk(void)
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 9);
 	fill_manifest(f.store->manifest);
-	/* Directories take turns, so the flush goes to the second one. */
+	/*
+	 * Directories are used in rotation; make the flush use the second one.
+	 */
 	while (space_choose(f.store->space) != space_dir(f.store->space, 0))
 		;
 	st_close(&f);

@@ -1,16 +1,16 @@
 /*
- * References to memory begin anew after some 28 GB of entries. A ledger that was
- * written to just before must not take another's entries for its own when the
- * same references come again.
+ * store_refs.c - memtable references restart after about 28 GB of entries. This
+ * tests that a ledger's stale reference does not later resolve to another
+ * ledger's entry.
  */
 #include "bk-bookied/store/store_impl.h"
 #include "t/lib/store_fixture.h"
 #include "t/lib/tap.h"
 
-#define NEAR_THE_END 0xdffe0000U /* the memtable that begins here is the last */
+/* Base of the last memtable before the restart. */
+#define NEAR_THE_END 0xdffe0000U
 
-/* As if all between had been added: the store's memory, which is empty, goes on at
- * this reference. */
+/* Replace the empty active memtable by one whose references start at base. */
 static bool
 go_on_at(struct store *s, uint32_t base)
 {
@@ -40,23 +40,27 @@ main(void)
 {
 	struct store_fixture f;
 
+	tap_case("a stale memtable reference never resolves to another ledger");
 	st_init(&f, 1);
 	is_int(st_open(&f), BK_OK, "a store opens");
-	ok(go_on_at(f.store, NEAR_THE_END), "its references are near the end");
-	is_int(st_add(&f, 1, 0), BK_OK, "a ledger gets its only entry");
-	ok(flush(&f), "memory is flushed");
-	ok(memtable_end(f.store->active) == memtable_base_first(),
-	    "references begin anew");
-	is_int(st_add(&f, 2, 0), BK_OK, "others are added to");
-	ok(flush(&f), "and flushed");
 	ok(go_on_at(f.store, NEAR_THE_END),
-	    "until they are near the end again");
-	is_int(st_add(&f, 3, 5), BK_OK, "another ledger gets an entry there");
-	is_str(st_list(&f, 1), "0", "the first one has its own");
-	is_int(store_remove(f.store, 1), BK_OK, "and is removed");
-	is_int(st_check(&f, 3, 5), BK_OK, "the other keeps what it has");
+	    "references are moved close to the limit");
+	is_int(st_add(&f, 1, 0), BK_OK, "ledger 1 gets its only entry");
+	ok(flush(&f), "the memtable is flushed");
+	ok(memtable_end(f.store->active) == memtable_base_first(),
+	    "references restart");
+	is_int(st_add(&f, 2, 0), BK_OK, "ledger 2 gets an entry");
+	ok(flush(&f), "the second memtable is flushed");
+	ok(go_on_at(f.store, NEAR_THE_END),
+	    "references are close to the limit again");
+	is_int(st_add(&f, 3, 5), BK_OK,
+	    "ledger 3 gets an entry at ledger 1's old reference");
+	is_str(st_list(&f, 1), "0", "ledger 1 lists only its own entry");
+	is_int(store_remove(f.store, 1), BK_OK, "ledger 1 is removed");
+	is_int(st_check(&f, 3, 5), BK_OK, "ledger 3 keeps its entry");
 	st_reopen(&f);
-	is_int(st_check(&f, 3, 5), BK_OK, "also after a start");
+	is_int(st_check(&f, 3, 5), BK_OK,
+	    "ledger 3 keeps its entry after a restart");
 	st_fini(&f);
 	return (tap_done());
 }
