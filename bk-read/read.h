@@ -106,9 +106,8 @@ struct reading {
 	bool caught_up;   /* All available entries are queued. */
 	bool complete;    /* The last source has been read. */
 	bool following;   /* -f or -F is set and a ledger was opened. */
-	int64_t
-	    unreachable_since;  /* When the bookies stopped responding, or 0. */
-	bool restarted_bookies; /* Local bookies have been restarted once. */
+	int64_t unreachable_since; /* Start of a bookie outage, or 0. */
+	bool restarted_bookies;    /* Local bookies have been restarted once. */
 	bool retried;         /* The last request timed out and was retried. */
 	bool gap;             /* Entries were missing, so exit with status 1. */
 	bool stop;            /* --count was reached, or the output failed. */

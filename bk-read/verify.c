@@ -104,7 +104,6 @@ read_replicas(struct verify *v, int64_t entry)
 }
 
 /* Logs a run of faults and removes it from the list. */
-
 static void
 report_fault(struct verify *v, struct fault *f)
 {

@@ -2,8 +2,8 @@
 #include "bk-ledger/common/bookie_list.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
-#include "tool/format/rows.h"
 
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 #include "tool/report/bar.h"
 

@@ -13,9 +13,9 @@
 #include "bk-ledger/common/name_list.h"
 #include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/ledgers/truncate.h"
-#include "tool/format/rows.h"
 
 #include "base/log.h"
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 #include "tool/report/progress.h"
 

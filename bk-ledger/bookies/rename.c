@@ -12,6 +12,7 @@
  * A run that finds the rename record resumes an interrupted rename.
  */
 #include "bk-ledger/bookies/rename.h"
+
 #include "bk-ledger/common/ledger.h"
 
 #include "base/log.h"
@@ -130,7 +131,6 @@ change_identity(struct renaming *r)
 }
 
 /* Replace the old id with the new id in every ensemble of a ledger. */
-
 static enum bk_update
 replace_id(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {

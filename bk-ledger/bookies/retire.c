@@ -5,14 +5,15 @@
  * but without the old data from starting.
  */
 #include "bk-ledger/bookies/retire.h"
+
 #include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/integrity/repair_batch.h"
+#include "bk-ledger/repair/audit.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/repair/audit.h"
 #include "meta/underrep/under.h"
 #include "tool/connect/await.h"
 #include "tool/report/progress.h"

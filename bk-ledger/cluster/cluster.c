@@ -13,11 +13,11 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/restored.h"
-#include "tool/format/rows.h"
 
 #include "base/log.h"
 #include "base/text.h"
 #include "meta/underrep/under.h"
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 
@@ -141,7 +141,6 @@ show(struct bk_session *s)
  * "cluster init" opens the metadata store directly, because bk_session_open()
  * requires a cluster that already exists.
  */
-
 struct store {
 	struct bk_await wait;
 	struct bk_loop *loop;

@@ -4,10 +4,10 @@
  */
 #include "bk-ledger/cluster/config_check.h"
 #include "bk-ledger/common/command.h"
-#include "tool/format/rows.h"
 
 #include "base/log.h"
 #include "tool/connect/local.h"
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 #include "tool/opt/config.h"
 

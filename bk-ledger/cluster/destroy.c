@@ -5,6 +5,7 @@
  * an interrupted command can be run again.
  */
 #include "bk-ledger/cluster/destroy.h"
+
 #include "bk-ledger/common/name_list.h"
 
 #include "base/log.h"

@@ -3,6 +3,7 @@
  *
  * Each line holds one node as tab-separated kind, key and base64 data. A
  * corrupt node is reported and omitted.
+ *
  *   instance  LINES      BASE64  (LINES counts the lines of the whole dump)
  *   cookie    BOOKIE     BASE64
  *   ledger    ID         BASE64

@@ -8,9 +8,8 @@
 #ifndef LEDGER_ADMIN_COMMAND_H
 #define LEDGER_ADMIN_COMMAND_H
 
-#include "tool/connect/session.h"
-
 #include "meta/bookie/order.h"
+#include "tool/connect/session.h"
 
 #include <stddef.h>
 

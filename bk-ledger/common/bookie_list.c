@@ -126,7 +126,6 @@ by_id(const void *a, const void *b)
 }
 
 /* One pending request for the disk space of a bookie. */
-
 struct space_query {
 	struct list_builder *gathering;
 	struct bookie_item *bookie;

@@ -16,8 +16,8 @@ enum cluster_need {
 	NEED_NEW_STORE,  /* The store, which is created if local and missing. */
 	NEED_REGISTRY,   /* The store and the list of registered bookies. */
 	NEED_ANY_BOOKIE, /* Also start the local bookies if none is running. */
-	NEED_ALL_BOOKIES, /* Also start every local bookie that is not running. */
-	NEED_WRITABLE_CLUSTER, /* Like NEED_ALL_BOOKIES, and create a local store. */
+	NEED_ALL_BOOKIES,      /* Also start every stopped local bookie. */
+	NEED_WRITABLE_CLUSTER, /* The same, but may create the store. */
 };
 
 /*

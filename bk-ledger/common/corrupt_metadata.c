@@ -1,5 +1,6 @@
 /* corrupt_metadata.c - detects and replaces undecodable metadata nodes. */
 #include "bk-ledger/common/corrupt_metadata.h"
+
 #include "bk-ledger/common/name_list.h"
 #include "bk-ledger/common/named_log.h"
 

@@ -1,12 +1,11 @@
 /* repair_state.c - reads and prints the cluster-wide state of repair. */
 #include "bk-ledger/common/repair_state.h"
 
-#include "tool/format/rows.h"
-
 #include "base/array.h"
 #include "base/clock.h"
 #include "meta/underrep/under.h"
 #include "tool/connect/await.h"
+#include "tool/format/rows.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -95,7 +94,6 @@ repair_state_read(struct bk_session *s, struct repair_state *state)
 }
 
 /* The ids of the ledgers that are marked as under-replicated. */
-
 struct marks {
 	struct bk_await wait;
 	int64_t *ids;

@@ -1,5 +1,6 @@
 /* restored.c - adds and removes the "restored" mark in ledger metadata. */
 #include "bk-ledger/common/restored.h"
+
 #include "bk-ledger/common/ledger.h"
 
 #include "client/core/lost.h"

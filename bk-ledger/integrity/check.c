@@ -6,20 +6,21 @@
  * ledgers are checked at once, but they are reported in order.
  */
 #include "bk-ledger/integrity/check.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/corrupt_metadata.h"
-#include "bk-ledger/integrity/accept_loss.h"
-#include "tool/format/rows.h"
 
-#include "base/log.h"
+#include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/corrupt_metadata.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
+#include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/repair/replica_check.h"
+
+#include "base/log.h"
 #include "client/core/lost.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/under.h"
+#include "tool/format/rows.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
 #include "tool/report/progress.h"

@@ -13,12 +13,12 @@
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/integrity/check.h"
-#include "tool/opt/confirm.h"
 
 #include "base/log.h"
 #include "client/name/hold.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
+#include "tool/opt/confirm.h"
 #include "tool/report/progress.h"
 
 #include <inttypes.h>

@@ -5,14 +5,14 @@
 #ifndef LEDGER_REPAIR_BATCH_H
 #define LEDGER_REPAIR_BATCH_H
 
-#include "tool/connect/session.h"
-
 #include "bk-ledger/repair/replicate.h"
+
+#include "tool/connect/session.h"
 
 #include <stddef.h>
 
 struct repair_batch_options {
-	/* The who field is set automatically. */
+	/* repair_batch_run() sets replicate.who itself. */
 	struct bk_replicate_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */

@@ -3,12 +3,13 @@
  * SIGINT, and logs their events.
  */
 #include "bk-ledger/integrity/repair_service.h"
+
 #include "bk-ledger/integrity/repair_batch.h"
+#include "bk-ledger/repair/auditor.h"
+#include "bk-ledger/repair/repair_worker.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "bk-ledger/repair/auditor.h"
-#include "bk-ledger/repair/repair_worker.h"
 #include "daemon/watchdog.h"
 #include "loop/listen/listen.h"
 #include "meta/underrep/under.h"

@@ -2,9 +2,9 @@
 #ifndef LEDGER_REPAIR_SERVICE_H
 #define LEDGER_REPAIR_SERVICE_H
 
-#include "tool/connect/session.h"
-
 #include "bk-ledger/repair/replicate.h"
+
+#include "tool/connect/session.h"
 
 struct repair_service_options {
 	struct bk_replicate_options replicate;

@@ -9,10 +9,10 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
-#include "tool/format/rows.h"
 
 #include "base/clock.h"
 #include "meta/hub/hub_tree.h"
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 
 #include <stdlib.h>

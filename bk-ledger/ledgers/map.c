@@ -2,6 +2,7 @@
  * map.c - draws the replica map for "bk-ledger show --map".
  *
  * The map has one row per bookie and one column per range of entries:
+ *
  *   numbers: 200000 entries in 2 ledgers, 2 copies of each
  *   b1      ########################
  *   b2      !!!!!!!!!!!!####################
@@ -18,6 +19,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/repair/replica_check.h"
+
 #include "tool/connect/await.h"
 #include "tool/report/progress.h"
 
@@ -48,7 +50,7 @@ struct map {
 	struct part *parts;
 	size_t nparts;
 	int64_t entries;
-	int label, width; /* Widths of the label and of the map. */
+	int label, width; /* Columns for the labels and for the cells. */
 	struct row *rows;
 	size_t nrows;
 	int copies[WIDTH]; /* Lowest replica count per column, or -1. */
@@ -70,7 +72,6 @@ checked(void *arg, enum bk_status status, struct check_result *result)
 }
 
 /* Check one ledger and append it to the map. */
-
 static enum bk_status
 check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
 {

@@ -5,9 +5,9 @@
 #ifndef LEDGER_MAP_H
 #define LEDGER_MAP_H
 
-#include "tool/connect/session.h"
-
 #include "bk-ledger/common/operand.h"
+
+#include "tool/connect/session.h"
 
 /*
  * Query the bookies and print the map. Report errors and return an exit status.

@@ -3,8 +3,8 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
-#include "tool/format/rows.h"
 
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 
 #include <stdlib.h>

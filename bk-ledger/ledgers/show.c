@@ -12,9 +12,9 @@
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/map.h"
-#include "tool/format/rows.h"
 
 #include "tool/format/format.h"
+#include "tool/format/rows.h"
 #include "tool/opt/common.h"
 
 #include <inttypes.h>

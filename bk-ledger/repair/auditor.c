@@ -9,6 +9,7 @@
 #include "bk-ledger/repair/auditor.h"
 
 #include "bk-ledger/repair/full_check.h"
+
 #include "client/core/guard.h"
 #include "meta/bookie/registry.h"
 #include "meta/underrep/under.h"
@@ -157,7 +158,6 @@ got_checked(void *arg, enum bk_status status, int64_t then_ms)
 }
 
 /* Count the bookies that have a cookie but are not registered. */
-
 static size_t
 count_down(const struct auditor *a, const struct bk_meta_reply *cookies)
 {

@@ -11,6 +11,7 @@
 #define LEDGER_FRAGMENT_COPY_H
 
 #include "bk-ledger/repair/replica_check.h"
+
 #include "client/core/unlock.h"
 
 struct fragment_copy_config {

@@ -4,6 +4,7 @@
 #include "bk-ledger/repair/full_check.h"
 
 #include "bk-ledger/repair/replica_check.h"
+
 #include "client/core/guard.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/underrep/under.h"

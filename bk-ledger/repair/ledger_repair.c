@@ -1,7 +1,8 @@
 /*
  * ledger_repair.c - the state machine that repairs one ledger.
- *   mark    Read the under-replication mark. Its version is read before locking,
- *           so that a mark that is updated later is not removed.
+ *
+ *   mark    Read the under-replication mark. Its version is read before
+ *           locking, so that a mark that is updated later is not removed.
  *   lock    Take the ephemeral repair lock, waiting up to lock_wait for it.
  *   check   Check all fragments against fresh metadata (replica_check.c).
  *   plan    Choose the targets of the next fragment (ledger_repair_plan.c).

@@ -4,6 +4,7 @@
 
 #include "bk-ledger/repair/fragment_copy.h"
 #include "bk-ledger/repair/replicate.h"
+
 #include "client/core/guard.h"
 #include "client/ledger/recover.h"
 
@@ -31,9 +32,8 @@ struct bk_replication {
 	struct bk_timer *step;
 	enum repair_phase phase;
 	int64_t began;
-	int64_t
-	    /* Time of the first check, at which the grace period starts. */
-	    checked_at;
+	/* Time of the first check, at which the grace period starts. */
+	int64_t checked_at;
 	bool marked, locked;
 	int32_t mark_version;
 	/* One bit per status that was passed to the waiting event. */
@@ -47,9 +47,11 @@ struct bk_replication {
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_unlocked ledger;
-	size_t at; /* Index of the current fragment in found. */
-	bool copied, open_member_lost, unresponsive;
-	bool retry_spare; /* A target failed, so retry with another spare. */
+	size_t at;             /* Index of the current fragment in found. */
+	bool copied;           /* A fragment was copied in this round. */
+	bool open_member_lost; /* The open fragment has a lost member. */
+	bool unresponsive; /* A member is registered but does not respond. */
+	bool retry_spare;  /* A target failed, so retry with another spare. */
 	struct bk_recovery *recovery;
 
 	/*

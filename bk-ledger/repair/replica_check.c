@@ -327,7 +327,6 @@ step(void *arg)
  * Record the LAC of an open ledger. If the query fails, the check covers only
  * the entries before the last fragment.
  */
-
 static void
 got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {

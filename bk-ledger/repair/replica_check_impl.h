@@ -3,6 +3,7 @@
 #define LEDGER_REPLICA_CHECK_IMPL_H
 
 #include "bk-ledger/repair/replica_check.h"
+
 #include "client/core/guard.h"
 #include "client/core/lac.h"
 #include "client/core/limit.h"
