@@ -1,4 +1,4 @@
-/* dry.c - reading, taking apart and counting, and a look at the hubs (-n). */
+/* dry_run.c - parses and counts the input and lists the hubs (-n). */
 #include "hub-pub/message.h"
 #include "hub-pub/publish.h"
 

@@ -1,4 +1,7 @@
-/* keep.c - what a topic keeps although nobody subscribes to it (--keep). */
+/*
+ * retention.c - sets a topic's retention policy (--keep), which makes the topic
+ * retain messages even if it has no subscribers.
+ */
 #include "hub-pub/publish.h"
 
 #include "tool/connect/session.h"

@@ -1,4 +1,4 @@
-/* main.c - hub-pub: publish messages, tell the truth about it. */
+/* main.c - hub-pub, which publishes its input as messages to a topic. */
 #include "daemon/inetd.h"
 #include "hub-pub/publish.h"
 #include "tool/opt/common.h"

@@ -1,4 +1,4 @@
-/* message.c - by the format of -i, the headers of -H and the topic given. */
+/* message.c - builds messages from the input, the topic operand, -i and -H. */
 #include "hub-pub/message.h"
 
 #include "client/hub/hub_seal.h"
@@ -43,7 +43,7 @@ take(void *arg, char letter, struct bk_bytes value)
 		g->k->headers = value;
 }
 
-/* The headers given, then those of the line. */
+/* Encode the message header: the -H headers, then those of the input line. */
 static int
 make_header(struct maker *k)
 {

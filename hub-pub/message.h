@@ -1,4 +1,7 @@
-/* message.h - what is published of an item of the input: topic, header, body. */
+/*
+ * message.h - turns an input item, such as a line, into the topic, header and
+ * body of a message, and checks their size limits.
+ */
 #ifndef PUB_MESSAGE_H
 #define PUB_MESSAGE_H
 
@@ -9,23 +12,27 @@ struct message {
 	struct bk_bytes header; /* an encoded MessageHeader, or empty */
 };
 
-/* Makes messages, one at a time; the memory for that. */
+/* Reusable buffers for building one message at a time. */
 struct maker {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
-	struct bk_bytes headers; /* of the line in hand, as text */
-	bool has_fixed;          /* header holds that of -H alone */
+	struct bk_bytes headers; /* header text of the current line */
+	bool has_fixed;          /* header contains only the -H headers */
 };
 
 void maker_init(struct maker *k, const struct options *o);
 void maker_fini(struct maker *k);
-/* The message of an item, valid until the next one is made and as long as the
- * item. 0, or -1 with *why: what is wrong with it. */
+/*
+ * Build the message for an item. It is valid until the next call, and only as
+ * long as the item is. Return 0, or -1 with the reason in *why.
+ */
 int maker_make(struct maker *k, struct bk_bytes item, struct message *m,
     const char **why);
 
-/* Seal it, if that is asked for; it is then valid until the next one is sealed. 0,
- * or -1 when out of memory. */
+/*
+ * Encrypt the body if --seal was given. The result is valid until the next
+ * call. Return 0, or -1 if out of memory.
+ */
 int message_seal(const struct options *o, struct message *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* options.c - the option table of hub-pub. */
+/* options.c - parses and checks the command line of hub-pub. */
 #include "hub-pub/options.h"
 
 #include "client/hub/hub_seal.h"
@@ -11,9 +11,9 @@
 #include <string.h>
 #include <strings.h>
 
-#define TOKENS "tisShR"   /* of -o */
-#define LINE_TOKENS "tsh" /* of -i */
-/* Of a line with its topic and headers, and what is encoded in it. */
+#define TOKENS "tisShR"   /* format tokens of -o */
+#define LINE_TOKENS "tsh" /* format tokens of -i */
+/* Longest -i line. It allows for the topic, headers and encoded fields. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
 #define WINDOW_MAX 16384
 
@@ -181,7 +181,10 @@ take_line(struct options *o)
 		bk_usage("option --input: %s", why);
 }
 
-/* The first operand, unless each line has its topic. */
+/*
+ * Take the topic from the first operand, unless -i gives each line its own.
+ * Return the index of the next operand.
+ */
 static int
 take_topic(struct options *o, int first, int argc, char **argv)
 {
@@ -222,7 +225,9 @@ take_hubs(struct bk_hubs_config *h)
 	if (given.window == NULL)
 		return;
 	bk_window_take(given.window, &h->window_messages, &h->window_bytes);
-	/* A config file's may be meant for bk-add. */
+	/*
+	 * A larger value is not an error: a config file may set it for bk-add.
+	 */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

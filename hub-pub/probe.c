@@ -1,6 +1,6 @@
 /*
- * probe.c - whether a topic works, end to end: a live subscriber, a message that
- * nobody else sends, and the time from the one to the other (--probe).
+ * probe.c - tests a topic end to end (--probe). It subscribes without a durable
+ * subscription, publishes a unique message and times its delivery.
  */
 #include "hub-pub/message.h"
 #include "hub-pub/publish.h"
@@ -22,7 +22,7 @@ struct probe {
 	struct bk_bytes topic;
 	struct bk_buf header;
 	char text[48];          /* "probe " and 128 random bits */
-	int64_t sent, received; /* monotonic ns; 0: not yet */
+	int64_t sent, received; /* monotonic nanoseconds, or 0 */
 	bool done;
 	enum bk_status status;
 };
@@ -89,7 +89,7 @@ static const struct bk_hub_sub_events sub_events = {
     .ended = on_ended,
 };
 
-/* There and back. */
+/* Subscribe, publish the test message and wait for it to arrive. */
 static enum bk_status
 run(struct probe *p)
 {

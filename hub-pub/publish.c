@@ -1,4 +1,4 @@
-/* publish.c - a run of hub-pub: from the input to the hubs. */
+/* publish.c - publishes the input and reports which messages were stored. */
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
@@ -14,23 +14,25 @@ struct publish {
 	const struct options *o;
 	struct bk_hubs *hubs;
 	struct bk_feed *feed;
-	struct maker maker; /* of what is published */
+	struct maker maker; /* builds the messages to publish */
 	size_t nunanswered;
-	bool failed;      /* and it was said why */
+	bool failed;      /* a failure has been reported */
 	bool sent;        /* a hub has, or may have, stored something */
-	bk_done_cb *done; /* waits for the last answer, or NULL */
+	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
-	/* What is told by -o: the first pending item, made once more. */
+	/*
+	 * The message that -o is printing, rebuilt from the first pending item.
+	 */
 	struct maker told_maker;
 	struct message told;
-	uint64_t told_number; /* from 1; 0: none */
+	uint64_t told_number; /* its number, from 1; 0 if none */
 	struct bk_buf headers;
 };
 
-/* What the feed asks for. */
+/* Callbacks of the input loop. */
 
-/* The tag of a message is its number in the order of the input. */
+/* Publish one input item. Its tag is its sequence number in the input. */
 static int
 add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
     int64_t *id)
@@ -70,7 +72,7 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 	p->done_arg = done_arg;
 }
 
-/* Whether told is the message that is asked for. */
+/* Build p->printed from the first pending item. Return false on failure. */
 static bool
 make_told(struct publish *p, const struct bk_pending *pending)
 {
@@ -126,7 +128,7 @@ static const struct bk_feed_ops feed_ops = {
     .value = token,
 };
 
-/* What the hubs tell. */
+/* Callbacks of the hub client. */
 
 static void
 fail(struct publish *p, enum bk_status status)

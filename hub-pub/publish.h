@@ -1,5 +1,7 @@
-/* publish.h - the tasks of hub-pub; each returns the exit status, with whatever
- * is wrong reported. */
+/*
+ * publish.h - the tasks of hub-pub. Each reports its own errors and returns the
+ * exit status.
+ */
 #ifndef PUB_PUBLISH_H
 #define PUB_PUBLISH_H
 
@@ -7,12 +9,14 @@
 
 /* Publish the input. */
 int publish(const struct options *o);
-/* Read and count it, publish nothing. */
+/* Parse and count the input and list the hubs, without publishing. */
 int dry_run(const struct options *o);
-/* Publish a message and receive it; print how many milliseconds that took. 1:
- * it did not come. */
+/*
+ * Publish a test message and print the milliseconds until its delivery. Return
+ * 1 if it does not arrive.
+ */
 int probe(const struct options *o);
-/* Set the topic's keep rule. */
+/* Set the topic's retention policy. */
 int keep(const struct options *o);
 
 #endif

@@ -1,4 +1,4 @@
-/* acks.c - reading ids, finding their topics. */
+/* ack_fd.c - reads acknowledged message ids from a file descriptor. */
 #include "hub-sub/acks.h"
 
 #include "base/log.h"
@@ -14,12 +14,15 @@
 #include <string.h>
 #include <unistd.h>
 
-/* uthash ends the program when it is out of memory, unless told otherwise. */
+/* By default, uthash exits the program when it runs out of memory. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 #define LINE_MAX_BYTES (BK_TOPIC_MAX + 24)
-/* Programs close what they read before they write the last of what they say. */
+/*
+ * How long to wait for final ids, because a program may close its input before
+ * it writes the last of its output.
+ */
 #define LAST_WORDS (30 * BK_MS)
 
 struct known {
@@ -31,8 +34,8 @@ struct acks {
 	int fd;
 	struct bk_fd *watch;
 	struct bk_cutter *cutter;
-	struct known *known; /* topics, by name */
-	struct topic *only;  /* if there is one only */
+	struct known *known; /* hash table of topics by name */
+	struct topic *only;  /* the topic, if there is exactly one */
 	size_t out;
 	bool ended;
 	struct bk_complaint bad;
@@ -81,7 +84,10 @@ find(const struct acks *a, struct bk_bytes name)
 
 /* Lines. */
 
-/* "ID" or "ID TOPIC"; false if it is neither. */
+/*
+ * Process a line "ID" or "ID TOPIC". Return false if it is malformed or names
+ * no outstanding message.
+ */
 static bool
 take_line(struct acks *a, struct bk_bytes line)
 {
@@ -166,7 +172,9 @@ acks_take(struct acks *a)
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
 			read_some(a);
-	/* What the loop may hold to be readable was read. */
+	/*
+	 * Stop watching: any input that the loop saw as readable has been read.
+	 */
 	bk_fd_want(a->watch, 0);
 }
 

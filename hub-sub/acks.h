@@ -1,7 +1,8 @@
 /*
- * acks.h - ids that come back on a descriptor, one a line, each when its message is
- * truly done (--ack fd:N). With several topics the topic stands behind the id and
- * a blank.
+ * ack_fd.h - explicit acknowledgements on a file descriptor (--ack fd:N).
+ *
+ * The consumer writes the id of each message that it has finished, one per line
+ * and in any order. With several topics, a space and the topic follow the id.
  */
 #ifndef SUB_ACKS_H
 #define SUB_ACKS_H
@@ -10,18 +11,23 @@
 
 struct acks;
 
-/* changed() after some were done, and when no more can come. NULL with errno. */
+/*
+ * Start reading ids from fd. changed() is called after ids arrive and at end of
+ * file. Return NULL with errno on failure.
+ */
 struct acks *acks_new(struct run *r, int fd, void (*changed)(void *arg),
     void *arg);
 void acks_free(struct acks *a);
-/* A message was given out. 0, or -1 when out of memory. */
+/* Record that a message awaits its id. Return 0, or -1 if out of memory. */
 int acks_give(struct acks *a, struct topic *t, uint64_t id);
-/* The reader leaves: take what has come and comes at once, without telling of it,
- * and nothing after that. */
+/*
+ * Read the last ids after the consumer has closed standard output, waiting
+ * briefly for them, and then stop reading. Does not call changed().
+ */
 void acks_take(struct acks *a);
-/* How many are out. */
+/* Return the number of messages that await their ids. */
 size_t acks_out(const struct acks *a);
-/* The other side has closed the descriptor. */
+/* Return whether no more ids can arrive, normally because of end of file. */
 bool acks_ended(const struct acks *a);
 
 #endif

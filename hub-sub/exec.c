@@ -1,12 +1,13 @@
 /*
- * exec.c - a command for each message, which is done when it exits 0.
+ * exec.c - the sink that runs a command for each message.
  *
- *	READY --room--> RUNNING --0--> done
- *	  ^                |--65, with --dead-letter--> BURIED --stored--> done
- *	  `--pause--PAUSED-'--else
+ * A job waits as READY until fewer than --jobs commands are running, and is
+ * then RUNNING. Exit status 0 acknowledges the message. With --dead-letter,
+ * status 65 makes the job DEAD_LETTER, and the message is acknowledged once the
+ * dead-letter topic has stored it. After any other status the job is PAUSED for
+ * a growing delay and then retried.
  *
- * A topic has as many messages in hand as there may be commands; with --in-order
- * one at a time, so that their order is kept.
+ * Each topic has at most --jobs jobs at a time, or one with --in-order.
  */
 #include "base/log.h"
 #include "client/hub/hub_seal.h"
@@ -38,21 +39,21 @@ struct job {
 	struct errand errand;
 	struct bk_bytes body; /* for the dead-letter topic */
 	pid_t pid;
-	struct bk_timer *timer; /* of its pauses; NULL: none yet */
+	struct bk_timer *timer; /* retry timer; created on first use */
 	int64_t pause;
-	bool dead; /* it is to be buried, not tried */
+	bool dead; /* retry the dead-letter publish, not the command */
 	uint8_t content[];
 };
 TAILQ_HEAD(jobs, job);
 
 struct exec {
-	struct sink sink; /* first: what the run sees */
+	struct sink sink; /* must be the first member */
 	struct jobs ready, running, others;
 	int64_t nrunning;
 	struct bk_signal *child;
 	struct bk_complaint failures, unburied, unstarted;
 	bool finishing, finished;
-	bool dropping; /* what does not run now is left to the next one */
+	bool dropping; /* leave jobs that are not running unacknowledged */
 };
 
 static void run_ready(struct exec *e);
@@ -93,7 +94,7 @@ copy(uint8_t **to, struct bk_bytes from)
 	return (at);
 }
 
-/* All that is needed of a message, in one piece. */
+/* Create a job, with a copy of the message in the same allocation. */
 static struct job *
 job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d,
     struct bk_bytes text)
@@ -160,7 +161,7 @@ done(struct job *j)
 	check_finished(e);
 }
 
-/* Trying again. */
+/* Retries and dead letters. */
 
 static void bury(struct job *j);
 
@@ -185,7 +186,10 @@ try_later(struct job *j)
 	if (j->timer == NULL)
 		j->timer = bk_timer_new(e->sink.run->hubs->loop, pause_over, j);
 	if (e->dropping || j->timer == NULL) {
-		/* Not consumed: it comes again, to whoever is there then. */
+		/*
+		 * The message is unacknowledged, so the next consumer will get
+		 * it.
+		 */
 		job_free(j);
 		check_finished(e);
 		return;
@@ -195,8 +199,11 @@ try_later(struct job *j)
 	j->pause = j->pause > PAUSE_MAX / 2 ? PAUSE_MAX : 2 * j->pause;
 }
 
-/* To the dead-letter topic, with where it was from, and sealed if it was. Its own
- * headers are left out where there is no room for both. */
+/*
+ * Encode the header of a dead letter: the original properties, the original
+ * topic and id, and the encryption mark if --seal was given. The original
+ * properties are dropped if the header might otherwise exceed its limit.
+ */
 
 static int
 put_origin(struct job *j, struct bk_buf *header)
@@ -316,7 +323,10 @@ complain(struct job *j, const char *what, int number)
 	    what, number, (double)j->pause / (double)BK_SECOND);
 }
 
-/* What comes from the dead-letter topic would come back for ever. */
+/*
+ * Return whether a message may go to the dead-letter topic. One that came from
+ * that topic may not, because it would loop forever.
+ */
 static bool
 may_be_buried(const struct job *j)
 {
@@ -327,7 +337,7 @@ may_be_buried(const struct job *j)
 		memcmp(j->topic->name, dead, j->topic->len) != 0));
 }
 
-/* A command has ended. */
+/* Handle the wait status of a job's command. */
 static void
 ended(struct job *j, int status)
 {
@@ -404,7 +414,7 @@ run_ready(struct exec *e)
 		run_job(j);
 }
 
-/* What the run asks for. */
+/* The sink operations. */
 
 static bool
 take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)

@@ -1,4 +1,4 @@
-/* list.c - topics, one after the other. */
+/* topic_list.c - reads topic names from the operands and the --topics file. */
 #include "hub-sub/list.h"
 
 #include "base/log.h"
@@ -13,9 +13,9 @@
 
 struct list {
 	const struct options *o;
-	size_t next; /* of the operands */
+	size_t next; /* index of the next operand */
 	struct bk_input_spec spec;
-	struct bk_input *input; /* of the file, or NULL */
+	struct bk_input *input; /* reads the --topics file; may be NULL */
 	struct bk_text text;
 	bool warned;
 	int exit;

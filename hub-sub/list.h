@@ -1,5 +1,8 @@
-/* list.h - the topics asked for: operands, then the lines of a file, which may
- * be millions. */
+/*
+ * topic_list.h - iterates over the requested topics: first the operands, then
+ * the lines of the --topics file. The file is read incrementally, because it
+ * may list millions of topics.
+ */
 #ifndef SUB_LIST_H
 #define SUB_LIST_H
 
@@ -10,18 +13,18 @@ struct list;
 
 enum list_result {
 	LIST_TOPIC,
-	LIST_WAIT, /* ready() follows */
+	LIST_WAIT, /* no input yet; ready() will be called */
 	LIST_END,
-	LIST_BAD, /* reported; nothing more comes */
+	LIST_BAD, /* an error was reported and ends the list */
 };
 
-/* NULL when out of memory. */
+/* Return NULL if out of memory. */
 struct list *list_new(const struct options *o, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
 void list_free(struct list *l);
-/* The next one, valid until the next call. */
+/* Get the next topic. The name is valid until the next call. */
 enum list_result list_next(struct list *l, struct bk_bytes *topic);
-/* The exit status after LIST_BAD. */
+/* Return the exit status for the error that caused LIST_BAD. */
 int list_exit(const struct list *l);
 
 #endif

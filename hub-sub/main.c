@@ -1,4 +1,4 @@
-/* main.c - hub-sub: messages of topics, each at least once. */
+/* main.c - hub-sub, which receives each message of its topics at least once. */
 #include "daemon/inetd.h"
 #include "hub-sub/run.h"
 #include "tool/opt/common.h"

@@ -1,4 +1,7 @@
-/* marks.c - a row of ids, the done ones marked; it goes when it is empty. */
+/*
+ * ack_tracker.c - a sorted array of outstanding message ids, each with a flag
+ * for "finished". The array is freed when it becomes empty.
+ */
 #include "hub-sub/marks.h"
 
 #include <stdlib.h>
@@ -12,11 +15,11 @@ struct mark {
 };
 
 struct marks {
-	size_t first, end, cap; /* of row */
+	size_t first, end, cap; /* row[first] to row[end - 1] are in use */
 	struct mark row[];
 };
 
-/* Room for one more, at the end: those done make way first. */
+/* Make space for one more id at the end, by compacting or growing the array. */
 static struct marks *
 make_room(struct marks *m)
 {

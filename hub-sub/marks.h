@@ -1,6 +1,10 @@
 /*
- * marks.h - messages of one topic that are done in any order: the position may
- * only move past those that are done with all before them.
+ * ack_tracker.h - turns out-of-order completions into cumulative
+ * acknowledgements.
+ *
+ * The messages of a topic may finish in any order, but the subscription's
+ * position may move past a message only when all earlier ones have finished
+ * too.
  */
 #ifndef SUB_MARKS_H
 #define SUB_MARKS_H
@@ -8,12 +12,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct marks; /* NULL: none is out */
+struct marks; /* a NULL pointer is an empty tracker */
 
-/* A message was given out; ids ascend. 0, or -1 when out of memory. */
+/*
+ * Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
+ * memory.
+ */
 int marks_give(struct marks **m, uint64_t id);
-/* It is done. False: it was not out, or was done before. *position is then the
- * last message that is done with all before it, or 0 if it did not move. */
+/*
+ * Mark a message as finished. Return false if it was not outstanding. Set
+ * *position to the new id to acknowledge up to, or to 0 if that has not moved.
+ */
 bool marks_done(struct marks **m, uint64_t id, uint64_t *position);
 void marks_free(struct marks *m);
 

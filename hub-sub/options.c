@@ -1,4 +1,4 @@
-/* options.c - the option table of hub-sub. */
+/* options.c - parses and checks the command line of hub-sub. */
 #include "hub-sub/options.h"
 
 #include "base/log.h"
@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define TOKENS "sSRtirhdT"
-#define WINDOW 4096 /* messages not consumed yet, unless told otherwise */
+#define WINDOW 4096 /* default limit on unacknowledged messages */
 
 static struct {
 	struct bk_printer_opts print;
@@ -195,7 +195,7 @@ looks_mistyped(const char *pair)
 	    (comma != NULL && strchr(comma, '=') != NULL));
 }
 
-/* One empty --where ends the filter that the subscription has. */
+/* Build the header filter. A single empty --where removes the filter. */
 static void
 take_where(struct options *o)
 {
@@ -302,8 +302,11 @@ take_command(struct options *o)
 		o->count = 1;
 }
 
-/* The window is the subscription's, and stays with it. A command's next message
- * is fetched while it runs. */
+/*
+ * Set the preferences that the hub stores with the subscription. With a
+ * command, the default window is twice the number of jobs, so that the next
+ * message is fetched while the command runs.
+ */
 static void
 take_prefs(struct options *o)
 {
@@ -327,7 +330,7 @@ take_printer(struct options *o)
 {
 	const struct bk_framing_opts *f = &given.print.framing;
 
-	/* A command gets the message and nothing else, unless told. */
+	/* By default, a command gets the message body without a terminator. */
 	if (given.raw ||
 	    (o->command != NULL && !f->null && f->delim == NULL && !f->framed &&
 		!given.print.json && given.print.format == NULL))
@@ -347,7 +350,10 @@ take_wait(struct options *o)
 		bk_refuse("wait", given.wait, why);
 }
 
-/* What stands behind "--" is the command, unless a shell asks about words. */
+/*
+ * Split off the command that follows "--", and return the new argc. The
+ * arguments of a shell completion request are left intact.
+ */
 static int
 cut_command(struct options *o, int argc, char **argv)
 {

@@ -1,4 +1,4 @@
-/* options.h - what hub-sub was asked to do. */
+/* options.h - the parsed command line of hub-sub. */
 #ifndef SUB_OPTIONS_H
 #define SUB_OPTIONS_H
 
@@ -8,18 +8,18 @@
 struct bk_seal;
 
 enum task {
-	TASK_READ,        /* hand messages on */
-	TASK_PEEK,        /* print what is there, consume nothing */
-	TASK_LAG,         /* print how many are not consumed */
-	TASK_UNSUBSCRIBE, /* end subscriptions */
+	TASK_READ,        /* print messages or run a command for each */
+	TASK_PEEK,        /* print stored messages without acknowledging them */
+	TASK_LAG,         /* print the number of unacknowledged messages */
+	TASK_UNSUBSCRIBE, /* delete subscriptions */
 };
 
-/* When a message counts as taken. */
+/* When a message is acknowledged (--ack). */
 enum ack {
 	ACK_NONE,
 	ACK_WRITE, /* once it is written */
-	ACK_READ,  /* once it has left the pipe, or reached the peer */
-	ACK_SYNC,  /* once the file is on the disk */
+	ACK_READ,  /* once it is read from the pipe or reaches the peer */
+	ACK_SYNC,  /* once the output file is synced to disk */
 	ACK_FD,    /* once its id comes back on a descriptor */
 	ACK_EXEC,  /* once its command has succeeded */
 };
@@ -28,19 +28,19 @@ struct options {
 	enum task task;
 	const char *const *topics; /* operands */
 	size_t ntopics;
-	const char *list;       /* --topics: a file of more, or NULL */
-	const char *subscriber; /* -s, or NULL: nothing is kept */
+	const char *list;       /* file of --topics, or NULL */
+	const char *subscriber; /* -s, or NULL for no durable subscription */
 	enum bk_hub_mode mode;
 	bool force;
-	struct bk_hub_prefs prefs; /* options in wanted */
-	struct bk_buf wanted;      /* --where: an encoded Map */
+	struct bk_hub_prefs prefs; /* prefs.options points into wanted */
+	struct bk_buf wanted;      /* headers of --where, as an encoded Map */
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 
-	struct bk_printer printer; /* but for its functions */
+	struct bk_printer printer; /* without its callbacks */
 	enum ack ack;
 	int ack_fd;
-	int64_t count; /* messages to take; -1: no limit */
+	int64_t count; /* limit of --count, or -1 */
 	bool wait;
 	int64_t wait_for; /* ns, or BK_FOREVER */
 
@@ -48,11 +48,11 @@ struct options {
 	int64_t jobs;
 	bool once, in_order;
 	const char *dead_letter; /* topic, or NULL */
-	struct bk_seal *seal;    /* of --seal, or NULL */
+	struct bk_seal *seal;    /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;
 };
 
-/* Ends the program on usage errors. */
+/* Parse the command line. A usage error exits the program. */
 void options_parse(struct options *o, int argc, char **argv);
 void options_fini(struct options *o);
 

@@ -1,10 +1,11 @@
 /*
- * output.c - messages to standard output, and which of them are done: those whose
- * last byte has been taken from there (outlet.h), or whose id has come back
- * (acks.h).
+ * output.c - the sink that writes messages to standard output.
  *
- * Nobody tells when a reader reads. So what is left in the pipe is looked at
- * whenever something was written, and then at growing intervals.
+ * Depending on --ack, a message is acknowledged when its last byte has been
+ * written, read or synced, or when its id comes back (ack_fd.h).
+ *
+ * The kernel does not signal that a pipe has been read. The amount of unread
+ * data is therefore polled after each write, and then at growing intervals.
  */
 #include "base/log.h"
 #include "base/ring.h"
@@ -23,32 +24,32 @@
 #define HIGH_WATER (1 << 20)
 #define LOOK_SOON (1 * BK_MS)
 #define LOOK_LATE (100 * BK_MS)
-/* For a reader to take what is in the pipe, once we were asked to end. */
+/* How long the consumer has to drain the pipe after a signal or an error. */
 #define FINISH_LIMIT (5 * BK_SECOND)
 
-/* A message that is written and not done. */
+/* A message in the output that has not been acknowledged yet. */
 struct given {
 	struct topic *topic;
 	uint64_t id;
 	uint64_t start; /* offset of its first byte */
-	uint64_t end; /* behind its last byte, counted from the first of all */
+	uint64_t end;   /* output offset after its last byte */
 };
 
 struct output {
-	struct sink sink; /* first: what the run sees */
+	struct sink sink; /* must be the first member */
 	enum ack ack;
 	struct bk_outlet *outlet;
-	struct acks *acks;        /* ACK_FD */
-	struct given *ring;       /* with ACK_FD, only until they are written */
-	size_t first, count, cap; /* a power of two, or 0 */
-	uint64_t put;             /* bytes given to the outlet */
-	size_t withdrawn;         /* messages removed from the outlet */
+	struct acks *acks;  /* only with ACK_FD */
+	struct given *ring; /* pending messages; with ACK_FD, unwritten ones */
+	size_t first, count, cap; /* cap is a power of two, or 0 */
+	uint64_t put;             /* total bytes queued for output */
+	size_t withdrawn;         /* messages taken back before being written */
 	struct bk_timer *look;
-	int64_t pause;      /* until the next look */
-	struct topics full; /* wait for the outlet to drain */
+	int64_t pause;      /* delay until the next poll */
+	struct topics full; /* topics paused until the output drains */
 	bool failed;        /* nothing more is written */
 	bool finishing, finished;
-	int64_t give_up; /* monotonic ns, while finishing */
+	int64_t give_up; /* deadline for finishing, in monotonic ns */
 };
 
 static struct run *
@@ -57,7 +58,7 @@ run_of(const struct output *o)
 	return (o->sink.run);
 }
 
-/* Messages that are out. */
+/* Tracking unacknowledged messages. */
 
 static int
 grow(struct output *o)
@@ -86,7 +87,10 @@ give(struct output *o, struct topic *t, uint64_t id, size_t len)
 	return (0);
 }
 
-/* Those that are taken are done. Whether there were any. */
+/*
+ * Acknowledge the messages that have been written, read or synced, as --ack
+ * requires. Return whether there were any.
+ */
 static bool
 account(struct output *o)
 {
@@ -111,8 +115,10 @@ account(struct output *o)
 	return (o->count < before);
 }
 
-/* Remove the messages of which no byte has been written from the outlet. They
- * belong to the next consumer. */
+/*
+ * Remove the messages of which no byte has been written from the output buffer.
+ * The next consumer will get them.
+ */
 static void
 withdraw_unwritten(struct output *o)
 {
@@ -152,7 +158,7 @@ check_finished(struct output *o)
 	run_finished(run_of(o));
 }
 
-/* The end of a turn in which something was written, or time has passed. */
+/* Flush the output, acknowledge what is complete and schedule the next poll. */
 static void
 on_look(void *arg)
 {
@@ -169,7 +175,7 @@ on_look(void *arg)
 	check_finished(o);
 }
 
-/* What the run asks for. */
+/* The sink operations. */
 
 static bool
 take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
@@ -232,7 +238,7 @@ static const struct sink_ops ops = {
     .free = output_free,
 };
 
-/* What becomes of the output. */
+/* Events of standard output. */
 
 static void
 on_drained(void *arg)
@@ -264,7 +270,10 @@ on_failed(void *arg, int error)
 		acks_take(o->acks);
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
-		/* One who has all that he was to get may leave. */
+		/*
+		 * It is not an error if the consumer exits after the last
+		 * message.
+		 */
 		if (o->finishing && o->count == 0 && !awaits_ids(o))
 			check_finished(o);
 		else
@@ -281,7 +290,7 @@ static const struct bk_outlet_events events = {
     .failed = on_failed,
 };
 
-/* Ids have come back, or no more will. */
+/* Called when ids arrive on the --ack descriptor, and when it is closed. */
 static void
 on_acks(void *arg)
 {
@@ -310,7 +319,10 @@ output_new(struct run *r)
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
 	o->pause = LOOK_LATE;
 	TAILQ_INIT(&o->full);
-	/* What a reader took before he left is still to be told to the hubs. */
+	/*
+	 * Survive a closed pipe, in order to acknowledge what the consumer
+	 * read.
+	 */
 	(void)signal(SIGPIPE, SIG_IGN);
 	o->look = bk_timer_new(r->hubs->loop, on_look, o);
 	o->outlet =

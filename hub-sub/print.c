@@ -1,4 +1,4 @@
-/* print.c - tokens and JSON members of messages. */
+/* print.c - supplies the format tokens and JSON members of a message. */
 #include "hub-sub/print.h"
 
 #include "tool/format/headers.h"
@@ -9,7 +9,7 @@
 struct printing {
 	const struct topic *topic;
 	const struct bk_hub_response *delivery;
-	struct bk_buf headers; /* as text, if they are printed */
+	struct bk_buf headers; /* header text for the %h token */
 };
 
 int64_t

@@ -1,4 +1,7 @@
-/* run.c - topics begun, ended, and what holds them together. */
+/*
+ * run.c - the main loop of hub-sub: starts the topics, handles signals and
+ * shuts down.
+ */
 #include "hub-sub/run.h"
 
 #include "base/log.h"
@@ -15,27 +18,27 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define AT_ONCE 16384               /* topics without an answer */
-#define AGAIN_EVERY (250 * BK_MS)   /* for --wait */
-#define CLOSE_LIMIT (5 * BK_SECOND) /* for one more position to be stored */
-#define LEAVE_LIMIT (60 * BK_MS)    /* for all, when the reader has left */
+#define AT_ONCE 16384               /* limit on topics being opened or closed */
+#define AGAIN_EVERY (250 * BK_MS)   /* retry interval of --wait */
+#define CLOSE_LIMIT (5 * BK_SECOND) /* timeout for the next CLOSE response */
+#define LEAVE_LIMIT (60 * BK_MS) /* total close timeout after a broken pipe */
 
 struct whole {
-	struct run r; /* first: what the others see */
+	struct run r; /* must be the first member */
 	struct list *list;
-	bool listed; /* all topics are begun */
+	bool listed; /* the topic list is exhausted */
 	struct topics topics, again;
-	struct topic *unclosed; /* the first of them, at the end */
-	size_t ntopics;         /* not over */
-	size_t nbeginning;      /* without an answer */
+	struct topic *unclosed; /* next topic to close during shutdown */
+	size_t ntopics;         /* topics that have not ended */
+	size_t nbeginning;      /* topics that await their first response */
 	size_t nclosing;
 	struct bk_signal *term, *interrupt;
 	struct bk_progress *progress;
-	struct bk_timer *timer; /* for those to be tried again */
-	struct bk_timer *limit; /* of the end */
-	int64_t patience;       /* monotonic ns: how long they are */
+	struct bk_timer *timer; /* retries topics for --wait */
+	struct bk_timer *limit; /* timeout for closing the subscriptions */
+	int64_t patience;       /* end of --wait, in monotonic ns */
 	char self[33];
-	int signo; /* by which the program ends, or 0 */
+	int signo; /* signal to exit by, or 0 */
 	bool signalled, closing, done;
 };
 
@@ -45,7 +48,7 @@ whole(struct run *r)
 	return ((struct whole *)r);
 }
 
-/* The end: the sink finishes, then positions are stored. */
+/* Shutdown. The sink finishes first, then the hubs store the positions. */
 
 static void
 close_some(struct whole *w)
@@ -59,7 +62,7 @@ close_some(struct whole *w)
 	w->done |= w->nclosing == 0;
 }
 
-/* What the hubs have not stored comes again. */
+/* Give up on storing the positions. Those messages may be delivered again. */
 static void
 not_stored(struct whole *w)
 {
@@ -185,7 +188,7 @@ begin(struct whole *w, struct topic *t)
 	topic_begin(t);
 }
 
-/* Begin as many as may be without an answer. */
+/* Start more topics from the list, up to the limit on pending requests. */
 static void
 pump(void *arg)
 {
@@ -270,7 +273,7 @@ try_again(void *arg)
 	}
 }
 
-/* A run. */
+/* Setup and teardown. */
 
 static void
 on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
@@ -294,7 +297,10 @@ make_names(struct whole *w)
 		    (struct bk_bytes){(const uint8_t *)name, strlen(name)};
 }
 
-/* Catching up is work that has an end; what comes live has none. */
+/*
+ * Fill in the progress display. It shows a total only while hub-sub works
+ * through the initial backlog, because new messages have no known end.
+ */
 static void
 look(void *arg, struct bk_progress_now *now)
 {
@@ -359,8 +365,10 @@ tear_down(struct whole *w)
 	bk_hubs_close(w->r.hubs);
 }
 
-/* A command that cannot be run is no news for the first message. 0, or an exit
- * status. */
+/*
+ * Check that the command can be run, before subscribing. Return 0 or an exit
+ * status.
+ */
 static int
 check_command(const struct options *o)
 {
@@ -399,7 +407,10 @@ run_topics(const struct options *o)
 	tear_down(&w);
 	if (w.signo != 0)
 		bk_end_by_signal(w.signo);
-	/* What tasks without a sink have printed. */
+	/*
+	 * Flush what tasks without a sink, such as --lag, printed through
+	 * stdio.
+	 */
 	status_of_output = bk_close_stdout();
 	return (status_of_output != 0 ? status_of_output : w.r.exit);
 }

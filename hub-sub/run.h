@@ -1,11 +1,13 @@
 /*
- * run.h - a run of hub-sub: its topics, where their messages go, and how it ends.
+ * run.h - the state that the modules of hub-sub share.
  *
- * Topics are begun as they are read from the list. Their messages go to a sink,
- * standard output or commands, which says when each one is done. The run ends
- * when the count is reached, the reader leaves, a signal comes, a subscription
- * fails, or no topic is left: the sink then finishes what is in hand, and what is
- * done is stored at the hubs.
+ * Topics are started as they are read from the topic list. Their messages go to
+ * a sink, which writes them to standard output or runs a command, and which
+ * decides when each is acknowledged.
+ *
+ * The run ends when --count is reached, the consumer closes the output, a
+ * signal arrives, a subscription fails or no topic is left. The sink then
+ * finishes the messages it has, and the hubs store the acknowledged positions.
  */
 #ifndef SUB_RUN_H
 #define SUB_RUN_H
@@ -18,24 +20,26 @@
 struct run;
 struct sink;
 
-/* A topic. It lives until the run is over, so that whoever has messages of it
- * may refer to it. */
+/*
+ * A topic. It is freed only at the end of the run, so sinks may keep pointers
+ * to it.
+ */
 struct topic {
 	struct run *run;
-	struct bk_hub_sub *sub; /* NULL: not now */
+	struct bk_hub_sub *sub; /* NULL while not subscribed */
 	TAILQ_ENTRY(topic) next;
-	TAILQ_ENTRY(topic) waits; /* for the sink, or to be tried again */
+	TAILQ_ENTRY(topic) waits; /* in the sink's or the --wait queue */
 	enum { TOPIC_FLOWS, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_OVER } state;
-	bool beginning;  /* not yet answered */
+	bool beginning;  /* awaits its first response */
 	bool standby;    /* a hub has refused it as busy or missing */
-	bool placed;     /* it goes on behind seen */
-	unsigned busy;   /* messages a command has, or will have */
-	uint64_t seen;   /* last message handed on */
-	uint64_t last;   /* peek: the last one wanted */
-	uint8_t *filter; /* peek: options of the subscription's filter */
+	bool placed;     /* delivery resumes after seen */
+	unsigned busy;   /* number of jobs for this topic */
+	uint64_t seen;   /* last id passed to the sink or filtered out */
+	uint64_t last;   /* last id to print, for --peek */
+	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
-	struct marks *marks; /* of messages that may be done in any order */
-	bool named;          /* acks.c knows its name */
+	struct marks *marks; /* messages that may finish in any order */
+	bool named;          /* the topic is in the table of ack_fd.c */
 	size_t len;
 	uint8_t name[];
 };
@@ -47,15 +51,20 @@ topic_name(const struct topic *t)
 	return ((struct bk_bytes){t->name, t->len});
 }
 
-/* Where messages go. */
+/* The operations of a sink, which is the destination of the messages. */
 struct sink_ops {
-	/* Take a message, which dies with the call. False: it has enough of
-	 * this topic until topic_resume(). */
+	/*
+	 * Accept a message, which is valid only during the call. Return false
+	 * to pause the topic until the sink calls topic_resume().
+	 */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
-	/* Nothing more comes: run_finished() once nothing is in hand. all: all
-	 * that was taken is to be done, however long that takes. Called
-	 * again, without all, if the run is interrupted meanwhile. */
+	/*
+	 * No more messages will arrive. The sink calls run_finished() once it
+	 * has none pending. If all is true, it completes every accepted message
+	 * however long that takes. Called again with all false if the run is
+	 * interrupted meanwhile.
+	 */
 	void (*finish)(struct sink *s, bool all);
 	void (*free)(struct sink *s);
 };
@@ -65,38 +74,42 @@ struct sink {
 	struct run *run;
 };
 
-/* NULL with errno. */
+/* Create a sink. Return NULL with errno on failure. */
 struct sink *output_new(struct run *r);
 struct sink *exec_new(struct run *r);
 
 struct run {
 	const struct options *o;
 	struct bk_hubs *hubs;
-	struct sink *sink; /* NULL: the task has none */
+	struct sink *sink; /* NULL for --lag and --unsubscribe */
 	struct bk_bytes subscriber;
-	struct bk_bytes self; /* a name that nobody else has, for live ones */
-	int64_t left;         /* messages to take; -1: no limit */
+	/* random subscriber name for live subscriptions */
+	struct bk_bytes self;
+	int64_t left; /* messages left until --count, or -1 */
 	uint64_t taken;
-	uint64_t behind; /* messages that were waiting when it began */
+	uint64_t behind; /* size of the backlog at the start */
 	bool ending;
 	bool interrupted; /* by a signal or a failed subscription */
-	int exit;         /* why it ends, if not well */
+	int exit;         /* exit status */
 };
 
-/* The whole run. The exit status; what is wrong has been reported. */
+/* Run the task on all topics, report any errors and return the exit status. */
 int run_topics(const struct options *o);
 
-/* For sinks. */
-/* All messages of a topic up to this one are done. */
+/* Functions that sinks call. */
+/* Acknowledge all messages of a topic up to and including id. */
 void topic_consume(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
-/* End, with this exit status; what is in hand is finished. */
+/* End the run with this exit status, after the sink has finished. */
 void run_end(struct run *r, int status);
-/* The reader left: end as by SIGPIPE, with all that he took stored. */
+/*
+ * The consumer has closed the output. Store the acknowledged positions, then
+ * exit by SIGPIPE.
+ */
 void run_reader_left(struct run *r);
-/* After finish(). */
+/* Report that the sink has completed its finish() operation. */
 void run_finished(struct run *r);
-/* A message published to the dead-letter topic has its answer. */
+/* Handle the result of a publish to the dead-letter topic. */
 void exec_published(void *tag, enum bk_status status);
 
 #endif

@@ -1,4 +1,6 @@
-/* spawn.c - environment, standard input, process. */
+/*
+ * spawn.c - builds a command's environment and standard input, and starts it.
+ */
 #include "hub-sub/spawn.h"
 
 #include "wire/hedwig.h"
@@ -20,8 +22,10 @@
 
 extern char **environ;
 
-/* NAME=VALUE, ended by NUL, onto the others. A value with a NUL cannot be in an
- * environment and is left out. */
+/*
+ * Append the NUL-terminated string PREFIXNAME=VALUE to out. A value that
+ * contains a NUL cannot be in an environment, so its variable is omitted.
+ */
 static int
 put_variable(struct bk_buf *out, const char *prefix, struct bk_bytes name,
     struct bk_bytes value)
@@ -60,7 +64,7 @@ put_message(struct bk_buf *out, const struct errand *e)
 	return (0);
 }
 
-/* By name; of one name the first comes first. */
+/* Order variables by name, and those with the same name by their position. */
 static int
 compare(const void *a, const void *b)
 {
@@ -70,8 +74,10 @@ compare(const void *a, const void *b)
 	return (order != 0 ? order : x < y ? -1 : x > y);
 }
 
-/* Of headers with the same name the first counts, as everywhere. How many are
- * left. */
+/*
+ * Remove duplicate variables and return the number left. As elsewhere, the
+ * first of several headers with the same name wins.
+ */
 static size_t
 drop_repeated(char **env, size_t n)
 {
@@ -86,7 +92,10 @@ drop_repeated(char **env, size_t n)
 	return (kept);
 }
 
-/* Ours without what an outer message has left there, and the texts. */
+/*
+ * Return this process's environment plus the variables in texts. Inherited HUB_
+ * variables are dropped, because they may describe another message.
+ */
 static char **
 make_environment(const struct bk_buf *texts)
 {
@@ -111,8 +120,10 @@ make_environment(const struct bk_buf *texts)
 	return (env);
 }
 
-/* A file in memory, to be read from its start: nobody has to wait for a command
- * that does not read it. */
+/*
+ * Return an in-memory file that contains text. Unlike a pipe, it cannot block
+ * hub-sub if the command does not read its input.
+ */
 static int
 make_input(struct bk_bytes text)
 {
@@ -135,7 +146,10 @@ make_input(struct bk_bytes text)
 	return (-1);
 }
 
-/* Signals are to the command what they were to us at first. */
+/*
+ * Spawn the command with no signals blocked, and with the default actions for
+ * SIGPIPE and SIGUSR1. Return 0 or an errno value.
+ */
 static int
 start(char *const *command, int input, char *const *env, pid_t *pid)
 {
@@ -193,7 +207,7 @@ spawn_find(const char *program)
 		at = "/bin:/usr/bin";
 	for (;; at += len + 1) {
 		len = strcspn(at, ":");
-		/* An empty folder is the present one. */
+		/* An empty PATH element means the current directory. */
 		(void)snprintf(path, sizeof(path), "%.*s%s%s", (int)len, at,
 		    len > 0 ? "/" : "", program);
 		if (find_file(path) == 0)

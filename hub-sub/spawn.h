@@ -1,6 +1,6 @@
 /*
- * spawn.h - a command for one message: the text on its standard input, what is
- * known of the message in its environment.
+ * spawn.h - starts the command for one message. The command gets the formatted
+ * message on standard input and its attributes in HUB_ environment variables.
  */
 #ifndef SUB_SPAWN_H
 #define SUB_SPAWN_H
@@ -17,13 +17,15 @@ struct errand {
 	int64_t delivery;
 };
 
-/* Start it; its process id, or -1 with errno. */
+/* Start the command. Return its process id, or -1 with errno. */
 pid_t spawn(char *const *command, const struct errand *e);
 
-/* Look whether there is such a program, as spawn() will: 0, or -1 with errno. */
+/* Search for a program as spawn() does. Return 0, or -1 with errno. */
 int spawn_find(const char *program);
-/* The exit status of an error of these two, if there is no point in trying
- * again, else 0. */
+/*
+ * Return the exit status for a permanent error of spawn() or spawn_find(), or 0
+ * if a retry may succeed.
+ */
 int spawn_hopeless(int error);
 
 #endif

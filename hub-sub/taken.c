@@ -1,4 +1,4 @@
-/* taken.c - see taken.h. */
+/* ack_mode.c - checks file descriptors against the modes of --ack. */
 #include "hub-sub/taken.h"
 
 #include <fcntl.h>

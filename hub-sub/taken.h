@@ -1,15 +1,14 @@
-/* taken.h - which acknowledgement modes a descriptor supports. */
+/* ack_mode.h - which acknowledgement modes a descriptor supports. */
 #ifndef SUB_TAKEN_H
 #define SUB_TAKEN_H
 
 #include "hub-sub/options.h"
 
-/* What --ack is without being asked for; and whether one that was asked for fits
- * standard output. */
+/* Return the default --ack mode for the file type of standard output. */
 enum ack ack_default(void);
 bool ack_fits(enum ack ack);
 
-/* Whether ids can come back on a descriptor, and the loop can wait for them. */
+/* Return whether fd is readable and of a type that the event loop can poll. */
 bool ack_reads(int fd);
 
 /* Whether standard output is a network socket, where reads cannot be observed. */

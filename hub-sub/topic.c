@@ -1,8 +1,10 @@
 /*
- * topic.c - what is asked of the hubs for a topic.
+ * topic.c - sends the requests for one topic and passes its messages to the
+ * sink.
  *
- * To peek behind a subscription its place is asked for first; then, as without
- * one, messages are delivered that nobody consumes, up to the last there is.
+ * To peek at a subscription, hub-sub first queries its position. It then reads
+ * from there as a live subscriber, which acknowledges nothing, up to the
+ * message that was last at the start.
  */
 #include "hub-sub/topic.h"
 
@@ -40,7 +42,7 @@ topic_free(struct topic *t)
 	free(t);
 }
 
-/* Ends. */
+/* Ending a topic. */
 
 static void
 over(struct topic *t, int status)
@@ -96,7 +98,7 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 	if (t->sub != NULL)
 		return;
 	run_begun(t);
-	if (errno == EEXIST) /* it was named twice */
+	if (errno == EEXIST) /* the topic was listed twice */
 		over(t, 0);
 	else
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
@@ -128,7 +130,7 @@ deliver(struct topic *t)
 	subscribe(t, &p, &sub_events);
 }
 
-/* Where the subscription is. */
+/* Query the subscription's position without starting delivery. */
 static void
 ask_place(struct topic *t)
 {
@@ -176,7 +178,10 @@ topic_begin(struct topic *t)
 
 /* Events. */
 
-/* Who looks behind a subscription sees what it will be given. */
+/*
+ * Copy the subscription's filter, so that --peek shows only the messages that
+ * the subscriber would get.
+ */
 static int
 take_filter(struct topic *t, const struct bk_hub_prefs *prefs)
 {
@@ -234,7 +239,7 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 	    (status == BK_EUNREACHABLE && t->standby);
 	if (t->standby && run_again(t))
 		return;
-	/* Whoever has it, it is there. */
+	/* For --create, a subscription that is in use already exists. */
 	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
 		status = BK_EEXIST;
 	if (status != BK_OK) {
@@ -249,8 +254,10 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 		over(t, 0);
 }
 
-/* The run ends at a message that cannot be opened: not acknowledged, it is there
- * for one who has the key, or until somebody moves the subscription past it. */
+/*
+ * Decrypt a message, or end the run if that fails. The message then stays
+ * unacknowledged until a consumer has the key or seeks past it.
+ */
 static bool
 unseal(struct topic *t, struct bk_hub_message *m)
 {
@@ -265,7 +272,7 @@ unseal(struct topic *t, struct bk_hub_message *m)
 	return (false);
 }
 
-/* Whether a peek has seen the last message there was. */
+/* End the topic and return true if --peek has reached its last message. */
 static bool
 is_looked_through(struct topic *t)
 {
@@ -321,7 +328,7 @@ on_ended(void *arg, enum bk_status status)
 {
 	struct topic *t = arg;
 
-	/* A subscriber outlasts its hubs, however long that takes. */
+	/* A subscriber keeps reconnecting, however long the hubs are down. */
 	if (status == BK_EUNREACHABLE) {
 		bk_log(BK_LOG_INFO,
 		    "%.*s: timed out waiting for a hub; subscribing again",
@@ -359,7 +366,7 @@ static const struct bk_hub_sub_events place_events = {
     .ended = on_ended,
 };
 
-/* For sinks. */
+/* Functions that sinks call. */
 
 void
 topic_consume(struct topic *t, uint64_t id)
@@ -377,7 +384,7 @@ topic_resume(struct topic *t)
 	bk_hub_sub_resume(t->sub);
 }
 
-/* The end. */
+/* Closing. */
 
 static void
 on_closed(void *arg, enum bk_status status,

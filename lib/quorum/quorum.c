@@ -1,4 +1,4 @@
-/* quorum.c - striping, ack sets, coverage, verdicts: no state, no I/O. */
+/* quorum.c - quorum arithmetic and random choice of an ensemble. */
 #include "quorum/quorum.h"
 
 #include <string.h>
@@ -41,7 +41,7 @@ bk_quorum_covered(const struct bk_quorum *q, uint64_t known)
 {
 	int i;
 
-	/* Write set i begins at position i; entry i has exactly that one. */
+	/* There are E distinct write sets: those of entries 0 to E - 1. */
 	for (i = 0; i < q->ensemble_size; i++) {
 		uint64_t silent = bk_quorum_write_set(q, i) & ~known;
 
@@ -76,7 +76,7 @@ bk_quorum_first_on(const struct bk_quorum *q, int position, int64_t from,
 {
 	int64_t e;
 
-	/* Any E entries in a row meet every position. */
+	/* Any E consecutive entries include one that is on the position. */
 	for (e = from; e <= to && e - from < q->ensemble_size; e++)
 		if (on_position(q, e, position))
 			return (e);
@@ -113,8 +113,10 @@ bk_ensemble_choose(const char *const *candidates, size_t count,
 {
 	size_t i, seen = 0;
 
-	/* Reservoir sampling, so that no copy of the list is needed; the slot
-	 * of each choice is random, hence the order too. */
+	/*
+	 * Reservoir sampling avoids copying the list. Each bookie goes into a
+	 * random slot, so the order of the result is random too.
+	 */
 	for (i = 0; i < count; i++) {
 		size_t slot;
 

@@ -1,7 +1,13 @@
 /*
- * quorum.h - the arithmetic of quorums, pure: striping, ack sets, coverage,
- * verdicts of recovery, choice of ensembles (client-protocol.md 1.2, 1.3, 3.3,
- * 3.4; metadata.md 6.3, 6.4).
+ * quorum.h - the quorum arithmetic of BookKeeper's replication protocol.
+ *
+ * A ledger is stored on an ensemble of E bookies, numbered by position from 0.
+ * Each entry is sent to Qw consecutive positions, its write set, and is
+ * acknowledged once Qa of them have stored it. A set of positions is
+ * represented as a bit mask.
+ *
+ * The functions keep no state and do no I/O. Except for bk_quorum_valid(), they
+ * require a valid struct bk_quorum.
  */
 #ifndef BK_QUORUM_H
 #define BK_QUORUM_H
@@ -10,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* E >= Qw >= Qa >= 1, E <= 64. A set of positions is a bit mask. */
+/* The ensemble size (E), write quorum (Qw) and ack quorum (Qa) of a ledger. */
 struct bk_quorum {
 	int ensemble_size;
 	int write_quorum;
@@ -18,17 +24,20 @@ struct bk_quorum {
 };
 
 bool bk_quorum_valid(const struct bk_quorum *q);
-/* Position of replica i (0 <= i < Qw) of an entry: (entry + i) mod E. */
+/* Return the position of replica i (0 <= i < Qw): (entry_id + i) mod E. */
 int bk_quorum_position(const struct bk_quorum *q, int64_t entry_id, int i);
-/* The write set of an entry as a mask. */
+/* Return the positions that an entry is sent to. */
 uint64_t bk_quorum_write_set(const struct bk_quorum *q, int64_t entry_id);
-/* Whether a set of positions that answered OK confirms the entry. */
+/* Return whether the positions that stored an entry form an ack quorum. */
 bool bk_quorum_acked(const struct bk_quorum *q, uint64_t positions);
-/* Whether a fence is covered: in every possible write set fewer than Qa
- * positions are not known (3.3). */
+/*
+ * Return whether the positions in known intersect every possible ack quorum,
+ * that is, whether each write set has fewer than Qa other positions. Once such
+ * a set is fenced, the writer cannot get another entry acknowledged.
+ */
 bool bk_quorum_covered(const struct bk_quorum *q, uint64_t known);
 
-/* Verdict over one entry of recovery (3.4). */
+/* What ledger recovery concludes from its reads of one entry. */
 enum bk_verdict {
 	BK_VERDICT_OPEN,
 	BK_VERDICT_PRESENT,
@@ -38,16 +47,20 @@ enum bk_verdict {
 enum bk_verdict bk_quorum_verdict(const struct bk_quorum *q, int positive,
     int negative, int answered);
 
-/* First and last entry of [from, to] that is striped to a position, -1 if
- * none. */
+/*
+ * Return the first or the last entry in [from, to] whose write set includes the
+ * position, or -1 if there is none.
+ */
 int64_t bk_quorum_first_on(const struct bk_quorum *q, int position,
     int64_t from, int64_t to);
 int64_t bk_quorum_last_on(const struct bk_quorum *q, int position, int64_t from,
     int64_t to);
 
-/* Choose n distinct of count candidates, none in exclude, at random;
- * random(arg, bound) gives a number below bound. Returns how many were found
- * (may be fewer than n); out gets their indices. */
+/*
+ * Choose up to n distinct candidates at random, skipping those in exclude.
+ * random(arg, bound) must return a number below bound. Store the indices of the
+ * chosen candidates in out and return their number.
+ */
 size_t bk_ensemble_choose(const char *const *candidates, size_t count,
     const char *const *exclude, size_t nexclude, size_t n,
     uint64_t (*random)(void *arg, uint64_t bound), void *arg, size_t *out);

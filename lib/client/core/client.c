@@ -1,4 +1,4 @@
-/* client.c - defaults, and news for all writers of a client. */
+/* client.c - default timeouts and limits of a client. */
 #include "client/core/client.h"
 
 #include "client/ledger/writer_impl.h"

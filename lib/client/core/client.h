@@ -1,7 +1,11 @@
 /*
- * client.h - what every client object shares: the env, the tree, the bookies
- * that may be chosen, and limits. A struct bk_client is made once per program
- * (lib/tool/connect/session.h does it) or by the simulator, zeroed before it is filled.
+ * client.h - the context that all ledger writers, readers and recoveries of a
+ * process share: the event loop environment, the metadata tree, the list of
+ * bookies, and timeouts and limits.
+ *
+ * A program or the simulator zeroes one struct bk_client and fills it in; see
+ * tool/connect/session.h. It must outlive the objects that use it, and only the
+ * thread of its event loop may touch it.
  */
 #ifndef BK_CLIENT_H
 #define BK_CLIENT_H
@@ -12,53 +16,62 @@
 
 #include <bsd/sys/queue.h>
 
-/* The bookies to choose from, now. */
+/* Callbacks that describe the currently registered bookies. */
 struct bk_candidates {
 	void *arg;
-	/* Fill ids (up to max, pointers valid until the loop turns) with the
-	 * writable bookies; returns how many there are. */
+	/*
+	 * Store up to max ids of writable bookies and return the number of
+	 * writable bookies. The ids are valid until control returns to the
+	 * event loop.
+	 */
 	size_t (*writable)(void *arg, const char **ids, size_t max);
-	/* Whether the bookie is registered at all. */
+	/* Return whether the bookie is registered, as writable or read-only. */
 	bool (*known)(void *arg, const char *id);
-	/* A writer misses a bookie: start local ones again if that is possible
-	 * (design/overview.md 4); called again every second while it lasts;
-	 * may be NULL. */
+	/*
+	 * Called about once a second while a writer or a recovery lacks a
+	 * bookie, so that local bookies can be restarted. May be NULL.
+	 */
 	void (*need)(void *arg);
-	/* The network location of a bookie, as it says itself; NULL or "": not
-	 * known. May be NULL. */
+	/*
+	 * Return the rack that the bookie advertises, or NULL or "" if it is
+	 * unknown. The function pointer may be NULL.
+	 */
 	const char *(*rack)(void *arg, const char *id);
 };
 
 struct bk_writer;
 LIST_HEAD(bk_writer_list, bk_writer);
 
-/* A bookie that failed lately: chosen last, for a while (6.2). */
+/* A bookie that failed recently, which placement avoids for a while. */
 #define BK_SHUNNED_MAX 16
 struct bk_shunned {
 	char id[128];
 	int64_t since;
 };
 
-/* Limits of 0 stand for the defaults. */
+/* A timeout or limit of 0 selects the default. Times are in nanoseconds. */
 struct bk_client {
 	struct bk_env *env;
 	struct bk_tree *tree;
 	struct bk_candidates candidates;
-	int64_t request_timeout; /* ns: 1 s local, 5 s network (default) */
-	int64_t replace_timeout; /* ns a writer waits for a spare; 10 s */
-	int64_t add_timeout;     /* ns for one add in all; 120 s */
-	size_t window_entries;   /* adds in flight per writer; 16384 */
-	size_t window_bytes;     /* 16 MiB */
-	size_t peer_bytes;     /* sent to one bookie and not answered; 32 MiB */
-	unsigned wire_version; /* 2 or 3; 0: the env's */
-	/* Of ledgers of a name, where neither it nor the command says: 3/3/2. */
+	int64_t request_timeout; /* default 5 s; local clusters use 1 s */
+	int64_t replace_timeout; /* wait for a spare bookie; default 10 s */
+	int64_t add_timeout;     /* total time for one add; default 120 s */
+	size_t window_entries;   /* pending adds per writer; default 16384 */
+	size_t window_bytes;     /* pending bytes per writer; default 16 MiB */
+	size_t peer_bytes;     /* bytes in flight per bookie; default 32 MiB */
+	unsigned wire_version; /* 2 or 3; 0 leaves the choice to env */
+	/*
+	 * Quorum sizes for a named log if neither the log nor its writer sets
+	 * them. The default is 3/3/2.
+	 */
 	int ensemble_size, write_quorum, ack_quorum;
 
-	/* Kept by the client itself. */
+	/* The library maintains the remaining fields. */
 	struct bk_writer_list writers;
 	struct bk_shunned shunned[BK_SHUNNED_MAX];
 	size_t nshunned;
-	int needed, writable; /* bookies, when there last were too few */
+	int needed, writable; /* bookie counts behind the last ENOTENOUGH */
 };
 
 struct bk_password {
@@ -66,11 +79,16 @@ struct bk_password {
 	size_t len;
 };
 
-/* Put the defaults where there is 0. Every object that takes a client does. */
+/*
+ * Set the limits that are 0 to their defaults. Writers, readers and recoveries
+ * call this when they are created.
+ */
 void bk_client_defaults(struct bk_client *c);
 
-/* The list of bookies has changed: writers that go on without a member try
- * again to replace it, or to reach it. To be called at every change. */
+/*
+ * Call this whenever the list of registered bookies changes. Each writer with a
+ * failed ensemble member then tries again to reach or replace that member.
+ */
 void bk_client_bookies_changed(struct bk_client *c);
 
 #endif

@@ -1,4 +1,4 @@
-/* guard.c - see guard.h. */
+/* weakref.c - reference-counted weak references. */
 #include "client/core/guard.h"
 
 #include <stdlib.h>

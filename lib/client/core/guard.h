@@ -1,23 +1,27 @@
 /*
- * guard.h - a way back to an object that may be gone: calls to the metadata
- * store cannot be cancelled, so each of them holds a guard instead of the
- * object, and finds NULL in it once the object was freed.
+ * weakref.h - a weak reference: a pointer to an object that becomes NULL when
+ * the object is freed.
+ *
+ * Requests to the metadata store cannot be cancelled. An object therefore
+ * passes its weak reference as the callback argument, and the callback finds
+ * out from it whether the object still exists. Each bk_weakref_acquire() must
+ * be matched by one bk_weakref_release().
  */
 #ifndef BK_GUARD_H
 #define BK_GUARD_H
 
 struct bk_guard {
-	void *owner;   /* NULL: freed */
-	unsigned refs; /* the owner's own and one a call */
+	void *owner;   /* NULL once the object has been freed */
+	unsigned refs; /* one for the owner and one per pending request */
 };
 
-/* NULL when out of memory. */
+/* Create a weak reference to owner. Return NULL if out of memory. */
 struct bk_guard *bk_guard_new(void *owner);
-/* One more call is under way. */
+/* Take a reference for a new request, and return the argument. */
 struct bk_guard *bk_guard_hold(struct bk_guard *g);
-/* A call came back: its owner, or NULL. */
+/* Drop a request's reference. Return the owner, or NULL if it was freed. */
 void *bk_guard_release(struct bk_guard *g);
-/* The owner goes. NULL is fine. */
+/* Mark the owner as freed and drop its reference. Accepts NULL. */
 void bk_guard_drop(struct bk_guard *g);
 
 #endif

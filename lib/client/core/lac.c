@@ -1,4 +1,7 @@
-/* lac.c - one question to all members, and its coverage. */
+/*
+ * lac.c - queries an ensemble for the last add confirmed, and optionally fences
+ * it.
+ */
 #include "client/core/lac.h"
 
 #include "client/core/lost.h"
@@ -11,7 +14,7 @@ struct member {
 	struct bk_lac_query *query;
 	int position;
 	struct bk_peer *peer;
-	uint64_t ticket; /* 0: answered */
+	uint64_t ticket; /* pending request, or 0 */
 };
 
 struct bk_lac_query {
@@ -20,13 +23,14 @@ struct bk_lac_query {
 	struct bk_quorum quorum;
 	struct bk_digester digester;
 	bool fence;
-	bool lose; /* members that report damage are given up too */
+	bool lose; /* also give up members that report damaged data */
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_timer *begin;
-	bk_lac_cb *cb; /* NULL: told */
+	bk_lac_cb *cb; /* NULL once the result has been reported */
 	void *arg;
 	uint64_t known;
-	uint64_t given_up; /* positions, if they do not answer */
+	/* positions that count even if their request fails */
+	uint64_t given_up;
 	int answered;
 	enum bk_status why;
 	struct bk_lac_result result;
@@ -75,8 +79,11 @@ tell(struct bk_lac_query *q, enum bk_status status)
 		cb(q->arg, status, &q->result);
 }
 
-/* A member that answered is known, also if what it holds is damaged: its fence
- * stands (3.3). Coverage is looked at after every answer (9, D12). */
+/*
+ * Record one member's response and report the result as soon as the responses
+ * cover every ack quorum. A member whose entry has a bad digest counts too,
+ * because it has been fenced all the same.
+ */
 static void
 count(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)
@@ -112,7 +119,10 @@ answered(void *arg, const struct bk_response *resp)
 	m->ticket = 0;
 	if (q->cb == NULL)
 		return;
-	/* Java says EIO beside a good explicit LAC when there is no entry. */
+	/*
+	 * An Apache bookie that has an explicit LAC but no entry returns the
+	 * LAC with the status EIO.
+	 */
 	if (status == BK_EIO && (resp->present & BK_RESP_LAC_BODY) != 0)
 		status = BK_OK;
 	if (status == BK_OK)

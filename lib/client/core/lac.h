@@ -1,7 +1,11 @@
 /*
- * lac.h - ask all members of a segment how far the ledger is confirmed, until
- * enough of them answered (client-protocol.md 2.3, 3.1 step 3, 3.3). Readers
- * ask; a recovery asks and fences in one. Private to lib/client.
+ * lac.h - finds the last add confirmed (LAC) of an open ledger, which is the
+ * highest entry that the writer is known to have acknowledged.
+ *
+ * A query goes to all bookies of one fragment (a range of entries that share an
+ * ensemble). It succeeds once the bookies that responded intersect every ack
+ * quorum. A reader only reads the LAC; a recovery fences the bookies with the
+ * same request.
  */
 #ifndef BK_LAC_H
 #define BK_LAC_H
@@ -17,35 +21,41 @@ struct bk_lac_config {
 	struct bk_quorum quorum;
 	const struct bk_segment *segment;
 	const struct bk_digester *digester; /* copied */
-	const uint8_t *fence_key;           /* NULL: only ask */
-	bool lose; /* members that are not registered are given up */
+	const uint8_t *fence_key; /* master key to fence with, or NULL */
+	bool lose; /* treat unregistered or damaged members as empty */
 };
 
-/* What was found out; digests verified. */
+/* The result of a query. Only data with a valid digest contributes to it. */
 struct bk_lac_result {
-	int64_t lac;      /* highest, -1 if none */
-	int64_t entry_id; /* the entry that carried it, -1 if none */
-	int64_t length;   /* that entry's, 0 if none */
-	bool lossy;       /* a member was given up */
+	int64_t lac;      /* highest LAC found, or -1 */
+	int64_t entry_id; /* entry with the highest LAC in its header, or -1 */
+	int64_t length;   /* ledger length in that entry's header, or 0 */
+	bool lossy;       /* a member that failed was treated as empty */
 };
 
-/* BK_OK: covered, a possible writer cannot have confirmed without one of those
- * that answered. EUA at once from a fenced member. Else all have answered and
- * it is not covered: the most telling answer. */
+/*
+ * The status is BK_OK once the responses cover every ack quorum, or EUA as soon
+ * as a bookie rejects the fencing key. If all requests end without coverage, it
+ * is the most informative of their errors.
+ */
 typedef void bk_lac_cb(void *arg, enum bk_status status,
     const struct bk_lac_result *result);
 
-/* The callback comes once, from the loop, and must not free the query; requests
- * still under way then go on, so that slow members are fenced too. NULL when
- * out of memory. */
+/*
+ * Start a query. Return NULL if out of memory. The callback runs once, from the
+ * event loop, and must not free the query. Requests that are still pending then
+ * continue, so that slow bookies are fenced too.
+ */
 struct bk_lac_query *bk_lac_query_new(const struct bk_lac_config *config,
     bk_lac_cb *cb, void *arg);
-/* Forget it. NULL is fine. */
+/* Cancel the pending requests and free the query. Accepts NULL. */
 void bk_lac_query_free(struct bk_lac_query *q);
 
-/* The LAC in an answer to READ_LAC or to a READ of the last entry: the highest
- * of what it proves by digest, else -1 with *status EDIGEST. result may be
- * NULL. */
+/*
+ * Return the highest LAC with a valid digest in a response to READ_LAC or to a
+ * READ of the last entry. If there is none, return -1 and set *status to
+ * EDIGEST. Update result too, unless it is NULL.
+ */
 int64_t bk_lac_of(const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id,
     enum bk_status *status, struct bk_lac_result *result);

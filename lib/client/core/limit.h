@@ -1,8 +1,10 @@
 /*
- * limit.h - how much to have under way with bookies that may answer that it is
- * too much: half as much after each such answer, one more after each success.
- * What was refused is asked for again after a pause, which becomes longer where
- * nothing else gets on. Private to lib/client.
+ * aimd.h - an adaptive limit on the requests in flight to bookies (additive
+ * increase, multiplicative decrease).
+ *
+ * The caller raises the limit by one after each success and halves it when a
+ * bookie responds that it is overloaded. It retries the rejected request after
+ * an exponential backoff.
  */
 #ifndef BK_LIMIT_H
 #define BK_LIMIT_H
@@ -11,10 +13,10 @@
 
 #include <stddef.h>
 
-#define BK_LIMIT_TRIES 20 /* in a row, about 5 s */
+#define BK_LIMIT_TRIES 20 /* retries of one request; about 5 s in total */
 
 struct bk_limit {
-	size_t now; /* 1 to max */
+	size_t now; /* current limit, from 1 to max */
 	size_t max;
 };
 
@@ -31,7 +33,7 @@ bk_limit_cut(struct bk_limit *l)
 	l->now = l->now > 1 ? l->now / 2 : 1;
 }
 
-/* ns before a question is asked again that was refused so many times, from 1 */
+/* Return the delay in nanoseconds before retry number tries, counted from 1. */
 static inline int64_t
 bk_limit_pause(int tries)
 {

@@ -1,4 +1,4 @@
-/* lost.c - see lost.h. */
+/* lost.c - reads and writes the record of lost entries in ledger metadata. */
 #include "client/core/lost.h"
 
 #include "client/ledger/recover.h"
@@ -10,7 +10,7 @@
 
 #define RUN_TEXT_MAX 64
 
-/* "FIRST-LAST" */
+/* Add the range "FIRST-LAST" to lost. A malformed range is ignored. */
 static int
 take_run(const char *word, struct bk_runs *lost)
 {

@@ -1,7 +1,9 @@
 /*
- * lost.h - entries that were given up on purpose, since no copy of them is
- * left: recorded in the ledger's custom metadata, under "bk.lost" as runs
- * "FIRST-LAST", one blank between them.
+ * lost.h - the record of entries whose loss an operator has accepted because no
+ * replica is left.
+ *
+ * The record is the ledger's custom metadata "bk.lost", a space-separated list
+ * of ranges "FIRST-LAST".
  */
 #ifndef BK_LOST_H
 #define BK_LOST_H
@@ -20,10 +22,12 @@ bool bk_is_restored_open(const struct bk_ledger_meta *m);
  * It was either never written, or deleted and collected after the backup. */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
-/* Add what the record names; what cannot be read there names nothing. -1 when
- * out of memory. */
+/*
+ * Add the recorded ranges to lost, skipping malformed ones. Return 0, or -1 if
+ * out of memory.
+ */
 int bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost);
-/* Add these to what the record names; -1 with errno ENOMEM or E2BIG. */
+/* Merge lost into the record. Return 0, or -1 with errno ENOMEM or E2BIG. */
 int bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost);
 /* Whether a read failed because a bookie responded without a usable copy, as
  * opposed to not responding or never having stored the entry. */

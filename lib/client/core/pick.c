@@ -1,4 +1,4 @@
-/* pick.c - choice of bookies: a preference only, never a promise. */
+/* placement.c - chooses bookies by their health and rack. */
 #include "client/core/pick.h"
 
 #include <string.h>
@@ -40,7 +40,8 @@ bk_pick_shun(struct bk_client *c, const char *id)
 			if (c->shunned[i].since < s->since)
 				s = &c->shunned[i];
 	}
-	(void)strlcpy(s->id, id, sizeof(s->id)); /* cut: only less shunned */
+	/* A truncated id never matches, so that bookie is just not avoided. */
+	(void)strlcpy(s->id, id, sizeof(s->id));
 	s->since = bk_now(c->env);
 }
 
@@ -52,8 +53,6 @@ bk_pick_pardon(struct bk_client *c, const char *id)
 	if (s != NULL)
 		*s = c->shunned[--c->nshunned];
 }
-
-/* Racks. */
 
 static const char *
 rack_of(const struct bk_client *c, const char *id)
@@ -92,7 +91,7 @@ in_use(struct bk_client *c, const char *rack, const char *const *members,
 	return (false);
 }
 
-/* One of those that fit, best where no member is. */
+/* Choose one of the eligible bookies in fit, preferring an unused rack. */
 static const char *
 choose_apart(struct bk_client *c, const char *const *fit, size_t nfit,
     const char *const *members, size_t nmembers)
@@ -102,7 +101,10 @@ choose_apart(struct bk_client *c, const char *const *fit, size_t nfit,
 	int step;
 
 	for (step = 0; step < 3; step++) {
-		/* No rack of any member; not the last one's; any. */
+		/*
+		 * Step 0 avoids the racks of all members, step 1 only the rack
+		 * of the last member, and step 2 accepts any rack.
+		 */
 		size_t from = step == 0 ? 0 : last;
 
 		for (i = n = 0; i < nfit; i++)
@@ -136,7 +138,9 @@ choose_racks(struct bk_client *c, const char *const *fit, size_t nfit,
 	return (found);
 }
 
-/* Choose among the candidates that have not failed within grace. */
+/*
+ * Choose among the bookies that have not failed in the last grace nanoseconds.
+ */
 static size_t
 choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
     const char *const *exclude, size_t nexclude, size_t n, const char **out)
@@ -199,7 +203,7 @@ bk_pick_enough(struct bk_client *c, int n)
 	return (BK_ENOTENOUGH);
 }
 
-/* Ensembles that are there. */
+/* Placement checks for existing ensembles. */
 
 static bool
 is_among(const char *id, const char *const *members, size_t n)
@@ -231,8 +235,10 @@ bk_pick_elsewhere(struct bk_client *c, const char *member,
 	return (all[bk_random_below(c->env, found)]);
 }
 
-/* Whether all copies of the entries that begin at a position are in one rack,
- * those apart that leave it. */
+/*
+ * Return whether the write set that starts at position first lies in a single
+ * rack and has no position in leaving, the set already chosen to move.
+ */
 static bool
 in_one_rack(const struct bk_client *c, const struct bk_quorum *q,
     const char *const *members, int first, uint64_t leaving)

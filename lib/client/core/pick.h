@@ -1,7 +1,13 @@
 /*
- * pick.h - which bookies to take for a new ensemble or as a spare: writable
- * ones at random, those that failed lately last (client-protocol.md 1.5, 6.2).
- * Private to lib/client.
+ * placement.h - chooses the bookies of a new ensemble and the replacements for
+ * failed ones.
+ *
+ * The choice is random among the writable bookies. Bookies that failed in the
+ * last minute are chosen last. If the bookies advertise more than one rack,
+ * each is taken from a rack that no other member is in, or failing that, from
+ * another rack than the previous member. Members that are unregistered or
+ * failed recently do not occupy a rack. These rules are preferences, not
+ * guarantees.
  */
 #ifndef BK_PICK_H
 #define BK_PICK_H
@@ -10,35 +16,37 @@
 #include "quorum/quorum.h"
 
 /*
- * Where bookies say which rack they are in, and there are several: each from a
- * rack that no other member of the ensemble is in, as far as there are such;
- * else from another rack than the one chosen before it (metadata.md 6.3, 6.4).
- * Members that are gone or failed lately take no rack.
- *
- * Pick up to n distinct writable bookies, none of them in exclude, into out;
- * returns how many. The names are valid until the loop turns. A bookie that
- * failed within the last second is not picked at all when spare is true: two
- * dead ones must not take turns.
+ * Store up to n distinct writable bookies that are not in exclude in out, and
+ * return their number. The ids are valid until control returns to the event
+ * loop. If spare is true, a bookie that failed in the last second is never
+ * chosen, so that two dead bookies do not keep replacing each other.
  */
 size_t bk_pick(struct bk_client *c, const char *const *exclude, size_t nexclude,
     size_t n, bool spare, const char **out);
 
-/* BK_OK; or ENOTENOUGH when fewer than n bookies are writable, and the client's
- * needed and writable tell how many. */
+/*
+ * Return BK_OK if at least n bookies are writable. Otherwise set c->needed and
+ * c->writable, and return ENOTENOUGH.
+ */
 enum bk_status bk_pick_enough(struct bk_client *c, int n);
 
-/* One that is in none of members' places, in another rack than the one of
- * member; NULL: there is none, or no rack is told. */
+/*
+ * Return a writable bookie that is not in members and is in a different rack
+ * from member. Return NULL if there is none or the racks are unknown.
+ */
 const char *bk_pick_elsewhere(struct bk_client *c, const char *member,
     const char *const *members, size_t n);
-/* Positions of an ensemble that should be elsewhere, and could: else all copies
- * of some entries are in one rack. */
+/*
+ * Return the positions of an ensemble that should move to another rack because
+ * all replicas of some entries share one rack, and for which a bookie in
+ * another rack is available.
+ */
 uint64_t bk_pick_misplaced(struct bk_client *c, const struct bk_quorum *q,
     const char *const *members);
 
-/* Remember that a bookie failed just now. */
+/* Record that a bookie has just failed. */
 void bk_pick_shun(struct bk_client *c, const char *id);
-/* It works after all. */
+/* Forget a bookie's failure because it is responding again. */
 void bk_pick_pardon(struct bk_client *c, const char *id);
 
 #endif

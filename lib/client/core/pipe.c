@@ -1,5 +1,8 @@
-/* pipe.c - the ring of entries: in at next, acknowledged at head, gone at
- * tail. What concerns one member is in pipe_member.c. */
+/*
+ * add_pipeline.c - the ring of entries in flight. An entry is appended at next,
+ * acknowledged at head and removed at tail. The requests to individual bookies
+ * are in add_pipeline_member.c.
+ */
 #include "client/core/pipe.h"
 
 #include <errno.h>
@@ -118,7 +121,7 @@ bk_pipe_stop(struct bk_pipe *p)
 	p->env->ops->timer_stop(p->resume);
 }
 
-/* Twice the ring. */
+/* Double the capacity of the ring. */
 static int
 grow(struct bk_pipe *p)
 {
@@ -182,8 +185,10 @@ complete(const struct bk_pipe *p, const struct bk_pending *s)
 	    s->acked & ~(p->replacing | p->unverified)));
 }
 
-/* An acknowledged entry leaves the pending ones. Returns the members that lag
- * so far behind that it was not even sent to them. */
+/*
+ * Move head past an entry that has its ack quorum. Return the members that are
+ * up but lag so far behind that the entry was never sent to them.
+ */
 static uint64_t
 pop(struct bk_pipe *p, struct bk_pending *s)
 {
@@ -267,7 +272,7 @@ bk_pipe_verified(struct bk_pipe *p, int64_t time)
 	bk_pipe_trim(p);
 }
 
-/* Make member m the bookie id (owned from here on). */
+/* Put a different bookie at the member's position. Takes ownership of id. */
 static void
 replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
 {
@@ -294,7 +299,10 @@ replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
 	p->unverified &= ~bk_pipe_bit(m);
 }
 
-/* Entries kept for a new member have been sent to it, or never will be. */
+/*
+ * Free the acknowledged entries that were kept for a replacement bookie. By now
+ * they have been sent to it, or never will be.
+ */
 static void
 release_kept(struct bk_pipe *p)
 {

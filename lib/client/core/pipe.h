@@ -1,24 +1,25 @@
 /*
- * pipe.h - entries on their way to their write sets: sent in parallel, counted
- * by position, acknowledged in order (client-protocol.md 1.3, 1.6, 1.8 steps 8
- * and 9, 6.3). Writers and recoveries are built on it; who is to replace a lost
- * bookie, and where that is written down, is their affair. Private to
- * lib/client.
+ * add_pipeline.h - sends entries to their write sets in parallel and
+ * acknowledges them in order.
  *
- *	tail        head          next
- *	 | acked     | pending     |
+ * Writers and recoveries are built on this module. The pipeline detects failed
+ * bookies and reports them through lost(). Its owner chooses the replacements,
+ * stores the new ensemble and calls bk_pipeline_set_ensemble().
  *
- * Entries from head on wait for their ack quorum; those from tail to head have
- * it and still owe an answer of a slow member, or a copy to a member that is
- * just being replaced.
+ * The entries are kept in a ring, with tail <= head <= next:
+ * 	tail           head           next
+ * 	 | acknowledged | pending      |
  *
- * A member is up, held (it asked for a pause) or down. Nothing is sent to one
- * that is down; it is asked now and then whether it is back, and its answers
- * to what was sent before still count. Members are not replaced here: the owner
- * is told by lost(), and says what became of it by bk_pipe_adopt().
+ * Pending entries are waiting for their ack quorum. An acknowledged entry stays
+ * in the ring while a slow bookie has yet to respond, or while it is kept for a
+ * replacement bookie. The last add confirmed (LAC) is head - 1.
  *
- * Time is counted in ticks, from a timer that runs only while there is
- * something to wait for; the path of an entry reads no clock.
+ * A member of the ensemble is up, throttled (the bookie is overloaded) or down.
+ * A member that is down gets no entries, only periodic probes, but its
+ * responses to earlier requests still count.
+ *
+ * Time is counted in ticks of a timer that runs only while an entry is in the
+ * ring or a member is down, so adding an entry does not read the clock.
  */
 #ifndef BK_PIPE_H
 #define BK_PIPE_H
@@ -33,45 +34,48 @@ enum bk_member_state { BK_MEMBER_UP, BK_MEMBER_HELD, BK_MEMBER_DOWN };
 struct bk_pipe_member {
 	struct bk_pipe *pipe;
 	char *id;
-	struct bk_peer *peer; /* NULL: the id is malformed */
+	struct bk_peer *peer; /* NULL if the id is malformed */
 	int position;
 	enum bk_member_state state;
-	enum bk_status why; /* of the last failure */
-	int64_t cursor;     /* the next entry to consider for it */
-	int64_t highest;    /* entry it stored; -1 */
-	size_t inflight;    /* requests not answered */
+	enum bk_status why; /* status of the last failure */
+	int64_t cursor;     /* next entry to consider sending */
+	int64_t highest;    /* highest entry it has stored, or -1 */
+	size_t inflight;    /* requests without a response */
 	size_t inflight_bytes;
-	uint32_t joined;   /* tick since which it can be late */
-	uint32_t since;    /* tick before which no request was sent */
-	uint32_t patience; /* ticks, then they are sent again; 0: default */
-	uint32_t retry;    /* DOWN: tick of the next probe */
-	unsigned failures; /* or refusals, in a row */
-	uint64_t probe;    /* ticket of the probe under way, or 0 */
-	bool told;         /* the owner's: its loss was reported */
+	uint32_t joined;   /* tick at which it last came up */
+	uint32_t since;    /* tick of the last resend, or of joining */
+	uint32_t patience; /* in ticks; 0 selects the default */
+	uint32_t retry;    /* tick of the next probe, while down */
+	unsigned failures; /* consecutive failures or overload responses */
+	uint64_t probe;    /* pending probe request, or 0 */
+	bool told; /* set by the owner once it has reported the failure */
 	/* When its newest connection that needed verifying was established. */
 	int64_t connected_at;
 };
 
 struct bk_pending {
-	uint8_t *entry; /* header, digest, payload; NULL: not needed more */
+	uint8_t *entry; /* encoded entry; NULL once no longer needed */
 	uint32_t len;
-	uint32_t payload;  /* bytes of it */
+	uint32_t payload;  /* length of the payload alone */
 	uint64_t acked;    /* positions that stored it */
-	uint64_t inflight; /* positions that have not answered */
-	uint32_t tick;     /* of its birth */
+	uint64_t inflight; /* positions that have not responded */
+	uint32_t tick;     /* when the entry was added */
 };
 
 struct bk_pipe_events {
-	/* head has moved. */
+	/* More entries have been acknowledged: head has advanced. */
 	void (*advanced)(void *arg);
 	/* One or more members went down. */
 	void (*lost)(void *arg);
-	/* A bookie refused for good: EFENCED or EUA; or an entry is stuck:
-	 * ETIMEOUT. The owner calls bk_pipe_stop(). */
+	/*
+	 * A bookie rejected an add permanently (EFENCED or EUA), or an entry
+	 * exceeded add_timeout (ETIMEOUT). The owner must call
+	 * bk_pipeline_stop().
+	 */
 	void (*fatal)(void *arg, enum bk_status status);
-	/* Nothing is owed by anyone any more: tail has reached next. */
+	/* The ring is empty: no response is outstanding. */
 	void (*idle)(void *arg);
-	/* Time passes: every BK_PIPE_TICK while anything is pending or down. */
+	/* Called at each tick while the ring is in use or a member is down. */
 	void (*tick)(void *arg);
 	/* A member responded on a new connection. Its acknowledgements do not
 	 * count until bk_pipe_verified(). If NULL, they count immediately. */
@@ -87,32 +91,32 @@ struct bk_pipe {
 	void *arg;
 	int64_t ledger_id;
 	struct bk_quorum quorum;
-	unsigned flags; /* of each ADD */
+	unsigned flags; /* flags of each ADD request */
 	uint8_t key[BK_KEY_SIZE];
 
-	struct bk_pipe_member *members; /* one a position */
-	uint64_t *write_sets;           /* by entry modulo E */
-	uint64_t down;                  /* positions */
-	uint64_t replacing;             /* positions, see bk_pipe_replacing() */
-	uint64_t unverified;            /* positions, see bk_pipe_verified() */
+	struct bk_pipe_member *members; /* indexed by position */
+	uint64_t *write_sets;           /* indexed by entry id modulo E */
+	uint64_t down;                  /* positions that are down */
+	uint64_t replacing;             /* positions being replaced */
+	uint64_t unverified;            /* see bk_pipeline_verified() */
 	int64_t verified_at;
 
-	struct bk_pending *ring; /* entry e at e modulo cap */
-	uint64_t *tickets;       /* Qw an entry */
+	struct bk_pending *ring; /* indexed by entry id modulo cap */
+	uint64_t *tickets;       /* request handles, Qw per slot */
 	size_t cap;              /* a power of two */
 	int64_t tail, head, next;
-	size_t bytes;          /* pending */
-	size_t kept_bytes;     /* acked, kept for a new member */
-	int64_t acked_payload; /* bytes, all that passed head */
+	size_t bytes;          /* size of the pending entries */
+	size_t kept_bytes;     /* size of the entries kept for a replacement */
+	int64_t acked_payload; /* payload bytes acknowledged so far */
 
-	bool starving; /* since the tick and head below */
+	bool starving; /* blocked since starving_since, at starving_head */
 	uint32_t starving_since;
 	int64_t starving_head;
-	bool helped; /* called for help, at the tick below */
+	bool helped; /* candidates.need() was last called at requested_at */
 	uint32_t helped_at;
 
 	struct bk_timer *ticker;
-	struct bk_timer *resume; /* ends the pause of held members */
+	struct bk_timer *resume; /* ends the backoff of throttled members */
 	uint32_t tick;
 	bool ticking;
 	bool stopped;
@@ -128,29 +132,36 @@ struct bk_pipe_config {
 	char *const *bookies; /* E ids, copied */
 };
 
-/* 0, or -1 when out of memory. events is kept by reference. */
+/* Return 0, or -1 if out of memory. events must outlive the pipeline. */
 int bk_pipe_init(struct bk_pipe *p, const struct bk_pipe_config *config,
     const struct bk_pipe_events *events, void *arg);
-/* Forget everything. Not from within an event. */
+/* Cancel all requests and free all entries. Do not call this from an event. */
 void bk_pipe_fini(struct bk_pipe *p);
 
-/* Take a packed entry, whose id is p->next, and send it. On success the entry
- * (of malloc) belongs to the pipe; -1 when out of memory. */
+/*
+ * Append an encoded entry, whose id must be p->next, and send it. On success
+ * the pipeline takes ownership of entry, which must come from malloc(). Return
+ * 0, or -1 if out of memory.
+ */
 int bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload);
 
-/* No more answers, no more events. What passed head stays passed. */
+/* Cancel all requests and stop all events. Acknowledgements remain valid. */
 void bk_pipe_stop(struct bk_pipe *p);
 
-/* These positions are about to be replaced: until bk_pipe_adopt() their
- * acknowledgements do not count, all others do. So the ledger goes on if an
- * ack quorum holds on the members that stay, which both the old and the new
- * ensemble name (1.8, without the stall). */
+/*
+ * Announce that these positions are about to be replaced. Their responses do
+ * not count towards an ack quorum until bk_pipeline_set_ensemble(). Writing
+ * continues without a stall if the other members, which are in both the old and
+ * the new ensemble, form an ack quorum.
+ */
 void bk_pipe_replacing(struct bk_pipe *p, uint64_t positions);
 
-/* This is the ensemble now. What a replaced member had acknowledged is
- * forgotten, what is still in the ring is sent to the new one, and to it only;
- * then head moves, whether anything was replaced or not. -1 when out of
- * memory, and then the pipe is of no more use. */
+/*
+ * Switch to a new ensemble. Discard the acknowledgements of each replaced
+ * member, and send the entries still in the ring to its replacement only. Then
+ * advance head if possible, even if no member changed. Return 0, or -1 if out
+ * of memory, which leaves the pipeline unusable.
+ */
 int bk_pipe_adopt(struct bk_pipe *p, char *const *bookies);
 
 /* The ledger was still open at this time (monotonic ns). Count the
@@ -160,18 +171,24 @@ void bk_pipe_verified(struct bk_pipe *p, int64_t time);
 /* Connect to the members that have not received an entry yet. */
 void bk_pipe_connect(struct bk_pipe *p);
 
-/* Ask members that are down again, now. */
+/* Probe the members that are down now, without waiting for their backoff. */
 void bk_pipe_retry(struct bk_pipe *p);
 
-/* Whether a pending entry cannot get its ack quorum from members that are up
- * and stay. */
+/*
+ * Return whether some pending entry cannot reach its ack quorum with the
+ * members that are neither down nor being replaced.
+ */
 bool bk_pipe_blocked(const struct bk_pipe *p);
-/* Blocked, and for replace_timeout without any progress. To be asked at every
- * tick. */
+/*
+ * Return whether the pipeline has been blocked without progress for
+ * replace_timeout. The owner must call this at every tick.
+ */
 bool bk_pipe_starved(struct bk_pipe *p);
 
-/* A member is missed and there is no spare: have bookies started, if that is
- * possible; once a second at most. */
+/*
+ * Request that local bookies be started because a member is down and there is
+ * no spare. Calls candidates.need() at most once a second.
+ */
 void bk_pipe_call_for_help(struct bk_pipe *p);
 
 static inline size_t
@@ -180,7 +197,7 @@ bk_pipe_pending(const struct bk_pipe *p)
 	return ((size_t)(p->next - p->head));
 }
 
-/* Between the files of the pipe. */
+/* The rest is shared only between the pipeline's own source files. */
 
 static inline uint64_t
 bk_pipe_bit(const struct bk_pipe_member *m)
@@ -203,14 +220,14 @@ bk_pipe_write_set(const struct bk_pipe *p, int64_t entry_id)
 void bk_pipe_advance(struct bk_pipe *p);
 void bk_pipe_trim(struct bk_pipe *p);
 void bk_pipe_wind(struct bk_pipe *p);
-/* Send what the member has not got yet, as far as it takes it. */
+/* Send a member the entries it lacks, up to its limit of bytes in flight. */
 void bk_pipe_pump(struct bk_pipe_member *m);
-/* Cancel its requests for entries in [from, to). */
+/* Cancel a member's requests for the entries in [from, to). */
 void bk_pipe_cancel(struct bk_pipe_member *m, int64_t from, int64_t to);
 void bk_member_failed(struct bk_pipe_member *m, enum bk_status why);
-/* Ask a member that is down for a sign of life, if it is time. */
+/* Probe a member that is down if its backoff has expired. */
 void bk_member_probe(struct bk_pipe_member *m);
-/* Members that are late while others are not. */
+/* Mark members as down if they are late while another member keeps up. */
 void bk_pipe_find_late(struct bk_pipe *p);
 void bk_pipe_resume(void *arg);
 

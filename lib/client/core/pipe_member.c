@@ -1,25 +1,26 @@
 /*
- * pipe_member.c - one member of the ensemble: sending to it, its answers, and
- * what to think of it when there are none.
+ * add_pipeline_member.c - sends entries to one member of the ensemble, handles
+ * its responses and detects its failure.
  *
- * Lateness. Requests go out with a long time-out; a member is late when it has
- * not answered one within request_timeout. That counts as a failure only if
- * another member is better than it, so that a pause of the whole machine, or of
- * the network, replaces nobody; but not for longer than replace_timeout.
+ * Adds are sent with the long add_timeout. A member is late if it has not
+ * responded to one within request_timeout. That counts as a failure only if
+ * another member has stored the overdue entry or a later one, so that a pause
+ * of the whole machine or network does not replace any bookie. After a further
+ * replace_timeout, a late member fails regardless.
  */
 #include "client/core/pipe.h"
 
 #include "client/core/pick.h"
 
-#define REFUSALS_MAX 6    /* ETOOMANY in a row before it is a failure */
-#define HOLD (10 * BK_MS) /* first pause; doubled by each refusal */
+#define REFUSALS_MAX 6    /* consecutive ETOOMANY before a member fails */
+#define HOLD (10 * BK_MS) /* first delay; doubles each time */
 #define PROBE_TICKS_MAX 16
-#define REQUEST_OVERHEAD 64 /* what a request costs beside its entry */
+#define REQUEST_OVERHEAD 64 /* bytes charged per request besides its entry */
 
 static void member_up(struct bk_pipe_member *m);
 static void hold_back(struct bk_pipe_member *m, int64_t entry_id);
 
-/* Ticks after which an answer is late. */
+/* Return the number of ticks after which a response is late. */
 static uint32_t
 late_ticks(const struct bk_pipe *p)
 {
@@ -70,8 +71,10 @@ bk_pipe_cancel(struct bk_pipe_member *m, int64_t from, int64_t to)
 	}
 }
 
-/* EOK counts also when the entry has its quorum already: a later change may
- * undo that (1.6). */
+/*
+ * Record that a member stored an entry. This matters even if the entry has its
+ * ack quorum already, because an ensemble change may discard other responses.
+ */
 static void
 stored(struct bk_pipe_member *m, struct bk_pending *s, int64_t entry_id)
 {
@@ -148,7 +151,7 @@ answered(void *arg, const struct bk_response *resp)
 		bk_pipe_trim(p);
 }
 
-/* Returns false when the member takes no more for now. */
+/* Send one entry. Return false if the member cannot take more requests now. */
 static bool
 send_one(struct bk_pipe_member *m, struct bk_pending *s, int64_t entry_id)
 {
@@ -230,13 +233,13 @@ bk_member_failed(struct bk_pipe_member *m, enum bk_status why)
 	m->retry = p->tick + (wait < PROBE_TICKS_MAX ? wait : PROBE_TICKS_MAX);
 	p->down |= bk_pipe_bit(m);
 	bk_pick_shun(p->c, m->id);
-	/* Answers to acknowledged entries are not worth waiting for now. */
+	/* Stop waiting for its responses to entries that are acknowledged. */
 	bk_pipe_cancel(m, p->tail, p->head);
 	bk_pipe_wind(p);
 	p->events->lost(p->arg);
 }
 
-/* Overloaded (6.3): a pause, somewhat random, and the entry again. */
+/* The bookie is overloaded. Resend the entry after a randomized backoff. */
 static void
 hold_back(struct bk_pipe_member *m, int64_t entry_id)
 {
@@ -270,9 +273,12 @@ bk_pipe_resume(void *arg)
 	}
 }
 
-/* A member that lives and owes answers for long has lost the requests, or will
- * lose the answers: they are sent again, at growing intervals, so that one
- * which is merely slow is heard at last. */
+/*
+ * Cancel a member's long-overdue adds so that they are sent again. The bookie
+ * has responded to a probe, so those requests or their responses were probably
+ * lost. The timeout doubles each time, which lets a bookie that is merely slow
+ * succeed eventually.
+ */
 static void
 give_up_requests(struct bk_pipe_member *m)
 {
@@ -319,7 +325,10 @@ probed(void *arg, const struct bk_response *resp)
 	    (m->failures < PROBE_TICKS_MAX ? m->failures : PROBE_TICKS_MAX);
 }
 
-/* Any answer to a read of what cannot be there yet is a sign of life. */
+/*
+ * Check that a bookie is alive by reading an entry that does not exist yet. The
+ * read is expected to fail; what matters is that the bookie responds.
+ */
 static void
 send_probe(struct bk_pipe_member *m)
 {
@@ -374,8 +383,10 @@ age(const struct bk_pipe_member *m, const struct bk_pending *s)
 	return (m->pipe->tick - later_tick(s->tick, m->joined));
 }
 
-/* Positions late by limit ticks or more; the oldest entry they owe in *oldest
- * and its age. */
+/*
+ * Return the positions with a response overdue by at least limit ticks. Store
+ * the oldest overdue entry in *oldest and its age in *oldest_age.
+ */
 static uint64_t
 late_positions(const struct bk_pipe *p, uint32_t limit, int64_t *oldest,
     uint32_t *oldest_age)

@@ -1,4 +1,4 @@
-/* runs.c - see runs.h. */
+/* runs.c - sets of entry ids, stored as sorted arrays of ranges. */
 #include "client/core/runs.h"
 
 #include <stdlib.h>
@@ -11,7 +11,7 @@ bk_runs_fini(struct bk_runs *r)
 	*r = (struct bk_runs){NULL, 0, 0};
 }
 
-/* The first run that does not end before entry. */
+/* Return the index of the first run that ends at or after entry. */
 static size_t
 find(const struct bk_runs *r, int64_t entry)
 {

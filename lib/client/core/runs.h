@@ -1,6 +1,9 @@
 /*
- * runs.h - sets of entry ids as ascending runs: what a bookie has, lacks, or
- * what was given up.
+ * runs.h - a set of entry ids, stored as runs of consecutive ids.
+ *
+ * It describes, for example, the entries that a bookie has or lacks. The runs
+ * are sorted and never overlap or touch. A zeroed struct bk_runs is an empty
+ * set.
  */
 #ifndef BK_RUNS_H
 #define BK_RUNS_H
@@ -14,17 +17,17 @@ struct bk_run {
 };
 
 struct bk_runs {
-	struct bk_run *run; /* ascending, with gaps between them */
+	struct bk_run *run;
 	size_t n, cap;
 };
 
 void bk_runs_fini(struct bk_runs *r);
-/* Add a run; those that touch become one. -1 when out of memory. */
+/* Add the ids first to last, inclusive. Return 0, or -1 if out of memory. */
 int bk_runs_add(struct bk_runs *r, int64_t first, int64_t last);
 bool bk_runs_have(const struct bk_runs *r, int64_t entry);
-/* The smallest member that is not below entry; -1 if none. */
+/* Return the smallest id in the set that is at least entry, or -1. */
 int64_t bk_runs_next(const struct bk_runs *r, int64_t entry);
-/* Whether all of first to last are members. */
+/* Return whether the set contains every id from first to last. */
 bool bk_runs_cover(const struct bk_runs *r, int64_t first, int64_t last);
 
 #endif

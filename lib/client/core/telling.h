@@ -1,7 +1,9 @@
 /*
- * telling.h - of two failed answers, the one that says more: a real error beats
- * not having reached the bookie, and anything beats an absence, which is one only
- * if all say so (client-protocol.md 2.2). Private to lib/client.
+ * error_rank.h - chooses which error to report when several replicas fail.
+ *
+ * An error that a bookie returned outranks a failure to reach a bookie. Every
+ * error outranks "no such entry" and "no such ledger", because data is absent
+ * only if all replicas say so.
  */
 #ifndef BK_TELLING_H
 #define BK_TELLING_H

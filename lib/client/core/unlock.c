@@ -1,4 +1,4 @@
-/* unlock.c - see unlock.h. */
+/* credentials.c - checks a ledger's password and derives its keys. */
 #include "client/core/unlock.h"
 
 #include "base/text.h"

@@ -1,6 +1,6 @@
 /*
- * unlock.h - from a ledger's record and a password to what reads and fences
- * it. Private to lib/client.
+ * credentials.h - checks a password against a ledger's metadata, and derives
+ * the digest state and master key that are needed to read and fence the ledger.
  */
 #ifndef BK_UNLOCK_H
 #define BK_UNLOCK_H
@@ -8,17 +8,20 @@
 #include "client/core/client.h"
 #include "quorum/quorum.h"
 
-/* A password kept until the record is there; given false: take the stored. */
+/*
+ * A copy of the caller's password, kept until the metadata has been read. If
+ * given is false, the password stored in the metadata is used unchecked.
+ */
 struct bk_credential {
 	bool given;
 	uint8_t *data;
 	size_t len;
 };
 
-/* Copy; password NULL: none given. 0, or -1 when out of memory. */
+/* Copy password, which may be NULL. Return 0, or -1 if out of memory. */
 int bk_credential_init(struct bk_credential *cred,
     const struct bk_password *password);
-/* Wiped, too. */
+/* Erase and free the copy of the password. */
 void bk_credential_fini(struct bk_credential *cred);
 
 struct bk_unlocked {
@@ -27,9 +30,11 @@ struct bk_unlocked {
 	uint8_t key[BK_KEY_SIZE]; /* the master key */
 };
 
-/* BK_OK; EUA when the password given is not the stored one (see
- * bk_text_same_secret()); EBADMETA when the record names no bookies or a digest that
- * is unknown. */
+/*
+ * Check the password and fill in u. Return BK_OK, EUA if the password differs
+ * from the stored one (see bk_text_same_secret()), or EBADMETA if the metadata
+ * has invalid quorum sizes, no ensemble or an unknown digest type.
+ */
 enum bk_status bk_unlock(const struct bk_ledger_meta *m,
     const struct bk_credential *cred, struct bk_unlocked *u);
 

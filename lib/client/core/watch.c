@@ -1,10 +1,9 @@
 /*
- * watch.c - one watch on one ledger's node.
+ * watch.c - follows the metadata of one ledger.
  *
- * read with watch -> tell -> wait for the event -> read again. A store that
- * does not answer is asked again after a second. The struct outlives
- * bk_ledger_watch_free() while a read is under way, since that read may still
- * set the watch.
+ * Each read sets a one-shot watch, and each watch event starts another read. A
+ * failed read is retried after a second. If a read is pending, the struct
+ * outlives bk_ledger_watch_free() until that read completes.
  */
 #include "client/core/watch.h"
 
@@ -15,11 +14,11 @@
 struct bk_ledger_watch {
 	struct bk_client *c;
 	int64_t ledger_id;
-	bk_ledger_meta_cb *cb; /* NULL: freed */
+	bk_ledger_meta_cb *cb; /* NULL after bk_ledger_watch_free() */
 	void *arg;
 	struct bk_timer *retry;
 	bool reading;
-	bool again; /* an event came while reading */
+	bool again; /* the watch fired during the pending read */
 };
 
 static void read_now(void *arg);

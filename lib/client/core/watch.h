@@ -1,7 +1,6 @@
 /*
- * watch.h - a ledger's metadata, read now and again at every change, for as
- * long as the watch stands. Lost sessions and lost answers are dealt with
- * here. Private to lib/client.
+ * watch.h - delivers a ledger's metadata now and after every change. The module
+ * recovers from expired sessions and lost responses by itself.
  */
 #ifndef BK_LEDGER_WATCH_H
 #define BK_LEDGER_WATCH_H
@@ -10,13 +9,16 @@
 
 struct bk_ledger_watch;
 
-/* Start: cb is called, never from inside, with each fresh record (BK_OK; m
- * lives during the call), with ENOLEDGER when the ledger was deleted, and with
- * EBADMETA when the record cannot be read. Other errors are tried again. cb
- * must not free the watch. NULL when out of memory. */
+/*
+ * Start watching a ledger. Return NULL if out of memory.
+ *
+ * cb runs from the event loop and must not free the watch. It gets BK_OK with
+ * metadata that is valid during the call, ENOLEDGER if the ledger was deleted,
+ * or EBADMETA if the metadata cannot be parsed. Other errors are retried.
+ */
 struct bk_ledger_watch *bk_ledger_watch_new(struct bk_client *c,
     int64_t ledger_id, bk_ledger_meta_cb *cb, void *arg);
-/* No more calls. NULL is fine. */
+/* Stop the callbacks and free the watch. Accepts NULL. */
 void bk_ledger_watch_free(struct bk_ledger_watch *w);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * hub.c - a client of hubs: what it is made of, and what it does as time goes by.
+ * hub.c - creates and frees a hub client, runs its timers and reports outages.
  */
 #include "client/hub/hub_impl.h"
 
@@ -14,10 +14,10 @@
 #define WINDOW_BYTES (16 * 1024 * 1024)
 #define PAUSE_MIN (10 * BK_MS)
 #define TICK (1 * BK_SECOND)
-#define TROUBLE (2 * BK_SECOND)    /* without progress, before it is told */
-#define LOOK_AGAIN (3 * BK_SECOND) /* a stopped hub does not say so */
+#define TROUBLE (2 * BK_SECOND)    /* stall that triggers a warning */
+#define LOOK_AGAIN (3 * BK_SECOND) /* to notice a hung hub */
 
-/* What went wrong. */
+/* Error reporting. */
 
 void
 bk_hub_blame(struct bk_hub *h, const struct bk_hub_link *link, const char *what)
@@ -39,14 +39,20 @@ bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 	text[n] = '\0';
 	bk_hub_blame(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
-	/* Report a shard that cannot be opened even after a vaguer warning. */
+	/*
+	 * This code means that the hub cannot open the shard. Report that
+	 * reason even if a less specific warning has already been given.
+	 */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
 	}
 }
 
-/* Who is not permitted something is told so for each thing, but not by whom. */
+/*
+ * Each forbidden request fails with EACCESS, which does not name the hub. The
+ * warning does, and is given once per hub.
+ */
 void
 bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
@@ -58,7 +64,7 @@ bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 	link->forbids = true;
 }
 
-/* Time. */
+/* Timers. */
 
 int64_t
 bk_hub_pause(unsigned level)
@@ -100,21 +106,21 @@ look_at(struct bk_hub_route *r, void *arg)
 	struct look *look = arg;
 	int64_t patience = r->hub->patience;
 
-	/* No waiting will mend that. */
+	/* Waiting will not fix an authentication failure, so give up sooner. */
 	if (r->hub->refused && patience > TROUBLE)
 		patience = TROUBLE;
 	if (!bk_hub_route_waits(r))
 		return;
 	look->waits = true;
 	if (r->queue == &r->hub->crowded)
-		r->since = look->now; /* it waits for others, not for a hub */
+		r->since = look->now; /* queued locally, not stalled */
 	if (look->now - r->since > patience)
 		bk_hub_route_wait(r, &look->hopeless);
 	if (look->now - r->since > TROUBLE)
 		look->stuck = true;
 }
 
-/* Nobody answers anywhere: somebody else has to help. */
+/* Call need(), at most once a second, if every known hub is unreachable. */
 static void
 call_for_help(struct bk_hub *h, int64_t now)
 {
@@ -130,7 +136,10 @@ call_for_help(struct bk_hub *h, int64_t now)
 	h->events.need(h->arg);
 }
 
-/* It is over when a hub is there, not when everybody has given up. */
+/*
+ * Report the start or the end of an outage. An outage ends only when a hub is
+ * connected, not when all waiting requests have timed out.
+ */
 static void
 tell_trouble(struct bk_hub *h, bool stuck)
 {
@@ -197,7 +206,7 @@ on_timer(void *arg)
 	call_for_help(h, now);
 }
 
-/* Making and freeing. */
+/* Creation and destruction. */
 
 void
 bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)

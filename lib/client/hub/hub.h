@@ -1,14 +1,17 @@
 /*
- * hub.h - a client of a region's hubs: finds who owns a topic, follows
- * redirects, connects again with growing pauses, subscribes again, and sends
- * again what has no answer, so that hubs may die and come back under it.
+ * hub.h - a publish/subscribe client for the hubs of one region.
  *
- * It numbers what it publishes, by topic: a hub of ours stores each message
- * once, however often it is sent. Hubs of Apache's are served too; there a
- * publish without an answer fails with EOUTCOME instead of being sent again.
+ * The client finds the hub that owns each topic and follows redirects. After a
+ * hub fails, it reconnects with exponential backoff, resubscribes and resends
+ * the requests that have no response. It uses one connection per hub.
  *
- * One connection a hub carries everything. All callbacks come from the loop;
- * none after the object they belong to was freed.
+ * Published messages carry a sequence number per topic, so hub-relay stores
+ * each once however often it is sent. Apache's Java hubs are supported too.
+ * They cannot detect duplicates, so a publish that gets no response from one
+ * fails with EOUTCOME instead of being resent.
+ *
+ * All callbacks run from the event loop, and none runs after its object has
+ * been freed.
  */
 #ifndef BK_HUB_CLIENT_H
 #define BK_HUB_CLIENT_H
@@ -20,56 +23,81 @@ struct bk_hub;
 struct bk_hub_sub;
 struct bk_trust;
 
-/* What became of a request. answer is NULL when there was none, and dies with
- * the call. */
+/*
+ * Receives the result of a request. The response is NULL if none arrived, and
+ * is valid only during the call.
+ */
 typedef void bk_hub_done_cb(void *arg, enum bk_status status,
     const struct bk_hub_response *answer);
 
 struct bk_hub_config {
-	/* Where to begin: "tcp://HOST:PORT", "unix:PATH"; copied. More are
-	 * learnt from the hubs. */
+	/*
+	 * Initial hub addresses, "tcp://HOST:PORT" or "unix:PATH". They are
+	 * copied. The client learns further addresses from the hubs.
+	 */
 	const char *const *addresses;
 	size_t naddresses;
-	struct bk_trust *trust; /* whom we know, by "HOST:PORT"; NULL: all is
-	                         * plain */
-	int64_t patience; /* ns without any hub until calls fail; 0: 60 s */
-	size_t window_messages; /* published, not answered; 0: 16384, which is
-	                         * also the most */
-	size_t window_bytes;    /* 0: 16 MiB */
+	/*
+	 * Keys of the trusted hubs by "HOST:PORT", or NULL for plaintext only.
+	 */
+	struct bk_trust *trust;
+	/* Nanoseconds without progress until requests fail; 0 selects 60 s. */
+	int64_t patience;
+	/* Limit on unacknowledged messages; 0 selects the maximum, 16384. */
+	size_t window_messages;
+	size_t window_bytes; /* limit on their size; 0 selects 16 MiB */
 };
 
 struct bk_hub_events {
-	/* A message is stored as id (0: not told), or is not: EUNREACHABLE
-	 * nobody took it in time, EACCESS hubs do not let us in or do that,
-	 * EOUTCOME it may be, ETOOBIG, EBADREQ. In the order of publishing for
-	 * each topic. */
+	/*
+	 * Reports the result of a publish, in publishing order for each topic.
+	 * With BK_OK, id is the message id, or 0 if the hub gave none. Errors
+	 * include:
+	 *
+	 * - EUNREACHABLE: no hub accepted the message in time.
+	 * - EACCESS: the hubs reject this client or this operation.
+	 * - EOUTCOME: the message may or may not be stored.
+	 * - ETOOBIG, EBADREQ: the message is too large or malformed.
+	 */
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
-	/* bk_hub_publish() said EAGAIN and may be tried again. */
+	/* The window has free capacity after bk_hub_publish() gave EAGAIN. */
 	void (*room)(void *arg);
-	/* No hub answers, or one does again: for the one warning line; what is
-	 * text for people. Told of each hub that refuses something to us, too,
-	 * once. May be NULL. */
+	/*
+	 * Reports that hubs have stopped responding or, if over is true, have
+	 * resumed. what is a message for the user. Also called once for each
+	 * hub that denies this client a permission. May be NULL.
+	 */
 	void (*trouble)(void *arg, bool over, const char *what);
-	/* Nobody answers at any address: look for others and pass them to
-	 * bk_hub_addresses(), or start one. Called again while it lasts. May
-	 * be NULL. */
+	/*
+	 * No known hub is reachable. The callback may start a hub, or find
+	 * others and pass them to bk_hub_addresses(). Called repeatedly during
+	 * the outage. May be NULL.
+	 */
 	void (*need)(void *arg);
 };
 
-/* events and config are copied. NULL when out of memory. */
+/*
+ * Create a client. config and events are copied. Return NULL if out of memory.
+ */
 struct bk_hub *bk_hub_new(struct bk_loop *loop,
     const struct bk_hub_config *config, const struct bk_hub_events *events,
     void *arg);
-/* Everything on it must be freed before. No callbacks after. NULL is fine. */
+/*
+ * Free a client, after all of its subscriptions. No callback runs afterwards.
+ * Accepts NULL.
+ */
 void bk_hub_free(struct bk_hub *h);
-/* Whether this is "tcp://HOST:PORT" or "unix:PATH". */
+/* Return whether address has the form "tcp://HOST:PORT" or "unix:PATH". */
 bool bk_hub_address_valid(struct bk_bytes address);
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 
-/* Publish; header is an encoded MessageHeader or empty; all is copied. 0, or -1
- * with errno EAGAIN (window full, wait for room()), EMSGSIZE (a limit of
- * hedwig.h) or ENOMEM. */
+/*
+ * Publish a message. header is an encoded MessageHeader or empty. The data is
+ * copied, and tag is passed to published(). Return 0, or -1 with errno EAGAIN
+ * (the window is full; wait for room()), EMSGSIZE (a limit in hedwig.h is
+ * exceeded) or ENOMEM.
+ */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
 
@@ -84,28 +112,46 @@ struct bk_hub_sub_params {
 };
 
 struct bk_hub_sub_events {
-	/* Once, when it stands; or why not: ENOENTRY no such subscription,
-	 * EEXIST, EHELD another connection has it, EINVAL the hub knows no such
-	 * filter, EACCESS, EUNREACHABLE. After an error it is over. answer has
-	 * consumed, last and prefs. */
+	/*
+	 * Called once with the result of subscribing. On success, the response
+	 * gives the consumed position, the last message id and the preferences.
+	 * An error ends the subscription object. Errors include:
+	 *
+	 * - ENOENTRY: the subscription does not exist.
+	 * - EEXIST: the subscription already exists.
+	 * - EHELD: another connection is using the subscription.
+	 * - EINVAL: the hub does not support the filter.
+	 * - EACCESS, EUNREACHABLE: as for a publish.
+	 */
 	void (*ready)(void *arg, enum bk_status status,
 	    const struct bk_hub_response *answer);
-	/* A message; return false to pause after it: bk_hub_sub_resume() goes
-	 * on. Ids ascend, but after a loss of the connection it may begin again
-	 * behind what was consumed: those seen before are passed over here. */
+	/*
+	 * Delivers a message. Return false to pause until bk_hub_sub_resume().
+	 * Ids ascend. After a reconnect the hub restarts at the consumed
+	 * position, and the client drops the messages it has already delivered.
+	 */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
-	/* It is over: EFENCED another client took it over, ENOENTRY
-	 * unsubscribed by somebody, EUNREACHABLE. */
+	/*
+	 * Delivery has ended: another client took over (EFENCED), the
+	 * subscription was deleted (ENOENTRY), or no hub responded in time
+	 * (EUNREACHABLE).
+	 */
 	void (*ended)(void *arg, enum bk_status status);
-	/* Lost messages were skipped: none will follow id received, up to and
-	 * including id last. The client logs the loss. May be NULL. */
+	/*
+	 * The hub skipped lost messages: those with ids above received, up to
+	 * and including last, will not be delivered. The client logs the loss.
+	 * May be NULL.
+	 */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 };
 
-/* Subscribe; params are copied, events are kept by reference. NULL with errno
- * EMSGSIZE (hedwig.h's limits), EEXIST (this client has it already) or
- * ENOMEM. Subscribes again by itself, as an attach, whenever the connection or
- * the owner changes; BK_SUB_OURS is always set. */
+/*
+ * Subscribe to a topic. params is copied, and events must outlive the
+ * subscription. The client attaches again by itself when the connection or the
+ * topic's owner changes. It always sets BK_SUB_OURS. On failure, return NULL
+ * with errno EMSGSIZE (a limit in hedwig.h is exceeded), EEXIST (this client
+ * already has the subscription) or ENOMEM.
+ */
 struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
@@ -113,27 +159,43 @@ void bk_hub_sub_resume(struct bk_hub_sub *s);
 /* Call from ended() with EUNREACHABLE to keep reconnecting. A pending
  * bk_hub_sub_resume() must be repeated. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
-/* All messages up to id are done with. Sent at the end of the turn, once for
- * many; sent again after a loss. */
+/*
+ * Acknowledge all messages up to and including id. The client sends one CONSUME
+ * per loop iteration, and sends it again after a reconnect.
+ */
 void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);
-/* Stop the delivery and have what was consumed stored at the hub; done, if not
- * NULL, tells: BK_OK or EUNREACHABLE. The object is to be freed then, or before. 0,
- * or -1 when out of memory: nothing will be told. */
+/*
+ * Stop delivery and have the hub store the consumed position. done, unless
+ * NULL, gets BK_OK or EUNREACHABLE. The caller must still free the
+ * subscription, and may do so before done runs. Return 0, or -1 if out of
+ * memory, in which case done never runs.
+ */
 int bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg);
-/* Forget it; the hub notices with the connection, or by CLOSE. */
+/*
+ * Free a subscription object. If it is attached, send CLOSE without waiting for
+ * a response. Accepts NULL.
+ */
 void bk_hub_sub_free(struct bk_hub_sub *s);
 
-/* End a subscription for good: BK_OK, ENOENTRY, EUNREACHABLE. */
+/*
+ * Delete a subscription. cb gets BK_OK, or an error such as ENOENTRY or
+ * EUNREACHABLE. Return 0, or -1 with errno.
+ */
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/* Make sure that the topic retains messages until they are consumed: create the
- * named subscription unless another one does that already. Without the right to
- * subscribe, a keep rule is accepted instead. cb gets BK_OK, or the reason for the
- * failure. Returns 0, or -1 with errno. */
+/*
+ * Make sure that a topic retains messages until they are consumed, by creating
+ * the named subscription unless another subscription already retains them. If
+ * the client may not subscribe, a retention policy on the topic is accepted
+ * instead. cb gets BK_OK or the error. Return 0, or -1 with errno.
+ */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/* Ask the owner of the request's topic, or, for OWNERS and TOPICS, the hub at
- * this address (NULL: any). The answer dies with the callback. -1 ENOMEM. */
+/*
+ * Send an administrative query. BK_ASK_TOPIC and BK_ASK_KEEP go to the owner of
+ * the request's topic. Other queries go to the hub at address, or to any hub if
+ * address is NULL. Return 0, or -1 with errno EMSGSIZE or ENOMEM.
+ */
 int bk_hub_ask(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 

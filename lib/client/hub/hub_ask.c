@@ -1,4 +1,7 @@
-/* hub_ask.c - requests without a place of their own: UNSUBSCRIBE, CLOSE, asks. */
+/*
+ * hub_request.c - one-shot requests of the hub client: UNSUBSCRIBE, CLOSE,
+ * retention checks and administrative queries.
+ */
 #include "client/hub/hub_impl.h"
 
 #include <errno.h>
@@ -30,8 +33,11 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	return (c);
 }
 
-/* What was consumed has to be known before the subscription is closed; after a
- * loss the hub may have missed it. */
+/*
+ * Put a CONSUME in front of a CLOSE request. The hub must have the position
+ * before it closes the subscription, and an earlier CONSUME may have been lost
+ * with a connection.
+ */
 static int
 say_consumed(const struct bk_hub_request *close, struct bk_buf *out)
 {
@@ -74,10 +80,10 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 		next.mode = BK_HUB_CREATE_OR_ATTACH;
 		next.sub_flags = BK_SUB_OURS | BK_SUB_QUIET;
 	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
-		/* Apache's hubs ignore BK_SUB_QUIET and have attached us. */
+		/* Apache's hubs ignore BK_SUB_QUIET and attach the client. */
 		next.op = BK_HUB_CLOSE;
 	} else {
-		/* A subscription that has a consumer exists. */
+		/* EHELD means that the subscription is in use, so it exists. */
 		if (*status == BK_EHELD)
 			*status = BK_OK;
 		return (false);
@@ -158,7 +164,7 @@ bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* The route to the hub at this address, or to any. */
+/* Return the route to the hub at address, or to any hub if address is NULL. */
 static struct bk_hub_route *
 route_to(struct bk_hub *h, const char *address)
 {

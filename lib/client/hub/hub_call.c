@@ -1,6 +1,9 @@
 /*
- * hub_call.c - requests that wait for their answers: a slab in which a
- * transaction id names one for good, and what answers mean.
+ * hub_call.c - allocates pending requests (calls) and dispatches their
+ * responses.
+ *
+ * Calls live in a slab. A transaction id consists of a slab index and a
+ * generation count, so a late response never matches a reused call.
  */
 #include "client/hub/hub_impl.h"
 
@@ -9,9 +12,9 @@
 #include <stdlib.h>
 
 #define CHUNK 256
-#define INDEX_BITS 20 /* of a transaction id; the rest counts its uses */
+#define INDEX_BITS 20 /* low bits of a transaction id */
 #define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
-#define KEEP 1024 /* bytes that an unused call may hold for the next */
+#define KEEP 1024 /* largest buffer that a free call keeps for reuse */
 
 static int
 grow(struct bk_hub *h)
@@ -37,7 +40,7 @@ grow(struct bk_hub *h)
 	return (0);
 }
 
-/* The one that was used last: its memory is at hand. */
+/* Reuse the call that was freed last, whose memory is probably still cached. */
 struct bk_hub_call *
 bk_hub_call_take(struct bk_hub *h, enum bk_hub_kind kind)
 {
@@ -68,7 +71,7 @@ bk_hub_call_give(struct bk_hub *h, struct bk_hub_call *c)
 	TAILQ_INSERT_HEAD(&h->unused, c, next);
 }
 
-/* The one that waits for an answer with this number, or NULL. */
+/* Return the pending call with this transaction id, or NULL. */
 static struct bk_hub_call *
 find(const struct bk_hub *h, uint64_t txn)
 {
@@ -89,8 +92,11 @@ bk_hub_call_topic(const struct bk_hub_call *c)
 	return ((struct bk_bytes){bk_buf_head(&c->content), c->topic_len});
 }
 
-/* Failing. Nobody is told from inside a call of his, nor while routes and links
- * are gone through. */
+/*
+ * Failures are reported later from the event loop, so that no callback runs
+ * inside a function that the caller called, or while routes and links are being
+ * iterated.
+ */
 
 static void
 tell_failed(void *arg)
@@ -142,7 +148,7 @@ bk_hub_calls_fini(struct bk_hub *h)
 	free(h->chunks);
 }
 
-/* Sending and answers. */
+/* Sending requests and handling responses. */
 
 int
 bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
@@ -156,7 +162,10 @@ bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
 	return (r);
 }
 
-/* What a hub says to something that it may do only once, and did. */
+/*
+ * Treat "no such subscription" as success for a resent UNSUBSCRIBE, because the
+ * first attempt may have deleted the subscription.
+ */
 static enum bk_status
 was_done(const struct bk_hub_call *c, enum bk_status status)
 {
@@ -174,11 +183,16 @@ refused(struct bk_hub_call *c, const struct bk_hub_response *r)
 	if (r->code == BK_HUB_ELSEWHERE) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
-		/* It may be stored anyway, unless the shard was never opened. */
+		/*
+		 * The request may have taken effect, unless hub-relay reports
+		 * that it could not open the shard.
+		 */
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_OURS)
 			c->tried = true;
-		/* Those behind it are refused because of it. */
+		/*
+		 * Record only the first refusal; the later ones result from it.
+		 */
 		if (route->state == BK_ROUTE_FLOWS)
 			bk_hub_blame_answer(c->link, r);
 	}
@@ -192,7 +206,7 @@ bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 	struct bk_hub_call *c = find(h, r->txn_id);
 	enum bk_status status;
 
-	/* From a hub that was given up meanwhile, or to nobody. */
+	/* Ignore a response to an unknown call, or one from a former owner. */
 	if (c == NULL || c->link != link)
 		return;
 	if (c->kind == BK_CALL_SUBSCRIBE) {
@@ -219,7 +233,10 @@ bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 		bk_hub_other_done(h, c, was_done(c, status), r);
 }
 
-/* Whatever else a Java hub says, its store or its other hubs were in the way. */
+/*
+ * BK_HUB_DOWN and BK_HUB_UNEXPECTED are retried: they report a problem with the
+ * hub's storage or with other hubs, not with the request.
+ */
 bool
 bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
 {

@@ -1,25 +1,27 @@
 /*
- * hub_deliver.c - messages to subscribers, and what they consumed back to hubs.
+ * hub_deliver.c - delivers messages to subscribers and sends their
+ * acknowledgements (CONSUME) to the hubs.
  *
- * Messages for a paused subscriber are buffered up to a limit. Then the hub is asked
- * to pause delivery, so that the rest of the connection is not blocked; a hub that
- * does not know BK_SUB_PAUSE closes the subscription instead. Either way, a new
- * SUBSCRIBE resumes delivery. After that, as after each loss, the hub begins again
- * behind what was consumed: what was seen before is passed over.
+ * Messages for a paused subscriber are buffered up to a limit. Then the hub is
+ * asked to pause delivery, so that the rest of the connection is not blocked; a
+ * hub that does not know BK_SUB_PAUSE closes the subscription instead. Either
+ * way, a new SUBSCRIBE resumes delivery. The hub then restarts at the consumed
+ * position, as it does after a reconnect, and the client drops the messages it
+ * has already seen.
  */
 #include "client/hub/hub_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_MAX (1024 * 1024)      /* bytes for one subscription */
-#define KEPT_ALL (64 * 1024 * 1024) /* and for all of a client */
+#define KEPT_MAX (1024 * 1024)      /* bytes per subscription */
+#define KEPT_ALL (64 * 1024 * 1024) /* bytes per client */
 
-#define LENGTH 4 /* before each frame kept */
+#define LENGTH 4 /* size of the length prefix of a buffered frame */
 
 static void at_turn(void *arg);
 
-/* Have it looked at when the turn ends. */
+/* Queue a subscription for processing at the end of this loop iteration. */
 static void
 join_turn(struct bk_hub_sub *s)
 {
@@ -30,7 +32,7 @@ join_turn(struct bk_hub_sub *s)
 	s->in_turn = true;
 	TAILQ_INSERT_TAIL(&h->turn, s, of_turn);
 	h->nturn++;
-	/* Out of memory: with the next one who joins. */
+	/* If this runs out of memory, the next call tries again. */
 	if (!h->turn_asked && bk_loop_later(h->loop, at_turn, h) == 0)
 		h->turn_asked = true;
 }
@@ -73,7 +75,7 @@ cut(struct bk_hub_sub *s)
 	bk_hub_sub_enter(s, BK_SUB_CUT);
 }
 
-/* Whether there was room, and memory. */
+/* Buffer a frame. Return false if the buffer is full or memory runs out. */
 static bool
 keep(struct bk_hub_sub *s, struct bk_bytes frame)
 {
@@ -136,7 +138,10 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
-	/* Not for those who left a moment ago. */
+	/*
+	 * Drop duplicates, and messages for a subscription that is not
+	 * attached.
+	 */
 	if (s == NULL || s->state != BK_SUB_SERVED || s->route->link != link ||
 	    (r->message.has_id && r->message.id <= s->seen))
 		return;
@@ -150,10 +155,12 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	}
 }
 
-/* The end of the turn. */
+/* Work deferred to the end of the loop iteration. */
 
-/* The frames stay while their owner looks at them, even if he frees his
- * subscription meanwhile. */
+/*
+ * Deliver the buffered messages. The buffer is detached first, so that it stays
+ * valid if the callback frees the subscription.
+ */
 static void
 give_kept(struct bk_hub_sub *s)
 {
@@ -168,7 +175,8 @@ give_kept(struct bk_hub_sub *s)
 		const uint8_t *p = bk_buf_head(kept);
 		size_t len = bk_be32_get(p);
 
-		(void)bk_hub_response_decode(p + LENGTH, len, &r); /* it was */
+		/* Decoding cannot fail: it succeeded when the frame arrived. */
+		(void)bk_hub_response_decode(p + LENGTH, len, &r);
 		given = give(s, &r);
 		h->kept -= LENGTH + len;
 		bk_buf_consume(kept, LENGTH + len);
@@ -189,7 +197,9 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 {
 	struct bk_hub_request *r = &s->hub->consume;
 
-	/* Else it is said when the subscription stands again. */
+	/*
+	 * A detached subscription sends its position once it is attached again.
+	 */
 	if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
 		return;
 	r->topic = bk_hub_sub_topic(s);
@@ -199,7 +209,10 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 		bk_hub_sub_say_consumed(s);
 }
 
-/* Who joins meanwhile waits for the next turn. */
+/*
+ * Process the queued subscriptions. Those queued meanwhile wait for the next
+ * loop iteration.
+ */
 static void
 at_turn(void *arg)
 {
@@ -238,7 +251,10 @@ bk_hub_sub_say_consumed(struct bk_hub_sub *s)
 void
 bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 {
-	/* Above what was seen are only those from before look_back(). */
+	/*
+	 * An id above seen dates from before the region was restored or wiped;
+	 * see handle_id_rollback().
+	 */
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_OVER)
 		return;
 	s->consumed = id;

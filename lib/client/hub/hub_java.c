@@ -1,13 +1,14 @@
 /*
- * hub_java.c - regions of Apache's own hubs. Nobody there tells who owns what:
- * each topic is asked for at any hub, and its redirects are followed as Java's
- * clients do.
+ * hub_java.c - routing for regions of Apache's Java hubs.
+ *
+ * Those hubs have no owner map. A topic's first request goes to any hub, and
+ * the client follows its redirects as Apache's clients do.
  */
 #include "client/hub/hub_impl.h"
 
 #include <string.h>
 
-#define REDIRECTS 2 /* in a row, as Java's clients */
+#define REDIRECTS 2 /* consecutive redirects, as in Apache's clients */
 #define TCP "tcp://"
 
 struct bk_hub_route *
@@ -36,7 +37,10 @@ bk_hub_topic_route(struct bk_hub *h, struct bk_bytes topic)
 	return (r);
 }
 
-/* "HOST:PORT" or "HOST:PORT:TLSPORT"; NULL when it is no address. */
+/*
+ * Return the link for a redirect target, "HOST:PORT" or "HOST:PORT:TLSPORT".
+ * Return NULL if the target is malformed.
+ */
 static struct bk_hub_link *
 link_of(struct bk_hub *h, struct bk_bytes text)
 {
@@ -58,7 +62,9 @@ link_of(struct bk_hub *h, struct bk_bytes text)
 	    (struct bk_bytes){(uint8_t *)address, strlen(TCP) + len}));
 }
 
-/* All that were in flight are told so: the first counts. */
+/*
+ * Every request in flight gets the same redirect; only the first is recorded.
+ */
 void
 bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *answer)
@@ -74,7 +80,7 @@ bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
 	r->redirects++;
 }
 
-/* Hubs that send one another's clients round are asked again after a pause. */
+/* A redirect loop makes the route start over at any hub, after a backoff. */
 bool
 bk_hub_redirect_follow(struct bk_hub_route *r)
 {

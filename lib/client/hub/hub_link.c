@@ -1,6 +1,6 @@
 /*
- * hub_link.c - one connection to one hub, for everything: connect, take frames
- * apart, notice its end.
+ * hub_link.c - the connection to one hub: connects, decodes and dispatches
+ * frames, and backs off after a failure.
  */
 #include "client/hub/hub_impl.h"
 
@@ -17,18 +17,18 @@
 #include <unistd.h>
 
 #define CONNECT_LIMIT (3 * BK_SECOND)
-#define NEXT_AFTER (250 * BK_MS) /* try one more hub while one is silent */
-#define OF_USE (1 * BK_SECOND)   /* how long a connection should last */
-#define IDLE_S 5                 /* then the system looks whether it is there */
+#define NEXT_AFTER (250 * BK_MS) /* delay before trying another hub */
+#define OF_USE (1 * BK_SECOND)   /* a shorter connection counts as a failure */
+#define IDLE_S 5                 /* idle seconds before a TCP keepalive probe */
 #define TCP "tcp://"
 #define UNIX "unix:"
 
 static const struct bk_conn_config conn_config = {
-    /* What Java's clients take. */
+    /* This is the frame limit of Apache's clients. */
     .max_frame = 2 * 1024 * 1024,
-    .out_high = SIZE_MAX, /* windows bound what is sent */
+    .out_high = SIZE_MAX, /* the publish window limits the output */
     .frame_timeout = 30 * BK_SECOND,
-    .write_timeout = 0, /* a hub may hold everything back for a while */
+    .write_timeout = 0, /* a hub may apply backpressure for a long time */
 };
 
 bool
@@ -51,7 +51,7 @@ bk_hub_address_valid(struct bk_bytes address)
 	    host[0] != '\0' && port != 0);
 }
 
-/* Which there are. */
+/* The list of links. */
 
 static bool
 same(const char *text, struct bk_bytes bytes)
@@ -111,7 +111,9 @@ bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
 	if (link != NULL && link->state == BK_LINK_IS_UP)
 		return (link);
 	free(from->alias);
-	/* Out of memory: connected to twice, then. */
+	/*
+	 * If this runs out of memory, the hub merely gets a second connection.
+	 */
 	from->alias = strndup((const char *)address.data, address.len);
 	return (from);
 }
@@ -135,7 +137,10 @@ bk_hub_link_out(struct bk_hub_link *link)
 	return (bk_conn_out(link->conn));
 }
 
-/* The end. A connection that was of use may be made again at once. */
+/*
+ * Handle a failed or closed connection. If it had been working, reconnecting
+ * may start at once; otherwise the link backs off.
+ */
 
 static void
 lost(struct bk_hub_link *link, const char *what)
@@ -156,7 +161,7 @@ lost(struct bk_hub_link *link, const char *what)
 		free(link->alias);
 		link->alias = NULL;
 		pause = bk_hub_pause(link->failures++);
-		/* So that clients do not come back all at once. */
+		/* Add jitter, so that clients do not all reconnect at once. */
 		link->due = now + pause / 2 +
 		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
 	}
@@ -173,7 +178,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
-		what = NULL; /* it had said why */
+		what = NULL; /* keep the hub's earlier explanation */
 	lost(link, why == BK_CONN_CLOSED ? "sent a malformed response" : what);
 }
 
@@ -216,20 +221,23 @@ static const struct bk_conn_events conn_events = {
 
 /* Connecting. */
 
-/* A subscriber may never send anything that would show that the hub has gone. */
+/*
+ * Enable TCP keepalive. An idle subscriber sends nothing, so it would otherwise
+ * never notice that the hub's machine has died.
+ */
 static void
 keep_alive(int fd)
 {
 	int on = 1;
 	int idle = IDLE_S;
 
-	/* No TCP socket, no need: the system knows when a process ends. */
+	/* Errors are harmless: a Unix domain socket needs no keepalive. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle, sizeof(idle));
 }
 
-/* 0, or an errno value. */
+/* Set up the connection on a connected socket. Return 0 or an errno value. */
 static int
 connect_link(struct bk_hub_link *link, int fd)
 {

@@ -1,19 +1,19 @@
 /*
- * hub_owners.c - which hub owns which shard.
+ * hub_owners.c - maintains the owner map, which says which hub owns each shard.
  *
- * Hubs are asked for the map of all shards: at the first connection, after each
- * refusal and loss, and now and then, since a hub that is stopped does not say
- * so. A Java hub does not know the question, and so shows what it is.
+ * The client queries the map when it first connects, after each redirect or
+ * lost connection, and periodically, because a hung hub keeps its connections
+ * open. A Java hub rejects the query, which reveals the type of the region.
  */
 #include "client/hub/hub_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_LIMIT (1 * BK_SECOND) /* then another hub is asked */
-#define LEVEL_MAX 4                  /* of pauses between questions: 160 ms */
+#define ANSWER_LIMIT (1 * BK_SECOND) /* until the query goes to another hub */
+#define LEVEL_MAX 4 /* longest backoff between queries: 160 ms */
 
-/* The map. */
+/* Applying the owner map. */
 
 static bool
 same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
@@ -22,8 +22,10 @@ same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
 	    memcmp(h->region_key, o->key.data, sizeof(h->region_key)) == 0);
 }
 
-/* The links of the hubs listed, in order; NULL when out of memory. The hub that
- * answers is known by the address that worked. */
+/*
+ * Return the links of the hubs that the map lists, in order, or NULL if out of
+ * memory. The responding hub keeps the link on which it was reached.
+ */
 static struct bk_hub_link **
 listed_links(struct bk_hub_link *from, const struct bk_hub_owners *o,
     size_t *nlinks)
@@ -69,8 +71,11 @@ take_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 	free(links);
 }
 
-/* A hub that was cut off may have an old map. Two in a row are believed: the
- * region's store may have been put back. */
+/*
+ * Return whether to ignore a map with an older version, which may come from a
+ * partitioned hub. The second such map in a row is accepted, because the
+ * region's metadata store may have been restored from a backup.
+ */
 static bool
 is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 {
@@ -81,7 +86,7 @@ is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 	return (h->older == 1);
 }
 
-/* Whether a shard that somebody waits for has no owner who could be reached. */
+/* Return whether every shard with pending work has a usable owner. */
 static bool
 is_settled(const struct bk_hub *h)
 {
@@ -109,8 +114,10 @@ look_again(struct bk_hub *h)
 		return;
 	}
 	h->owners_due = now + bk_hub_pause(h->owners_level);
-	/* The hubs that answer do not know, for long: one that is cut from the
-	 * store never will. */
+	/*
+	 * If the connected hubs keep returning an unusable map, connect to
+	 * another hub. They may be cut off from the metadata store.
+	 */
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
@@ -143,7 +150,7 @@ bk_hub_owners_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 	look_again(h);
 }
 
-/* Asking. */
+/* Querying the owner map. */
 
 void
 bk_hub_owners_want(struct bk_hub *h)
@@ -159,8 +166,10 @@ bk_hub_owners_want(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
-/* A Java hub looks for the owner of the topic before it looks at the question:
- * it should be one that we need anyway. */
+/*
+ * Choose the topic to put in the query. A Java hub looks up the topic's owner
+ * before it rejects the query, so use a topic that the client needs anyway.
+ */
 static struct bk_bytes
 topic_to_name(const struct bk_hub *h)
 {
@@ -193,7 +202,10 @@ ask(struct bk_hub_link *link)
 	link->question = c;
 }
 
-/* One that has no question to answer: the one that was asked longest ago. */
+/*
+ * Return the least recently queried hub that is connected and has no query
+ * pending, or NULL.
+ */
 static struct bk_hub_link *
 next_to_ask(struct bk_hub *h)
 {
@@ -211,8 +223,10 @@ next_to_ask(struct bk_hub *h)
 	return (NULL);
 }
 
-/* A hub without an answer may be stopped, and others have what it owned: then
- * the next one is asked. */
+/*
+ * A hub that does not respond may be hung, and other hubs may have taken over
+ * its shards. The query therefore goes to the next hub after a timeout.
+ */
 void
 bk_hub_owners_due(struct bk_hub *h, int64_t now)
 {
@@ -232,9 +246,9 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 		bk_hub_wake(h, h->owners_due);
 }
 
-/* Connections come and go. */
+/* Changes in the state of a link. */
 
-/* Where to turn without knowing more. */
+/* Return a connected link, or else the link whose backoff ends first. */
 static struct bk_hub_link *
 home(const struct bk_hub *h)
 {

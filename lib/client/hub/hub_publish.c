@@ -1,11 +1,11 @@
 /*
- * hub_publish.c - publishing: each message is copied and goes straight into the
- * connection's output; it is kept until it has its answer.
+ * hub_publish.c - publishes messages. Each is copied, encoded straight into the
+ * connection's output, and kept until its response arrives.
  *
- * Messages are numbered by topic, so that a hub of ours stores each once. The
- * table of numbers holds, by the topic's hash, the last number given and how
- * many up to it have no answer yet. Should two topics share a hash, they share
- * the numbers, which does no harm.
+ * Messages carry a sequence number per topic, so that hub-relay can discard
+ * duplicates. For each topic hash, a table value packs the last number assigned
+ * (high bits) and the count of unacknowledged messages (low 16 bits). Topics
+ * with the same hash share one sequence, which is harmless.
  */
 #include "client/hub/hub_impl.h"
 
@@ -14,13 +14,13 @@
 #include <sodium.h>
 #include <string.h>
 
-#define UNANSWERED_BITS 16 /* more than BK_HUB_WINDOW */
+#define UNANSWERED_BITS 16 /* enough to count to BK_HUB_WINDOW */
 #define UNANSWERED ((UINT64_C(1) << UNANSWERED_BITS) - 1)
-#define PRODUCER_BITS 56 /* eight bytes on the wire */
+#define PRODUCER_BITS 56 /* encodes to a varint of eight bytes */
 
 static_assert(BK_HUB_WINDOW <= UNANSWERED, "counts what is in flight");
 
-/* Numbers. */
+/* Sequence numbers. */
 
 int
 bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
@@ -161,7 +161,10 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->pending_bytes -= bk_buf_len(&c->content);
 	if (c->publish.number != 0) {
 		slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-		/* It may be from before another region was met. */
+		/*
+		 * The table is reset when the region changes, so the slot may
+		 * be gone.
+		 */
 		if (slot != NULL && (slot->value & UNANSWERED) > 0)
 			slot->value--;
 	}
@@ -169,7 +172,7 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->events.published(h->arg, tag, status, id);
 }
 
-/* Once a quarter of the window is free, so that it is not told for each. */
+/* Waiting until a quarter of the window is free avoids one call per message. */
 void
 bk_hub_publish_room(struct bk_hub *h)
 {

@@ -1,14 +1,13 @@
 /*
- * hub_region.c - what kind of region it is, and so which route a topic takes: of
- * its shard with our hubs, its own with Java's. Until that is known, everything
- * waits in one route.
+ * hub_region.c - maps topics to routes, depending on the type of the region.
+ *
+ * With hub-relay a topic uses the route of its shard, and with Java hubs it has
+ * its own route. Until the type is known, everything waits in a single route.
  */
 #include "client/hub/hub_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* Routes. */
 
 struct bk_hub_route *
 bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
@@ -41,9 +40,12 @@ bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 	}
 }
 
-/* Another region, or the first: everything finds its new route. */
+/* Rerouting when the region is first identified or changes. */
 
-/* Nobody is told inside; what has no route for want of memory fails. */
+/*
+ * Move all calls to their new routes. A call that cannot be moved for lack of
+ * memory fails. No callback runs from here.
+ */
 static void
 move_calls(struct bk_hub_route *from)
 {
@@ -75,7 +77,7 @@ move_subs(struct bk_hub_route *from)
 	while ((s = TAILQ_FIRST(&from->wanted)) != NULL ||
 	    (s = TAILQ_FIRST(&from->served)) != NULL) {
 		to = bk_hub_route_of(from->hub, bk_hub_sub_topic(s), &hash);
-		/* Out of memory: it stays with the route that asks anybody. */
+		/* If out of memory, fall back to the route to any hub. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
 	}
 }

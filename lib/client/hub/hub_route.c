@@ -1,11 +1,11 @@
 /*
- * hub_route.c - what has one owner and keeps one order: sends calls in the order
- * in which they came, several in flight, and subscribes those who are not.
+ * hub_route.c - sends a route's calls and subscriptions to its owner, in order
+ * and with several requests in flight.
  *
- *	FLOWS --refused--> DRAINS --all in flight answered--> PAUSES --time--> FLOWS
- *
- * After a refusal everything behind it waits, so that it is sent again before
- * what follows it.
+ * A route is normally ACTIVE. When the hub refuses a request, the route is
+ * DRAINING until all requests in flight have their responses. It then waits in
+ * BACKOFF and resends from the oldest pending call. A refused request is
+ * therefore always resent before the requests that follow it.
  */
 #include "client/hub/hub_impl.h"
 
@@ -55,7 +55,7 @@ bk_hub_route_wait(struct bk_hub_route *r, struct bk_hub_routes *queue)
 		TAILQ_INSERT_TAIL(queue, r, waits);
 }
 
-/* Pausing. */
+/* Backoff. */
 
 static void
 pause_route(struct bk_hub_route *r)
@@ -97,7 +97,7 @@ send_calls(struct bk_hub_route *r)
 {
 	while (r->unsent != NULL) {
 		if (bk_hub_call_send(r->unsent, r->link) == -1) {
-			drain(r); /* out of memory: later */
+			drain(r); /* out of memory; retry after a backoff */
 			return;
 		}
 		r->inflight++;
@@ -154,7 +154,7 @@ bk_hub_route_uncrowd(struct bk_hub *h)
 	}
 }
 
-/* Calls come and go. */
+/* Adding and removing calls. */
 
 void
 bk_hub_route_busy(struct bk_hub_route *r)
@@ -211,9 +211,13 @@ bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 	drain(r);
 }
 
-/* The owner changes. */
+/* Changes of owner. */
 
-/* What a Java hub was sent it may have stored, and would store again. */
+/*
+ * Mark the calls in flight as unsent. A publish without a sequence number fails
+ * with EOUTCOME instead: a Java hub may have stored it, and would store it
+ * again.
+ */
 static void
 calls_lost(struct bk_hub_route *r)
 {
@@ -260,7 +264,6 @@ bk_hub_route_lead(struct bk_hub_route *r, struct bk_hub_link *link)
 	bk_hub_route_push(r);
 }
 
-/* Nobody served it for too long. */
 void
 bk_hub_route_fail(struct bk_hub_route *r)
 {
@@ -274,7 +277,7 @@ bk_hub_route_fail(struct bk_hub_route *r)
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
 	TAILQ_FOREACH(s, &r->wanted, next)
 		n++;
-	/* Not those that are made while these are told. */
+	/* Spare the subscriptions that the callbacks create meanwhile. */
 	for (; n > 0 && (s = TAILQ_FIRST(&r->wanted)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
 	r->since = bk_clock_coarse();

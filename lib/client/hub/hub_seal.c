@@ -1,4 +1,4 @@
-/* hub_seal.c - between messages and their seals. */
+/* hub_encrypt.c - encrypts and decrypts the bodies of hub messages. */
 #include "client/hub/hub_seal.h"
 
 int

@@ -1,9 +1,10 @@
 /*
- * hub_sub.c - subscriptions: made, found, made again after a loss, closed.
+ * hub_sub.c - creates, finds and frees subscriptions, and tracks their state.
  *
- *	WANTED --sent--> ASKED --SUCCESS--> SERVED --lost, moved--> WANTED
- *	                   |`--served on another connection--> BUSY --time--> WANTED
- *	                   `--refused--> WANTED
+ * A subscription is QUEUED until its SUBSCRIBE is sent, and REQUESTED until the
+ * response arrives. Success makes it ATTACHED. It is queued again after a
+ * refusal, a lost connection or a change of owner. If another connection is
+ * using it, it is BUSY for a short delay and then queued again.
  */
 #include "client/hub/hub_impl.h"
 
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Names. */
+/* Lookup by topic and subscriber name. */
 
 struct bk_bytes
 bk_hub_sub_topic(const struct bk_hub_sub *s)
@@ -77,7 +78,10 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
 	return (slot != NULL ? slot->item : NULL);
 }
 
-/* Lists. A subscription is in one of its route's, unless it is over. */
+/*
+ * State changes. A QUEUED subscription is in its route's queued list, an ENDED
+ * one is in no list, and all others are in the route's active list.
+ */
 
 static void
 leave(struct bk_hub_sub *s)
@@ -92,7 +96,10 @@ leave(struct bk_hub_sub *s)
 	s->state = BK_SUB_OVER;
 }
 
-/* One that was asked for in vain has waited since before that. */
+/*
+ * Queueing a subscription again after an unsuccessful SUBSCRIBE does not
+ * restart the route's timeout.
+ */
 void
 bk_hub_sub_enter(struct bk_hub_sub *s, enum bk_sub_state state)
 {
@@ -110,7 +117,6 @@ bk_hub_sub_enter(struct bk_hub_sub *s, enum bk_sub_state state)
 		    s, next);
 }
 
-/* Its SUBSCRIBE has an answer, or nobody waits for it any more. */
 void
 bk_hub_sub_unask(struct bk_hub_sub *s)
 {
@@ -131,7 +137,9 @@ bk_hub_sub_want(struct bk_hub_sub *s)
 void
 bk_hub_sub_lost(struct bk_hub_sub *s)
 {
-	/* Another consumer may get the buffered messages before we are back. */
+	/*
+	 * Another consumer may get the buffered messages before the reconnect.
+	 */
 	if ((s->flags & BK_SUB_LIVE) == 0)
 		bk_hub_sub_rewind(s);
 	bk_hub_sub_want(s);
@@ -155,9 +163,11 @@ bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 	bk_hub_route_push(to);
 }
 
-/* Making and freeing. */
+/* Creation and destruction. */
 
-/* With its names and encoded preferences behind it, in one piece. */
+/*
+ * Allocate a subscription, its names and its encoded preferences in one block.
+ */
 static struct bk_hub_sub *
 sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 {

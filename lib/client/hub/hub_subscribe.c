@@ -1,20 +1,25 @@
 /*
- * hub_subscribe.c - what subscriptions say to hubs and are told: SUBSCRIBE, again
- * after each loss, CLOSE, and events.
+ * hub_subscribe.c - sends the SUBSCRIBE and CLOSE requests of subscriptions,
+ * and handles their responses and the events that hubs send.
  */
 #include "client/hub/hub_impl.h"
 
 #include "base/log.h"
 
-/* A hub may not have noticed yet that the connection before is gone: whose
- * subscription stood waits for that as long as for anything. */
+/*
+ * A hub reports a subscription as busy until it notices that the previous
+ * connection has closed. A first SUBSCRIBE is retried BUSY_TRIES times. A
+ * subscription that was attached before is retried for the client's whole
+ * timeout.
+ */
 #define BUSY_TRIES 5
 #define BUSY_PAUSE (200 * BK_MS)
 
-/* SUBSCRIBE. */
-
-/* One that stood is attached to. Without a subscription nothing is kept for it:
- * it goes on behind the last message it saw. */
+/*
+ * Set the mode and start position of a SUBSCRIBE. After the first success the
+ * request only attaches. The hub stores nothing for a live subscriber, which
+ * therefore resumes after the last message it saw.
+ */
 static void
 say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
 {
@@ -23,12 +28,18 @@ say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	r->seek = (enum bk_hub_seek)s->seek;
 	r->seek_to = s->seek_to;
 	if (!s->ready && s->seek == BK_SEEK_SKIP) {
-		/* Asked twice, it would skip twice: ask first where it is. */
+		/*
+		 * A resent relative seek would skip twice. Query the position
+		 * first, and then seek to an absolute id.
+		 */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->asked && s->mode == BK_HUB_CREATE &&
 	    s->hub->region == BK_REGION_JAVA) {
-		/* The answer was lost; ours know that it was the same client. */
+		/*
+		 * The first request may have created the subscription. Unlike
+		 * hub-relay, a Java hub cannot recognize the repeated request.
+		 */
 		r->mode = BK_HUB_CREATE_OR_ATTACH;
 	}
 	if (!s->ready)
@@ -83,7 +94,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	return (0);
 }
 
-/* Its answer. */
+/* Responses to SUBSCRIBE. */
 
 void
 bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
@@ -101,7 +112,7 @@ bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
 		s->events->ready(s->arg, status, answer);
 }
 
-/* Where it is, is known: skip from there. */
+/* Turn a relative seek into an absolute one, now that the position is known. */
 static void
 skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -112,8 +123,10 @@ skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bk_hub_route_push(s->route);
 }
 
-/* The region was restored or wiped since: numbers that were seen are given to other
- * messages. */
+/*
+ * If the topic's last id is below the last id seen, the region was restored or
+ * wiped. Move back, because those ids will be reused for new messages.
+ */
 static void
 look_back(struct bk_hub_sub *s, uint64_t last)
 {

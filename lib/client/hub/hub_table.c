@@ -1,4 +1,4 @@
-/* hub_table.c - open addressing, linear probing, no marks for what is gone. */
+/* hub_table.c - a hash table with linear probing and no tombstones. */
 #include "client/hub/hub_table.h"
 
 #include <sodium.h>
@@ -24,7 +24,10 @@ bk_hub_table_fini(struct bk_hub_table *t)
 	*t = (struct bk_hub_table){0};
 }
 
-/* A hash is also taken modulo the number of shards: spread by other bits. */
+/*
+ * Return the home slot of a hash. The low bits are skipped because they also
+ * select the shard.
+ */
 static size_t
 place(const struct bk_hub_table *t, uint64_t hash)
 {
@@ -88,7 +91,9 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
 	return (take(t, hash));
 }
 
-/* What follows moves up as long as its search would end at the gap. */
+/*
+ * Close the gap by moving back each later item whose probe sequence passes it.
+ */
 void
 bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 {

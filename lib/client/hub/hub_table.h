@@ -1,7 +1,10 @@
 /*
- * hub_table.h - a hash table of 16 bytes a slot, for a million topics or
- * subscriptions. Slots are found by a hash of 64 bits; whether it is the right
- * one among equals is the caller's to see.
+ * hub_table.h - a compact hash table, with 16 bytes per slot, for up to
+ * millions of topics or subscriptions.
+ *
+ * The table stores only a 64-bit hash and a value. The caller compares keys if
+ * several slots have the same hash. A zeroed table is empty. Adding or removing
+ * a slot invalidates all slot pointers.
  */
 #ifndef BK_HUB_TABLE_H
 #define BK_HUB_TABLE_H
@@ -11,10 +14,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_HUB_KEY 16 /* bytes */
+#define BK_HUB_KEY 16 /* size of a hash key in bytes */
 
 struct bk_hub_slot {
-	uint64_t hash; /* 0: free */
+	uint64_t hash; /* 0 marks a free slot */
 	union {
 		void *item;
 		uint64_t value;
@@ -27,17 +30,22 @@ struct bk_hub_table {
 	size_t n;
 };
 
-/* SipHash-2-4 as a big-endian number, as for the shards of topics; never 0. */
+/*
+ * Return the SipHash-2-4 of bytes as a big-endian number, with 0 mapped to 1.
+ * The same function assigns topics to shards.
+ */
 uint64_t bk_hub_hash(const uint8_t key[BK_HUB_KEY], struct bk_bytes bytes);
 
-/* Frees the slots; the table, all zero, is empty and usable again. */
+/* Free the slots, which leaves an empty, usable table. */
 void bk_hub_table_fini(struct bk_hub_table *t);
-/* The first slot with this hash, or the next one after another; or NULL. */
+/*
+ * Return the next slot with this hash that follows after, or the first if after
+ * is NULL. Return NULL if there is none.
+ */
 struct bk_hub_slot *bk_hub_table_find(const struct bk_hub_table *t,
     uint64_t hash, const struct bk_hub_slot *after);
-/* One more slot, with value 0; NULL when out of memory. Slots move. */
+/* Add a slot with the value 0. Return NULL if out of memory. */
 struct bk_hub_slot *bk_hub_table_add(struct bk_hub_table *t, uint64_t hash);
-/* Slots move. */
 void bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot);
 
 #endif

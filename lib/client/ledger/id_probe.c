@@ -1,12 +1,14 @@
 /*
- * id_probe.c - read the last entry of a new ledger from each of its bookies.
+ * id_probe.c - checks that a new ledger's id is unused, by reading the last
+ * entry of that ledger from each bookie of its ensemble.
  *
- * A restored ZooKeeper lists bookies that have not reconnected to it, and so
- * have not corrected its id counter. Their refusal of conflicting adds is not
- * enough: readers would still see the old ledger's entries.
+ * After ZooKeeper is restored from a backup, its ledger id counter may be too
+ * low until the bookies reconnect and correct it. The bookies reject
+ * conflicting adds, but that is not enough: readers would still see the old
+ * ledger's entries.
  *
- * The timer is a pause of the metadata store, because closing that store is
- * what cancels a ledger creation. The last pause frees the probe.
+ * The timer is bk_meta_pause(), because closing the metadata store is how a
+ * ledger creation is cancelled. The last timer callback frees the probe.
  */
 #include "client/ledger/id_probe.h"
 

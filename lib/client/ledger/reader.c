@@ -1,7 +1,7 @@
 /*
- * reader.c - a reader's life: opened without recovery, what it knows of the
- * ledger, its end (client-protocol.md 2.3). Reading is in reader_read.c and
- * reader_fetch.c, following in reader_wait.c.
+ * reader.c - opens and frees a ledger reader, and tracks the ledger's metadata
+ * and LAC. Reading is in reader_range.c and reader_fetch.c, and waiting for new
+ * entries is in reader_wait.c.
  */
 #include "client/ledger/reader.h"
 
@@ -44,7 +44,10 @@ tell_open(struct bk_reader *r)
 	cb(arg, status, NULL);
 }
 
-/* What the user is told outside of an answer passes here, from the loop. */
+/*
+ * Run the caller's pending callbacks. This is a timer callback, so that they
+ * never run from inside a function that the caller called.
+ */
 static void
 settle(void *arg)
 {
@@ -91,7 +94,7 @@ ticked(void *arg)
 	bk_reader_wind(r);
 }
 
-/* The ticker runs while entries are asked for. */
+/* Start the tick timer if any entry is being fetched. */
 void
 bk_reader_wind(struct bk_reader *r)
 {
@@ -134,7 +137,10 @@ bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
 		r->lac = m->last_entry;
 		return (0);
 	}
-	/* All below the last key is confirmed by construction (9, D6). */
+	/*
+	 * A fragment starts at the writer's LAC + 1, so all entries before the
+	 * last fragment are confirmed.
+	 */
 	bk_reader_raise(r, m->segments[m->nsegments - 1].first_entry - 1);
 	return (0);
 }

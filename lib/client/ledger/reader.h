@@ -1,9 +1,11 @@
 /*
- * reader.h - reading a ledger: open without recovery, read in order with
- * digest check and next replica, follow by long poll (client-protocol.md 2).
+ * reader.h - reads the entries of a ledger in order, and follows a ledger that
+ * is still being written.
  *
- * Never writes metadata, never fences. Never shows an entry above the
- * confirmed one unless asked to.
+ * The reader verifies each entry's digest and tries another replica after a
+ * failure. It never fences the ledger or changes its metadata. It delivers no
+ * entry above the last add confirmed (LAC) unless the caller asks for
+ * unconfirmed entries.
  */
 #ifndef BK_READER_H
 #define BK_READER_H
@@ -16,20 +18,27 @@ struct bk_seal;
 typedef void bk_reader_cb(void *arg, enum bk_status status,
     struct bk_reader *r);
 
-/* Read metadata, check the password against the stored one (password NULL:
- * take the stored one), and learn the LAC: from the metadata when CLOSED, else
- * from the bookies, at least last key - 1 (9, D6). EUA, ENOLEDGER, ... */
+/*
+ * Open a ledger: read its metadata, check the password and find the LAC. A NULL
+ * password selects the one stored in the metadata. The LAC of a closed ledger
+ * is its last entry. Otherwise it comes from the bookies, and is at least the
+ * entry before the last fragment. Errors include EUA for a wrong password and
+ * ENOLEDGER.
+ */
 void bk_reader_open(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bk_reader_cb *cb, void *arg);
-/* Drops everything outstanding; no callbacks after. NULL is fine. */
+/*
+ * Cancel all operations and free the reader. No callback runs afterwards.
+ * Accepts NULL.
+ */
 void bk_reader_free(struct bk_reader *r);
 
-/* Confirmed as far as known: last entry when closed. -1 if none. */
+/* Return the highest entry known to be confirmed, or -1 if there is none. */
 int64_t bk_reader_lac(const struct bk_reader *r);
 bool bk_reader_closed(const struct bk_reader *r);
 const struct bk_ledger_meta *bk_reader_meta(const struct bk_reader *r);
 
-/* One entry. payload dies when the callback returns. bookie: who had it. */
+/* An entry and the bookie that supplied it. Valid only during the callback. */
 struct bk_read_entry {
 	int64_t entry_id;
 	struct bk_bytes payload;
@@ -37,30 +46,39 @@ struct bk_read_entry {
 	const char *bookie;
 };
 
-/* Called for each entry in ascending order, from the loop; return false to
- * pause after this one: the reader keeps what it has and goes on at
- * bk_reader_resume(). It may free the reader, and return anything then. */
+/*
+ * Called from the event loop for each entry, in ascending order. Return false
+ * to pause delivery until bk_reader_resume(); entries already fetched are kept.
+ * The callback may free the reader, in which case its result is ignored.
+ */
 typedef bool bk_entry_cb(void *arg, const struct bk_read_entry *entry);
 
 struct bk_read_options {
-	bool unconfirmed;      /* also above the LAC (clamped when closed) */
-	const char *bookie;    /* only this replica, or NULL */
-	struct bk_seal *seal;  /* opens what is sealed, or NULL: as it is
-	                        * stored. A copy with a broken seal counts as
-	                        * one with a bad digest does */
-	size_t window_entries; /* read ahead; 0: 512 */
-	size_t window_bytes;   /* 4 MiB; one entry may always be on its way */
+	bool unconfirmed;   /* also read above the LAC of an open ledger */
+	const char *bookie; /* read only from this bookie; may be NULL */
+	/*
+	 * Keys to decrypt entries with, or NULL to deliver them as stored. A
+	 * replica that fails authentication is treated like one with a bad
+	 * digest.
+	 */
+	struct bk_seal *seal;
+	size_t window_entries; /* entries to read ahead; 0 selects 512 */
+	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
+	size_t window_bytes;
 };
 
 /*
- * Read entries first..last in order (last = INT64_MAX: to the LAC as known at
- * the call, or with unconfirmed to the first entry that nobody has). One read
- * at a time per reader. done(BK_OK) after the last one; EINVAL when last is
- * above the LAC or below first; ENOENTRY only when every replica
- * denied it after a fresh look at the metadata (9, D8); EDIGEST when a copy is
- * bad and no other is good; ESEAL and ENOKEY likewise; ETOOMANY when for 30
- * seconds bookies were too busy and no entry came; else what went wrong.
- * Entries before the failed one have been delivered.
+ * Deliver the entries first to last in order, then call done. A reader runs one
+ * read at a time. If last is INT64_MAX, read up to the LAC as known now, or
+ * with options->unconfirmed up to the first entry that no bookie has.
+ *
+ * After a failure, all earlier entries have been delivered. Errors include:
+ *
+ * - EINVAL: last is above the LAC or below first.
+ * - ENOENTRY: no replica has the entry, even after rereading the metadata.
+ * - EDIGEST, ESEAL, ENOKEY: a replica failed verification or decryption and no
+ *   other replica was usable.
+ * - ETOOMANY: the bookies were overloaded and no entry arrived for 30 seconds.
  */
 void bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
     const struct bk_read_options *options, bk_entry_cb *each, bk_done_cb *done,
@@ -68,18 +86,23 @@ void bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 void bk_reader_resume(struct bk_reader *r);
 
 /*
- * Wait until the LAC is above known, or the ledger is closed, or timeout (ns).
- * BK_OK: look at bk_reader_lac() and bk_reader_closed(); ETIMEOUT: neither;
- * ENOLEDGER: it was deleted; EACCESS, ESASL, ETLS: all its bookies refuse us.
- * BK_FOREVER waits for ever. Long poll with v3, else polling; the metadata is
- * watched from the first call on. One at a time, but a read may be under way
- * beside it.
+ * Wait until the LAC is above known or the ledger is closed. timeout_ns may be
+ * BK_FOREVER. One wait may be active at a time, in parallel with a read. The
+ * wait uses long polling in protocol v3 and plain polling in v2. From the first
+ * call on, the reader watches the metadata. cb gets:
+ *
+ * - BK_OK: check bk_reader_lac() and bk_reader_closed().
+ * - ETIMEOUT: the timeout expired.
+ * - ENOLEDGER: the ledger was deleted.
+ * - EACCESS, ESASL, ETLS: all bookies of the ensemble reject this client.
  */
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
     bk_done_cb *cb, void *arg);
 
-/* Read one entry from one named bookie, no other replica asked, for check and
- * verify: the answer's status, payload and header after the digest check. */
+/*
+ * Read one entry from one specific bookie, to check that replica. cb gets the
+ * status of the response and, if the digest is valid, the header and payload.
+ */
 typedef void bk_one_cb(void *arg, enum bk_status status,
     const struct bk_read_entry *entry);
 void bk_reader_read_from(struct bk_reader *r, const char *bookie,

@@ -1,8 +1,9 @@
 /*
- * reader_fetch.c - one entry from any replica (client-protocol.md 2.2): ask
- * one, on anything but a good entry the next, and after two silent seconds the
- * next one too. The first good answer wins. Where a replica was too busy, all
- * are asked once more, later.
+ * reader_fetch.c - fetches one entry from any of its replicas.
+ *
+ * The replicas are tried one at a time. After two seconds without a response,
+ * the next replica is tried in parallel, and the first valid response wins. If
+ * all fail and one of them was overloaded, the whole fetch is retried later.
  */
 #include "client/core/telling.h"
 #include "client/ledger/reader_impl.h"
@@ -46,7 +47,7 @@ bk_replicas_free(struct bk_reader *r)
 	free(r->ensemble);
 }
 
-/* Members of the segment of an entry, by position; NULL out of memory. */
+/* Return the ensemble that stores an entry, or NULL if out of memory. */
 static struct bk_replica **
 ensemble_of(struct bk_reader *r, int64_t entry_id)
 {
@@ -80,9 +81,9 @@ doubtful(const struct bk_reader *r, const struct bk_replica *rep)
 }
 
 /*
- * The order to ask in: the write set's, but where every member has every entry
- * one member first for all of them, so that it reads its disk in order; those
- * in doubt last.
+ * Order the replicas of an entry: in write set order, with suspect bookies
+ * last. If every bookie has every entry (E = Qw), all fetches start at the same
+ * bookie, so that it can read its disk sequentially.
  */
 static int
 line_up(struct bk_fetch *f)
@@ -131,7 +132,7 @@ forget_asks(struct bk_fetch *f)
 	f->outstanding = 0;
 }
 
-/* Where all members have all entries: stay with the one that delivers. */
+/* If every bookie has every entry, start later fetches at this bookie. */
 static void
 prefer(struct bk_fetch *f, const struct bk_replica *rep)
 {
@@ -163,7 +164,10 @@ have(struct bk_fetch *f, struct bk_replica *rep, struct bk_bytes entry)
 
 static bool ask_next(struct bk_fetch *f);
 
-/* All were asked, and none has it: true if that is the end of it. */
+/*
+ * Handle a fetch that failed on every replica. Return true if the failure is
+ * final, or false if the fetch will be retried because of overload.
+ */
 static bool
 exhausted(struct bk_fetch *f)
 {
@@ -172,7 +176,10 @@ exhausted(struct bk_fetch *f)
 	return (f->state == BK_FETCH_FAILED);
 }
 
-/* Whether an answer is the entry; body is then what to keep of it. */
+/*
+ * Verify and, if requested, decrypt the entry in a response. On success, *body
+ * is the buffer that contains the payload.
+ */
 static enum bk_status
 check(struct bk_fetch *f, struct bk_bytes *body)
 {
@@ -188,7 +195,10 @@ check(struct bk_fetch *f, struct bk_bytes *body)
 	return (status);
 }
 
-/* A negative is normal on one replica, and no fault of the bookie. */
+/*
+ * Handle the response to a read. One replica may lack an entry in normal
+ * operation, so that does not mark the bookie as failing.
+ */
 static void
 answered(void *arg, const struct bk_response *resp)
 {
@@ -218,7 +228,7 @@ answered(void *arg, const struct bk_response *resp)
 		bk_range_failed(f);
 }
 
-/* Whether one more was asked. */
+/* Send the read to the next replica. Return whether a request was sent. */
 static bool
 ask_next(struct bk_fetch *f)
 {
@@ -239,7 +249,8 @@ ask_next(struct bk_fetch *f)
 			    r->c->env->ops->send(r->c->env, ask->replica->peer,
 				&req, r->c->request_timeout, answered, ask);
 			if (ask->ticket == 0)
-				return (false); /* full: at the next tick */
+				/* queue full; retry next tick */
+				return (false);
 			f->asked++;
 			f->outstanding++;
 			f->tick = r->tick;
@@ -272,7 +283,10 @@ bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
 		fail(f, BK_EUNREACHABLE);
 }
 
-/* A replica that delivers is only busy with what was asked before. */
+/*
+ * The next replica is not tried while the current one is still delivering other
+ * entries, because that one is only working through earlier requests.
+ */
 void
 bk_fetch_tick(struct bk_fetch *f)
 {

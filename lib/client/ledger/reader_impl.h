@@ -1,4 +1,4 @@
-/* reader_impl.h - the inside of a reader, for the files reader*.c. */
+/* reader_impl.h - the state of a ledger reader, shared by reader*.c. */
 #ifndef BK_READER_IMPL_H
 #define BK_READER_IMPL_H
 
@@ -9,103 +9,103 @@
 #include "client/core/watch.h"
 #include "client/ledger/reader.h"
 
-/* A bookie this reader has to do with. */
+/* A bookie that the reader uses, and its recent health. */
 struct bk_replica {
 	SLIST_ENTRY(bk_replica) link;
 	char *id;
-	struct bk_peer *peer; /* NULL: the id is malformed */
-	bool failing;         /* its last answer was none, or a real error, */
-	uint32_t failed;      /* at this tick */
-	uint32_t good;        /* tick of its last entry */
+	struct bk_peer *peer; /* NULL if the id is malformed */
+	bool failing;         /* a read has failed since its last success */
+	uint32_t failed;      /* tick of the last failure */
+	uint32_t good;        /* tick of the last successful read */
 };
 
-/* One replica asked for one entry. */
+/* A request for one entry to one replica. */
 struct bk_ask {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
-	uint64_t ticket; /* 0: not asked, or answered */
+	uint64_t ticket; /* pending request, or 0 */
 };
 
-/* One entry on its way (reader_fetch.c). */
+/* The fetch of one entry from any of its replicas; see reader_fetch.c. */
 struct bk_fetch {
 	struct bk_reader *reader;
 	enum {
 		BK_FETCH_ASKING,
-		BK_FETCH_HELD, /* nobody had it, and someone was too busy */
+		BK_FETCH_HELD, /* waiting to retry after overload */
 		BK_FETCH_HAVE,
 		BK_FETCH_FAILED
 	} state;
 	int64_t entry_id;
-	struct bk_ask *asks; /* in the order to ask */
+	struct bk_ask *asks; /* one per replica, in the order to try */
 	int nasks;
 	int asked;
 	int outstanding;
-	bool busy;             /* one of those asked was too busy */
-	enum bk_status status; /* FAILED: the most telling answer */
-	uint32_t tick;         /* of the last question */
-	uint8_t *copy;         /* HAVE: the entry, verified */
+	bool busy;             /* a replica responded that it is overloaded */
+	enum bk_status status; /* most informative error so far */
+	uint32_t tick;         /* when the last request was sent */
+	uint8_t *copy;         /* verified entry that waits for delivery */
 	struct bk_bytes payload;
 	struct bk_entry_header header;
 	struct bk_replica *from;
 };
 
-/* The read under way (reader_read.c). */
+/* The state of the active bk_reader_read(); see reader_range.c. */
 struct bk_range {
 	bool active;
 	bool paused;
-	bool refreshing; /* reading the metadata for a failed entry */
-	bool to_the_end; /* unconfirmed, as far as anyone has it */
-	int64_t head;    /* next to deliver */
-	int64_t next;    /* next to ask for */
+	bool refreshing; /* rereading the metadata after a failed fetch */
+	bool to_the_end; /* read until an entry is on no bookie */
+	int64_t head;    /* next entry to deliver */
+	int64_t next;    /* next entry to fetch */
 	int64_t last;
-	int64_t refreshed; /* entry the metadata was read for */
-	size_t window;     /* entries */
+	int64_t refreshed; /* entry that caused the last metadata reread */
+	size_t window;     /* slots in ring */
 	size_t window_bytes;
-	size_t estimate;       /* bytes an entry may have */
-	struct bk_limit limit; /* entries from head on that are asked for */
-	size_t held;           /* fetches in this state */
-	bool stuck;            /* since the tick below no entry came, */
-	uint32_t stuck_since;  /* and a bookie was too busy */
+	size_t estimate;       /* expected size of an entry */
+	struct bk_limit limit; /* limit on next - head */
+	size_t held;           /* fetches in state BK_FETCH_BACKOFF */
+	bool stuck; /* bookies are overloaded and no entry has arrived */
+	uint32_t stuck_since; /* tick at which stuck was set */
 	struct bk_replica *only;
 	bool unconfirmed;
-	struct bk_seal *seal;  /* or NULL */
-	struct bk_fetch *ring; /* entry e at e modulo window */
+	struct bk_seal *seal;  /* decryption keys, or NULL */
+	struct bk_fetch *ring; /* indexed by entry id modulo window */
 	struct bk_ask *asks;
-	enum bk_status status; /* not OK: it does not even begin */
+	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;
 	bk_done_cb *done;
 	void *arg;
 };
 
-/* One member of the last segment under long poll (reader_wait.c). */
+/* The LAC poll of one bookie of the last fragment; see reader_wait.c. */
 struct bk_poll {
 	struct bk_reader *reader;
 	struct bk_replica *replica;
 	uint64_t ticket;
-	bool asking_lac;        /* the ticket is of a READ_LAC */
-	int64_t since;          /* when it was asked */
-	bool later;             /* ask again at the next beat only */
-	int64_t seen;           /* LAC it hinted at */
-	enum bk_status refusal; /* why it does not serve us, or BK_OK */
+	bool asking_lac; /* the pending request is a READ_LAC */
+	int64_t since;   /* when the poll was sent */
+	bool later;      /* wait for the poll timer before polling again */
+	int64_t seen;    /* highest unverified LAC that it reported */
+	enum bk_status refusal; /* why it rejects this client, or BK_OK */
 };
 
 struct bk_follow {
 	bool active;
-	bool over; /* time is up */
+	bool over; /* the timeout has expired */
 	int64_t known;
 	bk_done_cb *cb;
 	void *arg;
-	struct bk_poll *polls; /* of the last segment's members */
+	struct bk_poll *polls; /* one per bookie of the last fragment */
 	int npolls;
-	int32_t version; /* of the record they are taken from */
-	int64_t pause;   /* until the next beat */
-	bool beating;    /* there will be one */
+	int32_t version; /* metadata version that polls was built from */
+	int64_t pause;   /* next delay of poll_timer */
+	bool beating;    /* poll_timer is running */
 	struct bk_timer *beat;
 	struct bk_timer *deadline;
 	bool deleted;
 };
 
-struct bk_one; /* bk_reader_read_from(), reader_one.c */
+struct bk_one; /* a pending bk_reader_read_from() */
 
 struct bk_reader {
 	struct bk_client *c;
@@ -119,9 +119,9 @@ struct bk_reader {
 	bool closed;
 
 	SLIST_HEAD(, bk_replica) replicas;
-	struct bk_replica **ensemble; /* of the segment below */
-	size_t ensemble_of;           /* SIZE_MAX: of none */
-	unsigned preferred;           /* E = Qw: position asked first */
+	struct bk_replica **ensemble; /* bookies of the cached fragment */
+	size_t ensemble_of;           /* index of that fragment, or SIZE_MAX */
+	unsigned preferred;           /* position tried first if E = Qw */
 
 	struct bk_range range;
 	struct bk_follow follow;
@@ -131,10 +131,10 @@ struct bk_reader {
 	struct bk_timer *ticker;
 	bool ticking;
 	uint32_t tick;
-	unsigned calls; /* into the user that have not returned */
-	bool freed;     /* in one of them: the memory goes with the last */
+	unsigned calls;
+	bool freed;
 
-	/* While opening. */
+	/* These fields are used while the reader is being opened. */
 	struct bk_credential credential;
 	struct bk_lac_query *lac_query;
 	bk_reader_cb *open_cb;
@@ -143,41 +143,46 @@ struct bk_reader {
 };
 
 /* reader.c */
-/* Take a record that was read: segments, the end, the least LAC. Nothing older
- * than what is known. -1 when out of memory. */
+/*
+ * Update the reader's fragments, closed state and LAC from metadata that was
+ * just read. An older version is ignored. Return 0, or -1 if out of memory.
+ */
 int bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version);
-/* A LAC that a digest vouches for. */
+/* Raise the reader's LAC. The value must come from verified data. */
 void bk_reader_raise(struct bk_reader *r, int64_t lac);
 void bk_reader_settle(struct bk_reader *r);
-/* Around a call of the user, who may free the reader in it: leave tells
- * whether the reader is still of use. */
 void bk_reader_enter(struct bk_reader *r);
 bool bk_reader_leave(struct bk_reader *r);
 
 /* reader_fetch.c */
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
 void bk_replicas_free(struct bk_reader *r);
-/* Start, or start over, asking for an entry; only NULL: any replica. */
+/* Start or restart a fetch, from the replica only or, if NULL, from any. */
 void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
     struct bk_replica *only);
-/* Ask one more replica if none has answered for long, or none is asked; it may
- * have FAILED after that. */
+/*
+ * Try the next replica if no request is pending or the pending one is slow. The
+ * fetch may be in state BK_FETCH_FAILED afterwards.
+ */
 void bk_fetch_tick(struct bk_fetch *f);
-/* Whether the ensemble of its entry is another than the one asked. */
+/* Return whether the metadata now lists a replica that was not tried. */
 bool bk_fetch_moved(struct bk_fetch *f);
 void bk_fetch_drop(struct bk_fetch *f);
-/* Ask again for one that is HELD. */
+/* Restart a fetch that is in state BK_FETCH_BACKOFF. */
 void bk_fetch_resume(struct bk_fetch *f);
 
 #define BK_READER_TICK (250 * BK_MS)
 void bk_reader_wind(struct bk_reader *r);
 
-/* reader_read.c: what came of a fetch. A whole entry is handed over with the
- * verified slices; they die with the call. */
+/*
+ * reader_range.c
+ *
+ * Accept the verified entry of a fetch. entry is valid only during the call.
+ */
 void bk_range_have(struct bk_fetch *f, struct bk_bytes entry);
 void bk_range_failed(struct bk_fetch *f);
-/* Bookies are too busy for so much: whether to ask again, later. */
+/* Shrink the window after overload. Return whether to retry the fetch. */
 bool bk_range_busy(struct bk_fetch *f);
 void bk_range_settle(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);

@@ -1,4 +1,4 @@
-/* reader_one.c - one entry from one named bookie, for check and verify. */
+/* reader_single.c - reads one entry from one bookie, to check that replica. */
 #include "client/ledger/reader_impl.h"
 
 #include <stdlib.h>
@@ -69,8 +69,10 @@ answered(void *arg, const struct bk_response *resp)
 	finish(one, status, &entry);
 }
 
-/* From the loop, so that having nobody to ask is not told from inside the
- * call. */
+/*
+ * Send the read. This is a timer callback, so that an immediate failure is not
+ * reported from inside bk_reader_read_from().
+ */
 static void
 begin(void *arg)
 {

@@ -1,10 +1,10 @@
 /*
- * reader_read.c - a range of entries in order: asked for ahead, in a window
- * bounded by count and by the bytes to be expected, delivered one by one.
+ * reader_range.c - reads a range of entries and delivers them in order.
  *
- * An entry that comes in turn is handed over where it lies; one that comes too
- * early is kept as a copy. A failed entry is only believed after a fresh look
- * at the metadata (client-protocol.md 2.2; 9, D8).
+ * Entries are fetched ahead, within limits on their number and expected size.
+ * An entry that arrives in order is delivered straight from the response; one
+ * that arrives early is copied. Before a failure is reported, the metadata is
+ * reread, because a repair may have moved the entry to other bookies.
  */
 #include "client/ledger/reader_impl.h"
 
@@ -15,7 +15,7 @@
 #define WINDOW_ENTRIES 512
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
 #define PATIENCE ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
-#define BEYOND 16 /* entries asked for at once where there may be none */
+#define BEYOND 16 /* read-ahead when the end of the range is unknown */
 
 static struct bk_fetch *
 slot(const struct bk_range *g, int64_t entry_id)
@@ -23,7 +23,7 @@ slot(const struct bk_range *g, int64_t entry_id)
 	return (&g->ring[(size_t)entry_id % g->window]);
 }
 
-/* Everything outstanding is dropped; the reader is free for another read. */
+/* Cancel all fetches, which makes the reader available for another read. */
 void
 bk_range_stop(struct bk_reader *r)
 {
@@ -37,7 +37,7 @@ bk_range_stop(struct bk_reader *r)
 	memset(g, 0, sizeof(*g));
 }
 
-/* The end of a read; the user may free the reader or begin another. */
+/* End the read. The callback may free the reader or start another read. */
 static void
 finish(struct bk_reader *r, enum bk_status status)
 {
@@ -48,7 +48,7 @@ finish(struct bk_reader *r, enum bk_status status)
 	done(arg, status);
 }
 
-/* How many entries may be on their way. */
+/* Return the number of entries that may be fetched ahead. */
 static int64_t
 allowed(const struct bk_range *g)
 {
@@ -63,7 +63,7 @@ allowed(const struct bk_range *g)
 	return (n == 0 ? 1 : (int64_t)n);
 }
 
-/* The first of those that are held, as many as may be. */
+/* Restart the overloaded fetches that lie within the current window. */
 static void
 resume(struct bk_reader *r)
 {
@@ -99,7 +99,7 @@ fill(struct bk_reader *r)
 	bk_reader_wind(r);
 }
 
-/* Hand over the entry at head; false when the reader is gone. */
+/* Deliver the entry at head. Return false if the callback freed the reader. */
 static bool
 deliver(struct bk_reader *r, const struct bk_fetch *f)
 {
@@ -123,8 +123,12 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 
 static void look_again(struct bk_reader *r);
 
-/* Above the confirmed entries absence is no news. The ledger is there, as the
- * last look told: bookies that do not know it lack its entries. */
+/*
+ * Handle a failed fetch of the next entry to deliver. In an open-ended read, a
+ * missing entry above the LAC is the normal end. ENOLEDGER from a bookie is
+ * reported as ENOENTRY, because the reread metadata shows that the ledger
+ * exists.
+ */
 static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {
@@ -139,7 +143,10 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 		finish(r, absent ? BK_ENOENTRY : f->status);
 }
 
-/* Deliver what is there in turn. The last call of whoever calls it. */
+/*
+ * Deliver the entries that are ready and start more fetches. The reader may be
+ * freed on return, so the caller must not touch it afterwards.
+ */
 static void
 go_on(struct bk_reader *r)
 {
@@ -221,7 +228,7 @@ bk_range_failed(struct bk_fetch *f)
 		go_on(f->reader);
 }
 
-/* A closed ledger has nothing above its end to show. */
+/* If the ledger has been closed, cut the range off at its last entry. */
 static void
 clamp(struct bk_reader *r)
 {

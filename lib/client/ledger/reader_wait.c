@@ -1,21 +1,19 @@
 /*
- * reader_wait.c - waiting for more (client-protocol.md 2.4).
+ * reader_wait.c - waits for a ledger's last add confirmed (LAC) to advance.
  *
- * All members of the last segment are asked to answer as soon as their LAC is
- * above ours, since any one of them may be a member that the writer goes on
- * without. Each has at most one question; it stays out when the wait is over
- * and serves the next one. With v2 there is no such question: the last entry is
- * read again and again, at a growing pause.
+ * Every bookie of the last fragment gets a long poll, because the writer may
+ * have stopped writing to any one of them. Each bookie has at most one poll
+ * pending. It stays pending when the wait ends and serves the next wait.
+ * Protocol v2 has no long poll, so the last entry is read repeatedly instead.
  *
- * An answer that brings nothing, and early at that, is met by a pause: the
- * member does not wait, or was just fenced.
+ * If a poll returns early without progress, the next one follows after a
+ * growing delay: that bookie does not support long polls, or was just fenced.
+ * The wait fails if every bookie rejects this client, for example after a
+ * change to their list of trusted peers.
  *
- * The wait ends when every member refuses to serve us, as after a change of their
- * file of peers: no waiting will mend that.
- *
- * What counts is a LAC in an entry or packet whose digest is good. An answer's
- * maxLAC is no more than a hint to go and look (trap 24). That the ledger has
- * ended is learnt from the metadata, which are watched.
+ * Only a LAC with a valid digest counts. The maxLAC field of a response has no
+ * digest, so it only triggers a READ_LAC request. A watch on the metadata
+ * detects that the ledger was closed.
  */
 #include "client/ledger/reader_impl.h"
 
@@ -55,7 +53,7 @@ bk_follow_stop(struct bk_reader *r)
 	memset(w, 0, sizeof(*w));
 }
 
-/* The status by which all members refuse us, or BK_OK. */
+/* Return an access error if every bookie rejects this client, else BK_OK. */
 static enum bk_status
 refusal(const struct bk_follow *w)
 {
@@ -88,7 +86,7 @@ bk_follow_settle(struct bk_reader *r)
 	else if (!r->closed && r->lac <= w->known)
 		status = w->deleted ? BK_ENOLEDGER : refusal(w);
 	if (refusal(w) != BK_OK)
-		drop_polls(r); /* the next wait asks anew */
+		drop_polls(r); /* the next wait starts new polls */
 	w->active = false;
 	w->beating = false;
 	r->c->env->ops->timer_stop(w->beat);
@@ -103,7 +101,7 @@ wake_if_satisfied(struct bk_reader *r)
 		bk_reader_settle(r);
 }
 
-/* The next round of questions for those that could not keep one. */
+/* Schedule another round of polls for the bookies that have none pending. */
 static void
 beat_later(struct bk_reader *r)
 {
@@ -230,7 +228,7 @@ answered(void *arg, const struct bk_response *resp)
 	}
 }
 
-/* Questions to all members of what is the last segment now. */
+/* Rebuild the list of polls from the last fragment if the metadata changed. */
 static int
 aim(struct bk_reader *r)
 {
@@ -281,7 +279,7 @@ watched(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_ENOLEDGER)
 		r->follow.deleted = true;
 	else if (status == BK_OK && bk_reader_adopt(r, m, version) != 0)
-		return; /* out of memory: as good as not seen yet */
+		return; /* out of memory; ignore this version */
 	wake_if_satisfied(r);
 	ask_all(r);
 }

@@ -1,16 +1,16 @@
 /*
- * recover.c - the course of a recovery (client-protocol.md 3.1):
+ * recover.c - drives a ledger recovery through its steps.
  *
- *	mark   compare-and-set OPEN -> IN_RECOVERY; no writer can change the
- *	       ensemble any more
- *	fence  all members of the last segment; learn their highest LAC
- *	read   forward from LAC + 1 until an entry is absent   recover_read.c
- *	add    what was found, back to an ack quorum           recover_add.c
- *	close  compare-and-set IN_RECOVERY -> CLOSED           recover_close.c
+ * - Mark: change the state from OPEN to IN_RECOVERY by compare-and-set, so that
+ *   the writer can no longer change the ensemble.
+ * - Fence: fence the bookies of the last fragment and get their highest LAC.
+ * - Read: read from LAC + 1 until an entry is absent (recover_read.c).
+ * - Add: write the entries found to an ack quorum (recover_add.c).
+ * - Close: change the state to CLOSED by compare-and-set (recover_close.c).
  *
- * Metadata are written by the first and the last step only. A try that fails
- * in between leaves nothing behind but the mark and harmless copies; if more
- * bookies might help, it starts over after a pause, with nothing remembered.
+ * Only the first and the last step write metadata. A failed attempt leaves only
+ * the IN_RECOVERY state and harmless extra replicas. If more bookies could
+ * help, the recovery starts again from scratch after a delay.
  */
 #include "client/ledger/recover_impl.h"
 
@@ -43,7 +43,7 @@ bk_recover_fail(struct bk_recovery *rec, enum bk_status status)
 	bk_recover_step(rec);
 }
 
-/* Forget this try. */
+/* Discard the state of the current attempt. */
 static void
 reset(struct bk_recovery *rec)
 {
@@ -137,7 +137,11 @@ give_up_or_try_again(struct bk_recovery *rec)
 	rec->c->env->ops->timer_set(rec->begin, PAUSE);
 }
 
-/* LAC0: everything below the last key is confirmed by construction. */
+/*
+ * Start reading after the highest entry known to be confirmed. A fragment
+ * starts at the writer's LAC + 1, so all entries before the last fragment are
+ * confirmed even if no bookie reported such a LAC.
+ */
 static void
 start_reading(struct bk_recovery *rec)
 {
@@ -224,7 +228,7 @@ fence(struct bk_recovery *rec)
 		bk_recover_fail(rec, BK_ENOMEM);
 }
 
-/* The password is checked before anything is changed. */
+/* Check the password, then change an open ledger to IN_RECOVERY. */
 static enum bk_update
 mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {

@@ -1,42 +1,50 @@
 /*
- * recover.h - recovery open: fence a ledger, find its end, bring what is kept
- * to its quorum, close it (client-protocol.md 3). Safe to repeat, safe to run
- * twice at once, safe to kill at any moment.
+ * recover.h - recovers a ledger whose writer did not close it: fences the
+ * bookies, finds the last entry, writes the unconfirmed entries to an ack
+ * quorum and closes the ledger.
+ *
+ * A recovery keeps every entry that the writer acknowledged. It is safe to
+ * repeat, to run concurrently with another recovery, and to kill at any moment.
  */
 #ifndef BK_RECOVER_H
 #define BK_RECOVER_H
 
 #include "client/core/client.h"
 
-/* The ledger as closed: by us, or by whoever was first. On an error last_entry
- * is -1 and length 0. */
+/*
+ * Receives the end of the closed ledger, whether this recovery or another
+ * client closed it. After an error, last_entry is -1 and length is 0.
+ */
 typedef void bk_recover_cb(void *arg, enum bk_status status, int64_t last_entry,
     int64_t length);
 
 /*
- * Recover and close. A CLOSED ledger is success at once. EUA before anything
- * is fenced when the password differs from the stored one (password NULL: take
- * the stored one). When too few bookies answer, they are asked again, and
- * local ones started, for replace_timeout; then EUNDECIDED, ENOTENOUGH or what
- * else was wrong, the ledger stays IN_RECOVERY, and the next try starts over.
+ * Start a recovery. It succeeds without changes if the ledger is closed. A
+ * wrong password fails with EUA before anything is fenced; a NULL password
+ * selects the one stored in the metadata.
  *
- * Returns a handle, gone when the callback is called, to abort with; NULL with
- * errno ENOMEM, and then there is no callback.
+ * If too few bookies respond, the recovery requests that local bookies be
+ * started and retries for replace_timeout. It then fails, typically with
+ * EUNDECIDED or ENOTENOUGH. The ledger stays IN_RECOVERY until a later recovery
+ * succeeds.
+ *
+ * Return a handle for bk_recover_abort(), valid until the callback runs, or
+ * NULL with errno ENOMEM, in which case the callback never runs.
  */
 struct bk_recovery;
 struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bk_recover_cb *cb, void *arg);
 /*
- * Accept a loss on purpose: members that do not answer and are not registered
- * count as if they had nothing. Entries that only they had are lost. Entries that
- * are damaged in every copy are skipped, and the last readable one is the end. If that
- * made a difference, the record says so: custom metadata "bk.lost.end", the
- * last entry that was found.
+ * Like bk_recover(), but accept data loss. Bookies that are unregistered and do
+ * not respond count as empty, so entries that only they had are lost. Entries
+ * that are damaged in every replica are skipped, and the last readable entry
+ * becomes the end. If either rule was applied, the last entry is recorded in
+ * the custom metadata BK_LOST_END_KEY; see lost.h.
  */
 #define BK_LOST_END_KEY "bk.lost.end"
 struct bk_recovery *bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
     bk_recover_cb *cb, void *arg);
-/* Give up (crash-like); no callback after. NULL is fine. */
+/* Abandon a recovery as a crash would. No callback runs. Accepts NULL. */
 void bk_recover_abort(struct bk_recovery *rec);
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * recover_add.c - what was found goes back to an ack quorum, in order
- * (client-protocol.md 3.1 step 6, 3.2).
+ * recover_add.c - writes the entries that a recovery found to an ack quorum.
  *
- * A member that fails is replaced in memory only: the new ensembles are written
- * by the close, together with the end. Written any earlier they would make the
- * next recovery read from members that never got the data.
+ * A failed bookie is replaced in memory only, and the new ensembles are stored
+ * when the ledger is closed. If they were stored earlier, the next recovery
+ * could read from bookies that never received the entries.
  */
 #include "client/ledger/recover_impl.h"
 
@@ -85,8 +84,10 @@ bk_recover_add_stop(struct bk_recovery *rec)
 	rec->piping = false;
 }
 
-/* The current ensemble with spares for the members that are down; NULL when
- * out of memory, *any false when there is no spare. */
+/*
+ * Return a copy of the ensemble with spares in place of the members that are
+ * down, or NULL if out of memory. Set *any to whether a spare was found.
+ */
 static char **
 with_spares(struct bk_recovery *rec, bool *any)
 {
@@ -113,8 +114,10 @@ with_spares(struct bk_recovery *rec, bool *any)
 	return (list);
 }
 
-/* Remember an ensemble from the first entry not yet re-added on; list is
- * taken. */
+/*
+ * Record a new fragment that starts at the first entry still lacking its ack
+ * quorum. Takes ownership of list.
+ */
 static int
 remember(struct bk_recovery *rec, char **list)
 {
@@ -139,8 +142,10 @@ remember(struct bk_recovery *rec, char **list)
 	return (0);
 }
 
-/* No spare: on without the member if the quorum can be had, else wait for one
- * for a while. */
+/*
+ * Handle a failed member that has no spare. Continue if an ack quorum remains;
+ * otherwise wait up to replace_timeout for a bookie.
+ */
 static void
 do_without(struct bk_recovery *rec)
 {

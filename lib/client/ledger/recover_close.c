@@ -1,7 +1,9 @@
 /*
- * recover_close.c - the end of a recovery: one compare-and-set from IN_RECOVERY
- * to CLOSED, with the ensembles changed on the way (client-protocol.md 3.1 step
- * 9, 3.2, 3.5, 3.8). Whoever comes second adopts what the first one wrote.
+ * recover_close.c - closes a recovered ledger.
+ *
+ * One compare-and-set changes the state from IN_RECOVERY to CLOSED and stores
+ * the ensembles that the recovery changed. If another recovery closed the
+ * ledger first, its result is adopted.
  */
 #include "client/ledger/recover_impl.h"
 
@@ -28,7 +30,7 @@ apply(const struct bk_recovery *rec, struct bk_ledger_meta *m,
 	int i;
 
 	if (s->first_entry > last_entry(rec))
-		return (BK_OK); /* nothing lies in it */
+		return (BK_OK); /* the fragment has no entries */
 	if (s->first_entry < m->segments[last].first_entry)
 		return (BK_EBADMETA);
 	if (s->first_entry > m->segments[last].first_entry)
@@ -43,7 +45,7 @@ apply(const struct bk_recovery *rec, struct bk_ledger_meta *m,
 	return (BK_OK);
 }
 
-/* For those who ask later why something is missing. */
+/* Record in the metadata that entries after the last one may have been lost. */
 static int
 note_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 {
@@ -128,8 +130,11 @@ length_answered(void *arg, const struct bk_response *resp)
 	write_end(rec);
 }
 
-/* The next replica of entry LAC0, which may lie in an earlier segment. When
- * none can be had in time, the length stays the one that Java would write. */
+/*
+ * Read entry confirmed_lac from its next replica to get the ledger length. The
+ * entry may be in an earlier fragment. If no replica responds in time, close
+ * with the length from the fencing responses, as Apache's client does.
+ */
 void
 bk_recover_ask_length(struct bk_recovery *rec)
 {
@@ -167,8 +172,10 @@ bk_recover_ask_length(struct bk_recovery *rec)
 	env->ops->timer_set(rec->step, PAUSE);
 }
 
-/* The length belongs to the last entry kept; if that is LAC0, it was not
- * re-added and has to be looked at (9, D7). */
+/*
+ * The ledger length comes from the header of the last entry. If the recovery
+ * wrote no entry, the last one is confirmed_lac, which may have to be read.
+ */
 void
 bk_recover_close(struct bk_recovery *rec)
 {

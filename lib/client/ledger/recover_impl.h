@@ -1,4 +1,4 @@
-/* recover_impl.h - the inside of a recovery, for the files recover*.c. */
+/* recover_impl.h - the state of a ledger recovery, shared by recover*.c. */
 #ifndef BK_RECOVER_IMPL_H
 #define BK_RECOVER_IMPL_H
 
@@ -10,39 +10,39 @@
 
 #define BK_RECOVER_TICK (100 * BK_MS)
 
-/* One replica asked for one entry. */
+/* A request for one entry to one replica. */
 struct bk_recover_ask {
 	struct bk_recover_fetch *fetch;
 	int position;
-	uint64_t ticket; /* 0: not asked, or answered */
+	uint64_t ticket; /* pending request, or 0 */
 };
 
-/* One entry that is looked for (recover_read.c). */
+/* The search for one entry on its replicas; see recover_read.c. */
 struct bk_recover_fetch {
 	struct bk_recovery *rec;
 	int64_t entry_id;
 	enum bk_verdict verdict;
-	struct bk_recover_ask *asks; /* Qw, in the order to ask */
+	struct bk_recover_ask *asks; /* Qw, in the order to try */
 	int asked;
 	int answered;
 	int positive;
 	int negative;
 	int damaged;    /* responses without a usable copy */
-	uint32_t tick;  /* of the last question */
-	uint8_t *entry; /* PRESENT: packed anew, of malloc */
+	uint32_t tick;  /* when the last request was sent */
+	uint8_t *entry; /* re-encoded entry from malloc(), if present */
 	size_t len;
 	size_t payload;
-	int64_t length; /* its length field */
+	int64_t length; /* ledger length in the entry's header */
 };
 
 enum bk_recover_phase {
-	BK_RECOVER_MARK,  /* until IN_RECOVERY is there */
-	BK_RECOVER_FENCE, /* until coverage */
+	BK_RECOVER_MARK,  /* setting the state to IN_RECOVERY */
+	BK_RECOVER_FENCE, /* waiting for enough bookies to be fenced */
 	BK_RECOVER_FENCED,
-	BK_RECOVER_READ,   /* until an entry is absent; re-adds go on */
-	BK_RECOVER_ADD,    /* until the last re-add has its quorum */
-	BK_RECOVER_LENGTH, /* asking for the length of entry lac0 */
-	BK_RECOVER_CLOSE,  /* until CLOSED is there */
+	BK_RECOVER_READ,   /* reading entries and writing them back */
+	BK_RECOVER_ADD,    /* waiting for the remaining writes */
+	BK_RECOVER_LENGTH, /* reading the ledger length */
+	BK_RECOVER_CLOSE,  /* setting the state to CLOSED */
 };
 
 struct bk_recovery {
@@ -52,53 +52,58 @@ struct bk_recovery {
 	struct bk_credential credential;
 	bk_recover_cb *cb;
 	void *arg;
-	int64_t deadline;        /* of trying again */
-	bool lose;               /* who is not registered is given up */
-	struct bk_timer *begin;  /* the first try, and each one after */
-	struct bk_timer *step;   /* go on, from the loop */
-	struct bk_timer *ticker; /* while entries are looked for */
+	int64_t deadline;        /* no new attempt starts after this time */
+	bool lose;               /* accept data loss; see bk_recover_lossy() */
+	struct bk_timer *begin;  /* starts each attempt */
+	struct bk_timer *step;   /* runs the next step from the event loop */
+	struct bk_timer *ticker; /* runs while reads are pending */
 	struct bk_timer *grace;
 
-	/* One try; all of it is forgotten before the next. */
+	/*
+	 * The remaining fields describe one attempt and are reset for the next.
+	 */
 	enum bk_recover_phase phase;
-	enum bk_status failure; /* ends the try */
+	enum bk_status failure; /* error that ends the attempt */
 	struct bk_unlocked ledger;
-	struct bk_ledger_meta meta; /* as of IN_RECOVERY */
+	struct bk_ledger_meta meta; /* as of the change to IN_RECOVERY */
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
 	int64_t lac0;
-	bool lossy; /* a verdict rests on a bookie that was given up */
+	bool lossy; /* the result may have lost entries */
 
 	struct bk_recover_fetch *ring;
 	struct bk_recover_ask *asks;
-	struct bk_peer **peers; /* of the last segment, by position */
-	uint64_t silent;        /* positions that failed to answer */
-	int64_t head, next;     /* entries looked for */
-	size_t estimate;        /* bytes an entry may have */
-	int64_t grace_for;      /* entry the grace runs for, or -1 */
+	struct bk_peer **peers; /* bookies of the last fragment */
+	uint64_t silent;        /* positions that failed or were slow */
+	int64_t head, next;     /* entries in [head, next) are being read */
+	size_t estimate;        /* expected size of an entry */
+	int64_t grace_for;      /* entry whose grace period runs, or -1 */
 	bool grace_over;
 	uint32_t tick;
 	bool ticking;
 
-	struct bk_pipe pipe; /* re-adds */
+	struct bk_pipe pipe; /* writes the entries back */
 	bool piping;
-	int64_t length; /* of the last entry re-added */
+	int64_t length; /* ledger length at the last entry written back */
 	bool lingering;
 	uint32_t linger_since;
-	struct bk_segment *changed; /* ensembles in memory, by rising key */
+	struct bk_segment *changed; /* new fragments, by first entry */
 	size_t nchanged;
 
-	int length_asked; /* replicas asked for entry lac0 */
+	int length_asked; /* replicas tried for entry confirmed_lac */
 	uint64_t length_ticket;
 	int64_t length_deadline;
 };
 
 /* recover.c */
-/* Go on from the loop. */
+/* Schedule the next step to run from the event loop. */
 void bk_recover_step(struct bk_recovery *rec);
-/* The same, and this try has failed. */
+/* Fail the current attempt. The next step retries or reports the error. */
 void bk_recover_fail(struct bk_recovery *rec, enum bk_status status);
-/* The end; not from within an event of a part. */
+/*
+ * Free the recovery and run its callback. Do not call this from a callback of
+ * the add pipeline or the LAC query.
+ */
 void bk_recover_finish(struct bk_recovery *rec, enum bk_status status,
     int64_t last_entry, int64_t length);
 const struct bk_segment *bk_recover_last(const struct bk_recovery *rec);
@@ -112,9 +117,12 @@ void bk_recover_grace_over(void *arg);
 
 /* recover_add.c */
 int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
-/* Replace members that are down, if possible. */
+/* Replace the members that are down, as far as spares are available. */
 void bk_recover_add_mend(struct bk_recovery *rec);
-/* Whether all is at its quorum, and members that are slow had their time. */
+/*
+ * Return whether every entry has its ack quorum, and the slower bookies have
+ * either responded or had a second to do so.
+ */
 bool bk_recover_add_done(struct bk_recovery *rec);
 void bk_recover_add_stop(struct bk_recovery *rec);
 

@@ -1,21 +1,22 @@
 /*
- * recover_read.c - reading forward until an entry is absent (client-protocol.md
- * 3.1 step 5, 3.4).
+ * recover_read.c - finds the end of a ledger by reading forward from the LAC
+ * until an entry is absent.
  *
- * Every read carries the fence flag and the key, so that a member which could
- * not be reached before is fenced before it denies. Replicas are those of the
- * ensemble as of IN_RECOVERY, never ones chosen since. One is asked first; when
- * it does not have the entry, or is silent, all others. Entries are looked for
- * ahead, but judged in order, and nothing above the first absent one counts.
+ * Every read carries the fence flag and the master key, so a bookie that missed
+ * the fencing step is fenced before it reports an entry as missing. Reads go to
+ * the ensemble as of IN_RECOVERY, never to replacements. One replica is tried
+ * first, and all others if it fails or is slow. Entries are read ahead but
+ * evaluated in order, and those after the first absent entry are ignored.
  *
- * Only explicit denials make an entry absent. Once there are enough of them,
- * members that have not answered yet get a little time for a positive answer;
- * either verdict is safe.
+ * An entry is absent only if Qw - Qa + 1 replicas explicitly report it missing.
+ * The other replicas then get a short grace period to return it. The entry was
+ * never acknowledged, so keeping it and dropping it are both safe.
  *
  * The metadata of a restored ledger may list bookies that its writer replaced
- * after the backup. An acknowledged entry may then be on only one listed bookie,
- * so every replica must deny an entry before it counts as absent. With striping,
- * the entries after an absent one are read too, until every bookie has denied one.
+ * after the backup. An acknowledged entry may then be on only one listed
+ * bookie, so it is absent only if every replica reports it missing. With
+ * striping, the following entries are read too, until every bookie has reported
+ * one missing.
  */
 #include "client/ledger/recover_impl.h"
 
@@ -28,8 +29,10 @@
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
 #define SPECULATE (2 * BK_SECOND)
 #define GRACE (300 * BK_MS)
-/* A damaged bookie never denies an entry, so a lossy recovery assumes the end after
- * this many unreadable entries in a row. That is about ten full extents. */
+/*
+ * A damaged bookie never reports an entry as missing, so a lossy recovery
+ * assumes the end of the ledger after this many consecutive unreadable entries.
+ */
 #define DAMAGED_MAX 16384
 
 static struct bk_recover_fetch *
@@ -98,9 +101,11 @@ bk_recover_read_stop(struct bk_recovery *rec)
 	rec->ticking = false;
 }
 
-/* Take a good entry: the same payload and length field, our own LAC. The LAC
- * stays what it was at the start, so that none that a slower recovery might
- * not keep gets about (9, D5). */
+/*
+ * Re-encode a verified entry for writing back, with the same payload and length
+ * but with the LAC that the recovery started from. A higher LAC must not reach
+ * readers, because a concurrent recovery may close the ledger before it.
+ */
 static int
 keep(struct bk_recover_fetch *f, const struct bk_entry_header *found,
     struct bk_bytes payload)
@@ -225,7 +230,10 @@ ask_others(struct bk_recover_fetch *f)
 		ask_next(f);
 }
 
-/* The order of the write set, those that were silent before last. */
+/*
+ * Start reading an entry. Replicas are tried in write set order, except that
+ * those that failed or were slow before come last.
+ */
 static void
 start(struct bk_recovery *rec, int64_t entry_id)
 {
@@ -254,7 +262,7 @@ start(struct bk_recovery *rec, int64_t entry_id)
 		ask_others(f);
 }
 
-/* What is read and not yet re-added must fit into memory. */
+/* Return whether another read fits within the memory limits. */
 static bool
 may_read_on(const struct bk_recovery *rec)
 {
@@ -285,7 +293,7 @@ read_ahead(struct bk_recovery *rec)
 	wind(rec);
 }
 
-/* The entry at head goes back to its quorum. */
+/* Pass the entry at head to the add pipeline, to be written back. */
 static void
 take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
@@ -297,8 +305,11 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 			return;
 		}
 		rec->lossy = true;
-		/* Some entries were skipped, so the re-adds start again here. The
-		 * repair that follows a lossy recovery copies the earlier entries. */
+		/*
+		 * Some entries were skipped, so restart the pipeline here. The
+		 * repair that follows a lossy recovery copies the earlier
+		 * entries.
+		 */
 		bk_recover_add_stop(rec);
 		if (bk_recover_add_start(rec, rec->head) != 0) {
 			bk_recover_fail(rec, BK_ENOMEM);
@@ -315,8 +326,10 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	rec->head++;
 }
 
-/* Enough denials: but those who were asked and are not known to be silent get
- * their time. */
+/*
+ * Return whether the verdict "absent" is final: all replicas have responded, or
+ * their grace period has ended. Starts the grace period if necessary.
+ */
 static bool
 absent_for_good(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -347,8 +360,10 @@ end_reading(struct bk_recovery *rec)
 	bk_recover_step(rec);
 }
 
-/* A lossy recovery skips an undecided entry if no silent bookie could have a good
- * copy. Returns false if reading has ended or failed instead. */
+/*
+ * In a lossy recovery, skip an undecided entry if every replica reported it as
+ * damaged or missing. Return false if reading has ended or failed instead.
+ */
 static bool
 skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -365,8 +380,10 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
-/* Whether a restored ledger may continue after the absent entry at head, on a bookie
- * that has not denied an entry yet. */
+/*
+ * Return whether a restored ledger may continue after the absent entry at head,
+ * on a bookie that has not yet reported an entry missing.
+ */
 static bool
 may_be_hole(const struct bk_recovery *rec)
 {
@@ -408,7 +425,7 @@ bk_recover_read_go_on(struct bk_recovery *rec)
 		read_ahead(rec);
 }
 
-/* A silent replica is not waited for. */
+/* Try the other replicas of each entry whose first replica is slow. */
 void
 bk_recover_ticked(void *arg)
 {

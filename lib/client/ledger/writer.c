@@ -1,7 +1,7 @@
 /*
- * writer.c - a writer's life: made from a record, adds, what its user is told,
- * its end. The steps of an ensemble change are in writer_change.c, of a close
- * in writer_close.c, of a creation in writer_create.c.
+ * writer.c - sets up and frees a ledger writer, adds entries and runs the
+ * caller's callbacks. Ledger creation is in writer_create.c, ensemble changes
+ * are in writer_change.c, and closing is in writer_close.c.
  */
 #include "client/ledger/writer.h"
 
@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Whether there is room enough to have the user told after EAGAIN. */
+/* Return whether the window has drained enough to call room() after EAGAIN. */
 static bool
 has_room(const struct bk_writer *w)
 {
@@ -35,9 +35,9 @@ tell_close(struct bk_writer *w)
 }
 
 /*
- * All the user is told passes here, from the loop: acknowledgements of a whole
- * turn at once, then room, then the failure, then the end of a close. The user
- * may free the writer in each of them.
+ * Run the caller's pending callbacks from the event loop, in this order: one
+ * acked() for the whole loop iteration, room(), failed(), and the close
+ * callback. Each of them may free the writer.
  */
 static void
 settle(void *arg)
@@ -166,8 +166,10 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
-/* The record as it is now, whoever changed it. While a change of ours is under
- * way its compare-and-set finds out, and adopts. */
+/*
+ * While the writer's own ensemble change is in progress, newer metadata is not
+ * adopted here. The change's compare-and-set sees it and adopts it.
+ */
 void
 bk_writer_check_meta(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -177,7 +179,7 @@ bk_writer_check_meta(void *arg, enum bk_status status,
 	if (w->status != BK_OK || w->close_running || w->closed)
 		return;
 	if (status == BK_OK && version < w->version)
-		return; /* a server that lags behind */
+		return; /* stale data from a lagging server */
 	if (status == BK_OK)
 		status = bk_writer_judge(w, m);
 	if (status != BK_OK) {
@@ -298,8 +300,10 @@ bk_writer_seal(struct bk_writer *w, struct bk_seal *seal)
 	w->seal = seal;
 }
 
-/* Header, digest and seal once; they stay as they are, whoever gets the entry.
- * stored: bytes of the payload as it is kept. */
+/*
+ * Encode, and if requested encrypt, the next entry. Every replica and every
+ * retry gets these same bytes. stored is the payload length after encryption.
+ */
 static uint8_t *
 pack(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 {

@@ -1,19 +1,20 @@
 /*
- * writer_change.c - a lost member is replaced (client-protocol.md 1.8;
- * design/overview.md 4).
+ * writer_change.c - replaces the failed bookies of a writer's ensemble.
  *
- *	members down -> spares chosen -> compare-and-set of the last segment
- *	-> the pipe adopts the new ensemble -> next, if more went down meanwhile
+ * The writer chooses spares, stores the new ensemble by compare-and-set and
+ * passes it to the add pipeline. One change runs at a time, and another follows
+ * if more bookies failed meanwhile.
  *
- * One change at a time. While the compare-and-set is under way, or its outcome
- * unknown, acknowledgements of the members to be replaced do not count and
- * those of all others do: an entry acknowledged by members which the old and
- * the new list both name is safe whichever list the store ends up with. So
- * there is no stall while the ack quorum holds. The key of the new segment is
- * LAC + 1 as of the start; it can only grow too small, never too large.
+ * While the compare-and-set is pending or its outcome is unknown, only the
+ * bookies that are in both the old and the new ensemble count towards an ack
+ * quorum. An entry acknowledged that way is safe whichever ensemble ends up
+ * stored, so writing does not stall. The new fragment starts at LAC + 1 as of
+ * the start of the change. The LAC may advance meanwhile, so the fragment may
+ * start earlier than necessary, but never too late.
  *
- * No spare: one warning, and on without the member. No ack quorum either: wait
- * for replace_timeout, for a spare or for the member itself.
+ * If there is no spare, the writer warns once and continues without the bookie.
+ * If there is no ack quorum either, it waits up to replace_timeout for a spare
+ * or for the bookie to return.
  */
 #include "client/ledger/writer_impl.h"
 
@@ -48,8 +49,11 @@ bk_change_fini(struct bk_writer *w)
 	free(w->change.spare);
 }
 
-/* Put the spares in for those lost members that are still in the last list;
- * false when there are none: someone did it, or it was our own lost answer. */
+/*
+ * Fill list with the last ensemble of m, with spares in place of the failed
+ * bookies. Return false if nothing is left to replace, because another client
+ * or an earlier attempt whose response was lost has made the change.
+ */
 static bool
 substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
     const char **list)
@@ -72,7 +76,10 @@ substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
 	return (any);
 }
 
-/* Steps 3 and 4 of 1.8, on the record as it is now. */
+/*
+ * Apply the ensemble change to the current metadata: append a fragment, or
+ * update the last one if it starts at the same entry.
+ */
 static enum bk_update
 decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
@@ -156,7 +163,10 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	}
 }
 
-/* Write down what was chosen. fresh: our record is as good as any. */
+/*
+ * Store the chosen spares in the metadata. If fresh is true, start from the
+ * writer's cached metadata instead of reading it first.
+ */
 static void
 write_down(struct bk_writer *w, bool fresh)
 {
@@ -165,7 +175,7 @@ write_down(struct bk_writer *w, bool fresh)
 	    w->version, decide, done, bk_guard_hold(w->guard));
 }
 
-/* Choose spares for the members that are down; returns their positions. */
+/* Choose spares for the members that are down. Return the positions filled. */
 static uint64_t
 choose(struct bk_writer *w)
 {
@@ -192,7 +202,10 @@ choose(struct bk_writer *w)
 	return (chosen);
 }
 
-/* No spare for some: a warning for each, once, and a call for help. */
+/*
+ * Report each failed member that has no spare, once, and request that local
+ * bookies be started.
+ */
 static void
 do_without(struct bk_writer *w)
 {
@@ -210,7 +223,10 @@ do_without(struct bk_writer *w)
 	bk_pipe_call_for_help(&w->pipe);
 }
 
-/* A reason no waiting will mend: the bookie wants what we do not speak. */
+/*
+ * Return the error of a member that rejects this client's authentication or
+ * transport, which waiting cannot fix. Return BK_OK if there is none.
+ */
 static enum bk_status
 hopeless(const struct bk_writer *w)
 {
@@ -227,8 +243,7 @@ hopeless(const struct bk_writer *w)
 	return (BK_OK);
 }
 
-/* Without an ack quorum and without a spare the writer waits, but not for
- * ever. */
+/* Fail the writer if it has lacked an ack quorum for too long. */
 static void
 check_quorum(struct bk_writer *w)
 {

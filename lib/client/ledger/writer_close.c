@@ -1,9 +1,11 @@
 /*
- * writer_close.c - a clean end (client-protocol.md 1.10): wait for what is in
- * flight, then one compare-and-set from OPEN to CLOSED. Whatever else is found
- * there stays as it is (9, D2). The user is told once the members that have
- * not answered yet did so, or a second later: a program that ends right after
- * the close shall not take their copies with it.
+ * writer_close.c - closes a ledger on behalf of its writer.
+ *
+ * The writer waits for its pending adds, then changes the state from OPEN to
+ * CLOSED by compare-and-set. Metadata in any other state is left unchanged. The
+ * callback is delayed until the slower bookies have responded, for at most a
+ * second. Otherwise a program that exits right after the close would leave the
+ * last entries under-replicated.
  */
 #include "client/ledger/writer_impl.h"
 
@@ -18,7 +20,10 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	*status = BK_ECANCELED;
 	if (w == NULL || w->status != BK_OK)
 		return (BK_UPDATE_STOP);
-	/* Our own lost answer, or a recovery that found the same. */
+	/*
+	 * The ledger may already be closed at the right entry, by a recovery or
+	 * by an earlier attempt whose response was lost.
+	 */
 	if (m->state == BK_LEDGER_CLOSED && m->last_entry == bk_writer_lac(w) &&
 	    m->length == bk_writer_length(w))
 		return (BK_UPDATE_DONE);
@@ -62,8 +67,11 @@ linger(struct bk_writer *w)
 	bk_writer_settle(w);
 }
 
-/* An ensemble change whose call is under way comes first; one whose outcome is
- * unknown need not, since the close reads the record and sets it by version. */
+/*
+ * The close waits for an ensemble change whose request is pending. It need not
+ * wait for one whose outcome is unknown, because in that case it rereads the
+ * metadata before its compare-and-set.
+ */
 void
 bk_writer_close_step(struct bk_writer *w)
 {

@@ -1,9 +1,10 @@
 /*
- * writer_create.c - a new ledger (client-protocol.md 1.5): choose an ensemble,
- * write the record, check that the bookies have no entries under the id, and
- * only then hand over a writer.
- * Everything starts from the loop, so that even what fails at once is not
- * reported from inside the call; only having no memory for that is.
+ * writer_create.c - creates a ledger: chooses an ensemble, stores the metadata,
+ * checks that the bookies have no entries under the new id, and then passes a
+ * writer to the caller.
+ *
+ * The work starts from a timer, so that no error is reported from inside
+ * bk_writer_create(), except for running out of memory before the timer exists.
  */
 #include "client/ledger/writer_impl.h"
 
@@ -21,7 +22,7 @@
 struct creation {
 	struct bk_client *c;
 	int64_t ledger_id; /* as requested; -1 generates one */
-	int64_t id;        /* of the current attempt */
+	int64_t id;        /* id of the current attempt */
 	int64_t began;     /* a time before the metadata was written */
 	int attempts;
 	struct bk_ledger_meta meta;

@@ -1,4 +1,4 @@
-/* writer_impl.h - the inside of a writer, for the files writer*.c. */
+/* writer_impl.h - the state of a ledger writer, shared by writer*.c. */
 #ifndef BK_WRITER_IMPL_H
 #define BK_WRITER_IMPL_H
 
@@ -7,13 +7,13 @@
 #include "client/core/watch.h"
 #include "client/ledger/writer.h"
 
-/* An ensemble change (writer_change.c). */
+/* The state of an ensemble change; see writer_change.c. */
 struct bk_change {
-	bool running;   /* a call to the store is under way */
-	bool unknown;   /* the last one had no answer: it may be done */
-	uint32_t again; /* unknown: tick of the next try */
-	int64_t first;  /* key of the segment to come: LAC + 1 */
-	char **lost;    /* by position; NULL: stays */
+	bool running;   /* a metadata update is pending */
+	bool unknown;   /* the last update may or may not have been applied */
+	uint32_t again; /* tick at which to retry such an update */
+	int64_t first;  /* first entry of the new fragment */
+	char **lost;    /* failed bookies by position; NULL if unchanged */
 	char **spare;
 };
 
@@ -27,7 +27,7 @@ struct bk_writer {
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_digester digester;
-	struct bk_seal *seal; /* or NULL */
+	struct bk_seal *seal; /* encryption keys, or NULL */
 	struct bk_pipe pipe;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;
@@ -37,41 +37,45 @@ struct bk_writer {
 
 	struct bk_writer_events events;
 	void *arg;
-	struct bk_timer *settle; /* tells the user, once a turn */
-	bool settling;           /* the user is being told */
-	bool freed;              /* in there: the memory goes afterwards */
-	int64_t length;          /* payload bytes of all ids given */
-	int64_t told;            /* last entry acked() was called for */
-	enum bk_status status;   /* the failure, or BK_OK */
+	struct bk_timer *settle; /* runs the caller's callbacks */
+	bool settling;
+	bool freed;
+	int64_t length;        /* payload bytes of all entries added */
+	int64_t told;          /* last entry passed to acked() */
+	enum bk_status status; /* the failure, or BK_OK */
 	bool told_failed;
 	bool want_room;
 
-	int64_t shared;   /* LAC that bookies know of */
-	int64_t lac_sent; /* or about to be */
-	int lac_stored;   /* answers to it */
+	int64_t shared;   /* highest LAC that the bookies know */
+	int64_t lac_sent; /* explicit LAC that is being or will be sent */
+	int lac_stored;   /* bookies that have stored lac_sent */
 	struct bk_lac_push *pushes;
 	struct bk_timer *idle;
 
-	bool closing; /* no more adds */
+	bool closing; /* bk_writer_close() has been called */
 	bool close_running;
 	bool recovered; /* another client closed it with every acked entry */
-	bool closed;    /* by us, in the metadata */
-	uint32_t closed_at; /* tick */
-	bool close_ended;   /* close_status is what to tell */
+	bool closed;    /* this writer has stored the state CLOSED */
+	uint32_t closed_at; /* tick at which closed was set */
+	bool close_ended;   /* close_status is final */
 	enum bk_status close_status;
 	bk_done_cb *close_cb;
 	void *close_arg;
 };
 
-/* The end of a writer by an error; the first one counts. */
+/* Stop the writer with an error. Only the first error is kept. */
 void bk_writer_fail(struct bk_writer *w, enum bk_status status);
-/* Have the user told at the end of the turn. */
+/* Schedule the caller's callbacks to run from the event loop. */
 void bk_writer_settle(struct bk_writer *w);
-/* Make m the metadata; its last segment is the ensemble from now on. */
+/*
+ * Adopt m as the writer's metadata and write to its last ensemble from now on.
+ */
 void bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
     int32_t version);
-/* What a record read or about to be changed means for the writer: BK_OK when
- * it is open and ours (9, D4). */
+/*
+ * Return BK_OK if m shows that the ledger is open and still belongs to this
+ * writer, or else the error with which the writer must fail.
+ */
 enum bk_status bk_writer_judge(const struct bk_writer *w,
     const struct bk_ledger_meta *m);
 /* Adopt freshly read metadata, or fail if the writer has lost the ledger. */
@@ -91,10 +95,10 @@ void bk_writer_verify(void *arg);
 /* writer_lac.c */
 int bk_writer_lac_init(struct bk_writer *w);
 void bk_writer_lac_fini(struct bk_writer *w);
-/* Have readers told of the LAC if nothing else tells them. */
+/* Schedule an explicit LAC if no pending add will carry the current LAC. */
 void bk_writer_share_lac(struct bk_writer *w);
 
-/* writer_close.c: go on with a close, if it is time. */
+/* writer_close.c: advance a requested close as far as is possible now. */
 void bk_writer_close_step(struct bk_writer *w);
 
 #endif

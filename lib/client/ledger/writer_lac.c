@@ -1,10 +1,11 @@
 /*
- * writer_lac.c - readers learn how far a ledger is confirmed from the entries
- * that come after, so the last ones before a pause would stay unseen. When a
- * writer has been idle for a moment, it tells the write set of its last entry
- * (explicit LAC, client-protocol.md 2.4). Best effort: a loss costs a reader
- * nothing but time. v2 has no such request. This continues during a close, which
- * may fail and leave the ledger open.
+ * writer_lac.c - sends the explicit last add confirmed (LAC) of an idle writer.
+ *
+ * Readers learn that an entry is confirmed from the LAC in later entries, so
+ * they would not see the last entries before a pause. An idle writer therefore
+ * sends its LAC to the write set of its last entry. A lost request only delays
+ * readers. Protocol v2 has no such request. Sending continues during a close,
+ * which may fail and leave the ledger open.
  */
 #include "client/ledger/writer_impl.h"
 
@@ -14,7 +15,7 @@
 
 struct bk_lac_push {
 	struct bk_writer *writer;
-	uint64_t ticket; /* 0: none under way */
+	uint64_t ticket; /* pending request, or 0 */
 };
 
 static void
@@ -52,7 +53,7 @@ push_to(struct bk_writer *w, struct bk_lac_push *push,
 		    w->c->request_timeout, answered, push);
 }
 
-/* Idle for long enough, or not yet. */
+/* Send the LAC, unless it has advanced since the idle timer was set. */
 static void
 idle(void *arg)
 {

@@ -1,10 +1,11 @@
 /*
- * hold.c - keeping hold of a chain: its node over lost sessions, changes to the
- * chain, letting go (design/meta.md 5).
+ * writer_lock.c - keeps a writer lock, appends ledgers under it and releases
+ * it. Acquisition is in writer_lock_acquire.c.
  *
- * The node is watched; when it goes with a lost session while nobody took over
- * it is put back. A change that fails since the chain moved is made again as
- * long as the epoch is ours: names are truncated while they are written.
+ * The lock's ephemeral node is watched. If it disappears with an expired
+ * session and no other writer has taken over, it is created again. A named log
+ * may be truncated while it is written, so a change that fails with a version
+ * conflict is retried as long as the chain still has this lock's epoch.
  */
 #include "client/name/hold_impl.h"
 
@@ -13,7 +14,7 @@
 #include <string.h>
 
 #define RETRY_DELAY (100 * BK_MS)
-#define RELEASE_PATIENCE (5 * BK_SECOND) /* the session ends it anyway */
+#define RELEASE_PATIENCE (5 * BK_SECOND) /* session expiry is the fallback */
 
 static void append(struct bk_hold *h);
 static void release(struct bk_hold *h);
@@ -62,8 +63,8 @@ bk_hold_delete_node(struct bk_hold *h)
 }
 
 /*
- * Whether a chain that was changed besides is still ours: it was truncated, or
- * its settings were changed. Then what failed for that is done again.
+ * Return whether this process still holds the lock on a chain that was just
+ * reread. Truncation and changes of settings do not affect the lock.
  */
 static bool
 is_ours(const struct bk_hold *h, const struct bk_chain_at *at)
@@ -72,9 +73,9 @@ is_ours(const struct bk_hold *h, const struct bk_chain_at *at)
 	    at->chain.state == BK_CHAIN_WRITING);
 }
 
-/* Keeping the node. */
+/* Recreating the lock node after a session expires. */
 
-/* If somebody took over, the next change tells the owner. */
+/* A takeover is not reported here. The caller's next change fails instead. */
 static void
 restore_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
@@ -169,10 +170,12 @@ bk_hold_watch(struct bk_hold *h)
 static void
 look_on(struct bk_hold *h)
 {
-	/* First, as an append may come back at once, and end the hold. */
+	/*
+	 * Set the watch first: the append may fail at once and free the lock.
+	 */
 	bk_hold_watch(h);
 	if (h->changed != NULL && h->state == HELD)
-		append(h); /* it waited while the node was put back */
+		append(h); /* deferred while the node was recreated */
 }
 
 static void
@@ -188,7 +191,7 @@ retry_due(void *arg)
 		look_on(h);
 }
 
-/* Changing the chain. */
+/* Appending a ledger and releasing the lock. */
 
 static void
 change_done(struct bk_hold *h, enum bk_status status,
@@ -203,8 +206,12 @@ change_done(struct bk_hold *h, enum bk_status status,
 	changed(h->changed_arg, bk_hold_moved(status) ? BK_EFENCED : status);
 }
 
-/* The append stands if the chain is ours and has the new length. If it was
- * refused and the chain did not move, the ledger's record did: fenced. */
+/*
+ * Resolve an append that got a version conflict or no response. It succeeded if
+ * the chain is still locked and has the new length. If it was rejected although
+ * the chain is unchanged, then the ledger's metadata changed, which means that
+ * the ledger was fenced.
+ */
 static void
 append_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
@@ -283,8 +290,11 @@ bk_hold_append(struct bk_hold *h, int64_t ledger_id, int32_t version,
 		bk_hold_look_again(h);
 }
 
-/* The entries are safe whatever became of the chain's node: a name taken over
- * meanwhile is its new holder's to end. */
+/*
+ * Complete a release. A conflict or a lost response counts as success: the
+ * entries are safe either way, and after a takeover it is up to the new lock
+ * owner to end the log.
+ */
 static void
 release_over(struct bk_hold *h, enum bk_status status)
 {
@@ -362,8 +372,6 @@ bk_hold_release(struct bk_hold *h, bool ended, bk_done_cb *cb, void *arg)
 	else
 		release(h);
 }
-
-/* Making and freeing. */
 
 struct bk_hold *
 bk_hold_open(struct bk_client *c, const char *name,

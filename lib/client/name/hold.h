@@ -1,9 +1,11 @@
 /*
- * hold.h - being the one who writes a chain: find it by name, become its
- * holder, keep the holder node over session loss, change the chain, let go.
+ * writer_lock.h - the exclusive right to append ledgers to a named log.
  *
- * A new holder raises the chain's epoch in the multi that makes its node, so
- * every later change by the one before fails with EFENCED.
+ * The lock is an ephemeral node in the metadata store, below the log's chain
+ * (its list of ledgers). The transaction that creates the node also increments
+ * the chain's epoch, so every later change by the previous lock owner fails
+ * with EFENCED. The lock survives an expired session unless another writer
+ * takes over.
  */
 #ifndef BK_HOLD_H
 #define BK_HOLD_H
@@ -13,35 +15,44 @@
 
 struct bk_hold;
 
-/* EHELD: holder is the other one's text. */
+/* If status is EHELD, lock_owner identifies the process that has the lock. */
 typedef void bk_hold_cb(void *arg, enum bk_status status, const char *holder);
 
-/* Asked before anything is changed, with the chain as it is, or with the settings
- * of a new one: all but BK_OK ends the opening with that. */
+/*
+ * Called before anything is changed, with the existing chain or the settings
+ * for a new one. Any result but BK_OK aborts the acquisition with that status.
+ */
 typedef enum bk_status bk_hold_may_cb(void *arg, const struct bk_chain *chain);
 
-/* Take hold of a name, made with settings (copied) if it is missing. fence:
- * also of one whose holder lives. may: NULL, always. NULL when out of memory;
- * the callback comes from the loop. */
+/*
+ * Start acquiring the lock of a named log, creating the log from settings
+ * (copied) if it does not exist. If fence is true, take the lock even from a
+ * live owner. may can be NULL. cb runs from the event loop. Return NULL if out
+ * of memory.
+ */
 struct bk_hold *bk_hold_open(struct bk_client *c, const char *name,
     const struct bk_chain *settings, bool fence, bk_hold_may_cb *may,
     bk_hold_cb *cb, void *arg);
-/* Forget it; the node goes with the session. No callback after. NULL is
- * fine. */
+/*
+ * Free the lock without releasing it; its node disappears when the session
+ * ends. No callback runs afterwards. Accepts NULL.
+ */
 void bk_hold_free(struct bk_hold *h);
 
-/* The chain as last read or changed; valid once held. */
+/* Return the chain as last read or changed. Valid once the lock is held. */
 const struct bk_chain_at *bk_hold_chain(const struct bk_hold *h);
 int64_t bk_hold_chain_id(const struct bk_hold *h);
 
-/* Append a ledger, in one multi with a check that its metadata still has this
- * version. EFENCED when somebody else holds the chain now. One change at a
- * time. */
+/*
+ * Append a ledger to the chain, in a transaction that checks that the ledger's
+ * metadata still has this version. cb gets EFENCED if another writer has taken
+ * the lock. Only one change may be pending at a time.
+ */
 void bk_hold_append(struct bk_hold *h, int64_t ledger_id, int32_t version,
     bk_done_cb *cb, void *arg);
-/* Whether the chain had ended when it was taken. */
+/* Return whether the log was marked as ended when the lock was acquired. */
 bool bk_hold_found_ended(const struct bk_hold *h);
-/* Let go: the holder node is deleted, the chain marked as ended if so. */
+/* Release the lock. If ended is true, also mark the log as ended. */
 void bk_hold_release(struct bk_hold *h, bool ended, bk_done_cb *cb, void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-/* hold_impl.h - the inside of a hold, for the files hold*.c. */
+/* writer_lock_impl.h - the state of a writer lock, shared by writer_lock*.c. */
 #ifndef BK_HOLD_IMPL_H
 #define BK_HOLD_IMPL_H
 
@@ -8,49 +8,47 @@
 struct bk_hold {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
-	struct bk_chain settings; /* for a new name */
+	struct bk_chain settings; /* used if the log has to be created */
 	bool fence;
-	bool found_ended; /* the chain, before it was ours */
+	bool found_ended; /* the log had ended before the acquisition */
 	enum { TAKING, HELD, CHANGING, RELEASED } state;
 
-	bk_hold_may_cb *may; /* until held, as the next two */
+	bk_hold_may_cb *may; /* this and the next two serve the acquisition */
 	bk_hold_cb *taken;
 	void *taken_arg;
-	bk_done_cb *changed; /* while CHANGING */
+	bk_done_cb *changed; /* callback of the pending append or release */
 	void *changed_arg;
 
 	int64_t chain_id;
 	struct bk_chain_at at;   /* as last read or committed */
 	struct bk_chain_at next; /* the commit in progress */
-	int64_t append_ledger;   /* what it appends */
+	int64_t append_ledger;   /* ledger that is being appended */
 	int32_t append_version;
-	char self[128];   /* our text in the holder node */
-	char holder[128]; /* the text found there, or "" */
+	char self[128];   /* this process's lock owner string */
+	char holder[128]; /* lock owner found in the node, or "" */
 	char holder_path[BK_PATH_MAX + 1];
-	bool append_lost;   /* its answer */
-	bool release_ended; /* how it is to be let go */
-	bool release_waits; /* until the change in progress ends */
-	bool release_bare;  /* the node went with a session */
+	bool append_lost;   /* the response to the append was lost */
+	bool release_ended; /* mark the log as ended on release */
+	bool release_waits; /* release once the pending change completes */
+	bool release_bare;  /* the lock node is already gone */
 	int64_t release_until;
 	struct bk_timer *retry;
-	unsigned calls; /* answers outstanding */
-	bool freed;     /* free with the last answer */
+	unsigned calls;
+	bool freed;
 };
 
-/* Every answer passes here first: false when the hold was freed meanwhile and
- * the answer is to be dropped. */
 bool bk_hold_answered(struct bk_hold *h);
-/* Go on in a moment with what the state asks for. */
+/* Retry the operation for the current state after a short delay. */
 void bk_hold_look_again(struct bk_hold *h);
 struct bk_meta_op bk_hold_create_node(struct bk_hold *h);
 struct bk_meta_op bk_hold_delete_node(struct bk_hold *h);
-/* Put the node back when it goes with a session. */
+/* Watch the lock node, and recreate it if it disappears with the session. */
 void bk_hold_watch(struct bk_hold *h);
 
-/* hold_take.c: find the chain and become its holder. */
+/* Look up the chain and acquire its lock; see writer_lock_acquire.c. */
 void bk_hold_take(struct bk_hold *h);
 
-/* Whether an answer says only that somebody moved, or nothing at all. */
+/* Return whether a status means a concurrent change or a lost response. */
 static inline bool
 bk_hold_moved(enum bk_status status)
 {

@@ -1,8 +1,10 @@
 /*
- * hold_take.c - becoming the holder of a chain: look the name up or make it;
- * read chain and holder node; one multi {chain at its version: epoch + 1; old
- * node deleted, ours created}. Any answer that says only that somebody moved,
- * or nothing, leads to another look.
+ * writer_lock_acquire.c - acquires the writer lock of a named log.
+ *
+ * The steps are to look up or create the log, read its chain and lock node, and
+ * commit one transaction. The transaction checks the chain's version,
+ * increments its epoch, deletes any old lock node and creates a new one. A
+ * concurrent change or a lost response restarts the sequence.
  */
 #include "client/name/hold_impl.h"
 
@@ -50,7 +52,7 @@ take(struct bk_hold *h)
 
 	if (strcmp(h->holder, h->self) == 0 &&
 	    strcmp(h->at.chain.holder, h->self) == 0) {
-		/* Our own multi, whose answer was lost. */
+		/* An earlier attempt succeeded, but its response was lost. */
 		bk_hold_watch(h);
 		taken(h, BK_OK, NULL);
 		return;
@@ -111,7 +113,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	if (bk_hold_moved(status) ||
 	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
-		bk_hold_look_again(h); /* the name is being deleted */
+		bk_hold_look_again(h); /* the log may be being deleted */
 		return;
 	}
 	if (status != BK_OK) {

@@ -1,8 +1,10 @@
 /*
- * holder.c - who holds a name: this process as text, and whether another one
- * of this host is proven dead. A pid alone proves nothing, so the text has the
- * pid's namespace, the boot and the process's start time too. A holder
- * elsewhere is never judged.
+ * lock_owner.c - identifies the process that owns a writer lock, and detects
+ * that it has died.
+ *
+ * A pid can be reused, so the identity also includes the boot id, the pid
+ * namespace and the start time of the process. An owner on another host is
+ * never considered dead.
  */
 #include "client/name/name.h"
 
@@ -17,7 +19,7 @@
 
 #define BOOT_ID_FILE "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_LEN 36
-#define START_TIME_FIELD 22 /* of /proc/PID/stat, proc(5) */
+#define START_TIME_FIELD 22 /* field of /proc/PID/stat; see proc(5) */
 
 struct holder {
 	char host[33];
@@ -41,7 +43,7 @@ boot_id(char out[BOOT_ID_LEN + 1])
 	return (n == BOOT_ID_LEN ? 0 : -1);
 }
 
-/* Start time of a process in ticks since boot; -1 when it cannot be told. */
+/* Get the start time of a process in ticks since boot. Return 0 or -1. */
 static int
 start_time(long pid, unsigned long long *start)
 {
@@ -56,7 +58,9 @@ start_time(long pid, unsigned long long *start)
 	n = fread(line, 1, sizeof(line) - 1, f);
 	(void)fclose(f);
 	line[n] = '\0';
-	/* The second field is a name in brackets that may hold anything. */
+	/*
+	 * Field 2 is the command name in parentheses, and may contain any byte.
+	 */
 	if ((p = strrchr(line, ')')) == NULL)
 		return (-1);
 	for (field = 2; field < START_TIME_FIELD; field++)
@@ -66,7 +70,7 @@ start_time(long pid, unsigned long long *start)
 	return (0);
 }
 
-/* 0 when it cannot be told. */
+/* Return the inode number of this process's pid namespace, or 0 if unknown. */
 static unsigned long long
 pid_namespace(void)
 {
@@ -96,7 +100,7 @@ bk_holder_self(uint64_t nonce, char out[128])
 {
 	struct holder h;
 
-	(void)self(&h); /* without a start time the text is only for people */
+	(void)self(&h); /* the start time stays 0 if unknown */
 	(void)snprintf(out, 128, "%s %ld %s %llu %llu %016llx", h.host, h.pid,
 	    h.boot, h.start, h.pid_namespace, (unsigned long long)nonce);
 }

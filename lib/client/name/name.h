@@ -1,11 +1,12 @@
 /*
- * name.h - names: a word that stands for a chain of ledgers, so that people
- * can write to the same thing again tomorrow (design/meta.md 5).
+ * named_log.h - named logs. A named log is a chain of ledgers under a name, so
+ * that a later writer can append to what an earlier one wrote.
  *
- * A name has one writer at a time, its holder. Only the last ledger of its
- * chain is ever open. Writing goes through a struct bk_name_writer, which
- * opens, rolls and closes ledgers behind one numbering of entries; reading
- * through a struct bk_name_reader, which walks the ledgers in order.
+ * A named log has one writer at a time, the owner of its writer lock. Only the
+ * last ledger of the chain is ever open. A struct bk_named_log_writer creates,
+ * rolls over and closes the ledgers. A struct bk_named_log_reader lists them in
+ * order. Each ledger has a position in the chain, counted from 0, that does not
+ * change when older ledgers are removed.
  */
 #ifndef BK_NAME_H
 #define BK_NAME_H
@@ -18,19 +19,24 @@
 
 struct bk_name_params {
 	const char *name;
-	struct bk_ledger_params ledger; /* for each ledger of the chain; quorum
-	                                    sizes 0: the name's, or the
-	                                    client's default for a new name */
-	bool fence;         /* take over from a holder that still lives */
-	int64_t roll_bytes; /* payload per ledger; 0: the name's, or none */
-	int64_t roll_age;   /* ns per ledger; 0 likewise */
+	/*
+	 * Parameters of each ledger. Quorum sizes of 0 select the log's
+	 * settings, or else the client's defaults.
+	 */
+	struct bk_ledger_params ledger;
+	bool fence;         /* take the lock even from a live owner */
+	int64_t roll_bytes; /* payload per ledger; 0: the log's setting */
+	int64_t roll_age;   /* nanoseconds per ledger; 0: the log's setting */
 };
 
 struct bk_name_writer;
 
 struct bk_name_events {
-	/* All entries up to this one are acknowledged: the last one's ledger
-	 * and entry id; called in order, at least once per ledger. */
+	/*
+	 * All entries up to and including this one are acknowledged. Called in
+	 * order, and at least once for each ledger that has entries. The other
+	 * events are those of struct bk_writer_events.
+	 */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	void (*room)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
@@ -38,26 +44,35 @@ struct bk_name_events {
 	    int64_t entry);
 };
 
-/* EHELD: holder tells who ("host pid 123"), or is NULL where it is the embedded
- * store that is held. ESEALED: its last ledger is sealed, and params.ledger has no
- * seal. */
+/*
+ * With EHELD, lock_owner identifies the current writer, or is NULL if the
+ * embedded metadata store is locked instead. ESEALED means that the log's last
+ * ledger is encrypted and params->ledger has no keys.
+ */
 typedef void bk_name_writer_cb(void *arg, enum bk_status status,
     const char *holder, struct bk_name_writer *w);
 
-/* Open a name to write: make it if missing, become its holder, recover and
- * close its last ledger if that is open, append a fresh ledger. Everything in
- * params and events is copied. Returns the writer while it is being opened, to
- * be freed by who gives up, and then there is no callback; NULL when that has
- * come at once, with an error. */
+/*
+ * Open a named log for writing: create it if necessary, acquire its lock,
+ * recover its last ledger if that is open, and append a new ledger. params and
+ * events are copied.
+ *
+ * Return the writer, which the caller may free to cancel the open; cb then
+ * never runs. If the open fails immediately, call cb and return NULL.
+ */
 struct bk_name_writer *bk_name_writer_open(struct bk_client *c,
     const struct bk_name_params *params, const struct bk_name_events *events,
     void *arg, bk_name_writer_cb *cb, void *cb_arg);
-/* As bk_writer_add(), into the ledger in progress; -1 EAGAIN also while the
- * chain rolls. */
+/*
+ * Like bk_writer_add(), for the current ledger. Also fails with EAGAIN during a
+ * rollover.
+ */
 int bk_name_writer_add(struct bk_name_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
-/* Wait for what is in flight, close the ledger, mark the chain ended, let the
- * holder go. The writer stays until freed. */
+/*
+ * Wait for the pending adds, close the ledger, mark the log as ended and
+ * release the lock. The caller must still free the writer.
+ */
 void bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg);
 void bk_name_writer_free(struct bk_name_writer *w);
 
@@ -65,7 +80,7 @@ void bk_name_writer_free(struct bk_name_writer *w);
 
 struct bk_name_reader;
 
-/* One ledger of a chain, for the one who reads: its place and id. */
+/* A ledger of a named log and its position in the chain. */
 struct bk_name_place {
 	uint64_t position;
 	int64_t ledger_id;
@@ -73,66 +88,83 @@ struct bk_name_place {
 
 typedef void bk_name_reader_cb(void *arg, enum bk_status status,
     struct bk_name_reader *r);
-/* Look a name up and read its chain; ENONAME when there is no such name. */
+/* Look up a named log and read its chain. cb gets ENONAME if there is none. */
 void bk_name_reader_open(struct bk_client *c, const char *name,
     bk_name_reader_cb *cb, void *arg);
 void bk_name_reader_free(struct bk_name_reader *r);
 const struct bk_chain *bk_name_reader_chain(const struct bk_name_reader *r);
 
-/* The ledger at the first position >= position that the chain still holds.
- * ENOENTRY: the chain has none there (yet). */
+/*
+ * Find the first remaining ledger at or after a position. cb gets ENOENTRY if
+ * there is none yet, and may run before the function returns.
+ */
 typedef void bk_name_place_cb(void *arg, enum bk_status status,
     const struct bk_name_place *place);
 void bk_name_reader_at(struct bk_name_reader *r, uint64_t position,
     bk_name_place_cb *cb, void *arg);
-/* Call cb once when the chain has changed since it was last read (a roll, its
- * end, a truncation), with the fresh chain read; ECANCELED never. One wait at
- * a time; a second call replaces the first. */
+/*
+ * Call cb once the chain differs from the version last read, for example after
+ * a rollover, a truncation or the end of the log. The reader has the new chain
+ * by then. A second call replaces a pending wait.
+ */
 void bk_name_reader_wait(struct bk_name_reader *r, bk_done_cb *cb, void *arg);
 
-/* Changing. */
+/* Administration. */
 
-/* What of a name is to be kept: its newest ledgers, as far as each of these
- * limits allows; 0 is none. */
+/*
+ * A retention policy. A ledger is kept only if every limit allows it. A value
+ * of 0 means no limit.
+ */
 struct bk_keep {
-	int64_t age_ms; /* not those whose entries are all older */
-	int64_t bytes;  /* the newest that have so many together */
-	int64_t count;  /* so many */
+	int64_t age_ms; /* drop ledgers whose entries are all older */
+	int64_t bytes;  /* keep the newest ledgers that total this size */
+	int64_t count;  /* keep this many of the newest ledgers */
 };
-/* Find the position before which limits let go of ledgers (the first there is:
- * of none); limits NULL: those of the name itself. Reads the records of the
- * ledgers that go by age, and of those that stay by size. A dry run writes
- * nothing and trusts this host's clock, so do not truncate by its result. */
+/*
+ * Find the oldest position that a retention policy keeps; the ledgers before it
+ * have expired. If limits is NULL, use the log's own policy. This reads the
+ * metadata of the ledgers that expire by age and of those that are kept by
+ * size. A dry run writes nothing and trusts this host's clock, so do not
+ * truncate by its result.
+ */
 typedef void bk_name_keep_cb(void *arg, enum bk_status status,
     uint64_t position);
 void bk_name_keep(struct bk_client *c, const char *name,
     const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg);
-/* Drop the ledgers before position from the chain, then delete them; never the
- * last one. */
+/*
+ * Remove the ledgers before position from the chain, then delete them. The last
+ * ledger is never removed.
+ */
 void bk_name_truncate(struct bk_client *c, const char *name, uint64_t position,
     bk_done_cb *cb, void *arg);
-/* Delete a name and its ledgers, leaving the chain node as a tombstone.
- * EHELD while a holder lives. */
+/*
+ * Delete a named log and its ledgers, leaving the chain node as a tombstone. cb
+ * gets EHELD if a live process has the writer lock.
+ */
 void bk_name_delete(struct bk_client *c, const char *name, bk_done_cb *cb,
     void *arg);
-/* Change a name's settings (quorums, rolls, keep rules) by compare-and-set;
- * fields of -1 stay as they are. */
+/*
+ * Change a log's quorum, rollover and retention settings by compare-and-set.
+ * Fields of settings that are -1 are left unchanged.
+ */
 void bk_name_set(struct bk_client *c, const char *name,
     const struct bk_chain *settings, bk_done_cb *cb, void *arg);
 
-/* All names, sorted; the array lives until the callback returns. */
+/* List all named logs in sorted order. names is valid during the callback. */
 typedef void bk_names_cb(void *arg, enum bk_status status,
     const char *const *names, size_t n);
 void bk_names_list(struct bk_client *c, bk_names_cb *cb, void *arg);
 
-/* For people: "process 4711 on HOST". */
+/* Format a lock owner string for messages, as "process 4711 on HOST". */
 #define BK_HOLDER_TEXT 128
 void bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT]);
 /*
- * Who holds a name: "host pid boot-id start-time pid-namespace nonce". The text
- * of this process, with a nonce that tells its own holds apart; and whether a
- * holder's text is of a process of this host that is proven dead (another boot,
- * no such pid, or a pid of another start time).
+ * A lock owner string is "host pid boot-id start-time pid-namespace nonce".
+ *
+ * bk_lock_owner_self() builds the string for this process; the nonce
+ * distinguishes its locks from each other. bk_lock_owner_dead() returns true
+ * only for a process on this host that has certainly ended: the boot id
+ * differs, the pid does not exist, or the pid has a different start time.
  */
 void bk_holder_self(uint64_t nonce, char out[128]);
 bool bk_holder_dead(const char *holder);

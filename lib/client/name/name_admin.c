@@ -1,10 +1,9 @@
 /*
- * name_admin.c - what is done to a name without writing to it: truncate,
- * delete, settings, list.
+ * named_log_admin.c - truncates, deletes, reconfigures and lists named logs.
  *
- * Truncate and delete change the chain first and delete ledgers after, so that
- * a crash in between leaves ledgers that no chain holds, never a chain that
- * holds ledgers that are gone.
+ * Truncation and deletion update the chain before they delete ledgers. A crash
+ * in between leaves unreferenced ledgers, never a chain that refers to deleted
+ * ones.
  */
 #include "client/name/name.h"
 
@@ -19,17 +18,17 @@ struct change {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
 	enum { TRUNCATE, DELETE, SET } kind;
-	uint64_t position;        /* TRUNCATE */
-	struct bk_chain settings; /* SET */
+	uint64_t position;        /* first position to keep, for TRUNCATE */
+	struct bk_chain settings; /* new settings, for SET */
 	bk_done_cb *done;
 	void *arg;
 
 	int64_t chain_id;
 	struct bk_chain_at at, next;
-	struct bk_chain_page page; /* whose ledgers are deleted now */
+	struct bk_chain_page page; /* page whose ledgers are being deleted */
 	bool has_page;
 	struct bk_retry retry;
-	bool was_read;     /* the chain, before */
+	bool was_read;     /* the chain has been read at least once */
 	uint64_t from, to; /* positions still to be deleted */
 };
 
@@ -43,7 +42,7 @@ finish(struct change *c, enum bk_status status)
 	free(c);
 }
 
-/* Deleting ledgers [from, to), then the pages that lie whole below to. */
+/* Deleting the ledgers at positions [from, to), and each page they empty. */
 
 static void remove_page(struct change *c);
 
@@ -74,14 +73,14 @@ page_removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 		delete_next(c);
 }
 
-/* That of the last ledger deleted. */
+/* Delete the chain page that listed the ledger deleted last. */
 static void
 remove_page(struct change *c)
 {
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
-	    (c->from - 1) / BK_CHAIN_PAGE, path); /* "" is refused */
+	    (c->from - 1) / BK_CHAIN_PAGE, path); /* on error, "" fails below */
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,
 	    page_removed, c);
 }
@@ -124,7 +123,7 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 
 	(void)version;
 	if (status == BK_ENONODE) {
-		c->page.n = 0; /* deleted by an earlier try */
+		c->page.n = 0; /* deleted by an earlier attempt */
 	} else if (status != BK_OK) {
 		finish(c, status);
 		return;
@@ -149,7 +148,7 @@ delete_next(struct change *c)
 		delete_from_page(c);
 }
 
-/* The chain. */
+/* Updating the chain. */
 
 static void
 committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
@@ -158,7 +157,7 @@ committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
 
 	(void)at;
 	if (status == BK_EVERSION || bk_answer_lost(status)) {
-		read_chain(c); /* moved, or unknown whether by us */
+		read_chain(c); /* conflict or unknown outcome; retry */
 		return;
 	}
 	if (status != BK_OK || c->kind == SET) {
@@ -243,8 +242,12 @@ holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 		commit(c);
 }
 
-/* The chain was deleted since its name was looked up: by us, if the answer was lost,
- * and if by somebody else, its ledgers may go twice. */
+/*
+ * Handle a chain that was deleted after the name lookup. A DELETE goes on to
+ * delete the ledgers, because its own commit may have succeeded without a
+ * response. If another client deleted the chain, both delete the same ledgers,
+ * which is harmless.
+ */
 static void
 was_deleted(struct change *c)
 {
@@ -267,7 +270,10 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	}
 	c->at = *at;
-	/* Of a first try whose answer was lost, the ledgers are still there. */
+	/*
+	 * Keep the starting position of the first attempt. If that attempt
+	 * committed without a response, its ledgers still have to be deleted.
+	 */
 	if (!c->was_read)
 		c->from = at->chain.first;
 	c->was_read = true;

@@ -1,13 +1,15 @@
 /*
- * name_keep.c - which ledgers of a name its limits let go.
+ * named_log_retention.c - finds the ledgers of a named log that its retention
+ * policy no longer keeps.
  *
- * By count that is arithmetic. By age the oldest are looked at: a ledger goes
- * when the next one was begun before the limit, since then all that it has is
- * older. By size the newest are added up until they are enough.
+ * The count limit needs only the chain. The age limit scans from the oldest
+ * ledger: a ledger has expired if its successor was created before the cutoff,
+ * because all of its entries are then older. The size limit adds up ledgers
+ * from the newest until they reach the limit.
  *
  * Ages are measured by the metadata store's clock, which all writers share. The
- * local clock can only delay expiry. Reading the store's clock takes a write, so
- * this host's clock stands in for it until a ledger is about to be dropped.
+ * local clock can only delay expiry. Reading the store's clock takes a write,
+ * so this host's clock stands in for it until a ledger is about to be dropped.
  */
 #include "client/name/name.h"
 
@@ -26,11 +28,11 @@ struct keeping {
 
 	struct bk_name_reader *reader;
 	enum { BY_AGE, BY_SIZE } by;
-	uint64_t keep;     /* the oldest position to stay, so far */
-	uint64_t position; /* looked at */
-	int64_t bytes;     /* BY_SIZE: of it and all newer ones */
+	uint64_t keep;     /* oldest position to keep, so far */
+	uint64_t position; /* position being examined */
+	int64_t bytes;     /* size of the ledgers examined, for BY_SIZE */
 
-	bool must_read_clock; /* before a ledger may expire */
+	bool must_read_clock; /* the store's clock has yet to be read */
 	int64_t now_ms;       /* by the metadata store's clock */
 	int64_t expired_ms;   /* when the ledger at keep was begun */
 	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
@@ -117,7 +119,7 @@ judge_size(struct keeping *k, const struct bk_ledger_meta *m)
 	look(k);
 }
 
-/* A ledger that was deleted by hand has no age and no size. */
+/* Examine one ledger. One that was deleted manually has no age and no size. */
 static void
 record_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -152,7 +154,8 @@ placed(void *arg, enum bk_status status, const struct bk_name_place *place)
 		finish(k, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}
-	(void)bk_ledger_path(tree, place->ledger_id, path); /* "" is refused */
+	/* on error, "" fails below */
+	(void)bk_ledger_path(tree, place->ledger_id, path);
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, record_read, k);
 }
 

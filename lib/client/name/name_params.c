@@ -1,4 +1,4 @@
-/* name_params.c - between the settings of a name and those of its ledgers. */
+/* named_log_params.c - merges a writer's parameters with a log's settings. */
 #include "client/name/name_params.h"
 
 #include <string.h>

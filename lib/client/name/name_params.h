@@ -1,15 +1,21 @@
-/* name_params.h - what a name says of its ledgers, and what the command of its
- * writer says. Private to lib/client. */
+/*
+ * named_log_params.h - combines the parameters that a writer passes with the
+ * settings stored in a named log. The writer's parameters take precedence.
+ */
 #ifndef BK_NAME_PARAMS_H
 #define BK_NAME_PARAMS_H
 
 #include "client/name/name.h"
 
-/* Put what the name says where the command says nothing (0), and where that is
- * nothing either what the client does. */
+/*
+ * Fill the fields of p that are 0 from the log's settings. Quorum sizes that
+ * the log does not set either come from the client's defaults.
+ */
 void bk_name_params_settle(struct bk_name_params *p, const struct bk_chain *c,
     const struct bk_client *client);
-/* The settings of a new name: what the command says. */
+/*
+ * Return the settings for a new named log, taken from the writer's parameters.
+ */
 struct bk_chain bk_name_params_chain(const struct bk_name_params *p);
 
 #endif

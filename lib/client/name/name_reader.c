@@ -1,6 +1,6 @@
 /*
- * name_reader.c - the ledgers of a name in order, and waiting for more. The
- * entries themselves are read with a struct bk_reader each.
+ * named_log_reader.c - lists the ledgers of a named log in order and waits for
+ * new ones. The caller reads each ledger's entries with a struct bk_reader.
  */
 #include "client/name/name.h"
 
@@ -16,18 +16,18 @@ struct bk_name_reader {
 	int64_t chain_id;
 	struct bk_chain_at at;     /* as last read */
 	struct bk_chain_page page; /* an older page, cached */
-	uint64_t page_number;      /* its number; UINT64_MAX: none */
+	uint64_t page_number;      /* number of that page, or UINT64_MAX */
 
 	bk_name_reader_cb *opened;
 	void *opened_arg;
-	bk_name_place_cb *placed; /* a place asked for */
+	bk_name_place_cb *placed; /* callback of the pending lookup */
 	void *placed_arg;
 	uint64_t position;
 	bk_done_cb *waiting;
 	void *waiting_arg;
-	struct bk_timer *retry; /* of a wait over a lost store */
-	unsigned calls;         /* answers outstanding */
-	bool freed;             /* free with the last answer */
+	struct bk_timer *retry; /* retries a wait after a store failure */
+	unsigned calls;
+	bool freed;
 };
 
 static void find_place(struct bk_name_reader *r);
@@ -95,7 +95,7 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	bk_chain_read(r->client->tree, chain_id, BK_NO_WATCH, chain_read, r);
 }
 
-/* Places. */
+/* Finding the ledger at a position. */
 
 static void
 placed(struct bk_name_reader *r, enum bk_status status, int64_t ledger_id)
@@ -107,7 +107,10 @@ placed(struct bk_name_reader *r, enum bk_status status, int64_t ledger_id)
 	cb(r->placed_arg, status, status == BK_OK ? &place : NULL);
 }
 
-/* A page that is gone was truncated away: look at the chain again. */
+/*
+ * Continue a lookup whose page was missing. If the chain has changed, a
+ * truncation removed the page; otherwise the metadata is corrupt.
+ */
 static void
 chain_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
@@ -145,7 +148,7 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 	}
 }
 
-/* The page a position is on, if it is at hand. */
+/* Return the page with this number if it is in memory, or else NULL. */
 static const struct bk_chain_page *
 page_at_hand(const struct bk_name_reader *r, uint64_t number)
 {
@@ -212,7 +215,7 @@ watched_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	}
 	if (status == BK_OK && at->version == r->at.version)
-		return; /* the watch will tell */
+		return; /* unchanged; wait for the watch */
 	if (status == BK_OK)
 		r->at = *at;
 	r->waiting = NULL;
@@ -245,7 +248,7 @@ bk_name_reader_wait(struct bk_name_reader *r, bk_done_cb *cb, void *arg)
 	read_watched(r);
 }
 
-/* Making and freeing. */
+/* Creation and destruction. */
 
 void
 bk_name_reader_open(struct bk_client *c, const char *name,

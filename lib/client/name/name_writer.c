@@ -1,19 +1,23 @@
 /*
- * name_writer.c - writing to a name: a fresh ledger at the end of its chain,
- * the next one when it is full or old, the end (design/meta.md 5).
+ * named_log_writer.c - writes to a named log, and rolls over to a new ledger
+ * when the current one reaches its size or age limit.
  *
- * Opening, in steps, each of which a crash may be the last of:
- *   1 hold.c makes us the chain's holder;
- *   2 the chain's last ledger is recovered, if it is not closed, unless it is
- *     sealed and we have no key: nobody who forgets it may write in plain;
- *   3 a ledger is created that names the chain;
- *   4 hold.c appends it, in one multi with a check of the ledger as created.
- * Entries are taken only after step 4. A roll is: close, 3, 4. Whoever takes
- * the name over makes step 4 fail for the one before, which ends it; what that
- * one still writes is fenced by step 2.
+ * Opening takes four steps, and a crash after any of them is safe:
  *
- * With each ledger appended the name's limits are looked at, beside the writing:
- * what they let go is truncated.
+ * - Step 1 acquires the writer lock.
+ * - Step 2 recovers the last ledger if it is open. If that ledger is encrypted
+ *   and the caller has no key, the open fails instead, so that a forgotten key
+ *   does not lead to plaintext entries.
+ * - Step 3 creates a ledger whose metadata refers to the chain.
+ * - Step 4 appends the ledger to the chain, in a transaction that checks that
+ *   the ledger's metadata is unchanged.
+ *
+ * Adds are accepted only after step 4. A rollover closes the ledger and repeats
+ * steps 3 and 4. After a takeover, the old writer's step 4 fails, and the new
+ * writer's step 2 fences the old writer's ledger.
+ *
+ * Each time a ledger is appended, the log's retention policy is applied in the
+ * background.
  */
 #include "client/name/name.h"
 
@@ -31,9 +35,9 @@
 #include <string.h>
 
 enum step {
-	OPENING,  /* steps 1 and 2 */
-	RENEWING, /* closing a full ledger, steps 3 and 4 */
-	PAUSED,   /* step 3 failed while idle; the next add repeats it */
+	OPENING,  /* acquiring the lock and recovering the last ledger */
+	RENEWING, /* closing a full ledger, or creating and appending one */
+	PAUSED,   /* too few bookies for a new ledger; the next add retries */
 	WRITING,
 	CLOSING,
 	FAILED,
@@ -44,28 +48,28 @@ struct bk_name_writer {
 	struct bk_client *client;
 	enum step step;
 	char name[BK_NAME_MAX + 1];
-	struct bk_name_params params; /* name and password are ours */
+	struct bk_name_params params; /* points to name and password here */
 	uint8_t *password;
 
 	struct bk_name_events events;
 	void *arg;
-	bk_name_writer_cb *opened; /* until the opening is over */
+	bk_name_writer_cb *opened; /* callback of the pending open */
 	void *opened_arg;
-	bk_done_cb *closed; /* asked for, not yet answered */
+	bk_done_cb *closed; /* callback of the pending close */
 	void *closed_arg;
-	enum bk_status status; /* of the failure or the close */
+	enum bk_status status; /* result of the failure or the close */
 
 	struct bk_hold *hold;
 	struct bk_recovery *recovery;
-	struct bk_writer *writer; /* of the ledger in progress */
-	int64_t ledger_bytes;     /* pushed into it */
-	struct bk_timer *age;     /* the ledger must roll */
-	bool creating;            /* a ledger */
-	bool add_waits;           /* an entry is waiting for the next ledger */
-	bool looking;             /* at the last ledger's record */
-	bool trimming;            /* the name, to its limits */
-	bool trim_again;          /* another ledger came meanwhile */
-	bool freed;               /* free when both are over */
+	struct bk_writer *writer; /* writer of the current ledger */
+	int64_t ledger_bytes;     /* payload added to the current ledger */
+	struct bk_timer *age;     /* triggers a rollover by age */
+	bool creating;
+	bool add_waits; /* an entry is waiting for the next ledger */
+	bool looking;
+	bool trimming;   /* the retention policy is being applied */
+	bool trim_again; /* a ledger was appended during trimming */
+	bool freed;
 };
 
 static void create_ledger(struct bk_name_writer *w);
@@ -88,7 +92,6 @@ destroy(struct bk_name_writer *w)
 	free(w);
 }
 
-/* Something that outlives the writer's user is over; false: so is the writer. */
 static bool
 outlived(struct bk_name_writer *w)
 {
@@ -120,8 +123,11 @@ given_back(void *arg, enum bk_status status)
 	opening_failed(w, w->status, NULL);
 }
 
-/* The name is left as it was found: who follows one that had ended does not
- * wait for us. A store that is away would only be waited for. */
+/*
+ * Fail an open and release the lock. A log that had ended is marked as ended
+ * again, so that its readers do not wait for this writer. If the metadata store
+ * is unreachable, the release is skipped because it would only time out.
+ */
 static void
 give_back(struct bk_name_writer *w, enum bk_status status)
 {
@@ -134,7 +140,7 @@ give_back(struct bk_name_writer *w, enum bk_status status)
 	bk_hold_release(w->hold, bk_hold_found_ended(w->hold), given_back, w);
 }
 
-/* The opening or the writing ends with an error. */
+/* Fail the pending open or the open writer. */
 static void
 fail(struct bk_name_writer *w, enum bk_status status)
 {
@@ -153,7 +159,7 @@ fail(struct bk_name_writer *w, enum bk_status status)
 		w->events.failed(w->arg, status);
 }
 
-/* Limits. What fails here is tried again with the next ledger. */
+/* Retention. After a failure, it is applied again at the next rollover. */
 
 static void
 trimmed(void *arg, enum bk_status status)
@@ -195,7 +201,7 @@ trim(struct bk_name_writer *w)
 	bk_name_keep(w->client, w->name, NULL, false, limits_known, w);
 }
 
-/* Step 4. */
+/* Step 4: the new ledger has been appended to the chain. */
 
 static void
 appended(void *arg, enum bk_status status)
@@ -222,7 +228,7 @@ appended(void *arg, enum bk_status status)
 		w->events.room(w->arg);
 }
 
-/* Step 3. */
+/* Step 3: creating a ledger, and forwarding the events of its writer. */
 
 static void
 writer_acked(void *arg, int64_t last_entry)
@@ -241,7 +247,7 @@ writer_room(void *arg)
 		w->events.room(w->arg);
 }
 
-/* While the ledger is being closed its close tells the same. */
+/* During a close or rollover, the close callback reports the same error. */
 static void
 writer_failed(void *arg, enum bk_status status)
 {
@@ -312,7 +318,7 @@ create_ledger(struct bk_name_writer *w)
 	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
 }
 
-/* Step 2. */
+/* Step 2: recovering the last ledger. */
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -322,7 +328,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 	(void)last_entry;
 	(void)length;
 	w->recovery = NULL;
-	/* A ledger deleted by hand leaves nothing to close. */
+	/* A ledger that was deleted manually needs no recovery. */
 	if (status != BK_OK && status != BK_ENOLEDGER)
 		fail(w, status);
 	else
@@ -358,7 +364,10 @@ looked_at(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		recover(w);
 }
 
-/* A name that no ledger can be made for is neither made nor taken. */
+/*
+ * Check that a ledger could be created, before the log is created or its lock
+ * is taken.
+ */
 static enum bk_status
 enough_bookies(void *arg, const struct bk_chain *c)
 {
@@ -369,7 +378,7 @@ enough_bookies(void *arg, const struct bk_chain *c)
 	return (bk_pick_enough(w->client, p.ledger.ensemble_size));
 }
 
-/* Step 1 is done. */
+/* Continue the open once the attempt to acquire the lock has ended. */
 static void
 held(void *arg, enum bk_status status, const char *holder)
 {
@@ -396,7 +405,7 @@ held(void *arg, enum bk_status status, const char *holder)
 	    w);
 }
 
-/* Rolling. */
+/* Rollover. */
 
 static void
 rolled(void *arg, enum bk_status status)
@@ -425,8 +434,10 @@ on_roll_timer(void *arg)
 {
 	struct bk_name_writer *w = arg;
 
-	/* An add ends a pause through this timer, so that no event is delivered
-	 * from inside that call. */
+	/*
+	 * An add in state PAUSED retries the ledger creation through this
+	 * timer, so that no event is delivered from inside the add.
+	 */
 	if (w->step == RENEWING) {
 		create_ledger(w);
 		return;
@@ -450,7 +461,10 @@ tell_closed(struct bk_name_writer *w)
 	closed(w->closed_arg, w->status);
 }
 
-/* Ledgers that are being deleted are waited for, unless the store is away. */
+/*
+ * Complete the close. It waits for a running truncation, unless the metadata
+ * store is unreachable.
+ */
 static void
 let_go(void *arg, enum bk_status status)
 {
@@ -468,8 +482,10 @@ ledger_closed(void *arg, enum bk_status status)
 {
 	struct bk_name_writer *w = arg;
 
-	/* A store that did not answer for so long would only be waited for
-	 * again. The hold ends with the session. */
+	/*
+	 * If the metadata store timed out, releasing the lock would time out
+	 * too. The lock then ends with the session.
+	 */
 	if (bk_answer_lost(status)) {
 		let_go(w, status);
 		return;
@@ -478,8 +494,11 @@ ledger_closed(void *arg, enum bk_status status)
 	bk_hold_release(w->hold, status == BK_OK, let_go, w);
 }
 
-/* Not in the middle of a roll. A failed writer only lets go, so that the next
- * one need not wait for the end of this program. */
+/*
+ * Start the close; no rollover may be in progress. A failed writer only
+ * releases the lock, so that the next writer need not wait for this process to
+ * exit.
+ */
 static void
 close_now(struct bk_name_writer *w)
 {
