@@ -4,8 +4,8 @@
  * The consumer writes the id of each message that it has finished, one per line
  * and in any order. With several topics, a space and the topic follow the id.
  */
-#ifndef SUB_ACKS_H
-#define SUB_ACKS_H
+#ifndef SUB_ACK_FD_H
+#define SUB_ACK_FD_H
 
 #include "hub-sub/run.h"
 

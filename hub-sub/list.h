@@ -3,8 +3,8 @@
  * the lines of the --topics file. The file is read incrementally, because it
  * may list millions of topics.
  */
-#ifndef SUB_LIST_H
-#define SUB_LIST_H
+#ifndef SUB_TOPIC_LIST_H
+#define SUB_TOPIC_LIST_H
 
 #include "hub-sub/options.h"
 #include "loop/core/loop.h"

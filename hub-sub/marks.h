@@ -6,8 +6,8 @@
  * position may move past a message only when all earlier ones have finished
  * too.
  */
-#ifndef SUB_MARKS_H
-#define SUB_MARKS_H
+#ifndef SUB_ACK_TRACKER_H
+#define SUB_ACK_TRACKER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,11 +1,12 @@
 /* ack_mode.h - which acknowledgement modes a descriptor supports. */
-#ifndef SUB_TAKEN_H
-#define SUB_TAKEN_H
+#ifndef SUB_ACK_MODE_H
+#define SUB_ACK_MODE_H
 
 #include "hub-sub/options.h"
 
 /* Return the default --ack mode for the file type of standard output. */
 enum ack ack_default(void);
+/* Return whether standard output supports an --ack mode. */
 bool ack_fits(enum ack ack);
 
 /* Return whether fd is readable and of a type that the event loop can poll. */

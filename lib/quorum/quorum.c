@@ -1,6 +1,7 @@
 /* quorum.c - quorum arithmetic and random choice of an ensemble. */
 #include "quorum/quorum.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define ENSEMBLE_MAX 64
@@ -16,6 +17,7 @@ bk_quorum_valid(const struct bk_quorum *q)
 int
 bk_quorum_position(const struct bk_quorum *q, int64_t entry_id, int i)
 {
+	assert(i >= 0 && i < q->write_quorum);
 	return ((int)((entry_id % q->ensemble_size + i) % q->ensemble_size));
 }
 
@@ -41,6 +43,7 @@ bk_quorum_covered(const struct bk_quorum *q, uint64_t known)
 {
 	int i;
 
+	assert(bk_quorum_valid(q));
 	/* There are E distinct write sets: those of entries 0 to E - 1. */
 	for (i = 0; i < q->ensemble_size; i++) {
 		uint64_t silent = bk_quorum_write_set(q, i) & ~known;
@@ -55,6 +58,8 @@ enum bk_verdict
 bk_quorum_verdict(const struct bk_quorum *q, int positive, int negative,
     int answered)
 {
+	assert(bk_quorum_valid(q));
+	assert(positive + negative <= answered && answered <= q->write_quorum);
 	if (positive > 0)
 		return (BK_VERDICT_PRESENT);
 	if (negative >= q->write_quorum - q->ack_quorum + 1)

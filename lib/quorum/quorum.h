@@ -23,6 +23,7 @@ struct bk_quorum {
 	int ack_quorum;
 };
 
+/* Return whether 64 >= E >= Qw >= Qa >= 1. */
 bool bk_quorum_valid(const struct bk_quorum *q);
 /* Return the position of replica i (0 <= i < Qw): (entry_id + i) mod E. */
 int bk_quorum_position(const struct bk_quorum *q, int64_t entry_id, int i);
@@ -39,11 +40,16 @@ bool bk_quorum_covered(const struct bk_quorum *q, uint64_t known);
 
 /* What ledger recovery concludes from its reads of one entry. */
 enum bk_verdict {
-	BK_VERDICT_OPEN,
-	BK_VERDICT_PRESENT,
-	BK_VERDICT_ABSENT,
-	BK_VERDICT_UNDECIDED
+	BK_VERDICT_OPEN,     /* more responses are needed */
+	BK_VERDICT_PRESENT,  /* a replica returned the entry */
+	BK_VERDICT_ABSENT,   /* too many replicas lack it for an ack quorum */
+	BK_VERDICT_UNDECIDED /* all replicas responded, but too many failed */
 };
+
+/*
+ * Decide from the number of replicas that returned the entry (positive), that
+ * reported it missing (negative), and whose read has ended (answered).
+ */
 enum bk_verdict bk_quorum_verdict(const struct bk_quorum *q, int positive,
     int negative, int answered);
 

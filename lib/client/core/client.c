@@ -1,8 +1,6 @@
 /* client.c - default timeouts and limits of a client. */
 #include "client/core/client.h"
 
-#include "client/ledger/writer_impl.h"
-
 #define MIB ((size_t)1024 * 1024)
 
 void
@@ -24,13 +22,4 @@ bk_client_defaults(struct bk_client *c)
 		c->ensemble_size = c->write_quorum = 3;
 		c->ack_quorum = 2;
 	}
-}
-
-void
-bk_client_bookies_changed(struct bk_client *c)
-{
-	struct bk_writer *w;
-
-	LIST_FOREACH(w, &c->writers, link)
-		bk_writer_bookies_changed(w);
 }

@@ -7,8 +7,8 @@
  * out from it whether the object still exists. Each bk_weakref_acquire() must
  * be matched by one bk_weakref_release().
  */
-#ifndef BK_GUARD_H
-#define BK_GUARD_H
+#ifndef BK_WEAKREF_H
+#define BK_WEAKREF_H
 
 struct bk_guard {
 	void *owner;   /* NULL once the object has been freed */

@@ -7,6 +7,7 @@
 #include "client/core/lost.h"
 #include "client/core/telling.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -88,6 +89,7 @@ static void
 count(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)
 {
+	assert(q->answered < q->quorum.ensemble_size);
 	q->answered++;
 	if (status == BK_OK || bk_status_negative(status))
 		q->known |= UINT64_C(1) << position;

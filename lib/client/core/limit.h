@@ -6,8 +6,8 @@
  * bookie responds that it is overloaded. It retries the rejected request after
  * an exponential backoff.
  */
-#ifndef BK_LIMIT_H
-#define BK_LIMIT_H
+#ifndef BK_AIMD_H
+#define BK_AIMD_H
 
 #include "env/env.h"
 

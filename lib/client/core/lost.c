@@ -1,8 +1,6 @@
 /* lost.c - reads and writes the record of lost entries in ledger metadata. */
 #include "client/core/lost.h"
 
-#include "client/ledger/recover.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -13,6 +13,8 @@
 #include "meta/codec/ledger_meta.h"
 
 #define BK_LOST_KEY "bk.lost"
+/* The last entry that a lossy recovery found. Later ones may have been lost. */
+#define BK_LOST_END_KEY "bk.lost.end"
 /* Marks a ledger that was not closed when it was restored from a backup. */
 #define BK_RESTORED_KEY "bk.restored"
 

@@ -9,8 +9,8 @@
  * failed recently do not occupy a rack. These rules are preferences, not
  * guarantees.
  */
-#ifndef BK_PICK_H
-#define BK_PICK_H
+#ifndef BK_PLACEMENT_H
+#define BK_PLACEMENT_H
 
 #include "client/core/client.h"
 #include "quorum/quorum.h"

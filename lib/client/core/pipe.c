@@ -5,6 +5,7 @@
  */
 #include "client/core/pipe.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +52,7 @@ int
 bk_pipe_init(struct bk_pipe *p, const struct bk_pipe_config *config,
     const struct bk_pipe_events *events, void *arg)
 {
+	assert(bk_quorum_valid(&config->quorum));
 	*p = (struct bk_pipe){
 	    .c = config->c,
 	    .env = config->c->env,
@@ -160,6 +162,7 @@ bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload)
 
 	if ((size_t)(p->next - p->tail) == p->cap && grow(p) != 0)
 		return (-1);
+	assert((size_t)(p->next - p->tail) < p->cap);
 	*bk_pipe_slot(p, e) = (struct bk_pending){
 	    .entry = entry,
 	    .len = (uint32_t)len,
@@ -197,6 +200,7 @@ pop(struct bk_pipe *p, struct bk_pending *s)
 	uint64_t idle = s->inflight & p->down, lagging = 0;
 	int i;
 
+	assert(s->entry != NULL && p->bytes >= s->len);
 	p->bytes -= s->len;
 	p->acked_payload += s->payload;
 	for (i = 0; idle != 0 && i < p->quorum.ensemble_size; i++)
@@ -243,6 +247,7 @@ bk_pipe_trim(struct bk_pipe *p)
 {
 	bool moved = false;
 
+	assert(p->tail <= p->head && p->head <= p->next);
 	while (p->tail < p->head) {
 		const struct bk_pending *s = bk_pipe_slot(p, p->tail);
 
@@ -280,6 +285,7 @@ replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
 	int64_t e;
 
 	bk_pipe_cancel(m, p->tail, p->next);
+	assert(m->inflight == 0 && m->inflight_bytes == 0);
 	for (e = p->head; e < p->next; e++)
 		bk_pipe_slot(p, e)->acked &= ~bk_pipe_bit(m);
 	if (m->probe != 0)
@@ -317,6 +323,7 @@ release_kept(struct bk_pipe *p)
 		free(s->entry);
 		s->entry = NULL;
 	}
+	assert(p->kept_bytes == 0);
 }
 
 int

@@ -21,8 +21,8 @@
  * Time is counted in ticks of a timer that runs only while an entry is in the
  * ring or a member is down, so adding an entry does not read the clock.
  */
-#ifndef BK_PIPE_H
-#define BK_PIPE_H
+#ifndef BK_ADD_PIPELINE_H
+#define BK_ADD_PIPELINE_H
 
 #include "client/core/client.h"
 #include "quorum/quorum.h"
@@ -53,6 +53,7 @@ struct bk_pipe_member {
 	int64_t connected_at;
 };
 
+/* One entry in the ring. */
 struct bk_pending {
 	uint8_t *entry; /* encoded entry; NULL once no longer needed */
 	uint32_t len;
@@ -217,18 +218,23 @@ bk_pipe_write_set(const struct bk_pipe *p, int64_t entry_id)
 	return (p->write_sets[entry_id % p->quorum.ensemble_size]);
 }
 
+/* Move head past the entries that have their ack quorum. */
 void bk_pipe_advance(struct bk_pipe *p);
+/* Move tail past the entries that are no longer needed. */
 void bk_pipe_trim(struct bk_pipe *p);
+/* Start the tick timer if there is anything to wait for. */
 void bk_pipe_wind(struct bk_pipe *p);
 /* Send a member the entries it lacks, up to its limit of bytes in flight. */
 void bk_pipe_pump(struct bk_pipe_member *m);
 /* Cancel a member's requests for the entries in [from, to). */
 void bk_pipe_cancel(struct bk_pipe_member *m, int64_t from, int64_t to);
+/* Mark a member as down and call lost(). */
 void bk_member_failed(struct bk_pipe_member *m, enum bk_status why);
 /* Probe a member that is down if its backoff has expired. */
 void bk_member_probe(struct bk_pipe_member *m);
 /* Mark members as down if they are late while another member keeps up. */
 void bk_pipe_find_late(struct bk_pipe *p);
+/* Timer callback: resume sending to the throttled members. */
 void bk_pipe_resume(void *arg);
 
 #endif

@@ -12,6 +12,8 @@
 
 #include "client/core/pick.h"
 
+#include <assert.h>
+
 #define REFUSALS_MAX 6    /* consecutive ETOOMANY before a member fails */
 #define HOLD (10 * BK_MS) /* first delay; doubles each time */
 #define PROBE_TICKS_MAX 16
@@ -42,6 +44,8 @@ ticket_of(const struct bk_pipe_member *m, int64_t entry_id)
 	int first = (int)(entry_id % e);
 	int replica = m->position - first + (m->position < first ? e : 0);
 
+	/* A member gets only the entries whose write set includes it. */
+	assert(replica < p->quorum.write_quorum);
 	return (
 	    ((size_t)entry_id & (p->cap - 1)) * (size_t)p->quorum.write_quorum +
 	    (size_t)replica);
@@ -50,6 +54,7 @@ ticket_of(const struct bk_pipe_member *m, int64_t entry_id)
 static void
 settle_one(struct bk_pipe_member *m, struct bk_pending *s)
 {
+	assert((s->inflight & bk_pipe_bit(m)) != 0 && m->inflight > 0);
 	s->inflight &= ~bk_pipe_bit(m);
 	m->inflight--;
 	m->inflight_bytes -= s->len + REQUEST_OVERHEAD;
@@ -419,8 +424,7 @@ late_positions(const struct bk_pipe *p, uint32_t limit, int64_t *oldest,
 void
 bk_pipe_find_late(struct bk_pipe *p)
 {
-	uint32_t limit = (uint32_t)((p->c->request_timeout + BK_PIPE_TICK - 1) /
-	    BK_PIPE_TICK);
+	uint32_t limit = late_ticks(p);
 	uint32_t patience =
 	    limit + (uint32_t)(p->c->replace_timeout / BK_PIPE_TICK);
 	uint32_t oldest_age = 0;

@@ -1,6 +1,8 @@
 /* runs.c - sets of entry ids, stored as sorted arrays of ranges. */
 #include "client/core/runs.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,21 +29,6 @@ find(const struct bk_runs *r, int64_t entry)
 	return (low);
 }
 
-static int
-make_room(struct bk_runs *r)
-{
-	size_t cap = r->cap == 0 ? 8 : r->cap * 2;
-	struct bk_run *run;
-
-	if (r->n < r->cap)
-		return (0);
-	if ((run = reallocarray(r->run, cap, sizeof(*run))) == NULL)
-		return (-1);
-	r->run = run;
-	r->cap = cap;
-	return (0);
-}
-
 int
 bk_runs_add(struct bk_runs *r, int64_t first, int64_t last)
 {
@@ -57,7 +44,7 @@ bk_runs_add(struct bk_runs *r, int64_t first, int64_t last)
 		to++;
 	}
 	if (to == from) {
-		if (make_room(r) != 0)
+		if (BK_ARRAY_RESERVE(r->run, r->cap, r->n + 1) != 0)
 			return (-1);
 		memmove(&r->run[from + 1], &r->run[from],
 		    (r->n - from) * sizeof(*r->run));

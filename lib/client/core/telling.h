@@ -5,8 +5,8 @@
  * error outranks "no such entry" and "no such ledger", because data is absent
  * only if all replicas say so.
  */
-#ifndef BK_TELLING_H
-#define BK_TELLING_H
+#ifndef BK_ERROR_RANK_H
+#define BK_ERROR_RANK_H
 
 #include "base/status.h"
 

@@ -2,8 +2,8 @@
  * credentials.h - checks a password against a ledger's metadata, and derives
  * the digest state and master key that are needed to read and fence the ledger.
  */
-#ifndef BK_UNLOCK_H
-#define BK_UNLOCK_H
+#ifndef BK_CREDENTIALS_H
+#define BK_CREDENTIALS_H
 
 #include "client/core/client.h"
 #include "quorum/quorum.h"

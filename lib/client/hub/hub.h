@@ -90,6 +90,7 @@ struct bk_hub *bk_hub_new(struct bk_loop *loop,
 void bk_hub_free(struct bk_hub *h);
 /* Return whether address has the form "tcp://HOST:PORT" or "unix:PATH". */
 bool bk_hub_address_valid(struct bk_bytes address);
+/* Add hub addresses, and retry those that are in backoff without delay. */
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 
 /*

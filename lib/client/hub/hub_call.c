@@ -7,6 +7,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "base/array.h"
 #include "loop/conn/conn.h"
 
 #include <stdlib.h>
@@ -19,16 +20,11 @@
 static int
 grow(struct bk_hub *h)
 {
-	struct bk_hub_call **chunks;
 	struct bk_hub_call *chunk;
 
-	if (h->nchunks * CHUNK > INDEX_MASK)
+	if (h->nchunks * CHUNK > INDEX_MASK ||
+	    BK_ARRAY_GROW(h->chunks, h->nchunks) != 0)
 		return (-1);
-	chunks = reallocarray(h->chunks, h->nchunks + 1,
-	    sizeof(struct bk_hub_call *));
-	if (chunks == NULL)
-		return (-1);
-	h->chunks = chunks;
 	chunk = calloc(CHUNK, sizeof(*chunk));
 	if (chunk == NULL)
 		return (-1);

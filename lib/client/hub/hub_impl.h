@@ -126,7 +126,7 @@ struct bk_hub_route {
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
-	unsigned redirects;         /* number of consecutive occurrences */
+	unsigned redirects;         /* consecutive redirects */
 	struct bk_hub_link *target; /* target of a pending redirect */
 	struct bk_hub_link *tried;  /* hub that sent the redirect */
 	size_t topic_len;
@@ -146,7 +146,7 @@ struct bk_hub_link {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	unsigned failures;            /* number of consecutive occurrences */
+	unsigned failures;            /* consecutive failed connections */
 	int64_t due;                  /* earliest time of the next attempt */
 	struct bk_hub_call *question; /* pending owner map query, or NULL */
 	LIST_HEAD(, bk_hub_route) routes;

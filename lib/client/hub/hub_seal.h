@@ -5,8 +5,8 @@
  * forward both unchanged. The topic and the header's properties are
  * authenticated but not encrypted.
  */
-#ifndef BK_HUB_SEAL_H
-#define BK_HUB_SEAL_H
+#ifndef BK_HUB_ENCRYPT_H
+#define BK_HUB_ENCRYPT_H
 
 #include "crypto/seal.h"
 #include "wire/hedwig.h"

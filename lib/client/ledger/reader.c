@@ -10,22 +10,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-void
-bk_reader_enter(struct bk_reader *r)
-{
-	r->calls++;
-}
-
-bool
-bk_reader_leave(struct bk_reader *r)
-{
-	bool of_use = !r->freed;
-
-	if (--r->calls == 0 && r->freed)
-		free(r);
-	return (of_use);
-}
-
 static void
 tell_open(struct bk_reader *r)
 {
@@ -53,14 +37,14 @@ settle(void *arg)
 {
 	struct bk_reader *r = arg;
 
-	bk_reader_enter(r);
+	bk_pin(&r->pins);
 	if (r->open_cb != NULL)
 		tell_open(r);
-	if (!r->freed)
+	if (!r->pins.freed)
 		bk_range_settle(r);
-	if (!r->freed)
+	if (!r->pins.freed)
 		bk_follow_settle(r);
-	(void)bk_reader_leave(r);
+	(void)bk_unpin(&r->pins, r);
 }
 
 void
@@ -258,9 +242,7 @@ bk_reader_free(struct bk_reader *r)
 	bk_replicas_free(r);
 	bk_credential_fini(&r->credential);
 	bk_ledger_meta_fini(&r->meta);
-	r->freed = true;
-	if (r->calls == 0)
-		free(r);
+	bk_free_when_unpinned(&r->pins, r);
 }
 
 int64_t

@@ -2,6 +2,7 @@
 #ifndef BK_READER_IMPL_H
 #define BK_READER_IMPL_H
 
+#include "base/pin.h"
 #include "client/core/guard.h"
 #include "client/core/lac.h"
 #include "client/core/limit.h"
@@ -67,7 +68,6 @@ struct bk_range {
 	bool stuck; /* bookies are overloaded and no entry has arrived */
 	uint32_t stuck_since; /* tick at which stuck was set */
 	struct bk_replica *only;
-	bool unconfirmed;
 	struct bk_seal *seal;  /* decryption keys, or NULL */
 	struct bk_fetch *ring; /* indexed by entry id modulo window */
 	struct bk_ask *asks;
@@ -89,6 +89,7 @@ struct bk_poll {
 	enum bk_status refusal; /* why it rejects this client, or BK_OK */
 };
 
+/* The state of bk_reader_wait(); see reader_wait.c. */
 struct bk_follow {
 	bool active;
 	bool over; /* the timeout has expired */
@@ -131,8 +132,7 @@ struct bk_reader {
 	struct bk_timer *ticker;
 	bool ticking;
 	uint32_t tick;
-	unsigned calls;
-	bool freed;
+	struct bk_pins pins; /* held during callbacks that may free it */
 
 	/* These fields are used while the reader is being opened. */
 	struct bk_credential credential;
@@ -151,9 +151,8 @@ int bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version);
 /* Raise the reader's LAC. The value must come from verified data. */
 void bk_reader_raise(struct bk_reader *r, int64_t lac);
+/* Schedule the caller's callbacks to run from the event loop. */
 void bk_reader_settle(struct bk_reader *r);
-void bk_reader_enter(struct bk_reader *r);
-bool bk_reader_leave(struct bk_reader *r);
 
 /* reader_fetch.c */
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);

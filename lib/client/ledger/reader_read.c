@@ -112,9 +112,9 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 	};
 	bool more;
 
-	bk_reader_enter(r);
+	bk_pin(&r->pins);
 	more = g->each(g->arg, &entry);
-	if (!bk_reader_leave(r))
+	if (!bk_unpin(&r->pins, r))
 		return (false);
 	if (!more)
 		g->paused = true;

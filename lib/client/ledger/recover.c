@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -147,6 +148,7 @@ start_reading(struct bk_recovery *rec)
 {
 	int64_t floor = bk_recover_last(rec)->first_entry - 1;
 
+	assert(rec->phase == BK_RECOVER_FENCED && rec->ring == NULL);
 	rec->lac0 = rec->found.lac > floor ? rec->found.lac : floor;
 	rec->phase = BK_RECOVER_READ;
 	if (bk_recover_add_start(rec, rec->lac0 + 1) != 0 ||

@@ -41,7 +41,6 @@ struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,
  * becomes the end. If either rule was applied, the last entry is recorded in
  * the custom metadata BK_LOST_END_KEY; see lost.h.
  */
-#define BK_LOST_END_KEY "bk.lost.end"
 struct bk_recovery *bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
     bk_recover_cb *cb, void *arg);
 /* Abandon a recovery as a crash would. No callback runs. Accepts NULL. */

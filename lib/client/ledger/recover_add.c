@@ -7,8 +7,10 @@
  */
 #include "client/ledger/recover_impl.h"
 
+#include "base/array.h"
 #include "client/core/pick.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,6 +52,7 @@ bk_recover_add_start(struct bk_recovery *rec, int64_t first)
 	    .bookies = bk_recover_last(rec)->bookies,
 	};
 
+	assert(!rec->piping);
 	if (bk_pipe_init(&rec->pipe, &config, &events, rec) != 0)
 		return (-1);
 	rec->piping = true;
@@ -121,7 +124,7 @@ with_spares(struct bk_recovery *rec, bool *any)
 static int
 remember(struct bk_recovery *rec, char **list)
 {
-	struct bk_segment *last, *more;
+	struct bk_segment *last;
 
 	if (rec->nchanged > 0) {
 		last = &rec->changed[rec->nchanged - 1];
@@ -132,13 +135,12 @@ remember(struct bk_recovery *rec, char **list)
 			return (0);
 		}
 	}
-	more = realloc(rec->changed, (rec->nchanged + 1) * sizeof(*more));
-	if (more == NULL) {
+	if (BK_ARRAY_GROW(rec->changed, rec->nchanged) != 0) {
 		free_list(list, rec->ledger.quorum.ensemble_size);
 		return (-1);
 	}
-	rec->changed = more;
-	more[rec->nchanged++] = (struct bk_segment){rec->pipe.head, list};
+	rec->changed[rec->nchanged++] =
+	    (struct bk_segment){rec->pipe.head, list};
 	return (0);
 }
 

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -181,6 +182,9 @@ bk_recover_close(struct bk_recovery *rec)
 {
 	bool added = last_entry(rec) > rec->lac0;
 
+	/* Every confirmed entry is kept, and every later one has its quorum. */
+	assert(last_entry(rec) >= rec->lac0);
+	assert(rec->failure == BK_OK && bk_pipe_pending(&rec->pipe) == 0);
 	if (!added)
 		rec->length = rec->lac0 < 0 ? 0 : rec->found.length;
 	if (added || rec->lac0 < 0 || rec->found.entry_id == rec->lac0) {

@@ -22,6 +22,7 @@
 
 #include "client/core/lost.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -214,6 +215,7 @@ ask_next(struct bk_recover_fetch *f)
 	    .master_key = {rec->ledger.key, sizeof(rec->ledger.key)},
 	};
 
+	assert(f->asked <= rec->ledger.quorum.write_quorum);
 	f->tick = rec->tick;
 	if (peer != NULL)
 		ask->ticket = rec->c->env->ops->send(rec->c->env, peer, &req,
@@ -241,6 +243,7 @@ start(struct bk_recovery *rec, int64_t entry_id)
 	const struct bk_quorum *q = &rec->ledger.quorum;
 	int i, n = 0, silent;
 
+	assert(entry_id - rec->head < WINDOW);
 	*f = (struct bk_recover_fetch){
 	    .rec = rec,
 	    .entry_id = entry_id,
@@ -299,6 +302,7 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
 	size_t fading = rec->estimate - rec->estimate / 16;
 
+	assert(f->entry_id == rec->head && f->entry != NULL);
 	if (rec->pipe.next != rec->head) {
 		if (!rec->lose) {
 			bk_recover_fail(rec, BK_EUNDECIDED);

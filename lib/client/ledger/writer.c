@@ -44,25 +44,23 @@ settle(void *arg)
 {
 	struct bk_writer *w = arg;
 
-	w->settling = true;
+	bk_pin(&w->pins);
 	if (bk_writer_lac(w) > w->told) {
 		w->told = bk_writer_lac(w);
 		w->events.acked(w->arg, w->told);
 	}
-	if (!w->freed && w->want_room && w->status == BK_OK && !w->closing &&
-	    has_room(w)) {
+	if (!w->pins.freed && w->want_room && w->status == BK_OK &&
+	    !w->closing && has_room(w)) {
 		w->want_room = false;
 		w->events.room(w->arg);
 	}
-	if (!w->freed && w->status != BK_OK && !w->told_failed) {
+	if (!w->pins.freed && w->status != BK_OK && !w->told_failed) {
 		w->told_failed = true;
 		w->events.failed(w->arg, w->status);
 	}
-	if (!w->freed && w->close_ended && w->close_cb != NULL)
+	if (!w->pins.freed && w->close_ended && w->close_cb != NULL)
 		tell_close(w);
-	w->settling = false;
-	if (w->freed)
-		free(w);
+	(void)bk_unpin(&w->pins, w);
 }
 
 void
@@ -289,9 +287,7 @@ bk_writer_free(struct bk_writer *w)
 	if (w->settle != NULL)
 		w->c->env->ops->timer_free(w->settle);
 	bk_ledger_meta_fini(&w->meta);
-	w->freed = true;
-	if (!w->settling)
-		free(w);
+	bk_free_when_unpinned(&w->pins, w);
 }
 
 void

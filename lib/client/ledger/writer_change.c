@@ -20,6 +20,7 @@
 
 #include "client/core/pick.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -170,6 +171,7 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 write_down(struct bk_writer *w, bool fresh)
 {
+	assert(!w->change.running && w->change.first <= w->pipe.head);
 	w->change.running = true;
 	bk_ledger_update(w->c->tree, w->ledger_id, fresh ? &w->meta : NULL,
 	    w->version, decide, done, bk_guard_hold(w->guard));
@@ -300,10 +302,14 @@ bk_writer_tick(void *arg)
 }
 
 void
-bk_writer_bookies_changed(struct bk_writer *w)
+bk_client_bookies_changed(struct bk_client *c)
 {
-	if (w->status != BK_OK || w->pipe.down == 0)
-		return;
-	bk_pipe_retry(&w->pipe);
-	begin(w);
+	struct bk_writer *w;
+
+	LIST_FOREACH(w, &c->writers, link) {
+		if (w->status != BK_OK || w->pipe.down == 0)
+			continue;
+		bk_pipe_retry(&w->pipe);
+		begin(w);
+	}
 }

@@ -9,6 +9,8 @@
  */
 #include "client/ledger/writer_impl.h"
 
+#include <assert.h>
+
 #define LINGER ((uint32_t)(BK_SECOND / BK_PIPE_TICK))
 
 static enum bk_update
@@ -29,6 +31,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		return (BK_UPDATE_DONE);
 	if ((*status = bk_writer_judge(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
+	assert(bk_pipe_pending(&w->pipe) == 0);
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = bk_writer_lac(w);
 	m->length = bk_writer_length(w);

@@ -2,6 +2,7 @@
 #ifndef BK_WRITER_IMPL_H
 #define BK_WRITER_IMPL_H
 
+#include "base/pin.h"
 #include "client/core/guard.h"
 #include "client/core/pipe.h"
 #include "client/core/watch.h"
@@ -38,11 +39,10 @@ struct bk_writer {
 	struct bk_writer_events events;
 	void *arg;
 	struct bk_timer *settle; /* runs the caller's callbacks */
-	bool settling;
-	bool freed;
-	int64_t length;        /* payload bytes of all entries added */
-	int64_t told;          /* last entry passed to acked() */
-	enum bk_status status; /* the failure, or BK_OK */
+	struct bk_pins pins;     /* held while those callbacks run */
+	int64_t length;          /* payload bytes of all entries added */
+	int64_t told;            /* last entry passed to acked() */
+	enum bk_status status;   /* the failure, or BK_OK */
 	bool told_failed;
 	bool want_room;
 
@@ -84,7 +84,6 @@ bk_ledger_meta_cb bk_writer_check_meta;
 /* writer_change.c */
 void bk_writer_lost(void *arg);
 void bk_writer_tick(void *arg);
-void bk_writer_bookies_changed(struct bk_writer *w);
 void bk_change_fini(struct bk_writer *w);
 
 /* writer_verify.c */

@@ -25,25 +25,6 @@ bk_hold_look_again(struct bk_hold *h)
 	h->client->env->ops->timer_set(h->retry, RETRY_DELAY);
 }
 
-static void
-destroy(struct bk_hold *h)
-{
-	if (h->retry != NULL)
-		h->client->env->ops->timer_free(h->retry);
-	free(h);
-}
-
-bool
-bk_hold_answered(struct bk_hold *h)
-{
-	bool freed = h->freed;
-
-	h->calls--;
-	if (freed && h->calls == 0)
-		destroy(h);
-	return (!freed);
-}
-
 struct bk_meta_op
 bk_hold_create_node(struct bk_hold *h)
 {
@@ -81,7 +62,7 @@ restore_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	h->state = HELD;
 	if (status == BK_OK && is_ours(h, at))
@@ -97,10 +78,10 @@ restored(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (status == BK_EVERSION) {
-		h->calls++;
+		bk_pin(&h->pins);
 		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
 		    restore_reread, h);
 		return;
@@ -127,7 +108,7 @@ restore(struct bk_hold *h)
 	}
 	h->state = CHANGING;
 	h->next = h->at;
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_commit(h->client->tree, &h->at, &h->next, &create, 1, restored,
 	    h);
 }
@@ -146,7 +127,7 @@ holder_seen(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	struct bk_hold *h = arg;
 
 	(void)r;
-	if (!bk_hold_answered(h) || h->state == RELEASED)
+	if (!bk_unpin(&h->pins, h) || h->state == RELEASED)
 		return;
 	if (status == BK_ENONODE)
 		restore(h);
@@ -162,7 +143,7 @@ bk_hold_watch(struct bk_hold *h)
 	if (h->state == RELEASED)
 		return;
 	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_meta_exists(h->client->tree->meta, h->holder_path, watch,
 	    holder_seen, h);
 }
@@ -217,7 +198,7 @@ append_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (status != BK_OK) {
 		change_done(h, status, NULL);
@@ -238,14 +219,14 @@ append_done(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	h->append_lost = status == BK_ESTORE || status == BK_ESESSION;
 	if (!h->append_lost && status != BK_EVERSION) {
 		change_done(h, status, at);
 		return;
 	}
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH, append_reread,
 	    h);
 }
@@ -271,7 +252,7 @@ append(struct bk_hold *h)
 		change_done(h, BK_EBADMETA, NULL);
 		return;
 	}
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_commit(h->client->tree, &h->at, &h->next, &check, 1,
 	    append_done, h);
 }
@@ -309,7 +290,7 @@ release_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (status == BK_OK && is_ours(h, at)) {
 		h->at = *at;
@@ -325,13 +306,13 @@ released(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	struct bk_hold *h = arg;
 
 	(void)at;
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if ((status == BK_ESTORE || status == BK_ESESSION) &&
 	    bk_meta_now(h->client->tree->meta) < h->release_until) {
 		bk_hold_look_again(h);
 	} else if (status == BK_EVERSION) {
-		h->calls++;
+		bk_pin(&h->pins);
 		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
 		    release_reread, h);
 	} else if (status == BK_ENONODE && !h->release_bare) {
@@ -352,7 +333,7 @@ release(struct bk_hold *h)
 	h->next.chain.holder[0] = '\0';
 	if (h->release_ended)
 		h->next.chain.state = BK_CHAIN_ENDED;
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_commit(h->client->tree, &h->at, &h->next, &drop,
 	    h->release_bare ? 0 : 1, released, h);
 }
@@ -372,6 +353,8 @@ bk_hold_release(struct bk_hold *h, bool ended, bk_done_cb *cb, void *arg)
 	else
 		release(h);
 }
+
+/* Creation and destruction. */
 
 struct bk_hold *
 bk_hold_open(struct bk_client *c, const char *name,
@@ -407,10 +390,8 @@ bk_hold_free(struct bk_hold *h)
 	if (h == NULL)
 		return;
 	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
-	h->client->env->ops->timer_stop(h->retry);
-	h->freed = true;
-	if (h->calls == 0)
-		destroy(h);
+	h->client->env->ops->timer_free(h->retry);
+	bk_free_when_unpinned(&h->pins, h);
 }
 
 const struct bk_chain_at *

@@ -7,8 +7,8 @@
  * with EFENCED. The lock survives an expired session unless another writer
  * takes over.
  */
-#ifndef BK_HOLD_H
-#define BK_HOLD_H
+#ifndef BK_WRITER_LOCK_H
+#define BK_WRITER_LOCK_H
 
 #include "client/core/client.h"
 #include "meta/chain/chain.h"

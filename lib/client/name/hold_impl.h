@@ -1,7 +1,8 @@
 /* writer_lock_impl.h - the state of a writer lock, shared by writer_lock*.c. */
-#ifndef BK_HOLD_IMPL_H
-#define BK_HOLD_IMPL_H
+#ifndef BK_WRITER_LOCK_IMPL_H
+#define BK_WRITER_LOCK_IMPL_H
 
+#include "base/pin.h"
 #include "client/name/hold.h"
 #include "client/name/name.h"
 
@@ -33,11 +34,9 @@ struct bk_hold {
 	bool release_bare;  /* the lock node is already gone */
 	int64_t release_until;
 	struct bk_timer *retry;
-	unsigned calls;
-	bool freed;
+	struct bk_pins pins; /* one per pending metadata request */
 };
 
-bool bk_hold_answered(struct bk_hold *h);
 /* Retry the operation for the current state after a short delay. */
 void bk_hold_look_again(struct bk_hold *h);
 struct bk_meta_op bk_hold_create_node(struct bk_hold *h);

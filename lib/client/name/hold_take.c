@@ -24,7 +24,7 @@ became_holder(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (bk_hold_moved(status)) {
 		bk_hold_look_again(h);
@@ -74,7 +74,7 @@ take(struct bk_hold *h)
 	h->next.chain.state = BK_CHAIN_WRITING;
 	(void)strlcpy(h->next.chain.holder, h->self,
 	    sizeof(h->next.chain.holder));
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_commit(h->client->tree, &h->at, &h->next, ops, n,
 	    became_holder, h);
 }
@@ -85,7 +85,7 @@ holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	struct bk_hold *h = arg;
 	size_t n = 0;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (status == BK_ESTORE || status == BK_ESESSION) {
 		bk_hold_look_again(h);
@@ -109,7 +109,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (bk_hold_moved(status) ||
 	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
@@ -121,7 +121,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	}
 	h->at = *at;
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_meta_get(h->client->tree->meta, h->holder_path, BK_NO_WATCH,
 	    holder_read, h);
 }
@@ -131,7 +131,7 @@ chain_found(void *arg, enum bk_status status, int64_t chain_id)
 {
 	struct bk_hold *h = arg;
 
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if (bk_hold_moved(status)) {
 		bk_hold_look_again(h);
@@ -146,7 +146,7 @@ chain_found(void *arg, enum bk_status status, int64_t chain_id)
 		return;
 	}
 	h->chain_id = chain_id;
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_chain_read(h->client->tree, chain_id, BK_NO_WATCH, chain_read, h);
 }
 
@@ -159,19 +159,19 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 		chain_found(h, status, chain_id);
 		return;
 	}
-	if (!bk_hold_answered(h))
+	if (!bk_unpin(&h->pins, h))
 		return;
 	if ((status = may(h, &h->settings)) != BK_OK) {
 		taken(h, status, NULL);
 		return;
 	}
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_name_create(h->client->tree, h->name, &h->settings, chain_found, h);
 }
 
 void
 bk_hold_take(struct bk_hold *h)
 {
-	h->calls++;
+	bk_pin(&h->pins);
 	bk_name_lookup(h->client->tree, h->name, name_looked_up, h);
 }

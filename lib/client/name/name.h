@@ -8,8 +8,8 @@
  * order. Each ledger has a position in the chain, counted from 0, that does not
  * change when older ledgers are removed.
  */
-#ifndef BK_NAME_H
-#define BK_NAME_H
+#ifndef BK_NAMED_LOG_H
+#define BK_NAMED_LOG_H
 
 #include "client/ledger/reader.h"
 #include "client/ledger/writer.h"

@@ -2,8 +2,8 @@
  * named_log_params.h - combines the parameters that a writer passes with the
  * settings stored in a named log. The writer's parameters take precedence.
  */
-#ifndef BK_NAME_PARAMS_H
-#define BK_NAME_PARAMS_H
+#ifndef BK_NAMED_LOG_PARAMS_H
+#define BK_NAMED_LOG_PARAMS_H
 
 #include "client/name/name.h"
 

@@ -4,6 +4,8 @@
  */
 #include "client/name/name.h"
 
+#include "base/pin.h"
+
 #include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,31 +28,11 @@ struct bk_name_reader {
 	bk_done_cb *waiting;
 	void *waiting_arg;
 	struct bk_timer *retry; /* retries a wait after a store failure */
-	unsigned calls;
-	bool freed;
+	struct bk_pins pins;    /* one per pending metadata request */
 };
 
 static void find_place(struct bk_name_reader *r);
 static void read_watched(struct bk_name_reader *r);
-
-static void
-destroy(struct bk_name_reader *r)
-{
-	if (r->retry != NULL)
-		r->client->env->ops->timer_free(r->retry);
-	free(r);
-}
-
-static bool
-answered(struct bk_name_reader *r)
-{
-	bool freed = r->freed;
-
-	r->calls--;
-	if (freed && r->calls == 0)
-		destroy(r);
-	return (!freed);
-}
 
 /* Opening. */
 
@@ -70,7 +52,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_name_reader *r = arg;
 
-	if (!answered(r))
+	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)
 		status = BK_ENONODE;
@@ -84,14 +66,14 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 {
 	struct bk_name_reader *r = arg;
 
-	if (!answered(r))
+	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status != BK_OK) {
 		opened(r, status == BK_ENONODE ? BK_ENONAME : status);
 		return;
 	}
 	r->chain_id = chain_id;
-	r->calls++;
+	bk_pin(&r->pins);
 	bk_chain_read(r->client->tree, chain_id, BK_NO_WATCH, chain_read, r);
 }
 
@@ -116,7 +98,7 @@ chain_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_name_reader *r = arg;
 
-	if (!answered(r))
+	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status != BK_OK || at->version == r->at.version) {
 		placed(r, status == BK_OK ? BK_EBADMETA : status, -1);
@@ -133,10 +115,10 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 	struct bk_name_reader *r = arg;
 
 	(void)version;
-	if (!answered(r))
+	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status == BK_ENONODE) {
-		r->calls++;
+		bk_pin(&r->pins);
 		bk_chain_read(r->client->tree, r->chain_id, BK_NO_WATCH,
 		    chain_reread, r);
 	} else if (status != BK_OK) {
@@ -169,7 +151,7 @@ find_place(struct bk_name_reader *r)
 		number = r->position / BK_CHAIN_PAGE;
 		slot = r->position % BK_CHAIN_PAGE;
 		if ((page = page_at_hand(r, number)) == NULL) {
-			r->calls++;
+			bk_pin(&r->pins);
 			bk_chain_page_read(r->client->tree, r->chain_id, number,
 			    page_read, r);
 			return;
@@ -208,7 +190,7 @@ watched_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	struct bk_name_reader *r = arg;
 	bk_done_cb *waiting = r->waiting;
 
-	if (!answered(r) || waiting == NULL)
+	if (!bk_unpin(&r->pins, r) || waiting == NULL)
 		return;
 	if (status == BK_ESTORE || status == BK_ESESSION) {
 		r->client->env->ops->timer_set(r->retry, RETRY_DELAY);
@@ -230,7 +212,7 @@ read_watched(struct bk_name_reader *r)
 	if (r->waiting == NULL)
 		return;
 	bk_meta_unwatch(r->client->tree->meta, changed, r);
-	r->calls++;
+	bk_pin(&r->pins);
 	bk_chain_read(r->client->tree, r->chain_id, watch, watched_read, r);
 }
 
@@ -271,7 +253,7 @@ bk_name_reader_open(struct bk_client *c, const char *name,
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
-	r->calls++;
+	bk_pin(&r->pins);
 	bk_name_lookup(c->tree, r->name, name_looked_up, r);
 }
 
@@ -281,10 +263,8 @@ bk_name_reader_free(struct bk_name_reader *r)
 	if (r == NULL)
 		return;
 	bk_meta_unwatch(r->client->tree->meta, changed, r);
-	r->client->env->ops->timer_stop(r->retry);
-	r->freed = true;
-	if (r->calls == 0)
-		destroy(r);
+	r->client->env->ops->timer_free(r->retry);
+	bk_free_when_unpinned(&r->pins, r);
 }
 
 const struct bk_chain *

@@ -21,6 +21,7 @@
  */
 #include "client/name/name.h"
 
+#include "base/pin.h"
 #include "client/core/pick.h"
 #include "client/ledger/recover.h"
 #include "client/name/hold.h"
@@ -64,12 +65,10 @@ struct bk_name_writer {
 	struct bk_writer *writer; /* writer of the current ledger */
 	int64_t ledger_bytes;     /* payload added to the current ledger */
 	struct bk_timer *age;     /* triggers a rollover by age */
-	bool creating;
-	bool add_waits; /* an entry is waiting for the next ledger */
-	bool looking;
-	bool trimming;   /* the retention policy is being applied */
-	bool trim_again; /* a ledger was appended during trimming */
-	bool freed;
+	bool add_waits;           /* an entry is waiting for the next ledger */
+	bool trimming;            /* the retention policy is being applied */
+	bool trim_again;          /* a ledger was appended during trimming */
+	struct bk_pins pins; /* one per operation that cannot be cancelled */
 };
 
 static void create_ledger(struct bk_name_writer *w);
@@ -81,25 +80,6 @@ static const struct bk_env_ops *
 env(struct bk_name_writer *w)
 {
 	return (w->client->env->ops);
-}
-
-static void
-destroy(struct bk_name_writer *w)
-{
-	if (w->age != NULL)
-		env(w)->timer_free(w->age);
-	free(w->password);
-	free(w);
-}
-
-static bool
-outlived(struct bk_name_writer *w)
-{
-	if (!w->freed)
-		return (true);
-	if (!w->creating && !w->looking && !w->trimming)
-		destroy(w);
-	return (false);
 }
 
 static void
@@ -167,7 +147,7 @@ trimmed(void *arg, enum bk_status status)
 	struct bk_name_writer *w = arg;
 
 	w->trimming = false;
-	if (!outlived(w))
+	if (!bk_unpin(&w->pins, w))
 		return;
 	if (status == BK_OK && w->trim_again)
 		trim(w);
@@ -180,7 +160,7 @@ limits_known(void *arg, enum bk_status status, uint64_t position)
 {
 	struct bk_name_writer *w = arg;
 
-	if (status == BK_OK && !w->freed &&
+	if (status == BK_OK && !w->pins.freed &&
 	    position > bk_hold_chain(w->hold)->chain.first)
 		bk_name_truncate(w->client, w->name, position, trimmed, w);
 	else
@@ -198,6 +178,7 @@ trim(struct bk_name_writer *w)
 	if (w->trimming)
 		return;
 	w->trimming = true;
+	bk_pin(&w->pins);
 	bk_name_keep(w->client, w->name, NULL, false, limits_known, w);
 }
 
@@ -279,8 +260,7 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 	struct bk_name_writer *w = arg;
 	int32_t version;
 
-	w->creating = false;
-	if (!outlived(w)) {
+	if (!bk_unpin(&w->pins, w)) {
 		bk_writer_free(writer);
 		return;
 	}
@@ -314,7 +294,7 @@ create_ledger(struct bk_name_writer *w)
 	    (long long)bk_hold_chain_id(w->hold));
 	p.custom = custom;
 	p.ncustom = 2;
-	w->creating = true;
+	bk_pin(&w->pins);
 	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
 }
 
@@ -353,8 +333,7 @@ looked_at(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	struct bk_name_writer *w = arg;
 
 	(void)version;
-	w->looking = false;
-	if (!outlived(w))
+	if (!bk_unpin(&w->pins, w))
 		return;
 	if (status == BK_OK && bk_ledger_meta_custom(m, BK_SEAL_MARK) != NULL)
 		status = BK_ESEALED;
@@ -399,7 +378,7 @@ held(void *arg, enum bk_status status, const char *holder)
 		recover(w);
 		return;
 	}
-	w->looking = true;
+	bk_pin(&w->pins);
 	bk_ledger_read(w->client->tree,
 	    at->last_page.ledgers[at->last_page.n - 1], BK_NO_WATCH, looked_at,
 	    w);
@@ -578,7 +557,7 @@ bk_name_writer_open(struct bk_client *c, const struct bk_name_params *params,
 	w->opened = cb;
 	w->opened_arg = cb_arg;
 	if (begin(w, params) != 0) {
-		destroy(w);
+		bk_name_writer_free(w);
 		cb(cb_arg, BK_ENOMEM, NULL, NULL);
 		return (NULL);
 	}
@@ -615,7 +594,8 @@ bk_name_writer_free(struct bk_name_writer *w)
 	bk_hold_free(w->hold);
 	bk_recover_abort(w->recovery);
 	bk_writer_free(w->writer);
-	env(w)->timer_stop(w->age);
-	w->freed = true;
-	(void)outlived(w);
+	if (w->age != NULL)
+		env(w)->timer_free(w->age);
+	free(w->password);
+	bk_free_when_unpinned(&w->pins, w);
 }
