@@ -1,19 +1,19 @@
 /* message.c - builds messages from the input, the topic operand, -i and -H. */
 #include "hub-pub/message.h"
 
-#include "client/hub/hub_seal.h"
+#include "client/hub/hub_encrypt.h"
 #include "tool/format/headers.h"
 
 #include <errno.h>
 #include <string.h>
 
-struct making {
-	struct maker *k;
+struct build_state {
+	struct builder *k;
 	struct message *m;
 };
 
 void
-maker_init(struct maker *k, const struct options *o)
+builder_init(struct builder *k, const struct options *o)
 {
 	memset(k, 0, sizeof(*k));
 	k->o = o;
@@ -23,7 +23,7 @@ maker_init(struct maker *k, const struct options *o)
 }
 
 void
-maker_fini(struct maker *k)
+builder_fini(struct builder *k)
 {
 	bk_buf_fini(&k->decoded);
 	bk_buf_fini(&k->map);
@@ -31,9 +31,9 @@ maker_fini(struct maker *k)
 }
 
 static void
-take(void *arg, char letter, struct bk_bytes value)
+set_field(void *arg, char letter, struct bk_bytes value)
 {
-	struct making *g = arg;
+	struct build_state *g = arg;
 
 	if (letter == 't')
 		g->m->topic = value;
@@ -45,7 +45,7 @@ take(void *arg, char letter, struct bk_bytes value)
 
 /* Encode the message header: the -H headers, then those of the input line. */
 static int
-make_header(struct maker *k)
+build_header(struct builder *k)
 {
 	const struct bk_buf *fixed = &k->o->headers;
 
@@ -68,13 +68,13 @@ make_header(struct maker *k)
 }
 
 static const char *
-fault(const struct message *m, bool sealed)
+check_limits(const struct message *m, bool encrypted)
 {
 	if (m->topic.len == 0 || m->topic.len > BK_TOPIC_MAX)
 		return ("the topic name must be 1 to 1000 bytes long");
 	if (m->body.len > BK_HUB_BODY_MAX)
 		return ("the message is over the limit of 1048576 bytes");
-	if (sealed && m->body.len > BK_HUB_SEALED_MAX)
+	if (encrypted && m->body.len > BK_HUB_ENCRYPTED_MAX)
 		return ("the message is over the limit of 1048531 bytes for "
 			"encrypted messages");
 	if (m->header.len > BK_HUB_HEADER_MAX)
@@ -83,25 +83,25 @@ fault(const struct message *m, bool sealed)
 }
 
 int
-maker_make(struct maker *k, struct bk_bytes item, struct message *m,
+message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why)
 {
 	const char *topic = k->o->topic;
-	struct making g;
+	struct build_state g;
 
 	*m = (struct message){.body = item};
-	g = (struct making){k, m};
+	g = (struct build_state){k, m};
 	k->headers = (struct bk_bytes){NULL, 0};
 	if (k->o->line != NULL) {
 		m->body.len = 0;
-		if (bk_format_scan(k->o->line, item, take, &g, &k->decoded,
+		if (bk_format_scan(k->o->line, item, set_field, &g, &k->decoded,
 			why) == -1)
 			return (-1);
 	}
 	if (topic != NULL)
 		m->topic =
 		    (struct bk_bytes){(const uint8_t *)topic, strlen(topic)};
-	if (make_header(k) == -1) {
+	if (build_header(k) == -1) {
 		*why = errno == EINVAL ?
 		    "a header is not in the form NAME=VALUE" :
 		    "out of memory";
@@ -110,14 +110,14 @@ maker_make(struct maker *k, struct bk_bytes item, struct message *m,
 	m->header.len = bk_buf_len(&k->header);
 	if (m->header.len > 0)
 		m->header.data = bk_buf_head(&k->header);
-	*why = fault(m, k->o->seal != NULL);
+	*why = check_limits(m, k->o->seal != NULL);
 	return (*why == NULL ? 0 : -1);
 }
 
 int
-message_seal(const struct options *o, struct message *m)
+message_encrypt(const struct options *o, struct message *m)
 {
 	return (o->seal == NULL ?
 		0 :
-		bk_hub_seal(o->seal, m->topic, m->header, &m->body));
+		bk_hub_encrypt(o->seal, m->topic, m->header, &m->body));
 }

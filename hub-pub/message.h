@@ -13,26 +13,26 @@ struct message {
 };
 
 /* Reusable buffers for building one message at a time. */
-struct maker {
+struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
 	struct bk_bytes headers; /* header text of the current line */
 	bool has_fixed;          /* header contains only the -H headers */
 };
 
-void maker_init(struct maker *k, const struct options *o);
-void maker_fini(struct maker *k);
+void builder_init(struct builder *k, const struct options *o);
+void builder_fini(struct builder *k);
 /*
  * Build the message for an item. It is valid until the next call, and only as
  * long as the item is. Return 0, or -1 with the reason in *why.
  */
-int maker_make(struct maker *k, struct bk_bytes item, struct message *m,
+int message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why);
 
 /*
  * Encrypt the body if --seal was given. The result is valid until the next
  * call. Return 0, or -1 if out of memory.
  */
-int message_seal(const struct options *o, struct message *m);
+int message_encrypt(const struct options *o, struct message *m);
 
 #endif

@@ -1,7 +1,7 @@
 /* options.c - parses and checks the command line of hub-pub. */
 #include "hub-pub/options.h"
 
-#include "client/hub/hub_seal.h"
+#include "client/hub/hub_encrypt.h"
 #include "tool/format/headers.h"
 #include "tool/keys/seal_file.h"
 #include "tool/opt/common.h"
@@ -87,7 +87,7 @@ static const struct bk_program program = {
 /* The unit selects the kind of a rule: "10m" is an age, and "10M" is a size. Of
  * several rules of one kind, the strictest applies. */
 static void
-take_rule(const char *rule, struct bk_hub_keep *keep)
+parse_rule(const char *rule, struct bk_hub_keep *keep)
 {
 	const char *why, *ignored;
 	int64_t n = 0, *limit = NULL;
@@ -131,7 +131,7 @@ has_numeric_comma(const char *text)
 }
 
 static void
-take_keep(const char *text, struct bk_hub_keep *keep)
+parse_retention(const char *text, struct bk_hub_keep *keep)
 {
 	char copy[128], *at = copy;
 
@@ -147,12 +147,12 @@ take_keep(const char *text, struct bk_hub_keep *keep)
 			    "option --keep: '%s' is ambiguous: a comma separates "
 			    "rules; write 1.5G or 1500, or put the count last",
 			    text);
-		take_rule(strsep(&at, ","), keep);
+		parse_rule(strsep(&at, ","), keep);
 	}
 }
 
 static void
-take_headers(struct bk_buf *map)
+parse_headers(struct bk_buf *map)
 {
 	for (size_t i = 0; i < given.headers.n; i++) {
 		const char *text = given.headers.values[i];
@@ -170,7 +170,7 @@ take_headers(struct bk_buf *map)
 }
 
 static void
-take_line(struct options *o)
+parse_input_format(struct options *o)
 {
 	const char *why;
 
@@ -186,7 +186,7 @@ take_line(struct options *o)
  * Return the index of the next operand.
  */
 static int
-take_topic(struct options *o, int first, int argc, char **argv)
+parse_topic(struct options *o, int first, int argc, char **argv)
 {
 	o->feed.target = "topics";
 	if (o->line != NULL && bk_format_uses(o->line, 't') &&
@@ -202,7 +202,7 @@ take_topic(struct options *o, int first, int argc, char **argv)
 }
 
 static void
-take_task(struct options *o)
+parse_task(struct options *o)
 {
 	if (given.probe + given.dry_run + (given.keep != NULL) > 1)
 		bk_usage("--probe, --keep and -n cannot be combined");
@@ -212,12 +212,12 @@ take_task(struct options *o)
 		o->task = TASK_DRY_RUN;
 	else if (given.keep != NULL) {
 		o->task = TASK_KEEP;
-		take_keep(given.keep, &o->keep);
+		parse_retention(given.keep, &o->keep);
 	}
 }
 
 static void
-take_hubs(struct bk_hubs_config *h)
+parse_hubs(struct bk_hubs_config *h)
 {
 	h->hub = given.hub;
 	h->cluster = bk_common.cluster;
@@ -233,11 +233,12 @@ take_hubs(struct bk_hubs_config *h)
 }
 
 static void
-take_feed(struct options *o, const char *const *files, size_t nfiles)
+parse_input(struct options *o, const char *const *files, size_t nfiles)
 {
 	struct bk_feed_spec *f = &o->feed;
 
-	size_t max = given.seal != NULL ? BK_HUB_SEALED_MAX : BK_HUB_BODY_MAX;
+	size_t max =
+	    given.seal != NULL ? BK_HUB_ENCRYPTED_MAX : BK_HUB_BODY_MAX;
 
 	f->what = "messages stored";
 	f->input.item = "message";
@@ -261,13 +262,13 @@ options_parse(struct options *o, int argc, char **argv)
 
 	memset(o, 0, sizeof(*o));
 	bk_buf_init(&o->headers);
-	take_task(o);
-	take_line(o);
-	take_headers(&o->headers);
-	first = take_topic(o, first, argc, argv);
-	take_feed(o, (const char *const *)(argv + first),
+	parse_task(o);
+	parse_input_format(o);
+	parse_headers(&o->headers);
+	first = parse_topic(o, first, argc, argv);
+	parse_input(o, (const char *const *)(argv + first),
 	    (size_t)(argc - first));
-	take_hubs(&o->hubs);
+	parse_hubs(&o->hubs);
 	bk_feed_save_at_exit(o->task == TASK_PUBLISH ? &o->feed : NULL);
 	o->seal = bk_seal_file_take(given.seal);
 	bk_feed_save_at_exit(NULL);

@@ -6,7 +6,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log.h"
-#include "client/hub/hub_seal.h"
+#include "client/hub/hub_encrypt.h"
 #include "tool/connect/session.h"
 #include "tool/opt/opt.h"
 
@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATIENCE (10 * BK_SECOND)
+#define TIMEOUT (10 * BK_SECOND)
 
 struct probe {
 	const struct options *o;
@@ -44,7 +44,8 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
-on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct probe *p = arg;
 	struct message m = {
@@ -53,11 +54,11 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 	    .header = {p->header.data, bk_buf_len(&p->header)},
 	};
 
-	(void)answer;
+	(void)response;
 	p->sent = bk_clock_now();
 	if (status != BK_OK)
 		finish(p, status);
-	else if (message_seal(p->o, &m) == -1 ||
+	else if (message_encrypt(p->o, &m) == -1 ||
 	    bk_hub_publish(p->hubs->hub, m.topic, m.body, m.header, NULL) == -1)
 		finish(p, BK_ENOMEM);
 }
@@ -68,7 +69,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	struct probe *p = arg;
 	struct bk_hub_message m = delivery->message;
 
-	if (bk_hub_unseal(p->o->seal, p->topic, &m) == BK_OK &&
+	if (bk_hub_decrypt(p->o->seal, p->topic, &m) == BK_OK &&
 	    m.body.len == strlen(p->text) &&
 	    memcmp(m.body.data, p->text, m.body.len) == 0) {
 		p->received = bk_clock_now();
@@ -105,7 +106,7 @@ run(struct probe *p)
 	if (sub == NULL)
 		return (BK_ENOMEM);
 	if (!bk_loop_run_until(p->hubs->loop, &p->done,
-		bk_clock_now() + PATIENCE))
+		bk_clock_now() + TIMEOUT))
 		p->status = BK_ETIMEOUT;
 	bk_hub_sub_free(sub);
 	return (p->status);

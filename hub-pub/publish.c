@@ -14,8 +14,8 @@ struct publish {
 	const struct options *o;
 	struct bk_hubs *hubs;
 	struct bk_feed *feed;
-	struct maker maker; /* builds the messages to publish */
-	size_t nunanswered;
+	struct builder builder; /* builds the messages to publish */
+	size_t npending;
 	bool failed;      /* a failure has been reported */
 	bool sent;        /* a hub has, or may have, stored something */
 	bk_done_cb *done; /* called after the last response, or NULL */
@@ -24,9 +24,9 @@ struct publish {
 	/*
 	 * The message that -o is printing, rebuilt from the first pending item.
 	 */
-	struct maker told_maker;
-	struct message told;
-	uint64_t told_number; /* its number, from 1; 0 if none */
+	struct builder printed_builder;
+	struct message printed;
+	uint64_t printed_number; /* its number, from 1; 0 if none */
 	struct bk_buf headers;
 };
 
@@ -44,13 +44,13 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 
 	(void)ledger_id;
 	(void)id;
-	if (maker_make(&p->maker, item->cut.payload, &m, &why) == -1)
+	if (message_build(&p->builder, item->cut.payload, &m, &why) == -1)
 		return (bk_feed_refuse(p->feed, item, why));
-	if (message_seal(p->o, &m) == -1)
+	if (message_encrypt(p->o, &m) == -1)
 		return (-1);
 	if (bk_hub_publish(p->hubs->hub, m.topic, m.body, m.header,
 		(void *)(uintptr_t)number) == 0) {
-		p->nunanswered++;
+		p->npending++;
 		return (0);
 	}
 	if (errno == EMSGSIZE)
@@ -64,7 +64,7 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 {
 	struct publish *p = arg;
 
-	if (p->nunanswered == 0) {
+	if (p->npending == 0) {
 		done(done_arg, BK_OK);
 		return;
 	}
@@ -74,23 +74,23 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 
 /* Build p->printed from the first pending item. Return false on failure. */
 static bool
-make_told(struct publish *p, const struct bk_pending *pending)
+build_printed(struct publish *p, const struct bk_pending *pending)
 {
 	uint64_t number = bk_pending_popped(pending) + 1;
 	const char *why;
 
-	if (p->told_number == number)
+	if (p->printed_number == number)
 		return (true);
-	p->told_number = 0;
-	if (maker_make(&p->told_maker, bk_pending_payload(pending), &p->told,
-		&why) == -1)
+	p->printed_number = 0;
+	if (message_build(&p->printed_builder, bk_pending_payload(pending),
+		&p->printed, &why) == -1)
 		return (false);
-	p->told_number = number;
+	p->printed_number = number;
 	return (true);
 }
 
 static void
-token(void *arg, char letter, struct bk_value *v)
+format_token(void *arg, char letter, struct bk_value *v)
 {
 	struct publish *p = arg;
 	const struct bk_pending *pending = bk_feed_pending(p->feed);
@@ -99,22 +99,22 @@ token(void *arg, char letter, struct bk_value *v)
 		bk_value_int(v, bk_pending_first(pending)->id);
 		return;
 	}
-	if (!make_told(p, pending))
+	if (!build_printed(p, pending))
 		return;
 	switch (letter) {
 	case 't':
-		bk_value_bytes(v, p->told.topic);
+		bk_value_bytes(v, p->printed.topic);
 		break;
 	case 's':
-		bk_value_bytes(v, p->told.body);
+		bk_value_bytes(v, p->printed.body);
 		break;
 	case 'S':
 	case 'R':
-		bk_value_int(v, (int64_t)p->told.body.len);
+		bk_value_int(v, (int64_t)p->printed.body.len);
 		break;
 	case 'h':
 		p->headers.start = p->headers.end = 0;
-		if (bk_headers_put_text(p->told.header, &p->headers) == 0)
+		if (bk_headers_put_text(p->printed.header, &p->headers) == 0)
 			bk_value_bytes(v,
 			    (struct bk_bytes){p->headers.data,
 				bk_buf_len(&p->headers)});
@@ -125,7 +125,7 @@ token(void *arg, char letter, struct bk_value *v)
 static const struct bk_feed_ops feed_ops = {
     .add = add,
     .close = end,
-    .value = token,
+    .value = format_token,
 };
 
 /* Callbacks of the hub client. */
@@ -148,7 +148,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 	struct bk_pending_item *item =
 	    bk_pending_at(pending, (uint64_t)(uintptr_t)tag);
 
-	p->nunanswered--;
+	p->npending--;
 	p->sent |= status != BK_EUNREACHABLE;
 	if (status == BK_OK) {
 		item->stored = true;
@@ -158,7 +158,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 			bk_feed_pop(p->feed);
 	} else
 		fail(p, status);
-	if (p->nunanswered == 0 && p->done != NULL) {
+	if (p->npending == 0 && p->done != NULL) {
 		p->done(p->done_arg, BK_OK);
 		p->done = NULL;
 	}
@@ -198,17 +198,17 @@ publish(const struct options *o)
 
 	if (status != 0)
 		return (status);
-	maker_init(&p.maker, o);
-	maker_init(&p.told_maker, o);
+	builder_init(&p.builder, o);
+	builder_init(&p.printed_builder, o);
 	run(&p);
 	status = bk_feed_settle(p.feed);
-	if (status == EX_TEMPFAIL && p.failed && !p.sent && p.nunanswered == 0)
+	if (status == EX_TEMPFAIL && p.failed && !p.sent && p.npending == 0)
 		status = EX_UNAVAILABLE;
 	signo = bk_feed_signal(p.feed);
 	bk_feed_free(p.feed);
 	bk_hubs_close(p.hubs);
-	maker_fini(&p.maker);
-	maker_fini(&p.told_maker);
+	builder_fini(&p.builder);
+	builder_fini(&p.printed_builder);
 	bk_buf_fini(&p.headers);
 	if (signo != 0)
 		bk_end_by_signal(signo);

@@ -10,7 +10,7 @@
  * Each topic has at most --jobs jobs at a time, or one with --in-order.
  */
 #include "base/log.h"
-#include "client/hub/hub_seal.h"
+#include "client/hub/hub_encrypt.h"
 #include "hub-sub/print.h"
 #include "hub-sub/spawn.h"
 #include "tool/report/complain.h"
@@ -29,14 +29,14 @@
 
 struct exec;
 
-enum job_state { READY, RUNNING, PAUSED, BURIED };
+enum job_state { READY, RUNNING, PAUSED, DEAD_LETTER };
 
 struct job {
 	struct exec *e;
 	TAILQ_ENTRY(job) next;
 	enum job_state state;
 	struct topic *topic;
-	struct errand errand;
+	struct command_input input;
 	struct bk_bytes body; /* for the dead-letter topic */
 	pid_t pid;
 	struct bk_timer *timer; /* retry timer; created on first use */
@@ -51,7 +51,7 @@ struct exec {
 	struct jobs ready, running, others;
 	int64_t nrunning;
 	struct bk_signal *child;
-	struct bk_complaint failures, unburied, unstarted;
+	struct bk_complaint failures, dead_letter_errors, spawn_errors;
 	bool finishing, finished;
 	bool dropping; /* leave jobs that are not running unacknowledged */
 };
@@ -75,7 +75,7 @@ list_of(struct job *j)
 }
 
 static void
-enter(struct job *j, enum job_state state)
+set_state(struct job *j, enum job_state state)
 {
 	TAILQ_REMOVE(list_of(j), j, next);
 	j->e->nrunning += (state == RUNNING) - (j->state == RUNNING);
@@ -112,7 +112,7 @@ job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d,
 		return (NULL);
 	*j = (struct job){.e = e, .topic = t, .pause = PAUSE_FIRST};
 	p = j->content;
-	j->errand = (struct errand){
+	j->input = (struct command_input){
 	    .text = copy(&p, text),
 	    .topic = topic_name(t),
 	    .region = copy(&p, m->region),
@@ -145,13 +145,13 @@ check_finished(struct exec *e)
 }
 
 static void
-done(struct job *j)
+acknowledge(struct job *j)
 {
 	struct exec *e = j->e;
 	struct topic *t = j->topic;
 	uint64_t position;
 
-	(void)marks_done(&t->marks, j->errand.id, &position);
+	(void)ack_tracker_finish(&t->tracker, j->input.id, &position);
 	if (position != 0)
 		topic_consume(t, position);
 	job_free(j);
@@ -163,18 +163,18 @@ done(struct job *j)
 
 /* Retries and dead letters. */
 
-static void bury(struct job *j);
+static void start_dead_letter(struct job *j);
 
 static void
-pause_over(void *arg)
+on_retry_timer(void *arg)
 {
 	struct job *j = arg;
 
 	if (j->dead) {
-		bury(j);
+		start_dead_letter(j);
 		return;
 	}
-	enter(j, READY);
+	set_state(j, READY);
 	run_ready(j->e);
 }
 
@@ -184,7 +184,8 @@ try_later(struct job *j)
 	struct exec *e = j->e;
 
 	if (j->timer == NULL)
-		j->timer = bk_timer_new(e->sink.run->hubs->loop, pause_over, j);
+		j->timer =
+		    bk_timer_new(e->sink.run->hubs->loop, on_retry_timer, j);
 	if (e->dropping || j->timer == NULL) {
 		/*
 		 * The message is unacknowledged, so the next consumer will get
@@ -194,7 +195,7 @@ try_later(struct job *j)
 		check_finished(e);
 		return;
 	}
-	enter(j, PAUSED);
+	set_state(j, PAUSED);
 	bk_timer_set(j->timer, j->pause);
 	j->pause = j->pause > PAUSE_MAX / 2 ? PAUSE_MAX : 2 * j->pause;
 }
@@ -206,15 +207,14 @@ try_later(struct job *j)
  */
 
 static int
-put_origin(struct job *j, struct bk_buf *header)
+encode_dead_letter_header(struct job *j, struct bk_buf *header)
 {
-	struct bk_bytes properties = bk_hub_properties(j->errand.header);
+	struct bk_bytes properties = bk_hub_properties(j->input.header);
 	char id[24];
 	struct bk_buf map;
 	int r;
 
-	(void)snprintf(id, sizeof(id), "%llu",
-	    (unsigned long long)j->errand.id);
+	(void)snprintf(id, sizeof(id), "%llu", (unsigned long long)j->input.id);
 	if (properties.len + BK_TOPIC_MAX + 100 > BK_HUB_HEADER_MAX)
 		properties.len = 0;
 	bk_buf_init(&map);
@@ -222,7 +222,7 @@ put_origin(struct job *j, struct bk_buf *header)
 	if (r == 0)
 		r = bk_hub_map_put(&map,
 		    (struct bk_bytes){(const uint8_t *)"dead-topic", 10},
-		    j->errand.topic);
+		    j->input.topic);
 	if (r == 0)
 		r = bk_hub_map_put(&map,
 		    (struct bk_bytes){(const uint8_t *)"dead-id", 7},
@@ -247,10 +247,10 @@ publish_dead_letter(struct job *j)
 	int r;
 
 	bk_buf_init(&header);
-	r = put_origin(j, &header);
+	r = encode_dead_letter_header(j, &header);
 	all = (struct bk_bytes){bk_buf_head(&header), bk_buf_len(&header)};
 	if (r == 0 && o->seal != NULL)
-		r = bk_hub_seal(o->seal, topic, all, &body);
+		r = bk_hub_encrypt(o->seal, topic, all, &body);
 	if (r == 0)
 		r = bk_hub_publish(j->e->sink.run->hubs->hub, topic, body, all,
 		    j);
@@ -261,21 +261,20 @@ publish_dead_letter(struct job *j)
 static void
 dead_letter_failed(struct job *j, const char *why)
 {
-	bk_complain(&j->e->unburied, bk_clock_now(), BK_LOG_ERROR,
+	bk_complain(&j->e->dead_letter_errors, bk_clock_now(), BK_LOG_ERROR,
 	    "dead-letter topic %s: %s; message %llu of %.*s stays unacknowledged",
-	    options_of(j->e)->dead_letter, why,
-	    (unsigned long long)j->errand.id, (int)j->topic->len,
-	    (char *)j->topic->name);
+	    options_of(j->e)->dead_letter, why, (unsigned long long)j->input.id,
+	    (int)j->topic->len, (char *)j->topic->name);
 	try_later(j);
 }
 
 static void
 on_retained(void *arg, enum bk_status status,
-    const struct bk_hub_response *answer)
+    const struct bk_hub_response *response)
 {
 	struct job *j = arg;
 
-	(void)answer;
+	(void)response;
 	if (status != BK_OK)
 		dead_letter_failed(j, bk_status_text(status));
 	else if (publish_dead_letter(j) == 0)
@@ -289,13 +288,13 @@ on_retained(void *arg, enum bk_status status,
 /* Check for a subscription before each dead letter, because an operator may
  * remove it while hub-sub runs. */
 static void
-bury(struct job *j)
+start_dead_letter(struct job *j)
 {
 	j->dead = true;
 	if (bk_hub_retain(j->e->sink.run->hubs->hub,
 		bk_text_bytes(options_of(j->e)->dead_letter),
 		bk_text_bytes(DEAD_LETTER_SUBSCRIBER), on_retained, j) == 0)
-		enter(j, BURIED);
+		set_state(j, DEAD_LETTER);
 	else
 		dead_letter_failed(j, strerror(errno));
 }
@@ -306,7 +305,7 @@ exec_published(void *tag, enum bk_status status)
 	struct job *j = tag;
 
 	if (status == BK_OK)
-		done(j);
+		acknowledge(j);
 	else
 		dead_letter_failed(j, bk_status_text(status));
 }
@@ -314,13 +313,13 @@ exec_published(void *tag, enum bk_status status)
 /* Commands. */
 
 static void
-complain(struct job *j, const char *what, int number)
+log_failure(struct job *j, const char *what, int number)
 {
 	bk_complain(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
 	    "%.*s: message %llu: %s: %s %d; retrying in %.1f s",
 	    (int)j->topic->len, (char *)j->topic->name,
-	    (unsigned long long)j->errand.id, options_of(j->e)->command[0],
-	    what, number, (double)j->pause / (double)BK_SECOND);
+	    (unsigned long long)j->input.id, options_of(j->e)->command[0], what,
+	    number, (double)j->pause / (double)BK_SECOND);
 }
 
 /*
@@ -328,7 +327,7 @@ complain(struct job *j, const char *what, int number)
  * that topic may not, because it would loop forever.
  */
 static bool
-may_be_buried(const struct job *j)
+may_dead_letter(const struct job *j)
 {
 	const char *dead = options_of(j->e)->dead_letter;
 
@@ -339,25 +338,25 @@ may_be_buried(const struct job *j)
 
 /* Handle the wait status of a job's command. */
 static void
-ended(struct job *j, int status)
+on_command_exit(struct job *j, int status)
 {
 	struct exec *e = j->e;
 	const struct options *o = options_of(e);
 	int code =
 	    WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 
-	j->errand.delivery++;
+	j->input.delivery++;
 	if (o->once) {
 		e->dropping = true;
 		run_end(e->sink.run, code);
 	}
 	if (code == 0)
-		done(j);
-	else if (code == EX_DATAERR && may_be_buried(j))
-		bury(j);
+		acknowledge(j);
+	else if (code == EX_DATAERR && may_dead_letter(j))
+		start_dead_letter(j);
 	else {
 		if (!e->dropping && code != EX_TEMPFAIL)
-			complain(j,
+			log_failure(j,
 			    WIFEXITED(status) ? "exit status" :
 						"killed by signal",
 			    WIFEXITED(status) ? code : WTERMSIG(status));
@@ -376,7 +375,7 @@ on_child(void *arg, int signo)
 	(void)signo;
 	TAILQ_FOREACH_SAFE(j, &e->running, next, next)
 		if (waitpid(j->pid, &status, WNOHANG) == j->pid)
-			ended(j, status);
+			on_command_exit(j, status);
 }
 
 static void
@@ -386,17 +385,17 @@ run_job(struct job *j)
 	char *const *command = options_of(e)->command;
 	int error, status;
 
-	j->pid = spawn(command, &j->errand);
+	j->pid = spawn(command, &j->input);
 	if (j->pid != -1) {
-		enter(j, RUNNING);
+		set_state(j, RUNNING);
 		return;
 	}
 	error = errno;
-	status = spawn_hopeless(error);
+	status = spawn_exit_status(error);
 	if (status != 0)
 		bk_log(BK_LOG_ERROR, "%s: %s", command[0], strerror(error));
 	else
-		bk_complain(&e->unstarted, bk_clock_now(), BK_LOG_ERROR,
+		bk_complain(&e->spawn_errors, bk_clock_now(), BK_LOG_ERROR,
 		    "%s: %s", command[0], strerror(error));
 	e->dropping |= status != 0;
 	try_later(j);
@@ -417,7 +416,8 @@ run_ready(struct exec *e)
 /* The sink operations. */
 
 static bool
-take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
+accept_message(struct sink *s, struct topic *t,
+    const struct bk_hub_response *delivery)
 {
 	struct exec *e = (struct exec *)s;
 	const struct options *o = options_of(e);
@@ -426,7 +426,7 @@ take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
 
 	bk_buf_init(&text);
 	if (print_message(o, t, delivery, &text) == 0 &&
-	    marks_give(&t->marks, delivery->message.id) == 0)
+	    ack_tracker_add(&t->tracker, delivery->message.id) == 0)
 		j = job_new(e, t, delivery,
 		    (struct bk_bytes){text.data, bk_buf_len(&text)});
 	bk_buf_fini(&text);
@@ -441,12 +441,12 @@ take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
 }
 
 static void
-drop(struct jobs *jobs)
+drop_jobs(struct jobs *jobs)
 {
 	struct job *j, *next;
 
 	TAILQ_FOREACH_SAFE(j, jobs, next, next)
-		if (j->state != BURIED)
+		if (j->state != DEAD_LETTER)
 			job_free(j);
 }
 
@@ -458,8 +458,8 @@ finish(struct sink *s, bool all)
 	e->finishing = true;
 	e->dropping |= !all;
 	if (e->dropping) {
-		drop(&e->ready);
-		drop(&e->others);
+		drop_jobs(&e->ready);
+		drop_jobs(&e->others);
 	}
 	check_finished(e);
 }
@@ -479,7 +479,7 @@ exec_free(struct sink *s)
 }
 
 static const struct sink_ops ops = {
-    .take = take,
+    .take = accept_message,
     .finish = finish,
     .free = exec_free,
 };

@@ -2,7 +2,7 @@
 #include "hub-sub/options.h"
 
 #include "base/log.h"
-#include "hub-sub/taken.h"
+#include "hub-sub/ack_mode.h"
 #include "tool/format/headers.h"
 #include "tool/keys/seal_file.h"
 #include "tool/opt/common.h"
@@ -105,7 +105,7 @@ static const struct bk_program program = {
 };
 
 static void
-take_task(struct options *o)
+parse_task(struct options *o)
 {
 	if (given.peek + given.lag + given.unsubscribe > 1)
 		bk_usage("--peek, --lag and --unsubscribe cannot be combined");
@@ -121,7 +121,7 @@ take_task(struct options *o)
 }
 
 static void
-take_subscriber(struct options *o)
+parse_subscriber(struct options *o)
 {
 	o->subscriber = given.subscriber;
 	if (o->subscriber != NULL &&
@@ -142,7 +142,7 @@ take_subscriber(struct options *o)
 }
 
 static void
-take_id(const char *option, const char *text, enum bk_hub_seek seek,
+parse_id(const char *option, const char *text, enum bk_hub_seek seek,
     struct options *o)
 {
 	int64_t n;
@@ -156,7 +156,7 @@ take_id(const char *option, const char *text, enum bk_hub_seek seek,
 }
 
 static void
-take_seek(struct options *o)
+parse_seek(struct options *o)
 {
 	const char *s = given.seek;
 
@@ -167,7 +167,7 @@ take_seek(struct options *o)
 		bk_usage("--seek cannot be combined with --peek, --lag or "
 			 "--unsubscribe; use --from with --peek");
 	if (given.from != NULL)
-		take_id("from", given.from, BK_SEEK_ID, o);
+		parse_id("from", given.from, BK_SEEK_ID, o);
 	else if (given.peek && o->subscriber == NULL)
 		o->seek = BK_SEEK_START;
 	else if (s == NULL)
@@ -177,9 +177,9 @@ take_seek(struct options *o)
 	else if (strcmp(s, "end") == 0)
 		o->seek = BK_SEEK_END;
 	else if (s[0] == '+')
-		take_id("seek", s + 1, BK_SEEK_SKIP, o);
+		parse_id("seek", s + 1, BK_SEEK_SKIP, o);
 	else
-		take_id("seek", s, BK_SEEK_ID, o);
+		parse_id("seek", s, BK_SEEK_ID, o);
 }
 
 /* Return whether a valid NAME=VALUE has padding, quotes or a list of pairs. Headers
@@ -197,7 +197,7 @@ looks_mistyped(const char *pair)
 
 /* Build the header filter. A single empty --where removes the filter. */
 static void
-take_where(struct options *o)
+parse_where(struct options *o)
 {
 	struct bk_hub_prefs *p = &o->prefs;
 	struct bk_bytes text;
@@ -231,7 +231,7 @@ take_where(struct options *o)
 }
 
 static void
-take_ack_name(struct options *o, const char *name)
+parse_ack_name(struct options *o, const char *name)
 {
 	static const char *const names[] = {
 	    [ACK_NONE] = "none",
@@ -245,7 +245,7 @@ take_ack_name(struct options *o, const char *name)
 
 	if (strncmp(name, "fd:", 3) == 0) {
 		if (bk_parse_int(name + 3, 0, INT32_MAX, &fd) == -1 ||
-		    !ack_reads((int)fd))
+		    !ack_fd_usable((int)fd))
 			bk_usage("option --ack: '%s' is not a pipe, socket or "
 				 "terminal that is open for reading",
 			    name);
@@ -262,24 +262,24 @@ take_ack_name(struct options *o, const char *name)
 }
 
 static void
-take_ack(struct options *o)
+parse_ack(struct options *o)
 {
 	o->ack = o->command != NULL ? ACK_EXEC : ack_default();
 	if (o->task == TASK_PEEK)
 		o->ack = ACK_NONE;
 	if (given.ack == NULL)
 		return;
-	take_ack_name(o, given.ack);
+	parse_ack_name(o, given.ack);
 	if ((o->ack == ACK_EXEC) != (o->command != NULL))
 		bk_usage("--ack=exec needs a command, and is the only mode "
 			 "allowed with a command");
-	if (!ack_fits(o->ack))
+	if (!ack_mode_supported(o->ack))
 		bk_usage("--ack=%s: standard output is not a %s", given.ack,
 		    o->ack == ACK_SYNC ? "regular file" : "pipe or socket");
 }
 
 static void
-take_command(struct options *o)
+parse_command(struct options *o)
 {
 	o->jobs = given.jobs;
 	o->once = given.once;
@@ -308,7 +308,7 @@ take_command(struct options *o)
  * message is fetched while the command runs.
  */
 static void
-take_prefs(struct options *o)
+parse_prefs(struct options *o)
 {
 	struct bk_hub_prefs *p = &o->prefs;
 
@@ -326,7 +326,7 @@ take_prefs(struct options *o)
 }
 
 static void
-take_printer(struct options *o)
+parse_printer(struct options *o)
 {
 	const struct bk_framing_opts *f = &given.print.framing;
 
@@ -339,7 +339,7 @@ take_printer(struct options *o)
 }
 
 static void
-take_wait(struct options *o)
+parse_wait(struct options *o)
 {
 	const char *why;
 
@@ -355,7 +355,7 @@ take_wait(struct options *o)
  * arguments of a shell completion request are left intact.
  */
 static int
-cut_command(struct options *o, int argc, char **argv)
+split_command(struct options *o, int argc, char **argv)
 {
 	if (argc > 1 && strcmp(argv[1], "--complete") == 0)
 		return (argc);
@@ -375,7 +375,7 @@ options_parse(struct options *o, int argc, char **argv)
 
 	memset(o, 0, sizeof(*o));
 	bk_buf_init(&o->wanted);
-	argc = cut_command(o, argc, argv);
+	argc = split_command(o, argc, argv);
 	first = bk_opt_parse(&program, argc, argv);
 	o->topics = (const char *const *)(argv + first);
 	o->ntopics = (size_t)(argc - first);
@@ -388,15 +388,15 @@ options_parse(struct options *o, int argc, char **argv)
 			bk_usage("a topic name must be 1 to %d bytes long",
 			    BK_TOPIC_MAX);
 	o->count = given.count;
-	take_task(o);
-	take_subscriber(o);
-	take_seek(o);
-	take_where(o);
-	take_command(o);
-	take_ack(o);
-	take_prefs(o);
-	take_printer(o);
-	take_wait(o);
+	parse_task(o);
+	parse_subscriber(o);
+	parse_seek(o);
+	parse_where(o);
+	parse_command(o);
+	parse_ack(o);
+	parse_prefs(o);
+	parse_printer(o);
+	parse_wait(o);
 	o->seal = bk_seal_file_take(given.seal);
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,

@@ -9,9 +9,9 @@
  */
 #include "base/log.h"
 #include "base/ring.h"
-#include "hub-sub/acks.h"
+#include "hub-sub/ack_fd.h"
+#include "hub-sub/ack_mode.h"
 #include "hub-sub/print.h"
-#include "hub-sub/taken.h"
 #include "tool/stream/outlet.h"
 
 #include <errno.h>
@@ -22,13 +22,13 @@
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
-#define LOOK_SOON (1 * BK_MS)
-#define LOOK_LATE (100 * BK_MS)
+#define POLL_MIN (1 * BK_MS)
+#define POLL_MAX (100 * BK_MS)
 /* How long the consumer has to drain the pipe after a signal or an error. */
-#define FINISH_LIMIT (5 * BK_SECOND)
+#define FINISH_TIMEOUT (5 * BK_SECOND)
 
 /* A message in the output that has not been acknowledged yet. */
-struct given {
+struct pending_message {
 	struct topic *topic;
 	uint64_t id;
 	uint64_t start; /* offset of its first byte */
@@ -39,12 +39,13 @@ struct output {
 	struct sink sink; /* must be the first member */
 	enum ack ack;
 	struct bk_outlet *outlet;
-	struct acks *acks;  /* only with ACK_FD */
-	struct given *ring; /* pending messages; with ACK_FD, unwritten ones */
+	struct ack_fd *acks; /* only with ACK_FD */
+	struct pending_message
+	    *ring; /* pending messages; with ACK_FD, unwritten ones */
 	size_t first, count, cap; /* cap is a power of two, or 0 */
 	uint64_t put;             /* total bytes queued for output */
 	size_t withdrawn;         /* messages taken back before being written */
-	struct bk_timer *look;
+	struct bk_timer *poll_timer;
 	int64_t pause;      /* delay until the next poll */
 	struct topics full; /* topics paused until the output drains */
 	bool failed;        /* nothing more is written */
@@ -63,7 +64,7 @@ run_of(const struct output *o)
 static int
 grow(struct output *o)
 {
-	struct given *ring =
+	struct pending_message *ring =
 	    bk_ring_grow(o->ring, sizeof(*ring), &o->first, &o->cap, 256);
 
 	if (ring == NULL)
@@ -73,17 +74,17 @@ grow(struct output *o)
 }
 
 static int
-give(struct output *o, struct topic *t, uint64_t id, size_t len)
+track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 {
 	o->put += len;
 	if (o->ack == ACK_NONE)
 		return (0);
-	if (o->ack == ACK_FD && acks_give(o->acks, t, id) == -1)
+	if (o->ack == ACK_FD && ack_fd_expect(o->acks, t, id) == -1)
 		return (-1);
 	if (o->count == o->cap && grow(o) == -1)
 		return (-1);
 	o->ring[(o->first + o->count++) & (o->cap - 1)] =
-	    (struct given){t, id, o->put - len, o->put};
+	    (struct pending_message){t, id, o->put - len, o->put};
 	return (0);
 }
 
@@ -92,7 +93,7 @@ give(struct output *o, struct topic *t, uint64_t id, size_t len)
  * requires. Return whether there were any.
  */
 static bool
-account(struct output *o)
+acknowledge_complete(struct output *o)
 {
 	int64_t taken = o->ack == ACK_READ ? bk_outlet_consumed(o->outlet) :
 					     bk_outlet_written(o->outlet);
@@ -123,7 +124,7 @@ static void
 withdraw_unwritten(struct output *o)
 {
 	struct bk_buf *out = bk_outlet_buf(o->outlet);
-	const struct given *last;
+	const struct pending_message *last;
 
 	for (; o->count > 0; o->count--, o->withdrawn++) {
 		last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
@@ -137,7 +138,7 @@ withdraw_unwritten(struct output *o)
 static bool
 awaits_ids(const struct output *o)
 {
-	return (o->acks != NULL && acks_out(o->acks) > o->withdrawn);
+	return (o->acks != NULL && ack_fd_pending(o->acks) > o->withdrawn);
 }
 
 static bool
@@ -160,25 +161,26 @@ check_finished(struct output *o)
 
 /* Flush the output, acknowledge what is complete and schedule the next poll. */
 static void
-on_look(void *arg)
+on_poll(void *arg)
 {
 	struct output *o = arg;
 
 	bk_outlet_flush(o->outlet);
 	if (o->failed)
 		return;
-	o->pause = account(o) ? LOOK_SOON : 2 * o->pause;
-	if (o->pause > LOOK_LATE)
-		o->pause = LOOK_LATE;
+	o->pause = acknowledge_complete(o) ? POLL_MIN : 2 * o->pause;
+	if (o->pause > POLL_MAX)
+		o->pause = POLL_MAX;
 	if (o->count > 0 || o->finishing)
-		bk_timer_set(o->look, o->pause);
+		bk_timer_set(o->poll_timer, o->pause);
 	check_finished(o);
 }
 
 /* The sink operations. */
 
 static bool
-take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
+accept_message(struct sink *s, struct topic *t,
+    const struct bk_hub_response *delivery)
 {
 	struct output *o = (struct output *)s;
 	struct bk_buf *out = bk_outlet_buf(o->outlet);
@@ -191,7 +193,8 @@ take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
-	if (give(o, t, delivery->message.id, bk_buf_len(out) - before) == -1) {
+	if (track_message(o, t, delivery->message.id,
+		bk_buf_len(out) - before) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
 		run_end(s->run, EX_OSERR);
 		return (false);
@@ -199,7 +202,7 @@ take(struct sink *s, struct topic *t, const struct bk_hub_response *delivery)
 	bk_outlet_touch(o->outlet);
 	if (o->pause != 0) {
 		o->pause = 0;
-		bk_timer_set(o->look, 0);
+		bk_timer_set(o->poll_timer, 0);
 	}
 	if (!bk_outlet_full(o->outlet))
 		return (true);
@@ -215,9 +218,9 @@ finish(struct sink *s, bool all)
 	if (s->run->interrupted)
 		withdraw_unwritten(o);
 	o->finishing = true;
-	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_LIMIT;
-	o->pause = LOOK_SOON;
-	bk_timer_set(o->look, 0);
+	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_TIMEOUT;
+	o->pause = POLL_MIN;
+	bk_timer_set(o->poll_timer, 0);
 }
 
 static void
@@ -225,15 +228,15 @@ output_free(struct sink *s)
 {
 	struct output *o = (struct output *)s;
 
-	bk_timer_free(o->look);
+	bk_timer_free(o->poll_timer);
 	bk_outlet_free(o->outlet);
-	acks_free(o->acks);
+	ack_fd_free(o->acks);
 	free(o->ring);
 	free(o);
 }
 
 static const struct sink_ops ops = {
-    .take = take,
+    .take = accept_message,
     .finish = finish,
     .free = output_free,
 };
@@ -260,14 +263,14 @@ on_failed(void *arg, int error)
 
 	if (o->failed)
 		return;
-	(void)account(o);
+	(void)acknowledge_complete(o);
 	if (o->ack == ACK_READ && bk_outlet_was_reset(o->outlet) &&
 	    bk_outlet_consumed(o->outlet) > 0 && output_is_remote())
 		bk_log(BK_LOG_ERROR,
 		    "standard output: connection reset; the peer may not have "
 		    "read all acknowledged messages; use --ack=fd:N");
 	if (o->acks != NULL)
-		acks_take(o->acks);
+		ack_fd_drain(o->acks);
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
 		/*
@@ -277,7 +280,7 @@ on_failed(void *arg, int error)
 		if (o->finishing && o->count == 0 && !awaits_ids(o))
 			check_finished(o);
 		else
-			run_reader_left(run_of(o));
+			run_output_closed(run_of(o));
 		return;
 	}
 	bk_log(BK_LOG_ERROR, "standard output: %s", strerror(error));
@@ -296,14 +299,14 @@ on_acks(void *arg)
 {
 	struct output *o = arg;
 
-	if (acks_ended(o->acks) && awaits_ids(o)) {
+	if (ack_fd_ended(o->acks) && awaits_ids(o)) {
 		bk_log(BK_LOG_ERROR,
 		    "descriptor %d: closed before all ids were returned; "
 		    "messages not acknowledged: %zu",
-		    run_of(o)->o->ack_fd, acks_out(o->acks));
+		    run_of(o)->o->ack_fd, ack_fd_pending(o->acks));
 		o->failed = true;
 		run_end(run_of(o), EX_TEMPFAIL);
-	} else if (acks_ended(o->acks))
+	} else if (ack_fd_ended(o->acks))
 		run_end(run_of(o), 0);
 	check_finished(o);
 }
@@ -317,19 +320,19 @@ output_new(struct run *r)
 		return (NULL);
 	o->sink = (struct sink){&ops, r};
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
-	o->pause = LOOK_LATE;
+	o->pause = POLL_MAX;
 	TAILQ_INIT(&o->full);
 	/*
 	 * Survive a closed pipe, in order to acknowledge what the consumer
 	 * read.
 	 */
 	(void)signal(SIGPIPE, SIG_IGN);
-	o->look = bk_timer_new(r->hubs->loop, on_look, o);
+	o->poll_timer = bk_timer_new(r->hubs->loop, on_poll, o);
 	o->outlet =
 	    bk_outlet_new(r->hubs->loop, STDOUT_FILENO, HIGH_WATER, &events, o);
 	if (o->ack == ACK_FD)
-		o->acks = acks_new(r, r->o->ack_fd, on_acks, o);
-	if (o->look != NULL && o->outlet != NULL &&
+		o->acks = ack_fd_new(r, r->o->ack_fd, on_acks, o);
+	if (o->poll_timer != NULL && o->outlet != NULL &&
 	    (o->ack != ACK_FD || o->acks != NULL))
 		return (&o->sink);
 	output_free(&o->sink);

@@ -5,9 +5,9 @@
 #include "hub-sub/run.h"
 
 #include "base/log.h"
-#include "hub-sub/list.h"
 #include "hub-sub/spawn.h"
 #include "hub-sub/topic.h"
+#include "hub-sub/topic_list.h"
 #include "tool/opt/opt.h"
 #include "tool/report/progress.h"
 #include "tool/stream/outlet.h"
@@ -18,14 +18,15 @@
 #include <string.h>
 #include <sysexits.h>
 
-#define AT_ONCE 16384               /* limit on topics being opened or closed */
-#define AGAIN_EVERY (250 * BK_MS)   /* retry interval of --wait */
-#define CLOSE_LIMIT (5 * BK_SECOND) /* timeout for the next CLOSE response */
-#define LEAVE_LIMIT (60 * BK_MS) /* total close timeout after a broken pipe */
+#define PENDING_MAX 16384 /* limit on topics being opened or closed */
+#define RETRY_INTERVAL (250 * BK_MS)  /* retry interval of --wait */
+#define CLOSE_TIMEOUT (5 * BK_SECOND) /* timeout for the next CLOSE response */
+#define BROKEN_PIPE_TIMEOUT \
+	(60 * BK_MS) /* total close timeout after a broken pipe */
 
-struct whole {
+struct run_state {
 	struct run r; /* must be the first member */
-	struct list *list;
+	struct topic_list *list;
 	bool listed; /* the topic list is exhausted */
 	struct topics topics, again;
 	struct topic *unclosed; /* next topic to close during shutdown */
@@ -36,26 +37,26 @@ struct whole {
 	struct bk_progress *progress;
 	struct bk_timer *timer; /* retries topics for --wait */
 	struct bk_timer *limit; /* timeout for closing the subscriptions */
-	int64_t patience;       /* end of --wait, in monotonic ns */
+	int64_t wait_deadline;  /* end of --wait, in monotonic ns */
 	char self[33];
 	int signo; /* signal to exit by, or 0 */
 	bool signalled, closing, done;
 };
 
-static struct whole *
-whole(struct run *r)
+static struct run_state *
+run_state(struct run *r)
 {
-	return ((struct whole *)r);
+	return ((struct run_state *)r);
 }
 
 /* Shutdown. The sink finishes first, then the hubs store the positions. */
 
 static void
-close_some(struct whole *w)
+close_some(struct run_state *w)
 {
 	struct topic *t;
 
-	while (w->nclosing < AT_ONCE && (t = w->unclosed) != NULL) {
+	while (w->nclosing < PENDING_MAX && (t = w->unclosed) != NULL) {
 		w->unclosed = TAILQ_NEXT(t, next);
 		w->nclosing += topic_close(t);
 	}
@@ -64,7 +65,7 @@ close_some(struct whole *w)
 
 /* Give up on storing the positions. Those messages may be delivered again. */
 static void
-not_stored(struct whole *w)
+abandon_close(struct run_state *w)
 {
 	if (w->signo != SIGPIPE)
 		bk_log(BK_LOG_WARNING,
@@ -78,22 +79,22 @@ not_stored(struct whole *w)
 void
 run_closed(struct run *r, enum bk_status status)
 {
-	struct whole *w = whole(r);
+	struct run_state *w = run_state(r);
 
 	w->nclosing--;
 	if (w->done)
 		return;
 	if (status != BK_OK && status != BK_ENOENTRY) {
-		not_stored(w);
+		abandon_close(w);
 		return;
 	}
 	if (w->signo != SIGPIPE)
-		bk_timer_set(w->limit, CLOSE_LIMIT);
+		bk_timer_set(w->limit, CLOSE_TIMEOUT);
 	close_some(w);
 }
 
 static void
-begin_close(struct whole *w, int64_t limit)
+begin_close(struct run_state *w, int64_t limit)
 {
 	if (w->closing)
 		return;
@@ -106,13 +107,13 @@ begin_close(struct whole *w, int64_t limit)
 void
 run_finished(struct run *r)
 {
-	begin_close(whole(r), CLOSE_LIMIT);
+	begin_close(run_state(r), CLOSE_TIMEOUT);
 }
 
 static void
-limit_passed(void *arg)
+on_close_timeout(void *arg)
 {
-	not_stored(arg);
+	abandon_close(arg);
 }
 
 static void
@@ -122,7 +123,7 @@ finish(struct run *r, bool all)
 	if (r->sink != NULL)
 		r->sink->ops->finish(r->sink, all);
 	else
-		whole(r)->done = true;
+		run_state(r)->done = true;
 }
 
 void
@@ -136,7 +137,7 @@ run_end(struct run *r, int status)
 
 /* Start no further message, even if the sink is already finishing for --count. */
 static void
-interrupt(struct whole *w)
+interrupt(struct run_state *w)
 {
 	if (w->r.interrupted || w->closing)
 		return;
@@ -145,19 +146,19 @@ interrupt(struct whole *w)
 }
 
 void
-run_reader_left(struct run *r)
+run_output_closed(struct run *r)
 {
-	struct whole *w = whole(r);
+	struct run_state *w = run_state(r);
 
 	r->ending = true;
 	w->signo = SIGPIPE;
-	begin_close(w, LEAVE_LIMIT);
+	begin_close(w, BROKEN_PIPE_TIMEOUT);
 }
 
 static void
 on_signal(void *arg, int signo)
 {
-	struct whole *w = arg;
+	struct run_state *w = arg;
 
 	bk_log(BK_LOG_INFO, "received a signal; shutting down");
 	if (signo == SIGINT)
@@ -165,7 +166,7 @@ on_signal(void *arg, int signo)
 	if (w->closing)
 		w->done = true;
 	else if (w->signalled)
-		begin_close(w, CLOSE_LIMIT);
+		begin_close(w, CLOSE_TIMEOUT);
 	else
 		interrupt(w);
 	w->signalled = true;
@@ -174,14 +175,14 @@ on_signal(void *arg, int signo)
 /* Topics. */
 
 static void
-check_over(struct whole *w)
+end_if_no_topics(struct run_state *w)
 {
 	if (w->listed && w->ntopics == 0)
 		run_end(&w->r, 0);
 }
 
 static void
-begin(struct whole *w, struct topic *t)
+start_topic(struct run_state *w, struct topic *t)
 {
 	t->beginning = true;
 	w->nbeginning++;
@@ -190,15 +191,15 @@ begin(struct whole *w, struct topic *t)
 
 /* Start more topics from the list, up to the limit on pending requests. */
 static void
-pump(void *arg)
+start_topics(void *arg)
 {
-	struct whole *w = arg;
+	struct run_state *w = arg;
 	struct bk_bytes name;
 	struct topic *t;
 	enum list_result got = LIST_TOPIC;
 
-	while (!w->listed && !w->r.ending && w->nbeginning < AT_ONCE &&
-	    (got = list_next(w->list, &name)) == LIST_TOPIC) {
+	while (!w->listed && !w->r.ending && w->nbeginning < PENDING_MAX &&
+	    (got = topic_list_next(w->list, &name)) == LIST_TOPIC) {
 		if ((t = topic_new(&w->r, name)) == NULL) {
 			bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 			run_end(&w->r, EX_OSERR);
@@ -206,32 +207,32 @@ pump(void *arg)
 		}
 		TAILQ_INSERT_TAIL(&w->topics, t, next);
 		w->ntopics++;
-		begin(w, t);
+		start_topic(w, t);
 	}
 	if (got == LIST_TOPIC || got == LIST_WAIT)
 		return;
 	w->listed = true;
 	if (got == LIST_BAD)
-		run_end(&w->r, list_exit(w->list));
-	check_over(w);
+		run_end(&w->r, topic_list_exit(w->list));
+	end_if_no_topics(w);
 }
 
 void
-run_begun(struct topic *t)
+run_topic_started(struct topic *t)
 {
-	struct whole *w = whole(t->run);
+	struct run_state *w = run_state(t->run);
 
 	if (!t->beginning)
 		return;
 	t->beginning = false;
-	if (w->nbeginning-- == AT_ONCE)
-		pump(w);
+	if (w->nbeginning-- == PENDING_MAX)
+		start_topics(w);
 }
 
 void
-run_topic_over(struct run *r, int status)
+run_topic_ended(struct run *r, int status)
 {
-	struct whole *w = whole(r);
+	struct run_state *w = run_state(r);
 
 	if (r->exit == 0)
 		r->exit = status;
@@ -239,29 +240,30 @@ run_topic_over(struct run *r, int status)
 	/* A consumer that kept running would leave this topic unserved. */
 	if (status != 0 && r->o->task == TASK_READ && r->o->count != 0)
 		interrupt(w);
-	check_over(w);
+	end_if_no_topics(w);
 }
 
 bool
-run_again(struct topic *t)
+run_retry_topic(struct topic *t)
 {
-	struct whole *w = whole(t->run);
+	struct run_state *w = run_state(t->run);
 
-	if (!w->r.o->wait || (!w->r.ending && bk_clock_now() >= w->patience))
+	if (!w->r.o->wait ||
+	    (!w->r.ending && bk_clock_now() >= w->wait_deadline))
 		return (false);
 	bk_hub_sub_free(t->sub);
 	t->sub = NULL;
 	t->state = TOPIC_RETRIED;
 	if (TAILQ_EMPTY(&w->again))
-		bk_timer_set(w->timer, AGAIN_EVERY);
+		bk_timer_set(w->timer, RETRY_INTERVAL);
 	TAILQ_INSERT_TAIL(&w->again, t, waits);
 	return (true);
 }
 
 static void
-try_again(void *arg)
+retry_topics(void *arg)
 {
-	struct whole *w = arg;
+	struct run_state *w = arg;
 	struct topics again;
 	struct topic *t;
 
@@ -269,7 +271,7 @@ try_again(void *arg)
 	TAILQ_CONCAT(&again, &w->again, waits);
 	while (!w->r.ending && (t = TAILQ_FIRST(&again)) != NULL) {
 		TAILQ_REMOVE(&again, t, waits);
-		begin(w, t);
+		start_topic(w, t);
 	}
 }
 
@@ -284,7 +286,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
-make_names(struct whole *w)
+make_names(struct run_state *w)
 {
 	const char *name = w->r.o->subscriber;
 	uint8_t random[16];
@@ -302,7 +304,7 @@ make_names(struct whole *w)
  * through the initial backlog, because new messages have no known end.
  */
 static void
-look(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_now *now)
 {
 	const struct run *r = arg;
 	uint64_t wanted = r->behind;
@@ -316,25 +318,26 @@ look(void *arg, struct bk_progress_now *now)
 }
 
 static int
-set_up(struct whole *w)
+set_up(struct run_state *w)
 {
 	const struct options *o = w->r.o;
 	struct bk_loop *loop = w->r.hubs->loop;
 	const struct bk_progress_work work = {
 	    .target = o->subscriber != NULL ? o->subscriber : "live",
 	    .what = "messages",
-	    .look = look,
+	    .look = get_progress,
 	    .arg = &w->r,
 	    .prints = true,
 	};
 
-	w->patience = o->wait_for == BK_FOREVER ? BK_FOREVER :
-						  bk_clock_now() + o->wait_for;
-	w->timer = bk_timer_new(loop, try_again, w);
-	w->limit = bk_timer_new(loop, limit_passed, w);
+	w->wait_deadline = o->wait_for == BK_FOREVER ?
+	    BK_FOREVER :
+	    bk_clock_now() + o->wait_for;
+	w->timer = bk_timer_new(loop, retry_topics, w);
+	w->limit = bk_timer_new(loop, on_close_timeout, w);
 	w->term = bk_signal_new(loop, SIGTERM, on_signal, w);
 	w->interrupt = bk_signal_new(loop, SIGINT, on_signal, w);
-	w->list = list_new(o, loop, pump, w);
+	w->list = topic_list_new(o, loop, start_topics, w);
 	if (w->timer == NULL || w->limit == NULL || w->term == NULL ||
 	    w->interrupt == NULL || w->list == NULL)
 		return (-1);
@@ -346,7 +349,7 @@ set_up(struct whole *w)
 }
 
 static void
-tear_down(struct whole *w)
+tear_down(struct run_state *w)
 {
 	struct topic *t;
 
@@ -356,7 +359,7 @@ tear_down(struct whole *w)
 		TAILQ_REMOVE(&w->topics, t, next);
 		topic_free(t);
 	}
-	list_free(w->list);
+	topic_list_free(w->list);
 	bk_progress_free(w->progress);
 	bk_signal_free(w->term);
 	bk_signal_free(w->interrupt);
@@ -375,7 +378,7 @@ check_command(const struct options *o)
 	int status = 0;
 
 	if (o->command != NULL && spawn_find(o->command[0]) == -1)
-		status = spawn_hopeless(errno);
+		status = spawn_exit_status(errno);
 	if (status != 0)
 		bk_log(BK_LOG_ERROR, "%s: %s", o->command[0], strerror(errno));
 	return (status);
@@ -385,7 +388,7 @@ int
 run_topics(const struct options *o)
 {
 	const struct bk_hub_events events = {.published = on_published};
-	struct whole w = {.r = {.o = o, .left = o->count}};
+	struct run_state w = {.r = {.o = o, .left = o->count}};
 	enum bk_status status;
 	int status_of_output, status_of_command = check_command(o);
 
@@ -398,7 +401,7 @@ run_topics(const struct options *o)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	if (set_up(&w) == 0) {
-		pump(&w);
+		start_topics(&w);
 		(void)bk_loop_run_until(w.r.hubs->loop, &w.done, BK_FOREVER);
 	} else {
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));

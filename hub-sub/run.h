@@ -12,7 +12,7 @@
 #ifndef SUB_RUN_H
 #define SUB_RUN_H
 
-#include "hub-sub/marks.h"
+#include "hub-sub/ack_tracker.h"
 #include "hub-sub/options.h"
 
 #include <bsd/sys/queue.h>
@@ -29,17 +29,17 @@ struct topic {
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
 	TAILQ_ENTRY(topic) next;
 	TAILQ_ENTRY(topic) waits; /* in the sink's or the --wait queue */
-	enum { TOPIC_FLOWS, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_OVER } state;
+	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
 	bool beginning;  /* awaits its first response */
 	bool standby;    /* a hub has refused it as busy or missing */
-	bool placed;     /* delivery resumes after seen */
+	bool positioned; /* delivery resumes after seen */
 	unsigned busy;   /* number of jobs for this topic */
 	uint64_t seen;   /* last id passed to the sink or filtered out */
 	uint64_t last;   /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
-	struct marks *marks; /* messages that may finish in any order */
-	bool named;          /* the topic is in the table of ack_fd.c */
+	struct ack_tracker *tracker; /* messages that may finish in any order */
+	bool named;                  /* the topic is in the table of ack_fd.c */
 	size_t len;
 	uint8_t name[];
 };
@@ -106,7 +106,7 @@ void run_end(struct run *r, int status);
  * The consumer has closed the output. Store the acknowledged positions, then
  * exit by SIGPIPE.
  */
-void run_reader_left(struct run *r);
+void run_output_closed(struct run *r);
 /* Report that the sink has completed its finish() operation. */
 void run_finished(struct run *r);
 /* Handle the result of a publish to the dead-letter topic. */

@@ -45,7 +45,7 @@ put_variable(struct bk_buf *out, const char *prefix, struct bk_bytes name,
 }
 
 static int
-put_message(struct bk_buf *out, const struct errand *e)
+put_message(struct bk_buf *out, const struct command_input *e)
 {
 	const struct bk_bytes none = {NULL, 0};
 	struct bk_bytes properties = bk_hub_properties(e->header), name, value;
@@ -222,7 +222,7 @@ spawn_find(const char *program)
 }
 
 int
-spawn_hopeless(int error)
+spawn_exit_status(int error)
 {
 	if (error == ENOENT || error == ENOTDIR || error == ELOOP)
 		return (EX_NOINPUT);
@@ -230,7 +230,7 @@ spawn_hopeless(int error)
 }
 
 pid_t
-spawn(char *const *command, const struct errand *e)
+spawn(char *const *command, const struct command_input *e)
 {
 	struct bk_buf texts;
 	char **env = NULL;

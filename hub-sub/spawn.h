@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-struct errand {
+struct command_input {
 	struct bk_bytes text;
 	struct bk_bytes topic, region;
 	struct bk_bytes header; /* an encoded MessageHeader */
@@ -18,7 +18,7 @@ struct errand {
 };
 
 /* Start the command. Return its process id, or -1 with errno. */
-pid_t spawn(char *const *command, const struct errand *e);
+pid_t spawn(char *const *command, const struct command_input *e);
 
 /* Search for a program as spawn() does. Return 0, or -1 with errno. */
 int spawn_find(const char *program);
@@ -26,6 +26,6 @@ int spawn_find(const char *program);
  * Return the exit status for a permanent error of spawn() or spawn_find(), or 0
  * if a retry may succeed.
  */
-int spawn_hopeless(int error);
+int spawn_exit_status(int error);
 
 #endif

@@ -9,7 +9,7 @@
 #include "hub-sub/topic.h"
 
 #include "base/log.h"
-#include "client/hub/hub_seal.h"
+#include "client/hub/hub_encrypt.h"
 #include "hub-sub/print.h"
 #include "tool/keys/seal_file.h"
 
@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct bk_hub_sub_events sub_events, place_events;
+static const struct bk_hub_sub_events sub_events, position_events;
 
 struct topic *
 topic_new(struct run *r, struct bk_bytes name)
@@ -37,7 +37,7 @@ void
 topic_free(struct topic *t)
 {
 	bk_hub_sub_free(t->sub);
-	marks_free(t->marks);
+	ack_tracker_free(t->tracker);
 	free(t->filter);
 	free(t);
 }
@@ -45,12 +45,12 @@ topic_free(struct topic *t)
 /* Ending a topic. */
 
 static void
-over(struct topic *t, int status)
+end_topic(struct topic *t, int status)
 {
 	bk_hub_sub_free(t->sub);
 	t->sub = NULL;
-	t->state = TOPIC_OVER;
-	run_topic_over(t->run, status);
+	t->state = TOPIC_ENDED;
+	run_topic_ended(t->run, status);
 }
 
 static const char *
@@ -82,7 +82,7 @@ fail(struct topic *t, enum bk_status status)
 	bk_log(BK_LOG_ERROR, "%.*s%s%s: %s", (int)t->len, (char *)t->name,
 	    subscriber != NULL ? ": " : "",
 	    subscriber != NULL ? subscriber : "", reason(status));
-	over(t, bk_status_exit(status));
+	end_topic(t, bk_status_exit(status));
 }
 
 /* Subscribing. */
@@ -97,16 +97,16 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 	t->sub = bk_hub_subscribe(t->run->hubs->hub, p, events, t);
 	if (t->sub != NULL)
 		return;
-	run_begun(t);
+	run_topic_started(t);
 	if (errno == EEXIST) /* the topic was listed twice */
-		over(t, 0);
+		end_topic(t, 0);
 	else
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 }
 
 /* Request messages, on a subscription or live. */
 static void
-deliver(struct topic *t)
+start_delivery(struct topic *t)
 {
 	const struct options *o = t->run->o;
 	struct bk_hub_sub_params p = {
@@ -123,7 +123,7 @@ deliver(struct topic *t)
 	}
 	if (o->count == 0)
 		p.flags |= BK_SUB_QUIET;
-	if (t->placed) {
+	if (t->positioned) {
 		p.seek = BK_SEEK_ID;
 		p.seek_to = t->seen + 1;
 	}
@@ -132,26 +132,26 @@ deliver(struct topic *t)
 
 /* Query the subscription's position without starting delivery. */
 static void
-ask_place(struct topic *t)
+query_position(struct topic *t)
 {
 	struct bk_hub_sub_params p = {
 	    .mode = BK_HUB_ATTACH,
 	    .flags = BK_SUB_QUIET,
 	};
 
-	subscribe(t, &p, &place_events);
+	subscribe(t, &p, &position_events);
 }
 
 static void
 on_unsubscribed(void *arg, enum bk_status status,
-    const struct bk_hub_response *answer)
+    const struct bk_hub_response *response)
 {
 	struct topic *t = arg;
 
-	(void)answer;
-	run_begun(t);
+	(void)response;
+	run_topic_started(t);
 	if (status == BK_OK)
-		over(t, 0);
+		end_topic(t, 0);
 	else
 		fail(t, status);
 }
@@ -161,19 +161,19 @@ topic_begin(struct topic *t)
 {
 	struct run *r = t->run;
 
-	t->state = TOPIC_FLOWS;
+	t->state = TOPIC_ACTIVE;
 	if (r->o->task == TASK_UNSUBSCRIBE) {
 		if (bk_hub_unsubscribe(r->hubs->hub, topic_name(t),
 			r->subscriber, on_unsubscribed, t) == 0)
 			return;
-		run_begun(t);
+		run_topic_started(t);
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 	} else if (r->o->task == TASK_LAG ||
 	    (r->o->task == TASK_PEEK && r->o->subscriber != NULL &&
 		r->o->seek == BK_SEEK_NONE))
-		ask_place(t);
+		query_position(t);
 	else
-		deliver(t);
+		start_delivery(t);
 }
 
 /* Events. */
@@ -183,7 +183,7 @@ topic_begin(struct topic *t)
  * the subscriber would get.
  */
 static int
-take_filter(struct topic *t, const struct bk_hub_prefs *prefs)
+copy_filter(struct topic *t, const struct bk_hub_prefs *prefs)
 {
 	if (!prefs->has_filter || prefs->filter.len == 0 ||
 	    prefs->options.len == 0)
@@ -196,48 +196,51 @@ take_filter(struct topic *t, const struct bk_hub_prefs *prefs)
 }
 
 static void
-on_place(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_position(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct topic *t = arg;
 
 	if (status != BK_OK) {
-		run_begun(t);
-		if (!run_again(t))
+		run_topic_started(t);
+		if (!run_retry_topic(t))
 			fail(t, status);
 		return;
 	}
 	if (t->run->o->task == TASK_PEEK) {
-		t->seen = answer->consumed;
-		t->placed = true;
+		t->seen = response->consumed;
+		t->positioned = true;
 		status =
-		    take_filter(t, &answer->prefs) == 0 ? BK_OK : BK_ENOMEM;
+		    copy_filter(t, &response->prefs) == 0 ? BK_OK : BK_ENOMEM;
 		bk_hub_sub_free(t->sub);
 		t->sub = NULL;
 		if (status != BK_OK) {
-			run_begun(t);
+			run_topic_started(t);
 			fail(t, status);
 			return;
 		}
-		deliver(t);
+		start_delivery(t);
 		return;
 	}
-	run_begun(t);
+	run_topic_started(t);
 	print_lag(t->run->o, t,
-	    answer->last > answer->consumed ? answer->last - answer->consumed :
-					      0);
-	over(t, 0);
+	    response->last > response->consumed ?
+		response->last - response->consumed :
+		0);
+	end_topic(t, 0);
 }
 
 static void
-on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct topic *t = arg;
 	struct run *r = t->run;
 
-	run_begun(t);
+	run_topic_started(t);
 	t->standby = status == BK_EHELD || status == BK_ENOENTRY ||
 	    (status == BK_EUNREACHABLE && t->standby);
-	if (t->standby && run_again(t))
+	if (t->standby && run_retry_topic(t))
 		return;
 	/* For --create, a subscription that is in use already exists. */
 	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
@@ -246,12 +249,12 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
 		fail(t, status);
 		return;
 	}
-	t->last = answer->last;
-	if (!t->placed && t->last > answer->consumed)
-		r->behind += t->last - answer->consumed;
+	t->last = response->last;
+	if (!t->positioned && t->last > response->consumed)
+		r->behind += t->last - response->consumed;
 	if (r->o->count == 0 ||
-	    (r->o->task == TASK_PEEK && answer->consumed >= t->last))
-		over(t, 0);
+	    (r->o->task == TASK_PEEK && response->consumed >= t->last))
+		end_topic(t, 0);
 }
 
 /*
@@ -259,10 +262,10 @@ on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
  * unacknowledged until a consumer has the key or seeks past it.
  */
 static bool
-unseal(struct topic *t, struct bk_hub_message *m)
+decrypt(struct topic *t, struct bk_hub_message *m)
 {
 	struct bk_seal *seal = t->run->o->seal;
-	enum bk_status status = bk_hub_unseal(seal, topic_name(t), m);
+	enum bk_status status = bk_hub_decrypt(seal, topic_name(t), m);
 
 	if (status == BK_OK)
 		return (true);
@@ -274,11 +277,11 @@ unseal(struct topic *t, struct bk_hub_message *m)
 
 /* End the topic and return true if --peek has reached its last message. */
 static bool
-is_looked_through(struct topic *t)
+end_if_peek_complete(struct topic *t)
 {
 	if (t->run->o->task != TASK_PEEK || t->seen < t->last)
 		return (false);
-	over(t, 0);
+	end_topic(t, 0);
 	return (true);
 }
 
@@ -297,17 +300,17 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	    !bk_hub_filter_passes((struct bk_bytes){t->filter, t->filter_len},
 		delivery->message.header)) {
 		t->seen = id;
-		return (!is_looked_through(t));
+		return (!end_if_peek_complete(t));
 	}
 	if (r->o->seal != NULL ||
 	    bk_hub_header_sealed(delivery->message.header)) {
 		opened = *delivery;
-		if (!unseal(t, &opened.message))
+		if (!decrypt(t, &opened.message))
 			return (false);
 		delivery = &opened;
 	}
 	t->seen = id;
-	t->placed = true;
+	t->positioned = true;
 	r->taken++;
 	if (r->left > 0)
 		r->left--;
@@ -316,9 +319,9 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		run_end(r, 0);
 		return (false);
 	}
-	if (is_looked_through(t))
+	if (end_if_peek_complete(t))
 		return (false);
-	if (!more && t->state == TOPIC_FLOWS)
+	if (!more && t->state == TOPIC_ACTIVE)
 		t->state = TOPIC_PAUSED;
 	return (more);
 }
@@ -334,7 +337,7 @@ on_ended(void *arg, enum bk_status status)
 		    "%.*s: timed out waiting for a hub; subscribing again",
 		    (int)t->len, (char *)t->name);
 		bk_hub_sub_retry(t->sub);
-		if (t->state == TOPIC_FLOWS)
+		if (t->state == TOPIC_ACTIVE)
 			bk_hub_sub_resume(t->sub);
 		return;
 	}
@@ -349,7 +352,7 @@ on_skipped(void *arg, uint64_t received, uint64_t last)
 
 	if (last >= t->last && received < t->last) {
 		t->last = received;
-		(void)is_looked_through(t);
+		(void)end_if_peek_complete(t);
 	}
 }
 
@@ -360,8 +363,8 @@ static const struct bk_hub_sub_events sub_events = {
     .ended = on_ended,
 };
 
-static const struct bk_hub_sub_events place_events = {
-    .ready = on_place,
+static const struct bk_hub_sub_events position_events = {
+    .ready = on_position,
     .message = on_message,
     .ended = on_ended,
 };
@@ -380,7 +383,7 @@ topic_resume(struct topic *t)
 {
 	if (t->state != TOPIC_PAUSED)
 		return;
-	t->state = TOPIC_FLOWS;
+	t->state = TOPIC_ACTIVE;
 	bk_hub_sub_resume(t->sub);
 }
 
@@ -388,11 +391,11 @@ topic_resume(struct topic *t)
 
 static void
 on_closed(void *arg, enum bk_status status,
-    const struct bk_hub_response *answer)
+    const struct bk_hub_response *response)
 {
 	struct topic *t = arg;
 
-	(void)answer;
+	(void)response;
 	run_closed(t->run, status);
 }
 

@@ -20,14 +20,14 @@ void topic_begin(struct topic *t);
 bool topic_close(struct topic *t);
 
 /* Functions of run.c that topics call. */
-void run_begun(struct topic *t);
+void run_topic_started(struct topic *t);
 /* Report that a topic has ended, with an exit status or 0. */
-void run_topic_over(struct run *r, int status);
+void run_topic_ended(struct run *r, int status);
 /*
  * Schedule a retry for a subscription that is in use or does not exist. Return
  * false if --wait was not given or has expired.
  */
-bool run_again(struct topic *t);
+bool run_retry_topic(struct topic *t);
 void run_closed(struct run *r, enum bk_status status);
 
 #endif

@@ -56,17 +56,18 @@ bk_quorum_covered(const struct bk_quorum *q, uint64_t known)
 
 enum bk_verdict
 bk_quorum_verdict(const struct bk_quorum *q, int positive, int negative,
-    int answered)
+    int responded)
 {
 	assert(bk_quorum_valid(q));
-	assert(positive + negative <= answered && answered <= q->write_quorum);
+	assert(
+	    positive + negative <= responded && responded <= q->write_quorum);
 	if (positive > 0)
 		return (BK_VERDICT_PRESENT);
 	if (negative >= q->write_quorum - q->ack_quorum + 1)
 		return (BK_VERDICT_ABSENT);
-	if (answered >= q->write_quorum)
+	if (responded >= q->write_quorum)
 		return (BK_VERDICT_UNDECIDED);
-	return (BK_VERDICT_OPEN);
+	return (BK_VERDICT_PENDING);
 }
 
 static bool
@@ -101,7 +102,7 @@ bk_quorum_last_on(const struct bk_quorum *q, int position, int64_t from,
 }
 
 static bool
-named(const char *id, const char *const *list, size_t n)
+is_listed(const char *id, const char *const *list, size_t n)
 {
 	size_t i;
 
@@ -125,7 +126,7 @@ bk_ensemble_choose(const char *const *candidates, size_t count,
 	for (i = 0; i < count; i++) {
 		size_t slot;
 
-		if (named(candidates[i], exclude, nexclude))
+		if (is_listed(candidates[i], exclude, nexclude))
 			continue;
 		slot = (size_t)random(arg, seen + 1);
 		if (seen < n) {

@@ -40,7 +40,7 @@ bool bk_quorum_covered(const struct bk_quorum *q, uint64_t known);
 
 /* What ledger recovery concludes from its reads of one entry. */
 enum bk_verdict {
-	BK_VERDICT_OPEN,     /* more responses are needed */
+	BK_VERDICT_PENDING,  /* more responses are needed */
 	BK_VERDICT_PRESENT,  /* a replica returned the entry */
 	BK_VERDICT_ABSENT,   /* too many replicas lack it for an ack quorum */
 	BK_VERDICT_UNDECIDED /* all replicas responded, but too many failed */
@@ -51,7 +51,7 @@ enum bk_verdict {
  * reported it missing (negative), and whose read has ended (answered).
  */
 enum bk_verdict bk_quorum_verdict(const struct bk_quorum *q, int positive,
-    int negative, int answered);
+    int negative, int responded);
 
 /*
  * Return the first or the last entry in [from, to] whose write set includes the

@@ -43,8 +43,8 @@ struct bk_writer;
 LIST_HEAD(bk_writer_list, bk_writer);
 
 /* A bookie that failed recently, which placement avoids for a while. */
-#define BK_SHUNNED_MAX 16
-struct bk_shunned {
+#define BK_RECENT_FAILURES_MAX 16
+struct bk_recent_failure {
 	char id[128];
 	int64_t since;
 };
@@ -69,8 +69,8 @@ struct bk_client {
 
 	/* The library maintains the remaining fields. */
 	struct bk_writer_list writers;
-	struct bk_shunned shunned[BK_SHUNNED_MAX];
-	size_t nshunned;
+	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
+	size_t nfailures;
 	int needed, writable; /* bookie counts behind the last ENOTENOUGH */
 };
 

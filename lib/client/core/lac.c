@@ -32,7 +32,7 @@ struct bk_lac_query {
 	uint64_t known;
 	/* positions that count even if their request fails */
 	uint64_t given_up;
-	int answered;
+	int responded;
 	enum bk_status why;
 	struct bk_lac_result result;
 	struct member members[];
@@ -71,7 +71,7 @@ bk_lac_of(const struct bk_response *resp, const struct bk_digester *digester,
 }
 
 static void
-tell(struct bk_lac_query *q, enum bk_status status)
+report(struct bk_lac_query *q, enum bk_status status)
 {
 	bk_lac_cb *cb = q->cb;
 
@@ -86,11 +86,11 @@ tell(struct bk_lac_query *q, enum bk_status status)
  * because it has been fenced all the same.
  */
 static void
-count(struct bk_lac_query *q, int position, enum bk_status status,
+record_response(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)
 {
-	assert(q->answered < q->quorum.ensemble_size);
-	q->answered++;
+	assert(q->responded < q->quorum.ensemble_size);
+	q->responded++;
 	if (status == BK_OK || bk_status_negative(status))
 		q->known |= UINT64_C(1) << position;
 	else
@@ -104,15 +104,15 @@ count(struct bk_lac_query *q, int position, enum bk_status status,
 	if (digest != BK_OK)
 		q->why = bk_more_telling(q->why, digest);
 	if (status == BK_EUA && q->fence)
-		tell(q, BK_EUA);
+		report(q, BK_EUA);
 	else if (bk_quorum_covered(&q->quorum, q->known))
-		tell(q, BK_OK);
-	else if (q->answered == q->quorum.ensemble_size)
-		tell(q, q->why);
+		report(q, BK_OK);
+	else if (q->responded == q->quorum.ensemble_size)
+		report(q, q->why);
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
 	struct member *m = arg;
 	struct bk_lac_query *q = m->query;
@@ -130,11 +130,11 @@ answered(void *arg, const struct bk_response *resp)
 	if (status == BK_OK)
 		(void)bk_lac_of(resp, &q->digester, q->ledger_id, &digest,
 		    &q->result);
-	count(q, m->position, status, digest);
+	record_response(q, m->position, status, digest);
 }
 
 static void
-ask(struct member *m)
+send_request(struct member *m)
 {
 	struct bk_lac_query *q = m->query;
 	struct bk_request req = {
@@ -152,7 +152,7 @@ ask(struct member *m)
 	}
 	if (m->peer != NULL)
 		m->ticket = q->c->env->ops->send(q->c->env, m->peer, &req,
-		    q->c->request_timeout, answered, m);
+		    q->c->request_timeout, on_response, m);
 }
 
 static void
@@ -162,10 +162,10 @@ begin(void *arg)
 	int i;
 
 	for (i = 0; i < q->quorum.ensemble_size; i++)
-		ask(&q->members[i]);
+		send_request(&q->members[i]);
 	for (i = 0; i < q->quorum.ensemble_size && q->cb != NULL; i++)
 		if (q->members[i].ticket == 0)
-			count(q, i, BK_EUNREACHABLE, BK_OK);
+			record_response(q, i, BK_EUNREACHABLE, BK_OK);
 }
 
 struct bk_lac_query *

@@ -10,7 +10,7 @@
 
 /* Add the range "FIRST-LAST" to lost. A malformed range is ignored. */
 static int
-take_run(const char *word, struct bk_runs *lost)
+parse_run(const char *word, struct bk_runs *lost)
 {
 	char *end;
 	long long first, last;
@@ -39,14 +39,14 @@ bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost)
 			continue;
 		memcpy(word, c->value + from, to - from);
 		word[to - from] = '\0';
-		if (take_run(word, lost) != 0)
+		if (parse_run(word, lost) != 0)
 			return (-1);
 	}
 	return (0);
 }
 
 static int
-put_runs(const struct bk_runs *r, struct bk_buf *out)
+format_runs(const struct bk_runs *r, struct bk_buf *out)
 {
 	size_t i;
 
@@ -70,7 +70,7 @@ bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost)
 	for (i = 0; i < lost->n && rc == 0; i++)
 		rc = bk_runs_add(&all, lost->run[i].first, lost->run[i].last);
 	if (rc == 0)
-		rc = put_runs(&all, &text);
+		rc = format_runs(&all, &text);
 	if (rc == 0)
 		rc = bk_ledger_meta_set_custom(m, BK_LOST_KEY,
 		    bk_buf_head(&text), bk_buf_len(&text));

@@ -6,39 +6,39 @@
 #include <bsd/string.h>
 
 #define CANDIDATES_MAX 1024
-#define SHUN_WHOLLY BK_SECOND
-#define SHUN_IF_POSSIBLE (60 * BK_SECOND)
+#define EXCLUDE_TIME BK_SECOND
+#define AVOID_TIME (60 * BK_SECOND)
 
 static uint64_t
-below(void *arg, uint64_t bound)
+random_below(void *arg, uint64_t bound)
 {
 	return (bk_random_below(arg, bound));
 }
 
-static struct bk_shunned *
-find(struct bk_client *c, const char *id)
+static struct bk_recent_failure *
+find_failure(struct bk_client *c, const char *id)
 {
 	size_t i;
 
-	for (i = 0; i < c->nshunned; i++)
-		if (strcmp(c->shunned[i].id, id) == 0)
-			return (&c->shunned[i]);
+	for (i = 0; i < c->nfailures; i++)
+		if (strcmp(c->failures[i].id, id) == 0)
+			return (&c->failures[i]);
 	return (NULL);
 }
 
 void
 bk_pick_shun(struct bk_client *c, const char *id)
 {
-	struct bk_shunned *s = find(c, id);
+	struct bk_recent_failure *s = find_failure(c, id);
 	size_t i;
 
-	if (s == NULL && c->nshunned < BK_SHUNNED_MAX)
-		s = &c->shunned[c->nshunned++];
+	if (s == NULL && c->nfailures < BK_RECENT_FAILURES_MAX)
+		s = &c->failures[c->nfailures++];
 	if (s == NULL) {
-		s = &c->shunned[0];
-		for (i = 1; i < c->nshunned; i++)
-			if (c->shunned[i].since < s->since)
-				s = &c->shunned[i];
+		s = &c->failures[0];
+		for (i = 1; i < c->nfailures; i++)
+			if (c->failures[i].since < s->since)
+				s = &c->failures[i];
 	}
 	/* A truncated id never matches, so that bookie is just not avoided. */
 	(void)strlcpy(s->id, id, sizeof(s->id));
@@ -46,12 +46,12 @@ bk_pick_shun(struct bk_client *c, const char *id)
 }
 
 void
-bk_pick_pardon(struct bk_client *c, const char *id)
+bk_placement_mark_healthy(struct bk_client *c, const char *id)
 {
-	struct bk_shunned *s = find(c, id);
+	struct bk_recent_failure *s = find_failure(c, id);
 
 	if (s != NULL)
-		*s = c->shunned[--c->nshunned];
+		*s = c->failures[--c->nfailures];
 }
 
 static const char *
@@ -77,14 +77,14 @@ several_racks(const struct bk_client *c, const char *const *ids, size_t n)
 }
 
 static bool
-in_use(struct bk_client *c, const char *rack, const char *const *members,
+rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
     size_t n)
 {
 	const struct bk_candidates *candidates = &c->candidates;
 	size_t i;
 
 	for (i = 0; i < n; i++)
-		if (members[i] != NULL && find(c, members[i]) == NULL &&
+		if (members[i] != NULL && find_failure(c, members[i]) == NULL &&
 		    candidates->known(candidates->arg, members[i]) &&
 		    strcmp(rack_of(c, members[i]), rack) == 0)
 			return (true);
@@ -93,7 +93,7 @@ in_use(struct bk_client *c, const char *rack, const char *const *members,
 
 /* Choose one of the eligible bookies in fit, preferring an unused rack. */
 static const char *
-choose_apart(struct bk_client *c, const char *const *fit, size_t nfit,
+choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
     const char *const *members, size_t nmembers)
 {
 	const char *some[CANDIDATES_MAX];
@@ -109,18 +109,18 @@ choose_apart(struct bk_client *c, const char *const *fit, size_t nfit,
 
 		for (i = n = 0; i < nfit; i++)
 			if (step == 2 ||
-			    !in_use(c, rack_of(c, fit[i]), members + from,
+			    !rack_in_use(c, rack_of(c, fit[i]), members + from,
 				nmembers - from))
 				some[n++] = fit[i];
-		if (bk_ensemble_choose(some, n, members, nmembers, 1, below,
-			c->env, &slot) == 1)
+		if (bk_ensemble_choose(some, n, members, nmembers, 1,
+			random_below, c->env, &slot) == 1)
 			return (some[slot]);
 	}
 	return (NULL);
 }
 
 static size_t
-choose_racks(struct bk_client *c, const char *const *fit, size_t nfit,
+choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
     const char *const *exclude, size_t nexclude, size_t n, const char **out)
 {
 	const char *members[3 * BK_ENSEMBLE_MAX];
@@ -130,7 +130,7 @@ choose_racks(struct bk_client *c, const char *const *fit, size_t nfit,
 		memcpy(members, exclude, nexclude * sizeof(*members));
 	for (found = 0; found < n; found++) {
 		out[found] =
-		    choose_apart(c, fit, nfit, members, nexclude + found);
+		    choose_in_new_rack(c, fit, nfit, members, nexclude + found);
 		if (out[found] == NULL)
 			break;
 		members[nexclude + found] = out[found];
@@ -150,15 +150,16 @@ choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
 	size_t i, found, nfit = 0;
 
 	for (i = 0; i < count; i++) {
-		const struct bk_shunned *s = find(c, all[i]);
+		const struct bk_recent_failure *s = find_failure(c, all[i]);
 
 		if (s == NULL || bk_now(c->env) - s->since >= grace)
 			fit[nfit++] = all[i];
 	}
 	if (several_racks(c, fit, nfit))
-		return (choose_racks(c, fit, nfit, exclude, nexclude, n, out));
-	found = bk_ensemble_choose(fit, nfit, exclude, nexclude, n, below,
-	    c->env, chosen);
+		return (choose_across_racks(c, fit, nfit, exclude, nexclude, n,
+		    out));
+	found = bk_ensemble_choose(fit, nfit, exclude, nexclude, n,
+	    random_below, c->env, chosen);
 	for (i = 0; i < found; i++)
 		out[i] = fit[chosen[i]];
 	return (found);
@@ -177,20 +178,19 @@ bk_pick(struct bk_client *c, const char *const *exclude, size_t nexclude,
 	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
 	if (count > CANDIDATES_MAX)
 		count = CANDIDATES_MAX;
-	found =
-	    choose(c, all, count, SHUN_IF_POSSIBLE, exclude, nexclude, n, out);
+	found = choose(c, all, count, AVOID_TIME, exclude, nexclude, n, out);
 	if (found == n)
 		return (found);
 	if (nexclude > 0)
 		memcpy(taken, exclude, nexclude * sizeof(*taken));
 	memcpy(taken + nexclude, out, found * sizeof(*taken));
 	return (found +
-	    choose(c, all, count, spare ? SHUN_WHOLLY : 0, taken,
+	    choose(c, all, count, spare ? EXCLUDE_TIME : 0, taken,
 		nexclude + found, n - found, out + found));
 }
 
 enum bk_status
-bk_pick_enough(struct bk_client *c, int n)
+bk_placement_check_writable(struct bk_client *c, int n)
 {
 	const char *all[CANDIDATES_MAX];
 	size_t count =
@@ -228,7 +228,8 @@ bk_pick_elsewhere(struct bk_client *c, const char *member,
 	for (i = 0; i < count; i++)
 		if (rack_of(c, all[i])[0] != '\0' &&
 		    strcmp(rack_of(c, all[i]), rack) != 0 &&
-		    find(c, all[i]) == NULL && !is_among(all[i], members, n))
+		    find_failure(c, all[i]) == NULL &&
+		    !is_among(all[i], members, n))
 			all[found++] = all[i];
 	if (rack[0] == '\0' || found == 0)
 		return (NULL);

@@ -28,7 +28,7 @@ size_t bk_pick(struct bk_client *c, const char *const *exclude, size_t nexclude,
  * Return BK_OK if at least n bookies are writable. Otherwise set c->needed and
  * c->writable, and return ENOTENOUGH.
  */
-enum bk_status bk_pick_enough(struct bk_client *c, int n);
+enum bk_status bk_placement_check_writable(struct bk_client *c, int n);
 
 /*
  * Return a writable bookie that is not in members and is in a different rack
@@ -47,6 +47,6 @@ uint64_t bk_pick_misplaced(struct bk_client *c, const struct bk_quorum *q,
 /* Record that a bookie has just failed. */
 void bk_pick_shun(struct bk_client *c, const char *id);
 /* Forget a bookie's failure because it is responding again. */
-void bk_pick_pardon(struct bk_client *c, const char *id);
+void bk_placement_mark_healthy(struct bk_client *c, const char *id);
 
 #endif

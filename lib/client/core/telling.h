@@ -11,7 +11,7 @@
 #include "base/status.h"
 
 static inline int
-bk_telling_rank(enum bk_status status)
+bk_error_rank(enum bk_status status)
 {
 	switch (status) {
 	case BK_OK:
@@ -34,7 +34,7 @@ bk_telling_rank(enum bk_status status)
 static inline enum bk_status
 bk_more_telling(enum bk_status a, enum bk_status b)
 {
-	return (bk_telling_rank(b) > bk_telling_rank(a) ? b : a);
+	return (bk_error_rank(b) > bk_error_rank(a) ? b : a);
 }
 
 #endif

@@ -26,7 +26,7 @@ static void read_now(void *arg);
 static void dispose(struct bk_ledger_watch *w);
 
 static void
-fired(void *arg, enum bk_watch_event event, const char *path)
+on_watch_event(void *arg, enum bk_watch_event event, const char *path)
 {
 	struct bk_ledger_watch *w = arg;
 
@@ -39,7 +39,7 @@ fired(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static void
-have_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_ledger_watch *w = arg;
@@ -72,8 +72,8 @@ read_now(void *arg)
 	w->c->env->ops->timer_stop(w->retry);
 	w->reading = true;
 	w->again = false;
-	bk_ledger_read(w->c->tree, w->ledger_id, (struct bk_watch){fired, w},
-	    have_read, w);
+	bk_ledger_read(w->c->tree, w->ledger_id,
+	    (struct bk_watch){on_watch_event, w}, on_read, w);
 }
 
 struct bk_ledger_watch *
@@ -99,7 +99,7 @@ bk_ledger_watch_new(struct bk_client *c, int64_t ledger_id,
 static void
 dispose(struct bk_ledger_watch *w)
 {
-	bk_meta_unwatch(w->c->tree->meta, fired, w);
+	bk_meta_unwatch(w->c->tree->meta, on_watch_event, w);
 	free(w);
 }
 

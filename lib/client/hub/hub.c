@@ -10,24 +10,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATIENCE (60 * BK_SECOND)
+#define DEFAULT_TIMEOUT (60 * BK_SECOND)
 #define WINDOW_BYTES (16 * 1024 * 1024)
 #define PAUSE_MIN (10 * BK_MS)
 #define TICK (1 * BK_SECOND)
-#define TROUBLE (2 * BK_SECOND)    /* stall that triggers a warning */
-#define LOOK_AGAIN (3 * BK_SECOND) /* to notice a hung hub */
+#define STALL_WARNING (2 * BK_SECOND)  /* stall that triggers a warning */
+#define OWNERS_REFRESH (3 * BK_SECOND) /* to notice a hung hub */
 
 /* Error reporting. */
 
 void
-bk_hub_blame(struct bk_hub *h, const struct bk_hub_link *link, const char *what)
+bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
+    const char *what)
 {
 	(void)snprintf(h->why, sizeof(h->why), "hub %s: %s", link->address,
 	    what);
 }
 
 void
-bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+bk_hub_set_response_error(struct bk_hub_link *link,
+    const struct bk_hub_response *r)
 {
 	char text[200];
 	size_t n = 0;
@@ -37,7 +39,7 @@ bk_hub_blame_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 		    (char)r->text.data[n] :
 		    '?';
 	text[n] = '\0';
-	bk_hub_blame(link->hub, link,
+	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
 	/*
 	 * This code means that the hub cannot open the shard. Report that
@@ -58,7 +60,7 @@ bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = link->hub;
 
-	bk_hub_blame_answer(link, r);
+	bk_hub_set_response_error(link, r);
 	if (!link->forbids && h->events.trouble != NULL)
 		h->events.trouble(h->arg, false, h->why);
 	link->forbids = true;
@@ -67,10 +69,11 @@ bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 /* Timers. */
 
 int64_t
-bk_hub_pause(unsigned level)
+bk_hub_backoff(unsigned level)
 {
 	int64_t pause = PAUSE_MIN
-	    << (level < BK_HUB_LEVELS ? level : BK_HUB_LEVELS - 1);
+	    << (level < BK_HUB_BACKOFF_LEVELS ? level :
+						BK_HUB_BACKOFF_LEVELS - 1);
 
 	return (pause < BK_SECOND ? pause : BK_SECOND);
 }
@@ -93,36 +96,36 @@ bk_hub_tick_start(struct bk_hub *h, int64_t now)
 	bk_hub_wake(h, h->tick_due);
 }
 
-struct look {
+struct scan {
 	int64_t now;
 	bool waits;
 	bool stuck;
-	struct bk_hub_routes hopeless;
+	struct bk_hub_routes expired;
 };
 
 static void
-look_at(struct bk_hub_route *r, void *arg)
+check_route(struct bk_hub_route *r, void *arg)
 {
-	struct look *look = arg;
+	struct scan *scan = arg;
 	int64_t patience = r->hub->patience;
 
 	/* Waiting will not fix an authentication failure, so give up sooner. */
-	if (r->hub->refused && patience > TROUBLE)
-		patience = TROUBLE;
-	if (!bk_hub_route_waits(r))
+	if (r->hub->refused && patience > STALL_WARNING)
+		patience = STALL_WARNING;
+	if (!bk_hub_route_has_work(r))
 		return;
-	look->waits = true;
-	if (r->queue == &r->hub->crowded)
-		r->since = look->now; /* queued locally, not stalled */
-	if (look->now - r->since > patience)
-		bk_hub_route_wait(r, &look->hopeless);
-	if (look->now - r->since > TROUBLE)
-		look->stuck = true;
+	scan->waits = true;
+	if (r->queue == &r->hub->throttled)
+		r->since = scan->now; /* queued locally, not stalled */
+	if (scan->now - r->since > patience)
+		bk_hub_route_set_queue(r, &scan->expired);
+	if (scan->now - r->since > STALL_WARNING)
+		scan->stuck = true;
 }
 
 /* Call need(), at most once a second, if every known hub is unreachable. */
 static void
-call_for_help(struct bk_hub *h, int64_t now)
+request_hub(struct bk_hub *h, int64_t now)
 {
 	struct bk_hub_link *link;
 
@@ -141,7 +144,7 @@ call_for_help(struct bk_hub *h, int64_t now)
  * connected, not when all waiting requests have timed out.
  */
 static void
-tell_trouble(struct bk_hub *h, bool stuck)
+report_outage(struct bk_hub *h, bool stuck)
 {
 	const struct bk_hub_link *link = h->any->link;
 
@@ -162,19 +165,20 @@ tell_trouble(struct bk_hub *h, bool stuck)
 static void
 tick(struct bk_hub *h, int64_t now)
 {
-	struct look look = {.now = now};
+	struct scan scan = {.now = now};
 	struct bk_hub_route *r;
 
-	TAILQ_INIT(&look.hopeless);
-	bk_hub_each_route(h, look_at, &look);
-	tell_trouble(h, look.stuck);
-	while ((r = TAILQ_FIRST(&look.hopeless)) != NULL) {
-		bk_hub_route_wait(r, NULL);
+	TAILQ_INIT(&scan.expired);
+	bk_hub_each_route(h, check_route, &scan);
+	report_outage(h, scan.stuck);
+	while ((r = TAILQ_FIRST(&scan.expired)) != NULL) {
+		bk_hub_route_set_queue(r, NULL);
 		bk_hub_route_fail(r);
 	}
-	if (h->region == BK_REGION_OURS && now > h->owners_sent + LOOK_AGAIN)
-		bk_hub_owners_want(h);
-	h->tick_due = look.waits || h->subs.n > 0 ? now + TICK : BK_FOREVER;
+	if (h->region == BK_REGION_NATIVE &&
+	    now > h->owners_sent + OWNERS_REFRESH)
+		bk_hub_owners_schedule(h);
+	h->tick_due = scan.waits || h->subs.n > 0 ? now + TICK : BK_FOREVER;
 }
 
 static void
@@ -187,7 +191,7 @@ on_timer(void *arg)
 	struct bk_hub_route *r;
 
 	h->timer_due = BK_FOREVER;
-	for (int i = 0; i < BK_HUB_LEVELS; i++) {
+	for (int i = 0; i < BK_HUB_BACKOFF_LEVELS; i++) {
 		while (
 		    (r = TAILQ_FIRST(&h->paused[i])) != NULL && r->due <= now)
 			bk_hub_route_resume(r);
@@ -197,13 +201,13 @@ on_timer(void *arg)
 	if (h->tick_due <= now)
 		tick(h, now);
 	bk_hub_wake(h, h->tick_due);
-	bk_hub_subs_busy(h, now);
+	bk_hub_subs_retry_busy(h, now);
 	bk_hub_owners_due(h, now);
 	for (link = TAILQ_FIRST(&h->links); link != NULL; link = next) {
 		next = TAILQ_NEXT(link, next);
 		bk_hub_link_due(link, now);
 	}
-	call_for_help(h, now);
+	request_hub(h, now);
 }
 
 /* Creation and destruction. */
@@ -221,11 +225,11 @@ bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
 			continue;
 		link->failures = 0;
 		link->due = 0;
-		if (link->wanted)
+		if (link->queued)
 			bk_hub_wake(h, 0);
 	}
 	if (h->any->link == NULL && !TAILQ_EMPTY(&h->links))
-		bk_hub_route_lead(h->any, TAILQ_FIRST(&h->links));
+		bk_hub_route_set_owner(h->any, TAILQ_FIRST(&h->links));
 	if (h->owners_due != BK_FOREVER)
 		bk_hub_wake(h, h->owners_due = 0);
 }
@@ -244,7 +248,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	h->trust = config->trust;
 	h->events = *events;
 	h->arg = arg;
-	h->patience = config->patience > 0 ? config->patience : PATIENCE;
+	h->patience = config->patience > 0 ? config->patience : DEFAULT_TIMEOUT;
 	h->window_messages = config->window_messages;
 	if (h->window_messages == 0 || h->window_messages > BK_HUB_WINDOW)
 		h->window_messages = BK_HUB_WINDOW;
@@ -253,9 +257,9 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	TAILQ_INIT(&h->unused);
 	TAILQ_INIT(&h->failed);
 	TAILQ_INIT(&h->links);
-	TAILQ_INIT(&h->crowded);
-	TAILQ_INIT(&h->turn);
-	for (int i = 0; i < BK_HUB_LEVELS; i++)
+	TAILQ_INIT(&h->throttled);
+	TAILQ_INIT(&h->deferred);
+	for (int i = 0; i < BK_HUB_BACKOFF_LEVELS; i++)
 		TAILQ_INIT(&h->paused[i]);
 	randombytes_buf(h->key, sizeof(h->key));
 	h->id = 1 + randombytes_uniform(UINT32_MAX);

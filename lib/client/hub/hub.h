@@ -28,7 +28,7 @@ struct bk_trust;
  * is valid only during the call.
  */
 typedef void bk_hub_done_cb(void *arg, enum bk_status status,
-    const struct bk_hub_response *answer);
+    const struct bk_hub_response *response);
 
 struct bk_hub_config {
 	/*
@@ -125,7 +125,7 @@ struct bk_hub_sub_events {
 	 * - EACCESS, EUNREACHABLE: as for a publish.
 	 */
 	void (*ready)(void *arg, enum bk_status status,
-	    const struct bk_hub_response *answer);
+	    const struct bk_hub_response *response);
 	/*
 	 * Delivers a message. Return false to pause until bk_hub_sub_resume().
 	 * Ids ascend. After a reconnect the hub restarts at the consumed

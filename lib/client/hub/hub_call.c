@@ -15,7 +15,8 @@
 #define CHUNK 256
 #define INDEX_BITS 20 /* low bits of a transaction id */
 #define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
-#define KEEP 1024 /* largest buffer that a free call keeps for reuse */
+#define REUSED_BUFFER_MAX \
+	1024 /* largest buffer that a free call keeps for reuse */
 
 static int
 grow(struct bk_hub *h)
@@ -38,7 +39,7 @@ grow(struct bk_hub *h)
 
 /* Reuse the call that was freed last, whose memory is probably still cached. */
 struct bk_hub_call *
-bk_hub_call_take(struct bk_hub *h, enum bk_hub_kind kind)
+bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 {
 	struct bk_hub_call *c;
 
@@ -55,12 +56,12 @@ bk_hub_call_take(struct bk_hub *h, enum bk_hub_kind kind)
 }
 
 void
-bk_hub_call_give(struct bk_hub *h, struct bk_hub_call *c)
+bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c)
 {
 	if (c->kind == BK_CALL_OTHER)
 		free(c->other.request);
 	c->kind = BK_CALL_NONE;
-	if (c->content.cap > KEEP)
+	if (c->content.cap > REUSED_BUFFER_MAX)
 		bk_buf_fini(&c->content);
 	else
 		bk_buf_consume(&c->content, bk_buf_len(&c->content));
@@ -95,13 +96,13 @@ bk_hub_call_topic(const struct bk_hub_call *c)
  */
 
 static void
-tell_failed(void *arg)
+report_failures(void *arg)
 {
 	struct bk_hub *h = arg;
 	struct bk_hub_calls failed = TAILQ_HEAD_INITIALIZER(failed);
 	struct bk_hub_call *c;
 
-	h->told_later = false;
+	h->report_scheduled = false;
 	TAILQ_CONCAT(&failed, &h->failed, next);
 	while ((c = TAILQ_FIRST(&failed)) != NULL) {
 		TAILQ_REMOVE(&failed, c, next);
@@ -110,7 +111,7 @@ tell_failed(void *arg)
 		else
 			bk_hub_other_done(h, c, c->status, NULL);
 	}
-	bk_hub_publish_room(h);
+	bk_hub_publish_notify_capacity(h);
 }
 
 void
@@ -120,17 +121,17 @@ bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status)
 		bk_hub_route_remove(c);
 	c->status = status;
 	TAILQ_INSERT_TAIL(&h->failed, c, next);
-	if (h->told_later)
+	if (h->report_scheduled)
 		return;
-	if (bk_loop_later(h->loop, tell_failed, h) == 0)
-		h->told_later = true;
+	if (bk_loop_later(h->loop, report_failures, h) == 0)
+		h->report_scheduled = true;
 }
 
 void
 bk_hub_calls_fini(struct bk_hub *h)
 {
-	if (h->told_later)
-		bk_loop_later_cancel(h->loop, tell_failed, h);
+	if (h->report_scheduled)
+		bk_loop_later_cancel(h->loop, report_failures, h);
 	for (size_t i = 0; i < h->nchunks; i++) {
 		for (size_t j = 0; j < CHUNK; j++) {
 			struct bk_hub_call *c = &h->chunks[i][j];
@@ -163,7 +164,7 @@ bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
  * first attempt may have deleted the subscription.
  */
 static enum bk_status
-was_done(const struct bk_hub_call *c, enum bk_status status)
+status_after_resend(const struct bk_hub_call *c, enum bk_status status)
 {
 	if (c->kind == BK_CALL_OTHER && c->tried && status == BK_ENOENTRY &&
 	    c->other.request->op == BK_HUB_UNSUBSCRIBE)
@@ -172,7 +173,7 @@ was_done(const struct bk_hub_call *c, enum bk_status status)
 }
 
 static void
-refused(struct bk_hub_call *c, const struct bk_hub_response *r)
+handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 {
 	struct bk_hub_route *route = c->route;
 
@@ -184,19 +185,20 @@ refused(struct bk_hub_call *c, const struct bk_hub_response *r)
 		 * that it could not open the shard.
 		 */
 		if (r->code != BK_HUB_UNEXPECTED ||
-		    route->hub->region != BK_REGION_OURS)
+		    route->hub->region != BK_REGION_NATIVE)
 			c->tried = true;
 		/*
 		 * Record only the first refusal; the later ones result from it.
 		 */
-		if (route->state == BK_ROUTE_FLOWS)
-			bk_hub_blame_answer(c->link, r);
+		if (route->state == BK_ROUTE_ACTIVE)
+			bk_hub_set_response_error(c->link, r);
 	}
 	bk_hub_route_refused(route, c);
 }
 
 void
-bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+bk_hub_handle_response(struct bk_hub_link *link,
+    const struct bk_hub_response *r)
 {
 	struct bk_hub *h = link->hub;
 	struct bk_hub_call *c = find(h, r->txn_id);
@@ -206,27 +208,27 @@ bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 	if (c == NULL || c->link != link)
 		return;
 	if (c->kind == BK_CALL_SUBSCRIBE) {
-		bk_hub_sub_answer(c->sub, r);
+		bk_hub_sub_handle_response(c->sub, r);
 		return;
 	}
 	if (c->kind == BK_CALL_OWNERS) {
-		link->question = NULL;
-		bk_hub_call_give(h, c);
-		bk_hub_owners_answer(link, r);
+		link->owners_query = NULL;
+		bk_hub_call_free(h, c);
+		bk_hub_owners_handle_response(link, r);
 		return;
 	}
 	if (!bk_hub_is_final(r, &status)) {
-		refused(c, r);
+		handle_refusal(c, r);
 		return;
 	}
 	if (r->forbidden)
 		bk_hub_forbidden(link, r);
-	bk_hub_route_went_on(c->route);
+	bk_hub_route_progressed(c->route);
 	bk_hub_route_remove(c);
 	if (c->kind == BK_CALL_PUBLISH)
 		bk_hub_published(h, c, status, r->id);
 	else
-		bk_hub_other_done(h, c, was_done(c, status), r);
+		bk_hub_other_done(h, c, status_after_resend(c, status), r);
 }
 
 /*

@@ -14,104 +14,105 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_MAX (1024 * 1024)      /* bytes per subscription */
-#define KEPT_ALL (64 * 1024 * 1024) /* bytes per client */
+#define BUFFERED_MAX (1024 * 1024)            /* bytes per subscription */
+#define BUFFERED_TOTAL_MAX (64 * 1024 * 1024) /* bytes per client */
 
-#define LENGTH 4 /* size of the length prefix of a buffered frame */
+#define PREFIX_SIZE 4 /* size of the length prefix of a buffered frame */
 
-static void at_turn(void *arg);
+static void run_deferred(void *arg);
 
 /* Queue a subscription for processing at the end of this loop iteration. */
 static void
-join_turn(struct bk_hub_sub *s)
+defer(struct bk_hub_sub *s)
 {
 	struct bk_hub *h = s->hub;
 
-	if (s->in_turn)
+	if (s->is_deferred)
 		return;
-	s->in_turn = true;
-	TAILQ_INSERT_TAIL(&h->turn, s, of_turn);
-	h->nturn++;
+	s->is_deferred = true;
+	TAILQ_INSERT_TAIL(&h->deferred, s, deferred_entry);
+	h->ndeferred++;
 	/* If this runs out of memory, the next call tries again. */
-	if (!h->turn_asked && bk_loop_later(h->loop, at_turn, h) == 0)
-		h->turn_asked = true;
+	if (!h->deferred_scheduled &&
+	    bk_loop_later(h->loop, run_deferred, h) == 0)
+		h->deferred_scheduled = true;
 }
 
 void
-bk_hub_sub_rest(struct bk_hub_sub *s)
+bk_hub_sub_cancel_deferred(struct bk_hub_sub *s)
 {
-	if (s->in_turn) {
-		TAILQ_REMOVE(&s->hub->turn, s, of_turn);
-		s->hub->nturn--;
+	if (s->is_deferred) {
+		TAILQ_REMOVE(&s->hub->deferred, s, deferred_entry);
+		s->hub->ndeferred--;
 	}
-	s->in_turn = s->unsaid = s->resumed = false;
+	s->is_deferred = s->consume_due = s->resumed = false;
 }
 
 /* Messages. */
 
-enum given { GOES_ON, PAUSES, GONE };
+enum result { CONTINUE, PAUSED, FREED };
 
-static enum given
-give(struct bk_hub_sub *s, const struct bk_hub_response *r)
+static enum result
+deliver_message(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = s->hub;
 	bool more;
 
-	h->giving = s;
+	h->delivering = s;
 	more = s->events->message(s->arg, r);
-	if (h->giving != s)
-		return (GONE);
-	h->giving = NULL;
+	if (h->delivering != s)
+		return (FREED);
+	h->delivering = NULL;
 	s->paused = !more;
-	if (s->state == BK_SUB_OVER)
-		return (GONE);
-	return (more ? GOES_ON : PAUSES);
+	if (s->state == BK_SUB_ENDED)
+		return (FREED);
+	return (more ? CONTINUE : PAUSED);
 }
 
 static void
-cut(struct bk_hub_sub *s)
+suspend(struct bk_hub_sub *s)
 {
 	bk_hub_sub_stop(s, BK_SUB_PAUSE);
-	bk_hub_sub_enter(s, BK_SUB_CUT);
+	bk_hub_sub_set_state(s, BK_SUB_SUSPENDED);
 }
 
 /* Buffer a frame. Return false if the buffer is full or memory runs out. */
 static bool
-keep(struct bk_hub_sub *s, struct bk_bytes frame)
+buffer_frame(struct bk_hub_sub *s, struct bk_bytes frame)
 {
 	struct bk_hub *h = s->hub;
 	uint8_t *p;
 
-	if (s->kept == NULL)
-		s->kept = calloc(1, sizeof(*s->kept));
-	if (s->kept == NULL || bk_buf_len(s->kept) >= KEPT_MAX ||
-	    h->kept >= KEPT_ALL)
+	if (s->buffered == NULL)
+		s->buffered = calloc(1, sizeof(*s->buffered));
+	if (s->buffered == NULL || bk_buf_len(s->buffered) >= BUFFERED_MAX ||
+	    h->buffered >= BUFFERED_TOTAL_MAX)
 		return (false);
-	p = bk_buf_reserve(s->kept, LENGTH + frame.len);
+	p = bk_buf_reserve(s->buffered, PREFIX_SIZE + frame.len);
 	if (p == NULL)
 		return (false);
 	bk_be32_put(p, (uint32_t)frame.len);
-	memcpy(p + LENGTH, frame.data, frame.len);
-	bk_buf_commit(s->kept, LENGTH + frame.len);
-	h->kept += LENGTH + frame.len;
+	memcpy(p + PREFIX_SIZE, frame.data, frame.len);
+	bk_buf_commit(s->buffered, PREFIX_SIZE + frame.len);
+	h->buffered += PREFIX_SIZE + frame.len;
 	return (true);
 }
 
 static void
-forget(struct bk_hub *h, struct bk_buf *kept)
+free_buffer(struct bk_hub *h, struct bk_buf *buffered)
 {
-	if (kept == NULL)
+	if (buffered == NULL)
 		return;
-	h->kept -= bk_buf_len(kept);
-	bk_buf_fini(kept);
-	free(kept);
+	h->buffered -= bk_buf_len(buffered);
+	bk_buf_fini(buffered);
+	free(buffered);
 }
 
 void
-bk_hub_sub_unkeep(struct bk_hub_sub *s)
+bk_hub_sub_drop_buffered(struct bk_hub_sub *s)
 {
-	forget(s->hub, s->kept);
-	s->kept = NULL;
+	free_buffer(s->hub, s->buffered);
+	s->buffered = NULL;
 }
 
 void
@@ -120,15 +121,15 @@ bk_hub_sub_rewind(struct bk_hub_sub *s)
 	struct bk_hub_response first;
 	const uint8_t *p;
 
-	if (s->kept == NULL || bk_buf_len(s->kept) == 0)
+	if (s->buffered == NULL || bk_buf_len(s->buffered) == 0)
 		return;
-	p = bk_buf_head(s->kept);
-	if (bk_hub_response_decode(p + LENGTH, bk_be32_get(p), &first) !=
+	p = bk_buf_head(s->buffered);
+	if (bk_hub_response_decode(p + PREFIX_SIZE, bk_be32_get(p), &first) !=
 		BK_OK ||
 	    first.message.id == 0)
 		return;
 	s->seen = first.message.id - 1;
-	bk_hub_sub_unkeep(s);
+	bk_hub_sub_drop_buffered(s);
 }
 
 void
@@ -142,16 +143,17 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	 * Drop duplicates, and messages for a subscription that is not
 	 * attached.
 	 */
-	if (s == NULL || s->state != BK_SUB_SERVED || s->route->link != link ||
+	if (s == NULL || s->state != BK_SUB_ATTACHED ||
+	    s->route->link != link ||
 	    (r->message.has_id && r->message.id <= s->seen))
 		return;
-	if (!s->paused && s->kept == NULL) {
+	if (!s->paused && s->buffered == NULL) {
 		s->seen = r->message.id;
-		(void)give(s, r);
-	} else if (keep(s, frame)) {
+		(void)deliver_message(s, r);
+	} else if (buffer_frame(s, frame)) {
 		s->seen = r->message.id;
 	} else {
-		cut(s);
+		suspend(s);
 	}
 }
 
@@ -162,33 +164,34 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
  * valid if the callback frees the subscription.
  */
 static void
-give_kept(struct bk_hub_sub *s)
+deliver_buffered(struct bk_hub_sub *s)
 {
 	struct bk_hub *h = s->hub;
-	struct bk_buf *kept = s->kept;
-	enum given given = GOES_ON;
+	struct bk_buf *buffered = s->buffered;
+	enum result result = CONTINUE;
 	struct bk_hub_response r;
 
-	s->kept = NULL;
+	s->buffered = NULL;
 	s->paused = false;
-	while (given == GOES_ON && kept != NULL && bk_buf_len(kept) > 0) {
-		const uint8_t *p = bk_buf_head(kept);
+	while (result == CONTINUE && buffered != NULL &&
+	    bk_buf_len(buffered) > 0) {
+		const uint8_t *p = bk_buf_head(buffered);
 		size_t len = bk_be32_get(p);
 
 		/* Decoding cannot fail: it succeeded when the frame arrived. */
-		(void)bk_hub_response_decode(p + LENGTH, len, &r);
-		given = give(s, &r);
-		h->kept -= LENGTH + len;
-		bk_buf_consume(kept, LENGTH + len);
+		(void)bk_hub_response_decode(p + PREFIX_SIZE, len, &r);
+		result = deliver_message(s, &r);
+		h->buffered -= PREFIX_SIZE + len;
+		bk_buf_consume(buffered, PREFIX_SIZE + len);
 	}
-	if (given == PAUSES && bk_buf_len(kept) > 0) {
-		s->kept = kept;
+	if (result == PAUSED && bk_buf_len(buffered) > 0) {
+		s->buffered = buffered;
 		return;
 	}
-	forget(h, kept);
-	if (given == GOES_ON && s->state == BK_SUB_CUT) {
-		bk_hub_sub_want(s);
-		bk_hub_route_push(s->route);
+	free_buffer(h, buffered);
+	if (result == CONTINUE && s->state == BK_SUB_SUSPENDED) {
+		bk_hub_sub_requeue(s);
+		bk_hub_route_send(s->route);
 	}
 }
 
@@ -200,13 +203,13 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 	/*
 	 * A detached subscription sends its position once it is attached again.
 	 */
-	if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
+	if (s->state != BK_SUB_ATTACHED && s->state != BK_SUB_SUSPENDED)
 		return;
 	r->topic = bk_hub_sub_topic(s);
 	r->subscriber = bk_hub_sub_name(s);
 	r->consumed = s->consumed;
 	if (bk_hub_request_encode(r, bk_hub_link_out(s->route->link)) == -1)
-		bk_hub_sub_say_consumed(s);
+		bk_hub_sub_schedule_consume(s);
 }
 
 /*
@@ -214,38 +217,38 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
  * loop iteration.
  */
 static void
-at_turn(void *arg)
+run_deferred(void *arg)
 {
 	struct bk_hub *h = arg;
 	struct bk_hub_sub *s;
-	bool unsaid;
+	bool consume_due;
 	bool resumed;
 
-	h->turn_asked = false;
-	for (size_t n = h->nturn; n > 0 && (s = TAILQ_FIRST(&h->turn)) != NULL;
-	     n--) {
-		unsaid = s->unsaid;
+	h->deferred_scheduled = false;
+	for (size_t n = h->ndeferred;
+	     n > 0 && (s = TAILQ_FIRST(&h->deferred)) != NULL; n--) {
+		consume_due = s->consume_due;
 		resumed = s->resumed;
-		bk_hub_sub_rest(s);
-		if (unsaid)
+		bk_hub_sub_cancel_deferred(s);
+		if (consume_due)
 			bk_hub_sub_consume_now(s);
 		if (resumed)
-			give_kept(s);
+			deliver_buffered(s);
 	}
 }
 
 void
 bk_hub_deliver_fini(struct bk_hub *h)
 {
-	if (h->turn_asked)
-		bk_loop_later_cancel(h->loop, at_turn, h);
+	if (h->deferred_scheduled)
+		bk_loop_later_cancel(h->loop, run_deferred, h);
 }
 
 void
-bk_hub_sub_say_consumed(struct bk_hub_sub *s)
+bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 {
-	s->unsaid = true;
-	join_turn(s);
+	s->consume_due = true;
+	defer(s);
 }
 
 void
@@ -255,10 +258,10 @@ bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 	 * An id above seen dates from before the region was restored or wiped;
 	 * see handle_id_rollback().
 	 */
-	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_OVER)
+	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;
-	bk_hub_sub_say_consumed(s);
+	bk_hub_sub_schedule_consume(s);
 }
 
 void
@@ -267,5 +270,5 @@ bk_hub_sub_resume(struct bk_hub_sub *s)
 	if (!s->paused)
 		return;
 	s->resumed = true;
-	join_turn(s);
+	defer(s);
 }

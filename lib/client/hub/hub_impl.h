@@ -22,13 +22,13 @@ struct bk_dial;
 struct bk_hub_link;
 struct bk_hub_route;
 
-#define BK_HUB_WINDOW 16384 /* limit on unacknowledged publishes */
-#define BK_HUB_ASKED 16384  /* limit on pending SUBSCRIBE requests */
-#define BK_HUB_LEVELS 8     /* backoff levels, doubling from 10 ms to 1 s */
+#define BK_HUB_WINDOW 16384         /* limit on unacknowledged publishes */
+#define BK_HUB_SUBSCRIBES_MAX 16384 /* limit on pending SUBSCRIBE requests */
+#define BK_HUB_BACKOFF_LEVELS 8 /* backoff levels, doubling from 10 ms to 1 s */
 
 TAILQ_HEAD(bk_hub_calls, bk_hub_call);
 TAILQ_HEAD(bk_hub_subs, bk_hub_sub);
-TAILQ_HEAD(bk_hub_turn, bk_hub_sub);
+TAILQ_HEAD(bk_hub_deferred, bk_hub_sub);
 TAILQ_HEAD(bk_hub_routes, bk_hub_route);
 TAILQ_HEAD(bk_hub_links, bk_hub_link);
 
@@ -68,28 +68,28 @@ struct bk_hub_call {
 };
 
 enum bk_sub_state {
-	BK_SUB_WANTED, /* a SUBSCRIBE has yet to be sent */
-	BK_SUB_ASKED,  /* the SUBSCRIBE is in flight */
-	BK_SUB_SERVED,
-	BK_SUB_BUSY, /* in use by another connection; will be retried */
-	BK_SUB_CUT,  /* attached, but the hub was asked to pause delivery */
-	BK_SUB_OVER, /* ended, and in neither list of its route */
+	BK_SUB_QUEUED,    /* a SUBSCRIBE has yet to be sent */
+	BK_SUB_REQUESTED, /* the SUBSCRIBE is in flight */
+	BK_SUB_ATTACHED,
+	BK_SUB_BUSY,      /* in use by another connection; will be retried */
+	BK_SUB_SUSPENDED, /* attached, but the hub was asked to pause delivery */
+	BK_SUB_ENDED,     /* ended, and in neither list of its route */
 };
 
 struct bk_hub_sub {
 	struct bk_hub *hub;
 	struct bk_hub_route *route;
 	TAILQ_ENTRY(bk_hub_sub) next;
-	TAILQ_ENTRY(bk_hub_sub) of_turn;
+	TAILQ_ENTRY(bk_hub_sub) deferred_entry;
 	struct bk_hub_call *call; /* SUBSCRIBE or CLOSE, or NULL */
 	union {
 		const struct bk_hub_sub_events *events;
 		bk_hub_done_cb *closed; /* after bk_hub_sub_close() */
 	};
 	void *arg;
-	struct bk_buf *kept; /* frames received while paused, or NULL */
-	uint64_t seen;       /* last id delivered or buffered */
-	uint64_t reported;   /* last id of the last gap that was reported */
+	struct bk_buf *buffered; /* frames received while paused, or NULL */
+	uint64_t seen;           /* last id delivered or buffered */
+	uint64_t reported;       /* last id of the last gap that was reported */
 	uint64_t consumed;
 	uint64_t seek_to;
 	uint8_t state; /* enum bk_sub_state */
@@ -99,14 +99,14 @@ struct bk_hub_sub {
 	uint32_t prefs_len;
 	uint32_t busy_tries;
 	bool force : 1;
-	bool asked : 1; /* a SUBSCRIBE has been sent at least once */
-	bool ready : 1; /* ready() has been called */
+	bool requested : 1; /* a SUBSCRIBE has been sent at least once */
+	bool ready : 1;     /* ready() has been called */
 	bool paused : 1;
-	bool in_turn : 1;
-	bool lost : 1;     /* the hub may have lost the subscription */
-	bool unsaid : 1;   /* a CONSUME has to be sent */
-	bool resumed : 1;  /* the buffered messages have to be delivered */
-	uint8_t content[]; /* topic, subscriber, encoded preferences */
+	bool is_deferred : 1;
+	bool lost : 1;        /* the hub may have lost the subscription */
+	bool consume_due : 1; /* a CONSUME has to be sent */
+	bool resumed : 1;     /* the buffered messages have to be delivered */
+	uint8_t content[];    /* topic, subscriber, encoded preferences */
 };
 
 struct bk_hub_route {
@@ -116,11 +116,11 @@ struct bk_hub_route {
 	struct bk_hub_calls calls;  /* pending calls, in order */
 	struct bk_hub_call *unsent; /* first call not yet sent, or NULL */
 	unsigned inflight;          /* number of calls in flight */
-	enum { BK_ROUTE_FLOWS, BK_ROUTE_DRAINS, BK_ROUTE_PAUSES } state;
+	enum { BK_ROUTE_ACTIVE, BK_ROUTE_DRAINING, BK_ROUTE_BACKOFF } state;
 	uint8_t level; /* backoff level of the next retry */
 	int64_t since; /* time of the last progress, or of becoming busy */
-	struct bk_hub_subs wanted;
-	struct bk_hub_subs served;
+	struct bk_hub_subs queued;
+	struct bk_hub_subs active;
 	TAILQ_ENTRY(bk_hub_route) waits;
 	/* backoff or throttle queue it is in, or NULL */
 	struct bk_hub_routes *queue;
@@ -139,24 +139,24 @@ struct bk_hub_link {
 	char *address;
 	char *alias; /* another address of the same hub, or NULL */
 	enum { BK_LINK_IS_DOWN, BK_LINK_IS_DIALING, BK_LINK_IS_UP } state;
-	bool wanted;   /* connect once the backoff ends */
-	int64_t since; /* when the connection was established */
-	bool answered; /* this connection has delivered a valid frame */
-	bool forbids;  /* a permission error has been reported */
+	bool queued;    /* connect once the backoff ends */
+	int64_t since;  /* when the connection was established */
+	bool responded; /* this connection has delivered a valid frame */
+	bool forbids;   /* a permission error has been reported */
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	unsigned failures;            /* consecutive failed connections */
-	int64_t due;                  /* earliest time of the next attempt */
-	struct bk_hub_call *question; /* pending owner map query, or NULL */
+	unsigned failures; /* consecutive failed connections */
+	int64_t due;       /* earliest time of the next attempt */
+	struct bk_hub_call *owners_query; /* pending owner map query, or NULL */
 	LIST_HEAD(, bk_hub_route) routes;
 	struct bk_hub_route *own; /* route for queries to this hub, or NULL */
 };
 
 enum bk_hub_region {
 	BK_REGION_UNKNOWN,
-	BK_REGION_OURS, /* hub-relay; one route per shard */
-	BK_REGION_JAVA, /* Apache's hubs; one route per topic */
+	BK_REGION_NATIVE, /* hub-relay; one route per shard */
+	BK_REGION_JAVA,   /* Apache's hubs; one route per topic */
 };
 
 struct bk_hub {
@@ -172,7 +172,7 @@ struct bk_hub {
 	size_t nchunks;
 	struct bk_hub_calls unused;
 	struct bk_hub_calls failed; /* reported at the end of the iteration */
-	bool told_later;
+	bool report_scheduled;
 
 	/* Publishing. */
 	size_t pending, pending_bytes;
@@ -185,16 +185,16 @@ struct bk_hub {
 	uint8_t key[BK_HUB_KEY]; /* random hash key of subs and topics */
 	uint32_t id; /* identifies this client across connections; not 0 */
 	struct bk_hub_table subs;
-	unsigned asked;   /* SUBSCRIBE requests in flight */
-	unsigned nbusy;   /* subscriptions in state BK_SUB_BUSY */
-	int64_t busy_due; /* when the busy subscriptions are retried */
+	unsigned requested; /* SUBSCRIBE requests in flight */
+	unsigned nbusy;     /* subscriptions in state BK_SUB_BUSY */
+	int64_t busy_due;   /* when the busy subscriptions are retried */
 	/* subscriptions with work at the end of the iteration */
-	struct bk_hub_turn turn;
-	size_t nturn;
-	bool turn_asked;
+	struct bk_hub_deferred deferred;
+	size_t ndeferred;
+	bool deferred_scheduled;
 	/* subscription whose message() is running; NULL once freed */
-	struct bk_hub_sub *giving;
-	size_t kept; /* bytes buffered for all paused subscriptions */
+	struct bk_hub_sub *delivering;
+	size_t buffered; /* bytes buffered for all paused subscriptions */
 	struct bk_hub_request consume;
 	struct bk_buf scratch;
 
@@ -219,9 +219,9 @@ struct bk_hub {
 	struct bk_timer *timer;
 	int64_t timer_due;
 	int64_t tick_due; /* next check for stalled routes */
-	struct bk_hub_routes paused[BK_HUB_LEVELS];
+	struct bk_hub_routes paused[BK_HUB_BACKOFF_LEVELS];
 	/* routes held back by BK_HUB_SUBSCRIBES_MAX */
-	struct bk_hub_routes crowded;
+	struct bk_hub_routes throttled;
 	bool troubled;
 	int64_t needed; /* when need() was last called */
 	char why[400];  /* description of the last error */
@@ -232,23 +232,23 @@ struct bk_hub {
 
 /* hub.c */
 /* Return the retry delay for a backoff level, in nanoseconds. */
-int64_t bk_hub_pause(unsigned level);
+int64_t bk_hub_backoff(unsigned level);
 /* Make sure that the client's timer fires no later than due. */
 void bk_hub_wake(struct bk_hub *h, int64_t due);
 /* Start checking for stalled routes once a second. */
 void bk_hub_tick_start(struct bk_hub *h, int64_t now);
 /* Record an error of a hub, for the next trouble() callback. */
-void bk_hub_blame(struct bk_hub *h, const struct bk_hub_link *link,
+void bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
     const char *what);
 /* Record that a hub denied a permission, and call trouble() the first time. */
 void bk_hub_forbidden(struct bk_hub_link *link,
     const struct bk_hub_response *r);
-void bk_hub_blame_answer(struct bk_hub_link *link,
+void bk_hub_set_response_error(struct bk_hub_link *link,
     const struct bk_hub_response *r);
 
 /* hub_call.c */
-struct bk_hub_call *bk_hub_call_take(struct bk_hub *h, enum bk_hub_kind kind);
-void bk_hub_call_give(struct bk_hub *h, struct bk_hub_call *c);
+struct bk_hub_call *bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind);
+void bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c);
 void bk_hub_calls_fini(struct bk_hub *h);
 struct bk_bytes bk_hub_call_topic(const struct bk_hub_call *c);
 /*
@@ -259,7 +259,8 @@ void bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status);
 /* Encode a call into the link's output. Return 0, or -1 if out of memory. */
 int bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link);
-void bk_hub_answer(struct bk_hub_link *link, const struct bk_hub_response *r);
+void bk_hub_handle_response(struct bk_hub_link *link,
+    const struct bk_hub_response *r);
 /*
  * Convert a response code to *status. Return false instead if the request
  * should be retried.
@@ -275,17 +276,17 @@ int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
 int bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c,
     uint64_t hash);
 /* Choose a new producer id and restart all sequence numbers. */
-void bk_hub_publish_anew(struct bk_hub *h);
+void bk_hub_publish_reset(struct bk_hub *h);
 /* Free a publish that has left its route, and report its result. */
 void bk_hub_published(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, uint64_t id);
 /* Call room() if a publish got EAGAIN and the window has drained enough. */
-void bk_hub_publish_room(struct bk_hub *h);
+void bk_hub_publish_notify_capacity(struct bk_hub *h);
 
-/* hub_ask.c */
+/* hub_request.c */
 int bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out);
 void bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
-    enum bk_status status, const struct bk_hub_response *answer);
+    enum bk_status status, const struct bk_hub_response *response);
 /* Send a request to the owner of its topic. Return NULL if out of memory. */
 struct bk_hub_call *bk_hub_request_topic(struct bk_hub *h,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
@@ -294,16 +295,16 @@ struct bk_hub_call *bk_hub_request_topic(struct bk_hub *h,
 struct bk_hub_route *bk_hub_route_new(struct bk_hub *h, struct bk_bytes topic);
 void bk_hub_route_free(struct bk_hub_route *r);
 /* Return whether a route has pending calls or subscriptions to send. */
-bool bk_hub_route_waits(const struct bk_hub_route *r);
+bool bk_hub_route_has_work(const struct bk_hub_route *r);
 /* Start an idle route's timeout. Call this before adding work to the route. */
-void bk_hub_route_busy(struct bk_hub_route *r);
+void bk_hub_route_start_timeout(struct bk_hub_route *r);
 /* Append a call to a route and send as much as possible. */
 void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
-void bk_hub_route_push(struct bk_hub_route *r);
+void bk_hub_route_send(struct bk_hub_route *r);
 /* Remove a call that has completed or failed from its route. */
 void bk_hub_route_remove(struct bk_hub_call *c);
 /* Record that a final response arrived, which resets the route's timeout. */
-void bk_hub_route_went_on(struct bk_hub_route *r);
+void bk_hub_route_progressed(struct bk_hub_route *r);
 /*
  * Back off and retry after a hub refused a call, or a SUBSCRIBE if c is NULL.
  */
@@ -314,7 +315,7 @@ void bk_hub_route_resume(struct bk_hub_route *r);
  * Point a route at a new owner or a new connection. Resend the pending calls
  * and attach the subscriptions again.
  */
-void bk_hub_route_lead(struct bk_hub_route *r, struct bk_hub_link *link);
+void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Set a route's link without resending anything. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Fail all pending calls and unsent subscriptions of a route. */
@@ -322,9 +323,10 @@ void bk_hub_route_fail(struct bk_hub_route *r);
 /*
  * Move a route to a wait queue, or remove it from its queue if queue is NULL.
  */
-void bk_hub_route_wait(struct bk_hub_route *r, struct bk_hub_routes *queue);
+void bk_hub_route_set_queue(struct bk_hub_route *r,
+    struct bk_hub_routes *queue);
 /* Resume the throttled routes once enough SUBSCRIBE requests have completed. */
-void bk_hub_route_uncrowd(struct bk_hub *h);
+void bk_hub_route_unthrottle(struct bk_hub *h);
 
 /* hub_region.c */
 /*
@@ -346,10 +348,10 @@ void bk_hub_region_fini(struct bk_hub *h);
 
 /* hub_owners.c */
 /* Schedule a query for the owner map. */
-void bk_hub_owners_want(struct bk_hub *h);
+void bk_hub_owners_schedule(struct bk_hub *h);
 /* Send the owner map query if it is due. */
 void bk_hub_owners_due(struct bk_hub *h, int64_t now);
-void bk_hub_owners_answer(struct bk_hub_link *link,
+void bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
 void bk_hub_owners_up(struct bk_hub_link *link);
 void bk_hub_owners_down(struct bk_hub_link *link);
@@ -359,7 +361,7 @@ struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,
     struct bk_bytes topic);
 /* Record that a hub redirected a request of this route to another hub. */
 void bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
-    const struct bk_hub_response *answer);
+    const struct bk_hub_response *response);
 /*
  * Follow the recorded redirect; no call may be in flight. Return false if there
  * is no valid target or there were too many redirects in a row.
@@ -369,7 +371,7 @@ bool bk_hub_redirect_follow(struct bk_hub_route *r);
  * After a redirect, set a request's claim flag and list of tried hubs, as
  * Apache's clients do.
  */
-void bk_hub_redirect_say(const struct bk_hub_route *r,
+void bk_hub_redirect_annotate(const struct bk_hub_route *r,
     struct bk_hub_request *request);
 
 /* hub_link.c */
@@ -383,10 +385,10 @@ struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);
 void bk_hub_link_free(struct bk_hub_link *link);
 /* Request a connection, now or when the link's backoff ends. */
-void bk_hub_link_want(struct bk_hub_link *link);
+void bk_hub_link_connect(struct bk_hub_link *link);
 void bk_hub_link_due(struct bk_hub_link *link, int64_t now);
 /* Connect to one more hub, the one whose backoff ends first. */
-void bk_hub_link_any(struct bk_hub *h, int64_t now);
+void bk_hub_link_connect_any(struct bk_hub *h, int64_t now);
 /*
  * Return the link's output buffer, which is sent at the end of the iteration.
  */
@@ -401,25 +403,27 @@ struct bk_hub_sub *bk_hub_sub_find(const struct bk_hub *h,
 /*
  * Change a subscription's state and move it to the matching list of its route.
  */
-void bk_hub_sub_enter(struct bk_hub_sub *s, enum bk_sub_state state);
+void bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state);
 void bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to);
 /* Free the subscription's pending SUBSCRIBE call, if it has one. */
-void bk_hub_sub_unask(struct bk_hub_sub *s);
+void bk_hub_sub_drop_call(struct bk_hub_sub *s);
 /* Queue the subscription to send SUBSCRIBE again. */
-void bk_hub_sub_want(struct bk_hub_sub *s);
+void bk_hub_sub_requeue(struct bk_hub_sub *s);
 /* Queue the subscription again because its connection or owner was lost. */
 void bk_hub_sub_lost(struct bk_hub_sub *s);
 
 /* hub_subscribe.c */
 /* Send the SUBSCRIBE request. Return 0, or -1 if out of memory. */
 int bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link);
-void bk_hub_sub_answer(struct bk_hub_sub *s, const struct bk_hub_response *r);
+void bk_hub_sub_handle_response(struct bk_hub_sub *s,
+    const struct bk_hub_response *r);
 /* End a subscription, and call its ready() or ended() callback immediately. */
 void bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
-    const struct bk_hub_response *answer);
+    const struct bk_hub_response *response);
 /* Retry the subscriptions in state BK_SUB_BUSY if their delay has passed. */
-void bk_hub_subs_busy(struct bk_hub *h, int64_t now);
-void bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r);
+void bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now);
+void bk_hub_handle_event(struct bk_hub_link *link,
+    const struct bk_hub_response *r);
 /* Send CLOSE with these flags, without waiting for the response. */
 void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
@@ -427,13 +431,13 @@ void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 void bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame);
 /* Schedule a CONSUME for the end of the loop iteration. */
-void bk_hub_sub_say_consumed(struct bk_hub_sub *s);
+void bk_hub_sub_schedule_consume(struct bk_hub_sub *s);
 /* Send CONSUME now if the subscription is attached. */
 void bk_hub_sub_consume_now(struct bk_hub_sub *s);
 /* Cancel the work that the subscription has scheduled for this iteration. */
-void bk_hub_sub_rest(struct bk_hub_sub *s);
+void bk_hub_sub_cancel_deferred(struct bk_hub_sub *s);
 /* Drop the messages that were buffered during a pause. */
-void bk_hub_sub_unkeep(struct bk_hub_sub *s);
+void bk_hub_sub_drop_buffered(struct bk_hub_sub *s);
 /* Drop the buffered messages and accept them when they are delivered again. */
 void bk_hub_sub_rewind(struct bk_hub_sub *s);
 void bk_hub_deliver_fini(struct bk_hub *h);

@@ -67,15 +67,15 @@ link_of(struct bk_hub *h, struct bk_bytes text)
  */
 void
 bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
-    const struct bk_hub_response *answer)
+    const struct bk_hub_response *response)
 {
-	if (r->hub->region == BK_REGION_OURS) {
-		bk_hub_owners_want(r->hub);
+	if (r->hub->region == BK_REGION_NATIVE) {
+		bk_hub_owners_schedule(r->hub);
 		return;
 	}
 	if (r->link != from || r->target != NULL)
 		return;
-	r->target = link_of(r->hub, answer->text);
+	r->target = link_of(r->hub, response->text);
 	r->tried = from;
 	r->redirects++;
 }
@@ -94,12 +94,12 @@ bk_hub_redirect_follow(struct bk_hub_route *r)
 		bk_hub_route_link(r, r->hub->any->link);
 		return (false);
 	}
-	bk_hub_route_lead(r, target);
+	bk_hub_route_set_owner(r, target);
 	return (true);
 }
 
 void
-bk_hub_redirect_say(const struct bk_hub_route *r,
+bk_hub_redirect_annotate(const struct bk_hub_route *r,
     struct bk_hub_request *request)
 {
 	request->claim = r->redirects > 0;

@@ -16,10 +16,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECT_LIMIT (3 * BK_SECOND)
-#define NEXT_AFTER (250 * BK_MS) /* delay before trying another hub */
-#define OF_USE (1 * BK_SECOND)   /* a shorter connection counts as a failure */
-#define IDLE_S 5                 /* idle seconds before a TCP keepalive probe */
+#define CONNECT_TIMEOUT (3 * BK_SECOND)
+#define NEXT_HUB_DELAY (250 * BK_MS) /* delay before trying another hub */
+#define STABLE_TIME \
+	(1 * BK_SECOND)     /* a shorter connection counts as a failure */
+#define KEEPALIVE_SECONDS 5 /* idle seconds before a TCP keepalive probe */
 #define TCP "tcp://"
 #define UNIX "unix:"
 
@@ -143,29 +144,29 @@ bk_hub_link_out(struct bk_hub_link *link)
  */
 
 static void
-lost(struct bk_hub_link *link, const char *what)
+link_down(struct bk_hub_link *link, const char *what)
 {
 	struct bk_hub *h = link->hub;
 	int64_t now = bk_clock_now();
 	int64_t pause;
 
 	if (what != NULL)
-		bk_hub_blame(h, link, what);
+		bk_hub_set_error(h, link, what);
 	bk_conn_free(link->conn);
 	link->conn = NULL;
 	link->state = BK_LINK_IS_DOWN;
-	if (link->answered && now > link->since + OF_USE) {
+	if (link->responded && now > link->since + STABLE_TIME) {
 		link->failures = 0;
 		link->due = 0;
 	} else {
 		free(link->alias);
 		link->alias = NULL;
-		pause = bk_hub_pause(link->failures++);
+		pause = bk_hub_backoff(link->failures++);
 		/* Add jitter, so that clients do not all reconnect at once. */
 		link->due = now + pause / 2 +
 		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
 	}
-	link->answered = false;
+	link->responded = false;
 	h->any_due = 0;
 	bk_hub_owners_down(link);
 }
@@ -179,7 +180,8 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 		link->hub->refused = true;
 	else if (link->hub->refused)
 		what = NULL; /* keep the hub's earlier explanation */
-	lost(link, why == BK_CONN_CLOSED ? "sent a malformed response" : what);
+	link_down(link,
+	    why == BK_CONN_CLOSED ? "sent a malformed response" : what);
 }
 
 /* Frames. */
@@ -191,17 +193,17 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct bk_hub_response r;
 
 	if (bk_hub_response_decode(payload, len, &r) != BK_OK) {
-		link->answered = false;
+		link->responded = false;
 		return (false);
 	}
-	link->answered = true;
+	link->responded = true;
 	if (r.has_message)
 		bk_hub_deliver(link, &r, (struct bk_bytes){payload, len});
 	else if (r.event != BK_HUB_NO_EVENT ||
 	    (r.txn_id == 0 && r.subscriber.data != NULL))
-		bk_hub_event(link, &r);
+		bk_hub_handle_event(link, &r);
 	else
-		bk_hub_answer(link, &r);
+		bk_hub_handle_response(link, &r);
 	return (true);
 }
 
@@ -210,7 +212,7 @@ on_batch_end(void *arg)
 {
 	struct bk_hub_link *link = arg;
 
-	bk_hub_publish_room(link->hub);
+	bk_hub_publish_notify_capacity(link->hub);
 }
 
 static const struct bk_conn_events conn_events = {
@@ -229,7 +231,7 @@ static void
 keep_alive(int fd)
 {
 	int on = 1;
-	int idle = IDLE_S;
+	int idle = KEEPALIVE_SECONDS;
 
 	/* Errors are harmless: a Unix domain socket needs no keepalive. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
@@ -264,7 +266,7 @@ on_dialed(void *arg, int fd, int error)
 	if (error == 0)
 		error = connect_link(link, fd);
 	if (error != 0) {
-		lost(link, bk_dial_text(error));
+		link_down(link, bk_dial_text(error));
 		return;
 	}
 	link->state = BK_LINK_IS_UP;
@@ -281,12 +283,12 @@ dial_address(struct bk_hub_link *link)
 
 	if (strncmp(link->address, UNIX, strlen(UNIX)) == 0)
 		return (bk_dial_unix(loop, link->address + strlen(UNIX),
-		    CONNECT_LIMIT, on_dialed, link));
+		    CONNECT_TIMEOUT, on_dialed, link));
 	if (strncmp(link->address, TCP, strlen(TCP)) == 0 &&
 	    bk_addr_split(link->address + strlen(TCP), host, sizeof(host),
 		&port) == 0)
-		return (
-		    bk_dial(loop, host, port, CONNECT_LIMIT, on_dialed, link));
+		return (bk_dial(loop, host, port, CONNECT_TIMEOUT, on_dialed,
+		    link));
 	errno = EINVAL;
 	return (NULL);
 }
@@ -297,28 +299,28 @@ dial(struct bk_hub_link *link, int64_t now)
 	link->dial = dial_address(link);
 	if (link->dial != NULL) {
 		link->state = BK_LINK_IS_DIALING;
-		link->wanted = false;
+		link->queued = false;
 		return;
 	}
-	bk_hub_blame(link->hub, link, strerror(errno));
+	bk_hub_set_error(link->hub, link, strerror(errno));
 	link->failures++;
-	link->due = now + bk_hub_pause(BK_HUB_LEVELS - 1);
+	link->due = now + bk_hub_backoff(BK_HUB_BACKOFF_LEVELS - 1);
 	bk_hub_wake(link->hub, link->due);
 }
 
 void
-bk_hub_link_want(struct bk_hub_link *link)
+bk_hub_link_connect(struct bk_hub_link *link)
 {
-	if (link->state != BK_LINK_IS_DOWN || link->wanted)
+	if (link->state != BK_LINK_IS_DOWN || link->queued)
 		return;
-	link->wanted = true;
+	link->queued = true;
 	bk_hub_wake(link->hub, link->due);
 }
 
 void
 bk_hub_link_due(struct bk_hub_link *link, int64_t now)
 {
-	if (link->state != BK_LINK_IS_DOWN || !link->wanted)
+	if (link->state != BK_LINK_IS_DOWN || !link->queued)
 		return;
 	if (link->due <= now)
 		dial(link, now);
@@ -327,7 +329,7 @@ bk_hub_link_due(struct bk_hub_link *link, int64_t now)
 }
 
 void
-bk_hub_link_any(struct bk_hub *h, int64_t now)
+bk_hub_link_connect_any(struct bk_hub *h, int64_t now)
 {
 	struct bk_hub_link *link;
 	struct bk_hub_link *first = NULL;
@@ -343,7 +345,7 @@ bk_hub_link_any(struct bk_hub *h, int64_t now)
 	}
 	if (first == NULL)
 		return;
-	bk_hub_link_want(first);
+	bk_hub_link_connect(first);
 	if (first->due <= now)
-		h->any_due = now + NEXT_AFTER;
+		h->any_due = now + NEXT_HUB_DELAY;
 }

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_LIMIT (1 * BK_SECOND) /* until the query goes to another hub */
+#define QUERY_TIMEOUT (1 * BK_SECOND) /* until the query goes to another hub */
 #define LEVEL_MAX 4 /* longest backoff between queries: 160 ms */
 
 /* Applying the owner map. */
@@ -18,7 +18,7 @@
 static bool
 same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
 {
-	return (h->region == BK_REGION_OURS && h->nshards == o->nshards &&
+	return (h->region == BK_REGION_NATIVE && h->nshards == o->nshards &&
 	    memcmp(h->region_key, o->key.data, sizeof(h->region_key)) == 0);
 }
 
@@ -51,7 +51,7 @@ listed_links(struct bk_hub_link *from, const struct bk_hub_owners *o,
 }
 
 static void
-take_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
+apply_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 {
 	struct bk_hub *h = from->hub;
 	struct bk_hub_link **links;
@@ -66,7 +66,7 @@ take_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 		struct bk_hub_link *link = owner < nlinks ? links[owner] : NULL;
 
 		if (link != h->shards[i]->link)
-			bk_hub_route_lead(h->shards[i], link);
+			bk_hub_route_set_owner(h->shards[i], link);
 	}
 	free(links);
 }
@@ -88,13 +88,13 @@ is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 
 /* Return whether every shard with pending work has a usable owner. */
 static bool
-is_settled(const struct bk_hub *h)
+all_owners_usable(const struct bk_hub *h)
 {
 	for (uint32_t i = 0; i < h->nshards; i++) {
 		const struct bk_hub_route *r = h->shards[i];
 
-		if (bk_hub_route_waits(r) &&
-		    (r->link == NULL || r->state != BK_ROUTE_FLOWS ||
+		if (bk_hub_route_has_work(r) &&
+		    (r->link == NULL || r->state != BK_ROUTE_ACTIVE ||
 			(r->link->state != BK_LINK_IS_UP &&
 			    r->link->failures > 0)))
 			return (false);
@@ -103,17 +103,17 @@ is_settled(const struct bk_hub *h)
 }
 
 static void
-look_again(struct bk_hub *h)
+schedule_next_query(struct bk_hub *h)
 {
 	int64_t now = bk_clock_now();
 
 	h->owners_soon = false;
-	if (h->region == BK_REGION_OURS && is_settled(h)) {
+	if (h->region == BK_REGION_NATIVE && all_owners_usable(h)) {
 		h->owners_level = 0;
 		h->owners_due = BK_FOREVER;
 		return;
 	}
-	h->owners_due = now + bk_hub_pause(h->owners_level);
+	h->owners_due = now + bk_hub_backoff(h->owners_level);
 	/*
 	 * If the connected hubs keep returning an unusable map, connect to
 	 * another hub. They may be cut off from the metadata store.
@@ -121,12 +121,13 @@ look_again(struct bk_hub *h)
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
-		bk_hub_link_any(h, now);
+		bk_hub_link_connect_any(h, now);
 	bk_hub_wake(h, h->owners_due);
 }
 
 void
-bk_hub_owners_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
+bk_hub_owners_handle_response(struct bk_hub_link *link,
+    const struct bk_hub_response *r)
 {
 	struct bk_hub *h = link->hub;
 	struct bk_hub_owners o;
@@ -135,32 +136,32 @@ bk_hub_owners_answer(struct bk_hub_link *link, const struct bk_hub_response *r)
 	    bk_hub_owners_decode(r->answer, &o) == BK_OK) {
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
 		    !is_outdated(h, &o))
-			take_map(link, &o);
+			apply_map(link, &o);
 		h->refused = false;
 	} else if (r->forbidden) {
 		h->refused = true;
-		bk_hub_blame_answer(link, r);
+		bk_hub_set_response_error(link, r);
 	} else if (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_ELSEWHERE) {
 		h->owners_due = BK_FOREVER;
 		bk_hub_region_java(h);
 		return;
 	} else {
-		bk_hub_blame_answer(link, r);
+		bk_hub_set_response_error(link, r);
 	}
-	look_again(h);
+	schedule_next_query(h);
 }
 
 /* Querying the owner map. */
 
 void
-bk_hub_owners_want(struct bk_hub *h)
+bk_hub_owners_schedule(struct bk_hub *h)
 {
 	int64_t due;
 
 	if (h->region == BK_REGION_JAVA || h->owners_soon)
 		return;
 	h->owners_soon = true;
-	due = h->owners_sent + bk_hub_pause(h->owners_level);
+	due = h->owners_sent + bk_hub_backoff(h->owners_level);
 	if (due < h->owners_due)
 		h->owners_due = due;
 	bk_hub_wake(h, h->owners_due);
@@ -171,35 +172,35 @@ bk_hub_owners_want(struct bk_hub *h)
  * before it rejects the query, so use a topic that the client needs anyway.
  */
 static struct bk_bytes
-topic_to_name(const struct bk_hub *h)
+query_topic(const struct bk_hub *h)
 {
 	if (!TAILQ_EMPTY(&h->start->calls))
 		return (bk_hub_call_topic(TAILQ_FIRST(&h->start->calls)));
-	if (!TAILQ_EMPTY(&h->start->wanted))
-		return (bk_hub_sub_topic(TAILQ_FIRST(&h->start->wanted)));
+	if (!TAILQ_EMPTY(&h->start->queued))
+		return (bk_hub_sub_topic(TAILQ_FIRST(&h->start->queued)));
 	return ((struct bk_bytes){NULL, 0});
 }
 
 static void
-ask(struct bk_hub_link *link)
+send_query(struct bk_hub_link *link)
 {
 	struct bk_hub *h = link->hub;
 	struct bk_hub_request r = {
 	    .op = BK_HUB_PUBLISH,
 	    .ask = BK_ASK_OWNERS,
-	    .topic = topic_to_name(h),
+	    .topic = query_topic(h),
 	};
-	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_OWNERS);
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);
 
 	if (c == NULL)
 		return;
 	r.txn_id = c->txn;
 	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 		return;
 	}
 	c->link = link;
-	link->question = c;
+	link->owners_query = c;
 }
 
 /*
@@ -207,14 +208,14 @@ ask(struct bk_hub_link *link)
  * pending, or NULL.
  */
 static struct bk_hub_link *
-next_to_ask(struct bk_hub *h)
+next_to_query(struct bk_hub *h)
 {
 	struct bk_hub_link *link;
 
 	TAILQ_FOREACH(link, &h->links, next) {
-		if (link->question != NULL)
-			bk_hub_blame(h, link, "is not responding");
-		if (link->state != BK_LINK_IS_UP || link->question != NULL)
+		if (link->owners_query != NULL)
+			bk_hub_set_error(h, link, "is not responding");
+		if (link->state != BK_LINK_IS_UP || link->owners_query != NULL)
 			continue;
 		TAILQ_REMOVE(&h->links, link, next);
 		TAILQ_INSERT_TAIL(&h->links, link, next);
@@ -233,14 +234,14 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 	struct bk_hub_link *link;
 
 	if (h->owners_due <= now) {
-		link = next_to_ask(h);
+		link = next_to_query(h);
 		h->owners_soon = false;
 		h->owners_sent = now;
-		h->owners_due = now + ANSWER_LIMIT;
+		h->owners_due = now + QUERY_TIMEOUT;
 		if (link != NULL)
-			ask(link);
+			send_query(link);
 		else
-			bk_hub_link_any(h, now);
+			bk_hub_link_connect_any(h, now);
 	}
 	if (h->owners_due != BK_FOREVER)
 		bk_hub_wake(h, h->owners_due);
@@ -250,7 +251,7 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 
 /* Return a connected link, or else the link whose backoff ends first. */
 static struct bk_hub_link *
-home(const struct bk_hub *h)
+default_link(const struct bk_hub *h)
 {
 	struct bk_hub_link *link;
 	struct bk_hub_link *best = NULL;
@@ -271,33 +272,33 @@ bk_hub_owners_up(struct bk_hub_link *link)
 	struct bk_hub_route *r;
 
 	if (h->any->link == NULL || h->any->link->state != BK_LINK_IS_UP)
-		bk_hub_route_lead(h->any, link);
+		bk_hub_route_set_owner(h->any, link);
 	if (h->owners_due != BK_FOREVER) {
 		h->owners_due = 0;
 		bk_hub_wake(h, 0);
 	}
 	LIST_FOREACH(r, &link->routes, of_link)
-		bk_hub_route_push(r);
+		bk_hub_route_send(r);
 }
 
 void
 bk_hub_owners_down(struct bk_hub_link *link)
 {
 	struct bk_hub *h = link->hub;
-	struct bk_hub_link *other = home(h);
+	struct bk_hub_link *other = default_link(h);
 	struct bk_hub_route *r;
 	struct bk_hub_route *next;
 
-	if (link->question != NULL)
-		bk_hub_call_give(h, link->question);
-	link->question = NULL;
+	if (link->owners_query != NULL)
+		bk_hub_call_free(h, link->owners_query);
+	link->owners_query = NULL;
 	for (r = LIST_FIRST(&link->routes); r != NULL; r = next) {
 		next = LIST_NEXT(r, of_link);
-		bk_hub_route_lead(r,
+		bk_hub_route_set_owner(r,
 		    r == h->any ||
 			    (h->region == BK_REGION_JAVA && r != link->own) ?
 			other :
 			link);
 	}
-	bk_hub_owners_want(h);
+	bk_hub_owners_schedule(h);
 }

@@ -14,11 +14,11 @@
 #include <sodium.h>
 #include <string.h>
 
-#define UNANSWERED_BITS 16 /* enough to count to BK_HUB_WINDOW */
-#define UNANSWERED ((UINT64_C(1) << UNANSWERED_BITS) - 1)
+#define PENDING_BITS 16 /* enough to count to BK_HUB_WINDOW */
+#define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
 #define PRODUCER_BITS 56 /* encodes to a varint of eight bytes */
 
-static_assert(BK_HUB_WINDOW <= UNANSWERED, "counts what is in flight");
+static_assert(BK_HUB_WINDOW <= PENDING_MASK, "counts what is in flight");
 
 /* Sequence numbers. */
 
@@ -28,32 +28,32 @@ bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
 	struct bk_hub_slot *slot;
 
 	c->publish.number = 0;
-	if (h->region != BK_REGION_OURS)
+	if (h->region != BK_REGION_NATIVE)
 		return (0);
 	slot = bk_hub_table_find(&h->numbers, hash, NULL);
 	if (slot == NULL)
 		slot = bk_hub_table_add(&h->numbers, hash);
 	if (slot == NULL)
 		return (-1);
-	slot->value += UNANSWERED + 1 + 1;
+	slot->value += PENDING_MASK + 1 + 1;
 	c->publish.hash = hash;
-	c->publish.number = slot->value >> UNANSWERED_BITS;
+	c->publish.number = slot->value >> PENDING_BITS;
 	return (0);
 }
 
 static bool
-follows(const struct bk_hub *h, const struct bk_hub_call *c)
+has_pending_predecessor(const struct bk_hub *h, const struct bk_hub_call *c)
 {
 	const struct bk_hub_slot *slot =
 	    bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-	uint64_t answered =
-	    (slot->value >> UNANSWERED_BITS) - (slot->value & UNANSWERED);
+	uint64_t responded =
+	    (slot->value >> PENDING_BITS) - (slot->value & PENDING_MASK);
 
-	return (c->publish.number > answered + 1);
+	return (c->publish.number > responded + 1);
 }
 
 void
-bk_hub_publish_anew(struct bk_hub *h)
+bk_hub_publish_reset(struct bk_hub *h)
 {
 	bk_hub_table_fini(&h->numbers);
 	randombytes_buf(&h->producer, sizeof(h->producer));
@@ -109,14 +109,14 @@ bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 		errno = EAGAIN;
 		return (-1);
 	}
-	c = bk_hub_call_take(h, BK_CALL_PUBLISH);
+	c = bk_hub_call_alloc(h, BK_CALL_PUBLISH);
 	if (c == NULL)
 		goto nomem;
 	c->publish.tag = tag;
 	route = bk_hub_route_of(h, topic, &hash);
 	if (route == NULL || fill(c, topic, body, header) == -1 ||
 	    bk_hub_publish_number(h, c, hash) == -1) {
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 		goto nomem;
 	}
 	h->pending++;
@@ -136,7 +136,7 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 	const uint8_t *p = bk_buf_head(&c->content);
 	size_t len = bk_buf_len(&c->content);
 
-	bk_hub_redirect_say(c->route, r);
+	bk_hub_redirect_annotate(c->route, r);
 	r->txn_id = c->txn;
 	r->topic = (struct bk_bytes){p, c->topic_len};
 	r->message.body = (struct bk_bytes){p + c->topic_len, c->body_len};
@@ -146,7 +146,7 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 		len};
 	r->number = c->publish.number;
 	r->producer = r->number != 0 ? h->producer : 0;
-	r->follows = r->number != 0 && follows(h, c);
+	r->follows = r->number != 0 && has_pending_predecessor(h, c);
 	return (bk_hub_request_encode(r, out));
 }
 
@@ -165,16 +165,16 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 		 * The table is reset when the region changes, so the slot may
 		 * be gone.
 		 */
-		if (slot != NULL && (slot->value & UNANSWERED) > 0)
+		if (slot != NULL && (slot->value & PENDING_MASK) > 0)
 			slot->value--;
 	}
-	bk_hub_call_give(h, c);
+	bk_hub_call_free(h, c);
 	h->events.published(h->arg, tag, status, id);
 }
 
 /* Waiting until a quarter of the window is free avoids one call per message. */
 void
-bk_hub_publish_room(struct bk_hub *h)
+bk_hub_publish_notify_capacity(struct bk_hub *h)
 {
 	if (!h->starved || h->pending > h->window_messages / 4 * 3 ||
 	    h->pending_bytes > h->window_bytes / 4 * 3)

@@ -74,8 +74,8 @@ move_subs(struct bk_hub_route *from)
 	struct bk_hub_sub *s;
 	uint64_t hash;
 
-	while ((s = TAILQ_FIRST(&from->wanted)) != NULL ||
-	    (s = TAILQ_FIRST(&from->served)) != NULL) {
+	while ((s = TAILQ_FIRST(&from->queued)) != NULL ||
+	    (s = TAILQ_FIRST(&from->active)) != NULL) {
 		to = bk_hub_route_of(from->hub, bk_hub_sub_topic(s), &hash);
 		/* If out of memory, fall back to the route to any hub. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
@@ -83,15 +83,15 @@ move_subs(struct bk_hub_route *from)
 }
 
 static void
-empty(struct bk_hub_route *from)
+reroute(struct bk_hub_route *from)
 {
-	bk_hub_route_lead(from, NULL);
+	bk_hub_route_set_owner(from, NULL);
 	move_calls(from);
 	move_subs(from);
 }
 
 static void
-change(struct bk_hub *h, enum bk_hub_region region,
+change_region(struct bk_hub *h, enum bk_hub_region region,
     struct bk_hub_route **shards, uint32_t nshards)
 {
 	struct bk_hub_route **old_shards = h->shards;
@@ -103,16 +103,16 @@ change(struct bk_hub *h, enum bk_hub_region region,
 	h->nshards = nshards;
 	h->topics = (struct bk_hub_table){0};
 	h->version = 0;
-	bk_hub_publish_anew(h);
-	empty(h->start);
+	bk_hub_publish_reset(h);
+	reroute(h->start);
 	for (uint32_t i = 0; i < old_nshards; i++) {
-		empty(old_shards[i]);
+		reroute(old_shards[i]);
 		bk_hub_route_free(old_shards[i]);
 	}
 	for (size_t i = 0; i < old_topics.cap; i++) {
 		if (old_topics.slots[i].hash == 0)
 			continue;
-		empty(old_topics.slots[i].item);
+		reroute(old_topics.slots[i].item);
 		bk_hub_route_free(old_topics.slots[i].item);
 	}
 	free(old_shards);
@@ -137,7 +137,7 @@ bk_hub_region_ours(struct bk_hub *h, const struct bk_hub_owners *o)
 		return (-1);
 	}
 	memcpy(h->region_key, o->key.data, sizeof(h->region_key));
-	change(h, BK_REGION_OURS, shards, o->nshards);
+	change_region(h, BK_REGION_NATIVE, shards, o->nshards);
 	return (0);
 }
 
@@ -145,7 +145,7 @@ void
 bk_hub_region_java(struct bk_hub *h)
 {
 	if (h->region != BK_REGION_JAVA)
-		change(h, BK_REGION_JAVA, NULL, 0);
+		change_region(h, BK_REGION_JAVA, NULL, 0);
 }
 
 void

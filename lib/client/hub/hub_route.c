@@ -24,8 +24,8 @@ bk_hub_route_new(struct bk_hub *h, struct bk_bytes topic)
 	if (topic.len > 0)
 		memcpy(r->topic, topic.data, topic.len);
 	TAILQ_INIT(&r->calls);
-	TAILQ_INIT(&r->wanted);
-	TAILQ_INIT(&r->served);
+	TAILQ_INIT(&r->queued);
+	TAILQ_INIT(&r->active);
 	return (r);
 }
 
@@ -34,19 +34,19 @@ bk_hub_route_free(struct bk_hub_route *r)
 {
 	if (r == NULL)
 		return;
-	bk_hub_route_wait(r, NULL);
+	bk_hub_route_set_queue(r, NULL);
 	bk_hub_route_link(r, NULL);
 	free(r);
 }
 
 bool
-bk_hub_route_waits(const struct bk_hub_route *r)
+bk_hub_route_has_work(const struct bk_hub_route *r)
 {
-	return (!TAILQ_EMPTY(&r->calls) || !TAILQ_EMPTY(&r->wanted));
+	return (!TAILQ_EMPTY(&r->calls) || !TAILQ_EMPTY(&r->queued));
 }
 
 void
-bk_hub_route_wait(struct bk_hub_route *r, struct bk_hub_routes *queue)
+bk_hub_route_set_queue(struct bk_hub_route *r, struct bk_hub_routes *queue)
 {
 	if (r->queue != NULL)
 		TAILQ_REMOVE(r->queue, r, waits);
@@ -58,16 +58,16 @@ bk_hub_route_wait(struct bk_hub_route *r, struct bk_hub_routes *queue)
 /* Backoff. */
 
 static void
-pause_route(struct bk_hub_route *r)
+back_off(struct bk_hub_route *r)
 {
 	struct bk_hub *h = r->hub;
 
 	if (bk_hub_redirect_follow(r))
 		return;
-	r->state = BK_ROUTE_PAUSES;
-	r->due = bk_clock_now() + bk_hub_pause(r->level);
-	bk_hub_route_wait(r, &h->paused[r->level]);
-	if (r->level < BK_HUB_LEVELS - 1)
+	r->state = BK_ROUTE_BACKOFF;
+	r->due = bk_clock_now() + bk_hub_backoff(r->level);
+	bk_hub_route_set_queue(r, &h->paused[r->level]);
+	if (r->level < BK_HUB_BACKOFF_LEVELS - 1)
 		r->level++;
 	bk_hub_wake(h, r->due);
 }
@@ -75,19 +75,19 @@ pause_route(struct bk_hub_route *r)
 static void
 drain(struct bk_hub_route *r)
 {
-	if (r->state == BK_ROUTE_FLOWS)
-		r->state = BK_ROUTE_DRAINS;
-	if (r->state == BK_ROUTE_DRAINS && r->inflight == 0)
-		pause_route(r);
+	if (r->state == BK_ROUTE_ACTIVE)
+		r->state = BK_ROUTE_DRAINING;
+	if (r->state == BK_ROUTE_DRAINING && r->inflight == 0)
+		back_off(r);
 }
 
 void
 bk_hub_route_resume(struct bk_hub_route *r)
 {
-	bk_hub_route_wait(r, NULL);
-	r->state = BK_ROUTE_FLOWS;
+	bk_hub_route_set_queue(r, NULL);
+	r->state = BK_ROUTE_ACTIVE;
 	r->unsent = TAILQ_FIRST(&r->calls);
-	bk_hub_route_push(r);
+	bk_hub_route_send(r);
 }
 
 /* Sending. */
@@ -111,10 +111,10 @@ send_subs(struct bk_hub_route *r)
 	struct bk_hub *h = r->hub;
 	struct bk_hub_sub *s;
 
-	while ((s = TAILQ_FIRST(&r->wanted)) != NULL) {
-		if (h->asked == BK_HUB_ASKED) {
+	while ((s = TAILQ_FIRST(&r->queued)) != NULL) {
+		if (h->requested == BK_HUB_SUBSCRIBES_MAX) {
 			if (r->queue == NULL)
-				bk_hub_route_wait(r, &h->crowded);
+				bk_hub_route_set_queue(r, &h->throttled);
 			return;
 		}
 		if (bk_hub_sub_send(s, r->link) == -1) {
@@ -125,41 +125,41 @@ send_subs(struct bk_hub_route *r)
 }
 
 void
-bk_hub_route_push(struct bk_hub_route *r)
+bk_hub_route_send(struct bk_hub_route *r)
 {
-	if (r->state != BK_ROUTE_FLOWS || !bk_hub_route_waits(r))
+	if (r->state != BK_ROUTE_ACTIVE || !bk_hub_route_has_work(r))
 		return;
 	if (r->link == NULL)
-		bk_hub_owners_want(r->hub);
+		bk_hub_owners_schedule(r->hub);
 	else if (r->link->state != BK_LINK_IS_UP)
-		bk_hub_link_want(r->link);
+		bk_hub_link_connect(r->link);
 	else {
 		send_calls(r);
-		if (r->state == BK_ROUTE_FLOWS)
+		if (r->state == BK_ROUTE_ACTIVE)
 			send_subs(r);
 	}
 }
 
 void
-bk_hub_route_uncrowd(struct bk_hub *h)
+bk_hub_route_unthrottle(struct bk_hub *h)
 {
 	struct bk_hub_route *r;
 
-	if (h->asked > BK_HUB_ASKED / 2)
+	if (h->requested > BK_HUB_SUBSCRIBES_MAX / 2)
 		return;
-	while (
-	    h->asked < BK_HUB_ASKED && (r = TAILQ_FIRST(&h->crowded)) != NULL) {
-		bk_hub_route_wait(r, NULL);
-		bk_hub_route_push(r);
+	while (h->requested < BK_HUB_SUBSCRIBES_MAX &&
+	    (r = TAILQ_FIRST(&h->throttled)) != NULL) {
+		bk_hub_route_set_queue(r, NULL);
+		bk_hub_route_send(r);
 	}
 }
 
 /* Adding and removing calls. */
 
 void
-bk_hub_route_busy(struct bk_hub_route *r)
+bk_hub_route_start_timeout(struct bk_hub_route *r)
 {
-	if (bk_hub_route_waits(r))
+	if (bk_hub_route_has_work(r))
 		return;
 	r->since = bk_clock_coarse();
 	bk_hub_tick_start(r->hub, r->since);
@@ -168,12 +168,12 @@ bk_hub_route_busy(struct bk_hub_route *r)
 void
 bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c)
 {
-	bk_hub_route_busy(r);
+	bk_hub_route_start_timeout(r);
 	c->route = r;
 	TAILQ_INSERT_TAIL(&r->calls, c, next);
 	if (r->unsent == NULL)
 		r->unsent = c;
-	bk_hub_route_push(r);
+	bk_hub_route_send(r);
 }
 
 void
@@ -188,15 +188,15 @@ bk_hub_route_remove(struct bk_hub_call *c)
 		r->inflight--;
 	c->link = NULL;
 	c->route = NULL;
-	if (r->state == BK_ROUTE_DRAINS)
+	if (r->state == BK_ROUTE_DRAINING)
 		drain(r);
 }
 
 void
-bk_hub_route_went_on(struct bk_hub_route *r)
+bk_hub_route_progressed(struct bk_hub_route *r)
 {
 	r->since = bk_clock_coarse();
-	if (r->state == BK_ROUTE_FLOWS)
+	if (r->state == BK_ROUTE_ACTIVE)
 		r->level = 0;
 	r->redirects = 0;
 }
@@ -219,7 +219,7 @@ bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
  * again.
  */
 static void
-calls_lost(struct bk_hub_route *r)
+requeue_calls(struct bk_hub_route *r)
 {
 	struct bk_hub_call *c;
 	struct bk_hub_call *next;
@@ -247,21 +247,21 @@ bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link)
 }
 
 void
-bk_hub_route_lead(struct bk_hub_route *r, struct bk_hub_link *link)
+bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 {
 	struct bk_hub_sub *s;
 	struct bk_hub_sub *next;
 
 	bk_hub_route_link(r, link);
-	bk_hub_route_wait(r, NULL);
-	r->state = BK_ROUTE_FLOWS;
-	calls_lost(r);
+	bk_hub_route_set_queue(r, NULL);
+	r->state = BK_ROUTE_ACTIVE;
+	requeue_calls(r);
 	r->unsent = TAILQ_FIRST(&r->calls);
-	for (s = TAILQ_FIRST(&r->served); s != NULL; s = next) {
+	for (s = TAILQ_FIRST(&r->active); s != NULL; s = next) {
 		next = TAILQ_NEXT(s, next);
 		bk_hub_sub_lost(s);
 	}
-	bk_hub_route_push(r);
+	bk_hub_route_send(r);
 }
 
 void
@@ -275,10 +275,10 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	while ((c = TAILQ_FIRST(&r->calls)) != NULL)
 		bk_hub_call_fail(r->hub, c,
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
-	TAILQ_FOREACH(s, &r->wanted, next)
+	TAILQ_FOREACH(s, &r->queued, next)
 		n++;
 	/* Spare the subscriptions that the callbacks create meanwhile. */
-	for (; n > 0 && (s = TAILQ_FIRST(&r->wanted)) != NULL; n--)
+	for (; n > 0 && (s = TAILQ_FIRST(&r->queued)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
 	r->since = bk_clock_coarse();
 	bk_hub_route_resume(r);

@@ -84,16 +84,16 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
  */
 
 static void
-leave(struct bk_hub_sub *s)
+unlist(struct bk_hub_sub *s)
 {
-	if (s->state == BK_SUB_OVER)
+	if (s->state == BK_SUB_ENDED)
 		return;
 	if (s->state == BK_SUB_BUSY)
 		s->hub->nbusy--;
-	TAILQ_REMOVE(s->state == BK_SUB_WANTED ? &s->route->wanted :
-						 &s->route->served,
+	TAILQ_REMOVE(s->state == BK_SUB_QUEUED ? &s->route->queued :
+						 &s->route->active,
 	    s, next);
-	s->state = BK_SUB_OVER;
+	s->state = BK_SUB_ENDED;
 }
 
 /*
@@ -101,37 +101,37 @@ leave(struct bk_hub_sub *s)
  * restart the route's timeout.
  */
 void
-bk_hub_sub_enter(struct bk_hub_sub *s, enum bk_sub_state state)
+bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state)
 {
-	bool waits = s->state == BK_SUB_ASKED;
+	bool waits = s->state == BK_SUB_REQUESTED;
 
-	leave(s);
-	if (state == BK_SUB_WANTED && !waits)
-		bk_hub_route_busy(s->route);
+	unlist(s);
+	if (state == BK_SUB_QUEUED && !waits)
+		bk_hub_route_start_timeout(s->route);
 	s->state = (uint8_t)state;
 	if (state == BK_SUB_BUSY)
 		s->hub->nbusy++;
-	if (state != BK_SUB_OVER)
-		TAILQ_INSERT_TAIL(state == BK_SUB_WANTED ? &s->route->wanted :
-							   &s->route->served,
+	if (state != BK_SUB_ENDED)
+		TAILQ_INSERT_TAIL(state == BK_SUB_QUEUED ? &s->route->queued :
+							   &s->route->active,
 		    s, next);
 }
 
 void
-bk_hub_sub_unask(struct bk_hub_sub *s)
+bk_hub_sub_drop_call(struct bk_hub_sub *s)
 {
 	if (s->call == NULL || s->call->kind != BK_CALL_SUBSCRIBE)
 		return;
-	bk_hub_call_give(s->hub, s->call);
+	bk_hub_call_free(s->hub, s->call);
 	s->call = NULL;
-	s->hub->asked--;
+	s->hub->requested--;
 }
 
 void
-bk_hub_sub_want(struct bk_hub_sub *s)
+bk_hub_sub_requeue(struct bk_hub_sub *s)
 {
-	bk_hub_sub_unask(s);
-	bk_hub_sub_enter(s, BK_SUB_WANTED);
+	bk_hub_sub_drop_call(s);
+	bk_hub_sub_set_state(s, BK_SUB_QUEUED);
 }
 
 void
@@ -142,14 +142,14 @@ bk_hub_sub_lost(struct bk_hub_sub *s)
 	 */
 	if ((s->flags & BK_SUB_LIVE) == 0)
 		bk_hub_sub_rewind(s);
-	bk_hub_sub_want(s);
+	bk_hub_sub_requeue(s);
 }
 
 void
 bk_hub_sub_retry(struct bk_hub_sub *s)
 {
-	bk_hub_sub_want(s);
-	bk_hub_route_push(s->route);
+	bk_hub_sub_requeue(s);
+	bk_hub_route_send(s->route);
 }
 
 void
@@ -157,10 +157,10 @@ bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 {
 	enum bk_sub_state state = s->state;
 
-	leave(s);
+	unlist(s);
 	s->route = to;
-	bk_hub_sub_enter(s, state);
-	bk_hub_route_push(to);
+	bk_hub_sub_set_state(s, state);
+	bk_hub_route_send(to);
 }
 
 /* Creation and destruction. */
@@ -184,7 +184,7 @@ sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 		return (NULL);
 	*s = (struct bk_hub_sub){
 	    .hub = h,
-	    .state = BK_SUB_OVER,
+	    .state = BK_SUB_ENDED,
 	    .mode = (uint8_t)params->mode,
 	    .force = params->force,
 	    .seek = (uint8_t)params->seek,
@@ -233,8 +233,8 @@ bk_hub_subscribe(struct bk_hub *h, const struct bk_hub_sub_params *params,
 	if (slot == NULL)
 		goto nomem;
 	slot->item = s;
-	bk_hub_sub_enter(s, BK_SUB_WANTED);
-	bk_hub_route_push(s->route);
+	bk_hub_sub_set_state(s, BK_SUB_QUEUED);
+	bk_hub_route_send(s->route);
 	return (s);
 nomem:
 	free(s);
@@ -254,19 +254,19 @@ bk_hub_sub_free(struct bk_hub_sub *s)
 	h = s->hub;
 	topic = bk_hub_sub_topic(s);
 	name = bk_hub_sub_name(s);
-	if (s->unsaid)
+	if (s->consume_due)
 		bk_hub_sub_consume_now(s);
-	if (s->state == BK_SUB_SERVED || s->state == BK_SUB_ASKED ||
-	    s->state == BK_SUB_CUT)
+	if (s->state == BK_SUB_ATTACHED || s->state == BK_SUB_REQUESTED ||
+	    s->state == BK_SUB_SUSPENDED)
 		bk_hub_sub_stop(s, 0);
-	bk_hub_sub_unask(s);
+	bk_hub_sub_drop_call(s);
 	if (s->call != NULL)
 		s->call->other.cb = NULL;
-	bk_hub_sub_enter(s, BK_SUB_OVER);
-	bk_hub_sub_unkeep(s);
-	bk_hub_sub_rest(s);
-	if (h->giving == s)
-		h->giving = NULL;
+	bk_hub_sub_set_state(s, BK_SUB_ENDED);
+	bk_hub_sub_drop_buffered(s);
+	bk_hub_sub_cancel_deferred(s);
+	if (h->delivering == s)
+		h->delivering = NULL;
 	bk_hub_table_remove(&h->subs,
 	    slot_of(h, topic, name, hash_of(h, topic, name)));
 	free(s);

@@ -21,7 +21,7 @@
  * therefore resumes after the last message it saw.
  */
 static void
-say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
+set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 {
 	r->mode = (enum bk_hub_mode)s->mode;
 	r->force = s->force;
@@ -34,7 +34,7 @@ say_where(const struct bk_hub_sub *s, struct bk_hub_request *r)
 		 */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
-	} else if (!s->ready && s->asked && s->mode == BK_HUB_CREATE &&
+	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&
 	    s->hub->region == BK_REGION_JAVA) {
 		/*
 		 * The first request may have created the subscription. Unlike
@@ -73,24 +73,24 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	const struct bk_bytes prefs = {s->content + s->topic_len +
 		s->subscriber_len,
 	    s->prefs_len};
-	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_SUBSCRIBE);
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_SUBSCRIBE);
 
 	if (c == NULL)
 		return (-1);
-	say_where(s, &r);
-	bk_hub_redirect_say(s->route, &r);
+	set_start(s, &r);
+	bk_hub_redirect_annotate(s->route, &r);
 	r.txn_id = c->txn;
 	if (bk_hub_prefs_decode(prefs, &r.prefs) != BK_OK ||
 	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == -1) {
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 		return (-1);
 	}
 	c->sub = s;
 	c->link = link;
-	s->asked = true;
+	s->requested = true;
 	s->call = c;
-	h->asked++;
-	bk_hub_sub_enter(s, BK_SUB_ASKED);
+	h->requested++;
+	bk_hub_sub_set_state(s, BK_SUB_REQUESTED);
 	return (0);
 }
 
@@ -98,29 +98,29 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 
 void
 bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
-    const struct bk_hub_response *answer)
+    const struct bk_hub_response *response)
 {
 	bool was_ready = s->ready;
 
-	bk_hub_sub_unask(s);
-	bk_hub_sub_enter(s, BK_SUB_OVER);
-	bk_hub_sub_rest(s);
+	bk_hub_sub_drop_call(s);
+	bk_hub_sub_set_state(s, BK_SUB_ENDED);
+	bk_hub_sub_cancel_deferred(s);
 	s->ready = true;
 	if (was_ready)
 		s->events->ended(s->arg, status);
 	else
-		s->events->ready(s->arg, status, answer);
+		s->events->ready(s->arg, status, response);
 }
 
 /* Turn a relative seek into an absolute one, now that the position is known. */
 static void
-skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
+resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	s->seek = BK_SEEK_ID;
 	s->seek_to += r->consumed + 1;
 	s->mode = BK_HUB_ATTACH;
-	bk_hub_sub_want(s);
-	bk_hub_route_push(s->route);
+	bk_hub_sub_requeue(s);
+	bk_hub_route_send(s->route);
 }
 
 /*
@@ -128,11 +128,11 @@ skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
  * wiped. Move back, because those ids will be reused for new messages.
  */
 static void
-look_back(struct bk_hub_sub *s, uint64_t last)
+handle_id_rollback(struct bk_hub_sub *s, uint64_t last)
 {
 	if (last < s->reported)
 		s->reported = 0;
-	if (s->hub->region != BK_REGION_OURS || last >= s->seen)
+	if (s->hub->region != BK_REGION_NATIVE || last >= s->seen)
 		return;
 	s->seen = last;
 	if (s->consumed > last)
@@ -140,13 +140,13 @@ look_back(struct bk_hub_sub *s, uint64_t last)
 }
 
 static void
-stands(struct bk_hub_sub *s, const struct bk_hub_response *r)
+handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	bool was_ready = s->ready;
 
-	look_back(s, r->last);
-	bk_hub_sub_enter(s,
-	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_OVER : BK_SUB_SERVED);
+	handle_id_rollback(s, r->last);
+	bk_hub_sub_set_state(s,
+	    (s->flags & BK_SUB_QUIET) != 0 ? BK_SUB_ENDED : BK_SUB_ATTACHED);
 	s->ready = true;
 	s->busy_tries = 0;
 	s->lost = false;
@@ -158,11 +158,11 @@ stands(struct bk_hub_sub *s, const struct bk_hub_response *r)
 		return;
 	}
 	if (s->consumed > r->consumed)
-		bk_hub_sub_say_consumed(s);
+		bk_hub_sub_schedule_consume(s);
 }
 
 static void
-is_busy(struct bk_hub_sub *s, const struct bk_hub_response *r)
+handle_busy(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = s->hub;
 	int64_t limit = s->ready ? h->patience / BUSY_PAUSE : BUSY_TRIES;
@@ -171,66 +171,67 @@ is_busy(struct bk_hub_sub *s, const struct bk_hub_response *r)
 		bk_hub_sub_end(s, BK_EHELD, r);
 		return;
 	}
-	bk_hub_sub_enter(s, BK_SUB_BUSY);
+	bk_hub_sub_set_state(s, BK_SUB_BUSY);
 	if (h->busy_due == BK_FOREVER)
 		h->busy_due = bk_clock_now() + BUSY_PAUSE;
 	bk_hub_wake(h, h->busy_due);
 }
 
 void
-bk_hub_sub_answer(struct bk_hub_sub *s, const struct bk_hub_response *r)
+bk_hub_sub_handle_response(struct bk_hub_sub *s,
+    const struct bk_hub_response *r)
 {
 	struct bk_hub_route *route = s->route;
 	struct bk_hub_link *link = s->call->link;
 	struct bk_hub *h = s->hub;
 	enum bk_status status;
 
-	bk_hub_sub_unask(s);
+	bk_hub_sub_drop_call(s);
 	if (!bk_hub_is_final(r, &status)) {
-		bk_hub_sub_want(s);
+		bk_hub_sub_requeue(s);
 		if (r->code == BK_HUB_ELSEWHERE)
 			bk_hub_redirected(route, link, r);
 		else
-			bk_hub_blame_answer(link, r);
+			bk_hub_set_response_error(link, r);
 		bk_hub_route_refused(route, NULL);
 	} else {
 		if (r->forbidden)
 			bk_hub_forbidden(link, r);
-		bk_hub_route_went_on(route);
+		bk_hub_route_progressed(route);
 		if (status == BK_OK && !s->ready && s->seek == BK_SEEK_SKIP)
-			skip(s, r);
+			resolve_skip(s, r);
 		else if (status == BK_OK)
-			stands(s, r);
+			handle_attached(s, r);
 		else if (status == BK_EHELD)
-			is_busy(s, r);
+			handle_busy(s, r);
 		else
 			bk_hub_sub_end(s, status, r);
 	}
-	bk_hub_route_uncrowd(h);
+	bk_hub_route_unthrottle(h);
 }
 
 static void
-try_busy(struct bk_hub_route *r, void *arg)
+requeue_busy(struct bk_hub_route *r, void *arg)
 {
 	struct bk_hub_sub *s;
 	struct bk_hub_sub *next;
 
 	(void)arg;
-	for (s = TAILQ_FIRST(&r->served); s != NULL; s = next) {
+	for (s = TAILQ_FIRST(&r->active); s != NULL; s = next) {
 		next = TAILQ_NEXT(s, next);
 		if (s->state == BK_SUB_BUSY)
-			bk_hub_sub_want(s);
+			bk_hub_sub_requeue(s);
 	}
-	bk_hub_route_push(r);
+	bk_hub_route_send(r);
 }
 
 void
-bk_hub_subs_busy(struct bk_hub *h, int64_t now)
+bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now)
 {
 	if (h->busy_due <= now) {
 		h->busy_due = BK_FOREVER;
 		if (h->nbusy > 0)
-			bk_hub_each_route(h, try_busy, NULL);
+			bk_hub_each_route(h, requeue_busy, NULL);
 	}
 	bk_hub_wake(h, h->busy_due);
 }
@@ -245,18 +246,18 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bool repeated = r->last != 0 && r->last <= s->reported;
 
 	if (r->code == BK_HUB_NO_TOPIC) {
-		if (s->lost || s->state != BK_SUB_ASKED)
+		if (s->lost || s->state != BK_SUB_REQUESTED)
 			return;
 		s->lost = true;
 		if (s->ready) {
 			/* The attach will be refused: create the subscription. */
-			bk_hub_sub_unask(s);
-			bk_hub_sub_want(s);
-			bk_hub_route_push(s->route);
+			bk_hub_sub_drop_call(s);
+			bk_hub_sub_requeue(s);
+			bk_hub_route_send(s->route);
 		}
 	}
-	if (r->last != 0 && s->state != BK_SUB_SERVED &&
-	    s->state != BK_SUB_OVER)
+	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&
+	    s->state != BK_SUB_ENDED)
 		return; /* Deliveries are being discarded, and will be repeated. */
 	if (r->last > s->reported)
 		s->reported = r->last;
@@ -264,13 +265,13 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 		bk_log(BK_LOG_ERROR, "%.*s: %.*s", (int)r->topic.len,
 		    (const char *)r->topic.data, (int)r->text.len,
 		    (const char *)r->text.data);
-	if (r->last != 0 && s->state == BK_SUB_SERVED &&
+	if (r->last != 0 && s->state == BK_SUB_ATTACHED &&
 	    s->events->skipped != NULL)
 		s->events->skipped(s->arg, s->seen, r->last);
 }
 
 void
-bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
+bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
@@ -280,21 +281,21 @@ bk_hub_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 		on_notice(s, r);
 		return;
 	}
-	if (s == NULL || !s->ready || s->state == BK_SUB_OVER ||
+	if (s == NULL || !s->ready || s->state == BK_SUB_ENDED ||
 	    s->route->link != link)
 		return;
 	if (r->event == BK_HUB_TOPIC_MOVED) {
-		if (s->state != BK_SUB_SERVED && s->state != BK_SUB_CUT)
+		if (s->state != BK_SUB_ATTACHED && s->state != BK_SUB_SUSPENDED)
 			return;
 		bk_hub_sub_lost(s);
-		bk_hub_owners_want(link->hub);
+		bk_hub_owners_schedule(link->hub);
 		bk_hub_route_refused(s->route, NULL);
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
 		bk_hub_sub_end(s, BK_EFENCED, r);
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
 		bk_hub_sub_end(s, BK_ENOENTRY, r);
 	}
-	bk_hub_route_uncrowd(link->hub);
+	bk_hub_route_unthrottle(link->hub);
 }
 
 /* Closing. */
@@ -316,14 +317,15 @@ bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 }
 
 static void
-closed(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_closed(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct bk_hub_sub *s = arg;
 
 	s->call = NULL;
 	if (s->closed != NULL)
 		s->closed(s->arg, status == BK_OK ? BK_OK : BK_EUNREACHABLE,
-		    answer);
+		    response);
 }
 
 int
@@ -337,12 +339,12 @@ bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg)
 	    .consumed = s->consumed,
 	};
 
-	bk_hub_sub_unask(s);
-	bk_hub_sub_enter(s, BK_SUB_OVER);
-	bk_hub_sub_unkeep(s);
-	bk_hub_sub_rest(s);
+	bk_hub_sub_drop_call(s);
+	bk_hub_sub_set_state(s, BK_SUB_ENDED);
+	bk_hub_sub_drop_buffered(s);
+	bk_hub_sub_cancel_deferred(s);
 	s->closed = done;
 	s->arg = arg;
-	s->call = bk_hub_request_topic(s->hub, &r, closed, s);
+	s->call = bk_hub_request_topic(s->hub, &r, on_closed, s);
 	return (s->call != NULL ? 0 : -1);
 }

@@ -29,7 +29,7 @@ bk_hub_table_fini(struct bk_hub_table *t)
  * select the shard.
  */
 static size_t
-place(const struct bk_hub_table *t, uint64_t hash)
+home_slot(const struct bk_hub_table *t, uint64_t hash)
 {
 	return ((size_t)(hash >> 20) & (t->cap - 1));
 }
@@ -42,7 +42,7 @@ bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
 
 	if (t->cap == 0)
 		return (NULL);
-	i = after == NULL ? place(t, hash) : (size_t)(after - t->slots) + 1;
+	i = after == NULL ? home_slot(t, hash) : (size_t)(after - t->slots) + 1;
 	for (;; i++) {
 		struct bk_hub_slot *slot = &t->slots[i & (t->cap - 1)];
 
@@ -54,9 +54,9 @@ bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
 }
 
 static struct bk_hub_slot *
-take(struct bk_hub_table *t, uint64_t hash)
+insert(struct bk_hub_table *t, uint64_t hash)
 {
-	size_t i = place(t, hash);
+	size_t i = home_slot(t, hash);
 
 	while (t->slots[i].hash != 0)
 		i = (i + 1) & (t->cap - 1);
@@ -77,7 +77,8 @@ grow(struct bk_hub_table *t)
 	*t = (struct bk_hub_table){.slots = slots, .cap = cap};
 	for (size_t i = 0; i < old.cap; i++) {
 		if (old.slots[i].hash != 0)
-			take(t, old.slots[i].hash)->value = old.slots[i].value;
+			insert(t, old.slots[i].hash)->value =
+			    old.slots[i].value;
 	}
 	free(old.slots);
 	return (0);
@@ -88,7 +89,7 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
 {
 	if (t->n >= t->cap / 4 * 3 && grow(t) == -1)
 		return (NULL);
-	return (take(t, hash));
+	return (insert(t, hash));
 }
 
 /*
@@ -102,7 +103,7 @@ bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 	size_t i = gap;
 
 	while (t->slots[i = (i + 1) & mask].hash != 0) {
-		size_t home = place(t, t->slots[i].hash);
+		size_t home = home_slot(t, t->slots[i].hash);
 
 		if (((i - home) & mask) < ((i - gap) & mask))
 			continue;

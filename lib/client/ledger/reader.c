@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 static void
-tell_open(struct bk_reader *r)
+report_open(struct bk_reader *r)
 {
 	bk_reader_cb *cb = r->open_cb;
 	void *arg = r->open_arg;
@@ -33,54 +33,54 @@ tell_open(struct bk_reader *r)
  * never run from inside a function that the caller called.
  */
 static void
-settle(void *arg)
+run_callbacks(void *arg)
 {
 	struct bk_reader *r = arg;
 
 	bk_pin(&r->pins);
 	if (r->open_cb != NULL)
-		tell_open(r);
+		report_open(r);
 	if (!r->pins.freed)
-		bk_range_settle(r);
+		bk_range_notify(r);
 	if (!r->pins.freed)
-		bk_follow_settle(r);
+		bk_follow_notify(r);
 	(void)bk_unpin(&r->pins, r);
 }
 
 void
-bk_reader_settle(struct bk_reader *r)
+bk_reader_notify(struct bk_reader *r)
 {
-	r->c->env->ops->timer_set(r->settle, 0);
+	r->c->env->ops->timer_set(r->notify, 0);
 }
 
 static void
-opened(struct bk_reader *r, enum bk_status status)
+finish_open(struct bk_reader *r, enum bk_status status)
 {
 	r->open_status = status;
-	bk_reader_settle(r);
+	bk_reader_notify(r);
 }
 
 void
-bk_reader_raise(struct bk_reader *r, int64_t lac)
+bk_reader_raise_lac(struct bk_reader *r, int64_t lac)
 {
 	if (!r->closed && lac > r->lac)
 		r->lac = lac;
 }
 
 static void
-ticked(void *arg)
+on_tick(void *arg)
 {
 	struct bk_reader *r = arg;
 
 	r->ticking = false;
 	r->tick++;
 	bk_range_tick(r);
-	bk_reader_wind(r);
+	bk_reader_start_ticker(r);
 }
 
 /* Start the tick timer if any entry is being fetched. */
 void
-bk_reader_wind(struct bk_reader *r)
+bk_reader_start_ticker(struct bk_reader *r)
 {
 	if (r->ticking || !r->range.active || r->range.next == r->range.head)
 		return;
@@ -93,13 +93,13 @@ timers_new(struct bk_reader *r)
 {
 	struct bk_env *env = r->c->env;
 
-	r->settle = env->ops->timer_new(env, settle, r);
-	r->ticker = env->ops->timer_new(env, ticked, r);
-	return (r->settle == NULL || r->ticker == NULL ? -1 : 0);
+	r->notify = env->ops->timer_new(env, run_callbacks, r);
+	r->ticker = env->ops->timer_new(env, on_tick, r);
+	return (r->notify == NULL || r->ticker == NULL ? -1 : 0);
 }
 
 int
-bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
+bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_ledger_meta copy;
@@ -125,22 +125,22 @@ bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
 	 * A fragment starts at the writer's LAC + 1, so all entries before the
 	 * last fragment are confirmed.
 	 */
-	bk_reader_raise(r, m->segments[m->nsegments - 1].first_entry - 1);
+	bk_reader_raise_lac(r, m->segments[m->nsegments - 1].first_entry - 1);
 	return (0);
 }
 
 static void
-lac_known(void *arg, enum bk_status status, const struct bk_lac_result *result)
+on_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {
 	struct bk_reader *r = arg;
 
 	if (status == BK_OK)
-		bk_reader_raise(r, result->lac);
-	opened(r, status);
+		bk_reader_raise_lac(r, result->lac);
+	finish_open(r, status);
 }
 
 static void
-ask_lac(struct bk_reader *r)
+query_lac(struct bk_reader *r)
 {
 	struct bk_lac_config config = {
 	    .c = r->c,
@@ -150,13 +150,13 @@ ask_lac(struct bk_reader *r)
 	    .digester = &r->digester,
 	};
 
-	r->lac_query = bk_lac_query_new(&config, lac_known, r);
+	r->lac_query = bk_lac_query_new(&config, on_lac, r);
 	if (r->lac_query == NULL)
-		opened(r, BK_ENOMEM);
+		finish_open(r, BK_ENOMEM);
 }
 
 static enum bk_status
-accept_record(struct bk_reader *r, const struct bk_ledger_meta *m,
+accept_metadata(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_unlocked u;
@@ -167,7 +167,7 @@ accept_record(struct bk_reader *r, const struct bk_ledger_meta *m,
 	r->quorum = u.quorum;
 	r->digester = u.digester;
 	sodium_memzero(u.key, sizeof(u.key));
-	if (bk_reader_adopt(r, m, version) != 0)
+	if (bk_reader_adopt_meta(r, m, version) != 0)
 		return (BK_ENOMEM);
 	r->preferred =
 	    (unsigned)bk_random_below(r->c->env, (uint64_t)m->ensemble_size);
@@ -175,7 +175,7 @@ accept_record(struct bk_reader *r, const struct bk_ledger_meta *m,
 }
 
 static void
-open_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_reader *r = bk_guard_release(arg);
@@ -183,11 +183,11 @@ open_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (r == NULL)
 		return;
 	if (status == BK_OK)
-		status = accept_record(r, m, version);
+		status = accept_metadata(r, m, version);
 	if (status != BK_OK || r->closed)
-		opened(r, status);
+		finish_open(r, status);
 	else
-		ask_lac(r);
+		query_lac(r);
 }
 
 void
@@ -210,13 +210,13 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 	r->open_arg = arg;
 	bk_ledger_meta_init(&r->meta);
 	if (bk_credential_init(&r->credential, password) != 0 ||
-	    (r->guard = bk_guard_new(r)) == NULL || timers_new(r) != 0) {
+	    (r->weakref = bk_guard_new(r)) == NULL || timers_new(r) != 0) {
 		bk_reader_free(r);
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
-	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, open_read,
-	    bk_guard_hold(r->guard));
+	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, on_metadata,
+	    bk_guard_hold(r->weakref));
 }
 
 static void
@@ -233,11 +233,11 @@ bk_reader_free(struct bk_reader *r)
 		return;
 	bk_range_stop(r);
 	bk_follow_stop(r);
-	bk_ones_free(r);
+	bk_single_reads_free(r);
 	bk_lac_query_free(r->lac_query);
 	bk_ledger_watch_free(r->watch);
-	bk_guard_drop(r->guard);
-	free_timer(r, r->settle);
+	bk_guard_drop(r->weakref);
+	free_timer(r, r->notify);
 	free_timer(r, r->ticker);
 	bk_replicas_free(r);
 	bk_credential_fini(&r->credential);

@@ -103,9 +103,9 @@ void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
  * Read one entry from one specific bookie, to check that replica. cb gets the
  * status of the response and, if the digest is valid, the header and payload.
  */
-typedef void bk_one_cb(void *arg, enum bk_status status,
+typedef void bk_single_read_cb(void *arg, enum bk_status status,
     const struct bk_read_entry *entry);
 void bk_reader_read_from(struct bk_reader *r, const char *bookie,
-    int64_t entry_id, bk_one_cb *cb, void *arg);
+    int64_t entry_id, bk_single_read_cb *cb, void *arg);
 
 #endif

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SPECULATE ((uint32_t)(2 * BK_SECOND / BK_READER_TICK))
-#define DISTRUST ((uint32_t)(60 * BK_SECOND / BK_READER_TICK))
+#define SPECULATE_TICKS ((uint32_t)(2 * BK_SECOND / BK_READER_TICK))
+#define SUSPECT_TICKS ((uint32_t)(60 * BK_SECOND / BK_READER_TICK))
 
 struct bk_replica *
 bk_reader_replica(struct bk_reader *r, const char *id)
@@ -71,12 +71,12 @@ ensemble_of(struct bk_reader *r, int64_t entry_id)
 }
 
 static bool
-doubtful(const struct bk_reader *r, const struct bk_replica *rep)
+is_suspect(const struct bk_reader *r, const struct bk_replica *rep)
 {
 	const struct bk_candidates *c = &r->c->candidates;
 
 	return (rep->peer == NULL ||
-	    (rep->failing && r->tick - rep->failed < DISTRUST) ||
+	    (rep->failing && r->tick - rep->failed < SUSPECT_TICKS) ||
 	    (c->known != NULL && !c->known(c->arg, rep->id)));
 }
 
@@ -86,26 +86,26 @@ doubtful(const struct bk_reader *r, const struct bk_replica *rep)
  * bookie, so that it can read its disk sequentially.
  */
 static int
-line_up(struct bk_fetch *f)
+order_replicas(struct bk_fetch *f)
 {
 	struct bk_reader *r = f->reader;
 	const struct bk_quorum *q = &r->quorum;
 	struct bk_replica **ensemble = ensemble_of(r, f->entry_id);
 	int64_t first = f->entry_id;
-	int i, doubt;
+	int i, suspect;
 
-	f->nasks = 0;
+	f->nrequests = 0;
 	if (ensemble == NULL)
 		return (-1);
 	if (q->ensemble_size == q->write_quorum)
 		first = r->preferred;
-	for (doubt = 0; doubt <= 1; doubt++) {
+	for (suspect = 0; suspect <= 1; suspect++) {
 		for (i = 0; i < q->write_quorum; i++) {
 			struct bk_replica *rep;
 
 			rep = ensemble[bk_quorum_position(q, first, i)];
-			if (doubtful(r, rep) == (doubt != 0))
-				f->asks[f->nasks++].replica = rep;
+			if (is_suspect(r, rep) == (suspect != 0))
+				f->requests[f->nrequests++].replica = rep;
 		}
 	}
 	return (0);
@@ -119,15 +119,15 @@ fail(struct bk_fetch *f, enum bk_status status)
 }
 
 static void
-forget_asks(struct bk_fetch *f)
+cancel_requests(struct bk_fetch *f)
 {
 	struct bk_env *env = f->reader->c->env;
 	int i;
 
-	for (i = 0; i < f->asked; i++) {
-		if (f->asks[i].ticket != 0)
-			env->ops->cancel(env, f->asks[i].ticket);
-		f->asks[i].ticket = 0;
+	for (i = 0; i < f->tried; i++) {
+		if (f->requests[i].ticket != 0)
+			env->ops->cancel(env, f->requests[i].ticket);
+		f->requests[i].ticket = 0;
 	}
 	f->outstanding = 0;
 }
@@ -140,7 +140,7 @@ prefer(struct bk_fetch *f, const struct bk_replica *rep)
 	struct bk_replica **ensemble;
 	int i;
 
-	if (rep == f->asks[0].replica ||
+	if (rep == f->requests[0].replica ||
 	    r->quorum.ensemble_size != r->quorum.write_quorum ||
 	    (ensemble = ensemble_of(r, f->entry_id)) == NULL)
 		return;
@@ -150,29 +150,29 @@ prefer(struct bk_fetch *f, const struct bk_replica *rep)
 }
 
 static void
-have(struct bk_fetch *f, struct bk_replica *rep, struct bk_bytes entry)
+accept_entry(struct bk_fetch *f, struct bk_replica *rep, struct bk_bytes entry)
 {
-	forget_asks(f);
+	cancel_requests(f);
 	prefer(f, rep);
 	rep->failing = false;
 	rep->good = f->reader->tick;
 	f->from = rep;
-	f->state = BK_FETCH_HAVE;
-	bk_reader_raise(f->reader, f->header.lac);
-	bk_range_have(f, entry);
+	f->state = BK_FETCH_READY;
+	bk_reader_raise_lac(f->reader, f->header.lac);
+	bk_range_accept(f, entry);
 }
 
-static bool ask_next(struct bk_fetch *f);
+static bool try_next_replica(struct bk_fetch *f);
 
 /*
  * Handle a fetch that failed on every replica. Return true if the failure is
  * final, or false if the fetch will be retried because of overload.
  */
 static bool
-exhausted(struct bk_fetch *f)
+handle_all_failed(struct bk_fetch *f)
 {
-	f->state =
-	    f->busy && bk_range_busy(f) ? BK_FETCH_HELD : BK_FETCH_FAILED;
+	f->state = f->busy && bk_range_overloaded(f) ? BK_FETCH_BACKOFF :
+						       BK_FETCH_FAILED;
 	return (f->state == BK_FETCH_FAILED);
 }
 
@@ -181,7 +181,7 @@ exhausted(struct bk_fetch *f)
  * is the buffer that contains the payload.
  */
 static enum bk_status
-check(struct bk_fetch *f, struct bk_bytes *body)
+verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 {
 	struct bk_reader *r = f->reader;
 	enum bk_status status = bk_entry_verify(&r->digester, *body,
@@ -200,37 +200,38 @@ check(struct bk_fetch *f, struct bk_bytes *body)
  * operation, so that does not mark the bookie as failing.
  */
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
-	struct bk_ask *ask = arg;
-	struct bk_fetch *f = ask->fetch;
+	struct bk_fetch_request *request = arg;
+	struct bk_fetch *f = request->fetch;
 	struct bk_reader *r = f->reader;
 	enum bk_status status = resp->status;
 	struct bk_bytes body = resp->body;
 
-	ask->ticket = 0;
+	request->ticket = 0;
 	f->outstanding--;
 	if (status == BK_OK)
-		status = check(f, &body);
+		status = verify_entry(f, &body);
 	if (status == BK_OK) {
-		have(f, ask->replica, body);
+		accept_entry(f, request->replica, body);
 		return;
 	}
 	f->status = bk_more_telling(f->status, status);
 	f->busy |= status == BK_ETOOMANY;
 	if (!bk_status_negative(status)) {
-		ask->replica->failing = true;
-		ask->replica->failed = r->tick;
+		request->replica->failing = true;
+		request->replica->failed = r->tick;
 	}
-	if (f->outstanding > 0 || ask_next(f) || f->asked < f->nasks)
+	if (f->outstanding > 0 || try_next_replica(f) ||
+	    f->tried < f->nrequests)
 		return;
-	if (exhausted(f))
+	if (handle_all_failed(f))
 		bk_range_failed(f);
 }
 
 /* Send the read to the next replica. Return whether a request was sent. */
 static bool
-ask_next(struct bk_fetch *f)
+try_next_replica(struct bk_fetch *f)
 {
 	struct bk_reader *r = f->reader;
 	struct bk_request req = {
@@ -240,24 +241,24 @@ ask_next(struct bk_fetch *f)
 	    .entry_id = f->entry_id,
 	};
 
-	while (f->asked < f->nasks) {
-		struct bk_ask *ask = &f->asks[f->asked];
+	while (f->tried < f->nrequests) {
+		struct bk_fetch_request *request = &f->requests[f->tried];
 
-		ask->fetch = f;
-		if (ask->replica->peer != NULL) {
-			ask->ticket =
-			    r->c->env->ops->send(r->c->env, ask->replica->peer,
-				&req, r->c->request_timeout, answered, ask);
-			if (ask->ticket == 0)
+		request->fetch = f;
+		if (request->replica->peer != NULL) {
+			request->ticket = r->c->env->ops->send(r->c->env,
+			    request->replica->peer, &req, r->c->request_timeout,
+			    on_response, request);
+			if (request->ticket == 0)
 				/* queue full; retry next tick */
 				return (false);
-			f->asked++;
+			f->tried++;
 			f->outstanding++;
 			f->tick = r->tick;
 			return (true);
 		}
 		f->status = bk_more_telling(f->status, BK_EUNREACHABLE);
-		f->asked++;
+		f->tried++;
 	}
 	return (false);
 }
@@ -265,21 +266,21 @@ ask_next(struct bk_fetch *f)
 void
 bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
 {
-	f->state = BK_FETCH_ASKING;
+	f->state = BK_FETCH_PENDING;
 	f->entry_id = entry_id;
 	f->status = BK_OK;
-	f->asked = 0;
+	f->tried = 0;
 	f->outstanding = 0;
 	f->busy = false;
 	f->tick = f->reader->tick;
 	if (only != NULL) {
-		f->asks[0].replica = only;
-		f->nasks = 1;
-	} else if (line_up(f) != 0) {
+		f->requests[0].replica = only;
+		f->nrequests = 1;
+	} else if (order_replicas(f) != 0) {
 		fail(f, BK_ENOMEM);
 		return;
 	}
-	if (!ask_next(f) && f->asked == f->nasks)
+	if (!try_next_replica(f) && f->tried == f->nrequests)
 		fail(f, BK_EUNREACHABLE);
 }
 
@@ -293,15 +294,17 @@ bk_fetch_tick(struct bk_fetch *f)
 	uint32_t now = f->reader->tick;
 	const struct bk_replica *rep;
 
-	if (f->state != BK_FETCH_ASKING || f->asked == f->nasks)
+	if (f->state != BK_FETCH_PENDING || f->tried == f->nrequests)
 		return;
 	if (f->outstanding > 0) {
-		rep = f->asks[f->asked - 1].replica;
-		if (now - f->tick < SPECULATE || now - rep->good < SPECULATE)
+		rep = f->requests[f->tried - 1].replica;
+		if (now - f->tick < SPECULATE_TICKS ||
+		    now - rep->good < SPECULATE_TICKS)
 			return;
 	}
-	if (!ask_next(f) && f->outstanding == 0 && f->asked == f->nasks)
-		(void)exhausted(f);
+	if (!try_next_replica(f) && f->outstanding == 0 &&
+	    f->tried == f->nrequests)
+		(void)handle_all_failed(f);
 }
 
 bool
@@ -317,9 +320,10 @@ bk_fetch_moved(struct bk_fetch *f)
 		struct bk_replica *rep =
 		    ensemble[bk_quorum_position(&r->quorum, f->entry_id, i)];
 
-		for (j = 0; j < f->nasks && f->asks[j].replica != rep; j++)
+		for (j = 0; j < f->nrequests && f->requests[j].replica != rep;
+		     j++)
 			;
-		if (j == f->nasks)
+		if (j == f->nrequests)
 			return (true);
 	}
 	return (false);
@@ -330,16 +334,16 @@ bk_fetch_resume(struct bk_fetch *f)
 {
 	struct bk_range *g = &f->reader->range;
 
-	g->held--;
+	g->nbackoff--;
 	bk_fetch_start(f, f->entry_id, g->only);
 }
 
 void
 bk_fetch_drop(struct bk_fetch *f)
 {
-	forget_asks(f);
-	if (f->state == BK_FETCH_HELD)
-		f->reader->range.held--;
+	cancel_requests(f);
+	if (f->state == BK_FETCH_BACKOFF)
+		f->reader->range.nbackoff--;
 	free(f->copy);
 	f->copy = NULL;
 }

@@ -21,7 +21,7 @@ struct bk_replica {
 };
 
 /* A request for one entry to one replica. */
-struct bk_ask {
+struct bk_fetch_request {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
 	uint64_t ticket; /* pending request, or 0 */
@@ -31,15 +31,16 @@ struct bk_ask {
 struct bk_fetch {
 	struct bk_reader *reader;
 	enum {
-		BK_FETCH_ASKING,
-		BK_FETCH_HELD, /* waiting to retry after overload */
-		BK_FETCH_HAVE,
+		BK_FETCH_PENDING,
+		BK_FETCH_BACKOFF, /* waiting to retry after overload */
+		BK_FETCH_READY,
 		BK_FETCH_FAILED
 	} state;
 	int64_t entry_id;
-	struct bk_ask *asks; /* one per replica, in the order to try */
-	int nasks;
-	int asked;
+	struct bk_fetch_request
+	    *requests; /* one per replica, in the order to try */
+	int nrequests;
+	int tried;
 	int outstanding;
 	bool busy;             /* a replica responded that it is overloaded */
 	enum bk_status status; /* most informative error so far */
@@ -64,13 +65,13 @@ struct bk_range {
 	size_t window_bytes;
 	size_t estimate;       /* expected size of an entry */
 	struct bk_limit limit; /* limit on next - head */
-	size_t held;           /* fetches in state BK_FETCH_BACKOFF */
+	size_t nbackoff;       /* fetches in state BK_FETCH_BACKOFF */
 	bool stuck; /* bookies are overloaded and no entry has arrived */
 	uint32_t stuck_since; /* tick at which stuck was set */
 	struct bk_replica *only;
 	struct bk_seal *seal;  /* decryption keys, or NULL */
 	struct bk_fetch *ring; /* indexed by entry id modulo window */
-	struct bk_ask *asks;
+	struct bk_fetch_request *requests;
 	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;
 	bk_done_cb *done;
@@ -82,10 +83,10 @@ struct bk_poll {
 	struct bk_reader *reader;
 	struct bk_replica *replica;
 	uint64_t ticket;
-	bool asking_lac; /* the pending request is a READ_LAC */
-	int64_t since;   /* when the poll was sent */
-	bool later;      /* wait for the poll timer before polling again */
-	int64_t seen;    /* highest unverified LAC that it reported */
+	bool reading_lac; /* the pending request is a READ_LAC */
+	int64_t since;    /* when the poll was sent */
+	bool later;       /* wait for the poll timer before polling again */
+	int64_t seen;     /* highest unverified LAC that it reported */
 	enum bk_status refusal; /* why it rejects this client, or BK_OK */
 };
 
@@ -98,19 +99,19 @@ struct bk_follow {
 	void *arg;
 	struct bk_poll *polls; /* one per bookie of the last fragment */
 	int npolls;
-	int32_t version; /* metadata version that polls was built from */
-	int64_t pause;   /* next delay of poll_timer */
-	bool beating;    /* poll_timer is running */
-	struct bk_timer *beat;
+	int32_t version;     /* metadata version that polls was built from */
+	int64_t pause;       /* next delay of poll_timer */
+	bool poll_scheduled; /* poll_timer is running */
+	struct bk_timer *poll_timer;
 	struct bk_timer *deadline;
 	bool deleted;
 };
 
-struct bk_one; /* a pending bk_reader_read_from() */
+struct bk_single_read; /* a pending bk_reader_read_from() */
 
 struct bk_reader {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_guard *weakref;
 	int64_t ledger_id;
 	struct bk_ledger_meta meta;
 	int32_t version;
@@ -126,9 +127,9 @@ struct bk_reader {
 
 	struct bk_range range;
 	struct bk_follow follow;
-	LIST_HEAD(, bk_one) ones;
+	LIST_HEAD(, bk_single_read) single_reads;
 	struct bk_ledger_watch *watch;
-	struct bk_timer *settle;
+	struct bk_timer *notify;
 	struct bk_timer *ticker;
 	bool ticking;
 	uint32_t tick;
@@ -147,12 +148,12 @@ struct bk_reader {
  * Update the reader's fragments, closed state and LAC from metadata that was
  * just read. An older version is ignored. Return 0, or -1 if out of memory.
  */
-int bk_reader_adopt(struct bk_reader *r, const struct bk_ledger_meta *m,
+int bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version);
 /* Raise the reader's LAC. The value must come from verified data. */
-void bk_reader_raise(struct bk_reader *r, int64_t lac);
+void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
 /* Schedule the caller's callbacks to run from the event loop. */
-void bk_reader_settle(struct bk_reader *r);
+void bk_reader_notify(struct bk_reader *r);
 
 /* reader_fetch.c */
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
@@ -172,26 +173,26 @@ void bk_fetch_drop(struct bk_fetch *f);
 void bk_fetch_resume(struct bk_fetch *f);
 
 #define BK_READER_TICK (250 * BK_MS)
-void bk_reader_wind(struct bk_reader *r);
+void bk_reader_start_ticker(struct bk_reader *r);
 
 /*
  * reader_range.c
  *
  * Accept the verified entry of a fetch. entry is valid only during the call.
  */
-void bk_range_have(struct bk_fetch *f, struct bk_bytes entry);
+void bk_range_accept(struct bk_fetch *f, struct bk_bytes entry);
 void bk_range_failed(struct bk_fetch *f);
 /* Shrink the window after overload. Return whether to retry the fetch. */
-bool bk_range_busy(struct bk_fetch *f);
-void bk_range_settle(struct bk_reader *r);
+bool bk_range_overloaded(struct bk_fetch *f);
+void bk_range_notify(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);
 void bk_range_stop(struct bk_reader *r);
 
 /* reader_wait.c */
-void bk_follow_settle(struct bk_reader *r);
+void bk_follow_notify(struct bk_reader *r);
 void bk_follow_stop(struct bk_reader *r);
 
-/* reader_one.c */
-void bk_ones_free(struct bk_reader *r);
+/* reader_single.c */
+void bk_single_reads_free(struct bk_reader *r);
 
 #endif

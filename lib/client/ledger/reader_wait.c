@@ -21,14 +21,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POLL (10 * BK_SECOND)
+#define POLL_TIMEOUT (10 * BK_SECOND)
 #define PAUSE_FIRST (20 * BK_MS)
 #define PAUSE_MAX (500 * BK_MS)
 
-static void ask_all(struct bk_reader *r);
+static void poll_all(struct bk_reader *r);
 
 static void
-drop_polls(struct bk_reader *r)
+cancel_polls(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 	int i;
@@ -44,10 +44,10 @@ bk_follow_stop(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 
-	drop_polls(r);
+	cancel_polls(r);
 	free(w->polls);
-	if (w->beat != NULL)
-		r->c->env->ops->timer_free(w->beat);
+	if (w->poll_timer != NULL)
+		r->c->env->ops->timer_free(w->poll_timer);
 	if (w->deadline != NULL)
 		r->c->env->ops->timer_free(w->deadline);
 	memset(w, 0, sizeof(*w));
@@ -74,7 +74,7 @@ satisfied(const struct bk_reader *r)
 }
 
 void
-bk_follow_settle(struct bk_reader *r)
+bk_follow_notify(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 	enum bk_status status = BK_OK;
@@ -86,10 +86,10 @@ bk_follow_settle(struct bk_reader *r)
 	else if (!r->closed && r->lac <= w->known)
 		status = w->deleted ? BK_ENOLEDGER : refusal(w);
 	if (refusal(w) != BK_OK)
-		drop_polls(r); /* the next wait starts new polls */
+		cancel_polls(r); /* the next wait starts new polls */
 	w->active = false;
-	w->beating = false;
-	r->c->env->ops->timer_stop(w->beat);
+	w->poll_scheduled = false;
+	r->c->env->ops->timer_stop(w->poll_timer);
 	r->c->env->ops->timer_stop(w->deadline);
 	w->cb(w->arg, status);
 }
@@ -98,47 +98,47 @@ static void
 wake_if_satisfied(struct bk_reader *r)
 {
 	if (r->follow.active && satisfied(r))
-		bk_reader_settle(r);
+		bk_reader_notify(r);
 }
 
 /* Schedule another round of polls for the bookies that have none pending. */
 static void
-beat_later(struct bk_reader *r)
+schedule_polls(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 
-	if (!w->active || w->beating)
+	if (!w->active || w->poll_scheduled)
 		return;
-	w->beating = true;
-	r->c->env->ops->timer_set(w->beat, w->pause);
+	w->poll_scheduled = true;
+	r->c->env->ops->timer_set(w->poll_timer, w->pause);
 	w->pause = w->pause * 2 < PAUSE_MAX ? w->pause * 2 : PAUSE_MAX;
 }
 
 static void
-beat(void *arg)
+on_poll_timer(void *arg)
 {
 	struct bk_reader *r = arg;
 	int i;
 
-	r->follow.beating = false;
+	r->follow.poll_scheduled = false;
 	for (i = 0; i < r->follow.npolls; i++)
 		r->follow.polls[i].later = false;
-	ask_all(r);
+	poll_all(r);
 }
 
 static void
-deadline(void *arg)
+on_deadline(void *arg)
 {
 	struct bk_reader *r = arg;
 
 	r->follow.over = true;
-	bk_reader_settle(r);
+	bk_reader_notify(r);
 }
 
-static void answered(void *arg, const struct bk_response *resp);
+static void on_response(void *arg, const struct bk_response *resp);
 
 static void
-send(struct bk_poll *p, struct bk_request *req, int64_t timeout)
+send_request(struct bk_poll *p, struct bk_request *req, int64_t timeout)
 {
 	struct bk_reader *r = p->reader;
 
@@ -147,42 +147,42 @@ send(struct bk_poll *p, struct bk_request *req, int64_t timeout)
 	req->entry_id = -1;
 	if (p->replica->peer != NULL)
 		p->ticket = r->c->env->ops->send(r->c->env, p->replica->peer,
-		    req, timeout, answered, p);
+		    req, timeout, on_response, p);
 	if (p->ticket == 0) {
 		p->later = true;
-		beat_later(r);
+		schedule_polls(r);
 	}
 }
 
 static void
-ask(struct bk_poll *p)
+poll_bookie(struct bk_poll *p)
 {
 	struct bk_reader *r = p->reader;
 	struct bk_request req = {.op = BK_OP_READ};
 	int64_t timeout = r->c->request_timeout;
 
-	p->asking_lac = false;
+	p->reading_lac = false;
 	p->since = bk_now(r->c->env);
 	if (r->c->wire_version != 2) {
 		req.flags = BK_REQ_PREVIOUS_LAC | BK_REQ_TIMEOUT;
 		req.previous_lac = p->seen > r->lac ? p->seen : r->lac;
-		req.timeout_ms = POLL / BK_MS;
-		timeout += POLL;
+		req.timeout_ms = POLL_TIMEOUT / BK_MS;
+		timeout += POLL_TIMEOUT;
 	}
-	send(p, &req, timeout);
+	send_request(p, &req, timeout);
 }
 
 static void
-ask_for_proof(struct bk_poll *p)
+read_verified_lac(struct bk_poll *p)
 {
 	struct bk_request req = {.op = BK_OP_READ_LAC};
 
-	p->asking_lac = true;
-	send(p, &req, p->reader->c->request_timeout);
+	p->reading_lac = true;
+	send_request(p, &req, p->reader->c->request_timeout);
 }
 
 static bool
-good(const struct bk_response *resp)
+is_usable(const struct bk_response *resp)
 {
 	return (resp->status == BK_OK ||
 	    (resp->status == BK_EIO &&
@@ -190,47 +190,48 @@ good(const struct bk_response *resp)
 }
 
 static bool
-refuses(enum bk_status status)
+is_access_error(enum bk_status status)
 {
 	return (
 	    status == BK_EACCESS || status == BK_ESASL || status == BK_ETLS);
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_poll *p = arg;
 	struct bk_reader *r = p->reader;
 	bool hinted = (resp->present & BK_RESP_MAX_LAC) != 0;
-	bool proof = p->asking_lac, more;
+	bool proof = p->reading_lac, more;
 	enum bk_status digest;
 
 	p->ticket = 0;
-	p->refusal = refuses(resp->status) ? resp->status : BK_OK;
-	if (good(resp))
-		bk_reader_raise(r,
+	p->refusal = is_access_error(resp->status) ? resp->status : BK_OK;
+	if (is_usable(resp))
+		bk_reader_raise_lac(r,
 		    bk_lac_of(resp, &r->digester, r->ledger_id, &digest, NULL));
 	more = hinted && resp->max_lac > p->seen && resp->max_lac > r->lac;
 	if (hinted && resp->max_lac > p->seen)
 		p->seen = resp->max_lac;
 	if (more && !proof && !r->closed) {
-		ask_for_proof(p);
+		read_verified_lac(p);
 		return;
 	}
 	wake_if_satisfied(r);
 	if (!r->follow.active || satisfied(r))
 		return;
-	if (good(resp) && bk_now(r->c->env) - p->since >= POLL / 2) {
-		ask(p);
+	if (is_usable(resp) &&
+	    bk_now(r->c->env) - p->since >= POLL_TIMEOUT / 2) {
+		poll_bookie(p);
 	} else {
 		p->later = true;
-		beat_later(r);
+		schedule_polls(r);
 	}
 }
 
 /* Rebuild the list of polls from the last fragment if the metadata changed. */
 static int
-aim(struct bk_reader *r)
+update_polls(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 	const struct bk_segment *last =
@@ -239,7 +240,7 @@ aim(struct bk_reader *r)
 
 	if (w->npolls > 0 && w->version == r->version)
 		return (0);
-	drop_polls(r);
+	cancel_polls(r);
 	for (i = 0; i < r->quorum.ensemble_size; i++) {
 		struct bk_poll *p = &w->polls[i];
 
@@ -254,34 +255,34 @@ aim(struct bk_reader *r)
 }
 
 static void
-ask_all(struct bk_reader *r)
+poll_all(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
 	int i;
 
 	if (!w->active || satisfied(r))
 		return;
-	if (aim(r) != 0) {
-		beat_later(r);
+	if (update_polls(r) != 0) {
+		schedule_polls(r);
 		return;
 	}
 	for (i = 0; i < w->npolls; i++)
 		if (w->polls[i].ticket == 0 && !w->polls[i].later)
-			ask(&w->polls[i]);
+			poll_bookie(&w->polls[i]);
 }
 
 static void
-watched(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_reader *r = arg;
 
 	if (status == BK_ENOLEDGER)
 		r->follow.deleted = true;
-	else if (status == BK_OK && bk_reader_adopt(r, m, version) != 0)
+	else if (status == BK_OK && bk_reader_adopt_meta(r, m, version) != 0)
 		return; /* out of memory; ignore this version */
 	wake_if_satisfied(r);
-	ask_all(r);
+	poll_all(r);
 }
 
 static int
@@ -293,14 +294,15 @@ prepare(struct bk_reader *r)
 	if (w->polls == NULL)
 		w->polls =
 		    calloc((size_t)r->quorum.ensemble_size, sizeof(*w->polls));
-	if (w->beat == NULL)
-		w->beat = env->ops->timer_new(env, beat, r);
+	if (w->poll_timer == NULL)
+		w->poll_timer = env->ops->timer_new(env, on_poll_timer, r);
 	if (w->deadline == NULL)
-		w->deadline = env->ops->timer_new(env, deadline, r);
+		w->deadline = env->ops->timer_new(env, on_deadline, r);
 	if (r->watch == NULL)
-		r->watch = bk_ledger_watch_new(r->c, r->ledger_id, watched, r);
-	return (w->polls == NULL || w->beat == NULL || w->deadline == NULL ||
-		    r->watch == NULL ?
+		r->watch =
+		    bk_ledger_watch_new(r->c, r->ledger_id, on_metadata, r);
+	return (w->polls == NULL || w->poll_timer == NULL ||
+		    w->deadline == NULL || r->watch == NULL ?
 		-1 :
 		0);
 }
@@ -323,10 +325,10 @@ bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
 	w->arg = arg;
 	w->pause = PAUSE_FIRST;
 	if (satisfied(r)) {
-		bk_reader_settle(r);
+		bk_reader_notify(r);
 		return;
 	}
 	if (timeout_ns != BK_FOREVER)
 		r->c->env->ops->timer_set(w->deadline, timeout_ns);
-	beat(r);
+	on_poll_timer(r);
 }

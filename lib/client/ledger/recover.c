@@ -22,10 +22,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define PAUSE (250 * BK_MS)
+#define RETRY_DELAY (250 * BK_MS)
 
 const struct bk_segment *
-bk_recover_last(const struct bk_recovery *rec)
+bk_recover_last_fragment(const struct bk_recovery *rec)
 {
 	return (&rec->meta.segments[rec->meta.nsegments - 1]);
 }
@@ -58,7 +58,7 @@ reset(struct bk_recovery *rec)
 	if (rec->length_ticket != 0)
 		env->ops->cancel(env, rec->length_ticket);
 	rec->length_ticket = 0;
-	rec->length_asked = 0;
+	rec->length_tried = 0;
 	bk_ledger_meta_fini(&rec->meta);
 	rec->phase = BK_RECOVER_MARK;
 	rec->failure = BK_OK;
@@ -74,7 +74,7 @@ dispose(struct bk_recovery *rec)
 	for (i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
 		if (timers[i] != NULL)
 			rec->c->env->ops->timer_free(timers[i]);
-	bk_guard_drop(rec->guard);
+	bk_guard_drop(rec->weakref);
 	bk_credential_fini(&rec->credential);
 	free(rec);
 }
@@ -101,7 +101,7 @@ bk_recover_abort(struct bk_recovery *rec)
 }
 
 static bool
-worth_another(enum bk_status status)
+is_retryable(enum bk_status status)
 {
 	switch (status) {
 	case BK_EUNDECIDED:
@@ -114,12 +114,12 @@ worth_another(enum bk_status status)
 }
 
 static void
-give_up_or_try_again(struct bk_recovery *rec)
+retry_or_fail(struct bk_recovery *rec)
 {
 	struct bk_candidates *candidates = &rec->c->candidates;
 	enum bk_status status = rec->failure;
 
-	if (!worth_another(status) || bk_now(rec->c->env) >= rec->deadline) {
+	if (!is_retryable(status) || bk_now(rec->c->env) >= rec->deadline) {
 		if (status == BK_EUNDECIDED && !rec->lose &&
 		    bk_is_restored_open(&rec->meta))
 			bk_log(BK_LOG_ERROR,
@@ -135,7 +135,7 @@ give_up_or_try_again(struct bk_recovery *rec)
 	reset(rec);
 	if (candidates->need != NULL)
 		candidates->need(candidates->arg);
-	rec->c->env->ops->timer_set(rec->begin, PAUSE);
+	rec->c->env->ops->timer_set(rec->begin, RETRY_DELAY);
 }
 
 /*
@@ -146,25 +146,25 @@ give_up_or_try_again(struct bk_recovery *rec)
 static void
 start_reading(struct bk_recovery *rec)
 {
-	int64_t floor = bk_recover_last(rec)->first_entry - 1;
+	int64_t floor = bk_recover_last_fragment(rec)->first_entry - 1;
 
 	assert(rec->phase == BK_RECOVER_FENCED && rec->ring == NULL);
-	rec->lac0 = rec->found.lac > floor ? rec->found.lac : floor;
+	rec->confirmed_lac = rec->found.lac > floor ? rec->found.lac : floor;
 	rec->phase = BK_RECOVER_READ;
-	if (bk_recover_add_start(rec, rec->lac0 + 1) != 0 ||
+	if (bk_recover_add_start(rec, rec->confirmed_lac + 1) != 0 ||
 	    bk_recover_read_start(rec) != 0)
 		bk_recover_fail(rec, BK_ENOMEM);
 	else
-		bk_recover_read_go_on(rec);
+		bk_recover_read_step(rec);
 }
 
 static void
-step(void *arg)
+run_step(void *arg)
 {
 	struct bk_recovery *rec = arg;
 
 	if (rec->failure != BK_OK) {
-		give_up_or_try_again(rec);
+		retry_or_fail(rec);
 		return;
 	}
 	switch (rec->phase) {
@@ -172,16 +172,16 @@ step(void *arg)
 		start_reading(rec);
 		break;
 	case BK_RECOVER_READ:
-		bk_recover_add_mend(rec);
-		bk_recover_read_go_on(rec);
+		bk_recover_replace_members(rec);
+		bk_recover_read_step(rec);
 		break;
 	case BK_RECOVER_ADD:
-		bk_recover_add_mend(rec);
+		bk_recover_replace_members(rec);
 		if (bk_recover_add_done(rec))
 			bk_recover_close(rec);
 		break;
 	case BK_RECOVER_LENGTH:
-		bk_recover_ask_length(rec);
+		bk_recover_read_length(rec);
 		break;
 	default:
 		break;
@@ -189,7 +189,7 @@ step(void *arg)
 }
 
 static void
-fenced(void *arg, enum bk_status status, const struct bk_lac_result *result)
+on_fenced(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {
 	struct bk_recovery *rec = arg;
 
@@ -219,20 +219,20 @@ fence(struct bk_recovery *rec)
 	    .c = rec->c,
 	    .ledger_id = rec->ledger_id,
 	    .quorum = rec->ledger.quorum,
-	    .segment = bk_recover_last(rec),
+	    .segment = bk_recover_last_fragment(rec),
 	    .digester = &rec->ledger.digester,
 	    .fence_key = rec->ledger.key,
 	    .lose = rec->lose,
 	};
 
 	rec->phase = BK_RECOVER_FENCE;
-	if ((rec->fence = bk_lac_query_new(&config, fenced, rec)) == NULL)
+	if ((rec->fence = bk_lac_query_new(&config, on_fenced, rec)) == NULL)
 		bk_recover_fail(rec, BK_ENOMEM);
 }
 
 /* Check the password, then change an open ledger to IN_RECOVERY. */
 static enum bk_update
-mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_guard *g = arg;
 	struct bk_recovery *rec = g->owner;
@@ -250,7 +250,7 @@ mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 }
 
 static void
-marked(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_marked(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_recovery *rec = bk_guard_release(arg);
@@ -271,12 +271,12 @@ marked(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-begin(void *arg)
+begin_attempt(void *arg)
 {
 	struct bk_recovery *rec = arg;
 
-	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0, mark, marked,
-	    bk_guard_hold(rec->guard));
+	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0,
+	    mark_in_recovery, on_marked, bk_guard_hold(rec->weakref));
 }
 
 static int
@@ -284,9 +284,9 @@ timers_new(struct bk_recovery *rec)
 {
 	struct bk_env *env = rec->c->env;
 
-	rec->begin = env->ops->timer_new(env, begin, rec);
-	rec->step = env->ops->timer_new(env, step, rec);
-	rec->ticker = env->ops->timer_new(env, bk_recover_ticked, rec);
+	rec->begin = env->ops->timer_new(env, begin_attempt, rec);
+	rec->step = env->ops->timer_new(env, run_step, rec);
+	rec->ticker = env->ops->timer_new(env, bk_recover_on_tick, rec);
 	rec->grace = env->ops->timer_new(env, bk_recover_grace_over, rec);
 	return (rec->begin == NULL || rec->step == NULL ||
 		    rec->ticker == NULL || rec->grace == NULL ?
@@ -321,7 +321,8 @@ bk_recover(struct bk_client *c, int64_t ledger_id,
 	rec->deadline = bk_now(c->env) + c->replace_timeout;
 	bk_ledger_meta_init(&rec->meta);
 	if (bk_credential_init(&rec->credential, password) != 0 ||
-	    (rec->guard = bk_guard_new(rec)) == NULL || timers_new(rec) != 0) {
+	    (rec->weakref = bk_guard_new(rec)) == NULL ||
+	    timers_new(rec) != 0) {
 		dispose(rec);
 		errno = ENOMEM;
 		return (NULL);

@@ -14,48 +14,48 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINGER ((uint32_t)(BK_SECOND / BK_PIPE_TICK))
+#define LINGER ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 
 static void
-go_on(void *arg)
+on_progress(void *arg)
 {
 	bk_recover_step(arg);
 }
 
 static void
-fatal(void *arg, enum bk_status status)
+on_fatal(void *arg, enum bk_status status)
 {
 	struct bk_recovery *rec = arg;
 
-	bk_pipe_stop(&rec->pipe);
+	bk_pipeline_stop(&rec->pipeline);
 	bk_recover_fail(rec, status);
 }
 
-static const struct bk_pipe_events events = {
-    .advanced = go_on,
-    .lost = go_on,
-    .fatal = fatal,
-    .idle = go_on,
-    .tick = go_on,
+static const struct bk_pipeline_events events = {
+    .advanced = on_progress,
+    .lost = on_progress,
+    .fatal = on_fatal,
+    .idle = on_progress,
+    .tick = on_progress,
 };
 
 int
 bk_recover_add_start(struct bk_recovery *rec, int64_t first)
 {
-	struct bk_pipe_config config = {
+	struct bk_pipeline_config config = {
 	    .c = rec->c,
 	    .ledger_id = rec->ledger_id,
 	    .quorum = rec->ledger.quorum,
 	    .flags = BK_REQ_RECOVERY | BK_REQ_HIGH_PRIORITY,
 	    .key = rec->ledger.key,
 	    .first = first,
-	    .bookies = bk_recover_last(rec)->bookies,
+	    .bookies = bk_recover_last_fragment(rec)->bookies,
 	};
 
-	assert(!rec->piping);
-	if (bk_pipe_init(&rec->pipe, &config, &events, rec) != 0)
+	assert(!rec->has_pipeline);
+	if (bk_pipeline_init(&rec->pipeline, &config, &events, rec) != 0)
 		return (-1);
-	rec->piping = true;
+	rec->has_pipeline = true;
 	rec->lingering = false;
 	return (0);
 }
@@ -75,7 +75,7 @@ bk_recover_add_stop(struct bk_recovery *rec)
 {
 	size_t i;
 
-	if (!rec->piping)
+	if (!rec->has_pipeline)
 		return;
 	for (i = 0; i < rec->nchanged; i++)
 		free_list(rec->changed[i].bookies,
@@ -83,8 +83,8 @@ bk_recover_add_stop(struct bk_recovery *rec)
 	free(rec->changed);
 	rec->changed = NULL;
 	rec->nchanged = 0;
-	bk_pipe_fini(&rec->pipe);
-	rec->piping = false;
+	bk_pipeline_fini(&rec->pipeline);
+	rec->has_pipeline = false;
 }
 
 /*
@@ -101,12 +101,12 @@ with_spares(struct bk_recovery *rec, bool *any)
 	char **list = calloc((size_t)e, sizeof(char *));
 
 	for (i = 0; i < e; i++)
-		members[i] = rec->pipe.members[i].id;
+		members[i] = rec->pipeline.members[i].id;
 	n = bk_pick(rec->c, members, (size_t)e,
-	    (size_t)__builtin_popcountll(rec->pipe.down), true, spares);
+	    (size_t)__builtin_popcountll(rec->pipeline.down), true, spares);
 	*any = n > 0;
 	for (i = 0; list != NULL && i < e; i++) {
-		bool down = (rec->pipe.down >> i & 1) != 0;
+		bool down = (rec->pipeline.down >> i & 1) != 0;
 		const char *id = down && used < n ? spares[used++] : members[i];
 
 		if ((list[i] = strdup(id)) == NULL) {
@@ -122,13 +122,13 @@ with_spares(struct bk_recovery *rec, bool *any)
  * quorum. Takes ownership of list.
  */
 static int
-remember(struct bk_recovery *rec, char **list)
+record_fragment(struct bk_recovery *rec, char **list)
 {
 	struct bk_segment *last;
 
 	if (rec->nchanged > 0) {
 		last = &rec->changed[rec->nchanged - 1];
-		if (last->first_entry == rec->pipe.head) {
+		if (last->first_entry == rec->pipeline.head) {
 			free_list(last->bookies,
 			    rec->ledger.quorum.ensemble_size);
 			last->bookies = list;
@@ -140,7 +140,7 @@ remember(struct bk_recovery *rec, char **list)
 		return (-1);
 	}
 	rec->changed[rec->nchanged++] =
-	    (struct bk_segment){rec->pipe.head, list};
+	    (struct bk_segment){rec->pipeline.head, list};
 	return (0);
 }
 
@@ -149,23 +149,23 @@ remember(struct bk_recovery *rec, char **list)
  * otherwise wait up to replace_timeout for a bookie.
  */
 static void
-do_without(struct bk_recovery *rec)
+continue_without_spare(struct bk_recovery *rec)
 {
-	if (!bk_pipe_blocked(&rec->pipe))
+	if (!bk_pipeline_blocked(&rec->pipeline))
 		return;
-	bk_pipe_call_for_help(&rec->pipe);
-	if (bk_pipe_starved(&rec->pipe))
+	bk_pipeline_request_bookies(&rec->pipeline);
+	if (bk_pipeline_starved(&rec->pipeline))
 		bk_recover_fail(rec, BK_ENOTENOUGH);
 }
 
 void
-bk_recover_add_mend(struct bk_recovery *rec)
+bk_recover_replace_members(struct bk_recovery *rec)
 {
 	char **list;
 	bool any;
 
-	if (rec->pipe.down == 0 || rec->failure != BK_OK ||
-	    bk_pipe_pending(&rec->pipe) == 0)
+	if (rec->pipeline.down == 0 || rec->failure != BK_OK ||
+	    bk_pipeline_pending(&rec->pipeline) == 0)
 		return;
 	if ((list = with_spares(rec, &any)) == NULL) {
 		bk_recover_fail(rec, BK_ENOMEM);
@@ -173,23 +173,24 @@ bk_recover_add_mend(struct bk_recovery *rec)
 	}
 	if (!any) {
 		free_list(list, rec->ledger.quorum.ensemble_size);
-		do_without(rec);
+		continue_without_spare(rec);
 		return;
 	}
-	if (remember(rec, list) != 0 || bk_pipe_adopt(&rec->pipe, list) != 0)
+	if (record_fragment(rec, list) != 0 ||
+	    bk_pipeline_set_ensemble(&rec->pipeline, list) != 0)
 		bk_recover_fail(rec, BK_ENOMEM);
 }
 
 bool
 bk_recover_add_done(struct bk_recovery *rec)
 {
-	if (rec->failure != BK_OK || bk_pipe_pending(&rec->pipe) > 0)
+	if (rec->failure != BK_OK || bk_pipeline_pending(&rec->pipeline) > 0)
 		return (false);
-	if (rec->pipe.tail == rec->pipe.next)
+	if (rec->pipeline.tail == rec->pipeline.next)
 		return (true);
 	if (!rec->lingering) {
 		rec->lingering = true;
-		rec->linger_since = rec->pipe.tick;
+		rec->linger_since = rec->pipeline.tick;
 	}
-	return (rec->pipe.tick - rec->linger_since > LINGER);
+	return (rec->pipeline.tick - rec->linger_since > LINGER);
 }

@@ -15,16 +15,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PAUSE (250 * BK_MS)
+#define RETRY_DELAY (250 * BK_MS)
 
 static int64_t
 last_entry(const struct bk_recovery *rec)
 {
-	return (rec->pipe.next - 1);
+	return (rec->pipeline.next - 1);
 }
 
 static enum bk_status
-apply(const struct bk_recovery *rec, struct bk_ledger_meta *m,
+apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
     const struct bk_segment *s)
 {
 	size_t last = m->nsegments - 1;
@@ -48,7 +48,7 @@ apply(const struct bk_recovery *rec, struct bk_ledger_meta *m,
 
 /* Record in the metadata that entries after the last one may have been lost. */
 static int
-note_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
+record_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 {
 	char text[24];
 	int n = snprintf(text, sizeof(text), "%" PRId64, last_entry(rec));
@@ -57,7 +57,7 @@ note_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 }
 
 static enum bk_update
-decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_guard *g = arg;
 	const struct bk_recovery *rec = g->owner;
@@ -73,19 +73,20 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	    m->ensemble_size != rec->ledger.quorum.ensemble_size)
 		return (BK_UPDATE_STOP);
 	for (i = 0; i < rec->nchanged; i++)
-		if ((*status = apply(rec, m, &rec->changed[i])) != BK_OK)
+		if ((*status = apply_fragment(rec, m, &rec->changed[i])) !=
+		    BK_OK)
 			return (BK_UPDATE_STOP);
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = last_entry(rec);
 	m->length = rec->length;
 	*status = BK_ENOMEM;
-	if (rec->lossy && note_loss(rec, m) != 0)
+	if (rec->lossy && record_loss(rec, m) != 0)
 		return (BK_UPDATE_STOP);
 	return (BK_UPDATE_WRITE);
 }
 
 static void
-closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_recovery *rec = bk_guard_release(arg);
@@ -106,15 +107,15 @@ closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-write_end(struct bk_recovery *rec)
+store_close(struct bk_recovery *rec)
 {
 	rec->phase = BK_RECOVER_CLOSE;
-	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0, decide, closed,
-	    bk_guard_hold(rec->guard));
+	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0, mark_closed,
+	    on_closed, bk_guard_hold(rec->weakref));
 }
 
 static void
-length_answered(void *arg, const struct bk_response *resp)
+on_length_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_recovery *rec = arg;
 	struct bk_entry_header h;
@@ -123,12 +124,12 @@ length_answered(void *arg, const struct bk_response *resp)
 	rec->length_ticket = 0;
 	if (resp->status != BK_OK ||
 	    bk_entry_verify(&rec->ledger.digester, resp->body, rec->ledger_id,
-		rec->lac0, &h, &payload) != BK_OK) {
-		bk_recover_ask_length(rec);
+		rec->confirmed_lac, &h, &payload) != BK_OK) {
+		bk_recover_read_length(rec);
 		return;
 	}
 	rec->length = h.length;
-	write_end(rec);
+	store_close(rec);
 }
 
 /*
@@ -137,40 +138,41 @@ length_answered(void *arg, const struct bk_response *resp)
  * with the length from the fencing responses, as Apache's client does.
  */
 void
-bk_recover_ask_length(struct bk_recovery *rec)
+bk_recover_read_length(struct bk_recovery *rec)
 {
 	const struct bk_quorum *q = &rec->ledger.quorum;
 	const struct bk_segment *s =
-	    &rec->meta.segments[bk_ledger_meta_segment(&rec->meta, rec->lac0)];
+	    &rec->meta.segments[bk_ledger_meta_segment(&rec->meta,
+		rec->confirmed_lac)];
 	struct bk_env *env = rec->c->env;
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)rec->c->wire_version,
 	    .ledger_id = rec->ledger_id,
-	    .entry_id = rec->lac0,
+	    .entry_id = rec->confirmed_lac,
 	};
 
 	if (rec->length_ticket != 0)
 		return;
-	while (rec->length_asked < q->write_quorum) {
-		int position =
-		    bk_quorum_position(q, rec->lac0, rec->length_asked++);
+	while (rec->length_tried < q->write_quorum) {
+		int position = bk_quorum_position(q, rec->confirmed_lac,
+		    rec->length_tried++);
 		struct bk_peer *peer =
 		    env->ops->peer(env, s->bookies[position]);
 
 		if (peer == NULL)
 			continue;
 		rec->length_ticket = env->ops->send(env, peer, &req,
-		    rec->c->request_timeout, length_answered, rec);
+		    rec->c->request_timeout, on_length_response, rec);
 		if (rec->length_ticket != 0)
 			return;
 	}
 	if (bk_now(env) >= rec->length_deadline) {
-		write_end(rec);
+		store_close(rec);
 		return;
 	}
-	rec->length_asked = 0;
-	env->ops->timer_set(rec->step, PAUSE);
+	rec->length_tried = 0;
+	env->ops->timer_set(rec->step, RETRY_DELAY);
 }
 
 /*
@@ -180,18 +182,20 @@ bk_recover_ask_length(struct bk_recovery *rec)
 void
 bk_recover_close(struct bk_recovery *rec)
 {
-	bool added = last_entry(rec) > rec->lac0;
+	bool added = last_entry(rec) > rec->confirmed_lac;
 
 	/* Every confirmed entry is kept, and every later one has its quorum. */
-	assert(last_entry(rec) >= rec->lac0);
-	assert(rec->failure == BK_OK && bk_pipe_pending(&rec->pipe) == 0);
+	assert(last_entry(rec) >= rec->confirmed_lac);
+	assert(
+	    rec->failure == BK_OK && bk_pipeline_pending(&rec->pipeline) == 0);
 	if (!added)
-		rec->length = rec->lac0 < 0 ? 0 : rec->found.length;
-	if (added || rec->lac0 < 0 || rec->found.entry_id == rec->lac0) {
-		write_end(rec);
+		rec->length = rec->confirmed_lac < 0 ? 0 : rec->found.length;
+	if (added || rec->confirmed_lac < 0 ||
+	    rec->found.entry_id == rec->confirmed_lac) {
+		store_close(rec);
 		return;
 	}
 	rec->phase = BK_RECOVER_LENGTH;
 	rec->length_deadline = bk_now(rec->c->env) + rec->c->replace_timeout;
-	bk_recover_ask_length(rec);
+	bk_recover_read_length(rec);
 }

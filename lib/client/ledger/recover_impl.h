@@ -2,16 +2,16 @@
 #ifndef BK_RECOVER_IMPL_H
 #define BK_RECOVER_IMPL_H
 
+#include "client/core/add_pipeline.h"
 #include "client/core/guard.h"
 #include "client/core/lac.h"
-#include "client/core/pipe.h"
 #include "client/core/unlock.h"
 #include "client/ledger/recover.h"
 
 #define BK_RECOVER_TICK (100 * BK_MS)
 
 /* A request for one entry to one replica. */
-struct bk_recover_ask {
+struct bk_recover_request {
 	struct bk_recover_fetch *fetch;
 	int position;
 	uint64_t ticket; /* pending request, or 0 */
@@ -22,9 +22,9 @@ struct bk_recover_fetch {
 	struct bk_recovery *rec;
 	int64_t entry_id;
 	enum bk_verdict verdict;
-	struct bk_recover_ask *asks; /* Qw, in the order to try */
-	int asked;
-	int answered;
+	struct bk_recover_request *requests; /* Qw, in the order to try */
+	int tried;
+	int responded;
 	int positive;
 	int negative;
 	int damaged;    /* responses without a usable copy */
@@ -47,7 +47,7 @@ enum bk_recover_phase {
 
 struct bk_recovery {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_guard *weakref;
 	int64_t ledger_id;
 	struct bk_credential credential;
 	bk_recover_cb *cb;
@@ -68,11 +68,11 @@ struct bk_recovery {
 	struct bk_ledger_meta meta; /* as of the change to IN_RECOVERY */
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
-	int64_t lac0;
+	int64_t confirmed_lac;
 	bool lossy; /* the result may have lost entries */
 
 	struct bk_recover_fetch *ring;
-	struct bk_recover_ask *asks;
+	struct bk_recover_request *requests;
 	struct bk_peer **peers; /* bookies of the last fragment */
 	uint64_t silent;        /* positions that failed or were slow */
 	int64_t head, next;     /* entries in [head, next) are being read */
@@ -82,15 +82,15 @@ struct bk_recovery {
 	uint32_t tick;
 	bool ticking;
 
-	struct bk_pipe pipe; /* writes the entries back */
-	bool piping;
+	struct bk_pipeline pipeline; /* writes the entries back */
+	bool has_pipeline;
 	int64_t length; /* ledger length at the last entry written back */
 	bool lingering;
 	uint32_t linger_since;
 	struct bk_segment *changed; /* new fragments, by first entry */
 	size_t nchanged;
 
-	int length_asked; /* replicas tried for entry confirmed_lac */
+	int length_tried; /* replicas tried for entry confirmed_lac */
 	uint64_t length_ticket;
 	int64_t length_deadline;
 };
@@ -106,19 +106,20 @@ void bk_recover_fail(struct bk_recovery *rec, enum bk_status status);
  */
 void bk_recover_finish(struct bk_recovery *rec, enum bk_status status,
     int64_t last_entry, int64_t length);
-const struct bk_segment *bk_recover_last(const struct bk_recovery *rec);
+const struct bk_segment *bk_recover_last_fragment(
+    const struct bk_recovery *rec);
 
 /* recover_read.c */
 int bk_recover_read_start(struct bk_recovery *rec);
-void bk_recover_read_go_on(struct bk_recovery *rec);
+void bk_recover_read_step(struct bk_recovery *rec);
 void bk_recover_read_stop(struct bk_recovery *rec);
-void bk_recover_ticked(void *arg);
+void bk_recover_on_tick(void *arg);
 void bk_recover_grace_over(void *arg);
 
 /* recover_add.c */
 int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
 /* Replace the members that are down, as far as spares are available. */
-void bk_recover_add_mend(struct bk_recovery *rec);
+void bk_recover_replace_members(struct bk_recovery *rec);
 /*
  * Return whether every entry has its ack quorum, and the slower bookies have
  * either responded or had a second to do so.
@@ -128,6 +129,6 @@ void bk_recover_add_stop(struct bk_recovery *rec);
 
 /* recover_close.c */
 void bk_recover_close(struct bk_recovery *rec);
-void bk_recover_ask_length(struct bk_recovery *rec);
+void bk_recover_read_length(struct bk_recovery *rec);
 
 #endif

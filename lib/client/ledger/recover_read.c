@@ -50,18 +50,18 @@ bk_recover_read_start(struct bk_recovery *rec)
 	struct bk_env *env = rec->c->env;
 
 	rec->ring = calloc(WINDOW, sizeof(*rec->ring));
-	rec->asks = calloc(WINDOW * qw, sizeof(*rec->asks));
+	rec->requests = calloc(WINDOW * qw, sizeof(*rec->requests));
 	rec->peers = calloc(e, sizeof(struct bk_peer *));
-	if (rec->ring == NULL || rec->asks == NULL || rec->peers == NULL)
+	if (rec->ring == NULL || rec->requests == NULL || rec->peers == NULL)
 		return (-1);
 	for (i = 0; i < WINDOW; i++) {
 		rec->ring[i].rec = rec;
-		rec->ring[i].asks = rec->asks + i * qw;
+		rec->ring[i].requests = rec->requests + i * qw;
 	}
 	for (i = 0; i < e; i++)
-		rec->peers[i] =
-		    env->ops->peer(env, bk_recover_last(rec)->bookies[i]);
-	rec->head = rec->next = rec->lac0 + 1;
+		rec->peers[i] = env->ops->peer(env,
+		    bk_recover_last_fragment(rec)->bookies[i]);
+	rec->head = rec->next = rec->confirmed_lac + 1;
 	rec->silent = 0;
 	rec->estimate = WINDOW_BYTES / 8;
 	rec->grace_for = -1;
@@ -69,15 +69,15 @@ bk_recover_read_start(struct bk_recovery *rec)
 }
 
 static void
-cancel_asks(struct bk_recover_fetch *f)
+cancel_requests(struct bk_recover_fetch *f)
 {
 	struct bk_env *env = f->rec->c->env;
 	int i;
 
-	for (i = 0; i < f->asked; i++) {
-		if (f->asks[i].ticket != 0)
-			env->ops->cancel(env, f->asks[i].ticket);
-		f->asks[i].ticket = 0;
+	for (i = 0; i < f->tried; i++) {
+		if (f->requests[i].ticket != 0)
+			env->ops->cancel(env, f->requests[i].ticket);
+		f->requests[i].ticket = 0;
 	}
 }
 
@@ -87,15 +87,15 @@ bk_recover_read_stop(struct bk_recovery *rec)
 	int64_t e;
 
 	for (e = rec->head; rec->ring != NULL && e < rec->next; e++) {
-		cancel_asks(slot(rec, e));
+		cancel_requests(slot(rec, e));
 		free(slot(rec, e)->entry);
 	}
 	rec->head = rec->next = 0;
 	free(rec->ring);
-	free(rec->asks);
+	free(rec->requests);
 	free(rec->peers);
 	rec->ring = NULL;
-	rec->asks = NULL;
+	rec->requests = NULL;
 	rec->peers = NULL;
 	rec->c->env->ops->timer_stop(rec->ticker);
 	rec->c->env->ops->timer_stop(rec->grace);
@@ -108,14 +108,14 @@ bk_recover_read_stop(struct bk_recovery *rec)
  * readers, because a concurrent recovery may close the ledger before it.
  */
 static int
-keep(struct bk_recover_fetch *f, const struct bk_entry_header *found,
+reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
     struct bk_bytes payload)
 {
 	struct bk_recovery *rec = f->rec;
 	size_t head = BK_ENTRY_HEADER + rec->ledger.digester.size;
 	struct bk_entry_header h = *found;
 
-	h.lac = rec->lac0;
+	h.lac = rec->confirmed_lac;
 	if ((f->entry = malloc(head + payload.len)) == NULL)
 		return (-1);
 	if (payload.len > 0)
@@ -128,10 +128,10 @@ keep(struct bk_recover_fetch *f, const struct bk_entry_header *found,
 	return (0);
 }
 
-static void ask_others(struct bk_recover_fetch *f);
+static void try_all_replicas(struct bk_recover_fetch *f);
 
 static void
-judge(struct bk_recover_fetch *f)
+update_verdict(struct bk_recover_fetch *f)
 {
 	struct bk_recovery *rec = f->rec;
 	struct bk_quorum quorum = rec->ledger.quorum;
@@ -139,9 +139,9 @@ judge(struct bk_recover_fetch *f)
 	if (bk_is_restored_open(&rec->meta))
 		quorum.ack_quorum = 1;
 	f->verdict =
-	    bk_quorum_verdict(&quorum, f->positive, f->negative, f->answered);
+	    bk_quorum_verdict(&quorum, f->positive, f->negative, f->responded);
 	if (f->verdict == BK_VERDICT_PRESENT)
-		cancel_asks(f);
+		cancel_requests(f);
 	bk_recover_step(rec);
 }
 
@@ -152,13 +152,13 @@ is_given_up(const struct bk_recovery *rec, int position)
 
 	return (rec->lose &&
 	    !candidates->known(candidates->arg,
-		bk_recover_last(rec)->bookies[position]));
+		bk_recover_last_fragment(rec)->bookies[position]));
 }
 
 static void
-note(struct bk_recover_fetch *f, int position, enum bk_status status)
+record_response(struct bk_recover_fetch *f, int position, enum bk_status status)
 {
-	f->answered++;
+	f->responded++;
 	if (status == BK_OK)
 		f->positive++;
 	else if (bk_status_negative(status))
@@ -170,20 +170,20 @@ note(struct bk_recover_fetch *f, int position, enum bk_status status)
 		f->damaged += bk_lost_is_damage(status);
 		f->rec->silent |= UINT64_C(1) << position;
 	}
-	judge(f);
+	update_verdict(f);
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
-	struct bk_recover_ask *ask = arg;
-	struct bk_recover_fetch *f = ask->fetch;
+	struct bk_recover_request *request = arg;
+	struct bk_recover_fetch *f = request->fetch;
 	struct bk_recovery *rec = f->rec;
 	enum bk_status status = resp->status;
 	struct bk_entry_header h;
 	struct bk_bytes payload;
 
-	ask->ticket = 0;
+	request->ticket = 0;
 	if (status == BK_EUA) {
 		bk_recover_fail(rec, BK_EUA);
 		return;
@@ -191,21 +191,21 @@ answered(void *arg, const struct bk_response *resp)
 	if (status == BK_OK)
 		status = bk_entry_verify(&rec->ledger.digester, resp->body,
 		    rec->ledger_id, f->entry_id, &h, &payload);
-	if (status == BK_OK && keep(f, &h, payload) != 0) {
+	if (status == BK_OK && reencode_entry(f, &h, payload) != 0) {
 		bk_recover_fail(rec, BK_ENOMEM);
 		return;
 	}
-	note(f, ask->position, status);
+	record_response(f, request->position, status);
 	if (status != BK_OK)
-		ask_others(f);
+		try_all_replicas(f);
 }
 
 static void
-ask_next(struct bk_recover_fetch *f)
+try_next_replica(struct bk_recover_fetch *f)
 {
 	struct bk_recovery *rec = f->rec;
-	struct bk_recover_ask *ask = &f->asks[f->asked++];
-	struct bk_peer *peer = rec->peers[ask->position];
+	struct bk_recover_request *request = &f->requests[f->tried++];
+	struct bk_peer *peer = rec->peers[request->position];
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)rec->c->wire_version,
@@ -215,21 +215,21 @@ ask_next(struct bk_recover_fetch *f)
 	    .master_key = {rec->ledger.key, sizeof(rec->ledger.key)},
 	};
 
-	assert(f->asked <= rec->ledger.quorum.write_quorum);
+	assert(f->tried <= rec->ledger.quorum.write_quorum);
 	f->tick = rec->tick;
 	if (peer != NULL)
-		ask->ticket = rec->c->env->ops->send(rec->c->env, peer, &req,
-		    rec->c->request_timeout, answered, ask);
-	if (ask->ticket == 0)
-		note(f, ask->position, BK_EUNREACHABLE);
+		request->ticket = rec->c->env->ops->send(rec->c->env, peer,
+		    &req, rec->c->request_timeout, on_response, request);
+	if (request->ticket == 0)
+		record_response(f, request->position, BK_EUNREACHABLE);
 }
 
 static void
-ask_others(struct bk_recover_fetch *f)
+try_all_replicas(struct bk_recover_fetch *f)
 {
 	while (
-	    f->positive == 0 && f->asked < f->rec->ledger.quorum.write_quorum)
-		ask_next(f);
+	    f->positive == 0 && f->tried < f->rec->ledger.quorum.write_quorum)
+		try_next_replica(f);
 }
 
 /*
@@ -237,7 +237,7 @@ ask_others(struct bk_recover_fetch *f)
  * those that failed or were slow before come last.
  */
 static void
-start(struct bk_recovery *rec, int64_t entry_id)
+start_fetch(struct bk_recovery *rec, int64_t entry_id)
 {
 	struct bk_recover_fetch *f = slot(rec, entry_id);
 	const struct bk_quorum *q = &rec->ledger.quorum;
@@ -247,27 +247,27 @@ start(struct bk_recovery *rec, int64_t entry_id)
 	*f = (struct bk_recover_fetch){
 	    .rec = rec,
 	    .entry_id = entry_id,
-	    .verdict = BK_VERDICT_OPEN,
-	    .asks = f->asks,
+	    .verdict = BK_VERDICT_PENDING,
+	    .requests = f->requests,
 	};
 	for (silent = 0; silent <= 1; silent++) {
 		for (i = 0; i < q->write_quorum; i++) {
 			int position = bk_quorum_position(q, entry_id, i);
 
 			if ((int)(rec->silent >> position & 1) == silent)
-				f->asks[n++] =
-				    (struct bk_recover_ask){.fetch = f,
+				f->requests[n++] =
+				    (struct bk_recover_request){.fetch = f,
 					.position = position};
 		}
 	}
-	ask_next(f);
-	if (f->asks[0].ticket == 0)
-		ask_others(f);
+	try_next_replica(f);
+	if (f->requests[0].ticket == 0)
+		try_all_replicas(f);
 }
 
 /* Return whether another read fits within the memory limits. */
 static bool
-may_read_on(const struct bk_recovery *rec)
+can_read_ahead(const struct bk_recovery *rec)
 {
 	size_t n = WINDOW_BYTES / rec->estimate;
 
@@ -275,12 +275,12 @@ may_read_on(const struct bk_recovery *rec)
 		n = WINDOW;
 	return (rec->next == rec->head ||
 	    ((size_t)(rec->next - rec->head) < n &&
-		rec->pipe.bytes < WINDOW_BYTES &&
-		bk_pipe_pending(&rec->pipe) < rec->c->window_entries));
+		rec->pipeline.bytes < WINDOW_BYTES &&
+		bk_pipeline_pending(&rec->pipeline) < rec->c->window_entries));
 }
 
 static void
-wind(struct bk_recovery *rec)
+start_ticker(struct bk_recovery *rec)
 {
 	if (rec->ticking || rec->head == rec->next)
 		return;
@@ -291,19 +291,19 @@ wind(struct bk_recovery *rec)
 static void
 read_ahead(struct bk_recovery *rec)
 {
-	while (may_read_on(rec))
-		start(rec, rec->next++);
-	wind(rec);
+	while (can_read_ahead(rec))
+		start_fetch(rec, rec->next++);
+	start_ticker(rec);
 }
 
 /* Pass the entry at head to the add pipeline, to be written back. */
 static void
-take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
+write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
 	size_t fading = rec->estimate - rec->estimate / 16;
 
 	assert(f->entry_id == rec->head && f->entry != NULL);
-	if (rec->pipe.next != rec->head) {
+	if (rec->pipeline.next != rec->head) {
 		if (!rec->lose) {
 			bk_recover_fail(rec, BK_EUNDECIDED);
 			return;
@@ -322,7 +322,8 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	}
 	rec->estimate = f->len > fading ? f->len : fading;
 	rec->length = f->length;
-	if (bk_pipe_push(&rec->pipe, f->entry, f->len, f->payload) != 0) {
+	if (bk_pipeline_push(&rec->pipeline, f->entry, f->len, f->payload) !=
+	    0) {
 		bk_recover_fail(rec, BK_ENOMEM);
 		return;
 	}
@@ -335,9 +336,9 @@ take_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
  * their grace period has ended. Starts the grace period if necessary.
  */
 static bool
-absent_for_good(struct bk_recovery *rec, const struct bk_recover_fetch *f)
+is_absence_final(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
-	if (f->answered >= rec->ledger.quorum.write_quorum)
+	if (f->responded >= rec->ledger.quorum.write_quorum)
 		return (true);
 	if (rec->grace_for != f->entry_id) {
 		rec->grace_for = f->entry_id;
@@ -378,7 +379,7 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	}
 	rec->lossy = true;
 	rec->estimate -= rec->estimate / 16;
-	if (++rec->head - rec->pipe.next < DAMAGED_MAX)
+	if (++rec->head - rec->pipeline.next < DAMAGED_MAX)
 		return (true);
 	end_reading(rec);
 	return (false);
@@ -394,21 +395,22 @@ may_be_hole(const struct bk_recovery *rec)
 	const struct bk_quorum *q = &rec->ledger.quorum;
 
 	return (bk_is_restored_open(&rec->meta) &&
-	    rec->head - rec->pipe.next < q->ensemble_size - q->write_quorum);
+	    rec->head - rec->pipeline.next <
+		q->ensemble_size - q->write_quorum);
 }
 
 void
-bk_recover_read_go_on(struct bk_recovery *rec)
+bk_recover_read_step(struct bk_recovery *rec)
 {
 	while (rec->failure == BK_OK && rec->head < rec->next) {
 		struct bk_recover_fetch *f = slot(rec, rec->head);
 
 		switch (f->verdict) {
 		case BK_VERDICT_PRESENT:
-			take_head(rec, f);
+			write_back_head(rec, f);
 			continue;
 		case BK_VERDICT_ABSENT:
-			if (!absent_for_good(rec, f))
+			if (!is_absence_final(rec, f))
 				return;
 			if (may_be_hole(rec)) {
 				rec->head++;
@@ -420,7 +422,7 @@ bk_recover_read_go_on(struct bk_recovery *rec)
 			if (!skip_damaged(rec, f))
 				return;
 			continue;
-		case BK_VERDICT_OPEN:
+		case BK_VERDICT_PENDING:
 			break;
 		}
 		break;
@@ -431,23 +433,23 @@ bk_recover_read_go_on(struct bk_recovery *rec)
 
 /* Try the other replicas of each entry whose first replica is slow. */
 void
-bk_recover_ticked(void *arg)
+bk_recover_on_tick(void *arg)
 {
 	struct bk_recovery *rec = arg;
-	int64_t e, patience = rec->c->request_timeout / 2;
+	int64_t e, timeout = rec->c->request_timeout / 2;
 
-	if (patience > SPECULATE)
-		patience = SPECULATE;
+	if (timeout > SPECULATE)
+		timeout = SPECULATE;
 	rec->ticking = false;
 	rec->tick++;
 	for (e = rec->head; e < rec->next; e++) {
 		struct bk_recover_fetch *f = slot(rec, e);
 
-		if (f->verdict != BK_VERDICT_OPEN ||
-		    (rec->tick - f->tick) * BK_RECOVER_TICK < patience)
+		if (f->verdict != BK_VERDICT_PENDING ||
+		    (rec->tick - f->tick) * BK_RECOVER_TICK < timeout)
 			continue;
-		rec->silent |= UINT64_C(1) << f->asks[0].position;
-		ask_others(f);
+		rec->silent |= UINT64_C(1) << f->requests[0].position;
+		try_all_replicas(f);
 	}
-	wind(rec);
+	start_ticker(rec);
 }

@@ -16,17 +16,17 @@
 
 /* Return whether the window has drained enough to call room() after EAGAIN. */
 static bool
-has_room(const struct bk_writer *w)
+has_capacity(const struct bk_writer *w)
 {
-	size_t pending = bk_pipe_pending(&w->pipe);
+	size_t pending = bk_pipeline_pending(&w->pipeline);
 
 	return (pending == 0 ||
 	    (pending <= w->c->window_entries / 4 * 3 &&
-		w->pipe.bytes <= w->c->window_bytes / 4 * 3));
+		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
 }
 
 static void
-tell_close(struct bk_writer *w)
+report_close(struct bk_writer *w)
 {
 	bk_done_cb *cb = w->close_cb;
 
@@ -40,62 +40,62 @@ tell_close(struct bk_writer *w)
  * callback. Each of them may free the writer.
  */
 static void
-settle(void *arg)
+run_callbacks(void *arg)
 {
 	struct bk_writer *w = arg;
 
 	bk_pin(&w->pins);
-	if (bk_writer_lac(w) > w->told) {
-		w->told = bk_writer_lac(w);
-		w->events.acked(w->arg, w->told);
+	if (bk_writer_lac(w) > w->reported) {
+		w->reported = bk_writer_lac(w);
+		w->events.acked(w->arg, w->reported);
 	}
-	if (!w->pins.freed && w->want_room && w->status == BK_OK &&
-	    !w->closing && has_room(w)) {
-		w->want_room = false;
+	if (!w->pins.freed && w->wants_capacity && w->status == BK_OK &&
+	    !w->closing && has_capacity(w)) {
+		w->wants_capacity = false;
 		w->events.room(w->arg);
 	}
-	if (!w->pins.freed && w->status != BK_OK && !w->told_failed) {
-		w->told_failed = true;
+	if (!w->pins.freed && w->status != BK_OK && !w->reported_failure) {
+		w->reported_failure = true;
 		w->events.failed(w->arg, w->status);
 	}
 	if (!w->pins.freed && w->close_ended && w->close_cb != NULL)
-		tell_close(w);
+		report_close(w);
 	(void)bk_unpin(&w->pins, w);
 }
 
 void
-bk_writer_settle(struct bk_writer *w)
+bk_writer_notify(struct bk_writer *w)
 {
-	w->c->env->ops->timer_set(w->settle, 0);
+	w->c->env->ops->timer_set(w->notify, 0);
 }
 
 static void
-advanced(void *arg)
+on_advanced(void *arg)
 {
 	struct bk_writer *w = arg;
 
-	bk_writer_settle(w);
-	bk_writer_share_lac(w);
+	bk_writer_notify(w);
+	bk_writer_schedule_lac(w);
 	bk_writer_close_step(w);
 }
 
 static void
-fatal(void *arg, enum bk_status status)
+on_fatal(void *arg, enum bk_status status)
 {
 	bk_writer_fail(arg, status);
 }
 
 static void
-idle(void *arg)
+on_idle(void *arg)
 {
 	bk_writer_close_step(arg);
 }
 
-static const struct bk_pipe_events pipe_events = {
-    .advanced = advanced,
-    .lost = bk_writer_lost,
-    .fatal = fatal,
-    .idle = idle,
+static const struct bk_pipeline_events pipeline_events = {
+    .advanced = on_advanced,
+    .lost = bk_writer_on_member_lost,
+    .fatal = on_fatal,
+    .idle = on_idle,
     .tick = bk_writer_tick,
     .unverified = bk_writer_verify,
 };
@@ -106,12 +106,12 @@ bk_writer_fail(struct bk_writer *w, enum bk_status status)
 	if (w->status != BK_OK || w->closed)
 		return;
 	w->status = status;
-	bk_pipe_stop(&w->pipe);
+	bk_pipeline_stop(&w->pipeline);
 	if (w->closing && !w->close_ended) {
 		w->close_ended = true;
 		w->close_status = status;
 	}
-	bk_writer_settle(w);
+	bk_writer_notify(w);
 }
 
 static bool
@@ -135,7 +135,7 @@ same_custom(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
 }
 
 enum bk_status
-bk_writer_judge(const struct bk_writer *w, const struct bk_ledger_meta *m)
+bk_writer_check_owned(const struct bk_writer *w, const struct bk_ledger_meta *m)
 {
 	if (m->state == BK_LEDGER_CLOSED)
 		return (BK_ECLOSED);
@@ -159,7 +159,7 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 	bk_ledger_meta_fini(&w->meta);
 	w->meta = copy;
 	w->version = version;
-	if (bk_pipe_adopt(&w->pipe,
+	if (bk_pipeline_set_ensemble(&w->pipeline,
 		w->meta.segments[w->meta.nsegments - 1].bookies) != 0)
 		bk_writer_fail(w, BK_ENOMEM);
 }
@@ -179,7 +179,7 @@ bk_writer_check_meta(void *arg, enum bk_status status,
 	if (status == BK_OK && version < w->version)
 		return; /* stale data from a lagging server */
 	if (status == BK_OK)
-		status = bk_writer_judge(w, m);
+		status = bk_writer_check_owned(w, m);
 	if (status != BK_OK) {
 		w->recovered =
 		    status == BK_ECLOSED && m->last_entry >= bk_writer_lac(w);
@@ -191,12 +191,12 @@ bk_writer_check_meta(void *arg, enum bk_status status,
 }
 
 static int
-pipe_init(struct bk_writer *w, const struct bk_password *password)
+pipeline_init(struct bk_writer *w, const struct bk_password *password)
 {
 	const struct bk_ledger_meta *m = &w->meta;
 	uint8_t key[BK_KEY_SIZE];
 	const struct bk_segment *last = &m->segments[m->nsegments - 1];
-	struct bk_pipe_config config = {
+	struct bk_pipeline_config config = {
 	    .c = w->c,
 	    .ledger_id = w->ledger_id,
 	    .quorum = {m->ensemble_size, m->write_quorum, m->ack_quorum},
@@ -216,7 +216,7 @@ pipe_init(struct bk_writer *w, const struct bk_password *password)
 		errno = EINVAL;
 		return (-1);
 	}
-	return (bk_pipe_init(&w->pipe, &config, &pipe_events, w));
+	return (bk_pipeline_init(&w->pipeline, &config, &pipeline_events, w));
 }
 
 static bool
@@ -249,7 +249,7 @@ bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 	w->version = version;
 	w->events = *events;
 	w->arg = arg;
-	w->told = -1;
+	w->reported = -1;
 	LIST_INSERT_HEAD(&c->writers, w, link);
 	if (bk_ledger_meta_copy(&w->meta, m) != 0) {
 		bk_ledger_meta_init(&w->meta);
@@ -258,9 +258,10 @@ bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 	e = (size_t)m->ensemble_size;
 	if ((w->change.lost = calloc(e, sizeof(char *))) == NULL ||
 	    (w->change.spare = calloc(e, sizeof(char *))) == NULL ||
-	    (w->guard = bk_guard_new(w)) == NULL ||
-	    (w->settle = c->env->ops->timer_new(c->env, settle, w)) == NULL ||
-	    pipe_init(w, password) != 0 || bk_writer_lac_init(w) != 0 ||
+	    (w->weakref = bk_guard_new(w)) == NULL ||
+	    (w->notify = c->env->ops->timer_new(c->env, run_callbacks, w)) ==
+		NULL ||
+	    pipeline_init(w, password) != 0 || bk_writer_lac_init(w) != 0 ||
 	    bk_writer_verify_init(w) != 0 ||
 	    (w->watch = bk_ledger_watch_new(c, ledger_id, bk_writer_check_meta,
 		 w)) == NULL)
@@ -278,14 +279,14 @@ bk_writer_free(struct bk_writer *w)
 		return;
 	LIST_REMOVE(w, link);
 	bk_ledger_watch_free(w->watch);
-	bk_guard_drop(w->guard);
+	bk_guard_drop(w->weakref);
 	bk_writer_lac_fini(w);
-	bk_pipe_fini(&w->pipe);
+	bk_pipeline_fini(&w->pipeline);
 	bk_change_fini(w);
 	if (w->connect != NULL)
 		w->c->env->ops->timer_free(w->connect);
-	if (w->settle != NULL)
-		w->c->env->ops->timer_free(w->settle);
+	if (w->notify != NULL)
+		w->c->env->ops->timer_free(w->notify);
 	bk_ledger_meta_fini(&w->meta);
 	bk_free_when_unpinned(&w->pins, w);
 }
@@ -301,11 +302,11 @@ bk_writer_seal(struct bk_writer *w, struct bk_seal *seal)
  * retry gets these same bytes. stored is the payload length after encryption.
  */
 static uint8_t *
-pack(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
+encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 {
 	struct bk_entry_header h = {
 	    .ledger_id = w->ledger_id,
-	    .entry_id = w->pipe.next,
+	    .entry_id = w->pipeline.next,
 	    .lac = bk_writer_lac(w),
 	    .length = w->length + (int64_t)stored,
 	};
@@ -329,7 +330,7 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
     int64_t *entry_id)
 {
 	uint8_t *entry;
-	size_t pending = bk_pipe_pending(&w->pipe);
+	size_t pending = bk_pipeline_pending(&w->pipeline);
 	size_t stored = w->seal == NULL ? len : len + BK_SEAL_OVERHEAD;
 
 	if (w->status != BK_OK || w->closing) {
@@ -342,17 +343,17 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 	}
 	if (pending > 0 &&
 	    (pending >= w->c->window_entries ||
-		w->pipe.bytes + stored > w->c->window_bytes)) {
-		w->want_room = true;
+		w->pipeline.bytes + stored > w->c->window_bytes)) {
+		w->wants_capacity = true;
 		errno = EAGAIN;
 		return (-1);
 	}
-	entry = pack(w, (struct bk_bytes){payload, len}, stored);
+	entry = encode_entry(w, (struct bk_bytes){payload, len}, stored);
 	if (entry == NULL)
 		return (-1);
-	*entry_id = w->pipe.next;
+	*entry_id = w->pipeline.next;
 	w->shared = bk_writer_lac(w);
-	if (bk_pipe_push(&w->pipe, entry,
+	if (bk_pipeline_push(&w->pipeline, entry,
 		BK_ENTRY_HEADER + w->digester.size + stored, stored) != 0) {
 		free(entry);
 		return (-1);
@@ -370,19 +371,19 @@ bk_writer_ledger(const struct bk_writer *w)
 int64_t
 bk_writer_lac(const struct bk_writer *w)
 {
-	return (w->pipe.head - 1);
+	return (w->pipeline.head - 1);
 }
 
 int64_t
 bk_writer_pushed(const struct bk_writer *w)
 {
-	return (w->pipe.next - 1);
+	return (w->pipeline.next - 1);
 }
 
 int64_t
 bk_writer_length(const struct bk_writer *w)
 {
-	return (w->pipe.acked_payload);
+	return (w->pipeline.acked_payload);
 }
 
 const struct bk_ledger_meta *

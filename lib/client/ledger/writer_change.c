@@ -24,12 +24,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STORE_PAUSE ((uint32_t)(BK_SECOND / BK_PIPE_TICK))
+#define RETRY_TICKS ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 
-static void begin(struct bk_writer *w);
+static void start_change(struct bk_writer *w);
 
 static void
-forget(struct bk_writer *w)
+clear_spares(struct bk_writer *w)
 {
 	int i;
 
@@ -45,7 +45,7 @@ void
 bk_change_fini(struct bk_writer *w)
 {
 	if (w->change.lost != NULL && w->change.spare != NULL)
-		forget(w);
+		clear_spares(w);
 	free(w->change.lost);
 	free(w->change.spare);
 }
@@ -82,7 +82,7 @@ substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
  * update the last one if it starts at the same entry.
  */
 static enum bk_update
-decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+apply_change(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_guard *g = arg;
 	const struct bk_writer *w = g->owner;
@@ -93,7 +93,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	*status = BK_ECANCELED;
 	if (w == NULL || w->status != BK_OK)
 		return (BK_UPDATE_STOP);
-	if ((*status = bk_writer_judge(w, m)) != BK_OK)
+	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
 	if (!substitute(w, m, list))
 		return (BK_UPDATE_DONE);
@@ -132,8 +132,8 @@ report(struct bk_writer *w)
 }
 
 static void
-done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
-    int32_t version)
+on_change_stored(void *arg, enum bk_status status,
+    const struct bk_ledger_meta *m, int32_t version)
 {
 	struct bk_writer *w = bk_guard_release(arg);
 
@@ -146,16 +146,16 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	case BK_OK:
 		w->change.unknown = false;
 		report(w);
-		forget(w);
+		clear_spares(w);
 		bk_writer_adopt_meta(w, m, version);
 		if (w->status == BK_OK)
-			begin(w);
+			start_change(w);
 		bk_writer_close_step(w);
 		break;
 	case BK_ESTORE:
 	case BK_ESESSION:
 		w->change.unknown = true;
-		w->change.again = w->pipe.tick + STORE_PAUSE;
+		w->change.again = w->pipeline.tick + RETRY_TICKS;
 		bk_writer_close_step(w);
 		break;
 	default:
@@ -169,17 +169,18 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
  * writer's cached metadata instead of reading it first.
  */
 static void
-write_down(struct bk_writer *w, bool fresh)
+store_change(struct bk_writer *w, bool fresh)
 {
-	assert(!w->change.running && w->change.first <= w->pipe.head);
+	assert(!w->change.running && w->change.first <= w->pipeline.head);
 	w->change.running = true;
 	bk_ledger_update(w->c->tree, w->ledger_id, fresh ? &w->meta : NULL,
-	    w->version, decide, done, bk_guard_hold(w->guard));
+	    w->version, apply_change, on_change_stored,
+	    bk_guard_hold(w->weakref));
 }
 
 /* Choose spares for the members that are down. Return the positions filled. */
 static uint64_t
-choose(struct bk_writer *w)
+choose_spares(struct bk_writer *w)
 {
 	const char *members[BK_ENSEMBLE_MAX] = {NULL};
 	const char *spares[BK_ENSEMBLE_MAX];
@@ -187,11 +188,11 @@ choose(struct bk_writer *w)
 	uint64_t chosen = 0;
 
 	for (i = 0; i < e; i++)
-		members[i] = w->pipe.members[i].id;
+		members[i] = w->pipeline.members[i].id;
 	n = bk_pick(w->c, members, e,
-	    (size_t)__builtin_popcountll(w->pipe.down), true, spares);
+	    (size_t)__builtin_popcountll(w->pipeline.down), true, spares);
 	for (i = 0; i < e && used < n; i++) {
-		if ((w->pipe.down >> i & 1) == 0)
+		if ((w->pipeline.down >> i & 1) == 0)
 			continue;
 		w->change.lost[i] = strdup(members[i]);
 		w->change.spare[i] = strdup(spares[used++]);
@@ -209,20 +210,21 @@ choose(struct bk_writer *w)
  * bookies be started.
  */
 static void
-do_without(struct bk_writer *w)
+continue_without_spare(struct bk_writer *w)
 {
 	int i;
 
 	for (i = 0; i < w->meta.ensemble_size; i++) {
-		struct bk_pipe_member *m = &w->pipe.members[i];
+		struct bk_pipeline_member *m = &w->pipeline.members[i];
 
-		if ((w->pipe.down >> i & 1) == 0 || m->told)
+		if ((w->pipeline.down >> i & 1) == 0 || m->reported)
 			continue;
-		m->told = true;
+		m->reported = true;
 		if (w->events.replaced != NULL)
-			w->events.replaced(w->arg, m->id, NULL, w->pipe.head);
+			w->events.replaced(w->arg, m->id, NULL,
+			    w->pipeline.head);
 	}
-	bk_pipe_call_for_help(&w->pipe);
+	bk_pipeline_request_bookies(&w->pipeline);
 }
 
 /*
@@ -230,12 +232,12 @@ do_without(struct bk_writer *w)
  * transport, which waiting cannot fix. Return BK_OK if there is none.
  */
 static enum bk_status
-hopeless(const struct bk_writer *w)
+permanent_error(const struct bk_writer *w)
 {
 	int i;
 
 	for (i = 0; i < w->meta.ensemble_size; i++) {
-		const struct bk_pipe_member *m = &w->pipe.members[i];
+		const struct bk_pipeline_member *m = &w->pipeline.members[i];
 
 		if (m->state == BK_MEMBER_DOWN &&
 		    (m->why == BK_ETLS || m->why == BK_ESASL ||
@@ -252,39 +254,39 @@ check_quorum(struct bk_writer *w)
 	enum bk_status why;
 
 	if (w->change.running || w->change.unknown ||
-	    !bk_pipe_blocked(&w->pipe))
+	    !bk_pipeline_blocked(&w->pipeline))
 		return;
-	if ((why = hopeless(w)) != BK_OK)
+	if ((why = permanent_error(w)) != BK_OK)
 		bk_writer_fail(w, why);
-	else if (bk_pipe_starved(&w->pipe))
+	else if (bk_pipeline_starved(&w->pipeline))
 		bk_writer_fail(w, BK_EOUTCOME);
 }
 
 static void
-begin(struct bk_writer *w)
+start_change(struct bk_writer *w)
 {
 	uint64_t chosen;
 
 	if (w->status != BK_OK || w->change.running || w->change.unknown ||
-	    w->close_running || w->closed || w->pipe.down == 0)
+	    w->close_running || w->closed || w->pipeline.down == 0)
 		return;
-	chosen = choose(w);
+	chosen = choose_spares(w);
 	if (w->status != BK_OK)
 		return;
 	if (chosen != 0) {
-		w->change.first = w->pipe.head;
-		bk_pipe_replacing(&w->pipe, chosen);
-		write_down(w, true);
+		w->change.first = w->pipeline.head;
+		bk_pipeline_replacing(&w->pipeline, chosen);
+		store_change(w, true);
 	} else {
-		do_without(w);
+		continue_without_spare(w);
 	}
 	check_quorum(w);
 }
 
 void
-bk_writer_lost(void *arg)
+bk_writer_on_member_lost(void *arg)
 {
-	begin(arg);
+	start_change(arg);
 }
 
 void
@@ -294,10 +296,10 @@ bk_writer_tick(void *arg)
 
 	bk_writer_verify(w);
 	if (w->change.unknown && !w->change.running && !w->close_running &&
-	    (int32_t)(w->pipe.tick - w->change.again) >= 0)
-		write_down(w, false);
+	    (int32_t)(w->pipeline.tick - w->change.again) >= 0)
+		store_change(w, false);
 	else
-		begin(w);
+		start_change(w);
 	bk_writer_close_step(w);
 }
 
@@ -307,9 +309,9 @@ bk_client_bookies_changed(struct bk_client *c)
 	struct bk_writer *w;
 
 	LIST_FOREACH(w, &c->writers, link) {
-		if (w->status != BK_OK || w->pipe.down == 0)
+		if (w->status != BK_OK || w->pipeline.down == 0)
 			continue;
-		bk_pipe_retry(&w->pipe);
-		begin(w);
+		bk_pipeline_retry(&w->pipeline);
+		start_change(w);
 	}
 }

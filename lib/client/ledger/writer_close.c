@@ -11,10 +11,10 @@
 
 #include <assert.h>
 
-#define LINGER ((uint32_t)(BK_SECOND / BK_PIPE_TICK))
+#define LINGER ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 
 static enum bk_update
-decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
+mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
 	const struct bk_guard *g = arg;
 	const struct bk_writer *w = g->owner;
@@ -29,9 +29,9 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (m->state == BK_LEDGER_CLOSED && m->last_entry == bk_writer_lac(w) &&
 	    m->length == bk_writer_length(w))
 		return (BK_UPDATE_DONE);
-	if ((*status = bk_writer_judge(w, m)) != BK_OK)
+	if ((*status = bk_writer_check_owned(w, m)) != BK_OK)
 		return (BK_UPDATE_STOP);
-	assert(bk_pipe_pending(&w->pipe) == 0);
+	assert(bk_pipeline_pending(&w->pipeline) == 0);
 	m->state = BK_LEDGER_CLOSED;
 	m->last_entry = bk_writer_lac(w);
 	m->length = bk_writer_length(w);
@@ -40,7 +40,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 }
 
 static void
-done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_writer *w = bk_guard_release(arg);
@@ -51,7 +51,7 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_OK) {
 		bk_writer_adopt_meta(w, m, version);
 		w->closed = true;
-		w->closed_at = w->pipe.tick;
+		w->closed_at = w->pipeline.tick;
 		bk_writer_close_step(w);
 	} else {
 		bk_writer_fail(w, status);
@@ -61,13 +61,13 @@ done(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 linger(struct bk_writer *w)
 {
-	if (w->pipe.tail < w->pipe.next &&
-	    w->pipe.tick - w->closed_at <= LINGER)
+	if (w->pipeline.tail < w->pipeline.next &&
+	    w->pipeline.tick - w->closed_at <= LINGER)
 		return;
-	bk_pipe_stop(&w->pipe);
+	bk_pipeline_stop(&w->pipeline);
 	w->close_ended = true;
 	w->close_status = BK_OK;
-	bk_writer_settle(w);
+	bk_writer_notify(w);
 }
 
 /*
@@ -85,12 +85,12 @@ bk_writer_close_step(struct bk_writer *w)
 		linger(w);
 		return;
 	}
-	if (bk_pipe_pending(&w->pipe) > 0 || w->change.running)
+	if (bk_pipeline_pending(&w->pipeline) > 0 || w->change.running)
 		return;
 	w->close_running = true;
 	bk_ledger_update(w->c->tree, w->ledger_id,
-	    w->change.unknown ? NULL : &w->meta, w->version, decide, done,
-	    bk_guard_hold(w->guard));
+	    w->change.unknown ? NULL : &w->meta, w->version, mark_closed,
+	    on_closed, bk_guard_hold(w->weakref));
 }
 
 void
@@ -102,7 +102,7 @@ bk_writer_close(struct bk_writer *w, bk_done_cb *cb, void *arg)
 	if (w->status != BK_OK) {
 		w->close_ended = true;
 		w->close_status = w->recovered ? BK_EFENCED : w->status;
-		bk_writer_settle(w);
+		bk_writer_notify(w);
 		return;
 	}
 	bk_writer_close_step(w);

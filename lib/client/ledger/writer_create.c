@@ -74,7 +74,7 @@ counter_advanced(void *arg, enum bk_status status, int64_t counter)
 
 /* The id was in use, and the metadata just written for it has been removed. */
 static void
-withdrawn(void *arg, enum bk_status status)
+on_duplicate_removed(void *arg, enum bk_status status)
 {
 	struct creation *cr = arg;
 
@@ -88,7 +88,7 @@ withdrawn(void *arg, enum bk_status status)
 }
 
 static void
-probed(void *arg, enum bk_status status)
+on_probed(void *arg, enum bk_status status)
 {
 	struct creation *cr = arg;
 	struct bk_password password = {cr->meta.password,
@@ -96,7 +96,7 @@ probed(void *arg, enum bk_status status)
 	struct bk_writer *w = NULL;
 
 	if (status == BK_EEXIST) {
-		bk_ledger_remove(cr->c->tree, cr->id, withdrawn, cr);
+		bk_ledger_remove(cr->c->tree, cr->id, on_duplicate_removed, cr);
 		return;
 	}
 	if (status == BK_OK) {
@@ -110,7 +110,7 @@ probed(void *arg, enum bk_status status)
 	/* The probe's connections are newer than the metadata, so the writer
 	 * has to verify them; see writer_verify.c. */
 	if (w != NULL)
-		w->pipe.verified_at = cr->began;
+		w->pipeline.verified_at = cr->began;
 	finish(cr, status, w);
 }
 
@@ -121,7 +121,7 @@ created(void *arg, enum bk_status status, int64_t id)
 
 	cr->id = id;
 	if (status == BK_OK)
-		bk_id_probe(cr->c, id, &cr->meta, probed, cr);
+		bk_id_probe(cr->c, id, &cr->meta, on_probed, cr);
 	else
 		finish(cr, status, NULL);
 }
@@ -134,7 +134,8 @@ begin(void *arg)
 	size_t e = (size_t)cr->meta.ensemble_size;
 
 	cr->began = bk_now(cr->c->env);
-	if (bk_pick_enough(cr->c, cr->meta.ensemble_size) != BK_OK ||
+	if (bk_placement_check_writable(cr->c, cr->meta.ensemble_size) !=
+		BK_OK ||
 	    bk_pick(cr->c, NULL, 0, e, false, bookies) < e)
 		finish(cr, BK_ENOTENOUGH, NULL);
 	else if (bk_ledger_meta_append(&cr->meta, 0, bookies) != 0)
@@ -145,7 +146,7 @@ begin(void *arg)
 }
 
 static int
-fill(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
+init_metadata(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
 {
 	size_t i;
 
@@ -170,7 +171,7 @@ fill(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
 }
 
 static void
-refuse(void *arg)
+fail_invalid(void *arg)
 {
 	struct creation *cr = arg;
 
@@ -178,7 +179,7 @@ refuse(void *arg)
 }
 
 static void
-out_of_memory(void *arg)
+fail_no_memory(void *arg)
 {
 	struct creation *cr = arg;
 
@@ -207,9 +208,9 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 	cr->cb_arg = cb_arg;
 	bk_ledger_meta_init(&cr->meta);
 	if (bk_ledger_params_check(p) != BK_OK)
-		first = refuse;
-	else if (fill(&cr->meta, p) != 0)
-		first = out_of_memory;
+		first = fail_invalid;
+	else if (init_metadata(&cr->meta, p) != 0)
+		first = fail_no_memory;
 	if ((cr->begin = c->env->ops->timer_new(c->env, first, cr)) == NULL) {
 		bk_ledger_meta_fini(&cr->meta);
 		free(cr);

@@ -3,8 +3,8 @@
 #define BK_WRITER_IMPL_H
 
 #include "base/pin.h"
+#include "client/core/add_pipeline.h"
 #include "client/core/guard.h"
-#include "client/core/pipe.h"
 #include "client/core/watch.h"
 #include "client/ledger/writer.h"
 
@@ -23,13 +23,13 @@ struct bk_lac_push;
 struct bk_writer {
 	LIST_ENTRY(bk_writer) link;
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_guard *weakref;
 	int64_t ledger_id;
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_digester digester;
 	struct bk_seal *seal; /* encryption keys, or NULL */
-	struct bk_pipe pipe;
+	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;
 	struct bk_timer *connect; /* connects an idle writer to its bookies */
@@ -38,13 +38,13 @@ struct bk_writer {
 
 	struct bk_writer_events events;
 	void *arg;
-	struct bk_timer *settle; /* runs the caller's callbacks */
+	struct bk_timer *notify; /* runs the caller's callbacks */
 	struct bk_pins pins;     /* held while those callbacks run */
 	int64_t length;          /* payload bytes of all entries added */
-	int64_t told;            /* last entry passed to acked() */
+	int64_t reported;        /* last entry passed to acked() */
 	enum bk_status status;   /* the failure, or BK_OK */
-	bool told_failed;
-	bool want_room;
+	bool reported_failure;
+	bool wants_capacity;
 
 	int64_t shared;   /* highest LAC that the bookies know */
 	int64_t lac_sent; /* explicit LAC that is being or will be sent */
@@ -66,7 +66,7 @@ struct bk_writer {
 /* Stop the writer with an error. Only the first error is kept. */
 void bk_writer_fail(struct bk_writer *w, enum bk_status status);
 /* Schedule the caller's callbacks to run from the event loop. */
-void bk_writer_settle(struct bk_writer *w);
+void bk_writer_notify(struct bk_writer *w);
 /*
  * Adopt m as the writer's metadata and write to its last ensemble from now on.
  */
@@ -76,13 +76,13 @@ void bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
  * Return BK_OK if m shows that the ledger is open and still belongs to this
  * writer, or else the error with which the writer must fail.
  */
-enum bk_status bk_writer_judge(const struct bk_writer *w,
+enum bk_status bk_writer_check_owned(const struct bk_writer *w,
     const struct bk_ledger_meta *m);
 /* Adopt freshly read metadata, or fail if the writer has lost the ledger. */
 bk_ledger_meta_cb bk_writer_check_meta;
 
 /* writer_change.c */
-void bk_writer_lost(void *arg);
+void bk_writer_on_member_lost(void *arg);
 void bk_writer_tick(void *arg);
 void bk_change_fini(struct bk_writer *w);
 
@@ -95,7 +95,7 @@ void bk_writer_verify(void *arg);
 int bk_writer_lac_init(struct bk_writer *w);
 void bk_writer_lac_fini(struct bk_writer *w);
 /* Schedule an explicit LAC if no pending add will carry the current LAC. */
-void bk_writer_share_lac(struct bk_writer *w);
+void bk_writer_schedule_lac(struct bk_writer *w);
 
 /* writer_close.c: advance a requested close as far as is possible now. */
 void bk_writer_close_step(struct bk_writer *w);

@@ -19,20 +19,20 @@ struct bk_lac_push {
 };
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_lac_push *push = arg;
 	struct bk_writer *w = push->writer;
 
 	push->ticket = 0;
 	if (resp->status == BK_OK &&
-	    ++w->lac_stored == w->pipe.quorum.ack_quorum)
+	    ++w->lac_stored == w->pipeline.quorum.ack_quorum)
 		w->shared = w->lac_sent;
 }
 
 static void
-push_to(struct bk_writer *w, struct bk_lac_push *push,
-    const struct bk_pipe_member *m, struct bk_bytes packet)
+send_lac(struct bk_writer *w, struct bk_lac_push *push,
+    const struct bk_pipeline_member *m, struct bk_bytes packet)
 {
 	struct bk_env *env = w->c->env;
 	struct bk_request req = {
@@ -41,7 +41,7 @@ push_to(struct bk_writer *w, struct bk_lac_push *push,
 	    .flags = BK_REQ_KEY,
 	    .ledger_id = w->ledger_id,
 	    .lac = w->lac_sent,
-	    .master_key = {w->pipe.key, sizeof(w->pipe.key)},
+	    .master_key = {w->pipeline.key, sizeof(w->pipeline.key)},
 	    .body = packet,
 	};
 
@@ -50,12 +50,12 @@ push_to(struct bk_writer *w, struct bk_lac_push *push,
 	push->ticket = 0;
 	if (m->state == BK_MEMBER_UP && m->peer != NULL)
 		push->ticket = env->ops->send(env, m->peer, &req,
-		    w->c->request_timeout, answered, push);
+		    w->c->request_timeout, on_response, push);
 }
 
 /* Send the LAC, unless it has advanced since the idle timer was set. */
 static void
-idle(void *arg)
+on_idle(void *arg)
 {
 	struct bk_writer *w = arg;
 	uint8_t packet[BK_LAC_PACKET_MAX];
@@ -65,23 +65,24 @@ idle(void *arg)
 	if (w->status != BK_OK || w->closed)
 		return;
 	if (bk_writer_lac(w) != w->lac_sent) {
-		bk_writer_share_lac(w);
+		bk_writer_schedule_lac(w);
 		return;
 	}
 	len = bk_lac_seal(&w->digester, w->ledger_id, w->lac_sent, packet);
 	w->lac_stored = 0;
-	for (i = 0; i < w->pipe.quorum.write_quorum; i++)
-		push_to(w, &w->pushes[i],
-		    &w->pipe.members[bk_quorum_position(&w->pipe.quorum,
+	for (i = 0; i < w->pipeline.quorum.write_quorum; i++)
+		send_lac(w, &w->pushes[i],
+		    &w->pipeline.members[bk_quorum_position(&w->pipeline.quorum,
 			w->lac_sent, i)],
 		    (struct bk_bytes){packet, len});
 }
 
 void
-bk_writer_share_lac(struct bk_writer *w)
+bk_writer_schedule_lac(struct bk_writer *w)
 {
-	if (bk_writer_lac(w) <= w->shared || bk_pipe_pending(&w->pipe) > 0 ||
-	    w->c->wire_version == 2 || w->closed)
+	if (bk_writer_lac(w) <= w->shared ||
+	    bk_pipeline_pending(&w->pipeline) > 0 || w->c->wire_version == 2 ||
+	    w->closed)
 		return;
 	w->lac_sent = bk_writer_lac(w);
 	w->c->env->ops->timer_set(w->idle, IDLE);
@@ -93,7 +94,7 @@ bk_writer_lac_init(struct bk_writer *w)
 	size_t i, qw = (size_t)w->meta.write_quorum;
 
 	w->shared = -1;
-	w->idle = w->c->env->ops->timer_new(w->c->env, idle, w);
+	w->idle = w->c->env->ops->timer_new(w->c->env, on_idle, w);
 	w->pushes = calloc(qw, sizeof(*w->pushes));
 	if (w->idle == NULL || w->pushes == NULL)
 		return (-1);

@@ -27,9 +27,9 @@ on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		return;
 	bk_writer_check_meta(w, status, m, version);
 	if (status != BK_OK || w->status != BK_OK ||
-	    bk_writer_judge(w, m) != BK_OK)
+	    bk_writer_check_owned(w, m) != BK_OK)
 		return;
-	bk_pipe_verified(&w->pipe, w->verify_time);
+	bk_pipeline_verified(&w->pipeline, w->verify_time);
 	bk_writer_verify(w);
 }
 
@@ -52,14 +52,14 @@ bk_writer_verify(void *arg)
 {
 	struct bk_writer *w = arg;
 
-	if (w->pipe.unverified == 0 || w->verifying || w->status != BK_OK ||
+	if (w->pipeline.unverified == 0 || w->verifying || w->status != BK_OK ||
 	    w->close_running || w->closed)
 		return;
 	w->verifying = true;
 	w->verify_time = bk_now(w->c->env);
 	/* Without a sync, a ZooKeeper follower may return stale metadata. */
 	bk_meta_sync(w->c->tree->meta, w->c->tree->root, on_synced,
-	    bk_guard_hold(w->guard));
+	    bk_guard_hold(w->weakref));
 }
 
 /* An idle writer connects and verifies early, so that its first entry does not
@@ -70,7 +70,7 @@ connect_early(void *arg)
 	struct bk_writer *w = arg;
 
 	if (!w->closing)
-		bk_pipe_connect(&w->pipe);
+		bk_pipeline_connect(&w->pipeline);
 }
 
 int

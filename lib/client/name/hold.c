@@ -7,20 +7,20 @@
  * may be truncated while it is written, so a change that fails with a version
  * conflict is retried as long as the chain still has this lock's epoch.
  */
-#include "client/name/hold_impl.h"
+#include "client/name/writer_lock_impl.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define RETRY_DELAY (100 * BK_MS)
-#define RELEASE_PATIENCE (5 * BK_SECOND) /* session expiry is the fallback */
+#define RELEASE_TIMEOUT (5 * BK_SECOND) /* session expiry is the fallback */
 
 static void append(struct bk_hold *h);
 static void release(struct bk_hold *h);
 
 void
-bk_hold_look_again(struct bk_hold *h)
+bk_writer_lock_retry(struct bk_hold *h)
 {
 	h->client->env->ops->timer_set(h->retry, RETRY_DELAY);
 }
@@ -29,7 +29,7 @@ struct bk_meta_op
 bk_hold_create_node(struct bk_hold *h)
 {
 	return ((struct bk_meta_op){.kind = BK_OP_CREATE,
-	    .path = h->holder_path,
+	    .path = h->lock_path,
 	    .data = bk_text_bytes(h->self),
 	    .node = BK_NODE_EPHEMERAL,
 	    .acl = BK_ACL_CONF});
@@ -39,7 +39,7 @@ struct bk_meta_op
 bk_hold_delete_node(struct bk_hold *h)
 {
 	return ((struct bk_meta_op){.kind = BK_OP_DELETE,
-	    .path = h->holder_path,
+	    .path = h->lock_path,
 	    .version = BK_ANY_VERSION});
 }
 
@@ -48,7 +48,7 @@ bk_hold_delete_node(struct bk_hold *h)
  * reread. Truncation and changes of settings do not affect the lock.
  */
 static bool
-is_ours(const struct bk_hold *h, const struct bk_chain_at *at)
+still_owned(const struct bk_hold *h, const struct bk_chain_at *at)
 {
 	return (at->chain.epoch == h->at.chain.epoch &&
 	    at->chain.state == BK_CHAIN_WRITING);
@@ -65,16 +65,16 @@ restore_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	if (!bk_unpin(&h->pins, h))
 		return;
 	h->state = HELD;
-	if (status == BK_OK && is_ours(h, at))
+	if (status == BK_OK && still_owned(h, at))
 		h->at = *at;
 	if (h->release_waits)
 		release(h);
-	else if (status != BK_OK || is_ours(h, at))
-		bk_hold_look_again(h);
+	else if (status != BK_OK || still_owned(h, at))
+		bk_writer_lock_retry(h);
 }
 
 static void
-restored(void *arg, enum bk_status status, const struct bk_chain_at *at)
+on_restored(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
@@ -94,27 +94,27 @@ restored(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	else if (status == BK_OK)
 		bk_hold_watch(h);
 	else
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 }
 
 static void
-restore(struct bk_hold *h)
+restore_node(struct bk_hold *h)
 {
 	struct bk_meta_op create = bk_hold_create_node(h);
 
 	if (h->state != HELD) {
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 		return;
 	}
 	h->state = CHANGING;
 	h->next = h->at;
 	bk_pin(&h->pins);
-	bk_chain_commit(h->client->tree, &h->at, &h->next, &create, 1, restored,
-	    h);
+	bk_chain_commit(h->client->tree, &h->at, &h->next, &create, 1,
+	    on_restored, h);
 }
 
 static void
-holder_watched(void *arg, enum bk_watch_event event, const char *path)
+on_node_event(void *arg, enum bk_watch_event event, const char *path)
 {
 	(void)event;
 	(void)path;
@@ -122,7 +122,7 @@ holder_watched(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static void
-holder_seen(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+on_node_checked(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	struct bk_hold *h = arg;
 
@@ -130,26 +130,26 @@ holder_seen(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	if (!bk_unpin(&h->pins, h) || h->state == RELEASED)
 		return;
 	if (status == BK_ENONODE)
-		restore(h);
+		restore_node(h);
 	else if (status != BK_OK)
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 }
 
 void
 bk_hold_watch(struct bk_hold *h)
 {
-	struct bk_watch watch = {holder_watched, h};
+	struct bk_watch watch = {on_node_event, h};
 
 	if (h->state == RELEASED)
 		return;
-	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
 	bk_pin(&h->pins);
-	bk_meta_exists(h->client->tree->meta, h->holder_path, watch,
-	    holder_seen, h);
+	bk_meta_exists(h->client->tree->meta, h->lock_path, watch,
+	    on_node_checked, h);
 }
 
 static void
-look_on(struct bk_hold *h)
+retry_while_held(struct bk_hold *h)
 {
 	/*
 	 * Set the watch first: the append may fail at once and free the lock.
@@ -160,16 +160,16 @@ look_on(struct bk_hold *h)
 }
 
 static void
-retry_due(void *arg)
+on_retry(void *arg)
 {
 	struct bk_hold *h = arg;
 
-	if (h->state == TAKING)
-		bk_hold_take(h);
+	if (h->state == ACQUIRING)
+		bk_writer_lock_acquire(h);
 	else if (h->state == RELEASED)
 		release(h);
 	else
-		look_on(h);
+		retry_while_held(h);
 }
 
 /* Appending a ledger and releasing the lock. */
@@ -184,7 +184,8 @@ change_done(struct bk_hold *h, enum bk_status status,
 	h->changed = NULL;
 	if (status == BK_OK)
 		h->at = *at;
-	changed(h->changed_arg, bk_hold_moved(status) ? BK_EFENCED : status);
+	changed(h->changed_arg,
+	    bk_writer_lock_is_conflict(status) ? BK_EFENCED : status);
 }
 
 /*
@@ -202,7 +203,7 @@ append_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	if (status != BK_OK) {
 		change_done(h, status, NULL);
-	} else if (!is_ours(h, at)) {
+	} else if (!still_owned(h, at)) {
 		change_done(h, BK_EFENCED, NULL);
 	} else if (at->chain.count == h->next.chain.count) {
 		change_done(h, BK_OK, at);
@@ -268,7 +269,7 @@ bk_hold_append(struct bk_hold *h, int64_t ledger_id, int32_t version,
 	if (h->state == HELD)
 		append(h);
 	else
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 }
 
 /*
@@ -277,12 +278,13 @@ bk_hold_append(struct bk_hold *h, int64_t ledger_id, int32_t version,
  * owner to end the log.
  */
 static void
-release_over(struct bk_hold *h, enum bk_status status)
+finish_release(struct bk_hold *h, enum bk_status status)
 {
 	bk_done_cb *changed = h->changed;
 
 	h->changed = NULL;
-	changed(h->changed_arg, bk_hold_moved(status) ? BK_OK : status);
+	changed(h->changed_arg,
+	    bk_writer_lock_is_conflict(status) ? BK_OK : status);
 }
 
 static void
@@ -292,16 +294,16 @@ release_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 
 	if (!bk_unpin(&h->pins, h))
 		return;
-	if (status == BK_OK && is_ours(h, at)) {
+	if (status == BK_OK && still_owned(h, at)) {
 		h->at = *at;
 		release(h);
 	} else {
-		release_over(h, status);
+		finish_release(h, status);
 	}
 }
 
 static void
-released(void *arg, enum bk_status status, const struct bk_chain_at *at)
+on_released(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
@@ -310,7 +312,7 @@ released(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		return;
 	if ((status == BK_ESTORE || status == BK_ESESSION) &&
 	    bk_meta_now(h->client->tree->meta) < h->release_until) {
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 	} else if (status == BK_EVERSION) {
 		bk_pin(&h->pins);
 		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
@@ -319,7 +321,7 @@ released(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		h->release_bare = true;
 		release(h);
 	} else {
-		release_over(h, status);
+		finish_release(h, status);
 	}
 }
 
@@ -335,19 +337,18 @@ release(struct bk_hold *h)
 		h->next.chain.state = BK_CHAIN_ENDED;
 	bk_pin(&h->pins);
 	bk_chain_commit(h->client->tree, &h->at, &h->next, &drop,
-	    h->release_bare ? 0 : 1, released, h);
+	    h->release_bare ? 0 : 1, on_released, h);
 }
 
 void
 bk_hold_release(struct bk_hold *h, bool ended, bk_done_cb *cb, void *arg)
 {
 	h->client->env->ops->timer_stop(h->retry);
-	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
 	h->changed = cb;
 	h->changed_arg = arg;
 	h->release_ended = ended;
-	h->release_until =
-	    bk_meta_now(h->client->tree->meta) + RELEASE_PATIENCE;
+	h->release_until = bk_meta_now(h->client->tree->meta) + RELEASE_TIMEOUT;
 	if (h->state == CHANGING)
 		h->release_waits = true;
 	else
@@ -371,16 +372,16 @@ bk_hold_open(struct bk_client *c, const char *name,
 	h->settings = *settings;
 	h->fence = fence;
 	h->may = may;
-	h->taken = cb;
-	h->taken_arg = arg;
+	h->acquired = cb;
+	h->acquired_arg = arg;
 	c->env->ops->random(c->env, &nonce, sizeof(nonce));
 	bk_holder_self(nonce, h->self);
-	h->retry = c->env->ops->timer_new(c->env, retry_due, h);
+	h->retry = c->env->ops->timer_new(c->env, on_retry, h);
 	if (h->retry == NULL) {
 		free(h);
 		return (NULL);
 	}
-	bk_hold_take(h);
+	bk_writer_lock_acquire(h);
 	return (h);
 }
 
@@ -389,7 +390,7 @@ bk_hold_free(struct bk_hold *h)
 {
 	if (h == NULL)
 		return;
-	bk_meta_unwatch(h->client->tree->meta, holder_watched, h);
+	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
 	h->client->env->ops->timer_free(h->retry);
 	bk_free_when_unpinned(&h->pins, h);
 }

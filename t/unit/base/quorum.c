@@ -1,12 +1,14 @@
 /*
- * quorum.c - striping, coverage and verdicts, against brute force for every
- * E up to 6.
+ * quorum.c - tests the quorum arithmetic. Coverage and striping are compared
+ * with a brute-force search for all ensemble sizes up to 6.
  */
 #include "quorum/quorum.h"
 #include "t/lib/tap.h"
 
-/* Could an unfenced writer still confirm some entry? Tries every entry and
- * every set of positions that might have answered it. */
+/*
+ * Return whether the positions outside known can form an ack quorum for some
+ * entry, by trying every entry and every set of positions.
+ */
 static bool
 writer_could_confirm(const struct bk_quorum *q, uint64_t known)
 {
@@ -34,8 +36,10 @@ wrong_coverage(const struct bk_quorum *q)
 	return (wrong);
 }
 
-/* Striping as the rule says: (entry + i) mod E, and first/last on a position
- * found by walking. */
+/*
+ * Count the results of bk_quorum_first_on() and bk_quorum_last_on() that differ
+ * from a linear search.
+ */
 static int
 wrong_striping(const struct bk_quorum *q)
 {
@@ -58,11 +62,12 @@ wrong_striping(const struct bk_quorum *q)
 }
 
 static void
-test_all_small(void)
+test_small_ensembles(void)
 {
 	struct bk_quorum q;
 	int coverage = 0, striping = 0, combinations = 0;
 
+	tap_case("coverage and striping match a brute-force search");
 	for (q.ensemble_size = 1; q.ensemble_size <= 6; q.ensemble_size++)
 		for (q.write_quorum = 1; q.write_quorum <= q.ensemble_size;
 		     q.write_quorum++)
@@ -72,9 +77,8 @@ test_all_small(void)
 				striping += wrong_striping(&q);
 				combinations++;
 			}
-	is_int(combinations, 56, "every E >= Qw >= Qa up to 6");
-	is_int(coverage, 0,
-	    "covered exactly when no writer can confirm another entry");
+	is_int(combinations, 56, "all E >= Qw >= Qa up to 6 were tried");
+	is_int(coverage, 0, "a set covers exactly if no ack quorum avoids it");
 	is_int(striping, 0, "first and last entry of each position");
 }
 
@@ -83,14 +87,17 @@ test_verdicts(void)
 {
 	struct bk_quorum q = {3, 3, 2};
 
-	is_int(bk_quorum_verdict(&q, 0, 1, 1), BK_VERDICT_OPEN,
-	    "3/3/2: one denial decides nothing");
+	tap_case("recovery verdicts follow from the response counts");
+	is_int(bk_quorum_verdict(&q, 0, 1, 1), BK_VERDICT_PENDING,
+	    "3/3/2: one missing replica decides nothing");
 	is_int(bk_quorum_verdict(&q, 0, 2, 2), BK_VERDICT_ABSENT,
-	    "3/3/2: two denials are absence");
+	    "3/3/2: two missing replicas mean absent");
 	is_int(bk_quorum_verdict(&q, 1, 2, 3), BK_VERDICT_PRESENT,
-	    "one positive answer wins");
+	    "one replica with the entry means present");
 	is_int(bk_quorum_verdict(&q, 0, 1, 3), BK_VERDICT_UNDECIDED,
-	    "errors are never absence");
+	    "errors do not count as missing replicas");
+
+	tap_case("invalid quorum sizes are rejected");
 	ok(!bk_quorum_valid(&(struct bk_quorum){2, 3, 2}) &&
 		!bk_quorum_valid(&(struct bk_quorum){3, 2, 3}) &&
 		!bk_quorum_valid(&(struct bk_quorum){3, 2, 0}) &&
@@ -117,6 +124,7 @@ test_choice(void)
 	uint64_t seed = 1;
 	size_t out[5], n = 0;
 
+	tap_case("ensembles are random and respect exclusions");
 	for (i = 0; i < 4000; i++) {
 		n = bk_ensemble_choose(ids, 5, not_these, 2, 3, next_random,
 		    &seed, out);
@@ -125,19 +133,19 @@ test_choice(void)
 		counts[out[0]]++;
 	}
 	ok(n == 3 && repeats == 0, "three distinct bookies are chosen");
-	is_int(counts[1], 0, "never an excluded one");
+	is_int(counts[1], 0, "an excluded bookie is not chosen");
 	ok(counts[0] > 800 && counts[2] > 800 && counts[3] > 800 &&
 		counts[4] > 800,
-	    "the others come first equally often");
+	    "the other bookies come first about equally often");
 	is_int(bk_ensemble_choose(ids, 5, not_these, 2, 5, next_random, &seed,
 		   out),
-	    4, "fewer when there are fewer");
+	    4, "fewer are chosen if too few are eligible");
 }
 
 int
 main(void)
 {
-	test_all_small();
+	test_small_ensembles();
 	test_verdicts();
 	test_choice();
 	return (tap_done());

@@ -1,9 +1,11 @@
 /*
- * client_golden.c - answers spoiled on their way, as they were for the Java
- * client 4.17.3 (t/data/peer/client-faults.txt): ours makes the same of each,
- * or something else for a reason that stands here. What the file says of a
- * ledger's record after a failed add is left out: a writer of ours that could
- * not go on leaves the record alone (spec/client-protocol.md 1.9).
+ * client_golden.c - compares the client's handling of corrupted responses with
+ * that of Apache's Java client 4.17.3, recorded in
+ * t/data/peer/client-faults.txt.
+ *
+ * Intended differences are listed below. The recorded ledger metadata after a
+ * failed add is not compared, because this writer leaves the metadata unchanged
+ * when it fails.
  */
 #include "crypto/digest.h"
 #include "loop/conn/conn.h"
@@ -17,22 +19,23 @@
 #include <unistd.h>
 
 #define LIMIT (20 * BK_SECOND)
-#define TIMEOUT (300 * BK_MS) /* of a request that nobody answers */
+#define TIMEOUT (300 * BK_MS) /* for requests that get no usable response */
 #define LEDGER 7
 #define RULE_MAX 32
 
-/* Where we mean to differ: a case up to its "=>", what we make of it, why. */
+/* Intended differences: the start of the case's line, the result and why. */
 static const struct {
 	const char *start;
 	const char *ours;
 	const char *why;
 } differences[] = {
     {"[closebatch]", "BookieHandleNotAvailable",
-	"that single reads follow is the reader's part, not the connection's"},
+	"the reader, not the connection, falls back to single reads"},
     {"[v2code 2 107]", "Read",
-	"a code we know, if one that no bookie sends in version 2"},
+	"the code is known, although no bookie sends it in version 2"},
     {"[v3headerlast]", "BookieHandleNotAvailable",
-	"the first byte tells the version, and no bookie writes it so"},
+	"the first byte identifies the version, and no bookie puts "
+	"the header last"},
 };
 
 struct world {
@@ -43,14 +46,14 @@ struct world {
 	struct bk_target target;
 	struct bk_env *env;
 	struct bk_digester digester;
-	char rule[RULE_MAX]; /* "" or what stands in brackets */
+	char rule[RULE_MAX]; /* corruption rule in effect, or "" */
 	uint8_t entry[2][64];
 	size_t entry_len;
 	bool done;
 	enum bk_status status;
 };
 
-/* The bookie: two entries, and a rule by which its answers are spoiled. */
+/* A fake bookie that has two entries and corrupts its responses by a rule. */
 
 static bool
 rule_is(const struct world *w, const char *name)
@@ -64,10 +67,10 @@ entry_of(struct world *w, int64_t id)
 	return ((struct bk_bytes){w->entry[id == 0 ? 0 : 1], w->entry_len});
 }
 
-/* "v2code O C": answers to opcode O have code C, and nothing behind it. */
+/* Apply the rule "v2code O C": responses to opcode O get code C and no body. */
 static void
-spoil_code(const struct world *w, const struct bk_request *req, uint8_t *frame,
-    size_t *len)
+corrupt_code(const struct world *w, const struct bk_request *req,
+    uint8_t *frame, size_t *len)
 {
 	size_t head = req->op == BK_OP_BATCH_READ ? 36 : 28;
 	unsigned opcode, code;
@@ -80,12 +83,12 @@ spoil_code(const struct world *w, const struct bk_request *req, uint8_t *frame,
 	bk_be32_put(frame, (uint32_t)(head - 4));
 }
 
-/* Rules that change bytes of a v2 answer in place. */
+/* Apply the rules that modify a v2 response in place. */
 static void
-spoil_v2(const struct world *w, const struct bk_request *req, uint8_t *frame,
+corrupt_v2(const struct world *w, const struct bk_request *req, uint8_t *frame,
     size_t *len)
 {
-	spoil_code(w, req, frame, len);
+	corrupt_code(w, req, frame, len);
 	if (rule_is(w, "v2errbody"))
 		bk_be32_put(frame + 8, 2);
 	else if (rule_is(w, "v2flags"))
@@ -113,14 +116,14 @@ put_frame(struct bk_buf *out, const struct bk_buf *header, const void *rest,
 	(void)bk_buf_put(out, rest, len);
 }
 
-/* {header, status} and, for some rules, an inner message. */
+/* Build a handwritten v3 response if the rule has one, or return false. */
 static bool
 answer_v3(const struct world *w, const struct bk_request *req,
     struct bk_buf *out)
 {
 	static const struct {
 		const char *rule;
-		const char *rest; /* behind the header, in hex */
+		const char *rest; /* bytes after the header, in hex */
 	} bare[] = {
 	    {"v3outer", "109303"},
 	    {"v3outereok", "1000"},
@@ -150,7 +153,7 @@ answer_v3(const struct world *w, const struct bk_request *req,
 	return (true);
 }
 
-/* The header (0a LEN ...) of a v3 frame moved behind the rest. */
+/* Move the header field (0a LEN ...) of a v3 frame to the end. */
 static void
 header_last(uint8_t *frame, size_t len)
 {
@@ -164,7 +167,7 @@ header_last(uint8_t *frame, size_t len)
 }
 
 static void
-spoil_v3(const struct world *w, uint8_t *frame, size_t *len)
+corrupt_v3(const struct world *w, uint8_t *frame, size_t *len)
 {
 	if (rule_is(w, "v3op"))
 		frame[4 + 2 + 3] = 5;
@@ -182,7 +185,7 @@ spoil_v3(const struct world *w, uint8_t *frame, size_t *len)
 	}
 }
 
-/* The answer of a sound bookie. maxLAC stands last, as Java writes it. */
+/* Build an uncorrupted response. maxLAC comes last, as in Apache's bookie. */
 static void
 answer(struct world *w, const struct bk_request *req, struct bk_buf *out)
 {
@@ -209,7 +212,7 @@ on_request(void *arg, uint8_t *payload, size_t len)
 	uint8_t *frame;
 
 	if (bk_request_decode(payload, len, &req) != BK_OK)
-		errx(1, "our client sends what is no request");
+		errx(1, "the client sent a malformed request");
 	if (rule_is(w, "mute"))
 		return (true);
 	if (rule_is(w, "closebatch") && req.op == BK_OP_BATCH_READ)
@@ -221,9 +224,9 @@ on_request(void *arg, uint8_t *payload, size_t len)
 		frame = bk_buf_head(&out);
 		len = bk_buf_len(&out);
 		if (req.version == 3)
-			spoil_v3(w, frame, &len);
+			corrupt_v3(w, frame, &len);
 		else
-			spoil_v2(w, &req, frame, &len);
+			corrupt_v2(w, &req, frame, &len);
 		if (rule_is(w, "flip"))
 			frame[len - 1] ^= 1;
 		(void)bk_buf_put(bk_conn_out(w->conn), frame, len);
@@ -283,7 +286,7 @@ listen_somewhere(struct world *w)
 	w->listener = bk_listener_new(w->loop, w->fd, on_accepted, w);
 }
 
-/* Two entries with the digest whose upper half is always zero. */
+/* Build two entries with CRC32 digests, whose upper four bytes are zero. */
 static void
 make_entries(struct world *w)
 {
@@ -317,7 +320,7 @@ resolve(void *arg, const char *bookie_id, struct bk_target *target)
 	return (0);
 }
 
-/* As a reader judges it: an answer counts when its entry is sound. */
+/* Record the status of a response, verifying its digest as a reader would. */
 static void
 on_reply(void *arg, const struct bk_response *resp)
 {
@@ -354,12 +357,12 @@ ask(struct world *w, enum bk_op op, int64_t entry_id, unsigned version)
 	    rule_is(w, "v2realid"))
 		timeout = TIMEOUT;
 	w->done = false;
-	bk_rpc_hint(w->env, "one"); /* no pause before the next connection */
+	bk_rpc_hint(w->env, "one"); /* reconnect without backoff */
 	if (w->env->ops->send(w->env, w->env->ops->peer(w->env, "one"), &req,
 		timeout, on_reply, w) == 0)
 		err(1, "send");
 	if (!bk_loop_run_until(w->loop, &w->done, bk_clock_now() + LIMIT))
-		errx(1, "no end of a request");
+		errx(1, "timed out waiting for a request to complete");
 	return (w->status);
 }
 
@@ -390,9 +393,11 @@ close_world(struct world *w)
 	bk_loop_free(w->loop);
 }
 
-/* What Java calls it: the exception's name without BK and Exception. An add
- * that fails otherwise makes the writer look for another bookie, and here is
- * none. */
+/*
+ * Return the name of the equivalent Java exception, without "BK" and
+ * "Exception". After most add errors a writer looks for a replacement bookie,
+ * and there is none here.
+ */
 static const char *
 java_name(enum bk_op op, enum bk_status status)
 {
@@ -410,7 +415,7 @@ java_name(enum bk_op op, enum bk_status status)
 	if (op == BK_OP_ADD)
 		return ("NotEnoughBookies");
 	if (op == BK_OP_READ_LAC && status == BK_ENOENTRY)
-		return (""); /* a result: nothing is confirmed */
+		return (""); /* success, with nothing confirmed */
 	switch (status) {
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:
@@ -429,7 +434,7 @@ java_name(enum bk_op op, enum bk_status status)
 	}
 }
 
-/* "=> BKxyzException rc ..." or a result. */
+/* Extract "xyz" from "=> BKxyzException ...", or "" for a successful result. */
 static void
 java_result(const char *line, char name[64])
 {
@@ -464,15 +469,16 @@ op_of(const char *what, int64_t *entry_id)
 	return (strncmp(what, "readLAC", 7) == 0 ? BK_OP_READ_LAC : BK_OP_READ);
 }
 
-/* One line: "[rule] operation => what Java made of it". */
+/* Run the case in a line of the form "[rule] operation => Java's result". */
 static void
-play(struct world *w, const char *line)
+run_case(struct world *w, const char *line)
 {
 	const char *what = strstr(line, "] "), *want = intended(line);
 	char name[64];
 	int64_t entry_id;
 	enum bk_op op;
 
+	tap_case("corrupted response: %s", line);
 	(void)snprintf(w->rule, sizeof(w->rule), "%.*s", (int)(what - line - 1),
 	    line + 1);
 	op = op_of(what + 2, &entry_id);
@@ -480,7 +486,7 @@ play(struct world *w, const char *line)
 	is_str(java_name(op, ask(w, op, entry_id, 0)),
 	    want != NULL ? want : name, "%s", line);
 	w->rule[0] = '\0';
-	is_int(ask(w, BK_OP_READ, 1, 0), BK_OK, "and the next is fine");
+	is_int(ask(w, BK_OP_READ, 1, 0), BK_OK, "the next request succeeds");
 }
 
 int
@@ -495,7 +501,7 @@ main(void)
 			close_world(&w);
 			open_world(&w, 3);
 		} else if ((*line)[0] == '[') {
-			play(&w, *line);
+			run_case(&w, *line);
 		}
 	}
 	close_world(&w);

@@ -1,110 +1,121 @@
 /*
- * hub_client.c - the client of hubs against hubs that die, refuse, keep silent
- * and change owners: what is published is stored once and in order.
+ * hub_client.c - tests that the hub client stores each message once and in
+ * order while hubs disconnect, refuse requests, hang and change ownership.
  */
 #include "t/lib/fixtures/fakehub_client.h"
 
 #include <limits.h>
 
 static void
-publishes_to_owners(void)
+test_publish(void)
 {
 	struct bk_hub_config config = {0};
 
+	tap_case("messages are published to the hubs that own their topics");
 	begin(false, &config);
 	publish(1, 5000, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 5000,
-	    "messages to ten topics are answered");
-	is_stored(5000, "over three hubs");
-	ok(hubs[0].nguests == 1 && hubs[1].nguests <= 1 && hubs[2].nguests <= 1,
-	    "one connection to each hub is enough");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 5000,
+	    "all messages to ten topics are acknowledged");
+	is_stored(5000, "with three hubs");
+	ok(hubs[0].nconns == 1 && hubs[1].nconns <= 1 && hubs[2].nconns <= 1,
+	    "the client opens at most one connection per hub");
 	end();
 }
 
-/* Losses, refusals, silence. */
+/* Lost connections, refusals and hung hubs. */
 
 static void
-keeps_order_over_losses(void)
+test_resend(void)
 {
 	struct bk_hub_config config = {0};
 
+	tap_case("messages are resent in order after a lost connection");
 	begin(false, &config);
 	publish(1, 1000, 10);
-	(void)until(all_answered, NULL);
+	(void)until(all_completed, NULL);
 	hubs[0].close_after = 50;
 	hubs[1].close_after = 1;
 	hubs[2].close_after = 120;
 	publish(1001, 4000, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 4000,
-	    "connections end before the answers: all are answered");
-	is_stored(4000, "sent again after a loss");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 4000,
+	    "all messages are acknowledged although connections close");
+	is_stored(4000, "after lost connections");
+
+	tap_case("messages are resent in order after a refusal");
 	hubs[0].refuse = 3;
 	hubs[1].refuse = 1;
 	hubs[2].refuse = 20;
 	publish(4001, 6000, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 6000,
-	    "hubs refuse some of many in flight: all are answered");
-	is_stored(6000, "sent again after a refusal");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 6000,
+	    "all messages are acknowledged although hubs refuse some");
+	is_stored(6000, "after refusals");
 	end();
 }
 
-/* More than this often for the map. */
+/* Return whether at least two more owner map queries arrived than *arg. */
 static bool
-is_asked(const void *arg)
+was_queried(const void *arg)
 {
 	const unsigned *before = arg;
 
-	return (hubs[0].questions + hubs[1].questions + hubs[2].questions >
+	return (hubs[0].owner_queries + hubs[1].owner_queries +
+		hubs[2].owner_queries >
 	    *before + 1);
 }
 
 static void
-follows_owners(void)
+test_owner_changes(void)
 {
 	struct bk_hub_config config = {0};
-	unsigned questions;
+	unsigned owner_queries;
 
+	tap_case("publishing follows a change of owners");
 	begin(false, &config);
 	publish(1, 500, 10);
-	(void)until(all_answered, NULL);
+	(void)until(all_completed, NULL);
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = (uint16_t)((owners[i] + 1) % HUBS);
 	map_version++;
 	publish(501, 1500, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 1500,
-	    "all shards change owners: all are answered");
-	is_stored(1500, "over a change of owners");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 1500,
+	    "all messages are acknowledged after every shard moves");
+	is_stored(1500, "after a change of owners");
 
+	tap_case("publishing moves away from a hung hub");
 	hubs[2].silent = true;
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = owners[i] == 2 ? 0 : owners[i];
 	map_version++;
 	publish(1501, 2500, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 2500,
-	    "a hub is stopped and others have its shards: all are answered");
-	is_stored(2500, "over a silent hub");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 2500,
+	    "all messages are acknowledged after a hung hub loses its "
+	    "shards");
+	is_stored(2500, "after a hub hangs");
 	hubs[2].silent = false;
 
-	/* Nobody has the shards for a moment. */
+	tap_case("publishing waits for shards to get an owner");
+	/* Leave all shards without an owner for a while. */
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = NOBODY;
 	map_version++;
-	questions = hubs[0].questions + hubs[1].questions + hubs[2].questions;
-	drop_guests(&hubs[0]);
-	drop_guests(&hubs[1]);
-	drop_guests(&hubs[2]);
+	owner_queries = hubs[0].owner_queries + hubs[1].owner_queries +
+	    hubs[2].owner_queries;
+	drop_conns(&hubs[0]);
+	drop_conns(&hubs[1]);
+	drop_conns(&hubs[2]);
 	publish(2501, 3000, 10);
-	(void)until(is_asked, &questions);
+	(void)until(was_queried, &owner_queries);
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = 1;
 	map_version++;
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 3000,
-	    "shards without an owner get one: all are answered");
-	is_stored(3000, "over a time without owners");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 3000,
+	    "all messages are acknowledged once the shards have an owner "
+	    "again");
+	is_stored(3000, "after a period without owners");
 	end();
 }
 
-/* Nobody there. */
+/* Outages. */
 
 static bool
 is_needed(const void *arg)
@@ -128,84 +139,90 @@ is_relieved(const void *arg)
 }
 
 static void
-waits_for_hubs(void)
+test_outage(void)
 {
 	struct bk_hub_config config = {0};
 	const char *address = hubs[1].address;
 
+	tap_case("an outage is reported once and ends when a hub appears");
 	begin(false, &config);
 	for (int i = 0; i < HUBS; i++)
 		hub_stop(&hubs[i]);
 	publish(1, 100, 10);
-	ok(until(is_needed, NULL), "nobody answers: help is called for");
+	ok(until(is_needed, NULL), "need() is called when no hub responds");
 	ok(until(is_troubled, NULL) && troubles == 1,
-	    "and the trouble is told once");
+	    "the outage is reported once");
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = 1;
 	hub_start(&hubs[1]);
 	bk_hub_addresses(hub, &address, 1);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 100,
-	    "a hub at a new address takes what waited");
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 100,
+	    "a hub at a new address receives the queued messages");
 	ok(until(is_relieved, NULL) && reliefs == 1,
-	    "the end of the trouble is told once");
+	    "the end of the outage is reported once");
 	end();
 }
 
 static void
-says_why(void)
+test_refusal_reason(void)
 {
 	struct bk_hub_config config = {0};
 
+	tap_case("an outage report includes the hub's reason");
 	begin(false, &config);
 	for (int i = 0; i < HUBS; i++)
 		hubs[i].refuse = UINT_MAX;
 	publish(1, 100, 10);
 	ok(until(is_troubled, NULL) && strstr(trouble, ": no log") != NULL,
-	    "what is told is why the first message is refused, not the rest");
+	    "the report gives the reason for the first refusal");
 	end();
 }
 
 static void
-gives_up(void)
+test_timeout(void)
 {
 	struct bk_hub_config config = {.patience = BK_SECOND};
 
+	tap_case("publishes time out when no hub is reachable");
 	begin(false, &config);
 	for (int i = 0; i < HUBS; i++)
 		hub_stop(&hubs[i]);
 	publish(1, 100, 10);
-	ok(until(all_answered, NULL) && by_status[BK_EUNREACHABLE] == 100,
-	    "what nobody takes in time fails as not stored");
-	ok(in_order == 100, "all are told, in order by topic");
+	ok(until(all_completed, NULL) && by_status[BK_EUNREACHABLE] == 100,
+	    "all publishes fail with EUNREACHABLE");
+	ok(in_order == 100,
+	    "the failures are reported in order for each topic");
 	end();
 }
 
 static void
-keeps_its_window(void)
+test_window(void)
 {
 	struct bk_hub_config config = {.window_messages = 8};
 
+	tap_case("a publish respects the window and the size limits");
 	begin(false, &config);
 	publish(1, 8, 1);
 	ok(bk_hub_publish(hub, text("t0"), text("9"),
 	       (struct bk_bytes){NULL, 0}, NULL) == -1 &&
-		errno == EAGAIN && answered == 0,
-	    "a full window takes no more");
-	ok(until(all_answered, NULL) && rooms == 1, "room is told once");
+		errno == EAGAIN && completed == 0,
+	    "a publish into a full window gives EAGAIN");
+	ok(until(all_completed, NULL) && rooms == 1, "room() is called once");
 	ok(bk_hub_publish(hub, text(""), text("9"), (struct bk_bytes){NULL, 0},
 	       NULL) == -1 &&
 		errno == EMSGSIZE,
-	    "a topic without a name is refused");
+	    "an empty topic name is refused");
 	end();
 }
 
 /* Apache's hubs. */
 
 static void
-follows_redirects(void)
+test_java_hubs(void)
 {
 	struct bk_hub_config config = {0};
 
+	tap_case("redirects from Java hubs are followed");
 	begin(true, &config);
 	for (int i = 0; i < 10; i++) {
 		(void)snprintf(topics[i].name, sizeof(topics[i].name), "t%d",
@@ -214,32 +231,35 @@ follows_redirects(void)
 	}
 	ntopics = 10;
 	publish(1, 1000, 10);
-	ok(until(all_answered, NULL) && by_status[BK_OK] == 1000,
+	ok(until(all_completed, NULL) && by_status[BK_OK] == 1000,
 	    "a Java hub's redirects are followed");
-	is_stored(1000, "by topic");
-	ok(hubs[0].questions == 1 && hubs[1].last.claim &&
+	is_stored(1000, "after redirects");
+	ok(hubs[0].owner_queries == 1 && hubs[1].last.claim &&
 		hubs[1].last.ntried == 1 &&
 		strcmp(hubs[1].last_tried, hubs[0].address + 6) == 0,
-	    "the hub is told that it was named, and by whom");
+	    "a redirected request names the hub that redirected it");
+
+	tap_case("a publish to a Java hub is not resent");
 	hubs[1].close_after = 10;
 	publish(1001, 1100, 10);
-	ok(until(all_answered, NULL) &&
+	ok(until(all_completed, NULL) &&
 		by_status[BK_OK] + by_status[BK_EOUTCOME] == 1100 &&
 		by_status[BK_EOUTCOME] >= 10,
-	    "what a Java hub did not answer is told as uncertain, not repeated");
+	    "a publish without a response fails with EOUTCOME and is not "
+	    "resent");
 	end();
 }
 
 int
 main(void)
 {
-	publishes_to_owners();
-	keeps_order_over_losses();
-	follows_owners();
-	waits_for_hubs();
-	says_why();
-	gives_up();
-	keeps_its_window();
-	follows_redirects();
+	test_publish();
+	test_resend();
+	test_owner_changes();
+	test_outage();
+	test_refusal_reason();
+	test_timeout();
+	test_window();
+	test_java_hubs();
 	return (tap_done());
 }

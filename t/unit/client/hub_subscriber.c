@@ -1,6 +1,6 @@
 /*
- * hub_subscriber.c - a subscriber against hubs that die, refuse and change owners:
- * each message comes once and in order, at its own speed.
+ * hub_subscriber.c - tests that a subscriber gets each message once and in
+ * order while hubs disconnect, refuse requests and change ownership.
  */
 #include "t/lib/fixtures/fakehub_client.h"
 
@@ -8,21 +8,22 @@ struct reader {
 	struct bk_hub_sub *sub;
 	bool ready, ended;
 	enum bk_status status;
-	long last; /* message */
+	long last; /* number in the last message */
 	size_t count;
-	size_t wrong;       /* not the one behind the last */
-	size_t pause_after; /* messages; 0: never */
+	size_t wrong;       /* messages that arrived out of sequence */
+	size_t pause_after; /* pause after this many messages; 0 never does */
 	unsigned pauses;
 	bool consumes;
-	bool leaves; /* frees itself at the first message */
+	bool leaves; /* free the subscription at the first message */
 };
 
 static void
-on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct reader *r = arg;
 
-	(void)answer;
+	(void)response;
 	r->ready = true;
 	r->status = status;
 }
@@ -86,13 +87,13 @@ is_ended(const void *arg)
 	return (((const struct reader *)arg)->ended);
 }
 
-/* It has the last of the messages that were published. */
+/* Return whether the subscriber has received the last published message. */
 static bool
 has_all(const void *arg)
 {
 	const struct reader *r = arg;
 
-	return (r->last == (long)answered && answered == published);
+	return (r->last == (long)completed && completed == published);
 }
 
 static struct bk_hub_sub_params
@@ -118,32 +119,35 @@ static bool
 is_served(const void *arg)
 {
 	(void)arg;
-	return (fake_sub(&topics[0], text("r"))->guest != NULL);
+	return (fake_sub(&topics[0], text("r"))->peer != NULL);
 }
 
-/* A publish that meets a dead connection is uncertain with Java's hubs, and so
- * would leave a gap here: there the loss has to be noticed first. */
+/*
+ * With Java hubs, a publish on a dead connection is not resent and would leave
+ * a gap. The test therefore waits for the client to reconnect first.
+ */
 static void
-delivers_over_losses(bool java)
+test_reconnect(bool java)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params params = named("r");
 	struct reader r = {.consumes = true};
-	const char *kind = java ? "Java's hubs" : "our hubs";
+	const char *kind = java ? "Java hubs" : "hub-relay";
 
+	tap_case("%s: delivery survives lost connections", kind);
 	begin(java, &config);
 	subscribe(&r, &params);
 	ok(until(is_ready, &r) && r.status == BK_OK, "%s: subscribed", kind);
 	for (size_t i = 0; i < 10; i++) {
 		publish(i * 100 + 1, i * 100 + 100, 1);
-		(void)until(i % 2 == 0 ? has_all : all_answered, &r);
-		drop_guests(&hubs[i % HUBS]);
+		(void)until(i % 2 == 0 ? has_all : all_completed, &r);
+		drop_conns(&hubs[i % HUBS]);
 		if (java)
 			(void)until(is_served, NULL);
 	}
 	ok(until(has_all, &r) && r.count == 1000 && r.wrong == 0,
-	    "%s: each message comes once, in order, whatever is lost", kind);
-	ok(until(is_consumed, NULL), "%s: what was consumed is known there",
+	    "%s: each message arrives once and in order", kind);
+	ok(until(is_consumed, NULL), "%s: the hub has the consumed position",
 	    kind);
 	bk_hub_sub_free(r.sub);
 	end();
@@ -160,17 +164,18 @@ send_event(enum bk_hub_event event, int code)
 	    .subscriber = text("r"),
 	};
 
-	respond(s->guest, &r);
-	s->guest = NULL;
+	respond(s->peer, &r);
+	s->peer = NULL;
 }
 
 static void
-takes_events(void)
+test_events(void)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params params = named("r");
 	struct reader r = {.consumes = true};
 
+	tap_case("a subscriber handles moves, takeovers and deletion");
 	begin(false, &config);
 	subscribe(&r, &params);
 	(void)until(is_ready, &r);
@@ -181,10 +186,10 @@ takes_events(void)
 	send_event(BK_HUB_TOPIC_MOVED, BK_HUB_OK);
 	publish(11, 20, 1);
 	ok(until(has_all, &r) && r.count == 20 && r.wrong == 0,
-	    "a topic that moved goes on at its new owner");
+	    "delivery continues at the topic's new owner");
 	send_event(BK_HUB_FORCED_CLOSED, BK_HUB_OK);
 	ok(until(is_ended, &r) && r.status == BK_EFENCED,
-	    "a subscription taken with force ends");
+	    "a takeover ends the subscription with EFENCED");
 	bk_hub_sub_free(r.sub);
 
 	r = (struct reader){.last = 20};
@@ -192,7 +197,7 @@ takes_events(void)
 	(void)until(is_ready, &r);
 	send_event(BK_HUB_NO_EVENT, BK_HUB_NOT_SUBSCRIBED);
 	ok(until(is_ended, &r) && r.status == BK_ENOENTRY,
-	    "one that somebody removed ends");
+	    "a deleted subscription ends with ENOENTRY");
 	bk_hub_sub_free(r.sub);
 	end();
 }
@@ -209,51 +214,55 @@ is_refused(struct bk_hub_sub_params params, enum bk_status status,
 }
 
 static void
-tells_why_not(void)
+test_refusals(void)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params params = named("r");
 	struct reader r = {0};
 
+	tap_case("a refused subscription reports the reason");
 	begin(false, &config);
 	params.mode = BK_HUB_ATTACH;
-	is_refused(params, BK_ENOENTRY, "nothing to attach to");
+	is_refused(params, BK_ENOENTRY,
+	    "attaching to a missing subscription fails");
 	params.mode = BK_HUB_CREATE;
 	subscribe(&r, &params);
 	(void)until(is_ready, &r);
 	ok(bk_hub_subscribe(hub, &params, NULL, NULL) == NULL &&
 		errno == EEXIST,
-	    "one client subscribes once");
+	    "one client cannot open the same subscription twice");
 	bk_hub_sub_free(r.sub);
-	is_refused(params, BK_EEXIST, "created twice");
+	is_refused(params, BK_EEXIST,
+	    "creating an existing subscription fails");
 	params.mode = BK_HUB_ATTACH;
 	for (int i = 0; i < HUBS; i++)
 		hubs[i].busy = 2;
-	is_refused(params, BK_OK, "busy for a moment is waited for");
+	is_refused(params, BK_OK, "a briefly busy subscription is retried");
 	for (int i = 0; i < HUBS; i++)
 		hubs[i].busy = 100;
-	is_refused(params, BK_EHELD, "busy for long is told");
+	is_refused(params, BK_EHELD,
+	    "a subscription that stays busy fails with EHELD");
 	end();
 }
 
 /* Pauses. */
 
-struct going {
+struct progress {
 	const struct reader *reader;
 	unsigned pauses;
 };
 
 static bool
-went_on(const void *arg)
+has_progressed(const void *arg)
 {
-	const struct going *g = arg;
+	const struct progress *g = arg;
 
 	return (g->reader->pauses > g->pauses || g->reader->last == 20000);
 }
 
-/* A subscriber who takes 3000 messages at a time, and one who takes all. */
+/* One subscriber pauses after every 3000 messages, and another never pauses. */
 static void
-pauses(void)
+test_pause(void)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params slow = named("slow");
@@ -261,8 +270,9 @@ pauses(void)
 	struct reader s = {.pause_after = 3000, .consumes = true};
 	struct reader f = {.consumes = true};
 	const struct fake_hub *owner = &hubs[shard_of("t0") % HUBS];
-	struct going going = {.reader = &s};
+	struct progress progress = {.reader = &s};
 
+	tap_case("a paused subscriber loses nothing and blocks no other");
 	begin(false, &config);
 	subscribe(&s, &slow);
 	subscribe(&f, &fast);
@@ -270,26 +280,26 @@ pauses(void)
 	(void)until(is_ready, &f);
 	publish(1, 5000, 1);
 	ok(until(has_all, &f) && s.last == 3000 && owner->closes == 0,
-	    "a short pause is none of the hub's business");
+	    "a short pause is buffered without a request to the hub");
 	bulk = 200;
 	publish(5001, 20000, 1);
 	ok(until(has_all, &f) && f.wrong == 0 && s.last == 3000,
-	    "who pauses holds up nobody else");
-	ok(owner->closes == 1, "after a while the hub is told to stop");
-	while (s.last < 20000 && s.pauses > going.pauses) {
-		going.pauses = s.pauses;
+	    "a paused subscriber does not block the other");
+	ok(owner->closes == 1, "a full buffer pauses delivery at the hub");
+	while (s.last < 20000 && s.pauses > progress.pauses) {
+		progress.pauses = s.pauses;
 		bk_hub_sub_resume(s.sub);
-		(void)until(went_on, &going);
+		(void)until(has_progressed, &progress);
 	}
 	ok(s.last == 20000 && s.count == 20000 && s.wrong == 0,
-	    "who goes on gets all that came meanwhile, once and in order");
+	    "after resuming, every message arrives once and in order");
 	bk_hub_sub_free(s.sub);
 	bk_hub_sub_free(f.sub);
 	bulk = 0;
 	end();
 }
 
-/* Ends. */
+/* Closing and unsubscribing. */
 
 static bool
 has_left(const void *arg)
@@ -298,28 +308,29 @@ has_left(const void *arg)
 }
 
 struct outcome {
-	bool told;
+	bool reported;
 	enum bk_status status;
 };
 
 static void
-on_done(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_done(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
 	struct outcome *o = arg;
 
-	(void)answer;
-	o->told = true;
+	(void)response;
+	o->reported = true;
 	o->status = status;
 }
 
 static bool
-is_told(const void *arg)
+is_reported(const void *arg)
 {
-	return (((const struct outcome *)arg)->told);
+	return (((const struct outcome *)arg)->reported);
 }
 
 static void
-ends(void)
+test_close(void)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params params = named("r");
@@ -327,26 +338,27 @@ ends(void)
 	struct outcome closed = {0};
 	struct outcome gone = {0};
 
+	tap_case("a subscription can be freed, closed and deleted");
 	begin(false, &config);
 	subscribe(&r, &params);
 	(void)until(is_ready, &r);
 	publish(1, 10, 1);
 	ok(until(has_left, &r) && r.count == 1,
-	    "a subscription may be freed by its own message");
+	    "a subscription can be freed from its message callback");
 
 	r = (struct reader){.consumes = true};
 	params.mode = BK_HUB_ATTACH;
 	subscribe(&r, &params);
 	(void)until(has_all, &r);
-	drop_guests(&hubs[owners[shard_of("t0")]]);
+	drop_conns(&hubs[owners[shard_of("t0")]]);
 	ok(bk_hub_sub_close(r.sub, on_done, &closed) == 0 &&
-		until(is_told, &closed) && closed.status == BK_OK &&
+		until(is_reported, &closed) && closed.status == BK_OK &&
 		fake_sub(&topics[0], text("r"))->consumed == 10,
-	    "a close over a loss has stored what was consumed");
+	    "a close stores the position although the connection was lost");
 	bk_hub_sub_free(r.sub);
 
 	r = (struct reader){.last = 10, .consumes = true};
-	closed.told = false;
+	closed.reported = false;
 	subscribe(&r, &params);
 	(void)until(is_ready, &r);
 	publish(11, 20, 1);
@@ -356,39 +368,39 @@ ends(void)
 	map_version++;
 	fake_sub(&topics[0], text("r"))->consumed = 10;
 	ok(bk_hub_sub_close(r.sub, on_done, &closed) == 0 &&
-		until(is_told, &closed) && closed.status == BK_OK &&
+		until(is_reported, &closed) && closed.status == BK_OK &&
 		fake_sub(&topics[0], text("r"))->consumed == 20,
-	    "a close where the topic was has stored it where it is");
+	    "a close stores the position at the topic's new owner");
 	bk_hub_sub_free(r.sub);
 	ok(bk_hub_unsubscribe(hub, text("t0"), text("r"), on_done, &gone) ==
 		    0 &&
-		until(is_told, &gone) && gone.status == BK_OK &&
+		until(is_reported, &gone) && gone.status == BK_OK &&
 		topics[0].nsubs == 0,
-	    "unsubscribed");
-	gone.told = false;
+	    "unsubscribing deletes the subscription");
+	gone.reported = false;
 	ok(bk_hub_unsubscribe(hub, text("t0"), text("r"), on_done, &gone) ==
 		    0 &&
-		until(is_told, &gone) && gone.status == BK_ENOENTRY,
-	    "there is nothing to unsubscribe");
+		until(is_reported, &gone) && gone.status == BK_ENOENTRY,
+	    "unsubscribing again gives ENOENTRY");
 	end();
 }
 
-/* Skipping twice must not skip twice as far. */
 static void
-seeks(void)
+test_seek(void)
 {
 	struct bk_hub_config config = {0};
 	struct bk_hub_sub_params params = named("r");
 	struct reader r = {.last = 7};
 
+	tap_case("absolute and relative seeks set the first message");
 	begin(false, &config);
 	publish(1, 20, 1);
-	(void)until(all_answered, NULL);
+	(void)until(all_completed, NULL);
 	params.seek = BK_SEEK_ID;
 	params.seek_to = 8;
 	subscribe(&r, &params);
 	ok(until(has_all, &r) && r.count == 13 && r.wrong == 0,
-	    "begins where it is told");
+	    "delivery starts at the requested id");
 	bk_hub_consume(r.sub, 10);
 	bk_hub_sub_free(r.sub);
 	r = (struct reader){.last = 15};
@@ -396,7 +408,7 @@ seeks(void)
 	params.seek_to = 5;
 	subscribe(&r, &params);
 	ok(until(has_all, &r) && r.count == 5 && r.wrong == 0,
-	    "skips from where it had consumed to");
+	    "a relative seek counts from the consumed position");
 	bk_hub_sub_free(r.sub);
 	end();
 }
@@ -404,12 +416,12 @@ seeks(void)
 int
 main(void)
 {
-	delivers_over_losses(false);
-	delivers_over_losses(true);
-	takes_events();
-	tells_why_not();
-	pauses();
-	ends();
-	seeks();
+	test_reconnect(false);
+	test_reconnect(true);
+	test_events();
+	test_refusals();
+	test_pause();
+	test_close();
+	test_seek();
 	return (tap_done());
 }

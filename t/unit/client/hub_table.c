@@ -1,6 +1,6 @@
 /*
- * hub_table.c - a table of hashes against a plain list, as items come and go,
- * many of them side by side and some with the same hash.
+ * hub_table.c - checks the hash table against an array of flags during random
+ * insertions and removals, with many collisions and duplicate hashes.
  */
 #include "client/hub/hub_table.h"
 #include "t/lib/tap.h"
@@ -11,7 +11,7 @@
 #define STEPS 200000
 #define HASHES 1000 /* so that several items share one */
 
-/* Hashes that fall into few places, so that long runs form. */
+/* Return hashes that share few home slots, so that long probe runs form. */
 static uint64_t
 hash_of(size_t item)
 {
@@ -33,13 +33,14 @@ find(const struct bk_hub_table *t, const char *item, uint64_t hash)
 int
 main(void)
 {
-	static char items[ITEMS]; /* 1: in the table */
+	static char items[ITEMS]; /* 1 if the item is in the table */
 	struct bk_hub_table t = {0};
 	struct bk_hub_slot *slot;
 	size_t wrong = 0;
 	size_t n = 0;
 	size_t i;
 
+	tap_case("random insertions and removals keep the table consistent");
 	srandom(1);
 	for (size_t step = 0; step < STEPS; step++) {
 		i = (size_t)random() % ITEMS;
@@ -54,12 +55,13 @@ main(void)
 		}
 		items[i] = !items[i];
 	}
-	is_int(wrong, 0, "what is there is found, what is gone is not");
-	is_int(t.n, n, "and all are counted");
+	is_int(wrong, 0,
+	    "each lookup finds exactly the items that are present");
+	is_int(t.n, n, "the item count is correct");
 	for (i = 0; i < ITEMS; i++)
 		wrong += (find(&t, &items[i], hash_of(i)) != NULL) !=
 		    (items[i] == 1);
-	is_int(wrong, 0, "so in the end");
+	is_int(wrong, 0, "the final contents are correct");
 	bk_hub_table_fini(&t);
 	return (tap_done());
 }

@@ -1,6 +1,6 @@
 /*
- * reader.c - reading a ledger in a simulated cluster: opening, order, next
- * replica, digests, stale metadata, following a live writer.
+ * reader.c - tests the ledger reader in a simulated cluster: ordering, replica
+ * failover, digests, stale metadata and following a live writer.
  */
 #include "crypto/seal.h"
 #include "t/lib/tap.h"
@@ -14,7 +14,7 @@ struct world {
 	struct sim_reader r;
 };
 
-/* Write the ledger, and have a reader for it. */
+/* Write the ledger and set up a reader for it. */
 static void
 write_ledger(struct world *w, unsigned version, bool closed)
 {
@@ -30,7 +30,9 @@ write_ledger(struct world *w, unsigned version, bool closed)
 	};
 }
 
-/* A ledger of some entries, closed or not. */
+/*
+ * Create a cluster and write a ledger, which is left open unless closed is set.
+ */
 static void
 begin(struct world *w, unsigned version, int e, int qw, int qa, int64_t entries,
     bool closed)
@@ -56,7 +58,8 @@ begin(struct world *w, unsigned version, int e, int qw, int qa, int64_t entries,
 static void
 end(struct world *w, const char *what)
 {
-	is_str(w->c->fault, "", "%s: nothing to blame", what);
+	is_str(w->c->fault, "", "%s: the simulator saw no invariant violation",
+	    what);
 	sim_reader_stop(&w->r);
 	sim_writer_stop(&w->a);
 	sim_cluster_free(w->c);
@@ -70,75 +73,82 @@ read_all(struct world *w)
 }
 
 static void
-closed_ledger(unsigned version, int e, int qw, int qa)
+test_closed_ledger(unsigned version, int e, int qw, int qa)
 {
 	struct world w;
 
+	tap_case("a closed %d/%d/%d ledger is read with protocol v%u", e, qw,
+	    qa, version);
 	begin(&w, version, e, qw, qa, 2000, true);
 	ok(read_all(&w), "%d/%d/%d, v%u is read", e, qw, qa, version);
-	is_int(w.r.status, BK_OK, "without a fault");
-	is_int(w.r.next, 2000, "to its end");
+	is_int(w.r.status, BK_OK, "the read succeeds");
+	is_int(w.r.next, 2000, "all entries are delivered");
 	ok(bk_reader_closed(w.r.r) && bk_reader_lac(w.r.r) == 1999,
-	    "which is known");
+	    "the reader knows the last entry");
 	end(&w, "closed");
 }
 
-/* What is confirmed last, nobody tells with v2 until more comes. */
+/* Protocol v2 has no explicit LAC, so the last entries appear unconfirmed. */
 static void
-open_ledger(unsigned version)
+test_open_ledger(unsigned version)
 {
 	struct world w;
 
+	tap_case("an open ledger is read up to its LAC with protocol v%u",
+	    version);
 	begin(&w, version, 3, 3, 2, 100, false);
 	ok(read_all(&w) && w.r.status == BK_OK, "an open ledger, v%u, is read",
 	    version);
-	ok(!bk_reader_closed(w.r.r), "and known to be open");
+	ok(!bk_reader_closed(w.r.r), "the reader reports the ledger as open");
 	if (version == 3)
-		is_int(w.r.next, 100, "with all that is confirmed");
+		is_int(w.r.next, 100, "all confirmed entries are delivered");
 	else
-		ok(w.r.next < 100, "as far as known to be confirmed");
+		ok(w.r.next < 100, "delivery stops at the known LAC");
 	sim_reader_stop(&w.r);
 	w.r.unconfirmed = true;
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 100,
-	    "or, unconfirmed, as far as there is any");
+	    "an unconfirmed read delivers all entries");
 	end(&w, "open");
 }
 
 static void
-empty(void)
+test_empty(void)
 {
 	struct world w;
 
+	tap_case("an empty ledger is read without error");
 	begin(&w, 3, 3, 3, 2, 0, false);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 0,
-	    "an empty open ledger has nothing");
-	is_int(bk_reader_lac(w.r.r), -1, "and no LAC");
+	    "an empty open ledger delivers no entries");
+	is_int(bk_reader_lac(w.r.r), -1, "the LAC is -1");
 	end(&w, "empty open");
 
 	begin(&w, 3, 3, 3, 2, 0, true);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 0 &&
 		bk_reader_closed(w.r.r),
-	    "an empty closed one neither");
+	    "an empty closed ledger delivers no entries");
 	end(&w, "empty closed");
 }
 
 static void
-pausing(void)
+test_pause(void)
 {
 	struct world w;
 
+	tap_case("pausing and resuming a read loses no entry");
 	begin(&w, 3, 4, 2, 2, 1000, true);
 	w.r.pause_every = 7;
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 1000,
-	    "a reader that pauses gets all the same");
+	    "all entries are delivered");
 	end(&w, "pausing");
 }
 
 static void
-lost_members(void)
+test_dead_bookies(void)
 {
 	struct world w;
 
+	tap_case("a read needs only one live replica");
 	begin(&w, 3, 3, 3, 2, 1000, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, true);
@@ -146,18 +156,21 @@ lost_members(void)
 	    "one of three replicas is enough");
 	sim_reader_stop(&w.r);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 2), false, false);
-	ok(read_all(&w) && w.r.next == 0, "none is not");
+	ok(read_all(&w) && w.r.next == 0,
+	    "nothing is delivered when all replicas are down");
 	ok(w.r.status == BK_EUNREACHABLE || w.r.status == BK_ETIMEOUT,
-	    "and that is no absence: %s", bk_status_name(w.r.status));
+	    "the error does not claim that the entry is missing: %s",
+	    bk_status_name(w.r.status));
 	end(&w, "lost members");
 }
 
 static void
-silent_member(void)
+test_hung_bookies(void)
 {
 	struct world w;
 	int64_t began;
 
+	tap_case("a read moves on from hung bookies");
 	begin(&w, 3, 3, 3, 2, 1000, true);
 	sim_bookie_pause(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    sim_now(w.c->sim) + MINUTE);
@@ -165,34 +178,36 @@ silent_member(void)
 	    sim_now(w.c->sim) + MINUTE);
 	began = sim_now(w.c->sim);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 1000,
-	    "silent replicas are not waited for");
-	ok(sim_now(w.c->sim) - began < 6 * BK_SECOND, "for long");
+	    "all entries are delivered");
+	ok(sim_now(w.c->sim) - began < 6 * BK_SECOND,
+	    "the read takes less than 6 s of simulated time");
 	end(&w, "silent");
 }
 
 static void
-damage(void)
+test_bad_digests(void)
 {
 	struct world w;
 
+	tap_case("a replica with a bad digest is skipped");
 	begin(&w, 3, 3, 3, 2, 100, true);
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    w.a.ledger_id, 50);
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 100,
-	    "a good copy among spoilt ones is found");
+	    "the one intact replica is used");
 	sim_reader_stop(&w.r);
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 2)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_EDIGEST && w.r.next == 50,
-	    "without one it is EDIGEST, after all before it");
+	    "with no intact replica, the read stops there with EDIGEST");
 	end(&w, "damage");
 }
 
-/* Without a digest only the seal tells. */
+/* The ledger has no digest, so only decryption can detect the corruption. */
 static void
-broken_seals(void)
+test_corrupt_ciphertext(void)
 {
 	static const char file[] =
 	    "bk-seal-1 "
@@ -202,10 +217,11 @@ broken_seals(void)
 	struct world w = {.c = sim_cluster_new(7, 6)};
 	unsigned line;
 
+	tap_case("a replica that fails decryption is skipped");
 	ok(bk_seal_init(&seal,
 	       (struct bk_bytes){(const uint8_t *)file, strlen(file)}, &why,
 	       &line) == 0,
-	    "a key");
+	    "the key is loaded");
 	w.a = (struct sim_writer){
 	    .process = sim_process_new(w.c, 3),
 	    .params = {.ledger_id = -1,
@@ -225,17 +241,17 @@ broken_seals(void)
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 100,
-	    "a copy with its seal unbroken is found");
+	    "the one replica that decrypts is used");
 	sim_reader_stop(&w.r);
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 2)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_ESEAL && w.r.next == 50,
-	    "without one it is ESEAL, after all before it");
-	end(&w, "broken seals");
+	    "with no intact replica, the read stops there with ESEAL");
+	end(&w, "corrupt ciphertext");
 	bk_seal_fini(&seal);
 }
 
-/* The entries of one bookie move to another, as a repair does it. */
+/* Replace both bookies of the first fragment, as a repair would. */
 static enum bk_update
 moved(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
@@ -259,15 +275,14 @@ have_moved(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 }
 
-/* All members of a segment are replaced under a reader; the record, read once
- * more, tells where the entries are now. */
 static void
-stale_metadata(void)
+test_stale_metadata(void)
 {
 	struct world w;
 	const char *ids[2];
 	int old[2], i, n = 0;
 
+	tap_case("the reader rereads the metadata when entries have moved");
 	begin(&w, 3, 2, 2, 2, 20, true);
 	w.r.hold = true;
 	old[0] = sim_writer_member(&w.a, 0);
@@ -286,15 +301,16 @@ stale_metadata(void)
 	sim_reader_go(&w.r);
 	ok(sim_cluster_run(w.c, &w.r.ended, MINUTE) && w.r.status == BK_OK &&
 		w.r.next == 20,
-	    "a reader finds entries that moved away");
+	    "all entries are read from their new bookies");
 	end(&w, "stale");
 }
 
 static void
-follow(unsigned version)
+test_follow(unsigned version)
 {
 	struct world w;
 
+	tap_case("a reader follows a live writer with protocol v%u", version);
 	begin(&w, version, 3, 3, 2, 300, false);
 	w.r.follow = true;
 	sim_reader_start(&w.r);
@@ -304,26 +320,26 @@ follow(unsigned version)
 	w.a.burst = 3;
 	sim_writer_more(&w.a, 600);
 	sim_cluster_pass(w.c, BK_SECOND);
-	ok(w.r.next > 400 && w.r.next < 600, "gets it as it comes: %d",
-	    (int)w.r.next);
+	ok(w.r.next > 400 && w.r.next < 600,
+	    "new entries are delivered as they are written: %d", (int)w.r.next);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, false);
 	sim_cluster_pass(w.c, BK_SECOND);
 	w.a.close = true;
 	sim_writer_more(&w.a, 700);
 	ok(sim_cluster_run(w.c, &w.r.ended, MINUTE) && w.r.status == BK_OK,
-	    "ends with the ledger, a member lost on the way");
-	is_int(w.r.next, 700, "having seen all of it");
-	is_int(w.a.close_status, BK_OK, "and the writer was not disturbed");
+	    "following ends at the close, although a bookie failed");
+	is_int(w.r.next, 700, "all entries are delivered");
+	is_int(w.a.close_status, BK_OK, "the writer closes normally");
 	end(&w, "follow");
 }
 
-/* A writer that is gone: the follower sees the end that a recovery makes. */
 static void
-follow_recovery(void)
+test_follow_recovery(void)
 {
 	struct world w;
 	struct sim_recovery rec = {.ledger_id = -1};
 
+	tap_case("a follower sees a recovery close the ledger");
 	begin(&w, 3, 3, 3, 2, 300, false);
 	w.r.follow = true;
 	sim_reader_start(&w.r);
@@ -334,7 +350,7 @@ follow_recovery(void)
 	sim_recovery_start(&rec);
 	ok(sim_cluster_run(w.c, &w.r.ended, MINUTE) && w.r.status == BK_OK,
 	    "a recovery ends the wait");
-	is_int(w.r.next, 300, "all that was written is there");
+	is_int(w.r.next, 300, "all entries are delivered");
 	end(&w, "follow recovery");
 }
 
@@ -345,20 +361,22 @@ timed_out(void *arg, enum bk_status status)
 }
 
 static void
-wait_times_out(void)
+test_wait_timeout(void)
 {
 	struct world w;
 	enum bk_status status = BK_OK;
 	int64_t began;
 
+	tap_case("waiting for new entries times out");
 	begin(&w, 3, 3, 3, 2, 10, false);
 	(void)read_all(&w);
 	began = sim_now(w.c->sim);
 	bk_reader_wait(w.r.r, 100, 2 * BK_SECOND, timed_out, &status);
 	while (status == BK_OK)
 		sim_cluster_pass(w.c, 10 * BK_MS);
-	is_int(status, BK_ETIMEOUT, "a wait ends at its time");
-	ok(sim_now(w.c->sim) - began >= 2 * BK_SECOND, "not before");
+	is_int(status, BK_ETIMEOUT, "the wait times out");
+	ok(sim_now(w.c->sim) - began >= 2 * BK_SECOND,
+	    "the wait lasts for the whole timeout");
 	end(&w, "wait");
 }
 
@@ -382,10 +400,11 @@ open_with(struct world *w, int64_t ledger_id, const char *password)
 }
 
 static void
-refusals(void)
+test_open_errors(void)
 {
 	struct world w;
 
+	tap_case("opening checks the password and the ledger id");
 	begin(&w, 3, 3, 3, 2, 10, true);
 	is_int(open_with(&w, w.a.ledger_id, "pw"), BK_OK, "right password");
 	is_int(open_with(&w, w.a.ledger_id, "px"), BK_EUA, "wrong password");
@@ -411,7 +430,7 @@ have_one(void *arg, enum bk_status status, const struct bk_read_entry *entry)
 }
 
 static void
-one_bookie(void)
+test_single_bookie(void)
 {
 	struct world w;
 	struct one o = {false, BK_OK, 0};
@@ -420,6 +439,7 @@ one_bookie(void)
 	uint8_t payload[SIM_PAYLOAD_MAX];
 	struct bk_bytes entry;
 
+	tap_case("entries can be read from one specific bookie");
 	begin(&w, 3, 4, 2, 2, 10, true);
 	(void)read_all(&w);
 	for (i = 0; i < 4; i++) {
@@ -433,20 +453,21 @@ one_bookie(void)
 	bk_reader_read_from(w.r.r, id, 5, have_one, &o);
 	(void)sim_cluster_run(w.c, &o.done, MINUTE);
 	ok(o.status == BK_OK && o.len == sim_payload(w.a.key, 5, 500, payload),
-	    "one bookie is asked for its copy");
+	    "a bookie that has the entry returns it");
 	o.done = false;
 	id = sim_bookie_id(w.c->bookies[other]);
 	bk_reader_read_from(w.r.r, id, 5, have_one, &o);
 	(void)sim_cluster_run(w.c, &o.done, MINUTE);
-	is_int(o.status, BK_ENOENTRY, "and one that has none says so");
+	is_int(o.status, BK_ENOENTRY,
+	    "a bookie that lacks the entry gives ENOENTRY");
 	sim_reader_stop(&w.r);
 	w.r.bookie = id;
 	ok(read_all(&w) && w.r.status == BK_ENOENTRY,
-	    "a read from it alone ends at its first gap");
+	    "a read from one bookie stops at its first missing entry");
 	end(&w, "one bookie");
 }
 
-/* Of 1000 requests so many are refused, at each bookie. */
+/* Make every bookie reject this many of 1000 requests as overloaded. */
 static void
 all_busy(struct world *w, unsigned refused)
 {
@@ -457,46 +478,48 @@ all_busy(struct world *w, unsigned refused)
 }
 
 static void
-busy_members(void)
+test_overload(void)
 {
 	struct world w;
 	int64_t began;
 
+	tap_case("a read retries overloaded bookies for a limited time");
 	begin(&w, 3, 2, 2, 2, 1000, true);
 	all_busy(&w, 500);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 1000,
-	    "bookies that are too busy are asked until they answer");
+	    "overloaded bookies are retried until they respond");
 	sim_reader_stop(&w.r);
 	all_busy(&w, 1000);
 	began = sim_now(w.c->sim);
 	ok(read_all(&w) && w.r.status == BK_ETOOMANY,
-	    "one that never does ends a read");
-	ok(sim_now(w.c->sim) - began >= 30 * BK_SECOND, "not before long");
+	    "permanent overload ends the read with ETOOMANY");
+	ok(sim_now(w.c->sim) - began >= 30 * BK_SECOND,
+	    "the reader retries for at least 30 s");
 	end(&w, "busy");
 }
 
 int
 main(void)
 {
-	closed_ledger(3, 3, 3, 2);
-	closed_ledger(3, 5, 3, 2);
-	closed_ledger(3, 1, 1, 1);
-	closed_ledger(2, 3, 2, 2);
-	open_ledger(3);
-	open_ledger(2);
-	empty();
-	pausing();
-	lost_members();
-	silent_member();
-	damage();
-	broken_seals();
-	stale_metadata();
-	follow(3);
-	follow(2);
-	follow_recovery();
-	wait_times_out();
-	refusals();
-	busy_members();
-	one_bookie();
+	test_closed_ledger(3, 3, 3, 2);
+	test_closed_ledger(3, 5, 3, 2);
+	test_closed_ledger(3, 1, 1, 1);
+	test_closed_ledger(2, 3, 2, 2);
+	test_open_ledger(3);
+	test_open_ledger(2);
+	test_empty();
+	test_pause();
+	test_dead_bookies();
+	test_hung_bookies();
+	test_bad_digests();
+	test_corrupt_ciphertext();
+	test_stale_metadata();
+	test_follow(3);
+	test_follow(2);
+	test_follow_recovery();
+	test_wait_timeout();
+	test_open_errors();
+	test_overload();
+	test_single_bookie();
 	return (tap_done());
 }

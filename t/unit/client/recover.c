@@ -1,7 +1,6 @@
 /*
- * recover.c - recovery of a ledger in a simulated cluster: what is kept, what
- * is absent, who must answer, two at once, members lost on the way
- * (client-protocol.md 3, 7.2).
+ * recover.c - tests ledger recovery in a simulated cluster, with failed
+ * bookies, corrupt replicas, and interrupted and concurrent recoveries.
  */
 #include "quorum/quorum.h"
 #include "t/lib/tap.h"
@@ -17,7 +16,7 @@ struct world {
 	struct sim_recovery r;
 };
 
-/* A writer that has stopped without a close after some entries. */
+/* Create a cluster and write some entries without closing the ledger. */
 static void
 begin(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries)
 {
@@ -46,7 +45,8 @@ begin(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries)
 static void
 end(struct world *w, const char *what)
 {
-	is_str(w->c->fault, "", "%s: nothing to blame", what);
+	is_str(w->c->fault, "", "%s: the simulator saw no invariant violation",
+	    what);
 	sim_writer_stop(&w->a);
 	sim_recovery_stop(&w->r);
 	sim_cluster_free(w->c);
@@ -74,10 +74,12 @@ state(const struct world *w)
 	return (s);
 }
 
-/* Entries up to the end with fewer than copies on their write set by the
- * record. */
+/*
+ * Count the entries that have fewer than copies replicas on the bookies that
+ * the metadata lists for them.
+ */
 static int
-short_of(const struct world *w, int copies)
+count_under_replicated(const struct world *w, int copies)
 {
 	struct bk_ledger_meta m;
 	int32_t version;
@@ -109,28 +111,32 @@ short_of(const struct world *w, int copies)
 }
 
 static void
-plain(int e, int qw, int qa)
+test_open_ledger(int e, int qw, int qa)
 {
 	struct world w;
 
+	tap_case("an open %d/%d/%d ledger is recovered", e, qw, qa);
 	begin(&w, 5, e, qw, qa, 500);
 	sim_writer_stop(&w.a);
 	ok(recovers(&w), "%d/%d/%d: a ledger left open is recovered", e, qw,
 	    qa);
-	is_int(w.r.last_entry, 499, "with all its entries");
-	is_int(w.r.length, sim_payload_sum(KEY, 499, SIZE), "and its length");
-	is_int(state(&w), BK_LEDGER_CLOSED, "and closed");
-	is_int(short_of(&w, qa), 0, "each entry at its quorum");
+	is_int(w.r.last_entry, 499, "all entries are kept");
+	is_int(w.r.length, sim_payload_sum(KEY, 499, SIZE),
+	    "the length is correct");
+	is_int(state(&w), BK_LEDGER_CLOSED, "the ledger is closed");
+	is_int(count_under_replicated(&w, qa), 0,
+	    "each entry is on an ack quorum");
 	ok(recovers(&w) && w.r.last_entry == 499,
-	    "recovering it again is fine");
+	    "a second recovery gives the same result");
 	end(&w, "plain");
 }
 
 static void
-empty(void)
+test_empty(void)
 {
 	struct world w;
 
+	tap_case("an empty ledger is recovered");
 	begin(&w, 3, 3, 3, 2, 0);
 	sim_writer_stop(&w.a);
 	ok(recovers(&w) && w.r.last_entry == -1 && w.r.length == 0,
@@ -138,46 +144,51 @@ empty(void)
 	end(&w, "empty");
 }
 
-/* Writer stopped, all known to be confirmed: nothing is re-added, and the
- * length is exact all the same (D7). */
 static void
-nothing_to_add(void)
+test_all_confirmed(void)
 {
 	struct world w;
 
+	tap_case("the length is exact when no entry has to be written back");
 	begin(&w, 3, 3, 3, 2, 100);
 	sim_cluster_pass(w.c, BK_SECOND);
 	sim_writer_stop(&w.a);
-	ok(recovers(&w) && w.r.last_entry == 99, "all confirmed");
-	is_int(w.r.length, sim_payload_sum(KEY, 99, SIZE), "exact length");
+	ok(recovers(&w) && w.r.last_entry == 99, "all entries are kept");
+	is_int(w.r.length, sim_payload_sum(KEY, 99, SIZE),
+	    "the length is correct");
 	end(&w, "nothing to add");
 }
 
 static void
-password(void)
+test_password(void)
 {
 	struct world w;
 
+	tap_case("the password is checked before anything is fenced");
 	begin(&w, 3, 3, 3, 2, 10);
 	w.r.with_password = true;
 	w.r.password = (struct bk_password){(const uint8_t *)"wrong", 5};
-	ok(!recovers(&w) && w.r.status == BK_EUA, "a wrong password is told");
-	is_int(state(&w), BK_LEDGER_OPEN, "before anything is changed");
-	ok(!sim_bookie_fenced(w.c->bookies[0], w.a.ledger_id), "or fenced");
+	ok(!recovers(&w) && w.r.status == BK_EUA, "a wrong password gives EUA");
+	is_int(state(&w), BK_LEDGER_OPEN, "the ledger stays open");
+	ok(!sim_bookie_fenced(w.c->bookies[0], w.a.ledger_id),
+	    "the bookie is not fenced");
 	w.r.password = (struct bk_password){(const uint8_t *)"secret", 6};
-	ok(recovers(&w), "the right one opens");
+	ok(recovers(&w), "the right password succeeds");
 	w.r.ledger_id = 777;
-	ok(!recovers(&w) && w.r.status == BK_ENOLEDGER, "no such ledger");
+	ok(!recovers(&w) && w.r.status == BK_ENOLEDGER,
+	    "an unknown ledger gives ENOLEDGER");
 	end(&w, "password");
 }
 
-/* Members dead at the time: who must be there depends on the quorum. */
+/* Kill some bookies first. may says whether the recovery should succeed. */
 static void
-dead_members(int e, int qw, int qa, int dead, bool may)
+test_dead_bookies(int e, int qw, int qa, int dead, bool may)
 {
 	struct world w;
 	int i;
 
+	tap_case("%d/%d/%d with %d dead bookies: the recovery %s", e, qw, qa,
+	    dead, may ? "succeeds" : "fails until they return");
 	begin(&w, e, e, qw, qa, 200);
 	sim_writer_stop(&w.a);
 	for (i = 0; i < dead; i++)
@@ -186,45 +197,46 @@ dead_members(int e, int qw, int qa, int dead, bool may)
 	if (may) {
 		ok(recovers(&w) && w.r.last_entry == 199,
 		    "%d/%d/%d with %d dead: recovered", e, qw, qa, dead);
-		is_int(short_of(&w, qa), 0, "each entry at its quorum");
+		is_int(count_under_replicated(&w, qa), 0,
+		    "each entry is on an ack quorum");
 	} else {
 		ok(!recovers(&w) &&
 			(w.r.status == BK_EUNDECIDED ||
 			    w.r.status == BK_ENOTENOUGH),
-		    "%d/%d/%d with %d dead: not to be had (%s)", e, qw, qa,
+		    "%d/%d/%d with %d dead: the recovery fails (%s)", e, qw, qa,
 		    dead, bk_status_name(w.r.status));
-		is_int(state(&w), BK_LEDGER_IN_RECOVERY, "and left as it is");
+		is_int(state(&w), BK_LEDGER_IN_RECOVERY,
+		    "the ledger stays IN_RECOVERY");
 		for (i = 0; i < e; i++)
 			if (!sim_bookie_running(w.c->bookies[i]))
 				sim_cluster_start(w.c, i);
 		ok(recovers(&w) && w.r.last_entry == 199,
-		    "until they are back");
+		    "the recovery succeeds once the bookies are back");
 	}
 	end(&w, "dead members");
 }
 
-/* A member that takes connections and never answers. */
 static void
-zombie(void)
+test_hung_bookie(void)
 {
 	struct world w;
 
+	tap_case("a recovery does not wait for a hung bookie");
 	begin(&w, 3, 3, 3, 2, 100);
 	sim_writer_stop(&w.a);
 	sim_bookie_pause(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    sim_now(w.c->sim) + 10 * MINUTE);
-	ok(recovers(&w) && w.r.last_entry == 99,
-	    "a member that never answers is not waited for");
+	ok(recovers(&w) && w.r.last_entry == 99, "all entries are kept");
 	end(&w, "zombie");
 }
 
-/* An entry that one member alone has is kept; a damaged one is no absence. */
 static void
-lone_copy(void)
+test_few_replicas(void)
 {
 	struct world w;
 	int i, first;
 
+	tap_case("an entry that is on only one bookie is kept");
 	begin(&w, 3, 3, 3, 2, 10);
 	first = sim_writer_member(&w.a, 0);
 	for (i = 0; i < 3; i++)
@@ -235,19 +247,22 @@ lone_copy(void)
 	sim_writer_stop(&w.a);
 	for (i = 0; i < 3; i++)
 		sim_bookie_mood(w.c->bookies[i])->broken = 0;
-	ok(recovers(&w) && w.r.last_entry == 10, "a lone copy is kept");
-	is_int(short_of(&w, 2), 0, "and brought to its quorum");
+	ok(recovers(&w) && w.r.last_entry == 10, "the entry is kept");
+	is_int(count_under_replicated(&w, 2), 0,
+	    "the entry is copied to an ack quorum");
 	end(&w, "lone copy");
 
+	tap_case("a recovery works with one dead and one corrupt replica");
 	begin(&w, 3, 3, 3, 2, 10);
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
 	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 9);
 	ok(recovers(&w) && w.r.last_entry == 9,
-	    "a spoilt copy and a dead member: the last one serves");
-	end(&w, "spoilt");
+	    "the remaining replica supplies the entry");
+	end(&w, "corrupt replica");
 
+	tap_case("a corrupt entry is not taken for the end of the ledger");
 	begin(&w, 3, 3, 3, 2, 10);
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
@@ -259,32 +274,34 @@ lone_copy(void)
 	(void)recovers(&w);
 	ok(w.r.status == BK_OK ? w.r.last_entry == 9 :
 				 w.r.status == BK_EUNDECIDED,
-	    "no good copy of a confirmed one: never cut off before it (%s)",
+	    "the ledger is not closed before the corrupt entry (%s)",
 	    bk_status_name(w.r.status));
-	end(&w, "spoilt twice");
+	end(&w, "all replicas corrupt");
 }
 
-/* The re-adds need a spare, and the old member is back for the next try. */
 static void
-spare(void)
+test_spare(void)
 {
 	struct world w;
 
+	tap_case("a recovery succeeds with a dead bookie and a spare");
 	begin(&w, 5, 3, 3, 2, 300);
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, false);
-	ok(recovers(&w) && w.r.last_entry == 299, "a member is replaced");
-	is_int(short_of(&w, 2), 0, "each entry at its quorum, by the record");
+	ok(recovers(&w) && w.r.last_entry == 299, "all entries are kept");
+	is_int(count_under_replicated(&w, 2), 0,
+	    "each entry is on an ack quorum of the stored ensemble");
 	end(&w, "spare");
 }
 
 static void
-killed_and_again(void)
+test_interrupted(void)
 {
 	struct world w;
 	int64_t steps;
 	int tries = 0;
 
+	tap_case("a recovery can be killed and repeated");
 	begin(&w, 5, 3, 3, 2, 300);
 	sim_writer_stop(&w.a);
 	for (steps = BK_MS / 2; tries < 20; steps += BK_MS / 4, tries++) {
@@ -294,18 +311,21 @@ killed_and_again(void)
 			break;
 		sim_recovery_stop(&w.r);
 	}
-	ok(tries > 3, "a recovery killed %d times at rising lengths", tries);
-	ok(recovers(&w) && w.r.last_entry == 299, "comes to its end at last");
+	ok(tries > 3, "the recovery was killed %d times, each time later",
+	    tries);
+	ok(recovers(&w) && w.r.last_entry == 299,
+	    "the last recovery keeps all entries");
 	end(&w, "killed");
 }
 
 static void
-two_at_once(void)
+test_concurrent(void)
 {
 	struct world w;
 	struct sim_recovery other;
 	int64_t head;
 
+	tap_case("concurrent recoveries agree on the end of the ledger");
 	for (head = 0; head < 12; head++) {
 		begin(&w, 5, 3, 3, 2, 100);
 		sim_writer_stop(&w.a);
@@ -318,20 +338,21 @@ two_at_once(void)
 		ok(w.r.status == BK_OK && other.status == BK_OK &&
 			w.r.last_entry == 99 && other.last_entry == 99 &&
 			w.r.length == other.length,
-		    "two recoveries agree, one %d steps ahead", (int)head);
+		    "both recoveries agree when one is %d steps ahead",
+		    (int)head);
 		end(&w, "two at once");
 	}
 }
 
-/* The last segment is empty: nothing before it is read again (#2615). */
 static void
-empty_segment(void)
+test_empty_fragment(void)
 {
 	struct world w;
 	struct bk_ledger_meta m;
 	int32_t version;
 	int first;
 
+	tap_case("an empty last fragment loses no confirmed entry");
 	begin(&w, 5, 3, 3, 3, 100);
 	first = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, first, false, false);
@@ -341,35 +362,35 @@ empty_segment(void)
 	sim_writer_stop(&w.a);
 	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version) &&
 		m.nsegments == 2 && m.segments[1].first_entry == 100,
-	    "a writer stops right after a change");
+	    "the writer stopped right after an ensemble change");
 	bk_ledger_meta_fini(&m);
 	ok(recovers(&w) && w.r.last_entry >= 99, "nothing confirmed is lost");
 	is_int(w.r.length, sim_payload_sum(KEY, w.r.last_entry, SIZE),
 	    "the length is exact");
-	end(&w, "empty segment");
+	end(&w, "empty fragment");
 }
 
 int
 main(void)
 {
-	plain(3, 3, 2);
-	plain(5, 3, 2);
-	plain(4, 2, 2);
-	plain(1, 1, 1);
-	plain(2, 2, 1);
-	empty();
-	nothing_to_add();
-	password();
-	dead_members(3, 3, 2, 1, true);
-	dead_members(3, 3, 3, 1, false);
-	dead_members(2, 2, 2, 1, false);
-	dead_members(3, 3, 2, 2, false);
-	dead_members(2, 2, 1, 1, false);
-	zombie();
-	lone_copy();
-	spare();
-	killed_and_again();
-	two_at_once();
-	empty_segment();
+	test_open_ledger(3, 3, 2);
+	test_open_ledger(5, 3, 2);
+	test_open_ledger(4, 2, 2);
+	test_open_ledger(1, 1, 1);
+	test_open_ledger(2, 2, 1);
+	test_empty();
+	test_all_confirmed();
+	test_password();
+	test_dead_bookies(3, 3, 2, 1, true);
+	test_dead_bookies(3, 3, 3, 1, false);
+	test_dead_bookies(2, 2, 2, 1, false);
+	test_dead_bookies(3, 3, 2, 2, false);
+	test_dead_bookies(2, 2, 1, 1, false);
+	test_hung_bookie();
+	test_few_replicas();
+	test_spare();
+	test_interrupted();
+	test_concurrent();
+	test_empty_fragment();
 	return (tap_done());
 }

@@ -1,6 +1,6 @@
 /*
- * writer.c - a ledger's writer in a simulated cluster: order of
- * acknowledgements, striping, what it refuses, fences, close.
+ * writer.c - tests the ledger writer in a simulated cluster: acknowledgements,
+ * striping, limits, fencing and closing.
  */
 #include "t/lib/fixtures/writer_world.h"
 
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 static void
-plain(void)
+test_write_and_close(void)
 {
 	struct world w;
 	struct bk_ledger_meta m;
@@ -19,37 +19,43 @@ plain(void)
 	size_t len;
 	int32_t version;
 
+	tap_case("a writer stores its entries and closes the ledger");
 	begin(&w, 3, 3, 3, 2);
 	w.a.entries = 1000;
 	w.a.close = true;
 	sim_writer_start(&w.a);
 	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE), "a ledger is written");
-	is_int(w.a.close_status, BK_OK, "and closed");
-	is_int(w.a.acked, 999, "all is acknowledged");
+	is_int(w.a.close_status, BK_OK, "the close succeeds");
+	is_int(w.a.acked, 999, "all entries are acknowledged");
 	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version) &&
 		m.state == BK_LEDGER_CLOSED && m.last_entry == 999,
-	    "the record says so");
-	is_int(m.length, sim_payload_sum(42, 999, 300), "with its length");
+	    "the metadata shows the ledger closed at its last entry");
+	is_int(m.length, sim_payload_sum(42, 999, 300),
+	    "the metadata has the ledger length");
 	bk_ledger_meta_fini(&m);
-	is_int(holders(&w, 999), 3, "the last entry is on all three");
+	is_int(replica_count(&w, 999), 3,
+	    "the last entry is on all three bookies");
 	(void)sim_bookie_holds(w.c->bookies[1], w.a.ledger_id, 500, &entry);
 	(void)bk_digester_init(&d, BK_DIGEST_CRC32C, "pw", 2);
 	is_int(bk_entry_verify(&d, entry, w.a.ledger_id, 500, &h, &payload),
 	    BK_OK, "an entry carries its digest");
 	len = sim_payload(42, 500, 300, want);
-	is_mem(payload.data, payload.len, want, len, "and its payload");
-	is_int(h.length, sim_payload_sum(42, 500, 300), "and the length");
-	ok(h.lac >= -1 && h.lac < 500, "and a LAC below it");
+	is_mem(payload.data, payload.len, want, len,
+	    "the entry has its payload");
+	is_int(h.length, sim_payload_sum(42, 500, 300),
+	    "the entry has the ledger length so far");
+	ok(h.lac >= -1 && h.lac < 500, "the entry has a LAC below its id");
 	end(&w, "plain");
 }
 
 static void
-striped(void)
+test_striping(void)
 {
 	struct world w;
 	int64_t e;
 	int wrong = 0;
 
+	tap_case("entries are striped across the ensemble");
 	begin(&w, 5, 5, 3, 2);
 	w.a.entries = 100;
 	w.a.close = true;
@@ -69,31 +75,34 @@ striped(void)
 				w.a.ledger_id, e, &entry);
 		}
 	}
-	is_int(wrong, 0, "each entry lies on its write set and nowhere else");
+	is_int(wrong, 0, "each entry is on its write set and nowhere else");
 	end(&w, "striped");
 }
 
 static void
-refusals(void)
+test_limits(void)
 {
 	struct world w;
 	int64_t id;
 	uint8_t *big;
 
+	tap_case("creation fails with too few bookies");
 	begin(&w, 2, 3, 3, 2);
 	sim_writer_start(&w.a);
 	ok(sim_cluster_run(w.c, &w.a.created, MINUTE) &&
 		w.a.create_status == BK_ENOTENOUGH,
-	    "two bookies are not enough for three");
+	    "an ensemble of three cannot be created on two bookies");
 	end(&w, "too few");
 
+	tap_case("creation fails with invalid quorum sizes");
 	begin(&w, 3, 2, 3, 2);
 	sim_writer_start(&w.a);
 	ok(sim_cluster_run(w.c, &w.a.created, MINUTE) &&
 		w.a.create_status == BK_EINVAL,
-	    "a write quorum above the ensemble makes no sense");
-	end(&w, "nonsense");
+	    "a write quorum above the ensemble size is refused");
+	end(&w, "invalid quorum");
 
+	tap_case("the entry size limit is enforced");
 	begin(&w, 3, 3, 3, 2);
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
@@ -101,33 +110,37 @@ refusals(void)
 	ok(bk_writer_add(w.a.w, big, BK_PAYLOAD_MAX + 1, &id) == -1 &&
 		errno == EMSGSIZE,
 	    "an entry over the limit is refused");
-	is_int(bk_writer_pushed(w.a.w), -1, "and uses no id");
+	is_int(bk_writer_pushed(w.a.w), -1, "the refused entry uses no id");
 	ok(bk_writer_add(w.a.w, big, BK_PAYLOAD_MAX, &id) == 0 && id == 0,
-	    "one at the limit is taken, whatever the window");
+	    "an entry at the size limit is accepted");
 	free(big);
 	end(&w, "too big");
 }
 
 static void
-window(void)
+test_window(void)
 {
 	struct world w;
 
+	tap_case("the window limits the pending adds");
 	begin(&w, 3, 3, 3, 2);
 	w.p->client.window_entries = 10;
 	w.a.entries = 500;
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
-	is_int(bk_writer_pushed(w.a.w), 9, "no more than the window at once");
-	ok(all_acked(&w, MINUTE), "room is told of, and all get through");
+	is_int(bk_writer_pushed(w.a.w), 9,
+	    "no more entries than the window allows are pending");
+	ok(all_acked(&w, MINUTE),
+	    "all entries are acknowledged as the window drains");
 	end(&w, "window");
 }
 
 static void
-overload(void)
+test_overload(void)
 {
 	struct world w;
 
+	tap_case("overloaded bookies are retried and not replaced");
 	begin(&w, 4, 3, 3, 3);
 	sim_bookie_mood(w.c->bookies[0])->busy = 300;
 	sim_bookie_mood(w.c->bookies[1])->busy = 300;
@@ -135,17 +148,17 @@ overload(void)
 	w.p->client.window_entries = 50;
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
-	ok(all_acked(&w, MINUTE), "bookies that are busy now and then");
-	is_int(w.a.replaced, 0, "are asked again, not replaced");
+	ok(all_acked(&w, MINUTE), "all entries are acknowledged");
+	is_int(w.a.replaced, 0, "no bookie is replaced");
 	end(&w, "overload");
 }
 
-/* A stalled member must not pile up memory. */
 static void
-bounded(void)
+test_stalled_bookie(void)
 {
 	struct world w;
 
+	tap_case("a stalled bookie cannot use unbounded memory");
 	begin(&w, 3, 3, 3, 2);
 	w.p->client.peer_bytes = 20000;
 	w.p->client.request_timeout = 1000 * BK_SECOND;
@@ -155,17 +168,20 @@ bounded(void)
 	sim_bookie_pause(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    sim_now(w.c->sim) + 30 * BK_SECOND);
 	sim_writer_more(&w.a, 5000);
-	ok(all_acked(&w, 20 * BK_SECOND), "a stalled member with Qa < Qw");
-	is_int(w.a.without, 1, "is dropped at its bound");
+	ok(all_acked(&w, 20 * BK_SECOND),
+	    "all entries are acknowledged by the other bookies");
+	is_int(w.a.without, 1,
+	    "the stalled bookie is dropped at its byte limit");
 	end(&w, "bounded");
 }
 
 static void
-fenced(void)
+test_fenced(void)
 {
 	struct world w;
 	struct sim_recovery r = {.ledger_id = -1};
 
+	tap_case("a recovery fences a live writer");
 	begin(&w, 3, 3, 3, 2);
 	w.a.entries = 100;
 	w.a.close = true;
@@ -177,21 +193,23 @@ fenced(void)
 	r.ledger_id = w.a.ledger_id;
 	sim_recovery_start(&r);
 	ok(sim_cluster_run(w.c, &r.ended, MINUTE) && r.status == BK_OK,
-	    "a ledger is recovered under its writer");
+	    "the ledger is recovered while it is written");
 	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE), "the writer stops");
-	ok(w.a.failure == BK_EFENCED || w.a.failure == BK_ECLOSED, "as fenced");
-	is_int(w.a.close_status, w.a.failure, "its close says the same");
-	ok(w.a.acked <= r.last_entry, "what it acknowledged is kept");
+	ok(w.a.failure == BK_EFENCED || w.a.failure == BK_ECLOSED,
+	    "the writer fails with EFENCED or ECLOSED");
+	is_int(w.a.close_status, w.a.failure,
+	    "the close reports the same error");
+	ok(w.a.acked <= r.last_entry, "all acknowledged entries are kept");
 	end(&w, "fenced");
 }
 
-/* Only the bookies tell a writer that cannot reach the store. */
 static void
-fenced_out_of_touch(void)
+test_fenced_without_metadata(void)
 {
 	struct world w;
 	struct sim_recovery r = {.ledger_id = -1};
 
+	tap_case("bookies fence a writer that cannot reach the metadata store");
 	begin(&w, 3, 3, 3, 2);
 	w.a.entries = 10;
 	sim_writer_start(&w.a);
@@ -202,23 +220,24 @@ fenced_out_of_touch(void)
 	sim_recovery_start(&r);
 	ok(sim_cluster_run(w.c, &r.ended, MINUTE) && r.status == BK_OK &&
 		r.last_entry == 9,
-	    "recovered while the writer is idle and out of touch");
+	    "the ledger is recovered while the writer is cut off");
 	w.a.close = true;
 	sim_writer_more(&w.a, 20);
 	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE) &&
 		w.a.failure == BK_EFENCED,
-	    "its next add is fenced");
-	is_int(w.a.acked, 9, "and not acknowledged");
+	    "the next add is fenced");
+	is_int(w.a.acked, 9, "no further entry is acknowledged");
 	mem_client_heal(w.p->tree.meta);
-	end(&w, "out of touch");
+	end(&w, "cut off");
 }
 
 static void
-deleted(void)
+test_deleted(void)
 {
 	struct world w;
 	char path[BK_PATH_MAX + 1];
 
+	tap_case("deleting the ledger stops its writer");
 	begin(&w, 3, 3, 3, 2);
 	w.a.entries = 10;
 	sim_writer_start(&w.a);
@@ -231,9 +250,10 @@ deleted(void)
 	end(&w, "deleted");
 }
 
-/* The answer to the closing write is lost: it was ours all the same. */
-/* A writer that is closed at once, with nothing acknowledged yet. */
-struct hasty {
+/*
+ * The callback results of a writer that is closed with its adds still pending.
+ */
+struct early_close {
 	struct bk_writer *w;
 	bool created, closed;
 	enum bk_status close_status;
@@ -241,110 +261,113 @@ struct hasty {
 };
 
 static void
-hasty_created(void *arg, enum bk_status status, struct bk_writer *w)
+early_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
-	struct hasty *h = arg;
+	struct early_close *h = arg;
 
 	h->created = status == BK_OK;
 	h->w = w;
 }
 
 static void
-hasty_acked(void *arg, int64_t last)
+early_acked(void *arg, int64_t last)
 {
-	struct hasty *h = arg;
+	struct early_close *h = arg;
 
 	h->acked = last;
 }
 
 static void
-hasty_room(void *arg)
+early_room(void *arg)
 {
 	(void)arg;
 }
 
 static void
-hasty_failed(void *arg, enum bk_status status)
+early_failed(void *arg, enum bk_status status)
 {
-	struct hasty *h = arg;
+	struct early_close *h = arg;
 
 	h->close_status = status;
 }
 
 static void
-hasty_closed(void *arg, enum bk_status status)
+early_closed(void *arg, enum bk_status status)
 {
-	struct hasty *h = arg;
+	struct early_close *h = arg;
 
 	h->closed = true;
 	h->close_status = status;
 }
 
 static void
-closed_in_flight(void)
+test_close_with_pending_adds(void)
 {
-	static const struct bk_writer_events events = {.acked = hasty_acked,
-	    .room = hasty_room,
-	    .failed = hasty_failed};
-	struct hasty h = {.acked = -1};
+	static const struct bk_writer_events events = {.acked = early_acked,
+	    .room = early_room,
+	    .failed = early_failed};
+	struct early_close h = {.acked = -1};
 	struct bk_ledger_meta m;
 	struct world w;
 	int64_t entry;
 	int32_t version;
 	int i, added = 0;
 
+	tap_case("a close waits for the pending adds");
 	begin(&w, 3, 3, 3, 2);
-	bk_writer_create(&w.p->client, &w.a.params, &events, &h, hasty_created,
+	bk_writer_create(&w.p->client, &w.a.params, &events, &h, early_created,
 	    &h);
 	(void)sim_cluster_run(w.c, &h.created, MINUTE);
 	for (i = 0; i < 100; i++)
 		added += bk_writer_add(h.w, "hello", 5, &entry) == 0;
-	bk_writer_close(h.w, hasty_closed, &h);
+	bk_writer_close(h.w, early_closed, &h);
 	is_int(h.acked, -1, "closed with %d entries in flight", added);
 	ok(bk_writer_add(h.w, "late", 4, &entry) == -1 && errno == EPIPE,
-	    "it takes no more");
+	    "an add after the close gives EPIPE");
 	(void)sim_cluster_run(w.c, &h.closed, MINUTE);
-	is_int(h.close_status, BK_OK, "it closes");
-	is_int(h.acked, added - 1, "with all of them acknowledged");
+	is_int(h.close_status, BK_OK, "the close succeeds");
+	is_int(h.acked, added - 1, "all entries are acknowledged");
 	ok(sim_cluster_record(w.c, bk_writer_ledger(h.w), &m, &version) &&
 		m.state == BK_LEDGER_CLOSED && m.last_entry == added - 1,
-	    "and in the record");
+	    "the metadata includes all entries");
 	bk_ledger_meta_fini(&m);
 	bk_writer_free(h.w);
 	end(&w, "in flight");
 }
 
 static void
-lost_answers(void)
+test_lost_responses(void)
 {
 	struct world w;
 
+	tap_case("a writer survives lost metadata responses");
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 300;
 	w.a.close = true;
 	w.c->lose_answer = 400;
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
-	is_int(w.a.create_status, BK_OK, "created, answers being lost");
+	is_int(w.a.create_status, BK_OK, "the ledger is created");
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
-	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE), "written and closed");
-	is_int(w.a.close_status, BK_OK, "all writes were recognised as ours");
-	end(&w, "lost answers");
+	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE), "the writer finishes");
+	is_int(w.a.close_status, BK_OK,
+	    "the writer recognizes its own metadata updates");
+	end(&w, "lost responses");
 }
 
 int
 main(void)
 {
-	plain();
-	striped();
-	refusals();
-	window();
-	overload();
-	bounded();
-	fenced();
-	fenced_out_of_touch();
-	deleted();
-	closed_in_flight();
-	lost_answers();
+	test_write_and_close();
+	test_striping();
+	test_limits();
+	test_window();
+	test_overload();
+	test_stalled_bookie();
+	test_fenced();
+	test_fenced_without_metadata();
+	test_deleted();
+	test_close_with_pending_adds();
+	test_lost_responses();
 	return (tap_done());
 }

@@ -1,48 +1,52 @@
 /*
- * writer_change.c - a ledger's writer whose bookies die, stand still or go
+ * writer_change.c - tests ensemble changes when bookies die, stall or become
  * read-only, with and without spares.
  */
 #include "t/lib/fixtures/writer_world.h"
 
-/* A member is killed; a spare is there. */
 static void
-spare(void)
+test_spare(void)
 {
 	struct world w;
 	const struct bk_ledger_meta *m;
 	int victim;
 
+	tap_case("a dead bookie is replaced in a new fragment");
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
-	ok(all_acked(&w, MINUTE), "a hundred entries");
+	ok(all_acked(&w, MINUTE), "the first 100 entries are acknowledged");
 	victim = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, victim, false, false);
 	sim_writer_more(&w.a, 300);
-	ok(all_acked(&w, MINUTE), "two hundred more, a member dead");
+	ok(all_acked(&w, MINUTE),
+	    "200 more are acknowledged after a bookie dies");
 	sim_cluster_pass(w.c, BK_SECOND);
-	is_int(w.a.replaced, 1, "it was replaced");
-	is_str(w.a.lost, sim_bookie_id(w.c->bookies[victim]), "that one");
+	is_int(w.a.replaced, 1, "one bookie is replaced");
+	is_str(w.a.lost, sim_bookie_id(w.c->bookies[victim]),
+	    "the dead bookie is the one replaced");
 	m = bk_writer_meta(w.a.w, NULL);
-	is_int(m->nsegments, 2, "in a second segment");
-	is_int(m->segments[1].first_entry, 100, "from LAC + 1 on");
-	is_int(holders(&w, 299), 3, "the spare has new entries");
-	is_int(holders(&w, 100), 3, "and those that were in flight");
+	is_int(m->nsegments, 2, "the ledger has a second fragment");
+	is_int(m->segments[1].first_entry, 100,
+	    "the fragment starts at LAC + 1");
+	is_int(replica_count(&w, 299), 3, "the spare has new entries");
+	is_int(replica_count(&w, 100), 3,
+	    "the spare has the entries that were in flight");
 	w.a.close = true;
 	sim_writer_more(&w.a, 301);
 	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE) &&
 		w.a.close_status == BK_OK,
-	    "and the ledger is closed");
+	    "the close succeeds");
 	end(&w, "spare");
 }
 
-/* Nothing was confirmed in the segment: it is replaced, not added to. */
 static void
-replaced_in_place(void)
+test_replace_in_place(void)
 {
 	struct world w;
 	const struct bk_ledger_meta *m;
 
+	tap_case("a fragment without confirmed entries is changed in place");
 	begin(&w, 4, 3, 3, 3);
 	sim_cluster_kill(w.c, 0, false, false);
 	w.c->registration_lag = MINUTE;
@@ -50,48 +54,49 @@ replaced_in_place(void)
 	sim_writer_start(&w.a);
 	while (!w.a.created)
 		(void)sim_cluster_run(w.c, &w.a.created, BK_SECOND);
-	ok(all_acked(&w, MINUTE), "a bookie dead from the start");
+	ok(all_acked(&w, MINUTE), "all entries are acknowledged");
 	m = bk_writer_meta(w.a.w, NULL);
-	is_int(m->nsegments, 1, "leaves one segment");
-	is_int(m->segments[0].first_entry, 0, "from 0");
+	is_int(m->nsegments, 1, "the ledger has one fragment");
+	is_int(m->segments[0].first_entry, 0, "the fragment starts at entry 0");
 	end(&w, "in place");
 }
 
-/* While the store is away, what has its quorum without the dead member goes on
- * being acknowledged. */
 static void
-no_stall(void)
+test_no_stall(void)
 {
 	struct world w;
 
+	tap_case("writing continues while an ensemble change is pending");
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
-	ok(all_acked(&w, MINUTE), "a hundred entries");
+	ok(all_acked(&w, MINUTE), "the first 100 entries are acknowledged");
 	w.c->meta_down = true;
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
 	sim_writer_more(&w.a, 1000);
-	ok(all_acked(&w, BK_SECOND), "the store down, no stall");
-	is_int(w.a.replaced, 0, "and nothing replaced");
+	ok(all_acked(&w, BK_SECOND),
+	    "entries are acknowledged while the metadata store is down");
+	is_int(w.a.replaced, 0, "no bookie is replaced yet");
 	w.c->meta_down = false;
 	sim_writer_more(&w.a, 1001);
-	ok(all_acked(&w, BK_SECOND), "the store back");
+	ok(all_acked(&w, BK_SECOND),
+	    "an entry is acknowledged after the store returns");
 	while (w.a.replaced == 0 && !w.a.failed)
 		(void)sim_cluster_run(w.c, &w.a.ended, BK_SECOND);
 	is_int(w.a.replaced, 1, "the member is replaced");
 	sim_writer_more(&w.a, 1100);
-	ok(all_acked(&w, BK_SECOND), "and writing goes on");
-	is_int(holders(&w, 1099), 3, "on three bookies");
+	ok(all_acked(&w, BK_SECOND), "later entries are acknowledged");
+	is_int(replica_count(&w, 1099), 3, "later entries have three replicas");
 	end(&w, "no stall");
 }
 
-/* No spare, but a quorum: one warning, on, and a new bookie is taken in. */
 static void
-without_spare(void)
+test_without_spare(void)
 {
 	struct world w;
 	int victim;
 
+	tap_case("without a spare, writing continues on the ack quorum");
 	begin(&w, 3, 3, 3, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
@@ -99,25 +104,28 @@ without_spare(void)
 	victim = sim_writer_member(&w.a, 2);
 	sim_cluster_kill(w.c, victim, false, false);
 	sim_writer_more(&w.a, 3000);
-	ok(all_acked(&w, MINUTE), "two of three are enough");
-	is_int(w.a.without, 1, "with one warning");
-	ok(w.c->needed > 0, "and a call for help");
+	ok(all_acked(&w, MINUTE),
+	    "two of three bookies acknowledge all entries");
+	is_int(w.a.without, 1, "the missing bookie is reported once");
+	ok(w.c->needed > 0, "the writer requests that bookies be started");
 	sim_cluster_start(w.c, victim);
 	sim_cluster_pass(w.c, 5 * BK_SECOND);
 	sim_writer_more(&w.a, 3100);
-	ok(all_acked(&w, MINUTE), "the bookie is back");
-	is_int(holders(&w, 3099), 3, "and used again");
-	is_int(w.a.replaced, 0, "it is the same one");
+	ok(all_acked(&w, MINUTE),
+	    "entries are acknowledged after the bookie returns");
+	is_int(replica_count(&w, 3099), 3,
+	    "the returned bookie gets new entries");
+	is_int(w.a.replaced, 0, "no bookie is replaced");
 	end(&w, "without spare");
 }
 
-/* No spare and no quorum: wait for the member, or fail. */
 static void
-no_quorum(void)
+test_no_quorum(void)
 {
 	struct world w;
 	int victim;
 
+	tap_case("without an ack quorum, the writer waits and then fails");
 	begin(&w, 2, 2, 2, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
@@ -125,29 +133,33 @@ no_quorum(void)
 	victim = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, victim, true, false);
 	sim_writer_more(&w.a, 200);
-	ok(!all_acked(&w, 5 * BK_SECOND), "one of two is not enough");
+	ok(!all_acked(&w, 5 * BK_SECOND),
+	    "one of two bookies acknowledges nothing");
 	sim_cluster_start(w.c, victim);
-	ok(all_acked(&w, 5 * BK_SECOND), "but it comes back in time");
-	is_int(holders(&w, 150), 2, "and gets what it missed");
+	ok(all_acked(&w, 5 * BK_SECOND),
+	    "writing resumes when the bookie returns in time");
+	is_int(replica_count(&w, 150), 2,
+	    "the returned bookie gets the entries it missed");
 
 	sim_cluster_kill(w.c, victim, true, false);
 	w.a.close = true;
 	sim_writer_more(&w.a, 300);
 	ok(sim_cluster_run(w.c, &w.a.ended, 15 * BK_SECOND),
-	    "dead for longer than that");
-	is_int(w.a.failure, BK_EOUTCOME, "the outcome is unknown");
-	is_int(w.a.close_status, BK_EOUTCOME, "and the close says so");
+	    "the writer ends if the bookie stays down");
+	is_int(w.a.failure, BK_EOUTCOME, "the writer fails with EOUTCOME");
+	is_int(w.a.close_status, BK_EOUTCOME, "the close reports EOUTCOME");
 	is_int(w.a.acked, 199, "nothing more was acknowledged");
 	end(&w, "no quorum");
 }
 
-/* A slow member is replaced, a slow machine is not. */
 static void
-slow(void)
+test_slow(void)
 {
 	struct world w;
 	int i;
 
+	tap_case(
+	    "one slow bookie is replaced, but a pause of all is tolerated");
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
@@ -156,17 +168,20 @@ slow(void)
 		sim_bookie_pause(w.c->bookies[i],
 		    sim_now(w.c->sim) + 4 * BK_SECOND);
 	sim_writer_more(&w.a, 200);
-	ok(all_acked(&w, 6 * BK_SECOND), "all bookies pause for 4 s");
-	is_int(w.a.replaced, 0, "and nobody is replaced");
+	ok(all_acked(&w, 6 * BK_SECOND),
+	    "entries are acknowledged after all bookies pause for 4 s");
+	is_int(w.a.replaced, 0, "no bookie is replaced");
 
 	sim_bookie_pause(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    sim_now(w.c->sim) + 20 * BK_SECOND);
 	sim_writer_more(&w.a, 300);
-	ok(all_acked(&w, BK_SECOND), "one of them pauses");
+	ok(all_acked(&w, BK_SECOND),
+	    "entries are acknowledged while one bookie pauses");
 	sim_cluster_pass(w.c, 3 * BK_SECOND);
-	is_int(w.a.replaced, 1, "and is replaced");
+	is_int(w.a.replaced, 1, "that bookie is replaced");
 	end(&w, "slow");
 
+	tap_case("a slow bookie is replaced when the ack quorum needs it");
 	begin(&w, 3, 2, 2, 2);
 	w.a.entries = 10;
 	sim_writer_start(&w.a);
@@ -174,15 +189,16 @@ slow(void)
 	sim_bookie_pause(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    sim_now(w.c->sim) + MINUTE);
 	sim_writer_more(&w.a, 20);
-	ok(all_acked(&w, 3 * BK_SECOND), "a slow one of Qa = Qw, too");
+	ok(all_acked(&w, 3 * BK_SECOND), "all entries are acknowledged");
 	end(&w, "slow, all needed");
 }
 
 static void
-read_only(void)
+test_read_only(void)
 {
 	struct world w;
 
+	tap_case("a read-only bookie is replaced");
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
@@ -190,15 +206,15 @@ read_only(void)
 	sim_bookie_mood(w.c->bookies[sim_writer_member(&w.a, 0)])->readonly =
 	    true;
 	sim_writer_more(&w.a, 200);
-	ok(all_acked(&w, MINUTE), "a member turns read-only");
+	ok(all_acked(&w, MINUTE),
+	    "entries are acknowledged after a bookie becomes read-only");
 	sim_cluster_pass(w.c, BK_SECOND);
-	is_int(w.a.replaced, 1, "and is replaced");
+	is_int(w.a.replaced, 1, "that bookie is replaced");
 	end(&w, "read-only");
 }
 
-/* Two members at once, then one that survived. */
 static void
-two_at_once(void)
+test_two_failures(void)
 {
 	struct world w;
 	struct bk_ledger_meta m;
@@ -206,14 +222,16 @@ two_at_once(void)
 	int64_t e;
 	int bad = 0;
 
+	tap_case("two bookies can fail at once");
 	begin(&w, 6, 3, 3, 2);
 	w.a.entries = 200;
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), true, false);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), true, true);
-	ok(all_acked(&w, MINUTE), "two members die in a burst");
-	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version), "a record");
+	ok(all_acked(&w, MINUTE), "all entries are acknowledged");
+	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version),
+	    "the metadata is readable");
 	for (e = 0; e <= w.a.acked; e++) {
 		struct bk_bytes entry;
 		const struct bk_segment *s =
@@ -227,20 +245,21 @@ two_at_once(void)
 		bad += n < 2;
 	}
 	bk_ledger_meta_fini(&m);
-	is_int(bad, 0, "each acknowledged entry has Qa copies on members");
+	is_int(bad, 0,
+	    "each acknowledged entry is on an ack quorum of its ensemble");
 	end(&w, "two at once");
 }
 
 int
 main(void)
 {
-	spare();
-	replaced_in_place();
-	no_stall();
-	without_spare();
-	no_quorum();
-	slow();
-	read_only();
-	two_at_once();
+	test_spare();
+	test_replace_in_place();
+	test_no_stall();
+	test_without_spare();
+	test_no_quorum();
+	test_slow();
+	test_read_only();
+	test_two_failures();
 	return (tap_done());
 }

@@ -41,6 +41,8 @@ main(void)
 	struct bk_env_ops ops;
 	struct world w;
 
+	tap_case(
+	    "acknowledgements on a new connection wait for a metadata check");
 	begin(&w, 1, 1, 1, 1);
 	sim_ops = w.p->env->ops;
 	ops = *sim_ops;

@@ -12,11 +12,11 @@ struct bk_hold {
 	struct bk_chain settings; /* used if the log has to be created */
 	bool fence;
 	bool found_ended; /* the log had ended before the acquisition */
-	enum { TAKING, HELD, CHANGING, RELEASED } state;
+	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
 	bk_hold_may_cb *may; /* this and the next two serve the acquisition */
-	bk_hold_cb *taken;
-	void *taken_arg;
+	bk_hold_cb *acquired;
+	void *acquired_arg;
 	bk_done_cb *changed; /* callback of the pending append or release */
 	void *changed_arg;
 
@@ -27,7 +27,7 @@ struct bk_hold {
 	int32_t append_version;
 	char self[128];   /* this process's lock owner string */
 	char holder[128]; /* lock owner found in the node, or "" */
-	char holder_path[BK_PATH_MAX + 1];
+	char lock_path[BK_PATH_MAX + 1];
 	bool append_lost;   /* the response to the append was lost */
 	bool release_ended; /* mark the log as ended on release */
 	bool release_waits; /* release once the pending change completes */
@@ -38,18 +38,18 @@ struct bk_hold {
 };
 
 /* Retry the operation for the current state after a short delay. */
-void bk_hold_look_again(struct bk_hold *h);
+void bk_writer_lock_retry(struct bk_hold *h);
 struct bk_meta_op bk_hold_create_node(struct bk_hold *h);
 struct bk_meta_op bk_hold_delete_node(struct bk_hold *h);
 /* Watch the lock node, and recreate it if it disappears with the session. */
 void bk_hold_watch(struct bk_hold *h);
 
 /* Look up the chain and acquire its lock; see writer_lock_acquire.c. */
-void bk_hold_take(struct bk_hold *h);
+void bk_writer_lock_acquire(struct bk_hold *h);
 
 /* Return whether a status means a concurrent change or a lost response. */
 static inline bool
-bk_hold_moved(enum bk_status status)
+bk_writer_lock_is_conflict(enum bk_status status)
 {
 	return (status == BK_EVERSION || status == BK_EEXIST ||
 	    status == BK_ENONODE || status == BK_ESTORE ||

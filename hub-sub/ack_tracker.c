@@ -2,29 +2,29 @@
  * ack_tracker.c - a sorted array of outstanding message ids, each with a flag
  * for "finished". The array is freed when it becomes empty.
  */
-#include "hub-sub/marks.h"
+#include "hub-sub/ack_tracker.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST 4
+#define INITIAL_CAPACITY 4
 
-struct mark {
+struct tracked_id {
 	uint64_t id;
 	bool done;
 };
 
-struct marks {
+struct ack_tracker {
 	size_t first, end, cap; /* row[first] to row[end - 1] are in use */
-	struct mark row[];
+	struct tracked_id row[];
 };
 
 /* Make space for one more id at the end, by compacting or growing the array. */
-static struct marks *
-make_room(struct marks *m)
+static struct ack_tracker *
+reserve_one(struct ack_tracker *m)
 {
-	size_t n = m == NULL ? 0 : m->end - m->first, cap = FIRST;
-	struct marks *more;
+	size_t n = m == NULL ? 0 : m->end - m->first, cap = INITIAL_CAPACITY;
+	struct ack_tracker *more;
 
 	if (m != NULL && m->end < m->cap)
 		return (m);
@@ -46,30 +46,31 @@ make_room(struct marks *m)
 }
 
 int
-marks_give(struct marks **m, uint64_t id)
+ack_tracker_add(struct ack_tracker **m, uint64_t id)
 {
-	struct marks *room = make_room(*m);
+	struct ack_tracker *room = reserve_one(*m);
 
 	if (room == NULL)
 		return (-1);
 	*m = room;
-	room->row[room->end++] = (struct mark){id, false};
+	room->row[room->end++] = (struct tracked_id){id, false};
 	return (0);
 }
 
 static int
 compare(const void *key, const void *item)
 {
-	const struct mark *a = key, *b = item;
+	const struct tracked_id *a = key, *b = item;
 
 	return (a->id < b->id ? -1 : a->id > b->id);
 }
 
 bool
-marks_done(struct marks **marks, uint64_t id, uint64_t *position)
+ack_tracker_finish(struct ack_tracker **tracker, uint64_t id,
+    uint64_t *position)
 {
-	struct marks *m = *marks;
-	struct mark key = {id, false}, *mark;
+	struct ack_tracker *m = *tracker;
+	struct tracked_id key = {id, false}, *mark;
 
 	*position = 0;
 	if (m == NULL)
@@ -83,13 +84,13 @@ marks_done(struct marks **marks, uint64_t id, uint64_t *position)
 		*position = m->row[m->first++].id;
 	if (m->first == m->end) {
 		free(m);
-		*marks = NULL;
+		*tracker = NULL;
 	}
 	return (true);
 }
 
 void
-marks_free(struct marks *m)
+ack_tracker_free(struct ack_tracker *m)
 {
 	free(m);
 }

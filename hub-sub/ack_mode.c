@@ -1,5 +1,5 @@
 /* ack_mode.c - checks file descriptors against the modes of --ack. */
-#include "hub-sub/taken.h"
+#include "hub-sub/ack_mode.h"
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -21,13 +21,13 @@ ack_default(void)
 }
 
 bool
-ack_fits(enum ack ack)
+ack_mode_supported(enum ack ack)
 {
 	return ((ack != ACK_READ && ack != ACK_SYNC) || ack == ack_default());
 }
 
 bool
-ack_reads(int fd)
+ack_fd_usable(int fd)
 {
 	int flags = fcntl(fd, F_GETFL);
 	struct stat st;

@@ -9,7 +9,7 @@
 #include "hub-sub/options.h"
 #include "loop/core/loop.h"
 
-struct list;
+struct topic_list;
 
 enum list_result {
 	LIST_TOPIC,
@@ -19,12 +19,12 @@ enum list_result {
 };
 
 /* Return NULL if out of memory. */
-struct list *list_new(const struct options *o, struct bk_loop *loop,
+struct topic_list *topic_list_new(const struct options *o, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
-void list_free(struct list *l);
+void topic_list_free(struct topic_list *l);
 /* Get the next topic. The name is valid until the next call. */
-enum list_result list_next(struct list *l, struct bk_bytes *topic);
+enum list_result topic_list_next(struct topic_list *l, struct bk_bytes *topic);
 /* Return the exit status for the error that caused LIST_BAD. */
-int list_exit(const struct list *l);
+int topic_list_exit(const struct topic_list *l);
 
 #endif

@@ -1,5 +1,5 @@
 /* topic_list.c - reads topic names from the operands and the --topics file. */
-#include "hub-sub/list.h"
+#include "hub-sub/topic_list.h"
 
 #include "base/log.h"
 #include "base/text.h"
@@ -11,7 +11,7 @@
 
 #define LINE_MAX_BYTES 65536
 
-struct list {
+struct topic_list {
 	const struct options *o;
 	size_t next; /* index of the next operand */
 	struct bk_input_spec spec;
@@ -21,11 +21,11 @@ struct list {
 	int exit;
 };
 
-struct list *
-list_new(const struct options *o, struct bk_loop *loop,
+struct topic_list *
+topic_list_new(const struct options *o, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg)
 {
-	struct list *l = calloc(1, sizeof(*l));
+	struct topic_list *l = calloc(1, sizeof(*l));
 
 	if (l == NULL)
 		return (NULL);
@@ -46,14 +46,14 @@ list_new(const struct options *o, struct bk_loop *loop,
 	l->input = bk_input_new(&l->spec);
 	if (l->input == NULL ||
 	    bk_input_start(l->input, loop, ready, arg) == -1) {
-		list_free(l);
+		topic_list_free(l);
 		return (NULL);
 	}
 	return (l);
 }
 
 void
-list_free(struct list *l)
+topic_list_free(struct topic_list *l)
 {
 	if (l == NULL)
 		return;
@@ -63,13 +63,13 @@ list_free(struct list *l)
 }
 
 static const char *
-file_name(const struct list *l)
+file_name(const struct topic_list *l)
 {
 	return (strcmp(l->o->list, "-") == 0 ? "standard input" : l->o->list);
 }
 
 static enum list_result
-refuse(struct list *l, const char *why)
+refuse(struct topic_list *l, const char *why)
 {
 	bk_log(BK_LOG_ERROR, "%s:%u: %s", file_name(l), l->text.number, why);
 	l->exit = EX_DATAERR;
@@ -77,7 +77,7 @@ refuse(struct list *l, const char *why)
 }
 
 static enum list_result
-take_line(struct list *l, char *line, struct bk_bytes *topic)
+parse_line(struct topic_list *l, char *line, struct bk_bytes *topic)
 {
 	const char *why, *name = bk_text_unquote(line, &why);
 
@@ -99,7 +99,7 @@ take_line(struct list *l, char *line, struct bk_bytes *topic)
 }
 
 enum list_result
-list_next(struct list *l, struct bk_bytes *topic)
+topic_list_next(struct topic_list *l, struct bk_bytes *topic)
 {
 	struct bk_input_item item;
 	char *line;
@@ -131,11 +131,11 @@ list_next(struct list *l, struct bk_bytes *topic)
 			return (LIST_BAD);
 		}
 	}
-	return (take_line(l, line, topic));
+	return (parse_line(l, line, topic));
 }
 
 int
-list_exit(const struct list *l)
+topic_list_exit(const struct topic_list *l)
 {
 	return (l->exit);
 }

@@ -3,23 +3,23 @@
  * acknowledged at head and removed at tail. The requests to individual bookies
  * are in add_pipeline_member.c.
  */
-#include "client/core/pipe.h"
+#include "client/core/add_pipeline.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define RING_FIRST 64
+#define RING_INITIAL 64
 
-static void ticked(void *arg);
+static void on_tick(void *arg);
 
 static int
-member_init(struct bk_pipe *p, int position, const char *id)
+member_init(struct bk_pipeline *p, int position, const char *id)
 {
-	struct bk_pipe_member *m = &p->members[position];
+	struct bk_pipeline_member *m = &p->members[position];
 
-	m->pipe = p;
+	m->pipeline = p;
 	m->position = position;
 	m->cursor = p->head;
 	m->highest = -1;
@@ -31,7 +31,7 @@ member_init(struct bk_pipe *p, int position, const char *id)
 }
 
 static int
-members_init(struct bk_pipe *p, char *const *bookies)
+members_init(struct bk_pipeline *p, char *const *bookies)
 {
 	size_t e = (size_t)p->quorum.ensemble_size;
 	int i;
@@ -49,11 +49,11 @@ members_init(struct bk_pipe *p, char *const *bookies)
 }
 
 int
-bk_pipe_init(struct bk_pipe *p, const struct bk_pipe_config *config,
-    const struct bk_pipe_events *events, void *arg)
+bk_pipeline_init(struct bk_pipeline *p, const struct bk_pipeline_config *config,
+    const struct bk_pipeline_events *events, void *arg)
 {
 	assert(bk_quorum_valid(&config->quorum));
-	*p = (struct bk_pipe){
+	*p = (struct bk_pipeline){
 	    .c = config->c,
 	    .env = config->c->env,
 	    .events = events,
@@ -64,36 +64,36 @@ bk_pipe_init(struct bk_pipe *p, const struct bk_pipe_config *config,
 	    .tail = config->first,
 	    .head = config->first,
 	    .next = config->first,
-	    .cap = RING_FIRST,
+	    .cap = RING_INITIAL,
 	    .verified_at = bk_now(config->c->env),
 	};
 	memcpy(p->key, config->key, sizeof(p->key));
 	p->ring = calloc(p->cap, sizeof(*p->ring));
 	p->tickets = calloc(p->cap * (size_t)p->quorum.write_quorum,
 	    sizeof(*p->tickets));
-	p->ticker = p->env->ops->timer_new(p->env, ticked, p);
-	p->resume = p->env->ops->timer_new(p->env, bk_pipe_resume, p);
+	p->ticker = p->env->ops->timer_new(p->env, on_tick, p);
+	p->resume = p->env->ops->timer_new(p->env, bk_pipeline_resume, p);
 	if (p->ring == NULL || p->tickets == NULL || p->ticker == NULL ||
 	    p->resume == NULL || members_init(p, config->bookies) != 0) {
-		bk_pipe_fini(p);
+		bk_pipeline_fini(p);
 		return (-1);
 	}
 	return (0);
 }
 
 void
-bk_pipe_fini(struct bk_pipe *p)
+bk_pipeline_fini(struct bk_pipeline *p)
 {
 	int64_t e;
 	int i;
 
 	if (p->members != NULL) {
-		bk_pipe_stop(p);
+		bk_pipeline_stop(p);
 		for (i = 0; i < p->quorum.ensemble_size; i++)
 			free(p->members[i].id);
 	}
 	for (e = p->tail; e < p->next; e++)
-		free(bk_pipe_slot(p, e)->entry);
+		free(bk_pipeline_slot(p, e)->entry);
 	if (p->ticker != NULL)
 		p->env->ops->timer_free(p->ticker);
 	if (p->resume != NULL)
@@ -106,15 +106,15 @@ bk_pipe_fini(struct bk_pipe *p)
 }
 
 void
-bk_pipe_stop(struct bk_pipe *p)
+bk_pipeline_stop(struct bk_pipeline *p)
 {
 	int i;
 
 	p->stopped = true;
 	for (i = 0; i < p->quorum.ensemble_size; i++) {
-		struct bk_pipe_member *m = &p->members[i];
+		struct bk_pipeline_member *m = &p->members[i];
 
-		bk_pipe_cancel(m, p->tail, p->next);
+		bk_pipeline_cancel(m, p->tail, p->next);
 		if (m->probe != 0)
 			p->env->ops->cancel(p->env, m->probe);
 		m->probe = 0;
@@ -125,10 +125,10 @@ bk_pipe_stop(struct bk_pipe *p)
 
 /* Double the capacity of the ring. */
 static int
-grow(struct bk_pipe *p)
+grow(struct bk_pipeline *p)
 {
 	size_t cap = p->cap * 2, qw = (size_t)p->quorum.write_quorum;
-	struct bk_pending *ring = calloc(cap, sizeof(*ring));
+	struct bk_pipeline_slot *ring = calloc(cap, sizeof(*ring));
 	uint64_t *tickets = calloc(cap * qw, sizeof(*tickets));
 	int64_t e;
 
@@ -155,7 +155,8 @@ grow(struct bk_pipe *p)
 }
 
 int
-bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload)
+bk_pipeline_push(struct bk_pipeline *p, uint8_t *entry, size_t len,
+    size_t payload)
 {
 	int64_t e = p->next;
 	int i, position;
@@ -163,7 +164,7 @@ bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload)
 	if ((size_t)(p->next - p->tail) == p->cap && grow(p) != 0)
 		return (-1);
 	assert((size_t)(p->next - p->tail) < p->cap);
-	*bk_pipe_slot(p, e) = (struct bk_pending){
+	*bk_pipeline_slot(p, e) = (struct bk_pipeline_slot){
 	    .entry = entry,
 	    .len = (uint32_t)len,
 	    .payload = (uint32_t)payload,
@@ -173,16 +174,16 @@ bk_pipe_push(struct bk_pipe *p, uint8_t *entry, size_t len, size_t payload)
 	p->bytes += len;
 	position = bk_quorum_position(&p->quorum, e, 0);
 	for (i = 0; i < p->quorum.write_quorum && !p->stopped; i++) {
-		bk_pipe_pump(&p->members[position]);
+		bk_pipeline_send(&p->members[position]);
 		if (++position == p->quorum.ensemble_size)
 			position = 0;
 	}
-	bk_pipe_wind(p);
+	bk_pipeline_start_ticker(p);
 	return (0);
 }
 
 static bool
-complete(const struct bk_pipe *p, const struct bk_pending *s)
+has_ack_quorum(const struct bk_pipeline *p, const struct bk_pipeline_slot *s)
 {
 	return (bk_quorum_acked(&p->quorum,
 	    s->acked & ~(p->replacing | p->unverified)));
@@ -193,10 +194,10 @@ complete(const struct bk_pipe *p, const struct bk_pending *s)
  * up but lag so far behind that the entry was never sent to them.
  */
 static uint64_t
-pop(struct bk_pipe *p, struct bk_pending *s)
+acknowledge_head(struct bk_pipeline *p, struct bk_pipeline_slot *s)
 {
-	uint64_t owed =
-	    bk_pipe_write_set(p, p->head) & ~s->acked & ~s->inflight;
+	uint64_t unsent =
+	    bk_pipeline_write_set(p, p->head) & ~s->acked & ~s->inflight;
 	uint64_t idle = s->inflight & p->down, lagging = 0;
 	int i;
 
@@ -205,11 +206,13 @@ pop(struct bk_pipe *p, struct bk_pending *s)
 	p->acked_payload += s->payload;
 	for (i = 0; idle != 0 && i < p->quorum.ensemble_size; i++)
 		if ((idle >> i & 1) != 0)
-			bk_pipe_cancel(&p->members[i], p->head, p->head + 1);
-	for (i = 0; owed != 0 && i < p->quorum.ensemble_size; i++)
-		if ((owed >> i & 1) != 0 && p->members[i].state == BK_MEMBER_UP)
+			bk_pipeline_cancel(&p->members[i], p->head,
+			    p->head + 1);
+	for (i = 0; unsent != 0 && i < p->quorum.ensemble_size; i++)
+		if ((unsent >> i & 1) != 0 &&
+		    p->members[i].state == BK_MEMBER_UP)
 			lagging |= UINT64_C(1) << i;
-	if ((owed & p->replacing) != 0 &&
+	if ((unsent & p->replacing) != 0 &&
 	    p->kept_bytes + s->len <= p->c->window_bytes) {
 		p->kept_bytes += s->len;
 	} else {
@@ -221,35 +224,35 @@ pop(struct bk_pipe *p, struct bk_pending *s)
 }
 
 void
-bk_pipe_advance(struct bk_pipe *p)
+bk_pipeline_advance(struct bk_pipeline *p)
 {
 	uint64_t lagging = 0;
 	int64_t before = p->head;
 	int i;
 
 	while (p->head < p->next && !p->stopped) {
-		struct bk_pending *s = bk_pipe_slot(p, p->head);
+		struct bk_pipeline_slot *s = bk_pipeline_slot(p, p->head);
 
-		if (!complete(p, s))
+		if (!has_ack_quorum(p, s))
 			break;
-		lagging |= pop(p, s);
+		lagging |= acknowledge_head(p, s);
 	}
 	if (p->head == before)
 		return;
 	p->events->advanced(p->arg);
 	for (i = 0; lagging != 0 && i < p->quorum.ensemble_size; i++)
 		if ((lagging >> i & 1) != 0 && !p->stopped)
-			bk_member_failed(&p->members[i], BK_ETIMEOUT);
+			bk_pipeline_member_failed(&p->members[i], BK_ETIMEOUT);
 }
 
 void
-bk_pipe_trim(struct bk_pipe *p)
+bk_pipeline_trim(struct bk_pipeline *p)
 {
 	bool moved = false;
 
 	assert(p->tail <= p->head && p->head <= p->next);
 	while (p->tail < p->head) {
-		const struct bk_pending *s = bk_pipe_slot(p, p->tail);
+		const struct bk_pipeline_slot *s = bk_pipeline_slot(p, p->tail);
 
 		if (s->inflight != 0 || s->entry != NULL)
 			return;
@@ -261,38 +264,38 @@ bk_pipe_trim(struct bk_pipe *p)
 }
 
 void
-bk_pipe_replacing(struct bk_pipe *p, uint64_t positions)
+bk_pipeline_replacing(struct bk_pipeline *p, uint64_t positions)
 {
 	p->replacing = positions;
 }
 
 void
-bk_pipe_verified(struct bk_pipe *p, int64_t time)
+bk_pipeline_verified(struct bk_pipeline *p, int64_t time)
 {
 	p->verified_at = time;
 	for (int i = 0; i < p->quorum.ensemble_size; i++)
 		if (p->members[i].connected_at <= time)
-			p->unverified &= ~bk_pipe_bit(&p->members[i]);
-	bk_pipe_advance(p);
-	bk_pipe_trim(p);
+			p->unverified &= ~bk_pipeline_bit(&p->members[i]);
+	bk_pipeline_advance(p);
+	bk_pipeline_trim(p);
 }
 
 /* Put a different bookie at the member's position. Takes ownership of id. */
 static void
-replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
+replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	int64_t e;
 
-	bk_pipe_cancel(m, p->tail, p->next);
+	bk_pipeline_cancel(m, p->tail, p->next);
 	assert(m->inflight == 0 && m->inflight_bytes == 0);
 	for (e = p->head; e < p->next; e++)
-		bk_pipe_slot(p, e)->acked &= ~bk_pipe_bit(m);
+		bk_pipeline_slot(p, e)->acked &= ~bk_pipeline_bit(m);
 	if (m->probe != 0)
 		p->env->ops->cancel(p->env, m->probe);
 	free(m->id);
-	*m = (struct bk_pipe_member){
-	    .pipe = p,
+	*m = (struct bk_pipeline_member){
+	    .pipeline = p,
 	    .id = id,
 	    .peer = peer,
 	    .position = m->position,
@@ -301,8 +304,8 @@ replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
 	    .joined = p->tick,
 	    .since = p->tick,
 	};
-	p->down &= ~bk_pipe_bit(m);
-	p->unverified &= ~bk_pipe_bit(m);
+	p->down &= ~bk_pipeline_bit(m);
+	p->unverified &= ~bk_pipeline_bit(m);
 }
 
 /*
@@ -310,12 +313,12 @@ replace(struct bk_pipe_member *m, char *id, struct bk_peer *peer)
  * they have been sent to it, or never will be.
  */
 static void
-release_kept(struct bk_pipe *p)
+release_kept(struct bk_pipeline *p)
 {
 	int64_t e;
 
 	for (e = p->tail; p->kept_bytes > 0 && e < p->head; e++) {
-		struct bk_pending *s = bk_pipe_slot(p, e);
+		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
 
 		if (s->entry == NULL)
 			continue;
@@ -327,7 +330,7 @@ release_kept(struct bk_pipe *p)
 }
 
 int
-bk_pipe_adopt(struct bk_pipe *p, char *const *bookies)
+bk_pipeline_set_ensemble(struct bk_pipeline *p, char *const *bookies)
 {
 	uint64_t fresh = 0;
 	int i;
@@ -343,30 +346,30 @@ bk_pipe_adopt(struct bk_pipe *p, char *const *bookies)
 		if ((peer == NULL && errno == ENOMEM) ||
 		    (id = strdup(bookies[i])) == NULL)
 			return (-1);
-		replace(&p->members[i], id, peer);
+		replace_member(&p->members[i], id, peer);
 		fresh |= UINT64_C(1) << i;
 	}
 	p->replacing = 0;
 	for (i = 0; i < p->quorum.ensemble_size && !p->stopped; i++)
 		if ((fresh >> i & 1) != 0)
-			bk_pipe_pump(&p->members[i]);
+			bk_pipeline_send(&p->members[i]);
 	release_kept(p);
-	bk_pipe_advance(p);
-	bk_pipe_trim(p);
-	bk_pipe_wind(p);
+	bk_pipeline_advance(p);
+	bk_pipeline_trim(p);
+	bk_pipeline_start_ticker(p);
 	return (0);
 }
 
 bool
-bk_pipe_blocked(const struct bk_pipe *p)
+bk_pipeline_blocked(const struct bk_pipeline *p)
 {
 	uint64_t out = p->down | p->replacing;
 	int64_t e;
 
 	for (e = p->head; e < p->next; e++) {
-		uint64_t may = bk_pipe_slot(p, e)->acked & ~p->replacing;
+		uint64_t may = bk_pipeline_slot(p, e)->acked & ~p->replacing;
 
-		may |= bk_pipe_write_set(p, e) & ~out;
+		may |= bk_pipeline_write_set(p, e) & ~out;
 		if (!bk_quorum_acked(&p->quorum, may))
 			return (true);
 	}
@@ -374,13 +377,13 @@ bk_pipe_blocked(const struct bk_pipe *p)
 }
 
 bool
-bk_pipe_starved(struct bk_pipe *p)
+bk_pipeline_starved(struct bk_pipeline *p)
 {
-	uint32_t limit = (uint32_t)(p->c->replace_timeout / BK_PIPE_TICK);
+	uint32_t limit = (uint32_t)(p->c->replace_timeout / BK_PIPELINE_TICK);
 
 	if (p->starving && p->starving_head != p->head)
 		p->starving = false;
-	if (!bk_pipe_blocked(p))
+	if (!bk_pipeline_blocked(p))
 		return (false);
 	if (!p->starving) {
 		p->starving = true;
@@ -391,50 +394,51 @@ bk_pipe_starved(struct bk_pipe *p)
 }
 
 void
-bk_pipe_call_for_help(struct bk_pipe *p)
+bk_pipeline_request_bookies(struct bk_pipeline *p)
 {
 	const struct bk_candidates *c = &p->c->candidates;
 
 	if (c->need == NULL ||
-	    (p->helped && p->tick - p->helped_at < BK_SECOND / BK_PIPE_TICK))
+	    (p->requested &&
+		p->tick - p->requested_at < BK_SECOND / BK_PIPELINE_TICK))
 		return;
-	p->helped = true;
-	p->helped_at = p->tick;
+	p->requested = true;
+	p->requested_at = p->tick;
 	c->need(c->arg);
 }
 
 void
-bk_pipe_wind(struct bk_pipe *p)
+bk_pipeline_start_ticker(struct bk_pipeline *p)
 {
 	if (p->ticking || p->stopped || (p->tail == p->next && p->down == 0))
 		return;
 	p->ticking = true;
-	p->env->ops->timer_set(p->ticker, BK_PIPE_TICK);
+	p->env->ops->timer_set(p->ticker, BK_PIPELINE_TICK);
 }
 
 static void
-ticked(void *arg)
+on_tick(void *arg)
 {
-	struct bk_pipe *p = arg;
-	uint32_t limit = (uint32_t)(p->c->add_timeout / BK_PIPE_TICK);
+	struct bk_pipeline *p = arg;
+	uint32_t limit = (uint32_t)(p->c->add_timeout / BK_PIPELINE_TICK);
 	int i;
 
 	p->ticking = false;
 	p->tick++;
 	if (p->head < p->next &&
-	    p->tick - bk_pipe_slot(p, p->head)->tick > limit) {
+	    p->tick - bk_pipeline_slot(p, p->head)->tick > limit) {
 		p->events->fatal(p->arg, BK_ETIMEOUT);
 		return;
 	}
-	bk_pipe_find_late(p);
+	bk_pipeline_fail_late_members(p);
 	for (i = 0; i < p->quorum.ensemble_size && !p->stopped; i++) {
 		if (p->members[i].state == BK_MEMBER_DOWN)
-			bk_member_probe(&p->members[i]);
+			bk_pipeline_member_probe(&p->members[i]);
 		else
-			bk_pipe_pump(&p->members[i]);
+			bk_pipeline_send(&p->members[i]);
 	}
 	if (!p->stopped)
 		p->events->tick(p->arg);
-	bk_pipe_trim(p);
-	bk_pipe_wind(p);
+	bk_pipeline_trim(p);
+	bk_pipeline_start_ticker(p);
 }

@@ -8,26 +8,26 @@
  * of the whole machine or network does not replace any bookie. After a further
  * replace_timeout, a late member fails regardless.
  */
-#include "client/core/pipe.h"
+#include "client/core/add_pipeline.h"
 
 #include "client/core/pick.h"
 
 #include <assert.h>
 
-#define REFUSALS_MAX 6    /* consecutive ETOOMANY before a member fails */
-#define HOLD (10 * BK_MS) /* first delay; doubles each time */
+#define REFUSALS_MAX 6 /* consecutive ETOOMANY before a member fails */
+#define BACKOFF_INITIAL (10 * BK_MS) /* first delay; doubles each time */
 #define PROBE_TICKS_MAX 16
 #define REQUEST_OVERHEAD 64 /* bytes charged per request besides its entry */
 
-static void member_up(struct bk_pipe_member *m);
-static void hold_back(struct bk_pipe_member *m, int64_t entry_id);
+static void member_up(struct bk_pipeline_member *m);
+static void throttle(struct bk_pipeline_member *m, int64_t entry_id);
 
 /* Return the number of ticks after which a response is late. */
 static uint32_t
-late_ticks(const struct bk_pipe *p)
+late_ticks(const struct bk_pipeline *p)
 {
-	return ((uint32_t)((p->c->request_timeout + BK_PIPE_TICK - 1) /
-	    BK_PIPE_TICK));
+	return ((uint32_t)((p->c->request_timeout + BK_PIPELINE_TICK - 1) /
+	    BK_PIPELINE_TICK));
 }
 
 static uint32_t
@@ -37,9 +37,9 @@ later_tick(uint32_t a, uint32_t b)
 }
 
 static size_t
-ticket_of(const struct bk_pipe_member *m, int64_t entry_id)
+ticket_index(const struct bk_pipeline_member *m, int64_t entry_id)
 {
-	const struct bk_pipe *p = m->pipe;
+	const struct bk_pipeline *p = m->pipeline;
 	int e = p->quorum.ensemble_size;
 	int first = (int)(entry_id % e);
 	int replica = m->position - first + (m->position < first ? e : 0);
@@ -52,27 +52,27 @@ ticket_of(const struct bk_pipe_member *m, int64_t entry_id)
 }
 
 static void
-settle_one(struct bk_pipe_member *m, struct bk_pending *s)
+end_request(struct bk_pipeline_member *m, struct bk_pipeline_slot *s)
 {
-	assert((s->inflight & bk_pipe_bit(m)) != 0 && m->inflight > 0);
-	s->inflight &= ~bk_pipe_bit(m);
+	assert((s->inflight & bk_pipeline_bit(m)) != 0 && m->inflight > 0);
+	s->inflight &= ~bk_pipeline_bit(m);
 	m->inflight--;
 	m->inflight_bytes -= s->len + REQUEST_OVERHEAD;
 }
 
 void
-bk_pipe_cancel(struct bk_pipe_member *m, int64_t from, int64_t to)
+bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	int64_t e;
 
 	for (e = from; m->inflight > 0 && e < to; e++) {
-		struct bk_pending *s = bk_pipe_slot(p, e);
+		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
 
-		if ((s->inflight & bk_pipe_bit(m)) == 0)
+		if ((s->inflight & bk_pipeline_bit(m)) == 0)
 			continue;
-		p->env->ops->cancel(p->env, p->tickets[ticket_of(m, e)]);
-		settle_one(m, s);
+		p->env->ops->cancel(p->env, p->tickets[ticket_index(m, e)]);
+		end_request(m, s);
 	}
 }
 
@@ -81,86 +81,89 @@ bk_pipe_cancel(struct bk_pipe_member *m, int64_t from, int64_t to)
  * ack quorum already, because an ensemble change may discard other responses.
  */
 static void
-stored(struct bk_pipe_member *m, struct bk_pending *s, int64_t entry_id)
+handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
+    int64_t entry_id)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 
-	s->acked |= bk_pipe_bit(m);
+	s->acked |= bk_pipeline_bit(m);
 	m->failures = 0;
-	m->patience = 0;
+	m->timeout = 0;
 	if (entry_id > m->highest)
 		m->highest = entry_id;
 	if (m->state == BK_MEMBER_DOWN)
 		member_up(m);
 	else if (m->cursor < p->next)
-		bk_pipe_pump(m);
+		bk_pipeline_send(m);
 	if (entry_id == p->head)
-		bk_pipe_advance(p);
+		bk_pipeline_advance(p);
 }
 
 static void
-refused(struct bk_pipe_member *m, int64_t entry_id, enum bk_status status)
+handle_error(struct bk_pipeline_member *m, int64_t entry_id,
+    enum bk_status status)
 {
 	switch (status) {
 	case BK_EFENCED:
 	case BK_EUA:
-		m->pipe->events->fatal(m->pipe->arg, status);
+		m->pipeline->events->fatal(m->pipeline->arg, status);
 		return;
 	case BK_ETOOMANY:
 		if (m->state != BK_MEMBER_DOWN && m->failures < REFUSALS_MAX) {
-			hold_back(m, entry_id);
+			throttle(m, entry_id);
 			return;
 		}
 		break;
 	default:
 		break;
 	}
-	bk_member_failed(m, status);
+	bk_pipeline_member_failed(m, status);
 }
 
 /* Mark the member as unverified if the response came on a new connection. */
 static void
-check_connection(struct bk_pipe_member *m, const struct bk_response *resp)
+check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 
 	if (resp->connected_at <= p->verified_at ||
 	    resp->connected_at <= m->connected_at ||
 	    p->events->unverified == NULL)
 		return;
 	m->connected_at = resp->connected_at;
-	p->unverified |= bk_pipe_bit(m);
+	p->unverified |= bk_pipeline_bit(m);
 	p->events->unverified(p->arg);
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_add_response(void *arg, const struct bk_response *resp)
 {
-	struct bk_pipe_member *m = arg;
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline_member *m = arg;
+	struct bk_pipeline *p = m->pipeline;
 	int64_t e = resp->entry_id;
-	struct bk_pending *s;
+	struct bk_pipeline_slot *s;
 
 	if (e < p->tail || e >= p->next)
 		return;
-	s = bk_pipe_slot(p, e);
-	if ((s->inflight & bk_pipe_bit(m)) == 0)
+	s = bk_pipeline_slot(p, e);
+	if ((s->inflight & bk_pipeline_bit(m)) == 0)
 		return;
-	settle_one(m, s);
+	end_request(m, s);
 	check_connection(m, resp);
 	if (resp->status == BK_OK)
-		stored(m, s, e);
+		handle_stored(m, s, e);
 	else
-		refused(m, e, resp->status);
+		handle_error(m, e, resp->status);
 	if (!p->stopped)
-		bk_pipe_trim(p);
+		bk_pipeline_trim(p);
 }
 
 /* Send one entry. Return false if the member cannot take more requests now. */
 static bool
-send_one(struct bk_pipe_member *m, struct bk_pending *s, int64_t entry_id)
+send_one(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
+    int64_t entry_id)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	struct bk_request req = {
 	    .op = BK_OP_ADD,
 	    .version = (uint8_t)p->c->wire_version,
@@ -175,34 +178,34 @@ send_one(struct bk_pipe_member *m, struct bk_pending *s, int64_t entry_id)
 	if (m->inflight > 0 && m->inflight_bytes + s->len > p->c->peer_bytes)
 		return (false);
 	ticket = p->env->ops->send(p->env, m->peer, &req, p->c->add_timeout,
-	    answered, m);
+	    on_add_response, m);
 	if (ticket == 0)
 		return (false);
-	p->tickets[ticket_of(m, entry_id)] = ticket;
-	s->inflight |= bk_pipe_bit(m);
+	p->tickets[ticket_index(m, entry_id)] = ticket;
+	s->inflight |= bk_pipeline_bit(m);
 	m->inflight++;
 	m->inflight_bytes += s->len + REQUEST_OVERHEAD;
 	return (true);
 }
 
 void
-bk_pipe_pump(struct bk_pipe_member *m)
+bk_pipeline_send(struct bk_pipeline_member *m)
 {
-	struct bk_pipe *p = m->pipe;
-	uint64_t bit = bk_pipe_bit(m);
+	struct bk_pipeline *p = m->pipeline;
+	uint64_t bit = bk_pipeline_bit(m);
 
 	if (m->state != BK_MEMBER_UP)
 		return;
 	if (m->peer == NULL) {
-		bk_member_failed(m, BK_EUNREACHABLE);
+		bk_pipeline_member_failed(m, BK_EUNREACHABLE);
 		return;
 	}
 	if (m->cursor < p->tail)
 		m->cursor = p->tail;
 	for (; m->cursor < p->next; m->cursor++) {
-		struct bk_pending *s = bk_pipe_slot(p, m->cursor);
+		struct bk_pipeline_slot *s = bk_pipeline_slot(p, m->cursor);
 
-		if ((bk_pipe_write_set(p, m->cursor) & bit) == 0 ||
+		if ((bk_pipeline_write_set(p, m->cursor) & bit) == 0 ||
 		    ((s->acked | s->inflight) & bit) != 0 || s->entry == NULL)
 			continue;
 		if (!send_one(m, s, m->cursor))
@@ -211,22 +214,22 @@ bk_pipe_pump(struct bk_pipe_member *m)
 }
 
 static void
-member_up(struct bk_pipe_member *m)
+member_up(struct bk_pipeline_member *m)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 
 	m->state = BK_MEMBER_UP;
 	m->cursor = p->head;
 	m->joined = p->tick;
-	p->down &= ~bk_pipe_bit(m);
-	bk_pick_pardon(p->c, m->id);
-	bk_pipe_pump(m);
+	p->down &= ~bk_pipeline_bit(m);
+	bk_placement_mark_healthy(p->c, m->id);
+	bk_pipeline_send(m);
 }
 
 void
-bk_member_failed(struct bk_pipe_member *m, enum bk_status why)
+bk_pipeline_member_failed(struct bk_pipeline_member *m, enum bk_status why)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	unsigned wait;
 
 	m->why = why;
@@ -236,45 +239,45 @@ bk_member_failed(struct bk_pipe_member *m, enum bk_status why)
 	wait = 1u << (m->failures < 4 ? m->failures : 4);
 	m->failures++;
 	m->retry = p->tick + (wait < PROBE_TICKS_MAX ? wait : PROBE_TICKS_MAX);
-	p->down |= bk_pipe_bit(m);
+	p->down |= bk_pipeline_bit(m);
 	bk_pick_shun(p->c, m->id);
 	/* Stop waiting for its responses to entries that are acknowledged. */
-	bk_pipe_cancel(m, p->tail, p->head);
-	bk_pipe_wind(p);
+	bk_pipeline_cancel(m, p->tail, p->head);
+	bk_pipeline_start_ticker(p);
 	p->events->lost(p->arg);
 }
 
 /* The bookie is overloaded. Resend the entry after a randomized backoff. */
 static void
-hold_back(struct bk_pipe_member *m, int64_t entry_id)
+throttle(struct bk_pipeline_member *m, int64_t entry_id)
 {
-	struct bk_pipe *p = m->pipe;
-	int64_t pause = HOLD << m->failures;
+	struct bk_pipeline *p = m->pipeline;
+	int64_t pause = BACKOFF_INITIAL << m->failures;
 
 	if (entry_id < m->cursor)
 		m->cursor = entry_id;
-	if (m->state == BK_MEMBER_HELD)
+	if (m->state == BK_MEMBER_THROTTLED)
 		return;
-	m->state = BK_MEMBER_HELD;
+	m->state = BK_MEMBER_THROTTLED;
 	m->failures++;
 	pause += (int64_t)bk_random_below(p->env, (uint64_t)pause);
 	p->env->ops->timer_set(p->resume, pause);
 }
 
 void
-bk_pipe_resume(void *arg)
+bk_pipeline_resume(void *arg)
 {
-	struct bk_pipe *p = arg;
+	struct bk_pipeline *p = arg;
 	int i;
 
 	for (i = 0; i < p->quorum.ensemble_size && !p->stopped; i++) {
-		struct bk_pipe_member *m = &p->members[i];
+		struct bk_pipeline_member *m = &p->members[i];
 
-		if (m->state != BK_MEMBER_HELD)
+		if (m->state != BK_MEMBER_THROTTLED)
 			continue;
 		m->state = BK_MEMBER_UP;
 		m->joined = p->tick;
-		bk_pipe_pump(m);
+		bk_pipeline_send(m);
 	}
 }
 
@@ -285,48 +288,48 @@ bk_pipe_resume(void *arg)
  * succeed eventually.
  */
 static void
-give_up_requests(struct bk_pipe_member *m)
+cancel_overdue_adds(struct bk_pipeline_member *m)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	bool any = false;
 	int64_t e;
 
-	if (m->patience == 0)
-		m->patience = 4 * late_ticks(p);
+	if (m->timeout == 0)
+		m->timeout = 4 * late_ticks(p);
 	for (e = p->head; e < p->next; e++) {
-		struct bk_pending *s = bk_pipe_slot(p, e);
+		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
 		uint32_t sent = later_tick(s->tick, m->since);
 
-		if ((s->inflight & bk_pipe_bit(m)) == 0 ||
-		    p->tick - sent < m->patience)
+		if ((s->inflight & bk_pipeline_bit(m)) == 0 ||
+		    p->tick - sent < m->timeout)
 			continue;
-		bk_pipe_cancel(m, e, e + 1);
+		bk_pipeline_cancel(m, e, e + 1);
 		any = true;
 	}
 	if (any) {
 		m->since = p->tick;
-		m->patience *= 2;
+		m->timeout *= 2;
 	}
 }
 
 static void
-probed(void *arg, const struct bk_response *resp)
+on_probe_response(void *arg, const struct bk_response *resp)
 {
-	struct bk_pipe_member *m = arg;
+	struct bk_pipeline_member *m = arg;
 
 	m->probe = 0;
 	check_connection(m, resp);
 	if (resp->status <= BK_EUNKNOWNSTATE &&
 	    resp->status != BK_EBADVERSION) {
 		if (m->state == BK_MEMBER_DOWN) {
-			give_up_requests(m);
+			cancel_overdue_adds(m);
 			member_up(m);
 		}
 		return;
 	}
 	m->why = resp->status;
 	m->failures++;
-	m->retry = m->pipe->tick +
+	m->retry = m->pipeline->tick +
 	    (m->failures < PROBE_TICKS_MAX ? m->failures : PROBE_TICKS_MAX);
 }
 
@@ -335,9 +338,9 @@ probed(void *arg, const struct bk_response *resp)
  * read is expected to fail; what matters is that the bookie responds.
  */
 static void
-send_probe(struct bk_pipe_member *m)
+send_probe(struct bk_pipeline_member *m)
 {
-	struct bk_pipe *p = m->pipe;
+	struct bk_pipeline *p = m->pipeline;
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)p->c->wire_version,
@@ -348,22 +351,22 @@ send_probe(struct bk_pipe_member *m)
 	if (m->probe != 0 || m->peer == NULL)
 		return;
 	m->probe = p->env->ops->send(p->env, m->peer, &req,
-	    p->c->request_timeout, probed, m);
+	    p->c->request_timeout, on_probe_response, m);
 }
 
 void
-bk_member_probe(struct bk_pipe_member *m)
+bk_pipeline_member_probe(struct bk_pipeline_member *m)
 {
 	if (m->state == BK_MEMBER_DOWN &&
-	    (int32_t)(m->pipe->tick - m->retry) >= 0)
+	    (int32_t)(m->pipeline->tick - m->retry) >= 0)
 		send_probe(m);
 }
 
 void
-bk_pipe_connect(struct bk_pipe *p)
+bk_pipeline_connect(struct bk_pipeline *p)
 {
 	for (int i = 0; i < p->quorum.ensemble_size && !p->stopped; i++) {
-		struct bk_pipe_member *m = &p->members[i];
+		struct bk_pipeline_member *m = &p->members[i];
 
 		if (m->state == BK_MEMBER_UP && m->highest < 0 &&
 		    m->inflight == 0)
@@ -372,20 +375,20 @@ bk_pipe_connect(struct bk_pipe *p)
 }
 
 void
-bk_pipe_retry(struct bk_pipe *p)
+bk_pipeline_retry(struct bk_pipeline *p)
 {
 	int i;
 
 	for (i = 0; i < p->quorum.ensemble_size; i++) {
 		p->members[i].retry = p->tick;
-		bk_member_probe(&p->members[i]);
+		bk_pipeline_member_probe(&p->members[i]);
 	}
 }
 
 static uint32_t
-age(const struct bk_pipe_member *m, const struct bk_pending *s)
+age(const struct bk_pipeline_member *m, const struct bk_pipeline_slot *s)
 {
-	return (m->pipe->tick - later_tick(s->tick, m->joined));
+	return (m->pipeline->tick - later_tick(s->tick, m->joined));
 }
 
 /*
@@ -393,7 +396,7 @@ age(const struct bk_pipe_member *m, const struct bk_pending *s)
  * the oldest overdue entry in *oldest and its age in *oldest_age.
  */
 static uint64_t
-late_positions(const struct bk_pipe *p, uint32_t limit, int64_t *oldest,
+late_positions(const struct bk_pipeline *p, uint32_t limit, int64_t *oldest,
     uint32_t *oldest_age)
 {
 	uint64_t late = 0;
@@ -401,15 +404,15 @@ late_positions(const struct bk_pipe *p, uint32_t limit, int64_t *oldest,
 	int i;
 
 	for (e = p->tail; e < p->next; e++) {
-		const struct bk_pending *s = bk_pipe_slot(p, e);
-		uint64_t owing = s->inflight & ~p->down & ~late;
+		const struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
+		uint64_t overdue = s->inflight & ~p->down & ~late;
 
 		if (p->tick - s->tick < limit)
 			break;
-		for (i = 0; owing != 0 && i < p->quorum.ensemble_size; i++) {
+		for (i = 0; overdue != 0 && i < p->quorum.ensemble_size; i++) {
 			uint32_t a = age(&p->members[i], s);
 
-			if ((owing >> i & 1) == 0 || a < limit)
+			if ((overdue >> i & 1) == 0 || a < limit)
 				continue;
 			if (late == 0) {
 				*oldest = e;
@@ -422,11 +425,11 @@ late_positions(const struct bk_pipe *p, uint32_t limit, int64_t *oldest,
 }
 
 void
-bk_pipe_find_late(struct bk_pipe *p)
+bk_pipeline_fail_late_members(struct bk_pipeline *p)
 {
 	uint32_t limit = late_ticks(p);
-	uint32_t patience =
-	    limit + (uint32_t)(p->c->replace_timeout / BK_PIPE_TICK);
+	uint32_t timeout =
+	    limit + (uint32_t)(p->c->replace_timeout / BK_PIPELINE_TICK);
 	uint32_t oldest_age = 0;
 	int64_t oldest = -1;
 	uint64_t late;
@@ -438,9 +441,9 @@ bk_pipe_find_late(struct bk_pipe *p)
 		better |= (late >> i & 1) == 0 &&
 		    p->members[i].state != BK_MEMBER_DOWN &&
 		    p->members[i].highest >= oldest;
-	if (!better && oldest_age < patience)
+	if (!better && oldest_age < timeout)
 		return;
 	for (i = 0; i < p->quorum.ensemble_size && !p->stopped; i++)
 		if ((late >> i & 1) != 0)
-			bk_member_failed(&p->members[i], BK_ETIMEOUT);
+			bk_pipeline_member_failed(&p->members[i], BK_ETIMEOUT);
 }

@@ -1,5 +1,5 @@
 /* ack_fd.c - reads acknowledged message ids from a file descriptor. */
-#include "hub-sub/acks.h"
+#include "hub-sub/ack_fd.h"
 
 #include "base/log.h"
 #include "env/env.h"
@@ -23,19 +23,19 @@
  * How long to wait for final ids, because a program may close its input before
  * it writes the last of its output.
  */
-#define LAST_WORDS (30 * BK_MS)
+#define DRAIN_TIMEOUT (30 * BK_MS)
 
-struct known {
+struct topic_entry {
 	struct topic *topic;
 	UT_hash_handle hh;
 };
 
-struct acks {
+struct ack_fd {
 	int fd;
 	struct bk_fd *watch;
 	struct bk_cutter *cutter;
-	struct known *known; /* hash table of topics by name */
-	struct topic *only;  /* the topic, if there is exactly one */
+	struct topic_entry *known; /* hash table of topics by name */
+	struct topic *only;        /* the topic, if there is exactly one */
 	size_t out;
 	bool ended;
 	struct bk_complaint bad;
@@ -46,9 +46,9 @@ struct acks {
 /* Topics. */
 
 static int
-learn(struct acks *a, struct topic *t)
+add_topic(struct ack_fd *a, struct topic *t)
 {
-	struct known *k = calloc(1, sizeof(*k));
+	struct topic_entry *k = calloc(1, sizeof(*k));
 	unsigned before = HASH_COUNT(a->known);
 
 	if (k == NULL)
@@ -65,18 +65,19 @@ learn(struct acks *a, struct topic *t)
 }
 
 int
-acks_give(struct acks *a, struct topic *t, uint64_t id)
+ack_fd_expect(struct ack_fd *a, struct topic *t, uint64_t id)
 {
-	if ((!t->named && learn(a, t) == -1) || marks_give(&t->marks, id) == -1)
+	if ((!t->named && add_topic(a, t) == -1) ||
+	    ack_tracker_add(&t->tracker, id) == -1)
 		return (-1);
 	a->out++;
 	return (0);
 }
 
 static struct topic *
-find(const struct acks *a, struct bk_bytes name)
+find(const struct ack_fd *a, struct bk_bytes name)
 {
-	struct known *k;
+	struct topic_entry *k;
 
 	HASH_FIND(hh, a->known, name.data, name.len, k);
 	return (k == NULL ? NULL : k->topic);
@@ -89,7 +90,7 @@ find(const struct acks *a, struct bk_bytes name)
  * no outstanding message.
  */
 static bool
-take_line(struct acks *a, struct bk_bytes line)
+parse_line(struct ack_fd *a, struct bk_bytes line)
 {
 	const uint8_t *blank =
 	    line.len > 0 ? memchr(line.data, ' ', line.len) : NULL;
@@ -106,7 +107,7 @@ take_line(struct acks *a, struct bk_bytes line)
 	if (blank != NULL)
 		t = find(a, (struct bk_bytes){blank + 1, line.len - len - 1});
 	if (t == NULL || bk_parse_int(text, 1, INT64_MAX, &id) == -1 ||
-	    !marks_done(&t->marks, (uint64_t)id, &position))
+	    !ack_tracker_finish(&t->tracker, (uint64_t)id, &position))
 		return (false);
 	a->out--;
 	if (position != 0)
@@ -115,13 +116,13 @@ take_line(struct acks *a, struct bk_bytes line)
 }
 
 static void
-take_lines(struct acks *a)
+parse_lines(struct ack_fd *a)
 {
 	struct bk_cut cut;
 	enum bk_status status;
 
 	while ((status = bk_cutter_next(a->cutter, &cut)) == BK_OK)
-		if (!take_line(a, cut.payload))
+		if (!parse_line(a, cut.payload))
 			bk_complain(&a->bad, bk_clock_now(), BK_LOG_WARNING,
 			    "descriptor %d: line %llu: '%.*s' is not the "
 			    "id of a message that awaits acknowledgement",
@@ -134,7 +135,7 @@ take_lines(struct acks *a)
 }
 
 static void
-read_some(struct acks *a)
+read_some(struct ack_fd *a)
 {
 	size_t room;
 	uint8_t *to = bk_cutter_room(a->cutter, &room);
@@ -146,7 +147,7 @@ read_some(struct acks *a)
 		bk_cutter_commit(a->cutter, (size_t)n);
 	else
 		bk_cutter_eof(a->cutter);
-	take_lines(a);
+	parse_lines(a);
 	a->ended |= n <= 0;
 	if (a->ended)
 		bk_fd_want(a->watch, 0);
@@ -155,7 +156,7 @@ read_some(struct acks *a)
 static void
 on_readable(void *arg, int fd, int what)
 {
-	struct acks *a = arg;
+	struct ack_fd *a = arg;
 
 	(void)fd;
 	(void)what;
@@ -164,10 +165,10 @@ on_readable(void *arg, int fd, int what)
 }
 
 void
-acks_take(struct acks *a)
+ack_fd_drain(struct ack_fd *a)
 {
 	struct pollfd p = {.fd = a->fd, .events = POLLIN};
-	int64_t now = bk_clock_now(), end = now + LAST_WORDS;
+	int64_t now = bk_clock_now(), end = now + DRAIN_TIMEOUT;
 
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
@@ -178,14 +179,14 @@ acks_take(struct acks *a)
 	bk_fd_want(a->watch, 0);
 }
 
-struct acks *
-acks_new(struct run *r, int fd, void (*changed)(void *arg), void *arg)
+struct ack_fd *
+ack_fd_new(struct run *r, int fd, void (*changed)(void *arg), void *arg)
 {
 	const struct bk_framing_spec lines = {.how = BK_FRAME_DELIM,
 	    .delim = "\n",
 	    .delim_len = 1,
 	    .max = LINE_MAX_BYTES};
-	struct acks *a = calloc(1, sizeof(*a));
+	struct ack_fd *a = calloc(1, sizeof(*a));
 
 	if (a == NULL)
 		return (NULL);
@@ -205,9 +206,9 @@ acks_new(struct run *r, int fd, void (*changed)(void *arg), void *arg)
 }
 
 void
-acks_free(struct acks *a)
+ack_fd_free(struct ack_fd *a)
 {
-	struct known *k, *next;
+	struct topic_entry *k, *next;
 
 	if (a == NULL)
 		return;
@@ -221,13 +222,13 @@ acks_free(struct acks *a)
 }
 
 size_t
-acks_out(const struct acks *a)
+ack_fd_pending(const struct ack_fd *a)
 {
 	return (a->out);
 }
 
 bool
-acks_ended(const struct acks *a)
+ack_fd_ended(const struct ack_fd *a)
 {
 	return (a->ended);
 }

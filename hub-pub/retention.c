@@ -8,17 +8,18 @@
 
 #include <string.h>
 
-struct keeping {
+struct result {
 	bool done;
 	enum bk_status status;
 };
 
 static void
-answered(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_response(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
-	struct keeping *g = arg;
+	struct result *g = arg;
 
-	(void)answer;
+	(void)response;
 	g->status = status;
 	g->done = true;
 }
@@ -32,13 +33,13 @@ keep(const struct options *o)
 	    .keep = o->keep,
 	};
 	const struct bk_hub_events events = {0};
-	struct keeping g = {false, BK_ENOMEM};
+	struct result g = {false, BK_ENOMEM};
 	struct bk_hubs *hubs;
 	enum bk_status status = bk_hubs_open(&o->hubs, &events, NULL, &hubs);
 
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if (bk_hub_ask(hubs->hub, NULL, &request, answered, &g) == 0)
+	if (bk_hub_ask(hubs->hub, NULL, &request, on_response, &g) == 0)
 		(void)bk_loop_run_until(hubs->loop, &g.done, BK_FOREVER);
 	bk_hubs_close(hubs);
 	return (

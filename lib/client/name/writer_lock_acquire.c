@@ -6,45 +6,45 @@
  * increments its epoch, deletes any old lock node and creates a new one. A
  * concurrent change or a lost response restarts the sequence.
  */
-#include "client/name/hold_impl.h"
+#include "client/name/writer_lock_impl.h"
 
 #include <bsd/string.h>
 #include <string.h>
 
 static void
-taken(struct bk_hold *h, enum bk_status status, const char *holder)
+finish_acquire(struct bk_hold *h, enum bk_status status, const char *holder)
 {
 	if (status == BK_OK)
 		h->state = HELD;
-	h->taken(h->taken_arg, status, holder);
+	h->acquired(h->acquired_arg, status, holder);
 }
 
 static void
-became_holder(void *arg, enum bk_status status, const struct bk_chain_at *at)
+on_committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
 {
 	struct bk_hold *h = arg;
 
 	if (!bk_unpin(&h->pins, h))
 		return;
-	if (bk_hold_moved(status)) {
-		bk_hold_look_again(h);
+	if (bk_writer_lock_is_conflict(status)) {
+		bk_writer_lock_retry(h);
 	} else if (status != BK_OK) {
-		taken(h, status, NULL);
+		finish_acquire(h, status, NULL);
 	} else {
 		h->at = *at;
 		bk_hold_watch(h);
-		taken(h, BK_OK, NULL);
+		finish_acquire(h, BK_OK, NULL);
 	}
 }
 
 static enum bk_status
-may(const struct bk_hold *h, const struct bk_chain *chain)
+check_allowed(const struct bk_hold *h, const struct bk_chain *chain)
 {
-	return (h->may == NULL ? BK_OK : h->may(h->taken_arg, chain));
+	return (h->may == NULL ? BK_OK : h->may(h->acquired_arg, chain));
 }
 
 static void
-take(struct bk_hold *h)
+try_acquire(struct bk_hold *h)
 {
 	struct bk_meta_op ops[2];
 	enum bk_status status;
@@ -54,15 +54,15 @@ take(struct bk_hold *h)
 	    strcmp(h->at.chain.holder, h->self) == 0) {
 		/* An earlier attempt succeeded, but its response was lost. */
 		bk_hold_watch(h);
-		taken(h, BK_OK, NULL);
+		finish_acquire(h, BK_OK, NULL);
 		return;
 	}
 	if (h->holder[0] != '\0' && !h->fence && !bk_holder_dead(h->holder)) {
-		taken(h, BK_EHELD, h->holder);
+		finish_acquire(h, BK_EHELD, h->holder);
 		return;
 	}
-	if ((status = may(h, &h->at.chain)) != BK_OK) {
-		taken(h, status, NULL);
+	if ((status = check_allowed(h, &h->at.chain)) != BK_OK) {
+		finish_acquire(h, status, NULL);
 		return;
 	}
 	h->found_ended = h->at.chain.state == BK_CHAIN_ENDED;
@@ -75,12 +75,13 @@ take(struct bk_hold *h)
 	(void)strlcpy(h->next.chain.holder, h->self,
 	    sizeof(h->next.chain.holder));
 	bk_pin(&h->pins);
-	bk_chain_commit(h->client->tree, &h->at, &h->next, ops, n,
-	    became_holder, h);
+	bk_chain_commit(h->client->tree, &h->at, &h->next, ops, n, on_committed,
+	    h);
 }
 
 static void
-holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+on_lock_node_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *r)
 {
 	struct bk_hold *h = arg;
 	size_t n = 0;
@@ -88,11 +89,11 @@ holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	if (!bk_unpin(&h->pins, h))
 		return;
 	if (status == BK_ESTORE || status == BK_ESESSION) {
-		bk_hold_look_again(h);
+		bk_writer_lock_retry(h);
 		return;
 	}
 	if (status != BK_OK && status != BK_ENONODE) {
-		taken(h, status, NULL);
+		finish_acquire(h, status, NULL);
 		return;
 	}
 	if (status == BK_OK) {
@@ -101,7 +102,7 @@ holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 		memcpy(h->holder, r->data.data, n);
 	}
 	h->holder[n] = '\0';
-	take(h);
+	try_acquire(h);
 }
 
 static void
@@ -111,19 +112,19 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 
 	if (!bk_unpin(&h->pins, h))
 		return;
-	if (bk_hold_moved(status) ||
+	if (bk_writer_lock_is_conflict(status) ||
 	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
-		bk_hold_look_again(h); /* the log may be being deleted */
+		bk_writer_lock_retry(h); /* the log may be being deleted */
 		return;
 	}
 	if (status != BK_OK) {
-		taken(h, status, NULL);
+		finish_acquire(h, status, NULL);
 		return;
 	}
 	h->at = *at;
 	bk_pin(&h->pins);
-	bk_meta_get(h->client->tree->meta, h->holder_path, BK_NO_WATCH,
-	    holder_read, h);
+	bk_meta_get(h->client->tree->meta, h->lock_path, BK_NO_WATCH,
+	    on_lock_node_read, h);
 }
 
 static void
@@ -133,16 +134,15 @@ chain_found(void *arg, enum bk_status status, int64_t chain_id)
 
 	if (!bk_unpin(&h->pins, h))
 		return;
-	if (bk_hold_moved(status)) {
-		bk_hold_look_again(h);
+	if (bk_writer_lock_is_conflict(status)) {
+		bk_writer_lock_retry(h);
 		return;
 	}
 	if (status == BK_OK &&
-	    bk_chain_holder_path(h->client->tree, chain_id, h->holder_path) !=
-		0)
+	    bk_chain_holder_path(h->client->tree, chain_id, h->lock_path) != 0)
 		status = BK_ETOOBIG;
 	if (status != BK_OK) {
-		taken(h, status, NULL);
+		finish_acquire(h, status, NULL);
 		return;
 	}
 	h->chain_id = chain_id;
@@ -161,8 +161,8 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	}
 	if (!bk_unpin(&h->pins, h))
 		return;
-	if ((status = may(h, &h->settings)) != BK_OK) {
-		taken(h, status, NULL);
+	if ((status = check_allowed(h, &h->settings)) != BK_OK) {
+		finish_acquire(h, status, NULL);
 		return;
 	}
 	bk_pin(&h->pins);
@@ -170,7 +170,7 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 }
 
 void
-bk_hold_take(struct bk_hold *h)
+bk_writer_lock_acquire(struct bk_hold *h)
 {
 	bk_pin(&h->pins);
 	bk_name_lookup(h->client->tree, h->name, name_looked_up, h);

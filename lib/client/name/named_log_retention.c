@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-struct keeping {
+struct retention_scan {
 	struct bk_client *client;
 	bool own_limits;
 	struct bk_keep limits;
@@ -38,11 +38,11 @@ struct keeping {
 	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
 };
 
-static void look(struct keeping *k);
-static void read_clock(struct keeping *k);
+static void examine_next(struct retention_scan *k);
+static void read_clock(struct retention_scan *k);
 
 static void
-finish(struct keeping *k, enum bk_status status)
+finish(struct retention_scan *k, enum bk_status status)
 {
 	bk_name_reader_free(k->reader);
 	k->cb(k->arg, status, k->keep);
@@ -50,7 +50,7 @@ finish(struct keeping *k, enum bk_status status)
 }
 
 static void
-begin_size(struct keeping *k)
+begin_size(struct retention_scan *k)
 {
 	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
 
@@ -60,7 +60,7 @@ begin_size(struct keeping *k)
 	}
 	k->by = BY_SIZE;
 	k->position = chain->count - 1;
-	look(k);
+	examine_next(k);
 }
 
 /*
@@ -72,7 +72,8 @@ begin_size(struct keeping *k)
  * a slow writer cannot age the ledger of another writer.
  */
 static int64_t
-begun_ms(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
+begun_ms(struct retention_scan *k, const struct bk_ledger_meta *m,
+    int64_t created_ms)
 {
 	int64_t previous = k->lag_ms;
 
@@ -85,7 +86,8 @@ begun_ms(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
 /* A time in the future or before an earlier ledger's comes from a wrong clock.
  * It is ignored, and a later ledger decides. */
 static void
-judge_age(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
+check_age(struct retention_scan *k, const struct bk_ledger_meta *m,
+    int64_t created_ms)
 {
 	int64_t limit = MIN(k->now_ms, bk_wall_ms()) - k->limits.age_ms;
 	int64_t begun = m != NULL ? begun_ms(k, m, created_ms) : -1;
@@ -103,11 +105,11 @@ judge_age(struct keeping *k, const struct bk_ledger_meta *m, int64_t created_ms)
 		k->expired_ms = begun;
 	}
 	k->position++;
-	look(k);
+	examine_next(k);
 }
 
 static void
-judge_size(struct keeping *k, const struct bk_ledger_meta *m)
+check_size(struct retention_scan *k, const struct bk_ledger_meta *m)
 {
 	k->bytes += m != NULL ? m->length : 0;
 	if (k->bytes >= k->limits.bytes) {
@@ -116,14 +118,14 @@ judge_size(struct keeping *k, const struct bk_ledger_meta *m)
 		return;
 	}
 	k->position--;
-	look(k);
+	examine_next(k);
 }
 
 /* Examine one ledger. One that was deleted manually has no age and no size. */
 static void
-record_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct keeping *k = arg;
+	struct retention_scan *k = arg;
 	struct bk_ledger_meta m;
 
 	bk_ledger_meta_init(&m);
@@ -135,17 +137,18 @@ record_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK && status != BK_ENONODE)
 		finish(k, status);
 	else if (k->by == BY_AGE)
-		judge_age(k, status == BK_OK ? &m : NULL,
+		check_age(k, status == BK_OK ? &m : NULL,
 		    reply->stat.created_ms);
 	else
-		judge_size(k, status == BK_OK ? &m : NULL);
+		check_size(k, status == BK_OK ? &m : NULL);
 	bk_ledger_meta_fini(&m);
 }
 
 static void
-placed(void *arg, enum bk_status status, const struct bk_name_place *place)
+on_ledger_found(void *arg, enum bk_status status,
+    const struct bk_name_place *place)
 {
-	struct keeping *k = arg;
+	struct retention_scan *k = arg;
 	const struct bk_tree *tree = k->client->tree;
 	char path[BK_PATH_MAX + 1];
 
@@ -156,11 +159,11 @@ placed(void *arg, enum bk_status status, const struct bk_name_place *place)
 	}
 	/* on error, "" fails below */
 	(void)bk_ledger_path(tree, place->ledger_id, path);
-	bk_meta_get(tree->meta, path, BK_NO_WATCH, record_read, k);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, k);
 }
 
 static void
-look(struct keeping *k)
+examine_next(struct retention_scan *k)
 {
 	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
 
@@ -169,23 +172,23 @@ look(struct keeping *k)
 	else if (k->by == BY_SIZE && k->position <= k->keep)
 		finish(k, BK_OK);
 	else
-		bk_name_reader_at(k->reader, k->position, placed, k);
+		bk_name_reader_at(k->reader, k->position, on_ledger_found, k);
 }
 
 static void
-begin_age(struct keeping *k, int64_t now_ms)
+begin_age(struct retention_scan *k, int64_t now_ms)
 {
 	k->now_ms = now_ms;
 	k->expired_ms = 0;
 	k->lag_ms = INT64_MAX;
 	k->position = k->keep;
-	look(k);
+	examine_next(k);
 }
 
 static void
 clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct keeping *k = arg;
+	struct retention_scan *k = arg;
 
 	k->must_read_clock = false;
 	if (status == BK_OK)
@@ -196,7 +199,7 @@ clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* Reads the metadata store's clock by touching a node that holds no data. */
 static void
-read_clock(struct keeping *k)
+read_clock(struct retention_scan *k)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -206,7 +209,7 @@ read_clock(struct keeping *k)
 }
 
 static void
-begin(struct keeping *k, const struct bk_chain *chain)
+begin(struct retention_scan *k, const struct bk_chain *chain)
 {
 	uint64_t n = chain->count - chain->first;
 
@@ -227,7 +230,7 @@ begin(struct keeping *k, const struct bk_chain *chain)
 static void
 opened(void *arg, enum bk_status status, struct bk_name_reader *r)
 {
-	struct keeping *k = arg;
+	struct retention_scan *k = arg;
 
 	k->reader = r;
 	if (status != BK_OK)
@@ -240,7 +243,7 @@ void
 bk_name_keep(struct bk_client *c, const char *name,
     const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg)
 {
-	struct keeping *k = calloc(1, sizeof(*k));
+	struct retention_scan *k = calloc(1, sizeof(*k));
 
 	if (k == NULL) {
 		cb(arg, BK_ENOMEM, 0);

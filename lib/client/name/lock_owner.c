@@ -21,7 +21,7 @@
 #define BOOT_ID_LEN 36
 #define START_TIME_FIELD 22 /* field of /proc/PID/stat; see proc(5) */
 
-struct holder {
+struct lock_owner {
 	char host[33];
 	long pid;
 	unsigned long long pid_namespace;
@@ -82,7 +82,7 @@ pid_namespace(void)
 }
 
 static int
-self(struct holder *h)
+self(struct lock_owner *h)
 {
 	memset(h, 0, sizeof(*h));
 	if (gethostname(h->host, sizeof(h->host) - 1) != 0 ||
@@ -98,7 +98,7 @@ self(struct holder *h)
 void
 bk_holder_self(uint64_t nonce, char out[128])
 {
-	struct holder h;
+	struct lock_owner h;
 
 	(void)self(&h); /* the start time stays 0 if unknown */
 	(void)snprintf(out, 128, "%s %ld %s %llu %llu %016llx", h.host, h.pid,
@@ -108,7 +108,7 @@ bk_holder_self(uint64_t nonce, char out[128])
 void
 bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT])
 {
-	struct holder h;
+	struct lock_owner h;
 
 	if (sscanf(holder, "%32s %ld", h.host, &h.pid) == 2)
 		(void)snprintf(out, BK_HOLDER_TEXT, "process %ld on %s", h.pid,
@@ -120,7 +120,7 @@ bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT])
 bool
 bk_holder_dead(const char *holder)
 {
-	struct holder us, them;
+	struct lock_owner us, them;
 	unsigned long long start;
 
 	memset(&them, 0, sizeof(them));

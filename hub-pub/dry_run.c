@@ -14,7 +14,7 @@ check(void *arg, const struct bk_input_item *item, const char **why)
 {
 	struct message m;
 
-	return (maker_make(arg, item->cut.payload, &m, why));
+	return (message_build(arg, item->cut.payload, &m, why));
 }
 
 static enum bk_status
@@ -40,12 +40,12 @@ show_hubs(const struct options *o)
 int
 dry_run(const struct options *o)
 {
-	struct maker maker;
+	struct builder builder;
 	int status;
 
-	maker_init(&maker, o);
-	status = bk_tally(&o->feed.input, "messages", check, &maker);
-	maker_fini(&maker);
+	builder_init(&builder, o);
+	status = bk_tally(&o->feed.input, "messages", check, &builder);
+	builder_fini(&builder);
 	if (status == EX_OK)
 		status = bk_status_exit(show_hubs(o));
 	return (status == EX_OK ? bk_close_stdout() : status);

@@ -1,10 +1,10 @@
 /* named_log_params.c - merges a writer's parameters with a log's settings. */
-#include "client/name/name_params.h"
+#include "client/name/named_log_params.h"
 
 #include <string.h>
 
 void
-bk_name_params_settle(struct bk_name_params *p, const struct bk_chain *c,
+bk_named_log_params_merge(struct bk_name_params *p, const struct bk_chain *c,
     const struct bk_client *client)
 {
 	struct bk_ledger_params *l = &p->ledger;
@@ -26,7 +26,7 @@ bk_name_params_settle(struct bk_name_params *p, const struct bk_chain *c,
 }
 
 struct bk_chain
-bk_name_params_chain(const struct bk_name_params *p)
+bk_named_log_params_chain(const struct bk_name_params *p)
 {
 	struct bk_chain c;
 

@@ -222,7 +222,8 @@ commit(struct change *c)
 }
 
 static void
-holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
+on_lock_node_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *r)
 {
 	struct change *c = arg;
 	char holder[128];
@@ -249,7 +250,7 @@ holder_read(void *arg, enum bk_status status, const struct bk_meta_reply *r)
  * which is harmless.
  */
 static void
-was_deleted(struct change *c)
+handle_deleted_chain(struct change *c)
 {
 	if (c->kind != DELETE) {
 		finish(c, BK_ENONODE);
@@ -278,11 +279,11 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		c->from = at->chain.first;
 	c->was_read = true;
 	if (at->chain.state == BK_CHAIN_DELETED)
-		was_deleted(c);
+		handle_deleted_chain(c);
 	else if (c->kind == DELETE &&
 	    bk_chain_holder_path(c->client->tree, c->chain_id, path) == 0)
 		bk_meta_get(c->client->tree->meta, path, BK_NO_WATCH,
-		    holder_read, c);
+		    on_lock_node_read, c);
 	else
 		commit(c);
 }

@@ -1,6 +1,6 @@
 /*
- * name.c - names in a simulated cluster: written again and again, rolled, taken
- * over, truncated, deleted; the holder's node over a lost session.
+ * named_log.c - tests named logs in a simulated cluster: reopening, rollover,
+ * takeover, truncation, retention, deletion and session expiry.
  */
 #include "client/name/name.h"
 #include "t/lib/tap.h"
@@ -10,8 +10,8 @@
 
 #define MINUTE (60 * BK_SECOND)
 
-/* One who writes a name. */
-struct author {
+/* A writer of a named log and the results of its callbacks. */
+struct log_writer {
 	struct sim_cluster *c;
 	struct sim_process *p;
 	struct bk_name_params params;
@@ -26,7 +26,7 @@ struct author {
 static void
 acked(void *arg, int64_t ledger_id, int64_t entry_id)
 {
-	struct author *a = arg;
+	struct log_writer *a = arg;
 
 	a->acked += ledger_id == a->acked_ledger ? entry_id - a->acked_entry :
 						   entry_id + 1;
@@ -37,7 +37,7 @@ acked(void *arg, int64_t ledger_id, int64_t entry_id)
 static void
 room(void *arg)
 {
-	struct author *a = arg;
+	struct log_writer *a = arg;
 
 	a->rooms++;
 }
@@ -45,7 +45,7 @@ room(void *arg)
 static void
 failed(void *arg, enum bk_status status)
 {
-	struct author *a = arg;
+	struct log_writer *a = arg;
 
 	a->failed = true;
 	a->failed_status = status;
@@ -59,7 +59,7 @@ static void
 opened(void *arg, enum bk_status status, const char *holder,
     struct bk_name_writer *w)
 {
-	struct author *a = arg;
+	struct log_writer *a = arg;
 
 	a->opened = true;
 	a->open_status = status;
@@ -71,14 +71,14 @@ opened(void *arg, enum bk_status status, const char *holder,
 static void
 closed(void *arg, enum bk_status status)
 {
-	struct author *a = arg;
+	struct log_writer *a = arg;
 
 	a->closed = true;
 	a->end_status = status;
 }
 
 static enum bk_status
-author_open(struct author *a, struct sim_cluster *c, const char *name)
+writer_open(struct log_writer *a, struct sim_cluster *c, const char *name)
 {
 	struct bk_name_params params = a->params;
 
@@ -100,9 +100,9 @@ author_open(struct author *a, struct sim_cluster *c, const char *name)
 	return (a->open_status);
 }
 
-/* Add n entries, waiting for room where there is none. */
+/* Add n entries, waiting after EAGAIN. Return the number added. */
 static int
-author_add(struct author *a, int n)
+writer_add(struct log_writer *a, int n)
 {
 	int64_t ledger, entry;
 	int i = 0, waits = 0;
@@ -122,7 +122,7 @@ author_add(struct author *a, int n)
 }
 
 static enum bk_status
-author_close(struct author *a)
+writer_close(struct log_writer *a)
 {
 	bk_name_writer_close(a->w, closed, a);
 	if (!sim_cluster_run(a->c, &a->closed, MINUTE))
@@ -132,7 +132,7 @@ author_close(struct author *a)
 	return (a->end_status);
 }
 
-/* What stands under a name: its ledgers, and entries in all. */
+/* The result of an operation, and the totals of a log's ledgers and entries. */
 struct found {
 	bool done;
 	enum bk_status status;
@@ -178,7 +178,7 @@ count_ledger(struct found *f, const struct sim_cluster *c)
 }
 
 static enum bk_status
-look(struct found *f, struct sim_process *p, const char *name)
+scan_log(struct found *f, struct sim_process *p, const char *name)
 {
 	uint64_t position = 0;
 
@@ -202,23 +202,26 @@ look(struct found *f, struct sim_process *p, const char *name)
 }
 
 static void
-test_again_tomorrow(void)
+test_reopen(void)
 {
 	struct sim_cluster *c = sim_cluster_new(1, 3);
-	struct author a = {0};
+	struct log_writer a = {0};
 	struct found f;
 	int day;
 
+	tap_case("each open of a named log appends a ledger");
 	for (day = 1; day <= 3; day++) {
-		is_int(author_open(&a, c, "log"), BK_OK, "day %d: opened", day);
-		is_int(author_add(&a, 10), 10, "ten entries");
-		is_int(author_close(&a), BK_OK, "closed");
-		is_int(a.acked, 10, "all acknowledged");
+		is_int(writer_open(&a, c, "log"), BK_OK, "open %d succeeds",
+		    day);
+		is_int(writer_add(&a, 10), 10, "ten entries are added");
+		is_int(writer_close(&a), BK_OK, "the close succeeds");
+		is_int(a.acked, 10, "all entries are acknowledged");
 	}
-	is_int(look(&f, a.p, "log"), BK_OK, "the name is there");
+	is_int(scan_log(&f, a.p, "log"), BK_OK, "the log exists");
 	ok(f.ledgers == 3 && f.entries == 30 && f.state == BK_CHAIN_ENDED,
-	    "three ledgers, thirty entries, ended");
-	is_int(look(&f, a.p, "other"), BK_ENONAME, "another is not");
+	    "the log has three ledgers and thirty entries, and has ended");
+	is_int(scan_log(&f, a.p, "other"), BK_ENONAME,
+	    "an unknown name gives ENONAME");
 	sim_cluster_free(c);
 }
 
@@ -226,44 +229,49 @@ static void
 test_roll(void)
 {
 	struct sim_cluster *c = sim_cluster_new(2, 3);
-	struct author a = {.params = {.roll_bytes = 100}};
+	struct log_writer a = {.params = {.roll_bytes = 100}};
 	struct found f;
 
-	is_int(author_open(&a, c, "log"), BK_OK, "a name that rolls");
-	is_int(author_add(&a, 105), 105, "over the size, five times");
-	is_int(author_close(&a), BK_OK, "closed");
-	is_int(a.acked, 105, "all acknowledged, across ledgers");
-	(void)look(&f, a.p, "log");
-	ok(f.ledgers == 6 && f.entries == 105, "six ledgers have them");
+	tap_case("a named log rolls over at its size limit");
+	is_int(writer_open(&a, c, "log"), BK_OK, "the log is opened");
+	is_int(writer_add(&a, 105), 105,
+	    "entries for five rollovers are added");
+	is_int(writer_close(&a), BK_OK, "the close succeeds");
+	is_int(a.acked, 105, "all entries of all ledgers are acknowledged");
+	(void)scan_log(&f, a.p, "log");
+	ok(f.ledgers == 6 && f.entries == 105,
+	    "the entries are in six ledgers");
 	sim_cluster_free(c);
 }
 
 static void
-test_two_authors(void)
+test_takeover(void)
 {
 	struct sim_cluster *c = sim_cluster_new(3, 3);
-	struct author a = {0}, b = {0};
+	struct log_writer a = {0}, b = {0};
 	struct found f;
 
-	(void)author_open(&a, c, "log");
-	(void)author_add(&a, 20);
+	tap_case("a second writer is refused unless it takes over");
+	(void)writer_open(&a, c, "log");
+	(void)writer_add(&a, 20);
 	sim_cluster_pass(c, BK_SECOND);
-	is_int(author_open(&b, c, "log"), BK_EHELD,
-	    "a name has one writer at a time");
-	ok(b.holder[0] != '\0', "the other one is told who");
+	is_int(writer_open(&b, c, "log"), BK_EHELD,
+	    "a second writer is refused");
+	ok(b.holder[0] != '\0', "the second writer learns the lock owner");
 	b.params.fence = true;
-	is_int(author_open(&b, c, "log"), BK_OK, "unless it takes over");
-	(void)author_add(&b, 5);
-	(void)author_add(&a, 50);
+	is_int(writer_open(&b, c, "log"), BK_OK,
+	    "the second writer takes over with fence set");
+	(void)writer_add(&b, 5);
+	(void)writer_add(&a, 50);
 	(void)sim_cluster_run(c, &a.failed, MINUTE);
 	ok(a.failed &&
 		(a.failed_status == BK_EFENCED ||
 		    a.failed_status == BK_ECLOSED),
-	    "then the first is fenced: %s", bk_status_name(a.failed_status));
-	is_int(a.acked, 20, "and acknowledges nothing more");
-	(void)author_close(&a);
-	is_int(author_close(&b), BK_OK, "the second closes");
-	(void)look(&f, b.p, "log");
+	    "the first writer is fenced: %s", bk_status_name(a.failed_status));
+	is_int(a.acked, 20, "the first writer gets no more acknowledgements");
+	(void)writer_close(&a);
+	is_int(writer_close(&b), BK_OK, "the second writer closes");
+	(void)scan_log(&f, b.p, "log");
 	ok(f.ledgers == 2 && f.entries >= 25 && f.state == BK_CHAIN_ENDED,
 	    "nothing acknowledged is lost (%d entries)", (int)f.entries);
 	sim_cluster_free(c);
@@ -282,42 +290,47 @@ static void
 test_truncate_and_delete(void)
 {
 	struct sim_cluster *c = sim_cluster_new(4, 3);
-	struct author a = {0};
+	struct log_writer a = {0};
 	struct found f;
 	int i;
 
+	tap_case("a named log can be truncated and deleted");
 	for (i = 0; i < 4; i++) {
-		(void)author_open(&a, c, "log");
-		(void)author_add(&a, i + 1);
-		(void)author_close(&a);
+		(void)writer_open(&a, c, "log");
+		(void)writer_add(&a, i + 1);
+		(void)writer_close(&a);
 	}
 	memset(&f, 0, sizeof(f));
 	bk_name_truncate(&a.p->client, "log", 2, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(f.status, BK_OK, "truncated");
-	(void)look(&f, a.p, "log");
-	ok(f.ledgers == 2 && f.entries == 3 + 4, "the newer two are left");
+	is_int(f.status, BK_OK, "the truncation succeeds");
+	(void)scan_log(&f, a.p, "log");
+	ok(f.ledgers == 2 && f.entries == 3 + 4,
+	    "the two newest ledgers remain");
 	memset(&f, 0, sizeof(f));
 	bk_name_truncate(&a.p->client, "log", 99, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	(void)look(&f, a.p, "log");
-	ok(f.ledgers == 1 && f.entries == 4, "the last one never goes");
+	(void)scan_log(&f, a.p, "log");
+	ok(f.ledgers == 1 && f.entries == 4,
+	    "the last ledger is never truncated");
 
-	(void)author_open(&a, c, "log");
+	(void)writer_open(&a, c, "log");
 	memset(&f, 0, sizeof(f));
 	bk_name_delete(&a.p->client, "log", done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(f.status, BK_EHELD, "what is being written is not deleted");
-	(void)author_close(&a);
+	is_int(f.status, BK_EHELD,
+	    "a log with a live writer cannot be deleted");
+	(void)writer_close(&a);
 	memset(&f, 0, sizeof(f));
 	bk_name_delete(&a.p->client, "log", done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(f.status, BK_OK, "deleted");
-	is_int(look(&f, a.p, "log"), BK_ENONAME, "gone");
-	is_int(author_open(&a, c, "log"), BK_OK, "and free again");
-	(void)author_close(&a);
-	(void)look(&f, a.p, "log");
-	is_int(f.ledgers, 1, "with nothing of before");
+	is_int(f.status, BK_OK, "the deletion succeeds");
+	is_int(scan_log(&f, a.p, "log"), BK_ENONAME,
+	    "the deleted log is not found");
+	is_int(writer_open(&a, c, "log"), BK_OK, "the name can be used again");
+	(void)writer_close(&a);
+	(void)scan_log(&f, a.p, "log");
+	is_int(f.ledgers, 1, "the new log has none of the old ledgers");
 	sim_cluster_free(c);
 }
 
@@ -337,22 +350,22 @@ count_ledgers(const struct sim_cluster *c)
 	return (n);
 }
 
-/* What a name no longer has is deleted, although the store's answers are lost. */
 static void
 test_lost_truncation(void)
 {
 	int truncated = 0, deleted = 0;
 	struct sim_cluster *c;
-	struct author a;
+	struct log_writer a;
 	struct found f;
 
+	tap_case("truncation and deletion survive lost responses");
 	for (uint64_t seed = 1; seed <= 40; seed++) {
 		c = sim_cluster_new(seed, 3);
-		a = (struct author){.p = NULL};
+		a = (struct log_writer){.p = NULL};
 		for (int i = 0; i < 4; i++) {
-			(void)author_open(&a, c, "log");
-			(void)author_add(&a, 1);
-			(void)author_close(&a);
+			(void)writer_open(&a, c, "log");
+			(void)writer_add(&a, 1);
+			(void)writer_close(&a);
 		}
 		c->lose_answer = 300;
 		memset(&f, 0, sizeof(f));
@@ -365,182 +378,197 @@ test_lost_truncation(void)
 		deleted += f.status == BK_OK && count_ledgers(c) == 0;
 		sim_cluster_free(c);
 	}
-	is_int(truncated, 40, "truncated with lost answers: no ledger is left");
-	is_int(deleted, 40, "deleted, the same");
+	is_int(truncated, 40, "every truncation deletes its ledgers");
+	is_int(deleted, 40, "every deletion deletes all ledgers");
 }
 
-/* A name is truncated, and gets other settings, while it is written. */
 static void
-test_changed_under_its_writer(void)
+test_concurrent_changes(void)
 {
 	struct sim_cluster *c = sim_cluster_new(6, 3);
-	struct author a = {.params = {.roll_bytes = 50}};
+	struct log_writer a = {.params = {.roll_bytes = 50}};
 	struct sim_process *p = sim_process_new(c, 3);
 	struct bk_chain settings;
 	struct found f;
 
+	tap_case("a writer survives truncation and new settings");
 	memset(&settings, -1, sizeof(settings));
 	settings.roll_age_ms = 3600000;
-	(void)author_open(&a, c, "log");
-	is_int(author_add(&a, 25), 25, "a writer rolls");
+	(void)writer_open(&a, c, "log");
+	is_int(writer_add(&a, 25), 25, "the writer rolls over");
 	memset(&f, 0, sizeof(f));
 	bk_name_truncate(&p->client, "log", 2, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(f.status, BK_OK, "somebody else truncates the name");
-	is_int(author_add(&a, 25), 25, "the writer rolls on");
+	is_int(f.status, BK_OK, "another client truncates the log");
+	is_int(writer_add(&a, 25), 25,
+	    "the writer rolls over after the truncation");
 	memset(&f, 0, sizeof(f));
 	bk_name_set(&p->client, "log", &settings, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(f.status, BK_OK, "its settings change");
+	is_int(f.status, BK_OK, "another client changes the settings");
 	mem_client_expire(a.p->tree.meta);
-	is_int(author_add(&a, 25), 25, "it rolls on, with another session");
+	is_int(writer_add(&a, 25), 25,
+	    "the writer rolls over after its session expired");
 	memset(&f, 0, sizeof(f));
 	bk_name_truncate(&p->client, "log", 4, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
-	is_int(author_close(&a), BK_OK, "and closes");
-	(void)look(&f, p, "log");
+	is_int(writer_close(&a), BK_OK, "the writer closes");
+	(void)scan_log(&f, p, "log");
 	ok(f.ledgers == 4 && f.entries == 35 && f.state == BK_CHAIN_ENDED,
-	    "what was left is there, and the name has ended (%d ledgers, "
-	    "%d entries, state %d)",
+	    "the remaining ledgers are intact and the log has ended (%d "
+	    "ledgers, %d entries, state %d)",
 	    f.ledgers, (int)f.entries, (int)f.state);
 	sim_cluster_free(c);
 }
 
-/* Write 75 entries in ledgers of ten, under these limits. */
+/* Write 75 entries, ten per ledger, under a retention policy. */
 static void
 write_limited(struct found *f, const struct bk_chain *limits)
 {
 	struct sim_cluster *c = sim_cluster_new(7, 3);
-	struct author a = {.params = {.roll_bytes = 50}};
+	struct log_writer a = {.params = {.roll_bytes = 50}};
 
-	(void)author_open(&a, c, "log");
-	(void)author_close(&a);
+	(void)writer_open(&a, c, "log");
+	(void)writer_close(&a);
 	memset(f, 0, sizeof(*f));
 	bk_name_set(&a.p->client, "log", limits, done, f);
 	(void)sim_cluster_run(c, &f->done, MINUTE);
-	is_int(f->status, BK_OK, "a name with limits");
-	(void)author_open(&a, c, "log");
-	is_int(author_add(&a, 75), 75, "is written");
-	is_int(author_close(&a), BK_OK, "and closed");
-	is_int(a.acked, 75, "with all acknowledged");
-	(void)look(f, a.p, "log");
+	is_int(f->status, BK_OK, "the retention policy is set");
+	(void)writer_open(&a, c, "log");
+	is_int(writer_add(&a, 75), 75, "75 entries are added");
+	is_int(writer_close(&a), BK_OK, "the close succeeds");
+	is_int(a.acked, 75, "all entries are acknowledged");
+	(void)scan_log(f, a.p, "log");
 	sim_cluster_free(c);
 }
 
 static void
-test_limits(void)
+test_retention(void)
 {
 	struct bk_chain limits;
 	struct found f;
 
+	tap_case("retention by ledger count");
 	memset(&limits, -1, sizeof(limits));
 	limits.keep_count = 3;
 	write_limited(&f, &limits);
 	ok(f.ledgers == 3 && f.entries == 25,
-	    "each roll leaves three ledgers (%d, %d entries)", f.ledgers,
-	    (int)f.entries);
+	    "three ledgers remain (%d, %d entries)", f.ledgers, (int)f.entries);
 
+	tap_case("retention by size");
 	memset(&limits, -1, sizeof(limits));
 	limits.keep_bytes = 120;
 	write_limited(&f, &limits);
-	/* The last look may come before or after the last ledger's end. */
+	/*
+	 * The policy may be applied before or after the last ledger is closed.
+	 */
 	ok(f.entries * 5 >= 120 && f.entries * 5 <= 120 + 50 + 25,
-	    "each roll leaves 120 bytes, in whole ledgers (%d entries)",
+	    "120 bytes remain, rounded up to whole ledgers (%d entries)",
 	    (int)f.entries);
 
+	tap_case("retention by age");
 	memset(&limits, -1, sizeof(limits));
 	limits.keep_age_ms = 3600000;
 	write_limited(&f, &limits);
-	ok(f.ledgers == 9 && f.entries == 75, "what is younger stays");
+	ok(f.ledgers == 9 && f.entries == 75,
+	    "ledgers below the age limit remain");
 }
 
 static void
 test_lost_session(void)
 {
 	struct sim_cluster *c = sim_cluster_new(5, 3);
-	struct author a = {.params = {.roll_bytes = 50}}, b = {0};
+	struct log_writer a = {.params = {.roll_bytes = 50}}, b = {0};
 	struct found f;
 
-	(void)author_open(&a, c, "log");
-	(void)author_add(&a, 5);
+	tap_case("a writer keeps its lock when its session expires");
+	(void)writer_open(&a, c, "log");
+	(void)writer_add(&a, 5);
 	mem_client_expire(a.p->tree.meta);
 	sim_cluster_pass(c, 10 * BK_SECOND);
-	is_int(author_open(&b, c, "log"), BK_EHELD,
-	    "a writer that lost its session holds its name again");
-	is_int(author_add(&a, 20), 20, "and goes on, over a roll");
-	is_int(author_close(&a), BK_OK, "to a clean end");
-	(void)look(&f, a.p, "log");
-	ok(f.entries == 25 && f.state == BK_CHAIN_ENDED, "with all of it");
+	is_int(writer_open(&b, c, "log"), BK_EHELD,
+	    "the writer has its lock again");
+	is_int(writer_add(&a, 20), 20,
+	    "the writer continues through a rollover");
+	is_int(writer_close(&a), BK_OK, "the close succeeds");
+	(void)scan_log(&f, a.p, "log");
+	ok(f.entries == 25 && f.state == BK_CHAIN_ENDED,
+	    "the log has all entries");
 	sim_cluster_free(c);
 }
 
-/* While the node is put back the store hardly answers, and the name is rolled. */
+/*
+ * The log rolls over while the lock node is being recreated, and the metadata
+ * store drops half of the requests.
+ */
 static void
 test_lost_session_rolling(void)
 {
 	struct sim_cluster *c;
-	struct author a, b;
+	struct log_writer a, b;
 	int held = 0;
 
+	tap_case(
+	    "a writer keeps its lock if its session expires during rollovers");
 	for (uint64_t seed = 1; seed <= 400; seed++) {
 		c = sim_cluster_new(seed, 3);
-		a = (struct author){.params = {.roll_bytes = 10}};
-		b = (struct author){.p = NULL};
-		(void)author_open(&a, c, "log");
-		(void)author_add(&a, 5);
+		a = (struct log_writer){.params = {.roll_bytes = 10}};
+		b = (struct log_writer){.p = NULL};
+		(void)writer_open(&a, c, "log");
+		(void)writer_add(&a, 5);
 		c->lose_request = 500;
 		c->meta_delay_max = 50 * BK_MS;
 		mem_client_expire(a.p->tree.meta);
-		(void)author_add(&a, 20);
+		(void)writer_add(&a, 20);
 		c->lose_request = 0;
 		sim_cluster_pass(c, 10 * BK_SECOND);
-		held += author_open(&b, c, "log") == BK_EHELD;
+		held += writer_open(&b, c, "log") == BK_EHELD;
 		bk_name_writer_free(a.w);
 		sim_cluster_free(c);
 	}
-	is_int(held, 400, "it holds its name also after rolls at that time");
+	is_int(held, 400, "the writer has its lock for every seed");
 }
 
-/* Lost answers of the store, at any step. */
+/* The metadata store loses a tenth of the requests and of the responses. */
 static void
-test_lost_answers(void)
+test_lost_responses(void)
 {
 	struct sim_cluster *c;
-	struct author a;
+	struct log_writer a;
 	struct found f;
 	int seed, right = 0;
 
+	tap_case("lost metadata responses lose no acknowledged entry");
 	for (seed = 1; seed <= 40; seed++) {
 		c = sim_cluster_new((uint64_t)seed, 3);
 		c->lose_answer = c->lose_request = 100;
 		memset(&a, 0, sizeof(a));
 		a.params.roll_bytes = 50;
-		if (author_open(&a, c, "log") == BK_OK) {
-			(void)author_add(&a, 30);
-			(void)author_close(&a);
+		if (writer_open(&a, c, "log") == BK_OK) {
+			(void)writer_add(&a, 30);
+			(void)writer_close(&a);
 			c->lose_answer = c->lose_request = 0;
-			right += look(&f, a.p, "log") == BK_OK &&
+			right += scan_log(&f, a.p, "log") == BK_OK &&
 			    f.entries >= a.acked;
 		}
 		sim_cluster_free(c);
 	}
 	is_int(right, 40,
-	    "with a tenth of the store's answers lost, every "
-	    "acknowledged entry is under the name");
+	    "the log has every acknowledged entry for every seed");
 }
 
 int
 main(void)
 {
-	test_again_tomorrow();
+	test_reopen();
 	test_roll();
-	test_two_authors();
+	test_takeover();
 	test_truncate_and_delete();
 	test_lost_truncation();
-	test_changed_under_its_writer();
-	test_limits();
+	test_concurrent_changes();
+	test_retention();
 	test_lost_session();
 	test_lost_session_rolling();
-	test_lost_answers();
+	test_lost_responses();
 	return (tap_done());
 }

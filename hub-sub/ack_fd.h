@@ -9,25 +9,25 @@
 
 #include "hub-sub/run.h"
 
-struct acks;
+struct ack_fd;
 
 /*
  * Start reading ids from fd. changed() is called after ids arrive and at end of
  * file. Return NULL with errno on failure.
  */
-struct acks *acks_new(struct run *r, int fd, void (*changed)(void *arg),
+struct ack_fd *ack_fd_new(struct run *r, int fd, void (*changed)(void *arg),
     void *arg);
-void acks_free(struct acks *a);
+void ack_fd_free(struct ack_fd *a);
 /* Record that a message awaits its id. Return 0, or -1 if out of memory. */
-int acks_give(struct acks *a, struct topic *t, uint64_t id);
+int ack_fd_expect(struct ack_fd *a, struct topic *t, uint64_t id);
 /*
  * Read the last ids after the consumer has closed standard output, waiting
  * briefly for them, and then stop reading. Does not call changed().
  */
-void acks_take(struct acks *a);
+void ack_fd_drain(struct ack_fd *a);
 /* Return the number of messages that await their ids. */
-size_t acks_out(const struct acks *a);
+size_t ack_fd_pending(const struct ack_fd *a);
 /* Return whether no more ids can arrive, normally because of end of file. */
-bool acks_ended(const struct acks *a);
+bool ack_fd_ended(const struct ack_fd *a);
 
 #endif

@@ -1,14 +1,11 @@
-/*
- * pick.c - which bookies are chosen, with and without racks (metadata.md 6.3,
- * 6.4).
- */
+/* placement.c - tests the choice of bookies, with and without racks. */
 #include "client/core/pick.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 
 #define TURNS 200
 
-/* Bookie bN is in rack N mod nracks; 0: it does not say. */
+/* Bookie bN is in rack N mod nracks. If nracks is 0, no rack is advertised. */
 static int nracks;
 
 static const char *
@@ -20,7 +17,7 @@ rack(void *arg, const char *id)
 	return (nracks == 0 ? "" : names[(id[1] - '0') % nracks]);
 }
 
-/* Racks that these are in. */
+/* Return the number of distinct racks that these bookies are in. */
 static int
 spread(const char *const *ids, size_t n)
 {
@@ -32,7 +29,7 @@ spread(const char *const *ids, size_t n)
 	return (__builtin_popcount(seen));
 }
 
-/* Positions that should be elsewhere, of b1 to b6 in two racks: odd and even. */
+/* There are two racks: one for the odd bookies and one for the even ones. */
 static void
 test_misplaced(struct bk_client *client)
 {
@@ -43,20 +40,22 @@ test_misplaced(struct bk_client *client)
 	struct bk_quorum two = {2, 2, 2}, four = {4, 2, 2}, one = {2, 1, 1};
 	const char *to;
 
+	tap_case("write sets within one rack are reported as misplaced");
 	nracks = 2;
 	is_int((int64_t)bk_pick_misplaced(client, &two, apart), 0,
-	    "copies in two racks stay");
+	    "replicas in two racks are well placed");
 	is_int((int64_t)bk_pick_misplaced(client, &two, together), 2,
-	    "of two in one rack the second should go");
+	    "the second of two replicas in one rack should move");
 	to = bk_pick_elsewhere(client, together[1], together, 2);
-	ok(to != NULL && (to[1] - '0') % 2 == 0, "to the other one");
+	ok(to != NULL && (to[1] - '0') % 2 == 0,
+	    "the suggested bookie is in the other rack");
 	is_int((int64_t)bk_pick_misplaced(client, &one, together), 0,
-	    "single copies are anywhere");
+	    "a single replica is never misplaced");
 	is_int((int64_t)bk_pick_misplaced(client, &four, stripes), 2 | 8,
-	    "of stripes those whose neighbour is beside them");
+	    "with striping, each write set is checked separately");
 	nracks = 0;
 	is_int((int64_t)bk_pick_misplaced(client, &two, together), 0,
-	    "without racks nothing is wrong");
+	    "without racks nothing is misplaced");
 }
 
 int
@@ -68,10 +67,13 @@ main(void)
 	int turn, wrong = 0, same = 0;
 	size_t n;
 
+	tap_case("bookies are chosen when no racks are advertised");
 	client->candidates.rack = rack;
 	is_int((int64_t)bk_pick(client, NULL, 0, 3, false, out), 3,
-	    "three of six without racks");
+	    "three of six bookies are chosen");
 	test_misplaced(client);
+
+	tap_case("an ensemble is spread across racks");
 	nracks = 3;
 	for (turn = 0; turn < TURNS; turn++) {
 		n = bk_pick(client, NULL, 0, 3, false, out);
@@ -84,8 +86,10 @@ main(void)
 		wrong += n != 5 || spread(out, n) != 2;
 		same += spread(out, 2) != 2 || spread(out + 1, 2) != 2;
 	}
-	is_int(wrong, 0, "five bookies are in both of two");
-	is_int(same, 0, "and neighbours in different ones");
+	is_int(wrong, 0, "five bookies span both racks");
+	is_int(same, 0, "neighbouring positions are in different racks");
+
+	tap_case("a spare preserves the spread across racks if possible");
 	for (turn = wrong = 0; turn < TURNS; turn++) {
 		members[0] = "b0:3181";
 		members[1] = "b1:3181";
@@ -94,16 +98,17 @@ main(void)
 		wrong +=
 		    n != 1 || spread(out, 1) != 1 || (out[0][1] - '0') % 2 != 1;
 	}
-	is_int(wrong, 0, "a spare is in the rack of the one it replaces");
+	is_int(wrong, 0,
+	    "a spare is in the rack of the bookie that it replaces");
 	sim_cluster_kill(c, 3, false, false);
 	sim_cluster_kill(c, 5, false, false);
 	wrong = 0;
 	(void)sim_cluster_run(c, &(bool){false}, BK_SECOND);
 	n = bk_pick(client, members, 2, 1, true, out);
 	ok(n == 1 && (out[0][1] - '0') % 2 == 0,
-	    "anywhere, if that rack has no other");
+	    "a spare comes from another rack if that rack has none");
 	is_int((int64_t)bk_pick(client, NULL, 0, 4, false, out), 4,
-	    "all that are left, if as many are asked for");
+	    "a recently failed bookie is chosen if all are needed");
 	sim_cluster_free(c);
 	return (tap_done());
 }

@@ -25,7 +25,7 @@
 #include "client/core/pick.h"
 #include "client/ledger/recover.h"
 #include "client/name/hold.h"
-#include "client/name/name_params.h"
+#include "client/name/named_log_params.h"
 #include "crypto/seal.h"
 #include "meta/ledger/tree_call.h"
 
@@ -36,9 +36,9 @@
 #include <string.h>
 
 enum step {
-	OPENING,  /* acquiring the lock and recovering the last ledger */
-	RENEWING, /* closing a full ledger, or creating and appending one */
-	PAUSED,   /* too few bookies for a new ledger; the next add retries */
+	OPENING, /* acquiring the lock and recovering the last ledger */
+	ROLLING, /* closing a full ledger, or creating and appending one */
+	PAUSED,  /* too few bookies for a new ledger; the next add retries */
 	WRITING,
 	CLOSING,
 	FAILED,
@@ -60,7 +60,7 @@ struct bk_name_writer {
 	void *closed_arg;
 	enum bk_status status; /* result of the failure or the close */
 
-	struct bk_hold *hold;
+	struct bk_hold *lock;
 	struct bk_recovery *recovery;
 	struct bk_writer *writer; /* writer of the current ledger */
 	int64_t ledger_bytes;     /* payload added to the current ledger */
@@ -73,7 +73,7 @@ struct bk_name_writer {
 
 static void create_ledger(struct bk_name_writer *w);
 static void close_now(struct bk_name_writer *w);
-static void tell_closed(struct bk_name_writer *w);
+static void report_closed(struct bk_name_writer *w);
 static void trim(struct bk_name_writer *w);
 
 static const struct bk_env_ops *
@@ -95,7 +95,7 @@ opening_failed(struct bk_name_writer *w, enum bk_status status,
 }
 
 static void
-given_back(void *arg, enum bk_status status)
+on_open_aborted(void *arg, enum bk_status status)
 {
 	struct bk_name_writer *w = arg;
 
@@ -109,7 +109,7 @@ given_back(void *arg, enum bk_status status)
  * is unreachable, the release is skipped because it would only time out.
  */
 static void
-give_back(struct bk_name_writer *w, enum bk_status status)
+abort_open(struct bk_name_writer *w, enum bk_status status)
 {
 	if (bk_answer_lost(status)) {
 		opening_failed(w, status, NULL);
@@ -117,7 +117,8 @@ give_back(struct bk_name_writer *w, enum bk_status status)
 	}
 	w->step = FAILED;
 	w->status = status;
-	bk_hold_release(w->hold, bk_hold_found_ended(w->hold), given_back, w);
+	bk_hold_release(w->lock, bk_hold_found_ended(w->lock), on_open_aborted,
+	    w);
 }
 
 /* Fail the pending open or the open writer. */
@@ -127,7 +128,7 @@ fail(struct bk_name_writer *w, enum bk_status status)
 	if (w->step == FAILED || w->step == CLOSED)
 		return;
 	if (w->opened != NULL) {
-		give_back(w, status);
+		abort_open(w, status);
 		return;
 	}
 	w->step = FAILED;
@@ -152,16 +153,16 @@ trimmed(void *arg, enum bk_status status)
 	if (status == BK_OK && w->trim_again)
 		trim(w);
 	if (!w->trimming && w->step == CLOSED && w->closed != NULL)
-		tell_closed(w);
+		report_closed(w);
 }
 
 static void
-limits_known(void *arg, enum bk_status status, uint64_t position)
+on_retention_computed(void *arg, enum bk_status status, uint64_t position)
 {
 	struct bk_name_writer *w = arg;
 
 	if (status == BK_OK && !w->pins.freed &&
-	    position > bk_hold_chain(w->hold)->chain.first)
+	    position > bk_hold_chain(w->lock)->chain.first)
 		bk_name_truncate(w->client, w->name, position, trimmed, w);
 	else
 		trimmed(w, status);
@@ -170,7 +171,7 @@ limits_known(void *arg, enum bk_status status, uint64_t position)
 static void
 trim(struct bk_name_writer *w)
 {
-	const struct bk_chain *c = &bk_hold_chain(w->hold)->chain;
+	const struct bk_chain *c = &bk_hold_chain(w->lock)->chain;
 
 	if (c->keep_age_ms == 0 && c->keep_bytes == 0 && c->keep_count == 0)
 		return;
@@ -179,7 +180,7 @@ trim(struct bk_name_writer *w)
 		return;
 	w->trimming = true;
 	bk_pin(&w->pins);
-	bk_name_keep(w->client, w->name, NULL, false, limits_known, w);
+	bk_name_keep(w->client, w->name, NULL, false, on_retention_computed, w);
 }
 
 /* Step 4: the new ledger has been appended to the chain. */
@@ -276,7 +277,7 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 	}
 	w->writer = writer;
 	(void)bk_writer_meta(writer, &version);
-	bk_hold_append(w->hold, bk_writer_ledger(writer), version, appended, w);
+	bk_hold_append(w->lock, bk_writer_ledger(writer), version, appended, w);
 }
 
 static void
@@ -289,9 +290,9 @@ create_ledger(struct bk_name_writer *w)
 	};
 	struct bk_ledger_params p = w->params.ledger;
 
-	w->step = RENEWING;
+	w->step = ROLLING;
 	custom[0].len = (size_t)snprintf(id, sizeof(id), "%lld",
-	    (long long)bk_hold_chain_id(w->hold));
+	    (long long)bk_hold_chain_id(w->lock));
 	p.custom = custom;
 	p.ncustom = 2;
 	bk_pin(&w->pins);
@@ -318,7 +319,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 static void
 recover(struct bk_name_writer *w)
 {
-	const struct bk_chain_page *page = &bk_hold_chain(w->hold)->last_page;
+	const struct bk_chain_page *page = &bk_hold_chain(w->lock)->last_page;
 
 	w->recovery = bk_recover(w->client, page->ledgers[page->n - 1],
 	    &w->params.ledger.password, recovered, w);
@@ -327,8 +328,8 @@ recover(struct bk_name_writer *w)
 }
 
 static void
-looked_at(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
-    int32_t version)
+on_last_ledger_read(void *arg, enum bk_status status,
+    const struct bk_ledger_meta *m, int32_t version)
 {
 	struct bk_name_writer *w = arg;
 
@@ -348,18 +349,18 @@ looked_at(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
  * is taken.
  */
 static enum bk_status
-enough_bookies(void *arg, const struct bk_chain *c)
+check_enough_bookies(void *arg, const struct bk_chain *c)
 {
 	const struct bk_name_writer *w = arg;
 	struct bk_name_params p = w->params;
 
-	bk_name_params_settle(&p, c, w->client);
-	return (bk_pick_enough(w->client, p.ledger.ensemble_size));
+	bk_named_log_params_merge(&p, c, w->client);
+	return (bk_placement_check_writable(w->client, p.ledger.ensemble_size));
 }
 
 /* Continue the open once the attempt to acquire the lock has ended. */
 static void
-held(void *arg, enum bk_status status, const char *holder)
+on_lock_acquired(void *arg, enum bk_status status, const char *holder)
 {
 	struct bk_name_writer *w = arg;
 	const struct bk_chain_at *at;
@@ -368,8 +369,8 @@ held(void *arg, enum bk_status status, const char *holder)
 		opening_failed(w, status, holder);
 		return;
 	}
-	at = bk_hold_chain(w->hold);
-	bk_name_params_settle(&w->params, &at->chain, w->client);
+	at = bk_hold_chain(w->lock);
+	bk_named_log_params_merge(&w->params, &at->chain, w->client);
 	if (at->chain.count == at->chain.first || at->last_page.n == 0) {
 		create_ledger(w);
 		return;
@@ -380,8 +381,8 @@ held(void *arg, enum bk_status status, const char *holder)
 	}
 	bk_pin(&w->pins);
 	bk_ledger_read(w->client->tree,
-	    at->last_page.ledgers[at->last_page.n - 1], BK_NO_WATCH, looked_at,
-	    w);
+	    at->last_page.ledgers[at->last_page.n - 1], BK_NO_WATCH,
+	    on_last_ledger_read, w);
 }
 
 /* Rollover. */
@@ -403,7 +404,7 @@ rolled(void *arg, enum bk_status status)
 static void
 roll(struct bk_name_writer *w)
 {
-	w->step = RENEWING;
+	w->step = ROLLING;
 	env(w)->timer_stop(w->age);
 	bk_writer_close(w->writer, rolled, w);
 }
@@ -417,7 +418,7 @@ on_roll_timer(void *arg)
 	 * An add in state PAUSED retries the ledger creation through this
 	 * timer, so that no event is delivered from inside the add.
 	 */
-	if (w->step == RENEWING) {
+	if (w->step == ROLLING) {
 		create_ledger(w);
 		return;
 	}
@@ -432,7 +433,7 @@ on_roll_timer(void *arg)
 /* Closing. */
 
 static void
-tell_closed(struct bk_name_writer *w)
+report_closed(struct bk_name_writer *w)
 {
 	bk_done_cb *closed = w->closed;
 
@@ -445,7 +446,7 @@ tell_closed(struct bk_name_writer *w)
  * store is unreachable.
  */
 static void
-let_go(void *arg, enum bk_status status)
+finish_close(void *arg, enum bk_status status)
 {
 	struct bk_name_writer *w = arg;
 
@@ -453,7 +454,7 @@ let_go(void *arg, enum bk_status status)
 	if (w->status == BK_OK)
 		w->status = status;
 	if (!w->trimming || bk_answer_lost(w->status))
-		tell_closed(w);
+		report_closed(w);
 }
 
 static void
@@ -466,11 +467,11 @@ ledger_closed(void *arg, enum bk_status status)
 	 * too. The lock then ends with the session.
 	 */
 	if (bk_answer_lost(status)) {
-		let_go(w, status);
+		finish_close(w, status);
 		return;
 	}
 	w->status = status;
-	bk_hold_release(w->hold, status == BK_OK, let_go, w);
+	bk_hold_release(w->lock, status == BK_OK, finish_close, w);
 }
 
 /*
@@ -486,7 +487,7 @@ close_now(struct bk_name_writer *w)
 	w->step = CLOSING;
 	env(w)->timer_stop(w->age);
 	if (failed || w->writer == NULL)
-		bk_hold_release(w->hold, !failed, let_go, w);
+		bk_hold_release(w->lock, !failed, finish_close, w);
 	else
 		bk_writer_close(w->writer, ledger_closed, w);
 }
@@ -503,7 +504,7 @@ bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg)
 /* Opening, adding, freeing. */
 
 static int
-keep_params(struct bk_name_writer *w, const struct bk_name_params *params)
+copy_params(struct bk_name_writer *w, const struct bk_name_params *params)
 {
 	const struct bk_password *password = &params->ledger.password;
 
@@ -528,12 +529,12 @@ begin(struct bk_name_writer *w, const struct bk_name_params *params)
 	struct bk_chain settings;
 
 	w->age = env(w)->timer_new(w->client->env, on_roll_timer, w);
-	if (w->age == NULL || keep_params(w, params) != 0)
+	if (w->age == NULL || copy_params(w, params) != 0)
 		return (-1);
-	settings = bk_name_params_chain(&w->params);
-	w->hold = bk_hold_open(w->client, w->name, &settings, params->fence,
-	    enough_bookies, held, w);
-	return (w->hold == NULL ? -1 : 0);
+	settings = bk_named_log_params_chain(&w->params);
+	w->lock = bk_hold_open(w->client, w->name, &settings, params->fence,
+	    check_enough_bookies, on_lock_acquired, w);
+	return (w->lock == NULL ? -1 : 0);
 }
 
 struct bk_name_writer *
@@ -571,10 +572,10 @@ bk_name_writer_add(struct bk_name_writer *w, const void *payload, size_t len,
 	if (w->step != WRITING) {
 		w->add_waits = true;
 		if (w->step == PAUSED) {
-			w->step = RENEWING;
+			w->step = ROLLING;
 			env(w)->timer_set(w->age, 0);
 		}
-		errno = w->step == RENEWING ? EAGAIN : EPIPE;
+		errno = w->step == ROLLING ? EAGAIN : EPIPE;
 		return (-1);
 	}
 	if (bk_writer_add(w->writer, payload, len, entry_id) != 0)
@@ -591,7 +592,7 @@ bk_name_writer_free(struct bk_name_writer *w)
 {
 	if (w == NULL)
 		return;
-	bk_hold_free(w->hold);
+	bk_hold_free(w->lock);
 	bk_recover_abort(w->recovery);
 	bk_writer_free(w->writer);
 	if (w->age != NULL)

@@ -14,8 +14,9 @@
 
 #define WINDOW_ENTRIES 512
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
-#define PATIENCE ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
-#define BEYOND 16 /* read-ahead when the end of the range is unknown */
+#define OVERLOAD_TICKS ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
+#define OPEN_ENDED_WINDOW \
+	16 /* read-ahead when the end of the range is unknown */
 
 static struct bk_fetch *
 slot(const struct bk_range *g, int64_t entry_id)
@@ -33,7 +34,7 @@ bk_range_stop(struct bk_reader *r)
 	for (e = g->head; g->ring != NULL && e < g->next; e++)
 		bk_fetch_drop(slot(g, e));
 	free(g->ring);
-	free(g->asks);
+	free(g->requests);
 	memset(g, 0, sizeof(*g));
 }
 
@@ -50,7 +51,7 @@ finish(struct bk_reader *r, enum bk_status status)
 
 /* Return the number of entries that may be fetched ahead. */
 static int64_t
-allowed(const struct bk_range *g)
+read_ahead_limit(const struct bk_range *g)
 {
 	size_t n = g->window_bytes / g->estimate;
 
@@ -58,45 +59,45 @@ allowed(const struct bk_range *g)
 		n = g->window;
 	if (n > g->limit.now)
 		n = g->limit.now;
-	if (g->to_the_end && n > BEYOND)
-		n = BEYOND;
+	if (g->to_the_end && n > OPEN_ENDED_WINDOW)
+		n = OPEN_ENDED_WINDOW;
 	return (n == 0 ? 1 : (int64_t)n);
 }
 
 /* Restart the overloaded fetches that lie within the current window. */
 static void
-resume(struct bk_reader *r)
+retry_overloaded(struct bk_reader *r)
 {
 	struct bk_range *g = &r->range;
-	int64_t e, end = g->head + allowed(g);
+	int64_t e, end = g->head + read_ahead_limit(g);
 
-	for (e = g->head; g->held > 0 && e < g->next && e < end; e++) {
+	for (e = g->head; g->nbackoff > 0 && e < g->next && e < end; e++) {
 		struct bk_fetch *f = slot(g, e);
 
-		if (f->state != BK_FETCH_HELD)
+		if (f->state != BK_FETCH_BACKOFF)
 			continue;
 		bk_fetch_resume(f);
 		if (f->state == BK_FETCH_FAILED)
-			bk_reader_settle(r);
+			bk_reader_notify(r);
 	}
 }
 
 static void
-fill(struct bk_reader *r)
+fill_window(struct bk_reader *r)
 {
 	struct bk_range *g = &r->range;
 
-	resume(r);
+	retry_overloaded(r);
 	while (!g->paused && g->next <= g->last &&
-	    g->next - g->head < allowed(g)) {
+	    g->next - g->head < read_ahead_limit(g)) {
 		struct bk_fetch *f = slot(g, g->next);
 
 		bk_fetch_start(f, g->next, g->only);
 		if (f->state == BK_FETCH_FAILED)
-			bk_reader_settle(r);
+			bk_reader_notify(r);
 		g->next++;
 	}
-	bk_reader_wind(r);
+	bk_reader_start_ticker(r);
 }
 
 /* Deliver the entry at head. Return false if the callback freed the reader. */
@@ -121,7 +122,7 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 	return (true);
 }
 
-static void look_again(struct bk_reader *r);
+static void refresh_metadata(struct bk_reader *r);
 
 /*
  * Handle a failed fetch of the next entry to deliver. In an open-ended read, a
@@ -136,7 +137,7 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 	bool absent = bk_status_negative(f->status);
 
 	if (g->refreshed != f->entry_id)
-		look_again(r);
+		refresh_metadata(r);
 	else if (g->to_the_end && f->entry_id > r->lac && absent)
 		finish(r, BK_OK);
 	else
@@ -148,7 +149,7 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
  * freed on return, so the caller must not touch it afterwards.
  */
 static void
-go_on(struct bk_reader *r)
+advance(struct bk_reader *r)
 {
 	struct bk_range *g = &r->range;
 
@@ -159,7 +160,7 @@ go_on(struct bk_reader *r)
 			head_failed(r, f);
 			return;
 		}
-		if (f->state != BK_FETCH_HAVE)
+		if (f->state != BK_FETCH_READY)
 			break;
 		if (!deliver(r, f))
 			return;
@@ -170,11 +171,11 @@ go_on(struct bk_reader *r)
 		finish(r, BK_OK);
 		return;
 	}
-	fill(r);
+	fill_window(r);
 }
 
 static void
-size_up(struct bk_range *g, size_t len)
+update_estimate(struct bk_range *g, size_t len)
 {
 	size_t fading = g->estimate - g->estimate / 16;
 
@@ -183,12 +184,12 @@ size_up(struct bk_range *g, size_t len)
 }
 
 void
-bk_range_have(struct bk_fetch *f, struct bk_bytes entry)
+bk_range_accept(struct bk_fetch *f, struct bk_bytes entry)
 {
 	struct bk_reader *r = f->reader;
 	struct bk_range *g = &r->range;
 
-	size_up(g, entry.len);
+	update_estimate(g, entry.len);
 	bk_limit_grow(&g->limit);
 	g->stuck = false;
 	if (f->entry_id != g->head || g->paused || g->refreshing) {
@@ -202,11 +203,11 @@ bk_range_have(struct bk_fetch *f, struct bk_bytes entry)
 		f->payload.data = f->copy + head;
 		return;
 	}
-	go_on(r);
+	advance(r);
 }
 
 bool
-bk_range_busy(struct bk_fetch *f)
+bk_range_overloaded(struct bk_fetch *f)
 {
 	struct bk_reader *r = f->reader;
 	struct bk_range *g = &r->range;
@@ -215,9 +216,9 @@ bk_range_busy(struct bk_fetch *f)
 	if (!g->stuck) {
 		g->stuck = true;
 		g->stuck_since = r->tick;
-	} else if (r->tick - g->stuck_since >= PATIENCE)
+	} else if (r->tick - g->stuck_since >= OVERLOAD_TICKS)
 		return (false);
-	g->held++;
+	g->nbackoff++;
 	return (true);
 }
 
@@ -225,7 +226,7 @@ void
 bk_range_failed(struct bk_fetch *f)
 {
 	if (f->entry_id == f->reader->range.head)
-		go_on(f->reader);
+		advance(f->reader);
 }
 
 /* If the ledger has been closed, cut the range off at its last entry. */
@@ -245,7 +246,7 @@ clamp(struct bk_reader *r)
 }
 
 static void
-looked_again(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_refreshed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_reader *r = bk_guard_release(arg);
@@ -257,7 +258,7 @@ looked_again(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	g = &r->range;
 	g->refreshing = false;
 	if (status == BK_ENOLEDGER ||
-	    (status == BK_OK && bk_reader_adopt(r, m, version) != 0)) {
+	    (status == BK_OK && bk_reader_adopt_meta(r, m, version) != 0)) {
 		finish(r, status == BK_OK ? BK_ENOMEM : status);
 		return;
 	}
@@ -269,16 +270,16 @@ looked_again(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		    bk_fetch_moved(f))
 			bk_fetch_start(f, e, NULL);
 	}
-	go_on(r);
+	advance(r);
 }
 
 static void
-look_again(struct bk_reader *r)
+refresh_metadata(struct bk_reader *r)
 {
 	r->range.refreshing = true;
 	r->range.refreshed = r->range.head;
-	bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, looked_again,
-	    bk_guard_hold(r->guard));
+	bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, on_refreshed,
+	    bk_guard_hold(r->weakref));
 }
 
 void
@@ -291,19 +292,19 @@ bk_range_tick(struct bk_reader *r)
 		return;
 	for (e = g->head; e < g->next; e++)
 		bk_fetch_tick(slot(g, e));
-	bk_reader_wind(r);
-	go_on(r);
+	bk_reader_start_ticker(r);
+	advance(r);
 }
 
 void
-bk_range_settle(struct bk_reader *r)
+bk_range_notify(struct bk_reader *r)
 {
 	if (!r->range.active)
 		return;
 	if (r->range.status != BK_OK)
 		finish(r, r->range.status);
 	else
-		go_on(r);
+		advance(r);
 }
 
 static enum bk_status
@@ -322,12 +323,12 @@ prepare(struct bk_reader *r, const struct bk_read_options *o)
 	    (g->only = bk_reader_replica(r, o->bookie)) == NULL)
 		return (BK_ENOMEM);
 	g->ring = calloc(g->window, sizeof(*g->ring));
-	g->asks = calloc(g->window * qw, sizeof(*g->asks));
-	if (g->ring == NULL || g->asks == NULL)
+	g->requests = calloc(g->window * qw, sizeof(*g->requests));
+	if (g->ring == NULL || g->requests == NULL)
 		return (BK_ENOMEM);
 	for (i = 0; i < g->window; i++) {
 		g->ring[i].reader = r;
-		g->ring[i].asks = g->asks + i * qw;
+		g->ring[i].requests = g->requests + i * qw;
 	}
 	return (BK_OK);
 }
@@ -364,12 +365,12 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 		g->status = BK_EINVAL;
 	if (g->status == BK_OK && g->last >= first)
 		g->status = prepare(r, o);
-	bk_reader_settle(r);
+	bk_reader_notify(r);
 }
 
 void
 bk_reader_resume(struct bk_reader *r)
 {
 	r->range.paused = false;
-	bk_reader_settle(r);
+	bk_reader_notify(r);
 }

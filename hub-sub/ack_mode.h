@@ -7,10 +7,10 @@
 /* Return the default --ack mode for the file type of standard output. */
 enum ack ack_default(void);
 /* Return whether standard output supports an --ack mode. */
-bool ack_fits(enum ack ack);
+bool ack_mode_supported(enum ack ack);
 
 /* Return whether fd is readable and of a type that the event loop can poll. */
-bool ack_reads(int fd);
+bool ack_fd_usable(int fd);
 
 /* Whether standard output is a network socket, where reads cannot be observed. */
 bool output_is_remote(void);

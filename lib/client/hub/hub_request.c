@@ -12,7 +12,7 @@ static struct bk_hub_call *
 call_new(struct bk_hub *h, const struct bk_hub_request *request,
     bk_hub_done_cb *cb, void *arg)
 {
-	struct bk_hub_call *c = bk_hub_call_take(h, BK_CALL_OTHER);
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OTHER);
 
 	if (c == NULL)
 		return (NULL);
@@ -24,7 +24,7 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 		-1 ||
 	    bk_buf_put(&c->content, request->subscriber.data,
 		request->subscriber.len) == -1) {
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 		return (NULL);
 	}
 	*c->other.request = *request;
@@ -39,7 +39,7 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
  * with a connection.
  */
 static int
-say_consumed(const struct bk_hub_request *close, struct bk_buf *out)
+encode_consume(const struct bk_hub_request *close, struct bk_buf *out)
 {
 	struct bk_hub_request r = *close;
 
@@ -55,11 +55,11 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	struct bk_hub_request *r = c->other.request;
 	const uint8_t *p = bk_buf_head(&c->content);
 
-	bk_hub_redirect_say(c->route, r);
+	bk_hub_redirect_annotate(c->route, r);
 	r->txn_id = c->txn;
 	r->topic = (struct bk_bytes){p, c->topic_len};
 	r->subscriber = (struct bk_bytes){p + c->topic_len, c->body_len};
-	if (say_consumed(r, out) == -1)
+	if (encode_consume(r, out) == -1)
 		return (-1);
 	return (bk_hub_request_encode(r, out));
 }
@@ -96,7 +96,7 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 
 void
 bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
-    enum bk_status status, const struct bk_hub_response *answer)
+    enum bk_status status, const struct bk_hub_response *response)
 {
 	bk_hub_done_cb *cb = c->other.cb;
 	void *arg = c->other.arg;
@@ -104,9 +104,9 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 	if (c->other.request->op == BK_HUB_SUBSCRIBE &&
 	    continue_retain(h, c, &status))
 		cb = NULL;
-	bk_hub_call_give(h, c);
+	bk_hub_call_free(h, c);
 	if (cb != NULL)
-		cb(arg, status, answer);
+		cb(arg, status, response);
 }
 
 struct bk_hub_call *
@@ -122,7 +122,7 @@ bk_hub_request_topic(struct bk_hub *h, const struct bk_hub_request *request,
 		return (c);
 	}
 	if (c != NULL)
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 	errno = ENOMEM;
 	return (NULL);
 }
@@ -207,7 +207,7 @@ bk_hub_ask(struct bk_hub *h, const char *address,
 		return (0);
 	}
 	if (c != NULL)
-		bk_hub_call_give(h, c);
+		bk_hub_call_free(h, c);
 	errno = ENOMEM;
 	return (-1);
 }

@@ -31,13 +31,13 @@ struct bk_name_reader {
 	struct bk_pins pins;    /* one per pending metadata request */
 };
 
-static void find_place(struct bk_name_reader *r);
+static void find_ledger(struct bk_name_reader *r);
 static void read_watched(struct bk_name_reader *r);
 
 /* Opening. */
 
 static void
-opened(struct bk_name_reader *r, enum bk_status status)
+finish_open(struct bk_name_reader *r, enum bk_status status)
 {
 	bk_name_reader_cb *cb = r->opened;
 
@@ -58,7 +58,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		status = BK_ENONODE;
 	if (status == BK_OK)
 		r->at = *at;
-	opened(r, status == BK_ENONODE ? BK_ENONAME : status);
+	finish_open(r, status == BK_ENONODE ? BK_ENONAME : status);
 }
 
 static void
@@ -69,7 +69,7 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status != BK_OK) {
-		opened(r, status == BK_ENONODE ? BK_ENONAME : status);
+		finish_open(r, status == BK_ENONODE ? BK_ENONAME : status);
 		return;
 	}
 	r->chain_id = chain_id;
@@ -80,7 +80,8 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 /* Finding the ledger at a position. */
 
 static void
-placed(struct bk_name_reader *r, enum bk_status status, int64_t ledger_id)
+finish_lookup(struct bk_name_reader *r, enum bk_status status,
+    int64_t ledger_id)
 {
 	bk_name_place_cb *cb = r->placed;
 	struct bk_name_place place = {r->position, ledger_id};
@@ -101,11 +102,11 @@ chain_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	if (!bk_unpin(&r->pins, r))
 		return;
 	if (status != BK_OK || at->version == r->at.version) {
-		placed(r, status == BK_OK ? BK_EBADMETA : status, -1);
+		finish_lookup(r, status == BK_OK ? BK_EBADMETA : status, -1);
 		return;
 	}
 	r->at = *at;
-	find_place(r);
+	find_ledger(r);
 }
 
 static void
@@ -122,17 +123,17 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 		bk_chain_read(r->client->tree, r->chain_id, BK_NO_WATCH,
 		    chain_reread, r);
 	} else if (status != BK_OK) {
-		placed(r, status, -1);
+		finish_lookup(r, status, -1);
 	} else {
 		r->page = *page;
 		r->page_number = r->position / BK_CHAIN_PAGE;
-		find_place(r);
+		find_ledger(r);
 	}
 }
 
 /* Return the page with this number if it is in memory, or else NULL. */
 static const struct bk_chain_page *
-page_at_hand(const struct bk_name_reader *r, uint64_t number)
+cached_page(const struct bk_name_reader *r, uint64_t number)
 {
 	if (number == (r->at.chain.count - 1) / BK_CHAIN_PAGE)
 		return (&r->at.last_page);
@@ -140,7 +141,7 @@ page_at_hand(const struct bk_name_reader *r, uint64_t number)
 }
 
 static void
-find_place(struct bk_name_reader *r)
+find_ledger(struct bk_name_reader *r)
 {
 	const struct bk_chain_page *page;
 	uint64_t number, slot;
@@ -150,18 +151,18 @@ find_place(struct bk_name_reader *r)
 	for (; r->position < r->at.chain.count; r->position++) {
 		number = r->position / BK_CHAIN_PAGE;
 		slot = r->position % BK_CHAIN_PAGE;
-		if ((page = page_at_hand(r, number)) == NULL) {
+		if ((page = cached_page(r, number)) == NULL) {
 			bk_pin(&r->pins);
 			bk_chain_page_read(r->client->tree, r->chain_id, number,
 			    page_read, r);
 			return;
 		}
 		if (slot < page->n && page->ledgers[slot] >= 0) {
-			placed(r, BK_OK, page->ledgers[slot]);
+			finish_lookup(r, BK_OK, page->ledgers[slot]);
 			return;
 		}
 	}
-	placed(r, BK_ENOENTRY, -1);
+	finish_lookup(r, BK_ENOENTRY, -1);
 }
 
 void
@@ -171,13 +172,13 @@ bk_name_reader_at(struct bk_name_reader *r, uint64_t position,
 	r->placed = cb;
 	r->placed_arg = arg;
 	r->position = position;
-	find_place(r);
+	find_ledger(r);
 }
 
 /* Waiting. */
 
 static void
-changed(void *arg, enum bk_watch_event event, const char *path)
+on_watch_event(void *arg, enum bk_watch_event event, const char *path)
 {
 	(void)event;
 	(void)path;
@@ -207,17 +208,17 @@ watched_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 static void
 read_watched(struct bk_name_reader *r)
 {
-	struct bk_watch watch = {changed, r};
+	struct bk_watch watch = {on_watch_event, r};
 
 	if (r->waiting == NULL)
 		return;
-	bk_meta_unwatch(r->client->tree->meta, changed, r);
+	bk_meta_unwatch(r->client->tree->meta, on_watch_event, r);
 	bk_pin(&r->pins);
 	bk_chain_read(r->client->tree, r->chain_id, watch, watched_read, r);
 }
 
 static void
-retry_due(void *arg)
+on_retry(void *arg)
 {
 	read_watched(arg);
 }
@@ -247,7 +248,7 @@ bk_name_reader_open(struct bk_client *c, const char *name,
 	r->opened_arg = arg;
 	r->page_number = UINT64_MAX;
 	(void)strlcpy(r->name, name, sizeof(r->name));
-	r->retry = c->env->ops->timer_new(c->env, retry_due, r);
+	r->retry = c->env->ops->timer_new(c->env, on_retry, r);
 	if (r->retry == NULL) {
 		free(r);
 		cb(arg, BK_ENOMEM, NULL);
@@ -262,7 +263,7 @@ bk_name_reader_free(struct bk_name_reader *r)
 {
 	if (r == NULL)
 		return;
-	bk_meta_unwatch(r->client->tree->meta, changed, r);
+	bk_meta_unwatch(r->client->tree->meta, on_watch_event, r);
 	r->client->env->ops->timer_free(r->retry);
 	bk_free_when_unpinned(&r->pins, r);
 }
