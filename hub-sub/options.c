@@ -182,8 +182,10 @@ parse_seek(struct options *o)
 		parse_id("seek", s, BK_SEEK_ID, o);
 }
 
-/* Return whether a valid NAME=VALUE has padding, quotes or a list of pairs. Headers
- * may contain any bytes, so these forms cannot be corrected or refused. */
+/*
+ * Return whether a valid NAME=VALUE has padding, quotes or a list of pairs.
+ * Headers may contain any bytes, so these forms can only be warned about.
+ */
 static bool
 looks_mistyped(const char *pair)
 {

@@ -135,7 +135,7 @@ run_end(struct run *r, int status)
 		finish(r, r->exit == 0);
 }
 
-/* Start no further message, even if the sink is already finishing for --count. */
+/* Start no new message, even if the sink is already finishing for --count. */
 static void
 interrupt(struct run_state *w)
 {

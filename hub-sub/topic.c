@@ -104,7 +104,7 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 }
 
-/* Request messages, on a subscription or live. */
+/* Request delivery, on the durable subscription or as a live subscriber. */
 static void
 start_delivery(struct topic *t)
 {
@@ -344,7 +344,7 @@ on_ended(void *arg, enum bk_status status)
 	fail(t, status);
 }
 
-/* A peek must not wait for a last message that is lost. */
+/* --peek must not wait for a last message that has been lost. */
 static void
 on_skipped(void *arg, uint64_t received, uint64_t last)
 {

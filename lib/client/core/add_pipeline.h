@@ -7,8 +7,9 @@
  * stores the new ensemble and calls bk_pipeline_set_ensemble().
  *
  * The entries are kept in a ring, with tail <= head <= next:
- * 	tail           head           next
- * 	 | acknowledged | pending      |
+ *
+ *	tail           head           next
+ *	 | acknowledged | pending      |
  *
  * Pending entries are waiting for their ack quorum. An acknowledged entry stays
  * in the ring while a slow bookie has yet to respond, or while it is kept for a
@@ -49,7 +50,7 @@ struct bk_pipeline_member {
 	unsigned failures; /* consecutive failures or overload responses */
 	uint64_t probe;    /* pending probe request, or 0 */
 	bool reported; /* set by the owner once it has reported the failure */
-	/* When its newest connection that needed verifying was established. */
+	/* When its latest unverified connection was established. */
 	int64_t connected_at;
 };
 
@@ -78,8 +79,11 @@ struct bk_pipeline_events {
 	void (*idle)(void *arg);
 	/* Called at each tick while the ring is in use or a member is down. */
 	void (*tick)(void *arg);
-	/* A member responded on a new connection. Its acknowledgements do not
-	 * count until bk_pipeline_verified(). If NULL, they count immediately. */
+	/*
+	 * A member responded on a new connection, which may lead to a different
+	 * bookie. Its acknowledgements do not count until
+	 * bk_pipeline_verified(). If this is NULL, they count immediately.
+	 */
 	void (*unverified)(void *arg);
 };
 
@@ -127,10 +131,10 @@ struct bk_pipeline_config {
 	struct bk_client *c;
 	int64_t ledger_id;
 	struct bk_quorum quorum;
-	unsigned flags;       /* BK_REQ_KEY is added */
-	const uint8_t *key;   /* BK_KEY_SIZE bytes */
+	unsigned flags;       /* ADD flags besides BK_REQ_KEY */
+	const uint8_t *key;   /* master key, BK_KEY_SIZE bytes */
 	int64_t first;        /* id of the first entry */
-	char *const *bookies; /* E ids, copied */
+	char *const *bookies; /* bookie ids of the ensemble; copied */
 };
 
 /* Return 0, or -1 if out of memory. events must outlive the pipeline. */

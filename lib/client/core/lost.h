@@ -20,8 +20,11 @@
 
 /* Whether a restore reopened the ledger and it has not been closed since. */
 bool bk_is_restored_open(const struct bk_ledger_meta *m);
-/* Whether a restored ledger was closed without entries and has no recorded loss.
- * It was either never written, or deleted and collected after the backup. */
+/*
+ * Whether a restored ledger was closed without entries and has no recorded
+ * loss. Either it was never written, or it was deleted and garbage-collected
+ * after the backup.
+ */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
 /*

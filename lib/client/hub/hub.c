@@ -225,7 +225,7 @@ bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
 			continue;
 		link->failures = 0;
 		link->due = 0;
-		if (link->queued)
+		if (link->wanted)
 			bk_hub_wake(h, 0);
 	}
 	if (h->any->link == NULL && !TAILQ_EMPTY(&h->links))

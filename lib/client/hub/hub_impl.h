@@ -61,7 +61,7 @@ struct bk_hub_call {
 		struct {
 			bk_hub_done_cb *cb; /* NULL discards the result */
 			void *arg;
-			/* the names are in content */
+			/* its topic and subscriber are stored in content */
 			struct bk_hub_request *request;
 		} other;
 	};
@@ -72,7 +72,7 @@ enum bk_sub_state {
 	BK_SUB_REQUESTED, /* the SUBSCRIBE is in flight */
 	BK_SUB_ATTACHED,
 	BK_SUB_BUSY,      /* in use by another connection; will be retried */
-	BK_SUB_SUSPENDED, /* attached, but the hub was asked to pause delivery */
+	BK_SUB_SUSPENDED, /* attached, with delivery paused at the hub */
 	BK_SUB_ENDED,     /* ended, and in neither list of its route */
 };
 
@@ -139,7 +139,7 @@ struct bk_hub_link {
 	char *address;
 	char *alias; /* another address of the same hub, or NULL */
 	enum { BK_LINK_IS_DOWN, BK_LINK_IS_DIALING, BK_LINK_IS_UP } state;
-	bool queued;    /* connect once the backoff ends */
+	bool wanted;    /* connect once the backoff ends */
 	int64_t since;  /* when the connection was established */
 	bool responded; /* this connection has delivered a valid frame */
 	bool forbids;   /* a permission error has been reported */

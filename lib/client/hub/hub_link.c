@@ -299,7 +299,7 @@ dial(struct bk_hub_link *link, int64_t now)
 	link->dial = dial_address(link);
 	if (link->dial != NULL) {
 		link->state = BK_LINK_IS_DIALING;
-		link->queued = false;
+		link->wanted = false;
 		return;
 	}
 	bk_hub_set_error(link->hub, link, strerror(errno));
@@ -311,16 +311,16 @@ dial(struct bk_hub_link *link, int64_t now)
 void
 bk_hub_link_connect(struct bk_hub_link *link)
 {
-	if (link->state != BK_LINK_IS_DOWN || link->queued)
+	if (link->state != BK_LINK_IS_DOWN || link->wanted)
 		return;
-	link->queued = true;
+	link->wanted = true;
 	bk_hub_wake(link->hub, link->due);
 }
 
 void
 bk_hub_link_due(struct bk_hub_link *link, int64_t now)
 {
-	if (link->state != BK_LINK_IS_DOWN || !link->queued)
+	if (link->state != BK_LINK_IS_DOWN || !link->wanted)
 		return;
 	if (link->due <= now)
 		dial(link, now);

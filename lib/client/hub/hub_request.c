@@ -144,7 +144,10 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* A hub that does not know BK_SUB_CHECK looks only for the named subscription. */
+/*
+ * A hub that does not support BK_SUB_CHECK looks only for the named
+ * subscription.
+ */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)

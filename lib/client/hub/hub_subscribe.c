@@ -238,8 +238,12 @@ bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now)
 
 /* Events. */
 
-/* A closing subscriber is warned too: its position may move past the gap.
- * The hub repeats a gap when it redelivers after a pause; warn only once. */
+/*
+ * Handle a hub's notice that messages or the subscription were lost. A closing
+ * subscriber is warned too, because its position may move past the gap. The hub
+ * repeats a gap when it redelivers after a pause, but the warning is given only
+ * once.
+ */
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -250,7 +254,10 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 			return;
 		s->lost = true;
 		if (s->ready) {
-			/* The attach will be refused: create the subscription. */
+			/*
+			 * The hub will refuse the attach, so create the
+			 * subscription instead.
+			 */
 			bk_hub_sub_drop_call(s);
 			bk_hub_sub_requeue(s);
 			bk_hub_route_send(s->route);
@@ -258,7 +265,7 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	}
 	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&
 	    s->state != BK_SUB_ENDED)
-		return; /* Deliveries are being discarded, and will be repeated. */
+		return; /* the hub will repeat it after the next SUBSCRIBE */
 	if (r->last > s->reported)
 		s->reported = r->last;
 	if (!repeated && r->text.len > 0)
@@ -312,7 +319,7 @@ bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 	};
 
 	if (link->state == BK_LINK_IS_UP)
-		/* Out of memory: it will notice when the connection ends. */
+		/* If this fails, the hub detaches at disconnect. */
 		(void)bk_hub_request_encode(&r, bk_hub_link_out(link));
 }
 

@@ -1,4 +1,4 @@
-/* id_probe.h - ask the ensemble of a new ledger whether its id is unused. */
+/* id_probe.h - checks with a new ledger's bookies that its id is unused. */
 #ifndef BK_ID_PROBE_H
 #define BK_ID_PROBE_H
 

@@ -207,7 +207,10 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	struct bk_bytes secret = {password->data, password->len};
 	struct bk_bytes stored = {m->password, m->password_len};
 
-	/* Readers derive their keys from the stored spelling of the password. */
+	/*
+	 * Two passwords can match without being byte-identical. Readers derive
+	 * their keys from the stored one, so the writer must too.
+	 */
 	if (stored.len > 0 && bk_text_same_secret(secret, stored))
 		secret = stored;
 	bk_master_key(secret.data, secret.len, key);

@@ -5,8 +5,8 @@
  * Fencing relies on bookies remembering the fence. A new connection may lead to
  * an empty bookie that took the address of a retired one, and that bookie
  * accepts entries past the end of a closed ledger. If the metadata shows the
- * ledger open after the connection was established, any recovery comes later and
- * has to fence the bookie at the other end.
+ * ledger open after the connection was established, any recovery comes later
+ * and has to fence the bookie at the other end.
  *
  * A read that fails is repeated at the next tick, until the add times out.
  */

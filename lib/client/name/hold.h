@@ -16,7 +16,8 @@
 struct bk_hold;
 
 /* If status is EHELD, lock_owner identifies the process that has the lock. */
-typedef void bk_hold_cb(void *arg, enum bk_status status, const char *holder);
+typedef void bk_hold_cb(void *arg, enum bk_status status,
+    const char *lock_owner);
 
 /*
  * Called before anything is changed, with the existing chain or the settings

@@ -106,25 +106,25 @@ bk_holder_self(uint64_t nonce, char out[128])
 }
 
 void
-bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT])
+bk_holder_text(const char *lock_owner, char out[BK_HOLDER_TEXT])
 {
 	struct lock_owner h;
 
-	if (sscanf(holder, "%32s %ld", h.host, &h.pid) == 2)
+	if (sscanf(lock_owner, "%32s %ld", h.host, &h.pid) == 2)
 		(void)snprintf(out, BK_HOLDER_TEXT, "process %ld on %s", h.pid,
 		    h.host);
 	else
-		(void)strlcpy(out, holder, BK_HOLDER_TEXT);
+		(void)strlcpy(out, lock_owner, BK_HOLDER_TEXT);
 }
 
 bool
-bk_holder_dead(const char *holder)
+bk_holder_dead(const char *lock_owner)
 {
 	struct lock_owner us, them;
 	unsigned long long start;
 
 	memset(&them, 0, sizeof(them));
-	if (sscanf(holder, "%32s %ld %36s %llu %llu", them.host, &them.pid,
+	if (sscanf(lock_owner, "%32s %ld %36s %llu %llu", them.host, &them.pid,
 		them.boot, &them.start, &them.pid_namespace) != 5 ||
 	    self(&us) != 0 || strcmp(us.host, them.host) != 0 || them.pid <= 0)
 		return (false);

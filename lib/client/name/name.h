@@ -50,7 +50,7 @@ struct bk_name_events {
  * ledger is encrypted and params->ledger has no keys.
  */
 typedef void bk_name_writer_cb(void *arg, enum bk_status status,
-    const char *holder, struct bk_name_writer *w);
+    const char *lock_owner, struct bk_name_writer *w);
 
 /*
  * Open a named log for writing: create it if necessary, acquire its lock,
@@ -157,7 +157,7 @@ void bk_names_list(struct bk_client *c, bk_names_cb *cb, void *arg);
 
 /* Format a lock owner string for messages, as "process 4711 on HOST". */
 #define BK_HOLDER_TEXT 128
-void bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT]);
+void bk_holder_text(const char *lock_owner, char out[BK_HOLDER_TEXT]);
 /*
  * A lock owner string is "host pid boot-id start-time pid-namespace nonce".
  *
@@ -167,6 +167,6 @@ void bk_holder_text(const char *holder, char out[BK_HOLDER_TEXT]);
  * differs, the pid does not exist, or the pid has a different start time.
  */
 void bk_holder_self(uint64_t nonce, char out[128]);
-bool bk_holder_dead(const char *holder);
+bool bk_holder_dead(const char *lock_owner);
 
 #endif

@@ -226,16 +226,16 @@ on_lock_node_read(void *arg, enum bk_status status,
     const struct bk_meta_reply *r)
 {
 	struct change *c = arg;
-	char holder[128];
+	char lock_owner[128];
 	size_t n = 0;
 
 	if (status == BK_OK) {
-		n = r->data.len < sizeof(holder) ? r->data.len :
-						   sizeof(holder) - 1;
-		memcpy(holder, r->data.data, n);
+		n = r->data.len < sizeof(lock_owner) ? r->data.len :
+						       sizeof(lock_owner) - 1;
+		memcpy(lock_owner, r->data.data, n);
 	}
-	holder[n] = '\0';
-	if (status == BK_OK && !bk_holder_dead(holder))
+	lock_owner[n] = '\0';
+	if (status == BK_OK && !bk_holder_dead(lock_owner))
 		finish(c, BK_EHELD);
 	else if (status != BK_OK && status != BK_ENONODE)
 		finish(c, status);

@@ -34,7 +34,7 @@ struct retention_scan {
 
 	bool must_read_clock; /* the store's clock has yet to be read */
 	int64_t now_ms;       /* by the metadata store's clock */
-	int64_t expired_ms;   /* when the ledger at keep was begun */
+	int64_t expired_ms;   /* start time of the ledger at keep */
 	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
 };
 
@@ -64,12 +64,13 @@ begin_size(struct retention_scan *k)
 }
 
 /*
- * Returns when a ledger was begun, which is when the previous ledger ended.
+ * Return when a ledger was started, which is when the previous ledger ended.
  *
- * The writer's timestamp lags behind the creation of the node if that writer's
- * clock was slow, or if the node was loaded from a dump. A lag counts only as far
- * as the previous ledger has it too. Loaded ledgers therefore keep their age, and
- * a slow writer cannot age the ledger of another writer.
+ * The creation time in the metadata lags behind that of the node if the
+ * writer's clock was slow, or if the node was loaded from a dump. The lag is
+ * subtracted only as far as the previous ledger has it too. Loaded ledgers
+ * therefore keep their age, and a writer with a slow clock cannot make another
+ * writer's ledger look older.
  */
 static int64_t
 begun_ms(struct retention_scan *k, const struct bk_ledger_meta *m,

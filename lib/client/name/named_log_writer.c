@@ -84,13 +84,13 @@ env(struct bk_name_writer *w)
 
 static void
 opening_failed(struct bk_name_writer *w, enum bk_status status,
-    const char *holder)
+    const char *lock_owner)
 {
 	bk_name_writer_cb *opened = w->opened;
 
 	w->step = FAILED;
 	w->opened = NULL;
-	opened(w->opened_arg, status, holder, NULL);
+	opened(w->opened_arg, status, lock_owner, NULL);
 	bk_name_writer_free(w);
 }
 
@@ -360,13 +360,13 @@ check_enough_bookies(void *arg, const struct bk_chain *c)
 
 /* Continue the open once the attempt to acquire the lock has ended. */
 static void
-on_lock_acquired(void *arg, enum bk_status status, const char *holder)
+on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 {
 	struct bk_name_writer *w = arg;
 	const struct bk_chain_at *at;
 
 	if (status != BK_OK) {
-		opening_failed(w, status, holder);
+		opening_failed(w, status, lock_owner);
 		return;
 	}
 	at = bk_hold_chain(w->lock);

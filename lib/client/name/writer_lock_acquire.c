@@ -12,11 +12,11 @@
 #include <string.h>
 
 static void
-finish_acquire(struct bk_hold *h, enum bk_status status, const char *holder)
+finish_acquire(struct bk_hold *h, enum bk_status status, const char *lock_owner)
 {
 	if (status == BK_OK)
 		h->state = HELD;
-	h->acquired(h->acquired_arg, status, holder);
+	h->acquired(h->acquired_arg, status, lock_owner);
 }
 
 static void
@@ -50,15 +50,16 @@ try_acquire(struct bk_hold *h)
 	enum bk_status status;
 	size_t n = 0;
 
-	if (strcmp(h->holder, h->self) == 0 &&
+	if (strcmp(h->lock_owner, h->self) == 0 &&
 	    strcmp(h->at.chain.holder, h->self) == 0) {
 		/* An earlier attempt succeeded, but its response was lost. */
 		bk_hold_watch(h);
 		finish_acquire(h, BK_OK, NULL);
 		return;
 	}
-	if (h->holder[0] != '\0' && !h->fence && !bk_holder_dead(h->holder)) {
-		finish_acquire(h, BK_EHELD, h->holder);
+	if (h->lock_owner[0] != '\0' && !h->fence &&
+	    !bk_holder_dead(h->lock_owner)) {
+		finish_acquire(h, BK_EHELD, h->lock_owner);
 		return;
 	}
 	if ((status = check_allowed(h, &h->at.chain)) != BK_OK) {
@@ -66,7 +67,7 @@ try_acquire(struct bk_hold *h)
 		return;
 	}
 	h->found_ended = h->at.chain.state == BK_CHAIN_ENDED;
-	if (h->holder[0] != '\0')
+	if (h->lock_owner[0] != '\0')
 		ops[n++] = bk_hold_delete_node(h);
 	ops[n++] = bk_hold_create_node(h);
 	h->next = h->at;
@@ -97,11 +98,12 @@ on_lock_node_read(void *arg, enum bk_status status,
 		return;
 	}
 	if (status == BK_OK) {
-		n = r->data.len < sizeof(h->holder) ? r->data.len :
-						      sizeof(h->holder) - 1;
-		memcpy(h->holder, r->data.data, n);
+		n = r->data.len < sizeof(h->lock_owner) ?
+		    r->data.len :
+		    sizeof(h->lock_owner) - 1;
+		memcpy(h->lock_owner, r->data.data, n);
 	}
-	h->holder[n] = '\0';
+	h->lock_owner[n] = '\0';
 	try_acquire(h);
 }
 

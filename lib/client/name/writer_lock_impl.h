@@ -25,8 +25,8 @@ struct bk_hold {
 	struct bk_chain_at next; /* the commit in progress */
 	int64_t append_ledger;   /* ledger that is being appended */
 	int32_t append_version;
-	char self[128];   /* this process's lock owner string */
-	char holder[128]; /* lock owner found in the node, or "" */
+	char self[128];       /* this process's lock owner string */
+	char lock_owner[128]; /* lock owner found in the node, or "" */
 	char lock_path[BK_PATH_MAX + 1];
 	bool append_lost;   /* the response to the append was lost */
 	bool release_ended; /* mark the log as ended on release */
