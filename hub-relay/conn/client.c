@@ -13,14 +13,14 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define PUSH_THRESHOLD \
 /*
-	 * Write at once above this size, while the data is still in the CPU
-	 * cache.
-	 */
-((size_t)128 * 1024)
+ * Write at once above this size, while the data is still in the CPU
+ * cache.
+ */
+#define PUSH_THRESHOLD ((size_t)128 * 1024)
 
-    void client_ref(struct client *c)
+void
+client_ref(struct client *c)
 {
 	c->refs++;
 }

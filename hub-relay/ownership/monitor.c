@@ -10,16 +10,14 @@
 #define READ_ONLY_TICKS 3
 /* Without bookie responses before accepting no more shards. */
 #define SLOW_TICKS 3
-#define STALLED_TICKS \
 /*
-	 * Without bookie responses before abandoning a shard; enough to replace
-	 * a dead bookie.
-	 */
-10
+ * Without bookie responses before abandoning a shard; enough to replace
+ * a dead bookie.
+ */
+#define STALLED_TICKS 10
 
-    static void
-    on_probe(void *arg, enum bk_status status,
-	const struct bk_meta_reply *reply)
+static void
+on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct ownership *o = arg;
 

@@ -14,12 +14,11 @@
 #include <string.h>
 
 #define FIRST_SIZE 64
-#define QUEUED_MAX \
 /*
-	 * Queued bytes that cause backpressure; refusals fill this queue but
-	 * not the log.
-	 */
-((size_t)8 << 20)
+ * Queued bytes that cause backpressure; refusals fill this queue but
+ * not the log.
+ */
+#define QUEUED_MAX ((size_t)8 << 20)
 /*
  * The two highest bits of response.what give its kind, and the rest is a value.
  */
@@ -30,7 +29,7 @@
 /* The value is a session's generation. */
 #define START UINT64_C(0x8000000000000000)
 
-    struct response {
+struct response {
 	uint64_t ticket;
 	struct client *client; /* NULL for START */
 	uint64_t txn_id;       /* for START, the session number */
