@@ -346,7 +346,9 @@ rig_read(struct client *c)
 		memcpy(f->bytes, bk_buf_head(&c->out), len);
 		bk_buf_consume(&c->out, len);
 		if (bk_hub_response_decode(f->bytes, len, &f->r) != BK_OK)
-			sim_blame(c->rig->c, "a frame that is no response");
+			sim_blame(c->rig->c,
+			    "the hub sent a frame that is not a valid "
+			    "response");
 		*c->last = f;
 		c->last = &f->next;
 	}

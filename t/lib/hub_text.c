@@ -39,7 +39,7 @@ hub_text(const uint8_t *frame, size_t len)
 
 	bk_buf_init(&out);
 	if (len < 4 || bk_hub_response_decode(frame + 4, len - 4, &r) != BK_OK)
-		errx(1, "an answer that is none");
+		errx(1, "the frame is not a valid response");
 	(void)bk_buf_printf(&out, "%d", (int)r.code);
 	if (r.has_message) {
 		(void)bk_buf_printf(&out, " message %llu",

@@ -44,35 +44,39 @@ test_owner(void)
 	struct sim_cluster *c = sim_cluster_new(31, 1);
 	struct owner a = {0}, b = {0};
 
-	is_int(owner_claim(&a, c, "a"), BK_OK, "the first owner");
-	is_int(claim_at(a.claim)->epoch, 1, "has epoch 1");
+	tap_case("a claim applies changes in order until another hub takes "
+		 "the shard");
+	is_int(owner_claim(&a, c, "a"), BK_OK,
+	    "the first hub claims the shard");
+	is_int(claim_at(a.claim)->epoch, 1, "the first epoch is 1");
 	claim_change(a.claim, add_one, owner_done, &a);
 	claim_change(a.claim, add_one, owner_done, &a);
-	is_int(a.put, 0, "nothing happens inside the call");
-	is_int(change(&a), BK_OK, "a change");
+	is_int(a.put, 0, "no change runs before the call returns");
+	is_int(change(&a), BK_OK, "the third change succeeds");
 	owner_rest(&a, BK_SECOND);
 	a.done = false; /* discard the completions of the earlier changes */
-	is_int(claim_at(a.claim)->nledgers, 3, "and those before, in order");
+	is_int(claim_at(a.claim)->nledgers, 3, "all three changes are applied");
 	claim_change(a.claim, nothing, owner_done, &a);
-	is_int(owner_wait(&a), BK_OK, "a change that is none");
-	is_int(claim_at(a.claim)->next, 4, "changes nothing");
+	is_int(owner_wait(&a), BK_OK, "a change that returns false succeeds");
+	is_int(claim_at(a.claim)->next, 4,
+	    "that change leaves the node unchanged");
 	(void)owner_look(&a);
-	is_int(a.version, 3, "and writes nothing");
+	is_int(a.version, 3, "that change writes no new version");
 	bk_shard_fini(&a.at);
 
-	is_int(owner_claim(&b, c, "b"), BK_OK, "the second owner");
+	is_int(owner_claim(&b, c, "b"), BK_OK, "a second hub claims the shard");
 	ok(claim_at(b.claim)->epoch == 2 && claim_at(b.claim)->nledgers == 3,
-	    "goes on from there");
-	is_int(change(&a), BK_EFENCED, "then the first one is told");
-	is_int(change(&a), BK_EFENCED, "each time");
-	is_int(change(&b), BK_OK, "the second one is not disturbed");
+	    "the second hub gets epoch 2 and the same ledgers");
+	is_int(change(&a), BK_EFENCED, "the first hub is fenced");
+	is_int(change(&a), BK_EFENCED, "the first hub stays fenced");
+	is_int(change(&b), BK_OK, "the second hub can still change the node");
 	claim_release(a.claim, owner_done, &a);
-	is_int(owner_wait(&a), BK_OK, "what is lost is easily released");
+	is_int(owner_wait(&a), BK_OK, "releasing a lost shard succeeds");
 	claim_release(b.claim, owner_done, &b);
-	is_int(owner_wait(&b), BK_OK, "and what is not");
+	is_int(owner_wait(&b), BK_OK, "releasing an owned shard succeeds");
 	(void)owner_look(&b);
 	ok(b.at.owner[0] == '\0' && b.at.nledgers == 4,
-	    "it has no owner then, and all it had");
+	    "the released node has no owner and keeps its ledgers");
 	bk_shard_fini(&b.at);
 	sim_cluster_free(c);
 }
@@ -85,6 +89,7 @@ test_race(void)
 	struct bk_shard none = {0};
 	enum bk_status first, second;
 
+	tap_case("only one of two concurrent claims succeeds");
 	a.p = sim_process_new(c, 3);
 	b.p = sim_process_new(c, 3);
 	(void)claim_take(&a.p->tree, SHARD, &none, -1, "000000000000000a",
@@ -95,7 +100,7 @@ test_race(void)
 	second = owner_wait(&b);
 	ok((first == BK_OK) != (second == BK_OK) &&
 		(first == BK_EVERSION || second == BK_EVERSION),
-	    "of two who take it one has it (%s, %s)", bk_status_name(first),
+	    "exactly one claim succeeds (%s, %s)", bk_status_name(first),
 	    bk_status_name(second));
 	claim_free(a.claim);
 	claim_free(b.claim);
@@ -103,51 +108,59 @@ test_race(void)
 }
 
 static void
-test_forget(void)
+test_cancel(void)
 {
 	struct sim_cluster *c = sim_cluster_new(33, 1);
 	struct owner a = {0}, other = {0};
 
+	tap_case("cancelled changes and freed claims produce no callbacks");
 	(void)owner_claim(&a, c, "a");
 	claim_change(a.claim, add_one, owner_done, &other);
 	claim_change(a.claim, add_one, owner_done, &a);
 	claim_cancel(a.claim, &other);
-	is_int(owner_wait(&a), BK_OK, "a change after one that is forgotten");
-	ok(other.put == 0 && !other.done, "which is not heard of any more");
+	is_int(owner_wait(&a), BK_OK,
+	    "the change after a cancelled one succeeds");
+	ok(other.put == 0 && !other.done,
+	    "the cancelled change is never called");
 	claim_change(a.claim, add_one, owner_done, &a);
 	owner_rest(&a, 500000);
 	claim_free(a.claim);
 	owner_rest(&a, MINUTE);
-	ok(!a.done, "after the end nothing is told");
+	ok(!a.done, "no callback follows claim_free()");
 	sim_cluster_free(c);
 }
 
 static void
-test_away(void)
+test_store_unreachable(void)
 {
 	struct sim_cluster *c = sim_cluster_new(34, 1);
 	struct owner a = {0};
 
+	tap_case("a change waits for an unreachable metadata store, but a "
+		 "release times out");
 	(void)owner_claim(&a, c, "a");
 	c->meta_down = true;
 	claim_change(a.claim, add_one, owner_done, &a);
 	owner_rest(&a, 10 * MINUTE);
-	ok(!a.done, "a change waits for the store");
+	ok(!a.done, "the change waits while the store is down");
 	c->meta_down = false;
-	is_int(owner_wait(&a), BK_OK, "and is made when it is back");
+	is_int(owner_wait(&a), BK_OK,
+	    "the change succeeds when the store is back");
 	c->meta_down = true;
 	claim_release(a.claim, owner_done, &a);
-	is_int(owner_wait(&a), BK_ESTORE, "a release does not wait for ever");
+	is_int(owner_wait(&a), BK_ESTORE,
+	    "the release fails while the store is down");
 	sim_cluster_free(c);
 }
 
 static void
-test_losses(void)
+test_lost_responses(void)
 {
 	struct sim_cluster *c;
 	struct owner a;
 	int good = 0, tries;
 
+	tap_case("each change is applied once although responses are lost");
 	for (uint64_t seed = 1; seed <= 50; seed++) {
 		c = sim_cluster_new(seed, 1);
 		c->lose_answer = c->lose_request = 200;
@@ -165,7 +178,7 @@ test_losses(void)
 		claim_free(a.claim);
 		sim_cluster_free(c);
 	}
-	is_int(good, 50, "with lost answers each change is made once");
+	is_int(good, 50, "every seed applies each change once");
 }
 
 int
@@ -173,8 +186,8 @@ main(void)
 {
 	test_owner();
 	test_race();
-	test_forget();
-	test_away();
-	test_losses();
+	test_cancel();
+	test_store_unreachable();
+	test_lost_responses();
 	return (tap_done());
 }

@@ -19,38 +19,41 @@ windowed(struct world *w, const char *subscriber, uint32_t window,
 	r.prefs.has_window = true;
 	r.prefs.window = window;
 	r.sub_flags = flags;
-	is_int(request_code(c, r), BK_HUB_OK, "a window of %u", window);
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "subscribing with a window of %u succeeds", window);
 	return (c);
 }
 
 static void
-windows(void)
+test_windows(void)
 {
 	struct world w;
 	struct client *c, *d, *free_one;
 
+	tap_case("a window limits the unconsumed messages of a subscriber");
 	world_begin(&w);
 	c = windowed(&w, "java", 2, 0);
 	d = windowed(&w, "ours", 2, BK_SUB_OURS);
 	free_one = windowed(&w, "free", 0, 0);
 	publish_many(w.pub, "t", 100);
-	is_int(count_from(free_one, 1), 100, "without a window all comes");
-	is_int(count_from(c, 1), 5,
-	    "a window below 5 is 5 for who consumes every fifth message");
-	is_int(count_from(d, 1), 2, "and meant for clients of ours");
+	is_int(count_from(free_one, 1), 100,
+	    "a window of 0 lets all messages through");
+	is_int(count_from(c, 1), 5, "an Apache client's window is raised to 5");
+	is_int(count_from(d, 1), 2, "a native client's window of 2 is kept");
 	send_consume(d, "t", "ours", 1);
-	is_int(count_from(d, 3), 1, "what is consumed opens it");
+	is_int(count_from(d, 3), 1, "consuming one message admits one more");
 	send_consume(d, "t", "ours", 2);
-	is_int(count_from(d, 4), 1, "again");
+	is_int(count_from(d, 4), 1, "consuming another admits one more");
 	send_consume(c, "t", "java", 5);
-	is_int(count_from(c, 6), 5, "by as many as were consumed");
+	is_int(count_from(c, 6), 5, "consuming five messages admits five more");
 	send_consume(c, "t", "java", 100);
 	publish_many(w.pub, "t", 3);
-	is_int(count_from(c, 101), 3, "who consumed all is live again");
+	is_int(count_from(c, 101), 3,
+	    "a subscriber that consumed everything gets new messages");
 	rig_close(c);
 	rig_close(d);
 	rig_close(free_one);
-	world_end(&w, "windows");
+	world_end(&w);
 }
 
 static void
@@ -73,7 +76,7 @@ publish_kind(struct client *c, const char *kind)
 }
 
 static void
-filters(void)
+test_filters(void)
 {
 	struct world w;
 	struct client *c;
@@ -82,6 +85,7 @@ filters(void)
 	struct bk_buf map;
 	int i;
 
+	tap_case("a filter skips messages without using up the window");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	bk_buf_init(&map);
@@ -92,15 +96,17 @@ filters(void)
 	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
 	    .has_window = true,
 	    .window = 5};
-	is_int(request_code(c, r), BK_HUB_OK, "a filter");
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "subscribing with a filter succeeds");
 	for (i = 0; i < 60; i++)
 		publish_kind(w.pub, i % 10 == 9 ? "red" : "blue");
-	is_int(next_id(c), 10, "only what is asked for comes");
+	is_int(next_id(c), 10,
+	    "the first delivery is the first matching message");
 	for (i = 2; i <= 5; i++)
-		is_int(next_id(c), 10 * i, "of each ten messages one");
+		is_int(next_id(c), 10 * i, "only every tenth message matches");
 	ok(rig_silent(c), "the window counts messages, not ids");
 	send_consume(c, "t", "s", 20);
-	is_int(next_id(c), 60, "and opens by them");
+	is_int(next_id(c), 60, "consuming matching messages opens the window");
 	send_consume(c, "t", "s", 60);
 	for (i = 0; i < 15; i++)
 		publish_kind(w.pub, "blue");
@@ -110,47 +116,53 @@ filters(void)
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	is_int(f == NULL ? 0 : f->r.consumed, 75,
-	    "what is filtered out moves the position");
+	    "filtered messages advance the consume position");
 	free(f);
 	rig_close(c);
 	bk_buf_fini(&map);
-	world_end(&w, "filters");
+	world_end(&w);
 }
 
 static void
-bounds(void)
+test_bounds(void)
 {
 	struct world w;
 	struct client *c = NULL;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
+	tap_case("the largest message bound applies if every subscription has "
+		 "one");
 	world_begin(&w);
 	r.prefs.has_bound = true;
 	r.prefs.bound = 10;
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(request_code(w.pub, r), BK_HUB_OK, "a bound of 10");
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "subscribing with a bound of 10 succeeds");
 	r.subscriber = rig_text("r");
 	r.prefs.bound = 20;
-	is_int(request_code(w.pub, r), BK_HUB_OK, "and one of 20");
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "subscribing with a bound of 20 succeeds");
 	publish_many(w.pub, "t", 100);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	is_int(count_from(c, 81), 20, "the largest counts");
+	is_int(count_from(c, 81), 20, "the largest bound applies");
 	rig_close(c);
 	(void)subscribe_to(w.pub, "t", "unbounded");
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "r");
-	is_int(count_from(c, 1), 100, "but only if all have one");
+	is_int(count_from(c, 1), 100,
+	    "one unbounded subscription disables the bounds");
 	rig_close(c);
-	world_end(&w, "bounds");
+	world_end(&w);
 }
 
 static void
-stalled(void)
+test_full_connection(void)
 {
 	struct world w;
 	struct client *c, *d;
 
+	tap_case("a full connection delays no other subscriber");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
@@ -160,49 +172,55 @@ stalled(void)
 	c->room = 2000;
 	publish_many(w.pub, "t", 5000);
 	ok(bk_buf_len(&c->out) < 3000,
-	    "a connection that takes nothing is given little (%zu)",
+	    "a full connection buffers little (%zu bytes)",
 	    bk_buf_len(&c->out));
-	is_int(count_from(d, 1), 5000, "and holds up nobody");
-	is_int(count_from(c, 1), 5000, "it gets all when it takes it");
+	is_int(count_from(d, 1), 5000,
+	    "the other subscriber gets all messages");
+	is_int(count_from(c, 1), 5000,
+	    "the slow subscriber gets all messages once it reads");
 	(void)publish_to(w.pub, "u", "x");
-	is_int(next_id(c), 1, "of each of its subscriptions");
+	is_int(next_id(c), 1, "its other subscription still works");
 	rig_close(c);
 	rig_close(d);
-	world_end(&w, "stalled");
+	world_end(&w);
 }
 
 static void
-held_up_twice(void)
+test_window_and_connection_full(void)
 {
 	struct world w;
 	struct client *c;
 	int i;
 
+	tap_case("delivery resumes after both the window and the connection "
+		 "were full");
 	world_begin(&w);
 	c = windowed(&w, "s", 5, BK_SUB_OURS);
 	(void)subscribe_to(c, "u", "s");
 	publish_many(w.pub, "t", 10);
-	is_int(count_from(c, 1), 5, "a window is used up");
+	is_int(count_from(c, 1), 5, "the window is used up");
 	c->room = 100;
 	publish_many(w.pub, "u", 10);
-	ok(client_full(c), "then the connection is full");
+	ok(client_full(c), "another topic fills the connection");
 	send_consume(c, "t", "s", 5);
 	rig_advance(&w.hub, BK_SECOND);
 	for (i = 0; next_id(c) != 0;)
 		i++;
-	is_int(i, 15, "when it takes more, it gets the rest of both topics");
+	is_int(i, 15,
+	    "the rest of both topics arrives after the connection drains");
 	rig_close(c);
-	world_end(&w, "held up twice");
+	world_end(&w);
 }
 
 static void
-away(void)
+test_catch_up(void)
 {
 	struct world w;
 	struct client *c[10], *d;
 	char name[16];
 	int i, all = 0;
 
+	tap_case("reconnecting subscribers get their backlog in order");
 	world_begin(&w);
 	for (i = 0; i < 10; i++) {
 		(void)snprintf(name, sizeof(name), "s%d", i);
@@ -216,24 +234,26 @@ away(void)
 		publish_many(w.pub, "other", 1000);
 		publish_many(w.pub, "t", 100);
 	}
-	is_int(count_from(d, 1), 30000, "messages of another topic");
+	is_int(count_from(d, 1), 30000,
+	    "the connected subscriber gets its own topic");
 	for (i = 0; i < 10; i++) {
 		(void)snprintf(name, sizeof(name), "s%d", i);
 		c[i] = rig_connect(&w.hub);
 		(void)rig_send(c[i], make_request(BK_HUB_SUBSCRIBE, "t", name));
 	}
 	for (i = 0; i < 10; i++) {
-		is_int(next_code(c[i]), BK_HUB_OK, "back after a while");
+		is_int(next_code(c[i]), BK_HUB_OK, "the subscriber reconnects");
 		all += count_from(c[i], 1);
 	}
-	is_int(all, 30000, "ten get all that they missed, in order");
+	is_int(all, 30000, "all ten subscribers get their backlog in order");
 	(void)publish_to(w.pub, "t", "x");
 	for (i = 0; i < 10; i++)
-		is_int(next_id(c[i]), 3001, "and what comes then");
+		is_int(next_id(c[i]), 3001,
+		    "the subscriber then gets a new message");
 	for (i = 0; i < 10; i++)
 		rig_close(c[i]);
 	rig_close(d);
-	world_end(&w, "away");
+	world_end(&w);
 }
 
 /*
@@ -266,12 +286,15 @@ work(struct client *c, int64_t step, int steps)
  * messages, which bounds what a hub crash would redeliver.
  */
 static void
-unstored(int64_t step, int most)
+test_unstored_limit(int64_t step, int most)
 {
 	struct world w;
 	struct client *c;
 	int i, n;
 
+	tap_case("delivery pauses while positions cannot be stored (consuming "
+		 "every %d ms)",
+	    (int)(step / BK_MS));
 	world_begin(&w);
 	c = windowed(&w, "s", 100, BK_SUB_OURS);
 	for (i = 0; i < 15; i++)
@@ -279,55 +302,58 @@ unstored(int64_t step, int most)
 	for (i = 0; i < 3; i++)
 		sim_cluster_kill(w.c, i, false, true);
 	n = work(c, step, (int)(5 * BK_SECOND / step));
-	ok(n > 100 && n <= most, "nobody is stored to: %d of %d", n, most);
-	is_int(work(c, step, (int)(BK_SECOND / step)), 0, "and no more come");
+	ok(n > 100 && n <= most,
+	    "with all bookies down, %d messages arrive (limit %d)", n, most);
+	is_int(work(c, step, (int)(BK_SECOND / step)), 0,
+	    "no further message arrives");
 	for (i = 0; i < 3; i++)
 		sim_cluster_start(w.c, i);
 	for (i = 0; i < 60 && n < 15000; i++)
 		n += work(c, BK_MS, 1000);
-	is_int(n, 15000, "all the others come when that is over");
+	is_int(n, 15000, "the rest arrives after the bookies restart");
 	rig_close(c);
-	world_end(&w, "unstored");
+	world_end(&w);
 }
 
 /* The subscriber consumes 100 messages every 100 ms until the hub is killed. */
 static void
-repeats(void)
+test_redelivery_limit(void)
 {
 	struct world w;
 	struct client *c;
 	uint64_t done = 0, id;
 	int i;
 
+	tap_case("a hub crash redelivers at most two seconds of messages");
 	world_begin(&w);
 	c = windowed(&w, "s", 100, BK_SUB_OURS);
 	for (i = 0; i < 10; i++)
 		publish_many(w.pub, "t", 1000);
 	done = (uint64_t)work(c, 100 * BK_MS, 87);
-	ok(done > 8000, "%d are consumed in 8.7 s", (int)done);
+	ok(done > 8000, "%d messages are consumed in 8.7 s", (int)done);
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	id = next_id(c);
 	ok(id <= done + 1 && id + 2000 > done,
-	    "what comes again are those of the last 2 s (%d)",
+	    "only the last 2 s are redelivered (%d messages)",
 	    (int)(done + 1 - id));
 	rig_close(c);
-	world_end(&w, "repeats");
+	world_end(&w);
 }
 
 int
 main(void)
 {
-	windows();
-	filters();
-	bounds();
-	stalled();
-	held_up_twice();
-	away();
-	unstored(BK_MS, UNSTORED_MAX + 100);
-	unstored(100 * BK_MS, 100 * 10 * 4);
-	repeats();
+	test_windows();
+	test_filters();
+	test_bounds();
+	test_full_connection();
+	test_window_and_connection_full();
+	test_catch_up();
+	test_unstored_limit(BK_MS, UNSTORED_MAX + 100);
+	test_unstored_limit(100 * BK_MS, 100 * 10 * 4);
+	test_redelivery_limit();
 	return (tap_done());
 }

@@ -20,7 +20,7 @@ attach_request(const char *topic, uint64_t client_id, unsigned flags)
 }
 
 static void
-reconnects(void)
+test_reconnects(void)
 {
 	struct bk_hub_request wait = attach_request("t", STANDBY, 0);
 	struct bk_hub_request resume =
@@ -28,6 +28,7 @@ reconnects(void)
 	struct client *consumer, *standby, *again;
 	struct world w;
 
+	tap_case("a reconnecting consumer has priority over a standby");
 	world_begin(&w);
 	rig_advance(&w.hub, 5 * BK_SECOND);
 	consumer = rig_connect(&w.hub);
@@ -52,17 +53,18 @@ reconnects(void)
 	is_int(request_code(standby, wait), BK_HUB_OK,
 	    "the standby takes over when the reservation expires");
 	rig_close(standby);
-	world_end(&w, "reconnects");
+	world_end(&w);
 }
 
 static void
-shard_moves(void)
+test_shard_moves(void)
 {
 	char topics[TOPICS][16];
 	struct client *consumer, *standby;
 	struct world w;
 	int resumed = 0;
 
+	tap_case("a consumer keeps its subscriptions when the shard moves");
 	world_begin(&w);
 	consumer = rig_connect(&w.hub);
 	for (int i = 0; i < TOPICS; i++) {
@@ -84,16 +86,17 @@ shard_moves(void)
 	    "a standby that reaches the new hub first gets no topic");
 	rig_close(consumer);
 	rig_close(standby);
-	world_end(&w, "shard moves");
+	world_end(&w);
 }
 
 static void
-pauses(void)
+test_pauses(void)
 {
 	struct bk_hub_request pause = make_request(BK_HUB_CLOSE, "t", "s");
 	struct client *consumer, *other;
 	struct world w;
 
+	tap_case("a paused consumer keeps its subscription");
 	world_begin(&w);
 	consumer = rig_connect(&w.hub);
 	other = rig_connect(&w.hub);
@@ -106,14 +109,14 @@ pauses(void)
 	    "the paused consumer keeps the subscription");
 	rig_close(consumer);
 	rig_close(other);
-	world_end(&w, "pauses");
+	world_end(&w);
 }
 
 int
 main(void)
 {
-	reconnects();
-	shard_moves();
-	pauses();
+	test_reconnects();
+	test_shard_moves();
+	test_pauses();
 	return (tap_done());
 }

@@ -117,44 +117,49 @@ count(struct client *c, struct region_msg *place)
 }
 
 static void
-who_may(struct rig *r)
+test_refusals(struct rig *r)
 {
 	struct client *c = rig_connect(r);
 	struct region_msg who = us(), answer;
 
+	tap_case("unknown and incompatible regions cannot replicate");
 	who.region = rig_text("rom");
-	ok(!is_followed(c, 1, &who, &answer), "a region that is not named");
+	ok(!is_followed(c, 1, &who, &answer),
+	    "an unconfigured region is refused");
 	who = us();
 	who.nshards = 2;
 	ok(!is_followed(c, 2, &who, &answer),
-	    "and one with other shards are refused");
+	    "a region with a different shard count is refused");
 	rig_close(c);
 }
 
 static void
-what_comes(struct rig *r)
+test_stream(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct client *other = rig_connect(r);
 	struct region_msg who = us(), place;
 
+	tap_case("a remote region receives the topics that it wants");
 	(void)publish_to(here, "a", "1");
 	(void)publish_to(here, "b", "2");
-	ok(is_followed(c, 1, &who, &place), "a region follows");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &place), 1,
-	    "what was published since it was named, on topics that it wants");
+	    "the earlier message on the wanted topic arrives");
 	(void)publish_to(here, "a", "3");
-	is_int(count(c, &place), 1, "and what is published now");
+	is_int(count(c, &place), 1, "a new message arrives");
 	want(c, 1, "b", 0, 2);
-	is_int(count(c, &place), 1, "and all of a topic since it was wanted");
+	is_int(count(c, &place), 1,
+	    "a newly wanted topic's skipped message arrives");
 
 	who.epoch = 3;
 	ok(is_followed(other, 1, &who, &place),
-	    "the shard there changes hands");
-	is_int(next_code(c), BK_HUB_DOWN, "its former owner is told");
+	    "a new owner of the remote shard is accepted");
+	is_int(next_code(c), BK_HUB_DOWN, "the previous owner's stream ends");
 	who.epoch = 2;
-	ok(!is_followed(c, 2, &who, &place), "and does not get it back");
+	ok(!is_followed(c, 2, &who, &place),
+	    "an owner with an older epoch is refused");
 	rig_close(other);
 	rig_close(c);
 	rig_close(here);
@@ -162,24 +167,28 @@ what_comes(struct rig *r)
 
 /* The remote region has not confirmed anything in the earlier tests. */
 static void
-what_is_kept(struct rig *r)
+test_time_limit(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
 	struct region_msg who = us(), place;
 
+	tap_case(
+	    "messages are retained for a remote region for a limited time");
 	rig_advance(r, KEEP_MS / 2 * BK_MS);
-	is_int(remote->lost, 0, "a region is away, and nothing is given up");
+	is_int(remote->lost, 0, "nothing is dropped within the time limit");
 	rig_advance(r, KEEP_MS * BK_MS);
-	is_int(remote->lost, 3, "after the time for that three messages are");
+	is_int(remote->lost, 3,
+	    "three messages are dropped after the time limit");
 	(void)publish_to(here, "a", "4");
 	who.epoch = 4;
-	ok(is_followed(c, 1, &who, &place), "then it comes back");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted afterwards");
 	want(c, 1, "a", 0, 1);
-	is_int(count(c, &place), 1, "and gets what was published since");
+	is_int(count(c, &place), 1,
+	    "only the message published since then arrives");
 	ask(c, 1, BK_ASK_CONFIRM, &place);
 	rig_advance(r, 2 * KEEP_MS * BK_MS);
-	is_int(remote->lost, 3, "what it has confirmed is not missed");
+	is_int(remote->lost, 3, "a confirmed message does not count as lost");
 	rig_close(c);
 	rig_close(here);
 }
@@ -189,63 +198,67 @@ what_is_kept(struct rig *r)
  * backup.
  */
 static void
-it_is_ahead(struct rig *r)
+test_remote_ahead(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct region_msg who = us(), place;
 
+	tap_case("a region that has messages unknown to the source is refused");
 	who.epoch = 100;
-	ok(is_followed(c, 1, &who, &place), "a region follows");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	want(c, 1, "a", 20, 1);
 	is_int(next_code(c), BK_HUB_UNEXPECTED,
-	    "and is sent away, since it has messages that are not here");
+	    "an INTEREST with an unknown message id is refused");
 	publish_many(here, "a", 30);
 	ok(!is_followed(c, 2, &who, &place),
-	    "also when there are as many again, which are others");
+	    "the region stays refused after the topic grows past that id");
 	rig_close(c);
 	rig_close(here);
 }
 
 static void
-too_many_topics(struct rig *r)
+test_interest_limit(struct rig *r)
 {
 	struct client *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
 	struct region_msg who = us(), place;
 	size_t before = remote->interest_bytes;
 
+	tap_case("a region that wants too many topics is refused");
 	who.epoch = 6;
 	remote->interest_bytes = REMOTE_INTEREST_MAX - 70;
-	ok(is_followed(c, 1, &who, &place), "a region follows");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	want(c, 1, "a", 0, 1);
-	ok(count(c, &place) >= 0, "as long as its topics are not too many");
+	ok(count(c, &place) >= 0, "a topic within the limit is accepted");
 	want(c, 1, "b", 0, 2);
-	is_int(next_code(c), BK_HUB_UNEXPECTED, "and then is refused");
+	is_int(next_code(c), BK_HUB_UNEXPECTED,
+	    "a topic beyond the limit is refused");
 	is_int(remote->interest_bytes, REMOTE_INTEREST_MAX - 70,
-	    "which gives back what they took");
+	    "the refused stream's memory is released");
 	remote->interest_bytes = before;
 	rig_close(c);
 }
 
 static void
-not_named(struct rig *r, const struct bk_opt_list *peers)
+test_removed_region(struct rig *r, const struct bk_opt_list *peers)
 {
 	const struct bk_opt_list none = {.n = 0};
 	struct client *c = rig_connect(r);
 	struct region_msg who = us(), place;
 	const char *why;
 
+	tap_case("removing a region from the configuration ends its stream");
 	who.epoch = 5;
-	ok(is_followed(c, 1, &who, &place), "a region follows");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	(void)remotes_set(&remotes, &none, "here", &why);
 	is_int(next_code(c), BK_HUB_UNEXPECTED,
-	    "and is sent away once it is not named any more");
+	    "the stream ends when the region is removed");
 	(void)remotes_set(&remotes, peers, "here", &why);
 	rig_close(c);
 }
 
 static void
-too_much_is_kept(void)
+test_size_limit(void)
 {
 	static char text[LEDGER];
 	struct rig r = {.hub.remotes = &remotes, .hub.ledger_size = LEDGER};
@@ -253,18 +266,20 @@ too_much_is_kept(void)
 	uint64_t before = remote->lost;
 	struct client *here;
 
+	tap_case("the log retained for a remote region is limited by size");
 	memset(text, 'x', sizeof(text) - 1);
 	remotes.keep_bytes = 5 * LEDGER;
-	is_int(rig_open(&r, cluster, "3"), BK_OK, "another hub");
+	is_int(rig_open(&r, cluster, "3"), BK_OK, "a new hub opens the shard");
 	here = rig_connect(&r);
 	(void)publish_to(here, "much", text);
 	rig_advance(&r, 2 * BK_SECOND);
-	is_int(remote->lost, before, "a region is away, and has some kept");
+	is_int(remote->lost, before,
+	    "nothing is dropped within the size limit");
 	for (int i = 0; i < 10; i++) {
 		(void)publish_to(here, "much", text);
 		rig_advance(&r, BK_SECOND);
 	}
-	ok(remote->lost > before, "what takes more than it may is given up");
+	ok(remote->lost > before, "messages are dropped beyond the size limit");
 	remotes.keep_bytes = 0;
 	rig_close(here);
 	rig_kill(&r);
@@ -275,7 +290,7 @@ too_much_is_kept(void)
  * disks are full.
  */
 static void
-full_disks(void)
+test_confirm_on_full_disks(void)
 {
 	static char text[LEDGER];
 	struct rig r = {.hub.remotes = &remotes, .hub.ledger_size = LEDGER};
@@ -283,12 +298,13 @@ full_disks(void)
 	struct region_msg who = us(), place;
 	uint32_t first;
 
+	tap_case("a CONFIRM does not fail a read-only shard");
 	memset(text, 'x', sizeof(text) - 1);
-	is_int(rig_open(&r, cluster, "2"), BK_OK, "another hub");
+	is_int(rig_open(&r, cluster, "2"), BK_OK, "a new hub opens the shard");
 	here = rig_connect(&r);
 	c = rig_connect(&r);
 	(void)publish_to(here, "full", text);
-	ok(is_followed(c, 1, &who, &place), "is followed");
+	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	want(c, 1, "full", 0, 1);
 	(void)count(c, &place);
 	ask(c, 1, BK_ASK_CONFIRM, &place);
@@ -298,14 +314,14 @@ full_disks(void)
 		rig_advance(&r, BK_SECOND);
 		(void)count(c, &place);
 	}
-	ok(place.ledger > first, "through several ledgers");
+	ok(place.ledger > first, "the stream reaches a later ledger");
 	for (int i = 0; i < cluster->nbookies; i++)
 		sim_bookie_mood(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
-	ok(shard_is_read_only(r.shard), "until the disks are full");
+	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
 	ask(c, 1, BK_ASK_CONFIRM, &place);
 	rig_advance(&r, 10 * BK_SECOND);
-	ok(!r.lost, "what it confirms then does not end the shard");
+	ok(!r.lost, "the shard survives the CONFIRM");
 	rig_close(c);
 	rig_close(here);
 	rig_kill(&r);
@@ -318,19 +334,21 @@ main(void)
 	const struct bk_opt_list peers = {.values = &peer, .n = 1};
 	struct rig r = {.hub.remotes = &remotes};
 
+	tap_case("a shard opens with one remote region configured");
 	cluster = sim_cluster_new(1, 3);
 	remotes.keep_ms = KEEP_MS;
-	ok(remotes_set(&remotes, &peers, "here", &why) == 0, "a region");
-	is_int(rig_open(&r, cluster, "1"), BK_OK, "a hub");
-	who_may(&r);
-	what_comes(&r);
-	what_is_kept(&r);
-	not_named(&r, &peers);
-	too_many_topics(&r);
-	it_is_ahead(&r);
+	ok(remotes_set(&remotes, &peers, "here", &why) == 0,
+	    "the remote region is configured");
+	is_int(rig_open(&r, cluster, "1"), BK_OK, "the hub opens the shard");
+	test_refusals(&r);
+	test_stream(&r);
+	test_time_limit(&r);
+	test_removed_region(&r, &peers);
+	test_interest_limit(&r);
+	test_remote_ahead(&r);
 	rig_kill(&r);
-	too_much_is_kept();
-	full_disks();
+	test_size_limit();
+	test_confirm_on_full_disks();
 	rig_finish(cluster);
 	remotes_fini(&remotes);
 	return (tap_done());

@@ -44,47 +44,52 @@ says_why(struct client *c)
 }
 
 static void
-refusals(struct client *c)
+check_refusals(struct client *c)
 {
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	ok(says_why(c), "a publish is refused, and told why");
+	ok(says_why(c), "a publish is refused with a reason");
 	is_int(subscribe_to(c, "t", "new"), BK_HUB_DOWN,
-	    "so is a new subscription");
-	is_int(subscribe_to(c, "new", "s"), BK_HUB_DOWN, "a new topic");
+	    "a new subscription is refused");
+	is_int(subscribe_to(c, "new", "s"), BK_HUB_DOWN,
+	    "a new topic is refused");
 	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
-	    BK_HUB_DOWN, "the end of a subscription");
+	    BK_HUB_DOWN, "an UNSUBSCRIBE is refused");
 	r.seek = BK_SEEK_END;
-	is_int(request_code(c, r), BK_HUB_DOWN, "and a new place for it");
+	is_int(request_code(c, r), BK_HUB_DOWN, "a seek is refused");
 }
 
 static void
-backlog(void)
+test_backlog(void)
 {
 	struct sim_cluster *c = sim_cluster_new(3, 3);
 	struct rig hub = {0};
 	struct client *pub, *sub;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
-	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	tap_case("a read-only shard delivers its backlog and refuses writes");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "the subscription is created");
 	publish_many(pub, "t", BACKLOG);
 	set_readonly(c, true);
 	rig_advance(&hub, 3 * BK_SECOND);
-	refusals(pub);
-	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "who is there may come");
-	is_int(read_backlog(sub), BACKLOG, "and gets all that is stored");
+	check_refusals(pub);
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK,
+	    "an existing subscriber can attach");
+	is_int(read_backlog(sub), BACKLOG,
+	    "the subscriber gets the whole backlog");
 	is_int(request_code(sub, make_request(BK_HUB_CLOSE, "t", "s")),
-	    BK_HUB_DOWN, "a position that is not stored is not said to be");
+	    BK_HUB_DOWN, "a close fails while the position is not stored");
 	rig_advance(&hub, 30 * BK_SECOND);
 	ok(!hub.lost, "the hub keeps the shard");
 
 	set_readonly(c, false);
 	rig_advance(&hub, 3 * BK_SECOND);
-	is_int(publish_to(pub, "t", "x"), BACKLOG + 1, "with room it goes on");
+	is_int(publish_to(pub, "t", "x"), BACKLOG + 1,
+	    "publishing works once bookies are writable");
 	rig_advance(&hub, 2 * BK_SECOND);
 	rig_close(pub);
 	rig_close(sub);
@@ -94,15 +99,15 @@ backlog(void)
 	sub = rig_connect(&hub);
 	(void)subscribe_to(sub, "t", "s");
 	is_int(count_from(sub, BACKLOG + 1), 1,
-	    "and knows what was consumed meanwhile");
-	is_str(c->fault, "", "nothing to blame");
+	    "the new hub has the position consumed while read-only");
+	is_str(c->fault, "", "the simulator found no fault");
 	rig_close(sub);
 	rig_kill(&hub);
 	rig_finish(c);
 }
 
 static void
-under_way(void)
+test_writes_in_flight(void)
 {
 	struct sim_cluster *c = sim_cluster_new(4, 3);
 	struct rig hub = {0};
@@ -111,11 +116,14 @@ under_way(void)
 	int refused = 0;
 	uint64_t told = 0;
 
-	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	tap_case("every publish gets a response when the disks fill up during "
+		 "writes");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
-	is_int(subscribe_to(pub, "t", "s"), BK_HUB_OK, "a subscription");
+	is_int(subscribe_to(pub, "t", "s"), BK_HUB_OK,
+	    "the subscription is created");
 	is_int(request_code(pub, make_request(BK_HUB_CLOSE, "t", "s")),
-	    BK_HUB_OK, "that is closed");
+	    BK_HUB_OK, "the subscription is closed");
 	for (int i = 0; i < 1000; i++) {
 		if (i == 500)
 			set_readonly(c, true);
@@ -129,21 +137,25 @@ under_way(void)
 		refused += f->r.code == BK_HUB_DOWN;
 		free(f);
 	}
-	is_int(told + (uint64_t)refused, 1000, "each message has its answer");
-	ok(told > 400 && refused > 400, "yes or no (%d were refused)", refused);
-	ok(hub.lost && hub.why == BK_ENOTENOUGH, "the shard is taken anew");
+	is_int(told + (uint64_t)refused, 1000, "every publish gets a response");
+	ok(told > 400 && refused > 400,
+	    "about half are stored and half refused (%d refused)", refused);
+	ok(hub.lost && hub.why == BK_ENOTENOUGH,
+	    "the shard fails and must be acquired again");
 	rig_close(pub);
 	rig_kill(&hub);
 
 	hub = (struct rig){0};
 	is_int(rig_open(&hub, c, "b"), BK_OK,
-	    "which any hub can do with full disks");
+	    "a new hub opens the shard on full disks");
 	sub = rig_connect(&hub);
-	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "it serves subscribers");
-	ok(count_from(sub, 1) >= (int)told, "with all that was told stored");
-	ok(says_why(sub), "and refuses publishers");
-	is_int(rig_release(&hub), BK_OK, "it can give the shard up, too");
-	is_str(c->fault, "", "nothing to blame");
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK,
+	    "a subscriber can attach");
+	ok(count_from(sub, 1) >= (int)told,
+	    "every acknowledged message is delivered");
+	ok(says_why(sub), "a publish is refused with a reason");
+	is_int(rig_release(&hub), BK_OK, "the read-only shard can be released");
+	is_str(c->fault, "", "the simulator found no fault");
 	rig_close(sub);
 	rig_kill(&hub);
 	rig_finish(c);
@@ -152,7 +164,7 @@ under_way(void)
 int
 main(void)
 {
-	backlog();
-	under_way();
+	test_backlog();
+	test_writes_in_flight();
 	return (tap_done());
 }

@@ -51,6 +51,7 @@ static struct {
 	/* Connections between hubs, which are not replayed. */
 	bool of_hubs[HUBS * CONNS];
 	bool are_regions;
+	bool is_quiet; /* a wait has timed out, and nothing was sent since */
 	char **differences; /* "SECTION | CASE | OURS | REASON" */
 	bool used[256];
 	int same, intended;
@@ -216,8 +217,11 @@ receive(int fd, int timeout)
 	uint8_t frame[8192];
 	size_t len;
 
-	if (poll(&poller, 1, timeout) != 1)
+	/* One timeout covers all responses that are missing in a row. */
+	if (poll(&poller, 1, t.is_quiet ? 0 : timeout) != 1) {
+		t.is_quiet = true;
 		return (strdup("nothing"));
+	}
 	if (recv(fd, frame, 4, MSG_WAITALL) != 4)
 		return (strdup("closed"));
 	len = bk_be32_get(frame);
@@ -404,6 +408,8 @@ do_step(struct step *steps, size_t i, size_t n, int timeout,
 
 	if (t.of_hubs[s->conn])
 		return;
+	if (i == 0 || s->sign != '<')
+		t.is_quiet = false;
 	if (s->sign == '<' && is_frame) {
 		await(steps, i, n, timeout, differences);
 	} else if (s->sign == '<') {
@@ -451,6 +457,7 @@ replay_section(char **lines, const char *section, int nhubs)
 {
 	char head[64], **line;
 
+	tap_case("responses match the Hedwig capture \"%s\"", section);
 	(void)snprintf(head, sizeof(head), "== %s:", section);
 	while (*lines != NULL && strncmp(*lines, head, strlen(head)) != 0)
 		lines++;
@@ -463,7 +470,7 @@ replay_section(char **lines, const char *section, int nhubs)
 	t.are_regions = nhubs == REGIONS;
 	if (t.are_regions)
 		ok(region_processes_start(t.dir, t.bookies, t.hubs),
-		    "two regions follow each other");
+		    "the two regions replicate from each other");
 	else
 		start_hubs(nhubs);
 	for (line = lines + 1; *line != NULL && **line != '\0'; line++)
@@ -471,23 +478,24 @@ replay_section(char **lines, const char *section, int nhubs)
 	for (lines++; *lines != NULL && **lines != '\0';)
 		lines = replay_case(section, lines);
 	stop_hubs();
-	ok(t.same > 0, "%s: %d cases answered the same, %d as intended",
-	    section, t.same, t.intended);
+	ok(t.same > 0, "%s: %d cases match, and %d differ as intended", section,
+	    t.same, t.intended);
 }
 
 /* Fail if the list has an entry for a difference that did not occur. */
 static void
-check_list(void)
+test_no_stale_differences(void)
 {
 	int stale = 0;
 
+	tap_case("the list of intended differences has no stale entry");
 	for (size_t i = 0; t.differences[i] != NULL; i++)
 		if (t.differences[i][0] != '#' && t.differences[i][0] != '\0' &&
 		    !t.used[i]) {
 			printf("# no difference: %s\n", t.differences[i]);
 			stale++;
 		}
-	is_int(stale, 0, "every difference on the list is one");
+	is_int(stale, 0, "every listed difference occurred");
 }
 
 int
@@ -504,7 +512,7 @@ main(void)
 	t.differences = golden_lines("peer/hedwig-differences.txt");
 	for (size_t i = 0; i < sizeof(sections) / sizeof(*sections); i++)
 		replay_section(lines, sections[i].name, sections[i].nhubs);
-	check_list();
+	test_no_stale_differences();
 	golden_free(t.differences);
 	golden_free(lines);
 	return (tap_done());

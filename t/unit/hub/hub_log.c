@@ -7,48 +7,52 @@
 #include "t/lib/fixtures/hub_owner.h"
 
 static void
-test_together(void)
+test_batching(void)
 {
 	struct sim_cluster *c = sim_cluster_new(1, 3);
 	struct owner o = {0};
 
-	is_int(owner_open(&o, c, "a"), BK_OK, "a new shard");
-	is_int(claim_at(o.claim)->nledgers, 0, "has no ledger");
+	tap_case("records are batched into entries and replayed in order");
+	is_int(owner_open(&o, c, "a"), BK_OK, "a new shard opens");
+	is_int(claim_at(o.claim)->nledgers, 0, "a new shard has no ledger");
 	for (int i = 0; i < 100; i++)
 		owner_put(&o, 10);
-	ok(owner_settled(&o), "what is put is stored");
-	is_int(o.entries, 1, "a turn's records leave as one entry");
-	is_int(claim_at(o.claim)->nledgers, 1, "in the shard's first ledger");
+	ok(owner_settled(&o), "the records are stored");
+	is_int(o.entries, 1,
+	    "the records of one loop iteration form one entry");
+	is_int(claim_at(o.claim)->nledgers, 1, "the first ledger is created");
 	o.entries = 0;
 	for (int i = 0; i < 100; i++)
 		owner_put(&o, 6500);
-	ok(owner_settled(&o), "more than an entry takes");
-	ok(o.entries > 9 && o.entries < 12, "leaves as some (%d)", o.entries);
+	ok(owner_settled(&o), "more records than fit into an entry are stored");
+	ok(o.entries > 9 && o.entries < 12,
+	    "they are split into about ten entries (%d)", o.entries);
 	owner_put(&o, 1 << 20);
-	ok(owner_settled(&o), "so does a record that is larger than that");
-	is_int(o.wrong, 0, "all is told in order");
-	is_int(owner_close(&o), BK_OK, "closed");
+	ok(owner_settled(&o), "a record larger than an entry is stored");
+	is_int(o.wrong, 0, "entries are reported in order");
+	is_int(owner_close(&o), BK_OK, "the log closes");
 	owner_drop(&o);
-	is_int(owner_open(&o, c, "b"), BK_OK, "opened again");
-	is_int(o.replayed, 201, "all is there");
-	is_int(o.wrong, 0, "in order");
-	is_int(claim_at(o.claim)->epoch, 2, "the second owner");
+	is_int(owner_open(&o, c, "b"), BK_OK, "a new owner opens the log");
+	is_int(o.replayed, 201, "all records are replayed");
+	is_int(o.wrong, 0, "the records are replayed in order");
+	is_int(claim_at(o.claim)->epoch, 2, "the new owner has epoch 2");
 	owner_drop(&o);
 	sim_cluster_free(c);
 }
 
 static void
-test_room(void)
+test_backpressure(void)
 {
 	struct sim_cluster *c = sim_cluster_new(2, 3);
 	struct owner o = {0};
 
+	tap_case("the log reports the start and the end of backpressure");
 	(void)owner_open(&o, c, "a");
 	for (int i = 0; i < 100 && !log_full(o.log); i++)
 		owner_put(&o, 60000);
-	ok(log_full(o.log), "who puts faster than it is stored is told");
-	ok(owner_settled(&o), "it is stored");
-	is_int(o.rooms, 1, "and told when to go on");
+	ok(log_full(o.log), "the log becomes full");
+	ok(owner_settled(&o), "the records are stored");
+	is_int(o.rooms, 1, "drained() is called once");
 	owner_drop(&o);
 	sim_cluster_free(c);
 }
@@ -63,14 +67,17 @@ test_roll(void)
 	int32_t version;
 	size_t closed = 0;
 
+	tap_case("the log rolls over, and keeps writing while the metadata "
+		 "store is down");
 	(void)owner_open(&o, c, "a");
 	for (int i = 0; i < 1000; i++) {
 		owner_put(&o, 1000);
 		owner_rest(&o, BK_MS);
 	}
-	ok(owner_settled(&o), "a megabyte, in ledgers of 100 kB");
+	ok(owner_settled(&o), "1 MB is stored in ledgers of 100 kB");
 	s = claim_at(o.claim);
-	ok(s->nledgers > 8 && s->nledgers < 13, "are some (%zu)", s->nledgers);
+	ok(s->nledgers > 8 && s->nledgers < 13, "about ten ledgers exist (%zu)",
+	    s->nledgers);
 	owner_rest(&o, BK_SECOND);
 	for (size_t i = 0; i < s->nledgers; i++)
 		if (sim_cluster_record(c, s->ledgers[i].ledger_id, &m,
@@ -78,21 +85,21 @@ test_roll(void)
 			closed += m.state == BK_LEDGER_CLOSED;
 			bk_ledger_meta_fini(&m);
 		}
-	ok(closed + 2 >= s->nledgers, "all but the last are closed");
+	ok(closed + 2 >= s->nledgers, "all but the last ledgers are closed");
 	c->meta_down = true;
 	for (int i = 0; i < 3000; i++) {
 		owner_put(&o, 100);
 		owner_rest(&o, 30 * BK_MS);
 	}
-	ok(owner_settled(&o), "a store that is away stops nothing");
+	ok(owner_settled(&o), "records are stored while the store is down");
 	c->meta_down = false;
 	owner_rest(&o, 10 * BK_SECOND);
 	owner_put(&o, 1000);
-	ok(owner_settled(&o), "nor when it comes back");
+	ok(owner_settled(&o), "records are stored after the store is back");
 	owner_drop(&o);
 	(void)owner_open(&o, c, "b");
-	is_int(o.replayed, 4001, "all is there");
-	is_int(o.wrong, 0, "in order");
+	is_int(o.replayed, 4001, "all records are replayed");
+	is_int(o.wrong, 0, "the records are replayed in order");
 	owner_drop(&o);
 	sim_cluster_free(c);
 }
@@ -104,18 +111,20 @@ test_fenced(void)
 	struct owner a = {0}, b = {0};
 	uint64_t stored;
 
+	tap_case("a new owner fences the previous one");
 	(void)owner_open(&a, c, "a");
 	for (int i = 0; i < 50; i++)
 		owner_put(&a, 100);
 	(void)owner_settled(&a);
-	is_int(owner_open(&b, c, "b"), BK_OK, "another takes the shard");
-	is_int(b.replayed, 50, "with all in it");
+	is_int(owner_open(&b, c, "b"), BK_OK, "a second hub takes the shard");
+	is_int(b.replayed, 50, "the second hub replays all records");
 	stored = a.stored;
 	owner_put(&a, 100);
 	(void)sim_cluster_run(c, &a.failed, MINUTE);
-	ok(a.failed && a.failure == BK_ECLOSED, "the first is told (%s)",
+	ok(a.failed && a.failure == BK_ECLOSED,
+	    "the first hub's log fails with BK_ECLOSED (%s)",
 	    bk_status_name(a.failure));
-	is_int(a.stored, stored, "and stores nothing more");
+	is_int(a.stored, stored, "the first hub stores nothing more");
 	owner_drop(&a);
 	owner_drop(&b);
 	sim_cluster_free(c);
@@ -152,6 +161,7 @@ test_reads(void)
 	struct log_read *r;
 	int n = 0;
 
+	tap_case("entries are read from the cache or the bookies in any order");
 	(void)owner_open(&o, c, "a");
 	for (int i = 0; i < 200; i++) {
 		owner_put(&o, 1000);
@@ -160,9 +170,9 @@ test_reads(void)
 	}
 	for (int i = 0; i < n; i++)
 		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
-	is_int(all.answers, 0, "nothing is told inside the call");
+	is_int(all.answers, 0, "no callback runs before log_read() returns");
 	owner_rest(&o, 0);
-	is_int(all.right, 200, "what was written lately needs no bookie");
+	is_int(all.right, 200, "recent entries come from the cache");
 	owner_drop(&o);
 
 	(void)owner_open(&o, c, "b");
@@ -177,19 +187,19 @@ test_reads(void)
 	}
 	owner_rest(&o, MINUTE);
 	is_int(all.answers, 400,
-	    "of all others, in any order, each is answered");
-	is_int(all.right, 400, "with its entry");
+	    "every uncached read that was not cancelled completes");
+	is_int(all.right, 400, "every read returns the right entry");
 	(void)log_read(o.log, (struct bk_shard_place){999, 0}, on_read,
 	    &ones[0]);
 	(void)log_read(o.log, (struct bk_shard_place){1, 9999}, on_read,
 	    &ones[0]);
 	owner_rest(&o, MINUTE);
-	is_int(all.gone, 2, "what is not there is not");
+	is_int(all.gone, 2, "nonexistent positions give BK_ENOENTRY");
 	for (int i = 0; i < n; i++)
 		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
 	owner_drop(&o);
 	sim_cluster_free(c);
-	is_int(all.answers, 402, "after the end nothing is told");
+	is_int(all.answers, 402, "no callback follows log_free()");
 }
 
 /*
@@ -198,7 +208,7 @@ test_reads(void)
  * if no record is lost.
  */
 static bool
-lives(uint64_t seed)
+run_takeovers(uint64_t seed)
 {
 	struct sim_cluster *c = sim_cluster_new(seed, 5);
 	struct owner o[2] = {{.roll = 20000}, {.roll = 20000}}, *now = NULL;
@@ -254,25 +264,25 @@ lives(uint64_t seed)
 }
 
 static void
-test_lives(void)
+test_random_takeovers(void)
 {
 	int right = 0;
 
+	tap_case("takeovers at random moments lose no stored record");
 	for (uint64_t seed = 1; seed <= 60; seed++)
-		right += lives(seed);
+		right += run_takeovers(seed);
 	is_int(right, 60,
-	    "whoever takes a shard at any moment finds all that was stored, "
-	    "each record once and in order");
+	    "every seed replays each stored record once and in order");
 }
 
 int
 main(void)
 {
-	test_together();
-	test_room();
+	test_batching();
+	test_backpressure();
 	test_roll();
 	test_fenced();
 	test_reads();
-	test_lives();
+	test_random_takeovers();
 	return (tap_done());
 }

@@ -74,8 +74,10 @@ main(void)
 	struct peers *ps;
 	int64_t began = bk_clock_now();
 
+	tap_case("a hub pauses between connections to a peer that hangs up");
 	ps = peers_new(&hub, "fedcba9876543210", &events, NULL);
-	ok(fd != -1 && ps != NULL, "a hub has a peer");
+	ok(fd != -1 && ps != NULL,
+	    "the listener and the set of peers are created");
 	peers_update(ps, NULL);
 	/* An iteration lasts at least 1 ms, so a slow run needs fewer of them. */
 	for (int i = 0; i < 10000 && n < 3; i++) {

@@ -384,12 +384,15 @@ act(struct run *r)
 }
 
 static bool
-history(uint64_t seed, bool loud)
+run_history(uint64_t seed, bool loud)
 {
 	struct run *r = sim_need(calloc(1, sizeof(*r)));
 	bool good;
 	int i;
 
+	tap_case("acknowledged messages reach every subscriber in order (seed "
+		 "%" PRIu64 ")",
+	    seed);
 	r->c = sim_cluster_new(seed, 4);
 	r->c->loud = loud;
 	r->c->registration_lag = 100 * BK_MS;
@@ -429,11 +432,11 @@ main(int argc, char **argv)
 	uint64_t seed;
 
 	if (argc > 1) {
-		(void)history(strtoull(argv[1], NULL, 10), argc > 2);
+		(void)run_history(strtoull(argv[1], NULL, 10), argc > 2);
 		return (tap_done());
 	}
 	for (seed = 1; seed <= HISTORIES; seed++)
-		if (!history(seed, false))
+		if (!run_history(seed, false))
 			break;
 	return (tap_done());
 }

@@ -93,42 +93,46 @@ test_space(void)
 	int before, after, orphans, copies = 0;
 	int64_t full, left;
 
+	tap_case("reclamation deletes and copies ledgers, and keeps live "
+		 "messages");
 	s->roll = 300000;
-	is_int(indexed_log_open(s, c, "a"), BK_OK, "a shard");
+	is_int(indexed_log_open(s, c, "a"), BK_OK, "the shard opens");
 	r = new_reclaim(s);
 	publish_some(s, 3000);
-	is_int(run(s, r), BK_OK, "without a snapshot");
+	is_int(run(s, r), BK_OK, "a pass without a snapshot succeeds");
 	before = count_ledgers(s, &orphans, &full);
-	ok(before > 15 && orphans == 0, "all %d ledgers stay", before);
+	ok(before > 15 && orphans == 0,
+	    "all %d ledgers stay without a snapshot", before);
 	consume(s);
-	is_int(indexed_log_snapshot(s), BK_OK, "with one");
+	is_int(indexed_log_snapshot(s), BK_OK, "a snapshot is written");
 	for (int i = 0; i < 5; i++)
-		is_int(run(s, r), BK_OK, "a pass");
+		is_int(run(s, r), BK_OK, "the pass succeeds");
 	after = count_ledgers(s, &orphans, &left);
 	ok(after < before / 2 && left < full / 2 && orphans == 0,
-	    "%d of them are left, with %d of %d kB", after, (int)(left / 1000),
-	    (int)(full / 1000));
+	    "only %d ledgers remain, with %d of %d kB", after,
+	    (int)(left / 1000), (int)(full / 1000));
 	for (size_t i = 0; i < claim_at(s->o.claim)->nledgers; i++)
 		copies += claim_at(s->o.claim)->ledgers[i].copy;
-	ok(copies > 0, "some of them copies");
-	ok(indexed_log_check(s), "all that is wanted is there");
+	ok(copies > 0, "some remaining ledgers are copies");
+	ok(indexed_log_check(s), "all live messages are readable");
 	reclaim_free(r);
 	indexed_log_drop(s);
 
-	is_int(indexed_log_open(s, c, "b"), BK_OK, "another owner");
-	ok(indexed_log_check(s), "finds it too");
+	is_int(indexed_log_open(s, c, "b"), BK_OK,
+	    "a new owner opens the shard");
+	ok(indexed_log_check(s), "the new owner reads all live messages");
 	r = new_reclaim(s);
 	for (uint32_t t = 0; t < TOPICS; t++)
 		if (topics_has(s->topics, t))
 			s->begin[t] = topics_at(s->topics, t)->last + 1;
 	publish_some(s, 1000);
-	is_int(indexed_log_snapshot(s), BK_OK, "a newer snapshot");
+	is_int(indexed_log_snapshot(s), BK_OK, "a newer snapshot is written");
 	for (int i = 0; i < 5; i++)
-		is_int(run(s, r), BK_OK, "a pass");
+		is_int(run(s, r), BK_OK, "the pass succeeds");
 	after = count_ledgers(s, &orphans, &left);
-	ok(after < 10 && orphans == 0, "what all have consumed is gone (%d)",
-	    after);
-	ok(indexed_log_check(s), "the rest is there");
+	ok(after < 10 && orphans == 0,
+	    "the consumed ledgers are deleted (%d remain)", after);
+	ok(indexed_log_check(s), "the newer messages are readable");
 	reclaim_free(r);
 	indexed_log_drop(s);
 	sim_cluster_free(c);
@@ -150,7 +154,7 @@ no_removal(void *arg, const struct mem_call *call)
 }
 
 static void
-test_left(void)
+test_failed_deletion(void)
 {
 	struct sim_cluster *c = sim_cluster_new(22, 3);
 	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
@@ -158,21 +162,23 @@ test_left(void)
 	int orphans, refused = 0;
 	int64_t bytes;
 
+	tap_case("the next pass deletes ledgers whose deletion failed");
 	s->roll = 300000;
-	is_int(indexed_log_open(s, c, "a"), BK_OK, "a shard");
+	is_int(indexed_log_open(s, c, "a"), BK_OK, "the shard opens");
 	r = new_reclaim(s);
 	publish_some(s, 1000);
 	consume(s);
 	(void)indexed_log_snapshot(s);
 	mem_store_plan(c->store, no_removal, &refused);
-	is_int(run(s, r), BK_EACCESS, "ledgers that cannot be deleted");
+	is_int(run(s, r), BK_EACCESS, "the pass reports the failed deletion");
 	(void)count_ledgers(s, &orphans, &bytes);
-	ok(refused > 0 && orphans > 0, "are left (%d)", orphans);
+	ok(refused > 0 && orphans > 0, "the ledgers remain as orphans (%d)",
+	    orphans);
 	mem_store_plan(c->store, NULL, NULL);
-	is_int(run(s, r), BK_OK, "and go");
+	is_int(run(s, r), BK_OK, "the next pass succeeds");
 	(void)count_ledgers(s, &orphans, &bytes);
-	is_int(orphans, 0, "in the next pass");
-	ok(indexed_log_check(s), "all that is wanted is there");
+	is_int(orphans, 0, "the next pass deletes the orphans");
+	ok(indexed_log_check(s), "all live messages are readable");
 	reclaim_free(r);
 	indexed_log_drop(s);
 	sim_cluster_free(c);
@@ -226,7 +232,8 @@ taken_after(int n, int *missing)
 	reclaim_run(r, UINT32_MAX, owner_done, &s->o);
 	(void)sim_cluster_run(c, &loss.is_lost, MINUTE);
 	owner_rest(&s->o, 10 * BK_MS);
-	is_int(owner_claim(&other, c, "b"), BK_OK, "taken after change %d", n);
+	is_int(owner_claim(&other, c, "b"), BK_OK,
+	    "another hub takes the shard after change %d", n);
 	owner_rest(&s->o, MINUTE);
 	for (size_t i = 0; i < claim_at(other.claim)->nledgers; i++) {
 		copies += claim_at(other.claim)->ledgers[i].copy;
@@ -246,14 +253,16 @@ taken_after(int n, int *missing)
 }
 
 static void
-test_taken(void)
+test_takeover(void)
 {
 	int missing = 0, copies = 0;
 
+	tap_case("a takeover during a pass leaves no deleted ledger in the "
+		 "node");
 	for (int n = 1; n <= 2; n++)
 		copies += taken_after(n, &missing);
-	ok(copies > 0, "what was copied is in the node");
-	is_int(missing, 0, "and no ledger that the node has is deleted");
+	ok(copies > 0, "the node lists a copy ledger");
+	is_int(missing, 0, "no ledger that the node lists is deleted");
 }
 
 /*
@@ -261,7 +270,7 @@ test_taken(void)
  * lost.
  */
 static bool
-lives(uint64_t seed)
+run_crashes(uint64_t seed)
 {
 	struct sim_cluster *c = sim_cluster_new(seed, 4);
 	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
@@ -305,21 +314,22 @@ lives(uint64_t seed)
 }
 
 static void
-test_lives(void)
+test_random_crashes(void)
 {
 	int right = 0;
 
+	tap_case("crashes during reclamation lose no message");
 	for (uint64_t seed = 1; seed <= 40; seed++)
-		right += lives(seed);
-	is_int(right, 40, "whoever dies while he reclaims has cost no message");
+		right += run_crashes(seed);
+	is_int(right, 40, "every seed keeps all live messages");
 }
 
 int
 main(void)
 {
 	test_space();
-	test_left();
-	test_taken();
-	test_lives();
+	test_failed_deletion();
+	test_takeover();
+	test_random_crashes();
 	return (tap_done());
 }

@@ -27,7 +27,7 @@ static const struct {
 	    .keep_count = 3,
 	    .name = BYTES("news")},
 	BYTES("\x01\x0b\xac\x02\x07\x01\x02\x03\x04news")},
-    {"a topic forgotten", {.type = REC_FORGET, .topic = 5},
+    {"a topic removal", {.type = REC_FORGET, .topic = 5},
 	BYTES("\x02\x01\x05")},
     {"a subscription",
 	{.type = REC_SUB,
@@ -37,7 +37,7 @@ static const struct {
 	    .name = BYTES("me"),
 	    .body = BYTES("prefs")},
 	BYTES("\x03\x0b\x05\x09\x01\x02meprefs")},
-    {"a subscription's end",
+    {"a subscription removal",
 	{.type = REC_UNSUB, .topic = 5, .name = BYTES("me")},
 	BYTES("\x04\x04\x05\x02me")},
     {"an attach",
@@ -59,7 +59,7 @@ static const struct {
 	    .time_ms = 9,
 	    .body = BYTES("hello")},
 	BYTES("\x07\x0a\x05\x06\x07\x08\x09hello")},
-    {"a keep rule",
+    {"a retention policy",
 	{.type = REC_KEEP,
 	    .topic = 5,
 	    .keep_age_ms = 1,
@@ -71,11 +71,11 @@ static const struct {
     {"a piece of a snapshot",
 	{.type = REC_SNAP, .id = 3, .last = true, .body = BYTES("state")},
 	BYTES("\x0a\x07\x03\x01state")},
-    {"another region",
+    {"a remote region's state",
 	{.type = REC_REGION, .name = BYTES("fra"), .body = BYTES("state")},
 	BYTES("\x0b\x09\x03"
 	      "frastate")},
-    {"the newest messages from there",
+    {"a remote region's newest ids",
 	{.type = REC_VECTOR, .name = BYTES("fra"), .body = BYTES("ids")},
 	BYTES("\x0c\x07\x03"
 	      "fraids")},
@@ -112,62 +112,67 @@ entry(struct bk_buf *b, uint32_t nrecords, struct bk_bytes records)
 }
 
 static void
-each_type(void)
+test_each_type(void)
 {
 	struct bk_buf records, whole;
 	struct entry_reader e;
 	struct record r;
 
+	tap_case("each record type has the documented encoding");
 	bk_buf_init(&records);
 	bk_buf_init(&whole);
 	for (size_t i = 0; i < NGOLDEN; i++) {
 		size_t before = bk_buf_len(&records);
 
-		is_int(record_put(&golden[i].record, &records), 0, "%s is put",
-		    golden[i].what);
+		is_int(record_put(&golden[i].record, &records), 0,
+		    "%s is encoded", golden[i].what);
 		is_mem(bk_buf_head(&records) + before,
 		    bk_buf_len(&records) - before, golden[i].bytes.data,
-		    golden[i].bytes.len, "%s has these bytes", golden[i].what);
+		    golden[i].bytes.len, "%s has the expected bytes",
+		    golden[i].what);
 	}
 	is_int(entry_open(&e,
 		   entry(&whole, NGOLDEN,
 		       (struct bk_bytes){bk_buf_head(&records),
 			   bk_buf_len(&records)})),
-	    BK_OK, "an entry of all of them opens");
-	is_int(e.epoch, 0x0102030405060708, "with its epoch");
+	    BK_OK, "an entry with all records opens");
+	is_int(e.epoch, 0x0102030405060708, "the entry has its epoch");
 	for (size_t i = 0; i < NGOLDEN; i++)
 		ok(entry_next(&e, &r) == BK_OK && same(&r, &golden[i].record),
-		    "%s is read as it was put", golden[i].what);
-	is_int(entry_next(&e, &r), BK_ENOENTRY, "then the entry ends");
-	is_int(entry_next(&e, &r), BK_ENOENTRY, "and stays so");
+		    "%s is decoded unchanged", golden[i].what);
+	is_int(entry_next(&e, &r), BK_ENOENTRY,
+	    "the entry ends after the last record");
+	is_int(entry_next(&e, &r), BK_ENOENTRY,
+	    "reading past the end is repeatable");
 	bk_buf_fini(&records);
 	bk_buf_fini(&whole);
 }
 
 static void
-heads(void)
+test_entry_header(void)
 {
 	uint8_t head[ENTRY_HEAD];
 	struct entry_reader e;
 	struct record r;
 
+	tap_case("the entry header is encoded and validated");
 	entry_head(head, 3, 258);
 	is_mem(head, sizeof(head), "\1\0\0\0\0\0\0\3\0\0\0\0\0\0\1\2", 16,
-	    "the head of an entry");
+	    "the header has the expected bytes");
 	for (size_t len = 0; len < sizeof(head); len++)
 		is_int(entry_open(&e, (struct bk_bytes){head, len}),
-		    BK_EBADMETA, "%zu bytes are no entry", len);
+		    BK_EBADMETA, "a header of %zu bytes is rejected", len);
 	entry_head(head, 0, 1);
 	ok(entry_open(&e, (struct bk_bytes){head, sizeof(head)}) == BK_OK &&
 		entry_next(&e, &r) == BK_ENOENTRY,
 	    "an entry may be empty");
 	head[0] = 2;
 	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_ENEWER,
-	    "another version is told apart");
+	    "an unknown version gives BK_ENEWER");
 	head[0] = 1;
 	head[3] = 1;
 	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}),
-	    BK_EBADMETA, "what is zero must be");
+	    BK_EBADMETA, "a nonzero reserved byte is rejected");
 }
 
 /* Decode an entry up to its end or its first error, and return that status. */
@@ -184,7 +189,7 @@ walk(struct bk_bytes payload)
 }
 
 static void
-refused(void)
+test_malformed(void)
 {
 	static const struct {
 		const char *what;
@@ -194,31 +199,32 @@ refused(void)
 	    {"type 0", BYTES("\x00\x01\x05")},
 	    {"an unknown type", BYTES("\x0b\x01\x05")},
 	    {"a length beyond the entry", BYTES("\x02\x02\x05")},
-	    {"a length without end", BYTES("\x02\xff\xff\xff\xff\xff\xff")},
+	    {"an unterminated length", BYTES("\x02\xff\xff\xff\xff\xff\xff")},
 	    {"a missing field", BYTES("\x04\x00")},
-	    {"a field too many", BYTES("\x02\x02\x05\x05")},
+	    {"an extra field", BYTES("\x02\x02\x05\x05")},
 	    {"a name beyond its record", BYTES("\x04\x04\x05\x03me")},
 	    {"a topic beyond 32 bits", BYTES("\x02\x05\x80\x80\x80\x80\x10")},
 	    {"the number that stands for no topic",
 		BYTES("\x02\x05\xff\xff\xff\xff\x0f")},
-	    {"a flag that is none", BYTES("\x05\x06\x05\x02\x02\x02me")},
+	    {"an invalid flag", BYTES("\x05\x06\x05\x02\x02\x02me")},
 	    {"a negative time",
 		BYTES("\x07\x0e\x05\x06\x07\x08\xff\xff\xff\xff\xff\xff\xff"
 		      "\xff\xff\x01")},
-	    {"bytes behind the last record", BYTES("\x02\x01\x05\x02")},
+	    {"bytes after the last record", BYTES("\x02\x01\x05\x02")},
 	};
 	struct bk_buf b;
 
+	tap_case("malformed and truncated records are rejected");
 	bk_buf_init(&b);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		is_int(walk(entry(&b, 1, bad[i].bytes)), BK_EBADMETA,
-		    "%s is refused", bad[i].what);
+		    "%s is rejected", bad[i].what);
 	for (size_t i = 0; i < NGOLDEN; i++)
 		for (size_t len = 0; len < golden[i].bytes.len; len++)
 			if (walk(entry(&b, 1,
 				(struct bk_bytes){golden[i].bytes.data,
 				    len})) != BK_EBADMETA)
-				ok(false, "%s cut to %zu bytes is refused",
+				ok(false, "%s cut to %zu bytes is rejected",
 				    golden[i].what, len);
 	bk_buf_fini(&b);
 }
@@ -226,8 +232,8 @@ refused(void)
 int
 main(void)
 {
-	heads();
-	each_type();
-	refused();
+	test_entry_header();
+	test_each_type();
+	test_malformed();
 	return (tap_done());
 }

@@ -412,13 +412,15 @@ finish(struct run *run)
 }
 
 static bool
-history(uint64_t seed, bool loud)
+run_history(uint64_t seed, bool loud)
 {
 	struct run *run = begin(seed, loud);
 	const struct remote *came;
 	bool good;
 	int i;
 
+	tap_case("messages are replicated once and in order (seed %" PRIu64 ")",
+	    seed);
 	for (i = 0; i < STEPS && run->cluster->fault[0] == '\0'; i++)
 		step(run, run->cluster->sim);
 	for (i = 0; i < 10 && run->cluster->fault[0] == '\0'; i++) {
@@ -470,12 +472,15 @@ publish_and_rest(struct run *run, int n, int64_t ns)
  * during its term.
  */
 static void
-restored(bool after, int64_t ns)
+test_restore(bool after, int64_t ns)
 {
 	struct run *run = begin(1, false);
 	struct remote *came = LIST_FIRST(&run->here.remotes.all);
 	char path[BK_PATH_MAX + 1], *node = NULL;
 
+	tap_case("a restore of the source is detected (backup %s a takeover, "
+		 "%d ms pauses)",
+	    after ? "before" : "after", (int)(ns / BK_MS));
 	subscribe_here(run, 0);
 	publish_and_rest(run, 3, BK_SECOND);
 	if (after)
@@ -484,7 +489,8 @@ restored(bool after, int64_t ns)
 	if (!after)
 		node = backup(run, path);
 	publish_and_rest(run, 3, ns);
-	is_int(came->received, 6, "a region is followed by another");
+	is_int(came->received, 6,
+	    "six messages are replicated before the restore");
 
 	cut(run);
 	rig_close(run->there.c);
@@ -497,19 +503,19 @@ restored(bool after, int64_t ns)
 	run->is_restored = true;
 	link_up(run);
 	rest(run, BK_SECOND);
-	is_int(run->refused, 1, "which is told when it was restored");
+	is_int(run->refused, 1, "the restored source refuses the sink");
 	replace_hub(run, &run->there, false);
 	replace_hub(run, &run->here, false);
 	link_up(run);
 	rest(run, BK_SECOND);
-	is_int(run->refused, 2, "also by later hubs");
-	ok(run->cluster->fault[0] == '\0', "and no more%s",
+	is_int(run->refused, 2, "later owners of the shard refuse it too");
+	ok(run->cluster->fault[0] == '\0', "the simulator found no fault%s",
 	    run->cluster->fault);
 	finish(run);
 }
 
 static void
-pretends(void)
+test_same_instance(void)
 {
 	const struct bk_bytes one =
 	    rig_text("0123456789abcdef0123456789abcdef");
@@ -517,12 +523,13 @@ pretends(void)
 	struct region_state *ams = regions_add(&rs, rig_text("ams"));
 	struct region_state *fra = regions_add(&rs, rig_text("fra"));
 
+	tap_case(
+	    "a region cannot impersonate another by claiming its instance");
 	region_renew(ams, one);
 	region_renew(fra, one);
 	ok(regions_by_producer(&rs, ams->id) == ams &&
 		regions_by_producer(&rs, fra->id) == fra,
-	    "messages of two regions are kept apart, whatever instance they "
-	    "claim");
+	    "two regions with one instance id get different producer ids");
 	regions_fini(&rs);
 }
 
@@ -532,15 +539,15 @@ main(int argc, char **argv)
 	uint64_t seed;
 
 	if (argc > 1) {
-		(void)history(strtoull(argv[1], NULL, 10), argc > 2);
+		(void)run_history(strtoull(argv[1], NULL, 10), argc > 2);
 		return (tap_done());
 	}
-	pretends();
-	restored(true, BK_SECOND);
-	restored(false, BK_SECOND);
-	restored(false, 150 * BK_MS);
+	test_same_instance();
+	test_restore(true, BK_SECOND);
+	test_restore(false, BK_SECOND);
+	test_restore(false, 150 * BK_MS);
 	for (seed = 1; seed <= HISTORIES; seed++)
-		if (!history(seed, false))
+		if (!run_history(seed, false))
 			break;
 	return (tap_done());
 }

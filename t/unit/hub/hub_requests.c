@@ -173,13 +173,16 @@ state(struct run *r)
 }
 
 static bool
-history(uint64_t seed)
+run_history(uint64_t seed)
 {
 	struct run *r = sim_need(calloc(1, sizeof(*r)));
 	uint64_t before;
 	int i, mute = 0;
 	bool same;
 
+	tap_case("random requests get one response each and survive a "
+		 "takeover (seed %d)",
+	    (int)seed);
 	r->c = sim_cluster_new(seed, 3);
 	if (rig_open(&r->hub, r->c, "a") != BK_OK)
 		abort();
@@ -201,7 +204,9 @@ history(uint64_t seed)
 	memset(&r->hub, 0, sizeof(r->hub));
 	same = rig_open(&r->hub, r->c, "b") == BK_OK && state(r) == before;
 	ok(mute == 0 && same && r->c->fault[0] == '\0',
-	    "seed %d: all is answered, and outlasts the hub", (int)seed);
+	    "seed %d: every request got a response, and the new hub has "
+	    "the same state",
+	    (int)seed);
 	if (mute != 0)
 		printf("# %d clients wait for answers\n", mute);
 	if (r->c->fault[0] != '\0')
@@ -218,9 +223,9 @@ main(int argc, char **argv)
 	uint64_t seed;
 
 	if (argc > 1)
-		(void)history(strtoull(argv[1], NULL, 10));
+		(void)run_history(strtoull(argv[1], NULL, 10));
 	for (seed = 1; argc == 1 && seed <= HISTORIES; seed++)
-		if (!history(seed))
+		if (!run_history(seed))
 			break;
 	return (tap_done());
 }

@@ -5,119 +5,134 @@
 #include "t/lib/fixtures/hub_world.h"
 
 static void
-publishing(void)
+test_publish(void)
 {
 	struct world w;
 	struct client *c;
 	struct rig_frame *f;
 
+	tap_case("a subscriber receives a message published after it "
+		 "subscribed");
 	world_begin(&w);
-	is_int(publish_to(w.pub, "t", "first"), 1, "the first message is 1");
+	is_int(publish_to(w.pub, "t", "first"), 1,
+	    "the first message has id 1");
 	c = rig_connect(&w.hub);
 	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
 	(void)send_publish(w.pub, "t", "second");
 	f = rig_next(c);
 	ok(f != NULL && !f->r.has_message && f->r.has_prefs && f->r.last == 1,
-	    "SUCCESS, with preferences, comes before any delivery");
+	    "the response with the preferences precedes any delivery");
 	free(f);
 	f = rig_next(c);
 	ok(f != NULL && f->r.has_message && f->r.message.id == 2,
-	    "who subscribes gets what is published later");
+	    "the subscriber gets the later message");
 	is_mem(f->r.message.body.data, f->r.message.body.len, "second", 6,
-	    "with its body");
+	    "the delivery has the body");
 	is_mem(f->r.message.region.data, f->r.message.region.len, "here", 4,
-	    "and the region");
-	is_mem(f->r.topic.data, f->r.topic.len, "t", 1, "and the topic");
-	is_int(f->r.delivery, 1, "for the first time");
+	    "the delivery has the region");
+	is_mem(f->r.topic.data, f->r.topic.len, "t", 1,
+	    "the delivery has the topic");
+	is_int(f->r.delivery, 1, "the delivery count is 1");
 	free(f);
 	rig_close(c);
-	world_end(&w, "publishing");
+	world_end(&w);
 }
 
 static void
-modes(void)
+test_modes(void)
 {
 	struct world w;
 	struct client *c, *d;
 	struct bk_hub_request cut = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
+	tap_case("CREATE and ATTACH depend on whether the subscription exists "
+		 "and is open");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
 	cut.mode = BK_HUB_CREATE;
 	is_int(subscribe_as(c, "t", "s", BK_HUB_ATTACH), BK_HUB_NOT_SUBSCRIBED,
-	    "what is not there cannot be attached to");
-	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK, "created");
+	    "ATTACH to a missing subscription fails");
+	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK,
+	    "CREATE succeeds");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
-	    "not twice");
+	    "a second CREATE fails");
 	(void)rig_send(d, cut);
 	rig_advance(&w.hub, 50 * BK_MS);
 	rig_close(c);
 	is_int(next_code(d), BK_HUB_OK,
-	    "but after a lost connection CREATE attaches");
+	    "CREATE attaches after the first connection is lost");
 	is_int(request_code(d, make_request(BK_HUB_CLOSE, "t", "s")), BK_HUB_OK,
-	    "closed");
+	    "the subscription is closed");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
-	    "a closed one exists");
+	    "CREATE of a closed subscription fails");
 	is_int(subscribe_as(d, "t", "s", BK_HUB_ATTACH), BK_HUB_OK,
-	    "and can be attached to");
+	    "ATTACH to a closed subscription succeeds");
 	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
-	    BK_HUB_OK, "ended, from another connection");
+	    BK_HUB_OK, "another connection can unsubscribe");
 	is_int(request_code(w.pub, make_request(BK_HUB_UNSUBSCRIBE, "t", "s")),
-	    BK_HUB_NOT_SUBSCRIBED, "once");
+	    BK_HUB_NOT_SUBSCRIBED, "a second UNSUBSCRIBE fails");
 	(void)publish_to(w.pub, "t", "x");
-	ok(rig_silent(d), "its connection gets nothing more");
+	ok(rig_silent(d), "the old connection receives nothing more");
 	is_int(subscribe_to(w.pub, "t", "__hub"), BK_HUB_OK,
-	    "names of hubs are accepted");
+	    "a subscriber name of a remote hub is accepted");
 	rig_close(d);
-	world_end(&w, "modes");
+	world_end(&w);
 }
 
 static void
-one_connection(void)
+test_one_connection(void)
 {
 	struct world w;
 	struct client *c, *d;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	struct rig_frame *f;
 
+	tap_case("only one connection at a time has a subscription");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	d = rig_connect(&w.hub);
-	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "one connection has it");
-	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY, "a second is refused");
+	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK,
+	    "the first connection subscribes");
+	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY,
+	    "a second connection is refused");
 	(void)rig_send(d, r);
 	rig_advance(&w.hub, 50 * BK_MS);
 	rig_close(c);
-	is_int(next_code(d), BK_HUB_OK, "not when the first is just ending");
+	is_int(next_code(d), BK_HUB_OK,
+	    "the second succeeds if the first closes meanwhile");
 
 	c = rig_connect(&w.hub);
 	r.force = true;
-	is_int(request_code(c, r), BK_HUB_OK, "force takes it");
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "a forced attach takes the subscription");
 	f = rig_next(d);
 	ok(f != NULL && f->r.event == BK_HUB_FORCED_CLOSED,
-	    "the old connection is told");
+	    "the old connection gets FORCED_CLOSED");
 	free(f);
-	ok(rig_silent(d), "once");
+	ok(rig_silent(d), "the old connection gets that event only once");
 	(void)publish_to(w.pub, "t", "x");
-	is_int(next_id(c), 1, "the new one gets what comes");
-	ok(rig_silent(d), "the old one does not");
-	is_int(request_code(d, r), BK_HUB_BUSY, "nor can it take it back");
+	is_int(next_id(c), 1, "the new connection gets the next message");
+	ok(rig_silent(d), "the old connection gets no message");
+	is_int(request_code(d, r), BK_HUB_BUSY,
+	    "the old connection cannot force its way back");
 	rig_advance(&w.hub, BK_MS);
-	ok(d->gone, "over a connection that its client would close");
+	ok(d->gone, "the old connection is closed");
 	rig_close(d);
 	d = rig_connect(&w.hub);
 	c->vanished = true;
-	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY, "one that has vanished");
+	is_int(subscribe_to(d, "t", "s"), BK_HUB_BUSY,
+	    "a vanished client still has the subscription at first");
 	rig_advance(&w.hub, 3 * BK_SECOND);
-	is_int(subscribe_to(d, "t", "s"), BK_HUB_OK, "is soon out of the way");
+	is_int(subscribe_to(d, "t", "s"), BK_HUB_OK,
+	    "the subscription is free once the probe fails");
 	rig_close(c);
 	rig_close(d);
-	world_end(&w, "one connection");
+	world_end(&w);
 }
 
 static void
-preferences(void)
+test_preferences(void)
 {
 	struct world w;
 	struct client *c;
@@ -125,14 +140,15 @@ preferences(void)
 	struct rig_frame *f;
 	struct bk_buf map;
 
+	tap_case("preferences are merged and survive a takeover");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	r.prefs.has_filter = true;
 	r.prefs.filter = rig_text("org.apache.Filter");
 	is_int(request_code(c, r), BK_HUB_BAD_FILTER,
-	    "an unknown filter is no");
+	    "an unknown filter is refused");
 	is_int(subscribe_as(c, "t", "s", BK_HUB_ATTACH), BK_HUB_NOT_SUBSCRIBED,
-	    "and nothing was stored");
+	    "the refused request creates no subscription");
 	bk_buf_init(&map);
 	(void)bk_hub_map_put(&map, rig_text("a"), rig_text("1"));
 	r.prefs = (struct bk_hub_prefs){.has_options = true,
@@ -140,34 +156,36 @@ preferences(void)
 	    .has_window = true,
 	    .window = 50};
 	is_int(request_code(c, r), BK_HUB_OK,
-	    "a subscription with preferences");
+	    "subscribing with preferences succeeds");
 	bk_buf_consume(&map, bk_buf_len(&map));
 	(void)bk_hub_map_put(&map, rig_text("b"), rig_text("2"));
 	r.prefs = (struct bk_hub_prefs){.has_options = true,
 	    .options = {bk_buf_head(&map), bk_buf_len(&map)},
 	    .has_bound = true,
 	    .bound = 100};
-	is_int(request_code(c, r), BK_HUB_OK, "and others");
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "subscribing with other preferences succeeds");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)rig_send(c, make_request(BK_HUB_SUBSCRIBE, "t", "s"));
 	f = rig_next(c);
 	ok(f != NULL && f->r.prefs.window == 50 && f->r.prefs.bound == 100,
-	    "are merged, and outlast the hub");
+	    "the merged preferences survive a takeover");
 	bk_buf_consume(&map, bk_buf_len(&map));
 	(void)bk_hub_map_put(&map, rig_text("a"), rig_text("1"));
 	(void)bk_hub_map_put(&map, rig_text("b"), rig_text("2"));
 	is_mem(f->r.prefs.options.data, f->r.prefs.options.len,
-	    bk_buf_head(&map), bk_buf_len(&map), "options key by key");
+	    bk_buf_head(&map), bk_buf_len(&map),
+	    "options are merged key by key");
 	free(f);
 	bk_buf_fini(&map);
 	rig_close(c);
-	world_end(&w, "preferences");
+	world_end(&w);
 }
 
 static void
-many_preferences(void)
+test_options_limit(void)
 {
 	static const uint8_t value[30000];
 	struct world w;
@@ -175,6 +193,8 @@ many_preferences(void)
 	struct bk_buf map;
 	int codes[3];
 
+	tap_case(
+	    "repeated SUBSCRIBE requests cannot add options without limit");
 	world_begin(&w);
 	for (int i = 0; i < 3; i++) {
 		bk_buf_init(&map);
@@ -187,44 +207,49 @@ many_preferences(void)
 		bk_buf_fini(&map);
 	}
 	ok(codes[0] == BK_HUB_OK && codes[1] == BK_HUB_OK,
-	    "a subscription may have some options");
-	is_int(codes[2], BK_HUB_MALFORMED, "but not more and more");
-	is_int(subscribe_to(w.pub, "t", "s"), BK_HUB_OK, "it is still there");
-	world_end(&w, "many preferences");
+	    "two large options are accepted");
+	is_int(codes[2], BK_HUB_MALFORMED, "a third large option is refused");
+	is_int(subscribe_to(w.pub, "t", "s"), BK_HUB_OK,
+	    "the subscription is still usable");
+	world_end(&w);
 }
 
 static void
-positions(void)
+test_positions(void)
 {
 	struct world w;
 	struct client *c;
 
+	tap_case("CONSUME moves the position forwards, and it survives a "
+		 "takeover");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	publish_many(w.pub, "t", 10);
-	is_int(count_from(c, 1), 10, "ten messages");
+	is_int(count_from(c, 1), 10, "ten messages are delivered");
 	send_consume(c, "t", "s", 6);
 	send_consume(c, "t", "s", 4);
 	send_consume(c, "t", "nobody", 4);
 	send_consume(c, "nothing", "s", 4);
-	ok(rig_silent(c), "CONSUME has no answer");
+	ok(rig_silent(c), "CONSUME has no response");
 	rig_close(c);
 	c = rig_connect(&w.hub);
-	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "attached again");
-	is_int(next_id(c), 7, "behind the highest that was consumed");
-	is_int(count_from(c, 8), 3, "and so on");
+	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK,
+	    "the subscriber attaches again");
+	is_int(next_id(c), 7, "delivery resumes after the highest consumed id");
+	is_int(count_from(c, 8), 3, "the remaining messages follow");
 	send_consume(c, "t", "s", 1000000);
-	is_int(publish_to(w.pub, "t", "x"), 11, "one more");
-	is_int(next_id(c), 11, "nobody consumes what is not there yet");
+	is_int(publish_to(w.pub, "t", "x"), 11, "another message is published");
+	is_int(next_id(c), 11,
+	    "a CONSUME beyond the end does not skip later messages");
 	rig_close(c);
 	rig_advance(&w.hub, 3 * BK_SECOND);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	is_int(count_from(c, 11), 1, "positions outlast the hub");
+	is_int(count_from(c, 11), 1, "the position survives a takeover");
 	rig_close(c);
-	world_end(&w, "positions");
+	world_end(&w);
 }
 
 static uint64_t
@@ -246,38 +271,43 @@ seek(struct client *c, enum bk_hub_seek how, uint64_t to)
 }
 
 static void
-seeking(void)
+test_seek(void)
 {
 	struct world w;
 	struct client *c;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "live");
 
+	tap_case("a seek moves the position within the topic's messages");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
-	is_int(seek(c, BK_SEEK_NONE, 0), 0, "a quiet subscription is made");
+	is_int(seek(c, BK_SEEK_NONE, 0), 0, "a quiet subscription is created");
 	publish_many(w.pub, "t", 20);
-	ok(rig_silent(c), "and not delivered to");
-	is_int(seek(c, BK_SEEK_NONE, 0), 0, "it tells where it is");
-	is_int(seek(c, BK_SEEK_ID, 8), 7, "moves to a message");
-	is_int(seek(c, BK_SEEK_SKIP, 5), 12, "some further");
-	is_int(seek(c, BK_SEEK_SKIP, 500), 20, "not beyond the end");
-	is_int(seek(c, BK_SEEK_START, 0), 0, "to the start");
-	is_int(seek(c, BK_SEEK_END, 0), 20, "to the end");
-	is_int(seek(c, BK_SEEK_ID, 15), 14, "and back");
-	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "who attaches then");
-	is_int(count_from(c, 15), 6, "gets what is behind it");
+	ok(rig_silent(c), "a quiet subscription gets no delivery");
+	is_int(seek(c, BK_SEEK_NONE, 0), 0,
+	    "a quiet request reports the position");
+	is_int(seek(c, BK_SEEK_ID, 8), 7, "seeking to an id works");
+	is_int(seek(c, BK_SEEK_SKIP, 5), 12, "skipping messages works");
+	is_int(seek(c, BK_SEEK_SKIP, 500), 20, "skipping stops at the end");
+	is_int(seek(c, BK_SEEK_START, 0), 0, "seeking to the start works");
+	is_int(seek(c, BK_SEEK_END, 0), 20, "seeking to the end works");
+	is_int(seek(c, BK_SEEK_ID, 15), 14, "seeking backwards works");
+	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "the subscriber attaches");
+	is_int(count_from(c, 15), 6, "delivery starts at the sought id");
 	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
-	is_int(request_code(w.pub, r), BK_HUB_OK, "a live one");
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "a transient subscriber attaches");
 	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "live")),
-	    BK_HUB_NOT_SUBSCRIBED, "leaves no subscription");
+	    BK_HUB_NOT_SUBSCRIBED,
+	    "the transient subscriber has no subscription");
 	(void)send_publish(c, "t", "x");
-	is_int(next_id(w.pub), 21, "and gets what comes");
+	is_int(next_id(w.pub), 21,
+	    "the transient subscriber gets a new message");
 	rig_close(c);
-	world_end(&w, "seeking");
+	world_end(&w);
 }
 
 static void
-once(void)
+test_deduplication(void)
 {
 	struct world w;
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
@@ -287,6 +317,7 @@ once(void)
 	    .number = 1};
 	struct rig_frame *f;
 
+	tap_case("a resent message is stored only once");
 	world_begin(&w);
 	(void)rig_send(w.pub, r);
 	(void)rig_send(w.pub, r);
@@ -297,20 +328,21 @@ once(void)
 	take_over(&w);
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
-	ok(f != NULL && f->r.id == 1, "also at another hub");
+	ok(f != NULL && f->r.id == 1, "a new hub returns the same id");
 	free(f);
 	r.number = 3;
 	r.follows = true;
 	is_int(request_code(w.pub, r), BK_HUB_DOWN,
-	    "one whose forerunner was refused is refused");
+	    "a message whose predecessor is missing is refused");
 	r.number = 2;
-	is_int(request_code(w.pub, r), BK_HUB_OK, "the next is taken");
-	is_int(publish_to(w.pub, "t", "y"), 3, "and nothing was stored twice");
-	world_end(&w, "once");
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "the next number in sequence is accepted");
+	is_int(publish_to(w.pub, "t", "y"), 3, "no message was stored twice");
+	world_end(&w);
 }
 
 static void
-asking(void)
+test_queries(void)
 {
 	struct world w;
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
@@ -322,23 +354,26 @@ asking(void)
 	struct bk_cursor subs;
 	struct rig_frame *f;
 
+	tap_case("admin requests report topics and set a retention policy");
 	world_begin(&w);
-	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC, "an unknown topic");
+	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC,
+	    "a query for an unknown topic fails");
 	r.ask = BK_ASK_KEEP;
 	r.keep.count = 5;
-	is_int(request_code(w.pub, r), BK_HUB_OK, "a keep rule makes one");
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "setting a retention policy creates the topic");
 	(void)subscribe_to(w.pub, "t", "s");
 	(void)subscribe_to(w.pub, "u", "s");
 	r.ask = BK_ASK_TOPIC;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL && bk_hub_topic_state_decode(f->r.answer, &t) == BK_OK,
-	    "its state");
+	    "the topic's state is returned");
 	ok(t.first == 1 && t.last == 0 && t.keep.count == 5,
-	    "has its messages and its rule");
+	    "the state has the id range and the policy");
 	bk_cursor_init(&subs, t.subs.data, t.subs.len);
 	ok(bk_hub_sub_state_next(&subs, &s) && s.connected && s.name.len == 1,
-	    "and who subscribes");
+	    "the state lists the connected subscriber");
 	free(f);
 	r.ask = BK_ASK_TOPICS;
 	(void)rig_send(w.pub, r);
@@ -346,73 +381,79 @@ asking(void)
 	ok(f != NULL &&
 		bk_hub_topics_page_decode(f->r.answer, &page) == BK_OK &&
 		page.next == 0,
-	    "all topics");
-	is_mem(page.names.data, page.names.len, "\0\1t\0\1u", 6, "by name");
+	    "the list of topics fits on one page");
+	is_mem(page.names.data, page.names.len, "\0\1t\0\1u", 6,
+	    "the page has both topic names");
 	free(f);
-	world_end(&w, "asking");
+	world_end(&w);
 }
 
 static void
-namesakes(void)
+test_transient_with_same_name(void)
 {
 	struct world w;
 	struct client *c;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
+	tap_case("a transient subscriber does not affect a subscription of "
+		 "the same name");
 	world_begin(&w);
 	(void)seek(w.pub, BK_SEEK_NONE, 0);
 	c = rig_connect(&w.hub);
 	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
-	is_int(request_code(c, r), BK_HUB_OK, "live, by a name that is taken");
+	is_int(request_code(c, r), BK_HUB_OK,
+	    "a transient subscriber may use a subscription's name");
 	publish_many(w.pub, "t", 5);
-	is_int(count_from(c, 1), 5, "it gets what comes");
+	is_int(count_from(c, 1), 5,
+	    "the transient subscriber gets new messages");
 	send_consume(c, "t", "s", 5);
 	rig_advance(&w.hub, 2 * BK_SECOND);
 	rig_close(c);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	is_int(count_from(c, 1), 5, "and the subscription has lost nothing");
+	is_int(count_from(c, 1), 5, "the subscription still gets all messages");
 	rig_close(c);
-	world_end(&w, "namesakes");
+	world_end(&w);
 }
 
 static void
-refusals(void)
+test_response_backpressure(void)
 {
 	struct world w;
 	int i;
 
+	tap_case("responses that wait for the log cause backpressure");
 	world_begin(&w);
-	is_int(publish_to(w.pub, "t", "x"), 1, "a topic");
+	is_int(publish_to(w.pub, "t", "x"), 1, "the first message is stored");
 	for (i = 0; i < 3; i++)
 		sim_cluster_kill(w.c, i, false, true);
 	(void)send_publish(w.pub, "t", "y");
 	for (i = 0; i < 200000 && !shard_full(w.hub.shard); i++)
 		(void)rig_send(w.pub,
 		    make_request(BK_HUB_UNSUBSCRIBE, "t", "s"));
-	ok(i < 200000, "no more requests are read while bookies are away");
-	ok(!w.hub.was_drained, "for as long");
+	ok(i < 200000, "the shard becomes full while the bookies are down");
+	ok(!w.hub.was_drained, "drained() is not called yet");
 	for (i = 0; i < 3; i++)
 		sim_cluster_start(w.c, i);
 	ok(sim_cluster_run(w.c, &w.hub.was_drained, 60 * BK_SECOND) &&
 		!shard_full(w.hub.shard),
-	    "then they are");
-	world_end(&w, "refusals");
+	    "the shard drains after the bookies restart");
+	world_end(&w);
 }
 
 int
 main(void)
 {
-	publishing();
-	modes();
-	one_connection();
-	preferences();
-	many_preferences();
-	positions();
-	seeking();
-	once();
-	asking();
-	refusals();
-	namesakes();
+	test_publish();
+	test_modes();
+	test_one_connection();
+	test_preferences();
+	test_options_limit();
+	test_positions();
+	test_seek();
+	test_deduplication();
+	test_queries();
+	test_response_backpressure();
+	test_transient_with_same_name();
 	return (tap_done());
 }

@@ -213,13 +213,14 @@ fill(struct state *s)
 }
 
 static void
-all_comes_back(void)
+test_round_trip(void)
 {
 	struct state a, b, c;
 	struct pieces p = {0};
 	uint64_t id = 0;
 	bool good = true;
 
+	tap_case("a large state is restored from its snapshot");
 	state_init(&a);
 	state_init(&b);
 	fill(&a);
@@ -232,27 +233,27 @@ all_comes_back(void)
 			abort();
 	}
 	is_int(write_to(&a, &p), 0, "a snapshot is written");
-	ok(p.n > 3, "in several pieces");
+	ok(p.n > 3, "the snapshot has several pieces");
 	for (size_t i = 0; i < p.n; i++)
 		good = good && p.items[i].type == REC_SNAP &&
 		    p.items[i].id == i && p.items[i].last == (i + 1 == p.n) &&
 		    p.items[i].body.len <= SNAPSHOT_PIECE;
-	ok(good, "numbered, of bounded size, the last one marked");
-	is_int(load(&b, p.items, p.n), BK_OK, "it is loaded");
-	ok(state_same(&a, &b), "and all is there again");
-	is_int(b.calls_of_more, 1, "what the index saved is handed over once");
+	ok(good, "the pieces are numbered and bounded, and the last is marked");
+	is_int(load(&b, p.items, p.n), BK_OK, "the snapshot is loaded");
+	ok(state_same(&a, &b), "the loaded state equals the original");
+	is_int(b.calls_of_more, 1, "the extra data is passed on once");
 	ok(producers_seen(b.producers, 3, 3, 1, &id) && id == 10,
-	    "producers are known");
+	    "the producers are restored");
 	pieces_fini(&p);
 	p.fail_at = 2;
-	is_int(write_to(&a, &p), -1, "when a piece cannot be put, it ends");
-	is_int(p.n, 1, "there");
+	is_int(write_to(&a, &p), -1, "a failure of put() fails the snapshot");
+	is_int(p.n, 1, "no piece follows the failure");
 	pieces_fini(&p);
 	p.fail_at = 0;
-	is_int(write_to(&b, &p), 0, "the copy can be written");
+	is_int(write_to(&b, &p), 0, "the loaded state can be saved again");
 	state_init(&c);
 	ok(load(&c, p.items, p.n) == BK_OK && state_same(&a, &c),
-	    "and loaded as the first");
+	    "the second snapshot restores the same state");
 	pieces_fini(&p);
 	state_fini(&c);
 	state_fini(&a);
@@ -260,17 +261,19 @@ all_comes_back(void)
 }
 
 static void
-nothing_comes_back(void)
+test_empty(void)
 {
 	struct state a, b;
 	struct pieces p = {0};
 
+	tap_case("an empty shard has a snapshot of one piece");
 	state_init(&a);
 	state_init(&b);
-	is_int(write_to(&a, &p), 0, "a shard without topics has a snapshot");
-	is_int(p.n, 1, "of one piece");
-	is_int(load(&b, p.items, p.n), BK_OK, "which is loaded");
-	ok(state_same(&a, &b) && b.calls_of_more == 1, "and says so");
+	is_int(write_to(&a, &p), 0, "the snapshot is written");
+	is_int(p.n, 1, "the snapshot has one piece");
+	is_int(load(&b, p.items, p.n), BK_OK, "the snapshot is loaded");
+	ok(state_same(&a, &b) && b.calls_of_more == 1,
+	    "the loaded state is empty and complete");
 	pieces_fini(&p);
 	state_fini(&a);
 	state_fini(&b);
@@ -278,7 +281,7 @@ nothing_comes_back(void)
 
 /* The expected bytes follow bk-disk(5). */
 static void
-the_format(void)
+test_format(void)
 {
 	static const char want[] =
 	    "\x01\x2a\x01\x01\x05"         /* floor 42; 1 topic */
@@ -293,6 +296,7 @@ the_format(void)
 	struct pieces p = {0};
 	struct sub *sub;
 
+	tap_case("a snapshot has the documented encoding");
 	state_init(&s);
 	topics_raise_floor(s.topics, 42);
 	(void)topics_add(s.topics, text("news"), 300);
@@ -306,32 +310,36 @@ the_format(void)
 	(void)bk_buf_put(&s.extra, "index", 5);
 	is_int(write_to(&s, &p), 0, "a small state is written");
 	is_mem(p.items[0].body.data, p.items[0].body.len, want,
-	    sizeof(want) - 1, "to these bytes");
+	    sizeof(want) - 1, "the snapshot has the expected bytes");
 	pieces_fini(&p);
 	state_fini(&s);
 }
 
 static void
-order(void)
+test_order(void)
 {
 	struct state a, b;
 	struct pieces p = {0};
 
+	tap_case("pieces must be complete and in order");
 	state_init(&a);
 	fill(&a);
 	(void)write_to(&a, &p);
 	state_init(&b);
 	is_int(load(&b, p.items + 1, 1), BK_EBADMETA,
-	    "a snapshot begins with its first piece");
+	    "a missing first piece is rejected");
 	state_fini(&b);
 	state_init(&b);
 	p.items[1].id = 0;
-	is_int(load(&b, p.items, 2), BK_EBADMETA, "no piece comes twice");
+	is_int(load(&b, p.items, 2), BK_EBADMETA,
+	    "a repeated piece is rejected");
 	p.items[1].id = 1;
 	state_fini(&b);
 	state_init(&b);
-	is_int(load(&b, p.items, p.n - 1), BK_OK, "without its last piece");
-	is_int(b.calls_of_more, 0, "it is not told to be whole");
+	is_int(load(&b, p.items, p.n - 1), BK_OK,
+	    "all but the last piece load without error");
+	is_int(b.calls_of_more, 0,
+	    "extra() is not called without the last piece");
 	state_fini(&b);
 	pieces_fini(&p);
 	state_fini(&a);
@@ -358,7 +366,7 @@ load_bytes(struct bk_bytes body)
 #define NAME "\x02\x01\x01n"
 
 static void
-refused(void)
+test_malformed(void)
 {
 	static const struct {
 		const char *what;
@@ -370,27 +378,28 @@ refused(void)
 	    {"an unknown item", BK_EBADMETA, BYTES("\x09\x00")},
 	    {"item 0", BK_EBADMETA, BYTES("\x00\x00")},
 	    {"a topic twice", BK_EBADMETA, BYTES(TOPIC TOPIC)},
-	    {"a topic's number beyond all", BK_EBADMETA,
+	    {"a topic number that is too large", BK_EBADMETA,
 		BYTES("\x04\x80\x80\x80\x08\x05\x00\x01t")},
 	    {"a subscription without a topic", BK_EBADMETA,
 		BYTES(NAME "\x06\x01\x00\x00\x00")},
-	    {"a name's slot that is empty", BK_EBADMETA,
+	    {"an empty name slot", BK_EBADMETA,
 		BYTES(TOPIC "\x06\x01\x00\x00\x00")},
-	    {"a name's slot that is none", BK_EBADMETA,
+	    {"a name slot out of range", BK_EBADMETA,
 		BYTES("\x02\x80\x80\x01\x01n")},
-	    {"a slot of preferences that is empty", BK_EBADMETA,
+	    {"an empty preferences slot", BK_EBADMETA,
 		BYTES(TOPIC NAME "\x06\x01\x00\x01\x00")},
-	    {"preferences in the slot that stands for none", BK_EBADMETA,
+	    {"preferences in the reserved slot 0", BK_EBADMETA,
 		BYTES("\x03\x00\x01p")},
 	    {"a subscription twice", BK_EBADMETA,
 		BYTES(TOPIC NAME "\x06\x01\x00\x00\x00\x06\x01\x00\x00\x00")},
-	    {"a keep rule without a topic", BK_EBADMETA,
+	    {"a retention policy without a topic", BK_EBADMETA,
 		BYTES("\x05\x01\x01\x01")},
 	    {"a producer without a topic", BK_EBADMETA,
 		BYTES("\x07\x00\x09\x07\0\0\0\x05\x01\x01\x01")},
-	    {"a name that is cut", BK_EBADMETA, BYTES("\x02\x01\x02n")},
+	    {"a truncated name", BK_EBADMETA, BYTES("\x02\x01\x02n")},
 	};
 
+	tap_case("malformed snapshot items are rejected");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
 		is_int(load_bytes(cases[i].body), cases[i].status, "%s: %s",
 		    cases[i].what, bk_status_name(cases[i].status));
@@ -399,10 +408,10 @@ refused(void)
 int
 main(void)
 {
-	the_format();
-	all_comes_back();
-	nothing_comes_back();
-	order();
-	refused();
+	test_format();
+	test_round_trip();
+	test_empty();
+	test_order();
+	test_malformed();
 	return (tap_done());
 }

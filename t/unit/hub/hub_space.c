@@ -38,8 +38,9 @@ first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 		(void)retention_save(k, &saved);
 		bk_cursor_init(&at, bk_buf_head(&saved), bk_buf_len(&saved));
 		other = retention_new(topics);
-		is_int(retention_load(other, &at), BK_OK, "marks are saved");
-		ok(bk_cursor_done(&at), "with nothing left over");
+		is_int(retention_load(other, &at), BK_OK,
+		    "the saved marks are loaded");
+		ok(bk_cursor_done(&at), "loading uses all saved bytes");
 		retention_free(k);
 		k = other;
 		bk_buf_fini(&saved);
@@ -52,27 +53,30 @@ first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 }
 
 static void
-rules(void)
+test_policies(void)
 {
 	uint64_t first;
 
+	tap_case("retention policies keep messages by count, age and size");
 	is_int(first_kept(&(struct retention_policy){.count = 10}, 1000, false),
-	    991, "10 messages are the last ten");
+	    991, "a count of 10 keeps the last 10 messages");
 	first = first_kept(&(struct retention_policy){.age_ms = 100000}, 1000,
 	    false);
-	ok(first > 880 && first <= 901, "100 seconds are the last 100 (%d)",
+	ok(first > 880 && first <= 901,
+	    "an age of 100 s keeps about the last 100 messages (from %d)",
 	    (int)first);
 	is_int(first_kept(&(struct retention_policy){.age_ms = 100000}, 2000,
 		   false),
-	    1001, "and nothing when it is all older");
+	    1001, "nothing is kept when all messages are too old");
 	first =
 	    first_kept(&(struct retention_policy){.bytes = 20000}, 1000, true);
-	ok(first > 780 && first <= 801, "20 kB are the last 200 (%d)",
+	ok(first > 780 && first <= 801,
+	    "a size of 20 kB keeps about the last 200 messages (from %d)",
 	    (int)first);
 	first =
 	    first_kept(&(struct retention_policy){.bytes = 20000, .count = 5},
 		1000, false);
-	is_int(first, 996, "the strictest rule counts");
+	is_int(first, 996, "the strictest limit applies");
 }
 
 /* Returns the first message retained for 100 s, of messages 1 to 3 with these
@@ -100,11 +104,12 @@ first_with_times(const int64_t seconds[3], int64_t now_s)
 }
 
 static void
-wrong_clocks(void)
+test_wrong_clocks(void)
 {
 	static const int64_t slow[] = {1000, 1005, 1},
 			     fast[] = {1000, 9000, 1005};
 
+	tap_case("wrong timestamps do not expire messages early");
 	is_int(first_with_times(slow, 1010), 0,
 	    "a timestamp in the past does not expire earlier messages");
 	is_int(first_with_times(slow, 1103), 2,
@@ -154,7 +159,7 @@ ledgers(const struct rig *r)
 }
 
 static void
-given_back(void)
+test_reclaim_consumed(void)
 {
 	struct sim_cluster *c = sim_cluster_new(9, 3);
 	struct rig hub = {0};
@@ -162,34 +167,38 @@ given_back(void)
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	size_t before;
 
-	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	tap_case("ledgers are deleted once their messages are consumed");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "the subscription is created");
 	publish_big(pub, "t", 7000);
 	before = ledgers(&hub);
-	ok(before >= 4, "140 MB take some ledgers (%zu)", before);
+	ok(before >= 4, "140 MB fill several ledgers (%zu)", before);
 	rig_advance(&hub, 200 * BK_SECOND);
-	ok(ledgers(&hub) >= before, "they stay while somebody wants them");
+	ok(ledgers(&hub) >= before, "unconsumed ledgers are retained");
 	(void)subscribe_to(sub, "t", "s");
-	is_int(count_from(sub, 1), 7000, "who gets them");
+	is_int(count_from(sub, 1), 7000,
+	    "the subscriber gets the whole backlog");
 	send_consume(sub, "t", "s", 7000);
 	publish_big(pub, "t", 300);
 	rig_advance(&hub, 200 * BK_SECOND);
-	ok(ledgers(&hub) <= 2, "and go when all are consumed (%zu)",
+	ok(ledgers(&hub) <= 2, "consumed ledgers are deleted (%zu remain)",
 	    ledgers(&hub));
-	is_int(count_from(sub, 7001), 300, "what was not is there");
-	is_str(c->fault, "", "nothing to blame");
+	is_int(count_from(sub, 7001), 300,
+	    "the unconsumed messages are delivered");
+	is_str(c->fault, "", "the simulator found no fault");
 	rig_close(pub);
 	rig_close(sub);
 	rig_kill(&hub);
 
 	hub = (struct rig){0};
-	is_int(rig_open(&hub, c, "b"), BK_OK, "another hub finds its way");
+	is_int(rig_open(&hub, c, "b"), BK_OK, "a new hub opens the shard");
 	sub = rig_connect(&hub);
 	(void)subscribe_to(sub, "t", "s");
-	is_int(count_from(sub, 7001), 300, "to the rest");
+	is_int(count_from(sub, 7001), 300,
+	    "the new hub delivers the unconsumed messages");
 	rig_close(sub);
 	rig_kill(&hub);
 	rig_finish(c);
@@ -200,7 +209,7 @@ given_back(void)
  * reclaimed.
  */
 static void
-given_back_full(void)
+test_reclaim_on_full_disks(void)
 {
 	struct sim_cluster *c = sim_cluster_new(11, 3);
 	struct rig hub = {.hub.ledger_size = 1 << 20};
@@ -208,11 +217,12 @@ given_back_full(void)
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 	size_t before;
 
-	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	tap_case("consumed ledgers are deleted while the disks are full");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
 	sub = rig_connect(&hub);
 	r.sub_flags = BK_SUB_QUIET;
-	is_int(request_code(pub, r), BK_HUB_OK, "a subscription");
+	is_int(request_code(pub, r), BK_HUB_OK, "the subscription is created");
 	publish_big(pub, "t", 500);
 	rig_advance(&hub, 5 * BK_SECOND);
 	before = ledgers(&hub);
@@ -220,59 +230,63 @@ given_back_full(void)
 		sim_bookie_mood(c->bookies[i])->readonly = true;
 	rig_advance(&hub, 60 * BK_SECOND);
 	ok(before > 8 && ledgers(&hub) == before,
-	    "full disks: %zu ledgers that somebody wants stay", before);
+	    "all %zu unconsumed ledgers stay on full disks", before);
 	(void)subscribe_to(sub, "t", "s");
-	is_int(count_from(sub, 1), 500, "who reads them");
+	is_int(count_from(sub, 1), 500,
+	    "the subscriber gets the whole backlog");
 	send_consume(sub, "t", "s", 500);
 	rig_advance(&hub, 60 * BK_SECOND);
-	ok(ledgers(&hub) < before / 2, "makes room (%zu ledgers are left)",
-	    ledgers(&hub));
-	is_str(c->fault, "", "nothing to blame");
+	ok(ledgers(&hub) < before / 2,
+	    "consumed ledgers are deleted (%zu remain)", ledgers(&hub));
+	is_str(c->fault, "", "the simulator found no fault");
 	rig_close(pub);
 	rig_close(sub);
 	rig_kill(&hub);
 
 	hub = (struct rig){0};
-	is_int(rig_open(&hub, c, "b"), BK_OK, "another hub finds its way");
+	is_int(rig_open(&hub, c, "b"), BK_OK, "a new hub opens the shard");
 	sub = rig_connect(&hub);
-	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK, "and serves");
+	is_int(subscribe_to(sub, "t", "s"), BK_HUB_OK,
+	    "the subscriber attaches");
 	before = next_id(sub);
-	ok(before > 250, "what is left, of what was read (from %zu on)",
+	ok(before > 250, "only unreclaimed messages are redelivered (from %zu)",
 	    before);
-	is_int(count_from(sub, before + 1), 500 - (int)before, "to the end");
+	is_int(count_from(sub, before + 1), 500 - (int)before,
+	    "redelivery continues to the last message");
 	rig_close(sub);
 	rig_kill(&hub);
 	rig_finish(c);
 }
 
 static void
-given_back_idle(void)
+test_reclaim_idle(void)
 {
 	struct sim_cluster *c = sim_cluster_new(10, 3);
 	struct rig hub = {.hub.ledger_size = 1 << 20};
 	struct client *pub;
 	size_t before;
 
-	is_int(rig_open(&hub, c, "a"), BK_OK, "a hub");
+	tap_case("an idle shard deletes ledgers that expire by age");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
 	pub = rig_connect(&hub);
 	is_int(request_code(pub,
 		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
 		       .topic = rig_text("t"),
 		       .ask = BK_ASK_KEEP,
 		       .keep.age_ms = 100000}),
-	    BK_HUB_OK, "a topic keeps what is younger than 100 s");
+	    BK_HUB_OK, "a retention of 100 s is set");
 	publish_big(pub, "t", 500);
 	rig_advance(&hub, 5 * BK_SECOND);
 	rig_close(pub);
 	rig_kill(&hub);
 
 	hub = (struct rig){.hub.ledger_size = 1 << 20};
-	is_int(rig_open(&hub, c, "b"), BK_OK, "another hub has it");
+	is_int(rig_open(&hub, c, "b"), BK_OK, "a new hub opens the shard");
 	before = ledgers(&hub);
 	rig_advance(&hub, 300 * BK_SECOND);
 	ok(before > 8 && ledgers(&hub) < before / 2,
-	    "it goes by time alone (%zu of %zu ledgers are left)",
-	    ledgers(&hub), before);
+	    "expired ledgers are deleted (%zu of %zu remain)", ledgers(&hub),
+	    before);
 	rig_kill(&hub);
 	rig_finish(c);
 }
@@ -280,10 +294,10 @@ given_back_idle(void)
 int
 main(void)
 {
-	rules();
-	wrong_clocks();
-	given_back();
-	given_back_full();
-	given_back_idle();
+	test_policies();
+	test_wrong_clocks();
+	test_reclaim_consumed();
+	test_reclaim_on_full_disks();
+	test_reclaim_idle();
 	return (tap_done());
 }

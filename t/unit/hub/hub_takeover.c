@@ -6,41 +6,46 @@
 #include "t/lib/fixtures/hub_world.h"
 
 static void
-open_ones(void)
+test_open_flag(void)
 {
 	struct world w;
 	struct client *c;
 
+	tap_case("the open flag of a subscription survives a takeover");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
-	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK, "created");
-	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_OK, "another");
+	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK,
+	    "one subscription is created");
+	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_OK,
+	    "a second subscription is created");
 	is_int(request_code(c, make_request(BK_HUB_CLOSE, "t", "r")), BK_HUB_OK,
-	    "which is closed");
+	    "the second subscription is closed");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	is_int(subscribe_as(c, "t", "s", BK_HUB_CREATE), BK_HUB_OK,
-	    "a CREATE cut by a hub's death attaches");
+	    "a repeated CREATE of the open subscription attaches");
 	is_int(subscribe_as(c, "t", "r", BK_HUB_CREATE), BK_HUB_SUBSCRIBED,
-	    "one of a closed subscription does not");
+	    "a CREATE of the closed subscription fails");
 	rig_close(c);
-	world_end(&w, "open ones");
+	world_end(&w);
 }
 
 static void
-heirs(void)
+test_previous_subscriber(void)
 {
 	struct world w;
 	struct client *had, *wants;
 	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "s");
 
+	tap_case("the previous subscriber has priority after a takeover");
 	world_begin(&w);
 	r.sub_flags = BK_SUB_OURS;
 	had = rig_connect(&w.hub);
 	wants = rig_connect(&w.hub);
-	is_int(request_code(had, r), BK_HUB_OK, "one has it");
-	is_int(request_code(wants, r), BK_HUB_BUSY, "another does not get it");
+	is_int(request_code(had, r), BK_HUB_OK, "the first client subscribes");
+	is_int(request_code(wants, r), BK_HUB_BUSY,
+	    "the second client is refused");
 	rig_close(had);
 	rig_close(wants);
 	take_over(&w);
@@ -50,69 +55,81 @@ heirs(void)
 	rig_advance(&w.hub, BK_SECOND);
 	r.mode = BK_HUB_ATTACH;
 	is_int(request_code(had, r), BK_HUB_OK,
-	    "nor when it is first at a new hub");
-	is_int(next_code(wants), BK_HUB_BUSY, "where it is refused again");
+	    "the first client attaches although the second reached the "
+	    "new hub first");
+	is_int(next_code(wants), BK_HUB_BUSY,
+	    "the second client is refused again");
 	rig_close(had);
 	rig_close(wants);
 	take_over(&w);
 	wants = rig_connect(&w.hub);
 	r.mode = BK_HUB_CREATE_OR_ATTACH;
 	is_int(request_code(wants, r), BK_HUB_OK,
-	    "unless the first never comes");
+	    "the second client succeeds if the first does not return");
 	rig_close(wants);
-	world_end(&w, "heirs");
+	world_end(&w);
 }
 
 static void
-releasing(void)
+test_release(void)
 {
 	struct world w;
 	struct client *c;
 
+	tap_case("an orderly release redelivers no message");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
 	publish_many(w.pub, "t", 10);
-	is_int(count_from(c, 1), 10, "ten messages");
+	is_int(count_from(c, 1), 10, "ten messages are delivered");
 	send_consume(c, "t", "s", 10);
-	is_int(rig_release(&w.hub), BK_OK, "a hub gives its shard up");
-	ok(c->gone, "which ends its subscribers' connections");
-	is_int(publish_to(w.pub, "t", "x"), 0, "and takes nothing more");
+	is_int(rig_release(&w.hub), BK_OK, "the hub releases the shard");
+	ok(c->gone, "the subscriber is disconnected");
+	is_int(publish_to(w.pub, "t", "x"), 0,
+	    "the released shard refuses a publish");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_as(c, "t", "s", BK_HUB_ATTACH);
 	ok(rig_silent(c), "no message is delivered again");
-	is_int(publish_to(w.pub, "t", "x"), 11, "and ids go on");
-	is_int(next_id(c), 11, "as do deliveries");
+	is_int(publish_to(w.pub, "t", "x"), 11,
+	    "message ids continue at the new hub");
+	is_int(next_id(c), 11, "the new message is delivered");
 	rig_close(c);
-	world_end(&w, "releasing");
+	world_end(&w);
 }
 
 static void
-losing(void)
+test_fenced(void)
 {
 	struct world w;
 	struct rig other = {0};
 	struct client *c;
 
+	tap_case("a hub that lost its shard cannot publish and disconnects "
+		 "subscribers");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	is_int(publish_to(w.pub, "t", "x"), 1, "one hub has it");
-	is_int(rig_open(&other, w.c, "b"), BK_OK, "another takes it");
+	is_int(publish_to(w.pub, "t", "x"), 1,
+	    "the first hub stores a message");
+	is_int(rig_open(&other, w.c, "b"), BK_OK,
+	    "a second hub takes the shard");
 	(void)send_publish(w.pub, "t", "y");
-	is_int(next_code(w.pub), BK_HUB_DOWN, "the first cannot publish");
-	ok(sim_cluster_run(w.c, &w.hub.lost, 10 * BK_SECOND), "and is told");
+	is_int(next_code(w.pub), BK_HUB_DOWN, "the first hub cannot publish");
+	ok(sim_cluster_run(w.c, &w.hub.lost, 10 * BK_SECOND),
+	    "the first hub learns that it lost the shard");
 	rig_advance(&w.hub, BK_MS);
-	ok(c->gone && !w.pub->gone, "it ends its subscribers' connections");
+	ok(c->gone && !w.pub->gone,
+	    "the subscriber is disconnected, but not the publisher");
 	rig_close(c);
 	c = rig_connect(&other);
 	(void)subscribe_to(c, "t", "s");
-	is_int(count_from(c, 1), 1, "what was acknowledged is there");
+	is_int(count_from(c, 1), 1,
+	    "the second hub has the acknowledged message");
 	rig_close(c);
 	rig_kill(&other);
-	world_end(&w, "losing");
+	world_end(&w);
 }
 
 /* Return true if the shard's node names an owner. */
@@ -138,43 +155,47 @@ is_owned(const struct world *w)
  * If left is true, the shard is abandoned before its log times out by itself.
  */
 static void
-out_of_reach(bool left)
+test_bookies_unreachable(bool left)
 {
 	struct world w;
 	struct client *c;
 
+	tap_case("a hub that cannot reach the bookies releases its shard (%s)",
+	    left ? "abandoned" : "timed out");
 	world_begin(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	is_int(publish_to(w.pub, "t", "x"), 1, "a hub has a shard");
+	is_int(publish_to(w.pub, "t", "x"), 1, "the hub stores a message");
 	for (int i = 0; i < w.c->nbookies; i++)
 		sim_env_cut(w.hub.process->env, sim_bookie_id(w.c->bookies[i]),
 		    true);
 	(void)send_publish(w.pub, "t", "y");
 	if (left) {
 		rig_advance(&w.hub, 6 * BK_SECOND);
-		ok(shard_stalled_ticks(w.hub.shard) >= 4, "it notices");
+		ok(shard_stalled_ticks(w.hub.shard) >= 4,
+		    "the shard reports that it is stalled");
 		shard_abandon(w.hub.shard);
 	}
 	ok(sim_cluster_run(w.c, &w.hub.lost, (left ? 1 : 25) * BK_SECOND),
-	    "and loses it when it is cut from the bookies");
-	ok(!is_owned(&w), "so that another hub can have it at once");
+	    "the hub loses the shard");
+	ok(!is_owned(&w), "the shard's node has no owner");
 	rig_close(c);
 	take_over(&w);
 	c = rig_connect(&w.hub);
 	(void)subscribe_to(c, "t", "s");
-	ok(count_from(c, 1) >= 1, "with what was acknowledged");
+	ok(count_from(c, 1) >= 1, "the next hub has the acknowledged message");
 	rig_close(c);
-	world_end(&w, "out of reach");
+	world_end(&w);
 }
 
 static void
-losing_when_full(void)
+test_lost_while_full(void)
 {
 	struct world w;
 	struct rig other = {0};
 	char body[100001];
 
+	tap_case("losing a shard ends its backpressure");
 	world_begin(&w);
 	(void)memset(body, 'x', sizeof(body) - 1);
 	body[sizeof(body) - 1] = '\0';
@@ -183,39 +204,40 @@ losing_when_full(void)
 		rig_advance(&w.hub, BK_MS / 100);
 	for (int i = 0; i < 30; i++)
 		(void)send_publish(w.pub, "t", body);
-	ok(shard_full(w.hub.shard), "more is published than can be stored");
+	ok(shard_full(w.hub.shard), "the shard becomes full");
 	ok(sim_cluster_run(w.c, &w.hub.lost, 10 * BK_SECOND),
-	    "then another hub has the shard");
+	    "the hub loses the shard");
 	ok(w.hub.was_drained && !shard_full(w.hub.shard),
-	    "and publishers are heard again");
+	    "drained() is called and the shard is no longer full");
 	rig_kill(&other);
-	world_end(&w, "losing when full");
+	world_end(&w);
 }
 
 static void
-releasing_at_once(void)
+test_release_while_opening(void)
 {
 	struct world w = {.hub.release_at_once = true};
 
+	tap_case("a shard can be released while it is opening");
 	w.c = sim_cluster_new(7, 3);
 	rig_begin(&w.hub, w.c, "a");
 	ok(sim_cluster_run(w.c, &w.hub.released, 10 * BK_SECOND),
-	    "a shard is given up while it is opened");
-	ok(!w.hub.told, "and does not claim to serve");
+	    "the release completes");
+	ok(!w.hub.told, "opened() is not called");
 	w.pub = rig_connect(&w.hub);
-	world_end(&w, "releasing at once");
+	world_end(&w);
 }
 
 int
 main(void)
 {
-	open_ones();
-	heirs();
-	releasing();
-	losing();
-	out_of_reach(true);
-	out_of_reach(false);
-	losing_when_full();
-	releasing_at_once();
+	test_open_flag();
+	test_previous_subscriber();
+	test_release();
+	test_fenced();
+	test_bookies_unreachable(true);
+	test_bookies_unreachable(false);
+	test_lost_while_full();
+	test_release_while_opening();
 	return (tap_done());
 }

@@ -21,34 +21,42 @@ text(const char *s)
 /* Interned strings. */
 
 static void
-names_by_uses(void)
+test_intern_references(void)
 {
 	struct intern_table *n = intern_new();
 	uint32_t a = intern_string(n, text("a")),
 		 b = intern_string(n, text("b"));
 
-	ok(a != 0 && b != 0 && a != b, "strings get numbers");
-	is_int(intern_string(n, text("a")), a, "the same string the same one");
+	tap_case(
+	    "an interned string lives until its last reference is dropped");
+	ok(a != 0 && b != 0 && a != b,
+	    "different strings get different numbers");
+	is_int(intern_string(n, text("a")), a,
+	    "the same string gets the same number");
 	ok(bk_bytes_equal(intern_text(n, a), text("a")),
-	    "which tells the string");
+	    "the number maps back to the string");
 	intern_unref(n, a);
-	is_int(intern_find(n, text("a")), a, "it stays with its last use");
+	is_int(intern_find(n, text("a")), a,
+	    "the string stays while a reference remains");
 	intern_unref(n, a);
-	is_int(intern_find(n, text("a")), 0, "and goes with it");
-	is_int(intern_find(n, text("b")), b, "alone");
+	is_int(intern_find(n, text("a")), 0,
+	    "the string is freed with its last reference");
+	is_int(intern_find(n, text("b")), b, "the other string stays");
 	for (int i = 1; i < 1000; i++)
 		intern_ref(n, b);
 	for (int i = 1; i < 1000; i++)
 		intern_unref(n, b);
-	is_int(intern_find(n, text("b")), b, "a thousand uses are counted");
+	is_int(intern_find(n, text("b")), b,
+	    "a thousand references are counted");
 	intern_unref(n, b);
-	is_int(intern_find(n, text("b")), 0, "to the last");
+	is_int(intern_find(n, text("b")), 0,
+	    "the last of them frees the string");
 	intern_free(n);
 	intern_free(NULL);
 }
 
 static void
-names_of_all_lengths(void)
+test_intern_lengths(void)
 {
 	static uint8_t bytes[2000];
 	uint32_t number[300];
@@ -56,6 +64,7 @@ names_of_all_lengths(void)
 	size_t before = 0;
 	bool good = true;
 
+	tap_case("strings of any length are interned");
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)(i * 7);
 	for (int round = 0; round < 2; round++) {
@@ -73,76 +82,91 @@ names_of_all_lengths(void)
 			intern_unref(n, number[len]);
 	}
 	ok(good, "strings of 0 to 2000 bytes are kept");
-	ok(intern_bytes(n) <= before, "and their memory is used again");
+	ok(intern_bytes(n) <= before, "freed memory is reused");
 	intern_free(n);
 }
 
 /* Topics. */
 
 static void
-topics_by_name(void)
+test_topics(void)
 {
 	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 
-	is_int(topics_find(t, text("a")), TOPIC_NONE, "no topic yet");
-	is_int(topics_next(t, 0), TOPIC_NONE, "nor a first one");
-	is_int(topics_add(t, text("a"), 5), 0, "the first is number 0");
-	is_int(topics_add(t, text("b"), 0), 1, "the next 1");
-	is_int(topics_find(t, text("b")), 1, "they are found by name");
-	is_int(topics_at(t, 0)->last, 5, "with the id they go on from");
-	is_int(topics_add(t, text("a"), 9), TOPIC_NONE, "a name comes once");
-	is_int(errno, EINVAL, "and it is told why");
-	is_int(topics_put(t, 7, text("h"), 1), 0, "a record gives a number");
-	is_int(topics_put(t, 7, text("i"), 1), -1, "once");
-	is_int(topics_put(t, TOPICS_MAX, text("i"), 1), -1, "within bounds");
-	is_int(topics_next(t, 2), 7, "free numbers are passed over");
-	is_int(topics_count(t), 3, "and not counted");
-	is_int(topics_floor(t), 0, "nothing was forgotten");
+	tap_case("topics are added, found and removed");
+	is_int(topics_find(t, text("a")), TOPIC_NONE,
+	    "an empty table finds no topic");
+	is_int(topics_next(t, 0), TOPIC_NONE,
+	    "an empty table has no first topic");
+	is_int(topics_add(t, text("a"), 5), 0, "the first topic is number 0");
+	is_int(topics_add(t, text("b"), 0), 1, "the second topic is number 1");
+	is_int(topics_find(t, text("b")), 1, "a topic is found by name");
+	is_int(topics_at(t, 0)->last, 5, "a topic keeps its initial last id");
+	is_int(topics_add(t, text("a"), 9), TOPIC_NONE,
+	    "a duplicate name is rejected");
+	is_int(errno, EINVAL, "a duplicate name sets EINVAL");
+	is_int(topics_put(t, 7, text("h"), 1), 0,
+	    "a topic is added with a given number");
+	is_int(topics_put(t, 7, text("i"), 1), -1,
+	    "a duplicate number is rejected");
+	is_int(topics_put(t, TOPICS_MAX, text("i"), 1), -1,
+	    "a number that is too large is rejected");
+	is_int(topics_next(t, 2), 7, "iteration skips free numbers");
+	is_int(topics_count(t), 3, "free numbers are not counted");
+	is_int(topics_floor(t), 0, "the floor starts at 0");
 	topics_forget(t, 0);
-	is_int(topics_find(t, text("a")), TOPIC_NONE, "one is forgotten");
-	is_int(topics_floor(t), 5, "its last id is not");
-	is_int(topics_add(t, text("c"), 6), 0, "the lowest number is used");
-	is_int(topics_add(t, text("d"), 6), 2, "then the next free one");
+	is_int(topics_find(t, text("a")), TOPIC_NONE,
+	    "a removed topic is not found");
+	is_int(topics_floor(t), 5, "the floor rises to its last id");
+	is_int(topics_add(t, text("c"), 6), 0,
+	    "the lowest free number is reused");
+	is_int(topics_add(t, text("d"), 6), 2, "the next free number follows");
 	topics_free(t);
 	topics_free(NULL);
 	intern_free(n);
 }
 
 static void
-subscriptions(void)
+test_subscriptions(void)
 {
 	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
 	uint32_t a = topics_add(t, text("a"), 100), me;
 	struct sub *s;
 
+	tap_case("subscriptions are added, updated and removed");
 	ok(topics_subs(t, a) == NULL && topics_sub_find(t, a, 1) == NULL,
-	    "no subscription yet");
+	    "a new topic has no subscription");
 	s = topics_sub_add(t, a, text("me"), 100, text("prefs"));
 	me = intern_find(n, text("me"));
-	ok(me != 0 && s != NULL && s->name == me, "one is made");
-	ok(topics_sub_find(t, a, me) == s, "and found");
-	is_int(topics_consumed(t, a, s), 100, "at its position");
+	ok(me != 0 && s != NULL && s->name == me, "a subscription is added");
+	ok(topics_sub_find(t, a, me) == s, "the subscription is found");
+	is_int(topics_consumed(t, a, s), 100,
+	    "the subscription has its position");
 	ok(bk_bytes_equal(topics_prefs(t, s), text("prefs")),
-	    "with its preferences");
-	ok(s->flags == 0 && s->tries == 0, "and nothing else");
+	    "the subscription has its preferences");
+	ok(s->flags == 0 && s->tries == 0, "its flags and tries are 0");
 	s = topics_sub_add(t, a, text("me"), 90, text(""));
-	is_int(topics_at(t, a)->nsubs, 1, "again: it is the same one");
-	is_int(topics_consumed(t, a, s), 90, "at another position");
-	is_int(topics_prefs(t, s).len, 0, "with other preferences");
-	is_int(intern_find(n, text("prefs")), 0, "the old ones are gone");
+	is_int(topics_at(t, a)->nsubs, 1,
+	    "adding it again creates no second subscription");
+	is_int(topics_consumed(t, a, s), 90,
+	    "adding it again updates the position");
+	is_int(topics_prefs(t, s).len, 0,
+	    "adding it again updates the preferences");
+	is_int(intern_find(n, text("prefs")), 0,
+	    "the old preferences are freed");
 	topics_sub_remove(t, a, me);
-	is_int(topics_at(t, a)->nsubs, 0, "it is removed");
-	is_int(intern_find(n, text("me")), 0, "with its name");
+	is_int(topics_at(t, a)->nsubs, 0, "the subscription is removed");
+	is_int(intern_find(n, text("me")), 0, "its interned name is freed");
 	topics_sub_remove(t, a, me);
-	is_int(topics_at(t, a)->nsubs, 0, "which is harmless again");
+	is_int(topics_at(t, a)->nsubs, 0, "removing it twice is harmless");
 	topics_free(t);
 	intern_free(n);
 }
 
 static void
-positions_and_rules(void)
+test_positions_and_policies(void)
 {
 	static const uint64_t ids[] = {0, 1, UINT32_MAX, 1ULL << 32, 1ULL << 40,
 	    (1ULL << 40) + UINT32_MAX, UINT64_MAX};
@@ -152,29 +176,31 @@ positions_and_rules(void)
 	struct sub *s = topics_sub_add(t, a, text("me"), 0, text(""));
 	struct retention_policy keep = {1, 2, 3};
 
+	tap_case("any consume position and retention policy can be stored");
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
-		is_int(topics_set_consumed(t, a, s, ids[i]), 0, "position %zu",
-		    i);
-		is_int(topics_consumed(t, a, s), ids[i], "is kept");
+		is_int(topics_set_consumed(t, a, s, ids[i]), 0,
+		    "position %zu is set", i);
+		is_int(topics_consumed(t, a, s), ids[i],
+		    "the position is read back");
 	}
-	is_int(topics_policy(t, a).count, 0, "no keep rule yet");
-	is_int(topics_set_policy(t, a, &keep), 0, "one is made");
+	is_int(topics_policy(t, a).count, 0, "a new topic has no policy");
+	is_int(topics_set_policy(t, a, &keep), 0, "a policy is set");
 	keep.bytes = 4;
-	is_int(topics_set_policy(t, a, &keep), 0, "and changed");
+	is_int(topics_set_policy(t, a, &keep), 0, "the policy is changed");
 	keep = topics_policy(t, a);
 	ok(keep.age_ms == 1 && keep.bytes == 4 && keep.count == 3 &&
 		topics_at(t, a)->has_policy,
-	    "to this");
+	    "the changed policy is read back");
 	topics_forget(t, a);
-	is_int(topics_add(t, text("b"), 0), a, "the number's next topic");
+	is_int(topics_add(t, text("b"), 0), a, "a new topic reuses the number");
 	ok(!topics_at(t, a)->has_policy && topics_policy(t, a).age_ms == 0,
-	    "does not inherit it");
+	    "the new topic does not inherit the policy");
 	topics_free(t);
 	intern_free(n);
 }
 
 static void
-kinds_of_preferences(void)
+test_preferences_limit(void)
 {
 	struct intern_table *n = intern_new();
 	struct topics *t = topics_new(n, key);
@@ -182,17 +208,19 @@ kinds_of_preferences(void)
 	char name[16];
 	int made = 0;
 
+	tap_case("a shard holds at most 65535 distinct preferences");
 	for (; made < 70000; made++) {
 		(void)snprintf(name, sizeof(name), "%d", made);
 		if (topics_sub_add(t, a, text(name), 0, text(name)) == NULL)
 			break;
 	}
-	is_int(made, 65535, "so many kinds of preferences");
-	is_int(topics_at(t, a)->nsubs, 65535, "one more changes nothing");
-	is_int(intern_find(n, text("65535")), 0, "and leaves no name");
+	is_int(made, 65535, "65535 distinct preferences are accepted");
+	is_int(topics_at(t, a)->nsubs, 65535, "one more adds no subscription");
+	is_int(intern_find(n, text("65535")), 0,
+	    "the failed addition leaks no interned string");
 	topics_sub_remove(t, a, intern_find(n, text("7")));
 	ok(topics_sub_add(t, a, text("x"), 0, text("x")) != NULL,
-	    "one that goes makes room");
+	    "removing one makes room for another");
 	topics_free(t);
 	intern_free(n);
 }
@@ -378,13 +406,14 @@ step(struct run *r)
 }
 
 static void
-random_run(uint64_t seed)
+test_against_model(uint64_t seed)
 {
 	struct run r = {.state = seed, .busy = NTOPICS};
 	bool good = true;
 	char buf[64];
 	int i;
 
+	tap_case("random operations agree with the model (seed %d)", (int)seed);
 	r.names = intern_new();
 	r.topics = topics_new(r.names, key);
 	for (i = 0; i < 30000 && good; i++)
@@ -395,20 +424,20 @@ random_run(uint64_t seed)
 	for (unsigned s = 0; s < NSUBS; s++)
 		good =
 		    good && intern_find(r.names, numbered(buf, "sub", s)) == 0;
-	ok(good, "and no name is left in use");
+	ok(good, "no interned name is leaked");
 	intern_free(r.names);
 }
 
 int
 main(void)
 {
-	names_by_uses();
-	names_of_all_lengths();
-	topics_by_name();
-	subscriptions();
-	positions_and_rules();
-	kinds_of_preferences();
+	test_intern_references();
+	test_intern_lengths();
+	test_topics();
+	test_subscriptions();
+	test_positions_and_policies();
+	test_preferences_limit();
 	for (uint64_t seed = 1; seed <= 8; seed++)
-		random_run(seed);
+		test_against_model(seed);
 	return (tap_done());
 }

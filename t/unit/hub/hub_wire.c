@@ -68,7 +68,7 @@ replay_frame(const char *where, const char *hex, bool request, bool raw)
 	}
 	if (is_int(status, BK_OK, "%s is decoded and encoded", where))
 		is_mem(bk_buf_head(&once), bk_buf_len(&once), frame.data,
-		    frame.len, "%s comes out as it went in", where);
+		    frame.len, "%s re-encodes to the same bytes", where);
 	bk_buf_fini(&once);
 	bk_buf_fini(&twice);
 	free(bytes);
@@ -113,7 +113,7 @@ is_unfit(const char *name, bool request)
 }
 
 static void
-frames_of_java(void)
+test_captured_frames(void)
 {
 	char **lines = golden_lines("peer/hedwig.txt");
 	char where[128];
@@ -122,6 +122,7 @@ frames_of_java(void)
 	bool request;
 	int frames = 0;
 
+	tap_case("frames captured from Apache Hedwig re-encode unchanged");
 	for (int i = 0; lines[i] != NULL; i++) {
 		if (lines[i][0] == '#' || lines[i][0] == '=' ||
 		    !parse_line(lines[i], &name, &request, &hex) ||
@@ -132,8 +133,7 @@ frames_of_java(void)
 		replay_frame(where, hex, request, is_raw(name));
 		frames++;
 	}
-	ok(frames >= 700, "all %d frames of Java's peers are understood",
-	    frames);
+	ok(frames >= 700, "the capture has at least 700 frames (%d)", frames);
 	golden_free(lines);
 }
 
@@ -206,8 +206,9 @@ static const struct {
 };
 
 static void
-frames_by_hand(void)
+test_handwritten_frames(void)
 {
+	tap_case("handwritten frames re-encode unchanged");
 	for (size_t i = 0; i < sizeof(worked) / sizeof(worked[0]); i++)
 		replay_frame(worked[i].what, worked[i].hex, worked[i].request,
 		    false);
@@ -233,14 +234,14 @@ static const struct {
     {BK_EPROTO, true, "0801 1000" TOPIC, "no transaction"},
     {BK_EPROTO, true, HEAD, "no topic"},
     {BK_EBADREQ, true, HEAD TOPIC, "PUBLISH without its part"},
-    {BK_EBADREQ, true, HEAD TOPIC "d03e 63", "an unknown question"},
+    {BK_EBADREQ, true, HEAD TOPIC "d03e 63", "an unknown query"},
     {BK_EPROTO, true, HEAD TOPIC "a20300", "PUBLISH without a message"},
     {BK_EPROTO, true, HEAD TOPIC "a20302 1200", "a message without a body"},
     {BK_EBADREQ, true, HEAD "3200 a20304 1202 0a00", "an empty topic"},
     {BK_EPROTO, true, HEAD TOPIC "a20307 1205 0a00 2201 ff",
-	"a header that is none"},
+	"a malformed header"},
     {BK_EPROTO, true, HEAD TOPIC "a2030b 1209 0a00 2205 0a03 0a01 ff",
-	"properties that are none"},
+	"malformed properties"},
     {BK_EPROTO, true, HEAD TOPIC "a2030a 1208 0a00 1a04 1202 1001",
 	"another region's id without the region"},
     {BK_EPROTO, true, "0801 1001 2001" TOPIC "aa0302 1800",
@@ -258,7 +259,7 @@ static const struct {
 };
 
 static void
-what_is_no_frame(void)
+test_malformed(void)
 {
 	struct bk_hub_request req;
 	struct bk_hub_response res;
@@ -266,6 +267,7 @@ what_is_no_frame(void)
 	uint8_t *bytes;
 	size_t len;
 
+	tap_case("malformed frames are rejected");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		bytes = golden_bytes(bad[i].hex, &len);
 		status = bad[i].request ?
@@ -281,7 +283,7 @@ what_is_no_frame(void)
 /* The extensions of this implementation. */
 
 static void
-our_requests(void)
+test_request_extensions(void)
 {
 	const struct bk_hub_request publish = {
 	    .txn_id = 9,
@@ -311,6 +313,7 @@ our_requests(void)
 	struct bk_hub_request r;
 	struct bk_buf out;
 
+	tap_case("extension fields of requests survive encoding");
 	bk_buf_init(&out);
 	ok(bk_hub_request_encode(&publish, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
@@ -324,26 +327,26 @@ our_requests(void)
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
 		r.seek == BK_SEEK_ID && r.seek_to == 77 &&
 		r.sub_flags == subscribe.sub_flags,
-	    "a subscription keeps where it begins");
+	    "a SUBSCRIBE keeps its seek and flags");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_request_encode(&keep, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
 		r.ask == BK_ASK_KEEP &&
 		memcmp(&r.keep, &keep.keep, sizeof(r.keep)) == 0,
-	    "a keep rule is kept");
+	    "a retention policy keeps its limits");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_request_encode(&lost, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
 		r.ask == BK_ASK_LOST && r.shard == 5 && r.epoch == 6 &&
 		r.cursor == 7 && r.topic.len > 0,
-	    "a question without a topic names one");
+	    "a query without a topic gets a placeholder topic");
 	bk_buf_fini(&out);
 }
 
 static void
-limits(void)
+test_limits(void)
 {
 	static const uint8_t bytes[BK_HUB_BODY_MAX + 1];
 	struct bk_hub_request r = {
@@ -353,26 +356,27 @@ limits(void)
 	struct bk_hub_request got;
 	struct bk_buf out;
 
+	tap_case("topic names and bodies are limited in size");
 	bk_buf_init(&out);
 	ok(bk_hub_request_encode(&r, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &got) == BK_OK &&
 		got.message.body.len == BK_HUB_BODY_MAX,
-	    "the longest name and the largest body pass");
+	    "the longest name and the largest body are accepted");
 	bk_buf_fini(&out);
 	r.topic.len++;
 	ok(bk_hub_request_encode(&r, &out) == -1 && errno == EMSGSIZE,
-	    "a longer name does not");
+	    "a longer name is rejected");
 	r.topic.len--;
 	r.message.body.len++;
 	ok(bk_hub_request_encode(&r, &out) == -1 && errno == EMSGSIZE,
-	    "nor a larger body");
-	ok(bk_buf_len(&out) == 0, "and nothing was appended");
+	    "a larger body is rejected");
+	ok(bk_buf_len(&out) == 0, "a rejected request appends nothing");
 	bk_buf_fini(&out);
 }
 
 static void
-deliveries(void)
+test_deliveries(void)
 {
 	struct bk_hub_response r = {
 	    .has_message = true,
@@ -389,6 +393,8 @@ deliveries(void)
 	struct bk_buf one;
 	struct bk_buf other;
 
+	tap_case("a delivery built from an encoded Message equals the full "
+		 "encoding");
 	bk_buf_init(&message);
 	bk_buf_init(&one);
 	bk_buf_init(&other);
@@ -397,14 +403,14 @@ deliveries(void)
 		    &one) == 0 &&
 		bk_hub_response_encode(&r, &other) == 0 &&
 		bk_bytes_equal(content(&one), content(&other)),
-	    "a delivery is the same by both ways");
+	    "both encodings are identical");
 	bk_buf_fini(&message);
 	bk_buf_fini(&one);
 	bk_buf_fini(&other);
 }
 
 static void
-properties(void)
+test_properties(void)
 {
 	struct bk_buf map;
 	struct bk_buf header;
@@ -413,12 +419,13 @@ properties(void)
 	struct bk_bytes value;
 	struct bk_bytes found;
 
+	tap_case("message properties are decoded in order");
 	bk_buf_init(&map);
 	bk_buf_init(&header);
 	ok(bk_hub_map_put(&map, BYTES("type"), BYTES("History")) == 0 &&
 		bk_hub_map_put(&map, BYTES("x"), BYTES("")) == 0 &&
 		bk_hub_header_put(&header, content(&map)) == 0,
-	    "a header is made");
+	    "a header is encoded");
 	found = bk_hub_properties(content(&header));
 	bk_cursor_init(&c, found.data, found.len);
 	ok(bk_hub_map_next(&c, &key, &value) &&
@@ -427,13 +434,13 @@ properties(void)
 		bk_hub_map_next(&c, &key, &value) &&
 		bk_bytes_equal(key, BYTES("x")) && value.len == 0 &&
 		!bk_hub_map_next(&c, &key, &value) && bk_cursor_done(&c),
-	    "and its properties are found in order");
+	    "the properties are found in order");
 	bk_buf_fini(&map);
 	bk_buf_fini(&header);
 }
 
 static void
-answers(void)
+test_admin_responses(void)
 {
 	const struct bk_hub_owners o = {
 	    .region = BYTES("here"),
@@ -457,6 +464,7 @@ answers(void)
 	struct bk_buf subs;
 	struct bk_buf out;
 
+	tap_case("the owner map and the topic state survive encoding");
 	bk_buf_init(&out);
 	bk_buf_init(&subs);
 	ok(bk_hub_owners_put(&o, &out) == 0 &&
@@ -466,28 +474,28 @@ answers(void)
 		bk_bytes_equal(owners.owners, o.owners) &&
 		bk_bytes_equal(owners.hubs, o.hubs) && owners.nshards == 2 &&
 		owners.version == 7 && owners.self == 1,
-	    "the map of owners is read as written");
+	    "the owner map is decoded unchanged");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_sub_state_put(&sub, &subs) == 0 &&
 		bk_hub_sub_state_put(&sub, &subs) == 0,
-	    "two subscriptions");
+	    "two subscriptions are encoded");
 	t.subs = content(&subs);
 	ok(bk_hub_topic_state_put(&t, &out) == 0 &&
 		bk_hub_topic_state_decode(content(&out), &t) == BK_OK &&
 		t.shard == 1 && t.first == 2 && t.last == 3,
-	    "a topic's state is read as written");
+	    "the topic's state is decoded unchanged");
 	bk_cursor_init(&c, t.subs.data, t.subs.len);
 	ok(bk_hub_sub_state_next(&c, &got) && bk_hub_sub_state_next(&c, &got) &&
 		bk_bytes_equal(got.name, sub.name) && got.consumed == 4 &&
 		got.connected && got.prefs.window == 9 &&
 		!bk_hub_sub_state_next(&c, &got) && bk_cursor_done(&c),
-	    "with both subscriptions");
+	    "both subscriptions are decoded");
 	bk_buf_fini(&out);
 	bk_buf_fini(&subs);
 }
 
 static void
-relays(void)
+test_region_messages(void)
 {
 	static const uint8_t bytes[] = "\x0a\x03"
 				       "fra"
@@ -512,39 +520,40 @@ relays(void)
 	struct bk_cursor c;
 	size_t len, sound = 0;
 
+	tap_case("messages between regions have the expected encoding");
 	bk_buf_init(&items);
 	bk_buf_init(&out);
 	ok(region_item_put(&gone, &items) == 0 &&
 		region_item_put(&empty, &items) == 0,
-	    "two items");
+	    "two items are encoded");
 	r.items = content(&items);
-	ok(region_msg_put(&r, &out) == 0, "a message between regions");
+	ok(region_msg_put(&r, &out) == 0, "the message is encoded");
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), bytes, sizeof(bytes) - 1,
-	    "has these bytes");
+	    "the message has the expected bytes");
 	ok(region_msg_decode(content(&out), &r) == BK_OK &&
 		bk_bytes_equal(r.region, BYTES("fra")) && r.nshards == 16 &&
 		r.ledger == 7 && r.entry == 8,
-	    "and is read as written");
+	    "the message is decoded unchanged");
 	bk_cursor_init(&c, r.items.data, r.items.len);
 	ok(region_item_next(&c, &item) &&
 		bk_bytes_equal(item.topic, BYTES("news")) && item.last == 9 &&
 		item.gone && region_item_next(&c, &item) &&
 		bk_bytes_equal(item.topic, BYTES("b")) && !item.gone &&
 		!region_item_next(&c, &item) && !c.failed,
-	    "with its items");
+	    "both items are decoded");
 	for (len = 0; len < r.items.len; len++) {
 		bk_cursor_init(&c, r.items.data, len);
 		while (region_item_next(&c, &item))
 			continue;
 		sound += !c.failed;
 	}
-	is_int(sound, 2, "items that are cut are none");
+	is_int(sound, 2, "truncated items are rejected");
 	bk_buf_fini(&items);
 	bk_buf_fini(&out);
 }
 
 static void
-states_of_regions(void)
+test_region_status(void)
 {
 	const struct region_status s = {.name = BYTES("fra"),
 	    .state = BYTES("up"),
@@ -559,30 +568,31 @@ states_of_regions(void)
 	struct bk_cursor c;
 	struct bk_buf out;
 
+	tap_case("a region's status survives encoding");
 	bk_buf_init(&out);
-	ok(region_status_put(&s, &out) == 0, "a region's state");
+	ok(region_status_put(&s, &out) == 0, "the status is encoded");
 	bk_cursor_init(&c, bk_buf_head(&out), bk_buf_len(&out));
 	ok(region_status_next(&c, &got) && bk_bytes_equal(got.name, s.name) &&
 		bk_bytes_equal(got.state, s.state) && got.shards == 1 &&
 		got.followed == 2 && got.received == 3 && got.repeated == 4 &&
 		got.sent == 5 && got.lag_ms == 6 && got.lost == 7 &&
 		!region_status_next(&c, &got) && bk_cursor_done(&c),
-	    "is read as written");
+	    "the status is decoded unchanged");
 	bk_buf_fini(&out);
 }
 
 int
 main(void)
 {
-	relays();
-	states_of_regions();
-	frames_of_java();
-	frames_by_hand();
-	what_is_no_frame();
-	our_requests();
-	limits();
-	deliveries();
-	properties();
-	answers();
+	test_region_messages();
+	test_region_status();
+	test_captured_frames();
+	test_handwritten_frames();
+	test_malformed();
+	test_request_extensions();
+	test_limits();
+	test_deliveries();
+	test_properties();
+	test_admin_responses();
 	return (tap_done());
 }
