@@ -1,4 +1,4 @@
-/* buf.c - checked bytes in and out, and a growing buffer. */
+/* buf.c - a bounds-checked read cursor and a growable byte buffer. */
 #include "base/buf.h"
 
 #include <errno.h>
@@ -15,7 +15,7 @@ void
 bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
 {
 	c->p = data;
-	c->end = len > 0 ? c->p + len : c->p; /* which may be NULL */
+	c->end = len > 0 ? c->p + len : c->p; /* c->p may be NULL. */
 	c->failed = false;
 }
 
@@ -109,7 +109,7 @@ bk_buf_fini(struct bk_buf *b)
 	bk_buf_init(b);
 }
 
-/* Move the content to the front, so that the room behind it is in one piece. */
+/* Move the content to the front, so that the free space is contiguous. */
 static void
 compact(struct bk_buf *b)
 {
@@ -133,7 +133,7 @@ bk_buf_reserve(struct bk_buf *b, size_t need)
 		errno = ENOMEM;
 		return (NULL);
 	}
-	/* Moving pays only if it frees at least half of the buffer. */
+	/* Compacting is only worthwhile if it frees half of the buffer. */
 	if (len + need <= b->cap && b->start >= b->cap / 2) {
 		compact(b);
 		return (b->data + b->end);

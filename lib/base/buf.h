@@ -1,6 +1,6 @@
 /*
- * buf.h - bytes in and out: big-endian integers, a checked cursor, a growing
- * buffer. Everything that goes to or comes from wire and disk passes here.
+ * buf.h - byte slices, big-endian integers, a bounds-checked read cursor and a
+ * growable buffer. The wire and disk codecs are built on these.
  */
 #ifndef BK_BUF_H
 #define BK_BUF_H
@@ -10,13 +10,13 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Bytes owned by someone else. */
+/* A slice of bytes. It does not own the memory that it points to. */
 struct bk_bytes {
 	const uint8_t *data;
 	size_t len;
 };
 
-/* Those of a string, without its NUL. */
+/* Return a slice of the string, without its terminating NUL. */
 static inline struct bk_bytes
 bk_text_bytes(const char *text)
 {
@@ -30,7 +30,7 @@ bk_bytes_equal(struct bk_bytes a, struct bk_bytes b)
 	    (a.len == 0 || memcmp(a.data, b.data, a.len) == 0));
 }
 
-/* Big-endian integers at p; the caller has checked the room. */
+/* Read or write a big-endian integer at p. The caller checks the bounds. */
 static inline uint16_t
 bk_be16_get(const uint8_t *p)
 {
@@ -73,7 +73,10 @@ bk_be64_put(uint8_t *p, uint64_t v)
 	bk_be32_put(p + 4, (uint32_t)v);
 }
 
-/* A base-128 varint at p (protobuf), which has room for 10 bytes; its size. */
+/*
+ * Write a protobuf varint to p, which must have space for 10 bytes. Returns the
+ * number of bytes written.
+ */
 static inline size_t
 bk_varint_put(uint8_t *p, uint64_t v)
 {
@@ -88,9 +91,9 @@ bk_varint_put(uint8_t *p, uint64_t v)
 }
 
 /*
- * A cursor over bytes it does not own. A get that does not fit returns 0 (or
- * an empty slice) and sets failed, which stays set: check once at the end with
- * bk_cursor_done().
+ * A read position in a byte slice. A read past the end returns 0 (or an empty
+ * slice) and sets failed, which stays set. A decoder therefore needs only one
+ * check, bk_cursor_done(), at its end.
  */
 struct bk_cursor {
 	const uint8_t *p;
@@ -104,16 +107,16 @@ uint8_t bk_cursor_u8(struct bk_cursor *c);
 uint16_t bk_cursor_u16(struct bk_cursor *c);
 uint32_t bk_cursor_u32(struct bk_cursor *c);
 uint64_t bk_cursor_u64(struct bk_cursor *c);
-/* A slice of the next len bytes, not copied. */
+/* Return a slice of the next len bytes, without copying them. */
 struct bk_bytes bk_cursor_bytes(struct bk_cursor *c, size_t len);
-/* Base-128 varint of up to ten bytes (protobuf). */
+/* Read a protobuf varint of up to ten bytes. */
 uint64_t bk_cursor_varint(struct bk_cursor *c);
-/* True if nothing failed and nothing is left over. */
+/* Return true if no read failed and all input was consumed. */
 bool bk_cursor_done(const struct bk_cursor *c);
 
 /*
- * A growing buffer with a read position: bytes are appended at the end and
- * taken from the front. The content is data[start..end).
+ * A growable byte queue. Bytes are appended at the end and consumed from the
+ * front. The content is data[start..end).
  */
 struct bk_buf {
 	uint8_t *data;
@@ -123,13 +126,19 @@ struct bk_buf {
 };
 
 void bk_buf_init(struct bk_buf *b);
-/* Free the memory; the buffer is empty and usable again. */
+/* Free the memory. The buffer is then empty and can be used again. */
 void bk_buf_fini(struct bk_buf *b);
-/* Room for at least need more bytes at the returned place, or NULL with errno
- * ENOMEM. The bytes count only after bk_buf_commit(). Moves what is there. */
+/*
+ * Return a pointer to at least need free bytes at the end of the buffer, or
+ * NULL with errno ENOMEM. Bytes written there become content only after
+ * bk_buf_commit(). The existing content may move.
+ */
 uint8_t *bk_buf_reserve(struct bk_buf *b, size_t need);
 void bk_buf_commit(struct bk_buf *b, size_t len);
-/* Append; 0, or -1 with errno ENOMEM and nothing appended. */
+/*
+ * Append to the buffer. Return 0, or -1 with errno ENOMEM and the buffer
+ * unchanged.
+ */
 int bk_buf_put(struct bk_buf *b, const void *data, size_t len);
 int bk_buf_put_u8(struct bk_buf *b, uint8_t v);
 int bk_buf_put_u16(struct bk_buf *b, uint16_t v);
@@ -138,8 +147,10 @@ int bk_buf_put_u64(struct bk_buf *b, uint64_t v);
 int bk_buf_put_varint(struct bk_buf *b, uint64_t v);
 int bk_buf_printf(struct bk_buf *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* Take len bytes (at most what is there) off the front. An emptied buffer
- * gives back memory beyond 256 KiB. */
+/*
+ * Remove up to len bytes from the front. A buffer that becomes empty frees its
+ * memory if that is more than 256 KiB.
+ */
 void bk_buf_consume(struct bk_buf *b, size_t len);
 
 static inline size_t
@@ -148,7 +159,7 @@ bk_buf_len(const struct bk_buf *b)
 	return (b->end - b->start);
 }
 
-/* The first byte; may be NULL when there is none. */
+/* Return a pointer to the content. It may be NULL if the buffer is empty. */
 static inline uint8_t *
 bk_buf_head(const struct bk_buf *b)
 {

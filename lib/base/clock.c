@@ -1,4 +1,4 @@
-/* clock.c - see clock.h. */
+/* clock.c - reads the wall clock. */
 #include "base/clock.h"
 
 #include <sys/syscall.h>
@@ -19,7 +19,10 @@ bk_host_ms(void)
 {
 	struct timespec now = {0, 0};
 
-	/* This system call fills in two longs, which not every timespec is. */
+	/*
+	 * The raw system call writes two longs, and struct timespec has a
+	 * different layout on some platforms.
+	 */
 	if (sizeof(now.tv_sec) != sizeof(long) ||
 	    syscall(SYS_clock_gettime, CLOCK_REALTIME, &now) != 0)
 		return (bk_wall_ms());

@@ -1,4 +1,4 @@
-/* dir.c - see dir.h. */
+/* dir.c - creates directories durably and reads their entries. */
 #include "base/dir.h"
 
 #include <errno.h>
@@ -31,8 +31,11 @@ bk_dir_sync_parent(const char *path)
 	return (r);
 }
 
-/* One that is there may have been made by somebody who was killed before the
- * sync; where that cannot be made up for, it is as good as any other. */
+/*
+ * Create one directory and sync its parent. The parent is synced even if the
+ * directory exists, because its creator may have been killed before the sync.
+ * In that case a failed sync is ignored.
+ */
 static int
 make_one(const char *path, mode_t mode, bool *made)
 {

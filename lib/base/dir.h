@@ -1,5 +1,5 @@
 /*
- * dir.h - directories: making them so that they stay, reading them to the end.
+ * dir.h - durable creation of directories, and readdir(3) with error reporting.
  */
 #ifndef BK_DIR_H
 #define BK_DIR_H
@@ -7,18 +7,25 @@
 #include <dirent.h>
 #include <stdbool.h>
 
-/* Make a directory (mode 0700) and those above it (0755) where they are missing,
- * and make their names durable: a new directory is lost with the power, and all
- * that is synced in it, until the one above it is synced. *made (or NULL): it
- * was not there. 0, or -1 with errno set. */
+/*
+ * Create a directory (mode 0700) and any missing parents (mode 0755), and sync
+ * the parent of each. Without that sync, a power failure can lose a new
+ * directory along with all files synced in it.
+ *
+ * If made is not NULL, *made is set to whether the directory is new. Returns 0,
+ * or -1 with errno.
+ */
 int bk_dir_make(const char *path, bool *made);
 
 /* Syncs the directory that contains an existing path. Returns 0, or -1 with errno,
  * for example if that directory is writable but not readable. */
 int bk_dir_sync_parent(const char *path);
 
-/* The next name in a directory, good until the next call: 1; 0 after the last one,
- * or -1 with errno set: there may be more. */
+/*
+ * Read the next directory entry. Returns 1 and sets *name, which is valid until
+ * the next call. Returns 0 at the end, or -1 with errno if the listing is
+ * incomplete.
+ */
 int bk_dir_next(DIR *d, const char **name);
 
 #endif

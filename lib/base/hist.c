@@ -1,10 +1,13 @@
-/* hist.c - log-linear buckets. */
+/* hist.c - a histogram with log-linear buckets. */
 #include "base/hist.h"
 
 #define STEPS (UINT64_C(1) << BK_HIST_STEP_BITS)
 
-/* Values below STEPS have a bucket each; above, the STEP_BITS bits behind the
- * leading one choose within its power of two. */
+/*
+ * Each value below STEPS has its own bucket. For a larger value, the
+ * BK_HIST_STEP_BITS bits after the leading 1 bit select a bucket within its
+ * power of two.
+ */
 static unsigned
 bucket_of(uint64_t value)
 {
@@ -17,7 +20,7 @@ bucket_of(uint64_t value)
 	    (unsigned)((value >> shift) - STEPS));
 }
 
-/* The greatest value that falls into a bucket. */
+/* Return the largest value that falls into a bucket. */
 static uint64_t
 bucket_top(unsigned bucket)
 {

@@ -1,13 +1,14 @@
 /*
- * hist.h - a log-linear histogram of durations or sizes: 1.6 % error over the
- * whole range of 64 bits, fixed size, empty when all is 0. Not thread-safe.
+ * hist.h - a fixed-size histogram of durations or sizes. It covers all 64-bit
+ * values with an error of at most 1.6%. A zeroed struct is an empty histogram.
+ * It is not thread-safe.
  */
 #ifndef BK_HIST_H
 #define BK_HIST_H
 
 #include <stdint.h>
 
-/* 64 linear steps in each power of two. */
+/* Each power of two is divided into 64 buckets of equal width. */
 #define BK_HIST_STEP_BITS 6
 #define BK_HIST_BUCKETS ((64 - BK_HIST_STEP_BITS + 1) << BK_HIST_STEP_BITS)
 
@@ -19,12 +20,17 @@ struct bk_hist {
 };
 
 void bk_hist_add(struct bk_hist *h, uint64_t value);
-/* The same value n times. */
+/* Record a value n times. */
 void bk_hist_add_many(struct bk_hist *h, uint64_t value, uint64_t n);
-/* The value below which this share (0 to 1) of all lies, at most one step too
- * high; 0 when empty. */
+/*
+ * Return the quantile for a fraction from 0 to 1, such as 0.99. The result is
+ * at most one bucket too high. An empty histogram returns 0.
+ */
 uint64_t bk_hist_quantile(const struct bk_hist *h, double share);
-/* How many values were at most limit (rounded up to a step). */
+/*
+ * Return the number of values up to limit, which is rounded up to the end of
+ * its bucket.
+ */
 uint64_t bk_hist_at_most(const struct bk_hist *h, uint64_t limit);
 
 #endif

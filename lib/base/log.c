@@ -1,4 +1,4 @@
-/* log.c - lines to standard error or to a callback. */
+/* log.c - formats log lines and writes them to standard error or a callback. */
 #include "base/log.h"
 
 #include <errno.h>
@@ -48,7 +48,10 @@ bk_log_to(bk_log_fn *fn, void *arg)
 	state.arg = arg;
 }
 
-/* One write(2) a line, so that lines of several processes do not mix. */
+/*
+ * Use one write(2) per line, so that the lines of several processes do not
+ * interleave.
+ */
 static void
 to_stderr(enum bk_severity severity, const char *line)
 {
@@ -65,13 +68,15 @@ to_stderr(enum bk_severity severity, const char *line)
 		n = (int)sizeof(out) - 1;
 		out[n - 1] = '\n';
 	}
-	/* Nobody is left to tell when standard error cannot be written. */
+	/* A failed write to standard error cannot be reported anywhere. */
 	if (write(STDERR_FILENO, out, (size_t)n) == -1)
 		return;
 }
 
-/* Names come from outside, and may have any byte: a line stays one, and tells a
- * terminal nothing. */
+/*
+ * Replace control characters. A logged name can contain any byte, and must not
+ * split the line or send escape sequences to a terminal.
+ */
 static void
 make_plain(char *line)
 {

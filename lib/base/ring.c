@@ -1,4 +1,4 @@
-/* ring.c - see ring.h. */
+/* ring.c - grows a ring buffer. */
 #include "base/ring.h"
 
 #include <stdint.h>

@@ -1,15 +1,18 @@
 /*
- * ring.h - growing a ring: an array of a power of two items that are taken at
- * one end and put at the other, the nth at (first + n) & (cap - 1).
+ * ring.h - growth of ring buffers. A ring is a FIFO queue in an array whose
+ * capacity is a power of two. Item n is at index (first + n) & (cap - 1).
  */
 #ifndef BK_RING_H
 #define BK_RING_H
 
 #include <stddef.h>
 
-/* Make a full ring twice as large, or an empty one of least items, a power of
- * two. Returns the new array, in which the first item is at 0, and frees the old
- * one; NULL with errno ENOMEM, and all stays as it was. */
+/*
+ * Double the capacity of a full ring. If *cap is 0, allocate min_cap items,
+ * which must be a power of two. Frees the old array and returns the new one,
+ * with the first item at index 0. On failure, returns NULL with errno ENOMEM
+ * and changes nothing.
+ */
 void *bk_ring_grow(void *ring, size_t item_size, size_t *first, size_t *cap,
     size_t least);
 

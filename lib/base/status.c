@@ -1,4 +1,4 @@
-/* status.c - the table behind status.h. */
+/* status.c - the name, message and exit status of each status code. */
 #include "base/status.h"
 
 #include <stddef.h>

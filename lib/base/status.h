@@ -1,10 +1,11 @@
 /*
- * status.h - one table of results for every layer: what a bookie answers, what
- * the metadata store answers, and what goes wrong on this side.
+ * status.h - the status codes that all layers share: responses of bookies and
+ * of the metadata store, and errors detected locally.
  *
- * Each status has a short name for machines ("ENOENTRY"), a text for people
- * ("no such entry") and the exit status a program ends with when this is the
- * reason (sysexits.h; bk(7) lists them).
+ * Each code has a symbolic name ("ENOENTRY"), a message ("no such entry") and
+ * the sysexits.h status with which a program exits for that error. bk(7) lists
+ * the exit statuses. The names are stored in the results of admin commands, so
+ * they must not change.
  */
 #ifndef BK_STATUS_H
 #define BK_STATUS_H
@@ -12,74 +13,82 @@
 enum bk_status {
 	BK_OK = 0,
 
-	/* What a bookie answers (bookie wire, result codes). */
-	BK_ENOLEDGER,     /* the bookie has nothing of this ledger */
-	BK_ENOENTRY,      /* the ledger is known, the entry is not there */
-	BK_EBADREQ,       /* the request makes no sense */
-	BK_EIO,           /* the bookie's storage failed, or it cannot prove an
-	                     absence */
-	BK_EUA,           /* wrong password (master key) */
-	BK_EBADVERSION,   /* protocol version not spoken */
-	BK_EFENCED,       /* another client recovers this ledger */
-	BK_EREADONLY,     /* the bookie takes no new entries */
-	BK_ETOOMANY,      /* the bookie is overloaded; try again */
-	BK_EUNKNOWNSTATE, /* the bookie may have lost entries of this ledger */
+	/* Result codes of the bookie protocol. */
+	BK_ENOLEDGER, /* The bookie has no data for this ledger. */
+	BK_ENOENTRY,  /* The bookie has the ledger but not the entry. */
+	BK_EBADREQ,   /* The request is malformed. */
+	/*
+	 * The bookie's storage failed, or it cannot be sure that the entry is
+	 * absent.
+	 */
+	BK_EIO,
+	BK_EUA,         /* Unauthorized: the master key (password) is wrong. */
+	BK_EBADVERSION, /* The protocol version is not supported. */
+	BK_EFENCED,     /* Another client has fenced the ledger. */
+	BK_EREADONLY,   /* The bookie accepts no new entries. */
+	BK_ETOOMANY,    /* The bookie is overloaded; retry later. */
+	BK_EUNKNOWNSTATE, /* The bookie may have lost entries of the ledger. */
 
-	/* What a client finds out about bookies and ledgers. */
-	BK_EUNREACHABLE, /* no connection, or lost before the answer */
-	BK_ETIMEOUT,     /* no answer in time */
-	BK_EDIGEST,      /* the entry's digest is wrong */
-	BK_EPROTO,       /* the peer broke the protocol */
-	BK_ETLS,         /* the peer demands TLS */
-	BK_ESASL,        /* the peer demands SASL or another login */
-	BK_ENOTENOUGH,   /* too few bookies */
-	BK_ECLOSED,      /* the ledger is closed */
-	BK_EUNDECIDED,   /* recovery could not tell present from absent */
-	BK_EOUTCOME,     /* may or may not have been stored */
-	BK_ENOTCLOSED,   /* the ledger is still open */
-	BK_ESEALED,      /* sealed, and no key was given */
-	BK_EPLAIN,       /* not sealed, and a key was given */
-	BK_ENOKEY,       /* sealed with a key that we do not have */
-	BK_ESEAL,        /* the seal is broken: changed, or of another place */
+	/* Errors that a client detects when it uses bookies and ledgers. */
+	BK_EUNREACHABLE, /* The connection failed before the response. */
+	BK_ETIMEOUT,     /* The request timed out. */
+	BK_EDIGEST,      /* The entry's digest does not match. */
+	BK_EPROTO,       /* The peer violated the protocol. */
+	BK_ETLS,         /* The peer requires TLS. */
+	BK_ESASL,        /* The peer requires SASL or other authentication. */
+	BK_ENOTENOUGH,   /* Too few bookies are available. */
+	BK_ECLOSED,      /* The ledger is closed. */
+	BK_EUNDECIDED,   /* Recovery cannot determine if an entry exists. */
+	BK_EOUTCOME,     /* The write may or may not have been stored. */
+	BK_ENOTCLOSED,   /* The ledger is still open. */
+	BK_ESEALED,      /* The data is encrypted, but no key was given. */
+	BK_EPLAIN,       /* A key was given, but the data is not encrypted. */
+	BK_ENOKEY,       /* The encryption key is not in the key file. */
+	BK_ESEAL,        /* Decryption failed: data modified or moved. */
 
-	/* What the metadata store answers. */
-	BK_ENONODE,   /* no such node */
-	BK_EEXIST,    /* exists already */
-	BK_EVERSION,  /* compare-and-set lost */
-	BK_ENOTEMPTY, /* the node has children */
-	BK_ESTORE,    /* the store was lost before it answered: unknown */
-	BK_ESESSION,  /* the session has expired */
-	BK_EACCESS,   /* the store refuses this identity */
-	BK_EBADMETA,  /* unreadable or inconsistent metadata */
-	BK_ENEWER,    /* of a version that is not known here */
+	/* Results of metadata store operations. */
+	BK_ENONODE,   /* The node does not exist. */
+	BK_EEXIST,    /* The node already exists. */
+	BK_EVERSION,  /* A compare-and-set found another version. */
+	BK_ENOTEMPTY, /* The node has children. */
+	BK_ESTORE,    /* The connection was lost; the outcome is unknown. */
+	BK_ESESSION,  /* The session has expired. */
+	BK_EACCESS,   /* The store denies access to this identity. */
+	BK_EBADMETA,  /* The metadata is unreadable or inconsistent. */
+	BK_ENEWER,    /* The metadata has an unknown format version. */
 
-	/* What is wrong on this side. */
-	BK_ENONAME,   /* no ledgers are kept under this name */
-	BK_EHELD,     /* the name has another writer */
-	BK_EINVAL,    /* an argument makes no sense */
-	BK_ETOOBIG,   /* larger than a stated limit */
-	BK_ENOMEM,    /* out of memory */
-	BK_ESYS,      /* a system call failed; errno tells */
-	BK_ENOSPACE,  /* local disk full */
-	BK_EDAMAGE,   /* local data is damaged */
-	BK_ECONFIG,   /* configuration, disk format or cookie does not fit */
-	BK_ECANCELED, /* given up on request */
+	/* Local errors. */
+	BK_ENONAME,   /* The named log does not exist. */
+	BK_EHELD,     /* Another writer has locked the named log. */
+	BK_EINVAL,    /* An argument is invalid. */
+	BK_ETOOBIG,   /* A size limit is exceeded. */
+	BK_ENOMEM,    /* A memory allocation failed. */
+	BK_ESYS,      /* A system call failed; see errno. */
+	BK_ENOSPACE,  /* The local disk is full. */
+	BK_EDAMAGE,   /* Data on the local disk is corrupt. */
+	BK_ECONFIG,   /* Mismatch of configuration, disk format or cookie. */
+	BK_ECANCELED, /* The caller canceled the operation. */
 
 	BK_NSTATUS
 };
 
-/* Name for machines, such as "ENOENTRY". Static; never NULL. */
+/* Return the symbolic name, such as "ENOENTRY", as a static string. */
 const char *bk_status_name(enum bk_status status);
 
-/* Text for people, such as "no such entry"; lower case, no full stop. Static;
- * never NULL, also for a value out of range. */
+/*
+ * Return the message, such as "no such entry", as a static string in lower case
+ * without a full stop. An invalid status also has a message.
+ */
 const char *bk_status_text(enum bk_status status);
 
-/* Exit status of a program that ends for this reason (0, 64 to 78). */
+/* Return the exit status for this result: 0, or 64 to 78. */
 int bk_status_exit(enum bk_status status);
 
-/* Whether a bookie said truthfully that it does not have it: ENOENTRY or
- * ENOLEDGER. Nothing else is ever counted as absence (client-protocol.md 0). */
+/*
+ * Return whether the status is a bookie's definite statement that it does not
+ * have an entry: BK_ENOENTRY or BK_ENOLEDGER. No other status may be treated as
+ * proof of absence.
+ */
 int bk_status_negative(enum bk_status status);
 
 #endif

@@ -1,4 +1,4 @@
-/* text.c - decodes typed text and splits it into lines. */
+/* text.c - decodes hand-written text files and splits them into lines. */
 #include "base/text.h"
 
 #include <errno.h>
@@ -196,8 +196,11 @@ same_bytes(struct bk_bytes a, struct bk_bytes b)
 static struct bk_text
 secret_reader(struct bk_bytes secret)
 {
-	/* A password lacks the final LF byte of its file. In big-endian UTF-16,
-	 * that leaves half a character. */
+	/*
+	 * bk_password_read() strips the final LF byte of a password file. In
+	 * big-endian UTF-16 that leaves half a character, which is dropped
+	 * here.
+	 */
 	if (secret.len % 2 == 1 && secret.data[0] == 0xfe &&
 	    secret.data[secret.len - 1] == 0)
 		secret.len--;

@@ -13,14 +13,17 @@
 
 #include <stdio.h>
 
-#define BK_TEXT_FILE_MAX (1 << 20) /* bytes of a configuration or key file */
+#define BK_TEXT_FILE_MAX (1 << 20) /* Size limit of a config or key file. */
 
 /* What starts a comment outside quotes. */
 enum bk_comments {
-	BK_COMMENTS_NONE,     /* nothing; blanks are preserved, too */
-	BK_COMMENTS_ANYWHERE, /* any "#" */
-	BK_COMMENTS_CONFIG, /* a word that starts with "#" or ";", or is "//" */
-	BK_COMMENTS_SPACED, /* a word that consists of "#" characters */
+	BK_COMMENTS_NONE,     /* No comments; blanks are preserved too. */
+	BK_COMMENTS_ANYWHERE, /* Any "#" starts a comment. */
+	/*
+	 * A comment starts at a word that begins with "#" or ";", or is "//".
+	 */
+	BK_COMMENTS_CONFIG,
+	BK_COMMENTS_SPACED, /* A comment starts at a word made of "#" only. */
 };
 
 /* The caller sets the first four members and zeroes the others. */
@@ -28,15 +31,15 @@ struct bk_text {
 	struct bk_bytes input; /* the bytes that have not been read yet */
 	bool more;             /* the caller will refill input */
 	enum bk_comments comments;
-	size_t max; /* bytes of a line; 0 means no limit */
+	size_t max; /* Maximum line length in bytes; 0 means no limit. */
 
-	unsigned number; /* of the current line, counted from 1 */
-	size_t start;    /* offset of that line in the whole input */
+	unsigned number; /* Number of the current line, starting at 1. */
+	size_t start;    /* Offset of the current line in the input. */
 	const char *why; /* the reason for a failure, or NULL */
 
-	/* Private. */
+	/* The remaining members are private to text.c. */
 	struct bk_buf line;
-	uint8_t byte; /* the input of bk_text_read() */
+	uint8_t byte; /* One-byte input buffer for bk_text_read(). */
 	size_t offset;
 	enum { BK_UTF8, BK_UTF16_LE, BK_UTF16_BE } encoding;
 	uint8_t unit[4]; /* an incomplete UTF-16 character */

@@ -1,4 +1,4 @@
-/* thread.c - see thread.h. */
+/* thread.c - starts helper threads and creates their condition variables. */
 #include "base/thread.h"
 
 #include <signal.h>

@@ -1,10 +1,12 @@
 /*
- * channel.c - handshake, then batches.
+ * channel.c - the handshake of an encrypted channel, and its data batches.
  *
- * Noise proves X25519 keys. Its payloads carry the Ed25519 key each of them was
- * made from, which is how people know the peer; the two are compared. A stream
- * starts with libsodium's header and an empty batch, so that a header altered on
- * its way is noticed at once.
+ * Noise authenticates X25519 keys, but peers are identified by Ed25519 keys.
+ * Each side therefore sends its Ed25519 key as the Noise payload, and the
+ * receiver checks that the X25519 key derives from it.
+ *
+ * Each stream starts with libsodium's header and an empty batch, so that a
+ * modified header is detected immediately.
  */
 #include "crypto/channel.h"
 
@@ -30,14 +32,15 @@ struct bk_channel {
 	struct bk_noise noise;
 	const struct bk_identity *self;
 	uint8_t peer[BK_PUBLIC_KEY];
-	uint8_t take_key[BK_NOISE_KEY]; /* until the peer's stream starts */
+	/* Kept until the peer's stream starts. */
+	uint8_t take_key[BK_NOISE_KEY];
 	stream sending, taking;
-	uint64_t sent; /* plain bytes with this key */
+	uint64_t sent; /* Plaintext bytes sent with the current key. */
 	bool is_initiator;
-	bool is_known;  /* who the peer is */
-	bool is_agreed; /* noise is done, and wiped */
+	bool is_known;  /* The peer's identity is verified. */
+	bool is_agreed; /* The Noise handshake is complete and wiped. */
 	bool sends, takes;
-	bool is_over; /* something was wrong */
+	bool is_over; /* An error made the channel unusable. */
 };
 
 struct bk_channel *
@@ -85,7 +88,7 @@ bk_channel_takes(const struct bk_channel *c)
 	return (c->takes);
 }
 
-/* The streams. */
+/* The encrypted streams. */
 
 static size_t
 start_sending(struct bk_channel *c, const uint8_t key[BK_NOISE_KEY],
@@ -155,13 +158,16 @@ write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
 {
 	struct bk_bytes id = {c->self->public, BK_PUBLIC_KEY};
 
-	/* The first one is open to all. */
+	/* The first message is not encrypted, so it omits the identity. */
 	if (c->noise.messages == 0)
 		id.len = 0;
 	return (bk_noise_write(&c->noise, id, out));
 }
 
-/* The identity a payload claims must be that of the key that was proved. */
+/*
+ * Check that the Ed25519 key in the payload corresponds to the X25519 key that
+ * Noise authenticated.
+ */
 static int
 meet(struct bk_channel *c, size_t len)
 {
@@ -175,7 +181,7 @@ meet(struct bk_channel *c, size_t len)
 	return (0);
 }
 
-/* Take a Noise message, whose payload is nothing or an identity. */
+/* Process a Noise message. Its payload is empty or the peer's identity. */
 static int
 read_next(struct bk_channel *c, struct bk_bytes message)
 {
@@ -192,7 +198,10 @@ read_next(struct bk_channel *c, struct bk_bytes message)
 	return (meet(c, len));
 }
 
-/* Noise is done: both keys are there, and this side's stream starts. */
+/*
+ * After the Noise handshake, derive the keys of both directions and start the
+ * sending stream.
+ */
 static size_t
 split(struct bk_channel *c, uint8_t out[START])
 {

@@ -1,4 +1,7 @@
-/* digest.c - entries sealed and verified; keys from passwords. */
+/*
+ * digest.c - computes and verifies entry digests, and derives keys from
+ * passwords.
+ */
 #include "crypto/digest.h"
 
 #include <isa-l/crc.h>
@@ -49,7 +52,7 @@ bk_digest_name(enum bk_digest_type type)
 	return ("unknown");
 }
 
-/* SHA1(prefix ++ password), bookie-protocol.md 4.3. */
+/* Compute SHA-1 of the prefix followed by the password, as BookKeeper does. */
 static void
 derive_key(const char *prefix, const void *password, size_t len,
     uint8_t key[BK_KEY_SIZE])
@@ -87,7 +90,10 @@ bk_digester_init(struct bk_digester *d, enum bk_digest_type type,
 	return (0);
 }
 
-/* HMAC-SHA1 (RFC 2104) over head ++ tail; the key is shorter than a block. */
+/*
+ * Compute HMAC-SHA1 (RFC 2104) of head followed by tail. The key is shorter
+ * than a block, so it needs no hashing.
+ */
 static void
 hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
     struct bk_bytes tail, uint8_t out[BK_KEY_SIZE])
@@ -113,13 +119,16 @@ hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
 	SHA1Final(out, &ctx);
 }
 
-/* ISA-L's iSCSI polynomial leaves initial and final inversion to the caller. */
+/*
+ * ISA-L's crc32_iscsi() leaves the initial and final inversion of CRC32C to the
+ * caller.
+ */
 static uint32_t
 crc32c(struct bk_bytes head, struct bk_bytes tail)
 {
 	uint32_t crc;
 
-	/* The library's signature lacks const; it does not write. */
+	/* crc32_iscsi() lacks const, but does not modify the data. */
 	crc = crc32_iscsi((unsigned char *)(uintptr_t)head.data, (int)head.len,
 	    0xffffffff);
 	crc = crc32_iscsi((unsigned char *)(uintptr_t)tail.data, (int)tail.len,
@@ -134,7 +143,7 @@ crc32(struct bk_bytes head, struct bk_bytes tail)
 	    tail.data, tail.len));
 }
 
-/* Digest of head ++ tail, d->size bytes to out. */
+/* Write the d->size byte digest of head followed by tail to out. */
 static void
 compute(const struct bk_digester *d, struct bk_bytes head, struct bk_bytes tail,
     uint8_t out[BK_DIGEST_MAX])

@@ -1,8 +1,8 @@
 /*
- * identity.c - key pairs and their files.
+ * identity.c - creates key pairs, and reads and writes key files.
  *
- * A file is one line: what it is, and the secret in base64. A comment before it
- * names the public half, for people.
+ * A key file has one line with the key type and the secret in base64. A comment
+ * before that line shows the public key to the administrator.
  */
 #include "crypto/identity.h"
 
@@ -48,7 +48,7 @@ bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],
 	    BASE64);
 }
 
-/* 32 bytes from base64, up to the end of the text or of the line. */
+/* Decode 32 bytes of base64 that end at a newline or at the end of the text. */
 static int
 parse(const char *text, uint8_t out[32])
 {
@@ -66,7 +66,7 @@ bk_public_key_parse(const char *text, uint8_t key[BK_PUBLIC_KEY])
 {
 	uint8_t exchange[BK_NOISE_KEY];
 
-	/* The second refuses what is no point of the curve. */
+	/* The conversion fails if the key is not a point on the curve. */
 	return (parse(text, key) == 0 &&
 		    crypto_sign_ed25519_pk_to_curve25519(exchange, key) == 0 ?
 		0 :

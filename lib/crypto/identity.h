@@ -1,6 +1,7 @@
 /*
- * identity.h - who a program is to others: an Ed25519 key pair, the secret half
- * in a file of its own, the public half as 44 characters that people can copy.
+ * identity.h - the Ed25519 key pair that identifies a program to its peers. The
+ * secret key is stored in a key file. The public key is exchanged as 44
+ * characters of base64.
  */
 #ifndef BK_IDENTITY_H
 #define BK_IDENTITY_H
@@ -12,34 +13,40 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_PUBLIC_KEY 32      /* bytes */
-#define BK_PUBLIC_KEY_TEXT 45 /* base64 and a NUL */
+#define BK_PUBLIC_KEY 32      /* Size in bytes. */
+#define BK_PUBLIC_KEY_TEXT 45 /* Size in base64, with the NUL. */
 
 struct bk_identity {
 	uint8_t public[BK_PUBLIC_KEY];
-	struct bk_noise_pair exchange; /* the same key, for X25519 */
+	struct bk_noise_pair exchange; /* The key pair converted to X25519. */
 };
 
-/* From the 32 secret bytes of RFC 8032. */
+/* Derive an identity from a 32-byte secret seed (RFC 8032). */
 void bk_identity_from(struct bk_identity *id, const uint8_t seed[32]);
-/* Wipe it. */
+/* Wipe the keys from memory. */
 void bk_identity_fini(struct bk_identity *id);
 
-/* Make a new one in a file that does not exist yet, mode 0600, on disk when
- * this returns. BK_OK; BK_EEXIST: there is such a file; BK_ESYS with errno. */
+/*
+ * Generate an identity, write it to a new file of mode 0600 and sync the file.
+ * Returns BK_OK, BK_EEXIST if the file exists, or BK_ESYS with errno.
+ */
 enum bk_status bk_identity_make(const char *path, struct bk_identity *id);
-/* Read one. BK_OK; BK_ESYS with errno; BK_EACCESS: others may read the file;
- * BK_ECONFIG: it holds no such key. */
+/*
+ * Read a key file. Returns BK_OK, BK_ESYS with errno, BK_EACCESS if other users
+ * have access to the file, or BK_ECONFIG if it contains no valid key.
+ */
 enum bk_status bk_identity_read(const char *path, struct bk_identity *id);
 
-/* As ssh does: what we own nobody else may read. Returns the mode of an open file
- * of secrets if somebody may, else 0. A file of another owner is his to look after,
- * such as those that systemd hands over. */
+/*
+ * Check the permissions of an open file that contains secrets, as ssh does.
+ * Returns the file's mode if this user owns it and other users have access, and
+ * 0 otherwise. Files of other owners, such as systemd credentials, always pass.
+ */
 unsigned bk_secret_exposed(int fd);
 
 void bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],
     char text[BK_PUBLIC_KEY_TEXT]);
-/* 0, or -1: no public key. */
+/* Parse a base64 public key. Returns 0, or -1 if it is invalid. */
 int bk_public_key_parse(const char *text, uint8_t key[BK_PUBLIC_KEY]);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * noise.c - the Noise handshake, pattern XX.
+ * noise.c - the XX handshake pattern of the Noise Protocol Framework.
  *
- * Its terms: mix_hash() binds everything to what was said before, mix_key()
- * adds a Diffie-Hellman result to the keys, and from the first of those on
- * static keys and payloads travel sealed.
+ * mix_hash() adds data to the hash of the transcript, and mix_key() adds a
+ * Diffie-Hellman result to the chaining key. After the first mix_key(), static
+ * keys and payloads are sent encrypted.
  */
 #include "crypto/noise.h"
 
@@ -13,7 +13,10 @@
 #define HASH crypto_hash_sha256_BYTES
 #define MAC crypto_aead_chacha20poly1305_ietf_ABYTES
 
-/* As long as a hash, so it is one. */
+/*
+ * The protocol name is exactly HASH bytes long, so Noise uses it directly as
+ * the initial hash.
+ */
 static const char name[HASH + 1] = "Noise_XX_25519_ChaChaPoly_SHA256";
 
 _Static_assert(BK_NOISE_KEY == HASH, "one size for keys and hashes");
@@ -41,7 +44,7 @@ hmac(const uint8_t key[HASH], const uint8_t *data, size_t len,
 	sodium_memzero(&s, sizeof(s));
 }
 
-/* HKDF (RFC 5869) with the chaining key as salt, to two outputs. */
+/* Derive two keys with HKDF (RFC 5869), using the chaining key as the salt. */
 static void
 derive(const uint8_t chain[HASH], const uint8_t *data, size_t len,
     uint8_t first[HASH], uint8_t second[HASH])
@@ -58,7 +61,10 @@ derive(const uint8_t chain[HASH], const uint8_t *data, size_t len,
 	sodium_memzero(block, sizeof(block));
 }
 
-/* -1: the peer's key is of those that give the same result with all others. */
+/*
+ * Mix a Diffie-Hellman result into the keys. Returns -1 if the peer's key is a
+ * low-order point, which would make the result predictable.
+ */
 static int
 mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 {
@@ -74,7 +80,7 @@ mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 	return (r);
 }
 
-/* 32 bits of zeros, then the counter, little-endian. */
+/* A nonce is 32 zero bits followed by the little-endian counter. */
 static void
 next_nonce(struct bk_noise *n, uint8_t nonce[12])
 {
@@ -84,7 +90,10 @@ next_nonce(struct bk_noise *n, uint8_t nonce[12])
 	n->nonce++;
 }
 
-/* Append data to a message, sealed once there is a key; the bytes added. */
+/*
+ * Write data to out, encrypted if a key is established. Returns the number of
+ * bytes written.
+ */
 static size_t
 put(struct bk_noise *n, const uint8_t *data, size_t len, uint8_t *out)
 {
@@ -103,7 +112,9 @@ put(struct bk_noise *n, const uint8_t *data, size_t len, uint8_t *out)
 	return (len);
 }
 
-/* The opposite: the next len bytes of plain text to out. */
+/*
+ * Consume one field of a message and write its len bytes of plaintext to out.
+ */
 static int
 get(struct bk_noise *n, struct bk_bytes *from, size_t len, uint8_t *out)
 {
@@ -198,7 +209,7 @@ get_fresh(struct bk_noise *n, struct bk_bytes *from)
 	return (0);
 }
 
-/* What stands before the payload. */
+/* Process the keys that precede the payload of a message. */
 static int
 get_keys(struct bk_noise *n, struct bk_bytes *from)
 {

@@ -1,14 +1,14 @@
 /*
  * noise.h - the handshake Noise_XX_25519_ChaChaPoly_SHA256 of the Noise
- * Protocol Framework, revision 34 (noiseprotocol.org), of libsodium's
- * primitives. channel.h uses it; nobody else should.
+ * Protocol Framework, revision 34 (noiseprotocol.org), built on libsodium. Only
+ * channel.c should call these functions.
  *
- *	-> e                 message 0, of the initiator
- *	<- e, ee, s, es      message 1
- *	-> s, se             message 2
+ * 	-> e                 message 0, from the initiator
+ * 	<- e, ee, s, es      message 1
+ * 	-> s, se             message 2
  *
- * Both sides prove a static X25519 key that nobody else on the way sees, and
- * end up with two fresh keys, one for each direction.
+ * Each side proves that it owns a static X25519 key, which stays hidden from
+ * eavesdroppers. The handshake produces one new key for each direction.
  */
 #ifndef BK_NOISE_H
 #define BK_NOISE_H
@@ -20,8 +20,7 @@
 #include <stdint.h>
 
 #define BK_NOISE_KEY 32
-#define BK_NOISE_EXTRA \
-	96 /* a message is at most so much longer than its payload */
+#define BK_NOISE_EXTRA 96 /* Maximum overhead of a message, in bytes. */
 
 struct bk_noise_pair {
 	uint8_t secret[BK_NOISE_KEY];
@@ -29,39 +28,44 @@ struct bk_noise_pair {
 };
 
 struct bk_noise {
-	uint8_t hash[BK_NOISE_KEY];  /* of all that was said */
-	uint8_t chain[BK_NOISE_KEY]; /* of all that was agreed on */
+	uint8_t hash[BK_NOISE_KEY];  /* Hash of the transcript so far. */
+	uint8_t chain[BK_NOISE_KEY]; /* The chaining key. */
 	uint8_t key[BK_NOISE_KEY];
 	uint64_t nonce;
 	bool has_key;
 	bool is_initiator;
-	unsigned messages; /* sent and taken */
+	unsigned messages; /* Number of messages sent and received. */
 	struct bk_noise_pair own;
 	struct bk_noise_pair fresh;
-	uint8_t peer[BK_NOISE_KEY]; /* its static key, once it was told */
+	uint8_t peer[BK_NOISE_KEY]; /* The peer's static key, once received. */
 	uint8_t peer_fresh[BK_NOISE_KEY];
 };
 
-/* prologue: what both sides must agree on beforehand. */
+/* Start a handshake. It succeeds only if both sides use the same prologue. */
 void bk_noise_init(struct bk_noise *n, bool initiator,
     const struct bk_noise_pair *own, struct bk_bytes prologue);
-/* Wipe it. */
+/* Wipe the handshake state from memory. */
 void bk_noise_fini(struct bk_noise *n);
 
-/* After the last message. */
+/* Return whether all three messages have been processed. */
 bool bk_noise_is_done(const struct bk_noise *n);
 
-/* Write the next message to out, which has room for BK_NOISE_EXTRA more than
- * the payload. Its size, or 0: the peer's key is none. */
+/*
+ * Write the next message to out, which must have space for the payload plus
+ * BK_NOISE_EXTRA bytes. Returns the message size, or 0 if the peer's key is
+ * invalid.
+ */
 size_t bk_noise_write(struct bk_noise *n, struct bk_bytes payload,
     uint8_t *out);
-/* Take the peer's next message; the payload goes to out, which has room for as
- * much as the message. 0, or -1: altered, or not made for this handshake; it
- * is over then. */
+/*
+ * Process the peer's next message and write its payload to out, which must be
+ * as large as the message. Returns 0, or -1 if the message was modified or
+ * belongs to another handshake. The handshake cannot continue after a failure.
+ */
 int bk_noise_read(struct bk_noise *n, struct bk_bytes message, uint8_t *out,
     size_t *len);
 
-/* When it is done: the keys of the two directions. */
+/* Derive the sending and receiving keys from a completed handshake. */
 void bk_noise_split(const struct bk_noise *n, uint8_t sends[BK_NOISE_KEY],
     uint8_t takes[BK_NOISE_KEY]);
 

@@ -1,4 +1,4 @@
-/* rights.c - words to rights, and whether they cover something. */
+/* rights.c - parses the rights of a peer and checks requests against them. */
 #include "crypto/rights.h"
 
 #include "base/text.h"
@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_MAX_BYTES 1000 /* of a topic; of a ledger fewer */
+#define NAME_MAX_BYTES 1000 /* Longest topic name; log names are shorter. */
 
 struct bk_grant {
 	enum bk_right right;
-	char *pattern; /* NULL: any name */
+	char *pattern; /* NULL matches any name. */
 };
 
 static const char *const words[BK_NRIGHTS] = {
@@ -110,7 +110,10 @@ bk_name_fits(const char *pattern, const char *name)
 	return (strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0);
 }
 
-/* A name that no text can hold is covered by no pattern. */
+/*
+ * Return whether a grant covers a name. A name that is empty, too long or
+ * contains a NUL matches no pattern.
+ */
 static bool
 covers(const struct bk_grant *g, struct bk_bytes name)
 {

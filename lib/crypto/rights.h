@@ -1,13 +1,14 @@
 /*
- * rights.h - what a known peer may do, as words behind its key:
+ * rights.h - the permissions of a peer, as listed after its key in the peers
+ * file:
  *
- *	add[=NAME] read[=NAME]              entries, at a bookie
- *	publish[=TOPIC] subscribe[=TOPIC]   messages, at a hub
- *	admin                               lists and rules of a hub
- *	relay                               what hubs say to each other
+ * 	add[=NAME] read[=NAME]              add or read entries at a bookie
+ * 	publish[=TOPIC] subscribe[=TOPIC]   send or receive messages at a hub
+ * 	admin                               list and configure a hub's topics
+ * 	relay                               send hub-to-hub requests
  *
- * NAME, of ledgers, and TOPIC are a name, or a pattern of sh. Without a word,
- * everything.
+ * NAME (a named log) and TOPIC are literal names or shell patterns. A peer with
+ * no listed rights has all rights.
  */
 #ifndef BK_RIGHTS_H
 #define BK_RIGHTS_H
@@ -21,7 +22,7 @@ enum bk_right {
 	BK_MAY_ADD,
 	BK_MAY_READ,
 	BK_MAY_PUBLISH,
-	BK_MAY_SUBSCRIBE, /* the last that can be limited to names */
+	BK_MAY_SUBSCRIBE, /* The rights after this one take no pattern. */
 	BK_MAY_ADMIN,
 	BK_MAY_RELAY,
 	BK_NRIGHTS
@@ -32,17 +33,24 @@ struct bk_rights {
 	size_t n;
 };
 
-/* 0, or -1 with errno: EINVAL there is no such word, or it takes no name. text is
- * changed. */
+/*
+ * Parse a list of rights, modifying text. Returns 0, or -1 with errno. EINVAL
+ * means an unknown right, or a pattern on a right that takes none.
+ */
 int bk_rights_parse(struct bk_rights *r, char *text);
 void bk_rights_fini(struct bk_rights *r);
-/* name is that of a topic or a ledger, or empty: about no particular one. */
+/*
+ * Return whether r grants a right for a topic or named log. An empty name asks
+ * whether the right is granted for all names.
+ */
 bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
     struct bk_bytes name);
-/* Whether they allow it for some names only. */
+/* Return whether r has a grant of this right that is limited by a pattern. */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
-/* Whether a name is this one, or fits it as a pattern of sh: "[::1]:3181" would not
- * fit itself. */
+/*
+ * Return whether name equals pattern or matches it as a shell pattern. The test
+ * for equality is needed because "[::1]:3181" does not match itself.
+ */
 bool bk_name_fits(const char *pattern, const char *name);
 
 #endif

@@ -1,4 +1,7 @@
-/* seal.c - sealing and opening, each bound to its place. */
+/*
+ * seal.c - encrypts and decrypts entries and messages. Their location is
+ * authenticated as associated data, so a ciphertext cannot be moved.
+ */
 #include "crypto/seal.h"
 
 #include <sodium.h>
@@ -16,7 +19,10 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	BK_SEAL_OVERHEAD == TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
     "the layout is the cipher's");
 
-/* Places. One of an entry never reads as one of a message. */
+/*
+ * The associated data of entries and messages has different prefixes, so that
+ * neither can be decrypted as the other.
+ */
 
 #define ENTRY_PLACE 24
 
@@ -42,7 +48,7 @@ message_place(struct bk_buf *place, struct bk_bytes topic,
 	return (0);
 }
 
-/* Both directions. */
+/* Encryption and decryption. */
 
 static void
 seal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes text,
@@ -59,7 +65,7 @@ seal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes text,
 	    k->secret);
 }
 
-/* Several keys of one id may be there: it is short. */
+/* Key ids have only 32 bits and can collide, so try every key with the id. */
 static enum bk_status
 unseal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes sealed,
     struct bk_bytes *text)

@@ -1,15 +1,16 @@
 /*
- * seal.h - entries and messages sealed end to end: between who writes and who
- * reads them nobody, neither bookie nor hub, can read one, change it, or pass it
- * off as another (bk-wire(7), "Sealed entries and messages").
+ * seal.h - end-to-end encryption of entries and messages (the --seal option).
+ * Bookies and hubs cannot read encrypted data, and readers detect data that was
+ * modified or substituted. bk-wire(7) specifies the format, whose fields start
+ * at these offsets:
  *
- *   0  version 1   1  id of the key   5  nonce   29  text   its end: 16 bytes tag
+ *   0 version (1)   1 key id   5 nonce   29 ciphertext, then a 16-byte tag
  *
- * The seal is libsodium's XChaCha20-Poly1305. A nonce is who seals, 16 random
- * bytes drawn for each run, and a number that he counts up: so no two are the
- * same, and none costs a system call.
+ * The cipher is libsodium's XChaCha20-Poly1305. A nonce is a sender id of 16
+ * random bytes, chosen once per run, followed by a counter. Nonces are
+ * therefore unique and cost no system call.
  *
- * Pure functions; sodium_init() is the caller's.
+ * These functions do no I/O. The caller must have called sodium_init().
  */
 #ifndef BK_SEAL_H
 #define BK_SEAL_H
@@ -20,57 +21,70 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_SEAL_OVERHEAD 45 /* bytes more than the text */
+#define BK_SEAL_OVERHEAD 45 /* Bytes that encryption adds. */
 #define BK_SEAL_SECRET 32
 #define BK_SEAL_SENDER 16
-#define BK_SEAL_KEYS_MAX 64 /* of a file */
+#define BK_SEAL_KEYS_MAX 64 /* Maximum number of keys in a key file. */
 
-/* What marks a ledger whose entries are sealed, in its custom metadata. */
+/* The custom metadata key and value that mark a ledger as encrypted. */
 #define BK_SEAL_MARK "bk.seal"
 #define BK_SEAL_MARK_VALUE "1"
 
 struct bk_seal_key {
-	uint32_t id; /* made of the secret; names the key in each seal */
+	uint32_t id; /* Derived from the secret; stored in each ciphertext. */
 	uint8_t secret[BK_SEAL_SECRET];
 };
 
-/* Keys, and what it takes to use them. */
+/* A set of keys, with the nonce state and scratch buffers for using them. */
 struct bk_seal {
-	struct bk_seal_key keys[BK_SEAL_KEYS_MAX]; /* the first one seals */
+	struct bk_seal_key keys[BK_SEAL_KEYS_MAX]; /* keys[0] encrypts. */
 	size_t nkeys;
 	uint8_t sender[BK_SEAL_SENDER];
-	uint64_t number;    /* of the last seal */
-	uint32_t wanted;    /* after ENOKEY: the id of that key */
-	struct bk_buf text; /* what was sealed or opened last */
+	uint64_t number;    /* Counter part of the last nonce. */
+	uint32_t wanted;    /* After BK_ENOKEY, the id of the missing key. */
+	struct bk_buf text; /* Result of the last operation. */
 	struct bk_buf place;
 };
 
-/* A key from its secret. */
+/* Initialize a key from its secret, and derive the key id. */
 void bk_seal_key_init(struct bk_seal_key *k,
     const uint8_t secret[BK_SEAL_SECRET]);
 
-/* Read a key file: lines "bk-seal-1 HEX" with the secret of each, the newest
- * first; "#" begins a comment. 0, and s is ready for use; or -1 with *why and the
- * line (0: none in particular). */
+/*
+ * Initialize s from the content of a key file. Each line is "bk-seal-1 HEX",
+ * the newest key comes first, and "#" starts a comment. Returns 0, or -1 with
+ * the reason in *why and the line number in *line (0 if the error concerns the
+ * whole file).
+ */
 int bk_seal_init(struct bk_seal *s, struct bk_bytes file, const char **why,
     unsigned *line);
-/* Wipe the keys, free the rest. */
+/* Wipe the keys and free the buffers. */
 void bk_seal_fini(struct bk_seal *s);
 
-/* Seal an entry into out, which has room for payload.len + BK_SEAL_OVERHEAD. */
+/*
+ * Encrypt an entry into out, which must have space for payload.len +
+ * BK_SEAL_OVERHEAD bytes.
+ */
 void bk_seal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
     struct bk_bytes payload, uint8_t *out);
 /*
- * Open one: BK_OK and its payload, valid until s is used again. ENOKEY: sealed
- * with another key, see wanted; ESEAL: changed, or that of another place;
- * EBADVERSION: sealed in a way that is not known here; ENOMEM.
+ * Decrypt an entry. On BK_OK, *payload is valid until s is used again. The
+ * errors are:
+ *
+ * - BK_ENOKEY: the key is missing; s->missing_id identifies it.
+ * - BK_ESEAL: the data was modified or belongs to another entry.
+ * - BK_EBADVERSION: the format version is unknown.
+ * - BK_ENOMEM: out of memory.
  */
 enum bk_status bk_unseal_entry(struct bk_seal *s, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes sealed, struct bk_bytes *payload);
 
-/* The same for the body of a message. Its headers, an encoded Map, are readable
- * by all but cannot be changed either. sealed is valid until s is used again; 0,
- * or -1 when out of memory. */
+/*
+ * Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
+ * readable but are authenticated. The result is valid until s is used again.
+ * Encryption returns 0, or -1 when out of memory. Decryption has the errors of
+ * bk_unseal_entry().
+ */
 int bk_seal_message(struct bk_seal *s, struct bk_bytes topic,
     struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *sealed);
 enum bk_status bk_unseal_message(struct bk_seal *s, struct bk_bytes topic,

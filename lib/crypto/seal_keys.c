@@ -1,4 +1,4 @@
-/* seal_keys.c - key files, and the ids of keys. */
+/* seal_keys.c - parses files of encryption keys and derives the key ids. */
 #include "crypto/seal.h"
 
 #include "base/text.h"
@@ -19,7 +19,7 @@ bk_seal_key_init(struct bk_seal_key *k, const uint8_t secret[BK_SEAL_SECRET])
 	k->id = bk_be32_get(hash);
 }
 
-/* "bk-seal-1 HEX", and blanks. */
+/* Add the key from one line of the form "bk-seal-1 HEX". */
 static int
 take_key(struct bk_seal *s, char *line, const char **why)
 {

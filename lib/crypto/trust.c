@@ -1,4 +1,4 @@
-/* trust.c - the file of known peers, and questions to it. */
+/* trust.c - reads the peers file and looks up peers in it. */
 #include "crypto/trust.h"
 
 #include "base/text.h"
@@ -12,17 +12,17 @@
 #include <string.h>
 
 #define FILE_MAX_BYTES (256 << 20)
-#define HOST_MAX_BYTES 64 /* of an address in numbers */
+#define HOST_MAX_BYTES 64 /* Size limit of a numeric host address. */
 
 struct lines {
 	struct bk_peer_line *all;
 	size_t n;
-	uint8_t sum[16]; /* of the text */
+	uint8_t sum[16]; /* Checksum of the file, to detect changes. */
 };
 
 struct bk_trust {
 	struct bk_identity self;
-	bool has_key; /* from a file */
+	bool has_key; /* self was read from a key file. */
 	char *file;
 	struct lines lines;
 	uint64_t generation;
@@ -39,7 +39,7 @@ say(char why[BK_TRUST_WHY], const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Reading. */
+/* Loading the files. */
 
 static void
 lines_fini(struct lines *l)
@@ -71,7 +71,10 @@ take_peer(char **rest, const char *separators, struct bk_peer_line *line)
 		NULL);
 }
 
-/* 0, or -1 with errno: EINVAL, and what is missing. */
+/*
+ * Parse one line and append it to l. Returns 0, or -1 with errno. For EINVAL,
+ * *missing describes the expected syntax.
+ */
 static int
 take_line(struct lines *l, char *rest, const char **missing)
 {
@@ -130,7 +133,10 @@ read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 	return (t.why != NULL ? -1 : 0);
 }
 
-/* The peers, as far as they fit what we are. */
+/*
+ * Read the peers file, if there is one. Fails if the file lists public keys but
+ * this program has no key file.
+ */
 static int
 read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
 {
@@ -234,7 +240,7 @@ bk_trust_close(struct bk_trust *t)
 	free(t);
 }
 
-/* Questions. */
+/* Lookups. */
 
 uint64_t
 bk_trust_generation(const struct bk_trust *t)
@@ -283,7 +289,10 @@ has_name(const struct bk_peer_line *line, const char *name)
 	return (bk_name_fits(line->name, name));
 }
 
-/* With its port or without: that of who comes is any. */
+/*
+ * Return whether a line matches a client's address, with or without the port. A
+ * client's source port is usually arbitrary.
+ */
 static bool
 is_from(const struct bk_peer_line *line, const char *address)
 {

@@ -1,10 +1,10 @@
 /*
- * advertise.c - which address of ours others can reach.
+ * advertise.c - chooses the address that a daemon publishes to clients.
  *
- * A wildcard says nothing, so there the host is the address that its own name
- * resolves to, or else that of an interface. A loopback address leads every
- * other machine to itself: it is told only on the embedded store, or when it
- * was asked for.
+ * Clients cannot connect to a wildcard address. In that case the daemon uses
+ * the address of its host name, or else that of a network interface. A loopback
+ * address is useless to other hosts, so it is chosen automatically only with
+ * the embedded metadata store.
  */
 #include "daemon/advertise.h"
 
@@ -35,7 +35,10 @@ is_wildcard(const char *host)
 	    strcmp(host, "::") == 0);
 }
 
-/* Whether an address may be told, and is then in host. */
+/*
+ * If sa is an IPv4 address other than loopback, format it into host and return
+ * true.
+ */
 static bool
 take_address(const struct sockaddr *sa, char *host, size_t len)
 {
@@ -109,7 +112,7 @@ first_tcp(const struct bk_advertise *s)
 	return (NULL);
 }
 
-/* Whether it can be a machine's name or address: others will look it up. */
+/* Return whether host is syntactically a host name or an IP address. */
 static bool
 is_host(const char *host)
 {
@@ -166,7 +169,7 @@ int
 bk_advertise_test(const char *asked)
 {
 	char host[256];
-	uint16_t port = 1; /* the one bound is not known yet */
+	uint16_t port = 1; /* A placeholder: no port is bound yet. */
 
 	if (asked == NULL ||
 	    bk_advertise_read(asked, host, sizeof(host), &port) == 0)

@@ -1,4 +1,4 @@
-/* advertise.h - the address that a daemon tells its clients. */
+/* advertise.h - the address that a daemon publishes to its clients. */
 #ifndef BK_ADVERTISE_H
 #define BK_ADVERTISE_H
 
@@ -7,20 +7,30 @@
 #include <stdint.h>
 
 struct bk_advertise {
-	const char *asked;        /* HOST, HOST:PORT, [V6]:PORT, or NULL */
-	const char *const *names; /* addresses bound, "unix:PATH" among them */
+	/* --advertise: HOST, HOST:PORT, [V6]:PORT or NULL. */
+	const char *asked;
+	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
-	bool is_local; /* embedded store: loopback is as good as any */
+	bool is_local; /* The store is embedded, so loopback is acceptable. */
 };
 
-/* Host (without brackets) and port that clients are told. 1; 0 without any TCP,
- * and host ""; -1 with *why (static text). */
+/*
+ * Determine the host (without brackets) and port to advertise. Returns 1 on
+ * success, 0 with an empty host if there is no TCP address, or -1 with a static
+ * message in *why.
+ */
 int bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
     uint16_t *port, const char **why);
-/* Host (without brackets) and port of "HOST:PORT", "[V6]:PORT" or "HOST". The last
- * leaves *port, which may be 0: then the port must be said. 0; -1: no address. */
+/*
+ * Parse "HOST:PORT", "[V6]:PORT" or "HOST" into a host without brackets and a
+ * port. On entry, *port is the default port, or 0 to require one. Returns 0, or
+ * -1 if the address is invalid.
+ */
 int bk_advertise_read(const char *text, char *host, size_t len, uint16_t *port);
-/* What -t looks at: 0, or EX_CONFIG and a line in the log. NULL is well. */
+/*
+ * Check the value of --advertise, which may be NULL, for the --test option.
+ * Returns 0, or EX_CONFIG after logging an error.
+ */
 int bk_advertise_test(const char *asked);
 
 #endif

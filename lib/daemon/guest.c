@@ -1,4 +1,4 @@
-/* guest.c - one connection, and the line of the file that its peer goes by. */
+/* guest.c - sets up an accepted connection and checks its peer's rights. */
 #include "daemon/guest.h"
 
 #include "loop/core/addr.h"
@@ -47,8 +47,10 @@ bk_guest_blame(struct bk_guest *g, const char *why)
 	    "connection from %s: %s; closing the connection", g->name, why);
 }
 
-/* Who is not let in must not be lost among the complaints about others: what says
- * what would change that. */
+/*
+ * Rejected peers have their own rate limit, so that protocol errors cannot
+ * suppress the message that explains how to admit them.
+ */
 void
 bk_guest_over(struct bk_guest *g, enum bk_conn_end why, const char *what)
 {
@@ -61,7 +63,7 @@ bk_guest_over(struct bk_guest *g, enum bk_conn_end why, const char *what)
 	}
 }
 
-/* Whether nobody said anything about anybody, or not about this one. */
+/* Return whether the peers file does not apply to this connection. */
 static bool
 is_unbound(const struct bk_guest *g)
 {

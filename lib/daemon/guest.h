@@ -1,8 +1,10 @@
 /*
- * guest.h - a connection that was accepted: whether its peer is let in, what it
- * may do there, by the file of known peers, and whether it is read for now.
- * Without such a file everybody may do everything. On a Unix socket, which serves
- * its own user and root, too.
+ * guest.h - one connection that a daemon has accepted. This module
+ * authenticates the peer, checks its rights against the peers file and tracks
+ * why reading is paused.
+ *
+ * Without a peers file, every peer has all rights. So does a peer on a Unix
+ * socket, which only the daemon's own user and root may use.
  */
 #ifndef BK_GUEST_H
 #define BK_GUEST_H
@@ -13,32 +15,53 @@
 
 struct bk_guest {
 	struct bk_guests *all;
-	struct bk_conn *conn;    /* its owner frees it; NULL once it is over */
-	char name[BK_PEER_NAME]; /* its peer, for people */
-	unsigned paused;         /* why it is not read: bits of its owner's */
+	struct bk_conn *conn; /* Freed by the owner; NULL once it has ended. */
+	char name[BK_PEER_NAME]; /* The peer's address, for messages. */
+	unsigned paused;         /* Bit mask of the owner's reasons to pause. */
 	struct bk_security security;
-	bool is_local; /* on a Unix socket */
+	bool is_local; /* The connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	uint64_t generation; /* of the file that has the line; 0: not looked */
+	/*
+	 * Generation of the peers file that line points into; 0 before the
+	 * first lookup.
+	 */
+	uint64_t generation;
 };
 
-/* Serve a connected socket; arg is for the events of its connection. 0, or -1 with
- * errno, and fd is still the caller's. */
+/*
+ * Start serving a connected socket. arg is passed to the connection's event
+ * callbacks. Returns 0, or -1 with errno, in which case the caller still owns
+ * fd.
+ */
 int bk_guest_init(struct bk_guest *g, struct bk_guests *all, int fd, void *arg);
 
-/* Stop or go on reading it, for one reason of several. */
+/*
+ * Set or clear one reason to pause. The connection is read only while no reason
+ * is set.
+ */
 void bk_guest_pause(struct bk_guest *g, unsigned reason, bool pause);
-/* Its peer did something wrong, for which its connection ends. */
+/*
+ * Count and log a protocol error by the peer. The caller closes the connection.
+ */
 void bk_guest_blame(struct bk_guest *g, const char *why);
-/* At its end, as the connection tells it: complain if there is a reason to. */
+/*
+ * Call this from the connection's end callback. It counts and logs a connection
+ * that stalled or was rejected.
+ */
 void bk_guest_over(struct bk_guest *g, enum bk_conn_end why, const char *what);
 
-/* Whether it may do this to a topic or ledger of that name, or to any. */
+/*
+ * Return whether the peer has a right for a topic or named log. An empty name
+ * asks about all names.
+ */
 bool bk_guest_may(struct bk_guest *g, enum bk_right right,
     struct bk_bytes name);
-/* Of one that may not do it to any: whether it may to some. */
+/*
+ * For a peer that lacks a right for all names, return whether it has that right
+ * for some.
+ */
 bool bk_guest_may_by_name(struct bk_guest *g, enum bk_right right);
-/* Whether it may do everything. */
+/* Return whether the peer has all rights. */
 bool bk_guest_is_free(struct bk_guest *g);
 
 #endif

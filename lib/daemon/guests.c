@@ -1,4 +1,7 @@
-/* guests.c - accepting within a limit, and ending within a time. */
+/*
+ * guests.c - accepts connections up to a limit, and waits for them to close at
+ * shutdown.
+ */
 #include "daemon/guests.h"
 
 #include "daemon/peer.h"
@@ -6,7 +9,10 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* All have left, or time is up: whoever still has answers to come does without. */
+/*
+ * Finish the shutdown, because all connections have closed or the timeout has
+ * expired. Responses that are still unsent are lost.
+ */
 static void
 stop_is_over(void *arg)
 {
@@ -69,7 +75,7 @@ bk_guests_limit(struct bk_guests *all, size_t max)
 	keep_count(all);
 }
 
-/* Whoever is turned away sees the end of the connection. */
+/* A rejected client only sees its connection close. */
 int
 bk_guests_adopt(struct bk_guests *all, int fd)
 {

@@ -1,7 +1,8 @@
 /*
- * guests.h - all connections a daemon has accepted: where they come in, how many
- * there may be, what is said about bad ones, and the end of them all. One of them
- * is a struct bk_guest (guest.h), inside what its daemon keeps for it.
+ * guests.h - the set of connections that a daemon has accepted. It manages the
+ * listeners, the connection limit, rate-limited error logging and graceful
+ * shutdown. The daemon embeds a struct bk_guest (guest.h) in its state for each
+ * connection.
  */
 #ifndef BK_GUESTS_H
 #define BK_GUESTS_H
@@ -14,55 +15,71 @@ struct bk_envelope;
 struct bk_trust;
 
 struct bk_guests {
-	/* Set by their owner. */
+	/* The owner sets these before bk_guests_init(). */
 	struct bk_loop *loop;
-	struct bk_trust *trust; /* whom we know; NULL: all is plain */
+	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 	const struct bk_envelope *envelope;
 	struct bk_conn_config config;
 	const struct bk_conn_events *events;
-	/* Serve a connected socket, by bk_guest_init(). 0, or -1 with errno, and
-	 * fd is still the caller's. */
+	/*
+	 * Called for each new socket, and must call bk_guest_init(). Returns 0,
+	 * or -1 with errno and without closing fd.
+	 */
 	int (*serve)(void *arg, int fd);
 	void *arg;
-	size_t max; /* connections at a time; the next ones wait outside */
+	size_t max; /* Connection limit; further clients wait in the backlog. */
 
-	/* For all to read. */
-	size_t n;          /* connections now */
-	uint64_t accepted; /* ever */
-	uint64_t broken;   /* ended for what came by them */
-	int64_t active;    /* monotonic ns of the last one accepted, or later */
+	/* Statistics that the owner may read. */
+	size_t n;          /* Open connections. */
+	uint64_t accepted; /* Connections accepted since the start. */
+	uint64_t broken;   /* Connections closed for errors or rejected. */
+	/* Monotonic time (ns) of the last accept; the owner may advance it. */
+	int64_t active;
 
-	/* Inside. */
+	/* Private state. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t nlisteners;
 	bool is_full;                  /* listeners are paused */
-	struct bk_complaint nonsense;  /* about what is not our protocol */
-	struct bk_complaint strangers; /* about those we do not know */
-	struct bk_complaint crowd;     /* about too many connections */
-	struct bk_timer *limit;        /* of stopping */
-	void (*stopped)(void *arg);    /* not NULL: stopping */
+	struct bk_complaint nonsense;  /* Limits protocol error logs. */
+	struct bk_complaint strangers; /* Limits rejected peer logs. */
+	struct bk_complaint crowd;     /* Limits connection limit logs. */
+	struct bk_timer *limit;        /* Timeout for the shutdown. */
+	void (*stopped)(void *arg);    /* Not NULL during the shutdown. */
 	void *stopped_arg;
 };
 
-/* What the owner sets is set. 0, or -1 when out of memory. */
+/* Initialize the private state. Returns 0, or -1 when out of memory. */
 int bk_guests_init(struct bk_guests *all);
-/* All connections are freed. Also after bk_guests_init() failed. */
+/*
+ * Free the listeners and the timer. The owner must have freed all connections.
+ * May also be called after bk_guests_init() has failed.
+ */
 void bk_guests_fini(struct bk_guests *all);
 
-/* Accept on these sockets, which stay the caller's. 0, or -1 with errno. */
+/*
+ * Accept connections on these sockets, which the caller still owns. Returns 0,
+ * or -1 with errno.
+ */
 int bk_guests_listen(struct bk_guests *all, const struct bk_sockets *s);
-/* Accept what waits, now. */
+/* Immediately accept all connections that wait in the backlog. */
 void bk_guests_drain(struct bk_guests *all);
-/* Serve a connection that someone else accepted; takes fd over, also when it
- * fails (-1 with errno). */
+/*
+ * Serve a connection that was accepted elsewhere, for example by inetd. Takes
+ * ownership of fd, even on failure. Returns 0, or -1 with errno.
+ */
 int bk_guests_adopt(struct bk_guests *all, int fd);
-/* Another limit from now on; who is connected stays. */
+/* Change the connection limit. Existing connections stay open. */
 void bk_guests_limit(struct bk_guests *all, size_t max);
-/* One connection is over, and nothing refers to it any more. */
+/*
+ * Remove one connection from the count, after it has ended and nothing refers
+ * to it.
+ */
 void bk_guests_left(struct bk_guests *all);
 
-/* Accept no more; stopped(arg) is called from the loop once all have left, which
- * their owner sees to, or after limit ns. */
+/*
+ * Stop accepting. The loop calls stopped(arg) once the owner has closed all
+ * connections, or after limit nanoseconds.
+ */
 void bk_guests_stop(struct bk_guests *all, int64_t limit,
     void (*stopped)(void *arg), void *arg);
 

@@ -1,4 +1,4 @@
-/* inetd.c - a connection for standard input. */
+/* inetd.c - prepares a filter whose standard input is a network connection. */
 #include "daemon/inetd.h"
 
 #include "daemon/logging.h"

@@ -1,16 +1,18 @@
 /*
- * inetd.h - filters started for one connection each, by inetd's nowait, tcpserver
- * or systemd: standard input, and often all three, are the connection.
+ * inetd.h - support for filters that inetd (nowait), tcpserver or systemd
+ * starts once per connection. The connection is standard input, and often
+ * standard output and standard error too.
  */
 #ifndef BK_INETD_H
 #define BK_INETD_H
 
 #include <stdbool.h>
 
-/* Whether standard input is a socket. A peer that vanishes is then noticed, also by
- * one who has nothing to say to it. If standard error is the same one, what is
- * reported goes to syslog from now on, so that the peer gets data only; unless
- * keep is set. */
+/*
+ * Return whether standard input is a socket. If it is, enable keepalive on it
+ * to detect a dead peer. If standard error is the same socket and keep is
+ * false, also redirect the log to syslog, so that the peer receives only data.
+ */
 bool bk_inetd_begin(bool keep);
 
 #endif

@@ -1,4 +1,4 @@
-/* logging.c - the log's callback. */
+/* logging.c - writes a daemon's log lines to standard error or syslog. */
 #include "daemon/logging.h"
 
 #include "base/log.h"
@@ -17,7 +17,7 @@ static bool with_level;
 
 static const struct {
 	const char *word;
-	int priority; /* of syslog(3) */
+	int priority; /* Priority for syslog(3). */
 } severities[] = {
     [BK_LOG_NOTICE] = {"notice", LOG_NOTICE},
     [BK_LOG_ERROR] = {"error", LOG_ERR},
@@ -26,7 +26,7 @@ static const struct {
     [BK_LOG_DEBUG] = {"debug", LOG_DEBUG},
 };
 
-/* Whether JOURNAL_STREAM names our standard error. */
+/* Return whether standard error is connected to the systemd journal. */
 static bool
 journal_reads_us(void)
 {
@@ -71,7 +71,7 @@ to_stderr(void *arg, enum bk_severity severity, const char *line)
 		put_time(time, sizeof(time));
 	n = snprintf(out, sizeof(out), "%s%s%s: %s: %s\n", level, time,
 	    bk_log_program(), severities[severity].word, line);
-	/* One write a line; nobody is left to tell when it fails. */
+	/* Use one write per line. A failure cannot be reported anywhere. */
 	if (n > 0 && write(STDERR_FILENO, out, (size_t)n) == -1)
 		return;
 }

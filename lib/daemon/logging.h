@@ -1,7 +1,7 @@
 /*
- * logging.h - where a daemon's lines go and what they look like
- * (cli.md 3.5): standard error, with "<N>" before them if the journal reads it
- * and the time if asked; or syslog.
+ * logging.h - the destination and format of a daemon's log. Lines go to syslog
+ * or standard error. On standard error they can start with the time, and they
+ * have a "<N>" priority prefix if the systemd journal reads them.
  */
 #ifndef BK_LOGGING_H
 #define BK_LOGGING_H
@@ -9,14 +9,17 @@
 #include <stdbool.h>
 
 struct bk_logging_config {
-	bool quiet;  /* errors only */
-	int verbose; /* 1 or more: debug lines too */
-	bool time;   /* ISO date and time before each line */
+	bool quiet;  /* Log errors only. */
+	int verbose; /* If positive, also log debug lines. */
+	bool time;   /* Start each line with an ISO 8601 timestamp. */
 	bool syslog;
 };
 
 void bk_logging_init(const struct bk_logging_config *config);
-/* From now on to syslog: standard error has another reader, or none. */
+/*
+ * Log to syslog from now on. Use this when standard error is closed or is a
+ * client's connection.
+ */
 void bk_logging_to_syslog(void);
 
 #endif

@@ -1,4 +1,4 @@
-/* peer.c - what the socket tells about the other end. */
+/* peer.c - finds the credentials, address and liveness of a socket's peer. */
 #include "daemon/peer.h"
 
 #include <arpa/inet.h>
@@ -29,7 +29,7 @@ bk_peer_is_welcome(int fd)
 	return (peer.uid == 0 || peer.uid == geteuid());
 }
 
-/* Not fatal where the socket is no TCP: then there is nothing to notice. */
+/* Errors are ignored, because only TCP sockets need and support keepalive. */
 static void
 keep_alive(int fd, int idle, int interval, int count)
 {
@@ -48,8 +48,11 @@ bk_peer_keep_alive(int fd)
 	keep_alive(fd, KEEPALIVE_IDLE, KEEPALIVE_INTERVAL, KEEPALIVE_COUNT);
 }
 
-/* The system asks only a peer that owes it nothing. One that does, and that
- * takes nothing for the moment, still answers; one that is gone does not. */
+/*
+ * The kernel sends keepalive probes only while no data is unacknowledged, so
+ * also check the retransmissions. A live peer still sends ACKs when its receive
+ * window is full, but a dead peer does not.
+ */
 bool
 bk_peer_probe(int fd)
 {

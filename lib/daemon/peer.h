@@ -1,4 +1,4 @@
-/* peer.h - who is at the other end of a connection that was accepted. */
+/* peer.h - information about the peer of an accepted connection. */
 #ifndef BK_PEER_H
 #define BK_PEER_H
 
@@ -7,15 +7,24 @@
 
 #define BK_PEER_NAME (INET6_ADDRSTRLEN + 10)
 
-/* A Unix socket serves its own user and root; the file's mode is not trusted
- * alone, since the directory may be shared. Others are always welcome. */
+/*
+ * Return whether the peer may connect. A Unix socket admits only this user and
+ * root. The socket file's mode is not relied on, because its directory may be
+ * shared. Other sockets admit every peer.
+ */
 bool bk_peer_is_welcome(int fd);
-/* Have a peer noticed that vanished without a word, after some 2 minutes. */
+/* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */
 void bk_peer_keep_alive(int fd);
-/* Have it noticed within some seconds from now on. False: it is gone already, by
- * all signs, since it did not acknowledge what it was sent. */
+/*
+ * Shorten the keepalive so that a dead peer is detected within seconds. Returns
+ * false if the peer already appears dead, because it has not acknowledged
+ * retransmitted data.
+ */
 bool bk_peer_probe(int fd);
-/* "10.0.0.1:4711", "[fe80::1]:4711", "a local process". */
+/*
+ * Format the peer's address: "10.0.0.1:4711", "[fe80::1]:4711" or "a local
+ * process".
+ */
 void bk_peer_name(int fd, char name[BK_PEER_NAME]);
 
 #endif

@@ -1,4 +1,6 @@
-/* process.c - background, pid file, user, signals. */
+/*
+ * process.c - daemonizes the process, writes the pid file and drops privileges.
+ */
 #include "daemon/process.h"
 
 #include "base/log.h"
@@ -18,10 +20,13 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* To the parent that waits; -1: none does. */
+/* Pipe to the waiting parent process, or -1 if there is none. */
 static int parent = -1;
 
-/* The child is ready, or has ended: pass its word on. */
+/*
+ * Exit with status 0 when the child reports readiness, or with the child's
+ * status if it exits first.
+ */
 static void
 wait_for_child(pid_t child, int from)
 {
@@ -74,7 +79,7 @@ bk_daemon_ready(void)
 		(void)dup2(null, STDERR_FILENO);
 		(void)close(null);
 	}
-	/* A parent that has gone does not want to know. */
+	/* It is harmless if the parent has already exited. */
 	if (write(parent, "\n", 1) == -1)
 		bk_log(BK_LOG_DEBUG,
 		    "cannot report readiness: the parent process has "
@@ -97,7 +102,7 @@ write_pid(int fd)
 int
 bk_daemon_pidfile(const char *path)
 {
-	/* Kept open for the lock. */
+	/* The descriptor is never closed, because it holds the lock. */
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
 
 	if (fd == -1) {
@@ -118,7 +123,10 @@ bk_daemon_pidfile(const char *path)
 	return (0);
 }
 
-/* The ids that "USER[:GROUP]" names; name is cut at the colon. -1 if unknown. */
+/*
+ * Look up the ids for "USER[:GROUP]", and truncate name at the colon. Returns
+ * -1 if the user or group is unknown.
+ */
 static int
 find_ids(char *name, uid_t *uid, gid_t *gid)
 {

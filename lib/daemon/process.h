@@ -1,29 +1,45 @@
 /*
- * process.h - what a daemon does to its own process: background, pid file,
- * another user, signals that must not end it (cli.md 3.6).
+ * process.h - process setup for daemons: running in the background, the pid
+ * file, dropping privileges, ignored signals and the descriptor limit.
  */
 #ifndef BK_PROCESS_H
 #define BK_PROCESS_H
 
-/* Go to the background: the parent waits until bk_daemon_ready() and exits 0, or
- * exits as the child did. Returns in the child; exits 71 when it cannot fork.
- * Before any thread, loop or lock. */
+/*
+ * Fork, and return in the child. The parent exits 0 once the child calls
+ * bk_daemon_ready(), or with the child's status if the child exits first. Exits
+ * with EX_OSERR if the fork fails. Call this before creating any thread, loop
+ * or lock.
+ */
 void bk_daemon_begin(void);
-/* In the child of bk_daemon_begin(): let the parent go, and let standard input,
- * output and error go too. Otherwise nothing. */
+/*
+ * Let the parent from bk_daemon_begin() exit, switch the log to syslog, and
+ * redirect the standard descriptors to /dev/null. Does nothing in a foreground
+ * process.
+ */
 void bk_daemon_ready(void);
 
-/* Write and lock the pid file; the lock lasts as long as the process. 0, or
- * the exit status after saying why. */
+/*
+ * Write the pid file and lock it for the life of the process. Returns 0, or an
+ * exit status after logging an error.
+ */
 int bk_daemon_pidfile(const char *path);
 
-/* Become USER or USER:GROUP for good, and make sure of it. 0, or the exit
- * status after saying why. */
+/*
+ * Switch permanently to USER or USER:GROUP, and verify the switch. Returns 0,
+ * or an exit status after logging an error.
+ */
 int bk_daemon_become(const char *user);
 
-/* Ignore the signals that would end a process and mean nothing to us. */
+/*
+ * Ignore the signals that the daemons do not use and that would otherwise
+ * terminate the process.
+ */
 void bk_daemon_ignore_signals(void);
-/* As many descriptors as we may have. Returns how many. */
+/*
+ * Raise the limit on open descriptors to the hard limit. Returns the new limit,
+ * capped at 1048576.
+ */
 long bk_daemon_raise_descriptors(void);
 
 #endif

@@ -1,4 +1,4 @@
-/* sockets.c - binding, taking over, naming. */
+/* sockets.c - binds or inherits a daemon's listening sockets. */
 #include "daemon/sockets.h"
 
 #include "base/log.h"
@@ -27,7 +27,10 @@ out_of_memory(void)
 	return (EX_OSERR);
 }
 
-/* One socket more; asked is the text it was bound by, or NULL. */
+/*
+ * Add a socket to the set. requested is the address as configured, or NULL for
+ * an inherited socket.
+ */
 static int
 add(struct bk_sockets *s, int fd, const char *asked)
 {
@@ -89,7 +92,10 @@ bind_all(struct bk_sockets *s, const struct bk_opt_list *asked,
 	return (status);
 }
 
-/* By the name of a socket handed in. */
+/*
+ * Decide from its systemd name whether an inherited socket is for HTTP (if web
+ * is true) or for clients (if web is false).
+ */
 static bool
 is_meant(const char *name, bool web)
 {
@@ -98,7 +104,9 @@ is_meant(const char *name, bool web)
 	return (!web && strcmp(name, "admin") != 0);
 }
 
-/* Those handed in for the web, or for all else. */
+/*
+ * Add the inherited sockets that are for HTTP, or those that are for clients.
+ */
 static int
 take_all(struct bk_sockets *s, const struct bk_inherited *in, bool web)
 {

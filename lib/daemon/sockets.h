@@ -1,6 +1,7 @@
 /*
- * sockets.h - the sockets a daemon listens on: handed in or bound, all or
- * none, and what they are called.
+ * sockets.h - the set of sockets on which a daemon listens, with their
+ * addresses. The sockets are either inherited or bound by the daemon. If one
+ * cannot be opened, none stays open.
  */
 #ifndef BK_SOCKETS_H
 #define BK_SOCKETS_H
@@ -14,21 +15,32 @@ struct bk_sockets {
 	int fds[BK_LISTEN_MAX];
 	char *names[BK_LISTEN_MAX]; /* "127.0.0.1:3181", "unix:/path" */
 	size_t n;
-	bool is_bound; /* by us, not handed in */
+	/* The daemon bound the sockets and did not inherit them. */
+	bool is_bound;
 };
 
-/* Take those of in, or else bind those asked for, or else fallback. 0, or the
- * exit status after saying why; nothing is left open then. */
+/*
+ * Use the inherited sockets if there are any. Otherwise bind the requested
+ * addresses, or fallback if that list is empty. Returns 0, or an exit status
+ * after logging an error and closing all sockets.
+ */
 int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
     const struct bk_inherited *in, const char *fallback);
-/* The same for the pages of web.h: the sockets handed in by the name "metrics",
- * or else the one asked for, or none (NULL). */
+/*
+ * Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
+ * sockets named "metrics", or else binds the requested address unless it is
+ * NULL.
+ */
 int bk_sockets_open_web(struct bk_sockets *s, const char *asked,
     const struct bk_inherited *in);
-/* Close, and remove the files of Unix sockets we bound. */
+/*
+ * Close the sockets, and remove the Unix socket files that the daemon created.
+ */
 void bk_sockets_close(struct bk_sockets *s);
-/* Write the names to a file, one a line, at once. 0, or the exit status after
- * saying why. */
+/*
+ * Atomically write the addresses to a file, one per line. Returns 0, or an exit
+ * status after logging an error.
+ */
 int bk_sockets_tell(const struct bk_sockets *s, const char *path);
 
 #endif

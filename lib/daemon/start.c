@@ -1,4 +1,4 @@
-/* start.c - from how it was started to serving. */
+/* start.c - the startup steps that both daemons share. */
 #include "daemon/start.h"
 
 #include "base/log.h"
@@ -12,11 +12,16 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* inetd shuts a service down that is started too often a minute. */
+/*
+ * Delay before exiting. inetd disables a service that it has to start too often
+ * per minute.
+ */
 #define PAUSE_SECONDS 5
 
-/* Started by inetd with sockets that listen, and not yet past the options: an
- * exit now would have us started again at once. */
+/*
+ * True while a daemon started by inetd in wait mode parses its options. If it
+ * exited with connections pending, inetd would restart it immediately.
+ */
 static bool turns_away;
 
 void
@@ -49,8 +54,10 @@ bk_daemon_enter(const char *program, struct bk_inherited *in)
 		bk_log(BK_LOG_ERROR, "inherited sockets: %s", why);
 		exit(EX_CONFIG);
 	}
-	/* Standard error is a listening socket then: a usage error must not end
-	 * in SIGPIPE. */
+	/*
+	 * Under inetd, standard error is the listening socket, so printing a
+	 * usage error must not raise SIGPIPE.
+	 */
 	if (in->how == BK_START_INETD_WAIT) {
 		bk_daemon_ignore_signals();
 		turns_away = atexit(at_exit) == 0;

@@ -1,12 +1,12 @@
 /*
- * start.h - how a daemon is started: by hand, by a supervisor, or by inetd or
- * systemd with sockets; and the options that say so (cli.md 1.5, 3.6).
+ * start.h - the startup sequence and options that both daemons share. A daemon
+ * can be started by hand, by a supervisor, or by inetd or systemd with
+ * inherited sockets. It makes these calls in order:
  *
- *	bk_daemon_enter(program, &in);
- *	... parse the options ...
- *	bk_daemon_entered(&o->run, &in);
- *	... bk_daemon_bind(), open what is needed, serve ...
- *	bk_daemon_serving(&o->run, &sockets, who);
+ * - bk_daemon_enter(), before it parses its options;
+ * - bk_daemon_entered(), after it has parsed them;
+ * - bk_daemon_bind(), before it opens its other resources;
+ * - bk_daemon_serving(), once it can serve requests.
  */
 #ifndef BK_START_H
 #define BK_START_H
@@ -14,19 +14,18 @@
 #include "daemon/sockets.h"
 
 struct bk_daemon_options {
-	struct bk_opt_list listen; /* addresses, as bk_listen_bind() takes */
-	const char *metrics;       /* another, for web.h; NULL: none */
+	struct bk_opt_list listen; /* Addresses for bk_listen_bind(). */
+	const char *metrics;       /* Address of the HTTP server, or NULL. */
 	const char *user;          /* USER or USER:GROUP */
 	const char *pidfile;
 	const char *ports_file;
-	int64_t ready_fd; /* -1: none */
+	int64_t ready_fd; /* Descriptor for the readiness newline, or -1. */
 	bool background;
 	bool log_time;
 	bool syslog;
 };
 
-/* Lines of an option table, for a struct bk_daemon_options; the first ones are
- * shown by --help. */
+/* Option table entries that fill a struct bk_daemon_options. */
 /* clang-format off */
 #define BK_LISTEN_OPT(o, port) \
 	{0, "listen", BK_OPT_LIST, BK_OPT_CONFIG, .value = &(o)->listen, \
@@ -57,28 +56,42 @@ struct bk_daemon_options {
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */
 
-/* First of all: find what we were handed; exits 78 when that makes no sense.
- * Until bk_daemon_entered() an exit turns inetd away. */
+/*
+ * Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
+ * Under inetd in wait mode, any exit before bk_daemon_entered() first calls
+ * bk_inetd_turn_away().
+ */
 void bk_daemon_enter(const char *program, struct bk_inherited *in);
-/* The options are known: begin to log. */
+/* Set up logging according to the parsed options. */
 void bk_daemon_entered(const struct bk_daemon_options *o,
     const struct bk_inherited *in);
 
-/* For --test: 0, or the exit status after saying what is wrong. */
+/*
+ * Check the syntax of the listening addresses, for --test. Returns 0, or an
+ * exit status after logging an error.
+ */
 int bk_daemon_test(const struct bk_daemon_options *o);
-/* Open the sockets, s for clients and web for web.h; lock the pid file, become the
- * user. 0, or the exit status after saying why. fallback: where to listen when
- * nothing is said. */
+/*
+ * Open the client sockets (s) and the HTTP sockets (web), lock the pid file and
+ * switch the user. fallback is the default listening address. Returns 0, or an
+ * exit status after logging an error.
+ */
 int bk_daemon_bind(const struct bk_daemon_options *o,
     const struct bk_inherited *in, const char *fallback, struct bk_sockets *s,
     struct bk_sockets *web);
-/* It serves: write the ports file, tell who started us, let a waiting parent
- * go. who names it in the log. 0, or the exit status after saying why. */
+/*
+ * Announce readiness: write the ports file, notify the supervisor and release a
+ * waiting parent process. who is the daemon's name in the log. Returns 0, or an
+ * exit status after logging an error.
+ */
 int bk_daemon_serving(const struct bk_daemon_options *o,
     const struct bk_sockets *s, const char *who);
 
-/* Descriptor 0 listens, and we cannot serve: end the connections that wait, so
- * that inetd does not start us again at once, and stay for a moment. */
+/*
+ * Close the connections that wait on descriptor 0, then sleep for a few
+ * seconds. A daemon that cannot serve calls this so that inetd does not restart
+ * it immediately.
+ */
 void bk_inetd_turn_away(void);
 
 #endif

@@ -1,4 +1,7 @@
-/* usage.c - from getrusage() and /proc/self; what cannot be read is left out. */
+/*
+ * usage.c - reads process metrics from getrusage() and /proc/self. Metrics that
+ * cannot be read are omitted.
+ */
 #include "daemon/usage.h"
 
 #include "env/env.h"
@@ -65,8 +68,11 @@ out:
 		(void)closedir(d);
 }
 
-/* When it was started, by the wall clock; 0 if that is not known. Found once: the
- * clock may be set. */
+/*
+ * Return the start time of the process in seconds since the epoch, or 0 if it
+ * is unknown. The result is cached, so that it stays constant if the clock is
+ * set.
+ */
 static uint64_t
 started(void)
 {
@@ -79,7 +85,7 @@ started(void)
 		return (at);
 	if (at == 0 && clock_gettime(CLOCK_REALTIME, &wall) == 0 &&
 	    clock_gettime(CLOCK_BOOTTIME, &up) == 0 &&
-	    /* Our name has no space. */
+	    /* The command name in field 2 contains no space. */
 	    fscanf(f,
 		"%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
 		"%*s %*s %*s %*s %*s %*s %" SCNu64,

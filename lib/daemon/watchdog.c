@@ -1,4 +1,4 @@
-/* watchdog.c - telling systemd that the loop turns. */
+/* watchdog.c - sends periodic WATCHDOG=1 notifications to systemd. */
 #include "daemon/watchdog.h"
 
 #include "loop/listen/listen.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define EACH 3 /* times in the time that is given: one may come late */
+#define EACH 3 /* Several per timeout, in case one is late. */
 
 struct bk_watchdog {
 	struct bk_timer *timer;
@@ -23,7 +23,10 @@ tell(void *arg)
 	bk_timer_set(w->timer, w->every);
 }
 
-/* In us; 0 when it is not meant for this process. */
+/*
+ * Return the watchdog timeout in microseconds, or 0 if the watchdog is not
+ * enabled for this process.
+ */
 static int64_t
 wanted(void)
 {

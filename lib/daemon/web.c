@@ -1,4 +1,4 @@
-/* web.c - three pages by libevent's HTTP server. */
+/* web.c - serves /metrics, /ready and /live with libevent's HTTP server. */
 #include "daemon/web.h"
 
 #include "base/log.h"
@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REQUEST_MAX 8192  /* bytes of its headers */
-#define CLIENT_SECONDS 10 /* for a request to come, or an answer to be taken */
+#define REQUEST_MAX 8192  /* Size limit of the request headers. */
+#define CLIENT_SECONDS 10 /* Timeout for reading from or writing to a client. */
 #define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
 struct bk_web {
@@ -94,10 +94,13 @@ listen_on(struct bk_web *web, struct event_base *base, int fd)
 {
 	struct evconnlistener *l;
 
-	/* One that was handed in may block. */
+	/* An inherited socket may be in blocking mode. */
 	if (evutil_make_socket_nonblocking(fd) == -1)
 		return (-1);
-	/* No callback and no backlog: evhttp has its own, and fd listens. */
+	/*
+	 * evhttp installs the callback. A backlog of 0 tells libevent that fd
+	 * is already listening.
+	 */
 	l = evconnlistener_new(base, NULL, NULL, LEV_OPT_CLOSE_ON_EXEC, 0, fd);
 	if (l == NULL)
 		return (-1);

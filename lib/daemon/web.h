@@ -1,12 +1,12 @@
 /*
- * web.h - what a daemon tells by HTTP, on sockets of its own:
+ * web.h - a daemon's HTTP endpoints for monitoring, on separate sockets:
  *
- *	/metrics	all its figures, in Prometheus' text format
- *	/ready		200 while it serves clients, else 503 with the reason
- *	/live		200: its loop turns
+ * 	/metrics   all metrics, in the Prometheus text format
+ * 	/ready     200 while serving clients, otherwise 503 with the reason
+ * 	/live      200 as long as the event loop runs
  *
- * It only reads. It has no password: bind it where only those connect who may
- * know.
+ * The endpoints are read-only and have no authentication, so they should be
+ * bound only to an address that trusted clients can reach.
  */
 #ifndef BK_WEB_H
 #define BK_WEB_H
@@ -18,16 +18,21 @@ struct bk_web;
 
 struct bk_web_pages {
 	bk_metrics_cb *metrics;
-	/* NULL when it serves; why not, in a few words, valid until the next
-	 * call. */
+	/*
+	 * Returns NULL if the daemon is ready. Otherwise returns a short
+	 * reason, which is valid until the next call.
+	 */
 	const char *(*unready)(void *arg);
 };
 
-/* Answer on all these sockets, which stay the caller's and open as long. pages are
- * copied. NULL when out of memory, or if there are none: errno is 0 then. */
+/*
+ * Serve HTTP on the sockets in s, which the caller must keep open. pages is
+ * copied. Returns NULL with errno ENOMEM on failure, or with errno 0 if s is
+ * empty.
+ */
 struct bk_web *bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
     const struct bk_web_pages *pages, void *arg);
-/* NULL is fine. */
+/* Stop the HTTP server and free web, which may be NULL. */
 void bk_web_free(struct bk_web *web);
 
 #endif

@@ -1,4 +1,4 @@
-/* env.c - what every env has in common. */
+/* env.c - helpers that work with any implementation of struct bk_env. */
 #include "env/env.h"
 
 uint64_t

@@ -1,11 +1,12 @@
 /*
- * env.h - what protocol logic needs from the world: a clock, random bytes,
- * timers, and a way to ask bookies. In real life lib/loop provides it over
- * libevent and TCP; in the simulator a seeded schedule does, so that clients,
- * bookies and hubs run whole in one test process.
+ * env.h - the interface through which protocol code gets the time, random bytes
+ * and timers, and sends requests to bookies. lib/loop implements it with
+ * libevent and sockets. The simulator implements it with a seeded schedule, so
+ * that clients, bookies and hubs can run in one test process.
  *
- * One env belongs to one thread. No callback runs inside the call that asked
- * for it: send(), timers and the metadata store always answer from the loop.
+ * An env belongs to one thread. A callback never runs inside the call that
+ * registered it: requests, timers and metadata operations always complete from
+ * the event loop.
  */
 #ifndef BK_ENV_H
 #define BK_ENV_H
@@ -17,7 +18,7 @@
 #include <stdint.h>
 
 struct bk_env;
-struct bk_peer; /* a bookie as a destination, by id; lives as long as env */
+struct bk_peer; /* A bookie to send to; lives as long as the env. */
 struct bk_timer;
 
 #define BK_MS INT64_C(1000000)
@@ -26,44 +27,58 @@ struct bk_timer;
 
 typedef void bk_timer_cb(void *arg);
 
-/* An answer to a request. resp->status is the bookie's answer, or
- * EUNREACHABLE, ETIMEOUT, EPROTO, ETLS, ESASL, EACCESS when there is none, in which
- * case only status, op, ledger_id and entry_id are set. resp and its slices
- * die when the callback returns. */
+/*
+ * Receives the result of a request. resp->status is the bookie's status. If
+ * there was no response, it is BK_EUNREACHABLE, BK_ETIMEOUT, BK_EPROTO,
+ * BK_ETLS, BK_ESASL or BK_EACCESS, and only status, op, ledger_id and entry_id
+ * are set. resp and its slices are valid only during the callback.
+ */
 typedef void bk_reply_cb(void *arg, const struct bk_response *resp);
 
 struct bk_env_ops {
-	/* Monotonic nanoseconds. */
+	/* Return the monotonic time in nanoseconds. */
 	int64_t (*now)(struct bk_env *env);
 	void (*random)(struct bk_env *env, void *out, size_t len);
 
-	/* A timer, not running; NULL when out of memory. set() arms it once,
-	 * delay_ns from now, replacing what was armed; stop() disarms it. A
-	 * stopped or freed timer never calls back. */
+	/*
+	 * timer_new() returns a stopped timer, or NULL when out of memory.
+	 * timer_set() makes it fire once after delay_ns, replacing any earlier
+	 * time. A stopped or freed timer never calls its callback.
+	 */
 	struct bk_timer *(
 	    *timer_new)(struct bk_env *env, bk_timer_cb *cb, void *arg);
 	void (*timer_set)(struct bk_timer *timer, int64_t delay_ns);
 	void (*timer_stop)(struct bk_timer *timer);
 	void (*timer_free)(struct bk_timer *timer);
 
-	/* The peer with this bookie id, made at the first call; NULL when out
-	 * of memory or the id is malformed. */
+	/*
+	 * Return the peer with this bookie id, creating it on first use.
+	 * Returns NULL when out of memory or if the id is malformed.
+	 */
 	struct bk_peer *(*peer)(struct bk_env *env, const char *bookie_id);
-	/* Send one request. The request is encoded, or its body copied, before
-	 * this returns. The callback comes exactly once, unless cancelled.
-	 * Returns a ticket, never 0; 0 with errno ENOMEM, EMSGSIZE or EAGAIN
-	 * (the peer's queue is full) and no callback. version 0 in req means
-	 * the env's choice (v3 unless configured). txn_id is the env's. */
+	/*
+	 * Send a request. The request and its body are copied before the call
+	 * returns. If req->version is 0, the env chooses the protocol version
+	 * (v3 unless configured otherwise). The env assigns txn_id.
+	 *
+	 * Returns a nonzero ticket, and then calls cb exactly once unless the
+	 * request is canceled. On failure, returns 0 and never calls cb; errno
+	 * is ENOMEM, EMSGSIZE, or EAGAIN if the peer's queue is full.
+	 */
 	uint64_t (*send)(struct bk_env *env, struct bk_peer *peer,
 	    const struct bk_request *req, int64_t timeout_ns, bk_reply_cb *cb,
 	    void *arg);
-	/* Forget a request: its callback will not be called. A stale ticket is
-	 * ignored. */
+	/*
+	 * Cancel a request, so that its callback is not called. A stale ticket
+	 * is ignored.
+	 */
 	void (*cancel)(struct bk_env *env, uint64_t ticket);
-	/* Bytes queued for this peer and not yet handed to the system, for
-	 * bounds on a slow bookie. */
+	/*
+	 * Return the bytes queued for a peer and not yet written to the socket.
+	 * Callers use this to limit the backlog of a slow bookie.
+	 */
 	size_t (*queued)(struct bk_env *env, struct bk_peer *peer);
-	/* The id a peer was made with; static as long as env. */
+	/* Return the peer's bookie id, which lives as long as the env. */
 	const char *(*peer_id)(struct bk_peer *peer);
 };
 
@@ -77,7 +92,10 @@ bk_now(struct bk_env *env)
 	return (env->ops->now(env));
 }
 
-/* A random number below bound, unbiased enough for choices among few. */
+/*
+ * Return a random number below bound. The modulo bias is negligible for small
+ * bounds.
+ */
 uint64_t bk_random_below(struct bk_env *env, uint64_t bound);
 
 #endif

@@ -1,4 +1,4 @@
-/* test_dir.c - see test_dir.h. */
+/* test_dir.c - creates and removes a test's temporary directory. */
 #include "t/lib/test_dir.h"
 
 #include <err.h>

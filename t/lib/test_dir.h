@@ -1,10 +1,13 @@
-/* test_dir.h - a folder of a test's own, gone with all in it at the end. */
+/*
+ * test_dir.h - a temporary directory for one test. test_dir_remove() deletes it
+ * with all its contents.
+ */
 #ifndef T_TEST_DIR_H
 #define T_TEST_DIR_H
 
 #include <stddef.h>
 
-/* A new one below $TMPDIR; a failure ends the test. */
+/* Create a directory under $TMPDIR and store its path. Exits on failure. */
 void test_dir_make(char *path, size_t size);
 void test_dir_remove(const char *path);
 

@@ -1,15 +1,15 @@
 /*
- * conn.c - one connection that carries length-prefixed frames.
+ * conn.c - a connection that carries length-prefixed frames.
  *
- * Input is read once a turn (inq.c). Output is gathered over the turn and
- * written at its end (outq.c); what the system does not take waits until the
- * socket is writable.
+ * The socket is read once per loop iteration (inq.c). Output is collected
+ * during the iteration and written at its end (outq.c). What the kernel does
+ * not accept stays queued until the socket is writable.
  *
- * The end: over() is the only way, whatever the reason. A connection that
- * finishes throws input away from then on, flushes, sends FIN, and waits a
- * moment for the peer's FIN, because closing with unread input would reset the
- * connection and destroy answers on their way. After a failed write the peer's
- * last frames are still handed over.
+ * Every connection ends through terminate(). In a graceful close, the
+ * connection discards further input, flushes its output, sends FIN and waits
+ * briefly for the peer's FIN. Closing with unread input would reset the
+ * connection and destroy responses in transit. After a failed write, the frames
+ * that the peer had already sent are still delivered.
  */
 #include "loop/conn/conn.h"
 
@@ -26,7 +26,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define FLUSH_TIMEOUT (10 * BK_SECOND) /* when finishing, without a config */
+#define FLUSH_TIMEOUT (10 * BK_SECOND) /* Default when closing. */
 #define LINGER (1 * BK_SECOND)
 #define HANDSHAKE_LIMIT (10 * BK_SECOND)
 
@@ -41,27 +41,27 @@ struct bk_conn {
 	int fd;
 	enum state state;
 	bool paused;
-	bool finishing; /* input is thrown away, ends when flushed */
+	bool finishing; /* Closing gracefully: discard input, flush output. */
 	bool eof;
-	bool stuck; /* the system takes no more output now */
+	bool stuck; /* The socket's send buffer is full. */
 	bool was_full;
 	bool turn_asked;
-	enum bk_conn_end why; /* of a finishing connection */
+	enum bk_conn_end why; /* The reason to report after a graceful close. */
 	const char *what;
 	struct bk_inq in;
 	struct bk_outq out;
-	struct bk_secure *secure; /* NULL: plain */
+	struct bk_secure *secure; /* NULL if the connection is not encrypted. */
 	const struct bk_security *how;
 	struct bk_trust_watch peers;
 	struct bk_timer *handshake;
-	uint64_t written; /* bytes, ever */
+	uint64_t written; /* Total bytes written to the socket. */
 	struct bk_guard frame_guard;
 	struct bk_guard write_guard;
 };
 
 static void end_of_turn(void *arg);
 
-/* The end. */
+/* Termination. */
 
 static void
 let_go(struct bk_conn *c)
@@ -84,7 +84,10 @@ let_go(struct bk_conn *c)
 	c->state = OVER;
 }
 
-/* The owner may free the connection in here: nothing may follow. */
+/*
+ * Close the socket and call the end callback. The callback may free c, so the
+ * caller must not use c afterwards.
+ */
 static void
 over(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
@@ -103,7 +106,10 @@ over_errno(struct bk_conn *c, int error)
 	over(c, BK_CONN_ERROR, strerror(error));
 }
 
-/* What the queues hold, with those of the encrypted layer. */
+/*
+ * Return the number of input bytes buffered, including those in the encryption
+ * layer.
+ */
 
 static size_t
 kept(const struct bk_conn *c)
@@ -132,7 +138,7 @@ write_some(struct bk_conn *c)
 	return (n);
 }
 
-/* Guards. */
+/* Stall detection. */
 
 static void
 frame_guard_due(void *arg)
@@ -168,7 +174,7 @@ write_guard_due(void *arg)
 
 /* Output. */
 
-/* Wait for what can be done next. */
+/* Register for the socket events that the current state needs. */
 static void
 watch(struct bk_conn *c)
 {
@@ -189,12 +195,16 @@ ask_turn(struct bk_conn *c)
 	if (bk_loop_later(c->loop, end_of_turn, c) == 0)
 		c->turn_asked = true;
 	else {
-		c->stuck = true; /* soon, then */
+		/* Out of memory: flush on the next write event. */
+		c->stuck = true;
 		watch(c);
 	}
 }
 
-/* All is written: the end of a finishing connection. */
+/*
+ * Continue a graceful close after all output is written: send FIN and wait for
+ * the peer to close.
+ */
 static void
 flushed(struct bk_conn *c)
 {
@@ -210,7 +220,10 @@ flushed(struct bk_conn *c)
 
 static enum bk_inq_result take(struct bk_conn *c, bool again);
 
-/* Nothing can be written any more. What the peer sent before still counts. */
+/*
+ * Handle a write error. Frames that the peer sent before the error are still
+ * delivered.
+ */
 static void
 broken(struct bk_conn *c, int error)
 {
@@ -284,7 +297,10 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (!c->paused && !c->finishing);
 }
 
-/* The handshake is output of its own, and has its own time. */
+/*
+ * Process input through the encryption layer. The handshake produces its own
+ * output and has its own timeout.
+ */
 static enum bk_inq_result
 take_secure(struct bk_conn *c, bool again)
 {
@@ -306,7 +322,10 @@ take_secure(struct bk_conn *c, bool again)
 	return (r);
 }
 
-/* Read once, or hand over again what is kept. */
+/*
+ * Deliver frames to the owner. If buffered_only is true, use only the buffered
+ * input; otherwise read from the socket once.
+ */
 static enum bk_inq_result
 take(struct bk_conn *c, bool again)
 {
@@ -329,7 +348,10 @@ take(struct bk_conn *c, bool again)
 	return (c->finishing ? BK_INQ_TOOK : r);
 }
 
-/* Whether the owner wants to say more before the end. */
+/*
+ * Tell the owner that input has ended. Returns true if the owner keeps the
+ * connection open to send more output.
+ */
 static bool
 is_kept(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
@@ -340,7 +362,10 @@ is_kept(struct bk_conn *c, enum bk_conn_end why, const char *what)
 	return (true);
 }
 
-/* A frame was announced that is too long: say what it looks like. */
+/*
+ * Handle an oversized length prefix, which often means that the peer uses
+ * another protocol.
+ */
 static void
 at_unfit(struct bk_conn *c)
 {
@@ -370,7 +395,10 @@ at_eof(struct bk_conn *c)
 		begin_finish(c, BK_CONN_EOF, what);
 }
 
-/* What became of taking input. Returns whether the connection goes on. */
+/*
+ * Act on the result of reading. Returns false if input has ended, in which case
+ * c may have been freed.
+ */
 static bool
 goes_on(struct bk_conn *c, enum bk_inq_result r)
 {
@@ -397,16 +425,18 @@ goes_on(struct bk_conn *c, enum bk_inq_result r)
 	return (false);
 }
 
-/* Events. */
+/* Event callbacks. */
 
-/* Input kept while paused, then output. */
+/*
+ * At the end of a loop iteration, deliver the input that was buffered during a
+ * pause, then write the output.
+ */
 static void
 end_of_turn(void *arg)
 {
 	struct bk_conn *c = arg;
 
-	c->turn_asked =
-	    false; /* output may follow, also when input ends here */
+	c->turn_asked = false;
 	if (kept(c) > 0 && !c->paused && !c->finishing &&
 	    !goes_on(c, take(c, true)))
 		return;
@@ -443,7 +473,7 @@ on_event(void *arg, int fd, int what)
 		(void)goes_on(c, take(c, false));
 }
 
-/* What owners call. */
+/* Public functions. */
 
 struct bk_conn *
 bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
@@ -460,7 +490,7 @@ bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
 	c->config = config;
 	c->events = events;
 	c->arg = arg;
-	c->fd = -1; /* still the caller's */
+	c->fd = -1; /* The caller owns fd until this function succeeds. */
 	c->state = connecting ? CONNECTING : OPEN;
 	bk_inq_init(&c->in, config->max_frame);
 	bk_outq_init(&c->out);
@@ -486,7 +516,8 @@ bk_conn_free(struct bk_conn *c)
 	if (c == NULL)
 		return;
 	let_go(c);
-	bk_secure_free(c->secure); /* its last words were said at the end */
+	/* Freed last, because it holds the end callback's message. */
+	bk_secure_free(c->secure);
 	free(c);
 }
 
@@ -497,7 +528,10 @@ handshake_due(void *arg)
 	    "timed out waiting for the encryption handshake");
 }
 
-/* Whoever is not in the file of peers any more gets nothing more, either. */
+/*
+ * After a reload of the peers file, disconnect a peer that is no longer listed
+ * and discard its queued output.
+ */
 static void
 peers_changed(void *arg)
 {
@@ -524,7 +558,9 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 		return;
 	c->handshake = bk_timer_new(c->loop, handshake_due, c);
 	if (r == -1 || c->handshake == NULL) {
-		/* Nothing may go out in plain, nor be taken. */
+		/*
+		 * Never fall back to unencrypted traffic in either direction.
+		 */
 		(void)shutdown(c->fd, SHUT_RDWR);
 		begin_finish(c, BK_CONN_ERROR, "out of memory");
 		return;

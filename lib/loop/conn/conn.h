@@ -1,9 +1,12 @@
 /*
- * conn.h - one connection that carries length-prefixed frames, both queues
- * bounded. Used by bookies, hubs and clients alike.
+ * conn.h - a non-blocking connection that carries frames, each with a 4-byte
+ * big-endian length prefix. Bookies, hubs and clients all use it.
  *
- * Reads as much as is at hand, hands over each whole frame, in place; writes
- * what was queued in one call at the end of the turn. One drop path ends it.
+ * Complete frames are passed to a callback, usually without copying. Queued
+ * output is written together at the end of the loop iteration. max_frame bounds
+ * the input buffer, and the owner bounds the output with bk_conn_queued() and
+ * the drained callback. Whatever ends the connection, the owner is notified
+ * once, through the end callback.
  */
 #ifndef BK_CONN_H
 #define BK_CONN_H
@@ -19,88 +22,122 @@ struct bk_conn;
 struct bk_security;
 
 enum bk_conn_end {
-	BK_CONN_EOF,      /* the peer closed; what was queued is flushed */
-	BK_CONN_ERROR,    /* errno tells */
-	BK_CONN_OVERSIZE, /* a frame above max_frame was announced */
-	BK_CONN_TLS,      /* the same, and it is the head of a TLS record */
-	BK_CONN_STALLED,  /* a half-sent frame, or output nobody takes */
-	BK_CONN_REFUSED,  /* bk_conn_secure(): one side does not let in the
-	                     other, or no longer, or bytes were altered on
-	                     their way */
-	BK_CONN_CLOSED,   /* bk_conn_finish() is done */
+	BK_CONN_EOF,      /* The peer closed; queued output was flushed. */
+	BK_CONN_ERROR,    /* A system call failed; see errno. */
+	BK_CONN_OVERSIZE, /* A length prefix exceeded max_frame. */
+	BK_CONN_TLS,      /* The peer sent a TLS record instead of a frame. */
+	/* Reading a frame, writing or the handshake timed out. */
+	BK_CONN_STALLED,
+	/*
+	 * Authentication failed, the peer is no longer trusted, or encrypted
+	 * data was modified.
+	 */
+	BK_CONN_REFUSED,
+	BK_CONN_CLOSED, /* bk_conn_finish() has completed. */
 };
 
 struct bk_conn_config {
-	size_t max_frame;      /* of L + 4, bytes */
-	size_t out_high;       /* drained() tells when to go on after more */
-	int64_t frame_timeout; /* ns to complete a frame once begun; 0 = none */
-	int64_t write_timeout; /* ns without progress of queued output; 0 */
-	/* Both are noticed after once to twice the time. */
+	size_t max_frame; /* Frame size limit, including the length prefix. */
+	size_t out_high;  /* High-water mark for the drained callback. */
+	/* Time limit (ns) to complete a started frame, or 0 for none. */
+	int64_t frame_timeout;
+	/* Time limit (ns) for queued output to make progress, or 0 for none. */
+	int64_t write_timeout;
+	/* A stall is detected after one to two times its timeout. */
 };
 
 struct bk_conn_events {
-	/* Required. One frame's payload, valid until return. Return false to
-	 * end the connection as after bk_conn_finish(). The callback may queue
-	 * output and may call bk_conn_finish() and bk_conn_pause(), but must
-	 * not free the connection. */
+	/*
+	 * Required. Receives the payload of one frame, which is valid during
+	 * the call. Returning false has the effect of bk_conn_finish(). The
+	 * callback may queue output and call bk_conn_finish() or
+	 * bk_conn_pause(), but must not free the connection.
+	 */
 	bool (*frame)(void *arg, uint8_t *payload, size_t len);
-	/* No more frames will come: the peer closed, or sent what is no frame;
-	 * why and what as in end(). Return true to keep the connection, not
-	 * read any more, for output still to be queued: bk_conn_finish() then
-	 * ends it. Otherwise, or when NULL, it is over; a peer that closed
-	 * still gets what was queued. */
+	/*
+	 * Called when the peer has closed its side or sent an invalid frame;
+	 * why and what are as for end(). Return true to keep the connection
+	 * open for output until bk_conn_finish(). If the callback returns false
+	 * or is NULL, the connection ends, but a peer that closed its side
+	 * still receives the queued output.
+	 */
 	bool (*input_over)(void *arg, enum bk_conn_end why, const char *what);
-	/* All frames of one read were handed over (end of a batch). */
+	/* Called after all frames from one read have been delivered. */
 	void (*batch_end)(void *arg);
-	/* Queued output fell below out_high / 2 after having been above
-	 * out_high. */
+	/*
+	 * Called when the queued output falls below out_high / 2 after it has
+	 * exceeded out_high.
+	 */
 	void (*drained)(void *arg);
-	/* The connection is over, its descriptor closed; the only notice,
-	 * exactly once, never from inside a call of the owner's. The owner
-	 * frees it here or later. what is a reason for people, such as "closed
-	 * by the peer", valid until return. */
+	/*
+	 * Called exactly once, after the connection has ended and its socket is
+	 * closed. It runs from the loop, never inside a call by the owner. The
+	 * owner may free the connection here or later. what is a message, such
+	 * as "connection closed by the peer", that is valid during the call.
+	 */
 	void (*end)(void *arg, enum bk_conn_end why, const char *what);
 };
 
-/* Take over a connected (or connecting: connecting = true) non-blocking
- * socket. NULL with errno set, the descriptor is then still the caller's.
- * events and config are kept by reference; NULL members are not called. */
+/*
+ * Create a connection that owns the non-blocking socket fd. Set connecting if
+ * connect(2) is still in progress. config and events are not copied, and NULL
+ * callbacks are skipped. On failure, returns NULL with errno, and the caller
+ * still owns fd.
+ */
 struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
     const struct bk_conn_config *config, const struct bk_conn_events *events,
     void *arg);
-/* Close at once and free; no end event. NULL is fine. Never from inside
- * frame() or batch_end(). */
+/*
+ * Close and free the connection immediately, without calling end(). conn may be
+ * NULL. Must not be called from frame() or batch_end().
+ */
 void bk_conn_free(struct bk_conn *conn);
 
-/* Have it encrypted, and both ends prove who they are, as far as the file of
- * known peers demands it (secure.h); at once after bk_conn_new(). What is queued
- * waits until that is done, and is lost when the connection is finished before.
- * Sockets of Unix are left as they are: the system knows who is there. how is
- * kept by reference. Without memory for it the connection ends, and with the line
- * of its peer when the file is read again. */
+/*
+ * Encrypt and authenticate the connection if the peers file requires it
+ * (secure.h). Call this directly after bk_conn_new(). how is not copied. Unix
+ * sockets are never encrypted, because the kernel identifies the peer.
+ *
+ * Queued output waits for the handshake, and is lost if the connection is
+ * closed before that completes. The connection ends if this function runs out
+ * of memory, or if a reload removes the peer from the peers file.
+ */
 void bk_conn_secure(struct bk_conn *conn, const struct bk_security *how);
-/* The public key its peer has proved; NULL: none. */
+/* Return the peer's authenticated public key, or NULL if there is none. */
 const uint8_t *bk_conn_peer_key(const struct bk_conn *conn);
 
-/* The output queue: append whole frames to it. It is written at the end of
- * the turn, or when bk_conn_flush() is called. */
+/*
+ * Return the output buffer. Append complete frames to it, then call
+ * bk_conn_flush().
+ */
 struct bk_buf *bk_conn_out(struct bk_conn *conn);
-/* Something was appended: have it written at the end of this turn. */
+/*
+ * Schedule the queued output to be written at the end of this loop iteration.
+ */
 void bk_conn_flush(struct bk_conn *conn);
-/* Write what the system takes now, before the turn ends, to have less queued.
- * Whatever goes wrong shows at its end. */
+/*
+ * Write as much as the socket accepts now, to keep the queue short. Errors are
+ * reported later, from the loop.
+ */
 void bk_conn_push(struct bk_conn *conn);
 size_t bk_conn_queued(const struct bk_conn *conn);
-/* Queue bytes that must not be copied: body is sent behind what is in the
- * output queue now; release(arg) is called when the bytes are no longer
- * needed (also at the end of the connection). 0, or -1 with errno ENOMEM. */
+/*
+ * Queue body after the current output without copying it. release(arg) is
+ * called once the bytes have been sent or the connection has ended. Returns 0,
+ * or -1 with errno ENOMEM.
+ */
 int bk_conn_out_ref(struct bk_conn *conn, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 
-/* Stop or go on reading (back-pressure); frames already read are kept. */
+/*
+ * Pause or resume reading, for backpressure. Frames that were already read stay
+ * buffered during the pause.
+ */
 void bk_conn_pause(struct bk_conn *conn, bool pause);
-/* Write out what is queued, then close with a FIN (never a reset: unread input
- * is drained for a moment); end(BK_CONN_CLOSED) follows. */
+/*
+ * Close gracefully: write the queued output, send FIN, and discard input for a
+ * short time to avoid a reset. Then end() is called with BK_CONN_CLOSED.
+ */
 void bk_conn_finish(struct bk_conn *conn);
 int bk_conn_fd(const struct bk_conn *conn);
 

@@ -1,10 +1,10 @@
 /*
- * inq.c - frames out of a stream of bytes.
+ * inq.c - splits the bytes read from a socket into frames.
  *
- * A read goes first into what is missing of a frame begun earlier, then into a
- * buffer that all queues of a thread share. So an idle connection costs no
- * buffer, frames are handed over without a copy, and only the last, incomplete
- * one of a read is copied and kept.
+ * A read first completes the partial frame from the previous read, and then
+ * fills a buffer that all queues of the thread share. An idle connection
+ * therefore needs no buffer, and frames are delivered in place. Only an
+ * incomplete frame at the end of a read is copied.
  */
 #include "loop/conn/inq.h"
 
@@ -14,7 +14,7 @@
 
 #define FRAME_HEAD 4
 #define SHARED_SIZE ((size_t)128 * 1024)
-#define GROW_MIN ((size_t)64 * 1024) /* a frame's first piece of memory */
+#define GROW_MIN ((size_t)64 * 1024) /* First allocation for a frame. */
 
 static _Thread_local uint8_t shared[SHARED_SIZE];
 
@@ -38,8 +38,10 @@ is_fit(const struct bk_inq *q, const uint8_t *head)
 	return (bk_be32_get(head) <= q->max_frame - FRAME_HEAD);
 }
 
-/* Hand over the whole frames of data while they are wanted. Returns the bytes
- * they took; *wanted tells whether more are. */
+/*
+ * Deliver the complete frames in data until the callback returns false, which
+ * also clears *wanted. Returns the number of bytes consumed.
+ */
 static size_t
 hand_over(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
     bk_inq_frame_fn *frame, void *arg)
@@ -58,8 +60,11 @@ hand_over(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
 	return (used);
 }
 
-/* Hand over what is kept, then the len bytes behind it, and keep the rest. What
- * stands behind a frame after which no more is wanted is not judged yet. */
+/*
+ * Deliver the frames in the queue's buffer and then those in data, and buffer
+ * the rest. If the callback stops the delivery, the next length prefix is not
+ * checked yet.
+ */
 static enum bk_inq_result
 digest(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
     void *arg)
@@ -91,7 +96,10 @@ bk_inq_again(struct bk_inq *q, bk_inq_frame_fn *frame, void *arg)
 	return (digest(q, NULL, 0, frame, arg));
 }
 
-/* Bytes that the kept part of a frame lacks, as far as is known. */
+/*
+ * Return how many bytes the buffered partial frame still needs. While its
+ * length prefix is incomplete, only the rest of the prefix counts.
+ */
 static size_t
 missing(const struct bk_inq *q)
 {
@@ -108,7 +116,7 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 {
 	size_t n;
 
-	/* First what tells the length, then the rest. */
+	/* Complete the length prefix first, then the frame. */
 	while ((n = missing(q)) > 0 && len > 0) {
 		if (n > len)
 			n = len;
@@ -120,9 +128,12 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 	return (digest(q, data, len, frame, arg));
 }
 
-/* How much to read behind the kept part of a frame. *ends: that is the whole
- * rest of the frame, so that the next one may be read with it. Memory grows
- * with what has arrived, not with what was announced. */
+/*
+ * Return how many bytes to read into the buffer of the partial frame. *ends is
+ * set if that completes the frame, so that the same readv() may continue into
+ * the shared buffer. The buffer grows with the bytes received, not with the
+ * length that the peer announced.
+ */
 static size_t
 room_for_rest(const struct bk_inq *q, bool *ends)
 {

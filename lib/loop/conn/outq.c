@@ -1,4 +1,6 @@
-/* outq.c - bytes on their way out of a socket. */
+/*
+ * outq.c - queues copied and referenced output, and writes it with sendmsg(2).
+ */
 #include "loop/conn/outq.h"
 #include "base/ring.h"
 
@@ -9,11 +11,11 @@
 #include <sys/uio.h>
 
 #define REFS_MIN 16
-#define PIECES 128 /* of one call */
+#define PIECES 128 /* Maximum number of iovecs per system call. */
 
 struct bk_outq_ref {
-	struct bk_bytes body; /* what is not sent yet */
-	uint64_t at;          /* copied bytes that go before it, ever */
+	struct bk_bytes body; /* The part that is not sent yet. */
+	uint64_t at;          /* Position in the stream of copied bytes. */
 	void (*release)(void *arg);
 	void *arg;
 };
@@ -92,7 +94,10 @@ piece(const uint8_t *data, size_t len)
 	return ((struct iovec){.iov_base = (void *)data, .iov_len = len});
 }
 
-/* The first pieces in order; returns how many. */
+/*
+ * Fill iov with the start of the queued output. Returns the number of iovecs
+ * used.
+ */
 static size_t
 gather(const struct bk_outq *q, struct iovec iov[PIECES])
 {
@@ -116,7 +121,7 @@ gather(const struct bk_outq *q, struct iovec iov[PIECES])
 	return (n);
 }
 
-/* Take len sent bytes off the front. */
+/* Remove len sent bytes from the front of the queue. */
 static void
 consume(struct bk_outq *q, size_t len)
 {

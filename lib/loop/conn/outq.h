@@ -1,6 +1,7 @@
 /*
- * outq.h - bytes on their way out of a socket: some copied into the queue,
- * some left where they lie, sent in the order they were queued.
+ * outq.h - the output queue of a connection. Data is either copied into the
+ * queue or referenced in place, and is sent in the order in which it was
+ * queued.
  */
 #ifndef BK_OUTQ_H
 #define BK_OUTQ_H
@@ -14,29 +15,38 @@
 struct bk_outq_ref;
 
 struct bk_outq {
-	struct bk_buf copied;     /* append here */
-	uint64_t sent;            /* bytes of copied that were sent, ever */
-	struct bk_outq_ref *refs; /* a ring, cap a power of two */
+	struct bk_buf copied;     /* Callers append copied output here. */
+	uint64_t sent;            /* Total bytes sent from copied. */
+	struct bk_outq_ref *refs; /* Ring buffer of referenced output. */
 	size_t head;
 	size_t nrefs;
 	size_t cap;
-	size_t ref_bytes; /* not yet sent of all refs */
+	size_t ref_bytes; /* Unsent bytes in all references. */
 };
 
 void bk_outq_init(struct bk_outq *q);
-/* Drops what is queued and releases it; the queue is empty and usable again. */
+/*
+ * Discard the queued output and release all references. The queue can then be
+ * used again.
+ */
 void bk_outq_fini(struct bk_outq *q);
-/* Queue body behind everything queued so far, without a copy. release(arg), if
- * not NULL, is called once it is sent or dropped. 0, or -1 with errno ENOMEM
- * and no call of release. */
+/*
+ * Queue body without copying it. release(arg), if not NULL, is called once body
+ * has been sent or discarded. Returns 0, or -1 with errno ENOMEM and without
+ * calling release.
+ */
 int bk_outq_ref(struct bk_outq *q, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 size_t bk_outq_len(const struct bk_outq *q);
-/* Copy up to max bytes of what is queued to another place, and take them off the
- * queue; how many. */
+/*
+ * Move up to max bytes from the front of the queue into a buffer. Returns the
+ * number of bytes moved.
+ */
 size_t bk_outq_take(struct bk_outq *q, uint8_t *to, size_t max);
-/* One sendmsg(2) of what is queued, or of the first pieces where those are
- * many, to a socket. The bytes taken, or -1 with errno. */
+/*
+ * Send queued output with one sendmsg(2) call. Returns the number of bytes
+ * sent, or -1 with errno.
+ */
 ssize_t bk_outq_write(struct bk_outq *q, int fd);
 
 #endif

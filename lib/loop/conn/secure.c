@@ -1,12 +1,13 @@
 /*
- * secure.c - a handshake inside the frames of the protocol, then batches.
+ * secure.c - runs the encryption handshake inside frames of the application
+ * protocol, and then exchanges encrypted batches.
  *
- *	BEGINS --first frame is plain, and may be--> PLAIN
- *	  `--a handshake--> SHAKES --all known--> OPEN
- *	                      `------------------> REFUSED
+ * 	START --unencrypted frame, if allowed--> PLAIN
+ * 	  `--handshake frame--> HANDSHAKE --peer trusted--> OPEN
+ * 	                            `--otherwise--> REFUSED
  *
- * Who opens the connection is in SHAKES at once. Batches are sealed in a buffer
- * that all connections of a thread share: an idle one costs none.
+ * The connecting side starts in HANDSHAKE. Batches are encrypted in a buffer
+ * that all connections of a thread share, so an idle connection needs none.
  */
 #include "loop/conn/secure.h"
 
@@ -19,9 +20,9 @@
 #include <sys/socket.h>
 
 #define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
-#define BATCHES 4 /* written by one call */
+#define BATCHES 4 /* Batches per send(2) call. */
 #define WHY_MAX 512
-#define FIRST_MAX 4096 /* of a frame, from somebody we do not know yet */
+#define FIRST_MAX 4096 /* Frame size limit before authentication. */
 
 static _Thread_local uint8_t shared[BATCHES * BATCH];
 
@@ -29,10 +30,10 @@ struct bk_secure {
 	const struct bk_security *how;
 	struct bk_channel *channel;
 	enum { BEGINS, SHAKES, OPEN, PLAIN, REFUSED } stage;
-	struct bk_inq wire;   /* batches of the peer */
-	struct bk_buf sealed; /* what the system did not take yet */
+	struct bk_inq wire;   /* Encrypted input from the peer. */
+	struct bk_buf sealed; /* Encrypted or handshake output, unsent. */
 	char why[WHY_MAX];
-	/* While input is taken: */
+	/* These are valid only during bk_secure_take(). */
 	struct bk_inq *in;
 	bk_inq_frame_fn *frame;
 	void *arg;
@@ -40,7 +41,7 @@ struct bk_secure {
 	enum bk_inq_result result;
 };
 
-/* Who may. */
+/* Access policy. */
 
 static bool
 needs_channel(const struct bk_security *how)
@@ -56,7 +57,10 @@ needs_channel(const struct bk_security *how)
 	return (how->strict || bk_trust_file(how->trust) != NULL);
 }
 
-/* Whether somebody who comes could be anything but a peer that speaks plain. */
+/*
+ * Return whether a server has a key or a peers file. With neither, it accepts
+ * every client without encryption.
+ */
 static bool
 has_say(const struct bk_trust *t)
 {
@@ -79,7 +83,7 @@ file(const struct bk_secure *s)
 	return (name != NULL ? name : "the peers file");
 }
 
-/* The peer's key is not one we know: say what would make it one. */
+/* Store a message that the peer's key is not trusted, with the remedy. */
 static void
 explain_key(struct bk_secure *s)
 {
@@ -133,11 +137,11 @@ refuse(struct bk_secure *s, const char *why)
 	return (false);
 }
 
-/* Not let in: tell it, too. */
+/* Reject a client, and queue a response that tells it so. */
 static bool
 turn_away(struct bk_secure *s, struct bk_bytes frame)
 {
-	/* Without memory it sees only the end of the connection. */
+	/* If this fails, the client only sees the connection close. */
 	(void)s->how->envelope->answer(frame, (struct bk_bytes){NULL, 0},
 	    &s->sealed);
 	s->stage = REFUSED;
@@ -152,8 +156,10 @@ explain_plain(struct bk_secure *s)
 	    file(s));
 }
 
-/* A frame of the peer that opened the connection. Returns whether the next one
- * may follow. */
+/*
+ * On the accepting side, handle a frame before the channel is open. Returns
+ * whether the next frame may be delivered.
+ */
 static bool
 accept_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -195,7 +201,10 @@ not_answered(struct bk_secure *s)
 
 	if (bk_channel_peer(s->channel) == NULL &&
 	    bk_trust_way(s->how->trust, s->how->name) == BK_WAY_KEY) {
-		/* One more line would not help. */
+		/*
+		 * A "plain" line would not help, because the key takes
+		 * precedence.
+		 */
 		(void)snprintf(s->why, sizeof(s->why),
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
@@ -215,8 +224,10 @@ not_answered(struct bk_secure *s)
 	return (refuse(s, NULL));
 }
 
-/* An answer of the peer we called. Ours tells who we are: not before we know who
- * it is. */
+/*
+ * On the connecting side, handle a handshake response. The next request reveals
+ * this program's identity, so it is sent only if the server's key is trusted.
+ */
 static bool
 answer_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -255,7 +266,7 @@ on_first_frames(void *arg, uint8_t *payload, size_t len)
 		answer_frame(s, (struct bk_bytes){payload, len}));
 }
 
-/* Batches. */
+/* Encrypted input. */
 
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
@@ -281,7 +292,10 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	return (s->wanted && s->result == BK_INQ_TOOK);
 }
 
-/* The rest of what was read with the end of the handshake is batches. */
+/*
+ * Move the input that followed the last handshake frame to the queue of
+ * encrypted batches.
+ */
 static void
 go_on_sealed(struct bk_secure *s)
 {
@@ -319,7 +333,10 @@ take_first(struct bk_secure *s, int fd)
 	r = fd == -1 ? bk_inq_again(s->in, on_first_frames, s) :
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
-	/* A plain request that is not waited for: it may be large. */
+	/*
+	 * A valid frame above FIRST_MAX cannot be a handshake. Reject it as
+	 * unencrypted without waiting for the rest.
+	 */
 	if (r == BK_INQ_UNFIT && s->stage == BEGINS &&
 	    bk_be32_get(bk_buf_head(&s->in->kept)) < max_frame) {
 		explain_plain(s);
@@ -372,7 +389,7 @@ bk_secure_sealed(const struct bk_secure *s)
 	return (bk_buf_len(&s->sealed));
 }
 
-/* One send(2); the bytes taken, or -1 with errno. */
+/* Call send(2) once. Returns the number of bytes sent, or -1 with errno. */
 static ssize_t
 write_some(int fd, const uint8_t *data, size_t len)
 {
@@ -384,7 +401,10 @@ write_some(int fd, const uint8_t *data, size_t len)
 	return (n);
 }
 
-/* Batches of what is queued, in the shared buffer; their size. */
+/*
+ * Encrypt queued output into the shared buffer. Returns the total size of the
+ * batches.
+ */
 static size_t
 seal(struct bk_secure *s, struct bk_outq *out)
 {
@@ -427,7 +447,7 @@ bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
 	return (n);
 }
 
-/* Life. */
+/* Creation and state. */
 
 int
 bk_secure_new(const struct bk_security *how, struct bk_secure **secure)

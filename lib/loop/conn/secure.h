@@ -1,7 +1,8 @@
 /*
- * secure.h - the encrypted layer of a connection, between its queues and its
- * socket: who has to be there, the handshake, batches. Only conn.c uses the
- * functions; who opens a connection fills a struct bk_security.
+ * secure.h - the encryption layer between a connection's queues and its socket.
+ * It runs the handshake, checks the peer against the peers file, and encrypts
+ * and decrypts the data. The owner of a connection fills in a struct
+ * bk_security; only conn.c calls the functions.
  */
 #ifndef BK_SECURE_H
 #define BK_SECURE_H
@@ -16,48 +17,75 @@
 struct bk_security {
 	struct bk_trust *trust;
 	const struct bk_envelope *envelope;
-	/* Who opens the connection says whom it calls, as the file of peers
-	 * names it. Who accepts it says from which address it comes. */
+	/*
+	 * On the connecting side, the server's name in the peers file. On the
+	 * accepting side, the client's address.
+	 */
 	const char *name;
 	bool accepts;
-	/* Plain only if the file says so; else also where there is no file. */
+	/*
+	 * If true, an unencrypted connection needs a "plain" line in the peers
+	 * file. If false, it is also allowed when there is no peers file.
+	 */
 	bool strict;
 };
 
 struct bk_secure;
 
-/* how and what it points to are kept by reference. *secure is NULL when the
- * peer is spoken to in plain. 0, or -1 when out of memory. */
+/*
+ * Create the encryption layer, or set *secure to NULL if the connection needs
+ * none. how and the objects that it points to are not copied. Returns 0, or -1
+ * when out of memory.
+ */
 int bk_secure_new(const struct bk_security *how, struct bk_secure **secure);
 void bk_secure_free(struct bk_secure *s);
 
-/* Whether the file of peers, which was read again, still has who is there; s NULL:
- * spoken to in plain. While a handshake lasts that is still to be seen. */
+/*
+ * Return whether the peer is still allowed after a reload of the peers file. s
+ * is NULL for an unencrypted connection. During a handshake the result is true,
+ * because the handshake makes its own check.
+ */
 bool bk_secure_is_welcome(const struct bk_security *how,
     const struct bk_secure *s);
 
-/* Whether the time of a handshake runs: it has begun, or nothing else will do. */
+/*
+ * Return whether the handshake timeout applies: a handshake has started, or the
+ * peer is required to start one.
+ */
 bool bk_secure_is_shaking(const struct bk_secure *s);
-/* Whether the peer speaks plain, and may: there is nothing more to do here. */
+/*
+ * Return whether the peer was accepted without encryption, so that this layer
+ * can be freed.
+ */
 bool bk_secure_is_plain(const struct bk_secure *s);
-/* The public key the peer has proved, or NULL. */
+/* Return the peer's authenticated public key, or NULL. */
 const uint8_t *bk_secure_peer(const struct bk_secure *s);
-/* Why BK_INQ_REFUSED, for people; lives as long as s. */
+/* Return the message for BK_INQ_REFUSED. It lives as long as s. */
 const char *bk_secure_why(const struct bk_secure *s);
 
-/* As the functions of inq.h: read once, or, with fd -1, go on with what is kept;
- * frames come through in. */
+/*
+ * Like bk_inq_read(), or like bk_inq_again() if fd is -1. Decrypted frames are
+ * assembled in the queue in.
+ */
 enum bk_inq_result bk_secure_take(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
-/* Bytes kept that are no frame yet, or were not wanted. */
+/* Return the number of encrypted input bytes that are buffered. */
 size_t bk_secure_kept(const struct bk_secure *s);
 
-/* Whether what is queued may be written: the handshake is that far. */
+/*
+ * Return whether the handshake has advanced far enough to send application
+ * data.
+ */
 bool bk_secure_sends(const struct bk_secure *s);
-/* Bytes taken off the queue, or of the handshake, that are not written. */
+/*
+ * Return the number of encrypted or handshake bytes that are not yet written.
+ */
 size_t bk_secure_sealed(const struct bk_secure *s);
-/* One send(2) of those, or else of what is queued, in batches. Bytes written, or -1
- * with errno. */
+/*
+ * Send this layer's unsent bytes or, if there are none, encrypt and send output
+ * from out. Calls send(2) once. Returns the number of bytes written, or -1 with
+ * errno.
+ */
 ssize_t bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd);
 
 #endif

@@ -1,4 +1,4 @@
-/* stray.c - known heads of other protocols. */
+/* stray.c - recognizes the first bytes of TLS and HTTP traffic. */
 #include "loop/conn/stray.h"
 
 #include "base/buf.h"

@@ -1,4 +1,7 @@
-/* stray.h - what a peer seems to speak whose bytes are no frame of ours. */
+/*
+ * stray.h - guesses the protocol of a peer that sent an invalid length prefix,
+ * to produce a helpful error message.
+ */
 #ifndef BK_STRAY_H
 #define BK_STRAY_H
 
@@ -7,8 +10,10 @@
 
 #define BK_STRAY_TEXT 64
 
-/* From the 4 bytes where a length should be: text for people, such as "speaks
- * HTTP". Returns whether it is TLS. */
+/*
+ * Write an error message for the 4 bytes received in place of a valid length
+ * prefix. Returns whether they are the start of a TLS record.
+ */
 bool bk_stray_tell(const uint8_t head[4], char text[BK_STRAY_TEXT]);
 
 #endif

@@ -1,4 +1,4 @@
-/* addr.c - addresses as text, and Unix sockets with long paths. */
+/* addr.c - parses host:port addresses and supports long Unix socket paths. */
 #include "loop/core/addr.h"
 
 #include <bsd/stdlib.h>
@@ -50,7 +50,10 @@ bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port)
 	return (0);
 }
 
-/* A path too long for a socket's address is named through its folder. */
+/*
+ * A path that does not fit into sun_path is reached through a descriptor of its
+ * directory, as /proc/self/fd/N/NAME.
+ */
 
 typedef int on_address(int fd, const struct sockaddr *sa, socklen_t len);
 

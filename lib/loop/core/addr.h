@@ -1,7 +1,7 @@
 /*
- * addr.h - host and port as text, and connecting to them without blocking the
- * loop (names through evdns, Unix sockets with long paths through
- * /proc/self/fd).
+ * addr.h - parsing of socket addresses, and connecting without blocking the
+ * event loop. Host names are resolved with evdns. Unix socket paths may be
+ * longer than sun_path.
  */
 #ifndef BK_ADDR_H
 #define BK_ADDR_H
@@ -13,17 +13,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Split "host:port", "[v6]:port", ":port", "port". 0, or -1. Empty host: "".
- * Port 0 to 65535. */
+/*
+ * Split "host:port", "[v6]:port", ":port" or "port". A missing host becomes "",
+ * and the port must be 0 to 65535. Returns 0, or -1 if the text is invalid.
+ */
 int bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port);
 
-/* Begin to connect. done(arg, fd, error) gets a connected, non-blocking,
- * close-on-exec socket (the callee's to close) and 0, or -1 and an errno value,
- * or BK_ENOHOST. It is called from the loop, and the dial is gone by then;
- * before that bk_dial_cancel() ends it silently.
- * What is sent to a machine that is gone ends a TCP connection after 10 s. NULL
- * when out of memory. */
-#define BK_ENOHOST ENODATA /* nobody knows the name */
+/*
+ * bk_dial() and bk_dial_unix() start connecting, and return NULL when out of
+ * memory.
+ *
+ * The loop later frees the dial and calls done(arg, fd, error). On success,
+ * error is 0 and the callback owns fd, a non-blocking, close-on-exec socket. On
+ * failure, fd is -1 and error is an errno value or BK_ENOHOST. Until then,
+ * bk_dial_cancel() aborts the attempt without a callback.
+ *
+ * A TCP connection fails if sent data stays unacknowledged for 10 seconds.
+ */
+#define BK_ENOHOST ENODATA /* The host name does not resolve. */
 struct bk_dial;
 typedef void bk_dial_cb(void *arg, int fd, int error);
 struct bk_dial *bk_dial(struct bk_loop *loop, const char *host, uint16_t port,
@@ -31,13 +38,15 @@ struct bk_dial *bk_dial(struct bk_loop *loop, const char *host, uint16_t port,
 struct bk_dial *bk_dial_unix(struct bk_loop *loop, const char *path,
     int64_t timeout_ns, bk_dial_cb *done, void *arg);
 void bk_dial_cancel(struct bk_dial *d);
-/* The error for people. */
+/* Return the message for an error passed to a bk_dial_cb. */
 const char *bk_dial_text(int error);
 
-/* Whether a socket is one of Unix. */
+/* Return whether fd is a Unix domain socket. */
 bool bk_addr_is_unix(int fd);
-/* bind(2) or connect(2) of a Unix socket whose path may be longer than 107
- * bytes. 0, or -1 with errno. */
+/*
+ * Bind or connect a Unix socket to a path that may be longer than 107 bytes.
+ * Return 0, or -1 with errno.
+ */
 int bk_unix_bind(int fd, const char *path);
 int bk_unix_connect(int fd, const char *path);
 

@@ -1,9 +1,9 @@
 /*
- * dial.c - connecting without blocking the loop.
+ * dial.c - connects a socket without blocking the event loop.
  *
- * The addresses of a name are tried one after the other, each until it fails
- * or its share of the time is used up. A Unix socket whose backlog is full is
- * tried again until the time is up.
+ * The addresses of a host are tried in order, each until it fails or its share
+ * of the timeout expires. A Unix socket with a full backlog is retried until
+ * the timeout.
  */
 #include "loop/core/addr.h"
 #include "loop/core/lookup.h"
@@ -20,21 +20,21 @@
 #include <unistd.h>
 
 #define BACKLOG_RETRY (5 * BK_MS)
-#define LOST_AFTER_MS 10000 /* of sent data without a TCP acknowledgement */
+#define LOST_AFTER_MS 10000 /* Timeout for unacknowledged TCP data. */
 
 struct bk_dial {
 	struct bk_loop *loop;
 	bk_dial_cb *done;
 	void *arg;
-	int64_t due;            /* when the time is up */
-	struct bk_timer *timer; /* until the next thing to do */
+	int64_t due;            /* Deadline for the whole attempt. */
+	struct bk_timer *timer; /* Triggers the next try or the timeout. */
 	struct bk_lookup *lookup;
-	char *path; /* of a Unix socket, or NULL */
+	char *path; /* Path of a Unix socket, or NULL for TCP. */
 	struct addrinfo *found;
-	struct addrinfo *next; /* to try after the present one */
+	struct addrinfo *next; /* The next address to try. */
 	struct bk_fd *watch;
 	int fd;
-	int error; /* of the last try */
+	int error; /* The errno value of the last try. */
 };
 
 static void try_next(void *arg);
@@ -99,7 +99,10 @@ on_writable(void *arg, int fd, int what)
 	try_next(d);
 }
 
-/* 0: connected; EINPROGRESS: it will show; else why not. */
+/*
+ * Start connecting to one address. Returns 0 if connected, EINPROGRESS if the
+ * result is pending, or another errno value.
+ */
 static int
 try_address(struct bk_dial *d, const struct addrinfo *ai)
 {
@@ -121,7 +124,10 @@ try_address(struct bk_dial *d, const struct addrinfo *ai)
 	return (d->watch != NULL ? EINPROGRESS : errno);
 }
 
-/* Time for one address: what is left, shared with those not yet tried. */
+/*
+ * Return the timeout for the current address: the remaining time, divided
+ * equally among it and the untried addresses.
+ */
 static int64_t
 share(const struct bk_dial *d)
 {
@@ -229,7 +235,7 @@ dial_new(struct bk_loop *loop, int64_t timeout_ns, bk_dial_cb *done, void *arg)
 	return (d);
 }
 
-/* The address, if host is a numeric one. */
+/* Return the address if host is numeric, or NULL if it needs a DNS lookup. */
 static struct addrinfo *
 numeric(const char *host, uint16_t port)
 {

@@ -1,4 +1,4 @@
-/* guard.c - a timer and a mark. */
+/* guard.c - starts the timer that detects a stalled transfer. */
 #include "loop/core/guard.h"
 
 int

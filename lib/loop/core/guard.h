@@ -1,4 +1,11 @@
-/* guard.h - something that must make progress while it lasts. */
+/*
+ * guard.h - a timer that detects a transfer that makes no progress.
+ *
+ * Starting the timer records a progress counter. When the timer fires, the
+ * owner's callback clears running and compares the counter with mark. It then
+ * reports a stall or restarts the timer. This avoids resetting a timer for
+ * every read or write.
+ */
 #ifndef BK_GUARD_H
 #define BK_GUARD_H
 
@@ -9,16 +16,21 @@
 
 struct bk_guard {
 	struct bk_timer *timer;
-	int64_t timeout; /* ns; 0: it is not guarded */
-	uint64_t mark;   /* progress when the timer was set */
+	int64_t timeout; /* In nanoseconds; 0 disables the timer. */
+	uint64_t mark;   /* The progress counter when the timer started. */
 	bool running;
 };
 
-/* due(arg) compares the mark, and starts the guard again or not. 0, or -1 with
- * errno. The timer is the caller's to free. */
+/*
+ * Create the timer, which calls due(arg) when it fires. The caller must free
+ * its timer member. Returns 0, or -1 with errno.
+ */
 int bk_guard_init(struct bk_guard *g, struct bk_loop *loop, int64_t timeout,
     bk_timer_cb *due, void *arg);
-/* From now on, unless it runs already. */
+/*
+ * Record the progress counter and start the timer, unless it is running or
+ * disabled.
+ */
 void bk_guard_start(struct bk_guard *g, uint64_t progress);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * lookup.c - host names over evdns.
+ * lookup.c - resolves host names with evdns.
  *
- * evdns may answer inside the question, and answers a cancelled question once
- * more; neither its answer nor the end of its base may happen inside its own
- * callback. So whatever it says is delivered at the end of the turn, and the
- * lookup lives until then, whether somebody still wants it or not.
+ * evdns can call its callback before evdns_getaddrinfo() returns, and also
+ * calls it for a canceled query. That callback must neither free the evdns base
+ * nor run the caller's callback. The result is therefore delivered at the end
+ * of the loop iteration, and even a canceled lookup lives until then.
  */
 #include "loop/core/lookup.h"
 
@@ -24,10 +24,11 @@
 struct bk_lookup {
 	struct bk_loop *loop;
 	struct evdns_base *dns;
-	struct evdns_getaddrinfo_request *query; /* NULL: answered */
+	/* NULL once evdns has responded. */
+	struct evdns_getaddrinfo_request *query;
 	struct evutil_addrinfo *found;
 	int error;
-	bk_lookup_cb *cb; /* NULL: cancelled */
+	bk_lookup_cb *cb; /* NULL if the lookup was canceled. */
 	void *arg;
 };
 
@@ -68,7 +69,7 @@ answered(int result, struct evutil_addrinfo *found, void *arg)
 	l->query = NULL;
 	l->found = found;
 	l->error = errno_of(result);
-	/* Out of memory: the one who asked has a time limit. */
+	/* If this runs out of memory, the caller's timeout ends the wait. */
 	(void)bk_loop_later(l->loop, deliver, l);
 }
 
@@ -98,7 +99,7 @@ bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
 		errno = ENOMEM;
 		return (NULL);
 	}
-	/* Without the file there is still the hosts file. */
+	/* If resolv.conf is missing, the hosts file still works. */
 	(void)evdns_base_resolv_conf_parse(l->dns, DNS_OPTIONS_ALL,
 	    RESOLV_CONF);
 	(void)snprintf(service, sizeof(service), "%u", port);

@@ -1,4 +1,4 @@
-/* lookup.h - the addresses of a host name, found without blocking the loop. */
+/* lookup.h - resolves a host name without blocking the event loop. */
 #ifndef BK_LOOKUP_H
 #define BK_LOOKUP_H
 
@@ -9,15 +9,20 @@
 struct addrinfo;
 struct bk_lookup;
 
-/* The addresses, to be freed with evutil_freeaddrinfo(), or NULL and an error
- * as that of bk_dial(). The lookup is gone when this is called. */
+/*
+ * Receives the addresses, which it must free with evutil_freeaddrinfo(). On
+ * failure, found is NULL and error is as for bk_dial(). The lookup has already
+ * been freed.
+ */
 typedef void bk_lookup_cb(void *arg, struct addrinfo *found, int error);
 
-/* Ask, with the system's resolver configuration and hosts file as they are
- * now. The answer comes from the loop. NULL when out of memory. */
+/*
+ * Start a lookup, using the current resolver configuration and hosts file. The
+ * loop calls cb with the result. Returns NULL when out of memory.
+ */
 struct bk_lookup *bk_lookup_new(struct bk_loop *loop, const char *host,
     uint16_t port, bk_lookup_cb *cb, void *arg);
-/* Forget it, before the callback. NULL is fine. */
+/* Cancel a lookup whose callback has not run yet. l may be NULL. */
 void bk_lookup_cancel(struct bk_lookup *l);
 
 #endif

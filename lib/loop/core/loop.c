@@ -1,9 +1,9 @@
 /*
- * loop.c - the event loop over libevent.
+ * loop.c - the event loop, built on libevent.
  *
- * A turn is: wait for events, call their callbacks, then call what asked for
- * the end of the turn. What is asked for while that runs belongs to the next
- * turn, which then does not wait.
+ * One iteration waits for events, runs their callbacks, and then runs the
+ * callbacks deferred with bk_loop_later(). A callback that is deferred during
+ * that last step runs in the next iteration, which then does not block.
  */
 #include "loop/core/loop.h"
 
@@ -23,11 +23,11 @@
 #define NS_PER_US 1000
 
 struct later {
-	bk_timer_cb *cb; /* NULL: cancelled */
+	bk_timer_cb *cb; /* NULL if the callback was canceled. */
 	void *arg;
 };
 
-/* What was asked for in one turn. */
+/* The callbacks deferred during one iteration. */
 struct later_queue {
 	struct later *items;
 	size_t n;
@@ -71,8 +71,11 @@ struct bk_signal {
 	void *arg;
 };
 
-/* What libevent would print; its results tell what matters. Behind an error there
- * is none: it ends the program, as when there is no descriptor left for signals. */
+/*
+ * Log libevent's messages at debug level, because its return values already
+ * report failures. The exception is EVENT_LOG_ERR, after which libevent exits,
+ * for example if no descriptor is left for signal handling.
+ */
 static void
 on_log(int severity, const char *text)
 {
@@ -130,7 +133,7 @@ bk_clock_coarse(void)
 	return (ts.tv_sec * BK_SECOND + ts.tv_nsec);
 }
 
-/* Running. */
+/* Running the loop. */
 
 static void
 run_later(struct bk_loop *loop)
@@ -166,7 +169,10 @@ bk_loop_free(struct bk_loop *loop)
 {
 	if (loop == NULL)
 		return;
-	/* What libevent still owes for something cancelled. */
+	/*
+	 * Run the callbacks that libevent still has pending for canceled
+	 * operations.
+	 */
 	loop->stop = true;
 	(void)turn(loop);
 	event_base_free(loop->base);
@@ -218,7 +224,7 @@ bk_loop_stop(struct bk_loop *loop)
 	loop->stop = true;
 }
 
-/* The end of the turn. */
+/* Deferred callbacks. */
 
 int
 bk_loop_later(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
@@ -316,7 +322,8 @@ bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb, void *arg)
 void
 bk_fd_want(struct bk_fd *w, int what)
 {
-	(void)change_want(w, what); /* the kernel has taken it once already */
+	/* The kernel has already accepted this descriptor. */
+	(void)change_want(w, what);
 }
 
 void
@@ -345,7 +352,10 @@ timer_arm(struct bk_timer *t, int64_t delay)
 	(void)evtimer_add(t->event, &tv);
 }
 
-/* libevent's clock is coarse: it may call a few milliseconds early. */
+/*
+ * libevent's clock is coarse, so a timer can fire a few milliseconds early. In
+ * that case, rearm it for the remaining time.
+ */
 static void
 timer_event(evutil_socket_t fd, short what, void *arg)
 {
@@ -417,7 +427,7 @@ wake_event(void *arg, int fd, int what)
 
 	(void)what;
 	if (read(fd, &count, sizeof(count)) == -1)
-		return; /* already taken */
+		return; /* The wake-up was already consumed. */
 	atomic_exchange(&w->pending, false);
 	w->cb(w->arg);
 }
@@ -453,7 +463,10 @@ bk_wake_up(struct bk_wake *w)
 
 	if (atomic_exchange(&w->pending, true))
 		return;
-	/* Fails only when the counter is full: then it is readable. */
+	/*
+	 * The write fails only if the counter is full, and then the eventfd is
+	 * readable anyway.
+	 */
 	if (write(w->fd, &one, sizeof(one)) == -1)
 		return;
 }
@@ -506,7 +519,10 @@ bk_signal_free(struct bk_signal *s)
 
 	if (s == NULL)
 		return;
-	/* None may come between the loop's action and ours. */
+	/*
+	 * Block the signal, so that it cannot arrive between libevent restoring
+	 * the old action and this function ignoring the signal.
+	 */
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, s->signo);
 	(void)sigprocmask(SIG_BLOCK, &set, &before);

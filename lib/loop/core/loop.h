@@ -1,7 +1,9 @@
 /*
- * loop.h - the event loop of a program: libevent as an env for real life.
+ * loop.h - the event loop, a wrapper around libevent with descriptor watches,
+ * timers, signals and deferred callbacks.
  *
- * One loop a thread. Other threads reach it through a struct bk_wake only.
+ * A loop belongs to one thread, and all its callbacks run on that thread. Other
+ * threads may only call bk_wake_up().
  */
 #ifndef BK_LOOP_H
 #define BK_LOOP_H
@@ -21,59 +23,84 @@ enum { BK_READABLE = 1, BK_WRITABLE = 2 };
 typedef void bk_fd_cb(void *arg, int fd, int what);
 typedef void bk_signal_cb(void *arg, int signo);
 
-/* NULL with errno set when the system refuses. */
+/* Create a loop. Returns NULL with errno on failure. */
 struct bk_loop *bk_loop_new(void);
-/* Frees the loop; everything made on it must be gone. NULL is fine. */
+/*
+ * Free the loop, which may be NULL. All objects created on it must have been
+ * freed.
+ */
 void bk_loop_free(struct bk_loop *loop);
-/* For libraries that bring their own libevent use (evhttp, evdns). */
+/* Return the libevent base, for use with evhttp and evdns. */
 struct event_base *bk_loop_base(struct bk_loop *loop);
 
-/* Run until bk_loop_stop(). 0, or -1 with errno set. */
+/* Run until bk_loop_stop() is called. Returns 0, or -1 with errno. */
 int bk_loop_run(struct bk_loop *loop);
-/* Run until *done is true or the deadline (monotonic ns, BK_FOREVER) passes or
- * bk_loop_stop() was called. Returns whether *done. Not to be called from
- * callbacks. */
+/*
+ * Run until *done is true, the deadline passes or bk_loop_stop() is called. The
+ * deadline is a monotonic time in nanoseconds, or BK_FOREVER. Returns *done.
+ * Must not be called from a callback.
+ */
 bool bk_loop_run_until(struct bk_loop *loop, const bool *done,
     int64_t deadline);
-/* Make the run in progress, or the next one, return after this turn. */
+/*
+ * Make the current run of the loop, or else the next one, return at the end of
+ * its iteration.
+ */
 void bk_loop_stop(struct bk_loop *loop);
-/* Monotonic nanoseconds, read from the clock now. */
+/* Return the monotonic time in nanoseconds. */
 int64_t bk_clock_now(void);
-/* The same, some milliseconds late: enough for time-outs, and cheap. */
+/*
+ * A cheaper bk_clock_now() that lags by a few milliseconds, which is accurate
+ * enough for timeouts.
+ */
 int64_t bk_clock_coarse(void);
 
-/* Watch a descriptor, level-triggered; what may be 0. NULL with errno set: out
- * of memory, or EPERM for what cannot be waited for (a regular file). The
- * descriptor stays the caller's, who closes it after bk_fd_free(). */
+/*
+ * Watch a descriptor for the level-triggered events in what, which may be 0.
+ * Returns NULL with errno ENOMEM, or EPERM if the descriptor cannot be polled,
+ * as for a regular file. The caller still owns the descriptor and closes it
+ * after bk_fd_free().
+ */
 struct bk_fd *bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb,
     void *arg);
 void bk_fd_want(struct bk_fd *fd, int what);
 void bk_fd_free(struct bk_fd *fd);
 
-/* Timers, as in env.h; never early, late by a few milliseconds. */
+/*
+ * One-shot timers, as described in env.h. They never fire early, but can be a
+ * few milliseconds late.
+ */
 struct bk_timer *bk_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg);
 void bk_timer_set(struct bk_timer *timer, int64_t delay_ns);
 void bk_timer_stop(struct bk_timer *timer);
 void bk_timer_free(struct bk_timer *timer);
 
-/* Call cb once at the end of this turn (before the loop waits again), in the
- * order of asking; for gathering work of one turn. What a callback asks for
- * here runs at the end of the next turn, which does not wait. -1 when out of
- * memory. */
+/*
+ * Defer cb to the end of this iteration, before the loop blocks again. This
+ * lets callers batch the work of one iteration. Callbacks run in the order in
+ * which they were deferred. One that a deferred callback adds runs at the end
+ * of the next iteration, which does not block. Returns 0, or -1 when out of
+ * memory.
+ */
 int bk_loop_later(struct bk_loop *loop, bk_timer_cb *cb, void *arg);
-/* Forget what was asked for with this cb and arg. */
+/* Cancel all deferred callbacks with this cb and arg. */
 void bk_loop_later_cancel(struct bk_loop *loop, bk_timer_cb *cb,
     const void *arg);
 
-/* A wake-up from other threads: bk_wake_up() may be called from any thread and
- * any number of times; cb runs on the loop at least once after the last. */
+/*
+ * Lets other threads wake the loop. bk_wake_up() may be called from any thread.
+ * Calls may be merged, but cb runs on the loop at least once after the last
+ * call.
+ */
 struct bk_wake *bk_wake_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg);
 void bk_wake_up(struct bk_wake *wake);
 void bk_wake_free(struct bk_wake *wake);
 
-/* A signal as an event of the loop, one at a time of each. Once it is freed the
- * signal is ignored: a program that is ending as it should is not killed by who
- * asks again. */
+/*
+ * Deliver a signal as a callback from the loop. Each signal may have only one
+ * handler at a time. After bk_signal_free() the signal is ignored, so that a
+ * repeated signal cannot kill a program that is shutting down.
+ */
 struct bk_signal *bk_signal_new(struct bk_loop *loop, int signo,
     bk_signal_cb *cb, void *arg);
 void bk_signal_free(struct bk_signal *sig);

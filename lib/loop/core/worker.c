@@ -1,4 +1,6 @@
-/* worker.c - a thread with two queues of jobs, and one of those done. */
+/*
+ * worker.c - a worker thread with queues for urgent, normal and completed jobs.
+ */
 #include "loop/core/worker.h"
 
 #include "base/thread.h"
@@ -11,15 +13,15 @@ STAILQ_HEAD(job_list, bk_job);
 
 struct bk_worker_thread {
 	struct bk_wake *wake;
-	bool is_started; /* loop only */
+	bool is_started; /* Accessed only by the loop's thread. */
 	pthread_t thread;
-	pthread_mutex_t lock; /* of all below */
+	pthread_mutex_t lock; /* Protects the members below. */
 	pthread_cond_t wanted;
 	struct job_list urgent, normal, done;
 	bool is_stopping;
 };
 
-/* Take the jobs that are done, and tell their owners. */
+/* Call the done callbacks of the completed jobs, on the loop's thread. */
 static void
 deliver(void *arg)
 {
@@ -56,7 +58,7 @@ bk_worker_thread_new(struct bk_loop *loop)
 	return (w);
 }
 
-/* The next job, with the lock held; NULL if there is none. */
+/* Dequeue the next job, or return NULL. The caller must hold the lock. */
 static struct bk_job *
 take(struct bk_worker_thread *w, bool also_normal)
 {
@@ -71,7 +73,9 @@ take(struct bk_worker_thread *w, bool also_normal)
 	return (job);
 }
 
-/* Run a job without the lock, which is held before and after. */
+/*
+ * Run a job. The caller holds the lock, which is released while the job runs.
+ */
 static void
 run(struct bk_worker_thread *w, struct bk_job *job)
 {

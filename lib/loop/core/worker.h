@@ -1,6 +1,6 @@
 /*
- * worker.h - a thread that does one job after another for the loop. The store
- * has two: one writes (flush, merge, reclaim), one reads.
+ * worker.h - a thread that runs blocking jobs for an event loop, one at a time,
+ * and reports their completion on the loop's thread.
  */
 #ifndef BK_WORKER_H
 #define BK_WORKER_H
@@ -13,27 +13,40 @@
 
 struct bk_worker_thread;
 
-/* Part of what the job is about; its owner keeps it until done() is called. */
+/*
+ * A job, usually embedded in a larger struct. It must stay valid until done()
+ * is called.
+ */
 struct bk_job {
-	void (*run)(struct bk_job *job);  /* on the thread */
-	void (*done)(struct bk_job *job); /* on the loop, once */
-	bool was_run;                     /* false: the worker was stopped */
+	void (*run)(struct bk_job *job);  /* Runs on the worker thread. */
+	void (*done)(struct bk_job *job); /* Runs once, on the loop's thread. */
+	bool was_run; /* False if the worker stopped first. */
 	STAILQ_ENTRY(bk_job) link;
 };
 
-/* The thread starts with the first job. NULL with errno set. */
+/*
+ * Create a worker. Its thread starts with the first job. Returns NULL with
+ * errno on failure.
+ */
 struct bk_worker_thread *bk_worker_thread_new(struct bk_loop *loop);
-/* Let the running job end, call done() of all jobs, from here, and free. NULL
- * is fine. */
+/*
+ * Wait for the running job, call done() for all remaining jobs before
+ * returning, and free w, which may be NULL. Queued jobs are not run.
+ */
 void bk_worker_thread_free(struct bk_worker_thread *w);
 
-/* Queue a job; urgent ones go before all others, in order among themselves. -1
- * with errno set if the thread cannot be started. */
+/*
+ * Queue a job. Urgent jobs run before normal ones, and each kind runs in FIFO
+ * order. Returns 0, or -1 with errno if the thread cannot be started.
+ */
 int bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job,
     bool urgent);
 
-/* From within a job that takes long: run the urgent jobs that wait. Returns
- * false if the worker is being stopped, so that the job should end. */
+/*
+ * Run the urgent jobs that are waiting. A long job calls this periodically.
+ * Returns false if the worker is stopping, in which case the job should return
+ * early.
+ */
 bool bk_worker_thread_pause(struct bk_worker_thread *w);
 
 #endif

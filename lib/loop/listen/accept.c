@@ -1,4 +1,4 @@
-/* accept.c - accepting connections on a listening socket. */
+/* accept.c - accepts connections on a listening socket. */
 #include "loop/listen/listen.h"
 
 #include "base/log.h"
@@ -13,15 +13,15 @@
 
 #define PER_TURN 64
 #define PAUSE (100 * BK_MS)
-#define QUIET (60 * BK_SECOND) /* between two lines about that */
+#define QUIET (60 * BK_SECOND) /* Between descriptor warnings. */
 #define NAME_MAX_BYTES 160
 
 struct bk_listener {
 	int fd;
 	struct bk_fd *watch;
-	struct bk_timer *timer; /* until the next try without descriptors */
+	struct bk_timer *timer; /* Retries after a descriptor shortage. */
 	bool paused;
-	int64_t told; /* when the last shortage was; 0: never */
+	int64_t told; /* Time of the last shortage warning, or 0. */
 	void (*accepted)(void *arg, int fd);
 	void *arg;
 };
@@ -39,7 +39,10 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	int64_t now = bk_clock_now();
 	char name[NAME_MAX_BYTES];
 
-	/* With each connection that ends one more is accepted. */
+	/*
+	 * The shortage recurs whenever a freed descriptor is reused, so limit
+	 * the rate of warnings.
+	 */
 	if ((l->told == 0 || now - l->told >= QUIET) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
 		bk_log(BK_LOG_WARNING,
@@ -51,8 +54,11 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	bk_timer_set(l->timer, PAUSE);
 }
 
-/* Accept one. False when there is none, or none can be had now; true also when
- * a peer has gone before it was accepted. */
+/*
+ * Accept one connection. Returns false if none is waiting or resources are
+ * short. Returns true if the caller should continue, even if this client has
+ * already disconnected.
+ */
 static bool
 accept_one(struct bk_listener *l)
 {
@@ -68,7 +74,7 @@ accept_one(struct bk_listener *l)
 		return (error == ECONNABORTED || error == EINTR ||
 		    error == EPROTO || error == EPERM);
 	}
-	/* Not for Unix sockets, which have no such delay. */
+	/* This fails harmlessly on Unix sockets. */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	l->accepted(l->arg, fd);
 	return (true);

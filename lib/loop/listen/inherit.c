@@ -1,6 +1,6 @@
 /*
- * inherit.c - sockets handed in by inetd or systemd, and telling systemd how
- * we are.
+ * inherit.c - finds the sockets inherited from inetd or systemd, and sends
+ * status notifications to the supervisor.
  */
 #include "loop/listen/listen.h"
 
@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define FIRST_FD 3 /* of LISTEN_FDS */
+#define FIRST_FD 3 /* First descriptor that systemd passes. */
 
 static bool
 is_stream(int fd)
@@ -36,8 +36,11 @@ is_listening(int fd)
 	    getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &on, &len) == 0 && on);
 }
 
-/* Whether this is one connection accepted by somebody. A nameless Unix socket
- * is one end of a pair: what ssh and others give as standard input. */
+/*
+ * Return whether fd is a connection that a server such as inetd accepted. An
+ * unnamed Unix socket does not count: it is half of a socket pair, which ssh
+ * and other programs use as ordinary standard input.
+ */
 static bool
 is_accepted(int fd)
 {
@@ -63,7 +66,9 @@ close_on_exec(int fd)
 	return (fcntl(fd, F_SETFD, flags | FD_CLOEXEC));
 }
 
-/* The n names of LISTEN_FDNAMES, separated by colons; missing ones are "". */
+/*
+ * Copy the colon-separated names of LISTEN_FDNAMES. Missing names stay empty.
+ */
 static void
 take_names(struct bk_inherited *in, const char *names)
 {
@@ -164,11 +169,11 @@ bk_notify(const char *state)
 		return;
 	memcpy(sun.sun_path, path, len);
 	if (path[0] == '@')
-		sun.sun_path[0] = '\0'; /* abstract */
+		sun.sun_path[0] = '\0'; /* Linux abstract namespace. */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return;
-	/* It is a courtesy: nothing depends on its success. */
+	/* Notifications are best effort, so errors are ignored. */
 	(void)sendto(fd, state, strlen(state), MSG_NOSIGNAL,
 	    (struct sockaddr *)&sun,
 	    (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len));
@@ -184,7 +189,9 @@ bk_ready_tell(int ready_fd)
 		return;
 	told = true;
 	if (ready_fd != -1) {
-		/* Whoever asked may have left; we serve all the same. */
+		/*
+		 * The reader may have exited, which does not affect the daemon.
+		 */
 		if (write(ready_fd, "\n", 1) == -1)
 			(void)ready_fd;
 		(void)close(ready_fd);

@@ -1,10 +1,13 @@
 /*
- * listen.c - binding listening sockets, all or nothing, and their names.
+ * listen.c - binds listening sockets and formats their addresses.
  *
- * No host: one socket for both families where there is IPv6. A name: every
- * address it has; one of a family this machine does not have is left out as
- * long as another was bound. Port 0 with several addresses: the port that the
- * first one got, and another try when that is taken elsewhere.
+ * An address without a host gets one dual-stack socket if IPv6 is available. A
+ * host name gets one socket for each of its addresses. Addresses that this
+ * machine does not support are skipped, provided that another can be bound.
+ *
+ * With port 0 and several addresses, all sockets use the port that the first
+ * one received. If that port is in use on another address, binding starts
+ * again.
  */
 #include "loop/listen/listen.h"
 
@@ -28,7 +31,7 @@
 #define PORT_TRIES 16
 #define UNIX_PREFIX "unix:"
 
-/* What is to be bound, and how it went. */
+/* The arguments and results of one bk_listen_bind() call. */
 struct binding {
 	const char *text;
 	int *fds;
@@ -40,7 +43,7 @@ struct binding {
 static void complain(const struct binding *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* "ADDRESS: ..."; errno survives. */
+/* Store the error message "ADDRESS: ..." in b->why. Preserves errno. */
 static void
 complain(const struct binding *b, const char *fmt, ...)
 {
@@ -77,7 +80,10 @@ close_all(const struct binding *b)
 
 /* Unix sockets. */
 
-/* Whether somebody listens at path; *owner is who, 0 if unknown. */
+/*
+ * Return whether a process listens on path. *owner is set to its pid, or to 0
+ * if that is unknown.
+ */
 static bool
 is_alive(const char *path, pid_t *owner)
 {
@@ -101,7 +107,7 @@ is_alive(const char *path, pid_t *owner)
 	return (alive);
 }
 
-/* Bind; a socket file that nobody listens on any more is replaced. */
+/* Bind fd to path, replacing a stale socket file that has no listener. */
 static int
 bind_path(const struct binding *b, int fd, const char *path)
 {
@@ -160,7 +166,10 @@ port_of(union address *a)
 	return (&a->sin.sin_port);
 }
 
-/* A socket for one address; only6 keeps IPv4 off an IPv6 wildcard. */
+/*
+ * Return a listening socket for one address, or -1. only6 stops an IPv6
+ * wildcard from also accepting IPv4.
+ */
 static int
 bind_address(const struct sockaddr *sa, socklen_t len, bool only6)
 {
@@ -222,7 +231,9 @@ seen_before(const struct addrinfo *list, const struct addrinfo *ai)
 	return (false);
 }
 
-/* The port the kernel chose, in network order; 0 if unknown. */
+/*
+ * Return the port that fd is bound to, in network byte order, or 0 on failure.
+ */
 static in_port_t
 chosen_port(int fd)
 {
@@ -234,7 +245,10 @@ chosen_port(int fd)
 	return (*port_of(&a));
 }
 
-/* Bind every address of the list. With port 0 all get the first one's. */
+/*
+ * Bind every address in the list. With port 0, all sockets use the port of the
+ * first.
+ */
 static int
 bind_list(const struct binding *b, const struct addrinfo *list)
 {

@@ -1,6 +1,6 @@
 /*
- * listen.h - listening sockets: bind, take over from inetd or systemd, tell
- * that the program is ready (cli.md 1.5, 3.6).
+ * listen.h - listening sockets: binding them, inheriting them from inetd or
+ * systemd, accepting connections, and reporting readiness to a supervisor.
  */
 #ifndef BK_LISTEN_H
 #define BK_LISTEN_H
@@ -12,52 +12,71 @@
 
 #define BK_LISTEN_MAX 16
 
-/* Sockets handed in by the one who started us. */
+/* The sockets inherited from the process that started this program. */
 struct bk_inherited {
 	enum {
-		BK_START_PLAIN,        /* nothing: bind ourselves */
+		BK_START_PLAIN,        /* No sockets were inherited. */
 		BK_START_INETD_WAIT,   /* fd 0 is a listening socket */
 		BK_START_INETD_NOWAIT, /* fd 0 is one connection */
-		BK_START_SYSTEMD,      /* LISTEN_FDS */
+		BK_START_SYSTEMD,      /* Sockets passed with LISTEN_FDS. */
 	} how;
 	size_t n;
 	int fds[BK_LISTEN_MAX];
-	char names[BK_LISTEN_MAX][64]; /* FileDescriptorName, or "" */
+	/* systemd's FileDescriptorName, or "". */
+	char names[BK_LISTEN_MAX][64];
 };
 
-/* Look at fd 0 (SO_ACCEPTCONN) and LISTEN_FDS/LISTEN_PID/LISTEN_FDNAMES; sets
- * close-on-exec, unsets the variables. 0, or -1 with *why. */
+/*
+ * Find inherited sockets by examining descriptor 0 and the variables
+ * LISTEN_FDS, LISTEN_PID and LISTEN_FDNAMES. Sets close-on-exec on listening
+ * sockets and unsets the variables. Returns 0, or -1 with a message in *why.
+ */
 int bk_inherited_find(struct bk_inherited *in, const char **why);
 
-/* One address to listen on, as text: "3181", ":3181", "127.0.0.1:0",
- * "[::1]:3181", "unix:/path". Fills fds (several when a name has several
- * addresses), all or nothing. -1 with errno and *why naming the address and,
- * when the port is in use and /proc tells, the owner's pid. */
+/*
+ * Listen on an address such as "3181", ":3181", "127.0.0.1:0", "[::1]:3181" or
+ * "unix:/path". Stores *n sockets in fds; a host name can produce several.
+ *
+ * Returns 0, or -1 with errno, no socket open and a message in why. If the
+ * address is in use, the message includes the owner's pid when that can be
+ * found.
+ */
 int bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n,
     char *why, size_t whylen);
-/* Whether bk_listen_bind() would understand it. */
+/* Return whether text is a syntactically valid address for bk_listen_bind(). */
 bool bk_listen_is_address(const char *text);
-/* The bound address as text: "127.0.0.1:41234", "[::1]:41234",
- * "unix:/path" (one of more than 107 bytes comes as it was bound, through
- * /proc). 0, or -1 with errno. */
+/*
+ * Format the address of a socket as "127.0.0.1:41234", "[::1]:41234" or
+ * "unix:/path". A path of more than 107 bytes appears in the /proc/self/fd form
+ * that it was bound with. Returns 0, or -1 with errno.
+ */
 int bk_listen_name(int fd, char *out, size_t len);
 
-/* Accept on a listening descriptor; accepted(arg, fd) gets non-blocking,
- * close-on-exec sockets with TCP_NODELAY; it must not free the listener. Out of
- * descriptors: pauses 100 ms and says so once. NULL with errno. */
+/*
+ * A listener accepts connections and passes each to accepted(arg, fd) as a
+ * non-blocking, close-on-exec socket with TCP_NODELAY. The callback must not
+ * free the listener. When descriptors run out, the listener retries every 100
+ * ms and logs a warning at most once a minute. bk_listener_new() returns NULL
+ * with errno on failure.
+ */
 struct bk_listener;
 struct bk_listener *bk_listener_new(struct bk_loop *loop, int fd,
     void (*accepted)(void *arg, int fd), void *arg);
 void bk_listener_free(struct bk_listener *l); /* does not close fd */
-/* Accept until EAGAIN, now (before an idle exit). */
+/*
+ * Immediately accept all waiting connections, for example before an idle daemon
+ * exits.
+ */
 void bk_listener_drain(struct bk_listener *l);
-/* Stop and go on accepting (limit of connections). */
+/* Pause or resume accepting, to enforce a connection limit. */
 void bk_listener_pause(struct bk_listener *l, bool pause);
 
-/* Readiness: newline to ready_fd and close it (-1: none); NOTIFY_SOCKET
- * "READY=1". Once. */
+/*
+ * Report readiness: write a newline to ready_fd and close it, unless it is -1,
+ * and send "READY=1" to NOTIFY_SOCKET. Only the first call has an effect.
+ */
 void bk_ready_tell(int ready_fd);
-/* A line to NOTIFY_SOCKET ("STOPPING=1", "STATUS=...", ...); no-op without. */
+/* Send a state such as "STOPPING=1" to systemd, if NOTIFY_SOCKET is set. */
 void bk_notify(const char *state);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * owner.c - who holds a TCP port: /proc/net/tcp names the socket's inode, and
- * a process has it among its descriptors.
+ * owner.c - finds the process that listens on a TCP port. /proc/net/tcp gives
+ * the socket's inode, which is then searched for among the descriptors of all
+ * processes.
  */
 #include "loop/listen/owner.h"
 
@@ -13,7 +14,10 @@
 
 #define TCP_LISTEN 0x0a
 
-/* The inode of a listening socket on port in one of the tables, or 0. */
+/*
+ * Return the inode of the socket that listens on port according to a /proc/net
+ * table, or 0.
+ */
 static uint64_t
 listening_inode(const char *table, uint16_t port)
 {

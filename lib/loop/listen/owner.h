@@ -1,12 +1,14 @@
-/* owner.h - who holds a TCP port, for the message about a port in use. */
+/* owner.h - finds the owner of a TCP port, for the "address in use" message. */
 #ifndef BK_OWNER_H
 #define BK_OWNER_H
 
 #include <stdint.h>
 #include <sys/types.h>
 
-/* The process that listens on a TCP port of this machine, or 0 when /proc does
- * not tell (another user's process, another namespace). */
+/*
+ * Return the process that listens on a local TCP port. Returns 0 if /proc does
+ * not show it, for example because it belongs to another user or namespace.
+ */
 pid_t bk_port_owner(uint16_t port);
 
 #endif

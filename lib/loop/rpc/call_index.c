@@ -1,4 +1,7 @@
-/* call_index.c - v2 calls by ledger, entry and operation. */
+/*
+ * call_index.c - a hash table of v2 calls, keyed by ledger, entry and
+ * operation.
+ */
 #include "loop/rpc/rpc_impl.h"
 
 #include <stdlib.h>
@@ -11,7 +14,7 @@ bucket_of(const struct bk_call_index *index, int64_t ledger_id,
 {
 	uint64_t h;
 
-	/* The ids are ours: mixing is for spread, not against malice. */
+	/* This client chooses the ids, so the hash need not resist attacks. */
 	h = (uint64_t)ledger_id * UINT64_C(0x9e3779b97f4a7c15);
 	h ^= (uint64_t)entry_id + (uint64_t)op;
 	h *= UINT64_C(0x9e3779b97f4a7c15);

@@ -1,9 +1,9 @@
 /*
- * calls.c - requests that wait for their answers.
+ * calls.c - allocates outstanding calls and tracks their timeouts.
  *
- * A ticket is the number of a slot and, above it, how often the slot was used:
- * an answer to an earlier use names nothing. Small numbers first, since the
- * ticket travels as a varint.
+ * The low bits of a ticket are a slot number, and the high bits count the uses
+ * of that slot. A late response to an earlier use therefore matches no call.
+ * Tickets are kept small because they are sent as varints.
  */
 #include "loop/rpc/calls.h"
 
@@ -14,11 +14,11 @@
 #define CHUNK ((size_t)256)
 #define SLOT_BITS 24
 #define SLOTS ((size_t)1 << SLOT_BITS)
-#define TIMEOUT_BITS 5 /* significant ones */
+#define TIMEOUT_BITS 5 /* Significant bits kept when rounding a timeout. */
 
 struct bk_timeouts {
 	int64_t timeout;
-	struct bk_call_queue waiting; /* by due */
+	struct bk_call_queue waiting; /* Calls in order of deadline. */
 	SLIST_ENTRY(bk_timeouts) next;
 };
 
@@ -93,7 +93,7 @@ bk_calls_give(struct bk_calls *calls, struct bk_call *call)
 		TAILQ_REMOVE(&call->timeouts->waiting, call, by_time);
 	call->timeouts = NULL;
 	call->cb = NULL;
-	/* In front: it is still in the processor's cache. */
+	/* Reuse this slot first, because it is still in the CPU cache. */
 	TAILQ_INSERT_HEAD(&calls->unused, call, in_queue);
 	call->queue = &calls->unused;
 }
@@ -161,7 +161,9 @@ int
 bk_calls_time(struct bk_calls *calls, struct bk_call *call, int64_t timeout,
     int64_t now)
 {
-	/* Ten years are for ever, and nothing overflows. */
+	/*
+	 * Cap the timeout at ten years, so that the deadline cannot overflow.
+	 */
 	const int64_t most = 10 * 365 * 86400 * BK_SECOND;
 
 	if (timeout > most)

@@ -1,6 +1,7 @@
 /*
- * calls.h - requests that wait for their answers: a slab in which a ticket
- * names one for good, and time-outs.
+ * calls.h - the table of calls, which are requests to bookies that await a
+ * response. Each call has a timeout and a ticket that is never reused. A call
+ * keeps its address while it is in use.
  */
 #ifndef BK_CALLS_H
 #define BK_CALLS_H
@@ -19,17 +20,18 @@ TAILQ_HEAD(bk_call_queue, bk_call);
 
 struct bk_call {
 	uint64_t ticket;
-	bk_reply_cb *cb; /* NULL: not in use */
+	bk_reply_cb *cb; /* NULL if the slot is free. */
 	void *arg;
 	enum bk_op op;
-	enum bk_status status; /* when it failed and waits to be told */
+	/* The error to report, once the call has failed. */
+	enum bk_status status;
 	int64_t ledger_id;
 	int64_t entry_id;
 	int64_t due;
-	struct bk_timeouts *timeouts; /* with which it waits, or NULL */
-	struct bk_call_queue *queue;  /* in which it is, or NULL */
-	struct bk_link *index;        /* whose index it is in, or NULL */
-	unsigned round;               /* in which it failed */
+	struct bk_timeouts *timeouts; /* The timeout queue it is in, or NULL. */
+	struct bk_call_queue *queue;  /* The queue it is in, or NULL. */
+	struct bk_link *index; /* The link whose v2 index has it, or NULL. */
+	unsigned round;        /* Value of rpc->round when it failed. */
 	bool is_v2;
 	bool has_key; /* the request carried a password */
 	TAILQ_ENTRY(bk_call) in_queue;
@@ -47,29 +49,34 @@ struct bk_calls {
 void bk_calls_init(struct bk_calls *calls);
 void bk_calls_fini(struct bk_calls *calls);
 
-/* A call with a new ticket and everything else zero, or NULL. The same slot is
- * given again with another ticket. */
+/*
+ * Allocate a call with a new ticket. The caller fills in the request fields,
+ * which may hold old values. Returns NULL when out of memory.
+ */
 struct bk_call *bk_calls_take(struct bk_calls *calls);
-/* Out of its queue and its time-out, and back into the slab. */
+/* Remove a call from its queue and its timeout queue, and free its slot. */
 void bk_calls_give(struct bk_calls *calls, struct bk_call *call);
-/* The call in use that has this ticket, or NULL. */
+/* Return the outstanding call with this ticket, or NULL. */
 struct bk_call *bk_calls_find(const struct bk_calls *calls, uint64_t ticket);
 
 void bk_call_enqueue(struct bk_call *call, struct bk_call_queue *queue);
 void bk_call_dequeue(struct bk_call *call);
 
 /*
- * Time-outs. Calls with the same time-out are due in the order in which they
- * were made, so each such time has a queue and nothing is sorted. To keep the
- * queues few, a time is rounded up by at most a sixteenth.
+ * Timeouts. Calls with the same timeout expire in the order in which they were
+ * made, so each distinct timeout has a FIFO queue and nothing is sorted. To
+ * limit the number of queues, timeouts are rounded up by at most a sixteenth.
  */
 
-/* Set a call's time, timeout ns after now; 0, or -1 when out of memory. */
+/*
+ * Set a call's deadline to timeout nanoseconds after now. Returns 0, or -1 when
+ * out of memory.
+ */
 int bk_calls_time(struct bk_calls *calls, struct bk_call *call, int64_t timeout,
     int64_t now);
-/* A call whose time is up, or NULL. */
+/* Return a call whose deadline has passed, or NULL. */
 struct bk_call *bk_calls_due(const struct bk_calls *calls, int64_t now);
-/* When the next one is due; BK_FOREVER when none waits. */
+/* Return the earliest deadline, or BK_FOREVER if there is no call. */
 int64_t bk_calls_next_due(const struct bk_calls *calls);
 
 #endif

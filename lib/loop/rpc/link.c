@@ -1,8 +1,9 @@
 /*
- * link.c - one connection to one bookie: dial, send, match answers, fail.
+ * link.c - a connection to one bookie. It connects on demand, sends requests,
+ * matches responses to calls, and fails all calls if the connection is lost.
  *
- *	DOWN --send--> DIALING --connected--> UP --lost--> DOWN
- *	                  `------failed------------------> DOWN
+ * 	DOWN --send--> DIALING --connected--> UP --lost--> DOWN
+ * 	                  `------failed------------------> DOWN
  */
 #include "loop/rpc/rpc_impl.h"
 
@@ -17,11 +18,18 @@
 #include <unistd.h>
 
 #define PAUSE_MIN (20 * BK_MS)
-#define PAUSE_DOUBLINGS 8         /* to about 5 s */
-#define PUSH ((size_t)128 * 1024) /* queued: what is written is still warm */
+#define PAUSE_DOUBLINGS 8 /* The longest backoff is about 5 s. */
+/*
+ * Write early above this many queued bytes, while they are still in the CPU
+ * cache.
+ */
+#define PUSH ((size_t)128 * 1024)
 
-/* Java does not check what it sends: an entry that was added by v2 at the
- * limit is answered a little above it by v3 (bookie-protocol.md 1.1). */
+/*
+ * A Java bookie does not check the size of its responses. If an entry of the
+ * maximum size was added with v2, the v3 read response slightly exceeds the
+ * frame limit.
+ */
 #define FRAME_SLACK 1024
 
 static const struct bk_conn_config conn_config = {
@@ -39,7 +47,7 @@ rpc_of(const struct bk_link *link)
 	return (link->peer->rpc);
 }
 
-/* Failing. */
+/* Connection failures. */
 
 static void
 close_link(struct bk_link *link)
@@ -64,8 +72,10 @@ fail_calls(struct bk_link *link, enum bk_status status)
 		bk_rpc_fail(rpc_of(link), call, status);
 }
 
-/* Half to one and a half times a pause that doubles, so that clients do not
- * come back all at once. */
+/*
+ * Return the reconnect delay. It doubles with each failure and has 50% jitter,
+ * so that clients do not all reconnect at once.
+ */
 static int64_t
 pause_after(unsigned failures)
 {
@@ -79,8 +89,10 @@ pause_after(unsigned failures)
 	    pause / 2 + randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS);
 }
 
-/* The connection is gone or never came. One that had carried an answer may be
- * made again at once. */
+/*
+ * Handle a failed or lost connection and fail its calls. If a lost connection
+ * had delivered a response, reconnecting needs no backoff.
+ */
 static void
 link_failed(struct bk_link *link, enum bk_status status, const char *what)
 {
@@ -102,7 +114,7 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 	fail_calls(link, status);
 }
 
-/* Answers. */
+/* Responses. */
 
 static struct bk_call *
 call_of(const struct bk_link *link, const struct bk_response *resp)
@@ -120,8 +132,10 @@ call_of(const struct bk_link *link, const struct bk_response *resp)
 }
 
 /*
- * A bookie that wants a login first answers EUA to everything (6.3): also to
- * what needs no password, and in v3 without the message that repeats the ids.
+ * Distinguish an authentication failure from a wrong ledger password. A bookie
+ * that requires authentication responds with EUA to every request, even one
+ * that needs no password. In v3 that response also omits the message that
+ * repeats the ids.
  */
 static bool
 is_shut_out(const struct bk_call *call, const struct bk_response *resp)
@@ -132,7 +146,11 @@ is_shut_out(const struct bk_call *call, const struct bk_response *resp)
 	    (resp->version == 3 && resp->ledger_id != call->ledger_id));
 }
 
-/* Once: it refuses each request. Who has proved a key to it was let in. */
+/*
+ * Return the status for a denied request, and log it only once, because every
+ * request will fail. If the connection is authenticated, the key lacks a right;
+ * otherwise the bookie requires authentication.
+ */
 static enum bk_status
 not_permitted(struct bk_link *link)
 {
@@ -154,7 +172,8 @@ break_link(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	return (false); /* the connection ends in any case */
+	/* This closes the connection even if deferring failed. */
+	return (false);
 }
 
 static bool
@@ -169,7 +188,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	link->answered = true;
 	call = call_of(link, &resp);
 	if (call == NULL)
-		return (true); /* came too late: nobody waits for it now */
+		return (true); /* The call has timed out or was canceled. */
 	if (is_shut_out(call, &resp))
 		resp.status = not_permitted(link);
 	if (resp.status == BK_OK && resp.op == BK_OP_ADD &&
@@ -200,7 +219,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	case BK_CONN_OVERSIZE:
 		link_failed(link, BK_EPROTO, what);
 		break;
-	case BK_CONN_CLOSED: /* by ourselves: see on_frame() */
+	case BK_CONN_CLOSED: /* on_frame() rejected a response. */
 		link_failed(link, BK_EPROTO, "received an invalid response");
 		break;
 	case BK_CONN_EOF:
@@ -227,7 +246,7 @@ static const struct bk_conn_events conn_events = {
 
 /* Connecting. */
 
-/* 0, or an errno value. */
+/* Create the connection on a connected socket. Returns 0 or an errno value. */
 static int
 connect_link(struct bk_link *link, int fd)
 {
@@ -263,7 +282,10 @@ on_dialed(void *arg, int fd, int error)
 	bk_conn_flush(link->conn);
 }
 
-/* 0, or -1: not registered, or out of memory. */
+/*
+ * Start connecting. Returns 0, or -1 if the bookie is not registered or memory
+ * is short.
+ */
 static int
 dial(struct bk_link *link)
 {
@@ -285,7 +307,10 @@ dial(struct bk_link *link)
 	return (0);
 }
 
-/* Whether there is, or will be, a connection to send on. */
+/*
+ * Return whether requests can be queued. Starts connecting if the link is down
+ * and its backoff has expired.
+ */
 static bool
 is_usable(struct bk_link *link)
 {

@@ -1,12 +1,12 @@
 /*
- * rpc.c - the env of real life: the loop's clock and timers, libsodium's
- * random bytes, and requests to bookies over TCP or Unix sockets.
+ * rpc.c - implements struct bk_env with the loop's clock and timers,
+ * libsodium's random bytes, and TCP or Unix socket connections to bookies.
  *
- * Requests go out in v3, matched by transaction id, unless v2 is asked for.
- * Then adds, reads and batch reads take a second connection that speaks v2,
- * except fencing reads: a v2 answer does not tell which of two reads of one
- * entry it belongs to, and an answer to an earlier plain read must not pass
- * for the fence.
+ * Requests use protocol v3 by default and are matched by transaction id. If v2
+ * is selected, adds and reads use a second connection, as batch reads always
+ * do. Fencing reads always use v3. A v2 response does not identify which of two
+ * reads of an entry it belongs to, and the response to an ordinary read must
+ * not be mistaken for confirmation of the fence.
  */
 #include "loop/rpc/rpc.h"
 
@@ -47,7 +47,7 @@ env_timer_new(struct bk_env *env, bk_timer_cb *cb, void *arg)
 	return (bk_timer_new(rpc_of(env)->loop, cb, arg));
 }
 
-/* The end of calls. */
+/* Completion of calls. */
 
 void
 bk_rpc_forget(struct bk_rpc *rpc, struct bk_call *call)
@@ -81,7 +81,10 @@ answer_failed(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
 	bk_rpc_answer(rpc, call, &resp);
 }
 
-/* Calls that fail while these are told wait for the next turn. */
+/*
+ * Run the callbacks of the failed calls. Calls that fail during these callbacks
+ * are reported in the next loop iteration.
+ */
 static void
 tell_failed(void *arg)
 {
@@ -103,12 +106,12 @@ bk_rpc_fail(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
 	bk_call_enqueue(call, &rpc->failed);
 	call->status = status;
 	call->round = rpc->round;
-	/* Out of memory: its time-out tells it. */
+	/* If deferring runs out of memory, the call's timeout reports it. */
 	if (!rpc->told_later && bk_loop_later(rpc->loop, tell_failed, rpc) == 0)
 		rpc->told_later = true;
 }
 
-/* Time-outs. */
+/* Timeouts. */
 
 static void
 set_timer(struct bk_rpc *rpc, int64_t due, int64_t now)
@@ -313,7 +316,7 @@ bk_rpc_free(struct bk_env *env)
 	if (rpc == NULL)
 		return;
 	peer = rpc->peers;
-	HASH_CLEAR(hh, rpc->peers); /* the table alone */
+	HASH_CLEAR(hh, rpc->peers); /* Frees the table but not the peers. */
 	for (; peer != NULL; peer = next) {
 		next = peer->hh.next;
 		for (int i = 0; i < BK_NLINKS; i++)

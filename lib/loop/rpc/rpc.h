@@ -1,7 +1,7 @@
 /*
- * rpc.h - the env of real life: libevent's clock and timers, and one
- * connection a bookie, opened on demand, with pipelined requests, time-outs
- * and growing pauses before a reconnect.
+ * rpc.h - the production implementation of struct bk_env. It connects to
+ * bookies on demand, pipelines requests, enforces their timeouts and reconnects
+ * with exponential backoff.
  */
 #ifndef BK_RPC_H
 #define BK_RPC_H
@@ -9,44 +9,60 @@
 #include "env/env.h"
 #include "loop/core/loop.h"
 
-/* Where a bookie is reached. */
+/* The network address of a bookie. */
 struct bk_target {
 	enum { BK_TARGET_NONE, BK_TARGET_TCP, BK_TARGET_UNIX } kind;
-	const char *host; /* name or numeric address, or socket path */
+	const char *host; /* Host name, numeric address or socket path. */
 	uint16_t port;
 };
 
-/* Asked at each connect; strings are valid until the loop turns. Returns -1
- * when the bookie is not registered (the request fails with EUNREACHABLE). */
+/*
+ * Looks up a bookie's address before each connection attempt. The host string
+ * must stay valid until the next loop iteration. Returns -1 if the bookie is
+ * not registered, which fails the request with BK_EUNREACHABLE.
+ */
 typedef int bk_resolve_fn(void *arg, const char *bookie_id,
     struct bk_target *target);
 
 /*
- * BATCH_READ is always v2; a READ that fences is always v3, since v2 cannot
- * tell its answer from that to an earlier read of the same entry; the rest has
- * no v2 form. v2 and v3 travel on connections of their own. An answer that says
- * EUA where no password is involved is passed on as ESASL; a peer that speaks
- * TLS gives ETLS, one that breaks the protocol EPROTO, and one that is not the
- * one we know, or does not know us, EACCESS.
+ * Protocol versions: BATCH_READ always uses v2. ADD and non-fencing READ can
+ * use v2 or v3, and all other requests use v3. Each version has its own
+ * connection.
+ *
+ * Errors: an EUA response that is not about a ledger password becomes BK_ESASL,
+ * or BK_EACCESS on an authenticated connection. A peer that uses TLS produces
+ * BK_ETLS, a protocol violation BK_EPROTO, and a failed key check on either
+ * side BK_EACCESS.
  */
 struct bk_trust;
 
 struct bk_rpc_config {
-	unsigned version;        /* 2: ADD and READ go as v2, if a request
-	                            does not say 3; else 3, or 2 if it does */
-	int64_t connect_timeout; /* ns */
-	struct bk_trust *trust;  /* whom we know; NULL: all is plain */
-	size_t out_max; /* bytes queued per bookie: EAGAIN from there on;
-	                            0 = no limit */
+	/*
+	 * Default protocol version for ADD and READ: v2 if this is 2, otherwise
+	 * v3. A request can override it.
+	 */
+	unsigned version;
+	int64_t connect_timeout; /* In nanoseconds. */
+	struct bk_trust *trust;  /* Trusted peers; NULL disables encryption. */
+	/*
+	 * Sending fails with EAGAIN once this many bytes are queued for a
+	 * bookie. 0 means no limit.
+	 */
+	size_t out_max;
 };
 
-/* NULL with errno. The env lives until bk_rpc_free(), which cancels everything
- * without callbacks and must not be called from one. Time-outs of requests come
- * up to a sixteenth late. */
+/*
+ * Create the env, or return NULL with errno. Request timeouts can fire up to a
+ * sixteenth late. bk_rpc_free() cancels all requests without calling their
+ * callbacks, and must not be called from a callback.
+ */
 struct bk_env *bk_rpc_new(struct bk_loop *loop,
     const struct bk_rpc_config *config, bk_resolve_fn *resolve, void *arg);
 void bk_rpc_free(struct bk_env *env);
-/* An address changed or a bookie came back: forget pauses for this peer. */
+/*
+ * Reset the reconnect backoff of a bookie, because it has registered again or
+ * changed its address.
+ */
 void bk_rpc_hint(struct bk_env *env, const char *bookie_id);
 
 #endif

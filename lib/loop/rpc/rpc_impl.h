@@ -1,7 +1,4 @@
-/*
- * rpc_impl.h - what rpc.c (the env) and link.c (one connection to one
- * bookie) share. Not for others.
- */
+/* rpc_impl.h - the state that rpc.c, link.c and call_index.c share. */
 #ifndef BK_RPC_INTERNAL_H
 #define BK_RPC_INTERNAL_H
 
@@ -18,8 +15,10 @@
 
 LIST_HEAD(bk_call_list, bk_call);
 
-/* Answers of v2 name no request but a ledger, an entry and an operation: the
- * calls to a link by those three. */
+/*
+ * A hash table of a link's v2 calls. A v2 response has no transaction id, so it
+ * is matched by ledger, entry and operation.
+ */
 struct bk_call_index {
 	struct bk_call_list *buckets;
 	size_t nbuckets; /* a power of two */
@@ -27,10 +26,11 @@ struct bk_call_index {
 };
 
 /*
- * One connection to a bookie, for one version. Down until somebody sends;
- * requests are gathered while it dials. When it fails all its calls fail, and
- * it stays down for a pause that grows with each failure in a row, in which
- * calls fail at once, for the same reason.
+ * A connection to one bookie for one protocol version. The first request starts
+ * connecting, and requests are buffered until that completes. When the
+ * connection fails, all its calls fail. During the following backoff, which
+ * grows with each consecutive failure, new calls fail immediately with the same
+ * status.
  */
 struct bk_link {
 	struct bk_peer *peer;
@@ -38,16 +38,16 @@ struct bk_link {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	struct bk_buf waiting;      /* output until there is a conn */
-	struct bk_call_queue calls; /* sent, in order */
-	struct bk_call_index index; /* those that went as v2 */
-	enum bk_status why;         /* of the last failure */
+	struct bk_buf waiting;      /* Output buffered while connecting. */
+	struct bk_call_queue calls; /* Outstanding calls, in sending order. */
+	struct bk_call_index index; /* The outstanding v2 calls. */
+	enum bk_status why;         /* Status of the last failure. */
 	int64_t connected_at;
 	int64_t paused_until;
-	unsigned failures; /* in a row */
-	bool answered;     /* on this connection */
-	bool broken;       /* to be dropped at the end of turn */
-	bool refusal_said; /* that it does not serve us, or not that */
+	unsigned failures; /* Number of consecutive failures. */
+	bool answered;     /* This connection has delivered a response. */
+	bool broken;       /* An invalid response has scheduled the close. */
+	bool refusal_said; /* A denied request has been logged. */
 };
 
 enum { BK_LINK_V3, BK_LINK_V2, BK_NLINKS };
@@ -60,42 +60,48 @@ struct bk_peer {
 };
 
 struct bk_rpc {
-	struct bk_env env; /* first */
+	struct bk_env env; /* Must be first, for the cast in rpc_of(). */
 	struct bk_loop *loop;
 	struct bk_rpc_config config;
 	bk_resolve_fn *resolve;
 	void *resolve_arg;
 	struct bk_peer *peers;
 	struct bk_calls calls;
-	struct bk_call_queue failed; /* to be told at the end of the turn */
+	/* Failed calls, reported at the end of the iteration. */
+	struct bk_call_queue failed;
 	unsigned round;
 	bool told_later;
 	struct bk_timer *timer;
-	int64_t timer_due; /* BK_FOREVER: not running */
+	int64_t timer_due; /* When the timer fires, or BK_FOREVER if stopped. */
 };
 
-/* End a call with an answer: its slot is free when the callback runs. */
+/*
+ * Complete a call with a response. The call is freed before its callback runs.
+ */
 void bk_rpc_answer(struct bk_rpc *rpc, struct bk_call *call,
     const struct bk_response *resp);
-/* End a call without an answer, at the end of the turn. */
+/* Fail a call. Its callback runs at the end of the loop iteration. */
 void bk_rpc_fail(struct bk_rpc *rpc, struct bk_call *call,
     enum bk_status status);
-/* Take a call out of everything it is in, and free its slot. */
+/* Remove a call from all queues and free it, without calling its callback. */
 void bk_rpc_forget(struct bk_rpc *rpc, struct bk_call *call);
 
 void bk_link_init(struct bk_link *link, struct bk_peer *peer);
-/* Close and free, and forget its calls. */
+/* Close the link and free its calls, without calling their callbacks. */
 void bk_link_fini(struct bk_link *link);
-/* Queue a request (version and txn_id set) and file its call. 0, or -1 with
- * errno as for bk_request_encode() and the call untouched. A link that is down
- * and may not dial fails the call instead. */
+/*
+ * Queue a request, whose version and txn_id must be set, and register its call.
+ * Returns 0, or -1 with the errno of bk_request_encode() and the call not
+ * registered. If the link cannot connect now, the call fails through its
+ * callback and the result is 0.
+ */
 int bk_link_send(struct bk_link *link, struct bk_call *call,
     const struct bk_request *req);
 size_t bk_link_queued(const struct bk_link *link);
-/* Forget pauses. */
+/* Reset the reconnect backoff. */
 void bk_link_hint(struct bk_link *link);
 
-/* The index. */
+/* The hash table of v2 calls (call_index.c). */
 int bk_index_add(struct bk_link *link, struct bk_call *call);
 void bk_index_remove(struct bk_call *call);
 struct bk_call *bk_index_find(const struct bk_link *link, int64_t ledger_id,

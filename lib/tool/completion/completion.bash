@@ -1,9 +1,9 @@
-# completion.bash - completion of all programs for bash. The program itself says
-# what a word may become: --complete, see complete.h.
+# completion.bash - bash completion for all programs.
+# The program computes the candidates when it is run with --complete.
 # shellcheck shell=bash
 
-# _bk PROGRAM WORD: what bash calls. WORD begins behind the last "=" or ":", and
-# only that part is replaced.
+# _bk PROGRAM WORD: the completion function. Bash passes only the part of the
+# word after the last "=" or ":", and replaces only that part.
 _bk() {
 	local words line word last lead
 	read -ra words <<<"${COMP_LINE:0:COMP_POINT}"
@@ -19,7 +19,7 @@ _bk() {
 		$'\t'DIR) compopt -o dirnames ;;
 		$'\t'COMMAND) mapfile -t COMPREPLY < <(compgen -c -- "$2") ;;
 		*)
-			# Anybody may name a topic: no part of it is for the shell.
+			# Topic names are untrusted, so quote them for the shell.
 			printf -v word %q "${word#"$lead"}"
 			COMPREPLY+=("$word")
 			;;

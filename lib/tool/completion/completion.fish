@@ -1,6 +1,5 @@
-# completion.fish - completion of a program for fish; the file's name says of
-# which. The program itself says what a word may become: --complete, see
-# complete.h.
+# completion.fish - fish completion for the program that the installed file is
+# named after. The program computes the candidates when run with --complete.
 
 function __bk_complete
     set -l typed (commandline -opc)

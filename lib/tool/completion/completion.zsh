@@ -1,6 +1,6 @@
 #compdef bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay
-# completion.zsh - completion of all programs for zsh. The program itself says
-# what a word may become: --complete, see complete.h.
+# completion.zsh - zsh completion for all programs.
+# The program computes the candidates when it is run with --complete.
 
 local line
 local -a offered

@@ -1,4 +1,7 @@
-/* hubs.c - finding the hubs: named, listed in the store, or our own. */
+/*
+ * hubs.c - finds hubs from an option, from the metadata store or by starting a
+ * local hub, and creates the hub client.
+ */
 #include "tool/connect/hubs.h"
 
 #include "base/log.h"
@@ -13,7 +16,7 @@
 #include <string.h>
 
 #define ADDRESSES_MAX 64
-#define LIST_LIMIT (10 * BK_SECOND) /* for the store to list the hubs */
+#define LIST_LIMIT (10 * BK_SECOND) /* Timeout for listing the hubs. */
 
 struct addresses {
 	char *texts[ADDRESSES_MAX];
@@ -21,18 +24,18 @@ struct addresses {
 };
 
 struct hubs {
-	struct bk_hubs h; /* first: what the caller sees */
+	struct bk_hubs h; /* The public part; must be first. */
 	struct bk_hubs_config config;
-	struct bk_hub_events events; /* the caller's */
+	struct bk_hub_events events; /* The caller's callbacks. */
 	void *arg;
 	struct addresses found;
-	/* Of a cluster: */
+	/* Used if the hubs are listed in a cluster's metadata store. */
 	struct bk_session *session;
 	struct bk_hub_list *list;
-	/* On demand: */
+	/* Used if a local hub is started on demand. */
 	struct bk_local local;
 	struct bk_starter *starter;
-	bool waited; /* what was waited for has come */
+	bool waited; /* The awaited operation has completed. */
 	enum bk_status status;
 };
 
@@ -43,7 +46,10 @@ forget(struct addresses *a)
 		free(a->texts[--a->n]);
 }
 
-/* Takes text over. */
+/*
+ * Append an address and take ownership of text. Addresses beyond ADDRESSES_MAX
+ * are dropped.
+ */
 static enum bk_status
 add(struct addresses *a, char *text)
 {
@@ -65,7 +71,7 @@ done(void *arg, enum bk_status status)
 	h->status = status;
 }
 
-/* Named. */
+/* Hubs given with --hub. */
 
 static enum bk_status
 take_named(struct hubs *h)
@@ -94,7 +100,7 @@ take_named(struct hubs *h)
 	return (status);
 }
 
-/* Listed. */
+/* Hubs listed in the metadata store. */
 
 static enum bk_status
 take_listed(struct hubs *h)
@@ -168,7 +174,7 @@ open_list(struct hubs *h)
 	return (h->status);
 }
 
-/* On demand. */
+/* The local hub, started on demand. */
 
 static void
 started(void *arg, enum bk_status status)
@@ -189,7 +195,10 @@ start(struct hubs *h)
 	return (h->starter != NULL ? BK_OK : BK_ENOMEM);
 }
 
-/* What is not there would be started: that is no error. */
+/*
+ * Find the local hub without starting it. It is not an error if none is
+ * running.
+ */
 static enum bk_status
 look_for_own(struct hubs *h)
 {
@@ -231,7 +240,10 @@ open_own(struct hubs *h)
 	return (h->status);
 }
 
-/* Nobody answers. A list that is watched tells by itself who has come. */
+/*
+ * Called when no hub responds. Restarts the local hub, if one is in use. A
+ * cluster needs no action, because the watch on its hub list reports new hubs.
+ */
 static void
 on_need(void *arg)
 {
@@ -241,7 +253,7 @@ on_need(void *arg)
 		(void)start(h);
 }
 
-/* The caller's events, handed on. */
+/* Callbacks that forward to the caller's events. */
 
 static void
 on_published(void *arg, void *tag, enum bk_status status, uint64_t id)

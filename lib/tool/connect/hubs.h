@@ -1,15 +1,20 @@
 /*
- * hubs.h - the hubs a program talks to, found and opened: those that HUB or
- * --hub names; else those listed in the cluster's store, watched; else, with
- * nothing configured, one on this machine that is started on demand over the
- * embedded store and leaves when idle (local.h).
+ * hubs.h - finds the hubs that a program should use, and creates the hub
+ * client. The first of these sources applies:
+ *
+ * - the addresses in --hub or the HUB variable;
+ * - the hub list in the cluster's metadata store, which is then watched;
+ * - a local hub that is started on demand and exits when idle (local.h).
  */
 #ifndef BK_HUBS_H
 #define BK_HUBS_H
 
 #include "client/hub/hub.h"
 
-/* A line of an option table; text is a const char * that holds NULL. */
+/*
+ * The option table entry for --hub. text is a const char * variable that is
+ * initially NULL.
+ */
 /* clang-format off */
 #define BK_HUBS_OPT(text) \
 	{0, "hub", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(text), \
@@ -18,36 +23,43 @@
 /* clang-format on */
 
 struct bk_hubs_config {
-	const char *hub;       /* of BK_HUBS_OPT, or NULL */
-	const char *cluster;   /* as in struct bk_session_config */
-	const char *auth_file; /* the same */
-	int64_t patience;      /* the rest as in struct bk_hub_config */
+	const char *hub;       /* The value of --hub, or NULL. */
+	const char *cluster;   /* See struct bk_session_config. */
+	const char *auth_file; /* See struct bk_session_config. */
+	/* See struct bk_hub_config for this and the windows. */
+	int64_t patience;
 	size_t window_messages;
 	size_t window_bytes;
-	bool look; /* only see where they are: start and open none */
+	/* Only find the addresses; start no hub and create no client. */
+	bool look;
 };
 
 struct bk_hubs {
-	struct bk_loop *loop; /* the program's */
-	struct bk_hub *hub;   /* NULL: it was only looked */
-	/* Where it began, as in struct bk_hub_config; valid until the loop
-	 * turns. */
+	struct bk_loop *loop; /* The event loop for the program to use. */
+	struct bk_hub *hub;   /* NULL if only the addresses were requested. */
+	/* The initial hub addresses, valid until the loop runs again. */
 	const char *const *addresses;
 	size_t naddresses;
 };
 
 /*
- * Find them; runs the loop until it is known where to begin. What comes later
- * (hubs that come and go, a local one to be started again) is seen to here: the
- * need() of events is not used; the others may be NULL, and trouble is then warned
- * of here. events are copied. BK_OK, or the reason, already reported with one clear
- * line (ECONFIG: hub is no list of addresses; EUNREACHABLE: the cluster has no
- * hub, or none could be started; those of bk_session_open()); *hubs is NULL
- * then.
+ * Find the hubs, running the loop until the initial addresses are known.
+ * Afterwards this module tracks changes to the hub list and restarts a local
+ * hub, so events->need is not used. The other callbacks may be NULL; without
+ * the one for connection problems, they are logged here. events is copied.
+ *
+ * Returns BK_OK, or logs an error, sets *hubs to NULL and returns:
+ *
+ * - BK_ECONFIG if config->hub is not a list of addresses;
+ * - BK_EUNREACHABLE if the cluster has no hub, or none could be started;
+ * - any error of bk_session_open().
  */
 enum bk_status bk_hubs_open(const struct bk_hubs_config *config,
     const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs);
-/* Everything on the hub and the loop must be freed before. NULL is fine. */
+/*
+ * Free the hub client and the loop. All objects that use them must have been
+ * freed. h may be NULL.
+ */
 void bk_hubs_close(struct bk_hubs *h);
 
 #endif

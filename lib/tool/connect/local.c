@@ -1,4 +1,6 @@
-/* local.c - the state directory and its lock. */
+/*
+ * local.c - finds, creates and locks the state directory of the local cluster.
+ */
 #include "tool/connect/local.h"
 
 #include "base/dir.h"
@@ -27,7 +29,7 @@ bk_local_dir(void)
 	char *dir = NULL;
 	int n;
 
-	/* The specification of these variables has relative ones ignored. */
+	/* The XDG specification says to ignore relative paths. */
 	if (state != NULL && *state == '/')
 		n = asprintf(&dir, "%s/bk", state);
 	else if (geteuid() == 0)
@@ -89,8 +91,10 @@ check_dir(struct bk_local *l, bool make)
 	return (BK_EACCESS);
 }
 
-/* Wait for the shared lock: whoever starts or ends bookies does that within
- * seconds. */
+/*
+ * Wait for the shared lock. A process that starts or stops daemons holds the
+ * lock exclusively, but only for a few seconds.
+ */
 static enum bk_status
 take_lock(struct bk_local *l)
 {
@@ -128,7 +132,7 @@ bk_local_open(struct bk_local *l, bool make)
 	if ((l->dir = bk_local_dir()) == NULL)
 		return (no_dir("",
 		    errno == 0 ? "no home directory" : strerror(errno)));
-	/* Room for the names below it. */
+	/* Leave space for the file names inside the directory. */
 	if (strlen(l->dir) > PATH_MAX - 64)
 		return (no_dir(l->dir, strerror(ENAMETOOLONG)));
 	status = check_dir(l, make);
@@ -139,7 +143,8 @@ void
 bk_local_entered(struct bk_local *l)
 {
 	if (l->lock != -1)
-		(void)flock(l->lock, LOCK_UN); /* close(2) does it at last */
+		/* If this fails, close(2) unlocks. */
+		(void)flock(l->lock, LOCK_UN);
 }
 
 void
@@ -153,7 +158,7 @@ bk_local_close(struct bk_local *l)
 	l->dir = NULL;
 }
 
-/* A listener that is busy says EAGAIN. */
+/* EAGAIN means that the daemon is listening but its backlog is full. */
 bool
 bk_local_is_up(const struct bk_local *l, int number)
 {

@@ -1,17 +1,16 @@
 /*
- * local.h - the embedded cluster of one user: where it lives, and its bookies
- * and its hub, started on demand (design/meta.md 4).
+ * local.h - a user's local cluster, which is used when no cluster is
+ * configured. Its bookies and hub start on demand and exit when idle. The hub
+ * starts the bookies as any other writer does. The state directory contains:
  *
- *	DIR/store               the metadata store
- *	DIR/b1, DIR/b2, DIR/b3  the bookies, each with its socket
- *	DIR/start.lock          flock(2): shared by whoever is about to come,
- *	                        exclusive for who starts or ends bookies
- *	DIR/bookie.log          what the bookies say
- *	DIR/hub                 the hub's socket
- *	DIR/hub.lock, DIR/hub.log  the same for the hub
- *
- * They leave by themselves when nobody has used them for a while. The hub sees
- * to its bookies as any writer does.
+ * 	store        the embedded metadata store
+ * 	b1, b2, b3   the data and socket of each bookie
+ * 	start.lock   flock(2): shared by a client while it connects,
+ * 	             exclusive while bookies are started or stopped
+ * 	bookie.log   the log of the bookies
+ * 	hub          the directory of the hub's socket
+ * 	hub.lock     like start.lock, for the hub
+ * 	hub.log      the log of the hub
  */
 #ifndef BK_LOCAL_H
 #define BK_LOCAL_H
@@ -22,48 +21,75 @@
 #include <sys/types.h>
 
 #define BK_LOCAL_BOOKIES 3
-#define BK_LOCAL_HUB 0 /* its number; those of bookies are 1 and up */
+#define BK_LOCAL_HUB 0 /* Daemon number of the hub; bookies start at 1. */
 
 struct bk_local {
 	char *dir;
-	bool hub;    /* this is about the hub, not about the bookies */
-	int lock;    /* descriptor of the lock, or -1 */
-	bool is_new; /* the directory was made just now */
+	bool hub;    /* Manage the hub instead of the bookies. */
+	int lock;    /* Descriptor of the lock file, or -1. */
+	bool is_new; /* bk_local_open() created the directory. */
 };
 
-/* ${XDG_STATE_HOME:-~/.local/state}/bk, or /var/lib/bk for root. Allocated;
- * NULL when out of memory, or, with errno 0, when no home is known. */
+/*
+ * Return the state directory, which the caller frees: $XDG_STATE_HOME/bk, or
+ * else /var/lib/bk for root and ~/.local/state/bk for other users. Returns NULL
+ * when out of memory, or with errno 0 if there is no home directory.
+ */
 char *bk_local_dir(void);
 
-/* The address of DIR's hub: "unix:DIR/hub/socket". Allocated; NULL when out of
- * memory. */
+/*
+ * Return "unix:DIR/hub/socket", which the caller frees, or NULL when out of
+ * memory.
+ */
 char *bk_local_hub_address(const char *dir);
 
-/* Find the directory, make it if wanted, and take the shared lock, so that
- * bookies in use stay. l->hub tells which lock. BK_OK; ENONODE (no such
- * directory); else reported: ECONFIG no usable directory, EACCESS somebody
- * else's, EHELD a starter or leaver does not come to an end. */
+/*
+ * Find the state directory, create it if make is true, and take the shared
+ * lock, which keeps idle daemons from exiting. l->hub selects the lock. Returns
+ * BK_OK, or BK_ENONODE if the directory does not exist. These errors are also
+ * logged:
+ *
+ * - BK_ECONFIG: the directory is unusable.
+ * - BK_EACCESS: it belongs to another user.
+ * - BK_EHELD: the wait for the lock timed out.
+ */
 enum bk_status bk_local_open(struct bk_local *l, bool make);
-/* Our session is in the store and keeps the bookies: release the lock. */
+/*
+ * Release the shared lock. Call this once the metadata session is open, because
+ * the session then keeps the bookies running.
+ */
 void bk_local_entered(struct bk_local *l);
-/* For an l that is zeroed, or was opened, also in vain. */
+/*
+ * Release the resources of l. It may be zeroed, or left from a failed
+ * bk_local_open().
+ */
 void bk_local_close(struct bk_local *l);
 
-/* Whether the socket of a bookie, or of the hub, has a listener. */
+/* Return whether the bookie or hub with this number listens on its socket. */
 bool bk_local_is_up(const struct bk_local *l, int number);
 
-/* Start the bookies, or the hub, that are not up. done(status) comes from the
- * loop: BK_OK, or EUNREACHABLE, reported, if none came up. NULL when out of memory. */
+/*
+ * A starter starts the bookies, or the hub, that are not running. The loop then
+ * frees the starter and calls done with BK_OK, or with BK_EUNREACHABLE after
+ * logging that no daemon started. bk_starter_new() returns NULL when out of
+ * memory.
+ */
 struct bk_starter;
 struct bk_starter *bk_starter_new(struct bk_loop *loop, struct bk_local *l,
     bk_done_cb *done, void *arg);
-/* Forget it; bookies on their way come up nevertheless. NULL is fine. */
+/*
+ * Free a starter without calling its callback. Daemons that are already
+ * starting continue to do so. st may be NULL.
+ */
 void bk_starter_free(struct bk_starter *st);
 
-/* Its name: "b1", "hub". */
+/* Return the name of a daemon, such as "b1" or "hub". */
 const char *bk_local_name(int number, char name[16]);
-/* A process that starts one and writes to *report a byte: 0 when it is
- * ready, else its exit status. Its pid, or -1 with errno. */
+/*
+ * Fork a helper process that starts one daemon. *report becomes a pipe that
+ * delivers one byte: 0 when the daemon is ready, or else its exit status.
+ * Returns the helper's pid, or -1 with errno.
+ */
 pid_t bk_local_spawn(const char *dir, int number, int *report);
 
 #endif

@@ -1,7 +1,9 @@
 /*
- * local_spawn.c - the processes behind a daemon started on demand. Between us
- * and the daemon stands one that waits until it is ready or has ended, says
- * which, and goes: so the daemon is no child of ours, and leaves no zombie.
+ * local_spawn.c - forks and executes a local bookie or hub.
+ *
+ * An intermediate process waits until the daemon is ready or has exited,
+ * reports which, and exits. The daemon is therefore not a child of the calling
+ * program and cannot become its zombie.
  */
 #include "base/dir.h"
 #include "tool/connect/local.h"
@@ -21,9 +23,12 @@
 
 #define IDLE_EXIT "30s"
 #define READY_FD 3
-#define LOG_MAX (1 << 20) /* bytes; then the log begins anew */
+#define LOG_MAX (1 << 20) /* A larger log is truncated at the next start. */
 
-/* Beside this program, in ../sbin of it, or in PATH. */
+/*
+ * Execute argv[0] from this program's directory, from ../sbin relative to it,
+ * or from PATH.
+ */
 static void
 exec_found(char *const *argv)
 {
@@ -46,8 +51,11 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/* Settings are a machine's one bookie's: three cannot have the same address for
- * their figures, and a file may be named relative to our caller's directory. */
+/*
+ * Execute a bookie without any config file. Those files describe a single
+ * bookie: three cannot share one metrics address, and relative paths would be
+ * wrong after the change of directory.
+ */
 static void
 exec_bookie(const char *dir, int number)
 {
@@ -65,8 +73,10 @@ exec_bookie(const char *dir, int number)
 	exec_found((char *const *)(uintptr_t)argv);
 }
 
-/* With nothing configured, as we found it: so it starts bookies itself, and its
- * socket is where we look for it. */
+/*
+ * Execute the hub without any configuration, so that it starts the local
+ * bookies itself and listens on the default local socket.
+ */
 static void
 exec_hub(void)
 {
@@ -76,8 +86,10 @@ exec_hub(void)
 	exec_found((char *const *)(uintptr_t)argv);
 }
 
-/* Become a bookie or the hub, in a child process with descriptor 3 as its --ready-fd;
- * returns only when that fails, errno set. */
+/*
+ * Execute a bookie or the hub, with descriptor 3 as its --ready-fd. Returns
+ * only on failure, with errno set.
+ */
 static void
 become(const char *dir, int number)
 {
@@ -105,14 +117,17 @@ open_log(const char *dir, int number)
 	return (fd);
 }
 
-/* A duplicate above the descriptors that mean something; -1 of -1. */
+/* Duplicate fd to a number above READY_FD. Returns -1 if fd is -1. */
 static int
 above(int fd)
 {
 	return (fd == -1 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, READY_FD + 1));
 }
 
-/* The daemon binds its socket there before it makes anything. */
+/*
+ * Create the daemon's directory, because the daemon binds its socket there
+ * before it creates anything.
+ */
 static int
 make_home(const char *dir, int number)
 {
@@ -123,7 +138,10 @@ make_home(const char *dir, int number)
 	return (bk_dir_make(path, NULL));
 }
 
-/* Of our caller's world nothing is kept but the environment. */
+/*
+ * Detach from the calling program. This resets the signals, session, umask,
+ * working directory and descriptors, and keeps only the environment.
+ */
 static int
 leave_caller(const char *dir, int number, int report)
 {
@@ -131,12 +149,15 @@ leave_caller(const char *dir, int number, int report)
 	sigset_t none;
 
 	for (int signo = 1; signo < SIGRTMIN; signo++)
-		(void)signal(signo, SIG_DFL); /* KILL and STOP say no */
+		(void)signal(signo, SIG_DFL); /* Fails for KILL and STOP. */
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)setsid();
 	(void)umask(077);
-	/* Out of the way of what is put in place: 0 to 3 may be closed. */
+	/*
+	 * Descriptors 0 to 3 may be closed and thus reused here, so move these
+	 * above that range before calling dup2().
+	 */
 	report = above(report);
 	log = above(open_log(dir, number));
 	null = above(open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -148,7 +169,10 @@ leave_caller(const char *dir, int number, int report)
 	return (0);
 }
 
-/* The daemon, until it is ready (0) or has ended (its status, never 0). */
+/*
+ * Start the daemon and wait. Returns 0 when it is ready, or a nonzero exit
+ * status if it exits first.
+ */
 static int
 run_daemon(const char *dir, int number)
 {
@@ -187,7 +211,7 @@ bk_local_spawn(const char *dir, int number, int *report)
 		if (leave_caller(dir, number, ends[1]) == 0 &&
 		    make_home(dir, number) == 0)
 			answer = (uint8_t)run_daemon(dir, number);
-		/* Whoever asked may have gone. */
+		/* The calling program may have exited. */
 		if (write(READY_FD, &answer, 1) == -1)
 			_exit(EX_IOERR);
 		_exit(EX_OK);

@@ -1,5 +1,8 @@
-/* local_start.c - one start of the bookies that are missing, or of the hub: take
- * the lock, look again, start them, wait for them. */
+/*
+ * local_start.c - starts the missing local bookies or the local hub. It takes
+ * the exclusive lock, checks which daemons are down, spawns them and waits
+ * until they are ready.
+ */
 #include "base/log.h"
 #include "tool/connect/local.h"
 
@@ -15,16 +18,16 @@
 #define PATIENCE (30 * BK_SECOND)
 #define LOCK_PAUSE (5 * BK_MS)
 #define RETRY_PAUSE (100 * BK_MS)
-#define TRIES 10 /* a predecessor may still hold the directory */
+#define TRIES 10 /* An exiting daemon may still lock the directory. */
 
 struct birth {
 	struct bk_starter *starter;
 	int number;
 	pid_t pid;
-	int report; /* -1: none under way */
+	int report; /* Pipe from the helper process, or -1 if none runs. */
 	struct bk_fd *watch;
 	int tries;
-	int status; /* exit status it ended with, or 0 */
+	int status; /* Exit status of the last attempt, or 0. */
 };
 
 struct bk_starter {
@@ -58,7 +61,8 @@ bk_starter_free(struct bk_starter *st)
 	for (int i = 0; i < st->nbirths; i++)
 		end_birth(&st->births[i]);
 	if (st->locked)
-		(void)flock(st->local->lock, LOCK_UN); /* or close does it */
+		/* If this fails, close(2) unlocks. */
+		(void)flock(st->local->lock, LOCK_UN);
 	bk_timer_free(st->timer);
 	free(st);
 }
@@ -98,8 +102,10 @@ finish(struct bk_starter *st)
 	done(arg, up != 0 ? BK_OK : BK_EUNREACHABLE);
 }
 
-/* When all are up, or have been tried often enough: the end. Else once more,
- * after a pause. */
+/*
+ * Once no attempt is in progress, retry the failed daemons after a delay, or
+ * finish if none may be retried.
+ */
 static void
 settle(struct bk_starter *st)
 {

@@ -1,4 +1,4 @@
-/* session.c - opening the metadata store, and the tree in it. */
+/* session.c - opens a session: the metadata store and the ledger tree in it. */
 #include "tool/connect/session.h"
 
 #include "base/log.h"
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define TIMEOUT (10 * BK_SECOND)
-#define SLACK BK_SECOND /* for the store to report its own time-out first */
+#define SLACK BK_SECOND /* Lets the store report its own timeout first. */
 
 enum bk_status
 bk_session_await(struct bk_session_in *in, struct bk_session_wait *wait)
@@ -59,7 +59,11 @@ connected(struct bk_session_in *in, enum bk_status status)
 	in->connected.done = true;
 }
 
-/* While it opens the reason is kept; later it is said. */
+/*
+ * Handle a lost or failed connection to the store. While the session is
+ * opening, the reason is saved for the error message. Later it is logged once
+ * per outage.
+ */
 static void
 not_connected(struct bk_session_in *in, enum bk_status status,
     const char *reason, bool for_good)
@@ -106,7 +110,10 @@ fail(const struct bk_session_in *in, enum bk_status status, const char *why)
 	return (status);
 }
 
-/* Nothing was configured: the store in our own state directory. */
+/*
+ * Select the embedded store in the state directory, because no cluster is
+ * configured.
+ */
 static enum bk_status
 find_local(struct bk_session_in *in)
 {
@@ -240,7 +247,10 @@ bk_session_open(const struct bk_session_config *config,
 		status = open_store(in);
 	if (status == BK_OK)
 		status = open_tree(in);
-	/* Who named it may have misspelt it: it is not an empty one. */
+	/*
+	 * A configured cluster that does not exist may be a typing error, so do
+	 * not treat it as empty.
+	 */
 	if (status == BK_ENONODE && config->cluster != NULL) {
 		bk_log(BK_LOG_ERROR, "cluster %s: does not exist",
 		    config->cluster);
@@ -270,7 +280,10 @@ bk_session_close(struct bk_session *s)
 		return;
 	in = bk_session_of(s);
 	bk_session_close_bookies(in);
-	/* What it cancels may still have timers of the env. */
+	/*
+	 * Close the store before the env, because the canceled operations may
+	 * still free timers of the env.
+	 */
 	bk_meta_close(s->meta);
 	if (s->env != NULL)
 		bk_rpc_free(s->env);

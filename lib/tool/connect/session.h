@@ -1,8 +1,8 @@
 /*
- * session.h - a tool's connection to its cluster: loop, store, tree, bookies,
- * rpc and client in one, with the on-demand start of local bookies behind it
- * (design/meta.md 4). What bk-add, bk-read, bk-ledger, hub-pub and hub-sub
- * open first and close last.
+ * session.h - a program's connection to its cluster. A session combines the
+ * event loop, the metadata store, the bookie registry, the connections to
+ * bookies and the ledger client. It starts local bookies on demand (local.h).
+ * Programs open their session first and close it last.
  */
 #ifndef BK_SESSION_H
 #define BK_SESSION_H
@@ -12,70 +12,103 @@
 #include "meta/bookie/registry.h"
 
 struct bk_session_config {
-	const char *cluster;   /* BK_CLUSTER text, or NULL: the local one */
-	const char *auth_file; /* ZooKeeper digest, or NULL */
-	bool bookies;          /* watch the bookie lists at all */
-	/* With no cluster configured, bookies are started on demand: */
-	bool need_bookies; /* those that are missing (writers) */
-	bool need_any;     /* all, if none is there (readers) */
-	bool need_all;     /* like need_bookies, without create (repair) */
-	bool create;       /* a missing local store is made; implied by
-	                          need_bookies, unless a cluster is named */
-	int64_t timeout;   /* ns to reach the store; 0 = 10 s */
-	int64_t session_timeout; /* ns, of ZooKeeper; 0 = 10 s */
-	bool own_thread;         /* write the embedded store from a thread
-	                            (daemons) */
-	unsigned wire_version;   /* 2, 3, or 0 */
-	size_t window_entries, window_bytes; /* 0 = the client's defaults */
+	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
+	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
+	bool bookies;          /* Read and watch the bookie registry. */
+	/*
+	 * The next three select which local bookies are started if no cluster
+	 * is configured.
+	 */
+	bool need_bookies; /* For writers: start every missing bookie. */
+	bool need_any; /* For readers: start all bookies if none is running. */
+	/* For repair: like need_bookies, but does not imply create. */
+	bool need_all;
+	/*
+	 * Create a missing embedded store. need_bookies implies this if no
+	 * cluster is configured.
+	 */
+	bool create;
+	int64_t timeout; /* Timeout (ns) for the store; 0 means 10 s. */
+	/* ZooKeeper session timeout (ns); 0 means 10 s. */
+	int64_t session_timeout;
+	/* Write to the embedded store from a thread, as daemons need. */
+	bool own_thread;
+	unsigned wire_version; /* Bookie protocol version; 0 for the default. */
+	size_t window_entries, window_bytes; /* 0 selects the defaults. */
 };
 
 struct bk_session {
 	struct bk_loop *loop;
 	struct bk_meta *meta;
 	struct bk_tree tree;
-	struct bk_registry *registry; /* NULL without bookies */
-	struct bk_env *env;           /* without bookies it reaches none */
+	struct bk_registry *registry; /* NULL unless config.bookies is set. */
+	struct bk_env *env; /* Reaches bookies only with a registry. */
 	struct bk_client client;
-	/* For programs that stay; may be set at any time, and may be NULL: the
-	 * list of bookies has changed; the store has a new session, without
-	 * the ephemeral nodes of the old one; it will not come back. */
+	/*
+	 * Optional callbacks for long-running programs, which may set them at
+	 * any time:
+	 *
+	 * - bookies_changed: the bookie registry has changed.
+	 * - renewed: the metadata store has a new session, and the ephemeral
+	 *   nodes of the old one are gone.
+	 * - failed: the connection to the metadata store has failed
+	 *   permanently.
+	 */
 	void (*bookies_changed)(void *arg);
 	void (*renewed)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
 	void *arg;
-	bool local;  /* the embedded cluster */
-	bool demand; /* its bookies are started on demand */
+	bool local;  /* The metadata store is embedded. */
+	bool demand; /* Bookies are started on demand. */
 };
 
 /*
- * Open: connects, syncs, reads LAYOUT, lists bookies. Runs the loop until that
- * is done. BK_OK; ENONODE, not reported: no cluster is named, our own has no store
- * yet, and none was to be made, so it has no ledgers and no names; or else the reason
- * (ESTORE, ETLS, ESASL, ECONFIG, EACCESS, ..., ENOLEDGER: an embedded one that was
- * named is not there), already reported with one clear line. *session is NULL then.
+ * Connect to the metadata store, read the ledger layout and list the bookies.
+ * Runs the loop until that is complete. On failure, *session is NULL.
+ *
+ * Returns BK_ENONODE, without logging, if no cluster is configured and the
+ * local store does not exist and was not to be created. The caller can treat
+ * that as an empty cluster. All other errors are logged. They include
+ * BK_ESTORE, BK_ETLS, BK_ESASL, BK_ECONFIG, BK_EACCESS, and BK_ENOLEDGER for a
+ * configured embedded store that does not exist.
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
-/* Frees all of it; readers, writers and calls to the store must be gone or
- * ready for ECANCELED. NULL is fine. */
+/*
+ * Free the session, which may be NULL. Readers, writers and metadata operations
+ * must have ended or be prepared for BK_ECANCELED.
+ */
 void bk_session_close(struct bk_session *s);
 
-/* No bookie is left to turn to: start the local ones again. The callback comes
- * from the loop, BK_OK when they are up; EUNREACHABLE when there is nothing
- * that we could start. One at a time. */
+/*
+ * Restart the local bookies after all have become unreachable. The loop calls
+ * cb with BK_OK once they run, or with BK_EUNREACHABLE if none can be started.
+ * Only one such call may be in progress.
+ */
 void bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg);
 
-/* Fill the quorum sizes of a new ledger that are 0, not given: the client's
- * (cli.md 3.4: 2/2/2 embedded, 3/3/2 else) as far as the others allow. */
+/*
+ * Replace each ensemble or quorum size in p that is 0 with the default,
+ * adjusted to be consistent with the given sizes. The defaults are 2/2/2 with
+ * the embedded store and 3/3/2 otherwise.
+ */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
-/* What a status means here: of too few bookies also how many. Until the next
- * call. */
+/*
+ * Like bk_status_text(), but adds the numbers of required and writable bookies
+ * to BK_ENOTENOUGH. The result is valid until the next call.
+ */
 const char *bk_session_text(const struct bk_session *s, enum bk_status status);
-/* Report "object: what" for a status and return its exit code. */
+/*
+ * Log the formatted object name followed by the status message, and return the
+ * exit status for it.
+ */
 int bk_session_fail(enum bk_status status, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* The same for what was asked for where bk_session_open() said BK_ENONODE. */
+/*
+ * Log that an object does not exist because bk_session_open() returned
+ * BK_ENONODE, and return the exit status.
+ */
 int bk_session_nothing(const char *object);
 
 #endif

@@ -1,5 +1,7 @@
-/* session_bookies.c - the bookies of a session: which there are, how they are
- * reached, and starting local ones. */
+/*
+ * session_bookies.c - connects a session to the bookie registry, resolves the
+ * addresses of bookies, and starts local bookies.
+ */
 #include "base/log.h"
 #include "loop/rpc/rpc.h"
 #include "tool/connect/session_impl.h"
@@ -10,7 +12,7 @@
 
 #define LOCAL_TIMEOUT BK_SECOND
 #define CONNECT_TIMEOUT (5 * BK_SECOND)
-#define START_LIMIT (60 * BK_SECOND) /* the starter has a limit of its own */
+#define START_LIMIT (60 * BK_SECOND) /* Longer than the starter's timeout. */
 
 static size_t
 list_writable(void *arg, const char **ids, size_t max)
@@ -118,7 +120,10 @@ bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg)
 		refused(in);
 }
 
-/* A writer misses a bookie; it asks again while that lasts. */
+/*
+ * Start the missing local bookies. A writer calls this repeatedly while it has
+ * too few bookies.
+ */
 static void
 need(void *arg)
 {

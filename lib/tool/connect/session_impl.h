@@ -1,24 +1,24 @@
-/* session_impl.h - the inside of a session, for the files session*.c. */
+/* session_impl.h - the state that session.c and session_bookies.c share. */
 #ifndef BK_SESSION_IMPL_H
 #define BK_SESSION_IMPL_H
 
 #include "tool/connect/local.h"
 #include "tool/connect/session.h"
 
-/* One thing waited for while the session opens. */
+/* The result of one asynchronous step of opening a session. */
 struct bk_session_wait {
 	bool done;
 	enum bk_status status;
 };
 
 struct bk_session_in {
-	struct bk_session s; /* first: what the caller sees */
+	struct bk_session s; /* The public part; must be first. */
 	struct bk_session_config config;
 	struct bk_cluster_uri uri;
 	struct bk_local local;
 	struct bk_session_wait connected, step;
-	char reason[600]; /* why it is not connected */
-	bool lost;        /* and said so */
+	char reason[600]; /* Why the metadata store is not connected. */
+	bool lost;        /* The current outage has been logged. */
 	struct bk_starter *starter;
 	bk_done_cb *revived;
 	void *revived_arg;
@@ -30,11 +30,11 @@ bk_session_of(struct bk_session *s)
 	return ((struct bk_session_in *)s);
 }
 
-/* session_bookies.c: bookies, also on demand; rpc and client. */
+/* The parts of opening and closing that session_bookies.c implements. */
 enum bk_status bk_session_open_bookies(struct bk_session_in *in);
 enum bk_status bk_session_open_client(struct bk_session_in *in);
 void bk_session_close_bookies(struct bk_session_in *in);
-/* Run the loop until step is done. */
+/* Run the loop until wait is done, and return its status or BK_ETIMEOUT. */
 enum bk_status bk_session_await(struct bk_session_in *in,
     struct bk_session_wait *wait);
 void bk_session_step_done(void *arg, enum bk_status status);

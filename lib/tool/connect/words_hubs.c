@@ -1,4 +1,7 @@
-/* words_hubs.c - topics for completion, from the hubs that run. */
+/*
+ * words_hubs.c - queries the running hubs for topic names, for shell
+ * completion.
+ */
 #include "tool/opt/complete.h"
 
 #include "base/buf.h"
@@ -25,7 +28,7 @@ on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	q->done = true;
 }
 
-/* The answer is empty when there is none. */
+/* Send a query and wait for the response body, which is empty on failure. */
 static struct bk_bytes
 ask(struct question *q, const char *address, const struct bk_hub_request *r)
 {
@@ -54,7 +57,7 @@ offer_page(struct bk_bytes names)
 	}
 }
 
-/* All topics of one hub, page by page. */
+/* Offer all topics of one hub, which lists them in pages. */
 static void
 offer_of(struct question *q, const char *address)
 {
@@ -87,8 +90,7 @@ offer_topics(struct question *q)
 	free(hubs);
 }
 
-/* With nothing configured, hubs are started for who publishes or subscribes, not
- * for who looks. */
+/* Return whether the local hub is running. Completion must not start it. */
 static bool
 own_hub_runs(void)
 {

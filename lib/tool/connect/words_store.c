@@ -1,4 +1,7 @@
-/* words_store.c - names, ledgers and bookies for completion, from the store. */
+/*
+ * words_store.c - lists named logs, ledgers and bookies from the metadata
+ * store, for shell completion.
+ */
 #include "tool/opt/complete.h"
 
 #include "client/name/name.h"
@@ -8,7 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* One question to the store at a time. */
+/* The state of the one metadata query that is in progress. */
 struct question {
 	struct bk_session *session;
 	bool done;
@@ -19,7 +22,7 @@ on_done(void *arg, enum bk_status status)
 {
 	struct question *q = arg;
 
-	(void)status; /* a shell is told what there is, not what went wrong */
+	(void)status; /* Completion does not report errors. */
 	q->done = true;
 }
 

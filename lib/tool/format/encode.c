@@ -1,10 +1,10 @@
-/* encode.c - numbers, hex, base64 and JSON strings into a buffer. */
+/* encode.c - appends numbers, hex, base64 and JSON strings to a buffer. */
 #include "tool/format/format.h"
 
 #include <sodium.h>
 #include <string.h>
 
-#define DIGITS 20 /* of INT64_MIN, with its sign */
+#define DIGITS 20 /* Length of INT64_MIN in decimal, with its sign. */
 
 int
 bk_put_number(struct bk_buf *out, int64_t n)
@@ -50,8 +50,10 @@ bk_put_base64(struct bk_buf *out, struct bk_bytes bytes)
 	return (0);
 }
 
-/* Length of the UTF-8 sequence at p, 0 when it is none: overlong ones,
- * surrogates and what is above U+10FFFF are none (RFC 3629). */
+/*
+ * Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
+ * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629).
+ */
 static size_t
 sequence(const uint8_t *p, size_t left)
 {
@@ -90,7 +92,10 @@ bk_utf8_valid(struct bk_bytes text)
 	return (true);
 }
 
-/* Append the escape of a byte that may not stand in a JSON string. */
+/*
+ * Append the escape for a byte that is not allowed in a JSON string. Invalid
+ * UTF-8 becomes U+FFFD.
+ */
 static int
 put_escape(struct bk_buf *out, uint8_t byte)
 {

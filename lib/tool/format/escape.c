@@ -1,4 +1,4 @@
-/* escape.c - backslash escapes in delimiters and formats. */
+/* escape.c - parses the backslash escapes in delimiters and format strings. */
 #include "tool/format/format.h"
 
 #include <string.h>

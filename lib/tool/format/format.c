@@ -1,4 +1,4 @@
-/* format.c - format strings, compiled into pieces. */
+/* format.c - compiles format strings and prints items with them. */
 #include "tool/format/format_impl.h"
 
 #include <stdio.h>
@@ -48,7 +48,7 @@ add_piece(struct bk_format *f)
 	return (more);
 }
 
-/* "{hex}" behind a token. */
+/* Parse an encoding suffix, such as "{hex}", after a token. */
 static int
 parse_encoding(const char **text, enum bk_encoding *encoding)
 {
@@ -69,7 +69,7 @@ parse_encoding(const char **text, enum bk_encoding *encoding)
 	return (-1);
 }
 
-/* A token; *text points behind its "%". */
+/* Parse a token. *text points just after its "%". */
 static int
 parse_token(const char **text, const char *tokens, struct bk_piece *p)
 {

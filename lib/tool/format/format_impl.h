@@ -1,4 +1,7 @@
-/* format_impl.h - a compiled format, for those who print and who take apart. */
+/*
+ * format_impl.h - the compiled form of a format, for format.c and
+ * format_scan.c.
+ */
 #ifndef BK_FORMAT_IMPL_H
 #define BK_FORMAT_IMPL_H
 
@@ -6,9 +9,9 @@
 
 enum bk_encoding { BK_PLAIN, BK_HEX, BK_BASE64, BK_JSON, BK_ISO };
 
-/* Literal bytes, then a token, if letter is not 0. */
+/* A run of literal text, followed by a token unless letter is 0. */
 struct bk_piece {
-	size_t from, len; /* of the format's literals */
+	size_t from, len; /* Range of the text in the format's literals. */
 	char letter;
 	enum bk_encoding encoding;
 };

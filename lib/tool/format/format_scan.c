@@ -1,4 +1,4 @@
-/* format_scan.c - lines taken apart by the format that would print them. */
+/* format_scan.c - parses input lines according to a format string. */
 #include "tool/format/format_impl.h"
 
 #include <sodium.h>
@@ -41,7 +41,10 @@ bk_format_scans(const struct bk_format *f, const char **why)
 	return (true);
 }
 
-/* Decode into what scratch has room for. */
+/*
+ * Decode *v into the space already reserved in scratch, and point *v at the
+ * result.
+ */
 static int
 decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 {
@@ -63,8 +66,10 @@ decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 	return (0);
 }
 
-/* Length of a token's value, up to the first of the text behind it. -1: that
- * does not occur. */
+/*
+ * Return the length of a token's value, which ends at the first occurrence of
+ * the separator. Returns -1 if the separator is missing.
+ */
 static ssize_t
 find_end(struct bk_bytes line, struct bk_bytes behind)
 {
@@ -85,7 +90,7 @@ mismatch(const char *what, const struct bk_piece *p)
 	return (-1);
 }
 
-/* One token's value off the line. */
+/* Consume one token's value and the following separator from the line. */
 static int
 take_token(const struct bk_format *f, const struct bk_piece *p,
     struct bk_bytes *line, struct bk_buf *scratch, struct bk_bytes *value)

@@ -1,4 +1,4 @@
-/* framing.c - options of streams. */
+/* framing.c - validates and converts the framing options and --window. */
 #include "tool/format/framing.h"
 
 #include "base/log.h"

@@ -1,27 +1,35 @@
 /*
- * framing.h - the options that say where items of a stream end, the same for
- * all programs that read or write one (cli.md 1.1).
+ * framing.h - the options that specify how a byte stream is divided into items
+ * (entries or messages). All programs that read or write streams share them.
  */
 #ifndef BK_FRAMING_H
 #define BK_FRAMING_H
 
 #include "tool/format/stdio_frame.h"
 
-/* The options' values; each program's table has those it takes. */
+/* The option values as given. A program may support only some of them. */
 struct bk_framing_opts {
 	const char *delim; /* -d, or NULL */
 	const char *raw;   /* --raw[=SIZE], or NULL */
 	bool null, framed, whole, split, skip_empty;
 };
 
-/* What they come to, for items of at most max bytes. Usage errors end the
- * program. */
+/*
+ * Convert the options into a framing spec for items of at most max bytes. Exits
+ * on a usage error.
+ */
 void bk_framing_take(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f);
 
-/* --window N[,BYTES]; what is not given stays. Usage errors end the program. */
+/*
+ * Parse the value of --window, N[,BYTES]. *bytes is unchanged if BYTES is
+ * omitted. Exits if the value is invalid.
+ */
 void bk_window_take(const char *text, size_t *items, size_t *bytes);
-/* Parses the same value, and returns why it is invalid, or NULL. */
+/*
+ * Like bk_window_take(), but returns the reason if the value is invalid, and
+ * NULL otherwise.
+ */
 const char *bk_window_parse(const char *text, size_t *items, size_t *bytes);
 
 #endif

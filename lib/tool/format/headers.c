@@ -1,4 +1,4 @@
-/* headers.c - headers in and out. */
+/* headers.c - parses message headers and prints them as text or JSON. */
 #include "tool/format/headers.h"
 
 #include "tool/format/format.h"
@@ -78,7 +78,7 @@ put_member(struct bk_bytes name, struct bk_bytes value, struct bk_buf *out)
 			return (-1);
 		return (bk_json_string(out, value));
 	}
-	out->end--; /* the closing quote comes behind "_b64" */
+	out->end--; /* Remove the name's closing quote, to append "_b64". */
 	if (bk_buf_put(out, "_b64\":\"", 7) == -1 ||
 	    bk_put_base64(out, value) == -1)
 		return (-1);

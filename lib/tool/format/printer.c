@@ -1,4 +1,4 @@
-/* printer.c - one item after the other, for people or machines. */
+/* printer.c - prints items in the output format that the options select. */
 #include "tool/format/printer.h"
 
 #include "tool/opt/opt.h"

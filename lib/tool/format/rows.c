@@ -1,4 +1,7 @@
-/* rows.c - rows for people, for pipes, for jq. */
+/*
+ * rows.c - prints rows as a table, as tab-separated values, as JSON or with a
+ * format string.
+ */
 #include "tool/format/rows.h"
 
 #include "base/buf.h"
@@ -26,8 +29,8 @@ struct bk_rows {
 	size_t ncolumns;
 	struct bk_rows_style style;
 	struct bk_format *format;
-	bool table;        /* a terminal: rows wait for their widths */
-	struct cell *rows; /* nrows x ncolumns */
+	bool table;        /* Rows are buffered to align the columns. */
+	struct cell *rows; /* The buffered cells, ncolumns per row. */
 	size_t nrows, cap;
 	struct cell row[BK_ROWS_COLUMNS_MAX];
 	struct bk_buf buf;
@@ -62,7 +65,10 @@ bk_rows_is_table(const struct bk_rows_style *style)
 	return (!style->json && style->format == NULL && isatty(STDOUT_FILENO));
 }
 
-/* The year of any such number fits: nothing here can fail. */
+/*
+ * The year of any 64-bit millisecond count fits into struct tm, so these calls
+ * cannot fail.
+ */
 void
 bk_rows_time(int64_t ms, char text[BK_ROWS_TIME])
 {
@@ -99,7 +105,7 @@ cell(struct bk_rows *o, char letter)
 	for (i = 0; i < o->ncolumns; i++)
 		if (o->columns[i].letter == letter)
 			break;
-	/* A letter that is no column is a mistake of ours. */
+	/* An unknown column letter is a programming error. */
 	if (i == o->ncolumns)
 		abort();
 	free(o->row[i].text);
@@ -126,7 +132,7 @@ bk_rows_text(struct bk_rows *o, char letter, const char *text)
 		no_memory();
 }
 
-/* A cell as text; number is where a number is put. */
+/* Return a cell as text. An integer is formatted into the buffer number. */
 static const char *
 cell_text(const struct bk_rows *o, size_t column, const struct cell *c,
     char number[24])
@@ -225,7 +231,7 @@ flush(struct bk_rows *o)
 	bk_buf_consume(&o->buf, bk_buf_len(&o->buf));
 }
 
-/* Keep the row until all widths are known. */
+/* Buffer the current row until all column widths are known. */
 static void
 keep_row(struct bk_rows *o)
 {
@@ -267,8 +273,10 @@ bk_rows_emit(struct bk_rows *o)
 		flush(o);
 }
 
-/* Bytes of a text that take no place of their own: what follows in a letter of
- * UTF-8. */
+/*
+ * Count the UTF-8 continuation bytes of a text, which take no column on the
+ * screen.
+ */
 static size_t
 no_places(const char *text)
 {
@@ -279,7 +287,7 @@ no_places(const char *text)
 	return (n);
 }
 
-/* One line of the table; header when row is NULL. */
+/* Append one aligned line of the table, or the header if row is NULL. */
 static void
 put_aligned(struct bk_rows *o, const struct cell *row, const size_t *width)
 {

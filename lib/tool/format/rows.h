@@ -1,7 +1,8 @@
 /*
- * rows.h - rows of a command's result on standard output: aligned columns with
- * a header on a terminal, tabs elsewhere, one JSON object a row with -J, or
- * what -o says (cli.md 1.4, 3.3).
+ * rows.h - prints a command's result as rows on standard output. A terminal
+ * gets aligned columns with a header, and other outputs get tab-separated
+ * values. -J selects one JSON object per row, and -o a format string. These
+ * functions exit the program when out of memory.
  */
 #ifndef BK_ROWS_H
 #define BK_ROWS_H
@@ -14,15 +15,15 @@
 
 #define BK_ROWS_COLUMNS_MAX 16
 
-/* One column. A hidden one shows only in JSON and by its letter in -o. */
+/* A column. A hidden column appears only in JSON, or if -o uses its letter. */
 struct bk_rows_column {
 	char letter;
 	const char *name;
-	bool size; /* bytes: --human applies */
+	bool size; /* The value is a byte count, which --human abbreviates. */
 	bool hidden;
 };
 
-/* How rows are shown, filled by the options below. */
+/* The output style, which BK_ROWS_OPTS fills from the options. */
 struct bk_rows_style {
 	bool json;
 	bool human;
@@ -39,27 +40,36 @@ struct bk_rows_style {
 	    .help = "print sizes with units, such as 71G"}
 /* clang-format on */
 
-/* Whether people look: rows become a table on a terminal. */
+/* Return whether rows will be printed as an aligned table on a terminal. */
 bool bk_rows_is_table(const struct bk_rows_style *style);
 
-/* Milliseconds since 1970 for people: "2009-02-13T23:31:30Z". */
+/*
+ * bk_rows_time() formats milliseconds since the epoch as
+ * "2009-02-13T23:31:30Z".
+ */
 #define BK_ROWS_TIME 32
 void bk_rows_time(int64_t ms, char text[BK_ROWS_TIME]);
 
 struct bk_rows;
 
-/* NULL only when out of memory; a bad format ends the program (64). columns is
- * kept by reference. */
+/*
+ * Start printing rows. columns is not copied. An invalid format string exits
+ * with EX_USAGE.
+ */
 struct bk_rows *bk_rows_open(const struct bk_rows_column *columns, size_t n,
     const struct bk_rows_style *style);
-/* Fill the columns of the row in progress, by letter. Texts are copied. What
- * is not filled is empty, and null in JSON. */
+/*
+ * Set a cell of the current row by its column letter. Text is copied. An unset
+ * cell is empty, or null in JSON.
+ */
 void bk_rows_int(struct bk_rows *o, char letter, int64_t value);
 void bk_rows_text(struct bk_rows *o, char letter, const char *text);
-/* The row is complete. */
+/* Output the current row and start a new one. */
 void bk_rows_emit(struct bk_rows *o);
-/* Print what is left, close standard output with a check, free. Returns
- * status, or EX_IOERR when standard output cannot be written. */
+/*
+ * Print the buffered rows, close standard output and free o. Returns status, or
+ * EX_IOERR if standard output could not be written.
+ */
 int bk_rows_close(struct bk_rows *o, int status);
 
 #endif

@@ -1,4 +1,7 @@
-/* stdio_frame.c - cutting a byte stream into entries. */
+/*
+ * stdio_frame.c - splits a byte stream into entries, and frames entries for
+ * output.
+ */
 #include "tool/format/stdio_frame.h"
 
 #include "tool/format/format.h"
@@ -6,17 +9,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_SIZE 131072 /* twice what a pipe holds */
+#define READ_SIZE 131072 /* Twice the default capacity of a pipe. */
 #define LENGTH_SIZE 4
 
 struct bk_cutter {
 	struct bk_framing_spec spec;
 	struct bk_buf buf;
-	size_t scanned;  /* of buf, where no delimiter begins */
-	uint64_t number; /* of the entry in progress */
-	bool begun;      /* split: pieces of it were returned */
+	size_t scanned; /* Leading bytes of buf in which no delimiter starts. */
+	uint64_t number; /* Number of the current entry, starting at 1. */
+	bool begun;      /* Part of the current entry was already returned. */
 	bool eof;
-	bool done; /* WHOLE: the entry was returned */
+	bool done; /* With BK_FRAME_WHOLE, the entry was returned. */
 };
 
 int
@@ -100,8 +103,11 @@ bk_cutter_eof(struct bk_cutter *c)
 	c->eof = true;
 }
 
-/* Hand over the first len bytes of the buffer, skip those of its frame. The
- * slice stays where it is: consuming moves nothing. */
+/*
+ * Return the next len bytes as an entry, skipping head bytes of framing before
+ * it and tail bytes after it. The slice stays valid, because consuming it moves
+ * no data.
+ */
 static enum bk_status
 take(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
     size_t tail, bool ended)
@@ -118,14 +124,17 @@ take(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
 	return (BK_OK);
 }
 
-/* Whether the entry of len bytes is not to be stored at all. */
+/* Return whether skip_empty drops an entry of len bytes. */
 static bool
 is_skipped(const struct bk_cutter *c, size_t len)
 {
 	return (c->spec.skip_empty && len == 0 && !c->begun);
 }
 
-/* Of an entry over the limit. */
+/*
+ * Handle an oversized entry: return its next piece if splitting is enabled, and
+ * fail otherwise.
+ */
 static enum bk_status
 too_big(struct bk_cutter *c, struct bk_cut *cut)
 {
@@ -135,7 +144,10 @@ too_big(struct bk_cutter *c, struct bk_cut *cut)
 	return (BK_ETOOBIG);
 }
 
-/* Where the next delimiter is; NULL, and remembered as far as looked. */
+/*
+ * Return the next delimiter. If there is none, remember how much was searched
+ * and return NULL.
+ */
 static const uint8_t *
 find_delim(struct bk_cutter *c)
 {
@@ -168,7 +180,10 @@ next_delim(struct bk_cutter *c, struct bk_cut *cut)
 		len = bk_buf_len(&c->buf);
 		if (end != NULL)
 			len = (size_t)(end - bk_buf_head(&c->buf));
-		/* What may be the start of a delimiter is not counted yet. */
+		/*
+		 * Trailing bytes that could start a delimiter do not count
+		 * toward the limit yet.
+		 */
 		if (len >
 		    s->max + (end != NULL || c->eof ? 0 : s->delim_len - 1))
 			return (too_big(c, cut));

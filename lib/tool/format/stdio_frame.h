@@ -1,7 +1,7 @@
 /*
- * stdio_frame.h - entries out of a byte stream and back: lines, NUL or other
- * delimiters, length-framed, whole, raw chunks (cli.md 1.1). Byte-exact: any
- * byte value, a last line without newline, empty lines.
+ * stdio_frame.h - converts between a byte stream and entries. Entries can be
+ * delimited, length-prefixed, the whole stream, or raw chunks. The conversion
+ * preserves every byte value, empty lines and a last line without a newline.
  */
 #ifndef BK_STDIO_FRAME_H
 #define BK_STDIO_FRAME_H
@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 #define BK_DELIM_MAX 16
-#define BK_CHUNK 65536 /* bytes of a raw chunk, by default */
+#define BK_CHUNK 65536 /* Default size of a raw chunk. */
 
 enum bk_framing {
 	BK_FRAME_DELIM,  /* delimiter of 1 to 16 bytes; "\n" by default */
@@ -27,52 +27,73 @@ struct bk_framing_spec {
 	char delim[BK_DELIM_MAX];
 	size_t delim_len;
 	size_t chunk;
-	size_t max; /* largest entry accepted */
-	bool split; /* cut what is longer instead of refusing */
+	size_t max; /* Size limit of an entry. */
+	bool split; /* Split oversized entries instead of failing. */
 	bool skip_empty;
 };
 
-/* Delimiter text with \n \t \r \0 \\ \xNN; 0, or -1 (empty, too long, unknown
- * escape). */
+/*
+ * Parse a delimiter, which may contain the escapes \n \t \r \0 \\ \xNN. Returns
+ * 0, or -1 if it is empty, too long or has an unknown escape.
+ */
 int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 
-/* One entry as it was cut. */
+/* One entry from the input stream. */
 struct bk_cut {
-	struct bk_bytes payload; /* a slice, valid until the next room() */
-	uint64_t number;         /* line or frame it is of, from 1 */
-	bool ended;              /* the frame ends with it: false for a last
-	                            line without delimiter, and for all but the
-	                            last piece of a split one */
+	struct bk_bytes payload; /* Valid until the next bk_cutter_room(). */
+	uint64_t number;         /* Its line or frame number, starting at 1. */
+	/*
+	 * False for a last line without a delimiter, and for all but the last
+	 * piece of a split entry.
+	 */
+	bool ended;
 };
 
-/* Append an entry as it stood in the input; 0, or -1 when out of memory. */
+/*
+ * Append an entry with its framing. A delimiter is added only if ended is true.
+ * Returns 0, or -1 when out of memory.
+ */
 int bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
     bool ended, struct bk_buf *out);
 
 /*
- * Cuts entries out of what was read: room(), read(2), commit(), then next()
- * until it has no more; at the end of the input eof(), and next() again.
+ * Splits a stream into entries. Read into the space from bk_cutter_room(), call
+ * bk_cutter_commit(), and then call bk_cutter_next() until it needs more input.
+ * At the end of the input, call bk_cutter_eof() and fetch the remaining
+ * entries.
  */
 struct bk_cutter;
 
-/* NULL when out of memory. */
+/* Returns NULL when out of memory. spec is copied. */
 struct bk_cutter *bk_cutter_new(const struct bk_framing_spec *spec);
 void bk_cutter_free(struct bk_cutter *c);
-/* Where to read to, and how much at most, at least 1; NULL when out of memory.
- * At most the start of an entry of spec->max bytes is kept. */
+/*
+ * Return the space for the next read and set *len to its size, which is at
+ * least 1. Returns NULL when out of memory. Between reads, at most one partial
+ * entry of up to spec->max bytes stays buffered.
+ */
 uint8_t *bk_cutter_room(struct bk_cutter *c, size_t *len);
 void bk_cutter_commit(struct bk_cutter *c, size_t len);
-/* No more input. */
+/* Mark the end of the input. */
 void bk_cutter_eof(struct bk_cutter *c);
-/* The next whole entry. BK_OK; BK_ENOENTRY: read more (or, after eof, all
- * done); BK_ETOOBIG: over max; BK_EPROTO: the input ends within a frame. After
- * an error nothing more is cut; the number says where it is. */
+/*
+ * Get the next entry. Returns one of:
+ *
+ * - BK_OK: *cut is the entry.
+ * - BK_ENOENTRY: more input is needed, or all input has been returned.
+ * - BK_ETOOBIG: the entry exceeds the size limit.
+ * - BK_EPROTO: the input ends in the middle of a frame.
+ *
+ * After an error, cut->number identifies the entry and no more are returned.
+ */
 enum bk_status bk_cutter_next(struct bk_cutter *c, struct bk_cut *cut);
-/* What was read and not returned, from the unfinished or refused entry on. */
+/* Return the buffered input, starting at the incomplete or rejected entry. */
 struct bk_bytes bk_cutter_rest(const struct bk_cutter *c);
-/* How many bytes may be read so that the entry already begun can end, and none
- * of the next one: 0 when none is begun. For programs that must leave the rest
- * of their input to a successor. */
+/*
+ * Return how many bytes can be read toward completing the current entry without
+ * reading into the next, or 0 if no entry has started. This lets a program
+ * leave the rest of its input to another process.
+ */
 size_t bk_cutter_needs(const struct bk_cutter *c);
 
 #endif

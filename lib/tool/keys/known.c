@@ -1,4 +1,7 @@
-/* known.c - the files of the options, read once for the whole program. */
+/*
+ * known.c - loads the program's key file and peers file, and implements
+ * --keygen.
+ */
 #include "tool/keys/known.h"
 
 #include "base/log.h"

@@ -1,19 +1,28 @@
 /*
- * known.h - whom this program knows, as its options --key-file and --peers-file
- * say: one for all its connections.
+ * known.h - the process-wide trust configuration from --key-file and
+ * --peers-file, which all connections of a program share.
  */
 #ifndef BK_KNOWN_H
 #define BK_KNOWN_H
 
 #include "crypto/trust.h"
 
-/* Read the files, once; later calls give the same. 0, or -1 after saying what is
- * wrong: the exit status is 78. *trust lives as long as the program. */
+/*
+ * Load the files on the first call, and set *trust, which lives until the
+ * program exits. Returns 0, or -1 after logging an error; the caller should
+ * then exit with EX_CONFIG.
+ */
 int bk_known_open(struct bk_trust **trust);
-/* Read the peers again. 0, or -1 after saying why, and the old ones stay. */
+/*
+ * Reload the peers file. Returns 0, or -1 after logging an error, with the
+ * previous peers still in effect.
+ */
 int bk_known_reload(void);
 
-/* --keygen FILE: make a key, print its public half. The exit status. */
+/*
+ * Create a key file and print its public key, for --keygen. Returns the exit
+ * status.
+ */
 int bk_known_keygen(const char *path);
 
 #endif

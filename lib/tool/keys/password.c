@@ -1,4 +1,4 @@
-/* password.c - one small file, read once. */
+/* password.c - reads a ledger password from a file. */
 #include "tool/keys/password.h"
 
 #include "base/text.h"

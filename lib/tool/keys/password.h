@@ -1,13 +1,16 @@
 /*
- * password.h - the password of a ledger: from a file, never from an argument
- * (cli.md 3.1).
+ * password.h - the ledger password. It always comes from a file, because other
+ * users can see command-line arguments.
  */
 #ifndef BK_PASSWORD_H
 #define BK_PASSWORD_H
 
 #include "client/core/client.h"
 
-/* A line of an option table; path is a const char * that holds NULL. */
+/*
+ * The option table entry for --password-file. path is a const char * variable
+ * that is initially NULL.
+ */
 /* clang-format off */
 #define BK_PASSWORD_OPT(path) \
 	{0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(path), \
@@ -16,11 +19,12 @@
 /* clang-format on */
 
 /*
- * Read the file, without a newline at its end. With path NULL the file
- * "bk.password" in $CREDENTIALS_DIRECTORY counts, if there is one; else *got
- * is false and the password is empty. The bytes live until the next call.
- * BK_OK; BK_ESYS with errno; BK_ETOOBIG over BK_PASSWORD_MAX bytes; failed
- * names the file then.
+ * Read a password file and strip one trailing newline. If path is NULL, use
+ * "bk.password" in $CREDENTIALS_DIRECTORY if it exists; otherwise *got is false
+ * and the password is empty. The password is valid until the next call.
+ *
+ * Returns BK_OK, BK_ESYS with errno, or BK_ETOOBIG above BK_PASSWORD_MAX bytes.
+ * After an error, failed contains the file name.
  */
 enum bk_status bk_password_read(const char *path, struct bk_password *password,
     bool *got, char failed[512]);

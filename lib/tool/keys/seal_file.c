@@ -1,4 +1,4 @@
-/* seal_file.c - one small file, read once. */
+/* seal_file.c - loads the key file of --seal and words decryption errors. */
 #include "tool/keys/seal_file.h"
 
 #include "base/log.h"

@@ -1,26 +1,35 @@
 /*
- * seal_file.h - the keys that seal entries and messages (seal.h): from a file that
- * nobody else may read, never from an argument.
+ * seal_file.h - the keys for end-to-end encryption (seal.h). They always come
+ * from a file that other users cannot read, never from the command line.
  */
 #ifndef BK_SEAL_FILE_H
 #define BK_SEAL_FILE_H
 
 #include "crypto/seal.h"
 
-/* A line of an option table; path is a const char * that holds NULL. */
+/*
+ * The option table entry for --seal. path is a const char * variable that is
+ * initially NULL, and what is the help text.
+ */
 /* clang-format off */
 #define BK_SEAL_OPT(path, what) \
 	{0, "seal", BK_OPT_TEXT, BK_OPT_HIDDEN, &(path), .arg = "FILE", \
 	    .help = what}
 /* clang-format on */
 
-/* The keys of a file, ready for use until the program ends; path NULL: NULL. Ends
- * the program after saying what is wrong: EX_NOINPUT the file cannot be read,
- * EX_NOPERM others can read it, EX_CONFIG it has no keys. */
+/*
+ * Load a key file, whose keys live until the program exits. Returns NULL if
+ * path is NULL. On failure, logs an error and exits with EX_NOINPUT if the file
+ * is unreadable, EX_NOPERM if other users have access to it, or EX_CONFIG if
+ * its content is invalid.
+ */
 struct bk_seal *bk_seal_file_take(const char *path);
 
-/* What to say of an entry or message that could not be opened; valid until the
- * next call. seal as it was used, or NULL. */
+/*
+ * Return the message for an entry or message that could not be read or
+ * decrypted. seal is the key set that was used, or NULL. The result is valid
+ * until the next call.
+ */
 const char *bk_unseal_text(const struct bk_seal *seal, enum bk_status status);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * common.h - the options all programs share, the same letter with the same
- * meaning everywhere (cli.md 3.1). The last lines of each option table:
+ * common.h - the options that all programs share. Every option table ends with
+ * them:
  *
- *	struct bk_opt opts[] = {
- *	    {'0', "null", BK_OPT_FLAG, .value = &null, ...},
- *	    BK_COMMON_OPTS,
- *	    BK_OPT_END,
- *	};
+ * 	struct bk_opt opts[] = {
+ * 	    {'0', "null", BK_OPT_FLAG, .value = &null, ...},
+ * 	    BK_COMMON_OPTS,
+ * 	    BK_OPT_END,
+ * 	};
  */
 #ifndef BK_COMMON_H
 #define BK_COMMON_H
@@ -14,10 +14,10 @@
 #include "tool/opt/opt.h"
 
 struct bk_common {
-	const char *config;    /* -C: read in place of the usual files */
-	const char *cluster;   /* NULL: the local one */
-	const char *auth_file; /* ZooKeeper digest, or NULL */
-	const char *key_file;  /* known.h */
+	const char *config;    /* -C: replaces the default config files. */
+	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
+	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
+	const char *key_file;  /* File with this program's key, or NULL. */
 	const char *peers_file;
 	bool quiet;
 	int verbose;

@@ -1,4 +1,7 @@
-/* complete.c - candidates for a word, from the option table and the usage. */
+/*
+ * complete.c - derives completion candidates from a program's option table and
+ * usage line.
+ */
 #include "tool/opt/complete.h"
 
 #include "base/buf.h"
@@ -12,10 +15,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define PATIENCE 1 /* s; whoever presses a key waits no longer */
+#define PATIENCE 1 /* Seconds, because the user is waiting at a prompt. */
 #define WORD_MAX_BYTES 64
 
-/* Known to the shell itself. */
+/* Kinds of candidates that the shell generates itself. */
 enum {
 	FILES = 0x100,
 	FOLDERS = 0x200,
@@ -26,8 +29,11 @@ static bk_words_cb *live;
 static const char *prefix;
 static struct bk_buf answer;
 
-/* How option tables and usage lines name what they take. A NAME among options
- * is of something else. */
+/*
+ * Maps the placeholders in option tables and usage lines to kinds of
+ * candidates. NAME and LEDGER count only as operands, because options use them
+ * with other meanings.
+ */
 static const struct {
 	const char *word;
 	bool operand_only;
@@ -50,7 +56,7 @@ bk_complete_from(bk_words_cb *words)
 void
 bk_complete_offer(const char *word, const char *help)
 {
-	/* A name may have any bytes, and lines have a form. */
+	/* A tab or newline in a name would break the line format. */
 	if (strncmp(word, prefix, strlen(prefix)) == 0 &&
 	    strpbrk(word, "\t\n") == NULL)
 		(void)bk_buf_printf(&answer, "%s\t%s\n", word, help);
@@ -72,7 +78,10 @@ bk_complete_begin(const char *typed)
 	(void)alarm(PATIENCE);
 }
 
-/* All at once: half an answer would mislead. */
+/*
+ * The candidates are printed together at the end, so that a timeout cannot
+ * leave a misleading partial list.
+ */
 void
 bk_complete_end(void)
 {
@@ -82,7 +91,7 @@ bk_complete_end(void)
 	exit(bk_close_stdout());
 }
 
-/* A word in small letters stands for itself. */
+/* A lower-case word in a usage line is a keyword, not a placeholder. */
 static bool
 is_literal(const char *word)
 {
@@ -90,7 +99,10 @@ is_literal(const char *word)
 	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] == '\0');
 }
 
-/* "NAME|LEDGER" and the like: offers what stands for itself, returns the rest. */
+/*
+ * Process alternatives such as "NAME|LEDGER". Offers the keywords among them,
+ * and returns the kinds of the placeholders.
+ */
 static unsigned
 kinds_of(const char *text, bool operand)
 {
@@ -109,8 +121,11 @@ kinds_of(const char *text, bool operand)
 	return (found);
 }
 
-/* The usage's word for operand n, counted from 0: of
- * "[OPTION]... NAME|LEDGER [FILE]..." "NAME|LEDGER", and from 1 on "FILE". */
+/*
+ * Find the placeholder for operand n, counted from 0, in a usage line. For
+ * "[OPTION]... NAME|LEDGER [FILE]...", that is "NAME|LEDGER" for operand 0 and
+ * "FILE" for all later ones.
+ */
 static bool
 operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 {
@@ -139,14 +154,17 @@ operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 	}
 }
 
-/* What the words before the last one tell. */
+/* The parser state after the words that precede the one being completed. */
 struct typed {
-	struct bk_opt *waits; /* an option whose value comes next */
+	struct bk_opt *waits; /* An option whose value is the next word. */
 	int operands;
-	bool ended; /* by "--" */
+	bool ended; /* "--" has ended the options. */
 };
 
-/* A value that is typed counts: --cluster tells whom to ask. */
+/*
+ * Apply an option value from the partial command line, because options such as
+ * --cluster determine where the candidates come from.
+ */
 static void
 take_value(struct bk_opt *o, const char *text)
 {
@@ -169,7 +187,10 @@ long_option(const struct bk_program *p, const char *word, const char **value)
 	return (bk_opt_find(p, name));
 }
 
-/* "-qd" or "-d:": the option that takes a value, if one does. */
+/*
+ * Return the option that takes a value in a group of letters such as "-qd", or
+ * NULL if there is none.
+ */
 static struct bk_opt *
 short_option(const struct bk_program *p, const char *word, const char **value)
 {
@@ -231,8 +252,10 @@ offer_operand(const struct bk_program *p, const struct typed *t)
 	return (kinds_of(word, true));
 }
 
-/* Where a name will do, ids are only offered to who begins to type one: they are
- * many, and mean nothing to people. */
+/*
+ * If a log name is also valid, offer ledger ids only after the user has typed a
+ * digit, because a long list of ids is not helpful.
+ */
 static unsigned
 likely(unsigned wanted)
 {

@@ -1,21 +1,22 @@
 /*
- * complete.h - what a shell offers for the word that is being typed. All of it
- * is decided here, from the option table and the usage line that --help shows;
- * a shell's own file (completion.*) asks, and shows the answer:
+ * complete.h - shell completion. The program computes the candidates from its
+ * option table and usage line, and the scripts in lib/tool/completion only
+ * display them.
  *
- *	PROGRAM --complete              the table: "WORD<TAB>VALUE" a line
- *	PROGRAM --complete -- WORD...   what the last word may become: lines
- *	                                "WORD<TAB>HELP"; an empty WORD with
- *	                                FILE, DIR or COMMAND: those of the system
+ * "PROGRAM --complete" prints the option table as "WORD<TAB>VALUE" lines.
+ * "PROGRAM --complete -- WORD..." prints the candidates for the last word as
+ * "WORD<TAB>HELP" lines. An empty WORD with FILE, DIR or COMMAND asks the shell
+ * to offer those itself.
  *
- * It says nothing on the terminal, starts nothing, and gives up after a second.
+ * Completion writes nothing to the terminal, starts no daemon, and times out
+ * after one second.
  */
 #ifndef BK_COMPLETE_H
 #define BK_COMPLETE_H
 
 #include "tool/opt/opt.h"
 
-/* What only the cluster knows. */
+/* Kinds of candidates that must be fetched from the cluster. */
 enum {
 	BK_WORDS_NAMES = 1,
 	BK_WORDS_LEDGERS = 2,
@@ -23,27 +24,37 @@ enum {
 	BK_WORDS_TOPICS = 8,
 };
 
-/* Calls bk_complete_offer() for each word of these kinds; says nothing. */
+/*
+ * A source of candidates. It calls bk_complete_offer() for each candidate of
+ * the given kinds, and prints nothing itself.
+ */
 typedef void bk_words_cb(const struct bk_program *p, unsigned kinds);
 
-/* Names, ledgers and bookies, from the store. */
+/* Offers named logs, ledgers and bookies from the metadata store. */
 bk_words_cb bk_words_of_store;
-/* Topics, from the hubs that run. */
+/* Offers topics from the running hubs. */
 bk_words_cb bk_words_of_hubs;
 
-/* For main() to say before the options are read: where such words come from.
- * Without it there are none. */
+/*
+ * Set the source of candidates from the cluster; by default there is none. Call
+ * this before bk_opt_parse().
+ */
 void bk_complete_from(bk_words_cb *words);
 
-/* A word that fits; one that does not begin as what was typed is passed over.
- * help may be "". */
+/*
+ * Offer a candidate, which is ignored unless it starts with the typed prefix.
+ * help may be empty.
+ */
 void bk_complete_offer(const char *word, const char *help);
 
-/* Answer for the last of n > 0 words; ends the program. */
+/* Print the candidates for the last of n > 0 words, and exit. */
 void bk_complete(const struct bk_program *p, int n, char **words)
     __attribute__((noreturn));
-/* The same for a program whose first word is one of its commands: begins and
- * ends an answer that is all bk_complete_offer(). */
+/*
+ * Complete a subcommand name: call bk_complete_begin() with the typed prefix,
+ * bk_complete_offer() for each command, and then bk_complete_end(), which
+ * prints the candidates and exits.
+ */
 void bk_complete_begin(const char *typed);
 void bk_complete_end(void) __attribute__((noreturn));
 

@@ -1,4 +1,4 @@
-/* config.c - config files: which count, their lines, includes. */
+/* config.c - parses config files and follows their include lines. */
 #include "tool/opt/config.h"
 
 #include "base/text.h"
@@ -12,10 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One file being read, and what all of them share. */
+/*
+ * The state for reading one file. An included file inherits the callback and
+ * the error buffer.
+ */
 struct source {
 	const char *name;
-	unsigned depth; /* files that include each other */
+	unsigned depth; /* Nesting depth of includes, starting at 1. */
 	bk_config_fn *set;
 	void *arg;
 	char *why;
@@ -71,8 +74,11 @@ is_ascii_blank(char c)
 	return (c == ' ' || c == '\t' || c == '\r');
 }
 
-/* Returns a copy of the value as version 0.1.0 read it: everything after the first
- * word, up to an LF or a "#" comment. Data may be stored under that name. */
+/*
+ * Returns a copy of the uninterpreted value: everything after the first word,
+ * up to an LF or a "#" comment. Version 0.1.0 uses this text as a directory
+ * name, so data may be stored under it.
+ */
 static char *
 literal_value(const char *at, const char *end)
 {

@@ -1,10 +1,11 @@
 /*
- * config.h - configuration files. Each line holds the long name of an option and
- * its value, in the syntax of base/text.h. "include FILE" reads another file at
- * that point, relative to this one.
+ * config.h - configuration files. Each line holds the long name of an option
+ * and its value, in the syntax of base/text.h. "include FILE" reads another
+ * file at that point, relative to the including file.
  *
- * Read are the file of -C or BK_CONFIG alone, or else
- * $XDG_CONFIG_HOME/bk/config (~/.config) and, weaker, /etc/bk/config.
+ * If -C or BK_CONFIG names a file, only that file is read. Otherwise,
+ * $XDG_CONFIG_HOME/bk/config (by default in ~/.config) overrides
+ * /etc/bk/config.
  */
 #ifndef BK_CONFIG_H
 #define BK_CONFIG_H
@@ -15,14 +16,14 @@
 #include <limits.h>
 
 #define BK_CONFIG_SYSTEM "/etc/bk/config"
-#define BK_CONFIG_DEPTH 8    /* files that include each other */
-#define BK_CONFIG_LINE 65536 /* bytes of a line */
+#define BK_CONFIG_DEPTH 8    /* Maximum nesting depth of includes. */
+#define BK_CONFIG_LINE 65536 /* Maximum length of a line. */
 
 /* One setting from a file or from the environment. */
 struct bk_config_line {
-	const char *name;    /* as typed */
+	const char *name;    /* The name as written. */
 	const char *value;   /* NULL if the name stands alone */
-	const char *literal; /* the value with its "=", quotes and CRs */
+	const char *literal; /* The raw value, with any "=", quotes and CRs. */
 	const char *where;   /* "FILE:LINE", or the name of the variable */
 };
 
@@ -31,12 +32,17 @@ struct bk_config_line {
 typedef int bk_config_fn(void *arg, const struct bk_config_line *line,
     const char **why);
 
-/* Hand over each setting of a file in order. 0; or -1 with why filled: "FILE:
- * LINE: what" or "FILE: No such file ..."; errno is ENOENT only when the file
- * itself is missing. */
+/*
+ * Pass each setting of a file to set(), in order. Returns 0, or -1 with a
+ * message in why that names the file and line. errno is ENOENT only if the file
+ * itself, not an included one, is missing.
+ */
 int bk_config_read(const char *path, bk_config_fn *set, void *arg, char *why,
     size_t whylen);
-/* The same from text, for tests; include finds files relative to dir. */
+/*
+ * Like bk_config_read(), but parses text in memory, for tests. name is used in
+ * messages and to resolve relative includes.
+ */
 int bk_config_text(const char *text, size_t len, const char *name,
     bk_config_fn *set, void *arg, char *why, size_t whylen);
 
@@ -48,30 +54,38 @@ int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
 /* Whether a literal value, such as "= /srv/bk", means the directory dir. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
-/* The user's file; "" without a home. */
+/*
+ * Get the path of the user's config file, or "" if there is no home directory.
+ */
 void bk_config_user(char path[PATH_MAX]);
 
-/* Set the options of a program from the config files that count. 0, or -1 after
- * reporting the first mistake in them. Settings of other programs are passed
- * over. */
+/*
+ * Set a program's options from the applicable config files, ignoring the
+ * settings of other programs. Returns 0, or -1 after logging the first error.
+ */
 int bk_config_apply(const struct bk_program *p);
 
-/* A setting some program of the family takes (settings.c). */
+/* A setting that at least one program accepts in a config file (settings.c). */
 struct bk_setting {
 	const char *name;
-	const char *builtin;  /* default, as text for people */
-	const char *programs; /* who takes it */
-	const char *effect;   /* what it does; of a limit, what happens there */
+	const char *builtin;  /* The default value, for display. */
+	const char *programs; /* The programs that use the setting. */
+	const char *effect; /* The description that bk-ledger config prints. */
 	enum bk_opt_kind kind;
-	int64_t min, max; /* of a number; a max of 0 means no limit */
+	int64_t min, max; /* Numeric range; a max of 0 means no limit. */
 };
-/* There are to be no more of them: each is a question to whoever sets up a
- * machine. */
+/*
+ * The number of settings is capped deliberately, because administrators have to
+ * consider each one.
+ */
 #define BK_SETTINGS_MAX 40
-/* A bookie needs more memory than the minimum of the setting, which suits a hub. */
+/*
+ * The smallest "memory" setting for a bookie. The lower minimum in bk_settings
+ * applies to hubs.
+ */
 #define BK_BOOKIE_MEMORY_MIN (2 << 20)
 
-/* All of them, sorted by name, ended by name NULL. */
+/* All settings, sorted by name and terminated by a NULL name. */
 extern const struct bk_setting bk_settings[];
 /* Finds a setting by any spelling of its name, or returns NULL. */
 const struct bk_setting *bk_setting_find(const char *name);

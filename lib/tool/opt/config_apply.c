@@ -1,4 +1,4 @@
-/* config_apply.c - options from the config files that count. */
+/* config_apply.c - sets options from config files and environment variables. */
 #include "base/log.h"
 #include "base/text.h"
 #include "tool/opt/common.h"
@@ -82,7 +82,7 @@ bk_config_user(char path[PATH_MAX])
 	const char *home = getenv("HOME");
 	int n = 0;
 
-	/* The specification of these variables has relative ones ignored. */
+	/* The XDG specification says to ignore relative paths. */
 	if (base != NULL && *base == '/')
 		n = snprintf(path, PATH_MAX, "%s/bk/config", base);
 	else if (home != NULL && *home == '/')

@@ -1,4 +1,4 @@
-/* confirm.c - one question. */
+/* confirm.c - asks the user to confirm a destructive action. */
 #include "tool/opt/confirm.h"
 
 #include "tool/opt/opt.h"

@@ -1,14 +1,16 @@
 /*
- * confirm.h - before something is lost: asked on a terminal, refused without
- * one unless -y was given; never waits where nobody can answer (cli.md 1.4).
+ * confirm.h - confirmation before a destructive action. Without a terminal the
+ * action requires -y, so that a script never blocks at a prompt.
  */
 #ifndef BK_CONFIRM_H
 #define BK_CONFIRM_H
 
 #include <stdbool.h>
 
-/* Ask "what? [y/N]" unless yes. Exits 64 when there is no terminal to ask, 1
- * when the answer is not y. */
+/*
+ * Unless yes is true, prompt with the formatted text and "? [y/N]". Exits with
+ * EX_USAGE if there is no terminal, or with 1 if the user declines.
+ */
 void bk_confirm(bool yes, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 

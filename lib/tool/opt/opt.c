@@ -1,4 +1,4 @@
-/* opt.c - options from the command line and the environment. */
+/* opt.c - parses options from the command line and the environment. */
 #include "tool/opt/opt.h"
 
 #include "base/log.h"
@@ -19,7 +19,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* getopt_long(3) tells a long option apart from a letter by this. */
+/*
+ * getopt_long(3) returns LONG_BASE plus the table index for a long option,
+ * which cannot collide with a letter.
+ */
 #define LONG_BASE 256
 
 struct bk_opt *
@@ -55,7 +58,9 @@ set_count(int *value, const char *text, bool again)
 	return (0);
 }
 
-/* The arrays of lists live as long as the program, as all values do. */
+/*
+ * The value array of a list option. Like all option values, it is never freed.
+ */
 struct kept {
 	struct kept *next;
 	const char *values[];
@@ -91,7 +96,10 @@ print_number(char out[32], enum bk_opt_kind kind, int64_t n)
 		(void)snprintf(out, 32, "%lld", (long long)n);
 }
 
-/* The three kinds of numbers, with what to say when one is refused. */
+/*
+ * Parse and range-check an integer, size or time. On failure, *why gives the
+ * reason.
+ */
 static int
 set_number(struct bk_opt *o, const char *text, const char **why)
 {
@@ -191,7 +199,10 @@ long_options(const struct bk_program *p)
 	return (options);
 }
 
-/* ":" first: a missing value is told apart from an unknown option. */
+/*
+ * Build the option string for getopt. The leading ":" distinguishes a missing
+ * value from an unknown option.
+ */
 static void
 short_options(const struct bk_program *p, char text[2 * 256 + 2])
 {
@@ -248,7 +259,8 @@ take_line(const struct bk_program *p, int argc, char **argv)
 
 	short_options(p, letters);
 	opterr = 0;
-	optind = 0; /* begin anew, also after another program's table */
+	/* Fully reset getopt, which may have parsed another table. */
+	optind = 0;
 	while ((c = getopt_long(argc, argv, letters, options, NULL)) != -1) {
 		if (c == '?')
 			unknown_option(p, argv[optind - 1], optopt);
@@ -286,8 +298,11 @@ bk_opt_fill(const struct bk_program *p)
 	return (take_environment(p) == -1 ? -1 : bk_config_apply(p));
 }
 
-/* A standard descriptor that is closed must not become another file's: what
- * stands in for it refuses what it is for, as a closed one does. */
+/*
+ * Open /dev/null on each closed standard descriptor, so that no other file gets
+ * its number. The access mode is the opposite of the normal use, so that I/O
+ * still fails as on a closed descriptor.
+ */
 static void
 hold_standard_descriptors(void)
 {
@@ -305,7 +320,10 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 	int operands;
 
 	hold_standard_descriptors();
-	/* It asks how far work is, maybe before there is an answer. */
+	/*
+	 * SIGUSR1 requests a progress report. It must not kill the program
+	 * before the handler is installed.
+	 */
 	(void)signal(SIGUSR1, SIG_IGN);
 	bk_log_init(p->name, BK_LOG_WARNING, false);
 	bk_opt_help_init(p);

@@ -1,10 +1,10 @@
 /*
- * opt.h - one option table per program, from which parsing, --help, the
- * completion and the check against the man page come (cli.md 3.1).
+ * opt.h - command-line options. Each program has one option table, which drives
+ * parsing, --help, shell completion and the check against its manual page.
  *
- * An option's value comes from, in this order: the command line, the
- * environment (where one is named), the config files (config.h), the built-in
- * default. bk-ledger config shows each value with its origin.
+ * In decreasing precedence, a value comes from the command line, the option's
+ * environment variable, the config files (config.h) or the built-in default.
+ * "bk-ledger config" shows each value with its origin.
  */
 #ifndef BK_OPT_H
 #define BK_OPT_H
@@ -14,15 +14,18 @@
 #include <stdint.h>
 
 enum bk_opt_kind {
-	BK_OPT_FLAG,    /* bool */
-	BK_OPT_COUNT,   /* int: -v -v */
-	BK_OPT_TEXT,    /* const char * */
-	BK_OPT_INT,     /* int64_t within min..max */
-	BK_OPT_SIZE,    /* int64_t bytes: 64k 1M 2G */
-	BK_OPT_TIME,    /* int64_t ns: 100ms 5s 10m 30d; bare = seconds */
-	BK_OPT_OPTTEXT, /* const char *, value optional: --raw[=SIZE]; ""
-	                   when given without; no letter */
-	BK_OPT_LIST,    /* struct bk_opt_list: may be repeated */
+	BK_OPT_FLAG,  /* bool */
+	BK_OPT_COUNT, /* int that counts repetitions, as in -v -v */
+	BK_OPT_TEXT,  /* const char * */
+	BK_OPT_INT,   /* int64_t within min..max */
+	BK_OPT_SIZE,  /* int64_t bytes: 64k 1M 2G */
+	BK_OPT_TIME,  /* int64_t ns: 100ms 5s 10m 30d; no unit means seconds */
+	/*
+	 * const char *, for an optional value as in --raw[=SIZE]. It is "" if
+	 * the value is omitted. Such an option has no letter.
+	 */
+	BK_OPT_OPTTEXT,
+	BK_OPT_LIST, /* struct bk_opt_list: may be repeated */
 };
 
 struct bk_opt_list {
@@ -31,11 +34,11 @@ struct bk_opt_list {
 };
 
 enum {
-	BK_OPT_CONFIG = 1, /* may stand in a config file (config.h) */
-	BK_OPT_HIDDEN = 2, /* in the man page, not in --help */
+	BK_OPT_CONFIG = 1, /* Can also be set in a config file (config.h). */
+	BK_OPT_HIDDEN = 2, /* Omitted from --help, but in the manual page. */
 };
 
-/* From weakest to strongest. */
+/* The sources of a value, in increasing precedence. */
 enum bk_opt_origin {
 	BK_FROM_DEFAULT,
 	BK_FROM_SYSTEM, /* /etc/bk/config */
@@ -46,21 +49,26 @@ enum bk_opt_origin {
 };
 
 struct bk_opt {
-	char letter;      /* 0: none */
+	char letter;      /* The short option, or 0. */
 	const char *name; /* long name */
 	enum bk_opt_kind kind;
 	unsigned flags;
-	void *value;      /* where it goes; holds the default before */
-	const char *arg;  /* "N", "FILE", ... for help; NULL for flags */
-	const char *help; /* what it does, short */
+	void *value;      /* The variable to set, initialized to the default. */
+	const char *arg;  /* Placeholder such as "FILE"; NULL for flags. */
+	const char *help; /* Short description for --help. */
 	const char *env;  /* environment variable, or NULL */
-	int64_t min, max; /* INT, SIZE, TIME; both 0: the limits of the
-	                     setting (settings.c), or not negative */
-	enum bk_opt_origin origin; /* set by parsing */
-	const char *where;         /* set by parsing: "/etc/bk/config:3" */
+	/*
+	 * The range of an integer, size or time. If both are 0, a config
+	 * setting uses its range in settings.c, and any other option must not
+	 * be negative.
+	 */
+	int64_t min, max;
+	/* Where the value came from; set by the parser. */
+	enum bk_opt_origin origin;
+	const char *where; /* Set by the parser, such as "/etc/bk/config:3". */
 };
 
-/* The end of a table. */
+/* Terminates an option table. */
 #define BK_OPT_END \
 	{ \
 		0 \
@@ -70,62 +78,88 @@ struct bk_program {
 	const char *name;
 	const char *command;         /* subcommand ("list"), or NULL */
 	const char *usage;           /* "[-0rw] [-d DELIM] NAME [FILE...]" */
-	const char *purpose;         /* one line */
-	const char *const *examples; /* three, NULL-terminated */
-	struct bk_opt *opts;         /* table, ended by BK_OPT_END; ends in
-	                        BK_COMMON_OPTS (common.h) */
+	const char *purpose;         /* One-line description for --help. */
+	const char *const *examples; /* Three examples, followed by NULL. */
+	/*
+	 * The option table, which ends with BK_COMMON_OPTS (common.h) and
+	 * BK_OPT_END.
+	 */
+	struct bk_opt *opts;
 };
 
 /*
- * Parse. Operands are permuted to the end of argv; returns the index of the
- * first. Of two occurrences of an option the last counts.
+ * Parse the command line, the environment and the config files. Moves the
+ * operands to the end of argv and returns the index of the first. If an option
+ * is repeated, the last value wins. Also sets the program name for bk_log(),
+ * and the log level from -q and -v.
  *
- * Never returns on: -h, --help and -V, --version (answer on stdout, exit 0, or
- * 74 when that cannot be written); usage errors (64); a config file that
- * cannot be read, or has an unknown name or a bad value (78, naming file and
- * line). Names the program to bk_log() and sets its level by -q and -v.
+ * The function exits in these cases:
+ *
+ * - with 0 after --help or --version, or EX_IOERR if printing fails;
+ * - with EX_USAGE after a usage error;
+ * - with EX_CONFIG if a config file is unreadable or has an unknown name or
+ *   invalid value.
  */
 int bk_opt_parse(const struct bk_program *p, int argc, char **argv);
 
-/* Parse once more while the program runs, into a fresh table; argv is one that
- * bk_opt_parse() took. 0, or -1 after reporting what is wrong in a config file:
- * the values are then not to be used. */
+/*
+ * Parse the options again into a fresh table, to reload the configuration. argv
+ * must be one that bk_opt_parse() accepted. Returns 0, or -1 after logging an
+ * error in a config file, in which case the new values must not be used.
+ */
 int bk_opt_reload(const struct bk_program *p, int argc, char **argv);
 
-/* Usage error: "prog: what" and "try 'prog --help'"; exits 64. */
+/* Log a usage error, suggest --help, and exit with EX_USAGE. */
 void bk_usage(const char *fmt, ...)
     __attribute__((format(printf, 1, 2), noreturn));
 
-/* The value of an option is found wrong after bk_opt_parse(): says so, and exits,
- * as that does. */
+/*
+ * Report an option value that proves invalid after bk_opt_parse(). Exits with
+ * EX_CONFIG if the value came from a config file, and with EX_USAGE if it came
+ * from the command line or the environment.
+ */
 void bk_refuse(const char *option, const char *value, const char *why)
     __attribute__((noreturn));
 
-/* Flush and close stdout with a check: 0, or EX_IOERR after saying so. For
- * every program to end with: a full disk shows here. */
+/*
+ * Flush and close standard output. Every program calls this before exiting, to
+ * detect errors such as a full disk. Returns 0, or EX_IOERR after logging the
+ * error.
+ */
 int bk_close_stdout(void);
 
-/* The option of that long name, or NULL. */
+/* Return the option with this long name, or NULL. */
 struct bk_opt *bk_opt_find(const struct bk_program *p, const char *name);
 
-/* Set an option from text, unless a stronger origin has set it already; where
- * is kept by reference. 0, or -1 with *why: what values it takes. */
+/*
+ * Set an option from text, unless a source with higher precedence has already
+ * set it. where is not copied. Returns 0, or -1 with the reason in *why.
+ */
 int bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
     const char *where, const char **why);
 
-/* Parsers for typed values. Each returns 0, or -1 with *why, a static text that
- * follows the value in a message. Sizes ("64k", "1.5 GB") use powers of 1024. A
- * time ("5s", "1h30m", "30 days") without a unit is in seconds. */
+/*
+ * Parsers for option values. Each returns 0, or -1 with a static reason in *why
+ * that is worded to follow the value in a message. Sizes ("64k", "1.5 GB") use
+ * powers of 1024. A time ("5s", "1h30m", "30 days") without a unit is in
+ * seconds.
+ */
 int bk_parse_size(const char *text, int64_t *bytes, const char **why);
 int bk_parse_time(const char *text, int64_t *ns, const char **why);
 int bk_parse_bool(const char *text, bool *value, const char **why);
 int bk_parse_count(const char *text, int64_t *n, const char **why);
-/* Back again, in the largest unit that fits: "64k", "1s". */
+/*
+ * Format a size or time exactly, in the largest unit that divides it: "64k",
+ * "1s".
+ */
 void bk_print_size(char *out, size_t size, int64_t bytes);
 void bk_print_time(char *out, size_t size, int64_t ns);
-/* For people, about: "1.5G", "71M". */
+/* Format a rounded size for display: "1.5G", "71M". */
 void bk_human_size(int64_t bytes, char out[16]);
-/* A decimal or 0x number within bounds; 0, or -1. */
+/*
+ * Parse a decimal or 0x-prefixed integer from min to max. Returns 0, or -1 if
+ * it is invalid.
+ */
 int bk_parse_int(const char *text, int64_t min, int64_t max, int64_t *out);
 
 #endif

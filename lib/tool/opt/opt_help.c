@@ -1,5 +1,7 @@
-/* opt_help.c - what a program says about itself: help, version, usage errors,
- * words for completion. */
+/*
+ * opt_help.c - prints the help, the version, usage errors and the option table
+ * for completion.
+ */
 #include "base/log.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt_impl.h"
@@ -22,7 +24,7 @@ bk_opt_help_init(const struct bk_program *p)
 	program = p;
 }
 
-/* "bk-ledger list" */
+/* Print the program name and any subcommand, such as "bk-ledger list". */
 static void
 print_name(FILE *out, const struct bk_program *p)
 {
@@ -60,7 +62,10 @@ bk_refuse(const char *option, const char *value, const char *why)
 int
 bk_close_stdout(void)
 {
-	/* Closed from the start is fine as long as nothing is to be said. */
+	/*
+	 * A standard output that was closed at startup is an error only if
+	 * something was written to it.
+	 */
 	if (fflush(stdout) == 0 && !ferror(stdout) &&
 	    (fclose(stdout) == 0 || errno == EBADF))
 		return (0);
@@ -100,7 +105,7 @@ bk_opt_help(const struct bk_program *p)
 	exit(bk_close_stdout());
 }
 
-/* Which way the digest of most entries is computed. */
+/* Name the CRC32C implementation that is used on this CPU. */
 static const char *
 crc_path(void)
 {
@@ -128,7 +133,7 @@ bk_opt_internal(const struct bk_opt *o)
 	return (o->value == &bk_common.complete);
 }
 
-/* One option a line: the word to type, and what its value is. */
+/* Print each option and the placeholder of its value, one per line. */
 void
 bk_opt_table(const struct bk_program *p)
 {
@@ -145,7 +150,7 @@ bk_opt_table(const struct bk_program *p)
 	exit(bk_close_stdout());
 }
 
-/* Edit distance of two short texts. */
+/* Return the Levenshtein distance between two short strings. */
 static size_t
 distance(const char *a, const char *b)
 {

@@ -1,18 +1,22 @@
-/* opt_impl.h - what the files opt*.c share. Private to lib/tool. */
+/* opt_impl.h - functions that the option, config and completion code share. */
 #ifndef BK_OPT_IMPL_H
 #define BK_OPT_IMPL_H
 
 #include "tool/opt/opt.h"
 
-/* Remember who is to be named in usage errors. */
+/* Set the program that usage errors refer to. */
 void bk_opt_help_init(const struct bk_program *p);
-/* Answers on stdout; each ends the program. */
+/*
+ * Print the help, the version or the option table to standard output, and exit.
+ */
 void bk_opt_help(const struct bk_program *p) __attribute__((noreturn));
 void bk_opt_version(const struct bk_program *p) __attribute__((noreturn));
 void bk_opt_table(const struct bk_program *p) __attribute__((noreturn));
 
-/* What the command line left open: environment and config files. 0, or -1 after
- * saying what is wrong in a file. */
+/*
+ * Set the options that the command line did not set, from the environment and
+ * the config files. Returns 0, or -1 after logging an error.
+ */
 int bk_opt_fill(const struct bk_program *p);
 
 /* Returns a copy that is never freed, or NULL if text is NULL. */
@@ -25,10 +29,16 @@ const char *bk_opt_expand_home(const char *path);
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);
 
-/* No option for people. */
+/*
+ * Return whether an option is for internal use and must not be suggested to
+ * users.
+ */
 bool bk_opt_internal(const struct bk_opt *o);
 
-/* The option whose long name is most like text, or NULL if none is. */
+/*
+ * Return the option whose long name is most similar to text, or NULL if none is
+ * close.
+ */
 const struct bk_opt *bk_opt_nearest(const struct bk_program *p,
     const char *text);
 

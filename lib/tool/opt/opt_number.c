@@ -1,4 +1,4 @@
-/* opt_number.c - numbers, sizes and times as people write them. */
+/* opt_number.c - parses and formats numbers, sizes, times and booleans. */
 #include "tool/opt/opt.h"
 
 #include "base/text.h"
@@ -17,9 +17,9 @@
 #define TOO_LARGE "is too large"
 
 struct unit {
-	const char *name; /* for output */
+	const char *name; /* The spelling used in output. */
 	int64_t scale;
-	const char *spellings; /* for input, in any letter case */
+	const char *spellings; /* Accepted spellings, in any letter case. */
 };
 
 static const struct unit sizes[] = {
@@ -211,7 +211,7 @@ bk_parse_count(const char *text, int64_t *n, const char **why)
 	return (-1);
 }
 
-/* In the largest of the units that it is a whole number of. */
+/* Format n in the largest unit that divides it exactly. */
 static void
 print_scaled(char *out, size_t size, int64_t n, const struct unit *units)
 {
@@ -263,7 +263,10 @@ bk_parse_int(const char *text, int64_t min, int64_t max, int64_t *out)
 		base = 16;
 		digits += 2;
 	}
-	/* strtoll(3) would also take blanks and a second sign. */
+	/*
+	 * Check the digits first, because strtoll(3) also accepts blanks and a
+	 * plus sign.
+	 */
 	if (strspn(digits,
 		base == 16 ? "0123456789abcdefABCDEF" : "0123456789") !=
 		strlen(digits) ||

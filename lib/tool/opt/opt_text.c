@@ -65,8 +65,12 @@ has_file(const char *dir, const char *name, struct stat *st)
 	    stat(path, st) == 0);
 }
 
-/* Version 0.1.0 took "=", quotes and "~" as part of a directory's name. Such a
- * name is relative to the working directory, which for a service is the root. */
+/*
+ * Return an error message if data exists under the literal spelling of dir, and
+ * NULL otherwise. Version 0.1.0 treats "=", quotes and "~" as part of a
+ * directory name. Such a name is relative to the working directory, which for a
+ * service is the root.
+ */
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
 {
@@ -106,7 +110,11 @@ has_new_comma(const char *dir)
 	return (access(path, F_OK) == -1);
 }
 
-/* A directory is created on demand, so a mistake in its name would go unnoticed. */
+/*
+ * Return an error message if a directory does not exist and its name looks like
+ * a mistake, and NULL otherwise. Directories are created on demand, so the
+ * mistake would go unnoticed.
+ */
 static const char *
 find_ambiguity(const char *dir)
 {
@@ -131,7 +139,10 @@ find_ambiguity(const char *dir)
 	return (NULL);
 }
 
-/* The marker is an entry that every such directory has once it is in use. */
+/*
+ * Expand and check a directory name. marker names a file that such a directory
+ * contains once it is in use. Returns NULL with *why on failure.
+ */
 static const char *
 resolve_dir(const char *value, const char *literal, const char *marker,
     const char **why)

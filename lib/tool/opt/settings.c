@@ -1,6 +1,9 @@
-/* settings.c - every name that may stand in a config file, so that a file may
- * serve all programs and a misspelt name is still an error. What belongs to one
- * start of a program, and not to a machine, is not among them. */
+/*
+ * settings.c - the table of all settings that a config file may contain. With
+ * one table, all programs can share a file and still reject a misspelled name.
+ * Options that apply to a single run are not settings. bk-ledger config prints
+ * these texts on standard output.
+ */
 #include "tool/opt/config.h"
 
 #include "base/text.h"

@@ -1,4 +1,4 @@
-/* bar.c - see bar.h. */
+/* bar.c - draws a fraction as a text bar. */
 #include "tool/report/bar.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* complain.c - one line for a flood of the same event. */
+/* complain.c - logs a repeating event at most once a minute. */
 #include "tool/report/complain.h"
 
 #include "env/env.h"

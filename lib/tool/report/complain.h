@@ -1,6 +1,7 @@
 /*
- * complain.h - a complaint that may come in thousands: said once, then at most
- * once a minute with a count (cli.md 3.5).
+ * complain.h - rate-limited logging for events that can repeat thousands of
+ * times. The first event is logged immediately. After that, at most one line a
+ * minute is logged, with a count of the suppressed events.
  */
 #ifndef BK_COMPLAIN_H
 #define BK_COMPLAIN_H
@@ -9,14 +10,16 @@
 
 #include <stdint.h>
 
-/* Zero-initialised by its owner. */
+/* The rate limit for one kind of event. Initialize it to zero. */
 struct bk_complaint {
-	int64_t last;    /* monotonic ns of the last line; 0: none yet */
-	uint64_t unsaid; /* since that line */
+	int64_t last;    /* Monotonic time (ns) of the last line, or 0. */
+	uint64_t unsaid; /* Events suppressed since the last line. */
 };
 
-/* Report, unless a line of this complaint is younger than a minute. now is
- * monotonic ns. */
+/*
+ * Log a message, unless one was logged with this rate limit during the last
+ * minute. now is the monotonic time in nanoseconds.
+ */
 void bk_complain(struct bk_complaint *k, int64_t now, enum bk_severity severity,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 

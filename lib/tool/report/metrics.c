@@ -1,4 +1,4 @@
-/* metrics.c - the two forms, side by side. */
+/* metrics.c - renders metrics as Prometheus text or as JSON. */
 #include "tool/report/metrics.h"
 
 #include "env/env.h"
@@ -7,19 +7,21 @@
 #include <jansson.h>
 #include <string.h>
 
-/* Of JSON there is object, of the text format out. */
+/* The rendering state. object is set for JSON, and out for the text format. */
 struct bk_metrics {
 	struct bk_buf *out;
 	json_t *object;
 	const char *prefix;
-	const char *name; /* of what is told of each, */
-	const char *end;  /* and what is behind it */
+	const char *name; /* Name of the current labeled metric. */
+	const char *end;  /* Suffix of that name, such as "_total". */
 	json_t *each;
 	bool failed;
 };
 
-/* Upper bounds of a histogram's buckets, in microseconds: from a sync of flash to
- * a subscriber that was away for an hour. */
+/*
+ * Upper bounds of the histogram buckets, in microseconds. They range from a
+ * sync on flash storage to a subscriber that lags by an hour.
+ */
 static const uint64_t bounds[] = {100, 250, 500, 1000, 2500, 5000, 10000, 25000,
     50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000,
     60000000, 600000000, 3600000000};
@@ -58,7 +60,7 @@ summary(struct bk_metrics *m, const struct bk_hist *h)
 	return (o);
 }
 
-/* Text. */
+/* The Prometheus text format. */
 
 static void
 put(struct bk_metrics *m, const char *text)
@@ -73,7 +75,7 @@ put(struct bk_metrics *m, const char *text)
 			(m)->failed = true; \
 	} while (0)
 
-/* What comes before the samples. */
+/* Append the HELP and TYPE lines of a metric. */
 static void
 head(struct bk_metrics *m, const char *name, const char *end, const char *kind,
     const char *help)
@@ -82,7 +84,7 @@ head(struct bk_metrics *m, const char *name, const char *end, const char *kind,
 	    help, m->prefix, name, end, kind);
 }
 
-/* {label="which"} */
+/* Append {label="which"}, with the value escaped. */
 static void
 put_label(struct bk_metrics *m, const char *label, const char *which)
 {
@@ -116,7 +118,7 @@ put_buckets(struct bk_metrics *m, const char *name, const struct bk_hist *h)
 	PRINT(m, "%s_%s_count %" PRIu64 "\n", m->prefix, name, h->count);
 }
 
-/* Both. */
+/* Public functions, which handle both formats. */
 
 void
 bk_metrics_prefix(struct bk_metrics *m, const char *prefix)

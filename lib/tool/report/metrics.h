@@ -1,11 +1,12 @@
 /*
- * metrics.h - what a program measures: one list, told in two forms, Prometheus'
- * text format and one object of JSON.
+ * metrics.h - renders a program's metrics in the Prometheus text format or as a
+ * JSON object.
  *
- * A list is a function that tells each figure with one call. The name "adds" is
- * "adds" in JSON; for Prometheus it gets a prefix, and the end its kind demands:
- * "bk_bookie_adds_total". Names end in their unit, which is a base unit: bytes or
- * seconds. A call that fails shows at the end, in the result of the whole.
+ * The program supplies one callback that reports each metric with one call.
+ * JSON uses a name such as "adds" unchanged. The text format adds a prefix and
+ * the suffix for the metric's type: "bk_bookie_adds_total". Names end in their
+ * base unit, bytes or seconds. If a call fails, the rendering function reports
+ * that at the end.
  */
 #ifndef BK_METRICS_H
 #define BK_METRICS_H
@@ -17,35 +18,51 @@
 
 struct bk_metrics;
 
-/* Tells all figures there are to m, which dies with the call. */
+/* Reports all metrics to m, which is valid only during the call. */
 typedef void bk_metrics_cb(void *arg, struct bk_metrics *m);
 
-/* Append them to out, in version 0.0.4 of the format; 0, or -1 when out of
- * memory. */
+/*
+ * Append the metrics to out in version 0.0.4 of the text format. Returns 0, or
+ * -1 when out of memory.
+ */
 int bk_metrics_text(bk_metrics_cb *list, void *arg, struct bk_buf *out);
-/* One line, to be freed; NULL when out of memory. */
+/*
+ * Return the metrics as one line of JSON, which the caller frees, or NULL when
+ * out of memory.
+ */
 char *bk_metrics_json(bk_metrics_cb *list, void *arg);
 
-/* From now on names begin with this one; it lives as long as m. */
+/* Set the prefix for the following metrics. The string is not copied. */
 void bk_metrics_prefix(struct bk_metrics *m, const char *prefix);
 
-/* What only grows, and what may fall. */
+/*
+ * Report a counter, which only increases, or a gauge, which can also decrease.
+ */
 void bk_metrics_count(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value);
 void bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value);
-/* Time spent in all; the name ends in "seconds". */
+/* Report a counter of accumulated time. The name must end in "seconds". */
 void bk_metrics_spent(struct bk_metrics *m, const char *name, const char *help,
     int64_t ns);
-/* A histogram of nanoseconds; the name ends in "seconds". */
+/*
+ * Report a histogram of durations that were recorded in nanoseconds. The name
+ * must end in "seconds".
+ */
 void bk_metrics_times(struct bk_metrics *m, const char *name, const char *help,
     const struct bk_hist *times);
-/* Text: a gauge NAME_info that is 1, with the text as its label NAME. */
+/*
+ * Report a string. The text format has a gauge NAME_info with the value 1 and
+ * the string as its label NAME.
+ */
 void bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
     const char *text);
 
-/* A gauge, or what only grows, of each of several things: first its name, then a
- * value for each, told apart by a label. */
+/*
+ * Report a gauge or counter with several labeled values. Declare the metric
+ * with one of the first two functions, then call bk_metrics_of() for each
+ * value.
+ */
 void bk_metrics_each(struct bk_metrics *m, const char *name, const char *help);
 void bk_metrics_each_count(struct bk_metrics *m, const char *name,
     const char *help);

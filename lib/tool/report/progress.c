@@ -1,4 +1,4 @@
-/* progress.c - what is shown, in which form, and when. */
+/* progress.c - computes progress and rates, and draws the progress line. */
 #include "tool/report/progress.h"
 
 #include "base/buf.h"
@@ -15,13 +15,14 @@
 #include <unistd.h>
 
 #define PERIOD (500 * BK_MS)
-#define PATIENCE BK_SECOND          /* short work says nothing */
-#define BEGINNING (PATIENCE / 2)    /* what is done at once tells no rate */
-#define RATE_PERIOD (5 * BK_SECOND) /* the rate is that of 5 to 10 seconds */
-#define COLUMNS 80                  /* of a terminal that does not tell */
-#define LEFT_MAX 8640000            /* seconds; more is anybody's guess */
+#define PATIENCE BK_SECOND /* Delay before the first line is drawn. */
+/* The initial burst is excluded from the rate. */
+#define BEGINNING (PATIENCE / 2)
+#define RATE_PERIOD (5 * BK_SECOND) /* Rates cover 5 to 10 seconds. */
+#define COLUMNS 80                  /* Used if the terminal width is unknown. */
+#define LEFT_MAX 8640000 /* Longer estimates (seconds) are not shown. */
 
-/* How it stood. */
+/* The progress at one point in time. */
 struct mark {
 	int64_t at; /* monotonic ns */
 	uint64_t n, bytes;
@@ -31,13 +32,16 @@ struct mark {
 struct bk_progress {
 	struct bk_progress_work work;
 	struct bk_signal *asked;
-	struct bk_timer *timer;   /* NULL: nothing is drawn */
-	struct mark older, newer; /* the rate is counted from the older one */
+	struct bk_timer *timer;   /* NULL if no progress line is drawn. */
+	struct mark older, newer; /* Rates are measured from older. */
 	bool began;
 	bool drawn;
 };
 
-/* The parts of a line, for wide terminals and for narrower ones. */
+/*
+ * The fields of a progress line. The table below lists their combinations from
+ * widest to narrowest.
+ */
 enum { TARGET = 1, COUNT = 2, SIZE = 4, SHARE = 8, RATE = 16, LEFT = 32 };
 static const unsigned shapes[] = {
     TARGET | COUNT | SIZE | RATE | LEFT,
@@ -47,13 +51,13 @@ static const unsigned shapes[] = {
     SHARE,
 };
 
-/* What there is to say. */
+/* The values that a progress line displays. */
 struct view {
 	const struct bk_progress_work *work;
 	struct bk_progress_now now;
-	double share;           /* done, 0 to 1; 0 also where it is not known */
-	double rate, byte_rate; /* a second */
-	int64_t left;           /* seconds; -1: not known */
+	double share;           /* Fraction done, from 0 to 1; 0 if unknown. */
+	double rate, byte_rate; /* Items and bytes per second. */
+	int64_t left;           /* Estimated seconds left, or -1 if unknown. */
 };
 
 static double
@@ -109,7 +113,7 @@ look(struct bk_progress *p)
 	return (v);
 }
 
-/* Lines. */
+/* Formatting a line. */
 
 static void
 put_count(struct bk_buf *line, const struct view *v, bool with_target)
@@ -189,9 +193,9 @@ put_line(struct bk_buf *line, const struct view *v, unsigned shape)
 		put_left(line, v);
 }
 
-/* The terminal. */
+/* Drawing on the terminal. */
 
-/* Its width now: it may change. */
+/* Return the current width of the terminal, which the user may resize. */
 static size_t
 columns(void)
 {
@@ -211,7 +215,10 @@ bk_progress_hide(struct bk_progress *p)
 	p->drawn = false;
 }
 
-/* The last column stays free: behind it many terminals begin a new line. */
+/*
+ * Draw the widest line that fits. The last column stays empty, because many
+ * terminals wrap after writing to it.
+ */
 static void
 draw(struct bk_progress *p, const struct view *v)
 {
@@ -250,7 +257,10 @@ on_timer(void *arg)
 	bk_timer_set(p->timer, PERIOD);
 }
 
-/* What is logged takes the line's place, and the line is drawn again below. */
+/*
+ * Print a log message in place of the progress line. The next timer tick
+ * redraws the line below it.
+ */
 static void
 log_above(void *arg, enum bk_severity severity, const char *text)
 {
@@ -273,7 +283,7 @@ on_asked(void *arg, int signo)
 	bk_buf_fini(&line);
 }
 
-/* The beginning and the end. */
+/* Creation and cleanup. */
 
 static bool
 can_be_seen(const struct bk_progress_work *work)

@@ -1,52 +1,66 @@
 /*
- * progress.h - long work shows itself: how much is done, of how much, how fast,
- * and how long it takes yet.
+ * progress.h - shows the progress of a long operation: the amount done, the
+ * total, the rate and the estimated time left.
  *
- * On a terminal that is one line of standard error, drawn again twice a second
- * once the work takes longer than one, and gone at the end; what is logged
- * meanwhile stands above it. A narrow terminal gets the most telling parts.
- * Nothing is drawn with -q, where standard error is no terminal, or where TERM
- * tells that it cannot take a line back. USR1 prints the same as a line of its
- * own, there and everywhere.
+ * On a terminal, one line of standard error appears after a second, is redrawn
+ * twice a second and is erased at the end. Log messages appear above it. A
+ * narrow terminal gets fewer fields. No line is drawn with -q, if standard
+ * error is not a terminal, or if TERM is unset or "dumb". In all cases, SIGUSR1
+ * prints the progress as an ordinary line.
  */
 #ifndef BK_PROGRESS_H
 #define BK_PROGRESS_H
 
 #include "loop/core/loop.h"
 
-/* How it stands; what is not known is 0. */
+/* The current progress. Unknown values are 0. */
 struct bk_progress_now {
-	uint64_t n, total;         /* items done, of so many */
-	double part;               /* of those under way, in items */
-	uint64_t bytes, all_bytes; /* done, of so many: tells better how long */
-	bool resting; /* it has caught up with what comes: nothing is drawn */
+	uint64_t n, total; /* Items done, and their total. */
+	double part;       /* Progress of unfinished items, in items. */
+	/*
+	 * Bytes done, and their total. If known, these determine the time
+	 * estimate.
+	 */
+	uint64_t bytes, all_bytes;
+	bool resting; /* The operation is idle, so the line is hidden. */
 };
-/* Called whenever it is shown; now is zeroed. */
+/* Fills in the current progress before each display. *now starts zeroed. */
 typedef void bk_progress_fn(void *arg, struct bk_progress_now *now);
 
-/* For who keeps a struct bk_progress_now up to date: look, and its arg. */
+/*
+ * A bk_progress_fn that copies the struct bk_progress_now that arg points to.
+ */
 void bk_progress_copy(void *arg, struct bk_progress_now *now);
 
-/* Texts are kept by reference. */
+/* Describes the operation. The strings are not copied. */
 struct bk_progress_work {
-	const char *target; /* whose work it is: "numbers" */
-	const char *what;   /* "entries stored" */
+	const char *target; /* The object operated on, such as a log name. */
+	const char *what;   /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;
 	void *arg;
-	/* Data go to standard output all the time: nothing is drawn unless that
-	 * is a file, since they may meet the line on the same terminal. */
+	/*
+	 * The operation writes data to standard output. The line is then drawn
+	 * only if that is a regular file, because the data could otherwise
+	 * reach the same terminal.
+	 */
 	bool prints;
 };
 
-/* NULL when out of memory, which is fine: nothing is shown. */
+/*
+ * bk_progress_new() returns NULL when out of memory. The other functions accept
+ * NULL and then show nothing.
+ */
 struct bk_progress;
 struct bk_progress *bk_progress_new(struct bk_loop *loop,
     const struct bk_progress_work *work);
-/* Whether a line is drawn, so that finding out more is worth while. */
+/*
+ * Return whether a progress line is drawn. If not, the caller can skip the work
+ * of computing totals.
+ */
 bool bk_progress_is_seen(const struct bk_progress *p);
-/* Make room for what is about to be printed; the line is drawn again later. */
+/* Erase the progress line before printing other output. It is redrawn later. */
 void bk_progress_hide(struct bk_progress *p);
-/* Clears the line. */
+/* Erase the progress line and free p. */
 void bk_progress_free(struct bk_progress *p);
 
 #endif

@@ -1,4 +1,7 @@
-/* feed.c - from the input to whoever stores it, and what is said of that. */
+/*
+ * feed.c - passes input items to the target, prints the stored items, and
+ * handles signals.
+ */
 #include "tool/stream/feed.h"
 
 #include "base/log.h"
@@ -15,7 +18,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define OUTPUT_MAX 1048576 /* bytes not yet taken from us */
+#define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
 /* Time limit for items in flight after a signal other than SIGTERM or SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
 /* Time limit for the close after repeated signals. */
@@ -42,11 +45,14 @@ begin_end(struct bk_feed *f)
 		f->done = true;
 }
 
-/* Why the item held was not taken. */
+/* Handle a failure of ops.add() for the current item. */
 static void
 refused(struct bk_feed *f, int error)
 {
-	/* EPIPE: bk_feed_failed() is on its way. */
+	/*
+	 * After EAGAIN the target calls bk_feed_room(), and after EPIPE it
+	 * calls bk_feed_failed().
+	 */
 	if (error == EAGAIN || error == EPIPE)
 		return;
 	if (error == EBADMSG)
@@ -57,14 +63,20 @@ refused(struct bk_feed *f, int error)
 	begin_end(f);
 }
 
-/* Move what there is room for. */
+/*
+ * Pass items to the target until the input, the target or standard output would
+ * block.
+ */
 static void
 pump(void *arg)
 {
 	struct bk_feed *f = arg;
 	int64_t ledger_id = 0, id = 0;
 
-	/* After a signal, only the read-ahead can still add to the output. */
+	/*
+	 * After a signal, ignore a full output buffer, because only the input
+	 * already read can add to it.
+	 */
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 || !bk_outlet_full(f->out))) {
 		if (!f->has_held) {
@@ -130,7 +142,7 @@ bk_feed_refuse(const struct bk_feed *f, const struct bk_input_item *item,
 	return (-1);
 }
 
-/* What is stored. */
+/* Stored items. */
 
 struct bk_pending *
 bk_feed_pending(const struct bk_feed *f)
@@ -167,7 +179,10 @@ bk_feed_pop(struct bk_feed *f)
 	bk_pending_pop(f->pending);
 }
 
-/* Of files it is known how much there is: their bytes are counted then. */
+/*
+ * Report the progress. If all inputs are regular files, their total size is
+ * known, so progress is measured in input bytes.
+ */
 static void
 look(void *arg, struct bk_progress_now *now)
 {
@@ -274,7 +289,7 @@ static const struct bk_outlet_events outlet_events = {
     .failed = on_output_failed,
 };
 
-/* A run. */
+/* Setup and the main loop. */
 
 static int
 system_error(const struct bk_feed_spec *spec)
@@ -296,8 +311,11 @@ prepare(struct bk_feed *f)
 	if (f->input == NULL || f->pending == NULL)
 		return (system_error(spec));
 	if (spec->unacked != NULL) {
-		/* No signal may leave the file empty. Opening a FIFO can block,
-		 * however, and a signal must be able to end that. */
+		/*
+		 * Catch signals before creating the file, so that a signal
+		 * cannot leave it empty. A FIFO is the exception: opening it
+		 * can block, and a signal must be able to end that.
+		 */
 		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
 			(void)bk_interrupt_catch();
 		f->reads_pipe = bk_input_has_pipe(&spec->input);

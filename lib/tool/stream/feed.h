@@ -1,14 +1,16 @@
 /*
- * feed.h - the run of a program that stores its input (bk-add, hub-pub). Items
- * go from the input to whoever stores them as long as there is room, wait until
- * they are stored, and are then told of on standard output.
+ * feed.h - the main loop of bk-add and hub-pub. It reads items (entries or
+ * messages) from the input and passes them to a target, which stores them.
+ * Items stay pending until the target acknowledges them, and can then be
+ * printed on standard output.
  *
- * The run ends when the input does, when storing fails, or on a signal. It then
- * waits for the items in flight. Exit status 0 means that all input is stored,
- * except for the unread part of a stream that SIGTERM leaves to a successor.
+ * The run ends at the end of the input, when storing fails, or on a signal. It
+ * then waits for the items in flight. Exit status 0 means that all input is
+ * stored, except for the unread part of a stream that SIGTERM leaves to a
+ * successor process.
  *
- * In order: bk_feed_new(), _start(), _opened() once items are taken, _run(),
- * _settle(), and bk_feed_free() before the loop goes.
+ * Call bk_feed_new(), bk_feed_start(), bk_feed_opened(), bk_feed_run(),
+ * bk_feed_settle() and bk_feed_free() in that order, before freeing the loop.
  */
 #ifndef BK_FEED_H
 #define BK_FEED_H
@@ -19,16 +21,16 @@
 #include "tool/stream/pending.h"
 
 struct bk_feed_spec {
-	const char *target; /* who is spoken of in messages */
-	const char *what;   /* "entries stored" */
+	const char *target; /* The target's name in messages. */
+	const char *what;   /* What is counted, such as "entries stored". */
 	struct bk_input_spec input;
-	struct bk_format *format; /* print this of each one stored, or NULL */
-	bool tee;                 /* copy each one stored */
-	const char *unacked;      /* file for what is not stored, or NULL */
-	bool keep;                /* the format's tokens need payloads */
+	struct bk_format *format; /* Printed for each stored item, or NULL. */
+	bool tee;            /* Copy each stored item to standard output. */
+	const char *unacked; /* File for unacknowledged input, or NULL. */
+	bool keep; /* Keep payloads, because the format prints them. */
 };
 
-/* The values of the options that a spec is made of. */
+/* The option values from which a struct bk_feed_spec is built. */
 struct bk_feed_opts {
 	struct bk_framing_opts framing;
 	const char *message; /* -m, or NULL */
@@ -37,22 +39,33 @@ struct bk_feed_opts {
 	bool tee;
 };
 
-/* Fill in all but target, what, input.item and the files, which are set. max:
- * bytes of an item; tokens: of the format. Usage errors end the program. */
+/*
+ * Complete spec from the options. The caller has already set target, what,
+ * input.item and the input files. max is the size limit of an item, and tokens
+ * lists the allowed format letters. Exits on a usage error.
+ */
 void bk_feed_take(const struct bk_feed_opts *given, size_t max,
     const char *tokens, struct bk_feed_spec *spec);
 
 struct bk_feed_ops {
-	/* Begin to store an item; its ids, as far as they are known. 0, or -1
-	 * with errno: EAGAIN, and bk_feed_room() follows; EPIPE, and
-	 * bk_feed_failed() does; EBADMSG, it makes no sense, and why has been
-	 * said; or else. */
+	/*
+	 * Start storing an item, and set its ids if they are already known.
+	 * Returns 0, or -1 with errno:
+	 *
+	 * - EAGAIN: the target is full and will call bk_feed_room().
+	 * - EPIPE: the target has failed and will call bk_feed_failed().
+	 * - EBADMSG: the item is invalid, and the reason has been logged.
+	 *
+	 * Any other error is logged and ends the run.
+	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/* Nothing more comes, also after a failure: done() once nothing is on
-	 * its way any more. */
+	/*
+	 * Called when no more items will be added, even after a failure. The
+	 * target calls done() once no item is in flight.
+	 */
 	void (*close)(void *arg, bk_done_cb *done, void *done_arg);
-	/* The format's tokens, of the first pending item. */
+	/* Supplies the format's token values for the oldest pending item. */
 	bk_value_fn *value;
 };
 
@@ -71,26 +84,44 @@ void bk_feed_save_at_exit(const struct bk_feed_spec *spec);
 
 /* Attach the feed to the loop. Returns 0, or -1 with errno. */
 int bk_feed_start(struct bk_feed *f, struct bk_loop *loop);
-/* Items are taken from now on; or never, and why has been said. */
+/*
+ * Report the result of opening the target. With BK_OK, items start to flow.
+ * Otherwise the run ends, and the caller must have logged the error.
+ */
 void bk_feed_opened(struct bk_feed *f, enum bk_status status);
-/* add() is to be tried again. */
+/* Report that the target has capacity again, so that add() is retried. */
 void bk_feed_room(struct bk_feed *f);
-/* Nothing more is stored; why has been said. The first reason counts. */
+/*
+ * Report that the target has failed; the caller has logged the error. The first
+ * failure determines the exit status.
+ */
 void bk_feed_failed(struct bk_feed *f, enum bk_status status);
 
-/* For add(): say why an item makes no sense. Returns -1 with errno EBADMSG. */
+/*
+ * Log why an item is invalid, with its position in the input. Returns -1 with
+ * errno EBADMSG, for add() to return.
+ */
 int bk_feed_refuse(const struct bk_feed *f, const struct bk_input_item *item,
     const char *why);
 
-/* What was added and not yet popped. */
+/* Return the queue of items that were added and not yet popped. */
 struct bk_pending *bk_feed_pending(const struct bk_feed *f);
-/* The first of them is stored: tell of it and forget it. Items that are stored
- * before others in front of them are only marked so. */
+/*
+ * Print the oldest pending item, if requested, and remove it, because it is
+ * stored. For an item that is stored out of order, the caller only sets its
+ * stored flag.
+ */
 void bk_feed_pop(struct bk_feed *f);
 
-/* Turn the loop until nothing is on its way. */
+/*
+ * Run the loop until the target has closed or a deadline set by a signal has
+ * passed.
+ */
 void bk_feed_run(struct bk_feed *f);
-/* Say what is not stored, write it back, and return the exit status. */
+/*
+ * Log the first input that is not stored, save the unstored input to the
+ * --unacked file, and return the exit status.
+ */
 int bk_feed_settle(struct bk_feed *f);
 /* Return the signal that the caller must pass to bk_end_by_signal() after its
  * cleanup, or 0. SIGTERM is never returned: it leads to an exit status. */

@@ -16,25 +16,28 @@ struct bk_feed {
 	struct bk_fd *signals;
 	bool reads_pipe; /* an input was a pipe or socket at the start */
 	struct bk_unacked *unacked; /* NULL without --unacked */
-	struct bk_input_item held;  /* an item that waits for capacity */
+	/* An item that waits for the target's capacity. */
+	struct bk_input_item held;
 	bool has_held;
 	bool opened;  /* the target accepts items */
 	bool closing; /* nothing more is added */
 	bool done;
-	bool asked_to_end;      /* a signal other than PIPE or XFSZ arrived */
-	int signo;              /* the signal that ends the run, or 0 */
-	int64_t deadline;       /* for acknowledgements and standard output */
-	int64_t drain_deadline; /* for copying streams; 0 until it is set */
-	int output_error;       /* errno of standard output */
-	int bad;                /* exit status after an invalid item, or 0 */
+	bool asked_to_end; /* a signal other than PIPE or XFSZ arrived */
+	int signo;         /* the signal that ends the run, or 0 */
+	/* Ends the wait for acknowledgements and standard output. */
+	int64_t deadline;
+	/* Ends the copying of streams; 0 until it is set. */
+	int64_t drain_deadline;
+	int output_error; /* The errno of a failed write to standard output. */
+	int bad;          /* exit status after an invalid item, or 0 */
 	uint64_t nstored;
-	uint64_t bytes_waiting, bytes_stored; /* of payloads */
+	uint64_t bytes_waiting, bytes_stored; /* Payload bytes. */
 	enum bk_status failed;                /* the first failure to store */
 	enum bk_status closed;                /* the result of the close */
 
 	/* The input that is not stored at the end of the run. */
 	bool has_rest;
-	size_t source; /* of the first item that is not stored */
+	size_t source; /* Input source of the first item that is not stored. */
 	uint64_t number;
 };
 

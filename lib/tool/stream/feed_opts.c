@@ -1,4 +1,6 @@
-/* feed_opts.c - options of a feed. */
+/*
+ * feed_opts.c - validates the input and output options of bk-add and hub-pub.
+ */
 #include "tool/opt/opt.h"
 #include "tool/stream/feed.h"
 

@@ -1,4 +1,4 @@
-/* input.c - reading sources one after the other, one cutter each. */
+/* input.c - reads the input sources in order and splits each into items. */
 #include "tool/stream/input.h"
 
 #include "base/log.h"
@@ -24,13 +24,14 @@ struct bk_input {
 	void *arg;
 	size_t source;
 	size_t nsources;
-	int fd; /* -1: none, or not yet */
+	int fd; /* The current source, or -1 if it is not open. */
 	struct bk_cutter *cutter;
-	struct bk_fd *watch;    /* NULL for what cannot be waited for */
-	struct bk_timer *timer; /* reads that then */
-	uint64_t number;        /* of the last item given out */
-	uint64_t size, nread;   /* bytes of all sources; size 0: not known */
-	bool eof;               /* of the source */
+	struct bk_fd *watch;    /* NULL if the source cannot be polled. */
+	struct bk_timer *timer; /* Schedules reads if watch is NULL. */
+	uint64_t number;        /* Number of the last item returned. */
+	/* Total input bytes (0 if unknown), and bytes read. */
+	uint64_t size, nread;
+	bool eof; /* The current source has ended. */
 	bool stopping, is_cut;
 	int exit;
 };
@@ -89,7 +90,10 @@ stat_source(const char *file, struct stat *st)
 	    strcmp(file, "-") == 0 ? fstat(STDIN_FILENO, st) : stat(file, st));
 }
 
-/* Of a regular file what is left of it; else -1. */
+/*
+ * Return the number of unread bytes of a regular file, or -1 for any other
+ * source.
+ */
 static off_t
 size_of(const char *file)
 {
@@ -188,7 +192,7 @@ bad_errno(struct bk_input *in, int status)
 	return (bad(in, status));
 }
 
-/* The argument is all the input there is. */
+/* Use the text of the -m option as the whole input. */
 static int
 feed_message(struct bk_input *in)
 {
@@ -212,7 +216,10 @@ feed_message(struct bk_input *in)
 	return (0);
 }
 
-/* A pipe with a name is waited for where signals are heard, like any input. */
+/*
+ * Open a file without blocking on a FIFO that has no writer yet. The wait then
+ * happens in the event loop, where signals are handled.
+ */
 static int
 open_file(const char *path)
 {
@@ -235,7 +242,7 @@ open_descriptor(struct bk_input *in)
 	return (in->fd == -1 ? -1 : 0);
 }
 
-/* Open the source whose turn it is. 0, or an exit status with errno. */
+/* Open the current source. Returns 0, or an exit status with errno set. */
 static int
 open_source(struct bk_input *in)
 {
@@ -248,7 +255,9 @@ open_source(struct bk_input *in)
 		return (EX_NOINPUT);
 	if (in->loop == NULL)
 		return (0);
-	/* A regular file is always readable, and cannot be waited for. */
+	/*
+	 * A regular file cannot be polled (EPERM), so a timer drives its reads.
+	 */
 	in->watch = bk_fd_new(in->loop, in->fd, BK_READABLE, on_readable, in);
 	if (in->watch != NULL)
 		bk_fd_want(in->watch, 0);
@@ -257,7 +266,10 @@ open_source(struct bk_input *in)
 	return (0);
 }
 
-/* How much may be read at once. */
+/*
+ * Return how many bytes to read. While stopping, read no further than the end
+ * of the current item.
+ */
 static size_t
 limit(const struct bk_input *in, size_t room)
 {
@@ -294,7 +306,7 @@ read_and_tell(struct bk_input *in)
 		return;
 	if (read_some(in) == -1) {
 		(void)bad_errno(in, EX_IOERR);
-		in->eof = true; /* nothing more comes of this one */
+		in->eof = true; /* Stop reading this source. */
 	}
 	in->ready(in->arg);
 }
@@ -325,7 +337,7 @@ wait_for_more(struct bk_input *in)
 		bk_timer_set(in->timer, 0);
 }
 
-/* Why no item can be cut. */
+/* Log an oversized or truncated item, and end the input. */
 static enum bk_input_result
 refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 {

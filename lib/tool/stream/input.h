@@ -1,6 +1,7 @@
 /*
- * input.h - items (entries, messages) out of standard input, files or an
- * argument, as whoever stores them has room for them.
+ * input.h - reads items (entries or messages) from standard input, files or a
+ * command-line argument. It reads only when the caller requests an item, which
+ * provides backpressure.
  */
 #ifndef BK_INPUT_H
 #define BK_INPUT_H
@@ -10,16 +11,16 @@
 
 #include <sys/stat.h>
 
-/* Where they come from and how they are cut; kept by reference. */
+/* The input sources and their framing. It must outlive the struct bk_input. */
 struct bk_input_spec {
 	struct bk_framing_spec framing;
 	const char *const *files; /* "-" is standard input */
-	size_t nfiles;            /* 0: standard input */
-	const char *message;      /* the one item there is, or NULL */
-	const char *item;         /* what one is called: "entry" */
+	size_t nfiles;            /* 0 selects standard input. */
+	const char *message;      /* The only item (option -m), or NULL. */
+	const char *item;         /* The noun for messages, such as "entry". */
 };
 
-/* Whether that file is one of them. */
+/* Return whether a regular file or FIFO is one of the input sources. */
 bool bk_input_reads(const struct bk_input_spec *spec, const struct stat *file);
 /* Whether any source is a pipe or a socket. */
 bool bk_input_has_pipe(const struct bk_input_spec *spec);
@@ -27,40 +28,50 @@ bool bk_input_has_pipe(const struct bk_input_spec *spec);
 struct bk_input;
 
 enum bk_input_result {
-	BK_INPUT_ITEM, /* here is one */
-	BK_INPUT_WAIT, /* ready() is called when there may be more */
+	BK_INPUT_ITEM, /* An item was returned. */
+	BK_INPUT_WAIT, /* ready() will be called when there may be more. */
 	BK_INPUT_END,
-	BK_INPUT_BAD, /* reported; nothing more comes */
+	BK_INPUT_BAD, /* An error was logged, and the input has ended. */
 };
 
-/* An item, and where it is from. */
+/* An item and its origin. */
 struct bk_input_item {
 	struct bk_cut cut;
-	size_t source; /* index of the file */
+	size_t source; /* Index of the input source. */
 };
 
-/* NULL when out of memory. */
+/* Returns NULL when out of memory. */
 struct bk_input *bk_input_new(const struct bk_input_spec *spec);
 void bk_input_free(struct bk_input *in);
-/* To be called before the first bk_input_next(). 0, or -1. */
+/*
+ * Attach the input to a loop, before the first bk_input_next(). Returns 0, or
+ * -1 when out of memory.
+ */
 int bk_input_start(struct bk_input *in, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
-/* The payload is valid until the next ready(). */
+/* Get the next item. Its payload is valid until the next call of ready(). */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
-/* How many bytes there are in all, if all sources are regular files, else 0; and
- * how many of them were read. */
+/*
+ * Return the total size of the input, which is 0 unless all sources are regular
+ * files, and the number of bytes read so far.
+ */
 uint64_t bk_input_size(const struct bk_input *in);
 uint64_t bk_input_read(const struct bk_input *in);
-/* The exit status after BK_INPUT_BAD. */
+/* Return the exit status for the error after BK_INPUT_BAD, or 0. */
 int bk_input_exit(const struct bk_input *in);
-/* Read only what ends the item already begun; the rest of standard input is
- * our successor's. */
+/*
+ * Read only as much as completes the current item, and leave the rest of the
+ * input for a successor process.
+ */
 void bk_input_stop(struct bk_input *in);
-/* Read nothing more, and forget what was read. */
+/* Stop reading, and return no more items, even from buffered input. */
 void bk_input_cut(struct bk_input *in);
 
-/* "line 42", "FILE: frame 3"; until the next call. */
+/*
+ * Describe an input position, such as "line 42" or "FILE: frame 3". The result
+ * is valid until the next call.
+ */
 const char *bk_input_place(const struct bk_input *in, size_t source,
     uint64_t number);
 /* Return whether input remains that was not given out as an item, and where it

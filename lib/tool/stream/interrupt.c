@@ -1,4 +1,4 @@
-/* interrupt.c - a queue of signal numbers, one byte each, in a pipe. */
+/* interrupt.c - queues caught signals in a pipe, one byte per signal number. */
 #include "tool/stream/interrupt.h"
 
 #include "base/thread.h"

@@ -1,4 +1,4 @@
-/* outlet.c - buffered standard output in a loop. */
+/* outlet.c - writes buffered output from the event loop without blocking. */
 #include "tool/stream/outlet.h"
 
 #include <errno.h>
@@ -18,18 +18,21 @@
 struct bk_outlet {
 	struct bk_loop *loop;
 	int fd;
-	int own;     /* the pipe opened anew, or -1 */
+	int own;     /* A private non-blocking descriptor for a pipe, or -1. */
 	mode_t mode; /* file type of fd */
-	int gone;    /* an epoll descriptor that is readable when the
-	                         reader has left, or -1 */
+	/*
+	 * An epoll descriptor that becomes readable when the reader closes its
+	 * end, or -1.
+	 */
+	int gone;
 	struct bk_fd *gone_watch;
-	struct bk_fd *room; /* waits for room in the pipe; of own */
+	struct bk_fd *room; /* Waits until fd is writable. */
 	struct bk_timer *turn;
 	struct bk_buf buf;
 	size_t high;
 	int64_t written, consumed, synced; /* offsets in the output */
 	bool reset;                        /* see bk_outlet_was_reset() */
-	bool touched;                      /* turn is set */
+	bool touched;                      /* A flush is scheduled. */
 	bool was_full;
 	int error;
 	struct bk_outlet_events events;
@@ -77,8 +80,11 @@ end_of_turn(void *arg)
 	bk_outlet_flush(o);
 }
 
-/* An epoll descriptor tells errors and hang-ups of a descriptor in it, asked
- * or not, and nothing else if nothing else is asked for. A file has none. */
+/*
+ * Detect that the reader has closed its end. epoll always reports errors and
+ * hang-ups, so an epoll descriptor with an empty event mask reports only those.
+ * Regular files cannot be watched and do not need to be.
+ */
 static void
 watch_reader(struct bk_outlet *o)
 {
@@ -96,7 +102,10 @@ watch_reader(struct bk_outlet *o)
 	}
 }
 
-/* Writes that do not block need a description that nobody else has. */
+/*
+ * Reopen a pipe to get a private open file description. Setting O_NONBLOCK on
+ * the inherited one would affect other processes.
+ */
 static void
 open_anew(struct bk_outlet *o)
 {
@@ -185,7 +194,7 @@ bk_outlet_empty(const struct bk_outlet *o)
 	return (bk_buf_len(&o->buf) == 0);
 }
 
-/* Without blocking, where that can be asked for. */
+/* Write once, without blocking if the file type allows that. */
 static ssize_t
 write_buf(const struct bk_outlet *o)
 {
@@ -204,7 +213,7 @@ write_buf(const struct bk_outlet *o)
 	return (-1);
 }
 
-/* As much as goes. */
+/* Write until the buffer is empty or the write would block. */
 static void
 write_some(struct bk_outlet *o)
 {

@@ -1,12 +1,12 @@
 /*
- * outlet.h - standard output of a filter that also has a loop to turn: bytes
- * are gathered in a buffer and written once a turn, a slow reader does not
- * stop the loop, and one that leaves is noticed at once, also when there is
- * nothing to write (cli.md 1.2).
+ * outlet.h - non-blocking standard output for a filter that runs an event loop.
+ * Output is buffered and written once per loop iteration. A slow reader does
+ * not block the loop, and a reader that exits is detected immediately, even if
+ * there is nothing to write.
  *
- * A pipe is opened anew, so that our writes do not block and nobody else's
- * become so; to a socket each write asks not to. Terminals and files are written
- * as they are.
+ * A pipe is reopened in non-blocking mode, so that its other writers are not
+ * affected. Sockets are written with MSG_DONTWAIT. Terminals and files get
+ * ordinary blocking writes.
  */
 #ifndef BK_OUTLET_H
 #define BK_OUTLET_H
@@ -17,31 +17,41 @@
 struct bk_outlet;
 
 struct bk_outlet_events {
-	/* The buffer was over high, and is below half of it again. */
+	/*
+	 * Called when the buffer, after being full, falls below half of high.
+	 */
 	void (*drained)(void *arg);
-	/* A write failed; errno value. Nothing is written from then on. EPIPE
-	 * also when the reader has left: see bk_outlet_reader_left(). Comes
-	 * from the loop, or from inside bk_outlet_flush(). */
+	/*
+	 * Called with the errno of a failed write, or with EPIPE if the reader
+	 * has exited (see bk_outlet_reader_left()). Nothing is written
+	 * afterwards. It runs from the loop or inside bk_outlet_flush().
+	 */
 	void (*failed)(void *arg, int error);
 };
 
-/* high: bytes in the buffer from which on bk_outlet_full(). NULL with errno.
- * The descriptor stays the caller's. */
+/*
+ * Start writing to fd, which the caller still owns. The buffer counts as full
+ * from high bytes on. Returns NULL with errno on failure.
+ */
 struct bk_outlet *bk_outlet_new(struct bk_loop *loop, int fd, size_t high,
     const struct bk_outlet_events *events, void *arg);
-/* Does not write what is left. NULL is fine. */
+/* Free o, which may be NULL, and discard any unwritten output. */
 void bk_outlet_free(struct bk_outlet *o);
 
-/* Append to this, then call bk_outlet_touch(): it is written at the end of the
- * turn, or as soon as the reader takes it. */
+/*
+ * Append output to this buffer and then call bk_outlet_touch(). The output is
+ * written in the next loop iteration, or as soon as the reader accepts it.
+ */
 struct bk_buf *bk_outlet_buf(struct bk_outlet *o);
 void bk_outlet_touch(struct bk_outlet *o);
-/* Write now what can be written without waiting. */
+/* Write as much as possible now, without blocking. */
 void bk_outlet_flush(struct bk_outlet *o);
 bool bk_outlet_full(const struct bk_outlet *o);
 bool bk_outlet_empty(const struct bk_outlet *o);
-/* Write all that is left, waiting for the reader. 0, or an errno value, also
- * that of an earlier failure. */
+/*
+ * Write all buffered output, blocking if necessary. Returns 0, or the errno of
+ * this or an earlier failure.
+ */
 int bk_outlet_finish(struct bk_outlet *o);
 
 /* Returns the number of bytes written so far. */
@@ -62,9 +72,12 @@ bool bk_outlet_was_reset(const struct bk_outlet *o);
 /* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
 int bk_outlet_sync(struct bk_outlet *o);
 
-/* End this program as a signal does, even where that is ignored. */
+/*
+ * Terminate the program with a signal, even if that signal is ignored or
+ * blocked.
+ */
 void bk_end_by_signal(int signo) __attribute__((noreturn));
-/* By SIGPIPE. */
+/* Terminate with SIGPIPE, as a filter does when its reader exits. */
 void bk_outlet_reader_left(void) __attribute__((noreturn));
 
 #endif

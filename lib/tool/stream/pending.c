@@ -1,4 +1,7 @@
-/* pending.c - a ring of items, and a queue of their bytes. */
+/*
+ * pending.c - keeps items in flight in a ring buffer, and their payloads in a
+ * byte queue.
+ */
 #include "tool/stream/pending.h"
 #include "base/ring.h"
 

@@ -1,4 +1,4 @@
-/* tally.c - reading without storing. */
+/* tally.c - counts and validates the input without storing it. */
 #include "tool/stream/tally.h"
 
 #include "base/log.h"

@@ -1,8 +1,9 @@
 /*
- * unacked.c - the file of what was not stored.
+ * unacked.c - writes the --unacked file.
  *
- * The old content of the file may be the input, as in "cat FILE | bk-add --unacked
- * FILE". A file that is not empty is therefore replaced through a temporary file.
+ * The old content of the file may be the input, as in "cat FILE | bk-add
+ * --unacked FILE". A file that is not empty is therefore replaced through a
+ * temporary file.
  */
 #include "tool/stream/unacked.h"
 
@@ -24,18 +25,22 @@ struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	int old_fd;            /* reads the old content, or -1 */
+	int old_fd;            /* Descriptor for the old content, or -1. */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
 	char temporary
-	    [TEMPORARY_MAX]; /* the name of fd; empty if fd is the file */
+	    /*
+	 * Path of the temporary file that fd writes to, or "" if fd is the file
+	 * itself.
+	 */
+	    [TEMPORARY_MAX];
 	bool renamable; /* temporary has the file's directory, owner and mode */
 	bool regular;
 	bool written;
 	int error;               /* errno of the first failure */
 	size_t source;           /* the source that was written last */
 	char tail[BK_DELIM_MAX]; /* the last bytes of that source */
-	size_t tail_len;         /* at most the length of the delimiter */
+	size_t tail_len; /* Bytes in tail, at most the delimiter's length. */
 };
 
 static int

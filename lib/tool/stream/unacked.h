@@ -1,4 +1,7 @@
-/* unacked.h - what was not stored, written back as it was read (--unacked). */
+/*
+ * unacked.h - the --unacked file, which receives the input that was not stored.
+ * The input keeps its framing, so the file can be used for a retry.
+ */
 #ifndef BK_UNACKED_H
 #define BK_UNACKED_H
 
