@@ -11,17 +11,17 @@
 int
 bk_dir_sync_parent(const char *path)
 {
-	char above[PATH_MAX];
+	char parent[PATH_MAX];
 	char *slash;
 	int fd, r, error;
 
-	(void)strcpy(above, path);
-	slash = strrchr(above, '/');
+	(void)strcpy(parent, path);
+	slash = strrchr(parent, '/');
 	if (slash == NULL)
-		(void)strcpy(above, ".");
+		(void)strcpy(parent, ".");
 	else
-		slash[slash == above ? 1 : 0] = '\0';
-	fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		slash[slash == parent ? 1 : 0] = '\0';
+	fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1)
 		return (-1);
 	r = fsync(fd);

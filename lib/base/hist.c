@@ -51,9 +51,9 @@ bk_hist_add_many(struct bk_hist *h, uint64_t value, uint64_t n)
 }
 
 uint64_t
-bk_hist_quantile(const struct bk_hist *h, double share)
+bk_hist_quantile(const struct bk_hist *h, double fraction)
 {
-	uint64_t wanted = (uint64_t)((double)h->count * share), seen = 0;
+	uint64_t wanted = (uint64_t)((double)h->count * fraction), seen = 0;
 	unsigned i;
 
 	for (i = 0; i < BK_HIST_BUCKETS; i++) {

@@ -78,7 +78,7 @@ to_stderr(enum bk_severity severity, const char *line)
  * split the line or send escape sequences to a terminal.
  */
 static void
-make_plain(char *line)
+replace_controls(char *line)
 {
 	for (; *line != '\0'; line++)
 		if ((unsigned char)*line < ' ' || *line == 0x7f)
@@ -93,7 +93,7 @@ bk_vlog(enum bk_severity severity, const char *fmt, va_list ap)
 
 	if (bk_log_shows(severity)) {
 		(void)vsnprintf(line, sizeof(line), fmt, ap);
-		make_plain(line);
+		replace_controls(line);
 		if (state.fn != NULL)
 			state.fn(state.arg, severity, line);
 		else

@@ -14,6 +14,6 @@
  * and changes nothing.
  */
 void *bk_ring_grow(void *ring, size_t item_size, size_t *first, size_t *cap,
-    size_t least);
+    size_t min_cap);
 
 #endif

@@ -17,13 +17,13 @@
 
 #define VERSION "bk-channel-1 "
 #define HEADER crypto_secretstream_xchacha20poly1305_HEADERBYTES
-#define SEAL crypto_secretstream_xchacha20poly1305_ABYTES
-#define START (HEADER + SEAL)
+#define OVERHEAD crypto_secretstream_xchacha20poly1305_ABYTES
+#define START (HEADER + OVERHEAD)
 #define MESSAGE crypto_secretstream_xchacha20poly1305_TAG_MESSAGE
 #define REKEY crypto_secretstream_xchacha20poly1305_TAG_REKEY
 #define LENGTH 4
 
-_Static_assert(LENGTH + SEAL == BK_BATCH_HEAD + BK_BATCH_TAIL, "batch");
+_Static_assert(LENGTH + OVERHEAD == BK_BATCH_HEAD + BK_BATCH_TAIL, "batch");
 _Static_assert(BK_PUBLIC_KEY + BK_NOISE_EXTRA <= BK_HANDSHAKE_MAX, "message 1");
 
 typedef crypto_secretstream_xchacha20poly1305_state stream;
@@ -33,14 +33,14 @@ struct bk_channel {
 	const struct bk_identity *self;
 	uint8_t peer[BK_PUBLIC_KEY];
 	/* Kept until the peer's stream starts. */
-	uint8_t take_key[BK_NOISE_KEY];
-	stream sending, taking;
+	uint8_t recv_key[BK_NOISE_KEY];
+	stream sending, receiving;
 	uint64_t sent; /* Plaintext bytes sent with the current key. */
 	bool is_initiator;
-	bool is_known;  /* The peer's identity is verified. */
-	bool is_agreed; /* The Noise handshake is complete and wiped. */
-	bool sends, takes;
-	bool is_over; /* An error made the channel unusable. */
+	bool is_known;   /* The peer's identity is verified. */
+	bool noise_done; /* The Noise handshake is complete and wiped. */
+	bool can_send, can_receive;
+	bool has_failed; /* An error made the channel unusable. */
 };
 
 struct bk_channel *
@@ -79,13 +79,13 @@ bk_channel_peer(const struct bk_channel *c)
 bool
 bk_channel_sends(const struct bk_channel *c)
 {
-	return (c->sends);
+	return (c->can_send);
 }
 
 bool
 bk_channel_takes(const struct bk_channel *c)
 {
-	return (c->takes);
+	return (c->can_receive);
 }
 
 /* The encrypted streams. */
@@ -98,23 +98,23 @@ start_sending(struct bk_channel *c, const uint8_t key[BK_NOISE_KEY],
 	    key);
 	(void)crypto_secretstream_xchacha20poly1305_push(&c->sending,
 	    out + HEADER, NULL, NULL, 0, NULL, 0, MESSAGE);
-	c->sends = true;
+	c->can_send = true;
 	return (START);
 }
 
 static int
-start_taking(struct bk_channel *c, struct bk_bytes start)
+start_receiving(struct bk_channel *c, struct bk_bytes start)
 {
 	unsigned char tag, none;
 
 	if (start.len != START ||
-	    crypto_secretstream_xchacha20poly1305_init_pull(&c->taking,
-		start.data, c->take_key) == -1 ||
-	    crypto_secretstream_xchacha20poly1305_pull(&c->taking, &none, NULL,
-		&tag, start.data + HEADER, SEAL, NULL, 0) == -1)
+	    crypto_secretstream_xchacha20poly1305_init_pull(&c->receiving,
+		start.data, c->recv_key) == -1 ||
+	    crypto_secretstream_xchacha20poly1305_pull(&c->receiving, &none,
+		NULL, &tag, start.data + HEADER, OVERHEAD, NULL, 0) == -1)
 		return (-1);
-	sodium_memzero(c->take_key, sizeof(c->take_key));
-	c->takes = true;
+	sodium_memzero(c->recv_key, sizeof(c->recv_key));
+	c->can_receive = true;
 	return (0);
 }
 
@@ -128,26 +128,26 @@ bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len)
 		c->sent = 0;
 		tag = REKEY;
 	}
-	bk_be32_put(batch, (uint32_t)(len + SEAL));
+	bk_be32_put(batch, (uint32_t)(len + OVERHEAD));
 	(void)crypto_secretstream_xchacha20poly1305_push(&c->sending,
 	    batch + LENGTH, NULL, batch + BK_BATCH_HEAD, len, NULL, 0, tag);
-	return (LENGTH + len + SEAL);
+	return (LENGTH + len + OVERHEAD);
 }
 
 enum bk_status
-bk_channel_open(struct bk_channel *c, uint8_t *sealed, size_t len,
+bk_channel_open(struct bk_channel *c, uint8_t *ciphertext, size_t len,
     struct bk_bytes *plain)
 {
 	unsigned char tag;
 
-	if (!c->takes || c->is_over || len <= SEAL ||
+	if (!c->can_receive || c->has_failed || len <= OVERHEAD ||
 	    len > BK_BATCH_SEALED_MAX ||
-	    crypto_secretstream_xchacha20poly1305_pull(&c->taking, sealed + 1,
-		NULL, &tag, sealed, len, NULL, 0) == -1) {
-		c->is_over = true;
+	    crypto_secretstream_xchacha20poly1305_pull(&c->receiving,
+		ciphertext + 1, NULL, &tag, ciphertext, len, NULL, 0) == -1) {
+		c->has_failed = true;
 		return (BK_EPROTO);
 	}
-	*plain = (struct bk_bytes){sealed + 1, len - SEAL};
+	*plain = (struct bk_bytes){ciphertext + 1, len - OVERHEAD};
 	return (BK_OK);
 }
 
@@ -169,7 +169,7 @@ write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
  * Noise authenticated.
  */
 static int
-meet(struct bk_channel *c, size_t len)
+verify_identity(struct bk_channel *c, size_t len)
 {
 	uint8_t exchange[BK_NOISE_KEY];
 
@@ -195,7 +195,7 @@ read_next(struct bk_channel *c, struct bk_bytes message)
 	if (is_first)
 		return (len == 0 ? 0 : -1);
 	memcpy(c->peer, payload, BK_PUBLIC_KEY);
-	return (meet(c, len));
+	return (verify_identity(c, len));
 }
 
 /*
@@ -208,9 +208,9 @@ split(struct bk_channel *c, uint8_t out[START])
 	uint8_t key[BK_NOISE_KEY];
 	size_t len;
 
-	bk_noise_split(&c->noise, key, c->take_key);
+	bk_noise_split(&c->noise, key, c->recv_key);
 	bk_noise_fini(&c->noise);
-	c->is_agreed = true;
+	c->noise_done = true;
 	len = start_sending(c, key, out);
 	sodium_memzero(key, sizeof(key));
 	return (len);
@@ -220,8 +220,8 @@ static int
 initiate(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
     size_t *len)
 {
-	if (c->is_agreed)
-		return (c->takes ? -1 : start_taking(c, message));
+	if (c->noise_done)
+		return (c->can_receive ? -1 : start_receiving(c, message));
 	if (c->noise.messages > 0 && read_next(c, message) == -1)
 		return (-1);
 	*len = write_next(c, out);
@@ -238,7 +238,7 @@ respond(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
 {
 	struct bk_bytes start;
 
-	if (c->is_agreed)
+	if (c->noise_done)
 		return (-1);
 	if (c->noise.messages == 0) {
 		if (read_next(c, message) == -1)
@@ -253,7 +253,7 @@ respond(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
 	if (read_next(c, message) == -1)
 		return (-1);
 	*len = split(c, out);
-	return (start_taking(c, start));
+	return (start_receiving(c, start));
 }
 
 enum bk_status
@@ -263,12 +263,12 @@ bk_channel_shake(struct bk_channel *c, struct bk_bytes message,
 	int r = -1;
 
 	*len = 0;
-	if (!c->is_over)
+	if (!c->has_failed)
 		r = c->is_initiator ? initiate(c, message, out, len) :
 				      respond(c, message, out, len);
 	if (r == 0)
 		return (BK_OK);
 	*len = 0;
-	c->is_over = true;
+	c->has_failed = true;
 	return (BK_EPROTO);
 }

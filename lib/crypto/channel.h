@@ -79,7 +79,7 @@ size_t bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len);
  * BK_EPROTO if this is not the peer's next batch. The caller must then close
  * the connection.
  */
-enum bk_status bk_channel_open(struct bk_channel *c, uint8_t *sealed,
+enum bk_status bk_channel_open(struct bk_channel *c, uint8_t *ciphertext,
     size_t len, struct bk_bytes *plain);
 
 #endif

@@ -121,7 +121,7 @@ bk_identity_make(const char *path, struct bk_identity *id)
 }
 
 static enum bk_status
-take_text(struct bk_bytes file, struct bk_identity *id)
+parse_key_file(struct bk_bytes file, struct bk_identity *id)
 {
 	struct bk_text t = {.input = file, .comments = BK_COMMENTS_ANYWHERE};
 	char *line = bk_text_next(&t), *secret;
@@ -165,7 +165,7 @@ bk_identity_read(const char *path, struct bk_identity *id)
 	}
 	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1)
 		return (BK_ESYS);
-	status = take_text(bk_buf_content(&file), id);
+	status = parse_key_file(bk_buf_content(&file), id);
 	bk_text_unload(&file);
 	return (status);
 }

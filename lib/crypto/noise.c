@@ -95,7 +95,8 @@ next_nonce(struct bk_noise *n, uint8_t nonce[12])
  * bytes written.
  */
 static size_t
-put(struct bk_noise *n, const uint8_t *data, size_t len, uint8_t *out)
+encrypt_and_hash(struct bk_noise *n, const uint8_t *data, size_t len,
+    uint8_t *out)
 {
 	uint8_t nonce[12];
 
@@ -116,12 +117,13 @@ put(struct bk_noise *n, const uint8_t *data, size_t len, uint8_t *out)
  * Consume one field of a message and write its len bytes of plaintext to out.
  */
 static int
-get(struct bk_noise *n, struct bk_bytes *from, size_t len, uint8_t *out)
+decrypt_and_hash(struct bk_noise *n, struct bk_bytes *from, size_t len,
+    uint8_t *out)
 {
-	size_t sealed = n->has_key ? len + MAC : len;
+	size_t wire_len = n->has_key ? len + MAC : len;
 	uint8_t nonce[12];
 
-	if (from->len < sealed)
+	if (from->len < wire_len)
 		return (-1);
 	if (!n->has_key) {
 		if (len > 0)
@@ -129,12 +131,13 @@ get(struct bk_noise *n, struct bk_bytes *from, size_t len, uint8_t *out)
 	} else {
 		next_nonce(n, nonce);
 		if (crypto_aead_chacha20poly1305_ietf_decrypt(out, NULL, NULL,
-			from->data, sealed, n->hash, HASH, nonce, n->key) == -1)
+			from->data, wire_len, n->hash, HASH, nonce,
+			n->key) == -1)
 			return (-1);
 	}
-	mix_hash(n, from->data, sealed);
-	from->data += sealed;
-	from->len -= sealed;
+	mix_hash(n, from->data, wire_len);
+	from->data += wire_len;
+	from->len -= wire_len;
 	return (0);
 }
 
@@ -163,11 +166,11 @@ bk_noise_is_done(const struct bk_noise *n)
 }
 
 static size_t
-put_fresh(struct bk_noise *n, uint8_t *out)
+put_ephemeral(struct bk_noise *n, uint8_t *out)
 {
-	randombytes_buf(n->fresh.secret, sizeof(n->fresh.secret));
-	(void)crypto_scalarmult_base(n->fresh.public, n->fresh.secret);
-	memcpy(out, n->fresh.public, BK_NOISE_KEY);
+	randombytes_buf(n->ephemeral.secret, sizeof(n->ephemeral.secret));
+	(void)crypto_scalarmult_base(n->ephemeral.public, n->ephemeral.secret);
+	memcpy(out, n->ephemeral.public, BK_NOISE_KEY);
 	mix_hash(n, out, BK_NOISE_KEY);
 	return (BK_NOISE_KEY);
 }
@@ -180,29 +183,30 @@ bk_noise_write(struct bk_noise *n, struct bk_bytes payload, uint8_t *out)
 
 	switch (n->messages++) {
 	case 0:
-		len = put_fresh(n, out);
+		len = put_ephemeral(n, out);
 		break;
 	case 1:
-		len = put_fresh(n, out);
-		r = mix_key(n, n->fresh.secret, n->peer_fresh);
-		len += put(n, n->own.public, BK_NOISE_KEY, out + len);
-		r |= mix_key(n, n->own.secret, n->peer_fresh);
+		len = put_ephemeral(n, out);
+		r = mix_key(n, n->ephemeral.secret, n->peer_ephemeral);
+		len +=
+		    encrypt_and_hash(n, n->own.public, BK_NOISE_KEY, out + len);
+		r |= mix_key(n, n->own.secret, n->peer_ephemeral);
 		break;
 	default:
-		len = put(n, n->own.public, BK_NOISE_KEY, out);
-		r = mix_key(n, n->own.secret, n->peer_fresh);
+		len = encrypt_and_hash(n, n->own.public, BK_NOISE_KEY, out);
+		r = mix_key(n, n->own.secret, n->peer_ephemeral);
 		break;
 	}
-	len += put(n, payload.data, payload.len, out + len);
+	len += encrypt_and_hash(n, payload.data, payload.len, out + len);
 	return (r == 0 ? len : 0);
 }
 
 static int
-get_fresh(struct bk_noise *n, struct bk_bytes *from)
+get_ephemeral(struct bk_noise *n, struct bk_bytes *from)
 {
 	if (from->len < BK_NOISE_KEY)
 		return (-1);
-	memcpy(n->peer_fresh, from->data, BK_NOISE_KEY);
+	memcpy(n->peer_ephemeral, from->data, BK_NOISE_KEY);
 	mix_hash(n, from->data, BK_NOISE_KEY);
 	from->data += BK_NOISE_KEY;
 	from->len -= BK_NOISE_KEY;
@@ -215,17 +219,17 @@ get_keys(struct bk_noise *n, struct bk_bytes *from)
 {
 	switch (n->messages++) {
 	case 0:
-		return (get_fresh(n, from));
+		return (get_ephemeral(n, from));
 	case 1:
-		if (get_fresh(n, from) == -1 ||
-		    mix_key(n, n->fresh.secret, n->peer_fresh) == -1 ||
-		    get(n, from, BK_NOISE_KEY, n->peer) == -1)
+		if (get_ephemeral(n, from) == -1 ||
+		    mix_key(n, n->ephemeral.secret, n->peer_ephemeral) == -1 ||
+		    decrypt_and_hash(n, from, BK_NOISE_KEY, n->peer) == -1)
 			return (-1);
-		return (mix_key(n, n->fresh.secret, n->peer));
+		return (mix_key(n, n->ephemeral.secret, n->peer));
 	default:
-		if (get(n, from, BK_NOISE_KEY, n->peer) == -1)
+		if (decrypt_and_hash(n, from, BK_NOISE_KEY, n->peer) == -1)
 			return (-1);
-		return (mix_key(n, n->fresh.secret, n->peer));
+		return (mix_key(n, n->ephemeral.secret, n->peer));
 	}
 }
 
@@ -241,15 +245,15 @@ bk_noise_read(struct bk_noise *n, struct bk_bytes message, uint8_t *out,
 			return (-1);
 		*len -= MAC;
 	}
-	return (get(n, &message, *len, out));
+	return (decrypt_and_hash(n, &message, *len, out));
 }
 
 void
-bk_noise_split(const struct bk_noise *n, uint8_t sends[BK_NOISE_KEY],
-    uint8_t takes[BK_NOISE_KEY])
+bk_noise_split(const struct bk_noise *n, uint8_t send_key[BK_NOISE_KEY],
+    uint8_t recv_key[BK_NOISE_KEY])
 {
 	if (n->is_initiator)
-		derive(n->chain, NULL, 0, sends, takes);
+		derive(n->chain, NULL, 0, send_key, recv_key);
 	else
-		derive(n->chain, NULL, 0, takes, sends);
+		derive(n->chain, NULL, 0, recv_key, send_key);
 }

@@ -36,9 +36,9 @@ struct bk_noise {
 	bool is_initiator;
 	unsigned messages; /* Number of messages sent and received. */
 	struct bk_noise_pair own;
-	struct bk_noise_pair fresh;
+	struct bk_noise_pair ephemeral;
 	uint8_t peer[BK_NOISE_KEY]; /* The peer's static key, once received. */
-	uint8_t peer_fresh[BK_NOISE_KEY];
+	uint8_t peer_ephemeral[BK_NOISE_KEY];
 };
 
 /* Start a handshake. It succeeds only if both sides use the same prologue. */
@@ -66,7 +66,7 @@ int bk_noise_read(struct bk_noise *n, struct bk_bytes message, uint8_t *out,
     size_t *len);
 
 /* Derive the sending and receiving keys from a completed handshake. */
-void bk_noise_split(const struct bk_noise *n, uint8_t sends[BK_NOISE_KEY],
-    uint8_t takes[BK_NOISE_KEY]);
+void bk_noise_split(const struct bk_noise *n, uint8_t send_key[BK_NOISE_KEY],
+    uint8_t recv_key[BK_NOISE_KEY]);
 
 #endif

@@ -1,6 +1,7 @@
 /* rights.c - parses the rights of a peer and checks requests against them. */
 #include "crypto/rights.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -15,7 +16,7 @@ struct bk_grant {
 	char *pattern; /* NULL matches any name. */
 };
 
-static const char *const words[BK_NRIGHTS] = {
+static const char *const right_names[BK_NRIGHTS] = {
     [BK_MAY_ADD] = "add",
     [BK_MAY_READ] = "read",
     [BK_MAY_PUBLISH] = "publish",
@@ -29,14 +30,15 @@ find_right(const char *word)
 {
 	enum bk_right right = BK_MAY_ADD;
 
-	while (right < BK_NRIGHTS && !bk_text_same_name(word, words[right]))
+	while (
+	    right < BK_NRIGHTS && !bk_text_same_name(word, right_names[right]))
 		right++;
 	return (right);
 }
 
 /* Cuts off a pattern and the comma that may separate it from the next right. */
 static char *
-take_pattern(char **rest)
+parse_pattern(char **rest)
 {
 	const char *start = *rest;
 	char separator, *pattern = bk_text_word(rest, "", &separator);
@@ -50,9 +52,9 @@ take_pattern(char **rest)
 }
 
 static int
-take_word(struct bk_rights *r, char **rest)
+parse_right(struct bk_rights *r, char **rest)
 {
-	struct bk_grant *all, grant = {BK_NRIGHTS, NULL};
+	struct bk_grant grant = {BK_NRIGHTS, NULL};
 	const char *equals = strchr(*rest, '='), *pattern = NULL, *word;
 	char separator;
 
@@ -62,7 +64,7 @@ take_word(struct bk_rights *r, char **rest)
 		/* In "add= read", the pattern is empty and "read" is a right. */
 		if (equals == word + strlen(word) && *rest > equals + 1)
 			pattern = "";
-		else if ((pattern = take_pattern(rest)) == NULL)
+		else if ((pattern = parse_pattern(rest)) == NULL)
 			grant.right = BK_NRIGHTS;
 	}
 	if (grant.right == BK_NRIGHTS ||
@@ -70,13 +72,11 @@ take_word(struct bk_rights *r, char **rest)
 		errno = EINVAL;
 		return (-1);
 	}
-	all = reallocarray(r->all, r->n + 1, sizeof(*all));
-	if (all == NULL)
+	if (BK_ARRAY_GROW(r->all, r->n) == -1)
 		return (-1);
-	r->all = all;
 	if (pattern != NULL && (grant.pattern = strdup(pattern)) == NULL)
 		return (-1);
-	all[r->n++] = grant;
+	r->all[r->n++] = grant;
 	return (0);
 }
 
@@ -85,7 +85,7 @@ bk_rights_parse(struct bk_rights *r, char *text)
 {
 	*r = (struct bk_rights){NULL, 0};
 	while (text[bk_text_blanks(text)] != '\0')
-		if (take_word(r, &text) == -1) {
+		if (parse_right(r, &text) == -1) {
 			bk_rights_fini(r);
 			return (-1);
 		}

@@ -24,26 +24,25 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
  * neither can be decrypted as the other.
  */
 
-#define ENTRY_PLACE 24
+#define ENTRY_AD_SIZE 24
 
 static void
-entry_place(uint8_t place[ENTRY_PLACE], int64_t ledger_id, int64_t entry_id)
+entry_ad(uint8_t ad[ENTRY_AD_SIZE], int64_t ledger_id, int64_t entry_id)
 {
-	memcpy(place, "bk.entry", 8);
-	bk_be64_put(place + 8, (uint64_t)ledger_id);
-	bk_be64_put(place + 16, (uint64_t)entry_id);
+	memcpy(ad, "bk.entry", 8);
+	bk_be64_put(ad + 8, (uint64_t)ledger_id);
+	bk_be64_put(ad + 16, (uint64_t)entry_id);
 }
 
 static int
-message_place(struct bk_buf *place, struct bk_bytes topic,
-    struct bk_bytes headers)
+message_ad(struct bk_buf *ad, struct bk_bytes topic, struct bk_bytes headers)
 {
-	place->start = place->end = 0;
-	if (bk_buf_put(place, "bk.topic", 8) == -1 ||
-	    bk_buf_put_u16(place, (uint16_t)topic.len) == -1 ||
-	    bk_buf_put(place, topic.data, topic.len) == -1 ||
+	ad->start = ad->end = 0;
+	if (bk_buf_put(ad, "bk.topic", 8) == -1 ||
+	    bk_buf_put_u16(ad, (uint16_t)topic.len) == -1 ||
+	    bk_buf_put(ad, topic.data, topic.len) == -1 ||
 	    (headers.len > 0 &&
-		bk_buf_put(place, headers.data, headers.len) == -1))
+		bk_buf_put(ad, headers.data, headers.len) == -1))
 		return (-1);
 	return (0);
 }
@@ -51,7 +50,7 @@ message_place(struct bk_buf *place, struct bk_bytes topic,
 /* Encryption and decryption. */
 
 static void
-seal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes text,
+encrypt_data(struct bk_seal *s, struct bk_bytes ad, struct bk_bytes text,
     uint8_t *out)
 {
 	const struct bk_seal_key *k = &s->keys[0];
@@ -61,41 +60,41 @@ seal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes text,
 	memcpy(out + NONCE_AT, s->sender, BK_SEAL_SENDER);
 	bk_be64_put(out + NONCE_AT + BK_SEAL_SENDER, ++s->number);
 	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(out + TEXT_AT, NULL,
-	    text.data, text.len, place.data, place.len, NULL, out + NONCE_AT,
+	    text.data, text.len, ad.data, ad.len, NULL, out + NONCE_AT,
 	    k->secret);
 }
 
 /* Key ids have only 32 bits and can collide, so try every key with the id. */
 static enum bk_status
-unseal(struct bk_seal *s, struct bk_bytes place, struct bk_bytes sealed,
+decrypt_data(struct bk_seal *s, struct bk_bytes ad, struct bk_bytes ciphertext,
     struct bk_bytes *text)
 {
 	enum bk_status status = BK_ENOKEY;
 	uint32_t id;
 	uint8_t *out;
 
-	if (sealed.len < BK_SEAL_OVERHEAD)
+	if (ciphertext.len < BK_SEAL_OVERHEAD)
 		return (BK_ESEAL);
-	if (sealed.data[0] != VERSION)
+	if (ciphertext.data[0] != VERSION)
 		return (BK_EBADVERSION);
 	s->text.start = s->text.end = 0;
-	if ((out = bk_buf_reserve(&s->text, sealed.len)) == NULL)
+	if ((out = bk_buf_reserve(&s->text, ciphertext.len)) == NULL)
 		return (BK_ENOMEM);
-	id = bk_be32_get(sealed.data + KEY_AT);
+	id = bk_be32_get(ciphertext.data + KEY_AT);
 	for (size_t i = 0; i < s->nkeys; i++) {
 		if (s->keys[i].id != id)
 			continue;
 		if (crypto_aead_xchacha20poly1305_ietf_decrypt(out, NULL, NULL,
-			sealed.data + TEXT_AT, sealed.len - TEXT_AT, place.data,
-			place.len, sealed.data + NONCE_AT,
+			ciphertext.data + TEXT_AT, ciphertext.len - TEXT_AT,
+			ad.data, ad.len, ciphertext.data + NONCE_AT,
 			s->keys[i].secret) == 0) {
 			*text = (struct bk_bytes){out,
-			    sealed.len - BK_SEAL_OVERHEAD};
+			    ciphertext.len - BK_SEAL_OVERHEAD};
 			return (BK_OK);
 		}
 		status = BK_ESEAL;
 	}
-	s->wanted = id;
+	s->missing_id = id;
 	return (status);
 }
 
@@ -103,45 +102,45 @@ void
 bk_seal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
     struct bk_bytes payload, uint8_t *out)
 {
-	uint8_t place[ENTRY_PLACE];
+	uint8_t ad[ENTRY_AD_SIZE];
 
-	entry_place(place, ledger_id, entry_id);
-	seal(s, (struct bk_bytes){place, sizeof(place)}, payload, out);
+	entry_ad(ad, ledger_id, entry_id);
+	encrypt_data(s, (struct bk_bytes){ad, sizeof(ad)}, payload, out);
 }
 
 enum bk_status
 bk_unseal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
-    struct bk_bytes sealed, struct bk_bytes *payload)
+    struct bk_bytes ciphertext, struct bk_bytes *payload)
 {
-	uint8_t place[ENTRY_PLACE];
+	uint8_t ad[ENTRY_AD_SIZE];
 
-	entry_place(place, ledger_id, entry_id);
-	return (unseal(s, (struct bk_bytes){place, sizeof(place)}, sealed,
+	entry_ad(ad, ledger_id, entry_id);
+	return (decrypt_data(s, (struct bk_bytes){ad, sizeof(ad)}, ciphertext,
 	    payload));
 }
 
 int
 bk_seal_message(struct bk_seal *s, struct bk_bytes topic,
-    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *sealed)
+    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *ciphertext)
 {
 	size_t len = body.len + BK_SEAL_OVERHEAD;
 	uint8_t *out;
 
 	s->text.start = s->text.end = 0;
-	if (message_place(&s->place, topic, headers) == -1 ||
+	if (message_ad(&s->ad, topic, headers) == -1 ||
 	    (out = bk_buf_reserve(&s->text, len)) == NULL)
 		return (-1);
-	seal(s, (struct bk_bytes){s->place.data, s->place.end}, body, out);
-	*sealed = (struct bk_bytes){out, len};
+	encrypt_data(s, (struct bk_bytes){s->ad.data, s->ad.end}, body, out);
+	*ciphertext = (struct bk_bytes){out, len};
 	return (0);
 }
 
 enum bk_status
 bk_unseal_message(struct bk_seal *s, struct bk_bytes topic,
-    struct bk_bytes headers, struct bk_bytes sealed, struct bk_bytes *body)
+    struct bk_bytes headers, struct bk_bytes ciphertext, struct bk_bytes *body)
 {
-	if (message_place(&s->place, topic, headers) == -1)
+	if (message_ad(&s->ad, topic, headers) == -1)
 		return (BK_ENOMEM);
-	return (unseal(s, (struct bk_bytes){s->place.data, s->place.end},
-	    sealed, body));
+	return (decrypt_data(s, (struct bk_bytes){s->ad.data, s->ad.end},
+	    ciphertext, body));
 }

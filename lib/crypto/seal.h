@@ -40,10 +40,10 @@ struct bk_seal {
 	struct bk_seal_key keys[BK_SEAL_KEYS_MAX]; /* keys[0] encrypts. */
 	size_t nkeys;
 	uint8_t sender[BK_SEAL_SENDER];
-	uint64_t number;    /* Counter part of the last nonce. */
-	uint32_t wanted;    /* After BK_ENOKEY, the id of the missing key. */
-	struct bk_buf text; /* Result of the last operation. */
-	struct bk_buf place;
+	uint64_t number;     /* Counter part of the last nonce. */
+	uint32_t missing_id; /* After BK_ENOKEY, the id of the missing key. */
+	struct bk_buf text;  /* Result of the last operation. */
+	struct bk_buf ad;
 };
 
 /* Initialize a key from its secret, and derive the key id. */
@@ -77,7 +77,7 @@ void bk_seal_entry(struct bk_seal *s, int64_t ledger_id, int64_t entry_id,
  * - BK_ENOMEM: out of memory.
  */
 enum bk_status bk_unseal_entry(struct bk_seal *s, int64_t ledger_id,
-    int64_t entry_id, struct bk_bytes sealed, struct bk_bytes *payload);
+    int64_t entry_id, struct bk_bytes ciphertext, struct bk_bytes *payload);
 
 /*
  * Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
@@ -86,8 +86,8 @@ enum bk_status bk_unseal_entry(struct bk_seal *s, int64_t ledger_id,
  * bk_unseal_entry().
  */
 int bk_seal_message(struct bk_seal *s, struct bk_bytes topic,
-    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *sealed);
+    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *ciphertext);
 enum bk_status bk_unseal_message(struct bk_seal *s, struct bk_bytes topic,
-    struct bk_bytes headers, struct bk_bytes sealed, struct bk_bytes *body);
+    struct bk_bytes headers, struct bk_bytes ciphertext, struct bk_bytes *body);
 
 #endif

@@ -21,7 +21,7 @@ bk_seal_key_init(struct bk_seal_key *k, const uint8_t secret[BK_SEAL_SECRET])
 
 /* Add the key from one line of the form "bk-seal-1 HEX". */
 static int
-take_key(struct bk_seal *s, char *line, const char **why)
+parse_key(struct bk_seal *s, char *line, const char **why)
 {
 	char *hex, *kind = bk_text_setting(line, &hex, why);
 	uint8_t secret[BK_SEAL_SECRET];
@@ -57,7 +57,7 @@ bk_seal_init(struct bk_seal *s, struct bk_bytes file, const char **why,
 	memset(s, 0, sizeof(*s));
 	randombytes_buf(s->sender, sizeof(s->sender));
 	while ((text = bk_text_next(&t)) != NULL)
-		if (take_key(s, text, why) == -1)
+		if (parse_key(s, text, why) == -1)
 			t.why = *why;
 	bk_text_fini(&t);
 	if (t.why != NULL) {
@@ -75,6 +75,6 @@ void
 bk_seal_fini(struct bk_seal *s)
 {
 	bk_buf_fini(&s->text);
-	bk_buf_fini(&s->place);
+	bk_buf_fini(&s->ad);
 	sodium_memzero(s, sizeof(*s));
 }

@@ -1,6 +1,7 @@
 /* trust.c - reads the peers file and looks up peers in it. */
 #include "crypto/trust.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -17,7 +18,7 @@
 struct lines {
 	struct bk_peer_line *all;
 	size_t n;
-	uint8_t sum[16]; /* Checksum of the file, to detect changes. */
+	uint8_t checksum[16]; /* Checksum of the file, to detect changes. */
 };
 
 struct bk_trust {
@@ -54,7 +55,7 @@ lines_fini(struct lines *l)
 
 /* Cuts off the name and the key. Returns the name, or NULL if either is missing. */
 static char *
-take_peer(char **rest, const char *separators, struct bk_peer_line *line)
+parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
 	char found, *name = bk_text_word(rest, separators, &found), *last;
 	const char *key = bk_text_word(rest, "", &found);
@@ -76,19 +77,19 @@ take_peer(char **rest, const char *separators, struct bk_peer_line *line)
  * *missing describes the expected syntax.
  */
 static int
-take_line(struct lines *l, char *rest, const char **missing)
+parse_line(struct lines *l, char *rest, const char **missing)
 {
-	struct bk_peer_line *all, line = {0};
+	struct bk_peer_line line = {0};
 	char *copy = strdup(rest), *at = copy, *name;
 	const char *separators;
 
 	if (copy == NULL)
 		return (-1);
 	/* An "=" ends the name only if the key follows it: "CN=web1" is a name. */
-	separators = take_peer(&at, "=", &line) != NULL ? "=" : "";
+	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key or 'plain'";
-	if ((name = take_peer(&rest, separators, &line)) == NULL) {
+	if ((name = parse_peer(&rest, separators, &line)) == NULL) {
 		errno = EINVAL;
 		return (-1);
 	}
@@ -96,14 +97,12 @@ take_line(struct lines *l, char *rest, const char **missing)
 		   "publish[=TOPIC], subscribe[=TOPIC], admin or relay";
 	if (bk_rights_parse(&line.rights, rest) == -1)
 		return (-1);
-	all = reallocarray(l->all, l->n + 1, sizeof(*all));
-	if (all == NULL) {
+	if (BK_ARRAY_GROW(l->all, l->n) == -1) {
 		bk_rights_fini(&line.rights);
 		return (-1);
 	}
-	l->all = all;
 	line.name = strdup(name);
-	all[l->n++] = line;
+	l->all[l->n++] = line;
 	return (line.name != NULL ? 0 : -1);
 }
 
@@ -121,10 +120,10 @@ read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 		return (-1);
 	}
 	t.input = bk_buf_content(&file);
-	(void)crypto_generichash(l->sum, sizeof(l->sum), t.input.data,
+	(void)crypto_generichash(l->checksum, sizeof(l->checksum), t.input.data,
 	    t.input.len, NULL, 0);
 	while ((line = bk_text_next(&t)) != NULL)
-		if (take_line(l, line, &missing) == -1)
+		if (parse_line(l, line, &missing) == -1)
 			t.why = errno == EINVAL ? missing : strerror(errno);
 	if (t.why != NULL)
 		say(why, "%s:%u: %s", path, t.number, t.why);
@@ -217,7 +216,8 @@ bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY])
 		lines_fini(&fresh);
 		return (-1);
 	}
-	if (memcmp(fresh.sum, t->lines.sum, sizeof(fresh.sum)) == 0) {
+	if (memcmp(fresh.checksum, t->lines.checksum, sizeof(fresh.checksum)) ==
+	    0) {
 		lines_fini(&fresh);
 		return (0);
 	}
@@ -294,7 +294,7 @@ has_name(const struct bk_peer_line *line, const char *name)
  * client's source port is usually arbitrary.
  */
 static bool
-is_from(const struct bk_peer_line *line, const char *address)
+matches_address(const struct bk_peer_line *line, const char *address)
 {
 	size_t bracket = *address == '[';
 	const char *end = strrchr(address, bracket ? ']' : ':');
@@ -350,8 +350,9 @@ bk_trust_find(const struct bk_trust *t, const char *address, const uint8_t *key)
 
 	for (size_t i = 0; i < t->lines.n; i++) {
 		line = &t->lines.all[i];
-		if (key != NULL ? has_key(line, key) :
-				  line->is_plain && is_from(line, address))
+		if (key != NULL ?
+			has_key(line, key) :
+			line->is_plain && matches_address(line, address))
 			return (line);
 	}
 	return (NULL);

@@ -40,7 +40,7 @@ is_wildcard(const char *host)
  * true.
  */
 static bool
-take_address(const struct sockaddr *sa, char *host, size_t len)
+format_public_address(const struct sockaddr *sa, char *host, size_t len)
 {
 	const struct sockaddr_in *v4 = (const struct sockaddr_in *)sa;
 
@@ -66,7 +66,7 @@ address_of_name(char *host, size_t len)
 	if (getaddrinfo(name, NULL, &hints, &list) != 0)
 		return (false);
 	for (a = list; a != NULL && !found; a = a->ai_next)
-		found = take_address(a->ai_addr, host, len);
+		found = format_public_address(a->ai_addr, host, len);
 	freeaddrinfo(list);
 	return (found);
 }
@@ -81,7 +81,7 @@ address_of_interface(char *host, size_t len)
 		return (false);
 	for (a = list; a != NULL && !found; a = a->ifa_next)
 		if ((a->ifa_flags & IFF_UP) != 0)
-			found = take_address(a->ifa_addr, host, len);
+			found = format_public_address(a->ifa_addr, host, len);
 	freeifaddrs(list);
 	return (found);
 }
@@ -129,10 +129,10 @@ is_host(const char *host)
 int
 bk_advertise_read(const char *text, char *host, size_t len, uint16_t *port)
 {
-	uint16_t said;
+	uint16_t parsed_port;
 
-	if (bk_addr_split(text, host, len, &said) == 0)
-		*port = said;
+	if (bk_addr_split(text, host, len, &parsed_port) == 0)
+		*port = parsed_port;
 	else if (strchr(text, ':') != NULL || strlcpy(host, text, len) >= len)
 		return (-1);
 	return (is_host(host) && *port != 0 ? 0 : -1);

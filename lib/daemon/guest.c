@@ -43,7 +43,7 @@ void
 bk_guest_blame(struct bk_guest *g, const char *why)
 {
 	g->all->broken++;
-	bk_complain(&g->all->nonsense, bk_clock_now(), BK_LOG_WARNING,
+	bk_complain(&g->all->protocol_log, bk_clock_now(), BK_LOG_WARNING,
 	    "connection from %s: %s; closing the connection", g->name, why);
 }
 
@@ -58,21 +58,21 @@ bk_guest_over(struct bk_guest *g, enum bk_conn_end why, const char *what)
 		bk_guest_blame(g, what);
 	else if (why == BK_CONN_REFUSED) {
 		g->all->broken++;
-		bk_complain(&g->all->strangers, bk_clock_now(), BK_LOG_WARNING,
+		bk_complain(&g->all->reject_log, bk_clock_now(), BK_LOG_WARNING,
 		    "connection from %s: %s", g->name, what);
 	}
 }
 
 /* Return whether the peers file does not apply to this connection. */
 static bool
-is_unbound(const struct bk_guest *g)
+is_exempt(const struct bk_guest *g)
 {
 	return (g->is_local || g->security.trust == NULL ||
 	    bk_trust_file(g->security.trust) == NULL);
 }
 
 static const struct bk_peer_line *
-line_of(struct bk_guest *g)
+peer_line(struct bk_guest *g)
 {
 	const struct bk_trust *trust = g->security.trust;
 
@@ -89,16 +89,16 @@ bk_guest_may(struct bk_guest *g, enum bk_right right, struct bk_bytes name)
 {
 	const struct bk_peer_line *line;
 
-	if (is_unbound(g))
+	if (is_exempt(g))
 		return (true);
-	line = line_of(g);
+	line = peer_line(g);
 	return (line != NULL && bk_rights_allow(&line->rights, right, name));
 }
 
 bool
 bk_guest_may_by_name(struct bk_guest *g, enum bk_right right)
 {
-	const struct bk_peer_line *line = line_of(g);
+	const struct bk_peer_line *line = peer_line(g);
 
 	return (line != NULL && bk_rights_by_name(&line->rights, right));
 }
@@ -108,8 +108,8 @@ bk_guest_is_free(struct bk_guest *g)
 {
 	const struct bk_peer_line *line;
 
-	if (is_unbound(g))
+	if (is_exempt(g))
 		return (true);
-	line = line_of(g);
+	line = peer_line(g);
 	return (line != NULL && line->rights.n == 0);
 }

@@ -14,7 +14,7 @@
  * expired. Responses that are still unsent are lost.
  */
 static void
-stop_is_over(void *arg)
+finish_shutdown(void *arg)
 {
 	struct bk_guests *all = arg;
 	void (*stopped)(void *) = all->stopped;
@@ -32,7 +32,7 @@ int
 bk_guests_init(struct bk_guests *all)
 {
 	all->active = bk_clock_now();
-	all->limit = bk_timer_new(all->loop, stop_is_over, all);
+	all->limit = bk_timer_new(all->loop, finish_shutdown, all);
 	return (all->limit == NULL ? -1 : 0);
 }
 
@@ -51,7 +51,7 @@ bk_guests_fini(struct bk_guests *all)
 }
 
 static void
-keep_count(struct bk_guests *all)
+apply_limit(struct bk_guests *all)
 {
 	bool full = all->n >= all->max;
 	size_t i;
@@ -62,7 +62,7 @@ keep_count(struct bk_guests *all)
 	for (i = 0; i < all->nlisteners; i++)
 		bk_listener_pause(all->listeners[i], full);
 	if (full)
-		bk_complain(&all->crowd, bk_clock_now(), BK_LOG_WARNING,
+		bk_complain(&all->limit_log, bk_clock_now(), BK_LOG_WARNING,
 		    "connection limit of %zu reached; new connections "
 		    "wait until one closes",
 		    all->n);
@@ -72,7 +72,7 @@ void
 bk_guests_limit(struct bk_guests *all, size_t max)
 {
 	all->max = max;
-	keep_count(all);
+	apply_limit(all);
 }
 
 /* A rejected client only sees its connection close. */
@@ -87,7 +87,7 @@ bk_guests_adopt(struct bk_guests *all, int fd)
 		if (all->serve(all->arg, fd) == 0) {
 			all->active = bk_clock_now();
 			all->accepted++;
-			keep_count(all);
+			apply_limit(all);
 			return (0);
 		}
 		error = errno;
@@ -102,7 +102,7 @@ void
 bk_guests_left(struct bk_guests *all)
 {
 	all->n--;
-	keep_count(all);
+	apply_limit(all);
 	if (all->stopped != NULL && all->n == 0)
 		bk_timer_set(all->limit, 0);
 }

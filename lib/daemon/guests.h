@@ -39,12 +39,12 @@ struct bk_guests {
 	/* Private state. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t nlisteners;
-	bool is_full;                  /* listeners are paused */
-	struct bk_complaint nonsense;  /* Limits protocol error logs. */
-	struct bk_complaint strangers; /* Limits rejected peer logs. */
-	struct bk_complaint crowd;     /* Limits connection limit logs. */
-	struct bk_timer *limit;        /* Timeout for the shutdown. */
-	void (*stopped)(void *arg);    /* Not NULL during the shutdown. */
+	bool is_full;                     /* listeners are paused */
+	struct bk_complaint protocol_log; /* Limits protocol error logs. */
+	struct bk_complaint reject_log;   /* Limits rejected peer logs. */
+	struct bk_complaint limit_log;    /* Limits connection limit logs. */
+	struct bk_timer *limit;           /* Timeout for the shutdown. */
+	void (*stopped)(void *arg);       /* Not NULL during the shutdown. */
 	void *stopped_arg;
 };
 

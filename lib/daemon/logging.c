@@ -28,7 +28,7 @@ static const struct {
 
 /* Return whether standard error is connected to the systemd journal. */
 static bool
-journal_reads_us(void)
+stderr_is_journal(void)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
 	uintmax_t device, inode;
@@ -102,7 +102,7 @@ bk_logging_init(const struct bk_logging_config *config)
 		max = BK_LOG_DEBUG;
 	bk_log_init(bk_log_program(), max, true);
 	with_time = config->time;
-	with_level = journal_reads_us();
+	with_level = stderr_is_journal();
 	if (config->syslog)
 		bk_logging_to_syslog();
 	else

@@ -189,13 +189,13 @@ bk_daemon_become(const char *user)
 void
 bk_daemon_ignore_signals(void)
 {
-	static const int deaf[] = {SIGPIPE, SIGALRM, SIGVTALRM, SIGPROF,
+	static const int ignored[] = {SIGPIPE, SIGALRM, SIGVTALRM, SIGPROF,
 	    SIGPOLL, SIGPWR, SIGSTKFLT, SIGXFSZ};
 	size_t i;
 	int signo;
 
-	for (i = 0; i < sizeof(deaf) / sizeof(deaf[0]); i++)
-		(void)signal(deaf[i], SIG_IGN);
+	for (i = 0; i < sizeof(ignored) / sizeof(ignored[0]); i++)
+		(void)signal(ignored[i], SIG_IGN);
 	for (signo = SIGRTMIN; signo <= SIGRTMAX; signo++)
 		(void)signal(signo, SIG_IGN);
 }

@@ -32,20 +32,20 @@ out_of_memory(void)
  * an inherited socket.
  */
 static int
-add(struct bk_sockets *s, int fd, const char *asked)
+add(struct bk_sockets *s, int fd, const char *requested)
 {
 	char name[NAME_MAX_LEN];
 
-	if (asked == NULL || !is_unix(asked)) {
+	if (requested == NULL || !is_unix(requested)) {
 		if (bk_listen_name(fd, name, sizeof(name)) == -1) {
 			bk_log(BK_LOG_ERROR, "socket %d: %s", fd,
 			    strerror(errno));
 			return (EX_OSERR);
 		}
-		asked = name;
+		requested = name;
 	}
 	s->fds[s->n] = fd;
-	if ((s->names[s->n] = strdup(asked)) == NULL)
+	if ((s->names[s->n] = strdup(requested)) == NULL)
 		return (out_of_memory());
 	s->n++;
 	return (0);
@@ -79,16 +79,16 @@ bind_one(struct bk_sockets *s, const char *text)
 }
 
 static int
-bind_all(struct bk_sockets *s, const struct bk_opt_list *asked,
+bind_all(struct bk_sockets *s, const struct bk_opt_list *requested,
     const char *fallback)
 {
 	size_t i;
 	int status = 0;
 
-	if (asked->n == 0)
+	if (requested->n == 0)
 		return (bind_one(s, fallback));
-	for (i = 0; i < asked->n && status == 0; i++)
-		status = bind_one(s, asked->values[i]);
+	for (i = 0; i < requested->n && status == 0; i++)
+		status = bind_one(s, requested->values[i]);
 	return (status);
 }
 
@@ -97,7 +97,7 @@ bind_all(struct bk_sockets *s, const struct bk_opt_list *asked,
  * is true) or for clients (if web is false).
  */
 static bool
-is_meant(const char *name, bool web)
+has_role(const char *name, bool web)
 {
 	if (strcmp(name, "metrics") == 0)
 		return (web);
@@ -108,19 +108,19 @@ is_meant(const char *name, bool web)
  * Add the inherited sockets that are for HTTP, or those that are for clients.
  */
 static int
-take_all(struct bk_sockets *s, const struct bk_inherited *in, bool web)
+add_inherited(struct bk_sockets *s, const struct bk_inherited *in, bool web)
 {
 	size_t i;
 	int status = 0;
 
 	for (i = 0; i < in->n && status == 0; i++)
-		if (is_meant(in->names[i], web))
+		if (has_role(in->names[i], web))
 			status = add(s, in->fds[i], NULL);
 	return (status);
 }
 
 int
-bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
+bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
     const struct bk_inherited *in, const char *fallback)
 {
 	int status;
@@ -128,10 +128,10 @@ bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
 	s->n = 0;
 	s->is_bound = in->how == BK_START_PLAIN;
 	if (s->is_bound)
-		status = bind_all(s, asked, fallback);
+		status = bind_all(s, requested, fallback);
 	else
-		status = take_all(s, in, false);
-	if (!s->is_bound && asked->n > 0)
+		status = add_inherited(s, in, false);
+	if (!s->is_bound && requested->n > 0)
 		bk_log(BK_LOG_WARNING,
 		    "ignoring --listen because inetd or systemd passed "
 		    "in sockets");
@@ -147,17 +147,17 @@ bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
 }
 
 int
-bk_sockets_open_web(struct bk_sockets *s, const char *asked,
+bk_sockets_open_web(struct bk_sockets *s, const char *requested,
     const struct bk_inherited *in)
 {
 	int status;
 
 	s->n = 0;
-	status = take_all(s, in, true);
+	status = add_inherited(s, in, true);
 	s->is_bound = s->n == 0;
-	if (status == 0 && asked != NULL && s->is_bound)
-		status = bind_one(s, asked);
-	else if (status == 0 && asked != NULL)
+	if (status == 0 && requested != NULL && s->is_bound)
+		status = bind_one(s, requested);
+	else if (status == 0 && requested != NULL)
 		bk_log(BK_LOG_WARNING,
 		    "ignoring --metrics because systemd passed in a "
 		    "metrics socket");
@@ -183,24 +183,24 @@ bk_sockets_close(struct bk_sockets *s)
 int
 bk_sockets_tell(const struct bk_sockets *s, const char *path)
 {
-	char draft[PATH_MAX];
+	char temporary[PATH_MAX];
 	FILE *f;
 	size_t i;
 	bool written = true;
 
-	if (snprintf(draft, sizeof(draft), "%s.new", path) >=
-	    (int)sizeof(draft))
+	if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
+	    (int)sizeof(temporary))
 		return (EX_CONFIG);
-	if ((f = fopen(draft, "we")) == NULL) {
-		bk_log(BK_LOG_ERROR, "%s: %s", draft, strerror(errno));
+	if ((f = fopen(temporary, "we")) == NULL) {
+		bk_log(BK_LOG_ERROR, "%s: %s", temporary, strerror(errno));
 		return (EX_CANTCREAT);
 	}
 	for (i = 0; i < s->n; i++)
 		written = fprintf(f, "%s\n", s->names[i]) > 0 && written;
 	written = fclose(f) == 0 && written;
-	if (written && rename(draft, path) == 0)
+	if (written && rename(temporary, path) == 0)
 		return (0);
 	bk_log(BK_LOG_ERROR, "%s: %s", path, strerror(errno));
-	(void)unlink(draft);
+	(void)unlink(temporary);
 	return (EX_IOERR);
 }

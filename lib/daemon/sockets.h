@@ -24,14 +24,14 @@ struct bk_sockets {
  * addresses, or fallback if that list is empty. Returns 0, or an exit status
  * after logging an error and closing all sockets.
  */
-int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *asked,
+int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
     const struct bk_inherited *in, const char *fallback);
 /*
  * Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
  * sockets named "metrics", or else binds the requested address unless it is
  * NULL.
  */
-int bk_sockets_open_web(struct bk_sockets *s, const char *asked,
+int bk_sockets_open_web(struct bk_sockets *s, const char *requested,
     const struct bk_inherited *in);
 /*
  * Close the sockets, and remove the Unix socket files that the daemon created.

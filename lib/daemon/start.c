@@ -22,7 +22,7 @@
  * True while a daemon started by inetd in wait mode parses its options. If it
  * exited with connections pending, inetd would restart it immediately.
  */
-static bool turns_away;
+static bool reject_at_exit;
 
 void
 bk_inetd_turn_away(void)
@@ -40,7 +40,7 @@ bk_inetd_turn_away(void)
 static void
 at_exit(void)
 {
-	if (turns_away)
+	if (reject_at_exit)
 		bk_inetd_turn_away();
 }
 
@@ -60,7 +60,7 @@ bk_daemon_enter(const char *program, struct bk_inherited *in)
 	 */
 	if (in->how == BK_START_INETD_WAIT) {
 		bk_daemon_ignore_signals();
-		turns_away = atexit(at_exit) == 0;
+		reject_at_exit = atexit(at_exit) == 0;
 	}
 }
 
@@ -75,7 +75,7 @@ bk_daemon_entered(const struct bk_daemon_options *o,
 	    .syslog = o->syslog,
 	};
 
-	turns_away = false;
+	reject_at_exit = false;
 	bk_logging_init(&config);
 	/* Standard error may be the connection itself. */
 	if (in->how == BK_START_INETD_NOWAIT)

@@ -7,20 +7,20 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define EACH 3 /* Several per timeout, in case one is late. */
+#define PINGS_PER_TIMEOUT 3 /* Several per timeout, in case one is late. */
 
 struct bk_watchdog {
 	struct bk_timer *timer;
-	int64_t every;
+	int64_t interval;
 };
 
 static void
-tell(void *arg)
+ping(void *arg)
 {
 	struct bk_watchdog *w = arg;
 
 	bk_notify("WATCHDOG=1");
-	bk_timer_set(w->timer, w->every);
+	bk_timer_set(w->timer, w->interval);
 }
 
 /*
@@ -28,7 +28,7 @@ tell(void *arg)
  * enabled for this process.
  */
 static int64_t
-wanted(void)
+timeout_us(void)
 {
 	const char *time = getenv("WATCHDOG_USEC"),
 		   *pid = getenv("WATCHDOG_PID");
@@ -45,17 +45,17 @@ wanted(void)
 struct bk_watchdog *
 bk_watchdog_new(struct bk_loop *loop)
 {
-	int64_t us = wanted();
+	int64_t us = timeout_us();
 	struct bk_watchdog *w;
 
 	if (us == 0 || (w = calloc(1, sizeof(*w))) == NULL)
 		return (NULL);
-	w->every = us * BK_MS / 1000 / EACH;
-	if ((w->timer = bk_timer_new(loop, tell, w)) == NULL) {
+	w->interval = us * BK_MS / 1000 / PINGS_PER_TIMEOUT;
+	if ((w->timer = bk_timer_new(loop, ping, w)) == NULL) {
 		free(w);
 		return (NULL);
 	}
-	tell(w);
+	ping(w);
 	return (w);
 }
 

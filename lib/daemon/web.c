@@ -2,7 +2,7 @@
 #include "daemon/web.h"
 
 #include "base/log.h"
-#include "daemon/usage.h"
+#include "daemon/process_metrics.h"
 
 #include <errno.h>
 #include <event2/buffer.h>
@@ -23,7 +23,7 @@ struct bk_web {
 };
 
 static void
-answer(struct evhttp_request *req, int code, const char *type,
+send_response(struct evhttp_request *req, int code, const char *type,
     struct bk_bytes text)
 {
 	struct evbuffer *body = evhttp_request_get_output_buffer(req);
@@ -36,24 +36,24 @@ answer(struct evhttp_request *req, int code, const char *type,
 }
 
 static void
-answer_line(struct evhttp_request *req, int code, const char *line)
+send_line(struct evhttp_request *req, int code, const char *line)
 {
 	struct bk_buf text;
 
 	bk_buf_init(&text);
 	(void)bk_buf_printf(&text, "%s\n", line);
-	answer(req, code, "text/plain",
+	send_response(req, code, "text/plain",
 	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)});
 	bk_buf_fini(&text);
 }
 
 static void
-list(void *arg, struct bk_metrics *m)
+collect_metrics(void *arg, struct bk_metrics *m)
 {
 	struct bk_web *web = arg;
 
 	web->pages.metrics(web->arg, m);
-	bk_usage_metrics(m);
+	bk_process_metrics(m);
 }
 
 static void
@@ -62,11 +62,11 @@ on_metrics(struct evhttp_request *req, void *arg)
 	struct bk_buf text;
 
 	bk_buf_init(&text);
-	if (bk_metrics_text(list, arg, &text) == 0)
-		answer(req, HTTP_OK, METRICS_TYPE,
+	if (bk_metrics_text(collect_metrics, arg, &text) == 0)
+		send_response(req, HTTP_OK, METRICS_TYPE,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)});
 	else
-		answer_line(req, HTTP_INTERNAL, "out of memory");
+		send_line(req, HTTP_INTERNAL, "out of memory");
 	bk_buf_fini(&text);
 }
 
@@ -77,16 +77,16 @@ on_ready(struct evhttp_request *req, void *arg)
 	const char *why = web->pages.unready(web->arg);
 
 	if (why == NULL)
-		answer_line(req, HTTP_OK, "ready");
+		send_line(req, HTTP_OK, "ready");
 	else
-		answer_line(req, HTTP_SERVUNAVAIL, why);
+		send_line(req, HTTP_SERVUNAVAIL, why);
 }
 
 static void
 on_live(struct evhttp_request *req, void *arg)
 {
 	(void)arg;
-	answer_line(req, HTTP_OK, "live");
+	send_line(req, HTTP_OK, "live");
 }
 
 static int

@@ -15,10 +15,10 @@
 
 #include "loop/conn/inq.h"
 #include "loop/conn/outq.h"
+#include "loop/conn/proto_detect.h"
 #include "loop/conn/secure.h"
-#include "loop/conn/stray.h"
 #include "loop/core/addr.h"
-#include "loop/core/guard.h"
+#include "loop/core/stall_timer.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -28,9 +28,9 @@
 
 #define FLUSH_TIMEOUT (10 * BK_SECOND) /* Default when closing. */
 #define LINGER (1 * BK_SECOND)
-#define HANDSHAKE_LIMIT (10 * BK_SECOND)
+#define HANDSHAKE_TIMEOUT (10 * BK_SECOND)
 
-enum state { CONNECTING, OPEN, LINGERING, OVER };
+enum state { CONNECTING, OPEN, LINGERING, CLOSED };
 
 struct bk_conn {
 	struct bk_loop *loop;
@@ -43,9 +43,9 @@ struct bk_conn {
 	bool paused;
 	bool finishing; /* Closing gracefully: discard input, flush output. */
 	bool eof;
-	bool stuck; /* The socket's send buffer is full. */
+	bool write_blocked; /* The socket's send buffer is full. */
 	bool was_full;
-	bool turn_asked;
+	bool flush_scheduled;
 	enum bk_conn_end why; /* The reason to report after a graceful close. */
 	const char *what;
 	struct bk_inq in;
@@ -55,33 +55,33 @@ struct bk_conn {
 	struct bk_trust_watch peers;
 	struct bk_timer *handshake;
 	uint64_t written; /* Total bytes written to the socket. */
-	struct bk_guard frame_guard;
-	struct bk_guard write_guard;
+	struct bk_stall_timer frame_stall;
+	struct bk_stall_timer write_stall;
 };
 
-static void end_of_turn(void *arg);
+static void on_iteration_end(void *arg);
 
 /* Termination. */
 
 static void
-let_go(struct bk_conn *c)
+release_resources(struct bk_conn *c)
 {
-	if (c->turn_asked)
-		bk_loop_later_cancel(c->loop, end_of_turn, c);
-	c->turn_asked = false;
+	if (c->flush_scheduled)
+		bk_loop_later_cancel(c->loop, on_iteration_end, c);
+	c->flush_scheduled = false;
 	bk_trust_unwatch(&c->peers);
 	bk_fd_free(c->watch);
 	c->watch = NULL;
-	bk_timer_free(c->frame_guard.timer);
-	bk_timer_free(c->write_guard.timer);
+	bk_timer_free(c->frame_stall.timer);
+	bk_timer_free(c->write_stall.timer);
 	bk_timer_free(c->handshake);
-	c->frame_guard.timer = c->write_guard.timer = c->handshake = NULL;
+	c->frame_stall.timer = c->write_stall.timer = c->handshake = NULL;
 	bk_outq_fini(&c->out);
 	bk_inq_fini(&c->in);
 	if (c->fd != -1)
 		(void)close(c->fd);
 	c->fd = -1;
-	c->state = OVER;
+	c->state = CLOSED;
 }
 
 /*
@@ -89,21 +89,21 @@ let_go(struct bk_conn *c)
  * caller must not use c afterwards.
  */
 static void
-over(struct bk_conn *c, enum bk_conn_end why, const char *what)
+terminate(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
 	int saved = errno;
 
-	let_go(c);
+	release_resources(c);
 	errno = saved;
 	if (c->events->end != NULL)
 		c->events->end(c->arg, why, what);
 }
 
 static void
-over_errno(struct bk_conn *c, int error)
+terminate_errno(struct bk_conn *c, int error)
 {
 	errno = error;
-	over(c, BK_CONN_ERROR, strerror(error));
+	terminate(c, BK_CONN_ERROR, strerror(error));
 }
 
 /*
@@ -112,17 +112,17 @@ over_errno(struct bk_conn *c, int error)
  */
 
 static size_t
-kept(const struct bk_conn *c)
+buffered(const struct bk_conn *c)
 {
-	return (bk_buf_len(&c->in.kept) +
-	    (c->secure != NULL ? bk_secure_kept(c->secure) : 0));
+	return (bk_buf_len(&c->in.buffered) +
+	    (c->secure != NULL ? bk_secure_buffered(c->secure) : 0));
 }
 
 static size_t
 left_to_write(const struct bk_conn *c)
 {
-	if (c->secure != NULL && !bk_secure_sends(c->secure))
-		return (bk_secure_sealed(c->secure));
+	if (c->secure != NULL && !bk_secure_can_send(c->secure))
+		return (bk_secure_unsent(c->secure));
 	return (bk_conn_queued(c));
 }
 
@@ -141,35 +141,35 @@ write_some(struct bk_conn *c)
 /* Stall detection. */
 
 static void
-frame_guard_due(void *arg)
+on_frame_timeout(void *arg)
 {
 	struct bk_conn *c = arg;
 
-	c->frame_guard.running = false;
-	if (kept(c) == 0 || c->paused)
+	c->frame_stall.running = false;
+	if (buffered(c) == 0 || c->paused)
 		return;
-	if (c->frame_guard.mark == c->in.frames)
-		over(c, BK_CONN_STALLED,
+	if (c->frame_stall.mark == c->in.frames)
+		terminate(c, BK_CONN_STALLED,
 		    "timed out waiting for the rest of a frame");
 	else
-		bk_guard_start(&c->frame_guard, c->in.frames);
+		bk_stall_timer_start(&c->frame_stall, c->in.frames);
 }
 
 static void
-write_guard_due(void *arg)
+on_write_timeout(void *arg)
 {
 	struct bk_conn *c = arg;
 
-	c->write_guard.running = false;
+	c->write_stall.running = false;
 	if (c->state == LINGERING)
-		over(c, c->why, c->what);
+		terminate(c, c->why, c->what);
 	else if (left_to_write(c) == 0)
 		return;
-	else if (c->write_guard.mark == c->written)
-		over(c, BK_CONN_STALLED,
+	else if (c->write_stall.mark == c->written)
+		terminate(c, BK_CONN_STALLED,
 		    "timed out waiting for the peer to read its data");
 	else
-		bk_guard_start(&c->write_guard, c->written);
+		bk_stall_timer_start(&c->write_stall, c->written);
 }
 
 /* Output. */
@@ -180,7 +180,7 @@ watch(struct bk_conn *c)
 {
 	int want = 0;
 
-	if (c->state == CONNECTING || c->stuck)
+	if (c->state == CONNECTING || c->write_blocked)
 		want |= BK_WRITABLE;
 	if (c->state != CONNECTING && !c->paused && !c->eof)
 		want |= BK_READABLE;
@@ -188,15 +188,15 @@ watch(struct bk_conn *c)
 }
 
 static void
-ask_turn(struct bk_conn *c)
+schedule_flush(struct bk_conn *c)
 {
-	if (c->turn_asked || c->state == CONNECTING || c->state == OVER)
+	if (c->flush_scheduled || c->state == CONNECTING || c->state == CLOSED)
 		return;
-	if (bk_loop_later(c->loop, end_of_turn, c) == 0)
-		c->turn_asked = true;
+	if (bk_loop_later(c->loop, on_iteration_end, c) == 0)
+		c->flush_scheduled = true;
 	else {
 		/* Out of memory: flush on the next write event. */
-		c->stuck = true;
+		c->write_blocked = true;
 		watch(c);
 	}
 }
@@ -209,33 +209,33 @@ static void
 flushed(struct bk_conn *c)
 {
 	if (c->eof || shutdown(c->fd, SHUT_WR) == -1) {
-		over(c, c->why, c->what);
+		terminate(c, c->why, c->what);
 		return;
 	}
 	c->state = LINGERING;
 	watch(c);
-	c->write_guard.running = true;
-	bk_timer_set(c->write_guard.timer, LINGER);
+	c->write_stall.running = true;
+	bk_timer_set(c->write_stall.timer, LINGER);
 }
 
-static enum bk_inq_result take(struct bk_conn *c, bool again);
+static enum bk_inq_result process_input(struct bk_conn *c, bool buffered_only);
 
 /*
  * Handle a write error. Frames that the peer sent before the error are still
  * delivered.
  */
 static void
-broken(struct bk_conn *c, int error)
+on_write_error(struct bk_conn *c, int error)
 {
-	enum bk_inq_result t = BK_INQ_TOOK;
+	enum bk_inq_result t = BK_INQ_OK;
 
 	if (c->finishing && c->why == BK_CONN_EOF) {
-		over(c, c->why, c->what);
+		terminate(c, c->why, c->what);
 		return;
 	}
-	while (t == BK_INQ_TOOK && !c->paused && !c->finishing)
-		t = take(c, false);
-	over_errno(c, error);
+	while (t == BK_INQ_OK && !c->paused && !c->finishing)
+		t = process_input(c, false);
+	terminate_errno(c, error);
 }
 
 static void
@@ -251,18 +251,18 @@ write_out(struct bk_conn *c)
 	while (n != -1 && left_to_write(c) > 0)
 		n = write_some(c);
 	if (n == -1 && errno != EAGAIN) {
-		broken(c, errno);
+		on_write_error(c, errno);
 		return;
 	}
 	left = left_to_write(c);
-	c->stuck = left > 0;
+	c->write_blocked = left > 0;
 	if (left == 0 && c->finishing && c->state == OPEN) {
 		flushed(c);
 		return;
 	}
 	watch(c);
 	if (left > 0)
-		bk_guard_start(&c->write_guard, c->written);
+		bk_stall_timer_start(&c->write_stall, c->written);
 	if (c->was_full && left < c->config->out_high / 2) {
 		c->was_full = false;
 		if (c->events->drained != NULL)
@@ -273,16 +273,16 @@ write_out(struct bk_conn *c)
 static void
 begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
-	if (c->finishing || c->state == OVER)
+	if (c->finishing || c->state == CLOSED)
 		return;
 	c->finishing = true;
 	c->why = why;
 	c->what = what;
 	c->paused = false;
-	if (c->write_guard.timeout == 0)
-		c->write_guard.timeout = FLUSH_TIMEOUT;
+	if (c->write_stall.timeout == 0)
+		c->write_stall.timeout = FLUSH_TIMEOUT;
 	watch(c);
-	ask_turn(c);
+	schedule_flush(c);
 }
 
 /* Input. */
@@ -302,19 +302,19 @@ on_frame(void *arg, uint8_t *payload, size_t len)
  * output and has its own timeout.
  */
 static enum bk_inq_result
-take_secure(struct bk_conn *c, bool again)
+process_secure_input(struct bk_conn *c, bool buffered_only)
 {
-	bool shook = bk_secure_is_shaking(c->secure);
-	enum bk_inq_result r =
-	    bk_secure_take(c->secure, &c->in, again ? -1 : c->fd, on_frame, c);
-	bool shakes = bk_secure_is_shaking(c->secure);
+	bool was_handshaking = bk_secure_is_handshaking(c->secure);
+	enum bk_inq_result r = bk_secure_read(c->secure, &c->in,
+	    buffered_only ? -1 : c->fd, on_frame, c);
+	bool is_handshaking = bk_secure_is_handshaking(c->secure);
 
-	if (shakes && !shook)
-		bk_timer_set(c->handshake, HANDSHAKE_LIMIT);
-	else if (shook && !shakes)
+	if (is_handshaking && !was_handshaking)
+		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
+	else if (was_handshaking && !is_handshaking)
 		bk_timer_stop(c->handshake);
-	if (shook || shakes)
-		ask_turn(c);
+	if (was_handshaking || is_handshaking)
+		schedule_flush(c);
 	if (bk_secure_is_plain(c->secure)) {
 		bk_secure_free(c->secure);
 		c->secure = NULL;
@@ -327,7 +327,7 @@ take_secure(struct bk_conn *c, bool again)
  * input; otherwise read from the socket once.
  */
 static enum bk_inq_result
-take(struct bk_conn *c, bool again)
+process_input(struct bk_conn *c, bool buffered_only)
 {
 	uint64_t before = c->in.frames;
 	enum bk_inq_result r;
@@ -335,17 +335,17 @@ take(struct bk_conn *c, bool again)
 	if (c->finishing)
 		return (bk_inq_discard(c->fd));
 	if (c->secure != NULL)
-		r = take_secure(c, again);
+		r = process_secure_input(c, buffered_only);
 	else
-		r = again ? bk_inq_again(&c->in, on_frame, c) :
-			    bk_inq_read(&c->in, c->fd, on_frame, c);
+		r = buffered_only ? bk_inq_resume(&c->in, on_frame, c) :
+				    bk_inq_read(&c->in, c->fd, on_frame, c);
 	if (c->in.frames > before && c->events->batch_end != NULL)
 		c->events->batch_end(c->arg);
 	if (c->finishing)
 		bk_inq_fini(&c->in);
-	if (kept(c) > 0)
-		bk_guard_start(&c->frame_guard, c->in.frames);
-	return (c->finishing ? BK_INQ_TOOK : r);
+	if (buffered(c) > 0)
+		bk_stall_timer_start(&c->frame_stall, c->in.frames);
+	return (c->finishing ? BK_INQ_OK : r);
 }
 
 /*
@@ -353,7 +353,7 @@ take(struct bk_conn *c, bool again)
  * connection open to send more output.
  */
 static bool
-is_kept(struct bk_conn *c, enum bk_conn_end why, const char *what)
+owner_keeps_open(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
 	if (c->events->input_over == NULL ||
 	    !c->events->input_over(c->arg, why, what))
@@ -367,29 +367,29 @@ is_kept(struct bk_conn *c, enum bk_conn_end why, const char *what)
  * another protocol.
  */
 static void
-at_unfit(struct bk_conn *c)
+on_oversize(struct bk_conn *c)
 {
-	char what[BK_STRAY_TEXT];
-	bool is_tls = bk_stray_tell(bk_buf_head(&c->in.kept), what);
+	char what[BK_PROTO_DETECT_TEXT];
+	bool is_tls = bk_proto_detect(bk_buf_head(&c->in.buffered), what);
 	enum bk_conn_end why = is_tls ? BK_CONN_TLS : BK_CONN_OVERSIZE;
 
-	if (is_kept(c, why, what))
+	if (owner_keeps_open(c, why, what))
 		bk_conn_pause(c, true);
 	else
-		over(c, why, what);
+		terminate(c, why, what);
 }
 
 static void
-at_eof(struct bk_conn *c)
+on_eof(struct bk_conn *c)
 {
-	const char *what = kept(c) > 0 ?
+	const char *what = buffered(c) > 0 ?
 	    "the peer closed the connection in the middle of a frame" :
 	    "connection closed by the peer";
 
 	c->eof = true;
 	if (c->state == LINGERING)
-		over(c, c->why, c->what);
-	else if (c->finishing || is_kept(c, BK_CONN_EOF, what))
+		terminate(c, c->why, c->what);
+	else if (c->finishing || owner_keeps_open(c, BK_CONN_EOF, what))
 		watch(c);
 	else
 		begin_finish(c, BK_CONN_EOF, what);
@@ -400,17 +400,17 @@ at_eof(struct bk_conn *c)
  * c may have been freed.
  */
 static bool
-goes_on(struct bk_conn *c, enum bk_inq_result r)
+handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 {
 	switch (r) {
-	case BK_INQ_TOOK:
-	case BK_INQ_NOTHING:
+	case BK_INQ_OK:
+	case BK_INQ_WOULD_BLOCK:
 		return (true);
 	case BK_INQ_EOF:
-		at_eof(c);
+		on_eof(c);
 		return (false);
-	case BK_INQ_UNFIT:
-		at_unfit(c);
+	case BK_INQ_OVERSIZE:
+		on_oversize(c);
 		return (false);
 	case BK_INQ_REFUSED:
 		begin_finish(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
@@ -419,9 +419,9 @@ goes_on(struct bk_conn *c, enum bk_inq_result r)
 		break;
 	}
 	if (c->state == LINGERING)
-		over(c, c->why, c->what);
+		terminate(c, c->why, c->what);
 	else
-		over_errno(c, errno);
+		terminate_errno(c, errno);
 	return (false);
 }
 
@@ -432,13 +432,13 @@ goes_on(struct bk_conn *c, enum bk_inq_result r)
  * pause, then write the output.
  */
 static void
-end_of_turn(void *arg)
+on_iteration_end(void *arg)
 {
 	struct bk_conn *c = arg;
 
-	c->turn_asked = false;
-	if (kept(c) > 0 && !c->paused && !c->finishing &&
-	    !goes_on(c, take(c, true)))
+	c->flush_scheduled = false;
+	if (buffered(c) > 0 && !c->paused && !c->finishing &&
+	    !handle_input_result(c, process_input(c, true)))
 		return;
 	write_out(c);
 }
@@ -452,7 +452,7 @@ connected(struct bk_conn *c)
 	if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
 		error = errno;
 	if (error != 0) {
-		over_errno(c, error);
+		terminate_errno(c, error);
 		return;
 	}
 	c->state = OPEN;
@@ -470,7 +470,7 @@ on_event(void *arg, int fd, int what)
 	else if (what == BK_WRITABLE)
 		write_out(c);
 	else
-		(void)goes_on(c, take(c, false));
+		(void)handle_input_result(c, process_input(c, false));
 }
 
 /* Public functions. */
@@ -497,10 +497,10 @@ bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
 	c->watch = bk_fd_new(loop, fd, connecting ? BK_WRITABLE : BK_READABLE,
 	    on_event, c);
 	if (c->watch == NULL ||
-	    bk_guard_init(&c->frame_guard, loop, config->frame_timeout,
-		frame_guard_due, c) == -1 ||
-	    bk_guard_init(&c->write_guard, loop, config->write_timeout,
-		write_guard_due, c) == -1) {
+	    bk_stall_timer_init(&c->frame_stall, loop, config->frame_timeout,
+		on_frame_timeout, c) == -1 ||
+	    bk_stall_timer_init(&c->write_stall, loop, config->write_timeout,
+		on_write_timeout, c) == -1) {
 		saved = errno;
 		bk_conn_free(c);
 		errno = saved;
@@ -515,16 +515,16 @@ bk_conn_free(struct bk_conn *c)
 {
 	if (c == NULL)
 		return;
-	let_go(c);
+	release_resources(c);
 	/* Freed last, because it holds the end callback's message. */
 	bk_secure_free(c->secure);
 	free(c);
 }
 
 static void
-handshake_due(void *arg)
+on_handshake_timeout(void *arg)
 {
-	over(arg, BK_CONN_STALLED,
+	terminate(arg, BK_CONN_STALLED,
 	    "timed out waiting for the encryption handshake");
 }
 
@@ -537,7 +537,7 @@ peers_changed(void *arg)
 {
 	struct bk_conn *c = arg;
 
-	if (bk_secure_is_welcome(c->how, c->secure))
+	if (bk_secure_is_allowed(c->how, c->secure))
 		return;
 	bk_outq_fini(&c->out);
 	begin_finish(c, BK_CONN_REFUSED,
@@ -556,7 +556,7 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 	r = bk_secure_new(how, &c->secure);
 	if (r == 0 && c->secure == NULL)
 		return;
-	c->handshake = bk_timer_new(c->loop, handshake_due, c);
+	c->handshake = bk_timer_new(c->loop, on_handshake_timeout, c);
 	if (r == -1 || c->handshake == NULL) {
 		/*
 		 * Never fall back to unencrypted traffic in either direction.
@@ -565,9 +565,9 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 		begin_finish(c, BK_CONN_ERROR, "out of memory");
 		return;
 	}
-	if (bk_secure_is_shaking(c->secure))
-		bk_timer_set(c->handshake, HANDSHAKE_LIMIT);
-	ask_turn(c);
+	if (bk_secure_is_handshaking(c->secure))
+		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
+	schedule_flush(c);
 }
 
 const uint8_t *
@@ -585,28 +585,28 @@ bk_conn_out(struct bk_conn *c)
 void
 bk_conn_flush(struct bk_conn *c)
 {
-	ask_turn(c);
+	schedule_flush(c);
 }
 
 void
 bk_conn_push(struct bk_conn *c)
 {
-	if (c->state != OPEN || c->stuck)
+	if (c->state != OPEN || c->write_blocked)
 		return;
 	if (left_to_write(c) > 0)
 		(void)write_some(c);
 	if (left_to_write(c) > 0) {
-		c->stuck = true;
+		c->write_blocked = true;
 		watch(c);
 	}
-	ask_turn(c);
+	schedule_flush(c);
 }
 
 size_t
 bk_conn_queued(const struct bk_conn *c)
 {
 	return (bk_outq_len(&c->out) +
-	    (c->secure != NULL ? bk_secure_sealed(c->secure) : 0));
+	    (c->secure != NULL ? bk_secure_unsent(c->secure) : 0));
 }
 
 int
@@ -619,12 +619,12 @@ bk_conn_out_ref(struct bk_conn *c, struct bk_bytes body,
 void
 bk_conn_pause(struct bk_conn *c, bool pause)
 {
-	if (c->state == OVER || c->finishing || c->paused == pause)
+	if (c->state == CLOSED || c->finishing || c->paused == pause)
 		return;
 	c->paused = pause;
 	watch(c);
-	if (!pause && kept(c) > 0)
-		ask_turn(c);
+	if (!pause && buffered(c) > 0)
+		schedule_flush(c);
 }
 
 void

@@ -21,7 +21,7 @@ static _Thread_local uint8_t shared[SHARED_SIZE];
 void
 bk_inq_init(struct bk_inq *q, size_t max_frame)
 {
-	bk_buf_init(&q->kept);
+	bk_buf_init(&q->buffered);
 	q->max_frame = max_frame;
 	q->frames = 0;
 }
@@ -29,11 +29,11 @@ bk_inq_init(struct bk_inq *q, size_t max_frame)
 void
 bk_inq_fini(struct bk_inq *q)
 {
-	bk_buf_fini(&q->kept);
+	bk_buf_fini(&q->buffered);
 }
 
 static bool
-is_fit(const struct bk_inq *q, const uint8_t *head)
+is_valid_length(const struct bk_inq *q, const uint8_t *head)
 {
 	return (bk_be32_get(head) <= q->max_frame - FRAME_HEAD);
 }
@@ -43,13 +43,14 @@ is_fit(const struct bk_inq *q, const uint8_t *head)
  * also clears *wanted. Returns the number of bytes consumed.
  */
 static size_t
-hand_over(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
+deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
     bk_inq_frame_fn *frame, void *arg)
 {
 	size_t used = 0;
 	size_t n;
 
-	while (*wanted && len - used >= FRAME_HEAD && is_fit(q, data + used)) {
+	while (*wanted && len - used >= FRAME_HEAD &&
+	    is_valid_length(q, data + used)) {
 		n = bk_be32_get(data + used);
 		if (len - used - FRAME_HEAD < n)
 			break;
@@ -66,34 +67,34 @@ hand_over(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
  * checked yet.
  */
 static enum bk_inq_result
-digest(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
-    void *arg)
+deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
+    bk_inq_frame_fn *frame, void *arg)
 {
 	bool wanted = true;
 	size_t used;
 
-	if (bk_buf_len(&q->kept) > 0) {
-		used = hand_over(q, bk_buf_head(&q->kept), bk_buf_len(&q->kept),
-		    &wanted, frame, arg);
-		bk_buf_consume(&q->kept, used);
+	if (bk_buf_len(&q->buffered) > 0) {
+		used = deliver_frames(q, bk_buf_head(&q->buffered),
+		    bk_buf_len(&q->buffered), &wanted, frame, arg);
+		bk_buf_consume(&q->buffered, used);
 	}
-	if (bk_buf_len(&q->kept) == 0 && len > 0) {
-		used = hand_over(q, data, len, &wanted, frame, arg);
+	if (bk_buf_len(&q->buffered) == 0 && len > 0) {
+		used = deliver_frames(q, data, len, &wanted, frame, arg);
 		data += used;
 		len -= used;
 	}
-	if (len > 0 && bk_buf_put(&q->kept, data, len) == -1)
+	if (len > 0 && bk_buf_put(&q->buffered, data, len) == -1)
 		return (BK_INQ_FAILED);
-	if (wanted && bk_buf_len(&q->kept) >= FRAME_HEAD &&
-	    !is_fit(q, bk_buf_head(&q->kept)))
-		return (BK_INQ_UNFIT);
-	return (BK_INQ_TOOK);
+	if (wanted && bk_buf_len(&q->buffered) >= FRAME_HEAD &&
+	    !is_valid_length(q, bk_buf_head(&q->buffered)))
+		return (BK_INQ_OVERSIZE);
+	return (BK_INQ_OK);
 }
 
 enum bk_inq_result
-bk_inq_again(struct bk_inq *q, bk_inq_frame_fn *frame, void *arg)
+bk_inq_resume(struct bk_inq *q, bk_inq_frame_fn *frame, void *arg)
 {
-	return (digest(q, NULL, 0, frame, arg));
+	return (deliver_and_buffer(q, NULL, 0, frame, arg));
 }
 
 /*
@@ -103,11 +104,12 @@ bk_inq_again(struct bk_inq *q, bk_inq_frame_fn *frame, void *arg)
 static size_t
 missing(const struct bk_inq *q)
 {
-	size_t kept = bk_buf_len(&q->kept), whole = FRAME_HEAD;
+	size_t buffered = bk_buf_len(&q->buffered), whole = FRAME_HEAD;
 
-	if (kept >= FRAME_HEAD && is_fit(q, bk_buf_head(&q->kept)))
-		whole += bk_be32_get(bk_buf_head(&q->kept));
-	return (kept > 0 && kept < whole ? whole - kept : 0);
+	if (buffered >= FRAME_HEAD &&
+	    is_valid_length(q, bk_buf_head(&q->buffered)))
+		whole += bk_be32_get(bk_buf_head(&q->buffered));
+	return (buffered > 0 && buffered < whole ? whole - buffered : 0);
 }
 
 enum bk_inq_result
@@ -120,12 +122,12 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 	while ((n = missing(q)) > 0 && len > 0) {
 		if (n > len)
 			n = len;
-		if (bk_buf_put(&q->kept, data, n) == -1)
+		if (bk_buf_put(&q->buffered, data, n) == -1)
 			return (BK_INQ_FAILED);
 		data += n;
 		len -= n;
 	}
-	return (digest(q, data, len, frame, arg));
+	return (deliver_and_buffer(q, data, len, frame, arg));
 }
 
 /*
@@ -135,15 +137,16 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
  * length that the peer announced.
  */
 static size_t
-room_for_rest(const struct bk_inq *q, bool *ends)
+partial_read_size(const struct bk_inq *q, bool *ends)
 {
-	size_t kept = bk_buf_len(&q->kept);
-	size_t most = kept > GROW_MIN ? kept : GROW_MIN;
+	size_t buffered = bk_buf_len(&q->buffered);
+	size_t most = buffered > GROW_MIN ? buffered : GROW_MIN;
 	size_t rest = 0;
 
-	*ends = kept == 0 || kept >= FRAME_HEAD;
-	if (kept >= FRAME_HEAD)
-		rest = FRAME_HEAD + bk_be32_get(bk_buf_head(&q->kept)) - kept;
+	*ends = buffered == 0 || buffered >= FRAME_HEAD;
+	if (buffered >= FRAME_HEAD)
+		rest = FRAME_HEAD + bk_be32_get(bk_buf_head(&q->buffered)) -
+		    buffered;
 	if (rest > most)
 		*ends = false;
 	return (*ends ? rest : most);
@@ -153,11 +156,11 @@ static enum bk_inq_result
 result_of(ssize_t n)
 {
 	if (n > 0)
-		return (BK_INQ_TOOK);
+		return (BK_INQ_OK);
 	if (n == 0)
 		return (BK_INQ_EOF);
-	return (
-	    errno == EAGAIN || errno == EINTR ? BK_INQ_NOTHING : BK_INQ_FAILED);
+	return (errno == EAGAIN || errno == EINTR ? BK_INQ_WOULD_BLOCK :
+						    BK_INQ_FAILED);
 }
 
 enum bk_inq_result
@@ -168,9 +171,9 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 	ssize_t n;
 	bool ends;
 
-	room = room_for_rest(q, &ends);
+	room = partial_read_size(q, &ends);
 	if (room > 0) {
-		iov[0].iov_base = bk_buf_reserve(&q->kept, room);
+		iov[0].iov_base = bk_buf_reserve(&q->buffered, room);
 		iov[0].iov_len = room;
 		if (iov[0].iov_base == NULL)
 			return (BK_INQ_FAILED);
@@ -180,8 +183,8 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 		return (result_of(n));
 	if ((size_t)n < room)
 		room = (size_t)n;
-	bk_buf_commit(&q->kept, room);
-	return (digest(q, shared, (size_t)n - room, frame, arg));
+	bk_buf_commit(&q->buffered, room);
+	return (deliver_and_buffer(q, shared, (size_t)n - room, frame, arg));
 }
 
 enum bk_inq_result

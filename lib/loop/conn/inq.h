@@ -12,23 +12,24 @@
 #include <stdint.h>
 
 struct bk_inq {
-	struct bk_buf kept; /* Undelivered input; starts at a length prefix. */
-	size_t max_frame;   /* Frame size limit, including the length prefix. */
-	uint64_t frames;    /* Total frames delivered. */
+	struct bk_buf
+	    buffered;     /* Undelivered input; starts at a length prefix. */
+	size_t max_frame; /* Frame size limit, including the length prefix. */
+	uint64_t frames;  /* Total frames delivered. */
 };
 
 enum bk_inq_result {
-	BK_INQ_TOOK,
-	BK_INQ_NOTHING, /* No input is available now. */
+	BK_INQ_OK,
+	BK_INQ_WOULD_BLOCK, /* No input is available now. */
 	BK_INQ_EOF,
-	BK_INQ_FAILED,  /* A system call failed; see errno. */
-	BK_INQ_UNFIT,   /* The next length prefix exceeds max_frame. */
-	BK_INQ_REFUSED, /* The encryption layer rejected the peer. */
+	BK_INQ_FAILED,   /* A system call failed; see errno. */
+	BK_INQ_OVERSIZE, /* The next length prefix exceeds max_frame. */
+	BK_INQ_REFUSED,  /* The encryption layer rejected the peer. */
 };
 
 /*
  * Receives the payload of one frame, which is valid during the call. Return
- * false to stop the delivery and leave the remaining input for bk_inq_again().
+ * false to stop the delivery and leave the remaining input for bk_inq_resume().
  * The callback must not modify the queue.
  */
 typedef bool bk_inq_frame_fn(void *arg, uint8_t *payload, size_t len);
@@ -50,7 +51,7 @@ enum bk_inq_result bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame,
 enum bk_inq_result bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg);
 /* Deliver the complete frames that are buffered. */
-enum bk_inq_result bk_inq_again(struct bk_inq *q, bk_inq_frame_fn *frame,
+enum bk_inq_result bk_inq_resume(struct bk_inq *q, bk_inq_frame_fn *frame,
     void *arg);
 /* Read from fd once and discard the data. */
 enum bk_inq_result bk_inq_discard(int fd);

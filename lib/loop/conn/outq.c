@@ -11,7 +11,7 @@
 #include <sys/uio.h>
 
 #define REFS_MIN 16
-#define PIECES 128 /* Maximum number of iovecs per system call. */
+#define IOVECS 128 /* Maximum number of iovecs per system call. */
 
 struct bk_outq_ref {
 	struct bk_bytes body; /* The part that is not sent yet. */
@@ -99,7 +99,7 @@ piece(const uint8_t *data, size_t len)
  * used.
  */
 static size_t
-gather(const struct bk_outq *q, struct iovec iov[PIECES])
+gather(const struct bk_outq *q, struct iovec iov[IOVECS])
 {
 	const uint8_t *p = bk_buf_head(&q->copied);
 	const uint8_t *end = p + bk_buf_len(&q->copied);
@@ -108,7 +108,7 @@ gather(const struct bk_outq *q, struct iovec iov[PIECES])
 	size_t i;
 	size_t n = 0;
 
-	for (i = 0; i < q->nrefs && n + 2 <= PIECES; i++) {
+	for (i = 0; i < q->nrefs && n + 2 <= IOVECS; i++) {
 		ref = nth_ref(q, i);
 		next = bk_buf_head(&q->copied) + (ref->at - q->sent);
 		if (next > p)
@@ -116,7 +116,7 @@ gather(const struct bk_outq *q, struct iovec iov[PIECES])
 		iov[n++] = piece(ref->body.data, ref->body.len);
 		p = next;
 	}
-	if (i == q->nrefs && end > p && n < PIECES)
+	if (i == q->nrefs && end > p && n < IOVECS)
 		iov[n++] = piece(p, (size_t)(end - p));
 	return (n);
 }
@@ -152,7 +152,7 @@ consume(struct bk_outq *q, size_t len)
 size_t
 bk_outq_take(struct bk_outq *q, uint8_t *to, size_t max)
 {
-	struct iovec iov[PIECES];
+	struct iovec iov[IOVECS];
 	size_t all = 0, some, i, n, len;
 
 	while (all < max && bk_outq_len(q) > 0) {
@@ -175,7 +175,7 @@ bk_outq_take(struct bk_outq *q, uint8_t *to, size_t max)
 ssize_t
 bk_outq_write(struct bk_outq *q, int fd)
 {
-	struct iovec iov[PIECES];
+	struct iovec iov[IOVECS];
 	struct msghdr msg = {.msg_iov = iov, .msg_iovlen = gather(q, iov)};
 	ssize_t n;
 

@@ -29,11 +29,11 @@ static _Thread_local uint8_t shared[BATCHES * BATCH];
 struct bk_secure {
 	const struct bk_security *how;
 	struct bk_channel *channel;
-	enum { BEGINS, SHAKES, OPEN, PLAIN, REFUSED } stage;
+	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
 	struct bk_inq wire;   /* Encrypted input from the peer. */
-	struct bk_buf sealed; /* Encrypted or handshake output, unsent. */
+	struct bk_buf unsent; /* Encrypted or handshake output, unsent. */
 	char why[WHY_MAX];
-	/* These are valid only during bk_secure_take(). */
+	/* These are valid only during bk_secure_read(). */
 	struct bk_inq *in;
 	bk_inq_frame_fn *frame;
 	void *arg;
@@ -62,7 +62,7 @@ needs_channel(const struct bk_security *how)
  * every client without encryption.
  */
 static bool
-has_say(const struct bk_trust *t)
+may_use_encryption(const struct bk_trust *t)
 {
 	return (bk_trust_has_key(t) || bk_trust_file(t) != NULL);
 }
@@ -109,7 +109,7 @@ explain_key(struct bk_secure *s)
 }
 
 static bool
-is_known(const struct bk_secure *s)
+is_trusted(const struct bk_secure *s)
 {
 	const uint8_t *key = bk_channel_peer(s->channel);
 
@@ -119,10 +119,10 @@ is_known(const struct bk_secure *s)
 }
 
 bool
-bk_secure_is_welcome(const struct bk_security *how, const struct bk_secure *s)
+bk_secure_is_allowed(const struct bk_security *how, const struct bk_secure *s)
 {
 	if (s != NULL)
-		return (s->stage != OPEN || is_known(s));
+		return (s->stage != OPEN || is_trusted(s));
 	return (how->accepts ? may_be_plain(how) : !needs_channel(how));
 }
 
@@ -139,11 +139,11 @@ refuse(struct bk_secure *s, const char *why)
 
 /* Reject a client, and queue a response that tells it so. */
 static bool
-turn_away(struct bk_secure *s, struct bk_bytes frame)
+reject_client(struct bk_secure *s, struct bk_bytes frame)
 {
 	/* If this fails, the client only sees the connection close. */
 	(void)s->how->envelope->answer(frame, (struct bk_bytes){NULL, 0},
-	    &s->sealed);
+	    &s->unsent);
 	s->stage = REFUSED;
 	return (false);
 }
@@ -161,7 +161,7 @@ explain_plain(struct bk_secure *s)
  * whether the next frame may be delivered.
  */
 static bool
-accept_frame(struct bk_secure *s, struct bk_bytes frame)
+on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 {
 	const struct bk_envelope *envelope = s->how->envelope;
 	uint8_t answer[BK_HANDSHAKE_MAX];
@@ -169,24 +169,24 @@ accept_frame(struct bk_secure *s, struct bk_bytes frame)
 	size_t len;
 
 	if (!envelope->asked(frame, &message)) {
-		if (s->stage == BEGINS && may_be_plain(s->how)) {
+		if (s->stage == START && may_be_plain(s->how)) {
 			s->stage = PLAIN;
 			return (
 			    s->frame(s->arg, (uint8_t *)frame.data, frame.len));
 		}
 		explain_plain(s);
-		return (turn_away(s, frame));
+		return (reject_client(s, frame));
 	}
-	s->stage = SHAKES;
+	s->stage = HANDSHAKE;
 	if (bk_channel_shake(s->channel, message, answer, &len) != BK_OK)
 		return (
 		    refuse(s, "the peer sent an invalid encryption handshake"));
-	if (bk_channel_peer(s->channel) != NULL && !is_known(s)) {
+	if (bk_channel_peer(s->channel) != NULL && !is_trusted(s)) {
 		explain_key(s);
-		return (turn_away(s, frame));
+		return (reject_client(s, frame));
 	}
 	if (envelope->answer(frame, (struct bk_bytes){answer, len},
-		&s->sealed) == -1)
+		&s->unsent) == -1)
 		return (refuse(s, strerror(errno)));
 	if (!bk_channel_takes(s->channel))
 		return (true);
@@ -195,7 +195,7 @@ accept_frame(struct bk_secure *s, struct bk_bytes frame)
 }
 
 static bool
-not_answered(struct bk_secure *s)
+handshake_declined(struct bk_secure *s)
 {
 	char key[BK_PUBLIC_KEY_TEXT];
 
@@ -229,7 +229,7 @@ not_answered(struct bk_secure *s)
  * this program's identity, so it is sent only if the server's key is trusted.
  */
 static bool
-answer_frame(struct bk_secure *s, struct bk_bytes frame)
+on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 {
 	const struct bk_envelope *envelope = s->how->envelope;
 	uint8_t next[BK_HANDSHAKE_MAX];
@@ -237,7 +237,7 @@ answer_frame(struct bk_secure *s, struct bk_bytes frame)
 	size_t len;
 
 	if (!envelope->answered(frame, &message))
-		return (not_answered(s));
+		return (handshake_declined(s));
 	if (bk_channel_shake(s->channel, message, next, &len) != BK_OK)
 		return (
 		    refuse(s, "the peer sent an invalid encryption handshake"));
@@ -245,11 +245,11 @@ answer_frame(struct bk_secure *s, struct bk_bytes frame)
 		s->stage = OPEN;
 		return (false);
 	}
-	if (!is_known(s)) {
+	if (!is_trusted(s)) {
 		explain_key(s);
 		return (refuse(s, NULL));
 	}
-	if (envelope->ask((struct bk_bytes){next, len}, &s->sealed) == -1)
+	if (envelope->ask((struct bk_bytes){next, len}, &s->unsent) == -1)
 		return (refuse(s, strerror(errno)));
 	return (true);
 }
@@ -262,8 +262,8 @@ on_first_frames(void *arg, uint8_t *payload, size_t len)
 	if (s->stage == PLAIN)
 		return (s->frame(s->arg, payload, len));
 	return (s->how->accepts ?
-		accept_frame(s, (struct bk_bytes){payload, len}) :
-		answer_frame(s, (struct bk_bytes){payload, len}));
+		on_client_frame(s, (struct bk_bytes){payload, len}) :
+		on_server_frame(s, (struct bk_bytes){payload, len}));
 }
 
 /* Encrypted input. */
@@ -289,7 +289,7 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 		    "in transit"));
 	s->result =
 	    bk_inq_feed(s->in, (uint8_t *)plain.data, plain.len, on_frame, s);
-	return (s->wanted && s->result == BK_INQ_TOOK);
+	return (s->wanted && s->result == BK_INQ_OK);
 }
 
 /*
@@ -297,48 +297,48 @@ on_batch(void *arg, uint8_t *payload, size_t len)
  * encrypted batches.
  */
 static void
-go_on_sealed(struct bk_secure *s)
+switch_to_batches(struct bk_secure *s)
 {
-	s->wire.kept = s->in->kept;
-	bk_buf_init(&s->in->kept);
+	s->wire.buffered = s->in->buffered;
+	bk_buf_init(&s->in->buffered);
 }
 
 static enum bk_inq_result
-take_sealed(struct bk_secure *s, int fd)
+read_batches(struct bk_secure *s, int fd)
 {
 	enum bk_inq_result r;
 
-	if (fd == -1 && bk_buf_len(&s->in->kept) > 0) {
-		r = bk_inq_again(s->in, on_frame, s);
-		if (r != BK_INQ_TOOK || !s->wanted)
+	if (fd == -1 && bk_buf_len(&s->in->buffered) > 0) {
+		r = bk_inq_resume(s->in, on_frame, s);
+		if (r != BK_INQ_OK || !s->wanted)
 			return (r);
 	}
-	r = fd == -1 ? bk_inq_again(&s->wire, on_batch, s) :
+	r = fd == -1 ? bk_inq_resume(&s->wire, on_batch, s) :
 		       bk_inq_read(&s->wire, fd, on_batch, s);
-	if (r == BK_INQ_UNFIT)
+	if (r == BK_INQ_OVERSIZE)
 		(void)refuse(s,
 		    "cannot decrypt data from the peer: it was modified "
 		    "in transit");
-	return (r != BK_INQ_TOOK ? r : s->result);
+	return (r != BK_INQ_OK ? r : s->result);
 }
 
 static enum bk_inq_result
-take_first(struct bk_secure *s, int fd)
+read_handshake(struct bk_secure *s, int fd)
 {
 	size_t max_frame = s->in->max_frame;
 	enum bk_inq_result r;
 
-	if (bk_secure_is_shaking(s) && max_frame > FIRST_MAX)
+	if (bk_secure_is_handshaking(s) && max_frame > FIRST_MAX)
 		s->in->max_frame = FIRST_MAX;
-	r = fd == -1 ? bk_inq_again(s->in, on_first_frames, s) :
+	r = fd == -1 ? bk_inq_resume(s->in, on_first_frames, s) :
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
 	/*
 	 * A valid frame above FIRST_MAX cannot be a handshake. Reject it as
 	 * unencrypted without waiting for the rest.
 	 */
-	if (r == BK_INQ_UNFIT && s->stage == BEGINS &&
-	    bk_be32_get(bk_buf_head(&s->in->kept)) < max_frame) {
+	if (r == BK_INQ_OVERSIZE && s->stage == START &&
+	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
 		explain_plain(s);
 		(void)refuse(s, NULL);
 	}
@@ -346,7 +346,7 @@ take_first(struct bk_secure *s, int fd)
 }
 
 enum bk_inq_result
-bk_secure_take(struct bk_secure *s, struct bk_inq *in, int fd,
+bk_secure_read(struct bk_secure *s, struct bk_inq *in, int fd,
     bk_inq_frame_fn *frame, void *arg)
 {
 	enum bk_inq_result r;
@@ -355,38 +355,38 @@ bk_secure_take(struct bk_secure *s, struct bk_inq *in, int fd,
 	s->frame = frame;
 	s->arg = arg;
 	s->wanted = true;
-	s->result = BK_INQ_TOOK;
+	s->result = BK_INQ_OK;
 	if (s->stage == OPEN) {
-		r = take_sealed(s, fd);
+		r = read_batches(s, fd);
 	} else {
-		r = take_first(s, fd);
+		r = read_handshake(s, fd);
 		if (s->stage == OPEN) {
-			go_on_sealed(s);
-			r = take_sealed(s, -1);
+			switch_to_batches(s);
+			r = read_batches(s, -1);
 		}
 	}
 	return (s->stage == REFUSED ? BK_INQ_REFUSED : r);
 }
 
 size_t
-bk_secure_kept(const struct bk_secure *s)
+bk_secure_buffered(const struct bk_secure *s)
 {
-	return (bk_buf_len(&s->wire.kept));
+	return (bk_buf_len(&s->wire.buffered));
 }
 
 /* Output. */
 
 bool
-bk_secure_sends(const struct bk_secure *s)
+bk_secure_can_send(const struct bk_secure *s)
 {
 	return (s->stage == PLAIN ||
 	    (s->stage != REFUSED && bk_channel_sends(s->channel)));
 }
 
 size_t
-bk_secure_sealed(const struct bk_secure *s)
+bk_secure_unsent(const struct bk_secure *s)
 {
-	return (bk_buf_len(&s->sealed));
+	return (bk_buf_len(&s->unsent));
 }
 
 /* Call send(2) once. Returns the number of bytes sent, or -1 with errno. */
@@ -406,7 +406,7 @@ write_some(int fd, const uint8_t *data, size_t len)
  * batches.
  */
 static size_t
-seal(struct bk_secure *s, struct bk_outq *out)
+encrypt_batches(struct bk_secure *s, struct bk_outq *out)
 {
 	size_t len = 0, n;
 
@@ -429,19 +429,19 @@ bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
 
 	if (s->stage == PLAIN)
 		return (bk_outq_write(out, fd));
-	if (bk_buf_len(&s->sealed) > 0) {
-		n = write_some(fd, bk_buf_head(&s->sealed),
-		    bk_buf_len(&s->sealed));
+	if (bk_buf_len(&s->unsent) > 0) {
+		n = write_some(fd, bk_buf_head(&s->unsent),
+		    bk_buf_len(&s->unsent));
 		if (n > 0)
-			bk_buf_consume(&s->sealed, (size_t)n);
+			bk_buf_consume(&s->unsent, (size_t)n);
 		return (n);
 	}
-	len = seal(s, out);
+	len = encrypt_batches(s, out);
 	n = write_some(fd, shared, len);
 	error = errno;
 	sent = n > 0 ? (size_t)n : 0;
 	if (sent < len &&
-	    bk_buf_put(&s->sealed, shared + sent, len - sent) == -1)
+	    bk_buf_put(&s->unsent, shared + sent, len - sent) == -1)
 		return (-1);
 	errno = error;
 	return (n);
@@ -457,7 +457,8 @@ bk_secure_new(const struct bk_security *how, struct bk_secure **secure)
 	size_t len;
 
 	*secure = NULL;
-	if (how->accepts ? !has_say(how->trust) : !needs_channel(how))
+	if (how->accepts ? !may_use_encryption(how->trust) :
+			   !needs_channel(how))
 		return (0);
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
@@ -469,11 +470,11 @@ bk_secure_new(const struct bk_security *how, struct bk_secure **secure)
 	if (s->channel == NULL)
 		goto fail;
 	if (!how->accepts) {
-		s->stage = SHAKES;
+		s->stage = HANDSHAKE;
 		if (bk_channel_shake(s->channel, (struct bk_bytes){NULL, 0},
 			first, &len) != BK_OK ||
 		    how->envelope->ask((struct bk_bytes){first, len},
-			&s->sealed) == -1)
+			&s->unsent) == -1)
 			goto fail;
 	}
 	*secure = s;
@@ -490,15 +491,15 @@ bk_secure_free(struct bk_secure *s)
 		return;
 	bk_channel_free(s->channel);
 	bk_inq_fini(&s->wire);
-	bk_buf_fini(&s->sealed);
+	bk_buf_fini(&s->unsent);
 	free(s);
 }
 
 bool
-bk_secure_is_shaking(const struct bk_secure *s)
+bk_secure_is_handshaking(const struct bk_secure *s)
 {
-	return (s->stage == SHAKES ||
-	    (s->stage == BEGINS && !may_be_plain(s->how)));
+	return (s->stage == HANDSHAKE ||
+	    (s->stage == START && !may_be_plain(s->how)));
 }
 
 bool

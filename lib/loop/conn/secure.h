@@ -45,14 +45,14 @@ void bk_secure_free(struct bk_secure *s);
  * is NULL for an unencrypted connection. During a handshake the result is true,
  * because the handshake makes its own check.
  */
-bool bk_secure_is_welcome(const struct bk_security *how,
+bool bk_secure_is_allowed(const struct bk_security *how,
     const struct bk_secure *s);
 
 /*
  * Return whether the handshake timeout applies: a handshake has started, or the
  * peer is required to start one.
  */
-bool bk_secure_is_shaking(const struct bk_secure *s);
+bool bk_secure_is_handshaking(const struct bk_secure *s);
 /*
  * Return whether the peer was accepted without encryption, so that this layer
  * can be freed.
@@ -64,23 +64,23 @@ const uint8_t *bk_secure_peer(const struct bk_secure *s);
 const char *bk_secure_why(const struct bk_secure *s);
 
 /*
- * Like bk_inq_read(), or like bk_inq_again() if fd is -1. Decrypted frames are
+ * Like bk_inq_read(), or like bk_inq_resume() if fd is -1. Decrypted frames are
  * assembled in the queue in.
  */
-enum bk_inq_result bk_secure_take(struct bk_secure *s, struct bk_inq *in,
+enum bk_inq_result bk_secure_read(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
 /* Return the number of encrypted input bytes that are buffered. */
-size_t bk_secure_kept(const struct bk_secure *s);
+size_t bk_secure_buffered(const struct bk_secure *s);
 
 /*
  * Return whether the handshake has advanced far enough to send application
  * data.
  */
-bool bk_secure_sends(const struct bk_secure *s);
+bool bk_secure_can_send(const struct bk_secure *s);
 /*
  * Return the number of encrypted or handshake bytes that are not yet written.
  */
-size_t bk_secure_sealed(const struct bk_secure *s);
+size_t bk_secure_unsent(const struct bk_secure *s);
 /*
  * Send this layer's unsent bytes or, if there are none, encrypt and send output
  * from out. Calls send(2) once. Returns the number of bytes written, or -1 with

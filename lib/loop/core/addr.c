@@ -14,12 +14,12 @@
 static int
 parse_port(const char *text, uint16_t *port)
 {
-	const char *wrong;
+	const char *parse_error;
 
 	if (*text == '\0' || text[strspn(text, "0123456789")] != '\0')
 		return (-1);
-	*port = (uint16_t)strtonum(text, 0, UINT16_MAX, &wrong);
-	return (wrong == NULL ? 0 : -1);
+	*port = (uint16_t)strtonum(text, 0, UINT16_MAX, &parse_error);
+	return (parse_error == NULL ? 0 : -1);
 }
 
 int

@@ -26,7 +26,7 @@ struct bk_dial {
 	struct bk_loop *loop;
 	bk_dial_cb *done;
 	void *arg;
-	int64_t due;            /* Deadline for the whole attempt. */
+	int64_t deadline;       /* Deadline for the whole attempt. */
 	struct bk_timer *timer; /* Triggers the next try or the timeout. */
 	struct bk_lookup *lookup;
 	char *path; /* Path of a Unix socket, or NULL for TCP. */
@@ -129,13 +129,13 @@ try_address(struct bk_dial *d, const struct addrinfo *ai)
  * equally among it and the untried addresses.
  */
 static int64_t
-share(const struct bk_dial *d)
+address_timeout(const struct bk_dial *d)
 {
 	int64_t n = 1;
 
 	for (const struct addrinfo *ai = d->next; ai != NULL; ai = ai->ai_next)
 		n++;
-	return ((d->due - bk_clock_now()) / n);
+	return ((d->deadline - bk_clock_now()) / n);
 }
 
 static void
@@ -149,7 +149,7 @@ try_addresses(struct bk_dial *d)
 		if (d->error == 0)
 			break;
 		if (d->error == EINPROGRESS) {
-			bk_timer_set(d->timer, share(d));
+			bk_timer_set(d->timer, address_timeout(d));
 			return;
 		}
 		close_socket(d);
@@ -165,7 +165,7 @@ try_path(struct bk_dial *d)
 	d->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (d->fd == -1 || bk_unix_connect(d->fd, d->path) == -1)
 		error = errno;
-	if (error == EAGAIN && bk_clock_now() < d->due) {
+	if (error == EAGAIN && bk_clock_now() < d->deadline) {
 		close_socket(d);
 		bk_timer_set(d->timer, BACKLOG_RETRY);
 		return;
@@ -225,7 +225,8 @@ dial_new(struct bk_loop *loop, int64_t timeout_ns, bk_dial_cb *done, void *arg)
 	d->arg = arg;
 	d->fd = -1;
 	d->error = EHOSTUNREACH;
-	d->due = timeout_ns < BK_FOREVER - now ? now + timeout_ns : BK_FOREVER;
+	d->deadline =
+	    timeout_ns < BK_FOREVER - now ? now + timeout_ns : BK_FOREVER;
 	d->timer = bk_timer_new(loop, on_timer, d);
 	if (d->timer == NULL) {
 		bk_dial_cancel(d);

@@ -62,7 +62,7 @@ deliver(void *arg)
 }
 
 static void
-answered(int result, struct evutil_addrinfo *found, void *arg)
+on_result(int result, struct evutil_addrinfo *found, void *arg)
 {
 	struct bk_lookup *l = arg;
 
@@ -103,7 +103,7 @@ bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
 	(void)evdns_base_resolv_conf_parse(l->dns, DNS_OPTIONS_ALL,
 	    RESOLV_CONF);
 	(void)snprintf(service, sizeof(service), "%u", port);
-	query = evdns_getaddrinfo(l->dns, host, service, &hints, answered, l);
+	query = evdns_getaddrinfo(l->dns, host, service, &hints, on_result, l);
 	if (query != NULL)
 		l->query = query;
 	return (l);

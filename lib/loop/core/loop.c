@@ -7,6 +7,7 @@
  */
 #include "loop/core/loop.h"
 
+#include "base/array.h"
 #include "base/log.h"
 
 #include <errno.h>
@@ -36,7 +37,7 @@ struct later_queue {
 
 struct bk_loop {
 	struct event_base *base;
-	struct later_queue asked;
+	struct later_queue deferred;
 	struct later_queue running;
 	bool stop;
 };
@@ -51,7 +52,7 @@ struct bk_fd {
 
 struct bk_timer {
 	struct event *event;
-	int64_t due;
+	int64_t deadline;
 	bk_timer_cb *cb;
 	void *arg;
 };
@@ -138,10 +139,10 @@ bk_clock_coarse(void)
 static void
 run_later(struct bk_loop *loop)
 {
-	struct later_queue q = loop->asked;
+	struct later_queue q = loop->deferred;
 	struct later item;
 
-	loop->asked = loop->running;
+	loop->deferred = loop->running;
 	loop->running = q;
 	for (size_t i = 0; i < loop->running.n; i++) {
 		item = loop->running.items[i];
@@ -152,11 +153,11 @@ run_later(struct bk_loop *loop)
 }
 
 static int
-turn(struct bk_loop *loop)
+iterate(struct bk_loop *loop)
 {
 	int flags = EVLOOP_ONCE | EVLOOP_NO_EXIT_ON_EMPTY;
 
-	if (loop->stop || loop->asked.n > 0)
+	if (loop->stop || loop->deferred.n > 0)
 		flags |= EVLOOP_NONBLOCK;
 	if (event_base_loop(loop->base, flags) == -1)
 		return (-1);
@@ -174,9 +175,9 @@ bk_loop_free(struct bk_loop *loop)
 	 * operations.
 	 */
 	loop->stop = true;
-	(void)turn(loop);
+	(void)iterate(loop);
 	event_base_free(loop->base);
-	free(loop->asked.items);
+	free(loop->deferred.items);
 	free(loop->running.items);
 	free(loop);
 }
@@ -187,7 +188,7 @@ bk_loop_run(struct bk_loop *loop)
 	int r;
 
 	do
-		r = turn(loop);
+		r = iterate(loop);
 	while (r == 0 && !loop->stop);
 	loop->stop = false;
 	return (r);
@@ -211,7 +212,7 @@ bk_loop_run_until(struct bk_loop *loop, const bool *done, int64_t deadline)
 			return (*done);
 		bk_timer_set(timer, deadline - bk_clock_now());
 	}
-	while (!*done && !late && turn(loop) == 0 && !loop->stop)
+	while (!*done && !late && iterate(loop) == 0 && !loop->stop)
 		continue;
 	loop->stop = false;
 	bk_timer_free(timer);
@@ -229,18 +230,10 @@ bk_loop_stop(struct bk_loop *loop)
 int
 bk_loop_later(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
 {
-	struct later_queue *q = &loop->asked;
-	struct later *items;
-	size_t cap;
+	struct later_queue *q = &loop->deferred;
 
-	if (q->n == q->cap) {
-		cap = q->cap == 0 ? 64 : q->cap * 2;
-		items = reallocarray(q->items, cap, sizeof(*items));
-		if (items == NULL)
-			return (-1);
-		q->items = items;
-		q->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(q->items, q->cap, q->n + 1) == -1)
+		return (-1);
 	q->items[q->n++] = (struct later){cb, arg};
 	return (0);
 }
@@ -257,7 +250,7 @@ cancel_in(struct later_queue *q, bk_timer_cb *cb, const void *arg)
 void
 bk_loop_later_cancel(struct bk_loop *loop, bk_timer_cb *cb, const void *arg)
 {
-	cancel_in(&loop->asked, cb, arg);
+	cancel_in(&loop->deferred, cb, arg);
 	cancel_in(&loop->running, cb, arg);
 }
 
@@ -360,7 +353,7 @@ static void
 timer_event(evutil_socket_t fd, short what, void *arg)
 {
 	struct bk_timer *t = arg;
-	int64_t left = t->due - bk_clock_now();
+	int64_t left = t->deadline - bk_clock_now();
 
 	(void)fd;
 	(void)what;
@@ -398,7 +391,7 @@ bk_timer_set(struct bk_timer *t, int64_t delay_ns)
 		bk_timer_stop(t);
 		return;
 	}
-	t->due = now + delay_ns;
+	t->deadline = now + delay_ns;
 	timer_arm(t, delay_ns);
 }
 

@@ -16,7 +16,7 @@ struct bk_worker_thread {
 	bool is_started; /* Accessed only by the loop's thread. */
 	pthread_t thread;
 	pthread_mutex_t lock; /* Protects the members below. */
-	pthread_cond_t wanted;
+	pthread_cond_t has_work;
 	struct job_list urgent, normal, done;
 	bool is_stopping;
 };
@@ -51,7 +51,7 @@ bk_worker_thread_new(struct bk_loop *loop)
 		return (NULL);
 	}
 	(void)pthread_mutex_init(&w->lock, NULL);
-	(void)pthread_cond_init(&w->wanted, NULL);
+	(void)pthread_cond_init(&w->has_work, NULL);
 	STAILQ_INIT(&w->urgent);
 	STAILQ_INIT(&w->normal);
 	STAILQ_INIT(&w->done);
@@ -60,7 +60,7 @@ bk_worker_thread_new(struct bk_loop *loop)
 
 /* Dequeue the next job, or return NULL. The caller must hold the lock. */
 static struct bk_job *
-take(struct bk_worker_thread *w, bool also_normal)
+dequeue(struct bk_worker_thread *w, bool also_normal)
 {
 	struct job_list *list = &w->urgent;
 	struct bk_job *job;
@@ -95,11 +95,11 @@ work(void *arg)
 
 	(void)pthread_mutex_lock(&w->lock);
 	while (!w->is_stopping) {
-		job = take(w, true);
+		job = dequeue(w, true);
 		if (job != NULL)
 			run(w, job);
 		else
-			(void)pthread_cond_wait(&w->wanted, &w->lock);
+			(void)pthread_cond_wait(&w->has_work, &w->lock);
 	}
 	(void)pthread_mutex_unlock(&w->lock);
 	return (NULL);
@@ -126,7 +126,7 @@ bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job, bool urgent)
 	job->was_run = false;
 	(void)pthread_mutex_lock(&w->lock);
 	STAILQ_INSERT_TAIL(urgent ? &w->urgent : &w->normal, job, link);
-	(void)pthread_cond_signal(&w->wanted);
+	(void)pthread_cond_signal(&w->has_work);
 	(void)pthread_mutex_unlock(&w->lock);
 	return (0);
 }
@@ -138,7 +138,7 @@ bk_worker_thread_pause(struct bk_worker_thread *w)
 	bool go_on;
 
 	(void)pthread_mutex_lock(&w->lock);
-	while (!w->is_stopping && (job = take(w, false)) != NULL)
+	while (!w->is_stopping && (job = dequeue(w, false)) != NULL)
 		run(w, job);
 	go_on = !w->is_stopping;
 	(void)pthread_mutex_unlock(&w->lock);
@@ -152,7 +152,7 @@ bk_worker_thread_free(struct bk_worker_thread *w)
 		return;
 	(void)pthread_mutex_lock(&w->lock);
 	w->is_stopping = true;
-	(void)pthread_cond_signal(&w->wanted);
+	(void)pthread_cond_signal(&w->has_work);
 	(void)pthread_mutex_unlock(&w->lock);
 	if (w->is_started)
 		(void)pthread_join(w->thread, NULL);
@@ -160,7 +160,7 @@ bk_worker_thread_free(struct bk_worker_thread *w)
 	STAILQ_CONCAT(&w->done, &w->normal);
 	deliver(w);
 	bk_wake_free(w->wake);
-	(void)pthread_cond_destroy(&w->wanted);
+	(void)pthread_cond_destroy(&w->has_work);
 	(void)pthread_mutex_destroy(&w->lock);
 	free(w);
 }

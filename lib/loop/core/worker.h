@@ -2,8 +2,8 @@
  * worker.h - a thread that runs blocking jobs for an event loop, one at a time,
  * and reports their completion on the loop's thread.
  */
-#ifndef BK_WORKER_H
-#define BK_WORKER_H
+#ifndef BK_LOOP_WORKER_H
+#define BK_LOOP_WORKER_H
 
 #include "loop/core/loop.h"
 

@@ -11,9 +11,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define PER_TURN 64
-#define PAUSE (100 * BK_MS)
-#define QUIET (60 * BK_SECOND) /* Between descriptor warnings. */
+#define ACCEPTS_PER_ITERATION 64
+#define RETRY_DELAY (100 * BK_MS)
+#define LOG_INTERVAL (60 * BK_SECOND) /* Between descriptor warnings. */
 #define NAME_MAX_BYTES 160
 
 struct bk_listener {
@@ -21,7 +21,7 @@ struct bk_listener {
 	struct bk_fd *watch;
 	struct bk_timer *timer; /* Retries after a descriptor shortage. */
 	bool paused;
-	int64_t told; /* Time of the last shortage warning, or 0. */
+	int64_t last_warning; /* Time of the last shortage warning, or 0. */
 	void (*accepted)(void *arg, int fd);
 	void *arg;
 };
@@ -43,15 +43,15 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	 * The shortage recurs whenever a freed descriptor is reused, so limit
 	 * the rate of warnings.
 	 */
-	if ((l->told == 0 || now - l->told >= QUIET) &&
+	if ((l->last_warning == 0 || now - l->last_warning >= LOG_INTERVAL) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
 		bk_log(BK_LOG_WARNING,
 		    "%s: temporarily unable to accept connections: %s", name,
 		    strerror(error));
-		l->told = now;
+		l->last_warning = now;
 	}
 	bk_fd_want(l->watch, 0);
-	bk_timer_set(l->timer, PAUSE);
+	bk_timer_set(l->timer, RETRY_DELAY);
 }
 
 /*
@@ -87,7 +87,7 @@ on_readable(void *arg, int fd, int what)
 
 	(void)fd;
 	(void)what;
-	for (int i = 0; i < PER_TURN && !l->paused; i++) {
+	for (int i = 0; i < ACCEPTS_PER_ITERATION && !l->paused; i++) {
 		if (!accept_one(l))
 			break;
 	}

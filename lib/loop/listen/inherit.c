@@ -70,7 +70,7 @@ close_on_exec(int fd)
  * Copy the colon-separated names of LISTEN_FDNAMES. Missing names stay empty.
  */
 static void
-take_names(struct bk_inherited *in, const char *names)
+copy_names(struct bk_inherited *in, const char *names)
 {
 	size_t len;
 
@@ -83,20 +83,20 @@ take_names(struct bk_inherited *in, const char *names)
 }
 
 static int
-take_systemd(struct bk_inherited *in, const char *count, const char *names,
-    const char **why)
+inherit_from_systemd(struct bk_inherited *in, const char *count,
+    const char *names, const char **why)
 {
-	const char *wrong;
+	const char *parse_error;
 	size_t n;
 
-	n = (size_t)strtonum(count, 1, BK_LISTEN_MAX, &wrong);
-	if (wrong != NULL) {
+	n = (size_t)strtonum(count, 1, BK_LISTEN_MAX, &parse_error);
+	if (parse_error != NULL) {
 		*why = "LISTEN_FDS must be a number from 1 to 16";
 		return (-1);
 	}
 	in->how = BK_START_SYSTEMD;
 	in->n = n;
-	take_names(in, names);
+	copy_names(in, names);
 	for (size_t i = 0; i < n; i++) {
 		in->fds[i] = FIRST_FD + (int)i;
 		if (close_on_exec(in->fds[i]) == -1) {
@@ -119,10 +119,11 @@ take_systemd(struct bk_inherited *in, const char *count, const char *names,
 static bool
 is_for_us(const char *pid)
 {
-	const char *wrong;
+	const char *parse_error;
 
 	return (pid != NULL &&
-	    strtonum(pid, 1, INT32_MAX, &wrong) == getpid() && wrong == NULL);
+	    strtonum(pid, 1, INT32_MAX, &parse_error) == getpid() &&
+	    parse_error == NULL);
 }
 
 int
@@ -134,7 +135,8 @@ bk_inherited_find(struct bk_inherited *in, const char **why)
 	memset(in, 0, sizeof(*in));
 	in->how = BK_START_PLAIN;
 	if (count != NULL && is_for_us(getenv("LISTEN_PID")))
-		r = take_systemd(in, count, getenv("LISTEN_FDNAMES"), why);
+		r = inherit_from_systemd(in, count, getenv("LISTEN_FDNAMES"),
+		    why);
 	(void)unsetenv("LISTEN_PID");
 	(void)unsetenv("LISTEN_FDS");
 	(void)unsetenv("LISTEN_FDNAMES");
@@ -183,11 +185,11 @@ bk_notify(const char *state)
 void
 bk_ready_tell(int ready_fd)
 {
-	static bool told;
+	static bool notified;
 
-	if (told)
+	if (notified)
 		return;
-	told = true;
+	notified = true;
 	if (ready_fd != -1) {
 		/*
 		 * The reader may have exited, which does not affect the daemon.

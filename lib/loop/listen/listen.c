@@ -12,7 +12,7 @@
 #include "loop/listen/listen.h"
 
 #include "loop/core/addr.h"
-#include "loop/listen/owner.h"
+#include "loop/listen/port_owner.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -8,8 +8,8 @@
 
 #define BUCKETS_MIN ((size_t)64)
 
-static struct bk_call_list *
-bucket_of(const struct bk_call_index *index, int64_t ledger_id,
+static struct bk_rpc_call_list *
+bucket_of(const struct bk_rpc_call_index *index, int64_t ledger_id,
     int64_t entry_id, enum bk_op op)
 {
 	uint64_t h;
@@ -22,7 +22,7 @@ bucket_of(const struct bk_call_index *index, int64_t ledger_id,
 }
 
 static void
-insert(struct bk_call_index *index, struct bk_call *call)
+insert(struct bk_rpc_call_index *index, struct bk_rpc_call *call)
 {
 	LIST_INSERT_HEAD(bucket_of(index, call->ledger_id, call->entry_id,
 			     call->op),
@@ -30,10 +30,10 @@ insert(struct bk_call_index *index, struct bk_call *call)
 }
 
 static int
-grow(struct bk_call_index *index)
+grow(struct bk_rpc_call_index *index)
 {
-	struct bk_call_index bigger = *index;
-	struct bk_call *call;
+	struct bk_rpc_call_index bigger = *index;
+	struct bk_rpc_call *call;
 
 	bigger.nbuckets =
 	    index->nbuckets == 0 ? BUCKETS_MIN : index->nbuckets * 2;
@@ -52,9 +52,9 @@ grow(struct bk_call_index *index)
 }
 
 int
-bk_index_add(struct bk_link *link, struct bk_call *call)
+bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call)
 {
-	struct bk_call_index *index = &link->index;
+	struct bk_rpc_call_index *index = &link->index;
 
 	if (index->n == index->nbuckets && grow(index) == -1)
 		return (-1);
@@ -65,7 +65,7 @@ bk_index_add(struct bk_link *link, struct bk_call *call)
 }
 
 void
-bk_index_remove(struct bk_call *call)
+bk_call_index_remove(struct bk_rpc_call *call)
 {
 	if (call->index == NULL)
 		return;
@@ -74,11 +74,11 @@ bk_index_remove(struct bk_call *call)
 	call->index = NULL;
 }
 
-struct bk_call *
-bk_index_find(const struct bk_link *link, int64_t ledger_id, int64_t entry_id,
-    enum bk_op op)
+struct bk_rpc_call *
+bk_call_index_find(const struct bk_link *link, int64_t ledger_id,
+    int64_t entry_id, enum bk_op op)
 {
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	if (link->index.n == 0)
 		return (NULL);
@@ -91,8 +91,8 @@ bk_index_find(const struct bk_link *link, int64_t ledger_id, int64_t entry_id,
 }
 
 void
-bk_index_fini(struct bk_call_index *index)
+bk_call_index_fini(struct bk_rpc_call_index *index)
 {
 	free(index->buckets);
-	*index = (struct bk_call_index){0};
+	*index = (struct bk_rpc_call_index){0};
 }

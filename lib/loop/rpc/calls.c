@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #define CHUNK ((size_t)256)
 #define SLOT_BITS 24
 #define SLOTS ((size_t)1 << SLOT_BITS)
@@ -18,7 +20,7 @@
 
 struct bk_timeouts {
 	int64_t timeout;
-	struct bk_call_queue waiting; /* Calls in order of deadline. */
+	struct bk_rpc_call_queue waiting; /* Calls in order of deadline. */
 	SLIST_ENTRY(bk_timeouts) next;
 };
 
@@ -48,47 +50,43 @@ bk_calls_fini(struct bk_calls *calls)
 static int
 add_chunk(struct bk_calls *calls)
 {
-	struct bk_call **chunks;
-	struct bk_call *chunk;
+	struct bk_rpc_call *chunk;
 	size_t first = calls->nchunks * CHUNK;
 
 	if (first >= SLOTS) {
 		errno = ENOMEM;
 		return (-1);
 	}
-	chunks = reallocarray(calls->chunks, calls->nchunks + 1,
-	    sizeof(struct bk_call *));
-	if (chunks == NULL)
+	if (BK_ARRAY_GROW(calls->chunks, calls->nchunks) == -1)
 		return (-1);
-	calls->chunks = chunks;
 	chunk = calloc(CHUNK, sizeof(*chunk));
 	if (chunk == NULL)
 		return (-1);
 	calls->chunks[calls->nchunks++] = chunk;
 	for (size_t i = 0; i < CHUNK; i++) {
 		chunk[i].ticket = first + i;
-		bk_call_enqueue(&chunk[i], &calls->unused);
+		bk_rpc_call_enqueue(&chunk[i], &calls->unused);
 	}
 	return (0);
 }
 
-struct bk_call *
-bk_calls_take(struct bk_calls *calls)
+struct bk_rpc_call *
+bk_calls_alloc(struct bk_calls *calls)
 {
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	if (TAILQ_EMPTY(&calls->unused) && add_chunk(calls) == -1)
 		return (NULL);
 	call = TAILQ_FIRST(&calls->unused);
-	bk_call_dequeue(call);
+	bk_rpc_call_dequeue(call);
 	call->ticket += SLOTS;
 	return (call);
 }
 
 void
-bk_calls_give(struct bk_calls *calls, struct bk_call *call)
+bk_calls_release(struct bk_calls *calls, struct bk_rpc_call *call)
 {
-	bk_call_dequeue(call);
+	bk_rpc_call_dequeue(call);
 	if (call->timeouts != NULL)
 		TAILQ_REMOVE(&call->timeouts->waiting, call, by_time);
 	call->timeouts = NULL;
@@ -98,11 +96,11 @@ bk_calls_give(struct bk_calls *calls, struct bk_call *call)
 	call->queue = &calls->unused;
 }
 
-struct bk_call *
+struct bk_rpc_call *
 bk_calls_find(const struct bk_calls *calls, uint64_t ticket)
 {
 	size_t slot = ticket & (SLOTS - 1);
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	if (slot / CHUNK >= calls->nchunks)
 		return (NULL);
@@ -111,14 +109,14 @@ bk_calls_find(const struct bk_calls *calls, uint64_t ticket)
 }
 
 void
-bk_call_enqueue(struct bk_call *call, struct bk_call_queue *queue)
+bk_rpc_call_enqueue(struct bk_rpc_call *call, struct bk_rpc_call_queue *queue)
 {
 	TAILQ_INSERT_TAIL(queue, call, in_queue);
 	call->queue = queue;
 }
 
 void
-bk_call_dequeue(struct bk_call *call)
+bk_rpc_call_dequeue(struct bk_rpc_call *call)
 {
 	if (call->queue != NULL)
 		TAILQ_REMOVE(call->queue, call, in_queue);
@@ -158,8 +156,8 @@ timeouts_of(struct bk_calls *calls, int64_t timeout)
 }
 
 int
-bk_calls_time(struct bk_calls *calls, struct bk_call *call, int64_t timeout,
-    int64_t now)
+bk_calls_set_timeout(struct bk_calls *calls, struct bk_rpc_call *call,
+    int64_t timeout, int64_t now)
 {
 	/*
 	 * Cap the timeout at ten years, so that the deadline cannot overflow.
@@ -172,38 +170,38 @@ bk_calls_time(struct bk_calls *calls, struct bk_call *call, int64_t timeout,
 	call->timeouts = timeouts_of(calls, timeout);
 	if (call->timeouts == NULL)
 		return (-1);
-	call->due = now + timeout;
+	call->deadline = now + timeout;
 	TAILQ_INSERT_TAIL(&call->timeouts->waiting, call, by_time);
 	return (0);
 }
 
-struct bk_call *
-bk_calls_due(const struct bk_calls *calls, int64_t now)
+struct bk_rpc_call *
+bk_calls_expired(const struct bk_calls *calls, int64_t now)
 {
 	struct bk_timeouts *t;
-	struct bk_call *first;
+	struct bk_rpc_call *first;
 
 	for (t = SLIST_FIRST(&calls->timeouts); t != NULL;
 	     t = SLIST_NEXT(t, next)) {
 		first = TAILQ_FIRST(&t->waiting);
-		if (first != NULL && first->due <= now)
+		if (first != NULL && first->deadline <= now)
 			return (first);
 	}
 	return (NULL);
 }
 
 int64_t
-bk_calls_next_due(const struct bk_calls *calls)
+bk_calls_next_deadline(const struct bk_calls *calls)
 {
 	struct bk_timeouts *t;
-	struct bk_call *first;
+	struct bk_rpc_call *first;
 	int64_t next = BK_FOREVER;
 
 	for (t = SLIST_FIRST(&calls->timeouts); t != NULL;
 	     t = SLIST_NEXT(t, next)) {
 		first = TAILQ_FIRST(&t->waiting);
-		if (first != NULL && first->due < next)
-			next = first->due;
+		if (first != NULL && first->deadline < next)
+			next = first->deadline;
 	}
 	return (next);
 }

@@ -16,9 +16,9 @@
 struct bk_link;
 struct bk_timeouts;
 
-TAILQ_HEAD(bk_call_queue, bk_call);
+TAILQ_HEAD(bk_rpc_call_queue, bk_rpc_call);
 
-struct bk_call {
+struct bk_rpc_call {
 	uint64_t ticket;
 	bk_reply_cb *cb; /* NULL if the slot is free. */
 	void *arg;
@@ -27,22 +27,22 @@ struct bk_call {
 	enum bk_status status;
 	int64_t ledger_id;
 	int64_t entry_id;
-	int64_t due;
+	int64_t deadline;
 	struct bk_timeouts *timeouts; /* The timeout queue it is in, or NULL. */
-	struct bk_call_queue *queue;  /* The queue it is in, or NULL. */
+	struct bk_rpc_call_queue *queue; /* The queue it is in, or NULL. */
 	struct bk_link *index; /* The link whose v2 index has it, or NULL. */
 	unsigned round;        /* Value of rpc->round when it failed. */
 	bool is_v2;
 	bool has_key; /* the request carried a password */
-	TAILQ_ENTRY(bk_call) in_queue;
-	TAILQ_ENTRY(bk_call) by_time;
-	LIST_ENTRY(bk_call) by_key;
+	TAILQ_ENTRY(bk_rpc_call) in_queue;
+	TAILQ_ENTRY(bk_rpc_call) by_time;
+	LIST_ENTRY(bk_rpc_call) by_key;
 };
 
 struct bk_calls {
-	struct bk_call **chunks;
+	struct bk_rpc_call **chunks;
 	size_t nchunks;
-	struct bk_call_queue unused;
+	struct bk_rpc_call_queue unused;
 	SLIST_HEAD(bk_timeouts_list, bk_timeouts) timeouts;
 };
 
@@ -53,14 +53,16 @@ void bk_calls_fini(struct bk_calls *calls);
  * Allocate a call with a new ticket. The caller fills in the request fields,
  * which may hold old values. Returns NULL when out of memory.
  */
-struct bk_call *bk_calls_take(struct bk_calls *calls);
+struct bk_rpc_call *bk_calls_alloc(struct bk_calls *calls);
 /* Remove a call from its queue and its timeout queue, and free its slot. */
-void bk_calls_give(struct bk_calls *calls, struct bk_call *call);
+void bk_calls_release(struct bk_calls *calls, struct bk_rpc_call *call);
 /* Return the outstanding call with this ticket, or NULL. */
-struct bk_call *bk_calls_find(const struct bk_calls *calls, uint64_t ticket);
+struct bk_rpc_call *bk_calls_find(const struct bk_calls *calls,
+    uint64_t ticket);
 
-void bk_call_enqueue(struct bk_call *call, struct bk_call_queue *queue);
-void bk_call_dequeue(struct bk_call *call);
+void bk_rpc_call_enqueue(struct bk_rpc_call *call,
+    struct bk_rpc_call_queue *queue);
+void bk_rpc_call_dequeue(struct bk_rpc_call *call);
 
 /*
  * Timeouts. Calls with the same timeout expire in the order in which they were
@@ -72,11 +74,11 @@ void bk_call_dequeue(struct bk_call *call);
  * Set a call's deadline to timeout nanoseconds after now. Returns 0, or -1 when
  * out of memory.
  */
-int bk_calls_time(struct bk_calls *calls, struct bk_call *call, int64_t timeout,
-    int64_t now);
+int bk_calls_set_timeout(struct bk_calls *calls, struct bk_rpc_call *call,
+    int64_t timeout, int64_t now);
 /* Return a call whose deadline has passed, or NULL. */
-struct bk_call *bk_calls_due(const struct bk_calls *calls, int64_t now);
+struct bk_rpc_call *bk_calls_expired(const struct bk_calls *calls, int64_t now);
 /* Return the earliest deadline, or BK_FOREVER if there is no call. */
-int64_t bk_calls_next_due(const struct bk_calls *calls);
+int64_t bk_calls_next_deadline(const struct bk_calls *calls);
 
 #endif

@@ -17,13 +17,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PAUSE_MIN (20 * BK_MS)
-#define PAUSE_DOUBLINGS 8 /* The longest backoff is about 5 s. */
+#define BACKOFF_MIN (20 * BK_MS)
+#define BACKOFF_DOUBLINGS 8 /* The longest backoff is about 5 s. */
 /*
  * Write early above this many queued bytes, while they are still in the CPU
  * cache.
  */
-#define PUSH ((size_t)128 * 1024)
+#define EARLY_WRITE_BYTES ((size_t)128 * 1024)
 
 /*
  * A Java bookie does not check the size of its responses. If an entry of the
@@ -66,7 +66,7 @@ close_link(struct bk_link *link)
 static void
 fail_calls(struct bk_link *link, enum bk_status status)
 {
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	while ((call = TAILQ_FIRST(&link->calls)) != NULL)
 		bk_rpc_fail(rpc_of(link), call, status);
@@ -77,14 +77,14 @@ fail_calls(struct bk_link *link, enum bk_status status)
  * so that clients do not all reconnect at once.
  */
 static int64_t
-pause_after(unsigned failures)
+backoff_delay(unsigned failures)
 {
 	unsigned doublings = failures - 1;
 	int64_t pause;
 
-	if (doublings > PAUSE_DOUBLINGS)
-		doublings = PAUSE_DOUBLINGS;
-	pause = PAUSE_MIN << doublings;
+	if (doublings > BACKOFF_DOUBLINGS)
+		doublings = BACKOFF_DOUBLINGS;
+	pause = BACKOFF_MIN << doublings;
 	return (
 	    pause / 2 + randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS);
 }
@@ -96,12 +96,12 @@ pause_after(unsigned failures)
 static void
 link_failed(struct bk_link *link, enum bk_status status, const char *what)
 {
-	if (link->answered && status == BK_EUNREACHABLE) {
+	if (link->got_response && status == BK_EUNREACHABLE) {
 		link->failures = 0;
 	} else {
 		link->failures++;
-		link->paused_until =
-		    bk_clock_now() + pause_after(link->failures);
+		link->backoff_until =
+		    bk_clock_now() + backoff_delay(link->failures);
 	}
 	if (!TAILQ_EMPTY(&link->calls) || status != BK_EUNREACHABLE)
 		bk_log(link->failures > 1    ? BK_LOG_DEBUG :
@@ -109,21 +109,21 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 					       BK_LOG_INFO,
 		    "bookie %s: %s", link->peer->id, what);
 	link->why = status;
-	link->answered = false;
+	link->got_response = false;
 	close_link(link);
 	fail_calls(link, status);
 }
 
 /* Responses. */
 
-static struct bk_call *
-call_of(const struct bk_link *link, const struct bk_response *resp)
+static struct bk_rpc_call *
+match_response(const struct bk_link *link, const struct bk_response *resp)
 {
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	if (resp->version != 3 && resp->op != BK_OP_BATCH_READ)
-		return (bk_index_find(link, resp->ledger_id, resp->entry_id,
-		    resp->op));
+		return (bk_call_index_find(link, resp->ledger_id,
+		    resp->entry_id, resp->op));
 	call = bk_calls_find(&rpc_of(link)->calls, resp->txn_id);
 	if (call == NULL || call->queue != &link->calls ||
 	    call->op != resp->op || (resp->version == 3) == call->is_v2)
@@ -138,7 +138,7 @@ call_of(const struct bk_link *link, const struct bk_response *resp)
  * repeats the ids.
  */
 static bool
-is_shut_out(const struct bk_call *call, const struct bk_response *resp)
+is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
 	if (resp->status != BK_EUA)
 		return (false);
@@ -152,23 +152,23 @@ is_shut_out(const struct bk_call *call, const struct bk_response *resp)
  * otherwise the bookie requires authentication.
  */
 static enum bk_status
-not_permitted(struct bk_link *link)
+denial_status(struct bk_link *link)
 {
 	bool is_known = bk_conn_peer_key(link->conn) != NULL;
 
-	if (!link->refusal_said)
+	if (!link->denial_logged)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
 		    is_known ?
 			"request denied: this program's key lacks the right "
 			"in the bookie's peers file" :
 			"request denied: the bookie serves only "
 			"authenticated peers");
-	link->refusal_said = true;
+	link->denial_logged = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
 
 static bool
-break_link(struct bk_link *link)
+reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
@@ -181,26 +181,26 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 {
 	struct bk_link *link = arg;
 	struct bk_response resp;
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	if (bk_response_decode(payload, len, &resp) != BK_OK)
-		return (break_link(link));
-	link->answered = true;
-	call = call_of(link, &resp);
+		return (reject_response(link));
+	link->got_response = true;
+	call = match_response(link, &resp);
 	if (call == NULL)
 		return (true); /* The call has timed out or was canceled. */
-	if (is_shut_out(call, &resp))
-		resp.status = not_permitted(link);
+	if (is_auth_failure(call, &resp))
+		resp.status = denial_status(link);
 	if (resp.status == BK_OK && resp.op == BK_OP_ADD &&
 	    (resp.ledger_id != call->ledger_id ||
 		resp.entry_id != call->entry_id))
-		return (break_link(link));
+		return (reject_response(link));
 	if (resp.status != BK_OK) {
 		resp.ledger_id = call->ledger_id;
 		resp.entry_id = call->entry_id;
 	}
 	resp.connected_at = link->connected_at;
-	bk_rpc_answer(rpc_of(link), call, &resp);
+	bk_rpc_complete(rpc_of(link), call, &resp);
 	return (true);
 }
 
@@ -316,7 +316,7 @@ is_usable(struct bk_link *link)
 {
 	if (link->state != BK_LINK_DOWN)
 		return (!link->broken);
-	if (link->failures > 0 && bk_clock_now() < link->paused_until)
+	if (link->failures > 0 && bk_clock_now() < link->backoff_until)
 		return (false);
 	link->why = BK_EUNREACHABLE;
 	return (dial(link) == 0);
@@ -325,7 +325,7 @@ is_usable(struct bk_link *link)
 /* Sending. */
 
 int
-bk_link_send(struct bk_link *link, struct bk_call *call,
+bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req)
 {
 	struct bk_buf *out = &link->waiting;
@@ -336,17 +336,17 @@ bk_link_send(struct bk_link *link, struct bk_call *call,
 	}
 	if (link->state == BK_LINK_UP)
 		out = bk_conn_out(link->conn);
-	if (call->is_v2 && bk_index_add(link, call) == -1)
+	if (call->is_v2 && bk_call_index_add(link, call) == -1)
 		return (-1);
 	if (bk_request_encode(req, out) == -1) {
-		bk_index_remove(call);
+		bk_call_index_remove(call);
 		return (-1);
 	}
-	bk_call_enqueue(call, &link->calls);
+	bk_rpc_call_enqueue(call, &link->calls);
 	if (link->state != BK_LINK_UP)
 		return (0);
 	bk_conn_flush(link->conn);
-	if (bk_conn_queued(link->conn) > PUSH)
+	if (bk_conn_queued(link->conn) > EARLY_WRITE_BYTES)
 		bk_conn_push(link->conn);
 	return (0);
 }
@@ -360,7 +360,7 @@ bk_link_queued(const struct bk_link *link)
 }
 
 void
-bk_link_hint(struct bk_link *link)
+bk_link_reset_backoff(struct bk_link *link)
 {
 	link->failures = 0;
 }
@@ -383,10 +383,10 @@ bk_link_init(struct bk_link *link, struct bk_peer *peer)
 void
 bk_link_fini(struct bk_link *link)
 {
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
 	while ((call = TAILQ_FIRST(&link->calls)) != NULL)
-		bk_rpc_forget(rpc_of(link), call);
+		bk_rpc_discard(rpc_of(link), call);
 	close_link(link);
-	bk_index_fini(&link->index);
+	bk_call_index_fini(&link->index);
 }

@@ -50,25 +50,26 @@ env_timer_new(struct bk_env *env, bk_timer_cb *cb, void *arg)
 /* Completion of calls. */
 
 void
-bk_rpc_forget(struct bk_rpc *rpc, struct bk_call *call)
+bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call)
 {
-	bk_index_remove(call);
-	bk_calls_give(&rpc->calls, call);
+	bk_call_index_remove(call);
+	bk_calls_release(&rpc->calls, call);
 }
 
 void
-bk_rpc_answer(struct bk_rpc *rpc, struct bk_call *call,
+bk_rpc_complete(struct bk_rpc *rpc, struct bk_rpc_call *call,
     const struct bk_response *resp)
 {
 	bk_reply_cb *cb = call->cb;
 	void *arg = call->arg;
 
-	bk_rpc_forget(rpc, call);
+	bk_rpc_discard(rpc, call);
 	cb(arg, resp);
 }
 
 static void
-answer_failed(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
+complete_with_error(struct bk_rpc *rpc, struct bk_rpc_call *call,
+    enum bk_status status)
 {
 	const struct bk_response resp = {
 	    .op = call->op,
@@ -78,7 +79,7 @@ answer_failed(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
 	    .entry_id = call->entry_id,
 	};
 
-	bk_rpc_answer(rpc, call, &resp);
+	bk_rpc_complete(rpc, call, &resp);
 }
 
 /*
@@ -86,39 +87,40 @@ answer_failed(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
  * are reported in the next loop iteration.
  */
 static void
-tell_failed(void *arg)
+report_failed_calls(void *arg)
 {
 	struct bk_rpc *rpc = arg;
 	unsigned round = rpc->round++;
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
-	rpc->told_later = false;
+	rpc->report_scheduled = false;
 	while (
 	    (call = TAILQ_FIRST(&rpc->failed)) != NULL && call->round == round)
-		answer_failed(rpc, call, call->status);
+		complete_with_error(rpc, call, call->status);
 }
 
 void
-bk_rpc_fail(struct bk_rpc *rpc, struct bk_call *call, enum bk_status status)
+bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call, enum bk_status status)
 {
-	bk_index_remove(call);
-	bk_call_dequeue(call);
-	bk_call_enqueue(call, &rpc->failed);
+	bk_call_index_remove(call);
+	bk_rpc_call_dequeue(call);
+	bk_rpc_call_enqueue(call, &rpc->failed);
 	call->status = status;
 	call->round = rpc->round;
 	/* If deferring runs out of memory, the call's timeout reports it. */
-	if (!rpc->told_later && bk_loop_later(rpc->loop, tell_failed, rpc) == 0)
-		rpc->told_later = true;
+	if (!rpc->report_scheduled &&
+	    bk_loop_later(rpc->loop, report_failed_calls, rpc) == 0)
+		rpc->report_scheduled = true;
 }
 
 /* Timeouts. */
 
 static void
-set_timer(struct bk_rpc *rpc, int64_t due, int64_t now)
+set_timer(struct bk_rpc *rpc, int64_t deadline, int64_t now)
 {
-	rpc->timer_due = due;
-	if (due != BK_FOREVER)
-		bk_timer_set(rpc->timer, due - now);
+	rpc->timer_deadline = deadline;
+	if (deadline != BK_FOREVER)
+		bk_timer_set(rpc->timer, deadline - now);
 }
 
 static void
@@ -126,22 +128,22 @@ on_timer(void *arg)
 {
 	struct bk_rpc *rpc = arg;
 	int64_t now = bk_clock_coarse();
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 
-	while ((call = bk_calls_due(&rpc->calls, now)) != NULL)
-		answer_failed(rpc, call, BK_ETIMEOUT);
-	set_timer(rpc, bk_calls_next_due(&rpc->calls), now);
+	while ((call = bk_calls_expired(&rpc->calls, now)) != NULL)
+		complete_with_error(rpc, call, BK_ETIMEOUT);
+	set_timer(rpc, bk_calls_next_deadline(&rpc->calls), now);
 }
 
 static int
-start_time(struct bk_rpc *rpc, struct bk_call *call, int64_t timeout)
+start_timeout(struct bk_rpc *rpc, struct bk_rpc_call *call, int64_t timeout)
 {
 	int64_t now = bk_clock_coarse();
 
-	if (bk_calls_time(&rpc->calls, call, timeout, now) == -1)
+	if (bk_calls_set_timeout(&rpc->calls, call, timeout, now) == -1)
 		return (-1);
-	if (call->due < rpc->timer_due)
-		set_timer(rpc, call->due, now);
+	if (call->deadline < rpc->timer_deadline)
+		set_timer(rpc, call->deadline, now);
 	return (0);
 }
 
@@ -203,13 +205,13 @@ static uint8_t
 version_for(const struct bk_rpc *rpc, const struct bk_request *req)
 {
 	bool fences = (req->flags & BK_REQ_FENCE) != 0;
-	unsigned wish = req->version;
+	unsigned requested = req->version;
 
-	if (wish == 0)
-		wish = rpc->config.version;
+	if (requested == 0)
+		requested = rpc->config.version;
 	if (req->op == BK_OP_BATCH_READ)
 		return (2);
-	if (wish == 2 &&
+	if (requested == 2 &&
 	    (req->op == BK_OP_ADD || (req->op == BK_OP_READ && !fences)))
 		return (2);
 	return (3);
@@ -222,7 +224,7 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 {
 	struct bk_rpc *rpc = rpc_of(env);
 	struct bk_request req = *request;
-	struct bk_call *call;
+	struct bk_rpc_call *call;
 	int saved;
 
 	if (rpc->config.out_max > 0 &&
@@ -230,7 +232,7 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 		errno = EAGAIN;
 		return (0);
 	}
-	call = bk_calls_take(&rpc->calls);
+	call = bk_calls_alloc(&rpc->calls);
 	if (call == NULL)
 		return (0);
 	req.version = version_for(rpc, request);
@@ -242,12 +244,12 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 	call->has_key = req.master_key.len > 0;
 	call->ledger_id = req.ledger_id;
 	call->entry_id = req.entry_id;
-	if (start_time(rpc, call, timeout_ns) == 0 &&
+	if (start_timeout(rpc, call, timeout_ns) == 0 &&
 	    bk_link_send(&peer->links[call->is_v2 ? BK_LINK_V2 : BK_LINK_V3],
 		call, &req) == 0)
 		return (call->ticket);
 	saved = errno;
-	bk_rpc_forget(rpc, call);
+	bk_rpc_discard(rpc, call);
 	errno = saved;
 	return (0);
 }
@@ -256,10 +258,10 @@ static void
 env_cancel(struct bk_env *env, uint64_t ticket)
 {
 	struct bk_rpc *rpc = rpc_of(env);
-	struct bk_call *call = bk_calls_find(&rpc->calls, ticket);
+	struct bk_rpc_call *call = bk_calls_find(&rpc->calls, ticket);
 
 	if (call != NULL)
-		bk_rpc_forget(rpc, call);
+		bk_rpc_discard(rpc, call);
 }
 
 static const struct bk_env_ops ops = {
@@ -296,7 +298,7 @@ bk_rpc_new(struct bk_loop *loop, const struct bk_rpc_config *config,
 	rpc->resolve_arg = arg;
 	bk_calls_init(&rpc->calls);
 	TAILQ_INIT(&rpc->failed);
-	rpc->timer_due = BK_FOREVER;
+	rpc->timer_deadline = BK_FOREVER;
 	rpc->timer = bk_timer_new(loop, on_timer, rpc);
 	if (rpc->timer == NULL) {
 		free(rpc);
@@ -323,7 +325,7 @@ bk_rpc_free(struct bk_env *env)
 			bk_link_fini(&peer->links[i]);
 		free(peer);
 	}
-	bk_loop_later_cancel(rpc->loop, tell_failed, rpc);
+	bk_loop_later_cancel(rpc->loop, report_failed_calls, rpc);
 	bk_timer_free(rpc->timer);
 	bk_calls_fini(&rpc->calls);
 	free(rpc);
@@ -338,5 +340,5 @@ bk_rpc_hint(struct bk_env *env, const char *bookie_id)
 	if (peer == NULL)
 		return;
 	for (int i = 0; i < BK_NLINKS; i++)
-		bk_link_hint(&peer->links[i]);
+		bk_link_reset_backoff(&peer->links[i]);
 }

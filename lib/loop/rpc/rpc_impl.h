@@ -1,6 +1,6 @@
 /* rpc_impl.h - the state that rpc.c, link.c and call_index.c share. */
-#ifndef BK_RPC_INTERNAL_H
-#define BK_RPC_INTERNAL_H
+#ifndef BK_RPC_IMPL_H
+#define BK_RPC_IMPL_H
 
 #include "loop/conn/secure.h"
 #include "loop/rpc/calls.h"
@@ -13,14 +13,14 @@
 #include <stdint.h>
 #include <uthash.h>
 
-LIST_HEAD(bk_call_list, bk_call);
+LIST_HEAD(bk_rpc_call_list, bk_rpc_call);
 
 /*
  * A hash table of a link's v2 calls. A v2 response has no transaction id, so it
  * is matched by ledger, entry and operation.
  */
-struct bk_call_index {
-	struct bk_call_list *buckets;
+struct bk_rpc_call_index {
+	struct bk_rpc_call_list *buckets;
 	size_t nbuckets; /* a power of two */
 	size_t n;
 };
@@ -38,16 +38,17 @@ struct bk_link {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	struct bk_buf waiting;      /* Output buffered while connecting. */
-	struct bk_call_queue calls; /* Outstanding calls, in sending order. */
-	struct bk_call_index index; /* The outstanding v2 calls. */
-	enum bk_status why;         /* Status of the last failure. */
+	struct bk_buf waiting; /* Output buffered while connecting. */
+	struct bk_rpc_call_queue
+	    calls; /* Outstanding calls, in sending order. */
+	struct bk_rpc_call_index index; /* The outstanding v2 calls. */
+	enum bk_status why;             /* Status of the last failure. */
 	int64_t connected_at;
-	int64_t paused_until;
-	unsigned failures; /* Number of consecutive failures. */
-	bool answered;     /* This connection has delivered a response. */
-	bool broken;       /* An invalid response has scheduled the close. */
-	bool refusal_said; /* A denied request has been logged. */
+	int64_t backoff_until;
+	unsigned failures;  /* Number of consecutive failures. */
+	bool got_response;  /* This connection has delivered a response. */
+	bool broken;        /* An invalid response has scheduled the close. */
+	bool denial_logged; /* A denied request has been logged. */
 };
 
 enum { BK_LINK_V3, BK_LINK_V2, BK_NLINKS };
@@ -68,23 +69,24 @@ struct bk_rpc {
 	struct bk_peer *peers;
 	struct bk_calls calls;
 	/* Failed calls, reported at the end of the iteration. */
-	struct bk_call_queue failed;
+	struct bk_rpc_call_queue failed;
 	unsigned round;
-	bool told_later;
+	bool report_scheduled;
 	struct bk_timer *timer;
-	int64_t timer_due; /* When the timer fires, or BK_FOREVER if stopped. */
+	int64_t
+	    timer_deadline; /* When the timer fires, or BK_FOREVER if stopped. */
 };
 
 /*
  * Complete a call with a response. The call is freed before its callback runs.
  */
-void bk_rpc_answer(struct bk_rpc *rpc, struct bk_call *call,
+void bk_rpc_complete(struct bk_rpc *rpc, struct bk_rpc_call *call,
     const struct bk_response *resp);
 /* Fail a call. Its callback runs at the end of the loop iteration. */
-void bk_rpc_fail(struct bk_rpc *rpc, struct bk_call *call,
+void bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call,
     enum bk_status status);
 /* Remove a call from all queues and free it, without calling its callback. */
-void bk_rpc_forget(struct bk_rpc *rpc, struct bk_call *call);
+void bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call);
 
 void bk_link_init(struct bk_link *link, struct bk_peer *peer);
 /* Close the link and free its calls, without calling their callbacks. */
@@ -95,17 +97,17 @@ void bk_link_fini(struct bk_link *link);
  * registered. If the link cannot connect now, the call fails through its
  * callback and the result is 0.
  */
-int bk_link_send(struct bk_link *link, struct bk_call *call,
+int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req);
 size_t bk_link_queued(const struct bk_link *link);
 /* Reset the reconnect backoff. */
-void bk_link_hint(struct bk_link *link);
+void bk_link_reset_backoff(struct bk_link *link);
 
 /* The hash table of v2 calls (call_index.c). */
-int bk_index_add(struct bk_link *link, struct bk_call *call);
-void bk_index_remove(struct bk_call *call);
-struct bk_call *bk_index_find(const struct bk_link *link, int64_t ledger_id,
-    int64_t entry_id, enum bk_op op);
-void bk_index_fini(struct bk_call_index *index);
+int bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call);
+void bk_call_index_remove(struct bk_rpc_call *call);
+struct bk_rpc_call *bk_call_index_find(const struct bk_link *link,
+    int64_t ledger_id, int64_t entry_id, enum bk_op op);
+void bk_call_index_fini(struct bk_rpc_call_index *index);
 
 #endif

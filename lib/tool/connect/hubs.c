@@ -16,7 +16,7 @@
 #include <string.h>
 
 #define ADDRESSES_MAX 64
-#define LIST_LIMIT (10 * BK_SECOND) /* Timeout for listing the hubs. */
+#define LIST_TIMEOUT (10 * BK_SECOND) /* Timeout for listing the hubs. */
 
 struct addresses {
 	char *texts[ADDRESSES_MAX];
@@ -40,7 +40,7 @@ struct hubs {
 };
 
 static void
-forget(struct addresses *a)
+clear_addresses(struct addresses *a)
 {
 	while (a->n > 0)
 		free(a->texts[--a->n]);
@@ -74,7 +74,7 @@ done(void *arg, enum bk_status status)
 /* Hubs given with --hub. */
 
 static enum bk_status
-take_named(struct hubs *h)
+use_configured(struct hubs *h)
 {
 	const char *at = h->config.hub;
 	enum bk_status status = BK_OK;
@@ -103,12 +103,12 @@ take_named(struct hubs *h)
 /* Hubs listed in the metadata store. */
 
 static enum bk_status
-take_listed(struct hubs *h)
+use_registered(struct hubs *h)
 {
 	enum bk_status status = BK_OK;
 	char *text;
 
-	forget(&h->found);
+	clear_addresses(&h->found);
 	for (size_t i = 0; i < bk_hub_list_count(h->list); i++) {
 		const struct bk_hub_info *at = bk_hub_list_at(h->list, i);
 		int n;
@@ -125,7 +125,7 @@ take_listed(struct hubs *h)
 }
 
 static void
-tell(struct hubs *h)
+update_client(struct hubs *h)
 {
 	if (h->h.hub != NULL && h->found.n > 0)
 		bk_hub_addresses(h->h.hub, (const char *const *)h->found.texts,
@@ -137,8 +137,8 @@ on_change(void *arg)
 {
 	struct hubs *h = arg;
 
-	if (take_listed(h) == BK_OK)
-		tell(h);
+	if (use_registered(h) == BK_OK)
+		update_client(h);
 }
 
 static enum bk_status
@@ -157,10 +157,10 @@ open_list(struct hubs *h)
 	if (h->list == NULL)
 		return (BK_ENOMEM);
 	if (!bk_loop_run_until(h->h.loop, &h->waited,
-		bk_clock_now() + LIST_LIMIT))
+		bk_clock_now() + LIST_TIMEOUT))
 		h->status = BK_ESTORE;
 	if (h->status == BK_OK)
-		h->status = take_listed(h);
+		h->status = use_registered(h);
 	if (h->status == BK_OK && h->found.n == 0)
 		h->status = BK_EUNREACHABLE;
 	if (h->status == BK_EUNREACHABLE)
@@ -184,7 +184,7 @@ started(void *arg, enum bk_status status)
 	h->starter = NULL;
 	done(h, status);
 	if (status == BK_OK)
-		tell(h);
+		update_client(h);
 }
 
 static enum bk_status
@@ -200,7 +200,7 @@ start(struct hubs *h)
  * running.
  */
 static enum bk_status
-look_for_own(struct hubs *h)
+find_local_hub(struct hubs *h)
 {
 	enum bk_status status = bk_local_open(&h->local, false);
 
@@ -210,7 +210,7 @@ look_for_own(struct hubs *h)
 }
 
 static enum bk_status
-open_own(struct hubs *h)
+open_local_hub(struct hubs *h)
 {
 	enum bk_status status;
 
@@ -219,7 +219,7 @@ open_own(struct hubs *h)
 		return (BK_ESYS);
 	h->local.hub = true;
 	if (h->config.look)
-		return (look_for_own(h));
+		return (find_local_hub(h));
 	status = bk_local_open(&h->local, true);
 	if (status != BK_OK)
 		return (status);
@@ -321,11 +321,11 @@ bk_hubs_open(const struct bk_hubs_config *config,
 	h->events = *events;
 	h->arg = arg;
 	if (config->hub != NULL)
-		status = take_named(h);
+		status = use_configured(h);
 	else if (config->cluster != NULL)
 		status = open_list(h);
 	else
-		status = open_own(h);
+		status = open_local_hub(h);
 	if (status == BK_OK && !config->look)
 		status = open_hub(h);
 	if (status == BK_ENOMEM || status == BK_ESYS)
@@ -355,6 +355,6 @@ bk_hubs_close(struct bk_hubs *hubs)
 		bk_session_close(h->session);
 	else
 		bk_loop_free(h->h.loop);
-	forget(&h->found);
+	clear_addresses(&h->found);
 	free(h);
 }

@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOCK_PATIENCE (30 * BK_SECOND)
+#define LOCK_TIMEOUT (30 * BK_SECOND)
 #define LOCK_PAUSE (5 * BK_MS)
 
 char *
@@ -99,7 +99,7 @@ static enum bk_status
 take_lock(struct bk_local *l)
 {
 	const struct timespec pause = {0, LOCK_PAUSE};
-	int64_t end = bk_clock_now() + LOCK_PATIENCE;
+	int64_t end = bk_clock_now() + LOCK_TIMEOUT;
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/%s.lock", l->dir,

@@ -91,7 +91,7 @@ exec_hub(void)
  * only on failure, with errno set.
  */
 static void
-become(const char *dir, int number)
+exec_daemon(const char *dir, int number)
 {
 	if (number == BK_LOCAL_HUB)
 		exec_hub();
@@ -119,7 +119,7 @@ open_log(const char *dir, int number)
 
 /* Duplicate fd to a number above READY_FD. Returns -1 if fd is -1. */
 static int
-above(int fd)
+dup_above(int fd)
 {
 	return (fd == -1 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, READY_FD + 1));
 }
@@ -143,7 +143,7 @@ make_home(const char *dir, int number)
  * working directory and descriptors, and keeps only the environment.
  */
 static int
-leave_caller(const char *dir, int number, int report)
+detach(const char *dir, int number, int report)
 {
 	int log, null;
 	sigset_t none;
@@ -158,9 +158,9 @@ leave_caller(const char *dir, int number, int report)
 	 * Descriptors 0 to 3 may be closed and thus reused here, so move these
 	 * above that range before calling dup2().
 	 */
-	report = above(report);
-	log = above(open_log(dir, number));
-	null = above(open("/dev/null", O_RDONLY | O_CLOEXEC));
+	report = dup_above(report);
+	log = dup_above(open_log(dir, number));
+	null = dup_above(open("/dev/null", O_RDONLY | O_CLOEXEC));
 	if (report == -1 || log == -1 || null == -1 || dup2(null, 0) == -1 ||
 	    dup2(log, 1) == -1 || dup2(log, 2) == -1 ||
 	    dup2(report, READY_FD) == -1 || chdir("/") == -1)
@@ -184,7 +184,7 @@ run_daemon(const char *dir, int number)
 		return (EX_OSERR);
 	if (pid == 0) {
 		if (dup2(ends[1], READY_FD) != -1)
-			become(dir, number);
+			exec_daemon(dir, number);
 		dprintf(STDERR_FILENO, "%s: error: cannot start: %s\n",
 		    bk_local_name(number, name), strerror(errno));
 		_exit(EX_OSERR);
@@ -208,7 +208,7 @@ bk_local_spawn(const char *dir, int number, int *report)
 	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == -1)
 		return (-1);
 	if ((pid = fork()) == 0) {
-		if (leave_caller(dir, number, ends[1]) == 0 &&
+		if (detach(dir, number, ends[1]) == 0 &&
 		    make_home(dir, number) == 0)
 			answer = (uint8_t)run_daemon(dir, number);
 		/* The calling program may have exited. */

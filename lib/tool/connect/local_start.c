@@ -15,12 +15,12 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define PATIENCE (30 * BK_SECOND)
+#define START_TIMEOUT (30 * BK_SECOND)
 #define LOCK_PAUSE (5 * BK_MS)
 #define RETRY_PAUSE (100 * BK_MS)
 #define TRIES 10 /* An exiting daemon may still lock the directory. */
 
-struct birth {
+struct launch {
 	struct bk_starter *starter;
 	int number;
 	pid_t pid;
@@ -36,14 +36,14 @@ struct bk_starter {
 	struct bk_timer *timer;
 	int64_t deadline;
 	bool locked;
-	struct birth births[BK_LOCAL_BOOKIES];
-	int nbirths;
+	struct launch launches[BK_LOCAL_BOOKIES];
+	int nlaunches;
 	bk_done_cb *done;
 	void *arg;
 };
 
 static void
-end_birth(struct birth *b)
+end_launch(struct launch *b)
 {
 	if (b->report == -1)
 		return;
@@ -58,8 +58,8 @@ bk_starter_free(struct bk_starter *st)
 {
 	if (st == NULL)
 		return;
-	for (int i = 0; i < st->nbirths; i++)
-		end_birth(&st->births[i]);
+	for (int i = 0; i < st->nlaunches; i++)
+		end_launch(&st->launches[i]);
 	if (st->locked)
 		/* If this fails, close(2) unlocks. */
 		(void)flock(st->local->lock, LOCK_UN);
@@ -72,15 +72,15 @@ report(const struct bk_starter *st, int up)
 {
 	char what[64], name[16];
 
-	for (int i = 0; i < st->nbirths; i++) {
+	for (int i = 0; i < st->nlaunches; i++) {
 		if ((up & 1 << i) != 0)
 			continue;
 		(void)snprintf(what, sizeof(what),
-		    "did not start: exit status %d", st->births[i].status);
+		    "did not start: exit status %d", st->launches[i].status);
 		bk_log(up == 0 ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s%s %s; see %s/%s.log", st->local->hub ? "" : "bookie ",
-		    bk_local_name(st->births[i].number, name),
-		    st->births[i].status == 0 ?
+		    bk_local_name(st->launches[i].number, name),
+		    st->launches[i].status == 0 ?
 			"is not running after its start" :
 			what,
 		    st->local->dir, st->local->hub ? "hub" : "bookie");
@@ -94,8 +94,8 @@ finish(struct bk_starter *st)
 	void *arg = st->arg;
 	int up = 0;
 
-	for (int i = 0; i < st->nbirths; i++)
-		if (bk_local_is_up(st->local, st->births[i].number))
+	for (int i = 0; i < st->nlaunches; i++)
+		if (bk_local_is_up(st->local, st->launches[i].number))
 			up |= 1 << i;
 	report(st, up);
 	bk_starter_free(st);
@@ -107,15 +107,15 @@ finish(struct bk_starter *st)
  * finish if none may be retried.
  */
 static void
-settle(struct bk_starter *st)
+retry_or_finish(struct bk_starter *st)
 {
 	bool again = false;
 
-	for (int i = 0; i < st->nbirths; i++) {
-		if (st->births[i].report != -1)
+	for (int i = 0; i < st->nlaunches; i++) {
+		if (st->launches[i].report != -1)
 			return;
-		again |=
-		    st->births[i].status != 0 && st->births[i].tries < TRIES;
+		again |= st->launches[i].status != 0 &&
+		    st->launches[i].tries < TRIES;
 	}
 	if (again && bk_clock_now() < st->deadline)
 		bk_timer_set(st->timer, RETRY_PAUSE);
@@ -126,7 +126,7 @@ settle(struct bk_starter *st)
 static void
 on_report(void *arg, int fd, int what)
 {
-	struct birth *b = arg;
+	struct launch *b = arg;
 	uint8_t status = EX_OSERR;
 	ssize_t n = read(fd, &status, 1);
 
@@ -136,12 +136,12 @@ on_report(void *arg, int fd, int what)
 	while (waitpid(b->pid, NULL, 0) == -1 && errno == EINTR)
 		continue;
 	b->status = n == 1 ? status : EX_OSERR;
-	end_birth(b);
-	settle(b->starter);
+	end_launch(b);
+	retry_or_finish(b->starter);
 }
 
 static void
-give_birth(struct birth *b)
+start_launch(struct launch *b)
 {
 	struct bk_starter *st = b->starter;
 	char name[16];
@@ -183,14 +183,14 @@ step(void *arg)
 			finish(st);
 		return;
 	}
-	for (int i = 0; i < st->nbirths; i++) {
-		struct birth *b = &st->births[i];
+	for (int i = 0; i < st->nlaunches; i++) {
+		struct launch *b = &st->launches[i];
 
 		b->status = 0;
 		if (!bk_local_is_up(st->local, b->number))
-			give_birth(b);
+			start_launch(b);
 	}
-	settle(st);
+	retry_or_finish(st);
 }
 
 struct bk_starter *
@@ -205,12 +205,12 @@ bk_starter_new(struct bk_loop *loop, struct bk_local *l, bk_done_cb *done,
 	st->local = l;
 	st->done = done;
 	st->arg = arg;
-	st->deadline = bk_clock_now() + PATIENCE;
-	st->nbirths = l->hub ? 1 : BK_LOCAL_BOOKIES;
-	for (int i = 0; i < st->nbirths; i++) {
-		st->births[i].starter = st;
-		st->births[i].number = l->hub ? BK_LOCAL_HUB : i + 1;
-		st->births[i].report = -1;
+	st->deadline = bk_clock_now() + START_TIMEOUT;
+	st->nlaunches = l->hub ? 1 : BK_LOCAL_BOOKIES;
+	for (int i = 0; i < st->nlaunches; i++) {
+		st->launches[i].starter = st;
+		st->launches[i].number = l->hub ? BK_LOCAL_HUB : i + 1;
+		st->launches[i].report = -1;
 	}
 	if ((st->timer = bk_timer_new(loop, step, st)) == NULL) {
 		free(st);

@@ -17,7 +17,7 @@
 #define SLACK BK_SECOND /* Lets the store report its own timeout first. */
 
 enum bk_status
-bk_session_await(struct bk_session_in *in, struct bk_session_wait *wait)
+bk_session_await(struct bk_session_impl *in, struct bk_session_wait *wait)
 {
 	int64_t end = bk_clock_now() + in->config.timeout + SLACK;
 
@@ -30,7 +30,7 @@ bk_session_await(struct bk_session_in *in, struct bk_session_wait *wait)
 void
 bk_session_step_done(void *arg, enum bk_status status)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 
 	in->step.status = status;
 	in->step.done = true;
@@ -44,13 +44,13 @@ on_sync(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static const char *
-cluster_text(const struct bk_session_in *in)
+cluster_text(const struct bk_session_impl *in)
 {
 	return (in->config.cluster != NULL ? in->config.cluster : in->uri.dir);
 }
 
 static void
-connected(struct bk_session_in *in, enum bk_status status)
+connected(struct bk_session_impl *in, enum bk_status status)
 {
 	if (in->lost)
 		bk_log(BK_LOG_INFO, "metadata store: reconnected");
@@ -65,7 +65,7 @@ connected(struct bk_session_in *in, enum bk_status status)
  * per outage.
  */
 static void
-not_connected(struct bk_session_in *in, enum bk_status status,
+not_connected(struct bk_session_impl *in, enum bk_status status,
     const char *reason, bool for_good)
 {
 	(void)strlcpy(in->reason, reason, sizeof(in->reason));
@@ -81,7 +81,7 @@ static void
 on_state(void *arg, enum bk_meta_state state, enum bk_status status,
     const char *reason)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 
 	switch (state) {
 	case BK_META_CONNECTING:
@@ -104,7 +104,7 @@ on_state(void *arg, enum bk_meta_state state, enum bk_status status,
 }
 
 static enum bk_status
-fail(const struct bk_session_in *in, enum bk_status status, const char *why)
+fail(const struct bk_session_impl *in, enum bk_status status, const char *why)
 {
 	bk_log(BK_LOG_ERROR, "cluster %s: %s", cluster_text(in), why);
 	return (status);
@@ -115,7 +115,7 @@ fail(const struct bk_session_in *in, enum bk_status status, const char *why)
  * configured.
  */
 static enum bk_status
-find_local(struct bk_session_in *in)
+find_local(struct bk_session_impl *in)
 {
 	enum bk_status status = bk_local_open(&in->local, in->config.create);
 
@@ -131,7 +131,7 @@ find_local(struct bk_session_in *in)
 }
 
 static enum bk_status
-find_cluster(struct bk_session_in *in)
+find_cluster(struct bk_session_impl *in)
 {
 	const char *why = "";
 	enum bk_status status;
@@ -147,7 +147,7 @@ find_cluster(struct bk_session_in *in)
 }
 
 static enum bk_status
-open_store(struct bk_session_in *in)
+open_store(struct bk_session_impl *in)
 {
 	char label[128], host[64] = "";
 	struct bk_meta_config config = {
@@ -181,7 +181,7 @@ open_store(struct bk_session_in *in)
 }
 
 static enum bk_status
-make_tree(struct bk_session_in *in)
+make_tree(struct bk_session_impl *in)
 {
 	enum bk_status status;
 
@@ -196,7 +196,7 @@ make_tree(struct bk_session_in *in)
 }
 
 static enum bk_status
-open_tree(struct bk_session_in *in)
+open_tree(struct bk_session_impl *in)
 {
 	enum bk_status status;
 
@@ -228,7 +228,7 @@ enum bk_status
 bk_session_open(const struct bk_session_config *config,
     struct bk_session **session)
 {
-	struct bk_session_in *in = calloc(1, sizeof(*in));
+	struct bk_session_impl *in = calloc(1, sizeof(*in));
 	enum bk_status status;
 
 	*session = NULL;
@@ -274,7 +274,7 @@ bk_session_open(const struct bk_session_config *config,
 void
 bk_session_close(struct bk_session *s)
 {
-	struct bk_session_in *in;
+	struct bk_session_impl *in;
 
 	if (s == NULL)
 		return;

@@ -17,7 +17,7 @@
 static size_t
 list_writable(void *arg, const char **ids, size_t max)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 	size_t n = 0;
 
 	if (in->s.registry == NULL)
@@ -35,7 +35,7 @@ list_writable(void *arg, const char **ids, size_t max)
 static bool
 is_known(void *arg, const char *id)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 
 	return (in->s.registry != NULL &&
 	    bk_registry_find(in->s.registry, id) != NULL);
@@ -44,7 +44,7 @@ is_known(void *arg, const char *id)
 static const char *
 rack_of(void *arg, const char *id)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 	const struct bk_bookie_info *b = NULL;
 
 	if (in->s.registry != NULL)
@@ -55,7 +55,7 @@ rack_of(void *arg, const char *id)
 static int
 resolve(void *arg, const char *id, struct bk_target *target)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 	const struct bk_bookie_info *b = NULL;
 	const struct bk_endpoint *e = NULL;
 
@@ -76,7 +76,7 @@ resolve(void *arg, const char *id, struct bk_target *target)
 static void
 on_change(void *arg)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 
 	if (in->s.env == NULL)
 		return;
@@ -92,7 +92,7 @@ on_change(void *arg)
 static void
 started(void *arg, enum bk_status status)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 	bk_done_cb *cb = in->revived;
 
 	in->starter = NULL;
@@ -110,7 +110,7 @@ refused(void *arg)
 void
 bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg)
 {
-	struct bk_session_in *in = bk_session_of(s);
+	struct bk_session_impl *in = bk_session_of(s);
 
 	in->revived = cb;
 	in->revived_arg = arg;
@@ -127,7 +127,7 @@ bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg)
 static void
 need(void *arg)
 {
-	struct bk_session_in *in = arg;
+	struct bk_session_impl *in = arg;
 
 	if (in->starter == NULL)
 		in->starter =
@@ -135,7 +135,7 @@ need(void *arg)
 }
 
 static int
-count_up(const struct bk_session_in *in)
+count_up(const struct bk_session_impl *in)
 {
 	int n = 0;
 
@@ -145,7 +145,7 @@ count_up(const struct bk_session_in *in)
 }
 
 static void
-warn_once(const struct bk_session_in *in)
+warn_once(const struct bk_session_impl *in)
 {
 	if (in->local.is_new)
 		bk_log(BK_LOG_WARNING,
@@ -155,7 +155,7 @@ warn_once(const struct bk_session_in *in)
 }
 
 static enum bk_status
-start_missing(struct bk_session_in *in)
+start_missing(struct bk_session_impl *in)
 {
 	int up = count_up(in);
 
@@ -171,7 +171,7 @@ start_missing(struct bk_session_in *in)
 }
 
 static enum bk_status
-watch_bookies(struct bk_session_in *in)
+watch_bookies(struct bk_session_impl *in)
 {
 	enum bk_status status;
 
@@ -187,7 +187,7 @@ watch_bookies(struct bk_session_in *in)
 }
 
 enum bk_status
-bk_session_open_bookies(struct bk_session_in *in)
+bk_session_open_bookies(struct bk_session_impl *in)
 {
 	enum bk_status status = BK_OK;
 
@@ -197,7 +197,7 @@ bk_session_open_bookies(struct bk_session_in *in)
 }
 
 enum bk_status
-bk_session_open_client(struct bk_session_in *in)
+bk_session_open_client(struct bk_session_impl *in)
 {
 	struct bk_rpc_config rpc = {
 	    .version = in->config.wire_version,
@@ -231,7 +231,7 @@ bk_session_open_client(struct bk_session_in *in)
 }
 
 void
-bk_session_close_bookies(struct bk_session_in *in)
+bk_session_close_bookies(struct bk_session_impl *in)
 {
 	bk_starter_free(in->starter);
 	in->starter = NULL;

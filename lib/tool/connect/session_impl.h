@@ -11,7 +11,7 @@ struct bk_session_wait {
 	enum bk_status status;
 };
 
-struct bk_session_in {
+struct bk_session_impl {
 	struct bk_session s; /* The public part; must be first. */
 	struct bk_session_config config;
 	struct bk_cluster_uri uri;
@@ -24,18 +24,18 @@ struct bk_session_in {
 	void *revived_arg;
 };
 
-static inline struct bk_session_in *
+static inline struct bk_session_impl *
 bk_session_of(struct bk_session *s)
 {
-	return ((struct bk_session_in *)s);
+	return ((struct bk_session_impl *)s);
 }
 
 /* The parts of opening and closing that session_bookies.c implements. */
-enum bk_status bk_session_open_bookies(struct bk_session_in *in);
-enum bk_status bk_session_open_client(struct bk_session_in *in);
-void bk_session_close_bookies(struct bk_session_in *in);
+enum bk_status bk_session_open_bookies(struct bk_session_impl *in);
+enum bk_status bk_session_open_client(struct bk_session_impl *in);
+void bk_session_close_bookies(struct bk_session_impl *in);
 /* Run the loop until wait is done, and return its status or BK_ETIMEOUT. */
-enum bk_status bk_session_await(struct bk_session_in *in,
+enum bk_status bk_session_await(struct bk_session_impl *in,
     struct bk_session_wait *wait);
 void bk_session_step_done(void *arg, enum bk_status status);
 

@@ -55,7 +55,7 @@ bk_put_base64(struct bk_buf *out, struct bk_bytes bytes)
  * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629).
  */
 static size_t
-sequence(const uint8_t *p, size_t left)
+utf8_length(const uint8_t *p, size_t left)
 {
 	uint8_t low = 0x80, high = 0xbf;
 	size_t n;
@@ -87,7 +87,7 @@ bk_utf8_valid(struct bk_bytes text)
 	size_t n;
 
 	for (size_t i = 0; i < text.len; i += n)
-		if ((n = sequence(text.data + i, text.len - i)) == 0)
+		if ((n = utf8_length(text.data + i, text.len - i)) == 0)
 			return (false);
 	return (true);
 }
@@ -125,7 +125,7 @@ bk_json_string(struct bk_buf *out, struct bk_bytes text)
 	if (bk_buf_put_u8(out, '"') == -1)
 		return (-1);
 	for (size_t i = 0; i < text.len; i += n) {
-		n = sequence(p + i, text.len - i);
+		n = utf8_length(p + i, text.len - i);
 		if (n != 0 && p[i] >= 0x20 && p[i] != '"' && p[i] != '\\')
 			continue;
 		n = 1;

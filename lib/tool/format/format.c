@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/array.h"
+
 static const char *const encodings[] = {"", "hex", "b64", "json", "iso"};
 
 static _Thread_local char problem[128];
@@ -36,16 +38,11 @@ bk_value_text(struct bk_value *v, const char *text)
 static struct bk_piece *
 add_piece(struct bk_format *f)
 {
-	struct bk_piece *more =
-	    reallocarray(f->pieces, f->npieces + 1, sizeof(*more));
-
-	if (more == NULL)
+	if (BK_ARRAY_GROW(f->pieces, f->npieces) == -1)
 		return (NULL);
-	f->pieces = more;
-	more += f->npieces++;
-	memset(more, 0, sizeof(*more));
-	more->from = bk_buf_len(&f->literals);
-	return (more);
+	f->pieces[f->npieces] =
+	    (struct bk_piece){.from = bk_buf_len(&f->literals)};
+	return (&f->pieces[f->npieces++]);
 }
 
 /* Parse an encoding suffix, such as "{hex}", after a token. */

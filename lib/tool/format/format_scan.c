@@ -71,15 +71,15 @@ decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
  * the separator. Returns -1 if the separator is missing.
  */
 static ssize_t
-find_end(struct bk_bytes line, struct bk_bytes behind)
+find_end(struct bk_bytes line, struct bk_bytes separator)
 {
 	const uint8_t *found;
 
-	if (behind.len == 0)
+	if (separator.len == 0)
 		return ((ssize_t)line.len);
-	if (line.len < behind.len)
+	if (line.len < separator.len)
 		return (-1);
-	found = memmem(line.data, line.len, behind.data, behind.len);
+	found = memmem(line.data, line.len, separator.data, separator.len);
 	return (found == NULL ? -1 : found - line.data);
 }
 
@@ -92,11 +92,11 @@ mismatch(const char *what, const struct bk_piece *p)
 
 /* Consume one token's value and the following separator from the line. */
 static int
-take_token(const struct bk_format *f, const struct bk_piece *p,
+scan_token(const struct bk_format *f, const struct bk_piece *p,
     struct bk_bytes *line, struct bk_buf *scratch, struct bk_bytes *value)
 {
-	struct bk_bytes behind = literal(f, p + 1);
-	ssize_t end = find_end(*line, behind);
+	struct bk_bytes separator = literal(f, p + 1);
+	ssize_t end = find_end(*line, separator);
 
 	if (end == -1)
 		return (mismatch(
@@ -104,8 +104,8 @@ take_token(const struct bk_format *f, const struct bk_piece *p,
 		    "after",
 		    p));
 	*value = (struct bk_bytes){line->data, (size_t)end};
-	line->data += value->len + behind.len;
-	line->len -= value->len + behind.len;
+	line->data += value->len + separator.len;
+	line->len -= value->len + separator.len;
 	if (decode(p->encoding, scratch, value) == -1)
 		return (
 		    mismatch("input does not match the format: invalid hex or "
@@ -136,7 +136,7 @@ bk_format_scan(const struct bk_format *f, struct bk_bytes line,
 	line.data += begin.len;
 	line.len -= begin.len;
 	for (const struct bk_piece *p = f->pieces; p->letter != '\0'; p++) {
-		if (take_token(f, p, &line, scratch, &v) == -1)
+		if (scan_token(f, p, &line, scratch, &v) == -1)
 			return (-1);
 		value(arg, p->letter, v);
 	}

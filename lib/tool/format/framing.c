@@ -11,7 +11,7 @@
 #define WINDOW_ITEMS_MAX 1000000
 
 static void
-take_delimiter(const struct bk_framing_opts *given, struct bk_framing_spec *f)
+parse_delimiter(const struct bk_framing_opts *given, struct bk_framing_spec *f)
 {
 	f->how = BK_FRAME_DELIM;
 	f->delim_len = 1;
@@ -25,7 +25,7 @@ take_delimiter(const struct bk_framing_opts *given, struct bk_framing_spec *f)
 }
 
 static void
-take_chunk(const char *raw, struct bk_framing_spec *f)
+parse_chunk_size(const char *raw, struct bk_framing_spec *f)
 {
 	int64_t size = BK_CHUNK;
 	int64_t max = f->max < CHUNK_MAX ? (int64_t)f->max : CHUNK_MAX;
@@ -57,13 +57,13 @@ bk_framing_take(const struct bk_framing_opts *given, size_t max,
 	f->split = given->split;
 	f->skip_empty = given->skip_empty;
 	if (given->raw != NULL)
-		take_chunk(given->raw, f);
+		parse_chunk_size(given->raw, f);
 	else if (given->framed)
 		f->how = BK_FRAME_LENGTH;
 	else if (given->whole)
 		f->how = BK_FRAME_WHOLE;
 	else
-		take_delimiter(given, f);
+		parse_delimiter(given, f);
 }
 
 const char *

@@ -4,6 +4,7 @@
  */
 #include "tool/format/rows.h"
 
+#include "base/array.h"
 #include "base/buf.h"
 #include "base/log.h"
 #include "tool/format/format.h"
@@ -235,16 +236,9 @@ flush(struct bk_rows *o)
 static void
 keep_row(struct bk_rows *o)
 {
-	if (o->nrows == o->cap) {
-		size_t cap = o->cap == 0 ? 64 : o->cap * 2;
-		struct cell *rows =
-		    reallocarray(o->rows, cap, o->ncolumns * sizeof(*rows));
-
-		if (rows == NULL)
-			no_memory();
-		o->rows = rows;
-		o->cap = cap;
-	}
+	if (BK_ARRAY_RESERVE(o->rows, o->cap, (o->nrows + 1) * o->ncolumns) ==
+	    -1)
+		no_memory();
 	memcpy(&o->rows[o->nrows * o->ncolumns], o->row,
 	    o->ncolumns * sizeof(*o->row));
 	o->nrows++;
@@ -278,7 +272,7 @@ bk_rows_emit(struct bk_rows *o)
  * screen.
  */
 static size_t
-no_places(const char *text)
+continuation_bytes(const char *text)
 {
 	size_t n = 0;
 
@@ -304,8 +298,9 @@ put_aligned(struct bk_rows *o, const struct cell *row, const size_t *width)
 		text = row == NULL ? o->columns[i].name :
 				     cell_text(o, i, &row[i], number);
 		if (bk_buf_printf(&o->buf, "%-*s%s",
-			i == last ? 0 : (int)(width[i] + no_places(text)), text,
-			i == last ? "\n" : "  ") != 0)
+			i == last ? 0 :
+				    (int)(width[i] + continuation_bytes(text)),
+			text, i == last ? "\n" : "  ") != 0)
 			no_memory();
 	}
 }
@@ -323,7 +318,7 @@ put_table(struct bk_rows *o)
 		for (i = 0; i < o->ncolumns; i++) {
 			text = cell_text(o, i, &o->rows[r * o->ncolumns + i],
 			    number);
-			n = strlen(text) - no_places(text);
+			n = strlen(text) - continuation_bytes(text);
 			width[i] = n > width[i] ? n : width[i];
 		}
 	}

@@ -109,7 +109,7 @@ bk_cutter_eof(struct bk_cutter *c)
  * no data.
  */
 static enum bk_status
-take(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
+emit_entry(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
     size_t tail, bool ended)
 {
 	cut->payload.data = len > 0 ? bk_buf_head(&c->buf) + head : NULL;
@@ -139,7 +139,7 @@ static enum bk_status
 too_big(struct bk_cutter *c, struct bk_cut *cut)
 {
 	if (c->spec.split)
-		return (take(c, cut, 0, c->spec.max, 0, false));
+		return (emit_entry(c, cut, 0, c->spec.max, 0, false));
 	cut->number = c->number;
 	return (BK_ETOOBIG);
 }
@@ -190,12 +190,12 @@ next_delim(struct bk_cutter *c, struct bk_cut *cut)
 		if (end == NULL)
 			break;
 		if (!is_skipped(c, len))
-			return (take(c, cut, 0, len, s->delim_len, true));
-		(void)take(c, cut, 0, len, s->delim_len, true);
+			return (emit_entry(c, cut, 0, len, s->delim_len, true));
+		(void)emit_entry(c, cut, 0, len, s->delim_len, true);
 	}
 	if (!c->eof || len == 0)
 		return (BK_ENOENTRY);
-	return (take(c, cut, 0, len, 0, false));
+	return (emit_entry(c, cut, 0, len, 0, false));
 }
 
 static enum bk_status
@@ -214,8 +214,8 @@ next_length(struct bk_cutter *c, struct bk_cut *cut)
 		if (have - LENGTH_SIZE < len)
 			return (c->eof ? BK_EPROTO : BK_ENOENTRY);
 		if (!is_skipped(c, len))
-			return (take(c, cut, LENGTH_SIZE, len, 0, true));
-		(void)take(c, cut, LENGTH_SIZE, len, 0, true);
+			return (emit_entry(c, cut, LENGTH_SIZE, len, 0, true));
+		(void)emit_entry(c, cut, LENGTH_SIZE, len, 0, true);
 	}
 }
 
@@ -229,7 +229,7 @@ next_whole(struct bk_cutter *c, struct bk_cut *cut)
 	if (!c->eof || c->done || is_skipped(c, len) || (c->begun && len == 0))
 		return (BK_ENOENTRY);
 	c->done = true;
-	return (take(c, cut, 0, len, 0, true));
+	return (emit_entry(c, cut, 0, len, 0, true));
 }
 
 static enum bk_status
@@ -241,7 +241,7 @@ next_raw(struct bk_cutter *c, struct bk_cut *cut)
 		return (BK_ENOENTRY);
 	if (len > c->spec.chunk)
 		len = c->spec.chunk;
-	return (take(c, cut, 0, len, 0, true));
+	return (emit_entry(c, cut, 0, len, 0, true));
 }
 
 enum bk_status

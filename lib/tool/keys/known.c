@@ -13,20 +13,20 @@
 #include <string.h>
 #include <sysexits.h>
 
-static struct bk_trust *known;
+static struct bk_trust *trust_config;
 
 int
 bk_known_open(struct bk_trust **trust)
 {
 	char why[BK_TRUST_WHY];
 
-	if (known == NULL)
-		known = bk_trust_open(bk_common.key_file, bk_common.peers_file,
-		    why);
-	if (known == NULL)
+	if (trust_config == NULL)
+		trust_config = bk_trust_open(bk_common.key_file,
+		    bk_common.peers_file, why);
+	if (trust_config == NULL)
 		bk_log(BK_LOG_ERROR, "%s", why);
-	*trust = known;
-	return (known != NULL ? 0 : -1);
+	*trust = trust_config;
+	return (trust_config != NULL ? 0 : -1);
 }
 
 int
@@ -34,7 +34,7 @@ bk_known_reload(void)
 {
 	char why[BK_TRUST_WHY];
 
-	if (known == NULL || bk_trust_reload(known, why) == 0)
+	if (trust_config == NULL || bk_trust_reload(trust_config, why) == 0)
 		return (0);
 	bk_log(BK_LOG_ERROR, "%s", why);
 	return (-1);

@@ -81,6 +81,6 @@ bk_unseal_text(const struct bk_seal *seal, enum bk_status status)
 		return (bk_status_text(status));
 	(void)snprintf(why, sizeof(why),
 	    "encrypted with key %08" PRIx32 ", which is not in the key file",
-	    seal->wanted);
+	    seal->missing_id);
 	return (why);
 }

@@ -15,7 +15,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define PATIENCE 1 /* Seconds, because the user is waiting at a prompt. */
+#define TIMEOUT_SECONDS \
+	1 /* Seconds, because the user is waiting at a prompt. */
 #define WORD_MAX_BYTES 64
 
 /* Kinds of candidates that the shell generates itself. */
@@ -25,9 +26,9 @@ enum {
 	COMMANDS = 0x400,
 };
 
-static bk_words_cb *live;
+static bk_words_cb *cluster_source;
 static const char *prefix;
-static struct bk_buf answer;
+static struct bk_buf output;
 
 /*
  * Maps the placeholders in option tables and usage lines to kinds of
@@ -50,7 +51,7 @@ static const struct {
 void
 bk_complete_from(bk_words_cb *words)
 {
-	live = words;
+	cluster_source = words;
 }
 
 void
@@ -59,11 +60,11 @@ bk_complete_offer(const char *word, const char *help)
 	/* A tab or newline in a name would break the line format. */
 	if (strncmp(word, prefix, strlen(prefix)) == 0 &&
 	    strpbrk(word, "\t\n") == NULL)
-		(void)bk_buf_printf(&answer, "%s\t%s\n", word, help);
+		(void)bk_buf_printf(&output, "%s\t%s\n", word, help);
 }
 
 static void
-give_up(int signo)
+on_timeout(int signo)
 {
 	(void)signo;
 	_exit(EX_TEMPFAIL);
@@ -73,9 +74,9 @@ void
 bk_complete_begin(const char *typed)
 {
 	prefix = typed;
-	bk_buf_init(&answer);
-	(void)signal(SIGALRM, give_up);
-	(void)alarm(PATIENCE);
+	bk_buf_init(&output);
+	(void)signal(SIGALRM, on_timeout);
+	(void)alarm(TIMEOUT_SECONDS);
 }
 
 /*
@@ -85,8 +86,8 @@ bk_complete_begin(const char *typed)
 void
 bk_complete_end(void)
 {
-	if (bk_buf_len(&answer) > 0)
-		(void)fwrite(bk_buf_head(&answer), 1, bk_buf_len(&answer),
+	if (bk_buf_len(&output) > 0)
+		(void)fwrite(bk_buf_head(&output), 1, bk_buf_len(&output),
 		    stdout);
 	exit(bk_close_stdout());
 }
@@ -166,7 +167,7 @@ struct typed {
  * --cluster determine where the candidates come from.
  */
 static void
-take_value(struct bk_opt *o, const char *text)
+apply_value(struct bk_opt *o, const char *text)
 {
 	const char *why;
 
@@ -204,13 +205,13 @@ short_option(const struct bk_program *p, const char *word, const char **value)
 }
 
 static void
-take_word(const struct bk_program *p, struct typed *t, const char *word)
+parse_word(const struct bk_program *p, struct typed *t, const char *word)
 {
 	const char *value = NULL;
 	struct bk_opt *o;
 
 	if (t->waits != NULL) {
-		take_value(t->waits, word);
+		apply_value(t->waits, word);
 		t->waits = NULL;
 	} else if (t->ended || word[0] != '-' || word[1] == '\0') {
 		t->operands++;
@@ -221,7 +222,7 @@ take_word(const struct bk_program *p, struct typed *t, const char *word)
 				     short_option(p, word, &value);
 		if (o == NULL)
 			return;
-		take_value(o, value);
+		apply_value(o, value);
 		if (o->arg != NULL && o->kind != BK_OPT_OPTTEXT &&
 		    value == NULL)
 			t->waits = o;
@@ -257,7 +258,7 @@ offer_operand(const struct bk_program *p, const struct typed *t)
  * digit, because a long list of ids is not helpful.
  */
 static unsigned
-likely(unsigned wanted)
+filter_kinds(unsigned wanted)
 {
 	if ((wanted & BK_WORDS_NAMES) != 0 && !isdigit((unsigned char)*prefix))
 		wanted &= ~(unsigned)BK_WORDS_LEDGERS;
@@ -268,14 +269,14 @@ static void
 offer_kinds(const struct bk_program *p, unsigned wanted)
 {
 	if ((wanted & FILES) != 0)
-		(void)bk_buf_printf(&answer, "\tFILE\n");
+		(void)bk_buf_printf(&output, "\tFILE\n");
 	if ((wanted & FOLDERS) != 0)
-		(void)bk_buf_printf(&answer, "\tDIR\n");
+		(void)bk_buf_printf(&output, "\tDIR\n");
 	if ((wanted & COMMANDS) != 0)
-		(void)bk_buf_printf(&answer, "\tCOMMAND\n");
-	wanted = likely(wanted) & (FILES - 1);
-	if (wanted != 0 && live != NULL && bk_opt_fill(p) == 0)
-		live(p, wanted);
+		(void)bk_buf_printf(&output, "\tCOMMAND\n");
+	wanted = filter_kinds(wanted) & (FILES - 1);
+	if (wanted != 0 && cluster_source != NULL && bk_opt_fill(p) == 0)
+		cluster_source(p, wanted);
 }
 
 void
@@ -287,7 +288,7 @@ bk_complete(const struct bk_program *p, int n, char **words)
 	unsigned wanted = 0;
 
 	for (int i = 0; i < n - 1; i++)
-		take_word(p, &t, words[i]);
+		parse_word(p, &t, words[i]);
 	if (t.waits == NULL && !t.ended && strncmp(last, "--", 2) == 0)
 		o = long_option(p, last, &value);
 	if (t.waits != NULL)

@@ -101,7 +101,7 @@ literal_value(const char *at, const char *end)
 }
 
 static int
-take_line(const struct source *s, char *text, const char *literal,
+parse_line(const struct source *s, char *text, const char *literal,
     unsigned number)
 {
 	char where[PATH_MAX + 16], *value;
@@ -126,7 +126,7 @@ take_line(const struct source *s, char *text, const char *literal,
 }
 
 static int
-take_text(const struct source *s, const char *text, size_t len)
+parse_text(const struct source *s, const char *text, size_t len)
 {
 	struct bk_text t = {.input = {(const uint8_t *)text, len},
 	    .comments = BK_COMMENTS_CONFIG,
@@ -136,7 +136,7 @@ take_text(const struct source *s, const char *text, size_t len)
 
 	while (r == 0 && (line = bk_text_next(&t)) != NULL) {
 		literal = literal_value(text + t.start, text + len);
-		r = literal != NULL ? take_line(s, line, literal, t.number) :
+		r = literal != NULL ? parse_line(s, line, literal, t.number) :
 				      refuse(s, "out of memory");
 		free(literal);
 	}
@@ -157,7 +157,8 @@ read_file(const struct source *s)
 		error = errno;
 		r = refuse(s, "%s: %s", s->name, strerror(error));
 	} else {
-		r = take_text(s, (char *)bk_buf_head(&file), bk_buf_len(&file));
+		r = parse_text(s, (char *)bk_buf_head(&file),
+		    bk_buf_len(&file));
 		bk_text_unload(&file);
 	}
 	errno = error;
@@ -193,5 +194,5 @@ bk_config_text(const char *text, size_t len, const char *name,
 {
 	struct source s = {name, 1, set, arg, why, whylen};
 
-	return (take_text(&s, text, len));
+	return (parse_text(&s, text, len));
 }

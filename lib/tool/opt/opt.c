@@ -103,7 +103,7 @@ print_number(char out[32], enum bk_opt_kind kind, int64_t n)
 static int
 set_number(struct bk_opt *o, const char *text, const char **why)
 {
-	static _Thread_local char say[160];
+	static _Thread_local char reason[160];
 	char limit[32];
 	int64_t min = o->min, max = o->max, n;
 	const struct bk_setting *s = bk_setting_find(o->name);
@@ -124,9 +124,9 @@ set_number(struct bk_opt *o, const char *text, const char **why)
 	if (r == -1)
 		return (-1);
 	if (n < min || n > max) {
-		*why = say;
+		*why = reason;
 		print_number(limit, o->kind, n < min ? min : max);
-		(void)snprintf(say, sizeof(say), "is %s than %s",
+		(void)snprintf(reason, sizeof(reason), "is %s than %s",
 		    n < min ? "less" : "more", limit);
 		return (-1);
 	}
@@ -249,7 +249,7 @@ missing_value(const struct bk_program *p, int c)
 }
 
 static void
-take_line(const struct bk_program *p, int argc, char **argv)
+parse_command_line(const struct bk_program *p, int argc, char **argv)
 {
 	const struct option *options = long_options(p);
 	char letters[2 * 256 + 2];
@@ -277,7 +277,7 @@ take_line(const struct bk_program *p, int argc, char **argv)
 }
 
 static int
-take_environment(const struct bk_program *p)
+parse_environment(const struct bk_program *p)
 {
 	struct bk_config_line line;
 	const char *why;
@@ -295,7 +295,7 @@ take_environment(const struct bk_program *p)
 int
 bk_opt_fill(const struct bk_program *p)
 {
-	return (take_environment(p) == -1 ? -1 : bk_config_apply(p));
+	return (parse_environment(p) == -1 ? -1 : bk_config_apply(p));
 }
 
 /*
@@ -327,7 +327,7 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 	(void)signal(SIGUSR1, SIG_IGN);
 	bk_log_init(p->name, BK_LOG_WARNING, false);
 	bk_opt_help_init(p);
-	take_line(p, argc, argv);
+	parse_command_line(p, argc, argv);
 	operands = optind;
 	if (bk_common.help)
 		bk_opt_help(p);
@@ -349,6 +349,6 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 int
 bk_opt_reload(const struct bk_program *p, int argc, char **argv)
 {
-	take_line(p, argc, argv);
+	parse_command_line(p, argc, argv);
 	return (bk_opt_fill(p));
 }

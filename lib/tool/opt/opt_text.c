@@ -1,4 +1,5 @@
 /* opt_text.c - interprets paths, rates and address lists in option values. */
+#include "base/array.h"
 #include "base/text.h"
 #include "tool/opt/opt_impl.h"
 
@@ -20,11 +21,10 @@ keep_joined(const char *a, const char *b)
 {
 	static char **kept;
 	static size_t nkept;
-	char **more = reallocarray(kept, nkept + 1, sizeof(*more));
 
-	if (more == NULL || asprintf(&more[nkept], "%s%s", a, b) == -1)
+	if (BK_ARRAY_GROW(kept, nkept) == -1 ||
+	    asprintf(&kept[nkept], "%s%s", a, b) == -1)
 		err(EX_OSERR, "options");
-	kept = more;
 	return (kept[nkept++]);
 }
 

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define QUIET (60 * BK_SECOND)
+#define LOG_INTERVAL (60 * BK_SECOND)
 
 void
 bk_complain(struct bk_complaint *k, int64_t now, enum bk_severity severity,
@@ -15,18 +15,18 @@ bk_complain(struct bk_complaint *k, int64_t now, enum bk_severity severity,
 	char text[512];
 	va_list ap;
 
-	if (k->last != 0 && now - k->last < QUIET) {
-		k->unsaid++;
+	if (k->last != 0 && now - k->last < LOG_INTERVAL) {
+		k->suppressed++;
 		return;
 	}
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	if (k->unsaid > 0)
+	if (k->suppressed > 0)
 		bk_log(severity, "%s (%" PRIu64 " similar messages suppressed)",
-		    text, k->unsaid);
+		    text, k->suppressed);
 	else
 		bk_log(severity, "%s", text);
 	k->last = now;
-	k->unsaid = 0;
+	k->suppressed = 0;
 }

@@ -12,8 +12,8 @@
 
 /* The rate limit for one kind of event. Initialize it to zero. */
 struct bk_complaint {
-	int64_t last;    /* Monotonic time (ns) of the last line, or 0. */
-	uint64_t unsaid; /* Events suppressed since the last line. */
+	int64_t last;        /* Monotonic time (ns) of the last line, or 0. */
+	uint64_t suppressed; /* Events suppressed since the last line. */
 };
 
 /*

@@ -12,8 +12,8 @@ struct bk_metrics {
 	struct bk_buf *out;
 	json_t *object;
 	const char *prefix;
-	const char *name; /* Name of the current labeled metric. */
-	const char *end;  /* Suffix of that name, such as "_total". */
+	const char *name;   /* Name of the current labeled metric. */
+	const char *suffix; /* Suffix of that name, such as "_total". */
 	json_t *each;
 	bool failed;
 };
@@ -77,11 +77,11 @@ put(struct bk_metrics *m, const char *text)
 
 /* Append the HELP and TYPE lines of a metric. */
 static void
-head(struct bk_metrics *m, const char *name, const char *end, const char *kind,
-    const char *help)
+put_header(struct bk_metrics *m, const char *name, const char *suffix,
+    const char *kind, const char *help)
 {
-	PRINT(m, "# HELP %s_%s%s %s\n# TYPE %s_%s%s %s\n", m->prefix, name, end,
-	    help, m->prefix, name, end, kind);
+	PRINT(m, "# HELP %s_%s%s %s\n# TYPE %s_%s%s %s\n", m->prefix, name,
+	    suffix, help, m->prefix, name, suffix, kind);
 }
 
 /* Append {label="which"}, with the value escaped. */
@@ -127,29 +127,29 @@ bk_metrics_prefix(struct bk_metrics *m, const char *prefix)
 }
 
 static void
-tell(struct bk_metrics *m, const char *name, const char *end, const char *kind,
-    const char *help, uint64_t value)
+put_value(struct bk_metrics *m, const char *name, const char *suffix,
+    const char *kind, const char *help, uint64_t value)
 {
 	if (m->object != NULL) {
 		set(m, m->object, name, integer(value));
 		return;
 	}
-	head(m, name, end, kind, help);
-	PRINT(m, "%s_%s%s %" PRIu64 "\n", m->prefix, name, end, value);
+	put_header(m, name, suffix, kind, help);
+	PRINT(m, "%s_%s%s %" PRIu64 "\n", m->prefix, name, suffix, value);
 }
 
 void
 bk_metrics_count(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value)
 {
-	tell(m, name, "_total", "counter", help, value);
+	put_value(m, name, "_total", "counter", help, value);
 }
 
 void
 bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value)
 {
-	tell(m, name, "", "gauge", help, value);
+	put_value(m, name, "", "gauge", help, value);
 }
 
 void
@@ -160,7 +160,7 @@ bk_metrics_spent(struct bk_metrics *m, const char *name, const char *help,
 		set(m, m->object, name, json_real(seconds((uint64_t)ns)));
 		return;
 	}
-	head(m, name, "_total", "counter", help);
+	put_header(m, name, "_total", "counter", help);
 	PRINT(m, "%s_%s_total %.6f\n", m->prefix, name, seconds((uint64_t)ns));
 }
 
@@ -172,7 +172,7 @@ bk_metrics_times(struct bk_metrics *m, const char *name, const char *help,
 		set(m, m->object, name, summary(m, times));
 		return;
 	}
-	head(m, name, "", "histogram", help);
+	put_header(m, name, "", "histogram", help);
 	put_buckets(m, name, times);
 }
 
@@ -184,24 +184,24 @@ bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
 		set(m, m->object, name, json_string(text));
 		return;
 	}
-	head(m, name, "_info", "gauge", help);
+	put_header(m, name, "_info", "gauge", help);
 	PRINT(m, "%s_%s_info", m->prefix, name);
 	put_label(m, name, text);
 	put(m, " 1\n");
 }
 
 static void
-begin_each(struct bk_metrics *m, const char *name, const char *end,
+begin_each(struct bk_metrics *m, const char *name, const char *suffix,
     const char *kind, const char *help)
 {
 	m->name = name;
-	m->end = end;
+	m->suffix = suffix;
 	if (m->object != NULL) {
 		m->each = json_object();
 		set(m, m->object, name, m->each);
 		return;
 	}
-	head(m, name, end, kind, help);
+	put_header(m, name, suffix, kind, help);
 }
 
 void
@@ -224,7 +224,7 @@ bk_metrics_of(struct bk_metrics *m, const char *label, const char *which,
 		set(m, m->each, which, integer(value));
 		return;
 	}
-	PRINT(m, "%s_%s%s", m->prefix, m->name, m->end);
+	PRINT(m, "%s_%s%s", m->prefix, m->name, m->suffix);
 	put_label(m, label, which);
 	PRINT(m, " %" PRIu64 "\n", value);
 }

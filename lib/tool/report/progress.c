@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #define PERIOD (500 * BK_MS)
-#define PATIENCE BK_SECOND /* Delay before the first line is drawn. */
+#define FIRST_DRAW BK_SECOND /* Delay before the first line is drawn. */
 /* The initial burst is excluded from the rate. */
-#define BEGINNING (PATIENCE / 2)
+#define WARM_UP (FIRST_DRAW / 2)
 #define RATE_PERIOD (5 * BK_SECOND) /* Rates cover 5 to 10 seconds. */
 #define COLUMNS 80                  /* Used if the terminal width is unknown. */
 #define LEFT_MAX 8640000 /* Longer estimates (seconds) are not shown. */
@@ -26,12 +26,12 @@
 struct mark {
 	int64_t at; /* monotonic ns */
 	uint64_t n, bytes;
-	double share;
+	double fraction;
 };
 
 struct bk_progress {
 	struct bk_progress_work work;
-	struct bk_signal *asked;
+	struct bk_signal *sigusr1;
 	struct bk_timer *timer;   /* NULL if no progress line is drawn. */
 	struct mark older, newer; /* Rates are measured from older. */
 	bool began;
@@ -42,38 +42,38 @@ struct bk_progress {
  * The fields of a progress line. The table below lists their combinations from
  * widest to narrowest.
  */
-enum { TARGET = 1, COUNT = 2, SIZE = 4, SHARE = 8, RATE = 16, LEFT = 32 };
+enum { TARGET = 1, COUNT = 2, SIZE = 4, PERCENT = 8, RATE = 16, LEFT = 32 };
 static const unsigned shapes[] = {
     TARGET | COUNT | SIZE | RATE | LEFT,
     COUNT | SIZE | RATE | LEFT,
-    SHARE | RATE | LEFT,
-    SHARE | LEFT,
-    SHARE,
+    PERCENT | RATE | LEFT,
+    PERCENT | LEFT,
+    PERCENT,
 };
 
 /* The values that a progress line displays. */
 struct view {
 	const struct bk_progress_work *work;
 	struct bk_progress_now now;
-	double share;           /* Fraction done, from 0 to 1; 0 if unknown. */
+	double fraction;        /* Fraction done, from 0 to 1; 0 if unknown. */
 	double rate, byte_rate; /* Items and bytes per second. */
 	int64_t left;           /* Estimated seconds left, or -1 if unknown. */
 };
 
 static double
-share_of(const struct bk_progress_now *now)
+fraction_done(const struct bk_progress_now *now)
 {
-	double share = 0;
+	double fraction = 0;
 
 	if (now->all_bytes > 0)
-		share = (double)now->bytes / (double)now->all_bytes;
+		fraction = (double)now->bytes / (double)now->all_bytes;
 	else if (now->total > 0)
-		share = ((double)now->n + now->part) / (double)now->total;
-	return (share < 1 ? share : 1);
+		fraction = ((double)now->n + now->part) / (double)now->total;
+	return (fraction < 1 ? fraction : 1);
 }
 
 static void
-take_rates(struct view *v, const struct mark *then, const struct mark *now)
+compute_rates(struct view *v, const struct mark *then, const struct mark *now)
 {
 	double seconds = (double)(now->at - then->at) / (double)BK_SECOND, left;
 
@@ -82,9 +82,9 @@ take_rates(struct view *v, const struct mark *then, const struct mark *now)
 		return;
 	v->rate = ((double)now->n - (double)then->n) / seconds;
 	v->byte_rate = ((double)now->bytes - (double)then->bytes) / seconds;
-	if (now->share <= then->share)
+	if (now->fraction <= then->fraction)
 		return;
-	left = (1 - now->share) * seconds / (now->share - then->share);
+	left = (1 - now->fraction) * seconds / (now->fraction - then->fraction);
 	if (left < LEFT_MAX)
 		v->left = (int64_t)left;
 }
@@ -93,7 +93,7 @@ static struct mark
 mark(const struct view *v)
 {
 	return (
-	    (struct mark){bk_clock_now(), v->now.n, v->now.bytes, v->share});
+	    (struct mark){bk_clock_now(), v->now.n, v->now.bytes, v->fraction});
 }
 
 static struct view
@@ -103,13 +103,13 @@ look(struct bk_progress *p)
 	struct mark now;
 
 	p->work.look(p->work.arg, &v.now);
-	v.share = share_of(&v.now);
+	v.fraction = fraction_done(&v.now);
 	now = mark(&v);
 	if (now.at - p->newer.at >= RATE_PERIOD) {
 		p->older = p->newer;
 		p->newer = now;
 	}
-	take_rates(&v, &p->older, &now);
+	compute_rates(&v, &p->older, &now);
 	return (v);
 }
 
@@ -127,10 +127,10 @@ put_count(struct bk_buf *line, const struct view *v, bool with_target)
 }
 
 static void
-put_share(struct bk_buf *line, const struct view *v)
+put_percent(struct bk_buf *line, const struct view *v)
 {
 	if (v->now.total + v->now.all_bytes > 0)
-		(void)bk_buf_printf(line, "%d%%", (int)(100 * v->share));
+		(void)bk_buf_printf(line, "%d%%", (int)(100 * v->fraction));
 	else
 		(void)bk_buf_printf(line, "%" PRIu64, v->now.n);
 }
@@ -183,8 +183,8 @@ put_line(struct bk_buf *line, const struct view *v, unsigned shape)
 	line->start = line->end = 0;
 	if ((shape & COUNT) != 0)
 		put_count(line, v, (shape & TARGET) != 0);
-	if ((shape & SHARE) != 0)
-		put_share(line, v);
+	if ((shape & PERCENT) != 0)
+		put_percent(line, v);
 	if ((shape & SIZE) != 0)
 		put_size(line, v);
 	if ((shape & RATE) != 0)
@@ -247,7 +247,7 @@ on_timer(void *arg)
 	if (!p->began) {
 		p->began = true;
 		p->older = p->newer = mark(&v);
-		bk_timer_set(p->timer, PATIENCE - BEGINNING);
+		bk_timer_set(p->timer, FIRST_DRAW - WARM_UP);
 		return;
 	}
 	if (v.now.resting)
@@ -270,7 +270,7 @@ log_above(void *arg, enum bk_severity severity, const char *text)
 }
 
 static void
-on_asked(void *arg, int signo)
+on_sigusr1(void *arg, int signo)
 {
 	struct view v = look(arg);
 	struct bk_buf line;
@@ -286,7 +286,7 @@ on_asked(void *arg, int signo)
 /* Creation and cleanup. */
 
 static bool
-can_be_seen(const struct bk_progress_work *work)
+should_draw(const struct bk_progress_work *work)
 {
 	const char *term = getenv("TERM");
 	struct stat out;
@@ -313,10 +313,10 @@ bk_progress_new(struct bk_loop *loop, const struct bk_progress_work *work)
 		return (NULL);
 	p->work = *work;
 	p->older.at = p->newer.at = bk_clock_now();
-	p->asked = bk_signal_new(loop, SIGUSR1, on_asked, p);
-	if (can_be_seen(work) &&
+	p->sigusr1 = bk_signal_new(loop, SIGUSR1, on_sigusr1, p);
+	if (should_draw(work) &&
 	    (p->timer = bk_timer_new(loop, on_timer, p)) != NULL) {
-		bk_timer_set(p->timer, BEGINNING);
+		bk_timer_set(p->timer, WARM_UP);
 		bk_log_to(log_above, p);
 	}
 	return (p);
@@ -338,6 +338,6 @@ bk_progress_free(struct bk_progress *p)
 		bk_log_to(NULL, NULL);
 		bk_timer_free(p->timer);
 	}
-	bk_signal_free(p->asked);
+	bk_signal_free(p->sigusr1);
 	free(p);
 }

@@ -34,7 +34,7 @@ on_closed(void *arg, enum bk_status status)
 }
 
 static void
-begin_end(struct bk_feed *f)
+begin_close(struct bk_feed *f)
 {
 	if (f->closing)
 		return;
@@ -47,7 +47,7 @@ begin_end(struct bk_feed *f)
 
 /* Handle a failure of ops.add() for the current item. */
 static void
-refused(struct bk_feed *f, int error)
+add_failed(struct bk_feed *f, int error)
 {
 	/*
 	 * After EAGAIN the target calls bk_feed_room(), and after EPIPE it
@@ -60,7 +60,7 @@ refused(struct bk_feed *f, int error)
 	else
 		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
 		    strerror(error));
-	begin_end(f);
+	begin_close(f);
 }
 
 /*
@@ -86,13 +86,13 @@ pump(void *arg)
 			if (r == BK_INPUT_WAIT)
 				return;
 			if (r != BK_INPUT_ITEM) {
-				begin_end(f);
+				begin_close(f);
 				return;
 			}
 			f->has_held = true;
 		}
 		if (f->ops.add(f->arg, &f->held, &ledger_id, &id) == -1) {
-			refused(f, errno);
+			add_failed(f, errno);
 			return;
 		}
 		if (bk_pending_push(f->pending, &f->held, ledger_id, id) ==
@@ -129,7 +129,7 @@ bk_feed_failed(struct bk_feed *f, enum bk_status status)
 {
 	if (f->failed == BK_OK)
 		f->failed = status;
-	begin_end(f);
+	begin_close(f);
 }
 
 int
@@ -151,7 +151,7 @@ bk_feed_pending(const struct bk_feed *f)
 }
 
 static void
-tell(struct bk_feed *f, const struct bk_pending_item *item)
+print_stored(struct bk_feed *f, const struct bk_pending_item *item)
 {
 	struct bk_buf *out = bk_outlet_buf(f->out);
 	int r;
@@ -172,7 +172,7 @@ bk_feed_pop(struct bk_feed *f)
 	const struct bk_pending_item *item = bk_pending_first(f->pending);
 
 	if (f->out != NULL)
-		tell(f, item);
+		print_stored(f, item);
 	f->bytes_waiting -= item->len;
 	f->bytes_stored += item->len;
 	f->nstored++;
@@ -234,7 +234,7 @@ on_signal(struct bk_feed *f, int signo)
 		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
 	} else if (again || signo != SIGTERM || !f->opened) {
 		bk_input_cut(f->input);
-		begin_end(f);
+		begin_close(f);
 	} else {
 		bk_input_stop(f->input);
 		pump(f);
@@ -281,7 +281,7 @@ on_output_failed(void *arg, int error)
 	if (error == EPIPE)
 		on_signal(f, SIGPIPE);
 	bk_input_cut(f->input);
-	begin_end(f);
+	begin_close(f);
 }
 
 static const struct bk_outlet_events outlet_events = {

@@ -5,7 +5,7 @@
 #include "tool/stream/feed.h"
 
 static void
-take_format(const char *text, const char *tokens, struct bk_feed_spec *spec)
+parse_format(const char *text, const char *tokens, struct bk_feed_spec *spec)
 {
 	const char *why;
 
@@ -35,5 +35,5 @@ bk_feed_take(const struct bk_feed_opts *given, size_t max, const char *tokens,
 		bk_usage("options --unacked and -w together allow at most one "
 			 "FILE");
 	if (given->format != NULL)
-		take_format(given->format, tokens, spec);
+		parse_format(given->format, tokens, spec);
 }

@@ -32,12 +32,12 @@ struct bk_input {
 	/* Total input bytes (0 if unknown), and bytes read. */
 	uint64_t size, nread;
 	bool eof; /* The current source has ended. */
-	bool stopping, is_cut;
+	bool stopping, aborted;
 	int exit;
 };
 
 static void on_readable(void *arg, int fd, int what);
-static void on_turn(void *arg);
+static void on_timer(void *arg);
 
 struct bk_input *
 bk_input_new(const struct bk_input_spec *spec)
@@ -164,7 +164,7 @@ bk_input_start(struct bk_input *in, struct bk_loop *loop,
 	in->ready = ready;
 	in->arg = arg;
 	find_size(in);
-	in->timer = bk_timer_new(loop, on_turn, in);
+	in->timer = bk_timer_new(loop, on_timer, in);
 	return (in->timer == NULL ? -1 : 0);
 }
 
@@ -177,24 +177,24 @@ source_name(const struct bk_input *in, size_t source)
 }
 
 static enum bk_input_result
-bad(struct bk_input *in, int status)
+fail(struct bk_input *in, int status)
 {
 	in->exit = status;
-	in->is_cut = true;
+	in->aborted = true;
 	return (BK_INPUT_BAD);
 }
 
 static enum bk_input_result
-bad_errno(struct bk_input *in, int status)
+fail_errno(struct bk_input *in, int status)
 {
 	bk_log(BK_LOG_ERROR, "%s: %s", source_name(in, in->source),
 	    strerror(errno));
-	return (bad(in, status));
+	return (fail(in, status));
 }
 
 /* Use the text of the -m option as the whole input. */
 static int
-feed_message(struct bk_input *in)
+load_message(struct bk_input *in)
 {
 	const char *text = in->spec->message;
 	size_t left = strlen(text), room;
@@ -250,7 +250,7 @@ open_source(struct bk_input *in)
 	if (in->cutter == NULL)
 		return (EX_OSERR);
 	if (in->spec->message != NULL)
-		return (feed_message(in) == -1 ? EX_OSERR : 0);
+		return (load_message(in) == -1 ? EX_OSERR : 0);
 	if (open_descriptor(in) == -1)
 		return (EX_NOINPUT);
 	if (in->loop == NULL)
@@ -299,13 +299,13 @@ read_some(struct bk_input *in)
 }
 
 static void
-read_and_tell(struct bk_input *in)
+read_and_notify(struct bk_input *in)
 {
 	/* A read of zero bytes would look like the end of the source. */
-	if (in->is_cut || in->cutter == NULL || limit(in, 1) == 0)
+	if (in->aborted || in->cutter == NULL || limit(in, 1) == 0)
 		return;
 	if (read_some(in) == -1) {
-		(void)bad_errno(in, EX_IOERR);
+		(void)fail_errno(in, EX_IOERR);
 		in->eof = true; /* Stop reading this source. */
 	}
 	in->ready(in->arg);
@@ -319,13 +319,13 @@ on_readable(void *arg, int fd, int what)
 	(void)fd;
 	(void)what;
 	bk_fd_want(in->watch, 0);
-	read_and_tell(in);
+	read_and_notify(in);
 }
 
 static void
-on_turn(void *arg)
+on_timer(void *arg)
 {
-	read_and_tell(arg);
+	read_and_notify(arg);
 }
 
 static void
@@ -351,7 +351,7 @@ refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 		    "%s: truncated: the input ends in the middle of the "
 		    "frame",
 		    place);
-	return (bad(in, EX_DATAERR));
+	return (fail(in, EX_DATAERR));
 }
 
 static enum bk_input_result
@@ -368,7 +368,7 @@ next_source(struct bk_input *in)
 	status = open_source(in);
 	if (status == 0)
 		return (BK_INPUT_WAIT);
-	(void)bad_errno(in, status);
+	(void)fail_errno(in, status);
 	close_source(in);
 	in->source++;
 	return (BK_INPUT_BAD);
@@ -380,7 +380,7 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 	enum bk_input_result result;
 	enum bk_status status;
 
-	while (!in->is_cut && in->source < in->nsources) {
+	while (!in->aborted && in->source < in->nsources) {
 		status = in->cutter == NULL ?
 		    BK_ENOENTRY :
 		    bk_cutter_next(in->cutter, &item->cut);
@@ -431,7 +431,7 @@ bk_input_stop(struct bk_input *in)
 void
 bk_input_cut(struct bk_input *in)
 {
-	in->is_cut = true;
+	in->aborted = true;
 	bk_fd_free(in->watch);
 	in->watch = NULL;
 }
@@ -558,7 +558,7 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 		if (n == -1 && (errno == EINTR || errno == EAGAIN))
 			continue;
 		if (n == -1)
-			(void)bad_errno(in, EX_IOERR);
+			(void)fail_errno(in, EX_IOERR);
 		if (n <= 0)
 			break;
 		r = ops->put(arg, in->source,
@@ -614,7 +614,7 @@ bk_input_drain(struct bk_input *in, bool hand_over,
 			continue;
 		}
 		if (in->cutter == NULL && open_source(in) != 0)
-			(void)bad_errno(in, EX_IOERR);
+			(void)fail_errno(in, EX_IOERR);
 		else if (copy_source(in, ops, arg) == -1)
 			return;
 		close_source(in);

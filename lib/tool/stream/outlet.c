@@ -24,15 +24,15 @@ struct bk_outlet {
 	 * An epoll descriptor that becomes readable when the reader closes its
 	 * end, or -1.
 	 */
-	int gone;
-	struct bk_fd *gone_watch;
-	struct bk_fd *room; /* Waits until fd is writable. */
-	struct bk_timer *turn;
+	int hangup;
+	struct bk_fd *hangup_watch;
+	struct bk_fd *writable; /* Waits until fd is writable. */
+	struct bk_timer *flush_timer;
 	struct bk_buf buf;
 	size_t high;
 	int64_t written, consumed, synced; /* offsets in the output */
 	bool reset;                        /* see bk_outlet_was_reset() */
-	bool touched;                      /* A flush is scheduled. */
+	bool flush_scheduled;              /* A flush is scheduled. */
 	bool was_full;
 	int error;
 	struct bk_outlet_events events;
@@ -46,25 +46,25 @@ fail(struct bk_outlet *o, int error)
 		return;
 	o->error = error;
 	o->reset |= error == ECONNRESET;
-	bk_fd_want(o->room, 0);
-	bk_timer_stop(o->turn);
+	bk_fd_want(o->writable, 0);
+	bk_timer_stop(o->flush_timer);
 	if (o->events.failed != NULL)
 		o->events.failed(o->arg, error);
 }
 
 static void
-reader_gone(void *arg, int fd, int what)
+on_hangup(void *arg, int fd, int what)
 {
 	struct bk_outlet *o = arg;
 
 	(void)fd;
 	(void)what;
-	bk_fd_want(o->gone_watch, 0);
+	bk_fd_want(o->hangup_watch, 0);
 	fail(o, EPIPE);
 }
 
 static void
-on_room(void *arg, int fd, int what)
+on_writable(void *arg, int fd, int what)
 {
 	(void)fd;
 	(void)what;
@@ -72,11 +72,11 @@ on_room(void *arg, int fd, int what)
 }
 
 static void
-end_of_turn(void *arg)
+on_iteration_end(void *arg)
 {
 	struct bk_outlet *o = arg;
 
-	o->touched = false;
+	o->flush_scheduled = false;
 	bk_outlet_flush(o);
 }
 
@@ -90,15 +90,15 @@ watch_reader(struct bk_outlet *o)
 {
 	struct epoll_event none = {0, {0}};
 
-	o->gone = epoll_create1(EPOLL_CLOEXEC);
-	if (o->gone == -1)
+	o->hangup = epoll_create1(EPOLL_CLOEXEC);
+	if (o->hangup == -1)
 		return;
-	if (epoll_ctl(o->gone, EPOLL_CTL_ADD, o->fd, &none) == 0)
-		o->gone_watch =
-		    bk_fd_new(o->loop, o->gone, BK_READABLE, reader_gone, o);
-	if (o->gone_watch == NULL) {
-		(void)close(o->gone);
-		o->gone = -1;
+	if (epoll_ctl(o->hangup, EPOLL_CTL_ADD, o->fd, &none) == 0)
+		o->hangup_watch =
+		    bk_fd_new(o->loop, o->hangup, BK_READABLE, on_hangup, o);
+	if (o->hangup_watch == NULL) {
+		(void)close(o->hangup);
+		o->hangup = -1;
 	}
 }
 
@@ -107,7 +107,7 @@ watch_reader(struct bk_outlet *o)
  * the inherited one would affect other processes.
  */
 static void
-open_anew(struct bk_outlet *o)
+reopen_pipe(struct bk_outlet *o)
 {
 	char path[32];
 	struct stat st;
@@ -133,15 +133,15 @@ bk_outlet_new(struct bk_loop *loop, int fd, size_t high,
 		return (NULL);
 	o->loop = loop;
 	o->fd = fd;
-	o->own = o->gone = -1;
+	o->own = o->hangup = -1;
 	o->high = high;
 	o->events = *events;
 	o->arg = arg;
 	bk_buf_init(&o->buf);
-	open_anew(o);
-	o->turn = bk_timer_new(loop, end_of_turn, o);
-	o->room = bk_fd_new(loop, o->fd, 0, on_room, o);
-	if (o->turn == NULL || o->room == NULL) {
+	reopen_pipe(o);
+	o->flush_timer = bk_timer_new(loop, on_iteration_end, o);
+	o->writable = bk_fd_new(loop, o->fd, 0, on_writable, o);
+	if (o->flush_timer == NULL || o->writable == NULL) {
 		bk_outlet_free(o);
 		return (NULL);
 	}
@@ -154,14 +154,14 @@ bk_outlet_free(struct bk_outlet *o)
 {
 	if (o == NULL)
 		return;
-	bk_fd_free(o->room);
-	bk_fd_free(o->gone_watch);
+	bk_fd_free(o->writable);
+	bk_fd_free(o->hangup_watch);
 	if (o->own != -1)
 		(void)close(o->own);
-	if (o->gone != -1)
-		(void)close(o->gone);
-	if (o->turn != NULL)
-		bk_timer_free(o->turn);
+	if (o->hangup != -1)
+		(void)close(o->hangup);
+	if (o->flush_timer != NULL)
+		bk_timer_free(o->flush_timer);
 	bk_buf_fini(&o->buf);
 	free(o);
 }
@@ -176,10 +176,10 @@ void
 bk_outlet_touch(struct bk_outlet *o)
 {
 	o->was_full |= bk_outlet_full(o);
-	if (o->touched || o->error != 0)
+	if (o->flush_scheduled || o->error != 0)
 		return;
-	o->touched = true;
-	bk_timer_set(o->turn, 0);
+	o->flush_scheduled = true;
+	bk_timer_set(o->flush_timer, 0);
 }
 
 bool
@@ -237,7 +237,7 @@ bk_outlet_flush(struct bk_outlet *o)
 	write_some(o);
 	if (o->error != 0)
 		return;
-	bk_fd_want(o->room, bk_outlet_empty(o) ? 0 : BK_WRITABLE);
+	bk_fd_want(o->writable, bk_outlet_empty(o) ? 0 : BK_WRITABLE);
 	if (o->was_full && bk_buf_len(&o->buf) < o->high / 2) {
 		o->was_full = false;
 		if (o->events.drained != NULL)

@@ -177,7 +177,7 @@ test_rotation(void)
 	    "who has both keys reads what the old one sealed");
 	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
 	    "who has the new one does not");
-	is_int(only.wanted, old.keys[0].id, "and knows which is missing");
+	is_int(only.missing_id, old.keys[0].id, "and knows which is missing");
 	bk_seal_entry(&fresh, 1, 1, bytes("cd"), out);
 	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_OK,
 	    "the first one of a file seals");

@@ -56,13 +56,13 @@ pausing(struct bk_loop *loop)
 	s.pause_at = 4;
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	run_until(&s, s.frames == 4);
-	one_turn(&s);
+	run_briefly(&s);
 	is_int(s.frames, 4, "a pause keeps what was read");
 	s.pause_at = 7;
 	bk_conn_pause(s.conn, false);
 	is_int(s.frames, 4, "no frame comes inside the call that goes on");
 	run_until(&s, s.frames == 7);
-	one_turn(&s);
+	run_briefly(&s);
 	is_int(s.frames, 7, "pausing again while the rest is handed over");
 	bk_conn_pause(s.conn, false);
 	run_until(&s, s.frames == 10);
@@ -115,7 +115,7 @@ bad_starts(struct bk_loop *loop)
 
 	side_open(&s, loop, 0);
 	feed(&s, "\0\x0f\xff\xfc", 4);
-	one_turn(&s);
+	run_briefly(&s);
 	ok(!s.ended, "the longest frame is allowed");
 	side_fini(&s);
 }
@@ -131,12 +131,12 @@ drains(struct bk_loop *loop)
 	bk_buf_init(&got);
 	(void)bk_buf_put(bk_conn_out(s.conn), body, 10);
 	bk_conn_flush(s.conn);
-	one_turn(&s);
+	run_briefly(&s);
 	ok(!s.drained, "a little output is nothing to tell");
 	(void)bk_conn_out_ref(s.conn, (struct bk_bytes){body, sizeof(body)},
 	    NULL, NULL);
 	bk_conn_flush(s.conn);
-	one_turn(&s);
+	run_briefly(&s);
 	ok(!s.drained && bk_conn_queued(s.conn) > s.config.out_high,
 	    "much output waits");
 	while (!s.drained && read_some(&s, &got))

@@ -30,7 +30,7 @@ finishing(struct bk_loop *loop)
 	bk_conn_finish(s.conn);
 	bk_conn_flush(s.conn);
 	bk_conn_pause(s.conn, true);
-	one_turn(&s);
+	run_briefly(&s);
 	is_int(s.ends, 1, "later calls do nothing");
 	bk_buf_fini(&got);
 	side_fini(&s);
@@ -104,9 +104,10 @@ kept(struct bk_loop *loop, const char *input, size_t len, bool close_half,
 	feed(&s, input, len);
 	if (close_half)
 		(void)shutdown(s.peer, SHUT_WR);
-	run_until(&s, s.overs > 0);
-	one_turn(&s);
-	ok(s.overs == 1 && s.why == why && !s.ended, "input is over: %d", why);
+	run_until(&s, s.input_ends > 0);
+	run_briefly(&s);
+	ok(s.input_ends == 1 && s.why == why && !s.ended, "input is over: %d",
+	    why);
 	(void)bk_buf_put(bk_conn_out(s.conn), "late", 4);
 	bk_conn_finish(s.conn);
 	read_all(&s, &got);

@@ -16,26 +16,26 @@
 #define PAUSE (10 * BK_MS) /* at least, before a connection is made again */
 
 /* What the bookie does with a request. */
-enum manner {
-	ANSWER,    /* OK, with a body that names version and entry */
-	HOLD,      /* keep it, until told to answer */
-	BACKWARDS, /* keep them, and answer all in reverse at the fourth */
-	REFUSE,    /* answer with status */
-	BARE,      /* v3: an error without its message */
-	LEAVE,     /* close */
-	RAW,       /* send raw bytes */
-	OTHER,     /* answer OK for another entry */
+enum behavior {
+	RESPOND,     /* OK, with a body that names version and entry */
+	HOLD,        /* keep it, until told to answer */
+	BACKWARDS,   /* keep them, and answer all in reverse at the fourth */
+	REFUSE,      /* answer with status */
+	BARE,        /* v3: an error without its message */
+	DISCONNECT,  /* close */
+	RAW,         /* send raw bytes */
+	WRONG_ENTRY, /* answer OK for another entry */
 };
 
 struct bookie;
 
-struct guest {
+struct client_conn {
 	struct bookie *bookie;
 	struct bk_conn *conn;
 };
 
 struct held {
-	struct guest *guest;
+	struct client_conn *client_conn;
 	struct bk_request req;
 };
 
@@ -45,11 +45,11 @@ struct bookie {
 	struct bk_listener *listener;
 	int fd;
 	uint16_t port;
-	enum manner manner;
+	enum behavior behavior;
 	enum bk_status status;
 	struct bk_bytes raw;
-	struct guest guests[CONNS];
-	size_t nguests; /* connections so far */
+	struct client_conn conns[CONNS];
+	size_t nconns; /* connections so far */
 	unsigned requests;
 	unsigned by_version[4];
 	struct held held[8];
@@ -57,7 +57,8 @@ struct bookie {
 };
 
 static void
-answer(struct guest *g, const struct bk_request *req, enum bk_status status)
+respond(struct client_conn *g, const struct bk_request *req,
+    enum bk_status status)
 {
 	struct bk_response resp;
 	char body[64];
@@ -75,7 +76,7 @@ answer(struct guest *g, const struct bk_request *req, enum bk_status status)
 
 /* Response {header {3, operation, txnId}, status EUA} (6.3). */
 static void
-answer_bare(struct guest *g, const struct bk_request *req)
+respond_bare(struct client_conn *g, const struct bk_request *req)
 {
 	struct bk_buf *out = bk_conn_out(g->conn);
 	struct bk_buf header;
@@ -95,23 +96,24 @@ answer_bare(struct guest *g, const struct bk_request *req)
 }
 
 static void
-hold(struct guest *g, const struct bk_request *req)
+hold(struct client_conn *g, const struct bk_request *req)
 {
 	struct bookie *b = g->bookie;
 
 	b->held[b->nheld++] = (struct held){g, *req};
-	if (b->manner != BACKWARDS || b->nheld < 4)
+	if (b->behavior != BACKWARDS || b->nheld < 4)
 		return;
 	while (b->nheld > 0) {
 		b->nheld--;
-		answer(b->held[b->nheld].guest, &b->held[b->nheld].req, BK_OK);
+		respond(b->held[b->nheld].client_conn, &b->held[b->nheld].req,
+		    BK_OK);
 	}
 }
 
 static bool
 on_request(void *arg, uint8_t *payload, size_t len)
 {
-	struct guest *g = arg;
+	struct client_conn *g = arg;
 	struct bookie *b = g->bookie;
 	struct bk_request req;
 
@@ -119,38 +121,38 @@ on_request(void *arg, uint8_t *payload, size_t len)
 		return (false);
 	b->requests++;
 	b->by_version[req.version]++;
-	switch (b->manner) {
-	case ANSWER:
-		answer(g, &req, BK_OK);
+	switch (b->behavior) {
+	case RESPOND:
+		respond(g, &req, BK_OK);
 		break;
 	case HOLD:
 	case BACKWARDS:
 		hold(g, &req);
 		break;
 	case REFUSE:
-		answer(g, &req, b->status);
+		respond(g, &req, b->status);
 		break;
 	case BARE:
-		answer_bare(g, &req);
+		respond_bare(g, &req);
 		break;
-	case LEAVE:
+	case DISCONNECT:
 		return (false);
 	case RAW:
 		(void)bk_buf_put(bk_conn_out(g->conn), b->raw.data, b->raw.len);
 		bk_conn_flush(g->conn);
 		break;
-	case OTHER:
+	case WRONG_ENTRY:
 		req.entry_id++;
-		answer(g, &req, BK_OK);
+		respond(g, &req, BK_OK);
 		break;
 	}
 	return (true);
 }
 
 static void
-on_guest_end(void *arg, enum bk_conn_end why, const char *what)
+on_conn_end(void *arg, enum bk_conn_end why, const char *what)
 {
-	struct guest *g = arg;
+	struct client_conn *g = arg;
 
 	(void)why;
 	(void)what;
@@ -158,26 +160,26 @@ on_guest_end(void *arg, enum bk_conn_end why, const char *what)
 	g->conn = NULL;
 }
 
-static const struct bk_conn_config guest_config = {
+static const struct bk_conn_config conn_config = {
     .max_frame = BK_FRAME_MAX,
     .out_high = SIZE_MAX,
 };
 
-static const struct bk_conn_events guest_events = {
+static const struct bk_conn_events conn_events = {
     .frame = on_request,
-    .end = on_guest_end,
+    .end = on_conn_end,
 };
 
 static void
 on_accepted(void *arg, int fd)
 {
 	struct bookie *b = arg;
-	struct guest *g = &b->guests[b->nguests++ % CONNS];
+	struct client_conn *g = &b->conns[b->nconns++ % CONNS];
 
 	bk_conn_free(g->conn);
 	g->bookie = b;
 	g->conn =
-	    bk_conn_new(b->loop, fd, false, &guest_config, &guest_events, g);
+	    bk_conn_new(b->loop, fd, false, &conn_config, &conn_events, g);
 }
 
 static void
@@ -199,11 +201,11 @@ bookie_open(struct bookie *b, struct bk_loop *loop, const char *text)
 }
 
 static void
-bookie_drop_guests(struct bookie *b)
+bookie_drop_conns(struct bookie *b)
 {
 	for (size_t i = 0; i < CONNS; i++) {
-		bk_conn_free(b->guests[i].conn);
-		b->guests[i].conn = NULL;
+		bk_conn_free(b->conns[i].conn);
+		b->conns[i].conn = NULL;
 	}
 	b->nheld = 0;
 }
@@ -211,7 +213,7 @@ bookie_drop_guests(struct bookie *b)
 static void
 bookie_close(struct bookie *b)
 {
-	bookie_drop_guests(b);
+	bookie_drop_conns(b);
 	bk_listener_free(b->listener);
 	if (b->fd != -1)
 		(void)close(b->fd);
@@ -221,13 +223,13 @@ bookie_close(struct bookie *b)
 
 /* The client. */
 
-struct asker {
+struct client {
 	struct bk_loop *loop;
 	struct bk_env *env;
 	struct bk_peer *peer;
 	struct bookie bookie;
 	struct bk_target target;
-	unsigned answers;
+	unsigned responses;
 	unsigned enough;
 	bool done;
 	enum bk_status status; /* of the last answer */
@@ -239,7 +241,7 @@ struct asker {
 static int
 resolve(void *arg, const char *bookie_id, struct bk_target *target)
 {
-	struct asker *a = arg;
+	struct client *a = arg;
 
 	if (strcmp(bookie_id, "one") != 0)
 		return (-1);
@@ -250,20 +252,20 @@ resolve(void *arg, const char *bookie_id, struct bk_target *target)
 static void
 on_reply(void *arg, const struct bk_response *resp)
 {
-	struct asker *a = arg;
+	struct client *a = arg;
 
-	if (a->answers < 8)
-		a->order[a->answers] = resp->entry_id;
-	a->answers++;
+	if (a->responses < 8)
+		a->order[a->responses] = resp->entry_id;
+	a->responses++;
 	a->status = resp->status;
 	a->entry_id = resp->entry_id;
 	(void)snprintf(a->body, sizeof(a->body), "%.*s", (int)resp->body.len,
 	    resp->body.len > 0 ? (const char *)resp->body.data : "");
-	a->done = a->answers >= a->enough;
+	a->done = a->responses >= a->enough;
 }
 
 static void
-asker_open(struct asker *a, unsigned version, const char *listen_on)
+client_open(struct client *a, unsigned version, const char *listen_on)
 {
 	const struct bk_rpc_config config = {
 	    .version = version,
@@ -281,7 +283,7 @@ asker_open(struct asker *a, unsigned version, const char *listen_on)
 }
 
 static void
-asker_close(struct asker *a)
+client_close(struct client *a)
 {
 	bk_rpc_free(a->env);
 	bookie_close(&a->bookie);
@@ -309,24 +311,24 @@ request(enum bk_op op, int64_t entry_id)
 }
 
 static uint64_t
-ask_for(struct asker *a, const struct bk_request *req, int64_t timeout)
+send_request(struct client *a, const struct bk_request *req, int64_t timeout)
 {
 	return (a->env->ops->send(a->env, a->peer, req, timeout, on_reply, a));
 }
 
 static uint64_t
-ask(struct asker *a, enum bk_op op, int64_t entry_id)
+send_op(struct client *a, enum bk_op op, int64_t entry_id)
 {
 	struct bk_request req = request(op, entry_id);
 
-	return (ask_for(a, &req, LIMIT));
+	return (send_request(a, &req, LIMIT));
 }
 
 /* Wait for n answers more; whether they came. */
 static bool
-wait_answers(struct asker *a, unsigned n)
+await_responses(struct client *a, unsigned n)
 {
-	a->answers = 0;
+	a->responses = 0;
 	a->enough = n;
 	a->done = false;
 	return (bk_loop_run_until(a->loop, &a->done, bk_clock_now() + LIMIT));
@@ -334,16 +336,16 @@ wait_answers(struct asker *a, unsigned n)
 
 /* Ask one thing and wait; the status of the answer. */
 static enum bk_status
-asked(struct asker *a, enum bk_op op, int64_t entry_id)
+round_trip(struct client *a, enum bk_op op, int64_t entry_id)
 {
-	if (ask(a, op, entry_id) == 0 || !wait_answers(a, 1))
+	if (send_op(a, op, entry_id) == 0 || !await_responses(a, 1))
 		return (BK_NSTATUS);
 	return (a->status);
 }
 
 /* A turn each at least, however late it is. */
 static void
-some_turns(struct asker *a)
+run_briefly(struct client *a)
 {
 	bool never = false;
 
@@ -354,123 +356,124 @@ some_turns(struct asker *a)
 
 /* The bookie holds so many requests. */
 static void
-await_held(struct asker *a, size_t n)
+await_held(struct client *a, size_t n)
 {
 	int64_t limit = bk_clock_now() + LIMIT;
 
 	while (a->bookie.nheld < n && bk_clock_now() < limit)
-		some_turns(a);
+		run_briefly(a);
 }
 
 static void
 matches(unsigned version)
 {
-	struct asker a;
+	struct client a;
 	struct bookie *b = &a.bookie;
 	bool right = true;
 
-	asker_open(&a, version, "127.0.0.1:0");
-	is_int(asked(&a, BK_OP_ADD, 0), BK_OK, "v%u: an add", version);
-	is_int(asked(&a, BK_OP_READ, 3), BK_OK, "a read");
+	client_open(&a, version, "127.0.0.1:0");
+	is_int(round_trip(&a, BK_OP_ADD, 0), BK_OK, "v%u: an add", version);
+	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK, "a read");
 	is_str(a.body, version == 2 ? "v2 e3" : "v3 e3", "and its entry");
-	is_int(b->nguests, 1, "on one connection");
+	is_int(b->nconns, 1, "on one connection");
 	is_int(b->by_version[version], 2, "in this version");
 
-	b->manner = BACKWARDS;
+	b->behavior = BACKWARDS;
 	for (int i = 0; i < 4; i++)
-		(void)ask(&a, BK_OP_READ, i);
-	ok(wait_answers(&a, 4), "answers in any order");
+		(void)send_op(&a, BK_OP_READ, i);
+	ok(await_responses(&a, 4), "answers in any order");
 	for (int i = 0; i < 4; i++)
 		right = right && a.order[i] == 3 - i;
 	ok(right, "find their requests");
 
-	b->manner = ANSWER;
+	b->behavior = RESPOND;
 	for (int i = 0; i < 2000; i++)
-		(void)ask(&a, BK_OP_ADD, i);
-	ok(wait_answers(&a, 2000), "many at once");
+		(void)send_op(&a, BK_OP_ADD, i);
+	ok(await_responses(&a, 2000), "many at once");
 	is_int(a.env->ops->queued(a.env, a.peer), 0, "nothing stays queued");
-	is_int(b->nguests, 1, "still on one connection");
-	asker_close(&a);
+	is_int(b->nconns, 1, "still on one connection");
+	client_close(&a);
 }
 
 static void
 mixes_versions(void)
 {
 	struct bk_request req = request(BK_OP_READ, -1);
-	struct asker a;
+	struct client a;
 	struct bookie *b = &a.bookie;
 
-	asker_open(&a, 2, "127.0.0.1:0");
-	is_int(asked(&a, BK_OP_READ, 1), BK_OK, "v2: a read");
-	is_int(asked(&a, BK_OP_READ_LAC, 0), BK_OK, "what only v3 has");
-	is_int(asked(&a, BK_OP_BATCH_READ, 1), BK_OK, "what only v2 has");
+	client_open(&a, 2, "127.0.0.1:0");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK, "v2: a read");
+	is_int(round_trip(&a, BK_OP_READ_LAC, 0), BK_OK, "what only v3 has");
+	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK, "what only v2 has");
 	req.flags = BK_REQ_FENCE | BK_REQ_KEY;
 	req.master_key = request(BK_OP_ADD, 0).master_key;
-	ok(ask_for(&a, &req, LIMIT) != 0 && wait_answers(&a, 1) &&
+	ok(send_request(&a, &req, LIMIT) != 0 && await_responses(&a, 1) &&
 		a.status == BK_OK,
 	    "a fencing read");
 	is_str(a.body, "v3 e-1", "goes as v3");
-	is_int(b->nguests, 2, "on two connections");
-	asker_close(&a);
+	is_int(b->nconns, 2, "on two connections");
+	client_close(&a);
 
-	asker_open(&a, 3, "127.0.0.1:0");
-	is_int(asked(&a, BK_OP_BATCH_READ, 1), BK_OK, "v3: a batch read");
+	client_open(&a, 3, "127.0.0.1:0");
+	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK, "v3: a batch read");
 	req = request(BK_OP_READ, 5);
 	req.version = 2;
-	(void)ask_for(&a, &req, LIMIT);
-	ok(wait_answers(&a, 1), "a request may ask for v2");
+	(void)send_request(&a, &req, LIMIT);
+	ok(await_responses(&a, 1), "a request may ask for v2");
 	is_str(a.body, "v2 e5", "and gets it");
-	asker_close(&a);
+	client_close(&a);
 }
 
 static void
 forgets(unsigned version)
 {
 	struct bk_request req = request(BK_OP_READ, 1);
-	struct asker a;
+	struct client a;
 	uint64_t ticket;
 
-	asker_open(&a, version, "127.0.0.1:0");
-	a.bookie.manner = HOLD;
-	(void)ask_for(&a, &req, 20 * BK_MS);
-	ok(wait_answers(&a, 1), "v%u: a silent bookie", version);
+	client_open(&a, version, "127.0.0.1:0");
+	a.bookie.behavior = HOLD;
+	(void)send_request(&a, &req, 20 * BK_MS);
+	ok(await_responses(&a, 1), "v%u: a silent bookie", version);
 	is_int(a.status, BK_ETIMEOUT, "is a time-out");
 	is_int(a.entry_id, 1, "of this entry");
 	await_held(&a, 1);
-	answer(a.bookie.held[0].guest, &a.bookie.held[0].req, BK_OK);
-	ticket = ask(&a, BK_OP_READ, 2);
-	a.answers = 0;
+	respond(a.bookie.held[0].client_conn, &a.bookie.held[0].req, BK_OK);
+	ticket = send_op(&a, BK_OP_READ, 2);
+	a.responses = 0;
 	a.env->ops->cancel(a.env, ticket);
 	a.env->ops->cancel(a.env, ticket);
 	a.env->ops->cancel(a.env, 0);
-	some_turns(&a);
-	is_int(a.answers, 0, "late answers and cancelled requests are silent");
-	a.bookie.manner = ANSWER;
-	is_int(asked(&a, BK_OP_READ, 3), BK_OK, "the connection goes on");
-	is_int(a.bookie.nguests, 1, "it is the same");
-	asker_close(&a);
+	run_briefly(&a);
+	is_int(a.responses, 0,
+	    "late answers and cancelled requests are silent");
+	a.bookie.behavior = RESPOND;
+	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK, "the connection goes on");
+	is_int(a.bookie.nconns, 1, "it is the same");
+	client_close(&a);
 }
 
 /* Lose a connection that has two requests, and ask for a third thing before the
  * pause is over: when we were late, once more. */
 static bool
-lose_and_ask(struct asker *a)
+disconnect_and_send(struct client *a)
 {
 	uint64_t third = 0;
 	int64_t began;
 	bool failed;
 
-	a->bookie.manner = HOLD;
+	a->bookie.behavior = HOLD;
 	do {
 		a->env->ops->cancel(a->env, third);
 		bk_rpc_hint(a->env, "one");
-		(void)ask(a, BK_OP_READ, 1);
-		(void)ask(a, BK_OP_READ, 2);
+		(void)send_op(a, BK_OP_READ, 1);
+		(void)send_op(a, BK_OP_READ, 2);
 		await_held(a, 2);
 		began = bk_clock_now();
-		bookie_drop_guests(&a->bookie);
-		failed = wait_answers(a, 2);
-		third = ask(a, BK_OP_READ, 3);
+		bookie_drop_conns(&a->bookie);
+		failed = await_responses(a, 2);
+		third = send_op(a, BK_OP_READ, 3);
 	} while (bk_clock_now() - began >= PAUSE);
 	return (failed);
 }
@@ -478,43 +481,45 @@ lose_and_ask(struct asker *a)
 static void
 loses(void)
 {
-	struct asker a;
+	struct client a;
 	struct bookie *b = &a.bookie;
 	size_t before;
 
-	asker_open(&a, 3, "127.0.0.1:0");
-	ok(lose_and_ask(&a), "a lost connection fails what waits");
+	client_open(&a, 3, "127.0.0.1:0");
+	ok(disconnect_and_send(&a), "a lost connection fails what waits");
 	ok(a.status == BK_EUNREACHABLE && a.order[0] == 1 && a.order[1] == 2,
 	    "in order");
-	before = b->nguests;
-	ok(wait_answers(&a, 1) && a.status == BK_EUNREACHABLE,
+	before = b->nconns;
+	ok(await_responses(&a, 1) && a.status == BK_EUNREACHABLE,
 	    "a connection without answers is not made again at once");
-	is_int(b->nguests, (int64_t)before, "but only after a pause");
-	b->manner = ANSWER;
+	is_int(b->nconns, (int64_t)before, "but only after a pause");
+	b->behavior = RESPOND;
 	bk_rpc_hint(a.env, "one");
 	bk_rpc_hint(a.env, "unknown");
-	is_int(asked(&a, BK_OP_READ, 4), BK_OK, "or a hint");
-	bookie_drop_guests(b);
-	some_turns(&a);
-	is_int(asked(&a, BK_OP_READ, 5), BK_OK,
+	is_int(round_trip(&a, BK_OP_READ, 4), BK_OK, "or a hint");
+	bookie_drop_conns(b);
+	run_briefly(&a);
+	is_int(round_trip(&a, BK_OP_READ, 5), BK_OK,
 	    "one with answers is made again at once");
-	asker_close(&a);
+	client_close(&a);
 }
 
 static void
 cannot_reach(void)
 {
-	struct asker a;
+	struct client a;
 	struct bk_peer *other;
 	struct bk_request req = request(BK_OP_READ, 1);
 
-	asker_open(&a, 3, free_loopback_address());
+	client_open(&a, 3, free_loopback_address());
 	bookie_close(&a.bookie);
-	is_int(asked(&a, BK_OP_READ, 1), BK_EUNREACHABLE, "nobody listens");
-	is_int(asked(&a, BK_OP_READ, 1), BK_EUNREACHABLE, "nor in the pause");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_EUNREACHABLE,
+	    "nobody listens");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_EUNREACHABLE,
+	    "nor in the pause");
 	other = a.env->ops->peer(a.env, "other");
 	ok(a.env->ops->send(a.env, other, &req, LIMIT, on_reply, &a) != 0 &&
-		wait_answers(&a, 1) && a.status == BK_EUNREACHABLE,
+		await_responses(&a, 1) && a.status == BK_EUNREACHABLE,
 	    "a bookie that is not registered");
 	ok(other == a.env->ops->peer(a.env, "other"), "a peer is made once");
 	is_str(a.env->ops->peer_id(other), "other", "and keeps its id");
@@ -522,51 +527,53 @@ cannot_reach(void)
 		a.env->ops->peer(a.env, "a/b") == NULL &&
 		a.env->ops->peer(a.env, "a b") == NULL,
 	    "a malformed id is no peer");
-	asker_close(&a);
+	client_close(&a);
 }
 
 static void
 breaks(const char *what, const void *raw, size_t len, enum bk_status want)
 {
-	struct asker a;
+	struct client a;
 
-	asker_open(&a, 3, "127.0.0.1:0");
-	a.bookie.manner = RAW;
+	client_open(&a, 3, "127.0.0.1:0");
+	a.bookie.behavior = RAW;
 	a.bookie.raw = (struct bk_bytes){raw, len};
-	(void)ask(&a, BK_OP_READ, 1);
-	(void)ask(&a, BK_OP_READ, 2);
-	ok(wait_answers(&a, 2), "%s end the connection", what);
+	(void)send_op(&a, BK_OP_READ, 1);
+	(void)send_op(&a, BK_OP_READ, 2);
+	ok(await_responses(&a, 2), "%s end the connection", what);
 	is_int(a.status, want, "with the right name");
-	is_int(asked(&a, BK_OP_READ, 3), want, "also in the pause");
-	asker_close(&a);
+	is_int(round_trip(&a, BK_OP_READ, 3), want, "also in the pause");
+	client_close(&a);
 }
 
 static void
 refuses(void)
 {
-	struct asker a;
+	struct client a;
 	struct bookie *b = &a.bookie;
 
-	asker_open(&a, 3, "127.0.0.1:0");
-	b->manner = REFUSE;
+	client_open(&a, 3, "127.0.0.1:0");
+	b->behavior = REFUSE;
 	b->status = BK_EFENCED;
-	is_int(asked(&a, BK_OP_ADD, 1), BK_EFENCED, "a refusal is passed on");
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EFENCED,
+	    "a refusal is passed on");
 	b->status = BK_EUA;
-	is_int(asked(&a, BK_OP_ADD, 1), BK_EUA, "so is a wrong password");
-	is_int(asked(&a, BK_OP_READ, 1), BK_ESASL,
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EUA, "so is a wrong password");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_ESASL,
 	    "where none is involved it is a login that is missing");
-	b->manner = BARE;
-	is_int(asked(&a, BK_OP_ADD, 1), BK_ESASL,
+	b->behavior = BARE;
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_ESASL,
 	    "and where the answer has no message");
-	b->manner = OTHER;
-	is_int(asked(&a, BK_OP_ADD, 1), BK_EPROTO,
+	b->behavior = WRONG_ENTRY;
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EPROTO,
 	    "an add of another entry is no answer");
-	asker_close(&a);
+	client_close(&a);
 
-	asker_open(&a, 3, "127.0.0.1:0");
-	a.bookie.manner = LEAVE;
-	is_int(asked(&a, BK_OP_ADD, 1), BK_EUNREACHABLE, "a bookie that left");
-	asker_close(&a);
+	client_open(&a, 3, "127.0.0.1:0");
+	a.bookie.behavior = DISCONNECT;
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EUNREACHABLE,
+	    "a bookie that left");
+	client_close(&a);
 }
 
 static void
@@ -574,23 +581,23 @@ bounds(void)
 {
 	static uint8_t big[BK_FRAME_MAX];
 	struct bk_request req = request(BK_OP_ADD, 1);
-	struct asker a;
+	struct client a;
 	int sent = 0;
 
-	asker_open(&a, 3, "127.0.0.1:0");
+	client_open(&a, 3, "127.0.0.1:0");
 	req.body = (struct bk_bytes){big, sizeof(big)};
 	errno = 0;
-	ok(ask_for(&a, &req, LIMIT) == 0 && errno == EMSGSIZE,
+	ok(send_request(&a, &req, LIMIT) == 0 && errno == EMSGSIZE,
 	    "an entry over the limit");
 	req.body.len = 100000;
 	errno = 0;
-	while (ask_for(&a, &req, LIMIT) != 0 && sent < 100)
+	while (send_request(&a, &req, LIMIT) != 0 && sent < 100)
 		sent++;
 	ok(sent == 10 && errno == EAGAIN, "a full queue");
 	is_int(a.env->ops->queued(a.env, a.peer) / 100000, 10, "is counted");
-	a.answers = 0;
-	asker_close(&a);
-	is_int(a.answers, 0, "closing forgets what waits");
+	a.responses = 0;
+	client_close(&a);
+	is_int(a.responses, 0, "closing forgets what waits");
 }
 
 static void
@@ -598,16 +605,16 @@ over_unix(void)
 {
 	char dir[] = "/tmp/rpc-XXXXXX";
 	char text[64];
-	struct asker a;
+	struct client a;
 
 	if (mkdtemp(dir) == NULL)
 		return;
 	(void)snprintf(text, sizeof(text), "unix:%s/s", dir);
-	asker_open(&a, 3, text);
+	client_open(&a, 3, text);
 	a.target = (struct bk_target){.kind = BK_TARGET_UNIX,
 	    .host = text + strlen("unix:")};
-	is_int(asked(&a, BK_OP_READ, 1), BK_OK, "over a Unix socket");
-	asker_close(&a);
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK, "over a Unix socket");
+	client_close(&a);
 	(void)unlink(text + strlen("unix:"));
 	(void)rmdir(dir);
 }

@@ -9,7 +9,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define PATIENCE 20 /* seconds, until SIGALRM ends a test that hangs */
+#define TIMEOUT 20 /* seconds, until SIGALRM ends a test that hangs */
 
 static int
 add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
@@ -57,7 +57,7 @@ test_late_signal(void)
 	bk_feed_run(f);
 	(void)raise(SIGTERM);
 	(void)signal(SIGALRM, SIG_DFL);
-	(void)alarm(PATIENCE);
+	(void)alarm(TIMEOUT);
 	is_int(bk_feed_settle(f), EX_UNAVAILABLE,
 	    "TERM behind the end of the loop ends the wait for the rest");
 	is_int(bk_feed_signal(f), 0, "and leads to an exit status");

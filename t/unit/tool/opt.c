@@ -58,7 +58,7 @@ parse(const char *const *argv)
 
 #define PARSE(...) parse((const char *[]){"prog", __VA_ARGS__, NULL})
 
-static char said[4096];
+static char output[4096];
 
 /* Parses a line in a child, whose exit status is returned, and its output in
  * said. */
@@ -81,9 +81,9 @@ child(int fd, const char *const *argv)
 		_exit(99);
 	}
 	close(ends[1]);
-	while ((got = read(ends[0], said + n, sizeof(said) - 1 - n)) > 0)
+	while ((got = read(ends[0], output + n, sizeof(output) - 1 - n)) > 0)
 		n += (size_t)got;
-	said[n] = '\0';
+	output[n] = '\0';
 	close(ends[0]);
 	waitpid(pid, &status, 0);
 	return (WIFEXITED(status) ? WEXITSTATUS(status) : -1);
@@ -139,11 +139,12 @@ test_order(void)
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "# x\nwidnow 7\n", 13, 0) < 0)
 		abort();
 	is_int(CHILD(2, "-C", file), EX_CONFIG, "an unknown name is 78");
-	ok(strstr(said, ":2: widnow: unknown setting\n") != NULL, "%s", said);
+	ok(strstr(output, ":2: widnow: unknown setting\n") != NULL, "%s",
+	    output);
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "window x\n", 9, 0) < 0)
 		abort();
 	is_int(CHILD(2, "-C", file), EX_CONFIG, "and so is a bad value");
-	ok(strstr(said, ":1: window: is not a size") != NULL, "%s", said);
+	ok(strstr(output, ":1: window: is not a size") != NULL, "%s", output);
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "null\n", 5, 0) < 0)
 		abort();
 	is_int(CHILD(2, "-C", file), EX_CONFIG, "and what is for lines only");
@@ -156,7 +157,7 @@ static void
 refuses(const char *want, const char *const *argv)
 {
 	is_int(child(2, argv), EX_USAGE, "64");
-	is_str(said, want, "in two lines");
+	is_str(output, want, "in two lines");
 }
 
 #define REFUSES(want, ...) \
@@ -184,16 +185,16 @@ static void
 test_answers(void)
 {
 	is_int(CHILD(1, "--help"), 0, "--help is fine");
-	ok(strncmp(said, "usage: prog [-0] NAME\nDoes it.\n", 31) == 0 &&
-		strstr(said, "--window BYTES") != NULL &&
-		strstr(said, "  three\n") != NULL,
+	ok(strncmp(output, "usage: prog [-0] NAME\nDoes it.\n", 31) == 0 &&
+		strstr(output, "--window BYTES") != NULL &&
+		strstr(output, "  three\n") != NULL,
 	    "and helps");
 	is_int(CHILD(1, "-V"), 0, "--version is fine");
-	ok(strncmp(said, "prog ", 5) == 0, "and names it");
+	ok(strncmp(output, "prog ", 5) == 0, "and names it");
 	is_int(CHILD(1, "--complete"), 0, "words for completion");
-	ok(strstr(said, "--window\tBYTES\n") != NULL, "with their values");
+	ok(strstr(output, "--window\tBYTES\n") != NULL, "with their values");
 	is_int(CHILD(2, "-h"), 0, "nothing of it");
-	is_str(said, "", "on standard error");
+	is_str(output, "", "on standard error");
 }
 
 static void

@@ -13,7 +13,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define PATIENCE (20 * BK_SECOND)
+#define TIMEOUT (20 * BK_SECOND)
 
 static int terminal; /* the side that a person sees */
 static struct bk_loop *loop;
@@ -47,7 +47,7 @@ static const char *
 screen(const char *end)
 {
 	static char text[4096];
-	int64_t due = bk_clock_now() + PATIENCE;
+	int64_t due = bk_clock_now() + TIMEOUT;
 	bool never = false;
 	size_t len = 0;
 

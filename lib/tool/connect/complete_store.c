@@ -1,5 +1,5 @@
 /*
- * words_store.c - lists named logs, ledgers and bookies from the metadata
+ * complete_store.c - lists named logs, ledgers and bookies from the metadata
  * store, for shell completion.
  */
 #include "tool/opt/complete.h"
@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 /* The state of the one metadata query that is in progress. */
-struct question {
+struct query {
 	struct bk_session *session;
 	bool done;
 };
@@ -20,14 +20,14 @@ struct question {
 static void
 on_done(void *arg, enum bk_status status)
 {
-	struct question *q = arg;
+	struct query *q = arg;
 
 	(void)status; /* Completion does not report errors. */
 	q->done = true;
 }
 
 static void
-wait_for(struct question *q)
+wait_for(struct query *q)
 {
 	(void)bk_loop_run_until(q->session->loop, &q->done, BK_FOREVER);
 	q->done = false;
@@ -65,7 +65,7 @@ bk_words_of_store(const struct bk_program *p, unsigned kinds)
 {
 	struct bk_session_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
-	struct question q = {0};
+	struct query q = {0};
 
 	(void)p;
 	if (bk_session_open(&config, &q.session) != BK_OK)

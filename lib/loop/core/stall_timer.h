@@ -1,20 +1,20 @@
 /*
- * guard.h - a timer that detects a transfer that makes no progress.
+ * stall_timer.h - a timer that detects a transfer that makes no progress.
  *
  * Starting the timer records a progress counter. When the timer fires, the
  * owner's callback clears running and compares the counter with mark. It then
  * reports a stall or restarts the timer. This avoids resetting a timer for
  * every read or write.
  */
-#ifndef BK_GUARD_H
-#define BK_GUARD_H
+#ifndef BK_STALL_TIMER_H
+#define BK_STALL_TIMER_H
 
 #include "loop/core/loop.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct bk_guard {
+struct bk_stall_timer {
 	struct bk_timer *timer;
 	int64_t timeout; /* In nanoseconds; 0 disables the timer. */
 	uint64_t mark;   /* The progress counter when the timer started. */
@@ -25,12 +25,12 @@ struct bk_guard {
  * Create the timer, which calls due(arg) when it fires. The caller must free
  * its timer member. Returns 0, or -1 with errno.
  */
-int bk_guard_init(struct bk_guard *g, struct bk_loop *loop, int64_t timeout,
-    bk_timer_cb *due, void *arg);
+int bk_stall_timer_init(struct bk_stall_timer *g, struct bk_loop *loop,
+    int64_t timeout, bk_timer_cb *due, void *arg);
 /*
  * Record the progress counter and start the timer, unless it is running or
  * disabled.
  */
-void bk_guard_start(struct bk_guard *g, uint64_t progress);
+void bk_stall_timer_start(struct bk_stall_timer *g, uint64_t progress);
 
 #endif

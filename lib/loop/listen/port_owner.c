@@ -1,9 +1,9 @@
 /*
- * owner.c - finds the process that listens on a TCP port. /proc/net/tcp gives
+ * port_owner.c - finds the process that listens on a TCP port. /proc/net/tcp gives
  * the socket's inode, which is then searched for among the descriptors of all
  * processes.
  */
-#include "loop/listen/owner.h"
+#include "loop/listen/port_owner.h"
 
 #include <bsd/stdlib.h>
 #include <dirent.h>
@@ -73,7 +73,7 @@ bk_port_owner(uint16_t port)
 {
 	char target[64];
 	uint64_t inode;
-	const char *wrong;
+	const char *parse_error;
 	struct dirent *e;
 	pid_t owner = 0;
 	pid_t pid;
@@ -89,8 +89,8 @@ bk_port_owner(uint16_t port)
 	if (proc == NULL)
 		return (0);
 	while (owner == 0 && (e = readdir(proc)) != NULL) {
-		pid = (pid_t)strtonum(e->d_name, 1, INT32_MAX, &wrong);
-		if (wrong == NULL && has_socket(e->d_name, target))
+		pid = (pid_t)strtonum(e->d_name, 1, INT32_MAX, &parse_error);
+		if (parse_error == NULL && has_socket(e->d_name, target))
 			owner = pid;
 	}
 	(void)closedir(proc);

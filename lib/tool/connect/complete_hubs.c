@@ -1,5 +1,5 @@
 /*
- * words_hubs.c - queries the running hubs for topic names, for shell
+ * complete_hubs.c - queries the running hubs for topic names, for shell
  * completion.
  */
 #include "tool/opt/complete.h"
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct question {
+struct query {
 	struct bk_hubs *hubs;
 	struct bk_buf answer;
 	bool done;
@@ -21,7 +21,7 @@ struct question {
 static void
 on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
-	struct question *q = arg;
+	struct query *q = arg;
 
 	if (status == BK_OK && r->answer.len > 0)
 		(void)bk_buf_put(&q->answer, r->answer.data, r->answer.len);
@@ -30,7 +30,7 @@ on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
 
 /* Send a query and wait for the response body, which is empty on failure. */
 static struct bk_bytes
-ask(struct question *q, const char *address, const struct bk_hub_request *r)
+send_query(struct query *q, const char *address, const struct bk_hub_request *r)
 {
 	q->done = false;
 	bk_buf_consume(&q->answer, bk_buf_len(&q->answer));
@@ -59,14 +59,15 @@ offer_page(struct bk_bytes names)
 
 /* Offer all topics of one hub, which lists them in pages. */
 static void
-offer_of(struct question *q, const char *address)
+offer_hub_topics(struct query *q, const char *address)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .send_query = BK_ASK_TOPICS};
 	struct bk_hub_topics_page page;
 
 	do {
-		if (bk_hub_topics_page_decode(ask(q, address, &r), &page) !=
-		    BK_OK)
+		if (bk_hub_topics_page_decode(send_query(q, address, &r),
+			&page) != BK_OK)
 			return;
 		offer_page(page.names);
 		r.shard = page.shard;
@@ -75,24 +76,25 @@ offer_of(struct question *q, const char *address)
 }
 
 static void
-offer_topics(struct question *q)
+offer_topics(struct query *q)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .send_query = BK_ASK_OWNERS};
 	struct bk_hub_owners owners;
 	char *hubs, *rest, *address;
 
-	if (bk_hub_owners_decode(ask(q, NULL, &r), &owners) != BK_OK)
+	if (bk_hub_owners_decode(send_query(q, NULL, &r), &owners) != BK_OK)
 		return;
 	rest = hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
 	while ((address = strsep(&rest, "\n")) != NULL)
 		if (*address != '\0')
-			offer_of(q, address);
+			offer_hub_topics(q, address);
 	free(hubs);
 }
 
 /* Return whether the local hub is running. Completion must not start it. */
 static bool
-own_hub_runs(void)
+local_hub_is_running(void)
 {
 	struct bk_local local = {.hub = true};
 	bool runs = bk_local_open(&local, false) == BK_OK &&
@@ -109,12 +111,13 @@ bk_words_of_hubs(const struct bk_program *p, unsigned kinds)
 	struct bk_hubs_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
 	const struct bk_hub_events events = {0};
-	struct question q = {0};
+	struct query q = {0};
 
 	if (hub != NULL)
 		config.hub = *(const char **)hub->value;
 	if ((kinds & BK_WORDS_TOPICS) == 0 ||
-	    (config.hub == NULL && config.cluster == NULL && !own_hub_runs()))
+	    (config.hub == NULL && config.cluster == NULL &&
+		!local_hub_is_running()))
 		return;
 	if (bk_hubs_open(&config, &events, NULL, &q.hubs) != BK_OK)
 		return;

@@ -1,6 +1,6 @@
-/* owner.h - finds the owner of a TCP port, for the "address in use" message. */
-#ifndef BK_OWNER_H
-#define BK_OWNER_H
+/* port_owner.h - finds the owner of a TCP port, for the "address in use" message. */
+#ifndef BK_PORT_OWNER_H
+#define BK_PORT_OWNER_H
 
 #include <stdint.h>
 #include <sys/types.h>

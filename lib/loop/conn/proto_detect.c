@@ -1,5 +1,5 @@
-/* stray.c - recognizes the first bytes of TLS and HTTP traffic. */
-#include "loop/conn/stray.h"
+/* proto_detect.c - recognizes the first bytes of TLS and HTTP traffic. */
+#include "loop/conn/proto_detect.h"
 
 #include "base/buf.h"
 
@@ -18,19 +18,19 @@ is_http(const uint8_t head[4])
 }
 
 bool
-bk_stray_tell(const uint8_t head[4], char text[BK_STRAY_TEXT])
+bk_proto_detect(const uint8_t head[4], char text[BK_PROTO_DETECT_TEXT])
 {
 	bool is_tls = (head[0] == TLS_ALERT || head[0] == TLS_HANDSHAKE) &&
 	    head[1] == TLS_MAJOR;
 
 	if (is_tls)
-		(void)snprintf(text, BK_STRAY_TEXT,
+		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "the peer uses TLS, which is not supported");
 	else if (is_http(head))
-		(void)snprintf(text, BK_STRAY_TEXT,
+		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "wrong protocol: the peer uses HTTP");
 	else
-		(void)snprintf(text, BK_STRAY_TEXT,
+		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "the peer announced an oversized frame of %" PRIu32 " "
 		    "bytes",
 		    bk_be32_get(head));

@@ -1,8 +1,8 @@
 /*
- * usage.c - reads process metrics from getrusage() and /proc/self. Metrics that
+ * process_metrics.c - reads process metrics from getrusage() and /proc/self. Metrics that
  * cannot be read are omitted.
  */
-#include "daemon/usage.h"
+#include "daemon/process_metrics.h"
 
 #include "env/env.h"
 
@@ -74,7 +74,7 @@ out:
  * set.
  */
 static uint64_t
-started(void)
+start_time(void)
 {
 	static uint64_t at;
 	FILE *f = fopen("/proc/self/stat", "re");
@@ -97,12 +97,12 @@ started(void)
 }
 
 void
-bk_usage_metrics(struct bk_metrics *m)
+bk_process_metrics(struct bk_metrics *m)
 {
 	bk_metrics_prefix(m, "process");
 	put_time(m);
 	put_memory(m);
 	put_descriptors(m);
 	bk_metrics_gauge(m, "start_time_seconds",
-	    "When it was started, since 1970.", started());
+	    "When it was started, since 1970.", start_time());
 }
