@@ -61,8 +61,7 @@ offer_page(struct bk_bytes names)
 static void
 offer_hub_topics(struct query *q, const char *address)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .send_query = BK_ASK_TOPICS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
 	struct bk_hub_topics_page page;
 
 	do {
@@ -78,8 +77,7 @@ offer_hub_topics(struct query *q, const char *address)
 static void
 offer_topics(struct query *q)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .send_query = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
 	struct bk_hub_owners owners;
 	char *hubs, *rest, *address;
 

@@ -71,9 +71,12 @@ struct bk_feed_ops {
 
 struct bk_feed;
 
-/* Create a feed and catch signals. Until bk_feed_start() or bk_feed_opened(), a
- * signal saves the input and ends the process. spec is kept by reference and ops
- * is copied. Returns 0, or an exit status after logging an error. */
+/*
+ * Create the state of a run, and catch signals. Until bk_feed_start() or
+ * bk_feed_opened(), a signal saves the input and ends the process. spec is kept
+ * by reference and ops is copied. Returns 0, or an exit status after logging an
+ * error.
+ */
 int bk_feed_new(const struct bk_feed_spec *spec, const struct bk_feed_ops *ops,
     void *arg, struct bk_feed **feed);
 void bk_feed_free(struct bk_feed *f);
@@ -82,7 +85,7 @@ void bk_feed_free(struct bk_feed *f);
  * file. This covers start-up steps that exit on failure. */
 void bk_feed_save_at_exit(const struct bk_feed_spec *spec);
 
-/* Attach the feed to the loop. Returns 0, or -1 with errno. */
+/* Attach the run to the loop. Returns 0, or -1 with errno. */
 int bk_feed_start(struct bk_feed *f, struct bk_loop *loop);
 /*
  * Report the result of opening the target. With BK_OK, items start to flow.

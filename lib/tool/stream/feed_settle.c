@@ -233,7 +233,7 @@ bk_feed_settle(struct bk_feed *f)
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 
-/* Start-up failures before a feed exists. */
+/* Start-up failures before bk_feed_new(). */
 
 static const struct bk_feed_spec *exit_spec;
 

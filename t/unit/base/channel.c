@@ -1,6 +1,6 @@
 /*
- * channel.c - encrypted channels: the published vector of the handshake, and
- * what becomes of every byte that is altered on its way.
+ * channel.c - tests encrypted channels against published vectors and with
+ * modified messages.
  */
 #include "crypto/channel.h"
 #include "t/lib/golden.h"
@@ -11,7 +11,10 @@
 
 #define TEXT "a ledger entry nobody else reads"
 
-/* Random bytes as the test wants them: what was given, then a counter. */
+/*
+ * A deterministic random source: it returns the bytes in given, and then a
+ * counter.
+ */
 
 static const uint8_t *given;
 static size_t given_len;
@@ -50,7 +53,7 @@ static struct randombytes_implementation chosen = {
     .buf = random_bytes,
 };
 
-/* The published vector. */
+/* The published Noise test vector. */
 
 static uint8_t *
 value(char **lines, const char *name, size_t nth, size_t *len)
@@ -72,7 +75,10 @@ set_pair(char **lines, const char *name, struct bk_noise_pair *pair)
 	free(secret);
 }
 
-/* One message from one to the other: the published bytes, and read again. */
+/*
+ * Check that one side writes the published message and that the other side
+ * reads it.
+ */
 static void
 check_message(char **lines, size_t nth, struct bk_noise *from,
     struct bk_noise *to)
@@ -90,14 +96,17 @@ check_message(char **lines, size_t nth, struct bk_noise *from,
 	is_mem(out, len, message, nmessage, "message %zu is as published", nth);
 	ok(bk_noise_read(to, (struct bk_bytes){message, nmessage}, got,
 	       &ngot) == 0,
-	    "message %zu is taken", nth);
-	is_mem(got, ngot, payload, npayload, "with its payload");
+	    "message %zu is accepted", nth);
+	is_mem(got, ngot, payload, npayload, "the payload matches");
 	free(payload);
 	free(message);
 	free(fresh);
 }
 
-/* What follows the handshake in the vector is sealed by Noise's own rule. */
+/*
+ * Check a derived key by encrypting a transport message of the vector as Noise
+ * specifies.
+ */
 static void
 check_key(char **lines, size_t nth, const uint8_t key[BK_NOISE_KEY])
 {
@@ -116,7 +125,7 @@ check_key(char **lines, size_t nth, const uint8_t key[BK_NOISE_KEY])
 }
 
 static void
-published_vector(void)
+test_noise_vector(void)
 {
 	char **lines = golden_lines("noise.txt");
 	struct bk_noise_pair init, resp;
@@ -127,6 +136,7 @@ published_vector(void)
 	size_t len;
 	uint8_t *name = value(lines, "prologue", 0, &prologue.len), *hash;
 
+	tap_case("the handshake reproduces the published Noise test vector");
 	prologue.data = name;
 	set_pair(lines, "init_static", &init);
 	set_pair(lines, "resp_static", &resp);
@@ -136,7 +146,8 @@ published_vector(void)
 	check_message(lines, 1, &b, &a);
 	check_message(lines, 2, &a, &b);
 	hash = value(lines, "hash", 0, &len);
-	is_mem(a.hash, sizeof(a.hash), hash, len, "all that was said");
+	is_mem(a.hash, sizeof(a.hash), hash, len,
+	    "the transcript hash matches");
 	bk_noise_split(&a, a_sends, a_takes);
 	bk_noise_split(&b, b_sends, b_takes);
 	check_key(lines, 3, b_sends);
@@ -149,11 +160,11 @@ published_vector(void)
 	golden_free(lines);
 }
 
-/* Two ends, and the messages between them. */
+/* Tests with both ends of a channel. */
 
 struct ends {
 	struct bk_identity ids[2];
-	struct bk_channel *c[2]; /* the initiator's, the responder's */
+	struct bk_channel *c[2]; /* The initiator and the responder. */
 };
 
 static void
@@ -175,10 +186,12 @@ ends_fini(struct ends *e)
 	bk_channel_free(e->c[1]);
 }
 
-/* Carry out the handshake; byte at of message bad is altered. Returns how many
- * messages were taken of four. */
+/*
+ * Run the handshake, flipping a bit in byte "at" of message number "bad".
+ * Returns how many of the four messages were accepted.
+ */
 static unsigned
-shake(struct ends *e, unsigned bad, size_t at)
+handshake(struct ends *e, unsigned bad, size_t at)
 {
 	uint8_t message[2][BK_HANDSHAKE_MAX];
 	struct bk_bytes in = {NULL, 0};
@@ -198,53 +211,61 @@ shake(struct ends *e, unsigned bad, size_t at)
 }
 
 static void
-both_know_each_other(void)
+test_authentication(void)
 {
 	struct ends e;
 
+	tap_case("the handshake authenticates both sides");
 	ends_init(&e, "bookie", "bookie");
 	ok(bk_channel_peer(e.c[0]) == NULL && !bk_channel_sends(e.c[0]),
-	    "nobody is known before");
-	is_int(shake(&e, 4, 0), 4, "a handshake of four messages");
+	    "the peer is unknown before the handshake");
+	is_int(handshake(&e, 4, 0), 4, "all four messages are accepted");
 	ok(memcmp(bk_channel_peer(e.c[0]), e.ids[1].public, BK_PUBLIC_KEY) ==
 		    0 &&
 		memcmp(bk_channel_peer(e.c[1]), e.ids[0].public,
 		    BK_PUBLIC_KEY) == 0,
-	    "each proves its key to the other");
+	    "each side has the other's public key");
 	ends_fini(&e);
+
+	tap_case("the handshake fails between different protocols");
 	ends_init(&e, "bookie", "hub");
-	is_int(shake(&e, 4, 0), 1, "no handshake between two protocols");
+	is_int(handshake(&e, 4, 0), 1, "the second message is rejected");
 	ends_fini(&e);
 }
 
-/* The first message has no proof of its own: its change shows in the second. */
+/*
+ * The first message is not authenticated, so a change to it is detected only in
+ * the second.
+ */
 static void
-altered_handshake(void)
+test_modified_handshake(void)
 {
 	static const size_t sizes[4] = {32, 128, 137, 41};
 	struct ends e;
 	size_t taken = 0, at;
 	unsigned n;
 
+	tap_case("the handshake fails if any byte is modified");
 	for (n = 0; n < 4; n++)
 		for (at = 0; at < sizes[n]; at++) {
 			ends_init(&e, "bookie", "bookie");
-			if (shake(&e, n, at) != (n == 0 ? 1 : n))
+			if (handshake(&e, n, at) != (n == 0 ? 1 : n))
 				taken++;
 			ends_fini(&e);
 		}
-	is_int(taken, 0, "no altered byte of a handshake is taken");
+	is_int(taken, 0, "number of modifications not detected");
 }
 
 static size_t
-seal(struct bk_channel *c, const char *text, uint8_t *batch)
+encrypt_text(struct bk_channel *c, const char *text, uint8_t *batch)
 {
 	memcpy(batch + BK_BATCH_HEAD, text, strlen(text));
 	return (bk_channel_seal(c, batch, strlen(text)));
 }
 
 static bool
-opens(struct bk_channel *c, const uint8_t *batch, size_t len, const char *text)
+decrypts_to(struct bk_channel *c, const uint8_t *batch, size_t len,
+    const char *text)
 {
 	uint8_t copy[BK_BATCH_HEAD + 64 + BK_BATCH_TAIL];
 	struct bk_bytes plain;
@@ -256,63 +277,73 @@ opens(struct bk_channel *c, const uint8_t *batch, size_t len, const char *text)
 }
 
 static void
-altered_batch(void)
+test_modified_batch(void)
 {
 	uint8_t batch[BK_BATCH_HEAD + sizeof(TEXT) + BK_BATCH_TAIL];
 	size_t len = BK_BATCH_HEAD + strlen(TEXT) + BK_BATCH_TAIL, at;
 	size_t taken = 0;
 	struct ends e;
 
+	tap_case("a modified or truncated batch is rejected");
 	for (at = 4; at <= len; at++) {
 		ends_init(&e, "hub", "hub");
-		(void)shake(&e, 4, 0);
-		(void)seal(e.c[0], TEXT, batch);
+		(void)handshake(&e, 4, 0);
+		(void)encrypt_text(e.c[0], TEXT, batch);
 		if (at < len)
 			batch[at] ^= 0x80;
-		if (opens(e.c[1], batch, at < len ? len : len - 1, TEXT))
+		if (decrypts_to(e.c[1], batch, at < len ? len : len - 1, TEXT))
 			taken++;
 		ends_fini(&e);
 	}
-	is_int(taken, 0, "no batch with a byte altered or cut off is taken");
+	is_int(taken, 0, "number of invalid batches accepted");
 }
 
 static void
-order_of_batches(void)
+test_batch_order(void)
 {
 	uint8_t first[128], second[128];
 	struct ends e;
 	size_t n, m;
 
+	tap_case("repeated, missing and reflected batches are rejected");
 	ends_init(&e, "hub", "hub");
-	(void)shake(&e, 4, 0);
-	n = seal(e.c[0], "one", first);
-	m = seal(e.c[0], "two", second);
-	ok(memmem(first, n, "one", 3) == NULL, "what is sealed is not plain");
-	ok(opens(e.c[1], first, n, "one") && opens(e.c[1], second, m, "two"),
-	    "batches in order are taken");
-	ok(!opens(e.c[1], second, m, "two"), "a repeated one is not");
-	n = seal(e.c[0], "one", first);
-	ok(!opens(e.c[1], first, n, "one"), "and nothing after that");
+	(void)handshake(&e, 4, 0);
+	n = encrypt_text(e.c[0], "one", first);
+	m = encrypt_text(e.c[0], "two", second);
+	ok(memmem(first, n, "one", 3) == NULL,
+	    "the ciphertext does not contain the plaintext");
+	ok(decrypts_to(e.c[1], first, n, "one") &&
+		decrypts_to(e.c[1], second, m, "two"),
+	    "batches in order are accepted");
+	ok(!decrypts_to(e.c[1], second, m, "two"),
+	    "a repeated batch is rejected");
+	n = encrypt_text(e.c[0], "one", first);
+	ok(!decrypts_to(e.c[1], first, n, "one"),
+	    "the channel stays unusable after an error");
 	ends_fini(&e);
 
 	ends_init(&e, "hub", "hub");
-	(void)shake(&e, 4, 0);
-	(void)seal(e.c[0], "one", first);
-	m = seal(e.c[0], "two", second);
-	ok(!opens(e.c[1], second, m, "two"), "one that was left out is missed");
+	(void)handshake(&e, 4, 0);
+	(void)encrypt_text(e.c[0], "one", first);
+	m = encrypt_text(e.c[0], "two", second);
+	ok(!decrypts_to(e.c[1], second, m, "two"),
+	    "a missing batch is detected");
 	ends_fini(&e);
 
 	ends_init(&e, "hub", "hub");
-	(void)shake(&e, 4, 0);
-	n = seal(e.c[0], "one", first);
-	ok(!opens(e.c[0], first, n, "one"), "none is its sender's");
+	(void)handshake(&e, 4, 0);
+	n = encrypt_text(e.c[0], "one", first);
+	ok(!decrypts_to(e.c[0], first, n, "one"),
+	    "a batch reflected to its sender is rejected");
 	ends_fini(&e);
 }
 
-/* The vectors of bk-wire(7): its literal lines "NAME  HEX", some of them with
- * more hex on the next. Returns how many bytes there are. */
+/*
+ * Read a test vector from bk-wire(7). It is a line "NAME HEX", possibly
+ * continued on indented lines. Returns its length in bytes.
+ */
 static size_t
-page_bytes(char **lines, const char *name, uint8_t *out, size_t max)
+manual_bytes(char **lines, const char *name, uint8_t *out, size_t max)
 {
 	size_t n = 0, len = 0;
 	bool mine = false;
@@ -334,10 +365,10 @@ page_bytes(char **lines, const char *name, uint8_t *out, size_t max)
 }
 
 static void
-is_page(char **lines, const char *name, const uint8_t *got, size_t len)
+check_vector(char **lines, const char *name, const uint8_t *got, size_t len)
 {
 	uint8_t want[256];
-	size_t n = page_bytes(lines, name, want, sizeof(want));
+	size_t n = manual_bytes(lines, name, want, sizeof(want));
 
 	if (!is_mem(got, len, want, n, "%s is as in bk-wire(7)", name))
 		for (size_t i = 0; i < len; i++)
@@ -346,7 +377,7 @@ is_page(char **lines, const char *name, const uint8_t *got, size_t len)
 }
 
 static void
-vectors_of_page(void)
+test_manual_vectors(void)
 {
 	static const char *const names[] = {"message-1", "message-2",
 	    "message-3", "message-4"};
@@ -356,6 +387,7 @@ vectors_of_page(void)
 	struct ends e;
 	size_t len, i;
 
+	tap_case("the channel reproduces the test vectors in bk-wire(7)");
 	for (i = 0; i < sizeof(count); i++)
 		count[i] = (uint8_t)i;
 	given = count;
@@ -367,23 +399,23 @@ vectors_of_page(void)
 		bk_channel_free(e.c[i]);
 		e.c[i] = bk_channel_new(i == 0, &e.ids[i], "bookie");
 	}
-	is_page(lines, "initiator", e.ids[0].public, BK_PUBLIC_KEY);
-	is_page(lines, "responder", e.ids[1].public, BK_PUBLIC_KEY);
+	check_vector(lines, "initiator", e.ids[0].public, BK_PUBLIC_KEY);
+	check_vector(lines, "responder", e.ids[1].public, BK_PUBLIC_KEY);
 	for (i = 0; i < 4; i++) {
 		(void)bk_channel_shake(e.c[i % 2], in, message[i % 2], &len);
 		in = (struct bk_bytes){message[i % 2], len};
-		is_page(lines, names[i], in.data, in.len);
+		check_vector(lines, names[i], in.data, in.len);
 	}
 	(void)bk_channel_shake(e.c[0], in, message[0], &len);
-	is_page(lines, "ping", batch, seal(e.c[0], "ping", batch));
-	is_page(lines, "pong", batch, seal(e.c[1], "pong", batch));
+	check_vector(lines, "ping", batch, encrypt_text(e.c[0], "ping", batch));
+	check_vector(lines, "pong", batch, encrypt_text(e.c[1], "pong", batch));
 	given_len = 0;
 	ends_fini(&e);
 	golden_free(lines);
 }
 
 static void
-new_keys(void)
+test_rekey(void)
 {
 	static uint8_t batch[BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL];
 	uint64_t bytes = 0;
@@ -392,14 +424,15 @@ new_keys(void)
 	struct ends e;
 	size_t len;
 
+	tap_case("a channel keeps working after a key change");
 	ends_init(&e, "hub", "hub");
-	(void)shake(&e, 4, 0);
+	(void)handshake(&e, 4, 0);
 	while (status == BK_OK && bytes < BK_CHANNEL_REKEY + BK_BATCH_MAX) {
 		len = bk_channel_seal(e.c[1], batch, BK_BATCH_MAX);
 		status = bk_channel_open(e.c[0], batch + 4, len - 4, &plain);
 		bytes += BK_BATCH_MAX;
 	}
-	is_int(status, BK_OK, "a channel goes on when its key is replaced");
+	is_int(status, BK_OK, "all batches are decrypted");
 	ends_fini(&e);
 }
 
@@ -409,12 +442,12 @@ main(void)
 	if (randombytes_set_implementation(&chosen) == -1 ||
 	    sodium_init() == -1)
 		return (1);
-	published_vector();
-	both_know_each_other();
-	altered_handshake();
-	altered_batch();
-	order_of_batches();
-	vectors_of_page();
-	new_keys();
+	test_noise_vector();
+	test_authentication();
+	test_modified_handshake();
+	test_modified_batch();
+	test_batch_order();
+	test_manual_vectors();
+	test_rekey();
 	return (tap_done());
 }

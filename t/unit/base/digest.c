@@ -1,6 +1,6 @@
 /*
- * digest.c - entries as real Java writers made them, all digest types, and
- * what verification refuses.
+ * digest.c - tests all digest types against entries written by the Java client,
+ * and with invalid entries.
  */
 #include "crypto/digest.h"
 #include "t/lib/golden.h"
@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* The value behind "key=", up to a blank; to be freed. */
+/* Return the word after key in line. The caller frees it. */
 static char *
 value(const char *line, const char *key)
 {
@@ -65,7 +65,9 @@ same_entry(const struct bk_digester *d, int64_t ledger, const char *line)
 	return (same);
 }
 
-/* "# ledger N password "P" masterKey HEX digest TYPE" */
+/*
+ * Parse a line of the form: # ledger N password "P" masterKey HEX digest TYPE
+ */
 static void
 set_up(const char *line, int64_t *ledger, struct bk_digester *d)
 {
@@ -93,6 +95,7 @@ test_golden(void)
 	int64_t ledger = -1;
 	int i, entries = 0, wrong = 0;
 
+	tap_case("entries and master keys match those of the Java client");
 	for (i = 0; lines[i] != NULL; i++) {
 		if (strncmp(lines[i], "# ledger", 8) == 0 &&
 		    strstr(lines[i], "digest ") != NULL) {
@@ -103,12 +106,12 @@ test_golden(void)
 		}
 	}
 	ok(entries >= 20, "%d entries of Java writers were read", entries);
-	is_int(wrong, 0, "each is what we would have written");
+	is_int(wrong, 0, "number of entries that are encoded differently");
 	golden_free(lines);
 }
 
 static void
-test_refusals(enum bk_digest_type type)
+test_invalid_entries(enum bk_digest_type type)
 {
 	struct bk_entry_header h = {7, 3, 2, 100}, got;
 	struct bk_digester d;
@@ -117,6 +120,8 @@ test_refusals(enum bk_digest_type type)
 	size_t n, i;
 	int passed = 0;
 
+	tap_case("%s: verification rejects invalid entries",
+	    bk_digest_name(type));
 	(void)bk_digester_init(&d, type, "pw", 2);
 	n = bk_entry_seal(&d, &h,
 	    (struct bk_bytes){(const uint8_t *)"hello", 5}, entry);
@@ -137,15 +142,15 @@ test_refusals(enum bk_digest_type type)
 		    &payload) == BK_EDIGEST &&
 		bk_entry_verify(&d, (struct bk_bytes){entry, n}, 7, -1, &got,
 		    &payload) == BK_OK,
-	    "%s: another ledger's or entry's is refused", bk_digest_name(type));
+	    "%s: a wrong ledger or entry id is rejected", bk_digest_name(type));
 	is_int(bk_entry_verify(&d,
 		   (struct bk_bytes){entry, BK_ENTRY_HEADER + d.size - 1}, 7, 3,
 		   &got, &payload),
-	    BK_EDIGEST, "%s: one cut inside its header is refused",
+	    BK_EDIGEST, "%s: a truncated header is rejected",
 	    bk_digest_name(type));
 }
 
-/* Worked example 16. */
+/* The expected digests are for ledger 1 with LAC 0. */
 static void
 test_lac_packets(void)
 {
@@ -164,20 +169,20 @@ test_lac_packets(void)
 	size_t i, n, len;
 	int64_t lac;
 
+	tap_case("explicit LAC packets match those of the Java client");
 	for (i = 0; i < 4; i++) {
 		(void)bk_digester_init(&d, cases[i].type, cases[i].password,
 		    strlen(cases[i].password));
 		want = golden_bytes(cases[i].hex, &len);
 		n = bk_lac_seal(&d, 1, 0, packet);
-		is_mem(packet + 16, n - 16, want, len,
-		    "%s: an explicit LAC is sealed as Java does",
+		is_mem(packet + 16, n - 16, want, len, "%s: the digest matches",
 		    bk_digest_name(cases[i].type));
 		ok(bk_lac_verify(&d, (struct bk_bytes){packet, n}, 1, &lac) ==
 			    BK_OK &&
 			lac == 0 &&
 			bk_lac_verify(&d, (struct bk_bytes){packet, n}, 2,
 			    &lac) == BK_EDIGEST,
-		    "and read back, for its ledger only");
+		    "the packet verifies only for its own ledger");
 		free(want);
 	}
 }
@@ -186,10 +191,10 @@ int
 main(void)
 {
 	test_golden();
-	test_refusals(BK_DIGEST_CRC32);
-	test_refusals(BK_DIGEST_CRC32C);
-	test_refusals(BK_DIGEST_HMAC);
-	test_refusals(BK_DIGEST_DUMMY);
+	test_invalid_entries(BK_DIGEST_CRC32);
+	test_invalid_entries(BK_DIGEST_CRC32C);
+	test_invalid_entries(BK_DIGEST_HMAC);
+	test_invalid_entries(BK_DIGEST_DUMMY);
 	test_lac_packets();
 	return (tap_done());
 }

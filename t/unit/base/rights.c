@@ -1,4 +1,4 @@
-/* rights.c - words behind a peer's key: what they allow, and which are none. */
+/* rights.c - tests the parsing and checking of a peer's rights. */
 #include "crypto/rights.h"
 #include "t/lib/tap.h"
 
@@ -29,25 +29,33 @@ may(enum bk_right right, const char *name)
 int
 main(void)
 {
-	is_int(parse(""), 0, "there need not be any");
-	ok(may(BK_MAY_ADD, "") && may(BK_MAY_RELAY, ""), "that is everything");
-	is_int(parse("add=orders read"), 0, "a word may have a name");
+	tap_case("an empty list grants all rights");
+	is_int(parse(""), 0, "an empty list is valid");
+	ok(may(BK_MAY_ADD, "") && may(BK_MAY_RELAY, ""),
+	    "add and relay are allowed");
+
+	tap_case("a right with a name applies only to that name");
+	is_int(parse("add=orders read"), 0, "a right may have a name");
 	ok(may(BK_MAY_ADD, "orders") && !may(BK_MAY_ADD, "orders2"),
-	    "then it is for that name");
-	ok(!may(BK_MAY_ADD, ""), "and not for what has none");
+	    "only that name is allowed");
+	ok(!may(BK_MAY_ADD, ""), "an empty name is not allowed");
 	ok(may(BK_MAY_READ, "orders2") && may(BK_MAY_READ, ""),
-	    "without one it is for all");
+	    "a right without a name allows all names");
 	ok(bk_rights_by_name(&rights, BK_MAY_ADD) &&
 		!bk_rights_by_name(&rights, BK_MAY_READ) &&
 		!bk_rights_by_name(&rights, BK_MAY_PUBLISH),
-	    "it is told which need a name");
-	is_int(parse("read=eu.* read=us.*"), 0, "there may be several");
+	    "only add is limited by name");
+
+	tap_case("a right can have several patterns");
+	is_int(parse("read=eu.* read=us.*"), 0, "a right may be repeated");
 	ok(may(BK_MAY_READ, "eu.x") && may(BK_MAY_READ, "us.x") &&
 		!may(BK_MAY_READ, "asia.x"),
-	    "and patterns");
-	is_int(parse("admin=x"), -1, "administration is not by name");
-	is_int(parse("relay=x"), -1, "nor is what hubs say");
-	is_int(parse("write"), -1, "other words are none");
+	    "only matching names are allowed");
+
+	tap_case("invalid rights are rejected");
+	is_int(parse("admin=x"), -1, "admin takes no name");
+	is_int(parse("relay=x"), -1, "relay takes no name");
+	is_int(parse("write"), -1, "an unknown right is rejected");
 	bk_rights_fini(&rights);
 	return (tap_done());
 }

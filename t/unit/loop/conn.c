@@ -1,8 +1,8 @@
-/* conn.c - frames over a socket, in both directions: whole, in pieces, too long. */
+/* conn.c - tests reading and writing frames on a connection. */
 #include "t/lib/fixtures/conn_side.h"
 
 static void
-in_pieces(struct bk_loop *loop)
+test_fragmented_input(struct bk_loop *loop)
 {
 	static const size_t sizes[] = {1, 2, 3, 5, 1000, 1 << 20};
 	struct bk_buf frames = some_frames(40, 7);
@@ -10,6 +10,7 @@ in_pieces(struct bk_loop *loop)
 	struct side s;
 	size_t n;
 
+	tap_case("frames are reassembled from fragmented input");
 	for (size_t k = 0; k < sizeof(sizes) / sizeof(sizes[0]); k++) {
 		side_open(&s, loop, 0);
 		for (size_t at = 0; at < bk_buf_len(&frames); at += n) {
@@ -20,7 +21,7 @@ in_pieces(struct bk_loop *loop)
 		}
 		run_until(&s, s.frames == 40);
 		ok(s.frames == 40 && same(&s.got, &want),
-		    "frames come whole from pieces of %zu bytes", sizes[k]);
+		    "frames arrive intact in pieces of %zu bytes", sizes[k]);
 		side_fini(&s);
 	}
 	bk_buf_fini(&frames);
@@ -28,55 +29,56 @@ in_pieces(struct bk_loop *loop)
 }
 
 static void
-big_frames(struct bk_loop *loop)
+test_large_frames(struct bk_loop *loop)
 {
 	struct bk_buf frames = some_frames(4, 233333);
 	struct bk_buf want = payloads(&frames);
 	struct side s;
 
+	tap_case("frames larger than one read arrive intact");
 	side_open(&s, loop, 0);
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	run_until(&s, s.frames == 4);
-	ok(s.frames == 4 && same(&s.got, &want),
-	    "frames longer than one read come whole");
-	ok(s.batches <= s.frames, "batches end");
+	ok(s.frames == 4 && same(&s.got, &want), "all frames arrive intact");
+	ok(s.batches <= s.frames, "batch_end is called at most once per frame");
 	side_fini(&s);
 	bk_buf_fini(&frames);
 	bk_buf_fini(&want);
 }
 
 static void
-pausing(struct bk_loop *loop)
+test_pause(struct bk_loop *loop)
 {
 	struct bk_buf frames = some_frames(10, 3);
 	struct bk_buf want = payloads(&frames);
 	struct side s;
 
+	tap_case("pausing stops the delivery of frames and loses none");
 	side_open(&s, loop, 0);
 	s.pause_at = 4;
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	run_until(&s, s.frames == 4);
 	run_briefly(&s);
-	is_int(s.frames, 4, "a pause keeps what was read");
+	is_int(s.frames, 4, "no frame is delivered during the pause");
 	s.pause_at = 7;
 	bk_conn_pause(s.conn, false);
-	is_int(s.frames, 4, "no frame comes inside the call that goes on");
+	is_int(s.frames, 4, "resuming does not deliver frames synchronously");
 	run_until(&s, s.frames == 7);
 	run_briefly(&s);
-	is_int(s.frames, 7, "pausing again while the rest is handed over");
+	is_int(s.frames, 7, "a second pause stops the buffered frames too");
 	bk_conn_pause(s.conn, false);
 	run_until(&s, s.frames == 10);
 	ok(same(&s.got, &want), "nothing is lost");
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	run_until(&s, s.frames == 20);
-	is_int(s.frames, 20, "and reading goes on");
+	is_int(s.frames, 20, "reading continues afterwards");
 	side_fini(&s);
 	bk_buf_fini(&frames);
 	bk_buf_fini(&want);
 }
 
 static void
-bad_starts(struct bk_loop *loop)
+test_invalid_prefix(struct bk_loop *loop)
 {
 	static const struct {
 		const char *bytes;
@@ -101,15 +103,16 @@ bad_starts(struct bk_loop *loop)
 	};
 	struct side s;
 
+	tap_case("an oversized frame, HTTP or TLS ends the connection");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		side_open(&s, loop, 0);
 		feed(&s, "\0\0\0\1a", 5);
 		feed(&s, bad[i].bytes, 2);
 		feed(&s, bad[i].bytes + 2, bad[i].len - 2);
 		run_until(&s, s.ended);
-		ok(s.why == bad[i].why && s.frames == 1, "it ends: %s",
-		    bad[i].what);
-		is_str(s.what, bad[i].what, "and says why");
+		ok(s.why == bad[i].why && s.frames == 1,
+		    "the connection ends: %s", bad[i].what);
+		is_str(s.what, bad[i].what, "the message");
 		side_fini(&s);
 	}
 
@@ -121,57 +124,60 @@ bad_starts(struct bk_loop *loop)
 }
 
 static void
-drains(struct bk_loop *loop)
+test_drained(struct bk_loop *loop)
 {
 	static uint8_t body[4 * BIG];
 	struct bk_buf got;
 	struct side s;
 
+	tap_case("the drained callback runs when a large queue has been sent");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	(void)bk_buf_put(bk_conn_out(s.conn), body, 10);
 	bk_conn_flush(s.conn);
 	run_briefly(&s);
-	ok(!s.drained, "a little output is nothing to tell");
+	ok(!s.drained, "drained is not called for a small queue");
 	(void)bk_conn_out_ref(s.conn, (struct bk_bytes){body, sizeof(body)},
 	    NULL, NULL);
 	bk_conn_flush(s.conn);
 	run_briefly(&s);
 	ok(!s.drained && bk_conn_queued(s.conn) > s.config.out_high,
-	    "much output waits");
+	    "the queue exceeds out_high");
 	while (!s.drained && read_some(&s, &got))
 		continue;
-	ok(s.drained, "its going is told");
+	ok(s.drained, "drained is called");
 	bk_conn_finish(s.conn);
 	read_all(&s, &got);
-	is_int(bk_buf_len(&got), 10 + sizeof(body), "and all of it arrives");
+	is_int(bk_buf_len(&got), 10 + sizeof(body), "all output arrives");
 	bk_buf_fini(&got);
 	side_fini(&s);
 }
 
 static void
-pushes(struct bk_loop *loop)
+test_push(struct bk_loop *loop)
 {
 	static uint8_t body[4 * BIG];
 	struct bk_buf got;
 	struct side s;
 	size_t left;
 
+	tap_case("bk_conn_push() writes immediately and defers errors");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	(void)bk_buf_put(bk_conn_out(s.conn), body, 10);
 	bk_conn_push(s.conn);
-	is_int(bk_conn_queued(s.conn), 0, "what is pushed leaves at once");
+	is_int(bk_conn_queued(s.conn), 0,
+	    "a small queue is written immediately");
 	(void)bk_buf_put(bk_conn_out(s.conn), body, sizeof(body));
 	bk_conn_push(s.conn);
 	left = bk_conn_queued(s.conn);
-	ok(left > 0 && left < sizeof(body), "as far as the system takes it");
+	ok(left > 0 && left < sizeof(body), "a large queue is written in part");
 	while (!s.drained && read_some(&s, &got))
 		continue;
-	ok(s.drained, "what was left is told to have gone");
+	ok(s.drained, "drained is called after the rest is written");
 	bk_conn_finish(s.conn);
 	read_all(&s, &got);
-	is_int(bk_buf_len(&got), 10 + sizeof(body), "and all of it arrives");
+	is_int(bk_buf_len(&got), 10 + sizeof(body), "all output arrives");
 	(void)close(s.peer);
 	s.peer = -1;
 	bk_buf_fini(&got);
@@ -182,29 +188,31 @@ pushes(struct bk_loop *loop)
 	s.peer = -1;
 	(void)bk_buf_put(bk_conn_out(s.conn), body, 10);
 	bk_conn_push(s.conn);
-	is_int(s.ends, 0, "a push tells of no end");
+	is_int(s.ends, 0, "the push does not call end");
 	run_until(&s, s.ended);
-	is_int(s.ends, 1, "the turn does");
+	is_int(s.ends, 1, "the loop calls end");
 	side_fini(&s);
 }
 
 static void
-over_tcp(struct bk_loop *loop)
+test_tcp_close(struct bk_loop *loop)
 {
 	static uint8_t body[BIG];
 	struct bk_buf got;
 	struct side s;
 
+	tap_case(
+	    "a graceful TCP close delivers all output despite unread input");
 	side_connect(&s, loop);
 	bk_buf_init(&got);
 	(void)bk_buf_put(bk_conn_out(s.conn), body, BIG);
 	bk_conn_flush(s.conn);
 	bk_conn_finish(s.conn);
-	is_int(s.ended, false, "output may be queued before the connection");
+	is_int(s.ended, false, "output can be queued while connecting");
 	feed(&s, body, BIG);
 	read_all(&s, &got);
 	is_int(s.error, 0, "unread input does not reset the connection");
-	is_int(bk_buf_len(&got), BIG, "and destroys no output");
+	is_int(bk_buf_len(&got), BIG, "no output is lost");
 	bk_buf_fini(&got);
 	side_fini(&s);
 }
@@ -214,13 +222,13 @@ main(void)
 {
 	struct bk_loop *loop = bk_loop_new();
 
-	in_pieces(loop);
-	big_frames(loop);
-	pausing(loop);
-	bad_starts(loop);
-	drains(loop);
-	pushes(loop);
-	over_tcp(loop);
+	test_fragmented_input(loop);
+	test_large_frames(loop);
+	test_pause(loop);
+	test_invalid_prefix(loop);
+	test_drained(loop);
+	test_push(loop);
+	test_tcp_close(loop);
 	bk_loop_free(loop);
 	return (tap_done());
 }

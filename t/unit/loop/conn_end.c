@@ -1,16 +1,18 @@
 /*
- * conn_end.c - how a connection ends: finished, refused, left, stalled, and what
- * still arrives then.
+ * conn_end.c - tests the ways in which a connection ends, and which data still
+ * arrives.
  */
 #include "t/lib/fixtures/conn_side.h"
 
 static void
-finishing(struct bk_loop *loop)
+test_finish(struct bk_loop *loop)
 {
 	static uint8_t body[BIG];
 	struct bk_buf got;
 	struct side s;
 
+	tap_case(
+	    "bk_conn_finish() flushes the output and reports the end once");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	(void)bk_buf_put(bk_conn_out(s.conn), body, BIG);
@@ -19,13 +21,13 @@ finishing(struct bk_loop *loop)
 	feed(&s, "unread input", 12);
 	ok(!s.ended, "finishing waits for its output");
 	read_all(&s, &got);
-	is_int(s.error, 0, "the peer sees an end, no reset");
-	is_int(bk_buf_len(&got), BIG, "and all of the output");
+	is_int(s.error, 0, "the peer sees EOF, not a reset");
+	is_int(bk_buf_len(&got), BIG, "the peer receives all output");
 	(void)shutdown(s.peer, SHUT_WR);
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_CLOSED, "then it is closed");
-	is_int(s.ends, 1, "told once");
-	is_int(bk_conn_fd(s.conn), -1, "the descriptor is gone");
+	is_int(s.why, BK_CONN_CLOSED, "the reason is BK_CONN_CLOSED");
+	is_int(s.ends, 1, "end is called once");
+	is_int(bk_conn_fd(s.conn), -1, "the socket is closed");
 	is_int(s.frames, 0, "input after finish is thrown away");
 	bk_conn_finish(s.conn);
 	bk_conn_flush(s.conn);
@@ -37,67 +39,73 @@ finishing(struct bk_loop *loop)
 }
 
 static void
-lingering(struct bk_loop *loop)
+test_linger(struct bk_loop *loop)
 {
 	struct side s;
 
+	tap_case("a graceful close completes even if the peer stays open");
 	side_open(&s, loop, 0);
 	bk_conn_finish(s.conn);
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_CLOSED, "a peer that stays is not waited for");
+	is_int(s.why, BK_CONN_CLOSED, "the connection closes after lingering");
 	side_fini(&s);
 }
 
 static void
-refusing(struct bk_loop *loop)
+test_rejected_frame(struct bk_loop *loop)
 {
 	struct bk_buf frames = some_frames(5, 3);
 	struct bk_buf got;
 	struct side s;
 
+	tap_case("the frame callback can end the connection");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	s.echo = true;
 	s.stop_at = 3;
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	read_all(&s, &got);
-	is_int(s.frames, 3, "a frame refused is the last one");
-	is_int(bk_buf_len(&got), 4 + 7 + 10, "what was answered arrives");
+	is_int(s.frames, 3, "no frame follows the rejected one");
+	is_int(bk_buf_len(&got), 4 + 7 + 10, "earlier responses arrive");
 	side_fini(&s);
 	bk_buf_fini(&got);
 	bk_buf_fini(&frames);
 }
 
 static void
-half_closing(struct bk_loop *loop)
+test_half_close(struct bk_loop *loop)
 {
 	struct bk_buf frames = some_frames(5, 3);
 	struct bk_buf got;
 	struct side s;
 
+	tap_case(
+	    "a peer that closes its sending side still gets its responses");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	s.echo = true;
 	feed(&s, bk_buf_head(&frames), bk_buf_len(&frames));
 	(void)shutdown(s.peer, SHUT_WR);
 	read_all(&s, &got);
-	ok(same(&got, &frames), "answers reach a peer that closed one half");
+	ok(same(&got, &frames), "all responses arrive");
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_EOF, "which is an end of input");
-	is_str(s.what, "connection closed by the peer", "said in words");
+	is_int(s.why, BK_CONN_EOF, "the reason is BK_CONN_EOF");
+	is_str(s.what, "connection closed by the peer", "the message");
 	side_fini(&s);
 	bk_buf_fini(&got);
 	bk_buf_fini(&frames);
 }
 
-/* The owner has something to say when input is over. */
+/* The input_over callback keeps the connection open for a late response. */
 static void
-kept(struct bk_loop *loop, const char *input, size_t len, bool close_half,
-    enum bk_conn_end why)
+test_output_after_input(struct bk_loop *loop, const char *input, size_t len,
+    bool close_half, enum bk_conn_end why)
 {
 	struct bk_buf got;
 	struct side s;
 
+	tap_case("the owner can still send after %s",
+	    close_half ? "EOF" : "an oversized frame");
 	side_open(&s, loop, 0);
 	bk_buf_init(&got);
 	s.keeps = true;
@@ -106,36 +114,38 @@ kept(struct bk_loop *loop, const char *input, size_t len, bool close_half,
 		(void)shutdown(s.peer, SHUT_WR);
 	run_until(&s, s.input_ends > 0);
 	run_briefly(&s);
-	ok(s.input_ends == 1 && s.why == why && !s.ended, "input is over: %d",
-	    why);
+	ok(s.input_ends == 1 && s.why == why && !s.ended,
+	    "input_over is called with reason %d", why);
 	(void)bk_buf_put(bk_conn_out(s.conn), "late", 4);
 	bk_conn_finish(s.conn);
 	read_all(&s, &got);
-	ok(bk_buf_len(&got) == 4 && s.error == 0, "a late answer arrives");
+	ok(bk_buf_len(&got) == 4 && s.error == 0, "a late response arrives");
 	(void)shutdown(s.peer, SHUT_WR);
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_CLOSED, "then it is closed");
+	is_int(s.why, BK_CONN_CLOSED, "the reason is BK_CONN_CLOSED");
 	bk_buf_fini(&got);
 	side_fini(&s);
 }
 
 static void
-peer_leaves(struct bk_loop *loop)
+test_peer_closes(struct bk_loop *loop)
 {
 	struct bk_buf frames = some_frames(5, 3);
 	struct side s;
 
+	tap_case("EOF in the middle of a frame is reported");
 	side_open(&s, loop, 0);
 	feed(&s, "\0\0\0\11half", 8);
 	(void)close(s.peer);
 	s.peer = -1;
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_EOF, "an end within a frame");
+	is_int(s.why, BK_CONN_EOF, "the reason is BK_CONN_EOF");
 	is_str(s.what,
 	    "the peer closed the connection in the middle of a frame",
-	    "is named");
+	    "the message");
 	side_fini(&s);
 
+	tap_case("frames received before a write error are delivered");
 	/* The write fails while input is still there. */
 	side_open(&s, loop, 0);
 	(void)bk_buf_put(bk_conn_out(s.conn), "x", 1);
@@ -144,21 +154,22 @@ peer_leaves(struct bk_loop *loop)
 	(void)close(s.peer);
 	s.peer = -1;
 	run_until(&s, s.ended);
-	is_int(s.frames, 5, "the last words of a peer that left are heard");
+	is_int(s.frames, 5, "number of frames delivered");
 	side_fini(&s);
 	bk_buf_fini(&frames);
 }
 
 static void
-stalls(struct bk_loop *loop)
+test_stall(struct bk_loop *loop)
 {
 	static uint8_t body[4 * BIG];
 	struct side s;
 
+	tap_case("stalled input or output ends the connection");
 	side_open(&s, loop, 5 * BK_MS);
 	feed(&s, "\0\0\0\1a\0\0", 7);
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_STALLED, "half a frame ends the connection");
+	is_int(s.why, BK_CONN_STALLED, "an incomplete frame times out");
 	side_fini(&s);
 
 	side_open(&s, loop, 5 * BK_MS);
@@ -166,25 +177,31 @@ stalls(struct bk_loop *loop)
 	    NULL, NULL);
 	bk_conn_flush(s.conn);
 	run_until(&s, s.ended);
-	is_int(s.why, BK_CONN_STALLED, "so does output nobody takes");
+	is_int(s.why, BK_CONN_STALLED, "unread output times out");
 	side_fini(&s);
 }
 
 static void
-refused(struct bk_loop *loop)
+test_connect_error(struct bk_loop *loop)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET,
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK),
-	    .sin_port = htons(1)};
+	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(sin);
+	int not_listening = socket(AF_INET, SOCK_STREAM, 0);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	struct side s;
 
+	tap_case("a refused connection is reported with its errno");
+	if (bind(not_listening, (struct sockaddr *)&sin, len) == -1 ||
+	    getsockname(not_listening, (struct sockaddr *)&sin, &len) == -1)
+		abort();
 	side_init(&s, loop);
 	(void)connect(fd, (struct sockaddr *)&sin, sizeof(sin));
 	s.conn = bk_conn_new(loop, fd, true, &s.config, &events, &s);
 	run_until(&s, s.ended);
 	ok(s.why == BK_CONN_ERROR && s.error == ECONNREFUSED,
-	    "a connection refused is told with its errno");
+	    "the error is ECONNREFUSED");
+	(void)close(not_listening);
 	side_fini(&s);
 }
 
@@ -193,16 +210,16 @@ main(void)
 {
 	struct bk_loop *loop = bk_loop_new();
 
-	finishing(loop);
-	lingering(loop);
-	refusing(loop);
-	half_closing(loop);
-	kept(loop, "\0\0\0\1a", 5, true, BK_CONN_EOF);
-	kept(loop, "\0\0\0\1a\377\377\377\377more", 13, false,
-	    BK_CONN_OVERSIZE);
-	peer_leaves(loop);
-	stalls(loop);
-	refused(loop);
+	test_finish(loop);
+	test_linger(loop);
+	test_rejected_frame(loop);
+	test_half_close(loop);
+	test_output_after_input(loop, "\0\0\0\1a", 5, true, BK_CONN_EOF);
+	test_output_after_input(loop, "\0\0\0\1a\377\377\377\377more", 13,
+	    false, BK_CONN_OVERSIZE);
+	test_peer_closes(loop);
+	test_stall(loop);
+	test_connect_error(loop);
 	bk_loop_free(loop);
 	return (tap_done());
 }

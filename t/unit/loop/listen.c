@@ -1,4 +1,7 @@
-/* listen.c - binding, sockets handed in, accepting, telling readiness. */
+/*
+ * listen.c - tests binding, inherited sockets, accepting and readiness
+ * notifications.
+ */
 #include "loop/listen/listen.h"
 #include "loop/core/addr.h"
 #include "t/lib/free_port.h"
@@ -38,11 +41,11 @@ close_fds(void)
 }
 
 static void
-splits(void)
+test_address_syntax(void)
 {
 	static const struct {
 		const char *text;
-		const char *host; /* NULL: refused */
+		const char *host; /* NULL if the address is invalid. */
 		int port;
 	} cases[] = {
 	    {"host:3181", "host", 3181},
@@ -67,32 +70,35 @@ splits(void)
 	uint16_t port;
 	int r;
 
+	tap_case("bk_addr_split() accepts only valid addresses");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		r = bk_addr_split(cases[i].text, host, sizeof(host), &port);
 		if (cases[i].host == NULL)
-			is_int(r, -1, "\"%s\" is no address", cases[i].text);
+			is_int(r, -1, "\"%s\" is invalid", cases[i].text);
 		else
 			ok(r == 0 && strcmp(host, cases[i].host) == 0 &&
 				port == cases[i].port,
-			    "\"%s\" is one", cases[i].text);
+			    "\"%s\" is split correctly", cases[i].text);
 	}
 }
 
 static void
-binds_tcp(void)
+test_bind_tcp(void)
 {
 	char name[128];
 	char again[160];
 	char *colon;
 
+	tap_case("a TCP address is bound");
 	is_int(bind_text("127.0.0.1:0"), 0, "a numeric address is bound");
 	ok(n == 1 && bk_listen_name(fds[0], name, sizeof(name)) == 0 &&
 		strncmp(name, "127.0.0.1:", 10) == 0 &&
 		strcmp(name, "127.0.0.1:0") != 0,
-	    "its name has the port it got");
-	ok(fcntl(fds[0], F_GETFD) & FD_CLOEXEC, "it is closed on exec");
+	    "the socket's name contains the assigned port");
+	ok(fcntl(fds[0], F_GETFD) & FD_CLOEXEC, "the socket is close-on-exec");
 	close_fds();
 
+	tap_case("binding a port in use fails and names the owner");
 	(void)snprintf(name, sizeof(name), "%s", free_loopback_address());
 	is_int(bind_text(name), 0, "a chosen port is bound");
 	(void)snprintf(again, sizeof(again), "%s", name);
@@ -100,19 +106,22 @@ binds_tcp(void)
 		int first = fds[0];
 
 		is_int(bind_text(again), -1, "a port in use is refused");
-		is_int(errno, EADDRINUSE, "with its errno");
+		is_int(errno, EADDRINUSE, "errno is EADDRINUSE");
 		(void)snprintf(again, sizeof(again),
 		    "%s: address in use by process %ld", name, (long)getpid());
-		is_str(why, again, "and its owner's pid");
+		is_str(why, again, "the message contains the owner's pid");
 		colon = strrchr(name, ':');
-		is_int(bind_text(colon), -1, "also for all addresses");
+		is_int(bind_text(colon), -1,
+		    "the wildcard address is refused too");
 		is_int(n, 0, "nothing is left bound");
 		(void)close(first);
 	}
-	is_int(bind_text(name), 0, "a port given back can be bound at once");
+	is_int(bind_text(name), 0,
+	    "a closed port can be bound again immediately");
 	close_fds();
 
-	is_int(bind_text("0"), 0, "all addresses are bound");
+	tap_case("wildcards and host names are bound");
+	is_int(bind_text("0"), 0, "the wildcard address is bound");
 	close_fds();
 	is_int(bind_text("localhost:0"), 0, "a name is bound");
 	for (size_t i = 1; i < n; i++) {
@@ -121,17 +130,19 @@ binds_tcp(void)
 		(void)bk_listen_name(fds[0], first, sizeof(first));
 		(void)bk_listen_name(fds[i], name, sizeof(name));
 		is_str(strrchr(name, ':'), strrchr(first, ':'),
-		    "each of its addresses on one port");
+		    "all addresses of the host use one port");
 	}
 	close_fds();
 
-	is_int(bind_text("nowhere"), -1, "what is no address is refused");
-	is_int(bind_text("192.0.2.1:0"), -1, "so is another's address");
-	ok(strncmp(why, "192.0.2.1:0: ", 13) == 0, "and named: %s", why);
+	tap_case("invalid and non-local addresses are rejected");
+	is_int(bind_text("nowhere"), -1, "an invalid address is refused");
+	is_int(bind_text("192.0.2.1:0"), -1, "a non-local address is refused");
+	ok(strncmp(why, "192.0.2.1:0: ", 13) == 0,
+	    "the message names the address: %s", why);
 }
 
 static void
-binds_unix(void)
+test_bind_unix(void)
 {
 	char path[256];
 	char text[300];
@@ -141,28 +152,31 @@ binds_unix(void)
 	int fd;
 	int i;
 
+	tap_case("binding a Unix socket replaces only a stale socket file");
 	(void)snprintf(text, sizeof(text), "unix:%s/s", dir);
 	(void)snprintf(path, sizeof(path), "%s/s", dir);
 	is_int(bind_text(text), 0, "a path is bound");
 	ok(bk_listen_name(fds[0], name, sizeof(name)) == 0 &&
 		strcmp(name, text) == 0,
-	    "its name is its path");
+	    "the socket's name is its path");
 	fd = fds[0];
-	is_int(bind_text(text), -1, "but not twice");
+	is_int(bind_text(text), -1, "a path in use is refused");
 	(void)snprintf(want, sizeof(want), "%s: address in use by process %ld",
 	    text, (long)getpid());
 	is_str(why, want, "the owner is named");
 	(void)close(fd);
-	is_int(bind_text(text), 0, "what a dead process left is replaced");
+	is_int(bind_text(text), 0, "a stale socket file is replaced");
 	close_fds();
 	(void)unlink(path);
 
 	fd = open(path, O_CREAT | O_WRONLY, 0600);
 	(void)close(fd);
-	is_int(bind_text(text), -1, "a file that is no socket stays");
-	ok(stat(path, &st) == 0 && S_ISREG(st.st_mode), "as it was");
+	is_int(bind_text(text), -1, "a path with a regular file is refused");
+	ok(stat(path, &st) == 0 && S_ISREG(st.st_mode),
+	    "the regular file is kept");
 	(void)unlink(path);
 
+	tap_case("a Unix socket path may be longer than sun_path");
 	i = snprintf(path, sizeof(path), "%s/", dir);
 	memset(path + i, 'd', LONG);
 	path[i + LONG] = '\0';
@@ -171,16 +185,18 @@ binds_unix(void)
 	memset(path + i + LONG + 1, 's', LONG);
 	path[i + LONG + 1 + LONG] = '\0';
 	(void)snprintf(text, sizeof(text), "unix:%s", path);
-	ok(strlen(path) < 108 && bind_text(text) == 0, "a path that just fits");
+	ok(strlen(path) < 108 && bind_text(text) == 0,
+	    "a path that fits into sun_path is bound");
 	close_fds();
 	(void)unlink(path);
 	memset(path + i + LONG + 1, 's', 2 * LONG);
 	path[i + LONG + 1 + 2 * LONG] = '\0';
 	(void)snprintf(text, sizeof(text), "unix:%s", path);
 	ok(strlen(path) > 108 && bind_text(text) == 0,
-	    "a path longer than an address holds");
+	    "a longer path is bound");
 	fd = socket(AF_UNIX, SOCK_STREAM, 0);
-	is_int(bk_unix_connect(fd, path), 0, "and is reached");
+	is_int(bk_unix_connect(fd, path), 0,
+	    "a client can connect to the longer path");
 	(void)close(fd);
 	close_fds();
 	(void)unlink(path);
@@ -188,8 +204,11 @@ binds_unix(void)
 	(void)rmdir(path);
 }
 
-/* In a child with descriptors and variables of its own: how it was started,
- * as its exit status; 100 if refused. */
+/*
+ * Call bk_inherited_find() in a child process with the given descriptors and
+ * variables. Returns the start mode that it found, 100 if it failed, or a
+ * larger value if its result was wrong.
+ */
 static int
 started_with(int stdin_fd, int fd3, const char *count, bool for_us,
     const char *names)
@@ -231,7 +250,7 @@ started_with(int stdin_fd, int fd3, const char *count, bool for_us,
 }
 
 static void
-inherits(void)
+test_inherited_sockets(void)
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
@@ -241,9 +260,10 @@ inherits(void)
 	int client = socket(AF_INET, SOCK_STREAM, 0);
 	int accepted;
 
+	tap_case("sockets from inetd and systemd are recognized");
 	if (bind_text("127.0.0.1:0") == -1 ||
 	    socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == -1)
-		return;
+		abort();
 	listener = fds[0];
 	(void)getsockname(listener, (struct sockaddr *)&ss, &len);
 	(void)connect(client, (struct sockaddr *)&ss, len);
@@ -252,25 +272,26 @@ inherits(void)
 	while (accepted == -1 && errno == EAGAIN);
 
 	is_int(started_with(null, -1, NULL, false, NULL), BK_START_PLAIN,
-	    "started by hand");
+	    "no socket is inherited from a shell");
 	is_int(started_with(listener, -1, NULL, false, NULL),
-	    BK_START_INETD_WAIT, "inetd wait hands in a listening socket");
+	    BK_START_INETD_WAIT,
+	    "inetd in wait mode passes a listening socket");
 	is_int(started_with(accepted, -1, NULL, false, NULL),
-	    BK_START_INETD_NOWAIT, "inetd nowait a connection");
+	    BK_START_INETD_NOWAIT, "inetd in nowait mode passes a connection");
 	is_int(started_with(pair[0], -1, NULL, false, NULL), BK_START_PLAIN,
-	    "one end of a pair is plain input");
+	    "a socket pair is ordinary input");
 	is_int(started_with(null, listener, "1", true, "bookie"),
-	    BK_START_SYSTEMD, "systemd hands in a named socket");
+	    BK_START_SYSTEMD, "systemd passes a named socket");
 	is_int(started_with(null, accepted, "1", true, "connection"),
-	    BK_START_INETD_NOWAIT, "or one connection");
+	    BK_START_INETD_NOWAIT, "systemd passes a connection");
 	is_int(started_with(null, listener, "1", false, "bookie"),
-	    BK_START_PLAIN, "sockets for another process are not ours");
+	    BK_START_PLAIN, "sockets for another process are ignored");
 	is_int(started_with(null, null, "1", true, "bookie"), 100,
-	    "what is no socket is refused");
+	    "a descriptor that is not a socket is refused");
 	is_int(started_with(null, listener, "17", true, NULL), 100,
-	    "too many are refused");
+	    "too many sockets are refused");
 	is_int(started_with(null, listener, "x", true, NULL), 100,
-	    "nonsense is refused");
+	    "a non-numeric LISTEN_FDS is refused");
 	(void)close(null);
 	(void)close(client);
 	(void)close(accepted);
@@ -299,7 +320,7 @@ on_accepted(void *arg, int fd)
 }
 
 static int
-dial_by_hand(void)
+connect_client(void)
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
@@ -318,7 +339,7 @@ wait_for(struct bk_loop *loop, const bool *done, int64_t limit)
 }
 
 static void
-accepts(void)
+test_accept(void)
 {
 	struct bk_loop *loop = bk_loop_new();
 	struct accepting a = {.enough = 2};
@@ -327,19 +348,22 @@ accepts(void)
 	int clients[4];
 	int last;
 
+	tap_case(
+	    "a listener pauses, resumes and survives a descriptor shortage");
 	if (bind_text("127.0.0.1:0") == -1)
-		return;
+		abort();
 	for (int i = 0; i < 4; i++)
-		clients[i] = dial_by_hand();
+		clients[i] = connect_client();
 	a.listener = bk_listener_new(loop, fds[0], on_accepted, &a);
 	ok(wait_for(loop, &a.done, LIMIT), "connections are accepted");
 	ok((fcntl(a.fds[0], F_GETFL) & O_NONBLOCK) &&
 		(fcntl(a.fds[0], F_GETFD) & FD_CLOEXEC),
-	    "not blocking, closed on exec");
+	    "accepted sockets are non-blocking and close-on-exec");
 	a.done = false;
-	ok(!wait_for(loop, &a.done, 5 * BK_MS), "not while paused");
+	ok(!wait_for(loop, &a.done, 5 * BK_MS),
+	    "nothing is accepted while paused");
 
-	/* No descriptor above the last one in use. */
+	/* Lower the descriptor limit, so that accept(2) fails with EMFILE. */
 	(void)getrlimit(RLIMIT_NOFILE, &before);
 	last = dup(0);
 	few = before;
@@ -348,15 +372,17 @@ accepts(void)
 	(void)setrlimit(RLIMIT_NOFILE, &few);
 	a.enough = 4;
 	bk_listener_pause(a.listener, false);
-	ok(!wait_for(loop, &a.done, 5 * BK_MS), "nor without descriptors");
+	ok(!wait_for(loop, &a.done, 5 * BK_MS),
+	    "nothing is accepted without free descriptors");
 	(void)setrlimit(RLIMIT_NOFILE, &before);
-	ok(wait_for(loop, &a.done, LIMIT), "and again when there are some");
+	ok(wait_for(loop, &a.done, LIMIT),
+	    "accepting resumes when descriptors are free");
 	clients[0] = clients[0] == -1 ? -1 : close(clients[0]);
-	clients[0] = dial_by_hand();
+	clients[0] = connect_client();
 	(void)poll(&(struct pollfd){.fd = fds[0], .events = POLLIN}, 1, -1);
 	a.enough = 5;
 	bk_listener_drain(a.listener);
-	is_int(a.count, 5, "draining accepts at once what is pending");
+	is_int(a.count, 5, "draining accepts waiting connections immediately");
 	bk_listener_free(a.listener);
 	bk_listener_free(NULL);
 	for (int i = 0; i < a.count; i++)
@@ -368,7 +394,7 @@ accepts(void)
 }
 
 static void
-hears(const char *path, const char *what)
+check_notify(const char *path, const char *what)
 {
 	struct sockaddr_un sun = {.sun_family = AF_UNIX};
 	socklen_t len = (socklen_t)(sizeof(sa_family_t) + strlen(path));
@@ -379,34 +405,37 @@ hears(const char *path, const char *what)
 	if (path[0] == '@')
 		sun.sun_path[0] = '\0';
 	if (bind(fd, (struct sockaddr *)&sun, len) == -1)
-		return;
+		abort();
 	(void)setenv("NOTIFY_SOCKET", path, 1);
 	bk_notify("STATUS=well");
-	is_int(recv(fd, heard, sizeof(heard) - 1, 0), 11, "%s hears", what);
-	is_str(heard, "STATUS=well", "what was said");
+	is_int(recv(fd, heard, sizeof(heard) - 1, 0), 11,
+	    "%s receives the notification", what);
+	is_str(heard, "STATUS=well", "the text of the notification");
 	(void)close(fd);
 	(void)unlink(path);
 }
 
 static void
-notifies(void)
+test_notify(void)
 {
 	char path[128];
 	char c;
 	int p[2];
 
+	tap_case("notifications reach NOTIFY_SOCKET");
 	(void)unsetenv("NOTIFY_SOCKET");
 	bk_notify("STATUS=nobody listens");
 	(void)snprintf(path, sizeof(path), "%s/notify", dir);
-	hears(path, "a socket");
+	check_notify(path, "a socket");
 	(void)snprintf(path, sizeof(path), "@listen-test-%ld", (long)getpid());
-	hears(path, "an abstract socket");
+	check_notify(path, "an abstract socket");
 
+	tap_case("readiness writes a newline and closes the descriptor");
 	if (pipe(p) == -1)
-		return;
+		abort();
 	bk_ready_tell(p[1]);
-	ok(read(p[0], &c, 1) == 1 && c == '\n', "ready is a newline");
-	is_int(read(p[0], &c, 1), 0, "and then the end");
+	ok(read(p[0], &c, 1) == 1 && c == '\n', "a newline is written");
+	is_int(read(p[0], &c, 1), 0, "the descriptor is closed");
 	(void)close(p[0]);
 }
 
@@ -415,12 +444,12 @@ main(void)
 {
 	if (mkdtemp(dir) == NULL)
 		return (1);
-	splits();
-	binds_tcp();
-	binds_unix();
-	inherits();
-	accepts();
-	notifies();
+	test_address_syntax();
+	test_bind_tcp();
+	test_bind_unix();
+	test_inherited_sockets();
+	test_accept();
+	test_notify();
 	(void)rmdir(dir);
 	return (tap_done());
 }

@@ -1,4 +1,7 @@
-/* loop_dial.c - connecting by number, by name and by path. */
+/*
+ * loop_dial.c - tests connecting to numeric addresses, host names and Unix
+ * sockets.
+ */
 #include "loop/core/addr.h"
 #include "loop/listen/listen.h"
 #include "t/lib/free_port.h"
@@ -57,46 +60,48 @@ bind_one(const char *text, int *port)
 }
 
 static void
-by_number(struct dialing *d)
+test_tcp(struct dialing *d)
 {
 	int port;
 	int fd = bind_one(free_loopback_address(), &port);
 	struct bk_dial *dial;
 
+	tap_case("a TCP dial connects, fails or is canceled");
 	dial = bk_dial(d->loop, "127.0.0.1", (uint16_t)port, LIMIT, on_done, d);
-	ok(dial != NULL && !d->done, "no answer inside the call");
-	is_int(result(d), 0, "a numeric address");
+	ok(dial != NULL && !d->done, "the callback does not run synchronously");
+	is_int(result(d), 0, "a numeric address connects");
 	(void)bk_dial(d->loop, "localhost", (uint16_t)port, LIMIT, on_done, d);
-	is_int(result(d), 0, "a name of the hosts file");
+	is_int(result(d), 0, "a name in the hosts file connects");
 	(void)close(fd);
 	(void)bk_dial(d->loop, "127.0.0.1", (uint16_t)port, LIMIT, on_done, d);
-	is_int(result(d), ECONNREFUSED, "nobody listens");
+	is_int(result(d), ECONNREFUSED, "a closed port is refused");
 
 	dial = bk_dial(d->loop, "127.0.0.1", (uint16_t)port, LIMIT, on_done, d);
 	bk_dial_cancel(dial);
 	bk_dial_cancel(NULL);
 	ok(!bk_loop_run_until(d->loop, &d->done, bk_clock_now() + 5 * BK_MS),
-	    "a cancelled one is silent");
+	    "a canceled dial does not call back");
 }
 
 static void
-by_name(struct dialing *d)
+test_unknown_host(struct dialing *d)
 {
 	struct bk_dial *dial;
 
+	tap_case("a dial to an unknown host fails and can be canceled");
 	(void)bk_dial(d->loop, "no.such.host.invalid", 1, 100 * BK_MS, on_done,
 	    d);
-	ok(result(d) != 0, "a name nobody knows");
+	ok(result(d) != 0, "an unknown host name fails");
 	dial =
 	    bk_dial(d->loop, "no.such.host.invalid", 1, BK_SECOND, on_done, d);
 	bk_dial_cancel(dial);
 	ok(!bk_loop_run_until(d->loop, &d->done, bk_clock_now() + 5 * BK_MS),
-	    "a cancelled name is silent");
+	    "a canceled lookup does not call back");
 }
 
-/* Fill the backlog of a listener that does not accept. */
+/* The listener does not accept, so that the test can fill its backlog. */
 static void
-by_path(struct dialing *d)
+test_unix(struct dialing *d)
 {
 	char dir[] = "/tmp/dial-XXXXXX";
 	char path[64];
@@ -104,32 +109,35 @@ by_path(struct dialing *d)
 	int fd;
 	int i;
 
+	tap_case("a Unix dial connects, and retries while the backlog is full");
 	if (mkdtemp(dir) == NULL)
-		return;
+		abort();
 	(void)snprintf(path, sizeof(path), "%s/s", dir);
 	(void)bk_dial_unix(d->loop, path, LIMIT, on_done, d);
-	is_int(result(d), ENOENT, "no such path");
+	is_int(result(d), ENOENT, "a missing path fails");
 	fd = socket(AF_UNIX, SOCK_STREAM, 0);
 	(void)bk_unix_bind(fd, path);
 	(void)bk_dial_unix(d->loop, path, LIMIT, on_done, d);
-	is_int(result(d), ECONNREFUSED, "a path nobody listens at");
+	is_int(result(d), ECONNREFUSED,
+	    "a socket that does not listen is refused");
 	(void)listen(fd, 1);
 	(void)bk_dial_unix(d->loop, path, LIMIT, on_done, d);
-	is_int(result(d), 0, "a path");
+	is_int(result(d), 0, "a listening socket connects");
 
 	for (i = 0; i < 8; i++) {
 		taken[i] = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
 		if (bk_unix_connect(taken[i], path) == -1)
 			break;
 	}
-	ok(i < 8 && errno == EAGAIN, "with its backlog full");
+	ok(i < 8 && errno == EAGAIN, "the backlog is full");
 	(void)bk_dial_unix(d->loop, path, 20 * BK_MS, on_done, d);
-	is_int(result(d), ETIMEDOUT, "it is tried until the time is up");
+	is_int(result(d), ETIMEDOUT,
+	    "the dial times out while the backlog is full");
 	(void)bk_dial_unix(d->loop, path, LIMIT, on_done, d);
 	(void)bk_loop_run_until(d->loop, &d->done, bk_clock_now() + 20 * BK_MS);
 	for (int k = 0; k < i; k++)
 		(void)close(accept(fd, NULL, NULL));
-	is_int(result(d), 0, "or there is room again");
+	is_int(result(d), 0, "the dial succeeds once the backlog has space");
 	for (int k = 0; k <= i && k < 8; k++)
 		(void)close(taken[k]);
 	(void)close(fd);
@@ -143,13 +151,15 @@ main(void)
 	struct dialing d = {.loop = bk_loop_new()};
 	struct bk_dial *dial;
 
-	by_number(&d);
-	by_name(&d);
-	by_path(&d);
+	test_tcp(&d);
+	test_unknown_host(&d);
+	test_unix(&d);
+
+	tap_case("a loop can be freed directly after canceling a lookup");
 	dial =
 	    bk_dial(d.loop, "no.such.host.invalid", 1, BK_SECOND, on_done, &d);
 	bk_dial_cancel(dial);
 	bk_loop_free(d.loop);
-	ok(!d.done, "a loop ends with a question still open");
+	ok(!d.done, "the callback is not called");
 	return (tap_done());
 }

@@ -1,4 +1,7 @@
-/* loop_events.c - timers, the end of a turn, wake-ups, signals, descriptors. */
+/*
+ * loop_events.c - tests timers, deferred callbacks, wake-ups, signals and
+ * descriptor watches.
+ */
 #include "loop/core/loop.h"
 #include "t/lib/tap.h"
 
@@ -6,6 +9,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define LIMIT (20 * BK_SECOND)
@@ -54,7 +58,7 @@ wait_for(struct bk_loop *loop, const bool *done)
 }
 
 static void
-timers(struct bk_loop *loop)
+test_timers(struct bk_loop *loop)
 {
 	bool done = false;
 	int64_t begin = bk_clock_now();
@@ -62,15 +66,20 @@ timers(struct bk_loop *loop)
 	struct bk_timer *a = bk_timer_new(loop, on_a, NULL);
 	struct bk_timer *b = bk_timer_new(loop, on_b, NULL);
 
+	tap_case("timers fire in order and never early");
 	clear();
-	/* However long it takes to set them, the last one set is the last. */
+	/*
+	 * Set the timers in firing order, so that a delay between these calls
+	 * cannot reorder them.
+	 */
 	bk_timer_set(b, 1 * BK_MS);
 	bk_timer_set(a, 20 * BK_MS);
 	bk_timer_set(end, 30 * BK_MS);
 	ok(wait_for(loop, &done), "timers fire");
-	ok(bk_clock_now() - begin >= 30 * BK_MS, "and not early");
-	is_str(trace, "ba", "each once, in order of their times");
+	ok(bk_clock_now() - begin >= 30 * BK_MS, "no timer fires early");
+	is_str(trace, "ba", "each timer fires once, in order");
 
+	tap_case("timers can be stopped and reset");
 	clear();
 	done = false;
 	bk_timer_set(a, 1 * BK_MS);
@@ -78,8 +87,8 @@ timers(struct bk_loop *loop)
 	bk_timer_stop(a);
 	bk_timer_set(end, 50 * BK_MS);
 	bk_timer_set(end, 1 * BK_MS);
-	ok(wait_for(loop, &done), "a timer set anew replaces its time");
-	is_str(trace, "", "a stopped one and one set for ever stay silent");
+	ok(wait_for(loop, &done), "a timer that was reset fires");
+	is_str(trace, "", "stopped and BK_FOREVER timers do not fire");
 
 	done = false;
 	ok(!bk_loop_run_until(loop, &done, bk_clock_now() + 5 * BK_MS),
@@ -96,7 +105,7 @@ struct chain {
 };
 
 static void
-ask_again(void *arg)
+defer_more(void *arg)
 {
 	struct chain *c = arg;
 
@@ -107,17 +116,19 @@ ask_again(void *arg)
 }
 
 static void
-turn_ends(struct bk_loop *loop)
+test_deferred(struct bk_loop *loop)
 {
 	struct chain c = {loop, false};
 
+	tap_case("deferred callbacks run in order and can be canceled");
 	clear();
-	is_int(bk_loop_later(loop, ask_again, &c), 0, "asked for");
+	is_int(bk_loop_later(loop, defer_more, &c), 0,
+	    "the callback is deferred");
 	(void)bk_loop_later(loop, on_b, NULL);
 	(void)bk_loop_later(loop, on_a, &c);
 	is_str(trace, "", "nothing runs inside the call");
-	ok(wait_for(loop, &c.done), "the end of a turn comes without events");
-	is_str(trace, "1bb", "in order; a cancelled one does not come");
+	ok(wait_for(loop, &c.done), "deferred callbacks run without any event");
+	is_str(trace, "1bb", "they run in order, except the canceled one");
 }
 
 static void
@@ -127,17 +138,18 @@ stop_loop(void *arg)
 }
 
 static void
-stopping(struct bk_loop *loop)
+test_stop(struct bk_loop *loop)
 {
 	bool never = false;
 
+	tap_case("bk_loop_stop() ends the current or next run");
 	(void)bk_loop_later(loop, stop_loop, loop);
-	is_int(bk_loop_run(loop), 0, "stop ends run");
+	is_int(bk_loop_run(loop), 0, "stop ends the current run");
 	bk_loop_stop(loop);
 	clear();
 	(void)bk_loop_later(loop, on_a, NULL);
 	is_int(bk_loop_run(loop), 0, "stop ends the next run");
-	is_str(trace, "a", "after one turn");
+	is_str(trace, "a", "that run makes one iteration");
 	(void)bk_loop_later(loop, stop_loop, loop);
 	ok(!bk_loop_run_until(loop, &never, BK_FOREVER),
 	    "stop ends a run without a deadline");
@@ -174,14 +186,15 @@ wake_often(void *arg)
 }
 
 static void
-wakes(struct bk_loop *loop)
+test_wake(struct bk_loop *loop)
 {
 	struct waking w = {0};
 	pthread_t thread;
 
+	tap_case("the last wake-up from another thread is not lost");
 	w.wake = bk_wake_new(loop, on_wake, &w);
 	if (pthread_create(&thread, NULL, wake_often, &w) != 0)
-		return;
+		abort();
 	ok(wait_for(loop, &w.done), "the loop sees the last wake-up");
 	(void)pthread_join(thread, NULL);
 	bk_wake_free(w.wake);
@@ -195,19 +208,20 @@ on_signal(void *arg, int signo)
 }
 
 static void
-signals(struct bk_loop *loop)
+test_signals(struct bk_loop *loop)
 {
 	bool done = false;
 	struct bk_signal *s = bk_signal_new(loop, SIGUSR1, on_signal, &done);
 
+	tap_case("a signal is delivered by the loop and ignored afterwards");
 	(void)raise(SIGUSR1);
 	ok(!done, "a signal waits for the loop");
-	ok(wait_for(loop, &done), "and arrives there");
+	ok(wait_for(loop, &done), "the loop delivers the signal");
 	bk_signal_free(s);
 	bk_signal_free(NULL);
 	(void)raise(SIGUSR1);
-	ok(true,
-	    "one that comes when nobody waits for it any more does nothing");
+	ok(signal(SIGUSR1, SIG_IGN) == SIG_IGN,
+	    "the signal is ignored after bk_signal_free()");
 }
 
 static void
@@ -219,7 +233,7 @@ on_fd(void *arg, int fd, int what)
 }
 
 static void
-descriptors(struct bk_loop *loop)
+test_descriptors(struct bk_loop *loop)
 {
 	bool done = false;
 	struct bk_fd *r;
@@ -227,21 +241,22 @@ descriptors(struct bk_loop *loop)
 	int p[2];
 	int file;
 
+	tap_case("a descriptor watch reports the requested events");
 	if (pipe(p) == -1)
-		return;
+		abort();
 	clear();
 	r = bk_fd_new(loop, p[0], BK_READABLE, on_fd, &done);
 	ok(!bk_loop_run_until(loop, &done, bk_clock_now() + BK_MS),
 	    "an empty pipe is not readable");
 	w = bk_fd_new(loop, p[1], 0, on_fd, &done);
 	ok(!bk_loop_run_until(loop, &done, bk_clock_now() + BK_MS),
-	    "nothing wanted, nothing told");
+	    "a watch without events does not call back");
 	bk_fd_want(w, BK_WRITABLE);
 	ok(wait_for(loop, &done), "an empty pipe is writable");
 	bk_fd_want(w, 0);
 	done = false;
 	ok(write(p[1], "x", 1) == 1 && wait_for(loop, &done),
-	    "a full one readable");
+	    "a pipe with data is readable");
 	bk_fd_free(w);
 	bk_fd_free(r);
 	bk_fd_free(NULL);
@@ -252,7 +267,7 @@ descriptors(struct bk_loop *loop)
 	errno = 0;
 	ok(bk_fd_new(loop, file, BK_READABLE, on_fd, &done) == NULL &&
 		errno == EPERM,
-	    "a regular file cannot be waited for");
+	    "a regular file cannot be watched");
 	(void)close(file);
 }
 
@@ -261,12 +276,12 @@ main(void)
 {
 	struct bk_loop *loop = bk_loop_new();
 
-	timers(loop);
-	turn_ends(loop);
-	stopping(loop);
-	wakes(loop);
-	signals(loop);
-	descriptors(loop);
+	test_timers(loop);
+	test_deferred(loop);
+	test_stop(loop);
+	test_wake(loop);
+	test_signals(loop);
+	test_descriptors(loop);
 	bk_loop_free(loop);
 	bk_loop_free(NULL);
 	return (tap_done());

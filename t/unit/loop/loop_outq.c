@@ -1,4 +1,4 @@
-/* loop_outq.c - copied and referenced bytes leave in the order queued. */
+/* loop_outq.c - tests the output queue of a connection. */
 #include "loop/conn/outq.h"
 #include "t/lib/tap.h"
 
@@ -45,7 +45,7 @@ queue_all(struct bk_outq *q)
 }
 
 static void
-keeps_order(void)
+test_order(void)
 {
 	static uint8_t got[BYTES];
 	struct bk_outq q;
@@ -55,8 +55,9 @@ keeps_order(void)
 	int fds[2];
 	int refs;
 
+	tap_case("copied and referenced output is sent in order");
 	if (socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == -1)
-		return;
+		abort();
 	bk_outq_init(&q);
 	refs = queue_all(&q);
 	is_int(bk_outq_len(&q), BYTES, "all is queued");
@@ -72,9 +73,9 @@ keeps_order(void)
 	(void)shutdown(fds[0], SHUT_WR);
 	while ((n = recv(fds[1], got + have, BYTES - have, 0)) > 0)
 		have += (size_t)n;
-	ok(counted, "the length counts down");
+	ok(counted, "the queue length decreases with each write");
 	is_int(have, BYTES, "all arrives");
-	ok(memcmp(got, source, BYTES) == 0, "in the order queued");
+	ok(memcmp(got, source, BYTES) == 0, "the bytes arrive in order");
 	is_int(released, refs, "each reference is released once");
 	bk_outq_fini(&q);
 	(void)close(fds[0]);
@@ -82,34 +83,36 @@ keeps_order(void)
 }
 
 static void
-drops(void)
+test_discard(void)
 {
 	struct bk_outq q;
 
+	tap_case("discarding the queue releases all references");
 	bk_outq_init(&q);
 	released = 0;
 	(void)bk_outq_ref(&q, (struct bk_bytes){source, 10}, release, NULL);
 	(void)bk_buf_put(&q.copied, source, 5);
 	(void)bk_outq_ref(&q, (struct bk_bytes){source, 0}, release, NULL);
 	bk_outq_fini(&q);
-	is_int(released, 2, "what is dropped is released");
-	is_int(bk_outq_len(&q), 0, "and gone");
+	is_int(released, 2, "both references are released");
+	is_int(bk_outq_len(&q), 0, "the queue is empty");
 }
 
 static void
-tells_errors(void)
+test_write_error(void)
 {
 	struct bk_outq q;
 	int fds[2];
 
+	tap_case("writing to a closed peer fails with EPIPE");
 	if (socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == -1)
-		return;
+		abort();
 	(void)close(fds[1]);
 	bk_outq_init(&q);
 	(void)bk_buf_put(&q.copied, source, 5);
 	errno = 0;
 	ok(bk_outq_write(&q, fds[0]) == -1 && errno == EPIPE,
-	    "a peer that left is an error, not a signal");
+	    "the write fails without raising SIGPIPE");
 	bk_outq_fini(&q);
 	(void)close(fds[0]);
 }
@@ -119,8 +122,8 @@ main(void)
 {
 	for (size_t i = 0; i < BYTES; i++)
 		source[i] = (uint8_t)(i * 31 ^ i >> 8);
-	keeps_order();
-	drops();
-	tells_errors();
+	test_order();
+	test_discard();
+	test_write_error();
 	return (tap_done());
 }

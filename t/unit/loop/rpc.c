@@ -1,4 +1,7 @@
-/* rpc.c - requests to a bookie that answers, answers wrongly, or leaves. */
+/*
+ * rpc.c - tests the RPC layer against a mock bookie that responds correctly,
+ * responds incorrectly or disconnects.
+ */
 #include "loop/rpc/rpc.h"
 #include "crypto/digest.h"
 #include "loop/conn/conn.h"
@@ -13,18 +16,18 @@
 #define LIMIT (20 * BK_SECOND)
 #define CONNS 16
 #define LEDGER 7
-#define PAUSE (10 * BK_MS) /* at least, before a connection is made again */
+#define PAUSE (10 * BK_MS) /* The shortest reconnect backoff. */
 
-/* What the bookie does with a request. */
+/* How the mock bookie handles a request. */
 enum behavior {
-	RESPOND,     /* OK, with a body that names version and entry */
-	HOLD,        /* keep it, until told to answer */
-	BACKWARDS,   /* keep them, and answer all in reverse at the fourth */
-	REFUSE,      /* answer with status */
-	BARE,        /* v3: an error without its message */
-	DISCONNECT,  /* close */
-	RAW,         /* send raw bytes */
-	WRONG_ENTRY, /* answer OK for another entry */
+	RESPOND,     /* Respond OK, with the version and entry in the body. */
+	HOLD,        /* Keep the request without responding. */
+	BACKWARDS,   /* Respond to four requests in reverse order. */
+	REFUSE,      /* Respond with the configured error status. */
+	BARE,        /* Send a v3 error without the operation's message. */
+	DISCONNECT,  /* Close the connection. */
+	RAW,         /* Send the configured raw bytes. */
+	WRONG_ENTRY, /* Respond OK for a different entry. */
 };
 
 struct bookie;
@@ -39,7 +42,7 @@ struct held {
 	struct bk_request req;
 };
 
-/* A bookie in the same loop. */
+/* A mock bookie that runs on the client's loop. */
 struct bookie {
 	struct bk_loop *loop;
 	struct bk_listener *listener;
@@ -49,7 +52,7 @@ struct bookie {
 	enum bk_status status;
 	struct bk_bytes raw;
 	struct client_conn conns[CONNS];
-	size_t nconns; /* connections so far */
+	size_t nconns; /* Number of connections accepted. */
 	unsigned requests;
 	unsigned by_version[4];
 	struct held held[8];
@@ -74,7 +77,10 @@ respond(struct client_conn *g, const struct bk_request *req,
 	bk_conn_flush(g->conn);
 }
 
-/* Response {header {3, operation, txnId}, status EUA} (6.3). */
+/*
+ * Send Response {header {3, operation, txnId}, status EUA}, as a bookie that
+ * requires authentication does.
+ */
 static void
 respond_bare(struct client_conn *g, const struct bk_request *req)
 {
@@ -232,7 +238,7 @@ struct client {
 	unsigned responses;
 	unsigned enough;
 	bool done;
-	enum bk_status status; /* of the last answer */
+	enum bk_status status; /* Status of the last response. */
 	int64_t entry_id;
 	char body[64];
 	int64_t order[8];
@@ -324,7 +330,7 @@ send_op(struct client *a, enum bk_op op, int64_t entry_id)
 	return (send_request(a, &req, LIMIT));
 }
 
-/* Wait for n answers more; whether they came. */
+/* Wait for n more responses. Returns false on timeout. */
 static bool
 await_responses(struct client *a, unsigned n)
 {
@@ -334,7 +340,7 @@ await_responses(struct client *a, unsigned n)
 	return (bk_loop_run_until(a->loop, &a->done, bk_clock_now() + LIMIT));
 }
 
-/* Ask one thing and wait; the status of the answer. */
+/* Send one request and return the status of its response. */
 static enum bk_status
 round_trip(struct client *a, enum bk_op op, int64_t entry_id)
 {
@@ -343,7 +349,7 @@ round_trip(struct client *a, enum bk_op op, int64_t entry_id)
 	return (a->status);
 }
 
-/* A turn each at least, however late it is. */
+/* Run at least ten loop iterations, even on a slow machine. */
 static void
 run_briefly(struct client *a)
 {
@@ -354,7 +360,7 @@ run_briefly(struct client *a)
 		    bk_clock_now() + BK_MS);
 }
 
-/* The bookie holds so many requests. */
+/* Wait until the mock bookie holds n requests. */
 static void
 await_held(struct client *a, size_t n)
 {
@@ -365,79 +371,91 @@ await_held(struct client *a, size_t n)
 }
 
 static void
-matches(unsigned version)
+test_matching(unsigned version)
 {
 	struct client a;
 	struct bookie *b = &a.bookie;
 	bool right = true;
 
+	tap_case("v%u: responses are matched to their requests", version);
 	client_open(&a, version, "127.0.0.1:0");
-	is_int(round_trip(&a, BK_OP_ADD, 0), BK_OK, "v%u: an add", version);
-	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK, "a read");
-	is_str(a.body, version == 2 ? "v2 e3" : "v3 e3", "and its entry");
-	is_int(b->nconns, 1, "on one connection");
-	is_int(b->by_version[version], 2, "in this version");
+	is_int(round_trip(&a, BK_OP_ADD, 0), BK_OK, "v%u: an add succeeds",
+	    version);
+	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK, "a read succeeds");
+	is_str(a.body, version == 2 ? "v2 e3" : "v3 e3",
+	    "the read returns its entry");
+	is_int(b->nconns, 1, "both requests use one connection");
+	is_int(b->by_version[version], 2,
+	    "both requests use the configured version");
 
 	b->behavior = BACKWARDS;
 	for (int i = 0; i < 4; i++)
 		(void)send_op(&a, BK_OP_READ, i);
-	ok(await_responses(&a, 4), "answers in any order");
+	ok(await_responses(&a, 4), "responses in reverse order arrive");
 	for (int i = 0; i < 4; i++)
 		right = right && a.order[i] == 3 - i;
-	ok(right, "find their requests");
+	ok(right, "each response matches its request");
 
 	b->behavior = RESPOND;
 	for (int i = 0; i < 2000; i++)
 		(void)send_op(&a, BK_OP_ADD, i);
-	ok(await_responses(&a, 2000), "many at once");
+	ok(await_responses(&a, 2000), "2000 pipelined requests complete");
 	is_int(a.env->ops->queued(a.env, a.peer), 0, "nothing stays queued");
-	is_int(b->nconns, 1, "still on one connection");
+	is_int(b->nconns, 1, "all requests use one connection");
 	client_close(&a);
 }
 
 static void
-mixes_versions(void)
+test_version_choice(void)
 {
 	struct bk_request req = request(BK_OP_READ, -1);
 	struct client a;
 	struct bookie *b = &a.bookie;
 
+	tap_case("each request uses a protocol version that supports it");
 	client_open(&a, 2, "127.0.0.1:0");
-	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK, "v2: a read");
-	is_int(round_trip(&a, BK_OP_READ_LAC, 0), BK_OK, "what only v3 has");
-	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK, "what only v2 has");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK,
+	    "with v2 selected, a read succeeds");
+	is_int(round_trip(&a, BK_OP_READ_LAC, 0), BK_OK,
+	    "a v3-only request succeeds");
+	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK,
+	    "a v2-only request succeeds");
 	req.flags = BK_REQ_FENCE | BK_REQ_KEY;
 	req.master_key = request(BK_OP_ADD, 0).master_key;
 	ok(send_request(&a, &req, LIMIT) != 0 && await_responses(&a, 1) &&
 		a.status == BK_OK,
-	    "a fencing read");
-	is_str(a.body, "v3 e-1", "goes as v3");
-	is_int(b->nconns, 2, "on two connections");
+	    "a fencing read succeeds");
+	is_str(a.body, "v3 e-1", "the fencing read uses v3");
+	is_int(b->nconns, 2, "each version has its own connection");
 	client_close(&a);
 
 	client_open(&a, 3, "127.0.0.1:0");
-	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK, "v3: a batch read");
+	is_int(round_trip(&a, BK_OP_BATCH_READ, 1), BK_OK,
+	    "with v3 selected, a batch read succeeds");
 	req = request(BK_OP_READ, 5);
 	req.version = 2;
 	(void)send_request(&a, &req, LIMIT);
-	ok(await_responses(&a, 1), "a request may ask for v2");
-	is_str(a.body, "v2 e5", "and gets it");
+	ok(await_responses(&a, 1), "a request that selects v2 completes");
+	is_str(a.body, "v2 e5", "that request uses v2");
 	client_close(&a);
 }
 
 static void
-forgets(unsigned version)
+test_timeout(unsigned version)
 {
 	struct bk_request req = request(BK_OP_READ, 1);
 	struct client a;
 	uint64_t ticket;
 
+	tap_case("v%u: timed-out and canceled requests ignore late responses",
+	    version);
 	client_open(&a, version, "127.0.0.1:0");
 	a.bookie.behavior = HOLD;
 	(void)send_request(&a, &req, 20 * BK_MS);
-	ok(await_responses(&a, 1), "v%u: a silent bookie", version);
-	is_int(a.status, BK_ETIMEOUT, "is a time-out");
-	is_int(a.entry_id, 1, "of this entry");
+	ok(await_responses(&a, 1),
+	    "v%u: a request without a response completes", version);
+	is_int(a.status, BK_ETIMEOUT, "the status is BK_ETIMEOUT");
+	is_int(a.entry_id, 1, "the timeout names the entry");
 	await_held(&a, 1);
 	respond(a.bookie.held[0].client_conn, &a.bookie.held[0].req, BK_OK);
 	ticket = send_op(&a, BK_OP_READ, 2);
@@ -447,15 +465,18 @@ forgets(unsigned version)
 	a.env->ops->cancel(a.env, 0);
 	run_briefly(&a);
 	is_int(a.responses, 0,
-	    "late answers and cancelled requests are silent");
+	    "late responses and canceled requests do not call back");
 	a.bookie.behavior = RESPOND;
-	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK, "the connection goes on");
-	is_int(a.bookie.nconns, 1, "it is the same");
+	is_int(round_trip(&a, BK_OP_READ, 3), BK_OK,
+	    "a later request succeeds");
+	is_int(a.bookie.nconns, 1, "the connection is reused");
 	client_close(&a);
 }
 
-/* Lose a connection that has two requests, and ask for a third thing before the
- * pause is over: when we were late, once more. */
+/*
+ * Drop a connection with two outstanding requests, and send a third request
+ * during the backoff. Repeat if the machine was too slow to do that in time.
+ */
 static bool
 disconnect_and_send(struct client *a)
 {
@@ -479,141 +500,156 @@ disconnect_and_send(struct client *a)
 }
 
 static void
-loses(void)
+test_connection_loss(void)
 {
 	struct client a;
 	struct bookie *b = &a.bookie;
 	size_t before;
 
+	tap_case(
+	    "a lost connection fails its requests and is retried with backoff");
 	client_open(&a, 3, "127.0.0.1:0");
-	ok(disconnect_and_send(&a), "a lost connection fails what waits");
+	ok(disconnect_and_send(&a), "the outstanding requests fail");
 	ok(a.status == BK_EUNREACHABLE && a.order[0] == 1 && a.order[1] == 2,
-	    "in order");
+	    "they fail in order with BK_EUNREACHABLE");
 	before = b->nconns;
 	ok(await_responses(&a, 1) && a.status == BK_EUNREACHABLE,
-	    "a connection without answers is not made again at once");
-	is_int(b->nconns, (int64_t)before, "but only after a pause");
+	    "a request during the backoff fails");
+	is_int(b->nconns, (int64_t)before,
+	    "no connection is made during the backoff");
 	b->behavior = RESPOND;
 	bk_rpc_hint(a.env, "one");
 	bk_rpc_hint(a.env, "unknown");
-	is_int(round_trip(&a, BK_OP_READ, 4), BK_OK, "or a hint");
+	is_int(round_trip(&a, BK_OP_READ, 4), BK_OK,
+	    "resetting the backoff allows a new connection");
 	bookie_drop_conns(b);
 	run_briefly(&a);
 	is_int(round_trip(&a, BK_OP_READ, 5), BK_OK,
-	    "one with answers is made again at once");
+	    "a connection that delivered a response is remade without "
+	    "backoff");
 	client_close(&a);
 }
 
 static void
-cannot_reach(void)
+test_unreachable(void)
 {
 	struct client a;
 	struct bk_peer *other;
 	struct bk_request req = request(BK_OP_READ, 1);
 
+	tap_case("requests to an unreachable or unknown bookie fail");
 	client_open(&a, 3, free_loopback_address());
 	bookie_close(&a.bookie);
 	is_int(round_trip(&a, BK_OP_READ, 1), BK_EUNREACHABLE,
-	    "nobody listens");
+	    "a closed port is unreachable");
 	is_int(round_trip(&a, BK_OP_READ, 1), BK_EUNREACHABLE,
-	    "nor in the pause");
+	    "the next request fails too");
 	other = a.env->ops->peer(a.env, "other");
 	ok(a.env->ops->send(a.env, other, &req, LIMIT, on_reply, &a) != 0 &&
 		await_responses(&a, 1) && a.status == BK_EUNREACHABLE,
-	    "a bookie that is not registered");
-	ok(other == a.env->ops->peer(a.env, "other"), "a peer is made once");
-	is_str(a.env->ops->peer_id(other), "other", "and keeps its id");
+	    "an unregistered bookie is unreachable");
+	ok(other == a.env->ops->peer(a.env, "other"),
+	    "a bookie id has one peer");
+	is_str(a.env->ops->peer_id(other), "other", "the peer has that id");
 	ok(a.env->ops->peer(a.env, "") == NULL &&
 		a.env->ops->peer(a.env, "a/b") == NULL &&
 		a.env->ops->peer(a.env, "a b") == NULL,
-	    "a malformed id is no peer");
+	    "a malformed id is rejected");
 	client_close(&a);
 }
 
 static void
-breaks(const char *what, const void *raw, size_t len, enum bk_status want)
+test_invalid_response(const char *what, const void *raw, size_t len,
+    enum bk_status want)
 {
 	struct client a;
 
+	tap_case("%s fail all requests of the connection", what);
 	client_open(&a, 3, "127.0.0.1:0");
 	a.bookie.behavior = RAW;
 	a.bookie.raw = (struct bk_bytes){raw, len};
 	(void)send_op(&a, BK_OP_READ, 1);
 	(void)send_op(&a, BK_OP_READ, 2);
-	ok(await_responses(&a, 2), "%s end the connection", what);
-	is_int(a.status, want, "with the right name");
-	is_int(round_trip(&a, BK_OP_READ, 3), want, "also in the pause");
+	ok(await_responses(&a, 2), "both requests complete after %s", what);
+	is_int(a.status, want, "the status identifies the problem");
+	is_int(round_trip(&a, BK_OP_READ, 3), want,
+	    "the next request has the same status");
 	client_close(&a);
 }
 
 static void
-refuses(void)
+test_error_responses(void)
 {
 	struct client a;
 	struct bookie *b = &a.bookie;
 
+	tap_case("error responses map to the right status");
 	client_open(&a, 3, "127.0.0.1:0");
 	b->behavior = REFUSE;
 	b->status = BK_EFENCED;
 	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EFENCED,
-	    "a refusal is passed on");
+	    "an error status is passed on");
 	b->status = BK_EUA;
-	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EUA, "so is a wrong password");
+	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EUA,
+	    "a wrong password is passed on");
 	is_int(round_trip(&a, BK_OP_READ, 1), BK_ESASL,
-	    "where none is involved it is a login that is missing");
+	    "EUA for a request without a password becomes BK_ESASL");
 	b->behavior = BARE;
 	is_int(round_trip(&a, BK_OP_ADD, 1), BK_ESASL,
-	    "and where the answer has no message");
+	    "EUA without the operation's message becomes BK_ESASL");
 	b->behavior = WRONG_ENTRY;
 	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EPROTO,
-	    "an add of another entry is no answer");
+	    "a response for another entry is a protocol error");
 	client_close(&a);
 
 	client_open(&a, 3, "127.0.0.1:0");
 	a.bookie.behavior = DISCONNECT;
 	is_int(round_trip(&a, BK_OP_ADD, 1), BK_EUNREACHABLE,
-	    "a bookie that left");
+	    "a closed connection is BK_EUNREACHABLE");
 	client_close(&a);
 }
 
 static void
-bounds(void)
+test_limits(void)
 {
 	static uint8_t big[BK_FRAME_MAX];
 	struct bk_request req = request(BK_OP_ADD, 1);
 	struct client a;
 	int sent = 0;
 
+	tap_case("oversized requests and a full queue are rejected");
 	client_open(&a, 3, "127.0.0.1:0");
 	req.body = (struct bk_bytes){big, sizeof(big)};
 	errno = 0;
 	ok(send_request(&a, &req, LIMIT) == 0 && errno == EMSGSIZE,
-	    "an entry over the limit");
+	    "an oversized entry fails with EMSGSIZE");
 	req.body.len = 100000;
 	errno = 0;
 	while (send_request(&a, &req, LIMIT) != 0 && sent < 100)
 		sent++;
-	ok(sent == 10 && errno == EAGAIN, "a full queue");
-	is_int(a.env->ops->queued(a.env, a.peer) / 100000, 10, "is counted");
+	ok(sent == 10 && errno == EAGAIN, "a full queue fails with EAGAIN");
+	is_int(a.env->ops->queued(a.env, a.peer) / 100000, 10,
+	    "the queued bytes are reported");
 	a.responses = 0;
 	client_close(&a);
-	is_int(a.responses, 0, "closing forgets what waits");
+	is_int(a.responses, 0, "freeing the env calls no callback");
 }
 
 static void
-over_unix(void)
+test_unix_socket(void)
 {
 	char dir[] = "/tmp/rpc-XXXXXX";
 	char text[64];
 	struct client a;
 
+	tap_case("a bookie is reachable over a Unix socket");
 	if (mkdtemp(dir) == NULL)
-		return;
+		abort();
 	(void)snprintf(text, sizeof(text), "unix:%s/s", dir);
 	client_open(&a, 3, text);
 	a.target = (struct bk_target){.kind = BK_TARGET_UNIX,
 	    .host = text + strlen("unix:")};
-	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK, "over a Unix socket");
+	is_int(round_trip(&a, BK_OP_READ, 1), BK_OK, "a read succeeds");
 	client_close(&a);
 	(void)unlink(text + strlen("unix:"));
 	(void)rmdir(dir);
@@ -622,18 +658,21 @@ over_unix(void)
 int
 main(void)
 {
-	matches(3);
-	matches(2);
-	mixes_versions();
-	forgets(3);
-	forgets(2);
-	loses();
-	cannot_reach();
-	breaks("TLS records", "\x15\x03\x03\x00\x02\x02\x28", 7, BK_ETLS);
-	breaks("HTTP answers", "HTTP/1.1 400 Bad Request\r\n", 26, BK_EPROTO);
-	breaks("frames that are none", "\0\0\0\4what", 8, BK_EPROTO);
-	refuses();
-	bounds();
-	over_unix();
+	test_matching(3);
+	test_matching(2);
+	test_version_choice();
+	test_timeout(3);
+	test_timeout(2);
+	test_connection_loss();
+	test_unreachable();
+	test_invalid_response("TLS records", "\x15\x03\x03\x00\x02\x02\x28", 7,
+	    BK_ETLS);
+	test_invalid_response("HTTP responses", "HTTP/1.1 400 Bad Request\r\n",
+	    26, BK_EPROTO);
+	test_invalid_response("undecodable frames", "\0\0\0\4what", 8,
+	    BK_EPROTO);
+	test_error_responses();
+	test_limits();
+	test_unix_socket();
 	return (tap_done());
 }

@@ -1,7 +1,4 @@
-/*
- * secure.c - two connections that have to prove who they are, over TCP: what
- * their files of known peers allow, and what they do not.
- */
+/* secure.c - tests authenticated TCP connections with various peers files. */
 #include "loop/conn/secure.h"
 #include "loop/conn/conn.h"
 #include "t/lib/tap.h"
@@ -21,7 +18,7 @@
 static struct bk_loop *loop;
 static char dir[] = "/tmp/secure.XXXXXX";
 
-/* One end. */
+/* One end of a connection. */
 struct end {
 	struct bk_trust *trust;
 	struct bk_security how;
@@ -75,7 +72,7 @@ static const struct bk_conn_events events = {.frame = on_frame,
     .drained = on_drained,
     .end = on_end};
 
-/* Files. */
+/* Key files and peers files. */
 
 static const char *
 path(const char *name)
@@ -88,7 +85,10 @@ path(const char *name)
 	return (text[turn]);
 }
 
-/* A file of known peers: who is "ours" in it has the key of that file. */
+/*
+ * Write a peers file with one line for name. key is "plain", or the name of the
+ * key file whose public key the line lists.
+ */
 static void
 write_peers(const char *file, const char *name, const char *key)
 {
@@ -165,15 +165,16 @@ join(struct end *caller, struct end *called)
 	bk_conn_secure(called->conn, &called->how);
 }
 
-/* The claims. */
+/* The tests. */
 
 static void
-both_known(void)
+test_trusted_peers(void)
 {
 	static uint8_t big[BIG];
 	struct end a, b;
 	int64_t limit = bk_clock_now() + LIMIT;
 
+	tap_case("peers that trust each other exchange frames");
 	end_init(&a, "a", "knows-b", false);
 	end_init(&b, "b", "knows-a", true);
 	b.echo = true;
@@ -185,29 +186,32 @@ both_known(void)
 	while (a.frames < 3 && !a.over && !b.over && bk_clock_now() < limit)
 		(void)bk_loop_run_until(loop, &a.over,
 		    bk_clock_now() + 10 * BK_MS);
-	is_int(a.frames, 3, "who knows each other exchanges frames");
+	is_int(a.frames, 3, "three frames are echoed");
 	ok(bk_buf_len(&a.got) == 2 * strlen(PLAIN_TEXT) + BIG &&
 		memcmp(bk_buf_head(&a.got) + strlen(PLAIN_TEXT), big, BIG) == 0,
-	    "unchanged, also those of many batches");
+	    "a frame that spans many batches arrives unchanged");
 	ok(memcmp(bk_conn_peer_key(a.conn), bk_trust_self(b.trust)->public,
 	       BK_PUBLIC_KEY) == 0 &&
 		memcmp(bk_conn_peer_key(b.conn), bk_trust_self(a.trust)->public,
 		    BK_PUBLIC_KEY) == 0,
-	    "and can tell who that is");
+	    "each side has the other's public key");
 	end_fini(&a);
 	end_fini(&b);
 }
 
-/* What is sealed already counts as queued: whoever stops at out_high for it hears
- * when to go on. */
+/*
+ * Encrypted but unsent bytes count as queued, so an owner that pauses because
+ * of them must get the drained callback.
+ */
 static void
-tells_drained(void)
+test_drained(void)
 {
 	static uint8_t bytes[1 << 20];
 	struct end a, b;
 	int64_t limit = bk_clock_now() + LIMIT;
 	size_t out;
 
+	tap_case("the drained callback works on an encrypted connection");
 	end_init(&a, "a", "knows-b", false);
 	end_init(&b, "b", "knows-a", true);
 	join(&a, &b);
@@ -221,41 +225,44 @@ tells_drained(void)
 	}
 	out = bk_buf_len(bk_conn_out(b.conn));
 	put_frame(&b, bytes, config.out_high - out - 4);
-	ok(bk_conn_queued(b.conn) > config.out_high, "a peer reads nothing");
+	ok(bk_conn_queued(b.conn) > config.out_high,
+	    "the queue exceeds out_high while the peer is paused");
 	bk_conn_pause(a.conn, false);
 	while (!b.drained && bk_conn_queued(b.conn) > 0 && !b.over &&
 	    bk_clock_now() < limit)
 		(void)bk_loop_run_until(loop, &b.drained,
 		    bk_clock_now() + 10 * BK_MS);
-	ok(b.drained, "that it does again is told");
+	ok(b.drained, "drained is called after the peer resumes");
 	end_fini(&a);
 	end_fini(&b);
 }
 
 static void
-key_files(void)
+test_key_files(void)
 {
 	struct bk_identity id;
 
-	is_int(bk_identity_make(path("a"), &id), BK_OK, "a key is made");
+	tap_case("key files are never overwritten and must be private");
+	is_int(bk_identity_make(path("a"), &id), BK_OK,
+	    "a key file is created");
 	is_int(bk_identity_make(path("a"), &id), BK_EEXIST,
-	    "and not made again");
+	    "an existing key file is not overwritten");
 	(void)bk_identity_make(path("b"), &id);
 	(void)chmod(path("b"), 0640);
 	is_int(bk_identity_read(path("b"), &id), BK_EACCESS,
-	    "one of ours that others can read is not used");
+	    "a key file that other users can read is rejected");
 	if (getuid() == 0) {
 		(void)chown(path("b"), 12345, 0);
 		is_int(bk_identity_read(path("b"), &id), BK_OK,
-		    "that of another owner is his to look after");
+		    "the mode of another user's key file is not checked");
 		(void)chown(path("b"), 0, 0);
 	}
 	(void)chmod(path("b"), 0600);
 }
 
-/* Who a line of the file is about. */
+/* Return whether a "plain" line with this name matches a client address. */
 static bool
-is_meant(const char *line, const char *address)
+line_matches(const char *line, const char *address)
 {
 	struct bk_trust *t;
 	char why[BK_TRUST_WHY];
@@ -271,24 +278,27 @@ is_meant(const char *line, const char *address)
 }
 
 static void
-names(void)
+test_peers_file(void)
 {
 	struct end e;
 	char why[BK_TRUST_WHY];
 	FILE *f;
 
-	ok(is_meant("10.0.7.3", "10.0.7.3:51234") &&
-		is_meant("fd00::7", "[fd00::7]:51234") &&
-		is_meant("fd00::*", "[fd00::7]:51234"),
-	    "who comes is known by the address, whatever the port");
-	ok(!is_meant("10.0.7.3", "10.0.7.30:1") &&
-		!is_meant("fd00::7", "[fd00::71]:1"),
-	    "and not by a part of it");
+	tap_case("lines of the peers file match addresses exactly");
+	ok(line_matches("10.0.7.3", "10.0.7.3:51234") &&
+		line_matches("fd00::7", "[fd00::7]:51234") &&
+		line_matches("fd00::*", "[fd00::7]:51234"),
+	    "a client matches by its address, with any port");
+	ok(!line_matches("10.0.7.3", "10.0.7.30:1") &&
+		!line_matches("fd00::7", "[fd00::71]:1"),
+	    "a prefix of the address does not match");
 	write_peers("names", "[::1]:3181", "b");
 	end_init(&e, "a", "names", false);
 	is_int(bk_trust_way(e.trust, "[::1]:3181"), BK_WAY_KEY,
-	    "an address of IPv6 is no pattern");
+	    "a bracketed IPv6 address matches literally");
 	end_fini(&e);
+
+	tap_case("an invalid peers file is rejected");
 	if ((f = fopen(path("names"), "w")) == NULL)
 		abort();
 	(void)fprintf(f, "x %064d\n", 0);
@@ -296,23 +306,27 @@ names(void)
 	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
 		strstr(why,
 		    "names:1: expected NAME followed by a public key") != NULL,
-	    "a key that is too long is told as no key: %s", why);
+	    "an overlong key is rejected: %s", why);
 	if ((f = fopen(path("names"), "w")) == NULL)
 		abort();
 	(void)fprintf(f, "x plain%c publish=news\n", 0);
 	(void)fclose(f);
 	ok(bk_trust_open(path("a"), path("names"), why) == NULL &&
 		strstr(why, "names:1: not text") != NULL,
-	    "a damaged line does not lose its limits: %s", why);
+	    "a NUL byte cannot cut off the rights of a line: %s", why);
 }
 
-/* How a connection between these two ends for the first of them. */
+/*
+ * Check that the connection is rejected and that the client's message contains
+ * why.
+ */
 static void
-refused(const char *key, const char *peers, const char *other_key,
+check_rejected(const char *key, const char *peers, const char *other_key,
     const char *other_peers, const char *why, const char *claim)
 {
 	struct end a, b;
 
+	tap_case("%s", claim);
 	end_init(&a, key, peers, false);
 	end_init(&b, other_key, other_peers, true);
 	join(&a, &b);
@@ -320,27 +334,31 @@ refused(const char *key, const char *peers, const char *other_key,
 	(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + LIMIT);
 	ok(a.over && a.why == BK_CONN_REFUSED && b.frames == 0 &&
 		strstr(a.what, why) != NULL,
-	    "%s: %s", claim, a.what);
+	    "the reason is: %s", a.what);
 	end_fini(&a);
 	end_fini(&b);
 }
 
 static void
-strangers(void)
+test_untrusted_peers(void)
 {
-	refused("a", "knows-b", "b", "knows-b", "rejected this program's key",
-	    "who is not known is not let in");
-	refused("a", "knows-b", "a", "knows-a", "may be impersonating",
-	    "who has another key than ours of him is not believed");
-	refused("a", "knows-none", "b", "knows-a",
+	check_rejected("a", "knows-b", "b", "knows-b",
+	    "rejected this program's key",
+	    "a server rejects a client with an unknown key");
+	check_rejected("a", "knows-b", "a", "knows-a", "may be impersonating",
+	    "a client rejects a server with the wrong key");
+	check_rejected("a", "knows-none", "b", "knows-a",
 	    "to trust it, add this line to ",
-	    "who is called and not known is refused with the line to add");
+	    "a client rejects an unlisted server and shows the line to "
+	    "add");
 }
 
-/* The file of one of two that are connected becomes another one. Whether the
- * connection lasts: then what is sent over it comes. */
+/*
+ * Reload the peers file of one end. Returns whether the connection still
+ * delivers frames.
+ */
 static bool
-outlasts(struct end *a, struct end *b, struct end *reads)
+survives_reload(struct end *a, struct end *b, struct end *reads)
 {
 	char why[BK_TRUST_WHY];
 	unsigned frames = b->frames;
@@ -355,12 +373,14 @@ outlasts(struct end *a, struct end *b, struct end *reads)
 }
 
 static void
-taken_out(bool called, const char *name, const char *key, const char *claim)
+test_removed_peer(bool called, const char *name, const char *key,
+    const char *claim)
 {
 	struct end a, b, *reads;
 	const char *plain = strcmp(key, "plain") == 0 ? "plain-any" : NULL;
 	bool lasts;
 
+	tap_case("%s", claim);
 	write_peers("changes", name, key);
 	end_init(&a, "a", called ? (plain ? plain : "knows-b") : "changes",
 	    false);
@@ -368,24 +388,26 @@ taken_out(bool called, const char *name, const char *key, const char *claim)
 	    true);
 	join(&a, &b);
 	reads = called ? &b : &a;
-	(void)outlasts(&a, &b, reads);
+	(void)survives_reload(&a, &b, reads);
 	write_peers("changes", "*", key);
-	lasts = outlasts(&a, &b, reads);
+	lasts = survives_reload(&a, &b, reads);
 	write_peers("changes", "elsewhere", strcmp(key, "a") == 0 ? "b" : "a");
-	ok(lasts && !outlasts(&a, &b, reads) &&
+	ok(lasts && !survives_reload(&a, &b, reads) &&
 		(!called || b.why == BK_CONN_REFUSED),
-	    "%s", claim);
+	    "the connection lasts only while the peer is listed");
 	end_fini(&a);
 	end_fini(&b);
 }
 
-/* A caller that speaks plain, as its file allows. */
+/* The client's own peers file lets it connect without encryption. */
 static void
-plain_caller(const char *peers, size_t len, bool may)
+test_unencrypted_client(const char *peers, size_t len, bool may)
 {
 	static const uint8_t request[BIG];
 	struct end a, b;
 
+	tap_case("an unencrypted request of %zu bytes is %s", len,
+	    may ? "served if the peers file allows it" : "otherwise rejected");
 	end_init(&a, NULL, "plain-east", false);
 	end_init(&b, "b", peers, true);
 	join(&a, &b);
@@ -395,18 +417,21 @@ plain_caller(const char *peers, size_t len, bool may)
 		    bk_clock_now() + 10 * BK_MS);
 	if (may)
 		ok(b.frames == 1 && bk_conn_peer_key(b.conn) == NULL,
-		    "plain is served where the file says so");
+		    "the frame is delivered without a peer key");
 	else
 		ok(b.frames == 0 && b.why == BK_CONN_REFUSED &&
 			strstr(b.what, "does not use encryption") != NULL,
-		    "and nowhere else: %s", b.what);
+		    "the connection is rejected: %s", b.what);
 	end_fini(&a);
 	end_fini(&b);
 }
 
-/* Whoever sits between can cut out the answer, but gets no plain text for it. */
+/*
+ * A forged response that declines the handshake must not make the client send
+ * plaintext.
+ */
 static void
-downgrade(void)
+test_downgrade(void)
 {
 	static const char answer[] = {0, 0, 0, 6, 8, 1, 16, (char)0x91, 3, 24};
 	struct end a;
@@ -414,6 +439,7 @@ downgrade(void)
 	int fds[2];
 	ssize_t n, all = 0;
 
+	tap_case("a client never falls back to sending unencrypted data");
 	end_init(&a, "a", "knows-b", false);
 	tcp_pair(fds);
 	a.conn = bk_conn_new(loop, fds[0], false, &config, &events, &a);
@@ -426,7 +452,8 @@ downgrade(void)
 	ok(a.over && a.why == BK_CONN_REFUSED && all > 0 &&
 		memmem(got, (size_t)all, PLAIN_TEXT, strlen(PLAIN_TEXT)) ==
 		    NULL,
-	    "who has a key is never spoken to in plain: %s", a.what);
+	    "the connection is rejected before any plaintext is sent: %s",
+	    a.what);
 	(void)close(fds[1]);
 	end_fini(&a);
 }
@@ -437,27 +464,31 @@ main(void)
 	if (sodium_init() == -1 || mkdtemp(dir) == NULL ||
 	    (loop = bk_loop_new()) == NULL)
 		return (1);
-	key_files();
+	test_key_files();
 	write_peers("knows-a", "west", "a");
 	write_peers("knows-b", "ea*", "b");
 	write_peers("knows-none", "north", "b");
 	write_peers("plain-east", "east", "plain");
 	write_peers("plain-here", "127.0.0.*", "plain");
 	write_peers("plain-any", "*", "plain");
-	names();
-	both_known();
-	tells_drained();
-	strangers();
-	plain_caller("plain-here", 100, true);
-	plain_caller("plain-here", BIG, true);
-	plain_caller("knows-a", 100, false);
-	plain_caller("knows-a", BIG, false);
-	downgrade();
-	taken_out(true, "west", "a", "who came goes with the line of its key");
-	taken_out(false, "east", "b", "who was called is left with it");
-	taken_out(true, "127.0.0.1", "plain",
-	    "who came in plain goes with that");
-	taken_out(false, "east", "plain", "who was called in plain is left");
+	test_peers_file();
+	test_trusted_peers();
+	test_drained();
+	test_untrusted_peers();
+	test_unencrypted_client("plain-here", 100, true);
+	test_unencrypted_client("plain-here", BIG, true);
+	test_unencrypted_client("knows-a", 100, false);
+	test_unencrypted_client("knows-a", BIG, false);
+	test_downgrade();
+	test_removed_peer(true, "west", "a",
+	    "a server disconnects a client whose key is removed");
+	test_removed_peer(false, "east", "b",
+	    "a client disconnects from a server whose key is removed");
+	test_removed_peer(true, "127.0.0.1", "plain",
+	    "a server disconnects a client whose plain line is removed");
+	test_removed_peer(false, "east", "plain",
+	    "a client disconnects from a server whose plain line is "
+	    "removed");
 	bk_loop_free(loop);
 	for (const char *const *f = (const char *const[]){"a", "b", "knows-a",
 		 "knows-b", "knows-none", "plain-east", "plain-here",

@@ -1,4 +1,4 @@
-/* config.c - lines, comments, includes and mistakes of config files. */
+/* config.c - tests the syntax, includes and error messages of config files. */
 #include "tool/opt/config.h"
 #include "t/lib/tap.h"
 
@@ -35,11 +35,11 @@ gives(const char *text, size_t len, const char *want)
 	r = bk_config_text(text, len, "c", set, NULL, why, sizeof(why));
 	if (want[0] == '!') {
 		is_int(r, -1, "refused: %s", want + 1);
-		is_str(why, want + 1, "so it says");
+		is_str(why, want + 1, "the error message");
 		return;
 	}
-	is_int(r, 0, "taken: %s", want);
-	is_str(got, want, "as meant");
+	is_int(r, 0, "accepted: %s", want);
+	is_str(got, want, "the parsed settings");
 }
 
 #define GIVES(text, want) gives(text, sizeof(text) - 1, want)
@@ -67,11 +67,12 @@ reads(const char *dir, const char *name, const char *want)
 	r = bk_config_read(path, set, NULL, why, sizeof(why));
 	if (want[0] == '!') {
 		is_int(r, -1, "file %s is refused", name);
-		ok(strstr(why, want + 1) != NULL, "because: %s", why);
+		ok(strstr(why, want + 1) != NULL, "the error message is: %s",
+		    why);
 		return;
 	}
 	is_int(r, 0, "file %s is read", name);
-	is_str(got, want, "as meant");
+	is_str(got, want, "the parsed settings");
 }
 
 static void
@@ -79,6 +80,7 @@ test_files(void)
 {
 	char dir[] = "/tmp/bk-config.XXXXXX", command[64], why[256];
 
+	tap_case("included files are read, and their errors are reported");
 	if (mkdtemp(dir) == NULL)
 		abort();
 	write_file(dir, "a", "x 1\ninclude b\ny 2\n");
@@ -93,8 +95,8 @@ test_files(void)
 	reads(dir, "deep", "!/wrong:2: bad: no good");
 	reads(dir, ".", "!: Is a directory");
 	is_int(bk_config_read("/nonexistent/x", set, NULL, why, sizeof(why)),
-	    -1, "a missing file");
-	is_int(errno, ENOENT, "can be told apart");
+	    -1, "a missing file fails");
+	is_int(errno, ENOENT, "errno is ENOENT");
 	(void)snprintf(command, sizeof(command), "rm -r %s", dir);
 	if (system(command) != 0)
 		abort();
@@ -105,12 +107,15 @@ main(void)
 {
 	static char wide[BK_CONFIG_LINE + 2];
 
+	tap_case("settings, comments and blank lines are parsed");
 	GIVES("", "");
 	GIVES("\n \n\t\r\n# all\n  # of it\n", "");
 	GIVES("window 64k", "window=64k@c:1;");
 	GIVES("\twindow \t 64k \r\nquiet\n", "window=64k@c:1;quiet=@c:2;");
 	GIVES("data /srv/a b # two words\n", "data=/srv/a b@c:1;");
 	GIVES("d a#b#\n", "d=a#b#@c:1;");
+
+	tap_case("invalid lines are reported with their line number");
 	GIVES("x 1\n\nbad 2\n", "!c:3: bad: no good");
 	GIVES("x 1\nb\0d 2\n",
 	    "!c:2: not text: found a NUL byte; save the file as UTF-8");

@@ -1,4 +1,4 @@
-/* format.c - format strings and what goes into JSON. */
+/* format.c - tests format strings and the JSON encoders. */
 #include "tool/format/format.h"
 #include "t/lib/tap.h"
 
@@ -52,10 +52,10 @@ formats(const char *text, const void *item, const char *want, size_t len)
 	struct bk_buf out;
 
 	bk_buf_init(&out);
-	if (!ok(f != NULL, "%s is a format", text))
+	if (!ok(f != NULL, "%s compiles", text))
 		return;
 	bk_format_put(f, value, (void *)(uintptr_t)item, &out);
-	is_mem(out.data, bk_buf_len(&out), want, len, "%s prints", text);
+	is_mem(out.data, bk_buf_len(&out), want, len, "the output of %s", text);
 	bk_format_free(f);
 	bk_buf_fini(&out);
 }
@@ -68,8 +68,8 @@ refuses(const char *text, const char *want)
 	const char *why = "";
 	struct bk_format *f = bk_format_parse(text, "es", &why);
 
-	ok(f == NULL, "%s is no format", text);
-	ok(strstr(why, want) != NULL, "because: %s", why);
+	ok(f == NULL, "%s is rejected", text);
+	ok(strstr(why, want) != NULL, "the reason is: %s", why);
 	bk_format_free(f);
 }
 
@@ -79,6 +79,7 @@ test_formats(void)
 	const char *why;
 	struct bk_format *f;
 
+	tap_case("format strings print their tokens and escapes");
 	FORMATS("", &plain, "");
 	FORMATS("100%%\\n", &plain, "100%\n");
 	FORMATS("%e %s\\n", &plain, "41 hello\n");
@@ -92,19 +93,22 @@ test_formats(void)
 	FORMATS("%n|%n{json}", &plain, "|null");
 	FORMATS("%T{iso} %T", &plain, "2009-02-13T23:31:30.123Z 1234567890123");
 	FORMATS("\\x41\\t\\0\\\\", &plain, "A\t\0\\");
+
+	tap_case("invalid format strings are rejected");
 	refuses("%x", "%x");
 	refuses("%", "ends in %");
 	refuses("%s{rot13}", "rot13");
 	refuses("%s{hex", "hex");
 	refuses("\\q", "escape");
 
+	tap_case("bk_format_uses() finds the tokens of a format");
 	f = bk_format_parse("%e %s", "es", &why);
 	ok(bk_format_uses(f, 's') && !bk_format_uses(f, 'S'),
-	    "a format tells what it asks for");
+	    "only the tokens in the format are found");
 	bk_format_free(f);
 }
 
-/* What a line comes to: each token's letter, "=", and its value. */
+/* Record a parsed token as "LETTER=VALUE;". */
 static void
 note(void *arg, char letter, struct bk_bytes value)
 {
@@ -126,14 +130,14 @@ scans(const char *text, const char *line, size_t len, const char *want,
 
 	bk_buf_init(&scratch);
 	bk_buf_init(&noted);
-	ok(bk_format_scans(f, &why), "%s can be taken apart", text);
+	ok(bk_format_scans(f, &why), "%s is usable for input", text);
 	r = bk_format_scan(f, bytes_of(len > 0 ? line : NULL, len), note,
 	    &noted, &scratch, &why);
 	if (want != NULL)
 		is_mem(noted.data, bk_buf_len(&noted), want, want_len,
-		    "%s taken apart", text);
+		    "the values parsed with %s", text);
 	else
-		ok(r == -1, "%s does not fit: %s", text, why);
+		ok(r == -1, "the line does not match %s: %s", text, why);
 	bk_format_free(f);
 	bk_buf_fini(&scratch);
 	bk_buf_fini(&noted);
@@ -141,35 +145,41 @@ scans(const char *text, const char *line, size_t len, const char *want,
 
 #define SCANS(text, line, want) \
 	scans(text, line, sizeof(line) - 1, want, sizeof(want) - 1)
-#define MISFITS(text, line) scans(text, line, sizeof(line) - 1, NULL, 0)
+#define MISMATCHES(text, line) scans(text, line, sizeof(line) - 1, NULL, 0)
 
 static void
-is_no_input(const char *text)
+check_not_scannable(const char *text)
 {
 	const char *why;
 	struct bk_format *f = bk_format_parse(text, "tsh", &why);
 
-	ok(!bk_format_scans(f, &why), "%s cannot be: %s", text, why);
+	ok(!bk_format_scans(f, &why), "%s is not usable for input: %s", text,
+	    why);
 	bk_format_free(f);
 }
 
 static void
 test_scan(void)
 {
+	tap_case("input lines are parsed according to a format");
 	SCANS("%s", "", "s=;");
 	SCANS("%t\\t%s", "news\ta\tb\0\xff", "t=news;s=a\tb\0\xff;");
 	SCANS("%t\\t%s", "\t", "t=;s=;");
 	SCANS("<%t> (%h) %s.", "<a> (b=c) d.", "t=a;h=b=c;s=d;");
 	SCANS("%t{hex} %s{b64}", "6100 YQBiIv8=", "t=a\0;s=a\0b\"\xff;");
-	MISFITS("%t\\t%s", "no tab");
-	MISFITS("%t\\t%s", "");
-	MISFITS("<%t>", "a>");
-	MISFITS("<%t>", "<a>b");
-	MISFITS("%t{hex}", "6g");
-	MISFITS("%s{b64}", "YQ");
-	is_no_input("%t%s");
-	is_no_input("%t %t");
-	is_no_input("%s{json}");
+
+	tap_case("lines that do not match the format are rejected");
+	MISMATCHES("%t\\t%s", "no tab");
+	MISMATCHES("%t\\t%s", "");
+	MISMATCHES("<%t>", "a>");
+	MISMATCHES("<%t>", "<a>b");
+	MISMATCHES("%t{hex}", "6g");
+	MISMATCHES("%s{b64}", "YQ");
+
+	tap_case("ambiguous formats cannot be used for input");
+	check_not_scannable("%t%s");
+	check_not_scannable("%t %t");
+	check_not_scannable("%s{json}");
 }
 
 static void
@@ -187,6 +197,7 @@ json(const char *text, size_t len, const char *want)
 static void
 test_json(void)
 {
+	tap_case("payloads are written as JSON strings or base64");
 	json("", 0, "\"payload\":\"\"");
 	json("a\b\t\n\f\r\"\\/\x1f\x7f", 11,
 	    "\"payload\":\"a\\b\\t\\n\\f\\r\\\"\\\\/\\u001f\x7f\"");
@@ -215,6 +226,7 @@ test_utf8(void)
 	    {"\xf0\x90\x80", 3, false}, {"\xe2\x28\xa1", 3, false},
 	    {"\xfe", 1, false}};
 
+	tap_case("UTF-8 validation follows RFC 3629");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
 		is_int(bk_utf8_valid(bytes_of(cases[i].text, cases[i].len)),
 		    cases[i].valid, "case %zu is %sUTF-8", i,

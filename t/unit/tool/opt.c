@@ -1,5 +1,7 @@
-/* opt.c - options from the line, the environment and files, and what a program
- * says about itself. */
+/*
+ * opt.c - tests option parsing from the command line, the environment and
+ * config files, and the output of --help.
+ */
 #include "t/lib/tap.h"
 #include "tool/opt/common.h"
 #include "tool/opt/config.h"
@@ -40,9 +42,9 @@ static struct bk_program program = {
     .opts = opts,
 };
 
-static char *line[32]; /* as permuted */
+static char *line[32]; /* The arguments, as permuted by the parser. */
 
-/* Parses a line in this process. */
+/* Parse a command line in this process. */
 static int
 parse(const char *const *argv)
 {
@@ -60,8 +62,10 @@ parse(const char *const *argv)
 
 static char output[4096];
 
-/* Parses a line in a child, whose exit status is returned, and its output in
- * said. */
+/*
+ * Parse a command line in a child process. Captures what it writes to fd in
+ * output, and returns its exit status.
+ */
 static int
 child(int fd, const char *const *argv)
 {
@@ -92,72 +96,77 @@ child(int fd, const char *const *argv)
 #define CHILD(fd, ...) child(fd, (const char *[]){"prog", __VA_ARGS__, NULL})
 
 static void
-test_line(void)
+test_command_line(void)
 {
 	const char *argv[] = {"prog", "a", "-0n", "-3", "b", "--window=64k",
 	    "-w5m", "--raw", "-p", "x", "-p", "y", "-vv", "--", "-c", NULL};
 	int i = parse(argv);
 
+	tap_case("options and operands are parsed from the command line");
 	is_int(i, 12, "operands are at the end");
-	is_str(line[i], "a", "the first");
-	is_str(line[i + 1], "b", "the second");
-	is_str(line[i + 2], "-c", "the one behind --");
+	is_str(line[i], "a", "the first operand");
+	is_str(line[i + 1], "b", "the second operand");
+	is_str(line[i + 2], "-c", "the operand after --");
 	ok(null && number == -3, "letters may be joined");
 	is_int(size, 65536, "sizes have units");
-	is_int(wait_time, INT64_C(300000000000), "and so have times");
+	is_int(wait_time, INT64_C(300000000000), "times have units");
 	is_str(raw, "", "a value may be left out");
 	ok(peers.n == 2 && strcmp(peers.values[1], "y") == 0, "lists grow");
 	is_int(bk_common.verbose, 2, "-v counts");
 	is_int(bk_opt_find(&program, "window")->origin, BK_FROM_LINE,
 	    "the origin is known");
 	PARSE("-n1", "-n2", "--raw=5");
-	is_int(number, 2, "the last one counts");
+	is_int(number, 2, "the last value wins");
 	is_str(raw, "5", "the value of --raw");
 	peers.values = NULL;
 	peers.n = 0;
 }
 
 static void
-test_order(void)
+test_precedence(void)
 {
 	char file[] = "/tmp/bk-opt.XXXXXX";
 	const char text[] = "window 7\njournal /x\npassword-file f\n";
 	int fd = mkstemp(file);
 
+	tap_case("the command line overrides the environment and config files");
 	if (fd == -1 || write(fd, text, strlen(text)) != (ssize_t)strlen(text))
 		abort();
 	PARSE("-C", file);
-	is_int(size, 7, "a file sets");
-	is_str(password, "f", "two of them");
+	is_int(size, 7, "a config file sets a size");
+	is_str(password, "f", "a config file sets a text");
 	setenv("BK_PASSWORD_FILE", "e", 1);
 	PARSE("-C", file, "--window", "8");
-	is_str(password, "e", "the environment is stronger");
-	is_int(size, 8, "and so is the line");
+	is_str(password, "e", "the environment overrides the file");
+	is_int(size, 8, "the command line overrides the file");
 	PARSE("-C", file, "--password-file", "l");
-	is_str(password, "l", "strongest of all");
+	is_str(password, "l", "the command line overrides the environment");
 	unsetenv("BK_PASSWORD_FILE");
+
+	tap_case("an invalid or missing config file exits with EX_CONFIG");
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "# x\nwidnow 7\n", 13, 0) < 0)
 		abort();
-	is_int(CHILD(2, "-C", file), EX_CONFIG, "an unknown name is 78");
+	is_int(CHILD(2, "-C", file), EX_CONFIG, "an unknown name exits 78");
 	ok(strstr(output, ":2: widnow: unknown setting\n") != NULL, "%s",
 	    output);
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "window x\n", 9, 0) < 0)
 		abort();
-	is_int(CHILD(2, "-C", file), EX_CONFIG, "and so is a bad value");
+	is_int(CHILD(2, "-C", file), EX_CONFIG, "an invalid value exits 78");
 	ok(strstr(output, ":1: window: is not a size") != NULL, "%s", output);
 	if (ftruncate(fd, 0) == -1 || pwrite(fd, "null\n", 5, 0) < 0)
 		abort();
-	is_int(CHILD(2, "-C", file), EX_CONFIG, "and what is for lines only");
+	is_int(CHILD(2, "-C", file), EX_CONFIG,
+	    "a command-line-only option exits 78");
 	close(fd);
 	unlink(file);
-	is_int(CHILD(2, "-C", file), EX_CONFIG, "and a missing file");
+	is_int(CHILD(2, "-C", file), EX_CONFIG, "a missing file exits 78");
 }
 
 static void
 refuses(const char *want, const char *const *argv)
 {
-	is_int(child(2, argv), EX_USAGE, "64");
-	is_str(output, want, "in two lines");
+	is_int(child(2, argv), EX_USAGE, "the exit status is 64");
+	is_str(output, want, "the message and the hint");
 }
 
 #define REFUSES(want, ...) \
@@ -167,6 +176,7 @@ refuses(const char *want, const char *const *argv)
 static void
 test_usage(void)
 {
+	tap_case("a usage error prints two lines and exits with EX_USAGE");
 	REFUSES("unknown option --widnow; did you mean --window?",
 	    "--widnow=3");
 	REFUSES("unknown option --xyzzy", "--xyzzy");
@@ -182,19 +192,22 @@ test_usage(void)
 }
 
 static void
-test_answers(void)
+test_help(void)
 {
-	is_int(CHILD(1, "--help"), 0, "--help is fine");
+	tap_case("--help, --version and --complete print to standard output");
+	is_int(CHILD(1, "--help"), 0, "--help exits 0");
 	ok(strncmp(output, "usage: prog [-0] NAME\nDoes it.\n", 31) == 0 &&
 		strstr(output, "--window BYTES") != NULL &&
 		strstr(output, "  three\n") != NULL,
-	    "and helps");
-	is_int(CHILD(1, "-V"), 0, "--version is fine");
-	ok(strncmp(output, "prog ", 5) == 0, "and names it");
-	is_int(CHILD(1, "--complete"), 0, "words for completion");
-	ok(strstr(output, "--window\tBYTES\n") != NULL, "with their values");
-	is_int(CHILD(2, "-h"), 0, "nothing of it");
-	is_str(output, "", "on standard error");
+	    "the help has the usage, options and examples");
+	is_int(CHILD(1, "-V"), 0, "--version exits 0");
+	ok(strncmp(output, "prog ", 5) == 0,
+	    "the version starts with the program name");
+	is_int(CHILD(1, "--complete"), 0, "--complete exits 0");
+	ok(strstr(output, "--window\tBYTES\n") != NULL,
+	    "options are listed with their placeholders");
+	is_int(CHILD(2, "-h"), 0, "-h exits 0");
+	is_str(output, "", "nothing is written to standard error");
 }
 
 static void
@@ -207,6 +220,7 @@ test_printed(void)
 	static const char *const sizes[] = {"0", "1000", "64k", "3G"};
 	char text[32];
 
+	tap_case("times and sizes are printed in the largest exact unit");
 	for (size_t i = 0; i < 4; i++) {
 		bk_print_time(text, sizeof(text), ns[i]);
 		is_str(text, times[i], "a time");
@@ -221,12 +235,13 @@ test_numbers(void)
 	const char *why;
 	int64_t n = -1;
 
+	tap_case("sizes, times and integers are parsed strictly");
 	ok(bk_parse_size("0", &n, &why) == 0 && n == 0, "0");
 	ok(bk_parse_size("3G", &n, &why) == 0 && n == 3LL << 30, "3G");
 	ok(bk_parse_size("8388607T", &n, &why) == 0 && n == 8388607LL << 40,
 	    "8388607T");
 	is_int(bk_parse_size("8388608T", &n, &why), -1, "not 8388608T");
-	is_int(bk_parse_size("", &n, &why), -1, "not nothing");
+	is_int(bk_parse_size("", &n, &why), -1, "an empty size is rejected");
 	is_int(bk_parse_size("-1", &n, &why), -1, "not -1");
 	is_int(bk_parse_size("1 0k", &n, &why), -1,
 	    "not with a blank between digits");
@@ -240,7 +255,7 @@ test_numbers(void)
 		n == INT64_MAX,
 	    "the largest number");
 	is_int(bk_parse_int("9223372036854775808", 0, INT64_MAX, &n), -1,
-	    "not one more");
+	    "an overflow is rejected");
 	ok(bk_parse_int("-0x10", -20, 0, &n) == 0 && n == -16, "-0x10");
 	ok(bk_parse_int("010", 0, 20, &n) == 0 && n == 10, "010 is ten");
 	is_int(bk_parse_int("0x", 0, 20, &n), -1, "not 0x");
@@ -254,10 +269,10 @@ main(void)
 	unsetenv("BK_CONFIG");
 	unsetenv("BK_PASSWORD_FILE");
 	setenv("XDG_CONFIG_HOME", "/nonexistent", 1);
-	test_line();
-	test_order();
+	test_command_line();
+	test_precedence();
 	test_usage();
-	test_answers();
+	test_help();
 	test_numbers();
 	test_printed();
 	return (tap_done());

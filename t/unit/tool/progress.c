@@ -1,4 +1,4 @@
-/* progress.c - the line that long work shows on a terminal. */
+/* progress.c - tests the progress line on a pseudo-terminal. */
 #include "tool/report/progress.h"
 
 #include "base/log.h"
@@ -15,10 +15,10 @@
 
 #define TIMEOUT (20 * BK_SECOND)
 
-static int terminal; /* the side that a person sees */
+static int terminal; /* The master side of the pseudo-terminal. */
 static struct bk_loop *loop;
 
-/* Half is done at once, and each look finds a fiftieth more. */
+/* Simulate work that starts half done and advances by 2% at each call. */
 static void
 work_on(void *arg, struct bk_progress_now *now)
 {
@@ -37,12 +37,15 @@ resize(unsigned short width)
 	char old;
 
 	while (read(terminal, &old, 1) == 1)
-		continue; /* a line of the old width */
+		continue; /* Discard output drawn at the old width. */
 	if (ioctl(terminal, TIOCSWINSZ, &size) == -1)
 		err(1, "window size");
 }
 
-/* What comes until end, without it; "" when it does not come. */
+/*
+ * Return the terminal's output up to, but excluding, end. Returns "" on
+ * timeout.
+ */
 static const char *
 screen(const char *end)
 {
@@ -52,7 +55,9 @@ screen(const char *end)
 	size_t len = 0;
 
 	while (bk_clock_now() < due) {
-		/* A byte at a time: what follows is for the next call. */
+		/*
+		 * Read single bytes, to leave later output for the next call.
+		 */
 		while (len < sizeof(text) - 1 &&
 		    read(terminal, text + len, 1) == 1) {
 			text[++len] = '\0';
@@ -80,21 +85,23 @@ test_widths(void)
 {
 	const char *line = screen("\033[K");
 
+	tap_case("the progress line adapts to the width of the terminal");
 	ok(strncmp(line, "\rnumbers: ", 10) == 0 &&
 		strstr(line, " of 1000 entries, ") != NULL &&
 		strstr(line, "K/s, ") != NULL && ends_in(line, " left"),
-	    "a wide terminal gets it all: %s", line + 1);
+	    "a wide terminal shows all fields: %s", line + 1);
 	ok(strstr(line, ", 0:0") == NULL,
-	    "what was done at once does not tell how long the rest takes");
+	    "the initial burst does not affect the time estimate");
 	resize(30);
 	line = screen("\033[K");
 	ok(strlen(line + 1) < 30 && strstr(line, "%, ") != NULL &&
 		ends_in(line, " left"),
-	    "a narrow one the share and the time left: %s", line + 1);
+	    "a narrow terminal shows the percentage and time left: %s",
+	    line + 1);
 	resize(6);
 	line = screen("\033[K");
 	ok(strlen(line + 1) < 6 && ends_in(line, "%"),
-	    "one of 6 columns the share: %s", line + 1);
+	    "6 columns show only the percentage: %s", line + 1);
 	resize(80);
 }
 
@@ -103,20 +110,21 @@ test_other_lines(struct bk_progress *p)
 {
 	const char *line;
 
+	tap_case("log messages and SIGUSR1 output replace the progress line");
 	(void)screen("\033[K");
 	bk_log(BK_LOG_ERROR, "bookie b2 lost");
 	is_str(screen("\n"), "\r\033[Kprog: bookie b2 lost\r",
-	    "what is logged takes its place");
+	    "a log message replaces the progress line");
 	ok(strncmp(screen("\033[K"), "\rnumbers: ", 10) == 0,
-	    "and it is drawn again below");
+	    "the progress line is redrawn below it");
 	(void)raise(SIGUSR1);
 	line = screen("\n");
 	ok(strstr(line, "\r\033[Kprog: numbers: ") != NULL &&
 		ends_in(line, " left\r"),
-	    "USR1 makes it a line that stays");
+	    "SIGUSR1 prints the progress as a permanent line");
 	(void)screen("\033[K");
 	bk_progress_hide(p);
-	is_str(screen("\033[K"), "\r", "it makes room for what is printed");
+	is_str(screen("\033[K"), "\r", "bk_progress_hide() erases the line");
 }
 
 static void
@@ -124,19 +132,18 @@ test_silence(const struct bk_progress_work *work)
 {
 	struct bk_progress *p;
 
+	tap_case("no progress line is drawn on a dumb terminal or with -q");
 	(void)setenv("TERM", "dumb", 1);
 	p = bk_progress_new(loop, work);
-	ok(!bk_progress_is_seen(p),
-	    "a terminal that cannot take lines back "
-	    "gets none");
+	ok(!bk_progress_is_seen(p), "a dumb terminal gets no progress line");
 	(void)raise(SIGUSR1);
 	ok(strncmp(screen("\n"), "prog: numbers: ", 15) == 0,
-	    "unless asked by USR1");
+	    "SIGUSR1 still prints the progress");
 	bk_progress_free(p);
 	(void)setenv("TERM", "xterm", 1);
 	bk_common.quiet = true;
 	p = bk_progress_new(loop, work);
-	ok(!bk_progress_is_seen(p), "nor does anybody with -q");
+	ok(!bk_progress_is_seen(p), "-q suppresses the progress line");
 	bk_progress_free(p);
 	bk_common.quiet = false;
 }

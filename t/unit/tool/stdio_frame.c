@@ -1,4 +1,7 @@
-/* stdio_frame.c - a stream cut into entries, however it comes in. */
+/*
+ * stdio_frame.c - tests that a stream is split into the same entries for any
+ * size of read.
+ */
 #include "tool/format/stdio_frame.h"
 #include "t/lib/tap.h"
 
@@ -9,8 +12,10 @@ static const struct bk_framing_spec lines = {.how = BK_FRAME_DELIM,
     .delim_len = 1,
     .max = 16};
 
-/* Feed the input step bytes at a time; the entries as "[...]", joined, then
- * how it ended. */
+/*
+ * Supply the input step bytes at a time. Returns each entry as
+ * "NUMBER[PAYLOAD]", with "-" if it is unterminated, followed by any error.
+ */
 static const char *
 cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 {
@@ -72,6 +77,7 @@ test_lines(void)
 {
 	struct bk_framing_spec s = lines;
 
+	tap_case("a stream is split into lines");
 	TRY("nothing", &s, "", "");
 	TRY("one line", &s, "one\n", "1[one]");
 	TRY("no newline at the end", &s, "one\ntwo", "1[one]2[two]-");
@@ -93,11 +99,12 @@ test_limits(void)
 	struct bk_framing_spec s = lines;
 	const char big[] = "ok\n0123456789abcdefX\nmore\n";
 
+	tap_case("an oversized line is rejected or split");
 	is_str(cut(&s, big, sizeof(big) - 1, 1000),
 	    "1[ok]ETOOBIG at 2, 23 left",
-	    "a line over the limit ends it, and stays");
+	    "an oversized line fails and stays in the buffer");
 	is_str(cut(&s, big, sizeof(big) - 1, 1), "1[ok]ETOOBIG at 2, 17 left",
-	    "also before its end was seen");
+	    "the limit applies before the end of the line is read");
 	s.split = true;
 	TRY("split", &s, "0123456789abcdefX\nok\n",
 	    "1[0123456789abcdef]-1[X]2[ok]");
@@ -117,6 +124,7 @@ test_long_delimiters(void)
 {
 	struct bk_framing_spec s = lines;
 
+	tap_case("delimiters may have several bytes");
 	memcpy(s.delim, "abab", 4);
 	s.delim_len = 4;
 	TRY("a delimiter that overlaps itself", &s, "xababababy",
@@ -137,6 +145,7 @@ test_frames(void)
 	struct bk_framing_spec s = {.how = BK_FRAME_LENGTH, .max = 16};
 	const char big[] = "\0\0\0\1a\0\0\0\21x";
 
+	tap_case("length-prefixed frames are parsed");
 	TRY("frames", &s, "\0\0\0\2ab\0\0\0\0\0\0\0\1\n", "1[ab]2[]3[\n]");
 	TRY("half a length", &s, "\0\0\0\1a\0\0", "1[a]EPROTO at 2, 2 left");
 	TRY("half a frame", &s, "\0\0\0\2a", "EPROTO at 1, 5 left");
@@ -151,6 +160,7 @@ test_whole(void)
 {
 	struct bk_framing_spec s = {.how = BK_FRAME_WHOLE, .max = 16};
 
+	tap_case("the whole stream can be one entry");
 	TRY("whole", &s, "a\nb\n", "1[a\nb\n]");
 	TRY("whole, nothing", &s, "", "1[]");
 	TRY("whole, of just the limit", &s, "0123456789abcdef",
@@ -169,12 +179,13 @@ test_raw(void)
 {
 	struct bk_framing_spec s = {.how = BK_FRAME_RAW, .chunk = 4, .max = 16};
 
+	tap_case("raw input is split into chunks");
 	is_str(cut(&s, "abcdefghij", 10, 1000), "1[abcd]2[efgh]3[ij]",
 	    "raw: chunks of the size asked for");
-	is_str(cut(&s, "abcdef", 6, 3), "1[abc]2[def]", "raw: as they come");
+	is_str(cut(&s, "abcdef", 6, 3), "1[abc]2[def]",
+	    "raw: short reads give short chunks");
 }
 
-/* How many bytes a program may read that is to leave the next entry alone. */
 static void
 test_needs(void)
 {
@@ -183,12 +194,13 @@ test_needs(void)
 	struct bk_cut entry;
 	size_t room;
 
-	is_int(bk_cutter_needs(c), 0, "nothing begun, nothing needed");
+	tap_case("bk_cutter_needs() never reaches into the next entry");
+	is_int(bk_cutter_needs(c), 0, "no bytes are needed between entries");
 	memcpy(bk_cutter_room(c, &room), "a\nb", 3);
 	bk_cutter_commit(c, 3);
 	while (bk_cutter_next(c, &entry) == BK_OK)
 		continue;
-	is_int(bk_cutter_needs(c), 1, "a line begun: byte by byte");
+	is_int(bk_cutter_needs(c), 1, "a partial line is read byte by byte");
 	memcpy(bk_cutter_room(c, &room), "\n", 1);
 	bk_cutter_commit(c, 1);
 	is_int(bk_cutter_next(c, &entry), BK_OK, "the line ends");
@@ -212,6 +224,7 @@ test_delims(void)
 	char out[BK_DELIM_MAX];
 	size_t len = 0;
 
+	tap_case("delimiter options are parsed");
 	ok(bk_delim_parse("\\r\\n", out, &len) == 0 && len == 2 &&
 		memcmp(out, "\r\n", 2) == 0,
 	    "\\r\\n is two bytes");
@@ -234,13 +247,14 @@ test_put(void)
 	struct bk_bytes a = {(const uint8_t *)"a", 1};
 	struct bk_buf out;
 
+	tap_case("entries are written with their original framing");
 	bk_buf_init(&out);
 	bk_frame_put(&s, a, true, &out);
 	bk_frame_put(&s, a, false, &out);
 	s.how = BK_FRAME_LENGTH;
 	bk_frame_put(&s, a, true, &out);
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), "a\na\0\0\0\1a", 8,
-	    "entries are put as they stood");
+	    "the framed output");
 	bk_buf_fini(&out);
 }
 

@@ -1,4 +1,7 @@
-/* typed.c - the text reader, and the parsers of sizes, times and rights. */
+/*
+ * typed.c - tests the reader for hand-written text and the parsers of sizes,
+ * times and rights.
+ */
 #include "base/text.h"
 #include "crypto/rights.h"
 #include "t/lib/tap.h"
@@ -35,6 +38,7 @@ reads(struct bk_bytes in, const char *want)
 static void
 test_lines(void)
 {
+	tap_case("text is split into lines in every supported encoding");
 	reads(BYTES("a\r\n\r\nb\rc\nd"), "1:a|3:b|4:c|5:d|");
 	reads(BYTES(u8"\ufeff# x\n\u00a0voil\u00e0\u00a0\n"),
 	    u8"2:voil\u00e0|");
@@ -51,6 +55,7 @@ test_lines(void)
 static void
 test_secrets(void)
 {
+	tap_case("secrets are compared in full");
 	ok(bk_text_same_secret(BYTES("x\0y"), BYTES("x\0y")),
 	    "equal binary secrets match");
 	ok(!bk_text_same_secret(BYTES("x\n\0y"), BYTES("x")),
@@ -99,6 +104,7 @@ test_values(void)
 	    {bk_parse_count, "10,000", 0, "comma"},
 	};
 
+	tap_case("sizes and times are parsed, and ambiguous ones are rejected");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		const char *why;
 		int64_t n = -1;
@@ -119,6 +125,7 @@ test_rights(void)
 	     comma[] = ",";
 	struct bk_rights r;
 
+	tap_case("rights may have quotes, commas and any letter case");
 	is_int(bk_rights_parse(&r, text), 0, "typed rights are parsed");
 	ok(bk_rights_allow(&r, BK_MAY_PUBLISH, BYTES("a b")),
 	    "a pattern may be quoted");

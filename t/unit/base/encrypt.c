@@ -1,6 +1,6 @@
 /*
- * seal.c - what is sealed opens in its own place and nowhere else, not after any
- * change, and only with its key; the examples of bk-wire(7).
+ * encrypt.c - tests end-to-end encryption. Data must decrypt only if it is
+ * unmodified, at its own position and with the right key.
  */
 #include "crypto/seal.h"
 #include "t/lib/golden.h"
@@ -38,11 +38,11 @@ keys(const char *file)
 	unsigned line;
 
 	if (bk_seal_init(&s, bytes(file), &why, &line) == -1)
-		ok(false, "a good key file: %u: %s", line, why);
+		ok(false, "the key file is valid: %u: %s", line, why);
 	return (s);
 }
 
-/* The two lines of the page below this one: their bytes. */
+/* Decode the two lines of hex that follow title in the manual page. */
 static uint8_t *
 example(char **page, const char *title, size_t *len)
 {
@@ -65,19 +65,21 @@ test_examples(void)
 	uint8_t out[BK_SEAL_OVERHEAD + 5], *want;
 	size_t len;
 
+	tap_case("encryption reproduces the examples in bk-wire(7)");
 	for (int i = 0; i < BK_SEAL_SENDER; i++)
 		s.sender[i] = (uint8_t)(0xa0 + i);
 	want = example(page, "sealed entry", &len);
 	bk_seal_entry(&s, 7, 3, bytes("hello"), out);
-	is_mem(out, sizeof(out), want, len, "an entry, as the page has it");
+	is_mem(out, sizeof(out), want, len, "the encrypted entry matches");
 	free(want);
 	want = example(page, "sealed message", &len);
 	ok(bk_seal_message(&s, bytes("news"),
 	       bytes("\x0a\x06\x0a\x01\x61\x12"
 		     "\x01\x62"),
 	       bytes("hello"), &sealed) == 0,
-	    "a message is sealed");
-	is_mem(sealed.data, sealed.len, want, len, "as the page has it");
+	    "the message is encrypted");
+	is_mem(sealed.data, sealed.len, want, len,
+	    "the encrypted message matches");
 	free(want);
 	bk_seal_fini(&s);
 	golden_free(page);
@@ -91,6 +93,8 @@ test_entries(void)
 	struct bk_bytes got, sealed = {out, 0};
 	int wrong = 0, passed = 0;
 
+	tap_case(
+	    "an entry decrypts only if unmodified and at its own position");
 	randombytes_buf(text, sizeof(text));
 	for (size_t n = 0; n <= TEXT_MAX; n++) {
 		bk_seal_entry(&s, 5, (int64_t)n, (struct bk_bytes){text, n},
@@ -100,7 +104,8 @@ test_entries(void)
 		    bk_unseal_entry(&s, 5, (int64_t)n, sealed, &got) != BK_OK ||
 		    got.len != n || memcmp(got.data, text, n) != 0;
 	}
-	is_int(wrong, 0, "entries of 0 to %d bytes come back", TEXT_MAX);
+	is_int(wrong, 0, "entries of 0 to %d bytes decrypt correctly",
+	    TEXT_MAX);
 	for (size_t i = 0; i < sealed.len * 8; i++) {
 		out[i / 8] ^= (uint8_t)(1 << i % 8);
 		passed +=
@@ -111,13 +116,13 @@ test_entries(void)
 	for (size_t n = 0; n < sealed.len; n++)
 		passed += bk_unseal_entry(&s, 5, TEXT_MAX,
 			      (struct bk_bytes){out, n}, &got) == BK_OK;
-	is_int(passed, 0, "nor does one that is cut short");
+	is_int(passed, 0, "no truncated entry passes");
 	is_int(bk_unseal_entry(&s, 5, TEXT_MAX - 1, sealed, &got), BK_ESEAL,
-	    "nor one in the place of another entry");
+	    "a wrong entry id is rejected");
 	is_int(bk_unseal_entry(&s, 6, TEXT_MAX, sealed, &got), BK_ESEAL,
-	    "or of another ledger");
+	    "a wrong ledger id is rejected");
 	is_int(bk_unseal_entry(&s, 5, TEXT_MAX, sealed, &got), BK_OK,
-	    "in its own it does, still");
+	    "the original entry still decrypts");
 	bk_seal_fini(&s);
 }
 
@@ -128,24 +133,29 @@ test_messages(void)
 	struct bk_bytes sealed, got, map = bytes("\x0a\x02\x0a\x00"),
 				     none = {NULL, 0};
 
+	tap_case("a message decrypts only with its own topic and headers");
 	(void)bk_seal_message(&s, bytes("news"), map, bytes("hi"), &sealed);
 	is_int(bk_unseal_message(&reader, bytes("news"), map, sealed, &got),
-	    BK_OK, "a message is opened");
-	ok(holds(got, "hi"), "and is what it was");
+	    BK_OK, "the message decrypts");
+	ok(holds(got, "hi"), "the body matches");
 	is_int(bk_unseal_message(&reader, bytes("olds"), map, sealed, &got),
-	    BK_ESEAL, "not as one of another topic");
+	    BK_ESEAL, "a wrong topic is rejected");
 	is_int(bk_unseal_message(&reader, bytes("news"), none, sealed, &got),
-	    BK_ESEAL, "nor without its headers");
+	    BK_ESEAL, "missing headers are rejected");
 	is_int(bk_unseal_message(&reader, bytes("new"),
 		   bytes("s\x0a\x02\x0a\x00"), sealed, &got),
-	    BK_ESEAL, "nor with a part of its topic among them");
+	    BK_ESEAL,
+	    "moving a byte from the topic to the headers is rejected");
 	is_int(bk_unseal_entry(&reader, 0, 0, sealed, &got), BK_ESEAL,
-	    "nor as an entry");
+	    "a message does not decrypt as an entry");
 	bk_seal_fini(&s);
 	bk_seal_fini(&reader);
 }
 
-/* The nonces of one run differ by their number, those of two by who seals. */
+/*
+ * Nonces of one run differ in their counter, and those of different runs in
+ * their sender id.
+ */
 static void
 test_nonces(void)
 {
@@ -153,13 +163,15 @@ test_nonces(void)
 	uint8_t one[BK_SEAL_OVERHEAD], two[BK_SEAL_OVERHEAD];
 	struct bk_bytes none = {NULL, 0};
 
+	tap_case("nonces are unique within a run and between runs");
 	bk_seal_entry(&a, 1, 1, none, one);
 	bk_seal_entry(&a, 1, 1, none, two);
 	ok(memcmp(one + 5, two + 5, 16) == 0 &&
 		bk_be64_get(two + 21) == bk_be64_get(one + 21) + 1,
-	    "the same again has the next number");
+	    "the counter increases");
 	bk_seal_entry(&b, 1, 1, none, two);
-	ok(memcmp(one + 5, two + 5, 16) != 0, "another run is somebody else");
+	ok(memcmp(one + 5, two + 5, 16) != 0,
+	    "another run has another sender id");
 	bk_seal_fini(&a);
 	bk_seal_fini(&b);
 }
@@ -172,15 +184,17 @@ test_rotation(void)
 	uint8_t out[BK_SEAL_OVERHEAD + 2];
 	struct bk_bytes got, sealed = {out, sizeof(out)};
 
+	tap_case("keys can be rotated");
 	bk_seal_entry(&old, 1, 1, bytes("ab"), out);
 	is_int(bk_unseal_entry(&fresh, 1, 1, sealed, &got), BK_OK,
-	    "who has both keys reads what the old one sealed");
+	    "a file with both keys decrypts old data");
 	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
-	    "who has the new one does not");
-	is_int(only.missing_id, old.keys[0].id, "and knows which is missing");
+	    "the new key alone does not");
+	is_int(only.missing_id, old.keys[0].id,
+	    "the id of the missing key is reported");
 	bk_seal_entry(&fresh, 1, 1, bytes("cd"), out);
 	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_OK,
-	    "the first one of a file seals");
+	    "the first key of a file encrypts");
 	bk_seal_fini(&old);
 	bk_seal_fini(&fresh);
 	bk_seal_fini(&only);
@@ -210,11 +224,12 @@ test_files(void)
 	const char *why;
 	unsigned line;
 
+	tap_case("an invalid key file is rejected with the line and reason");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
 		ok(bk_seal_init(&s, bytes(bad[i].file), &why, &line) == -1 &&
 			line == bad[i].line,
 		    "a bad file is refused at line %u", bad[i].line);
-		is_str(why, bad[i].why, "and it is said why");
+		is_str(why, bad[i].why, "the reason");
 	}
 }
 

@@ -1,4 +1,4 @@
-/* feed.c - what a signal does to a feed that has ended already. */
+/* ingest.c - tests a signal that arrives after the ingest loop has ended. */
 #include "tool/stream/feed.h"
 
 #include "t/lib/tap.h"
@@ -19,7 +19,7 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	(void)item;
 	(void)ledger_id;
 	(void)id;
-	abort(); /* nothing was opened */
+	abort(); /* The target was never opened. */
 }
 
 static void
@@ -31,7 +31,10 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 
 static const struct bk_feed_ops ops = {.add = add, .close = end};
 
-/* The input is a pipe that stays open, so that its rest has no end. */
+/*
+ * The input is a pipe that stays open, so saving the unread input would never
+ * finish.
+ */
 static void
 test_late_signal(void)
 {
@@ -49,18 +52,20 @@ test_late_signal(void)
 	struct bk_feed *f;
 	int fds[2];
 
+	tap_case(
+	    "SIGTERM after the loop has ended stops the wait for more input");
 	if (pipe(fds) == -1 || dup2(fds[0], STDIN_FILENO) == -1)
 		err(1, "pipe");
-	is_int(bk_feed_new(&spec, &ops, NULL, &f), 0, "a feed");
-	is_int(bk_feed_start(f, loop), 0, "that has begun");
+	is_int(bk_feed_new(&spec, &ops, NULL, &f), 0, "the run is created");
+	is_int(bk_feed_start(f, loop), 0, "the run starts");
 	bk_feed_opened(f, BK_EUNREACHABLE);
 	bk_feed_run(f);
 	(void)raise(SIGTERM);
 	(void)signal(SIGALRM, SIG_DFL);
 	(void)alarm(TIMEOUT);
 	is_int(bk_feed_settle(f), EX_UNAVAILABLE,
-	    "TERM behind the end of the loop ends the wait for the rest");
-	is_int(bk_feed_signal(f), 0, "and leads to an exit status");
+	    "the run ends with the exit status of the failure");
+	is_int(bk_feed_signal(f), 0, "SIGTERM is not raised again");
 	(void)alarm(0);
 	bk_feed_free(f);
 	bk_loop_free(loop);
