@@ -17,8 +17,10 @@
  */
 int bk_dir_make(const char *path, bool *made);
 
-/* Syncs the directory that contains an existing path. Returns 0, or -1 with errno,
- * for example if that directory is writable but not readable. */
+/*
+ * Syncs the directory that contains an existing path. Returns 0, or -1 with
+ * errno, for example if that directory is writable but not readable.
+ */
 int bk_dir_sync_parent(const char *path);
 
 /*

@@ -47,8 +47,10 @@ code_unit(const struct bk_text *t, const uint8_t *p)
 					     (uint32_t)(p[1] << 8 | p[0]));
 }
 
-/* Consumes one byte. Returns true if *c is then a UTF-8 byte or a complete UTF-16
- * character. */
+/*
+ * Consumes one byte. Returns true if *c is then a UTF-8 byte or a complete
+ * UTF-16 character.
+ */
 static bool
 decode(struct bk_text *t, uint32_t *c)
 {

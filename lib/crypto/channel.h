@@ -6,11 +6,11 @@
  * A channel starts with a handshake of four messages, which the caller wraps in
  * frames of its own protocol (see bk-wire(7)):
  *
- * 	initiator                          responder
- * 	32 bytes: Noise XX message 0  ->
- * 	                              <-   128: message 1
- * 	137: message 2, stream start  ->
- * 	                              <-   41: stream start
+ *	initiator                          responder
+ *	32 bytes: Noise XX message 0  ->
+ *	                              <-   128: message 1
+ *	137: message 2, stream start  ->
+ *	                              <-   41: stream start
  *
  * Each side may send batches of data after its second message. Each direction
  * is a libsodium secretstream, so a modified, missing, repeated or reordered
@@ -30,12 +30,12 @@
 
 #define BK_HANDSHAKE_MAX 137 /* Size limit of a handshake message. */
 
-#define BK_BATCH_MAX 65536 /* Plaintext bytes. */
+#define BK_BATCH_MAX 65536 /* In plaintext bytes. */
 #define BK_BATCH_HEAD 5    /* Header: a u32 length and an encrypted tag byte. */
 #define BK_BATCH_TAIL 16   /* Trailer: the authentication tag. */
 #define BK_BATCH_SEALED_MAX (BK_BATCH_MAX + 17) /* Limit of the length. */
 
-#define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* Plaintext bytes. */
+#define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* In plaintext bytes. */
 
 struct bk_channel;
 

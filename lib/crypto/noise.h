@@ -3,9 +3,9 @@
  * Protocol Framework, revision 34 (noiseprotocol.org), built on libsodium. Only
  * channel.c should call these functions.
  *
- * 	-> e                 message 0, from the initiator
- * 	<- e, ee, s, es      message 1
- * 	-> s, se             message 2
+ *	-> e                 message 0, from the initiator
+ *	<- e, ee, s, es      message 1
+ *	-> s, se             message 2
  *
  * Each side proves that it owns a static X25519 key, which stays hidden from
  * eavesdroppers. The handshake produces one new key for each direction.

@@ -2,10 +2,10 @@
  * rights.h - the permissions of a peer, as listed after its key in the peers
  * file:
  *
- * 	add[=NAME] read[=NAME]              add or read entries at a bookie
- * 	publish[=TOPIC] subscribe[=TOPIC]   send or receive messages at a hub
- * 	admin                               list and configure a hub's topics
- * 	relay                               send hub-to-hub requests
+ *	add[=NAME] read[=NAME]              add or read entries at a bookie
+ *	publish[=TOPIC] subscribe[=TOPIC]   send or receive messages at a hub
+ *	admin                               list and configure a hub's topics
+ *	relay                               send hub-to-hub requests
  *
  * NAME (a named log) and TOPIC are literal names or shell patterns. A peer with
  * no listed rights has all rights.

@@ -53,7 +53,10 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/* Cuts off the name and the key. Returns the name, or NULL if either is missing. */
+/*
+ * Cuts off the name and the key. Returns the name, or NULL if either is
+ * missing.
+ */
 static char *
 parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
@@ -85,7 +88,9 @@ parse_line(struct lines *l, char *rest, const char **missing)
 
 	if (copy == NULL)
 		return (-1);
-	/* An "=" ends the name only if the key follows it: "CN=web1" is a name. */
+	/*
+	 * An "=" ends the name only if the key follows it: "CN=web1" is a name.
+	 */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key or 'plain'";

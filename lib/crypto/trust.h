@@ -2,8 +2,8 @@
  * trust.h - a program's own key and the peers that it trusts. The peers file
  * has one peer per line:
  *
- * 	NAME  KEY    [RIGHT...]
- * 	NAME  plain  [RIGHT...]
+ *	NAME  KEY    [RIGHT...]
+ *	NAME  plain  [RIGHT...]
  *
  * NAME is an address, a bookie id, a region name or a shell pattern. KEY is the
  * peer's public key. Several lines may give different keys for one name, which

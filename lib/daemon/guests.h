@@ -39,10 +39,10 @@ struct bk_guests {
 	/* Private state. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t nlisteners;
-	bool is_full;                     /* listeners are paused */
-	struct bk_complaint protocol_log; /* Limits protocol error logs. */
-	struct bk_complaint reject_log;   /* Limits rejected peer logs. */
-	struct bk_complaint limit_log;    /* Limits connection limit logs. */
+	bool is_full;                     /* The listeners are paused. */
+	struct bk_complaint protocol_log; /* Rate limit for protocol errors. */
+	struct bk_complaint reject_log;   /* Rate limit for rejected peers. */
+	struct bk_complaint limit_log;    /* Rate limit for reaching max. */
 	struct bk_timer *limit;           /* Timeout for the shutdown. */
 	void (*stopped)(void *arg);       /* Not NULL during the shutdown. */
 	void *stopped_arg;

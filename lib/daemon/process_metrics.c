@@ -1,6 +1,6 @@
 /*
- * process_metrics.c - reads process metrics from getrusage() and /proc/self. Metrics that
- * cannot be read are omitted.
+ * process_metrics.c - reads process metrics from getrusage() and /proc/self.
+ * Metrics that cannot be read are omitted.
  */
 #include "daemon/process_metrics.h"
 

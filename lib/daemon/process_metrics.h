@@ -1,6 +1,6 @@
 /*
- * process_metrics.h - the resource usage of the process, under the standard Prometheus
- * process_* metric names.
+ * process_metrics.h - the resource usage of the process, under the standard
+ * Prometheus process_* metric names.
  */
 #ifndef BK_PROCESS_METRICS_H
 #define BK_PROCESS_METRICS_H

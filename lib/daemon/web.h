@@ -1,9 +1,9 @@
 /*
  * web.h - a daemon's HTTP endpoints for monitoring, on separate sockets:
  *
- * 	/metrics   all metrics, in the Prometheus text format
- * 	/ready     200 while serving clients, otherwise 503 with the reason
- * 	/live      200 as long as the event loop runs
+ *	/metrics   all metrics, in the Prometheus text format
+ *	/ready     200 while serving clients, otherwise 503 with the reason
+ *	/live      200 as long as the event loop runs
  *
  * The endpoints are read-only and have no authentication, so they should be
  * bound only to an address that trusted clients can reach.

@@ -1,6 +1,6 @@
 /*
- * proto_detect.h - guesses the protocol of a peer that sent an invalid length prefix,
- * to produce a helpful error message.
+ * proto_detect.h - guesses the protocol of a peer that sent an invalid length
+ * prefix, to produce a helpful error message.
  */
 #ifndef BK_PROTO_DETECT_H
 #define BK_PROTO_DETECT_H

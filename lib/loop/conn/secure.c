@@ -2,9 +2,9 @@
  * secure.c - runs the encryption handshake inside frames of the application
  * protocol, and then exchanges encrypted batches.
  *
- * 	START --unencrypted frame, if allowed--> PLAIN
- * 	  `--handshake frame--> HANDSHAKE --peer trusted--> OPEN
- * 	                            `--otherwise--> REFUSED
+ *	START --unencrypted frame, if allowed--> PLAIN
+ *	  `--handshake frame--> HANDSHAKE --peer trusted--> OPEN
+ *	                            `--otherwise--> REFUSED
  *
  * The connecting side starts in HANDSHAKE. Batches are encrypted in a buffer
  * that all connections of a thread share, so an idle connection needs none.

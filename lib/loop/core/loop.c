@@ -121,7 +121,7 @@ bk_clock_now(void)
 {
 	struct timespec ts;
 
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail */
+	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* This cannot fail. */
 	return (ts.tv_sec * BK_SECOND + ts.tv_nsec);
 }
 
@@ -130,7 +130,8 @@ bk_clock_coarse(void)
 {
 	struct timespec ts;
 
-	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts); /* cannot fail */
+	/* This cannot fail. */
+	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts);
 	return (ts.tv_sec * BK_SECOND + ts.tv_nsec);
 }
 

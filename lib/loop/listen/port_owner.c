@@ -1,7 +1,7 @@
 /*
- * port_owner.c - finds the process that listens on a TCP port. /proc/net/tcp gives
- * the socket's inode, which is then searched for among the descriptors of all
- * processes.
+ * port_owner.c - finds the process that listens on a TCP port. /proc/net/tcp
+ * gives the socket's inode, which is then searched for among the descriptors of
+ * all processes.
  */
 #include "loop/listen/port_owner.h"
 

@@ -1,4 +1,7 @@
-/* port_owner.h - finds the owner of a TCP port, for the "address in use" message. */
+/*
+ * port_owner.h - finds the owner of a TCP port, for the "address in use"
+ * message.
+ */
 #ifndef BK_PORT_OWNER_H
 #define BK_PORT_OWNER_H
 

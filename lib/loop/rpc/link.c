@@ -2,8 +2,8 @@
  * link.c - a connection to one bookie. It connects on demand, sends requests,
  * matches responses to calls, and fails all calls if the connection is lost.
  *
- * 	DOWN --send--> DIALING --connected--> UP --lost--> DOWN
- * 	                  `------failed------------------> DOWN
+ *	DOWN --send--> DIALING --connected--> UP --lost--> DOWN
+ *	                  `------failed------------------> DOWN
  */
 #include "loop/rpc/rpc_impl.h"
 

@@ -73,8 +73,7 @@ struct bk_rpc {
 	unsigned round;
 	bool report_scheduled;
 	struct bk_timer *timer;
-	int64_t
-	    timer_deadline; /* When the timer fires, or BK_FOREVER if stopped. */
+	int64_t timer_deadline; /* BK_FOREVER if the timer is stopped. */
 };
 
 /*

@@ -19,7 +19,7 @@ _bk() {
 		$'\t'DIR) compopt -o dirnames ;;
 		$'\t'COMMAND) mapfile -t COMPREPLY < <(compgen -c -- "$2") ;;
 		*)
-			# Topic names are untrusted, so quote them for the shell.
+			# Quote the word: topic names are untrusted.
 			printf -v word %q "${word#"$lead"}"
 			COMPREPLY+=("$word")
 			;;

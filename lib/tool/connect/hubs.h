@@ -18,7 +18,8 @@
 /* clang-format off */
 #define BK_HUBS_OPT(text) \
 	{0, "hub", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(text), \
-	    .arg = "ADDR,...", .help = "hubs to use: tcp://HOST:PORT or unix:PATH", \
+	    .arg = "ADDR,...", \
+	    .help = "hubs to use: tcp://HOST:PORT or unix:PATH", \
 	    .env = "HUB"}
 /* clang-format on */
 

@@ -3,14 +3,14 @@
  * configured. Its bookies and hub start on demand and exit when idle. The hub
  * starts the bookies as any other writer does. The state directory contains:
  *
- * 	store        the embedded metadata store
- * 	b1, b2, b3   the data and socket of each bookie
- * 	start.lock   flock(2): shared by a client while it connects,
- * 	             exclusive while bookies are started or stopped
- * 	bookie.log   the log of the bookies
- * 	hub          the directory of the hub's socket
- * 	hub.lock     like start.lock, for the hub
- * 	hub.log      the log of the hub
+ *	store        the embedded metadata store
+ *	b1, b2, b3   the data and socket of each bookie
+ *	start.lock   flock(2): shared by a client while it connects,
+ *	             exclusive while bookies are started or stopped
+ *	bookie.log   the log of the bookies
+ *	hub          the directory of the hub's socket
+ *	hub.lock     like start.lock, for the hub
+ *	hub.log      the log of the hub
  */
 #ifndef BK_LOCAL_H
 #define BK_LOCAL_H

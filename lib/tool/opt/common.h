@@ -2,11 +2,11 @@
  * common.h - the options that all programs share. Every option table ends with
  * them:
  *
- * 	struct bk_opt opts[] = {
- * 	    {'0', "null", BK_OPT_FLAG, .value = &null, ...},
- * 	    BK_COMMON_OPTS,
- * 	    BK_OPT_END,
- * 	};
+ *	struct bk_opt opts[] = {
+ *	    {'0', "null", BK_OPT_FLAG, .value = &null, ...},
+ *	    BK_COMMON_OPTS,
+ *	    BK_OPT_END,
+ *	};
  */
 #ifndef BK_COMMON_H
 #define BK_COMMON_H

@@ -27,8 +27,10 @@ struct bk_config_line {
 	const char *where;   /* "FILE:LINE", or the name of the variable */
 };
 
-/* Receives one setting, which is valid during the call. Returns 0, or -1 with *why
- * (static or thread-local text). */
+/*
+ * Receives one setting, which is valid during the call. Returns 0, or -1 with
+ * *why (static or thread-local text).
+ */
 typedef int bk_config_fn(void *arg, const struct bk_config_line *line,
     const char **why);
 

@@ -98,7 +98,10 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	return (NULL);
 }
 
-/* Whether the path has a comma that is not part of an existing directory's name. */
+/*
+ * Whether the path has a comma that is not part of an existing directory's
+ * name.
+ */
 static bool
 has_new_comma(const char *dir)
 {

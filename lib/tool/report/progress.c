@@ -24,7 +24,7 @@
 
 /* The progress at one point in time. */
 struct mark {
-	int64_t at; /* monotonic ns */
+	int64_t at; /* Monotonic time in nanoseconds. */
 	uint64_t n, bytes;
 	double fraction;
 };

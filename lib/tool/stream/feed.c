@@ -19,7 +19,9 @@
 #include <unistd.h>
 
 #define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
-/* Time limit for items in flight after a signal other than SIGTERM or SIGINT. */
+/*
+ * Time limit for items in flight after a signal other than SIGTERM or SIGINT.
+ */
 #define SIGNAL_GRACE (5 * BK_SECOND)
 /* Time limit for the close after repeated signals. */
 #define CLOSE_GRACE BK_SECOND
@@ -208,8 +210,10 @@ limit_wait(struct bk_feed *f, int64_t delay)
 		bk_loop_stop(f->loop);
 }
 
-/* A first SIGTERM waits for the item being read. Any other signal waits only for
- * the items in flight, and a further signal ends that wait too. */
+/*
+ * A first SIGTERM waits for the item being read. Any other signal waits only
+ * for the items in flight, and a further signal ends that wait too.
+ */
 static void
 on_signal(struct bk_feed *f, int signo)
 {

@@ -1,6 +1,6 @@
 /*
- * feed_settle.c - the end of a writer's run: finds the input that is not stored,
- * saves it to the --unacked file and chooses the exit status.
+ * feed_settle.c - the end of a writer's run: finds the input that is not
+ * stored, saves it to the --unacked file and chooses the exit status.
  */
 #include "tool/stream/feed_impl.h"
 
@@ -172,8 +172,11 @@ is_success(const struct bk_feed *f)
 	return (exit_status(f) == EX_OK && bk_feed_signal(f) == 0);
 }
 
-/* Return whether this run may have been a failed attempt to resend the previous
- * --unacked file: the first input was unreadable, or a pipe was empty or interrupted. */
+/*
+ * Return whether this run may have been a failed attempt to resend the previous
+ * --unacked file: the first input was unreadable, or a pipe was empty or
+ * interrupted.
+ */
 static bool
 may_need_previous(const struct bk_feed *f)
 {

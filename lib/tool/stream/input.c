@@ -476,9 +476,12 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/* Whether a stream may have input that no successor can read. That applies to a
- * FIFO whose producer has left, because closing it discards its content, and to the
- * pipe of a process substitution, <(command). fd is -1 if the stream is not open. */
+/*
+ * Whether a stream may have input that no successor can read. That applies to a
+ * FIFO whose producer has left, because closing it discards its content, and to
+ * the pipe of a process substitution, <(command). fd is -1 if the stream is not
+ * open.
+ */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {

@@ -88,9 +88,11 @@ struct bk_input_drain_ops {
 	bool (*wait)(void *arg, int fd);
 };
 
-/* Copy, unchanged, all input that was not given out as an item. A source that
+/*
+ * Copy, unchanged, all input that was not given out as an item. A source that
  * cannot be read is logged, counts in bk_input_exit() and is skipped. With
- * hand_over, streams that a successor can continue are skipped with a warning. */
+ * hand_over, streams that a successor can continue are skipped with a warning.
+ */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);
 

@@ -265,9 +265,11 @@ bk_outlet_written(const struct bk_outlet *o)
 	return (o->written);
 }
 
-/* Closing a Unix socket discards its unread data, which then looks as if it had
- * been read. The kernel sets ECONNRESET before it discards anything, so the error
- * must be checked after the queue length. */
+/*
+ * Closing a Unix socket discards its unread data, which then looks as if it had
+ * been read. The kernel sets ECONNRESET before it discards anything, so the
+ * error must be checked after the queue length.
+ */
 int64_t
 bk_outlet_consumed(struct bk_outlet *o)
 {

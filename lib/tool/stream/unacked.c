@@ -107,8 +107,10 @@ open_in_tmpdir(char name[TEMPORARY_MAX])
 	    "/unacked.XXXXXX"));
 }
 
-/* Open the file that receives the new content. The path is looked up again because
- * the file may have been moved or deleted during a long run. */
+/*
+ * Open the file that receives the new content. The path is looked up again
+ * because the file may have been moved or deleted during a long run.
+ */
 static int
 open_output(struct bk_unacked *u)
 {
@@ -220,8 +222,10 @@ bk_unacked_publish(struct bk_unacked *u)
 	}
 }
 
-/* Copy the content of one descriptor to another, then sync and close the latter.
- * Returns 0 or an errno; if "to" is -1, that is the current errno. */
+/*
+ * Copy the content of one descriptor to another, then sync and close the
+ * latter. Returns 0 or an errno; if "to" is -1, that is the current errno.
+ */
 static int
 copy_file(int from, int to)
 {

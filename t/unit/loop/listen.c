@@ -86,7 +86,7 @@ static void
 test_bind_tcp(void)
 {
 	char name[128];
-	char again[160];
+	char again[192];
 	char *colon;
 
 	tap_case("a TCP address is bound");
