@@ -1,10 +1,10 @@
 /* main.c - parses the options of bk-bookied and selects how to run. */
 #include "bk-bookied/conf/options.h"
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 #include "bk-bookied/daemon/bookie.h"
 #include "bk-bookied/daemon/inetd.h"
 #include "bk-bookied/daemon/local.h"
-#include "bk-bookied/offline/mode.h"
+#include "bk-bookied/offline/offline.h"
 
 #include "daemon/process.h"
 #include "tool/keys/known.h"
@@ -13,14 +13,14 @@
 
 /* Pass inetd's connection to the bookie that is already running. */
 static int
-pass_on(const struct options *o)
+forward_connection(const struct options *o)
 {
-	struct place place;
-	int status = place_find(&place, o);
+	struct paths paths;
+	int status = paths_resolve(&paths, o);
 
 	if (status == 0)
-		status = inetd_pass_on(place.data[0]);
-	place_fini(&place);
+		status = inetd_forward(paths.data[0]);
+	paths_fini(&paths);
 	return (status);
 }
 
@@ -38,11 +38,11 @@ main(int argc, char **argv)
 		return (bk_known_keygen(options.keygen));
 	if (options.test)
 		return (bookie_test(&options));
-	if (mode_asked(&options))
-		return (mode_run(&options, &in));
+	if (offline_requested(&options))
+		return (offline_run(&options, &in));
 	bk_daemon_ignore_signals();
 	if (in.how == BK_START_INETD_NOWAIT)
-		return (pass_on(&options));
+		return (forward_connection(&options));
 	if (options.run.background)
 		bk_daemon_begin();
 	status =

@@ -11,7 +11,7 @@
 #include "bk-bookied/cluster/cookie.h"
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
-#include "bk-bookied/cluster/witness.h"
+#include "bk-bookied/cluster/generation.h"
 #include "meta/bookie/renamed.h"
 #include "tool/connect/await.h"
 #include "tool/opt/config.h"
@@ -25,7 +25,7 @@ struct check {
 	struct bk_loop *loop;
 	const struct bk_tree *tree;
 	const struct cookie_subject *subject;
-	struct bk_cookie ours;
+	struct bk_cookie expected;
 	bool stored; /* The metadata store has a cookie for this id. */
 	size_t ndirs;
 	size_t nwith;        /* Number of directories with a cookie. */
@@ -66,19 +66,20 @@ join(const char *const *dirs, size_t n, bool counted)
 }
 
 static enum bk_status
-make_ours(struct check *k)
+build_expected(struct check *k)
 {
 	const struct cookie_subject *s = k->subject;
 
-	k->ours.layout_version = 5;
-	k->ours.bookie_id = strdup(s->bookie_id);
-	k->ours.journal_dirs = join(s->journal_dirs, s->njournal_dirs, false);
-	k->ours.ledger_dirs = join(s->ledger_dirs, s->nledger_dirs, true);
+	k->expected.layout_version = 5;
+	k->expected.bookie_id = strdup(s->bookie_id);
+	k->expected.journal_dirs =
+	    join(s->journal_dirs, s->njournal_dirs, false);
+	k->expected.ledger_dirs = join(s->ledger_dirs, s->nledger_dirs, true);
 	if (s->instance_id != NULL)
-		k->ours.instance_id = strdup(s->instance_id);
-	if (k->ours.bookie_id == NULL || k->ours.journal_dirs == NULL ||
-	    k->ours.ledger_dirs == NULL ||
-	    (s->instance_id != NULL && k->ours.instance_id == NULL)) {
+		k->expected.instance_id = strdup(s->instance_id);
+	if (k->expected.bookie_id == NULL || k->expected.journal_dirs == NULL ||
+	    k->expected.ledger_dirs == NULL ||
+	    (s->instance_id != NULL && k->expected.instance_id == NULL)) {
 		bk_log(BK_LOG_ERROR, "cookie: out of memory");
 		return (BK_ENOMEM);
 	}
@@ -90,8 +91,8 @@ make_ours(struct check *k)
  * configured directory; see bk_config_means_dir().
  */
 static bool
-means_dirs(const char *list, const char *separator, const char *const *dirs,
-    size_t n)
+list_matches_dirs(const char *list, const char *separator,
+    const char *const *dirs, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
@@ -125,13 +126,14 @@ matches(const struct check *k, const struct bk_cookie *c, const char **why)
 	size_t len =
 	    (size_t)snprintf(count, sizeof(count), "%zu\t", s->nledger_dirs);
 
-	if (means_dirs(c->journal_dirs, ",", s->journal_dirs, s->njournal_dirs))
-		moved.journal_dirs = k->ours.journal_dirs;
+	if (list_matches_dirs(c->journal_dirs, ",", s->journal_dirs,
+		s->njournal_dirs))
+		moved.journal_dirs = k->expected.journal_dirs;
 	if (strncmp(c->ledger_dirs, count, len) == 0 &&
-	    means_dirs(c->ledger_dirs + len, "\t", s->ledger_dirs,
+	    list_matches_dirs(c->ledger_dirs + len, "\t", s->ledger_dirs,
 		s->nledger_dirs))
-		moved.ledger_dirs = k->ours.ledger_dirs;
-	return (bk_cookie_matches(&moved, &k->ours, why));
+		moved.ledger_dirs = k->expected.ledger_dirs;
+	return (bk_cookie_matches(&moved, &k->expected, why));
 }
 
 static const char *
@@ -145,17 +147,19 @@ static enum bk_status
 mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
     const char *why)
 {
-	const struct bk_cookie *ours = &k->ours;
+	const struct bk_cookie *expected = &k->expected;
 
-	if (strcmp(or_none(c->instance_id), or_none(ours->instance_id)) != 0)
+	if (strcmp(or_none(c->instance_id), or_none(expected->instance_id)) !=
+	    0)
 		bk_log(BK_LOG_ERROR,
 		    "%s: belongs to another cluster (found instance %s, "
 		    "expected %s)",
-		    where, or_none(c->instance_id), or_none(ours->instance_id));
-	else if (strcmp(c->bookie_id, ours->bookie_id) != 0)
+		    where, or_none(c->instance_id),
+		    or_none(expected->instance_id));
+	else if (strcmp(c->bookie_id, expected->bookie_id) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "%s: belongs to bookie %s, but this bookie's id is %s",
-		    where, c->bookie_id, ours->bookie_id);
+		    where, c->bookie_id, expected->bookie_id);
 	else
 		bk_log(BK_LOG_ERROR,
 		    "%s: the cookie does not match the configured "
@@ -203,8 +207,8 @@ write_file(const char *dir, const struct bk_cookie *c)
  * bookie was renamed, and otherwise report the mismatch.
  */
 static enum bk_status
-take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
-    const char *why)
+handle_mismatch(const struct check *k, const char *dir,
+    const struct bk_cookie *c, const char *why)
 {
 	struct bk_cookie renamed = *c;
 	const char *other;
@@ -213,17 +217,17 @@ take_over(const struct check *k, const char *dir, const struct bk_cookie *c,
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/current/VERSION", dir);
-	renamed.bookie_id = k->ours.bookie_id;
+	renamed.bookie_id = k->expected.bookie_id;
 	if (!matches(k, &renamed, &other) || !was_renamed(k, c->bookie_id))
 		return (mismatch(k, path, c, why));
 	bk_log(BK_LOG_INFO,
 	    "%s: bookie %s was renamed to %s; updating the cookie", dir,
-	    c->bookie_id, k->ours.bookie_id);
-	status = witness_read(k->loop, k->tree, c->bookie_id, &generation);
+	    c->bookie_id, k->expected.bookie_id);
+	status = generation_read(k->loop, k->tree, c->bookie_id, &generation);
 	if (status == BK_OK)
-		status = witness_write(k->loop, k->tree, k->ours.bookie_id,
-		    generation);
-	return (status == BK_OK ? write_file(dir, &k->ours) : status);
+		status = generation_write(k->loop, k->tree,
+		    k->expected.bookie_id, generation);
+	return (status == BK_OK ? write_file(dir, &k->expected) : status);
 }
 
 static enum bk_status
@@ -242,7 +246,7 @@ check_file(struct check *k, const char *dir)
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
 	else if (f.exists && !matches(k, &f.cookie, &why))
-		status = take_over(k, dir, &f.cookie, why);
+		status = handle_mismatch(k, dir, &f.cookie, why);
 	if (f.exists)
 		k->nwith++;
 	else if (k->without == NULL)
@@ -344,7 +348,7 @@ create_stored(struct check *k, struct bk_bytes text)
 }
 
 static enum bk_status
-make_new(struct check *k)
+create_cookies(struct check *k)
 {
 	enum bk_status status = forget_renamed(k);
 	struct bk_buf b;
@@ -352,12 +356,12 @@ make_new(struct check *k)
 
 	/* A bookie that had this id before may have left its generation. */
 	if (status == BK_OK)
-		status =
-		    witness_write(k->loop, k->tree, k->subject->bookie_id, 0);
+		status = generation_write(k->loop, k->tree,
+		    k->subject->bookie_id, 0);
 	for (i = 0; status == BK_OK && i < k->ndirs; i++)
-		status = write_file(dir_at(k->subject, i), &k->ours);
+		status = write_file(dir_at(k->subject, i), &k->expected);
 	bk_buf_init(&b);
-	if (status == BK_OK && bk_cookie_encode(&k->ours, &b) != 0)
+	if (status == BK_OK && bk_cookie_encode(&k->expected, &b) != 0)
 		status = BK_ENOMEM;
 	if (status == BK_OK)
 		status = create_stored(k,
@@ -374,7 +378,7 @@ make_new(struct check *k)
  * missing a cookie.
  */
 static enum bk_status
-conclude(struct check *k)
+check_complete(struct check *k)
 {
 	const char *id = k->subject->bookie_id;
 
@@ -385,7 +389,7 @@ conclude(struct check *k)
 		return (BK_EEXIST);
 	}
 	if (!k->stored && k->data == NULL)
-		return (make_new(k));
+		return (create_cookies(k));
 	if (k->without != NULL && (k->stored || k->nwith > 0))
 		bk_log(BK_LOG_ERROR,
 		    "%s/current/VERSION: the cookie is missing, but "
@@ -417,14 +421,14 @@ cookie_check(struct bk_loop *loop, const struct bk_tree *tree,
 	    .subject = subject,
 	    .ndirs = subject->njournal_dirs + subject->nledger_dirs,
 	};
-	enum bk_status status = make_ours(&k);
+	enum bk_status status = build_expected(&k);
 
 	if (status == BK_OK)
 		status = check_files(&k);
 	if (status == BK_OK)
 		status = check_stored(&k);
 	if (status == BK_OK)
-		status = conclude(&k);
-	bk_cookie_fini(&k.ours);
+		status = check_complete(&k);
+	bk_cookie_fini(&k.expected);
 	return (status);
 }

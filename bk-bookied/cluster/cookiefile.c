@@ -1,7 +1,7 @@
 /* cookiefile.c - reading and writing DIR/current/VERSION. */
 #include "bk-bookied/cluster/cookiefile.h"
 #include "base/dir.h"
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -40,7 +40,7 @@ is_current_data(const char *name)
 
 /* Return 1 if is_data() matches a name in the directory, 0 if not, or -1. */
 static int
-holds(int at, const char *path, bool (*is_data)(const char *name))
+dir_has_data(int at, const char *path, bool (*is_data)(const char *name))
 {
 	int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const char *name;
@@ -62,7 +62,7 @@ holds(int at, const char *path, bool (*is_data)(const char *name))
 
 /* Append the cookie file to out. Return 1, 0 if it does not exist, or -1. */
 static int
-slurp(int at, struct bk_buf *out)
+read_cookie_file(int at, struct bk_buf *out)
 {
 	int fd = openat(at, CURRENT "/" VERSION, O_RDONLY | O_CLOEXEC);
 	uint8_t *p;
@@ -81,16 +81,16 @@ slurp(int at, struct bk_buf *out)
 }
 
 static enum bk_status
-look(int at, struct cookiefile *f, struct bk_buf *text)
+examine_dir(int at, struct cookiefile *f, struct bk_buf *text)
 {
 	struct bk_bytes bytes;
 	enum bk_status status;
-	int there = slurp(at, text), old, data;
+	int there = read_cookie_file(at, text), old, data;
 
 	if (there == -1)
 		return (BK_ESYS);
-	data = holds(at, CURRENT, is_current_data);
-	old = holds(at, ".", is_old_data);
+	data = dir_has_data(at, CURRENT, is_current_data);
+	old = dir_has_data(at, ".", is_old_data);
 	if (data == -1 || old == -1)
 		return (BK_ESYS);
 	f->has_data = data == 1 || old == 1;
@@ -113,7 +113,7 @@ cookiefile_read(const char *dir, struct cookiefile *f)
 	if (at == -1)
 		return (errno == ENOENT ? BK_OK : BK_ESYS);
 	bk_buf_init(&text);
-	status = look(at, f, &text);
+	status = examine_dir(at, f, &text);
 	bk_buf_fini(&text);
 	(void)close(at);
 	return (status);

@@ -47,7 +47,7 @@ struct gc {
 	/* The callback of gc_run(), or NULL. */
 	void (*done)(void *arg, const struct gc_found *found);
 	void *arg;
-	bool is_asked; /* The pass that gc_run() requested has started. */
+	bool is_requested; /* The pass that gc_run() requested has started. */
 };
 
 static void
@@ -65,7 +65,7 @@ ids_add(struct ids *s, int64_t id)
 }
 
 static int
-ids_room(struct ids *s, size_t n)
+ids_alloc(struct ids *s, size_t n)
 {
 	ids_fini(s);
 	s->id = reallocarray(NULL, n + 1, sizeof(*s->id));
@@ -92,18 +92,18 @@ ids_have(const struct ids *s, int64_t id)
  * this one.
  */
 static void
-pass_tell(struct gc *g)
+pass_report(struct gc *g)
 {
 	void (*done)(void *arg, const struct gc_found *found) = g->done;
 
 	if (done == NULL)
 		return;
-	if (!g->is_asked) {
+	if (!g->is_requested) {
 		bk_timer_set(g->timer, 0);
 		return;
 	}
 	g->done = NULL;
-	g->is_asked = false;
+	g->is_requested = false;
 	done(g->arg, &g->found);
 }
 
@@ -124,12 +124,12 @@ pass_end(struct gc *g, bool whole)
 	if (g->is_stopping)
 		return;
 	bk_timer_set(g->timer, g->config.interval);
-	pass_tell(g);
+	pass_report(g);
 }
 
 /* Return whether the pass can continue. If not, end it and log any error. */
 static bool
-goes_on(struct gc *g, enum bk_status status, const char *what)
+pass_continues(struct gc *g, enum bk_status status, const char *what)
 {
 	if (status == BK_OK && !g->is_stopping)
 		return (true);
@@ -146,7 +146,7 @@ goes_on(struct gc *g, enum bk_status status, const char *what)
 static void remove_next(struct gc *g);
 
 static void
-drop(struct gc *g, int64_t ledger_id)
+remove_ledger(struct gc *g, int64_t ledger_id)
 {
 	enum bk_status status = store_remove(g->config.store, ledger_id);
 
@@ -169,7 +169,7 @@ on_lock(void *arg, enum bk_status status)
 	struct gc *g = arg;
 
 	if (status == BK_ENONODE && !g->is_stopping) {
-		drop(g, g->absent.id[g->at]);
+		remove_ledger(g, g->absent.id[g->at]);
 		status = BK_OK;
 	} else if (status == BK_OK || status == BK_EHELD) {
 		bk_log(BK_LOG_INFO,
@@ -178,7 +178,7 @@ on_lock(void *arg, enum bk_status status)
 		    g->absent.id[g->at]);
 		status = BK_OK;
 	}
-	if (!goes_on(g, status, "check the under-replication locks"))
+	if (!pass_continues(g, status, "check the under-replication locks"))
 		return;
 	g->at++;
 	remove_next(g);
@@ -248,7 +248,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		status = BK_OK;
 	} else if (status == BK_EBADMETA)
 		status = BK_OK; /* Unparsable metadata still exists. */
-	if (!goes_on(g, status, "read ledger metadata"))
+	if (!pass_continues(g, status, "read ledger metadata"))
 		return;
 	g->at++;
 	look_up_next(g);
@@ -271,7 +271,7 @@ on_second_sync(void *arg, enum bk_status status,
 	struct gc *g = arg;
 
 	(void)reply;
-	if (!goes_on(g, status, "sync with the metadata store"))
+	if (!pass_continues(g, status, "sync with the metadata store"))
 		return;
 	g->at = 0;
 	look_up_next(g);
@@ -302,7 +302,7 @@ on_walked(void *arg, enum bk_status status)
 {
 	struct gc *g = arg;
 
-	if (!goes_on(g, status, "list the cluster's ledgers"))
+	if (!pass_continues(g, status, "list the cluster's ledgers"))
 		return;
 	while (g->merged < g->local.n)
 		ids_add(&g->missing, g->local.id[g->merged++]);
@@ -316,7 +316,7 @@ on_sync(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct gc *g = arg;
 
 	(void)reply;
-	if (goes_on(g, status, "sync with the metadata store"))
+	if (pass_continues(g, status, "sync with the metadata store"))
 		bk_ledger_walk(g->config.tree, on_listed, on_walked, g);
 }
 
@@ -330,7 +330,7 @@ on_verified(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		bk_log(BK_LOG_ERROR,
 		    "garbage collection: skipped because the metadata "
 		    "store is damaged");
-	if (goes_on(g, status, "verify the metadata store"))
+	if (pass_continues(g, status, "verify the metadata store"))
 		bk_meta_sync(g->config.tree->meta, g->config.tree->root,
 		    on_sync, g);
 }
@@ -350,7 +350,7 @@ on_instance(void *arg, enum bk_status status, const char *text)
 		    text);
 		status = BK_ECONFIG;
 	}
-	if (goes_on(g, status, "verify the cluster's instance id"))
+	if (pass_continues(g, status, "verify the cluster's instance id"))
 		bk_meta_verify(g->config.tree->meta, on_verified, g);
 }
 
@@ -360,13 +360,13 @@ pass_begin(void *arg)
 	struct gc *g = arg;
 
 	g->is_running = true;
-	g->is_asked = g->done != NULL;
+	g->is_requested = g->done != NULL;
 	g->found = (struct gc_found){0};
 	g->merged = 0;
 	if (store_ledgers(g->config.store, &g->local.id, &g->local.n) == -1 ||
-	    ids_room(&g->missing, g->local.n) == -1 ||
-	    ids_room(&g->absent, g->local.n) == -1)
-		(void)goes_on(g, BK_ENOMEM, "list the local ledgers");
+	    ids_alloc(&g->missing, g->local.n) == -1 ||
+	    ids_alloc(&g->absent, g->local.n) == -1)
+		(void)pass_continues(g, BK_ENOMEM, "list the local ledgers");
 	else if (g->local.n == 0)
 		pass_end(g, true);
 	else

@@ -7,7 +7,7 @@
  */
 #include "bk-bookied/cluster/session.h"
 #include "base/log.h"
-#include "bk-bookied/cluster/listed.h"
+#include "bk-bookied/cluster/persistent_reg.h"
 #include "tool/connect/await.h"
 
 #include <bsd/string.h>
@@ -28,16 +28,17 @@ struct session {
 	bool was_connected;        /* That wait has completed. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	struct listed *listed; /* Replaces registration with --stay-listed. */
+	struct persistent_reg
+	    *persistent_reg; /* Replaces registration with --stay-listed. */
 	struct bk_await registered; /* The wait for the first registration. */
 	bool was_registered;        /* That wait has completed. */
 	bool is_closing;
-	void (*left)(void *arg);
-	void *left_arg;
+	void (*deregistered)(void *arg);
+	void *deregistered_arg;
 };
 
 static void
-in_touch(struct session *s)
+on_connected(struct session *s)
 {
 	if (s->lost != 0)
 		bk_log(BK_LOG_INFO,
@@ -52,7 +53,7 @@ in_touch(struct session *s)
 }
 
 static void
-out_of_touch(struct session *s, const char *reason)
+on_disconnected(struct session *s, const char *reason)
 {
 	if (s->lost != 0 || !s->was_connected)
 		return;
@@ -63,7 +64,7 @@ out_of_touch(struct session *s, const char *reason)
 }
 
 static void
-has_failed(struct session *s, enum bk_status status, const char *reason)
+on_failure(struct session *s, enum bk_status status, const char *reason)
 {
 	bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster, reason);
 	if (!s->was_connected)
@@ -81,13 +82,13 @@ on_state(void *arg, enum bk_meta_state state, enum bk_status status,
 
 	switch (state) {
 	case BK_META_CONNECTING:
-		out_of_touch(s, reason);
+		on_disconnected(s, reason);
 		break;
 	case BK_META_CONNECTED:
-		in_touch(s);
+		on_connected(s);
 		break;
 	case BK_META_NEW_SESSION:
-		in_touch(s);
+		on_connected(s);
 		if (s->registration == NULL)
 			break;
 		bk_log(BK_LOG_WARNING,
@@ -95,7 +96,7 @@ on_state(void *arg, enum bk_meta_state state, enum bk_status status,
 		bk_registration_renew(s->registration);
 		break;
 	case BK_META_FAILED:
-		has_failed(s, status, reason);
+		on_failure(s, status, reason);
 		break;
 	}
 }
@@ -174,7 +175,7 @@ open_tree(struct session *s)
 }
 
 static enum bk_status
-learn_instance(struct session *s)
+read_instance_id(struct session *s)
 {
 	struct bk_bytes text;
 	struct bk_await w = {0};
@@ -226,7 +227,7 @@ session_open(struct bk_loop *loop, const struct session_config *config,
 	if (status == BK_OK)
 		status = open_tree(s);
 	if (status == BK_OK)
-		status = learn_instance(s);
+		status = read_instance_id(s);
 	if (status == BK_OK)
 		*session = s;
 	else if (status != BK_ECANCELED)
@@ -243,14 +244,14 @@ session_close(struct session *s)
 	if (s->registration != NULL)
 		bk_registration_free(s->registration, NULL, NULL);
 	bk_meta_close(s->meta);
-	listed_free(s->listed);
+	persistent_reg_free(s->persistent_reg);
 	bk_cluster_uri_fini(&s->uri);
 	free(s->instance);
 	free(s);
 }
 
 bool
-session_in_touch(const struct session *s)
+session_is_connected(const struct session *s)
 {
 	return (s->lost == 0);
 }
@@ -281,13 +282,13 @@ session_store_dir(const struct session *s)
 
 /* Return whether the embedded store is only temporarily full or locked. */
 static bool
-may_pass(enum bk_status status)
+is_transient(enum bk_status status)
 {
 	return (status == BK_ENOSPACE || status == BK_EHELD);
 }
 
 static void
-tell_refused(enum bk_status status)
+log_refusal(enum bk_status status)
 {
 	bk_log(BK_LOG_WARNING,
 	    "cannot update the bookie's registration in the metadata "
@@ -310,8 +311,8 @@ registration_state(void *arg, enum bk_status status)
 	}
 	if (status == BK_OK)
 		bk_log(BK_LOG_INFO, "registered in the metadata store");
-	else if (may_pass(status))
-		tell_refused(status);
+	else if (is_transient(status))
+		log_refusal(status);
 	else if (status != BK_EEXIST)
 		s->config.failed(s->config.arg, status);
 }
@@ -329,12 +330,12 @@ begin_registration(struct session *s, const char *id,
 		bytes = (struct bk_bytes){bk_buf_head(&payload),
 		    bk_buf_len(&payload)};
 		if (stays)
-			s->listed = listed_new(&s->tree, id, bytes, readonly,
-			    registration_state, s);
+			s->persistent_reg = persistent_reg_new(&s->tree, id,
+			    bytes, readonly, registration_state, s);
 		else
 			s->registration = bk_registration_new(&s->tree, id,
 			    bytes, readonly, registration_state, s);
-		if (s->listed != NULL || s->registration != NULL)
+		if (s->persistent_reg != NULL || s->registration != NULL)
 			status = BK_OK;
 	}
 	bk_buf_fini(&payload);
@@ -356,8 +357,8 @@ session_register(struct session *s, const char *bookie_id,
 	 */
 	if (status == BK_EEXIST)
 		status = BK_OK;
-	if (may_pass(status)) {
-		tell_refused(status);
+	if (is_transient(status)) {
+		log_refusal(status);
 		status = BK_OK;
 	}
 	if (status != BK_OK && status != BK_ECANCELED)
@@ -367,34 +368,34 @@ session_register(struct session *s, const char *bookie_id,
 }
 
 void
-session_mode(struct session *s, bool readonly)
+session_set_readonly(struct session *s, bool readonly)
 {
 	if (s->registration != NULL)
 		bk_registration_mode(s->registration, readonly);
-	if (s->listed != NULL)
-		listed_mode(s->listed, readonly);
+	if (s->persistent_reg != NULL)
+		persistent_reg_mode(s->persistent_reg, readonly);
 }
 
 /* Ignore errors, because closing the session removes the node anyway. */
 static void
-has_left(void *arg, enum bk_status status)
+on_deregistered(void *arg, enum bk_status status)
 {
 	struct session *s = arg;
 
 	(void)status;
-	s->left(s->left_arg);
+	s->deregistered(s->deregistered_arg);
 }
 
 void
-session_leave(struct session *s, void (*done)(void *arg), void *arg)
+session_deregister(struct session *s, void (*done)(void *arg), void *arg)
 {
 	struct bk_registration *r = s->registration;
 
-	s->left = done;
-	s->left_arg = arg;
+	s->deregistered = done;
+	s->deregistered_arg = arg;
 	s->registration = NULL;
 	if (r != NULL)
-		bk_registration_free(r, has_left, s);
+		bk_registration_free(r, on_deregistered, s);
 	else if (bk_loop_later(s->loop, done, arg) == -1)
 		done(arg);
 }

@@ -45,7 +45,7 @@ bool session_is_local(const struct session *s);
 const char *session_store_dir(const struct session *s);
 
 /* Return whether the metadata store is currently reachable. */
-bool session_in_touch(const struct session *s);
+bool session_is_connected(const struct session *s);
 
 /*
  * Register the bookie, and register it again whenever the session expires. If
@@ -56,8 +56,8 @@ bool session_in_touch(const struct session *s);
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */
-void session_mode(struct session *s, bool readonly);
+void session_set_readonly(struct session *s, bool readonly);
 /* Deregister the bookie, unless it stays listed, and then call done(arg). */
-void session_leave(struct session *s, void (*done)(void *arg), void *arg);
+void session_deregister(struct session *s, void (*done)(void *arg), void *arg);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/names.h"
 
@@ -40,7 +40,7 @@ is_apache_file(const char *dir, const char *name, bool in_current)
 		return (true);
 	if (strcmp(name, "ledgers") == 0 || strcmp(name, "locations") == 0)
 		return (in_current);
-	if (strcmp(suffix, ".log") == 0 && !name_is_log(name, &number))
+	if (strcmp(suffix, ".log") == 0 && !filename_is_log(name, &number))
 		return (in_current || has_log_magic(dir, name));
 	return (extension != NULL && (in_current || extension == suffix) &&
 	    (strcmp(extension, ".txn") == 0 || strcmp(extension, ".idx") == 0));
@@ -83,7 +83,7 @@ apache_check_dir(const char *dir)
 }
 
 int
-apache_check(const struct place *p)
+apache_check(const struct paths *p)
 {
 	int status = EX_OK;
 

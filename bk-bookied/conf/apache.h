@@ -5,12 +5,12 @@
 #ifndef BOOKIE_APACHE_H
 #define BOOKIE_APACHE_H
 
-struct place;
+struct paths;
 
 /* Return 0 if dir holds none of Apache's files. Otherwise log one of them and
  * return the exit status. Nothing is created or changed. */
 int apache_check_dir(const char *dir);
 /* Apply apache_check_dir() to every journal and data directory. */
-int apache_check(const struct place *p);
+int apache_check(const struct paths *p);
 
 #endif

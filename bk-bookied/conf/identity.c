@@ -50,7 +50,7 @@ add_unix_endpoint(struct identity *i, const struct identity_subject *s,
 }
 
 static int
-name_bookie(struct identity *i, const struct identity_subject *s,
+choose_id(struct identity *i, const struct identity_subject *s,
     const char *host, uint16_t port, const char **why)
 {
 	int n;
@@ -105,5 +105,5 @@ identity_find(struct identity *i, const struct identity_subject *subject,
 		*why = "the advertised host is too long";
 		return (-1);
 	}
-	return (name_bookie(i, subject, host, port, why));
+	return (choose_id(i, subject, host, port, why));
 }

@@ -8,15 +8,15 @@
 #include "bk-bookied/daemon/bookie.h"
 #include "base/log.h"
 #include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/generation.h"
+#include "bk-bookied/cluster/limbo_repair.h"
 #include "bk-bookied/cluster/session.h"
-#include "bk-bookied/cluster/settle.h"
-#include "bk-bookied/cluster/witness.h"
 #include "bk-bookied/conf/apache.h"
-#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/admin_commands.h"
+#include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/daemon/bookie_impl.h"
 #include "bk-bookied/daemon/idle.h"
 #include "bk-bookied/daemon/metrics.h"
-#include "bk-bookied/daemon/orders.h"
 #include "bk-bookied/server/serve.h"
 #include "daemon/advertise.h"
 #include "daemon/watchdog.h"
@@ -32,13 +32,13 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define STOP_LIMIT (5 * BK_SECOND)  /* To send outstanding responses. */
-#define LEAVE_LIMIT (2 * BK_SECOND) /* To deregister. */
+#define STOP_LIMIT (5 * BK_SECOND)       /* To send outstanding responses. */
+#define DEREGISTER_LIMIT (2 * BK_SECOND) /* To deregister. */
 
 /* Shutdown. */
 
 void
-bookie_left(void *arg)
+bookie_exit_loop(void *arg)
 {
 	struct bookie *b = arg;
 
@@ -52,18 +52,18 @@ deregister(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	if (status != BK_ECANCELED)
-		session_leave(b->session, bookie_left, b);
+		session_deregister(b->session, bookie_exit_loop, b);
 }
 
 static void
-answers_left(void *arg)
+on_server_stopped(void *arg)
 {
 	struct bookie *b = arg;
 	const struct bk_tree *tree = session_tree(b->session);
 
 	store_close(b->store);
 	b->store = NULL;
-	bk_timer_set(b->leave_limit, LEAVE_LIMIT);
+	bk_timer_set(b->deregister_timer, DEREGISTER_LIMIT);
 	/* Wait until the metadata store has stored the final generation. */
 	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
@@ -79,18 +79,18 @@ stop(struct bookie *b)
 		bk_loop_stop(b->loop);
 		return;
 	}
-	admin_free(b->admin);
+	admin_socket_free(b->admin);
 	b->admin = NULL;
 	if (b->idle != NULL)
 		idle_stop(b->idle);
 	gc_stop(b->gc);
-	settle_stop(b->settle);
-	orders_stop(b->orders);
-	server_stop(b->server, STOP_LIMIT, answers_left, b);
+	limbo_repair_stop(b->limbo_repair);
+	admin_commands_stop(b->commands);
+	server_stop(b->server, STOP_LIMIT, on_server_stopped, b);
 }
 
 void
-bookie_leave(void *arg)
+bookie_idle_exit(void *arg)
 {
 	struct bookie *b = arg;
 
@@ -104,7 +104,8 @@ static void
 update_mode(struct bookie *b)
 {
 	if (b->session != NULL && b->store != NULL)
-		session_mode(b->session, store_readonly(b->store, NULL));
+		session_set_readonly(b->session,
+		    store_readonly(b->store, NULL));
 }
 
 static void
@@ -117,7 +118,7 @@ on_synced(void *arg, uint64_t position)
 }
 
 static void
-on_room(void *arg)
+on_capacity(void *arg)
 {
 	struct bookie *b = arg;
 
@@ -149,22 +150,22 @@ on_store_failed(void *arg, const char *what)
 }
 
 static void
-on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 {
 	struct bookie *b = arg;
 
 	if (b->server != NULL)
-		server_moved(b->server, ledger_id, fenced, gone);
+		server_moved(b->server, ledger_id, fenced, deleted);
 }
 
 static void
-on_doubted(void *arg, int64_t low, int64_t high)
+on_entered_limbo(void *arg, int64_t low, int64_t high)
 {
 	struct bookie *b = arg;
 
 	(void)low;
 	(void)high;
-	settle_wake(b->settle);
+	limbo_repair_wake(b->limbo_repair);
 }
 
 static void
@@ -174,17 +175,17 @@ on_advanced(void *arg, uint64_t generation)
 
 	b->generation = generation;
 	if (b->server != NULL)
-		witness_update(session_tree(b->session), b->identity.id,
+		generation_update(session_tree(b->session), b->identity.id,
 		    generation);
 }
 
 const struct store_events bookie_store_events = {
     .synced = on_synced,
-    .room = on_room,
+    .room = on_capacity,
     .mode = on_mode,
     .failed = on_store_failed,
-    .moved = on_moved,
-    .doubted = on_doubted,
+    .moved = on_ledger_changed,
+    .entered_limbo = on_entered_limbo,
     .advanced = on_advanced,
 };
 
@@ -198,7 +199,7 @@ bookie_session_failed(void *arg, enum bk_status status)
 }
 
 static void
-on_handed_over(void *arg, int fd)
+on_passed_connection(void *arg, int fd)
 {
 	struct bookie *b = arg;
 
@@ -210,21 +211,21 @@ on_handed_over(void *arg, int fd)
 
 /* The local cluster is shutting down. Stay if a client is still connected. */
 static void
-on_asked_to_leave(void *arg)
+on_exit_request(void *arg)
 {
 	struct bookie *b = arg;
 
 	if (b->idle != NULL && server_guests(b->server)->n == 0)
-		bookie_leave(b);
+		bookie_idle_exit(b);
 }
 
-const struct admin_events bookie_admin_events = {
-    .connection = on_handed_over,
-    .leave = on_asked_to_leave,
+const struct admin_socket_events bookie_admin_events = {
+    .connection = on_passed_connection,
+    .leave = on_exit_request,
 };
 
 static const char *
-unready(void *arg)
+not_ready_reason(void *arg)
 {
 	const struct bookie *b = arg;
 
@@ -233,12 +234,12 @@ unready(void *arg)
 	return (b->is_serving ? NULL : "starting");
 }
 
-const struct bk_web_pages bookie_pages = {bookie_metrics, unready};
+const struct bk_web_pages bookie_pages = {bookie_metrics, not_ready_reason};
 
 /* Signals. */
 
 static void
-tell_metrics(struct bookie *b)
+print_metrics(struct bookie *b)
 {
 	char *text;
 
@@ -266,7 +267,7 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
  * entries that were copied away.
  */
 void
-bookie_standing(void *arg, unsigned which)
+bookie_set_admin_flags(void *arg, unsigned which)
 {
 	struct bookie *b = arg;
 
@@ -285,7 +286,7 @@ bookie_retire(void *arg)
 
 /* Apply the settings that can change at run time. */
 static void
-adopt(struct bookie *b, const struct options *fresh)
+apply_options(struct bookie *b, const struct options *fresh)
 {
 	if (fresh->read_only != b->options->read_only && !b->is_retired)
 		set_readonly(b, fresh->read_only,
@@ -307,7 +308,7 @@ reload(struct bookie *b)
 	if (b->is_serving)
 		bk_notify("RELOADING=1");
 	if (options_reload(&fresh) == 0 && bk_known_reload() == 0)
-		adopt(b, &fresh);
+		apply_options(b, &fresh);
 	if (b->is_serving)
 		bk_notify("READY=1");
 }
@@ -322,7 +323,7 @@ bookie_signal(void *arg, int signo)
 		reload(b);
 		break;
 	case SIGUSR1:
-		tell_metrics(b);
+		print_metrics(b);
 		break;
 	case SIGUSR2:
 		set_readonly(b, !b->operator_readonly || b->is_retired,
@@ -349,20 +350,20 @@ finish(struct bookie *b)
 	store_close(b->store);
 	session_close(b->session);
 	gc_free(b->gc);
-	settle_free(b->settle);
-	orders_free(b->orders);
+	limbo_repair_free(b->limbo_repair);
+	admin_commands_free(b->commands);
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);
-	admin_free(b->admin);
+	admin_socket_free(b->admin);
 	bk_web_free(b->web);
 	server_free(b->server);
 	bk_sockets_close(&b->sockets);
 	bk_sockets_close(&b->web_sockets);
-	bk_timer_free(b->leave_limit);
+	bk_timer_free(b->deregister_timer);
 	for (i = 0; i < NSIGNALS; i++)
 		bk_signal_free(b->signals[i]);
 	bk_loop_free(b->loop);
-	place_fini(&b->place);
+	paths_fini(&b->paths);
 }
 
 int
@@ -375,9 +376,9 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 		return (EX_OSERR);
 	b->options = o;
 	b->inherited = in;
-	status = place_find(&b->place, o);
+	status = paths_resolve(&b->paths, o);
 	if (status == 0)
-		status = apache_check(&b->place);
+		status = apache_check(&b->paths);
 	if (status == 0)
 		status = bookie_start(b);
 	if (status == 0 && b->is_serving) {
@@ -413,11 +414,11 @@ bookie_init(struct options *o, const struct bk_inherited *in)
 	b->options = o;
 	b->inherited = in;
 	b->must_be_new = true;
-	status = place_find(&b->place, o);
+	status = paths_resolve(&b->paths, o);
 	if (status == 0)
-		status = apache_check(&b->place);
+		status = apache_check(&b->paths);
 	if (status == 0)
-		status = bookie_make(b);
+		status = bookie_create(b);
 	finish(b);
 	free(b);
 	return (status);
@@ -427,13 +428,13 @@ int
 bookie_test(const struct options *o)
 {
 	struct bk_cluster_uri uri;
-	struct place place;
+	struct paths paths;
 	struct bk_trust *trust;
 	const char *why = "";
-	int status = place_find(&place, o);
+	int status = paths_resolve(&paths, o);
 
 	if (status == 0)
-		status = apache_check(&place);
+		status = apache_check(&paths);
 	if (status == 0)
 		status = bk_daemon_test(&o->run);
 	if (status == 0)
@@ -441,13 +442,13 @@ bookie_test(const struct options *o)
 	if (status == 0 && bk_known_open(&trust) == -1)
 		status = EX_CONFIG;
 	if (status == 0) {
-		if (bk_cluster_uri_parse(place.cluster, &uri, &why) == -1) {
-			bk_log(BK_LOG_ERROR, "cluster %s: %s", place.cluster,
+		if (bk_cluster_uri_parse(paths.cluster, &uri, &why) == -1) {
+			bk_log(BK_LOG_ERROR, "cluster %s: %s", paths.cluster,
 			    why);
 			status = EX_CONFIG;
 		} else
 			bk_cluster_uri_fini(&uri);
 	}
-	place_fini(&place);
+	paths_fini(&paths);
 	return (status);
 }

@@ -7,7 +7,7 @@
 
 #include "bk-bookied/conf/identity.h"
 #include "bk-bookied/conf/options.h"
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 #include "bk-bookied/store/store.h"
 #include "daemon/web.h"
 
@@ -16,7 +16,7 @@ enum { NSIGNALS = 5 };
 struct bookie {
 	struct options *options;
 	const struct bk_inherited *inherited;
-	struct place place;
+	struct paths paths;
 	struct bk_loop *loop;
 	struct bk_signal *signals[NSIGNALS];
 	struct bk_sockets sockets;
@@ -25,15 +25,15 @@ struct bookie {
 	struct session *session;
 	struct identity identity;
 	struct store *store;
-	/* The manifest's latest generation; see witness.h. */
+	/* The manifest's latest generation; see generation.h. */
 	uint64_t generation;
 	struct server *server;
-	struct admin *admin;
+	struct admin_socket *admin;
 	struct gc *gc;
-	struct settle *settle;
+	struct limbo_repair *limbo_repair;
 	struct idle *idle;
-	struct orders *orders;
-	struct bk_timer *leave_limit;
+	struct admin_commands *commands;
+	struct bk_timer *deregister_timer;
 	struct bk_watchdog *watchdog;
 	bool must_be_new;
 	bool is_serving;
@@ -51,20 +51,20 @@ struct bookie {
  */
 int bookie_start(struct bookie *b);
 /* Run only the startup steps that create a new bookie's cookies. */
-int bookie_make(struct bookie *b);
+int bookie_create(struct bookie *b);
 /* Return the time between garbage collection passes, in nanoseconds. */
 int64_t bookie_gc_interval(const struct options *o);
 
 /* The callbacks in bookie.c that start.c passes to the components. */
 extern const struct store_events bookie_store_events;
-extern const struct admin_events bookie_admin_events;
+extern const struct admin_socket_events bookie_admin_events;
 extern const struct bk_web_pages bookie_pages;
 void bookie_session_failed(void *arg, enum bk_status status);
 void bookie_signal(void *arg, int signo);
-void bookie_leave(void *arg); /* The idle timeout expired. */
-void bookie_left(void *arg);  /* Deregistration finished or timed out. */
+void bookie_idle_exit(void *arg); /* The idle timeout expired. */
+void bookie_exit_loop(void *arg); /* Deregistration finished or timed out. */
 /* Apply changed admin flags. */
-void bookie_standing(void *arg, unsigned which);
+void bookie_set_admin_flags(void *arg, unsigned which);
 /* Shut down a bookie whose retirement is complete. */
 void bookie_retire(void *arg);
 

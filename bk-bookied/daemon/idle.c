@@ -5,7 +5,7 @@
  */
 #include "bk-bookied/daemon/idle.h"
 #include "base/dir.h"
-#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/server/serve.h"
 #include "meta/bookie/registry.h"
 
@@ -17,12 +17,12 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#define LOOK_MIN (20 * BK_MS)
-#define LOOK_MAX (1 * BK_SECOND)
+#define CHECK_INTERVAL_MIN (20 * BK_MS)
+#define CHECK_INTERVAL_MAX (1 * BK_SECOND)
 /* An embedded cluster normally has three bookies; --local can start more. */
 #define BOOKIES_MAX 128
 
-struct fellow {
+struct peer_bookie {
 	uint64_t session;
 	char dir[256]; /* Directory of its admin socket, or "". */
 };
@@ -31,28 +31,29 @@ struct idle {
 	struct bk_loop *loop;
 	struct idle_config config;
 	struct bk_timer *timer;
-	int64_t used; /* Monotonic time of the last activity, in ns. */
-	int lock;     /* Descriptor of the held start.lock, or -1. */
-	bool is_sure; /* No new client can start during this check. */
+	int64_t used;          /* Monotonic time of the last activity, in ns. */
+	int lock;              /* Descriptor of the held start.lock, or -1. */
+	bool clients_excluded; /* No new client can start during this check. */
 	bool is_stopped;
 	char names[BOOKIES_MAX][256]; /* "ID" or "readonly/ID" */
 	size_t nnames;
-	struct fellow fellows[BOOKIES_MAX];
-	size_t nfellows;
+	struct peer_bookie peers[BOOKIES_MAX];
+	size_t npeers;
 };
 
-static void look(void *arg);
+static void check_idle(void *arg);
 
 static void
-look_again(struct idle *i)
+schedule_check(struct idle *i)
 {
 	int64_t pause = i->config.time / 4;
 
 	if (i->is_stopped)
 		return;
-	if (pause < LOOK_MIN)
-		pause = LOOK_MIN;
-	bk_timer_set(i->timer, pause < LOOK_MAX ? pause : LOOK_MAX);
+	if (pause < CHECK_INTERVAL_MIN)
+		pause = CHECK_INTERVAL_MIN;
+	bk_timer_set(i->timer,
+	    pause < CHECK_INTERVAL_MAX ? pause : CHECK_INTERVAL_MAX);
 }
 
 static void
@@ -61,7 +62,7 @@ release_lock(struct idle *i)
 	if (i->lock != -1)
 		(void)close(i->lock);
 	i->lock = -1;
-	i->is_sure = false;
+	i->clients_excluded = false;
 }
 
 static void
@@ -69,7 +70,7 @@ seen_in_use(struct idle *i)
 {
 	i->used = bk_clock_now();
 	release_lock(i);
-	look_again(i);
+	schedule_check(i);
 }
 
 /* Handle a check that found no client. Shut down if the timeout has expired. */
@@ -79,7 +80,7 @@ seen_unused(struct idle *i)
 	size_t n;
 
 	if (bk_clock_now() - i->used < i->config.time) {
-		look_again(i);
+		schedule_check(i);
 		return;
 	}
 	bk_guests_drain(server_guests(i->config.server));
@@ -87,9 +88,9 @@ seen_unused(struct idle *i)
 		seen_in_use(i);
 		return;
 	}
-	for (n = 0; n < i->nfellows; n++)
-		if (i->fellows[n].dir[0] != '\0')
-			(void)admin_send_leave(i->fellows[n].dir);
+	for (n = 0; n < i->npeers; n++)
+		if (i->peers[n].dir[0] != '\0')
+			(void)admin_send_exit(i->peers[n].dir);
 	i->config.leave(i->config.arg);
 }
 
@@ -103,8 +104,8 @@ is_bookie(const struct idle *i, uint64_t session)
 	/* With --stay-listed, this bookie's session owns no node. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
-	for (n = 0; n < i->nfellows; n++)
-		if (session != 0 && i->fellows[n].session == session)
+	for (n = 0; n < i->npeers; n++)
+		if (session != 0 && i->peers[n].session == session)
 			return (true);
 	return (false);
 }
@@ -114,7 +115,7 @@ is_bookie(const struct idle *i, uint64_t session)
  * file that is not yet named after its session belongs to a connecting client.
  */
 static bool
-has_guest(const struct idle *i)
+has_client_session(const struct idle *i)
 {
 	char path[PATH_MAX];
 	const char *name;
@@ -147,32 +148,34 @@ take_lock(struct idle *i)
 	if (n < 0 || (size_t)n >= sizeof(path))
 		return (false);
 	i->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	i->is_sure = i->lock == -1 || flock(i->lock, LOCK_EX | LOCK_NB) == 0;
-	if (!i->is_sure)
+	i->clients_excluded =
+	    i->lock == -1 || flock(i->lock, LOCK_EX | LOCK_NB) == 0;
+	if (!i->clients_excluded)
 		release_lock(i);
-	return (i->is_sure);
+	return (i->clients_excluded);
 }
 
 static void list_bookies(struct idle *i);
 
 static void
-all_known(struct idle *i)
+check_sessions(struct idle *i)
 {
-	if (has_guest(i))
+	if (has_client_session(i))
 		seen_in_use(i);
-	else if (i->is_sure || bk_clock_now() - i->used < i->config.time)
+	else if (i->clients_excluded ||
+	    bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
 		list_bookies(i); /* Check again while holding the lock. */
 	else
-		look_again(i);
+		schedule_check(i);
 }
 
-static void learn_next(struct idle *i);
+static void read_next_bookie(struct idle *i);
 
 /* Record the directory of another bookie's Unix socket. */
 static void
-note_dir(struct fellow *f, const struct bk_service_info *info)
+note_dir(struct peer_bookie *f, const struct bk_service_info *info)
 {
 	const struct bk_endpoint *e = bk_service_endpoint(info);
 	const char *slash;
@@ -189,38 +192,38 @@ on_bookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct idle *i = arg;
 	struct bk_service_info info;
-	struct fellow *f;
+	struct peer_bookie *f;
 
 	if (i->is_stopped)
 		return;
 	if (status == BK_OK) {
-		f = &i->fellows[i->nfellows++];
+		f = &i->peers[i->npeers++];
 		f->session = reply->stat.owner;
 		f->dir[0] = '\0';
 		if (bk_service_info_decode(reply->data, i->names[i->nnames],
 			&info) == BK_OK)
 			note_dir(f, &info);
 	} else if (status != BK_ENONODE) {
-		look_again(i);
+		schedule_check(i);
 		return;
 	}
-	learn_next(i);
+	read_next_bookie(i);
 }
 
 static void
-learn_next(struct idle *i)
+read_next_bookie(struct idle *i)
 {
 	char path[BK_PATH_MAX + 1];
 	int n;
 
 	if (i->nnames == 0) {
-		all_known(i);
+		check_sessions(i);
 		return;
 	}
 	n = snprintf(path, sizeof(path), "%s/available/%s",
 	    i->config.tree->root, i->names[--i->nnames]);
 	if (n < 0 || (size_t)n >= sizeof(path))
-		look_again(i);
+		schedule_check(i);
 	else
 		bk_meta_get(i->config.tree->meta, path, BK_NO_WATCH, on_bookie,
 		    i);
@@ -252,9 +255,9 @@ on_readonly(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		note_names(i, reply, "readonly/");
 	if (status == BK_OK || status == BK_ENONODE)
-		learn_next(i);
+		read_next_bookie(i);
 	else
-		look_again(i);
+		schedule_check(i);
 }
 
 static void
@@ -268,7 +271,7 @@ on_writable(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (i->is_stopped)
 		return;
 	if (status != BK_OK || n < 0 || (size_t)n >= sizeof(path)) {
-		look_again(i);
+		schedule_check(i);
 		return;
 	}
 	note_names(i, reply, "");
@@ -284,16 +287,16 @@ list_bookies(struct idle *i)
 	    snprintf(path, sizeof(path), "%s/available", i->config.tree->root);
 
 	i->nnames = 0;
-	i->nfellows = 0;
+	i->npeers = 0;
 	if (n < 0 || (size_t)n >= sizeof(path))
-		look_again(i);
+		schedule_check(i);
 	else
 		bk_meta_children(i->config.tree->meta, path, BK_NO_WATCH,
 		    on_writable, i);
 }
 
 static void
-look(void *arg)
+check_idle(void *arg)
 {
 	struct idle *i = arg;
 	int64_t active = server_last_activity(i->config.server);
@@ -320,11 +323,11 @@ idle_new(struct bk_loop *loop, const struct idle_config *config)
 	i->config = *config;
 	i->used = bk_clock_now();
 	i->lock = -1;
-	if ((i->timer = bk_timer_new(loop, look, i)) == NULL) {
+	if ((i->timer = bk_timer_new(loop, check_idle, i)) == NULL) {
 		free(i);
 		return (NULL);
 	}
-	look_again(i);
+	schedule_check(i);
 	return (i);
 }
 

@@ -1,7 +1,7 @@
 /* inetd.c - passes a connection from inetd to the running bookie. */
 #include "bk-bookied/daemon/inetd.h"
 #include "base/log.h"
-#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/admin_socket.h"
 
 #include <errno.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 int
-inetd_pass_on(const char *dir)
+inetd_forward(const char *dir)
 {
 	if (admin_send_connection(dir, STDIN_FILENO) == 0)
 		return (EX_OK);

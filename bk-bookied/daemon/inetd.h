@@ -6,6 +6,6 @@
  * Pass the connection on standard input to the bookie that runs on dir. Return
  * the exit status.
  */
-int inetd_pass_on(const char *dir);
+int inetd_forward(const char *dir);
 
 #endif

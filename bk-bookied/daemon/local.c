@@ -6,7 +6,7 @@
 #include "bk-bookied/daemon/local.h"
 #include "base/log.h"
 #include "bk-bookied/conf/options.h"
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 #include "daemon/process.h"
 #include "loop/listen/listen.h"
 #include "tool/opt/common.h"
@@ -36,7 +36,7 @@ static size_t nchildren;
 
 /* Forward a signal to all children. This is also the signal handler. */
 static void
-hand_on(int signo)
+forward_signal(int signo)
 {
 	size_t i;
 
@@ -49,7 +49,7 @@ static void
 catch_signals(void)
 {
 	static const int caught[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2};
-	struct sigaction action = {.sa_handler = hand_on};
+	struct sigaction action = {.sa_handler = forward_signal};
 	size_t i;
 
 	(void)sigemptyset(&action.sa_mask);
@@ -59,7 +59,7 @@ catch_signals(void)
 
 /* Execute bk-bookied in the child process. */
 static void
-become_bookie(const struct child *c, const char *cluster, const char *dir,
+exec_bookie(const struct child *c, const char *cluster, const char *dir,
     const struct options *o, int ready)
 {
 	char memory[32];
@@ -98,7 +98,7 @@ static int
 start_one(struct child *c, const char *cluster, const char *state,
     const struct options *o)
 {
-	char *dir = place_join(state, c->id);
+	char *dir = paths_join(state, c->id);
 	int ends[2];
 
 	if (dir == NULL || pipe2(ends, O_CLOEXEC) == -1)
@@ -106,7 +106,7 @@ start_one(struct child *c, const char *cluster, const char *state,
 	if ((c->pid = fork()) == -1)
 		goto fail;
 	if (c->pid == 0)
-		become_bookie(c, cluster, dir, o, ends[1]);
+		exec_bookie(c, cluster, dir, o, ends[1]);
 	free(dir);
 	(void)close(ends[1]);
 	c->ready = ends[0];
@@ -174,7 +174,7 @@ start_all(const struct options *o, const char *cluster, const char *state)
 		c = &children[i];
 		(void)snprintf(c->id, sizeof(c->id), "b%zu", i + 1);
 		if (start_one(c, cluster, state, o) == -1) {
-			hand_on(SIGTERM);
+			forward_signal(SIGTERM);
 			return (-1);
 		}
 		nchildren++;
@@ -182,7 +182,7 @@ start_all(const struct options *o, const char *cluster, const char *state)
 	for (i = 0; i < nchildren; i++) {
 		if (is_ready(&children[i]))
 			continue;
-		hand_on(SIGTERM);
+		forward_signal(SIGTERM);
 		return (-1);
 	}
 	return (0);
@@ -192,7 +192,7 @@ start_all(const struct options *o, const char *cluster, const char *state)
  * Return DIR for "local:DIR/store". The bookies' directories are created there.
  */
 static char *
-state_of(const char *cluster)
+state_dir_of(const char *cluster)
 {
 	const char *dir = cluster + strlen("local:");
 	const char *slash = strrchr(dir, '/');
@@ -226,7 +226,7 @@ local_run(const struct options *o)
 	int status = EX_OSERR;
 
 	if (bk_common.cluster == NULL) {
-		if ((state = place_state_dir()) != NULL &&
+		if ((state = paths_state_dir()) != NULL &&
 		    asprintf(&cluster, "local:%s/store", state) == -1)
 			cluster = NULL;
 	} else if (strncmp(bk_common.cluster, "local:", 6) != 0)
@@ -234,7 +234,7 @@ local_run(const struct options *o)
 			 "local: cluster)");
 	else {
 		cluster = strdup(bk_common.cluster);
-		state = state_of(bk_common.cluster);
+		state = state_dir_of(bk_common.cluster);
 	}
 	if (cluster != NULL && state != NULL)
 		status = run_in(o, cluster, state);

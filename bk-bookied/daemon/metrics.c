@@ -3,36 +3,37 @@
 
 #include "bk-bookied/cluster/session.h"
 #include "bk-bookied/daemon/bookie_impl.h"
+#include "bk-bookied/server/latency.h"
 #include "bk-bookied/server/serve.h"
-#include "bk-bookied/server/times.h"
 
 static void
 put_server(struct bk_metrics *m, struct server *server)
 {
-	const struct bk_guests *guests = server_guests(server);
+	const struct bk_guests *connections = server_guests(server);
 	struct server_counts c;
 
 	server_counts(server, &c);
-	bk_metrics_gauge(m, "connections", "Connections now.", guests->n);
+	bk_metrics_gauge(m, "connections", "Connections now.", connections->n);
 	bk_metrics_count(m, "accepts", "Connections accepted.",
-	    guests->accepted);
+	    connections->accepted);
 	bk_metrics_count(m, "broken_connections",
-	    "Connections ended for what came by them.", guests->broken);
+	    "Connections ended for what came by them.", connections->broken);
 	bk_metrics_gauge(m, "long_polls",
 	    "Readers that wait for the next entry.", server_polls(server));
 	bk_metrics_count(m, "adds", "Entries that came to be added.", c.adds);
 	bk_metrics_count(m, "reads", "Entries that were asked for.", c.reads);
 	bk_metrics_count(m, "fences", "Requests to fence a ledger.", c.fences);
-	bk_metrics_count(m, "answers", "Requests done as asked.", c.answers_ok);
+	bk_metrics_count(m, "answers", "Requests done as asked.",
+	    c.responses_ok);
 	bk_metrics_count(m, "refusals",
 	    "Requests answered by an error, such as no such entry.",
-	    c.answers_not_ok);
+	    c.responses_failed);
 }
 
 static void
-put_times(struct bk_metrics *m, const struct bookie *b)
+put_latency(struct bk_metrics *m, const struct bookie *b)
 {
-	const struct times *t = server_times(b->server);
+	const struct latency *t = server_latency(b->server);
 	struct bk_hist syncs;
 
 	store_sync_times(b->store, &syncs);
@@ -48,9 +49,9 @@ put_times(struct bk_metrics *m, const struct bookie *b)
 static void
 put_store(struct bk_metrics *m, const struct store *store)
 {
-	struct store_figures f;
+	struct store_stats f;
 
-	store_figures(store, &f);
+	store_stats(store, &f);
 	bk_metrics_count(m, "add_bytes", "Bytes of entries added.",
 	    f.add_bytes);
 	bk_metrics_gauge(m, "ledgers", "Ledgers with something here.",
@@ -72,7 +73,7 @@ put_store(struct bk_metrics *m, const struct store *store)
 }
 
 static void
-put_upkeep(struct bk_metrics *m, const struct store *store)
+put_maintenance(struct bk_metrics *m, const struct store *store)
 {
 	struct store_compaction c;
 	struct store_scrubbing b;
@@ -121,10 +122,10 @@ bookie_metrics(void *bookie, struct bk_metrics *m)
 	bk_metrics_prefix(m, "bk_bookie");
 	bk_metrics_info(m, "id", "Its id in the cluster.", b->identity.id);
 	bk_metrics_gauge(m, "in_touch", "1: the metadata store answers it.",
-	    session_in_touch(b->session));
+	    session_is_connected(b->session));
 	put_server(m, b->server);
-	put_times(m, b);
+	put_latency(m, b);
 	put_store(m, b->store);
-	put_upkeep(m, b->store);
+	put_maintenance(m, b->store);
 	put_disk(m, b->store);
 }

@@ -8,15 +8,15 @@
 #include "base/log.h"
 #include "bk-bookied/cluster/cookie.h"
 #include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/cluster/generation.h"
 #include "bk-bookied/cluster/id_check.h"
+#include "bk-bookied/cluster/limbo_repair.h"
 #include "bk-bookied/cluster/session.h"
-#include "bk-bookied/cluster/settle.h"
-#include "bk-bookied/cluster/witness.h"
-#include "bk-bookied/daemon/admin.h"
+#include "bk-bookied/daemon/admin_commands.h"
+#include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/daemon/bookie_impl.h"
-#include "bk-bookied/daemon/extend.h"
 #include "bk-bookied/daemon/idle.h"
-#include "bk-bookied/daemon/orders.h"
+#include "bk-bookied/daemon/start_timeout.h"
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/server/serve.h"
 #include "daemon/process.h"
@@ -36,7 +36,7 @@
 #define CONNECT_LIMIT (10 * BK_SECOND) /* To reach the metadata store. */
 #define FRAME_LIMIT (30 * BK_SECOND)   /* To receive a started frame. */
 #define WRITE_LIMIT (60 * BK_SECOND)   /* For stalled output to resume. */
-#define OWED_LIMIT (256 * MIB)
+#define QUEUED_BYTES_LIMIT (256 * MIB)
 #define GC_INTERVAL (600 * BK_SECOND)
 
 static int
@@ -75,12 +75,13 @@ fail(enum bk_status status)
 }
 
 static int
-begin(struct bookie *b)
+create_loop(struct bookie *b)
 {
 	b->loop = bk_loop_new();
 	if (b->loop != NULL)
-		b->leave_limit = bk_timer_new(b->loop, bookie_left, b);
-	if (b->leave_limit == NULL || watch_signals(b) == -1) {
+		b->deregister_timer =
+		    bk_timer_new(b->loop, bookie_exit_loop, b);
+	if (b->deregister_timer == NULL || watch_signals(b) == -1) {
 		bk_log(BK_LOG_ERROR, "cannot set up the event loop: %s",
 		    strerror(errno));
 		return (EX_OSERR);
@@ -93,10 +94,10 @@ begin(struct bookie *b)
  * is the default with the embedded metadata store.
  */
 static bool
-lies_in_data(const struct bookie *b)
+socket_in_data_dir(const struct bookie *b)
 {
 	const struct bk_opt_list *listen = &b->options->run.listen;
-	const char *dir = b->place.data[0];
+	const char *dir = b->paths.data[0];
 	size_t len = strlen(dir), i;
 
 	for (i = 0; i < listen->n; i++)
@@ -104,18 +105,19 @@ lies_in_data(const struct bookie *b)
 		    strncmp(listen->values[i] + 5, dir, len) == 0 &&
 		    listen->values[i][5 + len] == '/')
 			return (true);
-	return (listen->n == 0 && b->place.is_local);
+	return (listen->n == 0 && b->paths.is_local);
 }
 
 static int
-bind_and_become(struct bookie *b)
+bind_sockets(struct bookie *b)
 {
-	if (lies_in_data(b) && bk_dir_make(b->place.data[0], NULL) == -1) {
-		bk_log(BK_LOG_ERROR, "%s: %s", b->place.data[0],
+	if (socket_in_data_dir(b) &&
+	    bk_dir_make(b->paths.data[0], NULL) == -1) {
+		bk_log(BK_LOG_ERROR, "%s: %s", b->paths.data[0],
 		    strerror(errno));
 		return (EX_CANTCREAT);
 	}
-	return (bk_daemon_bind(&b->options->run, b->inherited, b->place.listen,
+	return (bk_daemon_bind(&b->options->run, b->inherited, b->paths.listen,
 	    &b->sockets, &b->web_sockets));
 }
 
@@ -145,7 +147,7 @@ static int
 join_cluster(struct bookie *b)
 {
 	struct session_config config = {
-	    .cluster = b->place.cluster,
+	    .cluster = b->paths.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .session_timeout = b->options->session_timeout,
 	    .connect_timeout = CONNECT_LIMIT,
@@ -162,7 +164,7 @@ static int
 find_identity(struct bookie *b)
 {
 	struct identity_subject subject = {
-	    .id = b->place.id,
+	    .id = b->paths.id,
 	    .advertise = b->options->advertise,
 	    .rack = b->options->rack,
 	    .names = (const char *const *)b->sockets.names,
@@ -182,10 +184,10 @@ check_cookies(struct bookie *b)
 {
 	struct cookie_subject subject = {
 	    .bookie_id = b->identity.id,
-	    .journal_dirs = (const char *const *)b->place.journal,
-	    .njournal_dirs = b->place.njournal,
-	    .ledger_dirs = (const char *const *)b->place.data,
-	    .nledger_dirs = b->place.ndata,
+	    .journal_dirs = (const char *const *)b->paths.journal,
+	    .njournal_dirs = b->paths.njournal,
+	    .ledger_dirs = (const char *const *)b->paths.data,
+	    .nledger_dirs = b->paths.ndata,
 	    .instance_id = session_instance(b->session),
 	    .must_be_new = b->must_be_new,
 	};
@@ -198,7 +200,7 @@ check_cookies(struct bookie *b)
 static int
 read_generation(struct bookie *b)
 {
-	return (fail(witness_read(b->loop, session_tree(b->session),
+	return (fail(generation_read(b->loop, session_tree(b->session),
 	    b->identity.id, &b->generation)));
 }
 
@@ -207,14 +209,14 @@ read_generation(struct bookie *b)
 static int
 write_generation(struct bookie *b)
 {
-	enum bk_status status = witness_write(b->loop, session_tree(b->session),
-	    b->identity.id, b->generation);
+	enum bk_status status = generation_write(b->loop,
+	    session_tree(b->session), b->identity.id, b->generation);
 
 	return (status == BK_ENOSPACE || status == BK_EHELD ? 0 : fail(status));
 }
 
 static void
-tell_replay(const struct store_replay *r)
+log_replay(const struct store_replay *r)
 {
 	if (r->torn_file != NULL)
 		bk_log(BK_LOG_WARNING,
@@ -251,10 +253,10 @@ open_store(struct bookie *b)
 {
 	const struct options *o = b->options;
 	struct store_config config = {
-	    .journal_dirs = (const char *const *)b->place.journal_current,
-	    .njournal_dirs = b->place.njournal,
-	    .ledger_dirs = (const char *const *)b->place.data_current,
-	    .nledger_dirs = b->place.ndata,
+	    .journal_dirs = (const char *const *)b->paths.journal_current,
+	    .njournal_dirs = b->paths.njournal,
+	    .ledger_dirs = (const char *const *)b->paths.data_current,
+	    .nledger_dirs = b->paths.ndata,
 	    .memtable_bytes = (size_t)o->memory,
 	    .journal_max = (size_t)o->journal_size,
 	    .ballast_bytes = ballast(b),
@@ -267,18 +269,18 @@ open_store(struct bookie *b)
 	    .open_logs = log_descriptors(bk_daemon_raise_descriptors()),
 	};
 	struct store_replay replay = {0};
-	struct extend *patience = extend_start();
+	struct start_timeout *extender = start_timeout_extend();
 	const char *why = "";
 	enum bk_status status;
 
 	status = store_open(b->loop, &config, &bookie_store_events, b,
 	    &b->store, &replay, &why);
-	extend_stop(patience);
+	start_timeout_stop(extender);
 	if (status != BK_OK) {
 		bk_log(BK_LOG_ERROR, "%s", why);
 		return (bk_status_exit(status));
 	}
-	tell_replay(&replay);
+	log_replay(&replay);
 	if (o->read_only) {
 		b->operator_readonly = true;
 		store_set_readonly(b->store, true);
@@ -289,14 +291,14 @@ open_store(struct bookie *b)
 }
 
 static int
-serve(struct bookie *b)
+start_server(struct bookie *b)
 {
 	long all = bk_daemon_raise_descriptors();
 	size_t descriptors = (size_t)all - 2 * log_descriptors(all);
 	struct server_config config = {
 	    .tree = session_tree(b->session),
 	    .max_connections = (size_t)b->options->max_connections,
-	    .max_owed = OWED_LIMIT,
+	    .max_owed = QUEUED_BYTES_LIMIT,
 	    .frame_timeout = FRAME_LIMIT,
 	    .write_timeout = WRITE_LIMIT,
 	};
@@ -312,12 +314,12 @@ serve(struct bookie *b)
 		    strerror(errno));
 		return (EX_OSERR);
 	}
-	b->admin =
-	    admin_new(b->loop, b->place.data[0], &bookie_admin_events, b);
+	b->admin = admin_socket_new(b->loop, b->paths.data[0],
+	    &bookie_admin_events, b);
 	if (b->admin == NULL)
 		bk_log(BK_LOG_WARNING,
 		    "%s/admin: cannot create the admin socket: %s",
-		    b->place.data[0], strerror(errno));
+		    b->paths.data[0], strerror(errno));
 	return (0);
 }
 
@@ -326,23 +328,24 @@ serve(struct bookie *b)
  * registers as read-only.
  */
 static int
-take_orders(struct bookie *b)
+start_admin_commands(struct bookie *b)
 {
 	/* The callback may run after an interrupted wait, so this is static. */
 	static struct bk_await known;
-	struct orders_config config = {
+	struct admin_commands_config config = {
 	    .tree = session_tree(b->session),
 	    .bookie_id = b->identity.id,
 	    .store = b->store,
 	    .gc = b->gc,
-	    .flags_changed = bookie_standing,
+	    .flags_changed = bookie_set_admin_flags,
 	    .retired = bookie_retire,
 	    .arg = b,
 	};
 	enum bk_status status = BK_ENOMEM;
 
-	b->orders = orders_new(b->loop, &config, bk_await_done, &known);
-	if (b->orders != NULL)
+	b->commands =
+	    admin_commands_new(b->loop, &config, bk_await_done, &known);
+	if (b->commands != NULL)
 		status = bk_await(&known, b->loop);
 	if (status == BK_OK)
 		return (0);
@@ -368,7 +371,7 @@ check_ids(struct bookie *b)
 }
 
 static int
-become_known(struct bookie *b)
+register_bookie(struct bookie *b)
 {
 	enum bk_status status =
 	    session_register(b->session, b->identity.id, &b->identity.info,
@@ -378,7 +381,7 @@ become_known(struct bookie *b)
 }
 
 static int
-look_after(struct bookie *b)
+start_background_work(struct bookie *b)
 {
 	const struct options *o = b->options;
 	struct gc_config gc = {
@@ -387,15 +390,15 @@ look_after(struct bookie *b)
 	    .instance_id = session_instance(b->session),
 	    .interval = bookie_gc_interval(o),
 	};
-	struct settle_config settle = {
+	struct limbo_repair_config limbo_repair = {
 	    .tree = session_tree(b->session),
 	    .store = b->store,
 	    .bookie_id = b->identity.id,
 	};
 
 	b->gc = gc_new(b->loop, &gc);
-	b->settle = settle_new(b->loop, &settle);
-	if (b->gc != NULL && b->settle != NULL)
+	b->limbo_repair = limbo_repair_new(b->loop, &limbo_repair);
+	if (b->gc != NULL && b->limbo_repair != NULL)
 		return (0);
 	bk_log(BK_LOG_ERROR, "out of memory");
 	return (EX_OSERR);
@@ -405,14 +408,14 @@ look_after(struct bookie *b)
  * Start the idle timer last, so that the startup does not count as idle time.
  */
 static int
-count_idle(struct bookie *b)
+start_idle_timer(struct bookie *b)
 {
 	struct idle_config idle = {
 	    .time = b->options->idle_exit,
 	    .tree = session_tree(b->session),
 	    .store_dir = session_store_dir(b->session),
 	    .server = b->server,
-	    .leave = bookie_leave,
+	    .leave = bookie_idle_exit,
 	    .arg = b,
 	};
 
@@ -423,7 +426,7 @@ count_idle(struct bookie *b)
 }
 
 static int
-say_so(struct bookie *b)
+report_ready(struct bookie *b)
 {
 	char who[sizeof("bookie ") + sizeof(b->identity.id)];
 
@@ -433,10 +436,10 @@ say_so(struct bookie *b)
 }
 
 int
-bookie_make(struct bookie *b)
+bookie_create(struct bookie *b)
 {
-	static int (*const steps[])(struct bookie * b) = {begin,
-	    bind_and_become, join_cluster, find_identity, check_cookies};
+	static int (*const steps[])(struct bookie * b) = {create_loop,
+	    bind_sockets, join_cluster, find_identity, check_cookies};
 	size_t i;
 	int status = 0;
 
@@ -448,11 +451,11 @@ bookie_make(struct bookie *b)
 int
 bookie_start(struct bookie *b)
 {
-	static int (*const steps[])(struct bookie * b) = {begin,
-	    bind_and_become, open_web, join_cluster, find_identity,
-	    check_cookies, read_generation, open_store, write_generation, serve,
-	    check_ids, look_after, take_orders, become_known, count_idle,
-	    say_so};
+	static int (*const steps[])(struct bookie * b) = {create_loop,
+	    bind_sockets, open_web, join_cluster, find_identity, check_cookies,
+	    read_generation, open_store, write_generation, start_server,
+	    check_ids, start_background_work, start_admin_commands,
+	    register_bookie, start_idle_timer, report_ready};
 	size_t i;
 	int status = 0;
 

@@ -20,13 +20,13 @@
  * Emptying a cache of many tiny extents would block the event loop, and tiny
  * extents are cheap to read again.
  */
-#define COUNTS_MIN 4096
+#define MIN_CHARGE 4096
 
-TAILQ_HEAD(loaded_queue, loaded);
-LIST_HEAD(loaded_list, loaded);
+TAILQ_HEAD(loaded_queue, loaded_extent);
+LIST_HEAD(loaded_list, loaded_extent);
 
 struct cache {
-	struct mix_key mix;
+	struct hash_key hash_key;
 	size_t size, used;          /* In bytes. */
 	unsigned ledger_max;        /* Limit on extents per ledger. */
 	struct loaded_queue by_use; /* Most recently used first. */
@@ -47,13 +47,13 @@ ledger_max(size_t size)
 struct cache *
 cache_new(size_t size)
 {
-	size_t nchains = size / COUNTS_MIN + 1;
+	size_t nchains = size / MIN_CHARGE + 1;
 	struct cache *c =
 	    calloc(1, sizeof(*c) + nchains * sizeof(struct loaded_list));
 
 	if (c == NULL)
 		return (NULL);
-	randombytes_buf(&c->mix, sizeof(c->mix));
+	randombytes_buf(&c->hash_key, sizeof(c->hash_key));
 	c->size = size;
 	c->ledger_max = ledger_max(size);
 	TAILQ_INIT(&c->by_use);
@@ -66,72 +66,73 @@ cache_free(struct cache *c)
 {
 	if (c == NULL)
 		return;
-	cache_empty(c);
+	cache_clear(c);
 	free(c);
 }
 
 static struct loaded_list *
 chain_of(struct cache *c, int64_t ledger_id)
 {
-	return (&c->chains[mix_one(&c->mix, (uint64_t)ledger_id) % c->nchains]);
+	return (&c->chains[keyed_hash(&c->hash_key, (uint64_t)ledger_id) %
+	    c->nchains]);
 }
 
 static size_t
-size_of(const struct loaded *x)
+charged_size(const struct loaded_extent *x)
 {
 	size_t size = sizeof(*x) + x->bytes.len;
 
-	return (size < COUNTS_MIN ? COUNTS_MIN : size);
+	return (size < MIN_CHARGE ? MIN_CHARGE : size);
 }
 
 static void
-drop(struct cache *c, struct loaded *x)
+evict(struct cache *c, struct loaded_extent *x)
 {
 	TAILQ_REMOVE(&c->by_use, x, by_use);
 	LIST_REMOVE(x, chain);
-	c->used -= size_of(x);
-	loaded_unref(x);
+	c->used -= charged_size(x);
+	loaded_extent_unref(x);
 }
 
 /*
  * Evict a ledger's extents, except the given number of most recently used ones.
  */
 static void
-drop_older(struct cache *c, int64_t ledger_id, unsigned kept)
+evict_older(struct cache *c, int64_t ledger_id, unsigned kept)
 {
-	struct loaded *x, *next;
+	struct loaded_extent *x, *next;
 
 	LIST_FOREACH_SAFE(x, chain_of(c, ledger_id), chain, next) {
-		if (x->record.ledger_id != ledger_id)
+		if (x->location.ledger_id != ledger_id)
 			continue;
 		if (kept == 0)
-			drop(c, x);
+			evict(c, x);
 		else
 			kept--;
 	}
 }
 
 void
-cache_put(struct cache *c, struct loaded *x)
+cache_put(struct cache *c, struct loaded_extent *x)
 {
-	x->users++;
-	c->used += size_of(x);
+	x->refs++;
+	c->used += charged_size(x);
 	TAILQ_INSERT_HEAD(&c->by_use, x, by_use);
-	LIST_INSERT_HEAD(chain_of(c, x->record.ledger_id), x, chain);
-	drop_older(c, x->record.ledger_id, c->ledger_max);
+	LIST_INSERT_HEAD(chain_of(c, x->location.ledger_id), x, chain);
+	evict_older(c, x->location.ledger_id, c->ledger_max);
 	while (c->used > c->size)
-		drop(c, TAILQ_LAST(&c->by_use, loaded_queue));
+		evict(c, TAILQ_LAST(&c->by_use, loaded_queue));
 }
 
-struct loaded *
+struct loaded_extent *
 cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id,
     struct bk_bytes *entry)
 {
-	struct loaded *x;
+	struct loaded_extent *x;
 
 	LIST_FOREACH(x, chain_of(c, ledger_id), chain) {
-		if (x->record.ledger_id != ledger_id ||
-		    x->record.first > entry_id || x->record.last < entry_id)
+		if (x->location.ledger_id != ledger_id ||
+		    x->location.first > entry_id || x->location.last < entry_id)
 			continue;
 		*entry = extent_find(x->bytes, entry_id);
 		if (entry->data == NULL)
@@ -146,14 +147,14 @@ cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id,
 }
 
 void
-cache_forget(struct cache *c, int64_t ledger_id)
+cache_evict_ledger(struct cache *c, int64_t ledger_id)
 {
-	drop_older(c, ledger_id, 0);
+	evict_older(c, ledger_id, 0);
 }
 
 void
-cache_empty(struct cache *c)
+cache_clear(struct cache *c)
 {
 	while (!TAILQ_EMPTY(&c->by_use))
-		drop(c, TAILQ_FIRST(&c->by_use));
+		evict(c, TAILQ_FIRST(&c->by_use));
 }

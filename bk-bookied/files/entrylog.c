@@ -28,13 +28,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HEAD_MAGIC "BKlog\n\x1a\n"
-#define HEAD_SUM_AT 20
+#define HEADER_MAGIC "BKlog\n\x1a\n"
+#define HEADER_CHECKSUM_AT 20
 #define BLOCK_MAGIC 0x424b7331U /* "BKs1" */
-#define BLOCK_HEAD 24
+#define BLOCK_HEADER 24
 #define BLOCK_MAX 65536
 #define POSITION_SIZE 8
-#define END_MAX (BLOCK_HEAD + POSITION_SIZE + ENTRYLOG_REPLACED * 4)
+#define TRAILER_MAX (BLOCK_HEADER + POSITION_SIZE + ENTRYLOG_REPLACED * 4)
 #define STEP (1024 * 1024)
 
 struct entrylog {
@@ -54,22 +54,22 @@ temporary_path(const struct entrylog *w, char path[PATH_MAX])
 {
 	char name[NAME_SIZE], temporary[NAME_SIZE];
 
-	name_log(name, w->number);
-	name_temporary(temporary, name);
+	filename_log(name, w->number);
+	filename_temporary(temporary, name);
 	return (disk_path(path, w->dir, temporary));
 }
 
 static void
-put_head(struct entrylog *w)
+put_header(struct entrylog *w)
 {
 	uint8_t *p = w->buffer;
 
-	memcpy(p, HEAD_MAGIC, 8);
+	memcpy(p, HEADER_MAGIC, 8);
 	bk_be32_put(p + 8, ENTRYLOG_VERSION);
 	bk_be32_put(p + 12, w->number);
 	bk_be32_put(p + 16, w->seed);
-	bk_be32_put(p + HEAD_SUM_AT, mix_sum(0, p, HEAD_SUM_AT));
-	w->used = ENTRYLOG_HEAD;
+	bk_be32_put(p + HEADER_CHECKSUM_AT, mix_sum(0, p, HEADER_CHECKSUM_AT));
+	w->used = ENTRYLOG_HEADER;
 }
 
 struct entrylog *
@@ -89,7 +89,7 @@ entrylog_new(const char *dir, uint32_t number)
 	w->fd = disk_open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 	if (w->fd == -1)
 		goto fail;
-	put_head(w);
+	put_header(w);
 	return (w);
 fail:
 	free(w->buffer);
@@ -113,8 +113,8 @@ entrylog_abort(struct entrylog *w)
 
 	if (w == NULL)
 		return;
-	name_log(name, w->number);
-	name_temporary(temporary, name);
+	filename_log(name, w->number);
+	filename_temporary(temporary, name);
 	/* If this fails, the next start removes the file. */
 	(void)disk_remove(w->dir, temporary);
 	entrylog_free(w);
@@ -127,7 +127,7 @@ entrylog_drop(const char *dir, uint32_t number)
 	char name[NAME_SIZE];
 	int saved = errno;
 
-	name_log(name, number);
+	filename_log(name, number);
 	/* If this fails, the next start reclaims the unused log. */
 	(void)disk_remove(dir, name);
 	errno = saved;
@@ -149,11 +149,11 @@ write_blocks(struct entrylog *w)
 
 /* Make sure that the buffer has space for len more bytes. */
 static int
-make_room(struct entrylog *w, size_t len)
+reserve_buffer(struct entrylog *w, size_t len)
 {
 	uint8_t *grown;
 
-	if (w->written + w->used + len > ENTRYLOG_MAX - END_MAX) {
+	if (w->written + w->used + len > ENTRYLOG_MAX - TRAILER_MAX) {
 		errno = EFBIG;
 		return (-1);
 	}
@@ -174,13 +174,13 @@ make_room(struct entrylog *w, size_t len)
 
 int
 entrylog_extent(struct entrylog *w, const struct extent_item *items, size_t n,
-    size_t size, struct record *record)
+    size_t size, struct record *location)
 {
-	if (make_room(w, size) == -1)
+	if (reserve_buffer(w, size) == -1)
 		return (-1);
-	record->log = w->number;
-	record->offset = (uint32_t)(w->written + w->used);
-	extent_encode(items, n, w->seed, w->buffer + w->used, size, record);
+	location->log = w->number;
+	location->offset = (uint32_t)(w->written + w->used);
+	extent_encode(items, n, w->seed, w->buffer + w->used, size, location);
 	w->used += size;
 	return (0);
 }
@@ -189,7 +189,7 @@ static void
 begin_block(struct entrylog *w)
 {
 	w->block = w->used;
-	w->used += BLOCK_HEAD;
+	w->used += BLOCK_HEADER;
 	w->block_states = 0;
 }
 
@@ -214,7 +214,7 @@ entrylog_state(struct entrylog *w, struct bk_bytes state)
 	if (w->block_states > 0 && w->used - w->block + state.len > BLOCK_MAX)
 		end_block(w);
 	if (w->block_states == 0) {
-		if (make_room(w, BLOCK_MAX) == -1)
+		if (reserve_buffer(w, BLOCK_MAX) == -1)
 			return (-1);
 		begin_block(w);
 	}
@@ -241,8 +241,8 @@ make_durable(struct entrylog *w)
 {
 	char name[NAME_SIZE], temporary[NAME_SIZE];
 
-	name_log(name, w->number);
-	name_temporary(temporary, name);
+	filename_log(name, w->number);
+	filename_temporary(temporary, name);
 	if (disk_write(w->fd, w->buffer, w->used, w->written) == -1)
 		return (-1);
 	if (disk_sync(w->fd) == -1 ||
@@ -252,9 +252,9 @@ make_durable(struct entrylog *w)
 }
 
 static int
-put_end(struct entrylog *w, const struct entrylog_end *end)
+put_trailer(struct entrylog *w, const struct entrylog_trailer *end)
 {
-	if (make_room(w, END_MAX) == -1)
+	if (reserve_buffer(w, TRAILER_MAX) == -1)
 		return (-1);
 	begin_block(w);
 	bk_be64_put(w->buffer + w->used, end->position);
@@ -266,12 +266,12 @@ put_end(struct entrylog *w, const struct entrylog_end *end)
 }
 
 int
-entrylog_finish(struct entrylog *w, const struct entrylog_end *end,
+entrylog_finish(struct entrylog *w, const struct entrylog_trailer *end,
     uint64_t *bytes)
 {
 	if (w->block_states > 0)
 		end_block(w);
-	if (put_end(w, end) == -1 || make_durable(w) == -1) {
+	if (put_trailer(w, end) == -1 || make_durable(w) == -1) {
 		entrylog_abort(w);
 		return (-1);
 	}
@@ -289,16 +289,17 @@ entrylog_bytes(const struct entrylog *w)
 /* Reading. */
 
 int
-entrylog_head(int fd, uint32_t number, uint32_t *seed)
+entrylog_read_header(int fd, uint32_t number, uint32_t *seed)
 {
-	uint8_t head[ENTRYLOG_HEAD];
+	uint8_t head[ENTRYLOG_HEADER];
 	ssize_t n;
 
 	n = disk_read(fd, head, sizeof(head), 0);
 	if (n == -1)
 		return (-1);
-	if (n != ENTRYLOG_HEAD || memcmp(head, HEAD_MAGIC, 8) != 0 ||
-	    bk_be32_get(head + HEAD_SUM_AT) != mix_sum(0, head, HEAD_SUM_AT) ||
+	if (n != ENTRYLOG_HEADER || memcmp(head, HEADER_MAGIC, 8) != 0 ||
+	    bk_be32_get(head + HEADER_CHECKSUM_AT) !=
+		mix_sum(0, head, HEADER_CHECKSUM_AT) ||
 	    bk_be32_get(head + 12) != number) {
 		errno = EBADMSG;
 		return (-1);
@@ -316,7 +317,7 @@ open_log(const char *dir, uint32_t number)
 {
 	char path[PATH_MAX], name[NAME_SIZE];
 
-	name_log(name, number);
+	filename_log(name, number);
 	if (disk_path(path, dir, name) == -1)
 		return (-1);
 	return (disk_open(path, O_RDONLY, 0));
@@ -338,7 +339,9 @@ entrylog_seed(const char *dir, uint32_t number, uint32_t *seed)
 {
 	int fd = open_log(dir, number);
 
-	return (fd == -1 ? -1 : close_log(fd, entrylog_head(fd, number, seed)));
+	return (fd == -1 ?
+		-1 :
+		close_log(fd, entrylog_read_header(fd, number, seed)));
 }
 
 /* A read buffer that slides forward over the log. */
@@ -386,20 +389,21 @@ damaged(void)
 static int
 scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 {
-	struct record record = {.log = v->number,
+	struct record location = {.log = v->number,
 	    .offset = (uint32_t)scan->offset};
 
-	if (bytes.len < EXTENT_HEAD || !extent_peek(bytes.data, &record))
+	if (bytes.len < EXTENT_HEAD || !extent_peek(bytes.data, &location))
 		return (damaged());
-	if (window_at(v, scan->offset, record.length, &bytes) == -1)
+	if (window_at(v, scan->offset, location.length, &bytes) == -1)
 		return (-1);
-	bytes.len = record.length;
-	if (!extent_check(bytes, v->seed, &record))
+	bytes.len = location.length;
+	if (!extent_check(bytes, v->seed, &location))
 		return (damaged());
-	scan->offset += record.length;
+	scan->offset += location.length;
 	errno = ECANCELED;
-	return (
-	    scan->extent == NULL || scan->extent(scan->arg, &record) ? 0 : -1);
+	return (scan->extent == NULL || scan->extent(scan->arg, &location) ?
+		0 :
+		-1);
 }
 
 /*
@@ -412,7 +416,7 @@ check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
 	uint32_t len = bk_be32_get(bytes.data + 16);
 
 	if (bk_be32_get(bytes.data + 8) != v->number ||
-	    bk_be32_get(bytes.data + 12) != offset || len < BLOCK_HEAD ||
+	    bk_be32_get(bytes.data + 12) != offset || len < BLOCK_HEADER ||
 	    len > BLOCK_MAX)
 		return (damaged());
 	if (window_at(v, offset, len, &bytes) == -1)
@@ -421,8 +425,8 @@ check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
 	    mix_sum(v->seed, bytes.data + 8, len - 8))
 		return (damaged());
 	*n = bk_be32_get(bytes.data + 20);
-	content->data = bytes.data + BLOCK_HEAD;
-	content->len = len - BLOCK_HEAD;
+	content->data = bytes.data + BLOCK_HEADER;
+	content->len = len - BLOCK_HEADER;
 	return (0);
 }
 
@@ -445,7 +449,7 @@ scan_states(struct bk_cursor *r, uint32_t n, const struct entrylog_scan *scan)
 }
 
 static int
-scan_end(struct bk_cursor *r, struct entrylog_scan *scan)
+scan_trailer(struct bk_cursor *r, struct entrylog_scan *scan)
 {
 	uint32_t log;
 
@@ -474,11 +478,11 @@ scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
 	if (scan_states(&r, n, scan) == -1)
 		return (-1);
 	*end = n == 0;
-	if (*end && scan_end(&r, scan) == -1)
+	if (*end && scan_trailer(&r, scan) == -1)
 		return (-1);
 	if (!bk_cursor_done(&r))
 		return (damaged());
-	scan->offset += BLOCK_HEAD + content.len;
+	scan->offset += BLOCK_HEADER + content.len;
 	return (0);
 }
 
@@ -491,7 +495,7 @@ scan_to(struct window *v, struct entrylog_scan *scan, uint64_t stop)
 	int r = 0;
 
 	while (r == 0 && !end && scan->offset < stop) {
-		r = window_at(v, scan->offset, BLOCK_HEAD, &bytes);
+		r = window_at(v, scan->offset, BLOCK_HEADER, &bytes);
 		if (r == -1)
 			break;
 		if (bk_be32_get(bytes.data) == BLOCK_MAGIC)
@@ -509,10 +513,10 @@ entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
 	struct window v = {.fd = fd, .number = number, .size = WINDOW};
 	int r = -1;
 
-	if (entrylog_head(fd, number, &v.seed) == -1)
+	if (entrylog_read_header(fd, number, &v.seed) == -1)
 		return (-1);
-	if (scan->offset < ENTRYLOG_HEAD)
-		scan->offset = ENTRYLOG_HEAD;
+	if (scan->offset < ENTRYLOG_HEADER)
+		scan->offset = ENTRYLOG_HEADER;
 	v.data = malloc(WINDOW);
 	if (v.data != NULL)
 		r = scan_to(&v, scan, scan->offset + bytes);
@@ -541,7 +545,7 @@ entrylog_scan_file(const char *dir, uint32_t number, struct entrylog_scan *scan)
 
 int
 entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
-    struct record *record)
+    struct record *location)
 {
 	uint8_t data[BLOCK_MAX];
 	struct window v = {.fd = fd,
@@ -556,12 +560,12 @@ entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
 	got = disk_read(fd, data, EXTENT_HEAD, offset);
 	if (got == -1)
 		return (-1);
-	*record = (struct record){.log = number, .offset = offset};
-	if (got == EXTENT_HEAD && extent_peek(data, record))
+	*location = (struct record){.log = number, .offset = offset};
+	if (got == EXTENT_HEAD && extent_peek(data, location))
 		return (1);
-	if (got < BLOCK_HEAD || bk_be32_get(data) != BLOCK_MAGIC)
+	if (got < BLOCK_HEADER || bk_be32_get(data) != BLOCK_MAGIC)
 		return (damaged());
-	if (window_at(&v, offset, BLOCK_HEAD, &bytes) == -1)
+	if (window_at(&v, offset, BLOCK_HEADER, &bytes) == -1)
 		return (-1);
 	return (check_block(&v, offset, bytes, &content, &n));
 }

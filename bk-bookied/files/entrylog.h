@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #define ENTRYLOG_VERSION 1
-#define ENTRYLOG_HEAD 24
+#define ENTRYLOG_HEADER 24
 /* Offsets in a log are 32-bit numbers. */
 #define ENTRYLOG_MAX UINT32_MAX
 
@@ -39,11 +39,11 @@ void entrylog_drop(const char *dir, uint32_t number);
  * Return 0, or -1 with errno set (EFBIG if the log is full).
  */
 int entrylog_extent(struct entrylog *w, const struct extent_item *items,
-    size_t n, size_t size, struct record *record);
+    size_t n, size_t size, struct record *location);
 /* Append an encoded ledger state. No extent may be appended after it. */
 int entrylog_state(struct entrylog *w, struct bk_bytes state);
 /* The contents of a log's trailer. */
-struct entrylog_end {
+struct entrylog_trailer {
 	/* This log and older logs cover the journal up to this position. */
 	uint64_t position;
 	/* Logs that compaction replaced by this one. */
@@ -57,7 +57,7 @@ struct entrylog_end {
  * *bytes. On failure, remove it and return -1 with errno set. w is always
  * freed.
  */
-int entrylog_finish(struct entrylog *w, const struct entrylog_end *end,
+int entrylog_finish(struct entrylog *w, const struct entrylog_trailer *end,
     uint64_t *bytes);
 /* Return the size of the log so far. */
 uint64_t entrylog_bytes(const struct entrylog *w);
@@ -66,7 +66,7 @@ uint64_t entrylog_bytes(const struct entrylog *w);
  * Validate a log's header and return its checksum seed in *seed. Return 0, or
  * -1 with errno set: EBADMSG if it is damaged, ENOTSUP if its version is newer.
  */
-int entrylog_head(int fd, uint32_t number, uint32_t *seed);
+int entrylog_read_header(int fd, uint32_t number, uint32_t *seed);
 /* Apply entrylog_read_header() to the log with this number in dir. */
 int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
@@ -77,14 +77,14 @@ int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
  * damage).
  */
 int entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
-    struct record *record);
+    struct record *location);
 
 /*
  * The callbacks and progress of a sequential scan. Each callback may be NULL,
  * and may return false to end the scan with ECANCELED.
  */
 struct entrylog_scan {
-	bool (*extent)(void *arg, const struct record *record);
+	bool (*extent)(void *arg, const struct record *location);
 	bool (*state)(void *arg, struct bk_bytes encoded);
 	bool (*replaced)(void *arg, uint32_t log);
 	void *arg;

@@ -16,8 +16,8 @@
 #include <string.h>
 
 #define MAGIC 0x424b7831U /* "BKx1" */
-#define SUM_AT 4
-#define RECORD_AT 8
+#define CHECKSUM_AT 4
+#define INDEX_ENTRY_AT 8
 #define LAC_AT 16 /* Offset of the LAC in an entry. */
 
 static const uint8_t *
@@ -38,7 +38,7 @@ extent_fit(const struct extent_item *items, size_t n, size_t *size)
 		if (i > 0 &&
 		    (total + more > EXTENT_MAX ||
 			items[i].entry_id - items[0].entry_id >
-			    RECORD_SPAN_MAX))
+			    INDEX_ENTRY_SPAN_MAX))
 			break;
 		total += more;
 	}
@@ -63,101 +63,104 @@ greatest_lac(const struct extent_item *items, size_t n)
 
 void
 extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
-    uint8_t *out, size_t size, struct record *record)
+    uint8_t *out, size_t size, struct record *location)
 {
 	size_t at = EXTENT_HEAD + n * EXTENT_SLOT;
 	size_t data = at;
 	uint8_t *slot = out + EXTENT_HEAD;
 
-	record->first = items[0].entry_id;
-	record->last = items[n - 1].entry_id;
-	record->lac = greatest_lac(items, n);
-	record->length = (uint32_t)size;
-	record->count = (uint32_t)n;
+	location->first = items[0].entry_id;
+	location->last = items[n - 1].entry_id;
+	location->lac = greatest_lac(items, n);
+	location->length = (uint32_t)size;
+	location->count = (uint32_t)n;
 	bk_be32_put(out, MAGIC);
-	record_encode(record, out + RECORD_AT);
+	index_entry_encode(location, out + INDEX_ENTRY_AT);
 	for (size_t i = 0; i < n; i++, slot += EXTENT_SLOT) {
 		bk_be32_put(slot,
-		    (uint32_t)(items[i].entry_id - record->first));
+		    (uint32_t)(items[i].entry_id - location->first));
 		bk_be32_put(slot + 4, (uint32_t)at);
 		memcpy(out + at, items[i].bytes.data, items[i].bytes.len);
 		at += items[i].bytes.len;
 	}
-	bk_be32_put(out + SUM_AT,
-	    mix_sum(seed, out + RECORD_AT, data - RECORD_AT));
+	bk_be32_put(out + CHECKSUM_AT,
+	    mix_sum(seed, out + INDEX_ENTRY_AT, data - INDEX_ENTRY_AT));
 	bk_be32_put(out + at, mix_sum(seed, out + data, at - data));
 }
 
 bool
-extent_peek(const uint8_t head[EXTENT_HEAD], struct record *record)
+extent_peek(const uint8_t head[EXTENT_HEAD], struct record *location)
 {
 	struct record found;
 
 	if (bk_be32_get(head) != MAGIC ||
-	    !record_decode(head + RECORD_AT, &found))
+	    !index_entry_decode(head + INDEX_ENTRY_AT, &found))
 		return (false);
-	if (found.log != record->log || found.offset != record->offset ||
+	if (found.log != location->log || found.offset != location->offset ||
 	    found.length > EXTENT_LIMIT ||
 	    (found.count > 1 && found.length > EXTENT_MAX) ||
 	    found.length < extent_table_size(&found) + EXTENT_TAIL)
 		return (false);
-	*record = found;
+	*location = found;
 	return (true);
 }
 
 size_t
-extent_table_size(const struct record *record)
+extent_table_size(const struct record *location)
 {
-	return (EXTENT_HEAD + (size_t)record->count * EXTENT_SLOT);
+	return (EXTENT_HEAD + (size_t)location->count * EXTENT_SLOT);
 }
 
 static uint32_t
-place_at(struct bk_bytes extent, uint32_t i)
+offset_at(struct bk_bytes extent, uint32_t i)
 {
 	return (bk_be32_get(slot_at(extent, i) + 4));
 }
 
 /* Return whether ids and offsets ascend and stay within the extent's bounds. */
 static bool
-is_table_sound(struct bk_bytes extent, const struct record *record)
+is_table_valid(struct bk_bytes extent, const struct record *location)
 {
-	uint32_t place = (uint32_t)extent_table_size(record);
+	uint32_t offset = (uint32_t)extent_table_size(location);
 	int64_t last = -1;
 
-	for (uint32_t i = 0; i < record->count; i++) {
+	for (uint32_t i = 0; i < location->count; i++) {
 		if (bk_be32_get(slot_at(extent, i)) <= last ||
-		    place_at(extent, i) < place)
+		    offset_at(extent, i) < offset)
 			return (false);
 		last = bk_be32_get(slot_at(extent, i));
-		place = place_at(extent, i);
+		offset = offset_at(extent, i);
 	}
-	return (last == record->last - record->first &&
-	    place <= record->length - EXTENT_TAIL);
+	return (last == location->last - location->first &&
+	    offset <= location->length - EXTENT_TAIL);
 }
 
 bool
 extent_check_table(struct bk_bytes extent, uint32_t seed,
-    const struct record *record)
+    const struct record *location)
 {
-	size_t size = extent_table_size(record);
-	uint8_t expected[RECORD_SIZE];
+	size_t size = extent_table_size(location);
+	uint8_t expected[INDEX_ENTRY_SIZE];
 
-	record_encode(record, expected);
+	index_entry_encode(location, expected);
 	return (extent.len >= size && bk_be32_get(extent.data) == MAGIC &&
-	    memcmp(extent.data + RECORD_AT, expected, RECORD_SIZE) == 0 &&
-	    bk_be32_get(extent.data + SUM_AT) ==
-		mix_sum(seed, extent.data + RECORD_AT, size - RECORD_AT) &&
-	    is_table_sound(extent, record));
+	    memcmp(extent.data + INDEX_ENTRY_AT, expected, INDEX_ENTRY_SIZE) ==
+		0 &&
+	    bk_be32_get(extent.data + CHECKSUM_AT) ==
+		mix_sum(seed, extent.data + INDEX_ENTRY_AT,
+		    size - INDEX_ENTRY_AT) &&
+	    is_table_valid(extent, location));
 }
 
 bool
-extent_check(struct bk_bytes extent, uint32_t seed, const struct record *record)
+extent_check(struct bk_bytes extent, uint32_t seed,
+    const struct record *location)
 {
-	size_t begin = extent_table_size(record);
+	size_t begin = extent_table_size(location);
 	size_t end = extent.len - EXTENT_TAIL;
 
-	return (extent.len == record->length &&
-	    extent_check_table(extent, seed, record) &&
+	return (extent.len == location->length &&
+	    extent_check_table(extent, seed, location) &&
 	    bk_be32_get(extent.data + end) ==
 		mix_sum(seed, extent.data + begin, end - begin));
 }
@@ -165,13 +168,14 @@ extent_check(struct bk_bytes extent, uint32_t seed, const struct record *record)
 static uint32_t
 count_of(struct bk_bytes extent)
 {
-	return (bk_be32_get(extent.data + RECORD_AT + RECORD_SIZE - 4));
+	return (
+	    bk_be32_get(extent.data + INDEX_ENTRY_AT + INDEX_ENTRY_SIZE - 4));
 }
 
 static int64_t
 first_of(struct bk_bytes extent)
 {
-	return ((int64_t)bk_be64_get(extent.data + RECORD_AT + 8));
+	return ((int64_t)bk_be64_get(extent.data + INDEX_ENTRY_AT + 8));
 }
 
 int64_t
@@ -183,8 +187,8 @@ extent_id(struct bk_bytes extent, uint32_t i)
 struct extent_item
 extent_item(struct bk_bytes extent, uint32_t i)
 {
-	size_t begin = place_at(extent, i);
-	size_t end = i + 1 < count_of(extent) ? place_at(extent, i + 1) :
+	size_t begin = offset_at(extent, i);
+	size_t end = i + 1 < count_of(extent) ? offset_at(extent, i + 1) :
 						extent.len - EXTENT_TAIL;
 
 	return ((struct extent_item){extent_id(extent, i),

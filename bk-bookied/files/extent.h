@@ -9,7 +9,7 @@
 #define BOOKIE_EXTENT_H
 
 #include "base/buf.h"
-#include "bk-bookied/files/record.h"
+#include "bk-bookied/files/index_entry.h"
 #include "crypto/digest.h"
 
 #include <stdbool.h>
@@ -42,23 +42,23 @@ size_t extent_fit(const struct extent_item *items, size_t n, size_t *size);
  * this function sets the other fields.
  */
 void extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
-    uint8_t *out, size_t size, struct record *record);
+    uint8_t *out, size_t size, struct record *location);
 
 /*
  * Decode an extent's header into *location, whose log and offset must be set.
  * Return false if the header is implausible. Checksums are not verified.
  */
-bool extent_peek(const uint8_t head[EXTENT_HEAD], struct record *record);
+bool extent_peek(const uint8_t head[EXTENT_HEAD], struct record *location);
 /* Return the combined size of the extent's header and table. */
-size_t extent_table_size(const struct record *record);
+size_t extent_table_size(const struct record *location);
 /*
  * Return whether the extent is intact and matches its index entry.
  * extent_check_table() needs and verifies only the header and the table.
  */
 bool extent_check_table(struct bk_bytes extent, uint32_t seed,
-    const struct record *record);
+    const struct record *location);
 bool extent_check(struct bk_bytes extent, uint32_t seed,
-    const struct record *record);
+    const struct record *location);
 
 /* Look up an entry in a verified extent. data is NULL if it is not found. */
 struct bk_bytes extent_find(struct bk_bytes extent, int64_t entry_id);

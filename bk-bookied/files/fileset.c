@@ -11,7 +11,7 @@ fileset_empty(size_t max)
 
 	set = calloc(1, sizeof(*set) + max * sizeof(struct index *));
 	if (set != NULL)
-		set->users = 1;
+		set->refs = 1;
 	return (set);
 }
 
@@ -30,14 +30,14 @@ fileset_new(struct index *const *files, size_t n)
 struct fileset *
 fileset_ref(struct fileset *set)
 {
-	atomic_fetch_add(&set->users, 1);
+	atomic_fetch_add(&set->refs, 1);
 	return (set);
 }
 
 void
 fileset_unref(struct fileset *set)
 {
-	if (set == NULL || atomic_fetch_sub(&set->users, 1) > 1)
+	if (set == NULL || atomic_fetch_sub(&set->refs, 1) > 1)
 		return;
 	for (size_t i = 0; i < set->n; i++)
 		index_unref(set->files[i]);
@@ -70,11 +70,11 @@ fileset_with(const struct fileset *set, struct index *file)
 
 int
 fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t floor, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
     struct index_damage *damage)
 {
 	for (size_t i = 0; i < set->n; i++)
-		if (index_find(set->files[i], ledger_id, first, last, floor,
+		if (index_find(set->files[i], ledger_id, first, last, min_log,
 			may_wait, found, damage) == -1)
 			return (-1);
 	return (0);

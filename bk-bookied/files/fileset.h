@@ -11,7 +11,7 @@
 #include <stdatomic.h>
 
 struct fileset {
-	atomic_uint users;
+	atomic_uint refs;
 	size_t n;
 	struct index *files[];
 };
@@ -26,7 +26,7 @@ struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
 /* Apply index_find() to every file. Results from newer files come first. */
 int fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t floor, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
     struct index_damage *damage);
 
 #endif

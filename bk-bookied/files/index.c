@@ -5,7 +5,7 @@
 #include "bk-bookied/files/index.h"
 
 #include "base/array.h"
-#include "bk-bookied/files/filter.h"
+#include "bk-bookied/files/bloom.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/index_impl.h"
 #include "bk-bookied/io/disk.h"
@@ -34,11 +34,11 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 	ssize_t n;
 
 	n = may_wait ? disk_read(ix->fd, page, INDEX_PAGE, at) :
-		       disk_read_now(ix->fd, page, INDEX_PAGE, at);
+		       disk_read_cached(ix->fd, page, INDEX_PAGE, at);
 	if (n == -1)
 		return (-1);
 	if (n != INDEX_PAGE ||
-	    bk_be32_get(page) != page_sum(ix->seed, number, page) ||
+	    bk_be32_get(page) != page_checksum(ix->seed, number, page) ||
 	    bk_be16_get(page + 4) != kind)
 		return (damaged());
 	return (0);
@@ -46,7 +46,7 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 
 /* Load a page that lists replaced logs. */
 static int
-take_replaced(struct index *ix, uint32_t number)
+load_replaced(struct index *ix, uint32_t number)
 {
 	_Alignas(8) uint8_t page[INDEX_PAGE];
 	unsigned n;
@@ -67,13 +67,13 @@ take_replaced(struct index *ix, uint32_t number)
 
 /* Register a page according to its slot in the page table. */
 static int
-take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
+load_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 {
-	struct fence *f;
+	struct page_key *f;
 
 	switch (bk_be32_get(slot + 20)) {
 	case INDEX_RECORDS:
-		f = &ix->fences[ix->nfences++];
+		f = &ix->page_keys[ix->npage_keys++];
 		f->ledger_id = (int64_t)bk_be64_get(slot);
 		f->first = (int64_t)bk_be64_get(slot + 8);
 		f->from = bk_be32_get(slot + 16);
@@ -83,7 +83,7 @@ take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 		ix->state_pages[ix->nstate_pages++] = page;
 		return (0);
 	case INDEX_REPLACED:
-		return (take_replaced(ix, page));
+		return (load_replaced(ix, page));
 	default:
 		return (damaged());
 	}
@@ -91,18 +91,20 @@ take_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 
 /* Load the page table and the Bloom filter from the bytes that were read. */
 static int
-take_table(struct index *ix, const uint8_t *table)
+load_table(struct index *ix, const uint8_t *table)
 {
 	const uint8_t *slot = table;
 
-	ix->fences = malloc((ix->npages + (size_t)1) * sizeof(*ix->fences));
+	ix->page_keys =
+	    malloc((ix->npages + (size_t)1) * sizeof(*ix->page_keys));
 	ix->state_pages =
 	    malloc((ix->npages + (size_t)1) * sizeof(*ix->state_pages));
 	ix->filter = malloc(ix->filter_size);
-	if (ix->fences == NULL || ix->state_pages == NULL || ix->filter == NULL)
+	if (ix->page_keys == NULL || ix->state_pages == NULL ||
+	    ix->filter == NULL)
 		return (-1);
 	for (uint32_t i = 0; i < ix->npages; i++, slot += TABLE_SLOT)
-		if (take_slot(ix, i, slot) == -1)
+		if (load_slot(ix, i, slot) == -1)
 			return (-1);
 	memcpy(ix->filter, table + (size_t)ix->npages * TABLE_SLOT,
 	    ix->filter_size);
@@ -119,8 +121,8 @@ read_table(struct index *ix, uint64_t size, uint32_t sum)
 	ssize_t n;
 	int r = -1;
 
-	if (at + len + FOOT_SIZE != size || ix->filter_size == 0 ||
-	    ix->filter_size % FILTER_BLOCK != 0 || len > INT32_MAX)
+	if (at + len + FOOTER_SIZE != size || ix->filter_size == 0 ||
+	    ix->filter_size % BLOOM_BLOCK != 0 || len > INT32_MAX)
 		return (damaged());
 	table = malloc(len);
 	if (table == NULL)
@@ -132,43 +134,44 @@ read_table(struct index *ix, uint64_t size, uint32_t sum)
 		    table + table_size, ix->filter_size) != sum))
 		r = damaged();
 	else if (n >= 0)
-		r = take_table(ix, table);
+		r = load_table(ix, table);
 	free(table);
 	return (r);
 }
 
 static int
-read_foot(struct index *ix)
+read_footer(struct index *ix)
 {
-	uint8_t foot[FOOT_SIZE];
+	uint8_t footer[FOOTER_SIZE];
 	struct stat st;
 	ssize_t n;
 
 	if (fstat(ix->fd, &st) == -1)
 		return (-1);
-	if (st.st_size < FOOT_SIZE)
+	if (st.st_size < FOOTER_SIZE)
 		return (damaged());
-	n = disk_read(ix->fd, foot, sizeof(foot),
-	    (uint64_t)st.st_size - FOOT_SIZE);
+	n = disk_read(ix->fd, footer, sizeof(footer),
+	    (uint64_t)st.st_size - FOOTER_SIZE);
 	if (n == -1)
 		return (-1);
-	if (n != FOOT_SIZE || memcmp(foot, FOOT_MAGIC, 8) != 0 ||
-	    bk_be32_get(foot + FOOT_SUM_AT) != mix_sum(0, foot, FOOT_SUM_AT))
+	if (n != FOOTER_SIZE || memcmp(footer, FOOTER_MAGIC, 8) != 0 ||
+	    bk_be32_get(footer + FOOTER_SUM_AT) !=
+		mix_sum(0, footer, FOOTER_SUM_AT))
 		return (damaged());
-	if (bk_be32_get(foot + 8) != INDEX_VERSION) {
+	if (bk_be32_get(footer + 8) != INDEX_VERSION) {
 		errno = ENOTSUP;
 		return (-1);
 	}
-	if (bk_be32_get(foot + 12) != ix->low ||
-	    bk_be32_get(foot + 16) != ix->high)
+	if (bk_be32_get(footer + 12) != ix->low ||
+	    bk_be32_get(footer + 16) != ix->high)
 		return (damaged());
-	ix->tier = bk_be32_get(foot + 20);
-	ix->seed = bk_be32_get(foot + 24);
-	ix->npages = bk_be32_get(foot + 28);
-	ix->nledgers = bk_be64_get(foot + 40);
-	ix->position = bk_be64_get(foot + 48);
-	ix->filter_size = bk_be32_get(foot + 56);
-	return (read_table(ix, (uint64_t)st.st_size, bk_be32_get(foot + 60)));
+	ix->tier = bk_be32_get(footer + 20);
+	ix->seed = bk_be32_get(footer + 24);
+	ix->npages = bk_be32_get(footer + 28);
+	ix->nledgers = bk_be64_get(footer + 40);
+	ix->position = bk_be64_get(footer + 48);
+	ix->filter_size = bk_be32_get(footer + 56);
+	return (read_table(ix, (uint64_t)st.st_size, bk_be32_get(footer + 60)));
 }
 
 struct index *
@@ -180,7 +183,7 @@ index_open(const char *dir, uint32_t low, uint32_t high)
 
 	if (ix == NULL)
 		return (NULL);
-	ix->users = 1;
+	ix->refs = 1;
 	ix->dir = dir;
 	ix->low = low;
 	ix->high = high;
@@ -188,7 +191,7 @@ index_open(const char *dir, uint32_t low, uint32_t high)
 	name_index(name, low, high);
 	if (disk_path(path, dir, name) == 0)
 		ix->fd = disk_open(path, O_RDONLY, 0);
-	if (ix->fd != -1 && read_foot(ix) == 0)
+	if (ix->fd != -1 && read_footer(ix) == 0)
 		return (ix);
 	saved = errno;
 	index_unref(ix);
@@ -199,17 +202,17 @@ index_open(const char *dir, uint32_t low, uint32_t high)
 struct index *
 index_ref(struct index *ix)
 {
-	atomic_fetch_add(&ix->users, 1);
+	atomic_fetch_add(&ix->refs, 1);
 	return (ix);
 }
 
 void
 index_unref(struct index *ix)
 {
-	if (ix == NULL || atomic_fetch_sub(&ix->users, 1) > 1)
+	if (ix == NULL || atomic_fetch_sub(&ix->refs, 1) > 1)
 		return;
 	disk_close(ix->fd);
-	free(ix->fences);
+	free(ix->page_keys);
 	free(ix->state_pages);
 	free(ix->replaced);
 	free(ix->filter);
@@ -266,11 +269,11 @@ index_replaced(const struct index *ix, size_t *n)
 }
 
 int
-records_add(struct records *r, const struct record *record)
+index_entries_add(struct records *r, const struct record *location)
 {
 	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
 		return (-1);
-	r->items[r->n++] = *record;
+	r->items[r->n++] = *location;
 	return (0);
 }
 
@@ -283,10 +286,10 @@ by_offset(const void *a, const void *b)
 }
 
 void
-records_sort_by_offset(struct records *records)
+index_entries_sort_by_offset(struct records *locations)
 {
-	if (records->n > 0)
-		qsort(records->items, records->n, sizeof(*records->items),
+	if (locations->n > 0)
+		qsort(locations->items, locations->n, sizeof(*locations->items),
 		    by_offset);
 }
 
@@ -305,13 +308,13 @@ records_fini(struct records *r)
 static ssize_t
 page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 {
-	size_t low = 0, high = ix->nfences;
-	const struct fence *f;
+	size_t low = 0, high = ix->npage_keys;
+	const struct page_key *f;
 	size_t middle;
 
 	while (low < high) {
 		middle = low + (high - low) / 2;
-		f = &ix->fences[middle];
+		f = &ix->page_keys[middle];
 		if (f->ledger_id < ledger_id ||
 		    (f->ledger_id == ledger_id && f->first <= entry_id))
 			low = middle + 1;
@@ -324,57 +327,59 @@ page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 /* Append the matching index entries of one page to found. */
 static int
 match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
-    uint32_t floor, struct records *found)
+    uint32_t min_log, struct records *found)
 {
 	unsigned n = bk_be16_get(page + 6);
 	const uint8_t *p = page + PAGE_HEAD;
-	struct record record;
+	struct record location;
 
-	if (n > PAGE_RECORDS)
+	if (n > PAGE_ENTRIES)
 		return (damaged());
-	for (; n > 0; n--, p += RECORD_SIZE) {
+	for (; n > 0; n--, p += INDEX_ENTRY_SIZE) {
 		if ((int64_t)bk_be64_get(p) != ledger_id)
 			continue;
-		if (!record_decode(p, &record))
+		if (!index_entry_decode(p, &location))
 			return (damaged());
-		if (record.first <= last && record.last >= first &&
-		    record.log >= floor && records_add(found, &record) == -1)
+		if (location.first <= last && location.last >= first &&
+		    location.log >= min_log &&
+		    index_entries_add(found, &location) == -1)
 			return (-1);
 	}
 	return (0);
 }
 
 static void
-concerns(const struct index *ix, size_t fence, struct index_damage *damage)
+ledger_range(const struct index *ix, size_t key_index,
+    struct index_damage *damage)
 {
-	damage->low = ix->fences[fence].ledger_id;
-	damage->high = fence + 1 < ix->nfences ?
-	    ix->fences[fence + 1].ledger_id :
+	damage->low = ix->page_keys[key_index].ledger_id;
+	damage->high = key_index + 1 < ix->npage_keys ?
+	    ix->page_keys[key_index + 1].ledger_id :
 	    INT64_MAX;
 }
 
 void
-index_concerns(const struct index *ix, uint32_t page,
+index_page_ledgers(const struct index *ix, uint32_t page,
     struct index_damage *damage)
 {
 	*damage = (struct index_damage){0, -1};
-	for (size_t i = 0; i < ix->nfences; i++)
-		if (ix->fences[i].page == page) {
-			concerns(ix, i, damage);
+	for (size_t i = 0; i < ix->npage_keys; i++)
+		if (ix->page_keys[i].page == page) {
+			ledger_range(ix, i, damage);
 			return;
 		}
 }
 
 int
 index_find(const struct index *ix, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t floor, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
     struct index_damage *damage)
 {
 	_Alignas(8) uint8_t page[INDEX_PAGE];
 	ssize_t at, begin;
 
-	if (ix->high < floor || ix->nfences == 0 ||
-	    !filter_has(ix->filter, ix->filter_size, ledger_id))
+	if (ix->high < min_log || ix->npage_keys == 0 ||
+	    !bloom_may_contain(ix->filter, ix->filter_size, ledger_id))
 		return (0);
 	at = page_for(ix, ledger_id, last);
 	begin = page_for(ix, ledger_id, first);
@@ -382,14 +387,14 @@ index_find(const struct index *ix, int64_t ledger_id, int64_t first,
 		begin = 0;
 	for (; at >= 0; at--) {
 		if (at < begin &&
-		    (ix->fences[begin].ledger_id != ledger_id ||
-			ix->fences[at].page < ix->fences[begin].from))
+		    (ix->page_keys[begin].ledger_id != ledger_id ||
+			ix->page_keys[at].page < ix->page_keys[begin].from))
 			break;
-		if (read_page(ix, ix->fences[at].page, INDEX_RECORDS, may_wait,
-			page) == -1 ||
-		    match_page(page, ledger_id, first, last, floor, found) ==
+		if (read_page(ix, ix->page_keys[at].page, INDEX_RECORDS,
+			may_wait, page) == -1 ||
+		    match_page(page, ledger_id, first, last, min_log, found) ==
 			-1) {
-			concerns(ix, (size_t)at, damage);
+			ledger_range(ix, (size_t)at, damage);
 			return (-1);
 		}
 	}

@@ -10,7 +10,7 @@
 #ifndef BOOKIE_INDEX_H
 #define BOOKIE_INDEX_H
 
-#include "bk-bookied/files/record.h"
+#include "bk-bookied/files/index_entry.h"
 #include "bk-bookied/table/state.h"
 
 #include <stdbool.h>
@@ -35,7 +35,7 @@ struct index_writer *index_writer_new(const char *dir, uint32_t low,
  * in order of ledger id. The two kinds may be interleaved. Return 0, or -1 with
  * errno set.
  */
-int index_writer_record(struct index_writer *w, const struct record *record);
+int index_writer_entry(struct index_writer *w, const struct record *location);
 int index_writer_state(struct index_writer *w, struct bk_bytes state);
 /*
  * Record that compaction replaced the given log by a log that this index
@@ -78,8 +78,8 @@ struct records {
 	struct record *items;
 	size_t n, cap;
 };
-int records_add(struct records *r, const struct record *record);
-void records_sort_by_offset(struct records *records);
+int index_entries_add(struct records *r, const struct record *location);
+void index_entries_sort_by_offset(struct records *locations);
 void records_fini(struct records *r);
 
 /* The range of ledger ids that a damaged page may affect. */
@@ -96,7 +96,7 @@ struct index_damage {
  * - ENOMEM
  */
 int index_find(const struct index *ix, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t floor, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
     struct index_damage *damage);
 
 /*
@@ -110,7 +110,7 @@ int index_check(const struct index *ix, uint32_t from, uint32_t n,
  * Get the range of ledgers on a page. It is empty (low > high) if the page
  * holds no index entries.
  */
-void index_concerns(const struct index *ix, uint32_t page,
+void index_page_ledgers(const struct index *ix, uint32_t page,
     struct index_damage *damage);
 
 /* An iterator over the index entries or the ledger states of one file. */
@@ -124,7 +124,7 @@ void index_cursor_free(struct index_cursor *c);
  * Read the next item. Return 1, 0 at the end, or -1 with errno set (EBADMSG for
  * damage). The bytes of a state are valid until the next call.
  */
-int index_cursor_record(struct index_cursor *c, struct record *record);
+int index_cursor_record(struct index_cursor *c, struct record *location);
 int index_cursor_state(struct index_cursor *c, struct ledger_state *state,
     struct bk_bytes *encoded);
 

@@ -31,7 +31,7 @@ damaged(void)
 static uint32_t
 page_number(const struct index_cursor *c, size_t i)
 {
-	return (c->kind == INDEX_RECORDS ? c->ix->fences[i].page :
+	return (c->kind == INDEX_RECORDS ? c->ix->page_keys[i].page :
 					   c->ix->state_pages[i]);
 }
 
@@ -44,7 +44,7 @@ index_cursor_new(const struct index *ix, enum index_kind kind)
 		return (NULL);
 	c->ix = ix;
 	c->kind = kind;
-	c->n = kind == INDEX_RECORDS ? ix->nfences : ix->nstate_pages;
+	c->n = kind == INDEX_RECORDS ? ix->npage_keys : ix->nstate_pages;
 	c->pages = malloc((size_t)CURSOR_PAGES * INDEX_PAGE);
 	if (c->pages == NULL) {
 		free(c);
@@ -108,7 +108,7 @@ cursor_page(struct index_cursor *c)
 	}
 	page = c->pages + (size_t)c->at * INDEX_PAGE;
 	if (bk_be32_get(page) !=
-		page_sum(c->ix->seed, c->first + c->at, page) ||
+		page_checksum(c->ix->seed, c->first + c->at, page) ||
 	    bk_be16_get(page + 4) != c->kind)
 		return (damaged());
 	c->at++;
@@ -132,15 +132,15 @@ cursor_item(struct index_cursor *c)
 }
 
 int
-index_cursor_record(struct index_cursor *c, struct record *record)
+index_cursor_record(struct index_cursor *c, struct record *location)
 {
 	int r = cursor_item(c);
 	struct bk_bytes bytes;
 
 	if (r != 1)
 		return (r);
-	bytes = bk_cursor_bytes(&c->left, RECORD_SIZE);
-	if (c->left.failed || !record_decode(bytes.data, record))
+	bytes = bk_cursor_bytes(&c->left, INDEX_ENTRY_SIZE);
+	if (c->left.failed || !index_entry_decode(bytes.data, location))
 		return (damaged());
 	return (1);
 }
@@ -170,7 +170,7 @@ index_check(const struct index *ix, uint32_t from, uint32_t n,
 		*damaged_page = i;
 		if (read_pages(ix, i, 1, page) == -1)
 			return (-1);
-		if (bk_be32_get(page) != page_sum(ix->seed, i, page))
+		if (bk_be32_get(page) != page_checksum(ix->seed, i, page))
 			return (damaged());
 	}
 	return (0);

@@ -17,20 +17,20 @@
 #ifndef BOOKIE_INDEX_FORMAT_H
 #define BOOKIE_INDEX_FORMAT_H
 
-#include "bk-bookied/files/record.h"
+#include "bk-bookied/files/index_entry.h"
 #include "bk-bookied/io/mix.h"
 
 #define INDEX_PAGE 4096
 #define PAGE_HEAD 8
-#define PAGE_RECORDS ((INDEX_PAGE - PAGE_HEAD) / RECORD_SIZE)
+#define PAGE_ENTRIES ((INDEX_PAGE - PAGE_HEAD) / INDEX_ENTRY_SIZE)
 #define PAGE_REPLACED ((INDEX_PAGE - PAGE_HEAD) / 4)
 #define TABLE_SLOT 24
-#define FOOT_MAGIC "BKindex\n"
-#define FOOT_SIZE 68
-#define FOOT_SUM_AT (FOOT_SIZE - 4)
+#define FOOTER_MAGIC "BKindex\n"
+#define FOOTER_SIZE 68
+#define FOOTER_SUM_AT (FOOTER_SIZE - 4)
 
 static inline uint32_t
-page_sum(uint32_t seed, uint32_t number, const uint8_t *page)
+page_checksum(uint32_t seed, uint32_t number, const uint8_t *page)
 {
 	return (mix_sum(seed + number, page + 4, INDEX_PAGE - 4));
 }

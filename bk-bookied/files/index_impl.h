@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 /* The first key of a page of index entries. */
-struct fence {
+struct page_key {
 	int64_t ledger_id;
 	int64_t first;
 	uint32_t from; /* First page with an extent that overlaps this page. */
@@ -18,15 +18,15 @@ struct fence {
 };
 
 struct index {
-	atomic_uint users;
+	atomic_uint refs;
 	const char *dir;
 	uint32_t low, high, tier, seed;
 	int fd;
 	uint32_t npages;
 	uint64_t nledgers;
 	uint64_t position;
-	struct fence *fences;
-	size_t nfences;
+	struct page_key *page_keys;
+	size_t npage_keys;
 	uint32_t *state_pages;
 	size_t nstate_pages;
 	uint32_t *replaced; /* Numbers of the replaced logs. */

@@ -2,7 +2,7 @@
  * index_write.c - writes an index file: each page as soon as it is full, then
  * the page table, the Bloom filter and the footer.
  */
-#include "bk-bookied/files/filter.h"
+#include "bk-bookied/files/bloom.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/io/disk.h"
@@ -40,8 +40,8 @@ struct index_writer {
 	struct bk_buf table;
 	uint8_t *filter;
 	size_t filter_size;
-	uint64_t nrecords, nledgers;
-	struct page records, states, replaced;
+	uint64_t nentries, nledgers;
+	struct page locations, states, replaced;
 	/*
 	 * The pages written for the current ledger, each with the highest entry
 	 * id that it covers. reach_at skips the pages that cannot overlap any
@@ -53,7 +53,7 @@ struct index_writer {
 };
 
 static void
-page_empty(struct page *p)
+page_reset(struct page *p)
 {
 	memset(p->bytes, 0, sizeof(p->bytes));
 	p->used = PAGE_HEAD;
@@ -80,14 +80,14 @@ index_writer_new(const char *dir, uint32_t low, uint32_t high, uint32_t tier,
 	w->ledger_id = -1;
 	bk_buf_init(&w->table);
 	bk_buf_init(&w->reaches);
-	page_empty(&w->records);
-	page_empty(&w->states);
-	page_empty(&w->replaced);
-	w->filter_size = filter_size(nledgers);
+	page_reset(&w->locations);
+	page_reset(&w->states);
+	page_reset(&w->replaced);
+	w->filter_size = bloom_size(nledgers);
 	w->filter = calloc(1, w->filter_size);
 	w->buffer = malloc((size_t)BUFFER_PAGES * INDEX_PAGE);
 	name_index(w->name, low, high);
-	name_temporary(temporary, w->name);
+	filename_temporary(temporary, w->name);
 	if (w->filter == NULL || w->buffer == NULL ||
 	    disk_path(path, dir, temporary) == -1)
 		goto fail;
@@ -118,7 +118,7 @@ index_writer_abort(struct index_writer *w)
 
 	if (w == NULL)
 		return;
-	name_temporary(temporary, w->name);
+	filename_temporary(temporary, w->name);
 	/* If this fails, the next start removes the file. */
 	if (w->fd != -1)
 		(void)disk_remove(w->dir, temporary);
@@ -130,7 +130,7 @@ static int
 write_out(struct index_writer *w, const void *data, size_t len)
 {
 	if (disk_write(w->fd, data, len, w->written) == -1 ||
-	    disk_push(w->fd, w->written, len) == -1)
+	    disk_start_writeback(w->fd, w->written, len) == -1)
 		return (-1);
 	w->written += len;
 	return (0);
@@ -151,7 +151,7 @@ write_buffer(struct index_writer *w)
  * so pages that end earlier are skipped permanently.
  */
 static uint32_t
-reached_from(struct index_writer *w, int64_t ledger_id, int64_t first)
+first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 {
 	const uint8_t *slot;
 
@@ -181,12 +181,12 @@ note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 }
 
 static int
-page_end(struct index_writer *w, struct page *p, enum index_kind kind,
+finish_page(struct index_writer *w, struct page *p, enum index_kind kind,
     uint32_t from)
 {
 	bk_be16_put(p->bytes + 4, (uint16_t)kind);
 	bk_be16_put(p->bytes + 6, (uint16_t)p->count);
-	bk_be32_put(p->bytes, page_sum(w->seed, w->npages, p->bytes));
+	bk_be32_put(p->bytes, page_checksum(w->seed, w->npages, p->bytes));
 	if (bk_buf_put_u64(&w->table, (uint64_t)p->ledger_id) == -1 ||
 	    bk_buf_put_u64(&w->table, (uint64_t)p->first) == -1 ||
 	    bk_buf_put_u32(&w->table, from) == -1 ||
@@ -195,48 +195,49 @@ page_end(struct index_writer *w, struct page *p, enum index_kind kind,
 	memcpy(w->buffer + w->used, p->bytes, INDEX_PAGE);
 	w->used += INDEX_PAGE;
 	w->npages++;
-	page_empty(p);
+	page_reset(p);
 	if (w->used == (size_t)BUFFER_PAGES * INDEX_PAGE)
 		return (write_buffer(w));
 	return (0);
 }
 
 static int
-records_end(struct index_writer *w, int64_t last_ledger)
+finish_entry_page(struct index_writer *w, int64_t last_ledger)
 {
-	struct page *p = &w->records;
-	uint32_t from = reached_from(w, p->ledger_id, p->first);
+	struct page *p = &w->locations;
+	uint32_t from = first_overlapping_page(w, p->ledger_id, p->first);
 
 	if (note_reach(w, last_ledger, p->reach) == -1)
 		return (-1);
-	return (page_end(w, p, INDEX_RECORDS, from));
+	return (finish_page(w, p, INDEX_RECORDS, from));
 }
 
 int
-index_writer_record(struct index_writer *w, const struct record *record)
+index_writer_entry(struct index_writer *w, const struct record *location)
 {
-	struct page *p = &w->records;
+	struct page *p = &w->locations;
 	int64_t before = -1;
 
 	if (p->count > 0)
-		before = (int64_t)bk_be64_get(p->bytes + p->used - RECORD_SIZE);
-	if (p->count == PAGE_RECORDS && records_end(w, before) == -1)
+		before =
+		    (int64_t)bk_be64_get(p->bytes + p->used - INDEX_ENTRY_SIZE);
+	if (p->count == PAGE_ENTRIES && finish_entry_page(w, before) == -1)
 		return (-1);
 	if (p->count == 0) {
-		p->ledger_id = record->ledger_id;
-		p->first = record->first;
+		p->ledger_id = location->ledger_id;
+		p->first = location->first;
 	}
-	if (record->ledger_id != before) {
-		filter_add(w->filter, w->filter_size, record->ledger_id);
+	if (location->ledger_id != before) {
+		bloom_add(w->filter, w->filter_size, location->ledger_id);
 		w->nledgers++;
 		p->reach = -1;
 	}
-	if (record->last > p->reach)
-		p->reach = record->last;
-	record_encode(record, p->bytes + p->used);
-	p->used += RECORD_SIZE;
+	if (location->last > p->reach)
+		p->reach = location->last;
+	index_entry_encode(location, p->bytes + p->used);
+	p->used += INDEX_ENTRY_SIZE;
 	p->count++;
-	w->nrecords++;
+	w->nentries++;
 	return (0);
 }
 
@@ -246,7 +247,7 @@ index_writer_state(struct index_writer *w, struct bk_bytes state)
 	struct page *p = &w->states;
 
 	if (p->used + state.len > INDEX_PAGE &&
-	    page_end(w, p, INDEX_STATES, w->npages) == -1)
+	    finish_page(w, p, INDEX_STATES, w->npages) == -1)
 		return (-1);
 	if (p->count == 0) {
 		p->ledger_id = (int64_t)bk_be64_get(state.data);
@@ -264,7 +265,7 @@ index_writer_replaced(struct index_writer *w, uint32_t log)
 	struct page *p = &w->replaced;
 
 	if (p->count == PAGE_REPLACED &&
-	    page_end(w, p, INDEX_REPLACED, w->npages) == -1)
+	    finish_page(w, p, INDEX_REPLACED, w->npages) == -1)
 		return (-1);
 	bk_be32_put(p->bytes + p->used, log);
 	p->used += 4;
@@ -273,49 +274,50 @@ index_writer_replaced(struct index_writer *w, uint32_t log)
 }
 
 static int
-write_foot(struct index_writer *w)
+write_footer(struct index_writer *w)
 {
-	uint8_t foot[FOOT_SIZE];
+	uint8_t footer[FOOTER_SIZE];
 	uint32_t sum;
 
 	sum = mix_sum(w->seed, bk_buf_head(&w->table), bk_buf_len(&w->table));
 	sum = mix_sum(sum, w->filter, w->filter_size);
-	memcpy(foot, FOOT_MAGIC, 8);
-	bk_be32_put(foot + 8, INDEX_VERSION);
-	bk_be32_put(foot + 12, w->low);
-	bk_be32_put(foot + 16, w->high);
-	bk_be32_put(foot + 20, w->tier);
-	bk_be32_put(foot + 24, w->seed);
-	bk_be32_put(foot + 28, w->npages);
-	bk_be64_put(foot + 32, w->nrecords);
-	bk_be64_put(foot + 40, w->nledgers);
-	bk_be64_put(foot + 48, w->position);
-	bk_be32_put(foot + 56, (uint32_t)w->filter_size);
-	bk_be32_put(foot + 60, sum);
-	bk_be32_put(foot + FOOT_SUM_AT, mix_sum(0, foot, FOOT_SUM_AT));
-	return (write_out(w, foot, sizeof(foot)));
+	memcpy(footer, FOOTER_MAGIC, 8);
+	bk_be32_put(footer + 8, INDEX_VERSION);
+	bk_be32_put(footer + 12, w->low);
+	bk_be32_put(footer + 16, w->high);
+	bk_be32_put(footer + 20, w->tier);
+	bk_be32_put(footer + 24, w->seed);
+	bk_be32_put(footer + 28, w->npages);
+	bk_be64_put(footer + 32, w->nentries);
+	bk_be64_put(footer + 40, w->nledgers);
+	bk_be64_put(footer + 48, w->position);
+	bk_be32_put(footer + 56, (uint32_t)w->filter_size);
+	bk_be32_put(footer + 60, sum);
+	bk_be32_put(footer + FOOTER_SUM_AT, mix_sum(0, footer, FOOTER_SUM_AT));
+	return (write_out(w, footer, sizeof(footer)));
 }
 
 static int
 write_rest(struct index_writer *w)
 {
-	struct page *p = &w->records;
+	struct page *p = &w->locations;
 
 	if (p->count > 0 &&
-	    page_end(w, p, INDEX_RECORDS,
-		reached_from(w, p->ledger_id, p->first)) == -1)
+	    finish_page(w, p, INDEX_RECORDS,
+		first_overlapping_page(w, p->ledger_id, p->first)) == -1)
 		return (-1);
 	if (w->states.count > 0 &&
-	    page_end(w, &w->states, INDEX_STATES, w->npages) == -1)
+	    finish_page(w, &w->states, INDEX_STATES, w->npages) == -1)
 		return (-1);
 	if (w->replaced.count > 0 &&
-	    page_end(w, &w->replaced, INDEX_REPLACED, w->npages) == -1)
+	    finish_page(w, &w->replaced, INDEX_REPLACED, w->npages) == -1)
 		return (-1);
 	if (write_buffer(w) == -1 ||
 	    write_out(w, bk_buf_head(&w->table), bk_buf_len(&w->table)) == -1)
 		return (-1);
-	return (
-	    write_out(w, w->filter, w->filter_size) == -1 ? -1 : write_foot(w));
+	return (write_out(w, w->filter, w->filter_size) == -1 ?
+		-1 :
+		write_footer(w));
 }
 
 struct index *
@@ -328,7 +330,7 @@ index_writer_finish(struct index_writer *w)
 		index_writer_abort(w);
 		return (NULL);
 	}
-	name_temporary(temporary, w->name);
+	filename_temporary(temporary, w->name);
 	if (disk_sync(w->fd) == -1 ||
 	    disk_rename(w->dir, temporary, w->name) == -1) {
 		/* Report EIO, because a failed sync must not be retried. */

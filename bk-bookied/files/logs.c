@@ -6,7 +6,7 @@
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/manifest.h"
 #include "bk-bookied/io/names.h"
-#include "bk-bookied/io/news.h"
+#include "bk-bookied/io/report_limit.h"
 
 #include <bsd/sys/queue.h>
 #include <errno.h>
@@ -21,7 +21,7 @@ struct log {
 	uint32_t seed;
 	uint64_t bytes;
 	int fd; /* -1 if the log is not open. */
-	unsigned users;
+	unsigned refs;
 	bool is_preserved;
 	bool is_removed; /* The last user frees the struct. */
 	TAILQ_ENTRY(log) by_use;
@@ -37,7 +37,7 @@ struct logs {
 	size_t nreplaced, replaced_cap;
 	struct log_list open; /* Least recently used first. */
 	size_t nopen, open_max;
-	struct news *news;
+	struct report_limit *report_limit;
 	struct manifest *manifest;
 };
 
@@ -48,8 +48,8 @@ logs_new(size_t open_max)
 
 	if (logs == NULL)
 		return (NULL);
-	logs->news = news_new();
-	if (logs->news == NULL) {
+	logs->report_limit = report_limit_new();
+	if (logs->report_limit == NULL) {
 		free(logs);
 		return (NULL);
 	}
@@ -81,14 +81,14 @@ logs_free(struct logs *logs)
 	}
 	free(logs->logs);
 	free(logs->replaced);
-	news_free(logs->news);
+	report_limit_free(logs->report_limit);
 	(void)pthread_mutex_destroy(&logs->lock);
 	free(logs);
 }
 
 /* Return the index of the first log whose number is at least number. */
 static size_t
-place(const struct logs *logs, uint32_t number)
+lower_bound(const struct logs *logs, uint32_t number)
 {
 	size_t low = 0, high = logs->n;
 	size_t middle;
@@ -106,7 +106,7 @@ place(const struct logs *logs, uint32_t number)
 static struct log *
 find(const struct logs *logs, uint32_t number)
 {
-	size_t i = place(logs, number);
+	size_t i = lower_bound(logs, number);
 
 	if (i < logs->n && logs->logs[i]->number == number)
 		return (logs->logs[i]);
@@ -137,7 +137,7 @@ log_new(const char *dir, uint32_t number, uint64_t bytes)
 static void
 insert(struct logs *logs, struct log *log)
 {
-	size_t i = place(logs, log->number);
+	size_t i = lower_bound(logs, log->number);
 
 	memmove(&logs->logs[i + 1], &logs->logs[i],
 	    (logs->n - i) * sizeof(struct log *));
@@ -188,7 +188,7 @@ logs_close_idle(struct logs *logs, uint32_t number)
 	struct log *log;
 
 	(void)pthread_mutex_lock(&logs->lock);
-	if ((log = find(logs, number)) != NULL && log->users == 0)
+	if ((log = find(logs, number)) != NULL && log->refs == 0)
 		log_close(logs, log);
 	(void)pthread_mutex_unlock(&logs->lock);
 }
@@ -207,19 +207,19 @@ logs_remove(struct logs *logs, uint32_t number)
 	log = find(logs, number);
 	if (log != NULL) {
 		dir = log->dir;
-		i = place(logs, number);
+		i = lower_bound(logs, number);
 		memmove(&logs->logs[i], &logs->logs[i + 1],
 		    (logs->n - i - 1) * sizeof(struct log *));
 		logs->n--;
 		logs->bytes -= log->bytes;
 		log->is_removed = true;
-		if (log->users == 0) {
+		if (log->refs == 0) {
 			log_close(logs, log);
 			free(log);
 		}
 	}
 	(void)pthread_mutex_unlock(&logs->lock);
-	name_log(name, number);
+	filename_log(name, number);
 	if (dir != NULL && disk_remove(dir, name) == -1 && errno != ENOENT)
 		return (-1);
 	return (0);
@@ -236,10 +236,10 @@ logs_has(struct logs *logs, uint32_t number)
 	return (has);
 }
 
-struct news *
-logs_news(struct logs *logs)
+struct report_limit *
+logs_report_limit(struct logs *logs)
 {
-	return (logs->news);
+	return (logs->report_limit);
 }
 
 size_t
@@ -268,7 +268,7 @@ logs_bytes(struct logs *logs)
  * Return the index of the first replaced log whose number is at least number.
  */
 static size_t
-replaced_place(const struct logs *logs, uint32_t number)
+replaced_lower_bound(const struct logs *logs, uint32_t number)
 {
 	size_t low = 0, high = logs->nreplaced;
 	size_t middle;
@@ -286,7 +286,7 @@ replaced_place(const struct logs *logs, uint32_t number)
 static bool
 is_replaced(const struct logs *logs, uint32_t number)
 {
-	size_t i = replaced_place(logs, number);
+	size_t i = replaced_lower_bound(logs, number);
 
 	return (i < logs->nreplaced && logs->replaced[i] == number);
 }
@@ -302,7 +302,7 @@ grow_replaced(struct logs *logs, size_t n)
 static void
 add_replaced(struct logs *logs, uint32_t number)
 {
-	size_t i = replaced_place(logs, number);
+	size_t i = replaced_lower_bound(logs, number);
 
 	if (i < logs->nreplaced && logs->replaced[i] == number)
 		return;
@@ -313,7 +313,7 @@ add_replaced(struct logs *logs, uint32_t number)
 }
 
 int
-logs_replace(struct logs *logs, uint32_t number)
+logs_mark_replaced(struct logs *logs, uint32_t number)
 {
 	int r;
 
@@ -326,7 +326,7 @@ logs_replace(struct logs *logs, uint32_t number)
 }
 
 int
-logs_take_place(struct logs *logs, const char *dir, uint32_t number,
+logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced)
 {
 	struct log *log = log_new(dir, number, bytes);
@@ -359,15 +359,15 @@ logs_is_replaced(struct logs *logs, uint32_t number)
 }
 
 int
-logs_list(struct logs *logs, struct log_size **list, size_t *n)
+logs_list(struct logs *logs, struct log_info **list, size_t *n)
 {
-	struct log_size *items;
+	struct log_info *items;
 
 	(void)pthread_mutex_lock(&logs->lock);
 	*n = logs->n;
 	items = malloc((logs->n + 1) * sizeof(*items));
 	for (size_t i = 0; items != NULL && i < logs->n; i++)
-		items[i] = (struct log_size){logs->logs[i]->number,
+		items[i] = (struct log_info){logs->logs[i]->number,
 		    logs->logs[i]->bytes,
 		    is_replaced(logs, logs->logs[i]->number),
 		    logs->logs[i]->is_preserved};
@@ -378,14 +378,14 @@ logs_list(struct logs *logs, struct log_size **list, size_t *n)
 
 /* Close idle logs in LRU order until fewer than open_max are open. */
 static void
-close_some(struct logs *logs)
+close_idle_logs(struct logs *logs)
 {
 	struct log *log, *next;
 
 	TAILQ_FOREACH_SAFE(log, &logs->open, by_use, next) {
 		if (logs->nopen < logs->open_max)
 			return;
-		if (log->users == 0)
+		if (log->refs == 0)
 			log_close(logs, log);
 	}
 }
@@ -396,8 +396,8 @@ log_open(struct logs *logs, struct log *log)
 	char path[PATH_MAX], name[NAME_SIZE];
 	int saved;
 
-	close_some(logs);
-	name_log(name, log->number);
+	close_idle_logs(logs);
+	filename_log(name, log->number);
 	if (disk_path(path, log->dir, name) == -1)
 		return (-1);
 	log->fd = disk_open(path, O_RDONLY, 0);
@@ -405,7 +405,7 @@ log_open(struct logs *logs, struct log *log)
 		return (-1);
 	TAILQ_INSERT_TAIL(&logs->open, log, by_use);
 	logs->nopen++;
-	if (entrylog_head(log->fd, log->number, &log->seed) == 0)
+	if (entrylog_read_header(log->fd, log->number, &log->seed) == 0)
 		return (0);
 	saved = errno;
 	log_close(logs, log);
@@ -414,7 +414,8 @@ log_open(struct logs *logs, struct log *log)
 }
 
 static int
-use_log(struct logs *logs, uint32_t number, bool may_open, struct log **found)
+find_and_open(struct logs *logs, uint32_t number, bool may_open,
+    struct log **found)
 {
 	struct log *log = find(logs, number);
 
@@ -433,7 +434,8 @@ use_log(struct logs *logs, uint32_t number, bool may_open, struct log **found)
 }
 
 int
-logs_use(struct logs *logs, uint32_t number, bool may_open, struct log_use *use)
+logs_acquire(struct logs *logs, uint32_t number, bool may_open,
+    struct log_handle *use)
 {
 	struct log *log;
 	int r;
@@ -445,24 +447,24 @@ logs_use(struct logs *logs, uint32_t number, bool may_open, struct log_use *use)
 		errno = EAGAIN;
 		return (-1);
 	}
-	r = use_log(logs, number, may_open, &log);
+	r = find_and_open(logs, number, may_open, &log);
 	if (r == 0) {
-		log->users++;
+		log->refs++;
 		TAILQ_REMOVE(&logs->open, log, by_use);
 		TAILQ_INSERT_TAIL(&logs->open, log, by_use);
-		*use = (struct log_use){log, log->fd, log->seed};
+		*use = (struct log_handle){log, log->fd, log->seed};
 	}
 	(void)pthread_mutex_unlock(&logs->lock);
 	return (r);
 }
 
 void
-logs_done(struct logs *logs, const struct log_use *use)
+logs_release(struct logs *logs, const struct log_handle *use)
 {
 	struct log *log = use->log;
 
 	(void)pthread_mutex_lock(&logs->lock);
-	if (--log->users == 0 && log->is_removed) {
+	if (--log->refs == 0 && log->is_removed) {
 		log_close(logs, log);
 		free(log);
 	}

@@ -11,7 +11,7 @@
 
 struct logs;
 struct manifest;
-struct news;
+struct report_limit;
 
 #define LOGS_OPEN_MAX 256
 
@@ -43,33 +43,33 @@ bool logs_has(struct logs *logs, uint32_t number);
  * Mark a log as replaced by compaction. Its contents are then obsolete, and its
  * absence is not an error. Return -1 if memory runs out.
  */
-int logs_replace(struct logs *logs, uint32_t number);
+int logs_mark_replaced(struct logs *logs, uint32_t number);
 /*
  * Atomically add a finished log and mark other logs as replaced. Return -1 with
  * nothing changed if memory runs out.
  */
-int logs_take_place(struct logs *logs, const char *dir, uint32_t number,
+int logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced);
 bool logs_is_replaced(struct logs *logs, uint32_t number);
 
 /* Return the rate limiter for corruption reports. */
-struct news *logs_news(struct logs *logs);
+struct report_limit *logs_report_limit(struct logs *logs);
 
 size_t logs_count(struct logs *logs);
 uint64_t logs_bytes(struct logs *logs);
 
 /* A description of one log, as returned by logs_list(). */
-struct log_size {
+struct log_info {
 	uint32_t number;
 	uint64_t bytes;
 	bool is_replaced;
 	bool is_preserved;
 };
 /* List all logs by number. The caller frees *list. Return -1 on ENOMEM. */
-int logs_list(struct logs *logs, struct log_size **list, size_t *n);
+int logs_list(struct logs *logs, struct log_info **list, size_t *n);
 
 /* A handle on an open log, valid until logs_release(). */
-struct log_use {
+struct log_handle {
 	struct log *log;
 	int fd;
 	uint32_t seed; /* The log's checksum seed. */
@@ -83,8 +83,8 @@ struct log_use {
  * - EAGAIN if may_open is false and the call would block
  * - EBADMSG if its header is damaged
  */
-int logs_use(struct logs *logs, uint32_t number, bool may_open,
-    struct log_use *use);
-void logs_done(struct logs *logs, const struct log_use *use);
+int logs_acquire(struct logs *logs, uint32_t number, bool may_open,
+    struct log_handle *use);
+void logs_release(struct logs *logs, const struct log_handle *use);
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
-#include "bk-bookied/io/news.h"
+#include "bk-bookied/io/report_limit.h"
 #include "client/core/runs.h"
 
 #include <errno.h>
@@ -13,9 +13,9 @@
 #include <string.h>
 
 void
-loaded_unref(struct loaded *x)
+loaded_extent_unref(struct loaded_extent *x)
 {
-	if (x != NULL && --x->users == 0)
+	if (x != NULL && --x->refs == 0)
 		free(x);
 }
 
@@ -26,29 +26,30 @@ lookup_is_damage(int error)
 	    error == ENOTSUP);
 }
 
-static struct loaded *
-loaded_new(const struct record *record, size_t len)
+static struct loaded_extent *
+loaded_new(const struct record *location, size_t len)
 {
-	struct loaded *x = malloc(sizeof(*x) + len);
+	struct loaded_extent *x = malloc(sizeof(*x) + len);
 
 	if (x == NULL)
 		return (NULL);
-	x->users = 1;
+	x->refs = 1;
 	x->is_overlapped = false;
-	x->record = *record;
+	x->location = *location;
 	x->bytes.data = x->data;
 	x->bytes.len = len;
 	return (x);
 }
 
 static int
-load_bytes(const struct log_use *use, bool may_wait, struct loaded *x)
+load_bytes(const struct log_handle *use, bool may_wait, struct loaded_extent *x)
 {
 	ssize_t n;
 
 	n = may_wait ?
-	    disk_read(use->fd, x->data, x->bytes.len, x->record.offset) :
-	    disk_read_now(use->fd, x->data, x->bytes.len, x->record.offset);
+	    disk_read(use->fd, x->data, x->bytes.len, x->location.offset) :
+	    disk_read_cached(use->fd, x->data, x->bytes.len,
+		x->location.offset);
 	if (n == -1)
 		return (-1);
 	if ((size_t)n != x->bytes.len) {
@@ -60,29 +61,30 @@ load_bytes(const struct log_use *use, bool may_wait, struct loaded *x)
 
 /* Read the first len bytes of an extent, and verify them with check(). */
 static int
-load(struct logs *logs, const struct record *record, size_t len, bool may_wait,
+load(struct logs *logs, const struct record *location, size_t len,
+    bool may_wait,
     bool (*check)(struct bk_bytes extent, uint32_t seed,
-	const struct record *record),
-    struct loaded **loaded)
+	const struct record *location),
+    struct loaded_extent **loaded)
 {
-	struct log_use use;
-	struct loaded *x;
+	struct log_handle use;
+	struct loaded_extent *x;
 	int r, saved;
 
-	if (record->length > EXTENT_LIMIT || len > record->length) {
+	if (location->length > EXTENT_LIMIT || len > location->length) {
 		errno = EBADMSG;
 		return (-1);
 	}
-	if (logs_use(logs, record->log, may_wait, &use) == -1)
+	if (logs_acquire(logs, location->log, may_wait, &use) == -1)
 		return (-1);
-	x = loaded_new(record, len);
+	x = loaded_new(location, len);
 	r = x == NULL ? -1 : load_bytes(&use, may_wait, x);
-	if (r == 0 && !check(x->bytes, use.seed, record)) {
+	if (r == 0 && !check(x->bytes, use.seed, location)) {
 		errno = EBADMSG;
 		r = -1;
 	}
 	saved = errno;
-	logs_done(logs, &use);
+	logs_release(logs, &use);
 	if (r == -1) {
 		free(x);
 		errno = saved;
@@ -93,18 +95,18 @@ load(struct logs *logs, const struct record *record, size_t len, bool may_wait,
 }
 
 int
-lookup_load(struct logs *logs, const struct record *record, bool may_wait,
-    struct loaded **loaded)
+lookup_load(struct logs *logs, const struct record *location, bool may_wait,
+    struct loaded_extent **loaded)
 {
-	return (
-	    load(logs, record, record->length, may_wait, extent_check, loaded));
+	return (load(logs, location, location->length, may_wait, extent_check,
+	    loaded));
 }
 
 int
-lookup_load_table(struct logs *logs, const struct record *record,
-    struct loaded **loaded)
+lookup_load_table(struct logs *logs, const struct record *location,
+    struct loaded_extent **loaded)
 {
-	return (load(logs, record, extent_table_size(record), true,
+	return (load(logs, location, extent_table_size(location), true,
 	    extent_check_table, loaded));
 }
 
@@ -122,7 +124,7 @@ note_damage(struct lookup *l, int64_t low, int64_t high)
 
 /* Order extents from newest to oldest. */
 static int
-by_age(const void *a, const void *b)
+newest_first(const void *a, const void *b)
 {
 	const struct record *x = a, *y = b;
 
@@ -132,55 +134,56 @@ by_age(const void *a, const void *b)
 }
 
 static const char *
-text_of(int error)
+error_text(int error)
 {
 	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
 static void
-say_extent(const struct lookup *l, const struct record *r, int error)
+report_extent(const struct lookup *l, const struct record *r, int error)
 {
-	if (news_is(logs_news(l->logs), r->log, r->offset))
+	if (report_limit_allow(logs_report_limit(l->logs), r->log, r->offset))
 		bk_log(BK_LOG_ERROR,
 		    "entry log %08" PRIx32 ": offset %" PRIu32 ": cannot "
 		    "read entries of ledger %" PRId64 ": %s",
-		    r->log, r->offset, r->ledger_id, text_of(error));
+		    r->log, r->offset, r->ledger_id, error_text(error));
 }
 
 static void
-say_page(const struct lookup *l, const struct index *file,
+report_page(const struct lookup *l, const struct index *file,
     const struct index_damage *damage, int error)
 {
-	if (news_is(logs_news(l->logs), UINT64_MAX - index_low(file),
-		(uint64_t)damage->low))
+	if (report_limit_allow(logs_report_limit(l->logs),
+		UINT64_MAX - index_low(file), (uint64_t)damage->low))
 		bk_log(BK_LOG_ERROR,
 		    "index file %08" PRIx32 "-%08" PRIx32 " in %s: cannot "
 		    "read the page for ledgers %" PRId64 " to %" PRId64 ": %s",
 		    index_low(file), index_high(file), index_dir(file),
-		    damage->low, damage->high, text_of(error));
+		    damage->low, damage->high, error_text(error));
 }
 
 /* Search the candidate extents from one index file, newest first. */
 static enum lookup_result
-try_records(struct lookup *l, struct records *records, struct loaded **found)
+search_extents(struct lookup *l, struct records *locations,
+    struct loaded_extent **found)
 {
 	const struct record *r;
 
-	if (records->n > 1)
-		qsort(records->items, records->n, sizeof(*r), by_age);
-	for (size_t i = 0; i < records->n; i++) {
-		r = &records->items[i];
+	if (locations->n > 1)
+		qsort(locations->items, locations->n, sizeof(*r), newest_first);
+	for (size_t i = 0; i < locations->n; i++) {
+		r = &locations->items[i];
 		if (lookup_load(l->logs, r, l->may_wait, found) == 0) {
 			if (extent_find((*found)->bytes, l->entry_id).data !=
 			    NULL)
 				return (LOOKUP_FOUND);
-			loaded_unref(*found);
+			loaded_extent_unref(*found);
 		} else if (errno == EAGAIN) {
 			return (LOOKUP_WOULD_WAIT);
 		} else if (errno == ESTALE) {
 			continue; /* If it is live, a newer file has it. */
 		} else if (lookup_is_damage(errno)) {
-			say_extent(l, r, errno);
+			report_extent(l, r, errno);
 			note_damage(l, l->ledger_id, l->ledger_id);
 		} else
 			return (LOOKUP_FAILED);
@@ -189,20 +192,20 @@ try_records(struct lookup *l, struct records *records, struct loaded **found)
 }
 
 static enum lookup_result
-try_file(struct lookup *l, const struct index *file, struct records *records,
-    struct loaded **found)
+search_file(struct lookup *l, const struct index *file,
+    struct records *locations, struct loaded_extent **found)
 {
 	struct index_damage damage;
 
-	records->n = 0;
-	if (index_find(file, l->ledger_id, l->entry_id, l->entry_id, l->floor,
-		l->may_wait, records, &damage) == 0)
-		return (try_records(l, records, found));
+	locations->n = 0;
+	if (index_find(file, l->ledger_id, l->entry_id, l->entry_id, l->min_log,
+		l->may_wait, locations, &damage) == 0)
+		return (search_extents(l, locations, found));
 	if (errno == EAGAIN)
 		return (LOOKUP_WOULD_WAIT);
 	if (!lookup_is_damage(errno))
 		return (LOOKUP_FAILED);
-	say_page(l, file, &damage, errno);
+	report_page(l, file, &damage, errno);
 	note_damage(l, damage.low, damage.high);
 	return (LOOKUP_ABSENT);
 }
@@ -213,33 +216,33 @@ try_file(struct lookup *l, const struct index *file, struct records *records,
  */
 static bool
 is_overlapped(const struct lookup *l, size_t nfiles, const struct record *r,
-    struct records *records)
+    struct records *locations)
 {
 	struct index_damage damage;
 
-	records->n = 0;
+	locations->n = 0;
 	for (size_t i = 0; i < nfiles; i++)
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
-			r->last, r->log, l->may_wait, records, &damage) == -1)
+			r->last, r->log, l->may_wait, locations, &damage) == -1)
 			return (true);
 	/* The search always finds r itself. */
-	return (records->n > 1);
+	return (locations->n > 1);
 }
 
 enum lookup_result
-lookup_entry(struct lookup *l, struct loaded **found)
+lookup_entry(struct lookup *l, struct loaded_extent **found)
 {
 	enum lookup_result result = LOOKUP_ABSENT;
-	struct records records = {0};
+	struct records locations = {0};
 	size_t i;
 
 	l->is_damaged = false;
 	for (i = 0; i < l->set->n && result == LOOKUP_ABSENT; i++)
-		result = try_file(l, l->set->files[i], &records, found);
+		result = search_file(l, l->set->files[i], &locations, found);
 	if (result == LOOKUP_FOUND)
 		(*found)->is_overlapped =
-		    is_overlapped(l, i, &(*found)->record, &records);
-	records_fini(&records);
+		    is_overlapped(l, i, &(*found)->location, &locations);
+	records_fini(&locations);
 	return (result);
 }
 
@@ -248,7 +251,7 @@ static void
 add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
     const struct record *damaged)
 {
-	struct loaded *x;
+	struct loaded_extent *x;
 
 	if (lookup_load(logs, newer, true, &x) == -1)
 		return;
@@ -259,7 +262,7 @@ add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
 		    bk_runs_add(ids, id, id) != 0)
 			break;
 	}
-	loaded_unref(x);
+	loaded_extent_unref(x);
 }
 
 bool
@@ -269,7 +272,7 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	struct records found = {0};
 	struct bk_runs ids = {0};
 	struct index_damage damage;
-	struct loaded *table;
+	struct loaded_extent *table;
 	int64_t copies = 0;
 	int saved = errno;
 
@@ -277,13 +280,13 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	(void)fileset_find(set, damaged->ledger_id, damaged->first,
 	    damaged->last, damaged->log, true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)
-		if (by_age(&found.items[i], damaged) < 0)
+		if (newest_first(&found.items[i], damaged) < 0)
 			add_copies(&ids, logs, &found.items[i], damaged);
 	if (lookup_load_table(logs, damaged, &table) == 0) {
 		for (uint32_t i = 0; i < damaged->count; i++)
 			copies +=
 			    bk_runs_have(&ids, extent_id(table->bytes, i));
-		loaded_unref(table);
+		loaded_extent_unref(table);
 	} else if (errno == EBADMSG || errno == EIO || errno == ENOENT) {
 		for (size_t i = 0; i < ids.n; i++)
 			copies += ids.run[i].last - ids.run[i].first + 1;

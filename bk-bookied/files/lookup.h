@@ -16,17 +16,17 @@
 #include <stdint.h>
 
 /* A verified extent in memory. Its reference count is not thread-safe. */
-struct loaded {
-	unsigned users;
+struct loaded_extent {
+	unsigned refs;
 	bool is_overlapped; /* Newer extents may supersede some entries. */
-	struct record record;
-	TAILQ_ENTRY(loaded) by_use; /* Links that cache.c uses. */
-	LIST_ENTRY(loaded) chain;
+	struct record location;
+	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
+	LIST_ENTRY(loaded_extent) chain;
 	struct bk_bytes bytes; /* Points to data. */
 	uint8_t data[];
 };
 
-void loaded_unref(struct loaded *x);
+void loaded_extent_unref(struct loaded_extent *x);
 
 /* The parameters of a lookup, and the damage that it encountered. */
 struct lookup {
@@ -34,8 +34,8 @@ struct lookup {
 	struct logs *logs;
 	int64_t ledger_id;
 	int64_t entry_id;
-	uint32_t floor; /* Ignore extents in lower-numbered logs. */
-	bool may_wait;  /* If false, use only the page cache. */
+	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
+	bool may_wait;    /* If false, use only the page cache. */
 
 	/*
 	 * Set if unreadable data was found, with the ledgers that it may
@@ -56,18 +56,18 @@ enum lookup_result {
  * Look up an entry and log any damage. After LOOKUP_FOUND, the caller owns one
  * reference to the extent *found.
  */
-enum lookup_result lookup_entry(struct lookup *l, struct loaded **found);
+enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 
 /*
  * Read and verify one extent. Return 0, or -1 with errno set to EAGAIN (would
  * block), EBADMSG (damaged), ENOENT (no such log), ESTALE (the log was
  * replaced) or another system error.
  */
-int lookup_load(struct logs *logs, const struct record *record, bool may_wait,
-    struct loaded **loaded);
+int lookup_load(struct logs *logs, const struct record *location, bool may_wait,
+    struct loaded_extent **loaded);
 /* Like lookup_load(), but read only the header and table, for extent_id(). */
-int lookup_load_table(struct logs *logs, const struct record *record,
-    struct loaded **loaded);
+int lookup_load_table(struct logs *logs, const struct record *location,
+    struct loaded_extent **loaded);
 
 /* Whether newer, intact extents hold all entries of a damaged extent. If its
  * table is unreadable too, the entries in its range can only be counted, so the

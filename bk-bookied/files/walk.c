@@ -9,7 +9,7 @@ struct source {
 	struct index_cursor *cursor;
 	bool is_read; /* The next item has been read from the cursor. */
 	bool at_end;
-	struct record record;
+	struct record location;
 	struct ledger_state state;
 	struct bk_bytes encoded;
 };
@@ -48,7 +48,7 @@ walk_free(struct walk *w)
 }
 
 int
-walk_record(struct walk *w, struct record *record)
+walk_entry(struct walk *w, struct record *location)
 {
 	struct source *least = NULL;
 	struct source *s;
@@ -57,7 +57,7 @@ walk_record(struct walk *w, struct record *record)
 	for (size_t i = 0; i < w->n; i++) {
 		s = &w->sources[i];
 		if (!s->is_read) {
-			r = index_cursor_record(s->cursor, &s->record);
+			r = index_cursor_record(s->cursor, &s->location);
 			if (r == -1)
 				return (-1);
 			s->is_read = true;
@@ -65,12 +65,13 @@ walk_record(struct walk *w, struct record *record)
 		}
 		if (!s->at_end &&
 		    (least == NULL ||
-			record_compare(&s->record, &least->record) < 0))
+			index_entry_compare(&s->location, &least->location) <
+			    0))
 			least = s;
 	}
 	if (least == NULL)
 		return (0);
-	*record = least->record;
+	*location = least->location;
 	least->is_read = false;
 	return (1);
 }

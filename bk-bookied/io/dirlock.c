@@ -17,7 +17,7 @@
 #define LOCK_PAUSE (20 * BK_MS)
 
 static void
-say_in_use(int fd, const char *dir, char *why, size_t why_size)
+describe_owner(int fd, const char *dir, char *why, size_t why_size)
 {
 	char pid[16];
 	ssize_t n;
@@ -30,7 +30,7 @@ say_in_use(int fd, const char *dir, char *why, size_t why_size)
 }
 
 static void
-say_errno(const char *what, char *why, size_t why_size)
+describe_errno(const char *what, char *why, size_t why_size)
 {
 	(void)snprintf(why, why_size, "%s: %s", what, strerror(errno));
 }
@@ -40,7 +40,7 @@ say_errno(const char *what, char *why, size_t why_size)
  * until the kernel has freed its memory.
  */
 static int
-lock_patiently(int fd)
+lock_with_retry(int fd)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	struct timespec pause = {.tv_nsec = LOCK_PAUSE};
@@ -61,17 +61,17 @@ dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 	char path[PATH_MAX], pid[16];
 	int n;
 
-	if (disk_path(path, dir, NAME_LOCK) == -1 ||
+	if (disk_path(path, dir, FILENAME_LOCK) == -1 ||
 	    (*fd = disk_open(path, O_RDWR | O_CREAT, 0600)) == -1) {
-		say_errno(dir, why, why_size);
+		describe_errno(dir, why, why_size);
 		return (BK_ESYS);
 	}
-	if (lock_patiently(*fd) == -1) {
+	if (lock_with_retry(*fd) == -1) {
 		if (errno == EAGAIN || errno == EACCES) {
-			say_in_use(*fd, dir, why, why_size);
+			describe_owner(*fd, dir, why, why_size);
 			return (BK_ECONFIG);
 		}
-		say_errno(path, why, why_size);
+		describe_errno(path, why, why_size);
 		return (BK_ESYS);
 	}
 	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());

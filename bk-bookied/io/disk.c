@@ -27,7 +27,7 @@ disk_set_hook(disk_hook *fn, void *arg)
 
 /* Run the test hook. Return false with errno set if it fails the call. */
 static bool
-allowed(const struct disk_call *call)
+run_hook(const struct disk_call *call)
 {
 	int error = hook != NULL ? hook(hook_arg, call) : 0;
 
@@ -42,7 +42,7 @@ disk_open(const char *path, int flags, mode_t mode)
 	struct disk_call call = {.op = DISK_OPEN, .fd = -1, .path = path};
 	int fd;
 
-	if (!allowed(&call))
+	if (!run_hook(&call))
 		return (-1);
 	do
 		fd = open(path, flags | O_CLOEXEC, mode);
@@ -66,7 +66,7 @@ disk_read(int fd, void *data, size_t len, uint64_t offset)
 	    .offset = offset};
 	size_t done = 0;
 
-	if (!allowed(&call))
+	if (!run_hook(&call))
 		return (-1);
 	while (done < len) {
 		ssize_t n = pread(fd, (uint8_t *)data + done, len - done,
@@ -109,7 +109,7 @@ disk_write(int fd, const void *data, size_t len, uint64_t offset)
 	    .len = len,
 	    .offset = offset};
 
-	return (allowed(&call) ? write_all(fd, data, len, offset) : -1);
+	return (run_hook(&call) ? write_all(fd, data, len, offset) : -1);
 }
 
 /* The bookie sets no other file status flags, so F_SETFL clears none. */
@@ -143,7 +143,7 @@ disk_write_direct(int fd, const void *data, size_t len, uint64_t offset)
 	    .len = len,
 	    .offset = offset};
 
-	return (allowed(&call) ? write_direct(fd, data, len, offset) : -1);
+	return (run_hook(&call) ? write_direct(fd, data, len, offset) : -1);
 }
 
 int
@@ -151,7 +151,7 @@ disk_sync(int fd)
 {
 	struct disk_call call = {.op = DISK_SYNC, .fd = fd};
 
-	return (allowed(&call) ? fdatasync(fd) : -1);
+	return (run_hook(&call) ? fdatasync(fd) : -1);
 }
 
 /* Allocate the whole file first, so that a full disk is detected early. */
@@ -171,7 +171,7 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 	struct disk_call call = {.op = DISK_FILL, .fd = fd, .len = size};
 	uint64_t at;
 
-	if (!allowed(&call) || allocate(fd, size) == -1)
+	if (!run_hook(&call) || allocate(fd, size) == -1)
 		return (-1);
 	for (at = 0; at < size; at += FILL_STEP) {
 		size_t n =
@@ -210,7 +210,7 @@ disk_sync_dir(const char *dir)
 	struct disk_call call = {.op = DISK_SYNC_DIR, .fd = -1, .path = dir};
 	int fd, rc, error;
 
-	if (!allowed(&call))
+	if (!run_hook(&call))
 		return (-1);
 	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1)
@@ -233,7 +233,7 @@ disk_rename(const char *dir, const char *from, const char *to)
 
 	if (disk_path(old, dir, from) == -1 || disk_path(new, dir, to) == -1)
 		return (-1);
-	if (!allowed(&call) || rename(old, new) == -1)
+	if (!run_hook(&call) || rename(old, new) == -1)
 		return (-1);
 	return (disk_sync_dir(dir));
 }
@@ -246,13 +246,13 @@ disk_remove(const char *dir, const char *name)
 
 	if (disk_path(path, dir, name) == -1)
 		return (-1);
-	if (!allowed(&call) || unlink(path) == -1)
+	if (!run_hook(&call) || unlink(path) == -1)
 		return (-1);
 	return (disk_sync_dir(dir));
 }
 
 int
-disk_overwrites(const char *dir)
+disk_overwrites_in_place(const char *dir)
 {
 	struct statfs fs;
 
@@ -287,7 +287,7 @@ disk_is_full(int error)
 }
 
 bool
-disk_is_lack(int error)
+disk_is_exhausted(int error)
 {
 	return (error == ENOMEM || error == EMFILE || error == ENFILE);
 }

@@ -62,7 +62,7 @@ int disk_remove(const char *dir, const char *name);
  * Return 1 if dir's file system overwrites data in place, or 0 if it allocates
  * new blocks, as btrfs and ZFS do.
  */
-int disk_overwrites(const char *dir);
+int disk_overwrites_in_place(const char *dir);
 /* Return the size of dir's file system in bytes, or UINT64_MAX if unknown. */
 uint64_t disk_size(const char *dir);
 
@@ -71,7 +71,7 @@ uint64_t disk_size(const char *dir);
  * file descriptors. These are the only errors that are worth retrying.
  */
 bool disk_is_full(int error);
-bool disk_is_lack(int error);
+bool disk_is_exhausted(int error);
 
 /*
  * A test can install a hook that runs before each call and makes it fail by

@@ -6,7 +6,7 @@
 #include <sys/uio.h>
 
 ssize_t
-disk_read_now(int fd, void *data, size_t len, uint64_t offset)
+disk_read_cached(int fd, void *data, size_t len, uint64_t offset)
 {
 	struct iovec iov = {.iov_base = data, .iov_len = len};
 	ssize_t n;
@@ -24,7 +24,7 @@ disk_read_now(int fd, void *data, size_t len, uint64_t offset)
 }
 
 int
-disk_push(int fd, uint64_t offset, uint64_t len)
+disk_start_writeback(int fd, uint64_t offset, uint64_t len)
 {
 	return (sync_file_range(fd, (off_t)offset, (off_t)len,
 	    SYNC_FILE_RANGE_WRITE));

@@ -19,7 +19,7 @@ unsigned hash_bytes(const void *data, size_t len);
 		(hash) = hash_bytes((data), (len)); \
 	} while (0)
 #define HASH_NONFATAL_OOM 1
-#define uthash_nonfatal_oom(elt) ((elt)->lost = true)
+#define uthash_nonfatal_oom(elt) ((elt)->add_failed = true)
 #include <uthash.h>
 
 #endif

@@ -266,7 +266,7 @@ open_file(const char *dir, const char *name, int flags)
 struct manifest *
 manifest_open(const char *dir)
 {
-	struct manifest *m = open_file(dir, NAME_MANIFEST, O_RDWR);
+	struct manifest *m = open_file(dir, FILENAME_MANIFEST, O_RDWR);
 	uint32_t first = 0;
 
 	while (m != NULL && read_block(m, first) == 0) {
@@ -281,14 +281,14 @@ manifest_open(const char *dir)
 struct manifest *
 manifest_create(const char *dir, bool limbo)
 {
-	const char *temporary = NAME_MANIFEST NAME_TEMPORARY;
+	const char *temporary = FILENAME_MANIFEST FILENAME_TEMPORARY;
 	struct manifest *m =
 	    open_file(dir, temporary, O_RDWR | O_CREAT | O_TRUNC);
 
 	if (m == NULL)
 		return (NULL);
 	m->header.limbo = limbo;
-	if (grow(m) == 0 && disk_rename(dir, temporary, NAME_MANIFEST) == 0)
+	if (grow(m) == 0 && disk_rename(dir, temporary, FILENAME_MANIFEST) == 0)
 		return (m);
 	manifest_close(m);
 	return (NULL);

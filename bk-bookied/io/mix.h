@@ -2,8 +2,8 @@
  * mix.h - a fast keyed hash for ledger and entry ids, and the checksum that
  * entry logs, index files and the manifest use.
  */
-#ifndef BOOKIE_MIX_H
-#define BOOKIE_MIX_H
+#ifndef BOOKIE_KEYED_HASH_H
+#define BOOKIE_KEYED_HASH_H
 
 #include <isa-l/crc.h>
 #include <stddef.h>
@@ -13,14 +13,14 @@
  * In-memory tables use a random key, so that clients cannot choose ids that
  * collide.
  */
-struct mix_key {
+struct hash_key {
 	uint64_t a;
 	uint64_t b;
 };
 
 /* Multiply x by y, and fold the 128-bit product into 64 bits. */
 static inline uint64_t
-mix_fold(uint64_t x, uint64_t y)
+fold_multiply(uint64_t x, uint64_t y)
 {
 	__extension__ unsigned __int128 product = x;
 
@@ -29,15 +29,16 @@ mix_fold(uint64_t x, uint64_t y)
 }
 
 static inline uint64_t
-mix_one(const struct mix_key *key, uint64_t x)
+keyed_hash(const struct hash_key *key, uint64_t x)
 {
-	return (mix_fold(mix_fold(x ^ key->a, key->b), key->a | 1));
+	return (fold_multiply(fold_multiply(x ^ key->a, key->b), key->a | 1));
 }
 
 static inline uint64_t
-mix_two(const struct mix_key *key, uint64_t x, uint64_t y)
+keyed_hash2(const struct hash_key *key, uint64_t x, uint64_t y)
 {
-	return (mix_fold(mix_fold(x ^ key->a, key->b) ^ y, key->a | 1));
+	return (
+	    fold_multiply(fold_multiply(x ^ key->a, key->b) ^ y, key->a | 1));
 }
 
 /* Continue a CRC32C from seed. len must fit in an int. */

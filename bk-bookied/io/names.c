@@ -8,7 +8,7 @@
 #include <string.h>
 
 void
-name_log(char name[NAME_SIZE], uint32_t number)
+filename_log(char name[NAME_SIZE], uint32_t number)
 {
 	(void)snprintf(name, NAME_SIZE, "%08" PRIx32 ".log", number);
 }
@@ -21,10 +21,10 @@ name_index(char name[NAME_SIZE], uint32_t low, uint32_t high)
 }
 
 void
-name_temporary(char temporary[NAME_SIZE], const char *name)
+filename_temporary(char temporary[NAME_SIZE], const char *name)
 {
 	(void)strlcpy(temporary, name, NAME_SIZE);
-	(void)strlcat(temporary, NAME_TEMPORARY, NAME_SIZE);
+	(void)strlcat(temporary, FILENAME_TEMPORARY, NAME_SIZE);
 }
 
 /*
@@ -32,7 +32,7 @@ name_temporary(char temporary[NAME_SIZE], const char *name)
  * formatting the result again and comparing.
  */
 static uint32_t
-digits(const char *s)
+parse_number(const char *s)
 {
 	char copy[9];
 
@@ -41,34 +41,34 @@ digits(const char *s)
 }
 
 bool
-name_is_log(const char *name, uint32_t *number)
+filename_is_log(const char *name, uint32_t *number)
 {
 	char same[NAME_SIZE];
 
-	*number = digits(name);
-	name_log(same, *number);
+	*number = parse_number(name);
+	filename_log(same, *number);
 	return (strcmp(name, same) == 0);
 }
 
 bool
-name_is_index(const char *name, uint32_t *low, uint32_t *high)
+filename_is_index(const char *name, uint32_t *low, uint32_t *high)
 {
 	char same[NAME_SIZE];
 
 	if (strlen(name) < 17)
 		return (false);
-	*low = digits(name);
-	*high = digits(name + 9);
+	*low = parse_number(name);
+	*high = parse_number(name + 9);
 	name_index(same, *low, *high);
 	return (strcmp(name, same) == 0 && *low <= *high);
 }
 
 bool
-name_is_temporary(const char *name)
+filename_is_temporary(const char *name)
 {
 	size_t len = strlen(name);
-	size_t suffix = strlen(NAME_TEMPORARY);
+	size_t suffix = strlen(FILENAME_TEMPORARY);
 
-	return (
-	    len > suffix && strcmp(name + len - suffix, NAME_TEMPORARY) == 0);
+	return (len > suffix &&
+	    strcmp(name + len - suffix, FILENAME_TEMPORARY) == 0);
 }

@@ -3,33 +3,33 @@
  * bk-disk(5). A file is written under a temporary name and renamed once it is
  * durable.
  */
-#ifndef BOOKIE_NAMES_H
-#define BOOKIE_NAMES_H
+#ifndef BOOKIE_FILENAMES_H
+#define BOOKIE_FILENAMES_H
 
 #include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #define NAME_SIZE 32
-#define NAME_LOCK "LOCK"
-#define NAME_BALLAST "ballast"
-#define NAME_MANIFEST "MANIFEST"
-#define NAME_BAD ".bad"
-#define NAME_TEMPORARY ".new"
+#define FILENAME_LOCK "LOCK"
+#define FILENAME_BALLAST "ballast"
+#define FILENAME_MANIFEST "MANIFEST"
+#define FILENAME_BAD ".bad"
+#define FILENAME_TEMPORARY ".new"
 
 /* Format the name of an entry log, such as "0000002a.log". */
-void name_log(char name[NAME_SIZE], uint32_t number);
+void filename_log(char name[NAME_SIZE], uint32_t number);
 /*
  * Format the name of the index of logs low to high, such as
  * "00000001-0000002a.index".
  */
 void name_index(char name[NAME_SIZE], uint32_t low, uint32_t high);
 /* Append FILENAME_TEMPORARY to name. */
-void name_temporary(char temporary[NAME_SIZE], const char *name);
+void filename_temporary(char temporary[NAME_SIZE], const char *name);
 
 /* Return whether name has the given form, and extract its log numbers. */
-bool name_is_log(const char *name, uint32_t *number);
-bool name_is_index(const char *name, uint32_t *low, uint32_t *high);
-bool name_is_temporary(const char *name);
+bool filename_is_log(const char *name, uint32_t *number);
+bool filename_is_index(const char *name, uint32_t *low, uint32_t *high);
+bool filename_is_temporary(const char *name);
 
 #endif

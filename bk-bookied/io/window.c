@@ -36,7 +36,7 @@ window_open(struct window *w, int fd, uint64_t size)
 }
 
 static void
-note_bad(struct window *w, uint64_t offset)
+mark_unreadable(struct window *w, uint64_t offset)
 {
 	if (!w->unreadable)
 		w->bad_offset = offset;
@@ -45,7 +45,7 @@ note_bad(struct window *w, uint64_t offset)
 
 /* Read one block at a time, and substitute zeros for blocks that fail. */
 static void
-read_around(struct window *w, uint64_t offset, size_t len)
+read_blockwise(struct window *w, uint64_t offset, size_t len)
 {
 	size_t at;
 
@@ -56,7 +56,7 @@ read_around(struct window *w, uint64_t offset, size_t len)
 		    (ssize_t)n)
 			continue;
 		memset(w->bytes + at, 0, n);
-		note_bad(w, offset + at);
+		mark_unreadable(w, offset + at);
 	}
 }
 
@@ -67,7 +67,7 @@ refill(struct window *w, uint64_t offset)
 	size_t len = left < w->cap ? (size_t)left : w->cap;
 
 	if (disk_read(w->fd, w->bytes, len, offset) != (ssize_t)len)
-		read_around(w, offset, len);
+		read_blockwise(w, offset, len);
 	w->start = offset;
 	w->len = len;
 }

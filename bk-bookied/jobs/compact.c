@@ -26,7 +26,7 @@
 
 /* An input log and the read position in it. */
 struct source {
-	struct log_use use;
+	struct log_handle use;
 	uint32_t number;
 	bool is_used; /* The handle must be released. */
 	bool is_bad;
@@ -43,7 +43,7 @@ struct pending {
 	struct extent_item *items;
 	size_t n, cap;
 	size_t bytes;
-	struct loaded **extents;
+	struct loaded_extent **extents;
 	size_t nextents, extents_cap;
 };
 
@@ -65,9 +65,9 @@ struct compact {
  * if errno shows a lack of memory or descriptors.
  */
 static int
-set_aside(struct compact *c, struct source *s)
+exclude_log(struct compact *c, struct source *s)
 {
-	if (disk_is_lack(errno))
+	if (disk_is_exhausted(errno))
 		return (-1);
 	bk_log(BK_LOG_ERROR,
 	    "entry log %08" PRIx32 ": offset %" PRIu32 ": %s; the file is "
@@ -109,7 +109,7 @@ source_peek(struct compact *c, struct source *s)
 	    &s->next);
 
 	if (r == -1)
-		return (set_aside(c, s));
+		return (exclude_log(c, s));
 	s->at_end = r == 0;
 	return (0);
 }
@@ -117,9 +117,9 @@ source_peek(struct compact *c, struct source *s)
 static int
 source_open(struct compact *c, struct source *s, uint32_t number)
 {
-	*s = (struct source){.number = number, .offset = ENTRYLOG_HEAD};
-	if (logs_use(c->config.logs, number, true, &s->use) == -1)
-		return (set_aside(c, s));
+	*s = (struct source){.number = number, .offset = ENTRYLOG_HEADER};
+	if (logs_acquire(c->config.logs, number, true, &s->use) == -1)
+		return (exclude_log(c, s));
 	s->is_used = true;
 	return (source_peek(c, s));
 }
@@ -135,7 +135,7 @@ least_source(struct compact *c)
 		s = &c->sources[i];
 		if (!s->at_end &&
 		    (least == NULL ||
-			record_compare(&s->next, &least->next) < 0))
+			index_entry_compare(&s->next, &least->next) < 0))
 			least = s;
 	}
 	return (least);
@@ -162,47 +162,48 @@ is_newer(const struct record *a, const struct record *b)
 static int
 find_newer(struct compact *c, const struct record *r)
 {
-	const struct gone *gone = gone_find(c->config.gone, r->ledger_id);
+	const struct tombstone *tombstone =
+	    tombstones_find(c->config.tombstones, r->ledger_id);
 	struct records *newer = &c->newer;
 	struct index_damage damage;
-	bool lives = false;
+	bool is_live = false;
 	size_t kept = 0;
 
 	newer->n = 0;
-	if (gone != NULL && r->log < gone->floor)
+	if (tombstone != NULL && r->log < tombstone->min_log)
 		return (0);
 	if (fileset_find(c->config.set, r->ledger_id, r->first, r->last, r->log,
 		true, newer, &damage) == -1) {
-		if (!disk_is_lack(errno))
+		if (!disk_is_exhausted(errno))
 			note_damage(c, &damage);
 		return (-1);
 	}
 	for (size_t i = 0; i < newer->n; i++) {
 		if (is_same(&newer->items[i], r))
-			lives = true;
+			is_live = true;
 		else if (is_newer(&newer->items[i], r))
 			newer->items[kept++] = newer->items[i];
 	}
 	newer->n = kept;
-	return (lives);
+	return (is_live);
 }
 
 /* Remove from items the entries that the newer extent also contains. */
 static int
-drop_had(struct compact *c, const struct record *newer,
+drop_superseded(struct compact *c, const struct record *newer,
     struct extent_item *items, size_t *n)
 {
-	struct loaded *x;
+	struct loaded_extent *x;
 	size_t kept = 0;
 
 	if (lookup_load(c->config.logs, newer, true, &x) == -1)
 		/* An unreadable or missing extent supersedes nothing. */
-		return (disk_is_lack(errno) ? -1 : 0);
+		return (disk_is_exhausted(errno) ? -1 : 0);
 	for (size_t i = 0; i < *n; i++)
 		if (extent_find(x->bytes, items[i].entry_id).data == NULL)
 			items[kept++] = items[i];
 	*n = kept;
-	loaded_unref(x);
+	loaded_extent_unref(x);
 	return (0);
 }
 
@@ -212,26 +213,26 @@ static int
 write_pending(struct compact *c)
 {
 	struct pending *p = &c->pending;
-	struct record record;
+	struct record location;
 	size_t n, size;
 
 	for (size_t i = 0; i < p->n; i += n) {
 		n = extent_fit(p->items + i, p->n - i, &size);
-		record = (struct record){.ledger_id = p->ledger_id};
-		if (entrylog_extent(c->log, p->items + i, n, size, &record) ==
+		location = (struct record){.ledger_id = p->ledger_id};
+		if (entrylog_extent(c->log, p->items + i, n, size, &location) ==
 			-1 ||
-		    records_add(&c->written, &record) == -1)
+		    index_entries_add(&c->written, &location) == -1)
 			return (-1);
 	}
 	for (size_t i = 0; i < p->nextents; i++)
-		loaded_unref(p->extents[i]);
+		loaded_extent_unref(p->extents[i]);
 	p->n = p->nextents = 0;
 	p->bytes = 0;
 	return (0);
 }
 
 static int
-pending_room(struct pending *p, size_t n)
+pending_reserve(struct pending *p, size_t n)
 {
 	if (BK_ARRAY_RESERVE(p->items, p->cap, p->n + n) == -1)
 		return (-1);
@@ -240,12 +241,12 @@ pending_room(struct pending *p, size_t n)
 
 /* Return whether x fits in the pending extent, with ids still ascending. */
 static bool
-joins(const struct pending *p, const struct loaded *x)
+fits_pending(const struct pending *p, const struct loaded_extent *x)
 {
 	return (p->n == 0 ||
-	    (p->ledger_id == x->record.ledger_id &&
-		p->items[p->n - 1].entry_id < x->record.first &&
-		p->bytes + x->record.length <= EXTENT_MAX));
+	    (p->ledger_id == x->location.ledger_id &&
+		p->items[p->n - 1].entry_id < x->location.first &&
+		p->bytes + x->location.length <= EXTENT_MAX));
 }
 
 /*
@@ -253,52 +254,52 @@ joins(const struct pending *p, const struct loaded *x)
  * to x.
  */
 static int
-add_living(struct compact *c, struct loaded *x)
+add_live_entries(struct compact *c, struct loaded_extent *x)
 {
 	struct pending *p = &c->pending;
 	struct extent_item *items;
-	size_t n = x->record.count;
+	size_t n = x->location.count;
 
-	if ((!joins(p, x) && write_pending(c) == -1) ||
-	    pending_room(p, n) == -1) {
-		loaded_unref(x);
+	if ((!fits_pending(p, x) && write_pending(c) == -1) ||
+	    pending_reserve(p, n) == -1) {
+		loaded_extent_unref(x);
 		return (-1);
 	}
 	items = p->items + p->n;
-	for (uint32_t i = 0; i < x->record.count; i++)
+	for (uint32_t i = 0; i < x->location.count; i++)
 		items[i] = extent_item(x->bytes, i);
 	p->extents[p->nextents++] = x;
 	for (size_t i = 0; n > 0 && i < c->newer.n; i++)
-		if (drop_had(c, &c->newer.items[i], items, &n) == -1)
+		if (drop_superseded(c, &c->newer.items[i], items, &n) == -1)
 			return (-1);
 	if (n == 0) {
 		/* Free it now: a log may hold many superseded extents. */
-		loaded_unref(p->extents[--p->nextents]);
+		loaded_extent_unref(p->extents[--p->nextents]);
 		return (0);
 	}
-	p->ledger_id = x->record.ledger_id;
+	p->ledger_id = x->location.ledger_id;
 	p->n += n;
-	p->bytes += x->record.length;
+	p->bytes += x->location.length;
 	return (0);
 }
 
 static int
 copy_extent(struct compact *c, struct source *s)
 {
-	struct loaded *x;
-	int lives;
+	struct loaded_extent *x;
+	int is_live;
 
-	lives = find_newer(c, &s->next);
-	if (lives == -1)
-		return (set_aside(c, s));
+	is_live = find_newer(c, &s->next);
+	if (is_live == -1)
+		return (exclude_log(c, s));
 	/* Verify even a dead extent's header, which locates the next extent. */
-	if ((lives ? lookup_load(c->config.logs, &s->next, true, &x) :
-		     lookup_load_table(c->config.logs, &s->next, &x)) == -1)
-		return (set_aside(c, s));
+	if ((is_live ? lookup_load(c->config.logs, &s->next, true, &x) :
+		       lookup_load_table(c->config.logs, &s->next, &x)) == -1)
+		return (exclude_log(c, s));
 	c->read += x->bytes.len;
-	if (!lives)
-		loaded_unref(x);
-	else if (add_living(c, x) == -1)
+	if (!is_live)
+		loaded_extent_unref(x);
+	else if (add_live_entries(c, x) == -1)
 		return (-1);
 	s->offset += s->next.length;
 	return (source_peek(c, s));
@@ -316,7 +317,7 @@ is_replaced(const struct compact *c, uint32_t log)
 }
 
 static int
-take_breath(struct compact *c)
+check_pause(struct compact *c)
 {
 	if (c->config.pause(c->config.arg))
 		return (0);
@@ -351,7 +352,7 @@ copy_states(struct compact *c, struct index_writer *w)
 	while (walk != NULL && (r = walk_state(walk, &state, &encoded)) == 1) {
 		if ((is_replaced(c, state.log) &&
 			copy_state(c, w, encoded) == -1) ||
-		    (++n % PAUSE_EVERY == 0 && take_breath(c) == -1)) {
+		    (++n % PAUSE_EVERY == 0 && check_pause(c) == -1)) {
 			r = -1;
 			break;
 		}
@@ -363,20 +364,20 @@ copy_states(struct compact *c, struct index_writer *w)
 /* Finishing the output files. */
 
 static int
-by_record(const void *a, const void *b)
+by_index_order(const void *a, const void *b)
 {
-	return (record_compare(a, b));
+	return (index_entry_compare(a, b));
 }
 
 static int
-put_records(struct compact *c, struct index_writer *w)
+write_index_entries(struct compact *c, struct index_writer *w)
 {
 	struct records *r = &c->written;
 
 	if (r->n > 0)
-		qsort(r->items, r->n, sizeof(*r->items), by_record);
+		qsort(r->items, r->n, sizeof(*r->items), by_index_order);
 	for (size_t i = 0; i < r->n; i++)
-		if (index_writer_record(w, &r->items[i]) == -1)
+		if (index_writer_entry(w, &r->items[i]) == -1)
 			return (-1);
 	for (size_t i = 0; i < c->result.nreplaced; i++)
 		if (index_writer_replaced(w, c->result.replaced[i]) == -1)
@@ -388,7 +389,7 @@ put_records(struct compact *c, struct index_writer *w)
 static int
 finish_files(struct compact *c, struct index_writer *w)
 {
-	struct entrylog_end end = {.replaced = c->result.replaced,
+	struct entrylog_trailer end = {.replaced = c->result.replaced,
 	    .nreplaced = c->result.nreplaced};
 	int r;
 
@@ -424,7 +425,7 @@ finish(struct compact *c)
 	    c->written.n);
 	if (w == NULL)
 		return (-1);
-	if (copy_states(c, w) == 0 && put_records(c, w) == 0)
+	if (copy_states(c, w) == 0 && write_index_entries(c, w) == 0)
 		return (finish_files(c, w));
 	index_writer_abort(w);
 	return (-1);
@@ -464,7 +465,7 @@ compact_step(struct compact *c, uint64_t *bytes)
 	c->read = 0;
 	*bytes = 0;
 	while ((s = least_source(c)) != NULL && *bytes < limit) {
-		if (copy_extent(c, s) == -1 || take_breath(c) == -1)
+		if (copy_extent(c, s) == -1 || check_pause(c) == -1)
 			return (-1);
 		*bytes = c->read + entrylog_bytes(c->log) - before;
 	}
@@ -489,9 +490,9 @@ compact_free(struct compact *c)
 		return;
 	for (size_t i = 0; i < c->config.nold; i++)
 		if (c->sources[i].is_used)
-			logs_done(c->config.logs, &c->sources[i].use);
+			logs_release(c->config.logs, &c->sources[i].use);
 	for (size_t i = 0; i < c->pending.nextents; i++)
-		loaded_unref(c->pending.extents[i]);
+		loaded_extent_unref(c->pending.extents[i]);
 	entrylog_abort(c->log);
 	index_unref(c->result.index);
 	free(c->pending.items);

@@ -15,7 +15,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
-#include "bk-bookied/table/gone.h"
+#include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,7 +29,7 @@ struct compact;
 struct compact_config {
 	const struct fileset *set;
 	struct logs *logs;
-	const struct gone_table *gone;
+	const struct tombstones *tombstones;
 	const uint32_t *old; /* Input logs, in ascending order. */
 	size_t nold;
 	const char *dir; /* Directory for the new log. */

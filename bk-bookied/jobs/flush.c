@@ -51,15 +51,15 @@ gather(struct flush *f, const struct memtable_item *items, size_t n)
 static int
 write_ledger(struct flush *f, int64_t ledger_id)
 {
-	struct record record;
+	struct record location;
 	size_t n, size;
 
 	for (size_t i = 0; i < f->nitems; i += n) {
 		n = extent_fit(f->items + i, f->nitems - i, &size);
-		record = (struct record){.ledger_id = ledger_id};
-		if (entrylog_extent(f->log, f->items + i, n, size, &record) ==
+		location = (struct record){.ledger_id = ledger_id};
+		if (entrylog_extent(f->log, f->items + i, n, size, &location) ==
 			-1 ||
-		    index_writer_record(f->index, &record) == -1)
+		    index_writer_entry(f->index, &location) == -1)
 			return (-1);
 	}
 	return (0);
@@ -110,7 +110,7 @@ static int
 finish(struct flush *f, const char *dir, uint64_t position,
     struct flushed *flushed)
 {
-	struct entrylog_end end = {.position = position};
+	struct entrylog_trailer end = {.position = position};
 	int r;
 
 	r = entrylog_finish(f->log, &end, &flushed->log_bytes);

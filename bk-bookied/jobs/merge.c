@@ -20,7 +20,7 @@ struct merging {
 };
 
 static int
-take_breath(struct merging *g)
+check_pause(struct merging *g)
 {
 	if (++g->since_pause < PAUSE_EVERY)
 		return (0);
@@ -42,28 +42,29 @@ is_covered(const struct merging *g, const struct record *r)
 }
 
 static int
-put_record(struct merging *g, const struct record *r)
+write_if_live(struct merging *g, const struct record *r)
 {
-	const struct gone *gone = gone_find(g->m->gone, r->ledger_id);
+	const struct tombstone *tombstone =
+	    tombstones_find(g->m->tombstones, r->ledger_id);
 
-	if ((gone != NULL && r->log < gone->floor) || is_covered(g, r) ||
-	    logs_is_replaced(g->m->logs, r->log))
+	if ((tombstone != NULL && r->log < tombstone->min_log) ||
+	    is_covered(g, r) || logs_is_replaced(g->m->logs, r->log))
 		return (0);
-	if (record_is_dense(r) &&
+	if (index_entry_is_dense(r) &&
 	    (g->cover.ledger_id != r->ledger_id || g->cover.last <= r->last))
 		g->cover = *r;
-	return (index_writer_record(g->out, r));
+	return (index_writer_entry(g->out, r));
 }
 
 static int
-merge_records(struct merging *g)
+merge_entries(struct merging *g)
 {
 	struct walk *w = walk_new(g->m->files, g->m->n, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (w != NULL && (r = walk_record(w, &record)) == 1)
-		if (put_record(g, &record) == -1 || take_breath(g) == -1) {
+	while (w != NULL && (r = walk_entry(w, &location)) == 1)
+		if (write_if_live(g, &location) == -1 || check_pause(g) == -1) {
 			r = -1;
 			break;
 		}
@@ -76,14 +77,14 @@ merge_records(struct merging *g)
  * and its fence, if any, has expired.
  */
 static bool
-is_over(const struct merging *g, const struct ledger_state *state)
+is_expired(const struct merging *g, const struct ledger_state *state)
 {
-	const struct gone *gone;
+	const struct tombstone *tombstone;
 
-	if (!g->m->is_oldest || !state->gone)
+	if (!g->m->is_oldest || !state->deleted)
 		return (false);
-	gone = gone_find(g->m->gone, state->ledger_id);
-	return (gone != NULL && gone->is_over);
+	tombstone = tombstones_find(g->m->tombstones, state->ledger_id);
+	return (tombstone != NULL && tombstone->is_expired);
 }
 
 static int
@@ -95,9 +96,9 @@ merge_states(struct merging *g)
 	int r = -1;
 
 	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
-		if ((!is_over(g, &state) &&
+		if ((!is_expired(g, &state) &&
 			index_writer_state(g->out, encoded) == -1) ||
-		    take_breath(g) == -1) {
+		    check_pause(g) == -1) {
 			r = -1;
 			break;
 		}
@@ -148,7 +149,7 @@ merge_files(const struct merge *m, bool (*pause)(void *arg), void *arg)
 	g.out = open_writer(m);
 	if (g.out == NULL)
 		return (NULL);
-	if (merge_records(&g) == 0 && merge_states(&g) == 0 &&
+	if (merge_entries(&g) == 0 && merge_states(&g) == 0 &&
 	    merge_replaced(&g) == 0)
 		return (index_writer_finish(g.out));
 	index_writer_abort(g.out);

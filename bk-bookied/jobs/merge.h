@@ -8,7 +8,7 @@
 
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/files/logs.h"
-#include "bk-bookied/table/gone.h"
+#include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
 
@@ -17,7 +17,7 @@ struct merge {
 	size_t n;
 	const char *dir; /* Directory for the new file. */
 	struct logs *logs;
-	const struct gone_table *gone;
+	const struct tombstones *tombstones;
 	bool is_oldest; /* The inputs include the oldest index file. */
 };
 

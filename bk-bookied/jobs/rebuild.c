@@ -14,40 +14,40 @@
 #include <stdlib.h>
 
 /* The location of an encoded state in rebuild.states. */
-struct kept {
+struct state_ref {
 	int64_t ledger_id;
 	size_t at, len;
 };
 
 struct rebuild {
-	struct records records;
+	struct records locations;
 	struct bk_buf states; /* The encoded states, concatenated. */
-	struct bk_buf kept;   /* One struct state_ref per state. */
+	struct bk_buf refs;   /* One struct state_ref per state. */
 	uint32_t replaced[ENTRYLOG_REPLACED];
 	size_t nreplaced;
 };
 
 static bool
-take_extent(void *arg, const struct record *record)
+on_extent(void *arg, const struct record *location)
 {
 	struct rebuild *r = arg;
 
-	return (records_add(&r->records, record) == 0);
+	return (index_entries_add(&r->locations, location) == 0);
 }
 
 static bool
-take_state(void *arg, struct bk_bytes encoded)
+on_state(void *arg, struct bk_bytes encoded)
 {
 	struct rebuild *r = arg;
-	struct kept kept = {(int64_t)bk_be64_get(encoded.data),
+	struct state_ref ref = {(int64_t)bk_be64_get(encoded.data),
 	    bk_buf_len(&r->states), encoded.len};
 
 	return (bk_buf_put(&r->states, encoded.data, encoded.len) == 0 &&
-	    bk_buf_put(&r->kept, &kept, sizeof(kept)) == 0);
+	    bk_buf_put(&r->refs, &ref, sizeof(ref)) == 0);
 }
 
 static bool
-take_replaced(void *arg, uint32_t log)
+on_replaced(void *arg, uint32_t log)
 {
 	struct rebuild *r = arg;
 
@@ -58,9 +58,9 @@ take_replaced(void *arg, uint32_t log)
 }
 
 static int
-by_record(const void *a, const void *b)
+by_index_order(const void *a, const void *b)
 {
-	return (record_compare(a, b));
+	return (index_entry_compare(a, b));
 }
 
 /*
@@ -68,22 +68,22 @@ by_record(const void *a, const void *b)
  * ledger.
  */
 static bool
-doubt_all(struct rebuild *r, uint32_t number)
+add_limbo_state(struct rebuild *r, uint32_t number)
 {
 	struct ledger_state all = {.ledger_id = STATE_ALL,
 	    .log = number,
-	    .doubt = true};
-	uint8_t encoded[STATE_HEAD];
+	    .limbo = true};
+	uint8_t encoded[STATE_HEADER];
 
 	state_encode(&all, encoded);
-	return (take_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
+	return (on_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
 }
 
 /* Sort states as a flush does, by unsigned ledger id. */
 static int
 by_ledger(const void *a, const void *b)
 {
-	const struct kept *x = a, *y = b;
+	const struct state_ref *x = a, *y = b;
 
 	if (x->ledger_id == y->ledger_id)
 		return (x->at < y->at ? -1 : x->at > y->at);
@@ -91,23 +91,24 @@ by_ledger(const void *a, const void *b)
 }
 
 static int
-put_all(struct rebuild *r, struct index_writer *w)
+write_items(struct rebuild *r, struct index_writer *w)
 {
-	struct kept *kept = (struct kept *)(void *)bk_buf_head(&r->kept);
-	size_t n = bk_buf_len(&r->kept) / sizeof(*kept);
+	struct state_ref *refs =
+	    (struct state_ref *)(void *)bk_buf_head(&r->refs);
+	size_t n = bk_buf_len(&r->refs) / sizeof(*refs);
 	struct bk_bytes state;
 
-	if (r->records.n > 0)
-		qsort(r->records.items, r->records.n, sizeof(struct record),
-		    by_record);
-	for (size_t i = 0; i < r->records.n; i++)
-		if (index_writer_record(w, &r->records.items[i]) == -1)
+	if (r->locations.n > 0)
+		qsort(r->locations.items, r->locations.n, sizeof(struct record),
+		    by_index_order);
+	for (size_t i = 0; i < r->locations.n; i++)
+		if (index_writer_entry(w, &r->locations.items[i]) == -1)
 			return (-1);
 	if (n > 0)
-		qsort(kept, n, sizeof(*kept), by_ledger);
+		qsort(refs, n, sizeof(*refs), by_ledger);
 	for (size_t i = 0; i < n; i++) {
-		state.data = bk_buf_head(&r->states) + kept[i].at;
-		state.len = kept[i].len;
+		state.data = bk_buf_head(&r->states) + refs[i].at;
+		state.len = refs[i].len;
 		if (index_writer_state(w, state) == -1)
 			return (-1);
 	}
@@ -123,10 +124,10 @@ write_index(struct rebuild *r, const char *dir, uint32_t number,
 {
 	struct index_writer *w;
 
-	w = index_writer_new(dir, number, number, 0, position, r->records.n);
+	w = index_writer_new(dir, number, number, 0, position, r->locations.n);
 	if (w == NULL)
 		return (NULL);
-	if (put_all(r, w) == 0)
+	if (write_items(r, w) == 0)
 		return (index_writer_finish(w));
 	index_writer_abort(w);
 	return (NULL);
@@ -137,9 +138,9 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
     void *arg)
 {
 	struct rebuild r = {0};
-	struct entrylog_scan what = {.extent = take_extent,
-	    .state = take_state,
-	    .replaced = take_replaced,
+	struct entrylog_scan what = {.extent = on_extent,
+	    .state = on_state,
+	    .replaced = on_replaced,
 	    .arg = &r};
 	struct index *ix = NULL;
 	char name[NAME_SIZE];
@@ -153,7 +154,7 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 		    "the file is kept, and all ledgers are in limbo "
 		    "until 'bk-ledger replicate' has repaired them",
 		    dir, number, what.offset);
-		if (damaged(arg) == -1 || !doubt_all(&r, number))
+		if (damaged(arg) == -1 || !add_limbo_state(&r, number))
 			goto out;
 	}
 	ix = write_index(&r, dir, number, what.position);
@@ -161,10 +162,10 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 		bk_log(BK_LOG_WARNING,
 		    "%s/%s: the index was missing and has been rebuilt from "
 		    "the entry log (%zu extents)",
-		    dir, name, r.records.n);
+		    dir, name, r.locations.n);
 out:
-	records_fini(&r.records);
+	records_fini(&r.locations);
 	bk_buf_fini(&r.states);
-	bk_buf_fini(&r.kept);
+	bk_buf_fini(&r.refs);
 	return (ix);
 }

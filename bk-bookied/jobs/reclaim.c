@@ -9,7 +9,7 @@ reclaim_logs(const struct usage *u, struct logs *logs, size_t *removed,
 {
 	*removed = 0;
 	for (size_t i = 0; i < u->n; i++) {
-		if (!log_usage_is_over(&u->logs[i]))
+		if (!log_usage_is_unused(&u->logs[i]))
 			continue;
 		if (!pause(arg)) {
 			errno = ECANCELED;

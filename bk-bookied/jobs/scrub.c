@@ -16,14 +16,14 @@
 #include <string.h>
 
 static const char *
-text_of(int error)
+error_text(int error)
 {
 	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
 /* Record a damaged location. If the array is full, widen its last range. */
 static void
-note(struct scrub *s, int64_t low, int64_t high)
+add_damage(struct scrub *s, int64_t low, int64_t high)
 {
 	struct index_damage *last;
 
@@ -42,15 +42,16 @@ note(struct scrub *s, int64_t low, int64_t high)
 /* Checking a log's extents through the index. */
 
 static int
-gather(const struct scrub *s, const struct index *ix, struct records *records)
+collect_extents(const struct scrub *s, const struct index *ix,
+    struct records *locations)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
-		if (record.log == s->log &&
-		    records_add(records, &record) == -1) {
+	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+		if (location.log == s->log &&
+		    index_entries_add(locations, &location) == -1) {
 			r = -1;
 			break;
 		}
@@ -60,20 +61,20 @@ gather(const struct scrub *s, const struct index *ix, struct records *records)
 }
 
 static int
-check_extents(struct scrub *s, const struct records *records, bool *repaired)
+check_extents(struct scrub *s, const struct records *locations, bool *repaired)
 {
 	const struct record *r;
-	struct loaded *x;
+	struct loaded_extent *x;
 
-	for (size_t i = 0; i < records->n; i++) {
+	for (size_t i = 0; i < locations->n; i++) {
 		if (!s->pause(s->arg)) {
 			errno = ECANCELED;
 			return (-1);
 		}
-		r = &records->items[i];
+		r = &locations->items[i];
 		s->bytes += r->length;
 		if (lookup_load(s->logs, r, true, &x) == 0) {
-			loaded_unref(x);
+			loaded_extent_unref(x);
 			continue;
 		}
 		if (errno == ESTALE)
@@ -89,8 +90,8 @@ check_extents(struct scrub *s, const struct records *records, bool *repaired)
 		    "cannot read ledger %" PRId64 " entries %" PRId64 " to "
 		    "%" PRId64 ": %s",
 		    r->log, r->offset, r->ledger_id, r->first, r->last,
-		    text_of(errno));
-		note(s, r->ledger_id, r->ledger_id);
+		    error_text(errno));
+		add_damage(s, r->ledger_id, r->ledger_id);
 	}
 	return (0);
 }
@@ -98,9 +99,9 @@ check_extents(struct scrub *s, const struct records *records, bool *repaired)
 /* Check the indexed extents of a log whose scan failed at offset. Returns 1 if
  * they are all intact or repaired and the scan can resume after them. */
 static int
-by_index(struct scrub *s, uint64_t offset, bool missing)
+scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 {
-	struct records records = {0};
+	struct records locations = {0};
 	uint64_t before = s->ndamaged, resume = offset;
 	bool repaired = false;
 	int r = 0;
@@ -108,14 +109,14 @@ by_index(struct scrub *s, uint64_t offset, bool missing)
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
 		if (index_low(s->set->files[i]) <= s->log &&
 		    index_high(s->set->files[i]) >= s->log)
-			r = gather(s, s->set->files[i], &records);
-	records_sort_by_offset(&records);
+			r = collect_extents(s, s->set->files[i], &locations);
+	index_entries_sort_by_offset(&locations);
 	if (r == 0)
-		r = check_extents(s, &records, &repaired);
-	for (size_t i = 0; repaired && i < records.n; i++)
-		if (records.items[i].offset == resume)
-			resume += records.items[i].length;
-	records_fini(&records);
+		r = check_extents(s, &locations, &repaired);
+	for (size_t i = 0; repaired && i < locations.n; i++)
+		if (locations.items[i].offset == resume)
+			resume += locations.items[i].length;
+	records_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
 	if (resume > offset) {
@@ -131,7 +132,7 @@ by_index(struct scrub *s, uint64_t offset, bool missing)
 		    "scrub: entry log %08" PRIx32 ": damaged at offset "
 		    "%" PRIu64 ", but no live entry is affected",
 		    s->log, offset);
-		note(s, 0, -1);
+		add_damage(s, 0, -1);
 	}
 	return (r);
 }
@@ -140,28 +141,30 @@ static int
 scrub_log(struct scrub *s, uint64_t bytes)
 {
 	struct entrylog_scan scan = {.offset = s->offset};
-	struct log_use use;
+	struct log_handle use;
 	int r, error;
 
 	/* An open descriptor would hide that the file has been deleted. */
 	logs_close_idle(s->logs, s->log);
-	if (logs_use(s->logs, s->log, true, &use) == -1) {
+	if (logs_acquire(s->logs, s->log, true, &use) == -1) {
 		/* The log was compacted or reclaimed in the meantime. */
 		if (errno == ESTALE || !logs_has(s->logs, s->log))
 			return (0);
 		return (lookup_is_damage(errno) ?
-			by_index(s, 0, errno == ENOENT) :
+			scrub_by_index(s, 0, errno == ENOENT) :
 			-1);
 	}
 	r = entrylog_scan_part(use.fd, s->log, &scan, bytes);
 	error = errno;
-	logs_done(s->logs, &use);
+	logs_release(s->logs, &use);
 	s->bytes += scan.offset - s->offset;
 	s->offset = scan.offset;
 	if (r != -1)
 		return (r);
 	errno = error;
-	return (lookup_is_damage(error) ? by_index(s, scan.offset, false) : -1);
+	return (lookup_is_damage(error) ?
+		scrub_by_index(s, scan.offset, false) :
+		-1);
 }
 
 /* Verify an index file's pages, continuing after damaged ones. */
@@ -184,9 +187,9 @@ scrub_index(struct scrub *s, uint64_t bytes)
 		    "%" PRIu64 ": %s; restart the bookie to rebuild the "
 		    "index",
 		    index_low(s->file), index_high(s->file),
-		    (uint64_t)bad * INDEX_PAGE, text_of(errno));
-		index_concerns(s->file, bad, &damage);
-		note(s, damage.low, damage.high);
+		    (uint64_t)bad * INDEX_PAGE, error_text(errno));
+		index_page_ledgers(s->file, bad, &damage);
+		add_damage(s, damage.low, damage.high);
 		page = bad + 1;
 	}
 	s->bytes += (uint64_t)end * INDEX_PAGE - s->offset;

@@ -16,7 +16,7 @@
 struct counting {
 	struct usage *u;
 	const struct fileset *set;
-	const struct gone_table *gone;
+	const struct tombstones *tombstones;
 	size_t last; /* Index of the last match, which is tried first. */
 	bool (*pause)(void *arg);
 	void *arg;
@@ -24,7 +24,7 @@ struct counting {
 };
 
 static int
-take_breath(struct counting *c)
+check_pause(struct counting *c)
 {
 	if (++c->since_pause < PAUSE_EVERY)
 		return (0);
@@ -60,33 +60,34 @@ find(struct counting *c, uint32_t log)
 }
 
 static void
-count_record(struct counting *c, const struct record *record)
+count_extent(struct counting *c, const struct record *location)
 {
-	const struct gone *gone = gone_find(c->gone, record->ledger_id);
-	struct log_usage *log = find(c, record->log);
+	const struct tombstone *tombstone =
+	    tombstones_find(c->tombstones, location->ledger_id);
+	struct log_usage *log = find(c, location->log);
 
-	c->u->records++;
+	c->u->locations++;
 	if (log == NULL || log->is_replaced ||
-	    (gone != NULL && record->log < gone->floor)) {
+	    (tombstone != NULL && location->log < tombstone->min_log)) {
 		c->u->dead++;
 		return;
 	}
 	log->extents++;
-	log->live += record->length;
-	c->u->live += record->length;
+	log->live += location->length;
+	c->u->live += location->length;
 }
 
 static int
 count_file(struct counting *c, const struct index *ix)
 {
 	struct index_cursor *cursor = index_cursor_new(ix, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (
-	    cursor != NULL && (r = index_cursor_record(cursor, &record)) == 1) {
-		count_record(c, &record);
-		if (take_breath(c) == -1) {
+	while (cursor != NULL &&
+	    (r = index_cursor_record(cursor, &location)) == 1) {
+		count_extent(c, &location);
+		if (check_pause(c) == -1) {
 			r = -1;
 			break;
 		}
@@ -111,7 +112,7 @@ count_states(struct counting *c)
 			log->live += encoded.len;
 			c->u->live += encoded.len;
 		}
-		if (take_breath(c) == -1) {
+		if (check_pause(c) == -1) {
 			r = -1;
 			break;
 		}
@@ -125,10 +126,10 @@ count_states(struct counting *c)
  * are preserved logs, which must be neither reclaimed nor compacted.
  */
 static int
-take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
+list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {
 	uint32_t newest = set->n > 0 ? index_high(set->files[0]) : 0;
-	struct log_size *list;
+	struct log_info *list;
 	size_t n;
 
 	*u = (struct usage){0};
@@ -149,16 +150,16 @@ take_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 
 int
 usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
-    const struct gone_table *gone, bool (*pause)(void *arg), void *arg)
+    const struct tombstones *tombstones, bool (*pause)(void *arg), void *arg)
 {
 	struct counting c = {.u = u,
 	    .set = set,
-	    .gone = gone,
+	    .tombstones = tombstones,
 	    .pause = pause,
 	    .arg = arg};
 	int r;
 
-	r = take_logs(u, set, logs);
+	r = list_logs(u, set, logs);
 	for (size_t i = 0; r == 0 && i < set->n; i++)
 		r = count_file(&c, set->files[i]);
 	if (r == 0)

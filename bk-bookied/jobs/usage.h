@@ -6,7 +6,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
-#include "bk-bookied/table/gone.h"
+#include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
 
@@ -22,9 +22,9 @@ struct log_usage {
 struct usage {
 	struct log_usage *logs; /* Sorted by number. */
 	size_t n;
-	uint64_t live;    /* Live bytes in all logs. */
-	uint64_t records; /* Index entries in all files. */
-	uint64_t dead;    /* Index entries of dead extents. */
+	uint64_t live;      /* Live bytes in all logs. */
+	uint64_t locations; /* Index entries in all files. */
+	uint64_t dead;      /* Index entries of dead extents. */
 };
 
 /*
@@ -32,12 +32,12 @@ struct usage {
  * pause is as for merge_files(). Return 0, or -1 with errno set.
  */
 int usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
-    const struct gone_table *gone, bool (*pause)(void *arg), void *arg);
+    const struct tombstones *tombstones, bool (*pause)(void *arg), void *arg);
 void usage_fini(struct usage *u);
 
 /* Return whether the log can be removed. */
 static inline bool
-log_usage_is_over(const struct log_usage *l)
+log_usage_is_unused(const struct log_usage *l)
 {
 	return (l->is_replaced || (l->extents == 0 && !l->is_pinned));
 }

@@ -63,7 +63,7 @@ check_unlisted(struct verify *v, const char *dir)
 		    (status = segment_open(dir, epoch, &s, v->why)) != BK_OK)
 			continue;
 		if (s->version >= SEGMENT_VERSION_LISTED)
-			status = damage(v, v->data[0], NAME_MANIFEST,
+			status = damage(v, v->data[0], FILENAME_MANIFEST,
 			    "the file is missing");
 		segment_free(s);
 	}
@@ -83,7 +83,7 @@ verify_open(struct verify *v, struct manifest **m)
 	if (*m != NULL)
 		return (BK_OK);
 	if (errno != ENOENT)
-		return (read_failed(v, v->data[0], NAME_MANIFEST));
+		return (read_failed(v, v->data[0], FILENAME_MANIFEST));
 	for (size_t i = 0; status == BK_OK && i < v->njournal; i++)
 		status = check_unlisted(v, v->journal[i]);
 	return (status);
@@ -108,7 +108,7 @@ check_segment(struct verify *v, const struct manifest_file *f, const char *dir,
 		status = read_failed(v, dir, name);
 	} else if (f->last_batch != 0) {
 		window_open(&w, s->fd, s->size);
-		if (replay_look(&w, s, f->last_batch, &bytes, &batch) !=
+		if (replay_read_batch(&w, s, f->last_batch, &bytes, &batch) !=
 		    BATCH_VALID)
 			status = mismatch(v, dir, name,
 			    "the last synced batch is missing, so the file is "
@@ -137,7 +137,7 @@ check_content(struct verify *v, const struct manifest_file *f, const char *dir,
 	}
 	if (f->kind == MANIFEST_SEGMENT)
 		return (check_segment(v, f, dir, name));
-	if (entrylog_head(fd, (uint32_t)f->number, &seed) == -1)
+	if (entrylog_read_header(fd, (uint32_t)f->number, &seed) == -1)
 		return (read_failed(v, dir, name));
 	if (seed != f->seed && !f->is_damaged)
 		return (mismatch(v, dir, name,
@@ -149,7 +149,7 @@ void
 verify_name(const struct manifest_file *f, char name[NAME_SIZE])
 {
 	if (f->kind == MANIFEST_LOG)
-		name_log(name, (uint32_t)f->number);
+		filename_log(name, (uint32_t)f->number);
 	else
 		segment_name(f->number, name);
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define MAGIC 0x626b4a31 /* "bkJ1" */
-#define SEALED (BATCH_HEADER - crypto_shorthash_BYTES)
+#define MAC_OFFSET (BATCH_HEADER - crypto_shorthash_BYTES)
 
 static_assert(BATCH_KEY == crypto_shorthash_KEYBYTES, "SipHash's key");
 
@@ -24,7 +24,7 @@ batch_init(struct batch *b, uint8_t *bytes)
 	b->bytes = bytes;
 	b->len = BATCH_HEADER;
 	b->records = 0;
-	b->sum = 0;
+	b->checksum = 0;
 }
 
 uint8_t *
@@ -44,20 +44,20 @@ batch_close_record(struct batch *b, size_t len, uint8_t kind, uint8_t flags)
 	p[9] = flags;
 	bk_be16_put(p + 10, 0);
 	bk_be32_put(p, crc32c(p + 4, BATCH_RECORD - 4 + len, 0));
-	b->sum = crc32c(p, 4, b->sum);
+	b->checksum = crc32c(p, 4, b->checksum);
 	b->records++;
 	b->len += BATCH_RECORD + len;
 }
 
 static void
-seal_of(const uint8_t *header, const uint8_t *key,
-    uint8_t seal[crypto_shorthash_BYTES])
+compute_mac(const uint8_t *header, const uint8_t *key,
+    uint8_t mac[crypto_shorthash_BYTES])
 {
-	(void)crypto_shorthash(seal, header, SEALED, key);
+	(void)crypto_shorthash(mac, header, MAC_OFFSET, key);
 }
 
 size_t
-batch_seal(struct batch *b, const struct batch_place *place)
+batch_seal(struct batch *b, const struct batch_place *location)
 {
 	size_t padded = batch_padded(b->len);
 	uint8_t *p = b->bytes;
@@ -65,42 +65,43 @@ batch_seal(struct batch *b, const struct batch_place *place)
 	memset(p, 0, BATCH_HEADER);
 	bk_be32_put(p, MAGIC);
 	bk_be32_put(p + 4, (uint32_t)b->len);
-	bk_be64_put(p + 8, place->epoch);
-	bk_be64_put(p + 16, place->number);
-	bk_be64_put(p + 24, place->offset);
+	bk_be64_put(p + 8, location->epoch);
+	bk_be64_put(p + 16, location->number);
+	bk_be64_put(p + 24, location->offset);
 	bk_be32_put(p + 32, b->records);
-	bk_be32_put(p + 36, b->sum);
-	seal_of(p, place->key, p + SEALED);
+	bk_be32_put(p + 36, b->checksum);
+	compute_mac(p, location->key, p + MAC_OFFSET);
 	memset(p + b->len, 0, padded - b->len);
 	return (padded);
 }
 
 size_t
-batch_length(const uint8_t *p, const struct batch_place *place)
+batch_length(const uint8_t *p, const struct batch_place *location)
 {
-	uint8_t seal[crypto_shorthash_BYTES];
+	uint8_t mac[crypto_shorthash_BYTES];
 	size_t len = bk_be32_get(p + 4);
 
-	if (bk_be32_get(p) != MAGIC || bk_be64_get(p + 8) != place->epoch ||
-	    bk_be64_get(p + 24) != place->offset)
+	if (bk_be32_get(p) != MAGIC || bk_be64_get(p + 8) != location->epoch ||
+	    bk_be64_get(p + 24) != location->offset)
 		return (0);
 	if (len < BATCH_HEADER || len > BATCH_MAX)
 		return (0);
-	seal_of(p, place->key, seal);
-	return (sodium_memcmp(seal, p + SEALED, sizeof(seal)) == 0 ? len : 0);
+	compute_mac(p, location->key, mac);
+	return (sodium_memcmp(mac, p + MAC_OFFSET, sizeof(mac)) == 0 ? len : 0);
 }
 
 /* Return whether the magic, epoch and offset match, ignoring the MAC. */
 static bool
-looks_like(const uint8_t *p, const struct batch_place *place)
+header_matches(const uint8_t *p, const struct batch_place *location)
 {
-	return (bk_be32_get(p) == MAGIC && bk_be64_get(p + 8) == place->epoch &&
-	    bk_be64_get(p + 24) == place->offset);
+	return (bk_be32_get(p) == MAGIC &&
+	    bk_be64_get(p + 8) == location->epoch &&
+	    bk_be64_get(p + 24) == location->offset);
 }
 
 /* Decode one record. Its checksum is at payload.data[-BATCH_RECORD]. */
 static bool
-take(struct bk_cursor *c, struct batch_record *record)
+decode_record(struct bk_cursor *c, struct batch_record *record)
 {
 	struct bk_bytes head = bk_cursor_bytes(c, BATCH_RECORD);
 
@@ -113,14 +114,15 @@ take(struct bk_cursor *c, struct batch_record *record)
 }
 
 static bool
-records_hold(const uint8_t *bytes, size_t len, uint32_t count, uint32_t sum)
+verify_records(const uint8_t *bytes, size_t len, uint32_t count,
+    uint32_t checksum)
 {
 	struct batch_record record;
 	struct bk_cursor c;
 	uint32_t got = 0;
 
 	bk_cursor_init(&c, bytes + BATCH_HEADER, len - BATCH_HEADER);
-	for (; count > 0 && take(&c, &record); count--) {
+	for (; count > 0 && decode_record(&c, &record); count--) {
 		const uint8_t *head = record.payload.data - BATCH_RECORD;
 		size_t covered = BATCH_RECORD - 4 + record.payload.len;
 
@@ -128,20 +130,21 @@ records_hold(const uint8_t *bytes, size_t len, uint32_t count, uint32_t sum)
 			return (false);
 		got = crc32c(head, 4, got);
 	}
-	return (count == 0 && bk_cursor_done(&c) && got == sum);
+	return (count == 0 && bk_cursor_done(&c) && got == checksum);
 }
 
 enum batch_verdict
-batch_check(const uint8_t *bytes, size_t len, const struct batch_place *place,
-    struct batch_found *found)
+batch_check(const uint8_t *bytes, size_t len,
+    const struct batch_place *location, struct batch_found *found)
 {
-	size_t whole = batch_length(bytes, place);
+	size_t whole = batch_length(bytes, location);
 	uint32_t records = bk_be32_get(bytes + 32);
-	uint32_t sum = bk_be32_get(bytes + 36);
+	uint32_t checksum = bk_be32_get(bytes + 36);
 
 	if (whole == 0)
-		return (looks_like(bytes, place) ? BATCH_TORN : BATCH_NONE);
-	if (whole > len || !records_hold(bytes, whole, records, sum))
+		return (
+		    header_matches(bytes, location) ? BATCH_TORN : BATCH_NONE);
+	if (whole > len || !verify_records(bytes, whole, records, checksum))
 		return (BATCH_TORN);
 	found->number = bk_be64_get(bytes + 16);
 	found->len = whole;
@@ -152,5 +155,5 @@ batch_check(const uint8_t *bytes, size_t len, const struct batch_place *place,
 bool
 batch_next(struct bk_cursor *c, struct batch_record *record)
 {
-	return (bk_cursor_left(c) > 0 && take(c, record));
+	return (bk_cursor_left(c) > 0 && decode_record(c, record));
 }

@@ -56,7 +56,7 @@ struct batch {
 	uint8_t *bytes;
 	size_t len;
 	uint32_t records;
-	uint32_t sum;
+	uint32_t checksum;
 };
 
 static inline size_t
@@ -75,7 +75,7 @@ uint8_t *batch_open_record(struct batch *b, size_t len);
 void batch_close_record(struct batch *b, size_t len, uint8_t kind,
     uint8_t flags);
 /* Fill in the header and padding. Return the number of bytes to write. */
-size_t batch_seal(struct batch *b, const struct batch_place *place);
+size_t batch_seal(struct batch *b, const struct batch_place *location);
 
 enum batch_verdict {
 	BATCH_VALID,
@@ -94,13 +94,13 @@ struct batch_found {
  * bytes. Return 0 unless the header's MAC is valid and its epoch and offset
  * match the given location. The batch number is not checked.
  */
-size_t batch_length(const uint8_t *bytes, const struct batch_place *place);
+size_t batch_length(const uint8_t *bytes, const struct batch_place *location);
 /*
  * Validate the len bytes read from the given location; len must be at least
  * BATCH_HEADER. Set *found if they start with a valid batch.
  */
 enum batch_verdict batch_check(const uint8_t *bytes, size_t len,
-    const struct batch_place *place, struct batch_found *found);
+    const struct batch_place *location, struct batch_found *found);
 
 struct batch_record {
 	uint8_t kind;

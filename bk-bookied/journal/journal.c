@@ -24,7 +24,7 @@
 
 /* Recycle the segments whose records are all durable and checkpointed. */
 static void
-release(struct journal *j)
+release_segments(struct journal *j)
 {
 	uint64_t safe =
 	    j->checkpoint < j->reported ? j->checkpoint : j->reported;
@@ -33,12 +33,12 @@ release(struct journal *j)
 	while ((s = TAILQ_FIRST(&j->live)) != NULL && s != j->current &&
 	    s->last <= safe) {
 		TAILQ_REMOVE(&j->live, s, link);
-		spares_give(j->spares, s);
+		spares_release(j->spares, s);
 	}
 }
 
 static const char *
-what_failed(struct journal *j)
+thread_error(struct journal *j)
 {
 	const char *what = syncer_error(j->syncer);
 
@@ -48,7 +48,7 @@ what_failed(struct journal *j)
 void
 journal_deliver(struct journal *j)
 {
-	const char *what = what_failed(j);
+	const char *what = thread_error(j);
 	uint64_t synced = syncer_synced(j->syncer);
 
 	assert(j->reported <= synced && synced < j->next);
@@ -62,17 +62,17 @@ journal_deliver(struct journal *j)
 	j->full = spares_full(j->spares) || syncer_full(j->syncer);
 	if (synced > j->reported) {
 		j->reported = synced;
-		release(j);
+		release_segments(j);
 		j->events.synced(j->arg, synced);
 	}
 	if (j->refused) {
 		j->refused = false;
-		j->events.room(j->arg);
+		j->events.capacity(j->arg);
 	}
 }
 
 static void
-woken(void *arg)
+on_wakeup(void *arg)
 {
 	journal_deliver(arg);
 }
@@ -97,7 +97,7 @@ journal_checkpoint(struct journal *j, uint64_t position)
 {
 	if (position > j->checkpoint)
 		j->checkpoint = position;
-	release(j);
+	release_segments(j);
 }
 
 uint64_t
@@ -118,9 +118,9 @@ journal_full(const struct journal *j)
 }
 
 void
-journal_times(const struct journal *j, struct bk_hist *times)
+journal_sync_latency(const struct journal *j, struct bk_hist *times)
 {
-	syncer_times(j->syncer, times);
+	syncer_latency(j->syncer, times);
 }
 
 /* Opening and closing. */
@@ -128,7 +128,7 @@ journal_times(const struct journal *j, struct bk_hist *times)
 static _Thread_local char why_text[SEGMENT_WHY];
 
 static enum bk_status
-cannot_start(const struct journal *j)
+startup_error(const struct journal *j)
 {
 	const char *what = NULL;
 
@@ -141,7 +141,7 @@ cannot_start(const struct journal *j)
 
 /* Move the segments that hold no batches to the spares. */
 static void
-give_unused(struct journal *j)
+release_unused(struct journal *j)
 {
 	struct segment *s, *next;
 
@@ -150,14 +150,14 @@ give_unused(struct journal *j)
 		if (s->last != 0)
 			continue;
 		TAILQ_REMOVE(&j->live, s, link);
-		spares_give(j->spares, s);
+		spares_release(j->spares, s);
 	}
 }
 
 /* Choose the next batch number, above any number that may still be on disk. */
 static uint64_t
 first_number(const struct journal *j, const struct journal_config *config,
-    const struct journal_found *found)
+    const struct journal_replay_info *found)
 {
 	uint64_t number = config->checkpoint > found->last ?
 	    config->checkpoint + 1 :
@@ -223,13 +223,13 @@ start(struct journal *j, struct bk_loop *loop,
 	int64_t gap = config->sync_gap > 0 ? config->sync_gap : SYNC_GAP;
 
 	spares_config_init(&spares, j, config);
-	j->wake = bk_wake_new(loop, woken, j);
+	j->wake = bk_wake_new(loop, on_wakeup, j);
 	if (j->wake == NULL)
 		return (-1);
 	j->spares = spares_new(&spares);
 	if (j->spares == NULL || spares_adopt(j->spares, &j->live) == -1)
 		return (-1);
-	give_unused(j);
+	release_unused(j);
 	if (spares_start(j->spares) == -1)
 		return (-1);
 	j->full = spares_full(j->spares);
@@ -254,9 +254,9 @@ journal_free(struct journal *j)
 static enum bk_status
 replay(struct journal *j, const struct journal_config *config, void *arg,
     bool (*each)(void *arg, const struct journal_record *record),
-    struct journal_found *found)
+    struct journal_replay_info *found)
 {
-	struct replay_rules rules = {.checkpoint = config->checkpoint,
+	struct replay_config rules = {.checkpoint = config->checkpoint,
 	    .accept_damage = config->accept_damage,
 	    .each = each,
 	    .arg = arg};
@@ -269,7 +269,7 @@ replay(struct journal *j, const struct journal_config *config, void *arg,
 		status = replay_run(&j->live, &rules, found, why_text);
 	if (status == BK_OK && found->damaged &&
 	    manifest_set_limbo(config->manifest, true) == -1)
-		status = cannot_start(NULL);
+		status = startup_error(NULL);
 	return (status);
 }
 
@@ -277,7 +277,8 @@ enum bk_status
 journal_open(struct bk_loop *loop, const struct journal_config *config,
     const struct journal_events *events, void *arg,
     bool (*each)(void *arg, const struct journal_record *record),
-    struct journal **journal, struct journal_found *found, const char **why)
+    struct journal **journal, struct journal_replay_info *found,
+    const char **why)
 {
 	struct journal *j = calloc(1, sizeof(*j));
 	enum bk_status status;
@@ -285,7 +286,7 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
 	*why = why_text;
 	if (j == NULL || sodium_init() == -1) {
 		free(j);
-		return (cannot_start(NULL));
+		return (startup_error(NULL));
 	}
 	j->events = *events;
 	j->arg = arg;
@@ -296,13 +297,13 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
 		j->next = first_number(j, config, found);
 		j->reported = j->next - 1;
 		if (start(j, loop, config) == -1)
-			status = cannot_start(j);
+			status = startup_error(j);
 	}
 	if (status != BK_OK) {
 		journal_free(j);
 		return (status);
 	}
-	release(j);
+	release_segments(j);
 	*journal = j;
 	return (BK_OK);
 }
@@ -315,10 +316,10 @@ journal_release_replayed(struct journal *j, const char **why)
 	assert(j->current == NULL);
 	while ((s = TAILQ_FIRST(&j->live)) != NULL) {
 		TAILQ_REMOVE(&j->live, s, link);
-		spares_give(j->spares, s);
+		spares_release(j->spares, s);
 	}
 	*why = why_text;
-	return (spares_drain(j->spares) == 0 ? BK_OK : cannot_start(j));
+	return (spares_drain(j->spares) == 0 ? BK_OK : startup_error(j));
 }
 
 /* Empty all segments, so that the next start has nothing to replay. */
@@ -345,7 +346,7 @@ journal_close(struct journal *j)
 	journal_push(j);
 	syncer_stop(j->syncer);
 	spares_stop(j->spares);
-	if (what_failed(j) != NULL || journal_synced(j) + 1 < j->next)
+	if (thread_error(j) != NULL || journal_synced(j) + 1 < j->next)
 		rc = -1;
 	else if (j->checkpoint + 1 >= j->next)
 		rc = empty_segments(j);

@@ -38,7 +38,7 @@ enum journal_kind {
 	JOURNAL_FENCE = 3,  /* Ledger id. */
 	JOURNAL_LAC = 4,    /* An explicit-LAC packet. */
 	JOURNAL_REMOVE = 5, /* Ledger id, then 1 to keep its fence. */
-	JOURNAL_DOUBT = 6,  /* Ledger id, then the limbo flag (1 or 0). */
+	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
 };
 
 /* A replayed record. Its bytes are valid only during the callback. */
@@ -78,10 +78,10 @@ struct journal_events {
 	/* A write or sync failed. No further request may be acknowledged. */
 	void (*failed)(void *arg, const char *what);
 	/* An append that failed with EAGAIN or ENOSPC may now succeed. */
-	void (*room)(void *arg);
+	void (*capacity)(void *arg);
 };
 
-struct journal_found { /* Summary of a replay. */
+struct journal_replay_info { /* Summary of a replay. */
 	uint64_t batches;
 	uint64_t records;
 	uint64_t first; /* Number of the first batch, or 0 if there is none. */
@@ -108,7 +108,8 @@ struct journal_found { /* Summary of a replay. */
 enum bk_status journal_open(struct bk_loop *loop,
     const struct journal_config *config, const struct journal_events *events,
     void *arg, bool (*each)(void *arg, const struct journal_record *record),
-    struct journal **journal, struct journal_found *found, const char **why);
+    struct journal **journal, struct journal_replay_info *found,
+    const char **why);
 /*
  * Sync the pending records, stop the threads and free j, which may be NULL. No
  * events are delivered. If the last checkpoint covers all records, the journal
@@ -134,7 +135,7 @@ uint64_t journal_append(struct journal *j, enum journal_kind kind,
  * Submit the open batch for writing. Call this once at the end of each loop
  * iteration in which records were appended.
  */
-void journal_turn_end(struct journal *j);
+void journal_end_iteration(struct journal *j);
 
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);
@@ -159,6 +160,6 @@ uint64_t journal_live_bytes(const struct journal *j);
 /* Return whether ordinary appends are refused for lack of disk space. */
 bool journal_full(const struct journal *j);
 /* Copy the histogram of sync latencies since startup, in nanoseconds. */
-void journal_times(const struct journal *j, struct bk_hist *times);
+void journal_sync_latency(const struct journal *j, struct bk_hist *times);
 
 #endif

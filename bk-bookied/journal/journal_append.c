@@ -24,7 +24,7 @@
 
 /* Move the segment's end to the block after the open batch. */
 static void
-fix_end(struct journal *j)
+update_segment_end(struct journal *j)
 {
 	const struct slot *slot = j->filling;
 
@@ -38,7 +38,7 @@ push_filling(struct journal *j)
 {
 	struct slot *slot = j->filling;
 
-	fix_end(j);
+	update_segment_end(j);
 	j->filling = NULL;
 	syncer_push(j->syncer, slot);
 }
@@ -55,7 +55,7 @@ take_back(struct journal *j)
 }
 
 static size_t
-room_in_batch(const struct journal *j)
+batch_capacity(const struct journal *j)
 {
 	size_t used;
 
@@ -115,7 +115,7 @@ begin_batch(struct journal *j, bool reserve)
  * Return the free bytes in the current segment after the open batch's records.
  */
 static uint64_t
-room_in_segment(const struct journal *j)
+segment_capacity(const struct journal *j)
 {
 	const struct segment *s = j->current;
 
@@ -129,17 +129,18 @@ room_in_segment(const struct journal *j)
  * len bytes. If not, request more spares.
  */
 static bool
-room_beyond(struct journal *j, size_t len, bool reserve)
+spares_can_hold(struct journal *j, size_t len, bool reserve)
 {
 	size_t nspares, batches;
-	uint64_t room, need;
+	uint64_t capacity, need;
 
-	room = room_in_segment(j) + spares_room(j->spares, reserve, &nspares);
-	batches = (size_t)(room / BATCH_MAX) + nspares + 2;
+	capacity =
+	    segment_capacity(j) + spares_capacity(j->spares, reserve, &nspares);
+	batches = (size_t)(capacity / BATCH_MAX) + nspares + 2;
 	need = len + batches * (BATCH_HEADER + BATCH_RECORD);
-	if (room >= need)
+	if (capacity >= need)
 		return (true);
-	spares_want(j->spares, need);
+	spares_request(j->spares, need);
 	return (false);
 }
 
@@ -153,17 +154,17 @@ refuse(struct journal *j, int error)
 
 /* Return 0 if a record of len bytes can be appended now, or an errno value. */
 static int
-check_room(struct journal *j, size_t len, bool reserve)
+check_capacity(struct journal *j, size_t len, bool reserve)
 {
 	size_t most = reserve ? 2 * WAITING_MAX : WAITING_MAX;
 
 	if (!reserve && j->full)
 		return (ENOSPC);
-	if (len <= room_in_batch(j))
+	if (len <= batch_capacity(j))
 		return (0);
 	if (syncer_waiting(j->syncer) >= most)
 		return (EAGAIN);
-	if (room_beyond(j, len, reserve))
+	if (spares_can_hold(j, len, reserve))
 		return (0);
 	return (spares_exhausted(j->spares) ? ENOSPC : EAGAIN);
 }
@@ -178,7 +179,7 @@ struct source {
 };
 
 static void
-take(struct source *from, uint8_t *to, size_t len)
+copy_pieces(struct source *from, uint8_t *to, size_t len)
 {
 	from->left -= len;
 	while (len > 0) {
@@ -204,11 +205,11 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
     uint8_t flags)
 {
 	struct batch *b = &j->filling->batch;
-	size_t room = room_in_batch(j);
-	size_t len = from->left < room ? from->left : room;
+	size_t capacity = batch_capacity(j);
+	size_t len = from->left < capacity ? from->left : capacity;
 
-	assert(!j->offered && room > 0);
-	take(from, batch_open_record(b, len), len);
+	assert(!j->offered && capacity > 0);
+	copy_pieces(from, batch_open_record(b, len), len);
 	if (from->left > 0)
 		flags |= BATCH_UNFINISHED;
 	batch_close_record(b, len, (uint8_t)kind, flags);
@@ -218,7 +219,7 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
  * Keep all segments of a split record until a checkpoint covers its last part.
  */
 static void
-hold_segments(struct journal *j, struct segment *first)
+retain_segments(struct journal *j, struct segment *first)
 {
 	for (; first != NULL; first = TAILQ_NEXT(first, link))
 		first->last = j->filling->number;
@@ -232,7 +233,7 @@ put_record(struct journal *j, enum journal_kind kind, struct source *from,
 	uint8_t flags = 0;
 
 	do {
-		if (j->filling != NULL && room_in_batch(j) == 0)
+		if (j->filling != NULL && batch_capacity(j) == 0)
 			push_filling(j);
 		if (j->filling == NULL && begin_batch(j, reserve) == -1)
 			return (-1);
@@ -242,7 +243,7 @@ put_record(struct journal *j, enum journal_kind kind, struct source *from,
 		flags = BATCH_CONTINUES;
 	} while (from->left > 0);
 	if (first != j->current)
-		hold_segments(j, first);
+		retain_segments(j, first);
 	return (0);
 }
 
@@ -261,7 +262,7 @@ journal_append(struct journal *j, enum journal_kind kind,
 		return (0);
 	}
 	take_back(j);
-	error = check_room(j, from.left, reserve);
+	error = check_capacity(j, from.left, reserve);
 	if (error != 0)
 		return (refuse(j, error));
 	if (put_record(j, kind, &from, reserve) == -1)
@@ -270,13 +271,13 @@ journal_append(struct journal *j, enum journal_kind kind,
 }
 
 void
-journal_turn_end(struct journal *j)
+journal_end_iteration(struct journal *j)
 {
 	struct slot *slot = j->filling;
 
 	if (slot == NULL || j->offered || j->failed)
 		return;
-	fix_end(j);
+	update_segment_end(j);
 	if (slot->batch.records <= INLINE_RECORDS &&
 	    syncer_write_now(j->syncer, slot)) {
 		j->filling = NULL;

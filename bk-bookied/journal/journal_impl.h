@@ -2,8 +2,8 @@
  * journal_impl.h - the state that journal.c and journal_append.c share. It
  * belongs to the event loop thread.
  */
-#ifndef BOOKIE_JOURNAL_INTERNAL_H
-#define BOOKIE_JOURNAL_INTERNAL_H
+#ifndef BOOKIE_JOURNAL_IMPL_H
+#define BOOKIE_JOURNAL_IMPL_H
 
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/segment.h"

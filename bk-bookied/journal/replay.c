@@ -20,15 +20,15 @@
 #define WINDOW (2 * (size_t)BATCH_MAX)
 
 struct replay {
-	const struct replay_rules *rules;
-	struct journal_found *found;
+	const struct replay_config *rules;
+	struct journal_replay_info *found;
 	char *why;
 	struct window window;
 	/*
 	 * The number that the next batch must have, or 0 for any. The first
 	 * batch may also have a lower number.
 	 */
-	uint64_t awaited;
+	uint64_t expected;
 
 	/* The parts read so far of a record that is split across batches. */
 	struct bk_buf part;
@@ -86,7 +86,7 @@ no_memory(struct replay *r)
 /* Records. */
 
 static enum bk_status
-hand_over(struct replay *r, uint8_t kind, struct bk_bytes bytes)
+deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 {
 	struct journal_record record = {(enum journal_kind)kind, bytes,
 	    r->found->last <= r->rules->checkpoint};
@@ -101,7 +101,7 @@ hand_over(struct replay *r, uint8_t kind, struct bk_bytes bytes)
  * Keep all segments of a split record until a checkpoint covers its last part.
  */
 static void
-join_segments(struct segment *first, struct segment *until, uint64_t position)
+retain_segments(struct segment *first, struct segment *until, uint64_t position)
 {
 	for (; first != until; first = TAILQ_NEXT(first, link)) {
 		assert(first != NULL);
@@ -110,7 +110,7 @@ join_segments(struct segment *first, struct segment *until, uint64_t position)
 }
 
 static enum bk_status
-take_part(struct replay *r, struct segment *s, uint64_t number,
+replay_part(struct replay *r, struct segment *s, uint64_t number,
     const struct batch_record *record)
 {
 	struct bk_bytes payload = record->payload;
@@ -130,16 +130,16 @@ take_part(struct replay *r, struct segment *s, uint64_t number,
 		return (no_memory(r));
 	if (record->flags & BATCH_UNFINISHED)
 		return (BK_OK);
-	join_segments(r->part_begins, s, number);
+	retain_segments(r->part_begins, s, number);
 	r->has_part = false;
-	status = hand_over(r, r->part_kind,
+	status = deliver_record(r, r->part_kind,
 	    (struct bk_bytes){bk_buf_head(&r->part), bk_buf_len(&r->part)});
 	bk_buf_consume(&r->part, bk_buf_len(&r->part));
 	return (status);
 }
 
 static enum bk_status
-take_records(struct replay *r, struct segment *s, const uint8_t *bytes,
+replay_records(struct replay *r, struct segment *s, const uint8_t *bytes,
     const struct batch_found *b)
 {
 	struct batch_record record;
@@ -149,11 +149,11 @@ take_records(struct replay *r, struct segment *s, const uint8_t *bytes,
 	bk_cursor_init(&c, bytes + BATCH_HEADER, b->len - BATCH_HEADER);
 	while (status == BK_OK && batch_next(&c, &record)) {
 		if (record.flags != 0) {
-			status = take_part(r, s, b->number, &record);
+			status = replay_part(r, s, b->number, &record);
 			continue;
 		}
 		r->has_part = false;
-		status = hand_over(r, record.kind, record.payload);
+		status = deliver_record(r, record.kind, record.payload);
 	}
 	return (status);
 }
@@ -161,10 +161,10 @@ take_records(struct replay *r, struct segment *s, const uint8_t *bytes,
 /* Batches. */
 
 enum batch_verdict
-replay_look(struct window *w, const struct segment *s, uint64_t offset,
+replay_read_batch(struct window *w, const struct segment *s, uint64_t offset,
     const uint8_t **bytes, struct batch_found *b)
 {
-	struct batch_place place = {.epoch = s->epoch,
+	struct batch_place location = {.epoch = s->epoch,
 	    .offset = offset,
 	    .key = s->key};
 	size_t len;
@@ -173,21 +173,21 @@ replay_look(struct window *w, const struct segment *s, uint64_t offset,
 	if (len < BATCH_BLOCK)
 		return (BATCH_NONE);
 	*bytes = window_at(w, offset,
-	    batch_padded(batch_length(*bytes, &place)), &len);
-	return (batch_check(*bytes, len, &place, b));
+	    batch_padded(batch_length(*bytes, &location)), &len);
+	return (batch_check(*bytes, len, &location, b));
 }
 
 /*
  * Advance *offset to the next valid batch in s. Return false if there is none.
  */
 static bool
-search(struct replay *r, const struct segment *s, uint64_t *offset)
+find_next_batch(struct replay *r, const struct segment *s, uint64_t *offset)
 {
 	const uint8_t *bytes;
 	struct batch_found b;
 
 	for (; *offset + BATCH_BLOCK <= s->size; *offset += BATCH_BLOCK)
-		if (replay_look(&r->window, s, *offset, &bytes, &b) ==
+		if (replay_read_batch(&r->window, s, *offset, &bytes, &b) ==
 		    BATCH_VALID)
 			return (true);
 	return (false);
@@ -201,68 +201,68 @@ static enum bk_status
 check_number(struct replay *r, struct segment *s, uint64_t offset,
     uint64_t number)
 {
-	if (number == r->awaited || r->awaited == 0)
+	if (number == r->expected || r->expected == 0)
 		return (BK_OK);
-	if (number > r->awaited && number <= r->rules->checkpoint + 1)
+	if (number > r->expected && number <= r->rules->checkpoint + 1)
 		return (BK_OK);
-	if (number < r->awaited && r->found->batches == 0)
+	if (number < r->expected && r->found->batches == 0)
 		return (BK_OK);
-	if (number < r->awaited)
+	if (number < r->expected)
 		return (damage(r, s, offset,
 		    "journal batch %" PRIu64 " is out of order: it follows "
 		    "batch %" PRIu64,
-		    number, r->awaited - 1));
+		    number, r->expected - 1));
 	if (r->found->torn_file[0] != '\0')
 		return (damage(r, s, offset,
 		    "journal batch %" PRIu64 " at offset %" PRIu64 " of %s "
 		    "is damaged, but the later batch %" PRIu64 " is valid",
-		    r->awaited, r->found->torn_offset, r->found->torn_file,
+		    r->expected, r->found->torn_offset, r->found->torn_file,
 		    number));
 	return (damage(r, s, offset,
 	    "journal batches %" PRIu64 " to %" PRIu64 " are missing",
-	    r->awaited, number - 1));
+	    r->expected, number - 1));
 }
 
 static enum bk_status
-take_batch(struct replay *r, struct segment *s, uint64_t offset,
+replay_batch(struct replay *r, struct segment *s, uint64_t offset,
     const uint8_t *bytes, const struct batch_found *b)
 {
-	struct journal_found *f = r->found;
+	struct journal_replay_info *f = r->found;
 	enum bk_status status = check_number(r, s, offset, b->number);
 
 	if (status != BK_OK)
 		return (status);
-	if (b->number != r->awaited)
+	if (b->number != r->expected)
 		r->has_part = false;
 	f->torn_file[0] = '\0';
 	f->torn_bytes = f->torn_offset = 0;
 	if (f->batches++ == 0)
 		f->first = b->number;
 	f->last = b->number;
-	r->awaited = b->number + 1;
+	r->expected = b->number + 1;
 	r->tail = s;
 	r->tail_offset = offset;
 	r->tail_len = batch_padded(b->len);
 	s->last = b->number;
 	s->end = offset + r->tail_len;
 	assert(offset % BATCH_BLOCK == 0 && s->end <= s->size);
-	return (take_records(r, s, bytes, b));
+	return (replay_records(r, s, bytes, b));
 }
 
 /* Record the location of an incompletely written batch. */
 static void
 note_torn(struct replay *r, const struct segment *s, uint64_t offset)
 {
-	struct batch_place place = {.epoch = s->epoch,
+	struct batch_place location = {.epoch = s->epoch,
 	    .offset = offset,
 	    .key = s->key};
-	struct journal_found *f = r->found;
+	struct journal_replay_info *f = r->found;
 	char name[SEGMENT_NAME];
 	const uint8_t *bytes;
 	size_t len;
 
 	bytes = window_at(&r->window, offset, BATCH_BLOCK, &len);
-	len = batch_length(bytes, &place);
+	len = batch_length(bytes, &location);
 	segment_name(s->epoch, name);
 	(void)snprintf(f->torn_file, sizeof(f->torn_file), "%.*s/%s",
 	    (int)(sizeof(f->torn_file) - SEGMENT_NAME - 1), s->dir, name);
@@ -275,14 +275,14 @@ note_torn(struct replay *r, const struct segment *s, uint64_t offset)
  * damage. Advance *offset to the next valid batch or to the end of the file.
  */
 static enum bk_status
-pass_gap(struct replay *r, struct segment *s, enum batch_verdict verdict,
+skip_invalid(struct replay *r, struct segment *s, enum batch_verdict verdict,
     uint64_t *offset)
 {
 	uint64_t at = *offset, next = at + BATCH_BLOCK;
 	enum bk_status status = BK_OK;
 
 	assert(verdict != BATCH_VALID);
-	if (search(r, s, &next)) {
+	if (find_next_batch(r, s, &next)) {
 		*offset = next;
 		return (damage(r, s, at,
 		    "a journal batch is damaged, but a valid batch "
@@ -315,13 +315,13 @@ replay_segment(struct replay *r, struct segment *s)
 		const uint8_t *bytes;
 		struct batch_found b;
 		enum batch_verdict verdict =
-		    replay_look(&r->window, s, offset, &bytes, &b);
+		    replay_read_batch(&r->window, s, offset, &bytes, &b);
 
 		if (verdict != BATCH_VALID) {
-			status = pass_gap(r, s, verdict, &offset);
+			status = skip_invalid(r, s, verdict, &offset);
 			continue;
 		}
-		status = take_batch(r, s, offset, bytes, &b);
+		status = replay_batch(r, s, offset, bytes, &b);
 		offset += batch_padded(b.len);
 	}
 	return (status);
@@ -331,7 +331,7 @@ replay_segment(struct replay *r, struct segment *s)
  * Rewrite the last batch in place, followed by a block of zeros, and sync it.
  */
 static enum bk_status
-make_sure_of_tail(struct replay *r)
+rewrite_tail(struct replay *r)
 {
 	struct segment *s = r->tail;
 	size_t len = r->tail_len;
@@ -358,8 +358,8 @@ make_sure_of_tail(struct replay *r)
 }
 
 enum bk_status
-replay_run(struct segment_list *segments, const struct replay_rules *rules,
-    struct journal_found *found, char why[SEGMENT_WHY])
+replay_run(struct segment_list *segments, const struct replay_config *rules,
+    struct journal_replay_info *found, char why[SEGMENT_WHY])
 {
 	struct replay r = {.rules = rules,
 
@@ -371,7 +371,7 @@ replay_run(struct segment_list *segments, const struct replay_rules *rules,
 	memset(found, 0, sizeof(*found));
 	bk_buf_init(&r.part);
 	if (rules->checkpoint > 0)
-		r.awaited = rules->checkpoint + 1;
+		r.expected = rules->checkpoint + 1;
 	if (window_init(&r.window, WINDOW) == -1)
 		return (no_memory(&r));
 	TAILQ_FOREACH(s, segments, link) {
@@ -380,7 +380,7 @@ replay_run(struct segment_list *segments, const struct replay_rules *rules,
 			break;
 	}
 	if (status == BK_OK)
-		status = make_sure_of_tail(&r);
+		status = rewrite_tail(&r);
 	window_fini(&r.window);
 	bk_buf_fini(&r.part);
 	return (status);

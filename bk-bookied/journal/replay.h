@@ -9,7 +9,7 @@
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/segment.h"
 
-struct replay_rules {
+struct replay_config {
 	uint64_t checkpoint; /* Batches up to this one may be missing. */
 	bool accept_damage;
 	bool (*each)(void *arg, const struct journal_record *record);
@@ -20,7 +20,7 @@ struct replay_rules {
  * Validate the batch at offset in segment s, on which w must be open. If it is
  * valid, set *b and *bytes. The bytes are valid until the next call.
  */
-enum batch_verdict replay_look(struct window *w, const struct segment *s,
+enum batch_verdict replay_read_batch(struct window *w, const struct segment *s,
     uint64_t offset, const uint8_t **bytes, struct batch_found *b);
 
 /*
@@ -32,7 +32,7 @@ enum batch_verdict replay_look(struct window *w, const struct segment *s,
  * must never be accepted later.
  */
 enum bk_status replay_run(struct segment_list *segments,
-    const struct replay_rules *rules, struct journal_found *found,
+    const struct replay_config *rules, struct journal_replay_info *found,
     char why[SEGMENT_WHY]);
 
 #endif

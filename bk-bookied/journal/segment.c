@@ -27,7 +27,7 @@
 #include <sys/stat.h>
 
 #define MAGIC 0x626b4a53 /* "bkJS" */
-#define SUMMED 48
+#define CHECKSUM_AT 48
 #define COPIES 2
 
 struct header {
@@ -39,9 +39,9 @@ struct header {
 };
 
 static uint32_t
-header_sum(uint8_t *p)
+header_checksum(uint8_t *p)
 {
-	return (~crc32_iscsi(p, SUMMED, UINT32_MAX));
+	return (~crc32_iscsi(p, CHECKSUM_AT, UINT32_MAX));
 }
 
 static void
@@ -54,14 +54,14 @@ header_put(uint8_t block[BATCH_BLOCK], const struct header *h)
 	bk_be64_put(block + 16, h->size);
 	bk_be64_put(block + 24, h->base);
 	memcpy(block + 32, h->key, BATCH_KEY);
-	bk_be32_put(block + SUMMED, header_sum(block));
+	bk_be32_put(block + CHECKSUM_AT, header_checksum(block));
 }
 
 static bool
 header_get(uint8_t block[BATCH_BLOCK], struct header *h)
 {
 	if (bk_be32_get(block) != MAGIC ||
-	    bk_be32_get(block + SUMMED) != header_sum(block))
+	    bk_be32_get(block + CHECKSUM_AT) != header_checksum(block))
 		return (false);
 	h->version = bk_be32_get(block + 4);
 	h->epoch = bk_be64_get(block + 8);
@@ -217,11 +217,11 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 int
 segment_remove(struct segment *s)
 {
-	char name[SEGMENT_NAME], bad[SEGMENT_NAME + sizeof(NAME_BAD)];
+	char name[SEGMENT_NAME], bad[SEGMENT_NAME + sizeof(FILENAME_BAD)];
 	int rc, error;
 
 	segment_name(s->epoch, name);
-	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
+	(void)snprintf(bad, sizeof(bad), "%s" FILENAME_BAD, name);
 	rc = s->is_damaged ? disk_rename(s->dir, name, bad) :
 			     disk_remove(s->dir, name);
 	error = errno;
@@ -250,7 +250,7 @@ parse_name(const char *name, uint64_t *epoch, bool *unfinished)
 }
 
 static void
-adopt(struct segment *s, const struct header *h)
+apply_header(struct segment *s, const struct header *h)
 {
 	s->state = SEGMENT_USED;
 	s->base = h->base;
@@ -283,7 +283,7 @@ read_header(struct segment *s, char why[SEGMENT_WHY])
 		}
 		s->version = h.version;
 		if (h.epoch == s->epoch) {
-			adopt(s, &h);
+			apply_header(s, &h);
 			return (BK_OK);
 		}
 		s->state = SEGMENT_EMPTY;
@@ -294,7 +294,7 @@ read_header(struct segment *s, char why[SEGMENT_WHY])
 }
 
 static enum bk_status
-say_errno(char why[SEGMENT_WHY], const char *dir, const char *name)
+describe_errno(char why[SEGMENT_WHY], const char *dir, const char *name)
 {
 	(void)snprintf(why, SEGMENT_WHY, "%s%s%s: %s", dir,
 	    *name != '\0' ? "/" : "", name, strerror(errno));
@@ -309,10 +309,10 @@ open_segment(struct segment *s, const char *name, int flags,
 	struct stat st;
 
 	if (disk_path(path, s->dir, name) == -1)
-		return (say_errno(why, s->dir, name));
+		return (describe_errno(why, s->dir, name));
 	s->fd = disk_open(path, flags, 0);
 	if (s->fd == -1 || fstat(s->fd, &st) == -1)
-		return (say_errno(why, s->dir, name));
+		return (describe_errno(why, s->dir, name));
 	s->size = (uint64_t)st.st_size & ~(uint64_t)(BATCH_BLOCK - 1);
 	return (read_header(s, why));
 }
@@ -354,10 +354,10 @@ scan_one(const char *dir, const char *name, struct segment_list *list,
 	if (unfinished)
 		return (disk_remove(dir, name) == 0 ?
 			BK_OK :
-			say_errno(why, dir, name));
+			describe_errno(why, dir, name));
 	s = segment_new(dir, epoch);
 	if (s == NULL)
-		return (say_errno(why, dir, name));
+		return (describe_errno(why, dir, name));
 	status = open_segment(s, name, O_RDWR, why);
 	if (status == BK_OK)
 		status = insert(list, s, why);
@@ -376,7 +376,7 @@ segment_open(const char *dir, uint64_t epoch, struct segment **found,
 
 	segment_name(epoch, name);
 	if (s == NULL)
-		return (say_errno(why, dir, name));
+		return (describe_errno(why, dir, name));
 	status = open_segment(s, name, O_RDONLY, why);
 	if (status == BK_OK)
 		*found = s;
@@ -402,11 +402,11 @@ segment_scan(const char *dir, struct segment_list *list, char why[SEGMENT_WHY])
 	int r = 0;
 
 	if (d == NULL)
-		return (say_errno(why, dir, ""));
+		return (describe_errno(why, dir, ""));
 	while (status == BK_OK && (r = bk_dir_next(d, &name)) == 1)
 		status = scan_one(dir, name, list, why);
 	if (r == -1)
-		status = say_errno(why, dir, "");
+		status = describe_errno(why, dir, "");
 	(void)closedir(d);
 	return (status);
 }

@@ -36,8 +36,8 @@ struct spares {
 	atomic_bool stop;
 	bool full; /* Creation failed and will be retried. */
 	char error[256];
-	struct segment_list given; /* Awaiting recycling, oldest first. */
-	struct segment_list ready; /* Sorted by epoch. */
+	struct segment_list released; /* Awaiting recycling, oldest first. */
+	struct segment_list ready;    /* Sorted by epoch. */
 	size_t nready;
 	uint64_t size;   /* Size of the next new segment. */
 	uint64_t wanted; /* Bytes to keep ready beyond the reserve. */
@@ -61,7 +61,7 @@ spares_new(const struct spares_config *config)
 	p->size = config->size;
 	p->number = config->number;
 	p->next_epoch = config->next_epoch;
-	TAILQ_INIT(&p->given);
+	TAILQ_INIT(&p->released);
 	TAILQ_INIT(&p->ready);
 	(void)pthread_mutex_init(&p->lock, NULL);
 	bk_cond_init(&p->cond);
@@ -73,7 +73,7 @@ spares_free(struct spares *p)
 {
 	if (p == NULL)
 		return;
-	segment_list_free(&p->given);
+	segment_list_free(&p->released);
 	segment_list_free(&p->ready);
 	(void)pthread_cond_destroy(&p->cond);
 	(void)pthread_mutex_destroy(&p->lock);
@@ -95,7 +95,7 @@ usable(const struct spares *p, bool reserve)
 }
 
 static uint64_t
-room(const struct spares *p, size_t n)
+ready_bytes(const struct spares *p, size_t n)
 {
 	struct segment *s = TAILQ_FIRST(&p->ready);
 	uint64_t bytes = 0;
@@ -120,9 +120,9 @@ fail(struct spares *p, const char *doing, const char *dir)
 
 /* Return whether the error may go away, so that a retry makes sense. */
 static bool
-may_pass(int error)
+is_transient(int error)
 {
-	return (disk_is_full(error) || disk_is_lack(error));
+	return (disk_is_full(error) || disk_is_exhausted(error));
 }
 
 static uint32_t
@@ -153,7 +153,7 @@ commit(struct spares *p, struct segment *s)
 	if (s == NULL || list_segment(p, s) == 0)
 		return (s);
 	error = errno;
-	if (may_pass(error)) {
+	if (is_transient(error)) {
 		(void)segment_remove(s);
 	} else {
 		/* The record may have reached the disk, so the file stays. */
@@ -195,7 +195,7 @@ spares_adopt(struct spares *p, struct segment_list *found)
 
 /* Create a segment in the next directory of the rotation that has space. */
 static struct segment *
-create_somewhere(struct spares *p, uint64_t size, uint64_t number)
+create_in_next_dir(struct spares *p, uint64_t size, uint64_t number)
 {
 	struct segment *s = NULL;
 	size_t i;
@@ -207,11 +207,11 @@ create_somewhere(struct spares *p, uint64_t size, uint64_t number)
 		s = segment_create(dir, size, p->next_epoch++, number,
 		    segment_version(p), &p->stop);
 		s = commit(p, s);
-		if (s == NULL && errno != ECANCELED && !may_pass(errno)) {
+		if (s == NULL && errno != ECANCELED && !is_transient(errno)) {
 			fail(p, "create a segment", dir);
 			return (NULL);
 		}
-		if (s == NULL && disk_is_lack(errno))
+		if (s == NULL && disk_is_exhausted(errno))
 			bk_log(BK_LOG_WARNING,
 			    "journal: %s: cannot create a segment: %s; "
 			    "retrying",
@@ -223,10 +223,10 @@ create_somewhere(struct spares *p, uint64_t size, uint64_t number)
 static struct segment *
 create(struct spares *p, uint64_t size, uint64_t number)
 {
-	struct segment *s = create_somewhere(p, size, number);
+	struct segment *s = create_in_next_dir(p, size, number);
 
 	if (s == NULL && disk_is_full(errno) && size > p->config.size_min)
-		s = create_somewhere(p, p->config.size_min, number);
+		s = create_in_next_dir(p, p->config.size_min, number);
 	return (s);
 }
 
@@ -247,10 +247,11 @@ unlist_segment(struct spares *p, const struct segment *s)
  * NULL.
  */
 static struct segment *
-renew(struct spares *p, struct segment *s, uint64_t number, bool keep)
+recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
+    bool keep)
 {
 	const char *dir = s->dir;
-	int overwrites = disk_overwrites(dir);
+	int overwrites = disk_overwrites_in_place(dir);
 
 	if (keep && !s->is_damaged && overwrites == 1 &&
 	    s->size >= p->config.size_min) {
@@ -274,9 +275,10 @@ note_ready(struct spares *p, struct segment *s)
 }
 
 static bool
-enough(const struct spares *p, size_t count)
+has_enough(const struct spares *p, size_t count)
 {
-	return (p->nready >= count && room(p, usable(p, false)) >= p->wanted);
+	return (p->nready >= count &&
+	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
 /*
@@ -284,32 +286,34 @@ enough(const struct spares *p, size_t count)
  * possible. The lock is held on entry and on return.
  */
 static bool
-make_one(struct spares *p)
+work_once(struct spares *p)
 {
-	struct segment *s = TAILQ_FIRST(&p->given);
+	struct segment *s = TAILQ_FIRST(&p->released);
 	uint64_t size = p->size, number = p->number;
-	bool given = s != NULL, keep;
+	bool released = s != NULL, keep;
 
-	if (p->error[0] != '\0' || (!given && enough(p, READY_WANTED)))
+	if (p->error[0] != '\0' || (!released && has_enough(p, READY_WANTED)))
 		return (false);
-	keep = !enough(p, READY_MAX) && given && (s->size >= size || p->full);
-	if (given)
-		TAILQ_REMOVE(&p->given, s, link);
+	keep = !has_enough(p, READY_MAX) && released &&
+	    (s->size >= size || p->full);
+	if (released)
+		TAILQ_REMOVE(&p->released, s, link);
 	(void)pthread_mutex_unlock(&p->lock);
-	if (given && unlist_segment(p, s) == -1) {
+	if (released && unlist_segment(p, s) == -1) {
 		(void)pthread_mutex_lock(&p->lock);
-		TAILQ_INSERT_HEAD(&p->given, s, link);
+		TAILQ_INSERT_HEAD(&p->released, s, link);
 		p->full = p->is_stuck = true;
 		return (false);
 	}
 	p->is_stuck = false;
-	s = given ? renew(p, s, number, keep) : create(p, size, number);
+	s = released ? recycle_or_remove(p, s, number, keep) :
+		       create(p, size, number);
 	(void)pthread_mutex_lock(&p->lock);
 	if (s != NULL)
 		note_ready(p, s);
-	else if (!given)
-		p->full = may_pass(errno);
-	return (given || s != NULL);
+	else if (!released)
+		p->full = is_transient(errno);
+	return (released || s != NULL);
 }
 
 static void
@@ -328,20 +332,20 @@ wait_for_work(struct spares *p)
 
 /* The thread processes all released segments before it exits. */
 static bool
-at_end(const struct spares *p)
+should_exit(const struct spares *p)
 {
 	return (p->stop &&
-	    (TAILQ_EMPTY(&p->given) || p->is_stuck || p->error[0] != '\0'));
+	    (TAILQ_EMPTY(&p->released) || p->is_stuck || p->error[0] != '\0'));
 }
 
 static void *
-maker(void *arg)
+thread_main(void *arg)
 {
 	struct spares *p = arg;
 
 	(void)pthread_mutex_lock(&p->lock);
-	while (!at_end(p)) {
-		bool made = make_one(p);
+	while (!should_exit(p)) {
+		bool made = work_once(p);
 
 		/* An idle thread keeps the lock until it waits. Otherwise it
 		 * could miss the signal of a request. */
@@ -363,14 +367,14 @@ spares_start(struct spares *p)
 	int error;
 
 	(void)pthread_mutex_lock(&p->lock);
-	while (p->nready == 0 && make_one(p))
+	while (p->nready == 0 && work_once(p))
 		;
 	(void)pthread_mutex_unlock(&p->lock);
 	if (spares_error(p) != NULL) {
 		errno = EIO;
 		return (-1);
 	}
-	error = bk_thread_start(&p->thread, maker, p);
+	error = bk_thread_start(&p->thread, thread_main, p);
 	p->running = error == 0;
 	errno = error;
 	return (error == 0 ? 0 : -1);
@@ -400,10 +404,10 @@ spares_drain(struct spares *p)
 /* Functions for the event loop thread. */
 
 void
-spares_give(struct spares *p, struct segment *s)
+spares_release(struct spares *p, struct segment *s)
 {
 	(void)pthread_mutex_lock(&p->lock);
-	TAILQ_INSERT_TAIL(&p->given, s, link);
+	TAILQ_INSERT_TAIL(&p->released, s, link);
 	(void)pthread_cond_signal(&p->cond);
 	(void)pthread_mutex_unlock(&p->lock);
 }
@@ -447,19 +451,19 @@ spares_take(struct spares *p, bool reserve, uint64_t number)
 }
 
 uint64_t
-spares_room(struct spares *p, bool reserve, size_t *n)
+spares_capacity(struct spares *p, bool reserve, size_t *n)
 {
 	uint64_t bytes;
 
 	(void)pthread_mutex_lock(&p->lock);
 	*n = usable(p, reserve);
-	bytes = room(p, *n);
+	bytes = ready_bytes(p, *n);
 	(void)pthread_mutex_unlock(&p->lock);
 	return (bytes);
 }
 
 void
-spares_want(struct spares *p, uint64_t bytes)
+spares_request(struct spares *p, uint64_t bytes)
 {
 	(void)pthread_mutex_lock(&p->lock);
 	if (bytes > p->wanted) {
@@ -507,7 +511,7 @@ spares_empty(struct spares *p, struct segment *s)
 {
 	p->is_stuck = p->is_stuck || unlist_segment(p, s) == -1;
 	if (!p->is_stuck)
-		s = renew(p, s, p->number, p->nready++ < READY_MAX);
+		s = recycle_or_remove(p, s, p->number, p->nready++ < READY_MAX);
 	segment_free(s);
 	return (spares_error(p) == NULL ? 0 : -1);
 }

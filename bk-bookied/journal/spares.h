@@ -59,7 +59,7 @@ void spares_free(struct spares *p);
  * first: segments are emptied in the same order, so that replay never sees a
  * gap.
  */
-void spares_give(struct spares *p, struct segment *s);
+void spares_release(struct spares *p, struct segment *s);
 /*
  * Take ownership of a ready segment whose first batch will have the given
  * number. On failure, return NULL with errno set to ENOSPC (the disk is full
@@ -71,11 +71,11 @@ struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
  * Return the capacity in bytes of the segments that could be taken now, and
  * store their number in *n.
  */
-uint64_t spares_room(struct spares *p, bool reserve, size_t *n);
+uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
 /*
  * From now on, keep at least this many bytes ready in addition to the reserve.
  */
-void spares_want(struct spares *p, uint64_t room);
+void spares_request(struct spares *p, uint64_t room);
 /* Return whether the last attempt to create a segment lacked resources. */
 bool spares_exhausted(struct spares *p);
 /* Return whether spares_exhausted() holds and the reserve is incomplete. */

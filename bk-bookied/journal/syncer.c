@@ -21,9 +21,10 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-#define LOADED 64 /* Batches of this many records wait for the sync gap. */
+#define BUSY_RECORDS \
+	64 /* Batches of this many records wait for the sync gap. */
 /* The event loop syncs by itself if syncs take less than this. */
-#define QUICK (1 * MS)
+#define FAST_SYNC (1 * MS)
 #define RETRY_FULL (200 * MS)
 #define SLOTS_KEPT 3
 
@@ -44,8 +45,8 @@ struct syncer {
 	bool full;
 	char error[512]; /* The fatal error, or "". */
 	int64_t last_start;
-	int64_t sync_ns;      /* Moving average of the sync time. */
-	struct bk_hist times; /* All sync times. */
+	int64_t sync_ns;        /* Moving average of the sync time. */
+	struct bk_hist latency; /* All sync times. */
 	atomic_uint_fast64_t synced;
 	STAILQ_HEAD(, slot) pool;
 	size_t npool;
@@ -104,7 +105,7 @@ syncer_slot(struct syncer *y)
 
 /* Return a slot to the pool. The caller holds the lock. */
 static void
-put_back(struct syncer *y, struct slot *slot)
+release_slot(struct syncer *y, struct slot *slot)
 {
 	assert(y->nused > 0);
 	y->nused--;
@@ -130,7 +131,7 @@ syncer_waiting(struct syncer *y)
 /* Writing. */
 
 static void
-say_error(struct syncer *y, const struct segment *s, const char *doing)
+set_error(struct syncer *y, const struct segment *s, const char *doing)
 {
 	char name[SEGMENT_NAME];
 	const char *why = strerror(errno);
@@ -148,11 +149,11 @@ static enum outcome
 write_slot(struct syncer *y, struct slot *slot)
 {
 	struct segment *s = slot->segment;
-	struct batch_place place = {.epoch = s->epoch,
+	struct batch_place location = {.epoch = s->epoch,
 	    .number = slot->number,
 	    .offset = slot->offset,
 	    .key = s->key};
-	size_t len = batch_seal(&slot->batch, &place);
+	size_t len = batch_seal(&slot->batch, &location);
 
 	/* A batch is written only after its predecessor is durable. */
 	assert(slot->number == syncer_synced(y) + 1);
@@ -160,17 +161,17 @@ write_slot(struct syncer *y, struct slot *slot)
 	if (disk_write_direct(s->fd, slot->bytes, len, slot->offset) == -1) {
 		if (disk_is_full(errno))
 			return (NO_SPACE);
-		say_error(y, s, "write");
+		set_error(y, s, "write");
 		return (FAILED);
 	}
 	if (disk_sync(s->fd) == -1) {
-		say_error(y, s, "sync");
+		set_error(y, s, "sync");
 		return (FAILED);
 	}
 	/* A full disk only leaves an older offset in the manifest. */
 	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
 	    !disk_is_full(errno)) {
-		say_error(y, s, "update the manifest");
+		set_error(y, s, "update the manifest");
 		return (FAILED);
 	}
 	return (WRITTEN);
@@ -183,11 +184,11 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 	int64_t took = bk_clock_now() - began;
 
 	y->sync_ns += (took - y->sync_ns) / 8;
-	bk_hist_add(&y->times, (uint64_t)took);
+	bk_hist_add(&y->latency, (uint64_t)took);
 	y->last_start = began;
 	y->full = false;
 	atomic_store_explicit(&y->synced, slot->number, memory_order_release);
-	put_back(y, slot);
+	release_slot(y, slot);
 }
 
 /* The background thread. */
@@ -223,7 +224,7 @@ next_slot(struct syncer *y, int64_t *when)
 	slot = y->offered;
 	if (slot == NULL)
 		return (NULL);
-	if (slot->batch.records >= LOADED &&
+	if (slot->batch.records >= BUSY_RECORDS &&
 	    bk_clock_now() < y->last_start + y->gap) {
 		*when = y->last_start + y->gap;
 		return (NULL);
@@ -237,7 +238,7 @@ next_slot(struct syncer *y, int64_t *when)
  * held on entry and on return, but not during the I/O.
  */
 static void
-serve(struct syncer *y, struct slot *slot)
+write_or_requeue(struct syncer *y, struct slot *slot)
 {
 	int64_t began = bk_clock_now();
 	enum outcome outcome;
@@ -258,7 +259,7 @@ serve(struct syncer *y, struct slot *slot)
 }
 
 static void *
-run(void *arg)
+thread_main(void *arg)
 {
 	struct syncer *y = arg;
 	struct slot *slot;
@@ -273,7 +274,7 @@ run(void *arg)
 			sleep_until(y, when);
 			continue;
 		}
-		serve(y, slot);
+		write_or_requeue(y, slot);
 		(void)pthread_mutex_unlock(&y->lock);
 		y->done(y->arg);
 		(void)pthread_mutex_lock(&y->lock);
@@ -326,7 +327,7 @@ may_write_now(struct syncer *y)
 
 	(void)pthread_mutex_lock(&y->lock);
 	may = !y->writing && STAILQ_EMPTY(&y->queue) && y->error[0] == '\0' &&
-	    y->sync_ns < QUICK;
+	    y->sync_ns < FAST_SYNC;
 	(void)pthread_mutex_unlock(&y->lock);
 	return (may);
 }
@@ -347,7 +348,7 @@ syncer_write_now(struct syncer *y, struct slot *slot)
 	if (outcome == WRITTEN)
 		note_written(y, slot, began);
 	else
-		put_back(y, slot);
+		release_slot(y, slot);
 	(void)pthread_mutex_unlock(&y->lock);
 	return (true);
 }
@@ -381,10 +382,10 @@ syncer_full(struct syncer *y)
 }
 
 void
-syncer_times(struct syncer *y, struct bk_hist *times)
+syncer_latency(struct syncer *y, struct bk_hist *latency)
 {
 	(void)pthread_mutex_lock(&y->lock);
-	*times = y->times;
+	*latency = y->latency;
 	(void)pthread_mutex_unlock(&y->lock);
 }
 
@@ -408,7 +409,7 @@ syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,
 	STAILQ_INIT(&y->pool);
 	(void)pthread_mutex_init(&y->lock, NULL);
 	bk_cond_init(&y->cond);
-	error = bk_thread_start(&y->thread, run, y);
+	error = bk_thread_start(&y->thread, thread_main, y);
 	if (error == 0) {
 		y->running = true;
 		return (y);

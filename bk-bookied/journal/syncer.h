@@ -74,6 +74,6 @@ const char *syncer_error(struct syncer *y);
 /* Return whether a write is waiting for disk space. */
 bool syncer_full(struct syncer *y);
 /* Copy the histogram of write and sync times per batch, in nanoseconds. */
-void syncer_times(struct syncer *y, struct bk_hist *times);
+void syncer_latency(struct syncer *y, struct bk_hist *times);
 
 #endif

@@ -5,13 +5,13 @@
  * Each cookie may be in either the old or the new state, so running the command
  * again completes an interrupted run.
  */
-#include "bk-bookied/offline/mode.h"
+#include "bk-bookied/offline/offline.h"
 
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/offline/locks.h"
-#include "bk-bookied/offline/modestore.h"
+#include "bk-bookied/offline/offline_meta.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@
 
 struct adding {
 	const char *dir;
-	const struct place *place;
+	const struct paths *paths;
 	bool journals_too;    /* The journal shares the data directories. */
 	struct bk_cookie old; /* The cookie without the new directory. */
 	struct bk_cookie new;
@@ -29,7 +29,7 @@ struct adding {
 
 /* Return a copy of a cookie's list of data directories with dir appended. */
 static char *
-longer_list(const char *list, const char *dir)
+append_dir(const char *list, const char *dir)
 {
 	const char *rest = strchr(list, '\t');
 	char *text;
@@ -56,7 +56,7 @@ has_dir(const char *list, const char *dir)
 }
 
 static int
-say(const char *what, const char *why, int status)
+refuse(const char *what, const char *why, int status)
 {
 	bk_log(BK_LOG_ERROR, "%s: %s", what, why);
 	return (status);
@@ -70,13 +70,13 @@ find_old(struct adding *a)
 {
 	struct cookiefile f;
 
-	for (size_t i = 0; i < a->place->ndata; i++) {
-		if (cookiefile_read(a->place->data[i], &f) != BK_OK)
-			return (say(a->place->data[i],
+	for (size_t i = 0; i < a->paths->ndata; i++) {
+		if (cookiefile_read(a->paths->data[i], &f) != BK_OK)
+			return (refuse(a->paths->data[i],
 			    "cannot read the cookie in current/VERSION",
 			    EX_CONFIG));
 		if (!f.exists)
-			return (say(a->place->data[i],
+			return (refuse(a->paths->data[i],
 			    "not a bookie directory (current/VERSION is "
 			    "missing)",
 			    EX_CONFIG));
@@ -86,7 +86,7 @@ find_old(struct adding *a)
 		}
 		cookiefile_fini(&f);
 	}
-	return (say(a->dir, "already a data directory of this bookie",
+	return (refuse(a->dir, "already a data directory of this bookie",
 	    EX_CANTCREAT));
 }
 
@@ -94,18 +94,18 @@ static int
 make_new(struct adding *a)
 {
 	a->new = a->old;
-	a->new.ledger_dirs = longer_list(a->old.ledger_dirs, a->dir);
+	a->new.ledger_dirs = append_dir(a->old.ledger_dirs, a->dir);
 	if (a->journals_too &&
 	    asprintf(&a->new.journal_dirs, "%s,%s", a->old.journal_dirs,
 		a->dir) == -1)
 		a->new.journal_dirs = NULL;
 	if (a->new.ledger_dirs == NULL || a->new.journal_dirs == NULL)
-		return (say("cookie", "out of memory", EX_OSERR));
+		return (refuse("cookie", "out of memory", EX_OSERR));
 	return (EX_OK);
 }
 
 static bool
-fits(const struct adding *a, const struct bk_cookie *c)
+is_old_or_new(const struct adding *a, const struct bk_cookie *c)
 {
 	const char *why;
 
@@ -120,14 +120,15 @@ check_file(const struct adding *a, const char *dir, bool is_added)
 	int status = EX_OK;
 
 	if (cookiefile_read(dir, &f) != BK_OK)
-		return (say(dir, "cannot read the cookie in current/VERSION",
+		return (refuse(dir, "cannot read the cookie in current/VERSION",
 		    EX_CONFIG));
-	if (f.exists ? !fits(a, &f.cookie) : !is_added)
-		status = say(dir,
+	if (f.exists ? !is_old_or_new(a, &f.cookie) : !is_added)
+		status = refuse(dir,
 		    "the cookie is missing or belongs to another bookie",
 		    EX_CONFIG);
 	else if (is_added && f.has_data)
-		status = say(dir, "the directory is not empty", EX_CANTCREAT);
+		status =
+		    refuse(dir, "the directory is not empty", EX_CANTCREAT);
 	cookiefile_fini(&f);
 	return (status);
 }
@@ -135,7 +136,7 @@ check_file(const struct adding *a, const char *dir, bool is_added)
 static int
 check_files(const struct adding *a)
 {
-	const struct place *p = a->place;
+	const struct paths *p = a->paths;
 	int status = check_file(a, a->dir, true);
 
 	for (size_t i = 0; status == EX_OK && i < p->ndata; i++)
@@ -150,14 +151,14 @@ write_file(const char *dir, struct bk_bytes text)
 {
 	if (cookiefile_write(dir, text) == 0)
 		return (EX_OK);
-	return (say(dir, strerror(errno), EX_CANTCREAT));
+	return (refuse(dir, strerror(errno), EX_CANTCREAT));
 }
 
 /* Write the new directory's cookie before the cookies that refer to it. */
 static int
 write_files(const struct adding *a, struct bk_bytes text)
 {
-	const struct place *p = a->place;
+	const struct paths *p = a->paths;
 	int status = write_file(a->dir, text);
 
 	for (size_t i = 0; status == EX_OK && i < p->njournal; i++)
@@ -168,7 +169,7 @@ write_files(const struct adding *a, struct bk_bytes text)
 }
 
 static int
-write_all(const struct adding *a, struct modestore *m)
+write_all(const struct adding *a, struct offline_meta *m)
 {
 	struct bk_buf b;
 	struct bk_bytes text;
@@ -176,13 +177,13 @@ write_all(const struct adding *a, struct modestore *m)
 
 	bk_buf_init(&b);
 	if (bk_cookie_encode(&a->new, &b) == -1)
-		return (say("cookie", "out of memory", EX_OSERR));
+		return (refuse("cookie", "out of memory", EX_OSERR));
 	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
 	/*
 	 * Update a data directory last, so that find_old() succeeds until the
 	 * command is complete.
 	 */
-	status = modestore_set_cookie(m, a->old.bookie_id, text);
+	status = offline_meta_set_cookie(m, a->old.bookie_id, text);
 	if (status == EX_OK)
 		status = write_files(a, text);
 	bk_buf_fini(&b);
@@ -190,15 +191,15 @@ write_all(const struct adding *a, struct modestore *m)
 }
 
 static int
-check_stored(const struct adding *a, struct modestore *m)
+check_stored(const struct adding *a, struct offline_meta *m)
 {
 	struct bk_cookie stored;
-	int status = modestore_cookie(m, a->old.bookie_id, &stored);
+	int status = offline_meta_cookie(m, a->old.bookie_id, &stored);
 
 	if (status != EX_OK)
 		return (status);
-	if (!fits(a, &stored))
-		status = say(a->old.bookie_id,
+	if (!is_old_or_new(a, &stored))
+		status = refuse(a->old.bookie_id,
 		    "the bookie's cookie in the metadata store does not "
 		    "match its directories",
 		    EX_CONFIG);
@@ -209,35 +210,35 @@ check_stored(const struct adding *a, struct modestore *m)
 static int
 add(struct adding *a, const struct options *o)
 {
-	struct modestore m;
+	struct offline_meta m;
 	int status = make_new(a);
 
 	if (status == EX_OK)
 		status = check_files(a);
 	if (status != EX_OK || o->dry_run)
 		return (status);
-	status = modestore_open(&m, a->place, o);
+	status = offline_meta_open(&m, a->paths, o);
 	if (status == EX_OK)
 		status = check_stored(a, &m);
 	if (status == EX_OK)
 		status = write_all(a, &m);
-	modestore_close(&m);
+	offline_meta_close(&m);
 	return (status);
 }
 
 int
-adddir_run(const struct options *o, const struct place *p)
+adddir_run(const struct options *o, const struct paths *p)
 {
 	struct adding a = {.dir = o->add_dir,
-	    .place = p,
+	    .paths = p,
 	    .journals_too = o->journal.n == 0};
-	struct mode_locks locks;
+	struct offline_locks locks;
 	int status;
 
 	if (a.dir[0] != '/')
-		return (say(a.dir, "--add-dir requires an absolute path",
+		return (refuse(a.dir, "--add-dir requires an absolute path",
 		    EX_USAGE));
-	status = mode_lock(p, &locks);
+	status = offline_lock(p, &locks);
 	if (status != EX_OK)
 		return (status);
 	status = find_old(&a);
@@ -248,6 +249,6 @@ adddir_run(const struct options *o, const struct place *p)
 			free(a.new.journal_dirs);
 		bk_cookie_fini(&a.old);
 	}
-	mode_unlock(&locks);
+	offline_unlock(&locks);
 	return (status);
 }

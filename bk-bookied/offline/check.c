@@ -3,7 +3,7 @@
  * files. It also checks that every live extent in the index is intact in its
  * entry log, and that the files match the manifest.
  */
-#include "bk-bookied/offline/mode.h"
+#include "bk-bookied/offline/offline.h"
 
 #include "base/array.h"
 #include "base/dir.h"
@@ -17,7 +17,7 @@
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/inspect.h"
 #include "bk-bookied/offline/locks.h"
-#include "bk-bookied/table/gone.h"
+#include "bk-bookied/table/tombstones.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -41,12 +41,12 @@ struct check {
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;
-	struct gone_table floors; /* The ledgers that were ever deleted. */
+	struct tombstones tombstones; /* The ledgers that were ever deleted. */
 	int status;
 };
 
 static void
-bad(struct check *c, const char *dir, const char *name, uint64_t at,
+report_damage(struct check *c, const char *dir, const char *name, uint64_t at,
     const char *why)
 {
 	bk_log(BK_LOG_ERROR, "%s/%s: offset %" PRIu64 ": %s", dir, name, at,
@@ -55,7 +55,7 @@ bad(struct check *c, const char *dir, const char *name, uint64_t at,
 }
 
 static const char *
-text_of(int error)
+error_text(int error)
 {
 	return (error == EBADMSG ? "damaged" : strerror(error));
 }
@@ -93,14 +93,14 @@ report_bad_logs(struct check *c)
 {
 	char name[NAME_MAX + 1];
 
-	records_sort_by_offset(&c->repaired);
+	index_entries_sort_by_offset(&c->repaired);
 	for (size_t i = 0; i < c->nbad_logs; i++) {
 		struct bad_log *log = &c->bad_logs[i];
 
-		name_log(name, log->number);
+		filename_log(name, log->number);
 		if (has_other_damage(c, log))
-			bad(c, log->dir, name, log->offset,
-			    text_of(log->error));
+			report_damage(c, log->dir, name, log->offset,
+			    error_text(log->error));
 	}
 }
 
@@ -135,13 +135,14 @@ check_index(struct check *c, const char *dir, const char *name, uint32_t low,
 	size_t n;
 
 	if (ix == NULL || index_check(ix, 0, UINT32_MAX, &page) == -1) {
-		bad(c, dir, name, (uint64_t)page * 4096, text_of(errno));
+		report_damage(c, dir, name, (uint64_t)page * 4096,
+		    error_text(errno));
 		index_unref(ix);
 		return;
 	}
 	replaced = index_replaced(ix, &n);
 	for (size_t i = 0; i < n; i++)
-		if (logs_replace(c->logs, replaced[i]) == -1)
+		if (logs_mark_replaced(c->logs, replaced[i]) == -1)
 			c->status = EX_OSERR;
 	if (keep_file(c, ix) == -1) {
 		index_unref(ix);
@@ -164,9 +165,9 @@ check_name(struct check *c, const char *dir, const char *name)
 	uint32_t low, high;
 	uint64_t epoch;
 
-	if (name_is_log(name, &low))
+	if (filename_is_log(name, &low))
 		check_log(c, dir, low);
-	else if (name_is_index(name, &low, &high))
+	else if (filename_is_index(name, &low, &high))
 		check_index(c, dir, name, low, high);
 	else if (segment_is_name(name, &epoch))
 		check_journal(c, dir, epoch);
@@ -202,42 +203,44 @@ newest_first(const void *a, const void *b)
 }
 
 static int
-read_floors(struct check *c)
+read_tombstones(struct check *c)
 {
 	struct walk *w = walk_new(c->files, c->nfiles, INDEX_STATES);
 	struct ledger_state state;
 	struct bk_bytes encoded;
-	struct gone floor;
+	struct tombstone tombstone;
 	int r = -1;
 
 	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
-		floor = (struct gone){.ledger_id = state.ledger_id,
-		    .floor = state.floor};
-		if (state.floor > 0 && gone_add(&c->floors, &floor) == -1) {
+		tombstone = (struct tombstone){.ledger_id = state.ledger_id,
+		    .min_log = state.min_log};
+		if (state.min_log > 0 &&
+		    tombstones_add(&c->tombstones, &tombstone) == -1) {
 			r = -1;
 			break;
 		}
 	}
 	walk_free(w);
-	gone_sort(&c->floors);
+	tombstones_sort(&c->tombstones);
 	return (r);
 }
 
 static void
-check_record(struct check *c, const struct fileset *set, const struct record *r)
+check_extent(struct check *c, const struct fileset *set, const struct record *r)
 {
-	const struct gone *floor = gone_find(&c->floors, r->ledger_id);
-	struct loaded *x;
+	const struct tombstone *tombstone =
+	    tombstones_find(&c->tombstones, r->ledger_id);
+	struct loaded_extent *x;
 
-	if ((floor != NULL && r->log < floor->floor) ||
+	if ((tombstone != NULL && r->log < tombstone->min_log) ||
 	    logs_is_replaced(c->logs, r->log))
 		return;
 	if (lookup_load(c->logs, r, true, &x) == 0) {
-		loaded_unref(x);
+		loaded_extent_unref(x);
 		return;
 	}
 	if (lookup_is_repaired(set, c->logs, r)) {
-		if (records_add(&c->repaired, r) == -1)
+		if (index_entries_add(&c->repaired, r) == -1)
 			c->status = EX_OSERR;
 		return;
 	}
@@ -245,40 +248,40 @@ check_record(struct check *c, const struct fileset *set, const struct record *r)
 	    "ledger %" PRId64 " entries %" PRId64 " to %" PRId64 ": entry log "
 	    "%08" PRIx32 ": offset %" PRIu32 ": %s",
 	    r->ledger_id, r->first, r->last, r->log, r->offset,
-	    errno == ENOENT ? "the file is missing" : text_of(errno));
+	    errno == ENOENT ? "the file is missing" : error_text(errno));
 	c->status = 1;
 }
 
 static int
-check_records(struct check *c)
+check_extents(struct check *c)
 {
 	struct walk *w = walk_new(c->files, c->nfiles, INDEX_RECORDS);
 	struct fileset *set = fileset_new(c->files, c->nfiles);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (w != NULL && set != NULL && (r = walk_record(w, &record)) == 1)
-		check_record(c, set, &record);
+	while (w != NULL && set != NULL && (r = walk_entry(w, &location)) == 1)
+		check_extent(c, set, &location);
 	fileset_unref(set);
 	walk_free(w);
 	return (r);
 }
 
 static void
-hold_together(struct check *c)
+check_index_against_logs(struct check *c)
 {
 	if (c->nfiles == 0)
 		return;
 	qsort(c->files, c->nfiles, sizeof(struct index *), newest_first);
-	if (read_floors(c) == -1 || check_records(c) == -1) {
+	if (read_tombstones(c) == -1 || check_extents(c) == -1) {
 		bk_log(BK_LOG_ERROR, "cannot read the index files: %s",
-		    text_of(errno));
+		    error_text(errno));
 		c->status = 1;
 	}
 }
 
 static bool
-is_data(const struct place *p, const char *dir)
+is_data(const struct paths *p, const char *dir)
 {
 	for (size_t i = 0; i < p->ndata; i++)
 		if (strcmp(p->data[i], dir) == 0)
@@ -323,7 +326,7 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
-/* Return whether f is an entry log with repaired extents. check_records() has
+/* Return whether f is an entry log with repaired extents. check_extents() has
  * then examined the log and reported every extent that still needs repair. */
 static bool
 has_repairs(const struct check *c, const struct manifest_file *f)
@@ -338,7 +341,7 @@ has_repairs(const struct check *c, const struct manifest_file *f)
 
 /* Check each listed file. Unless c is NULL, also check that logs are indexed. */
 static int
-check_listed(const struct place *p, struct check *c)
+check_listed(const struct paths *p, struct check *c)
 {
 	struct verify v = {.data = p->data_current,
 	    .ndata = p->ndata,
@@ -365,13 +368,13 @@ check_listed(const struct place *p, struct check *c)
 }
 
 int
-check_manifest(const struct place *p)
+check_manifest(const struct paths *p)
 {
 	return (check_listed(p, NULL));
 }
 
 static int
-check_all(const struct place *p)
+check_all(const struct paths *p)
 {
 	struct check c = {.logs = logs_new(LOGS_OPEN_MAX)};
 
@@ -382,7 +385,7 @@ check_all(const struct place *p)
 	for (size_t i = 0; i < p->njournal; i++)
 		if (!is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
-	hold_together(&c);
+	check_index_against_logs(&c);
 	report_bad_logs(&c);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
 		check_cookie(&c, p->data[i]);
@@ -396,20 +399,20 @@ check_all(const struct place *p)
 	free(c.files);
 	free(c.bad_logs);
 	records_fini(&c.repaired);
-	gone_fini(&c.floors);
+	tombstones_fini(&c.tombstones);
 	logs_free(c.logs);
 	return (c.status);
 }
 
 int
-check_run(const struct place *p)
+check_run(const struct paths *p)
 {
-	struct mode_locks locks;
-	int status = mode_lock(p, &locks);
+	struct offline_locks locks;
+	int status = offline_lock(p, &locks);
 
 	if (status != EX_OK)
 		return (status);
 	status = check_all(p);
-	mode_unlock(&locks);
+	offline_unlock(&locks);
 	return (status);
 }

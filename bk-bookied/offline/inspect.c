@@ -25,17 +25,17 @@ kind_of(const char *name)
 	uint32_t low, high;
 	uint64_t epoch;
 
-	if (name_is_log(name, &low))
+	if (filename_is_log(name, &low))
 		return ("log");
-	if (name_is_index(name, &low, &high))
+	if (filename_is_index(name, &low, &high))
 		return ("index");
 	if (segment_is_name(name, &epoch))
 		return ("journal");
 	if (strcmp(name, "VERSION") == 0)
 		return ("cookie");
-	if (strcmp(name, NAME_MANIFEST) == 0)
+	if (strcmp(name, FILENAME_MANIFEST) == 0)
 		return ("manifest");
-	if (strcmp(name, NAME_BALLAST) == 0)
+	if (strcmp(name, FILENAME_BALLAST) == 0)
 		return ("ballast");
 	return ("other");
 }
@@ -73,7 +73,7 @@ list_dir(const struct inspect *i, const char *dir)
 		return (errno == ENOENT ? EX_NOINPUT : EX_OSERR);
 	}
 	for (int k = 0; k < n; k++) {
-		if (strcmp(names[k]->d_name, NAME_LOCK) != 0)
+		if (strcmp(names[k]->d_name, FILENAME_LOCK) != 0)
 			put_file(i, dir, names[k]->d_name);
 		free(names[k]);
 	}
@@ -82,7 +82,7 @@ list_dir(const struct inspect *i, const char *dir)
 }
 
 static bool
-is_listed(const struct place *p, const char *dir)
+is_listed(const struct paths *p, const char *dir)
 {
 	for (size_t i = 0; i < p->ndata; i++)
 		if (strcmp(p->data[i], dir) == 0)
@@ -93,7 +93,7 @@ is_listed(const struct place *p, const char *dir)
 int
 inspect_all(const struct inspect *i)
 {
-	const struct place *p = i->place;
+	const struct paths *p = i->paths;
 	int status = EX_OK, code;
 
 	for (size_t k = 0; k < p->ndata; k++) {
@@ -165,15 +165,15 @@ inspect_file(const struct inspect *i, const char *path)
 	(void)strlcpy(dir, slash != NULL ? path : ".", sizeof(dir));
 	if (slash != NULL && (size_t)(slash - path) < sizeof(dir))
 		dir[slash - path] = '\0';
-	if (name_is_log(name, &low))
+	if (filename_is_log(name, &low))
 		return (inspect_log(i, dir, low));
-	if (name_is_index(name, &low, &high))
+	if (filename_is_index(name, &low, &high))
 		return (inspect_index(i, dir, low, high));
 	if (segment_is_name(name, &epoch))
 		return (inspect_journal(i, dir, epoch));
 	if (strcmp(name, "VERSION") == 0)
 		return (inspect_text(path));
-	if (strcmp(name, NAME_MANIFEST) == 0)
+	if (strcmp(name, FILENAME_MANIFEST) == 0)
 		return (inspect_manifest(i, dir, path));
 	bk_log(BK_LOG_ERROR,
 	    "%s: not the name of an entry log, index, journal, cookie or "

@@ -6,13 +6,13 @@
 #ifndef BOOKIE_INSPECT_H
 #define BOOKIE_INSPECT_H
 
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 #include "bk-bookied/offline/row.h"
 
 #include <stdbool.h>
 
 struct inspect {
-	const struct place *place; /* The bookie whose index --live uses. */
+	const struct paths *paths; /* The bookie whose index --live uses. */
 	struct row *row;
 	bool live; /* Print only the extents that the index lists. */
 };

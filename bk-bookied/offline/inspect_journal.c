@@ -72,7 +72,8 @@ put_batches(const struct inspect *i, const struct segment *s, struct window *w)
 
 	window_open(w, s->fd, s->size);
 	while (offset + BATCH_BLOCK <= s->size) {
-		if (replay_look(w, s, offset, &bytes, &b) != BATCH_VALID) {
+		if (replay_read_batch(w, s, offset, &bytes, &b) !=
+		    BATCH_VALID) {
 			bad = bad == 0 ? offset : bad;
 			offset += BATCH_BLOCK;
 			continue;

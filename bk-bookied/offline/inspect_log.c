@@ -19,7 +19,7 @@
 #include <sysexits.h>
 
 static void
-put_record(struct row *row, const struct record *r)
+put_extent(struct row *row, const struct record *r)
 {
 	row_begin(row, "extent");
 	row_int(row, "ledger", r->ledger_id);
@@ -39,11 +39,11 @@ put_state(struct row *row, const struct ledger_state *s)
 	row_begin(row, "state");
 	row_int(row, "ledger", s->ledger_id);
 	row_int(row, "log", s->log);
-	row_int(row, "floor", s->floor);
+	row_int(row, "floor", s->min_log);
 	row_flag(row, "key", s->has_key);
 	row_flag(row, "fenced", s->fenced);
-	row_flag(row, "doubt", s->doubt);
-	row_flag(row, "removed", s->gone);
+	row_flag(row, "doubt", s->limbo);
+	row_flag(row, "removed", s->deleted);
 	row_flag(row, "lac", s->packet.len > 0);
 	row_end(row);
 }
@@ -59,7 +59,7 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 /* Finding the extents of a log that the index lists. */
 
 struct live {
-	struct records records; /* Sorted by offset. */
+	struct records locations; /* Sorted by offset. */
 };
 
 static int
@@ -71,15 +71,15 @@ by_offset(const void *a, const void *b)
 }
 
 static int
-take_live(struct live *live, const struct index *ix, uint32_t number)
+collect_live(struct live *live, const struct index *ix, uint32_t number)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
-		if (record.log == number &&
-		    records_add(&live->records, &record) == -1) {
+	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+		if (location.log == number &&
+		    index_entries_add(&live->locations, &location) == -1) {
 			r = -1;
 			break;
 		}
@@ -88,7 +88,7 @@ take_live(struct live *live, const struct index *ix, uint32_t number)
 }
 
 static void
-say_unread(const char *dir, const char *name)
+log_read_error(const char *dir, const char *name)
 {
 	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
 	    errno == EBADMSG ? "damaged" : strerror(errno));
@@ -102,12 +102,13 @@ read_live_file(struct live *live, const char *dir, const char *name,
 	struct index *ix;
 	int r;
 
-	if (!name_is_index(name, &low, &high) || number < low || number > high)
+	if (!filename_is_index(name, &low, &high) || number < low ||
+	    number > high)
 		return (0);
 	ix = index_open(dir, low, high);
-	r = ix == NULL ? -1 : take_live(live, ix, number);
+	r = ix == NULL ? -1 : collect_live(live, ix, number);
 	if (r == -1)
-		say_unread(dir, name);
+		log_read_error(dir, name);
 	index_unref(ix);
 	return (r);
 }
@@ -123,20 +124,20 @@ read_live_dir(struct live *live, const char *dir, uint32_t number)
 		if (read_live_file(live, dir, name, number) == -1)
 			break;
 	if (r == -1)
-		say_unread(dir, "");
+		log_read_error(dir, "");
 	if (d != NULL)
 		(void)closedir(d);
 	return (r == 0 ? 0 : -1);
 }
 
 static int
-read_live(struct live *live, const struct place *p, uint32_t number)
+read_live(struct live *live, const struct paths *p, uint32_t number)
 {
 	for (size_t i = 0; i < p->ndata; i++)
 		if (read_live_dir(live, p->data_current[i], number) == -1)
 			return (-1);
-	if (live->records.n > 0)
-		qsort(live->records.items, live->records.n,
+	if (live->locations.n > 0)
+		qsort(live->locations.items, live->locations.n,
 		    sizeof(struct record), by_offset);
 	return (0);
 }
@@ -149,16 +150,16 @@ struct scanning {
 };
 
 static bool
-on_extent(void *arg, const struct record *record)
+on_extent(void *arg, const struct record *location)
 {
 	struct scanning *s = arg;
 	const struct live *live = s->live;
 
 	if (live == NULL ||
-	    (live->records.n > 0 &&
-		bsearch(record, live->records.items, live->records.n,
-		    sizeof(*record), by_offset) != NULL))
-		put_record(s->inspect->row, record);
+	    (live->locations.n > 0 &&
+		bsearch(location, live->locations.items, live->locations.n,
+		    sizeof(*location), by_offset) != NULL))
+		put_extent(s->inspect->row, location);
 	return (true);
 }
 
@@ -195,7 +196,7 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 	char path[PATH_MAX], name[NAME_SIZE];
 	int fd = -1, status = EX_OK;
 
-	name_log(name, number);
+	filename_log(name, number);
 	if (disk_path(path, dir, name) == -1 ||
 	    (fd = disk_open(path, O_RDONLY, 0)) == -1) {
 		bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name, strerror(errno));
@@ -218,30 +219,30 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 int
 inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 {
-	struct live live = {.records = {0}};
+	struct live live = {.locations = {0}};
 	struct scanning s = {.inspect = i};
 	int status = EX_IOERR;
 
 	if (!i->live)
 		return (scan(&s, dir, number));
 	s.live = &live;
-	if (read_live(&live, i->place, number) == 0)
+	if (read_live(&live, i->paths, number) == 0)
 		status = scan(&s, dir, number);
-	records_fini(&live.records);
+	records_fini(&live.locations);
 	return (status);
 }
 
 /* Index files. */
 
 static int
-put_records(const struct inspect *i, const struct index *ix)
+put_extents(const struct inspect *i, const struct index *ix)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
-		put_record(i->row, &record);
+	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+		put_extent(i->row, &location);
 	index_cursor_free(c);
 	return (r);
 }
@@ -271,7 +272,7 @@ inspect_index(const struct inspect *i, const char *dir, uint32_t low,
 	int status;
 
 	name_index(name, low, high);
-	if (ix != NULL && put_records(i, ix) == 0 && put_states(i, ix) == 0) {
+	if (ix != NULL && put_extents(i, ix) == 0 && put_states(i, ix) == 0) {
 		replaced = index_replaced(ix, &n);
 		for (size_t k = 0; k < n; k++)
 			put_number(i->row, "replaces", "log", replaced[k]);

@@ -11,7 +11,7 @@
 
 /* Return whether dir is the same directory as one of the first k data directories. */
 static bool
-is_seen(const struct place *p, size_t k, const char *dir)
+is_seen(const struct paths *p, size_t k, const char *dir)
 {
 	struct stat a, b;
 
@@ -23,7 +23,7 @@ is_seen(const struct place *p, size_t k, const char *dir)
 }
 
 int
-mode_lock(const struct place *p, struct mode_locks *locks)
+offline_lock(const struct paths *p, struct offline_locks *locks)
 {
 	enum bk_status status;
 	char why[512];
@@ -42,7 +42,7 @@ mode_lock(const struct place *p, struct mode_locks *locks)
 		    dirlock_take(dir, &locks->fds[locks->n], why, sizeof(why));
 		if (status != BK_OK) {
 			bk_log(BK_LOG_ERROR, "%s", why);
-			mode_unlock(locks);
+			offline_unlock(locks);
 			return (bk_status_exit(status));
 		}
 		locks->n++;
@@ -51,10 +51,10 @@ mode_lock(const struct place *p, struct mode_locks *locks)
 }
 
 void
-mode_unlock(struct mode_locks *locks)
+offline_unlock(struct offline_locks *locks)
 {
 	for (size_t i = 0; i < locks->n; i++)
 		(void)close(locks->fds[i]);
 	free(locks->fds);
-	*locks = (struct mode_locks){0};
+	*locks = (struct offline_locks){0};
 }

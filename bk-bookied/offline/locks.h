@@ -6,9 +6,9 @@
 #ifndef BOOKIE_LOCKS_H
 #define BOOKIE_LOCKS_H
 
-#include "bk-bookied/conf/place.h"
+#include "bk-bookied/conf/paths.h"
 
-struct mode_locks {
+struct offline_locks {
 	int *fds;
 	size_t n;
 };
@@ -17,7 +17,7 @@ struct mode_locks {
  * Lock every journal and data directory that exists. Return 0, or an exit
  * status with no lock held. If a directory is in use, log the owner's pid.
  */
-int mode_lock(const struct place *p, struct mode_locks *locks);
-void mode_unlock(struct mode_locks *locks);
+int offline_lock(const struct paths *p, struct offline_locks *locks);
+void offline_unlock(struct offline_locks *locks);
 
 #endif

@@ -2,7 +2,7 @@
  * upgrade.c - bk-bookied --upgrade. Every older format is read as it is, so
  * this only reports files that are newer or damaged.
  */
-#include "bk-bookied/offline/mode.h"
+#include "bk-bookied/offline/offline.h"
 
 #include "base/dir.h"
 #include "base/log.h"
@@ -28,7 +28,7 @@ read_manifest(const char *dir)
 }
 
 static int
-index_foot(const char *dir, uint32_t low, uint32_t high)
+read_index(const char *dir, uint32_t low, uint32_t high)
 {
 	struct index *ix = index_open(dir, low, high);
 
@@ -39,7 +39,7 @@ index_foot(const char *dir, uint32_t low, uint32_t high)
 }
 
 static int
-look_at(const char *dir, const char *name)
+check_version(const char *dir, const char *name)
 {
 	char why[SEGMENT_WHY];
 	struct segment *s;
@@ -55,12 +55,12 @@ look_at(const char *dir, const char *name)
 		bk_log(BK_LOG_ERROR, "%s", why);
 		return (EX_CONFIG);
 	}
-	if (name_is_log(name, &low))
+	if (filename_is_log(name, &low))
 		r = entrylog_seed(dir, low, &seed);
-	else if (strcmp(name, NAME_MANIFEST) == 0)
+	else if (strcmp(name, FILENAME_MANIFEST) == 0)
 		r = read_manifest(dir);
-	else if (name_is_index(name, &low, &high))
-		r = index_foot(dir, low, high);
+	else if (filename_is_index(name, &low, &high))
+		r = read_index(dir, low, high);
 	if (r == 0)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
@@ -71,14 +71,14 @@ look_at(const char *dir, const char *name)
 }
 
 static int
-look_in(const char *dir)
+check_versions(const char *dir)
 {
 	int status = EX_OK, code, r = -1;
 	DIR *d = opendir(dir);
 	const char *name;
 
 	while (d != NULL && (r = bk_dir_next(d, &name)) == 1) {
-		code = look_at(dir, name);
+		code = check_version(dir, name);
 		status = code > status ? code : status;
 	}
 	if (r == -1) {
@@ -91,18 +91,19 @@ look_in(const char *dir)
 }
 
 int
-upgrade_run(const struct place *p)
+upgrade_run(const struct paths *p)
 {
-	struct mode_locks locks;
-	int status = mode_lock(p, &locks), code;
+	struct offline_locks locks;
+	int status = offline_lock(p, &locks), code;
 
 	if (status != EX_OK)
 		return (status);
 	for (size_t i = 0; i < p->ndata + p->njournal; i++) {
-		code = look_in(i < p->ndata ? p->data_current[i] :
-					      p->journal_current[i - p->ndata]);
+		code = check_versions(i < p->ndata ?
+			p->data_current[i] :
+			p->journal_current[i - p->ndata]);
 		status = code > status ? code : status;
 	}
-	mode_unlock(&locks);
+	offline_unlock(&locks);
 	return (status);
 }

@@ -8,7 +8,7 @@
  * The cookie in the metadata store is removed first. After an interruption, the
  * bookie then refuses to start until the wipe is completed.
  */
-#include "bk-bookied/offline/mode.h"
+#include "bk-bookied/offline/offline.h"
 
 #include "base/dir.h"
 #include "base/log.h"
@@ -16,7 +16,7 @@
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/offline/locks.h"
-#include "bk-bookied/offline/modestore.h"
+#include "bk-bookied/offline/offline_meta.h"
 #include "tool/opt/confirm.h"
 
 #include <bsd/string.h>
@@ -30,7 +30,7 @@
 
 /* Read the bookie id from the first data directory that has a cookie. */
 static int
-find_id(const struct place *p, char *id, size_t size)
+find_id(const struct paths *p, char *id, size_t size)
 {
 	struct cookiefile f;
 
@@ -56,11 +56,11 @@ find_id(const struct place *p, char *id, size_t size)
 }
 
 static int
-check_unneeded(struct modestore *m, const char *id)
+check_unneeded(struct offline_meta *m, const char *id)
 {
 	int64_t one = 0;
 	size_t n = 0;
-	int status = modestore_count(m, id, &n, &one);
+	int status = offline_meta_count(m, id, &n, &one);
 
 	if (status != EX_OK || n == 0)
 		return (status);
@@ -77,7 +77,7 @@ check_unneeded(struct modestore *m, const char *id)
  * dot files.
  */
 static int
-wipe_dir(const char *dir, bool cookie_too)
+wipe_dir(const char *dir, bool cookie_only)
 {
 	int status = EX_OK, r = 0;
 	DIR *d = opendir(dir);
@@ -86,7 +86,8 @@ wipe_dir(const char *dir, bool cookie_too)
 	if (d == NULL)
 		return (errno == ENOENT ? EX_OK : EX_OSERR);
 	while (status == EX_OK && (r = bk_dir_next(d, &name)) == 1) {
-		if (name[0] == '.' || (strcmp(name, COOKIE) == 0) != cookie_too)
+		if (name[0] == '.' ||
+		    (strcmp(name, COOKIE) == 0) != cookie_only)
 			continue;
 		if (disk_remove(dir, name) == -1) {
 			bk_log(BK_LOG_ERROR, "%s/%s: %s", dir, name,
@@ -103,7 +104,7 @@ wipe_dir(const char *dir, bool cookie_too)
 }
 
 static int
-wipe_dirs(const struct place *p)
+wipe_dirs(const struct paths *p)
 {
 	int status = EX_OK;
 
@@ -117,7 +118,7 @@ wipe_dirs(const struct place *p)
 }
 
 static void
-tell(const struct place *p)
+print_dirs(const struct paths *p)
 {
 	for (size_t i = 0; i < p->ndata; i++)
 		(void)printf("%s\n", p->data_current[i]);
@@ -127,10 +128,10 @@ tell(const struct place *p)
 }
 
 static int
-wipe(const struct options *o, const struct place *p, const char *id)
+wipe(const struct options *o, const struct paths *p, const char *id)
 {
-	struct modestore m;
-	int status = modestore_open(&m, p, o);
+	struct offline_meta m;
+	int status = offline_meta_open(&m, p, o);
 
 	if (status == EX_OK)
 		status = check_unneeded(&m, id);
@@ -140,27 +141,27 @@ wipe(const struct options *o, const struct place *p, const char *id)
 		    "directories",
 		    id, p->data[0]);
 	if (status == EX_OK && !o->dry_run)
-		status = modestore_remove_cookie(&m, id);
-	modestore_close(&m);
+		status = offline_meta_remove_cookie(&m, id);
+	offline_meta_close(&m);
 	if (status == EX_OK && !o->dry_run)
 		status = wipe_dirs(p);
 	if (status == EX_OK)
-		tell(p);
+		print_dirs(p);
 	return (status);
 }
 
 int
-wipe_run(const struct options *o, const struct place *p)
+wipe_run(const struct options *o, const struct paths *p)
 {
-	struct mode_locks locks;
+	struct offline_locks locks;
 	char id[256];
-	int status = mode_lock(p, &locks);
+	int status = offline_lock(p, &locks);
 
 	if (status != EX_OK)
 		return (status);
 	status = find_id(p, id, sizeof(id));
 	if (status == EX_OK)
 		status = wipe(o, p, id);
-	mode_unlock(&locks);
+	offline_unlock(&locks);
 	return (status);
 }

@@ -20,9 +20,9 @@ add_entry(struct client *c, const struct bk_request *req)
 
 	status = store_add(s->store, &add, &position);
 	if (status == BK_ECANCELED)
-		return (SERVED_PUT_BACK);
+		return (SERVED_DEFERRED);
 	s->counts.adds++;
-	answer_add(c, req, status, position,
-	    c->waits != NULL ? c->since : s->times.came);
+	respond_add(c, req, status, position,
+	    c->waits != NULL ? c->since : s->latency.arrival);
 	return (SERVED);
 }

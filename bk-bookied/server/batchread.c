@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 /* The size limit assumes the longest possible response header. */
-#define ANSWER_HEAD 36
+#define RESPONSE_HEADER 36
 #define ENTRY_HEAD 4
 
 struct batchread {
@@ -28,21 +28,21 @@ struct batchread {
 	enum bk_status status; /* Status of reading the first entry. */
 };
 
-static void batchread_go_on(struct batchread *b);
+static void batchread_continue(struct batchread *b);
 
 static void
 batchread_free(struct batchread *b)
 {
-	b->client->server->owed -= b->counted;
+	b->client->server->queued_bytes -= b->counted;
 	bk_buf_fini(&b->body);
 	free(b);
 }
 
 static void
-batchread_answer(struct batchread *b)
+batchread_respond(struct batchread *b)
 {
 	struct client *c = b->client;
-	uint64_t order = answer_order(c, &b->req);
+	uint64_t order = response_position(c, &b->req);
 	struct bk_response resp;
 
 	if (order > b->position)
@@ -52,10 +52,10 @@ batchread_answer(struct batchread *b)
 		resp.present |= BK_RESP_BODY;
 		resp.body.data = bk_buf_head(&b->body);
 		resp.body.len = bk_buf_len(&b->body);
-		answer_body(c, &resp, b->position, free, b->body.data);
+		respond_body(c, &resp, b->position, free, b->body.data);
 		bk_buf_init(&b->body); /* respond_body() now owns the data. */
 	} else
-		answer(c, &resp, b->position);
+		respond(c, &resp, b->position);
 	batchread_free(b);
 }
 
@@ -63,13 +63,13 @@ batchread_answer(struct batchread *b)
  * Append an entry to the batch and release it. Return whether to read another.
  */
 static bool
-batchread_take(struct batchread *b, struct store_entry *entry)
+batchread_append(struct batchread *b, struct store_entry *entry)
 {
 	size_t more = ENTRY_HEAD + entry->bytes.len;
 	bool is_first = bk_buf_len(&b->body) == 0;
 	bool is_taken;
 
-	client_bound(b->client, entry);
+	client_limit_read(b->client, entry);
 	is_taken =
 	    entry->status == BK_OK && (is_first || b->size + more <= b->limit);
 	if (is_first)
@@ -83,7 +83,7 @@ batchread_take(struct batchread *b, struct store_entry *entry)
 	}
 	if (is_taken) {
 		b->counted += more;
-		b->client->server->owed += more;
+		b->client->server->queued_bytes += more;
 	}
 	store_entry_release(entry);
 	if (!is_taken || --b->left == 0 || b->next == INT64_MAX)
@@ -94,25 +94,25 @@ batchread_take(struct batchread *b, struct store_entry *entry)
 }
 
 static void
-batchread_arrived(void *arg, struct store_entry *entry)
+batchread_on_entry(void *arg, struct store_entry *entry)
 {
 	struct batchread *b = arg;
 	struct client *c = b->client;
 
-	client_fetched(c);
-	if (!client_hears(c)) {
+	client_read_finished(c);
+	if (!client_can_respond(c)) {
 		store_entry_release(entry);
 		batchread_free(b);
-	} else if (batchread_take(b, entry))
-		batchread_go_on(b);
+	} else if (batchread_append(b, entry))
+		batchread_continue(b);
 	else
-		batchread_answer(b);
+		batchread_respond(b);
 	client_account(c);
-	client_settle(c);
+	client_check_close(c);
 }
 
 static void
-batchread_go_on(struct batchread *b)
+batchread_continue(struct batchread *b)
 {
 	struct client *c = b->client;
 	bool urgent =
@@ -121,12 +121,12 @@ batchread_go_on(struct batchread *b)
 
 	do {
 		if (!store_read(c->server->store, b->req.ledger_id, b->next,
-			urgent, &entry, batchread_arrived, b)) {
-			client_fetching(c);
+			urgent, &entry, batchread_on_entry, b)) {
+			client_read_started(c);
 			return;
 		}
-	} while (batchread_take(b, &entry));
-	batchread_answer(b);
+	} while (batchread_append(b, &entry));
+	batchread_respond(b);
 }
 
 static size_t
@@ -146,12 +146,12 @@ batch_read(struct client *c, const struct bk_request *req)
 
 	c->server->counts.reads++;
 	if (req->entry_id < -1) {
-		answer_status(c, req, BK_EBADREQ, 0);
+		respond_status(c, req, BK_EBADREQ, 0);
 		return (SERVED);
 	}
-	status = fence_first(c, req, &position);
+	status = fence_if_requested(c, req, &position);
 	if (status != BK_OK) {
-		answer_status(c, req, status, position);
+		respond_status(c, req, status, position);
 		return (SERVED);
 	}
 	if ((b = malloc(sizeof(*b))) == NULL) {
@@ -164,12 +164,12 @@ batch_read(struct client *c, const struct bk_request *req)
 	    .position = position,
 	    .next = req->entry_id,
 	    .left = req->max_count > 0 ? req->max_count : INT64_MAX,
-	    .size = ANSWER_HEAD,
+	    .size = RESPONSE_HEADER,
 	    .limit = size_limit(req->max_size),
 	};
 	bk_buf_init(&b->body);
 	if (req->entry_id == -1) /* No entry follows the last one. */
 		b->left = 1;
-	batchread_go_on(b);
+	batchread_continue(b);
 	return (SERVED);
 }

@@ -18,39 +18,40 @@
 void
 client_account(struct client *c)
 {
-	size_t owed = 0;
+	size_t queued_bytes = 0;
 
-	if (c->guest.conn != NULL)
-		owed =
-		    bk_conn_queued(c->guest.conn) + bk_buf_len(&c->held.bytes);
-	c->server->owed += owed - c->counted;
-	c->counted = owed;
-	bk_guest_pause(&c->guest, PAUSED_OUTPUT, owed > CLIENT_OWED_MAX);
+	if (c->peer.conn != NULL)
+		queued_bytes = bk_conn_queued(c->peer.conn) +
+		    bk_buf_len(&c->pending.bytes);
+	c->server->queued_bytes += queued_bytes - c->counted;
+	c->counted = queued_bytes;
+	bk_guest_pause(&c->peer, PAUSED_OUTPUT,
+	    queued_bytes > CLIENT_QUEUED_MAX);
 }
 
 void
-client_bound(const struct client *c, struct store_entry *entry)
+client_limit_read(const struct client *c, struct store_entry *entry)
 {
-	if (entry->status != BK_OK || !server_owes_much(c->server))
+	if (entry->status != BK_OK || !server_is_overloaded(c->server))
 		return;
 	store_entry_release(entry);
 	*entry = (struct store_entry){.status = BK_ETOOMANY};
 }
 
 void
-client_fetching(struct client *c)
+client_read_started(struct client *c)
 {
 	c->reading++;
 	if (c->reading >= READING_MAX)
-		bk_guest_pause(&c->guest, PAUSED_READS, true);
+		bk_guest_pause(&c->peer, PAUSED_READS, true);
 }
 
 void
-client_fetched(struct client *c)
+client_read_finished(struct client *c)
 {
 	c->reading--;
 	if (c->reading < READING_MAX)
-		bk_guest_pause(&c->guest, PAUSED_READS, false);
+		bk_guest_pause(&c->peer, PAUSED_READS, false);
 }
 
 enum bk_status
@@ -59,33 +60,33 @@ client_may_by_name(struct client *c, enum bk_right right, int64_t ledger_id)
 	struct bk_bytes name;
 	enum bk_status status;
 
-	if (!bk_guest_may_by_name(&c->guest, right))
+	if (!bk_guest_may_by_name(&c->peer, right))
 		return (BK_EUA);
 	status = ledger_name(c->server->names, ledger_id, &name);
-	if (status == BK_OK && !bk_guest_may(&c->guest, right, name))
+	if (status == BK_OK && !bk_guest_may(&c->peer, right, name))
 		return (BK_EUA);
 	return (status);
 }
 
 static void
-drop_put_back(struct client *c)
+drop_deferred(struct client *c)
 {
 	if (c->waits == NULL)
 		return;
 	TAILQ_REMOVE(c->waits, c, waiting);
 	c->waits = NULL;
-	bk_buf_fini(&c->put_back);
+	bk_buf_fini(&c->deferred);
 }
 
 static void
-drop_held(struct client *c)
+drop_pending(struct client *c)
 {
-	if (!c->is_holding)
+	if (!c->has_pending)
 		return;
-	TAILQ_REMOVE(&c->server->holding, c, holding);
-	c->is_holding = false;
-	held_fini(&c->held);
-	held_init(&c->held);
+	TAILQ_REMOVE(&c->server->with_pending, c, with_pending);
+	c->has_pending = false;
+	pending_fini(&c->pending);
+	pending_init(&c->pending);
 }
 
 /* Drop the client's long polls, deferred request and pending responses. */
@@ -93,58 +94,58 @@ static void
 drop_all(struct client *c)
 {
 	longpolls_drop(c);
-	drop_put_back(c);
-	drop_held(c);
+	drop_deferred(c);
+	drop_pending(c);
 }
 
 static void
 finish(struct client *c)
 {
-	if (c->is_finishing || c->guest.conn == NULL)
+	if (c->is_finishing || c->peer.conn == NULL)
 		return;
 	c->is_finishing = true;
-	bk_conn_finish(c->guest.conn);
+	bk_conn_finish(c->peer.conn);
 }
 
 void
-client_settle(struct client *c)
+client_check_close(struct client *c)
 {
-	if (c->reading > 0 || c->is_holding)
+	if (c->reading > 0 || c->has_pending)
 		return;
-	if (c->guest.conn == NULL)
-		server_bury(c);
-	else if ((c->guest.paused & PAUSED_END) != 0)
+	if (c->peer.conn == NULL)
+		server_schedule_free(c);
+	else if ((c->peer.paused & PAUSED_END) != 0)
 		finish(c);
 }
 
 void
 client_end(struct client *c, const char *why)
 {
-	if (c->guest.conn == NULL || (c->guest.paused & PAUSED_END) != 0)
+	if (c->peer.conn == NULL || (c->peer.paused & PAUSED_END) != 0)
 		return;
 	if (why != NULL)
-		bk_guest_blame(&c->guest, why);
-	bk_guest_pause(&c->guest, PAUSED_END, true);
+		bk_guest_blame(&c->peer, why);
+	bk_guest_pause(&c->peer, PAUSED_END, true);
 	longpolls_drop(c);
-	drop_put_back(c);
-	client_settle(c);
+	drop_deferred(c);
+	client_check_close(c);
 }
 
 void
 client_break(struct client *c, const char *why)
 {
-	if (!client_hears(c))
+	if (!client_can_respond(c))
 		return;
-	bk_log(BK_LOG_ERROR, "closing the connection from %s: %s",
-	    c->guest.name, why);
+	bk_log(BK_LOG_ERROR, "closing the connection from %s: %s", c->peer.name,
+	    why);
 	c->is_broken = true;
-	bk_guest_pause(&c->guest, PAUSED_END, true);
+	bk_guest_pause(&c->peer, PAUSED_END, true);
 	drop_all(c);
 	finish(c);
 }
 
 static void
-wait_among(struct client *c, struct client_list *list)
+enqueue_deferred(struct client *c, struct client_list *list)
 {
 	c->waits = list;
 	TAILQ_INSERT_TAIL(list, c, waiting);
@@ -154,40 +155,40 @@ wait_among(struct client *c, struct client_list *list)
  * Copy a request for a later retry, and stop reading the connection until then.
  */
 static void
-put_back(struct client *c, const uint8_t *payload, size_t len,
+defer_request(struct client *c, const uint8_t *payload, size_t len,
     struct client_list *list)
 {
-	bk_buf_init(&c->put_back);
-	if (bk_buf_put(&c->put_back, payload, len) == -1) {
+	bk_buf_init(&c->deferred);
+	if (bk_buf_put(&c->deferred, payload, len) == -1) {
 		client_break(c, "out of memory");
 		return;
 	}
-	c->since = c->server->times.came;
-	wait_among(c, list);
-	bk_guest_pause(&c->guest, PAUSED_ROOM, true);
+	c->since = c->server->latency.arrival;
+	enqueue_deferred(c, list);
+	bk_guest_pause(&c->peer, PAUSED_DEFERRED, true);
 }
 
 bool
-client_try_again(struct client *c)
+client_retry_deferred(struct client *c)
 {
 	struct client_list *list = NULL;
-	enum served served = request_serve(c, bk_buf_head(&c->put_back),
-	    bk_buf_len(&c->put_back));
+	enum served served = request_serve(c, bk_buf_head(&c->deferred),
+	    bk_buf_len(&c->deferred));
 
-	if (served == SERVED_PUT_BACK)
+	if (served == SERVED_DEFERRED)
 		list = &c->server->waiting;
-	else if (served == SERVED_ASKING)
-		list = &c->server->asking;
+	else if (served == SERVED_AWAITING_NAME)
+		list = &c->server->awaiting_name;
 	if (list != NULL && list == c->waits)
 		return (false);
 	if (list != NULL) {
 		TAILQ_REMOVE(c->waits, c, waiting);
-		wait_among(c, list);
+		enqueue_deferred(c, list);
 		return (true);
 	}
-	drop_put_back(c);
+	drop_deferred(c);
 	client_account(c);
-	bk_guest_pause(&c->guest, PAUSED_ROOM, false);
+	bk_guest_pause(&c->peer, PAUSED_DEFERRED, false);
 	return (true);
 }
 
@@ -196,15 +197,15 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 {
 	struct client *c = arg;
 
-	times_request(&c->server->times);
+	latency_request(&c->server->latency);
 	switch (request_serve(c, payload, len)) {
 	case SERVED:
 		break;
-	case SERVED_PUT_BACK:
-		put_back(c, payload, len, &c->server->waiting);
+	case SERVED_DEFERRED:
+		defer_request(c, payload, len, &c->server->waiting);
 		break;
-	case SERVED_ASKING:
-		put_back(c, payload, len, &c->server->asking);
+	case SERVED_AWAITING_NAME:
+		defer_request(c, payload, len, &c->server->awaiting_name);
 		break;
 	case SERVED_BROKEN:
 		client_end(c,
@@ -228,7 +229,7 @@ on_batch_end(void *arg)
 {
 	struct client *c = arg;
 
-	times_batch_end(&c->server->times);
+	latency_batch_end(&c->server->latency);
 }
 
 static void
@@ -242,12 +243,12 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct client *c = arg;
 
-	bk_guest_over(&c->guest, why, what);
+	bk_guest_over(&c->peer, why, what);
 	drop_all(c);
-	bk_conn_free(c->guest.conn);
-	c->guest.conn = NULL;
+	bk_conn_free(c->peer.conn);
+	c->peer.conn = NULL;
 	client_account(c);
-	client_settle(c);
+	client_check_close(c);
 }
 
 const struct bk_conn_events client_events = {
@@ -262,8 +263,8 @@ void
 client_free(struct client *c)
 {
 	drop_all(c);
-	bk_conn_free(c->guest.conn);
-	held_fini(&c->held);
+	bk_conn_free(c->peer.conn);
+	pending_fini(&c->pending);
 	free(c);
 }
 
@@ -273,12 +274,13 @@ client_serve(void *arg, int fd)
 	struct server *s = arg;
 	struct client *c = calloc(1, sizeof(*c));
 
-	if (c == NULL || bk_guest_init(&c->guest, &s->guests, fd, c) == -1) {
+	if (c == NULL ||
+	    bk_guest_init(&c->peer, &s->connections, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}
 	c->server = s;
-	held_init(&c->held);
+	pending_init(&c->pending);
 	TAILQ_INIT(&c->polls);
 	TAILQ_INSERT_TAIL(&s->all, c, all);
 	return (0);

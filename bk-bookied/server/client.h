@@ -6,9 +6,9 @@
 #ifndef BOOKIE_CLIENT_H
 #define BOOKIE_CLIENT_H
 
-#include "bk-bookied/server/answer.h"
 #include "bk-bookied/server/ledger_name.h"
 #include "bk-bookied/server/longpoll.h"
+#include "bk-bookied/server/response.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
 #include "daemon/guest.h"
@@ -17,60 +17,60 @@
 
 /* Flags for the reasons why a connection is not being read. */
 enum {
-	PAUSED_OUTPUT = 1 << 0, /* Too many response bytes are queued. */
-	PAUSED_ROOM = 1 << 1,   /* A request is deferred. */
-	PAUSED_READS = 1 << 2,  /* Too many disk reads are in progress. */
-	PAUSED_END = 1 << 3,    /* The connection is closing. */
+	PAUSED_OUTPUT = 1 << 0,   /* Too many response bytes are queued. */
+	PAUSED_DEFERRED = 1 << 1, /* A request is deferred. */
+	PAUSED_READS = 1 << 2,    /* Too many disk reads are in progress. */
+	PAUSED_END = 1 << 3,      /* The connection is closing. */
 };
 
 TAILQ_HEAD(client_list, client);
 
 struct client {
 	struct server *server;
-	struct bk_guest guest;
-	struct held held; /* Responses that wait for a sync. */
+	struct bk_guest peer;
+	struct pending_responses pending; /* Responses that wait for a sync. */
 	/* Disk reads in progress; they keep this struct alive. */
 	unsigned reading;
-	struct bk_buf put_back;      /* Copy of the deferred request. */
-	int64_t since;               /* Arrival time of the deferred request. */
-	struct poll_list polls;      /* Its waiting long polls. */
-	size_t counted;              /* Its share of server.queued_bytes. */
-	TAILQ_ENTRY(client) all;     /* In server.all or server.closed. */
-	TAILQ_ENTRY(client) holding; /* In server.with_pending. */
+	struct bk_buf deferred;  /* Copy of the deferred request. */
+	int64_t since;           /* Arrival time of the deferred request. */
+	struct poll_list polls;  /* Its waiting long polls. */
+	size_t counted;          /* Its share of server.queued_bytes. */
+	TAILQ_ENTRY(client) all; /* In server.all or server.closed. */
+	TAILQ_ENTRY(client) with_pending; /* In server.with_pending. */
 	TAILQ_ENTRY(client) waiting; /* In the list that waits points to. */
 	/*
 	 * &server.waiting or &server.awaiting_name while a request is deferred,
 	 * else NULL.
 	 */
 	struct client_list *waits;
-	bool is_holding;
+	bool has_pending;
 	bool is_broken;    /* No more responses can be sent. */
 	bool is_finishing; /* The last responses are being sent. */
-	bool is_gone;
+	bool is_closed;
 };
 
 struct server {
 	struct store *store;
-	struct bk_guests guests;
+	struct bk_guests connections;
 	struct client_list all;
-	struct client_list holding;
+	struct client_list with_pending;
 	struct client_list waiting;
-	struct client_list asking;
-	struct client_list gone; /* Freed at the end of the loop iteration. */
-	size_t owed;             /* Unsent response bytes of all clients. */
-	size_t max_owed;         /* Above this, reads are refused. */
-	uint64_t synced;         /* The last durable journal position. */
+	struct client_list awaiting_name;
+	struct client_list closed; /* Freed at the end of the loop iteration. */
+	size_t queued_bytes;       /* Unsent response bytes of all clients. */
+	size_t max_owed;           /* Above this, reads are refused. */
+	uint64_t synced;           /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
 	struct server_counts counts;
-	struct times times;
-	bool is_reaping; /* free_closed() is scheduled. */
+	struct latency latency;
+	bool free_scheduled; /* free_closed() is scheduled. */
 };
 
 /*
  * A connection is not read while it has more unsent response bytes than this.
  */
-#define CLIENT_OWED_MAX (1024 * 1024)
+#define CLIENT_QUEUED_MAX (1024 * 1024)
 
 /* The connection callbacks, and the function that serves a new connection. */
 extern const struct bk_conn_events client_events;
@@ -83,12 +83,12 @@ void client_free(struct client *c);
  * Retry the deferred request. Return false if it still waits for the same
  * reason.
  */
-bool client_try_again(struct client *c);
+bool client_retry_deferred(struct client *c);
 /*
  * Schedule a closed client that nothing refers to for freeing at the end of the
  * loop iteration.
  */
-void server_bury(struct client *c);
+void server_schedule_free(struct client *c);
 
 /*
  * Update the queued byte counts and the backpressure after responses were
@@ -97,20 +97,20 @@ void server_bury(struct client *c);
 void client_account(struct client *c);
 /* Return whether so many response bytes are queued that reads are refused. */
 static inline bool
-server_owes_much(const struct server *s)
+server_is_overloaded(const struct server *s)
 {
-	return (s->owed > s->max_owed);
+	return (s->queued_bytes > s->max_owed);
 }
 /*
  * Replace the result of a disk read by BK_ETOOMANY if the server has become
  * overloaded in the meantime.
  */
-void client_bound(const struct client *c, struct store_entry *entry);
+void client_limit_read(const struct client *c, struct store_entry *entry);
 /* Return whether a response can still be sent to the client. */
 static inline bool
-client_hears(const struct client *c)
+client_can_respond(const struct client *c)
 {
-	return (c->guest.conn != NULL && !c->is_broken);
+	return (c->peer.conn != NULL && !c->is_broken);
 }
 
 /*
@@ -123,7 +123,7 @@ enum bk_status client_may_by_name(struct client *c, enum bk_right right,
 static inline enum bk_status
 client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 {
-	if (bk_guest_may(&c->guest, right, (struct bk_bytes){NULL, 0}))
+	if (bk_guest_may(&c->peer, right, (struct bk_bytes){NULL, 0}))
 		return (BK_OK);
 	return (client_may_by_name(c, right, ledger_id));
 }
@@ -140,9 +140,9 @@ void client_break(struct client *c, const char *why);
  * Count the start and the end of a disk read. Call client_check_close() after
  * client_read_finished(); the client stays valid until then.
  */
-void client_fetching(struct client *c);
-void client_fetched(struct client *c);
+void client_read_started(struct client *c);
+void client_read_finished(struct client *c);
 /* Continue closing the client if it no longer waits for reads or for a sync. */
-void client_settle(struct client *c);
+void client_check_close(struct client *c);
 
 #endif

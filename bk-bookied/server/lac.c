@@ -22,8 +22,8 @@ write_lac(struct client *c, const struct bk_request *req)
 		status = store_write_lac(store, req->master_key, req->body,
 		    &position);
 	if (status == BK_ECANCELED)
-		return (SERVED_PUT_BACK);
-	answer_status(c, req, status, position);
+		return (SERVED_DEFERRED);
+	respond_status(c, req, status, position);
 	return (SERVED);
 }
 
@@ -36,7 +36,7 @@ static void
 read_lac_done(const struct fetch *f, struct store_entry *last)
 {
 	struct client *c = f->client;
-	uint64_t position = answer_order(c, &f->req);
+	uint64_t position = response_position(c, &f->req);
 	uint8_t packet[BK_LAC_PACKET_MAX];
 	struct bk_response resp;
 
@@ -53,7 +53,7 @@ read_lac_done(const struct fetch *f, struct store_entry *last)
 		resp.status = BK_ENOENTRY;
 	if (resp.status == BK_ENOENTRY && resp.lac_body.len > 0)
 		resp.status = BK_OK;
-	answer(c, &resp, position);
+	respond(c, &resp, position);
 	store_entry_release(last);
 }
 

@@ -17,7 +17,7 @@
 #define SLOTS 4096
 
 struct slot {
-	enum { EMPTY, ASKED, ANSWERED } state;
+	enum { EMPTY, PENDING, RESOLVED } state;
 	enum bk_status status;
 	int64_t ledger_id;
 	struct ledger_names *names;
@@ -29,7 +29,7 @@ struct ledger_names {
 	const struct bk_tree *tree;
 	void (*known)(void *arg);
 	void *arg;
-	bool is_asking; /* A callback that runs now is synchronous. */
+	bool in_lookup; /* A callback that runs now is synchronous. */
 	struct slot slots[SLOTS];
 };
 
@@ -54,7 +54,7 @@ ledger_names_free(struct ledger_names *n)
 }
 
 static void
-take_name(struct slot *s, const struct bk_ledger_meta *m)
+copy_name(struct slot *s, const struct bk_ledger_meta *m)
 {
 	const struct bk_custom *name = bk_ledger_meta_custom(m, BK_NAME_KEY);
 
@@ -65,7 +65,7 @@ take_name(struct slot *s, const struct bk_ledger_meta *m)
 }
 
 static void
-answered(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct slot *s = arg;
@@ -73,17 +73,17 @@ answered(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 
 	(void)version;
 	if (status == BK_OK)
-		take_name(s, m);
+		copy_name(s, m);
 	else if (bk_answer_lost(status) || status == BK_ENOMEM)
 		status = BK_ETOOMANY;
 	else
 		status = BK_EUA;
 	s->status = status;
-	s->state = ANSWERED;
-	if (n->is_asking)
+	s->state = RESOLVED;
+	if (n->in_lookup)
 		return;
 	n->known(n->arg);
-	if (s->state == ANSWERED && s->status != BK_OK)
+	if (s->state == RESOLVED && s->status != BK_OK)
 		s->state = EMPTY;
 }
 
@@ -96,16 +96,16 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-ask(struct ledger_names *n, struct slot *s, int64_t ledger_id)
+start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id)
 {
-	s->state = ASKED;
+	s->state = PENDING;
 	s->ledger_id = ledger_id;
 	s->names = n;
 	s->len = 0;
-	n->is_asking = true;
+	n->in_lookup = true;
 	bk_meta_sync(n->tree->meta, n->tree->root, ignore, NULL);
-	bk_ledger_read(n->tree, ledger_id, BK_NO_WATCH, answered, s);
-	n->is_asking = false;
+	bk_ledger_read(n->tree, ledger_id, BK_NO_WATCH, on_metadata, s);
+	n->in_lookup = false;
 }
 
 enum bk_status
@@ -113,11 +113,11 @@ ledger_name(struct ledger_names *n, int64_t ledger_id, struct bk_bytes *name)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
 	bool is_new = s->state == EMPTY ||
-	    (s->state == ANSWERED && s->ledger_id != ledger_id);
+	    (s->state == RESOLVED && s->ledger_id != ledger_id);
 
 	if (is_new)
-		ask(n, s, ledger_id);
-	if (s->state == ASKED)
+		start_lookup(n, s, ledger_id);
+	if (s->state == PENDING)
 		return (BK_ECANCELED);
 	*name = (struct bk_bytes){s->name, s->len};
 	if (is_new && s->status != BK_OK)

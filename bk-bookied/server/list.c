@@ -26,7 +26,7 @@ encode(struct bk_availability *a, const struct store_run *runs, size_t n)
 }
 
 static void
-answer_list(struct client *c, const struct bk_request *req,
+respond_list(struct client *c, const struct bk_request *req,
     const struct store_run *runs, size_t n)
 {
 	struct bk_availability entries;
@@ -37,7 +37,7 @@ answer_list(struct client *c, const struct bk_request *req,
 		resp.body = bk_availability_finish(&entries);
 	if (resp.body.data != NULL) {
 		resp.present |= BK_RESP_BODY;
-		answer(c, &resp, answer_order(c, req));
+		respond(c, &resp, response_position(c, req));
 	} else
 		client_break(c, "out of memory");
 	bk_availability_fini(&entries);
@@ -50,17 +50,18 @@ list_arrived(void *arg, enum bk_status status, const struct store_run *runs,
 	struct list *l = arg;
 	struct client *c = l->client;
 
-	client_fetched(c);
-	if (!client_hears(c))
+	client_read_finished(c);
+	if (!client_can_respond(c))
 		;
 	else if (status == BK_OK)
-		answer_list(c, &l->req, runs, n);
+		respond_list(c, &l->req, runs, n);
 	else if (status == BK_ENOMEM)
-		answer_status(c, &l->req, BK_EIO, 0);
+		respond_status(c, &l->req, BK_EIO, 0);
 	else
-		answer_status(c, &l->req, status, answer_order(c, &l->req));
+		respond_status(c, &l->req, status,
+		    response_position(c, &l->req));
 	free(l);
-	client_settle(c);
+	client_check_close(c);
 }
 
 enum served
@@ -75,7 +76,7 @@ list_entries(struct client *c, const struct bk_request *req)
 	l->client = c;
 	l->req = *req;
 	c->server->counts.reads++;
-	client_fetching(c);
+	client_read_started(c);
 	store_list(c->server->store, req->ledger_id, list_arrived, l);
 	return (SERVED);
 }

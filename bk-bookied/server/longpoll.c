@@ -23,8 +23,8 @@ struct polled_ledger {
 	int64_t id;
 	struct poll_list polls;
 	UT_hash_handle hh;
-	TAILQ_ENTRY(polled_ledger) moved;
-	bool is_moved;
+	TAILQ_ENTRY(polled_ledger) changed;
+	bool is_changed;
 	bool is_fenced; /* Fenced or deleted, which ends all its polls. */
 };
 
@@ -41,7 +41,7 @@ struct longpoll {
 struct longpolls {
 	struct bk_loop *loop;
 	struct polled_ledger *ledgers; /* Hashed by id. */
-	TAILQ_HEAD(, polled_ledger) moved;
+	TAILQ_HEAD(, polled_ledger) changed;
 	struct poll_list due; /* Woken polls, linked by of_ledger. */
 	size_t count;
 	bool is_scheduled;
@@ -55,7 +55,7 @@ longpolls_new(struct bk_loop *loop)
 	if (l == NULL)
 		return (NULL);
 	l->loop = loop;
-	TAILQ_INIT(&l->moved);
+	TAILQ_INIT(&l->changed);
 	TAILQ_INIT(&l->due);
 	return (l);
 }
@@ -82,7 +82,7 @@ find_ledger(struct longpolls *l, int64_t id)
 }
 
 static struct polled_ledger *
-need_ledger(struct longpolls *l, int64_t id)
+find_or_add_ledger(struct longpolls *l, int64_t id)
 {
 	struct polled_ledger *ledger = find_ledger(l, id);
 
@@ -106,8 +106,8 @@ drop_if_idle(struct longpolls *l, struct polled_ledger *ledger)
 {
 	if (!TAILQ_EMPTY(&ledger->polls))
 		return;
-	if (ledger->is_moved)
-		TAILQ_REMOVE(&l->moved, ledger, moved);
+	if (ledger->is_changed)
+		TAILQ_REMOVE(&l->changed, ledger, changed);
 	HASH_DELETE(hh, l->ledgers, ledger);
 	free(ledger);
 }
@@ -152,7 +152,7 @@ status_of(const struct store_ledger *ledger)
 }
 
 static void
-answer_empty(struct client *c, const struct bk_request *req,
+respond_empty(struct client *c, const struct bk_request *req,
     int64_t lac_time_ms)
 {
 	struct store_ledger ledger;
@@ -160,7 +160,7 @@ answer_empty(struct client *c, const struct bk_request *req,
 
 	store_ledger(c->server->store, req->ledger_id, &ledger);
 	if (status_of(&ledger) != BK_OK) {
-		answer_status(c, req, status_of(&ledger), 0);
+		respond_status(c, req, status_of(&ledger), 0);
 		return;
 	}
 	bk_response_to(req, BK_OK, &resp);
@@ -171,12 +171,12 @@ answer_empty(struct client *c, const struct bk_request *req,
 		resp.present |= BK_RESP_LAC_TIME;
 		resp.lac_time_ms = lac_time_ms;
 	}
-	answer(c, &resp, 0);
+	respond(c, &resp, 0);
 }
 
 /* Respond with the entry after previous_lac, whose read has completed. */
 static void
-hit(const struct fetch *f, struct store_entry *entry)
+on_next_entry(const struct fetch *f, struct store_entry *entry)
 {
 	struct client *c = f->client;
 	struct store_ledger ledger;
@@ -184,9 +184,9 @@ hit(const struct fetch *f, struct store_entry *entry)
 
 	if (entry->status != BK_OK) {
 		if (entry->status == BK_EIO || entry->status == BK_ETOOMANY)
-			answer_status(c, &f->req, entry->status, 0);
+			respond_status(c, &f->req, entry->status, 0);
 		else
-			answer_empty(c, &f->req, f->lac_time_ms);
+			respond_empty(c, &f->req, f->lac_time_ms);
 		store_entry_release(entry);
 		return;
 	}
@@ -199,7 +199,7 @@ hit(const struct fetch *f, struct store_entry *entry)
 		resp.present |= BK_RESP_LAC_TIME;
 		resp.lac_time_ms = f->lac_time_ms;
 	}
-	answer_entry(c, &resp, entry, answer_order(c, &f->req));
+	respond_entry(c, &resp, entry, response_position(c, &f->req));
 }
 
 /*
@@ -207,27 +207,28 @@ hit(const struct fetch *f, struct store_entry *entry)
  * the time of the change that woke the poll, or 0 if no change did.
  */
 static void
-answer_poll(struct client *c, const struct bk_request *req, int64_t lac_time_ms)
+respond_poll(struct client *c, const struct bk_request *req,
+    int64_t lac_time_ms)
 {
 	struct fetch f = {
 	    .client = c,
 	    .req = *req,
 	    .lac_time_ms = lac_time_ms,
-	    .done = hit,
+	    .done = on_next_entry,
 	};
 	enum bk_status may = client_may(c, BK_MAY_READ, req->ledger_id);
 	struct store_ledger ledger;
 
 	if (may != BK_OK) {
-		answer_status(c, req, may == BK_ECANCELED ? BK_ETOOMANY : may,
+		respond_status(c, req, may == BK_ECANCELED ? BK_ETOOMANY : may,
 		    0);
 		return;
 	}
 	store_ledger(c->server->store, req->ledger_id, &ledger);
 	if ((req->flags & BK_REQ_PIGGYBACK) == 0)
-		read_and_answer(c, req, 0);
+		read_and_respond(c, req, 0);
 	else if (!ledger.known || ledger.lac <= req->previous_lac)
-		answer_empty(c, req, 0);
+		respond_empty(c, req, 0);
 	else {
 		f.entry_id = req->previous_lac < 0 ? 0 : req->previous_lac + 1;
 		fetch(&f);
@@ -242,7 +243,7 @@ poll_finish(struct longpolls *l, struct longpoll *p, int64_t lac_time_ms)
 	struct bk_request req = p->req;
 
 	poll_free(l, p);
-	answer_poll(c, &req, lac_time_ms);
+	respond_poll(c, &req, lac_time_ms);
 }
 
 static void
@@ -277,7 +278,7 @@ wake_ledger(struct longpolls *l, struct polled_ledger *ledger)
 }
 
 static void
-wake_moved(void *arg)
+wake_changed(void *arg)
 {
 	struct longpolls *l = arg;
 	struct polled_ledger *ledger;
@@ -285,9 +286,9 @@ wake_moved(void *arg)
 	int64_t now_ms = bk_wall_ms();
 
 	l->is_scheduled = false;
-	while ((ledger = TAILQ_FIRST(&l->moved)) != NULL) {
-		TAILQ_REMOVE(&l->moved, ledger, moved);
-		ledger->is_moved = false;
+	while ((ledger = TAILQ_FIRST(&l->changed)) != NULL) {
+		TAILQ_REMOVE(&l->changed, ledger, changed);
+		ledger->is_changed = false;
 		wake_ledger(l, ledger);
 	}
 	while ((p = TAILQ_FIRST(&l->due)) != NULL)
@@ -295,20 +296,21 @@ wake_moved(void *arg)
 }
 
 void
-longpolls_moved(struct longpolls *l, int64_t ledger_id, bool fenced, bool gone)
+longpolls_ledger_changed(struct longpolls *l, int64_t ledger_id, bool fenced,
+    bool deleted)
 {
 	struct polled_ledger *ledger;
 
 	if (l->count == 0 || (ledger = find_ledger(l, ledger_id)) == NULL)
 		return;
-	if (fenced || gone)
+	if (fenced || deleted)
 		ledger->is_fenced = true;
-	if (!ledger->is_moved) {
-		ledger->is_moved = true;
-		TAILQ_INSERT_TAIL(&l->moved, ledger, moved);
+	if (!ledger->is_changed) {
+		ledger->is_changed = true;
+		TAILQ_INSERT_TAIL(&l->changed, ledger, changed);
 	}
 	/* If scheduling fails, the polls still end at their timeouts. */
-	if (!l->is_scheduled && bk_loop_later(l->loop, wake_moved, l) == 0)
+	if (!l->is_scheduled && bk_loop_later(l->loop, wake_changed, l) == 0)
 		l->is_scheduled = true;
 }
 
@@ -326,7 +328,7 @@ poll_wait(struct longpolls *l, struct client *c, const struct bk_request *req)
 	p->req = *req;
 	p->timer = bk_timer_new(l->loop, poll_timed_out, p);
 	if (p->timer == NULL ||
-	    (p->ledger = need_ledger(l, req->ledger_id)) == NULL) {
+	    (p->ledger = find_or_add_ledger(l, req->ledger_id)) == NULL) {
 		bk_timer_free(p->timer);
 		free(p);
 		return (-1);
@@ -347,13 +349,13 @@ longpoll_read(struct client *c, const struct bk_request *req)
 
 	store_ledger(c->server->store, req->ledger_id, &ledger);
 	if (!ledger.known)
-		answer_status(c, req, status_of(&ledger), 0);
+		respond_status(c, req, status_of(&ledger), 0);
 	else if ((req->flags & BK_REQ_PIGGYBACK) != 0 && req->entry_id != -1)
-		answer_status(c, req, BK_EBADREQ, 0);
+		respond_status(c, req, BK_EBADREQ, 0);
 	else if (!waits || ledger.lac > req->previous_lac)
-		answer_poll(c, req, 0);
+		respond_poll(c, req, 0);
 	else if (l->count >= LONGPOLL_MAX)
-		answer_status(c, req, BK_ETOOMANY, 0);
+		respond_status(c, req, BK_ETOOMANY, 0);
 	else if (poll_wait(l, c, req) == -1)
 		client_break(c, "out of memory");
 }

@@ -37,8 +37,8 @@ void longpolls_free(struct longpolls *l);
  * Note that a ledger's LAC advanced, or that it was fenced or deleted. This
  * only marks the ledger; it neither responds nor calls the ledger storage.
  */
-void longpolls_moved(struct longpolls *l, int64_t ledger_id, bool fenced,
-    bool gone);
+void longpolls_ledger_changed(struct longpolls *l, int64_t ledger_id,
+    bool fenced, bool deleted);
 /* Drop the polls of a closing client without responding. */
 void longpolls_drop(struct client *c);
 size_t longpolls_count(const struct longpolls *l);

@@ -17,15 +17,15 @@ fetch_arrived(void *arg, struct store_entry *entry)
 	struct fetch *f = arg;
 	struct client *c = f->client;
 
-	client_fetched(c);
-	if (client_hears(c)) {
-		client_bound(c, entry);
+	client_read_finished(c);
+	if (client_can_respond(c)) {
+		client_limit_read(c, entry);
 		f->done(f, entry);
 		client_account(c);
 	} else
 		store_entry_release(entry);
 	free(f);
-	client_settle(c);
+	client_check_close(c);
 }
 
 void
@@ -48,11 +48,12 @@ fetch(const struct fetch *what)
 		free(f);
 		return;
 	}
-	client_fetching(c);
+	client_read_started(c);
 }
 
 enum bk_status
-fence_first(struct client *c, const struct bk_request *req, uint64_t *position)
+fence_if_requested(struct client *c, const struct bk_request *req,
+    uint64_t *position)
 {
 	*position = 0;
 	if ((req->flags & BK_REQ_FENCE) == 0)
@@ -68,16 +69,16 @@ static void
 read_done(const struct fetch *f, struct store_entry *entry)
 {
 	struct client *c = f->client;
-	uint64_t order = answer_order(c, &f->req);
+	uint64_t order = response_position(c, &f->req);
 	uint64_t position = f->position > order ? f->position : order;
 	struct store_ledger ledger;
 	struct bk_response resp;
 
-	times_read(&c->server->times, f->came);
+	latency_read(&c->server->latency, f->arrival);
 	bk_response_to(&f->req, entry->status, &resp);
 	if (entry->status != BK_OK) {
 		store_entry_release(entry);
-		answer(c, &resp, position);
+		respond(c, &resp, position);
 		return;
 	}
 	if (f->req.version == 3 && (f->req.flags & BK_REQ_FENCE) == 0) {
@@ -85,11 +86,11 @@ read_done(const struct fetch *f, struct store_entry *entry)
 		resp.present |= BK_RESP_MAX_LAC;
 		resp.max_lac = ledger.lac;
 	}
-	answer_entry(c, &resp, entry, position);
+	respond_entry(c, &resp, entry, position);
 }
 
 void
-read_and_answer(struct client *c, const struct bk_request *req,
+read_and_respond(struct client *c, const struct bk_request *req,
     uint64_t position)
 {
 	struct fetch f = {
@@ -97,7 +98,7 @@ read_and_answer(struct client *c, const struct bk_request *req,
 	    .req = *req,
 	    .entry_id = req->entry_id,
 	    .position = position,
-	    .came = c->server->times.came,
+	    .arrival = c->server->latency.arrival,
 	    .done = read_done,
 	};
 
@@ -112,7 +113,7 @@ read_entry(struct client *c, const struct bk_request *req)
 
 	c->server->counts.reads++;
 	if (req->entry_id < -1) {
-		answer_status(c, req, BK_EBADREQ, 0);
+		respond_status(c, req, BK_EBADREQ, 0);
 		return (SERVED);
 	}
 	if ((req->flags & BK_REQ_PREVIOUS_LAC) != 0 &&
@@ -120,10 +121,10 @@ read_entry(struct client *c, const struct bk_request *req)
 		longpoll_read(c, req);
 		return (SERVED);
 	}
-	status = fence_first(c, req, &position);
+	status = fence_if_requested(c, req, &position);
 	if (status != BK_OK)
-		answer_status(c, req, status, position);
+		respond_status(c, req, status, position);
 	else
-		read_and_answer(c, req, position);
+		read_and_respond(c, req, position);
 	return (SERVED);
 }

@@ -15,7 +15,7 @@ force_ledger(struct client *c, const struct bk_request *req)
 {
 	uint64_t position = store_force(c->server->store, req->ledger_id);
 
-	answer_status(c, req, BK_OK, position);
+	respond_status(c, req, BK_OK, position);
 	return (SERVED);
 }
 
@@ -32,7 +32,7 @@ bookie_info(struct client *c, const struct bk_request *req)
 		resp.present |= BK_RESP_TOTAL;
 	if (resp.status == BK_OK && (req->requested_info & BK_INFO_FREE))
 		resp.present |= BK_RESP_FREE;
-	answer(c, &resp, 0);
+	respond(c, &resp, 0);
 	return (SERVED);
 }
 
@@ -46,14 +46,14 @@ authenticate(struct client *c, const struct bk_request *req)
 	resp.auth_plugin.data = (const uint8_t *)auth_disabled;
 	resp.auth_plugin.len = strlen(auth_disabled);
 	resp.auth_payload = (struct bk_bytes){NULL, 0};
-	answer(c, &resp, 0);
+	respond(c, &resp, 0);
 	return (SERVED);
 }
 
 static enum served
 refuse_tls(struct client *c, const struct bk_request *req)
 {
-	answer_status(c, req, BK_EBADREQ, 0);
+	respond_status(c, req, BK_EBADREQ, 0);
 	return (SERVED);
 }
 
@@ -62,7 +62,7 @@ refuse_tls(struct client *c, const struct bk_request *req)
  * from which clients that send one recover.
  */
 static enum served
-not_built(struct client *c, const struct bk_request *req)
+unsupported(struct client *c, const struct bk_request *req)
 {
 	(void)c;
 	(void)req;
@@ -79,7 +79,7 @@ enum {
 
 static const struct operation {
 	enum served (*serve)(struct client *c, const struct bk_request *req);
-	unsigned about;
+	unsigned flags;
 } operations[] = {
     [BK_OP_ADD] = {add_entry, OF_LEDGER | FOR_WRITERS},
     [BK_OP_READ] = {read_entry, OF_LEDGER | FOR_ENTRIES | FOR_READERS},
@@ -91,21 +91,21 @@ static const struct operation {
     [BK_OP_START_TLS] = {refuse_tls, 0},
     [BK_OP_FORCE] = {force_ledger, OF_LEDGER | FOR_WRITERS},
     [BK_OP_LIST] = {list_entries, OF_LEDGER | FOR_ENTRIES | FOR_READERS},
-    [BK_OP_UNSUPPORTED] = {not_built, 0},
+    [BK_OP_UNSUPPORTED] = {unsupported, 0},
 };
 
 /*
  * Check permissions. Fencing stops the writer, so it requires the right to add.
  */
 static enum bk_status
-permit(struct client *c, const struct bk_request *req,
+check_permission(struct client *c, const struct bk_request *req,
     const struct operation *op)
 {
 	enum bk_status status = BK_OK;
 
-	if ((op->about & FOR_WRITERS) != 0 || (req->flags & BK_REQ_FENCE) != 0)
+	if ((op->flags & FOR_WRITERS) != 0 || (req->flags & BK_REQ_FENCE) != 0)
 		status = client_may(c, BK_MAY_ADD, req->ledger_id);
-	if (status == BK_OK && (op->about & FOR_READERS) != 0)
+	if (status == BK_OK && (op->flags & FOR_READERS) != 0)
 		status = client_may(c, BK_MAY_READ, req->ledger_id);
 	return (status);
 }
@@ -115,16 +115,16 @@ permit(struct client *c, const struct bk_request *req,
  * header, so that clients can tell it from a wrong ledger password.
  */
 static enum served
-turn_down(struct client *c, const struct bk_request *req, enum bk_status status)
+reject(struct client *c, const struct bk_request *req, enum bk_status status)
 {
 	struct bk_response resp;
 
 	if (status == BK_ECANCELED)
-		return (SERVED_ASKING);
+		return (SERVED_AWAITING_NAME);
 	bk_response_to(req, status, &resp);
 	if (status == BK_EUA && req->version == 3)
 		resp.op = BK_OP_UNSUPPORTED;
-	answer(c, &resp, 0);
+	respond(c, &resp, 0);
 	return (SERVED);
 }
 
@@ -136,9 +136,9 @@ admit(struct client *c, const struct bk_request *req,
 	const struct server *s = c->server;
 
 	/* Apache's journal reserves negative ids, so no ledger has one. */
-	if ((op->about & OF_LEDGER) != 0 && req->ledger_id < 0)
+	if ((op->flags & OF_LEDGER) != 0 && req->ledger_id < 0)
 		return (BK_EBADREQ);
-	if ((op->about & FOR_ENTRIES) != 0 && server_owes_much(s))
+	if ((op->flags & FOR_ENTRIES) != 0 && server_is_overloaded(s))
 		return (BK_ETOOMANY);
 	return (BK_OK);
 }
@@ -154,10 +154,10 @@ request_serve(struct client *c, const uint8_t *payload, size_t len)
 		return (SERVED_BROKEN);
 	op = &operations[req.op];
 	if (status == BK_OK)
-		status = permit(c, &req, op);
+		status = check_permission(c, &req, op);
 	if (status == BK_OK)
 		status = admit(c, &req, op);
 	if (status != BK_OK)
-		return (turn_down(c, &req, status));
+		return (reject(c, &req, status));
 	return (op->serve(c, &req));
 }

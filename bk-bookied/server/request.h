@@ -11,10 +11,10 @@ struct client;
 struct store_entry;
 
 enum served {
-	SERVED,          /* A response was sent or will be sent. */
-	SERVED_PUT_BACK, /* No capacity; retry the request later. */
-	SERVED_ASKING,   /* Retry once the ledger's name is known. */
-	SERVED_BROKEN,   /* Protocol error; close the connection. */
+	SERVED,               /* A response was sent or will be sent. */
+	SERVED_DEFERRED,      /* No capacity; retry the request later. */
+	SERVED_AWAITING_NAME, /* Retry once the ledger's name is known. */
+	SERVED_BROKEN,        /* Protocol error; close the connection. */
 };
 
 /* Handle the request in the payload of one frame. */
@@ -38,7 +38,7 @@ struct fetch {
 	struct bk_request req; /* Its byte slices are invalid in done(). */
 	int64_t entry_id;      /* The entry to read. */
 	uint64_t position;     /* The response waits for this position. */
-	int64_t came;          /* Monotonic arrival time in ns. */
+	int64_t arrival;       /* Monotonic arrival time in ns. */
 	int64_t lac_time_ms;   /* For a long poll, when the LAC rose; else 0. */
 	void (*done)(const struct fetch *f, struct store_entry *entry);
 };
@@ -48,12 +48,12 @@ void fetch(const struct fetch *f);
  * Fence the ledger if the request has BK_REQ_FENCE set. Return BK_OK or an
  * error status; either way, the response must wait for *position.
  */
-enum bk_status fence_first(struct client *c, const struct bk_request *req,
-    uint64_t *position);
+enum bk_status fence_if_requested(struct client *c,
+    const struct bk_request *req, uint64_t *position);
 /*
  * Read the requested entry, and send a READ response once position is durable.
  */
-void read_and_answer(struct client *c, const struct bk_request *req,
+void read_and_respond(struct client *c, const struct bk_request *req,
     uint64_t position);
 
 #endif

@@ -16,9 +16,9 @@ name_known(void *arg)
 	struct server *s = arg;
 	struct client *c, *next;
 
-	for (c = TAILQ_FIRST(&s->asking); c != NULL; c = next) {
+	for (c = TAILQ_FIRST(&s->awaiting_name); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, waiting);
-		(void)client_try_again(c);
+		(void)client_retry_deferred(c);
 	}
 }
 
@@ -32,14 +32,14 @@ server_new(struct bk_loop *loop, struct store *store,
 		return (NULL);
 	s->store = store;
 	s->max_owed = config->max_owed;
-	s->guests = (struct bk_guests){
+	s->connections = (struct bk_guests){
 	    .loop = loop,
 	    .trust = config->trust,
 	    .envelope = &bk_bookie_envelope,
 	    .config =
 		{
 		    .max_frame = BK_FRAME_MAX,
-		    .out_high = CLIENT_OWED_MAX,
+		    .out_high = CLIENT_QUEUED_MAX,
 		    .frame_timeout = config->frame_timeout,
 		    .write_timeout = config->write_timeout,
 		},
@@ -49,13 +49,13 @@ server_new(struct bk_loop *loop, struct store *store,
 	    .max = config->max_connections,
 	};
 	TAILQ_INIT(&s->all);
-	TAILQ_INIT(&s->holding);
+	TAILQ_INIT(&s->with_pending);
 	TAILQ_INIT(&s->waiting);
-	TAILQ_INIT(&s->asking);
-	TAILQ_INIT(&s->gone);
+	TAILQ_INIT(&s->awaiting_name);
+	TAILQ_INIT(&s->closed);
 	s->polls = longpolls_new(loop);
 	s->names = ledger_names_new(config->tree, name_known, s);
-	if (bk_guests_init(&s->guests) == -1 || s->polls == NULL ||
+	if (bk_guests_init(&s->connections) == -1 || s->polls == NULL ||
 	    s->names == NULL) {
 		server_free(s);
 		return (NULL);
@@ -80,41 +80,42 @@ server_free(struct server *s)
 	if (s == NULL)
 		return;
 	free_all(&s->all);
-	free_all(&s->gone);
+	free_all(&s->closed);
 	longpolls_free(s->polls);
 	ledger_names_free(s->names);
-	bk_guests_fini(&s->guests);
+	bk_guests_fini(&s->connections);
 	free(s);
 }
 
 static void
-reap(void *arg)
+free_closed(void *arg)
 {
 	struct server *s = arg;
 
-	s->is_reaping = false;
-	free_all(&s->gone);
+	s->free_scheduled = false;
+	free_all(&s->closed);
 }
 
 void
-server_bury(struct client *c)
+server_schedule_free(struct client *c)
 {
 	struct server *s = c->server;
 
-	if (c->is_gone)
+	if (c->is_closed)
 		return;
-	c->is_gone = true;
+	c->is_closed = true;
 	TAILQ_REMOVE(&s->all, c, all);
-	TAILQ_INSERT_TAIL(&s->gone, c, all);
-	if (!s->is_reaping && bk_loop_later(s->guests.loop, reap, s) == 0)
-		s->is_reaping = true;
-	bk_guests_left(&s->guests);
+	TAILQ_INSERT_TAIL(&s->closed, c, all);
+	if (!s->free_scheduled &&
+	    bk_loop_later(s->connections.loop, free_closed, s) == 0)
+		s->free_scheduled = true;
+	bk_guests_left(&s->connections);
 }
 
 void
 server_synced(struct server *s, uint64_t position)
 {
-	answers_release(s, position);
+	responses_release(s, position);
 }
 
 /* Retry deferred requests in arrival order until one is deferred again. */
@@ -124,14 +125,14 @@ server_room(struct server *s)
 	struct client *c;
 
 	while ((c = TAILQ_FIRST(&s->waiting)) != NULL)
-		if (!client_try_again(c))
+		if (!client_retry_deferred(c))
 			break;
 }
 
 void
-server_moved(struct server *s, int64_t ledger_id, bool fenced, bool gone)
+server_moved(struct server *s, int64_t ledger_id, bool fenced, bool deleted)
 {
-	longpolls_moved(s->polls, ledger_id, fenced, gone);
+	longpolls_ledger_changed(s->polls, ledger_id, fenced, deleted);
 }
 
 void
@@ -140,7 +141,7 @@ server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 {
 	struct client *c, *next;
 
-	bk_guests_stop(&s->guests, limit, stopped, arg);
+	bk_guests_stop(&s->connections, limit, stopped, arg);
 	for (c = TAILQ_FIRST(&s->all); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, all);
 		client_end(c, NULL);
@@ -150,7 +151,7 @@ server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 struct bk_guests *
 server_guests(struct server *s)
 {
-	return (&s->guests);
+	return (&s->connections);
 }
 
 size_t
@@ -162,14 +163,15 @@ server_polls(const struct server *s)
 int64_t
 server_last_activity(const struct server *s)
 {
-	return (s->guests.active > s->times.came ? s->guests.active :
-						   s->times.came);
+	return (s->connections.active > s->latency.arrival ?
+		s->connections.active :
+		s->latency.arrival);
 }
 
-const struct times *
-server_times(const struct server *s)
+const struct latency *
+server_latency(const struct server *s)
 {
-	return (&s->times);
+	return (&s->latency);
 }
 
 void

@@ -15,7 +15,7 @@ struct bk_tree;
 struct bk_trust;
 struct server;
 struct store;
-struct times;
+struct latency;
 
 struct server_config {
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
@@ -32,7 +32,7 @@ struct server_config {
 
 struct server_counts {
 	uint64_t adds, reads, fences;
-	uint64_t answers_ok, answers_not_ok;
+	uint64_t responses_ok, responses_failed;
 };
 
 /* Return NULL if memory runs out. */
@@ -47,7 +47,8 @@ struct bk_guests *server_guests(struct server *s);
 /* The owner of the ledger storage forwards its events to these functions. */
 void server_synced(struct server *s, uint64_t position);
 void server_room(struct server *s);
-void server_moved(struct server *s, int64_t ledger_id, bool fenced, bool gone);
+void server_moved(struct server *s, int64_t ledger_id, bool fenced,
+    bool deleted);
 
 /*
  * Stop accepting connections and reading requests. stopped(arg) is called from
@@ -59,7 +60,7 @@ void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 size_t server_polls(const struct server *s);
 /* Return the monotonic time in ns of the last connection or request. */
 int64_t server_last_activity(const struct server *s);
-const struct times *server_times(const struct server *s);
+const struct latency *server_latency(const struct server *s);
 void server_counts(const struct server *s, struct server_counts *counts);
 
 #endif

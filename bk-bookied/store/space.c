@@ -24,36 +24,37 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOOK_EVERY (2 * BK_SECOND)
+#define CHECK_INTERVAL (2 * BK_SECOND)
 
-struct place {
+struct dir_state {
 	const char *dir;
 	int lock; /* -1 if an earlier element locks the same directory. */
 	dev_t device;
 	bool is_full;
 	bool has_ballast;
-	bool owes_ballast; /* The ballast was removed and needs space again. */
+	bool
+	    ballast_removed; /* The ballast was removed and needs space again. */
 	uint64_t total, avail;
 	double usage; /* From 0 to 1, excluding blocks reserved for root. */
 };
 
 struct space {
 	struct bk_timer *timer;
-	struct place *places; /* Data directories first. */
-	size_t nplaces, nledgers;
+	struct dir_state *dirs; /* Data directories first. */
+	size_t ndirs, nledgers;
 	size_t ballast_bytes, flush_bytes;
 	double high_mark, low_mark;
-	size_t turn;
+	size_t next_dir;
 	bool is_readonly;
 	char why[512];
-	void (*looked)(void *arg);
+	void (*checked)(void *arg);
 	void *arg;
 };
 
 /* Directories. */
 
 static bool
-is_same_dir(const struct place *a, const struct place *b)
+is_same_dir(const struct dir_state *a, const struct dir_state *b)
 {
 	struct stat x, y;
 
@@ -62,7 +63,7 @@ is_same_dir(const struct place *a, const struct place *b)
 }
 
 static enum bk_status
-open_place(struct space *sp, struct place *p, char *why, size_t why_size)
+open_dir(struct space *sp, struct dir_state *p, char *why, size_t why_size)
 {
 	struct stat st;
 
@@ -73,7 +74,7 @@ open_place(struct space *sp, struct place *p, char *why, size_t why_size)
 		return (BK_ESYS);
 	}
 	p->device = st.st_dev;
-	for (struct place *q = sp->places; q < p; q++)
+	for (struct dir_state *q = sp->dirs; q < p; q++)
 		if (is_same_dir(p, q))
 			return (BK_OK);
 	return (dirlock_take(p->dir, &p->lock, why, why_size));
@@ -82,7 +83,7 @@ open_place(struct space *sp, struct place *p, char *why, size_t why_size)
 /* Usage. */
 
 static int
-look_at(struct place *p)
+read_usage(struct dir_state *p)
 {
 	struct statvfs v;
 	uint64_t used;
@@ -98,16 +99,16 @@ look_at(struct place *p)
 }
 
 static void
-drop_ballast(struct place *p)
+drop_ballast(struct dir_state *p)
 {
 	if (!p->has_ballast)
 		return;
 	p->has_ballast = false;
-	p->owes_ballast = true;
-	if (disk_remove(p->dir, NAME_BALLAST) == -1)
+	p->ballast_removed = true;
+	if (disk_remove(p->dir, FILENAME_BALLAST) == -1)
 		bk_log(BK_LOG_WARNING,
 		    "%s/%s: cannot remove the ballast file: %s", p->dir,
-		    NAME_BALLAST, strerror(errno));
+		    FILENAME_BALLAST, strerror(errno));
 	else
 		bk_log(BK_LOG_WARNING,
 		    "%s: disk full; removed the ballast file to free its "
@@ -117,12 +118,12 @@ drop_ballast(struct place *p)
 
 /* Keep the ballast of an earlier run, unless it has the wrong size. */
 static void
-find_ballast(const struct space *sp, struct place *p)
+find_ballast(const struct space *sp, struct dir_state *p)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	if (disk_path(path, p->dir, NAME_BALLAST) == -1 ||
+	if (disk_path(path, p->dir, FILENAME_BALLAST) == -1 ||
 	    stat(path, &st) == -1)
 		return;
 	p->has_ballast = st.st_size == (off_t)sp->ballast_bytes;
@@ -134,14 +135,14 @@ find_ballast(const struct space *sp, struct place *p)
  * Failure is tolerated: the bookie then has no reserve when the disk fills up.
  */
 static void
-make_ballast(const struct space *sp, struct place *p)
+make_ballast(const struct space *sp, struct dir_state *p)
 {
 	char path[PATH_MAX];
 	int fd, error;
 
 	if (p->has_ballast || sp->ballast_bytes == 0 ||
 	    p->avail < 2 * sp->ballast_bytes ||
-	    disk_path(path, p->dir, NAME_BALLAST) == -1)
+	    disk_path(path, p->dir, FILENAME_BALLAST) == -1)
 		return;
 	fd = disk_open(path, O_WRONLY | O_CREAT, 0600);
 	if (fd == -1)
@@ -149,7 +150,7 @@ make_ballast(const struct space *sp, struct place *p)
 	error = posix_fallocate(fd, 0, (off_t)sp->ballast_bytes);
 	if (error == 0) {
 		p->has_ballast = true;
-		p->owes_ballast = false;
+		p->ballast_removed = false;
 	} else {
 		(void)unlink(path);
 	}
@@ -163,24 +164,24 @@ make_ballast(const struct space *sp, struct place *p)
  * that much.
  */
 static bool
-has_room(const struct space *sp, const struct place *p)
+has_space(const struct space *sp, const struct dir_state *p)
 {
 	uint64_t flush =
 	    sp->flush_bytes < p->total / 8 ? sp->flush_bytes : p->total / 8;
-	size_t owed = p->owes_ballast ? sp->ballast_bytes : 0;
-	double share = p->total > 0 ? (double)owed / (double)p->total : 0;
+	size_t ballast = p->ballast_removed ? sp->ballast_bytes : 0;
+	double share = p->total > 0 ? (double)ballast / (double)p->total : 0;
 
-	return (p->usage + share < sp->low_mark && p->avail > flush + owed);
+	return (p->usage + share < sp->low_mark && p->avail > flush + ballast);
 }
 
 static void
-update_full(struct space *sp, struct place *p)
+update_full(struct space *sp, struct dir_state *p)
 {
-	if (look_at(p) == -1)
+	if (read_usage(p) == -1)
 		return;
 	if (p->usage >= sp->high_mark)
 		p->is_full = true;
-	else if (has_room(sp, p))
+	else if (has_space(sp, p))
 		p->is_full = false;
 	if (!p->is_full)
 		make_ballast(sp, p);
@@ -190,11 +191,11 @@ update_full(struct space *sp, struct place *p)
 static void
 update_mode(struct space *sp)
 {
-	const struct place *last = &sp->places[sp->nledgers - 1];
+	const struct dir_state *last = &sp->dirs[sp->nledgers - 1];
 	bool is_readonly = true;
 
 	for (size_t i = 0; i < sp->nledgers; i++)
-		is_readonly = is_readonly && sp->places[i].is_full;
+		is_readonly = is_readonly && sp->dirs[i].is_full;
 	if (is_readonly == sp->is_readonly)
 		return;
 	sp->is_readonly = is_readonly;
@@ -209,30 +210,30 @@ update_mode(struct space *sp)
 }
 
 static void
-look(void *arg)
+check_usage(void *arg)
 {
 	struct space *sp = arg;
 
 	for (size_t i = 0; i < sp->nledgers; i++)
-		update_full(sp, &sp->places[i]);
+		update_full(sp, &sp->dirs[i]);
 	update_mode(sp);
-	bk_timer_set(sp->timer, LOOK_EVERY);
-	sp->looked(sp->arg);
+	bk_timer_set(sp->timer, CHECK_INTERVAL);
+	sp->checked(sp->arg);
 }
 
 static enum bk_status
-open_places(struct space *sp, const struct space_config *c, char *why,
+open_dirs(struct space *sp, const struct space_config *c, char *why,
     size_t why_size)
 {
 	enum bk_status status = BK_OK;
-	struct place *p;
+	struct dir_state *p;
 
-	for (size_t i = 0; status == BK_OK && i < sp->nplaces; i++) {
-		p = &sp->places[i];
+	for (size_t i = 0; status == BK_OK && i < sp->ndirs; i++) {
+		p = &sp->dirs[i];
 		p->dir = i < sp->nledgers ? c->ledger_dirs[i] :
 					    c->journal_dirs[i - sp->nledgers];
 		p->lock = -1;
-		status = open_place(sp, p, why, why_size);
+		status = open_dir(sp, p, why, why_size);
 		if (status == BK_OK && i < sp->nledgers)
 			find_ballast(sp, p);
 	}
@@ -241,7 +242,7 @@ open_places(struct space *sp, const struct space_config *c, char *why,
 
 enum bk_status
 space_open(struct bk_loop *loop, const struct space_config *c,
-    void (*looked)(void *arg), void *arg, struct space **space, char *why,
+    void (*checked)(void *arg), void *arg, struct space **space, char *why,
     size_t why_size)
 {
 	struct space *sp = calloc(1, sizeof(*sp));
@@ -251,24 +252,24 @@ space_open(struct bk_loop *loop, const struct space_config *c,
 	if (sp == NULL)
 		return (BK_ENOMEM);
 	sp->nledgers = c->nledger_dirs;
-	sp->nplaces = c->nledger_dirs + c->njournal_dirs;
-	sp->places = calloc(sp->nplaces, sizeof(*sp->places));
-	sp->timer = bk_timer_new(loop, look, sp);
+	sp->ndirs = c->nledger_dirs + c->njournal_dirs;
+	sp->dirs = calloc(sp->ndirs, sizeof(*sp->dirs));
+	sp->timer = bk_timer_new(loop, check_usage, sp);
 	sp->ballast_bytes = c->ballast_bytes;
 	sp->flush_bytes = c->flush_bytes;
 	sp->high_mark = c->high_mark;
 	sp->low_mark = c->low_mark;
-	sp->looked = looked;
+	sp->checked = checked;
 	sp->arg = arg;
-	if (sp->places != NULL && sp->timer != NULL)
-		status = open_places(sp, c, why, why_size);
+	if (sp->dirs != NULL && sp->timer != NULL)
+		status = open_dirs(sp, c, why, why_size);
 	else
-		sp->nplaces = 0;
+		sp->ndirs = 0;
 	if (status != BK_OK) {
 		space_close(sp);
 		return (status);
 	}
-	look(sp);
+	check_usage(sp);
 	*space = sp;
 	return (BK_OK);
 }
@@ -278,11 +279,11 @@ space_close(struct space *sp)
 {
 	if (sp == NULL)
 		return;
-	for (size_t i = 0; i < sp->nplaces; i++)
-		if (sp->places[i].dir != NULL)
-			disk_close(sp->places[i].lock);
+	for (size_t i = 0; i < sp->ndirs; i++)
+		if (sp->dirs[i].dir != NULL)
+			disk_close(sp->dirs[i].lock);
 	bk_timer_free(sp->timer);
-	free(sp->places);
+	free(sp->dirs);
 	free(sp);
 }
 
@@ -295,19 +296,19 @@ space_ndirs(const struct space *sp)
 const char *
 space_dir(const struct space *sp, size_t i)
 {
-	return (sp->places[i].dir);
+	return (sp->dirs[i].dir);
 }
 
 const char *
 space_choose(struct space *sp)
 {
-	const struct place *best = &sp->places[0];
-	const struct place *p;
+	const struct dir_state *best = &sp->dirs[0];
+	const struct dir_state *p;
 
 	for (size_t i = 0; i < sp->nledgers; i++) {
-		p = &sp->places[(sp->turn + i) % sp->nledgers];
+		p = &sp->dirs[(sp->next_dir + i) % sp->nledgers];
 		if (!p->is_full) {
-			sp->turn += i + 1;
+			sp->next_dir += i + 1;
 			return (p->dir);
 		}
 		if (p->avail > best->avail)
@@ -320,14 +321,14 @@ void
 space_full(struct space *sp, const char *dir)
 {
 	for (size_t i = 0; i < sp->nledgers; i++) {
-		if (strcmp(sp->places[i].dir, dir) != 0)
+		if (strcmp(sp->dirs[i].dir, dir) != 0)
 			continue;
-		drop_ballast(&sp->places[i]);
-		(void)look_at(&sp->places[i]);
-		sp->places[i].is_full = true;
+		drop_ballast(&sp->dirs[i]);
+		(void)read_usage(&sp->dirs[i]);
+		sp->dirs[i].is_full = true;
 	}
 	update_mode(sp);
-	sp->looked(sp->arg);
+	sp->checked(sp->arg);
 }
 
 bool
@@ -346,8 +347,7 @@ bool
 space_is_tight(const struct space *sp)
 {
 	for (size_t i = 0; i < sp->nledgers; i++)
-		if (sp->places[i].is_full ||
-		    sp->places[i].usage >= sp->low_mark)
+		if (sp->dirs[i].is_full || sp->dirs[i].usage >= sp->low_mark)
 			return (true);
 	return (false);
 }
@@ -356,27 +356,26 @@ uint64_t
 space_avail(const struct space *sp, const char *dir)
 {
 	for (size_t i = 0; i < sp->nledgers; i++)
-		if (strcmp(sp->places[i].dir, dir) == 0)
-			return (sp->places[i].avail);
+		if (strcmp(sp->dirs[i].dir, dir) == 0)
+			return (sp->dirs[i].avail);
 	return (0);
 }
 
 int
 space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 {
-	struct place p;
+	struct dir_state p;
 	bool seen;
 
 	*total = *free_bytes = 0;
 	for (size_t i = 0; i < sp->nledgers; i++) {
 		seen = false;
 		for (size_t j = 0; j < i; j++)
-			seen = seen ||
-			    sp->places[j].device == sp->places[i].device;
+			seen = seen || sp->dirs[j].device == sp->dirs[i].device;
 		if (seen)
 			continue;
-		p = sp->places[i];
-		if (look_at(&p) == -1)
+		p = sp->dirs[i];
+		if (read_usage(&p) == -1)
 			return (-1);
 		*total += (int64_t)p.total;
 		*free_bytes += (int64_t)p.avail;

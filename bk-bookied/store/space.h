@@ -36,7 +36,7 @@ struct space_config {
  * why describes a failure.
  */
 enum bk_status space_open(struct bk_loop *loop,
-    const struct space_config *config, void (*looked)(void *arg), void *arg,
+    const struct space_config *config, void (*checked)(void *arg), void *arg,
     struct space **space, char *why, size_t why_size);
 void space_close(struct space *sp);
 

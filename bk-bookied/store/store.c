@@ -31,31 +31,31 @@ store_wall_clock(void)
 /* Events. */
 
 static void
-turn_end(void *arg)
+end_iteration(void *arg)
 {
 	struct store *s = arg;
 
-	s->turn_asked = false;
-	journal_turn_end(s->journal);
+	s->sync_scheduled = false;
+	journal_end_iteration(s->journal);
 }
 
 void
-store_turn(struct store *s)
+store_schedule_sync(struct store *s)
 {
-	if (s->turn_asked)
+	if (s->sync_scheduled)
 		return;
-	if (bk_loop_later(s->loop, turn_end, s) == 0)
-		s->turn_asked = true;
+	if (bk_loop_later(s->loop, end_iteration, s) == 0)
+		s->sync_scheduled = true;
 	else
-		turn_end(s);
+		end_iteration(s);
 }
 
 void
-store_room(struct store *s)
+store_notify_capacity(struct store *s)
 {
-	if (!s->wants_room || s->is_closing)
+	if (!s->wants_capacity || s->is_closing)
 		return;
-	s->wants_room = false;
+	s->wants_capacity = false;
 	s->events.room(s->arg);
 }
 
@@ -72,7 +72,7 @@ why_full(const struct store *s)
  * Deliver the mode() event if the disks have become full or have space again.
  */
 static void
-tell_mode(struct store *s)
+report_mode(struct store *s)
 {
 	const char *why;
 
@@ -110,10 +110,10 @@ journal_failed(void *arg, const char *what)
 }
 
 static void
-journal_room(void *arg)
+on_journal_capacity(void *arg)
 {
-	tell_mode(arg);
-	store_room(arg);
+	report_mode(arg);
+	store_notify_capacity(arg);
 }
 
 /*
@@ -122,26 +122,26 @@ journal_room(void *arg)
  * released.
  */
 static void
-trade_journal(struct store *s)
+flush_to_free_journal(struct store *s)
 {
 	if (why_full(s) != NULL && s->frozen == NULL && !s->is_closing &&
-	    memtable_killed(s->active) > memtable_bytes(s->active) / 2)
+	    memtable_discarded(s->active) > memtable_bytes(s->active) / 2)
 		(void)store_freeze(s);
 }
 
 /* Called after each periodic check of the disk usage. */
 static void
-space_looked(void *arg)
+on_space_checked(void *arg)
 {
 	struct store *s = arg;
 
 	/* No events are delivered before store_open() has finished. */
 	if (s->reads == NULL)
 		return;
-	tell_mode(s);
-	trade_journal(s);
+	report_mode(s);
+	flush_to_free_journal(s);
 	store_advance_if_due(s);
-	store_room(s);
+	store_notify_capacity(s);
 }
 
 /* Opening. */
@@ -191,13 +191,13 @@ open_space(struct store *s, const struct store_config *c)
 	    .low_mark = c->low_mark,
 	};
 
-	return (space_open(s->loop, &config, space_looked, s, &s->space,
+	return (space_open(s->loop, &config, on_space_checked, s, &s->space,
 	    why_text, sizeof(why_text)));
 }
 
 /* Create the components that need no disk access. */
 static int
-make_parts(struct store *s, size_t open_logs)
+create_components(struct store *s, size_t open_logs)
 {
 	s->ledgers = ledgers_new();
 	s->pool = memtable_pool_new();
@@ -205,18 +205,18 @@ make_parts(struct store *s, size_t open_logs)
 	s->writer = bk_worker_thread_new(s->loop);
 	s->reader = bk_worker_thread_new(s->loop);
 	s->flush = store_flush_new(s);
-	s->tidy = store_tidy_new(s);
+	s->tasks = store_tasks_new(s);
 	s->scrub = store_scrub_new(s);
 	return (s->ledgers != NULL && s->pool != NULL && s->logs != NULL &&
 		    s->writer != NULL && s->reader != NULL &&
-		    s->flush != NULL && s->tidy != NULL && s->scrub != NULL ?
+		    s->flush != NULL && s->tasks != NULL && s->scrub != NULL ?
 		0 :
 		-1);
 }
 
 /* Return the highest journal position that the index files cover. */
 static uint64_t
-safe_position(const struct store *s)
+flushed_position(const struct store *s)
 {
 	uint64_t position = 0;
 
@@ -228,16 +228,16 @@ safe_position(const struct store *s)
 
 static enum bk_status
 open_journal(struct store *s, const struct store_config *c,
-    struct journal_found *found)
+    struct journal_replay_info *found)
 {
 	static const struct journal_events events = {synced, journal_failed,
-	    journal_room};
+	    on_journal_capacity};
 	struct journal_config config = {
 	    .dirs = (const char *const *)s->dirs + c->nledger_dirs,
 	    .ndirs = c->njournal_dirs,
 	    .segment_min = JOURNAL_MIN,
 	    .segment_max = c->journal_max,
-	    .checkpoint = safe_position(s),
+	    .checkpoint = flushed_position(s),
 	    .accept_damage = c->accept_damage,
 	    .manifest = s->manifest,
 	};
@@ -258,12 +258,12 @@ open_journal(struct store *s, const struct store_config *c,
 	}
 	/* Set limbo after replay, because a replayed record may clear it. */
 	if (s->has_loss)
-		s->doubt_all = true;
+		s->limbo_all = true;
 	return (status);
 }
 
 static void
-report(struct store *s, const struct journal_found *found,
+summarize_replay(struct store *s, const struct journal_replay_info *found,
     struct store_replay *replay)
 {
 	(void)snprintf(s->torn_file, sizeof(s->torn_file), "%s",
@@ -302,12 +302,12 @@ static enum bk_status
 open_all(struct store *s, const struct store_config *c,
     struct store_replay *replay)
 {
-	struct journal_found found = {0};
+	struct journal_replay_info found = {0};
 	enum bk_status status;
 	uint64_t synced_position;
 
 	status = open_space(s, c);
-	if (status == BK_OK && make_parts(s, c->open_logs) == -1)
+	if (status == BK_OK && create_components(s, c->open_logs) == -1)
 		status = no_memory();
 	if (status == BK_OK)
 		status = store_manifest_open(s, c->generation, why_text);
@@ -321,7 +321,7 @@ open_all(struct store *s, const struct store_config *c,
 	status = open_journal(s, c, &found);
 	if (status != BK_OK)
 		return (status);
-	if (!store_keep_doubts(s))
+	if (!store_save_limbo(s))
 		return (no_memory());
 	synced_position = journal_synced(s->journal);
 	s->last_position = synced_position;
@@ -332,7 +332,7 @@ open_all(struct store *s, const struct store_config *c,
 	s->reads = store_reads_new(s);
 	if (s->reads == NULL)
 		return (no_memory());
-	report(s, &found, replay);
+	summarize_replay(s, &found, replay);
 	store_compact_rate(s, c->compact_rate);
 	store_scrub_every(s, c->scrub_every);
 	/* The mode() event reports only changes from this initial state. */
@@ -341,7 +341,7 @@ open_all(struct store *s, const struct store_config *c,
 	/* If commit_loss() found the disks full, retry in the background. */
 	if (s->has_loss && memtable_count(s->active) > 0)
 		(void)store_freeze(s);
-	(void)store_make_room(s);
+	(void)store_ensure_capacity(s);
 	store_merge(s);
 	store_reclaim(s);
 	return (BK_OK);
@@ -353,7 +353,7 @@ store_free(struct store *s)
 	bk_worker_thread_free(s->reader);
 	bk_worker_thread_free(s->writer);
 	store_flush_free(s->flush);
-	store_tidy_free(s->tidy);
+	store_tasks_free(s->tasks);
 	store_scrub_free(s->scrub);
 	store_reads_free(s->reads);
 	memtable_free(s->frozen);
@@ -447,7 +447,7 @@ store_close(struct store *s)
 	s->reader = NULL;
 	bk_worker_thread_free(s->writer);
 	s->writer = NULL;
-	bk_loop_later_cancel(s->loop, turn_end, s);
+	bk_loop_later_cancel(s->loop, end_iteration, s);
 	if (!s->has_failed)
 		flush_all(s);
 	if (journal_close(s->journal) == -1)
@@ -464,21 +464,21 @@ void
 store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
-	const struct ledger_more *more;
+	const struct ledger_extra *extra;
 
 	*out = (struct store_ledger){.last_entry = -1, .lac = -1};
-	out->in_doubt = store_in_doubt(s, l);
+	out->in_doubt = store_in_limbo(s, l);
 	if (l == NULL)
 		return;
 	out->unsynced = store_force(s, ledger_id);
-	if (l->gone)
+	if (l->deleted)
 		return;
-	more = ledgers_more(s->ledgers, l);
+	extra = ledgers_extra(s->ledgers, l);
 	out->known = true;
 	out->fenced = l->fenced;
 	out->last_entry = l->last_entry;
 	out->lac = ledgers_lac(s->ledgers, l);
-	out->has_explicit_lac = more != NULL && more->packet_len > 0;
+	out->has_explicit_lac = extra != NULL && extra->packet_len > 0;
 }
 
 size_t
@@ -486,15 +486,15 @@ store_explicit_lac(struct store *s, int64_t ledger_id,
     uint8_t packet[BK_LAC_PACKET_MAX])
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
-	const struct ledger_more *more;
+	const struct ledger_extra *extra;
 
-	if (l == NULL || l->gone)
+	if (l == NULL || l->deleted)
 		return (0);
-	more = ledgers_more(s->ledgers, l);
-	if (more == NULL)
+	extra = ledgers_extra(s->ledgers, l);
+	if (extra == NULL)
 		return (0);
-	memcpy(packet, more->packet, more->packet_len);
-	return (more->packet_len);
+	memcpy(packet, extra->packet, extra->packet_len);
+	return (extra->packet_len);
 }
 
 struct collect {
@@ -508,7 +508,7 @@ collect_id(void *arg, struct ledger *l)
 {
 	struct collect *c = arg;
 
-	if (!l->gone || c->with_tombstones)
+	if (!l->deleted || c->with_tombstones)
 		c->ids[c->n++] = l->id;
 }
 
@@ -571,9 +571,9 @@ store_space(struct store *s, int64_t *total, int64_t *free_bytes)
 }
 
 void
-store_figures(const struct store *s, struct store_figures *f)
+store_stats(const struct store *s, struct store_stats *f)
 {
-	*f = s->figures;
+	*f = s->stats;
 	f->journal_bytes = journal_live_bytes(s->journal);
 	f->ledgers = ledgers_count(s->ledgers);
 	f->index_files = s->set->n;
@@ -587,5 +587,5 @@ store_figures(const struct store *s, struct store_figures *f)
 void
 store_sync_times(const struct store *s, struct bk_hist *times)
 {
-	journal_times(s->journal, times);
+	journal_sync_latency(s->journal, times);
 }

@@ -62,9 +62,9 @@ struct store_events {
 	 * A ledger's LAC advanced, or the ledger was fenced or deleted. Long
 	 * polls on the ledger must be checked again.
 	 */
-	void (*moved)(void *arg, int64_t ledger_id, bool fenced, bool gone);
+	void (*moved)(void *arg, int64_t ledger_id, bool fenced, bool deleted);
 	/* Ledgers in the range low to high entered limbo. May be NULL. */
-	void (*doubted)(void *arg, int64_t low, int64_t high);
+	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
 	/* The manifest has a new, durable generation. This is also called from
 	 * store_open() and store_close(). If NULL, the generation is constant. */
 	void (*advanced)(void *arg, uint64_t generation);
@@ -208,17 +208,18 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * is set if unknown ledgers are in limbo too. The caller frees *ids. Return -1
  * if memory runs out.
  */
-int store_doubts(const struct store *s, int64_t **ids, size_t *n, bool *all);
+int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
+    bool *all);
 /*
  * Replace the limbo of all ledgers by the limbo of the stored ledgers and those
  * in ids. Return -1 if the call must be retried.
  */
-int store_doubt_only(struct store *s, const int64_t *ids, size_t n);
+int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /*
  * End the limbo of a closed ledger after verifying that this bookie has all the
  * entries it should have. Return -1 if the call must be retried.
  */
-int store_settle(struct store *s, int64_t ledger_id);
+int store_limbo_end(struct store *s, int64_t ledger_id);
 
 void store_set_readonly(struct store *s, bool readonly); /* Manual override. */
 bool store_readonly(const struct store *s, const char **why);
@@ -263,12 +264,12 @@ struct store_scrubbing {
 void store_scrubbing(const struct store *s, struct store_scrubbing *f);
 
 /* Statistics for the metrics page and for SIGUSR1. */
-struct store_figures {
+struct store_stats {
 	uint64_t adds, add_bytes, reads, flushes, merges;
 	uint64_t memtable_bytes, journal_bytes, ledgers, index_files, log_files;
 	uint64_t log_bytes, live_bytes;
 };
-void store_figures(const struct store *s, struct store_figures *f);
+void store_stats(const struct store *s, struct store_stats *f);
 /* Copy the histogram of journal sync latencies, in nanoseconds. */
 void store_sync_times(const struct store *s, struct bk_hist *times);
 

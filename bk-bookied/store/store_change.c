@@ -15,14 +15,14 @@
 #include <string.h>
 
 /* The fence of a deleted ledger is extended at most once a day. */
-#define REMEMBER_STEP (INT64_C(24) * 3600)
+#define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
 #define ENTRY_HEAD 24 /* Minimum entry: ledger id, entry id and LAC. */
 #define PACKET_HEAD 16
 
 /* Return the position that a response about l must wait for, or 0 if none. */
 static uint64_t
-rests_on(const struct store *s, const struct ledger *l)
+required_position(const struct store *s, const struct ledger *l)
 {
 	uint64_t changed;
 
@@ -42,7 +42,7 @@ append(struct store *s, enum journal_kind kind, const struct bk_bytes *pieces,
 	if (position == 0)
 		return (0);
 	s->last_position = position;
-	store_turn(s);
+	store_schedule_sync(s);
 	return (position);
 }
 
@@ -59,7 +59,7 @@ store_append(struct store *s, enum journal_kind kind, int64_t ledger_id,
 
 /* Map the errno of a failed journal append to the status of the response. */
 static enum bk_status
-refused(struct store *s)
+append_error(struct store *s)
 {
 	switch (errno) {
 	case ENOSPC:
@@ -68,7 +68,7 @@ refused(struct store *s)
 		return (BK_EBADREQ);
 	case EAGAIN:
 	case ENOMEM:
-		s->wants_room = true;
+		s->wants_capacity = true;
 		return (BK_ECANCELED);
 	default:
 		return (BK_EIO);
@@ -79,7 +79,7 @@ static enum bk_status
 no_memory(struct store *s)
 {
 	errno = ENOMEM;
-	return (refused(s));
+	return (append_error(s));
 }
 
 /* Creating ledgers and checking their keys. */
@@ -89,21 +89,22 @@ no_memory(struct store *s)
  * fence to 7 days from now.
  */
 static bool
-is_remembered(struct store *s, struct ledger *l)
+is_fenced_tombstone(struct store *s, struct ledger *l)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	int64_t now;
 
-	if (!l->gone || !l->fenced)
+	if (!l->deleted || !l->fenced)
 		return (false);
-	more = ledgers_more(s->ledgers, l);
+	extra = ledgers_extra(s->ledgers, l);
 	now = store_wall_clock();
-	if (more == NULL || more->gone_until < now)
+	if (extra == NULL || extra->fenced_until < now)
 		return (false);
-	if (more->gone_until < now + STORE_REMEMBER - REMEMBER_STEP &&
+	if (extra->fenced_until <
+		now + STORE_FENCE_RETENTION - FENCE_RENEWAL_STEP &&
 	    store_prepare_state(s) == 0) {
-		more->gone_until = now + STORE_REMEMBER;
-		store_keep_state(s, l);
+		extra->fenced_until = now + STORE_FENCE_RETENTION;
+		store_save_state(s, l);
 	}
 	return (true);
 }
@@ -122,7 +123,7 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	uint32_t number;
 
 	if (store_prepare_state(s) == -1 ||
-	    (number = keys_take(ledgers_keys(s->ledgers), key)) == 0)
+	    (number = keys_ref(ledgers_keys(s->ledgers), key)) == 0)
 		return (no_memory(s));
 	if (l == NULL)
 		l = ledgers_add(s->ledgers, ledger_id);
@@ -130,22 +131,22 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	    0 :
 	    store_append(s, JOURNAL_KEY, ledger_id, key, recovery);
 	if (position == 0) {
-		status = refused(s);
-		keys_drop(ledgers_keys(s->ledgers), number);
+		status = append_error(s);
+		keys_unref(ledgers_keys(s->ledgers), number);
 		if (l != NULL && *found == NULL)
 			ledgers_drop(s->ledgers, l);
 		return (status);
 	}
-	if (l->gone)
+	if (l->deleted)
 		store_revive(s, l);
 	/*
 	 * While all ledgers are in limbo, this one may have lost entries too.
 	 */
-	if (s->doubt_all)
-		l->doubt = 1;
+	if (s->limbo_all)
+		l->limbo = 1;
 	l->key = number & KEYS_MAX;
 	l->changed = (uint32_t)position;
-	store_keep_state(s, l);
+	store_save_state(s, l);
 	*found = l;
 	return (BK_OK);
 }
@@ -157,25 +158,25 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
  * durable.
  */
 static enum bk_status
-ledger_for(struct store *s, int64_t ledger_id, struct bk_bytes key,
-    bool recovery, enum bk_status if_remembered, struct ledger **found,
+authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
+    bool recovery, enum bk_status tombstone_status, struct ledger **found,
     uint64_t *position)
 {
 	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
 
 	*found = l;
-	if (l != NULL && is_remembered(s, l)) {
-		*position = rests_on(s, l);
-		return (if_remembered);
+	if (l != NULL && is_fenced_tombstone(s, l)) {
+		*position = required_position(s, l);
+		return (tombstone_status);
 	}
-	if (l == NULL || l->gone || l->key == 0) {
-		if (!recovery && (s->doubt_all || (l != NULL && !l->gone)))
+	if (l == NULL || l->deleted || l->key == 0) {
+		if (!recovery && (s->limbo_all || (l != NULL && !l->deleted)))
 			return (BK_EIO);
 		return (adopt_key(s, ledger_id, key, recovery, found));
 	}
 	if (keys_match(ledgers_keys(s->ledgers), l->key, key))
 		return (BK_OK);
-	*position = rests_on(s, l);
+	*position = required_position(s, l);
 	return (BK_EUA);
 }
 
@@ -202,11 +203,11 @@ check_mode(struct store *s, const struct store_add *add)
 {
 	if ((s->is_readonly || space_readonly(s->space)) && !add->high_priority)
 		return (BK_EREADONLY);
-	if (store_make_room(s))
+	if (store_ensure_capacity(s))
 		return (BK_OK);
 	if (store_flush_is_stuck(s))
 		return (BK_EREADONLY);
-	s->wants_room = true;
+	s->wants_capacity = true;
 	return (BK_ECANCELED);
 }
 
@@ -221,7 +222,7 @@ check_ledger(struct store *s, const struct store_add *add,
 		return (BK_OK);
 	if (l->fenced)
 		return (BK_EFENCED);
-	return (store_in_doubt(s, l) ? BK_EIO : BK_OK);
+	return (store_in_limbo(s, l) ? BK_EIO : BK_OK);
 }
 
 /*
@@ -260,10 +261,10 @@ check_duplicate(struct store *s, const struct store_add *add,
 
 void
 store_insert(struct store *s, struct ledger *l,
-    const struct memtable_place *place, struct bk_bytes entry, int64_t entry_id,
+    const struct memtable_slot *target, struct bk_bytes entry, int64_t entry_id,
     uint64_t position)
 {
-	l->newest = memtable_put(s->active, place, entry, l->newest);
+	l->newest = memtable_put(s->active, target, entry, l->newest);
 	l->changed = (uint32_t)position;
 	ledgers_raise_last(s->ledgers, l, entry_id);
 }
@@ -279,20 +280,20 @@ static enum bk_status
 write_entry(struct store *s, const struct store_add *add, struct ledger *l,
     int64_t entry_id, uint64_t *position)
 {
-	struct memtable_place place;
-	enum memtable_room room = memtable_prepare(s->active, l->id, entry_id,
-	    add->entry.len, &place);
+	struct memtable_slot target;
+	enum memtable_status prepared = memtable_prepare(s->active, l->id,
+	    entry_id, add->entry.len, &target);
 
-	if (room == MEMTABLE_ENOMEM)
+	if (prepared == MEMTABLE_ENOMEM)
 		return (no_memory(s));
 	*position = append(s, JOURNAL_ENTRY, &add->entry, 1, add->recovery);
 	if (*position == 0)
-		return (refused(s));
-	if (room == MEMTABLE_HAS) {
-		memtable_overwrite(s->active, &place, add->entry);
+		return (append_error(s));
+	if (prepared == MEMTABLE_EXISTS) {
+		memtable_overwrite(s->active, &target, add->entry);
 		l->changed = (uint32_t)*position;
 	} else
-		store_insert(s, l, &place, add->entry, entry_id, *position);
+		store_insert(s, l, &target, add->entry, entry_id, *position);
 	return (BK_OK);
 }
 
@@ -307,13 +308,13 @@ add_entry(struct store *s, const struct store_add *add, struct ledger *l,
 	if (entry_id <= l->last_entry)
 		status = check_duplicate(s, add, l, entry_id, &is_stored);
 	if (status != BK_OK || is_stored)
-		*position = rests_on(s, l);
+		*position = required_position(s, l);
 	else
 		status = write_entry(s, add, l, entry_id, position);
 	if (status != BK_OK)
 		return (status);
-	s->figures.adds++;
-	s->figures.add_bytes += add->entry.len;
+	s->stats.adds++;
+	s->stats.add_bytes += add->entry.len;
 	raise_lac(s, l, (int64_t)bk_be64_get(add->entry.data + 16));
 	return (BK_OK);
 }
@@ -338,13 +339,13 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 		status = check_mode(s, add);
 	if (status != BK_OK)
 		return (status);
-	status = ledger_for(s, (int64_t)bk_be64_get(add->entry.data),
+	status = authorize_ledger(s, (int64_t)bk_be64_get(add->entry.data),
 	    add->master_key, add->recovery, BK_EFENCED, &l, position);
 	if (status != BK_OK)
 		return (status);
 	status = check_ledger(s, add, l);
 	if (status != BK_OK) {
-		*position = rests_on(s, l);
+		*position = required_position(s, l);
 		return (status);
 	}
 	return (add_entry(s, add, l, position));
@@ -362,13 +363,13 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 	*position = 0;
 	if (ledger_id < 0 || master_key.len > KEY_MAX)
 		return (BK_EBADREQ);
-	status = ledger_for(s, ledger_id, master_key, true, BK_ENOLEDGER, &l,
-	    position);
+	status = authorize_ledger(s, ledger_id, master_key, true, BK_ENOLEDGER,
+	    &l, position);
 	/* EREADONLY is not a valid response to a fencing read. */
 	if (status != BK_OK)
 		return (status == BK_EREADONLY ? BK_EIO : status);
 	if (l->fenced) {
-		*position = rests_on(s, l);
+		*position = required_position(s, l);
 		return (BK_OK);
 	}
 	if (store_prepare_state(s) == -1)
@@ -376,12 +377,12 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 	*position = store_append(s, JOURNAL_FENCE, ledger_id,
 	    (struct bk_bytes){0}, true);
 	if (*position == 0) {
-		status = refused(s);
+		status = append_error(s);
 		return (status == BK_EREADONLY ? BK_EIO : status);
 	}
 	l->fenced = 1;
 	l->changed = (uint32_t)*position;
-	store_keep_state(s, l);
+	store_save_state(s, l);
 	s->events.moved(s->arg, ledger_id, true, false);
 	return (BK_OK);
 }
@@ -390,7 +391,7 @@ enum bk_status
 store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	enum bk_status status;
 	struct ledger *l;
 
@@ -400,18 +401,18 @@ store_write_lac(struct store *s, struct bk_bytes master_key,
 		return (BK_EBADREQ);
 	if (s->is_readonly || space_readonly(s->space))
 		return (BK_EREADONLY);
-	status = ledger_for(s, (int64_t)bk_be64_get(packet.data), master_key,
-	    false, BK_ENOLEDGER, &l, position);
+	status = authorize_ledger(s, (int64_t)bk_be64_get(packet.data),
+	    master_key, false, BK_ENOLEDGER, &l, position);
 	if (status != BK_OK)
 		return (status);
-	more = ledgers_more_make(s->ledgers, l);
-	if (more == NULL || store_prepare_state(s) == -1)
+	extra = ledgers_extra_create(s->ledgers, l);
+	if (extra == NULL || store_prepare_state(s) == -1)
 		return (no_memory(s));
 	*position = append(s, JOURNAL_LAC, &packet, 1, false);
 	if (*position == 0)
-		return (refused(s));
+		return (append_error(s));
 	l->changed = (uint32_t)*position;
-	store_keep_packet(s, l, more, packet);
+	store_save_packet(s, l, extra, packet);
 	raise_lac(s, l, (int64_t)bk_be64_get(packet.data + 8));
 	return (BK_OK);
 }
@@ -421,7 +422,7 @@ store_force(struct store *s, int64_t ledger_id)
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
 
-	return (l == NULL ? 0 : rests_on(s, l));
+	return (l == NULL ? 0 : required_position(s, l));
 }
 
 /* Removal. */
@@ -430,24 +431,24 @@ enum bk_status
 store_remove(struct store *s, int64_t ledger_id)
 {
 	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	uint8_t flag;
 	struct bk_bytes rest = {&flag, 1};
 	uint64_t position;
 
-	if (l == NULL || l->gone)
+	if (l == NULL || l->deleted)
 		return (BK_ENOLEDGER);
-	more = ledgers_more_make(s->ledgers, l);
-	if (more == NULL || store_prepare_state(s) == -1)
+	extra = ledgers_extra_create(s->ledgers, l);
+	if (extra == NULL || store_prepare_state(s) == -1)
 		return (no_memory(s));
 	flag = l->fenced;
 	/* A removal frees disk space, so it may use the journal's reserve. */
 	position = store_append(s, JOURNAL_REMOVE, ledger_id, rest, true);
 	if (position == 0)
-		return (refused(s));
+		return (append_error(s));
 	l->changed = (uint32_t)position;
-	store_forget(s, l, more,
-	    flag != 0 ? store_wall_clock() + STORE_REMEMBER : 0);
+	store_make_tombstone(s, l, extra,
+	    flag != 0 ? store_wall_clock() + STORE_FENCE_RETENTION : 0);
 	store_reads_forget(s, ledger_id);
 	s->events.moved(s->arg, ledger_id, false, true);
 	store_reclaim(s);

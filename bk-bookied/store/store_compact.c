@@ -10,7 +10,7 @@
  * take precedence. The active memtable is therefore flushed first, and its
  * successor skips one number.
  */
-#include "bk-bookied/store/store_tidy.h"
+#include "bk-bookied/store/store_tasks.h"
 
 #include "base/array.h"
 #include "base/log.h"
@@ -28,11 +28,11 @@
  * The percentage of dead bytes at which a log is compacted: normally, when the
  * disks are nearly full, and on request.
  */
-#define SHARE_ALONE 50
-#define SHARE_TIGHT 10
-#define SHARE_ASKED 5
-#define WORTH (4 * MIB)                    /* Minimum gain, normally. */
-#define WORTH_TIGHT (128 * UINT64_C(1024)) /* On nearly full disks. */
+#define DEAD_PERCENT_AUTO 50
+#define DEAD_PERCENT_TIGHT 10
+#define DEAD_PERCENT_REQUESTED 5
+#define GAIN_MIN (4 * MIB)                    /* Minimum gain, normally. */
+#define GAIN_MIN_TIGHT (128 * UINT64_C(1024)) /* On nearly full disks. */
 #define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
 /* SMALL_MANY logs of less than SMALL bytes are combined even if fully live. */
@@ -53,7 +53,7 @@
 #define RETRY_AFTER (60 * BK_SECOND)
 
 struct compacting {
-	struct chore chore; /* This member must be the first. */
+	struct task task; /* This member must be the first. */
 	struct compact_config config;
 	struct compact *compact; /* NULL before the first step. */
 	struct compacted result;
@@ -68,14 +68,14 @@ compacting_free(struct compacting *c)
 {
 	compact_free(c->compact);
 	index_unref(c->result.index);
-	chore_fini(&c->chore);
+	task_fini(&c->task);
 	free(c);
 }
 
 /* Choosing the input logs. */
 
 static bool
-is_bad(const struct store_tidy *t, uint32_t log)
+is_bad(const struct store_tasks *t, uint32_t log)
 {
 	for (size_t i = 0; i < t->nbad_logs; i++)
 		if (t->bad_logs[i] == log)
@@ -84,7 +84,7 @@ is_bad(const struct store_tidy *t, uint32_t log)
 }
 
 static void
-add_bad(struct store_tidy *t, const uint32_t *logs, size_t n)
+add_bad(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		/* Without memory, a later compaction finds the damage again. */
@@ -92,12 +92,12 @@ add_bad(struct store_tidy *t, const uint32_t *logs, size_t n)
 		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
 			continue;
 		t->bad_logs[t->nbad_logs++] = logs[i];
-		t->figures.set_aside++;
+		t->stats.set_aside++;
 	}
 }
 
 static uint64_t
-waste(const struct log_usage *l)
+dead_bytes(const struct log_usage *l)
 {
 	uint64_t need = l->live + OVERHEAD;
 
@@ -106,50 +106,52 @@ waste(const struct log_usage *l)
 
 /* Sort logs by their fraction of dead bytes, highest first. */
 static int
-by_waste(const void *a, const void *b)
+by_dead_fraction(const void *a, const void *b)
 {
 	const struct log_usage *const *x = a, *const *y = b;
-	double p = (double)waste(*x) / (double)(*x)->bytes;
-	double q = (double)waste(*y) / (double)(*y)->bytes;
+	double p = (double)dead_bytes(*x) / (double)(*x)->bytes;
+	double q = (double)dead_bytes(*y) / (double)(*y)->bytes;
 
 	return (p > q ? -1 : p < q);
 }
 
 static unsigned
-wanted_share(const struct store *s)
+dead_threshold(const struct store *s)
 {
-	if (s->tidy->is_ordered)
-		return (SHARE_ASKED);
-	return (space_is_tight(s->space) ? SHARE_TIGHT : SHARE_ALONE);
+	if (s->tasks->is_requested)
+		return (DEAD_PERCENT_REQUESTED);
+	return (
+	    space_is_tight(s->space) ? DEAD_PERCENT_TIGHT : DEAD_PERCENT_AUTO);
 }
 
 /*
  * Return whether l can be compacted. A size of 0 marks a log already compacted.
  */
 static bool
-is_open(const struct store_tidy *t, const struct log_usage *l)
+is_candidate(const struct store_tasks *t, const struct log_usage *l)
 {
-	return (l->bytes > 0 && !log_usage_is_over(l) && !is_bad(t, l->number));
+	return (
+	    l->bytes > 0 && !log_usage_is_unused(l) && !is_bad(t, l->number));
 }
 
 static bool
-has_many_small(const struct store_tidy *t)
+has_many_small(const struct store_tasks *t)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < t->usage.n && n < SMALL_MANY; i++)
 		if (t->usage.logs[i].bytes < SMALL &&
-		    is_open(t, &t->usage.logs[i]))
+		    is_candidate(t, &t->usage.logs[i]))
 			n++;
 	return (n == SMALL_MANY);
 }
 
 /* List the logs worth compacting, best first. The caller frees the array. */
 static struct log_usage **
-list_wasteful(const struct store *s, bool small, size_t *n)
+list_candidates(const struct store *s, bool small, size_t *n)
 {
-	struct store_tidy *t = s->tidy;
-	unsigned share = wanted_share(s);
+	struct store_tasks *t = s->tasks;
+	unsigned share = dead_threshold(s);
 	struct log_usage **list;
 	struct log_usage *l;
 
@@ -157,13 +159,14 @@ list_wasteful(const struct store *s, bool small, size_t *n)
 	list = calloc(t->usage.n + 1, sizeof(struct log_usage *));
 	for (size_t i = 0; list != NULL && i < t->usage.n; i++) {
 		l = &t->usage.logs[i];
-		if (is_open(t, l) &&
+		if (is_candidate(t, l) &&
 		    ((small && l->bytes < SMALL) ||
-			(waste(l) > 0 && waste(l) >= l->bytes / 100 * share)))
+			(dead_bytes(l) > 0 &&
+			    dead_bytes(l) >= l->bytes / 100 * share)))
 			list[(*n)++] = l;
 	}
 	if (*n > 0)
-		qsort(list, *n, sizeof(struct log_usage *), by_waste);
+		qsort(list, *n, sizeof(struct log_usage *), by_dead_fraction);
 	return (list);
 }
 
@@ -172,20 +175,20 @@ list_wasteful(const struct store *s, bool small, size_t *n)
  * is low on a nearly full disk, where at first only a small compaction fits.
  */
 static uint64_t
-wanted_gain(const struct store *s)
+minimum_gain(const struct store *s)
 {
-	if (s->tidy->is_ordered)
+	if (s->tasks->is_requested)
 		return (0);
-	return (space_is_tight(s->space) ? WORTH_TIGHT : WORTH);
+	return (space_is_tight(s->space) ? GAIN_MIN_TIGHT : GAIN_MIN);
 }
 
 static uint64_t
-target(const struct store *s, const char *dir)
+size_limit(const struct store *s, const char *dir)
 {
-	uint64_t bytes = s->tidy->rate * TARGET_SECONDS;
+	uint64_t bytes = s->tasks->rate * TARGET_SECONDS;
 	uint64_t room = space_avail(s->space, dir) / 2;
 
-	if (s->tidy->rate == 0 || bytes > TARGET_MAX)
+	if (s->tasks->rate == 0 || bytes > TARGET_MAX)
 		bytes = TARGET_MAX;
 	if (bytes < TARGET_MIN)
 		bytes = TARGET_MIN;
@@ -204,27 +207,27 @@ by_number(const void *a, const void *b)
  * Choose the input logs of one compaction. Return false if none is worthwhile.
  */
 static bool
-choose(struct store *s, struct compacting *c)
+choose_logs(struct store *s, struct compacting *c)
 {
-	uint64_t limit = target(s, c->config.dir);
+	uint64_t limit = size_limit(s, c->config.dir);
 	uint64_t live = 0, gain = 0, extents = 0;
-	bool small = has_many_small(s->tidy);
+	bool small = has_many_small(s->tasks);
 	struct log_usage **list;
 	size_t n;
 
-	list = list_wasteful(s, small, &n);
+	list = list_candidates(s, small, &n);
 	for (size_t i = 0; i < n && c->config.nold < COMPACT_LOGS; i++) {
 		if (live + list[i]->live > limit ||
 		    (c->config.nold > 0 &&
 			extents + list[i]->extents > EXTENTS_MAX))
 			continue;
 		live += list[i]->live;
-		gain += waste(list[i]);
+		gain += dead_bytes(list[i]);
 		extents += list[i]->extents;
 		c->old[c->config.nold++] = list[i]->number;
 	}
 	free(list);
-	if (!small && gain < wanted_gain(s))
+	if (!small && gain < minimum_gain(s))
 		return (false);
 	/* Compacting a single fully live log gains nothing. */
 	if (gain == 0 && c->config.nold < 2)
@@ -236,9 +239,9 @@ choose(struct store *s, struct compacting *c)
 /* Reserving the number of the output log. */
 
 static bool
-is_number_good(const struct store *s)
+is_number_usable(const struct store *s)
 {
-	uint32_t number = s->tidy->number;
+	uint32_t number = s->tasks->number;
 
 	return (number != 0 &&
 	    (s->set->n == 0 || index_high(s->set->files[0]) < number) &&
@@ -247,15 +250,15 @@ is_number_good(const struct store *s)
 
 /* Reserve a log number. It becomes usable once older memtables are flushed. */
 static void
-find_number(struct store *s)
+reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
 		return; /* This is retried after the flush. */
-	s->tidy->number = s->next_log++;
+	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
 		memtable_renumber(s->active, s->next_log++);
 	else if (!store_freeze(s))
-		s->tidy->number = 0;
+		s->tasks->number = 0;
 }
 
 /* Running a compaction. */
@@ -265,7 +268,7 @@ compact_run(struct bk_job *job)
 {
 	struct compacting *c = (struct compacting *)(void *)job;
 
-	c->chore.error = 0;
+	c->task.error = 0;
 	c->more = -1;
 	if (c->compact == NULL)
 		c->compact = compact_new(&c->config);
@@ -274,39 +277,39 @@ compact_run(struct bk_job *job)
 	if (c->more == 0) {
 		compact_take(c->compact, &c->result);
 		if (c->result.index != NULL)
-			c->more = store_commit_log(c->chore.s, &c->result.index,
+			c->more = store_commit_log(c->task.s, &c->result.index,
 			    c->result.log_bytes);
 	}
 	if (c->more == -1)
-		c->chore.error = errno;
+		c->task.error = errno;
 }
 
 static void
 next_step(struct store *s, struct compacting *c)
 {
-	uint64_t rate = s->tidy->rate;
+	uint64_t rate = s->tasks->rate;
 
 	c->bytes = rate == 0 ? STEP_UNBOUND : rate / STEPS_PER_SECOND + 1;
 	c->began = bk_clock_now();
-	if (bk_worker_thread_do(s->writer, &c->chore.job, false) == -1)
-		bk_timer_set(s->tidy->compact, BK_SECOND);
+	if (bk_worker_thread_do(s->writer, &c->task.job, false) == -1)
+		bk_timer_set(s->tasks->compact, BK_SECOND);
 }
 
 /* Free the compaction, and allow other tasks to start. */
 static void
-end(struct store *s, struct compacting *c)
+end_compaction(struct store *s, struct compacting *c)
 {
-	s->tidy->compacting = NULL;
-	s->tidy->number = 0;
-	chore_end(&c->chore);
+	s->tasks->compacting = NULL;
+	s->tasks->number = 0;
+	task_end(&c->task);
 	compacting_free(c);
 }
 
 static void
 compact_failed(struct store *s, struct compacting *c)
 {
-	struct store_tidy *t = s->tidy;
-	int error = c->chore.error;
+	struct store_tasks *t = s->tasks;
+	int error = c->task.error;
 
 	if (error != ECANCELED)
 		bk_log(BK_LOG_WARNING, "%s: compaction failed: %s",
@@ -315,18 +318,18 @@ compact_failed(struct store *s, struct compacting *c)
 				       strerror(error));
 	if (disk_is_full(error))
 		space_full(s->space, c->config.dir);
-	else if (!disk_is_lack(error))
+	else if (!disk_is_exhausted(error))
 		add_bad(t, c->old, c->config.nold);
 	t->retry_at = bk_clock_now() + RETRY_AFTER;
 	bk_timer_set(t->compact, RETRY_AFTER);
-	end(s, c);
+	end_compaction(s, c);
 }
 
 /*
  * Exclude the given logs from later compactions, and return their total size.
  */
 static uint64_t
-strike_out(struct store_tidy *t, const uint32_t *logs, size_t n)
+mark_compacted(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
 	struct log_usage *l;
 	uint64_t bytes = 0;
@@ -347,13 +350,13 @@ strike_out(struct store_tidy *t, const uint32_t *logs, size_t n)
  * memory runs out.
  */
 static int
-take_over(struct store *s, const struct compacting *c)
+install_output(struct store *s, const struct compacting *c)
 {
 	const struct compacted *r = &c->result;
 	struct fileset *set = fileset_with(s->set, r->index);
 
 	if (set == NULL ||
-	    logs_take_place(s->logs, c->config.dir, c->config.number,
+	    logs_add_replacement(s->logs, c->config.dir, c->config.number,
 		r->log_bytes, r->replaced, r->nreplaced) == -1) {
 		fileset_unref(set);
 		return (-1);
@@ -364,14 +367,15 @@ take_over(struct store *s, const struct compacting *c)
 }
 
 static void
-count_up(struct store *s, const struct compacting *c)
+update_stats(struct store *s, const struct compacting *c)
 {
-	struct store_compaction *f = &s->tidy->figures;
+	struct store_compaction *f = &s->tasks->stats;
 	uint64_t freed;
 
 	f->replaced += c->result.nreplaced;
 	f->copied += c->result.log_bytes;
-	freed = strike_out(s->tidy, c->result.replaced, c->result.nreplaced);
+	freed =
+	    mark_compacted(s->tasks, c->result.replaced, c->result.nreplaced);
 	freed -= c->result.log_bytes < freed ? c->result.log_bytes : freed;
 	f->freed += freed;
 	bk_log(BK_LOG_INFO,
@@ -386,25 +390,25 @@ compact_finish(struct store *s, struct compacting *c)
 	uint32_t replaced[COMPACT_LOGS];
 	size_t n = c->result.nreplaced;
 
-	if (c->result.index != NULL && take_over(s, c) == -1) {
+	if (c->result.index != NULL && install_output(s, c) == -1) {
 		/*
 		 * The new files exist, so no other task may run before this
 		 * succeeds.
 		 */
-		bk_timer_set(s->tidy->compact, BK_SECOND);
+		bk_timer_set(s->tasks->compact, BK_SECOND);
 		return;
 	}
 	if (c->result.index != NULL)
-		count_up(s, c);
+		update_stats(s, c);
 	if (c->result.is_damaged)
-		store_doubt_range(s, c->result.damage.low,
+		store_limbo_range(s, c->result.damage.low,
 		    c->result.damage.high);
-	add_bad(s->tidy, c->result.bad, c->result.nbad);
+	add_bad(s->tasks, c->result.bad, c->result.nbad);
 	memcpy(replaced, c->result.replaced, n * sizeof(replaced[0]));
-	end(s, c);
+	end_compaction(s, c);
 	/* If the removal fails, the next usage count removes the logs. */
-	if (n == 0 || !tidy_drop(s, replaced, n))
-		tidy_next(s);
+	if (n == 0 || !task_start_removal(s, replaced, n))
+		task_start_next(s);
 	store_reclaim(s);
 }
 
@@ -412,8 +416,8 @@ static void
 compact_done(struct bk_job *job)
 {
 	struct compacting *c = (struct compacting *)(void *)job;
-	struct store *s = c->chore.s;
-	uint64_t rate = s->tidy->rate;
+	struct store *s = c->task.s;
+	uint64_t rate = s->tasks->rate;
 	int64_t next = c->began;
 
 	if (!job->was_run || s->is_closing)
@@ -427,23 +431,23 @@ compact_done(struct bk_job *job)
 			next += (int64_t)((double)c->bytes / (double)rate *
 			    BK_SECOND);
 		next -= bk_clock_now();
-		bk_timer_set(s->tidy->compact, next > 0 ? next : 0);
+		bk_timer_set(s->tasks->compact, next > 0 ? next : 0);
 	}
 }
 
 void
-tidy_compact_due(void *arg)
+task_compact_due(void *arg)
 {
-	struct store_tidy *t = arg;
+	struct store_tasks *t = arg;
 	struct compacting *c = t->compacting;
 
 	if (c == NULL)
-		tidy_next(t->s);
+		task_start_next(t->s);
 	else if (c->more == 0)
 		compact_finish(t->s, c);
 	else if (t->paused_until > bk_clock_now()) {
-		end(t->s, c);
-		tidy_next(t->s);
+		end_compaction(t->s, c);
+		task_start_next(t->s);
 	} else
 		next_step(t->s, c);
 }
@@ -452,7 +456,7 @@ tidy_compact_due(void *arg)
  * Return whether compaction is paused or backing off, and if so set its timer.
  */
 static bool
-is_held(struct store_tidy *t)
+is_postponed(struct store_tasks *t)
 {
 	int64_t now = bk_clock_now();
 	int64_t until =
@@ -468,43 +472,43 @@ is_held(struct store_tidy *t)
 static bool
 has_number(struct store *s)
 {
-	if (!is_number_good(s))
-		find_number(s);
-	return (is_number_good(s));
+	if (!is_number_usable(s))
+		reserve_number(s);
+	return (is_number_usable(s));
 }
 
 /* Initialize the compaction's task and configuration. Return -1 on ENOMEM. */
 static int
 prepare(struct store *s, struct compacting *c)
 {
-	if (chore_init(&c->chore, s, compact_run, compact_done) == -1)
+	if (task_init(&c->task, s, compact_run, compact_done) == -1)
 		return (-1);
 	c->more = 1;
-	c->config.set = c->chore.set;
+	c->config.set = c->task.set;
 	c->config.logs = s->logs;
-	c->config.gone = &c->chore.gone;
+	c->config.tombstones = &c->task.tombstones;
 	c->config.old = c->old;
-	c->config.number = s->tidy->number;
-	c->config.pause = chore_pause;
+	c->config.number = s->tasks->number;
+	c->config.pause = task_pause;
 	c->config.arg = s;
 	return (0);
 }
 
 bool
-tidy_compact(struct store *s)
+task_start_compact(struct store *s)
 {
-	struct store_tidy *t = s->tidy;
+	struct store_tasks *t = s->tasks;
 	struct compacting *c;
 
-	if (is_held(t) || (c = calloc(1, sizeof(*c))) == NULL)
+	if (is_postponed(t) || (c = calloc(1, sizeof(*c))) == NULL)
 		return (false);
 	c->config.dir = space_choose(s->space);
-	if (t->usage.n == 0 || !choose(s, c)) {
+	if (t->usage.n == 0 || !choose_logs(s, c)) {
 		/*
 		 * The request is complete, unless a usage count is still
 		 * pending.
 		 */
-		t->is_ordered = t->is_ordered && t->count_asked;
+		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);
 	}
@@ -519,7 +523,7 @@ tidy_compact(struct store *s)
 }
 
 void
-tidy_compact_free(struct store_tidy *t)
+task_compact_free(struct store_tasks *t)
 {
 	if (t->compacting != NULL)
 		compacting_free(t->compacting);
@@ -531,44 +535,44 @@ tidy_compact_free(struct store_tidy *t)
 void
 store_compact(struct store *s)
 {
-	struct store_tidy *t = s->tidy;
+	struct store_tasks *t = s->tasks;
 
-	t->is_ordered = true;
+	t->is_requested = true;
 	t->paused_until = 0;
 	t->retry_at = 0;
 	/* Retry the damaged logs, which may have been repaired since. */
 	t->nbad_logs = 0;
-	t->figures.set_aside = 0;
-	t->count_asked = true;
+	t->stats.set_aside = 0;
+	t->count_requested = true;
 	t->count_due = true;
-	tidy_next(s);
+	task_start_next(s);
 }
 
 void
 store_compact_pause(struct store *s, int64_t ns)
 {
-	s->tidy->paused_until = ns > 0 ? bk_clock_now() + ns : 0;
+	s->tasks->paused_until = ns > 0 ? bk_clock_now() + ns : 0;
 	/* A running compaction notices the pause at its next step. */
-	if (s->tidy->compacting == NULL)
-		tidy_next(s);
+	if (s->tasks->compacting == NULL)
+		task_start_next(s);
 }
 
 void
 store_compact_rate(struct store *s, uint64_t bytes)
 {
-	s->tidy->rate = bytes;
+	s->tasks->rate = bytes;
 }
 
 void
 store_compaction(const struct store *s, struct store_compaction *f)
 {
-	const struct store_tidy *t = s->tidy;
+	const struct store_tasks *t = s->tasks;
 	int64_t left = t->paused_until - bk_clock_now();
 
-	*f = t->figures;
+	*f = t->stats;
 	f->rate = t->rate;
-	f->is_running = t->compacting != NULL || t->is_ordered;
+	f->is_running = t->compacting != NULL || t->is_requested;
 	f->pause = left > 0 ? left : 0;
 	f->log_bytes = logs_bytes(s->logs);
-	f->live_bytes = s->figures.live_bytes;
+	f->live_bytes = s->stats.live_bytes;
 }

@@ -47,7 +47,7 @@ struct store_flush {
 
 /* Install the entry log and the index file that a flush has written. */
 static int
-take_flushed(struct store *s, uint32_t number, const char *dir,
+install_flushed(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed)
 {
 	struct fileset *set = fileset_with(s->set, flushed->index);
@@ -60,8 +60,8 @@ take_flushed(struct store *s, uint32_t number, const char *dir,
 	}
 	fileset_unref(s->set);
 	s->set = set;
-	s->figures.live_bytes += flushed->log_bytes;
-	s->figures.flushes++;
+	s->stats.live_bytes += flushed->log_bytes;
+	s->stats.flushes++;
 	return (0);
 }
 
@@ -97,7 +97,7 @@ flush_run(struct bk_job *job)
 }
 
 static void
-try_again(struct store_flush *f)
+schedule_retry(struct store_flush *f)
 {
 	if (disk_is_full(f->error)) {
 		f->nfull++;
@@ -120,8 +120,8 @@ flush_done(struct bk_job *job)
 	if (!job->was_run)
 		return;
 	if (f->error == 0 &&
-	    take_flushed(s, memtable_number(s->frozen), f->dir, &f->flushed) ==
-		-1)
+	    install_flushed(s, memtable_number(s->frozen), f->dir,
+		&f->flushed) == -1)
 		f->error = ENOMEM;
 	if (f->error == 0) {
 		f->nfull = f->nremoved = 0;
@@ -130,18 +130,18 @@ flush_done(struct bk_job *job)
 		journal_checkpoint(s->journal, s->frozen_position);
 		store_reads_flushed(s);
 		store_merge(s);
-		store_room(s);
-	} else if (!disk_is_full(f->error) && !disk_is_lack(f->error)) {
+		store_notify_capacity(s);
+	} else if (!disk_is_full(f->error) && !disk_is_exhausted(f->error)) {
 		(void)snprintf(what, sizeof(what),
 		    "%s: cannot flush entries to disk: %s", f->dir,
 		    strerror(f->error));
 		store_failed(s, what);
 	} else if (!s->is_closing)
-		try_again(f);
+		schedule_retry(f);
 }
 
 void
-store_flush_without(struct store *s, uint32_t ref)
+store_flush_exclude(struct store *s, uint32_t ref)
 {
 	struct store_flush *f = s->flush;
 
@@ -157,7 +157,7 @@ store_flush_without(struct store *s, uint32_t ref)
  * not be using the memtable.
  */
 static void
-kill_removed(struct store_flush *f)
+discard_removed(struct store_flush *f)
 {
 	struct memtable *m = f->s->frozen;
 	uint32_t ref;
@@ -167,7 +167,7 @@ kill_removed(struct store_flush *f)
 	while (f->nremoved > 0) {
 		ref = f->removed[--f->nremoved];
 		for (; memtable_holds(m, ref); ref = memtable_previous(m, ref))
-			memtable_kill(m, ref);
+			memtable_discard(m, ref);
 	}
 }
 
@@ -176,7 +176,7 @@ flush_start(void *arg)
 {
 	struct store_flush *f = arg;
 
-	kill_removed(f);
+	discard_removed(f);
 	f->dir = space_choose(f->s->space);
 	if (bk_worker_thread_do(f->s->writer, &f->job, true) == -1)
 		bk_timer_set(f->retry, RETRY_AFTER);
@@ -219,7 +219,7 @@ store_flush_is_stuck(const struct store *s)
 /* Switching to the next memtable. */
 
 static void
-forget_ref(void *arg, struct ledger *l)
+clear_stale_ref(void *arg, struct ledger *l)
 {
 	const struct store *s = arg;
 
@@ -242,7 +242,7 @@ next_memtable(struct store *s)
 	if (base >= REF_LIMIT || base < first)
 		base = first;
 	if (base == first || memtable_holds(s->active, first))
-		ledgers_each(s->ledgers, forget_ref, s);
+		ledgers_each(s->ledgers, clear_stale_ref, s);
 	return (memtable_new(s->pool, s->next_log, base));
 }
 
@@ -275,7 +275,7 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 			space_full(s->space, dir);
 	} while (full && --tries > 0);
 	if (r == 0)
-		r = take_flushed(s, memtable_number(m), dir, &flushed);
+		r = install_flushed(s, memtable_number(m), dir, &flushed);
 	if (full)
 		bk_log(BK_LOG_WARNING,
 		    "%s: no disk space to flush entries; they remain in "
@@ -323,7 +323,7 @@ store_freeze(struct store *s)
 }
 
 bool
-store_make_room(struct store *s)
+store_ensure_capacity(struct store *s)
 {
 	if (memtable_bytes(s->active) < s->memtable_bytes)
 		return (true);

@@ -4,8 +4,8 @@
  * Everything here belongs to the event loop thread, except for what the run
  * functions of jobs use. Outside this folder, only tests may include this file.
  */
-#ifndef BOOKIE_STORE_INTERNAL_H
-#define BOOKIE_STORE_INTERNAL_H
+#ifndef BOOKIE_STORE_IMPL_H
+#define BOOKIE_STORE_IMPL_H
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
@@ -21,7 +21,7 @@
 /*
  * A deleted ledger that was fenced stays fenced for 7 days after its last use.
  */
-#define STORE_REMEMBER (INT64_C(7) * 24 * 3600)
+#define STORE_FENCE_RETENTION (INT64_C(7) * 24 * 3600)
 
 /* The size of a buffer for a one-line error description. */
 #define STORE_WHY 1024
@@ -29,7 +29,7 @@
 struct store_flush;
 struct store_reads;
 struct store_scrub;
-struct store_tidy;
+struct store_tasks;
 
 /* The job that writes the manifest's next generation. */
 struct store_advance {
@@ -60,11 +60,11 @@ struct store {
 
 	/* The in-memory state of all ledgers. */
 	struct ledgers *ledgers;
-	bool doubt_all; /* All ledgers are in limbo, even unknown ones. */
+	bool limbo_all; /* All ledgers are in limbo, even unknown ones. */
 
 	/* The journal. */
 	struct journal *journal; /* NULL during replay. */
-	bool turn_asked;         /* journal_end_iteration() is scheduled. */
+	bool sync_scheduled;     /* journal_end_iteration() is scheduled. */
 	uint64_t last_position;  /* Position of the last appended record. */
 	uint64_t aged_position;  /* Position at the last ledgers_age(). */
 
@@ -74,7 +74,7 @@ struct store {
 	struct memtable *frozen;  /* The memtable being flushed, or NULL. */
 	uint64_t frozen_position; /* The journal position that it covers. */
 	size_t memtable_bytes;    /* Size at which active is flushed. */
-	bool wants_room;          /* A change failed with BK_ECANCELED. */
+	bool wants_capacity;      /* A change failed with BK_ECANCELED. */
 
 	/* The entry logs and index files, and the jobs that work on them. */
 	uint32_t next_log;
@@ -85,7 +85,7 @@ struct store {
 	struct bk_worker_thread *writer;
 	struct bk_worker_thread *reader;
 	struct store_flush *flush;
-	struct store_tidy *tidy;
+	struct store_tasks *tasks;
 	struct store_scrub *scrub;
 	struct store_reads *reads; /* NULL until the storage is open. */
 	bool is_readonly;          /* Set by the operator. */
@@ -93,37 +93,37 @@ struct store {
 	bool has_failed;
 	bool is_closing;
 
-	struct store_figures figures; /* Counters since startup. */
+	struct store_stats stats; /* Counters since startup. */
 	char torn_file[256];
 };
 
 /* store_state.c */
 
 /* Return the lowest log number whose extents can belong to the ledger. */
-uint32_t store_floor(const struct store *s, const struct ledger *l);
+uint32_t store_min_log(const struct store *s, const struct ledger *l);
 /*
  * Return whether the ledger has been deleted since store_min_log() returned
  * min_log, even if it was recreated afterwards. l is NULL if it no longer
  * exists.
  */
 bool store_was_removed(const struct store *s, const struct ledger *l,
-    uint32_t floor);
+    uint32_t min_log);
 /* Reserve memtable space for one ledger state. Return -1 if memory runs out. */
 int store_prepare_state(struct store *s);
 /*
  * Write the ledger's current state, or the given state, to the active memtable.
  * Call store_prepare_state() just before.
  */
-void store_keep_state(struct store *s, const struct ledger *l);
+void store_save_state(struct store *s, const struct ledger *l);
 void store_put_state(struct store *s, const struct ledger_state *state);
 /* Set the ledger's explicit LAC, and then call store_save_state(). */
-void store_keep_packet(struct store *s, struct ledger *l,
-    struct ledger_more *more, struct bk_bytes packet);
+void store_save_packet(struct store *s, struct ledger *l,
+    struct ledger_extra *more, struct bk_bytes packet);
 /*
  * Load a state from an index file. The ledger must not be in the table yet.
  * Return -1 if memory runs out.
  */
-int store_take_state(struct store *s, const struct ledger_state *state);
+int store_load_state(struct store *s, const struct ledger_state *state);
 /* Turn a tombstone back into an empty, unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
 /*
@@ -131,29 +131,29 @@ void store_revive(struct store *s, struct ledger *l);
  * fenced until the Unix time until, or not at all if that is 0. Call
  * store_prepare_state() just before.
  */
-void store_forget(struct store *s, struct ledger *l, struct ledger_more *more,
-    int64_t until);
+void store_make_tombstone(struct store *s, struct ledger *l,
+    struct ledger_extra *more, int64_t until);
 
-/* store_doubt.c */
+/* store_set_limbo.c */
 
 /*
  * Return whether the ledger may have lost entries. l is NULL if it is unknown.
  */
-bool store_in_doubt(const struct store *s, const struct ledger *l);
+bool store_in_limbo(const struct store *s, const struct ledger *l);
 /*
  * Set or clear the limbo flag of a ledger, or of all ledgers with STATE_ALL.
  * Setting it creates an unknown ledger. The change becomes durable through the
  * journal or, during replay, with the next flush. Return 0, or -1 with errno
  * set.
  */
-int store_doubt(struct store *s, int64_t ledger_id, bool doubt);
+int store_set_limbo(struct store *s, int64_t ledger_id, bool limbo);
 /* Put the stored ledgers with ids from low to high in limbo. */
-void store_doubt_range(struct store *s, int64_t low, int64_t high);
+void store_limbo_range(struct store *s, int64_t low, int64_t high);
 /*
  * After replay, put ledgers without a master key in limbo, and write all limbo
  * flags to the memtable. Return false if memory runs out.
  */
-bool store_keep_doubts(struct store *s);
+bool store_save_limbo(struct store *s);
 
 /* store_change.c */
 
@@ -166,7 +166,7 @@ uint64_t store_append(struct store *s, enum journal_kind kind,
 
 /* Insert an entry that was journaled at position into its prepared slot. */
 void store_insert(struct store *s, struct ledger *l,
-    const struct memtable_place *place, struct bk_bytes entry, int64_t entry_id,
+    const struct memtable_slot *target, struct bk_bytes entry, int64_t entry_id,
     uint64_t position);
 
 /* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
@@ -182,7 +182,7 @@ enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
 /* Open the manifest, and check it against the journal segments and against the
  * generation in the metadata store. The result is as for store_open(). */
-enum bk_status store_manifest_open(struct store *s, uint64_t witnessed,
+enum bk_status store_manifest_open(struct store *s, uint64_t min_generation,
     char why[STORE_WHY]);
 /* Create the manifest if there is none. Return 0, or -1 with errno set. */
 int store_manifest_prepare(struct store *s);
@@ -213,7 +213,7 @@ void store_flush_free(struct store_flush *f);
  * Make sure that the active memtable has space, freezing it if it is full.
  * Return false if the previous flush is still running or memory runs out.
  */
-bool store_make_room(struct store *s);
+bool store_ensure_capacity(struct store *s);
 /*
  * Return whether full disks block the flush, so that waiting for memtable space
  * is pointless.
@@ -224,7 +224,7 @@ bool store_flush_is_stuck(const struct store *s);
  * the flush is retried after the deletion is durable, it skips that ledger's
  * entries.
  */
-void store_flush_without(struct store *s, uint32_t ref);
+void store_flush_exclude(struct store *s, uint32_t ref);
 /*
  * Freeze the active memtable and start to flush it, even if it is not full. No
  * other flush may be in progress. Return false if memory runs out.
@@ -240,10 +240,10 @@ int store_flush_now(struct store *s, const struct memtable *m,
  * it with an empty one. */
 int store_flush_active(struct store *s, uint64_t position);
 
-/* store_tidy.c */
+/* store_tasks.c */
 
-struct store_tidy *store_tidy_new(struct store *s);
-void store_tidy_free(struct store_tidy *t);
+struct store_tasks *store_tasks_new(struct store *s);
+void store_tasks_free(struct store_tasks *t);
 /* Start an index merge if one is due. Call this after adding an index file. */
 void store_merge(struct store *s);
 /* Schedule a search for entry logs that deletions have left unused. */
@@ -273,9 +273,9 @@ void store_reads_forget(struct store *s, int64_t ledger_id);
 /* store.c */
 
 /* Schedule journal_end_iteration() after an append to the journal. */
-void store_turn(struct store *s);
+void store_schedule_sync(struct store *s);
 /* Deliver the capacity() event if a change is waiting for it. */
-void store_room(struct store *s);
+void store_notify_capacity(struct store *s);
 /* Deliver the failed() event, at most once. */
 void store_failed(struct store *s, const char *what);
 /* Return the Unix time in seconds. */

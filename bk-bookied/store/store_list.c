@@ -17,11 +17,11 @@ struct runs {
 	size_t n, cap;
 };
 
-struct contents {
+struct list_job {
 	struct bk_job job;
 	struct store *s;
 	int64_t ledger_id;
-	uint32_t floor;
+	uint32_t min_log;
 	struct fileset *set;
 	struct runs runs;
 	bool is_damaged;
@@ -60,7 +60,7 @@ by_first(const void *a, const void *b)
 
 /* Sort the ranges, and merge those that touch or overlap. */
 static void
-runs_settle(struct runs *r)
+runs_normalize(struct runs *r)
 {
 	size_t kept = 0;
 
@@ -81,7 +81,7 @@ runs_settle(struct runs *r)
  * reference outside m.
  */
 static int
-add_memory(const struct memtable *m, uint32_t *ref, struct runs *runs)
+add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 {
 	struct bk_bytes bytes;
 	int64_t id;
@@ -98,7 +98,7 @@ add_memory(const struct memtable *m, uint32_t *ref, struct runs *runs)
 }
 
 static void
-note_damage(struct contents *c, int64_t low, int64_t high)
+note_damage(struct list_job *c, int64_t low, int64_t high)
 {
 	if (!c->is_damaged || low < c->damage.low)
 		c->damage.low = low;
@@ -108,15 +108,15 @@ note_damage(struct contents *c, int64_t low, int64_t high)
 }
 
 static int
-add_extent(struct contents *c, const struct record *record)
+add_extent(struct list_job *c, const struct record *location)
 {
-	struct loaded *x;
+	struct loaded_extent *x;
 	int64_t id;
 	int r = 0;
 
-	if (record_is_dense(record))
-		return (runs_add(&c->runs, record->first, record->last));
-	if (lookup_load_table(c->s->logs, record, &x) == -1) {
+	if (index_entry_is_dense(location))
+		return (runs_add(&c->runs, location->first, location->last));
+	if (lookup_load_table(c->s->logs, location, &x) == -1) {
 		if (errno == ESTALE) {
 			c->is_stale = true;
 			return (0);
@@ -126,48 +126,49 @@ add_extent(struct contents *c, const struct record *record)
 		note_damage(c, c->ledger_id, c->ledger_id);
 		return (0);
 	}
-	for (uint32_t i = 0; r == 0 && i < record->count; i++) {
+	for (uint32_t i = 0; r == 0 && i < location->count; i++) {
 		id = extent_id(x->bytes, i);
 		r = runs_add(&c->runs, id, id);
 	}
-	loaded_unref(x);
+	loaded_extent_unref(x);
 	return (r);
 }
 
 static int
-add_file(struct contents *c, const struct index *file, struct records *records)
+add_file(struct list_job *c, const struct index *file,
+    struct records *locations)
 {
 	struct index_damage damage;
 
-	records->n = 0;
-	if (index_find(file, c->ledger_id, 0, INT64_MAX, c->floor, true,
-		records, &damage) == -1) {
+	locations->n = 0;
+	if (index_find(file, c->ledger_id, 0, INT64_MAX, c->min_log, true,
+		locations, &damage) == -1) {
 		if (!lookup_is_damage(errno))
 			return (-1);
 		note_damage(c, damage.low, damage.high);
 	}
-	for (size_t i = 0; i < records->n; i++)
-		if (add_extent(c, &records->items[i]) == -1)
+	for (size_t i = 0; i < locations->n; i++)
+		if (add_extent(c, &locations->items[i]) == -1)
 			return (-1);
 	return (0);
 }
 
 static void
-contents_run(struct bk_job *job)
+list_job_run(struct bk_job *job)
 {
-	struct contents *c = (struct contents *)(void *)job;
-	struct records records = {0};
+	struct list_job *c = (struct list_job *)(void *)job;
+	struct records locations = {0};
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < c->set->n; i++)
-		r = add_file(c, c->set->files[i], &records);
-	records_fini(&records);
-	runs_settle(&c->runs);
+		r = add_file(c, c->set->files[i], &locations);
+	records_fini(&locations);
+	runs_normalize(&c->runs);
 	c->status = r == 0 ? BK_OK : errno == ENOMEM ? BK_ENOMEM : BK_EIO;
 }
 
 static void
-contents_answer(struct contents *c)
+list_job_complete(struct list_job *c)
 {
 	c->cb(c->arg, c->status, c->runs.items,
 	    c->status == BK_OK ? c->runs.n : 0);
@@ -178,14 +179,14 @@ contents_answer(struct contents *c)
 
 /* Deliver an immediate failure from the event loop, like any other result. */
 static void
-answer_later(void *arg)
+complete_later(void *arg)
 {
-	contents_answer(arg);
+	list_job_complete(arg);
 }
 
 /* Repeat the listing with the current set of index files. */
 static int
-contents_again(struct contents *c)
+list_job_restart(struct list_job *c)
 {
 	fileset_unref(c->set);
 	c->set = fileset_ref(c->s->set);
@@ -194,43 +195,43 @@ contents_again(struct contents *c)
 }
 
 static void
-contents_done(struct bk_job *job)
+list_job_done(struct bk_job *job)
 {
-	struct contents *c = (struct contents *)(void *)job;
+	struct list_job *c = (struct list_job *)(void *)job;
 	const struct ledger *l = ledgers_find(c->s->ledgers, c->ledger_id);
 
 	if (job->was_run && c->is_stale && c->set != c->s->set &&
-	    !c->s->is_closing && contents_again(c) == 0)
+	    !c->s->is_closing && list_job_restart(c) == 0)
 		return;
 	if (!job->was_run || (c->is_stale && c->set != c->s->set))
 		c->status = BK_EIO;
-	else if (store_was_removed(c->s, l, c->floor))
+	else if (store_was_removed(c->s, l, c->min_log))
 		c->status = BK_ENOLEDGER;
 	else if (c->is_damaged) {
-		store_doubt_range(c->s, c->damage.low, c->damage.high);
+		store_limbo_range(c->s, c->damage.low, c->damage.high);
 		c->status = BK_EIO;
 	}
-	contents_answer(c);
+	list_job_complete(c);
 }
 
 /* List the memtables and start the job. Return BK_OK or the response status. */
 static enum bk_status
-begin(struct contents *c)
+begin(struct list_job *c)
 {
 	struct store *s = c->s;
 	const struct ledger *l = ledgers_find(s->ledgers, c->ledger_id);
 	uint32_t ref;
 
-	if (store_in_doubt(s, l))
+	if (store_in_limbo(s, l))
 		return (BK_EIO);
-	if (l == NULL || l->gone)
+	if (l == NULL || l->deleted)
 		return (BK_ENOLEDGER);
-	c->floor = store_floor(s, l);
+	c->min_log = store_min_log(s, l);
 	ref = l->newest;
-	if (add_memory(s->active, &ref, &c->runs) == -1)
+	if (add_memtable(s->active, &ref, &c->runs) == -1)
 		return (BK_ENOMEM);
-	if (s->frozen != NULL && memtable_number(s->frozen) >= c->floor &&
-	    add_memory(s->frozen, &ref, &c->runs) == -1)
+	if (s->frozen != NULL && memtable_number(s->frozen) >= c->min_log &&
+	    add_memtable(s->frozen, &ref, &c->runs) == -1)
 		return (BK_ENOMEM);
 	c->set = fileset_ref(s->set);
 	return (bk_worker_thread_do(s->reader, &c->job, false) == -1 ? BK_EIO :
@@ -240,18 +241,19 @@ begin(struct contents *c)
 void
 store_list(struct store *s, int64_t ledger_id, store_list_cb *cb, void *arg)
 {
-	struct contents *c = calloc(1, sizeof(*c));
+	struct list_job *c = calloc(1, sizeof(*c));
 
 	if (c == NULL) {
 		cb(arg, BK_ENOMEM, NULL, 0);
 		return;
 	}
-	c->job = (struct bk_job){.run = contents_run, .done = contents_done};
+	c->job = (struct bk_job){.run = list_job_run, .done = list_job_done};
 	c->s = s;
 	c->ledger_id = ledger_id;
 	c->cb = cb;
 	c->arg = arg;
 	c->status = begin(c);
-	if (c->status != BK_OK && bk_loop_later(s->loop, answer_later, c) == -1)
-		contents_answer(c);
+	if (c->status != BK_OK &&
+	    bk_loop_later(s->loop, complete_later, c) == -1)
+		list_job_complete(c);
 }

@@ -25,7 +25,7 @@
 #include <sys/stat.h>
 
 /* An entry log or index file found in a data directory. */
-struct found {
+struct found_file {
 	const char *dir;
 	uint32_t low, high; /* Range of log numbers; equal for a log. */
 	uint64_t bytes;
@@ -35,23 +35,24 @@ struct found {
 	bool is_damaged; /* Its index may lack entries that were unreadable. */
 };
 
-struct founds {
-	struct found *items;
+struct found_files {
+	struct found_file *items;
 	size_t n, cap;
 };
 
-struct start {
+struct loader {
 	struct store *s;
-	struct founds logs, indexes;
+	struct found_files logs, indexes;
 	struct index **files; /* The open index files, newest first. */
 	size_t nfiles;
-	struct found *rebuilding; /* The log whose index is being rebuilt. */
-	uint32_t last_listed;     /* The highest log number in the manifest. */
+	struct found_file
+	    *rebuilding;      /* The log whose index is being rebuilt. */
+	uint32_t last_listed; /* The highest log number in the manifest. */
 	char *why;
 };
 
 static enum bk_status
-fail(struct start *st, enum bk_status status, const char *what,
+fail(struct loader *st, enum bk_status status, const char *what,
     const char *because)
 {
 	(void)snprintf(st->why, STORE_WHY, "%s: %s", what, because);
@@ -59,7 +60,7 @@ fail(struct start *st, enum bk_status status, const char *what,
 }
 
 static enum bk_status
-fail_errno(struct start *st, const char *what)
+fail_errno(struct loader *st, const char *what)
 {
 	if (errno == ENOTSUP)
 		return (
@@ -69,7 +70,7 @@ fail_errno(struct start *st, const char *what)
 }
 
 static enum bk_status
-fail_file(struct start *st, const char *dir, const char *name)
+fail_file(struct loader *st, const char *dir, const char *name)
 {
 	char path[PATH_MAX];
 	int error = errno;
@@ -82,7 +83,7 @@ fail_file(struct start *st, const char *dir, const char *name)
 /* Listing the directories. */
 
 static int
-founds_add(struct founds *f, const struct found *item)
+found_files_add(struct found_files *f, const struct found_file *item)
 {
 	if (BK_ARRAY_RESERVE(f->items, f->cap, f->n + 1) == -1)
 		return (-1);
@@ -91,7 +92,7 @@ founds_add(struct founds *f, const struct found *item)
 }
 
 static int
-note_log(struct start *st, int dir_fd, const char *name, struct found *f)
+add_log(struct loader *st, int dir_fd, const char *name, struct found_file *f)
 {
 	struct stat sb;
 
@@ -99,25 +100,25 @@ note_log(struct start *st, int dir_fd, const char *name, struct found *f)
 		return (-1);
 	f->high = f->low;
 	f->bytes = (uint64_t)sb.st_size;
-	return (founds_add(&st->logs, f));
+	return (found_files_add(&st->logs, f));
 }
 
 static int
-note_name(struct start *st, const char *dir, int dir_fd, const char *name)
+add_file(struct loader *st, const char *dir, int dir_fd, const char *name)
 {
-	struct found f = {.dir = dir};
+	struct found_file f = {.dir = dir};
 
-	if (name_is_log(name, &f.low))
-		return (note_log(st, dir_fd, name, &f));
-	if (name_is_index(name, &f.low, &f.high))
-		return (founds_add(&st->indexes, &f));
-	if (name_is_temporary(name))
+	if (filename_is_log(name, &f.low))
+		return (add_log(st, dir_fd, name, &f));
+	if (filename_is_index(name, &f.low, &f.high))
+		return (found_files_add(&st->indexes, &f));
+	if (filename_is_temporary(name))
 		return (disk_remove(dir, name));
 	return (0);
 }
 
 static enum bk_status
-read_names(struct start *st, const char *dir)
+scan_dir(struct loader *st, const char *dir)
 {
 	const char *name;
 	int r;
@@ -127,7 +128,7 @@ read_names(struct start *st, const char *dir)
 	if (d == NULL)
 		return (fail_errno(st, dir));
 	while ((r = bk_dir_next(d, &name)) == 1)
-		if ((r = note_name(st, dir, dirfd(d), name)) == -1)
+		if ((r = add_file(st, dir, dirfd(d), name)) == -1)
 			break;
 	(void)closedir(d);
 	return (r == 0 ? BK_OK : fail_errno(st, dir));
@@ -139,7 +140,7 @@ read_names(struct start *st, const char *dir)
 static int
 newest_first(const void *a, const void *b)
 {
-	const struct found *x = a, *y = b;
+	const struct found_file *x = a, *y = b;
 
 	if (x->high != y->high)
 		return (x->high < y->high ? 1 : -1);
@@ -148,12 +149,12 @@ newest_first(const void *a, const void *b)
 
 /* Rename a damaged index file to "*.bad". It will be rebuilt from its logs. */
 static enum bk_status
-set_aside(struct start *st, const struct found *f)
+quarantine_index(struct loader *st, const struct found_file *f)
 {
-	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(NAME_BAD)];
+	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(FILENAME_BAD)];
 
 	name_index(name, f->low, f->high);
-	(void)snprintf(bad, sizeof(bad), "%s" NAME_BAD, name);
+	(void)snprintf(bad, sizeof(bad), "%s" FILENAME_BAD, name);
 	bk_log(BK_LOG_ERROR,
 	    "%s/%s: the index file is damaged; renamed it to %s", f->dir, name,
 	    bad);
@@ -167,39 +168,39 @@ set_aside(struct start *st, const struct found *f)
  * list.
  */
 static int
-take_replaced(struct start *st, const struct index *ix)
+mark_replaced(struct loader *st, const struct index *ix)
 {
 	const uint32_t *logs;
 	size_t n;
 
 	logs = index_replaced(ix, &n);
 	for (size_t i = 0; i < n; i++)
-		if (logs_replace(st->s->logs, logs[i]) == -1)
+		if (logs_mark_replaced(st->s->logs, logs[i]) == -1)
 			return (-1);
 	return (0);
 }
 
 static enum bk_status
-open_index(struct start *st, const struct found *f)
+open_index(struct loader *st, const struct found_file *f)
 {
 	struct index *ix = index_open(f->dir, f->low, f->high);
 	char name[NAME_SIZE];
 	uint32_t page;
 
 	if (ix != NULL && index_check(ix, 0, UINT32_MAX, &page) == 0 &&
-	    take_replaced(st, ix) == 0) {
+	    mark_replaced(st, ix) == 0) {
 		st->files[st->nfiles++] = ix;
 		return (BK_OK);
 	}
 	index_unref(ix);
 	if (errno == EBADMSG || errno == EIO)
-		return (set_aside(st, f));
+		return (quarantine_index(st, f));
 	name_index(name, f->low, f->high);
 	return (fail_file(st, f->dir, name));
 }
 
 static bool
-is_covered(const struct start *st, const struct found *f)
+is_covered(const struct loader *st, const struct found_file *f)
 {
 	for (size_t i = 0; i < st->nfiles; i++)
 		if (f->low >= index_low(st->files[i]) &&
@@ -209,7 +210,7 @@ is_covered(const struct start *st, const struct found *f)
 }
 
 static enum bk_status
-remove_index(struct start *st, const struct found *f)
+remove_index(struct loader *st, const struct found_file *f)
 {
 	char name[NAME_SIZE];
 
@@ -221,10 +222,10 @@ remove_index(struct start *st, const struct found *f)
 
 /* Open wider index files first, and remove the files that they cover. */
 static enum bk_status
-open_indexes(struct start *st)
+open_indexes(struct loader *st)
 {
 	enum bk_status status = BK_OK;
-	const struct found *f;
+	const struct found_file *f;
 
 	st->files =
 	    calloc(st->indexes.n + st->logs.n + 1, sizeof(struct index *));
@@ -244,10 +245,10 @@ open_indexes(struct start *st)
 /* Logs. */
 
 /* Find a log among the first n, which are sorted. */
-static struct found *
-find_log(const struct start *st, uint32_t number, size_t n)
+static struct found_file *
+find_log(const struct loader *st, uint32_t number, size_t n)
 {
-	struct found key = {.low = number, .high = number};
+	struct found_file key = {.low = number, .high = number};
 
 	if (n == 0)
 		return (NULL);
@@ -255,10 +256,10 @@ find_log(const struct start *st, uint32_t number, size_t n)
 }
 
 static void
-sort_logs(struct start *st)
+sort_logs(struct loader *st)
 {
 	if (st->logs.n > 0)
-		qsort(st->logs.items, st->logs.n, sizeof(struct found),
+		qsort(st->logs.items, st->logs.n, sizeof(struct found_file),
 		    newest_first);
 }
 
@@ -266,10 +267,11 @@ sort_logs(struct start *st)
  * a lost log, it tells which ledgers are affected. The log then stays listed
  * until it is reclaimed, because the index may be lost later. */
 static enum bk_status
-check_log(struct start *st, const struct manifest_file *f, struct found *log)
+check_log(struct loader *st, const struct manifest_file *f,
+    struct found_file *log)
 {
 	struct store *s = st->s;
-	struct found missing = {.dir = verify_dir(&s->verify, f),
+	struct found_file missing = {.dir = verify_dir(&s->verify, f),
 	    .low = (uint32_t)f->number,
 	    .high = (uint32_t)f->number,
 	    .is_listed = true,
@@ -292,7 +294,7 @@ check_log(struct start *st, const struct manifest_file *f, struct found *log)
 		    s->verify.why);
 		if (log != NULL)
 			log->is_lost = true;
-		else if (founds_add(&st->logs, &missing) == -1)
+		else if (found_files_add(&st->logs, &missing) == -1)
 			return (fail_errno(st, missing.dir));
 		return (BK_OK);
 	}
@@ -308,7 +310,7 @@ check_log(struct start *st, const struct manifest_file *f, struct found *log)
 }
 
 static enum bk_status
-check_logs(struct start *st)
+check_logs(struct loader *st)
 {
 	enum bk_status status = BK_OK;
 	struct manifest_file f = {0};
@@ -330,8 +332,8 @@ check_logs(struct start *st)
 static int
 rebuild_damaged(void *arg)
 {
-	struct start *st = arg;
-	struct found *log = st->rebuilding;
+	struct loader *st = arg;
+	struct found_file *log = st->rebuilding;
 	struct store *s = st->s;
 
 	s->has_loss = log->is_damaged = log->is_listed = true;
@@ -342,7 +344,7 @@ rebuild_damaged(void *arg)
 }
 
 static enum bk_status
-rebuild(struct start *st, struct found *log)
+rebuild(struct loader *st, struct found_file *log)
 {
 	struct index *ix;
 	char name[NAME_SIZE];
@@ -356,18 +358,18 @@ rebuild(struct start *st, struct found *log)
 		ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
 	}
 	if (ix == NULL) {
-		name_log(name, log->low);
+		filename_log(name, log->low);
 		return (fail_file(st, log->dir, name));
 	}
 	st->files[st->nfiles++] = ix;
-	return (take_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
+	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
 /* An index that was rebuilt from a damaged log ends before the damage. Only the
  * manifest records that, so read the rest of the log unless its record can be
  * trusted. */
 static int
-check_unindexed(const struct store *s, struct found *log)
+check_unindexed(const struct store *s, struct found_file *log)
 {
 	struct entrylog_scan scan = {.offset = log->indexed_end};
 
@@ -387,7 +389,7 @@ check_unindexed(const struct store *s, struct found *log)
 }
 
 static int
-adopt_log(struct store *s, struct found *log)
+adopt_log(struct store *s, struct found_file *log)
 {
 	if (check_unindexed(s, log) == -1)
 		return (-1);
@@ -405,16 +407,16 @@ adopt_log(struct store *s, struct found *log)
 /* List the logs that a crash or a program without a manifest left unlisted.
  * On a full disk, this is left to a later start. */
 static enum bk_status
-adopt_logs(struct start *st)
+adopt_logs(struct loader *st)
 {
 	bool has_changed = false;
 	char name[NAME_SIZE];
 
 	for (size_t i = st->logs.n; i-- > 0;) {
-		struct found *log = &st->logs.items[i];
+		struct found_file *log = &st->logs.items[i];
 
 		if (adopt_log(st->s, log) == -1 && !disk_is_full(errno)) {
-			name_log(name, log->low);
+			filename_log(name, log->low);
 			return (fail_file(st, log->dir, name));
 		}
 		has_changed = has_changed || !log->is_listed;
@@ -441,10 +443,10 @@ index_newest_first(const void *a, const void *b)
  * no index is rebuilt for a log that they replace.
  */
 static enum bk_status
-cover_logs(struct start *st)
+register_logs(struct loader *st)
 {
 	enum bk_status status = BK_OK;
-	struct found *log;
+	struct found_file *log;
 
 	for (size_t i = 0; status == BK_OK && i < st->logs.n; i++) {
 		log = &st->logs.items[i];
@@ -463,7 +465,7 @@ cover_logs(struct start *st)
 /* Ledgers. */
 
 static enum bk_status
-load_states(struct start *st, const struct index *ix, bool *seen_all)
+load_states(struct loader *st, const struct index *ix, bool *seen_all)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_STATES);
 	struct ledger_state state;
@@ -477,7 +479,7 @@ load_states(struct start *st, const struct index *ix, bool *seen_all)
 			ledgers_find(st->s->ledgers, state.ledger_id) != NULL)
 			continue;
 		*seen_all = *seen_all || state.ledger_id == STATE_ALL;
-		if (store_take_state(st->s, &state) == -1) {
+		if (store_load_state(st->s, &state) == -1) {
 			r = -1;
 			break;
 		}
@@ -488,48 +490,49 @@ load_states(struct start *st, const struct index *ix, bool *seen_all)
 
 /* Update a ledger's last entry id and LAC from one index entry. */
 static int
-load_record(struct start *st, const struct record *record)
+load_extent(struct loader *st, const struct record *location)
 {
 	struct store *s = st->s;
-	struct ledger *l = ledgers_find(s->ledgers, record->ledger_id);
-	struct found *log = find_log(st, record->log, st->logs.n);
+	struct ledger *l = ledgers_find(s->ledgers, location->ledger_id);
+	struct found_file *log = find_log(st, location->log, st->logs.n);
 
-	if (log != NULL && record->offset >= log->indexed_end)
-		log->indexed_end = (uint64_t)record->offset + record->length;
-	if (logs_is_replaced(s->logs, record->log))
+	if (log != NULL && location->offset >= log->indexed_end)
+		log->indexed_end =
+		    (uint64_t)location->offset + location->length;
+	if (logs_is_replaced(s->logs, location->log))
 		return (0);
 	if (l == NULL) {
 		/* The ledger's state was lost, including its master key. */
-		l = ledgers_add(s->ledgers, record->ledger_id);
+		l = ledgers_add(s->ledgers, location->ledger_id);
 		if (l == NULL)
 			return (-1);
 	}
-	if (l->gone || record->log < store_floor(s, l))
+	if (l->deleted || location->log < store_min_log(s, l))
 		return (0);
-	if (log == NULL && !l->doubt)
+	if (log == NULL && !l->limbo)
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": entry log %08" PRIx32 " is missing; "
 		    "the ledger is in limbo until 'bk-ledger replicate' "
 		    "has repaired it",
-		    record->ledger_id, record->log);
+		    location->ledger_id, location->log);
 	if (log == NULL || log->is_lost)
-		l->doubt = 1;
+		l->limbo = 1;
 	else
-		s->figures.live_bytes += record->length;
-	ledgers_raise_last(s->ledgers, l, record->last);
-	(void)ledgers_raise_lac(s->ledgers, l, record->lac);
+		s->stats.live_bytes += location->length;
+	ledgers_raise_last(s->ledgers, l, location->last);
+	(void)ledgers_raise_lac(s->ledgers, l, location->lac);
 	return (0);
 }
 
 static enum bk_status
-load_records(struct start *st, const struct index *ix)
+load_extents(struct loader *st, const struct index *ix)
 {
 	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record record;
+	struct record location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &record)) == 1)
-		if (load_record(st, &record) == -1) {
+	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+		if (load_extent(st, &location) == -1) {
 			r = -1;
 			break;
 		}
@@ -538,7 +541,7 @@ load_records(struct start *st, const struct index *ix)
 }
 
 static enum bk_status
-load_ledgers(struct start *st)
+load_ledgers(struct loader *st)
 {
 	enum bk_status status = BK_OK;
 	bool seen_all = false;
@@ -546,13 +549,13 @@ load_ledgers(struct start *st)
 	for (size_t i = 0; status == BK_OK && i < st->nfiles; i++)
 		status = load_states(st, st->files[i], &seen_all);
 	for (size_t i = 0; status == BK_OK && i < st->nfiles; i++)
-		status = load_records(st, st->files[i]);
+		status = load_extents(st, st->files[i]);
 	return (status);
 }
 
 /* Choose a next log number above every number that has been used. */
 static void
-set_next_log(struct start *st)
+set_next_log(struct loader *st)
 {
 	uint32_t last = st->last_listed;
 
@@ -566,7 +569,7 @@ set_next_log(struct start *st)
 }
 
 static enum bk_status
-make_set(struct start *st)
+make_set(struct loader *st)
 {
 	st->s->set = fileset_new(st->files, st->nfiles);
 	return (st->s->set != NULL ? BK_OK : fail_errno(st, "index files"));
@@ -575,17 +578,17 @@ make_set(struct start *st)
 enum bk_status
 store_load(struct store *s, char why[STORE_WHY])
 {
-	struct start st = {.s = s, .why = why};
+	struct loader st = {.s = s, .why = why};
 	enum bk_status status = BK_OK;
 
 	for (size_t i = 0; status == BK_OK && i < space_ndirs(s->space); i++)
-		status = read_names(&st, space_dir(s->space, i));
+		status = scan_dir(&st, space_dir(s->space, i));
 	if (status == BK_OK)
 		status = open_indexes(&st);
 	if (status == BK_OK)
 		status = check_logs(&st);
 	if (status == BK_OK)
-		status = cover_logs(&st);
+		status = register_logs(&st);
 	if (status == BK_OK)
 		status = load_ledgers(&st);
 	if (status == BK_OK)

@@ -23,8 +23,8 @@
 enum bk_status
 store_manifest_error(const struct store *s, char why[STORE_WHY])
 {
-	(void)snprintf(why, STORE_WHY, "%s/%s: %s", s->dirs[0], NAME_MANIFEST,
-	    strerror(errno));
+	(void)snprintf(why, STORE_WHY, "%s/%s: %s", s->dirs[0],
+	    FILENAME_MANIFEST, strerror(errno));
 	return (BK_ESYS);
 }
 
@@ -66,7 +66,8 @@ check_segments(struct store *s, char why[STORE_WHY])
 }
 
 enum bk_status
-store_manifest_open(struct store *s, uint64_t witnessed, char why[STORE_WHY])
+store_manifest_open(struct store *s, uint64_t min_generation,
+    char why[STORE_WHY])
 {
 	struct verify *v = &s->verify;
 	enum bk_status status = verify_open(v, &s->manifest);
@@ -78,16 +79,16 @@ store_manifest_open(struct store *s, uint64_t witnessed, char why[STORE_WHY])
 		return (store_manifest_error(s, why));
 	s->has_loss = manifest_limbo(s->manifest);
 	s->generation = manifest_generation(s->manifest);
-	if (status == BK_OK && s->generation < witnessed) {
+	if (status == BK_OK && s->generation < min_generation) {
 		(void)snprintf(v->why, sizeof(v->why),
 		    "%s/MANIFEST: the file or its directory was deleted or "
 		    "replaced by an older copy (generation %" PRIu64
 		    ", but the metadata store has %" PRIu64 ")",
-		    s->dirs[0], s->generation, witnessed);
+		    s->dirs[0], s->generation, min_generation);
 		status = BK_EDAMAGE;
 	}
-	if (s->generation < witnessed)
-		s->generation = witnessed;
+	if (s->generation < min_generation)
+		s->generation = min_generation;
 	if (status != BK_OK)
 		status = store_accept_loss(s, status, why);
 	return (status == BK_OK ? check_segments(s, why) : status);
@@ -101,7 +102,8 @@ store_manifest_prepare(struct store *s)
 	if (s->manifest != NULL)
 		return (0);
 	if (s->has_loss &&
-	    disk_rename(dir, NAME_MANIFEST, NAME_MANIFEST NAME_BAD) == -1 &&
+	    disk_rename(dir, FILENAME_MANIFEST,
+		FILENAME_MANIFEST FILENAME_BAD) == -1 &&
 	    errno != ENOENT)
 		return (-1);
 	s->manifest = manifest_create(dir, s->has_loss);
@@ -152,7 +154,7 @@ store_commit_log(struct store *s, struct index **index, uint64_t bytes)
 	*index = NULL;
 	/* These errors are retried, possibly in another directory. */
 	name_index(name, number, number);
-	if ((disk_is_full(error) || disk_is_lack(error)) &&
+	if ((disk_is_full(error) || disk_is_exhausted(error)) &&
 	    disk_remove(dir, name) == 0)
 		entrylog_drop(dir, number);
 	errno = error;

@@ -2,7 +2,7 @@
  * store_merge.c - schedules index merges, which keep the number of index files
  * small.
  */
-#include "bk-bookied/store/store_tidy.h"
+#include "bk-bookied/store/store_tasks.h"
 
 #include "base/log.h"
 #include "bk-bookied/files/lookup.h"
@@ -18,7 +18,7 @@
 #define TIER 8 /* This many files of one tier are merged at once. */
 
 struct merging {
-	struct chore chore; /* This member must be the first. */
+	struct task task; /* This member must be the first. */
 	struct merge merge;
 	struct index *merged;
 };
@@ -27,7 +27,7 @@ static void
 merging_free(struct merging *m)
 {
 	index_unref(m->merged);
-	chore_fini(&m->chore);
+	task_fini(&m->task);
 	free(m);
 }
 
@@ -49,9 +49,9 @@ merge_run(struct bk_job *job)
 {
 	struct merging *m = (struct merging *)(void *)job;
 
-	m->merged = merge_files(&m->merge, chore_pause, m->chore.s);
+	m->merged = merge_files(&m->merge, task_pause, m->task.s);
 	if (m->merged == NULL)
-		m->chore.error = errno;
+		m->task.error = errno;
 	else
 		remove_inputs(&m->merge);
 }
@@ -62,24 +62,25 @@ merge_run(struct bk_job *job)
  * recreated ledgers.
  */
 static void
-drop_gone(struct store *s, const struct merging *m)
+drop_tombstones(struct store *s, const struct merging *m)
 {
-	const struct gone_table *gone = &m->chore.gone;
+	const struct tombstones *tombstones = &m->task.tombstones;
 	uint32_t high = index_high(m->merged);
-	struct ledger_more *more;
-	const struct gone *g;
+	struct ledger_extra *extra;
+	const struct tombstone *g;
 	struct ledger *l;
 
-	for (size_t i = 0; i < gone->n; i++) {
-		g = &gone->items[i];
+	for (size_t i = 0; i < tombstones->n; i++) {
+		g = &tombstones->items[i];
 		l = ledgers_find(s->ledgers, g->ledger_id);
-		more = l == NULL ? NULL : ledgers_more(s->ledgers, l);
-		if (more == NULL || more->floor != g->floor || g->floor > high)
+		extra = l == NULL ? NULL : ledgers_extra(s->ledgers, l);
+		if (extra == NULL || extra->min_log != g->min_log ||
+		    g->min_log > high)
 			continue;
-		if (!l->gone) {
-			more->floor = 0;
-			ledgers_more_trim(s->ledgers, l);
-		} else if (g->is_over)
+		if (!l->deleted) {
+			extra->min_log = 0;
+			ledgers_extra_trim(s->ledgers, l);
+		} else if (g->is_expired)
 			ledgers_drop(s->ledgers, l);
 	}
 }
@@ -88,9 +89,9 @@ static void
 merge_failed(struct store *s, const struct merging *m)
 {
 	const struct merge *what = &m->merge;
-	int error = m->chore.error;
+	int error = m->task.error;
 
-	if (error == ECANCELED || disk_is_lack(error))
+	if (error == ECANCELED || disk_is_exhausted(error))
 		return;
 	bk_log(BK_LOG_ERROR,
 	    "cannot merge index files %08" PRIx32 " to %08" PRIx32 ": %s",
@@ -99,13 +100,13 @@ merge_failed(struct store *s, const struct merging *m)
 	if (disk_is_full(error))
 		space_full(s->space, what->dir);
 	else if (lookup_is_damage(error))
-		s->tidy->bad_high = index_high(what->files[0]);
+		s->tasks->bad_high = index_high(what->files[0]);
 	else
 		store_failed(s, "cannot write a merged index file");
 }
 
 static void
-take_merged(struct store *s, const struct merging *m)
+install_merged(struct store *s, const struct merging *m)
 {
 	struct fileset *set = fileset_with(s->set, m->merged);
 
@@ -114,9 +115,9 @@ take_merged(struct store *s, const struct merging *m)
 		return;
 	fileset_unref(s->set);
 	s->set = set;
-	s->figures.merges++;
+	s->stats.merges++;
 	if (m->merge.is_oldest)
-		drop_gone(s, m);
+		drop_tombstones(s, m);
 	store_reclaim(s);
 }
 
@@ -124,17 +125,17 @@ static void
 merge_done(struct bk_job *job)
 {
 	struct merging *m = (struct merging *)(void *)job;
-	struct store *s = m->chore.s;
-	bool went_well = m->chore.error == 0 && job->was_run;
+	struct store *s = m->task.s;
+	bool succeeded = m->task.error == 0 && job->was_run;
 
-	chore_end(&m->chore);
-	if (went_well && !s->is_closing)
-		take_merged(s, m);
-	else if (job->was_run && m->chore.error != 0)
+	task_end(&m->task);
+	if (succeeded && !s->is_closing)
+		install_merged(s, m);
+	else if (job->was_run && m->task.error != 0)
 		merge_failed(s, m);
 	merging_free(m);
-	if (went_well)
-		tidy_next(s);
+	if (succeeded)
+		task_start_next(s);
 }
 
 /*
@@ -148,7 +149,7 @@ find_run(const struct store *s)
 	size_t run = 0;
 
 	for (size_t i = set->n; i-- > 0;) {
-		if (index_low(set->files[i]) <= s->tidy->bad_high)
+		if (index_low(set->files[i]) <= s->tasks->bad_high)
 			continue;
 		if (run > 0 &&
 		    index_tier(set->files[i]) == index_tier(set->files[i + 1]))
@@ -162,7 +163,7 @@ find_run(const struct store *s)
 }
 
 bool
-tidy_merge(struct store *s)
+task_start_merge(struct store *s)
 {
 	size_t first = find_run(s);
 	struct merging *m;
@@ -170,20 +171,19 @@ tidy_merge(struct store *s)
 	if (space_readonly(s->space) || first == s->set->n)
 		return (false);
 	m = calloc(1, sizeof(*m));
-	if (m == NULL ||
-	    chore_init(&m->chore, s, merge_run, merge_done) == -1) {
+	if (m == NULL || task_init(&m->task, s, merge_run, merge_done) == -1) {
 		free(m);
 		return (false);
 	}
 	m->merge = (struct merge){
-	    .files = &m->chore.set->files[first],
+	    .files = &m->task.set->files[first],
 	    .n = TIER,
 	    .dir = space_choose(s->space),
 	    .logs = s->logs,
-	    .gone = &m->chore.gone,
-	    .is_oldest = first + TIER == m->chore.set->n,
+	    .tombstones = &m->task.tombstones,
+	    .is_oldest = first + TIER == m->task.set->n,
 	};
-	if (chore_start(&m->chore) == 0)
+	if (task_submit(&m->task) == 0)
 		return (true);
 	merging_free(m);
 	return (false);

@@ -33,7 +33,7 @@ STAILQ_HEAD(waiter_list, waiter);
  * The disk read in progress for one ledger, and the reads queued behind it.
  * Urgent reads have a separate queue.
  */
-struct reading {
+struct read_job {
 	struct bk_job job;
 	struct store *s;
 	UT_hash_handle hh;
@@ -43,30 +43,30 @@ struct reading {
 	struct fileset *set;
 	struct lookup lookup;
 	enum lookup_result result;
-	struct loaded *found;
-	bool lost; /* Set by uthash if memory ran out. */
+	struct loaded_extent *found;
+	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 struct store_reads {
 	struct store *s;
-	struct reading *table;
+	struct read_job *table;
 	struct cache *cache;
-	struct bk_timer *idle;
+	struct bk_timer *idle_timer;
 	size_t nwaiting;
 	bool was_used; /* An extent was loaded since the idle timer was set. */
 };
 
 static void
-idle(void *arg)
+on_idle(void *arg)
 {
 	struct store_reads *r = arg;
 
 	if (!r->was_used) {
-		cache_empty(r->cache);
+		cache_clear(r->cache);
 		return;
 	}
 	r->was_used = false;
-	bk_timer_set(r->idle, IDLE_AFTER);
+	bk_timer_set(r->idle_timer, IDLE_AFTER);
 }
 
 struct store_reads *
@@ -78,8 +78,8 @@ store_reads_new(struct store *s)
 		return (NULL);
 	r->s = s;
 	r->cache = cache_new(s->memtable_bytes);
-	r->idle = bk_timer_new(s->loop, idle, r);
-	if (r->cache == NULL || r->idle == NULL) {
+	r->idle_timer = bk_timer_new(s->loop, on_idle, r);
+	if (r->cache == NULL || r->idle_timer == NULL) {
 		store_reads_free(r);
 		errno = ENOMEM;
 		return (NULL);
@@ -93,60 +93,60 @@ store_reads_free(struct store_reads *r)
 	if (r == NULL)
 		return;
 	cache_free(r->cache);
-	bk_timer_free(r->idle);
+	bk_timer_free(r->idle_timer);
 	free(r);
 }
 
 void
 store_reads_flushed(struct store *s)
 {
-	cache_empty(s->reads->cache);
+	cache_clear(s->reads->cache);
 }
 
 void
 store_reads_forget(struct store *s, int64_t ledger_id)
 {
-	cache_forget(s->reads->cache, ledger_id);
+	cache_evict_ledger(s->reads->cache, ledger_id);
 }
 
 /* Filling in results. */
 
 static void
-answer_status(struct store_entry *entry, enum bk_status status)
+result_status(struct store_entry *entry, enum bk_status status)
 {
 	*entry = (struct store_entry){.status = status};
 }
 
 static void
-answer_loaded(struct store_entry *entry, struct loaded *x,
+result_loaded(struct store_entry *entry, struct loaded_extent *x,
     struct bk_bytes bytes)
 {
 	assert(x != NULL);
-	x->users++;
+	x->refs++;
 	*entry =
 	    (struct store_entry){.status = BK_OK, .bytes = bytes, .owner = x};
 }
 
 /* Copy an entry out of a memtable, which a flush may free at any time. */
 static void
-answer_copy(struct store_entry *entry, struct bk_bytes bytes)
+result_copy(struct store_entry *entry, struct bk_bytes bytes)
 {
-	struct loaded *x = malloc(sizeof(*x) + bytes.len);
+	struct loaded_extent *x = malloc(sizeof(*x) + bytes.len);
 
 	if (x == NULL) {
-		answer_status(entry, BK_EIO);
+		result_status(entry, BK_EIO);
 		return;
 	}
-	x->users = 0;
+	x->refs = 0;
 	x->is_overlapped = false;
 	memcpy(x->data, bytes.data, bytes.len);
-	answer_loaded(entry, x, (struct bk_bytes){x->data, bytes.len});
+	result_loaded(entry, x, (struct bk_bytes){x->data, bytes.len});
 }
 
 void
 store_entry_release(struct store_entry *entry)
 {
-	loaded_unref(entry->owner);
+	loaded_extent_unref(entry->owner);
 	entry->owner = NULL;
 }
 
@@ -162,9 +162,9 @@ static bool
 from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
     struct store_entry *entry)
 {
-	if (l == NULL || l->gone) {
-		answer_status(entry,
-		    s->doubt_all && l == NULL ? BK_EUNKNOWNSTATE :
+	if (l == NULL || l->deleted) {
+		result_status(entry,
+		    s->limbo_all && l == NULL ? BK_EUNKNOWNSTATE :
 						BK_ENOLEDGER);
 		return (true);
 	}
@@ -172,8 +172,8 @@ from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
 		*entry_id = l->last_entry;
 	if (*entry_id <= l->last_entry && *entry_id >= 0)
 		return (false);
-	answer_status(entry,
-	    store_in_doubt(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
+	result_status(entry,
+	    store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 	return (true);
 }
 
@@ -184,7 +184,7 @@ in_memtables(const struct store *s, const struct ledger *l, int64_t entry_id)
 
 	bytes = memtable_find(s->active, l->id, entry_id);
 	if (bytes.data == NULL && s->frozen != NULL &&
-	    memtable_number(s->frozen) >= store_floor(s, l))
+	    memtable_number(s->frozen) >= store_min_log(s, l))
 		bytes = memtable_find(s->frozen, l->id, entry_id);
 	return (bytes);
 }
@@ -197,7 +197,7 @@ from_memory(const struct store *s, const struct ledger *l, int64_t entry_id,
 
 	if (bytes.data == NULL)
 		return (false);
-	answer_copy(entry, bytes);
+	result_copy(entry, bytes);
 	return (true);
 }
 
@@ -206,12 +206,12 @@ from_cache(const struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry)
 {
 	struct bk_bytes bytes;
-	struct loaded *x;
+	struct loaded_extent *x;
 
 	x = cache_find(s->reads->cache, l->id, entry_id, &bytes);
 	if (x == NULL)
 		return (false);
-	answer_loaded(entry, x, bytes);
+	result_loaded(entry, x, bytes);
 	return (true);
 }
 
@@ -224,38 +224,38 @@ lookup_init(const struct store *s, const struct ledger *l, int64_t entry_id,
 	    .logs = s->logs,
 	    .ledger_id = l->id,
 	    .entry_id = entry_id,
-	    .floor = store_floor(s, l),
+	    .min_log = store_min_log(s, l),
 	    .may_wait = may_wait,
 	};
 }
 
 /* Fill in *entry from a lookup. The ledger must not have been deleted since. */
 static void
-answer_lookup(struct store *s, const struct ledger *l,
+result_lookup(struct store *s, const struct ledger *l,
     const struct lookup *lookup, enum lookup_result result,
-    struct loaded *found, struct store_entry *entry)
+    struct loaded_extent *found, struct store_entry *entry)
 {
 	/* Marking a range scans all ledgers, so skip it once l is in limbo. */
-	if (lookup->is_damaged && !l->doubt)
-		store_doubt_range(s, lookup->damage.low, lookup->damage.high);
+	if (lookup->is_damaged && !l->limbo)
+		store_limbo_range(s, lookup->damage.low, lookup->damage.high);
 	if (result == LOOKUP_FOUND)
-		answer_loaded(entry, found,
+		result_loaded(entry, found,
 		    extent_find(found->bytes, lookup->entry_id));
 	else if (result == LOOKUP_FAILED || lookup->is_damaged)
-		answer_status(entry, BK_EIO);
+		result_status(entry, BK_EIO);
 	else
-		answer_status(entry,
-		    store_in_doubt(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
+		result_status(entry,
+		    store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 }
 
 static void
-keep(struct store_reads *r, struct loaded *found)
+cache_extent(struct store_reads *r, struct loaded_extent *found)
 {
 	/* Do not cache an extent whose entries may have newer copies. */
 	if (found->bytes.len <= EXTENT_MAX && !found->is_overlapped)
 		cache_put(r->cache, found);
 	if (!r->was_used)
-		bk_timer_set(r->idle, IDLE_AFTER);
+		bk_timer_set(r->idle_timer, IDLE_AFTER);
 	r->was_used = true;
 }
 
@@ -263,7 +263,7 @@ static bool
 from_files(struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry)
 {
-	struct loaded *found = NULL;
+	struct loaded_extent *found = NULL;
 	enum lookup_result result;
 	struct lookup lookup;
 
@@ -271,10 +271,10 @@ from_files(struct store *s, const struct ledger *l, int64_t entry_id,
 	result = lookup_entry(&lookup, &found);
 	if (result == LOOKUP_WOULD_WAIT)
 		return (false);
-	answer_lookup(s, l, &lookup, result, found, entry);
+	result_lookup(s, l, &lookup, result, found, entry);
 	if (found != NULL && result == LOOKUP_FOUND) {
-		keep(s->reads, found);
-		loaded_unref(found);
+		cache_extent(s->reads, found);
+		loaded_extent_unref(found);
 	}
 	return (true);
 }
@@ -283,7 +283,7 @@ from_files(struct store *s, const struct ledger *l, int64_t entry_id,
  * Try to read the entry without blocking. Return whether *entry is filled in.
  */
 static bool
-from_anywhere(struct store *s, int64_t ledger_id, int64_t *entry_id,
+from_any_source(struct store *s, int64_t ledger_id, int64_t *entry_id,
     struct store_entry *entry)
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
@@ -298,7 +298,7 @@ void
 store_find(struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry)
 {
-	struct loaded *found = NULL;
+	struct loaded_extent *found = NULL;
 	enum lookup_result result;
 	struct lookup lookup;
 
@@ -308,10 +308,10 @@ store_find(struct store *s, const struct ledger *l, int64_t entry_id,
 	lookup_init(s, l, entry_id, true, &lookup);
 	result = lookup_entry(&lookup, &found);
 	if (result == LOOKUP_FOUND) {
-		answer_loaded(entry, found,
+		result_loaded(entry, found,
 		    extent_find(found->bytes, entry_id));
-		keep(s->reads, found);
-		loaded_unref(found);
+		cache_extent(s->reads, found);
+		loaded_extent_unref(found);
 	} else if (result == LOOKUP_ABSENT)
 		entry->status = lookup.is_damaged ? BK_EDAMAGE : BK_ENOENTRY;
 	else
@@ -320,19 +320,19 @@ store_find(struct store *s, const struct ledger *l, int64_t entry_id,
 
 /* Reads on the reader thread. */
 
-static void reading_done(struct bk_job *job);
+static void read_job_done(struct bk_job *job);
 
 static void
-reading_run(struct bk_job *job)
+read_job_run(struct bk_job *job)
 {
-	struct reading *g = (struct reading *)(void *)job;
+	struct read_job *g = (struct read_job *)(void *)job;
 
 	g->result = lookup_entry(&g->lookup, &g->found);
 }
 
 /* Start the disk read for the first waiter. */
 static int
-reading_start(struct reading *g)
+read_job_start(struct read_job *g)
 {
 	struct store *s = g->s;
 	const struct waiter *w = STAILQ_FIRST(&g->waiters);
@@ -346,7 +346,7 @@ reading_start(struct reading *g)
 }
 
 static void
-waiter_answer(struct reading *g, struct waiter *w, struct store_entry *entry)
+waiter_complete(struct read_job *g, struct waiter *w, struct store_entry *entry)
 {
 	STAILQ_REMOVE_HEAD(&g->waiters, link);
 	g->s->reads->nwaiting--;
@@ -355,7 +355,7 @@ waiter_answer(struct reading *g, struct waiter *w, struct store_entry *entry)
 }
 
 static void
-reading_free(struct reading *g)
+read_job_free(struct read_job *g)
 {
 	HASH_DEL(g->s->reads->table, g);
 	fileset_unref(g->set);
@@ -367,7 +367,7 @@ reading_free(struct reading *g)
  * set.
  */
 static void
-serve_first(struct reading *g)
+serve_first(struct read_job *g)
 {
 	struct store *s = g->s;
 	struct waiter *w = STAILQ_FIRST(&g->waiters);
@@ -375,36 +375,36 @@ serve_first(struct reading *g)
 	struct store_entry entry;
 
 	if (!g->job.was_run)
-		answer_status(&entry, BK_EIO);
-	else if (store_was_removed(s, l, g->lookup.floor))
-		answer_status(&entry, BK_ENOLEDGER);
+		result_status(&entry, BK_EIO);
+	else if (store_was_removed(s, l, g->lookup.min_log))
+		result_status(&entry, BK_ENOLEDGER);
 	else if (g->result != LOOKUP_FOUND && g->set != s->set)
 		/* A merge or compaction may have moved the entry, so retry. */
 		return;
 	else
-		answer_lookup(s, l, &g->lookup, g->result, g->found, &entry);
-	waiter_answer(g, w, &entry);
+		result_lookup(s, l, &g->lookup, g->result, g->found, &entry);
+	waiter_complete(g, w, &entry);
 }
 
 /* Complete waiters until one needs the disk, and start its read. */
 static void
-serve_others(struct reading *g)
+serve_others(struct read_job *g)
 {
 	struct store_entry entry;
 	struct waiter *w;
 
 	while ((w = STAILQ_FIRST(&g->waiters)) != NULL) {
 		if (g->s->is_closing)
-			answer_status(&entry, BK_EIO);
-		else if (!from_anywhere(g->s, g->ledger_id, &w->entry_id,
+			result_status(&entry, BK_EIO);
+		else if (!from_any_source(g->s, g->ledger_id, &w->entry_id,
 			     &entry)) {
-			if (reading_start(g) == 0)
+			if (read_job_start(g) == 0)
 				return;
-			answer_status(&entry, BK_EIO);
+			result_status(&entry, BK_EIO);
 		}
-		waiter_answer(g, w, &entry);
+		waiter_complete(g, w, &entry);
 	}
-	reading_free(g);
+	read_job_free(g);
 }
 
 /*
@@ -412,49 +412,49 @@ serve_others(struct reading *g)
  * the ledger has not been deleted.
  */
 static bool
-is_for_others(const struct reading *g)
+is_cacheable(const struct read_job *g)
 {
 	const struct store *s = g->s;
 
 	return (g->set == s->set &&
 	    !store_was_removed(s, ledgers_find(s->ledgers, g->ledger_id),
-		g->lookup.floor));
+		g->lookup.min_log));
 }
 
 static void
-reading_done(struct bk_job *job)
+read_job_done(struct bk_job *job)
 {
-	struct reading *g = (struct reading *)(void *)job;
-	struct loaded *found;
+	struct read_job *g = (struct read_job *)(void *)job;
+	struct loaded_extent *found;
 
 	found = job->was_run && g->result == LOOKUP_FOUND ? g->found : NULL;
-	if (found != NULL && is_for_others(g))
-		keep(g->s->reads, found);
+	if (found != NULL && is_cacheable(g))
+		cache_extent(g->s->reads, found);
 	serve_first(g);
-	loaded_unref(found);
+	loaded_extent_unref(found);
 	serve_others(g);
 }
 
 static uint64_t
-reading_key(int64_t ledger_id, bool is_urgent)
+read_job_key(int64_t ledger_id, bool is_urgent)
 {
 	return ((uint64_t)ledger_id * 2 + is_urgent);
 }
 
-static struct reading *
-reading_new(struct store *s, int64_t ledger_id, bool is_urgent)
+static struct read_job *
+read_job_new(struct store *s, int64_t ledger_id, bool is_urgent)
 {
-	struct reading *g = calloc(1, sizeof(*g));
+	struct read_job *g = calloc(1, sizeof(*g));
 
 	if (g == NULL)
 		return (NULL);
-	g->job = (struct bk_job){.run = reading_run, .done = reading_done};
+	g->job = (struct bk_job){.run = read_job_run, .done = read_job_done};
 	g->s = s;
 	g->ledger_id = ledger_id;
-	g->key = reading_key(ledger_id, is_urgent);
+	g->key = read_job_key(ledger_id, is_urgent);
 	STAILQ_INIT(&g->waiters);
 	HASH_ADD(hh, s->reads->table, key, sizeof(g->key), g);
-	if (g->lost) {
+	if (g->add_failed) {
 		free(g);
 		return (NULL);
 	}
@@ -463,11 +463,11 @@ reading_new(struct store *s, int64_t ledger_id, bool is_urgent)
 
 /* Queue a read. Return BK_OK, or the status with which it fails immediately. */
 static enum bk_status
-wait_for(struct store *s, int64_t ledger_id, const struct waiter *what)
+queue_read(struct store *s, int64_t ledger_id, const struct waiter *what)
 {
-	uint64_t key = reading_key(ledger_id, what->is_urgent);
+	uint64_t key = read_job_key(ledger_id, what->is_urgent);
 	struct waiter *w = malloc(sizeof(*w));
-	struct reading *g;
+	struct read_job *g;
 	bool is_new;
 
 	if (w == NULL)
@@ -476,14 +476,14 @@ wait_for(struct store *s, int64_t ledger_id, const struct waiter *what)
 	HASH_FIND(hh, s->reads->table, &key, sizeof(key), g);
 	is_new = g == NULL;
 	if (is_new)
-		g = reading_new(s, ledger_id, what->is_urgent);
+		g = read_job_new(s, ledger_id, what->is_urgent);
 	if (g == NULL) {
 		free(w);
 		return (BK_EIO);
 	}
 	STAILQ_INSERT_TAIL(&g->waiters, w, link);
-	if (is_new && reading_start(g) == -1) {
-		reading_free(g);
+	if (is_new && read_job_start(g) == -1) {
+		read_job_free(g);
 		free(w);
 		return (BK_EIO);
 	}
@@ -498,18 +498,18 @@ store_read(struct store *s, int64_t ledger_id, int64_t entry_id, bool urgent,
 	struct waiter w = {.is_urgent = urgent, .cb = cb, .arg = arg};
 	enum bk_status status = BK_ETOOMANY;
 
-	s->figures.reads++;
+	s->stats.reads++;
 	if (ledger_id < 0 || entry_id < -1) {
-		answer_status(entry, BK_EBADREQ);
+		result_status(entry, BK_EBADREQ);
 		return (true);
 	}
-	if (from_anywhere(s, ledger_id, &entry_id, entry))
+	if (from_any_source(s, ledger_id, &entry_id, entry))
 		return (true);
 	w.entry_id = entry_id;
 	if (urgent || s->reads->nwaiting < WAITING_MAX)
-		status = wait_for(s, ledger_id, &w);
+		status = queue_read(s, ledger_id, &w);
 	if (status == BK_OK)
 		return (false);
-	answer_status(entry, status);
+	result_status(entry, status);
 	return (true);
 }

@@ -13,13 +13,13 @@
  * Return the ledger, creating or reviving it if necessary, or NULL on ENOMEM.
  */
 static struct ledger *
-ledger_here(struct store *s, int64_t ledger_id)
+find_or_create_ledger(struct store *s, int64_t ledger_id)
 {
 	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
 
 	if (l == NULL)
 		return (ledgers_add(s->ledgers, ledger_id));
-	if (l->gone)
+	if (l->deleted)
 		store_revive(s, l);
 	return (l);
 }
@@ -27,28 +27,28 @@ ledger_here(struct store *s, int64_t ledger_id)
 static bool
 replay_entry(struct store *s, struct bk_bytes entry)
 {
-	struct memtable_place place;
+	struct memtable_slot target;
 	struct ledger *l;
 	int64_t ledger_id, entry_id;
 
 	if (entry.len < ENTRY_HEAD)
 		return (true);
-	if (!store_make_room(s))
+	if (!store_ensure_capacity(s))
 		return (false);
 	ledger_id = (int64_t)bk_be64_get(entry.data);
 	entry_id = (int64_t)bk_be64_get(entry.data + 8);
-	l = ledger_here(s, ledger_id);
+	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	switch (memtable_prepare(s->active, ledger_id, entry_id, entry.len,
-	    &place)) {
+	    &target)) {
 	case MEMTABLE_ENOMEM:
 		return (false);
-	case MEMTABLE_HAS:
-		memtable_overwrite(s->active, &place, entry);
+	case MEMTABLE_EXISTS:
+		memtable_overwrite(s->active, &target, entry);
 		break;
 	case MEMTABLE_FREE:
-		store_insert(s, l, &place, entry, entry_id, 0);
+		store_insert(s, l, &target, entry, entry_id, 0);
 		break;
 	}
 	(void)ledgers_raise_lac(s->ledgers, l,
@@ -63,14 +63,14 @@ replay_key(struct store *s, int64_t ledger_id, struct bk_bytes key)
 
 	if (store_prepare_state(s) == -1)
 		return (false);
-	l = ledger_here(s, ledger_id);
+	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	if (l->key != 0)
 		return (true);
 	if (ledgers_set_key(s->ledgers, l, key) == -1)
 		return (false);
-	store_keep_state(s, l);
+	store_save_state(s, l);
 	return (true);
 }
 
@@ -81,31 +81,31 @@ replay_fence(struct store *s, int64_t ledger_id)
 
 	if (store_prepare_state(s) == -1)
 		return (false);
-	l = ledger_here(s, ledger_id);
+	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	l->fenced = 1;
-	store_keep_state(s, l);
+	store_save_state(s, l);
 	return (true);
 }
 
 static bool
 replay_lac(struct store *s, struct bk_bytes packet)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	struct ledger *l;
 
 	if (packet.len < PACKET_HEAD || packet.len > BK_LAC_PACKET_MAX)
 		return (true);
 	if (store_prepare_state(s) == -1)
 		return (false);
-	l = ledger_here(s, (int64_t)bk_be64_get(packet.data));
+	l = find_or_create_ledger(s, (int64_t)bk_be64_get(packet.data));
 	if (l == NULL)
 		return (false);
-	more = ledgers_more_make(s->ledgers, l);
-	if (more == NULL)
+	extra = ledgers_extra_create(s->ledgers, l);
+	if (extra == NULL)
 		return (false);
-	store_keep_packet(s, l, more, packet);
+	store_save_packet(s, l, extra, packet);
 	(void)ledgers_raise_lac(s->ledgers, l,
 	    (int64_t)bk_be64_get(packet.data + 8));
 	return (true);
@@ -114,19 +114,19 @@ replay_lac(struct store *s, struct bk_bytes packet)
 static bool
 replay_remove(struct store *s, int64_t ledger_id, bool remember)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	struct ledger *l;
 
 	if (store_prepare_state(s) == -1)
 		return (false);
-	l = ledger_here(s, ledger_id);
+	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
-	more = ledgers_more_make(s->ledgers, l);
-	if (more == NULL)
+	extra = ledgers_extra_create(s->ledgers, l);
+	if (extra == NULL)
 		return (false);
-	store_forget(s, l, more,
-	    remember ? store_wall_clock() + STORE_REMEMBER : 0);
+	store_make_tombstone(s, l, extra,
+	    remember ? store_wall_clock() + STORE_FENCE_RETENTION : 0);
 	return (true);
 }
 
@@ -151,12 +151,13 @@ store_replay_record(void *arg, const struct journal_record *record)
 		return (replay_fence(s, ledger_id));
 	case JOURNAL_REMOVE:
 		return (replay_remove(s, ledger_id, bk_cursor_u8(&r) == 1));
-	case JOURNAL_DOUBT:
+	case JOURNAL_LIMBO:
 		/* Limbo that is set at startup is not in the journal, so an
 		 * older record must not override the flushed state. */
 		if (record->is_flushed)
 			return (true);
-		return (store_doubt(s, ledger_id, bk_cursor_u8(&r) == 1) == 0);
+		return (
+		    store_set_limbo(s, ledger_id, bk_cursor_u8(&r) == 1) == 0);
 	default:
 		return (true);
 	}

@@ -17,10 +17,10 @@
 #include <string.h>
 
 #define KIB UINT64_C(1024)
-#define PART_EVERY BK_SECOND
+#define STEP_INTERVAL BK_SECOND
 #define PART_MIN (256 * KIB)
 #define PART_MAX (8 * 1024 * KIB)
-#define HURRY_EVERY (50 * BK_MS)
+#define REQUESTED_STEP_INTERVAL (50 * BK_MS)
 #define RETRY_AFTER (60 * BK_SECOND)
 
 struct store_scrub {
@@ -28,16 +28,16 @@ struct store_scrub {
 	struct store *s;
 	struct bk_timer *timer;
 	struct fileset *set; /* Index files of the pass; NULL between passes. */
-	struct log_size *logs;
+	struct log_info *logs;
 	size_t nlogs, at; /* at counts the logs first, then the index files. */
 	struct scrub part;
 	uint64_t bytes; /* Size of the current step. */
 	int result, error;
 	bool is_busy; /* A step is running on the writer thread. */
-	bool is_hurried;
+	bool is_requested;
 	bool must_restart; /* A requested pass replaces the periodic one. */
 	uint32_t awaited;  /* Memtable to flush before the pass, or 0. */
-	struct store_scrubbing figures;
+	struct store_scrubbing stats;
 };
 
 static bool
@@ -60,7 +60,7 @@ scrub_run(struct bk_job *job)
 /* Running a pass. */
 
 static void
-aim(struct store_scrub *c)
+select_file(struct store_scrub *c)
 {
 	c->part = (struct scrub){.set = c->set,
 	    .logs = c->s->logs,
@@ -90,7 +90,7 @@ flush_first(struct store_scrub *c)
 }
 
 static int
-begin(struct store_scrub *c)
+begin_pass(struct store_scrub *c)
 {
 	struct store *s = c->s;
 
@@ -99,41 +99,41 @@ begin(struct store_scrub *c)
 	c->set = fileset_ref(s->set);
 	c->at = 0;
 	c->awaited = 0;
-	c->figures.done = c->figures.total = 0;
-	c->figures.damaged = 0;
+	c->stats.done = c->stats.total = 0;
+	c->stats.damaged = 0;
 	for (size_t i = 0; i < c->nlogs; i++)
-		c->figures.total += c->logs[i].bytes;
+		c->stats.total += c->logs[i].bytes;
 	for (size_t i = 0; i < c->set->n; i++)
-		c->figures.total +=
+		c->stats.total +=
 		    (uint64_t)index_pages(c->set->files[i]) * 4096;
-	c->figures.is_running = true;
-	aim(c);
+	c->stats.is_running = true;
+	select_file(c);
 	return (0);
 }
 
 static void
-end(struct store_scrub *c)
+end_pass(struct store_scrub *c)
 {
 	fileset_unref(c->set);
 	free(c->logs);
 	c->set = NULL;
 	c->logs = NULL;
 	c->nlogs = 0;
-	c->is_hurried = false;
-	c->figures.is_running = false;
+	c->is_requested = false;
+	c->stats.is_running = false;
 }
 
 static void
-pass_over(struct store_scrub *c)
+finish_pass(struct store_scrub *c)
 {
-	c->figures.passes++;
-	bk_log(c->figures.damaged > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
+	c->stats.passes++;
+	bk_log(c->stats.damaged > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
 	    "scrub: finished: %" PRIu64 " bytes read, %" PRIu64 " damaged "
 	    "locations",
-	    c->figures.done, c->figures.damaged);
-	end(c);
-	if (c->figures.every > 0)
-		bk_timer_set(c->timer, c->figures.every / 2);
+	    c->stats.done, c->stats.damaged);
+	end_pass(c);
+	if (c->stats.every > 0)
+		bk_timer_set(c->timer, c->stats.every / 2);
 }
 
 static uint64_t
@@ -141,17 +141,17 @@ part_bytes(const struct store_scrub *c)
 {
 	uint64_t parts, bytes;
 
-	if (c->is_hurried)
+	if (c->is_requested)
 		return (PART_MAX);
-	parts = (uint64_t)(c->figures.every / 2 / PART_EVERY) + 1;
-	bytes = c->figures.total / parts;
+	parts = (uint64_t)(c->stats.every / 2 / STEP_INTERVAL) + 1;
+	bytes = c->stats.total / parts;
 	if (bytes < PART_MIN)
 		bytes = PART_MIN;
 	return (bytes < PART_MAX ? bytes : PART_MAX);
 }
 
 static void
-next(void *arg)
+next_step(void *arg)
 {
 	struct store_scrub *c = arg;
 	struct store *s = c->s;
@@ -159,21 +159,21 @@ next(void *arg)
 	if (c->is_busy || s->is_closing || s->has_failed)
 		return;
 	if (c->must_restart) {
-		end(c);
+		end_pass(c);
 		c->must_restart = false;
 		c->awaited = 0;
-		c->is_hurried = c->figures.is_running = true;
+		c->is_requested = c->stats.is_running = true;
 	}
 	if (c->set == NULL && !flush_first(c)) {
-		bk_timer_set(c->timer, HURRY_EVERY);
+		bk_timer_set(c->timer, REQUESTED_STEP_INTERVAL);
 		return;
 	}
-	if (c->set == NULL && begin(c) == -1) {
+	if (c->set == NULL && begin_pass(c) == -1) {
 		bk_timer_set(c->timer, RETRY_AFTER);
 		return;
 	}
 	if (c->at == c->nlogs + c->set->n) {
-		pass_over(c);
+		finish_pass(c);
 		return;
 	}
 	c->bytes = part_bytes(c);
@@ -191,10 +191,10 @@ scrub_done(struct bk_job *job)
 	c->is_busy = false;
 	if (!job->was_run || c->s->is_closing)
 		return;
-	c->figures.done += part->bytes;
-	c->figures.damaged += part->ndamaged;
+	c->stats.done += part->bytes;
+	c->stats.damaged += part->ndamaged;
 	for (size_t i = 0; i < part->nfound; i++)
-		store_doubt_range(c->s, part->found[i].low,
+		store_limbo_range(c->s, part->found[i].low,
 		    part->found[i].high);
 	if (c->result == -1) {
 		bk_log(BK_LOG_WARNING, "scrub: interrupted: %s; retrying later",
@@ -204,9 +204,10 @@ scrub_done(struct bk_job *job)
 	}
 	if (c->result == 0) {
 		c->at++;
-		aim(c);
+		select_file(c);
 	}
-	bk_timer_set(c->timer, c->is_hurried ? HURRY_EVERY : PART_EVERY);
+	bk_timer_set(c->timer,
+	    c->is_requested ? REQUESTED_STEP_INTERVAL : STEP_INTERVAL);
 }
 
 struct store_scrub *
@@ -218,7 +219,7 @@ store_scrub_new(struct store *s)
 		return (NULL);
 	c->s = s;
 	c->job = (struct bk_job){.run = scrub_run, .done = scrub_done};
-	c->timer = bk_timer_new(s->loop, next, c);
+	c->timer = bk_timer_new(s->loop, next_step, c);
 	if (c->timer == NULL) {
 		free(c);
 		return (NULL);
@@ -232,7 +233,7 @@ store_scrub_free(struct store_scrub *c)
 	if (c == NULL)
 		return;
 	if (c->set != NULL)
-		end(c);
+		end_pass(c);
 	bk_timer_free(c->timer);
 	free(c);
 }
@@ -241,30 +242,30 @@ void
 store_scrub_every(struct store *s, int64_t ns)
 {
 	struct store_scrub *c = s->scrub;
-	bool was = c->figures.every > 0;
+	bool was = c->stats.every > 0;
 
-	c->figures.every = ns;
+	c->stats.every = ns;
 	if (ns > 0 && c->set == NULL)
 		bk_timer_set(c->timer, ns / 2);
-	else if (ns == 0 && was && !c->is_hurried) {
+	else if (ns == 0 && was && !c->is_requested) {
 		bk_timer_stop(c->timer);
 		if (c->set != NULL && !c->is_busy)
-			end(c);
+			end_pass(c);
 	}
 }
 
 void
 store_scrub(struct store *s)
 {
-	if (!s->scrub->is_hurried)
+	if (!s->scrub->is_requested)
 		s->scrub->must_restart = true;
-	s->scrub->is_hurried = true;
-	s->scrub->figures.is_running = true;
+	s->scrub->is_requested = true;
+	s->scrub->stats.is_running = true;
 	bk_timer_set(s->scrub->timer, 0);
 }
 
 void
 store_scrubbing(const struct store *s, struct store_scrubbing *f)
 {
-	*f = s->scrub->figures;
+	*f = s->scrub->stats;
 }

@@ -11,18 +11,19 @@
 #define PACKET_HEAD 16
 
 uint32_t
-store_floor(const struct store *s, const struct ledger *l)
+store_min_log(const struct store *s, const struct ledger *l)
 {
-	const struct ledger_more *more = ledgers_more(s->ledgers, l);
+	const struct ledger_extra *extra = ledgers_extra(s->ledgers, l);
 
-	return (more != NULL ? more->floor : 0);
+	return (extra != NULL ? extra->min_log : 0);
 }
 
 bool
-store_was_removed(const struct store *s, const struct ledger *l, uint32_t floor)
+store_was_removed(const struct store *s, const struct ledger *l,
+    uint32_t min_log)
 {
 	/* A merge may lower min_log, so only an increase means a deletion. */
-	return (l == NULL || l->gone || store_floor(s, l) > floor);
+	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 
 /* Saving and loading states. */
@@ -31,22 +32,22 @@ static void
 state_of(const struct store *s, const struct ledger *l,
     struct ledger_state *state)
 {
-	const struct ledger_more *more = ledgers_more(s->ledgers, l);
+	const struct ledger_extra *extra = ledgers_extra(s->ledgers, l);
 
 	*state = (struct ledger_state){
 	    .ledger_id = l->id,
 	    .fenced = l->fenced,
-	    .doubt = l->doubt,
-	    .gone = l->gone,
+	    .limbo = l->limbo,
+	    .deleted = l->deleted,
 	    .has_key = l->key != 0,
 	};
 	if (l->key != 0)
 		state->key = keys_get(ledgers_keys(s->ledgers), l->key);
-	if (more == NULL)
+	if (extra == NULL)
 		return;
-	state->floor = more->floor;
-	state->gone_until = more->gone_until;
-	state->packet = (struct bk_bytes){more->packet, more->packet_len};
+	state->min_log = extra->min_log;
+	state->fenced_until = extra->fenced_until;
+	state->packet = (struct bk_bytes){extra->packet, extra->packet_len};
 }
 
 int
@@ -66,7 +67,7 @@ store_put_state(struct store *s, const struct ledger_state *state)
 }
 
 void
-store_keep_state(struct store *s, const struct ledger *l)
+store_save_state(struct store *s, const struct ledger *l)
 {
 	struct ledger_state state;
 
@@ -75,58 +76,58 @@ store_keep_state(struct store *s, const struct ledger *l)
 }
 
 void
-store_keep_packet(struct store *s, struct ledger *l, struct ledger_more *more,
+store_save_packet(struct store *s, struct ledger *l, struct ledger_extra *extra,
     struct bk_bytes packet)
 {
-	memcpy(more->packet, packet.data, packet.len);
-	more->packet_len = (uint8_t)packet.len;
-	store_keep_state(s, l);
+	memcpy(extra->packet, packet.data, packet.len);
+	extra->packet_len = (uint8_t)packet.len;
+	store_save_state(s, l);
 }
 
 int
-store_take_state(struct store *s, const struct ledger_state *state)
+store_load_state(struct store *s, const struct ledger_state *state)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	struct ledger *l;
 
 	if (state->ledger_id == STATE_ALL) {
-		s->doubt_all = state->doubt;
+		s->limbo_all = state->limbo;
 		return (0);
 	}
 	l = ledgers_add(s->ledgers, state->ledger_id);
 	if (l == NULL)
 		return (-1);
 	l->fenced = state->fenced;
-	l->doubt = state->doubt;
-	l->gone = state->gone;
+	l->limbo = state->limbo;
+	l->deleted = state->deleted;
 	if (state->has_key && ledgers_set_key(s->ledgers, l, state->key) == -1)
 		return (-1);
-	if (state->floor == 0 && state->packet.len == 0 &&
-	    state->gone_until == 0)
+	if (state->min_log == 0 && state->packet.len == 0 &&
+	    state->fenced_until == 0)
 		return (0);
-	more = ledgers_more_make(s->ledgers, l);
-	if (more == NULL)
+	extra = ledgers_extra_create(s->ledgers, l);
+	if (extra == NULL)
 		return (-1);
-	more->floor = state->floor;
-	more->gone_until = state->gone_until;
-	more->packet_len = (uint8_t)state->packet.len;
+	extra->min_log = state->min_log;
+	extra->fenced_until = state->fenced_until;
+	extra->packet_len = (uint8_t)state->packet.len;
 	if (state->packet.len < PACKET_HEAD)
 		return (0);
-	memcpy(more->packet, state->packet.data, state->packet.len);
+	memcpy(extra->packet, state->packet.data, state->packet.len);
 	(void)ledgers_raise_lac(s->ledgers, l,
-	    (int64_t)bk_be64_get(more->packet + 8));
+	    (int64_t)bk_be64_get(extra->packet + 8));
 	return (0);
 }
 
 void
 store_revive(struct store *s, struct ledger *l)
 {
-	struct ledger_more *more = ledgers_more(s->ledgers, l);
+	struct ledger_extra *extra = ledgers_extra(s->ledgers, l);
 
-	l->gone = 0;
+	l->deleted = 0;
 	l->fenced = 0;
-	if (more != NULL)
-		more->gone_until = 0;
+	if (extra != NULL)
+		extra->fenced_until = 0;
 }
 
 /* Removal. */
@@ -136,33 +137,33 @@ store_revive(struct store *s, struct ledger *l)
  * memtable are discarded if its flush is retried.
  */
 static void
-kill_entries(struct store *s, const struct ledger *l)
+discard_entries(struct store *s, const struct ledger *l)
 {
 	uint32_t ref = l->newest;
 
 	while (memtable_holds(s->active, ref)) {
-		memtable_kill(s->active, ref);
+		memtable_discard(s->active, ref);
 		ref = memtable_previous(s->active, ref);
 	}
 	if (s->frozen != NULL && memtable_holds(s->frozen, ref))
-		store_flush_without(s, ref);
+		store_flush_exclude(s, ref);
 }
 
 void
-store_forget(struct store *s, struct ledger *l, struct ledger_more *more,
-    int64_t until)
+store_make_tombstone(struct store *s, struct ledger *l,
+    struct ledger_extra *extra, int64_t until)
 {
-	kill_entries(s, l);
+	discard_entries(s, l);
 	ledgers_drop_key(s->ledgers, l);
-	more->floor = memtable_number(s->active);
-	more->packet_len = 0;
-	more->lac = -1;
-	more->gone_until = until;
+	extra->min_log = memtable_number(s->active);
+	extra->packet_len = 0;
+	extra->lac = -1;
+	extra->fenced_until = until;
 	l->fenced = until != 0;
-	l->doubt = 0;
-	l->gone = 1;
+	l->limbo = 0;
+	l->deleted = 1;
 	l->newest = 0;
 	l->last_entry = -1;
 	l->lac_gap = 0;
-	store_keep_state(s, l);
+	store_save_state(s, l);
 }

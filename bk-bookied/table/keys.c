@@ -12,7 +12,7 @@ struct key {
 	UT_hash_handle hh;
 	uint32_t number;
 	uint32_t uses;
-	bool lost; /* Set by uthash if memory ran out. */
+	bool add_failed; /* Set by uthash if memory ran out. */
 	size_t len;
 	uint8_t bytes[];
 };
@@ -76,7 +76,7 @@ add(struct keys *k, struct bk_bytes bytes)
 	if (bytes.len > 0)
 		memcpy(key->bytes, bytes.data, bytes.len);
 	HASH_ADD_KEYPTR(hh, k->table, key->bytes, key->len, key);
-	if (key->lost) {
+	if (key->add_failed) {
 		free(key);
 		return (NULL);
 	}
@@ -86,7 +86,7 @@ add(struct keys *k, struct bk_bytes bytes)
 }
 
 uint32_t
-keys_take(struct keys *k, struct bk_bytes bytes)
+keys_ref(struct keys *k, struct bk_bytes bytes)
 {
 	const void *data = bytes.len > 0 ? (const void *)bytes.data : "";
 	struct key *key;
@@ -101,7 +101,7 @@ keys_take(struct keys *k, struct bk_bytes bytes)
 }
 
 void
-keys_drop(struct keys *k, uint32_t number)
+keys_unref(struct keys *k, uint32_t number)
 {
 	struct key *key;
 

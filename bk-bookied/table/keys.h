@@ -25,9 +25,9 @@ void keys_free(struct keys *k);
  * Add a reference to the key, copying it if it is new. Return its number, which
  * is at least 1, or 0 if memory runs out.
  */
-uint32_t keys_take(struct keys *k, struct bk_bytes key);
+uint32_t keys_ref(struct keys *k, struct bk_bytes key);
 /* Release a reference. The number 0 is ignored. */
-void keys_drop(struct keys *k, uint32_t number);
+void keys_unref(struct keys *k, uint32_t number);
 /* Return the key with this number. It is valid while it has references. */
 struct bk_bytes keys_get(const struct keys *k, uint32_t number);
 /* Compare key with the stored key, in time independent of their contents. */

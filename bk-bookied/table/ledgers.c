@@ -17,7 +17,7 @@
 #define SEGMENT_SLOTS 1024
 #define SEGMENT_FULL 800 /* A segment is split at this many ledgers. */
 #define DEPTH_MAX 26     /* Limit on the directory's depth. */
-#define LAC_IN_MORE INT32_MIN
+#define LAC_IN_EXTRA INT32_MIN
 #define CACHE_LINE 64
 
 struct segment {
@@ -30,11 +30,11 @@ struct ledgers {
 	struct segment **directory;
 	unsigned depth; /* The directory has 1 << depth elements. */
 	size_t n;
-	struct mix_key mix;
+	struct hash_key hash_key;
 	struct keys *keys;
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	/* Initial changed field of new ledgers; a durable position. */
-	uint32_t born;
+	uint32_t initial_changed;
 };
 
 static struct segment *
@@ -59,7 +59,7 @@ ledgers_new(void)
 
 	if (t == NULL)
 		return (NULL);
-	randombytes_buf(&t->mix, sizeof(t->mix));
+	randombytes_buf(&t->hash_key, sizeof(t->hash_key));
 	t->keys = keys_new();
 	t->directory = calloc(1, sizeof(struct segment *));
 	if (t->directory != NULL)
@@ -76,14 +76,14 @@ ledgers_new(void)
 void
 ledgers_free(struct ledgers *t)
 {
-	struct ledger_more *more, *next;
+	struct ledger_extra *extra, *next;
 	struct segment *last = NULL;
 
 	if (t == NULL)
 		return;
-	HASH_ITER(hh, t->more, more, next) {
-		HASH_DEL(t->more, more);
-		free(more);
+	HASH_ITER(hh, t->extra, extra, next) {
+		HASH_DEL(t->extra, extra);
+		free(extra);
 	}
 	/* Directory elements that share a segment are adjacent. */
 	for (size_t i = 0; t->directory != NULL && i < (size_t)1 << t->depth;
@@ -99,7 +99,7 @@ ledgers_free(struct ledgers *t)
 }
 
 static inline size_t
-place_of(const struct ledgers *t, uint64_t hash)
+directory_index(const struct ledgers *t, uint64_t hash)
 {
 	return (t->depth == 0 ? 0 : hash >> (64 - t->depth));
 }
@@ -119,8 +119,8 @@ next_slot(unsigned i)
 struct ledger *
 ledgers_find(const struct ledgers *t, int64_t id)
 {
-	uint64_t hash = mix_one(&t->mix, (uint64_t)id);
-	struct segment *s = t->directory[place_of(t, hash)];
+	uint64_t hash = keyed_hash(&t->hash_key, (uint64_t)id);
+	struct segment *s = t->directory[directory_index(t, hash)];
 	unsigned i;
 
 	for (i = slot_of(hash); s->slots[i].id != -1; i = next_slot(i))
@@ -159,9 +159,9 @@ directory_double(struct ledgers *t)
 
 /* Replace the segment at this directory index by two segments. */
 static int
-split(struct ledgers *t, size_t place)
+split(struct ledgers *t, size_t index)
 {
-	struct segment *s = t->directory[place];
+	struct segment *s = t->directory[index];
 	struct segment *low, *high;
 	size_t span, first;
 	uint64_t hash;
@@ -176,12 +176,12 @@ split(struct ledgers *t, size_t place)
 	for (unsigned i = 0; i < SEGMENT_SLOTS; i++) {
 		if (s->slots[i].id == -1)
 			continue;
-		hash = mix_one(&t->mix, (uint64_t)s->slots[i].id);
+		hash = keyed_hash(&t->hash_key, (uint64_t)s->slots[i].id);
 		*segment_add(hash >> (63 - s->depth) & 1 ? high : low, hash) =
 		    s->slots[i];
 	}
 	span = (size_t)1 << (t->depth - s->depth);
-	first = place & ~(span - 1);
+	first = index & ~(span - 1);
 	for (size_t i = 0; i < span; i++)
 		t->directory[first + i] = i < span / 2 ? low : high;
 	free(s);
@@ -191,20 +191,23 @@ split(struct ledgers *t, size_t place)
 struct ledger *
 ledgers_add(struct ledgers *t, int64_t id)
 {
-	uint64_t hash = mix_one(&t->mix, (uint64_t)id);
+	uint64_t hash = keyed_hash(&t->hash_key, (uint64_t)id);
 	struct segment *s;
 	struct ledger *l;
 
-	while ((s = t->directory[place_of(t, hash)])->n >= SEGMENT_FULL) {
+	while (
+	    (s = t->directory[directory_index(t, hash)])->n >= SEGMENT_FULL) {
 		if ((s->depth == t->depth &&
 			(t->depth == DEPTH_MAX || directory_double(t) == -1)) ||
-		    split(t, place_of(t, hash)) == -1) {
+		    split(t, directory_index(t, hash)) == -1) {
 			errno = ENOMEM;
 			return (NULL);
 		}
 	}
 	l = segment_add(s, hash);
-	*l = (struct ledger){.id = id, .last_entry = -1, .changed = t->born};
+	*l = (struct ledger){.id = id,
+	    .last_entry = -1,
+	    .changed = t->initial_changed};
 	t->n++;
 	return (l);
 }
@@ -216,7 +219,8 @@ segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 	unsigned i, home;
 
 	for (i = next_slot(hole); s->slots[i].id != -1; i = next_slot(i)) {
-		home = slot_of(mix_one(&t->mix, (uint64_t)s->slots[i].id));
+		home =
+		    slot_of(keyed_hash(&t->hash_key, (uint64_t)s->slots[i].id));
 		/* A ledger whose home slot is after the hole must stay. */
 		if (((i - home) & (SEGMENT_SLOTS - 1)) <
 		    ((i - hole) & (SEGMENT_SLOTS - 1)))
@@ -229,11 +233,11 @@ segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 }
 
 static void
-more_drop(struct ledgers *t, struct ledger *l, struct ledger_more *more)
+extra_free(struct ledgers *t, struct ledger *l, struct ledger_extra *extra)
 {
-	HASH_DEL(t->more, more);
-	free(more);
-	l->more = 0;
+	HASH_DEL(t->extra, extra);
+	free(extra);
+	l->extra = 0;
 }
 
 void
@@ -241,10 +245,11 @@ ledgers_drop(struct ledgers *t, struct ledger *l)
 {
 	struct segment *s;
 
-	if (l->more)
-		more_drop(t, l, ledgers_more(t, l));
-	keys_drop(t->keys, l->key);
-	s = t->directory[place_of(t, mix_one(&t->mix, (uint64_t)l->id))];
+	if (l->extra)
+		extra_free(t, l, ledgers_extra(t, l));
+	keys_unref(t->keys, l->key);
+	s = t->directory[directory_index(t,
+	    keyed_hash(&t->hash_key, (uint64_t)l->id))];
 	segment_drop(t, s, (unsigned)(l - s->slots));
 	t->n--;
 }
@@ -280,11 +285,11 @@ ledgers_keys(const struct ledgers *t)
 int
 ledgers_set_key(struct ledgers *t, struct ledger *l, struct bk_bytes key)
 {
-	uint32_t number = keys_take(t->keys, key);
+	uint32_t number = keys_ref(t->keys, key);
 
 	if (number == 0)
 		return (-1);
-	keys_drop(t->keys, l->key);
+	keys_unref(t->keys, l->key);
 	l->key = number & KEYS_MAX;
 	return (0);
 }
@@ -292,61 +297,61 @@ ledgers_set_key(struct ledgers *t, struct ledger *l, struct bk_bytes key)
 void
 ledgers_drop_key(struct ledgers *t, struct ledger *l)
 {
-	keys_drop(t->keys, l->key);
+	keys_unref(t->keys, l->key);
 	l->key = 0;
 }
 
-struct ledger_more *
-ledgers_more(const struct ledgers *t, const struct ledger *l)
+struct ledger_extra *
+ledgers_extra(const struct ledgers *t, const struct ledger *l)
 {
-	struct ledger_more *more = NULL;
+	struct ledger_extra *extra = NULL;
 
-	if (l->more)
-		HASH_FIND(hh, t->more, &l->id, sizeof(l->id), more);
-	return (more);
+	if (l->extra)
+		HASH_FIND(hh, t->extra, &l->id, sizeof(l->id), extra);
+	return (extra);
 }
 
-struct ledger_more *
-ledgers_more_make(struct ledgers *t, struct ledger *l)
+struct ledger_extra *
+ledgers_extra_create(struct ledgers *t, struct ledger *l)
 {
-	struct ledger_more *more = ledgers_more(t, l);
+	struct ledger_extra *extra = ledgers_extra(t, l);
 
-	if (more != NULL)
-		return (more);
-	more = calloc(1, sizeof(*more));
-	if (more == NULL)
+	if (extra != NULL)
+		return (extra);
+	extra = calloc(1, sizeof(*extra));
+	if (extra == NULL)
 		return (NULL);
-	more->id = l->id;
-	more->lac = -1;
-	HASH_ADD(hh, t->more, id, sizeof(more->id), more);
-	if (more->lost) {
-		free(more);
+	extra->id = l->id;
+	extra->lac = -1;
+	HASH_ADD(hh, t->extra, id, sizeof(extra->id), extra);
+	if (extra->add_failed) {
+		free(extra);
 		errno = ENOMEM;
 		return (NULL);
 	}
-	l->more = 1;
-	return (more);
+	l->extra = 1;
+	return (extra);
 }
 
 void
-ledgers_more_trim(struct ledgers *t, struct ledger *l)
+ledgers_extra_trim(struct ledgers *t, struct ledger *l)
 {
-	struct ledger_more *more = ledgers_more(t, l);
+	struct ledger_extra *extra = ledgers_extra(t, l);
 
-	if (more != NULL && more->floor == 0 && more->packet_len == 0 &&
-	    more->gone_until == 0 && l->lac_gap != LAC_IN_MORE)
-		more_drop(t, l, more);
+	if (extra != NULL && extra->min_log == 0 && extra->packet_len == 0 &&
+	    extra->fenced_until == 0 && l->lac_gap != LAC_IN_EXTRA)
+		extra_free(t, l, extra);
 }
 
 int64_t
 ledgers_lac(const struct ledgers *t, const struct ledger *l)
 {
-	const struct ledger_more *more;
+	const struct ledger_extra *extra;
 
-	if (l->lac_gap != LAC_IN_MORE)
+	if (l->lac_gap != LAC_IN_EXTRA)
 		return (l->last_entry - l->lac_gap);
-	more = ledgers_more(t, l);
-	return (more != NULL ? more->lac : -1);
+	extra = ledgers_extra(t, l);
+	return (extra != NULL ? extra->lac : -1);
 }
 
 /*
@@ -355,7 +360,7 @@ ledgers_lac(const struct ledgers *t, const struct ledger *l)
 static void
 put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 {
-	struct ledger_more *more;
+	struct ledger_extra *extra;
 	int64_t gap;
 
 	if (!__builtin_sub_overflow(l->last_entry, lac, &gap) &&
@@ -364,10 +369,10 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 		return;
 	}
 	/* If the allocation fails, the LAC reads as -1, which is safe. */
-	l->lac_gap = LAC_IN_MORE;
-	more = ledgers_more_make(t, l);
-	if (more != NULL)
-		more->lac = lac;
+	l->lac_gap = LAC_IN_EXTRA;
+	extra = ledgers_extra_create(t, l);
+	if (extra != NULL)
+		extra->lac = lac;
 }
 
 bool
@@ -410,5 +415,5 @@ ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced)
 	struct age a = {filling, synced};
 
 	ledgers_each(t, age, &a);
-	t->born = (uint32_t)synced;
+	t->initial_changed = (uint32_t)synced;
 }

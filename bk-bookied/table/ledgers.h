@@ -38,26 +38,26 @@ struct ledger {
 	/* Master key number (see keys.h), or 0 if unknown. */
 	uint32_t key : 28;
 	uint32_t fenced : 1;
-	uint32_t doubt : 1;
-	uint32_t gone : 1;
-	uint32_t more : 1; /* It has a struct ledger_extra. */
+	uint32_t limbo : 1;
+	uint32_t deleted : 1;
+	uint32_t extra : 1; /* It has a struct ledger_extra. */
 };
 
 /* State that few ledgers need, kept in a separate hash table. */
-struct ledger_more {
+struct ledger_extra {
 	UT_hash_handle hh;
 	int64_t id;
 	int64_t lac; /* The LAC, if it does not fit in lac_gap. */
 	/* Unix time until which a deleted ledger stays fenced. */
-	int64_t gone_until;
+	int64_t fenced_until;
 	/*
 	 * Extents in lower-numbered logs belong to a deleted ledger with the
 	 * same id.
 	 */
-	uint32_t floor;
+	uint32_t min_log;
 	uint8_t packet_len; /* Length of the explicit-LAC packet, or 0. */
 	uint8_t packet[BK_LAC_PACKET_MAX];
-	bool lost; /* Set by uthash if memory ran out. */
+	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 struct ledgers;
@@ -102,11 +102,11 @@ void ledgers_drop_key(struct ledgers *t, struct ledger *l);
  * NULL, while ledgers_extra_create() allocates it and returns NULL only on
  * ENOMEM.
  */
-struct ledger_more *ledgers_more(const struct ledgers *t,
+struct ledger_extra *ledgers_extra(const struct ledgers *t,
     const struct ledger *l);
-struct ledger_more *ledgers_more_make(struct ledgers *t, struct ledger *l);
+struct ledger_extra *ledgers_extra_create(struct ledgers *t, struct ledger *l);
 /* Free the ledger's extra state if none of its fields is in use. */
-void ledgers_more_trim(struct ledgers *t, struct ledger *l);
+void ledgers_extra_trim(struct ledgers *t, struct ledger *l);
 
 /* Return the highest LAC seen for the ledger, or -1. */
 int64_t ledgers_lac(const struct ledgers *t, const struct ledger *l);

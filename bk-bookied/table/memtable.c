@@ -24,8 +24,8 @@
 #define BIG (CHUNK / 4) /* Larger cells are allocated separately. */
 #define SLOTS_MIN 1024
 #define NO_CHUNK UINT32_MAX
-#define NEIGHBOURS 8 /* Entry ids per cache line of slots. */
-#define AHEAD 8      /* Prefetch distance, in cells. */
+#define NEIGHBOURS 8     /* Entry ids per cache line of slots. */
+#define PREFETCH_CELLS 8 /* Prefetch distance, in cells. */
 
 #define CELL_LEN 0x3fffffffU
 #define CELL_DEAD (1U << 30)
@@ -52,7 +52,7 @@ struct memtable_pool {
 	uint8_t **chunks;
 	size_t n, cap;
 	uint32_t slots; /* Hash table size of the last freed memtable. */
-	struct mix_key mix;
+	struct hash_key hash_key;
 };
 
 struct memtable {
@@ -70,7 +70,7 @@ struct memtable {
 	uint32_t nentries;
 	uint32_t nstates;
 	size_t bytes;
-	size_t killed; /* Part of bytes that discarded entries occupy. */
+	size_t discarded; /* Part of bytes that discarded entries occupy. */
 };
 
 struct memtable_pool *
@@ -81,7 +81,7 @@ memtable_pool_new(void)
 	if (pool == NULL)
 		return (NULL);
 	pool->slots = SLOTS_MIN;
-	randombytes_buf(&pool->mix, sizeof(pool->mix));
+	randombytes_buf(&pool->hash_key, sizeof(pool->hash_key));
 	return (pool);
 }
 
@@ -185,9 +185,9 @@ memtable_bytes(const struct memtable *m)
 }
 
 size_t
-memtable_killed(const struct memtable *m)
+memtable_discarded(const struct memtable *m)
 {
-	return (m->killed);
+	return (m->discarded);
 }
 
 size_t
@@ -310,7 +310,8 @@ tag_of(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
 	uint64_t id = (uint64_t)entry_id;
 	uint64_t hash;
 
-	hash = mix_two(&m->pool->mix, (uint64_t)ledger_id, id / NEIGHBOURS);
+	hash = keyed_hash2(&m->pool->hash_key, (uint64_t)ledger_id,
+	    id / NEIGHBOURS);
 	return (((uint32_t)hash & ~(NEIGHBOURS - 1U)) |
 	    (uint32_t)(id % NEIGHBOURS));
 }
@@ -363,18 +364,18 @@ slots_double(struct memtable *m)
 	return (0);
 }
 
-enum memtable_room
+enum memtable_status
 memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
-    size_t len, struct memtable_place *place)
+    size_t len, struct memtable_slot *target)
 {
-	place->tag = tag_of(m, ledger_id, entry_id);
-	place->slot = probe(m, place->tag, ledger_id, entry_id);
-	if (m->slots[place->slot].ref != 0)
-		return (MEMTABLE_HAS);
+	target->tag = tag_of(m, ledger_id, entry_id);
+	target->slot = probe(m, target->tag, ledger_id, entry_id);
+	if (m->slots[target->slot].ref != 0)
+		return (MEMTABLE_EXISTS);
 	if (m->nentries >= m->nslots / 3 * 2) {
 		if (slots_double(m) == -1)
 			return (MEMTABLE_ENOMEM);
-		place->slot = probe(m, place->tag, ledger_id, entry_id);
+		target->slot = probe(m, target->tag, ledger_id, entry_id);
 	}
 	if (reserve(m, cell_size((uint32_t)len)) == -1)
 		return (MEMTABLE_ENOMEM);
@@ -382,21 +383,21 @@ memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
 }
 
 uint32_t
-memtable_put(struct memtable *m, const struct memtable_place *place,
+memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous)
 {
 	uint32_t ref = cell_new(m, entry, 0, previous);
 
-	m->slots[place->slot] = (struct slot){place->tag, ref};
+	m->slots[target->slot] = (struct slot){target->tag, ref};
 	m->nentries++;
 	return (ref);
 }
 
 void
-memtable_overwrite(struct memtable *m, const struct memtable_place *place,
+memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry)
 {
-	struct cell *cell = cell_at(m, m->slots[place->slot].ref);
+	struct cell *cell = cell_at(m, m->slots[target->slot].ref);
 
 	if (cell->len == entry.len)
 		memcpy(cell->bytes, entry.data, entry.len);
@@ -465,11 +466,11 @@ memtable_previous(const struct memtable *m, uint32_t ref)
 }
 
 void
-memtable_kill(struct memtable *m, uint32_t ref)
+memtable_discard(struct memtable *m, uint32_t ref)
 {
 	struct cell *cell = cell_at(m, ref);
 
-	m->killed += cell_size(cell->len);
+	m->discarded += cell_size(cell->len);
 	cell->len |= CELL_DEAD;
 }
 
@@ -494,7 +495,7 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 			cell = cell_at(m, ref);
 			/* Prefetch on the guess that cells have equal sizes. */
 			__builtin_prefetch((const uint8_t *)cell +
-			    AHEAD * cell_size(cell->len));
+			    PREFETCH_CELLS * cell_size(cell->len));
 			if ((cell->len & ~CELL_LEN) != bits)
 				continue;
 			items[n].ledger_id = bk_be64_get(cell->bytes);
@@ -508,7 +509,7 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 }
 
 static int
-sorted(const struct memtable *m, uint32_t bits, size_t max,
+list_sorted(const struct memtable *m, uint32_t bits, size_t max,
     struct memtable_item **items, size_t *n)
 {
 	struct memtable_item *a, *b;
@@ -530,7 +531,7 @@ int
 memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n)
 {
-	return (sorted(m, 0, m->nentries, items, n));
+	return (list_sorted(m, 0, m->nentries, items, n));
 }
 
 int
@@ -540,7 +541,7 @@ memtable_states(const struct memtable *m, struct memtable_item **items,
 	struct memtable_item *all;
 	size_t kept = 0;
 
-	if (sorted(m, CELL_STATE, m->nstates, items, n) == -1)
+	if (list_sorted(m, CELL_STATE, m->nstates, items, n) == -1)
 		return (-1);
 	all = *items;
 	for (size_t i = 0; i < *n; i++)

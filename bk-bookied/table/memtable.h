@@ -53,31 +53,31 @@ uint32_t memtable_end(const struct memtable *m);
 size_t memtable_bytes(const struct memtable *m);
 size_t memtable_count(const struct memtable *m);
 /* Return the bytes occupied by entries that memtable_discard() removed. */
-size_t memtable_killed(const struct memtable *m);
+size_t memtable_discarded(const struct memtable *m);
 
 /* The hash table slot that memtable_prepare() chose for an entry. */
-struct memtable_place {
+struct memtable_slot {
 	uint32_t slot;
 	uint32_t tag;
 };
 
-enum memtable_room { MEMTABLE_FREE, MEMTABLE_HAS, MEMTABLE_ENOMEM };
+enum memtable_status { MEMTABLE_FREE, MEMTABLE_EXISTS, MEMTABLE_ENOMEM };
 
 /*
  * Reserve memory for an entry of len bytes and find its slot, which is valid
  * until the next call. Return MEMTABLE_EXISTS if the entry is already stored.
  */
-enum memtable_room memtable_prepare(struct memtable *m, int64_t ledger_id,
-    int64_t entry_id, size_t len, struct memtable_place *place);
+enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
+    int64_t entry_id, size_t len, struct memtable_slot *target);
 /*
  * Copy a prepared entry, which starts with its ledger id and entry id, and
  * return its reference. previous is the reference of the ledger's newest entry
  * so far.
  */
-uint32_t memtable_put(struct memtable *m, const struct memtable_place *place,
+uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous);
 /* Replace the entry that memtable_prepare() found, if the lengths are equal. */
-void memtable_overwrite(struct memtable *m, const struct memtable_place *place,
+void memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry);
 /* Reserve memory for one ledger state of len bytes. Return -1 on failure. */
 int memtable_prepare_state(struct memtable *m, size_t len);
@@ -100,7 +100,7 @@ uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
  * Discard an entry of a deleted ledger. The writer thread must not be reading
  * the memtable.
  */
-void memtable_kill(struct memtable *m, uint32_t ref);
+void memtable_discard(struct memtable *m, uint32_t ref);
 
 /* The sort key and reference of an entry or a ledger state. */
 struct memtable_item {

@@ -12,22 +12,22 @@ key_byte(const struct memtable_item *item, unsigned b)
 
 /* Stably sort the items by byte b of the key. */
 static void
-pass(const struct memtable_item *from, struct memtable_item *to, size_t n,
-    unsigned b)
+sort_by_byte(const struct memtable_item *from, struct memtable_item *to,
+    size_t n, unsigned b)
 {
-	size_t place[256] = {0};
+	size_t start[256] = {0};
 	size_t sum = 0;
 	size_t count;
 
 	for (size_t i = 0; i < n; i++)
-		place[key_byte(&from[i], b)]++;
+		start[key_byte(&from[i], b)]++;
 	for (unsigned v = 0; v < 256; v++) {
-		count = place[v];
-		place[v] = sum;
+		count = start[v];
+		start[v] = sum;
 		sum += count;
 	}
 	for (size_t i = 0; i < n; i++)
-		to[place[key_byte(&from[i], b)]++] = from[i];
+		to[start[key_byte(&from[i], b)]++] = from[i];
 }
 
 /* Most key bytes are equal in all items, so those passes are skipped. */
@@ -45,7 +45,7 @@ memtable_sort(struct memtable_item *a, struct memtable_item *b, size_t n)
 		if (((byte < 8 ? entries : ledgers) >> (byte % 8 * 8) & 0xff) ==
 		    0)
 			continue;
-		pass(a, b, n, byte);
+		sort_by_byte(a, b, n, byte);
 		swap = a;
 		a = b;
 		b = swap;

@@ -19,21 +19,21 @@
 struct ledger_state {
 	/* STATE_ALL stores the limbo flag for all ledgers. */
 	int64_t ledger_id;
-	uint32_t log;   /* The entry log that holds this state. */
-	uint32_t floor; /* Extents in lower-numbered logs are deleted. */
+	uint32_t log;     /* The entry log that holds this state. */
+	uint32_t min_log; /* Extents in lower-numbered logs are deleted. */
 	bool fenced;
-	bool doubt;
-	bool gone;    /* The state is a tombstone. */
+	bool limbo;
+	bool deleted; /* The state is a tombstone. */
 	bool has_key; /* The master key is known. */
 	/* Unix time until which a deleted ledger stays fenced. */
-	int64_t gone_until;
+	int64_t fenced_until;
 	struct bk_bytes key;
 	struct bk_bytes packet; /* The explicit LAC, or empty. */
 };
 
 #define STATE_ALL INT64_C(-1)
-#define STATE_HEAD 28
-#define STATE_MAX (STATE_HEAD + KEY_MAX + BK_LAC_PACKET_MAX)
+#define STATE_HEADER 28
+#define STATE_MAX (STATE_HEADER + KEY_MAX + BK_LAC_PACKET_MAX)
 
 /* Return the encoded size, which is at most STATE_MAX. */
 size_t state_size(const struct ledger_state *s);

@@ -137,7 +137,7 @@ on_failed(void *arg, const char *what)
 }
 
 static void
-on_room(void *arg)
+on_capacity(void *arg)
 {
 	struct journal_fixture *f = arg;
 
@@ -149,7 +149,7 @@ enum bk_status
 journal_fixture_open(struct journal_fixture *f)
 {
 	static const struct journal_events events = {on_synced, on_failed,
-	    on_room};
+	    on_capacity};
 
 	forget(f);
 	f->synced = 0;
@@ -203,7 +203,7 @@ journal_fixture_wait(struct journal_fixture *f, uint64_t position)
 {
 	int64_t end = bk_clock_now() + LIMIT;
 
-	journal_turn_end(f->journal);
+	journal_end_iteration(f->journal);
 	while (f->synced < position && f->failures == 0 && bk_clock_now() < end)
 		run_on(f);
 	return (f->synced >= position && f->failures == 0);
@@ -215,7 +215,7 @@ journal_fixture_add(struct journal_fixture *f, const char *text, size_t len)
 	uint64_t position = journal_fixture_put(f, text, len);
 
 	while (position == 0 && errno == EAGAIN) {
-		journal_turn_end(f->journal);
+		journal_end_iteration(f->journal);
 		run_on(f);
 		position = journal_fixture_put(f, text, len);
 	}

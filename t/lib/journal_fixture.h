@@ -22,7 +22,7 @@ struct journal_fixture {
 	/* The results of journal_fixture_open(). */
 	enum bk_status status;
 	const char *why;
-	struct journal_found found;
+	struct journal_replay_info found;
 	struct journal *journal;
 	char **replayed; /* Each is "KIND:first 40 bytes". */
 	size_t nreplayed;

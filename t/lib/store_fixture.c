@@ -37,11 +37,11 @@ on_synced(void *arg, uint64_t position)
 }
 
 static void
-on_room(void *arg)
+on_capacity(void *arg)
 {
 	struct store_fixture *f = arg;
 
-	f->has_room = true;
+	f->has_capacity = true;
 }
 
 static void
@@ -64,21 +64,21 @@ on_failed(void *arg, const char *what)
 }
 
 static void
-on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool gone)
 {
 	struct store_fixture *f = arg;
 
 	f->moved = ledger_id;
 	f->moved_fenced = fenced;
-	f->moved_gone = gone;
+	f->moved_deleted = gone;
 }
 
 static const struct store_events events = {
     .synced = on_synced,
-    .room = on_room,
+    .room = on_capacity,
     .mode = on_mode,
     .failed = on_failed,
-    .moved = on_moved,
+    .moved = on_ledger_changed,
 };
 
 static void
@@ -164,7 +164,7 @@ run_until(struct store_fixture *f, const bool *done)
 }
 
 void
-st_turn(struct store_fixture *f, int64_t ns)
+st_run_for(struct store_fixture *f, int64_t ns)
 {
 	bool never = false;
 
@@ -177,7 +177,7 @@ st_wait(struct store_fixture *f, uint64_t position)
 	int64_t limit = bk_clock_now() + LIMIT;
 
 	while (f->synced < position && !f->has_failed && bk_clock_now() < limit)
-		st_turn(f, BK_MS / 10);
+		st_run_for(f, BK_MS / 10);
 	return (f->synced >= position);
 }
 
@@ -231,9 +231,9 @@ st_add_as(struct store_fixture *f, struct store_add *add, int64_t ledger_id,
 	add->entry.len =
 	    st_entry(entry, ledger_id, entry_id, entry_id - 1, len, seed);
 	for (;;) {
-		f->has_room = false;
+		f->has_capacity = false;
 		status = store_add(f->store, add, &position);
-		if (status != BK_ECANCELED || !run_until(f, &f->has_room))
+		if (status != BK_ECANCELED || !run_until(f, &f->has_capacity))
 			break;
 	}
 	free(entry);
@@ -352,7 +352,7 @@ st_compact(struct store_fixture *f)
 
 	store_compact(f->store);
 	do {
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 		store_compaction(f->store, &c);
 	} while (c.is_running && !f->has_failed && bk_clock_now() < limit);
 	return (!c.is_running && !f->has_failed);
@@ -372,8 +372,8 @@ st_add_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 		(void)st_entry(entry, ledger_id, id, id - 1, ENTRY_LEN, 0);
 		while ((status = store_add(f->store, &add, &position)) ==
 		    BK_ECANCELED) {
-			f->has_room = false;
-			if (!run_until(f, &f->has_room))
+			f->has_capacity = false;
+			if (!run_until(f, &f->has_capacity))
 				die("timed out waiting for memtable space");
 		}
 		if (status != BK_OK) {
@@ -415,13 +415,13 @@ copy_dirs(const struct store_fixture *f, const char *from, const char *to)
 }
 
 void
-st_keep(const struct store_fixture *f)
+st_save(const struct store_fixture *f)
 {
 	copy_dirs(f, "", ST_KEPT);
 }
 
 void
-st_put_back(const struct store_fixture *f)
+st_restore(const struct store_fixture *f)
 {
 	copy_dirs(f, ST_KEPT, "");
 }

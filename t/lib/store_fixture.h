@@ -27,12 +27,12 @@ struct store_fixture {
 	const char *why;
 	/* The results of the events so far. */
 	uint64_t synced;
-	bool has_room;
+	bool has_capacity;
 	bool has_failed;
 	bool is_readonly;
 	unsigned nmodes;
 	int64_t moved; /* Ledger id of the last ledger_changed() event. */
-	bool moved_fenced, moved_gone;
+	bool moved_fenced, moved_deleted;
 };
 
 /* Create one journal directory and nledger_dirs data directories. */
@@ -50,7 +50,7 @@ void st_reopen(struct store_fixture *f);
  */
 bool st_wait(struct store_fixture *f, uint64_t position);
 /* Run the loop for ns nanoseconds. */
-void st_turn(struct store_fixture *f, int64_t ns);
+void st_run_for(struct store_fixture *f, int64_t ns);
 
 /*
  * Write a test entry to out and return its size. It has a 32-byte header, no
@@ -103,8 +103,8 @@ int64_t st_check_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 
 /* Save a copy of the closed storage's directories, and restore that copy. */
 #define ST_KEPT "-kept"
-void st_keep(const struct store_fixture *f);
-void st_put_back(const struct store_fixture *f);
+void st_save(const struct store_fixture *f);
+void st_restore(const struct store_fixture *f);
 
 /* Count the files in the data directories whose names end in suffix. */
 size_t st_files(const struct store_fixture *f, const char *suffix);

@@ -12,13 +12,13 @@
 #define ROOM (LEDGERS * (ENTRIES * ENTRY + 500)) /* One extent per ledger. */
 
 /* Create an extent of ENTRIES entries of len bytes, starting at id first. */
-static struct loaded *
+static struct loaded_extent *
 read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 {
 	static const uint8_t bytes[ENTRY];
 	struct extent_item items[ENTRIES];
-	struct record record = {.ledger_id = ledger_id};
-	struct loaded *x;
+	struct record location = {.ledger_id = ledger_id};
+	struct loaded_extent *x;
 	size_t size;
 
 	for (int i = 0; i < ENTRIES; i++)
@@ -27,14 +27,14 @@ read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 	x = calloc(1, sizeof(*x) + size);
 	if (x == NULL)
 		abort();
-	extent_encode(items, ENTRIES, 0, x->data, size, &record);
-	x->users = 1;
-	x->record = record;
+	extent_encode(items, ENTRIES, 0, x->data, size, &location);
+	x->refs = 1;
+	x->location = location;
 	x->bytes = (struct bk_bytes){x->data, size};
 	return (x);
 }
 
-static struct loaded *
+static struct loaded_extent *
 read_extent(int64_t ledger_id, int64_t first)
 {
 	return (read_extent_of(ledger_id, first, ENTRY));
@@ -43,10 +43,10 @@ read_extent(int64_t ledger_id, int64_t first)
 static void
 keep(struct cache *c, int64_t ledger_id, int64_t first)
 {
-	struct loaded *x = read_extent(ledger_id, first);
+	struct loaded_extent *x = read_extent(ledger_id, first);
 
 	cache_put(c, x);
-	loaded_unref(x);
+	loaded_extent_unref(x);
 }
 
 static bool
@@ -103,10 +103,10 @@ test_eviction(struct cache *c)
 		keep(c, id, 0);
 	ok(has(c, 7, 0), "the recently used ledger survives new insertions");
 	ok(!has(c, 6, 0) && !has(c, 8, 0), "unused ledgers are evicted");
-	cache_forget(c, 7);
+	cache_evict_ledger(c, 7);
 	ok(!has(c, 7, 0), "cache_forget() evicts the ledger");
 	ok(has(c, 2 * LEDGERS - 2, 0), "cache_forget() keeps other ledgers");
-	cache_empty(c);
+	cache_clear(c);
 	ok(!has(c, 2 * LEDGERS - 2, 0), "cache_empty() evicts everything");
 }
 
@@ -114,13 +114,13 @@ static void
 test_oversized_extent(void)
 {
 	struct cache *c = cache_new(ENTRY);
-	struct loaded *x = read_extent(1, 0);
+	struct loaded_extent *x = read_extent(1, 0);
 
 	tap_case("an extent larger than the cache is not kept");
 	cache_put(c, x);
 	ok(!has(c, 1, 0), "the extent is not cached");
-	is_int(x->users, 1, "the reader's reference remains");
-	loaded_unref(x);
+	is_int(x->refs, 1, "the reader's reference remains");
+	loaded_extent_unref(x);
 	cache_free(c);
 }
 
@@ -147,14 +147,14 @@ test_tiny_extents(void)
 {
 	struct cache *c = cache_new(1 << 20);
 	struct bk_bytes entry;
-	struct loaded *x;
+	struct loaded_extent *x;
 	int n = 0;
 
 	tap_case("tiny extents are charged a minimum size");
 	for (int64_t id = 0; id < 5000; id++) {
 		x = read_extent_of(id, 0, 24);
 		cache_put(c, x);
-		loaded_unref(x);
+		loaded_extent_unref(x);
 	}
 	for (int64_t id = 0; id < 5000; id++)
 		n += cache_find(c, id, 0, &entry) != NULL;

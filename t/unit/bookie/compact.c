@@ -128,10 +128,10 @@ check(struct store_fixture *f, const char *when)
 static uint64_t
 logs(struct store_fixture *f)
 {
-	struct store_figures figures;
+	struct store_stats stats;
 
-	store_figures(f->store, &figures);
-	return (figures.log_files);
+	store_stats(f->store, &stats);
+	return (stats.log_files);
 }
 
 static void
@@ -190,7 +190,7 @@ test_concurrent_changes(struct store_fixture *f)
 	store_compact_rate(f->store, 256 * 1024);
 	store_compact(f->store);
 	do {
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 		store_compaction(f->store, &c);
 	} while (c.is_running && c.replaced == 0 && st_fence(f, 22) == BK_OK &&
 	    store_remove(f->store, 21) == BK_OK && st_add(f, 21, 4) == BK_OK);
@@ -260,7 +260,7 @@ test_nearly_full_disk(void)
 	}
 	(void)store_remove(f.store, 2);
 	while (c.replaced == 0 && bk_clock_now() < limit) {
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 		store_compaction(f.store, &c);
 	}
 	ok(c.freed > 4 << 20,
@@ -346,7 +346,7 @@ crash(struct store_fixture *f, int n)
 		f->loop = bk_loop_new();
 		if (f->loop == NULL || st_open(f) != BK_OK)
 			_exit(1);
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 		atomic_store(&calls_left, n);
 		disk_set_hook(crash_at, NULL);
 		_exit(st_compact(f) ? 0 : 2);
@@ -375,7 +375,7 @@ test_crashes(void)
 	fill(&f);
 	(void)store_remove(f.store, 3);
 	st_close(&f);
-	st_keep(&f);
+	st_save(&f);
 	for (n = 1; crash(&f, n); n++) {
 		(void)snprintf(name, sizeof(name), "crash %d:", n);
 		st_reopen(&f);
@@ -383,7 +383,7 @@ test_crashes(void)
 		is_int(st_files(&f, ".new"), 0, "%s no temporary file remains",
 		    name);
 		st_close(&f);
-		st_put_back(&f);
+		st_restore(&f);
 	}
 	ok(n > 10, "%d crash points were tested", n - 1);
 	st_fini(&f);

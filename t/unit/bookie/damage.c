@@ -203,7 +203,7 @@ try_file(struct store_fixture *f, const char *path, long size, long step)
 			(void)snprintf(now.path, sizeof(now.path), "%s", path);
 			now.offset = at;
 			now.kind = kind;
-			st_put_back(f);
+			st_restore(f);
 			damage();
 			try(f);
 			lost += now.lost;
@@ -278,7 +278,7 @@ main(void)
 	f.config.journal_max = 1 << 20;
 	f.config.ballast_bytes = 0;
 	fill(&f);
-	st_keep(&f);
+	st_save(&f);
 	try(&f);
 	ok(now.absent + now.wrong + now.lost == 0, "all entries are readable");
 	try_dir(&f, 0);

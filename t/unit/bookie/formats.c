@@ -93,9 +93,9 @@ log_and_index(void)
 	    {6, {entry, sizeof(entry)}}};
 	const struct ledger_state state = {.ledger_id = 9,
 	    .log = 3,
-	    .floor = 1,
+	    .min_log = 1,
 	    .fenced = true,
-	    .doubt = true,
+	    .limbo = true,
 	    .has_key = true,
 	    .key = bk_text_bytes("key"),
 	    .packet = bk_text_bytes("lac")};
@@ -111,11 +111,11 @@ log_and_index(void)
 	needs(extent_fit(items, 2, &size) == 2 &&
 		entrylog_extent(log, items, 2, size, &r) == 0 &&
 		entrylog_state(log, bytes) == 0 &&
-		entrylog_finish(log, &(struct entrylog_end){5, replaced, 2},
+		entrylog_finish(log, &(struct entrylog_trailer){5, replaced, 2},
 		    &written) == 0,
 	    "an entry log");
 	file_is("entry log", "00000003.log");
-	needs(index_writer_record(index, &r) == 0 &&
+	needs(index_writer_entry(index, &r) == 0 &&
 		index_writer_state(index, bytes) == 0 &&
 		index_writer_replaced(index, 1) == 0,
 	    "an index");

@@ -67,7 +67,7 @@ test_records(struct journal_fixture *f)
 	tap_case("appended records are replayed in order");
 	(void)journal_fixture_open(f);
 	position = journal_fixture_put(f, "one", 3);
-	journal_turn_end(f->journal);
+	journal_end_iteration(f->journal);
 	is_int(f->synced, position,
 	    "a lone record is durable at the end of the iteration");
 	is_int(journal_fixture_add(f, "two", 3), position + 1,

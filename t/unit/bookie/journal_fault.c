@@ -52,7 +52,7 @@ is_final(struct journal_fixture *f, uint64_t durable, const char *what)
 	is_int(journal_fixture_put(f, "more", 4), 0,
 	    "%s: further appends are refused", what);
 	is_int(errno, EIO, "%s: appends fail with EIO", what);
-	journal_turn_end(f->journal);
+	journal_end_iteration(f->journal);
 	is_int(journal_fixture_close(f), -1, "%s: closing reports an error",
 	    what);
 	is_int(errno, EIO, "%s: closing fails with EIO", what);
@@ -169,7 +169,7 @@ test_full_write(struct journal_fixture *f)
 	tap_case("a write on a full disk is retried until there is space");
 	arm(DISK_WRITE, 0, -1, ENOSPC);
 	position = journal_fixture_put(f, "waits", 5);
-	journal_turn_end(f->journal);
+	journal_end_iteration(f->journal);
 	run_until_full(f, true);
 	is_int(f->failures, 0, "a full disk is not a fatal error");
 	is_int(journal_synced(f->journal), (int64_t)durable,
@@ -196,7 +196,7 @@ test_close_when_full(struct journal_fixture *f)
 	(void)open_new(f);
 	arm(DISK_WRITE, 0, -1, EDQUOT);
 	(void)journal_fixture_put(f, "waits", 5);
-	journal_turn_end(f->journal);
+	journal_end_iteration(f->journal);
 	run_until_full(f, true);
 	is_int(journal_fixture_close(f), -1, "closing reports an error");
 	is_replayed(f, "closed on a full disk");

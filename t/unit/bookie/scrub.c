@@ -17,7 +17,7 @@ scrub(struct store_fixture *f)
 
 	store_scrub(f->store);
 	do {
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 		store_scrubbing(f->store, &s);
 	} while (s.is_running && bk_clock_now() < limit);
 	return (s);
@@ -108,7 +108,7 @@ test_periodic_scrub(struct store_fixture *f)
 	tap_case("a periodic scrub starts without a request");
 	store_scrub_every(f->store, 100 * BK_MS);
 	do {
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 		store_scrubbing(f->store, &s);
 	} while (s.passes < 1 && bk_clock_now() < limit);
 	ok(s.passes >= 1, "a periodic pass completes");

@@ -20,7 +20,7 @@ has_spare(void)
 {
 	size_t n;
 
-	(void)spares_room(spares, true, &n);
+	(void)spares_capacity(spares, true, &n);
 	return (n > SPARES_RESERVE);
 }
 

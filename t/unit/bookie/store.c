@@ -298,7 +298,7 @@ test_removal(struct store_fixture *f)
 	st_reopen(f);
 	is_int(st_add(f, 80, 1), BK_OK, "an entry is added after the flush");
 	is_int(store_remove(f->store, 80), BK_OK, "the ledger is removed");
-	ok(f->moved == 80 && f->moved_gone,
+	ok(f->moved == 80 && f->moved_deleted,
 	    "ledger_changed() reports the change");
 	is_int(store_remove(f->store, 80), BK_ENOLEDGER,
 	    "a second removal is ENOLEDGER");
@@ -366,7 +366,7 @@ test_directory_lock(struct store_fixture *f)
 static void
 test_small_memtable(void)
 {
-	struct store_figures figures;
+	struct store_stats stats;
 	struct store_fixture f;
 	int64_t e;
 
@@ -376,8 +376,8 @@ test_small_memtable(void)
 	is_int(st_open(&f), BK_OK, "the storage opens with a 1 MB memtable");
 	for (e = 0; e < 20; e++)
 		(void)st_add(&f, 1, e);
-	store_figures(f.store, &figures);
-	is_int(figures.flushes, 0, "20 small entries cause no flush");
+	store_stats(f.store, &stats);
+	is_int(stats.flushes, 0, "20 small entries cause no flush");
 	st_fini(&f);
 }
 

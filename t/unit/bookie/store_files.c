@@ -4,7 +4,7 @@
  */
 #include "base/log.h"
 #include "bk-bookied/io/names.h"
-#include "bk-bookied/store/store_tidy.h"
+#include "bk-bookied/store/store_tasks.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/store_fixture.h"
 #include "t/lib/tap.h"
@@ -43,7 +43,7 @@ flush(struct store_fixture *f)
 	if (!store_freeze(s))
 		return (false);
 	for (int i = 0; s->frozen != NULL && i < 3000; i++)
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 	return (s->frozen == NULL);
 }
 
@@ -60,17 +60,17 @@ flush_some(struct store_fixture *f, int64_t ledger_id, int n)
 static uint64_t
 merges(const struct store_fixture *f)
 {
-	struct store_figures figures;
+	struct store_stats stats;
 
-	store_figures(f->store, &figures);
-	return (figures.merges);
+	store_stats(f->store, &stats);
+	return (stats.merges);
 }
 
 static bool
 wait_merge(struct store_fixture *f)
 {
 	for (int i = 0; merges(f) == 0 && i < 3000; i++)
-		st_turn(f, BK_MS);
+		st_run_for(f, BK_MS);
 	return (merges(f) == 1);
 }
 
@@ -118,10 +118,10 @@ test_compact_full(void)
 	    .error = ENOSPC});
 	store_compact(f.store);
 	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 	is_int(disk_fault_failed(), 1, "writing the compaction's index fails");
 	for (int i = 0; st_files(&f, ".log") != 2 && i < 3000; i++)
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 	disk_fault_disarm();
 	is_int((long long)st_files(&f, ".log"), 2, "no log is left behind");
 	is_int(st_check(&f, 1, 0), BK_OK, "the live entry is readable");
@@ -142,14 +142,14 @@ test_merge_retry(void)
 	set = f.store->set;
 	name_index(name, index_low(set->files[set->n - 1]),
 	    memtable_number(f.store->active));
-	name_temporary(temporary, name);
+	filename_temporary(temporary, name);
 	disk_fault_arm(&(struct disk_fault){.op = DISK_OPEN,
 	    .file = temporary,
 	    .times = 1,
 	    .error = EMFILE});
 	ok(flush_some(&f, 2, 1), "the next flush succeeds");
 	for (int i = 0; disk_fault_failed() == 0 && i < 3000; i++)
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 	is_int(disk_fault_failed(), 1, "the merge fails with EMFILE");
 	disk_fault_disarm();
 	ok(flush_some(&f, 3, 1), "a later flush succeeds");
@@ -198,7 +198,7 @@ test_list_during_merge(void)
 	    "the files are merged while the listing waits");
 	(void)sem_post(&hold.is_over);
 	for (int i = 0; !listing.done && i < 3000; i++)
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 	is_int(listing.status, BK_OK, "the listing succeeds");
 	is_int((long long)listing.n, 1, "the listing has the new entry");
 	st_fini(&f);
@@ -233,7 +233,7 @@ test_read_during_removal(void)
 	is_int(st_add(&f, 1, 1), BK_OK, "the ledger is recreated");
 	(void)sem_post(&hold.is_over);
 	for (int i = 0; entry.status == BK_NSTATUS && i < 3000; i++)
-		st_turn(&f, BK_MS);
+		st_run_for(&f, BK_MS);
 	is_int(entry.status, BK_ENOLEDGER, "the read fails with ENOLEDGER");
 	is_int(st_check(&f, 1, 0), BK_ENOENTRY,
 	    "the recreated ledger lacks the old entry");
@@ -269,11 +269,11 @@ count_line(void *arg, enum bk_severity severity, const char *line)
 static void
 remove_one(struct store_fixture *f, int64_t ledger_id)
 {
-	const struct store_tidy *t = f->store->tidy;
+	const struct store_tasks *t = f->store->tasks;
 
 	(void)store_remove(f->store, ledger_id);
-	for (int i = 0; (t->count_asked || t->is_busy) && i < 30000; i++)
-		st_turn(f, BK_MS);
+	for (int i = 0; (t->count_requested || t->is_busy) && i < 30000; i++)
+		st_run_for(f, BK_MS);
 }
 
 /*

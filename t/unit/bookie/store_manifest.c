@@ -39,7 +39,7 @@ crash_after(struct store_fixture *f, bool (*step)(struct store_fixture *f))
 static bool
 end_limbo(struct store_fixture *f)
 {
-	return (store_doubt_only(f->store, NULL, 0) == 0 &&
+	return (store_limbo_narrow(f->store, NULL, 0) == 0 &&
 	    st_add(f, 1, 0) == BK_OK &&
 	    st_check(f, UNKNOWN_LEDGER, 0) == BK_ENOLEDGER);
 }

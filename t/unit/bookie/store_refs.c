@@ -31,7 +31,7 @@ flush(struct store_fixture *f)
 	if (!store_freeze(s))
 		return (false);
 	for (int i = 0; s->frozen != NULL && i < 3000; i++)
-		st_turn(f, 10 * BK_MS);
+		st_run_for(f, 10 * BK_MS);
 	return (s->frozen == NULL);
 }
 

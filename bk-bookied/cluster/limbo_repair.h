@@ -1,0 +1,39 @@
+/*
+ * limbo_repair.h - takes ledgers out of limbo; see bk-disk(5).
+ *
+ * A ledger in limbo that lacks entries is marked as under-replicated, so that a
+ * replication worker restores them. Limbo ends once the ledger is closed and
+ * every entry that its metadata assigns to this bookie has been read back.
+ */
+#ifndef BOOKIE_LIMBO_REPAIR_H
+#define BOOKIE_LIMBO_REPAIR_H
+
+#include "meta/ledger/ledger_tree.h"
+
+struct limbo_repair;
+struct store;
+
+struct limbo_repair_config {
+	const struct bk_tree *tree;
+	struct store *store;
+	const char *bookie_id;
+};
+
+/*
+ * Start a pass now, and repeat it while any ledger is in limbo. The objects
+ * that config points to must outlive the result. Return NULL if memory runs
+ * out.
+ */
+struct limbo_repair *limbo_repair_new(struct bk_loop *loop,
+    const struct limbo_repair_config *config);
+/* Schedule a pass because more ledgers entered limbo. s may be NULL. */
+void limbo_repair_wake(struct limbo_repair *s);
+/* Stop using the ledger storage. s may be NULL. */
+void limbo_repair_stop(struct limbo_repair *s);
+/*
+ * Call this only after the metadata store is closed, so that no callback is
+ * outstanding. s may be NULL.
+ */
+void limbo_repair_free(struct limbo_repair *s);
+
+#endif

@@ -1,0 +1,38 @@
+/*
+ * paths.h - resolves a bookie's cluster, directories, socket and id. They come
+ * from the options, or default to the state directory of the embedded cluster.
+ */
+#ifndef BOOKIE_PATHS_H
+#define BOOKIE_PATHS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct options;
+
+struct paths {
+	char *cluster;          /* The cluster, in BK_CLUSTER syntax. */
+	bool is_local;          /* The cluster uses the embedded store. */
+	const char *id;         /* The configured id, or NULL. */
+	char *listen;           /* The default listen address. */
+	char **journal;         /* Journal directories as configured. */
+	char **journal_current; /* DIR/current for each of them. */
+	size_t njournal;
+	char **data;
+	char **data_current;
+	size_t ndata;
+};
+
+/* Fill in *p. Return 0, or an exit status after logging the error. */
+int paths_resolve(struct paths *p, const struct options *o);
+void paths_fini(struct paths *p);
+
+/*
+ * Return the result of bk_local_dir(), which the caller frees, or NULL after
+ * logging the error.
+ */
+char *paths_state_dir(void);
+/* Return "a/b", which the caller frees, or NULL if memory runs out. */
+char *paths_join(const char *a, const char *b);
+
+#endif

@@ -1,0 +1,40 @@
+/*
+ * admin_commands.h - executes the admin commands that bk-ledger sends to this bookie
+ * through the metadata store, and reports changes of its admin flags. A set
+ * admin flag makes the bookie read-only.
+ */
+#ifndef BOOKIE_ADMIN_COMMANDS_H
+#define BOOKIE_ADMIN_COMMANDS_H
+
+#include "meta/bookie/order.h"
+
+struct gc;
+struct admin_commands;
+struct store;
+
+struct admin_commands_config {
+	const struct bk_tree *tree;
+	const char *bookie_id;
+	struct store *store;
+	struct gc *gc;
+	/* Called when the admin flags (BK_STANDING_READ_ONLY and others) change. */
+	void (*flags_changed)(void *arg, unsigned flags);
+	/* Called when the bookie has been retired and must shut down. */
+	void (*retired)(void *arg);
+	void *arg;
+};
+
+/*
+ * Start to execute admin commands. ready(ready_arg, status) is called once the
+ * admin flags that are already set have been applied. Return NULL if memory
+ * runs out.
+ */
+struct admin_commands *admin_commands_new(struct bk_loop *loop,
+    const struct admin_commands_config *config, bk_done_cb *ready,
+    void *ready_arg);
+/* Stop executing commands and using the ledger storage. o may be NULL. */
+void admin_commands_stop(struct admin_commands *o);
+/* Call this only after the metadata store is closed. o may be NULL. */
+void admin_commands_free(struct admin_commands *o);
+
+#endif

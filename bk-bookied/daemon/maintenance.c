@@ -1,0 +1,244 @@
+/*
+ * maintenance.c - starts compactions and scrubs, and polls them until they finish.
+ * Commands that arrive during a run get their replies when that run ends.
+ */
+#include "bk-bookied/daemon/maintenance.h"
+
+#include "bk-bookied/cluster/gc.h"
+#include "bk-bookied/store/store.h"
+#include "meta/bookie/order.h"
+#include "tool/opt/opt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define POLL_INTERVAL (200 * BK_MS)
+#define PROGRESS_EVERY 25 /* Polls between progress reports. */
+#define WAITING_MAX 32
+
+enum phase { IDLE, COLLECTING, COMPACTING };
+
+struct maintenance {
+	struct maintenance_config config;
+	struct bk_timer *compact_timer;
+	enum phase phase;
+	unsigned npolls;
+	struct gc_found found; /* Result of the last requested collection. */
+	uint64_t waiting[WAITING_MAX];
+	size_t nwaiting;
+	struct bk_timer *scrub_timer;
+	uint64_t scrubs[WAITING_MAX]; /* Commands that wait for the scrub. */
+	size_t nscrubs;
+};
+
+static const char *
+state_of(const struct store_compaction *c)
+{
+	if (c->is_running)
+		return ("running");
+	return (c->pause > 0 ? "paused" : "idle");
+}
+
+/* Format the compaction statistics as "key=value" fields. */
+static void
+format_compaction(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
+{
+	struct store_compaction c;
+
+	store_compaction(u->config.store, &c);
+	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
+	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
+	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu",
+	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
+	    c.set_aside, c.rate, c.pause / BK_SECOND, u->found.removed,
+	    u->found.waiting, u->found.held_back);
+}
+
+static void
+reply_compaction(struct maintenance *u, uint64_t id, enum bk_status status)
+{
+	char text[BK_ORDER_TEXT_MAX] = "";
+
+	format_compaction(u, text);
+	u->config.reply(u->config.arg, id, status, text);
+}
+
+static void
+reply_to_waiting(struct maintenance *u, enum bk_status status)
+{
+	for (size_t i = 0; i < u->nwaiting; i++)
+		reply_compaction(u, u->waiting[i], status);
+	u->nwaiting = 0;
+	u->phase = IDLE;
+}
+
+static void
+poll_compaction(void *arg)
+{
+	struct maintenance *u = arg;
+	char text[BK_ORDER_TEXT_MAX];
+	struct store_compaction c;
+
+	store_compaction(u->config.store, &c);
+	if (!c.is_running) {
+		reply_to_waiting(u, BK_OK);
+		return;
+	}
+	if (++u->npolls % PROGRESS_EVERY == 0) {
+		format_compaction(u, text);
+		for (size_t i = 0; i < u->nwaiting; i++)
+			u->config.progress(u->config.arg, u->waiting[i], text);
+	}
+	bk_timer_set(u->compact_timer, POLL_INTERVAL);
+}
+
+static void
+on_collected(void *arg, const struct gc_found *found)
+{
+	struct maintenance *u = arg;
+
+	u->found = *found;
+	u->phase = COMPACTING;
+	store_compact(u->config.store);
+	bk_timer_set(u->compact_timer, BK_MS);
+}
+
+static void
+start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
+{
+	if (u->nwaiting == WAITING_MAX) {
+		reply_compaction(u, id, BK_ETOOMANY);
+		return;
+	}
+	u->waiting[u->nwaiting++] = id;
+	if (confirmed)
+		gc_confirm(u->config.gc);
+	if (u->phase == COLLECTING)
+		return;
+	/*
+	 * Collect again even during a compaction; more ledgers may be deleted.
+	 */
+	u->phase = COLLECTING;
+	bk_timer_stop(u->compact_timer);
+	gc_run(u->config.gc, on_collected, u);
+}
+
+void
+maintenance_compact(struct maintenance *u, uint64_t id, const char *arg)
+{
+	struct store *store = u->config.store;
+	enum bk_status status = BK_OK;
+	int64_t n;
+
+	if (strcmp(arg, "now") == 0 || strcmp(arg, "confirm") == 0) {
+		start_compaction(u, id, arg[0] == 'c');
+		return;
+	}
+	if (strncmp(arg, "pause ", 6) == 0 &&
+	    bk_parse_int(arg + 6, 0, INT64_MAX / 2, &n) == 0)
+		store_compact_pause(store, n);
+	else if (strncmp(arg, "rate ", 5) == 0 &&
+	    bk_parse_int(arg + 5, 0, INT64_MAX, &n) == 0)
+		store_compact_rate(store, (uint64_t)n);
+	else if (strcmp(arg, "status") != 0)
+		status = BK_EINVAL;
+	reply_compaction(u, id, status);
+}
+
+/* Scrubbing. */
+
+static void
+format_scrub(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
+{
+	struct store_scrubbing f;
+
+	store_scrubbing(u->config.store, &f);
+	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	    "state=%s passes=%" PRIu64 " done=%" PRIu64 " total=%" PRIu64
+	    " damaged=%" PRIu64,
+	    f.is_running ? "running" : "idle", f.passes, f.done, f.total,
+	    f.damaged);
+}
+
+static void
+reply_scrub(struct maintenance *u, uint64_t id, enum bk_status status)
+{
+	char text[BK_ORDER_TEXT_MAX] = "";
+
+	format_scrub(u, text);
+	u->config.reply(u->config.arg, id, status, text);
+}
+
+static void
+poll_scrub(void *arg)
+{
+	struct maintenance *u = arg;
+	char text[BK_ORDER_TEXT_MAX];
+	struct store_scrubbing f;
+
+	store_scrubbing(u->config.store, &f);
+	if (f.is_running) {
+		format_scrub(u, text);
+		for (size_t i = 0; i < u->nscrubs; i++)
+			u->config.progress(u->config.arg, u->scrubs[i], text);
+		bk_timer_set(u->scrub_timer, BK_SECOND);
+		return;
+	}
+	for (size_t i = 0; i < u->nscrubs; i++)
+		reply_scrub(u, u->scrubs[i], BK_OK);
+	u->nscrubs = 0;
+}
+
+void
+maintenance_scrub(struct maintenance *u, uint64_t id, const char *arg)
+{
+	if (strcmp(arg, "now") != 0) {
+		reply_scrub(u, id,
+		    strcmp(arg, "status") == 0 ? BK_OK : BK_EINVAL);
+		return;
+	}
+	if (u->nscrubs == WAITING_MAX) {
+		reply_scrub(u, id, BK_ETOOMANY);
+		return;
+	}
+	u->scrubs[u->nscrubs++] = id;
+	store_scrub(u->config.store);
+	bk_timer_set(u->scrub_timer, BK_MS);
+}
+
+struct maintenance *
+maintenance_new(struct bk_loop *loop, const struct maintenance_config *config)
+{
+	struct maintenance *u = calloc(1, sizeof(*u));
+
+	if (u == NULL)
+		return (NULL);
+	u->config = *config;
+	u->compact_timer = bk_timer_new(loop, poll_compaction, u);
+	u->scrub_timer = bk_timer_new(loop, poll_scrub, u);
+	if (u->compact_timer == NULL || u->scrub_timer == NULL) {
+		maintenance_free(u);
+		return (NULL);
+	}
+	return (u);
+}
+
+void
+maintenance_stop(struct maintenance *u)
+{
+	bk_timer_stop(u->compact_timer);
+	bk_timer_stop(u->scrub_timer);
+}
+
+void
+maintenance_free(struct maintenance *u)
+{
+	if (u == NULL)
+		return;
+	bk_timer_free(u->compact_timer);
+	bk_timer_free(u->scrub_timer);
+	free(u);
+}

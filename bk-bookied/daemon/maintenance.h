@@ -1,0 +1,49 @@
+/*
+ * maintenance.h - executes the admin commands for compaction and scrubbing:
+ *
+ *    compact now       collect deleted ledgers, then compact
+ *    compact confirm   the same, even if suspiciously many ledgers are deleted
+ *    compact pause NS  pause compaction for NS nanoseconds; 0 resumes it
+ *    compact rate N    limit compaction to N bytes per second; 0 is unlimited
+ *    compact status    report the state of compaction
+ *    scrub now         read and verify all files
+ *    scrub status      report the state of the scrub
+ *
+ * Each reply carries statistics as "key=value" fields. The "now" and "confirm"
+ * commands get their replies when the work is finished.
+ */
+#ifndef BOOKIE_MAINTENANCE_H
+#define BOOKIE_MAINTENANCE_H
+
+#include "base/status.h"
+
+#include <stdint.h>
+
+struct bk_loop;
+struct gc;
+struct store;
+struct maintenance;
+
+struct maintenance_config {
+	struct store *store;
+	struct gc *gc;
+	/* Report the progress of the command with this id. */
+	void (*progress)(void *arg, uint64_t id, const char *text);
+	/* Complete the command with this id. */
+	void (*reply)(void *arg, uint64_t id, enum bk_status status,
+	    const char *text);
+	void *arg;
+};
+
+/* Return NULL if memory runs out. */
+struct maintenance *maintenance_new(struct bk_loop *loop,
+    const struct maintenance_config *config);
+/* Stop polling the ledger storage. Commands in progress get no reply. */
+void maintenance_stop(struct maintenance *u);
+void maintenance_free(struct maintenance *u);
+
+/* Execute a "compact" or "scrub" command with the given id and argument. */
+void maintenance_compact(struct maintenance *u, uint64_t id, const char *arg);
+void maintenance_scrub(struct maintenance *u, uint64_t id, const char *arg);
+
+#endif

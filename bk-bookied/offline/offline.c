@@ -1,0 +1,72 @@
+/* offline.c - dispatches to the selected offline command. */
+#include "bk-bookied/offline/offline.h"
+
+#include "bk-bookied/conf/apache.h"
+#include "bk-bookied/conf/options.h"
+#include "bk-bookied/daemon/bookie.h"
+#include "bk-bookied/offline/inspect.h"
+#include "tool/opt/common.h"
+
+#include <sysexits.h>
+
+bool
+offline_requested(const struct options *o)
+{
+	return (o->inspect || o->check || o->rebuild_index || o->wipe ||
+	    o->init || o->upgrade || o->add_dir != NULL);
+}
+
+static int
+inspect(const struct options *o, const struct paths *p)
+{
+	struct inspect i = {.paths = p, .live = o->live};
+	int status = EX_OK, code;
+
+	i.row = row_new(o->json);
+	if (i.row == NULL)
+		return (EX_OSERR);
+	if (o->noperands == 0)
+		status = inspect_all(&i);
+	for (int k = 0; k < o->noperands; k++) {
+		code = inspect_file(&i, o->operands[k]);
+		status = code != EX_OK ? code : status;
+	}
+	row_free(i.row);
+	code = bk_close_stdout();
+	return (code != EX_OK ? code : status);
+}
+
+static int
+run(struct options *o, const struct paths *p)
+{
+	if (o->inspect)
+		return (inspect(o, p));
+	if (o->check)
+		return (check_run(p));
+	if (o->rebuild_index)
+		return (rebuild_run(o, p));
+	if (o->add_dir != NULL)
+		return (adddir_run(o, p));
+	if (o->wipe)
+		return (wipe_run(o, p));
+	return (upgrade_run(p));
+}
+
+int
+offline_run(struct options *o, const struct bk_inherited *in)
+{
+	struct paths paths;
+	int status;
+
+	if (o->init)
+		return (bookie_init(o, in));
+	status = paths_resolve(&paths, o);
+	if (status == EX_OK)
+		status = apache_check(&paths);
+	if (status == EX_OK && o->add_dir != NULL)
+		status = apache_check_dir(o->add_dir);
+	if (status == EX_OK)
+		status = run(o, &paths);
+	paths_fini(&paths);
+	return (status);
+}

@@ -1,0 +1,276 @@
+/*
+ * response.c - encodes responses and queues those that wait for a journal sync.
+ *
+ * A pending response is encoded immediately into a per-connection buffer. It
+ * thus needs no allocation of its own, and one copy releases all responses
+ * after a sync.
+ */
+#include "bk-bookied/server/response.h"
+#include "bk-bookied/server/client.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+/* Bodies of at least this size are sent without copying. */
+#define LEND_MIN 16384
+
+void
+pending_init(struct pending_responses *h)
+{
+	*h = (struct pending_responses){.first = 0};
+	bk_buf_init(&h->bytes);
+}
+
+void
+pending_fini(struct pending_responses *h)
+{
+	bk_buf_fini(&h->bytes);
+}
+
+static bool
+pending_is_empty(const struct pending_responses *h)
+{
+	return (h->n == 0);
+}
+
+/* Make the bytes just appended wait for position and for all earlier bytes. */
+static void
+pending_mark(struct pending_responses *h, uint64_t position)
+{
+	uint64_t end = h->released + bk_buf_len(&h->bytes);
+	unsigned last;
+
+	if (h->n > 0) {
+		last = (h->first + h->n - 1) % PENDING_MARKS;
+		if (position <= h->marks[last].position ||
+		    h->n == PENDING_MARKS) {
+			if (position > h->marks[last].position)
+				h->marks[last].position = position;
+			h->marks[last].end = end;
+			return;
+		}
+	}
+	last = (h->first + h->n) % PENDING_MARKS;
+	h->marks[last].position = position;
+	h->marks[last].end = end;
+	h->marks[last].adds = (struct add_latency){.n = 0};
+	h->n++;
+}
+
+/* Consume the marks that are durable, and return how many bytes may be sent. */
+static size_t
+pending_take_durable(struct pending_responses *h, uint64_t synced,
+    struct latency *latency, int64_t now)
+{
+	uint64_t end = h->released;
+
+	while (h->n > 0 && h->marks[h->first].position <= synced) {
+		end = h->marks[h->first].end;
+		latency_adds(latency, &h->marks[h->first].adds, now);
+		h->first = (h->first + 1) % PENDING_MARKS;
+		h->n--;
+	}
+	return ((size_t)(end - h->released));
+}
+
+static void
+send_durable(struct client *c, int64_t now)
+{
+	struct server *s = c->server;
+	struct pending_responses *h = &c->pending;
+	size_t nready = pending_take_durable(h, s->synced, &s->latency, now);
+
+	if (nready == 0)
+		return;
+	if (client_can_respond(c)) {
+		if (bk_buf_put(bk_conn_out(c->peer.conn),
+			bk_buf_head(&h->bytes), nready) == -1) {
+			/* client_break() drops the pending responses. */
+			client_break(c, "out of memory");
+			client_account(c);
+			return;
+		}
+		bk_conn_flush(c->peer.conn);
+	}
+	bk_buf_consume(&h->bytes, nready);
+	h->released += nready;
+	if (pending_is_empty(h)) {
+		TAILQ_REMOVE(&s->with_pending, c, with_pending);
+		c->has_pending = false;
+	}
+	client_account(c);
+	client_check_close(c);
+}
+
+void
+responses_release(struct server *s, uint64_t position)
+{
+	struct client *c, *next;
+	int64_t now = bk_clock_now();
+
+	s->synced = position;
+	for (c = TAILQ_FIRST(&s->with_pending); c != NULL; c = next) {
+		next = TAILQ_NEXT(c, with_pending);
+		send_durable(c, now);
+	}
+}
+
+uint64_t
+response_position(const struct client *c, const struct bk_request *req)
+{
+	struct store_ledger ledger;
+
+	if ((req->flags & BK_REQ_FENCE) == 0 && pending_is_empty(&c->pending))
+		return (0);
+	store_ledger(c->server->store, req->ledger_id, &ledger);
+	return (ledger.unsynced);
+}
+
+/* Return the buffer for a response that depends on position. */
+static struct bk_buf *
+buffer_for(struct client *c, uint64_t position)
+{
+	if (position <= c->server->synced)
+		return (bk_conn_out(c->peer.conn));
+	return (&c->pending.bytes);
+}
+
+/* Send or queue the response that was just appended to buffer_for(). */
+static void
+submit(struct client *c, uint64_t position)
+{
+	if (position <= c->server->synced) {
+		bk_conn_flush(c->peer.conn);
+		return;
+	}
+	pending_mark(&c->pending, position);
+	if (!c->has_pending) {
+		c->has_pending = true;
+		TAILQ_INSERT_TAIL(&c->server->with_pending, c, with_pending);
+	}
+}
+
+static void
+count_response(struct client *c, const struct bk_response *resp)
+{
+	struct server_counts *counts = &c->server->counts;
+
+	if (resp->status == BK_OK)
+		counts->responses_ok++;
+	else
+		counts->responses_failed++;
+}
+
+void
+respond(struct client *c, const struct bk_response *resp, uint64_t position)
+{
+	struct bk_response eio;
+	int r;
+
+	if (!client_can_respond(c))
+		return;
+	r = bk_response_encode(resp, buffer_for(c, position));
+	if (r == -1 && errno == EMSGSIZE) {
+		eio = *resp;
+		eio.status = BK_EIO;
+		eio.present = 0;
+		r = bk_response_encode(&eio, buffer_for(c, position));
+	}
+	if (r == -1) {
+		client_break(c, "out of memory");
+		return;
+	}
+	submit(c, position);
+	count_response(c, resp);
+}
+
+void
+respond_status(struct client *c, const struct bk_request *req,
+    enum bk_status status, uint64_t position)
+{
+	struct bk_response resp;
+
+	bk_response_to(req, status, &resp);
+	respond(c, &resp, position);
+}
+
+void
+respond_add(struct client *c, const struct bk_request *req,
+    enum bk_status status, uint64_t position, int64_t arrival)
+{
+	struct pending_responses *h = &c->pending;
+	struct add_latency *adds;
+
+	respond_status(c, req, status, position);
+	if (position <= c->server->synced || pending_is_empty(h))
+		return;
+	adds = &h->marks[(h->first + h->n - 1) % PENDING_MARKS].adds;
+	adds->n++;
+	adds->arrival += (uint64_t)arrival;
+}
+
+/*
+ * Append the header and the body. Set *lent if the body is queued by reference.
+ */
+static int
+put_with_body(struct client *c, const struct bk_response *resp,
+    uint64_t position, bool *lent, void (*release)(void *arg), void *arg)
+{
+	struct bk_buf *out = buffer_for(c, position);
+
+	*lent = false;
+	if (bk_read_response_head(resp, out) == -1)
+		return (-1);
+	if (out == &c->pending.bytes || resp->body.len < LEND_MIN ||
+	    release == NULL)
+		return (bk_buf_put(out, resp->body.data, resp->body.len));
+	if (bk_conn_out_ref(c->peer.conn, resp->body, release, arg) == -1)
+		return (-1);
+	*lent = true;
+	return (0);
+}
+
+void
+respond_body(struct client *c, const struct bk_response *resp,
+    uint64_t position, void (*release)(void *arg), void *arg)
+{
+	bool lent = false;
+
+	if (!client_can_respond(c))
+		;
+	else if (put_with_body(c, resp, position, &lent, release, arg) == -1)
+		client_break(c, "out of memory");
+	else {
+		submit(c, position);
+		count_response(c, resp);
+	}
+	if (!lent && release != NULL)
+		release(arg);
+}
+
+static void
+release_entry(void *arg)
+{
+	struct store_entry *lent = arg;
+
+	store_entry_release(lent);
+	free(lent);
+}
+
+void
+respond_entry(struct client *c, struct bk_response *resp,
+    struct store_entry *entry, uint64_t position)
+{
+	struct store_entry *lent = NULL;
+
+	resp->present |= BK_RESP_BODY;
+	resp->body = entry->bytes;
+	if (entry->bytes.len >= LEND_MIN &&
+	    (lent = malloc(sizeof(*lent))) != NULL) {
+		*lent = *entry;
+		respond_body(c, resp, position, release_entry, lent);
+		return;
+	}
+	respond_body(c, resp, position, NULL, NULL);
+	store_entry_release(entry);
+}

@@ -1,0 +1,213 @@
+/*
+ * store_set_limbo.c - tracks the ledgers in limbo; see bk-disk(5).
+ *
+ * A ledger is in limbo if this bookie may have lost some of its entries or its
+ * fence. The bookie then never claims that an entry is absent. After a loss of
+ * unknown extent, all ledgers are in limbo, including those the bookie does not
+ * know.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "base/log.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool
+store_in_limbo(const struct store *s, const struct ledger *l)
+{
+	return (s->limbo_all || (l != NULL && l->limbo));
+}
+
+static void
+save_limbo_all(struct store *s, bool limbo)
+{
+	struct ledger_state state = {.ledger_id = STATE_ALL, .limbo = limbo};
+
+	s->limbo_all = limbo;
+	store_put_state(s, &state);
+}
+
+int
+store_set_limbo(struct store *s, int64_t ledger_id, bool limbo)
+{
+	struct ledger *l = NULL;
+	uint8_t flag = limbo;
+	struct bk_bytes rest = {&flag, 1};
+
+	if (ledger_id == STATE_ALL && s->limbo_all == limbo)
+		return (0);
+	if (store_prepare_state(s) == -1)
+		return (-1);
+	if (ledger_id != STATE_ALL) {
+		l = ledgers_find(s->ledgers, ledger_id);
+		if (l == NULL && limbo &&
+		    (l = ledgers_add(s->ledgers, ledger_id)) == NULL)
+			return (-1);
+		if (l == NULL || l->deleted || l->limbo == limbo)
+			return (0);
+	}
+	if (s->journal != NULL &&
+	    store_append(s, JOURNAL_LIMBO, ledger_id, rest, true) == 0)
+		return (-1);
+	if (l == NULL) {
+		save_limbo_all(s, limbo);
+		return (0);
+	}
+	l->limbo = limbo;
+	if (s->journal != NULL)
+		l->changed = (uint32_t)s->last_position;
+	store_save_state(s, l);
+	return (0);
+}
+
+struct range {
+	struct store *s;
+	int64_t low, high;
+	size_t n;
+};
+
+static void
+limbo_if_in_range(void *arg, struct ledger *l)
+{
+	struct range *r = arg;
+
+	if (l->id < r->low || l->id > r->high || l->deleted || l->limbo)
+		return;
+	r->n++;
+	if (store_set_limbo(r->s, l->id, true) == 0)
+		return;
+	/* Set the flag in memory only. A restart detects the damage again. */
+	l->limbo = 1;
+	bk_log(BK_LOG_WARNING,
+	    "ledger %" PRId64 ": cannot record that the ledger is in limbo "
+	    "(entries may be lost): %s",
+	    l->id, strerror(errno));
+}
+
+void
+store_limbo_range(struct store *s, int64_t low, int64_t high)
+{
+	struct range r = {s, low, high, 0};
+	struct ledger *l;
+
+	if (low == high) {
+		l = ledgers_find(s->ledgers, low);
+		if (l != NULL)
+			limbo_if_in_range(&r, l);
+	} else
+		ledgers_each(s->ledgers, limbo_if_in_range, &r);
+	if (r.n > 0 && s->events.entered_limbo != NULL)
+		s->events.entered_limbo(s->arg, low, high);
+	if (r.n > 0)
+		bk_log(BK_LOG_ERROR,
+		    "ledgers %" PRId64 " to %" PRId64 ": %zu now in limbo: "
+		    "this bookie may have lost some of their entries; "
+		    "run 'bk-ledger replicate'",
+		    low, high, r.n);
+}
+
+struct save_context {
+	struct store *s;
+	bool failed;
+};
+
+static void
+save_limbo(void *arg, struct ledger *l)
+{
+	struct save_context *k = arg;
+
+	if (l->deleted || (l->key != 0 && !l->limbo))
+		return;
+	l->limbo = 1;
+	if (store_prepare_state(k->s) == -1)
+		k->failed = true;
+	else
+		store_save_state(k->s, l);
+}
+
+bool
+store_save_limbo(struct store *s)
+{
+	struct save_context k = {.s = s};
+
+	ledgers_each(s->ledgers, save_limbo, &k);
+	if (k.failed || store_prepare_state(s) == -1)
+		return (false);
+	if (s->limbo_all)
+		save_limbo_all(s, true);
+	return (true);
+}
+
+/* Ending limbo. */
+
+struct collect {
+	int64_t *ids;
+	size_t n;
+	bool all;
+};
+
+static void
+collect_limbo(void *arg, struct ledger *l)
+{
+	struct collect *c = arg;
+
+	if (!l->deleted && (l->limbo || c->all))
+		c->ids[c->n++] = l->id;
+}
+
+int
+store_limbo_list(const struct store *s, int64_t **ids, size_t *n, bool *all)
+{
+	struct collect c = {.all = s->limbo_all};
+
+	c.ids = malloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
+	if (c.ids == NULL)
+		return (-1);
+	ledgers_each(s->ledgers, collect_limbo, &c);
+	*ids = c.ids;
+	*n = c.n;
+	*all = c.all;
+	return (0);
+}
+
+int
+store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
+{
+	int64_t *known;
+	size_t nknown, i;
+	bool all;
+	int r = 0;
+
+	if (store_limbo_list(s, &known, &nknown, &all) == -1)
+		return (-1);
+	for (i = 0; r == 0 && i < nknown; i++)
+		r = store_set_limbo(s, known[i], true);
+	for (i = 0; r == 0 && i < n; i++)
+		r = store_set_limbo(s, ids[i], true);
+	free(known);
+	return (r == 0 ? store_set_limbo(s, STATE_ALL, false) : -1);
+}
+
+/*
+ * Fence the ledger, because its fence may have been lost. A ledger without a
+ * master key has no data here, and is removed.
+ */
+int
+store_limbo_end(struct store *s, int64_t ledger_id)
+{
+	struct ledger *l = ledgers_find(s->ledgers, ledger_id);
+	uint64_t position;
+
+	if (l == NULL || l->deleted || !l->limbo)
+		return (0);
+	if (l->key == 0)
+		return (store_remove(s, ledger_id) == BK_OK ? 0 : -1);
+	if (!l->fenced &&
+	    store_fence(s, ledger_id,
+		keys_get(ledgers_keys(s->ledgers), l->key), &position) != BK_OK)
+		return (-1);
+	return (store_set_limbo(s, ledger_id, false));
+}

@@ -1,0 +1,159 @@
+/*
+ * store_tasks.c - takes the snapshots for background tasks and picks the next
+ * task.
+ */
+#include "bk-bookied/store/store_tasks.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+struct listing {
+	struct store *s;
+	struct tombstones *tombstones;
+	uint64_t synced;
+	bool is_partial; /* Some deletion is not durable yet. */
+	bool failed;
+};
+
+/* Add the ledger's tombstone to the snapshot, if its deletion is durable. */
+static void
+add_tombstone(void *arg, struct ledger *l)
+{
+	struct listing *t = arg;
+	const struct ledger_extra *extra;
+	struct tombstone item;
+
+	if (!l->extra ||
+	    (extra = ledgers_extra(t->s->ledgers, l))->min_log == 0)
+		return;
+	if (ledger_changed_at(l, journal_filling(t->s->journal)) > t->synced) {
+		t->is_partial = true;
+		return;
+	}
+	item.ledger_id = l->id;
+	item.min_log = extra->min_log;
+	item.is_expired =
+	    l->deleted && extra->fenced_until < store_wall_clock();
+	if (tombstones_add(t->tombstones, &item) == -1)
+		t->failed = true;
+}
+
+int
+task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
+    void (*done)(struct bk_job *job))
+{
+	struct listing listing = {.s = s, .tombstones = &c->tombstones};
+
+	c->job = (struct bk_job){.run = run, .done = done};
+	c->s = s;
+	c->set = fileset_ref(s->set);
+	listing.synced = journal_synced(s->journal);
+	ledgers_each(s->ledgers, add_tombstone, &listing);
+	if (listing.failed) {
+		task_fini(c);
+		errno = ENOMEM;
+		return (-1);
+	}
+	c->is_partial = listing.is_partial;
+	tombstones_sort(&c->tombstones);
+	return (0);
+}
+
+void
+task_fini(struct task *c)
+{
+	fileset_unref(c->set);
+	tombstones_fini(&c->tombstones);
+}
+
+int
+task_submit(struct task *c)
+{
+	if (bk_worker_thread_do(c->s->writer, &c->job, false) == -1)
+		return (-1);
+	c->s->tasks->is_busy = true;
+	return (0);
+}
+
+void
+task_end(struct task *c)
+{
+	c->s->tasks->is_busy = false;
+}
+
+bool
+task_pause(void *arg)
+{
+	struct store *s = arg;
+
+	return (bk_worker_thread_pause(s->writer));
+}
+
+/*
+ * Tasks run one at a time, because no merge may span the log number that a
+ * running compaction has reserved.
+ */
+void
+task_start_next(struct store *s)
+{
+	if (s->tasks->is_busy || s->is_closing || s->has_failed ||
+	    s->reads == NULL)
+		return;
+	if (!task_start_merge(s) && !task_start_count(s))
+		(void)task_start_compact(s);
+}
+
+static void
+count_is_due(void *arg)
+{
+	struct store_tasks *t = arg;
+
+	t->count_due = true;
+	task_start_next(t->s);
+}
+
+void
+store_merge(struct store *s)
+{
+	task_start_next(s);
+}
+
+void
+store_reclaim(struct store *s)
+{
+	struct store_tasks *t = s->tasks;
+
+	if (!t->count_requested && !s->is_closing)
+		bk_timer_set(t->count, t->count_pause);
+	t->count_requested = true;
+}
+
+struct store_tasks *
+store_tasks_new(struct store *s)
+{
+	struct store_tasks *t = calloc(1, sizeof(*t));
+
+	if (t == NULL)
+		return (NULL);
+	t->s = s;
+	t->count_pause = BK_SECOND; /* Lets more deletions accumulate. */
+	t->count = bk_timer_new(s->loop, count_is_due, t);
+	t->compact = bk_timer_new(s->loop, task_compact_due, t);
+	if (t->count == NULL || t->compact == NULL) {
+		store_tasks_free(t);
+		return (NULL);
+	}
+	return (t);
+}
+
+void
+store_tasks_free(struct store_tasks *t)
+{
+	if (t == NULL)
+		return;
+	bk_timer_free(t->count);
+	bk_timer_free(t->compact);
+	usage_fini(&t->usage);
+	task_compact_free(t);
+	free(t);
+}

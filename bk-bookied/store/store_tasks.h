@@ -1,0 +1,90 @@
+/*
+ * store_tasks.h - the background tasks of the ledger storage: index merges,
+ * usage counts and compactions.
+ *
+ * One task runs at a time, on the writer thread, with lower priority than
+ * flushes. This header is private to the files that implement the tasks.
+ */
+#ifndef BOOKIE_STORE_TASKS_H
+#define BOOKIE_STORE_TASKS_H
+
+#include "bk-bookied/jobs/usage.h"
+#include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/table/tombstones.h"
+
+struct compacting;
+
+struct store_tasks {
+	struct store *s;
+	bool is_busy; /* A task is in progress. */
+	/* Merging. */
+	/*
+	 * Index files up to this log number are not merged until the next
+	 * start, because one of them is damaged.
+	 */
+	uint32_t bad_high;
+	/* Counting live data and removing unused logs. */
+	struct bk_timer *count;
+	int64_t count_pause; /* Delay before the next count, in ns. */
+	bool count_requested, count_due;
+	int count_error; /* The errno of the last count, or 0. */
+	/* Compaction. */
+	/* Fires for the next step or after a pause. */
+	struct bk_timer *compact;
+	struct usage usage; /* The last count, minus compacted logs. */
+	uint64_t rate;      /* Bytes per second; 0 is unlimited. */
+	int64_t paused_until;
+	int64_t retry_at;   /* Earliest retry after a failure. */
+	uint32_t number;    /* Number reserved for the output log, or 0. */
+	uint32_t *bad_logs; /* Damaged logs that compaction skips. */
+	size_t nbad_logs;
+	bool is_requested;             /* An operator requested compaction. */
+	struct compacting *compacting; /* The running compaction, or NULL. */
+	struct store_compaction stats;
+};
+
+/*
+ * The common part of all tasks, which must be the first member of each task's
+ * struct. It holds a snapshot of the index files and tombstones.
+ */
+struct task {
+	struct bk_job job;
+	struct store *s;
+	struct fileset *set;
+	struct tombstones tombstones;
+	/* The snapshot omits a deletion that is not durable yet. */
+	bool is_partial;
+	int error; /* The errno of a failure, or 0. */
+};
+
+/* Initialize a zeroed task and take its snapshot. Return -1 on ENOMEM. */
+int task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
+    void (*done)(struct bk_job *job));
+void task_fini(struct task *c);
+/* Submit the task to the writer thread. Return 0, or -1 with errno set. */
+int task_submit(struct task *c);
+/* Mark the task as finished, so that another one may start. */
+void task_end(struct task *c);
+/*
+ * The pause callback for long jobs; see merge_files(). arg is the struct store.
+ */
+bool task_pause(void *arg);
+
+/*
+ * Start a task of one kind if one is due, and return whether it was started. No
+ * other task may be in progress.
+ */
+bool task_start_merge(struct store *s);
+bool task_start_count(struct store *s);
+bool task_start_compact(struct store *s);
+/* Start the most important task that is due, unless one is in progress. */
+void task_start_next(struct store *s);
+/*
+ * The compaction timer's callback, and the destructor of the compaction state.
+ */
+void task_compact_due(void *arg);
+void task_compact_free(struct store_tasks *t);
+/* Start a task that removes the given logs. Return whether it was started. */
+bool task_start_removal(struct store *s, const uint32_t *logs, size_t n);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * tombstones.h - a sorted snapshot of the deleted ledgers. Background jobs use it
+ * because they may not access the ledger table.
+ */
+#ifndef BOOKIE_TOMBSTONES_H
+#define BOOKIE_TOMBSTONES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct tombstone {
+	int64_t ledger_id;
+	uint32_t min_log; /* Extents in lower-numbered logs are deleted. */
+	bool is_expired;  /* The tombstone itself may be dropped. */
+};
+
+struct tombstones {
+	struct tombstone *items;
+	size_t n, cap;
+};
+
+/* Return -1 if memory runs out. */
+int tombstones_add(struct tombstones *t, const struct tombstone *item);
+/* Call this after the last tombstones_add() and before any lookup. */
+void tombstones_sort(struct tombstones *t);
+/* Return the ledger's tombstone, or NULL. */
+const struct tombstone *tombstones_find(const struct tombstones *t,
+    int64_t ledger_id);
+void tombstones_fini(struct tombstones *t);
+
+#endif
