@@ -1,7 +1,7 @@
 /*
- * persistent_reg.c - maintains a persistent registration in three steps: create the
- * node in the wanted list, set its payload, and remove the node from the other
- * list. A mode change during these steps restarts them.
+ * persistent_reg.c - maintains a persistent registration in three steps: create
+ * the node in the wanted list, set its payload, and remove the node from the
+ * other list. A mode change during these steps restarts them.
  */
 #include "bk-bookied/cluster/persistent_reg.h"
 

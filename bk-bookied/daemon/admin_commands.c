@@ -1,4 +1,6 @@
-/* admin_commands.c - dispatches admin commands by verb and sends their replies. */
+/*
+ * admin_commands.c - dispatches admin commands by verb and sends their replies.
+ */
 #include "bk-bookied/daemon/admin_commands.h"
 
 #include "base/log.h"
@@ -52,7 +54,9 @@ run_scrub(struct admin_commands *o, uint64_t id, const char *arg)
 	maintenance_scrub(o->maintenance, id, arg);
 }
 
-/* Each handler replies to its command, either immediately or when it is done. */
+/*
+ * Each handler replies to its command, either immediately or when it is done.
+ */
 static const struct {
 	const char *verb;
 	void (*run)(struct admin_commands *o, uint64_t id, const char *arg);

@@ -1,7 +1,7 @@
 /*
- * admin_commands.h - executes the admin commands that bk-ledger sends to this bookie
- * through the metadata store, and reports changes of its admin flags. A set
- * admin flag makes the bookie read-only.
+ * admin_commands.h - executes the admin commands that bk-ledger sends to this
+ * bookie through the metadata store, and reports changes of its admin flags. A
+ * set admin flag makes the bookie read-only.
  */
 #ifndef BOOKIE_ADMIN_COMMANDS_H
 #define BOOKIE_ADMIN_COMMANDS_H
@@ -17,7 +17,10 @@ struct admin_commands_config {
 	const char *bookie_id;
 	struct store *store;
 	struct gc *gc;
-	/* Called when the admin flags (BK_STANDING_READ_ONLY and others) change. */
+	/*
+	 * Called when the admin flags (BK_STANDING_READ_ONLY and others)
+	 * change.
+	 */
 	void (*flags_changed)(void *arg, unsigned flags);
 	/* Called when the bookie has been retired and must shut down. */
 	void (*retired)(void *arg);

@@ -1,6 +1,6 @@
 /*
- * admin_socket.h - the control socket of a running bookie, DIR/admin in its first data
- * directory.
+ * admin_socket.h - the control socket of a running bookie, DIR/admin in its
+ * first data directory.
  *
  * It accepts one-byte datagrams from root and from the bookie's own user. A
  * datagram either passes a client connection from inetd, or asks the bookie to

@@ -1,6 +1,7 @@
 /*
- * maintenance.c - starts compactions and scrubs, and polls them until they finish.
- * Commands that arrive during a run get their replies when that run ends.
+ * maintenance.c - starts compactions and scrubs, and polls them until they
+ * finish. Commands that arrive during a run get their replies when that run
+ * ends.
  */
 #include "bk-bookied/daemon/maintenance.h"
 

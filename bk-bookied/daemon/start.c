@@ -204,8 +204,10 @@ read_generation(struct bookie *b)
 	    b->identity.id, &b->generation)));
 }
 
-/* This precedes serving, so that every copy made before this start is known to
- * be old. A full or locked embedded store must not keep readers from the data. */
+/*
+ * This precedes serving, so that every copy made before this start is known to
+ * be old. A full or locked embedded store must not keep readers from the data.
+ */
 static int
 write_generation(struct bookie *b)
 {
@@ -330,7 +332,7 @@ start_server(struct bookie *b)
 static int
 start_admin_commands(struct bookie *b)
 {
-	/* The callback may run after an interrupted wait, so this is static. */
+	/* Static, because the callback may outlive an interrupted wait. */
 	static struct bk_await known;
 	struct admin_commands_config config = {
 	    .tree = session_tree(b->session),
@@ -361,9 +363,8 @@ start_admin_commands(struct bookie *b)
 static int
 check_ids(struct bookie *b)
 {
-	static struct bk_await
-	    /* The callback may run after an interrupted wait, so this is static. */
-	    checked;
+	/* Static, because the callback may outlive an interrupted wait. */
+	static struct bk_await checked;
 
 	id_check(session_tree(b->session), b->store, bk_await_done, &checked);
 	(void)bk_await(&checked, b->loop);

@@ -1,4 +1,6 @@
-/* start_timeout.c - a thread that notifies the service manager during replay. */
+/*
+ * start_timeout.c - a thread that notifies the service manager during replay.
+ */
 #include "bk-bookied/daemon/start_timeout.h"
 #include "base/thread.h"
 #include "loop/listen/listen.h"

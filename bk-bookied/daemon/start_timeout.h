@@ -1,6 +1,6 @@
 /*
- * start_timeout.h - extends systemd's start timeout with EXTEND_TIMEOUT_USEC while
- * journal replay blocks the event loop.
+ * start_timeout.h - extends systemd's start timeout with EXTEND_TIMEOUT_USEC
+ * while journal replay blocks the event loop.
  */
 #ifndef BOOKIE_START_TIMEOUT_H
 #define BOOKIE_START_TIMEOUT_H

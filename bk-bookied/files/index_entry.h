@@ -1,6 +1,6 @@
 /*
- * index_entry.h - an index entry: the 40 bytes in which an index file stores the
- * location and the entry id range of one extent; see bk-disk(5).
+ * index_entry.h - an index entry: the 40 bytes in which an index file stores
+ * the location and the entry id range of one extent; see bk-disk(5).
  */
 #ifndef BOOKIE_INDEX_ENTRY_H
 #define BOOKIE_INDEX_ENTRY_H

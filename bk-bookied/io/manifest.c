@@ -113,7 +113,9 @@ fail(int error)
 	return (-1);
 }
 
-/* Extend the table in memory by the block of free slots that starts at first. */
+/*
+ * Extend the table in memory by the block of free slots that starts at first.
+ */
 static int
 extend_table(struct manifest *m, uint32_t first)
 {

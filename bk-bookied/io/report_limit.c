@@ -1,7 +1,7 @@
 /*
- * report_limit.c - a direct-mapped table of recently reported locations. A collision
- * evicts the older location, which can repeat a report but never suppresses
- * one.
+ * report_limit.c - a direct-mapped table of recently reported locations. A
+ * collision evicts the older location, which can repeat a report but never
+ * suppresses one.
  */
 #include "bk-bookied/io/report_limit.h"
 

@@ -1,6 +1,6 @@
 /*
- * report_limit.h - limits corruption reports to one per location per minute. Without
- * it, every read of a corrupt location would log an error.
+ * report_limit.h - limits corruption reports to one per location per minute.
+ * Without it, every read of a corrupt location would log an error.
  */
 #ifndef BOOKIE_REPORT_LIMIT_H
 #define BOOKIE_REPORT_LIMIT_H

@@ -339,7 +339,9 @@ has_repairs(const struct check *c, const struct manifest_file *f)
 	return (false);
 }
 
-/* Check each listed file. Unless c is NULL, also check that logs are indexed. */
+/*
+ * Check each listed file. Unless c is NULL, also check that logs are indexed.
+ */
 static int
 check_listed(const struct paths *p, struct check *c)
 {

@@ -1,7 +1,7 @@
 /*
- * offline.h - the offline commands, which bk-bookied runs instead of serving. All
- * except --inspect require that the bookie is stopped. The functions return an
- * exit status, and log every error.
+ * offline.h - the offline commands, which bk-bookied runs instead of serving.
+ * All except --inspect require that the bookie is stopped. The functions return
+ * an exit status, and log every error.
  */
 #ifndef BOOKIE_OFFLINE_H
 #define BOOKIE_OFFLINE_H

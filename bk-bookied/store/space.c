@@ -32,8 +32,7 @@ struct dir_state {
 	dev_t device;
 	bool is_full;
 	bool has_ballast;
-	bool
-	    ballast_removed; /* The ballast was removed and needs space again. */
+	bool ballast_removed; /* The ballast has to be recreated. */
 	uint64_t total, avail;
 	double usage; /* From 0 to 1, excluding blocks reserved for root. */
 };

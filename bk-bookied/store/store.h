@@ -65,8 +65,10 @@ struct store_events {
 	void (*moved)(void *arg, int64_t ledger_id, bool fenced, bool deleted);
 	/* Ledgers in the range low to high entered limbo. May be NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
-	/* The manifest has a new, durable generation. This is also called from
-	 * store_open() and store_close(). If NULL, the generation is constant. */
+	/*
+	 * The manifest has a new, durable generation. This is also called from
+	 * store_open() and store_close(). If NULL, the generation is constant.
+	 */
 	void (*advanced)(void *arg, uint64_t generation);
 };
 

@@ -134,7 +134,7 @@ void store_revive(struct store *s, struct ledger *l);
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *more, int64_t until);
 
-/* store_set_limbo.c */
+/* store_limbo.c */
 
 /*
  * Return whether the ledger may have lost entries. l is NULL if it is unknown.
@@ -188,8 +188,10 @@ enum bk_status store_manifest_open(struct store *s, uint64_t min_generation,
 int store_manifest_prepare(struct store *s);
 /* Describe errno as a failure of the manifest, and return BK_ESYS. */
 enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
-/* Handle a failure of s->verify. If it is a loss that the operator accepts, put
- * all ledgers in limbo and return BK_OK. Otherwise fill why and return status. */
+/*
+ * Handle a failure of s->verify. If it is a loss that the operator accepts, put
+ * all ledgers in limbo and return BK_OK. Otherwise fill why and return status.
+ */
 enum bk_status store_accept_loss(struct store *s, enum bk_status status,
     char why[STORE_WHY]);
 /* Apply manifest_stage() to an entry log. */

@@ -1,5 +1,5 @@
 /*
- * store_set_limbo.c - tracks the ledgers in limbo; see bk-disk(5).
+ * store_limbo.c - tracks the ledgers in limbo; see bk-disk(5).
  *
  * A ledger is in limbo if this bookie may have lost some of its entries or its
  * fence. The bookie then never claims that an entry is absent. After a loss of

@@ -1,6 +1,6 @@
 /*
- * tombstones.h - a sorted snapshot of the deleted ledgers. Background jobs use it
- * because they may not access the ledger table.
+ * tombstones.h - a sorted snapshot of the deleted ledgers. Background jobs use
+ * it because they may not access the ledger table.
  */
 #ifndef BOOKIE_TOMBSTONES_H
 #define BOOKIE_TOMBSTONES_H

@@ -31,7 +31,9 @@ write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
 	return (st_wait(f, position) ? (int)status : -1);
 }
 
-/* The seed varies the LAC and digest, as a recovery may. The payload is empty. */
+/*
+ * The seed varies the LAC and digest, as a recovery may. The payload is empty.
+ */
 static enum bk_status
 add_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
     unsigned seed)

@@ -1,4 +1,6 @@
-/* store_manifest.c - ledger storage after a lost file, a crash or a full disk. */
+/*
+ * store_manifest.c - ledger storage after a lost file, a crash or a full disk.
+ */
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/store/store_impl.h"
