@@ -90,10 +90,7 @@ on_flags(void *arg, unsigned flags)
 	o->config.flags_changed(o->config.arg, flags);
 }
 
-static const struct bk_orders_events events = {
-    .order = on_command,
-    .standing = on_flags,
-};
+static const struct bk_orders_events events = {on_command, on_flags};
 
 static void
 on_ready(void *arg, enum bk_status status)
