@@ -1,7 +1,9 @@
 /*
- * availability.c - the list of a ledger's entries as LIST carries it
- * (bookie-protocol.md 3.5): a 64-byte header, then one group a run. Groups
- * with a period are read, never written.
+ * availability.c - the list of stored entry ids in a LIST response.
+ *
+ * The list has a 64-byte header followed by 24-byte groups. A group can
+ * describe several equally spaced ranges of ids. The decoder accepts such
+ * groups, but the encoder writes one group per range.
  */
 #include "wire/bookie_msg.h"
 
@@ -10,7 +12,7 @@
 #define HEADER_SIZE 64
 #define GROUP_SIZE 24
 #define VERSION 0
-#define RUNS_MAX (1 << 24) /* a list with more is an attack on its reader */
+#define RUNS_MAX (1 << 24) /* bounds the work that a hostile list causes */
 
 int
 bk_availability_init(struct bk_availability *a)
@@ -43,7 +45,7 @@ put_group(struct bk_availability *a, int64_t first, int64_t count)
 	return (0);
 }
 
-/* Write the run first to last, in as many groups as its length takes. */
+/* Write the pending range, split into groups of at most INT32_MAX entries. */
 static int
 close_run(struct bk_availability *a)
 {
@@ -88,8 +90,11 @@ bk_availability_fini(struct bk_availability *a)
 	bk_buf_fini(&a->buf);
 }
 
-/* One group: runs of size entries, period apart, first..last their starts. end
- * is the last entry so far: ids only rise. */
+/*
+ * Decode one group: ranges of size entries that start at first, first + period,
+ * and so on up to last. *end is the highest id so far, and ids must increase.
+ * *runs counts down the ranges still allowed.
+ */
 static int
 read_group(struct bk_cursor *c, int64_t *runs, int64_t *end,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg)

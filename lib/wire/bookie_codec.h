@@ -1,14 +1,17 @@
 /*
- * bookie_codec.h - what the two versions' codecs offer to bookie_msg.c. Not
- * for use outside this folder.
+ * bookie_codec.h - the codecs for bookie protocols v2 and v3, as called by
+ * bookie_msg.c. Private to lib/wire.
  */
 #ifndef BK_BOOKIE_CODEC_H
 #define BK_BOOKIE_CODEC_H
 
 #include "wire/bookie_msg.h"
 
-/* Contracts as bk_request_decode() and so on in bookie_msg.h. body_last leaves
- * the body itself to the caller and puts the fields behind it before it. */
+/*
+ * These follow the contracts of bk_request_decode() and related functions in
+ * bookie_msg.h. With body_last, an encoder writes all other fields and leaves
+ * the body for the caller to send.
+ */
 enum bk_status bk_v2_request_decode(const uint8_t *p, size_t len,
     struct bk_request *req);
 enum bk_status bk_v2_response_decode(const uint8_t *p, size_t len,
@@ -25,15 +28,19 @@ int bk_v3_request_encode(const struct bk_request *req, struct bk_buf *out);
 int bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out);
 
-/* The protobuf AuthMessage, alone in v2 and inside v3: plugin name and
- * payload, both required. BK_OK or BK_EPROTO. */
+/*
+ * Decode an AuthMessage, which both protocol versions use. The plugin name and
+ * the payload are required. Return BK_OK or BK_EPROTO.
+ */
 enum bk_status bk_auth_message_decode(struct bk_bytes bytes,
     struct bk_bytes *plugin, struct bk_bytes *payload);
 
-/* Append a length and a payload of `inline` bytes plus extra more that the
- * caller sends: reserve room, or NULL with errno ENOMEM or EMSGSIZE. The
- * returned place is behind the length; commit with bk_buf_commit(out, 4 +
- * inline bytes). */
+/*
+ * Start a frame whose payload is inline_len bytes in out, followed by extra
+ * bytes that the caller sends separately. Return a pointer to the payload, or
+ * NULL with errno set to ENOMEM or EMSGSIZE. After filling it, call
+ * bk_buf_commit(out, 4 + inline_len).
+ */
 uint8_t *bk_frame_begin(struct bk_buf *out, size_t inline_len, size_t extra);
 
 #endif

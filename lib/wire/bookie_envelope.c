@@ -1,5 +1,7 @@
-/* bookie_envelope.c - a handshake in AUTH messages, always of protocol v3
- * whatever follows (bookie-protocol.md 6.3). */
+/*
+ * bookie_envelope.c - carry the encryption handshake in the bookie protocol's
+ * AUTH messages. The handshake always uses v3, even if later requests use v2.
+ */
 #include "wire/bookie_msg.h"
 #include "wire/envelope.h"
 
@@ -40,13 +42,15 @@ answer(struct bk_bytes frame, struct bk_bytes message, struct bk_buf *out)
 	struct bk_request req;
 	struct bk_response resp;
 
-	/* What is no request gets no answer. */
+	/* A frame that is not a request gets no response. */
 	if (bk_request_decode(frame.data, frame.len, &req) == BK_EPROTO)
 		return (0);
 	bk_response_to(&req, message.len > 0 ? BK_OK : BK_EUA, &resp);
 	resp.auth_plugin = plugin;
 	resp.auth_payload = message;
-	/* Nothing but the header: so that it is not taken for a wrong password. */
+	/*
+	 * Omit the sub-message, so that this does not look like a bad password.
+	 */
 	if (message.len == 0 && req.version == 3)
 		resp.op = BK_OP_UNSUPPORTED;
 	return (bk_response_encode(&resp, out));

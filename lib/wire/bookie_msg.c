@@ -1,4 +1,4 @@
-/* bookie_msg.c - frames: which version, and on to its codec. */
+/* bookie_msg.c - dispatch bookie protocol frames to the v2 or v3 codec. */
 #include "wire/bookie_msg.h"
 
 #include "crypto/digest.h"

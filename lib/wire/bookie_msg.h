@@ -1,10 +1,11 @@
 /*
- * bookie_msg.h - one request and one answer of the bookie protocol, whatever
- * version carries them; v2.c and v3.c turn them into bytes and back.
+ * bookie_msg.h - requests and responses of the bookie protocol, in a form that
+ * is independent of the protocol version. See also bk-wire(7).
  *
- * A frame is a u32 length L and L bytes of payload. The first payload byte
- * tells the version (bookie-protocol.md 1.2). Slices in a decoded message
- * point into the frame and live as long as it.
+ * A frame is a big-endian u32 length followed by that many bytes of payload.
+ * The first payload byte identifies the version. Byte slices in a decoded
+ * message point into the frame and are valid as long as it is. LAC stands for
+ * "last add confirmed", the highest entry id acknowledged to the writer.
  */
 #ifndef BK_BOOKIE_MSG_H
 #define BK_BOOKIE_MSG_H
@@ -20,20 +21,21 @@ enum bk_op {
 	BK_OP_READ,
 	BK_OP_BATCH_READ, /* v2 only */
 	BK_OP_AUTH,
-	BK_OP_WRITE_LAC, /* from here on v3 only */
+	BK_OP_WRITE_LAC, /* this and the following are v3 only */
 	BK_OP_READ_LAC,
 	BK_OP_BOOKIE_INFO,
 	BK_OP_START_TLS,
 	BK_OP_FORCE,
 	BK_OP_LIST,
-	BK_OP_UNSUPPORTED, /* known to the enum but without a message: 3, 4, 12 */
+	/* v3 operations 3, 4 and 12, which have no message */
+	BK_OP_UNSUPPORTED,
 };
 
 /* Request flags. */
 enum {
 	BK_REQ_FENCE = 1 << 0,         /* READ, BATCH_READ */
 	BK_REQ_RECOVERY = 1 << 1,      /* ADD */
-	BK_REQ_HIGH_PRIORITY = 1 << 2, /* any */
+	BK_REQ_HIGH_PRIORITY = 1 << 2, /* any operation */
 	BK_REQ_DEFERRED_SYNC = 1 << 3, /* ADD, v3 */
 	BK_REQ_PIGGYBACK = 1 << 4,     /* READ, v3: long poll with entry */
 	BK_REQ_KEY = 1 << 5,           /* master_key is present */
@@ -47,11 +49,11 @@ enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2 };
 struct bk_request {
 	enum bk_op op;
 	uint8_t version; /* 0 to 2: v2 frame; 3: v3 frame, unless v2 */
-	bool v2;         /* a v2 frame of whatever version: EBADVERSION */
+	bool v2;         /* v2 framing, even with an invalid version */
 	unsigned flags;
 	uint64_t txn_id; /* v3 txnId, or v2 BATCH_READ requestId */
 	int64_t ledger_id;
-	int64_t entry_id; /* BATCH_READ: the first; -1: the last entry */
+	int64_t entry_id; /* first entry of a batch; -1 means the last */
 	struct bk_bytes master_key;
 	struct bk_bytes body; /* ADD: the entry; WRITE_LAC: the packet */
 	int64_t lac;          /* WRITE_LAC, informational */
@@ -62,12 +64,15 @@ struct bk_request {
 	int64_t requested_info; /* BOOKIE_INFO */
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
-	struct bk_bytes raw_header; /* v3: the header message as it came, copied
-	                               whole into AUTH and unsupported answers */
-	int32_t raw_op;             /* the operation's number on the wire */
+	/*
+	 * The encoded v3 header, which responses to AUTH and to unsupported
+	 * operations must echo unchanged.
+	 */
+	struct bk_bytes raw_header;
+	int32_t raw_op; /* the operation's number on the wire */
 };
 
-/* Which optional fields of an answer are there. */
+/* Bits of bk_response.present: the optional fields that a response has. */
 enum {
 	BK_RESP_BODY = 1 << 0,
 	BK_RESP_MAX_LAC = 1 << 1,
@@ -80,14 +85,17 @@ enum {
 struct bk_response {
 	enum bk_op op;
 	uint8_t version;
-	bool v2; /* as in the request */
+	bool v2; /* v2 framing, copied from the request */
 	unsigned present;
 	uint64_t txn_id;
-	enum bk_status status; /* OK or one of the bookie's answers */
+	enum bk_status status; /* BK_OK or the bookie's error code */
 	int64_t ledger_id;
-	int64_t entry_id;     /* v2: exactly as requested, -1 included */
-	struct bk_bytes body; /* READ: entry; READ_LAC: last entry; LIST:
-	                            availability; BATCH_READ: (i32 size, entry)* */
+	int64_t entry_id; /* v2: exactly as requested, -1 included */
+	/*
+	 * READ: the entry. READ_LAC: the last entry. LIST: the availability
+	 * list. BATCH_READ: the entries, each preceded by its size as an i32.
+	 */
+	struct bk_bytes body;
 	int64_t max_lac;
 	int64_t lac_time_ms; /* since the epoch */
 	struct bk_bytes lac_body;
@@ -95,7 +103,7 @@ struct bk_response {
 	int64_t free_space;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
-	struct bk_bytes raw_header; /* server: from the request, see above */
+	struct bk_bytes raw_header; /* copied from the request by a server */
 	int32_t raw_op;
 	/* Client only, not on the wire: when the connection that carried the
 	 * response was established (monotonic ns). */
@@ -103,14 +111,15 @@ struct bk_response {
 };
 
 /*
- * Decode the payload of one frame (without its length).
+ * Decode the payload of one frame, without its length. Return:
  *
- * BK_OK: the message is whole and nothing is left over. BK_EBADVERSION: it is
- * whole but of a version that must be answered EBADVERSION (v2 version above
- * 2, v3 header version 1 or 2); the fields are filled. BK_EPROTO: not a frame
- * of this protocol, the connection must end (malformed, unknown v2 opcode,
- * unknown v3 operation, left-over bytes). BK_EBADREQ: a v3 frame that is whole
- * but lacks the message of its operation.
+ * - BK_OK for a complete message with no trailing bytes.
+ * - BK_EBADVERSION for a complete message with an unsupported version (above 2
+ *   in a v2 frame, 1 or 2 in a v3 header). The fields are filled in, so that
+ *   the error can be sent as the response.
+ * - BK_EBADREQ for a v3 frame that lacks the message for its operation.
+ * - BK_EPROTO for malformed data, an unknown operation or trailing bytes. The
+ *   connection must then be closed.
  */
 enum bk_status bk_request_decode(const uint8_t *payload, size_t len,
     struct bk_request *req);
@@ -118,45 +127,46 @@ enum bk_status bk_response_decode(const uint8_t *payload, size_t len,
     struct bk_response *resp);
 
 /*
- * Append one whole frame, length included, to out. 0, or -1 with errno ENOMEM,
- * EMSGSIZE (over BK_FRAME_MAX), EINVAL (the version has no such message).
- * Statuses that v2 does not know (EUNKNOWNSTATE) go out as EIO there.
+ * Append a complete frame, including its length, to out. Return 0, or -1 with
+ * errno set to ENOMEM, EMSGSIZE (larger than BK_FRAME_MAX) or EINVAL (the
+ * protocol version lacks this operation). Protocol v2 sends BK_EUNKNOWNSTATE as
+ * BK_EIO.
  */
 int bk_request_encode(const struct bk_request *req, struct bk_buf *out);
 int bk_response_encode(const struct bk_response *resp, struct bk_buf *out);
 
 /*
- * For a sender that writes the body from where it lies: append the frame up
- * to, but without, the entry body; the caller sends the body right behind it.
- * In v3 the optional fields that follow a body (maxLAC, ...) would come after
- * it; this puts them before, which is legal (fields in any order) and accepted
- * by all peers.
+ * Append a read response without its entry body, which the caller must send
+ * next. This avoids copying the body. In v3, fields that normally follow the
+ * body, such as maxLAC, are written before it; protobuf allows any field order.
  */
 int bk_read_response_head(const struct bk_response *resp, struct bk_buf *out);
 
-/* Fill an answer's fields that repeat the request's. status and the rest are
- * the caller's. */
+/* Initialize a response with status and the fields that echo the request. */
 void bk_response_to(const struct bk_request *req, enum bk_status status,
     struct bk_response *resp);
 
 /*
- * The list of entries of LIST (3.5). The writer takes runs of ids, ascending;
- * the reader calls fn for each run [first, first + count). -1 if malformed, or
- * when out of memory.
+ * Builds the availability list of a LIST response: the entry ids that a bookie
+ * stores for a ledger. Add ranges of ids in ascending order. The functions that
+ * return int return -1 when out of memory.
  */
 struct bk_availability {
 	struct bk_buf buf;
-	int64_t first; /* of the run that may still grow; -1: none */
+	int64_t first; /* start of the range being extended, or -1 */
 	int64_t last;
 	uint32_t groups;
 };
 int bk_availability_init(struct bk_availability *a);
 int bk_availability_add(struct bk_availability *a, int64_t first, int64_t last);
-/* The finished bytes; they belong to a until bk_availability_fini(). */
+/* Return the encoded list, which is valid until bk_availability_fini(). */
 struct bk_bytes bk_availability_finish(struct bk_availability *a);
 void bk_availability_fini(struct bk_availability *a);
-/* A list from a bookie: fn is called for each run, in ascending order, none of
- * them overlapping. -1 if it is malformed; some runs may have been told. */
+/*
+ * Decode an availability list and call fn for each range of ids, in ascending
+ * order and without overlap. Return -1 if the list is malformed; fn may have
+ * been called for earlier ranges.
+ */
 int bk_availability_read(struct bk_bytes bytes,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg);
 

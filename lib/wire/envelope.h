@@ -1,7 +1,9 @@
 /*
- * envelope.h - how each protocol carries the handshake of an encrypted channel
- * (sums/channel.h): in frames that peers without one understand, and refuse.
- * Pure, no state.
+ * envelope.h - carry the handshake of an encrypted channel inside the bookie
+ * and hub protocols.
+ *
+ * The handshake uses frames that a peer without encryption support can parse
+ * and reject. The functions keep no state and do no I/O.
  */
 #ifndef BK_ENVELOPE_H
 #define BK_ENVELOPE_H
@@ -11,25 +13,38 @@
 #include <stdbool.h>
 
 struct bk_envelope {
-	/* What the channel is for: both sides prove that they mean the same. */
+	/* The protocol name. The handshake verifies that both sides agree. */
 	const char *protocol;
-	/* Append the frame of a message to the responder; 0, or -1 ENOMEM. */
+	/*
+	 * Append a request frame that carries message. Return 0, or -1
+	 * (ENOMEM).
+	 */
 	int (*ask)(struct bk_bytes message, struct bk_buf *out);
-	/* The message in the payload of such a frame; false: it is something
-	 * else. */
+	/*
+	 * Extract the handshake message from a request. Return false if it is
+	 * another kind of request.
+	 */
 	bool (*asked)(struct bk_bytes frame, struct bk_bytes *message);
-	/* Append the answer to a frame. Without a message: whoever sent this, be
-	 * it a handshake or a plain request, is not let in. */
+	/*
+	 * Append the response to a request frame. An empty message rejects the
+	 * peer, whether it sent a handshake or a plaintext request.
+	 */
 	int (*answer)(struct bk_bytes frame, struct bk_bytes message,
 	    struct bk_buf *out);
-	/* The message in an answer; false: the peer knows of no channel, or
-	 * does not let us in. */
+	/*
+	 * Extract the handshake message from a response. Return false if the
+	 * peer does not support encryption or rejected us.
+	 */
 	bool (*answered)(struct bk_bytes frame, struct bk_bytes *message);
 };
 
-/* In AUTH messages, with a plugin name of ours. */
+/*
+ * The bookie protocol uses AUTH messages with the plugin name "bk-channel-1".
+ */
 extern const struct bk_envelope bk_bookie_envelope;
-/* In a PUBLISH without a message, and its answer, in fields of ours. */
+/*
+ * The hub protocol uses extension fields in an empty PUBLISH and its response.
+ */
 extern const struct bk_envelope bk_hub_envelope;
 
 #endif

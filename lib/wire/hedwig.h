@@ -1,10 +1,14 @@
 /*
- * hedwig.h - the protocol between hubs and their clients: Apache Hedwig's, and
- * fields of ours that its peers pass over (bk-wire(7); spec/hedwig.md 1).
+ * hedwig.h - the protocol between hubs and their clients.
  *
- * A frame is a u32 length and one message: a request to a hub, or a response
- * from it, which is an answer, a delivery or an event. Decoders take any bytes,
- * never copy and never allocate: slices point into the frame and live as long.
+ * It is Apache Hedwig's protocol plus extension fields, which Apache's peers
+ * ignore; see bk-wire(7). A frame is a big-endian u32 length followed by one
+ * protobuf message. A client sends requests, and a hub sends responses,
+ * deliveries and events, all as struct bk_hub_response.
+ *
+ * The decoders accept untrusted input and neither copy nor allocate. Byte
+ * slices in a decoded message point into the frame and are valid as long as it
+ * is.
  */
 #ifndef BK_HEDWIG_H
 #define BK_HEDWIG_H
@@ -15,11 +19,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BK_HUB_FRAME_MAX 1258291 /* of L + 4, bytes; Java's default */
-#define BK_HUB_BODY_MAX 1048576  /* of a message, bytes */
-#define BK_HUB_HEADER_MAX 65536  /* of a message, encoded */
-#define BK_HUB_PREFS_MAX 65536   /* options and filter of a subscription */
-#define BK_TOPIC_MAX 1000        /* bytes of a name, at least 1 */
+#define BK_HUB_FRAME_MAX 1258291 /* bytes with the length; Hedwig's default */
+#define BK_HUB_BODY_MAX 1048576  /* bytes in a message body */
+#define BK_HUB_HEADER_MAX 65536  /* bytes in an encoded message header */
+#define BK_HUB_PREFS_MAX 65536   /* bytes of options plus filter name */
+#define BK_TOPIC_MAX 1000        /* bytes in a topic name; at least 1 */
 #define BK_SUBSCRIBER_MAX 255
 
 enum bk_hub_op {
@@ -32,76 +36,93 @@ enum bk_hub_op {
 	BK_HUB_CLOSE = 6, /* CLOSESUBSCRIPTION */
 };
 
-/* Status codes (1.5). Others must never be sent. */
+/* The Hedwig status codes that a hub may send. */
 enum bk_hub_code {
 	BK_HUB_OK = 0,
 	BK_HUB_MALFORMED = 401,
 	BK_HUB_NO_TOPIC = 402,
-	BK_HUB_SUBSCRIBED = 403, /* CREATE, and it exists */
-	BK_HUB_NOT_SUBSCRIBED =
-	    404,                /* ATTACH or UNSUBSCRIBE, and it does not */
-	BK_HUB_BUSY = 406,      /* served on another connection */
-	BK_HUB_ELSEWHERE = 501, /* text is the address of the owner */
-	BK_HUB_DOWN = 502,      /* not now */
+	BK_HUB_SUBSCRIBED = 403,     /* CREATE of an existing subscription */
+	BK_HUB_NOT_SUBSCRIBED = 404, /* no such subscription */
+	BK_HUB_BUSY = 406,      /* subscription in use on another connection */
+	BK_HUB_ELSEWHERE = 501, /* redirect; text has the owner's address */
+	BK_HUB_DOWN = 502,      /* temporarily unavailable */
 	BK_HUB_BAD_FILTER = 504,
 	BK_HUB_UNEXPECTED = 600,
 };
 
-/* A Message (1.4). header is an encoded MessageHeader, vector the encoded
- * remoteComponents; data NULL: not there. */
+/*
+ * A Hedwig Message. header is an encoded MessageHeader, and vector holds the
+ * encoded remoteComponents. A slice whose data is NULL is absent.
+ */
 struct bk_hub_message {
 	struct bk_bytes body;
 	struct bk_bytes region; /* srcRegion */
 	bool has_id;
 	uint64_t id;            /* localComponent */
-	struct bk_bytes vector; /* RegionSpecificSeqId fields, as they stand */
+	struct bk_bytes vector; /* encoded RegionSpecificSeqId fields */
 	struct bk_bytes header;
-	int64_t
-	    time_ms; /* ours: when a hub took it, since 1970; 0: not there */
+	int64_t time_ms; /* extension: publish time (Unix ms), or 0 */
 };
-/* Append one encoded Message, fields in ascending order; 0, or -1 ENOMEM. */
+/*
+ * Append an encoded Message, with its fields in ascending order. Return 0, or
+ * -1 when out of memory.
+ */
 int bk_hub_message_put(const struct bk_hub_message *m, struct bk_buf *out);
 enum bk_status bk_hub_message_decode(struct bk_bytes bytes,
     struct bk_hub_message *m);
 
-/* Whether an encoded Message was first published in the region of that name. */
+/* Return whether an encoded Message was first published in the named region. */
 bool bk_hub_message_is_of(struct bk_bytes bytes, const char *region);
-/* Append a region and its id to a vector; 0, or -1 ENOMEM. */
+/* Append a region's sequence id to a vector. Return 0, or -1 (ENOMEM). */
 int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
     uint64_t id);
 
-/* The properties of a MessageHeader, and options of preferences: a Map's
- * entries in order. properties() gives the encoded Map of a header, len 0 if it
- * has none; next() false at the end. */
+/*
+ * Message properties and subscription options are Hedwig Maps.
+ * bk_hub_properties() returns the encoded Map in a MessageHeader, which is
+ * empty if there is none. bk_hub_map_next() reads the next entry of a Map and
+ * returns false at the end.
+ */
 struct bk_bytes bk_hub_properties(struct bk_bytes header);
 bool bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
     struct bk_bytes *value);
-/* Append one entry to an encoded Map; and make a MessageHeader of a Map. */
+/*
+ * Append an entry to an encoded Map, or append a MessageHeader that holds a
+ * Map.
+ */
 int bk_hub_map_put(struct bk_buf *map, struct bk_bytes key,
     struct bk_bytes value);
 int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
-/* Ours, in a MessageHeader: the body is sealed (seal.h). Append that; ask for it. */
+/*
+ * Append or test the MessageHeader extension field that marks the body as
+ * end-to-end encrypted.
+ */
 int bk_hub_header_put_sealed(struct bk_buf *out);
 bool bk_hub_header_sealed(struct bk_bytes header);
 
-/* The one filter our hubs know: a message is delivered if, for each option of the
- * subscription, its header has a property of that name and value. A SUBSCRIBE
- * that names it replaces all options instead of adding to them; one that names
- * "" ends the filter. Any other name is BAD_FILTER. */
+/*
+ * The name of the only message filter that hub-relay supports. It delivers a
+ * message if, for each option of the subscription, the header has a property
+ * with that name and value. A SUBSCRIBE that names this filter replaces all
+ * options instead of adding to them. An empty name removes the filter, and any
+ * other name fails with BK_HUB_BAD_FILTER.
+ */
 #define BK_HUB_FILTER "bk.equal"
-/* Whether a message with this encoded MessageHeader passes it; options is an
- * encoded Map. */
+/*
+ * Return whether a message with this encoded MessageHeader passes
+ * BK_HUB_FILTER. options is an encoded Map.
+ */
 bool bk_hub_filter_passes(struct bk_bytes options, struct bk_bytes header);
 
 /* SubscriptionPreferences. options is an encoded Map. */
 struct bk_hub_prefs {
 	bool has_options, has_bound, has_filter, has_window;
 	struct bk_bytes options;
-	uint32_t bound;  /* messages kept for it; 0: no bound */
-	uint32_t window; /* messages not yet consumed; 0: no limit */
+	uint32_t bound;  /* most messages to retain; 0 for no limit */
+	uint32_t window; /* most unacknowledged messages; 0 for no limit */
 	struct bk_bytes filter;
 };
-/* Whether they are within BK_HUB_PREFS_MAX. */
+/* Return whether the options and filter fit within BK_HUB_PREFS_MAX. */
 bool bk_hub_prefs_fit(const struct bk_hub_prefs *p);
 int bk_hub_prefs_put(const struct bk_hub_prefs *p, struct bk_buf *out);
 enum bk_status bk_hub_prefs_decode(struct bk_bytes bytes,
@@ -109,55 +130,71 @@ enum bk_status bk_hub_prefs_decode(struct bk_bytes bytes,
 
 enum bk_hub_mode { BK_HUB_CREATE, BK_HUB_ATTACH, BK_HUB_CREATE_OR_ATTACH };
 
-/* Ours, in SUBSCRIBE: where to begin. Without it a new subscription begins at
- * the end, and one that exists where it had consumed to. */
+/*
+ * An extension of SUBSCRIBE that sets where delivery starts. By default, a new
+ * subscription starts at the end of the topic, and an existing one after its
+ * last consumed message.
+ */
 enum bk_hub_seek {
 	BK_SEEK_NONE,
 	BK_SEEK_ID,    /* seek_to is the first message wanted */
-	BK_SEEK_START, /* the oldest that is kept */
+	BK_SEEK_START, /* the oldest retained message */
 	BK_SEEK_END,
-	BK_SEEK_SKIP, /* seek_to messages further on */
+	BK_SEEK_SKIP, /* skip seek_to messages */
 };
 /* Our extension flags in SUBSCRIBE and CLOSE. */
 enum {
-	BK_SUB_LIVE = 1, /* no subscription is kept, only messages delivered */
-	BK_SUB_QUIET =
-	    2, /* no delivery: make it, move it, or ask where it is */
-	/* The client is ours: windows below 5 are meant, since it consumes
-	 * message by message; and when somebody else unsubscribes it is told, by
-	 * an event without an event: code NOT_SUBSCRIBED, txn 0, topic and
-	 * subscriber. A CLOSE that comes where the topic is not any more is sent
-	 * on, so that what was consumed can be said there; Java's clients hear
-	 * that all is well. */
+	BK_SUB_LIVE = 1,  /* deliver without a durable subscription */
+	BK_SUB_QUIET = 2, /* only create, seek or query it */
+	/*
+	 * The client supports our extensions, with these effects:
+	 *
+	 * - A window below 5 is honored, because the client acknowledges each
+	 *   message.
+	 * - If another client removes the subscription, this client gets a
+	 *   response with BK_HUB_NOT_SUBSCRIBED, transaction 0, the topic and
+	 *   the subscriber.
+	 * - A CLOSE for a topic that has moved is redirected, so that the
+	 *   client can report its position to the new owner. Apache's clients
+	 *   get success instead.
+	 */
 	BK_SUB_OURS = 4,
 	/* CLOSE: only stop delivery. The connection keeps the subscription. */
 	BK_SUB_PAUSE = 8,
 	/* SUBSCRIBE: this client was the consumer before a pause or reconnect. */
 	BK_SUB_RESUME = 16,
-	/* SUBSCRIBE: change nothing, and succeed if any subscription retains
-	 * every message of the topic. Needs only the right to publish; for a
-	 * client that may not subscribe, a keep rule also counts. */
+	/*
+	 * SUBSCRIBE: change nothing, and succeed if any subscription retains
+	 * every message of the topic. This needs only the permission to
+	 * publish. For a client that may not subscribe, a retention policy also
+	 * counts.
+	 */
 	BK_SUB_CHECK = 32,
 };
 
-/* What is asked of a hub beside Hedwig's operations; ours. It travels as a
- * PUBLISH without a message, which Java hubs answer with MALFORMED. */
+/*
+ * Admin and replication queries, an extension. A query is sent as a PUBLISH
+ * without a message, which Apache's hubs reject as malformed.
+ */
 enum bk_hub_ask {
 	BK_ASK_NONE,
-	/* Who owns which shard; with relay: as other regions reach them. */
+	/*
+	 * The shard owners. If relay is set, use the addresses for other
+	 * regions.
+	 */
 	BK_ASK_OWNERS,
 	BK_ASK_TOPIC,  /* one topic's state and subscriptions */
-	BK_ASK_TOPICS, /* topics of the shards of this hub, a page at a time */
-	BK_ASK_KEEP,   /* set a topic's keep rule */
-	BK_ASK_LOST,   /* hub to hub: a shard is mine since epoch */
-	/* Between hubs of different regions: region_wire.h. */
+	BK_ASK_TOPICS, /* one page of the topics that this hub owns */
+	BK_ASK_KEEP,   /* set a topic's retention policy */
+	BK_ASK_LOST,   /* the sending hub has owned shard since epoch */
+	/* Cross-region replication; see region_wire.h in hub-relay. */
 	BK_ASK_FOLLOW,
 	BK_ASK_INTEREST,
 	BK_ASK_CONFIRM,
-	BK_ASK_REGIONS, /* how the links of this hub to other regions are */
+	BK_ASK_REGIONS, /* the state of the links to other regions */
 };
 
-struct bk_hub_keep { /* 0: no rule; the strictest counts */
+struct bk_hub_keep { /* retention policy; the strictest nonzero limit applies */
 	int64_t age_ms, bytes, count;
 };
 
@@ -165,47 +202,61 @@ struct bk_hub_request {
 	enum bk_hub_op op;
 	uint64_t txn_id;
 	bool claim;            /* shouldClaim */
-	unsigned ntried;       /* entries of triedServers */
-	struct bk_bytes tried; /* the last of them */
+	unsigned ntried;       /* number of triedServers entries */
+	struct bk_bytes tried; /* the last triedServers entry */
 	struct bk_bytes topic;
-	struct bk_bytes subscriber; /* all but PUBLISH */
+	struct bk_bytes subscriber; /* for all operations but PUBLISH */
 
-	/* PUBLISH */
+	/* Fields for PUBLISH. */
 	struct bk_hub_message message;
-	uint64_t producer; /* ours: client id, also in SUBSCRIBE; 0: none */
-	uint64_t number;   /* ours: from 1, by producer and topic */
-	bool follows; /* ours: number - 1 has no answer yet. A hub that does
-	                    * not know that one answers DOWN: the order is kept
-	                    * when one of several in flight is refused. */
+	uint64_t producer; /* extension: client id, or 0; also in SUBSCRIBE */
+	uint64_t number;   /* extension: counts from 1 per producer and topic */
+	/*
+	 * Extension: the previous message (number - 1) is still unacknowledged.
+	 * A hub that has not seen it responds with BK_HUB_DOWN, which preserves
+	 * the order when one of several pipelined messages is rejected.
+	 */
+	bool follows;
 
-	/* SUBSCRIBE */
+	/* Fields for SUBSCRIBE. */
 	enum bk_hub_mode mode;
 	bool synchronous, force;
 	struct bk_hub_prefs prefs;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	unsigned sub_flags; /* and CLOSE */
+	unsigned sub_flags; /* BK_SUB_* flags; also in CLOSE */
 
-	uint64_t consumed; /* CONSUME: local component */
+	uint64_t consumed; /* CONSUME: the last message id consumed */
 
 	enum bk_hub_ask ask;
-	struct bk_hub_keep keep; /* ASK_KEEP */
+	struct bk_hub_keep keep; /* for BK_ASK_KEEP */
 	uint32_t
-	    shard; /* ASK_LOST, region_wire.h; ASK_TOPICS: where to go on */
-	uint64_t epoch;  /* ASK_LOST */
-	uint64_t cursor; /* ASK_TOPICS: 0, or next of the last page */
+	    /*
+	 * The shard in BK_ASK_LOST and replication queries, or the shard at
+	 * which BK_ASK_TOPICS continues.
+	 */
+	    shard;
+	uint64_t epoch;  /* for BK_ASK_LOST */
+	uint64_t cursor; /* BK_ASK_TOPICS: the previous page's next, or 0 */
 	struct bk_bytes
-	    relay; /* OWNERS, FOLLOW, INTEREST, CONFIRM: region_wire.h */
+	    /*
+	 * The encoded cross-region part of OWNERS, FOLLOW, INTEREST and
+	 * CONFIRM.
+	 */
+	    relay;
 };
 
 /*
- * Decode the payload of a frame. BK_OK: whole. BK_EBADREQ: whole, but the
- * sub-message of its operation is not there: to be answered MALFORMED. BK_EPROTO:
- * no request; the connection ends. Names out of bounds are BK_EBADREQ too.
+ * Decode the payload of a request frame. Return:
+ *
+ * - BK_OK for a valid request.
+ * - BK_EBADREQ if the sub-message for the operation is missing or a size limit
+ *   is exceeded. The hub responds with BK_HUB_MALFORMED.
+ * - BK_EPROTO if the data is not a request. The hub closes the connection.
  */
 enum bk_status bk_hub_request_decode(const uint8_t *payload, size_t len,
     struct bk_hub_request *r);
-/* Append one whole frame; 0, or -1 with errno ENOMEM or EMSGSIZE. */
+/* Append a complete frame. Return 0, or -1 with errno ENOMEM or EMSGSIZE. */
 int bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out);
 
 enum bk_hub_event { BK_HUB_NO_EVENT, BK_HUB_TOPIC_MOVED, BK_HUB_FORCED_CLOSED };
@@ -215,44 +266,53 @@ struct bk_hub_response {
 	uint64_t txn_id;
 	struct bk_bytes text; /* statusMsg */
 
-	/* A delivery. */
+	/* Fields for a delivery. */
 	bool has_message;
 	struct bk_hub_message message;
 	struct bk_bytes topic, subscriber; /* deliveries, events */
-	uint32_t delivery; /* ours: how often it came, from 1; 0: not there */
+	uint32_t delivery; /* extension: delivery attempt from 1; 0 if absent */
 
 	enum bk_hub_event event;
 
-	/* PUBLISH */
+	/* Fields for PUBLISH. */
 	bool has_id;
 	uint64_t id;
 	struct bk_bytes vector;
 
-	/* SUBSCRIBE; has_prefs: a subscribeResponse is there */
+	/*
+	 * Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
+	 * present.
+	 */
 	bool has_prefs;
 	struct bk_hub_prefs prefs;
-	uint64_t consumed, last; /* ours: where it is, where the topic is */
+	uint64_t consumed, last; /* extension: last id consumed and published */
 
-	struct bk_bytes answer; /* ours: to an ask, see below */
-	bool forbidden;         /* ours: the client may not do that */
+	struct bk_bytes answer; /* extension: encoded result of a query */
+	bool forbidden;         /* extension: permission denied */
 };
 enum bk_status bk_hub_response_decode(const uint8_t *payload, size_t len,
     struct bk_hub_response *r);
 int bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out);
 
-/* Append a delivery's frame around a Message that is encoded already; the
- * hottest path of a hub. */
+/*
+ * Append a delivery frame for a Message that is already encoded. This is the
+ * hub's hottest path.
+ */
 int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 
-/* Answers to asks: encoded messages of ours. */
+/* The results of queries, which are encoded in bk_hub_response.answer. */
 
-/* OWNERS. The shard of a topic is SipHash-2-4 of its name under key, as a
- * big-endian number, modulo nshards (at most 65535). owners is nshards numbers,
- * u16 big-endian, each the index of a hub in hubs, or 0xffff: nobody now. hubs is
- * a list of addresses ("tcp://HOST:PORT", "unix:PATH"), each ended by a newline.
- * self is 1 + the index of the hub that answers, so that a client need not connect
- * to it by another of its addresses; 0: not told. */
+/*
+ * The result of BK_ASK_OWNERS.
+ *
+ * The shard of a topic is the SipHash-2-4 of its name under key, as a
+ * big-endian number, modulo nshards (at most 65535). hubs lists addresses
+ * ("tcp://HOST:PORT" or "unix:PATH"), each ending in a newline. owners has one
+ * big-endian u16 per shard: an index into hubs, or 0xffff if it has no owner.
+ * self is 1 plus the index of the responding hub, or 0 if unknown; it saves the
+ * client a second connection to that hub under another address.
+ */
 struct bk_hub_owners {
 	struct bk_bytes region;
 	struct bk_bytes key; /* 16 bytes */
@@ -265,10 +325,12 @@ int bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out);
 enum bk_status bk_hub_owners_decode(struct bk_bytes answer,
     struct bk_hub_owners *o);
 
-/* TOPIC. subs holds one encoded bk_hub_sub_state behind the other. */
+/*
+ * The result of BK_ASK_TOPIC. subs is a sequence of encoded bk_hub_sub_state.
+ */
 struct bk_hub_topic_state {
 	uint32_t shard;
-	uint64_t first, last; /* oldest message kept; last id given */
+	uint64_t first, last; /* oldest retained id; last assigned id */
 	struct bk_hub_keep keep;
 	struct bk_bytes subs;
 };
@@ -285,10 +347,12 @@ enum bk_status bk_hub_topic_state_decode(struct bk_bytes answer,
 int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
-/* TOPICS. names holds each with a u16 length before it; next: where to go on,
- * 0 behind the last page. */
+/*
+ * The result of BK_ASK_TOPICS. Each name in names is preceded by a u16 length.
+ * next is the cursor for the following page, or 0 after the last page.
+ */
 struct bk_hub_topics_page {
-	uint32_t shard; /* to go on with cursor next in */
+	uint32_t shard; /* the shard to query with the cursor next */
 	uint64_t next;
 	struct bk_bytes names;
 };

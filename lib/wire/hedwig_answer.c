@@ -1,10 +1,13 @@
-/* hedwig_answer.c - answers to our own asks: owners, topics, one topic. */
+/*
+ * hedwig_answer.c - encode and decode the results of hub queries: shard owners,
+ * the state of a topic, and pages of topic names.
+ */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
 
 #include <string.h>
 
-#define OWNER_SIZE 2 /* bytes of a number in owners */
+#define OWNER_SIZE 2 /* bytes per shard in the owners table */
 #define KEY_SIZE 16
 
 int

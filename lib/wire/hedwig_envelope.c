@@ -1,7 +1,7 @@
 /*
- * hedwig_envelope.c - a handshake in a field of ours. The request is a PUBLISH
- * without a message, which hubs that do not know the field answer with
- * MALFORMED.
+ * hedwig_envelope.c - carry the encryption handshake in extension fields of the
+ * hub protocol. The request is a PUBLISH without a message, which a hub without
+ * encryption support rejects as malformed.
  */
 #include "wire/envelope.h"
 #include "wire/hedwig_codec.h"
@@ -11,7 +11,7 @@
 
 #define TEXT "only encrypted connections of known peers are served here"
 
-/* As in other requests that are about no topic. */
+/* The placeholder topic for requests that concern no topic. */
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static int
@@ -30,7 +30,10 @@ ask(struct bk_bytes message, struct bk_buf *out)
 	return (bk_hub_frame_end(out, payload, p));
 }
 
-/* The bytes field of that number. */
+/*
+ * Find a bytes field by number. Return false if absent or the frame is
+ * malformed.
+ */
 static bool
 find(struct bk_bytes frame, uint32_t number, struct bk_bytes *message)
 {

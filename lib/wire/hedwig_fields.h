@@ -1,11 +1,11 @@
 /*
- * hedwig_fields.h - field numbers of the hubs' messages (spec/hedwig.md 1.4),
- * and below them ours, which Apache's peers pass over.
+ * hedwig_fields.h - the protobuf field numbers of the hub protocol. Numbers
+ * from 1000 on are extensions, which Apache's peers ignore.
  */
 #ifndef BK_HEDWIG_FIELDS_H
 #define BK_HEDWIG_FIELDS_H
 
-#define BK_HUB_VERSION 1 /* protocolVersion; there is no other */
+#define BK_HUB_VERSION 1 /* the only protocolVersion */
 
 enum { /* PubSubRequest */
 	F_REQ_VERSION = 1,
@@ -14,7 +14,7 @@ enum { /* PubSubRequest */
 	F_REQ_TXN = 4,
 	F_REQ_CLAIM = 5,
 	F_REQ_TOPIC = 6,
-	/* The part of each operation. */
+	/* The sub-message for each operation. */
 	F_REQ_PUBLISH = 52,
 	F_REQ_SUBSCRIBE = 53,
 	F_REQ_CONSUME = 54,
@@ -22,7 +22,7 @@ enum { /* PubSubRequest */
 	F_REQ_STOP_DELIVERY = 56,
 	F_REQ_START_DELIVERY = 57,
 	F_REQ_CLOSE = 58,
-	/* Ours. */
+	/* Extension fields. */
 	F_REQ_PRODUCER = 1000, /* varint */
 	F_REQ_NUMBER = 1001,
 	F_REQ_ASK = 1002, /* enum bk_hub_ask */
@@ -36,7 +36,7 @@ enum { /* PubSubRequest */
 	F_REQ_EPOCH = 1010,
 	F_REQ_CURSOR = 1011,
 	F_REQ_FOLLOWS = 1012,
-	F_REQ_CHANNEL = 1099, /* bytes: envelope.h */
+	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
 	F_REQ_RELAY = 1013,   /* bytes */
 };
 
@@ -44,7 +44,7 @@ enum { /* PublishRequest */
 	F_PUBLISH_MESSAGE = 2,
 };
 
-enum { /* SubscribeRequest; the others have the subscriber in 2 as well */
+enum { /* SubscribeRequest; F_PART_SUBSCRIBER is also in other requests */
 	F_PART_SUBSCRIBER = 2,
 	F_SUBSCRIBE_MODE = 3,
 	F_SUBSCRIBE_SYNCHRONOUS = 4,
@@ -66,13 +66,13 @@ enum { /* PubSubResponse */
 	F_RES_TOPIC = 6,
 	F_RES_SUBSCRIBER = 7,
 	F_RES_BODY = 8,
-	/* Ours. */
+	/* Extension fields. */
 	F_RES_DELIVERY = 1000, /* varint */
 	F_RES_CONSUMED = 1001,
 	F_RES_LAST = 1002,
 	F_RES_ANSWER = 1003, /* bytes */
 	F_RES_FORBIDDEN = 1098,
-	F_RES_CHANNEL = 1099, /* bytes: envelope.h */
+	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };
 
 enum { /* ResponseBody, and the one field of each of its parts */
@@ -89,7 +89,7 @@ enum { /* Message */
 	F_MSG_REGION = 2,
 	F_MSG_ID = 3,
 	F_MSG_HEADER = 4,
-	F_MSG_TIME = 1000, /* ours: varint, ms since 1970 */
+	F_MSG_TIME = 1000, /* extension: varint, Unix time in ms */
 };
 
 enum { /* MessageSeqId, RegionSpecificSeqId */
@@ -102,7 +102,7 @@ enum { /* MessageSeqId, RegionSpecificSeqId */
 enum { /* MessageHeader, Map, Map.Entry */
 	F_HEADER_PROPERTIES = 1,
 	F_HEADER_TYPE = 2,
-	F_HEADER_SEALED = 1000, /* ours: varint, 1 */
+	F_HEADER_SEALED = 1000, /* extension: varint, 1 if encrypted */
 	F_MAP_ENTRY = 1,
 	F_ENTRY_KEY = 1,
 	F_ENTRY_VALUE = 2,
@@ -115,9 +115,9 @@ enum { /* SubscriptionPreferences */
 	F_PREFS_WINDOW = 4,
 };
 
-/* Answers to our asks. */
+/* The messages below carry the results of queries. */
 
-enum { /* OWNERS */
+enum { /* result of BK_ASK_OWNERS */
 	F_OWNERS_REGION = 1,
 	F_OWNERS_KEY = 2,
 	F_OWNERS_NSHARDS = 3,
@@ -127,7 +127,7 @@ enum { /* OWNERS */
 	F_OWNERS_SELF = 7,
 };
 
-enum { /* TOPIC */
+enum { /* result of BK_ASK_TOPIC */
 	F_TOPIC_SHARD = 1,
 	F_TOPIC_FIRST = 2,
 	F_TOPIC_LAST = 3,
@@ -145,13 +145,13 @@ enum { /* one subscription of F_TOPIC_SUBS */
 	F_SUB_PREFS = 4,
 };
 
-enum { /* TOPICS */
+enum { /* result of BK_ASK_TOPICS */
 	F_PAGE_SHARD = 1,
 	F_PAGE_NEXT = 2,
 	F_PAGE_NAMES = 3,
 };
 
-enum { /* struct bk_relay */
+enum { /* a cross-region replication message */
 	F_RELAY_REGION = 1,
 	F_RELAY_INSTANCE = 2,
 	F_RELAY_KEY = 3,
@@ -167,14 +167,14 @@ enum { /* struct bk_relay */
 	F_RELAY_OWNER = 13,
 };
 
-enum { /* F_RELAY_ITEM */
+enum { /* the content of one F_RELAY_ITEM field */
 	F_ITEM_TOPIC = 1,
 	F_ITEM_MESSAGE = 2,
 	F_ITEM_LAST = 3,
 	F_ITEM_GONE = 4,
 };
 
-enum { /* REGIONS, one field of these for each */
+enum { /* result of BK_ASK_REGIONS: one F_REGIONS_ONE field per region */
 	F_REGIONS_ONE = 1,
 	F_REGION_NAME = 1,
 	F_REGION_STATE = 2,

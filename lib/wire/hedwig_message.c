@@ -1,11 +1,12 @@
-/* hedwig_message.c - messages of topics: body, id, header, properties. */
+/*
+ * hedwig_message.c - encode and decode Hedwig messages, with their ids, headers
+ * and properties.
+ */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
 
 #include <errno.h>
 #include <string.h>
-
-/* Ids. */
 
 static bool
 remote_sound(struct bk_bytes bytes)
@@ -23,8 +24,10 @@ remote_sound(struct bk_bytes bytes)
 	return (bk_cursor_done(&c) && region && id);
 }
 
-/* Remote components stand in one row; of several rows, which nobody writes, the
- * last counts. */
+/*
+ * The vector is one slice over adjacent remoteComponents fields. If other
+ * fields separate them, which no known peer does, only the last run is used.
+ */
 bool
 bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id, struct bk_bytes *vector)
 {
@@ -80,8 +83,6 @@ bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region, uint64_t id)
 	bk_buf_commit(vector, (size_t)(p - start));
 	return (0);
 }
-
-/* Maps and headers. */
 
 static bool
 entry_decode(struct bk_bytes bytes, struct bk_bytes *key,
@@ -212,8 +213,6 @@ bk_hub_header_sealed(struct bk_bytes header)
 	}
 	return (false);
 }
-
-/* Messages. */
 
 size_t
 bk_hub_message_room(const struct bk_hub_message *m)

@@ -1,4 +1,4 @@
-/* hedwig_prefs.c - what a subscriber asked for its subscription. */
+/* hedwig_prefs.c - subscription preferences and the message filter. */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
 
@@ -69,7 +69,9 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-/* The first entry of a key counts, as in Java. */
+/*
+ * Test a property's value. As in Apache's code, the first duplicate key wins.
+ */
 static bool
 has(struct bk_bytes properties, struct bk_bytes key, struct bk_bytes value)
 {

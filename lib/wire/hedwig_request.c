@@ -1,4 +1,4 @@
-/* hedwig_request.c - requests to hubs taken apart, in one pass. */
+/* hedwig_request.c - decode requests to a hub. */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
 
@@ -6,7 +6,7 @@
 
 #define PARTS (F_REQ_CLOSE - F_REQ_PUBLISH + 1)
 
-/* What the outer message holds. */
+/* Fields of the outer PubSubRequest that are checked after it has been read. */
 struct outer {
 	bool has_version, has_type, has_txn;
 	uint64_t ask;
@@ -124,7 +124,10 @@ publish_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (BK_OK);
 }
 
-/* Clients of 4.1 say the bound in a field of its own; later ones in both. */
+/*
+ * Hedwig 4.1 clients send the message bound in a separate field. Later clients
+ * also send it in the preferences, which take precedence.
+ */
 static enum bk_status
 subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 {
@@ -162,7 +165,7 @@ subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-/* CONSUME, and those that hold nothing but the subscriber. */
+/* Decode CONSUME, or a sub-message that holds only the subscriber id. */
 static enum bk_status
 subscriber_decode(struct bk_bytes part, struct bk_hub_request *r)
 {

@@ -1,14 +1,16 @@
 /*
- * hedwig_request_put.c - requests to hubs put together, with the fields and in
- * the order of Apache's clients.
+ * hedwig_request_put.c - encode requests to a hub, with the same fields and
+ * field order as Apache's clients.
  */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
 
 #include <errno.h>
 
-/* Stands for the topic in an ask that has none: a Java hub that is asked looks
- * for the owner before anything else, and an empty name would end it. */
+/*
+ * The placeholder for a query that has no topic. Apache's hub looks up the
+ * topic's owner before anything else, and an empty name would make it exit.
+ */
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static uint8_t *
@@ -99,7 +101,10 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	return (p);
 }
 
-/* Java's clients say whether they claim wherever a hub might take a topic. */
+/*
+ * Apache's clients send shouldClaim in requests that can assign a topic to a
+ * hub.
+ */
 static bool
 says_claim(enum bk_hub_op op)
 {

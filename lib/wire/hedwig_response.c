@@ -1,6 +1,6 @@
 /*
- * hedwig_response.c - what hubs send: answers, deliveries, events; and the
- * codes of answers.
+ * hedwig_response.c - encode and decode the responses, deliveries and events
+ * that a hub sends.
  */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
@@ -8,10 +8,13 @@
 #include <errno.h>
 #include <string.h>
 
-/* protocolVersion 1, statusCode SUCCESS, txnId 0: the head of a delivery. */
+/*
+ * The fixed start of a delivery: protocolVersion 1, statusCode SUCCESS, txnId
+ * 0.
+ */
 static const uint8_t delivery_head[] = {0x08, 1, 0x10, 0, 0x18, 0};
 
-/* Whether a number is one of the enum StatusCode of Hedwig's schema. */
+/* Return whether code is a value of Hedwig's StatusCode enum. */
 static bool
 is_known(uint64_t code)
 {
@@ -20,9 +23,10 @@ is_known(uint64_t code)
 	    code == 600 || code == 700);
 }
 
-/* Taking apart. */
-
-/* The one field of a part of the body. */
+/*
+ * Find the only relevant field of a ResponseBody sub-message. found->number is
+ * 0 if it is absent. Return false if the sub-message is malformed.
+ */
 static bool
 only_field(struct bk_bytes part, uint32_t number, int wire,
     struct bk_pb_field *found)
@@ -145,8 +149,6 @@ bk_hub_response_decode(const uint8_t *payload, size_t len,
 		return (BK_EPROTO);
 	return (BK_OK);
 }
-
-/* Putting together. */
 
 static uint8_t *
 body_write(const struct bk_hub_response *r, uint8_t *p)

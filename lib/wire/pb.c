@@ -1,9 +1,9 @@
-/* pb.c - protobuf fields in place. */
+/* pb.c - read and write protobuf fields without allocating. */
 #include "wire/pb.h"
 
 #include <string.h>
 
-/* Most are of one byte. */
+/* Read a varint, with a fast path for the common one-byte case. */
 static inline uint64_t
 varint(struct bk_cursor *c)
 {
@@ -12,7 +12,7 @@ varint(struct bk_cursor *c)
 	return (bk_cursor_varint(c));
 }
 
-/* The length of a field that is no varint; SIZE_MAX: no such wire type. */
+/* Return the length of a non-varint field, or SIZE_MAX for a bad wire type. */
 static inline uint64_t
 length(struct bk_cursor *c, int wire)
 {

@@ -1,8 +1,10 @@
 /*
- * pb.h - the protobuf encoding, as little of it as hot frames need: walking
- * over the fields of a message in place, without allocation, and putting
- * fields. Decoders built on it are strict where generated code is lenient
- * (unknown values of required enums, wrong sizes) and never copy a body.
+ * pb.h - a minimal protobuf reader and writer for performance-critical frames.
+ *
+ * The reader iterates over the fields of a message in place, without copying or
+ * allocating. The writer encodes into space that the caller has reserved.
+ * Unlike generated code, decoders built on it can reject unknown values of
+ * required enums and fields of the wrong size.
  */
 #ifndef BK_PB_H
 #define BK_PB_H
@@ -26,8 +28,10 @@ struct bk_pb_field {
 	struct bk_bytes bytes; /* wire types 1, 2, 5 */
 };
 
-/* The next field; false at the end or at malformed bytes (groups and field
- * number 0 included): then bk_cursor_done() tells which. */
+/*
+ * Read the next field. Return false at the end or on malformed data, which
+ * includes groups and field number 0. bk_cursor_done() distinguishes the two.
+ */
 bool bk_pb_next(struct bk_cursor *c, struct bk_pb_field *f);
 
 /* Whether f is the field with this number and wire type. */
@@ -37,23 +41,23 @@ bk_pb_is(const struct bk_pb_field *f, uint32_t number, int wire)
 	return (f->number == number && f->wire == wire);
 }
 
-/* Put a field at p, which has room for 20 bytes; its size. */
+/* Write a varint field at p, which needs 20 bytes, and return its size. */
 size_t bk_pb_put_varint(uint8_t *p, uint32_t number, uint64_t v);
-/* Put tag and length of a bytes field, not the bytes; its size. */
+/* Write only the tag and length of a bytes field, and return their size. */
 size_t bk_pb_put_head(uint8_t *p, uint32_t number, size_t len);
-/* Put a whole bytes field; its size. */
+/* Write a complete bytes field, and return its size. */
 size_t bk_pb_put_bytes(uint8_t *p, uint32_t number, struct bk_bytes bytes);
 
 /*
- * A message inside another, put without knowing its length before: begin() at
- * the place of its field returns where its own fields go, end() takes the end
- * of those and returns the end of it all. expect is a guess of the length; when
- * its varint has another size than the true one's, the content is moved. Room
- * for 20 bytes beside the content is enough.
+ * Write a nested message whose length is not yet known. bk_pb_begin() starts
+ * the field at p and returns where to write the content. bk_pb_end() takes the
+ * end of the content, fills in the length and returns the end of the field.
+ * expect is an estimate of the length; if its varint has the wrong size, the
+ * content is moved. Reserve 20 bytes in addition to the content.
  */
 struct bk_pb_part {
 	uint8_t *content;
-	size_t room; /* of the length, before content */
+	size_t room; /* bytes reserved for the length */
 };
 uint8_t *bk_pb_begin(struct bk_pb_part *part, uint8_t *p, uint32_t number,
     size_t expect);

@@ -1,8 +1,9 @@
 /*
- * v2.c - protocol v2: fixed big-endian fields (bookie-protocol.md 2).
+ * v2.c - bookie protocol v2, which has fixed-size big-endian fields.
  *
- * The first four bytes are version, opcode and flags; version 0 means that the
- * whole word is the opcode. Answers repeat version and opcode, flags 0.
+ * The first four bytes hold the version, opcode and flags. In version 0, all
+ * four bytes are the opcode. A response echoes the version and opcode with
+ * flags 0.
  */
 #include "wire/bookie_codec.h"
 #include "wire/pb.h"
@@ -16,8 +17,8 @@ enum { OP_ADD = 1, OP_READ = 2, OP_AUTH = 3, OP_BATCH_READ = 7 };
 enum { FLAG_FENCE = 1, FLAG_RECOVERY = 2, FLAG_HIGH_PRIORITY = 4 };
 
 #define VERSION_MAX 2
-#define ADD_BODY_MIN 16  /* ledger and entry id; less ends the connection */
-#define RESPONSE_HEAD 24 /* word, code, ledger id, entry id */
+#define ADD_BODY_MIN 16  /* an entry starts with its ledger and entry ids */
+#define RESPONSE_HEAD 24 /* header word, status, ledger id, entry id */
 
 static const struct {
 	int32_t code;
@@ -33,7 +34,7 @@ static const struct {
     {104, BK_EFENCED},
     {105, BK_EREADONLY},
     {106, BK_ETOOMANY},
-    /* Received only: v2 clients drop the connection on it (trap 5). */
+    /* Never sent, because Apache's v2 clients disconnect on this code. */
     {107, BK_EUNKNOWNSTATE},
 };
 
@@ -104,7 +105,7 @@ opcode_of(enum bk_op op)
 	}
 }
 
-/* Version, opcode and flags; -1 for an opcode without a v2 message. */
+/* Split the header word. Return -1 if v2 has no message for the opcode. */
 static int
 decode_word(uint32_t word, uint8_t *version, enum bk_op *op, int32_t *raw_op,
     unsigned *flags)
@@ -165,7 +166,7 @@ decode_add(struct bk_cursor *c, struct bk_request *req)
 	req->entry_id = (int64_t)bk_be64_get(req->body.data + 8);
 }
 
-/* READ and BATCH_READ: a fencing one of version 2 ends with the key. */
+/* Decode READ or BATCH_READ. In version 2, a fencing read ends with the key. */
 static void
 decode_read(struct bk_cursor *c, struct bk_request *req)
 {
@@ -233,7 +234,7 @@ bk_v2_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	resp->entry_id = (int64_t)bk_cursor_u64(&c);
 	if (resp->op == BK_OP_BATCH_READ)
 		resp->txn_id = bk_cursor_u64(&c);
-	/* What stands behind an error is ignored, as Java does. */
+	/* Like Apache's client, ignore any data after an error status. */
 	if (resp->status != BK_OK) {
 		(void)bk_cursor_bytes(&c, bk_cursor_left(&c));
 	} else if (resp->op != BK_OP_ADD) {
@@ -352,8 +353,7 @@ bk_v2_response_encode(const struct bk_response *resp, bool body_last,
 		errno = EINVAL;
 		return (-1);
 	}
-	/* The answer of a server without authentication is always version 2
-	 * (2.1). */
+	/* Like Apache's bookie without authentication, respond in version 2. */
 	if (resp->op == BK_OP_AUTH)
 		return (encode_auth(encode_word(2, opcode, 0),
 		    resp->auth_plugin, resp->auth_payload, out));

@@ -1,10 +1,9 @@
 /*
- * v3.c - the frame of protocol v3: header, status, the one inner message.
+ * v3.c - the framing of bookie protocol v3: header, status and one sub-message.
  *
- * Written out by hand rather than with generated code: messages are taken
- * apart in place, no body is copied, nothing is allocated, and values outside
- * a required enum are refused as the Java peers do. bookie.proto and its
- * generated code check it in the tests.
+ * The codec is hand-written so that it decodes in place, without copying or
+ * allocating, and rejects unknown values of required enums as Apache's peers
+ * do. The tests check it against frames captured from Apache's peers.
  */
 #include "wire/v3.h"
 
@@ -209,7 +208,7 @@ bk_v3_put_body(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v)
 	m->body_field = number;
 }
 
-/* The outer header and status as bytes; their size. */
+/* Write the header and status fields at p, and return their size. */
 static size_t
 put_envelope(const struct bk_v3_frame *f, uint8_t *p)
 {

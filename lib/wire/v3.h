@@ -1,6 +1,6 @@
 /*
- * v3.h - numbers of protocol v3 (bookie-protocol.md 3) and the parts its two
- * codecs share. Not for use outside this folder.
+ * v3.h - the constants of bookie protocol v3, and the framing that its request
+ * and response codecs share. Private to lib/wire.
  */
 #ifndef BK_WIRE_V3_H
 #define BK_WIRE_V3_H
@@ -38,8 +38,11 @@ enum {
 	BK_V3_F_LAST_MESSAGE = 108
 };
 
-/* The operation of a number and the field its message stands in; -1 for an
- * operation that has no message. */
+/*
+ * Convert between our operations and statuses and their v3 numbers.
+ * bk_v3_op_field() returns the field number of an operation's sub-message, or
+ * -1 if it has none.
+ */
 int bk_v3_op_field(enum bk_op op);
 enum bk_op bk_v3_op_of(int32_t operation);
 int32_t bk_v3_operation(enum bk_op op);
@@ -47,20 +50,24 @@ int32_t bk_v3_operation(enum bk_op op);
 int bk_v3_status_of(uint64_t code, enum bk_status *status);
 uint32_t bk_v3_code_of(enum bk_status status);
 
-/* BKPacketHeader. */
+/* A decoded BKPacketHeader. */
 struct bk_v3_header {
 	int32_t version;
 	int32_t operation;
 	uint64_t txn_id;
 	uint32_t priority;
 };
-/* BK_OK, or BK_EPROTO: a required field is missing or has a value its enum
- * does not know. */
+/*
+ * Decode a header. Return BK_OK, or BK_EPROTO if a required field is missing or
+ * has an unknown enum value.
+ */
 enum bk_status bk_v3_header_decode(struct bk_bytes bytes,
     struct bk_v3_header *h);
 
-/* The outer message: header, status if any, and the inner message of each
- * field; BK_EPROTO when malformed or without header. */
+/*
+ * The outer Request or Response: its header, optional status and sub-messages.
+ * The decoder returns BK_EPROTO if it is malformed or has no header.
+ */
 struct bk_v3_envelope {
 	struct bk_bytes header;
 	struct bk_bytes
@@ -70,15 +77,18 @@ struct bk_v3_envelope {
 };
 enum bk_status bk_v3_envelope_decode(const uint8_t *p, size_t len,
     struct bk_v3_envelope *e);
-/* The inner message of an operation; data NULL if it is not there. False for an
- * operation that has none. */
+/*
+ * Get the sub-message for op, whose data is NULL if it is absent. Return false
+ * if the protocol defines no sub-message for op.
+ */
 bool bk_v3_envelope_message(const struct bk_v3_envelope *e, enum bk_op op,
     struct bk_bytes *message);
 
 /*
- * A message while it is put together: what stands before the body, the body
- * where it lies, what stands behind it. Small parts are bounded: keys and
- * packets above BK_V3_SMALL bytes do not fit and fail with EINVAL.
+ * A sub-message being encoded: the fields before the body, a reference to the
+ * body, and the fields after it. The other fields are copied into fixed
+ * buffers, so a key or LAC packet larger than about BK_V3_SMALL bytes fails
+ * with EINVAL.
  */
 #define BK_V3_SMALL 512
 struct bk_v3_parts {
@@ -95,9 +105,12 @@ void bk_v3_put_int(struct bk_v3_parts *m, uint32_t number, int64_t v);
 void bk_v3_put_bytes(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 void bk_v3_put_body(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 
-/* Append the frame: header (raw if given, else built), status if status_code
- * is not negative, the message in its field (0: none). With body_last what
- * stands behind the body moves before it and the body itself is left out. */
+/*
+ * The outer fields for bk_v3_frame_put(), which appends a frame. It uses
+ * raw_header if that is set, and otherwise builds a header. A negative
+ * status_code omits the status, and field 0 omits the sub-message. With
+ * body_last, all other fields precede the body, which the caller sends.
+ */
 struct bk_v3_frame {
 	struct bk_bytes raw_header;
 	int32_t operation;

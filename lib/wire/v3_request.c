@@ -1,10 +1,10 @@
-/* v3_request.c - requests of protocol v3, one function per message. */
+/* v3_request.c - encode and decode the requests of bookie protocol v3. */
 #include "wire/bookie_codec.h"
 #include "wire/v3.h"
 
 #include <string.h>
 
-/* Which required fields were seen, as bits by field number. */
+/* The bit for a field number in a mask of the fields seen so far. */
 #define SEEN(number) (1u << (number))
 
 static enum bk_status
@@ -88,7 +88,7 @@ decode_add(struct bk_bytes bytes, struct bk_request *req)
 			if (f.varint == BK_V3_FLAG_RECOVERY)
 				req->flags |= BK_REQ_RECOVERY;
 		} else if (f.number < 8) {
-			seen &= ~SEEN(f.number); /* another wire type */
+			seen &= ~SEEN(f.number); /* wrong wire type */
 		}
 	}
 	return (finish(&c, seen, SEEN(1) | SEEN(2) | SEEN(3) | SEEN(4)));
@@ -120,7 +120,10 @@ decode_write_lac(struct bk_bytes bytes, struct bk_request *req)
 	return (finish(&c, seen, SEEN(1) | SEEN(2) | SEEN(3) | SEEN(4)));
 }
 
-/* FORCE, READ_LAC, LIST: a ledger id; BOOKIE_INFO: an optional bit set. */
+/*
+ * Decode a message with one integer field: the ledger id of FORCE, READ_LAC or
+ * LIST, or the optional bit mask of BOOKIE_INFO.
+ */
 static enum bk_status
 decode_number(struct bk_bytes bytes, bool required, int64_t *number)
 {
@@ -269,7 +272,7 @@ bk_v3_request_encode(const struct bk_request *req, struct bk_buf *out)
 	struct bk_v3_frame f = {
 	    .operation = bk_v3_operation(req->op),
 	    .txn_id = req->txn_id,
-	    /* What Java sends for high priority (2.3). */
+	    /* Apache's client sends 100 for high priority. */
 	    .priority = (req->flags & BK_REQ_HIGH_PRIORITY) != 0 ? 100 : 0,
 	    .status_code = -1,
 	    .field = field > 0 ? (uint32_t)field : 0,

@@ -1,11 +1,13 @@
-/* v3_response.c - answers of protocol v3, one function per direction. */
+/* v3_response.c - encode and decode the responses of bookie protocol v3. */
 #include "wire/bookie_codec.h"
 #include "wire/v3.h"
 
 #include <string.h>
 
-/* Optional fields by operation; the rest are the same everywhere: 1 status,
- * 2 ledger id, 3 entry id. */
+/*
+ * Decode a field that depends on the operation. The caller handles the common
+ * fields: 1 (status), 2 (ledger id) and 3 (entry id).
+ */
 static void
 decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 {
@@ -43,7 +45,7 @@ decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 	}
 }
 
-/* The inner message; *status is its own status if it has one. */
+/* Decode the sub-message, and store its own status, if any, in *status. */
 static enum bk_status
 decode_message(struct bk_bytes bytes, struct bk_response *resp,
     enum bk_status *status)
@@ -95,8 +97,10 @@ bk_v3_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	resp->txn_id = h.txn_id;
 	if (!bk_v3_envelope_message(&e, resp->op, &message))
 		return (BK_OK);
-	/* An error without its message is fine; success without one is an
-	 * empty answer that fails the digest check (3.4). */
+	/*
+	 * An error needs no sub-message. A success without one decodes as an
+	 * empty response, which then fails the digest check.
+	 */
 	if (message.data == NULL)
 		return (BK_OK);
 	if (decode_message(message, resp, &inner) != BK_OK)
@@ -156,9 +160,11 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_body(m, 3, resp->body);
 }
 
-/* AUTH, START_TLS refused and operations without a message repeat the
- * request's header whole (3.4); the others build theirs. START_TLS refused
- * has no inner message (6.4). */
+/*
+ * Responses to AUTH and to operations without a sub-message echo the request's
+ * header unchanged; the others get a new header. A rejected START_TLS has no
+ * sub-message.
+ */
 int
 bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out)

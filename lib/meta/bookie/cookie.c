@@ -1,6 +1,6 @@
 /*
- * cookie.c - the cookie that ties a bookie to its directories and its cluster
- * (spec/metadata.md 5.5, 5.6): its text, its comparison, its node.
+ * cookie.c - encode, compare and store cookies. A cookie ties a bookie to its
+ * directories and its cluster.
  */
 #include "meta/bookie/registry.h"
 #include "meta/codec/textproto.h"
@@ -53,7 +53,7 @@ bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out)
 	return (-1);
 }
 
-/* A text of our own; a NUL inside has no place in it. */
+/* Copy bytes into a new string. Return BK_EBADMETA if they contain a NUL. */
 static enum bk_status
 copy_text(const void *data, size_t len, char **copy)
 {
@@ -63,7 +63,7 @@ copy_text(const void *data, size_t len, char **copy)
 	return (*copy != NULL ? BK_OK : BK_ENOMEM);
 }
 
-/* Take a line off the front of a text; without a newline it is the last. */
+/* Remove the first line from text and return it. Its newline is optional. */
 static struct bk_bytes
 take_line(struct bk_bytes *text)
 {
@@ -194,8 +194,6 @@ bk_cookie_matches(const struct bk_cookie *stored, const struct bk_cookie *ours,
 	return (*why == NULL);
 }
 
-/* Nodes. */
-
 void
 bk_cookie_list(const struct bk_tree *tree, bk_meta_cb *cb, void *arg)
 {
@@ -237,7 +235,7 @@ bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
 
 struct cookie_call {
 	struct bk_tree_call call;
-	bool lost; /* a try whose outcome is unknown */
+	bool lost; /* the response to an earlier attempt was lost */
 	char path[BK_PATH_MAX + 1];
 	size_t len;
 	uint8_t text[];
@@ -245,7 +243,10 @@ struct cookie_call {
 
 static bk_step_fn create;
 
-/* There is one, and a try of ours was lost: it is ours if it says the same. */
+/*
+ * The cookie exists after a lost response. If its text is the one that was
+ * sent, the earlier attempt created it.
+ */
 static void
 on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -1,23 +1,22 @@
 /*
- * order.h - orders to a bookie on another machine, as nodes under our own root
- * (design/bookie.md 5). Who may give them is the store's access control.
+ * order.h - admin commands and admin flags, sent to a bookie through the
+ * metadata store. The store's access control decides who may send them.
+ *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
+ *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command; ephemeral, owned by its sender
+ *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
+ *   ROOT-bk/orders/BOOKIE/retire      flag: read-only permanently
  *
- *   ROOT-bk/orders/BOOKIE             made by the bookie: it takes orders
- *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  ephemeral, of the one who gives it: an
- *                                     order to be done once (below)
- *   ROOT-bk/orders/BOOKIE/read-only   a standing order: take no new entries
- *   ROOT-bk/orders/BOOKIE/retire      a standing order: the same, for good
+ * A command is text: the line "bkorder 1", then "key value" lines for verb,
+ * arg, state (given, taken or done), status and text. The bookie sets the state
+ * to taken when it starts, may update the text to report progress, and sets
+ * done together with its response. The sender then deletes the node. If the
+ * sender dies, the node disappears with its session.
  *
- * A single order is text, one "key value" line each, first line "bkorder 1",
- * then verb, arg, state (given, taken, done), status and text. The bookie sets
- * taken when it begins, and may say how far it is; then done with its answer,
- * and the giver removes the node. An order whose giver has died is gone with
- * its session. A bookie that is restarted begins anew what is not done, and a
- * lost answer of the store may give an order twice: orders must be such that
- * twice is as good as once.
+ * Commands must be idempotent. A restarted bookie runs unfinished commands
+ * again, and a lost response from the store can duplicate a command.
  *
- * Standing orders need no answer: the bookie's registration shows the effect.
- * They hold until they are taken back, also over restarts.
+ * A flag has no response, because the bookie's registration shows its effect.
+ * It stays set across restarts until it is cleared.
  */
 #ifndef BK_ORDER_H
 #define BK_ORDER_H
@@ -39,74 +38,92 @@ struct bk_order {
 	char verb[BK_ORDER_VERB_MAX + 1];
 	char arg[BK_ORDER_ARG_MAX + 1];
 	enum bk_order_state state;
-	enum bk_status status;            /* when DONE */
-	char text[BK_ORDER_TEXT_MAX + 1]; /* of the bookie; one line */
+	enum bk_status status;            /* valid in state DONE */
+	char text[BK_ORDER_TEXT_MAX + 1]; /* progress or response; one line */
 };
 
-/* Appended; 0, or -1 with errno ENOMEM. Control characters become blanks. */
+/*
+ * Append the encoded command to out, with control characters replaced by
+ * spaces. Return 0, or -1 with errno set to ENOMEM.
+ */
 int bk_order_encode(const struct bk_order *o, struct bk_buf *out);
-/* BK_OK, or EBADMETA. */
+/* Decode a command. Return BK_OK or BK_EBADMETA. */
 enum bk_status bk_order_decode(struct bk_bytes data, struct bk_order *o);
 
-/* Giving. */
+/* Functions for the sender. */
 
-/* The bookie's word: its status, and a text that dies with the call. */
+/*
+ * Receives a bookie's status and text. The text is valid only during the call.
+ */
 typedef void bk_order_cb(void *arg, enum bk_status status, const char *text);
 
 /*
- * Give an order. progress (may be NULL) is told BK_OK with each new text while
- * it is being done. cb is called once: with the bookie's answer; or ENONODE,
- * the bookie takes no orders (a Java one); ETIMEOUT, not taken within
- * take_limit ns; EUNREACHABLE, it is no longer registered; or why the store
- * failed. Everything is copied.
+ * Send a command to a bookie. All arguments are copied. progress, which may be
+ * NULL, is called with BK_OK for each new progress text. cb is called once,
+ * with the bookie's response, an error from the store, or one of these:
+ *
+ * - BK_ENONODE: the bookie does not accept commands (such as Apache's bookie).
+ * - BK_ETIMEOUT: the bookie did not start the command within take_limit ns.
+ * - BK_EUNREACHABLE: the bookie is no longer registered.
  */
 void bk_order_give(const struct bk_tree *tree, const char *bookie_id,
     const char *verb, const char *order_arg, int64_t take_limit,
     bk_order_cb *progress, bk_order_cb *cb, void *arg);
 
-/* Make or take back a standing order; also for a bookie that is not there, and
- * twice is fine. */
+/*
+ * Set or clear an admin flag. This is idempotent, and the bookie need not be
+ * running.
+ */
 void bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bool on, bk_done_cb *cb, void *arg);
-/* The standing orders of a bookie; none is 0. */
+/* Read the admin flags of a bookie as a bit mask, which is 0 if none is set. */
 typedef void bk_standing_cb(void *arg, enum bk_status status, unsigned which);
 void bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
     bk_standing_cb *cb, void *arg);
-/* The bookies that are to be retired; their ids are valid during the call. */
+/* List the bookies with the retire flag. The ids are valid only during cb. */
 typedef void bk_ids_cb(void *arg, enum bk_status status, const char *const *ids,
     size_t n);
 void bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg);
-/* Forget a bookie that is gone for good, with all orders to it. */
+/* Delete the admin flags and the command node of a decommissioned bookie. */
 void bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg);
 
-/* Taking. */
+/* Functions for the bookie. */
 
 struct bk_orders;
 
 struct bk_orders_events {
-	/* Something to do, once: to be answered with bk_order_answer(), from
-	 * here or later. */
+	/*
+	 * Called once for each command. Respond with bk_order_answer(), during
+	 * the callback or later.
+	 */
 	void (*order)(void *arg, uint64_t id, const char *verb,
 	    const char *order_arg);
-	/* The standing orders, where they differ from before (0 at first). */
+	/* Called when the admin flags change. They are initially 0. */
 	void (*standing)(void *arg, unsigned which);
 };
 
-/* Take the orders of a bookie. ready is called once, when what stood at the
- * start has been told, or with why the store failed; it goes on trying in any
- * case. events is kept by reference. NULL when out of memory. */
+/*
+ * Start receiving the commands and flags of a bookie. ready is called once:
+ * after the initial flags have been reported, or with the first error from the
+ * store. Errors are retried in either case. events is not copied. Return NULL
+ * when out of memory.
+ */
 struct bk_orders *bk_orders_new(const struct bk_tree *tree,
     const char *bookie_id, const struct bk_orders_events *events,
     bk_done_cb *ready, void *arg);
-/* How far it is; or the end of it. An order that was withdrawn is passed
- * over. */
+/*
+ * Report the progress or the result of a command. These do nothing if the
+ * sender has withdrawn it.
+ */
 void bk_order_progress(struct bk_orders *o, uint64_t id, const char *text);
 void bk_order_answer(struct bk_orders *o, uint64_t id, enum bk_status status,
     const char *text);
-/* No more events. */
+/* Stop receiving. No event callback runs after this call. */
 void bk_orders_stop(struct bk_orders *o);
-/* Only when the store is closed, so that no answer can come. NULL is fine. */
+/*
+ * Free o. Close the store first, so that no request is pending. Accepts NULL.
+ */
 void bk_orders_free(struct bk_orders *o);
 
 #endif

@@ -1,4 +1,4 @@
-/* order_codec.c - the text of an order, and where orders lie. */
+/* order_codec.c - the text format and node paths of admin commands. */
 #include "meta/bookie/order_impl.h"
 #include "meta/codec/lines.h"
 #include "meta/ledger/tree_call.h"
@@ -69,7 +69,7 @@ take_state(struct bk_order *o, const char *value)
 	return (false);
 }
 
-/* A status of a newer bookie, which we do not know, is an error to us. */
+/* An unknown status name, such as a newer bookie may send, becomes BK_ESYS. */
 static bool
 take_status(struct bk_order *o, const char *value)
 {

@@ -1,8 +1,10 @@
 /*
- * order_give.c - giving a bookie an order, and waiting for its answer: see
- * that it takes orders, make the node, read it at each change until it is
- * done, remove it. Once a second the bookie's registration is looked for: one
- * that has been away for long does not answer any more.
+ * order_give.c - send an admin command to a bookie and wait for the response.
+ *
+ * The sender checks that the bookie accepts commands, creates the command node,
+ * reads it after each change until it is done, and deletes it. It also checks
+ * the bookie's registration once a second, and gives up if the bookie has been
+ * unregistered for UNREGISTERED_TIMEOUT.
  */
 #include "meta/bookie/order_impl.h"
 #include "meta/ledger/tree_call.h"
@@ -20,16 +22,16 @@ struct giving {
 	const struct bk_tree *tree;
 	char *bookie_id;
 	struct bk_order order;
-	char path[BK_PATH_MAX + 1]; /* of the node, once it is made */
+	char path[BK_PATH_MAX + 1]; /* command node; "" until created */
 	struct bk_retry retry;
 	int64_t take_limit;
 	int64_t began;
-	int64_t seen; /* when the bookie was registered last */
+	int64_t seen; /* when the bookie was last seen registered */
 	bool readonly_list;
 	bk_order_cb *progress, *cb;
 	void *arg;
 
-	unsigned calls; /* under way */
+	unsigned calls; /* pending store requests */
 	bool ended;
 	bool told;
 	enum bk_status status;
@@ -45,7 +47,7 @@ destroy(struct giving *g)
 	free(g);
 }
 
-/* Gone when it has been told, and no call is under way. */
+/* Free g if its result has been reported and no request is pending. */
 static void
 release(struct giving *g)
 {
@@ -66,13 +68,13 @@ on_removed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct giving *g = arg;
 
-	(void)status; /* what is left goes with the session */
+	(void)status; /* the node is ephemeral, so a failure is harmless */
 	(void)reply;
 	g->calls--;
 	tell(g);
 }
 
-/* The end: g may be gone after it. */
+/* Delete the command node and report status. This may free g. */
 static void
 end(struct giving *g, enum bk_status status)
 {
@@ -88,7 +90,10 @@ end(struct giving *g, enum bk_status status)
 	bk_meta_remove(g->tree->meta, g->path, BK_ANY_VERSION, on_removed, g);
 }
 
-/* A call has come back; whether to go on with what it says. */
+/*
+ * Account for a completed store request. Return false if the command has
+ * already ended, in which case g may have been freed.
+ */
 static bool
 came_back(struct giving *g, enum bk_status status)
 {
@@ -100,8 +105,6 @@ came_back(struct giving *g, enum bk_status status)
 	release(g);
 	return (false);
 }
-
-/* The order's node. */
 
 static void
 take_news(struct giving *g, const struct bk_order *now)
@@ -149,8 +152,6 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 	if (!g->ended)
 		read_node(g);
 }
-
-/* The bookie's registration, and the time. */
 
 static void look(struct giving *g);
 
@@ -209,8 +210,6 @@ look(struct giving *g)
 	bk_meta_exists(g->tree->meta, path, BK_NO_WATCH, on_look, g);
 }
 
-/* The beginning. */
-
 static void make_node(struct giving *g);
 
 static void
@@ -231,7 +230,7 @@ on_made(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		g->calls++; /* without memory a call ends at once */
+		g->calls++; /* keep g alive: a request can fail at once */
 		read_node(g);
 		if (!g->ended)
 			look(g);

@@ -1,16 +1,21 @@
-/* order_impl.h - what the files order*.c share. Private to lib/meta. */
+/*
+ * order_impl.h - node names shared by the files that implement admin commands
+ * and admin flags.
+ */
 #ifndef BK_ORDER_IMPL_H
 #define BK_ORDER_IMPL_H
 
 #include "meta/bookie/order.h"
 
-/* A bookie's node for orders, and with name (may be "") a child of it; "" when
- * too long. */
+/*
+ * Build the path of a bookie's command node, or of its child if name is not
+ * empty. The path is "" if it would be too long.
+ */
 void bk_order_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1]);
-/* Whether a child is a single order. */
+/* Return whether a child name denotes a command rather than a flag. */
 bool bk_order_is_single(const char *name);
-/* The standing order a child is, or 0. */
+/* Return the admin flag that a child name denotes, or 0. */
 unsigned bk_standing_of(const char *name);
 
 #endif

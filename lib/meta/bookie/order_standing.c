@@ -1,5 +1,7 @@
-/* order_standing.c - standing orders: made, taken back, read; and all that is
- * kept of a bookie forgotten. */
+/*
+ * order_standing.c - set, clear and read the admin flags of bookies, and delete
+ * the admin nodes of a decommissioned bookie.
+ */
 #include "meta/bookie/order_impl.h"
 #include "meta/ledger/tree_call.h"
 
@@ -24,8 +26,6 @@ bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
 	else
 		bk_tree_delete(tree, path, BK_ANY_VERSION, cb, arg);
 }
-
-/* Reading. */
 
 struct reading {
 	bk_standing_cb *standing;
@@ -75,7 +75,7 @@ on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		r.ids(r.arg, status == BK_ENONODE ? BK_OK : status, NULL, 0);
 }
 
-/* The bookies with a node for orders. */
+/* List the bookies that have a command node. */
 static void
 list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {
@@ -91,8 +91,10 @@ list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_bookies, r);
 }
 
-/* Forgetting: the standing orders, then the node; what a giver still has in it
- * keeps it. */
+/*
+ * The state of bk_orders_forget(), which deletes the flags and then the
+ * bookie's command node. That node stays if it still holds a command.
+ */
 
 struct forgetting {
 	struct bk_tree_call call;
@@ -129,12 +131,12 @@ bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
 	on_step(f, BK_OK);
 }
 
-/* Those to be retired: each bookie with orders is looked at. */
+/* The state of bk_retiring_list(), which reads the flags of each bookie. */
 
 struct retiring {
 	const struct bk_tree *tree;
 	char **ids;
-	size_t n, at, found; /* found: at the front */
+	size_t n, at, found; /* ids[0..found) have the retire flag */
 	bk_ids_cb *cb;
 	void *arg;
 };

@@ -1,10 +1,10 @@
 /*
- * order_take.c - the bookie's side of orders: its node is made, the children
- * are watched, new ones are read, marked as taken and handed on.
+ * order_take.c - receive admin commands and admin flags in a bookie.
  *
- * One round after another: list, with a watch; then each single order that is
- * not known yet. What changes meanwhile, and the loss of the session, begins
- * another round after the one under way.
+ * The work is done in rounds. A round creates the bookie's command node if
+ * necessary and lists its children with a watch. It then reads each new
+ * command, marks it as taken and passes it to the bookie. A watch event or
+ * session expiry during a round starts another round afterwards.
  */
 #include "meta/bookie/order_impl.h"
 #include "meta/ledger/tree_call.h"
@@ -18,14 +18,14 @@
 
 #define PAUSE BK_SECOND
 
-/* An order that is known. */
+/* A command that has been seen in the list of children. */
 struct taken {
 	LIST_ENTRY(taken) link;
 	uint64_t id;
 	char name[32];
 	struct bk_order order;
-	bool present; /* in the round under way */
-	bool told;    /* handed on, or not for us */
+	bool present; /* listed in the current round */
+	bool told;    /* passed to the bookie, or skipped */
 };
 
 struct bk_orders {
@@ -118,14 +118,12 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 		begin_round(o);
 }
 
-/* Taking one. */
-
 static struct taken *
 untold(struct bk_orders *o)
 {
 	struct taken *t, *first = NULL;
 
-	/* The list has the newest first. */
+	/* The list is newest first, so the last match is the oldest command. */
 	LIST_FOREACH(t, &o->orders, link)
 		if (!t->told)
 			first = t;
@@ -143,7 +141,7 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(o, BK_ECANCELED);
 		return;
 	}
-	/* EVERSION: our own first try, whose answer was lost. */
+	/* BK_EVERSION means that an earlier write succeeded unconfirmed. */
 	if (status == BK_OK || status == BK_EVERSION) {
 		t->told = true;
 		o->events->order(o->arg, t->id, t->order.verb, t->order.arg);
@@ -211,8 +209,6 @@ take_next(struct bk_orders *o)
 	bk_order_path(o->tree, o->bookie_id, t->name, path);
 	bk_meta_get(o->tree->meta, path, BK_NO_WATCH, on_order, o);
 }
-
-/* The list. */
 
 static enum bk_status
 note_order(struct bk_orders *o, const char *name)
@@ -303,7 +299,7 @@ begin_round(struct bk_orders *o)
 	    BK_ACL_CONF, on_made, o);
 }
 
-/* Answers. Each is on its way by itself, until it is known to have come. */
+/* A progress report or response being written, with a copy of its command. */
 
 struct answer {
 	struct bk_orders *orders;
@@ -332,7 +328,7 @@ on_answered(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct answer *a = arg;
 
 	(void)reply;
-	/* Progress is not repeated: it might come after the answer. */
+	/* Never retry a progress report: it could overwrite the response. */
 	if (a->taken.order.state != BK_ORDER_DONE || !bk_answer_lost(status) ||
 	    !bk_retry_later(a->orders->tree, &a->retry, on_answer_again, a))
 		free(a);

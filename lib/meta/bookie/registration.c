@@ -1,12 +1,12 @@
 /*
- * registration.c - a bookie's own node in one of the two lists (spec/metadata.md
- * 5.3, design/bookie.md 6).
+ * registration.c - keep a bookie registered in the writable or read-only list.
  *
- * One round: create the node; look whose it is, with a watch; delete the one
- * in the other list; stand. Another session's node is that of a predecessor
- * that died: it is watched and ours made when it goes. Whatever happens to the
- * node or the session, and a change of mode, begins a round anew, after the
- * one under way. So a bookie may be in both lists for a moment, never in none.
+ * Each round creates the ephemeral node, checks its owner with a watch, and
+ * deletes the bookie's node from the other list. A node owned by another
+ * session was left by an earlier process; the registration waits until it
+ * disappears. A watch event, a new session or a mode change starts another
+ * round after the current one. During a mode change the bookie may briefly be
+ * in both lists, but never in neither.
  */
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree_call.h"
@@ -25,17 +25,17 @@ struct bk_registration {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly; /* the mode wanted */
+	bool readonly; /* the list to register in */
 	bool busy;     /* a round is under way */
-	bool again;    /* and another has to follow */
-	bool stands;   /* a node was made */
+	bool again;    /* another round must follow the current one */
+	bool stands;   /* this bookie has created a node */
 	bool gone;     /* the store is closed */
-	bool told;     /* the wait for a predecessor has been reported */
-	bool refused;  /* the store takes nothing now, which was reported */
+	bool told;     /* the wait for an earlier session was reported */
+	bool refused;  /* a full or locked store was reported */
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	int left; /* lists left when closing */
+	int left; /* when closing: 1 in the read-only list, 2 writable */
 	bk_done_cb *done;
 	void *done_arg;
 };
@@ -91,7 +91,7 @@ on_left_whose(void *arg, enum bk_status status,
 	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_left, r);
 }
 
-/* Out of the lists, one after the other, where the node is ours. */
+/* Delete this session's node from the next list, or finish after both lists. */
 static void
 leave_list(struct bk_registration *r)
 {
@@ -105,7 +105,7 @@ leave_list(struct bk_registration *r)
 	bk_meta_exists(r->tree->meta, path, BK_NO_WATCH, on_left_whose, r);
 }
 
-/* The end: no round is under way any more. */
+/* Start unregistering. No round may be in progress. */
 static void
 leave(struct bk_registration *r)
 {
@@ -116,12 +116,14 @@ leave(struct bk_registration *r)
 		destroy(r, BK_OK);
 }
 
-/* The store was closed, which ends the session and its nodes; it must not be
- * called any more. */
+/*
+ * Handle the closing of the store, which also deleted the session's nodes. The
+ * store must not be called again.
+ */
 static void
 store_gone(struct bk_registration *r)
 {
-	r->busy = true; /* no round begins any more */
+	r->busy = true; /* prevents further rounds */
 	if (r->closing) {
 		destroy(r, BK_ECANCELED);
 		return;
@@ -162,7 +164,9 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	round_over(r);
 }
 
-/* Not done, or unknown whether: once more, soon. */
+/*
+ * Handle a failed request: retry a temporary error after a delay, or give up.
+ */
 static void
 try_again(struct bk_registration *r, enum bk_status status)
 {
@@ -257,8 +261,10 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* A persistent node of our name was left there to stay listed: put ours in
- * its place, in one step. */
+/*
+ * Atomically replace a persistent node, which an earlier process left in order
+ * to stay listed, with this session's ephemeral node.
+ */
 static void
 replace_persistent(struct bk_registration *r, int32_t version)
 {
@@ -300,7 +306,7 @@ on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* Whose node it is, and a watch on it in each case; the old one goes. */
+/* Check which session owns the node, and replace the previous watch. */
 static void
 look_whose(struct bk_registration *r)
 {
@@ -327,7 +333,7 @@ on_list_made(void *arg, enum bk_status status,
 	}
 }
 
-/* The read-only list is made when it is needed; a missing cluster is not. */
+/* Create the read-only list on demand. This fails if the cluster is missing. */
 static void
 make_readonly_list(struct bk_registration *r)
 {

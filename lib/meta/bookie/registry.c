@@ -1,9 +1,9 @@
 /*
- * registry.c - the bookies as a client knows them (spec/metadata.md 6.1).
+ * registry.c - a client's cached view of the registered bookies.
  *
- * Both lists are watched, and so is each bookie's node. An event has its list
- * or node read again; what is read is put into one sorted array. While reads
- * are outstanding nothing is reported: then all that changed is one change.
+ * Both lists and each bookie's node are watched, and read again after an event.
+ * The results are kept in one sorted array. Changes are reported only when no
+ * read is pending, so a burst of events causes one callback.
  */
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree_call.h"
@@ -24,7 +24,7 @@ struct bookie {
 	struct bk_service_info service;
 };
 
-/* One of the two lists. */
+/* The writable or the read-only list of bookies. */
 struct list {
 	struct bk_registry *registry;
 	struct bk_children *ids;
@@ -37,20 +37,22 @@ struct bk_registry {
 	struct bookie **bookies; /* sorted by id */
 	size_t n;
 	bool ready;    /* ready() was called */
-	bool changed;  /* since the last report */
-	bool dead;     /* freed but for what is outstanding */
-	size_t reads;  /* of service infos, outstanding */
-	size_t pauses; /* before another try */
+	bool changed;  /* a change has not been reported yet */
+	bool dead;     /* freed by the user; requests are pending */
+	size_t reads;  /* pending reads of service infos */
+	size_t pauses; /* pending retry delays */
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
 };
 
-/* A service info being read. The bookie may be gone when the answer comes, so
- * it is looked up again. */
+/*
+ * A pending read of a service info. It stores the id, not a pointer, because
+ * the bookie may unregister before the response arrives.
+ */
 struct fetch {
 	struct bk_registry *registry;
-	bool readonly; /* the list it is looked for in */
+	bool readonly; /* read from the read-only list */
 	char id[];
 };
 
@@ -79,8 +81,10 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/* An answer has come: report if it was the last one. The last act, since the
- * registry may be freed in it. */
+/*
+ * Call ready() or changed() if no read is pending any more. The callback may
+ * free the registry, so the caller must not use it afterwards.
+ */
 static void
 settle(struct bk_registry *r, enum bk_status status)
 {
@@ -98,9 +102,7 @@ settle(struct bk_registry *r, enum bk_status status)
 	}
 }
 
-/* The array. */
-
-/* Where the bookie of an id is, or belongs. */
+/* Return the index at which this id is stored or would be inserted. */
 static size_t
 place_of(const struct bk_registry *r, const char *id)
 {
@@ -165,8 +167,6 @@ drop_absent(struct bk_registry *r)
 	r->n = kept;
 }
 
-/* Service infos. */
-
 static void
 set_service(struct bk_registry *r, struct bookie *b,
     const struct bk_service_info *service)
@@ -199,7 +199,7 @@ take_service(struct bk_registry *r, const char *id, struct bk_bytes data)
 		set_service(r, b, NULL);
 }
 
-/* A bookie's node changed or went, or all watches did. */
+/* A bookie's node was changed or deleted, or the session expired. */
 static void
 on_bookie_event(void *arg, enum bk_watch_event event, const char *path)
 {
@@ -253,8 +253,10 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		settle(r, BK_OK);
 }
 
-/* Read what a bookie says of itself: in the writable list, and if it is not
- * there in the other. */
+/*
+ * Read and watch a bookie's service info. If it is not in the writable list,
+ * on_service() tries the read-only list.
+ */
 static void
 fetch_service(struct bk_registry *r, const char *id, bool readonly)
 {
@@ -262,7 +264,7 @@ fetch_service(struct bk_registry *r, const char *id, bool readonly)
 	char path[BK_PATH_MAX + 1];
 
 	if (f == NULL)
-		return; /* it stays as it is known */
+		return; /* keep the cached service info */
 	f->registry = r;
 	f->readonly = readonly;
 	memcpy(f->id, id, strlen(id) + 1);
@@ -272,8 +274,6 @@ fetch_service(struct bk_registry *r, const char *id, bool readonly)
 	bk_meta_get(r->tree->meta, path, (struct bk_watch){on_bookie_event, r},
 	    on_service, f);
 }
-
-/* The lists. */
 
 static bool *
 flag_of(struct bookie *b, const struct list *l)
@@ -334,7 +334,7 @@ take_list(struct list *l, const struct bk_meta_reply *reply)
 	drop_absent(r);
 }
 
-/* The read-only list may be missing, or late. */
+/* A missing or unreadable read-only list is not reported as an error. */
 static void
 on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

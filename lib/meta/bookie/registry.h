@@ -1,18 +1,26 @@
 /*
- * registry.h - bookies in the store: registration payloads, the lists of
- * writable and read-only bookies, cookies (spec/metadata.md 5, 6.1).
+ * registry.h - bookies in the metadata store, in Apache BookKeeper's formats.
+ *
+ * A running bookie registers an ephemeral node in the writable list
+ * (ROOT/available) or the read-only list (ROOT/available/readonly). The node
+ * holds its service info. Clients watch both lists through a struct
+ * bk_registry. A bookie's persistent cookie ties its id to its directories and
+ * its cluster.
  */
 #ifndef BK_REGISTRY_H
 #define BK_REGISTRY_H
 
 #include "meta/ledger/ledger_tree.h"
 
-/* What a registration says (5.2). */
+/* An address at which a bookie can be reached, from its registration. */
 struct bk_endpoint {
 	char id[64];       /* "bookie" */
 	char protocol[32]; /* "bookie-rpc" */
-	char host[1024];   /* name, address, or the path of a Unix socket when
-	                       protocol is "bookie-unix" (ours, embedded store) */
+	/*
+	 * A host name or address. For the protocol "bookie-unix", an extension
+	 * used with the embedded store, it is the path of a Unix socket.
+	 */
+	char host[1024];
 	uint16_t port;
 };
 #define BK_ENDPOINTS_MAX 8
@@ -20,62 +28,77 @@ struct bk_endpoint {
 struct bk_service_info {
 	struct bk_endpoint endpoints[BK_ENDPOINTS_MAX];
 	size_t nendpoints;
-	/* Properties we understand; Java keeps what it does not know. */
+	/*
+	 * Extension properties. Apache's clients tolerate unknown properties.
+	 */
 	int64_t pid;    /* property "pid" on the embedded store; 0 unknown */
 	char rack[128]; /* property "rack": network location; "" unknown */
 };
 
-/* Encode, appended; decode ("" means: parse the id as host:port). BK_OK or
- * BK_EBADMETA. */
+/*
+ * The encoder appends to out and returns 0, or -1 when out of memory. The
+ * decoder returns BK_OK or BK_EBADMETA. If data is empty, it parses bookie_id
+ * as host:port.
+ */
 int bk_service_info_encode(const struct bk_service_info *info,
     struct bk_buf *out);
 enum bk_status bk_service_info_decode(struct bk_bytes data,
     const char *bookie_id, struct bk_service_info *info);
-/* The endpoint a client connects to: first "bookie-unix" that exists on this
- * host (embedded), else first "bookie-rpc"; NULL if none. */
+/*
+ * Choose the endpoint to connect to: the first "bookie-unix" socket that exists
+ * on this host, or else the first "bookie-rpc" endpoint, or else NULL.
+ */
 const struct bk_endpoint *bk_service_endpoint(
     const struct bk_service_info *info);
 
-/* Cookie text (5.5), identical in the store and in VERSION files. */
+/* A bookie's cookie. The same text is in the store and in its VERSION files. */
 struct bk_cookie {
-	int layout_version; /* 5 when written by us */
+	int layout_version; /* always written as 5 */
 	char *bookie_id;
 	char *journal_dirs; /* joined by "," */
 	char *ledger_dirs;  /* "N\tDIR\tDIR" with real TABs */
-	char *index_dirs;   /* the same, or NULL */
-	char *instance_id;  /* or NULL */
+	char *index_dirs;   /* formatted like ledger_dirs, or NULL */
+	char *instance_id;  /* the cluster's instance id, or NULL */
 };
 void bk_cookie_fini(struct bk_cookie *c);
-/* Appended, always in version 5; 0, or -1 with errno ENOMEM. */
+/* Append the cookie in version 5. Return 0, or -1 with errno set to ENOMEM. */
 int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
-/* Into an uninitialised c; BK_OK, BK_EBADMETA or BK_ENOMEM. Versions 3 (lines)
- * and from 4 on (text of a message). c is to be freed with bk_cookie_fini()
- * only when it is BK_OK. */
+/*
+ * Decode a cookie of version 3 (plain lines) or later (protobuf text) into an
+ * uninitialized c. Return BK_OK, BK_EBADMETA or BK_ENOMEM. After BK_OK, free c
+ * with bk_cookie_fini().
+ */
 enum bk_status bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c);
-/* Whether the stored one is of the same bookie, directories and cluster (5.6
- * Match); *why names the field that differs. */
+/*
+ * Return whether both cookies have the same bookie id, directories and instance
+ * id. If not, *why names the field that differs.
+ */
 bool bk_cookie_matches(const struct bk_cookie *stored,
     const struct bk_cookie *ours, const char **why);
 
-/* The ids of all bookies that have one, up or down, as children; ENONODE when there
- * are none. */
+/*
+ * List the ids of all bookies that have a cookie, running or not, as the
+ * children in the reply. Report BK_ENONODE if no cookie was ever created.
+ */
 void bk_cookie_list(const struct bk_tree *tree, bk_meta_cb *cb, void *arg);
-/* The cookie's node as the store has it; ENONODE when there is none. */
+/* Read a bookie's encoded cookie. Report BK_ENONODE if it has none. */
 void bk_cookie_read(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
-/* Create it and the list of cookies; EEXIST when there is one already. */
+/*
+ * Create a cookie and its parent node. Report BK_EEXIST if the cookie exists.
+ */
 void bk_cookie_create(const struct bk_tree *tree, const char *bookie_id,
     struct bk_bytes text, bk_done_cb *cb, void *arg);
-/* Another text for one that is there; ENONODE when there is none. */
+/* Overwrite an existing cookie. Report BK_ENONODE if there is none. */
 void bk_cookie_set(const struct bk_tree *tree, const char *bookie_id,
     struct bk_bytes text, bk_meta_cb *cb, void *arg);
-/* ENONODE when there was none. */
+/* Delete a cookie. Report BK_ENONODE if there was none. */
 void bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
 
 /*
- * The bookies as a client knows them: both lists watched, service info cached
- * (6.1). One per program.
+ * A client's view of the registered bookies. It watches both lists and caches
+ * each bookie's service info. A program needs only one.
  */
 struct bk_registry;
 
@@ -86,42 +109,54 @@ struct bk_bookie_info {
 	const struct bk_service_info *service; /* NULL when not readable */
 };
 
-/* Start watching. ready(status) is called once, when both lists and all
- * service infos have been read the first time, or with the error that kept
- * the writable list from being read: ENONODE where there is no cluster. It goes
- * on watching in any case. changed() after every later change, once for all
- * that come together; may be NULL. NULL when out of memory. Names that cannot
- * be bookies are passed over, unreadable service infos are NULL. */
+/*
+ * Start watching the bookies. ready() is called once: after both lists and all
+ * service infos have been read, or with the error from reading the writable
+ * list (BK_ENONODE if there is no cluster). Watching continues in either case.
+ * changed(), which may be NULL, is called after later changes, once for changes
+ * that arrive together. Nodes whose names are not valid bookie ids are ignored.
+ * Return NULL when out of memory.
+ */
 struct bk_registry *bk_registry_new(const struct bk_tree *tree,
     bk_done_cb *ready, void (*changed)(void *arg), void *arg);
-/* No callback after this. To be called before the store is closed; NULL is
- * fine. */
+/* Free r before closing the store. No callback follows. Accepts NULL. */
 void bk_registry_free(struct bk_registry *r);
-/* Known (registered) bookies, sorted by id; valid until the loop turns. */
+/*
+ * Access the registered bookies, sorted by id. The pointers are valid until
+ * control returns to the event loop.
+ */
 size_t bk_registry_count(const struct bk_registry *r);
 const struct bk_bookie_info *bk_registry_at(const struct bk_registry *r,
     size_t index);
 const struct bk_bookie_info *bk_registry_find(const struct bk_registry *r,
     const char *bookie_id);
 
-/* A bookie's own registration, kept alive over session loss (5.3). */
+/* A bookie's own registration, which is renewed after a session expiry. */
 struct bk_registration;
-/* Register; state() is told BK_OK each time the node stands, EEXIST when it is
- * a predecessor's, whose end is waited for while serving (design/bookie.md 6),
- * ENOSPACE or EHELD when the embedded store takes nothing now, which is waited
- * out, too, or the error that made it give up (ENONODE: no such cluster). The node is
- * made anew when somebody deletes it. The payload is copied. NULL when out of
- * memory. */
+/*
+ * Register a bookie, and register it again whenever its node is deleted. The
+ * payload is copied. Return NULL when out of memory. state() is called with:
+ *
+ * - BK_OK each time the registration is in place.
+ * - BK_EEXIST if an earlier session still owns the node. The registration waits
+ *   for that session to expire, and the bookie may serve meanwhile.
+ * - BK_ENOSPACE or BK_EHELD if the embedded store cannot be written. The
+ *   registration keeps retrying.
+ * - Any other error if it gave up. BK_ENONODE means that there is no cluster.
+ */
 struct bk_registration *bk_registration_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,
     bk_done_cb *state, void *arg);
-/* Switch list: create in the new one, then delete from the old one. */
+/* Move to the other list. The new node is created before the old is deleted. */
 void bk_registration_mode(struct bk_registration *r, bool readonly);
-/* The store has a new session (BK_META_NEW_SESSION): register again. */
+/* Register again. Call this after BK_META_NEW_SESSION. */
 void bk_registration_renew(struct bk_registration *r);
-/* Delete what this session put into the lists, then call done (may be NULL);
- * the registration is freed. done may come at once, as it does for NULL. To be
- * called before the store is closed, which ends it with ECANCELED. */
+/*
+ * Delete the nodes that this session registered, call done (which may be NULL)
+ * and free r. done may run inside this call, and always does if r is NULL. Call
+ * this before closing the store; closing it ends the deletion with
+ * BK_ECANCELED.
+ */
 void bk_registration_free(struct bk_registration *r, bk_done_cb *done,
     void *arg);
 

@@ -1,4 +1,4 @@
-/* renamed.c - see renamed.h. */
+/* renamed.c - create, read and delete the records of renamed bookies. */
 #include "meta/bookie/renamed.h"
 
 #include "meta/ledger/tree_call.h"

@@ -1,22 +1,22 @@
 /*
- * renamed.h - bookies that got another id, with all that they store: which
- * one, until a new bookie takes the old id. The bookie's own directories say
- * the old one when it starts next, and this proves that it may go on.
+ * renamed.h - records of bookies whose id was changed.
  *
- *   ROOT-bk/renamed/OLD   the new id, as text
+ * The node ROOT-bk/renamed/OLD holds the new id as text, until another bookie
+ * takes the old id. When a renamed bookie next starts, its directories still
+ * carry the old id, and this node proves that it may use them under the new id.
  */
 #ifndef BK_RENAMED_H
 #define BK_RENAMED_H
 
 #include "meta/ledger/ledger_tree.h"
 
-/* EEXIST: it is noted already, with the same id or another one. */
+/* Record a rename. Report BK_EEXIST if old has any rename recorded already. */
 void bk_renamed_note(const struct bk_tree *tree, const char *old,
     const char *new, bk_meta_cb *cb, void *arg);
-/* The new id as the reply's data; ENONODE when there is none. */
+/* Read the new id as the reply's data, or report BK_ENONODE. */
 void bk_renamed_read(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
-/* ENONODE when there was none. */
+/* Delete the record of a rename. Report BK_ENONODE if there was none. */
 void bk_renamed_forget(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
 

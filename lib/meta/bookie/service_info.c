@@ -1,5 +1,7 @@
-/* service_info.c - what a registration says: bytes, and which endpoint to
- * connect to (spec/metadata.md 5.2). */
+/*
+ * service_info.c - encode and decode the service info in a bookie's
+ * registration, and choose an endpoint from it.
+ */
 #include "meta/bookie/registry.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/ledger/tree_call.h"
@@ -45,7 +47,10 @@ lend_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/* What is known; number has room for the pid. Returns how many. */
+/*
+ * Fill p with the properties that are set, and return their count. number is
+ * the buffer for the formatted pid.
+ */
 static size_t
 lend_properties(const struct bk_service_info *info,
     Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_ROOM])
@@ -92,7 +97,9 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	return (0);
 }
 
-/* A text into a field of a fixed size; false when it does not fit. */
+/*
+ * Copy text into a fixed-size string. Return false if too long or it has a NUL.
+ */
 static bool
 take_text(const ProtobufCBinaryData *text, char *field, size_t size)
 {
@@ -134,8 +141,10 @@ take_property(const Bk__BookieServiceInfoFormat__Property *from,
 	info->pid = pid > 0 ? pid : 0;
 }
 
-/* Endpoints that we have no room for, or that cannot be meant for us, are left
- * out: Java takes the registration all the same. */
+/*
+ * Skip endpoints that are invalid or exceed our limits instead of rejecting the
+ * registration, because Apache's clients accept it.
+ */
 static void
 take_info(const Bk__BookieServiceInfoFormat *from, struct bk_service_info *info)
 {
@@ -148,8 +157,11 @@ take_info(const Bk__BookieServiceInfoFormat *from, struct bk_service_info *info)
 		take_property(from->properties[i], info);
 }
 
-/* A bookie from before 4.11 says nothing; its id is host:port. Java takes the
- * first two parts of any number. */
+/*
+ * Derive the endpoint from an id of the form host:port, for Apache bookies
+ * before 4.11, which register no service info. Like Apache's client, ignore
+ * anything after a second colon.
+ */
 static enum bk_status
 take_id(const char *id, struct bk_service_info *info)
 {

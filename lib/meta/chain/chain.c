@@ -1,9 +1,9 @@
 /*
- * chain.c - reading a chain, and the one multi that changes it.
+ * chain.c - read a chain of ledgers and commit changes to it.
  *
- * A chain's record and its last page are two nodes, but every change of a page
- * comes with one of the record; so what was read of both belongs together when
- * the page holds as much as the record says.
+ * The chain record and its last page are separate nodes, but a page changes
+ * only together with the record. Two reads are therefore consistent if the page
+ * has at least as many ledgers as the record requires.
  */
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree_call.h"
@@ -12,26 +12,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The page of the last position; only for a count above 0. */
+/* Return the number of the last page. The chain must not be empty. */
 static uint64_t
 last_page_of(const struct bk_chain *c)
 {
 	return ((c->count - 1) / BK_CHAIN_PAGE);
 }
 
-/* Positions on that page. */
+/* Return the number of positions used on the last page. */
 static size_t
 used_of(const struct bk_chain *c)
 {
 	return ((size_t)((c->count - 1) % BK_CHAIN_PAGE) + 1);
 }
 
-/* Reading a chain. */
-
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	bool torn; /* its page did not fit to this version */
+	bool torn; /* the page did not match at.version; reading again */
 	struct bk_chain_at at;
 	bk_chain_cb *cb;
 	void *arg;
@@ -46,8 +44,10 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/* The chain has moved on since it was read, so its watch, if any, has spoken
- * or will; the next reading needs none. */
+/*
+ * Read the chain again because it changed between the two reads. That change
+ * fires the watch from the first read, so no new watch is needed.
+ */
 static void
 read_again(struct chain_read *op)
 {
@@ -81,7 +81,7 @@ read_last_page(struct chain_read *op)
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_chain_page_path(op->tree, op->id, last_page_of(&op->at.chain),
-	    path); /* "" is refused */
+	    path);
 	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_last_page, op);
 }
 
@@ -117,7 +117,7 @@ read_chain(struct chain_read *op, struct bk_watch w)
 {
 	char path[BK_PATH_MAX + 1];
 
-	(void)bk_chain_path(op->tree, op->id, path); /* "" is refused */
+	(void)bk_chain_path(op->tree, op->id, path);
 	bk_meta_get(op->tree->meta, path, w, on_chain, op);
 }
 
@@ -137,8 +137,6 @@ bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
 	op->arg = arg;
 	read_chain(op, w);
 }
-
-/* Reading a page. */
 
 struct page_read {
 	bk_chain_page_cb *cb;
@@ -170,20 +168,18 @@ bk_chain_page_read(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 		return;
 	}
 	*op = (struct page_read){cb, arg};
-	(void)bk_chain_page_path(t, chain_id, page, path); /* "" is refused */
+	(void)bk_chain_page_path(t, chain_id, page, path);
 	bk_meta_get(t->meta, path, BK_NO_WATCH, on_page, op);
 }
 
-/* Changing. */
-
 struct commit {
 	struct bk_chain_at next;
-	enum bk_status refused; /* before anything was sent */
+	enum bk_status refused; /* error found before sending */
 	bk_chain_cb *cb;
 	void *arg;
 };
 
-/* What a commit sends, while it is put together. */
+/* The operations of a commit, and the buffers that they point to. */
 struct commit_ops {
 	struct bk_meta_op ops[2 + BK_CHAIN_MORE];
 	size_t n;
@@ -197,7 +193,7 @@ bytes_of(const struct bk_buf *b)
 	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
 }
 
-/* Whether both chains are the same text; that of b stays in out. */
+/* Encode b into out, and set *same to whether a has the same encoding. */
 static enum bk_status
 encode_chains(const struct bk_chain *a, const struct bk_chain *b,
     struct bk_buf *out, bool *same)
@@ -225,7 +221,7 @@ add_chain(struct commit_ops *o, const struct bk_tree *t,
 	status = encode_chains(&at->chain, &next->chain, &o->chain, &same);
 	if (status != BK_OK)
 		return (status);
-	(void)bk_chain_path(t, at->chain.id, o->chain_path); /* "" is refused */
+	(void)bk_chain_path(t, at->chain.id, o->chain_path);
 	o->ops[o->n++] = (struct bk_meta_op){
 	    .kind = same ? BK_OP_CHECK : BK_OP_SET,
 	    .path = o->chain_path,
@@ -265,7 +261,7 @@ add_page(struct commit_ops *o, const struct bk_tree *t,
 	if (bk_chain_page_encode(&next->last_page, &o->page) != 0)
 		return (BK_ENOMEM);
 	(void)bk_chain_page_path(t, at->chain.id, last_page_of(&next->chain),
-	    o->page_path); /* "" is refused */
+	    o->page_path);
 	o->ops[o->n++] = (struct bk_meta_op){
 	    .kind = new ? BK_OP_CREATE : BK_OP_SET,
 	    .path = o->page_path,

@@ -1,5 +1,7 @@
-/* chain_codec.c - the texts of a chain's nodes, their paths, and what a name
- * may be. */
+/*
+ * chain_codec.c - the text format and paths of a chain's nodes, and the
+ * validation of log names.
+ */
 #include "meta/chain/chain.h"
 #include "meta/codec/lines.h"
 #include "meta/ledger/tree_call.h"
@@ -60,7 +62,7 @@ put_field(const struct bk_chain *c, const struct field *f, struct bk_buf *out)
 	const char *at = (const char *)c + f->offset;
 	int64_t v;
 
-	/* None is negative or above INT64_MAX, so one type prints all. */
+	/* Every field is in 0..INT64_MAX, so int64_t can print them all. */
 	v = f->type == FIELD_I32 ? *(const int32_t *)at : *(const int64_t *)at;
 	if (v == 0 && f->offset != offsetof(struct bk_chain, id))
 		return (0);
@@ -199,8 +201,6 @@ bk_chain_page_decode(struct bk_bytes data, struct bk_chain_page *p)
 	return (BK_OK);
 }
 
-/* Names. */
-
 static bool
 is_name_byte(unsigned char c)
 {
@@ -221,13 +221,11 @@ bk_name_valid(const char *name)
 	for (const char *p = name; *p != '\0'; p++)
 		if (!is_name_byte((unsigned char)*p))
 			return (false);
-	/* What of UTF-8 a store takes, it knows best. */
+	/* Let the store's path check validate the UTF-8. */
 	path[0] = '/';
 	memcpy(path + 1, name, len + 1);
 	return (bk_meta_path_valid(path));
 }
-
-/* Paths. */
 
 static int
 fits(const char *path)

@@ -1,9 +1,9 @@
 /*
- * chain_name.c - from a name to its chain, and new names.
+ * chain_name.c - look up and create named logs.
  *
- * A new chain takes its id from the ledgers' numbers, which are never given
- * twice. Name and chain are made in one multi, so the id in the name's node
- * tells whether a multi whose answer was lost was ours.
+ * A new chain gets its id from the ledger id generator, so the id is unique.
+ * The name node and the chain are created in one multi. After a lost response,
+ * the id in the name node shows whether that multi succeeded.
  */
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree_call.h"
@@ -17,7 +17,7 @@
 
 static const struct bk_bytes no_data = {NULL, 0};
 
-/* The id in a name's node, or -1. */
+/* Parse the chain id in a name node, or return -1. */
 static int64_t
 id_of(struct bk_bytes data)
 {
@@ -60,16 +60,14 @@ bk_name_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
 		return;
 	}
 	*op = (struct lookup){cb, arg};
-	(void)bk_name_path(t, name, path); /* "" is refused */
+	(void)bk_name_path(t, name, path);
 	bk_meta_get(t->meta, path, BK_NO_WATCH, on_name, op);
 }
-
-/* Making a name. */
 
 struct new_name {
 	struct bk_tree_call call;
 	struct bk_chain chain;
-	char path[BK_PATH_MAX + 1]; /* of the name */
+	char path[BK_PATH_MAX + 1]; /* path of the name node */
 	bk_id_cb *cb;
 	void *arg;
 };
@@ -139,7 +137,9 @@ on_names_made(void *arg, enum bk_status status,
 	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_chains_made, op);
 }
 
-/* The first name of a cluster. */
+/*
+ * Create the parent nodes, which are missing until a cluster has a named log.
+ */
 static void
 make_parents(struct new_name *op)
 {
@@ -162,7 +162,7 @@ on_both_made(void *arg, enum bk_status status,
 	if (status == BK_ENONODE)
 		make_parents(op);
 	else if (status == BK_EEXIST && chain_failed)
-		draw_id(op); /* numbers began anew since that chain was made */
+		draw_id(op); /* id in use: the id counter was reset */
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -229,6 +229,6 @@ bk_name_create(const struct bk_tree *t, const char *name,
 		op->chain.state = BK_CHAIN_WRITING;
 	op->cb = cb;
 	op->arg = arg;
-	(void)bk_name_path(t, name, op->path); /* "" is refused */
+	(void)bk_name_path(t, name, op->path);
 	draw_id(op);
 }

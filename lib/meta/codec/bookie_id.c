@@ -1,4 +1,4 @@
-/* bookie_id.c - which texts name a bookie (spec/metadata.md 5.1). */
+/* bookie_id.c - validate bookie ids. */
 #include "meta/codec/ledger_meta.h"
 
 #include <string.h>
@@ -11,7 +11,10 @@ is_alnum(char c)
 	    (c >= 'A' && c <= 'Z'));
 }
 
-/* Java's pattern has the range ':' to '_', meant as three characters. */
+/*
+ * Apache's regular expression contains ":-_", which matches the whole range
+ * from ':' to '_' rather than three characters. Accept the same set.
+ */
 static bool
 is_accepted(char c)
 {

@@ -1,5 +1,4 @@
-/* ledger_meta.c - a ledger's record in memory: its life, reading it, changing
- * it. */
+/* ledger_meta.c - create, query and modify ledger metadata in memory. */
 #include "meta/codec/ledger_meta.h"
 #include "base/array.h"
 #include "meta/codec/ledger_meta_codec.h"
@@ -8,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A copy with a NUL behind it, also of nothing; NULL when out of memory. */
+/* Return a NUL-terminated copy of len bytes, or NULL when out of memory. */
 static uint8_t *
 copy_bytes(const void *data, size_t len)
 {
@@ -145,8 +144,10 @@ bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry)
 {
 	size_t low = 0, high = m->nsegments, mid;
 
-	/* Segments below low start at or before the entry, from high on
-	 * after it. */
+	/*
+	 * Fragments before low start at or before the entry. Fragments from
+	 * high on start after it.
+	 */
 	while (low < high) {
 		mid = low + (high - low) / 2;
 		if (m->segments[mid].first_entry <= entry)
@@ -192,7 +193,10 @@ bk_ledger_meta_custom(const struct bk_ledger_meta *m, const char *key)
 	return (NULL);
 }
 
-/* Append a pair without a value; NULL with errno set. */
+/*
+ * Append a custom metadata key with no value. Return NULL and set errno on
+ * error.
+ */
 static struct bk_custom *
 add_custom(struct bk_ledger_meta *m, const char *key)
 {

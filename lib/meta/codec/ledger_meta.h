@@ -1,7 +1,9 @@
 /*
- * ledger_meta.h - a ledger's metadata record and its bytes in formats 1, 2 and
- * 3 (spec/metadata.md 3). A record read and written again keeps its format,
- * ctime and custom metadata (3.2, trap 5). Pure: no I/O.
+ * ledger_meta.h - ledger metadata, and its encoding in Apache BookKeeper's
+ * formats 1, 2 and 3.
+ *
+ * Metadata that is decoded and encoded again keeps its format, creation time
+ * and custom metadata. This module does no I/O.
  */
 #ifndef BK_LEDGER_META_H
 #define BK_LEDGER_META_H
@@ -14,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_ENSEMBLE_MAX 64 /* bookies a segment may name with us */
+#define BK_ENSEMBLE_MAX 64 /* largest supported ensemble */
 #define BK_PASSWORD_MAX 4096
 #define BK_CUSTOM_MAX 256 /* custom metadata pairs */
 
@@ -24,7 +26,7 @@ enum bk_ledger_state {
 	BK_LEDGER_CLOSED = 3,
 };
 
-/* One stretch of a ledger: E bookie ids from first_entry on. */
+/* A fragment: consecutive entries, from first_entry on, with one ensemble. */
 struct bk_segment {
 	int64_t first_entry;
 	char **bookies; /* ensemble_size owned strings */
@@ -50,67 +52,91 @@ struct bk_ledger_meta {
 	size_t password_len;
 	bool has_ctime;
 	int64_t ctime_ms;
-	int64_t ctoken; /* format 3; 0 after any update */
+	int64_t ctoken; /* creation token (format 3); 0 after an update */
 	struct bk_segment *segments;
 	size_t nsegments;
 	struct bk_custom *custom;
 	size_t ncustom;
 };
 
-/* An empty record of format 3: OPEN, no segments, last_entry -1, CRC32C, and
- * an empty password, since a record always carries one (trap 2). */
+/*
+ * Initialize the metadata of an open ledger in format 3, with no fragments,
+ * CRC32C and an empty password. New metadata always has a password field.
+ */
 void bk_ledger_meta_init(struct bk_ledger_meta *m);
-/* Free what it holds; it is as after init. */
+/* Free the memory that m owns, and initialize it again. */
 void bk_ledger_meta_fini(struct bk_ledger_meta *m);
-/* Deep copy into an uninitialised dst; -1 when out of memory. */
+/*
+ * Make a deep copy in an uninitialized dst. Return 0, or -1 when out of memory.
+ */
 int bk_ledger_meta_copy(struct bk_ledger_meta *dst,
     const struct bk_ledger_meta *src);
 
-/* Decode a node's data into an uninitialised m. BK_OK, BK_EBADMETA (with *why,
- * static text, if why is not NULL) or BK_ENOMEM; m is initialised in each
- * case. Enforces what Java requires to open a ledger (3.3). */
+/*
+ * Decode a node's data into an uninitialized m, and apply the checks that
+ * Apache's client makes when it opens a ledger. Return BK_OK, BK_ENOMEM, or
+ * BK_EBADMETA with a static message in *why (if why is not NULL). m is
+ * initialized in every case.
+ */
 enum bk_status bk_ledger_meta_decode(struct bk_bytes data,
     struct bk_ledger_meta *m, const char **why);
-/* Encode in m->format, appended to out; 0, or -1 with errno ENOMEM, or EINVAL
- * when the format is unknown. What a format has no place for is left out, as
- * Java does it. Sets nothing; a caller that updates clears ctoken. */
+/*
+ * Append m to out in m->format. Like Apache's client, omit fields that the
+ * format lacks. The creation token is written as it is, so a caller that
+ * updates a ledger must clear it. Return 0, or -1 with errno set to ENOMEM, or
+ * to EINVAL for an unknown format.
+ */
 int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 
-/* Append a segment with copies of the ensemble_size ids; -1 with errno ENOMEM,
- * or EINVAL when first_entry is not above the last segment's. */
+/*
+ * Append a fragment with copies of ensemble_size bookie ids. Return 0, or -1
+ * with errno set to ENOMEM, or to EINVAL if first_entry is not greater than
+ * that of the last fragment.
+ */
 int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
     const char *const *bookies);
-/* Replace the bookie at a position of a segment; -1 when out of memory. */
+/* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
 int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t segment,
     int position, const char *bookie);
-/* Index of the segment of an entry: greatest first_entry <= entry, or 0. */
+/*
+ * Return the index of the last fragment that starts at or before entry, or 0.
+ */
 size_t bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry);
-/* Whether the bookies of a segment are needed: one without entries needs nobody once
- * the ledger is closed. */
+/*
+ * Return whether a fragment can hold entries. Only an empty last fragment of a
+ * closed ledger cannot, so its bookies are not needed.
+ */
 bool bk_segment_needed(const struct bk_ledger_meta *m, size_t segment);
-/* Whether a segment, or any of them, names the bookie. */
+/* Return whether a bookie is in the ensemble of one fragment, or of any. */
 bool bk_segment_names(const struct bk_ledger_meta *m,
     const struct bk_segment *s, const char *bookie);
 bool bk_ledger_meta_names(const struct bk_ledger_meta *m, const char *bookie);
-/* Set a pair, replacing the one of that key; -1 with errno ENOMEM, or E2BIG
- * above BK_CUSTOM_MAX. */
+/*
+ * Add or replace a custom metadata key. Return 0, or -1 with errno set to
+ * ENOMEM, or to E2BIG if there would be more than BK_CUSTOM_MAX keys.
+ */
 int bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,
     const void *value, size_t len);
-/* Remove the pair of that key, if there is one. */
+/* Remove a custom metadata key, if present. */
 void bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key);
-/* The pair of that key, or NULL. */
+/* Return the custom metadata with this key, or NULL. */
 const struct bk_custom *bk_ledger_meta_custom(const struct bk_ledger_meta *m,
     const char *key);
-/* -1 with errno ENOMEM, or E2BIG above BK_PASSWORD_MAX. */
+/*
+ * Copy a password into m. Return 0, or -1 with errno set to ENOMEM, or to E2BIG
+ * if it is longer than BK_PASSWORD_MAX.
+ */
 int bk_ledger_meta_set_password(struct bk_ledger_meta *m, const void *password,
     size_t len);
-/* "OPEN", "IN_RECOVERY" or "CLOSED". Static. */
+/* Return the static string "OPEN", "IN_RECOVERY" or "CLOSED". */
 const char *bk_ledger_state_name(enum bk_ledger_state state);
 
-/* Whether id may name a bookie: what Java accepts (5.1). */
+/* Return whether Apache BookKeeper accepts id as a bookie id. */
 bool bk_bookie_id_valid(const char *id);
-/* Whether it is also in the narrow set used for new ids: [A-Za-z0-9._:-],
- * not "." or "..". */
+/*
+ * Return whether id also meets the stricter rule for new bookies: only
+ * [A-Za-z0-9._:-], and neither "." nor "..".
+ */
 bool bk_bookie_id_narrow(const char *id);
 
 #endif

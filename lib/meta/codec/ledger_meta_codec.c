@@ -1,6 +1,6 @@
 /*
- * ledger_meta_codec.c - the header line that all formats share, and what a
- * record must say so that Java opens it (spec/metadata.md 3.1, 3.3).
+ * ledger_meta_codec.c - the version header and the validation that all formats
+ * of ledger metadata share.
  */
 #include "meta/codec/ledger_meta_codec.h"
 
@@ -11,7 +11,10 @@
 #define HEADER_LEN (sizeof(HEADER) - 1)
 #define VERSION_DIGITS_MAX 9
 
-/* Read the header; the version, and the body behind it. */
+/*
+ * Split data into the format version and the body. Return -1 if it is
+ * malformed.
+ */
 static int
 split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 {
@@ -35,7 +38,7 @@ split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 	return (0);
 }
 
-/* What is only known of closed ledgers is ignored in others. */
+/* Reset the last entry and length unless the ledger is closed. */
 static void
 settle_end(struct bk_ledger_meta *m)
 {
@@ -66,8 +69,10 @@ fault_of_segments(const struct bk_ledger_meta *m)
 	return (NULL);
 }
 
-/* Why the record cannot be used, or NULL. The decoders have compared each
- * segment's size with the ensemble's. */
+/*
+ * Return the reason why m is invalid, or NULL. The decoders have already
+ * checked the number of bookies in each fragment.
+ */
 static const char *
 fault_of(const struct bk_ledger_meta *m)
 {

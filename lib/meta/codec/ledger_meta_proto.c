@@ -1,6 +1,6 @@
 /*
- * ledger_meta_proto.c - formats 2 and 3: one protobuf message, as text and as
- * bytes behind their length (spec/metadata.md 3.3 to 3.5).
+ * ledger_meta_proto.c - ledger metadata formats 2 and 3. Both hold the same
+ * protobuf message: format 2 as text, format 3 in binary after a varint length.
  */
 #include "meta/codec/ledger_meta_codec.h"
 #include "meta/codec/textproto.h"
@@ -28,7 +28,7 @@ bad(const char **why, const char *what)
 	return (BK_EBADMETA);
 }
 
-/* Text of our own; a NUL inside has no place in it. */
+/* Copy bytes into a new string. Return BK_EBADMETA if they contain a NUL. */
 static enum bk_status
 copy_text(const ProtobufCBinaryData *text, char **copy, const char **why)
 {
@@ -82,7 +82,7 @@ take_custom(const Bk__LedgerMetadataFormat__Custom *from,
 	return (status);
 }
 
-/* Without a digest or with an unknown one it is CRC32. */
+/* A missing or unknown digest type means CRC32. */
 static enum bk_digest_type
 digest_of(const Bk__LedgerMetadataFormat *from)
 {
@@ -183,7 +183,7 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	len = bk_cursor_varint(&r);
 	if (r.failed)
 		return (bad(why, "the ledger metadata has no length prefix"));
-	/* Java takes a length beyond the end, and bytes behind the message. */
+	/* Like Java, accept a length that is too large, and trailing bytes. */
 	if (len > bk_cursor_left(&r))
 		len = bk_cursor_left(&r);
 	message = bk__ledger_metadata_format__unpack(NULL, (size_t)len, r.p);
@@ -196,7 +196,8 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 }
 
 /*
- * A record as a message that borrows all its bytes, with arrays of its own.
+ * A protobuf message for encoding. It owns the arrays below, but its strings
+ * point into the struct bk_ledger_meta.
  */
 struct borrowed {
 	Bk__LedgerMetadataFormat message;
@@ -266,7 +267,7 @@ borrowed_fini(struct borrowed *b)
 	free(b->custom_list);
 }
 
-/* Room for n of each; at least one, so that NULL means out of memory. */
+/* Allocate the arrays, each with a spare element so that no size is zero. */
 static int
 borrowed_init(struct borrowed *b, const struct bk_ledger_meta *m)
 {

@@ -1,7 +1,7 @@
 /*
- * ledger_meta_v1.c - format 1: lines of text (spec/metadata.md 3.6). Write
- * quorum, ensemble size, length, a line a segment, and unless OPEN a last line
- * with the end.
+ * ledger_meta_v1.c - ledger metadata format 1. Its lines hold the write quorum,
+ * the ensemble size, the length, and one fragment each. Unless the ledger is
+ * open, a final "CLOSED" line holds the last entry id.
  */
 #include "meta/codec/ledger_meta_codec.h"
 
@@ -19,8 +19,10 @@ bad(const char **why, const char *what)
 	return (BK_EBADMETA);
 }
 
-/* Take what stands before the next of stop, or before the end; the stop goes
- * too. False at the end. */
+/*
+ * Move the bytes before the next stop byte (or all that remain) from text to
+ * part, and consume the stop byte. Return false if text is empty.
+ */
 static bool
 take_until(struct bk_bytes *text, uint8_t stop, struct bk_bytes *part)
 {
@@ -115,8 +117,9 @@ parse_end(int64_t number, struct bk_ledger_meta *m)
 	m->last_entry = number;
 }
 
-/* Segments, up to the line of the end if there is one. What stands behind
- * that is not looked at. */
+/*
+ * Parse the fragment lines and the optional "CLOSED" line. Ignore what follows.
+ */
 static enum bk_status
 parse_segments(struct bk_bytes text, struct bk_ledger_meta *m, const char **why)
 {

@@ -1,4 +1,4 @@
-/* lines.c - see lines.h. */
+/* lines.c - split the text of a metadata node into lines, keys and values. */
 #include "meta/codec/lines.h"
 
 #include <string.h>

@@ -1,4 +1,8 @@
-/* lines.h - the texts of our own nodes, line by line. Private to lib/meta. */
+/*
+ * lines.h - parse the line-based nodes that this project adds to Apache's tree.
+ * The first line is "KIND VERSION", and most others are "key value". Each
+ * function consumes one line of text. Private to lib/meta.
+ */
 #ifndef BK_LINES_H
 #define BK_LINES_H
 
@@ -7,17 +11,23 @@
 
 #include <stdbool.h>
 
-/* Take the next line off a text, without its newline, which must be there;
- * false when there is none, or it does not fit, or holds a NUL. */
+/*
+ * Copy the next line, without its newline, into line. Return false if there is
+ * no complete line, or if it is too long or contains a NUL.
+ */
 bool bk_line_take(struct bk_bytes *text, char *line, size_t size);
 
-/* The version of all our texts, behind their kind in the first line. */
+/* The format version in the first line of a node. */
 #define BK_LINES_VERSION "1"
-/* Take the first line. BK_OK; EBADMETA: another kind; ENEWER: of a version that
- * is not ours. */
+/*
+ * Consume and check the first line. Return BK_OK, BK_EBADMETA for a different
+ * kind of node, or BK_ENEWER for a different version.
+ */
 enum bk_status bk_lines_open(struct bk_bytes *text, const char *kind);
-/* Take a line "key value" and cut it in two: the key stays in line, the value
- * is returned. NULL when there is none such. */
+/*
+ * Split the next line at its first space. Leave the key in line and return the
+ * value, or return NULL if the line is malformed.
+ */
 char *bk_line_value(struct bk_bytes *text, char *line, size_t size);
 
 #endif

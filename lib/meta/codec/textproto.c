@@ -1,7 +1,6 @@
 /*
- * textproto.c - the reader of textproto.h: a scanner over the bytes, and what
- * it finds put into a message as its protobuf-c descriptor says. It recurses
- * no deeper than the message type nests.
+ * textproto.c - a parser for the protobuf text format, driven by protobuf-c
+ * descriptors. The nesting of the message type bounds its recursion.
  */
 #include "meta/codec/textproto.h"
 
@@ -13,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORD_MAX 64 /* a field's or an enum value's name, or a number */
+#define WORD_MAX 64 /* buffer size for a name or number */
 #define FIELDS_MAX 32
 
 struct scan {
@@ -42,7 +41,7 @@ fail_memory(struct scan *s)
 	return (false);
 }
 
-/* The next byte, or -1 at the end. */
+/* Return the next byte without consuming it, or -1 at the end. */
 static int
 peek(const struct scan *s)
 {
@@ -83,7 +82,7 @@ skip_space(struct scan *s)
 	}
 }
 
-/* Take c if it is next. */
+/* Skip white space, then consume c and return true if it comes next. */
 static bool
 take(struct scan *s, char c)
 {
@@ -153,7 +152,7 @@ digit_value(int c)
 	return (UINT8_MAX);
 }
 
-/* Up to max digits of a base; at least one. */
+/* Read the 1 to max digits of a numeric escape in the given base. */
 static bool
 read_byte(struct scan *s, int base, int max, uint8_t *byte)
 {
@@ -166,7 +165,7 @@ read_byte(struct scan *s, int base, int max, uint8_t *byte)
 	    fail(s, "a numeric escape sequence in a string has no digits"));
 }
 
-/* What follows a backslash. */
+/* Read the escape sequence after a backslash. */
 static bool
 read_escape(struct scan *s, uint8_t *byte)
 {
@@ -207,7 +206,7 @@ read_literal(struct scan *s)
 	return (true);
 }
 
-/* Adjacent literals are one string. */
+/* Read one or more adjacent string literals into s->literal. */
 static bool
 read_string(struct scan *s)
 {
@@ -331,7 +330,7 @@ value_size(const ProtobufCFieldDescriptor *field)
 	}
 }
 
-/* One more value of a repeated field; its array doubles when it is full. */
+/* Parse a value and append it to a repeated field. */
 static bool
 parse_element(struct scan *s, ProtobufCMessage *m,
     const ProtobufCFieldDescriptor *field)
@@ -349,7 +348,7 @@ parse_element(struct scan *s, ProtobufCMessage *m,
 	return (parse_value(s, field, slot));
 }
 
-/* A list in brackets; the opening one is read. */
+/* Parse a list of values whose opening bracket has been consumed. */
 static bool
 parse_list(struct scan *s, ProtobufCMessage *m,
     const ProtobufCFieldDescriptor *field)
@@ -393,7 +392,7 @@ nothing_missing(struct scan *s, const ProtobufCMessageDescriptor *type,
 	return (true);
 }
 
-/* Fields up to the closer, or to the end if that is 0. */
+/* Parse fields up to the closing character, or to the end if closer is 0. */
 static bool
 parse_fields(struct scan *s, ProtobufCMessage *m, char closer)
 {

@@ -1,14 +1,15 @@
 /*
- * textproto.h - protobuf's text form, for messages that protobuf-c knows:
- * ledger metadata of format 2, cookies, under-replication marks, locks and
- * votes (spec/metadata.md 3.5). Fields of type int32, int64, enum and bytes,
- * and repeated messages; nothing else occurs there.
+ * textproto.h - the protobuf text format, for protobuf-c messages.
  *
- * The reader takes what Java's takes: any white space and comments, fields in
- * any order, the last one of several, enums by name or number, both quotes,
- * adjacent literals, lists in brackets. Unknown fields, and required ones
- * that are missing, are errors. The writer prints as Java prints: one field a
- * line, in the order of their numbers, two blanks of indentation.
+ * Apache BookKeeper uses it for ledger metadata of format 2, cookies, and
+ * under-replication marks, locks and votes. Only the field types in those are
+ * supported: int32, int64, enum, bytes and repeated messages.
+ *
+ * Like Java's parser, the decoder accepts any white space, comments, fields in
+ * any order (the last duplicate wins), enums by name or number, both kinds of
+ * quotes, adjacent string literals and lists in brackets. Unknown fields and
+ * missing required fields are errors. The encoder matches Java's output: one
+ * field per line, in field number order, indented by two spaces.
  */
 #ifndef BK_TEXTPROTO_H
 #define BK_TEXTPROTO_H
@@ -18,14 +19,16 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-/* BK_OK and the message in *m, to be freed with
- * protobuf_c_message_free_unpacked(m, NULL); BK_EBADMETA with *why (static
- * text, if why is not NULL); BK_ENOMEM. */
+/*
+ * Parse text into a new message *m, which the caller frees with
+ * protobuf_c_message_free_unpacked(). Return BK_OK, BK_ENOMEM, or BK_EBADMETA
+ * with a static message in *why (if why is not NULL).
+ */
 enum bk_status bk_text_decode(struct bk_bytes text,
     const ProtobufCMessageDescriptor *type, ProtobufCMessage **m,
     const char **why);
 
-/* Append the text of m; 0, or -1 with errno ENOMEM. */
+/* Append m to out as text. Return 0, or -1 with errno set to ENOMEM. */
 int bk_text_encode(const ProtobufCMessage *m, struct bk_buf *out);
 
 #endif

@@ -1,4 +1,6 @@
-/* textproto_print.c - the writer of textproto.h. */
+/*
+ * textproto_print.c - print a protobuf-c message in the protobuf text format.
+ */
 #include "meta/codec/textproto.h"
 
 #include <assert.h>
@@ -81,7 +83,7 @@ print_value(const ProtobufCFieldDescriptor *field, const void *slot, int indent,
 	}
 }
 
-/* The elements of a repeated field: bytes or messages. */
+/* Print each element of a repeated field of bytes or messages. */
 static int
 print_repeated(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *m,
     int indent, struct bk_buf *out)

@@ -1,5 +1,7 @@
-/* hub_codec.c - the texts of the region and of a hub, their paths, and the
- * shard of a topic. */
+/*
+ * hub_codec.c - the text format of the region and hub nodes, their paths, and
+ * the mapping from topics to shards.
+ */
 #include "meta/codec/lines.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"
@@ -18,7 +20,7 @@
 static_assert(sizeof(((struct bk_region *)0)->key) == crypto_shorthash_KEYBYTES,
     "SipHash's key");
 
-/* Text that stays on its line. */
+/* Return whether text is free of control characters, such as newlines. */
 static bool
 one_line(const char *text)
 {
@@ -45,8 +47,6 @@ bk_hub_id_valid(const char *id)
 {
 	return (is_hex(id, BK_HUB_ID));
 }
-
-/* The region. */
 
 uint32_t
 bk_region_shard(const struct bk_region *r, struct bk_bytes topic)
@@ -127,8 +127,6 @@ bk_region_decode(struct bk_bytes text, struct bk_region *r)
 	return (region_valid(r) ? BK_OK : BK_EBADMETA);
 }
 
-/* A hub. */
-
 static bool
 hub_valid(const struct bk_hub_info *h)
 {
@@ -201,8 +199,6 @@ bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h)
 	}
 	return (hub_valid(h) ? BK_OK : BK_EBADMETA);
 }
-
-/* Paths. */
 
 static int
 fits(const char *path)

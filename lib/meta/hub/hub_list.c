@@ -1,10 +1,9 @@
 /*
- * hub_list.c - the hubs that live, watched.
+ * hub_list.c - a watched list of the running hubs.
  *
- * Each has a node that never changes while it lives, so only the list is
- * watched; an event has it read again, and the nodes of hubs that are new.
- * While reads are outstanding nothing is reported: then all that changed is
- * one change.
+ * A hub's node never changes, so only the list of children is watched. After an
+ * event, the list and the nodes of new hubs are read. Changes are reported only
+ * when no read is pending, so a burst of events causes one callback.
  */
 #include "base/array.h"
 #include "meta/hub/hub_tree.h"
@@ -20,16 +19,16 @@ struct bk_hub_list {
 	struct bk_hub_info **hubs; /* sorted by id */
 	size_t n;
 	struct bk_children *names;
-	size_t fetches; /* outstanding */
+	size_t fetches; /* pending reads of hub nodes */
 	bool ready;     /* ready() was called */
-	bool changed;   /* since the last report */
-	bool dead;      /* freed but for what is outstanding */
+	bool changed;   /* a change has not been reported yet */
+	bool dead;      /* freed by the user; reads are pending */
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
 };
 
-/* A hub's node being read. */
+/* A pending read of a hub's node. */
 struct fetch {
 	struct bk_hub_list *list;
 	char id[BK_HUB_ID + 1];
@@ -44,8 +43,10 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/* After every answer: report if nothing is outstanding. The last act, since
- * the list may be freed in it. */
+/*
+ * Call ready() or changed() if no read is pending any more. The callback may
+ * free the list, so the caller must not use it afterwards.
+ */
 static void
 settle(struct bk_hub_list *l, enum bk_status status)
 {
@@ -64,7 +65,7 @@ settle(struct bk_hub_list *l, enum bk_status status)
 		l->on_changed(l->arg);
 }
 
-/* Where the hub of an id is, or belongs. */
+/* Return the index at which this id is stored or would be inserted. */
 static size_t
 place_of(const struct bk_hub_list *l, const char *id)
 {
@@ -97,7 +98,7 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	struct bk_hub_info *h;
 
 	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
-		return; /* the next event finds it missing */
+		return; /* the next watch event retries this hub */
 	if ((h = malloc(sizeof(*h))) == NULL)
 		return;
 	*h = *info;
@@ -107,8 +108,6 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	l->n++;
 	l->changed = true;
 }
-
-/* Nodes. */
 
 static void
 on_hub(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -123,7 +122,7 @@ on_hub(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 			destroy(f.list);
 		return;
 	}
-	/* One that is gone again, or cannot be read, is not there. */
+	/* Ignore a hub whose node has disappeared or is invalid. */
 	if (status == BK_OK &&
 	    bk_hub_info_decode(reply->data, &info) == BK_OK &&
 	    strcmp(info.id, f.id) == 0 &&
@@ -142,12 +141,10 @@ fetch_hub(struct bk_hub_list *l, const char *id)
 		return;
 	f->list = l;
 	(void)strlcpy(f->id, id, sizeof(f->id));
-	(void)bk_hub_path(l->tree, id, path); /* "" is refused */
+	(void)bk_hub_path(l->tree, id, path);
 	l->fetches++;
 	bk_meta_get(l->tree->meta, path, BK_NO_WATCH, on_hub, f);
 }
-
-/* The list. */
 
 static int
 by_name(const void *key, const void *child)
@@ -190,7 +187,7 @@ on_names(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	if (status == BK_ECANCELED)
 		return;
-	/* Where no hub ever was, its first will make the list. */
+	/* The list node is missing until the first hub starts. */
 	if (status == BK_ENONODE)
 		status = BK_OK;
 	if (status == BK_OK)
@@ -211,7 +208,7 @@ bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,
 	l->on_ready = ready;
 	l->on_changed = changed;
 	l->arg = arg;
-	(void)bk_hubs_path(t, path); /* "" is refused */
+	(void)bk_hubs_path(t, path);
 	l->names = bk_children_new(t->meta, path, on_names, l);
 	if (l->names == NULL) {
 		free(l);

@@ -1,7 +1,7 @@
 /*
- * hub_region.c - reading the region's record, and making it: whoever creates
- * the node first decides, all others take what is there. So an answer that was
- * lost needs no more than another look.
+ * hub_region.c - read the region record, and create it if necessary. The first
+ * hub to create the node wins, so after a lost response it is enough to read
+ * the node again.
  */
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"
@@ -11,8 +11,8 @@
 struct opening {
 	struct bk_tree_call call;
 	struct bk_region region; /* the result */
-	struct bk_buf record;    /* to be made; empty: nothing is */
-	bool made;               /* it was there, or has been made */
+	struct bk_buf record;    /* record to create; empty to only read */
+	bool made;               /* a create succeeded or found the node */
 	char path[BK_PATH_MAX + 1];
 	bk_region_cb *cb;
 	void *arg;
@@ -84,6 +84,6 @@ bk_region_open(const struct bk_tree *t, const struct bk_region *make,
 		bk_tree_call_finish(op, BK_EINVAL);
 		return;
 	}
-	(void)bk_region_path(t, op->path); /* "" is refused */
+	(void)bk_region_path(t, op->path);
 	look(op);
 }

@@ -1,21 +1,20 @@
 /*
- * hub_shard.c - a shard's node as text:
+ * hub_shard.c - the text format of a shard's node. For example:
+ * 	bkshard 1
+ * 	owner 0123456789abcdef
+ * 	epoch 7
+ * 	snapshot 12 345
+ * 	next 15
+ * 	copy 3-9 1017
+ * 	ledger 12 1020
+ * 	term 7 0123456789abcdef 12 344
  *
- *	bkshard 1
- *	owner 0123456789abcdef
- *	epoch 7
- *	snapshot 12 345
- *	next 15
- *	copy 3-9 1017
- *	ledger 12 1020
- *	term 7 0123456789abcdef 12 344
+ * A "ledger" line gives the ledger numbers covered and the ledger id. A "copy"
+ * line is the same for a ledger that holds live data copied from others. A
+ * "term" line gives the epoch, the owner and the last entry before the term.
  *
- * A ledger's line has the numbers it stands for, then its id; "copy" are those
- * into which was copied what lived in others. A term's has epoch, owner, and the
- * last entry before it.
- *
- * The node of a shard that has lost entries has version 2, which keeps away hubs
- * that would misread its log. It can have a line "loss MS" (bk-disk(5)).
+ * A shard that has lost entries uses version 2, so that older hubs, which would
+ * misread its log, reject it. It can have a line "loss MS"; see bk-disk(5).
  */
 #include "base/array.h"
 #include "meta/codec/lines.h"
@@ -88,8 +87,10 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/* Whether it is what a hub may have written: numbers ascend, none is given
- * twice, and the snapshot can be read. */
+/*
+ * Check the invariants of a shard: ledger numbers ascend without overlap and
+ * are below next, and the snapshot is in one of the ledgers.
+ */
 static bool
 valid(const struct bk_shard *s)
 {
@@ -164,9 +165,7 @@ bk_shard_encode(const struct bk_shard *s, struct bk_buf *out)
 	return (-1);
 }
 
-/* Decoding. */
-
-/* A decimal number up to the character end, behind which *text is then. */
+/* Parse a decimal number terminated by end, and advance *text past both. */
 static bool
 take_u32(const char **text, char end, uint32_t *v)
 {

@@ -1,15 +1,15 @@
 /*
- * hub_tree.h - hubs in the store: the region's one record, the hubs that live,
- * and each shard's owner and chain of ledgers (design of hubs, 1 and 3).
+ * hub_tree.h - the hubs' nodes in the metadata store.
  *
- * Beside the chains of names, for ROOT "/ledgers" under "/ledgers-bk":
- *   region        struct bk_region, made once
- *   hubs/ID       ephemeral: struct bk_hub_info
- *   shards/NNNNN  struct bk_shard: owner, epoch and chain in one node, so that
- *                 one compare-and-set changes them
+ * For the root "/ledgers", they are stored in "/ledgers-bk":
+ *   region        struct bk_region; written once
+ *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
+ *   shards/NNNNN  struct bk_shard: the owner, epoch and ledgers in one node,
+ *                 so that one compare-and-set changes them together
  *
- * All are text, one "key value" a line; the first line names kind and version.
- * Unknown keys are passed over; another version is ENEWER.
+ * Each node is text. The first line gives the kind and the format version, and
+ * the others are "key value". Decoders ignore unknown keys and return BK_ENEWER
+ * for an unsupported version.
  */
 #ifndef BK_HUB_TREE_H
 #define BK_HUB_TREE_H
@@ -18,100 +18,114 @@
 
 #define BK_REGION_NAME_MAX 64
 #define BK_SHARDS_MAX 4096
-#define BK_SHARDS 256      /* of a region, unless told otherwise */
-#define BK_SHARDS_LOCAL 16 /* of an embedded one */
-#define BK_HUB_ID 16       /* hex digits: drawn at each start of a hub */
+#define BK_SHARDS 256      /* default number of shards */
+#define BK_SHARDS_LOCAL 16 /* default with the embedded store */
+#define BK_HUB_ID 16       /* hex digits in a hub id, random at each start */
 
-/* Custom metadata key under which a hub's ledger names its shard. */
+/* The custom metadata key that holds the shard of a hub's ledger. */
 #define BK_SHARD_KEY "bk.shard"
 
-/* BK_HUB_ID hex digits, in lower case. */
+/* Return whether id consists of BK_HUB_ID lower-case hex digits. */
 bool bk_hub_id_valid(const char *id);
 
 struct bk_region {
 	char name[BK_REGION_NAME_MAX + 1];
-	char instance[33]; /* hex, drawn when it was made */
-	uint8_t key[16];   /* spreads the topics */
+	char instance[33]; /* random hex id, chosen at creation */
+	uint8_t key[16];   /* hash key that maps topics to shards */
 	uint32_t nshards;
 };
 /* The shard of a topic: SipHash-2-4 of its name under the key, as a big-endian
  * number, modulo nshards. */
 uint32_t bk_region_shard(const struct bk_region *r, struct bk_bytes topic);
-/* Encoders append; 0, or -1 with errno ENOMEM, or EINVAL for what a decoder would
- * refuse. Decoders: BK_OK, EBADMETA, or ENEWER. */
+/*
+ * The encoders in this file append to out and return 0, or -1 with errno set to
+ * ENOMEM, or to EINVAL for a value that the decoder would reject. The decoders
+ * return BK_OK, BK_EBADMETA or BK_ENEWER.
+ */
 int bk_region_encode(const struct bk_region *r, struct bk_buf *out);
 enum bk_status bk_region_decode(struct bk_bytes text, struct bk_region *r);
 
 typedef void bk_region_cb(void *arg, enum bk_status status,
     const struct bk_region *r);
-/* Read the region's record; with make, create it as given if there is none
- * (whoever was first counts). ENONODE without. Lost answers are looked after as
- * in ledger_tree.h. */
+/*
+ * Read the region record. If it is missing, create it from make, or report
+ * BK_ENONODE if make is NULL. If several hubs race, all get the first record
+ * created. Lost responses are retried as described in ledger_tree.h.
+ */
 void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg);
 
 struct bk_hub_info {
 	char id[BK_HUB_ID + 1];
-	char tcp[280];        /* "HOST:PORT" for Java's redirects; "": none */
-	char outside[280];    /* the same for hubs of other regions; "": tcp */
-	char unix_path[1024]; /* or "" */
-	char host[64];        /* whose machine, for people and Unix sockets */
+	char tcp[280];        /* "HOST:PORT" for redirects, or "" */
+	char outside[280];    /* address for other regions; "" uses tcp */
+	char unix_path[1024]; /* Unix socket path, or "" */
+	char host[64];        /* host name, for display and Unix sockets */
 	int64_t pid;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 
-/* One ledger of a shard's chain. Ledgers are numbered from 1 as they come;
- * one into which was copied what lived in some of them stands for all their
- * numbers. */
+/*
+ * One ledger of a shard's log. Ledgers are numbered from 1 in order of
+ * creation. A ledger that holds the live data copied from several others covers
+ * all their numbers, first to last.
+ */
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
-	bool copy; /* hub-relay/persistence/copy.h says what is in it */
+	bool copy; /* holds live data copied from older ledgers */
 };
 
-/* A place in a shard's log. ledger 0: none. */
+/* A position in a shard's log. A ledger number of 0 means no position. */
 struct bk_shard_place {
-	uint32_t ledger; /* its number */
+	uint32_t ledger; /* number within the shard, not a ledger id */
 	uint32_t entry;
 };
 
-/* The time of one owner. Two logs with the same past part where a term differs:
- * one of them was restored from a backup. */
+/*
+ * The period during which one hub owned a shard. If two histories of a shard
+ * differ in a term, they diverged there, because one was restored from a
+ * backup.
+ */
 struct bk_shard_term {
 	uint64_t epoch;
-	uint64_t owner;               /* its id as a number */
-	struct bk_shard_place before; /* the last entry before it, if known */
+	uint64_t owner;               /* the hub id as a number */
+	struct bk_shard_place before; /* last entry before the term, if known */
 };
 
-#define BK_SHARD_LEDGERS_MAX 20000 /* what a node has room for */
-#define BK_SHARD_TERMS_MAX 32      /* as many are known */
+#define BK_SHARD_LEDGERS_MAX 20000 /* limited by the size of a node */
+#define BK_SHARD_TERMS_MAX 32      /* number of terms remembered */
 
 struct bk_shard {
-	char owner[BK_HUB_ID + 1];      /* "": nobody */
-	uint64_t epoch;                 /* + 1 with each owner */
-	struct bk_shard_place snapshot; /* its first piece */
+	char owner[BK_HUB_ID + 1];      /* hub id, or "" if unowned */
+	uint64_t epoch;                 /* incremented for each new owner */
+	struct bk_shard_place snapshot; /* start of the latest snapshot */
 	uint32_t next;                  /* number of the next ledger */
-	bool has_loss;   /* the node or the log records a loss: version 2 */
+	bool has_loss;   /* a loss is recorded, so use format version 2 */
 	int64_t loss_ms; /* when a replay last skipped lost entries; 0: never */
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
-	struct bk_shard_term terms[BK_SHARD_TERMS_MAX]; /* the last ones */
+	/* the most recent terms */
+	struct bk_shard_term terms[BK_SHARD_TERMS_MAX];
 	size_t nterms;
 };
 void bk_shard_fini(struct bk_shard *s);
-/* A deep copy; 0, or -1 ENOMEM and *to empty. */
+/* Make a deep copy. Return 0, or -1 with *to empty when out of memory. */
 int bk_shard_copy(const struct bk_shard *from, struct bk_shard *to);
 int bk_shard_encode(const struct bk_shard *s, struct bk_buf *out);
-/* s is to be freed with bk_shard_fini() only when it is BK_OK. */
+/* Decode a shard's node. After BK_OK, free s with bk_shard_fini(). */
 enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
-/* Begin the next term, of this owner: the epoch is one more. */
+/* Set a new owner, increment the epoch and append a term. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
-/* The ledger that stands for a number, or NULL. */
+/* Return the ledger that covers a ledger number, or NULL. */
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 
-/* Paths; 0, or -1 and "" when too long. */
+/*
+ * Build node paths. Return 0, or -1 if the path is too long. It is then "",
+ * which the store rejects, so callers may ignore the result.
+ */
 int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
@@ -120,18 +134,22 @@ int bk_shard_path(const struct bk_tree *t, uint32_t shard,
     char path[BK_PATH_MAX + 1]);
 
 /*
- * The hubs that live, watched, also over a new session: what hubs and their
- * clients both need. ready() once, BK_OK also where no hub ever was; changed()
- * after every later change, once for all that come together; both from the
- * loop. NULL when out of memory. To be freed before the store is closed; NULL is
- * fine, and nothing is called after it.
+ * A watched list of the running hubs, used by hubs and their clients. It
+ * survives session expiry. ready() is called once, with BK_OK even if no hub
+ * has ever run. changed() is called after later changes, once for changes that
+ * arrive together. Both run from the loop. bk_hub_list_new() returns NULL when
+ * out of memory. Free the list before closing the store; bk_hub_list_free()
+ * accepts NULL, and no callback follows it.
  */
 struct bk_hub_list;
 struct bk_hub_list *bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,
     void (*changed)(void *arg), void *arg);
 void bk_hub_list_free(struct bk_hub_list *l);
 size_t bk_hub_list_count(const struct bk_hub_list *l);
-/* Sorted by id; valid until the loop turns. */
+/*
+ * Hubs are sorted by id. The pointers are valid until control returns to the
+ * event loop.
+ */
 const struct bk_hub_info *bk_hub_list_at(const struct bk_hub_list *l, size_t i);
 const struct bk_hub_info *bk_hub_list_find(const struct bk_hub_list *l,
     const char *id);

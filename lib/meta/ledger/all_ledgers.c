@@ -1,4 +1,4 @@
-/* all_ledgers.c - see all_ledgers.h. */
+/* all_ledgers.c - collect the results of bk_ledger_walk() in an array. */
 #include "meta/ledger/all_ledgers.h"
 
 #include "base/array.h"
@@ -8,7 +8,7 @@
 struct gathering {
 	int64_t *ids;
 	size_t n, cap;
-	bool full; /* out of memory */
+	bool full; /* the array could not be grown */
 	bk_all_ledgers_cb *cb;
 	void *arg;
 };

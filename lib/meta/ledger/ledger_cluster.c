@@ -1,6 +1,6 @@
 /*
- * ledger_cluster.c - the root of a cluster: finding its layout, making a new
- * one, and its instance id (spec/metadata.md 1.2, 1.5).
+ * ledger_cluster.c - create a cluster's root nodes, and read its layout and
+ * instance id.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -16,16 +16,14 @@ static const struct bk_bytes no_data = {NULL, 0};
 struct cluster_call {
 	struct bk_tree_call call;
 	struct bk_tree *tree; /* call.tree, but writable */
-	bool demanded;        /* tree->layout is what must be found */
+	bool demanded;        /* the stored layout must equal tree->layout */
 	char instance[UUID_LEN + 1];
 };
 
 static bk_step_fn read_layout;
 static void make_root(struct cluster_call *op);
 
-/* LAYOUT, read and made where it is missing. */
-
-/* Made by us or by another, it is read again. */
+/* Read LAYOUT back, because another client may have created it first. */
 static void
 on_layout_made(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -81,7 +79,10 @@ check_root(void *arg)
 	    bk_tree_call_then(op, make_layout), op);
 }
 
-/* In a damaged store what is there may not be found, and must not be made anew. */
+/*
+ * A corrupt store can hide a node that exists, so verify the store before
+ * creating a LAYOUT node that appears to be missing.
+ */
 static void
 on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -132,8 +133,10 @@ bk_tree_open(struct bk_tree *tree, const char *demanded_name, bk_done_cb *cb,
 		    bk_tree_call_then(op, read_layout), op);
 }
 
-/* A new cluster. Its instance id, drawn once, tells whether a lost multi was
- * ours. */
+/*
+ * Generate the instance id of a new cluster. After a lost response, the stored
+ * id shows whether this process created the cluster.
+ */
 
 static void
 draw_uuid(char text[UUID_LEN + 1])
@@ -141,7 +144,7 @@ draw_uuid(char text[UUID_LEN + 1])
 	uint8_t b[16];
 
 	randombytes_buf(b, sizeof(b));
-	b[6] = (uint8_t)((b[6] & 0x0f) | 0x40); /* version 4, random */
+	b[6] = (uint8_t)((b[6] & 0x0f) | 0x40); /* UUID version 4 (random) */
 	b[8] = (uint8_t)((b[8] & 0x3f) | 0x80);
 	(void)snprintf(text, UUID_LEN + 1,
 	    "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-"
@@ -248,8 +251,6 @@ bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg)
 	bk_meta_create_path(tree->meta, parent, no_data, BK_NODE_PERSISTENT,
 	    BK_ACL_CONF, on_parents_made, op);
 }
-
-/* INSTANCEID. */
 
 struct instance_call {
 	bk_text_cb *cb;

@@ -1,11 +1,13 @@
 /*
- * ledger_id.c - a new ledger's id (spec/metadata.md 2.2, 2.3): the number that
- * the store appends to a node below idgen, and when its 31 bits have run out,
- * or somebody has run out before, one below idgen-long/HOB-N, under N as the
- * upper half.
+ * ledger_id.c - generate ledger ids as Apache BookKeeper does.
  *
- * The nodes vanish with the session in any case; they are deleted right away
- * and nobody waits for that.
+ * An id is the number that the store appends to a sequential node below idgen.
+ * Once any client has exhausted those 31 bits, the sequential nodes are created
+ * below idgen-long/HOB-N instead, and N supplies the high 32 bits of the id
+ * (the "upper half").
+ *
+ * The sequential nodes are ephemeral. They are deleted immediately, without
+ * waiting for the response.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -14,16 +16,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOW_END INT64_C(2147483647) /* numbers from here on are an overflow */
+#define LOW_END INT64_C(2147483647) /* first overflowed sequence number */
 #define HIGH_MAX INT64_C(0x7fffffff)
 #define HIGH_FIRST 1
-#define HIGH_KEPT 3 /* upper halves that stay when old ones are cleared */
+#define HIGH_KEPT 3 /* number of newest HOB-N nodes to keep */
 
 struct new_id {
 	struct bk_tree_call call;
 	int64_t id;   /* the result */
-	bool large;   /* below idgen-long */
-	int64_t high; /* the upper half then */
+	bool large;   /* generating below idgen-long */
+	int64_t high; /* high 32 bits of the id, or 0 */
 	bk_id_cb *cb;
 	void *arg;
 };
@@ -54,7 +56,7 @@ bk_idgen_is_long(const struct bk_tree *tree)
 	    tree->layout == BK_LAYOUT_LONG);
 }
 
-/* The upper half in "HOB-0000000001", or -1. */
+/* Return the number in a name such as "HOB-0000000001", or -1. */
 static int64_t
 high_of(const char *name)
 {
@@ -117,8 +119,10 @@ make_high(struct new_id *op, int64_t high)
 	    on_high_made, op);
 }
 
-/* Delete all upper halves but the highest; those in use have children and
- * stay. Names are sorted. */
+/*
+ * Delete all HOB-N nodes except the last HIGH_KEPT in the sorted list. A node
+ * that is in use has children, so its deletion fails harmlessly.
+ */
 static void
 clear_high(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 {
@@ -163,8 +167,10 @@ list_high(struct new_id *op)
 	    op);
 }
 
-/* Whatever came of making it, idgen-long is there now, or the next step
- * says why not. */
+/*
+ * Ignore errors from creating idgen-long: if the node is still missing, the
+ * next request reports the cause.
+ */
 static void
 on_switched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -192,7 +198,9 @@ overflow(struct new_id *op)
 	}
 }
 
-/* The number behind "ID-"; negative ones are -1. */
+/*
+ * Return the sequence number after "ID-", or -1 if it is negative or invalid.
+ */
 static int64_t
 number_of(const char *path)
 {
@@ -226,7 +234,7 @@ on_drawn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bk_tree_call_finish(op, BK_OK);
 }
 
-/* Have the store number a node. */
+/* Create a sequential node to obtain the next number. */
 static void
 draw(void *arg)
 {
@@ -253,8 +261,10 @@ on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		bk_tree_call_finish(op, status);
 }
 
-/* Java remembers that there was no idgen-long; we look each time, so that the
- * switch is seen at once. */
+/*
+ * Apache's client caches the absence of idgen-long. This function checks on
+ * every call, so that it notices the switch to long ids immediately.
+ */
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {

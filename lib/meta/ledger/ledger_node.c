@@ -1,9 +1,9 @@
 /*
- * ledger_node.c - a ledger's node: made, read, deleted (spec/metadata.md 2.5,
- * 4.2, 4.7).
+ * ledger_node.c - create, read and delete the node of a ledger.
  *
- * A create whose answer is lost is tried again; the creation token in the
- * record then tells our own first try from a ledger of someone else.
+ * A create is repeated if its response is lost. If the node then exists, the
+ * creation token in its metadata shows whether the first attempt or another
+ * client created it.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -32,7 +32,7 @@ report_created(void *arg, enum bk_status status)
 	bk_buf_fini(&op->record);
 }
 
-/* The node is there, and not by us. */
+/* Handle an id that belongs to another client's ledger. */
 static void
 clash(struct create *op)
 {
@@ -71,7 +71,7 @@ look_whose(struct create *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	(void)bk_ledger_path(op->call.tree, op->id, path);
 	bk_meta_get(op->call.tree->meta, path, BK_NO_WATCH, on_existing, op);
 }
 
@@ -92,7 +92,7 @@ make_node(struct create *op)
 	    .path = path,
 	    .data = bk_buf_content(&op->record)};
 
-	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	(void)bk_ledger_path(op->call.tree, op->id, path);
 	bk_tree_write(op->call.tree, &request, BK_OK, on_node_made, op);
 }
 
@@ -114,7 +114,7 @@ choose_id(struct create *op)
 	bk_ledger_new_id(op->call.tree, on_id, op);
 }
 
-/* Random and never 0, which is what an updated record carries. */
+/* Return a random creation token. It is never 0, the value after an update. */
 static int64_t
 draw_token(void)
 {
@@ -124,7 +124,7 @@ draw_token(void)
 	return ((int64_t)((token >> 1) | 1));
 }
 
-/* The record with the token; m is the caller's, so a shallow copy will do. */
+/* Encode m with the creation token. A shallow copy avoids modifying m. */
 static int
 encode_with_token(struct create *op, const struct bk_ledger_meta *m)
 {
@@ -158,8 +158,6 @@ bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
 	else
 		make_node(op);
 }
-
-/* Reading. */
 
 struct read_call {
 	bk_ledger_meta_cb *cb;
@@ -195,11 +193,13 @@ bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id, struct bk_watch w,
 		return;
 	}
 	*op = (struct read_call){cb, arg};
-	(void)bk_ledger_path(tree, ledger_id, path); /* "" is refused */
+	(void)bk_ledger_path(tree, ledger_id, path);
 	bk_meta_get(tree->meta, path, w, on_read, op);
 }
 
-/* Deleting: the node, then its directories as long as they are empty. */
+/*
+ * The state of a deletion, which removes the ledger's node and empty parents.
+ */
 
 struct removal {
 	struct bk_tree_call call;
@@ -233,7 +233,10 @@ on_directory(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, BK_OK);
 }
 
-/* The directory above path. What goes wrong here only leaves it empty. */
+/*
+ * Delete the parent of op->path if it is empty. Errors are ignored, because
+ * they only leave an empty node behind.
+ */
 static void
 prune(struct removal *op)
 {
@@ -269,6 +272,6 @@ bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
 
 	if (op == NULL)
 		return;
-	(void)bk_ledger_path(tree, ledger_id, op->path); /* "" is refused */
+	(void)bk_ledger_path(tree, ledger_id, op->path);
 	bk_tree_delete(tree, op->path, BK_ANY_VERSION, on_removed, op);
 }

@@ -1,13 +1,17 @@
-/* ledger_path.c - ids to paths and back, and LAYOUT's text (spec/metadata.md
- * 1.2, 2.1). */
+/*
+ * ledger_path.c - map ledger ids to node paths, and encode and parse the LAYOUT
+ * node.
+ */
 #include "meta/ledger/tree_call.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The first id on a long path in the hierarchical layout, and the last that
- * the others of 31 bits know. */
+/*
+ * The first id that has a long path in the hierarchical layout. It is also the
+ * highest id that the flat and legacy layouts support.
+ */
 #define FIRST_LONG INT64_C(2147483647)
 
 #define DIGITS_ROOM 24
@@ -53,8 +57,8 @@ bk_ledger_path(const struct bk_tree *tree, int64_t ledger_id,
 #define FACTORY(name) "org.apache.bookkeeper.meta." name "ManagerFactory"
 
 static const struct {
-	const char *uri; /* NULL: no name in a URI */
-	const char *old; /* in LAYOUTs of version 1 */
+	const char *uri; /* name in a cluster URI, or NULL */
+	const char *old; /* name in a version 1 LAYOUT node */
 	const char *factory;
 	const char *text;
 } layouts[] = {

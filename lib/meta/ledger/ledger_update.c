@@ -1,11 +1,11 @@
 /*
- * ledger_update.c - the one loop through which every change of a record goes
- * (spec/metadata.md 4.1).
+ * ledger_update.c - the compare-and-set loop for all changes to ledger
+ * metadata.
  *
- * The decision looks at what the record says, never at how it came to say it,
- * so a lost race and a lost answer are met alike: read, and decide again. A
- * race may be lost any number of times; lost answers only as long as the
- * tree's patience lasts.
+ * The caller's decision depends only on the stored metadata. A version conflict
+ * and a lost response are therefore handled alike: read the metadata and decide
+ * again. Conflicts are retried without limit, lost responses until the tree's
+ * retry timeout expires.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -16,9 +16,9 @@ struct update {
 	const struct bk_ledger_meta
 	    *result; /* for the callback; NULL on error */
 	int64_t id;
-	struct bk_ledger_meta m;    /* as last known */
-	struct bk_ledger_meta next; /* as decided, while it is written */
-	int32_t version;            /* of m */
+	struct bk_ledger_meta m;    /* last metadata read */
+	struct bk_ledger_meta next; /* metadata being written */
+	int32_t version;            /* node version of m */
 	bk_update_fn *decide;
 	bk_ledger_meta_cb *cb;
 	void *arg;
@@ -88,7 +88,7 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	finish(op, BK_OK, &op->next);
 }
 
-/* As Java does, an updated record carries no creation token. */
+/* Write the new metadata. Like Apache's client, clear the creation token. */
 static void
 write_next(struct update *op)
 {
@@ -104,7 +104,7 @@ write_next(struct update *op)
 		return;
 	}
 	record = (struct bk_bytes){bk_buf_head(&out), bk_buf_len(&out)};
-	(void)bk_ledger_path(op->call.tree, op->id, path); /* "" is refused */
+	(void)bk_ledger_path(op->call.tree, op->id, path);
 	bk_meta_set(op->call.tree->meta, path, record, op->version, on_written,
 	    op);
 	bk_buf_fini(&out);

@@ -1,11 +1,10 @@
 /*
- * ledger_walk.c - all ledgers, ascending (spec/metadata.md 2.4).
+ * ledger_walk.c - list all ledgers in ascending order.
  *
- * Directories are read one after the other, in order, each behind a sync of
- * its own, which costs no wait, so that also a read that went to another
- * server after a loss of the connection is a fresh one. A directory that is
- * gone was pruned and is empty. Anything else that goes wrong ends the walk: a
- * short listing would have a bookie delete data (2.6).
+ * The directory nodes are read one at a time, in order. Each read follows a
+ * pipelined sync, so it is current even after a reconnect to another server. A
+ * missing directory was pruned and counts as empty. Any other error ends the
+ * walk, because an incomplete list would make a bookie delete live ledgers.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -13,9 +12,11 @@
 #include <string.h>
 
 #define LEVELS_MAX 5
-#define DEEPEST 32 /* bytes of the longest path below root, rounded up */
+#define DEEPEST 32 /* space needed for a ledger path below the root */
 
-/* How many digits each component of a path has; the last follows an L. */
+/*
+ * The number of digits in each path component. The last one has the prefix L.
+ */
 struct shape {
 	int levels;
 	int digits[LEVELS_MAX];
@@ -30,17 +31,17 @@ struct level {
 	char **names;
 	size_t n;
 	size_t next;
-	size_t path_len; /* of the directory they are in */
-	uint64_t prefix; /* its digits, up to 19 of them */
+	size_t path_len; /* path length of their parent */
+	uint64_t prefix; /* id digits in the parent's path (at most 19) */
 };
 
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	const struct shape *then; /* walked after it, or NULL */
+	const struct shape *then; /* shape to walk next, or NULL */
 	struct level levels[LEVELS_MAX];
-	int depth;       /* of the directory being read */
-	uint64_t prefix; /* its digits */
+	int depth;       /* depth of the directory being read */
+	uint64_t prefix; /* id digits in that directory's path */
 	enum bk_status sync_status;
 	char path[BK_PATH_MAX + 1];
 	bk_each_ledger_cb *each;
@@ -68,14 +69,14 @@ finish(struct walk *w, enum bk_status status)
 	free(w);
 }
 
-/* The number in a name of just so many digits, or -1. */
+/* Parse a name that must have exactly this many digits, or return -1. */
 static int64_t
 component_value(const char *name, int digits)
 {
 	return (strlen(name) == (size_t)digits ? bk_digits_value(name) : -1);
 }
 
-/* The prefix with the digits of one more component. */
+/* Append the digits of one more path component to an id prefix. */
 static uint64_t
 extend(uint64_t prefix, int64_t value, int digits)
 {
@@ -90,14 +91,13 @@ begin_shape(struct walk *w, const struct shape *shape)
 	w->shape = shape;
 	w->depth = 0;
 	w->prefix = 0;
-	/* Else it stays "", which the store refuses. */
+	/* If the root is too long, the path stays "" and the read fails. */
 	if (strlen(w->tree->root) + DEEPEST <= BK_PATH_MAX)
 		bk_tree_path(w->tree, w->path, "%s", "");
 	read_directory(w);
 }
 
-/* On to the next directory in order: below where there are some left, else
- * beside its parent. */
+/* Read the next directory in depth-first order, or finish the walk. */
 static void
 next_directory(struct walk *w)
 {
@@ -148,8 +148,11 @@ take_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Whether this is where an id is looked up. Others are no ledgers: ids past
- * the last one, or in the hierarchical layout on the path of the other kind. */
+/*
+ * Return whether the current directory is the proper place for this id. A node
+ * is not a ledger if its id is out of range, or if it has a long path where the
+ * layout uses a short one, or the reverse.
+ */
 static bool
 belongs(const struct walk *w, int64_t id)
 {
@@ -206,7 +209,7 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	w->sync_status = status;
 }
 
-/* Calls are answered in order, so the sync is over when the names come. */
+/* Responses arrive in order, so the sync completes before the list arrives. */
 static void
 read_directory(struct walk *w)
 {

@@ -1,4 +1,6 @@
-/* tree_call.c - paths under the root, and trying again. */
+/*
+ * tree_call.c - paths, multi-step operations and retries in the metadata tree.
+ */
 #include "meta/ledger/tree_call.h"
 
 #include "env/env.h"

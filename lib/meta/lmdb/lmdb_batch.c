@@ -1,11 +1,11 @@
 /*
- * lmdb_batch.c - many calls, one commit.
+ * lmdb_batch.c - apply many writes in one LMDB transaction.
  *
- * A call that is refused has changed nothing, except for a multi that comes
- * apart in the middle: then the transaction is given up and begun again
- * without it. Nobody else can write in between, so the others fare the same.
- * When the commit fails, say on a full disk, each call is tried alone: small
- * ones and deletions may well go on.
+ * A rejected call changes nothing, except for a multi that fails partway. In
+ * that case the transaction is aborted and repeated without the multi. The
+ * writer lock is still held, so the other calls get the same results. If the
+ * commit fails, for example on a full disk, each call is retried alone, because
+ * small writes and deletions may still succeed.
  */
 #include "meta/lmdb/lmdb_batch.h"
 
@@ -35,7 +35,7 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 	return (BK_EINVAL);
 }
 
-/* Sets *apart when it had changed something before it was refused. */
+/* Apply a multi. Set *partial if it failed after making a change. */
 static enum bk_status
 apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *apart)
@@ -86,8 +86,10 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	}
 }
 
-/* Sets *again when all has to be begun anew, without the call that is settled
- * now. */
+/*
+ * Apply the calls of a batch. If a multi fails partway, make its result final
+ * and set *again, so that the transaction is repeated without it.
+ */
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {

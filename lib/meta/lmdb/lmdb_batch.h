@@ -1,6 +1,9 @@
 /*
- * lmdb_batch.h - changes at hand, in one transaction: what a group commit
- * does, in the loop's thread or in a helper.
+ * lmdb_batch.h - group commit for the embedded metadata store.
+ *
+ * A batch applies queued writes and session changes in one LMDB transaction. It
+ * runs on the loop's thread or on a worker thread, and nothing else may access
+ * it while it runs.
  */
 #ifndef BK_LMDB_BATCH_H
 #define BK_LMDB_BATCH_H
@@ -8,22 +11,24 @@
 #include "loop/core/loop.h"
 #include "meta/lmdb/lmdb_session.h"
 
-/* So many calls, or bytes of them, make a batch. */
+/* Limits on the number of calls in a batch and on their total size. */
 #define BK_LMDB_BATCH_CALLS 1000
 #define BK_LMDB_BATCH_BYTES (8U << 20)
 
 struct bk_lmdb_batch {
 	struct bk_lmdb *store;
 	struct bk_lmdb_session *session;
-	bool open_session; /* begin it before the calls */
-	bool end_session;  /* end it instead of them */
+	bool open_session; /* start the session before the calls */
+	bool end_session;  /* end the session; there are no calls */
 	bool reap;         /* end the sessions of dead processes */
 	struct bk_meta_calls calls;
-	enum bk_status status; /* of session, reaping and commit */
+	enum bk_status status; /* result of the batch as a whole */
 };
 
-/* Do it; the writer's lock is had. Every call has its own answer then; where
- * the batch as a whole failed, that status is theirs too. */
+/*
+ * Run a batch and store a result in each call. If the whole batch fails, its
+ * calls get that error. The caller must hold the writer lock.
+ */
 void bk_lmdb_batch_run(struct bk_lmdb_batch *batch);
 
 #endif

@@ -1,11 +1,11 @@
 /*
- * lmdb_env.c - LMDB's files in the embedded store's directory: opening them,
- * making them, their format, and what LMDB's errors mean.
+ * lmdb_env.c - open and create the LMDB files of the embedded metadata store,
+ * check its format, and translate LMDB's errors.
  *
- * Making a store: under the writer's lock LMDB's files and the first commit
- * (format, root node); then the directory is synced, and only then does
- * changed appear. A crash in between leaves a directory without changed, and
- * the next to come makes it anew.
+ * A store is created under the writer lock. The first commit writes the format
+ * and the root node, the directory is synced, and only then is the file
+ * "changed" created. After a crash that file is missing, so the next process
+ * repeats the creation.
  */
 #include "meta/lmdb/lmdb_env.h"
 
@@ -24,12 +24,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Reserved, not used: nothing ever has to grow the map. */
+/* Address space for the memory map, large enough that it never has to grow. */
 #define MAP_SIZE ((size_t)1 << 40)
 #define MAP_SIZE_MIN ((size_t)1 << 26)
-/* Room for LMDB's 126 readers. */
+/* The size of LMDB's lock file with the default of 126 reader slots. */
 #define LOCK_FILE_SIZE 8192
-/* With less than this a failed write is a full disk. */
+/*
+ * A write error is attributed to a full disk if fewer bytes than this are free.
+ */
 #define ROOM_MIN (1U << 20)
 
 static _Thread_local char why_text[512];
@@ -95,7 +97,7 @@ bk_lmdb_status(int rc)
 	case MDB_INVALID:
 	case MDB_CURSOR_FULL:
 	case MDB_PAGE_FULL:
-	case MDB_BAD_TXN: /* of which something failed before */
+	case MDB_BAD_TXN: /* an earlier step of the transaction failed */
 		return (BK_EBADMETA);
 	case MDB_VERSION_MISMATCH:
 		return (BK_ECONFIG);
@@ -112,7 +114,7 @@ bk_lmdb_status(int rc)
 const char *
 bk_lmdb_strerror(int rc)
 {
-	/* The same pid number in another namespace (13.7). */
+	/* LMDB returns EAGAIN if a process in another namespace has our pid. */
 	if (rc == EAGAIN)
 		return ("the metadata store is in use from another pid "
 			"namespace");
@@ -136,10 +138,10 @@ bk_lmdb_open_file(struct bk_lmdb *s, const char *name, int flags, int *fd,
 	return (*fd == -1 ? bk_lmdb_refuse_errno(why, s->dir, name) : BK_OK);
 }
 
-/* LMDB's environment. */
-
-/* The lock file is written through a map: on a full disk, or on its second
- * page, a hole in it would be a SIGBUS. */
+/*
+ * LMDB writes its lock file through a memory map. If the file were sparse, a
+ * full disk would cause SIGBUS.
+ */
 enum bk_status
 bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 {
@@ -161,7 +163,10 @@ bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 	return (BK_OK);
 }
 
-/* Before LMDB prints a line of its own: see lmdb_guard.h. */
+/*
+ * Abort on an LMDB assertion before LMDB prints its own message. The handler in
+ * lmdb_guard.c then reports the corruption.
+ */
 static void
 assertion(MDB_env *env, const char *text)
 {
@@ -179,9 +184,11 @@ has_room(void)
 	return (map != MAP_FAILED && munmap(map, MAP_SIZE_MIN) == 0);
 }
 
-/* Under a limit of address space a smaller map has to do. LMDB makes it as large as
- * the store says that it is: one for which there is no room, where there is some,
- * is damaged. */
+/*
+ * Open the environment, with smaller maps if the address space is limited. LMDB
+ * maps at least the size recorded in the store, so if ENOMEM persists although
+ * a small map would fit, that recorded size is corrupt.
+ */
 static int
 open_env(struct bk_lmdb *s)
 {
@@ -229,8 +236,6 @@ bk_lmdb_start(struct bk_lmdb *s, const char **why)
 	    bk_lmdb_refuse(why, rc == EAGAIN ? BK_ECONFIG : bk_lmdb_status(rc),
 		"%s: %s", s->dir, bk_lmdb_strerror(rc)));
 }
-
-/* The format. */
 
 enum bk_status
 bk_lmdb_check_format(struct bk_lmdb *s, const char **why)

@@ -1,6 +1,6 @@
 /*
- * lmdb_guard.c - see lmdb_guard.h. What crashes elsewhere ends as it would
- * without this.
+ * lmdb_guard.c - signal handlers that report a crash inside LMDB as corruption.
+ * A crash anywhere else goes to the previous handler.
  */
 #include "meta/lmdb/lmdb_guard.h"
 
@@ -19,7 +19,9 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 static _Thread_local const char *volatile inside;
 static struct sigaction before[NSIGNALS];
 
-/* The library's state is lost, but it holds no lock that the log needs. */
+/*
+ * Handle a fatal signal. Logging is safe, because LMDB holds no lock it needs.
+ */
 static void
 crashed(int signo)
 {

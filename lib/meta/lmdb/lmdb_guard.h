@@ -1,13 +1,16 @@
 /*
- * lmdb_guard.h - LMDB has no checksums, and may crash on a damaged store. A
- * program that crashes in there says what it was reading, and ends with the
- * exit status of damage (74) instead of a signal. Private to lib/meta.
+ * lmdb_guard.h - turn a crash inside LMDB into a diagnostic.
+ *
+ * LMDB has no checksums and may crash on a corrupt store. If it does, the
+ * program names the store and exits 74 instead of dying from the signal.
  */
 #ifndef BK_LMDB_GUARD_H
 #define BK_LMDB_GUARD_H
 
-/* This thread reads or writes the store in this directory from now on; kept by
- * reference. NULL: no more. */
+/*
+ * Declare that this thread is accessing the store in dir, or no store if dir is
+ * NULL. The string is not copied.
+ */
 void bk_lmdb_guard(const char *dir);
 
 #endif

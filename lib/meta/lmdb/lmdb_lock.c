@@ -1,9 +1,9 @@
 /*
- * lmdb_lock.c - the lock before LMDB's.
+ * lmdb_lock.c - the writer lock, which is taken before LMDB's own mutex.
  *
- * A process stopped inside a write transaction would block every other writer
- * in LMDB's mutex, without limit and without a name. So there is a record lock
- * before it that can be tried, and whose holder the kernel names.
+ * A process that is stopped inside a write transaction would block all other
+ * writers in LMDB's mutex, with no timeout and no way to identify it. A POSIX
+ * record lock can be polled, and the kernel reports its owner.
  */
 #include "base/buf.h"
 #include "loop/core/loop.h"
@@ -16,13 +16,15 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A commit takes a fraction of a millisecond; so do most waits. */
+/* The range of sleeps between lock attempts. Most commits take under 1 ms. */
 #define FIRST_NAP (50 * (BK_MS / 1000))
 #define LAST_NAP (2 * BK_MS)
 
-/* Bytes of the file writer. Who wants to write takes a place in the line
- * first: without that whoever writes all the time would hardly ever let
- * anybody else come in. */
+/*
+ * The locked bytes of the file "writer". A writer must hold QUEUE_BYTE while it
+ * waits for WRITE_BYTE. Without this, a process that writes continuously would
+ * starve the others.
+ */
 enum { WRITE_BYTE, LINE_BYTE };
 
 static int
@@ -77,7 +79,7 @@ leave_line(struct bk_lmdb *store)
 	(void)record_lock(store->writer_fd, LINE_BYTE, F_UNLCK);
 }
 
-/* Until it is had or the deadline has passed. */
+/* Call try with growing sleeps until it succeeds or the deadline passes. */
 static bool
 try_until(struct bk_lmdb *store, bool (*try)(struct bk_lmdb *),
     int64_t deadline)
@@ -132,7 +134,7 @@ bk_lmdb_unlock(struct bk_lmdb *store)
 	(void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
-/* The letter behind the name in /proc/PID/stat. */
+/* Return the state letter of a process from /proc/PID/stat, or '?'. */
 static char
 process_state(pid_t pid)
 {
@@ -157,7 +159,7 @@ const char *
 bk_lmdb_holder(struct bk_lmdb *store)
 {
 	static _Thread_local char text[64];
-	/* Either byte. */
+	/* The whole file is tested, so the owner of either byte is found. */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char state;
 
@@ -176,7 +178,7 @@ bk_lmdb_announce(struct bk_lmdb *store, uint64_t zxid)
 	uint8_t bytes[8];
 
 	bk_be64_put(bytes, zxid);
-	/* A hint: who does not get it sees the change at its next look. */
+	/* A failure is harmless, because the other processes also poll. */
 	if (pwrite(store->changed_fd, bytes, sizeof(bytes), 0) == -1)
 		return;
 }

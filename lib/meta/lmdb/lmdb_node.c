@@ -1,14 +1,21 @@
 /*
- * lmdb_node.c - one node as a record: a fixed header, then its data.
- *
- *	 0 u32 sum over key and all that follows    40 i64 modified, ms
- *	 4 u8  version of this layout (1)           48 i32 version
- *	 5 u8  flags: 1 data in a record apart      52 u32 created below, ever
- *	 6 u16 0                                    56 u32 children
- *	 8 u64 zxid of creation                     60 u32 length of data apart
- *	16 u64 zxid of last set                     64 u64 owner (session), or 0
- *	24 u64 zxid of last change below            72 u32 sum of data apart
- *	32 i64 created, ms of the wall clock        76 u32 0
+ * lmdb_node.c - the record of one node: an 80-byte header, then inline data.
+ * 	 0 u32 checksum of the key and the rest of the record
+ * 	 4 u8  record version (1)
+ * 	 5 u8  flags: 1 if the data is in a separate record
+ * 	 6 u16 zero
+ * 	 8 u64 zxid of the creation
+ * 	16 u64 zxid of the last data change
+ * 	24 u64 zxid of the last creation or deletion of a child
+ * 	32 i64 creation time (wall clock, ms)
+ * 	40 i64 modification time (wall clock, ms)
+ * 	48 i32 data version
+ * 	52 u32 children ever created
+ * 	56 u32 current children
+ * 	60 u32 length of the separate data
+ * 	64 u64 owning session, or 0
+ * 	72 u32 checksum of the separate data
+ * 	76 u32 zero
  */
 #include "meta/lmdb/lmdb_record.h"
 
@@ -20,7 +27,10 @@
 #define LAYOUT 1
 #define APART 1
 #define HEADER 80
-/* A parent is written again at each change below it, its data with it. */
+/*
+ * Larger data is stored separately, because a node's record is rewritten
+ * whenever a child is created or deleted.
+ */
 #define INLINE_MAX 1024
 
 static void
@@ -113,7 +123,10 @@ bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
 	return (BK_OK);
 }
 
-/* Large data goes into a record apart; small data may have been apart. */
+/*
+ * Move large data into a separate record, or delete that record if the data has
+ * become small.
+ */
 static enum bk_status
 settle_data(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 {
@@ -170,7 +183,7 @@ bk_lmdb_node_put_header(struct bk_lmdb_txn *tx, const char *path,
 	return (put_record(tx, path, node));
 }
 
-/* The key is no secret: this is against damage, not against people. */
+/* The hash detects corruption, not tampering, so a zero key is sufficient. */
 static uint64_t
 siphash(const void *data, size_t len)
 {
@@ -197,7 +210,7 @@ void
 bk_lmdb_node_stat(const struct bk_lmdb_node *node, struct bk_node_stat *stat)
 {
 	stat->version = node->version;
-	/* Each creation and each deletion below counts. */
+	/* As in ZooKeeper, cversion counts child creations and deletions. */
 	stat->cversion = (int32_t)(2 * node->ncreated - node->nchildren);
 	stat->created_ms = node->created_ms;
 	stat->modified_ms = node->modified_ms;

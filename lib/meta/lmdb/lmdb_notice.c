@@ -1,4 +1,4 @@
-/* lmdb_notice.c - inotify on the embedded store. */
+/* lmdb_notice.c - watch the embedded metadata store's files with inotify. */
 #include "meta/lmdb/lmdb_notice.h"
 
 #include <stdio.h>
@@ -15,7 +15,7 @@ struct bk_lmdb_notice {
 	void *arg;
 };
 
-/* All that is there is taken before anything is done about it. */
+/* Read all pending events, then run each callback at most once. */
 static void
 readable(void *arg, int fd, int what)
 {
@@ -39,7 +39,7 @@ readable(void *arg, int fd, int what)
 				has_died = true;
 		}
 	}
-	arg = n->arg; /* the first may free n */
+	arg = n->arg; /* the first callback may free n */
 	if (has_died)
 		died(arg);
 	if (has_changed)

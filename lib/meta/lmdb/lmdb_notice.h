@@ -1,7 +1,10 @@
 /*
- * lmdb_notice.h - how a process hears of changes that others make in the
- * embedded store: inotify on changed and on sessions/. It is a hint and may be
- * missing (a user has 128 of them); so look at the store now and then, too.
+ * lmdb_notice.h - inotify notifications of changes that other processes make to
+ * the embedded metadata store.
+ *
+ * They cover the file "changed" and the directory "sessions". They are only an
+ * optimization and may be unavailable (by default a user has 128 inotify
+ * instances), so the caller must also poll the store.
  */
 #ifndef BK_LMDB_NOTICE_H
 #define BK_LMDB_NOTICE_H
@@ -11,7 +14,10 @@
 
 struct bk_lmdb_notice;
 
-/* changed is called after a commit, died when a session's file was closed. */
+/*
+ * Call changed after a commit, and died when a session's file is closed. Return
+ * NULL if inotify is unavailable.
+ */
 struct bk_lmdb_notice *bk_lmdb_notice_new(struct bk_loop *loop,
     struct bk_lmdb *store, bk_timer_cb *changed, bk_timer_cb *died, void *arg);
 void bk_lmdb_notice_free(struct bk_lmdb_notice *n);

@@ -1,7 +1,7 @@
-/* lmdb_read.c - reads of the embedded store, many in one transaction. */
+/* lmdb_read.c - run queued reads of the embedded metadata store in batches. */
 #include "meta/lmdb/meta_lmdb.h"
 
-/* So many share a transaction. */
+/* The maximum number of reads in one transaction. */
 #define READ_BATCH 256
 
 static enum bk_status
@@ -87,8 +87,10 @@ run_read(struct meta_lmdb *m, struct bk_lmdb_txn *tx, struct bk_meta_call *call)
 	}
 }
 
-/* Take reads off the head of the queue; whether one of them sets a watch, or
- * is a sync. */
+/*
+ * Move reads from the head of the queue to m->reading. Set *watches if any of
+ * them sets a watch, and *syncs if any is a sync.
+ */
 static void
 take_reads(struct meta_lmdb *m, bool *watches, bool *syncs)
 {
@@ -114,7 +116,7 @@ bk_lmdb_run_reads(struct meta_lmdb *m)
 
 	take_reads(m, &watches, &syncs);
 	if (watches)
-		bk_lmdb_watch_begin(m); /* before the state is read */
+		bk_lmdb_watch_begin(m); /* first, so that no change is missed */
 	if (syncs)
 		bk_lmdb_uncover(m);
 	status = bk_lmdb_begin(&tx, m->store, false);

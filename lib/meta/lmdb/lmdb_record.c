@@ -1,4 +1,7 @@
-/* lmdb_record.c - keys and values of the embedded store. */
+/*
+ * lmdb_record.c - key encoding and record access in the embedded metadata
+ * store.
+ */
 #include "meta/lmdb/lmdb_record.h"
 
 #include <isa-l/crc.h>
@@ -48,7 +51,9 @@ bk_lmdb_key_number(const struct bk_lmdb_key *key)
 static uint32_t
 crc(uint32_t seed, const void *data, size_t len)
 {
-	/* ISA-L only reads, though its prototype does not say so. */
+	/*
+	 * ISA-L does not modify the buffer, although it is not declared const.
+	 */
 	return (crc32_iscsi((unsigned char *)(uintptr_t)data, (int)len, seed));
 }
 

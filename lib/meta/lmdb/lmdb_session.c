@@ -1,4 +1,7 @@
-/* lmdb_session.c - who lives, and what is left of the dead. */
+/*
+ * lmdb_session.c - start sessions of the embedded metadata store, and clean up
+ * the sessions of processes that have exited.
+ */
 #include "meta/lmdb/lmdb_session.h"
 
 #include "base/log.h"
@@ -32,8 +35,10 @@ file_name(char *name, size_t size, uint64_t id)
 	(void)snprintf(name, size, "%016" PRIx64, id);
 }
 
-/* Locks. The open file description owns them: another descriptor of the same
- * file, in any process, can ask and does no harm. */
+/*
+ * Take an open file description lock. Unlike a POSIX record lock, it can be
+ * tested through another descriptor in the same process without being released.
+ */
 
 static int
 lock_file(int fd)
@@ -43,7 +48,7 @@ lock_file(int fd)
 	return (fcntl(fd, F_OFD_SETLK, &lock));
 }
 
-/* Only a file that is missing, or surely not locked, is a dead one. */
+/* A session is dead only if its file is missing or known to be unlocked. */
 static bool
 is_dead(struct bk_lmdb *store, const char *name)
 {
@@ -68,8 +73,6 @@ session_dead(struct bk_lmdb *store, uint64_t id)
 	return (is_dead(store, name));
 }
 
-/* Beginning. */
-
 static enum bk_status
 make_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 {
@@ -82,10 +85,10 @@ make_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 		s->fd = openat(store->sessions_fd, s->name,
 		    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		if (s->fd == -1 && errno == EEXIST)
-			continue; /* left by a process of this number */
+			continue; /* left by a process with the same pid */
 		if (s->fd == -1)
 			return (bk_lmdb_status(errno));
-		/* A sweep may have come before the lock. */
+		/* A sweep may have removed the file before it was locked. */
 		if (lock_file(s->fd) == 0 && fstat(s->fd, &st) == 0 &&
 		    st.st_nlink > 0)
 			return (BK_OK);
@@ -145,10 +148,10 @@ bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s)
 	s->id = 0;
 }
 
-/* Ending others. */
-
-/* No more sessions. One whose record is damaged is passed over, but where the
- * store itself is, there is no next one to be had. */
+/*
+ * Return whether an iteration over the sessions must stop. It continues past a
+ * corrupt session record, but not after an LMDB error or the last session.
+ */
 static bool
 is_over(const struct bk_lmdb_txn *tx, enum bk_status status)
 {
@@ -197,8 +200,11 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* A file whose session has a record stays until that is gone. One under a
- * passing name that is not locked yet may go too: its maker tries again. */
+/*
+ * Return whether a session file may be removed if it is unlocked. A file must
+ * stay while its session has a record. A temporary file can always be removed,
+ * because its creator notices and tries again.
+ */
 static bool
 is_litter(struct bk_lmdb_txn *tx, const char *name)
 {

@@ -1,12 +1,16 @@
 /*
- * lmdb_session.h - sessions of the embedded store: a locked file while the
- * process lives, a record until its ephemeral nodes are gone.
+ * lmdb_session.h - sessions of the embedded metadata store.
  *
- * Beginning: a file under a passing name, its lock, its name; then the record
- * is committed. So nobody ever sees a living session unlocked. Ending, by the
- * session itself or by whoever finds the lock free: nodes and record go in one
- * commit, then the file. It may be done again after any crash. Every write of
- * a session looks for its record first, so that even a wrong end is safe.
+ * A session consists of a file, which its process keeps locked, and a record in
+ * the store. To start one, the process creates the file under a temporary name,
+ * locks it, renames it and then commits the record. A live session is therefore
+ * never seen unlocked.
+ *
+ * A session is ended by its own process, or by any process that finds its file
+ * unlocked. One commit deletes the ephemeral nodes and the record, and then the
+ * file is removed. This can be repeated after a crash. Every write first checks
+ * that its session's record exists, so ending a live session by mistake is
+ * safe.
  */
 #ifndef BK_LMDB_SESSION_H
 #define BK_LMDB_SESSION_H
@@ -14,33 +18,40 @@
 #include "meta/lmdb/lmdb_tree.h"
 
 struct bk_lmdb_session {
-	uint64_t id;    /* 0: none */
-	int fd;         /* holds the lock; -1: none */
-	char name[40];  /* of its file in sessions/ */
+	uint64_t id;    /* 0 if there is no session */
+	int fd;         /* the locked file, or -1 */
+	char name[40];  /* file name in sessions/ */
 	char label[64]; /* "host pid", for messages */
 };
 
-/* A session not begun. */
+/* Initialize s without starting a session. */
 void bk_lmdb_session_init(struct bk_lmdb_session *s, const char *label);
 
-/* Make and lock the file. BK_OK, ENOSPACE, ESYS, ... */
+/* Create and lock the session's file under a temporary name. */
 enum bk_status bk_lmdb_session_prepare(struct bk_lmdb *store,
     struct bk_lmdb_session *s);
-/* Give it its id, name and record, within a transaction that is then
- * committed. ECONFIG: the store is in use from another pid namespace. */
+/*
+ * Assign the session id, rename the file and write the record. The caller
+ * commits tx. Return BK_ECONFIG if the store is in use from another pid
+ * namespace.
+ */
 enum bk_status bk_lmdb_session_begin(struct bk_lmdb_txn *tx,
     struct bk_lmdb_session *s);
-/* The file goes, and the lock with it. */
+/* Remove the session's file, which releases its lock. */
 void bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s);
 
-/* Whether there are sessions whose process is gone. In a read transaction. */
+/* Return whether any session's process has exited. tx may be read-only. */
 bool bk_lmdb_any_dead(struct bk_lmdb_txn *tx);
-/* End all of those, within a transaction; their files go after its commit, by
- * bk_lmdb_sweep_files(), which also clears away what crashes left. */
+/*
+ * End the sessions of processes that have exited. After committing tx, call
+ * bk_lmdb_sweep_files() to remove their files and any that crashes left behind.
+ */
 enum bk_status bk_lmdb_reap(struct bk_lmdb_txn *tx);
 void bk_lmdb_sweep_files(struct bk_lmdb *store);
-/* Whether a living session belongs to another pid namespace: their processes
- * could collide in LMDB's table of readers. */
+/*
+ * Return whether a live session belongs to another pid namespace. Its pid could
+ * collide with ours in LMDB's reader table.
+ */
 bool bk_lmdb_foreign(struct bk_lmdb_txn *tx);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * lmdb_store.c - opening the embedded store's directory: once a process, only
- * for its owner, only on a local file system.
+ * lmdb_store.c - open the directory of the embedded metadata store. It must
+ * belong to the current user and be on a local file system.
  */
 #include "meta/lmdb/lmdb_store.h"
 #include "base/dir.h"
@@ -26,8 +26,6 @@
 LIST_HEAD(bk_lmdb_list, bk_lmdb);
 static struct bk_lmdb_list open_stores = LIST_HEAD_INITIALIZER(open_stores);
 static pthread_mutex_t open_mutex = PTHREAD_MUTEX_INITIALIZER;
-
-/* The directory. */
 
 static const char *
 network_name(long type)
@@ -82,8 +80,6 @@ check_dir(struct bk_lmdb *s, const char **why)
 		    s->dir, (unsigned long)st.st_uid));
 	return (BK_OK);
 }
-
-/* Opening. */
 
 static uint64_t
 pid_namespace(void)
@@ -169,7 +165,7 @@ find_open(const struct bk_lmdb *like)
 	return (NULL);
 }
 
-/* Another user in this process shares what is open. */
+/* Open the store, or take a reference if this process already has it open. */
 static enum bk_status
 open_or_share(struct bk_lmdb **store, bool create, const char **why)
 {

@@ -1,15 +1,14 @@
 /*
- * lmdb_store.h - the embedded store's directory: its files, its format, the
- * lock before LMDB's own (zookeeper-and-lmdb.md part C).
+ * lmdb_store.h - the directory of the embedded metadata store, and its writer
+ * lock.
+ * 	data.mdb, lock.mdb   LMDB's files
+ * 	writer               locked by the process that is writing
+ * 	sessions/            one locked file for each live session
+ * 	changed              the number of the last change, for inotify;
+ * 	                     created last, so it marks a complete store
  *
- *	data.mdb, lock.mdb   LMDB's
- *	writer               locked by whoever writes
- *	sessions/            a locked file for each living session
- *	changed              number of the last change, for inotify; made last,
- *	                     so a directory that has it once held a whole store
- *
- * A process opens a directory once, however many users it has in there:
- * LMDB's locks would fall at the first of two closes.
+ * All users in one process share one struct bk_lmdb for a directory. If it were
+ * opened twice, the first close would release LMDB's file locks.
  */
 #ifndef BK_LMDB_STORE_H
 #define BK_LMDB_STORE_H
@@ -31,44 +30,51 @@ struct bk_lmdb {
 	unsigned users;
 	dev_t dev;
 	ino_t ino;
-	char *dir; /* as named, for messages */
+	char *dir; /* as the user gave it, for messages */
 	int dir_fd;
 	int sessions_fd;
 	int writer_fd;
 	int changed_fd;
 	uint64_t pid_namespace;
 	MDB_env *env;
-	atomic_bool panic; /* LMDB has given it up */
+	atomic_bool panic; /* LMDB returned MDB_PANIC */
 	MDB_dbi dbi;
-	pthread_mutex_t mutex; /* the writer's lock, within this process */
-	sigset_t mask;         /* signals held back before it was taken */
+	pthread_mutex_t mutex; /* writer lock among threads */
+	sigset_t mask;         /* signal mask to restore on unlock */
 };
 
-/* Open the store in dir, or make it when there is none and create says so.
- * ENONODE: there is none; ECONFIG, EACCESS, EDAMAGE, ENOSPACE, ENOMEM, EHELD,
- * ESYS with *why, which is static or thread-local. */
+/*
+ * Open the store in dir. If there is none, create it if create is set, and
+ * otherwise return BK_ENONODE. On any error, *why is a static or thread-local
+ * message.
+ */
 enum bk_status bk_lmdb_open(const char *dir, bool create,
     struct bk_lmdb **store, const char **why);
 void bk_lmdb_close(struct bk_lmdb *store);
 
-/* The writer's lock. TSTP, INT and TERM wait while this thread has it. Try
- * returns at once; wait tries until limit ns have passed. */
+/*
+ * Take the writer lock, either without waiting or within limit ns, and return
+ * whether that succeeded. SIGTSTP, SIGINT and SIGTERM are blocked in the thread
+ * that holds it.
+ */
 bool bk_lmdb_try_lock(struct bk_lmdb *store);
 bool bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit);
-/* How long it is waited for before somebody is told that he waits in vain. A disk
- * may stand still for seconds while a writer syncs. */
+/*
+ * How long to wait for the writer lock before reporting BK_EHELD. A disk can
+ * stall for seconds while another writer syncs.
+ */
 #define BK_LMDB_PATIENCE (8 * BK_SECOND)
 void bk_lmdb_unlock(struct bk_lmdb *store);
-/* Who has it: "pid 7 (stopped)". The text is thread-local. */
+/* Describe the writer lock's owner in thread-local text: "pid 7 (stopped)". */
 const char *bk_lmdb_holder(struct bk_lmdb *store);
 
-/* Tell everybody that there is a change: its number. */
+/* Write zxid to the file "changed", which wakes other processes by inotify. */
 void bk_lmdb_announce(struct bk_lmdb *store, uint64_t zxid);
 
-/* Whether its file system has no room left. */
+/* Return whether the store's file system is nearly full. */
 bool bk_lmdb_full(struct bk_lmdb *store);
 
-/* What LMDB returned, in our terms. */
+/* Translate an LMDB return code into a status or a message. */
 enum bk_status bk_lmdb_status(int rc);
 const char *bk_lmdb_strerror(int rc);
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The parent's path; false for the root. */
+/* Store the path of the parent node. Return false for the root. */
 static bool
 parent_of(const char *path, char parent[BK_PATH_MAX + 1])
 {
@@ -32,7 +32,7 @@ count_node(struct bk_lmdb_txn *tx, const char *path, int32_t version,
 	tx->state.sum ^= bk_lmdb_node_hash(path, version, data);
 }
 
-/* A child came or went. */
+/* Write a parent node after one of its children was created or deleted. */
 static enum bk_status
 put_parent(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 {
@@ -102,7 +102,7 @@ bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
 	if (status != BK_OK)
 		return (status);
 	if (parent.owner != 0)
-		return (BK_EINVAL); /* no children below ephemeral nodes */
+		return (BK_EINVAL); /* ephemeral nodes have no children */
 	if (is_sequential(kind))
 		(void)snprintf(made, BK_PATH_MAX + 1, "%.*s%010" PRId32,
 		    BK_PATH_MAX - 10, path, (int32_t)parent.ncreated);
@@ -219,9 +219,7 @@ bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path, int32_t version)
 	return (status);
 }
 
-/* Reading many. */
-
-/* What the keys of all children begin with. */
+/* Build the key prefix that all children of path share. */
 static void
 children_prefix(const char *path, struct bk_lmdb_key *prefix)
 {
@@ -233,8 +231,10 @@ children_prefix(const char *path, struct bk_lmdb_key *prefix)
 		prefix->bytes[prefix->len++] = '/';
 }
 
-/* A damaged page may end a walk early without an error: the number of children
- * must be the one the node tells. */
+/*
+ * A corrupt page can end the scan early without an error, so the number of
+ * children found is compared with the count in the node.
+ */
 enum bk_status
 bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node, struct bk_names *names)

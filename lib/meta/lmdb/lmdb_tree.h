@@ -1,23 +1,21 @@
 /*
- * lmdb_tree.h - the tree of nodes in the embedded store: transactions, nodes,
- * and what changed (bk-disk(5), "metadata store").
+ * lmdb_tree.h - transactions on the node tree of the embedded metadata store.
  *
- * One plain LMDB database; the first byte of a key is its table. Integers are
- * big-endian.
+ * All data is in one LMDB database; see also bk-disk(5). The first byte of a
+ * key selects a table, and integers are big-endian. As in ZooKeeper, a zxid is
+ * the sequence number of a change.
+ * 	m format     the format version
+ * 	m state      counters, the node count and the tree checksum
+ * 	n D PATH     a node; its depth D keeps siblings adjacent and sorted
+ * 	d PATH       the data of a node, if it is large
+ * 	e ID PATH    an ephemeral node of session ID
+ * 	s ID         a session
+ * 	c ZXID       the events since the previous "c" record, up to ZXID
  *
- *	m format     the format's version
- *	m state      counters, number of nodes and sum over them
- *	n D PATH     a node; D is its depth, so that the children of a node lie
- *	             side by side and in order
- *	d PATH       a node's data where that is large
- *	e ID PATH    an ephemeral node of session ID
- *	s ID         a session
- *	c ZXID       paths touched by the changes up to ZXID since the record
- *	             before
- *
- * Every value carries a sum of its own, and the state, in the same transaction
- * as each change, the number of all nodes and the xor of a hash of each: LMDB
- * has no checksums, and a damaged page may hide nodes without an error.
+ * LMDB has no checksums, and a corrupt page can hide nodes without an error.
+ * Nodes, sessions and the state therefore carry checksums. Each transaction
+ * also updates the node count and the tree checksum, which is the XOR of a hash
+ * of every node.
  */
 #ifndef BK_LMDB_TREE_H
 #define BK_LMDB_TREE_H
@@ -31,7 +29,7 @@
 #define BK_LMDB_FORMAT 1
 
 struct bk_lmdb_state {
-	uint64_t zxid; /* of the last change */
+	uint64_t zxid; /* number of the last change */
 	uint64_t next_session;
 	uint64_t nodes;
 	uint64_t sum;
@@ -40,63 +38,71 @@ struct bk_lmdb_state {
 struct bk_lmdb_txn {
 	struct bk_lmdb *store;
 	MDB_txn *txn;
-	int error; /* LMDB's first: nothing may be committed */
+	int error; /* first LMDB error; prevents the commit */
 	bool changed;
-	uint64_t zxid; /* of the change being made */
+	uint64_t zxid; /* number of the change being made */
 	int64_t now_ms;
 	struct bk_lmdb_state state;
 	struct bk_buf touched;
 };
 
-/* The format's version, or LMDB's error; MDB_NOTFOUND: a fresh file. */
+/* Read the format version. Return 0 or an LMDB error: MDB_NOTFOUND if empty. */
 int bk_lmdb_read_format(struct bk_lmdb *store, uint32_t *version);
-/* Write it, with an empty tree, into a fresh file. */
+/* Write the format version and the root node into an empty database. */
 enum bk_status bk_lmdb_format(struct bk_lmdb *store);
 
-/* A transaction; to write, the writer's lock is had. After BK_OK it is to be
- * ended. A commit that fails has changed nothing that is visible. */
+/*
+ * Begin a transaction. To write, the caller must hold the writer lock. After
+ * BK_OK, end it with a commit or an abort. A failed commit changes nothing.
+ */
 enum bk_status bk_lmdb_begin(struct bk_lmdb_txn *tx, struct bk_lmdb *store,
     bool write);
 enum bk_status bk_lmdb_commit(struct bk_lmdb_txn *tx);
 void bk_lmdb_abort(struct bk_lmdb_txn *tx);
-/* Note LMDB's error; its status. */
+/* Record and log an LMDB error, and return the corresponding status. */
 enum bk_status bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc);
 
-/* A node as it lies there. */
+/* A decoded node record. */
 struct bk_lmdb_node {
 	uint64_t created_zxid;
 	uint64_t modified_zxid;
-	uint64_t children_zxid; /* last creation or deletion below */
+	uint64_t children_zxid; /* last creation or deletion of a child */
 	int64_t created_ms;
 	int64_t modified_ms;
 	int32_t version;
-	uint32_t ncreated; /* ever, below: the next sequence number */
+	uint32_t ncreated; /* children ever created; next sequence number */
 	uint32_t nchildren;
 	uint64_t owner;
-	bool apart; /* data is in a record of its own */
+	bool apart; /* the data is in a separate record */
 	uint32_t apart_len;
 	uint32_t apart_sum;
-	struct bk_bytes data; /* unless apart; dies with the next change */
+	struct bk_bytes data; /* inline data; valid until the next write */
 };
 
-/* BK_OK, BK_ENONODE, BK_EBADMETA, or an error noted in tx. */
+/*
+ * Read a node. Return BK_OK, BK_ENONODE, BK_EBADMETA or an error recorded in
+ * tx.
+ */
 enum bk_status bk_lmdb_node(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
-/* Its data, from wherever it is. */
+/* Get a node's data, whether it is inline or in a separate record. */
 enum bk_status bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node, struct bk_bytes *data);
 void bk_lmdb_node_stat(const struct bk_lmdb_node *node,
     struct bk_node_stat *stat);
 void bk_lmdb_node_seen(const struct bk_lmdb_node *node,
     struct bk_watch_seen *seen);
-/* Names of children, added in order. */
+/* Append the names of a node's children to names, in sorted order. */
 enum bk_status bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node, struct bk_names *names);
-/* Read all there is. */
+/* Read every node, and check the node count and all checksums. */
 enum bk_status bk_lmdb_verify(struct bk_lmdb_txn *tx);
 
-/* Changes, made as tx->zxid. A refusal (any status without tx->error) has
- * changed nothing. made has room for BK_PATH_MAX + 1. */
+/*
+ * Modify the tree as change number tx->zxid. A failure that leaves tx->error at
+ * 0 has changed nothing. bk_lmdb_create() stores the final path in made, which
+ * must hold BK_PATH_MAX + 1 bytes.
+ */
 enum bk_status bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, uint64_t session, char *made);
 enum bk_status bk_lmdb_set(struct bk_lmdb_txn *tx, const char *path,
@@ -106,18 +112,18 @@ enum bk_status bk_lmdb_delete(struct bk_lmdb_txn *tx, const char *path,
 enum bk_status bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path,
     int32_t version);
 
-/* The session table. */
+/* Write or read a session record: its pid namespace, start time and label. */
 enum bk_status bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id,
     struct bk_bytes about);
 enum bk_status bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,
     struct bk_bytes *about);
-/* The first session with an id of at least *id; ENONODE: none. */
+/* Find the first session with an id of at least *id, or return BK_ENONODE. */
 enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
     struct bk_bytes *about);
 /* Delete a session and its ephemeral nodes. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 
-/* Fire the watches that changes after since concern. */
+/* Queue the watches that match changes with a zxid greater than since. */
 enum bk_status bk_lmdb_fire(struct bk_lmdb_txn *tx, uint64_t since,
     struct bk_watches *watches);
 

@@ -1,6 +1,6 @@
 /*
- * lmdb_txn.c - transactions of the embedded store: its state, its log of
- * changes, its sessions' records.
+ * lmdb_txn.c - transactions of the embedded metadata store, and its state
+ * record, change log and session records.
  */
 #include "meta/lmdb/lmdb_tree.h"
 
@@ -12,7 +12,10 @@
 #include <errno.h>
 #include <string.h>
 
-/* So many changes are told from the log; who is behind by more compares. */
+/*
+ * The number of changes kept in the change log. A client that is further behind
+ * compares each watched node with its earlier state instead.
+ */
 #define CHANGES_KEPT 4096
 
 static const char magic[] = "bk metadata store";
@@ -27,7 +30,8 @@ enum bk_status
 bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 {
 	if (rc == EINVAL)
-		rc = MDB_CORRUPTED; /* what it read, not what we asked for */
+		/* caused by stored data, not our arguments */
+		rc = MDB_CORRUPTED;
 	if (rc == MDB_PANIC)
 		tx->store->panic = true;
 	if (tx->error == 0) {
@@ -37,8 +41,6 @@ bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 	}
 	return (bk_lmdb_status(rc));
 }
-
-/* The state. */
 
 static enum bk_status
 load_state(struct bk_lmdb_txn *tx)
@@ -79,9 +81,10 @@ save_state(struct bk_lmdb_txn *tx)
 	return (bk_lmdb_put_summed(tx, &key, value, sizeof(value)));
 }
 
-/* Begin and end. */
-
-/* Slots of dead readers are given back only when someone asks for it. */
+/*
+ * Begin a transaction. LMDB frees the reader slots of dead processes only on
+ * request, so request that if the reader table is full.
+ */
 static int
 begin_txn(struct bk_lmdb_txn *tx, unsigned flags)
 {
@@ -135,7 +138,7 @@ bk_lmdb_abort(struct bk_lmdb_txn *tx)
 	bk_buf_fini(&tx->touched);
 }
 
-/* The record of these changes in, those of long ago out. */
+/* Append this transaction's events to the change log, and trim old records. */
 static enum bk_status
 save_changes(struct bk_lmdb_txn *tx)
 {
@@ -176,14 +179,12 @@ bk_lmdb_commit(struct bk_lmdb_txn *tx)
 	tx->txn = NULL;
 	bk_buf_fini(&tx->touched);
 	if (rc == EIO && bk_lmdb_full(tx->store))
-		rc = ENOSPC; /* what LMDB makes of a short write */
+		rc = ENOSPC; /* LMDB reports a short write as EIO */
 	if (rc != 0)
 		return (bk_lmdb_fail(tx, rc));
 	bk_lmdb_announce(tx->store, tx->state.zxid);
 	return (BK_OK);
 }
-
-/* The format. */
 
 int
 bk_lmdb_read_format(struct bk_lmdb *store, uint32_t *version)
@@ -255,8 +256,6 @@ bk_lmdb_format(struct bk_lmdb *store)
 	return (bk_lmdb_commit(&tx));
 }
 
-/* Sessions. */
-
 enum bk_status
 bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id, struct bk_bytes about)
 {
@@ -320,7 +319,10 @@ bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* What changed: events, each with the path it happened at. */
+/*
+ * A change log record is a sequence of events, each encoded as one event byte
+ * and a NUL-terminated path.
+ */
 
 enum bk_status
 bk_lmdb_touch(struct bk_lmdb_txn *tx, const char *path,
@@ -352,7 +354,10 @@ fire_record(struct bk_bytes record, struct bk_watches *watches)
 	}
 }
 
-/* The event that a watch missed, by what is there now. */
+/*
+ * Compare a node with its state when the watch was set. Return the event that
+ * the watch missed, or -1.
+ */
 static int
 judge(void *arg, const struct bk_watch_entry *entry)
 {

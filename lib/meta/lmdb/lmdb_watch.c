@@ -1,9 +1,9 @@
 /*
- * lmdb_watch.c - what others do in the embedded store: changes that watches
- * wait for, sessions whose process is gone.
+ * lmdb_watch.c - detect changes by other processes to the embedded metadata
+ * store, and sessions whose process has exited.
  *
- * inotify tells at once, when there is one. In any case a tick looks at LMDB's
- * last transaction, ten times a second while there are watches.
+ * inotify, if available, reports both immediately. A timer also polls LMDB's
+ * last transaction id, ten times a second while any watch is set.
  */
 #include "meta/lmdb/meta_lmdb.h"
 
@@ -20,11 +20,13 @@
 #define TICK_SESSION BK_SECOND
 #define SWEEP_INTERVAL (5 * BK_SECOND)
 #define CHECK_INTERVAL (60 * BK_SECOND)
-/* The lock goes after the close is told: at once, or on a busy machine some
- * time later. */
+/*
+ * inotify reports the close of a session file before its lock is released, so
+ * the lock is tested repeatedly, at intervals that double within this range.
+ */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
-/* Ticks after which a commit that cannot be seen has a dead writer. */
+/* If a commit stays invisible for more ticks than this, its writer has died. */
 #define COVERED_TICKS 2
 
 bool
@@ -59,8 +61,11 @@ bk_lmdb_look(struct meta_lmdb *m)
 	bk_meta_leave(&m->q);
 }
 
-/* A writer killed at the very end of its commit leaves it durable but not to
- * be seen until somebody else begins to write (15.5). */
+/*
+ * Return the id of the last durable transaction. If its writer was killed at
+ * the very end of the commit, readers cannot see it until another write
+ * transaction begins.
+ */
 
 static size_t
 last_txn(struct meta_lmdb *m)
@@ -89,7 +94,9 @@ bk_lmdb_uncover(struct meta_lmdb *m)
 {
 	MDB_txn *txn;
 
-	/* Whoever has the lock is about to end his commit. */
+	/*
+	 * If the writer lock is held, its owner is about to finish the commit.
+	 */
 	if (last_txn(m) <= visible_txn(m) || !bk_lmdb_try_lock(m->store))
 		return;
 	if (mdb_txn_begin(m->store->env, NULL, 0, &txn) == 0)
@@ -112,8 +119,6 @@ look_for_changes(struct meta_lmdb *m)
 	}
 	bk_lmdb_look(m);
 }
-
-/* Sessions. */
 
 static void
 sweep(struct meta_lmdb *m)
@@ -155,8 +160,6 @@ somebody_wrote(void *arg)
 {
 	bk_lmdb_look(arg);
 }
-
-/* The tick. */
 
 /* After a restore, a process that kept using the old files would belong to a
  * second cluster that shares the bookies and ledger ids of the first. */
@@ -258,7 +261,7 @@ bk_lmdb_watch_begin(struct meta_lmdb *m)
 		m->notice = bk_lmdb_notice_new(m->q.loop, m->store,
 		    somebody_wrote, somebody_died, m);
 		m->no_notice = m->notice == NULL;
-		sweep(m); /* who died before this was not told */
+		sweep(m); /* find sessions that died before inotify started */
 	}
 	if (m->watches.n == 0)
 		bk_timer_set(m->tick, TICK_WATCHING);

@@ -1,10 +1,10 @@
 /*
- * meta_lmdb.c - the embedded store behind the face.
+ * meta_lmdb.c - the embedded (LMDB) backend of the metadata store.
  *
- * Calls wait in one queue until the end of the turn. Reads at its head share
- * one read transaction, changes at its head one commit, made here or by a
- * helper thread; what was called later waits, so that answers come in order.
- * Before any answer the watches are called that concern what it shows.
+ * Calls wait in one queue until the end of the loop iteration. Consecutive
+ * reads at its head share a read transaction, and consecutive writes share a
+ * commit, on this thread or a worker thread. Later calls wait, so callbacks run
+ * in order. A watch always fires before any result that shows its change.
  */
 #include "meta/lmdb/meta_lmdb.h"
 
@@ -15,10 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How often the writer's lock is tried meanwhile. */
+/* The interval between attempts on the writer lock, and the length of each. */
 #define WRITER_RETRY BK_MS
 #define WRITER_SPIN BK_MS
-/* A session that ends waits less: others clear away what it leaves. */
+/*
+ * The retry interval for starting a session, and the lock timeout for ending
+ * one. The timeout is short because other processes can clean up instead.
+ */
 #define SESSION_RETRY BK_SECOND
 #define END_PATIENCE (BK_SECOND / 2)
 
@@ -38,7 +41,7 @@ tell_connected(struct meta_lmdb *m, enum bk_meta_state state)
 	bk_meta_tell(&m->q, state, BK_OK, "");
 }
 
-/* Look at the queue at the end of this turn. */
+/* Process the queue at the end of this loop iteration. */
 void
 bk_lmdb_schedule(struct meta_lmdb *m)
 {
@@ -55,8 +58,6 @@ bk_lmdb_deliver_events(struct meta_lmdb *m)
 	while (!m->q.closed && bk_watches_deliver(&m->watches))
 		continue;
 }
-
-/* Changes. */
 
 static void
 take_changes(struct meta_lmdb *m)
@@ -101,7 +102,9 @@ batch_reason(struct meta_lmdb *m)
 	return (reason);
 }
 
-/* No session could be begun. On a full disk reading goes on without one. */
+/*
+ * Report a failure to start a session. On a full disk, reads work without one.
+ */
 static void
 session_refused(struct meta_lmdb *m)
 {
@@ -120,7 +123,9 @@ session_refused(struct meta_lmdb *m)
 		    batch_reason(m));
 }
 
-/* There is a session now, or a new one. */
+/*
+ * Report that the first session, or a replacement for a lost one, has started.
+ */
 static void
 session_begun(struct meta_lmdb *m)
 {
@@ -148,7 +153,7 @@ tell_of_batch(struct meta_lmdb *m)
 		tell_connected(m, BK_META_CONNECTED);
 }
 
-/* Somebody ended our session: begin another. */
+/* Another process ended our session. Drop it, so that a new one is started. */
 static void
 session_lost(struct meta_lmdb *m)
 {
@@ -214,8 +219,10 @@ on_job_done(struct bk_job *job)
 		batch_done(m);
 }
 
-/* Run the batch in this thread, as soon as the lock is had; meanwhile the loop
- * goes on. */
+/*
+ * Run the batch on the loop's thread. If the writer lock is busy, try again
+ * from a timer, so that the loop is not blocked.
+ */
 static void
 try_batch(struct meta_lmdb *m)
 {
@@ -311,8 +318,6 @@ lmdb_session(struct bk_meta *m)
 		of(m)->session.id);
 }
 
-/* Closing. */
-
 static void
 end_session(struct meta_lmdb *m)
 {
@@ -379,8 +384,6 @@ static const struct bk_meta_ops ops = {
     .now = bk_meta_queue_now,
     .verify = bk_meta_queue_verify,
 };
-
-/* Opening. */
 
 static enum bk_status
 start(struct meta_lmdb *m, const struct bk_meta_config *config,

@@ -1,4 +1,7 @@
-/* children.c - one call at a time: reading, waiting for the node, a pause. */
+/*
+ * children.c - watch the children of a node. At most one list request,
+ * existence check or retry delay is pending at a time.
+ */
 #include "meta/store/children.h"
 
 #include "env/env.h"
@@ -13,15 +16,18 @@ struct bk_children {
 	bk_meta_cb *cb;
 	void *arg;
 	bool reading;
-	bool pausing; /* before another try */
-	bool again;   /* an event came meanwhile */
-	bool dead;    /* freed but for the call that is outstanding */
+	bool pausing; /* waiting to retry a failed read */
+	bool again;   /* a watch fired during the read or delay */
+	bool dead;    /* freed by the user; a request is still pending */
 	char path[];
 };
 
 static void read_them(struct bk_children *c);
 
-/* Every answer passes here first: false when this was freed meanwhile. */
+/*
+ * Mark the pending request as complete. If the user has freed the watcher in
+ * the meantime, release it and return false.
+ */
 static bool
 answered(struct bk_children *c)
 {
@@ -56,8 +62,10 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		read_them(c);
 }
 
-/* Go on to what is due next, and tell. The last act, since c may be freed in
- * it. */
+/*
+ * Start the next read or retry delay, then call the user's callback. The
+ * callback comes last because it may free c.
+ */
 static void
 over(struct bk_children *c, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -72,7 +80,7 @@ over(struct bk_children *c, enum bk_status status,
 	c->cb(c->arg, status, reply);
 }
 
-/* Its watch tells when the node comes. */
+/* Handle the existence check, whose watch fires when the node is created. */
 static void
 on_missing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -82,7 +90,7 @@ on_missing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (!answered(c))
 		return;
 	if (status == BK_OK)
-		read_them(c); /* it has come meanwhile */
+		read_them(c); /* the node was just created */
 	else
 		over(c, status, &(struct bk_meta_reply){0});
 }
@@ -111,7 +119,7 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 }
 
-/* Behind a sync, since a new session may look at a server that lags. */
+/* Sync before reading, because a new session may use a server that lags. */
 static void
 read_them(struct bk_children *c)
 {

@@ -1,7 +1,8 @@
 /*
- * children.h - the children of a node as they are now: read again after each
- * event, over new sessions, and where the node is still to come. Private to
- * lib/meta.
+ * children.h - keep track of the children of a node. Private to lib/meta.
+ *
+ * The list is read again after each watch event, including session expiry. If
+ * the node does not exist yet, the watcher waits for it to be created.
  */
 #ifndef BK_CHILDREN_H
 #define BK_CHILDREN_H
@@ -10,15 +11,24 @@
 
 struct bk_children;
 
-/* Called from the loop after each reading. BK_OK: reply has the children.
- * BK_ENONODE: the node is not there, and waited for. BK_ECANCELED: the store is
- * being closed. Anything else: it is tried again soon. */
+/*
+ * Start watching. cb is called from the loop after each read, with the status:
+ *
+ * - BK_OK: the reply holds the children.
+ * - BK_ENONODE: the node does not exist, and the watcher waits for it.
+ * - BK_ECANCELED: the store is closing.
+ * - Any other error: the read is retried after a short delay.
+ */
 struct bk_children *bk_children_new(struct bk_meta *meta, const char *path,
     bk_meta_cb *cb, void *arg);
-/* NULL is fine; nothing is called after it. Also from within cb. */
+/*
+ * Stop watching; no callback follows. Accepts NULL and may be called from cb.
+ */
 void bk_children_free(struct bk_children *c);
 
-/* Whether they are being read: what was told last may be old. */
+/*
+ * Return whether a read is pending, so that the last list may be out of date.
+ */
 bool bk_children_reading(const struct bk_children *c);
 
 #endif

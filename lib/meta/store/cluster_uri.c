@@ -1,9 +1,8 @@
 /*
- * cluster_uri.c - the text that names a cluster (cli.md 3.4, metadata.md 8).
- *
- *	zk://HOST[:PORT]{,HOST[:PORT]}/ROOT
- *	zk+LAYOUT://HOST[:PORT]{;HOST[:PORT]}/ROOT
- *	local:DIR
+ * cluster_uri.c - parse a cluster URI, which has one of these forms:
+ * 	zk://HOST[:PORT]{,HOST[:PORT]}/ROOT
+ * 	zk+LAYOUT://HOST[:PORT]{;HOST[:PORT]}/ROOT
+ * 	local:DIR
  */
 #include "base/buf.h"
 #include "meta/store/meta.h"
@@ -26,7 +25,7 @@ is_word(const char *text, size_t len, const char *word)
 	return (strlen(word) == len && strncasecmp(text, word, len) == 0);
 }
 
-/* "+LAYOUT", "+null" or nothing; what further "+" say is ignored. */
+/* Parse "+LAYOUT", "+null" or "". Anything after a second "+" is ignored. */
 static int
 parse_layout(const char *text, size_t len, struct bk_cluster_uri *uri,
     const char **why)
@@ -77,7 +76,10 @@ port_valid(const char *port, size_t len)
 	    atoi(port) > 0 && atoi(port) <= 65535);
 }
 
-/* One "host", "host:port", "[v6]" or "[v6]:port", appended with its port. */
+/*
+ * Parse "host", "host:port", "[v6]" or "[v6]:port" and append it to hosts,
+ * adding the default port if it has none.
+ */
 static int
 parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 {
@@ -116,7 +118,7 @@ parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 	return (0);
 }
 
-/* Hosts apart by "," or ";"; empty ones in between are passed over. */
+/* Parse hosts separated by "," or ";". Empty elements are skipped. */
 static int
 parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
     const char **why)

@@ -1,16 +1,13 @@
-/*
- * meta.c - the face of the metadata store: checks paths and sizes, then calls
- * the store behind it.
- */
+/* meta.c - validate metadata store calls and pass them to the backend. */
 #include "meta/store/meta.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Room for what a request needs beside its data, per operation. */
+/* Bytes allowed for the encoding of each operation in a multi. */
 #define OP_OVERHEAD 64
 
-/* How often a path is created again whose parents vanish. */
+/* Limit on the missing-parent errors that bk_meta_create_path() handles. */
 #define CREATE_TRIES 100
 
 static const struct bk_meta_reply no_reply;
@@ -22,8 +19,6 @@ bk_meta_close(struct bk_meta *m)
 		m->ops->close(m);
 }
 
-/* What a path may be. */
-
 static bool
 is_dots(const char *name, size_t len)
 {
@@ -31,8 +26,11 @@ is_dots(const char *name, size_t len)
 	    (len == 2 && name[0] == '.' && name[1] == '.'));
 }
 
-/* Bytes of the UTF-8 character at p, which ends in NUL; 0: none, or a control
- * character, a surrogate, or longer than needed. */
+/*
+ * Return the length of the UTF-8 character at the start of the string p, or 0
+ * if it is malformed, overlong, a control character or not allowed in
+ * ZooKeeper.
+ */
 static size_t
 utf8_len(const unsigned char *p)
 {
@@ -53,7 +51,7 @@ utf8_len(const unsigned char *p)
 	if (c < least[more] || c < 0xa0 || c > 0x10ffff)
 		return (0);
 	if ((c >= 0xd800 && c <= 0xf8ff) || (c & 0xfff0) == 0xfff0)
-		return (0); /* ZooKeeper refuses these */
+		return (0); /* ZooKeeper rejects these ranges */
 	return (more + 1);
 }
 
@@ -99,7 +97,7 @@ check(const char *path, struct bk_bytes data)
 	return (bk_meta_path_valid(path) ? BK_OK : BK_EINVAL);
 }
 
-/* What is created, set or deleted is never the root itself. */
+/* Validate a create or delete, which must not name the root node. */
 static enum bk_status
 check_below_root(const char *path, struct bk_bytes data)
 {
@@ -108,7 +106,7 @@ check_below_root(const char *path, struct bk_bytes data)
 	return (check(path, data));
 }
 
-/* Ten digits are appended to a sequential name. */
+/* The path of a sequential node must leave space for ten appended digits. */
 static enum bk_status
 check_create(const char *path, struct bk_bytes data, enum bk_node_kind kind)
 {
@@ -134,7 +132,7 @@ check_op(const struct bk_meta_op *op)
 	return (BK_EINVAL);
 }
 
-/* A refusal reaches its callback from the loop. */
+/* A validation error, waiting to be passed to its callback from the loop. */
 
 struct refusal {
 	enum bk_status status;
@@ -168,8 +166,6 @@ refuse(struct bk_meta *m, enum bk_status status, size_t failed, bk_meta_cb *cb,
 	*r = (struct refusal){status, failed, cb, arg};
 	m->ops->pause(m, 0, refused, r);
 }
-
-/* The calls. */
 
 static const struct bk_bytes no_data = {NULL, 0};
 
@@ -310,8 +306,8 @@ bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg)
 }
 
 /*
- * A node and its parents: the node first; when its parent is missing that one
- * in the same way, then the node again.
+ * The state of bk_meta_create_path(). It tries the node first, moves up the
+ * path while parents are missing, and then creates the nodes downwards.
  */
 struct create_path {
 	struct bk_meta *m;
@@ -320,7 +316,7 @@ struct create_path {
 	bk_meta_cb *cb;
 	void *arg;
 	struct bk_bytes data;
-	size_t len; /* of the path, or of the parent now being made */
+	size_t len; /* length of the path prefix being created */
 	int tries;
 	char path[BK_PATH_MAX + 1];
 	uint8_t bytes[];

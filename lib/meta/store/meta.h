@@ -1,24 +1,26 @@
 /*
- * meta.h - the metadata store, whichever it is: versioned nodes in a tree,
- * compare-and-set, multi, sequence numbers, ephemeral nodes tied to a session,
- * children, watches, sync. What ZooKeeper offers and no more
- * (design/meta.md 1). meta_zk.c and meta_lmdb.c stand behind it; the simulator
- * brings a third.
+ * meta.h - the interface to the metadata store.
  *
- * Every call is asynchronous: it copies what it is given, and its callback
- * comes from the loop exactly once, in the order of the calls, never inside
- * the call. A call that fails at once (bad path, out of memory) reports that
- * through the callback too. Outstanding calls when the store is closed get
- * ECANCELED, before bk_meta_close() returns; nothing is called after it. Where
- * there is no memory even to note a call, its callback comes at once.
+ * The store offers a subset of ZooKeeper: a tree of versioned nodes,
+ * compare-and-set, atomic multi-operations ("multi"), sequential nodes,
+ * ephemeral nodes tied to a session, watches and sync. The backends are
+ * ZooKeeper (meta_zk.c), the embedded store (meta_lmdb.c) and, in tests, a
+ * simulator.
  *
- * A result of ESTORE means "unknown whether done"; the caller looks, never
- * guesses (spec/metadata.md 1.4). The face itself repeats only reads.
+ * Every call is asynchronous and copies its arguments. Its callback runs
+ * exactly once, from the event loop, in the order of the calls. It runs inside
+ * the call only if there is no memory to queue the request. bk_meta_close()
+ * completes pending calls with BK_ECANCELED before it returns, and no callback
+ * runs after that.
  *
- * Paths are absolute, UTF-8, no empty component, no "." or "..", no control
- * characters, at most BK_PATH_MAX bytes; data at most BK_NODE_MAX, and a multi
- * with all its paths too. What breaks this gets EINVAL or ETOOBIG, maybe ahead
- * of calls made earlier.
+ * BK_ESTORE means that the outcome of the request is unknown: the caller must
+ * read the node to find out. The store itself retries only reads.
+ *
+ * Paths are absolute, in UTF-8 and at most BK_PATH_MAX bytes long. They contain
+ * no control characters and no empty, "." or ".." component. The data of a
+ * node, and a whole multi including its paths, may have at most BK_NODE_MAX
+ * bytes. A call that breaks these rules gets BK_EINVAL or BK_ETOOBIG through
+ * its callback, possibly before earlier calls complete.
  */
 #ifndef BK_META_H
 #define BK_META_H
@@ -44,25 +46,27 @@ enum bk_node_kind {
 	BK_NODE_EPHEMERAL_SEQUENTIAL,
 };
 
-/* Who may use a node (metadata.md, conventions). */
+/* The ZooKeeper access control list of a new node. */
 enum bk_node_acl {
-	BK_ACL_CONF, /* open, or creator-all when credentials were given */
+	BK_ACL_CONF, /* creator only if credentials are set, else open */
 	BK_ACL_OPEN,
 };
 
 struct bk_node_stat {
-	int32_t version;     /* of the data */
-	int32_t cversion;    /* of the list of children */
-	int64_t created_ms;  /* wall time by the store's clock */
-	int64_t modified_ms; /* of the data, by the same clock; 0: unknown */
+	int32_t version;     /* number of changes to the data */
+	int32_t cversion;    /* number of changes to the list of children */
+	int64_t created_ms;  /* creation time by the store's wall clock */
+	int64_t modified_ms; /* time of the last data change; 0 if unknown */
 	uint64_t owner;      /* session of an ephemeral node, else 0 */
 	uint32_t nchildren;
 };
 
-/* What a callback gets; all of it dies when the callback returns. Fields that
- * do not belong to the call are zero. */
+/*
+ * The result of a call. It is valid only until the callback returns. Fields
+ * that do not apply to the call are zero.
+ */
 struct bk_meta_reply {
-	const char *path;            /* create: the name really made */
+	const char *path;            /* create: the full path created */
 	struct bk_bytes data;        /* get */
 	struct bk_node_stat stat;    /* get, exists, set, children */
 	const char *const *children; /* children: names, sorted by strcmp */
@@ -78,14 +82,14 @@ enum bk_watch_event {
 	BK_WATCH_CHANGED,
 	BK_WATCH_DELETED,
 	BK_WATCH_CHILDREN,
-	BK_WATCH_SESSION, /* the session ended: set the watch anew */
+	BK_WATCH_SESSION, /* the session ended; set the watch again */
 };
 
-/* One-shot: called at most once per setting. */
+/* A watch callback. A watch fires at most once and must then be set again. */
 typedef void bk_watch_cb(void *arg, enum bk_watch_event event,
     const char *path);
 
-/* A watch to set with a read; fn NULL sets none. */
+/* A watch to set together with a read. If fn is NULL, no watch is set. */
 struct bk_watch {
 	bk_watch_cb *fn;
 	void *arg;
@@ -93,15 +97,20 @@ struct bk_watch {
 #define BK_NO_WATCH ((struct bk_watch){NULL, NULL})
 
 enum bk_meta_state {
-	BK_META_CONNECTING, /* not (or no longer) in touch; the session lives */
+	BK_META_CONNECTING, /* not connected, but still trying */
 	BK_META_CONNECTED,
-	BK_META_NEW_SESSION, /* connected with a fresh session: the ephemeral
-	                       nodes and watches of the old one are gone */
-	BK_META_FAILED, /* will not come back by itself; the reason tells */
+	/*
+	 * Reconnected with a new session. The ephemeral nodes and watches of
+	 * the old session are gone.
+	 */
+	BK_META_NEW_SESSION,
+	BK_META_FAILED, /* permanent failure; no more connection attempts */
 };
 
-/* State changes; reason is text for people ("connection refused", "the store
- * demands TLS"), status says what kind of failure it is. */
+/*
+ * Called when the connection state changes. status classifies a failure, and
+ * reason describes it for a diagnostic.
+ */
 typedef void bk_meta_state_cb(void *arg, enum bk_meta_state state,
     enum bk_status status, const char *reason);
 
@@ -116,8 +125,10 @@ struct bk_meta_op {
 
 struct bk_meta_ops {
 	void (*close)(struct bk_meta *m);
-	/* ENOENT etc. come as BK_ENONODE, BK_EEXIST, BK_EVERSION,
-	 * BK_ENOTEMPTY, BK_EACCESS, BK_ESTORE, BK_ESESSION. */
+	/*
+	 * A backend reports errors as BK_ENONODE, BK_EEXIST, BK_EVERSION,
+	 * BK_ENOTEMPTY, BK_EACCESS, BK_ESTORE or BK_ESESSION.
+	 */
 	void (*create)(struct bk_meta *m, const char *path,
 	    struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
 	    bk_meta_cb *cb, void *arg);
@@ -134,24 +145,34 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*multi)(struct bk_meta *m, const struct bk_meta_op *ops,
 	    size_t nops, bk_meta_cb *cb, void *arg);
-	/* Reads after its callback see all writes before its call. */
+	/*
+	 * Reads issued after the callback see every write that completed before
+	 * the sync was requested.
+	 */
 	void (*sync)(struct bk_meta *m, const char *path, bk_meta_cb *cb,
 	    void *arg);
 	/* Drop every watch set with this fn and arg. */
 	void (*unwatch)(struct bk_meta *m, bk_watch_cb *fn, void *arg);
-	uint64_t (*session)(struct bk_meta *m); /* 0 before the first */
-	/* A pause before another try: BK_OK after delay ns, whatever else is
-	 * outstanding. */
+	uint64_t (*session)(struct bk_meta *m); /* 0 before the first session */
+	/*
+	 * Call cb with BK_OK after delay ns, independently of other pending
+	 * calls. Closing the store cancels the delay.
+	 */
 	void (*pause)(struct bk_meta *m, int64_t delay, bk_meta_cb *cb,
 	    void *arg);
-	/* The clock pauses go by: monotonic ns. */
+	/* Return the monotonic time in ns by the clock that pause() uses. */
 	int64_t (*now)(struct bk_meta *m);
-	/* Read every node and compare what is read with what the store says it
-	 * holds: BK_OK or EBADMETA. NULL where a store does that by itself. */
+	/*
+	 * Check all nodes against the stored count and checksum, and report
+	 * BK_OK or BK_EBADMETA. NULL if the backend checks its own integrity.
+	 */
 	void (*verify)(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 };
 
-/* The face calls through ops; a backend embeds this as its first member. */
+/*
+ * The common part of all backends. It is the first member of a backend's
+ * struct.
+ */
 struct bk_meta {
 	const struct bk_meta_ops *ops;
 	const char *kind;           /* "zookeeper", "embedded", "simulated" */
@@ -159,45 +180,57 @@ struct bk_meta {
 	void *state_arg;
 };
 
-/* Where a cluster's metadata lives: a parsed BK_CLUSTER (cli.md 3.4). */
+/*
+ * The location of a cluster's metadata, parsed from a URI such as BK_CLUSTER.
+ */
 struct bk_cluster_uri {
 	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
 	char *hosts;  /* zk: "h1:2181,h2:2181" */
 	char *root;   /* zk: ledgers root, "/ledgers"; local: "/ledgers" */
 	char *dir;    /* local: directory of the store */
-	char *layout; /* zk+LAYOUT: "hierarchical", ...; NULL: not demanded */
+	char *layout; /* required by "zk+LAYOUT:"; NULL accepts any layout */
 };
 
-/* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers",
- * "local:DIR". Fills *why (static text) when it returns -1. Free with
- * bk_cluster_uri_fini(). */
+/*
+ * Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
+ * "local:DIR". Return 0, or -1 with a static error message in *why. Free the
+ * result with bk_cluster_uri_fini().
+ */
 int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why);
 void bk_cluster_uri_fini(struct bk_cluster_uri *uri);
 
 struct bk_meta_config {
 	int64_t session_timeout; /* ns; ZooKeeper only; default 10 s */
-	int64_t connect_timeout; /* ns until FAILED when never connected */
+	int64_t connect_timeout; /* ns to wait for the first connection */
 	const char *auth_file;   /* ZooKeeper digest "user:password", or NULL */
-	bool own_thread;         /* embedded: write from a helper thread
-	                               (daemons); tools write in place */
-	bool read_only;          /* embedded: open no session, only read */
-	bool create;             /* embedded: make the store if missing */
-	const char *label;       /* embedded: "host pid" text for messages */
+	/*
+	 * Embedded store: commit on a worker thread, as the daemons do, instead
+	 * of on the loop's thread.
+	 */
+	bool own_thread;
+	bool read_only;    /* embedded: open no session, only read */
+	bool create;       /* embedded: create the store if missing */
+	const char *label; /* embedded: "host pid" text for messages */
 };
 
-/* Open the store named by uri. Returns at once; state changes and results
- * follow from the loop. on_state may be called before the first result. NULL
- * with *why (static or thread-local text) and *status when it cannot even
- * begin (bad directory, network file system, out of memory). */
+/*
+ * Open the store that uri names, without waiting for a connection. State
+ * changes and results are reported from the loop, and on_state may be called
+ * before the first result. On an immediate failure (such as a bad directory, a
+ * network file system or lack of memory), return NULL with *status set and a
+ * static or thread-local message in *why.
+ */
 struct bk_meta *bk_meta_open(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
     bk_meta_state_cb *on_state, void *arg, enum bk_status *status,
     const char **why);
-/* End the session (its ephemeral nodes go) and free. NULL is fine. */
+/*
+ * End the session, which deletes its ephemeral nodes, and free m. Accepts NULL.
+ */
 void bk_meta_close(struct bk_meta *m);
 
-/* Calls through ops, after checking paths and sizes. */
+/* These validate paths and sizes, then call the backend; see bk_meta_ops. */
 void bk_meta_create(struct bk_meta *m, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, enum bk_node_acl acl, bk_meta_cb *cb, void *arg);
 void bk_meta_get(struct bk_meta *m, const char *path, struct bk_watch w,
@@ -220,11 +253,13 @@ void bk_meta_pause(struct bk_meta *m, int64_t delay, bk_meta_cb *cb, void *arg);
 int64_t bk_meta_now(struct bk_meta *m);
 void bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 
-/* Whether a path keeps the rules above. */
+/* Return whether a path follows the rules at the top of this file. */
 bool bk_meta_path_valid(const char *path);
 
-/* Create a node and its missing parents (persistent, empty), again in a loop
- * while parents vanish (metadata.md 1.3). */
+/*
+ * Create a node, and any missing parents as empty persistent nodes. Retry if
+ * another client deletes a parent in the meantime.
+ */
 void bk_meta_create_path(struct bk_meta *m, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
     bk_meta_cb *cb, void *arg);

@@ -1,4 +1,6 @@
-/* meta_call.c - calls kept until their answer. */
+/*
+ * meta_call.c - allocation and completion of pending metadata store requests.
+ */
 #include "meta/store/meta_call.h"
 
 #include "base/array.h"
@@ -154,8 +156,6 @@ bk_meta_calls_finish(struct bk_meta_calls *calls)
 	}
 }
 
-/* Names of children. */
-
 int
 bk_names_add(struct bk_names *names, const char *name, size_t len)
 {
@@ -182,7 +182,7 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* One block: the pointers, then what they point to. */
+/* The reply is one allocation: an array of pointers, followed by the names. */
 int
 bk_meta_call_keep_names(struct bk_meta_call *call, const struct bk_names *names)
 {
@@ -206,8 +206,6 @@ bk_meta_call_keep_names(struct bk_meta_call *call, const struct bk_names *names)
 	call->reply.nchildren = names->n;
 	return (0);
 }
-
-/* Pauses. */
 
 struct bk_pause {
 	LIST_ENTRY(bk_pause) next;

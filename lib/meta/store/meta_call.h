@@ -1,6 +1,9 @@
 /*
- * meta_call.h - a call to a metadata store, kept until its answer: a copy of
- * what was asked, room for what comes back. Both stores queue these.
+ * meta_call.h - a pending request to a metadata store backend.
+ *
+ * A call holds a copy of the request and storage for the reply. Both backends
+ * queue calls until they complete. The header also has two small helpers for
+ * the backends: lists of child names, and cancelable delays.
  */
 #ifndef BK_META_CALL_H
 #define BK_META_CALL_H
@@ -24,7 +27,7 @@ enum bk_meta_call_kind {
 struct bk_meta_call {
 	STAILQ_ENTRY(bk_meta_call) next;
 	enum bk_meta_call_kind kind;
-	const char *path; /* these lie behind the struct */
+	const char *path; /* path, data and ops share this allocation */
 	struct bk_bytes data;
 	struct bk_meta_op *ops; /* MULTI */
 	size_t nops;
@@ -35,49 +38,50 @@ struct bk_meta_call {
 	bk_meta_cb *cb;
 	void *arg;
 
-	/* The answer. */
+	/* The result of the call. */
 	enum bk_status status;
 	struct bk_meta_reply reply;
-	void *owned; /* what reply points to, or NULL */
+	void *owned; /* memory that reply points to, or NULL */
 
-	/* The store's own. */
+	/* State that the backend maintains. */
 	void *store;
-	int64_t deadline; /* to be sent by, or to be given up */
+	int64_t deadline; /* the call fails if not sent by this time */
 	int tries;
 	bool settled;
-	size_t size; /* bytes it holds */
+	size_t size; /* bytes allocated for the call */
 };
 STAILQ_HEAD(bk_meta_calls, bk_meta_call);
 
-/* A call on a path, with data copied behind it; NULL when out of memory. */
+/*
+ * Allocate a call with copies of its arguments. Return NULL when out of memory.
+ */
 struct bk_meta_call *bk_meta_call_new(enum bk_meta_call_kind kind,
     const char *path, struct bk_bytes data, bk_meta_cb *cb, void *arg);
 struct bk_meta_call *bk_meta_call_new_multi(const struct bk_meta_op *ops,
     size_t nops, bk_meta_cb *cb, void *arg);
 void bk_meta_call_free(struct bk_meta_call *call);
 
-/* Whether it changes nothing. */
+/* Return whether the call only reads. */
 bool bk_meta_call_reads(const struct bk_meta_call *call);
 
-/* Keep a copy of bytes, a name, or a list of n names (names[i] of lens[i]
- * bytes each, sorted here) as the answer. 0, or -1 when out of memory. */
+/* Copy data or a path into the reply. Return 0, or -1 when out of memory. */
 int bk_meta_call_keep_data(struct bk_meta_call *call, const void *data,
     size_t len);
 int bk_meta_call_keep_path(struct bk_meta_call *call, const char *path);
 
-/* Forget an answer that was kept. */
+/* Clear the reply and free the memory that it points to. */
 void bk_meta_call_reset(struct bk_meta_call *call);
 
 /* Call back with call->status and call->reply, and free the call. */
 void bk_meta_call_finish(struct bk_meta_call *call);
-/* The same for all of a list, in order; it is empty then. */
+/* Finish all calls in a list, in order, each with its own result. */
 void bk_meta_calls_finish(struct bk_meta_calls *calls);
-/* The same with this status, for all of a list, which is then empty. */
+/* Finish all calls in a list, in order, with the given error. */
 void bk_meta_calls_fail(struct bk_meta_calls *calls, enum bk_status status);
 
-/* Children: names are added one by one, then sorted and kept. */
+/* Collects child names, which are then sorted and copied into a reply. */
 struct bk_names {
-	char *text; /* names, each ended by NUL */
+	char *text; /* the names, each terminated by NUL */
 	size_t len;
 	size_t cap;
 	size_t n;
@@ -87,13 +91,13 @@ void bk_names_fini(struct bk_names *names);
 int bk_meta_call_keep_names(struct bk_meta_call *call,
     const struct bk_names *names);
 
-/* Pauses: callbacks after a delay. */
+/* The pending delays of bk_meta_pause(). */
 struct bk_pause;
 LIST_HEAD(bk_pauses, bk_pause);
-/* 0, or -1 when out of memory. */
+/* Call cb after delay ns. Return 0, or -1 when out of memory. */
 int bk_pauses_add(struct bk_pauses *pauses, struct bk_loop *loop, int64_t delay,
     bk_meta_cb *cb, void *arg);
-/* Call back all of them with ECANCELED. */
+/* Complete all pending delays with BK_ECANCELED. */
 void bk_pauses_cancel(struct bk_pauses *pauses);
 
 #endif

@@ -1,4 +1,6 @@
-/* meta_queue.c - calls into a store's queue. */
+/*
+ * meta_queue.c - turn metadata store calls into entries of a backend's queue.
+ */
 #include "meta/store/meta_queue.h"
 
 static const struct bk_bytes no_data = {NULL, 0};

@@ -1,39 +1,44 @@
 /*
- * meta_queue.h - what stores have in common that keep calls in a queue: the
- * functions of the face that turn a call into a struct bk_meta_call, pauses, and
- * being closed by a callback.
+ * meta_queue.h - the request queue that both metadata store backends use.
+ *
+ * It implements the bk_meta_ops functions that only queue a struct
+ * bk_meta_call, and it defers freeing a store that is closed from one of its
+ * own callbacks.
  */
 #ifndef BK_META_QUEUE_H
 #define BK_META_QUEUE_H
 
 #include "meta/store/meta_call.h"
 
-/* A store embeds this as its first member. */
+/* A backend embeds this as the first member of its struct. */
 struct bk_meta_queue {
 	struct bk_meta base;
 	struct bk_loop *loop;
-	struct bk_meta_calls calls; /* made, not begun */
+	struct bk_meta_calls calls; /* queued and not yet started */
 	struct bk_pauses pauses;
-	bool closed;    /* nothing more is called back */
-	unsigned depth; /* of callbacks being called */
-	/* There is a new call at the end of calls. */
+	bool closed;    /* no further callbacks may run */
+	unsigned depth; /* nesting depth of bk_meta_enter() */
+	/* Called after a call has been appended to the queue. */
 	void (*called)(struct bk_meta_queue *q, struct bk_meta_call *call);
-	/* Closed, and no callback runs any more: free it. */
+	/* Frees the backend, once it is closed and no callback is running. */
 	void (*gone)(struct bk_meta_queue *q);
 };
 
 void bk_meta_queue_init(struct bk_meta_queue *q, struct bk_loop *loop);
 
-/* Callbacks may close the store. Whatever runs them enters first and leaves
- * last; the last to leave a closed store ends it. */
+/*
+ * A user callback may close the store, so code that runs callbacks must be
+ * enclosed by these two calls. The outermost bk_meta_leave() frees a closed
+ * store.
+ */
 void bk_meta_enter(struct bk_meta_queue *q);
 void bk_meta_leave(struct bk_meta_queue *q);
 
-/* Tell the user, unless closed. */
+/* Call the user's state callback, unless the store is closed. */
 void bk_meta_tell(struct bk_meta_queue *q, enum bk_meta_state state,
     enum bk_status status, const char *reason);
 
-/* For the table of ops. */
+/* Implementations for a backend's struct bk_meta_ops. */
 void bk_meta_queue_create(struct bk_meta *m, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
     bk_meta_cb *cb, void *arg);

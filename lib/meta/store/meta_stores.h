@@ -1,10 +1,13 @@
-/* meta_stores.h - the stores behind the face (meta.h tells the rules). */
+/*
+ * meta_stores.h - constructors of the metadata store backends. Only
+ * bk_meta_open() calls them. Each backend follows the contract in meta.h.
+ */
 #ifndef BK_META_STORES_H
 #define BK_META_STORES_H
 
 #include "meta/store/meta.h"
 
-/* As bk_meta_open(), which fills in the face's part. */
+/* These behave like bk_meta_open(), but do not set the state callback. */
 struct bk_meta *bk_meta_zk_open(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
     enum bk_status *status, const char **why);

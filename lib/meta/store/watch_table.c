@@ -1,10 +1,10 @@
-/* watch_table.c - watches by path. */
+/* watch_table.c - a hash table of watches, and the queue of fired watches. */
 #include "meta/store/watch_table.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* When memory is out an element is not added, its hh.tbl NULL. */
+/* When out of memory, uthash skips the insertion and leaves hh.tbl NULL. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
@@ -111,7 +111,7 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* A retired watch, which the server still has, in place of a new one. */
+/* Reuse the entry of a disabled watch, which the server still holds. */
 static struct bk_watch_entry *
 revive(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

@@ -1,7 +1,9 @@
 /*
- * under_elect.c - the election of the one auditor (metadata.md 7.1): votes are
- * ephemeral nodes with a sequence number, the lowest is the auditor, each of
- * the others watches the one before it.
+ * under_elect.c - elect one auditor for the cluster.
+ *
+ * Each candidate creates an ephemeral sequential node, its vote. The candidate
+ * with the lowest number is the auditor, and every other candidate watches the
+ * vote before its own.
  */
 #include "meta/underrep/under_impl.h"
 
@@ -19,11 +21,11 @@ struct bk_election {
 	char *who;
 	void (*chosen)(void *arg, bool auditor);
 	void *arg;
-	char vote[BK_PATH_MAX + 1]; /* ours; "" none */
+	char vote[BK_PATH_MAX + 1]; /* path of our vote; "" if none */
 	bool is_auditor;
 	bool busy, again;
-	bool lost;     /* whether a vote was made is not known */
-	size_t looked; /* candidates that it is not */
+	bool lost;     /* the response to creating a vote was lost */
+	size_t looked; /* votes checked in the search for ours */
 	bool closing, gone;
 };
 
@@ -49,7 +51,7 @@ become(struct bk_election *e, bool auditor)
 static void
 on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	(void)status; /* what is left goes with the session */
+	(void)status; /* the vote is ephemeral, so a failure is harmless */
 	(void)reply;
 	destroy(arg);
 }
@@ -83,7 +85,7 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* The end of a round: well, or to be begun again after a while. */
+/* End an election round. After an error, start another one after a delay. */
 static void
 end_round(struct bk_election *e, enum bk_status status)
 {
@@ -123,13 +125,13 @@ on_told(void *arg, enum bk_status status)
 {
 	struct bk_election *e = arg;
 
-	/* The vote may have gone with its session meanwhile. */
+	/* The session, and with it the vote, may have expired meanwhile. */
 	if (status == BK_OK && e->vote[0] != '\0')
 		become(e, true);
 	end_round(e, status);
 }
 
-/* For people: who it is. */
+/* Store the auditor's name in the election node, for display. */
 static void
 tell_all(struct bk_election *e)
 {
@@ -165,7 +167,9 @@ on_predecessor(void *arg, enum bk_status status,
 	end_round(e, status);
 }
 
-/* The vote before ours, or ours when it is the first; NULL: ours is gone. */
+/*
+ * Return the vote before ours, or ours if it is first, or NULL if ours is gone.
+ */
 static const char *
 before_ours(const struct bk_election *e, const struct bk_meta_reply *reply)
 {
@@ -194,7 +198,7 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 	const char *before;
 
-	/* Without a vote its session is over: the next round makes another. */
+	/* An empty e->vote means a new session; the next round votes again. */
 	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
 		end_round(e, status);
 		return;
@@ -224,8 +228,10 @@ count_votes(struct bk_election *e)
 	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_votes, e);
 }
 
-/* A vote whose answer was lost is looked for: left alone it would be waited
- * for as if it were another's. */
+/*
+ * After a lost response, search for a vote that this session owns. Otherwise
+ * this process could wait forever behind its own orphaned vote.
+ */
 
 static void find_own(struct bk_election *e);
 

@@ -1,4 +1,6 @@
-/* under_lock.c - the lock of a ledger that is being repaired. */
+/*
+ * under_lock.c - the lock that lets only one process repair a ledger at a time.
+ */
 #include "meta/underrep/under_impl.h"
 
 #include <inttypes.h>

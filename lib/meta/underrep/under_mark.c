@@ -1,5 +1,7 @@
-/* under_mark.c - marks of ledgers that are short of copies (metadata.md 7.2,
- * 7.4). */
+/*
+ * under_mark.c - create, read, delete and list the marks of under-replicated
+ * ledgers.
+ */
 #include "base/array.h"
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
@@ -10,11 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Directories of four hex digits between "ledgers" and the leaf. */
+/* Levels of directory nodes above a mark. Each is named by four hex digits. */
 #define LEVELS 4
 
-/* The node of a ledger's mark, or, with fewer than LEVELS + 1 components, a
- * directory above it. */
+/*
+ * Build the path of a ledger's mark. With fewer than LEVELS + 1 components,
+ * build the path of one of its parent nodes.
+ */
 static void
 mark_path(const struct bk_tree *tree, int64_t id, int components,
     char path[BK_PATH_MAX + 1])
@@ -32,7 +36,7 @@ mark_path(const struct bk_tree *tree, int64_t id, int components,
 	bk_tree_path(tree, path, "/underreplication/ledgers%s", tail);
 }
 
-/* The set of bookies and the time, as text. */
+/* Encode a mark as protobuf text: the missing bookies and a timestamp. */
 static int
 encode(const char *const *missing, size_t n, int64_t ctime_ms,
     struct bk_buf *out)
@@ -58,7 +62,7 @@ encode(const char *const *missing, size_t n, int64_t ctime_ms,
 	return (rc);
 }
 
-/* A mark as read: names with a NUL at their end. */
+/* A decoded mark, which owns its NUL-terminated bookie ids. */
 struct decoded {
 	char **missing;
 	size_t n;
@@ -109,8 +113,6 @@ decode(struct bk_bytes data, size_t more, struct decoded *d)
 	return (status);
 }
 
-/* Marking. */
-
 struct marking {
 	struct bk_tree_call call;
 	int64_t now_ms;
@@ -135,7 +137,7 @@ report_marked(void *arg, enum bk_status status)
 	free(op->missing);
 }
 
-/* After a write: done, or once more from the start. */
+/* Finish marking, or start again after a conflict or a lost response. */
 static void
 on_mark_written(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -162,7 +164,10 @@ named(const struct decoded *d, const char *id)
 	return (false);
 }
 
-/* Append what is new to the names read. */
+/*
+ * Add the bookies that the stored mark lacks, and set *changed if there were
+ * any.
+ */
 static int
 merge(struct decoded *d, const struct marking *op, bool *news)
 {
@@ -267,8 +272,6 @@ bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
 		make_mark(op);
 }
 
-/* Reading. */
-
 struct reading {
 	int64_t ledger_id;
 	bk_mark_cb *cb;
@@ -289,7 +292,7 @@ on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		mark.missing = (const char *const *)d.missing;
 		mark.nmissing = d.n;
 		mark.ctime_ms = d.ctime_ms;
-		/* What it says is not needed to mend the ledger. */
+		/* The ledger can be repaired even if its mark is corrupt. */
 		if (status == BK_EBADMETA)
 			status = BK_OK;
 	}
@@ -313,7 +316,7 @@ bk_under_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_read, op);
 }
 
-/* Taking a mark away, then the directories that are left empty by it. */
+/* The state of deleting a mark and then its empty parent nodes. */
 
 struct removing {
 	struct bk_tree_call call;
@@ -337,7 +340,7 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bk_tree_call_finish(op, BK_OK);
 }
 
-/* A directory is removed at the version it was seen at, as Java does. */
+/* Like Apache's code, delete an empty parent only at the version just read. */
 static void
 on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -390,13 +393,13 @@ bk_under_whole(const struct bk_tree *tree, int64_t ledger_id, int32_t version,
 	bk_tree_delete(tree, path, version, on_removed, op);
 }
 
-/* All of them: directories still to be read are kept in a list. */
+/* The state of listing all marks, with a stack of directories still to read. */
 
 struct walk {
 	const struct bk_tree *tree;
-	char **todo; /* below "ledgers", "" for itself */
+	char **todo; /* paths relative to the "ledgers" node */
 	size_t n, cap;
-	int level; /* of the one being read */
+	int level; /* depth of the directory being read */
 	bk_each_ledger_cb *each;
 	bk_done_cb *cb;
 	void *arg;
@@ -428,7 +431,9 @@ walk_push(struct walk *w, const char *above, const char *name)
 	return (0);
 }
 
-/* Names of another shape are not marks; false ends the walk. */
+/*
+ * Pass the ledger id of each mark to each(). Ignore children with other names.
+ */
 static enum bk_status
 take_leaves(struct walk *w, const struct bk_meta_reply *reply)
 {

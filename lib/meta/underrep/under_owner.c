@@ -1,5 +1,4 @@
-/* under_write.c - single writes of the under-replication tree, and the text
- * that says who. */
+/* under_owner.c - encode the owner's name in repair locks and auditor votes. */
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/under_impl.h"
@@ -8,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Locks and votes are alike but for the name of the message. */
+/*
+ * Apache's lock and vote messages have the same fields, so one type serves
+ * both.
+ */
 int
 bk_under_who_encode(const char *who, struct bk_buf *out)
 {

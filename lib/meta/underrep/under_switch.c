@@ -1,7 +1,6 @@
 /*
- * under_switch.c - what is the same for the whole cluster: the nodes all of it
- * rests on, whether repair is wanted, how long a lost bookie is waited for,
- * when everything was checked last.
+ * under_switch.c - cluster-wide repair state: the base nodes, the switch that
+ * disables repair, the lost-bookie delay and the time of the last full check.
  */
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/under_impl.h"
@@ -53,8 +52,6 @@ number_of(struct bk_bytes data)
 	return (bk_digits_value(text));
 }
 
-/* Opening. */
-
 struct opening {
 	struct bk_tree_call call;
 	int step;
@@ -105,8 +102,6 @@ bk_under_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
 	if (op != NULL)
 		on_part(op, BK_OK);
 }
-
-/* The switch. */
 
 struct switching {
 	struct bk_tree_call call;
@@ -185,7 +180,11 @@ bk_under_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/* Off: the end first, so that none is without one. On: the switch first. */
+/*
+ * The second write of a switch change. To disable repair, the expiry is written
+ * first; to enable it, the expiry is deleted last. A crash in between therefore
+ * cannot leave repair disabled indefinitely.
+ */
 static void
 on_first_half(void *arg, enum bk_status status)
 {
@@ -230,7 +229,7 @@ bk_under_set_switch(const struct bk_tree *tree, int64_t until_ms,
 		delete_node(tree, DISABLE, on_first_half, op);
 }
 
-/* Numbers: the delay, as text; the time of the last check, as a message. */
+/* The user's callback for a pending read of a numeric node. */
 
 struct number {
 	bk_id_cb *cb;

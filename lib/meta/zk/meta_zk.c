@@ -1,4 +1,4 @@
-/* meta_zk.c - ZooKeeper behind the face: opening, closing, and its calls. */
+/* meta_zk.c - open and close the ZooKeeper backend of the metadata store. */
 #include "meta/zk/meta_zk.h"
 
 #include "meta/store/meta_stores.h"
@@ -26,7 +26,10 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/* A call may wait for a connection as long as a session may. */
+/*
+ * Set the deadline of a new call. It may wait for a connection for one session
+ * timeout, and at least until the first connection attempt has timed out.
+ */
 static void
 called(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
@@ -68,7 +71,10 @@ zk_session(struct bk_meta *m)
 	return (of(m)->session);
 }
 
-/* Last of all, outside of the client: what it still completes frees itself. */
+/*
+ * Free the backend. This runs outside the client library. Closing the client
+ * completes the requests in flight, which frees their calls.
+ */
 static void
 gone(struct bk_meta_queue *q)
 {

@@ -1,7 +1,10 @@
 /*
- * meta_zk.h - what the files of the ZooKeeper store share: meta_zk.c has the
- * calls, zk_request.c hands them to ZooKeeper's C client, zk_answer.c takes
- * them back, zk_drive.c drives the client, zk_session.c has its session.
+ * meta_zk.h - the state of the ZooKeeper backend of the metadata store.
+ *
+ * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
+ * single-threaded C client, and zk_answer.c handles its completions. zk_drive.c
+ * runs the client from the event loop, and zk_session.c manages the session.
+ * The client's handle must never be closed from inside one of its callbacks.
  */
 #ifndef BK_META_ZK_H
 #define BK_META_ZK_H
@@ -15,100 +18,105 @@
 #include <sys/types.h>
 #include <zookeeper/zookeeper.h>
 
-/* More outstanding requests only add delay (11). */
+/* The limit on requests in flight. More would only add latency. */
 #define BK_ZK_OUTSTANDING 1000
-/* How often a read is sent whose connections are lost. */
+/* The maximum number of attempts for a read whose connection is lost. */
 #define BK_ZK_TRIES 5
 
 struct meta_zk {
 	struct bk_meta_queue q;
 	zhandle_t *zh; /* NULL before the names are resolved */
 	struct bk_zk_hosts *hosts;
-	char *list; /* the addresses zh was given */
+	char *list; /* the address list passed to the client */
 	char *auth; /* "user:password", or NULL */
 	int64_t session_timeout;
 	int64_t connect_deadline; /* BK_FOREVER once connected */
 
-	unsigned in_client; /* of calls into the client that may call us */
+	unsigned in_client; /* depth of calls into the client library */
 	bool scheduled;
 
-	/* The session. */
-	bool connected; /* by the client's word */
-	bool serving;   /* and the server has answered a request */
+	/* The state of the session. */
+	bool connected; /* reported to the user as connected */
+	bool serving;   /* the server has responded on this connection */
 	bool expired;
-	bool asked;            /* the first request is under way */
-	uint64_t session;      /* the last that served, 0 before */
-	enum bk_status failed; /* BK_OK, or why for good */
+	bool asked;            /* the initial request is in flight */
+	uint64_t session;      /* id of the last working session, or 0 */
+	enum bk_status failed; /* BK_OK, or the permanent error */
 	bool failure_told;
-	char reason[400]; /* of failing, or why there is no connection */
-	int64_t heard;    /* when the server was last heard */
-	int64_t lease;    /* ns the session lives unheard */
+	char reason[400]; /* why the store failed or is not connected */
+	int64_t heard;    /* when data last arrived from the server */
+	int64_t lease;    /* negotiated session timeout, in ns */
 	bool lease_over;
 
-	/* The client's socket. */
-	struct bk_fd *fd; /* NULL: none is watched */
+	/* The client's socket, and the timers. */
+	struct bk_fd *fd; /* NULL if no socket is being polled */
 	int dup;
 	ino_t ino;
-	int64_t dialed;         /* when the client began with it */
-	int64_t turned;         /* when it was last driven */
-	struct bk_timer *timer; /* the client's time limit */
-	struct bk_timer *tick;  /* while not serving */
+	int64_t dialed;         /* when the client opened the socket */
+	int64_t turned;         /* when the client last ran */
+	struct bk_timer *timer; /* the timeout that the client asked for */
+	struct bk_timer *tick;  /* runs while there is no connection */
 	struct bk_zk_probe *probe;
-	int64_t doubt; /* when to look why it does not connect */
+	int64_t doubt; /* when to start probing the servers */
 	int64_t probe_due;
 	int64_t resolve_due;
 
-	struct bk_meta_calls again;  /* reads to be repeated, before new ones */
-	struct bk_meta_calls flight; /* sent */
+	struct bk_meta_calls again;  /* calls to resend, before new ones */
+	struct bk_meta_calls flight; /* calls awaiting a response */
 	size_t outstanding;
 
 	struct bk_watches watches;
 	struct bk_zk_ephemerals ephemerals;
 };
 
-/* meta_zk.c */
+/* Call the watches that have fired. */
 void bk_zk_deliver_events(struct meta_zk *m);
 
-/* zk_drive.c */
+/* Functions in zk_drive.c. */
 
-/* Drive the client at the end of this turn. */
+/* Run the client at the end of this loop iteration. */
 void bk_zk_schedule(struct meta_zk *m);
-/* Nothing more of that. */
+/* Cancel a scheduled run and stop polling the client's socket. */
 void bk_zk_unschedule(struct meta_zk *m);
-/* The client's time limit is over. */
+/* The timer callback that runs the client. arg is the struct meta_zk. */
 void bk_zk_drive_timer(void *arg);
-/* The loop watches the client's socket no more. */
+/* Stop polling the client's socket. */
 void bk_zk_forget_fd(struct meta_zk *m);
-/* Called while nobody serves us: a server that has been silent since it took the
- * connection, for 10 seconds, is left for the next. */
+/*
+ * Shut down a connection on which the server has not responded for 10 seconds,
+ * so that the client tries the next server. Call this only while disconnected.
+ */
 void bk_zk_leave_silent(struct meta_zk *m, int64_t now);
 
-/* zk_session.c */
+/* Functions in zk_session.c. */
 
-/* Begin: resolve, then connect. BK_OK or ENOMEM. */
+/* Start resolving the hosts and then connecting. Return BK_OK or BK_ENOMEM. */
 enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
-/* Follow the client's state; it has returned. */
+/* Update the connection state after the client library has returned. */
 void bk_zk_follow(struct meta_zk *m);
-/* The session has expired: begin another. */
+/* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
-/* An attempt failed: if none ever succeeded, see why. */
+/*
+ * After a failed connection attempt, probe the servers to find the cause,
+ * unless there has already been a session.
+ */
 void bk_zk_ask_why(struct meta_zk *m);
-/* End for good; calls get status. */
+/* Fail the store permanently. Queued and later calls complete with status. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
-/* The session ends here. Not from within the client. */
+/* Close the client and its session. Never call this from a client callback. */
 void bk_zk_close_client(struct meta_zk *m);
-/* Nothing drives it any more. */
+/* Cancel all timers, name lookups and probes. */
 void bk_zk_stop(struct meta_zk *m);
 
-/* zk_request.c */
+/* Functions in zk_request.c. */
 
-/* Send what may be sent. */
+/* Send queued calls, up to the limit on requests in flight. */
 void bk_zk_pump(struct meta_zk *m);
-/* Answer what has waited too long to be sent. */
+/* Fail the unsent calls whose deadline has passed with BK_ESTORE. */
 void bk_zk_expire_calls(struct meta_zk *m, int64_t now);
-/* Answer changes that were not sent. */
+/* Fail all unsent writes with status. */
 void bk_zk_fail_changes(struct meta_zk *m, enum bk_status status);
-/* The first request of a connection: does the server serve us? */
+/* Send the initial request, whose response proves that the server is usable. */
 void bk_zk_ask(struct meta_zk *m);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * zk_answer.c - what ZooKeeper's C client completes: calls, and watches.
+ * zk_answer.c - handle responses and watch events from ZooKeeper's C client.
  *
- * A loss code means nobody knows whether it was done: reads are sent again,
- * changes answer ESTORE, and the caller looks.
+ * After a connection loss, the outcome of a request is unknown. Reads are sent
+ * again. Writes complete with BK_ESTORE, and the caller must check the result.
  */
 #include "meta/zk/zk_answer.h"
 
@@ -129,7 +129,7 @@ completed(struct bk_meta_call *call, int rc)
 	call->status = bk_zk_status(rc);
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
-	if (call->cb == NULL) { /* cancelled when the store was closed */
+	if (call->cb == NULL) { /* canceled when the store was closed */
 		bk_meta_call_free(call);
 		return;
 	}
@@ -202,7 +202,7 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* The list is the client's, but ours to sort: it only frees it. */
+/* The client only frees the list afterwards, so it can be sorted in place. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)
@@ -243,8 +243,6 @@ bk_zk_multi_done(int rc, const void *data)
 	}
 	completed(call, rc);
 }
-
-/* Events. */
 
 void
 bk_zk_watcher(zhandle_t *zh, int type, int state, const char *path, void *ctx)

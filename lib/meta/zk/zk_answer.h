@@ -1,6 +1,6 @@
 /*
- * zk_answer.h - completions that ZooKeeper's C client calls, each with the
- * struct bk_meta_call as its data, whose store is set.
+ * zk_answer.h - the completion callbacks for ZooKeeper's C client. The data
+ * argument of each is a struct bk_meta_call whose store field is set.
  */
 #ifndef BK_ZK_ANSWER_H
 #define BK_ZK_ANSWER_H
@@ -14,15 +14,15 @@ void bk_zk_data_done(int rc, const char *value, int len,
 void bk_zk_string_done(int rc, const char *value, const void *data);
 void bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data);
-/* The results are what the call owns. */
+/* The completion of a multi. Its array of results is in call->owned. */
 void bk_zk_multi_done(int rc, const void *data);
-/* A watcher; its context is the store. */
+/* The watch callback for the client. ctx is the struct meta_zk. */
 void bk_zk_watcher(zhandle_t *zh, int type, int state, const char *path,
     void *ctx);
 
-/* A return code of the client in our terms. */
+/* Translate a ZooKeeper return code into a status. */
 enum bk_status bk_zk_status(int rc);
-/* The server wants another login. */
+/* Fail the store permanently because the server requires SASL. */
 void bk_zk_fail_by_sasl(struct meta_zk *m);
 
 bool bk_zk_makes_ephemeral(const struct bk_meta_call *call);

@@ -1,4 +1,4 @@
-/* zk_auth.c - reading credentials. */
+/* zk_auth.c - read and check the ZooKeeper credentials file. */
 #include "meta/zk/zk_auth.h"
 
 #include "base/text.h"

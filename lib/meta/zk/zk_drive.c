@@ -1,9 +1,10 @@
 /*
- * zk_drive.c - ZooKeeper's C client in our loop.
+ * zk_drive.c - run ZooKeeper's C client from the event loop.
  *
- * A turn: tell the client what happened at its socket until it has taken all,
- * then ask it what it waits for. Both may call us, and whoever we call may
- * close the store; so whatever ends the client waits until it has returned.
+ * Each run passes socket events to zookeeper_process(), and then calls
+ * zookeeper_interest() for the next events and timeout. Both can run user
+ * callbacks, which may close the store, so closing the client is deferred until
+ * they have returned.
  */
 #include "meta/zk/meta_zk.h"
 
@@ -20,7 +21,7 @@
 
 static void drive(struct meta_zk *m, int events);
 
-/* Whether there is a client to be driven. */
+/* Return whether the client exists and may still be called. */
 static bool
 is_usable(const struct meta_zk *m)
 {
@@ -28,8 +29,10 @@ is_usable(const struct meta_zk *m)
 	    !m->q.closed && !m->expired && m->failed == BK_OK && m->zh != NULL);
 }
 
-/* The socket. The client closes it when it likes, and a new one often gets the
- * same number; so the loop watches a duplicate, which is ours. */
+/*
+ * The client may close its socket at any time, and a new socket often reuses
+ * the descriptor number. The loop therefore polls a duplicate that we own.
+ */
 
 void
 bk_zk_forget_fd(struct meta_zk *m)
@@ -84,8 +87,10 @@ watch_fd(struct meta_zk *m, int fd, int what)
 	}
 }
 
-/* A server that is just starting may forget a connection that it took, and the client
- * waits for two thirds of its session. */
+/*
+ * A server that is starting may accept a connection and never serve it. The
+ * client itself would wait for two thirds of the session timeout.
+ */
 void
 bk_zk_leave_silent(struct meta_zk *m, int64_t now)
 {
@@ -94,8 +99,6 @@ bk_zk_leave_silent(struct meta_zk *m, int64_t now)
 	m->dialed = now;
 	(void)shutdown(m->dup, SHUT_RDWR);
 }
-
-/* A turn. */
 
 static void
 process(struct meta_zk *m, int events)
@@ -114,8 +117,10 @@ process(struct meta_zk *m, int events)
 		bk_zk_ask_why(m);
 }
 
-/* After a slow turn the client would give up a connection whose answer has
- * long been there: let it read first. */
+/*
+ * Return whether input is waiting after a slow loop iteration. The client must
+ * read it first, or it would time out a healthy connection.
+ */
 static bool
 has_input(const struct meta_zk *m)
 {
@@ -125,7 +130,10 @@ has_input(const struct meta_zk *m)
 	    bk_clock_now() - m->turned > m->lease / 6 && poll(&p, 1, 0) > 0);
 }
 
-/* When it fails, what it stores means nothing. */
+/*
+ * Ask the client which events and timeout to wait for. The outputs of
+ * zookeeper_interest() are valid only if it succeeds.
+ */
 static void
 interest(struct meta_zk *m)
 {

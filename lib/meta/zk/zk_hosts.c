@@ -1,4 +1,4 @@
-/* zk_hosts.c - names to addresses. */
+/* zk_hosts.c - asynchronous name resolution for ZooKeeper servers. */
 #include "meta/zk/zk_hosts.h"
 
 #include "base/buf.h"
@@ -12,14 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ADDRESSES_MAX 16 /* of one name */
+#define ADDRESSES_MAX 16 /* per host name */
 
 struct host {
 	struct bk_zk_hosts *all;
 	char name[256];
 	uint16_t port;
 	bool numeric;
-	bool denied; /* by a name server: there is no such host */
+	bool denied; /* DNS reported that the name does not exist */
 	struct bk_lookup *lookup;
 	size_t naddresses;
 	char addresses[ADDRESSES_MAX][INET6_ADDRSTRLEN];
@@ -103,7 +103,7 @@ put_address(struct bk_zk_hosts *h, const char *address, uint16_t port)
 	    bk_buf_len(&h->list) > 0 ? "," : "", address, (unsigned)port));
 }
 
-/* An even list gets its last address twice. */
+/* Build the address list. If the count is even, repeat the last address. */
 static void
 make_list(struct bk_zk_hosts *h)
 {
@@ -157,7 +157,7 @@ add_address(struct host *host, const struct addrinfo *ai)
 		host->naddresses++;
 }
 
-/* What was found last time holds when nothing is found now. */
+/* Store the result of a lookup. If it failed, keep the previous addresses. */
 static void
 found(void *arg, struct addrinfo *list, int error)
 {

@@ -1,10 +1,12 @@
-/* zk_limits.c - a set of paths and its size. */
+/*
+ * zk_limits.c - track the paths of a session's ephemeral nodes and their size.
+ */
 #include "meta/zk/zk_limits.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* When memory is out an element is not added, its hh.tbl NULL. */
+/* When out of memory, uthash skips the insertion and leaves hh.tbl NULL. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 

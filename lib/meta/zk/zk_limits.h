@@ -1,7 +1,9 @@
 /*
- * zk_limits.h - the ephemeral nodes a ZooKeeper session has, counted: when
- * their paths together exceed what a server can log, the end of the session
- * destroys the ensemble (zookeeper-and-lmdb.md 8.4).
+ * zk_limits.h - limits that protect the ZooKeeper servers from this client.
+ *
+ * A server logs the paths of all ephemeral nodes of a session in one record
+ * when the session ends. If that record is too large, the ensemble fails. The
+ * client therefore tracks the total size of these paths.
  */
 #ifndef BK_ZK_LIMITS_H
 #define BK_ZK_LIMITS_H
@@ -9,19 +11,28 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Bytes of paths in all, a quarter of the default jute.maxbuffer. */
+/*
+ * Limit on the bytes of ephemeral paths: a quarter of the default
+ * jute.maxbuffer.
+ */
 #define BK_ZK_EPHEMERAL_BYTES (256U << 10)
-/* Watched paths go to the server in one packet at each reconnect (6.6). */
+/*
+ * Limit on the bytes of watched paths, which a reconnect sends in one packet.
+ */
 #define BK_ZK_WATCH_BYTES (500U << 10)
 
 struct bk_zk_ephemeral;
 
 struct bk_zk_ephemerals {
-	struct bk_zk_ephemeral *paths; /* a uthash */
-	size_t bytes;                  /* of them, and of those being created */
+	struct bk_zk_ephemeral *paths; /* uthash table, by path */
+	size_t bytes;                  /* including pending creates */
 };
 
-/* Room for a node to be created, then the node, or nothing. */
+/*
+ * Reserve space before sending a create; false means that the limit is reached.
+ * Release it when the response arrives, and add the path if the node was
+ * created.
+ */
 bool bk_zk_ephemerals_reserve(struct bk_zk_ephemerals *e, size_t pathlen);
 void bk_zk_ephemerals_release(struct bk_zk_ephemerals *e, size_t pathlen);
 

@@ -1,4 +1,6 @@
-/* zk_log.c - the C client's lines, shown once, then once a minute. */
+/*
+ * zk_log.c - log each distinct message of the ZooKeeper client once a minute.
+ */
 #include "meta/zk/zk_log.h"
 
 #include "base/log.h"
@@ -12,15 +14,19 @@
 #define REMEMBERED 16
 #define INTERVAL (60 * BK_SECOND)
 
-/* The client has one log for all its handles, so there is one memory of it for
- * each thread. */
+/*
+ * A recently logged message. The log callback has no context argument, so all
+ * handles in a thread share one table of these.
+ */
 struct said {
-	uint64_t hash; /* 0: none */
-	int64_t since; /* when it was last shown */
-	unsigned more; /* times it was not */
+	uint64_t hash; /* 0 if the slot is unused */
+	int64_t since; /* when the message was last logged */
+	unsigned more; /* repetitions suppressed since then */
 };
 
-/* FNV-1a; digits count as one, as ports and times differ from line to line. */
+/*
+ * An FNV-1a hash that treats all digits as equal, since ports and times vary.
+ */
 static uint64_t
 hash_text(const char *text, size_t len)
 {
@@ -50,7 +56,9 @@ remember(uint64_t hash)
 	return (oldest);
 }
 
-/* "date time,ms:pid:ZOO_LEVEL@function@line: message" */
+/*
+ * The input has the form "date time,ms:pid:ZOO_LEVEL@function@line: message".
+ */
 void
 bk_zk_log(const char *line)
 {

@@ -1,4 +1,4 @@
-/* zk_probe.c - a look at servers that do not answer. */
+/* zk_probe.c - diagnose ZooKeeper servers that do not respond. */
 #include "meta/zk/zk_probe.h"
 
 #include "loop/core/addr.h"
@@ -12,7 +12,7 @@
 
 #define PATIENCE (2 * BK_SECOND)
 
-/* TLS 1.2, no session, one cipher suite, no extension. */
+/* A minimal TLS 1.2 ClientHello: one cipher suite, no session or extensions. */
 static const uint8_t hello[] = {
     0x16, 0x03, 0x01, 0x00, 0x2d, /* record: handshake, 45 bytes */
     0x01, 0x00, 0x00, 0x29,       /* ClientHello, 41 bytes */
@@ -64,7 +64,10 @@ bk_zk_probe_cancel(struct bk_zk_probe *p)
 	free(p);
 }
 
-/* Of several reasons TLS counts, else the first. */
+/*
+ * Record the result for one host and continue. The first reason is kept, unless
+ * a later server requires TLS.
+ */
 static void
 found(struct bk_zk_probe *p, enum bk_status status, const char *text)
 {
@@ -127,7 +130,7 @@ connected(void *arg, int fd, int error)
 	}
 	p->fd = fd;
 	p->watch = bk_fd_new(p->loop, fd, BK_READABLE, answered, p);
-	/* What cannot be sent is told by what is read. */
+	/* A send error also shows up in the following read. */
 	(void)send(fd, hello, sizeof(hello), MSG_NOSIGNAL);
 	bk_timer_set(p->timer, PATIENCE);
 }

@@ -1,6 +1,6 @@
 /*
- * zk_request.c - calls as requests of ZooKeeper's C client. Each that the
- * client takes is completed exactly once, in zk_answer.c.
+ * zk_request.c - pass queued calls to ZooKeeper's C client. Each request that
+ * the client accepts is completed exactly once, in zk_answer.c.
  */
 #include "meta/zk/zk_answer.h"
 
@@ -78,8 +78,6 @@ send_multi(struct meta_zk *m, struct bk_meta_call *call)
 	return (rc);
 }
 
-/* Sending. */
-
 static int
 hand_over(struct meta_zk *m, struct bk_meta_call *call)
 {
@@ -117,7 +115,10 @@ hand_over(struct meta_zk *m, struct bk_meta_call *call)
 	return (ZBADARGUMENTS);
 }
 
-/* Bounds that the server would answer by hanging up on everybody. */
+/*
+ * Enforce the limits in zk_limits.h. Exceeding them could make the server drop
+ * the connections of all its clients.
+ */
 static enum bk_status
 check_bounds(struct meta_zk *m, const struct bk_meta_call *call)
 {
@@ -142,7 +143,7 @@ refuse(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 	bk_meta_leave(&m->q);
 }
 
-/* False when the client takes nothing more. */
+/* Send one call. Return false if the client accepts no more requests. */
 static bool
 send_call(struct meta_zk *m, struct bk_meta_call *call)
 {
@@ -199,8 +200,6 @@ bk_zk_pump(struct meta_zk *m)
 	}
 }
 
-/* Calls that are not sent. */
-
 static void
 finish_where(struct meta_zk *m, struct bk_meta_calls *calls,
     bool (*match)(const struct bk_meta_call *, int64_t), int64_t arg,
@@ -250,8 +249,6 @@ bk_zk_fail_changes(struct meta_zk *m, enum bk_status status)
 	finish_where(m, &m->q.calls, is_change, 0, status);
 }
 
-/* The first request. */
-
 static void
 asked(int rc, const struct Stat *stat, const void *data)
 {
@@ -274,5 +271,5 @@ bk_zk_ask(struct meta_zk *m)
 	if (m->asked)
 		return;
 	m->asked = zoo_aexists(m->zh, "/", 0, asked, m) == ZOK;
-	bk_zk_schedule(m); /* it may not have gone out whole */
+	bk_zk_schedule(m); /* the request may not be fully written yet */
 }

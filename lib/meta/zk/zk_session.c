@@ -1,11 +1,10 @@
 /*
- * zk_session.c - the session with ZooKeeper: its beginning, its loss, its
- * renewal, and why there is none.
+ * zk_session.c - establish, monitor and renew the ZooKeeper session.
  *
- * The C client says "connected" before the server has agreed to serve, and
- * nothing at all about a session that nobody answers for. So a first request
- * is made before anything else, and a clock of our own tells when the session
- * may be gone.
+ * The C client reports "connected" before the server has agreed to serve it, so
+ * an initial request must succeed before any call is sent. The client also
+ * reports nothing while no server is reachable, so a local timer warns when the
+ * session may have expired.
  */
 #include "meta/zk/meta_zk.h"
 
@@ -19,15 +18,13 @@
 #include <string.h>
 
 #define TICK (100 * BK_MS)
-/* A server that says nothing for so long is looked at. */
+/* The time without a first connection after which the servers are probed. */
 #define DOUBT BK_SECOND
 #define PROBE_INTERVAL (2 * BK_SECOND)
 #define RESOLVE_FIRST BK_SECOND
 #define RESOLVE_AGAIN (30 * BK_SECOND)
 
 static void open_client(struct meta_zk *m);
-
-/* Why there is no connection. */
 
 static void
 probed(void *arg, enum bk_status status, const char *reason)
@@ -41,7 +38,6 @@ probed(void *arg, enum bk_status status, const char *reason)
 		bk_zk_fail(m, BK_ETLS, reason);
 }
 
-/* An attempt failed that never succeeded before: see why. */
 void
 bk_zk_ask_why(struct meta_zk *m)
 {
@@ -49,8 +45,6 @@ bk_zk_ask_why(struct meta_zk *m)
 	    bk_clock_now() >= m->probe_due)
 		m->probe = bk_zk_probe_new(m->q.loop, m->hosts, probed, m);
 }
-
-/* The session. */
 
 static void
 set_serving(struct meta_zk *m)
@@ -80,7 +74,9 @@ set_lost(struct meta_zk *m)
 	    "the connection to ZooKeeper was lost");
 }
 
-/* Events of a connection may be missing or come twice: its state counts. */
+/*
+ * The client may skip or repeat connection events, so poll its state instead.
+ */
 void
 bk_zk_follow(struct meta_zk *m)
 {
@@ -112,7 +108,7 @@ bk_zk_close_client(struct meta_zk *m)
 	m->in_client--;
 }
 
-/* The session is over: a new one, with none of its watches and nodes. */
+/* The new session has none of the old watches and ephemeral nodes. */
 void
 bk_zk_renew(struct meta_zk *m)
 {
@@ -135,7 +131,7 @@ bk_zk_renew(struct meta_zk *m)
 	}
 }
 
-/* The client's word about its session. */
+/* Handle session expiry and authentication failure reported by the client. */
 static void
 session_event(zhandle_t *zh, int type, int state, const char *path, void *ctx)
 {
@@ -190,8 +186,6 @@ open_client(struct meta_zk *m)
 	bk_zk_schedule(m);
 }
 
-/* Names. */
-
 static void
 resolved(void *arg)
 {
@@ -216,8 +210,6 @@ resolved(void *arg)
 		(void)zoo_set_servers(m->zh, m->list);
 }
 
-/* While there is no connection. */
-
 static void
 check_lease(struct meta_zk *m, int64_t now)
 {
@@ -233,8 +225,10 @@ check_lease(struct meta_zk *m, int64_t now)
 	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
 
-/* The end, from the loop and outside of the client. Calls made later end here
- * too. */
+/*
+ * Close the client after a permanent failure and fail the queued calls. This
+ * runs from the timer, outside the client, and again for calls made later.
+ */
 static void
 end_failed(struct meta_zk *m)
 {
