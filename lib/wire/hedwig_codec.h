@@ -17,10 +17,10 @@
  */
 #define BK_HUB_SMALL 512
 
-size_t bk_hub_message_room(const struct bk_hub_message *m);
+size_t bk_hub_message_max_size(const struct bk_hub_message *m);
 uint8_t *bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p);
 
-size_t bk_hub_prefs_room(const struct bk_hub_prefs *p);
+size_t bk_hub_prefs_max_size(const struct bk_hub_prefs *p);
 uint8_t *bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p);
 
 /*
@@ -37,7 +37,7 @@ bool bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id,
  * unchanged, and a subscriber that cannot parse one would disconnect at every
  * redelivery.
  */
-bool bk_hub_map_sound(struct bk_bytes map);
+bool bk_hub_map_valid(struct bk_bytes map);
 
 static inline uint8_t *
 bk_hub_put_uint(uint8_t *p, uint32_t number, uint64_t v)
@@ -47,7 +47,7 @@ bk_hub_put_uint(uint8_t *p, uint32_t number, uint64_t v)
 
 /* Write an integer field, unless v is 0. */
 static inline uint8_t *
-bk_hub_put_some(uint8_t *p, uint32_t number, uint64_t v)
+bk_hub_put_nonzero(uint8_t *p, uint32_t number, uint64_t v)
 {
 	return (v != 0 ? bk_hub_put_uint(p, number, v) : p);
 }

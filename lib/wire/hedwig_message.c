@@ -9,7 +9,7 @@
 #include <string.h>
 
 static bool
-remote_sound(struct bk_bytes bytes)
+remote_valid(struct bk_bytes bytes)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -42,7 +42,7 @@ bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id, struct bk_bytes *vector)
 		if (bk_pb_is(&f, F_ID_LOCAL, BK_PB_VARINT)) {
 			*id = f.varint;
 		} else if (bk_pb_is(&f, F_ID_REMOTE, BK_PB_BYTES)) {
-			if (!remote_sound(f.bytes))
+			if (!remote_valid(f.bytes))
 				return (false);
 			if (vector->data == NULL ||
 			    vector->data + vector->len != at)
@@ -119,7 +119,7 @@ bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
 }
 
 bool
-bk_hub_map_sound(struct bk_bytes map)
+bk_hub_map_valid(struct bk_bytes map)
 {
 	struct bk_cursor c;
 	struct bk_bytes key;
@@ -132,7 +132,7 @@ bk_hub_map_sound(struct bk_bytes map)
 }
 
 static bool
-header_sound(struct bk_bytes header)
+header_valid(struct bk_bytes header)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -140,7 +140,7 @@ header_sound(struct bk_bytes header)
 	bk_cursor_init(&c, header.data, header.len);
 	while (bk_pb_next(&c, &f)) {
 		if (bk_pb_is(&f, F_HEADER_PROPERTIES, BK_PB_BYTES) &&
-		    !bk_hub_map_sound(f.bytes))
+		    !bk_hub_map_valid(f.bytes))
 			return (false);
 	}
 	return (bk_cursor_done(&c));
@@ -215,7 +215,7 @@ bk_hub_header_sealed(struct bk_bytes header)
 }
 
 size_t
-bk_hub_message_room(const struct bk_hub_message *m)
+bk_hub_message_max_size(const struct bk_hub_message *m)
 {
 	return (m->body.len + m->region.len + m->vector.len + m->header.len +
 	    BK_HUB_SMALL);
@@ -229,13 +229,13 @@ bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p)
 	if (m->has_id)
 		p = bk_hub_id_write(p, F_MSG_ID, m->id, m->vector);
 	p = bk_hub_put_bytes(p, F_MSG_HEADER, m->header);
-	return (bk_hub_put_some(p, F_MSG_TIME, (uint64_t)m->time_ms));
+	return (bk_hub_put_nonzero(p, F_MSG_TIME, (uint64_t)m->time_ms));
 }
 
 int
 bk_hub_message_put(const struct bk_hub_message *m, struct bk_buf *out)
 {
-	uint8_t *p = bk_buf_reserve(out, bk_hub_message_room(m));
+	uint8_t *p = bk_buf_reserve(out, bk_hub_message_max_size(m));
 
 	if (p == NULL)
 		return (-1);
@@ -276,7 +276,7 @@ bk_hub_message_decode(struct bk_bytes bytes, struct bk_hub_message *m)
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_MSG_HEADER, BK_PB_BYTES)) {
 			m->header = f.bytes;
-			if (!header_sound(f.bytes))
+			if (!header_valid(f.bytes))
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_MSG_TIME, BK_PB_VARINT)) {
 			m->time_ms = (int64_t)f.varint;

@@ -11,7 +11,7 @@ bk_hub_prefs_fit(const struct bk_hub_prefs *p)
 }
 
 size_t
-bk_hub_prefs_room(const struct bk_hub_prefs *p)
+bk_hub_prefs_max_size(const struct bk_hub_prefs *p)
 {
 	return (p->options.len + p->filter.len + BK_HUB_SMALL);
 }
@@ -33,7 +33,7 @@ bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p)
 int
 bk_hub_prefs_put(const struct bk_hub_prefs *prefs, struct bk_buf *out)
 {
-	uint8_t *p = bk_buf_reserve(out, bk_hub_prefs_room(prefs));
+	uint8_t *p = bk_buf_reserve(out, bk_hub_prefs_max_size(prefs));
 
 	if (p == NULL)
 		return (-1);
@@ -53,7 +53,7 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 		if (bk_pb_is(&f, F_PREFS_OPTIONS, BK_PB_BYTES)) {
 			p->has_options = true;
 			p->options = f.bytes;
-			if (!bk_hub_map_sound(f.bytes))
+			if (!bk_hub_map_valid(f.bytes))
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_PREFS_BOUND, BK_PB_VARINT)) {
 			p->has_bound = true;
@@ -73,7 +73,8 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
  * Test a property's value. As in Apache's code, the first duplicate key wins.
  */
 static bool
-has(struct bk_bytes properties, struct bk_bytes key, struct bk_bytes value)
+has_property(struct bk_bytes properties, struct bk_bytes key,
+    struct bk_bytes value)
 {
 	struct bk_cursor at;
 	struct bk_bytes k, v;
@@ -93,7 +94,7 @@ bk_hub_filter_passes(struct bk_bytes options, struct bk_bytes header)
 
 	bk_cursor_init(&wanted, options.data, options.len);
 	while (bk_hub_map_next(&wanted, &key, &value))
-		if (!has(properties, key, value))
+		if (!has_property(properties, key, value))
 			return (false);
 	return (true);
 }

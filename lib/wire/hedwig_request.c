@@ -25,7 +25,7 @@ static const uint8_t part_of[] = {
 };
 
 static void
-take_number(struct bk_hub_request *r, struct outer *o, uint32_t number,
+set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
     uint64_t v)
 {
 	switch (number) {
@@ -88,7 +88,7 @@ take_number(struct bk_hub_request *r, struct outer *o, uint32_t number,
 }
 
 static void
-take_bytes(struct bk_hub_request *r, struct outer *o, uint32_t number,
+set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
     struct bk_bytes bytes)
 {
 	if (number == F_REQ_TOPIC) {
@@ -217,9 +217,9 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	bk_cursor_init(&c, payload, len);
 	while (bk_pb_next(&c, &f)) {
 		if (f.wire == BK_PB_VARINT)
-			take_number(r, &o, f.number, f.varint);
+			set_varint_field(r, &o, f.number, f.varint);
 		else if (f.wire == BK_PB_BYTES)
-			take_bytes(r, &o, f.number, f.bytes);
+			set_bytes_field(r, &o, f.number, f.bytes);
 	}
 	if (!bk_cursor_done(&c) || !o.has_version || !o.has_type ||
 	    !o.has_txn || r->topic.data == NULL)

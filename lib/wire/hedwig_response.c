@@ -77,7 +77,8 @@ body_decode(struct bk_bytes body, struct bk_hub_response *r)
 }
 
 static bool
-take_bytes(struct bk_hub_response *r, uint32_t number, struct bk_bytes bytes)
+set_bytes_field(struct bk_hub_response *r, uint32_t number,
+    struct bk_bytes bytes)
 {
 	switch (number) {
 	case F_RES_TEXT:
@@ -103,7 +104,7 @@ take_bytes(struct bk_hub_response *r, uint32_t number, struct bk_bytes bytes)
 }
 
 static void
-take_ours(struct bk_hub_response *r, uint32_t number, uint64_t v)
+set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 {
 	if (number == F_RES_DELIVERY)
 		r->delivery = (uint32_t)v;
@@ -129,7 +130,7 @@ bk_hub_response_decode(const uint8_t *payload, size_t len,
 	bk_cursor_init(&c, payload, len);
 	while (bk_pb_next(&c, &f)) {
 		if (f.wire == BK_PB_BYTES) {
-			if (!take_bytes(r, f.number, f.bytes))
+			if (!set_bytes_field(r, f.number, f.bytes))
 				return (BK_EPROTO);
 		} else if (f.wire != BK_PB_VARINT) {
 			continue;
@@ -142,7 +143,7 @@ bk_hub_response_decode(const uint8_t *payload, size_t len,
 			has_txn = true;
 			r->txn_id = f.varint;
 		} else {
-			take_ours(r, f.number, f.varint);
+			set_extension_field(r, f.number, f.varint);
 		}
 	}
 	if (!bk_cursor_done(&c) || !has_version || !has_code || !has_txn)
@@ -197,9 +198,9 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	uint8_t *p;
 
 	p = bk_buf_reserve(out,
-	    bk_hub_message_room(&r->message) + bk_hub_prefs_room(&r->prefs) +
-		r->text.len + r->topic.len + r->subscriber.len + r->vector.len +
-		r->answer.len);
+	    bk_hub_message_max_size(&r->message) +
+		bk_hub_prefs_max_size(&r->prefs) + r->text.len + r->topic.len +
+		r->subscriber.len + r->vector.len + r->answer.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;
@@ -211,11 +212,11 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_TOPIC, r->topic);
 	p = bk_hub_put_bytes(p, F_RES_SUBSCRIBER, r->subscriber);
 	p = body_write(r, p);
-	p = bk_hub_put_some(p, F_RES_DELIVERY, r->delivery);
-	p = bk_hub_put_some(p, F_RES_CONSUMED, r->consumed);
-	p = bk_hub_put_some(p, F_RES_LAST, r->last);
+	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, r->delivery);
+	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, r->consumed);
+	p = bk_hub_put_nonzero(p, F_RES_LAST, r->last);
 	p = bk_hub_put_bytes(p, F_RES_ANSWER, r->answer);
-	p = bk_hub_put_some(p, F_RES_FORBIDDEN, r->forbidden);
+	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }
 
@@ -250,6 +251,6 @@ bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 	p += bk_pb_put_bytes(p, F_RES_MESSAGE, message);
 	p += bk_pb_put_bytes(p, F_RES_TOPIC, topic);
 	p += bk_pb_put_bytes(p, F_RES_SUBSCRIBER, subscriber);
-	p = bk_hub_put_some(p, F_RES_DELIVERY, delivery);
+	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, delivery);
 	return (bk_hub_frame_end(out, payload, p));
 }

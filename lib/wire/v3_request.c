@@ -15,7 +15,7 @@ finish(const struct bk_cursor *c, unsigned seen, unsigned required)
 }
 
 static void
-take_key(struct bk_request *req, struct bk_bytes key)
+set_key(struct bk_request *req, struct bk_bytes key)
 {
 	req->master_key = key;
 	req->flags |= BK_REQ_KEY;
@@ -25,7 +25,7 @@ static void
 read_field(struct bk_request *req, const struct bk_pb_field *f)
 {
 	if (bk_pb_is(f, 3, BK_PB_BYTES)) {
-		take_key(req, f->bytes);
+		set_key(req, f->bytes);
 	} else if (bk_pb_is(f, 4, BK_PB_VARINT)) {
 		req->previous_lac = (int64_t)f->varint;
 		req->flags |= BK_REQ_PREVIOUS_LAC;
@@ -78,7 +78,7 @@ decode_add(struct bk_bytes bytes, struct bk_request *req)
 		} else if (bk_pb_is(&f, 2, BK_PB_VARINT)) {
 			req->entry_id = (int64_t)f.varint;
 		} else if (bk_pb_is(&f, 3, BK_PB_BYTES)) {
-			take_key(req, f.bytes);
+			set_key(req, f.bytes);
 		} else if (bk_pb_is(&f, 4, BK_PB_BYTES)) {
 			req->body = f.bytes;
 		} else if (bk_pb_is(&f, 5, BK_PB_VARINT)) {
@@ -110,7 +110,7 @@ decode_write_lac(struct bk_bytes bytes, struct bk_request *req)
 			req->lac = (int64_t)f.varint;
 			seen |= SEEN(2);
 		} else if (bk_pb_is(&f, 3, BK_PB_BYTES)) {
-			take_key(req, f.bytes);
+			set_key(req, f.bytes);
 			seen |= SEEN(3);
 		} else if (bk_pb_is(&f, 4, BK_PB_BYTES)) {
 			req->body = f.bytes;

@@ -1,18 +1,19 @@
 /*
- * tree-check.c - the ledger tree over a real store:
+ * tree-check.c - exercise the metadata tree on a real store, for system tests.
  *
- *	tree-check CLUSTER all		one client doing everything, as TAP
- *	tree-check CLUSTER init		make the cluster
- *	tree-check CLUSTER create N	N ledgers with new ids, printed
- *	tree-check CLUSTER version PATH	the version of the node at root + PATH
- *	tree-check CLUSTER update N	N keys of its own into ledger 0
- *	tree-check CLUSTER keys ID	how many keys a ledger has
- *	tree-check CLUSTER list		all ledgers
- *	tree-check CLUSTER corrupt SUFFIX	overwrite the node ROOT + SUFFIX with garbage
- *	tree-check CLUSTER get SUFFIX	print that node
- *	tree-check CLUSTER register ID	a bookie, until it is killed
- *	tree-check CLUSTER follow N	the bookies, as ID:w, ID:r or ID:wr,
- *					and again at each of N changes
+ * Usage: tree-check CLUSTER COMMAND [ARGUMENT]
+ * 	all             test each operation and print the results as TAP
+ * 	init            create the cluster
+ * 	create N        create N ledgers and print their ids
+ * 	version SUFFIX  print the version of the node ROOT + SUFFIX
+ * 	update N        add N unique custom keys to ledger 0
+ * 	keys ID         print the number of custom keys of a ledger
+ * 	list            print all ledger ids
+ * 	corrupt SUFFIX  overwrite the node ROOT + SUFFIX with garbage
+ * 	get SUFFIX      print the data of the node ROOT + SUFFIX
+ * 	register ID     register a bookie until the process is killed
+ * 	follow N        print the bookies as ID:w, ID:r or ID:wr,
+ * 	                and again after each of N changes
  */
 #include "loop/core/loop.h"
 #include "meta/bookie/registry.h"
@@ -29,7 +30,7 @@
 static struct bk_loop *loop;
 static struct bk_tree tree;
 
-/* The last answer. */
+/* The result of the last call. */
 static bool done;
 static enum bk_status status;
 static int64_t id;
@@ -96,7 +97,7 @@ static enum bk_status
 wait_done(void)
 {
 	if (!bk_loop_run_until(loop, &done, bk_clock_now() + LIMIT))
-		errx(1, "no answer");
+		errx(1, "timed out waiting for the metadata store");
 	done = false;
 	return (status);
 }
@@ -144,8 +145,6 @@ open_tree(void)
 	must("open");
 }
 
-/* Ledgers. */
-
 static enum bk_status
 create_ledger(int64_t chosen)
 {
@@ -169,7 +168,7 @@ read_ledger(int64_t ledger)
 	return (wait_done());
 }
 
-/* Put the key in arg into a record, once. */
+/* Add the custom key in arg to the ledger metadata, unless it is present. */
 static enum bk_update
 add_key(void *arg, struct bk_ledger_meta *m, enum bk_status *s)
 {
@@ -222,18 +221,19 @@ count_ledgers(void)
 static void
 check_cluster(void)
 {
+	tap_case("a cluster is created once and opened");
 	bk_tree_open(&tree, NULL, on_done, NULL);
-	is_int(wait_done(), BK_ENONODE, "no cluster");
+	is_int(wait_done(), BK_ENONODE, "a missing cluster is not found");
 	bk_tree_init(&tree, on_done, NULL);
-	is_int(wait_done(), BK_OK, "a new one");
+	is_int(wait_done(), BK_OK, "create the cluster");
 	bk_tree_init(&tree, on_done, NULL);
-	is_int(wait_done(), BK_EEXIST, "once");
+	is_int(wait_done(), BK_EEXIST, "a second create is rejected");
 	bk_tree_open(&tree, "hierarchical", on_done, NULL);
-	is_int(wait_done(), BK_OK, "which is opened");
+	is_int(wait_done(), BK_OK, "open it with its layout");
 	bk_tree_open(&tree, "flat", on_done, NULL);
-	is_int(wait_done(), BK_ECONFIG, "as what it is");
+	is_int(wait_done(), BK_ECONFIG, "a different layout is rejected");
 	bk_tree_open(&tree, NULL, on_done, NULL);
-	is_int(wait_done(), BK_OK, "and again");
+	is_int(wait_done(), BK_OK, "open it with any layout");
 	bk_tree_instance(&tree, on_text, NULL);
 	is_int(wait_done(), BK_OK, "it has an instance id");
 }
@@ -243,33 +243,35 @@ check_ledgers(void)
 {
 	char key[] = "key";
 
+	tap_case("ledgers are created, updated, listed and deleted");
 	is_int(count_ledgers(), 0, "there are no ledgers");
-	is_int(create_ledger(-1), BK_OK, "a ledger");
-	is_int(id, 0, "is the first");
-	is_int(create_ledger(1), BK_OK, "one with a chosen id");
-	is_int(create_ledger(1), BK_EEXIST, "which is taken then");
-	is_int(create_ledger(-1), BK_OK, "a new one");
-	is_int(id, 2, "passes it over");
-	is_int(create_ledger(INT64_MAX), BK_OK, "the highest id");
-	is_int(create_ledger(INT64_C(1) << 32), BK_OK, "a high one");
-	is_int(read_ledger(2), BK_OK, "one is read");
-	is_int(version, 0, "as it was made");
-	is_int(update_ledger(2, key), BK_OK, "changed");
-	is_int(version, 1, "to its next version");
-	is_int(update_ledger(2, key), BK_OK, "changed to the same");
-	is_int(version, 1, "which changes nothing");
-	is_int(update_ledger(3, key), BK_ENOLEDGER, "one that is not there");
-	is_int(count_ledgers(), 5, "all are listed");
+	is_int(create_ledger(-1), BK_OK, "create with a generated id");
+	is_int(id, 0, "the first id is 0");
+	is_int(create_ledger(1), BK_OK, "create with an explicit id");
+	is_int(create_ledger(1), BK_EEXIST, "a duplicate id is rejected");
+	is_int(create_ledger(-1), BK_OK, "create with a generated id");
+	is_int(id, 2, "the used id is skipped");
+	is_int(create_ledger(INT64_MAX), BK_OK, "create with the highest id");
+	is_int(create_ledger(INT64_C(1) << 32), BK_OK, "create with a long id");
+	is_int(read_ledger(2), BK_OK, "read a ledger");
+	is_int(version, 0, "its version is 0");
+	is_int(update_ledger(2, key), BK_OK, "update it");
+	is_int(version, 1, "its version is 1");
+	is_int(update_ledger(2, key), BK_OK, "repeat the update");
+	is_int(version, 1, "the version is unchanged");
+	is_int(update_ledger(3, key), BK_ENOLEDGER,
+	    "a missing ledger is not found");
+	is_int(count_ledgers(), 5, "all ledgers are listed");
 	for (int64_t i = 0; i < 3; i++) {
 		bk_ledger_remove(&tree, i, on_done, NULL);
-		is_int(wait_done(), BK_OK, "deleted");
+		is_int(wait_done(), BK_OK, "delete a ledger");
 	}
 	bk_ledger_remove(&tree, INT64_MAX, on_done, NULL);
-	is_int(wait_done(), BK_OK, "with its directories");
+	is_int(wait_done(), BK_OK, "delete the highest ledger");
 	bk_meta_exists(tree.meta, "/ledgers/922", BK_NO_WATCH, on_reply, NULL);
-	is_int(wait_done(), BK_ENONODE, "which are gone");
-	is_int(read_ledger(2), BK_ENOLEDGER, "as are the ledgers");
-	is_int(count_ledgers(), 1, "but one");
+	is_int(wait_done(), BK_ENONODE, "its parents are deleted");
+	is_int(read_ledger(2), BK_ENOLEDGER, "a deleted ledger is not found");
+	is_int(count_ledgers(), 1, "one ledger remains");
 }
 
 static void
@@ -277,12 +279,13 @@ check_cookie(void)
 {
 	struct bk_bytes text = {(const uint8_t *)"cookie", 6};
 
+	tap_case("a cookie is created once and read");
 	bk_cookie_create(&tree, "b1", text, on_done, NULL);
-	is_int(wait_done(), BK_OK, "a cookie");
+	is_int(wait_done(), BK_OK, "create a cookie");
 	bk_cookie_create(&tree, "b1", text, on_done, NULL);
-	is_int(wait_done(), BK_EEXIST, "is made once");
+	is_int(wait_done(), BK_EEXIST, "a duplicate is rejected");
 	bk_cookie_read(&tree, "b1", on_reply, NULL);
-	is_int(wait_done(), BK_OK, "and read");
+	is_int(wait_done(), BK_OK, "read the cookie");
 }
 
 static void
@@ -295,16 +298,17 @@ check_chain(void)
 	    .path = holder_path,
 	    .node = BK_NODE_EPHEMERAL};
 
+	tap_case("a named log is created and its chain is changed");
 	bk_name_lookup(&tree, "log", on_id, NULL);
-	is_int(wait_done(), BK_ENONODE, "no such name");
+	is_int(wait_done(), BK_ENONODE, "a missing log is not found");
 	bk_name_create(&tree, "log", &settings, on_id, NULL);
-	is_int(wait_done(), BK_OK, "it is made");
+	is_int(wait_done(), BK_OK, "create the log");
 	bk_name_create(&tree, "log", &settings, on_id, NULL);
-	is_int(wait_done(), BK_EEXIST, "once");
+	is_int(wait_done(), BK_EEXIST, "a duplicate is rejected");
 	bk_name_lookup(&tree, "log", on_id, NULL);
-	is_int(wait_done(), BK_OK, "and found");
+	is_int(wait_done(), BK_OK, "look up the log");
 	bk_chain_read(&tree, id, BK_NO_WATCH, on_chain, NULL);
-	is_int(wait_done(), BK_OK, "its chain is read");
+	is_int(wait_done(), BK_OK, "read its chain");
 	next = at = chain;
 	(void)bk_chain_holder_path(&tree, id, holder_path);
 	next.chain.epoch++;
@@ -312,21 +316,19 @@ check_chain(void)
 	next.last_page.n = 1;
 	next.last_page.ledgers[0] = 77;
 	bk_chain_commit(&tree, &at, &next, &holder, 1, on_chain, NULL);
-	is_int(wait_done(), BK_OK, "gets a ledger and a holder");
+	is_int(wait_done(), BK_OK, "append a ledger and take the lock");
 	bk_chain_commit(&tree, &at, &next, NULL, 0, on_chain, NULL);
-	is_int(wait_done(), BK_EVERSION, "not from an old state");
+	is_int(wait_done(), BK_EVERSION, "a stale version is rejected");
 	at = chain;
 	bk_chain_commit(&tree, &at, &at, &holder, 1, on_chain, NULL);
-	is_int(wait_done(), BK_EEXIST, "nor another holder");
+	is_int(wait_done(), BK_EEXIST, "a second lock is rejected");
 	bk_chain_read(&tree, id, BK_NO_WATCH, on_chain, NULL);
-	is_int(wait_done(), BK_OK, "read again");
+	is_int(wait_done(), BK_OK, "read the chain again");
 	ok(chain.version == at.version &&
 		chain.page_version == at.page_version &&
 		chain.chain.count == 1 && chain.last_page.ledgers[0] == 77,
-	    "it is as it was left");
+	    "it matches the commit");
 }
-
-/* Bookies. */
 
 static struct bk_registry *registry;
 
@@ -380,7 +382,7 @@ on_wanted(void *arg)
 	done = strcmp(bookies_text(), wanted) == 0;
 }
 
-/* Wait until the bookies are these. */
+/* Wait until the list of bookies equals text. */
 static void
 become(const char *text)
 {
@@ -414,23 +416,24 @@ check_bookies(void)
 {
 	struct bk_registration *r;
 
+	tap_case("the registry follows a bookie's registration");
 	registry = bk_registry_new(&tree, on_done, on_wanted, NULL);
-	is_int(wait_done(), BK_OK, "bookies are watched");
+	is_int(wait_done(), BK_OK, "the registry is ready");
 	become("");
 	r = register_bookie("h:1", ignore_state);
 	become("h:1:w");
 	is_int(bk_registry_at(registry, 0)->service->endpoints[0].port, 1,
-	    "and can be reached");
+	    "the bookie's port");
 	bk_registration_mode(r, true);
 	become("h:1:r");
 	bk_registration_mode(r, false);
 	become("h:1:w");
 	bk_meta_remove(tree.meta, "/ledgers/available/h:1", BK_ANY_VERSION,
 	    on_reply, NULL);
-	is_int(wait_done(), BK_OK, "somebody deletes it");
+	is_int(wait_done(), BK_OK, "delete the bookie's node");
 	become("h:1:w");
 	bk_registration_free(r, on_done, NULL);
-	is_int(wait_done(), BK_OK, "it is given back");
+	is_int(wait_done(), BK_OK, "unregister the bookie");
 	become("");
 	bk_registry_free(registry);
 }
@@ -443,7 +446,9 @@ on_registered(void *arg, enum bk_status s)
 	(void)fflush(stdout);
 }
 
-/* The commands; argument and its number, 0 for none. */
+/*
+ * Each command gets its argument as text and as a number (0 if it is absent).
+ */
 
 static void
 command_all(const char *argument, int64_t number)
@@ -470,7 +475,7 @@ static void
 command_create(const char *argument, int64_t number)
 {
 	(void)argument;
-	setlinebuf(stdout); /* told once made: it may be killed */
+	setlinebuf(stdout); /* print each id at once, in case of a kill */
 	open_tree();
 	for (int64_t i = 0; i < number; i++) {
 		if (create_ledger(-1) != BK_OK)

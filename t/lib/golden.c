@@ -1,4 +1,4 @@
-/* golden.c - reading t/data. */
+/* golden.c - read the expected data in t/data. */
 #include "t/lib/golden.h"
 
 #include <err.h>

@@ -1,4 +1,4 @@
-/* mem_fixture.c - calls to the store in memory, made to the end. */
+/* mem_fixture.c - a test fixture around the in-memory metadata store. */
 #include "t/lib/mem_fixture.h"
 
 #include <bsd/string.h>
@@ -109,7 +109,7 @@ enum bk_status
 fixture_wait(struct fixture *f)
 {
 	if (!mem_store_run_until(f->store, &f->done))
-		errx(1, "a call has no answer");
+		errx(1, "a metadata store call never completed");
 	f->done = false;
 	return (f->status);
 }

@@ -1,7 +1,8 @@
 /*
- * mem_fixture.h - a tree over the store in memory, and calls made to the end:
- * what the unit tests of lib/meta share. A trace of all changes is kept, in
- * the form of t/data/peer/metadata.txt.
+ * mem_fixture.h - a cluster tree on the in-memory store, for unit tests.
+ *
+ * The fixture waits for calls, can drop requests and responses, and traces
+ * every write in the format of t/data/peer/metadata.txt.
  */
 #ifndef T_MEM_FIXTURE_H
 #define T_MEM_FIXTURE_H
@@ -12,10 +13,10 @@
 struct fixture {
 	struct mem_store *store;
 	struct bk_tree tree; /* root "/ledgers", hierarchical */
-	char **trace;        /* lines, ended by NULL */
+	char **trace;        /* NULL-terminated array of lines */
 	size_t ntrace;
 
-	/* The last answer. */
+	/* The result of the last call. */
 	bool done;
 	enum bk_status status;
 	int64_t id;
@@ -25,15 +26,18 @@ struct fixture {
 
 void fixture_init(struct fixture *f);
 void fixture_fini(struct fixture *f);
-/* Forget the trace. */
+/* Clear the trace. */
 void fixture_clear(struct fixture *f);
-/* Trace lines that begin with a text. */
+/* Count the trace lines that begin with start. */
 size_t fixture_count(const struct fixture *f, const char *start);
 
-/* Another client's tree on the same store. */
+/*
+ * Return a tree that uses a new client, with its own session, of the same
+ * store.
+ */
 struct bk_tree fixture_tree(struct fixture *f);
 
-/* Callbacks, with the fixture as arg. */
+/* Callbacks that record a result. Their argument is the fixture. */
 void fixture_on_done(void *arg, enum bk_status status);
 void fixture_on_id(void *arg, enum bk_status status, int64_t id);
 void fixture_on_meta(void *arg, enum bk_status status,
@@ -41,23 +45,28 @@ void fixture_on_meta(void *arg, enum bk_status status,
 void fixture_on_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
-/* Run until one of these was called; its status. */
+/*
+ * Run the store until a fixture callback has been called, and return its
+ * status.
+ */
 enum bk_status fixture_wait(struct fixture *f);
 
-/* A record of one bookie, to be freed. */
+/* Initialize ledger metadata with one bookie. The caller must free it. */
 void fixture_record(struct bk_ledger_meta *m);
-/* Create a ledger of such a record, with a new id if it is -1. */
+/* Create a ledger with one bookie. If id is -1, the id is generated. */
 enum bk_status fixture_create(struct fixture *f, int64_t id);
 
-/* Lose some calls: every call whose op and path match, up to a number. path
- * is a part of it. */
+/*
+ * A fault to inject: apply plan to the next calls (at most times of them) whose
+ * operation is op and whose path contains path.
+ */
 struct fixture_loss {
 	const char *op;
 	const char *path;
 	int times;
 	struct mem_plan plan;
 };
-/* l NULL: none. It must stay. */
+/* Start injecting a fault, or stop if l is NULL. l must remain valid. */
 void fixture_lose(struct fixture *f, struct fixture_loss *l);
 
 #endif

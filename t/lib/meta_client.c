@@ -1,4 +1,4 @@
-/* meta_client.c - a metadata store, one call after the other. */
+/* meta_client.c - blocking wrappers around the metadata store, for tests. */
 #include "t/lib/meta_client.h"
 
 #include <bsd/string.h>
@@ -20,7 +20,7 @@ static const char *const event_names[] = {
     [BK_WATCH_SESSION] = "session",
 };
 
-/* The order of answers and events is that of all clients together. */
+/* A sequence counter that orders the results and events of all clients. */
 static unsigned now;
 
 struct bk_bytes
@@ -76,15 +76,13 @@ meta_answer_fini(struct meta_answer *a)
 	a->data = NULL;
 }
 
-/* Waiting. */
-
 bool
 meta_await(struct meta_client *c, const bool *done)
 {
 	return (bk_loop_run_until(c->loop, done, bk_clock_now() + META_LIMIT));
 }
 
-/* The loop has to turn for a number to change. */
+/* Run the loop until *number reaches n. Return false after META_LIMIT. */
 static bool
 turn_until(struct meta_client *c, const size_t *number, size_t n)
 {
@@ -111,8 +109,6 @@ meta_await_state(struct meta_client *c, enum bk_meta_state state, size_t times)
 {
 	return (turn_until(c, &c->nstates[state], times));
 }
-
-/* Watches. */
 
 static void
 on_event(void *arg, enum bk_watch_event event, const char *path)
@@ -145,8 +141,6 @@ meta_event_text(const struct meta_client *c, size_t i)
 	    event_names[c->events[i].event], c->events[i].path);
 	return (text);
 }
-
-/* Calls. */
 
 void
 meta_begin(struct meta_answer *a)
@@ -299,8 +293,6 @@ meta_await_node(struct meta_client *c, const char *path, bool exists)
 		(void)meta_pause(c, 5 * BK_MS);
 	}
 }
-
-/* Processes. */
 
 pid_t
 meta_spawn(const char *const *args)

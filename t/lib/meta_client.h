@@ -1,7 +1,9 @@
 /*
- * meta_client.h - a metadata store as a test uses it: each call is made and
- * run to its end, what is told meanwhile is kept. Nothing here waits longer
- * than META_LIMIT; a call that is not answered by then counts as ETIMEOUT.
+ * meta_client.h - a blocking metadata store client for tests.
+ *
+ * Each call runs the loop until it completes, and the client records the watch
+ * events and state changes that arrive meanwhile. No wait exceeds META_LIMIT; a
+ * call that takes longer returns BK_ETIMEOUT.
  */
 #ifndef T_META_CLIENT_H
 #define T_META_CLIENT_H
@@ -13,7 +15,7 @@
 #define META_LIMIT (30 * BK_SECOND)
 #define META_EVENTS 64
 
-/* An answer, as far as tests look at it. */
+/* A copy of the result of one call. */
 struct meta_answer {
 	bool done;
 	enum bk_status status;
@@ -21,10 +23,10 @@ struct meta_answer {
 	uint8_t *data;
 	size_t len;
 	struct bk_node_stat stat;
-	char names[2000]; /* of children, each followed by a blank */
+	char names[2000]; /* child names, each followed by a space */
 	size_t nchildren;
 	size_t failed;
-	unsigned order; /* among all answers and events of the client */
+	unsigned order; /* position among all results and events */
 };
 
 struct meta_event {
@@ -39,35 +41,39 @@ struct meta_client {
 	enum bk_status open_status; /* when meta is NULL */
 	char why[512];
 
-	enum bk_meta_state state; /* the last that was told */
+	enum bk_meta_state state; /* the last state reported */
 	enum bk_status state_status;
 	char reason[512];
-	size_t nstates[BK_META_FAILED + 1]; /* how often each was told */
+	/* number of reports of each state */
+	size_t nstates[BK_META_FAILED + 1];
 
 	struct meta_event events[META_EVENTS];
 	size_t nevents;
 	unsigned order;
-	struct meta_answer answer; /* of the last call */
+	struct meta_answer answer; /* result of the last call */
 };
 
-/* Open; the loop may be shared by several. */
+/* Open a client. Several clients may share one loop. */
 void meta_client_open(struct meta_client *c, struct bk_loop *loop,
     const char *cluster, const struct bk_meta_config *config);
 void meta_client_close(struct meta_client *c);
 void meta_answer_fini(struct meta_answer *a);
 
-/* Run the loop until a number is reached. */
+/*
+ * Run the loop until the count is reached or *done is set. Return false on
+ * timeout.
+ */
 bool meta_await_events(struct meta_client *c, size_t n);
 bool meta_await_state(struct meta_client *c, enum bk_meta_state state,
     size_t times);
 bool meta_await(struct meta_client *c, const bool *done);
 
-/* A watch that keeps its events in the client. */
+/* Return a watch that records its events in c->events. */
 struct bk_watch meta_watch(struct meta_client *c);
-/* "created /a", "session /b": event i, or "none". */
+/* Describe event i as text such as "created /a", or return "none". */
 const char *meta_event_text(const struct meta_client *c, size_t i);
 
-/* Calls; text is the data. The answer is in c->answer, its status returned. */
+/* Make a call and return its status. The full result is in c->answer. */
 enum bk_status meta_create(struct meta_client *c, const char *path,
     const char *text, enum bk_node_kind kind);
 enum bk_status meta_create_path(struct meta_client *c, const char *path,
@@ -87,28 +93,34 @@ enum bk_status meta_multi(struct meta_client *c, const struct bk_meta_op *ops,
 enum bk_status meta_sync(struct meta_client *c);
 enum bk_status meta_verify(struct meta_client *c);
 enum bk_status meta_pause(struct meta_client *c, int64_t delay);
-/* The answer's data as text. */
+/* Return the data of the last result as a string. */
 const char *meta_text(const struct meta_client *c);
-/* Call again until it is so: whether a node exists, in the end. */
+/* Poll until the node exists or is missing, as requested. False on timeout. */
 bool meta_await_node(struct meta_client *c, const char *path, bool exists);
 
-/* The callback behind these: arg is a struct meta_answer, made empty (again) by
- * meta_begin(). */
+/*
+ * For asynchronous calls: clear a result with meta_begin(), then pass it as the
+ * argument of the callback meta_on_result().
+ */
 void meta_begin(struct meta_answer *a);
 void meta_answered(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
 struct bk_bytes meta_bytes(const char *text);
 
-/* This program again, with these arguments, the last followed by NULL. Returns
- * its process id once it has printed a line. */
+/*
+ * Run this program as a child with the NULL-terminated args. Return its pid
+ * once it has printed a line, or -1.
+ */
 pid_t meta_spawn(const char *const *args);
-/* In that one: print the line. */
+/* In the child, print the line that meta_spawn() waits for. */
 void meta_say_ready(void);
-/* The same once it has an ephemeral node, which it keeps until it is killed.
- * Returns its exit status. */
+/*
+ * In the child, create an ephemeral node, report readiness and run until
+ * killed. Return an exit status.
+ */
 int meta_hold(struct meta_client *c, const char *path);
-/* kill(2) it and wait for its end. */
+/* Send a signal to a child and wait for it to exit. */
 void meta_kill(pid_t pid, int signo);
 
 #endif

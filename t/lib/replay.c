@@ -1,4 +1,4 @@
-/* replay.c - send what was captured, compare what comes back. */
+/* replay.c - send captured requests to a bookie and compare its responses. */
 #include "t/lib/replay.h"
 #include "t/lib/golden.h"
 #include "wire/bookie_msg.h"
@@ -13,28 +13,28 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define PATIENCE 30000 /* ms for what must come */
-#define SILENCE 500    /* ms in which nothing may come, as captured */
+#define RESPONSE_TIMEOUT 30000 /* ms to wait for an expected event */
+#define SILENCE 500            /* ms to wait when no data is expected */
 #define PENDING_MAX 64
 
 struct frame {
-	uint8_t *bytes; /* with the four of the length */
+	uint8_t *bytes; /* including the length prefix */
 	size_t len;
 };
 
 enum arrival { FRAME, CLOSED, NOTHING };
 
-/* One line, taken apart. */
+/* One parsed line of a capture. */
 struct step {
 	bool send;
 	int bookie, conn;
-	const char *text; /* behind the sign */
-	size_t len;       /* up to the reading */
+	const char *text; /* the text after ">" or "<" */
+	size_t len;       /* length of text up to the first space */
 };
 
 struct run {
 	struct replay *replay;
-	char **lines; /* of the case */
+	char **lines; /* the lines of the current case */
 	struct frame pending[PENDING_MAX];
 	int pending_conn[PENDING_MAX];
 	size_t npending;
@@ -74,7 +74,8 @@ parse_step(const char *line, struct step *s)
 		return (false);
 	if (s->bookie < 1 || s->bookie > REPLAY_BOOKIES || s->conn < 1 ||
 	    s->conn > REPLAY_CONNS)
-		errx(1, "a bookie or connection too many: %.40s", line);
+		errx(1, "bookie or connection number out of range: %.40s",
+		    line);
 	s->send = line[0] == '>';
 	s->text = line + 2;
 	s->len = strcspn(s->text, " ");
@@ -91,10 +92,10 @@ connection(struct replay *r, const struct step *s)
 	return (fd);
 }
 
-/* Sending. */
-
-/* The bytes of a frame that the capture cut: as kept elsewhere, else zeros for
- * what is missing. */
+/*
+ * Rebuild a frame that the capture truncated. Use the full copy in r->whole if
+ * there is one, and otherwise pad with zeros.
+ */
 static uint8_t *
 completed(const struct replay *r, const char *prefix, size_t total, size_t *len)
 {
@@ -113,7 +114,10 @@ completed(const struct replay *r, const char *prefix, size_t total, size_t *len)
 	return (all);
 }
 
-/* The bytes of a step and, where it was cut, how many there were. */
+/*
+ * Decode a step's bytes. If the capture truncated them, set *total to the
+ * original length, and otherwise to 0.
+ */
 static uint8_t *
 step_bytes(const struct replay *r, const struct step *s, size_t *len,
     size_t *total)
@@ -147,22 +151,20 @@ send_step(struct run *run, const struct step *s)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1)
-			break; /* it closed: what is awaited will tell */
+			break; /* the next receive step reports the close */
 		done += (size_t)n;
 	}
 	free(bytes);
 }
 
-/* Receiving. */
-
 static enum arrival
-receive(int fd, uint8_t *p, size_t len, int patience)
+receive(int fd, uint8_t *p, size_t len, int timeout_ms)
 {
 	struct pollfd poller = {.fd = fd, .events = POLLIN};
 	ssize_t n;
 
 	while (len > 0) {
-		if (poll(&poller, 1, patience) == 0)
+		if (poll(&poller, 1, timeout_ms) == 0)
 			return (NOTHING);
 		n = recv(fd, p, len, 0);
 		if (n == -1 && errno == EINTR)
@@ -176,10 +178,10 @@ receive(int fd, uint8_t *p, size_t len, int patience)
 }
 
 static enum arrival
-receive_frame(int fd, struct frame *f, int patience)
+receive_frame(int fd, struct frame *f, int timeout_ms)
 {
 	uint8_t head[4];
-	enum arrival a = receive(fd, head, sizeof(head), patience);
+	enum arrival a = receive(fd, head, sizeof(head), timeout_ms);
 
 	if (a != FRAME)
 		return (a);
@@ -188,15 +190,18 @@ receive_frame(int fd, struct frame *f, int patience)
 	if (f->bytes == NULL)
 		err(1, "a frame of %zu bytes", f->len);
 	memcpy(f->bytes, head, 4);
-	a = receive(fd, f->bytes + 4, f->len - 4, PATIENCE);
+	a = receive(fd, f->bytes + 4, f->len - 4, RESPONSE_TIMEOUT);
 	if (a != FRAME)
 		free(f->bytes);
 	return (a);
 }
 
-/* Take away what no two bookies share; false if it is no answer of ours. */
+/*
+ * Re-encode a response with fixed values for the fields that vary between
+ * bookies. Return false if it cannot be decoded.
+ */
 static bool
-level(const uint8_t *frame, size_t len, struct bk_buf *out)
+normalize(const uint8_t *frame, size_t len, struct bk_buf *out)
 {
 	struct bk_response resp;
 
@@ -208,14 +213,14 @@ level(const uint8_t *frame, size_t len, struct bk_buf *out)
 }
 
 static bool
-same_level(const struct frame *f, const uint8_t *want, size_t len)
+same_normalized(const struct frame *f, const uint8_t *want, size_t len)
 {
 	struct bk_buf a, b;
 	bool same;
 
 	bk_buf_init(&a);
 	bk_buf_init(&b);
-	same = level(f->bytes, f->len, &a) && level(want, len, &b) &&
+	same = normalize(f->bytes, f->len, &a) && normalize(want, len, &b) &&
 	    bk_buf_len(&a) == bk_buf_len(&b) &&
 	    memcmp(bk_buf_head(&a), bk_buf_head(&b), bk_buf_len(&a)) == 0;
 	bk_buf_fini(&a);
@@ -224,7 +229,8 @@ same_level(const struct frame *f, const uint8_t *want, size_t len)
 }
 
 static bool
-is_answer(const struct replay *r, const struct frame *f, const struct step *s)
+matches_step(const struct replay *r, const struct frame *f,
+    const struct step *s)
 {
 	size_t len, total;
 	uint8_t *want = step_bytes(r, s, &len, &total);
@@ -234,7 +240,7 @@ is_answer(const struct replay *r, const struct frame *f, const struct step *s)
 		same = f->len == total && memcmp(f->bytes, want, len) == 0;
 	else
 		same = (f->len == len && memcmp(f->bytes, want, len) == 0) ||
-		    same_level(f, want, len);
+		    same_normalized(f, want, len);
 	free(want);
 	return (same);
 }
@@ -246,7 +252,7 @@ is_frame_step(const struct step *s)
 	    strncmp(s->text, "nothing", 7) != 0);
 }
 
-/* Whether a later step of the case, on the same connection, awaits it. */
+/* Return whether a later step on the same connection expects this frame. */
 static bool
 awaited_later(const struct run *run, char **from, const struct frame *f,
     const struct step *now)
@@ -256,7 +262,7 @@ awaited_later(const struct run *run, char **from, const struct frame *f,
 	for (; *from != NULL && **from != '#'; from++)
 		if (parse_step(*from, &s) && is_frame_step(&s) &&
 		    s.bookie == now->bookie && s.conn == now->conn &&
-		    is_answer(run->replay, f, &s))
+		    matches_step(run->replay, f, &s))
 			return (true);
 	return (false);
 }
@@ -267,13 +273,15 @@ conn_number(const struct step *s)
 	return (s->bookie * REPLAY_CONNS + s->conn);
 }
 
-/* One that came before its step. */
+/*
+ * If the frame that s expects arrived out of order, consume it and return true.
+ */
 static bool
 was_early(struct run *run, const struct step *s)
 {
 	for (size_t i = 0; i < run->npending; i++) {
 		if (run->pending_conn[i] != conn_number(s) ||
-		    !is_answer(run->replay, &run->pending[i], s))
+		    !matches_step(run->replay, &run->pending[i], s))
 			continue;
 		free(run->pending[i].bytes);
 		run->npending--;
@@ -288,39 +296,40 @@ static void
 keep(struct run *run, const struct step *s, struct frame f)
 {
 	if (run->npending == PENDING_MAX)
-		errx(1, "more than %d frames ahead of their turn", PENDING_MAX);
+		errx(1, "more than %d frames arrived out of order",
+		    PENDING_MAX);
 	run->pending_conn[run->npending] = conn_number(s);
 	run->pending[run->npending++] = f;
 }
 
 static void
-say(struct run *run, const char *word)
+add_verdict(struct run *run, const char *word)
 {
 	(void)bk_buf_printf(&run->verdict, "%s%s",
 	    bk_buf_len(&run->verdict) > 0 ? " " : "", word);
 }
 
-#define SHOWN 400 /* bytes of a frame in a verdict */
+#define SHOWN 400 /* most bytes of a frame shown in a verdict */
 
-/* Without what is different each time. */
+/* Append a frame to the verdict in hex, with its variable fields normalized. */
 static void
-say_frame(struct run *run, const struct frame *f)
+add_frame_verdict(struct run *run, const struct frame *f)
 {
 	const uint8_t *bytes = f->bytes;
 	size_t len = f->len;
-	struct bk_buf leveled;
+	struct bk_buf normalized;
 
-	bk_buf_init(&leveled);
-	if (level(f->bytes, f->len, &leveled)) {
-		bytes = bk_buf_head(&leveled);
-		len = bk_buf_len(&leveled);
+	bk_buf_init(&normalized);
+	if (normalize(f->bytes, f->len, &normalized)) {
+		bytes = bk_buf_head(&normalized);
+		len = bk_buf_len(&normalized);
 	}
-	say(run, "");
+	add_verdict(run, "");
 	for (size_t i = 0; i < len && i < SHOWN; i++)
 		(void)bk_buf_printf(&run->verdict, "%02x", bytes[i]);
 	if (len > SHOWN)
 		(void)bk_buf_printf(&run->verdict, "..(%zu)", len);
-	bk_buf_fini(&leveled);
+	bk_buf_fini(&normalized);
 }
 
 static void
@@ -331,26 +340,26 @@ await_frame(struct run *run, char **next, const struct step *s)
 	enum arrival a;
 
 	if (was_early(run, s)) {
-		say(run, "=");
+		add_verdict(run, "=");
 		return;
 	}
-	while ((a = receive_frame(fd, &f, PATIENCE)) == FRAME) {
-		if (is_answer(run->replay, &f, s)) {
-			say(run, "=");
+	while ((a = receive_frame(fd, &f, RESPONSE_TIMEOUT)) == FRAME) {
+		if (matches_step(run->replay, &f, s)) {
+			add_verdict(run, "=");
 			free(f.bytes);
 			return;
 		}
 		if (!awaited_later(run, next, &f, s)) {
-			say_frame(run, &f);
+			add_frame_verdict(run, &f);
 			free(f.bytes);
 			return;
 		}
 		keep(run, s, f);
 	}
-	say(run, a == CLOSED ? "closed" : "open");
+	add_verdict(run, a == CLOSED ? "closed" : "open");
 }
 
-/* The connection is to be closed, or to stay without a word. */
+/* Check that the bookie closes the connection, or keeps it open and silent. */
 static void
 await_state(struct run *run, const struct step *s, bool closed)
 {
@@ -358,14 +367,14 @@ await_state(struct run *run, const struct step *s, bool closed)
 	enum arrival a;
 	struct frame f;
 
-	a = receive_frame(*fd, &f, closed ? PATIENCE : SILENCE);
+	a = receive_frame(*fd, &f, closed ? RESPONSE_TIMEOUT : SILENCE);
 	if (a == FRAME) {
-		say_frame(run, &f);
+		add_frame_verdict(run, &f);
 		free(f.bytes);
 	} else if ((a == CLOSED) == closed) {
-		say(run, "=");
+		add_verdict(run, "=");
 	} else {
-		say(run, a == CLOSED ? "closed" : "open");
+		add_verdict(run, a == CLOSED ? "closed" : "open");
 	}
 	if (a == CLOSED) {
 		(void)close(*fd);
@@ -384,7 +393,7 @@ do_step(struct run *run, char **next, const struct step *s)
 		await_state(run, s, strncmp(s->text, "closed", 6) == 0);
 }
 
-/* "bXcY closed by client", "bXcY reset by bookie": the end of a connection. */
+/* Close a connection on a line "bXcY closed by ..." or "bXcY reset by ...". */
 static void
 end_connection(struct replay *r, const char *line)
 {

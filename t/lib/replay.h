@@ -1,11 +1,11 @@
 /*
- * replay.h - captured conversations (t/data/peer) sent again to a running
- * bookie: what was sent is sent, what was answered is compared.
+ * replay.h - replay captured traffic from t/data/peer against a running bookie,
+ * and compare its responses with the captured ones.
  *
- * A step is a line "> HEX", "< HEX", "< closed (RST)" or "< nothing in N s,
- * connection stays", with "bXcY" before the sign where several bookies and
- * connections take part. A case is the steps from a line "# TITLE" to the
- * next; a section a line "## TITLE".
+ * A step is a line "> HEX" (send), "< HEX" (expect), "< closed (RST)" or "<
+ * nothing in N s, connection stays". The prefix "bXcY" selects bookie X and
+ * connection Y. A case runs from one "# TITLE" line to the next, and a "##
+ * TITLE" line starts a section.
  */
 #ifndef T_REPLAY_H
 #define T_REPLAY_H
@@ -19,20 +19,21 @@
 #define REPLAY_CONNS 8
 
 struct replay {
-	const struct bookie_process *bookies; /* b1 and on */
-	char **whole; /* lines "PREFIX HEX" of frames that captures cut */
-	int conns[REPLAY_BOOKIES][REPLAY_CONNS]; /* -1: none */
+	const struct bookie_process *bookies; /* b1, b2, ... */
+	char **whole; /* "PREFIX HEX" lines that complete truncated frames */
+	int conns[REPLAY_BOOKIES][REPLAY_CONNS]; /* -1 if not connected */
 };
 
 void replay_init(struct replay *r, const struct bookie_process *bookies,
     char **whole);
 void replay_close_all(struct replay *r);
 
-/* Make the steps of a case, lines up to the next "#" line or NULL; returns the
- * line after them. verdict, to be freed, is a word for each "<" step: "=" if we
- * answered the same, else "closed", "open" or the frame in hex. Equal are also
- * answers that differ in what no two bookies share: the time of a LAC, the
- * space on the disk. */
+/*
+ * Run the steps of a case, up to the next "#" line or NULL, and return the
+ * position of that line. *verdict, which the caller frees, has one word for
+ * each "<" step: "=" for a match, or else "closed", "open" or the received
+ * frame in hex. LAC timestamps and disk space are ignored in the comparison.
+ */
 char **replay_case(struct replay *r, char **lines, char **verdict);
 
 #endif

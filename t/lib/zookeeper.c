@@ -22,7 +22,7 @@
 #define JARS "/usr/share/java"
 
 static bool
-answers(const struct zookeeper *z)
+responds(const struct zookeeper *z)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET};
 	struct timeval limit = {2, 0};
@@ -75,7 +75,7 @@ zookeeper_restart(struct zookeeper *z)
 	if (z->pid == 0)
 		run_java(z);
 	while (z->pid != -1 && bk_clock_now() < deadline) {
-		if (answers(z))
+		if (responds(z))
 			return (true);
 		if (waitpid(z->pid, &status, WNOHANG) == z->pid) {
 			z->pid = -1;
@@ -85,7 +85,8 @@ zookeeper_restart(struct zookeeper *z)
 		}
 		(void)nanosleep(&nap, NULL);
 	}
-	fprintf(stderr, "zookeeper: does not start, see %s/log\n", z->dir);
+	fprintf(stderr, "zookeeper: the server did not start; see %s/log\n",
+	    z->dir);
 	return (false);
 }
 

@@ -1,4 +1,7 @@
-/* zookeeper.h - a ZooKeeper server of a test's own, as Debian packages it. */
+/*
+ * zookeeper.h - run a private ZooKeeper server, from Debian's package, in a
+ * test.
+ */
 #ifndef T_ZOOKEEPER_H
 #define T_ZOOKEEPER_H
 
@@ -13,15 +16,17 @@ struct zookeeper {
 	char address[40]; /* "127.0.0.1:PORT" */
 };
 
-/* Make one in a new folder, on a free port, and start it, with further lines
- * for its configuration. False, with a line on standard error, when it does
- * not answer within a minute or there is no Java. */
+/*
+ * Start a server in a new directory on a free port. lines is appended to its
+ * configuration. If Java is missing or the server does not respond within a
+ * minute, print a diagnostic and return false.
+ */
 bool zookeeper_start(struct zookeeper *z, const char *lines);
-/* The same server again, with its data. */
+/* Start a killed server again with its existing data. */
 bool zookeeper_restart(struct zookeeper *z);
-/* It is killed and its folder stays; a stopped one (SIGSTOP) dies too. */
+/* Kill the server, even if it is stopped by SIGSTOP, and keep its directory. */
 void zookeeper_kill(struct zookeeper *z);
-/* Kill it, remove the folder. */
+/* Kill the server and remove its directory. */
 void zookeeper_end(struct zookeeper *z);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define LAYOUT_WRITTEN 5
 #define LAYOUT_LINES 3 /* the last version without protobuf */
-#define VERSION_ROOM 10
+#define VERSION_SIZE 10
 
 void
 bk_cookie_fini(struct bk_cookie *c)
@@ -100,7 +100,7 @@ decode_lines(struct bk_bytes text, struct bk_cookie *c)
 }
 
 static enum bk_status
-take_message(const Bk__CookieFormat *from, struct bk_cookie *c)
+from_message(const Bk__CookieFormat *from, struct bk_cookie *c)
 {
 	const struct {
 		bool there;
@@ -132,7 +132,7 @@ decode_message(struct bk_bytes text, struct bk_cookie *c)
 	    NULL);
 	if (status != BK_OK)
 		return (status);
-	status = take_message((Bk__CookieFormat *)message, c);
+	status = from_message((Bk__CookieFormat *)message, c);
 	protobuf_c_message_free_unpacked(message, NULL);
 	return (status);
 }
@@ -141,7 +141,7 @@ enum bk_status
 bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c)
 {
 	struct bk_bytes line = take_line(&text);
-	char version[VERSION_ROOM];
+	char version[VERSION_SIZE];
 	enum bk_status status;
 	int64_t number;
 

@@ -18,8 +18,8 @@
  * A flag has no response, because the bookie's registration shows its effect.
  * It stays set across restarts until it is cleared.
  */
-#ifndef BK_ORDER_H
-#define BK_ORDER_H
+#ifndef BK_ADMIN_CMD_H
+#define BK_ADMIN_CMD_H
 
 #include "meta/ledger/ledger_tree.h"
 
@@ -63,11 +63,11 @@ typedef void bk_order_cb(void *arg, enum bk_status status, const char *text);
  * with the bookie's response, an error from the store, or one of these:
  *
  * - BK_ENONODE: the bookie does not accept commands (such as Apache's bookie).
- * - BK_ETIMEOUT: the bookie did not start the command within take_limit ns.
+ * - BK_ETIMEOUT: the bookie did not start the command within start_timeout ns.
  * - BK_EUNREACHABLE: the bookie is no longer registered.
  */
 void bk_order_give(const struct bk_tree *tree, const char *bookie_id,
-    const char *verb, const char *order_arg, int64_t take_limit,
+    const char *verb, const char *cmd_arg, int64_t start_timeout,
     bk_order_cb *progress, bk_order_cb *cb, void *arg);
 
 /*
@@ -98,7 +98,7 @@ struct bk_orders_events {
 	 * the callback or later.
 	 */
 	void (*order)(void *arg, uint64_t id, const char *verb,
-	    const char *order_arg);
+	    const char *cmd_arg);
 	/* Called when the admin flags change. They are initially 0. */
 	void (*standing)(void *arg, unsigned which);
 };

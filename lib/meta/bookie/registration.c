@@ -18,24 +18,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE (200 * BK_MS)
+#define RETRY_DELAY (200 * BK_MS)
 
 struct bk_registration {
 	const struct bk_tree *tree;
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly; /* the list to register in */
-	bool busy;     /* a round is under way */
-	bool again;    /* another round must follow the current one */
-	bool stands;   /* this bookie has created a node */
-	bool gone;     /* the store is closed */
-	bool told;     /* the wait for an earlier session was reported */
-	bool refused;  /* a full or locked store was reported */
+	bool readonly;      /* the list to register in */
+	bool busy;          /* a round is under way */
+	bool again;         /* another round must follow the current one */
+	bool created;       /* this bookie has created a node */
+	bool store_closed;  /* the store is closed */
+	bool wait_reported; /* the wait for an earlier session was reported */
+	bool unwritable;    /* a full or locked store was reported */
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	int left; /* when closing: 1 in the read-only list, 2 writable */
+	int unregister_step; /* when closing: 1 in the read-only list, 2 writable */
 	bk_done_cb *done;
 	void *done_arg;
 };
@@ -61,10 +61,11 @@ destroy(struct bk_registration *r, enum bk_status status)
 	free(r);
 }
 
-static void leave_list(struct bk_registration *r);
+static void unregister_next(struct bk_registration *r);
 
 static void
-on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_unregistered(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
 
@@ -72,11 +73,11 @@ on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK && status != BK_ENONODE)
 		destroy(r, status);
 	else
-		leave_list(r);
+		unregister_next(r);
 }
 
 static void
-on_left_whose(void *arg, enum bk_status status,
+unregister_if_owner(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
@@ -84,34 +85,35 @@ on_left_whose(void *arg, enum bk_status status,
 
 	if (status != BK_OK ||
 	    reply->stat.owner != bk_meta_session(r->tree->meta)) {
-		on_left(r, status, reply);
+		on_unregistered(r, status, reply);
 		return;
 	}
-	node_path(r, r->left == 1, path);
-	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_left, r);
+	node_path(r, r->unregister_step == 1, path);
+	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_unregistered, r);
 }
 
 /* Delete this session's node from the next list, or finish after both lists. */
 static void
-leave_list(struct bk_registration *r)
+unregister_next(struct bk_registration *r)
 {
 	char path[BK_PATH_MAX + 1];
 
-	if (++r->left > 2) {
+	if (++r->unregister_step > 2) {
 		destroy(r, BK_OK);
 		return;
 	}
-	node_path(r, r->left == 1, path);
-	bk_meta_exists(r->tree->meta, path, BK_NO_WATCH, on_left_whose, r);
+	node_path(r, r->unregister_step == 1, path);
+	bk_meta_exists(r->tree->meta, path, BK_NO_WATCH, unregister_if_owner,
+	    r);
 }
 
 /* Start unregistering. No round may be in progress. */
 static void
-leave(struct bk_registration *r)
+unregister(struct bk_registration *r)
 {
 	bk_meta_unwatch(r->tree->meta, on_watch, r);
-	if (r->stands)
-		leave_list(r);
+	if (r->created)
+		unregister_next(r);
 	else
 		destroy(r, BK_OK);
 }
@@ -121,23 +123,23 @@ leave(struct bk_registration *r)
  * store must not be called again.
  */
 static void
-store_gone(struct bk_registration *r)
+on_store_closed(struct bk_registration *r)
 {
 	r->busy = true; /* prevents further rounds */
 	if (r->closing) {
 		destroy(r, BK_ECANCELED);
 		return;
 	}
-	r->gone = true;
+	r->store_closed = true;
 	r->state(r->arg, BK_ECANCELED);
 }
 
 static void
-round_over(struct bk_registration *r)
+end_round(struct bk_registration *r)
 {
 	r->busy = false;
 	if (r->closing)
-		leave(r);
+		unregister(r);
 	else if (r->again)
 		begin_round(r);
 }
@@ -147,7 +149,7 @@ give_up(struct bk_registration *r, enum bk_status status)
 {
 	if (!r->closing)
 		r->state(r->arg, status);
-	round_over(r);
+	end_round(r);
 }
 
 static void
@@ -157,33 +159,33 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	if (status == BK_ECANCELED) {
-		store_gone(r);
+		on_store_closed(r);
 		return;
 	}
 	r->again = true;
-	round_over(r);
+	end_round(r);
 }
 
 /*
  * Handle a failed request: retry a temporary error after a delay, or give up.
  */
 static void
-try_again(struct bk_registration *r, enum bk_status status)
+retry_or_fail(struct bk_registration *r, enum bk_status status)
 {
-	bool refused = status == BK_ENOSPACE || status == BK_EHELD;
+	bool unwritable = status == BK_ENOSPACE || status == BK_EHELD;
 
 	if (status == BK_ECANCELED) {
-		store_gone(r);
+		on_store_closed(r);
 		return;
 	}
-	if (!refused && !bk_answer_lost(status)) {
+	if (!unwritable && !bk_answer_lost(status)) {
 		give_up(r, status);
 		return;
 	}
-	if (refused && !r->refused && !r->closing)
+	if (unwritable && !r->unwritable && !r->closing)
 		r->state(r->arg, status);
-	r->refused = r->refused || refused;
-	bk_meta_pause(r->tree->meta, PAUSE, on_paused, r);
+	r->unwritable = r->unwritable || unwritable;
+	bk_meta_pause(r->tree->meta, RETRY_DELAY, on_paused, r);
 }
 
 static void
@@ -200,12 +202,12 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static void
-stand(struct bk_registration *r)
+report_registered(struct bk_registration *r)
 {
-	r->refused = false;
+	r->unwritable = false;
 	if (!r->closing && !r->again)
 		r->state(r->arg, BK_OK);
-	round_over(r);
+	end_round(r);
 }
 
 static void
@@ -216,9 +218,9 @@ on_other_gone(void *arg, enum bk_status status,
 
 	(void)reply;
 	if (status == BK_OK || status == BK_ENONODE)
-		stand(r);
+		report_registered(r);
 	else
-		try_again(r, status);
+		retry_or_fail(r, status);
 }
 
 static void
@@ -226,8 +228,8 @@ remove_other(struct bk_registration *r)
 {
 	char path[BK_PATH_MAX + 1];
 
-	r->stands = true;
-	r->told = false;
+	r->created = true;
+	r->wait_reported = false;
 	node_path(r, !r->readonly, path);
 	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_other_gone, r);
 }
@@ -235,15 +237,15 @@ remove_other(struct bk_registration *r)
 static void
 wait_for_predecessor(struct bk_registration *r)
 {
-	if (!r->told) {
+	if (!r->wait_reported) {
 		bk_log(BK_LOG_INFO,
 		    "bookie %s: still registered by an earlier session; "
 		    "waiting for that session to expire",
 		    r->id);
 		r->state(r->arg, BK_EEXIST);
 	}
-	r->told = true;
-	round_over(r);
+	r->wait_reported = true;
+	end_round(r);
 }
 
 static void
@@ -255,9 +257,9 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK || status == BK_ENONODE || status == BK_EVERSION ||
 	    status == BK_EEXIST) {
 		r->again = true;
-		round_over(r);
+		end_round(r);
 	} else {
-		try_again(r, status);
+		retry_or_fail(r, status);
 	}
 }
 
@@ -284,19 +286,20 @@ replace_persistent(struct bk_registration *r, int32_t version)
 }
 
 static void
-on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_owner_checked(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
 
 	if (status == BK_ECANCELED) {
-		store_gone(r);
+		on_store_closed(r);
 	} else if (r->closing || r->again) {
-		round_over(r);
+		end_round(r);
 	} else if (status == BK_ENONODE) {
 		r->again = true;
-		round_over(r);
+		end_round(r);
 	} else if (status != BK_OK) {
-		try_again(r, status);
+		retry_or_fail(r, status);
 	} else if (reply->stat.owner == bk_meta_session(r->tree->meta)) {
 		remove_other(r);
 	} else if (reply->stat.owner == 0) {
@@ -308,18 +311,18 @@ on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* Check which session owns the node, and replace the previous watch. */
 static void
-look_whose(struct bk_registration *r)
+check_owner(struct bk_registration *r)
 {
 	char path[BK_PATH_MAX + 1];
 
 	node_path(r, r->readonly, path);
 	bk_meta_unwatch(r->tree->meta, on_watch, r);
 	bk_meta_exists(r->tree->meta, path, (struct bk_watch){on_watch, r},
-	    on_whose, r);
+	    on_owner_checked, r);
 }
 
 static void
-on_list_made(void *arg, enum bk_status status,
+on_list_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
@@ -327,21 +330,21 @@ on_list_made(void *arg, enum bk_status status,
 	(void)reply;
 	if (status == BK_OK || status == BK_EEXIST) {
 		r->again = true;
-		round_over(r);
+		end_round(r);
 	} else {
-		try_again(r, status);
+		retry_or_fail(r, status);
 	}
 }
 
 /* Create the read-only list on demand. This fails if the cluster is missing. */
 static void
-make_readonly_list(struct bk_registration *r)
+create_readonly_list(struct bk_registration *r)
 {
 	char path[BK_PATH_MAX + 1];
 
 	bk_tree_path(r->tree, path, "/available/readonly");
 	bk_meta_create(r->tree->meta, path, (struct bk_bytes){NULL, 0},
-	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_list_made, r);
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_list_created, r);
 }
 
 static void
@@ -351,17 +354,17 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	if (status == BK_OK)
-		r->stands = true;
+		r->created = true;
 	if (status == BK_ECANCELED)
-		store_gone(r);
+		on_store_closed(r);
 	else if (r->closing || r->again)
-		round_over(r);
+		end_round(r);
 	else if (status == BK_OK || status == BK_EEXIST)
-		look_whose(r);
+		check_owner(r);
 	else if (status == BK_ENONODE && r->readonly)
-		make_readonly_list(r);
+		create_readonly_list(r);
 	else
-		try_again(r, status);
+		retry_or_fail(r, status);
 }
 
 static void
@@ -433,8 +436,8 @@ bk_registration_free(struct bk_registration *r, bk_done_cb *done, void *arg)
 	r->closing = true;
 	r->done = done;
 	r->done_arg = arg;
-	if (r->gone)
+	if (r->store_closed)
 		destroy(r, BK_OK);
 	else if (!r->busy)
-		leave(r);
+		unregister(r);
 }

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE (200 * BK_MS)
+#define RETRY_DELAY (200 * BK_MS)
 
 struct bookie {
 	struct bk_bookie_info info;
@@ -38,7 +38,7 @@ struct bk_registry {
 	size_t n;
 	bool ready;    /* ready() was called */
 	bool changed;  /* a change has not been reported yet */
-	bool dead;     /* freed by the user; requests are pending */
+	bool freed;    /* freed by the user; requests are pending */
 	size_t reads;  /* pending reads of service infos */
 	size_t pauses; /* pending retry delays */
 	bk_done_cb *on_ready;
@@ -86,7 +86,7 @@ destroy_unless_busy(struct bk_registry *r)
  * free the registry, so the caller must not use it afterwards.
  */
 static void
-settle(struct bk_registry *r, enum bk_status status)
+report_if_idle(struct bk_registry *r, enum bk_status status)
 {
 	bool busy = r->reads > 0 || bk_children_reading(r->lists[0].ids) ||
 	    bk_children_reading(r->lists[1].ids);
@@ -104,7 +104,7 @@ settle(struct bk_registry *r, enum bk_status status)
 
 /* Return the index at which this id is stored or would be inserted. */
 static size_t
-place_of(const struct bk_registry *r, const char *id)
+lower_bound(const struct bk_registry *r, const char *id)
 {
 	size_t low = 0, high = r->n, mid;
 
@@ -121,7 +121,7 @@ place_of(const struct bk_registry *r, const char *id)
 static struct bookie *
 find(const struct bk_registry *r, const char *id)
 {
-	size_t at = place_of(r, id);
+	size_t at = lower_bound(r, id);
 
 	if (at == r->n || strcmp(r->bookies[at]->id, id) != 0)
 		return (NULL);
@@ -132,7 +132,7 @@ static struct bookie *
 add(struct bk_registry *r, const char *id)
 {
 	struct bookie *b;
-	size_t at = place_of(r, id);
+	size_t at = lower_bound(r, id);
 
 	if (BK_ARRAY_GROW(r->bookies, r->n) != 0)
 		return (NULL);
@@ -186,7 +186,7 @@ set_service(struct bk_registry *r, struct bookie *b,
 }
 
 static void
-take_service(struct bk_registry *r, const char *id, struct bk_bytes data)
+update_service(struct bk_registry *r, const char *id, struct bk_bytes data)
 {
 	struct bookie *b = find(r, id);
 	struct bk_service_info service;
@@ -220,7 +220,7 @@ on_fetch_again(void *arg, enum bk_status status,
 
 	(void)reply;
 	r->pauses--;
-	if (r->dead)
+	if (r->freed)
 		destroy_unless_busy(r);
 	else if (status == BK_OK && find(r, f->id) != NULL)
 		fetch_service(r, f->id, false);
@@ -232,25 +232,25 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct fetch *f = arg;
 	struct bk_registry *r = f->registry;
-	struct bookie *b = r->dead ? NULL : find(r, f->id);
+	struct bookie *b = r->freed ? NULL : find(r, f->id);
 
 	if (b != NULL && status == BK_OK) {
-		take_service(r, f->id, reply->data);
+		update_service(r, f->id, reply->data);
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
 	} else if (b != NULL && status != BK_ECANCELED) {
 		/* ENONODE is retried too: the bookie may have registered again
 		 * between the reads, and a missing node leaves no watch. */
 		r->pauses++;
-		bk_meta_pause(r->tree->meta, PAUSE, on_fetch_again, f);
+		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_fetch_again, f);
 		f = NULL;
 	}
 	free(f);
 	r->reads--;
-	if (r->dead)
+	if (r->freed)
 		destroy_unless_busy(r);
 	else
-		settle(r, BK_OK);
+		report_if_idle(r, BK_OK);
 }
 
 /*
@@ -301,7 +301,7 @@ listed(const struct bk_meta_reply *reply, const char *id)
 }
 
 static void
-take_name(struct list *l, const char *id)
+add_to_list(struct list *l, const char *id)
 {
 	struct bk_registry *r = l->registry;
 	struct bookie *b = find(r, id);
@@ -317,12 +317,12 @@ take_name(struct list *l, const char *id)
 }
 
 static void
-take_list(struct list *l, const struct bk_meta_reply *reply)
+update_list(struct list *l, const struct bk_meta_reply *reply)
 {
 	struct bk_registry *r = l->registry;
 
 	for (size_t i = 0; i < reply->nchildren; i++)
-		take_name(l, reply->children[i]);
+		add_to_list(l, reply->children[i]);
 	for (size_t i = 0; i < r->n; i++) {
 		bool *flag = flag_of(r->bookies[i], l);
 
@@ -341,10 +341,10 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct list *l = arg;
 
 	if (status == BK_OK || (status == BK_ENONODE && l->readonly))
-		take_list(l, reply);
+		update_list(l, reply);
 	if (l->readonly && status != BK_ECANCELED)
 		status = BK_OK;
-	settle(l->registry, status);
+	report_if_idle(l->registry, status);
 }
 
 static bool
@@ -388,7 +388,7 @@ bk_registry_free(struct bk_registry *r)
 	bk_meta_unwatch(r->tree->meta, on_bookie_event, r);
 	bk_children_free(r->lists[0].ids);
 	bk_children_free(r->lists[1].ids);
-	r->dead = true;
+	r->freed = true;
 	destroy_unless_busy(r);
 }
 

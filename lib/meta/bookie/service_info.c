@@ -17,7 +17,7 @@
 #define PID_KEY "pid"
 #define RACK_KEY "rack"
 #define PROPERTIES 2
-#define NUMBER_ROOM 24
+#define NUMBER_SIZE 24
 #define PORT_MAX 65535
 
 static ProtobufCBinaryData
@@ -27,7 +27,7 @@ borrow_text(const char *text)
 }
 
 static void
-lend_endpoint(const struct bk_endpoint *from,
+fill_endpoint(const struct bk_endpoint *from,
     Bk__BookieServiceInfoFormat__Endpoint *to)
 {
 	bk__bookie_service_info_format__endpoint__init(to);
@@ -38,7 +38,7 @@ lend_endpoint(const struct bk_endpoint *from,
 }
 
 static void
-lend_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
+fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
     const char *value)
 {
 	bk__bookie_service_info_format__property__init(p);
@@ -52,16 +52,16 @@ lend_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
  * the buffer for the formatted pid.
  */
 static size_t
-lend_properties(const struct bk_service_info *info,
-    Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_ROOM])
+fill_properties(const struct bk_service_info *info,
+    Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_SIZE])
 {
 	size_t n = 0;
 
-	(void)snprintf(number, NUMBER_ROOM, "%" PRId64, info->pid);
+	(void)snprintf(number, NUMBER_SIZE, "%" PRId64, info->pid);
 	if (info->pid != 0)
-		lend_property(&p[n++], PID_KEY, number);
+		fill_property(&p[n++], PID_KEY, number);
 	if (info->rack[0] != '\0')
-		lend_property(&p[n++], RACK_KEY, info->rack);
+		fill_property(&p[n++], RACK_KEY, info->rack);
 	return (n);
 }
 
@@ -75,25 +75,25 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	    {&properties[0], &properties[1]};
 	Bk__BookieServiceInfoFormat message =
 	    BK__BOOKIE_SERVICE_INFO_FORMAT__INIT;
-	char number[NUMBER_ROOM];
-	uint8_t *room;
+	char number[NUMBER_SIZE];
+	uint8_t *dest;
 	size_t len;
 
 	for (size_t i = 0; i < info->nendpoints; i++) {
-		lend_endpoint(&info->endpoints[i], &endpoints[i]);
+		fill_endpoint(&info->endpoints[i], &endpoints[i]);
 		endpoint_list[i] = &endpoints[i];
 	}
 	message.endpoints = endpoint_list;
 	message.n_endpoints = info->nendpoints;
 	message.properties = property_list;
-	message.n_properties = lend_properties(info, properties, number);
+	message.n_properties = fill_properties(info, properties, number);
 	len = bk__bookie_service_info_format__get_packed_size(&message);
 	if (len == 0)
 		return (0);
-	if ((room = bk_buf_reserve(out, len)) == NULL)
+	if ((dest = bk_buf_reserve(out, len)) == NULL)
 		return (-1);
 	bk_buf_commit(out,
-	    bk__bookie_service_info_format__pack(&message, room));
+	    bk__bookie_service_info_format__pack(&message, dest));
 	return (0);
 }
 
@@ -101,7 +101,7 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
  * Copy text into a fixed-size string. Return false if too long or it has a NUL.
  */
 static bool
-take_text(const ProtobufCBinaryData *text, char *field, size_t size)
+copy_text(const ProtobufCBinaryData *text, char *field, size_t size)
 {
 	if (text->len >= size)
 		return (false);
@@ -112,26 +112,26 @@ take_text(const ProtobufCBinaryData *text, char *field, size_t size)
 }
 
 static bool
-take_endpoint(const Bk__BookieServiceInfoFormat__Endpoint *from,
+decode_endpoint(const Bk__BookieServiceInfoFormat__Endpoint *from,
     struct bk_endpoint *to)
 {
 	if (from->port < 0 || from->port > PORT_MAX)
 		return (false);
 	to->port = (uint16_t)from->port;
-	return (take_text(&from->id, to->id, sizeof(to->id)) &&
-	    take_text(&from->protocol, to->protocol, sizeof(to->protocol)) &&
-	    take_text(&from->host, to->host, sizeof(to->host)));
+	return (copy_text(&from->id, to->id, sizeof(to->id)) &&
+	    copy_text(&from->protocol, to->protocol, sizeof(to->protocol)) &&
+	    copy_text(&from->host, to->host, sizeof(to->host)));
 }
 
 static void
-take_property(const Bk__BookieServiceInfoFormat__Property *from,
+decode_property(const Bk__BookieServiceInfoFormat__Property *from,
     struct bk_service_info *info)
 {
-	char key[NUMBER_ROOM], value[sizeof(info->rack)];
+	char key[NUMBER_SIZE], value[sizeof(info->rack)];
 	int64_t pid;
 
-	if (!take_text(&from->key, key, sizeof(key)) ||
-	    !take_text(&from->value, value, sizeof(value)))
+	if (!copy_text(&from->key, key, sizeof(key)) ||
+	    !copy_text(&from->value, value, sizeof(value)))
 		return;
 	if (strcmp(key, RACK_KEY) == 0)
 		(void)strlcpy(info->rack, value, sizeof(info->rack));
@@ -146,15 +146,16 @@ take_property(const Bk__BookieServiceInfoFormat__Property *from,
  * registration, because Apache's clients accept it.
  */
 static void
-take_info(const Bk__BookieServiceInfoFormat *from, struct bk_service_info *info)
+from_message(const Bk__BookieServiceInfoFormat *from,
+    struct bk_service_info *info)
 {
 	for (size_t i = 0; i < from->n_endpoints; i++)
 		if (info->nendpoints < BK_ENDPOINTS_MAX &&
-		    take_endpoint(from->endpoints[i],
+		    decode_endpoint(from->endpoints[i],
 			&info->endpoints[info->nendpoints]))
 			info->nendpoints++;
 	for (size_t i = 0; i < from->n_properties; i++)
-		take_property(from->properties[i], info);
+		decode_property(from->properties[i], info);
 }
 
 /*
@@ -163,11 +164,11 @@ take_info(const Bk__BookieServiceInfoFormat *from, struct bk_service_info *info)
  * anything after a second colon.
  */
 static enum bk_status
-take_id(const char *id, struct bk_service_info *info)
+endpoint_from_id(const char *id, struct bk_service_info *info)
 {
 	struct bk_endpoint *e = &info->endpoints[0];
 	const char *colon = strchr(id, ':');
-	char port[NUMBER_ROOM];
+	char port[NUMBER_SIZE];
 	int64_t number;
 	size_t len;
 
@@ -197,12 +198,12 @@ bk_service_info_decode(struct bk_bytes data, const char *bookie_id,
 
 	memset(info, 0, sizeof(*info));
 	if (data.len == 0)
-		return (take_id(bookie_id, info));
+		return (endpoint_from_id(bookie_id, info));
 	message =
 	    bk__bookie_service_info_format__unpack(NULL, data.len, data.data);
 	if (message == NULL)
 		return (BK_EBADMETA);
-	take_info(message, info);
+	from_message(message, info);
 	bk__bookie_service_info_format__free_unpacked(message, NULL);
 	return (BK_OK);
 }

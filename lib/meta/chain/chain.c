@@ -21,7 +21,7 @@ last_page_of(const struct bk_chain *c)
 
 /* Return the number of positions used on the last page. */
 static size_t
-used_of(const struct bk_chain *c)
+last_page_used(const struct bk_chain *c)
 {
 	return ((size_t)((c->count - 1) % BK_CHAIN_PAGE) + 1);
 }
@@ -60,7 +60,7 @@ on_last_page(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct chain_read *op = arg;
-	size_t used = used_of(&op->at.chain);
+	size_t used = last_page_used(&op->at.chain);
 
 	if (status == BK_OK) {
 		status = bk_chain_page_decode(reply->data, &op->at.last_page);
@@ -174,7 +174,7 @@ bk_chain_page_read(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 
 struct commit {
 	struct bk_chain_at next;
-	enum bk_status refused; /* error found before sending */
+	enum bk_status local_error; /* error found before sending */
 	bk_chain_cb *cb;
 	void *arg;
 };
@@ -253,7 +253,7 @@ add_page(struct commit_ops *o, const struct bk_tree *t,
 		return (BK_OK);
 	new = before == 0 ||
 	    last_page_of(&next->chain) != last_page_of(&at->chain);
-	if (next->last_page.n != used_of(&next->chain) ||
+	if (next->last_page.n != last_page_used(&next->chain) ||
 	    (new &&after - before > next->last_page.n))
 		return (BK_EINVAL);
 	if (!new &&same_page(&at->last_page, &next->last_page))
@@ -282,7 +282,7 @@ on_committed(void *arg, enum bk_status status,
 
 	(void)reply;
 	if (status == BK_OK)
-		status = op->refused;
+		status = op->local_error;
 	op->cb(op->arg, status, status == BK_OK ? &op->next : NULL);
 	free(op);
 }
@@ -292,13 +292,13 @@ send_commit(struct commit *op, const struct bk_tree *t,
     const struct bk_chain_at *at, const struct bk_meta_op *more, size_t nmore,
     struct commit_ops *o)
 {
-	op->refused =
+	op->local_error =
 	    nmore > BK_CHAIN_MORE || at->chain.id != op->next.chain.id ?
 	    BK_EINVAL :
 	    add_chain(o, t, at, &op->next);
-	if (op->refused == BK_OK)
-		op->refused = add_page(o, t, at, &op->next);
-	if (op->refused != BK_OK) {
+	if (op->local_error == BK_OK)
+		op->local_error = add_page(o, t, at, &op->next);
+	if (op->local_error != BK_OK) {
 		bk_meta_pause(t->meta, 0, on_committed, op);
 		return;
 	}

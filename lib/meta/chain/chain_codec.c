@@ -15,7 +15,7 @@
 #define CHAIN_KIND "bkchain"
 #define PAGE_KIND "bkpage"
 #define LINE_MAX_LEN 400
-#define GONE "-"
+#define TRUNCATED "-"
 
 enum field_type { FIELD_I32, FIELD_I64, FIELD_U64 };
 
@@ -48,7 +48,7 @@ static const char *const states[] = {
 };
 
 static bool
-holder_fits(const char *holder)
+holder_valid(const char *holder)
 {
 	for (; *holder != '\0'; holder++)
 		if ((unsigned char)*holder < ' ' || *holder == 0x7f)
@@ -88,7 +88,7 @@ bk_chain_encode(const struct bk_chain *c, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
 
-	if (!holder_fits(c->holder)) {
+	if (!holder_valid(c->holder)) {
 		errno = EINVAL;
 		return (-1);
 	}
@@ -99,7 +99,7 @@ bk_chain_encode(const struct bk_chain *c, struct bk_buf *out)
 }
 
 static bool
-take_number(struct bk_chain *c, const struct field *f, const char *value)
+parse_number(struct bk_chain *c, const struct field *f, const char *value)
 {
 	char *at = (char *)c + f->offset;
 	int64_t v = bk_digits_value(value);
@@ -114,7 +114,7 @@ take_number(struct bk_chain *c, const struct field *f, const char *value)
 }
 
 static bool
-take_state(struct bk_chain *c, const char *value)
+parse_state(struct bk_chain *c, const char *value)
 {
 	for (int i = BK_CHAIN_WRITING; i <= BK_CHAIN_DELETED; i++) {
 		if (strcmp(states[i], value) == 0) {
@@ -126,17 +126,17 @@ take_state(struct bk_chain *c, const char *value)
 }
 
 static bool
-take_field(struct bk_chain *c, const char *key, const char *value)
+parse_field(struct bk_chain *c, const char *key, const char *value)
 {
 	if (strcmp(key, "state") == 0)
-		return (take_state(c, value));
+		return (parse_state(c, value));
 	if (strcmp(key, "holder") == 0)
-		return (holder_fits(value) &&
+		return (holder_valid(value) &&
 		    strlcpy(c->holder, value, sizeof(c->holder)) <
 			sizeof(c->holder));
 	for (size_t i = 0; i < NFIELDS; i++)
 		if (strcmp(key, fields[i].key) == 0)
-			return (take_number(c, &fields[i], value));
+			return (parse_number(c, &fields[i], value));
 	return (true);
 }
 
@@ -154,7 +154,7 @@ bk_chain_decode(struct bk_bytes data, struct bk_chain *c)
 		value = bk_line_value(&data, line, sizeof(line));
 		if (value == NULL)
 			return (BK_EBADMETA);
-		if (!take_field(c, line, value))
+		if (!parse_field(c, line, value))
 			return (BK_EBADMETA);
 	}
 	if (c->id < 0 || c->state == 0 || c->first > c->count)
@@ -170,7 +170,7 @@ bk_chain_page_encode(const struct bk_chain_page *p, struct bk_buf *out)
 
 	for (size_t i = 0; i < p->n && rc == 0; i++) {
 		if (p->ledgers[i] < 0)
-			rc = bk_buf_printf(out, GONE "\n");
+			rc = bk_buf_printf(out, TRUNCATED "\n");
 		else
 			rc = bk_buf_printf(out, "%" PRId64 "\n", p->ledgers[i]);
 	}
@@ -194,7 +194,7 @@ bk_chain_page_decode(struct bk_bytes data, struct bk_chain_page *p)
 		    !bk_line_take(&data, line, sizeof(line)))
 			return (BK_EBADMETA);
 		id = bk_digits_value(line);
-		if (id < 0 && strcmp(line, GONE) != 0)
+		if (id < 0 && strcmp(line, TRUNCATED) != 0)
 			return (BK_EBADMETA);
 		p->ledgers[p->n++] = id;
 	}
@@ -228,7 +228,7 @@ bk_name_valid(const char *name)
 }
 
 static int
-fits(const char *path)
+path_result(const char *path)
 {
 	return (path[0] != '\0' ? 0 : -1);
 }
@@ -237,7 +237,7 @@ int
 bk_chain_root(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk");
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
@@ -245,7 +245,7 @@ bk_name_path(const struct bk_tree *t, const char *name,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/names/%s", name);
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
@@ -253,7 +253,7 @@ bk_chain_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/chains/%" PRId64, chain_id);
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
@@ -262,7 +262,7 @@ bk_chain_page_path(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 {
 	bk_tree_path(t, path, "-bk/chains/%" PRId64 "/p%010" PRIu64, chain_id,
 	    page);
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
@@ -270,5 +270,5 @@ bk_chain_holder_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/chains/%" PRId64 "/holder", chain_id);
-	return (fits(path));
+	return (path_result(path));
 }

@@ -13,15 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ID_ROOM 24
+#define ID_SIZE 24
 
 static const struct bk_bytes no_data = {NULL, 0};
 
 /* Parse the chain id in a name node, or return -1. */
 static int64_t
-id_of(struct bk_bytes data)
+parse_id(struct bk_bytes data)
 {
-	char text[ID_ROOM];
+	char text[ID_SIZE];
 
 	if (data.len >= sizeof(text))
 		return (-1);
@@ -43,7 +43,7 @@ on_name(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	int64_t id = -1;
 
 	free(arg);
-	if (status == BK_OK && (id = id_of(reply->data)) < 0)
+	if (status == BK_OK && (id = parse_id(reply->data)) < 0)
 		status = BK_EBADMETA;
 	op.cb(op.arg, status, id);
 }
@@ -72,8 +72,8 @@ struct new_name {
 	void *arg;
 };
 
-static void draw_id(struct new_name *op);
-static void make_both(struct new_name *op);
+static void generate_id(struct new_name *op);
+static void create_nodes(struct new_name *op);
 
 static void
 report_created(void *arg, enum bk_status status)
@@ -84,17 +84,18 @@ report_created(void *arg, enum bk_status status)
 }
 
 static void
-on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_creator_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct new_name *op = arg;
 
 	if (status == BK_ENONODE)
-		make_both(op);
+		create_nodes(op);
 	else if (status != BK_OK)
 		bk_tree_call_finish(op, status);
 	else
 		bk_tree_call_finish(op,
-		    id_of(reply->data) == op->chain.id ? BK_OK : BK_EEXIST);
+		    parse_id(reply->data) == op->chain.id ? BK_OK : BK_EEXIST);
 }
 
 /* After a lost response, read the name node to learn who created it. */
@@ -103,7 +104,8 @@ check_creator(void *arg)
 {
 	struct new_name *op = arg;
 
-	bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH, on_whose, op);
+	bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH, on_creator_read,
+	    op);
 }
 
 static void
@@ -116,7 +118,7 @@ on_chains_made(void *arg, enum bk_status status,
 	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_OK || status == BK_EEXIST)
-		make_both(op);
+		create_nodes(op);
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -141,7 +143,7 @@ on_names_made(void *arg, enum bk_status status,
  * Create the parent nodes, which are missing until a cluster has a named log.
  */
 static void
-make_parents(struct new_name *op)
+create_parents(struct new_name *op)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -151,7 +153,7 @@ make_parents(struct new_name *op)
 }
 
 static void
-on_both_made(void *arg, enum bk_status status,
+on_nodes_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct new_name *op = arg;
@@ -160,17 +162,17 @@ on_both_made(void *arg, enum bk_status status,
 	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_ENONODE)
-		make_parents(op);
+		create_parents(op);
 	else if (status == BK_EEXIST && chain_failed)
-		draw_id(op); /* id in use: the id counter was reset */
+		generate_id(op); /* id in use: the id counter was reset */
 	else
 		bk_tree_call_finish(op, status);
 }
 
 static void
-make_both(struct new_name *op)
+create_nodes(struct new_name *op)
 {
-	char chain_path[BK_PATH_MAX + 1], id[ID_ROOM];
+	char chain_path[BK_PATH_MAX + 1], id[ID_SIZE];
 	struct bk_meta_op ops[2] = {
 	    {.kind = BK_OP_CREATE, .path = chain_path},
 	    {.kind = BK_OP_CREATE, .path = op->path},
@@ -188,7 +190,7 @@ make_both(struct new_name *op)
 	ops[0].data =
 	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)};
 	ops[1].data = (struct bk_bytes){(const uint8_t *)id, strlen(id)};
-	bk_meta_multi(op->call.tree->meta, ops, 2, on_both_made, op);
+	bk_meta_multi(op->call.tree->meta, ops, 2, on_nodes_created, op);
 	bk_buf_fini(&record);
 }
 
@@ -199,13 +201,13 @@ on_id(void *arg, enum bk_status status, int64_t id)
 
 	op->chain.id = id;
 	if (status == BK_OK)
-		make_both(op);
+		create_nodes(op);
 	else
 		bk_tree_call_finish(op, status);
 }
 
 static void
-draw_id(struct new_name *op)
+generate_id(struct new_name *op)
 {
 	bk_ledger_new_id(op->call.tree, on_id, op);
 }
@@ -230,5 +232,5 @@ bk_name_create(const struct bk_tree *t, const char *name,
 	op->cb = cb;
 	op->arg = arg;
 	(void)bk_name_path(t, name, op->path);
-	draw_id(op);
+	generate_id(op);
 }

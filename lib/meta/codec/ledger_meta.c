@@ -34,7 +34,7 @@ bk_ledger_meta_init(struct bk_ledger_meta *m)
 }
 
 static void
-free_segment(struct bk_segment *s, int32_t n)
+free_fragment(struct bk_segment *s, int32_t n)
 {
 	for (int32_t i = 0; i < n; i++)
 		free(s->bookies[i]);
@@ -45,7 +45,7 @@ void
 bk_ledger_meta_fini(struct bk_ledger_meta *m)
 {
 	for (size_t i = 0; i < m->nsegments; i++)
-		free_segment(&m->segments[i], m->ensemble_size);
+		free_fragment(&m->segments[i], m->ensemble_size);
 	free(m->segments);
 	for (size_t i = 0; i < m->ncustom; i++) {
 		free(m->custom[i].key);
@@ -86,7 +86,7 @@ fail:
 }
 
 struct bk_segment *
-bk_ledger_meta_add_segment(struct bk_ledger_meta *m, int64_t first_entry,
+bk_ledger_meta_add_fragment(struct bk_ledger_meta *m, int64_t first_entry,
     size_t n)
 {
 	struct bk_segment *s;
@@ -113,14 +113,14 @@ bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
 		errno = EINVAL;
 		return (-1);
 	}
-	if ((s = bk_ledger_meta_add_segment(m, first_entry, n)) == NULL)
+	if ((s = bk_ledger_meta_add_fragment(m, first_entry, n)) == NULL)
 		return (-1);
 	for (size_t i = 0; i < n; i++)
 		if ((s->bookies[i] = strdup(bookies[i])) == NULL)
 			goto fail;
 	return (0);
 fail:
-	free_segment(s, m->ensemble_size);
+	free_fragment(s, m->ensemble_size);
 	m->nsegments--;
 	return (-1);
 }

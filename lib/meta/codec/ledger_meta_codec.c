@@ -40,7 +40,7 @@ split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 
 /* Reset the last entry and length unless the ledger is closed. */
 static void
-settle_end(struct bk_ledger_meta *m)
+clear_end_unless_closed(struct bk_ledger_meta *m)
 {
 	if (m->state != BK_LEDGER_CLOSED) {
 		m->last_entry = -1;
@@ -49,7 +49,7 @@ settle_end(struct bk_ledger_meta *m)
 }
 
 static const char *
-fault_of_segments(const struct bk_ledger_meta *m)
+validate_fragments(const struct bk_ledger_meta *m)
 {
 	int64_t before = -1;
 
@@ -74,7 +74,7 @@ fault_of_segments(const struct bk_ledger_meta *m)
  * checked the number of bookies in each fragment.
  */
 static const char *
-fault_of(const struct bk_ledger_meta *m)
+validate(const struct bk_ledger_meta *m)
 {
 	if (m->ensemble_size > BK_ENSEMBLE_MAX)
 		return ("the ensemble has more than 64 bookies");
@@ -85,7 +85,7 @@ fault_of(const struct bk_ledger_meta *m)
 	if (m->last_entry < -1 || m->length < 0)
 		return ("the last entry id or the length of the ledger is "
 			"out of range");
-	return (fault_of_segments(m));
+	return (validate_fragments(m));
 }
 
 static enum bk_status
@@ -125,8 +125,8 @@ bk_ledger_meta_decode(struct bk_bytes data, struct bk_ledger_meta *m,
 		status = decode_body(version, body, m, &fault);
 	}
 	if (status == BK_OK) {
-		settle_end(m);
-		fault = fault_of(m);
+		clear_end_unless_closed(m);
+		fault = validate(m);
 		if (fault != NULL)
 			status = BK_EBADMETA;
 	}

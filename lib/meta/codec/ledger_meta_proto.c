@@ -41,7 +41,7 @@ copy_text(const ProtobufCBinaryData *text, char **copy, const char **why)
 }
 
 static enum bk_status
-take_segment(const Bk__LedgerMetadataFormat__Segment *from,
+decode_fragment(const Bk__LedgerMetadataFormat__Segment *from,
     struct bk_ledger_meta *m, const char **why)
 {
 	size_t n = from->n_ensemblemember;
@@ -52,7 +52,7 @@ take_segment(const Bk__LedgerMetadataFormat__Segment *from,
 		return (bad(why,
 		    "the number of bookies in a fragment differs from "
 		    "the ensemble size"));
-	if ((s = bk_ledger_meta_add_segment(m, from->firstentryid, n)) == NULL)
+	if ((s = bk_ledger_meta_add_fragment(m, from->firstentryid, n)) == NULL)
 		return (BK_ENOMEM);
 	for (size_t i = 0; i < n && status == BK_OK; i++)
 		status =
@@ -61,7 +61,7 @@ take_segment(const Bk__LedgerMetadataFormat__Segment *from,
 }
 
 static enum bk_status
-take_custom(const Bk__LedgerMetadataFormat__Custom *from,
+decode_custom(const Bk__LedgerMetadataFormat__Custom *from,
     struct bk_ledger_meta *m, const char **why)
 {
 	char *key = NULL;
@@ -99,7 +99,7 @@ digest_of(const Bk__LedgerMetadataFormat *from)
 }
 
 static enum bk_status
-take_numbers(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
+decode_scalars(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
     const char **why)
 {
 	if (from->ensemblesize < 1 || from->ensemblesize > BK_ENSEMBLE_MAX)
@@ -124,7 +124,7 @@ take_numbers(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
 }
 
 static enum bk_status
-take_password(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
+decode_password(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
     const char **why)
 {
 	m->has_password = from->has_password;
@@ -140,17 +140,17 @@ take_password(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
 }
 
 static enum bk_status
-take_message(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
+from_message(const Bk__LedgerMetadataFormat *from, struct bk_ledger_meta *m,
     const char **why)
 {
-	enum bk_status status = take_numbers(from, m, why);
+	enum bk_status status = decode_scalars(from, m, why);
 
 	if (status == BK_OK)
-		status = take_password(from, m, why);
+		status = decode_password(from, m, why);
 	for (size_t i = 0; i < from->n_segment && status == BK_OK; i++)
-		status = take_segment(from->segment[i], m, why);
+		status = decode_fragment(from->segment[i], m, why);
 	for (size_t i = 0; i < from->n_custommetadata && status == BK_OK; i++)
-		status = take_custom(from->custommetadata[i], m, why);
+		status = decode_custom(from->custommetadata[i], m, why);
 	return (status);
 }
 
@@ -165,7 +165,7 @@ bk_ledger_meta_v2_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	    &message, why);
 	if (status != BK_OK)
 		return (status);
-	status = take_message((Bk__LedgerMetadataFormat *)message, m, why);
+	status = from_message((Bk__LedgerMetadataFormat *)message, m, why);
 	protobuf_c_message_free_unpacked(message, NULL);
 	return (status);
 }
@@ -190,7 +190,7 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	if (message == NULL)
 		return (bad(why,
 		    "the ledger metadata is not a valid protobuf message"));
-	status = take_message(message, m, why);
+	status = from_message(message, m, why);
 	bk__ledger_metadata_format__free_unpacked(message, NULL);
 	return (status);
 }
@@ -215,7 +215,7 @@ borrow_text(char *text)
 }
 
 static void
-lend_segment(const struct bk_segment *from, size_t ensemble,
+fill_fragment(const struct bk_segment *from, size_t ensemble,
     ProtobufCBinaryData *bookies, Bk__LedgerMetadataFormat__Segment *to)
 {
 	bk__ledger_metadata_format__segment__init(to);
@@ -227,7 +227,7 @@ lend_segment(const struct bk_segment *from, size_t ensemble,
 }
 
 static void
-lend_custom(const struct bk_custom *from, Bk__LedgerMetadataFormat__Custom *to)
+fill_custom(const struct bk_custom *from, Bk__LedgerMetadataFormat__Custom *to)
 {
 	bk__ledger_metadata_format__custom__init(to);
 	to->has_key = true;
@@ -237,7 +237,7 @@ lend_custom(const struct bk_custom *from, Bk__LedgerMetadataFormat__Custom *to)
 }
 
 static void
-lend_numbers(const struct bk_ledger_meta *m, Bk__LedgerMetadataFormat *to)
+fill_scalars(const struct bk_ledger_meta *m, Bk__LedgerMetadataFormat *to)
 {
 	to->quorumsize = m->write_quorum;
 	to->ensemblesize = m->ensemble_size;
@@ -289,23 +289,23 @@ borrowed_init(struct borrowed *b, const struct bk_ledger_meta *m)
 }
 
 static int
-borrow(const struct bk_ledger_meta *m, struct borrowed *b)
+to_message(const struct bk_ledger_meta *m, struct borrowed *b)
 {
 	size_t ensemble = (size_t)m->ensemble_size;
 
 	if (borrowed_init(b, m) != 0)
 		return (-1);
 	bk__ledger_metadata_format__init(&b->message);
-	lend_numbers(m, &b->message);
+	fill_scalars(m, &b->message);
 	for (size_t i = 0; i < m->nsegments; i++) {
-		lend_segment(&m->segments[i], ensemble,
+		fill_fragment(&m->segments[i], ensemble,
 		    &b->bookies[i * ensemble], &b->segments[i]);
 		b->segment_list[i] = &b->segments[i];
 	}
 	b->message.segment = b->segment_list;
 	b->message.n_segment = m->nsegments;
 	for (size_t i = 0; i < m->ncustom; i++) {
-		lend_custom(&m->custom[i], &b->custom[i]);
+		fill_custom(&m->custom[i], &b->custom[i]);
 		b->custom_list[i] = &b->custom[i];
 	}
 	b->message.custommetadata = b->custom_list;
@@ -319,7 +319,7 @@ bk_ledger_meta_v2_encode(const struct bk_ledger_meta *m, struct bk_buf *out)
 	struct borrowed b;
 	int rc;
 
-	if (borrow(m, &b) != 0)
+	if (to_message(m, &b) != 0)
 		return (-1);
 	rc = bk_text_encode(&b.message.base, out);
 	borrowed_fini(&b);
@@ -330,16 +330,16 @@ int
 bk_ledger_meta_v3_encode(const struct bk_ledger_meta *m, struct bk_buf *out)
 {
 	struct borrowed b;
-	uint8_t *room;
+	uint8_t *dest;
 	size_t len;
 	int rc = -1;
 
-	if (borrow(m, &b) != 0)
+	if (to_message(m, &b) != 0)
 		return (-1);
 	len = bk__ledger_metadata_format__get_packed_size(&b.message);
 	if (bk_buf_put_varint(out, len) == 0 &&
-	    (room = bk_buf_reserve(out, len)) != NULL) {
-		bk__ledger_metadata_format__pack(&b.message, room);
+	    (dest = bk_buf_reserve(out, len)) != NULL) {
+		bk__ledger_metadata_format__pack(&b.message, dest);
 		bk_buf_commit(out, len);
 		rc = 0;
 	}

@@ -81,14 +81,14 @@ take_number(struct bk_bytes *text, int64_t min, int64_t max, int64_t *value)
 }
 
 static enum bk_status
-parse_segment(struct bk_bytes rest, int64_t first, struct bk_ledger_meta *m,
+parse_fragment(struct bk_bytes rest, int64_t first, struct bk_ledger_meta *m,
     const char **why)
 {
 	int32_t n = m->ensemble_size;
 	struct bk_segment *s;
 	struct bk_bytes id;
 
-	if ((s = bk_ledger_meta_add_segment(m, first, (size_t)n)) == NULL)
+	if ((s = bk_ledger_meta_add_fragment(m, first, (size_t)n)) == NULL)
 		return (BK_ENOMEM);
 	for (int32_t i = 0; i < n; i++) {
 		if (!take_until(&rest, '\t', &id) ||
@@ -121,7 +121,8 @@ parse_end(int64_t number, struct bk_ledger_meta *m)
  * Parse the fragment lines and the optional "CLOSED" line. Ignore what follows.
  */
 static enum bk_status
-parse_segments(struct bk_bytes text, struct bk_ledger_meta *m, const char **why)
+parse_fragments(struct bk_bytes text, struct bk_ledger_meta *m,
+    const char **why)
 {
 	struct bk_bytes line, field;
 	enum bk_status status;
@@ -137,7 +138,7 @@ parse_segments(struct bk_bytes text, struct bk_ledger_meta *m, const char **why)
 			parse_end(number, m);
 			break;
 		}
-		status = parse_segment(line, number, m, why);
+		status = parse_fragment(line, number, m, why);
 		if (status != BK_OK)
 			return (status);
 	}
@@ -161,11 +162,11 @@ bk_ledger_meta_v1_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	m->ensemble_size = (int32_t)ensemble;
 	m->digest = BK_DIGEST_CRC32;
 	m->has_password = false;
-	return (parse_segments(body, m, why));
+	return (parse_fragments(body, m, why));
 }
 
 static int
-put_segment(const struct bk_segment *s, int32_t n, struct bk_buf *out)
+put_fragment(const struct bk_segment *s, int32_t n, struct bk_buf *out)
 {
 	if (bk_buf_printf(out, "%" PRId64, s->first_entry) != 0)
 		return (-1);
@@ -185,7 +186,7 @@ bk_ledger_meta_v1_encode(const struct bk_ledger_meta *m, struct bk_buf *out)
 		m->write_quorum, m->ensemble_size, m->length) != 0)
 		return (-1);
 	for (size_t i = 0; i < m->nsegments; i++)
-		if (put_segment(&m->segments[i], m->ensemble_size, out) != 0)
+		if (put_fragment(&m->segments[i], m->ensemble_size, out) != 0)
 			return (-1);
 	if (m->state == BK_LEDGER_OPEN)
 		return (0);

@@ -84,7 +84,7 @@ skip_space(struct scan *s)
 
 /* Skip white space, then consume c and return true if it comes next. */
 static bool
-take(struct scan *s, char c)
+accept_char(struct scan *s, char c)
 {
 	skip_space(s);
 	if (peek(s) != c)
@@ -274,8 +274,8 @@ parse_message(struct scan *s, const ProtobufCMessageDescriptor *type,
 {
 	char closer = '}';
 
-	if (!take(s, '{')) {
-		if (!take(s, '<'))
+	if (!accept_char(s, '{')) {
+		if (!accept_char(s, '<'))
 			return (fail(s,
 			    "expected '{' at the start of a nested "
 			    "protobuf message"));
@@ -353,13 +353,13 @@ static bool
 parse_list(struct scan *s, ProtobufCMessage *m,
     const ProtobufCFieldDescriptor *field)
 {
-	if (take(s, ']'))
+	if (accept_char(s, ']'))
 		return (true);
 	do {
 		if (!parse_element(s, m, field))
 			return (false);
-	} while (take(s, ','));
-	return (take(s, ']') ||
+	} while (accept_char(s, ','));
+	return (accept_char(s, ']') ||
 	    fail(s, "expected ']' at the end of a list of values"));
 }
 
@@ -367,13 +367,13 @@ static bool
 parse_field(struct scan *s, ProtobufCMessage *m,
     const ProtobufCFieldDescriptor *field)
 {
-	bool colon = take(s, ':');
+	bool colon = accept_char(s, ':');
 
 	if (!colon && field->type != PROTOBUF_C_TYPE_MESSAGE)
 		return (fail(s, "expected ':' after a protobuf field name"));
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
-		return (take(s, '[') ? parse_list(s, m, field) :
-				       parse_element(s, m, field));
+		return (accept_char(s, '[') ? parse_list(s, m, field) :
+					      parse_element(s, m, field));
 	if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
 		*(protobuf_c_boolean *)((char *)m + field->quantifier_offset) =
 		    true;
@@ -381,7 +381,7 @@ parse_field(struct scan *s, ProtobufCMessage *m,
 }
 
 static bool
-nothing_missing(struct scan *s, const ProtobufCMessageDescriptor *type,
+check_required(struct scan *s, const ProtobufCMessageDescriptor *type,
     uint32_t seen)
 {
 	for (unsigned i = 0; i < type->n_fields; i++)
@@ -403,8 +403,8 @@ parse_fields(struct scan *s, ProtobufCMessage *m, char closer)
 	assert(m->descriptor->n_fields <= FIELDS_MAX);
 	for (;;) {
 		skip_space(s);
-		if (closer != 0 ? take(s, closer) : peek(s) < 0)
-			return (nothing_missing(s, m->descriptor, seen));
+		if (closer != 0 ? accept_char(s, closer) : peek(s) < 0)
+			return (check_required(s, m->descriptor, seen));
 		if (!read_name(s, name))
 			return (false);
 		field = protobuf_c_message_descriptor_get_field_by_name(
@@ -414,8 +414,8 @@ parse_fields(struct scan *s, ProtobufCMessage *m, char closer)
 		seen |= UINT32_C(1) << (field - m->descriptor->fields);
 		if (!parse_field(s, m, field))
 			return (false);
-		if (!take(s, ';'))
-			(void)take(s, ',');
+		if (!accept_char(s, ';'))
+			(void)accept_char(s, ',');
 	}
 }
 

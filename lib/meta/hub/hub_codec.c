@@ -15,7 +15,7 @@
 
 #define REGION_KIND "bkregion"
 #define HUB_KIND "bkhub"
-#define LINE_ROOM 1100
+#define LINE_SIZE 1100
 
 static_assert(sizeof(((struct bk_region *)0)->key) == crypto_shorthash_KEYBYTES,
     "SipHash's key");
@@ -31,7 +31,7 @@ one_line(const char *text)
 }
 
 static bool
-take_text(char *to, size_t size, const char *value)
+copy_text(char *to, size_t size, const char *value)
 {
 	return (one_line(value) && strlcpy(to, value, size) < size);
 }
@@ -82,7 +82,7 @@ bk_region_encode(const struct bk_region *r, struct bk_buf *out)
 }
 
 static bool
-take_key(struct bk_region *r, const char *value)
+parse_key(struct bk_region *r, const char *value)
 {
 	size_t len;
 
@@ -92,16 +92,16 @@ take_key(struct bk_region *r, const char *value)
 }
 
 static bool
-take_region(struct bk_region *r, const char *key, const char *value)
+parse_region_field(struct bk_region *r, const char *key, const char *value)
 {
 	int64_t n;
 
 	if (strcmp(key, "name") == 0)
-		return (take_text(r->name, sizeof(r->name), value));
+		return (copy_text(r->name, sizeof(r->name), value));
 	if (strcmp(key, "instance") == 0)
-		return (take_text(r->instance, sizeof(r->instance), value));
+		return (copy_text(r->instance, sizeof(r->instance), value));
 	if (strcmp(key, "key") == 0)
-		return (take_key(r, value));
+		return (parse_key(r, value));
 	if (strcmp(key, "shards") != 0)
 		return (true);
 	n = bk_digits_value(value);
@@ -113,7 +113,7 @@ enum bk_status
 bk_region_decode(struct bk_bytes text, struct bk_region *r)
 {
 	enum bk_status status = bk_lines_open(&text, REGION_KIND);
-	char line[LINE_ROOM];
+	char line[LINE_SIZE];
 	const char *value;
 
 	memset(r, 0, sizeof(*r));
@@ -121,7 +121,7 @@ bk_region_decode(struct bk_bytes text, struct bk_region *r)
 		return (status);
 	while (text.len > 0) {
 		value = bk_line_value(&text, line, sizeof(line));
-		if (value == NULL || !take_region(r, line, value))
+		if (value == NULL || !parse_region_field(r, line, value))
 			return (BK_EBADMETA);
 	}
 	return (region_valid(r) ? BK_OK : BK_EBADMETA);
@@ -165,18 +165,18 @@ bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
 }
 
 static bool
-take_hub(struct bk_hub_info *h, const char *key, const char *value)
+parse_hub_field(struct bk_hub_info *h, const char *key, const char *value)
 {
 	if (strcmp(key, "id") == 0)
-		return (take_text(h->id, sizeof(h->id), value));
+		return (copy_text(h->id, sizeof(h->id), value));
 	if (strcmp(key, "outside") == 0)
-		return (take_text(h->outside, sizeof(h->outside), value));
+		return (copy_text(h->outside, sizeof(h->outside), value));
 	if (strcmp(key, "tcp") == 0)
-		return (take_text(h->tcp, sizeof(h->tcp), value));
+		return (copy_text(h->tcp, sizeof(h->tcp), value));
 	if (strcmp(key, "unix") == 0)
-		return (take_text(h->unix_path, sizeof(h->unix_path), value));
+		return (copy_text(h->unix_path, sizeof(h->unix_path), value));
 	if (strcmp(key, "host") == 0)
-		return (take_text(h->host, sizeof(h->host), value));
+		return (copy_text(h->host, sizeof(h->host), value));
 	if (strcmp(key, "pid") == 0)
 		h->pid = bk_digits_value(value);
 	return (true);
@@ -186,7 +186,7 @@ enum bk_status
 bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h)
 {
 	enum bk_status status = bk_lines_open(&text, HUB_KIND);
-	char line[LINE_ROOM];
+	char line[LINE_SIZE];
 	const char *value;
 
 	memset(h, 0, sizeof(*h));
@@ -194,14 +194,14 @@ bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h)
 		return (status);
 	while (text.len > 0) {
 		value = bk_line_value(&text, line, sizeof(line));
-		if (value == NULL || !take_hub(h, line, value))
+		if (value == NULL || !parse_hub_field(h, line, value))
 			return (BK_EBADMETA);
 	}
 	return (hub_valid(h) ? BK_OK : BK_EBADMETA);
 }
 
 static int
-fits(const char *path)
+path_result(const char *path)
 {
 	return (path[0] != '\0' ? 0 : -1);
 }
@@ -210,21 +210,21 @@ int
 bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/region");
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
 bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/hubs");
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
 bk_hub_path(const struct bk_tree *t, const char *id, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/hubs/%s", id);
-	return (fits(path));
+	return (path_result(path));
 }
 
 int
@@ -232,5 +232,5 @@ bk_shard_path(const struct bk_tree *t, uint32_t shard,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/shards/%05" PRIu32, shard);
-	return (fits(path));
+	return (path_result(path));
 }

@@ -22,7 +22,7 @@ struct bk_hub_list {
 	size_t fetches; /* pending reads of hub nodes */
 	bool ready;     /* ready() was called */
 	bool changed;   /* a change has not been reported yet */
-	bool dead;      /* freed by the user; reads are pending */
+	bool freed;     /* freed by the user; reads are pending */
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
@@ -48,7 +48,7 @@ destroy(struct bk_hub_list *l)
  * free the list, so the caller must not use it afterwards.
  */
 static void
-settle(struct bk_hub_list *l, enum bk_status status)
+report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {
 	bool was_ready = l->ready;
 
@@ -67,7 +67,7 @@ settle(struct bk_hub_list *l, enum bk_status status)
 
 /* Return the index at which this id is stored or would be inserted. */
 static size_t
-place_of(const struct bk_hub_list *l, const char *id)
+lower_bound(const struct bk_hub_list *l, const char *id)
 {
 	size_t low = 0, high = l->n, mid;
 
@@ -84,7 +84,7 @@ place_of(const struct bk_hub_list *l, const char *id)
 const struct bk_hub_info *
 bk_hub_list_find(const struct bk_hub_list *l, const char *id)
 {
-	size_t at = place_of(l, id);
+	size_t at = lower_bound(l, id);
 
 	if (at == l->n || strcmp(l->hubs[at]->id, id) != 0)
 		return (NULL);
@@ -94,7 +94,7 @@ bk_hub_list_find(const struct bk_hub_list *l, const char *id)
 static void
 add(struct bk_hub_list *l, const struct bk_hub_info *info)
 {
-	size_t at = place_of(l, info->id);
+	size_t at = lower_bound(l, info->id);
 	struct bk_hub_info *h;
 
 	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
@@ -117,7 +117,7 @@ on_hub(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	free(arg);
 	f.list->fetches--;
-	if (f.list->dead) {
+	if (f.list->freed) {
 		if (f.list->fetches == 0)
 			destroy(f.list);
 		return;
@@ -128,7 +128,7 @@ on_hub(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	    strcmp(info.id, f.id) == 0 &&
 	    bk_hub_list_find(f.list, f.id) == NULL)
 		add(f.list, &info);
-	settle(f.list, BK_OK);
+	report_if_idle(f.list, BK_OK);
 }
 
 static void
@@ -161,7 +161,7 @@ listed(const struct bk_meta_reply *reply, const char *id)
 }
 
 static void
-take_list(struct bk_hub_list *l, const struct bk_meta_reply *reply)
+update_list(struct bk_hub_list *l, const struct bk_meta_reply *reply)
 {
 	size_t kept = 0;
 
@@ -191,8 +191,8 @@ on_names(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_ENONODE)
 		status = BK_OK;
 	if (status == BK_OK)
-		take_list(l, reply);
-	settle(l, status);
+		update_list(l, reply);
+	report_if_idle(l, status);
 }
 
 struct bk_hub_list *
@@ -223,7 +223,7 @@ bk_hub_list_free(struct bk_hub_list *l)
 	if (l == NULL)
 		return;
 	bk_children_free(l->names);
-	l->dead = true;
+	l->freed = true;
 	if (l->fetches == 0)
 		destroy(l);
 }

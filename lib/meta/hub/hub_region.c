@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-struct opening {
+struct open_op {
 	struct bk_tree_call call;
 	struct bk_region region; /* the result */
 	struct bk_buf record;    /* record to create; empty to only read */
@@ -18,28 +18,28 @@ struct opening {
 	void *arg;
 };
 
-static bk_step_fn look;
+static bk_step_fn read_region;
 
 static void
 report_region(void *arg, enum bk_status status)
 {
-	struct opening *op = arg;
+	struct open_op *op = arg;
 
 	op->cb(op->arg, status, status == BK_OK ? &op->region : NULL);
 	bk_buf_fini(&op->record);
 }
 
 static void
-on_made(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct opening *op = arg;
+	struct open_op *op = arg;
 
 	(void)reply;
-	if (bk_tree_call_retry(op, status, look))
+	if (bk_tree_call_retry(op, status, read_region))
 		return;
 	op->made = status == BK_OK || status == BK_EEXIST;
 	if (op->made)
-		look(op);
+		read_region(op);
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -47,12 +47,12 @@ on_made(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 static void
 on_record(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct opening *op = arg;
+	struct open_op *op = arg;
 	struct bk_bytes record = bk_buf_content(&op->record);
 
 	if (status == BK_ENONODE && record.len > 0 && !op->made) {
 		bk_meta_create_path(op->call.tree->meta, op->path, record,
-		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_made, op);
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_created, op);
 		return;
 	}
 	if (status == BK_OK)
@@ -61,9 +61,9 @@ on_record(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-look(void *arg)
+read_region(void *arg)
 {
-	struct opening *op = arg;
+	struct open_op *op = arg;
 	bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH, on_record, op);
 }
 
@@ -71,7 +71,7 @@ void
 bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg)
 {
-	struct opening *op = bk_tree_call_alloc(sizeof(*op), t, report_region);
+	struct open_op *op = bk_tree_call_alloc(sizeof(*op), t, report_region);
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, NULL);
@@ -85,5 +85,5 @@ bk_region_open(const struct bk_tree *t, const struct bk_region *make,
 		return;
 	}
 	(void)bk_region_path(t, op->path);
-	look(op);
+	read_region(op);
 }

@@ -30,7 +30,7 @@
 #define KIND "bkshard"
 #define HEADER KIND " " BK_LINES_VERSION "\n"
 #define HEADER_WITH_LOSS KIND " 2\n"
-#define LINE_ROOM 128
+#define LINE_SIZE 128
 
 void
 bk_shard_fini(struct bk_shard *s)
@@ -167,7 +167,7 @@ bk_shard_encode(const struct bk_shard *s, struct bk_buf *out)
 
 /* Parse a decimal number terminated by end, and advance *text past both. */
 static bool
-take_u32(const char **text, char end, uint32_t *v)
+parse_u32(const char **text, char end, uint32_t *v)
 {
 	uint64_t n = 0;
 	const char *p = *text;
@@ -183,27 +183,27 @@ take_u32(const char **text, char end, uint32_t *v)
 }
 
 static bool
-take_ledger(struct bk_shard *s, const char *value, bool copy, size_t *room)
+parse_ledger(struct bk_shard *s, const char *value, bool copy, size_t *capacity)
 {
 	struct bk_shard_ledger l = {.copy = copy};
 	bool several = strchr(value, '-') != NULL;
 
-	if (!take_u32(&value, several ? '-' : ' ', &l.first))
+	if (!parse_u32(&value, several ? '-' : ' ', &l.first))
 		return (false);
 	l.last = l.first;
-	if (several && !take_u32(&value, ' ', &l.last))
+	if (several && !parse_u32(&value, ' ', &l.last))
 		return (false);
 	if ((l.ledger_id = bk_digits_value(value)) < 0 ||
 	    s->nledgers == BK_SHARD_LEDGERS_MAX)
 		return (false);
-	if (BK_ARRAY_RESERVE(s->ledgers, *room, s->nledgers + 1) != 0)
+	if (BK_ARRAY_RESERVE(s->ledgers, *capacity, s->nledgers + 1) != 0)
 		return (false);
 	s->ledgers[s->nledgers++] = l;
 	return (true);
 }
 
 static bool
-take_epoch(struct bk_shard *s, const char *value)
+parse_epoch(struct bk_shard *s, const char *value)
 {
 	int64_t n = bk_digits_value(value);
 
@@ -212,7 +212,7 @@ take_epoch(struct bk_shard *s, const char *value)
 }
 
 static bool
-take_term(struct bk_shard *s, const char *value)
+parse_term(struct bk_shard *s, const char *value)
 {
 	struct bk_shard_term *t = &s->terms[s->nterms];
 	char owner[BK_HUB_ID + 1], *end;
@@ -227,29 +227,30 @@ take_term(struct bk_shard *s, const char *value)
 	t->owner = strtoull(owner, NULL, 16);
 	value = end + 1 + BK_HUB_ID + 1;
 	s->nterms++;
-	return (take_u32(&value, ' ', &t->before.ledger) &&
-	    take_u32(&value, '\0', &t->before.entry));
+	return (parse_u32(&value, ' ', &t->before.ledger) &&
+	    parse_u32(&value, '\0', &t->before.entry));
 }
 
 static bool
-take_field(struct bk_shard *s, const char *key, const char *value, size_t *room)
+parse_field(struct bk_shard *s, const char *key, const char *value,
+    size_t *capacity)
 {
 	if (strcmp(key, "loss") == 0)
 		return ((s->loss_ms = bk_digits_value(value)) >= 0);
 	if (strcmp(key, "ledger") == 0 || strcmp(key, "copy") == 0)
-		return (take_ledger(s, value, key[0] == 'c', room));
+		return (parse_ledger(s, value, key[0] == 'c', capacity));
 	if (strcmp(key, "term") == 0)
-		return (take_term(s, value));
+		return (parse_term(s, value));
 	if (strcmp(key, "owner") == 0)
 		return (bk_hub_id_valid(value) &&
 		    strlcpy(s->owner, value, sizeof(s->owner)) == BK_HUB_ID);
 	if (strcmp(key, "epoch") == 0)
-		return (take_epoch(s, value));
+		return (parse_epoch(s, value));
 	if (strcmp(key, "next") == 0)
-		return (take_u32(&value, '\0', &s->next));
+		return (parse_u32(&value, '\0', &s->next));
 	if (strcmp(key, "snapshot") == 0)
-		return (take_u32(&value, ' ', &s->snapshot.ledger) &&
-		    take_u32(&value, '\0', &s->snapshot.entry));
+		return (parse_u32(&value, ' ', &s->snapshot.ledger) &&
+		    parse_u32(&value, '\0', &s->snapshot.entry));
 	return (true);
 }
 
@@ -260,9 +261,9 @@ bk_shard_decode(struct bk_bytes text, struct bk_shard *s)
 	bool has_loss =
 	    text.len >= n && memcmp(text.data, HEADER_WITH_LOSS, n) == 0;
 	enum bk_status status = bk_lines_open(&text, KIND);
-	char line[LINE_ROOM];
+	char line[LINE_SIZE];
 	const char *value;
-	size_t room = 0;
+	size_t capacity = 0;
 
 	memset(s, 0, sizeof(*s));
 	if (status != BK_OK && !has_loss)
@@ -271,7 +272,7 @@ bk_shard_decode(struct bk_bytes text, struct bk_shard *s)
 	errno = 0;
 	while (text.len > 0) {
 		value = bk_line_value(&text, line, sizeof(line));
-		if (value == NULL || !take_field(s, line, value, &room))
+		if (value == NULL || !parse_field(s, line, value, &capacity))
 			goto bad;
 	}
 	if (valid(s))

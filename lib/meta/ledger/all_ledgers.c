@@ -5,20 +5,20 @@
 
 #include <stdlib.h>
 
-struct gathering {
+struct id_list {
 	int64_t *ids;
 	size_t n, cap;
-	bool full; /* the array could not be grown */
+	bool out_of_memory; /* the array could not be grown */
 	bk_all_ledgers_cb *cb;
 	void *arg;
 };
 
 static bool
-each(void *arg, int64_t ledger_id)
+append_id(void *arg, int64_t ledger_id)
 {
-	struct gathering *g = arg;
+	struct id_list *g = arg;
 	if (BK_ARRAY_RESERVE(g->ids, g->cap, g->n + 1) != 0) {
-		g->full = true;
+		g->out_of_memory = true;
 		return (false);
 	}
 	g->ids[g->n++] = ledger_id;
@@ -26,12 +26,12 @@ each(void *arg, int64_t ledger_id)
 }
 
 static void
-walked(void *arg, enum bk_status status)
+on_walk_done(void *arg, enum bk_status status)
 {
-	struct gathering g = *(struct gathering *)arg;
+	struct id_list g = *(struct id_list *)arg;
 
 	free(arg);
-	if (g.full)
+	if (g.out_of_memory)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		free(g.ids);
@@ -44,7 +44,7 @@ walked(void *arg, enum bk_status status)
 void
 bk_all_ledgers(const struct bk_tree *tree, bk_all_ledgers_cb *cb, void *arg)
 {
-	struct gathering *g = calloc(1, sizeof(*g));
+	struct id_list *g = calloc(1, sizeof(*g));
 
 	if (g == NULL) {
 		cb(arg, BK_ENOMEM, NULL, 0);
@@ -52,5 +52,5 @@ bk_all_ledgers(const struct bk_tree *tree, bk_all_ledgers_cb *cb, void *arg)
 	}
 	g->cb = cb;
 	g->arg = arg;
-	bk_ledger_walk(tree, each, walked, g);
+	bk_ledger_walk(tree, append_id, on_walk_done, g);
 }

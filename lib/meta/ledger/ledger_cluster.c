@@ -16,16 +16,16 @@ static const struct bk_bytes no_data = {NULL, 0};
 struct cluster_call {
 	struct bk_tree_call call;
 	struct bk_tree *tree; /* call.tree, but writable */
-	bool demanded;        /* the stored layout must equal tree->layout */
+	bool layout_required; /* the stored layout must equal tree->layout */
 	char instance[UUID_LEN + 1];
 };
 
 static bk_step_fn read_layout;
-static void make_root(struct cluster_call *op);
+static void create_root(struct cluster_call *op);
 
 /* Read LAYOUT back, because another client may have created it first. */
 static void
-on_layout_made(void *arg, enum bk_status status,
+on_layout_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct cluster_call *op = arg;
@@ -40,29 +40,29 @@ on_layout_made(void *arg, enum bk_status status,
 }
 
 static void
-make_layout(void *arg)
+create_layout(void *arg)
 {
 	struct cluster_call *op = arg;
 	char path[BK_PATH_MAX + 1];
 	const char *text;
 
-	if (!op->demanded)
+	if (!op->layout_required)
 		op->tree->layout = BK_LAYOUT_HIERARCHICAL;
 	text = bk_layout_text(op->tree->layout);
 	bk_tree_path(op->tree, path, "/LAYOUT");
 	bk_meta_create(op->tree->meta, path,
 	    (struct bk_bytes){(const uint8_t *)text, strlen(text)},
-	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_layout_made, op);
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_layout_created, op);
 }
 
 static void
-settle_layout(struct cluster_call *op, struct bk_bytes text)
+adopt_layout(struct cluster_call *op, struct bk_bytes text)
 {
 	enum bk_layout found;
 
 	if (bk_layout_parse(text, &found) != 0) {
 		bk_tree_call_finish(op, BK_EBADMETA);
-	} else if (op->demanded && op->tree->layout != found) {
+	} else if (op->layout_required && op->tree->layout != found) {
 		bk_tree_call_finish(op, BK_ECONFIG);
 	} else {
 		op->tree->layout = found;
@@ -76,7 +76,7 @@ check_root(void *arg)
 	struct cluster_call *op = arg;
 
 	bk_meta_exists(op->tree->meta, op->tree->root, BK_NO_WATCH,
-	    bk_tree_call_then(op, make_layout), op);
+	    bk_tree_call_then(op, create_layout), op);
 }
 
 /*
@@ -89,7 +89,7 @@ on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct cluster_call *op = arg;
 
 	if (status == BK_OK)
-		settle_layout(op, reply->data);
+		adopt_layout(op, reply->data);
 	else if (status == BK_ENONODE)
 		bk_meta_verify(op->tree->meta,
 		    bk_tree_call_then(op, check_root), op);
@@ -116,7 +116,7 @@ on_unknown_name(void *arg, enum bk_status status,
 }
 
 void
-bk_tree_open(struct bk_tree *tree, const char *demanded_name, bk_done_cb *cb,
+bk_tree_open(struct bk_tree *tree, const char *required_layout, bk_done_cb *cb,
     void *arg)
 {
 	struct cluster_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
@@ -124,9 +124,9 @@ bk_tree_open(struct bk_tree *tree, const char *demanded_name, bk_done_cb *cb,
 	if (op == NULL)
 		return;
 	op->tree = tree;
-	op->demanded = demanded_name != NULL;
-	if (op->demanded &&
-	    bk_layout_by_name(demanded_name, &tree->layout) != 0)
+	op->layout_required = required_layout != NULL;
+	if (op->layout_required &&
+	    bk_layout_by_name(required_layout, &tree->layout) != 0)
 		bk_meta_pause(tree->meta, 0, on_unknown_name, op);
 	else
 		bk_meta_sync(tree->meta, tree->root,
@@ -139,7 +139,7 @@ bk_tree_open(struct bk_tree *tree, const char *demanded_name, bk_done_cb *cb,
  */
 
 static void
-draw_uuid(char text[UUID_LEN + 1])
+random_uuid(char text[UUID_LEN + 1])
 {
 	uint8_t b[16];
 
@@ -154,17 +154,18 @@ draw_uuid(char text[UUID_LEN + 1])
 }
 
 static void
-on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_creator_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct cluster_call *op = arg;
 
 	if (status == BK_ENONODE)
-		make_root(op);
+		create_root(op);
 	else if (status != BK_OK)
 		bk_tree_call_finish(op, status);
 	else if (reply->data.len == UUID_LEN &&
 	    memcmp(reply->data.data, op->instance, UUID_LEN) == 0)
-		make_layout(op);
+		create_layout(op);
 	else
 		bk_tree_call_finish(op, BK_EEXIST);
 }
@@ -176,11 +177,11 @@ check_creator(void *arg)
 	char path[BK_PATH_MAX + 1];
 
 	bk_tree_path(op->tree, path, "/INSTANCEID");
-	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_whose, op);
+	bk_meta_get(op->tree->meta, path, BK_NO_WATCH, on_creator_read, op);
 }
 
 static void
-on_root_made(void *arg, enum bk_status status,
+on_root_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct cluster_call *op = arg;
@@ -189,13 +190,13 @@ on_root_made(void *arg, enum bk_status status,
 	if (bk_tree_call_retry(op, status, check_creator))
 		return;
 	if (status == BK_OK)
-		make_layout(op);
+		create_layout(op);
 	else
 		bk_tree_call_finish(op, status);
 }
 
 static void
-make_root(struct cluster_call *op)
+create_root(struct cluster_call *op)
 {
 	char available[BK_PATH_MAX + 1], readonly[BK_PATH_MAX + 1];
 	char instance[BK_PATH_MAX + 1];
@@ -213,18 +214,18 @@ make_root(struct cluster_call *op)
 	for (size_t i = 0; i < sizeof(ops) / sizeof(*ops); i++)
 		ops[i].kind = BK_OP_CREATE;
 	bk_meta_multi(op->tree->meta, ops, sizeof(ops) / sizeof(*ops),
-	    on_root_made, op);
+	    on_root_created, op);
 }
 
 static void
-on_parents_made(void *arg, enum bk_status status,
+on_parents_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct cluster_call *op = arg;
 
 	(void)reply;
 	if (status == BK_OK || status == BK_EEXIST)
-		make_root(op);
+		create_root(op);
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -239,17 +240,17 @@ bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg)
 	if (op == NULL)
 		return;
 	op->tree = tree;
-	op->demanded = true;
-	draw_uuid(op->instance);
+	op->layout_required = true;
+	random_uuid(op->instance);
 	(void)snprintf(parent, sizeof(parent), "%s", tree->root);
 	slash = strrchr(parent, '/');
 	if (slash == NULL || slash == parent) {
-		make_root(op);
+		create_root(op);
 		return;
 	}
 	*slash = '\0';
 	bk_meta_create_path(tree->meta, parent, no_data, BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, on_parents_made, op);
+	    BK_ACL_CONF, on_parents_created, op);
 }
 
 struct instance_call {

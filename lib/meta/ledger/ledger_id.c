@@ -23,15 +23,15 @@
 
 struct new_id {
 	struct bk_tree_call call;
-	int64_t id;   /* the result */
-	bool large;   /* generating below idgen-long */
-	int64_t high; /* high 32 bits of the id, or 0 */
+	int64_t id;    /* the result */
+	bool long_ids; /* generating below idgen-long */
+	int64_t high;  /* high 32 bits of the id, or 0 */
 	bk_id_cb *cb;
 	void *arg;
 };
 
 static void list_high(struct new_id *op);
-static bk_step_fn draw;
+static bk_step_fn create_sequence_node;
 
 static void
 ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -92,7 +92,7 @@ bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
 }
 
 static void
-on_high_made(void *arg, enum bk_status status,
+on_high_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct new_id *op = arg;
@@ -105,7 +105,7 @@ on_high_made(void *arg, enum bk_status status,
 }
 
 static void
-make_high(struct new_id *op, int64_t high)
+create_high(struct new_id *op, int64_t high)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -116,7 +116,7 @@ make_high(struct new_id *op, int64_t high)
 	bk_idgen_path(op->call.tree, high, "", path);
 	bk_meta_create_path(op->call.tree->meta, path,
 	    (struct bk_bytes){NULL, 0}, BK_NODE_PERSISTENT, BK_ACL_OPEN,
-	    on_high_made, op);
+	    on_high_created, op);
 }
 
 /*
@@ -124,7 +124,7 @@ make_high(struct new_id *op, int64_t high)
  * that is in use has children, so its deletion fails harmlessly.
  */
 static void
-clear_high(const struct bk_tree *tree, const struct bk_meta_reply *reply)
+delete_old_highs(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -148,12 +148,12 @@ on_high_listed(void *arg, enum bk_status status,
 		return;
 	}
 	if (high == 0) {
-		make_high(op, HIGH_FIRST);
+		create_high(op, HIGH_FIRST);
 		return;
 	}
 	op->high = high;
-	draw(op);
-	clear_high(op->call.tree, reply);
+	create_sequence_node(op);
+	delete_old_highs(op->call.tree, reply);
 }
 
 static void
@@ -161,7 +161,7 @@ list_high(struct new_id *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	op->large = true;
+	op->long_ids = true;
 	bk_tree_path(op->call.tree, path, "/idgen-long");
 	bk_meta_children(op->call.tree->meta, path, BK_NO_WATCH, on_high_listed,
 	    op);
@@ -186,8 +186,8 @@ overflow(struct new_id *op)
 {
 	char path[BK_PATH_MAX + 1];
 
-	if (op->large) {
-		make_high(op, op->high + 1);
+	if (op->long_ids) {
+		create_high(op, op->high + 1);
 	} else if (!bk_idgen_is_long(op->call.tree)) {
 		bk_tree_call_finish(op, BK_ETOOBIG);
 	} else {
@@ -202,7 +202,7 @@ overflow(struct new_id *op)
  * Return the sequence number after "ID-", or -1 if it is negative or invalid.
  */
 static int64_t
-number_of(const char *path)
+sequence_number(const char *path)
 {
 	const char *id = strrchr(path, '/');
 
@@ -212,31 +212,32 @@ number_of(const char *path)
 }
 
 static void
-on_drawn(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_sequence_node(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct new_id *op = arg;
 	int64_t low;
 
-	if (bk_tree_call_retry(op, status, draw))
+	if (bk_tree_call_retry(op, status, create_sequence_node))
 		return;
 	if (status != BK_OK) {
 		bk_tree_call_finish(op, status);
 		return;
 	}
-	low = number_of(reply->path);
+	low = sequence_number(reply->path);
 	bk_meta_remove(op->call.tree->meta, reply->path, BK_ANY_VERSION, ignore,
 	    NULL);
 	if (low < 0 || low >= LOW_END) {
 		overflow(op);
 		return;
 	}
-	op->id = op->large ? op->high << 32 | low : low;
+	op->id = op->long_ids ? op->high << 32 | low : low;
 	bk_tree_call_finish(op, BK_OK);
 }
 
 /* Create a sequential node to obtain the next number. */
 static void
-draw(void *arg)
+create_sequence_node(void *arg)
 {
 	struct new_id *op = arg;
 	char path[BK_PATH_MAX + 1];
@@ -244,11 +245,12 @@ draw(void *arg)
 	bk_idgen_path(op->call.tree, op->high, "/ID-", path);
 	bk_meta_create_path(op->call.tree->meta, path,
 	    (struct bk_bytes){NULL, 0}, BK_NODE_EPHEMERAL_SEQUENTIAL,
-	    BK_ACL_CONF, on_drawn, op);
+	    BK_ACL_CONF, on_sequence_node, op);
 }
 
 static void
-on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_long_ids_checked(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct new_id *op = arg;
 
@@ -256,7 +258,7 @@ on_looked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		list_high(op);
 	else if (status == BK_ENONODE)
-		draw(op);
+		create_sequence_node(op);
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -279,8 +281,9 @@ bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 	op->arg = arg;
 	if (bk_idgen_is_long(tree)) {
 		bk_tree_path(tree, path, "/idgen-long");
-		bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_looked, op);
+		bk_meta_exists(tree->meta, path, BK_NO_WATCH,
+		    on_long_ids_checked, op);
 	} else {
-		draw(op);
+		create_sequence_node(op);
 	}
 }

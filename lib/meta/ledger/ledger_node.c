@@ -16,7 +16,7 @@ struct create {
 	bool generated;
 	int64_t id;
 	int64_t token;
-	struct bk_buf record;
+	struct bk_buf encoded;
 	bk_id_cb *cb;
 	void *arg;
 };
@@ -29,12 +29,12 @@ report_created(void *arg, enum bk_status status)
 	struct create *op = arg;
 
 	op->cb(op->arg, status, status == BK_OK ? op->id : -1);
-	bk_buf_fini(&op->record);
+	bk_buf_fini(&op->encoded);
 }
 
 /* Handle an id that belongs to another client's ledger. */
 static void
-clash(struct create *op)
+id_in_use(struct create *op)
 {
 	if (op->generated)
 		choose_id(op);
@@ -55,7 +55,7 @@ on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 	if (status == BK_ENONODE ||
 	    bk_ledger_meta_decode(reply->data, &m, NULL) != BK_OK) {
-		clash(op);
+		id_in_use(op);
 		return;
 	}
 	ours = m.format == 3 && m.ctoken == op->token;
@@ -63,11 +63,11 @@ on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (ours)
 		bk_tree_call_finish(op, BK_OK);
 	else
-		clash(op);
+		id_in_use(op);
 }
 
 static void
-look_whose(struct create *op)
+check_creator(struct create *op)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -76,24 +76,24 @@ look_whose(struct create *op)
 }
 
 static void
-on_node_made(void *arg, enum bk_status status)
+on_node_created(void *arg, enum bk_status status)
 {
 	if (status == BK_EEXIST)
-		look_whose(arg);
+		check_creator(arg);
 	else
 		bk_tree_call_finish(arg, status);
 }
 
 static void
-make_node(struct create *op)
+create_node(struct create *op)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_meta_op request = {.kind = BK_OP_CREATE,
 	    .path = path,
-	    .data = bk_buf_content(&op->record)};
+	    .data = bk_buf_content(&op->encoded)};
 
 	(void)bk_ledger_path(op->call.tree, op->id, path);
-	bk_tree_write(op->call.tree, &request, BK_OK, on_node_made, op);
+	bk_tree_write(op->call.tree, &request, BK_OK, on_node_created, op);
 }
 
 static void
@@ -103,7 +103,7 @@ on_id(void *arg, enum bk_status status, int64_t id)
 
 	op->id = id;
 	if (status == BK_OK)
-		make_node(op);
+		create_node(op);
 	else
 		bk_tree_call_finish(op, status);
 }
@@ -116,7 +116,7 @@ choose_id(struct create *op)
 
 /* Return a random creation token. It is never 0, the value after an update. */
 static int64_t
-draw_token(void)
+random_token(void)
 {
 	uint64_t token;
 
@@ -131,7 +131,7 @@ encode_with_token(struct create *op, const struct bk_ledger_meta *m)
 	struct bk_ledger_meta copy = *m;
 
 	copy.ctoken = op->token;
-	return (bk_ledger_meta_encode(&copy, &op->record));
+	return (bk_ledger_meta_encode(&copy, &op->encoded));
 }
 
 void
@@ -147,16 +147,16 @@ bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
 	}
 	op->generated = ledger_id == -1;
 	op->id = ledger_id;
-	op->token = draw_token();
+	op->token = random_token();
 	op->cb = cb;
 	op->arg = arg;
-	bk_buf_init(&op->record);
+	bk_buf_init(&op->encoded);
 	if (encode_with_token(op, m) != 0)
 		bk_tree_call_finish(op, BK_ENOMEM);
 	else if (op->generated)
 		choose_id(op);
 	else
-		make_node(op);
+		create_node(op);
 }
 
 struct read_call {

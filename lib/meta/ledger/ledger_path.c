@@ -14,12 +14,12 @@
  */
 #define FIRST_LONG INT64_C(2147483647)
 
-#define DIGITS_ROOM 24
+#define DIGITS_SIZE 24
 
 static void
 short_path(const struct bk_tree *tree, int64_t id, char path[BK_PATH_MAX + 1])
 {
-	char d[DIGITS_ROOM];
+	char d[DIGITS_SIZE];
 
 	(void)snprintf(d, sizeof(d), "%010" PRId64, id);
 	bk_tree_path(tree, path, "/%.2s/%.4s/L%s", d, d + 2, d + 6);
@@ -28,7 +28,7 @@ short_path(const struct bk_tree *tree, int64_t id, char path[BK_PATH_MAX + 1])
 static void
 long_path(const struct bk_tree *tree, int64_t id, char path[BK_PATH_MAX + 1])
 {
-	char d[DIGITS_ROOM];
+	char d[DIGITS_SIZE];
 
 	(void)snprintf(d, sizeof(d), "%019" PRId64, id);
 	bk_tree_path(tree, path, "/%.3s/%.4s/%.4s/%.4s/L%s", d, d + 3, d + 7,

@@ -30,7 +30,7 @@ struct bk_tree {
 	struct bk_meta *meta;
 	char root[BK_PATH_MAX + 1];
 	enum bk_layout layout;
-	int64_t patience; /* retry timeout in ns; 0 means 30 s */
+	int64_t retry_timeout; /* retry timeout in ns; 0 means 30 s */
 };
 
 /*
@@ -63,7 +63,7 @@ typedef void bk_done_cb(void *arg, enum bk_status status);
  * different layout, BK_ENONODE for a missing root and BK_EBADMETA for an
  * invalid LAYOUT.
  */
-void bk_tree_open(struct bk_tree *tree, const char *demanded_name,
+void bk_tree_open(struct bk_tree *tree, const char *required_layout,
     bk_done_cb *cb, void *arg);
 /*
  * Create a cluster with tree->layout, as Apache's initnewcluster does: four

@@ -93,7 +93,7 @@ static void
 write_next(struct update *op)
 {
 	char path[BK_PATH_MAX + 1];
-	struct bk_bytes record;
+	struct bk_bytes encoded;
 	struct bk_buf out;
 
 	op->next.ctoken = 0;
@@ -103,9 +103,9 @@ write_next(struct update *op)
 		finish(op, BK_ENOMEM, NULL);
 		return;
 	}
-	record = (struct bk_bytes){bk_buf_head(&out), bk_buf_len(&out)};
+	encoded = (struct bk_bytes){bk_buf_head(&out), bk_buf_len(&out)};
 	(void)bk_ledger_path(op->call.tree, op->id, path);
-	bk_meta_set(op->call.tree->meta, path, record, op->version, on_written,
+	bk_meta_set(op->call.tree->meta, path, encoded, op->version, on_written,
 	    op);
 	bk_buf_fini(&out);
 }

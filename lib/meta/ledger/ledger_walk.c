@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define LEVELS_MAX 5
-#define DEEPEST 32 /* space needed for a ledger path below the root */
+#define SUFFIX_MAX 32 /* space needed for a ledger path below the root */
 
 /*
  * The number of digits in each path component. The last one has the prefix L.
@@ -78,7 +78,7 @@ component_value(const char *name, int digits)
 
 /* Append the digits of one more path component to an id prefix. */
 static uint64_t
-extend(uint64_t prefix, int64_t value, int digits)
+append_digits(uint64_t prefix, int64_t value, int digits)
 {
 	while (digits-- > 0)
 		prefix *= 10;
@@ -92,7 +92,7 @@ begin_shape(struct walk *w, const struct shape *shape)
 	w->depth = 0;
 	w->prefix = 0;
 	/* If the root is too long, the path stays "" and the read fails. */
-	if (strlen(w->tree->root) + DEEPEST <= BK_PATH_MAX)
+	if (strlen(w->tree->root) + SUFFIX_MAX <= BK_PATH_MAX)
 		bk_tree_path(w->tree, w->path, "%s", "");
 	read_directory(w);
 }
@@ -118,7 +118,7 @@ next_directory(struct walk *w)
 	}
 	l = &w->levels[w->depth];
 	name = l->names[l->next++];
-	w->prefix = extend(l->prefix, bk_digits_value(name),
+	w->prefix = append_digits(l->prefix, bk_digits_value(name),
 	    w->shape->digits[w->depth]);
 	w->path[l->path_len] = '/';
 	memcpy(w->path + l->path_len + 1, name, strlen(name) + 1);
@@ -128,7 +128,7 @@ next_directory(struct walk *w)
 
 /* Keep the names of subdirectories for later. */
 static enum bk_status
-take_level(struct walk *w, const struct bk_meta_reply *reply)
+save_level(struct walk *w, const struct bk_meta_reply *reply)
 {
 	struct level *l = &w->levels[w->depth];
 	int digits = w->shape->digits[w->depth];
@@ -154,7 +154,7 @@ take_level(struct walk *w, const struct bk_meta_reply *reply)
  * layout uses a short one, or the reverse.
  */
 static bool
-belongs(const struct walk *w, int64_t id)
+is_canonical_path(const struct walk *w, int64_t id)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -163,7 +163,7 @@ belongs(const struct walk *w, int64_t id)
 }
 
 static enum bk_status
-tell_ledgers(struct walk *w, const struct bk_meta_reply *reply)
+report_ledgers(struct walk *w, const struct bk_meta_reply *reply)
 {
 	int digits = w->shape->digits[w->depth];
 	const char *name;
@@ -174,8 +174,8 @@ tell_ledgers(struct walk *w, const struct bk_meta_reply *reply)
 		value = name[0] == 'L' ? component_value(name + 1, digits) : -1;
 		if (value < 0)
 			continue;
-		id = (int64_t)extend(w->prefix, value, digits);
-		if (belongs(w, id) && !w->each(w->arg, id))
+		id = (int64_t)append_digits(w->prefix, value, digits);
+		if (is_canonical_path(w, id) && !w->each(w->arg, id))
 			return (BK_ECANCELED);
 	}
 	return (BK_OK);
@@ -193,7 +193,7 @@ on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	else if (pruned)
 		status = BK_OK;
 	else if (status == BK_OK)
-		status = leaf ? tell_ledgers(w, reply) : take_level(w, reply);
+		status = leaf ? report_ledgers(w, reply) : save_level(w, reply);
 	if (status != BK_OK)
 		finish(w, status);
 	else

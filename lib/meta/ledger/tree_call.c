@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATIENCE (30 * BK_SECOND)
-#define PAUSE_FIRST (50 * BK_MS)
-#define PAUSE_MAX BK_SECOND
+#define RETRY_TIMEOUT (30 * BK_SECOND)
+#define DELAY_FIRST (50 * BK_MS)
+#define DELAY_MAX BK_SECOND
 
 void
 bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],
@@ -59,10 +59,11 @@ bk_retry_later(const struct bk_tree *tree, struct bk_retry *r, bk_meta_cb *cb,
 	int64_t now = bk_meta_now(tree->meta);
 
 	if (r->pause == 0) {
-		r->deadline =
-		    now + (tree->patience > 0 ? tree->patience : PATIENCE);
-		r->pause = PAUSE_FIRST;
-	} else if (r->pause < PAUSE_MAX) {
+		r->deadline = now +
+		    (tree->retry_timeout > 0 ? tree->retry_timeout :
+					       RETRY_TIMEOUT);
+		r->pause = DELAY_FIRST;
+	} else if (r->pause < DELAY_MAX) {
 		r->pause *= 2;
 	}
 	if (now >= r->deadline)

@@ -38,7 +38,7 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 /* Apply a multi. Set *partial if it failed after making a change. */
 static enum bk_status
 apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
-    bool *apart)
+    bool *partial)
 {
 	size_t before = bk_buf_len(&tx->touched);
 	enum bk_status status = BK_OK;
@@ -49,7 +49,7 @@ apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	if (status == BK_OK)
 		return (BK_OK);
 	call->reply.failed = i - 1;
-	*apart = bk_buf_len(&tx->touched) > before;
+	*partial = bk_buf_len(&tx->touched) > before;
 	return (status);
 }
 
@@ -62,14 +62,14 @@ apply_create(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
 
 	status = bk_lmdb_create(tx, call->path, call->data, call->node, session,
 	    made);
-	if (status == BK_OK && bk_meta_call_keep_path(call, made) != 0)
+	if (status == BK_OK && bk_meta_call_copy_path(call, made) != 0)
 		status = bk_lmdb_fail(tx, ENOMEM);
 	return (status);
 }
 
 static enum bk_status
 apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
-    bool *apart)
+    bool *partial)
 {
 	switch (call->kind) {
 	case BK_META_CALL_CREATE:
@@ -80,7 +80,7 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	case BK_META_CALL_REMOVE:
 		return (bk_lmdb_delete(tx, call->path, call->version));
 	case BK_META_CALL_MULTI:
-		return (apply_multi(tx, call, session, apart));
+		return (apply_multi(tx, call, session, partial));
 	default:
 		return (BK_EINVAL);
 	}
@@ -97,7 +97,7 @@ apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 	size_t failed;
 
 	STAILQ_FOREACH(call, &batch->calls, next) {
-		if (call->settled)
+		if (call->result_final)
 			continue;
 		bk_meta_call_reset(call);
 		tx->zxid = tx->state.zxid + 1;
@@ -105,7 +105,7 @@ apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 		if (tx->error != 0)
 			return (call->status);
 		if (*again) {
-			call->settled = true;
+			call->result_final = true;
 			failed = call->reply.failed;
 			bk_meta_call_reset(call);
 			call->reply.failed = failed;
@@ -121,7 +121,7 @@ static enum bk_status
 apply_session(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch)
 {
 	struct bk_lmdb_session *session = batch->session;
-	struct bk_bytes about;
+	struct bk_bytes session_info;
 	enum bk_status status = BK_OK;
 
 	tx->zxid = tx->state.zxid + 1;
@@ -137,7 +137,7 @@ apply_session(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch)
 		return (bk_lmdb_session_begin(tx, session));
 	if (STAILQ_EMPTY(&batch->calls))
 		return (BK_OK);
-	status = bk_lmdb_session_get(tx, session->id, &about);
+	status = bk_lmdb_session_get(tx, session->id, &session_info);
 	return (status == BK_ENONODE ? BK_ESESSION : status);
 }
 
@@ -178,7 +178,7 @@ run(struct bk_lmdb_batch *batch)
 		bk_lmdb_session_drop(batch->store, batch->session);
 	batch->status = status;
 	STAILQ_FOREACH(call, &batch->calls, next) {
-		if (status != BK_OK && !call->settled) {
+		if (status != BK_OK && !call->result_final) {
 			bk_meta_call_reset(call);
 			call->status = status;
 		}
@@ -196,7 +196,7 @@ run_singly(struct bk_lmdb_batch *batch)
 	while ((call = STAILQ_FIRST(&calls)) != NULL) {
 		STAILQ_REMOVE_HEAD(&calls, next);
 		STAILQ_INSERT_TAIL(&batch->calls, call, next);
-		if (!call->settled)
+		if (!call->result_final)
 			run(batch);
 		STAILQ_CONCAT(&done, &batch->calls);
 	}

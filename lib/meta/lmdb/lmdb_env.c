@@ -32,7 +32,7 @@
 /*
  * A write error is attributed to a full disk if fewer bytes than this are free.
  */
-#define ROOM_MIN (1U << 20)
+#define FREE_BYTES_MIN (1U << 20)
 
 static _Thread_local char why_text[512];
 
@@ -127,7 +127,7 @@ bk_lmdb_full(struct bk_lmdb *store)
 	struct statvfs fs;
 
 	return (fstatvfs(store->dir_fd, &fs) == 0 &&
-	    fs.f_bavail * fs.f_frsize < ROOM_MIN);
+	    fs.f_bavail * fs.f_frsize < FREE_BYTES_MIN);
 }
 
 enum bk_status
@@ -168,7 +168,7 @@ bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
  * lmdb_guard.c then reports the corruption.
  */
 static void
-assertion(MDB_env *env, const char *text)
+on_assert(MDB_env *env, const char *text)
 {
 	(void)env;
 	(void)text;
@@ -176,7 +176,7 @@ assertion(MDB_env *env, const char *text)
 }
 
 static bool
-has_room(void)
+small_map_fits(void)
 {
 	void *map = mmap(NULL, MAP_SIZE_MIN, PROT_NONE,
 	    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -199,7 +199,7 @@ open_env(struct bk_lmdb *s)
 		rc = mdb_env_create(&s->env);
 		if (rc != 0)
 			return (rc);
-		(void)mdb_env_set_assert(s->env, assertion);
+		(void)mdb_env_set_assert(s->env, on_assert);
 		rc = mdb_env_set_mapsize(s->env, size);
 		if (rc == 0)
 			rc = mdb_env_open(s->env, s->dir, MDB_NOTLS, 0600);
@@ -208,7 +208,7 @@ open_env(struct bk_lmdb *s)
 			s->env = NULL;
 		}
 	}
-	return (rc == ENOMEM && has_room() ? MDB_CORRUPTED : rc);
+	return (rc == ENOMEM && small_map_fits() ? MDB_CORRUPTED : rc);
 }
 
 enum bk_status
@@ -286,15 +286,15 @@ first_commit(struct bk_lmdb *s, const char **why)
 }
 
 enum bk_status
-bk_lmdb_make(struct bk_lmdb *s, const char **why)
+bk_lmdb_init(struct bk_lmdb *s, const char **why)
 {
 	enum bk_status status;
 
-	if (!bk_lmdb_wait_lock(s, BK_LMDB_PATIENCE))
+	if (!bk_lmdb_wait_lock(s, BK_LMDB_LOCK_TIMEOUT))
 		return (bk_lmdb_refuse(why, BK_EHELD,
 		    "%s: timed out waiting for the metadata store's "
 		    "write lock, held by %s",
-		    s->dir, bk_lmdb_holder(s)));
+		    s->dir, bk_lmdb_lock_owner(s)));
 	status = bk_lmdb_fill_lock_file(s, why);
 	if (status == BK_OK)
 		status = bk_lmdb_start(s, why);

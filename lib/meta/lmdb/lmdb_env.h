@@ -27,6 +27,6 @@ enum bk_status bk_lmdb_check_format(struct bk_lmdb *s, const char **why);
 /*
  * Create a store, or finish an interrupted creation, and open its environment.
  */
-enum bk_status bk_lmdb_make(struct bk_lmdb *s, const char **why);
+enum bk_status bk_lmdb_init(struct bk_lmdb *s, const char **why);
 
 #endif

@@ -16,19 +16,19 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 
 #define NSIGNALS (sizeof(signals) / sizeof(signals[0]))
 
-static _Thread_local const char *volatile inside;
-static struct sigaction before[NSIGNALS];
+static _Thread_local const char *volatile active_dir;
+static struct sigaction previous[NSIGNALS];
 
 /*
  * Handle a fatal signal. Logging is safe, because LMDB holds no lock it needs.
  */
 static void
-crashed(int signo)
+on_fatal_signal(int signo)
 {
-	const char *dir = inside;
+	const char *dir = active_dir;
 	size_t i;
 
-	inside = NULL;
+	active_dir = NULL;
 	if (dir != NULL) {
 		bk_log(BK_LOG_ERROR,
 		    "metadata store %s: corrupt: LMDB crashed while "
@@ -39,19 +39,20 @@ crashed(int signo)
 	}
 	for (i = 0; i < NSIGNALS; i++)
 		if (signals[i] == signo)
-			(void)sigaction(signo, &before[i], NULL);
+			(void)sigaction(signo, &previous[i], NULL);
 	(void)raise(signo);
 }
 
 static void
 install(void)
 {
-	struct sigaction act = {.sa_handler = crashed, .sa_flags = SA_NODEFER};
+	struct sigaction act = {.sa_handler = on_fatal_signal,
+	    .sa_flags = SA_NODEFER};
 	size_t i;
 
 	(void)sigemptyset(&act.sa_mask);
 	for (i = 0; i < NSIGNALS; i++)
-		(void)sigaction(signals[i], &act, &before[i]);
+		(void)sigaction(signals[i], &act, &previous[i]);
 }
 
 void
@@ -61,5 +62,5 @@ bk_lmdb_guard(const char *dir)
 
 	if (dir != NULL)
 		(void)pthread_once(&once, install);
-	inside = dir;
+	active_dir = dir;
 }

@@ -17,15 +17,15 @@
 #include <unistd.h>
 
 /* The range of sleeps between lock attempts. Most commits take under 1 ms. */
-#define FIRST_NAP (50 * (BK_MS / 1000))
-#define LAST_NAP (2 * BK_MS)
+#define SLEEP_MIN (50 * (BK_MS / 1000))
+#define SLEEP_MAX (2 * BK_MS)
 
 /*
  * The locked bytes of the file "writer". A writer must hold QUEUE_BYTE while it
  * waits for WRITE_BYTE. Without this, a process that writes continuously would
  * starve the others.
  */
-enum { WRITE_BYTE, LINE_BYTE };
+enum { WRITE_BYTE, QUEUE_BYTE };
 
 static int
 record_lock(int fd, off_t byte, short type)
@@ -45,7 +45,7 @@ record_lock(int fd, off_t byte, short type)
 }
 
 static void
-hold_signals(sigset_t *mask)
+block_signals(sigset_t *mask)
 {
 	sigset_t held;
 
@@ -57,11 +57,11 @@ hold_signals(sigset_t *mask)
 }
 
 static bool
-try_line(struct bk_lmdb *store)
+try_queue(struct bk_lmdb *store)
 {
 	if (pthread_mutex_trylock(&store->mutex) != 0)
 		return (false);
-	if (record_lock(store->writer_fd, LINE_BYTE, F_WRLCK) == 0)
+	if (record_lock(store->writer_fd, QUEUE_BYTE, F_WRLCK) == 0)
 		return (true);
 	(void)pthread_mutex_unlock(&store->mutex);
 	return (false);
@@ -74,9 +74,9 @@ try_write(struct bk_lmdb *store)
 }
 
 static void
-leave_line(struct bk_lmdb *store)
+leave_queue(struct bk_lmdb *store)
 {
-	(void)record_lock(store->writer_fd, LINE_BYTE, F_UNLCK);
+	(void)record_lock(store->writer_fd, QUEUE_BYTE, F_UNLCK);
 }
 
 /* Call try with growing sleeps until it succeeds or the deadline passes. */
@@ -85,14 +85,14 @@ try_until(struct bk_lmdb *store, bool (*try)(struct bk_lmdb *),
     int64_t deadline)
 {
 	struct timespec ts = {0, 0};
-	int64_t nap = FIRST_NAP;
+	int64_t nap = SLEEP_MIN;
 
 	while (!try(store)) {
 		if (bk_clock_now() >= deadline)
 			return (false);
 		ts.tv_nsec = nap;
 		(void)nanosleep(&ts, NULL);
-		nap = nap * 2 < LAST_NAP ? nap * 2 : LAST_NAP;
+		nap = nap * 2 < SLEEP_MAX ? nap * 2 : SLEEP_MAX;
 	}
 	return (true);
 }
@@ -102,13 +102,13 @@ bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit)
 {
 	int64_t deadline = bk_clock_now() + limit;
 	sigset_t mask;
-	bool had;
+	bool locked;
 
-	hold_signals(&mask);
-	if (try_until(store, try_line, deadline)) {
-		had = try_until(store, try_write, deadline);
-		leave_line(store);
-		if (had) {
+	block_signals(&mask);
+	if (try_until(store, try_queue, deadline)) {
+		locked = try_until(store, try_write, deadline);
+		leave_queue(store);
+		if (locked) {
 			store->mask = mask;
 			return (true);
 		}
@@ -156,7 +156,7 @@ process_state(pid_t pid)
 }
 
 const char *
-bk_lmdb_holder(struct bk_lmdb *store)
+bk_lmdb_lock_owner(struct bk_lmdb *store)
 {
 	static _Thread_local char text[64];
 	/* The whole file is tested, so the owner of either byte is found. */

@@ -25,7 +25,7 @@
 #include <string.h>
 
 #define LAYOUT 1
-#define APART 1
+#define FLAG_EXTERNAL 1
 #define HEADER 80
 /*
  * Larger data is stored separately, because a node's record is rewritten
@@ -38,7 +38,7 @@ encode_header(const struct bk_lmdb_node *node, uint8_t *p)
 {
 	memset(p, 0, HEADER);
 	p[4] = LAYOUT;
-	p[5] = node->apart ? APART : 0;
+	p[5] = node->external ? FLAG_EXTERNAL : 0;
 	bk_be64_put(p + 8, node->created_zxid);
 	bk_be64_put(p + 16, node->modified_zxid);
 	bk_be64_put(p + 24, node->children_zxid);
@@ -47,9 +47,9 @@ encode_header(const struct bk_lmdb_node *node, uint8_t *p)
 	bk_be32_put(p + 48, (uint32_t)node->version);
 	bk_be32_put(p + 52, node->ncreated);
 	bk_be32_put(p + 56, node->nchildren);
-	bk_be32_put(p + 60, node->apart_len);
+	bk_be32_put(p + 60, node->external_len);
 	bk_be64_put(p + 64, node->owner);
-	bk_be32_put(p + 72, node->apart_sum);
+	bk_be32_put(p + 72, node->external_checksum);
 }
 
 enum bk_status
@@ -59,9 +59,9 @@ bk_lmdb_node_decode(const struct bk_lmdb_key *key, struct bk_bytes value,
 	const uint8_t *p = value.data;
 
 	if (value.len < HEADER || p[4] != LAYOUT ||
-	    bk_be32_get(p) != bk_lmdb_sum(key, p + 4, value.len - 4))
+	    bk_be32_get(p) != bk_lmdb_checksum(key, p + 4, value.len - 4))
 		return (BK_EBADMETA);
-	node->apart = (p[5] & APART) != 0;
+	node->external = (p[5] & FLAG_EXTERNAL) != 0;
 	node->created_zxid = bk_be64_get(p + 8);
 	node->modified_zxid = bk_be64_get(p + 16);
 	node->children_zxid = bk_be64_get(p + 24);
@@ -70,15 +70,15 @@ bk_lmdb_node_decode(const struct bk_lmdb_key *key, struct bk_bytes value,
 	node->version = (int32_t)bk_be32_get(p + 48);
 	node->ncreated = bk_be32_get(p + 52);
 	node->nchildren = bk_be32_get(p + 56);
-	node->apart_len = bk_be32_get(p + 60);
+	node->external_len = bk_be32_get(p + 60);
 	node->owner = bk_be64_get(p + 64);
-	node->apart_sum = bk_be32_get(p + 72);
+	node->external_checksum = bk_be32_get(p + 72);
 	node->data = (struct bk_bytes){p + HEADER, value.len - HEADER};
 	return (BK_OK);
 }
 
 static enum bk_status
-damaged(struct bk_lmdb_txn *tx, const char *path)
+report_corrupt(struct bk_lmdb_txn *tx, const char *path)
 {
 	bk_log(BK_LOG_ERROR,
 	    "metadata store %s: node %s: corrupt: invalid record or "
@@ -100,7 +100,7 @@ bk_lmdb_node(struct bk_lmdb_txn *tx, const char *path,
 	if (status != BK_OK)
 		return (status);
 	status = bk_lmdb_node_decode(&key, value, node);
-	return (status == BK_OK ? BK_OK : damaged(tx, path));
+	return (status == BK_OK ? BK_OK : report_corrupt(tx, path));
 }
 
 enum bk_status
@@ -111,15 +111,16 @@ bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
 	enum bk_status status;
 
 	*data = node->data;
-	if (!node->apart)
+	if (!node->external)
 		return (BK_OK);
 	bk_lmdb_key_text(&key, BK_LMDB_DATA, path, strlen(path));
 	status = bk_lmdb_get(tx, &key, data);
 	if (tx->error != 0)
 		return (status);
-	if (status != BK_OK || data->len != node->apart_len ||
-	    bk_lmdb_sum(&key, data->data, data->len) != node->apart_sum)
-		return (damaged(tx, path));
+	if (status != BK_OK || data->len != node->external_len ||
+	    bk_lmdb_checksum(&key, data->data, data->len) !=
+		node->external_checksum)
+		return (report_corrupt(tx, path));
 	return (BK_OK);
 }
 
@@ -128,23 +129,24 @@ bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
  * become small.
  */
 static enum bk_status
-settle_data(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
+place_data(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 {
 	struct bk_lmdb_key key;
 	enum bk_status status;
-	bool was_apart = node->apart;
+	bool was_external = node->external;
 
-	node->apart = node->data.len > INLINE_MAX;
-	if (!was_apart && !node->apart)
+	node->external = node->data.len > INLINE_MAX;
+	if (!was_external && !node->external)
 		return (BK_OK);
 	bk_lmdb_key_text(&key, BK_LMDB_DATA, path, strlen(path));
-	if (!node->apart) {
-		node->apart_len = node->apart_sum = 0;
+	if (!node->external) {
+		node->external_len = node->external_checksum = 0;
 		status = bk_lmdb_del(tx, &key);
 		return (status == BK_ENONODE ? BK_OK : status);
 	}
-	node->apart_len = (uint32_t)node->data.len;
-	node->apart_sum = bk_lmdb_sum(&key, node->data.data, node->data.len);
+	node->external_len = (uint32_t)node->data.len;
+	node->external_checksum =
+	    bk_lmdb_checksum(&key, node->data.data, node->data.len);
 	status = bk_lmdb_put(tx, &key, node->data.data, node->data.len);
 	node->data = (struct bk_bytes){NULL, 0};
 	return (status);
@@ -162,7 +164,7 @@ put_record(struct bk_lmdb_txn *tx, const char *path,
 	if (node->data.len > 0)
 		memcpy(value + HEADER, node->data.data, node->data.len);
 	bk_lmdb_key_node(&key, path);
-	bk_be32_put(value, bk_lmdb_sum(&key, value + 4, len - 4));
+	bk_be32_put(value, bk_lmdb_checksum(&key, value + 4, len - 4));
 	return (bk_lmdb_put(tx, &key, value, len));
 }
 
@@ -172,7 +174,7 @@ bk_lmdb_node_put(struct bk_lmdb_txn *tx, const char *path,
 {
 	enum bk_status status;
 
-	status = settle_data(tx, path, node);
+	status = place_data(tx, path, node);
 	return (status == BK_OK ? put_record(tx, path, node) : status);
 }
 

@@ -12,7 +12,7 @@ read_children(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
 	enum bk_status status;
 
 	status = bk_lmdb_children(tx, call->path, node, &names);
-	if (status == BK_OK && bk_meta_call_keep_names(call, &names) != 0)
+	if (status == BK_OK && bk_meta_call_copy_names(call, &names) != 0)
 		status = BK_ENOMEM;
 	bk_names_fini(&names);
 	return (status);
@@ -27,7 +27,7 @@ read_data(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
 
 	status = bk_lmdb_node_data(tx, call->path, node, &data);
 	if (status == BK_OK &&
-	    bk_meta_call_keep_data(call, data.data, data.len) != 0)
+	    bk_meta_call_copy_data(call, data.data, data.len) != 0)
 		status = BK_ENOMEM;
 	return (status);
 }
@@ -92,7 +92,7 @@ run_read(struct meta_lmdb *m, struct bk_lmdb_txn *tx, struct bk_meta_call *call)
  * them sets a watch, and *syncs if any is a sync.
  */
 static void
-take_reads(struct meta_lmdb *m, bool *watches, bool *syncs)
+dequeue_reads(struct meta_lmdb *m, bool *watches, bool *syncs)
 {
 	struct bk_meta_call *call;
 	size_t n = 0;
@@ -114,14 +114,14 @@ bk_lmdb_run_reads(struct meta_lmdb *m)
 	enum bk_status status;
 	struct bk_meta_call *call;
 
-	take_reads(m, &watches, &syncs);
+	dequeue_reads(m, &watches, &syncs);
 	if (watches)
 		bk_lmdb_watch_begin(m); /* first, so that no change is missed */
 	if (syncs)
-		bk_lmdb_uncover(m);
+		bk_lmdb_reveal_commit(m);
 	status = bk_lmdb_begin(&tx, m->store, false);
 	if (status == BK_OK)
-		bk_lmdb_collect(m, &tx);
+		bk_lmdb_queue_events(m, &tx);
 	STAILQ_FOREACH(call, &m->reading, next)
 		call->status =
 		    status == BK_OK ? run_read(m, &tx, call) : status;

@@ -58,7 +58,7 @@ crc(uint32_t seed, const void *data, size_t len)
 }
 
 uint32_t
-bk_lmdb_sum(const struct bk_lmdb_key *key, const void *data, size_t len)
+bk_lmdb_checksum(const struct bk_lmdb_key *key, const void *data, size_t len)
 {
 	return (~crc(crc(~0U, key->bytes, key->len), data, len));
 }
@@ -109,7 +109,7 @@ bk_lmdb_del(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key)
 }
 
 enum bk_status
-bk_lmdb_get_summed(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key,
+bk_lmdb_get_checked(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key,
     struct bk_bytes *value)
 {
 	enum bk_status status;
@@ -122,20 +122,20 @@ bk_lmdb_get_summed(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key,
 	value->data += 4;
 	value->len -= 4;
 	if (bk_be32_get(value->data - 4) !=
-	    bk_lmdb_sum(key, value->data, value->len))
+	    bk_lmdb_checksum(key, value->data, value->len))
 		return (BK_EBADMETA);
 	return (BK_OK);
 }
 
 enum bk_status
-bk_lmdb_put_summed(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key,
+bk_lmdb_put_checked(struct bk_lmdb_txn *tx, const struct bk_lmdb_key *key,
     const void *data, size_t len)
 {
-	uint8_t value[4 + BK_LMDB_SUMMED_MAX];
+	uint8_t value[4 + BK_LMDB_CHECKED_MAX];
 
-	if (len > BK_LMDB_SUMMED_MAX)
+	if (len > BK_LMDB_CHECKED_MAX)
 		return (BK_ETOOBIG);
-	bk_be32_put(value, bk_lmdb_sum(key, data, len));
+	bk_be32_put(value, bk_lmdb_checksum(key, data, len));
 	memcpy(value + 4, data, len);
 	return (bk_lmdb_put(tx, key, value, 4 + len));
 }

@@ -32,7 +32,7 @@ void bk_lmdb_key_id(struct bk_lmdb_key *key, int table, uint64_t id,
 void bk_lmdb_key_node(struct bk_lmdb_key *key, const char *path);
 
 /* Return the CRC-32C of a key followed by a value. */
-uint32_t bk_lmdb_sum(const struct bk_lmdb_key *key, const void *data,
+uint32_t bk_lmdb_checksum(const struct bk_lmdb_key *key, const void *data,
     size_t len);
 
 /*
@@ -50,10 +50,10 @@ enum bk_status bk_lmdb_del(struct bk_lmdb_txn *tx,
  * Read or write a small value that is prefixed by its checksum. A checksum
  * mismatch gives BK_EBADMETA.
  */
-#define BK_LMDB_SUMMED_MAX 1024
-enum bk_status bk_lmdb_get_summed(struct bk_lmdb_txn *tx,
+#define BK_LMDB_CHECKED_MAX 1024
+enum bk_status bk_lmdb_get_checked(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_bytes *value);
-enum bk_status bk_lmdb_put_summed(struct bk_lmdb_txn *tx,
+enum bk_status bk_lmdb_put_checked(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, const void *data, size_t len);
 
 /*
@@ -82,7 +82,7 @@ uint64_t bk_lmdb_node_hash(const char *path, int32_t version,
 /*
  * Add an event to the transaction's change log, from which watches are fired.
  */
-enum bk_status bk_lmdb_touch(struct bk_lmdb_txn *tx, const char *path,
+enum bk_status bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,
     enum bk_watch_event event);
 
 #endif

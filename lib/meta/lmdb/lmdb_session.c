@@ -74,7 +74,7 @@ session_dead(struct bk_lmdb *store, uint64_t id)
 }
 
 static enum bk_status
-make_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
+create_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 {
 	static atomic_uint count;
 	struct stat st;
@@ -101,22 +101,22 @@ make_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 enum bk_status
 bk_lmdb_session_prepare(struct bk_lmdb *store, struct bk_lmdb_session *s)
 {
-	return (s->fd != -1 ? BK_OK : make_file(store, s));
+	return (s->fd != -1 ? BK_OK : create_file(store, s));
 }
 
-#define ABOUT_FIXED 16
+#define INFO_HEADER 16
 
 static enum bk_status
-put_about(struct bk_lmdb_txn *tx, const struct bk_lmdb_session *s)
+put_session_record(struct bk_lmdb_txn *tx, const struct bk_lmdb_session *s)
 {
-	uint8_t about[ABOUT_FIXED + sizeof(s->label)];
+	uint8_t session_info[INFO_HEADER + sizeof(s->label)];
 	size_t len = strlen(s->label);
 
-	bk_be64_put(about, tx->store->pid_namespace);
-	bk_be64_put(about + 8, (uint64_t)tx->now_ms);
-	memcpy(about + ABOUT_FIXED, s->label, len);
+	bk_be64_put(session_info, tx->store->pid_namespace);
+	bk_be64_put(session_info + 8, (uint64_t)tx->now_ms);
+	memcpy(session_info + INFO_HEADER, s->label, len);
 	return (bk_lmdb_session_put(tx, s->id,
-	    (struct bk_bytes){about, ABOUT_FIXED + len}));
+	    (struct bk_bytes){session_info, INFO_HEADER + len}));
 }
 
 enum bk_status
@@ -124,7 +124,7 @@ bk_lmdb_session_begin(struct bk_lmdb_txn *tx, struct bk_lmdb_session *s)
 {
 	char name[sizeof(s->name)];
 
-	if (bk_lmdb_foreign(tx))
+	if (bk_lmdb_foreign_namespace(tx))
 		return (BK_ECONFIG);
 	s->id = tx->state.next_session++;
 	file_name(name, sizeof(name), s->id);
@@ -134,7 +134,7 @@ bk_lmdb_session_begin(struct bk_lmdb_txn *tx, struct bk_lmdb_session *s)
 			return (bk_lmdb_status(errno));
 		memcpy(s->name, name, sizeof(name));
 	}
-	return (put_about(tx, s));
+	return (put_session_record(tx, s));
 }
 
 void
@@ -153,7 +153,7 @@ bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s)
  * corrupt session record, but not after an LMDB error or the last session.
  */
 static bool
-is_over(const struct bk_lmdb_txn *tx, enum bk_status status)
+scan_must_stop(const struct bk_lmdb_txn *tx, enum bk_status status)
 {
 	return (tx->error != 0 || (status != BK_OK && status != BK_EBADMETA));
 }
@@ -161,13 +161,13 @@ is_over(const struct bk_lmdb_txn *tx, enum bk_status status)
 bool
 bk_lmdb_any_dead(struct bk_lmdb_txn *tx)
 {
-	struct bk_bytes about;
+	struct bk_bytes session_info;
 	enum bk_status status;
 	uint64_t id = 0;
 
 	for (;;) {
-		status = bk_lmdb_session_next(tx, &id, &about);
-		if (is_over(tx, status))
+		status = bk_lmdb_session_next(tx, &id, &session_info);
+		if (scan_must_stop(tx, status))
 			return (false);
 		if (session_dead(tx->store, id))
 			return (true);
@@ -178,15 +178,15 @@ bk_lmdb_any_dead(struct bk_lmdb_txn *tx)
 enum bk_status
 bk_lmdb_reap(struct bk_lmdb_txn *tx)
 {
-	struct bk_bytes about;
+	struct bk_bytes session_info;
 	enum bk_status status;
 	uint64_t id = 0;
 
 	for (;; id++) {
-		status = bk_lmdb_session_next(tx, &id, &about);
+		status = bk_lmdb_session_next(tx, &id, &session_info);
 		if (status == BK_ENONODE)
 			return (BK_OK);
-		if (is_over(tx, status))
+		if (scan_must_stop(tx, status))
 			return (status);
 		if (!session_dead(tx->store, id))
 			continue;
@@ -206,9 +206,9 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
  * because its creator notices and tries again.
  */
 static bool
-is_litter(struct bk_lmdb_txn *tx, const char *name)
+is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {
-	struct bk_bytes about;
+	struct bk_bytes session_info;
 	enum bk_status status;
 	uint64_t id;
 	char *end;
@@ -219,7 +219,7 @@ is_litter(struct bk_lmdb_txn *tx, const char *name)
 	id = strtoull(name, &end, 16);
 	if (*end != '\0' || errno != 0)
 		return (false);
-	status = bk_lmdb_session_get(tx, id, &about);
+	status = bk_lmdb_session_get(tx, id, &session_info);
 	return (status == BK_ENONODE);
 }
 
@@ -243,7 +243,7 @@ bk_lmdb_sweep_files(struct bk_lmdb *store)
 	if (bk_lmdb_begin(&tx, store, false) == BK_OK) {
 		while ((entry = readdir(dir)) != NULL) {
 			if (entry->d_name[0] != '.' &&
-			    is_litter(&tx, entry->d_name) &&
+			    is_orphan(&tx, entry->d_name) &&
 			    is_dead(store, entry->d_name))
 				(void)unlinkat(store->sessions_fd,
 				    entry->d_name, 0);
@@ -254,18 +254,19 @@ bk_lmdb_sweep_files(struct bk_lmdb *store)
 }
 
 bool
-bk_lmdb_foreign(struct bk_lmdb_txn *tx)
+bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx)
 {
-	struct bk_bytes about;
+	struct bk_bytes session_info;
 	enum bk_status status;
 	uint64_t id;
 
 	for (id = 0;; id++) {
-		status = bk_lmdb_session_next(tx, &id, &about);
-		if (is_over(tx, status))
+		status = bk_lmdb_session_next(tx, &id, &session_info);
+		if (scan_must_stop(tx, status))
 			return (false);
-		if (status == BK_OK && about.len >= ABOUT_FIXED &&
-		    bk_be64_get(about.data) != tx->store->pid_namespace &&
+		if (status == BK_OK && session_info.len >= INFO_HEADER &&
+		    bk_be64_get(session_info.data) !=
+			tx->store->pid_namespace &&
 		    !session_dead(tx->store, id))
 			return (true);
 	}

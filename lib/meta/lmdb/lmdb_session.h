@@ -52,6 +52,6 @@ void bk_lmdb_sweep_files(struct bk_lmdb *store);
  * Return whether a live session belongs to another pid namespace. Its pid could
  * collide with ours in LMDB's reader table.
  */
-bool bk_lmdb_foreign(struct bk_lmdb_txn *tx);
+bool bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx);
 
 #endif

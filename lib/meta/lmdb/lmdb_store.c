@@ -107,7 +107,7 @@ open_files(struct bk_lmdb *s, bool create, const char **why)
 		return (status);
 	status = bk_lmdb_open_file(s, "changed", O_RDWR, &s->changed_fd, why);
 	if (status == BK_ENONODE && create)
-		return (bk_lmdb_make(s, why));
+		return (bk_lmdb_init(s, why));
 	if (status == BK_OK)
 		status = bk_lmdb_fill_lock_file(s, why);
 	if (status == BK_OK)

@@ -63,10 +63,10 @@ bool bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit);
  * How long to wait for the writer lock before reporting BK_EHELD. A disk can
  * stall for seconds while another writer syncs.
  */
-#define BK_LMDB_PATIENCE (8 * BK_SECOND)
+#define BK_LMDB_LOCK_TIMEOUT (8 * BK_SECOND)
 void bk_lmdb_unlock(struct bk_lmdb *store);
 /* Describe the writer lock's owner in thread-local text: "pid 7 (stopped)". */
-const char *bk_lmdb_holder(struct bk_lmdb *store);
+const char *bk_lmdb_lock_owner(struct bk_lmdb *store);
 
 /* Write zxid to the file "changed", which wakes other processes by inotify. */
 void bk_lmdb_announce(struct bk_lmdb *store, uint64_t zxid);

@@ -26,10 +26,10 @@ parent_of(const char *path, char parent[BK_PATH_MAX + 1])
 }
 
 static void
-count_node(struct bk_lmdb_txn *tx, const char *path, int32_t version,
+toggle_checksum(struct bk_lmdb_txn *tx, const char *path, int32_t version,
     struct bk_bytes data)
 {
-	tx->state.sum ^= bk_lmdb_node_hash(path, version, data);
+	tx->state.checksum ^= bk_lmdb_node_hash(path, version, data);
 }
 
 /* Write a parent node after one of its children was created or deleted. */
@@ -41,7 +41,7 @@ put_parent(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 	node->children_zxid = tx->zxid;
 	status = bk_lmdb_node_put_header(tx, path, node);
 	if (status == BK_OK)
-		status = bk_lmdb_touch(tx, path, BK_WATCH_CHILDREN);
+		status = bk_lmdb_log_event(tx, path, BK_WATCH_CHILDREN);
 	return (status);
 }
 
@@ -67,9 +67,9 @@ put_new(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
 		status = bk_lmdb_put(tx, &key, "", 0);
 	}
 	if (status == BK_OK)
-		status = bk_lmdb_touch(tx, path, BK_WATCH_CREATED);
+		status = bk_lmdb_log_event(tx, path, BK_WATCH_CREATED);
 	tx->state.nodes++;
-	count_node(tx, path, 0, data);
+	toggle_checksum(tx, path, 0, data);
 	return (status);
 }
 
@@ -120,7 +120,7 @@ bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
 }
 
 static bool
-version_fits(const struct bk_lmdb_node *node, int32_t version)
+version_matches(const struct bk_lmdb_node *node, int32_t version)
 {
 	return (version == BK_ANY_VERSION || version == node->version);
 }
@@ -136,20 +136,20 @@ bk_lmdb_set(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
 	status = bk_lmdb_node(tx, path, &node);
 	if (status != BK_OK)
 		return (status);
-	if (!version_fits(&node, version))
+	if (!version_matches(&node, version))
 		return (BK_EVERSION);
 	status = bk_lmdb_node_data(tx, path, &node, &old);
 	if (status != BK_OK)
 		return (status);
-	count_node(tx, path, node.version, old);
+	toggle_checksum(tx, path, node.version, old);
 	node.version++;
 	node.modified_zxid = tx->zxid;
 	node.modified_ms = tx->now_ms;
 	node.data = data;
-	count_node(tx, path, node.version, data);
+	toggle_checksum(tx, path, node.version, data);
 	status = bk_lmdb_node_put(tx, path, &node);
 	if (status == BK_OK)
-		status = bk_lmdb_touch(tx, path, BK_WATCH_CHANGED);
+		status = bk_lmdb_log_event(tx, path, BK_WATCH_CHANGED);
 	bk_lmdb_node_stat(&node, stat);
 	return (status);
 }
@@ -163,7 +163,7 @@ delete_records(struct bk_lmdb_txn *tx, const char *path,
 
 	bk_lmdb_key_node(&key, path);
 	status = bk_lmdb_del(tx, &key);
-	if (status == BK_OK && node->apart) {
+	if (status == BK_OK && node->external) {
 		bk_lmdb_key_text(&key, BK_LMDB_DATA, path, strlen(path));
 		status = bk_lmdb_del(tx, &key);
 	}
@@ -187,7 +187,7 @@ bk_lmdb_delete(struct bk_lmdb_txn *tx, const char *path, int32_t version)
 	status = bk_lmdb_node(tx, path, &node);
 	if (status != BK_OK)
 		return (status);
-	if (!version_fits(&node, version))
+	if (!version_matches(&node, version))
 		return (BK_EVERSION);
 	if (node.nchildren > 0)
 		return (BK_ENOTEMPTY);
@@ -196,14 +196,14 @@ bk_lmdb_delete(struct bk_lmdb_txn *tx, const char *path, int32_t version)
 		status = bk_lmdb_node(tx, parent_path, &parent);
 	if (status != BK_OK)
 		return (status == BK_ENONODE ? BK_EBADMETA : status);
-	count_node(tx, path, node.version, data);
+	toggle_checksum(tx, path, node.version, data);
 	tx->state.nodes--;
 	parent.nchildren--;
 	status = put_parent(tx, parent_path, &parent);
 	if (status == BK_OK)
 		status = delete_records(tx, path, &node);
 	if (status == BK_OK)
-		status = bk_lmdb_touch(tx, path, BK_WATCH_DELETED);
+		status = bk_lmdb_log_event(tx, path, BK_WATCH_DELETED);
 	return (status);
 }
 
@@ -214,7 +214,7 @@ bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path, int32_t version)
 	enum bk_status status;
 
 	status = bk_lmdb_node(tx, path, &node);
-	if (status == BK_OK && !version_fits(&node, version))
+	if (status == BK_OK && !version_matches(&node, version))
 		status = BK_EVERSION;
 	return (status);
 }
@@ -297,14 +297,14 @@ verify_node(struct bk_lmdb_txn *tx, const MDB_val *k, const MDB_val *v,
 		return (status);
 	}
 	found->nodes++;
-	found->sum ^= bk_lmdb_node_hash(path, node.version, data);
+	found->checksum ^= bk_lmdb_node_hash(path, node.version, data);
 	return (BK_OK);
 }
 
 enum bk_status
 bk_lmdb_verify(struct bk_lmdb_txn *tx)
 {
-	struct bk_lmdb_state found = {.nodes = 0, .sum = 0};
+	struct bk_lmdb_state found = {.nodes = 0, .checksum = 0};
 	enum bk_status status = BK_OK;
 	uint8_t table = BK_LMDB_NODE;
 	MDB_val k = {1, &table}, v;
@@ -324,7 +324,8 @@ bk_lmdb_verify(struct bk_lmdb_txn *tx)
 	if (rc != 0 && rc != MDB_NOTFOUND)
 		return (bk_lmdb_fail(tx, rc));
 	if (status == BK_OK &&
-	    (found.nodes != tx->state.nodes || found.sum != tx->state.sum)) {
+	    (found.nodes != tx->state.nodes ||
+		found.checksum != tx->state.checksum)) {
 		bk_log(BK_LOG_ERROR,
 		    "metadata store %s: corrupt: node count or checksum "
 		    "mismatch (found %" PRIu64 " nodes, expected %" PRIu64 ")",

@@ -32,7 +32,7 @@ struct bk_lmdb_state {
 	uint64_t zxid; /* number of the last change */
 	uint64_t next_session;
 	uint64_t nodes;
-	uint64_t sum;
+	uint64_t checksum;
 };
 
 struct bk_lmdb_txn {
@@ -73,9 +73,9 @@ struct bk_lmdb_node {
 	uint32_t ncreated; /* children ever created; next sequence number */
 	uint32_t nchildren;
 	uint64_t owner;
-	bool apart; /* the data is in a separate record */
-	uint32_t apart_len;
-	uint32_t apart_sum;
+	bool external; /* the data is in a separate record */
+	uint32_t external_len;
+	uint32_t external_checksum;
 	struct bk_bytes data; /* inline data; valid until the next write */
 };
 
@@ -114,12 +114,12 @@ enum bk_status bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path,
 
 /* Write or read a session record: its pid namespace, start time and label. */
 enum bk_status bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id,
-    struct bk_bytes about);
+    struct bk_bytes session_info);
 enum bk_status bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,
-    struct bk_bytes *about);
+    struct bk_bytes *session_info);
 /* Find the first session with an id of at least *id, or return BK_ENONODE. */
 enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
-    struct bk_bytes *about);
+    struct bk_bytes *session_info);
 /* Delete a session and its ephemeral nodes. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 

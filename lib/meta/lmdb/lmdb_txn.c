@@ -51,7 +51,7 @@ load_state(struct bk_lmdb_txn *tx)
 	struct bk_bytes value;
 
 	meta_key(&key, "state");
-	status = bk_lmdb_get_summed(tx, &key, &value);
+	status = bk_lmdb_get_checked(tx, &key, &value);
 	if (status != BK_OK) {
 		bk_log(BK_LOG_ERROR,
 		    "metadata store %s: corrupt: its state record is "
@@ -63,7 +63,7 @@ load_state(struct bk_lmdb_txn *tx)
 	tx->state.zxid = bk_cursor_u64(&r);
 	tx->state.next_session = bk_cursor_u64(&r);
 	tx->state.nodes = bk_cursor_u64(&r);
-	tx->state.sum = bk_cursor_u64(&r);
+	tx->state.checksum = bk_cursor_u64(&r);
 	return (bk_cursor_done(&r) ? BK_OK : BK_EBADMETA);
 }
 
@@ -76,9 +76,9 @@ save_state(struct bk_lmdb_txn *tx)
 	bk_be64_put(value, tx->state.zxid);
 	bk_be64_put(value + 8, tx->state.next_session);
 	bk_be64_put(value + 16, tx->state.nodes);
-	bk_be64_put(value + 24, tx->state.sum);
+	bk_be64_put(value + 24, tx->state.checksum);
 	meta_key(&key, "state");
-	return (bk_lmdb_put_summed(tx, &key, value, sizeof(value)));
+	return (bk_lmdb_put_checked(tx, &key, value, sizeof(value)));
 }
 
 /*
@@ -198,7 +198,7 @@ bk_lmdb_read_format(struct bk_lmdb *store, uint32_t *version)
 	if (begin(&tx, store, MDB_RDONLY) != BK_OK)
 		return (tx.error);
 	meta_key(&key, "format");
-	status = bk_lmdb_get_summed(&tx, &key, &value);
+	status = bk_lmdb_get_checked(&tx, &key, &value);
 	if (status == BK_EBADMETA)
 		rc = MDB_CORRUPTED;
 	if (status == BK_OK) {
@@ -224,7 +224,7 @@ put_format(struct bk_lmdb_txn *tx)
 	memcpy(value, magic, sizeof(magic));
 	bk_be32_put(value + sizeof(magic), BK_LMDB_FORMAT);
 	meta_key(&key, "format");
-	return (bk_lmdb_put_summed(tx, &key, value, sizeof(value)));
+	return (bk_lmdb_put_checked(tx, &key, value, sizeof(value)));
 }
 
 enum bk_status
@@ -257,37 +257,40 @@ bk_lmdb_format(struct bk_lmdb *store)
 }
 
 enum bk_status
-bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id, struct bk_bytes about)
+bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id,
+    struct bk_bytes session_info)
 {
 	struct bk_lmdb_key key;
 
 	bk_lmdb_key_id(&key, BK_LMDB_SESSION, id, "");
 	tx->changed = true;
-	return (bk_lmdb_put_summed(tx, &key, about.data, about.len));
+	return (
+	    bk_lmdb_put_checked(tx, &key, session_info.data, session_info.len));
 }
 
 enum bk_status
-bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id, struct bk_bytes *about)
+bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,
+    struct bk_bytes *session_info)
 {
 	struct bk_lmdb_key key;
 
 	bk_lmdb_key_id(&key, BK_LMDB_SESSION, id, "");
-	return (bk_lmdb_get_summed(tx, &key, about));
+	return (bk_lmdb_get_checked(tx, &key, session_info));
 }
 
 enum bk_status
 bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
-    struct bk_bytes *about)
+    struct bk_bytes *session_info)
 {
 	struct bk_lmdb_key key, found;
 	enum bk_status status;
 
 	bk_lmdb_key_id(&key, BK_LMDB_SESSION, *id, "");
-	status = bk_lmdb_seek(tx, &key, &found, about);
+	status = bk_lmdb_seek(tx, &key, &found, session_info);
 	if (status != BK_OK)
 		return (status);
 	*id = bk_lmdb_key_number(&found);
-	return (bk_lmdb_get_summed(tx, &found, about));
+	return (bk_lmdb_get_checked(tx, &found, session_info));
 }
 
 enum bk_status
@@ -325,7 +328,7 @@ bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
  */
 
 enum bk_status
-bk_lmdb_touch(struct bk_lmdb_txn *tx, const char *path,
+bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,
     enum bk_watch_event event)
 {
 	size_t len = strlen(path) + 1;
@@ -359,7 +362,7 @@ fire_record(struct bk_bytes record, struct bk_watches *watches)
  * the watch missed, or -1.
  */
 static int
-judge(void *arg, const struct bk_watch_entry *entry)
+missed_event(void *arg, const struct bk_watch_entry *entry)
 {
 	struct bk_lmdb_txn *tx = arg;
 	struct bk_lmdb_node node;
@@ -390,7 +393,7 @@ bk_lmdb_fire(struct bk_lmdb_txn *tx, uint64_t since, struct bk_watches *watches)
 	struct bk_bytes value;
 
 	if (since + CHANGES_KEPT < tx->state.zxid) {
-		bk_watches_compare(watches, judge, tx);
+		bk_watches_compare(watches, missed_event, tx);
 		return (tx->error == 0 ? BK_OK : bk_lmdb_status(tx->error));
 	}
 	while (since < tx->state.zxid) {

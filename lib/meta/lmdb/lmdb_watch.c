@@ -27,7 +27,7 @@
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
 /* If a commit stays invisible for more ticks than this, its writer has died. */
-#define COVERED_TICKS 2
+#define HIDDEN_TICKS 2
 
 bool
 bk_lmdb_wants_session(const struct meta_lmdb *m)
@@ -37,7 +37,7 @@ bk_lmdb_wants_session(const struct meta_lmdb *m)
 }
 
 void
-bk_lmdb_collect(struct meta_lmdb *m, struct bk_lmdb_txn *tx)
+bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx)
 {
 	if (m->watches.n > 0 && tx->state.zxid > m->seen)
 		(void)bk_lmdb_fire(tx, m->seen, &m->watches);
@@ -46,14 +46,14 @@ bk_lmdb_collect(struct meta_lmdb *m, struct bk_lmdb_txn *tx)
 }
 
 void
-bk_lmdb_look(struct meta_lmdb *m)
+bk_lmdb_check_watches(struct meta_lmdb *m)
 {
 	struct bk_lmdb_txn tx;
 
 	if (m->watches.n == 0)
 		return;
 	if (bk_lmdb_begin(&tx, m->store, false) == BK_OK) {
-		bk_lmdb_collect(m, &tx);
+		bk_lmdb_queue_events(m, &tx);
 		bk_lmdb_abort(&tx);
 	}
 	bk_meta_enter(&m->q);
@@ -90,7 +90,7 @@ visible_txn(struct meta_lmdb *m)
 }
 
 void
-bk_lmdb_uncover(struct meta_lmdb *m)
+bk_lmdb_reveal_commit(struct meta_lmdb *m)
 {
 	MDB_txn *txn;
 
@@ -105,23 +105,23 @@ bk_lmdb_uncover(struct meta_lmdb *m)
 }
 
 static void
-look_for_changes(struct meta_lmdb *m)
+poll_changes(struct meta_lmdb *m)
 {
 	size_t last = last_txn(m);
 
-	if (last == m->last_txn && m->covered == 0)
+	if (last == m->last_txn && m->hidden_ticks == 0)
 		return;
 	if (last <= visible_txn(m)) {
-		m->covered = 0;
+		m->hidden_ticks = 0;
 		m->last_txn = last;
-	} else if (++m->covered > COVERED_TICKS) {
-		bk_lmdb_uncover(m);
+	} else if (++m->hidden_ticks > HIDDEN_TICKS) {
+		bk_lmdb_reveal_commit(m);
 	}
-	bk_lmdb_look(m);
+	bk_lmdb_check_watches(m);
 }
 
 static void
-sweep(struct meta_lmdb *m)
+check_dead_sessions(struct meta_lmdb *m)
 {
 	struct bk_lmdb_txn tx;
 
@@ -139,7 +139,7 @@ probe(void *arg)
 {
 	struct meta_lmdb *m = arg;
 
-	sweep(m);
+	check_dead_sessions(m);
 	if (m->reap || m->probe_delay > PROBE_LAST)
 		return;
 	bk_timer_set(m->probe, m->probe_delay);
@@ -147,7 +147,7 @@ probe(void *arg)
 }
 
 static void
-somebody_died(void *arg)
+on_session_file_closed(void *arg)
 {
 	struct meta_lmdb *m = arg;
 
@@ -156,9 +156,9 @@ somebody_died(void *arg)
 }
 
 static void
-somebody_wrote(void *arg)
+on_store_changed(void *arg)
 {
-	bk_lmdb_look(arg);
+	bk_lmdb_check_watches(arg);
 }
 
 /* After a restore, a process that kept using the old files would belong to a
@@ -178,7 +178,7 @@ check_replaced(struct meta_lmdb *m)
 					      errno != ENOENT)
 		return;
 	m->failed = BK_ESTORE;
-	bk_meta_tell(&m->q, BK_META_FAILED, m->failed, reason);
+	bk_meta_report_state(&m->q, BK_META_FAILED, m->failed, reason);
 }
 
 static void
@@ -203,7 +203,7 @@ tick(void *arg)
 	bk_meta_enter(&m->q);
 	if (now >= m->sweep_due) {
 		m->sweep_due = now + SWEEP_INTERVAL;
-		sweep(m);
+		check_dead_sessions(m);
 	}
 	if (now >= m->check_due) {
 		m->check_due = now + CHECK_INTERVAL;
@@ -213,7 +213,7 @@ tick(void *arg)
 	if (bk_lmdb_wants_session(m) && m->failed == BK_OK)
 		bk_lmdb_schedule(m);
 	if (m->watches.n > 0)
-		look_for_changes(m);
+		poll_changes(m);
 	if (!m->q.closed)
 		check_replaced(m);
 	if (!m->q.closed)
@@ -240,7 +240,7 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 		*why = bk_status_text(status);
 		return (status);
 	}
-	if (bk_lmdb_foreign(&tx)) {
+	if (bk_lmdb_foreign_namespace(&tx)) {
 		*why = "the metadata store is in use from another pid "
 		       "namespace";
 		status = BK_ECONFIG;
@@ -257,11 +257,12 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 void
 bk_lmdb_watch_begin(struct meta_lmdb *m)
 {
-	if (m->notice == NULL && !m->no_notice) {
-		m->notice = bk_lmdb_notice_new(m->q.loop, m->store,
-		    somebody_wrote, somebody_died, m);
-		m->no_notice = m->notice == NULL;
-		sweep(m); /* find sessions that died before inotify started */
+	if (m->notify == NULL && !m->no_inotify) {
+		m->notify = bk_lmdb_notify_new(m->q.loop, m->store,
+		    on_store_changed, on_session_file_closed, m);
+		m->no_inotify = m->notify == NULL;
+		check_dead_sessions(
+		    m); /* find sessions that died before inotify started */
 	}
 	if (m->watches.n == 0)
 		bk_timer_set(m->tick, TICK_WATCHING);
@@ -270,11 +271,11 @@ bk_lmdb_watch_begin(struct meta_lmdb *m)
 void
 bk_lmdb_watch_end(struct meta_lmdb *m)
 {
-	bk_lmdb_notice_free(m->notice);
+	bk_lmdb_notify_free(m->notify);
 	bk_timer_free(m->tick);
 	bk_timer_free(m->probe);
 	free(m->data_path);
 	m->data_path = NULL;
-	m->notice = NULL;
+	m->notify = NULL;
 	m->tick = m->probe = NULL;
 }

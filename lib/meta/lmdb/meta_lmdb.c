@@ -23,22 +23,22 @@
  * one. The timeout is short because other processes can clean up instead.
  */
 #define SESSION_RETRY BK_SECOND
-#define END_PATIENCE (BK_SECOND / 2)
+#define END_LOCK_TIMEOUT (BK_SECOND / 2)
 
-static void pump(void *arg);
+static void process_queue(void *arg);
 static void start_batch(struct meta_lmdb *m);
 
 static struct meta_lmdb *
-of(struct bk_meta *m)
+to_lmdb(struct bk_meta *m)
 {
 	return ((struct meta_lmdb *)m);
 }
 
 static void
-tell_connected(struct meta_lmdb *m, enum bk_meta_state state)
+report_connected(struct meta_lmdb *m, enum bk_meta_state state)
 {
-	m->told_connected = true;
-	bk_meta_tell(&m->q, state, BK_OK, "");
+	m->reported_connected = true;
+	bk_meta_report_state(&m->q, state, BK_OK, "");
 }
 
 /* Process the queue at the end of this loop iteration. */
@@ -47,7 +47,7 @@ bk_lmdb_schedule(struct meta_lmdb *m)
 {
 	if (m->q.closed || m->scheduled)
 		return;
-	m->scheduled = bk_loop_later(m->q.loop, pump, m) == 0;
+	m->scheduled = bk_loop_later(m->q.loop, process_queue, m) == 0;
 	if (!m->scheduled)
 		bk_timer_set(m->retry, 0);
 }
@@ -60,7 +60,7 @@ bk_lmdb_deliver_events(struct meta_lmdb *m)
 }
 
 static void
-take_changes(struct meta_lmdb *m)
+dequeue_writes(struct meta_lmdb *m)
 {
 	struct bk_meta_call *call;
 	size_t n = 0, size = 0;
@@ -77,7 +77,7 @@ static void
 fail(struct meta_lmdb *m, enum bk_status status, const char *reason)
 {
 	m->failed = status;
-	bk_meta_tell(&m->q, BK_META_FAILED, status, reason);
+	bk_meta_report_state(&m->q, BK_META_FAILED, status, reason);
 }
 
 static const char *
@@ -90,7 +90,7 @@ batch_reason(struct meta_lmdb *m)
 		(void)snprintf(reason, sizeof(reason),
 		    "%s: timed out waiting for the metadata store's "
 		    "write lock, held by %s",
-		    m->store->dir, bk_lmdb_holder(m->store));
+		    m->store->dir, bk_lmdb_lock_owner(m->store));
 	else if (m->batch.status == BK_ECONFIG)
 		(void)snprintf(reason, sizeof(reason),
 		    "%s: the metadata store is in use from another pid "
@@ -106,20 +106,20 @@ batch_reason(struct meta_lmdb *m)
  * Report a failure to start a session. On a full disk, reads work without one.
  */
 static void
-session_refused(struct meta_lmdb *m)
+on_session_failed(struct meta_lmdb *m)
 {
 	enum bk_status status = m->batch.status;
 
 	m->session_due = bk_clock_now() + SESSION_RETRY;
-	if (m->told_connected)
-		bk_meta_tell(&m->q, BK_META_CONNECTING, status,
+	if (m->reported_connected)
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, status,
 		    batch_reason(m));
 	else if (status == BK_ENOSPACE)
-		tell_connected(m, BK_META_CONNECTED);
-	else if (status == BK_ECONFIG || !m->patient)
+		report_connected(m, BK_META_CONNECTED);
+	else if (status == BK_ECONFIG || !m->retry_forever)
 		fail(m, status, batch_reason(m));
 	else
-		bk_meta_tell(&m->q, BK_META_CONNECTING, status,
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, status,
 		    batch_reason(m));
 }
 
@@ -127,30 +127,30 @@ session_refused(struct meta_lmdb *m)
  * Report that the first session, or a replacement for a lost one, has started.
  */
 static void
-session_begun(struct meta_lmdb *m)
+on_session_started(struct meta_lmdb *m)
 {
-	tell_connected(m,
+	report_connected(m,
 	    m->had_session ? BK_META_NEW_SESSION : BK_META_CONNECTED);
 	m->had_session = true;
 }
 
 static void
-tell_of_batch(struct meta_lmdb *m)
+report_batch_state(struct meta_lmdb *m)
 {
 	enum bk_status status = m->batch.status;
 
 	if (m->store->panic)
 		fail(m, BK_EIO, batch_reason(m));
 	else if (m->batch.open_session && status == BK_OK)
-		session_begun(m);
+		on_session_started(m);
 	else if (m->batch.open_session)
-		session_refused(m);
+		on_session_failed(m);
 	else if (status == BK_EHELD) {
-		m->told_connected = false;
-		bk_meta_tell(&m->q, BK_META_CONNECTING, status,
+		m->reported_connected = false;
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, status,
 		    batch_reason(m));
-	} else if (!m->told_connected)
-		tell_connected(m, BK_META_CONNECTED);
+	} else if (!m->reported_connected)
+		report_connected(m, BK_META_CONNECTED);
 }
 
 /* Another process ended our session. Drop it, so that a new one is started. */
@@ -167,9 +167,9 @@ batch_done(struct meta_lmdb *m)
 {
 	m->working = false;
 	bk_meta_enter(&m->q);
-	tell_of_batch(m);
+	report_batch_state(m);
 	if (!m->q.closed)
-		bk_lmdb_look(m);
+		bk_lmdb_check_watches(m);
 	if (!m->q.closed && m->batch.status == BK_ESESSION)
 		session_lost(m);
 	bk_meta_calls_finish(&m->batch.calls);
@@ -201,7 +201,7 @@ run_job(struct bk_job *job)
 {
 	struct bk_lmdb_batch *batch = &store_of_job(job)->batch;
 
-	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_PATIENCE)) {
+	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_LOCK_TIMEOUT)) {
 		bk_lmdb_batch_run(batch);
 		bk_lmdb_unlock(batch->store);
 	} else {
@@ -230,7 +230,7 @@ try_batch(struct meta_lmdb *m)
 		bk_lmdb_batch_run(&m->batch);
 		bk_lmdb_unlock(m->store);
 		batch_done(m);
-	} else if (bk_clock_now() >= m->give_up) {
+	} else if (bk_clock_now() >= m->lock_deadline) {
 		fail_locked_out(&m->batch);
 		batch_done(m);
 	} else {
@@ -239,9 +239,9 @@ try_batch(struct meta_lmdb *m)
 }
 
 static void
-refuse_changes(struct meta_lmdb *m)
+reject_writes(struct meta_lmdb *m)
 {
-	take_changes(m);
+	dequeue_writes(m);
 	bk_meta_calls_fail(&m->batch.calls, BK_EINVAL);
 }
 
@@ -253,8 +253,8 @@ start_batch(struct meta_lmdb *m)
 	m->reap = false;
 	m->working = true;
 	if (!m->read_only)
-		take_changes(m);
-	m->give_up = bk_clock_now() + BK_LMDB_PATIENCE;
+		dequeue_writes(m);
+	m->lock_deadline = bk_clock_now() + BK_LMDB_LOCK_TIMEOUT;
 	if (m->worker == NULL ||
 	    bk_worker_thread_do(m->worker, &m->job, false) != 0)
 		try_batch(m);
@@ -268,11 +268,11 @@ retry(void *arg)
 	if (m->working)
 		try_batch(m);
 	else
-		pump(m);
+		process_queue(m);
 }
 
 static void
-pump(void *arg)
+process_queue(void *arg)
 {
 	struct meta_lmdb *m = arg;
 	struct bk_meta_call *first = STAILQ_FIRST(&m->q.calls);
@@ -281,14 +281,14 @@ pump(void *arg)
 	if (m->working)
 		return;
 	bk_meta_enter(&m->q);
-	if (m->read_only && !m->told_connected)
-		tell_connected(m, BK_META_CONNECTED);
+	if (m->read_only && !m->reported_connected)
+		report_connected(m, BK_META_CONNECTED);
 	if (m->failed != BK_OK)
 		bk_meta_calls_fail(&m->q.calls, m->failed);
 	else if (bk_lmdb_wants_session(m) || m->reap)
 		start_batch(m);
 	else if (first != NULL && !bk_meta_call_reads(first) && m->read_only)
-		refuse_changes(m);
+		reject_writes(m);
 	else if (first != NULL && !bk_meta_call_reads(first))
 		start_batch(m);
 	else if (first != NULL)
@@ -303,8 +303,8 @@ lmdb_unwatch(struct bk_meta *m, bk_watch_cb *fn, void *arg)
 {
 	struct bk_meta_call *call;
 
-	bk_watches_drop(&of(m)->watches, fn, arg);
-	STAILQ_FOREACH(call, &of(m)->q.calls, next) {
+	bk_watches_drop(&to_lmdb(m)->watches, fn, arg);
+	STAILQ_FOREACH(call, &to_lmdb(m)->q.calls, next) {
 		if (call->watch.fn == fn && call->watch.arg == arg)
 			call->watch.fn = NULL;
 	}
@@ -313,9 +313,9 @@ lmdb_unwatch(struct bk_meta *m, bk_watch_cb *fn, void *arg)
 static uint64_t
 lmdb_session(struct bk_meta *m)
 {
-	return (of(m)->working && of(m)->batch.open_session ?
+	return (to_lmdb(m)->working && to_lmdb(m)->batch.open_session ?
 		0 :
-		of(m)->session.id);
+		to_lmdb(m)->session.id);
 }
 
 static void
@@ -323,7 +323,8 @@ end_session(struct meta_lmdb *m)
 {
 	struct bk_meta_calls calls = STAILQ_HEAD_INITIALIZER(calls);
 
-	if (m->session.id != 0 && bk_lmdb_wait_lock(m->store, END_PATIENCE)) {
+	if (m->session.id != 0 &&
+	    bk_lmdb_wait_lock(m->store, END_LOCK_TIMEOUT)) {
 		STAILQ_SWAP(&calls, &m->batch.calls, bk_meta_call);
 		m->batch.open_session = m->batch.reap = false;
 		m->batch.end_session = true;
@@ -337,11 +338,11 @@ end_session(struct meta_lmdb *m)
 static void
 lmdb_close(struct bk_meta *base)
 {
-	struct meta_lmdb *m = of(base);
+	struct meta_lmdb *m = to_lmdb(base);
 
 	bk_meta_enter(&m->q);
 	m->q.closed = true;
-	bk_loop_later_cancel(m->q.loop, pump, m);
+	bk_loop_later_cancel(m->q.loop, process_queue, m);
 	bk_worker_thread_free(m->worker);
 	bk_timer_free(m->retry);
 	bk_lmdb_watch_end(m);
@@ -356,13 +357,13 @@ lmdb_close(struct bk_meta *base)
 }
 
 static void
-gone(struct bk_meta_queue *q)
+destroy(struct bk_meta_queue *q)
 {
 	free(q);
 }
 
 static void
-called(struct bk_meta_queue *q, struct bk_meta_call *call)
+on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
 	(void)call;
 	bk_lmdb_schedule((struct meta_lmdb *)q);
@@ -420,10 +421,10 @@ bk_meta_lmdb_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	bk_meta_queue_init(&m->q, loop);
 	m->q.base.ops = &ops;
 	m->q.base.kind = "embedded";
-	m->q.called = called;
-	m->q.gone = gone;
+	m->q.on_enqueued = on_enqueued;
+	m->q.destroy = destroy;
 	m->read_only = config->read_only;
-	m->patient = config->connect_timeout == BK_FOREVER;
+	m->retry_forever = config->connect_timeout == BK_FOREVER;
 	STAILQ_INIT(&m->reading);
 	STAILQ_INIT(&m->batch.calls);
 	bk_watches_init(&m->watches);

@@ -11,16 +11,16 @@
 
 #include "loop/core/worker.h"
 #include "meta/lmdb/lmdb_batch.h"
-#include "meta/lmdb/lmdb_notice.h"
+#include "meta/lmdb/lmdb_notify.h"
 #include "meta/store/meta_queue.h"
 
 struct meta_lmdb {
 	struct bk_meta_queue q;
 	struct bk_lmdb *store;
 	bool read_only;
-	bool patient;          /* retry the first session indefinitely */
-	enum bk_status failed; /* BK_OK, or the permanent error */
-	bool told_connected;   /* last reported state is connected */
+	bool retry_forever;      /* retry the first session indefinitely */
+	enum bk_status failed;   /* BK_OK, or the permanent error */
+	bool reported_connected; /* last reported state is connected */
 
 	struct bk_meta_calls reading; /* reads being completed */
 	struct bk_lmdb_batch batch;
@@ -28,7 +28,7 @@ struct meta_lmdb {
 	struct bk_worker_thread *worker; /* NULL: batches run in the loop */
 	bool working;                    /* a batch is in progress */
 	bool scheduled;
-	int64_t give_up; /* deadline for taking the writer lock */
+	int64_t lock_deadline; /* deadline for taking the writer lock */
 	struct bk_timer *retry;
 
 	struct bk_lmdb_session session;
@@ -38,13 +38,13 @@ struct meta_lmdb {
 
 	struct bk_watches watches;
 	uint64_t seen; /* last zxid checked for watches */
-	struct bk_lmdb_notice *notice;
-	bool no_notice; /* inotify is unavailable */
+	struct bk_lmdb_notify *notify;
+	bool no_inotify; /* inotify is unavailable */
 	struct bk_timer *tick;
 	struct bk_timer *probe;
 	int64_t probe_delay;
-	size_t last_txn;  /* LMDB's transaction id at the last tick */
-	unsigned covered; /* ticks for which a commit has been invisible */
+	size_t last_txn;       /* LMDB's transaction id at the last tick */
+	unsigned hidden_ticks; /* ticks for which a commit has been invisible */
 	int64_t sweep_due;
 	int64_t check_due;
 	char *data_path; /* absolute path of data.mdb; NULL if unknown */
@@ -70,12 +70,12 @@ void bk_lmdb_watch_end(struct meta_lmdb *m);
 /* Return whether it is time to try to start a session. */
 bool bk_lmdb_wants_session(const struct meta_lmdb *m);
 /* Queue the watches that match the changes visible in tx. */
-void bk_lmdb_collect(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
+void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
 /*
  * Check for new changes in a fresh transaction, and call the matching watches.
  */
-void bk_lmdb_look(struct meta_lmdb *m);
+void bk_lmdb_check_watches(struct meta_lmdb *m);
 /* Make a durable commit visible if its writer died before publishing it. */
-void bk_lmdb_uncover(struct meta_lmdb *m);
+void bk_lmdb_reveal_commit(struct meta_lmdb *m);
 
 #endif

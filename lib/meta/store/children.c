@@ -9,34 +9,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE (200 * BK_MS)
+#define RETRY_DELAY (200 * BK_MS)
 
 struct bk_children {
 	struct bk_meta *meta;
 	bk_meta_cb *cb;
 	void *arg;
 	bool reading;
-	bool pausing; /* waiting to retry a failed read */
-	bool again;   /* a watch fired during the read or delay */
-	bool dead;    /* freed by the user; a request is still pending */
+	bool retry_pending; /* waiting to retry a failed read */
+	bool again;         /* a watch fired during the read or delay */
+	bool freed;         /* freed by the user; a request is still pending */
 	char path[];
 };
 
-static void read_them(struct bk_children *c);
+static void read_children(struct bk_children *c);
 
 /*
  * Mark the pending request as complete. If the user has freed the watcher in
  * the meantime, release it and return false.
  */
 static bool
-answered(struct bk_children *c)
+request_done(struct bk_children *c)
 {
-	bool dead = c->dead;
+	bool freed = c->freed;
 
-	c->reading = c->pausing = false;
-	if (dead)
+	c->reading = c->retry_pending = false;
+	if (freed)
 		free(c);
-	return (!dead);
+	return (!freed);
 }
 
 static void
@@ -46,20 +46,21 @@ on_event(void *arg, enum bk_watch_event event, const char *path)
 
 	(void)event;
 	(void)path;
-	if (c->reading || c->pausing)
+	if (c->reading || c->retry_pending)
 		c->again = true;
 	else
-		read_them(c);
+		read_children(c);
 }
 
 static void
-on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_retry_delay(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_children *c = arg;
 
 	(void)reply;
-	if (answered(c) && status == BK_OK)
-		read_them(c);
+	if (request_done(c) && status == BK_OK)
+		read_children(c);
 }
 
 /*
@@ -67,32 +68,32 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
  * callback comes last because it may free c.
  */
 static void
-over(struct bk_children *c, enum bk_status status,
+report_and_continue(struct bk_children *c, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	if (status == BK_OK || status == BK_ENONODE) {
 		if (c->again)
-			read_them(c);
+			read_children(c);
 	} else if (status != BK_ECANCELED) {
-		c->pausing = true;
-		bk_meta_pause(c->meta, PAUSE, on_pause, c);
+		c->retry_pending = true;
+		bk_meta_pause(c->meta, RETRY_DELAY, on_retry_delay, c);
 	}
 	c->cb(c->arg, status, reply);
 }
 
 /* Handle the existence check, whose watch fires when the node is created. */
 static void
-on_missing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct bk_children *c = arg;
 
 	(void)reply;
-	if (!answered(c))
+	if (!request_done(c))
 		return;
 	if (status == BK_OK)
-		read_them(c); /* the node was just created */
+		read_children(c); /* the node was just created */
 	else
-		over(c, status, &(struct bk_meta_reply){0});
+		report_and_continue(c, status, &(struct bk_meta_reply){0});
 }
 
 static void
@@ -100,15 +101,15 @@ on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct bk_children *c = arg;
 
-	if (!answered(c))
+	if (!request_done(c))
 		return;
 	if (status != BK_ENONODE) {
-		over(c, status, reply);
+		report_and_continue(c, status, reply);
 		return;
 	}
 	c->reading = true;
 	bk_meta_exists(c->meta, c->path, (struct bk_watch){on_event, c},
-	    on_missing, c);
+	    on_exists, c);
 }
 
 static void
@@ -121,7 +122,7 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* Sync before reading, because a new session may use a server that lags. */
 static void
-read_them(struct bk_children *c)
+read_children(struct bk_children *c)
 {
 	c->reading = true;
 	c->again = false;
@@ -142,7 +143,7 @@ bk_children_new(struct bk_meta *meta, const char *path, bk_meta_cb *cb,
 	c->cb = cb;
 	c->arg = arg;
 	memcpy(c->path, path, strlen(path) + 1);
-	read_them(c);
+	read_children(c);
 	return (c);
 }
 
@@ -152,8 +153,8 @@ bk_children_free(struct bk_children *c)
 	if (c == NULL)
 		return;
 	bk_meta_unwatch(c->meta, on_event, c);
-	c->dead = true;
-	if (!c->reading && !c->pausing)
+	c->freed = true;
+	if (!c->reading && !c->retry_pending)
 		free(c);
 }
 

@@ -90,7 +90,7 @@ bk_meta_path_valid(const char *path)
 }
 
 static enum bk_status
-check(const char *path, struct bk_bytes data)
+check_request(const char *path, struct bk_bytes data)
 {
 	if (strlen(path) > BK_PATH_MAX || data.len > BK_NODE_MAX)
 		return (BK_ETOOBIG);
@@ -103,7 +103,7 @@ check_below_root(const char *path, struct bk_bytes data)
 {
 	if (path[0] == '/' && path[1] == '\0')
 		return (BK_EINVAL);
-	return (check(path, data));
+	return (check_request(path, data));
 }
 
 /* The path of a sequential node must leave space for ten appended digits. */
@@ -127,14 +127,14 @@ check_op(const struct bk_meta_op *op)
 		return (check_below_root(op->path, op->data));
 	case BK_OP_SET:
 	case BK_OP_CHECK:
-		return (check(op->path, op->data));
+		return (check_request(op->path, op->data));
 	}
 	return (BK_EINVAL);
 }
 
 /* A validation error, waiting to be passed to its callback from the loop. */
 
-struct refusal {
+struct deferred_error {
 	enum bk_status status;
 	size_t failed;
 	bk_meta_cb *cb;
@@ -142,29 +142,30 @@ struct refusal {
 };
 
 static void
-refused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+deliver_error(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
-	struct refusal r = *(struct refusal *)arg;
-	struct bk_meta_reply answer = *reply;
+	struct deferred_error r = *(struct deferred_error *)arg;
+	struct bk_meta_reply result = *reply;
 
 	free(arg);
-	answer.failed = r.failed;
-	r.cb(r.arg, status == BK_OK ? r.status : status, &answer);
+	result.failed = r.failed;
+	r.cb(r.arg, status == BK_OK ? r.status : status, &result);
 }
 
 static void
-refuse(struct bk_meta *m, enum bk_status status, size_t failed, bk_meta_cb *cb,
-    void *arg)
+fail_later(struct bk_meta *m, enum bk_status status, size_t failed,
+    bk_meta_cb *cb, void *arg)
 {
-	struct refusal *r;
+	struct deferred_error *r;
 
 	r = malloc(sizeof(*r));
 	if (r == NULL) {
 		cb(arg, BK_ENOMEM, &no_reply);
 		return;
 	}
-	*r = (struct refusal){status, failed, cb, arg};
-	m->ops->pause(m, 0, refused, r);
+	*r = (struct deferred_error){status, failed, cb, arg};
+	m->ops->pause(m, 0, deliver_error, r);
 }
 
 static const struct bk_bytes no_data = {NULL, 0};
@@ -176,7 +177,7 @@ bk_meta_create(struct bk_meta *m, const char *path, struct bk_bytes data,
 	enum bk_status status = check_create(path, data, kind);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->create(m, path, data, kind, acl, cb, arg);
 }
@@ -185,10 +186,10 @@ void
 bk_meta_get(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status = check(path, no_data);
+	enum bk_status status = check_request(path, no_data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->get(m, path, w, cb, arg);
 }
@@ -197,10 +198,10 @@ void
 bk_meta_exists(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status = check(path, no_data);
+	enum bk_status status = check_request(path, no_data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->exists(m, path, w, cb, arg);
 }
@@ -209,10 +210,10 @@ void
 bk_meta_set(struct bk_meta *m, const char *path, struct bk_bytes data,
     int32_t version, bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status = check(path, data);
+	enum bk_status status = check_request(path, data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->set(m, path, data, version, cb, arg);
 }
@@ -224,7 +225,7 @@ bk_meta_remove(struct bk_meta *m, const char *path, int32_t version,
 	enum bk_status status = check_below_root(path, no_data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->remove(m, path, version, cb, arg);
 }
@@ -233,10 +234,10 @@ void
 bk_meta_children(struct bk_meta *m, const char *path, struct bk_watch w,
     bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status = check(path, no_data);
+	enum bk_status status = check_request(path, no_data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->children(m, path, w, cb, arg);
 }
@@ -254,7 +255,7 @@ bk_meta_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
 		if (status == BK_OK && total > BK_NODE_MAX)
 			status = BK_ETOOBIG;
 		if (status != BK_OK) {
-			refuse(m, status, i, cb, arg);
+			fail_later(m, status, i, cb, arg);
 			return;
 		}
 	}
@@ -264,10 +265,10 @@ bk_meta_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
 void
 bk_meta_sync(struct bk_meta *m, const char *path, bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status = check(path, no_data);
+	enum bk_status status = check_request(path, no_data);
 
 	if (status != BK_OK)
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 	else
 		m->ops->sync(m, path, cb, arg);
 }
@@ -356,7 +357,7 @@ static void
 created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct create_path *c = arg;
-	bool whole = c->path[c->len] == '\0';
+	bool is_target = c->path[c->len] == '\0';
 	size_t parent;
 
 	if (status == BK_ENONODE && c->tries++ < CREATE_TRIES) {
@@ -367,7 +368,7 @@ created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 			create_next(c);
 			return;
 		}
-	} else if (!whole && (status == BK_OK || status == BK_EEXIST)) {
+	} else if (!is_target && (status == BK_OK || status == BK_EEXIST)) {
 		c->len += 1 + strcspn(c->path + c->len + 1, "/");
 		create_next(c);
 		return;
@@ -383,12 +384,12 @@ bk_meta_create_path(struct bk_meta *m, const char *path, struct bk_bytes data,
 	struct create_path *c;
 
 	if (status != BK_OK) {
-		refuse(m, status, 0, cb, arg);
+		fail_later(m, status, 0, cb, arg);
 		return;
 	}
 	c = malloc(sizeof(*c) + data.len);
 	if (c == NULL) {
-		refuse(m, BK_ENOMEM, 0, cb, arg);
+		fail_later(m, BK_ENOMEM, 0, cb, arg);
 		return;
 	}
 	*c = (struct create_path){m, kind, acl, cb, arg, {NULL, 0}, 0, 0, ""};

@@ -25,7 +25,7 @@ new_call(enum bk_meta_call_kind kind, size_t extra, bk_meta_cb *cb, void *arg)
 }
 
 static void *
-put(char **at, const void *data, size_t len)
+copy_into(char **at, const void *data, size_t len)
 {
 	char *copy = *at;
 
@@ -47,8 +47,9 @@ bk_meta_call_new(enum bk_meta_call_kind kind, const char *path,
 	if (call == NULL)
 		return (NULL);
 	at = (char *)(call + 1);
-	call->path = put(&at, path, pathlen);
-	call->data = (struct bk_bytes){put(&at, data.data, data.len), data.len};
+	call->path = copy_into(&at, path, pathlen);
+	call->data =
+	    (struct bk_bytes){copy_into(&at, data.data, data.len), data.len};
 	return (call);
 }
 
@@ -68,12 +69,12 @@ bk_meta_call_new_multi(const struct bk_meta_op *ops, size_t nops,
 		return (NULL);
 	at = (char *)(call + 1);
 	call->path = "/";
-	call->ops = put(&at, ops, nops * sizeof(*ops));
+	call->ops = copy_into(&at, ops, nops * sizeof(*ops));
 	call->nops = nops;
 	for (size_t i = 0; i < nops; i++) {
 		op = &call->ops[i];
-		op->path = put(&at, op->path, strlen(op->path) + 1);
-		op->data.data = put(&at, op->data.data, op->data.len);
+		op->path = copy_into(&at, op->path, strlen(op->path) + 1);
+		op->data.data = copy_into(&at, op->data.data, op->data.len);
 	}
 	return (call);
 }
@@ -94,7 +95,7 @@ bk_meta_call_reads(const struct bk_meta_call *call)
 }
 
 int
-bk_meta_call_keep_data(struct bk_meta_call *call, const void *data, size_t len)
+bk_meta_call_copy_data(struct bk_meta_call *call, const void *data, size_t len)
 {
 	if (len == 0)
 		return (0);
@@ -107,7 +108,7 @@ bk_meta_call_keep_data(struct bk_meta_call *call, const void *data, size_t len)
 }
 
 int
-bk_meta_call_keep_path(struct bk_meta_call *call, const char *path)
+bk_meta_call_copy_path(struct bk_meta_call *call, const char *path)
 {
 	call->owned = strdup(path);
 	if (call->owned == NULL)
@@ -184,7 +185,7 @@ compare_names(const void *a, const void *b)
 
 /* The reply is one allocation: an array of pointers, followed by the names. */
 int
-bk_meta_call_keep_names(struct bk_meta_call *call, const struct bk_names *names)
+bk_meta_call_copy_names(struct bk_meta_call *call, const struct bk_names *names)
 {
 	const char **list;
 	char *text;
@@ -228,7 +229,7 @@ end_pause(struct bk_pause *pause, enum bk_status status)
 }
 
 static void
-pause_over(void *arg)
+on_pause_expired(void *arg)
 {
 	end_pause(arg, BK_OK);
 }
@@ -242,7 +243,7 @@ bk_pauses_add(struct bk_pauses *pauses, struct bk_loop *loop, int64_t delay,
 	pause = calloc(1, sizeof(*pause));
 	if (pause == NULL)
 		return (-1);
-	pause->timer = bk_timer_new(loop, pause_over, pause);
+	pause->timer = bk_timer_new(loop, on_pause_expired, pause);
 	if (pause->timer == NULL) {
 		free(pause);
 		return (-1);

@@ -47,7 +47,7 @@ struct bk_meta_call {
 	void *store;
 	int64_t deadline; /* the call fails if not sent by this time */
 	int tries;
-	bool settled;
+	bool result_final;
 	size_t size; /* bytes allocated for the call */
 };
 STAILQ_HEAD(bk_meta_calls, bk_meta_call);
@@ -65,9 +65,9 @@ void bk_meta_call_free(struct bk_meta_call *call);
 bool bk_meta_call_reads(const struct bk_meta_call *call);
 
 /* Copy data or a path into the reply. Return 0, or -1 when out of memory. */
-int bk_meta_call_keep_data(struct bk_meta_call *call, const void *data,
+int bk_meta_call_copy_data(struct bk_meta_call *call, const void *data,
     size_t len);
-int bk_meta_call_keep_path(struct bk_meta_call *call, const char *path);
+int bk_meta_call_copy_path(struct bk_meta_call *call, const char *path);
 
 /* Clear the reply and free the memory that it points to. */
 void bk_meta_call_reset(struct bk_meta_call *call);
@@ -88,7 +88,7 @@ struct bk_names {
 };
 int bk_names_add(struct bk_names *names, const char *name, size_t len);
 void bk_names_fini(struct bk_names *names);
-int bk_meta_call_keep_names(struct bk_meta_call *call,
+int bk_meta_call_copy_names(struct bk_meta_call *call,
     const struct bk_names *names);
 
 /* The pending delays of bk_meta_pause(). */

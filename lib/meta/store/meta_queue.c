@@ -24,11 +24,11 @@ void
 bk_meta_leave(struct bk_meta_queue *q)
 {
 	if (--q->depth == 0 && q->closed)
-		q->gone(q);
+		q->destroy(q);
 }
 
 void
-bk_meta_tell(struct bk_meta_queue *q, enum bk_meta_state state,
+bk_meta_report_state(struct bk_meta_queue *q, enum bk_meta_state state,
     enum bk_status status, const char *reason)
 {
 	if (!q->closed && q->base.on_state != NULL)
@@ -52,7 +52,7 @@ enqueue(struct bk_meta *m, struct bk_meta_call *call, bk_meta_cb *cb, void *arg)
 		return;
 	}
 	STAILQ_INSERT_TAIL(&q->calls, call, next);
-	q->called(q, call);
+	q->on_enqueued(q, call);
 }
 
 static void

@@ -19,9 +19,9 @@ struct bk_meta_queue {
 	bool closed;    /* no further callbacks may run */
 	unsigned depth; /* nesting depth of bk_meta_enter() */
 	/* Called after a call has been appended to the queue. */
-	void (*called)(struct bk_meta_queue *q, struct bk_meta_call *call);
+	void (*on_enqueued)(struct bk_meta_queue *q, struct bk_meta_call *call);
 	/* Frees the backend, once it is closed and no callback is running. */
-	void (*gone)(struct bk_meta_queue *q);
+	void (*destroy)(struct bk_meta_queue *q);
 };
 
 void bk_meta_queue_init(struct bk_meta_queue *q, struct bk_loop *loop);
@@ -35,7 +35,7 @@ void bk_meta_enter(struct bk_meta_queue *q);
 void bk_meta_leave(struct bk_meta_queue *q);
 
 /* Call the user's state callback, unless the store is closed. */
-void bk_meta_tell(struct bk_meta_queue *q, enum bk_meta_state state,
+void bk_meta_report_state(struct bk_meta_queue *q, enum bk_meta_state state,
     enum bk_status status, const char *reason);
 
 /* Implementations for a backend's struct bk_meta_ops. */

@@ -32,7 +32,7 @@ drop_path(struct bk_watches *t, struct bk_watch_path *p)
 }
 
 static void
-forget(struct bk_watches *t, struct bk_watch_path *p,
+unlink_entry(struct bk_watches *t, struct bk_watch_path *p,
     struct bk_watch_entry *entry)
 {
 	TAILQ_REMOVE(&p->list, entry, next);
@@ -74,7 +74,7 @@ find_path(struct bk_watches *t, const char *path)
 }
 
 static struct bk_watch_path *
-make_path(struct bk_watches *t, const char *path)
+add_path(struct bk_watches *t, const char *path)
 {
 	size_t len = strlen(path) + 1;
 	struct bk_watch_path *p;
@@ -113,7 +113,7 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 
 /* Reuse the entry of a disabled watch, which the server still holds. */
 static struct bk_watch_entry *
-revive(struct bk_watch_path *p, enum bk_watch_kind kind,
+reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)
 {
 	struct bk_watch_entry *entry;
@@ -136,12 +136,12 @@ bk_watches_add(struct bk_watches *t, const char *path, enum bk_watch_kind kind,
 		return (0);
 	p = find_path(t, path);
 	if (p == NULL)
-		p = make_path(t, path);
+		p = add_path(t, path);
 	if (p == NULL)
 		return (-1);
 	entry = find_entry(p, kind, &watch);
 	if (entry == NULL)
-		entry = revive(p, kind, &watch);
+		entry = reuse_disabled(p, kind, &watch);
 	if (entry == NULL) {
 		entry = malloc(sizeof(*entry) + len + 1);
 		if (entry == NULL) {
@@ -184,7 +184,7 @@ bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg)
 		for (size_t i = 0; i < NKINDS; i++) {
 			entry = find_entry(p, kinds[i], &watch);
 			if (entry != NULL) {
-				forget(t, p, entry);
+				unlink_entry(t, p, entry);
 				free(entry);
 			}
 		}
@@ -212,7 +212,7 @@ bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg)
 }
 
 static bool
-concerns(enum bk_watch_event event, enum bk_watch_kind kind)
+event_matches(enum bk_watch_event event, enum bk_watch_kind kind)
 {
 	switch (event) {
 	case BK_WATCH_CREATED:
@@ -231,7 +231,7 @@ static void
 fire_entry(struct bk_watches *t, struct bk_watch_path *p,
     struct bk_watch_entry *entry, enum bk_watch_event event)
 {
-	forget(t, p, entry);
+	unlink_entry(t, p, entry);
 	entry->event = event;
 	TAILQ_INSERT_TAIL(&t->fired, entry, next);
 }
@@ -243,7 +243,7 @@ fire_path(struct bk_watches *t, struct bk_watch_path *p,
 	struct bk_watch_entry *entry, *next;
 
 	TAILQ_FOREACH_SAFE(entry, &p->list, next, next) {
-		if (concerns(event, entry->kind))
+		if (event_matches(event, entry->kind))
 			fire_entry(t, p, entry, event);
 	}
 	if (TAILQ_EMPTY(&p->list))
@@ -270,7 +270,7 @@ bk_watches_fire_all(struct bk_watches *t, enum bk_watch_event event)
 }
 
 void
-bk_watches_compare(struct bk_watches *t, bk_watch_judge *judge, void *arg)
+bk_watches_compare(struct bk_watches *t, bk_watch_compare_fn *judge, void *arg)
 {
 	struct bk_watch_path *p, *next_path;
 	struct bk_watch_entry *entry, *next;

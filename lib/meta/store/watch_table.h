@@ -74,8 +74,9 @@ void bk_watches_fire_all(struct bk_watches *t, enum bk_watch_event event);
  * Call judge for each watch. It returns the event to fire, or -1 to leave the
  * watch set.
  */
-typedef int bk_watch_judge(void *arg, const struct bk_watch_entry *entry);
-void bk_watches_compare(struct bk_watches *t, bk_watch_judge *judge, void *arg);
+typedef int bk_watch_compare_fn(void *arg, const struct bk_watch_entry *entry);
+void bk_watches_compare(struct bk_watches *t, bk_watch_compare_fn *judge,
+    void *arg);
 
 /* Call the first queued watch. Return false if the queue is empty. */
 bool bk_watches_deliver(struct bk_watches *t);

@@ -6,8 +6,8 @@
  * auditor. Apache's autorecovery reads and writes the same nodes. Callbacks and
  * retries follow the rules in ledger_tree.h.
  */
-#ifndef BK_UNDER_H
-#define BK_UNDER_H
+#ifndef BK_UNDERREP_H
+#define BK_UNDERREP_H
 
 #include "meta/ledger/ledger_tree.h"
 

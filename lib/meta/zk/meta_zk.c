@@ -12,7 +12,7 @@
 #define CONNECT_DEFAULT (10 * BK_SECOND)
 
 static struct meta_zk *
-of(struct bk_meta *m)
+to_zk(struct bk_meta *m)
 {
 	return ((struct meta_zk *)m);
 }
@@ -31,7 +31,7 @@ bk_zk_deliver_events(struct meta_zk *m)
  * timeout, and at least until the first connection attempt has timed out.
  */
 static void
-called(struct bk_meta_queue *q, struct bk_meta_call *call)
+on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
 	struct meta_zk *m = (struct meta_zk *)q;
 	int64_t now = bk_clock_now();
@@ -57,18 +57,18 @@ forget_watch(struct bk_meta_calls *calls, bk_watch_cb *fn, const void *arg)
 static void
 zk_unwatch(struct bk_meta *base, bk_watch_cb *fn, void *arg)
 {
-	struct meta_zk *m = of(base);
+	struct meta_zk *m = to_zk(base);
 
 	bk_watches_retire(&m->watches, fn, arg);
 	forget_watch(&m->q.calls, fn, arg);
-	forget_watch(&m->again, fn, arg);
-	forget_watch(&m->flight, fn, arg);
+	forget_watch(&m->resend, fn, arg);
+	forget_watch(&m->in_flight, fn, arg);
 }
 
 static uint64_t
 zk_session(struct bk_meta *m)
 {
-	return (of(m)->session);
+	return (to_zk(m)->session);
 }
 
 /*
@@ -76,7 +76,7 @@ zk_session(struct bk_meta *m)
  * completes the requests in flight, which frees their calls.
  */
 static void
-gone(struct bk_meta_queue *q)
+destroy(struct bk_meta_queue *q)
 {
 	struct meta_zk *m = (struct meta_zk *)q;
 
@@ -87,13 +87,13 @@ gone(struct bk_meta_queue *q)
 }
 
 static void
-cancel_flight(struct meta_zk *m)
+cancel_in_flight(struct meta_zk *m)
 {
 	static const struct bk_meta_reply nothing;
 	struct bk_meta_call *call;
 	bk_meta_cb *cb;
 
-	STAILQ_FOREACH(call, &m->flight, next) {
+	STAILQ_FOREACH(call, &m->in_flight, next) {
 		cb = call->cb;
 		call->cb = NULL;
 		if (cb != NULL)
@@ -104,7 +104,7 @@ cancel_flight(struct meta_zk *m)
 static void
 zk_close(struct bk_meta *base)
 {
-	struct meta_zk *m = of(base);
+	struct meta_zk *m = to_zk(base);
 
 	bk_meta_enter(&m->q);
 	m->q.closed = true;
@@ -112,8 +112,8 @@ zk_close(struct bk_meta *base)
 	bk_watches_fini(&m->watches);
 	bk_zk_ephemerals_clear(&m->ephemerals);
 	bk_pauses_cancel(&m->q.pauses);
-	cancel_flight(m);
-	bk_meta_calls_fail(&m->again, BK_ECANCELED);
+	cancel_in_flight(m);
+	bk_meta_calls_fail(&m->resend, BK_ECANCELED);
 	bk_meta_calls_fail(&m->q.calls, BK_ECANCELED);
 	bk_meta_leave(&m->q);
 }
@@ -171,12 +171,12 @@ bk_meta_zk_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	bk_meta_queue_init(&m->q, loop);
 	m->q.base.ops = &ops;
 	m->q.base.kind = "zookeeper";
-	m->q.called = called;
-	m->q.gone = gone;
+	m->q.on_enqueued = on_enqueued;
+	m->q.destroy = destroy;
 	m->session_timeout = m->lease = session_timeout(config);
 	m->connect_deadline = connect_deadline(config);
-	STAILQ_INIT(&m->again);
-	STAILQ_INIT(&m->flight);
+	STAILQ_INIT(&m->resend);
+	STAILQ_INIT(&m->in_flight);
 	bk_watches_init(&m->watches);
 	if (config->auth_file != NULL) {
 		m->auth = bk_zk_auth_read(config->auth_file, status, why);

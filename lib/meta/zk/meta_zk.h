@@ -2,7 +2,7 @@
  * meta_zk.h - the state of the ZooKeeper backend of the metadata store.
  *
  * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
- * single-threaded C client, and zk_answer.c handles its completions. zk_drive.c
+ * single-threaded C client, and zk_response.c handles its completions. zk_drive.c
  * runs the client from the event loop, and zk_session.c manages the session.
  * The client's handle must never be closed from inside one of its callbacks.
  */
@@ -39,13 +39,13 @@ struct meta_zk {
 	bool connected; /* reported to the user as connected */
 	bool serving;   /* the server has responded on this connection */
 	bool expired;
-	bool asked;            /* the initial request is in flight */
+	bool awaiting_initial; /* the initial request is in flight */
 	uint64_t session;      /* id of the last working session, or 0 */
 	enum bk_status failed; /* BK_OK, or the permanent error */
-	bool failure_told;
-	char reason[400]; /* why the store failed or is not connected */
-	int64_t heard;    /* when data last arrived from the server */
-	int64_t lease;    /* negotiated session timeout, in ns */
+	bool failure_reported;
+	char reason[400];      /* why the store failed or is not connected */
+	int64_t last_received; /* when data last arrived from the server */
+	int64_t lease;         /* negotiated session timeout, in ns */
 	bool lease_over;
 
 	/* The client's socket, and the timers. */
@@ -53,16 +53,16 @@ struct meta_zk {
 	int dup;
 	ino_t ino;
 	int64_t dialed;         /* when the client opened the socket */
-	int64_t turned;         /* when the client last ran */
+	int64_t last_run;       /* when the client last ran */
 	struct bk_timer *timer; /* the timeout that the client asked for */
 	struct bk_timer *tick;  /* runs while there is no connection */
 	struct bk_zk_probe *probe;
-	int64_t doubt; /* when to start probing the servers */
+	int64_t first_probe_due; /* when to start probing the servers */
 	int64_t probe_due;
 	int64_t resolve_due;
 
-	struct bk_meta_calls again;  /* calls to resend, before new ones */
-	struct bk_meta_calls flight; /* calls awaiting a response */
+	struct bk_meta_calls resend;    /* calls to resend, before new ones */
+	struct bk_meta_calls in_flight; /* calls awaiting a response */
 	size_t outstanding;
 
 	struct bk_watches watches;
@@ -86,21 +86,21 @@ void bk_zk_forget_fd(struct meta_zk *m);
  * Shut down a connection on which the server has not responded for 10 seconds,
  * so that the client tries the next server. Call this only while disconnected.
  */
-void bk_zk_leave_silent(struct meta_zk *m, int64_t now);
+void bk_zk_drop_silent(struct meta_zk *m, int64_t now);
 
 /* Functions in zk_session.c. */
 
 /* Start resolving the hosts and then connecting. Return BK_OK or BK_ENOMEM. */
 enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
 /* Update the connection state after the client library has returned. */
-void bk_zk_follow(struct meta_zk *m);
+void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
 /*
  * After a failed connection attempt, probe the servers to find the cause,
  * unless there has already been a session.
  */
-void bk_zk_ask_why(struct meta_zk *m);
+void bk_zk_diagnose(struct meta_zk *m);
 /* Fail the store permanently. Queued and later calls complete with status. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
 /* Close the client and its session. Never call this from a client callback. */
@@ -111,12 +111,12 @@ void bk_zk_stop(struct meta_zk *m);
 /* Functions in zk_request.c. */
 
 /* Send queued calls, up to the limit on requests in flight. */
-void bk_zk_pump(struct meta_zk *m);
+void bk_zk_send_queued(struct meta_zk *m);
 /* Fail the unsent calls whose deadline has passed with BK_ESTORE. */
 void bk_zk_expire_calls(struct meta_zk *m, int64_t now);
 /* Fail all unsent writes with status. */
-void bk_zk_fail_changes(struct meta_zk *m, enum bk_status status);
+void bk_zk_fail_writes(struct meta_zk *m, enum bk_status status);
 /* Send the initial request, whose response proves that the server is usable. */
-void bk_zk_ask(struct meta_zk *m);
+void bk_zk_send_initial(struct meta_zk *m);
 
 #endif

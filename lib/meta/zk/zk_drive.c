@@ -14,10 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MESSAGES_A_TURN 1000
+#define MESSAGES_PER_RUN 1000
 #define INTEREST_TRIES 3
 #define RETRY (20 * BK_MS)
-#define SILENCE (10 * BK_SECOND)
+#define SILENT_TIMEOUT (10 * BK_SECOND)
 
 static void drive(struct meta_zk *m, int events);
 
@@ -92,9 +92,9 @@ watch_fd(struct meta_zk *m, int fd, int what)
  * client itself would wait for two thirds of the session timeout.
  */
 void
-bk_zk_leave_silent(struct meta_zk *m, int64_t now)
+bk_zk_drop_silent(struct meta_zk *m, int64_t now)
 {
-	if (m->fd == NULL || now - m->dialed < SILENCE)
+	if (m->fd == NULL || now - m->dialed < SILENT_TIMEOUT)
 		return;
 	m->dialed = now;
 	(void)shutdown(m->dup, SHUT_RDWR);
@@ -104,17 +104,17 @@ static void
 process(struct meta_zk *m, int events)
 {
 	int rc, n = 0;
-	bool heard = false;
+	bool received = false;
 
 	do {
 		rc = zookeeper_process(m->zh, events);
-		heard |= rc == ZOK && (events & ZOOKEEPER_READ) != 0;
+		received |= rc == ZOK && (events & ZOOKEEPER_READ) != 0;
 	} while (rc == ZOK && is_usable(m) && (events & ZOOKEEPER_READ) != 0 &&
-	    ++n < MESSAGES_A_TURN);
-	if (heard)
-		m->heard = bk_clock_now();
+	    ++n < MESSAGES_PER_RUN);
+	if (received)
+		m->last_received = bk_clock_now();
 	if (rc != ZOK && rc != ZNOTHING && is_usable(m))
-		bk_zk_ask_why(m);
+		bk_zk_diagnose(m);
 }
 
 /*
@@ -127,7 +127,7 @@ has_input(const struct meta_zk *m)
 	struct pollfd p = {m->dup, POLLIN, 0};
 
 	return (m->fd != NULL && m->connected &&
-	    bk_clock_now() - m->turned > m->lease / 6 && poll(&p, 1, 0) > 0);
+	    bk_clock_now() - m->last_run > m->lease / 6 && poll(&p, 1, 0) > 0);
 }
 
 /*
@@ -135,7 +135,7 @@ has_input(const struct meta_zk *m)
  * zookeeper_interest() are valid only if it succeeds.
  */
 static void
-interest(struct meta_zk *m)
+update_interest(struct meta_zk *m)
 {
 	struct timeval tv = {0, 0};
 	int fd, what;
@@ -155,7 +155,7 @@ interest(struct meta_zk *m)
 			m->expired = true;
 			return;
 		}
-		bk_zk_ask_why(m);
+		bk_zk_diagnose(m);
 	}
 	bk_zk_forget_fd(m);
 	bk_timer_set(m->timer, RETRY);
@@ -169,19 +169,19 @@ drive(struct meta_zk *m, int events)
 		return;
 	bk_meta_enter(&m->q);
 	m->in_client++;
-	bk_zk_pump(m);
+	bk_zk_send_queued(m);
 	if (has_input(m))
 		events |= ZOOKEEPER_READ;
 	if (is_usable(m) && events != 0)
 		process(m, events);
 	if (is_usable(m))
-		interest(m);
-	m->turned = bk_clock_now();
+		update_interest(m);
+	m->last_run = bk_clock_now();
 	m->in_client--;
 	if (is_usable(m))
-		bk_zk_follow(m);
+		bk_zk_update_state(m);
 	if (m->serving &&
-	    (!STAILQ_EMPTY(&m->q.calls) || !STAILQ_EMPTY(&m->again)) &&
+	    (!STAILQ_EMPTY(&m->q.calls) || !STAILQ_EMPTY(&m->resend)) &&
 	    m->outstanding < BK_ZK_OUTSTANDING)
 		bk_zk_schedule(m);
 	if (!m->q.closed && m->failed == BK_OK && m->expired)

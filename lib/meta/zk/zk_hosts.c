@@ -105,7 +105,7 @@ put_address(struct bk_zk_hosts *h, const char *address, uint16_t port)
 
 /* Build the address list. If the count is even, repeat the last address. */
 static void
-make_list(struct bk_zk_hosts *h)
+build_list(struct bk_zk_hosts *h)
 {
 	const struct host *last = NULL;
 	size_t n = 0;
@@ -129,11 +129,11 @@ make_list(struct bk_zk_hosts *h)
 }
 
 static void
-one_done(struct bk_zk_hosts *h)
+lookup_done(struct bk_zk_hosts *h)
 {
 	if (--h->pending > 0)
 		return;
-	make_list(h);
+	build_list(h);
 	h->done(h->arg);
 }
 
@@ -159,7 +159,7 @@ add_address(struct host *host, const struct addrinfo *ai)
 
 /* Store the result of a lookup. If it failed, keep the previous addresses. */
 static void
-found(void *arg, struct addrinfo *list, int error)
+on_lookup(void *arg, struct addrinfo *list, int error)
 {
 	struct host *host = arg;
 
@@ -173,7 +173,7 @@ found(void *arg, struct addrinfo *list, int error)
 			add_address(host, ai);
 		evutil_freeaddrinfo(list);
 	}
-	one_done(host->all);
+	lookup_done(host->all);
 }
 
 static void
@@ -184,7 +184,7 @@ resolve_host(struct host *host)
 		host->naddresses = 1;
 	} else {
 		host->lookup = bk_lookup_new(host->all->loop, host->name,
-		    host->port, found, host);
+		    host->port, on_lookup, host);
 	}
 	if (host->lookup == NULL)
 		host->all->pending--;
@@ -198,7 +198,7 @@ bk_zk_hosts_resolve(struct bk_zk_hosts *h)
 	h->pending = h->n + 1;
 	for (size_t i = 0; i < h->n; i++)
 		resolve_host(&h->hosts[i]);
-	one_done(h);
+	lookup_done(h);
 }
 
 bool

@@ -18,10 +18,10 @@
  * A recently logged message. The log callback has no context argument, so all
  * handles in a thread share one table of these.
  */
-struct said {
-	uint64_t hash; /* 0 if the slot is unused */
-	int64_t since; /* when the message was last logged */
-	unsigned more; /* repetitions suppressed since then */
+struct recent_message {
+	uint64_t hash;       /* 0 if the slot is unused */
+	int64_t since;       /* when the message was last logged */
+	unsigned suppressed; /* repetitions suppressed since then */
 };
 
 /*
@@ -40,11 +40,11 @@ hash_text(const char *text, size_t len)
 	return (h | 1);
 }
 
-static struct said *
-remember(uint64_t hash)
+static struct recent_message *
+find_slot(uint64_t hash)
 {
-	static _Thread_local struct said memory[REMEMBERED];
-	struct said *oldest = &memory[0];
+	static _Thread_local struct recent_message memory[REMEMBERED];
+	struct recent_message *oldest = &memory[0];
 
 	for (size_t i = 0; i < REMEMBERED; i++) {
 		if (memory[i].hash == hash)
@@ -52,7 +52,7 @@ remember(uint64_t hash)
 		if (memory[i].since < oldest->since)
 			oldest = &memory[i];
 	}
-	*oldest = (struct said){hash, 0, 0};
+	*oldest = (struct recent_message){hash, 0, 0};
 	return (oldest);
 }
 
@@ -65,7 +65,7 @@ bk_zk_log(const char *line)
 	enum bk_severity severity = BK_LOG_INFO;
 	const char *text, *place;
 	int64_t now = bk_clock_now();
-	struct said *said;
+	struct recent_message *recent_message;
 	size_t len;
 
 	place = strstr(line, ":ZOO_");
@@ -76,18 +76,19 @@ bk_zk_log(const char *line)
 		strncmp(place + 5, "DEBUG", 5) == 0))
 		severity = BK_LOG_DEBUG;
 	len = strcspn(text, "\n");
-	said = remember(hash_text(text, len));
-	if (said->since != 0 && now - said->since < INTERVAL) {
-		said->more++;
+	recent_message = find_slot(hash_text(text, len));
+	if (recent_message->since != 0 &&
+	    now - recent_message->since < INTERVAL) {
+		recent_message->suppressed++;
 		return;
 	}
-	if (said->more > 0)
+	if (recent_message->suppressed > 0)
 		bk_log(severity, "zookeeper: %.*s (%u more times)", (int)len,
-		    text, said->more);
+		    text, recent_message->suppressed);
 	else
 		bk_log(severity, "zookeeper: %.*s", (int)len, text);
-	said->since = now;
-	said->more = 0;
+	recent_message->since = now;
+	recent_message->suppressed = 0;
 }
 
 void

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define PATIENCE (2 * BK_SECOND)
+#define PROBE_TIMEOUT (2 * BK_SECOND)
 
 /* A minimal TLS 1.2 ClientHello: one cipher suite, no session or extensions. */
 static const uint8_t hello[] = {
@@ -39,10 +39,10 @@ struct bk_zk_probe {
 	char reason[400];
 };
 
-static void look_at_next(struct bk_zk_probe *p);
+static void probe_next(struct bk_zk_probe *p);
 
 static void
-hang_up(struct bk_zk_probe *p)
+disconnect(struct bk_zk_probe *p)
 {
 	bk_dial_cancel(p->dial);
 	bk_fd_free(p->watch);
@@ -59,7 +59,7 @@ bk_zk_probe_cancel(struct bk_zk_probe *p)
 {
 	if (p == NULL)
 		return;
-	hang_up(p);
+	disconnect(p);
 	bk_timer_free(p->timer);
 	free(p);
 }
@@ -83,11 +83,11 @@ found(struct bk_zk_probe *p, enum bk_status status, const char *text)
 		    text);
 	}
 	p->next++;
-	look_at_next(p);
+	probe_next(p);
 }
 
 static void
-answered(void *arg, int fd, int what)
+on_readable(void *arg, int fd, int what)
 {
 	struct bk_zk_probe *p = arg;
 	uint8_t record[3];
@@ -110,14 +110,14 @@ answered(void *arg, int fd, int what)
 }
 
 static void
-no_answer(void *arg)
+on_timeout(void *arg)
 {
 	found(arg, BK_ESTORE,
 	    "the server accepted the connection but did not respond");
 }
 
 static void
-connected(void *arg, int fd, int error)
+on_connected(void *arg, int fd, int error)
 {
 	struct bk_zk_probe *p = arg;
 
@@ -129,10 +129,10 @@ connected(void *arg, int fd, int error)
 		return;
 	}
 	p->fd = fd;
-	p->watch = bk_fd_new(p->loop, fd, BK_READABLE, answered, p);
+	p->watch = bk_fd_new(p->loop, fd, BK_READABLE, on_readable, p);
 	/* A send error also shows up in the following read. */
 	(void)send(fd, hello, sizeof(hello), MSG_NOSIGNAL);
-	bk_timer_set(p->timer, PATIENCE);
+	bk_timer_set(p->timer, PROBE_TIMEOUT);
 }
 
 static void
@@ -146,18 +146,18 @@ finish(struct bk_zk_probe *p)
 }
 
 static void
-look_at_next(struct bk_zk_probe *p)
+probe_next(struct bk_zk_probe *p)
 {
 	const char *name;
 	uint16_t port;
 
-	hang_up(p);
+	disconnect(p);
 	if (p->next == bk_zk_hosts_count(p->hosts)) {
 		finish(p);
 		return;
 	}
 	name = bk_zk_hosts_name(p->hosts, p->next, &port);
-	p->dial = bk_dial(p->loop, name, port, PATIENCE, connected, p);
+	p->dial = bk_dial(p->loop, name, port, PROBE_TIMEOUT, on_connected, p);
 	if (p->dial == NULL)
 		found(p, BK_ENOMEM, "out of memory");
 }
@@ -165,7 +165,7 @@ look_at_next(struct bk_zk_probe *p)
 static void
 begin(void *arg)
 {
-	look_at_next(arg);
+	probe_next(arg);
 }
 
 static void
@@ -176,7 +176,7 @@ timer(void *arg)
 	if (p->fd == -1)
 		begin(p);
 	else
-		no_answer(p);
+		on_timeout(p);
 }
 
 struct bk_zk_probe *

@@ -1,8 +1,8 @@
 /*
  * zk_request.c - pass queued calls to ZooKeeper's C client. Each request that
- * the client accepts is completed exactly once, in zk_answer.c.
+ * the client accepts is completed exactly once, in zk_response.c.
  */
-#include "meta/zk/zk_answer.h"
+#include "meta/zk/zk_response.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,7 +79,7 @@ send_multi(struct meta_zk *m, struct bk_meta_call *call)
 }
 
 static int
-hand_over(struct meta_zk *m, struct bk_meta_call *call)
+submit(struct meta_zk *m, struct bk_meta_call *call)
 {
 	watcher_fn watcher = call->watch.fn != NULL ? bk_zk_watcher : NULL;
 	const char *data = (const char *)call->data.data;
@@ -120,7 +120,7 @@ hand_over(struct meta_zk *m, struct bk_meta_call *call)
  * the connections of all its clients.
  */
 static enum bk_status
-check_bounds(struct meta_zk *m, const struct bk_meta_call *call)
+check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 {
 	size_t watched = m->watches.bytes + 4 * m->watches.n;
 
@@ -134,7 +134,7 @@ check_bounds(struct meta_zk *m, const struct bk_meta_call *call)
 }
 
 static void
-refuse(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
+fail_call(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 {
 	call->status = status;
 	bk_meta_call_reset(call);
@@ -147,36 +147,37 @@ refuse(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 static bool
 send_call(struct meta_zk *m, struct bk_meta_call *call)
 {
-	enum bk_status status = check_bounds(m, call);
+	enum bk_status status = check_limits(m, call);
 	int rc;
 
 	if (status != BK_OK) {
-		refuse(m, call, status);
+		fail_call(m, call, status);
 		return (true);
 	}
 	call->store = m;
 	call->tries++;
-	STAILQ_INSERT_TAIL(&m->flight, call, next);
+	STAILQ_INSERT_TAIL(&m->in_flight, call, next);
 	m->outstanding++;
-	rc = hand_over(m, call);
+	rc = submit(m, call);
 	if (rc == ZOK)
 		return (true);
-	STAILQ_REMOVE(&m->flight, call, bk_meta_call, next);
+	STAILQ_REMOVE(&m->in_flight, call, bk_meta_call, next);
 	m->outstanding--;
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
 	if (rc == ZINVALIDSTATE) {
-		STAILQ_INSERT_HEAD(&m->again, call, next);
+		STAILQ_INSERT_HEAD(&m->resend, call, next);
 		return (false);
 	}
-	refuse(m, call, rc == ZMARSHALLINGERROR ? BK_ENOMEM : bk_zk_status(rc));
+	fail_call(m, call,
+	    rc == ZMARSHALLINGERROR ? BK_ENOMEM : bk_zk_status(rc));
 	return (true);
 }
 
 static struct bk_meta_call *
-take_next(struct meta_zk *m)
+dequeue(struct meta_zk *m)
 {
-	struct bk_meta_calls *calls = &m->again;
+	struct bk_meta_calls *calls = &m->resend;
 	struct bk_meta_call *call;
 
 	if (STAILQ_EMPTY(calls))
@@ -188,13 +189,12 @@ take_next(struct meta_zk *m)
 }
 
 void
-bk_zk_pump(struct meta_zk *m)
+bk_zk_send_queued(struct meta_zk *m)
 {
 	struct bk_meta_call *call;
 
 	while (m->serving && !m->q.closed && !m->expired &&
-	    m->outstanding < BK_ZK_OUTSTANDING &&
-	    (call = take_next(m)) != NULL) {
+	    m->outstanding < BK_ZK_OUTSTANDING && (call = dequeue(m)) != NULL) {
 		if (!send_call(m, call))
 			break;
 	}
@@ -223,13 +223,13 @@ finish_where(struct meta_zk *m, struct bk_meta_calls *calls,
 }
 
 static bool
-is_late(const struct bk_meta_call *call, int64_t now)
+is_expired(const struct bk_meta_call *call, int64_t now)
 {
 	return (call->deadline <= now);
 }
 
 static bool
-is_change(const struct bk_meta_call *call, int64_t unused)
+is_write(const struct bk_meta_call *call, int64_t unused)
 {
 	(void)unused;
 	return (!bk_meta_call_reads(call));
@@ -238,25 +238,25 @@ is_change(const struct bk_meta_call *call, int64_t unused)
 void
 bk_zk_expire_calls(struct meta_zk *m, int64_t now)
 {
-	finish_where(m, &m->again, is_late, now, BK_ESTORE);
-	finish_where(m, &m->q.calls, is_late, now, BK_ESTORE);
+	finish_where(m, &m->resend, is_expired, now, BK_ESTORE);
+	finish_where(m, &m->q.calls, is_expired, now, BK_ESTORE);
 }
 
 void
-bk_zk_fail_changes(struct meta_zk *m, enum bk_status status)
+bk_zk_fail_writes(struct meta_zk *m, enum bk_status status)
 {
-	finish_where(m, &m->again, is_change, 0, status);
-	finish_where(m, &m->q.calls, is_change, 0, status);
+	finish_where(m, &m->resend, is_write, 0, status);
+	finish_where(m, &m->q.calls, is_write, 0, status);
 }
 
 static void
-asked(int rc, const struct Stat *stat, const void *data)
+on_initial_response(int rc, const struct Stat *stat, const void *data)
 {
 	struct meta_zk *m = (struct meta_zk *)(uintptr_t)data;
 	enum bk_status status = bk_zk_status(rc);
 
 	(void)stat;
-	m->asked = false;
+	m->awaiting_initial = false;
 	if (m->q.closed)
 		return;
 	if (status == BK_ESASL)
@@ -266,10 +266,11 @@ asked(int rc, const struct Stat *stat, const void *data)
 }
 
 void
-bk_zk_ask(struct meta_zk *m)
+bk_zk_send_initial(struct meta_zk *m)
 {
-	if (m->asked)
+	if (m->awaiting_initial)
 		return;
-	m->asked = zoo_aexists(m->zh, "/", 0, asked, m) == ZOK;
+	m->awaiting_initial =
+	    zoo_aexists(m->zh, "/", 0, on_initial_response, m) == ZOK;
 	bk_zk_schedule(m); /* the request may not be fully written yet */
 }

@@ -19,7 +19,7 @@
 
 #define TICK (100 * BK_MS)
 /* The time without a first connection after which the servers are probed. */
-#define DOUBT BK_SECOND
+#define PROBE_DELAY BK_SECOND
 #define PROBE_INTERVAL (2 * BK_SECOND)
 #define RESOLVE_FIRST BK_SECOND
 #define RESOLVE_AGAIN (30 * BK_SECOND)
@@ -27,7 +27,7 @@
 static void open_client(struct meta_zk *m);
 
 static void
-probed(void *arg, enum bk_status status, const char *reason)
+on_probe_done(void *arg, enum bk_status status, const char *reason)
 {
 	struct meta_zk *m = arg;
 
@@ -39,11 +39,12 @@ probed(void *arg, enum bk_status status, const char *reason)
 }
 
 void
-bk_zk_ask_why(struct meta_zk *m)
+bk_zk_diagnose(struct meta_zk *m)
 {
 	if (m->session == 0 && m->probe == NULL &&
 	    bk_clock_now() >= m->probe_due)
-		m->probe = bk_zk_probe_new(m->q.loop, m->hosts, probed, m);
+		m->probe =
+		    bk_zk_probe_new(m->q.loop, m->hosts, on_probe_done, m);
 }
 
 static void
@@ -60,8 +61,8 @@ set_serving(struct meta_zk *m)
 	m->lease = zoo_recv_timeout(m->zh) * BK_MS;
 	m->lease_over = false;
 	m->reason[0] = '\0';
-	bk_meta_tell(&m->q, fresh ? BK_META_NEW_SESSION : BK_META_CONNECTED,
-	    BK_OK, "");
+	bk_meta_report_state(&m->q,
+	    fresh ? BK_META_NEW_SESSION : BK_META_CONNECTED, BK_OK, "");
 }
 
 static void
@@ -70,7 +71,7 @@ set_lost(struct meta_zk *m)
 	m->connected = m->serving = false;
 	bk_timer_set(m->tick, TICK);
 	m->resolve_due = bk_clock_now() + RESOLVE_AGAIN;
-	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESTORE,
+	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESTORE,
 	    "the connection to ZooKeeper was lost");
 }
 
@@ -78,12 +79,12 @@ set_lost(struct meta_zk *m)
  * The client may skip or repeat connection events, so poll its state instead.
  */
 void
-bk_zk_follow(struct meta_zk *m)
+bk_zk_update_state(struct meta_zk *m)
 {
 	bool connected = zoo_state(m->zh) == ZOO_CONNECTED_STATE;
 
 	if (connected && !m->connected)
-		bk_zk_ask(m);
+		bk_zk_send_initial(m);
 	if (connected && m->serving && !m->connected) {
 		m->connected = true;
 		set_serving(m);
@@ -101,7 +102,7 @@ bk_zk_close_client(struct meta_zk *m)
 
 	bk_zk_forget_fd(m);
 	m->zh = NULL;
-	m->asked = m->connected = m->serving = false;
+	m->awaiting_initial = m->connected = m->serving = false;
 	m->in_client++;
 	if (zh != NULL)
 		(void)zookeeper_close(zh);
@@ -120,9 +121,9 @@ bk_zk_renew(struct meta_zk *m)
 	m->expired = false;
 	bk_zk_ephemerals_clear(&m->ephemerals);
 	if (was_connected)
-		bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESESSION,
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION,
 		    "session expired");
-	bk_zk_fail_changes(m, BK_ESESSION);
+	bk_zk_fail_writes(m, BK_ESESSION);
 	bk_watches_fire_all(&m->watches, BK_WATCH_SESSION);
 	bk_zk_deliver_events(m);
 	if (!m->q.closed) {
@@ -187,7 +188,7 @@ open_client(struct meta_zk *m)
 }
 
 static void
-resolved(void *arg)
+on_resolved(void *arg)
 {
 	struct meta_zk *m = arg;
 	const char *list = bk_zk_hosts_list(m->hosts);
@@ -211,18 +212,19 @@ resolved(void *arg)
 }
 
 static void
-check_lease(struct meta_zk *m, int64_t now)
+check_session_timeout(struct meta_zk *m, int64_t now)
 {
 	char reason[100];
 
-	if (m->session == 0 || m->lease_over || now - m->heard < m->lease)
+	if (m->session == 0 || m->lease_over ||
+	    now - m->last_received < m->lease)
 		return;
 	m->lease_over = true;
 	(void)snprintf(reason, sizeof(reason),
 	    "no response from ZooKeeper for %lld s; the session may have "
 	    "expired",
 	    (long long)(m->lease / BK_SECOND));
-	bk_meta_tell(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
+	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
 
 /*
@@ -235,10 +237,11 @@ end_failed(struct meta_zk *m)
 	bk_meta_enter(&m->q);
 	bk_timer_stop(m->tick);
 	bk_zk_close_client(m);
-	if (!m->failure_told)
-		bk_meta_tell(&m->q, BK_META_FAILED, m->failed, m->reason);
-	m->failure_told = true;
-	bk_meta_calls_fail(&m->again, m->failed);
+	if (!m->failure_reported)
+		bk_meta_report_state(&m->q, BK_META_FAILED, m->failed,
+		    m->reason);
+	m->failure_reported = true;
+	bk_meta_calls_fail(&m->resend, m->failed);
 	bk_meta_calls_fail(&m->q.calls, m->failed);
 	bk_meta_leave(&m->q);
 }
@@ -288,14 +291,14 @@ tick(void *arg)
 		give_up(m);
 		return;
 	}
-	if (now >= m->doubt)
-		bk_zk_ask_why(m);
-	bk_zk_leave_silent(m, now);
+	if (now >= m->first_probe_due)
+		bk_zk_diagnose(m);
+	bk_zk_drop_silent(m, now);
 	if (m->resolve_due <= now &&
 	    (m->list == NULL || bk_zk_hosts_named(m->hosts)))
 		bk_zk_hosts_resolve(m->hosts);
 	bk_meta_enter(&m->q);
-	check_lease(m, now);
+	check_session_timeout(m, now);
 	if (!m->q.closed)
 		bk_zk_expire_calls(m, now);
 	bk_meta_leave(&m->q);
@@ -306,10 +309,10 @@ bk_zk_start(struct meta_zk *m, const char *hosts)
 {
 	m->timer = bk_timer_new(m->q.loop, bk_zk_drive_timer, m);
 	m->tick = bk_timer_new(m->q.loop, tick, m);
-	m->hosts = bk_zk_hosts_new(m->q.loop, hosts, resolved, m);
+	m->hosts = bk_zk_hosts_new(m->q.loop, hosts, on_resolved, m);
 	if (m->timer == NULL || m->tick == NULL || m->hosts == NULL)
 		return (BK_ENOMEM);
-	m->doubt = bk_clock_now() + DOUBT;
+	m->first_probe_due = bk_clock_now() + PROBE_DELAY;
 	bk_timer_set(m->tick, TICK);
 	bk_zk_hosts_resolve(m->hosts);
 	return (BK_OK);

@@ -1,6 +1,6 @@
 /*
- * wire.c - what both protocols refuse, what they let pass, and messages the
- * captures do not have.
+ * wire.c - tests of bookie protocols v2 and v3 with invalid frames, and with
+ * valid ones that the captured traffic does not cover.
  */
 #include "t/lib/golden.h"
 #include "t/lib/tap.h"
@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Payloads without their length, and what the decoder makes of them. */
+/* Request payloads, without the length prefix, and the expected status. */
 static const struct {
 	const char *what;
 	const char *hex;
@@ -69,6 +69,8 @@ test_requests(void)
 	uint8_t *payload;
 	size_t i, len;
 
+	tap_case("valid requests are decoded and invalid ones get the right "
+		 "error");
 	for (i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
 		payload =
 		    golden_bytes(requests[i].hex[0] == '\0' ? "-" :
@@ -86,7 +88,10 @@ test_field_order(void)
 {
 	struct bk_request a, b;
 	size_t na, nb;
-	/* Worked example 14: ascending numbers, and the order of 4.18. */
+	/*
+	 * A fencing read with ascending field numbers, and in Apache 4.18's
+	 * order.
+	 */
 	uint8_t *pa = golden_bytes(
 	    "0a06080310011805a20626080110ffffffffffffff"
 	    "ffff011a14e793cbc379107648537183605cd361d3bb789a39a00601",
@@ -96,6 +101,7 @@ test_field_order(void)
 	    "ffffffffff011a14e793cbc379107648537183605cd361d3bb789a39",
 	    &nb);
 
+	tap_case("the fields of a v3 request may come in any order");
 	ok(bk_request_decode(pa, na, &a) == BK_OK &&
 		bk_request_decode(pb, nb, &b) == BK_OK && a.flags == b.flags &&
 		a.entry_id == -1 && b.entry_id == -1 &&
@@ -106,7 +112,6 @@ test_field_order(void)
 	free(pb);
 }
 
-/* A frame whose body is sent by the caller means the same. */
 static void
 test_heads(void)
 {
@@ -115,6 +120,8 @@ test_heads(void)
 	struct bk_buf out;
 	int version;
 
+	tap_case("a read response can be sent as a header and a separate "
+		 "body");
 	for (version = 2; version <= 3; version++) {
 		bk_buf_init(&out);
 		memset(&resp, 0, sizeof(resp));
@@ -132,7 +139,7 @@ test_heads(void)
 			got.present == resp.present && got.entry_id == -1 &&
 			got.body.len == sizeof(body) &&
 			memcmp(got.body.data, body, sizeof(body)) == 0,
-		    "v%d: what is read may be sent as head and body", version);
+		    "v%d: the joined frame decodes correctly", version);
 		bk_buf_fini(&out);
 	}
 }
@@ -145,6 +152,7 @@ test_limits(void)
 	struct bk_buf out;
 	uint8_t *big = calloc(1, BK_FRAME_MAX);
 
+	tap_case("encoders enforce the frame limit and the limits of v2");
 	bk_buf_init(&out);
 	memset(&resp, 0, sizeof(resp));
 	resp.op = BK_OP_READ;
@@ -156,11 +164,11 @@ test_limits(void)
 	resp.lac_time_ms = -1;
 	resp.body = (struct bk_bytes){big, BK_ENTRY_MAX};
 	ok(bk_response_encode(&resp, &out) == 0,
-	    "the largest entry fits into the longest answer of v3");
+	    "the largest entry fits in a v3 response");
 	bk_buf_fini(&out);
 	resp.body.len = BK_FRAME_MAX;
 	ok(bk_response_encode(&resp, &out) == -1 && errno == EMSGSIZE,
-	    "a frame over the limit is not made");
+	    "an oversized frame is rejected");
 
 	memset(&resp, 0, sizeof(resp));
 	resp.op = BK_OP_READ;
@@ -170,14 +178,14 @@ test_limits(void)
 		bk_response_decode(bk_buf_head(&out) + 4, bk_buf_len(&out) - 4,
 		    &got) == BK_OK &&
 		got.status == BK_EIO,
-	    "v2 never carries code 107");
+	    "v2 never sends code 107");
 	bk_buf_fini(&out);
 
 	memset(&req, 0, sizeof(req));
 	req.op = BK_OP_FORCE;
 	req.version = 2;
 	ok(bk_request_encode(&req, &out) == -1 && errno == EINVAL,
-	    "an operation without a v2 form is not made into one");
+	    "a v3-only operation is rejected in v2");
 	bk_buf_fini(&out);
 	free(big);
 }
@@ -199,7 +207,7 @@ test_availability(void)
 	struct bk_bytes bytes;
 	size_t i, len;
 	int64_t sum[2] = {0, 0};
-	/* Worked example 20. */
+	/* The expected encoding of the entries 0, 1, 2 and 5. */
 	uint8_t *want = golden_bytes(
 	    "0000000000000002"
 	    "0000000000000000000000000000000000000000000000000000000000000000"
@@ -208,6 +216,7 @@ test_availability(void)
 	    "000000000000000500000000000000050000000100000000",
 	    &len);
 
+	tap_case("availability lists are encoded, decoded and validated");
 	(void)bk_availability_init(&a);
 	for (i = 0; i < 4; i++)
 		(void)bk_availability_add(&a, ids[i], ids[i]);
@@ -216,23 +225,23 @@ test_availability(void)
 	    "entries 0, 1, 2, 5 are two groups");
 	ok(bk_availability_read(bytes, add_run, sum) == 0 && sum[0] == 4 &&
 		sum[1] == 5,
-	    "and are read back");
+	    "the list decodes to the same ids");
 	want[7] = 3;
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
-	    -1, "a list that promises more groups is refused");
+	    -1, "a group count that is too high is rejected");
 	want[7] = 2;
 	memset(want + 88, 0, 16); /* the second group begins at 0, too */
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
-	    -1, "so is one that goes back");
+	    -1, "descending ids are rejected");
 	memset(want + 88, 0xff, 16);
 	want[88] = want[96] = 0x7f;
 	memset(sum, 0, sizeof(sum));
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
-	    0, "the highest id there is may be in it");
+	    0, "the highest id is accepted");
 	want[107] = 2;
 	memset(sum, 0, sizeof(sum));
 	is_int(bk_availability_read((struct bk_bytes){want, len}, add_run, sum),
-	    -1, "and none behind it");
+	    -1, "a range past the highest id is rejected");
 	bk_availability_fini(&a);
 	free(want);
 }

@@ -1,7 +1,6 @@
 /*
- * wire_golden.c - frames that real Java peers exchanged (4.17.3, 4.10.0,
- * 4.8.2, 4.3.2; both protocols): each is taken apart, put together again and
- * must be the same bytes.
+ * wire_golden.c - decode and re-encode frames captured from Apache BookKeeper
+ * 4.17.3, 4.10.0, 4.8.2 and 4.3.2 in both protocols. The bytes must not change.
  */
 #include "t/lib/golden.h"
 #include "t/lib/tap.h"
@@ -9,9 +8,11 @@
 
 #include <stdlib.h>
 
-/* Put back together what was decoded; false when a step fails. */
+/*
+ * Decode a payload and encode it into out. Return false if either step fails.
+ */
 static bool
-again(const uint8_t *payload, size_t len, bool request, struct bk_buf *out)
+reencode(const uint8_t *payload, size_t len, bool request, struct bk_buf *out)
 {
 	struct bk_request req;
 	struct bk_response resp;
@@ -23,7 +24,9 @@ again(const uint8_t *payload, size_t len, bool request, struct bk_buf *out)
 	    bk_response_encode(&resp, out) == 0);
 }
 
-/* "b1c1> HEX # reading"; true if the line is a frame. */
+/*
+ * Parse a line such as "b1c1> HEX # annotation". Return false if not a frame.
+ */
 static bool
 parse_line(const char *line, bool *request, const char **hex, size_t *len)
 {
@@ -53,13 +56,13 @@ replay_line(const char *file, int number, const char *line, int *frames)
 	frame = golden_bytes(text, &len);
 	bk_buf_init(&out);
 	if (len < 4 || bk_be32_get(frame) != len - 4 ||
-	    !again(frame + 4, len - 4, request, &out))
-		ok(false, "%s:%d is a frame we understand: %.60s", file, number,
-		    strchr(line, '#'));
+	    !reencode(frame + 4, len - 4, request, &out))
+		ok(false, "%s:%d cannot be decoded and encoded: %.60s", file,
+		    number, strchr(line, '#'));
 	else if (bk_buf_len(&out) != len ||
 	    memcmp(bk_buf_head(&out), frame, len) != 0)
 		is_mem(bk_buf_head(&out), bk_buf_len(&out), frame, len,
-		    "%s:%d comes out as it went in", file, number);
+		    "%s:%d is encoded to the same bytes", file, number);
 	(*frames)++;
 	bk_buf_fini(&out);
 	free(frame);
@@ -67,24 +70,24 @@ replay_line(const char *file, int number, const char *line, int *frames)
 }
 
 static void
-replay(const char *file, int atleast)
+test_capture(const char *file, int atleast)
 {
 	char **lines = golden_lines(file);
 	int i, frames = 0;
 
+	tap_case("every frame in %s round-trips to the same bytes", file);
 	for (i = 0; lines[i] != NULL; i++)
 		replay_line(file, i + 1, lines[i], &frames);
-	ok(frames >= atleast, "%s: all %d frames come out as they went in",
-	    file, frames);
+	ok(frames >= atleast, "%s has enough frames (%d)", file, frames);
 	golden_free(lines);
 }
 
 int
 main(void)
 {
-	replay("peer/bookie-v2.txt", 110);
-	replay("peer/bookie-v3.txt", 110);
-	replay("peer/quorum.txt", 140);
-	replay("peer/old-clients.txt", 70);
+	test_capture("peer/bookie-v2.txt", 110);
+	test_capture("peer/bookie-v3.txt", 110);
+	test_capture("peer/quorum.txt", 140);
+	test_capture("peer/old-clients.txt", 70);
 	return (tap_done());
 }

@@ -1,7 +1,4 @@
-/*
- * chain.c - chains of ledgers: the texts of their nodes, names, and the multi
- * that changes them, over the store in memory.
- */
+/* chain.c - tests of named logs and their chains, using the in-memory store. */
 #include "meta/chain/chain.h"
 #include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
@@ -15,8 +12,6 @@ text_bytes(const char *text)
 {
 	return ((struct bk_bytes){(const uint8_t *)text, strlen(text)});
 }
-
-/* Texts. */
 
 static const char full_text[] = "bkchain 1\n"
 				"state writing\n"
@@ -44,37 +39,40 @@ encodes_to(const struct bk_chain *c, const char *want)
 	struct bk_buf out;
 
 	bk_buf_init(&out);
-	is_int(bk_chain_encode(c, &out), 0, "a record is written");
+	is_int(bk_chain_encode(c, &out), 0, "the record is encoded");
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), want, strlen(want),
-	    "as it should be");
+	    "the encoding matches");
 	bk_buf_fini(&out);
 }
 
 static void
-records(void)
+test_record_codec(void)
 {
 	struct bk_chain c = {.state = BK_CHAIN_DELETED};
 	struct bk_buf out;
 
+	tap_case("a chain record is encoded and decoded");
 	encodes_to(&full, full_text);
 	encodes_to(&c, "bkchain 1\nstate deleted\nid 0\n");
-	is_int(bk_chain_decode(text_bytes(full_text), &c), BK_OK, "read back");
+	is_int(bk_chain_decode(text_bytes(full_text), &c), BK_OK,
+	    "a full record is decoded");
 	encodes_to(&c, full_text);
 	is_int(bk_chain_decode(text_bytes("bkchain 1\nid 0\ncolour blue\n"
 					  "state ended\n"),
 		   &c),
-	    BK_OK, "unknown keys are passed over");
-	ok(c.state == BK_CHAIN_ENDED && c.count == 0, "as is all that is 0");
+	    BK_OK, "unknown keys are ignored");
+	ok(c.state == BK_CHAIN_ENDED && c.count == 0,
+	    "omitted keys default to 0");
 	(void)strlcpy(c.holder, "a\nb", sizeof(c.holder));
 	bk_buf_init(&out);
 	ok(bk_chain_encode(&c, &out) == -1 && errno == EINVAL &&
 		bk_buf_len(&out) == 0,
-	    "a holder is one line");
+	    "a holder with a newline is rejected");
 	bk_buf_fini(&out);
 }
 
 static void
-records_that_are_refused(void)
+test_invalid_records(void)
 {
 	static const struct {
 		const char *text;
@@ -104,13 +102,14 @@ records_that_are_refused(void)
 	};
 	struct bk_chain c;
 
+	tap_case("invalid chain records are rejected");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
 		is_int(bk_chain_decode(text_bytes(cases[i].text), &c),
-		    cases[i].status, "record %zu is refused", i);
+		    cases[i].status, "record %zu is rejected", i);
 }
 
 static void
-pages(void)
+test_page_codec(void)
 {
 	static const struct {
 		const char *text;
@@ -127,36 +126,39 @@ pages(void)
 	struct bk_chain_page p;
 	struct bk_buf out;
 
-	is_int(bk_chain_page_decode(text_bytes(text), &p), BK_OK, "a page");
+	tap_case("pages are encoded and decoded, and invalid ones are "
+		 "rejected");
+	is_int(bk_chain_page_decode(text_bytes(text), &p), BK_OK,
+	    "a page is decoded");
 	ok(p.n == 3 && p.ledgers[0] == -1 && p.ledgers[1] == 7 &&
 		p.ledgers[2] == INT64_MAX,
-	    "of three ledgers");
+	    "it has the three expected ids");
 	bk_buf_init(&out);
-	is_int(bk_chain_page_encode(&p, &out), 0, "is written");
+	is_int(bk_chain_page_encode(&p, &out), 0, "the page is encoded");
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), text, strlen(text),
-	    "as it was");
+	    "the encoding matches the input");
 	bk_buf_fini(&out);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		is_int(bk_chain_page_decode(text_bytes(bad[i].text), &p),
-		    bad[i].status, "page %zu is refused", i);
+		    bad[i].status, "page %zu is rejected", i);
 	p.n = BK_CHAIN_PAGE;
 	for (size_t i = 0; i < p.n; i++)
 		p.ledgers[i] = INT64_MAX;
-	is_int(bk_chain_page_encode(&p, &out), 0, "a full page");
+	is_int(bk_chain_page_encode(&p, &out), 0, "a full page is encoded");
 	is_int(bk_chain_page_decode((struct bk_bytes){bk_buf_head(&out),
 					bk_buf_len(&out)},
 		   &p),
-	    BK_OK, "is read");
-	is_int(bk_buf_printf(&out, "1\n"), 0, "one ledger more");
+	    BK_OK, "a full page is decoded");
+	is_int(bk_buf_printf(&out, "1\n"), 0, "one more id is appended");
 	is_int(bk_chain_page_decode((struct bk_bytes){bk_buf_head(&out),
 					bk_buf_len(&out)},
 		   &p),
-	    BK_EBADMETA, "is too much");
+	    BK_EBADMETA, "an overfull page is rejected");
 	bk_buf_fini(&out);
 }
 
 static void
-names(void)
+test_names_and_paths(void)
 {
 	static const struct {
 		const char *name;
@@ -181,28 +183,28 @@ names(void)
 	struct bk_tree tree = {.root = "/a/ledgers"};
 	char path[BK_PATH_MAX + 1], name[BK_NAME_MAX + 2];
 
+	tap_case("log names are validated and mapped to paths");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
 		ok(bk_name_valid(cases[i].name) == cases[i].valid,
-		    "name %zu is one, or not", i);
+		    "validity of name %zu", i);
 	memset(name, 'n', sizeof(name));
 	name[BK_NAME_MAX] = '\0';
-	ok(bk_name_valid(name), "a name of %d bytes", BK_NAME_MAX);
+	ok(bk_name_valid(name), "a name of %d bytes is valid", BK_NAME_MAX);
 	name[BK_NAME_MAX] = 'n';
 	name[BK_NAME_MAX + 1] = '\0';
-	ok(!bk_name_valid(name), "but no longer");
-	is_int(bk_chain_root(&tree, path), 0, "ours has a root");
-	is_str(path, "/a/ledgers-bk", "beside the ledgers'");
-	is_int(bk_name_path(&tree, "n", path), 0, "a name has a path");
-	is_str(path, "/a/ledgers-bk/names/n", "below it");
-	is_int(bk_chain_page_path(&tree, 7, 12, path), 0, "so has a page");
-	is_str(path, "/a/ledgers-bk/chains/7/p0000000012", "below its chain");
-	is_int(bk_chain_holder_path(&tree, 7, path), 0, "and a holder");
-	is_str(path, "/a/ledgers-bk/chains/7/holder", "too");
+	ok(!bk_name_valid(name), "a longer name is invalid");
+	is_int(bk_chain_root(&tree, path), 0, "build the root path");
+	is_str(path, "/a/ledgers-bk", "the root path");
+	is_int(bk_name_path(&tree, "n", path), 0, "build a name path");
+	is_str(path, "/a/ledgers-bk/names/n", "the name path");
+	is_int(bk_chain_page_path(&tree, 7, 12, path), 0, "build a page path");
+	is_str(path, "/a/ledgers-bk/chains/7/p0000000012", "the page path");
+	is_int(bk_chain_holder_path(&tree, 7, path), 0, "build a lock path");
+	is_str(path, "/a/ledgers-bk/chains/7/holder", "the lock path");
 	memset(tree.root, 'r', BK_PATH_MAX - 100);
-	is_int(bk_name_path(&tree, name, path), -1, "paths may be too long");
+	is_int(bk_name_path(&tree, name, path), -1,
+	    "an overlong path is rejected");
 }
-
-/* In the store. */
 
 struct chains {
 	struct fixture f;
@@ -271,7 +273,7 @@ commit(struct chains *c, const struct bk_chain_at *next,
 	return (fixture_wait(&c->f));
 }
 
-/* What a chain is to be with one ledger more. */
+/* Return the state of the chain after appending one ledger. */
 static struct bk_chain_at
 appended(const struct chains *c, int64_t ledger)
 {
@@ -285,40 +287,44 @@ appended(const struct chains *c, int64_t ledger)
 }
 
 static void
-making_names(void)
+test_create_named_log(void)
 {
 	struct chains c;
 
+	tap_case("named logs are created and looked up");
 	fixture_init(&c.f);
-	is_int(look_up(&c, "log"), BK_ENONODE, "no such name");
-	is_int(make_name(&c, "log"), BK_OK, "it is made");
-	is_int(look_up(&c, "log"), BK_OK, "now there is one");
-	is_int(c.f.id, 0, "of the first chain");
-	is_int(make_name(&c, "log"), BK_EEXIST, "it is not made twice");
-	is_int(make_name(&c, "other"), BK_OK, "another one");
-	is_int(c.f.id, 2, "has a chain of its own");
-	is_int(read_chain(&c, 2), BK_OK, "which can be read");
+	is_int(look_up(&c, "log"), BK_ENONODE, "a missing log is not found");
+	is_int(make_name(&c, "log"), BK_OK, "create a log");
+	is_int(look_up(&c, "log"), BK_OK, "look up the log");
+	is_int(c.f.id, 0, "it has chain id 0");
+	is_int(make_name(&c, "log"), BK_EEXIST, "a duplicate name is rejected");
+	is_int(make_name(&c, "other"), BK_OK, "create a second log");
+	is_int(c.f.id, 2, "it has its own chain id");
+	is_int(read_chain(&c, 2), BK_OK, "read its chain");
 	ok(c.at.chain.state == BK_CHAIN_WRITING && c.at.chain.epoch == 0 &&
 		c.at.chain.count == 0 && c.at.chain.holder[0] == '\0' &&
 		c.at.chain.write_quorum == 2,
-	    "it is empty, with the settings it was given");
-	is_int(c.at.page_version, -1, "and has no page");
-	is_int(read_chain(&c, 3), BK_ENONODE, "one that is not there");
+	    "the chain is empty and has the given settings");
+	is_int(c.at.page_version, -1, "an empty chain has no page");
+	is_int(read_chain(&c, 3), BK_ENONODE, "a missing chain is not found");
 	mem_put(c.f.store, "/ledgers-bk/names/odd", "nonsense");
-	is_int(look_up(&c, "odd"), BK_EBADMETA, "an unreadable name");
+	is_int(look_up(&c, "odd"), BK_EBADMETA,
+	    "a corrupt name node is reported");
 	mem_put(c.f.store, "/ledgers-bk/chains/5", "nonsense");
-	is_int(read_chain(&c, 5), BK_EBADMETA, "an unreadable chain");
+	is_int(read_chain(&c, 5), BK_EBADMETA, "a corrupt chain is reported");
 	mem_put(c.f.store, "/ledgers-bk/chains/5",
 	    "bkchain 1\nid 6\nstate ended\n");
-	is_int(read_chain(&c, 5), BK_EBADMETA, "one in the wrong place");
+	is_int(read_chain(&c, 5), BK_EBADMETA,
+	    "a chain with the wrong id is reported");
 	mem_put(c.f.store, "/ledgers-bk/chains/3", "taken");
-	is_int(make_name(&c, "third"), BK_OK, "ids that are taken");
-	is_int(c.f.id, 4, "are passed over");
+	is_int(make_name(&c, "third"), BK_OK,
+	    "create a log when the next id is used");
+	is_int(c.f.id, 4, "the used id is skipped");
 	fixture_fini(&c.f);
 }
 
 static void
-making_names_with_losses(void)
+test_create_with_lost_responses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"multi", "", 2, {.fate = MEM_LOSE_REQUEST}},
@@ -328,6 +334,7 @@ making_names_with_losses(void)
 	};
 	struct chains c;
 
+	tap_case("creating a named log survives lost requests and responses");
 	for (size_t i = 0; i < sizeof(losses) / sizeof(*losses); i++) {
 		fixture_init(&c.f);
 		if (i < 2) {
@@ -335,16 +342,17 @@ making_names_with_losses(void)
 			mem_put(c.f.store, "/ledgers-bk/chains", "");
 		}
 		fixture_lose(&c.f, &losses[i]);
-		is_int(make_name(&c, "log"), BK_OK, "loss %zu is made good", i);
-		is_int(look_up(&c, "log"), BK_OK, "there is a name");
+		is_int(make_name(&c, "log"), BK_OK, "create despite loss %zu",
+		    i);
+		is_int(look_up(&c, "log"), BK_OK, "the name exists");
 		is_int(fixture_count(&c.f, "multi:create /ledgers-bk/chains/"),
-		    1, "and one chain");
+		    1, "exactly one chain was created");
 		fixture_fini(&c.f);
 	}
 }
 
 static void
-changing(void)
+test_commit(void)
 {
 	struct bk_meta_op holder = {.kind = BK_OP_CREATE,
 	    .path = "/ledgers-bk/chains/0/holder",
@@ -352,103 +360,113 @@ changing(void)
 	struct bk_chain_at next;
 	struct chains c;
 
+	tap_case("a commit changes a chain atomically");
 	fixture_init(&c.f);
-	is_int(make_name(&c, "log"), BK_OK, "a name");
-	is_int(read_chain(&c, 0), BK_OK, "its chain");
+	is_int(make_name(&c, "log"), BK_OK, "create a log");
+	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	next = c.at;
 	next.chain.epoch = 1;
 	(void)strlcpy(next.chain.holder, "me", sizeof(next.chain.holder));
-	is_int(commit(&c, &next, &holder, 1), BK_OK, "gets a holder");
-	is_int(c.at.version, 1, "at its next version");
-	is_int(c.at.page_version, -1, "still without a page");
+	is_int(commit(&c, &next, &holder, 1), BK_OK, "take the writer lock");
+	is_int(c.at.version, 1, "the version is incremented");
+	is_int(c.at.page_version, -1, "no page was created");
 	is_int(commit(&c, &c.at, &holder, 1), BK_EEXIST,
-	    "what fails beside it fails all");
+	    "a failed extra operation fails the commit");
 	next = appended(&c, 17);
-	is_int(commit(&c, &next, NULL, 0), BK_OK, "a ledger");
-	is_int(c.at.page_version, 0, "makes the first page");
+	is_int(commit(&c, &next, NULL, 0), BK_OK, "append a ledger");
+	is_int(c.at.page_version, 0, "the first page is created");
 	next = appended(&c, 18);
-	is_int(commit(&c, &next, NULL, 0), BK_OK, "another one");
-	is_int(c.at.page_version, 1, "is on the same page");
+	is_int(commit(&c, &next, NULL, 0), BK_OK, "append a second ledger");
+	is_int(c.at.page_version, 1, "the same page is updated");
 	fixture_clear(&c.f);
-	is_int(commit(&c, &c.at, NULL, 0), BK_OK, "nothing new");
-	is_int(c.f.ntrace, 0, "changes nothing");
+	is_int(commit(&c, &c.at, NULL, 0), BK_OK, "commit without changes");
+	is_int(c.f.ntrace, 0, "nothing is written");
 	next = c.at;
 	next.chain.state = BK_CHAIN_ENDED;
-	is_int(commit(&c, &next, NULL, 0), BK_OK, "it ends");
-	is_int(c.f.ntrace, 1, "which leaves the page alone");
-	is_int(read_chain(&c, 0), BK_OK, "read back");
+	is_int(commit(&c, &next, NULL, 0), BK_OK, "end the chain");
+	is_int(c.f.ntrace, 1, "only the record is written");
+	is_int(read_chain(&c, 0), BK_OK, "read the chain");
 	ok(c.at.version == 4 && c.at.page_version == 1 &&
 		c.at.chain.count == 2 && c.at.last_page.n == 2 &&
 		c.at.last_page.ledgers[1] == 18 &&
 		c.at.chain.state == BK_CHAIN_ENDED,
-	    "it is as it was left");
+	    "it matches the commits");
 	c.at.version--;
 	next = appended(&c, 19);
 	is_int(commit(&c, &next, NULL, 0), BK_EVERSION,
-	    "who comes too late is refused");
-	is_int(read_chain(&c, 0), BK_OK, "and reads again");
-	is_int(c.at.chain.count, 2, "nothing was done");
+	    "a stale version is rejected");
+	is_int(read_chain(&c, 0), BK_OK, "read the chain again");
+	is_int(c.at.chain.count, 2, "the stale commit changed nothing");
 	fixture_fini(&c.f);
 }
 
 static void
-changes_that_are_refused(void)
+test_invalid_commits(void)
 {
 	struct bk_meta_op more[BK_CHAIN_MORE + 1] = {0};
 	struct bk_chain_at next;
 	struct chains c;
 
+	tap_case("invalid commits are rejected");
 	fixture_init(&c.f);
-	is_int(make_name(&c, "log"), BK_OK, "a name");
-	is_int(read_chain(&c, 0), BK_OK, "its chain");
+	is_int(make_name(&c, "log"), BK_OK, "create a log");
+	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	next = appended(&c, 17);
 	is_int(commit(&c, &next, more, BK_CHAIN_MORE + 1), BK_EINVAL,
-	    "too much beside it");
+	    "too many extra operations");
 	next.chain.id = 1;
-	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "another chain");
+	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a different chain id");
 	next.chain.id = 0;
 	next.chain.count = 2;
-	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a page too short");
+	is_int(commit(&c, &next, NULL, 0), BK_EINVAL,
+	    "a page shorter than the count");
 	next.chain.count = BK_CHAIN_PAGE + 1;
-	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a page left out");
+	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a skipped page");
 	next.chain.count = 1;
 	(void)strlcpy(next.chain.holder, "\n", sizeof(next.chain.holder));
-	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a holder of lines");
+	is_int(commit(&c, &next, NULL, 0), BK_EINVAL,
+	    "a holder with a newline");
 	next.chain.holder[0] = '\0';
-	is_int(commit(&c, &next, NULL, 0), BK_OK, "a good one");
+	is_int(commit(&c, &next, NULL, 0), BK_OK, "a valid commit succeeds");
 	next = c.at;
 	next.chain.count = 0;
-	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a step back");
+	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a decreased count");
 	fixture_fini(&c.f);
 }
 
 static void
-many_pages(void)
+test_many_pages(void)
 {
 	struct bk_chain_at next;
 	struct chains c;
 	int bad = 0;
 
+	tap_case("a long chain spans several pages");
 	fixture_init(&c.f);
-	is_int(make_name(&c, "log"), BK_OK, "a name");
-	is_int(read_chain(&c, 0), BK_OK, "its chain");
+	is_int(make_name(&c, "log"), BK_OK, "create a log");
+	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	for (int64_t i = 0; i < 2 * BK_CHAIN_PAGE + 5; i++) {
 		next = appended(&c, 100 + i);
 		bad += commit(&c, &next, NULL, 0) != BK_OK;
 	}
-	is_int(bad, 0, "%d ledgers", 2 * BK_CHAIN_PAGE + 5);
-	is_int(read_chain(&c, 0), BK_OK, "read back");
-	is_int(c.at.chain.count, 2 * BK_CHAIN_PAGE + 5, "all are there");
-	is_int(c.at.last_page.n, 5, "five of them on the last page");
+	is_int(bad, 0, "append %d ledgers", 2 * BK_CHAIN_PAGE + 5);
+	is_int(read_chain(&c, 0), BK_OK, "read the chain");
+	is_int(c.at.chain.count, 2 * BK_CHAIN_PAGE + 5,
+	    "the count includes all ledgers");
+	is_int(c.at.last_page.n, 5, "the last page has five ledgers");
 	bk_chain_page_read(&c.f.tree, 0, 1, on_page, &c);
-	is_int(fixture_wait(&c.f), BK_OK, "the page before");
-	ok(c.page.n == BK_CHAIN_PAGE && c.page.ledgers[0] == 1100, "is full");
+	is_int(fixture_wait(&c.f), BK_OK, "read the previous page");
+	ok(c.page.n == BK_CHAIN_PAGE && c.page.ledgers[0] == 1100,
+	    "the previous page is full");
 	bk_chain_page_read(&c.f.tree, 0, 3, on_page, &c);
-	is_int(fixture_wait(&c.f), BK_ENONODE, "there is no further one");
+	is_int(fixture_wait(&c.f), BK_ENONODE,
+	    "the page after the last is missing");
 	fixture_fini(&c.f);
 }
 
-/* Someone appends between the reading of the record and that of its page. */
+/*
+ * Simulate an append between the reads of the chain record and its last page.
+ */
 static struct mem_plan
 plan_between(void *arg, const struct mem_call *call)
 {
@@ -466,58 +484,61 @@ plan_between(void *arg, const struct mem_call *call)
 }
 
 static void
-torn_reads(void)
+test_torn_reads(void)
 {
 	struct chains c;
 
+	tap_case("a read returns a consistent record and page");
 	fixture_init(&c.f);
 	mem_put(c.f.store, "/ledgers-bk/chains/0",
 	    "bkchain 1\nid 0\nstate ended\ncount 1\n");
-	is_int(read_chain(&c, 0), BK_EBADMETA, "a page that is missing");
+	is_int(read_chain(&c, 0), BK_EBADMETA, "a missing page is corruption");
 	mem_put(c.f.store, "/ledgers-bk/chains/0/p0000000000", "bkpage 1\n");
-	is_int(read_chain(&c, 0), BK_EBADMETA, "or too short");
+	is_int(read_chain(&c, 0), BK_EBADMETA, "a short page is corruption");
 	mem_put(c.f.store, "/ledgers-bk/chains/0/p0000000000",
 	    "bkpage 1\n7\n8\n");
-	is_int(read_chain(&c, 0), BK_OK, "one that is ahead");
-	is_int(c.at.last_page.n, 1, "counts as far as the record says");
+	is_int(read_chain(&c, 0), BK_OK, "a longer page is accepted");
+	is_int(c.at.last_page.n, 1, "it is cut to the record's count");
 	mem_store_plan(c.f.store, plan_between, &c);
-	is_int(read_chain(&c, 0), BK_OK, "a chain that moves on meanwhile");
+	is_int(read_chain(&c, 0), BK_OK, "read during a concurrent append");
 	ok(c.at.chain.count == 1001 && c.at.last_page.ledgers[0] == 1000,
-	    "is read as it became");
+	    "the result includes the append");
 	fixture_fini(&c.f);
 }
 
 static void
-lost_changes(void)
+test_lost_commit_response(void)
 {
 	struct fixture_loss loss = {"multi", "", 1, {.fate = MEM_LOSE_ANSWER}};
 	struct bk_chain_at next;
 	struct chains c;
 
+	tap_case("a commit with a lost response reports an unknown outcome");
 	fixture_init(&c.f);
-	is_int(make_name(&c, "log"), BK_OK, "a name");
-	is_int(read_chain(&c, 0), BK_OK, "its chain");
+	is_int(make_name(&c, "log"), BK_OK, "create a log");
+	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	fixture_lose(&c.f, &loss);
 	next = appended(&c, 17);
-	is_int(commit(&c, &next, NULL, 0), BK_ESTORE, "a lost answer");
-	is_int(read_chain(&c, 0), BK_OK, "who wants to know reads");
-	is_int(c.at.chain.count, 1, "it was done");
+	is_int(commit(&c, &next, NULL, 0), BK_ESTORE,
+	    "the commit reports BK_ESTORE");
+	is_int(read_chain(&c, 0), BK_OK, "read the chain again");
+	is_int(c.at.chain.count, 1, "the commit took effect");
 	fixture_fini(&c.f);
 }
 
 int
 main(void)
 {
-	records();
-	records_that_are_refused();
-	pages();
-	names();
-	making_names();
-	making_names_with_losses();
-	changing();
-	changes_that_are_refused();
-	many_pages();
-	torn_reads();
-	lost_changes();
+	test_record_codec();
+	test_invalid_records();
+	test_page_codec();
+	test_names_and_paths();
+	test_create_named_log();
+	test_create_with_lost_responses();
+	test_commit();
+	test_invalid_commits();
+	test_many_pages();
+	test_torn_reads();
+	test_lost_commit_response();
 	return (tap_done());
 }

@@ -1,7 +1,4 @@
-/*
- * cookie.c - cookies as Java writes them, as old ones are, what matches, and
- * their nodes.
- */
+/* cookie.c - tests of encoding, comparing and storing bookie cookies. */
 #include "meta/bookie/registry.h"
 #include "t/lib/golden.h"
 #include "t/lib/mem_fixture.h"
@@ -37,31 +34,34 @@ encodes_to(const struct bk_cookie *c, const void *want, size_t len,
 }
 
 static void
-the_example(void)
+test_example(void)
 {
 	struct bk_cookie c;
 
-	is_int(strlen(example), 174, "the specification's example");
-	is_int(bk_cookie_decode(text_bytes(example), &c), BK_OK, "is read");
+	tap_case("a cookie with all fields is decoded and encoded");
+	is_int(strlen(example), 174, "the example's length");
+	is_int(bk_cookie_decode(text_bytes(example), &c), BK_OK,
+	    "the example is decoded");
 	is_int(c.layout_version, 5, "version");
 	is_str(c.bookie_id, "10.0.0.1:3181", "bookie id");
-	is_str(c.journal_dirs, "/data/j1,/data/j2", "journals");
-	is_str(c.ledger_dirs, "2\t/data/l1\t/data/l2", "ledgers");
-	is_str(c.index_dirs, "1\t/data/i1", "indexes");
+	is_str(c.journal_dirs, "/data/j1,/data/j2", "journal directories");
+	is_str(c.ledger_dirs, "2\t/data/l1\t/data/l2", "ledger directories");
+	is_str(c.index_dirs, "1\t/data/i1", "index directories");
 	is_str(c.instance_id, "3d2a0c4e-5b5c-4b0e-9d0b-8c1e6f7a9b10",
-	    "cluster");
+	    "instance id");
 	encodes_to(&c, example, strlen(example), "the example");
 	bk_cookie_fini(&c);
 }
 
 static void
-what_java_wrote(void)
+test_java_cookies(void)
 {
 	char **lines = golden_lines("peer/metadata.txt"), hex[2000], path[200];
 	struct bk_cookie c;
 	uint8_t *bytes;
 	size_t len, n = 0;
 
+	tap_case("cookies written by Java round-trip to the same bytes");
 	for (char **line = lines; *line != NULL; line++) {
 		if (sscanf(*line,
 			"create /ledgers/cookies/%199s persistent "
@@ -82,7 +82,7 @@ what_java_wrote(void)
 }
 
 static void
-older_and_odd_ones(void)
+test_old_and_invalid(void)
 {
 	static const struct {
 		const char *text;
@@ -107,6 +107,7 @@ older_and_odd_ones(void)
 	};
 	struct bk_cookie c;
 
+	tap_case("old cookie versions are accepted and invalid ones rejected");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		is_int(bk_cookie_decode(text_bytes(cases[i].text), &c),
 		    cases[i].status, "cookie %zu", i);
@@ -116,42 +117,47 @@ older_and_odd_ones(void)
 			strcmp(c.journal_dirs, "/j") == 0 &&
 			strcmp(c.ledger_dirs, "1\t/l") == 0 &&
 			c.index_dirs == NULL && c.instance_id == NULL,
-		    "says what it should");
+		    "the decoded fields");
 		bk_cookie_fini(&c);
 	}
 }
 
 static void
-matching(void)
+test_matching(void)
 {
 	char id[] = "b", other[] = "x", dirs[] = "1\t/l";
 	struct bk_cookie ours = {5, id, id, dirs, NULL, id};
 	struct bk_cookie stored = ours;
 	const char *why;
 
+	tap_case("a cookie mismatch names the field that differs");
 	ok(bk_cookie_matches(&stored, &ours, &why) && why == NULL,
 	    "a cookie matches itself");
 	stored.layout_version = 4;
 	stored.index_dirs = dirs;
 	ok(bk_cookie_matches(&stored, &ours, &why),
-	    "index directories default to the ledgers'");
+	    "index directories default to ledger directories");
 	stored.index_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "others differ");
-	is_str(why, "index directories", "and are named");
+	ok(!bk_cookie_matches(&stored, &ours, &why),
+	    "index directories differ");
+	is_str(why, "index directories", "the field named");
 	stored.ledger_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "ledgers differ");
-	is_str(why, "ledger directories", "and are named");
+	ok(!bk_cookie_matches(&stored, &ours, &why),
+	    "ledger directories differ");
+	is_str(why, "ledger directories", "the field named");
 	stored.journal_dirs = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "journals differ");
-	is_str(why, "journal directories", "and are named");
+	ok(!bk_cookie_matches(&stored, &ours, &why),
+	    "journal directories differ");
+	is_str(why, "journal directories", "the field named");
 	stored.bookie_id = other;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "bookies differ");
-	is_str(why, "bookie id", "and are named");
+	ok(!bk_cookie_matches(&stored, &ours, &why), "bookie ids differ");
+	is_str(why, "bookie id", "the field named");
 	stored.instance_id = NULL;
-	ok(!bk_cookie_matches(&stored, &ours, &why), "clusters differ");
-	is_str(why, "instance id", "and are named first");
+	ok(!bk_cookie_matches(&stored, &ours, &why), "instance ids differ");
+	is_str(why, "instance id", "the instance id is checked first");
 	ours = stored;
-	ok(bk_cookie_matches(&stored, &ours, &why), "both may have none");
+	ok(bk_cookie_matches(&stored, &ours, &why),
+	    "two absent instance ids match");
 }
 
 static enum bk_status
@@ -162,7 +168,7 @@ create(struct fixture *f, const char *text)
 }
 
 static void
-nodes(void)
+test_store(void)
 {
 	struct fixture_loss losses[] = {
 	    {"create", "/b:1", 1, {.fate = MEM_LOSE_REQUEST}},
@@ -171,38 +177,40 @@ nodes(void)
 	};
 	struct fixture f;
 
+	tap_case("a cookie is created once, even if responses are lost");
 	fixture_init(&f);
 	bk_cookie_read(&f.tree, "b:1", fixture_on_reply, &f);
-	is_int(fixture_wait(&f), BK_ENONODE, "no cookie yet");
-	is_int(create(&f, "text"), BK_OK, "one is made");
+	is_int(fixture_wait(&f), BK_ENONODE, "a missing cookie is not found");
+	is_int(create(&f, "text"), BK_OK, "create a cookie");
 	is_int(fixture_count(&f, "create /ledgers/cookies persistent -"), 1,
-	    "and the list");
-	is_int(create(&f, "text"), BK_EEXIST, "but not twice");
+	    "the parent node is created");
+	is_int(create(&f, "text"), BK_EEXIST, "a duplicate is rejected");
 	bk_cookie_read(&f.tree, "b:1", fixture_on_reply, &f);
-	is_int(fixture_wait(&f), BK_OK, "it is read");
+	is_int(fixture_wait(&f), BK_OK, "read the cookie");
 	fixture_fini(&f);
 	for (size_t i = 0; i < 3; i++) {
 		fixture_init(&f);
 		fixture_lose(&f, &losses[i]);
 		is_int(create(&f, "text"), i < 2 ? BK_OK : BK_EACCESS,
-		    "made after loss %zu, or not", i);
+		    "the result after failure %zu", i);
 		fixture_fini(&f);
 	}
 	losses[0].times = 1;
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/cookies/b:1", "another");
 	fixture_lose(&f, &losses[0]);
-	is_int(create(&f, "text"), BK_EEXIST, "another's is not ours");
+	is_int(create(&f, "text"), BK_EEXIST,
+	    "a different cookie is not taken for ours");
 	fixture_fini(&f);
 }
 
 int
 main(void)
 {
-	the_example();
-	what_java_wrote();
-	older_and_odd_ones();
-	matching();
-	nodes();
+	test_example();
+	test_java_cookies();
+	test_old_and_invalid();
+	test_matching();
+	test_store();
 	return (tap_done());
 }

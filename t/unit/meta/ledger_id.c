@@ -1,15 +1,10 @@
-/*
- * ledger_id.c - new ids, over the store in memory: step by step as Java draws
- * them, up to their end, and with lost answers.
- */
+/* ledger_id.c - tests of ledger id generation, using the in-memory store. */
 #include "t/lib/golden.h"
 #include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
-
-/* Ids. */
 
 static int64_t
 new_id(struct fixture *f)
@@ -19,82 +14,84 @@ new_id(struct fixture *f)
 }
 
 static void
-ids_of_31_bits(void)
+test_short_ids(void)
 {
 	struct fixture f;
 
+	tap_case("31-bit ids are consecutive until they run out");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/LAYOUT", "");
 	for (int64_t i = 0; i < 3; i++)
-		is_int(new_id(&f), i, "ids are numbered");
+		is_int(new_id(&f), i, "ids are consecutive");
 	mem_store_run(f.store);
 	is_int(fixture_count(&f, "create /ledgers/idgen/ID-"), 3,
-	    "below idgen");
+	    "the nodes are created below idgen");
 	is_int(fixture_count(&f, "delete /ledgers/idgen/ID-"), 3,
-	    "and nothing stays");
+	    "the nodes are deleted");
 	f.tree.layout = BK_LAYOUT_FLAT;
-	is_int(new_id(&f), 2, "flat ids count the root's other children");
+	is_int(new_id(&f), 2, "flat ids count the root's children");
 	f.tree.layout = BK_LAYOUT_LEGACY;
-	is_int(new_id(&f), 3, "legacy ones are below idgen too");
+	is_int(new_id(&f), 3, "legacy ids also use idgen");
 	mem_set_sequence(f.store, "/ledgers/idgen", 2147483647);
-	is_int(new_id(&f), -(int)BK_ETOOBIG, "and end at 2^31 - 1");
+	is_int(new_id(&f), -(int)BK_ETOOBIG, "legacy ids end at 2^31 - 1");
 	fixture_fini(&f);
 }
 
 static void
-ids_of_63_bits(void)
+test_long_ids(void)
 {
 	static const int64_t first = INT64_C(1) << 32;
 	struct fixture f;
 	struct bk_node_stat stat;
 	struct bk_bytes data;
 
+	tap_case("id generation switches to 63 bits on overflow");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/idgen", "");
 	mem_set_sequence(f.store, "/ledgers/idgen", 2147483646);
-	is_int(new_id(&f), 2147483646, "the last id of 31 bits");
-	is_int(new_id(&f), first, "the first one after that");
+	is_int(new_id(&f), 2147483646, "the last 31-bit id");
+	is_int(new_id(&f), first, "the first long id");
 	ok(mem_get(f.store, "/ledgers/idgen-long/HOB-0000000001", &data, &stat),
 	    "its upper half is 1");
-	is_int(new_id(&f), first + 1, "the next one");
+	is_int(new_id(&f), first + 1, "the second long id");
 	mem_set_sequence(f.store, "/ledgers/idgen-long/HOB-0000000001",
 	    INT32_MAX);
-	is_int(new_id(&f), 2 * first, "the upper half is raised");
+	is_int(new_id(&f), 2 * first, "overflow increments the upper half");
 	mem_put(f.store, "/ledgers/idgen-long/HOB-0000000007", "");
 	mem_put(f.store, "/ledgers/idgen-long/HOB-0000000008", "");
 	mem_put(f.store, "/ledgers/idgen-long/HOB-0000000008/x", "");
 	mem_put(f.store, "/ledgers/idgen-long/HOB-0000000009", "");
-	is_int(new_id(&f), 9 * first, "the highest one counts");
+	is_int(new_id(&f), 9 * first, "the highest upper half is used");
 	mem_store_run(f.store);
 	is_int(fixture_count(&f, "delete /ledgers/idgen-long/HOB-0000000001 "),
-	    1, "the old ones are cleared");
+	    1, "old upper halves are deleted");
 	ok(mem_get(f.store, "/ledgers/idgen-long/HOB-0000000007", &data, &stat),
-	    "three are kept");
+	    "the newest three are kept");
 	mem_put(f.store, "/ledgers/idgen-long/HOB-2147483647", "");
 	mem_set_sequence(f.store, "/ledgers/idgen-long/HOB-2147483647",
 	    INT32_MAX);
-	is_int(new_id(&f), -(int)BK_ETOOBIG, "63 bits end, too");
+	is_int(new_id(&f), -(int)BK_ETOOBIG, "63-bit ids can run out");
 	fixture_fini(&f);
 }
 
 static void
-ids_with_losses(void)
+test_lost_responses(void)
 {
 	struct fixture_loss loss = {"create", "/ID-", 2,
 	    {.fate = MEM_LOSE_ANSWER}};
 	struct fixture f;
 
+	tap_case("id generation retries after lost responses");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/idgen", "");
 	fixture_lose(&f, &loss);
-	is_int(new_id(&f), 2, "a number whose answer is lost is skipped");
+	is_int(new_id(&f), 2, "ids with lost responses are skipped");
 	loss.times = 1000;
-	is_int(new_id(&f), -(int)BK_ESTORE, "patience ends");
+	is_int(new_id(&f), -(int)BK_ESTORE, "retries end at the timeout");
 	fixture_fini(&f);
 }
 
-/* What Java did, as far as ids and paths go: lines "op path kind", without
- * values, and without a ledger's later changes. */
+/* The creates and deletes in a trace, as "op path kind" lines without data. */
 struct steps {
 	char *lines[100];
 	size_t n;
@@ -134,10 +131,12 @@ same_steps(struct steps *ours, struct steps *java)
 		is_str(ours->lines[i], java->lines[i], "step %zu", i);
 }
 
-/* Java does not wait until its number's node is deleted, so the order among
- * the steps may differ. */
+/*
+ * Java deletes its sequential node asynchronously, so the steps are sorted
+ * before they are compared.
+ */
 static void
-generated_as_java_does(void)
+test_generated_ids_match_java(void)
 {
 	static const struct {
 		const char *start, *root, *before;
@@ -153,6 +152,7 @@ generated_as_java_does(void)
 	struct steps ours, java;
 	struct fixture f;
 
+	tap_case("generated ids cause the same writes as in Java");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		fixture_init(&f);
 		(void)strlcpy(f.tree.root, cases[i].root, BK_PATH_MAX);
@@ -162,7 +162,8 @@ generated_as_java_does(void)
 		if (cases[i].before != NULL)
 			mem_put(f.store, cases[i].before, "");
 		for (int n = 0; n < 3; n++)
-			is_int(fixture_create(&f, -1), BK_OK, "a ledger");
+			is_int(fixture_create(&f, -1), BK_OK,
+			    "create a ledger");
 		mem_store_run(f.store);
 		take_steps(&ours, f.trace, f.ntrace);
 		take_steps(&java, block,
@@ -176,7 +177,7 @@ generated_as_java_does(void)
 }
 
 static void
-chosen_as_java_does(void)
+test_explicit_ids_match_java(void)
 {
 	static const int64_t chosen[] = {123456789, 2147483646, 2147483647,
 	    INT64_C(4294967295), INT64_C(4294967296), INT64_MAX};
@@ -184,15 +185,16 @@ chosen_as_java_does(void)
 	struct steps ours, java;
 	struct fixture f;
 
+	tap_case("explicit ids cause the same writes as in Java");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/LAYOUT", "");
 	fixture_clear(&f);
 	for (size_t i = 0; i < sizeof(chosen) / sizeof(*chosen); i++)
-		is_int(fixture_create(&f, chosen[i]), BK_OK, "a ledger");
+		is_int(fixture_create(&f, chosen[i]), BK_OK, "create a ledger");
 	bk_ledger_remove(&f.tree, INT64_MAX, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "the last is deleted");
+	is_int(fixture_wait(&f), BK_OK, "delete the last ledger");
 	bk_ledger_remove(&f.tree, chosen[0], fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "and the first");
+	is_int(fixture_wait(&f), BK_OK, "delete the first ledger");
 	take_steps(&ours, f.trace, f.ntrace);
 	take_steps(&java, block,
 	    golden_block(lines, "# chosen ids", block, 100));
@@ -202,11 +204,12 @@ chosen_as_java_does(void)
 }
 
 static void
-counter_is_advanced(enum bk_layout layout, int64_t at_least)
+test_advance_counter(enum bk_layout layout, int64_t at_least)
 {
 	struct fixture f;
 	int64_t next;
 
+	tap_case("the id counter can be advanced in layout %d", layout);
 	fixture_init(&f);
 	/* Tracing 100,000 skipped ids would take minutes under sanitizers. */
 	mem_store_trace(f.store, NULL, NULL);
@@ -226,12 +229,12 @@ counter_is_advanced(enum bk_layout layout, int64_t at_least)
 int
 main(void)
 {
-	ids_of_31_bits();
-	ids_of_63_bits();
-	ids_with_losses();
-	counter_is_advanced(BK_LAYOUT_LONG, INT64_C(1) << 32);
-	counter_is_advanced(BK_LAYOUT_LEGACY, 100007);
-	generated_as_java_does();
-	chosen_as_java_does();
+	test_short_ids();
+	test_long_ids();
+	test_lost_responses();
+	test_advance_counter(BK_LAYOUT_LONG, INT64_C(1) << 32);
+	test_advance_counter(BK_LAYOUT_LEGACY, 100007);
+	test_generated_ids_match_java();
+	test_explicit_ids_match_java();
 	return (tap_done());
 }

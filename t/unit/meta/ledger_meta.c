@@ -1,12 +1,12 @@
 /*
- * ledger_meta.c - ledger metadata against what Java wrote, what it reads, and
- * the worked examples of the specification.
+ * ledger_meta.c - tests of the ledger metadata codecs against captured Java
+ * output and worked examples.
  *
- * Where we read less than Java on purpose: quorums below 1, ensembles above
- * BK_ENSEMBLE_MAX, passwords above BK_PASSWORD_MAX and custom metadata above
- * BK_CUSTOM_MAX, a first entry below 0, an end below -1 or a length below 0 of
- * a closed ledger, a NUL in a text, a header version with a sign, and unknown
- * fields that are groups.
+ * The decoder deliberately rejects some input that Java accepts: quorums below
+ * 1; ensembles, passwords and custom metadata above our limits; a negative
+ * first entry; a closed ledger with a last entry below -1 or a negative length;
+ * a NUL in a string; a signed header version; and unknown fields that are
+ * groups.
  */
 #include "meta/codec/ledger_meta.h"
 #include "t/lib/golden.h"
@@ -29,7 +29,7 @@ decode_text(const char *text, struct bk_ledger_meta *m)
 	return (bk_ledger_meta_decode(text_bytes(text), m, &why));
 }
 
-/* Whether the record encodes to exactly these bytes. */
+/* Check that m encodes to exactly these bytes. */
 static void
 encodes_to(const struct bk_ledger_meta *m, struct bk_bytes want,
     const char *what)
@@ -52,7 +52,7 @@ digest_word(enum bk_digest_type type)
 	return (words[type]);
 }
 
-/* A record as the readings of metadata.txt put it. */
+/* Format m like the annotations after "#" in metadata.txt. */
 static char *
 reading_of(const struct bk_ledger_meta *m)
 {
@@ -90,8 +90,10 @@ reading_of(const struct bk_ledger_meta *m)
 	return (text);
 }
 
-/* One line "op path kind HEX # reading" of metadata.txt, if it is a ledger's
- * record. */
+/*
+ * Check a line "op path kind HEX # annotation" of metadata.txt. Return false if
+ * it does not hold ledger metadata.
+ */
 static bool
 java_wrote(const char *line)
 {
@@ -112,7 +114,7 @@ java_wrote(const char *line)
 	    "%s as Java wrote it can be read", path);
 	if (reading != NULL && reading[3] == 'v') {
 		ours = reading_of(&m);
-		is_str(ours, reading + 3, "%s says what was meant", path);
+		is_str(ours, reading + 3, "%s has the expected fields", path);
 		free(ours);
 	}
 	encodes_to(&m, data, path);
@@ -122,18 +124,20 @@ java_wrote(const char *line)
 }
 
 static void
-what_java_wrote(void)
+test_java_metadata(void)
 {
 	char **lines = golden_lines("peer/metadata.txt");
 	int n = 0;
 
+	tap_case("ledger metadata written by Java round-trips to the same "
+		 "bytes");
 	for (char **line = lines; *line != NULL; line++)
 		n += java_wrote(*line);
-	is_int(n, 109, "records of ledgers in metadata.txt");
+	is_int(n, 109, "ledger metadata lines in metadata.txt");
 	golden_free(lines);
 }
 
-/* A record as Java's toString() has it. */
+/* Format m like Java's LedgerMetadata.toString(). */
 static char *
 java_text_of(const struct bk_ledger_meta *m)
 {
@@ -187,12 +191,13 @@ java_reads(const char *name, const char *hex, const char *verdict)
 }
 
 static void
-what_java_reads(void)
+test_java_acceptance(void)
 {
 	char **lines = golden_lines("peer/metadata-reading.txt");
 	char **line = lines;
 	int n = 0;
 
+	tap_case("the decoder accepts and rejects the same inputs as Java");
 	while (*line != NULL && strncmp(*line, "# ", 2) != 0)
 		line++;
 	for (; line[0] != NULL && line[1] != NULL; line += 3, n++)
@@ -204,7 +209,7 @@ what_java_reads(void)
 static const char *const first_three[] = {"10.0.0.1:3181", "10.0.0.2:3181",
     "bk-three"};
 
-/* The ledger of the specification's examples. */
+/* Build the ledger that the examples below encode. */
 static void
 example(struct bk_ledger_meta *m)
 {
@@ -215,7 +220,7 @@ example(struct bk_ledger_meta *m)
 	m->ctoken = INT64_C(0x0123456789abcdef);
 	ok(bk_ledger_meta_set_password(m, "pw", 2) == 0 &&
 		bk_ledger_meta_append(m, 0, first_three) == 0,
-	    "the specification's example can be made");
+	    "build the example ledger");
 }
 
 #define EXAMPLE_HEAD "426f6f6b69654d65746164617461466f726d617456657273696f6e"
@@ -262,15 +267,17 @@ is_example(const struct bk_ledger_meta *m, const char *hex, const char *what)
 }
 
 static void
-examples_in_bytes(void)
+test_format_3(void)
 {
 	const char *const second[] = {first_three[0], "10.0.0.4:3181",
 	    first_three[2]};
 	struct bk_ledger_meta m;
 
+	tap_case("format 3 is encoded as expected");
 	example(&m);
 	is_example(&m, example_a, "example A");
-	ok(bk_ledger_meta_append(&m, 50, second) == 0, "a segment more");
+	ok(bk_ledger_meta_append(&m, 50, second) == 0,
+	    "append a second fragment");
 	m.state = BK_LEDGER_CLOSED;
 	m.last_entry = 99;
 	m.length = 12345;
@@ -280,49 +287,52 @@ examples_in_bytes(void)
 }
 
 static void
-examples_in_text(void)
+test_format_2(void)
 {
 	struct bk_ledger_meta m;
 	char longer[1000];
 
+	tap_case("format 2 is encoded and decoded as expected");
 	example(&m);
 	m.format = 2;
 	encodes_to(&m, text_bytes(example_text), "example A in format 2");
-	is_int(strlen(example_text), 276, "example A in format 2 is as long");
+	is_int(strlen(example_text), 276, "the example's length");
 	m.has_ctime = true;
 	m.ctime_ms = INT64_C(1700000000000);
 	ok(bk_ledger_meta_set_custom(&m, "app", "\303\251x", 3) == 0,
 	    "custom metadata can be set");
 	(void)snprintf(longer, sizeof(longer), "%s%s", example_text,
 	    example_tail);
-	encodes_to(&m, text_bytes(longer), "a record with all there is");
+	encodes_to(&m, text_bytes(longer),
+	    "the example with all optional fields");
 	bk_ledger_meta_fini(&m);
-	is_int(decode_text(longer, &m), BK_OK, "it is read back");
-	is_int(m.ctime_ms, INT64_C(1700000000000), "with its ctime");
+	is_int(decode_text(longer, &m), BK_OK, "decode the encoded text");
+	is_int(m.ctime_ms, INT64_C(1700000000000), "the creation time");
 	is_mem(m.custom[0].value, m.custom[0].len, "\303\251x", 3,
-	    "and its custom metadata");
+	    "the custom metadata");
 	bk_ledger_meta_fini(&m);
 }
 
 static void
-examples_in_lines(void)
+test_format_1(void)
 {
 	struct bk_ledger_meta m;
 
-	is_int(strlen(example_lines), 138, "the example of format 1");
-	is_int(decode_text(example_lines, &m), BK_OK, "it can be read");
-	is_int(m.nsegments, 2, "it has two segments");
-	is_int(m.ack_quorum, 2, "its ack quorum is its write quorum");
-	is_int(m.last_entry, 99, "it ends at 99");
-	is_str(m.segments[1].bookies[1], "10.0.0.4:3181", "its new bookie");
+	tap_case("format 1 is decoded and encoded as expected");
+	is_int(strlen(example_lines), 138, "the example's length");
+	is_int(decode_text(example_lines, &m), BK_OK, "decode the example");
+	is_int(m.nsegments, 2, "it has two fragments");
+	is_int(m.ack_quorum, 2, "its ack quorum equals its write quorum");
+	is_int(m.last_entry, 99, "its last entry");
+	is_str(m.segments[1].bookies[1], "10.0.0.4:3181",
+	    "the replaced bookie");
 	ok(!m.has_password, "it has no password");
 	encodes_to(&m, text_bytes(example_lines), "the example of format 1");
 	bk_ledger_meta_fini(&m);
 }
 
-/* Format 2 read in ways that nobody writes. */
 static void
-text_is_read_freely(void)
+test_format_2_syntax(void)
 {
 	static const char head[] = "BookieMetadataFormatVersion\t2\n";
 	static const struct {
@@ -384,6 +394,8 @@ text_is_read_freely(void)
 	struct bk_ledger_meta m;
 	char text[600];
 
+	tap_case("format 2 accepts all valid protobuf text and rejects "
+		 "errors");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		(void)snprintf(text, sizeof(text), "%s%s", head, cases[i].body);
 		is_int(decode_text(text, &m),
@@ -394,7 +406,7 @@ text_is_read_freely(void)
 }
 
 static void
-lines_that_are_refused(void)
+test_invalid_format_1(void)
 {
 	static const char *const bodies[] = {
 	    "",
@@ -415,6 +427,7 @@ lines_that_are_refused(void)
 	struct bk_ledger_meta m;
 	char text[200];
 
+	tap_case("invalid format 1 metadata is rejected");
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(*bodies); i++) {
 		(void)snprintf(text, sizeof(text),
 		    "BookieMetadataFormatVersion\t1\n%s", bodies[i]);
@@ -425,7 +438,7 @@ lines_that_are_refused(void)
 }
 
 static void
-headers_that_are_refused(void)
+test_invalid_headers(void)
 {
 	static const char *const texts[] = {
 	    "",
@@ -440,6 +453,7 @@ headers_that_are_refused(void)
 	};
 	struct bk_ledger_meta m;
 
+	tap_case("invalid version headers are rejected");
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		is_int(decode_text(texts[i], &m), BK_EBADMETA,
 		    "header %zu: refused", i);
@@ -451,40 +465,44 @@ headers_that_are_refused(void)
 }
 
 static void
-changing_a_record(void)
+test_modification(void)
 {
 	const char *const other[] = {"x", "y", "z"};
 	struct bk_ledger_meta m, copy;
 
+	tap_case("fragments and custom metadata can be changed and copied");
 	example(&m);
 	ok(bk_ledger_meta_append(&m, 0, other) == -1 && errno == EINVAL,
-	    "a segment must start above the last");
+	    "a fragment must start after the last");
 	ok(bk_ledger_meta_append(&m, 50, other) == 0 &&
 		bk_ledger_meta_append(&m, 60, other) == 0,
-	    "two more segments");
-	is_int(bk_ledger_meta_segment(&m, 0), 0, "entry 0 is in the first");
-	is_int(bk_ledger_meta_segment(&m, 49), 0, "so is 49");
-	is_int(bk_ledger_meta_segment(&m, 50), 1, "50 is in the second");
-	is_int(bk_ledger_meta_segment(&m, 59), 1, "so is 59");
-	is_int(bk_ledger_meta_segment(&m, INT64_MAX), 2, "the last goes on");
+	    "append two fragments");
+	is_int(bk_ledger_meta_segment(&m, 0), 0, "the fragment of entry 0");
+	is_int(bk_ledger_meta_segment(&m, 49), 0, "the fragment of entry 49");
+	is_int(bk_ledger_meta_segment(&m, 50), 1, "the fragment of entry 50");
+	is_int(bk_ledger_meta_segment(&m, 59), 1, "the fragment of entry 59");
+	is_int(bk_ledger_meta_segment(&m, INT64_MAX), 2,
+	    "the last fragment has no end");
 	ok(bk_ledger_meta_set_custom(&m, "k", "old", 3) == 0 &&
 		bk_ledger_meta_set_custom(&m, "k", "", 0) == 0,
-	    "custom metadata is set twice");
-	is_int(m.ncustom, 1, "a key stands once");
-	is_int(bk_ledger_meta_custom(&m, "k")->len, 0, "with its last value");
-	ok(bk_ledger_meta_custom(&m, "none") == NULL, "an unknown key");
-	is_int(bk_ledger_meta_copy(&copy, &m), 0, "a record is copied");
+	    "set a custom key twice");
+	is_int(m.ncustom, 1, "the key is stored once");
+	is_int(bk_ledger_meta_custom(&m, "k")->len, 0, "it has the last value");
+	ok(bk_ledger_meta_custom(&m, "none") == NULL,
+	    "an unknown key is not found");
+	is_int(bk_ledger_meta_copy(&copy, &m), 0, "copy the metadata");
 	ok(bk_ledger_meta_replace(&copy, 2, 1, "w") == 0,
-	    "a bookie of the copy is replaced");
+	    "replace a bookie in the copy");
 	ok(bk_ledger_meta_names(&copy, "w") && !bk_ledger_meta_names(&m, "w"),
-	    "only the copy names the new one");
-	ok(bk_ledger_meta_names(&m, "bk-three"), "both name the others");
+	    "only the copy has the new bookie");
+	ok(bk_ledger_meta_names(&m, "bk-three"),
+	    "the original keeps its bookies");
 	bk_ledger_meta_fini(&copy);
 	bk_ledger_meta_fini(&m);
 }
 
 static void
-limits(void)
+test_limits(void)
 {
 	static const uint8_t password[BK_PASSWORD_MAX + 1];
 	struct bk_ledger_meta m;
@@ -492,6 +510,7 @@ limits(void)
 	char key[16];
 	int rc = 0;
 
+	tap_case("size limits and unknown formats are enforced");
 	bk_ledger_meta_init(&m);
 	ok(bk_ledger_meta_set_password(&m, password, sizeof(password)) == -1 &&
 		errno == E2BIG,
@@ -500,20 +519,20 @@ limits(void)
 		(void)snprintf(key, sizeof(key), "%d", i);
 		rc = bk_ledger_meta_set_custom(&m, key, key, strlen(key));
 	}
-	is_int(rc, 0, "%d pairs fit", BK_CUSTOM_MAX);
+	is_int(rc, 0, "%d custom keys fit", BK_CUSTOM_MAX);
 	ok(bk_ledger_meta_set_custom(&m, "more", "", 0) == -1 && errno == E2BIG,
-	    "one more does not");
+	    "one more key is rejected");
 	m.format = 4;
 	bk_buf_init(&out);
 	ok(bk_ledger_meta_encode(&m, &out) == -1 && errno == EINVAL &&
 		bk_buf_len(&out) == 0,
-	    "an unknown format is not written");
+	    "an unknown format cannot be encoded");
 	bk_buf_fini(&out);
 	bk_ledger_meta_fini(&m);
 }
 
 static void
-bookie_ids(void)
+test_bookie_ids(void)
 {
 	static const struct {
 		const char *id;
@@ -539,27 +558,28 @@ bookie_ids(void)
 	    {"b\303\251", false, false},
 	};
 
+	tap_case("bookie ids are validated");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		ok(bk_bookie_id_valid(cases[i].id) == cases[i].valid,
-		    "\"%s\": read as a bookie's id, or not", cases[i].id);
+		    "validity of id %s", cases[i].id);
 		ok(bk_bookie_id_narrow(cases[i].id) == cases[i].narrow,
-		    "\"%s\": written as one, or not", cases[i].id);
+		    "validity of %s as a new id", cases[i].id);
 	}
 }
 
 int
 main(void)
 {
-	what_java_wrote();
-	what_java_reads();
-	examples_in_bytes();
-	examples_in_text();
-	examples_in_lines();
-	text_is_read_freely();
-	lines_that_are_refused();
-	headers_that_are_refused();
-	changing_a_record();
-	limits();
-	bookie_ids();
+	test_java_metadata();
+	test_java_acceptance();
+	test_format_3();
+	test_format_2();
+	test_format_1();
+	test_format_2_syntax();
+	test_invalid_format_1();
+	test_invalid_headers();
+	test_modification();
+	test_limits();
+	test_bookie_ids();
 	return (tap_done());
 }

@@ -1,42 +1,44 @@
 /*
- * ledger_node.c - records in the store: created, read, changed, deleted, in
- * races and with lost answers at each step.
+ * ledger_node.c - tests of creating, reading, updating and deleting ledger
+ * metadata, including version conflicts and lost responses.
  */
 #include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>
 
-/* Records. */
-
 static void
-creating(void)
+test_create(void)
 {
 	struct fixture f;
 
+	tap_case("ledgers are created with generated and explicit ids");
 	fixture_init(&f);
-	is_int(fixture_create(&f, -1), BK_OK, "a ledger with a new id");
-	is_int(f.id, 0, "is the first");
-	is_int(fixture_create(&f, 1), BK_OK, "one with a chosen id");
-	is_int(fixture_create(&f, 1), BK_EEXIST, "which can be chosen once");
-	is_int(fixture_create(&f, -1), BK_OK, "a new id that is taken");
-	is_int(f.id, 2, "is passed over");
-	is_int(fixture_create(&f, INT64_MAX), BK_OK, "the highest id");
-	is_int(fixture_create(&f, -2), BK_EINVAL, "negative ones are none");
+	is_int(fixture_create(&f, -1), BK_OK, "create with a generated id");
+	is_int(f.id, 0, "the first id is 0");
+	is_int(fixture_create(&f, 1), BK_OK, "create with an explicit id");
+	is_int(fixture_create(&f, 1), BK_EEXIST,
+	    "a duplicate explicit id is rejected");
+	is_int(fixture_create(&f, -1), BK_OK,
+	    "create when the next id is used");
+	is_int(f.id, 2, "the used id is skipped");
+	is_int(fixture_create(&f, INT64_MAX), BK_OK,
+	    "create with the highest id");
+	is_int(fixture_create(&f, -2), BK_EINVAL, "a negative id is rejected");
 	bk_ledger_read(&f.tree, INT64_MAX, BK_NO_WATCH, fixture_on_meta, &f);
-	is_int(fixture_wait(&f), BK_OK, "it can be read");
-	ok(f.m.ctoken > 0, "and carries a token");
-	is_int(f.version, 0, "at version 0");
+	is_int(fixture_wait(&f), BK_OK, "read a ledger");
+	ok(f.m.ctoken > 0, "it has a creation token");
+	is_int(f.version, 0, "its version is 0");
 	bk_ledger_read(&f.tree, 77, BK_NO_WATCH, fixture_on_meta, &f);
-	is_int(fixture_wait(&f), BK_ENOLEDGER, "one that is not there");
+	is_int(fixture_wait(&f), BK_ENOLEDGER, "a missing ledger is not found");
 	mem_put(f.store, "/ledgers/00/0000/L0077", "nonsense");
 	bk_ledger_read(&f.tree, 77, BK_NO_WATCH, fixture_on_meta, &f);
-	is_int(fixture_wait(&f), BK_EBADMETA, "one that is unreadable");
+	is_int(fixture_wait(&f), BK_EBADMETA, "corrupt metadata is reported");
 	fixture_fini(&f);
 }
 
 static void
-creating_with_losses(void)
+test_create_with_losses(void)
 {
 	static const int64_t ids[] = {-1, 5};
 	struct fixture_loss losses[] = {
@@ -47,46 +49,48 @@ creating_with_losses(void)
 	};
 	struct fixture f;
 
+	tap_case("a create survives lost requests and responses");
 	for (size_t i = 0; i < 2 * sizeof(losses) / sizeof(*losses); i++) {
 		struct fixture_loss loss = losses[i / 2];
 
 		fixture_init(&f);
 		fixture_lose(&f, &loss);
 		is_int(fixture_create(&f, ids[i % 2]), BK_OK,
-		    "made in spite of loss %zu", i);
+		    "create despite loss %zu", i);
 		is_int(fixture_count(&f, "create /ledgers/00/0000/L"), 1,
-		    "and only once");
+		    "exactly one ledger was created");
 		fixture_fini(&f);
 	}
 }
 
 static void
-creating_without_a_store(void)
+test_create_timeout(void)
 {
 	struct fixture_loss loss = {"create", "/L", 1000,
 	    {.fate = MEM_LOSE_REQUEST}};
 	struct fixture f;
 	int64_t began;
 
+	tap_case("a create fails after the retry timeout if the store is "
+		 "unreachable");
 	fixture_init(&f);
 	fixture_lose(&f, &loss);
-	f.tree.patience = 5 * BK_SECOND;
+	f.tree.retry_timeout = 5 * BK_SECOND;
 	began = bk_meta_now(f.tree.meta);
-	is_int(fixture_create(&f, 9), BK_ESTORE, "a store that is away");
+	is_int(fixture_create(&f, 9), BK_ESTORE,
+	    "the create reports BK_ESTORE");
 	began = bk_meta_now(f.tree.meta) - began;
 	ok(began >= 5 * BK_SECOND && began < 7 * BK_SECOND,
-	    "is tried for as long as the tree is patient");
+	    "the simulated time is the retry timeout");
 	fixture_fini(&f);
 }
 
-/* Updates. */
-
 struct want {
 	struct fixture *f;
-	int asked;
-	enum bk_ledger_state state; /* wanted */
+	int attempts;
+	enum bk_ledger_state state; /* the state to set */
 	int64_t last;
-	int32_t interfere; /* times another client is faster */
+	int32_t interfere; /* number of conflicting writes to simulate */
 };
 
 static enum bk_update
@@ -97,7 +101,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	struct bk_bytes data;
 	char *text;
 
-	w->asked++;
+	w->attempts++;
 	if (m->state == w->state)
 		return (BK_UPDATE_DONE);
 	if (m->state == BK_LEDGER_CLOSED) {
@@ -105,7 +109,7 @@ decide(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		return (BK_UPDATE_STOP);
 	}
 	if (w->interfere-- > 0) {
-		/* The same text again, at a higher version. */
+		/* Rewrite the node unchanged, to increment its version. */
 		(void)mem_get(w->f->store, "/ledgers/00/0000/L0000", &data,
 		    &stat);
 		text = strndup((const char *)data.data, data.len);
@@ -129,68 +133,72 @@ on_updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static enum bk_status
 update(struct want *w, const struct bk_ledger_meta *m, int32_t version)
 {
-	w->asked = 0;
+	w->attempts = 0;
 	bk_ledger_update(&w->f->tree, 0, m, version, decide, on_updated, w);
 	return (fixture_wait(w->f));
 }
 
 static void
-updating(void)
+test_update(void)
 {
 	struct fixture f;
 	struct want w = {&f, 0, BK_LEDGER_IN_RECOVERY, -1, 0};
 	struct bk_ledger_meta first;
 
+	tap_case("an update writes, succeeds unchanged or stops as decided");
 	fixture_init(&f);
-	is_int(update(&w, NULL, 0), BK_ENOLEDGER, "nothing to update");
-	is_int(fixture_create(&f, 0), BK_OK, "a ledger");
-	is_int(update(&w, NULL, 0), BK_OK, "read and changed");
-	is_int(f.m.state, BK_LEDGER_IN_RECOVERY, "to what was wanted");
-	is_int(f.m.ctoken, 0, "without its token");
-	is_int(f.version, 1, "at the next version");
-	is_int(update(&w, NULL, 0), BK_OK, "changed to what it is");
-	is_int(f.version, 1, "it stays");
+	is_int(update(&w, NULL, 0), BK_ENOLEDGER,
+	    "a missing ledger is not found");
+	is_int(fixture_create(&f, 0), BK_OK, "create a ledger");
+	is_int(update(&w, NULL, 0), BK_OK, "update without known metadata");
+	is_int(f.m.state, BK_LEDGER_IN_RECOVERY, "the state is changed");
+	is_int(f.m.ctoken, 0, "the creation token is cleared");
+	is_int(f.version, 1, "the version is incremented");
+	is_int(update(&w, NULL, 0), BK_OK, "repeat the update");
+	is_int(f.version, 1, "the version is unchanged");
 	(void)bk_ledger_meta_copy(&first, &f.m);
 	w.state = BK_LEDGER_CLOSED;
 	w.last = 7;
-	is_int(update(&w, &first, 1), BK_OK, "changed as it is known");
-	is_int(w.asked, 1, "at the first attempt");
-	is_int(f.m.last_entry, 7, "to its end");
+	is_int(update(&w, &first, 1), BK_OK, "update from current metadata");
+	is_int(w.attempts, 1, "one attempt is enough");
+	is_int(f.m.last_entry, 7, "the last entry is set");
 	w.last = 8;
-	is_int(update(&w, &first, 1), BK_OK, "changed from an old state");
-	is_int(w.asked, 2, "it is read again");
-	is_int(f.m.last_entry, 7, "and what is found counts");
-	is_int(f.version, 2, "with its version");
+	is_int(update(&w, &first, 1), BK_OK, "update from stale metadata");
+	is_int(w.attempts, 2, "a second attempt is made");
+	is_int(f.m.last_entry, 7, "the stored value is kept");
+	is_int(f.version, 2, "the stored version is returned");
 	w.state = BK_LEDGER_OPEN;
-	is_int(update(&w, NULL, 0), BK_ECLOSED, "a change that is refused");
-	is_int(f.m.state, BK_LEDGER_CLOSED, "comes with the reason");
+	is_int(update(&w, NULL, 0), BK_ECLOSED,
+	    "a stopped update reports its error");
+	is_int(f.m.state, BK_LEDGER_CLOSED, "it returns the stored metadata");
 	bk_ledger_meta_fini(&first);
 	fixture_fini(&f);
 }
 
 static void
-updating_in_a_race(void)
+test_update_conflicts(void)
 {
 	struct fixture f;
 	struct want w = {&f, 0, BK_LEDGER_CLOSED, 3, 50};
 	struct bk_ledger_meta m;
 
+	tap_case("an update retries version conflicts without limit");
 	fixture_init(&f);
-	/* The one who interferes copies text, so it is format 1. */
+	/* Use format 1, because the conflicting write copies a C string. */
 	fixture_record(&m);
 	m.format = 1;
 	bk_ledger_create_node(&f.tree, 0, &m, fixture_on_id, &f);
 	bk_ledger_meta_fini(&m);
-	is_int(fixture_wait(&f), BK_OK, "a ledger");
-	is_int(update(&w, NULL, 0), BK_OK, "a race may be lost often");
-	is_int(w.asked, 51, "as often as it takes");
-	is_int(f.version, 51, "and is won in the end");
-	is_int(f.m.format, 1, "the format stays");
+	is_int(fixture_wait(&f), BK_OK, "create a ledger");
+	is_int(update(&w, NULL, 0), BK_OK, "the update survives 50 conflicts");
+	is_int(w.attempts, 51, "the number of attempts");
+	is_int(f.version, 51, "the final version");
+	is_int(f.m.format, 1, "the format is unchanged");
 	fixture_fini(&f);
 }
 
 static void
-updating_with_losses(void)
+test_update_with_losses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"set", "/L", 1, {.fate = MEM_LOSE_REQUEST}},
@@ -201,20 +209,21 @@ updating_with_losses(void)
 	struct fixture f;
 	struct want w = {&f, 0, BK_LEDGER_CLOSED, 3, 0};
 
+	tap_case("an update is applied once despite lost requests and "
+		 "responses");
 	for (size_t i = 0; i < sizeof(losses) / sizeof(*losses); i++) {
 		fixture_init(&f);
-		is_int(fixture_create(&f, 0), BK_OK, "a ledger");
+		is_int(fixture_create(&f, 0), BK_OK, "create a ledger");
 		fixture_lose(&f, &losses[i]);
 		is_int(update(&w, NULL, 0), i < 3 ? BK_OK : BK_ESTORE,
-		    "loss %zu", i);
-		is_int(fixture_count(&f, "set:"), i < 3, "written once");
+		    "the result after loss %zu", i);
+		is_int(fixture_count(&f, "set:"), i < 3,
+		    "the number of writes");
 		if (i < 3)
-			is_int(f.version, 1, "the version is known");
+			is_int(f.version, 1, "the new version is returned");
 		fixture_fini(&f);
 	}
 }
-
-/* Removal. */
 
 static enum bk_status
 remove_ledger(struct fixture *f, int64_t id)
@@ -224,7 +233,7 @@ remove_ledger(struct fixture *f, int64_t id)
 }
 
 static void
-removing(void)
+test_delete(void)
 {
 	static const char *const steps[] = {
 	    "delete /ledgers/922/3372/0368/5477/L5807 - -",
@@ -237,45 +246,48 @@ removing(void)
 	    {.fate = MEM_LOSE_ANSWER}};
 	struct fixture f;
 
+	tap_case("deleting a ledger prunes its empty parent nodes");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/LAYOUT", "");
-	is_int(fixture_create(&f, INT64_MAX), BK_OK, "a ledger");
+	is_int(fixture_create(&f, INT64_MAX), BK_OK, "create a ledger");
 	fixture_clear(&f);
-	is_int(remove_ledger(&f, INT64_MAX), BK_OK, "is deleted");
-	is_int(f.ntrace, 5, "with its directories");
+	is_int(remove_ledger(&f, INT64_MAX), BK_OK, "delete it");
+	is_int(f.ntrace, 5, "its parents are deleted too");
 	for (size_t i = 0; i < 5 && i < f.ntrace; i++)
-		is_str(f.trace[i], steps[i], "as Java does it");
-	is_int(remove_ledger(&f, INT64_MAX), BK_OK, "once more");
-	is_int(remove_ledger(&f, -5), BK_EINVAL, "one that cannot be");
-	is_int(fixture_create(&f, 10000), BK_OK, "a ledger");
-	is_int(fixture_create(&f, 10001), BK_OK, "and its neighbour");
+		is_str(f.trace[i], steps[i], "the deletions match Java's");
+	is_int(remove_ledger(&f, INT64_MAX), BK_OK,
+	    "deleting it again succeeds");
+	is_int(remove_ledger(&f, -5), BK_EINVAL, "a negative id is rejected");
+	is_int(fixture_create(&f, 10000), BK_OK, "create a ledger");
+	is_int(fixture_create(&f, 10001), BK_OK, "create a sibling");
 	fixture_clear(&f);
 	fixture_lose(&f, &loss);
-	is_int(remove_ledger(&f, 10000), BK_OK, "deleted after losses");
-	is_int(f.ntrace, 1, "the neighbour's directories stay");
+	is_int(remove_ledger(&f, 10000), BK_OK,
+	    "delete despite lost responses");
+	is_int(f.ntrace, 1, "the sibling's parents remain");
 	f.tree.layout = BK_LAYOUT_LEGACY;
-	is_int(remove_ledger(&f, 10001), BK_OK, "in the legacy layout");
-	is_int(f.ntrace, 2, "directories always stay");
+	is_int(remove_ledger(&f, 10001), BK_OK, "delete in the legacy layout");
+	is_int(f.ntrace, 2, "the legacy layout keeps parents");
 	fixture_fini(&f);
 }
 
-/* A store that is closed answers what is outstanding. */
 static void
-closing(void)
+test_close(void)
 {
 	struct fixture f;
 	struct want w = {.f = &f};
 	struct bk_ledger_meta m;
 
+	tap_case("closing the store cancels a pending create or update");
 	fixture_init(&f);
 	fixture_record(&m);
 	bk_ledger_create_node(&f.tree, -1, &m, fixture_on_id, &f);
 	bk_meta_close(f.tree.meta);
-	is_int(f.status, BK_ECANCELED, "a create is given up");
+	is_int(f.status, BK_ECANCELED, "the create is canceled");
 	f.tree = fixture_tree(&f);
 	bk_ledger_update(&f.tree, 0, &m, 0, decide, on_updated, &w);
 	bk_meta_close(f.tree.meta);
-	is_int(f.status, BK_ECANCELED, "and an update");
+	is_int(f.status, BK_ECANCELED, "the update is canceled");
 	f.tree = fixture_tree(&f);
 	bk_ledger_meta_fini(&m);
 	fixture_fini(&f);
@@ -284,13 +296,13 @@ closing(void)
 int
 main(void)
 {
-	creating();
-	creating_with_losses();
-	creating_without_a_store();
-	updating();
-	updating_in_a_race();
-	updating_with_losses();
-	removing();
-	closing();
+	test_create();
+	test_create_with_losses();
+	test_create_timeout();
+	test_update();
+	test_update_conflicts();
+	test_update_with_losses();
+	test_delete();
+	test_close();
 	return (tap_done());
 }

@@ -1,6 +1,6 @@
 /*
- * ledger_tree.c - paths, layouts, and clusters made and opened, over the store
- * in memory.
+ * ledger_tree.c - tests of ledger paths, layouts, and creating and opening a
+ * cluster, using the in-memory store.
  */
 #include "t/lib/golden.h"
 #include "t/lib/mem_fixture.h"
@@ -8,10 +8,8 @@
 
 #include <bsd/string.h>
 
-/* Paths. */
-
 static void
-paths(void)
+test_paths(void)
 {
 	static const struct {
 		int64_t id;
@@ -34,6 +32,7 @@ paths(void)
 	char path[BK_PATH_MAX + 1], want[BK_PATH_MAX + 1];
 	const char *tail;
 
+	tap_case("ledger ids map to the expected path in each layout");
 	for (size_t i = 0; i < 3 * sizeof(cases) / sizeof(*cases); i++) {
 		tree.layout = i % 3 == 0 ? BK_LAYOUT_FLAT :
 		    i % 3 == 1           ? BK_LAYOUT_HIERARCHICAL :
@@ -58,7 +57,7 @@ paths(void)
 }
 
 static void
-layouts(void)
+test_layouts(void)
 {
 	static const struct {
 		const char *text;
@@ -91,6 +90,7 @@ layouts(void)
 	enum bk_layout layout = BK_LAYOUT_FLAT;
 	struct bk_bytes text;
 
+	tap_case("LAYOUT nodes and layout names are parsed");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		text = (struct bk_bytes){(const uint8_t *)cases[i].text,
 		    strlen(cases[i].text)};
@@ -102,35 +102,34 @@ layouts(void)
 		    "LAYOUT is written as Java writes it");
 	ok(bk_layout_by_name("longhierarchical", &layout) == 0 &&
 		layout == BK_LAYOUT_LONG,
-	    "a layout by the name in a URI");
+	    "a layout is found by its URI name");
 	is_int(bk_layout_by_name("legacyhierarchical", &layout), -1,
-	    "one that has none");
+	    "the legacy layout has no URI name");
 }
-
-/* A cluster made anew. */
 
 static void
 cut_random_id(char *line)
 {
 	if (ok(line != NULL && strstr(line, "INSTANCEID ") != NULL,
-		"the instance id's step"))
+		"the step creates INSTANCEID"))
 		*strrchr(line, ' ') = '\0';
 }
 
 static void
-new_cluster(void)
+test_init(void)
 {
 	char **lines = golden_lines("peer/metadata.txt"), *block[8] = {NULL};
 	struct fixture f;
 	struct bk_bytes id;
 	struct bk_node_stat stat;
 
+	tap_case("creating a cluster makes the same writes as Java");
 	fixture_init(&f);
 	bk_tree_init(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a cluster is made");
+	is_int(fixture_wait(&f), BK_OK, "create a cluster");
 	is_int(golden_block(lines, "# initnewcluster", block, 8), 5,
-	    "Java does it in five steps");
-	is_int(f.ntrace, 5, "so do we");
+	    "Java makes five writes");
+	is_int(f.ntrace, 5, "we make five writes");
 	cut_random_id(f.trace[3]);
 	cut_random_id(block[3]);
 	for (size_t i = 0; i < 5; i++)
@@ -139,31 +138,32 @@ new_cluster(void)
 		id.len == 36 && id.data[14] == '4' && id.data[8] == '-',
 	    "its instance id is a random UUID");
 	bk_tree_init(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_EEXIST, "it is not made twice");
+	is_int(fixture_wait(&f), BK_EEXIST, "a second create is rejected");
 	fixture_fini(&f);
 	golden_free(lines);
 }
 
 static void
-new_cluster_below(void)
+test_init_nested_root(void)
 {
 	struct fixture f;
 	struct bk_node_stat stat;
 	struct bk_bytes data;
 
+	tap_case("creating a cluster creates the parents of its root");
 	fixture_init(&f);
 	(void)strlcpy(f.tree.root, "/a/b/ledgers", sizeof(f.tree.root));
 	f.tree.layout = BK_LAYOUT_FLAT;
 	bk_tree_init(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a cluster is made with its parents");
+	is_int(fixture_wait(&f), BK_OK, "create the cluster");
 	ok(mem_get(f.store, "/a/b/ledgers/LAYOUT", &data, &stat) &&
 		data.len == strlen(bk_layout_text(BK_LAYOUT_FLAT)),
-	    "in the layout asked for");
+	    "it has the requested layout");
 	fixture_fini(&f);
 }
 
 static void
-new_cluster_with_losses(void)
+test_init_with_losses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"multi", "", 1, {.fate = MEM_LOSE_REQUEST}},
@@ -174,12 +174,13 @@ new_cluster_with_losses(void)
 	};
 	struct fixture f;
 
+	tap_case("creating a cluster survives lost requests and responses");
 	for (size_t i = 0; i < sizeof(losses) / sizeof(*losses); i++) {
 		fixture_init(&f);
 		fixture_lose(&f, &losses[i]);
 		bk_tree_init(&f.tree, fixture_on_done, &f);
-		is_int(fixture_wait(&f), BK_OK, "made in spite of loss %zu", i);
-		is_int(f.ntrace, 5, "and only once");
+		is_int(fixture_wait(&f), BK_OK, "create despite loss %zu", i);
+		is_int(f.ntrace, 5, "each node is written once");
 		fixture_fini(&f);
 	}
 }
@@ -206,46 +207,53 @@ open_tree(struct fixture *f, const char *demanded)
 }
 
 static void
-opening(void)
+test_open(void)
 {
 	struct fixture f;
 	struct text_answer instance = {&f, ""};
 	struct bk_node_stat stat;
 	struct bk_bytes data;
 
+	tap_case("opening a cluster checks or creates its layout");
 	fixture_init(&f);
-	is_int(open_tree(&f, NULL), BK_ENONODE, "no cluster to open");
+	is_int(open_tree(&f, NULL), BK_ENONODE,
+	    "a missing cluster is not found");
 	mem_put(f.store, "/ledgers/available", "");
-	is_int(open_tree(&f, "flat"), BK_OK, "one without LAYOUT is opened");
-	ok(mem_get(f.store, "/ledgers/LAYOUT", &data, &stat), "LAYOUT is made");
-	is_int(f.tree.layout, BK_LAYOUT_FLAT, "as demanded");
-	is_int(open_tree(&f, NULL), BK_OK, "opened without a demand");
-	is_int(f.tree.layout, BK_LAYOUT_FLAT, "it is what is there");
+	is_int(open_tree(&f, "flat"), BK_OK, "open a cluster without LAYOUT");
+	ok(mem_get(f.store, "/ledgers/LAYOUT", &data, &stat),
+	    "LAYOUT is created");
+	is_int(f.tree.layout, BK_LAYOUT_FLAT, "it has the required layout");
+	is_int(open_tree(&f, NULL), BK_OK, "open with any layout");
+	is_int(f.tree.layout, BK_LAYOUT_FLAT, "the stored layout is used");
 	is_int(open_tree(&f, "hierarchical"), BK_ECONFIG,
-	    "another demand does not fit");
-	is_int(open_tree(&f, "ms"), BK_ECONFIG, "nor one unknown");
+	    "a different layout is rejected");
+	is_int(open_tree(&f, "ms"), BK_ECONFIG,
+	    "an unknown layout is rejected");
 	mem_put(f.store, "/ledgers/LAYOUT", "nonsense");
-	is_int(open_tree(&f, NULL), BK_EBADMETA, "an unreadable LAYOUT");
+	is_int(open_tree(&f, NULL), BK_EBADMETA,
+	    "a corrupt LAYOUT is reported");
 	mem_remove(f.store, "/ledgers/LAYOUT");
-	is_int(open_tree(&f, NULL), BK_OK, "again without LAYOUT");
-	is_int(f.tree.layout, BK_LAYOUT_HIERARCHICAL, "the default is made");
+	is_int(open_tree(&f, NULL), BK_OK, "open without LAYOUT again");
+	is_int(f.tree.layout, BK_LAYOUT_HIERARCHICAL,
+	    "the default layout is created");
 	bk_tree_instance(&f.tree, on_text, &instance);
-	is_int(fixture_wait(&f), BK_ENONODE, "there is no instance id");
+	is_int(fixture_wait(&f), BK_ENONODE,
+	    "a missing instance id is reported");
 	mem_put(f.store, "/ledgers/INSTANCEID", "some-id");
 	bk_tree_instance(&f.tree, on_text, &instance);
-	is_int(fixture_wait(&f), BK_OK, "there is one");
-	is_str(instance.text, "some-id", "and it is read");
+	is_int(fixture_wait(&f), BK_OK, "read the instance id");
+	is_str(instance.text, "some-id", "the instance id");
 	fixture_fini(&f);
 }
 
 int
 main(void)
 {
-	paths();
-	layouts();
-	new_cluster();
-	new_cluster_below();
-	new_cluster_with_losses();
-	opening();
+	test_paths();
+	test_layouts();
+	test_init();
+	test_init_nested_root();
+	test_init_with_losses();
+	test_open();
 	return (tap_done());
 }

@@ -1,18 +1,13 @@
-/*
- * ledger_walk.c - the walk over all ledgers: complete, ascending, and ended by
- * any error.
- */
+/* ledger_walk.c - tests of listing all ledgers, using the in-memory store. */
 #include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
-
-/* The walk. */
 
 struct seen {
 	struct fixture *f;
 	int64_t ids[16];
 	size_t n;
 	size_t stop;
-	const char *prune; /* removed at the first ledger */
+	const char *prune; /* node to delete when the first ledger is seen */
 };
 
 static bool
@@ -45,7 +40,7 @@ walk(struct seen *s)
 }
 
 static void
-walking(void)
+test_walk(void)
 {
 	static const int64_t ids[] = {0, 9999, 10000, 123456789, 2147483646,
 	    2147483647, INT64_C(4294967296), INT64_MAX};
@@ -53,14 +48,15 @@ walking(void)
 	struct seen s = {.f = &f};
 	size_t n = sizeof(ids) / sizeof(*ids);
 
+	tap_case("a walk lists all ledgers in order and ignores other nodes");
 	fixture_init(&f);
-	is_int(walk(&s), BK_ENONODE, "no cluster to walk over");
+	is_int(walk(&s), BK_ENONODE, "a missing cluster is reported");
 	bk_tree_init(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a cluster");
-	is_int(walk(&s), BK_OK, "an empty one");
-	is_int(s.n, 0, "has no ledgers");
+	is_int(fixture_wait(&f), BK_OK, "create a cluster");
+	is_int(walk(&s), BK_OK, "walk the empty cluster");
+	is_int(s.n, 0, "it has no ledgers");
 	for (size_t i = n; i-- > 0;)
-		is_int(fixture_create(&f, ids[i]), BK_OK, "a ledger");
+		is_int(fixture_create(&f, ids[i]), BK_OK, "create a ledger");
 	mem_put(f.store, "/ledgers/idgen", "");
 	mem_put(f.store, "/ledgers/underreplication/ledgers/0000", "");
 	mem_put(f.store, "/ledgers/disableHealthCheck", "");
@@ -71,24 +67,24 @@ walking(void)
 	mem_put(f.store, "/ledgers/99/9999/L9999", "");
 	mem_put(f.store, "/ledgers/000/0000/0000/0000/L0003", "");
 	mem_put(f.store, "/ledgers/999/9999/9999/9999/L9999", "");
-	is_int(walk(&s), BK_OK, "walked over");
+	is_int(walk(&s), BK_OK, "walk the cluster");
 	is_mem(s.ids, s.n * sizeof(*ids), ids, sizeof(ids),
 	    "all ledgers in order, and nothing else");
 	s.stop = 3;
 	is_int(walk(&s), BK_ECANCELED, "a walk can be stopped");
-	is_int(s.n, 3, "at once");
+	is_int(s.n, 3, "no ledger follows the stop");
 	s.stop = 0;
 	s.prune = "/ledgers/01/2345/L6789";
-	is_int(walk(&s), BK_OK, "a directory may be emptied meanwhile");
+	is_int(walk(&s), BK_OK, "a directory may be emptied during a walk");
 	mem_remove(f.store, "/ledgers/01/2345");
 	s.prune = "/ledgers/01";
-	is_int(walk(&s), BK_OK, "or pruned");
-	is_int(s.n, n - 1, "the others are all there");
+	is_int(walk(&s), BK_OK, "a directory may be deleted during a walk");
+	is_int(s.n, n - 1, "the other ledgers are listed");
 	fixture_fini(&f);
 }
 
 static void
-walking_with_errors(void)
+test_walk_errors(void)
 {
 	struct fixture_loss losses[] = {
 	    {"children", "/00/0001", 1, {.refuse = BK_ESTORE}},
@@ -100,19 +96,20 @@ walking_with_errors(void)
 	struct fixture f;
 	struct seen s = {.f = &f};
 
+	tap_case("any error except a deleted directory ends a walk");
 	fixture_init(&f);
-	is_int(fixture_create(&f, 1), BK_OK, "a ledger");
-	is_int(fixture_create(&f, 10001), BK_OK, "another one");
+	is_int(fixture_create(&f, 1), BK_OK, "create a ledger");
+	is_int(fixture_create(&f, 10001), BK_OK, "create a second ledger");
 	for (size_t i = 0; i < sizeof(losses) / sizeof(*losses); i++) {
 		fixture_lose(&f, &losses[i]);
 		is_int(walk(&s), i < 4 ? losses[i].plan.refuse : BK_OK,
-		    "error %zu ends the walk, or not", i);
+		    "the result after error %zu", i);
 	}
 	fixture_fini(&f);
 }
 
 static void
-walking_other_layouts(void)
+test_walk_other_layouts(void)
 {
 	static const enum bk_layout kinds[] = {BK_LAYOUT_LONG, BK_LAYOUT_LEGACY,
 	    BK_LAYOUT_FLAT};
@@ -120,29 +117,31 @@ walking_other_layouts(void)
 	struct fixture f;
 	struct seen s = {.f = &f};
 
+	tap_case("a walk works in the long, legacy and flat layouts");
 	for (size_t i = 0; i < 3; i++) {
 		fixture_init(&f);
 		f.tree.layout = kinds[i];
 		for (size_t j = 0; j < 3; j++)
-			is_int(fixture_create(&f, ids[j]), BK_OK, "a ledger");
-		is_int(walk(&s), BK_OK, "layout %d is walked over", kinds[i]);
+			is_int(fixture_create(&f, ids[j]), BK_OK,
+			    "create a ledger");
+		is_int(walk(&s), BK_OK, "walk layout %d", kinds[i]);
 		is_mem(s.ids, s.n * sizeof(*ids), ids, sizeof(ids),
-		    "all of it in order");
+		    "all ledgers are listed in order");
 		fixture_fini(&f);
 	}
 }
 
-/* A store that is closed answers what is outstanding. */
 static void
-closing(void)
+test_close(void)
 {
 	struct fixture f;
 	struct seen s = {.f = &f};
 
+	tap_case("closing the store cancels a walk");
 	fixture_init(&f);
 	bk_ledger_walk(&f.tree, on_ledger, on_walked, &s);
 	bk_meta_close(f.tree.meta);
-	is_int(f.status, BK_ECANCELED, "a walk is given up");
+	is_int(f.status, BK_ECANCELED, "the walk is canceled");
 	f.tree = fixture_tree(&f);
 	fixture_fini(&f);
 }
@@ -150,9 +149,9 @@ closing(void)
 int
 main(void)
 {
-	walking();
-	walking_with_errors();
-	walking_other_layouts();
-	closing();
+	test_walk();
+	test_walk_errors();
+	test_walk_other_layouts();
+	test_close();
 	return (tap_done());
 }

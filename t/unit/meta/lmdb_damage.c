@@ -1,6 +1,6 @@
 /*
- * lmdb_damage.c - embedded stores that are missing, half made, cut, spoilt, of a
- * later format, or on a full disk.
+ * lmdb_damage.c - tests of embedded stores that are missing, incomplete,
+ * truncated, corrupt, too new or on a full disk.
  */
 #include "t/lib/fixtures/lmdb_world.h"
 
@@ -11,57 +11,63 @@
 #include <unistd.h>
 
 static void
-missing(void)
+test_missing(void)
 {
 	const struct bk_meta_config only_read = {.read_only = true};
 	const char *cluster = new_cluster();
 
+	tap_case("a read-only client does not create a missing store");
 	refuses(cluster, &only_read, BK_ENONODE, "No such file");
-	ok(access(cluster + 6, F_OK) == -1, "and is not made");
-	is_int(mkdir(cluster + 6, 0700), 0, "an empty directory");
+	ok(access(cluster + 6, F_OK) == -1, "the directory was not created");
+	is_int(mkdir(cluster + 6, 0700), 0, "create an empty directory");
 	refuses(cluster, &only_read, BK_ENONODE, "No such file");
 }
 
-/* A crash while a store is made: the next makes it. */
 static void
-half_made(void)
+test_interrupted_creation(void)
 {
 	const char *cluster = new_cluster();
 	struct meta_client c;
 
+	tap_case("a store whose creation was interrupted is completed");
 	open_with(&c, cluster, &config);
-	is_int(meta_create(&c, "/a", "", BK_NODE_PERSISTENT), BK_OK, "a node");
+	is_int(meta_create(&c, "/a", "", BK_NODE_PERSISTENT), BK_OK,
+	    "create a node");
 	meta_client_close(&c);
 	is_int(unlink(file_of(cluster, "changed")), 0,
-	    "as if it had crashed just before the end");
+	    "remove the file that is created last");
 	open_with(&c, cluster, &config);
 	is_int(meta_exists(&c, "/a", BK_NO_WATCH), BK_OK,
-	    "what is there is kept");
+	    "the existing node is kept");
 	meta_client_close(&c);
-	is_int(unlink(file_of(cluster, "changed")), 0, "or before the middle");
-	is_int(truncate(file_of(cluster, "data.mdb"), 0), 0, "with no data");
+	is_int(unlink(file_of(cluster, "changed")), 0,
+	    "remove that file again");
+	is_int(truncate(file_of(cluster, "data.mdb"), 0), 0,
+	    "empty the data file");
 	open_with(&c, cluster, &config);
-	is_int(meta_verify(&c), BK_OK, "it is made");
+	is_int(meta_verify(&c), BK_OK, "the store is created again");
 	meta_client_close(&c);
 }
 
 static void
-truncated(void)
+test_truncated(void)
 {
 	const char *cluster = new_cluster();
 	struct meta_client c;
 
+	tap_case("a truncated data file is reported as corrupt");
 	open_with(&c, cluster, &config);
 	meta_client_close(&c);
 	is_int(truncate(file_of(cluster, "data.mdb"), 0), 0,
-	    "a store whose data is gone");
+	    "truncate the data file to nothing");
 	refuses(cluster, &config, BK_EDAMAGE, "its format record is missing");
-	is_int(truncate(file_of(cluster, "data.mdb"), 4096), 0, "or cut");
+	is_int(truncate(file_of(cluster, "data.mdb"), 4096), 0,
+	    "truncate the data file to one page");
 	refuses(cluster, &config, BK_EBADMETA, "MDB_INVALID");
 }
 
 static void
-newer(void)
+test_newer_format(void)
 {
 	static const char record[] = "bk metadata store\0\0\0\0\2 and more";
 	const char *cluster = new_cluster();
@@ -69,20 +75,23 @@ newer(void)
 	struct bk_lmdb_txn tx;
 	struct meta_client c;
 
+	tap_case("a store with a newer format is rejected");
 	open_with(&c, cluster, &config);
-	begin_behind(&c, &tx);
+	begin_direct(&c, &tx);
 	bk_lmdb_key_text(&key, BK_LMDB_META, "format", 6);
-	is_int(bk_lmdb_put_summed(&tx, &key, record, sizeof(record)), BK_OK,
-	    "a format of the future");
+	is_int(bk_lmdb_put_checked(&tx, &key, record, sizeof(record)), BK_OK,
+	    "write format version 2");
 	tx.changed = true;
-	commit_behind(&c, &tx);
+	commit_direct(&c, &tx);
 	meta_client_close(&c);
 	refuses(cluster, &config, BK_ECONFIG, "has format 2");
 }
 
-/* Change a byte wherever a text lies in the store's file. */
+/*
+ * Corrupt every occurrence of text in the store's data file. Return the count.
+ */
 static int
-spoil(const char *cluster, const char *text)
+corrupt_text(const char *cluster, const char *text)
 {
 	size_t len = strlen(text), n = 0;
 	char *data, byte = '!';
@@ -105,7 +114,7 @@ spoil(const char *cluster, const char *text)
 }
 
 static void
-damage(void)
+test_corrupt_nodes(void)
 {
 	const char *cluster = new_cluster();
 	struct bk_lmdb_key key;
@@ -113,6 +122,7 @@ damage(void)
 	struct meta_client c;
 	char large[3001];
 
+	tap_case("corrupt or missing nodes are detected");
 	memset(large, 'L', 3000);
 	large[3000] = '\0';
 	memcpy(large, "large as life", 13);
@@ -121,49 +131,54 @@ damage(void)
 	(void)meta_create(&c, "/p/a", "precious", BK_NODE_PERSISTENT);
 	(void)meta_create(&c, "/p/l", large, BK_NODE_PERSISTENT);
 	(void)meta_create(&c, "/p/b", "", BK_NODE_PERSISTENT);
-	is_int(meta_verify(&c), BK_OK, "a whole store");
-	ok(spoil(cluster, "precious") > 0, "a byte is spoilt");
+	is_int(meta_verify(&c), BK_OK, "the intact store verifies");
+	ok(corrupt_text(cluster, "precious") > 0, "corrupt a node's data");
 	is_int(meta_get(&c, "/p/a", BK_NO_WATCH), BK_EBADMETA,
-	    "the node is not handed out");
+	    "reading the node fails");
 	is_int(meta_set(&c, "/p/a", "", BK_ANY_VERSION), BK_EBADMETA,
-	    "nor written over");
-	is_int(meta_get(&c, "/p/b", BK_NO_WATCH), BK_OK, "its neighbour is");
-	is_int(meta_verify(&c), BK_EBADMETA, "a look at all finds it");
-	ok(spoil(cluster, "large as life") > 0, "another, in large data");
-	is_int(meta_exists(&c, "/p/l", BK_NO_WATCH), BK_OK, "the node is");
+	    "overwriting the node fails");
+	is_int(meta_get(&c, "/p/b", BK_NO_WATCH), BK_OK,
+	    "its sibling is readable");
+	is_int(meta_verify(&c), BK_EBADMETA, "verification fails");
+	ok(corrupt_text(cluster, "large as life") > 0,
+	    "corrupt separately stored data");
+	is_int(meta_exists(&c, "/p/l", BK_NO_WATCH), BK_OK,
+	    "the node still exists");
 	is_int(meta_get(&c, "/p/l", BK_NO_WATCH), BK_EBADMETA,
-	    "its data is not handed out");
-	begin_behind(&c, &tx);
+	    "reading its data fails");
+	begin_direct(&c, &tx);
 	bk_lmdb_key_node(&key, "/p/b");
-	is_int(bk_lmdb_del(&tx, &key), BK_OK, "a node vanishes");
+	is_int(bk_lmdb_del(&tx, &key), BK_OK, "delete a node's record");
 	tx.changed = true;
-	commit_behind(&c, &tx);
+	commit_direct(&c, &tx);
 	is_int(meta_children(&c, "/p", BK_NO_WATCH), BK_EBADMETA,
-	    "a list that lacks one is no list");
+	    "listing its parent fails");
 	meta_client_close(&c);
 }
 
 static void
-lost_subtree(void)
+test_node_count(void)
 {
 	struct bk_lmdb_key key;
 	struct bk_lmdb_txn tx;
 	struct meta_client c;
 
+	tap_case("verification detects a node that has disappeared");
 	open_with(&c, new_cluster(), &config);
 	(void)meta_create(&c, "/a", "", BK_NODE_PERSISTENT);
 	(void)meta_create(&c, "/b", "", BK_NODE_PERSISTENT);
-	begin_behind(&c, &tx);
+	begin_direct(&c, &tx);
 	bk_lmdb_key_node(&key, "/b");
-	is_int(bk_lmdb_del(&tx, &key), BK_OK, "a node vanishes");
+	is_int(bk_lmdb_del(&tx, &key), BK_OK, "delete a node's record");
 	tx.changed = true;
-	commit_behind(&c, &tx);
-	is_int(meta_verify(&c), BK_EBADMETA, "the count tells");
+	commit_direct(&c, &tx);
+	is_int(meta_verify(&c), BK_EBADMETA, "verification fails");
 	meta_client_close(&c);
 }
 
-/* A full disk, as far as a limit on the size of files is one. A write cut
- * short gives LMDB no better reason than EIO. */
+/*
+ * A file size limit simulates a full disk. LMDB reports a short write as EIO.
+ */
 
 static bool
 is_full(enum bk_status status)
@@ -172,7 +187,7 @@ is_full(enum bk_status status)
 }
 
 static void
-full_disk(void)
+test_full_disk(void)
 {
 	enum bk_status status;
 	const char *cluster = new_cluster();
@@ -181,31 +196,33 @@ full_disk(void)
 	struct meta_answer a[2];
 	char *big;
 
+	tap_case("a full disk fails only the writes that do not fit");
 	big = malloc(200001);
 	memset(big, 'b', 200000);
 	big[200000] = '\0';
 	memset(a, 0, sizeof(a));
 	open_with(&c, cluster, &threaded);
 	is_int(meta_create(&c, "/a", "small", BK_NODE_PERSISTENT), BK_OK,
-	    "a node");
+	    "create a node");
 	(void)signal(SIGXFSZ, SIG_IGN);
 	(void)getrlimit(RLIMIT_FSIZE, &old);
 	limit = old;
 	limit.rlim_cur = 150000;
 	(void)setrlimit(RLIMIT_FSIZE, &limit);
 	status = meta_create(&c, "/big", big, BK_NODE_PERSISTENT);
-	ok(is_full(status), "what does not fit is refused");
-	is_int(meta_set(&c, "/a", "changed", 0), BK_OK, "what does, goes on");
+	ok(is_full(status), "a large write fails");
+	is_int(meta_set(&c, "/a", "changed", 0), BK_OK,
+	    "a small write succeeds");
 	bk_meta_create(c.meta, "/big", meta_bytes(big), BK_NODE_PERSISTENT,
 	    BK_ACL_CONF, meta_answered, &a[0]);
 	bk_meta_set(c.meta, "/a", meta_bytes("again"), 1, meta_answered, &a[1]);
-	ok(meta_await(&c, &a[1].done), "both at once");
-	ok(is_full(a[0].status), "the one is refused");
-	is_int(a[1].status, BK_OK, "and does not spoil the other");
+	ok(meta_await(&c, &a[1].done), "both complete in one batch");
+	ok(is_full(a[0].status), "the large write fails");
+	is_int(a[1].status, BK_OK, "the small write succeeds");
 	(void)setrlimit(RLIMIT_FSIZE, &old);
 	is_int(meta_create(&c, "/big", big, BK_NODE_PERSISTENT), BK_OK,
-	    "with room again it fits");
-	is_int(meta_verify(&c), BK_OK, "the store is whole");
+	    "the large write fits without the limit");
+	is_int(meta_verify(&c), BK_OK, "the store verifies");
 	meta_client_close(&c);
 	meta_answer_fini(&a[0]);
 	meta_answer_fini(&a[1]);
@@ -217,13 +234,13 @@ main(void)
 {
 	loop = bk_loop_new();
 	test_dir_make(top, sizeof(top));
-	missing();
-	half_made();
-	truncated();
-	newer();
-	damage();
-	lost_subtree();
-	full_disk();
+	test_missing();
+	test_interrupted_creation();
+	test_truncated();
+	test_newer_format();
+	test_corrupt_nodes();
+	test_node_count();
+	test_full_disk();
 	bk_loop_free(loop);
 	test_dir_remove(top);
 	return (tap_done());

@@ -1,6 +1,6 @@
 /*
- * meta_lmdb.c - what only the embedded store has: writers that are stopped or
- * killed, sessions ended by others, watches without a server.
+ * meta_lmdb.c - tests specific to the embedded store: stopped and killed
+ * writers, sessions ended by other processes, and watches.
  */
 #include "t/lib/fixtures/lmdb_world.h"
 
@@ -11,16 +11,18 @@
 #include <unistd.h>
 
 static void
-foreign(void)
+test_foreign_store(void)
 {
 	const char *cluster = new_cluster();
 	const char *args[] = {"foreign", cluster, NULL};
 	struct meta_client c;
 	pid_t pid;
 
+	tap_case("a store of another user or pid namespace is rejected");
 	if (geteuid() == 0) {
-		is_int(mkdir(cluster + 6, 0700), 0, "a directory");
-		is_int(chown(cluster + 6, 12345, 12345), 0, "of another user");
+		is_int(mkdir(cluster + 6, 0700), 0, "create a directory");
+		is_int(chown(cluster + 6, 12345, 12345), 0,
+		    "give it to another user");
 		refuses(cluster, &config, BK_EACCESS, "belongs to user 12345");
 	} else {
 		refuses("local:/", &config, BK_EACCESS, "belongs to user 0");
@@ -29,19 +31,17 @@ foreign(void)
 	open_with(&c, cluster, &config);
 	meta_client_close(&c);
 	pid = meta_spawn(args);
-	ok(pid > 0, "a store in use from another pid namespace");
+	ok(pid > 0, "start a client in a simulated namespace");
 	refuses(cluster, &config, BK_ECONFIG, "another pid namespace");
 	meta_kill(pid, SIGKILL);
 	open_with(&c, cluster, &config);
 	is_int(meta_create(&c, "/a", "", BK_NODE_PERSISTENT), BK_OK,
-	    "later it is as good as any");
+	    "the store works after that client exits");
 	meta_client_close(&c);
 }
 
-/* Writers. */
-
 static void
-stopped_writer(const struct bk_meta_config *how)
+test_stopped_writer(const struct bk_meta_config *how)
 {
 	const char *cluster = new_cluster();
 	const char *args[] = {"stop", cluster, NULL};
@@ -50,38 +50,41 @@ stopped_writer(const struct bk_meta_config *how)
 	char reason[100];
 	pid_t pid;
 
+	tap_case("a write times out behind a stopped writer (%s thread)",
+	    how->own_thread ? "worker" : "loop");
 	memset(&a, 0, sizeof(a));
 	open_with(&c, cluster, how);
 	pid = meta_spawn(args);
-	ok(pid > 0, "a writer");
-	is_int(waitpid(pid, NULL, WUNTRACED), pid, "is stopped as it writes");
+	ok(pid > 0, "start a writer");
+	is_int(waitpid(pid, NULL, WUNTRACED), pid,
+	    "it stops inside a transaction");
 	bk_meta_create(c.meta, "/a", meta_bytes(""), BK_NODE_PERSISTENT,
 	    BK_ACL_CONF, meta_answered, &a);
-	is_int(meta_pause(&c, 50 * BK_MS), BK_OK, "the loop goes on");
-	is_int(meta_pause(&c, 50 * BK_MS), BK_OK, "and on");
-	ok(!a.done, "the change waits");
-	ok(meta_await(&c, &a.done), "but not for ever");
-	is_int(a.status, BK_EHELD, "then it is given up");
-	is_int(c.state_status, BK_EHELD, "and said why");
+	is_int(meta_pause(&c, 50 * BK_MS), BK_OK, "the loop keeps running");
+	is_int(meta_pause(&c, 50 * BK_MS), BK_OK, "the loop still runs");
+	ok(!a.done, "the write is waiting");
+	ok(meta_await(&c, &a.done), "the write completes");
+	is_int(a.status, BK_EHELD, "it fails with BK_EHELD");
+	is_int(c.state_status, BK_EHELD, "the state callback reports BK_EHELD");
 	(void)snprintf(reason, sizeof(reason),
 	    "write lock, held by pid %ld (stopped)", (long)pid);
-	if (!ok(strstr(c.reason, reason) != NULL, "by whom"))
+	if (!ok(strstr(c.reason, reason) != NULL,
+		"the reason names the stopped process"))
 		printf("# %s\n", c.reason);
 	is_int(meta_exists(&c, "/a", BK_NO_WATCH), BK_ENONODE,
-	    "reading is always possible");
+	    "reads still work");
 	meta_kill(pid, SIGKILL);
 	is_int(meta_create(&c, "/a", "", BK_NODE_PERSISTENT), BK_OK,
-	    "once it is dead, writing is, too");
-	is_int(c.state, BK_META_CONNECTED, "and that is said");
+	    "writes work after the writer dies");
+	is_int(c.state, BK_META_CONNECTED, "the state is connected again");
 	is_int(meta_exists(&c, "/half", BK_NO_WATCH), BK_ENONODE,
-	    "nothing is there of what it did not finish");
+	    "its unfinished write is discarded");
 	meta_answer_fini(&a);
 	meta_client_close(&c);
 }
 
-/* The same for one who comes only then. */
 static void
-held_at_start(void)
+test_locked_at_open(void)
 {
 	const char *cluster = new_cluster();
 	const char *args[] = {"stop", cluster, NULL};
@@ -89,28 +92,31 @@ held_at_start(void)
 	struct meta_client c, d;
 	pid_t pid;
 
+	tap_case("on a locked store, a tool fails to open and a daemon waits");
 	open_with(&c, cluster, &config);
 	meta_client_close(&c);
 	pid = meta_spawn(args);
-	is_int(waitpid(pid, NULL, WUNTRACED), pid, "a writer is stopped");
+	is_int(waitpid(pid, NULL, WUNTRACED), pid,
+	    "a writer stops inside a transaction");
 	meta_client_open(&c, loop, cluster, &config);
 	meta_client_open(&d, loop, cluster, &patient);
-	ok(meta_await_state(&c, BK_META_FAILED, 1), "a tool gives up");
-	is_int(c.state_status, BK_EHELD, "as it is held");
-	ok(strstr(c.reason, "(stopped)") != NULL, "and by whom");
-	is_int(meta_sync(&c), BK_EHELD, "its calls end so");
+	ok(meta_await_state(&c, BK_META_FAILED, 1), "the tool fails");
+	is_int(c.state_status, BK_EHELD, "its status is BK_EHELD");
+	ok(strstr(c.reason, "(stopped)") != NULL,
+	    "the reason names a stopped process");
+	is_int(meta_sync(&c), BK_EHELD, "its calls fail with BK_EHELD");
 	meta_client_close(&c);
-	is_int(meta_pause(&d, 0), BK_OK, "a daemon waits");
+	is_int(meta_pause(&d, 0), BK_OK, "the daemon's loop runs");
 	meta_kill(pid, SIGKILL);
-	ok(meta_await_state(&d, BK_META_CONNECTED, 1), "till it is free");
-	is_int(d.nstates[BK_META_FAILED], 0, "and does not give up");
+	ok(meta_await_state(&d, BK_META_CONNECTED, 1),
+	    "the daemon connects after the writer dies");
+	is_int(d.nstates[BK_META_FAILED], 0, "the daemon never failed");
 	meta_client_close(&d);
 }
 
-/* Four processes add one by one, and are killed; every number that was
- * acknowledged has been counted. */
+/* Four processes increment a node's version until they are killed. */
 static void
-killed_writers(void)
+test_killed_writers(void)
 {
 	const char *cluster = new_cluster();
 	const char *args[] = {"count", cluster, NULL};
@@ -119,9 +125,10 @@ killed_writers(void)
 	struct stat st;
 	pid_t pid[4];
 
+	tap_case("killing writers loses no acknowledged write");
 	open_with(&c, cluster, &threaded);
 	is_int(meta_create(&c, "/count", "0", BK_NODE_PERSISTENT), BK_OK,
-	    "a counter");
+	    "create the counter");
 	for (int round = 0; round < 5; round++) {
 		for (int i = 0; i < 4; i++)
 			pid[i] = meta_spawn(args);
@@ -135,56 +142,60 @@ killed_writers(void)
 		for (int i = 0; i < 4; i++)
 			meta_kill(pid[i], SIGKILL);
 	}
-	is_int(meta_get(&c, "/count", BK_NO_WATCH), BK_OK, "it is read");
+	is_int(meta_get(&c, "/count", BK_NO_WATCH), BK_OK, "read the counter");
 	(void)snprintf(c.why, sizeof(c.why), "%s/acknowledged", top);
-	ok(stat(c.why, &st) == 0 && st.st_size > 0, "the others counted too");
+	ok(stat(c.why, &st) == 0 && st.st_size > 0,
+	    "the other processes wrote too");
 	ok(c.answer.stat.version >= (int32_t)(acknowledged + st.st_size),
-	    "no acknowledged count of %u and %lld is lost", acknowledged,
+	    "all %u + %lld acknowledged writes are counted", acknowledged,
 	    (long long)st.st_size);
 	ok(c.answer.stat.version <= (int32_t)(acknowledged + st.st_size + 20),
-	    "and none is made up but the last of each");
-	is_int(meta_verify(&c), BK_OK, "the store is whole");
+	    "each kill adds at most one unacknowledged write");
+	is_int(meta_verify(&c), BK_OK, "the store verifies");
 	meta_client_close(&c);
 }
 
-/* Sessions. */
-
 static void
-ended_session(const struct bk_meta_config *how)
+test_ended_session(const struct bk_meta_config *how)
 {
 	struct meta_lmdb *m;
 	struct bk_lmdb_txn tx;
 	struct meta_client c;
 	uint64_t old;
 
+	tap_case("a session ended by another process is replaced (%s thread)",
+	    how->own_thread ? "worker" : "loop");
 	open_with(&c, new_cluster(), how);
 	m = (struct meta_lmdb *)c.meta;
 	is_int(meta_create(&c, "/e", "", BK_NODE_EPHEMERAL), BK_OK,
-	    "an ephemeral node");
-	is_int(meta_exists(&c, "/w", meta_watch(&c)), BK_ENONODE, "a watch");
+	    "create an ephemeral node");
+	is_int(meta_exists(&c, "/w", meta_watch(&c)), BK_ENONODE,
+	    "set a watch");
 	old = bk_meta_session(c.meta);
-	begin_behind(&c, &tx);
+	begin_direct(&c, &tx);
 	is_int(bk_lmdb_session_delete(&tx, old), BK_OK,
-	    "someone ends the session");
-	commit_behind(&c, &tx);
+	    "delete the session's record");
+	commit_direct(&c, &tx);
 	is_int(meta_create(&c, "/x", "", BK_NODE_PERSISTENT), BK_ESESSION,
-	    "its next change is refused");
-	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ENONODE, "and not done");
-	ok(meta_await_events(&c, 1), "its watch is told");
-	is_str(meta_event_text(&c, 0), "session /w", "why");
-	ok(meta_await_state(&c, BK_META_NEW_SESSION, 1), "there is a new one");
-	ok(bk_meta_session(c.meta) > old, "with an id of its own");
+	    "the next write fails");
+	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ENONODE,
+	    "the write had no effect");
+	ok(meta_await_events(&c, 1), "the watch fires");
+	is_str(meta_event_text(&c, 0), "session /w",
+	    "the event is a session event");
+	ok(meta_await_state(&c, BK_META_NEW_SESSION, 1),
+	    "a new session starts");
+	ok(bk_meta_session(c.meta) > old, "it has a new id");
 	is_int(meta_exists(&c, "/e", BK_NO_WATCH), BK_ENONODE,
-	    "the node is gone");
+	    "the ephemeral node is gone");
 	is_int(meta_create(&c, "/e", "", BK_NODE_EPHEMERAL), BK_OK,
-	    "and can be made again");
-	ok(m->session.fd != -1, "the new session has its lock");
+	    "the node can be created again");
+	ok(m->session.fd != -1, "the new session holds its lock");
 	meta_client_close(&c);
 }
 
-/* Dead sessions are cleared away while others write, by whoever comes. */
 static void
-reaping(void)
+test_dead_sessions(void)
 {
 	const struct bk_meta_config only_read = {.read_only = true};
 	const char *cluster = new_cluster();
@@ -192,54 +203,56 @@ reaping(void)
 	struct meta_client c, d;
 	pid_t pid;
 
+	tap_case("sessions of dead processes are removed during concurrent "
+		 "writes");
 	open_with(&c, cluster, &threaded);
 	open_with(&d, cluster, &config);
 	for (int i = 0; i < 10; i++) {
 		pid = meta_spawn(args);
 		is_int(meta_exists(&c, "/held", BK_NO_WATCH), BK_OK,
-		    "a process holds a node");
+		    "a process owns an ephemeral node");
 		meta_kill(pid, SIGKILL);
 		c.nevents = 0;
 		(void)meta_exists(&c, "/held", meta_watch(&c));
 		for (int j = 0; j < 20; j++)
 			(void)meta_create(&d, "/d-", "", BK_NODE_SEQUENTIAL);
-		ok(meta_await_node(&c, "/held", false), "then it is gone");
+		ok(meta_await_node(&c, "/held", false),
+		    "the node disappears after the kill");
 	}
-	is_int(meta_verify(&c), BK_OK, "the store is whole");
+	is_int(meta_verify(&c), BK_OK, "the store verifies");
 	meta_client_close(&c);
 	meta_client_close(&d);
 
 	pid = meta_spawn(args);
-	ok(pid > 0, "one more");
+	ok(pid > 0, "start another process");
 	meta_kill(pid, SIGKILL);
 	open_with(&c, cluster, &only_read);
 	is_int(meta_exists(&c, "/held", BK_NO_WATCH), BK_ENONODE,
-	    "who only reads is not shown the dead either");
-	is_int(bk_meta_session(c.meta), 0, "and has no session");
-	is_int(c.state, BK_META_CONNECTED, "though it is in touch");
+	    "a read-only client does not see the dead node");
+	is_int(bk_meta_session(c.meta), 0, "it has no session");
+	is_int(c.state, BK_META_CONNECTED, "it is connected");
 	is_int(meta_create(&c, "/x", "", BK_NODE_PERSISTENT), BK_EINVAL,
-	    "nor writes");
+	    "it cannot write");
 	meta_client_close(&c);
 	(void)snprintf(c.why, sizeof(c.why), "rmdir %s/sessions", cluster + 6);
-	is_int(system(c.why), 0, "no session's file is left");
+	is_int(system(c.why), 0, "no session file remains");
 }
 
-/* Watches. */
-
 static void
-without_inotify(void)
+test_without_inotify(void)
 {
 	const char *cluster = new_cluster();
 	struct meta_client c, d;
 
+	tap_case("watches fire without inotify");
 	open_with(&c, cluster, &config);
 	open_with(&d, cluster, &config);
-	((struct meta_lmdb *)c.meta)->no_notice = true;
+	((struct meta_lmdb *)c.meta)->no_inotify = true;
 	is_int(meta_exists(&c, "/w", meta_watch(&c)), BK_ENONODE,
-	    "a watch without inotify");
+	    "set a watch");
 	is_int(meta_create(&d, "/w", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a change");
-	ok(meta_await_events(&c, 1), "is told as well");
+	    "create the node");
+	ok(meta_await_events(&c, 1), "the watch fires");
 	meta_client_close(&c);
 	meta_client_close(&d);
 }
@@ -252,9 +265,8 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 }
 
-/* More changes than the log keeps: what is watched is compared. */
 static void
-far_behind(void)
+test_change_log_overrun(void)
 {
 	static const char *const paths[] = {"/same", "/set", "/gone", "/new",
 	    "/again", "/list"};
@@ -265,6 +277,7 @@ far_behind(void)
 	struct meta_client c, d;
 	bool found;
 
+	tap_case("watches fire after more changes than the change log keeps");
 	open_with(&c, cluster, &config);
 	loop = other;
 	open_with(&d, cluster, &config);
@@ -284,9 +297,9 @@ far_behind(void)
 	(void)meta_create(&d, "/again", "", BK_NODE_PERSISTENT);
 	(void)meta_create(&d, "/new", "", BK_NODE_PERSISTENT);
 	is_int(meta_create(&d, "/list/x", "", BK_NODE_PERSISTENT), BK_OK,
-	    "5000 changes and more");
-	ok(meta_await_events(&c, 5), "are noticed");
-	is_int(c.nevents, 5, "each once");
+	    "make more than 5000 changes");
+	ok(meta_await_events(&c, 5), "the watches fire");
+	is_int(c.nevents, 5, "each fires once");
 	for (size_t i = 0; i < 5; i++) {
 		found = false;
 		for (size_t j = 0; j < c.nevents; j++)
@@ -297,8 +310,6 @@ far_behind(void)
 	meta_client_close(&d);
 	bk_loop_free(other);
 }
-
-/* Descriptors. */
 
 static unsigned
 inherited(void)
@@ -314,48 +325,19 @@ inherited(void)
 }
 
 static void
-descriptors(void)
+test_close_on_exec(void)
 {
 	unsigned before = inherited();
 	struct meta_client c;
 
+	tap_case("the store's descriptors are close-on-exec");
 	open_with(&c, new_cluster(), &threaded);
 	(void)meta_exists(&c, "/w", meta_watch(&c));
-	is_int(inherited(), before, "a command that is run inherits nothing");
+	is_int(inherited(), before, "the number of inheritable descriptors");
 	meta_client_close(&c);
 }
 
-/* What a tool waits for; shown, not judged. */
-static void
-speed(void)
-{
-	const struct bk_meta_config only_read = {.read_only = true};
-	const char *cluster = new_cluster();
-	struct meta_client c;
-	int64_t began;
-
-	open_with(&c, cluster, &config);
-	began = bk_clock_now();
-	for (int i = 0; i < 200; i++)
-		(void)meta_create(&c, "/x-", "", BK_NODE_SEQUENTIAL);
-	printf("# create: %lld us\n",
-	    (long long)(bk_clock_now() - began) / 200 / 1000);
-	meta_client_close(&c);
-	began = bk_clock_now();
-	open_with(&c, cluster, &only_read);
-	(void)meta_get(&c, "/", BK_NO_WATCH);
-	meta_client_close(&c);
-	printf("# open, sync, read, close: %lld us\n",
-	    (long long)(bk_clock_now() - began) / 1000);
-	began = bk_clock_now();
-	open_with(&c, cluster, &config);
-	(void)meta_get(&c, "/", BK_NO_WATCH);
-	meta_client_close(&c);
-	printf("# the same with a session: %lld us\n",
-	    (long long)(bk_clock_now() - began) / 1000);
-}
-
-/* Other processes. */
+/* The functions below run in child processes started by meta_spawn(). */
 
 static int
 child_stop(struct meta_client *c)
@@ -374,7 +356,7 @@ child_stop(struct meta_client *c)
 	return (0);
 }
 
-/* A byte in a file for each count that was acknowledged. */
+/* Update /count forever, and append a byte to a file for each success. */
 static int
 child_count(struct meta_client *c)
 {
@@ -424,18 +406,18 @@ main(int argc, char **argv)
 	if (argc > 2)
 		return (child(argv[1], argv[2], argv[3]));
 	test_dir_make(top, sizeof(top));
-	foreign();
-	stopped_writer(&config);
-	stopped_writer(&threaded);
-	held_at_start();
-	killed_writers();
-	ended_session(&config);
-	ended_session(&threaded);
-	reaping();
-	without_inotify();
-	far_behind();
-	descriptors();
-	speed();
+	test_foreign_store();
+	test_stopped_writer(&config);
+	test_stopped_writer(&threaded);
+	test_locked_at_open();
+	test_killed_writers();
+	test_ended_session(&config);
+	test_ended_session(&threaded);
+	test_dead_sessions();
+	test_without_inotify();
+	test_change_log_overrun();
+	test_close_on_exec();
+
 	bk_loop_free(loop);
 	test_dir_remove(top);
 	return (tap_done());

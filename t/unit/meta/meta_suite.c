@@ -1,6 +1,6 @@
 /*
- * meta_suite.c - what a metadata store does, the same claims for both stores:
- * the embedded one, and ZooKeeper as Debian packages it.
+ * meta_suite.c - tests of the contract in meta.h, run against both the embedded
+ * store and a ZooKeeper server.
  */
 #include "t/lib/meta_client.h"
 #include "t/lib/tap.h"
@@ -15,14 +15,14 @@ static struct bk_loop *loop;
 static const char *cluster;
 static const char *kind;
 
-/* Longer than it takes to start another process on a busy machine. */
+/* The session must outlast the start of a child process on a busy machine. */
 static const struct bk_meta_config config = {
     .session_timeout = 20 * BK_SECOND,
     .connect_timeout = META_LIMIT,
     .create = true,
     .label = "test",
 };
-/* Of a process that is killed. */
+/* A short session, for a process that the test kills. */
 static const struct bk_meta_config brief = {
     .session_timeout = BK_SECOND,
     .connect_timeout = META_LIMIT,
@@ -48,96 +48,99 @@ open_client(struct meta_client *c)
 	}
 }
 
-/* Nodes. */
-
 static void
-nodes(struct meta_client *c)
+test_nodes(struct meta_client *c)
 {
+	tap_case("%s: nodes are created and read", kind);
 	is_int(meta_create(c, "/n", "one", BK_NODE_PERSISTENT), BK_OK,
-	    "%s: a node is created", kind);
-	is_str(c->answer.path, "/n", "its name is told");
+	    "create a node");
+	is_str(c->answer.path, "/n", "the reply has its path");
 	is_int(meta_create(c, "/n", "x", BK_NODE_PERSISTENT), BK_EEXIST,
-	    "but not twice");
+	    "a duplicate is rejected");
 	is_int(meta_create(c, "/no/where", "", BK_NODE_PERSISTENT), BK_ENONODE,
-	    "nor without a parent");
-	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "it is read");
-	is_str(meta_text(c), "one", "its data is what was written");
+	    "a missing parent is reported");
+	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the node");
+	is_str(meta_text(c), "one", "its data");
 	is_int(c->answer.stat.version, 0, "its version is 0");
-	is_int(c->answer.stat.owner, 0, "nobody's session owns it");
-	ok(c->answer.stat.created_ms > 1500000000000, "its time is told");
+	is_int(c->answer.stat.owner, 0, "it has no owning session");
+	ok(c->answer.stat.created_ms > 1500000000000, "it has a creation time");
 	is_int(meta_exists(c, "/n", BK_NO_WATCH), BK_OK, "it exists");
 	is_int(meta_exists(c, "/m", BK_NO_WATCH), BK_ENONODE,
-	    "another does not");
+	    "a missing node does not exist");
 	is_int(meta_get(c, "/m", BK_NO_WATCH), BK_ENONODE,
-	    "and cannot be read");
+	    "a missing node cannot be read");
 	is_int(meta_create(c, "/empty", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a node may be empty");
-	is_int(meta_get(c, "/empty", BK_NO_WATCH), BK_OK, "it is read");
-	is_int(c->answer.len, 0, "as empty");
+	    "create an empty node");
+	is_int(meta_get(c, "/empty", BK_NO_WATCH), BK_OK,
+	    "read the empty node");
+	is_int(c->answer.len, 0, "its data is empty");
 }
 
 static void
-compare_and_set(struct meta_client *c)
+test_versions(struct meta_client *c)
 {
+	tap_case("%s: set and delete check the version", kind);
 	is_int(meta_set(c, "/n", "two", 0), BK_OK,
-	    "%s: a set with the right version", kind);
-	is_int(c->answer.stat.version, 1, "its stat has the next version");
+	    "set with the current version");
+	is_int(c->answer.stat.version, 1, "the version is incremented");
 	is_int(meta_set(c, "/n", "three", 0), BK_EVERSION,
-	    "with a wrong one it is refused");
-	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "the node is read");
-	is_str(meta_text(c), "two", "and is as it was");
+	    "a stale version is rejected");
+	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the node");
+	is_str(meta_text(c), "two", "the rejected set changed nothing");
 	is_int(meta_set(c, "/n", "four", BK_ANY_VERSION), BK_OK,
-	    "any version will do when told so");
-	is_int(c->answer.stat.version, 2, "it counts as well");
+	    "set with BK_ANY_VERSION");
+	is_int(c->answer.stat.version, 2, "the version is incremented again");
 	is_int(meta_set(c, "/m", "x", BK_ANY_VERSION), BK_ENONODE,
-	    "no set without a node");
+	    "setting a missing node fails");
 	is_int(meta_remove(c, "/n", 1), BK_EVERSION,
-	    "no removal with a wrong version");
-	is_int(meta_remove(c, "/n", 2), BK_OK, "one with the right one");
-	is_int(meta_remove(c, "/n", 2), BK_ENONODE, "but not twice");
+	    "delete with a stale version fails");
+	is_int(meta_remove(c, "/n", 2), BK_OK,
+	    "delete with the current version");
+	is_int(meta_remove(c, "/n", 2), BK_ENONODE, "a second delete fails");
 	is_int(meta_create(c, "/n", "again", BK_NODE_PERSISTENT), BK_OK,
-	    "the name is free again");
-	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "it is read");
-	is_int(c->answer.stat.version, 0, "and begins at version 0");
+	    "create the node again");
+	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the new node");
+	is_int(c->answer.stat.version, 0, "its version is 0");
 }
 
 static void
-children(struct meta_client *c)
+test_children(struct meta_client *c)
 {
+	tap_case("%s: children are listed in order", kind);
 	is_int(meta_create_path(c, "/p/q/r", "deep"), BK_OK,
-	    "%s: a path is created with its parents", kind);
-	is_int(meta_get(c, "/p/q/r", BK_NO_WATCH), BK_OK, "down to its end");
-	is_str(meta_text(c), "deep", "which has the data");
+	    "create a path with its parents");
+	is_int(meta_get(c, "/p/q/r", BK_NO_WATCH), BK_OK, "read the last node");
+	is_str(meta_text(c), "deep", "it has the data");
 	is_int(meta_create_path(c, "/p/q/r", "x"), BK_EEXIST,
-	    "an existing one is not");
+	    "an existing path is rejected");
 	is_int(meta_create(c, "/p/b", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a second child");
+	    "create a second child");
 	is_int(meta_create(c, "/p/a", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a third");
+	    "create a third child");
 	is_int(meta_create(c, "/p-not", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a neighbour");
-	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK, "they are listed");
-	is_str(c->answer.names, "a b q ", "sorted, and no others");
-	is_int(c->answer.stat.nchildren, 3, "their number is told");
-	is_int(c->answer.stat.cversion, 3, "and the changes of the list");
+	    "create a node with the same prefix");
+	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK, "list the children");
+	is_str(c->answer.names, "a b q ", "the sorted names");
+	is_int(c->answer.stat.nchildren, 3, "the child count");
+	is_int(c->answer.stat.cversion, 3, "the child version");
 	is_int(meta_remove(c, "/p", BK_ANY_VERSION), BK_ENOTEMPTY,
-	    "a node with children stays");
-	is_int(meta_remove(c, "/p/a", BK_ANY_VERSION), BK_OK, "one goes");
-	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK, "listed again");
-	is_str(c->answer.names, "b q ", "it is gone");
-	is_int(c->answer.stat.cversion, 4, "and counted");
-	is_int(meta_children(c, "/p/b", BK_NO_WATCH), BK_OK, "a leaf's list");
-	is_int(c->answer.nchildren, 0, "is empty");
+	    "a node with children cannot be deleted");
+	is_int(meta_remove(c, "/p/a", BK_ANY_VERSION), BK_OK, "delete a child");
+	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK,
+	    "list the children again");
+	is_str(c->answer.names, "b q ", "the remaining names");
+	is_int(c->answer.stat.cversion, 4,
+	    "the deletion increments the child version");
+	is_int(meta_children(c, "/p/b", BK_NO_WATCH), BK_OK, "list a leaf");
+	is_int(c->answer.nchildren, 0, "a leaf has no children");
 	is_int(meta_children(c, "/m", BK_NO_WATCH), BK_ENONODE,
-	    "a missing node has none");
-	is_int(meta_children(c, "/", BK_NO_WATCH), BK_OK, "the root has one");
-	ok(strstr(c->answer.names, "p ") != NULL, "with our nodes in it");
+	    "listing a missing node fails");
+	is_int(meta_children(c, "/", BK_NO_WATCH), BK_OK, "list the root");
+	ok(strstr(c->answer.names, "p ") != NULL, "the root lists our node");
 }
 
-/* Paths and sizes. */
-
 static void
-refusals(struct meta_client *c)
+test_limits(struct meta_client *c)
 {
 	static const char *const bad[] = {"", "p", "p/q", "//", "/p//q", "/p/",
 	    "/./p", "/p/..", "/p/.", "/a\x01z", "/a\x7f", "/\xff", "/\xc0\xaf",
@@ -145,54 +148,55 @@ refusals(struct meta_client *c)
 	char path[BK_PATH_MAX + 2], *big;
 	size_t n = sizeof(bad) / sizeof(bad[0]);
 
+	tap_case("%s: path rules and size limits are enforced", kind);
 	for (size_t i = 0; i < n; i++)
 		is_int(meta_create(c, bad[i], "", BK_NODE_PERSISTENT),
 		    BK_EINVAL, "%s: bad path %zu is refused", kind, i);
 	is_int(meta_create(c, "/\xc3\xa9t\xc3\xa9", "", BK_NODE_PERSISTENT),
-	    BK_OK, "UTF-8 is not");
+	    BK_OK, "a UTF-8 path is accepted");
 	is_int(meta_remove(c, "/", BK_ANY_VERSION), BK_EINVAL,
-	    "the root is not removed");
+	    "the root cannot be deleted");
 	memset(path, 'x', sizeof(path));
 	path[0] = '/';
 	path[BK_PATH_MAX + 1] = '\0';
 	is_int(meta_exists(c, path, BK_NO_WATCH), BK_ETOOBIG,
-	    "a path is too long");
+	    "an overlong path is rejected");
 	path[BK_PATH_MAX] = '\0';
 	is_int(meta_create(c, path, "long", BK_NODE_PERSISTENT), BK_OK,
-	    "the longest is fine");
-	is_int(meta_get(c, path, BK_NO_WATCH), BK_OK, "it is read");
-	is_str(meta_text(c), "long", "whole");
+	    "the longest path is accepted");
+	is_int(meta_get(c, path, BK_NO_WATCH), BK_OK, "read that node");
+	is_str(meta_text(c), "long", "its data");
 	is_int(meta_create(c, path, "", BK_NODE_SEQUENTIAL), BK_ETOOBIG,
-	    "but has no room for a sequence number");
+	    "no space is left for a sequence number");
 	big = malloc(BK_NODE_MAX + 2);
 	memset(big, 'b', BK_NODE_MAX + 1);
 	big[BK_NODE_MAX + 1] = '\0';
 	is_int(meta_create(c, "/big", big, BK_NODE_PERSISTENT), BK_ETOOBIG,
-	    "data is too large");
+	    "oversized data is rejected");
 	big[BK_NODE_MAX] = '\0';
 	is_int(meta_create(c, "/big", big, BK_NODE_PERSISTENT), BK_OK,
-	    "the largest is fine");
-	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "it is read");
+	    "the largest data is accepted");
+	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "read the large node");
 	ok(c->answer.len == BK_NODE_MAX && strcmp(meta_text(c), big) == 0,
-	    "whole");
+	    "its data is complete");
 	is_int(meta_create(c, "/big/child", "", BK_NODE_PERSISTENT), BK_OK,
-	    "it may have a child");
+	    "create a child of the large node");
 	big[2000] = '\0';
-	is_int(meta_set(c, "/big", big, 0), BK_OK, "it shrinks");
-	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "it is read");
-	ok(strcmp(meta_text(c), big) == 0, "as set");
-	is_int(meta_set(c, "/big", "small", 1), BK_OK, "it shrinks more");
-	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "it is read");
-	is_str(meta_text(c), "small", "as set");
-	is_int(meta_remove(c, "/big/child", 0), BK_OK, "the child goes");
-	is_int(meta_remove(c, "/big", 2), BK_OK, "it goes");
+	is_int(meta_set(c, "/big", big, 0), BK_OK,
+	    "shrink the data to 2000 bytes");
+	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "read the node");
+	ok(strcmp(meta_text(c), big) == 0, "it has the new data");
+	is_int(meta_set(c, "/big", "small", 1), BK_OK,
+	    "shrink the data to 5 bytes");
+	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "read the node");
+	is_str(meta_text(c), "small", "it has the small data");
+	is_int(meta_remove(c, "/big/child", 0), BK_OK, "delete the child");
+	is_int(meta_remove(c, "/big", 2), BK_OK, "delete the node");
 	free(big);
 }
 
-/* Multi. */
-
 static void
-multis(struct meta_client *c)
+test_multi(struct meta_client *c)
 {
 	struct bk_meta_op make[] = {
 	    {BK_OP_CREATE, "/mu", meta_bytes("1"), 0, BK_NODE_PERSISTENT, 0},
@@ -207,42 +211,47 @@ multis(struct meta_client *c)
 	    {BK_OP_CREATE, "/mu/b", meta_bytes(""), 0, BK_NODE_PERSISTENT, 0},
 	};
 
-	is_int(meta_multi(c, make, 4), BK_OK, "%s: a multi is done", kind);
-	is_int(meta_get(c, "/mu", BK_NO_WATCH), BK_OK, "its node is there");
-	is_str(meta_text(c), "3", "and set");
+	tap_case("%s: a multi is atomic", kind);
+	is_int(meta_multi(c, make, 4), BK_OK, "a valid multi succeeds");
+	is_int(meta_get(c, "/mu", BK_NO_WATCH), BK_OK, "read its node");
+	is_str(meta_text(c), "3", "the set was applied");
 	is_int(meta_multi(c, fail, 4), BK_EVERSION,
-	    "one that fails in the middle says why");
-	is_int(c->answer.failed, 2, "and where");
-	is_int(meta_get(c, "/mu", BK_NO_WATCH), BK_OK, "nothing of it is done");
-	is_str(meta_text(c), "3", "not what came before");
-	is_int(meta_exists(c, "/mu/a", BK_NO_WATCH), BK_OK, "none of that");
+	    "a multi fails at a version check");
+	is_int(c->answer.failed, 2, "the index of the failed operation");
+	is_int(meta_get(c, "/mu", BK_NO_WATCH), BK_OK, "read the node");
+	is_str(meta_text(c), "3", "the earlier set was undone");
+	is_int(meta_exists(c, "/mu/a", BK_NO_WATCH), BK_OK,
+	    "the earlier delete was undone");
 	is_int(meta_exists(c, "/mu/b", BK_NO_WATCH), BK_ENONODE,
-	    "nor what came after");
+	    "the later create was not applied");
 	fail[0].path = "/mu/none";
-	is_int(meta_multi(c, fail, 4), BK_ENONODE, "the first may fail");
-	is_int(c->answer.failed, 0, "that is told too");
+	is_int(meta_multi(c, fail, 4), BK_ENONODE,
+	    "the first operation can fail");
+	is_int(c->answer.failed, 0, "the failed index is 0");
 	fail[1].path = "bad";
-	is_int(meta_multi(c, fail, 4), BK_EINVAL, "a bad path is refused");
-	is_int(c->answer.failed, 1, "and found");
+	is_int(meta_multi(c, fail, 4), BK_EINVAL,
+	    "an invalid path is rejected");
+	is_int(c->answer.failed, 1, "the index of the invalid path");
 	fail[0].kind = BK_OP_CREATE;
 	fail[0].node = BK_NODE_SEQUENTIAL;
 	is_int(meta_multi(c, fail, 1), BK_EINVAL,
-	    "sequence numbers are not for multi");
-	is_int(meta_multi(c, NULL, 0), BK_OK, "an empty one is done");
+	    "a sequential create is rejected");
+	is_int(meta_multi(c, NULL, 0), BK_OK, "an empty multi succeeds");
 }
 
-/* Many at once: order of answers, and of what is seen. */
+/* The number of calls in test_pipelining(). */
 
 #define MANY 3000
 
 static void
-many(struct meta_client *c)
+test_pipelining(struct meta_client *c)
 {
 	static struct meta_answer answers[MANY + 1];
 	struct meta_answer *a;
 	unsigned good = 0, ordered = 0;
 	char path[40];
 
+	tap_case("%s: pipelined calls complete in order", kind);
 	memset(answers, 0, sizeof(answers));
 	for (int i = 0; i < MANY; i++) {
 		a = &answers[i];
@@ -258,21 +267,20 @@ many(struct meta_client *c)
 	}
 	a = &answers[MANY];
 	bk_meta_sync(c->meta, "/", meta_answered, a);
-	ok(!answers[0].done, "%s: nothing is answered within a call", kind);
-	ok(meta_await(c, &a->done), "all is answered");
+	ok(!answers[0].done, "no callback runs inside a call");
+	ok(meta_await(c, &a->done), "all calls complete");
 	for (int i = 0; i < MANY; i++) {
 		good += answers[i].done && answers[i].status == BK_OK;
 		ordered += answers[i].order < answers[i + 1].order;
 		meta_answer_fini(&answers[i]);
 	}
 	meta_answer_fini(a);
-	is_int(good, MANY, "everything was done, each seeing the one before");
-	is_int(ordered, MANY, "and answered in the order of the calls");
+	is_int(good, MANY, "each call sees the previous one");
+	is_int(ordered, MANY, "the callbacks run in order");
 }
 
-/* A multi that fails among others that do not. */
 static void
-mixed(struct meta_client *c)
+test_failed_multi_in_batch(struct meta_client *c)
 {
 	struct bk_meta_op ops[] = {
 	    {BK_OP_CREATE, "/mix/a", meta_bytes(""), 0, BK_NODE_PERSISTENT, 0},
@@ -280,9 +288,10 @@ mixed(struct meta_client *c)
 	};
 	struct meta_answer a[6];
 
+	tap_case("%s: a failed multi does not affect adjacent writes", kind);
 	memset(a, 0, sizeof(a));
 	is_int(meta_create(c, "/mix", "", BK_NODE_PERSISTENT), BK_OK,
-	    "%s: a place", kind);
+	    "create a parent");
 	bk_meta_create(c->meta, "/mix/s-", meta_bytes("1"), BK_NODE_SEQUENTIAL,
 	    BK_ACL_CONF, meta_answered, &a[0]);
 	bk_meta_multi(c->meta, ops, 2, meta_answered, &a[1]);
@@ -292,121 +301,124 @@ mixed(struct meta_client *c)
 	bk_meta_multi(c->meta, ops, 1, meta_answered, &a[4]);
 	bk_meta_set(c->meta, "/mix/a", meta_bytes("3"), 0, meta_answered,
 	    &a[5]);
-	ok(meta_await(c, &a[5].done), "all is answered");
-	is_str(a[0].path, "/mix/s-0000000000", "what comes first is done");
-	is_int(a[1].status, BK_EEXIST, "the multi is not");
-	is_int(a[1].failed, 1, "for its second operation");
-	is_str(a[2].path, "/mix/s-0000000001", "what comes next is done");
-	is_int(a[3].status, BK_EEXIST, "another multi is not");
-	is_int(a[4].status, BK_OK, "a third one is");
-	is_int(a[5].status, BK_OK, "and what builds on it");
+	ok(meta_await(c, &a[5].done), "all calls complete");
+	is_str(a[0].path, "/mix/s-0000000000", "the write before it succeeds");
+	is_int(a[1].status, BK_EEXIST, "the multi fails");
+	is_int(a[1].failed, 1, "its second operation failed");
+	is_str(a[2].path, "/mix/s-0000000001", "the write after it succeeds");
+	is_int(a[3].status, BK_EEXIST, "a second invalid multi fails");
+	is_int(a[4].status, BK_OK, "a valid multi succeeds");
+	is_int(a[5].status, BK_OK, "a write that depends on it succeeds");
 	for (int i = 0; i < 6; i++)
 		meta_answer_fini(&a[i]);
 }
 
-/* Sequence numbers. */
-
 static void
-sequences(struct meta_client *c)
+test_sequential_nodes(struct meta_client *c)
 {
+	tap_case("%s: sequence numbers count child creations", kind);
 	is_int(meta_create(c, "/s", "", BK_NODE_PERSISTENT), BK_OK,
-	    "%s: a parent", kind);
+	    "create a parent");
 	is_int(meta_create(c, "/s/x-", "", BK_NODE_SEQUENTIAL), BK_OK,
-	    "a numbered child");
-	is_str(c->answer.path, "/s/x-0000000000", "has ten digits");
+	    "create a sequential node");
+	is_str(c->answer.path, "/s/x-0000000000", "it has ten digits");
 	is_int(meta_create(c, "/s/y-", "", BK_NODE_EPHEMERAL_SEQUENTIAL), BK_OK,
-	    "an ephemeral one");
-	is_str(c->answer.path, "/s/y-0000000001", "shares the count");
+	    "create an ephemeral sequential node");
+	is_str(c->answer.path, "/s/y-0000000001", "it uses the same counter");
 	is_int(meta_create(c, "/s/plain", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a plain one");
-	is_int(meta_remove(c, "/s/plain", 0), BK_OK, "goes again");
+	    "create a plain node");
+	is_int(meta_remove(c, "/s/plain", 0), BK_OK, "delete the plain node");
 	is_int(meta_create(c, "/s/x-", "", BK_NODE_SEQUENTIAL), BK_OK,
-	    "the next");
+	    "create another sequential node");
 	is_str(c->answer.path, "/s/x-0000000003",
-	    "counts all creations, and no removal");
+	    "creations are counted, deletions are not");
 }
 
-/* Watches. c sets them, d changes. */
+/* Client c sets the watches, and client d makes the changes. */
 
 static void
-watches(struct meta_client *c, struct meta_client *d)
+test_watches(struct meta_client *c, struct meta_client *d)
 {
 	struct bk_watch w = meta_watch(c);
 
+	tap_case("%s: a watch fires once for another client's change", kind);
 	c->nevents = 0;
-	is_int(meta_exists(c, "/w", w), BK_ENONODE,
-	    "%s: a watch on a node that is not there", kind);
+	is_int(meta_exists(c, "/w", w), BK_ENONODE, "watch a missing node");
 	is_int(meta_create(d, "/w", "1", BK_NODE_PERSISTENT), BK_OK,
-	    "it is created");
-	ok(meta_await_events(c, 1), "that is told");
-	is_str(meta_event_text(c, 0), "created /w", "as it is");
-	is_int(meta_set(d, "/w", "2", 0), BK_OK, "it is set");
-	is_int(meta_get(c, "/w", w), BK_OK, "it is read and watched");
-	is_str(meta_text(c), "2", "in its new state");
-	is_int(c->nevents, 1, "the watch had been used up");
+	    "create the node");
+	ok(meta_await_events(c, 1), "the watch fires");
+	is_str(meta_event_text(c, 0), "created /w", "the event");
+	is_int(meta_set(d, "/w", "2", 0), BK_OK, "set the node");
+	is_int(meta_get(c, "/w", w), BK_OK, "read and watch the node");
+	is_str(meta_text(c), "2", "it has the new data");
+	is_int(c->nevents, 1, "the first watch did not fire again");
 	is_int(meta_create(d, "/w/child", "", BK_NODE_PERSISTENT), BK_OK,
-	    "a child is no change of it");
-	is_int(meta_set(d, "/w", "3", 1), BK_OK, "it is set");
-	ok(meta_await_events(c, 2), "that is told");
-	is_str(meta_event_text(c, 1), "changed /w", "as it is");
-	is_int(meta_children(c, "/w", w), BK_OK, "its children are watched");
-	is_int(meta_set(d, "/w", "4", 2), BK_OK, "a set is nothing to them");
+	    "create a child");
+	is_int(meta_set(d, "/w", "3", 1), BK_OK, "set the node");
+	ok(meta_await_events(c, 2), "the watch fires");
+	is_str(meta_event_text(c, 1), "changed /w", "the event");
+	is_int(meta_children(c, "/w", w), BK_OK, "watch the children");
+	is_int(meta_set(d, "/w", "4", 2), BK_OK, "set the node");
 	is_int(meta_create(d, "/w/other", "", BK_NODE_PERSISTENT), BK_OK,
-	    "another child");
-	ok(meta_await_events(c, 3), "that is told");
-	is_str(meta_event_text(c, 2), "children /w", "as it is");
-	is_int(meta_children(c, "/w", w), BK_OK, "watched again");
-	is_int(meta_remove(d, "/w/other", 0), BK_OK, "a child goes");
-	ok(meta_await_events(c, 4), "that is told");
-	is_str(meta_event_text(c, 3), "children /w", "as it is");
-	is_int(meta_remove(d, "/w/child", 0), BK_OK, "the last child goes");
-	is_int(meta_exists(c, "/w", w), BK_OK, "node watched");
-	is_int(meta_children(c, "/w", w), BK_OK, "children watched");
-	is_int(meta_remove(d, "/w", BK_ANY_VERSION), BK_OK, "it goes");
-	ok(meta_await_events(c, 5), "that is told");
-	is_str(meta_event_text(c, 4), "deleted /w", "as it is");
+	    "create another child");
+	ok(meta_await_events(c, 3), "the child watch fires");
+	is_str(meta_event_text(c, 2), "children /w", "the event");
+	is_int(meta_children(c, "/w", w), BK_OK, "watch the children again");
+	is_int(meta_remove(d, "/w/other", 0), BK_OK, "delete a child");
+	ok(meta_await_events(c, 4), "the child watch fires");
+	is_str(meta_event_text(c, 3), "children /w", "the event");
+	is_int(meta_remove(d, "/w/child", 0), BK_OK, "delete the last child");
+	is_int(meta_exists(c, "/w", w), BK_OK, "watch the node");
+	is_int(meta_children(c, "/w", w), BK_OK, "watch the children");
+	is_int(meta_remove(d, "/w", BK_ANY_VERSION), BK_OK, "delete the node");
+	ok(meta_await_events(c, 5), "a watch fires");
+	is_str(meta_event_text(c, 4), "deleted /w", "the event");
 	is_int(meta_get(c, "/w", w), BK_ENONODE,
-	    "a read of nothing sets no watch");
-	is_int(meta_create(d, "/w", "", BK_NODE_PERSISTENT), BK_OK, "again");
+	    "get of a missing node sets no watch");
+	is_int(meta_create(d, "/w", "", BK_NODE_PERSISTENT), BK_OK,
+	    "create the node again");
 	is_int(meta_sync(c), BK_OK, "sync");
-	is_int(meta_exists(c, "/w", BK_NO_WATCH), BK_OK, "it is there");
+	is_int(meta_exists(c, "/w", BK_NO_WATCH), BK_OK, "the node exists");
 	ok(c->nevents <= 6, "each watch fired once");
 }
 
 static void
-own_watches(struct meta_client *c)
+test_own_watches(struct meta_client *c)
 {
 	struct bk_watch w = meta_watch(c);
 
+	tap_case("%s: a watch fires for the client's own change", kind);
 	c->nevents = 0;
-	is_int(meta_exists(c, "/own", w), BK_ENONODE, "%s: a watch", kind);
+	is_int(meta_exists(c, "/own", w), BK_ENONODE, "watch a missing node");
 	is_int(meta_create(c, "/own", "1", BK_NODE_PERSISTENT), BK_OK,
-	    "an own change");
-	is_int(c->nevents, 1, "is told");
-	ok(c->events[0].order < c->answer.order, "before it is answered");
-	is_int(meta_get(c, "/own", w), BK_OK, "a watch");
-	is_int(meta_get(c, "/own", w), BK_OK, "the same once more");
-	is_int(meta_set(c, "/own", "2", 0), BK_OK, "a change");
-	is_int(c->nevents, 2, "is told once");
-	is_int(meta_get(c, "/own", w), BK_OK, "a watch");
+	    "create the node");
+	is_int(c->nevents, 1, "the watch fires");
+	ok(c->events[0].order < c->answer.order,
+	    "it fires before the create completes");
+	is_int(meta_get(c, "/own", w), BK_OK, "set a watch");
+	is_int(meta_get(c, "/own", w), BK_OK, "set the same watch again");
+	is_int(meta_set(c, "/own", "2", 0), BK_OK, "set the node");
+	is_int(c->nevents, 2, "the duplicate watch fires once");
+	is_int(meta_get(c, "/own", w), BK_OK, "set a watch");
 	bk_meta_unwatch(c->meta, w.fn, w.arg);
-	is_int(meta_set(c, "/own", "3", 1), BK_OK, "a change");
-	is_int(meta_sync(c), BK_OK, "all is told that will be");
-	is_int(c->nevents, 2, "an unset watch tells nothing");
-	is_int(meta_remove(c, "/own", 2), BK_OK, "it goes");
+	is_int(meta_set(c, "/own", "3", 1), BK_OK,
+	    "set the node after removing the watch");
+	is_int(meta_sync(c), BK_OK, "sync");
+	is_int(c->nevents, 2, "a removed watch does not fire");
+	is_int(meta_remove(c, "/own", 2), BK_OK, "delete the node");
 }
 
-/* What a client is shown is never newer than what it was told. */
 static void
-event_first(struct meta_client *c, struct meta_client *d)
+test_event_order(struct meta_client *c, struct meta_client *d)
 {
 	struct bk_watch w = meta_watch(c);
 	unsigned late = 0;
 	char text[20];
 
+	tap_case("%s: a watch fires before a read shows the change", kind);
 	is_int(meta_create(d, "/first", "0", BK_NODE_PERSISTENT), BK_OK,
-	    "%s: a node", kind);
-	is_int(meta_sync(c), BK_OK, "known to the other");
+	    "create a node");
+	is_int(meta_sync(c), BK_OK, "sync the watching client");
 	for (int i = 0; i < 50; i++) {
 		c->nevents = 0;
 		(void)meta_get(c, "/first", w);
@@ -417,49 +429,52 @@ event_first(struct meta_client *c, struct meta_client *d)
 		late += strcmp(meta_text(c), text) != 0 || c->nevents != 1 ||
 		    c->events[0].order > c->answer.order;
 	}
-	is_int(late, 0, "each change is told before it is shown");
-	is_int(meta_remove(d, "/first", BK_ANY_VERSION), BK_OK, "it goes");
+	is_int(late, 0, "no read overtook its event");
+	is_int(meta_remove(d, "/first", BK_ANY_VERSION), BK_OK,
+	    "delete the node");
 }
 
-/* Ephemeral nodes. */
-
 static void
-ephemerals(struct meta_client *c)
+test_ephemeral_nodes(struct meta_client *c)
 {
 	const char *args[] = {cluster, "/e/held", NULL};
 	struct meta_client d;
 	pid_t pid;
 
+	tap_case("%s: ephemeral nodes end with their session", kind);
 	is_int(meta_create(c, "/e", "", BK_NODE_PERSISTENT), BK_OK,
-	    "%s: a place", kind);
+	    "create a parent");
 	open_client(&d);
-	ok(bk_meta_session(d.meta) != 0, "there is a session");
+	ok(bk_meta_session(d.meta) != 0, "the client has a session");
 	ok(bk_meta_session(d.meta) != bk_meta_session(c->meta),
-	    "not the same for two");
+	    "two clients have different sessions");
 	is_int(meta_create(&d, "/e/x", "", BK_NODE_EPHEMERAL), BK_OK,
-	    "an ephemeral node");
+	    "create an ephemeral node");
 	is_int(meta_create(&d, "/e/x/y", "", BK_NODE_PERSISTENT), BK_EINVAL,
-	    "has no children");
-	is_int(meta_get(c, "/e/x", BK_NO_WATCH), BK_OK, "others see it");
-	ok(c->answer.stat.owner == bk_meta_session(d.meta), "and whose it is");
+	    "it cannot have children");
+	is_int(meta_get(c, "/e/x", BK_NO_WATCH), BK_OK,
+	    "another client reads it");
+	ok(c->answer.stat.owner == bk_meta_session(d.meta),
+	    "its owner is the creating session");
 	c->nevents = 0;
-	is_int(meta_exists(c, "/e/x", meta_watch(c)), BK_OK, "watched");
+	is_int(meta_exists(c, "/e/x", meta_watch(c)), BK_OK, "watch the node");
 	meta_client_close(&d);
-	ok(meta_await_events(c, 1), "its end is told when its owner closes");
-	is_str(meta_event_text(c, 0), "deleted /e/x", "as it is");
-	is_int(meta_exists(c, "/e/x", BK_NO_WATCH), BK_ENONODE, "it is gone");
+	ok(meta_await_events(c, 1), "the watch fires when the owner closes");
+	is_str(meta_event_text(c, 0), "deleted /e/x", "the event");
+	is_int(meta_exists(c, "/e/x", BK_NO_WATCH), BK_ENONODE,
+	    "the node is gone");
 
 	pid = meta_spawn(args);
-	ok(pid > 0, "another process holds one");
-	is_int(meta_exists(c, "/e/held", meta_watch(c)), BK_OK, "watched");
+	ok(pid > 0, "another process creates an ephemeral node");
+	is_int(meta_exists(c, "/e/held", meta_watch(c)), BK_OK,
+	    "watch that node");
 	meta_kill(pid, SIGKILL);
-	ok(meta_await_events(c, 2), "its end is told after kill -9");
-	is_str(meta_event_text(c, 1), "deleted /e/held", "as it is");
-	ok(meta_await_node(c, "/e/held", false), "it is gone");
-	is_int(meta_remove(c, "/e", BK_ANY_VERSION), BK_OK, "nothing is left");
+	ok(meta_await_events(c, 2), "the watch fires after SIGKILL");
+	is_str(meta_event_text(c, 1), "deleted /e/held", "the event");
+	ok(meta_await_node(c, "/e/held", false), "the node is gone");
+	is_int(meta_remove(c, "/e", BK_ANY_VERSION), BK_OK,
+	    "the parent is empty and can be deleted");
 }
-
-/* Closing with calls outstanding; from a callback, too. */
 
 static void
 count_canceled(void *arg, enum bk_status status,
@@ -480,18 +495,19 @@ close_now(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-closing(void)
+test_close(void)
 {
 	struct meta_client d;
 	unsigned canceled = 0;
 
+	tap_case("%s: closing the store cancels pending calls", kind);
 	open_client(&d);
 	for (int i = 0; i < 10; i++)
 		bk_meta_get(d.meta, "/n", BK_NO_WATCH, count_canceled,
 		    &canceled);
 	bk_meta_pause(d.meta, BK_SECOND, count_canceled, &canceled);
 	meta_client_close(&d);
-	is_int(canceled, 11, "%s: outstanding calls end with the store", kind);
+	is_int(canceled, 11, "all pending calls are canceled");
 
 	canceled = 0;
 	open_client(&d);
@@ -504,65 +520,67 @@ closing(void)
 	     d.meta != NULL && bk_clock_now() < end;)
 		(void)bk_loop_run_until(loop, &(bool){false},
 		    bk_clock_now() + BK_MS);
-	ok(d.meta == NULL, "a callback closes the store");
-	is_int(canceled, 10, "the rest ends with it");
+	ok(d.meta == NULL, "a callback can close the store");
+	is_int(canceled, 10, "the remaining calls are canceled");
 }
 
 static void
-pauses(struct meta_client *c)
+test_pause(struct meta_client *c)
 {
 	int64_t began = bk_meta_now(c->meta);
 
-	is_int(meta_pause(c, 20 * BK_MS), BK_OK, "%s: a pause", kind);
-	ok(bk_meta_now(c->meta) - began >= 20 * BK_MS, "is not shorter");
+	tap_case("%s: a pause does not end early", kind);
+	is_int(meta_pause(c, 20 * BK_MS), BK_OK, "the pause completes");
+	ok(bk_meta_now(c->meta) - began >= 20 * BK_MS,
+	    "at least the delay has passed");
 }
 
-/* What was written is there for who comes later. */
 static void
-later(void)
+test_reopen(void)
 {
 	struct meta_client c;
 
+	tap_case("%s: data persists when the store is reopened", kind);
 	meta_client_open(&c, loop, cluster, &with_thread);
-	is_int(meta_sync(&c), BK_OK, "%s: opened once more", kind);
+	is_int(meta_sync(&c), BK_OK, "reopen the store");
 	is_int(meta_exists(&c, "/p/q/r", BK_NO_WATCH), BK_OK,
-	    "all is as it was");
-	is_int(meta_set(&c, "/p/q/r", "thread", 0), BK_OK,
-	    "and can be changed");
-	is_int(meta_verify(&c), BK_OK, "nothing is damaged");
-	many(&c);
+	    "an earlier node exists");
+	is_int(meta_set(&c, "/p/q/r", "thread", 0), BK_OK, "it can be changed");
+	is_int(meta_verify(&c), BK_OK, "the store verifies");
+	test_pipelining(&c);
 	meta_client_close(&c);
 }
 
 static void
-suite(void)
+run_suite(void)
 {
 	struct meta_client c, d;
 
+	tap_case("%s: a client opens the store", kind);
 	open_client(&c);
-	nodes(&c);
-	compare_and_set(&c);
-	children(&c);
-	refusals(&c);
-	multis(&c);
-	many(&c);
-	mixed(&c);
-	sequences(&c);
+	test_nodes(&c);
+	test_versions(&c);
+	test_children(&c);
+	test_limits(&c);
+	test_multi(&c);
+	test_pipelining(&c);
+	test_failed_multi_in_batch(&c);
+	test_sequential_nodes(&c);
 	open_client(&d);
-	watches(&c, &d);
-	own_watches(&c);
-	event_first(&c, &d);
-	ephemerals(&c);
-	closing();
-	pauses(&c);
-	is_int(meta_verify(&c), BK_OK, "%s: nothing is damaged", kind);
+	test_watches(&c, &d);
+	test_own_watches(&c);
+	test_event_order(&c, &d);
+	test_ephemeral_nodes(&c);
+	test_close();
+	test_pause(&c);
+	is_int(meta_verify(&c), BK_OK, "%s: the store verifies", kind);
 	meta_client_close(&d);
 	meta_client_close(&c);
-	later();
+	test_reopen();
 }
 
 static void
-on_embedded(void)
+test_embedded(void)
 {
 	char dir[200], text[220];
 
@@ -570,22 +588,23 @@ on_embedded(void)
 	(void)snprintf(text, sizeof(text), "local:%s/made/here", dir);
 	cluster = text;
 	kind = "embedded";
-	suite();
+	run_suite();
 	test_dir_remove(dir);
 }
 
 static void
-on_zookeeper(void)
+test_zookeeper(void)
 {
 	struct zookeeper z;
 	char text[80];
 
+	tap_case("a ZooKeeper server starts");
 	if (!ok(zookeeper_start(&z, ""), "ZooKeeper starts"))
 		return;
 	(void)snprintf(text, sizeof(text), "zk://%s/ledgers", z.address);
 	cluster = text;
 	kind = "zookeeper";
-	suite();
+	run_suite();
 	zookeeper_end(&z);
 }
 
@@ -595,12 +614,12 @@ main(int argc, char **argv)
 	struct meta_client c;
 
 	loop = bk_loop_new();
-	if (argc == 3) { /* another process that holds a node */
+	if (argc == 3) { /* child process: keep an ephemeral node */
 		meta_client_open(&c, loop, argv[1], &brief);
 		return (c.meta == NULL ? 1 : meta_hold(&c, argv[2]));
 	}
-	on_embedded();
-	on_zookeeper();
+	test_embedded();
+	test_zookeeper();
 	bk_loop_free(loop);
 	return (tap_done());
 }

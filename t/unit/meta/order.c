@@ -1,6 +1,5 @@
 /*
- * order.c - orders to a bookie over the store in memory: given, taken, told
- * of, answered; withdrawn; standing ones; lost answers and sessions.
+ * order.c - tests of admin commands and admin flags, using the in-memory store.
  */
 #include "meta/bookie/order.h"
 #include "t/lib/mem_fixture.h"
@@ -19,18 +18,18 @@ struct bookie {
 	char verb[40], arg[40];
 	unsigned standing;
 	int standing_calls;
-	bool prompt; /* answer at once */
+	bool prompt; /* respond from within the callback */
 };
 
 static void
-on_order(void *arg, uint64_t id, const char *verb, const char *order_arg)
+on_order(void *arg, uint64_t id, const char *verb, const char *cmd_arg)
 {
 	struct bookie *b = arg;
 
 	b->taken++;
 	b->id = id;
 	(void)strlcpy(b->verb, verb, sizeof(b->verb));
-	(void)strlcpy(b->arg, order_arg, sizeof(b->arg));
+	(void)strlcpy(b->arg, cmd_arg, sizeof(b->arg));
 	if (b->prompt)
 		bk_order_answer(b->orders, id, BK_OK, "freed 12 bytes");
 }
@@ -57,16 +56,16 @@ static const struct bk_orders_events events = {
     .standing = on_standing,
 };
 
-struct giver {
+struct sender {
 	bool done;
 	enum bk_status status;
 	char text[80], progress[80];
 };
 
 static void
-on_answer(void *arg, enum bk_status status, const char *text)
+on_response(void *arg, enum bk_status status, const char *text)
 {
-	struct giver *g = arg;
+	struct sender *g = arg;
 
 	g->done = true;
 	g->status = status;
@@ -76,7 +75,7 @@ on_answer(void *arg, enum bk_status status, const char *text)
 static void
 on_progress(void *arg, enum bk_status status, const char *text)
 {
-	struct giver *g = arg;
+	struct sender *g = arg;
 
 	(void)status;
 	(void)strlcpy(g->progress, text, sizeof(g->progress));
@@ -100,106 +99,113 @@ bookie_fini(struct bookie *b)
 }
 
 static void
-give(struct fixture *f, struct giver *g, const char *verb, const char *arg)
+send_command(struct fixture *f, struct sender *g, const char *verb,
+    const char *arg)
 {
-	*g = (struct giver){.done = false};
+	*g = (struct sender){.done = false};
 	bk_order_give(&f->tree, "b:1", verb, arg, 5 * BK_SECOND, on_progress,
-	    on_answer, g);
+	    on_response, g);
 }
 
 static void
-an_order(void)
+test_command(void)
 {
 	struct fixture f;
 	struct bookie b;
-	struct giver g;
+	struct sender g;
 	int64_t began;
 
+	tap_case("an admin command is delivered, reports progress and "
+		 "completes");
 	fixture_init(&f);
 	bookie_init(&f, &b);
-	ok(b.ready, "a bookie takes orders");
-	give(&f, &g, "compact", "now");
+	ok(b.ready, "the bookie is ready");
+	send_command(&f, &g, "compact", "now");
 	mem_store_run_for(f.store, BK_MS);
-	is_int(b.taken, 1, "an order comes");
-	is_str(b.verb, "compact", "with its verb");
-	is_str(b.arg, "now", "and argument");
+	is_int(b.taken, 1, "the command arrives");
+	is_str(b.verb, "compact", "its verb");
+	is_str(b.arg, "now", "its argument");
 	bk_order_progress(b.orders, b.id, "half\nway");
 	mem_store_run_for(f.store, BK_MS);
-	is_str(g.progress, "half way", "how far it is, on one line");
-	ok(!g.done, "it is not done yet");
+	is_str(g.progress, "half way", "the progress text, on one line");
+	ok(!g.done, "the command is still running");
 	began = bk_meta_now(f.tree.meta);
 	bk_order_answer(b.orders, b.id, BK_EIO, "a log is damaged");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_EIO, "the bookie's answer");
-	is_str(g.text, "a log is damaged", "with its words");
-	ok(bk_meta_now(f.tree.meta) - began < 100 * BK_MS, "comes at once");
+	is_int(g.status, BK_EIO, "the bookie's status");
+	is_str(g.text, "a log is damaged", "the bookie's text");
+	ok(bk_meta_now(f.tree.meta) - began < 100 * BK_MS,
+	    "the response needs no polling");
 	bk_order_answer(b.orders, b.id, BK_OK, "twice");
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	is_int(fixture_count(&f, "delete " NODE "/o-"), 1, "the node is gone");
+	is_int(fixture_count(&f, "delete " NODE "/o-"), 1,
+	    "the command node is deleted");
 	b.prompt = true;
-	give(&f, &g, "scrub", "");
+	send_command(&f, &g, "scrub", "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_OK, "an order answered from within");
-	is_int(b.taken, 2, "each is taken once");
+	is_int(g.status, BK_OK, "a response from the callback works");
+	is_int(b.taken, 2, "each command is delivered once");
 	bookie_fini(&b);
 	mem_store_run_for(f.store, 2 * BK_SECOND);
 	fixture_fini(&f);
 }
 
 static void
-nobody(void)
+test_no_receiver(void)
 {
 	struct fixture f;
 	struct bookie b;
-	struct giver g;
+	struct sender g;
 
+	tap_case("a command fails if no bookie handles it");
 	fixture_init(&f);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_ENONODE, "a bookie that takes no orders");
+	is_int(g.status, BK_ENONODE, "the bookie has no command node");
 	bookie_init(&f, &b);
 	bookie_fini(&b);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_ETIMEOUT, "a bookie that does not look");
+	is_int(g.status, BK_ETIMEOUT, "the bookie never starts the command");
 	bookie_init(&f, &b);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	mem_store_run_for(f.store, BK_SECOND);
-	is_int(b.taken, 1, "an order is taken");
+	is_int(b.taken, 1, "the bookie starts a command");
 	bookie_fini(&b);
 	mem_remove(f.store, "/ledgers/available/b:1");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_EUNREACHABLE, "by a bookie that goes for good");
+	is_int(g.status, BK_EUNREACHABLE,
+	    "the bookie unregisters before it finishes");
 	fixture_fini(&f);
 }
 
-/* It may be killed in the middle and start again. */
 static void
-a_restart(void)
+test_restart(void)
 {
 	struct fixture f;
 	struct bookie b;
-	struct giver g;
+	struct sender g;
 
+	tap_case("commands survive a bookie restart or session expiry");
 	fixture_init(&f);
 	bookie_init(&f, &b);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	mem_store_run_for(f.store, BK_SECOND);
 	bookie_fini(&b);
 	bookie_init(&f, &b);
 	mem_store_run_for(f.store, BK_SECOND);
-	is_int(b.taken, 1, "a bookie that was restarted begins anew");
+	is_int(b.taken, 1, "the restarted bookie gets the command again");
 	bk_order_answer(b.orders, b.id, BK_OK, "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_OK, "and answers");
+	is_int(g.status, BK_OK, "its response arrives");
 	mem_client_expire(b.tree.meta);
 	mem_store_run_for(f.store, BK_SECOND);
-	give(&f, &g, "scrub", "");
+	send_command(&f, &g, "scrub", "");
 	mem_store_run_for(f.store, BK_SECOND);
-	is_int(b.taken, 2, "orders come also after the session expired");
+	is_int(b.taken, 2, "commands arrive after a session expiry");
 	mem_client_expire(f.tree.meta);
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_ESESSION, "the giver's session ends: unknown");
+	is_int(g.status, BK_ESESSION, "the sender's expiry gives BK_ESESSION");
 	mem_store_run_for(f.store, BK_SECOND);
 	bk_order_answer(b.orders, b.id, BK_OK, "");
 	bookie_fini(&b);
@@ -207,27 +213,28 @@ a_restart(void)
 }
 
 static void
-lost_answers(void)
+test_lost_responses(void)
 {
 	struct fixture f;
 	struct bookie b;
-	struct giver g;
+	struct sender g;
 	struct fixture_loss loss = {"set", "/orders/", 2,
 	    {.fate = MEM_LOSE_ANSWER}};
 
+	tap_case("a command survives lost store requests and responses");
 	fixture_init(&f);
 	bookie_init(&f, &b);
 	b.prompt = true;
 	fixture_lose(&f, &loss);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_OK, "answers of the store are lost");
+	is_int(g.status, BK_OK, "lost responses to updates");
 	loss = (struct fixture_loss){"create", "/o-", 1,
 	    {.fate = MEM_LOSE_REQUEST}};
 	fixture_lose(&f, &loss);
-	give(&f, &g, "compact", "");
+	send_command(&f, &g, "compact", "");
 	(void)mem_store_run_until(f.store, &g.done);
-	is_int(g.status, BK_OK, "and a creation");
+	is_int(g.status, BK_OK, "a lost create request");
 	bookie_fini(&b);
 	fixture_fini(&f);
 }
@@ -242,46 +249,47 @@ on_bits(void *arg, enum bk_status status, unsigned which)
 }
 
 static void
-stand(struct fixture *f, unsigned which, bool on)
+set_flag(struct fixture *f, unsigned which, bool on)
 {
 	bk_standing_set(&f->tree, "b:1", which, on, fixture_on_done, f);
-	is_int(fixture_wait(f), BK_OK, "a standing order %s",
-	    on ? "made" : "taken back");
+	is_int(fixture_wait(f), BK_OK, "the flag is %s",
+	    on ? "set" : "cleared");
 	mem_store_run_for(f->store, BK_SECOND);
 }
 
 static void
-standing(void)
+test_flags(void)
 {
 	struct fixture f;
 	struct bookie b;
 
+	tap_case("admin flags are set, cleared, reported and deleted");
 	fixture_init(&f);
-	stand(&f, BK_STANDING_READ_ONLY, true);
+	set_flag(&f, BK_STANDING_READ_ONLY, true);
 	bookie_init(&f, &b);
 	is_int(b.standing, BK_STANDING_READ_ONLY,
-	    "what stood before the start is known when it is ready");
-	stand(&f, BK_STANDING_RETIRE, true);
+	    "a flag set earlier is reported at the start");
+	set_flag(&f, BK_STANDING_RETIRE, true);
 	is_int(b.standing, BK_STANDING_READ_ONLY | BK_STANDING_RETIRE,
-	    "one more");
-	stand(&f, BK_STANDING_READ_ONLY, false);
-	stand(&f, BK_STANDING_READ_ONLY, false);
-	is_int(b.standing, BK_STANDING_RETIRE, "one less");
-	is_int(b.standing_calls, 3, "each change is told once");
+	    "a second flag is reported");
+	set_flag(&f, BK_STANDING_READ_ONLY, false);
+	set_flag(&f, BK_STANDING_READ_ONLY, false);
+	is_int(b.standing, BK_STANDING_RETIRE, "a cleared flag is reported");
+	is_int(b.standing_calls, 3, "each change is reported once");
 	bk_standing_read(&f.tree, "b:1", on_bits, &f);
-	is_int(fixture_wait(&f), BK_OK, "they can be read");
-	is_int(f.id, BK_STANDING_RETIRE, "as they are");
+	is_int(fixture_wait(&f), BK_OK, "read the flags");
+	is_int(f.id, BK_STANDING_RETIRE, "the flags");
 	bookie_fini(&b);
 	bk_orders_forget(&f.tree, "b:1", fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "and forgotten");
+	is_int(fixture_wait(&f), BK_OK, "delete the bookie's admin nodes");
 	bk_standing_read(&f.tree, "b:1", on_bits, &f);
-	is_int(fixture_wait(&f), BK_OK, "then");
-	is_int(f.id, 0, "there are none");
+	is_int(fixture_wait(&f), BK_OK, "read the flags again");
+	is_int(f.id, 0, "no flag remains");
 	fixture_fini(&f);
 }
 
 static void
-texts(void)
+test_codec(void)
 {
 	struct bk_order o = {.verb = "compact",
 	    .arg = "a\tb",
@@ -296,33 +304,35 @@ texts(void)
 	struct bk_buf text;
 	size_t i;
 
+	tap_case("commands are encoded and decoded, and invalid ones "
+		 "rejected");
 	bk_buf_init(&text);
 	(void)bk_order_encode(&o, &text);
 	is_mem(bk_buf_head(&text), bk_buf_len(&text),
 	    "bkorder 1\nverb compact\narg a b\nstate done\nstatus EIO\ntext x\n",
-	    60, "an order's text");
+	    60, "the encoding");
 	is_int(bk_order_decode((struct bk_bytes){bk_buf_head(&text),
 				   bk_buf_len(&text)},
 		   &o),
-	    BK_OK, "is read back");
-	is_str(o.arg, "a b", "as it was");
+	    BK_OK, "decode it");
+	is_str(o.arg, "a b", "the tab became a space");
 	bk_buf_fini(&text);
 	for (i = 0; i < sizeof(bad) / sizeof(*bad); i++)
 		is_int(bk_order_decode((struct bk_bytes){(const uint8_t *)
 							     bad[i],
 					   strlen(bad[i])},
 			   &o),
-		    BK_EBADMETA, "bad text %zu", i);
+		    BK_EBADMETA, "invalid text %zu is rejected", i);
 }
 
 int
 main(void)
 {
-	texts();
-	an_order();
-	nobody();
-	a_restart();
-	lost_answers();
-	standing();
+	test_codec();
+	test_command();
+	test_no_receiver();
+	test_restart();
+	test_lost_responses();
+	test_flags();
 	return (tap_done());
 }

@@ -1,6 +1,6 @@
 /*
- * registration.c - a bookie's own registration: modes, predecessors, ended
- * sessions, lost answers, over the store in memory.
+ * registration.c - tests of a bookie's own registration, using the in-memory
+ * store.
  */
 #include "meta/bookie/registry.h"
 #include "t/lib/mem_fixture.h"
@@ -9,7 +9,7 @@
 struct own {
 	struct fixture f;
 	struct bk_registration *r;
-	int stood;
+	int nregistered;
 	enum bk_status failed;
 };
 
@@ -19,7 +19,7 @@ on_state(void *arg, enum bk_status status)
 	struct own *o = arg;
 
 	if (status == BK_OK)
-		o->stood++;
+		o->nregistered++;
 	else
 		o->failed = status;
 }
@@ -38,11 +38,14 @@ static void
 own_fini(struct own *o)
 {
 	bk_registration_free(o->r, fixture_on_done, &o->f);
-	is_int(fixture_wait(&o->f), BK_OK, "a registration is given back");
+	is_int(fixture_wait(&o->f), BK_OK, "unregister the bookie");
 	fixture_fini(&o->f);
 }
 
-/* "w", "r", "wr" or "": the lists the bookie is in, after a while. */
+/*
+ * Run the store for a simulated second, then return the lists that the bookie
+ * is in: "w" (writable), "r" (read-only), "wr" or "".
+ */
 static const char *
 lists_of(struct own *o)
 {
@@ -61,7 +64,7 @@ lists_of(struct own *o)
 }
 
 static void
-registering(void)
+test_modes(void)
 {
 	static const char *const steps[] = {
 	    "create /ledgers/available/b ephemeral 6d65",
@@ -72,51 +75,54 @@ registering(void)
 	};
 	struct own o;
 
+	tap_case("a bookie moves between the writable and read-only lists");
 	own_init(&o, false);
 	fixture_clear(&o.f);
-	is_str(lists_of(&o), "w", "a bookie is in its list");
-	is_int(o.stood, 1, "and told so");
+	is_str(lists_of(&o), "w", "it starts in the writable list");
+	is_int(o.nregistered, 1, "that is reported");
 	bk_registration_mode(o.r, true);
-	is_str(lists_of(&o), "r", "it becomes read-only");
-	is_int(o.stood, 2, "and is told so");
+	is_str(lists_of(&o), "r", "it moves to the read-only list");
+	is_int(o.nregistered, 2, "the move is reported");
 	bk_registration_mode(o.r, true);
-	is_str(lists_of(&o), "r", "and stays so");
+	is_str(lists_of(&o), "r", "repeating the mode changes nothing");
 	bk_registration_mode(o.r, false);
-	is_str(lists_of(&o), "w", "and becomes writable again");
-	is_int(o.f.ntrace, 5, "all that in five steps");
+	is_str(lists_of(&o), "w", "it moves back");
+	is_int(o.f.ntrace, 5, "five writes were made");
 	for (size_t i = 0; i < 5 && i < o.f.ntrace; i++)
-		is_str(o.f.trace[i], steps[i], "created before deleted");
+		is_str(o.f.trace[i], steps[i],
+		    "each create precedes its delete");
 	mem_remove(o.f.store, "/ledgers/available/b");
-	is_str(lists_of(&o), "w", "a node that is deleted is made anew");
+	is_str(lists_of(&o), "w", "a deleted node is created again");
 	bk_registration_mode(o.r, true);
 	bk_registration_mode(o.r, false);
 	bk_registration_mode(o.r, true);
-	is_str(lists_of(&o), "r", "the last mode counts");
+	is_str(lists_of(&o), "r", "the last of several modes wins");
 	own_fini(&o);
 }
 
 static void
-registering_read_only(void)
+test_read_only_start(void)
 {
 	struct own o;
 
+	tap_case("a bookie can start in the read-only list");
 	own_init(&o, true);
-	is_str(lists_of(&o), "r", "a bookie starts read-only");
+	is_str(lists_of(&o), "r", "it is in the read-only list");
 	own_fini(&o);
 	own_init(&o, true);
 	mem_remove(o.f.store, "/ledgers/available/readonly");
-	is_str(lists_of(&o), "r", "the list is made where it is missing");
+	is_str(lists_of(&o), "r", "a missing read-only list is created");
 	own_fini(&o);
 	own_init(&o, true);
 	mem_remove(o.f.store, "/ledgers/available/readonly");
 	mem_remove(o.f.store, "/ledgers/available");
-	is_str(lists_of(&o), "", "but no cluster");
-	is_int(o.failed, BK_ENONODE, "which is reported");
+	is_str(lists_of(&o), "", "a missing cluster is not created");
+	is_int(o.failed, BK_ENONODE, "the missing cluster is reported");
 	own_fini(&o);
 }
 
 static void
-registering_through_losses(void)
+test_lost_responses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"create", "/b", 2, {.fate = MEM_LOSE_REQUEST}},
@@ -128,12 +134,14 @@ registering_through_losses(void)
 	};
 	struct own o;
 
+	tap_case("registration retries lost requests and reports other "
+		 "errors");
 	for (size_t i = 0; i < sizeof(losses) / sizeof(*losses); i++) {
 		own_init(&o, false);
 		fixture_lose(&o.f, &losses[i]);
 		bk_registration_mode(o.r, true);
-		is_str(lists_of(&o), "r", "loss %zu is made good", i);
-		is_int(o.stood, 1, "and nothing said of it");
+		is_str(lists_of(&o), "r", "registered despite loss %zu", i);
+		is_int(o.nregistered, 1, "success is reported once");
 		own_fini(&o);
 	}
 	losses[0].plan.refuse = BK_EACCESS;
@@ -141,40 +149,42 @@ registering_through_losses(void)
 	own_init(&o, false);
 	bk_registration_renew(o.r);
 	fixture_lose(&o.f, &losses[0]);
-	is_str(lists_of(&o), "w", "the first one stands");
-	is_int(o.failed, BK_EACCESS, "a refusal is reported");
+	is_str(lists_of(&o), "w", "the first registration remains");
+	is_int(o.failed, BK_EACCESS, "an access error is reported");
 	own_fini(&o);
 }
 
 static void
-registering_anew(void)
+test_session_expiry(void)
 {
 	struct own o;
 
+	tap_case("a bookie registers again after a session expiry or "
+		 "disconnect");
 	own_init(&o, false);
-	is_str(lists_of(&o), "w", "a bookie");
+	is_str(lists_of(&o), "w", "it is registered");
 	mem_client_expire(o.f.tree.meta);
-	is_str(lists_of(&o), "w", "whose session ends is back at once");
-	is_int(o.stood, 2, "and told so");
+	is_str(lists_of(&o), "w", "it is registered again after the expiry");
+	is_int(o.nregistered, 2, "that is reported");
 	mem_client_cut(o.f.tree.meta);
 	bk_registration_mode(o.r, true);
-	is_str(lists_of(&o), "w", "out of touch nothing happens");
+	is_str(lists_of(&o), "w", "no move happens while disconnected");
 	mem_client_heal(o.f.tree.meta);
-	is_str(lists_of(&o), "r", "but afterwards");
+	is_str(lists_of(&o), "r", "the move follows the reconnect");
 	mem_client_expire(o.f.tree.meta);
 	bk_registration_renew(o.r);
 	bk_registration_renew(o.r);
-	is_str(lists_of(&o), "r", "it may be told twice");
+	is_str(lists_of(&o), "r", "renewing twice is harmless");
 	own_fini(&o);
 }
 
-/* A bookie that was killed and started again. */
 static void
-registering_after_a_crash(void)
+test_after_crash(void)
 {
 	struct bk_tree before;
 	struct own o;
 
+	tap_case("a restarted bookie waits for its old session to expire");
 	own_init(&o, false);
 	bk_registration_free(o.r, NULL, NULL);
 	mem_store_run(o.f.store);
@@ -182,78 +192,80 @@ registering_after_a_crash(void)
 	bk_meta_create(before.meta, "/ledgers/available/b",
 	    (struct bk_bytes){(const uint8_t *)"old", 3}, BK_NODE_EPHEMERAL,
 	    BK_ACL_CONF, fixture_on_reply, &o.f);
-	is_int(fixture_wait(&o.f), BK_OK, "a predecessor");
+	is_int(fixture_wait(&o.f), BK_OK, "register the old process");
 	mem_client_crash(before.meta, 5 * BK_SECOND);
-	o.stood = 0;
+	o.nregistered = 0;
 	fixture_clear(&o.f);
 	o.r = bk_registration_new(&o.f.tree, "b",
 	    (struct bk_bytes){(const uint8_t *)"me", 2}, false, on_state, &o);
-	is_str(lists_of(&o), "w", "is still listed");
-	is_int(o.f.ntrace, 0, "which is not touched");
-	is_int(o.stood, 0, "nor taken for ours");
-	is_int(o.failed, BK_EEXIST, "and that is told");
+	is_str(lists_of(&o), "w", "the old node is still listed");
+	is_int(o.f.ntrace, 0, "it is not modified");
+	is_int(o.nregistered, 0, "success is not reported");
+	is_int(o.failed, BK_EEXIST, "BK_EEXIST is reported");
 	mem_store_run_for(o.f.store, 5 * BK_SECOND);
-	is_str(lists_of(&o), "w", "when it goes there is ours");
-	is_int(o.stood, 1, "which is told, too");
-	is_int(o.f.ntrace, 2, "at once");
+	is_str(lists_of(&o), "w", "the new node replaces it after the expiry");
+	is_int(o.nregistered, 1, "success is reported");
+	is_int(o.f.ntrace, 2, "only two writes were made");
 	own_fini(&o);
 }
 
 static void
-registering_in_the_wrong_list(void)
+test_stale_other_list(void)
 {
 	struct bk_tree before;
 	struct own o;
 
+	tap_case("an old node in the other list is deleted");
 	own_init(&o, true);
-	is_str(lists_of(&o), "r", "a bookie");
+	is_str(lists_of(&o), "r", "it is in the read-only list");
 	before = fixture_tree(&o.f);
 	bk_meta_create(before.meta, "/ledgers/available/b",
 	    (struct bk_bytes){NULL, 0}, BK_NODE_EPHEMERAL, BK_ACL_CONF,
 	    fixture_on_reply, &o.f);
 	is_int(fixture_wait(&o.f), BK_OK,
-	    "and a predecessor in the other list");
+	    "create an old node in the writable list");
 	bk_registration_renew(o.r);
-	is_str(lists_of(&o), "r", "which goes");
+	is_str(lists_of(&o), "r", "the old node is deleted");
 	bk_meta_close(before.meta);
 	own_fini(&o);
 }
 
-/* Left by a bookie that stays listed while it is away. */
 static void
-registering_over_a_persistent_one(void)
+test_persistent_node(void)
 {
 	struct bk_node_stat stat;
 	struct bk_bytes data;
 	struct own o;
 
+	tap_case("a persistent registration is replaced by an ephemeral one");
 	own_init(&o, false);
 	bk_registration_free(o.r, NULL, NULL);
 	mem_store_run(o.f.store);
 	mem_put(o.f.store, "/ledgers/available/b", "stays");
 	o.r = bk_registration_new(&o.f.tree, "b",
 	    (struct bk_bytes){(const uint8_t *)"me", 2}, false, on_state, &o);
-	is_str(lists_of(&o), "w", "a persistent node is replaced");
+	is_str(lists_of(&o), "w", "the bookie is listed");
 	ok(mem_get(o.f.store, "/ledgers/available/b", &data, &stat) &&
 		data.len == 2 && stat.owner != 0,
-	    "by ours");
+	    "the node is ephemeral and has our payload");
 	own_fini(&o);
 }
 
-/* Given back at each moment of its beginning: nothing stays. */
 static void
-giving_back(void)
+test_unregister_early(void)
 {
 	struct own o;
 
+	tap_case("unregistering at any step leaves no node");
 	for (int steps = 0; steps < 8; steps++) {
 		own_init(&o, false);
 		mem_store_plan(o.f.store, NULL, NULL);
 		for (int i = 0; i < steps; i++)
 			mem_store_step(o.f.store);
 		bk_registration_free(o.r, fixture_on_done, &o.f);
-		is_int(fixture_wait(&o.f), BK_OK, "after %d steps", steps);
-		is_str(lists_of(&o), "", "nothing stays");
+		is_int(fixture_wait(&o.f), BK_OK, "unregister after %d steps",
+		    steps);
+		is_str(lists_of(&o), "", "no node remains");
 		fixture_fini(&o.f);
 	}
 }
@@ -269,43 +281,44 @@ full_plan(void *arg, const struct mem_call *call)
 	    (struct mem_plan){.refuse = *full && writes ? BK_ENOSPACE : BK_OK});
 }
 
-/* The embedded store's disk is full for a while. */
 static void
-registering_in_a_full_store(void)
+test_full_store(void)
 {
 	struct own o;
 	bool full = false;
 
+	tap_case("a mode change waits while the store is full");
 	own_init(&o, false);
-	is_str(lists_of(&o), "w", "a bookie is in its list");
+	is_str(lists_of(&o), "w", "it is in the writable list");
 	mem_store_plan(o.f.store, full_plan, &full);
 	full = true;
 	bk_registration_mode(o.r, true);
 	is_str(lists_of(&o), "w", "it stays there while the store is full");
-	is_int(o.failed, BK_ENOSPACE, "and is told why");
-	is_int(o.stood, 1, "and that it does not stand anew");
+	is_int(o.failed, BK_ENOSPACE, "BK_ENOSPACE is reported");
+	is_int(o.nregistered, 1, "the move is not reported yet");
 	full = false;
-	is_str(lists_of(&o), "r", "with room it changes by itself");
-	is_int(o.stood, 2, "and is told so");
+	is_str(lists_of(&o), "r", "it moves when space is available");
+	is_int(o.nregistered, 2, "the move is reported");
 	own_fini(&o);
 }
 
-/* The store is closed in the middle. */
 static void
-closing_the_store(void)
+test_close(void)
 {
 	struct own o;
 
+	tap_case("closing the store at any step cancels the registration");
 	for (int steps = 0; steps < 8; steps++) {
 		own_init(&o, false);
 		for (int i = 0; i < steps; i++)
 			mem_store_step(o.f.store);
 		bk_registration_renew(o.r);
 		bk_meta_close(o.f.tree.meta);
-		is_int(o.failed, BK_ECANCELED, "told after %d steps", steps);
+		is_int(o.failed, BK_ECANCELED, "canceled after %d steps",
+		    steps);
 		o.f.tree = fixture_tree(&o.f);
 		bk_registration_free(o.r, fixture_on_done, &o.f);
-		is_int(fixture_wait(&o.f), BK_OK, "and freed");
+		is_int(fixture_wait(&o.f), BK_OK, "it can be freed afterwards");
 		fixture_fini(&o.f);
 		own_init(&o, false);
 		for (int i = 0; i < steps; i++)
@@ -313,7 +326,7 @@ closing_the_store(void)
 		bk_registration_renew(o.r);
 		bk_registration_free(o.r, fixture_on_done, &o.f);
 		bk_meta_close(o.f.tree.meta);
-		ok(o.f.done, "freed with it");
+		ok(o.f.done, "closing completes a pending free");
 		o.f.tree = fixture_tree(&o.f);
 		fixture_fini(&o.f);
 	}
@@ -322,15 +335,15 @@ closing_the_store(void)
 int
 main(void)
 {
-	registering();
-	registering_read_only();
-	registering_through_losses();
-	registering_anew();
-	registering_after_a_crash();
-	registering_in_the_wrong_list();
-	registering_over_a_persistent_one();
-	registering_in_a_full_store();
-	giving_back();
-	closing_the_store();
+	test_modes();
+	test_read_only_start();
+	test_lost_responses();
+	test_session_expiry();
+	test_after_crash();
+	test_stale_other_list();
+	test_persistent_node();
+	test_full_store();
+	test_unregister_early();
+	test_close();
 	return (tap_done());
 }

@@ -1,5 +1,6 @@
 /*
- * registry.c - the bookies as a client sees them, over the store in memory.
+ * registry.c - tests of a client's view of the bookies, using the in-memory
+ * store.
  */
 #include "meta/bookie/registry.h"
 #include "t/lib/mem_fixture.h"
@@ -8,7 +9,9 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 
-/* Encoded, as text that mem_put() takes: none of these has a NUL. */
+/*
+ * Encode a service info as a string. The values used here produce no NUL byte.
+ */
 static char *
 payload(const char *host, uint16_t port, int64_t pid)
 {
@@ -21,7 +24,7 @@ payload(const char *host, uint16_t port, int64_t pid)
 	(void)strlcpy(info.endpoints[0].host, host, 256);
 	info.endpoints[0].port = port;
 	bk_buf_init(&out);
-	is_int(bk_service_info_encode(&info, &out), 0, "a payload");
+	is_int(bk_service_info_encode(&info, &out), 0, "encode a service info");
 	text = strndup((char *)bk_buf_head(&out), bk_buf_len(&out));
 	bk_buf_fini(&out);
 	return (text);
@@ -73,7 +76,9 @@ view_fini(struct view *v)
 	fixture_fini(&v->f);
 }
 
-/* Bookies as "ID" with w, r and the port behind it. */
+/*
+ * Describe each bookie as "ID:", w and/or r for its lists, and its port or -1.
+ */
 static const char *
 summary(struct view *v)
 {
@@ -105,56 +110,60 @@ put(struct view *v, const char *where, const char *id, uint16_t port)
 }
 
 static void
-watching(void)
+test_watch(void)
 {
 	struct view v;
 
+	tap_case("the registry follows bookies that register, move and leave");
 	view_init(&v);
 	put(&v, "", "b2", 2);
 	put(&v, "", "b1", 1);
 	put(&v, "/readonly", "b3", 3);
 	view_open(&v);
-	is_int(v.status, BK_OK, "the bookies are known");
-	is_str(summary(&v), "b1:w1 b2:w2 b3:r3", "all of them");
-	is_int(v.changes, 0, "nothing has changed since");
+	is_int(v.status, BK_OK, "the registry is ready");
+	is_str(summary(&v), "b1:w1 b2:w2 b3:r3", "the initial bookies");
+	is_int(v.changes, 0, "no change is reported yet");
 	put(&v, "", "b4", 4);
-	is_str(summary(&v), "b1:w1 b2:w2 b3:r3 b4:w4", "one comes");
-	is_int(v.changes, 1, "which is reported once");
+	is_str(summary(&v), "b1:w1 b2:w2 b3:r3 b4:w4", "a new bookie is added");
+	is_int(v.changes, 1, "it is reported once");
 	mem_remove(v.f.store, "/ledgers/available/b2");
-	is_str(summary(&v), "b1:w1 b3:r3 b4:w4", "one goes");
+	is_str(summary(&v), "b1:w1 b3:r3 b4:w4", "a bookie is removed");
 	put(&v, "/readonly", "b1", 1);
-	is_str(summary(&v), "b1:wr1 b3:r3 b4:w4", "one is in both lists");
+	is_str(summary(&v), "b1:wr1 b3:r3 b4:w4", "a bookie is in both lists");
 	mem_remove(v.f.store, "/ledgers/available/b1");
-	is_str(summary(&v), "b1:r1 b3:r3 b4:w4", "and then read-only");
+	is_str(summary(&v), "b1:r1 b3:r3 b4:w4", "it is then only read-only");
 	v.changes = 0;
 	put(&v, "", "b4", 44);
-	is_str(summary(&v), "b1:r1 b3:r3 b4:w44", "one moves");
-	is_int(v.changes, 1, "which is reported");
+	is_str(summary(&v), "b1:r1 b3:r3 b4:w44", "a port change is seen");
+	is_int(v.changes, 1, "the port change is reported");
 	put(&v, "/readonly", "b3", 33);
-	is_str(summary(&v), "b1:r1 b3:r33 b4:w44", "read-only ones, too");
+	is_str(summary(&v), "b1:r1 b3:r33 b4:w44",
+	    "a read-only bookie's port change is seen");
 	v.changes = 0;
 	mem_remove(v.f.store, "/ledgers/available/b4");
 	put(&v, "", "b4", 45);
-	is_str(summary(&v), "b1:r1 b3:r33 b4:w45", "one starts anew");
+	is_str(summary(&v), "b1:r1 b3:r33 b4:w45", "a restart is seen");
 	for (int i = 0; i < 50; i++)
 		put(&v, "", "b5", (uint16_t)(i + 1));
 	v.changes = 0;
-	is_str(summary(&v), "b1:r1 b3:r33 b4:w45 b5:w50", "much at once");
-	is_int(v.changes, 1, "is one change");
+	is_str(summary(&v), "b1:r1 b3:r33 b4:w45 b5:w50",
+	    "a burst of changes is seen");
+	is_int(v.changes, 1, "the burst is reported once");
 	ok(bk_registry_find(v.r, "b4")->writable &&
 		bk_registry_find(v.r, "b0") == NULL &&
 		bk_registry_at(v.r, 4) == NULL,
-	    "one is found by its id");
+	    "lookup by id and by index");
 	view_fini(&v);
 }
 
 /* A restarted bookie registers as soon as its old node expires, which can be
  * between any two of the reads that the deletion causes. */
 static void
-registering_again(void)
+test_reregistration(void)
 {
 	struct view v;
 
+	tap_case("a bookie that registers again at any step has an address");
 	for (int steps = 0; steps < 16; steps++) {
 		view_init(&v);
 		put(&v, "", "b1", 1);
@@ -171,10 +180,11 @@ registering_again(void)
 }
 
 static void
-malformed(void)
+test_malformed(void)
 {
 	struct view v;
 
+	tap_case("malformed registrations do not break the registry");
 	view_init(&v);
 	mem_put(v.f.store, "/ledgers/available/b1", "nonsense");
 	mem_put(v.f.store, "/ledgers/available/free-form", "");
@@ -182,40 +192,42 @@ malformed(void)
 	mem_put(v.f.store, "/ledgers/available/ReadOnly", "");
 	mem_put(v.f.store, "/ledgers/available/old:77", "");
 	view_open(&v);
-	is_int(v.status, BK_OK, "odd registrations do no harm");
+	is_int(v.status, BK_OK, "the registry is ready");
 	is_str(summary(&v), "b1:w-1 free-form:w-1 old:77:w77",
-	    "who cannot be read is listed all the same");
+	    "bookies with invalid service info are listed");
 	put(&v, "", "b1", 1);
 	is_str(summary(&v), "b1:w1 free-form:w-1 old:77:w77",
-	    "until it can be");
+	    "valid service info is picked up");
 	mem_put(v.f.store, "/ledgers/available/b1", "nonsense");
-	is_str(summary(&v), "b1:w-1 free-form:w-1 old:77:w77", "and back");
+	is_str(summary(&v), "b1:w-1 free-form:w-1 old:77:w77",
+	    "invalid service info is dropped");
 	view_fini(&v);
 }
 
 static void
-lists_that_are_missing(void)
+test_missing_lists(void)
 {
 	struct view v;
 
+	tap_case("the registry waits for lists that do not exist yet");
 	view_init(&v);
 	view_open(&v);
-	is_int(v.status, BK_ENONODE, "no cluster, no bookies");
+	is_int(v.status, BK_ENONODE, "a missing cluster is reported");
 	put(&v, "", "b1", 1);
-	is_str(summary(&v), "b1:w1", "but they may come");
-	is_int(v.changes, 1, "which is reported");
+	is_str(summary(&v), "b1:w1", "the writable list appears");
+	is_int(v.changes, 1, "the change is reported");
 	put(&v, "/readonly", "b2", 2);
-	is_str(summary(&v), "b1:w1 b2:r2", "so may the read-only ones");
+	is_str(summary(&v), "b1:w1 b2:r2", "the read-only list appears");
 	mem_remove(v.f.store, "/ledgers/available/readonly/b2");
 	mem_remove(v.f.store, "/ledgers/available/readonly");
-	is_str(summary(&v), "b1:w1", "and go");
+	is_str(summary(&v), "b1:w1", "the read-only list is deleted");
 	put(&v, "/readonly", "b3", 3);
-	is_str(summary(&v), "b1:w1 b3:r3", "and come back");
+	is_str(summary(&v), "b1:w1 b3:r3", "the read-only list reappears");
 	view_fini(&v);
 }
 
 static void
-watching_through_losses(void)
+test_lost_responses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"children", "/readonly", 3, {.refuse = BK_ESTORE}},
@@ -224,6 +236,7 @@ watching_through_losses(void)
 	};
 	struct view v;
 
+	tap_case("the registry recovers from errors, expiry and disconnects");
 	for (size_t i = 0; i < 3; i++) {
 		view_init(&v);
 		put(&v, "", "b1", 1);
@@ -231,8 +244,9 @@ watching_through_losses(void)
 		fixture_lose(&v.f, &losses[i]);
 		view_open(&v);
 		is_int(v.status, i < 2 ? BK_OK : BK_ESTORE,
-		    "the writable list has to be read");
-		is_str(summary(&v), "b1:w1 b2:r2", "loss %zu is made good", i);
+		    "only an error on the writable list is reported");
+		is_str(summary(&v), "b1:w1 b2:r2", "complete despite error %zu",
+		    i);
 		view_fini(&v);
 	}
 	view_init(&v);
@@ -241,21 +255,21 @@ watching_through_losses(void)
 	mem_client_expire(v.f.tree.meta);
 	put(&v, "", "b1", 11);
 	put(&v, "", "b2", 2);
-	is_str(summary(&v), "b1:w11 b2:w2", "a session's end is survived");
+	is_str(summary(&v), "b1:w11 b2:w2", "current after a session expiry");
 	mem_client_cut(v.f.tree.meta);
 	mem_remove(v.f.store, "/ledgers/available/b1");
-	is_str(summary(&v), "b1:w11 b2:w2", "out of touch nothing changes");
+	is_str(summary(&v), "b1:w11 b2:w2", "unchanged while disconnected");
 	mem_client_heal(v.f.tree.meta);
-	is_str(summary(&v), "b2:w2", "until it is back");
+	is_str(summary(&v), "b2:w2", "current after the reconnect");
 	view_fini(&v);
 }
 
-/* Freed and closed at each moment of its beginning. */
 static void
-watching_ends(void)
+test_free(void)
 {
 	struct view v;
 
+	tap_case("no callback runs after the registry is freed");
 	for (int64_t ns = 0; ns < 10 * BK_MS; ns += BK_MS / 2) {
 		view_init(&v);
 		put(&v, "", "b1", 1);
@@ -264,18 +278,19 @@ watching_ends(void)
 		bk_registry_free(v.r);
 		v.ready = false;
 		mem_store_run(v.f.store);
-		ok(!v.ready, "nothing is called after its end");
+		ok(!v.ready, "ready() is not called");
 		v.r = bk_registry_new(&v.f.tree, on_ready, on_changed, &v);
 		view_fini(&v);
 	}
 }
 
-/* The store is closed in the middle. */
 static void
-closing_the_store(void)
+test_close(void)
 {
 	struct view v;
 
+	tap_case("the store can be closed while a freed registry has pending"
+		 " reads");
 	for (int steps = 0; steps < 8; steps++) {
 		view_init(&v);
 		put(&v, "", "b1", 1);
@@ -283,7 +298,10 @@ closing_the_store(void)
 		for (int i = 0; i < steps; i++)
 			mem_store_step(v.f.store);
 		bk_registry_free(v.r);
+		v.ready = false;
 		bk_meta_close(v.f.tree.meta);
+		ok(!v.ready && v.changes == 0, "no callback after %d steps",
+		    steps);
 		v.f.tree = fixture_tree(&v.f);
 		fixture_fini(&v.f);
 	}
@@ -292,12 +310,12 @@ closing_the_store(void)
 int
 main(void)
 {
-	watching();
-	registering_again();
-	malformed();
-	lists_that_are_missing();
-	watching_through_losses();
-	watching_ends();
-	closing_the_store();
+	test_watch();
+	test_reregistration();
+	test_malformed();
+	test_missing_lists();
+	test_lost_responses();
+	test_free();
+	test_close();
 	return (tap_done());
 }

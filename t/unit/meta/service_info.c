@@ -1,6 +1,5 @@
 /*
- * service_info.c - registration payloads as Java writes them, odd ones, and
- * which endpoint is taken.
+ * service_info.c - tests of the service info codec and the choice of endpoint.
  */
 #include "meta/bookie/registry.h"
 #include "t/lib/golden.h"
@@ -12,7 +11,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Encoded, as text that mem_put() takes: none of these has a NUL. */
+/*
+ * Encode a service info as a string. The values used here produce no NUL byte.
+ */
 static char *
 payload(const char *host, uint16_t port, int64_t pid)
 {
@@ -25,14 +26,14 @@ payload(const char *host, uint16_t port, int64_t pid)
 	(void)strlcpy(info.endpoints[0].host, host, 256);
 	info.endpoints[0].port = port;
 	bk_buf_init(&out);
-	is_int(bk_service_info_encode(&info, &out), 0, "a payload");
+	is_int(bk_service_info_encode(&info, &out), 0, "encode a service info");
 	text = strndup((char *)bk_buf_head(&out), bk_buf_len(&out));
 	bk_buf_fini(&out);
 	return (text);
 }
 
 static void
-what_java_wrote(void)
+test_java_service_info(void)
 {
 	char **lines = golden_lines("peer/metadata.txt"), hex[2000], path[200];
 	struct bk_service_info info;
@@ -40,6 +41,7 @@ what_java_wrote(void)
 	uint8_t *bytes;
 	size_t len, n = 0;
 
+	tap_case("service info written by Java round-trips to the same bytes");
 	for (char **line = lines; *line != NULL; line++) {
 		if (strstr(*line, "/available/") == NULL ||
 		    sscanf(*line, "create %199s %*s %1999[0-9a-f]", path,
@@ -54,11 +56,11 @@ what_java_wrote(void)
 			strcmp(info.endpoints[0].protocol, "bookie-rpc") == 0 &&
 			strcmp(info.endpoints[0].host, "127.0.0.1") == 0 &&
 			info.endpoints[0].port / 10 == 328,
-		    "it says where the bookie is");
+		    "the decoded endpoint");
 		bk_buf_init(&out);
-		is_int(bk_service_info_encode(&info, &out), 0, "written");
+		is_int(bk_service_info_encode(&info, &out), 0, "encode it");
 		is_mem(bk_buf_head(&out), bk_buf_len(&out), bytes, len,
-		    "to the same bytes");
+		    "the encoding matches");
 		bk_buf_fini(&out);
 		free(bytes);
 		n++;
@@ -72,22 +74,23 @@ static const char spec_example[] =
     "1a0831302e302e302e31 220a626f6f6b69652d727063";
 
 static void
-the_example(void)
+test_example(void)
 {
 	struct bk_service_info info;
 	char *text = payload("10.0.0.1", 3181, 0);
 	size_t len;
 	uint8_t *bytes = golden_bytes(spec_example, &len);
 
-	is_mem(text, strlen(text), bytes, len, "the specification's example");
+	tap_case("service info is encoded as expected and keeps the pid");
+	is_mem(text, strlen(text), bytes, len, "the encoding of the example");
 	free(bytes);
 	free(text);
 	text = payload("h", 1, 4711);
 	is_int(bk_service_info_decode((struct bk_bytes){(uint8_t *)text,
 					  strlen(text)},
 		   "x", &info),
-	    BK_OK, "one with a process");
-	is_int(info.pid, 4711, "which is read back");
+	    BK_OK, "decode a service info with a pid");
+	is_int(info.pid, 4711, "the pid");
 	free(text);
 }
 
@@ -104,7 +107,7 @@ decode_hex(const char *hex, const char *id, struct bk_service_info *info)
 }
 
 static void
-odd_payloads(void)
+test_unusual_payloads(void)
 {
 	static const struct {
 		const char *hex, *id;
@@ -122,34 +125,37 @@ odd_payloads(void)
 	    {"32 21", "b", BK_EBADMETA, 0},
 	    /* an endpoint without a port */
 	    {"32 09 0a0161 1a0162 220163", "b", BK_EBADMETA, 0},
-	    /* port 70000, then a NUL in the host: left out */
+	    /* port 70000, and a NUL in the host: both are skipped */
 	    {"32 0d 0a0161 10f0a204 1a0162 220163", "b", BK_OK, 0},
 	    {"32 0b 0a0161 1001 1a0100 220163", "b", BK_OK, 0},
-	    /* with auth, an extension and a property of no interest */
+	    /* with auth, an extension and an unknown property */
 	    {"32 11 0a0161 1001 1a0162 220163 2a0164 320165 3a06 0a0161 120162",
 		"b", BK_OK, 1},
 	    {"0a0161", "b", BK_OK, 0},
 	};
 	struct bk_service_info info;
 
+	tap_case("empty, invalid and extended service infos are handled");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		is_int(decode_hex(cases[i].hex, cases[i].id, &info),
 		    cases[i].status, "payload %zu", i);
-		is_int(info.nendpoints, cases[i].n, "its endpoints");
+		is_int(info.nendpoints, cases[i].n, "the number of endpoints");
 	}
-	is_int(decode_hex("-", "host:3181:more", &info), BK_OK, "an old one");
-	is_str(info.endpoints[0].host, "host", "is parsed");
-	is_int(info.endpoints[0].port, 3181, "up to its port");
+	is_int(decode_hex("-", "host:3181:more", &info), BK_OK,
+	    "decode an empty payload");
+	is_str(info.endpoints[0].host, "host", "the host from the id");
+	is_int(info.endpoints[0].port, 3181, "the port from the id");
 }
 
 static void
-endpoints(void)
+test_endpoint_choice(void)
 {
 	struct bk_service_info info = {.nendpoints = 3};
 	struct sockaddr_un sun = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 	const char *tmp = getenv("TMPDIR");
 
+	tap_case("an existing Unix socket is preferred to TCP");
 	(void)snprintf(sun.sun_path, sizeof(sun.sun_path), "%s/bk-reg.%d",
 	    tmp != NULL ? tmp : "/tmp", (int)getpid());
 	(void)strlcpy(info.endpoints[0].protocol, "http", 32);
@@ -157,22 +163,23 @@ endpoints(void)
 	(void)strlcpy(info.endpoints[2].protocol, "bookie-unix", 32);
 	(void)strlcpy(info.endpoints[2].host, sun.sun_path, 256);
 	ok(bk_service_endpoint(&info) == &info.endpoints[1],
-	    "a socket that is not here is passed over");
-	is_int(bind(fd, (struct sockaddr *)&sun, sizeof(sun)), 0, "a socket");
+	    "a missing socket is skipped");
+	is_int(bind(fd, (struct sockaddr *)&sun, sizeof(sun)), 0,
+	    "create the socket");
 	ok(bk_service_endpoint(&info) == &info.endpoints[2],
-	    "one that is here comes first");
+	    "an existing socket is chosen");
 	(void)unlink(sun.sun_path);
 	(void)close(fd);
 	info.nendpoints = 1;
-	ok(bk_service_endpoint(&info) == NULL, "there may be none");
+	ok(bk_service_endpoint(&info) == NULL, "no usable endpoint gives NULL");
 }
 
 int
 main(void)
 {
-	what_java_wrote();
-	the_example();
-	odd_payloads();
-	endpoints();
+	test_java_service_info();
+	test_example();
+	test_unusual_payloads();
+	test_endpoint_choice();
 	return (tap_done());
 }

@@ -1,7 +1,6 @@
 /*
- * textproto.c - protobuf's text form: what Java wrote of the small messages of
- * replication, and what a reader must take. Ledger metadata and cookies have
- * tests of their own.
+ * textproto.c - tests of the protobuf text format, using the under-replication
+ * messages. Ledger metadata and cookies have their own tests.
  */
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
@@ -28,7 +27,7 @@ encodes_to(const ProtobufCMessage *m, struct bk_bytes want, const char *what)
 	bk_buf_fini(&out);
 }
 
-/* Which message a node below underreplication holds; NULL: none in text. */
+/* Return the message type of an under-replication node, or NULL if not text. */
 static const ProtobufCMessageDescriptor *
 type_of(const char *path)
 {
@@ -44,7 +43,7 @@ type_of(const char *path)
 }
 
 static void
-what_java_wrote(void)
+test_java_text(void)
 {
 	char **lines = golden_lines("peer/metadata.txt"), path[200], hex[1000];
 	const ProtobufCMessageDescriptor *type;
@@ -53,6 +52,8 @@ what_java_wrote(void)
 	uint8_t *bytes;
 	size_t n = 0;
 
+	tap_case("under-replication nodes written by Java round-trip to the "
+		 "same bytes");
 	for (char **line = lines; *line != NULL; line++) {
 		if (strstr(*line, "/underreplication/") == NULL ||
 		    sscanf(*line, "%*s %199s %*s %999[0-9a-f]", path, hex) !=
@@ -74,7 +75,7 @@ what_java_wrote(void)
 }
 
 static void
-the_examples(void)
+test_examples(void)
 {
 	static const struct {
 		const char *text;
@@ -93,18 +94,20 @@ the_examples(void)
 	};
 	ProtobufCMessage *m;
 
+	tap_case("each kind of under-replication message round-trips");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		is_int(strlen(cases[i].text), cases[i].len, "an example");
+		is_int(strlen(cases[i].text), cases[i].len,
+		    "the example's length");
 		is_int(bk_text_decode(text_bytes(cases[i].text), cases[i].type,
 			   &m, NULL),
-		    BK_OK, "can be read");
+		    BK_OK, "decode the example");
 		encodes_to(m, text_bytes(cases[i].text), "it");
 		protobuf_c_message_free_unpacked(m, NULL);
 	}
 }
 
 static void
-escapes(void)
+test_escapes(void)
 {
 	static const char text[] =
 	    "bookieId: \"\\000\\001a\\\"\\'\\\\\\n\\377\\t\\r\\a\"\n";
@@ -113,22 +116,23 @@ escapes(void)
 	ProtobufCMessage *m;
 	Bk__LockDataFormat *lock;
 
+	tap_case("string escapes are decoded and encoded");
 	is_int(bk_text_decode(text_bytes(text),
 		   &bk__lock_data_format__descriptor, &m, NULL),
-	    BK_OK, "escapes");
+	    BK_OK, "decode a string with escapes");
 	lock = (Bk__LockDataFormat *)m;
 	is_mem(lock->bookieid.data, lock->bookieid.len, bytes, sizeof(bytes),
-	    "are undone");
+	    "the decoded bytes");
 	encodes_to(m, text_bytes(text), "a text of them");
 	protobuf_c_message_free_unpacked(m, NULL);
 }
 
 static void
-lists(void)
+test_syntax(void)
 {
 	static const struct {
 		const char *text;
-		size_t n; /* replicas, or 9: refused */
+		size_t n; /* expected replicas; 9 means invalid */
 	} cases[] = {
 	    {"", 0},
 	    {"replica: []", 0},
@@ -158,6 +162,7 @@ lists(void)
 	enum bk_status status;
 	const char *why;
 
+	tap_case("list and number syntax is parsed, and errors are rejected");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		why = NULL;
 		status = bk_text_decode(text_bytes(cases[i].text),
@@ -170,7 +175,7 @@ lists(void)
 		if (!is_int(status, BK_OK, "mark %zu is read", i))
 			continue;
 		mark = (Bk__UnderreplicatedLedgerFormat *)m;
-		is_int(mark->n_replica, cases[i].n, "with its replicas");
+		is_int(mark->n_replica, cases[i].n, "the number of replicas");
 		protobuf_c_message_free_unpacked(m, NULL);
 	}
 }
@@ -178,9 +183,9 @@ lists(void)
 int
 main(void)
 {
-	what_java_wrote();
-	the_examples();
-	escapes();
-	lists();
+	test_java_text();
+	test_examples();
+	test_escapes();
+	test_syntax();
 	return (tap_done());
 }

@@ -1,7 +1,6 @@
 /*
- * under.c - Apache's under-replication tree over the store in memory: marks
- * and locks as Java writes them (t/data/peer/metadata.txt), the switch, the
- * delay, the election.
+ * under.c - tests of the under-replication tree, using the in-memory store. The
+ * expected nodes are those that Java wrote in t/data/peer/metadata.txt.
  */
 #include "meta/underrep/under.h"
 #include "t/lib/mem_fixture.h"
@@ -85,7 +84,7 @@ read_mark(struct fixture *f, int64_t id)
 }
 
 static void
-opening(void)
+test_open(void)
 {
 	static const char *const steps[] = {
 	    "create /ledgers/underreplication persistent -",
@@ -97,126 +96,132 @@ opening(void)
 	struct fixture f;
 	size_t i;
 
+	tap_case("the tree is created as in Java, and its layout is checked");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers", "");
 	fixture_clear(&f);
 	bk_under_open(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "the tree is made");
+	is_int(fixture_wait(&f), BK_OK, "create the tree");
 	for (i = 0; i < 4; i++)
-		is_int(fixture_count(&f, steps[i]), 1, "step %zu as Java's", i);
+		is_int(fixture_count(&f, steps[i]), 1,
+		    "write %zu matches Java's", i);
 	bk_under_open(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "and found");
+	is_int(fixture_wait(&f), BK_OK, "open the existing tree");
 	mem_put(f.store, "/ledgers/underreplication/LAYOUT", "type: \"X\"\n");
 	bk_under_open(&f.tree, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_ECONFIG, "one of another kind is refused");
+	is_int(fixture_wait(&f), BK_ECONFIG, "a different layout is rejected");
 	fixture_fini(&f);
 }
 
 static void
-marks(void)
+test_marks(void)
 {
 	struct fixture f;
 
+	tap_case("marks are created, merged, listed and deleted");
 	fixture_init(&f);
 	is_int(mark(&f, 80, "127.0.0.1:3282", NULL, 1796095318762), BK_OK,
 	    "a ledger is marked");
 	is_str(text_of(&f, MARK),
 	    "replica: \"127.0.0.1:3282\"\nctime: 1796095318762\n",
-	    "as Java does it");
+	    "the mark matches Java's");
 	fixture_clear(&f);
-	is_int(mark(&f, 80, "127.0.0.1:3282", NULL, 5), BK_OK, "again");
-	is_int((int64_t)f.ntrace, 0, "writes nothing");
-	is_int(mark(&f, 80, "127.0.0.1:3282", "b:1", 7), BK_OK, "one more");
+	is_int(mark(&f, 80, "127.0.0.1:3282", NULL, 5), BK_OK, "mark it again");
+	is_int((int64_t)f.ntrace, 0, "nothing is written");
+	is_int(mark(&f, 80, "127.0.0.1:3282", "b:1", 7), BK_OK,
+	    "mark it for another bookie");
 	is_str(text_of(&f, MARK),
 	    "replica: \"127.0.0.1:3282\"\nreplica: \"b:1\"\nctime: 7\n",
-	    "is appended");
-	is_int(read_mark(&f, 80), BK_OK, "it is read");
-	is_str(seen_missing, "127.0.0.1:3282 b:1 ", "with its bookies");
-	is_int(seen_mark.version, 1, "and version");
+	    "the bookie is appended");
+	is_int(read_mark(&f, 80), BK_OK, "read the mark");
+	is_str(seen_missing, "127.0.0.1:3282 b:1 ", "its bookies");
+	is_int(seen_mark.version, 1, "its version");
 	is_int(mark(&f, INT64_C(4294967301), "b:1", NULL, 1), BK_OK,
-	    "a big id");
+	    "mark a ledger with a long id");
 	ok(text_of(&f,
 	       "/ledgers/underreplication/ledgers/0000/0001/0000/0005/"
 	       "urL4294967301") != NULL,
-	    "lies where Java looks for it");
+	    "its path matches Java's");
 	nwalked = 0;
 	bk_under_walk(&f.tree, each, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "all are walked");
+	is_int(fixture_wait(&f), BK_OK, "list the marks");
 	ok(nwalked == 2 && walked[0] + walked[1] == INT64_C(4294967381),
-	    "both are met");
+	    "both ledgers are listed");
 	bk_under_whole(&f.tree, 80, 0, fixture_on_done, &f);
 	is_int(fixture_wait(&f), BK_EVERSION,
-	    "a mark made anew meanwhile is left");
+	    "a stale version does not delete the mark");
 	bk_under_whole(&f.tree, 80, 1, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a mark is taken away");
+	is_int(fixture_wait(&f), BK_OK, "delete the mark");
 	is_int(fixture_count(&f,
 		   "delete /ledgers/underreplication/ledgers/0000/0000"),
-	    4, "with the directories that are empty");
+	    4, "its empty parents are deleted");
 	ok(text_of(&f, "/ledgers/underreplication/ledgers/0000/0001") != NULL,
-	    "and no others");
+	    "other parents remain");
 	bk_under_whole(&f.tree, 80, 1, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "one that is gone is fine");
-	is_int(read_mark(&f, 80), BK_ENONODE, "there is none");
+	is_int(fixture_wait(&f), BK_OK, "deleting a missing mark succeeds");
+	is_int(read_mark(&f, 80), BK_ENONODE, "the mark is gone");
 	mem_put(f.store, MARK, "rubbish");
 	is_int(mark(&f, 80, "b:1", NULL, 1), BK_EBADMETA,
-	    "a mark that cannot be read is not overwritten");
-	is_int(read_mark(&f, 80), BK_OK, "but may be worked on");
+	    "a corrupt mark is not overwritten");
+	is_int(read_mark(&f, 80), BK_OK, "a corrupt mark can still be read");
 	fixture_fini(&f);
 }
 
 static void
-lost_answers(void)
+test_lost_responses(void)
 {
 	struct fixture_loss loss = {"create", "urL", 1,
 	    {.fate = MEM_LOSE_ANSWER}};
 	struct fixture f;
 
+	tap_case("marks and locks survive lost responses");
 	fixture_init(&f);
 	fixture_lose(&f, &loss);
-	is_int(mark(&f, 80, "b:1", NULL, 1), BK_OK, "a mark's answer is lost");
+	is_int(mark(&f, 80, "b:1", NULL, 1), BK_OK, "create a mark");
 	loss = (struct fixture_loss){"create", "urL", 1,
 	    {.fate = MEM_LOSE_ANSWER}};
 	bk_under_lock(&f.tree, 80, "me", fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a lock's answer is lost: it is ours");
+	is_int(fixture_wait(&f), BK_OK, "take a lock");
 	loss = (struct fixture_loss){"remove", "urL", 1,
 	    {.fate = MEM_LOSE_ANSWER}};
 	bk_under_whole(&f.tree, 80, 0, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "a removal's answer is lost");
+	is_int(fixture_wait(&f), BK_OK, "delete a mark");
 	fixture_fini(&f);
 }
 
 static void
-locks(void)
+test_locks(void)
 {
 	struct bk_tree other;
 	struct fixture f;
 
+	tap_case("only one session holds a ledger's repair lock");
 	fixture_init(&f);
 	other = fixture_tree(&f);
 	bk_under_lock(&f.tree, 80, "localhost", fixture_on_done, &f);
 	is_int(fixture_wait(&f), BK_OK, "a ledger is locked");
 	is_str(text_of(&f, LOCK), "bookieId: \"localhost\"\n",
-	    "as Java does it");
+	    "the lock matches Java's");
 	bk_under_lock(&other, 80, "x", fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_EHELD, "once");
+	is_int(fixture_wait(&f), BK_EHELD, "a second session cannot lock it");
 	bk_under_holder(&other, 80, on_text, &f);
-	is_int(fixture_wait(&f), BK_OK, "who has it");
-	is_str(seen_text, "localhost", "can be told");
+	is_int(fixture_wait(&f), BK_OK, "read the owner");
+	is_str(seen_text, "localhost", "the owner's name");
 	bk_under_held(&f.tree, 80, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "it is ours");
+	is_int(fixture_wait(&f), BK_OK, "the owner's check succeeds");
 	bk_under_held(&other, 80, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_EHELD, "and not the other's");
+	is_int(fixture_wait(&f), BK_EHELD, "the other session's check fails");
 	bk_under_unlock(&other, 80, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "who has none gives none back");
-	ok(text_of(&f, LOCK) != NULL, "it is still there");
+	is_int(fixture_wait(&f), BK_OK, "unlock from the other session");
+	ok(text_of(&f, LOCK) != NULL, "the lock remains");
 	mem_client_expire(f.tree.meta);
 	bk_under_held(&f.tree, 80, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_ENONODE, "it is gone with the session");
+	is_int(fixture_wait(&f), BK_ENONODE, "the lock ends with its session");
 	bk_under_lock(&other, 80, "x", fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "and another's now");
+	is_int(fixture_wait(&f), BK_OK, "the other session takes it");
 	bk_under_unlock(&other, 80, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "given back");
-	ok(text_of(&f, LOCK) == NULL, "it is free");
+	is_int(fixture_wait(&f), BK_OK, "unlock it");
+	ok(text_of(&f, LOCK) == NULL, "the node is deleted");
 	bk_meta_close(other.meta);
 	fixture_fini(&f);
 }
@@ -239,26 +244,28 @@ is_off(struct fixture *f, int64_t now_ms)
 }
 
 static void
-the_switch(void)
+test_switch(void)
 {
 	struct fixture f;
 
+	tap_case("repair can be disabled until a given time");
 	fixture_init(&f);
-	ok(!is_off(&f, 1000), "repair is on");
+	ok(!is_off(&f, 1000), "repair is enabled by default");
 	bk_under_set_switch(&f.tree, 5000, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "it is switched off for a while");
+	is_int(fixture_wait(&f), BK_OK, "disable repair until time 5000");
 	ok(text_of(&f, "/ledgers/underreplication/disable") != NULL,
-	    "Java sees it");
-	ok(is_off(&f, 4999) && seen_switch.until_ms == 5000, "until then");
-	ok(!is_off(&f, 5000), "and no longer");
+	    "Apache's disable node exists");
+	ok(is_off(&f, 4999) && seen_switch.until_ms == 5000,
+	    "it is disabled before that time");
+	ok(!is_off(&f, 5000), "it is enabled at that time");
 	ok(text_of(&f, "/ledgers/underreplication/disable") == NULL,
-	    "for Java neither");
+	    "Apache's disable node is deleted");
 	mem_put(f.store, "/ledgers/underreplication/disable", "");
 	ok(is_off(&f, INT64_MAX) && seen_switch.until_ms == 0,
-	    "Java's has no end");
+	    "a disable node from Java never expires");
 	bk_under_set_switch(&f.tree, 0, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "on again");
-	ok(!is_off(&f, 1), "it is on");
+	is_int(fixture_wait(&f), BK_OK, "enable repair");
+	ok(!is_off(&f, 1), "it is enabled");
 	fixture_fini(&f);
 }
 
@@ -269,32 +276,35 @@ on_delay(void *arg, enum bk_status status, int64_t seconds)
 }
 
 static void
-numbers(void)
+test_delay_and_last_check(void)
 {
 	struct fixture f;
 
+	tap_case("the recovery delay and last check time are stored as in "
+		 "Java");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/underreplication", "");
 	bk_under_delay(&f.tree, BK_NO_WATCH, on_delay, &f);
-	is_int(fixture_wait(&f), BK_ENONODE, "no delay was set");
+	is_int(fixture_wait(&f), BK_ENONODE, "the delay is initially unset");
 	bk_under_set_delay(&f.tree, 600, fixture_on_done, &f);
-	is_int(fixture_wait(&f), BK_OK, "it is set");
+	is_int(fixture_wait(&f), BK_OK, "set the delay");
 	is_str(text_of(&f, "/ledgers/underreplication/lostBookieRecoveryDelay"),
-	    "600", "as Java does it");
+	    "600", "the node matches Java's");
 	bk_under_delay(&f.tree, BK_NO_WATCH, on_delay, &f);
-	ok(fixture_wait(&f) == BK_OK && f.id == 600, "and read");
+	ok(fixture_wait(&f) == BK_OK && f.id == 600, "read the delay");
 	bk_under_checked(&f.tree, fixture_on_id, &f);
-	is_int(fixture_wait(&f), BK_ENONODE, "nothing was checked yet");
+	is_int(fixture_wait(&f), BK_ENONODE,
+	    "the last check is initially unset");
 	bk_under_set_checked(&f.tree, INT64_C(1700000000000), fixture_on_done,
 	    &f);
-	is_int(fixture_wait(&f), BK_OK, "a check is noted");
+	is_int(fixture_wait(&f), BK_OK, "set the last check");
 	is_int(fixture_count(&f,
 		   "create /ledgers/underreplication/checkallledgersctime "
 		   "persistent 0880d095ffbc31"),
-	    1, "as Java does it");
+	    1, "the node matches Java's");
 	bk_under_checked(&f.tree, fixture_on_id, &f);
 	ok(fixture_wait(&f) == BK_OK && f.id == INT64_C(1700000000000),
-	    "and read");
+	    "read the last check");
 	fixture_fini(&f);
 }
 
@@ -305,7 +315,7 @@ on_chosen(void *arg, bool auditor)
 }
 
 static void
-election(void)
+test_election(void)
 {
 	struct fixture_loss loss = {"create", "V_", 1,
 	    {.fate = MEM_LOSE_ANSWER}};
@@ -314,6 +324,7 @@ election(void)
 	bool first = false, second = false;
 	struct fixture f;
 
+	tap_case("exactly one candidate is the auditor");
 	fixture_init(&f);
 	mem_put(f.store, "/ledgers/underreplication/auditorelection", "");
 	one = fixture_tree(&f);
@@ -321,21 +332,21 @@ election(void)
 	fixture_lose(&f, &loss);
 	a = bk_election_new(&one, "127.0.0.1:3281", on_chosen, &first);
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	ok(first, "the only candidate is chosen, although an answer was lost");
+	ok(first, "the only candidate wins despite a lost response");
 	is_int(fixture_count(&f,
 		   "create /ledgers/underreplication/auditorelection/"
 		   "V_0000000000 ephemeral 626f6f6b696549643a20223132372e302e"
 		   "302e313a33323831220a"),
-	    1, "its vote is as Java's");
+	    1, "its vote matches Java's");
 	fixture_lose(&f, NULL);
 	b = bk_election_new(&two, "two", on_chosen, &second);
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	ok(first && !second, "there is one auditor");
+	ok(first && !second, "a second candidate waits");
 	bk_election_auditor(&f.tree, on_text, &f);
 	ok(fixture_wait(&f) == BK_OK &&
 		strcmp(seen_text, "127.0.0.1:3281") == 0,
-	    "everybody may know who");
-	/* It is told when it counts the votes already. */
+	    "the auditor's name can be read");
+	/* Renew the election while a read of the votes is still pending. */
 	loss = (struct fixture_loss){"children", "auditorelection", 1,
 	    {.answer_delay = BK_SECOND}};
 	fixture_lose(&f, &loss);
@@ -343,18 +354,18 @@ election(void)
 	mem_store_run_for(f.store, BK_SECOND / 2);
 	bk_election_renew(b);
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	ok(first && !second, "the one who waits loses its session");
+	ok(first && !second, "the waiting candidate's expiry changes nothing");
 	mem_client_expire(one.meta);
 	bk_election_renew(a);
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	ok(!first && second, "a session ends: the other one takes over");
+	ok(!first && second, "the auditor's expiry elects the other");
 	bk_election_free(b);
 	mem_store_run_for(f.store, 3 * BK_SECOND);
-	ok(first, "and gives it back");
+	ok(first, "withdrawing elects the first again");
 	bk_election_free(a);
 	mem_store_run_for(f.store, BK_SECOND);
 	bk_election_auditor(&f.tree, on_text, &f);
-	is_int(fixture_wait(&f), BK_ENONODE, "nobody is left");
+	is_int(fixture_wait(&f), BK_ENONODE, "no auditor remains");
 	bk_meta_close(one.meta);
 	bk_meta_close(two.meta);
 	fixture_fini(&f);
@@ -363,12 +374,12 @@ election(void)
 int
 main(void)
 {
-	opening();
-	marks();
-	lost_answers();
-	locks();
-	the_switch();
-	numbers();
-	election();
+	test_open();
+	test_marks();
+	test_lost_responses();
+	test_locks();
+	test_switch();
+	test_delay_and_last_check();
+	test_election();
 	return (tap_done());
 }

@@ -1,6 +1,6 @@
 /*
- * zk_dial.c - servers that are not there, are no ZooKeeper, keep silent, or want
- * what we do not speak: each is told for what it is.
+ * zk_dial.c - tests of the reasons given when no ZooKeeper connection can be
+ * made: the server is absent, silent, not ZooKeeper, or requires TLS or SASL.
  */
 #include "t/lib/fixtures/zk_world.h"
 #include "t/lib/free_port.h"
@@ -16,14 +16,16 @@ static const struct bk_meta_config impatient = {
 
 enum { PEERS = 64 };
 
-/* A client that is not answered well comes again and again: the last ones are
- * kept. */
+/*
+ * A fake server. The client reconnects repeatedly, so only the most recent
+ * PEERS connections are kept.
+ */
 static struct fake {
 	struct bk_fd *listener;
 	struct bk_fd *peers[PEERS];
 	int fds[PEERS];
-	size_t npeers;      /* ever */
-	const char *answer; /* NULL: none; "": hang up */
+	size_t npeers;      /* connections accepted so far */
+	const char *answer; /* NULL stays silent; "" disconnects */
 	size_t len;
 	char address[40];
 	int fd;
@@ -103,42 +105,44 @@ fake_stop(void)
 }
 
 static void
-fails_at(const char *hosts, const struct bk_meta_config *how,
+test_failure(const char *hosts, const struct bk_meta_config *how,
     enum bk_status status, const char *host, const char *reason)
 {
 	struct meta_client c;
 	char text[300];
 
+	tap_case("connecting to %s reports \"%s\"",
+	    strchr(hosts, ',') != NULL ? "two servers" : "one server", reason);
 	open_at(&c, hosts, how);
-	is_int(meta_sync(&c), status, "its calls end with %s",
+	is_int(meta_sync(&c), status, "the call fails with %s",
 	    bk_status_name(status));
-	is_int(c.state, BK_META_FAILED, "it has failed");
-	is_int(c.state_status, status, "for that");
+	is_int(c.state, BK_META_FAILED, "the state is BK_META_FAILED");
+	is_int(c.state_status, status, "the state's status");
 	(void)snprintf(text, sizeof(text), "%s: %s", host, reason);
-	is_str(c.reason, text, "and says why");
-	is_int(c.nstates[BK_META_FAILED], 1, "once");
-	is_int(meta_get(&c, "/", BK_NO_WATCH), status,
-	    "later calls end so, too");
+	is_str(c.reason, text, "the reason");
+	is_int(c.nstates[BK_META_FAILED], 1, "the failure is reported once");
+	is_int(meta_get(&c, "/", BK_NO_WATCH), status, "later calls fail too");
 	meta_client_close(&c);
 }
 
-/* Not every machine has a name server to say so. */
+/* The reason depends on whether the machine can reach a DNS server. */
 static void
-unknown_name(void)
+test_unknown_name(void)
 {
 	struct meta_client c;
 
+	tap_case("an unresolvable host name is reported");
 	open_at(&c, "nowhere.invalid:1", &impatient);
-	is_int(meta_sync(&c), BK_ESTORE, "with a name that is none");
+	is_int(meta_sync(&c), BK_ESTORE, "the call fails");
 	ok(strcmp(c.reason, "nowhere.invalid: unknown host") == 0 ||
 		strcmp(c.reason,
 		    "nowhere.invalid: no response from the DNS server") == 0,
-	    "it says \"%s\"", c.reason);
+	    "the reason is %s", c.reason);
 	meta_client_close(&c);
 }
 
 static void
-not_there(void)
+test_unusable_servers(void)
 {
 	static const char http[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
 	static const char alert[] = "\x15\x03\x03\x00\x02\x02\x28";
@@ -149,30 +153,30 @@ not_there(void)
 
 	at = fake_start(NULL, 0);
 	fake_stop();
-	fails_at(at, &impatient, BK_ESTORE, at, "Connection refused");
-	unknown_name();
+	test_failure(at, &impatient, BK_ESTORE, at, "Connection refused");
+	test_unknown_name();
 	at = fake_start(NULL, 0);
-	fails_at(at, &some, BK_ESTORE, at,
+	test_failure(at, &some, BK_ESTORE, at,
 	    "the server accepted the connection but did not respond");
 	fake_stop();
 	at = fake_start("", 0);
-	fails_at(at, &impatient, BK_ESTORE, at,
+	test_failure(at, &impatient, BK_ESTORE, at,
 	    "the server closed the connection without responding");
 	fake_stop();
 	at = fake_start(http, sizeof(http) - 1);
-	fails_at(at, &impatient, BK_ESTORE, at, "not a ZooKeeper server");
+	test_failure(at, &impatient, BK_ESTORE, at, "not a ZooKeeper server");
 	fake_stop();
 	at = fake_start(alert, sizeof(alert) - 1);
-	fails_at(at, &patient, BK_ETLS, at,
+	test_failure(at, &patient, BK_ETLS, at,
 	    "the ZooKeeper server requires TLS, which is not supported");
 	(void)snprintf(both, sizeof(both), "127.0.0.1:1,%s", at);
-	fails_at(both, &patient, BK_ETLS, at,
+	test_failure(both, &patient, BK_ETLS, at,
 	    "the ZooKeeper server requires TLS, which is not supported");
 	fake_stop();
 }
 
 static void
-demands_sasl(void)
+test_sasl_required(void)
 {
 	static const char lines[] =
 	    "authProvider.sasl=org.apache.zookeeper.server.auth."
@@ -180,9 +184,10 @@ demands_sasl(void)
 	    "sessionRequireClientSASLAuth=true\n";
 	struct zookeeper other;
 
-	if (!ok(zookeeper_start(&other, lines), "a server that demands SASL"))
+	tap_case("a ZooKeeper server that requires SASL starts");
+	if (!ok(zookeeper_start(&other, lines), "start the server"))
 		return;
-	fails_at(other.address, &config, BK_ESASL, other.address,
+	test_failure(other.address, &config, BK_ESASL, other.address,
 	    "the ZooKeeper server requires SASL authentication, which is "
 	    "not supported");
 	zookeeper_end(&other);
@@ -192,8 +197,8 @@ int
 main(void)
 {
 	loop = bk_loop_new();
-	not_there();
-	demands_sasl();
+	test_unusable_servers();
+	test_sasl_required();
 	bk_loop_free(loop);
 	return (tap_done());
 }

@@ -1,4 +1,4 @@
-/* zk_log.c - the lines of ZooKeeper's client, as we show them. */
+/* zk_log.c - tests of forwarding the ZooKeeper client's log lines. */
 #include "meta/zk/zk_log.h"
 #include "base/log.h"
 #include "t/lib/tap.h"
@@ -18,10 +18,12 @@ keep_line(void *arg, enum bk_severity severity, const char *line)
 }
 
 static void
-client_lines(void)
+test_log_filter(void)
 {
 	char line[200];
 
+	tap_case("the ZooKeeper client's log lines are trimmed and "
+		 "rate-limited");
 	bk_log_init("t", BK_LOG_INFO, false);
 	bk_log_to(keep_line, NULL);
 	for (int i = 0; i < 100; i++) {
@@ -31,17 +33,17 @@ client_lines(void)
 		    i, 100);
 		bk_zk_log(line);
 	}
-	is_int(nlines, 1, "the same line is shown once");
+	is_int(nlines, 1, "a repeated line is logged once");
 	ok(strstr(last_line,
 	       "zookeeper: Socket [10.0.0.1:2181] zk retcode=-4: refused") !=
 		NULL,
-	    "as it is, without time and place");
+	    "the time and location are removed");
 	bk_zk_log("2026-12-01 05:00:00,1:12:ZOO_WARN@g@1: something else");
-	is_int(nlines, 2, "another one is shown");
+	is_int(nlines, 2, "a different line is logged");
 	bk_zk_log("2026-12-01 05:00:00,1:12:ZOO_INFO@g@1: chatter");
-	is_int(nlines, 2, "chatter is not");
+	is_int(nlines, 2, "an INFO line is not logged");
 	bk_zk_log("odd");
-	is_int(nlines, 3, "a line of another form is shown");
+	is_int(nlines, 3, "a line in an unknown format is logged");
 	bk_log_init("t", BK_LOG_WARNING, false);
 	bk_log_to(NULL, NULL);
 }
@@ -49,6 +51,6 @@ client_lines(void)
 int
 main(void)
 {
-	client_lines();
+	test_log_filter();
 	return (tap_done());
 }

@@ -1,12 +1,12 @@
 /*
- * order_take.c - receive admin commands and admin flags in a bookie.
+ * admin_cmd_receive.c - receive admin commands and admin flags in a bookie.
  *
  * The work is done in rounds. A round creates the bookie's command node if
  * necessary and lists its children with a watch. It then reads each new
  * command, marks it as taken and passes it to the bookie. A watch event or
  * session expiry during a round starts another round afterwards.
  */
-#include "meta/bookie/order_impl.h"
+#include "meta/bookie/admin_cmd_impl.h"
 #include "meta/ledger/tree_call.h"
 
 #include "env/env.h"
@@ -16,16 +16,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE BK_SECOND
+#define RETRY_DELAY BK_SECOND
 
 /* A command that has been seen in the list of children. */
-struct taken {
-	LIST_ENTRY(taken) link;
+struct received_cmd {
+	LIST_ENTRY(cmd) link;
 	uint64_t id;
 	char name[32];
 	struct bk_order order;
-	bool present; /* listed in the current round */
-	bool told;    /* passed to the bookie, or skipped */
+	bool present;    /* listed in the current round */
+	bool dispatched; /* passed to the bookie, or skipped */
 };
 
 struct bk_orders {
@@ -34,46 +34,46 @@ struct bk_orders {
 	const struct bk_orders_events *events;
 	bk_done_cb *ready;
 	void *arg;
-	LIST_HEAD(, taken) orders;
+	LIST_HEAD(, cmd) commands;
 	uint64_t next_id;
 	unsigned standing;
 	bool busy, again, stopped;
 };
 
 static void begin_round(struct bk_orders *o);
-static void take_next(struct bk_orders *o);
+static void dispatch_next(struct bk_orders *o);
 
 static void
-drop(struct taken *t)
+drop(struct received_cmd *t)
 {
 	LIST_REMOVE(t, link);
 	free(t);
 }
 
-static struct taken *
+static struct received_cmd *
 find_id(struct bk_orders *o, uint64_t id)
 {
-	struct taken *t;
+	struct received_cmd *t;
 
-	LIST_FOREACH(t, &o->orders, link)
+	LIST_FOREACH(t, &o->commands, link)
 		if (t->id == id)
 			return (t);
 	return (NULL);
 }
 
-static struct taken *
+static struct received_cmd *
 find_name(struct bk_orders *o, const char *name)
 {
-	struct taken *t;
+	struct received_cmd *t;
 
-	LIST_FOREACH(t, &o->orders, link)
+	LIST_FOREACH(t, &o->commands, link)
 		if (strcmp(t->name, name) == 0)
 			return (t);
 	return (NULL);
 }
 
 static void
-tell_ready(struct bk_orders *o, enum bk_status status)
+report_ready(struct bk_orders *o, enum bk_status status)
 {
 	bk_done_cb *ready = o->ready;
 
@@ -96,9 +96,9 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 static void
 end_round(struct bk_orders *o, enum bk_status status)
 {
-	tell_ready(o, status);
+	report_ready(o, status);
 	if (status != BK_OK && status != BK_ECANCELED && !o->stopped) {
-		bk_meta_pause(o->tree->meta, PAUSE, on_pause, o);
+		bk_meta_pause(o->tree->meta, RETRY_DELAY, on_pause, o);
 		return;
 	}
 	o->busy = false;
@@ -118,14 +118,14 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 		begin_round(o);
 }
 
-static struct taken *
-untold(struct bk_orders *o)
+static struct received_cmd *
+oldest_undispatched(struct bk_orders *o)
 {
-	struct taken *t, *first = NULL;
+	struct received_cmd *t, *first = NULL;
 
 	/* The list is newest first, so the last match is the oldest command. */
-	LIST_FOREACH(t, &o->orders, link)
-		if (!t->told)
+	LIST_FOREACH(t, &o->commands, link)
+		if (!t->dispatched)
 			first = t;
 	return (first);
 }
@@ -134,7 +134,7 @@ static void
 on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct bk_orders *o = arg;
-	struct taken *t = untold(o);
+	struct received_cmd *t = oldest_undispatched(o);
 
 	(void)reply;
 	if (o->stopped || status == BK_ECANCELED || t == NULL) {
@@ -143,7 +143,7 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 	/* BK_EVERSION means that an earlier write succeeded unconfirmed. */
 	if (status == BK_OK || status == BK_EVERSION) {
-		t->told = true;
+		t->dispatched = true;
 		o->events->order(o->arg, t->id, t->order.verb, t->order.arg);
 	} else if (status == BK_ENONODE) {
 		drop(t);
@@ -151,11 +151,11 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(o, status);
 		return;
 	}
-	take_next(o);
+	dispatch_next(o);
 }
 
 static void
-write_order(struct bk_orders *o, struct taken *t, int32_t version,
+write_command(struct bk_orders *o, struct received_cmd *t, int32_t version,
     bk_meta_cb *cb, void *arg)
 {
 	char path[BK_PATH_MAX + 1];
@@ -172,10 +172,11 @@ write_order(struct bk_orders *o, struct taken *t, int32_t version,
 }
 
 static void
-on_order(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_command_read(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_orders *o = arg;
-	struct taken *t = untold(o);
+	struct received_cmd *t = oldest_undispatched(o);
 
 	if (o->stopped || status == BK_ECANCELED || t == NULL) {
 		end_round(o, BK_ECANCELED);
@@ -185,21 +186,21 @@ on_order(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		status = bk_order_decode(reply->data, &t->order);
 	if (status == BK_OK && t->order.state != BK_ORDER_DONE) {
 		t->order.state = BK_ORDER_TAKEN;
-		write_order(o, t, reply->stat.version, on_marked, o);
+		write_command(o, t, reply->stat.version, on_marked, o);
 		return;
 	}
 	if (status != BK_OK && status != BK_ENONODE && status != BK_EBADMETA) {
 		end_round(o, status);
 		return;
 	}
-	t->told = true;
-	take_next(o);
+	t->dispatched = true;
+	dispatch_next(o);
 }
 
 static void
-take_next(struct bk_orders *o)
+dispatch_next(struct bk_orders *o)
 {
-	struct taken *t = untold(o);
+	struct received_cmd *t = oldest_undispatched(o);
 	char path[BK_PATH_MAX + 1];
 
 	if (t == NULL || o->stopped) {
@@ -207,20 +208,20 @@ take_next(struct bk_orders *o)
 		return;
 	}
 	bk_order_path(o->tree, o->bookie_id, t->name, path);
-	bk_meta_get(o->tree->meta, path, BK_NO_WATCH, on_order, o);
+	bk_meta_get(o->tree->meta, path, BK_NO_WATCH, on_command_read, o);
 }
 
 static enum bk_status
-note_order(struct bk_orders *o, const char *name)
+add_command(struct bk_orders *o, const char *name)
 {
-	struct taken *t = find_name(o, name);
+	struct received_cmd *t = find_name(o, name);
 
 	if (t == NULL && strlen(name) < sizeof(t->name)) {
 		if ((t = calloc(1, sizeof(*t))) == NULL)
 			return (BK_ENOMEM);
 		t->id = ++o->next_id;
 		(void)strlcpy(t->name, name, sizeof(t->name));
-		LIST_INSERT_HEAD(&o->orders, t, link);
+		LIST_INSERT_HEAD(&o->commands, t, link);
 	}
 	if (t != NULL)
 		t->present = true;
@@ -230,9 +231,9 @@ note_order(struct bk_orders *o, const char *name)
 static void
 drop_withdrawn(struct bk_orders *o)
 {
-	struct taken *t, *next;
+	struct received_cmd *t, *next;
 
-	LIST_FOREACH_SAFE(t, &o->orders, link, next) {
+	LIST_FOREACH_SAFE(t, &o->commands, link, next) {
 		if (!t->present)
 			drop(t);
 		else
@@ -252,9 +253,9 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	for (i = 0; i < reply->nchildren && status == BK_OK; i++) {
-		standing |= bk_standing_of(reply->children[i]);
-		if (bk_order_is_single(reply->children[i]))
-			status = note_order(o, reply->children[i]);
+		standing |= bk_admin_flag_by_name(reply->children[i]);
+		if (bk_admin_cmd_is_command(reply->children[i]))
+			status = add_command(o, reply->children[i]);
 	}
 	if (status != BK_OK) {
 		end_round(o, status);
@@ -265,11 +266,12 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		o->standing = standing;
 		o->events->standing(o->arg, standing);
 	}
-	take_next(o);
+	dispatch_next(o);
 }
 
 static void
-on_made(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_inbox_created(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_orders *o = arg;
 	char path[BK_PATH_MAX + 1];
@@ -296,85 +298,87 @@ begin_round(struct bk_orders *o)
 	o->again = false;
 	bk_order_path(o->tree, o->bookie_id, "", path);
 	bk_meta_create_path(o->tree->meta, path, no_data, BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, on_made, o);
+	    BK_ACL_CONF, on_inbox_created, o);
 }
 
 /* A progress report or response being written, with a copy of its command. */
 
-struct answer {
-	struct bk_orders *orders;
-	struct taken taken;
+struct response {
+	struct bk_orders *inbox;
+	struct received_cmd cmd;
 	struct bk_retry retry;
 };
 
-static void send_answer(struct answer *a);
+static void send_response(struct response *a);
 
 static void
-on_answer_again(void *arg, enum bk_status status,
+on_response_retry(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct answer *a = arg;
+	struct response *a = arg;
 
 	(void)reply;
 	if (status == BK_OK)
-		send_answer(a);
+		send_response(a);
 	else
 		free(a);
 }
 
 static void
-on_answered(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_response_written(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
-	struct answer *a = arg;
+	struct response *a = arg;
 
 	(void)reply;
 	/* Never retry a progress report: it could overwrite the response. */
-	if (a->taken.order.state != BK_ORDER_DONE || !bk_answer_lost(status) ||
-	    !bk_retry_later(a->orders->tree, &a->retry, on_answer_again, a))
+	if (a->cmd.order.state != BK_ORDER_DONE || !bk_answer_lost(status) ||
+	    !bk_retry_later(a->inbox->tree, &a->retry, on_response_retry, a))
 		free(a);
 }
 
 static void
-send_answer(struct answer *a)
+send_response(struct response *a)
 {
-	write_order(a->orders, &a->taken, BK_ANY_VERSION, on_answered, a);
+	write_command(a->inbox, &a->cmd, BK_ANY_VERSION, on_response_written,
+	    a);
 }
 
 static void
-say(struct bk_orders *o, struct taken *t, const char *text)
+write_update(struct bk_orders *o, struct received_cmd *t, const char *text)
 {
-	struct answer *a = calloc(1, sizeof(*a));
+	struct response *a = calloc(1, sizeof(*a));
 
 	(void)strlcpy(t->order.text, text, sizeof(t->order.text));
 	if (a == NULL || o->stopped) {
 		free(a);
 		return;
 	}
-	a->orders = o;
-	a->taken = *t;
-	send_answer(a);
+	a->inbox = o;
+	a->cmd = *t;
+	send_response(a);
 }
 
 void
 bk_order_progress(struct bk_orders *o, uint64_t id, const char *text)
 {
-	struct taken *t = find_id(o, id);
+	struct received_cmd *t = find_id(o, id);
 
 	if (t != NULL && t->order.state == BK_ORDER_TAKEN)
-		say(o, t, text);
+		write_update(o, t, text);
 }
 
 void
 bk_order_answer(struct bk_orders *o, uint64_t id, enum bk_status status,
     const char *text)
 {
-	struct taken *t = find_id(o, id);
+	struct received_cmd *t = find_id(o, id);
 
 	if (t == NULL || t->order.state != BK_ORDER_TAKEN)
 		return;
 	t->order.state = BK_ORDER_DONE;
 	t->order.status = status;
-	say(o, t, text);
+	write_update(o, t, text);
 }
 
 struct bk_orders *
@@ -391,7 +395,7 @@ bk_orders_new(const struct bk_tree *tree, const char *bookie_id,
 	o->events = events;
 	o->ready = ready;
 	o->arg = arg;
-	LIST_INIT(&o->orders);
+	LIST_INIT(&o->commands);
 	begin_round(o);
 	return (o);
 }
@@ -408,11 +412,11 @@ bk_orders_stop(struct bk_orders *o)
 void
 bk_orders_free(struct bk_orders *o)
 {
-	struct taken *t;
+	struct received_cmd *t;
 
 	if (o == NULL)
 		return;
-	while ((t = LIST_FIRST(&o->orders)) != NULL)
+	while ((t = LIST_FIRST(&o->commands)) != NULL)
 		drop(t);
 	free(o->bookie_id);
 	free(o);

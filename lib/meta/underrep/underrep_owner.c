@@ -1,7 +1,7 @@
-/* under_owner.c - encode the owner's name in repair locks and auditor votes. */
+/* underrep_owner.c - encode the owner's name in repair locks and auditor votes. */
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
-#include "meta/underrep/under_impl.h"
+#include "meta/underrep/underrep_impl.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
  * both.
  */
 int
-bk_under_who_encode(const char *who, struct bk_buf *out)
+bk_underrep_owner_encode(const char *who, struct bk_buf *out)
 {
 	Bk__LockDataFormat m;
 	uint8_t bytes[256];
@@ -26,7 +26,7 @@ bk_under_who_encode(const char *who, struct bk_buf *out)
 }
 
 int
-bk_under_who_decode(struct bk_bytes data, char *who, size_t size)
+bk_underrep_owner_decode(struct bk_bytes data, char *who, size_t size)
 {
 	ProtobufCMessage *message;
 	const Bk__LockDataFormat *m;

@@ -1,9 +1,9 @@
 /*
- * under_switch.c - cluster-wide repair state: the base nodes, the switch that
+ * underrep_switch.c - cluster-wide repair state: the base nodes, the switch that
  * disables repair, the lost-bookie delay and the time of the last full check.
  */
 #include "meta/ledger.pb-c.h"
-#include "meta/underrep/under_impl.h"
+#include "meta/underrep/underrep_impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -40,7 +40,7 @@ delete_node(const struct bk_tree *tree, const char *suffix, bk_done_cb *cb,
 }
 
 static int64_t
-number_of(struct bk_bytes data)
+parse_number(struct bk_bytes data)
 {
 	char text[24];
 
@@ -52,7 +52,7 @@ number_of(struct bk_bytes data)
 	return (bk_digits_value(text));
 }
 
-struct opening {
+struct open_op {
 	struct bk_tree_call call;
 	int step;
 };
@@ -75,7 +75,7 @@ on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 static void
 on_part(void *arg, enum bk_status status)
 {
-	struct opening *op = arg;
+	struct open_op *op = arg;
 	char path[BK_PATH_MAX + 1];
 	struct bk_bytes data = no_data;
 
@@ -97,13 +97,13 @@ on_part(void *arg, enum bk_status status)
 void
 bk_under_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
 {
-	struct opening *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
+	struct open_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
 	if (op != NULL)
 		on_part(op, BK_OK);
 }
 
-struct switching {
+struct switch_op {
 	struct bk_tree_call call;
 	struct bk_under_switch s;
 	int64_t now_ms;
@@ -114,15 +114,15 @@ struct switching {
 static void
 report_switch(void *arg, enum bk_status status)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 
 	op->cb(op->arg, status, status == BK_OK ? &op->s : NULL);
 }
 
 static void
-on_ended(void *arg, enum bk_status status)
+on_reenabled(void *arg, enum bk_status status)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 
 	op->s = (struct bk_under_switch){false, 0};
 	bk_tree_call_finish(op, status);
@@ -131,16 +131,16 @@ on_ended(void *arg, enum bk_status status)
 static void
 on_until(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 
 	if (status == BK_OK)
-		op->s.until_ms = number_of(reply->data);
+		op->s.until_ms = parse_number(reply->data);
 	else if (status != BK_ENONODE) {
 		bk_tree_call_finish(op, status);
 		return;
 	}
 	if (op->s.until_ms > 0 && op->s.until_ms <= op->now_ms)
-		bk_under_set_switch(op->call.tree, 0, on_ended, op);
+		bk_under_set_switch(op->call.tree, 0, on_reenabled, op);
 	else
 		bk_tree_call_finish(op, BK_OK);
 }
@@ -148,7 +148,7 @@ on_until(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 static void
 on_disable(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 	char path[BK_PATH_MAX + 1];
 
 	(void)reply;
@@ -165,7 +165,7 @@ void
 bk_under_switch(const struct bk_tree *tree, int64_t now_ms,
     bk_under_switch_cb *cb, void *arg)
 {
-	struct switching *op =
+	struct switch_op *op =
 	    bk_tree_call_alloc(sizeof(*op), tree, report_switch);
 	char path[BK_PATH_MAX + 1];
 
@@ -186,9 +186,9 @@ bk_under_switch(const struct bk_tree *tree, int64_t now_ms,
  * cannot leave repair disabled indefinitely.
  */
 static void
-on_first_half(void *arg, enum bk_status status)
+write_second_node(void *arg, enum bk_status status)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 
 	if (status != BK_OK)
 		bk_tree_call_finish(op, status);
@@ -200,9 +200,9 @@ on_first_half(void *arg, enum bk_status status)
 }
 
 static void
-on_old_end_gone(void *arg, enum bk_status status)
+write_expiry(void *arg, enum bk_status status)
 {
-	struct switching *op = arg;
+	struct switch_op *op = arg;
 	char text[24];
 	int n = snprintf(text, sizeof(text), "%" PRId64, op->s.until_ms);
 
@@ -211,22 +211,22 @@ on_old_end_gone(void *arg, enum bk_status status)
 	else
 		ensure_node(op->call.tree, UNTIL,
 		    (struct bk_bytes){(const uint8_t *)text, (size_t)n},
-		    on_first_half, op);
+		    write_second_node, op);
 }
 
 void
 bk_under_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg)
 {
-	struct switching *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
+	struct switch_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
 	if (op == NULL)
 		return;
 	op->s.until_ms = until_ms;
 	if (until_ms > 0)
-		delete_node(tree, UNTIL, on_old_end_gone, op);
+		delete_node(tree, UNTIL, write_expiry, op);
 	else
-		delete_node(tree, DISABLE, on_first_half, op);
+		delete_node(tree, DISABLE, write_second_node, op);
 }
 
 /* The user's callback for a pending read of a numeric node. */
@@ -243,7 +243,7 @@ on_delay(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	int64_t v = -1;
 
 	free(arg);
-	if (status == BK_OK && (v = number_of(reply->data)) < 0)
+	if (status == BK_OK && (v = parse_number(reply->data)) < 0)
 		status = BK_EBADMETA;
 	n.cb(n.arg, status, v);
 }

@@ -1,12 +1,12 @@
-/* order_codec.c - the text format and node paths of admin commands. */
-#include "meta/bookie/order_impl.h"
+/* admin_cmd_codec.c - the text format and node paths of admin commands. */
+#include "meta/bookie/admin_cmd_impl.h"
 #include "meta/codec/lines.h"
 #include "meta/ledger/tree_call.h"
 
 #include <bsd/string.h>
 #include <string.h>
 
-#define HEAD "bkorder 1"
+#define HEADER "bkorder 1"
 
 static const char *const states[] = {
     [BK_ORDER_GIVEN] = "given",
@@ -17,7 +17,7 @@ static const char *const states[] = {
 static const struct {
 	const char *name;
 	unsigned which;
-} standing[] = {
+} flag_nodes[] = {
     {"read-only", BK_STANDING_READ_ONLY},
     {"retire", BK_STANDING_RETIRE},
 };
@@ -47,7 +47,7 @@ bk_order_encode(const struct bk_order *o, struct bk_buf *out)
 	const char *status =
 	    o->state == BK_ORDER_DONE ? bk_status_name(o->status) : "";
 
-	return (bk_buf_printf(out, "%s\n", HEAD) != 0 ||
+	return (bk_buf_printf(out, "%s\n", HEADER) != 0 ||
 		    put_line(out, "verb", o->verb) != 0 ||
 		    put_line(out, "arg", o->arg) != 0 ||
 		    put_line(out, "state", states[o->state]) != 0 ||
@@ -58,7 +58,7 @@ bk_order_encode(const struct bk_order *o, struct bk_buf *out)
 }
 
 static bool
-take_state(struct bk_order *o, const char *value)
+parse_state(struct bk_order *o, const char *value)
 {
 	for (int i = BK_ORDER_GIVEN; i <= BK_ORDER_DONE; i++) {
 		if (strcmp(value, states[i]) == 0) {
@@ -71,7 +71,7 @@ take_state(struct bk_order *o, const char *value)
 
 /* An unknown status name, such as a newer bookie may send, becomes BK_ESYS. */
 static bool
-take_status(struct bk_order *o, const char *value)
+parse_status(struct bk_order *o, const char *value)
 {
 	o->status = BK_ESYS;
 	for (int i = 0; i < BK_NSTATUS; i++)
@@ -81,7 +81,7 @@ take_status(struct bk_order *o, const char *value)
 }
 
 static bool
-take_field(struct bk_order *o, const char *key, const char *value)
+parse_field(struct bk_order *o, const char *key, const char *value)
 {
 	if (strcmp(key, "verb") == 0)
 		return (
@@ -90,9 +90,9 @@ take_field(struct bk_order *o, const char *key, const char *value)
 		return (
 		    strlcpy(o->arg, value, sizeof(o->arg)) < sizeof(o->arg));
 	if (strcmp(key, "state") == 0)
-		return (take_state(o, value));
+		return (parse_state(o, value));
 	if (strcmp(key, "status") == 0)
-		return (take_status(o, value));
+		return (parse_status(o, value));
 	if (strcmp(key, "text") == 0)
 		return (
 		    strlcpy(o->text, value, sizeof(o->text)) < sizeof(o->text));
@@ -105,14 +105,15 @@ bk_order_decode(struct bk_bytes data, struct bk_order *o)
 	char line[BK_ORDER_TEXT_MAX + 16], *value;
 
 	memset(o, 0, sizeof(*o));
-	if (!bk_line_take(&data, line, sizeof(line)) || strcmp(line, HEAD) != 0)
+	if (!bk_line_take(&data, line, sizeof(line)) ||
+	    strcmp(line, HEADER) != 0)
 		return (BK_EBADMETA);
 	while (data.len > 0) {
 		if (!bk_line_take(&data, line, sizeof(line)) ||
 		    (value = strchr(line, ' ')) == NULL)
 			return (BK_EBADMETA);
 		*value++ = '\0';
-		if (!take_field(o, line, value))
+		if (!parse_field(o, line, value))
 			return (BK_EBADMETA);
 	}
 	return (o->verb[0] == '\0' || o->state == 0 ? BK_EBADMETA : BK_OK);
@@ -127,16 +128,16 @@ bk_order_path(const struct bk_tree *tree, const char *bookie_id,
 }
 
 bool
-bk_order_is_single(const char *name)
+bk_admin_cmd_is_command(const char *name)
 {
 	return (strncmp(name, "o-", 2) == 0);
 }
 
 unsigned
-bk_standing_of(const char *name)
+bk_admin_flag_by_name(const char *name)
 {
-	for (size_t i = 0; i < sizeof(standing) / sizeof(*standing); i++)
-		if (strcmp(name, standing[i].name) == 0)
-			return (standing[i].which);
+	for (size_t i = 0; i < sizeof(flag_nodes) / sizeof(*flag_nodes); i++)
+		if (strcmp(name, flag_nodes[i].name) == 0)
+			return (flag_nodes[i].which);
 	return (0);
 }

@@ -1,10 +1,10 @@
 /*
- * zk_answer.c - handle responses and watch events from ZooKeeper's C client.
+ * zk_response.c - handle responses and watch events from ZooKeeper's C client.
  *
  * After a connection loss, the outcome of a request is unknown. Reads are sent
  * again. Writes complete with BK_ESTORE, and the caller must check the result.
  */
-#include "meta/zk/zk_answer.h"
+#include "meta/zk/zk_response.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,7 +111,7 @@ watch_is_set(const struct bk_meta_call *call)
 }
 
 static bool
-to_repeat(struct meta_zk *m, struct bk_meta_call *call)
+should_resend(struct meta_zk *m, struct bk_meta_call *call)
 {
 	return (bk_meta_call_reads(call) && !m->q.closed &&
 	    m->failed == BK_OK &&
@@ -120,11 +120,11 @@ to_repeat(struct meta_zk *m, struct bk_meta_call *call)
 }
 
 static void
-completed(struct bk_meta_call *call, int rc)
+complete_call(struct bk_meta_call *call, int rc)
 {
 	struct meta_zk *m = store_of(call);
 
-	STAILQ_REMOVE(&m->flight, call, bk_meta_call, next);
+	STAILQ_REMOVE(&m->in_flight, call, bk_meta_call, next);
 	m->outstanding--;
 	call->status = bk_zk_status(rc);
 	if (bk_zk_makes_ephemeral(call))
@@ -133,8 +133,8 @@ completed(struct bk_meta_call *call, int rc)
 		bk_meta_call_free(call);
 		return;
 	}
-	if (to_repeat(m, call)) {
-		STAILQ_INSERT_TAIL(&m->again, call, next);
+	if (should_resend(m, call)) {
+		STAILQ_INSERT_TAIL(&m->resend, call, next);
 		return;
 	}
 	if (call->watch.fn != NULL && watch_is_set(call) &&
@@ -155,7 +155,7 @@ bk_zk_void_done(int rc, const void *data)
 	if (call->kind == BK_META_CALL_REMOVE && (rc == ZOK || rc == ZNONODE))
 		bk_zk_ephemerals_remove(&store_of(call)->ephemerals,
 		    call->path);
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 void
@@ -165,7 +165,7 @@ bk_zk_stat_done(int rc, const struct Stat *stat, const void *data)
 
 	if (rc == ZOK && stat != NULL)
 		set_stat(call, stat);
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 void
@@ -179,7 +179,7 @@ bk_zk_data_done(int rc, const char *value, int len, const struct Stat *stat,
 	if (rc == ZOK && value != NULL && len > 0)
 		call->reply.data =
 		    (struct bk_bytes){(const uint8_t *)value, (size_t)len};
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 void
@@ -193,7 +193,7 @@ bk_zk_string_done(int rc, const char *value, const void *data)
 			bk_zk_ephemerals_add(&store_of(call)->ephemerals,
 			    value);
 	}
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 static int
@@ -218,7 +218,7 @@ bk_zk_strings_done(int rc, const struct String_vector *strings,
 		    (const char *const *)(uintptr_t)strings->data;
 		call->reply.nchildren = (size_t)strings->count;
 	}
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 void
@@ -241,7 +241,7 @@ bk_zk_multi_done(int rc, const void *data)
 		if (rc == ZOK && op->kind == BK_OP_DELETE)
 			bk_zk_ephemerals_remove(e, op->path);
 	}
-	completed(call, rc);
+	complete_call(call, rc);
 }
 
 void

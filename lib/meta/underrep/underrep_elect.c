@@ -1,11 +1,11 @@
 /*
- * under_elect.c - elect one auditor for the cluster.
+ * underrep_elect.c - elect one auditor for the cluster.
  *
  * Each candidate creates an ephemeral sequential node, its vote. The candidate
  * with the lowest number is the auditor, and every other candidate watches the
  * vote before its own.
  */
-#include "meta/underrep/under_impl.h"
+#include "meta/underrep/underrep_impl.h"
 
 #include "env/env.h"
 
@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define DIR_PATH "/underreplication/auditorelection"
-#define PAUSE BK_SECOND
+#define RETRY_DELAY BK_SECOND
 
 struct bk_election {
 	const struct bk_tree *tree;
@@ -24,9 +24,9 @@ struct bk_election {
 	char vote[BK_PATH_MAX + 1]; /* path of our vote; "" if none */
 	bool is_auditor;
 	bool busy, again;
-	bool lost;     /* the response to creating a vote was lost */
-	size_t looked; /* votes checked in the search for ours */
-	bool closing, gone;
+	bool lost;       /* the response to creating a vote was lost */
+	size_t nchecked; /* votes checked in the search for ours */
+	bool closing, store_closed;
 };
 
 static void begin_round(struct bk_election *e);
@@ -40,7 +40,7 @@ destroy(struct bk_election *e)
 }
 
 static void
-become(struct bk_election *e, bool auditor)
+set_auditor(struct bk_election *e, bool auditor)
 {
 	if (e->is_auditor == auditor || e->closing)
 		return;
@@ -49,7 +49,8 @@ become(struct bk_election *e, bool auditor)
 }
 
 static void
-on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_withdrawn(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	(void)status; /* the vote is ephemeral, so a failure is harmless */
 	(void)reply;
@@ -57,14 +58,14 @@ on_left(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-leave(struct bk_election *e)
+withdraw_vote(struct bk_election *e)
 {
 	bk_meta_unwatch(e->tree->meta, on_watch, e);
 	if (e->vote[0] == '\0')
 		destroy(e);
 	else
-		bk_meta_remove(e->tree->meta, e->vote, BK_ANY_VERSION, on_left,
-		    e);
+		bk_meta_remove(e->tree->meta, e->vote, BK_ANY_VERSION,
+		    on_withdrawn, e);
 }
 
 static void
@@ -75,11 +76,11 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 	e->busy = false;
 	if (status == BK_ECANCELED) {
-		e->gone = true;
+		e->store_closed = true;
 		if (e->closing)
 			destroy(e);
 	} else if (e->closing) {
-		leave(e);
+		withdraw_vote(e);
 	} else {
 		begin_round(e);
 	}
@@ -92,11 +93,11 @@ end_round(struct bk_election *e, enum bk_status status)
 	if (status == BK_ECANCELED) {
 		on_pause(e, status, NULL);
 	} else if (status != BK_OK && !e->closing) {
-		bk_meta_pause(e->tree->meta, PAUSE, on_pause, e);
+		bk_meta_pause(e->tree->meta, RETRY_DELAY, on_pause, e);
 	} else {
 		e->busy = false;
 		if (e->closing)
-			leave(e);
+			withdraw_vote(e);
 		else if (e->again)
 			begin_round(e);
 	}
@@ -115,25 +116,25 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static int64_t
-number_of(const char *name)
+vote_number(const char *name)
 {
 	return (strncmp(name, "V_", 2) == 0 ? bk_digits_value(name + 2) : -1);
 }
 
 static void
-on_told(void *arg, enum bk_status status)
+on_announced(void *arg, enum bk_status status)
 {
 	struct bk_election *e = arg;
 
 	/* The session, and with it the vote, may have expired meanwhile. */
 	if (status == BK_OK && e->vote[0] != '\0')
-		become(e, true);
+		set_auditor(e, true);
 	end_round(e, status);
 }
 
 /* Store the auditor's name in the election node, for display. */
 static void
-tell_all(struct bk_election *e)
+announce_auditor(struct bk_election *e)
 {
 	struct bk_meta_op request;
 	char path[BK_PATH_MAX + 1];
@@ -141,14 +142,14 @@ tell_all(struct bk_election *e)
 
 	bk_buf_init(&text);
 	bk_tree_path(e->tree, path, DIR_PATH);
-	if (bk_under_who_encode(e->who, &text) != 0) {
+	if (bk_underrep_owner_encode(e->who, &text) != 0) {
 		end_round(e, BK_ENOMEM);
 	} else {
 		request = (struct bk_meta_op){.kind = BK_OP_SET,
 		    .path = path,
 		    .data = {bk_buf_head(&text), bk_buf_len(&text)},
 		    .version = BK_ANY_VERSION};
-		bk_tree_write(e->tree, &request, BK_OK, on_told, e);
+		bk_tree_write(e->tree, &request, BK_OK, on_announced, e);
 	}
 	bk_buf_fini(&text);
 }
@@ -171,15 +172,15 @@ on_predecessor(void *arg, enum bk_status status,
  * Return the vote before ours, or ours if it is first, or NULL if ours is gone.
  */
 static const char *
-before_ours(const struct bk_election *e, const struct bk_meta_reply *reply)
+preceding_vote(const struct bk_election *e, const struct bk_meta_reply *reply)
 {
 	const char *ours = strrchr(e->vote, '/') + 1, *before = NULL;
-	int64_t mine = number_of(ours), at = -1, n;
+	int64_t mine = vote_number(ours), at = -1, n;
 	bool there = false;
 	size_t i;
 
 	for (i = 0; i < reply->nchildren; i++) {
-		n = number_of(reply->children[i]);
+		n = vote_number(reply->children[i]);
 		there = there || n == mine;
 		if (n >= 0 && n < mine && n > at) {
 			at = n;
@@ -203,16 +204,16 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(e, status);
 		return;
 	}
-	before = before_ours(e, reply);
+	before = preceding_vote(e, reply);
 	if (before == NULL) {
 		e->vote[0] = '\0';
-		become(e, false);
+		set_auditor(e, false);
 		e->again = true;
 		end_round(e, BK_OK);
 	} else if (strcmp(before, strrchr(e->vote, '/') + 1) == 0) {
-		tell_all(e);
+		announce_auditor(e);
 	} else {
-		become(e, false);
+		set_auditor(e, false);
 		bk_tree_path(e->tree, path, DIR_PATH "/%s", before);
 		bk_meta_exists(e->tree->meta, path,
 		    (struct bk_watch){on_watch, e}, on_predecessor, e);
@@ -233,10 +234,11 @@ count_votes(struct bk_election *e)
  * this process could wait forever behind its own orphaned vote.
  */
 
-static void find_own(struct bk_election *e);
+static void find_own_vote(struct bk_election *e);
 
 static void
-on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_owner_checked(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct bk_election *e = arg;
 
@@ -246,8 +248,8 @@ on_whose(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		count_votes(e);
 	} else if (status == BK_OK || status == BK_ENONODE) {
 		e->vote[0] = '\0';
-		e->looked++;
-		find_own(e);
+		e->nchecked++;
+		find_own_vote(e);
 	} else {
 		e->vote[0] = '\0';
 		end_round(e, status);
@@ -262,20 +264,20 @@ on_candidates(void *arg, enum bk_status status,
 
 	if ((status != BK_OK && status != BK_ENONODE) || e->closing) {
 		end_round(e, status);
-	} else if (status == BK_ENONODE || e->looked >= reply->nchildren) {
+	} else if (status == BK_ENONODE || e->nchecked >= reply->nchildren) {
 		e->lost = false;
 		e->again = true;
 		end_round(e, BK_OK);
 	} else {
 		bk_tree_path(e->tree, e->vote, DIR_PATH "/%s",
-		    reply->children[e->looked]);
-		bk_meta_exists(e->tree->meta, e->vote, BK_NO_WATCH, on_whose,
-		    e);
+		    reply->children[e->nchecked]);
+		bk_meta_exists(e->tree->meta, e->vote, BK_NO_WATCH,
+		    on_owner_checked, e);
 	}
 }
 
 static void
-find_own(struct bk_election *e)
+find_own_vote(struct bk_election *e)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -294,7 +296,7 @@ on_vote(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	e->lost = bk_answer_lost(status);
-	e->looked = 0;
+	e->nchecked = 0;
 	end_round(e, status);
 }
 
@@ -311,12 +313,12 @@ begin_round(struct bk_election *e)
 		return;
 	}
 	if (e->lost) {
-		find_own(e);
+		find_own_vote(e);
 		return;
 	}
 	bk_buf_init(&text);
 	bk_tree_path(e->tree, path, DIR_PATH "/V_");
-	if (bk_under_who_encode(e->who, &text) != 0)
+	if (bk_underrep_owner_encode(e->who, &text) != 0)
 		end_round(e, BK_ENOMEM);
 	else
 		bk_meta_create_path(e->tree->meta, path,
@@ -347,7 +349,7 @@ bk_election_renew(struct bk_election *e)
 {
 	e->vote[0] = '\0';
 	e->lost = false;
-	become(e, false);
+	set_auditor(e, false);
 	on_watch(e, BK_WATCH_SESSION, "");
 }
 
@@ -357,10 +359,10 @@ bk_election_free(struct bk_election *e)
 	if (e == NULL)
 		return;
 	e->closing = true;
-	if (e->gone)
+	if (e->store_closed)
 		destroy(e);
 	else if (!e->busy)
-		leave(e);
+		withdraw_vote(e);
 }
 
 struct auditor {
@@ -378,7 +380,7 @@ on_auditor_text(void *arg, enum bk_status status,
 
 	free(arg);
 	if (status == BK_OK &&
-	    bk_under_who_decode(reply->data, who, sizeof(who)) != 0)
+	    bk_underrep_owner_decode(reply->data, who, sizeof(who)) != 0)
 		status = BK_EBADMETA;
 	a.cb(a.arg, status, status == BK_OK ? who : NULL);
 }
@@ -393,9 +395,9 @@ on_auditor_votes(void *arg, enum bk_status status,
 	size_t i;
 
 	for (i = 0; status == BK_OK && i < reply->nchildren; i++) {
-		int64_t n = number_of(reply->children[i]);
+		int64_t n = vote_number(reply->children[i]);
 
-		if (n >= 0 && (first == NULL || n < number_of(first)))
+		if (n >= 0 && (first == NULL || n < vote_number(first)))
 			first = reply->children[i];
 	}
 	if (status == BK_OK && first == NULL)

@@ -1,12 +1,12 @@
-/* lmdb_notice.c - watch the embedded metadata store's files with inotify. */
-#include "meta/lmdb/lmdb_notice.h"
+/* lmdb_notify.c - watch the embedded metadata store's files with inotify. */
+#include "meta/lmdb/lmdb_notify.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
-struct bk_lmdb_notice {
+struct bk_lmdb_notify {
 	struct bk_fd *watch;
 	int fd;
 	int changed_wd;
@@ -20,7 +20,7 @@ static void
 readable(void *arg, int fd, int what)
 {
 	_Alignas(struct inotify_event) char buf[4096];
-	struct bk_lmdb_notice *n = arg;
+	struct bk_lmdb_notify *n = arg;
 	bk_timer_cb *changed = n->changed, *died = n->died;
 	bool has_changed = false, has_died = false;
 	const struct inotify_event *event;
@@ -55,11 +55,11 @@ add_watch(int fd, int target, uint32_t mask)
 	return (inotify_add_watch(fd, path, mask));
 }
 
-struct bk_lmdb_notice *
-bk_lmdb_notice_new(struct bk_loop *loop, struct bk_lmdb *store,
+struct bk_lmdb_notify *
+bk_lmdb_notify_new(struct bk_loop *loop, struct bk_lmdb *store,
     bk_timer_cb *changed, bk_timer_cb *died, void *arg)
 {
-	struct bk_lmdb_notice *n;
+	struct bk_lmdb_notify *n;
 
 	n = calloc(1, sizeof(*n));
 	if (n == NULL)
@@ -77,14 +77,14 @@ bk_lmdb_notice_new(struct bk_loop *loop, struct bk_lmdb *store,
 	    add_watch(n->fd, store->sessions_fd, IN_CLOSE_WRITE) != -1)
 		n->watch = bk_fd_new(loop, n->fd, BK_READABLE, readable, n);
 	if (n->watch == NULL) {
-		bk_lmdb_notice_free(n);
+		bk_lmdb_notify_free(n);
 		return (NULL);
 	}
 	return (n);
 }
 
 void
-bk_lmdb_notice_free(struct bk_lmdb_notice *n)
+bk_lmdb_notify_free(struct bk_lmdb_notify *n)
 {
 	if (n == NULL)
 		return;

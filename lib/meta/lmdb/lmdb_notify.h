@@ -1,25 +1,25 @@
 /*
- * lmdb_notice.h - inotify notifications of changes that other processes make to
+ * lmdb_notify.h - inotify notifications of changes that other processes make to
  * the embedded metadata store.
  *
  * They cover the file "changed" and the directory "sessions". They are only an
  * optimization and may be unavailable (by default a user has 128 inotify
  * instances), so the caller must also poll the store.
  */
-#ifndef BK_LMDB_NOTICE_H
-#define BK_LMDB_NOTICE_H
+#ifndef BK_LMDB_NOTIFY_H
+#define BK_LMDB_NOTIFY_H
 
 #include "loop/core/loop.h"
 #include "meta/lmdb/lmdb_store.h"
 
-struct bk_lmdb_notice;
+struct bk_lmdb_notify;
 
 /*
  * Call changed after a commit, and died when a session's file is closed. Return
  * NULL if inotify is unavailable.
  */
-struct bk_lmdb_notice *bk_lmdb_notice_new(struct bk_loop *loop,
+struct bk_lmdb_notify *bk_lmdb_notify_new(struct bk_loop *loop,
     struct bk_lmdb *store, bk_timer_cb *changed, bk_timer_cb *died, void *arg);
-void bk_lmdb_notice_free(struct bk_lmdb_notice *n);
+void bk_lmdb_notify_free(struct bk_lmdb_notify *n);
 
 #endif

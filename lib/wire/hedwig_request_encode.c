@@ -1,5 +1,5 @@
 /*
- * hedwig_request_put.c - encode requests to a hub, with the same fields and
+ * hedwig_request_encode.c - encode requests to a hub, with the same fields and
  * field order as Apache's clients.
  */
 #include "wire/hedwig_codec.h"
@@ -24,9 +24,9 @@ publish_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_begin(&message, p, F_PUBLISH_MESSAGE, expect);
 	p = bk_hub_message_write(&r->message, p);
 	p = bk_pb_end(&publish, bk_pb_end(&message, p));
-	p = bk_hub_put_some(p, F_REQ_PRODUCER, r->producer);
-	p = bk_hub_put_some(p, F_REQ_NUMBER, r->number);
-	return (bk_hub_put_some(p, F_REQ_FOLLOWS, r->follows));
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
+	return (bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows));
 }
 
 static uint8_t *
@@ -45,10 +45,10 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_end(&prefs, bk_hub_prefs_write(&r->prefs, p));
 	p = bk_hub_put_uint(p, F_SUBSCRIBE_FORCE, r->force);
 	p = bk_pb_end(&subscribe, p);
-	p = bk_hub_put_some(p, F_REQ_PRODUCER, r->producer);
-	p = bk_hub_put_some(p, F_REQ_SEEK, r->seek);
-	p = bk_hub_put_some(p, F_REQ_SEEK_TO, r->seek_to);
-	return (bk_hub_put_some(p, F_REQ_SUB_FLAGS, r->sub_flags));
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK, r->seek);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
+	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 }
 
 static uint8_t *
@@ -65,15 +65,15 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 }
 
 static uint8_t *
-ask_write(const struct bk_hub_request *r, uint8_t *p)
+query_write(const struct bk_hub_request *r, uint8_t *p)
 {
 	p = bk_hub_put_uint(p, F_REQ_ASK, r->ask);
-	p = bk_hub_put_some(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
-	p = bk_hub_put_some(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
-	p = bk_hub_put_some(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
-	p = bk_hub_put_some(p, F_REQ_SHARD, r->shard);
-	p = bk_hub_put_some(p, F_REQ_EPOCH, r->epoch);
-	p = bk_hub_put_some(p, F_REQ_CURSOR, r->cursor);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
+	p = bk_hub_put_nonzero(p, F_REQ_SHARD, r->shard);
+	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
+	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
 	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
 }
 
@@ -83,7 +83,7 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
 		return (r->ask == BK_ASK_NONE ? publish_write(r, p) :
-						ask_write(r, p));
+						query_write(r, p));
 	case BK_HUB_SUBSCRIBE:
 		return (subscribe_write(r, p));
 	case BK_HUB_CONSUME:
@@ -96,7 +96,7 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 		return (subscriber_write(r, F_REQ_STOP_DELIVERY, p));
 	case BK_HUB_CLOSE:
 		p = subscriber_write(r, F_REQ_CLOSE, p);
-		return (bk_hub_put_some(p, F_REQ_SUB_FLAGS, r->sub_flags));
+		return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 	}
 	return (p);
 }
@@ -106,14 +106,14 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
  * hub.
  */
 static bool
-says_claim(enum bk_hub_op op)
+sends_claim(enum bk_hub_op op)
 {
 	return (op != BK_HUB_CONSUME && op != BK_HUB_START_DELIVERY &&
 	    op != BK_HUB_STOP_DELIVERY);
 }
 
 static bool
-fits(const struct bk_hub_request *r)
+within_limits(const struct bk_hub_request *r)
 {
 	if (r->topic.len > BK_TOPIC_MAX ||
 	    (r->topic.len == 0 && r->ask == BK_ASK_NONE))
@@ -131,13 +131,14 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	uint8_t *payload;
 	uint8_t *p;
 
-	if (!fits(r)) {
+	if (!within_limits(r)) {
 		errno = EMSGSIZE;
 		return (-1);
 	}
 	p = bk_buf_reserve(out,
-	    bk_hub_message_room(&r->message) + bk_hub_prefs_room(&r->prefs) +
-		r->topic.len + r->subscriber.len + r->tried.len + r->relay.len);
+	    bk_hub_message_max_size(&r->message) +
+		bk_hub_prefs_max_size(&r->prefs) + r->topic.len +
+		r->subscriber.len + r->tried.len + r->relay.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;
@@ -146,7 +147,7 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	if (r->ntried > 0)
 		p = bk_hub_put_bytes(p, F_REQ_TRIED, r->tried);
 	p = bk_hub_put_uint(p, F_REQ_TXN, r->txn_id);
-	if (says_claim(r->op))
+	if (sends_claim(r->op))
 		p = bk_hub_put_uint(p, F_REQ_CLAIM, r->claim);
 	p += bk_pb_put_bytes(p, F_REQ_TOPIC,
 	    r->topic.len > 0 ? r->topic : no_topic);

@@ -1,15 +1,15 @@
 /*
- * order_standing.c - set, clear and read the admin flags of bookies, and delete
+ * admin_flags.c - set, clear and read the admin flags of bookies, and delete
  * the admin nodes of a decommissioned bookie.
  */
-#include "meta/bookie/order_impl.h"
+#include "meta/bookie/admin_cmd_impl.h"
 #include "meta/ledger/tree_call.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 static const char *
-name_of(unsigned which)
+flag_name(unsigned which)
 {
 	return (which == BK_STANDING_RETIRE ? "retire" : "read-only");
 }
@@ -20,15 +20,15 @@ bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
 {
 	char path[BK_PATH_MAX + 1];
 
-	bk_order_path(tree, bookie_id, name_of(which), path);
+	bk_order_path(tree, bookie_id, flag_name(which), path);
 	if (on)
 		bk_tree_ensure(tree, path, (struct bk_bytes){NULL, 0}, cb, arg);
 	else
 		bk_tree_delete(tree, path, BK_ANY_VERSION, cb, arg);
 }
 
-struct reading {
-	bk_standing_cb *standing;
+struct read_op {
+	bk_standing_cb *flags_cb;
 	bk_ids_cb *ids;
 	void *arg;
 };
@@ -36,29 +36,29 @@ struct reading {
 static void
 on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct reading r = *(struct reading *)arg;
+	struct read_op r = *(struct read_op *)arg;
 	unsigned which = 0;
 	size_t i;
 
 	free(arg);
 	if (status == BK_OK)
 		for (i = 0; i < reply->nchildren; i++)
-			which |= bk_standing_of(reply->children[i]);
-	r.standing(r.arg, status == BK_ENONODE ? BK_OK : status, which);
+			which |= bk_admin_flag_by_name(reply->children[i]);
+	r.flags_cb(r.arg, status == BK_ENONODE ? BK_OK : status, which);
 }
 
 void
 bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
     bk_standing_cb *cb, void *arg)
 {
-	struct reading *r = malloc(sizeof(*r));
+	struct read_op *r = malloc(sizeof(*r));
 	char path[BK_PATH_MAX + 1];
 
 	if (r == NULL) {
 		cb(arg, BK_ENOMEM, 0);
 		return;
 	}
-	*r = (struct reading){.standing = cb, .arg = arg};
+	*r = (struct read_op){.flags_cb = cb, .arg = arg};
 	bk_order_path(tree, bookie_id, "", path);
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_children, r);
 }
@@ -66,7 +66,7 @@ bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
 static void
 on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct reading r = *(struct reading *)arg;
+	struct read_op r = *(struct read_op *)arg;
 
 	free(arg);
 	if (status == BK_OK)
@@ -77,16 +77,16 @@ on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* List the bookies that have a command node. */
 static void
-list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
+list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {
-	struct reading *r = malloc(sizeof(*r));
+	struct read_op *r = malloc(sizeof(*r));
 	char path[BK_PATH_MAX + 1];
 
 	if (r == NULL) {
 		cb(arg, BK_ENOMEM, NULL, 0);
 		return;
 	}
-	*r = (struct reading){.ids = cb, .arg = arg};
+	*r = (struct read_op){.ids = cb, .arg = arg};
 	bk_tree_path(tree, path, "-bk/orders");
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_bookies, r);
 }
@@ -96,7 +96,7 @@ list_orders(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
  * bookie's command node. That node stays if it still holds a command.
  */
 
-struct forgetting {
+struct remove_op {
 	struct bk_tree_call call;
 	int step;
 	char bookie_id[];
@@ -106,7 +106,7 @@ static void
 on_step(void *arg, enum bk_status status)
 {
 	static const char *const names[] = {"read-only", "retire", ""};
-	struct forgetting *f = arg;
+	struct remove_op *f = arg;
 	char path[BK_PATH_MAX + 1];
 
 	if (status != BK_OK || f->step == 3) {
@@ -122,7 +122,7 @@ bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg)
 {
 	size_t size = strlen(bookie_id) + 1;
-	struct forgetting *f =
+	struct remove_op *f =
 	    bk_tree_call_new(sizeof(*f) + size, tree, cb, arg);
 
 	if (f == NULL)
@@ -133,7 +133,7 @@ bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
 
 /* The state of bk_retiring_list(), which reads the flags of each bookie. */
 
-struct retiring {
+struct retiring_op {
 	const struct bk_tree *tree;
 	char **ids;
 	size_t n, at, found; /* ids[0..found) have the retire flag */
@@ -141,10 +141,10 @@ struct retiring {
 	void *arg;
 };
 
-static void look_at_next(struct retiring *r);
+static void check_next(struct retiring_op *r);
 
 static void
-retiring_finish(struct retiring *r, enum bk_status status)
+retiring_finish(struct retiring_op *r, enum bk_status status)
 {
 	size_t i;
 
@@ -157,9 +157,9 @@ retiring_finish(struct retiring *r, enum bk_status status)
 }
 
 static void
-on_standing(void *arg, enum bk_status status, unsigned which)
+on_flags(void *arg, enum bk_status status, unsigned which)
 {
-	struct retiring *r = arg;
+	struct retiring_op *r = arg;
 	char *id;
 
 	if (status != BK_OK) {
@@ -172,22 +172,22 @@ on_standing(void *arg, enum bk_status status, unsigned which)
 		r->ids[r->at] = id;
 	}
 	r->at++;
-	look_at_next(r);
+	check_next(r);
 }
 
 static void
-look_at_next(struct retiring *r)
+check_next(struct retiring_op *r)
 {
 	if (r->at == r->n)
 		retiring_finish(r, BK_OK);
 	else
-		bk_standing_read(r->tree, r->ids[r->at], on_standing, r);
+		bk_standing_read(r->tree, r->ids[r->at], on_flags, r);
 }
 
 static void
 on_listed(void *arg, enum bk_status status, const char *const *ids, size_t n)
 {
-	struct retiring *r = arg;
+	struct retiring_op *r = arg;
 
 	if (status == BK_OK && n > 0 &&
 	    (r->ids = calloc(n, sizeof(*r->ids))) == NULL)
@@ -196,7 +196,7 @@ on_listed(void *arg, enum bk_status status, const char *const *ids, size_t n)
 		if ((r->ids[r->n] = strdup(ids[r->n])) == NULL)
 			status = BK_ENOMEM;
 	if (status == BK_OK)
-		look_at_next(r);
+		check_next(r);
 	else
 		retiring_finish(r, status);
 }
@@ -204,7 +204,7 @@ on_listed(void *arg, enum bk_status status, const char *const *ids, size_t n)
 void
 bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {
-	struct retiring *r = calloc(1, sizeof(*r));
+	struct retiring_op *r = calloc(1, sizeof(*r));
 
 	if (r == NULL) {
 		cb(arg, BK_ENOMEM, NULL, 0);
@@ -213,5 +213,5 @@ bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 	r->tree = tree;
 	r->cb = cb;
 	r->arg = arg;
-	list_orders(tree, on_listed, r);
+	list_inboxes(tree, on_listed, r);
 }

@@ -1,9 +1,9 @@
 /*
- * order_impl.h - node names shared by the files that implement admin commands
+ * admin_cmd_impl.h - node names shared by the files that implement admin commands
  * and admin flags.
  */
-#ifndef BK_ORDER_IMPL_H
-#define BK_ORDER_IMPL_H
+#ifndef BK_ADMIN_CMD_IMPL_H
+#define BK_ADMIN_CMD_IMPL_H
 
 #include "meta/bookie/order.h"
 
@@ -14,8 +14,8 @@
 void bk_order_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1]);
 /* Return whether a child name denotes a command rather than a flag. */
-bool bk_order_is_single(const char *name);
+bool bk_admin_cmd_is_command(const char *name);
 /* Return the admin flag that a child name denotes, or 0. */
-unsigned bk_standing_of(const char *name);
+unsigned bk_admin_flag_by_name(const char *name);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * zk_answer.h - the completion callbacks for ZooKeeper's C client. The data
+ * zk_response.h - the completion callbacks for ZooKeeper's C client. The data
  * argument of each is a struct bk_meta_call whose store field is set.
  */
-#ifndef BK_ZK_ANSWER_H
-#define BK_ZK_ANSWER_H
+#ifndef BK_ZK_RESPONSE_H
+#define BK_ZK_RESPONSE_H
 
 #include "meta/zk/meta_zk.h"
 

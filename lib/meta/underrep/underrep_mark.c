@@ -1,11 +1,11 @@
 /*
- * under_mark.c - create, read, delete and list the marks of under-replicated
+ * underrep_mark.c - create, read, delete and list the marks of under-replicated
  * ledgers.
  */
 #include "base/array.h"
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
-#include "meta/underrep/under_impl.h"
+#include "meta/underrep/underrep_impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ mark_path(const struct bk_tree *tree, int64_t id, int components,
 		    (unsigned)(v >> (48 - 16 * i) & 0xffff));
 	if (components > LEVELS)
 		(void)snprintf(tail + n, sizeof(tail) - (size_t)n,
-		    "/" BK_UNDER_LEAF, id);
+		    "/" BK_UNDERREP_LEAF, id);
 	bk_tree_path(tree, path, "/underreplication/ledgers%s", tail);
 }
 
@@ -113,7 +113,7 @@ decode(struct bk_bytes data, size_t more, struct decoded *d)
 	return (status);
 }
 
-struct marking {
+struct mark_op {
 	struct bk_tree_call call;
 	int64_t now_ms;
 	bk_done_cb *cb;
@@ -123,12 +123,12 @@ struct marking {
 	size_t n;
 };
 
-static bk_step_fn make_mark;
+static bk_step_fn create_mark;
 
 static void
 report_marked(void *arg, enum bk_status status)
 {
-	struct marking *op = arg;
+	struct mark_op *op = arg;
 	size_t i;
 
 	op->cb(op->arg, status);
@@ -142,19 +142,19 @@ static void
 on_mark_written(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct marking *op = arg;
+	struct mark_op *op = arg;
 
 	(void)reply;
-	if (bk_tree_call_retry(op, status, make_mark))
+	if (bk_tree_call_retry(op, status, create_mark))
 		return;
 	if (status == BK_EVERSION || status == BK_ENONODE)
-		make_mark(op);
+		create_mark(op);
 	else
 		bk_tree_call_finish(op, status);
 }
 
 static bool
-named(const struct decoded *d, const char *id)
+lists_bookie(const struct decoded *d, const char *id)
 {
 	size_t i;
 
@@ -169,18 +169,18 @@ named(const struct decoded *d, const char *id)
  * any.
  */
 static int
-merge(struct decoded *d, const struct marking *op, bool *news)
+merge(struct decoded *d, const struct mark_op *op, bool *changed)
 {
 	size_t i;
 
-	*news = false;
+	*changed = false;
 	for (i = 0; i < op->n; i++) {
-		if (named(d, op->missing[i]))
+		if (lists_bookie(d, op->missing[i]))
 			continue;
 		if ((d->missing[d->n] = strdup(op->missing[i])) == NULL)
 			return (-1);
 		d->n++;
-		*news = true;
+		*changed = true;
 	}
 	return (0);
 }
@@ -189,38 +189,38 @@ static void
 on_mark_read(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct marking *op = arg;
+	struct mark_op *op = arg;
 	struct decoded d = {NULL, 0, 0};
 	struct bk_buf text;
-	bool news = false;
+	bool changed = false;
 
 	if (status == BK_ENONODE) {
-		make_mark(op);
+		create_mark(op);
 		return;
 	}
 	bk_buf_init(&text);
 	if (status == BK_OK)
 		status = decode(reply->data, op->n, &d);
 	if (status == BK_OK &&
-	    (merge(&d, op, &news) != 0 ||
+	    (merge(&d, op, &changed) != 0 ||
 		encode((const char *const *)d.missing, d.n, op->now_ms,
 		    &text) != 0))
 		status = BK_ENOMEM;
 	decoded_fini(&d);
-	if (status == BK_OK && news)
+	if (status == BK_OK && changed)
 		bk_meta_set(op->call.tree->meta, op->path,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
 		    reply->stat.version, on_mark_written, op);
 	bk_buf_fini(&text);
-	if (status != BK_OK || !news)
+	if (status != BK_OK || !changed)
 		bk_tree_call_finish(op, status);
 }
 
 static void
-on_mark_made(void *arg, enum bk_status status,
+on_mark_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct marking *op = arg;
+	struct mark_op *op = arg;
 
 	if (status == BK_EEXIST)
 		bk_meta_get(op->call.tree->meta, op->path, BK_NO_WATCH,
@@ -230,9 +230,9 @@ on_mark_made(void *arg, enum bk_status status,
 }
 
 static void
-make_mark(void *arg)
+create_mark(void *arg)
 {
-	struct marking *op = arg;
+	struct mark_op *op = arg;
 	struct bk_buf text;
 
 	bk_buf_init(&text);
@@ -242,7 +242,7 @@ make_mark(void *arg)
 	else
 		bk_meta_create_path(op->call.tree->meta, op->path,
 		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
-		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_mark_made, op);
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_mark_created, op);
 	bk_buf_fini(&text);
 }
 
@@ -251,7 +251,7 @@ bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
     const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
     void *arg)
 {
-	struct marking *op =
+	struct mark_op *op =
 	    bk_tree_call_alloc(sizeof(*op), tree, report_marked);
 
 	if (op == NULL) {
@@ -269,10 +269,10 @@ bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
 	if (op->missing == NULL || op->n < nmissing)
 		bk_tree_call_finish(op, BK_ENOMEM);
 	else
-		make_mark(op);
+		create_mark(op);
 }
 
-struct reading {
+struct read_op {
 	int64_t ledger_id;
 	bk_mark_cb *cb;
 	void *arg;
@@ -281,7 +281,7 @@ struct reading {
 static void
 on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct reading op = *(struct reading *)arg;
+	struct read_op op = *(struct read_op *)arg;
 	struct bk_mark mark = {.ledger_id = op.ledger_id};
 	struct decoded d = {NULL, 0, 0};
 
@@ -304,32 +304,32 @@ void
 bk_under_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
     void *arg)
 {
-	struct reading *op = malloc(sizeof(*op));
+	struct read_op *op = malloc(sizeof(*op));
 	char path[BK_PATH_MAX + 1];
 
 	if (op == NULL) {
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
-	*op = (struct reading){ledger_id, cb, arg};
+	*op = (struct read_op){ledger_id, cb, arg};
 	mark_path(tree, ledger_id, LEVELS + 1, path);
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_read, op);
 }
 
 /* The state of deleting a mark and then its empty parent nodes. */
 
-struct removing {
+struct remove_op {
 	struct bk_tree_call call;
 	int64_t ledger_id;
 	int components;
 };
 
-static void prune(struct removing *op);
+static void prune(struct remove_op *op);
 
 static void
 on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct removing *op = arg;
+	struct remove_op *op = arg;
 
 	(void)reply;
 	if (status == BK_OK || status == BK_ENONODE) {
@@ -342,9 +342,10 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 /* Like Apache's code, delete an empty parent only at the version just read. */
 static void
-on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_parent_stat(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
-	struct removing *op = arg;
+	struct remove_op *op = arg;
 	char path[BK_PATH_MAX + 1];
 
 	if (status != BK_OK || reply->stat.nchildren > 0) {
@@ -357,7 +358,7 @@ on_seen(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-prune(struct removing *op)
+prune(struct remove_op *op)
 {
 	char path[BK_PATH_MAX + 1];
 
@@ -366,7 +367,8 @@ prune(struct removing *op)
 		return;
 	}
 	mark_path(op->call.tree, op->ledger_id, op->components, path);
-	bk_meta_exists(op->call.tree->meta, path, BK_NO_WATCH, on_seen, op);
+	bk_meta_exists(op->call.tree->meta, path, BK_NO_WATCH, on_parent_stat,
+	    op);
 }
 
 static void
@@ -382,7 +384,7 @@ void
 bk_under_whole(const struct bk_tree *tree, int64_t ledger_id, int32_t version,
     bk_done_cb *cb, void *arg)
 {
-	struct removing *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
+	struct remove_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 	char path[BK_PATH_MAX + 1];
 
 	if (op == NULL)
@@ -405,7 +407,7 @@ struct walk {
 	void *arg;
 };
 
-static void walk_on(struct walk *w);
+static void walk_next(struct walk *w);
 
 static void
 walk_finish(struct walk *w, enum bk_status status)
@@ -435,7 +437,7 @@ walk_push(struct walk *w, const char *above, const char *name)
  * Pass the ledger id of each mark to each(). Ignore children with other names.
  */
 static enum bk_status
-take_leaves(struct walk *w, const struct bk_meta_reply *reply)
+report_marks(struct walk *w, const struct bk_meta_reply *reply)
 {
 	size_t i;
 	int64_t id;
@@ -461,20 +463,20 @@ on_directory(void *arg, enum bk_status status,
 	size_t i;
 
 	if (status == BK_OK && w->level == LEVELS)
-		status = take_leaves(w, reply);
+		status = report_marks(w, reply);
 	else if (status == BK_OK)
 		for (i = 0; i < reply->nchildren && status == BK_OK; i++)
 			if (walk_push(w, dir, reply->children[i]) != 0)
 				status = BK_ENOMEM;
 	free(dir);
 	if (status == BK_OK || status == BK_ENONODE)
-		walk_on(w);
+		walk_next(w);
 	else
 		walk_finish(w, status);
 }
 
 static void
-walk_on(struct walk *w)
+walk_next(struct walk *w)
 {
 	char path[BK_PATH_MAX + 1], *p;
 
@@ -507,5 +509,5 @@ bk_under_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
 	if (walk_push(w, "", "") != 0)
 		walk_finish(w, BK_ENOMEM);
 	else
-		walk_on(w);
+		walk_next(w);
 }

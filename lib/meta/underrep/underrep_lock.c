@@ -1,7 +1,7 @@
 /*
- * under_lock.c - the lock that lets only one process repair a ledger at a time.
+ * underrep_lock.c - the lock that lets only one process repair a ledger at a time.
  */
-#include "meta/underrep/under_impl.h"
+#include "meta/underrep/underrep_impl.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@ static void
 lock_path(const struct bk_tree *tree, int64_t ledger_id,
     char path[BK_PATH_MAX + 1])
 {
-	bk_tree_path(tree, path, "/underreplication/locks/" BK_UNDER_LEAF,
+	bk_tree_path(tree, path, "/underreplication/locks/" BK_UNDERREP_LEAF,
 	    ledger_id);
 }
 
@@ -80,7 +80,7 @@ bk_under_lock(const struct bk_tree *tree, int64_t ledger_id, const char *who,
 	op->ledger_id = ledger_id;
 	lock_path(tree, ledger_id, path);
 	bk_buf_init(&text);
-	if (bk_under_who_encode(who, &text) != 0) {
+	if (bk_underrep_owner_encode(who, &text) != 0) {
 		bk_tree_call_finish(op, BK_ENOMEM);
 	} else {
 		request.data = bk_buf_content(&text);
@@ -135,7 +135,7 @@ on_holder(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	free(arg);
 	if (status == BK_OK &&
-	    bk_under_who_decode(reply->data, who, sizeof(who)) != 0)
+	    bk_underrep_owner_decode(reply->data, who, sizeof(who)) != 0)
 		who[0] = '\0';
 	a.cb(a.arg, status, status == BK_OK ? who : NULL);
 }
