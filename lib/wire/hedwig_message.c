@@ -229,7 +229,7 @@ bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p)
 	if (m->has_id)
 		p = bk_hub_id_write(p, F_MSG_ID, m->id, m->vector);
 	p = bk_hub_put_bytes(p, F_MSG_HEADER, m->header);
-	return (bk_hub_put_nonzero(p, F_MSG_TIME, (uint64_t)m->time_ms));
+	return (bk_hub_put_some(p, F_MSG_TIME, (uint64_t)m->time_ms));
 }
 
 int

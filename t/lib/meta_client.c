@@ -65,12 +65,12 @@ void
 meta_client_close(struct meta_client *c)
 {
 	bk_meta_close(c->meta);
-	meta_answer_fini(&c->answer);
+	meta_result_fini(&c->result);
 	c->meta = NULL;
 }
 
 void
-meta_answer_fini(struct meta_answer *a)
+meta_result_fini(struct meta_result *a)
 {
 	free(a->data);
 	a->data = NULL;
@@ -143,17 +143,17 @@ meta_event_text(const struct meta_client *c, size_t i)
 }
 
 void
-meta_begin(struct meta_answer *a)
+meta_begin(struct meta_result *a)
 {
-	meta_answer_fini(a);
+	meta_result_fini(a);
 	memset(a, 0, sizeof(*a));
 }
 
 void
-meta_answered(void *arg, enum bk_status status,
+meta_on_result(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct meta_answer *a = arg;
+	struct meta_result *a = arg;
 
 	a->done = true;
 	a->status = status;
@@ -176,18 +176,18 @@ meta_answered(void *arg, enum bk_status status,
 	a->data[a->len] = '\0';
 }
 
-static struct meta_answer *
+static struct meta_result *
 begin(struct meta_client *c)
 {
-	meta_begin(&c->answer);
-	return (&c->answer);
+	meta_begin(&c->result);
+	return (&c->result);
 }
 
 static enum bk_status
 finish(struct meta_client *c)
 {
 	return (
-	    meta_await(c, &c->answer.done) ? c->answer.status : BK_ETIMEOUT);
+	    meta_await(c, &c->result.done) ? c->result.status : BK_ETIMEOUT);
 }
 
 enum bk_status
@@ -195,7 +195,7 @@ meta_create(struct meta_client *c, const char *path, const char *text,
     enum bk_node_kind kind)
 {
 	bk_meta_create(c->meta, path, meta_bytes(text), kind, BK_ACL_CONF,
-	    meta_answered, begin(c));
+	    meta_on_result, begin(c));
 	return (finish(c));
 }
 
@@ -203,28 +203,28 @@ enum bk_status
 meta_create_path(struct meta_client *c, const char *path, const char *text)
 {
 	bk_meta_create_path(c->meta, path, meta_bytes(text), BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, meta_answered, begin(c));
+	    BK_ACL_CONF, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_get(struct meta_client *c, const char *path, struct bk_watch w)
 {
-	bk_meta_get(c->meta, path, w, meta_answered, begin(c));
+	bk_meta_get(c->meta, path, w, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_exists(struct meta_client *c, const char *path, struct bk_watch w)
 {
-	bk_meta_exists(c->meta, path, w, meta_answered, begin(c));
+	bk_meta_exists(c->meta, path, w, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_children(struct meta_client *c, const char *path, struct bk_watch w)
 {
-	bk_meta_children(c->meta, path, w, meta_answered, begin(c));
+	bk_meta_children(c->meta, path, w, meta_on_result, begin(c));
 	return (finish(c));
 }
 
@@ -232,7 +232,7 @@ enum bk_status
 meta_set(struct meta_client *c, const char *path, const char *text,
     int32_t version)
 {
-	bk_meta_set(c->meta, path, meta_bytes(text), version, meta_answered,
+	bk_meta_set(c->meta, path, meta_bytes(text), version, meta_on_result,
 	    begin(c));
 	return (finish(c));
 }
@@ -240,42 +240,42 @@ meta_set(struct meta_client *c, const char *path, const char *text,
 enum bk_status
 meta_remove(struct meta_client *c, const char *path, int32_t version)
 {
-	bk_meta_remove(c->meta, path, version, meta_answered, begin(c));
+	bk_meta_remove(c->meta, path, version, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_multi(struct meta_client *c, const struct bk_meta_op *ops, size_t nops)
 {
-	bk_meta_multi(c->meta, ops, nops, meta_answered, begin(c));
+	bk_meta_multi(c->meta, ops, nops, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_sync(struct meta_client *c)
 {
-	bk_meta_sync(c->meta, "/", meta_answered, begin(c));
+	bk_meta_sync(c->meta, "/", meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_verify(struct meta_client *c)
 {
-	bk_meta_verify(c->meta, meta_answered, begin(c));
+	bk_meta_verify(c->meta, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 enum bk_status
 meta_pause(struct meta_client *c, int64_t delay)
 {
-	bk_meta_pause(c->meta, delay, meta_answered, begin(c));
+	bk_meta_pause(c->meta, delay, meta_on_result, begin(c));
 	return (finish(c));
 }
 
 const char *
 meta_text(const struct meta_client *c)
 {
-	return (c->answer.data != NULL ? (const char *)c->answer.data : "");
+	return (c->result.data != NULL ? (const char *)c->result.data : "");
 }
 
 bool

@@ -16,7 +16,7 @@
 #define META_EVENTS 64
 
 /* A copy of the result of one call. */
-struct meta_answer {
+struct meta_result {
 	bool done;
 	enum bk_status status;
 	char path[BK_PATH_MAX + 1];
@@ -50,14 +50,14 @@ struct meta_client {
 	struct meta_event events[META_EVENTS];
 	size_t nevents;
 	unsigned order;
-	struct meta_answer answer; /* result of the last call */
+	struct meta_result result; /* result of the last call */
 };
 
 /* Open a client. Several clients may share one loop. */
 void meta_client_open(struct meta_client *c, struct bk_loop *loop,
     const char *cluster, const struct bk_meta_config *config);
 void meta_client_close(struct meta_client *c);
-void meta_answer_fini(struct meta_answer *a);
+void meta_result_fini(struct meta_result *a);
 
 /*
  * Run the loop until the count is reached or *done is set. Return false on
@@ -73,7 +73,7 @@ struct bk_watch meta_watch(struct meta_client *c);
 /* Describe event i as text such as "created /a", or return "none". */
 const char *meta_event_text(const struct meta_client *c, size_t i);
 
-/* Make a call and return its status. The full result is in c->answer. */
+/* Make a call and return its status. The full result is in c->result. */
 enum bk_status meta_create(struct meta_client *c, const char *path,
     const char *text, enum bk_node_kind kind);
 enum bk_status meta_create_path(struct meta_client *c, const char *path,
@@ -102,8 +102,8 @@ bool meta_await_node(struct meta_client *c, const char *path, bool exists);
  * For asynchronous calls: clear a result with meta_begin(), then pass it as the
  * argument of the callback meta_on_result().
  */
-void meta_begin(struct meta_answer *a);
-void meta_answered(void *arg, enum bk_status status,
+void meta_begin(struct meta_result *a);
+void meta_on_result(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
 struct bk_bytes meta_bytes(const char *text);

@@ -193,7 +193,7 @@ test_full_disk(void)
 	const char *cluster = new_cluster();
 	struct rlimit old, limit;
 	struct meta_client c;
-	struct meta_answer a[2];
+	struct meta_result a[2];
 	char *big;
 
 	tap_case("a full disk fails only the writes that do not fit");
@@ -214,8 +214,9 @@ test_full_disk(void)
 	is_int(meta_set(&c, "/a", "changed", 0), BK_OK,
 	    "a small write succeeds");
 	bk_meta_create(c.meta, "/big", meta_bytes(big), BK_NODE_PERSISTENT,
-	    BK_ACL_CONF, meta_answered, &a[0]);
-	bk_meta_set(c.meta, "/a", meta_bytes("again"), 1, meta_answered, &a[1]);
+	    BK_ACL_CONF, meta_on_result, &a[0]);
+	bk_meta_set(c.meta, "/a", meta_bytes("again"), 1, meta_on_result,
+	    &a[1]);
 	ok(meta_await(&c, &a[1].done), "both complete in one batch");
 	ok(is_full(a[0].status), "the large write fails");
 	is_int(a[1].status, BK_OK, "the small write succeeds");
@@ -224,8 +225,8 @@ test_full_disk(void)
 	    "the large write fits without the limit");
 	is_int(meta_verify(&c), BK_OK, "the store verifies");
 	meta_client_close(&c);
-	meta_answer_fini(&a[0]);
-	meta_answer_fini(&a[1]);
+	meta_result_fini(&a[0]);
+	meta_result_fini(&a[1]);
 	free(big);
 }
 

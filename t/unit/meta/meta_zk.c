@@ -116,7 +116,7 @@ static void
 test_server_restart(void)
 {
 	unsigned inherited, all, inherited_now, all_now;
-	struct meta_answer set, get;
+	struct meta_result set, get;
 	struct meta_client c, d;
 	uint64_t session;
 
@@ -135,8 +135,8 @@ test_server_restart(void)
 	zookeeper_kill(&zk);
 	ok(meta_await_state(&c, BK_META_CONNECTING, 1),
 	    "the disconnect is reported");
-	bk_meta_get(c.meta, "/lost", BK_NO_WATCH, meta_answered, &get);
-	bk_meta_set(c.meta, "/lost", meta_bytes("x"), 7, meta_answered, &set);
+	bk_meta_get(c.meta, "/lost", BK_NO_WATCH, meta_on_result, &get);
+	bk_meta_set(c.meta, "/lost", meta_bytes("x"), 7, meta_on_result, &set);
 	is_int(meta_pause(&c, 50 * BK_MS), BK_OK, "the loop keeps running");
 	ok(!get.done && !set.done, "calls wait for the reconnect");
 	ok(zookeeper_restart(&zk), "restart the server");
@@ -159,8 +159,8 @@ test_server_restart(void)
 	ok(all_now <= all, "no descriptor leaked");
 	(void)meta_remove(&c, "/lost", BK_ANY_VERSION);
 	meta_client_close(&c);
-	meta_answer_fini(&get);
-	meta_answer_fini(&set);
+	meta_result_fini(&get);
+	meta_result_fini(&set);
 }
 
 /* Send SIGSTOP to the server and wait until it has stopped. */
@@ -174,7 +174,7 @@ stop_server(void)
 static void
 test_requests_in_flight(void)
 {
-	struct meta_answer sets[20], gets[20];
+	struct meta_result sets[20], gets[20];
 	unsigned lost = 0, odd = 0, good = 0;
 	struct meta_client c;
 
@@ -186,9 +186,9 @@ test_requests_in_flight(void)
 	(void)meta_create(&c, "/way", "", BK_NODE_PERSISTENT);
 	stop_server();
 	for (int i = 0; i < 20; i++) {
-		bk_meta_set(c.meta, "/way", meta_bytes("x"), i, meta_answered,
+		bk_meta_set(c.meta, "/way", meta_bytes("x"), i, meta_on_result,
 		    &sets[i]);
-		bk_meta_get(c.meta, "/way", BK_NO_WATCH, meta_answered,
+		bk_meta_get(c.meta, "/way", BK_NO_WATCH, meta_on_result,
 		    &gets[i]);
 	}
 	is_int(meta_pause(&c, 20 * BK_MS), BK_OK, "the requests are sent");
@@ -204,8 +204,8 @@ test_requests_in_flight(void)
 	is_int(odd, 0, "all other writes succeeded");
 	is_int(good, 20, "all reads succeeded");
 	for (int i = 0; i < 20; i++) {
-		meta_answer_fini(&sets[i]);
-		meta_answer_fini(&gets[i]);
+		meta_result_fini(&sets[i]);
+		meta_result_fini(&gets[i]);
 	}
 	(void)meta_remove(&c, "/way", BK_ANY_VERSION);
 	meta_client_close(&c);
@@ -318,20 +318,20 @@ test_expired_session(void)
 static void
 test_slow_loop(void)
 {
-	struct meta_answer a;
+	struct meta_result a;
 	struct meta_client c;
 
 	tap_case("a slow loop iteration does not drop the connection");
 	memset(&a, 0, sizeof(a));
 	open_client(&c);
-	bk_meta_get(c.meta, "/", BK_NO_WATCH, meta_answered, &a);
+	bk_meta_get(c.meta, "/", BK_NO_WATCH, meta_on_result, &a);
 	is_int(meta_pause(&c, 0), BK_OK, "a request is sent");
 	if (!a.done)
 		(void)usleep(4200000);
 	ok(meta_await(&c, &a.done), "the request completes");
 	is_int(a.status, BK_OK, "it succeeds");
 	is_int(c.nstates[BK_META_CONNECTING], 0, "the connection was kept");
-	meta_answer_fini(&a);
+	meta_result_fini(&a);
 	meta_client_close(&c);
 }
 
@@ -382,9 +382,9 @@ test_credentials(void)
 	    "create a node with credentials");
 	is_int(meta_get(&c, "/auth", BK_NO_WATCH), BK_OK,
 	    "its creator can read it");
-	meta_begin(&c.answer);
+	meta_begin(&c.result);
 	bk_meta_create(c.meta, "/auth-open", meta_bytes(""), BK_NODE_PERSISTENT,
-	    BK_ACL_OPEN, meta_answered, &c.answer);
+	    BK_ACL_OPEN, meta_on_result, &c.result);
 	open_client(&d);
 	is_int(meta_get(&d, "/auth", BK_NO_WATCH), BK_EACCESS,
 	    "an anonymous client cannot read it");
