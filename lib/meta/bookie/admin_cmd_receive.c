@@ -20,7 +20,7 @@
 
 /* A command that has been seen in the list of children. */
 struct received_cmd {
-	LIST_ENTRY(cmd) link;
+	LIST_ENTRY(received_cmd) link;
 	uint64_t id;
 	char name[32];
 	struct bk_order order;
@@ -34,7 +34,7 @@ struct bk_orders {
 	const struct bk_orders_events *events;
 	bk_done_cb *ready;
 	void *arg;
-	LIST_HEAD(, cmd) commands;
+	LIST_HEAD(, received_cmd) commands;
 	uint64_t next_id;
 	unsigned standing;
 	bool busy, again, stopped;
