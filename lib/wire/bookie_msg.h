@@ -33,10 +33,10 @@ enum bk_op {
 
 /* Request flags. */
 enum {
-	BK_REQ_FENCE = 1 << 0,         /* READ, BATCH_READ */
-	BK_REQ_RECOVERY = 1 << 1,      /* ADD */
+	BK_REQ_FENCE = 1 << 0,         /* for READ and BATCH_READ */
+	BK_REQ_RECOVERY = 1 << 1,      /* for ADD */
 	BK_REQ_HIGH_PRIORITY = 1 << 2, /* any operation */
-	BK_REQ_DEFERRED_SYNC = 1 << 3, /* ADD, v3 */
+	BK_REQ_DEFERRED_SYNC = 1 << 3, /* for ADD in v3 */
 	BK_REQ_PIGGYBACK = 1 << 4,     /* READ, v3: long poll with entry */
 	BK_REQ_KEY = 1 << 5,           /* master_key is present */
 	BK_REQ_PREVIOUS_LAC = 1 << 6,  /* previous_lac is present: long poll */
@@ -48,7 +48,7 @@ enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2 };
 
 struct bk_request {
 	enum bk_op op;
-	uint8_t version; /* 0 to 2: v2 frame; 3: v3 frame, unless v2 */
+	uint8_t version; /* protocol version that the frame states */
 	bool v2;         /* v2 framing, even with an invalid version */
 	unsigned flags;
 	uint64_t txn_id; /* v3 txnId, or v2 BATCH_READ requestId */
@@ -59,9 +59,9 @@ struct bk_request {
 	int64_t lac;          /* WRITE_LAC, informational */
 	int64_t previous_lac;
 	int64_t timeout_ms;
-	int32_t max_count;      /* BATCH_READ */
-	int64_t max_size;       /* BATCH_READ, bytes */
-	int64_t requested_info; /* BOOKIE_INFO */
+	int32_t max_count;      /* BATCH_READ: most entries to return */
+	int64_t max_size;       /* BATCH_READ: most bytes to return */
+	int64_t requested_info; /* BOOKIE_INFO: BK_INFO_* bits */
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
 	/*
@@ -97,7 +97,7 @@ struct bk_response {
 	 */
 	struct bk_bytes body;
 	int64_t max_lac;
-	int64_t lac_time_ms; /* since the epoch */
+	int64_t lac_time_ms; /* Unix time of the last LAC update */
 	struct bk_bytes lac_body;
 	int64_t total_space;
 	int64_t free_space;

@@ -145,7 +145,7 @@ enum bk_hub_seek {
 /* Our extension flags in SUBSCRIBE and CLOSE. */
 enum {
 	BK_SUB_LIVE = 1,  /* deliver without a durable subscription */
-	BK_SUB_QUIET = 2, /* only create, seek or query it */
+	BK_SUB_QUIET = 2, /* no delivery: only create, seek or query */
 	/*
 	 * The client supports our extensions, with these effects:
 	 *
@@ -161,7 +161,9 @@ enum {
 	BK_SUB_OURS = 4,
 	/* CLOSE: only stop delivery. The connection keeps the subscription. */
 	BK_SUB_PAUSE = 8,
-	/* SUBSCRIBE: this client was the consumer before a pause or reconnect. */
+	/*
+	 * SUBSCRIBE: this client was the consumer before a pause or reconnect.
+	 */
 	BK_SUB_RESUME = 16,
 	/*
 	 * SUBSCRIBE: change nothing, and succeed if any subscription retains
@@ -269,7 +271,7 @@ struct bk_hub_response {
 	/* Fields for a delivery. */
 	bool has_message;
 	struct bk_hub_message message;
-	struct bk_bytes topic, subscriber; /* deliveries, events */
+	struct bk_bytes topic, subscriber; /* set in deliveries and events */
 	uint32_t delivery; /* extension: delivery attempt from 1; 0 if absent */
 
 	enum bk_hub_event event;

@@ -1,6 +1,6 @@
 /*
- * admin_cmd_impl.h - node names shared by the files that implement admin commands
- * and admin flags.
+ * admin_cmd_impl.h - node names shared by the files that implement admin
+ * commands and admin flags.
  */
 #ifndef BK_ADMIN_CMD_IMPL_H
 #define BK_ADMIN_CMD_IMPL_H

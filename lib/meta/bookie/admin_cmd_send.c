@@ -1,5 +1,6 @@
 /*
- * admin_cmd_send.c - send an admin command to a bookie and wait for the response.
+ * admin_cmd_send.c - send an admin command to a bookie and wait for the
+ * response.
  *
  * The sender checks that the bookie accepts commands, creates the command node,
  * reads it after each change until it is done, and deletes it. It also checks

@@ -2,7 +2,7 @@
  * order.h - admin commands and admin flags, sent to a bookie through the
  * metadata store. The store's access control decides who may send them.
  *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
- *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command; ephemeral, owned by its sender
+ *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command, as an ephemeral node
  *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
  *   ROOT-bk/orders/BOOKIE/retire      flag: read-only permanently
  *

@@ -26,7 +26,7 @@ struct bk_registration {
 	uint8_t *payload;
 	size_t len;
 	bool readonly;      /* the list to register in */
-	bool busy;          /* a round is under way */
+	bool busy;          /* a round is in progress */
 	bool again;         /* another round must follow the current one */
 	bool created;       /* this bookie has created a node */
 	bool store_closed;  /* the store is closed */
@@ -35,7 +35,7 @@ struct bk_registration {
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	int unregister_step; /* when closing: 1 in the read-only list, 2 writable */
+	int unregister_step; /* 1: read-only list, 2: writable list */
 	bk_done_cb *done;
 	void *done_arg;
 };

@@ -20,7 +20,7 @@ struct counter {
 	const struct bk_tree *tree;
 	struct bk_retry retry;
 	int64_t target; /* the lowest acceptable value */
-	int64_t high;   /* the current upper half */
+	int64_t high;   /* current high 32 bits of the ids */
 	bk_id_cb *cb;
 	void *arg;
 };

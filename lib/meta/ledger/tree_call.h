@@ -28,7 +28,10 @@ bool bk_idgen_is_long(const struct bk_tree *tree);
  * idgen-long node name, or 0.
  */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
-/* The path of the node that numbers ids with this upper half, plus suffix. */
+/*
+ * Build the path of the parent of the sequential nodes for ids whose high 32
+ * bits are high, and append suffix.
+ */
 void bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
     char path[BK_PATH_MAX + 1]);
 
@@ -92,7 +95,8 @@ bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
 /*
  * Create (with missing parents), set or delete one node, and repeat the request
  * while its response is lost. The status also_ok is reported as BK_OK; a
- * repeated create, for example, may get BK_EEXIST. The path and data are copied.
+ * repeated create, for example, may get BK_EEXIST. The path and data are
+ * copied.
  */
 void bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *request,
     enum bk_status also_ok, bk_done_cb *cb, void *arg);

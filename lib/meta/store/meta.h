@@ -67,8 +67,8 @@ struct bk_node_stat {
  */
 struct bk_meta_reply {
 	const char *path;            /* create: the full path created */
-	struct bk_bytes data;        /* get */
-	struct bk_node_stat stat;    /* get, exists, set, children */
+	struct bk_bytes data;        /* set by get */
+	struct bk_node_stat stat;    /* set by get, exists, set and children */
 	const char *const *children; /* children: names, sorted by strcmp */
 	size_t nchildren;
 	size_t failed; /* multi: index of the op that failed */
@@ -117,10 +117,10 @@ typedef void bk_meta_state_cb(void *arg, enum bk_meta_state state,
 struct bk_meta_op {
 	enum { BK_OP_CREATE, BK_OP_SET, BK_OP_DELETE, BK_OP_CHECK } kind;
 	const char *path;
-	struct bk_bytes data;   /* CREATE, SET */
-	int32_t version;        /* SET, DELETE, CHECK */
+	struct bk_bytes data;   /* for CREATE and SET */
+	int32_t version;        /* for SET, DELETE and CHECK */
 	enum bk_node_kind node; /* CREATE: no sequential kinds */
-	enum bk_node_acl acl;   /* CREATE */
+	enum bk_node_acl acl;   /* for CREATE */
 };
 
 struct bk_meta_ops {
@@ -134,7 +134,7 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*get)(struct bk_meta *m, const char *path, struct bk_watch w,
 	    bk_meta_cb *cb, void *arg);
-	/* BK_OK with stat, or BK_ENONODE; the watch is set in both cases. */
+	/* Report BK_OK or BK_ENONODE. The watch is set in both cases. */
 	void (*exists)(struct bk_meta *m, const char *path, struct bk_watch w,
 	    bk_meta_cb *cb, void *arg);
 	void (*set)(struct bk_meta *m, const char *path, struct bk_bytes data,

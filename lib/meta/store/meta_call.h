@@ -29,7 +29,7 @@ struct bk_meta_call {
 	enum bk_meta_call_kind kind;
 	const char *path; /* path, data and ops share this allocation */
 	struct bk_bytes data;
-	struct bk_meta_op *ops; /* MULTI */
+	struct bk_meta_op *ops; /* the operations of a multi */
 	size_t nops;
 	int32_t version;
 	enum bk_node_kind node;

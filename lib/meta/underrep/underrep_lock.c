@@ -1,5 +1,6 @@
 /*
- * underrep_lock.c - the lock that lets only one process repair a ledger at a time.
+ * underrep_lock.c - the lock that lets only one process repair a ledger at a
+ * time.
  */
 #include "meta/underrep/underrep_impl.h"
 

@@ -1,4 +1,6 @@
-/* underrep_owner.c - encode the owner's name in repair locks and auditor votes. */
+/*
+ * underrep_owner.c - encode the owner's name in repair locks and auditor votes.
+ */
 #include "meta/codec/textproto.h"
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/underrep_impl.h"

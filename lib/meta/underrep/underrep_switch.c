@@ -1,6 +1,7 @@
 /*
- * underrep_switch.c - cluster-wide repair state: the base nodes, the switch that
- * disables repair, the lost-bookie delay and the time of the last full check.
+ * underrep_switch.c - cluster-wide repair state: the base nodes, the switch
+ * that disables repair, the lost-bookie delay and the time of the last full
+ * check.
  */
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/underrep_impl.h"

@@ -2,9 +2,10 @@
  * meta_zk.h - the state of the ZooKeeper backend of the metadata store.
  *
  * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
- * single-threaded C client, and zk_response.c handles its completions. zk_drive.c
- * runs the client from the event loop, and zk_session.c manages the session.
- * The client's handle must never be closed from inside one of its callbacks.
+ * single-threaded C client, and zk_response.c handles its completions.
+ * zk_drive.c runs the client from the event loop, and zk_session.c manages the
+ * session. The client's handle must never be closed from inside one of its
+ * callbacks.
  */
 #ifndef BK_META_ZK_H
 #define BK_META_ZK_H
