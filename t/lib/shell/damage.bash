@@ -1,7 +1,9 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# Helpers that damage stored data and apply the advised remedy. Load after lib.
+# Helpers that damage stored data and apply the advised remedy. Load after
+# common.
 
-# single_copy_cluster: one bookie, so that one corrupt copy is a loss.
+# single_copy_cluster: starts a cluster with one bookie, so that any corruption
+# loses data.
 single_copy_cluster() {
 	new_cluster
 	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
@@ -27,7 +29,8 @@ corrupt() {
 	start_bookie "$1"
 }
 
-# give_up [LEDGER]: runs the commands that check advises.
+# give_up [LEDGER]: runs each "recover --lose-entries" command that "bk-ledger
+# check" advises, and checks that no fault remains.
 give_up() {
 	local advice
 	run -1 --separate-stderr bk-ledger check --deep -o '%m\n' "$@"
@@ -38,35 +41,36 @@ give_up() {
 	bk-ledger check --deep "$@"
 }
 
-# await_text FILE PATTERN
+# await_text FILE PATTERN: waits until a line of FILE matches PATTERN.
 await_text() {
 	wait_until 60 grep -q -e "$2" "$1"
 }
 
-# numbered FIRST LAST: lines of about 1 kB.
+# numbered FIRST LAST: prints numbered lines of about 1 kB.
 numbered() {
 	seq -f "line%07g $(printf %01000d 0)" "$1" "$2"
 }
 
-# one_shard [OPTION]...: a cluster with one bookie and the hub h1.
+# one_shard [OPTION]...: starts one bookie and the hub h1 with a single shard.
 one_shard() {
 	single_copy_cluster
 	start_hub h1 --shards 1 "$@"
 }
 
-# crash_hub: leaves a closed log without a final snapshot.
+# crash_hub: kills h1 and closes its ledgers, which leaves a log without a final
+# snapshot.
 crash_hub() {
 	stop h1 KILL
 	bk-ledger list -o '%l\n' | xargs bk-ledger close
 }
 
-# publish_large TOPIC WORD: a message that fills an extent of its own.
+# publish_large TOPIC WORD: publishes a message that fills an extent of its own.
 publish_large() {
 	printf '%s %070000d\n' "$2" 0 | hub-pub "$1"
 }
 
-# accounts_for NAME LAST: the subscriber either printed each id up to LAST or
-# reported it as lost, and never both.
+# accounts_for NAME LAST: checks that the subscriber either printed each id up
+# to LAST or reported it as lost, and never both.
 accounts_for() {
 	await_text "$1.out" "^$2\$"
 	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\) are lost.*/\1 \2/p' "$1.log" |

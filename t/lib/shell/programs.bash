@@ -1,7 +1,7 @@
-# Every program of the build. Load after lib.
-# shellcheck shell=bash disable=SC2154 # variables of lib
+# Helpers for tests that apply to every program. Load after common.
+# shellcheck shell=bash disable=SC2154 # variables of common.bash
 
-# Each program of the build, and each command of bk-ledger, one a line.
+# programs: prints each built program and each bk-ledger command, one per line.
 programs() {
 	local p
 	for p in "$build"/bin/*; do
@@ -10,10 +10,11 @@ programs() {
 	bk-ledger --complete -- '' | sed 's/\t.*//; s/^/bk-ledger /'
 }
 
-# each FUNCTION: calls it with the words of each line of programs.
+# each FUNCTION: calls FUNCTION once for each line that "programs" prints, with
+# the words of the line as arguments.
 each() {
 	local words
 	while read -ra words; do
-		"$1" "${words[@]}" </dev/null || fail "${words[*]}"
+		"$1" "${words[@]}" </dev/null || fail "$1 failed for ${words[*]}"
 	done < <(programs)
 }

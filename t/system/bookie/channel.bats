@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Encrypted connections between programs that prove who they are: bookies, hubs
-# and their clients, with keys, without, and with the wrong ones.
+# Encrypted, authenticated connections between bookies, hubs and their clients,
+# with correct, missing and wrong keys.
 
 load ../../lib/shell/common
 
@@ -21,9 +21,10 @@ declare -gA key
 as_server=(--key-file server.key --peers-file server.peers)
 as_client=(--key-file client.key --peers-file client.peers)
 
-# record NAME PORT: what goes over the wire to and from a port is in NAME.sent and
-# NAME.got; listens at ${port[NAME]}.
-record() {
+# start_recorder NAME PORT: starts a proxy for PORT that listens on
+# ${port[NAME]}. It saves the requests in NAME.sent and the responses in
+# NAME.got.
+start_recorder() {
 	port[$1]=$(free_port)
 	start "$1" socat -r "$1.sent" -R "$1.got" \
 	    "TCP-LISTEN:${port[$1]},bind=127.0.0.1,reuseaddr,fork" \
@@ -31,7 +32,7 @@ record() {
 	wait_until 60 listens "${port[$1]}"
 }
 
-@test "a key is made once, for its owner alone" {
+@test "--keygen creates a private key file and never overwrites one" {
 	[ "$(stat -c %a server.key)" = 600 ]
 	grep -qF "${key[server]}" server.key
 	run --separate-stderr -73 bk-bookied --keygen server.key
@@ -44,9 +45,9 @@ record() {
 	[[ $stderr = *"client.key: others may read it: chmod 600" ]]
 }
 
-@test "entries go to a bookie and back without a plain word on the wire" {
+@test "entries are encrypted on the wire to and from a bookie" {
 	port[b1]=$(free_port)
-	record wire "${port[b1]}"
+	start_recorder wire "${port[b1]}"
 	start_bookie b1 "${as_server[@]}" --advertise "127.0.0.1:${port[wire]}"
 	seq -f 'secret %g' 1 20000 >lines
 	bk-add "${as_client[@]}" words <lines
@@ -57,7 +58,7 @@ record() {
 	run -1 grep -qa secret wire.sent wire.got
 }
 
-@test "a bookie that knows its clients serves no others" {
+@test "a bookie with a peers file refuses unlisted clients" {
 	start_bookie b1 "${as_server[@]}"
 	run --separate-stderr -77 bk-add --key-file stranger.key \
 	    --peers-file client.peers words <<<strange
@@ -71,7 +72,7 @@ record() {
 	bk-add --key-file stranger.key --peers-file client.peers words <<<known
 }
 
-@test "a client that knows its bookies believes no others" {
+@test "a client with a peers file refuses unlisted and unencrypted bookies" {
 	start_bookie b1 --key-file stranger.key --peers-file server.peers
 	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
 	echo "$stderr" | grep -q 'someone else may be answering'
@@ -87,10 +88,10 @@ record() {
 	bk-add "${as_client[@]}" words <<<hello
 }
 
-@test "messages go through a hub without a plain word on the wire" {
+@test "messages are encrypted on the wire to and from a hub" {
 	start_bookie b1
 	port[h1]=$(free_port)
-	record wire "${port[h1]}"
+	start_recorder wire "${port[h1]}"
 	echo "127.0.0.1:${port[b1]} plain" >>server.peers
 	start_hub h1 "${as_server[@]}" --advertise "127.0.0.1:${port[wire]}"
 	hub-sub "${as_client[@]}" -s x -c 0 news
@@ -104,7 +105,7 @@ record() {
 	run -1 grep -qa secret wire.sent wire.got
 }
 
-@test "a hub lets each peer do what its line says, and reads it again" {
+@test "a hub enforces each peer's permissions and reloads them on SIGHUP" {
 	start_bookie b1
 	cat >server.peers <<-END
 		127.0.0.1:${port[b1]} plain
@@ -122,15 +123,15 @@ hub-pub: weather: not permitted" ]
 	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
 	run --separate-stderr -77 hub-relay --list topics
 	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: not permitted" ]
-	# Of a dead-letter topic that is not permitted this is said once, not each time.
+	# A forbidden dead-letter topic is reported once, not at every attempt.
 	hub-sub "${as_client[@]}" -s x -c 0 news.z
 	seq 3 | hub-pub news.z
 	start dead hub-sub "${as_client[@]}" -s x -j 3 --dead-letter dead news.z -- \
 	    sh -c 'echo >>tried; exit 65'
-	tried() {
+	has_tried_three() {
 		[ "$(wc -l <tried)" -ge 3 ]
 	}
-	wait_until 60 tried
+	wait_until 60 has_tried_three
 	stop dead
 	[ "$(grep -c 'dead: not permitted' dead.log)" -eq 1 ]
 	start x hub-sub "${as_client[@]}" -s x -c 2 news.x
@@ -145,7 +146,7 @@ hub-pub: weather: not permitted" ]
 	[ "$(cat x.out)" = $'one\nthree' ]
 }
 
-@test "a bookie lets each peer do what its line says" {
+@test "a bookie refuses adds from a peer that may only read" {
 	echo "reader ${key[stranger]} read" >>server.peers
 	start_bookie b1 "${as_server[@]}"
 	bk-add "${as_client[@]}" words <<<hello
@@ -156,7 +157,7 @@ hub-pub: weather: not permitted" ]
 	[[ $stderr = *'bk-add: more: not permitted'* ]]
 }
 
-@test "a bookie lets each peer add to and read the names of its line" {
+@test "a bookie enforces add and read permissions for each named log" {
 	local as_other=(--key-file stranger.key --peers-file client.peers)
 	local create=(bk-ledger create -E 1 -W 1 -A 1) id
 	printf '%s\n' "shop ${key[client]} add=orders.* read=orders.*" \
@@ -182,7 +183,7 @@ hub-pub: weather: not permitted" ]
 	run -77 bk-add "${as_client[@]}" news <<<four
 }
 
-@test "who loses the right to read or subscribe while waiting ends with 77" {
+@test "a waiting reader or subscriber exits 77 when its permission is revoked" {
 	echo "127.0.0.1:* plain" >>server.peers
 	start_bookies 3 "${as_server[@]}"
 	start_hub h1 "${as_server[@]}"
@@ -210,7 +211,8 @@ hub-pub: weather: not permitted" ]
 	[ "$status" -eq 0 ]
 }
 
-@test "a hub that no bookie lets in is not ready until one does" {
+# bats test_tags=slow
+@test "a hub is not ready until it can use enough bookies" {
 	cp server.peers hub.peers
 	echo "hub ${key[server]}" >>server.peers
 	start_bookie b1 "${as_server[@]}"
@@ -219,28 +221,29 @@ hub-pub: weather: not permitted" ]
 	    --metrics "127.0.0.1:${port[web]}"
 	wait_until 60 grep -q 'too few bookies serve this hub' h1.log
 	grep -qF "bookie 127.0.0.1:${port[b1]}: not known; to trust it, add to" h1.log
-	[ "$(ready)" = $'too few bookies serve it\n503' ]
+	[ "$(readiness)" = $'too few bookies serve it\n503' ]
 	run -1 grep -q 'serving' h1.log
 	[ ! -s h1.ready ]
 	cat client.peers >>hub.peers
 	kill -HUP "${pid[h1]}"
 	await_ready h1
-	[ "$(ready)" = $'ready\n200' ]
+	[ "$(readiness)" = $'ready\n200' ]
 	hub-pub "${as_client[@]}" news -m hello
 }
 
-# ready: what the hub's page says of it.
-ready() {
+# readiness: prints the body and the status code of the hub's /ready page.
+readiness() {
 	curl -sS --max-time 10 -w '%{http_code}' "127.0.0.1:${port[web]}/ready"
 }
 
-# without NAME FILE: the line goes, and the daemon whose file it is reads it again.
-without() {
+# remove_peer PEER DAEMON: deletes PEER from the daemon's peers file and makes
+# the daemon reload the file.
+remove_peer() {
 	sed -i "/^$1 /d" "$2.peers"
 	kill -HUP "${pid[$2]}"
 }
 
-@test "whoever is taken out of the file is off, who came and who was called" {
+@test "removing a peer closes its incoming and outgoing connections" {
 	local gone='not in the peers-file any more'
 	port[b1]=$(free_port)
 	printf '%s\n' "hub ${key[server]}" "later ${key[client]}" >b1.peers
@@ -253,24 +256,25 @@ without() {
 	start x hub-sub "${as_client[@]}" -s x news
 	wait_until 60 grep -q one x.out
 
-	without reader h1
+	remove_peer reader h1
 	wait_until 60 grep -q "connection of .*: $gone" h1.log
 	await x
 	[ "$status" -eq 77 ]
-	without hub b1
+	remove_peer hub b1
 	wait_until 60 grep -q "connection of .*: $gone" b1.log
 	echo "hub ${key[server]}" >>b1.peers
 	kill -HUP "${pid[b1]}"
 	echo "reader ${key[client]}" >>h1.peers
 	kill -HUP "${pid[h1]}"
 	hub-pub "${as_client[@]}" -m two news
-	without "127.0.0.1:${port[b1]}" h1
+	remove_peer "127.0.0.1:${port[b1]}" h1
 	wait_until 60 grep -q "bookie 127.0.0.1:${port[b1]}: $gone" h1.log
 }
 
-# half_open PORT N: connections that send nothing, half a frame, or the first
-# message of a handshake and no more, until the other side has ended them all.
-half_open() {
+# open_stalled_connections PORT N: opens N connections that send nothing, half a
+# frame, or only the first handshake message. Then creates the file "half-open"
+# and waits until the server has closed them all.
+open_stalled_connections() {
 	perl -MIO::Socket::INET -e '
 	    my ($port, $n, $seed) = @ARGV;
 	    open(my $f, "<:raw", $seed) or die;
@@ -286,13 +290,14 @@ half_open() {
 	' "$1" "$2" "$data/fuzz/channel/bookie-calls"
 }
 
-@test "handshakes that never end cost little, and are ended" {
+# bats test_tags=slow
+@test "stalled handshakes use little memory and time out" {
 	start_bookie b1 "${as_server[@]}"
 	local before after
-	before=$(resident b1)
-	start slow half_open "${port[b1]}" 600
+	before=$(resident_kib b1)
+	start slow open_stalled_connections "${port[b1]}" 600
 	wait_until 60 test -e half-open
-	after=$(resident b1)
+	after=$(resident_kib b1)
 	seq 1 1000 | bk-add "${as_client[@]}" words
 	[ "$(bk-read "${as_client[@]}" words | wc -l)" -eq 1000 ]
 	[ $((after - before)) -lt 6000 ]
@@ -300,7 +305,7 @@ half_open() {
 	[ "$status" -eq 0 ]
 }
 
-# resident NAME: its memory in KiB.
-resident() {
+# resident_kib NAME: prints the resident memory of the process in KiB.
+resident_kib() {
 	awk '/^VmRSS/ { print $2 }' "/proc/${pid[$1]}/status"
 }

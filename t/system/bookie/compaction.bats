@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
-# Space comes back: bk-ledger compact, as people and cron use it.
+# Compaction, scrubbing and the repair of damage that a bookie detects.
 # stores: local zk
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
 setup() {
@@ -10,19 +10,19 @@ setup() {
 	new_cluster
 }
 
-# log_bytes NAME: bytes of all entry logs of a bookie.
+# log_bytes NAME: prints the total size of the bookie's entry logs.
 log_bytes() {
 	find "$1" -name '*.log' -printf '%s\n' | awk '{n += $1} END {print n + 0}'
 }
 
-# is_below N COMMAND...
+# is_below N COMMAND...: succeeds if the command prints a number below N.
 is_below() {
 	local limit=$1
 	shift
 	[ "$("$@")" -lt "$limit" ]
 }
 
-@test "what was deleted gives its space back, what was not is whole" {
+@test "compaction frees the space of a deleted log and keeps other entries" {
 	local before
 	start_bookies 1 --memory 4M --gc-interval 200ms
 	seq 1 300000 | bk-add -E 1 -W 1 -A 1 gone &
@@ -31,7 +31,7 @@ is_below() {
 	before=$(log_bytes b1)
 	[ "$before" -gt 9000000 ]
 	bk-ledger delete -y gone
-	# Twice looked at, and then copied.
+	# A ledger is removed only after two passes have found it deleted.
 	bk-ledger compact
 	bk-ledger compact
 	wait_until 60 is_below $((before / 2)) log_bytes b1
@@ -43,7 +43,7 @@ is_below() {
 	is_below $((before / 2)) log_bytes b1
 }
 
-@test "compact --status tells, a line a bookie; -J for programs" {
+@test "compact --status prints one line for each bookie, or JSON with -J" {
 	start_bookies 2
 	echo x | bk-add -E 2 -W 2 -A 2 x
 	run -0 --separate-stderr bk-ledger compact
@@ -57,7 +57,7 @@ is_below() {
 	[ "$(bk-ledger compact --status --bookie "$id" -o '%b\n')" = "$id" ]
 }
 
-@test "compact --pause holds it, --rate bounds it, until told otherwise" {
+@test "compact --pause and --rate change the bookie's compaction settings" {
 	start_bookies 1
 	bk-ledger compact --pause 1h
 	[ "$(bk-ledger compact --status -o '%S\n')" = paused ]
@@ -69,7 +69,7 @@ is_below() {
 	[ "${#stderr_lines[@]}" -eq 2 ]
 }
 
-@test "a bookie that is not there is named, and the others do it" {
+@test "compact --bookie exits 69 for an unknown bookie; -n lists the bookies" {
 	start_bookies 1
 	run --separate-stderr -69 bk-ledger compact --bookie nobody:1
 	[[ $stderr == "bk-ledger: bookie nobody:1: "* ]]
@@ -77,15 +77,10 @@ is_below() {
 	[ "$output" = "$(bk-ledger bookies -o '%i\n')" ]
 }
 
-@test "too many gone at once are kept until --confirm" {
-	local i
+@test "a mass deletion of ledgers is collected only after compact --confirm" {
 	start_bookies 1 --gc-interval 1h
-	for ((i = 0; i < 150; i++)); do
-		bk-ledger create -E 1 -W 1 -A 1
-	done >ids
-	while read -r i; do
-		echo x | bk-add "$i"
-	done <ids
+	seq 150 | xargs -P 2 -I {} bk-ledger create -E 1 -W 1 -A 1 >ids
+	xargs -P 2 -n 1 bk-add -m x <ids
 	bk-ledger delete -y - <ids
 	bk-ledger compact
 	run --separate-stderr -1 bk-ledger compact
@@ -96,7 +91,7 @@ is_below() {
 	run -0 bk-ledger compact
 }
 
-@test "bookie --scrub finds what is damaged, and the bookie names the place" {
+@test "bookie --scrub finds a corrupt entry log, and the bookie logs the offset" {
 	start_bookies 1
 	seq 1 20000 | bk-add -E 1 -W 1 -A 1 numbers
 	stop b1
@@ -110,7 +105,7 @@ is_below() {
 	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
 	[[ $stderr == "bk-ledger: bookie $id: 1 places are damaged"* ]]
 	grep -q "scrub: log 0*1 at [0-9]*: ledger [0-9]* entries" b1.log
-	# Never a wrong byte: what can be read is right, then it says so.
+	# The reader prints only correct entries and then fails.
 	run --separate-stderr bk-read numbers
 	[ "$status" -ne 0 ]
 	[ "${#lines[@]}" -lt 20000 ]
@@ -118,7 +113,7 @@ is_below() {
 	[ "$(grep -c 'checksum does not match' b1.log)" -le 3 ]
 }
 
-@test "what a scrub finds damaged is filled again from another bookie" {
+@test "replicate repairs the entries that a scrub found corrupt" {
 	start_bookies 2
 	seq 1 20000 | bk-add -E 2 -W 2 -A 2 numbers
 	stop b1
@@ -136,9 +131,11 @@ is_below() {
 	bk-read --bookie "$id" numbers | cmp - <(seq 1 20000)
 }
 
-settled() { grep -q "in doubt no more" "$1.log"; }
+# left_limbo BOOKIE: the bookie has logged that a ledger is complete again.
+left_limbo() { grep -q "in doubt no more" "$1.log"; }
 
-@test "what is damaged is repaired by itself, and then in doubt no more" {
+# bats test_tags=slow
+@test "replicate --follow repairs a corrupt ledger, which then leaves limbo" {
 	start_bookies 2
 	seq 1 20000 | bk-add -E 2 -W 2 -A 2 numbers
 	stop b1
@@ -147,13 +144,14 @@ settled() { grep -q "in doubt no more" "$1.log"; }
 	log=$(find b1/data/current -name '*.log' | head -n 1)
 	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
-	wait_until 60 settled b1
+	wait_until 60 left_limbo b1
 	run -0 bk-ledger check --deep numbers
 	bk-read --bookie "127.0.0.1:${port[b1]}" numbers | cmp - <(seq 1 20000)
 	stop repair
 }
 
-@test "a journal damaged in its middle: refused, accepted, filled again, writable" {
+# bats test_tags=slow
+@test "a bookie with a corrupt journal is repaired after --accept-damage" {
 	start_bookies 3
 	for i in 1 2 3 4 5 6; do echo $i | bk-add -E 3 -W 3 -A 3 "x$i"; done
 	stop b1 KILL
@@ -165,9 +163,10 @@ settled() { grep -q "in doubt no more" "$1.log"; }
 	grep -q "error: .*journal" b1.log
 	start repair bk-ledger replicate --follow --grace 1s
 	start_bookie b1 --accept-damage
-	wait_until 60 settled b1
+	wait_until 60 left_limbo b1
 	for i in 1 2 3 4 5 6; do [ "$(bk-read "x$i")" = $i ]; done
-	# What it had kept is settled first, what was copied to it after that.
+	# The ledgers that the bookie kept leave limbo before those copied to
+	# it.
 	wait_until 60 eval 'bk-ledger check --deep >/dev/null'
 	stop repair
 	writable() { bk-ledger bookies -o '%i %m\n' |

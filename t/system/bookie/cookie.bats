@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# "This disk is that bookie's": a bookie starts on its own directories and on
-# no others, and says which one is wrong (spec/metadata.md 5.4 to 5.6).
+# Cookies tie directories to one bookie of one cluster. A bookie starts only on
+# its own directories, and otherwise names the wrong one.
 # stores: local zk
 
 load ../../lib/shell/common
@@ -11,20 +11,20 @@ setup() {
 	new_cluster
 }
 
-# refuses WHY OPTION...: a bookie with these options on b1's directories ends
-# with 78 and one line.
-refuses() {
+# is_refused PATTERN OPTION...: checks that a bookie with these options and b1's
+# directories exits 78 with one error, which matches PATTERN.
+is_refused() {
 	local why=$1
 	shift
 	start refused bk-bookied --listen "127.0.0.1:${port[b1]}" \
 	    --journal "$dir/b1/journal" --data "$dir/b1/data" "$@"
 	await refused
-	[ "$status" -eq 78 ] || fail "exit status $status"
+	[ "$status" -eq 78 ] || fail "expected exit status 78, got $status"
 	grep -q "error: .*$why" refused.log || fail "$(cat refused.log)"
 	[ "$(grep -c error: refused.log)" -eq 1 ]
 }
 
-@test "a new bookie writes its cookie to every directory, as Apache's" {
+@test "a new bookie writes a cookie in Apache's format to every directory" {
 	start_bookie b1 --data "$dir/b1/more"
 	local id=127.0.0.1:${port[b1]}
 	for d in journal data more; do
@@ -41,19 +41,19 @@ refuses() {
 	start_bookie b1 --data "$dir/b1/more"
 }
 
-@test "another id on the same directories is refused" {
+@test "a bookie refuses the directories of another bookie id" {
 	start_bookie b1
 	stop b1
-	refuses "belongs to bookie 127.0.0.1:${port[b1]}" --id other
+	is_refused "belongs to bookie 127.0.0.1:${port[b1]}" --id other
 }
 
-@test "other directories than before are refused" {
+@test "a bookie refuses a changed list of directories" {
 	start_bookie b1
 	stop b1
-	refuses 'other directories' --data "$dir/b1/new"
+	is_refused 'other directories' --data "$dir/b1/new"
 }
 
-@test "another cluster's disk is refused" {
+@test "a bookie refuses the directories of another cluster" {
 	start_bookie b1
 	stop b1
 	case $store in
@@ -63,39 +63,39 @@ refuses() {
 		bk-ledger cluster init
 		;;
 	esac
-	refuses 'belongs to another cluster'
+	is_refused 'belongs to another cluster'
 }
 
-@test "an emptied directory is refused" {
+@test "a bookie refuses to start after one of its directories was emptied" {
 	start_bookie b1
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 	stop b1
 	rm -r b1/data
-	refuses 'no cookie there'
+	is_refused 'no cookie there'
 	mv b1/journal aside
-	refuses 'no cookie there'
+	is_refused 'no cookie there'
 	[ ! -e b1/data/current ]
 }
 
-@test "a directory with something else in it is refused" {
+@test "a new bookie refuses a directory that contains other files" {
 	port[b1]=$(free_port)
 	mkdir -p b1/data/current
 	echo >b1/data/current/strange
-	refuses 'not a bookie.s directory'
+	is_refused 'not a bookie.s directory'
 	rm -r b1/data
 	mkdir -p b1/data
 	echo >b1/data/0.log
-	refuses 'not a bookie.s directory'
+	is_refused 'not a bookie.s directory'
 }
 
-@test "a VERSION that is no cookie is refused" {
+@test "a bookie refuses a VERSION file that is not a cookie" {
 	start_bookie b1
 	stop b1
 	echo rubbish >b1/data/current/VERSION
-	refuses 'not a cookie'
+	is_refused 'not a cookie'
 }
 
-@test "a directory in use is refused" {
+@test "a bookie refuses directories that another process is using" {
 	start_bookie b1
 	start second bk-bookied --listen 127.0.0.1:0 \
 	    --id "127.0.0.1:${port[b1]}" \
@@ -106,7 +106,7 @@ refuses() {
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 }
 
-@test "a start that was cut before the store had the cookie goes on" {
+@test "a first start that ended before storing the cookie can be repeated" {
 	start_bookie b1
 	stop b1 KILL
 	case $store in
@@ -122,7 +122,7 @@ refuses() {
 }
 
 # bats test_tags=store:zk
-@test "without the cluster's own nodes nothing is made" {
+@test "a bookie creates no files if the cluster is not initialized" {
 	BK_CLUSTER=zk://$ZK/nowhere
 	start lost bk-bookied --data "$dir/lost" --listen 127.0.0.1:0
 	await lost

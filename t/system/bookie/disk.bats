@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
-# A bookie whose disk is full, or fails: nothing acknowledged is lost, what can
-# go on goes on, and with room again it takes adds by itself (design/bookie.md
-# 5).
+# A bookie whose disk is full or fails. It loses no acknowledged entry, keeps
+# serving reads and recovery, and accepts adds again once space is free.
 # limit: 300 s
 
 load ../../lib/shell/common
@@ -13,23 +12,41 @@ setup() {
 	new_cluster
 }
 
-# fill NAME: lines until the bookie takes no more; told has those it
-# acknowledged. The ledger stays open.
-fill() {
+# fill_until_failure NAME: adds lines to the named log until the writer gives up.
+# The file "acked" receives the acknowledged lines. The ledger stays open.
+fill_until_failure() {
 	local status=0
-	bk-add -o '%s\n' "$1" < <(lines 2>/dev/null) >told 2>add.log ||
+	bk-add -o '%s\n' "$1" < <(lines 2>/dev/null) >acked 2>add.log ||
 	    status=$?
-	[ "$status" -eq 75 ] || fail "exit status $status: $(cat add.log)"
+	[ "$status" -eq 75 ] ||
+	    fail "expected exit status 75, got $status: $(cat add.log)"
 }
 
-# holds N: whether the first N of told come back.
-holds() {
+# fill NAME: like fill_until_failure, but kills the writer once the bookie is
+# read-only. That saves the 10 s for which the writer waits for another bookie.
+fill() {
+	start add write_lines bk-add -o '%s\n' "$1"
+	wait_until 60 mode_is read-only
+	stop add KILL
+	mv add.out acked
+}
+
+# write_lines COMMAND...: executes the command with endless lines as its input.
+write_lines() {
+	exec "$@" < <(lines 2>/dev/null)
+}
+
+# has_acked N: checks that the log "big" begins with the first N acknowledged
+# lines.
+has_acked() {
 	bk-read big >back || return
-	[ "$(wc -l <back)" -ge "$1" ] || fail "$(wc -l <back) lines of $1"
-	cmp <(head -n "$1" told) <(head -n "$1" back)
+	[ "$(wc -l <back)" -ge "$1" ] ||
+	    fail "expected at least $1 lines, read $(wc -l <back)"
+	cmp <(head -n "$1" acked) <(head -n "$1" back)
 }
 
-@test "a disk that fills: read-only, nothing lost, writable again with room" {
+# bats test_tags=slow
+@test "a full disk makes the bookie read-only until ledgers are deleted" {
 	local open late n
 	small_disk 48m
 	small_bookie
@@ -37,7 +54,7 @@ holds() {
 	bk-add kept <<<kept
 
 	late=$(bk-ledger create -E 1 -W 1 -A 1)
-	# A writer that dies with its ledger open.
+	# Leave an open ledger whose writer was killed.
 	mkfifo pipe
 	exec 7<>pipe
 	start open sh -c 'exec bk-add -o "%s\n" open <pipe 7>&-'
@@ -47,42 +64,43 @@ holds() {
 	exec 7>&-
 	open=$(bk-ledger list open -o '%l\n')
 
-	fill big
-	n=$(wc -l <told)
+	fill_until_failure big
+	n=$(wc -l <acked)
 	[ "$n" -gt 10000 ]
 	grep -q 'read-only: .*/b1/data.*: disk [0-9.]* % used' b1.log
 	[ "$(grep -c 'read-only:' b1.log)" -eq 1 ]
 	wait_until 60 mode_is read-only
 
-	# What can be done on a full disk: reading, fencing, recovery.
+	# Reads, fencing and recovery still work on the full disk.
 	[ "$(bk-read kept)" = kept ]
-	expect "$at" "$(add2 "$late" 0)" "$(added2 105 "$late" 0)"
+	expect "$addr" "$(add2 "$late" 0)" "$(added2 105 "$late" 0)"
 	bk-ledger close "$open"
 	[ "$(bk-ledger list open -o '%S %e\n')" = 'CLOSED 999' ]
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
 	bk-ledger close "$(bk-ledger list big -o '%l\n')"
-	holds "$n"
-	expect "$at" "$(add2 "$late" 0 late 0006)" "$(added2 0 "$late" 0)"
-	expect "$at" "$(read2 "$late" 0)" \
+	has_acked "$n"
+	expect "$addr" "$(add2 "$late" 0 late 0006)" "$(added2 0 "$late" 0)"
+	expect "$addr" "$(read2 "$late" 0)" \
 	    "$(got2 "$late" 0 "$(entry "$late" 0 late)")"
 
-	# It starts again there, killed or not, with no byte left.
-	top_up
+	# The bookie restarts without any free space, after a crash and after a
+	# clean stop.
+	fill_disk
 	stop b1 KILL
 	small_bookie
 	mode_is read-only
-	holds "$n"
+	has_acked "$n"
 	stop b1
 	[ "$status" -eq 0 ]
 	small_bookie
 	mode_is read-only
 	[ "$(grep -c 'read-only:' b1.log)" -eq 1 ]
-	holds "$n"
+	has_acked "$n"
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
-	expect "$at" "$(read2 "$late" 0)" \
+	expect "$addr" "$(read2 "$late" 0)" \
 	    "$(got2 "$late" 0 "$(entry "$late" 0 late)")"
 
-	# With the ledgers gone their room comes back.
+	# Deleting the large log frees its space.
 	rm "$disk/fill"
 	bk-ledger delete -y big
 	wait_until 60 mode_is writable
@@ -93,18 +111,17 @@ holds() {
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
 }
 
-# With more memory than disk it is the journal that fills it.
-@test "a disk smaller than memory has room again with its ledgers gone" {
+# The bookie's memory is larger than the disk, so only the journal fills it.
+@test "a disk that the journal filled is freed by deleting the ledgers" {
 	small_disk 24m
 	start_bookie b1 --gc-interval 300ms
 	one_copy
 	seq 1 1000 | bk-add kept
 	fill big
-	wait_until 60 mode_is read-only
 	stop b1 KILL
 	start_bookie b1 --gc-interval 300ms
 	bk-ledger close big
-	holds "$(wc -l <told)"
+	has_acked "$(wc -l <acked)"
 	bk-ledger delete -y big
 	wait_until 60 mode_is writable
 	fill big
@@ -113,17 +130,20 @@ holds() {
 	bk-read kept | cmp - <(seq 1 1000)
 }
 
-# Each file of entries has some of both ledgers.
-@test "a disk full of what is mostly deleted has room again, nobody asks for it" {
+# Every entry log contains entries of both ledgers, so none can simply be
+# deleted.
+@test "a full disk with mostly deleted entries is compacted automatically" {
 	small_disk 48m
 	small_bookie
 	one_copy
-	mkfifo pipe
-	start kept sh -c 'exec bk-add kept <pipe'
-	lines 2>/dev/null | awk 'NR % 2 == 0 { print >"pipe" } { print }' |
-	    bk-add big 2>add.log || :
+	mkfifo half all
+	start kept bk-add kept half
+	start big bk-add big all
+	start feeder write_lines \
+	    awk 'NR % 2 == 0 { print >"half" } { print >"all" }'
 	wait_until 60 mode_is read-only
-	await kept
+	stop big KILL
+	stop kept KILL
 	bk-ledger close kept
 	bk-read kept >before
 	[ "$(wc -l <before)" -gt 1000 ]
@@ -132,7 +152,7 @@ holds() {
 	bk-read kept | cmp - before
 }
 
-@test "so has one that was found full while memory was flushed" {
+@test "a disk that filled during a flush is freed by deleting the ledgers" {
 	small_disk 100m
 	start_bookie b1 --gc-interval 300ms
 	one_copy
@@ -142,19 +162,18 @@ holds() {
 	wait_until 60 mode_is writable
 }
 
-@test "a disk that others fill to the last byte: the same" {
+@test "a disk that another program fills makes the bookie read-only for a time" {
 	local n
 	small_disk 48m
 	small_bookie
 	one_copy
 	bk-add kept <<<kept
-	top_up
+	fill_disk
 	fill big
-	n=$(wc -l <told)
-	wait_until 60 mode_is read-only
+	n=$(wc -l <acked)
 	[ "$(bk-read kept)" = kept ]
 	bk-ledger close "$(bk-ledger list big -o '%l\n')"
-	holds "$n"
+	has_acked "$n"
 	stop b1 KILL
 	small_bookie
 	mode_is read-only
@@ -163,48 +182,49 @@ holds() {
 	wait_until 60 mode_is writable
 	bk-add again <<<again
 	[ "$(bk-read again)" = again ]
-	holds "$n"
+	has_acked "$n"
 	run ! grep 'error:' b1.log
 }
 
-# What comes with nothing configured: the cluster's store is on that disk, too.
-@test "a full disk with the embedded store on it: it serves, and starts" {
+# By default the metadata store is on the same disk as the bookie.
+# bats test_tags=slow
+@test "a bookie serves and restarts on a full disk that holds the embedded store" {
 	small_disk 48m
 	export BK_CLUSTER=local:$dir/b1/store
 	small_bookie
 	one_copy
-	in_disk() {
+	in_namespace() {
 		nsenter --target "${pid[disk]}" --user --mount \
 		    --preserve-credentials --wd="$dir" \
 		    env BK_CLUSTER="local:$dir/b1/store" "$build/bin/$1" "${@:2}"
 	}
-	in_disk bk-add kept <<<kept
-	lines 2>/dev/null | head -n 15000 | in_disk bk-add junk
-	lines 2>/dev/null | in_disk bk-add -o '%s\n' big >told 2>add.log || true
-	top_up
-	[ "$(in_disk bk-read kept)" = kept ]
+	in_namespace bk-add kept <<<kept
+	lines 2>/dev/null | head -n 15000 | in_namespace bk-add junk
+	lines 2>/dev/null | in_namespace bk-add -o '%s\n' big >acked 2>add.log || true
+	fill_disk
+	[ "$(in_namespace bk-read kept)" = kept ]
 	stop b1 KILL
 	small_bookie
-	[ "$(in_disk bk-read kept)" = kept ]
+	[ "$(in_namespace bk-read kept)" = kept ]
 	rm "$disk/fill"
-	in_disk bk-ledger delete -y junk
-	wait_until 60 eval 'in_disk bk-ledger bookies | grep -q writable'
-	in_disk bk-ledger close big
-	in_disk bk-read big | head -n "$(wc -l <told)" | cmp - told
-	in_disk bk-add again <<<again
-	[ "$(in_disk bk-read again)" = again ]
+	in_namespace bk-ledger delete -y junk
+	wait_until 60 eval 'in_namespace bk-ledger bookies | grep -q writable'
+	in_namespace bk-ledger close big
+	in_namespace bk-read big | head -n "$(wc -l <acked)" | cmp - acked
+	in_namespace bk-add again <<<again
+	[ "$(in_namespace bk-read again)" = again ]
 }
 
-@test "a journal that cannot be synced: no answer, 74, and a good next start" {
+@test "a failed journal sync exits 74 without a response; a restart succeeds" {
 	local journal
 	start_bookie b1
-	at=127.0.0.1:${port[b1]}
-	expect "$at" "$(add2 1 0)" "$(added2 0 1 0)"
+	addr=127.0.0.1:${port[b1]}
+	expect "$addr" "$(add2 1 0)" "$(added2 0 1 0)"
 	journal=$(echo b1/journal/current/journal.*1)
 	start strace strace -f -p "${pid[b1]}" -P "$dir/$journal" \
 	    -e trace=fdatasync -e inject=fdatasync:error=EIO
 	wait_until 60 grep -q attached strace.log
-	[ "$(frame "$at" send "$(add2 1 1)$(fence2 2 0)" end)" = end ]
+	[ "$(frame "$addr" send "$(add2 1 1)$(fence2 2 0)" end)" = end ]
 	await b1
 	[ "$status" -eq 74 ]
 	grep -q "error: .*$journal: sync: Input/output error" b1.log
@@ -212,6 +232,6 @@ holds() {
 	await strace
 	[ "$(grep -c INJECTED strace.log)" -eq 1 ]
 	start_bookie b1
-	expect "$at" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
-	expect "$at" "$(add2 1 1)" "$(added2 0 1 1)"
+	expect "$addr" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
+	expect "$addr" "$(add2 1 1)" "$(added2 0 1 1)"
 }

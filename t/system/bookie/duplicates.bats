@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A bookie never acknowledges one payload while it keeps another under that id.
+# A bookie never acknowledges a payload if it stores a different one under the
+# same entry id.
 
 load ../../lib/shell/common
 load ../../lib/shell/frames
@@ -8,16 +9,18 @@ setup() {
 	enter_own_folder
 	new_cluster
 	start_bookie b1
-	at=127.0.0.1:${port[b1]}
+	addr=127.0.0.1:${port[b1]}
 }
 
-# restart SIGNAL: TERM flushes the entries, and KILL replays the journal.
+# restart SIGNAL: restarts b1. After TERM the entries are in entry logs; after
+# KILL they are replayed from the journal.
 restart() {
 	stop b1 "$1"
 	start_bookie b1
 }
 
-# crc_entry LEDGER TEXT LAC: entry 5 with a CRC32 digest, which gzip computes.
+# crc_entry LEDGER TEXT LAC: prints entry 5 with a CRC32 digest, which gzip
+# computes.
 crc_entry() {
 	local bytes crc
 	bytes=$(entry "$1" 5 "$2" "$3")
@@ -26,45 +29,46 @@ crc_entry() {
 	echo "${bytes:0:64}00000000$crc${bytes:64}"
 }
 
-# recovery_add LEDGER BYTES CODE
+# recovery_add LEDGER BYTES CODE: sends a recovery add of entry 5 and expects
+# the status CODE.
 recovery_add() {
-	expect "$at" "$(v2 1 0002 "$key$2")" "$(added2 "$3" "$1" 5)"
+	expect "$addr" "$(v2 1 0002 "$key$2")" "$(added2 "$3" "$1" 5)"
 }
 
-# stores LEDGER BYTES
+# stores LEDGER BYTES: checks that reading entry 5 returns BYTES.
 stores() {
-	expect "$at" "$(read2 "$1" 5)" "$(got2 "$1" 5 "$2")"
+	expect "$addr" "$(read2 "$1" 5)" "$(got2 "$1" 5 "$2")"
 }
 
 only_hello_is_accepted() {
 	local text
 	for text in other hell hello!; do
-		expect "$at" "$(add2 1 5 $text)" "$(added2 104 1 5)"
-		expect "$at" "$(add2 1 5 $text 0002)" "$(added2 101 1 5)"
+		expect "$addr" "$(add2 1 5 $text)" "$(added2 104 1 5)"
+		expect "$addr" "$(add2 1 5 $text 0002)" "$(added2 101 1 5)"
 	done
-	expect "$at" "$(add3 1 1 5 other)" "$(added3 1 504 1 5)"
-	expect "$at" "$(add3 1 1 5 other a00601)" "$(added3 1 501 1 5)"
-	expect "$at" "$(add2 1 5)" "$(added2 0 1 5)"
-	expect "$at" "$(add3 1 1 5 hello a00601)" "$(added3 1 0 1 5)"
+	expect "$addr" "$(add3 1 1 5 other)" "$(added3 1 504 1 5)"
+	expect "$addr" "$(add3 1 1 5 other a00601)" "$(added3 1 501 1 5)"
+	expect "$addr" "$(add2 1 5)" "$(added2 0 1 5)"
+	expect "$addr" "$(add3 1 1 5 hello a00601)" "$(added3 1 0 1 5)"
 	stores 1 "$(entry 1 5)"
 }
 
 @test "a different payload is refused in memory, after replay and after a flush" {
-	expect "$at" "$(add2 1 5)" "$(added2 0 1 5)"
+	expect "$addr" "$(add2 1 5)" "$(added2 0 1 5)"
 	only_hello_is_accepted
 	restart KILL
 	only_hello_is_accepted
 	restart TERM
 	only_hello_is_accepted
 	grep -q 'ledger 1: refused entry 5' b1.log
-	expect "$at" "$(add2 1 4 gap)" "$(added2 0 1 4)"
+	expect "$addr" "$(add2 1 4 gap)" "$(added2 0 1 4)"
 }
 
 @test "recovery may change the LAC and digest, but not the payload" {
 	recovery_add 1 "$(crc_entry 1 hello 2)" 0
 	recovery_add 1 "$(crc_entry 1 hello 4)" 0
 	recovery_add 1 "$(crc_entry 1 other 4)" 101
-	# The 20 digits stand for an HMAC.
+	# The 20 digits take the place of an HMAC.
 	recovery_add 2 "$(entry 2 5 11111111111111111111hello 2)" 0
 	recovery_add 2 "$(entry 2 5 22222222222222222222hello 4)" 0
 	recovery_add 2 "$(entry 2 5 33333333333333333333other 3)" 101
@@ -96,7 +100,7 @@ only_hello_is_accepted() {
 	chmod 600 password
 	seq 0 5 | bk-add -E 2 -W 2 -A 2 --digest hmac --password-file password app
 	id=$(bk-ledger list -o '%l\n' app)
-	good=$(frame "$at" send "$(read2 "$id" 5)" recv 1)
+	good=$(frame "$addr" send "$(read2 "$id" 5)" recv 1)
 	good=${good:56}
 	# The bookie accepts a new HMAC only together with a new header.
 	zeros=$(printf %040d 0)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# A bookie never denies an acknowledged entry after one of its files was deleted,
-# shortened, emptied or replaced by an older copy.
+# After one of its files was deleted, shortened, emptied or replaced by an older
+# copy, a bookie never claims that an acknowledged entry does not exist.
 # limit: 600 s
 
 load ../../lib/shell/common
@@ -16,8 +16,9 @@ add() {
 	bk-add -E 1 -W 1 -A 1 "$1"
 }
 
-# listed KIND: prints the names of the files of that kind in the manifest.
-listed() {
+# manifest_files KIND: prints the names of the files of that kind in the
+# manifest.
+manifest_files() {
 	bk-bookied --data "$dir/b1/data" --inspect b1/data/current/MANIFEST |
 	    awk -v kind="$1" '$1 == kind { print $2 }'
 }
@@ -26,7 +27,8 @@ segment_with() {
 	grep -ls "$1" b1/journal/current/journal.*
 }
 
-# The three segments that follow the one in use have been prepared.
+# has_spares: the bookie has prepared the three journal segments that follow the
+# active one.
 has_spares() {
 	local used
 	used=$(segment_with second) || return
@@ -63,14 +65,16 @@ reset() {
 	cp -a good/b1 good/cluster .
 }
 
-# Every read returns the entry (status 0) or an I/O error (status 101).
-denies_nothing() {
+# denies_no_entry: checks that every read returns the entry (status 0) or an I/O
+# error (status 101), and never "no such entry".
+denies_no_entry() {
 	frame "127.0.0.1:${port[b1]}" send "$reads" recv 6 | cut -c 17-24 >statuses
 	[ "$(grep -cx '00000000\|00000065' statuses)" -eq 6 ]
 }
 
-# survives PATTERN: the bookie logs the pattern. It starts, if necessary after
-# the remedy that it names, and denies no entry, even after a crash.
+# survives PATTERN: checks that the starting bookie logs PATTERN, that it starts
+# (with --accept-damage if it advises that), and that it denies no entry, even
+# after a crash.
 survives() {
 	launch_bookie b1 "${options[@]}"
 	wait_until 60 ready_or_dead b1
@@ -81,14 +85,15 @@ survives() {
 		grep -q -e --accept-damage b1.log
 		start_bookie b1 "${options[@]}" --accept-damage
 	fi
-	denies_nothing
+	denies_no_entry
 	stop b1 KILL
 	start_bookie b1 "${options[@]}"
-	denies_nothing
+	denies_no_entry
 	stop b1 KILL
 }
 
-# change HOW FILE [OLDER]
+# change HOW FILE [OLDER]: deletes, shortens or empties FILE, or replaces it by
+# OLDER. Any other HOW leaves it unchanged.
 change() {
 	echo "$1 $2"
 	case $1 in
@@ -99,8 +104,9 @@ change() {
 	esac
 }
 
-# matrix FILE OLDER [ALSO...]: applies each change to FILE, and deletes ALSO.
-matrix() {
+# survives_changes FILE OLDER [OTHER...]: checks each kind of change to FILE,
+# with the OTHER files deleted.
+survives_changes() {
 	local how
 	for how in delete shorten empty replace; do
 		reset
@@ -110,33 +116,33 @@ matrix() {
 	done
 }
 
-@test "each change to the active and to an older segment after kill -9" {
+@test "a lost or altered journal segment is detected after a crash" {
 	fill KILL
 	active=$(segment_with in-active-segment)
 	older=$(segment_with second)
 	[ "$active" != "$older" ]
-	matrix "$active" "old/${active#b1/}"
-	matrix "$older" "old/${older#b1/}"
+	survives_changes "$active" "old/${active#b1/}"
+	survives_changes "$older" "old/${older#b1/}"
 }
 
-@test "each change to a segment and to the manifest after a clean stop" {
+@test "a lost or altered segment or manifest is detected after a clean stop" {
 	fill TERM
-	matrix "b1/journal/current/$(listed journal | tail -n 1)" \
+	survives_changes "b1/journal/current/$(manifest_files journal | tail -n 1)" \
 	    "$(grep -l second old/journal/current/journal.*)"
-	matrix b1/data/current/MANIFEST old/data/current/MANIFEST
+	survives_changes b1/data/current/MANIFEST old/data/current/MANIFEST
 }
 
 # Logs and indexes never change, so an earlier file serves as the older copy.
-@test "each change to an entry log, to an index, and to a log without its index" {
+@test "a lost or altered entry log or index is detected" {
 	fill TERM
 	log=$(echo b1/data*/current/00000002.log)
 	index=${log%.log}-00000002.index
-	matrix "$log" old/data*/current/00000001.log
-	matrix "$index" old/data*/current/00000001-00000001.index
-	matrix "$log" old/data*/current/00000001.log "$index"
+	survives_changes "$log" old/data*/current/00000001.log
+	survives_changes "$index" old/data*/current/00000001-00000001.index
+	survives_changes "$log" old/data*/current/00000001.log "$index"
 }
 
-@test "each change to a cookie is refused, and the stored cookie repairs it" {
+@test "a lost or altered cookie is refused, and the stored cookie repairs it" {
 	fill KILL
 	cookie=b1/journal/current/VERSION
 	sed '/^ledgerDirs/s/"2\(.*\)\\t.*/"1\1"/' "$cookie" >one-directory
@@ -152,7 +158,7 @@ matrix() {
 	[ "$(bk-read fourth)" = in-active-segment ]
 }
 
-@test "directories that keep only their cookies are noticed" {
+@test "directories that were emptied except for their cookies are detected" {
 	fill KILL
 	log=$(echo b1/data*/current/00000002.log)
 	for names in journal data "$(cut -d / -f 2 <<<"$log")" \
@@ -165,7 +171,7 @@ matrix() {
 	done
 }
 
-@test "directories restored from an older copy are noticed" {
+@test "directories that were restored from an older copy are detected" {
 	fill TERM
 	for names in journal data 'journal data data2'; do
 		reset
@@ -177,7 +183,7 @@ matrix() {
 	done
 }
 
-@test "a refused bookie starts normally once the file is back" {
+@test "a bookie starts normally once a missing segment is put back" {
 	fill KILL
 	active=$(segment_with in-active-segment)
 	mv "$active" aside
@@ -308,7 +314,7 @@ matrix() {
 	bk-read numbers | cmp - <(seq 100)
 }
 
-@test "the remedy works for bookies that the tools start on demand" {
+@test "--accept-damage works for bookies that the tools start on demand" {
 	unset BK_CLUSTER
 	seq 100 | bk-add -E 3 -W 3 -A 3 numbers
 	for option in --id=b1 --local=3; do

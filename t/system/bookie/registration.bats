@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# A bookie is listed while it serves, whatever happens to its session
-# (spec/metadata.md 5.3, design/bookie.md 6).
+# A bookie stays registered in the metadata store while it serves, even if its
+# session ends.
 # stores: local zk
 # limit: 240 s
 
@@ -18,7 +18,7 @@ teardown() {
 	leave_own_folder
 }
 
-# A test that stops ZooKeeper needs one of its own.
+# These tests stop ZooKeeper, so each one starts its own server.
 setup_file() {
 	:
 }
@@ -31,71 +31,72 @@ start_own_store() {
 	[ "$store" != zk ] || start_zookeeper
 }
 
-# listed ID STATE MODE: as bk-ledger shows it.
-listed() {
+# is_listed ID STATE MODE: "bk-ledger bookies" prints this row.
+is_listed() {
 	bk-ledger bookies 2>/dev/null | cut -f 1-3 | grep -qx "$1	$2	$3"
 }
 
-@test "listed when ready, in the other list when read-only, gone at the end" {
+@test "the registration follows startup, read-only mode and shutdown" {
 	start_bookie b1 --id one
-	listed one up writable
+	is_listed one up writable
 	kill -USR2 "${pid[b1]}"
-	wait_until 60 listed one up read-only
+	wait_until 60 is_listed one up read-only
 	kill -USR2 "${pid[b1]}"
-	wait_until 60 listed one up writable
+	wait_until 60 is_listed one up writable
 	stop b1
-	listed one down ''
+	is_listed one down ''
 	start_bookie b1 --id one --read-only
-	listed one up read-only
+	is_listed one up read-only
 }
 
-@test "what it tells: address, and on the embedded store its pid" {
-	at=127.0.0.1:$(free_port)
-	start_bookie b1 --id one --rack /floor/2 --advertise "$at"
-	bk-ledger bookies -J one | jq -e ".address == \"$at\""
+@test "the registration has the address and, on the embedded store, the pid" {
+	addr=127.0.0.1:$(free_port)
+	start_bookie b1 --id one --rack /floor/2 --advertise "$addr"
+	bk-ledger bookies -J one | jq -e ".address == \"$addr\""
 	[ "$store" = zk ] ||
 	    bk-ledger bookies -J one | jq -e ".pid == ${pid[b1]}"
 }
 
-@test "killed and started again it serves at once, and stays listed" {
+@test "after a crash a bookie serves before its old registration expires" {
 	start_bookie b1 --id one --session-timeout 10s
 	stop b1 KILL
 	start_bookie b1 --id one --session-timeout 10s
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
-	# The predecessor's node goes with its session, and ours takes its place. On
-	# a slow machine it may have gone before.
+	# The old registration expires with its session, and the bookie then
+	# registers again. On a slow machine it may have expired before the
+	# restart.
 	! grep -q 'registration stands' b1.log ||
 	    wait_until 60 grep -q 'registered' b1.log
 	[ "$(grep -Eo 'serving|registered' b1.log | head -n 1)" = serving ]
-	wait_until 60 listed one up writable
+	wait_until 60 is_listed one up writable
 }
 
 # bats test_tags=store:zk
-@test "an expired session is replaced by itself, and adds go on" {
+@test "a bookie replaces an expired session and keeps accepting adds" {
 	start_bookie b1 --id one --session-timeout 1s
 	kill -STOP "${pid[b1]}"
-	wait_until 60 listed one down ''
+	wait_until 60 is_listed one down ''
 	kill -CONT "${pid[b1]}"
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
-	wait_until 60 listed one up writable
+	wait_until 60 is_listed one up writable
 	grep -q 'session expired' b1.log
 }
 
 # bats test_tags=store:zk
-@test "the store goes away and comes back: adds go on, the bookie is listed" {
+@test "a bookie accepts adds during a ZooKeeper outage and registers afterwards" {
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
 	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 	restart_zookeeper
 	wait_until 60 grep -q 'in touch again' b1.log
-	wait_until 60 listed one up writable
+	wait_until 60 is_listed one up writable
 	stop b1
 	[ "$status" -eq 0 ]
 }
 
 # bats test_tags=store:zk
-@test "the store is away at the end: the bookie ends all the same" {
+@test "a bookie exits 0 on SIGTERM while ZooKeeper is down" {
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
 	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log
@@ -104,17 +105,17 @@ listed() {
 	restart_zookeeper
 }
 
-@test "--stay-listed: unused it leaves, and remains listed" {
+@test "with --stay-listed a bookie remains registered after it exits" {
 	start_bookie b1 --id one --idle-exit 300ms --stay-listed
 	await b1
 	[ "$status" -eq 0 ]
-	listed one down writable
+	is_listed one down writable
 	start_bookie b1 --id one --read-only --stay-listed
-	wait_until 60 listed one up read-only
+	wait_until 60 is_listed one up read-only
 	stop b1
-	listed one down read-only
+	is_listed one down read-only
 	start_bookie b1 --id one
-	wait_until 60 listed one up writable
+	wait_until 60 is_listed one up writable
 	stop b1
-	listed one down ''
+	is_listed one down ''
 }

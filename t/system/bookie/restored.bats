@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# The metadata store reveals that all of a bookie's directories are an old copy.
+# A bookie uses the metadata store to detect that all its directories were
+# restored from an old copy.
 # stores: local zk
 
 load ../../lib/shell/common
@@ -19,7 +20,7 @@ restore_is_refused() {
 	[ "$status" -eq 74 ]
 }
 
-@test "a restored bookie is refused, and the remedy brings its entries back" {
+@test "a restored bookie is refused; --accept-damage and replicate repair it" {
 	start_bookies 2 --ballast 0
 	stop b1
 	cp -a b1 backup
@@ -34,7 +35,7 @@ restore_is_refused() {
 	bk-read --bookie "127.0.0.1:${port[b1]}" numbers | cmp - <(seq 100)
 }
 
-@test "a copy of a running bookie is refused after a clean stop" {
+@test "a copy taken from a running bookie is refused after a clean stop" {
 	start_bookie b1 --ballast 0 --stay-listed
 	stand_still b1
 	cp -a b1 backup

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A bookie's signals, readiness and ways of ending (cli.md 1.5, 3.6).
+# A bookie's signals, logging, startup options and exit statuses.
 
 load ../../lib/shell/common
 load ../../lib/shell/frames
@@ -9,12 +9,12 @@ setup() {
 	new_cluster
 }
 
-@test "TERM and INT: what is in hand is answered, exit status 0" {
+@test "SIGTERM and SIGINT close client connections cleanly and exit 0" {
 	local signal
 	for signal in TERM INT; do
 		start_bookie b1
-		at=127.0.0.1:${port[b1]}
-		start "$signal" frame "$at" send "$(add2 1 0)" recv 1 end
+		addr=127.0.0.1:${port[b1]}
+		start "$signal" frame "$addr" send "$(add2 1 0)" recv 1 end
 		wait_until 60 test -s "$signal.out"
 		stop b1 "$signal"
 		[ "$status" -eq 0 ]
@@ -23,27 +23,27 @@ setup() {
 	done
 }
 
-@test "after TERM the next start replays nothing" {
+@test "after SIGTERM the next start does not replay the journal" {
 	start_bookie b1
-	at=127.0.0.1:${port[b1]}
-	expect "$at" "$(add2 1 0)" "$(added2 0 1 0)"
+	addr=127.0.0.1:${port[b1]}
+	expect "$addr" "$(add2 1 0)" "$(added2 0 1 0)"
 	stop b1
 	start_bookie b1
 	run grep replayed b1.log
 	[ "$status" -eq 1 ]
-	expect "$at" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
+	expect "$addr" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
 	stop b1 KILL
 	start_bookie b1
-	expect "$at" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
+	expect "$addr" "$(read2 1 0)" "$(got2 1 0 "$(entry 1 0)")"
 }
 
-@test "a stopped bookie is off the list at once" {
+@test "a bookie is listed as down as soon as it has stopped" {
 	start_bookie b1
 	stop b1
 	[ "$(bk-ledger bookies | cut -f 2)" = down ]
 }
 
-@test "USR1 writes one line of JSON" {
+@test "SIGUSR1 logs the metrics as one line of JSON" {
 	start_bookie b1
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 	kill -USR1 "${pid[b1]}"
@@ -53,25 +53,25 @@ setup() {
 	    .disk_size_bytes > 0'
 }
 
-@test "--ports-file names every socket, --listen takes several" {
+@test "--listen may be repeated, and --ports-file lists every socket" {
 	start_bookie b1 --listen "[::1]:0" --listen "unix:$dir/here" \
 	    --ports-file ports
 	[ "$(sed -n 1p ports)" = "127.0.0.1:${port[b1]}" ]
 	[[ $(sed -n 2p ports) == '[::1]:'[0-9]* ]]
 	[ "$(sed -n 3p ports)" = "unix:$dir/here" ]
-	while read -r at; do
-		expect "$at" "$(add2 1 0)" "$(added2 0 1 0)"
+	while read -r addr; do
+		expect "$addr" "$(add2 1 0)" "$(added2 0 1 0)"
 	done <ports
 	stop b1
 	[ ! -e here ]
 }
 
-@test "--advertise is what clients are told and the id is made of" {
+@test "the --advertise address becomes the bookie id" {
 	start_bookie b1 --advertise bookie.example:7000
 	grep -q '^bookieHost: "bookie.example:7000"' b1/data/current/VERSION
 }
 
-@test "what it says has a time, or a level for the journal, where wanted" {
+@test "log lines have a level prefix for journald, or a time with --log-time" {
 	local day='[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}\.[0-9]{3}[+-][0-9]{4}'
 	touch b1.log b2.log
 	JOURNAL_STREAM=$(stat -c %d:%i b1.log) start_bookie b1
@@ -81,7 +81,7 @@ setup() {
 	run ! grep -Ev "^$day bk-bookied: " b2.log
 }
 
-@test "--syslog: the system's log gets what it says, standard error nothing" {
+@test "--syslog sends the log to syslog and nothing to standard error" {
 	mkdir dev
 	touch dev/null dev/urandom
 	start system socat -u UNIX-RECV:dev/log -
@@ -98,7 +98,7 @@ setup() {
 	[ ! -s b1.log ]
 }
 
-@test "a port in use: 71, with the address, and nothing else is bound" {
+@test "a port in use exits 71 and names the address and the process" {
 	start_bookie b1
 	start b2 bk-bookied --data "$dir/b2" --listen 127.0.0.1:0 \
 	    --listen "127.0.0.1:${port[b1]}"
@@ -107,7 +107,7 @@ setup() {
 	grep -q "127.0.0.1:${port[b1]}.*process ${pid[b1]}" b2.log
 }
 
-@test "--daemon returns when ready, and passes on why it is not" {
+@test "--daemon returns once the bookie is ready, or with its startup error" {
 	run bk-bookied --daemon --data "$dir/b1" --id one --listen 127.0.0.1:0 \
 	    --ports-file ports --pidfile pid
 	[ "$status" -eq 0 ]
@@ -120,7 +120,7 @@ setup() {
 	wait_until 60 flock -n pid true
 }
 
-@test "-t tests the configuration and touches nothing" {
+@test "-t validates the configuration and creates no files" {
 	echo "data $dir/b1" >config
 	bk-bookied -t -C config
 	echo 'dta x' >>config
@@ -129,17 +129,17 @@ setup() {
 	[[ $output == *config:2* ]]
 	run bk-bookied -t --cluster nonsense:// --data "$dir/b1"
 	[ "$status" -eq 78 ]
-	for at in 'a b' a: 7000 a:0 '[a]b:1' ::1; do
-		run -78 bk-bookied -t --data "$dir/b1" --advertise "$at"
+	for addr in 'a b' a: 7000 a:0 '[a]b:1' ::1; do
+		run -78 bk-bookied -t --data "$dir/b1" --advertise "$addr"
 		[[ $output == *"--advertise needs HOST:PORT"* ]]
 	done
-	for at in a.example a_b:1 '[::1]:1'; do
-		bk-bookied -t --data "$dir/b1" --advertise "$at"
+	for addr in a.example a_b:1 '[::1]:1'; do
+		bk-bookied -t --data "$dir/b1" --advertise "$addr"
 	done
 	[ ! -e b1 ]
 }
 
-@test "usage errors are 64" {
+@test "usage errors exit 64" {
 	run bk-bookied --data "$dir/b1" operand
 	[ "$status" -eq 64 ]
 	run bk-bookied --cluster zk://127.0.0.1/l --data d --idle-exit 5s
@@ -150,7 +150,8 @@ setup() {
 	[ "${#lines[@]}" -eq 2 ]
 }
 
-@test "a metadata store that is not there is 69, and named" {
+# bats test_tags=slow
+@test "an unreachable metadata store exits 69 with the reason" {
 	run bk-bookied --cluster "zk://127.0.0.1:$(free_port)/l" --data "$dir/b1" \
 	    --listen 127.0.0.1:0
 	[ "$status" -eq 69 ]
@@ -158,7 +159,7 @@ setup() {
 }
 
 # bats test_tags=root
-@test "-u: it becomes that user once the sockets are bound" {
+@test "-u switches to the given user and refuses an unknown one" {
 	install -d -o nobody b1 cluster
 	local above=$dir
 	until [ "$above" = / ]; do

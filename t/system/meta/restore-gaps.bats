@@ -85,7 +85,8 @@ add() {
 	bk-read "$id"
 }
 
-# Restores a dump in which the hub's ledger $id is open, after its collection.
+# restore_collected: restores a dump in which the hub's ledger $id is open,
+# after the bookies have garbage-collected that ledger.
 restore_collected() {
 	new_cluster
 	start_bookies 3
@@ -219,7 +220,7 @@ restore_old_ensemble() {
 	start_bookie b3
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,slow
 @test "a replaced bookie cannot decide where a restored ledger ends" {
 	restore_old_ensemble
 	run -75 bk-ledger close app
@@ -230,7 +231,7 @@ restore_old_ensemble() {
 	bk-read app | cmp - <(seq 1000)
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,slow
 @test "--lose-entries closes a restored ledger whose bookie is lost, with a gap" {
 	restore_old_ensemble
 	bk-ledger recover --lose-entries -y app
@@ -260,6 +261,7 @@ restore_old_ensemble() {
 	[ "$output" = one ]
 }
 
+# bats test_tags=slow
 @test "recovery reports a hole in a restored striped ledger instead of ending there" {
 	new_cluster
 	start_bookies 2

@@ -3,7 +3,17 @@
 
 load ../../lib/shell/common
 
-# restore_and_write COMMAND...: the command restores ledgers.dump.
+setup_file() {
+	start_zookeeper
+}
+
+teardown_file() {
+	stop_zookeeper
+}
+
+# restore_and_write COMMAND...: takes a dump, writes more ledgers, and runs the
+# command, which must restore ledgers.dump. Then checks that a new ledger does
+# not reuse a lost id.
 restore_and_write() {
 	local newest
 	bk-add -E 1 -W 1 -A 1 -m kept app
@@ -26,7 +36,8 @@ reload_default_store() {
 	done
 }
 
-# reload_new_root BOOKIE
+# reload_new_root BOOKIE: loads ledgers.dump below a new ZooKeeper root and
+# restarts the bookie there.
 reload_new_root() {
 	stop "$1"
 	BK_CLUSTER+=.new
@@ -35,13 +46,12 @@ reload_new_root() {
 	start_bookie "$1"
 }
 
-@test "on-demand bookies leave a replaced store and join the restored one" {
+@test "on-demand bookies exit when the store is replaced, and use the restored one" {
 	restore_and_write reload_default_store
 }
 
-@test "load advances the counter in the flat and long hierarchical layouts" {
+@test "load advances the id counter in the flat and long hierarchical layouts" {
 	local layout
-	start_zookeeper
 	for layout in flat longhierarchical; do
 		export BK_CLUSTER=zk+$layout://$ZK/$layout
 		bk-ledger cluster init
@@ -50,9 +60,8 @@ reload_new_root() {
 	done
 }
 
-@test "load leaves the full margin above the highest 31-bit id" {
-	start_zookeeper
-	export BK_CLUSTER=zk+flat://$ZK/flat
+@test "load advances the id counter at least 100000 past the highest 31-bit id" {
+	export BK_CLUSTER=zk+flat://$ZK/margin
 	bk-ledger cluster init
 	start_bookie b1
 	bk-ledger create -E 1 -W 1 -A 1 --id 2000

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# Restored metadata never mixes two logs. The procedures come from bk-operate(7).
+# After a restore of the metadata, no ledger id is reused, so the entries of two
+# logs never mix. The tests run the procedures in bk-operate(7).
 # stores: local zk
 
 load ../../lib/shell/common
@@ -30,7 +31,8 @@ last_id() {
 	bk-ledger list -o '%l\n' "$1" | tail -n 1
 }
 
-# documented TITLE [N]: runs that display of the manual.
+# documented TITLE [N]: runs the Nth example under that heading of
+# bk-operate(7).
 documented() {
 	display bk-operate.7 "$@" | sed "s,/srv/store,$files,g" >script
 	[ -s script ]
@@ -73,14 +75,16 @@ write_past_backup() {
 	newest=$(last_id after)
 }
 
-# The new log is a prefix of the lost ones, so none of its adds would conflict.
+# new_log_is_separate: checks that a new log gets an unused ledger id. Its
+# entries are a prefix of the lost ones, so a bookie would not refuse them as
+# conflicting.
 new_log_is_separate() {
 	seq 2 | add fresh
 	[ "$(last_id fresh)" -gt "$newest" ]
 	[ "$(bk-read fresh)" = "$(seq 2)" ]
 }
 
-@test "load skips the ids of an absent bookie, which later collects only lost ledgers" {
+@test "load skips the ids on a stopped bookie, which later collects only lost ledgers" {
 	start_bookie b2
 	stop b2
 	write_past_backup
@@ -118,7 +122,7 @@ new_log_is_separate() {
 	[ $(($(bk-ledger create -E 1 -W 1 -A 1) >> 32)) -gt $((newest >> 32)) ]
 }
 
-@test "cluster restored skips the ids of an absent bookie" {
+@test "'cluster restored' skips the ids on a stopped bookie" {
 	write_past_backup
 	stop b1
 	replace_files copy
@@ -127,7 +131,7 @@ new_log_is_separate() {
 	new_log_is_separate
 }
 
-@test "a starting bookie advances the counter, also past deleted ledgers" {
+@test "a starting bookie advances the id counter, even past deleted ledgers" {
 	write_past_backup
 	newest=$(bk-ledger create -E 1 -W 1 -A 1)
 	bk-ledger recover "$newest"
@@ -142,7 +146,9 @@ new_log_is_separate() {
 	new_log_is_separate
 }
 
-# ZooKeeper rejects a client that has seen later transactions; this adds some.
+# bookie_noticed: b1 is registered and has detected the restore. ZooKeeper
+# rejects a client that has seen later transactions than its own; each call adds
+# transactions, until ZooKeeper accepts b1 again.
 bookie_noticed() {
 	bk-ledger bookies -o '%s\n' | grep -qx up && grep -q 'is newer than' b1.log
 }
@@ -171,7 +177,7 @@ bookie_noticed() {
 	run -66 bk-read 1
 }
 
-@test "explicit ids, a restart and an undelete leave the counter alone" {
+@test "explicit ids, a restart and restoring a deleted log keep the id counter" {
 	local id
 	start_bookie b1
 	add -m kept app

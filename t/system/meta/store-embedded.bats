@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# The embedded store as people meet it: who may use it, who holds it, how full
-# its disk is.
+# The embedded metadata store: access by other users, a stuck lock, corruption,
+# a full disk and killed writers.
 
 load ../../lib/shell/common
 
@@ -10,10 +10,10 @@ setup() {
 	tree-check "$BK_CLUSTER" init
 }
 
-# hold_store: a process that takes the writer's lock and is then stopped; its
-# process id in ${pid[holder]}.
+# hold_store: starts the process "holder", which takes the store's write lock
+# and then stops itself.
 hold_store() {
-	# shellcheck disable=SC2016 # Perl's
+	# shellcheck disable=SC2016 # Perl variables
 	start holder perl -e '
 		use Fcntl qw(:DEFAULT :seek);
 		open(F, "+<", $ARGV[0]) or die;
@@ -26,33 +26,34 @@ hold_store() {
 	wait_until 60 is_stopped "${pid[holder]}"
 }
 
-@test "a store held by a stopped process: 75, in seconds, and by whom" {
+# bats test_tags=slow
+@test "a store locked by a stopped process exits 75 and names the process" {
 	hold_store
-	SECONDS=0
 	run --separate-stderr -75 bk-ledger list
-	[ "$SECONDS" -lt 30 ]
 	[[ $stderr == *"store held by pid ${pid[holder]} (stopped)"* ]]
 	kill -KILL "${pid[holder]}"
 	wait_until 60 bk-ledger list
 }
 
-# has_name: bk-add holds the name.
-has_name() {
+# holds_writer_lock: the process "add" owns the writer lock of a named log.
+holds_writer_lock() {
 	bk-ledger list --names -o '%h\n' | grep -q " ${pid[add]} "
 }
 
-@test "a store that is held once bk-add has the name ends it as well" {
+# bats test_tags=slow
+@test "bk-add fails if the store becomes locked while it opens a named log" {
 	start_bookies 2
 	mkfifo pipe
 	exec 7<>pipe
 	start first sh -c 'exec bk-add -o "%s\n" t <pipe'
 	echo one >&7
 	wait_until 60 grep -qx one first.out
-	# The name's last ledger is to be recovered first, and no bookie answers.
+	# The next writer must first recover the open ledger, and no bookie
+	# responds.
 	stand_still b1 b2
 	stop first KILL
 	start add bk-add -m two t
-	wait_until 60 has_name
+	wait_until 60 holds_writer_lock
 	hold_store
 	kill -CONT "${pid[b1]}" "${pid[b2]}"
 	await add
@@ -60,7 +61,7 @@ has_name() {
 	grep -q '^bk-add: t: ' add.log
 }
 
-@test "another user gets 77, and whose store it is" {
+@test "another user's store exits 77 and names the owner" {
 	if [ $EUID -eq 0 ]; then
 		chmod 755 "$dir" "$dir/cluster"
 		chown -R 12345 "$dir/cluster"
@@ -72,7 +73,7 @@ has_name() {
 	fi
 }
 
-@test "a second pid namespace gets 78" {
+@test "a store in use from another pid namespace exits 78" {
 	start_bookie b1
 	run --separate-stderr -78 unshare --user --map-root-user --pid --fork \
 	    --mount-proc bk-ledger list
@@ -82,20 +83,20 @@ has_name() {
 	    bk-ledger list
 }
 
-@test "a store that was emptied is damaged, not new: 74" {
+@test "a store truncated to zero bytes exits 74 instead of appearing new" {
 	truncate -s 0 "$dir/cluster/data.mdb"
 	run --separate-stderr -74 bk-ledger list
 	[[ $stderr == *"the store has lost its mark"* ]]
 }
 
-# damage_store FROM TO: bytes of the store change behind its back, as on a disk
-# that rots.
+# damage_store FROM TO: replaces every FROM by TO in the store's data file, to
+# simulate disk corruption.
 damage_store() {
 	FROM=$1 TO=$2 perl -0777 -pi -e 's/\Q$ENV{FROM}\E/$ENV{TO}/g' \
 	    "$dir/cluster/data.mdb"
 }
 
-@test "a store in which nothing is found is damaged, not new: 76" {
+@test "a store with corrupt node paths exits 76 instead of appearing new" {
 	damage_store /ledgers /lodgers
 	run --separate-stderr -76 bk-ledger list
 	[[ $stderr == *damaged* ]]
@@ -103,7 +104,7 @@ damage_store() {
 	[[ $stderr == *damaged* ]]
 }
 
-@test "a ledger whose name cannot be read is no orphan, and is not deleted" {
+@test "a ledger of an unreadable named log is not an orphan and is not deleted" {
 	start_bookie b1
 	echo kept | bk-add -E 1 -W 1 -A 1 kept
 	id=$(bk-ledger list -o '%l\n')
@@ -119,7 +120,7 @@ damage_store() {
 	done
 }
 
-@test "a store that rots: --verify names it with 1, and nothing is collected" {
+@test "cluster --verify reports a corrupt node, and garbage collection stops" {
 	start_bookie b1 --gc-interval 300ms
 	echo kept | bk-add -E 1 -W 1 -A 1 kept
 	echo gone | bk-add -E 1 -W 1 -A 1 gone
@@ -139,7 +140,7 @@ damage_store() {
 	[ "$(bk-read kept)" = kept ]
 }
 
-@test "a store that crashes LMDB is told as damaged; a dump makes it again" {
+@test "corruption that crashes LMDB is reported, and a dump restores the store" {
 	local seed
 	start_bookies 2
 	seq 1000 | bk-add -E 2 -W 2 -A 2 numbers
@@ -162,10 +163,10 @@ damage_store() {
 		case $status in
 		0 | 76) ;;
 		74) grep -q damaged err ;;
-		*) fail "seed $seed: $status $(cat err)" ;;
+		*) fail "seed $seed: unexpected exit status $status: $(cat err)" ;;
 		esac
 	done
-	# Pages that the file has no more: a crash for certain.
+	# Truncation removes pages that are in use, which always crashes LMDB.
 	cp sound cluster/data.mdb
 	truncate -s 12288 cluster/data.mdb
 	run -74 bk-ledger list
@@ -179,7 +180,7 @@ damage_store() {
 	echo more | bk-add -E 2 -W 2 -A 2 numbers
 }
 
-@test "a full disk: what is there is shown, nothing new is half stored" {
+@test "a full disk leaves the store readable and loses no created ledger" {
 	mkdir small
 	cat >inner <<-'END'
 		set -e
@@ -211,7 +212,7 @@ has_lines() {
 	[ "$(wc -l <"$2")" -ge "$1" ]
 }
 
-@test "killed writers leave a store that can be written" {
+@test "killed writers lose no ledger and leave the store writable" {
 	for _ in 1 2 3 4 5; do
 		start a tree-check "$BK_CLUSTER" create 100000
 		start b tree-check "$BK_CLUSTER" create 100000

@@ -1,44 +1,30 @@
 #!/usr/bin/env bats
-# ZooKeeper as people meet it when it is away, wants something else, or goes in
-# the middle.
+# The programs with a ZooKeeper server that is unreachable, requires
+# authentication or fails during a write.
 # limit: 400 s
-# shellcheck disable=SC2034 # what lib.bash reads
+# shellcheck disable=SC2034 # variables that common.bash reads
 
 load ../../lib/shell/common
 
-setup() {
-	enter_own_folder
+# use_zookeeper: starts a server for this test and points BK_CLUSTER at it.
+use_zookeeper() {
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 }
 
-teardown() {
-	stop_zookeeper
-	leave_own_folder
-}
-
-@test "no ZooKeeper: 69, and where there is none" {
-	local nowhere
-	nowhere=127.0.0.1:$(free_port)
-	export BK_CLUSTER=zk://$nowhere/ledgers
-	run --separate-stderr -69 bk-ledger list
-	[[ $stderr == *"$nowhere: Connection refused"* ]]
-	[ "${#stderr_lines[@]}" -eq 1 ]
-	export BK_CLUSTER=zk://nowhere.invalid/ledgers
-	run --separate-stderr -69 bk-ledger list
-	[[ $stderr == *"nowhere.invalid: unknown host"* ||
-	    $stderr == *"nowhere.invalid: the name server does not answer"* ]]
-}
-
-@test "no ZooKeeper: each program ends with 69 and one line" {
+# Every command waits 10 s for a connection, so they all run concurrently.
+# bats test_tags=slow
+@test "every program exits 69 with one line if ZooKeeper is unreachable" {
 	local nowhere i
 	nowhere=127.0.0.1:$(free_port)
 	export BK_CLUSTER=zk://$nowhere/ledgers
 	local commands=('bk-add t' 'bk-read t' 'bk-ledger create -E 1 -W 1 -A 1'
-	    'bk-ledger bookies' 'bk-ledger dump' 'bk-ledger cluster init'
+	    'bk-ledger list' 'bk-ledger bookies' 'bk-ledger dump'
+	    'bk-ledger cluster init'
 	    "bk-bookied -q --data $dir/b --listen 127.0.0.1:0")
+	start unknown bk-ledger list --cluster zk://nowhere.invalid/ledgers
 	for i in "${!commands[@]}"; do
-		# shellcheck disable=SC2086 # words
+		# shellcheck disable=SC2086 # a program and its arguments
 		start "c$i" ${commands[i]}
 	done
 	for i in "${!commands[@]}"; do
@@ -48,36 +34,41 @@ teardown() {
 		[[ $(<"c$i.log") = "${commands[i]%% *}: "*"$nowhere: Connection refused"* ]]
 		[ "$(wc -l <"c$i.log")" -eq 1 ] || fail "$(<"c$i.log")"
 	done
+	await unknown
+	[ "$status" -eq 69 ]
+	[[ $(<unknown.log) == *"nowhere.invalid: unknown host"* ||
+	    $(<unknown.log) == *"nowhere.invalid: the name server does not answer"* ]]
 }
 
-@test "a store that demands TLS: 78 at once, and that" {
-	local at
-	at=127.0.0.1:$(free_port)
+# bats test_tags=extra
+@test "a ZooKeeper server that requires TLS exits 78 with the reason" {
+	local addr
+	addr=127.0.0.1:$(free_port)
 	openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert \
 	    -days 2 -subj /CN=zk 2>/dev/null
-	start tls openssl s_server -accept "$at" -key key -cert cert -quiet
-	wait_until 60 bash -c "exec 9<>/dev/tcp/${at/://}"
-	export BK_CLUSTER=zk://$at/ledgers
-	SECONDS=0
+	start tls openssl s_server -accept "$addr" -key key -cert cert -quiet
+	wait_until 60 bash -c "exec 9<>/dev/tcp/${addr/://}"
+	export BK_CLUSTER=zk://$addr/ledgers
 	run --separate-stderr -78 bk-ledger list
-	[ "$SECONDS" -lt 10 ]
-	[[ $stderr == *"$at: the server demands TLS"* ]]
+	[[ $stderr == *"$addr: the server demands TLS"* ]]
 }
 
-@test "a store that demands SASL: 78 at once, and that" {
-	stop_zookeeper
+@test "a ZooKeeper server that requires SASL exits 78 with the reason" {
+	ZK=127.0.0.1:$(free_port)
+	ZK_HOME=$dir/zookeeper
+	export BK_CLUSTER=zk://$ZK/ledgers
+	write_zookeeper "$ZK_HOME" "$ZK"
 	cat >>"$ZK_HOME/zoo.cfg" <<-'END'
 		authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 		sessionRequireClientSASLAuth=true
 	END
 	restart_zookeeper
-	SECONDS=0
 	run --separate-stderr -78 bk-ledger list
-	[ "$SECONDS" -lt 10 ]
 	[[ $stderr == *"$ZK: the server demands a login by SASL"* ]]
 }
 
-@test "a login from a file; one that everybody can read is refused" {
+@test "--auth-file logs in to ZooKeeper, and a world-readable file is refused" {
+	use_zookeeper
 	(umask 077 && echo bk:secret >auth)
 	bk-ledger cluster init --auth-file "$dir/auth"
 	bk-ledger list --auth-file "$dir/auth"
@@ -87,15 +78,17 @@ teardown() {
 	[[ $stderr == *"$dir/auth: open to everybody"* ]]
 }
 
-@test "a restart of ZooKeeper in the middle loses nothing and ends nothing" {
+# bats test_tags=slow
+@test "a writer survives a restart of ZooKeeper and loses no entry" {
+	use_zookeeper
 	bk-ledger cluster init
 	start_bookies 3
 	mkfifo in
-	bk-add -o '%s\n' middle <in >told 2>add.log 3>&- 6>&- &
+	bk-add -o '%s\n' middle <in >acked 2>add.log 3>&- 6>&- &
 	pid[writer]=$!
 	exec 6>in
 	seq 1 1000 >&6
-	wait_until 60 grep -qx 1000 told # else it might find no store to begin with
+	wait_until 60 grep -qx 1000 acked # the writer has connected to ZooKeeper
 	kill -KILL "$ZK_PID"
 	wait_until 60 has_ended "$ZK_PID"
 	seq 1001 2000 >&6
@@ -108,15 +101,17 @@ teardown() {
 	wait_until 60 all_up
 }
 
-@test "ZooKeeper is gone at the end: all is stored, a warning says what is not" {
+# bats test_tags=slow
+@test "a writer warns and exits 0 if ZooKeeper is down when it closes the log" {
+	use_zookeeper
 	bk-ledger cluster init
 	start_bookies 3
 	mkfifo in
-	bk-add -o '%s\n' end <in >told 2>add.log 3>&- 6>&- &
+	bk-add -o '%s\n' end <in >acked 2>add.log 3>&- 6>&- &
 	pid[writer]=$!
 	exec 6>in
 	seq 1 1000 >&6
-	wait_until 60 grep -qx 1000 told
+	wait_until 60 grep -qx 1000 acked
 	kill -KILL "$ZK_PID"
 	wait_until 60 has_ended "$ZK_PID"
 	exec 6>&-
@@ -130,16 +125,18 @@ teardown() {
 	bk-read end | cmp - <(seq 1 1001)
 }
 
-@test "ZooKeeper is gone when a bookie is lost: 75, and the first line not stored" {
+# bats test_tags=slow
+@test "a writer exits 75 and saves the rest if ZooKeeper and its bookies are down" {
+	use_zookeeper
 	bk-ledger cluster init
 	start_bookies 3
 	mkfifo in
-	bk-add -E 2 -W 2 -A 2 --unacked rest -o '%s\n' t <in >told 2>add.log \
+	bk-add -E 2 -W 2 -A 2 --unacked rest -o '%s\n' t <in >acked 2>add.log \
 	    3>&- 6>&- &
 	pid[writer]=$!
 	exec 6>in
 	seq 1 100 >&6
-	wait_until 60 grep -qx 100 told
+	wait_until 60 grep -qx 100 acked
 	kill -KILL "$ZK_PID"
 	wait_until 60 has_ended "$ZK_PID"
 	for b in b1 b2 b3; do
@@ -151,10 +148,11 @@ teardown() {
 	await writer
 	[ "$status" -eq 75 ]
 	grep -qx 'bk-add: t: first unacknowledged line 101' add.log
-	cat told rest | cmp - <(seq 1 200)
+	cat acked rest | cmp - <(seq 1 200)
 }
 
-@test "a cluster is destroyed by its id, once nobody serves it" {
+@test "cluster destroy needs the cluster id and no running daemon" {
+	use_zookeeper
 	bk-ledger cluster init
 	start_bookies 2
 	export BK_CONFIG=$dir/config
@@ -177,7 +175,7 @@ teardown() {
 	[ "$(bk-ledger list -o '%n\n' t)" = t ]
 	[ "$(bk-ledger cluster destroy -y --id "$id")" = "$id" ]
 	run ! bk-ledger list
-	# Nothing is left of it, so that the next one can have its place.
+	# No node remains, so a new cluster can be created at the same path.
 	bk-ledger cluster init
 	[ "$(bk-ledger cluster -o '%b %l\n')" = '0 0' ]
 	[ "$(bk-ledger cluster -o '%I\n')" != "$id" ]

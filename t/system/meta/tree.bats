@@ -1,9 +1,12 @@
-# The ledger tree, bookies and chains over a real store, by several processes.
+#!/usr/bin/env bats
+# Ledger metadata, bookie registrations and named logs on a real metadata store,
+# used by several processes at once through t/helper/tree-check.c.
 # stores: local zk
 
 load ../../lib/shell/common
 
-# A cluster of its own, made by tree-check.
+# new_tree bare|initialized: sets $cluster to the URI of an unused cluster, and
+# initializes the cluster unless "bare" is given.
 new_tree() {
 	case $store in
 	local) cluster=local:$dir/cluster ;;
@@ -12,12 +15,12 @@ new_tree() {
 	[ "$1" = bare ] || tree-check "$cluster" init
 }
 
-# is_line FILE TEXT: whether that is its last line.
-is_line() {
+# last_line_is FILE TEXT: the last line of FILE equals TEXT.
+last_line_is() {
 	[ "$(tail -n 1 "$1")" = "$2" ]
 }
 
-@test "one client can do everything" {
+@test "every metadata operation works for a single client" {
 	new_tree bare
 	[ "$store" = local ] || cluster=zk://$ZK/ledgers
 	run tree-check "$cluster" all
@@ -25,8 +28,8 @@ is_line() {
 	[ "$status" -eq 0 ]
 }
 
-@test "ids are given once, whoever asks" {
-	new_tree made
+@test "concurrent clients receive distinct ledger ids" {
+	new_tree initialized
 	for i in 1 2 3 4; do
 		start "c$i" tree-check "$cluster" create 25
 	done
@@ -40,8 +43,8 @@ is_line() {
 	cmp ids listed
 }
 
-@test "of changes that race none is lost" {
-	new_tree made
+@test "concurrent updates of one ledger's metadata are all applied" {
+	new_tree initialized
 	[ "$(tree-check "$cluster" create 1)" = 0 ]
 	for i in 1 2 3 4; do
 		start "u$i" tree-check "$cluster" update 10
@@ -53,28 +56,28 @@ is_line() {
 	[ "$(tree-check "$cluster" keys 0)" -eq 40 ]
 }
 
-@test "bookies come and go before the eyes of others" {
-	new_tree made
+@test "a watcher sees bookies register and disappear" {
+	new_tree initialized
 	start watcher tree-check "$cluster" follow 4
 	wait_until 60 test -s watcher.out
 	start b1 tree-check "$cluster" register b:1
-	wait_until 60 is_line watcher.out b:1:w
+	wait_until 60 last_line_is watcher.out b:1:w
 	start b2 tree-check "$cluster" register b:2
-	wait_until 60 is_line watcher.out "b:1:w b:2:w"
+	wait_until 60 last_line_is watcher.out "b:1:w b:2:w"
 	stop b1 KILL
-	wait_until 60 is_line watcher.out b:2:w
+	wait_until 60 last_line_is watcher.out b:2:w
 	stop b2 KILL
 	await watcher
 	[ "$status" -eq 0 ]
-	is_line watcher.out ""
+	last_line_is watcher.out ""
 }
 
-@test "a bookie that is killed and started again is there in the end" {
-	new_tree made
+@test "a bookie that is killed and restarted registers again" {
+	new_tree initialized
 	start b1 tree-check "$cluster" register b:1
-	wait_until 60 is_line b1.out registered
+	wait_until 60 last_line_is b1.out registered
 	stop b1 KILL
 	start b1 tree-check "$cluster" register b:1
-	wait_until 60 is_line b1.out registered
+	wait_until 60 last_line_is b1.out registered
 	[ "$(tree-check "$cluster" follow 0)" = b:1:w ]
 }

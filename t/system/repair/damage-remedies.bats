@@ -1,14 +1,16 @@
 #!/usr/bin/env bats
-# The remedies that bk-trouble(7) gives for damage, each run on real damage. Those
-# for hubs are in 79-hub-damage, "replicate --follow" and --accept-damage are in
-# 57-repair-service, and the damaged embedded store is in 61-store-embedded.
+# Runs the remedies that bk-trouble(7) gives for damage on damaged data. Other
+# remedies are tested in hub/damage.bats (hubs), bookie/compaction.bats
+# (--accept-damage with "replicate --follow") and meta/store-embedded.bats (the
+# embedded store).
 # stores: local zk
 # limit: 300 s
 
 load ../../lib/shell/common
 load ../../lib/shell/damage
 
-# one_bad_copy: the named log "log" on b1 and b2, corrupt on b1.
+# one_bad_copy: writes the named log "log" to b1 and b2, and corrupts the
+# replica on b1.
 one_bad_copy() {
 	new_cluster
 	start_bookies 2
@@ -58,6 +60,7 @@ one_bad_copy() {
 	bk-read --range 350:499 "$id" | cmp - <(numbered 351 500)
 }
 
+# bats test_tags=slow
 @test "--lose-entries closes an open ledger that is damaged at its end" {
 	single_copy_cluster
 	mkfifo input
@@ -74,7 +77,8 @@ one_bad_copy() {
 	echo more | bk-add log
 }
 
-# metadata_paths: the nodes of the only named log and of its only ledger.
+# metadata_paths: saves a dump in "saved", and sets $chain and $ledger to the
+# metadata nodes of the only named log and of its only ledger, $id.
 metadata_paths() {
 	bk-ledger dump >saved
 	id=$(bk-ledger list -o '%l\n')
@@ -115,14 +119,14 @@ metadata_paths() {
 }
 
 # bats test_tags=store:local
-@test "a ledger record that rots in the embedded store is restored from a dump" {
+@test "corrupt ledger metadata in the embedded store is restored from a dump" {
 	single_copy_cluster
 	seq 10 | bk-add log
 	metadata_paths
 	stop b1
 	perl -0777 -pi -e 's/BookieMetadata/BookieMetadatX/g' cluster/data.mdb
 	run -76 bk-ledger show "$id"
-	mv cluster rotten
+	mv cluster corrupt
 	bk-ledger load <saved
 	start_bookie b1
 	bk-read log | cmp - <(seq 10)

@@ -9,7 +9,8 @@ check_files() {
 	bk-bookied --check --journal "$dir/b1/journal" --data "$dir/b1/data"
 }
 
-# repair_clears PATTERN: damages b1 at PATTERN in a striped ledger and repairs it.
+# repair_clears PATTERN: corrupts a striped ledger on b1 at PATTERN, repairs it,
+# and checks that --scrub and --check then succeed.
 repair_clears() {
 	new_cluster
 	start_bookies 3
@@ -75,7 +76,8 @@ bookie_is_down() {
 	bk-read log | cmp - <(seq 100)
 }
 
-@test "--lose-entries gives nothing up when it fails for lack of spares" {
+# bats test_tags=slow
+@test "--lose-entries discards nothing if it fails for lack of spare bookies" {
 	new_cluster
 	start_bookies 2
 	seq 100 | bk-add -E 2 -W 2 -A 2 log
@@ -105,6 +107,7 @@ lose_files() {
 	start_bookie "$1" --accept-damage
 }
 
+# bats test_tags=slow
 @test "check, replicate and bk-add lead to the remedy for a lost open ledger" {
 	new_cluster
 	start_bookies 2

@@ -1,10 +1,10 @@
 #!/usr/bin/env bats
-# bk-ledger replicate --follow: lost bookies are found and mended by itself;
-# several at once; switched off and on; what is told of it.
+# The repair service, bk-ledger replicate --follow: detection and repair of lost
+# bookies, failover between services, --off and --on, and --status.
 # stores: local zk
 # limit: 400 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
 setup() {
@@ -14,8 +14,9 @@ setup() {
 	for n in a b c; do seq 1 500 | bk-add -E 3 -W 3 -A 2 $n; done
 }
 
-# serve NAME [OPTION...]: a repair service.
-serve() {
+# start_service NAME [OPTION...]: starts a repair service and waits until it is
+# ready.
+start_service() {
 	local name=$1
 	shift
 	start "$name" with_ready_fd "$name.ready" bk-ledger replicate --follow \
@@ -23,6 +24,7 @@ serve() {
 	wait_until 60 test -s "$name.ready"
 }
 
+# name_of ID: prints the name under which the test started that bookie.
 name_of() {
 	local name
 	for name in "${!port[@]}"; do
@@ -30,33 +32,34 @@ name_of() {
 	done
 }
 
-# used: a bookie that ledger a names.
-used() {
+# first_member: prints the id of the first bookie in the ensemble of log "a".
+first_member() {
 	bk-ledger list a -o '%b\n' | cut -d, -f1
 }
 
-whole() {
+fully_replicated() {
 	bk-ledger check >/dev/null
 }
 
-unmarked() {
+# none_marked: no ledger is marked as under-replicated.
+none_marked() {
 	local all
 	all=$(bk-ledger replicate --status) && ! grep -q ^ledger <<<"$all"
 }
 
-says() {
+has_logged() {
 	grep -q -- "$2" "$1.log"
 }
 
-@test "a lost bookie is found and mended by itself" {
-	serve one
-	wait_until 60 says one 'now the auditor'
-	b=$(used)
+@test "the service detects a lost bookie and restores its replicas" {
+	start_service one
+	wait_until 60 has_logged one 'now the auditor'
+	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 says one '1 bookie is away'
-	wait_until 60 says one 'need repair'
-	wait_until 60 whole
-	wait_until 60 unmarked
+	wait_until 60 has_logged one '1 bookie is away'
+	wait_until 60 has_logged one 'need repair'
+	wait_until 60 fully_replicated
+	wait_until 60 none_marked
 	for n in a b c; do
 		bk-ledger list $n -o '%b\n' | grep -qv "$b"
 		bk-read --verify $n
@@ -66,63 +69,64 @@ says() {
 	[ "$status" -eq 0 ]
 }
 
-@test "two services: one is killed in the middle, the other one goes on" {
-	serve one --rate 1k
-	wait_until 60 says one 'now the auditor'
-	serve two --rate 1k
-	stop "$(name_of "$(used)")" KILL
-	at_work() { bk-ledger replicate --status | grep -q '	by '; }
-	wait_until 90 at_work
+@test "another service finishes the repair when the first is killed" {
+	start_service one --rate 1k
+	wait_until 60 has_logged one 'now the auditor'
+	start_service two --rate 1k
+	stop "$(name_of "$(first_member)")" KILL
+	repair_is_running() { bk-ledger replicate --status | grep -q '	by '; }
+	wait_until 90 repair_is_running
 	stop one KILL
-	serve three
-	wait_until 90 whole
-	wait_until 60 unmarked
+	start_service three
+	wait_until 90 fully_replicated
+	wait_until 60 none_marked
 	bk-read --verify a
 }
 
-@test "switched off for a time, nothing is mended; on again, it is" {
-	serve one
+@test "--off suspends repairs and --on resumes them" {
+	start_service one
 	bk-ledger replicate --off=1h
 	bk-ledger replicate --status | grep -q '^repair	off until 20'
 	bk-ledger cluster -J | jq -e '.repair == "off"'
-	b=$(used)
+	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 says one '1 bookie is away'
+	wait_until 60 has_logged one '1 bookie is away'
 	run -1 bk-ledger check
 	bk-ledger replicate --on
 	bk-ledger replicate --status | grep -qx 'repair	on'
-	wait_until 90 whole
+	wait_until 90 fully_replicated
 	run -64 bk-ledger replicate --off
 	run -64 bk-ledger replicate --on --status
 }
 
-@test "what needs repair and who repairs is told, also as JSON" {
+@test "--status prints the repair state and the auditor, also as JSON" {
 	run -0 bk-ledger replicate --status
 	[ "${lines[0]}" = "repair	on" ]
-	serve one
-	wait_until 60 says one 'now the auditor'
+	start_service one
+	wait_until 60 has_logged one 'now the auditor'
 	bk-ledger replicate --status | grep -q "^auditor	.* pid ${pid[one]}$"
 	bk-ledger cluster -J | jq -e '.auditor | contains("pid")'
 	bk-ledger replicate --status -J | jq -e '.marked == [] and .off == false'
 }
 
-@test "an audit is asked for; the delay is set for the whole cluster" {
+@test "check --now starts an audit before the cluster's lost-delay has passed" {
 	run -69 bk-ledger check --now
 	bk-ledger cluster set lost-delay=10m
 	[ "$(bk-ledger cluster -o '%d\n')" = 600 ]
-	serve one
-	wait_until 60 says one 'now the auditor'
-	wait_until 60 says one '^bk-ledger: info: audit: '
-	b=$(used)
+	start_service one
+	wait_until 60 has_logged one 'now the auditor'
+	wait_until 60 has_logged one '^bk-ledger: info: audit: '
+	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 says one '1 bookie is away'
+	wait_until 60 has_logged one '1 bookie is away'
 	bk-ledger check --now
-	wait_until 60 whole
+	wait_until 60 fully_replicated
 	run -64 bk-ledger cluster set lost-delay=soon
 	run -64 bk-ledger cluster set no-such=1
 }
 
-@test "its unit file is one that systemd takes" {
+# bats test_tags=extra
+@test "systemd accepts the unit file of the repair service" {
 	sed "s|/usr/local/bin|$build/bin|" "$top/bk-ledger/etc/bk-replicate.service" \
 	    >bk-replicate.service
 	verify_units ./bk-replicate.service

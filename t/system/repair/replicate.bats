@@ -1,10 +1,10 @@
 #!/usr/bin/env bats
-# Copies that are lost are made again: bk-ledger check, replicate, and what is
-# given up on purpose, with real bookies.
+# Restoring lost replicas on real bookies with bk-ledger check and replicate,
+# declaring entries lost, and retiring, renaming and placing bookies.
 # stores: local zk
 # limit: 400 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
 setup() {
@@ -12,7 +12,7 @@ setup() {
 	new_cluster
 }
 
-# name_of ID: what the bookie with this id was started as.
+# name_of ID: prints the name under which the test started that bookie.
 name_of() {
 	local name
 	for name in "${!port[@]}"; do
@@ -26,32 +26,35 @@ name_of() {
 
 id_of() { echo "127.0.0.1:${port[$1]}"; }
 
-# members OF: the bookies of its last stretch, one a line.
+# members LOG: prints the ensemble of the log's last ledger, one bookie per
+# line.
 members() {
 	bk-ledger list "$1" -o '%b\n' | tail -n 1 | tr , '\n'
 }
 
-gone() {
+is_unregistered() {
 	local all
 	all=$(bk-ledger bookies -o '%i %s %m\n') &&
 	    ! grep -q "^$1 .*[ey]\$" <<<"$all"
 }
 
-# lose ID: that bookie is killed, and its registration has ended.
+# lose ID: kills the bookie and waits until its registration has expired.
 lose() {
 	local name
 	name=$(name_of "$1")
 	stop "$name" KILL
-	wait_until 60 gone "$1"
+	wait_until 60 is_unregistered "$1"
 }
 
-# bookies N: b1 to bN, which are known to be gone soon after they are killed.
-bookies() {
+# start_cluster N: starts b1 to bN with a short session timeout, so that a
+# killed bookie is soon unregistered.
+start_cluster() {
 	start_bookies "$1" --session-timeout 5s
 }
 
-# copies LEDGER ENTRIES BOOKIE...: each of them gives every one of the entries.
-copies() {
+# each_has_entries LEDGER FILE BOOKIE...: checks that each bookie returns
+# exactly the entries in FILE.
+each_has_entries() {
 	local ledger=$1 entries=$2 b
 	shift 2
 	for b; do
@@ -59,40 +62,41 @@ copies() {
 	done
 }
 
-@test "a lost bookie's copies are made again, byte for byte" {
-	bookies 4
+@test "replicate restores the replicas of a lost bookie byte for byte" {
+	start_cluster 4
 	seq 1 20000 >lines
 	bk-add -E 3 -W 3 -A 2 lines-of-log <lines
 	id=$(bk-ledger list -o '%l\n')
-	mapfile -t was < <(members lines-of-log)
-	lose "${was[0]}"
+	mapfile -t original < <(members lines-of-log)
+	lose "${original[0]}"
 	run -1 bk-ledger check
-	[[ $output == *"2 of 3 copies"*"${was[0]}"*"mend: bk-ledger replicate $id" ]]
+	[[ $output == *"2 of 3 copies"*"${original[0]}"*"mend: bk-ledger replicate $id" ]]
 	run -1 bk-ledger replicate -n lines-of-log
 	[[ $output == *"mend: bk-ledger replicate lines-of-log" ]]
 	run -0 --separate-stderr bk-ledger replicate lines-of-log
 	[ -z "$output" ]
 	[ -z "$stderr" ]
 	run -0 bk-ledger check --deep
-	mapfile -t now < <(members lines-of-log)
-	[ "${now[1]} ${now[2]}" = "${was[1]} ${was[2]}" ]
-	[ "${now[0]}" != "${was[0]}" ]
-	copies "$id" lines "${now[@]}"
+	mapfile -t repaired < <(members lines-of-log)
+	[ "${repaired[1]} ${repaired[2]}" = "${original[1]} ${original[2]}" ]
+	[ "${repaired[0]}" != "${original[0]}" ]
+	each_has_entries "$id" lines "${repaired[@]}"
 	bk-read --verify lines-of-log
 	bk-read lines-of-log | cmp - lines
-	# It comes back, and nothing asks for what it still has.
-	start_bookie "$(name_of "${was[0]}")"
+	# The lost bookie returns with replicas that no ledger refers to any
+	# more.
+	start_bookie "$(name_of "${original[0]}")"
 	bk-ledger check --deep
 }
 
-@test "two of three copies are lost; striping; without an operand all is mended" {
-	bookies 6
+@test "replicate without operands repairs striped ledgers that lost two replicas" {
+	start_cluster 6
 	seq 1 3000 >lines
 	bk-add -E 4 -W 3 -A 2 a <lines
 	bk-add -E 4 -W 3 -A 2 b <lines
-	mapfile -t was < <(members a)
-	lose "${was[1]}"
-	lose "${was[2]}"
+	mapfile -t original < <(members a)
+	lose "${original[1]}"
+	lose "${original[2]}"
 	run -1 bk-ledger check a
 	[[ $output == *"1 of 3 copies"* ]]
 	bk-ledger replicate
@@ -103,25 +107,26 @@ copies() {
 	bk-read b | cmp - lines
 }
 
-# written NAME: how many bytes the bookie has written since it started.
-written() {
+# bytes_written NAME: prints how many bytes the bookie has written since it
+# started.
+bytes_written() {
 	sed -n 's/^wchar: //p' "/proc/${pid[$1]}/io"
 }
 
-@test "two repairers at once, and one that is killed again and again" {
-	bookies 4
-	head -c 30000000 /dev/urandom | base64 -w 1000 >lines
+@test "two concurrent repairs finish the work of repairs that were killed" {
+	start_cluster 4
+	head -c 9000000 /dev/urandom | base64 -w 1000 >lines
 	bk-add -E 3 -W 3 -A 2 big <lines
-	mapfile -t was < <(members big)
-	lose "${was[2]}"
+	mapfile -t original < <(members big)
+	lose "${original[2]}"
 	for spare in b1 b2 b3 b4; do
-		[[ ${was[*]} = *":${port[$spare]}"* ]] || break
+		[[ ${original[*]} = *":${port[$spare]}"* ]] || break
 	done
-	before=$(written "$spare")
-	begun() { [ "$(written "$spare")" -gt $((before + 1000000)) ]; }
+	before=$(bytes_written "$spare")
+	copy_has_begun() { [ "$(bytes_written "$spare")" -gt $((before + 1000000)) ]; }
 	for i in 1 2 3; do
 		start "r$i" bk-ledger replicate --rate 1M big
-		[ "$i" -gt 1 ] || wait_until 60 begun
+		[ "$i" -gt 1 ] || wait_until 60 copy_has_begun
 		stop "r$i" KILL
 	done
 	start one bk-ledger replicate big
@@ -135,59 +140,60 @@ written() {
 	bk-read big | cmp - lines
 }
 
-@test "a bookie dies while it is copied to" {
-	bookies 5
+# bats test_tags=slow
+@test "a repair chooses another bookie when its target is killed" {
+	start_cluster 5
 	head -c 20000000 /dev/urandom | base64 -w 1000 >lines
 	bk-add -E 2 -W 2 -A 2 big <lines
 	id=$(bk-ledger list -o '%l\n')
-	begins() {
+	has_first_entry() {
 		bk-read --bookie "127.0.0.1:${port[$1]}" --range 0:0 "$id" \
 		    >/dev/null 2>&1
 	}
-	without=()
+	spares=()
 	for n in b1 b2 b3 b4 b5; do
-		if begins "$n"; then old=$n; else without+=("$n"); fi
+		if has_first_entry "$n"; then old=$n; else spares+=("$n"); fi
 	done
 	lose "127.0.0.1:${port[$old]}"
 	declare -A before
-	for n in "${without[@]}"; do before[$n]=$(written "$n"); done
-	start mend bk-ledger replicate -v --grace 1s --rate 5M big
-	# Who is being copied to has some of it by now.
-	target() {
-		for new in "${without[@]}"; do
-			[ "$(written "$new")" -lt $((before[$new] + 1000000)) ] ||
+	for n in "${spares[@]}"; do before[$n]=$(bytes_written "$n"); done
+	start repair bk-ledger replicate -v --grace 1s --rate 5M big
+	# Sets $new to the spare bookie that has received part of the ledger.
+	find_target() {
+		for new in "${spares[@]}"; do
+			[ "$(bytes_written "$new")" -lt $((before[$new] + 1000000)) ] ||
 			    return 0
 		done
 		return 1
 	}
-	wait_until 60 target
+	wait_until 60 find_target
 	stop "$new" KILL
-	await_long() { has_ended "${pid[mend]}"; }
-	wait_until 90 await_long
-	await mend
+	wait_until 90 has_ended "${pid[repair]}"
+	await repair
 	[ "$status" -eq 0 ]
 	bk-ledger check --deep
 	bk-read --verify big
 	bk-read big | cmp - lines
 }
 
-@test "too few bookies: it says so, with 69, and nothing is changed" {
-	bookies 3
+# bats test_tags=slow
+@test "replicate exits 69 and changes nothing if there is no spare bookie" {
+	start_cluster 3
 	seq 1 100 | bk-add -E 3 -W 3 -A 2 x
-	mapfile -t was < <(members x)
-	lose "${was[1]}"
+	mapfile -t original < <(members x)
+	lose "${original[1]}"
 	bk-ledger dump >before
 	run -69 --separate-stderr bk-ledger replicate x
 	[ "${#stderr_lines[@]}" -eq 1 ]
 	[[ $stderr == *"not enough bookies"* ]]
 	bk-ledger dump | cmp - before
-	start_bookie "$(name_of "${was[1]}")"
+	start_bookie "$(name_of "${original[1]}")"
 	bk-ledger replicate x
 	bk-ledger check x
 }
 
-@test "an open ledger of a dead writer is closed and mended after the grace" {
-	bookies 4
+@test "replicate closes and repairs a dead writer's ledger after --grace" {
+	start_cluster 4
 	mkfifo pipe
 	exec 6<>pipe
 	# shellcheck disable=SC2016 # for the inner shell
@@ -196,8 +202,8 @@ written() {
 	wait_until 60 grep -qx 49 add.out
 	stop add KILL
 	exec 6>&-
-	mapfile -t was < <(members x)
-	lose "${was[0]}"
+	mapfile -t original < <(members x)
+	lose "${original[0]}"
 	run -1 bk-ledger check x
 	[[ $output == *"mend: bk-ledger replicate x" ]]
 	bk-ledger replicate --grace 1s x
@@ -207,19 +213,19 @@ written() {
 	[ "$(bk-read x)" = "$(seq 1 50)" ]
 }
 
-@test "a living writer is not disturbed" {
-	bookies 4
+@test "replicate does not fence a running writer" {
+	start_cluster 4
 	mkfifo pipe
 	exec 6<>pipe
 	# shellcheck disable=SC2016 # for the inner shell
 	start add sh -c 'exec bk-add -E 2 -W 2 -A 2 -o "%e\n" x <pipe 6>&-'
 	seq 1 50 >&6
 	wait_until 60 grep -qx 49 add.out
-	mapfile -t was < <(members x)
-	lose "${was[0]}"
-	start mend bk-ledger replicate --grace 30s x
+	mapfile -t original < <(members x)
+	lose "${original[0]}"
+	start repair bk-ledger replicate --grace 30s x
 	seq 51 100 >&6
-	await mend
+	await repair
 	[ "$status" -eq 0 ]
 	seq 101 150 >&6
 	wait_until 60 grep -qx 149 add.out
@@ -231,13 +237,13 @@ written() {
 	[ "$(bk-read x)" = "$(seq 1 150)" ]
 }
 
-@test "what has no copy left is given up only when told, and recorded" {
-	bookies 5
+@test "entries without a replica are declared lost only by --lose-entries" {
+	start_cluster 5
 	seq 1 300 | bk-add -E 3 -W 2 -A 2 x
 	id=$(bk-ledger list -o '%l\n')
-	mapfile -t was < <(members x)
-	lose "${was[0]}"
-	lose "${was[1]}"
+	mapfile -t original < <(members x)
+	lose "${original[0]}"
+	lose "${original[1]}"
 	run -1 bk-ledger check x
 	[[ $output == *"0 of 2 copies"*"give up: bk-ledger recover --lose-entries $id" ]]
 	run -1 --separate-stderr bk-ledger replicate x
@@ -252,8 +258,9 @@ written() {
 	[ "$(bk-read --range 1:2 x)" = $'2\n3' ]
 }
 
-@test "an open ledger whose bookies are gone is closed by what is left" {
-	bookies 5
+# bats test_tags=slow
+@test "--lose-entries closes an open ledger from its one remaining replica" {
+	start_cluster 5
 	mkfifo pipe
 	exec 6<>pipe
 	# shellcheck disable=SC2016 # for the inner shell
@@ -262,14 +269,15 @@ written() {
 	wait_until 60 grep -qx 49 add.out
 	stop add KILL
 	exec 6>&-
-	mapfile -t was < <(members x)
+	mapfile -t original < <(members x)
 	id=$(bk-ledger list x -o '%l\n')
-	# The last one may lag behind; it is made to have all.
-	all() { bk-read --unconfirmed --bookie "${was[2]}" "$id" |
+	# The ack quorum may not include the third bookie, so wait until it has
+	# every entry.
+	has_all() { bk-read --unconfirmed --bookie "${original[2]}" "$id" |
 	    grep -qx 50; }
-	wait_until 60 all
-	lose "${was[0]}"
-	lose "${was[1]}"
+	wait_until 60 has_all
+	lose "${original[0]}"
+	lose "${original[1]}"
 	run -75 bk-ledger close "$id"
 	run -0 bk-ledger recover -y --lose-entries "$id"
 	[ "${lines[0]}" = "$id	50-	lost" ]
@@ -277,12 +285,12 @@ written() {
 	[ "$(bk-read x)" = "$(seq 1 50)" ]
 }
 
-@test "a bookie is retired: emptied while it serves, then gone with its cookie" {
-	bookies 3
+@test "--retire moves a running bookie's replicas, stops it and deletes its cookie" {
+	start_cluster 3
 	seq 1 2000 >lines
 	bk-add -E 2 -W 2 -A 2 x <lines
-	mapfile -t was < <(members x)
-	b=${was[0]}
+	mapfile -t original < <(members x)
+	b=${original[0]}
 	id=$(bk-ledger list x -o '%l\n')
 	[ "$(bk-ledger bookie -n --retire "$b")" = "$id" ]
 	run -0 --separate-stderr bk-ledger bookie --retire --wait "$b"
@@ -290,8 +298,8 @@ written() {
 	[ -z "$stderr" ]
 	await "$(name_of "$b")"
 	[ "$status" -eq 0 ]
-	members x >now
-	run grep -x "$b" now
+	members x >ensemble
+	run grep -x "$b" ensemble
 	[ "$status" -eq 1 ]
 	bk-ledger check --deep
 	bk-read --verify x
@@ -301,22 +309,29 @@ written() {
 	run -64 bk-ledger bookie --wait "$b"
 }
 
-@test "a bookie that is down is retired; too few others, and it is not" {
-	bookies 3
+@test "--retire moves the replicas of a bookie that is down" {
+	start_cluster 3
 	seq 1 200 | bk-add -E 2 -W 2 -A 2 x
-	mapfile -t was < <(members x)
-	lose "${was[0]}"
-	bk-ledger bookie --retire --wait "${was[0]}"
-	run -66 bk-ledger bookie --cookie show "${was[0]}"
-	bk-ledger check --deep
-	run -69 bk-ledger bookie --retire --wait "${was[1]}"
-	bk-ledger bookie --cookie show "${was[1]}" >cookie
-	bk-ledger bookie "${was[1]}" | grep -qx "ordered	retire"
+	mapfile -t original < <(members x)
+	lose "${original[0]}"
+	bk-ledger bookie --retire --wait "${original[0]}"
+	run -66 bk-ledger bookie --cookie show "${original[0]}"
 	bk-ledger check --deep
 }
 
-@test "a bookie is renamed: the same copies under another id" {
-	bookies 3
+# bats test_tags=slow
+@test "--retire exits 69 and keeps the cookie if there is no spare bookie" {
+	start_cluster 2
+	seq 1 200 | bk-add -E 2 -W 2 -A 2 x
+	mapfile -t original < <(members x)
+	run -69 bk-ledger bookie --retire --wait "${original[1]}"
+	bk-ledger bookie --cookie show "${original[1]}" >cookie
+	bk-ledger bookie "${original[1]}" | grep -qx "ordered	retire"
+	bk-ledger check --deep
+}
+
+@test "--rename gives a bookie a new id and keeps its replicas" {
+	start_cluster 3
 	seq 500 | bk-add -E 3 -W 3 -A 3 numbers
 	local old
 	old=$(id_of b1)
@@ -338,14 +353,15 @@ written() {
 	stop b1
 	start_bookie b1 --id first
 
-	# Whoever takes the old id is a new bookie, and nobody else.
+	# A bookie that reuses the old id is a new bookie and cannot take the
+	# new id.
 	start_bookie b4 --id "$old"
 	stop b1
 	run -78 timeout 60 bk-bookied --listen "127.0.0.1:${port[b1]}" \
 	    --journal "$dir/b4/journal" --data "$dir/b4/data" --id first
 }
 
-@test "copies are in different racks, where bookies say theirs" {
+@test "writers and repairs place replicas in different racks" {
 	for n in 1 2 3 4; do
 		launch_bookie b$n --rack "/rack$((n % 2))" --session-timeout 5s
 	done
@@ -369,7 +385,7 @@ written() {
 	done
 }
 
-@test "copies that are all in one rack are named, and moved by replicate" {
+@test "check reports replicas that share a rack, and replicate moves one" {
 	for n in 1 2; do launch_bookie b$n --rack /one; done
 	for n in 1 2; do await_ready b$n; done
 	seq 1000 | bk-add -E 2 -W 2 -A 2 numbers

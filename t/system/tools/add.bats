@@ -1,14 +1,15 @@
 #!/usr/bin/env bats
-# bk-add: what is stored, what is said of it, and how it ends.
+# bk-add: the entries that it stores, its output and its exit statuses.
 # stores: local zk
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 
-# comes_back NAME OPTION... <INPUT: what is added comes back the same.
-comes_back() {
+# round_trips NAME OPTION... <INPUT: adds the input and checks that bk-read
+# prints the same bytes.
+round_trips() {
 	local name=$1
 	shift
 	cat >in
@@ -17,32 +18,32 @@ comes_back() {
 	cmp in out
 }
 
-@test "lines come back, byte for byte" {
+@test "lines are stored byte for byte" {
 	cluster
-	printf 'one\n\ntwo\r\n\xff\0x\n\n' | comes_back lines
+	printf 'one\n\ntwo\r\n\xff\0x\n\n' | round_trips lines
 	bk-read -o '%S ' lines >sizes
 	[ "$(cat sizes)" = "3 0 4 3 0 " ]
 }
 
-@test "a last line without newline is kept" {
+@test "a last line without a newline is stored" {
 	cluster
 	printf 'first\nlast' | bk-add t
 	[ "$(bk-read t)" = $'first\nlast' ]
 }
 
-@test "no input is no entry, and fine" {
+@test "empty input creates an empty log" {
 	cluster
 	bk-add t </dev/null
 	run -0 bk-read t
 	[ -z "$output" ]
 }
 
-@test "length-framed entries come back" {
+@test "-r stores length-prefixed entries" {
 	cluster
-	printf '\0\0\0\2ab\0\0\0\0\0\0\0\1\n' | comes_back t -r
+	printf '\0\0\0\2ab\0\0\0\0\0\0\0\1\n' | round_trips t -r
 }
 
-@test "files are read in turn, or whole" {
+@test "file operands are read in order, by line or whole with -w" {
 	cluster
 	printf 'a\nb' >one
 	printf 'c\n' >two
@@ -54,7 +55,7 @@ comes_back() {
 	[ "$stderr" = "bk-add: nowhere: No such file or directory" ]
 }
 
-@test "-m stores its text and leaves standard input alone" {
+@test "-m stores its argument and does not read standard input" {
 	cluster
 	printf '1\n2\n3\n' | while read -r line; do
 		bk-add -m "$line" t
@@ -64,67 +65,67 @@ comes_back() {
 	[ "$(bk-read -o '%S' empty)" = 0 ]
 }
 
-@test "-o tells of each entry once it is stored, in order" {
+@test "-o prints a line for each stored entry, in order" {
 	cluster
-	seq 1 1000 | bk-add -o '%n %e %s %S\n' t >told
-	seq 1 1000 | awk '{ print "t", NR - 1, $1, length($1) }' | cmp - told
+	seq 1 1000 | bk-add -o '%n %e %s %S\n' t >acked
+	seq 1 1000 | awk '{ print "t", NR - 1, $1, length($1) }' | cmp - acked
 }
 
-@test "however little may be on its way, all is stored in order" {
+@test "all entries are stored in order with a small --window" {
 	cluster
 	local window
 	for window in 1 7 30,10; do
-		seq 1 100 | bk-add --window "$window" -o '%s\n' t >told
-		cmp told <(seq 1 100)
+		seq 1 100 | bk-add --window "$window" -o '%s\n' t >acked
+		cmp acked <(seq 1 100)
 	done
 	[ "$(bk-read t | wc -l)" -eq 300 ]
 	run -64 bk-add --window 0 t </dev/null
 }
 
-@test "-o tells at once" {
+@test "-o prints an acknowledgement before the input ends" {
 	cluster
 	mkfifo pipe
-	bk-add -o '%s\n' t <pipe >told 3>&- &
+	bk-add -o '%s\n' t <pipe >acked 3>&- &
 	exec 7>pipe
 	echo one >&7
-	wait_until 60 grep -qx one told
+	wait_until 60 grep -qx one acked
 	exec 7>&-
 	wait $!
 }
 
-# comes_out FILE OPTION... NAME: what is read is copied.
-comes_out() {
+# tee_copies FILE OPTION... NAME: checks that -T copies FILE to standard output.
+tee_copies() {
 	local file=$1
 	shift
 	bk-add -T "$@" <"$file" >copy
 	cmp copy "$file"
 }
 
-@test "-T copies what was read" {
+@test "-T copies the input to standard output" {
 	cluster
 	printf 'a\n\nb' >in
-	comes_out in t
+	tee_copies in t
 	head -c 100000 /dev/urandom >in
-	comes_out in --raw raw
+	tee_copies in --raw raw
 	printf '\0\0\0\2ab\0\0\0\0' >in
-	comes_out in -r framed
+	tee_copies in -r framed
 }
 
-@test "standard output that cannot be written is 74, and the entry is stored" {
+@test "a write error on standard output exits 74 after storing the entry" {
 	cluster
 	run -74 sh -c 'echo hi | bk-add -T t >/dev/full'
 	[ "$(bk-read t)" = hi ]
 	run -74 sh -c 'echo hi | bk-add -o %e t >&-'
 }
 
-@test "a reader that leaves ends it" {
+@test "bk-add dies of SIGPIPE when the reader of its output exits" {
 	cluster
 	# shellcheck disable=SC2016 # for the inner shell
 	run -141 bash -c 'yes | timeout 60 bk-add -T t | head -1 >/dev/null
 	    exit ${PIPESTATUS[1]}'
 }
 
-@test "an entry over the limit is 65: named, and nothing of it is stored" {
+@test "an oversized entry exits 65, and no part of it is stored" {
 	cluster
 	{
 		echo one
@@ -139,21 +140,21 @@ comes_out() {
 	tail -n +3 in | cmp - rest
 }
 
-@test "an entry of just the limit is stored" {
+@test "an entry of exactly the maximum size is stored" {
 	cluster
 	head -c 5242748 /dev/zero | tr '\0' x >in
 	bk-add t <in
 	bk-read t | head -c 5242748 | cmp - in
 }
 
-@test "--split cuts what is over the limit" {
+@test "--split divides an oversized entry" {
 	cluster
 	head -c 12000000 /dev/zero | tr '\0' y >in
 	bk-add --split t <in
 	[ "$(bk-read -o '%S ' t)" = "5242748 5242748 1514504 " ]
 }
 
-@test "a frame that is broken off is 65" {
+@test "a truncated frame exits 65" {
 	cluster
 	run --separate-stderr -65 sh -c "printf '\0\0\0\2a' | bk-add -r t"
 	[ "$stderr" = "bk-add: frame 1: the input ends within it" ]
@@ -165,7 +166,7 @@ comes_out() {
 	[ "$(bk-read t)" = $'a\nb' ]
 }
 
-@test "a name is written to again and again" {
+@test "successive writers append to one named log" {
 	cluster
 	for i in 1 2 3; do
 		echo $i | bk-add t
@@ -173,14 +174,14 @@ comes_out() {
 	[ "$(bk-read t)" = $'1\n2\n3' ]
 }
 
-@test "a ledger rolls when it is large" {
+@test "--roll-size starts a new ledger at that size" {
 	cluster
 	seq 1 1000 | bk-add --roll-size 1k t
 	bk-read t | cmp - <(seq 1 1000)
 	[ "$(bk-ledger list t | wc -l)" -ge 3 ]
 }
 
-@test "a ledger rolls when it is old" {
+@test "--roll-time starts a new ledger at that age" {
 	cluster
 	mkfifo pipe
 	bk-add --roll-time 1s t <pipe 3>&- &
@@ -193,20 +194,21 @@ comes_out() {
 	bk-read t | cmp - given
 }
 
-# has_rolled NAME N: another line is given to its writer; it has N ledgers.
+# has_rolled NAME N: sends the writer another line, and succeeds if the named
+# log has at least N ledgers.
 has_rolled() {
 	echo line | tee -a given >&7
 	[ "$(bk-ledger list "$1" | wc -l)" -ge "$2" ]
 }
 
-@test "a second writer of a name is told who holds it, and takes it with --fence" {
+@test "a second writer exits 75 and names the lock owner, unless it uses --fence" {
 	cluster
 	mkfifo pipe
-	bk-add -o '%s\n' t <pipe >told 2>first.log 3>&- &
+	bk-add -o '%s\n' t <pipe >acked 2>first.log 3>&- &
 	pid[first]=$!
 	exec 7>pipe
 	echo one >&7
-	wait_until 60 test -s told
+	wait_until 60 test -s acked
 	run --separate-stderr -75 bk-add t </dev/null
 	[[ $stderr = "bk-add: t: held by another writer: "*" ${pid[first]} "* ]]
 	echo two | bk-add --fence t
@@ -217,7 +219,7 @@ has_rolled() {
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
-@test "a ledger made beforehand is written to once" {
+@test "a ledger from bk-ledger create can be written only once" {
 	cluster
 	id=$(bk-ledger create)
 	echo one | bk-add "$id"
@@ -229,15 +231,15 @@ has_rolled() {
 	[[ $stderr = "bk-add: ledger 4711: "* ]]
 }
 
-@test "a ledger that has a writer is no other's" {
+@test "a ledger that has a writer refuses a second one" {
 	cluster
 	id=$(bk-ledger create)
 	mkfifo pipe
-	bk-add -o '%s\n' "$id" <pipe >told 3>&- &
+	bk-add -o '%s\n' "$id" <pipe >acked 3>&- &
 	pid[first]=$!
 	exec 7>pipe
 	echo one >&7
-	wait_until 60 test -s told
+	wait_until 60 test -s acked
 	run --separate-stderr -77 bk-add "$id" </dev/null
 	[[ $stderr = *"has a writer already"* || $stderr = *"has entries"* ]]
 	exec 7>&-
@@ -245,14 +247,14 @@ has_rolled() {
 	[ "$status" -eq 0 ]
 }
 
-@test "a ledger of a name is not written to by its id" {
+@test "a ledger of a named log cannot be written by its id" {
 	cluster
 	echo one | bk-add t
 	id=$(bk-ledger list -o '%l\n' t)
 	run -77 bk-add "$id" </dev/null
 }
 
-@test "a wrong password is 77, a missing password file 66" {
+@test "a wrong password exits 77, and a missing password file exits 66" {
 	cluster
 	echo secret >pw
 	echo wrong >other
@@ -269,7 +271,7 @@ has_rolled() {
 	[ "$(CREDENTIALS_DIRECTORY=$dir/credentials bk-read "$id")" = hi ]
 }
 
-@test "quorums that make no sense are 64, too few bookies 69" {
+@test "invalid options exit 64, and too few bookies exit 69" {
 	cluster
 	run --separate-stderr -64 bk-add -E 2 -W 3 t </dev/null
 	[ "${stderr_lines[0]}" = \
@@ -284,7 +286,7 @@ has_rolled() {
 	    "bk-add: t: not enough bookies: 9 needed, 3 writable" ]
 }
 
-@test "one who cannot write a name leaves it as it was" {
+@test "a writer that fails to start leaves the named log unchanged" {
 	cluster
 	run -69 bk-add -E 9 -m x new
 	run -66 bk-ledger show new
@@ -293,12 +295,12 @@ has_rolled() {
 	bk-ledger keygen key
 	bk-add --seal key -m one sealed
 	run -77 bk-add -m x sealed
-	# Who follows it would wait for a writer that is gone.
+	# If the log still appeared to have a writer, -f would wait forever.
 	[ "$(timeout 60 bk-read -f new)" = one ]
 	[ "$(timeout 60 bk-read -f --seal key sealed)" = one ]
 }
 
-@test "each digest does" {
+@test "entries can be written and read with every digest type" {
 	cluster
 	for d in crc32c crc32 hmac dummy; do
 		echo $d | bk-add --digest $d $d
@@ -306,7 +308,7 @@ has_rolled() {
 	done
 }
 
-@test "-n reads, counts and stores nothing" {
+@test "-n counts the input and stores nothing" {
 	cluster
 	bk-ledger dump >before
 	run -0 bk-add -n t < <(seq 1 10)
@@ -316,21 +318,21 @@ has_rolled() {
 	bk-ledger dump | cmp - before
 }
 
-# find_victim: a bookie that stores million, once its first entries are
-# confirmed to readers.
+# find_victim: sets $victim to a bookie that stores the log "million". Fails
+# until readers can see the first entries.
 find_victim() {
 	victim=$(bk-read -n 1 -o '%b\n' million)
 	[ -n "$victim" ]
 }
 
-@test "a bookie that is killed is replaced, with one line, and all is there" {
+@test "a killed bookie is replaced with one warning, and no entry is lost" {
 	cluster
 	mkfifo pipe
-	bk-add -o '%e\n' million <pipe >told 2>log 3>&- &
+	bk-add -o '%e\n' million <pipe >acked 2>log 3>&- &
 	pid[add]=$!
 	exec 7>pipe
 	seq 1 1000 >&7
-	wait_until 60 grep -qx 999 told
+	wait_until 60 grep -qx 999 acked
 	wait_until 60 find_victim
 	for b in b1 b2 b3; do
 		[[ $victim != *":${port[$b]}" ]] || stop $b KILL
@@ -343,39 +345,38 @@ find_victim() {
 	grep -q "^bk-add: million: bookie $victim lost at entry [0-9]*; .*\
  takes its place$" log
 	[ "$(grep -cF "bookie $victim lost" log)" -eq 1 ]
-	# Another one may be lost as well, for a while, where the disk stands still.
+	# On a slow disk the writer may also replace another bookie.
 	run ! grep -v "^bk-add: million: bookie .* lost at entry " log
 	bk-read million | cmp - <(seq 1 20000)
 }
 
-# changed: whether the ledger's bookies are others than when asked last; each
-# change makes a line of the file changes.
-changed() {
+# ensemble_changed: succeeds if the ledger's ensemble differs from that at the
+# previous call.
+ensemble_changed() {
 	bk-ledger list t -o '%b\n' >now
 	cmp -s now before && return 1
 	mv now before
-	echo >>changes
 }
 
-# ZooKeeper takes a stopped bookie off the list after a while.
-# bats test_tags=store:local
-@test "bookies that accept and never answer are told of once, and its end" {
+# ZooKeeper would unregister the stopped bookies when their sessions expire.
+# bats test_tags=store:local,slow
+@test "each unresponsive bookie is reported once, and so is the recovery" {
 	cluster
 	start_bookie b4
 	mkfifo pipe
-	bk-add -o '%s\n' t <pipe >told 2>log 3>&- &
+	bk-add -o '%s\n' t <pipe >acked 2>log 3>&- &
 	pid[add]=$!
 	exec 7>pipe
 	echo one >&7
-	wait_until 60 grep -qx one told
+	wait_until 60 grep -qx one acked
 	touch before
 	stand_still b1 b2 b3 b4
 	seq 1 10 >&7
 	for _ in 1 2 3 4 5 6 7; do
-		wait_until 60 changed
+		wait_until 60 ensemble_changed
 	done
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[b4]}"
-	wait_until 60 tells_the_end
+	wait_until 60 reports_recovery
 	exec 7>&-
 	await add
 	[ "$status" -eq 0 ]
@@ -387,21 +388,26 @@ changed() {
 	bk-read t | head -n 11 | cmp - <(echo one && seq 1 10)
 }
 
-# tells_the_end: one line more is stored; whether trouble is known to be over.
-tells_the_end() {
+# reports_recovery: sends another line, and succeeds if the writer has reported
+# that it stores entries again.
+reports_recovery() {
 	echo more >&7
 	grep -q 'stored again' log
 }
 
-@test "a store that is not there is 69, and the input is written back" {
+# bats test_tags=slow
+@test "an unreachable metadata store exits 69 and saves the input" {
 	run --separate-stderr -69 bk-add --unacked rest \
 	    --cluster "zk://127.0.0.1:$(free_port)/x" t < <(seq 1 3)
 	[ "${#stderr_lines[@]}" -eq 1 ]
 	cmp rest <(seq 1 3)
+}
+
+@test "an --unacked file that cannot be created exits 73" {
 	run -73 bk-add --unacked nowhere/rest t </dev/null
 }
 
-@test "the file of --unacked is never one that is read" {
+@test "the --unacked file must not be one of the inputs" {
 	cluster
 	seq 3 >rest
 	run --separate-stderr -73 sh -c "bk-add --unacked rest t <rest"
@@ -410,7 +416,7 @@ tells_the_end() {
 	cmp rest <(seq 3)
 }
 
-@test "--unacked has the files behind one that cannot be read" {
+@test "--unacked saves the files that follow an unreadable one" {
 	cluster
 	mkdir folder
 	for f in one two three; do
@@ -425,22 +431,29 @@ tells_the_end() {
 	[ "$(cat rest)" = two ]
 }
 
-@test "asked to end while --unacked takes the rest, it does" {
+# interrupt_saving SIGNAL: signals a failed writer while it copies an open pipe to
+# the --unacked file, and sets $status to the writer's exit status.
+interrupt_saving() {
 	mkfifo pipe
 	exec 7<>pipe
-	for signal in TERM INT; do
-		start add bk-add --unacked rest --cluster "local:$dir/none" t \
-		    pipe
-		echo $signal >&7
-		wait_until 60 grep -qx $signal rest
-		stop add $signal
-		echo "$status" >>ends
-	done
-	exec 7>&-
-	[ "$(cat ends)" = $'66\n130' ]
+	start add bk-add --unacked rest --cluster "local:$dir/none" t pipe
+	echo line >&7
+	wait_until 60 grep -qx line rest
+	stop add "$1"
 }
 
-@test "a pipe that nobody writes yet holds up nothing, and no signal" {
+@test "SIGINT ends a writer that is saving an open pipe to --unacked" {
+	interrupt_saving INT
+	[ "$status" -eq 130 ]
+}
+
+# bats test_tags=slow
+@test "SIGTERM ends a writer that is saving an open pipe to --unacked" {
+	interrupt_saving TERM
+	[ "$status" -eq 66 ]
+}
+
+@test "a FIFO without a writer blocks neither earlier input nor signals" {
 	cluster
 	mkfifo pipe
 	for signal in TERM INT; do
@@ -458,7 +471,7 @@ tells_the_end() {
 	[ "$(bk-read t)" = $'TERM\nINT\nlate' ]
 }
 
-@test "asked to end three times, it waits for nothing" {
+@test "a third SIGTERM exits without waiting for acknowledgements" {
 	cluster
 	mkfifo pipe
 	start yes sh -c 'exec yes >pipe'
@@ -467,7 +480,7 @@ tells_the_end() {
 	stand_still b1 b2 b3
 	for n in 1 2; do
 		kill -TERM "${pid[add]}"
-		wait_until 60 was_asked $n
+		wait_until 60 has_seen_signals $n
 	done
 	stop add
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
@@ -475,22 +488,22 @@ tells_the_end() {
 	grep -q "^bk-add: t: first unacknowledged line [0-9]*$" add.log
 }
 
-was_asked() {
+has_seen_signals() {
 	[ "$(grep -c 'asked to end' add.log)" -eq "$1" ]
 }
 
-# minds_term NAME: it is bk-add by now, no shell any more, and has its own way to
-# end.
-minds_term() {
+# handles_sigterm NAME: the process has executed bk-add and has installed its
+# handler for SIGTERM.
+handles_sigterm() {
 	local name caught
 	read -r name caught < <(awk '/^(Name|SigCgt):/ { printf "%s ", $2 }' \
 	    "/proc/${pid[$1]}/status")
 	[ "$name" = bk-add ] && ((0x$caught & 1 << 14))
 }
 
-# A bookie that is stopped may hold the embedded store.
+# A stopped bookie might hold the lock of the embedded store.
 # bats test_tags=store:zk
-@test "asked to end before it has the name, it leaves its input alone" {
+@test "SIGTERM while the named log is being opened leaves the input unread" {
 	cluster
 	mkfifo pipe
 	exec 7<>pipe
@@ -499,14 +512,14 @@ minds_term() {
 	wait_until 60 grep -qx one first.out
 	stop first KILL
 	echo two >&7
-	# Its ledger is to be recovered, and no bookie answers.
+	# The next writer must recover the open ledger, and no bookie responds.
 	stand_still b1 b2 b3
 	start add sh -c 'exec bk-add -v t <pipe'
-	wait_until 60 minds_term add
+	wait_until 60 handles_sigterm add
 	stop add
 	[ "$status" -eq 0 ]
 	start message bk-add -v -m three t
-	wait_until 60 minds_term message
+	wait_until 60 handles_sigterm message
 	stop message
 	[ "$status" -eq 75 ]
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
@@ -514,15 +527,15 @@ minds_term() {
 	[ "$line" = two ]
 }
 
-@test "INT ends it as by the signal, with what is stored closed" {
+@test "SIGINT closes the log and exits 130" {
 	cluster
 	mkfifo pipe
 	exec 7<>pipe
 	perl -e '$SIG{INT} = "DEFAULT"; exec @ARGV' \
-	    bk-add -o '%s\n' t <&7 >told 2>log 3>&- &
+	    bk-add -o '%s\n' t <&7 >acked 2>log 3>&- &
 	pid[add]=$!
 	printf 'one\ntw' >&7
-	wait_until 60 grep -qx one told
+	wait_until 60 grep -qx one acked
 	stop add INT
 	[ "$status" -eq 130 ]
 	grep -qx "bk-add: t: first unacknowledged line 2" log
@@ -530,7 +543,7 @@ minds_term() {
 	bk-ledger show t -J | jq -e '.state == "ended"'
 }
 
-@test "standard input that is closed is 74" {
+@test "a closed standard input exits 74" {
 	cluster
 	run -74 sh -c 'bk-add t <&-'
 	[[ $output = *"standard input: "* ]]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Commands print what they deleted only after they have deleted it.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 

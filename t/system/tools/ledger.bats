@@ -3,17 +3,18 @@
 # stores: local zk
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
-# A cluster of three bookies with one closed name of 100 lines.
+# cluster_with_numbers: starts three bookies and writes 100 lines to the named
+# log "numbers".
 cluster_with_numbers() {
 	new_cluster
 	start_bookies 3
 	seq 1 100 | bk-add -E 2 -W 2 -A 2 numbers
 }
 
-@test "an empty cluster lists nothing and that is no error" {
+@test "list prints nothing and exits 0 for an empty cluster" {
 	new_cluster
 	start_bookie b1
 	run --separate-stderr bk-ledger list
@@ -22,14 +23,14 @@ cluster_with_numbers() {
 	[ -z "$stderr" ]
 }
 
-@test "list shows id, state, last entry, length and name, split by tabs" {
+@test "list prints id, state, last entry, length and name, separated by tabs" {
 	cluster_with_numbers
 	run -0 bk-ledger list
 	[ "${output#*	}" = "CLOSED	99	192	numbers" ]
 	bk-ledger show "${output%%	*}"
 }
 
-@test "list --open, --closed, --bookie and a name choose" {
+@test "list filters by --open, --closed, --bookie and named log" {
 	cluster_with_numbers
 	id=$(bk-ledger create -E 1 -W 1 -A 1)
 	[ "$(bk-ledger list --open -o '%l\n')" = "$id" ]
@@ -40,7 +41,7 @@ cluster_with_numbers() {
 	bk-ledger list --bookie "$b" -o '%n\n' | grep -qx numbers
 }
 
-@test "list -J and show -J are JSON objects, a line each" {
+@test "list, show, bookies and cluster print JSON objects with -J" {
 	cluster_with_numbers
 	bk-ledger list -J | jq -e '.name == "numbers" and .last == 99'
 	bk-ledger show -J numbers | jq -e '.state == "ended"'
@@ -54,29 +55,29 @@ cluster_with_numbers() {
 	bk-ledger cluster -J | jq -e '.bookies == 3'
 }
 
-# holder_of NAME: as lists tell it.
-holder_of() {
+# lock_owner NAME: prints the owner of the named log's writer lock.
+lock_owner() {
 	bk-ledger list --names -o '%n %h\n' | sed -n "s/^$1 //p"
 }
 
-@test "a writer that is gone is told, and its name can be ended" {
+@test "list and show mark a dead writer, and close ends its named log" {
 	cluster_with_numbers
 	mkfifo pipe
 	start writer sh -c 'exec bk-add left <pipe'
 	exec 7>pipe
 	echo one >&7
 	wait_until 60 eval '[ "$(bk-read left)" = one ]'
-	holder=$(holder_of left)
+	holder=$(lock_owner left)
 	[[ $holder == "process ${pid[writer]} on "* && $holder != *gone ]]
 	stop writer KILL
 	exec 7>&-
-	[ "$(holder_of left)" = "$holder, gone" ]
+	[ "$(lock_owner left)" = "$holder, gone" ]
 	bk-ledger show left | grep -qx "holder	$holder, gone"
 	bk-ledger close left
 	[ "$(timeout 60 bk-read -f left)" = one ]
 }
 
-@test "show --map draws who holds what, and what is missing, in 80 columns" {
+@test "show --map draws present and missing replicas within 80 columns" {
 	new_cluster
 	start_bookies 2
 	seq 1 200 | bk-add -E 2 -W 2 -A 2 numbers
@@ -95,7 +96,7 @@ holder_of() {
 	run -66 bk-ledger show --map nobody
 }
 
-@test "show of what is not there is 66 and one line that names it" {
+@test "show exits 66 and names a missing ledger or named log" {
 	new_cluster
 	start_bookie b1
 	run --separate-stderr -66 bk-ledger show 4711
@@ -104,7 +105,7 @@ holder_of() {
 	[ "$stderr" = "bk-ledger: nobody: no such name; bk-ledger list has them" ]
 }
 
-@test "create prints an id; sizes that make no sense are 64" {
+@test "create prints the ledger id, and exits 64 for invalid quorums" {
 	new_cluster
 	start_bookies 2
 	run -0 bk-ledger create -E 2 -W 2 -A 1
@@ -122,7 +123,7 @@ holder_of() {
 	[ "$(bk-ledger list -o '%E %W %A %d\n')" = '1 1 1 hmac' ]
 }
 
-@test "create with more bookies than there are is 69 and makes nothing" {
+@test "create exits 69 and creates nothing if there are too few bookies" {
 	new_cluster
 	start_bookies 2
 	run --separate-stderr -69 bk-ledger create -E 3 -W 3 -A 2
@@ -130,7 +131,7 @@ holder_of() {
 	prints_nothing bk-ledger list
 }
 
-@test "create --id takes an id of 63 bits, once" {
+@test "create --id accepts a 63-bit id and refuses an id in use" {
 	new_cluster
 	start_bookie b1
 	big=9223372036854775807
@@ -139,7 +140,7 @@ holder_of() {
 	[ "$(bk-ledger list -o '%l\n')" = $big ]
 }
 
-@test "close ends a ledger whose writer was killed, at what was acknowledged" {
+@test "close ends a killed writer's ledger at the last acknowledged entry" {
 	new_cluster
 	start_bookies 3
 	id=$(bk-ledger create -E 3 -W 3 -A 2)
@@ -158,7 +159,7 @@ holder_of() {
 	[ "$(bk-read "$id")" = $'a\nb\nc' ]
 }
 
-@test "close with a wrong password is 77 and fences nobody" {
+@test "close with a wrong password exits 77 and leaves the ledger open" {
 	new_cluster
 	start_bookies 2
 	echo right >right
@@ -169,7 +170,7 @@ holder_of() {
 	bk-ledger close --password-file right "$id"
 }
 
-@test "delete needs -y without a terminal, and says what went" {
+@test "delete needs -y without a terminal, and prints the deleted id" {
 	cluster_with_numbers
 	id=$(bk-ledger create -E 1 -W 1 -A 1)
 	run --separate-stderr -64 bk-ledger delete "$id" </dev/null
@@ -181,7 +182,7 @@ holder_of() {
 	run -66 bk-ledger show "$id"
 }
 
-@test "delete refuses a ledger that a name holds, with 77 and the name" {
+@test "delete exits 77 for a ledger of a named log, unless --force is given" {
 	cluster_with_numbers
 	id=$(bk-ledger list -o '%l\n')
 	run --separate-stderr -77 bk-ledger delete -y "$id"
@@ -190,7 +191,7 @@ holder_of() {
 	run -66 bk-ledger show "$id"
 }
 
-@test "a ledger that hubs have lost is an orphan, and nobody else's to write" {
+@test "an unreferenced shard ledger is listed as an orphan and cannot be written" {
 	new_cluster
 	start_bookies 3
 	id=$(bk-ledger create -E 2 -W 2 -A 2 --property bk.shard=3)
@@ -203,7 +204,7 @@ holder_of() {
 	prints_nothing bk-ledger list --orphans
 }
 
-@test "owner tells whose a ledger is, and du how much names take" {
+@test "owner prints a ledger's named log, and du prints the size of each log" {
 	cluster_with_numbers
 	echo more | bk-add -E 2 -W 2 -A 2 numbers
 	mapfile -t ids < <(bk-ledger list -o '%l\n' numbers)
@@ -216,14 +217,14 @@ holder_of() {
 	run -66 bk-ledger owner 4711
 	run -64 bk-ledger owner numbers
 
-	# Lines without their newlines, twice.
+	# The size counts both replicas of each line, without the newline.
 	run -0 bk-ledger du
 	[ "$output" = $'numbers\t392\t2\n\t5\t1' ]
 	[ "$(bk-ledger du -o '%n %L\n' numbers)" = "numbers 196" ]
 	run -66 bk-ledger du nobody
 }
 
-@test "delete of a name takes its ledgers; the word is free again" {
+@test "deleting a named log deletes its ledgers and frees the name" {
 	cluster_with_numbers
 	bk-ledger delete -y numbers
 	prints_nothing bk-ledger list
@@ -232,7 +233,7 @@ holder_of() {
 	[ "$(bk-read numbers)" = new ]
 }
 
-@test "ids from standard input, as list prints them" {
+@test "delete reads the output of list from standard input" {
 	new_cluster
 	start_bookie b1
 	for _ in 1 2 3; do bk-ledger create -E 1 -W 1 -A 1; done
@@ -240,21 +241,21 @@ holder_of() {
 	prints_nothing bk-ledger list
 }
 
-@test "what makes no sense among ids deletes nothing" {
+@test "delete deletes nothing if any operand or input line is invalid" {
 	new_cluster
 	start_bookie b1
 	id=$(bk-ledger create -E 1 -W 1 -A 1)
 	run -64 bk-ledger delete -y "$id" a/b
 	run -65 --separate-stderr bk-ledger delete -y - < <(echo a/b; echo "$id")
 	[ "$stderr" = "bk-ledger: line 1: neither a ledger's id nor a name" ]
-	# However long a line is, only its first column counts.
+	# Only the first column is used, however long the line is.
 	run -66 bk-ledger delete -y - < <(printf 'none\t%08000d\n' "$id")
 	run -65 --separate-stderr bk-ledger delete -y - < <(printf %s "$id")
 	[[ $stderr = "bk-ledger: line 1: no line ending, "* ]]
 	bk-ledger show "$id"
 }
 
-@test "truncate drops old ledgers of a name, never the last" {
+@test "truncate deletes the old ledgers of a named log, but never the last" {
 	new_cluster
 	start_bookies 2
 	for i in 1 2 3; do echo "$i" | bk-add -E 2 -W 2 -A 2 log; done
@@ -281,9 +282,9 @@ holder_of() {
 	run -64 bk-ledger truncate -y log
 }
 
-ledgers_of() { bk-ledger list -o '%l\n' "$1" | wc -l; }
+count_ledgers() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 
-@test "a name keeps what it says, at each ledger and at each compact" {
+@test "a retention policy is applied at each new ledger and by compact" {
 	new_cluster
 	start_bookies 2
 	bk-ledger create -E 2 -W 2 -A 2 --keep-count 2 log
@@ -303,7 +304,7 @@ ledgers_of() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 	wait_until 60 older_than 1 log
 	run -0 bk-ledger compact -n
 	[ "$(grep -c '^log' <<<"$output")" -eq 2 ]
-	[ "$(ledgers_of log)" -eq 3 ]
+	[ "$(count_ledgers log)" -eq 3 ]
 	bk-ledger compact --now
 	[ "$(bk-read log)" = 9999 ]
 }
@@ -312,12 +313,12 @@ ledgers_of() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 # list uses the writer's timestamp; retention uses the later creation of the node.
 older_than() {
 	local n
-	n=$(ledgers_of "$2")
+	n=$(count_ledgers "$2")
 	[ "$(bk-ledger list --older "$1s" "$2" | wc -l)" -eq "$n" ] || return
 	[ "$(bk-ledger truncate -n --older "$1s" "$2" | wc -l)" -eq $((n - 1)) ]
 }
 
-@test "a name is truncated while it is written" {
+@test "a named log can be truncated while it is being written" {
 	new_cluster
 	start_bookies 2
 	mkfifo lines
@@ -335,19 +336,19 @@ older_than() {
 	[ "$(bk-read log | head -n 1)" -gt 2000 ]
 }
 
-@test "bookies shows who is there, and who no longer is" {
+@test "bookies lists running and stopped bookies" {
 	new_cluster
 	start_bookies 2
 	run -0 bk-ledger bookies
 	[ "${#lines[@]}" -eq 2 ]
 	grep -qE '	up	writable	[0-9]+$' <<<"${lines[0]}"
 	stop b1 KILL
-	gone() { [ "$(bk-ledger bookies -o '%s\n' | grep -c down)" -eq 1 ]; }
-	wait_until 60 gone
+	one_is_down() { [ "$(bk-ledger bookies -o '%s\n' | grep -c down)" -eq 1 ]; }
+	wait_until 60 one_is_down
 	run -66 bk-ledger bookies nobody:1
 }
 
-@test "bookie shows one, and its cookie" {
+@test "bookie prints the state and the cookie of one bookie" {
 	new_cluster
 	start_bookie b1
 	id=$(bk-ledger bookies -o '%i\n')
@@ -356,19 +357,19 @@ older_than() {
 	run --separate-stderr -77 bk-ledger bookie --cookie delete -y "$id"
 }
 
-@test "a bookie that never was takes no order" {
+@test "an admin command for an unknown bookie exits 66" {
 	new_cluster
 	start_bookie b1
-	local order
-	for order in --read-only --writable --retire "--retire --wait"; do
-		# shellcheck disable=SC2086 # words
-		run -66 --separate-stderr bk-ledger bookie $order b1
+	local option
+	for option in --read-only --writable --retire "--retire --wait"; do
+		# shellcheck disable=SC2086 # one or two options
+		run -66 --separate-stderr bk-ledger bookie $option b1
 		[ "$stderr" = "bk-ledger: bookie b1: no such bookie" ]
 	done
 	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
 }
 
-@test "where nothing was ever stored there is no bookie" {
+@test "without a metadata store, a bookie lookup exits 66 and the list is empty" {
 	local command
 	for command in bookie bookies; do
 		run -66 --separate-stderr bk-ledger $command b1
@@ -378,7 +379,8 @@ older_than() {
 	[ -z "$output" ]
 }
 
-@test "a bookie that is being retired stays read-only, and that is said" {
+# bats test_tags=slow
+@test "--writable exits 69 for a bookie that is being retired" {
 	new_cluster
 	start_bookies 2
 	local id=127.0.0.1:${port[b1]}
@@ -387,7 +389,7 @@ older_than() {
 	[ "$stderr" = "bk-ledger: bookie $id: it is being retired" ]
 }
 
-@test "check is 0 when whole, and 1 with what is short of copies" {
+@test "check exits 0 for intact ledgers and 1 for under-replicated ones" {
 	cluster_with_numbers
 	bk-ledger check
 	bk-ledger check --deep numbers
@@ -404,7 +406,7 @@ older_than() {
 	[ "$stderr" = "bk-ledger: ledger 4711: no such ledger" ]
 }
 
-@test "what dump prints, load makes again in an empty cluster" {
+@test "load restores a dump into an empty cluster, and refuses bad input" {
 	cluster_with_numbers
 	bk-ledger dump >before
 	grep -q ^ledger before
@@ -422,7 +424,7 @@ older_than() {
 	[ "${stderr_lines[3]}" = "bk-ledger: not lines of dump: 1000 of 1000" ]
 }
 
-@test "load brings back a name that was deleted, and it can be written again" {
+@test "load restores a deleted named log, which can then be written" {
 	cluster_with_numbers
 	bk-ledger dump >before
 	bk-ledger delete -y numbers
@@ -432,7 +434,7 @@ older_than() {
 	[ "$(bk-read numbers | tail -n 1)" = more ]
 }
 
-@test "metrics are in Prometheus' text format, also as an HTTP answer" {
+@test "metrics prints the Prometheus text format, with --http as a response" {
 	new_cluster
 	start_bookie b1
 	run -0 bk-ledger metrics
@@ -442,7 +444,7 @@ older_than() {
 	[[ ${lines[0]} == "HTTP/1.0 200 OK"* ]]
 }
 
-@test "config prints every setting and where it comes from" {
+@test "config prints every setting with its origin" {
 	mkdir -p "$XDG_CONFIG_HOME/bk"
 	echo 'ack-quorum 1' >"$XDG_CONFIG_HOME/bk/config"
 	export BK_CLUSTER=local:$dir/x
@@ -451,20 +453,20 @@ older_than() {
 	bk-ledger config -J | jq -es 'length > 10'
 }
 
-@test "cluster --verify: 0 when all is well" {
+@test "cluster --verify exits 0 for an intact metadata store" {
 	cluster_with_numbers
 	run -0 --separate-stderr bk-ledger cluster --verify -o '%l\n'
 	[ "$output" = 1 ]
 	[ -z "$stderr" ]
 }
 
-@test "a config file with an unknown name is 78 with file and line" {
+@test "an unknown setting exits 78 and names the file and line" {
 	printf '# fine\nno-such-thing 1\n' >config
 	run --separate-stderr -78 bk-ledger list -C config
 	[[ $stderr == *config:2* ]]
 }
 
-@test "every command has --help; a wrong one is 64 in two lines" {
+@test "every command has a short --help, and an unknown command exits 64" {
 	for c in list show du owner create set close recover truncate delete \
 	    compact check replicate bookies bookie cluster dump load metrics \
 	    keygen config; do
@@ -479,22 +481,22 @@ older_than() {
 	run -0 bk-ledger --version
 }
 
-# is_left COMMAND: its reader leaves before it has written all; it ends as by
-# SIGPIPE and says nothing.
-is_left() {
+# dies_of_sigpipe COMMAND: checks that the command dies silently of SIGPIPE when
+# its reader exits early.
+dies_of_sigpipe() {
 	run --separate-stderr -141 bash -c "$1"' | sed q >/dev/null
 	    exit ${PIPESTATUS[0]}'
 	[ -z "$stderr" ]
 }
 
-@test "a reader that leaves ends each as by the signal" {
+@test "the tools die silently of SIGPIPE when their reader exits" {
 	local c
 	cluster_with_numbers
 	yes "$(head -c 1000 /dev/zero | tr '\0' x)" | head -n 10000 |
 	    bk-add -E 2 -W 2 -A 2 long
-	is_left 'bk-read long'
-	is_left 'bk-read -J long'
-	is_left "bk-add -E 2 -W 2 -A 2 -T other < <(yes x)"
+	dies_of_sigpipe 'bk-read long'
+	dies_of_sigpipe 'bk-read -J long'
+	dies_of_sigpipe "bk-add -E 2 -W 2 -A 2 -T other < <(yes x)"
 	for c in list dump config metrics bookies --help; do
 		run --separate-stderr -141 perl -e '
 		    pipe(my $in, my $out) or die;

@@ -1,28 +1,29 @@
 #!/usr/bin/env bats
-# With nothing configured: bookies started on demand, and what they need.
+# Without a configuration, the tools start bookies on demand in the user's state
+# directory.
 # limit: 180 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 
-# bookies: how many of ours run.
-bookies() {
+# count_bookies: prints the number of running bookies.
+count_bookies() {
 	bk-ledger bookies -o '%p\n' | grep -cx '[1-9][0-9]*' || :
 }
 
-@test "the first command starts three bookies, and says so once" {
+@test "the first command starts three bookies and warns once" {
 	echo hi >in
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$output" ]
 	[ "${#stderr_lines[@]}" -eq 1 ]
 	[[ $stderr = *"$XDG_STATE_HOME/bk"*"this one disk" ]]
-	[ "$(bookies)" -eq 3 ]
+	[ "$(count_bookies)" -eq 3 ]
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$stderr" ]
 	[ "$(bk-read t)" = $'hi\nhi' ]
 }
 
-@test "the bookies keep nothing of their caller" {
+@test "on-demand bookies inherit no directory, descriptor, session or umask" {
 	x=$(echo hi | bk-add -o '%s\n' t 2>&1 | tail -n 1)
 	[ "$x" = hi ]
 	local p
@@ -38,15 +39,15 @@ bookies() {
 	[ "$(stat -c %a "$XDG_STATE_HOME/bk")" = 700 ]
 }
 
-@test "settings of a machine's bookie are not for the three" {
+@test "on-demand bookies ignore the settings of a system bookie" {
 	echo "metrics 127.0.0.1:$(free_port)" >config
-	export BK_CONFIG=config # from here
+	export BK_CONFIG=config # a relative path
 	bk-add -m hi t
-	[ "$(bookies)" -eq 3 ]
+	[ "$(count_bookies)" -eq 3 ]
 	hub-pub -m hi t
 }
 
-@test "several first commands at once start three bookies" {
+@test "concurrent first commands start only three bookies" {
 	local i
 	for i in 1 2 3 4; do
 		start "a$i" bk-add -m "$i" "t$i"
@@ -56,23 +57,23 @@ bookies() {
 		[ "$status" -eq 0 ]
 		[ "$(bk-read "t$i")" = "$i" ]
 	done
-	[ "$(bookies)" -eq 3 ]
+	[ "$(count_bookies)" -eq 3 ]
 }
 
-@test "who looks starts nothing; who writes starts what is missing" {
+@test "a writer restarts a missing bookie, and bk-ledger list does not" {
 	bk-add -m one t
 	victim=$(bk-ledger bookies -o '%p\n' b2)
 	kill -KILL "$victim"
 	wait_until 60 has_ended "$victim"
-	wait_until 60 eval '[ "$(bookies)" -eq 2 ]'
+	wait_until 60 eval '[ "$(count_bookies)" -eq 2 ]'
 	bk-ledger list >/dev/null
-	[ "$(bookies)" -eq 2 ]
+	[ "$(count_bookies)" -eq 2 ]
 	bk-add -m two t
-	[ "$(bookies)" -eq 3 ]
+	[ "$(count_bookies)" -eq 3 ]
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
-@test "who asks where nothing was ever stored is told where that is" {
+@test "a lookup before the first write exits 66 and names the state directory" {
 	run --separate-stderr -66 bk-read t
 	[ "$stderr" = "bk-read: t: not there: nothing is stored under $XDG_STATE_HOME/bk yet" ]
 	run --separate-stderr -66 bk-ledger bookie b1
@@ -80,7 +81,7 @@ bookies() {
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
 
-@test "who reads starts them when none is there" {
+@test "a reader starts the bookies if none is running" {
 	bk-add -m one t
 	local p
 	for p in $(bk-ledger bookies -o '%p\n'); do
@@ -90,7 +91,7 @@ bookies() {
 	[ "$(bk-read t)" = one ]
 }
 
-@test "bookies that left when nobody was there are not taken for lost" {
+@test "check, replicate and show do not treat stopped on-demand bookies as lost" {
 	bk-add -m one t
 	local command p
 	for command in "check t" "replicate -n t" "show --map t"; do
@@ -98,13 +99,13 @@ bookies() {
 			kill -TERM "$p"
 			wait_until 60 has_ended "$p"
 		done
-		# shellcheck disable=SC2086 # words
+		# shellcheck disable=SC2086 # a command and its arguments
 		run -0 bk-ledger $command
 		[[ $output != *!* && $output != *"0 of 2"* ]]
 	done
 }
 
-@test "a state directory that cannot be made is named by the daemons, too" {
+@test "the daemons exit 73 and name a state directory that they cannot create" {
 	export XDG_STATE_HOME=/dev/null
 	run --separate-stderr -73 hub-relay
 	[ "$stderr" = "hub-relay: error: /dev/null/bk/hub: Not a directory" ]
@@ -112,13 +113,13 @@ bookies() {
 	[[ $stderr = "bk-bookied: error: /dev/null/bk/"* ]]
 }
 
-@test "a state directory's path may be long" {
+@test "the state directory may have a long path" {
 	XDG_STATE_HOME=$dir/$(printf 'x%.0s' {1..200})
 	bk-add -m hi t
 	[ "$(bk-read t)" = hi ]
 }
 
-@test "another user's state is 77" {
+@test "a state directory of another user exits 77" {
 	mkdir -p "$XDG_STATE_HOME"
 	if [ "$(id -u)" -eq 0 ]; then
 		mkdir "$XDG_STATE_HOME/bk"
@@ -131,21 +132,21 @@ bookies() {
 user "* ]]
 }
 
-@test "no place for state is 78, with what to do" {
+@test "an unusable state directory exits 78 with advice" {
 	run --separate-stderr -78 env XDG_STATE_HOME=/proc/x bk-add -m hi t
 	[[ $stderr = *"set XDG_STATE_HOME"* ]]
 	echo file >not-a-directory
 	run -78 env XDG_STATE_HOME="$dir/not-a-directory" bk-add -m hi t
 }
 
-@test "nothing stored yet is 66 to read, and an empty list" {
+@test "before the first write, bk-read exits 66 and list prints nothing" {
 	run -66 bk-read t
 	run -0 bk-ledger list
 	[ -z "$output" ]
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
 
-@test "bookies that cannot start are 69, with their log named" {
+@test "bk-add exits 69 and names the log file if the bookies cannot start" {
 	bk-add -m one t
 	local p
 	for p in $(bk-ledger bookies -o '%p\n'); do

@@ -77,7 +77,7 @@ ledger() {
 	done
 }
 
-@test "SIGTERM ends a reader whose consumer is stalled, at the consumed entry" {
+@test "SIGTERM with a stalled consumer saves the position that was consumed" {
 	backlog | add
 	piped_reader --cursor cursor
 	stop reader
@@ -97,7 +97,7 @@ ledger() {
 	[ "$(bk-read --cursor cursor log)" = $'4\n5' ]
 }
 
-@test "a parent may wait for the exit before it reads the pipe" {
+@test "bk-read exits if its parent waits for that before reading the pipe" {
 	seq 5 | add
 	piped_reader --cursor cursor "$(ledger 1)"
 	await reader
@@ -139,7 +139,7 @@ ledger() {
 	run -65 bk-read --cursor cursor log
 }
 
-@test "a cursor taken on an unwritten log notices truncation and deletion" {
+@test "a cursor taken on an unwritten log detects truncation and deletion" {
 	bk-ledger create -E 1 -W 1 -A 1 log
 	for cursor in intact truncated deleted; do
 		prints_nothing bk-read -n 0 --cursor $cursor log
@@ -197,7 +197,7 @@ ledger() {
 	grep -q 'entries are gone' reader.log
 }
 
-@test "-F reports a deleted log and follows its successor" {
+@test "-F reports a deleted log and follows a new log of the same name" {
 	add -m old
 	start reader bk-read -F -c 2 log
 	wait_until 60 grep -qx old reader.out
@@ -222,7 +222,7 @@ ledger() {
 	prints_nothing timeout 60 bk-read --verify --unconfirmed log
 }
 
-@test "entries that were given up are named and skipped in every mode" {
+@test "entries that were declared lost are reported and skipped in every mode" {
 	start_bookie b2
 	seq 0 5 | bk-add -E 2 -W 1 -A 1 log
 	id=$(ledger 1)
@@ -253,6 +253,7 @@ ledger() {
 	run -66 bk-read absent log
 }
 
+# bats test_tags=slow
 @test "the lost end of an open ledger is reported once per cursor" {
 	open_writer 3
 	bk-read -c 1 --cursor cursor log
@@ -314,7 +315,8 @@ ledger() {
 	[ "$(tail -n 1 got)" = "$(numbered 500 500)" ]
 }
 
-@test "the cursor waits for a slow command in a pipeline, which may fail" {
+# bats test_tags=slow
+@test "the cursor does not pass output that a slow pipeline has not read" {
 	seq 5 | add
 	start pipeline sh -c 'bk-read -v --cursor cursor log |
 	    until [ -e leave ]; do sleep 0.02; done'
@@ -331,7 +333,8 @@ ledger() {
 	[ "$(bk-read --cursor cursor -n 0 log)" = "$(seq 5 6)" ]
 }
 
-@test "a parent may wait for the exit while the pipe is its standard input" {
+# bats test_tags=slow
+@test "bk-read exits if its waiting parent has the pipe as standard input" {
 	seq 5 | add
 	run --separate-stderr -0 timeout 30 bash -c \
 	    'exec < <(exec bk-read --cursor cursor log); wait $!; cat'

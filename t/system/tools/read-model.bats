@@ -28,13 +28,14 @@ emit() {
 	total=$((total + $1))
 }
 
-# add_closed N [OPTION...]
+# add_closed N [OPTION...]: adds N entries and closes the log.
 add_closed() {
 	emit "$1" >input
 	bk-add "${@:2}" log <input
 }
 
-# add_open N [OPTION...]: the writer keeps reading from descriptor 6.
+# add_open N [OPTION...]: adds N entries. The writer keeps the log open and
+# reads more from descriptor 6.
 add_open() {
 	mkfifo pipe
 	start writer sh -c 'exec bk-add "$@" log <pipe' sh "${@:2}"
@@ -100,7 +101,8 @@ has_started() {
 	grep -q ': following$' "$1.log" || has_ended "${pid[$1]}"
 }
 
-# check_readers MODE: checks the readers of this mode against the log as it is.
+# check_readers MODE: compares the output of each reader in this mode with the
+# model.
 check_readers() {
 	local i
 	for i in "${!mode[@]}"; do

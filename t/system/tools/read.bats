@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-read: what it prints, where it begins and ends, what it says of trouble.
+# bk-read: output formats, start and end positions, following and errors.
 # stores: local zk
 # limit: 240 s
 
@@ -10,14 +10,14 @@ cluster_of() {
 	start_bookies "$1"
 }
 
-# add NAME OPTION...: one more ledger of the name, two copies.
+# add NAME OPTION...: appends a ledger with two replicas to the named log.
 add() {
 	local name=$1
 	shift
 	bk-add -E 2 -W 2 -A 2 "$@" "$name"
 }
 
-@test "any bytes come back in each framing" {
+@test "arbitrary bytes are read back unchanged in every framing" {
 	cluster_of 2
 	local size
 	for size in 0 1 4095 65536 300000; do
@@ -40,7 +40,7 @@ add() {
 	bk-read again | cmp - <(printf 'a\0b\n\n\r\nlast\n')
 }
 
-@test "a name is read across its ledgers; ranges count over all of them" {
+@test "-n, -c and --range count entries across the ledgers of a named log" {
 	cluster_of 2
 	seq 0 9 | add n
 	seq 10 19 | add n
@@ -59,7 +59,7 @@ add() {
 	[ "$(bk-read n "$id" | wc -l)" -eq 40 ]
 }
 
-@test "several are read in turn, and told apart by name, ledger and bookie" {
+@test "several logs are read in order, and -o prints the origin of each entry" {
 	cluster_of 2
 	seq 1 2 | add one
 	seq 3 4 | add two
@@ -74,7 +74,7 @@ add() {
 	run -64 bk-read -f one two
 }
 
-@test "formats and JSON lose nothing" {
+@test "-o and -J preserve quotes and binary data" {
 	cluster_of 2
 	printf 'a"b\n\377x\n' | add f
 	[ "$(bk-read -o '%e %S %n %s{hex}\n' f)" = $'0 3 f 612262\n1 2 f ff78' ]
@@ -83,7 +83,7 @@ add() {
 	run --separate-stderr -64 bk-read -o '%q' f
 }
 
-@test "-f shows all of a ledger that ends while its output is not taken" {
+@test "-f prints all of a ledger that is closed while the consumer is stalled" {
 	cluster_of 2
 	mkfifo lines
 	exec 6<>lines
@@ -98,7 +98,7 @@ add() {
 	}'
 	echo first >&6
 	wait_until 60 grep -qx first slow.out
-	# More than the pipe and the program's own buffer take.
+	# This is more than the pipe and the buffers of bk-read can hold.
 	seq -f %01000.0f 1500 >&6
 	wait_until 60 grep -qx 0*1500 follow.out
 	echo last >&6
@@ -111,7 +111,7 @@ add() {
 	cmp slow.out follow.out
 }
 
-@test "-f outlives a restart of all bookies" {
+@test "-f continues after all bookies were killed and one is restarted" {
 	cluster_of 2
 	seq -f %01000.0f 2000 | add f
 	# shellcheck disable=SC2016 # for the inner shell
@@ -132,19 +132,19 @@ add() {
 	seq -f %01000.0f 2000 | cmp - slow.out
 }
 
-@test "-f goes on over a roll, -F over the end" {
+@test "-f follows across ledgers, and -F also after the log is closed" {
 	cluster_of 2
 	seq 1 2000 | add r --roll-size 1k
 	[ "$(bk-ledger list r | wc -l)" -gt 2 ]
 	[ "$(bk-read -f r)" = "$(seq 1 2000)" ]
-	start for_ever bk-read -F r
-	wait_until 60 grep -qx 2000 for_ever.out
+	start follower bk-read -F r
+	wait_until 60 grep -qx 2000 follower.out
 	echo more | add r
-	wait_until 60 grep -qx more for_ever.out
-	stop for_ever
+	wait_until 60 grep -qx more follower.out
+	stop follower
 }
 
-@test "--cursor goes on where the last run stopped" {
+@test "--cursor resumes where the previous run stopped" {
 	cluster_of 2
 	seq 1 5 | add c
 	[ "$(bk-read --cursor place c)" = "$(seq 1 5)" ]
@@ -165,7 +165,7 @@ add() {
 	done
 }
 
-@test "several may keep their places in one cursor file at a time" {
+@test "concurrent readers can share one cursor file" {
 	cluster_of 2
 	local name
 	for name in a b c d e f g h; do
@@ -181,7 +181,7 @@ add() {
 	[ "$(cut -d ' ' -f 1 places | sort | tr -d '\n')" = abcdefgh ]
 }
 
-@test "a lost bookie is read around" {
+@test "a reader uses the other replica when a bookie is down" {
 	cluster_of 3
 	seq 1 20000 | add f
 	b=$(bk-ledger list f -o '%b\n' | cut -d, -f1)
@@ -205,7 +205,7 @@ add() {
 	[[ $output = "bk-read: ledger $id entry 7: bookie "* ]]
 }
 
-@test "--bookie reads from one, and says what that one lacks" {
+@test "--bookie reads from one bookie and reports an entry that it lacks" {
 	cluster_of 3
 	seq 1 9 | add f
 	local i id had=0
@@ -222,14 +222,14 @@ add() {
 	[ "$had" -eq 2 ]
 }
 
-@test "--verify is 0 when all copies agree" {
+@test "--verify exits 0 if all replicas agree" {
 	cluster_of 2
 	seq 1 50 | add f
 	run -0 bk-read --verify f
 	[ -z "$output" ]
 }
 
-@test "what is not there is 66, a wrong password 77" {
+@test "a missing log exits 66, and a wrong password exits 77" {
 	cluster_of 2
 	run --separate-stderr -66 bk-read nobody
 	[ "$stderr" = "bk-read: nobody: no such name; bk-ledger list has them" ]
@@ -243,7 +243,7 @@ add() {
 	[ "${#stderr_lines[@]}" -eq 1 ]
 }
 
-@test "reading takes over from a writer only with --recover" {
+@test "a reader fences the writer only with --recover" {
 	cluster_of 2
 	mkfifo lines
 	exec 6<>lines

@@ -53,7 +53,8 @@ check_offset() {
 	[ "$(bk-read log)" = "$(seq 2 4)" ]
 }
 
-# clock_reads: prints how often the node that tells the store's time was written.
+# clock_reads: prints how often the metadata store's clock was read. Each
+# reading writes the node -bk/names, so this is the node's version.
 clock_reads() {
 	tree-check "$BK_CLUSTER" version -bk/names
 }
@@ -89,6 +90,7 @@ is_deleted() {
 	[ "$(grep -cx "$1" ledgers)" -eq 0 ]
 }
 
+# bats test_tags=slow
 @test "a fast hub keeps a slow hub's recent messages and drops expired ones" {
 	# Hubs drop whole ledgers, so each topic gets a ledger of its own.
 	for rule in recent:30d expired:1s; do

@@ -1,13 +1,14 @@
 #!/usr/bin/env bats
-# What is sealed end to end: it comes back for whoever has the key, bookies and
-# hubs never see it, and what was changed, moved or forgotten is named.
+# End-to-end encryption with --seal. Only a reader with the key gets the
+# plaintext, bookies and hubs never store it, and altered or moved entries and
+# missing keys are reported.
 # limit: 180 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/frames
 
-empty=850bf1071c5e3d8c24235676f8816ae0cbe2f14f # master key without password
+empty=850bf1071c5e3d8c24235676f8816ae0cbe2f14f # master key of the empty password
 
 setup() {
 	enter_own_folder
@@ -17,7 +18,7 @@ setup() {
 	bk-ledger keygen key >id
 }
 
-@test "a key file is its owner's alone, and never written over" {
+@test "keygen creates a private key file, and unsafe or invalid ones are refused" {
 	[ "$(stat -c %a key)" = 600 ]
 	grep -q "^# key $(cat id) of " key
 	cp -p key before
@@ -34,7 +35,7 @@ setup() {
 	[[ $stderr = "hub-sub: key file key:1: this is no key"* ]]
 }
 
-@test "sealed entries come back in every way, and no bookie has their text" {
+@test "encrypted entries are read in every format, and bookies store no plaintext" {
 	start_bookies 2
 	seq -f 'apparent %g' 1000 | bk-add plain
 	seq -f 'hidden %g' 1000 >in
@@ -60,7 +61,7 @@ setup() {
 	done
 }
 
-@test "the limit of an entry has room for its seal" {
+@test "the maximum entry size allows for the encryption overhead" {
 	start_bookies 2
 	head -c 5242704 /dev/zero | tr '\0' x >in
 	run --separate-stderr -65 bk-add --seal key t <in
@@ -73,7 +74,7 @@ setup() {
 	cmp rest in
 }
 
-@test "who follows gets each entry opened, and ends with its writer" {
+@test "-f decrypts each new entry and exits when the writer closes the log" {
 	start_bookies 2
 	mkfifo pipe
 	start read bk-read --seal key --wait -f t
@@ -89,7 +90,7 @@ setup() {
 	[ "$status" -eq 0 ]
 }
 
-@test "without a key, with another, and with one too many it is said which ledger" {
+@test "a missing, wrong or unneeded key exits 77 and names the entry" {
 	start_bookies 2
 	echo secret | bk-add --seal key t
 	id=$(bk-ledger list -o '%l\n' t)
@@ -107,7 +108,7 @@ setup() {
 	[[ $stderr = *"entry 0: not sealed: to be read without --seal" ]]
 }
 
-@test "a name goes on sealed, and not back" {
+@test "a named log can change from plain to encrypted, but not back" {
 	start_bookies 2
 	printf '1\n2\n' | bk-add t
 	printf '3\n4\n' | bk-add --seal key t
@@ -121,7 +122,7 @@ setup() {
 	[ "$(bk-read --seal key -n +2 t)" = $'3\n4\n5' ]
 }
 
-@test "a ledger made to be sealed takes nothing else" {
+@test "a ledger created with bk.seal=1 accepts only encrypted entries" {
 	start_bookies 2
 	id=$(bk-ledger create --property bk.seal=1)
 	run -77 bk-add "$id" <<<plain
@@ -132,7 +133,7 @@ setup() {
 	run -77 bk-read "$id"
 }
 
-@test "a new key seals, the old one still opens" {
+@test "after a key rotation the new key encrypts and both keys decrypt" {
 	start_bookies 2
 	echo one | bk-add --seal key t
 	bk-ledger keygen new
@@ -143,24 +144,26 @@ setup() {
 	[ "$output" = one ]
 }
 
-# stored LEDGER ENTRY: its payload in hex, as the bookie has it without digest.
-stored() {
-	frame "$at" send "$(read2 "$1" "$2")" recv 1 | cut -c $((8 + 48 + 64 + 1))-
+# stored_payload LEDGER ENTRY: prints the payload in hex as the bookie stores
+# it. The ledger must have no digest.
+stored_payload() {
+	frame "$addr" send "$(read2 "$1" "$2")" recv 1 | cut -c $((8 + 48 + 64 + 1))-
 }
 
-# forge LEDGER ENTRY LENGTH HEX: an entry as whoever runs the bookie can make it.
+# forge LEDGER ENTRY LENGTH HEX: stores an entry directly on the bookie, as its
+# operator could.
 forge() {
-	expect "$at" "$(v2 1 0002 "$empty$(i64 "$1")$(i64 "$2")$(
+	expect "$addr" "$(v2 1 0002 "$empty$(i64 "$1")$(i64 "$2")$(
 	    i64 $(($2 - 1)))$(i64 "$3")$4")" "$(added2 0 "$1" "$2")"
 }
 
-@test "an entry that was moved or changed is refused by name" {
+@test "an encrypted entry that was copied to another ledger exits 76" {
 	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
 	start_bookie b1
-	at=127.0.0.1:${port[b1]}
+	addr=127.0.0.1:${port[b1]}
 	printf 'pay ann\npay bob\n' | bk-add --digest dummy --seal key t
 	id=$(bk-ledger list -o '%l\n' t)
-	ann=$(stored "$id" 0)
+	ann=$(stored_payload "$id" 0)
 	[ ${#ann} -eq $((2 * (7 + 45))) ]
 	copy=$(bk-ledger create -E 1 -W 1 -A 1 --digest dummy \
 	    --property bk.seal=1)
@@ -172,19 +175,19 @@ forge() {
  changed, or moved from elsewhere" ]
 }
 
-@test "messages are sealed from hub-pub to hub-sub, whatever the way" {
+@test "messages are encrypted from hub-pub to hub-sub, except for their headers" {
 	start_bookies 2
 	start_hub h1
 	hub-sub -s x -c 0 news
 	hub-sub -s y -c 0 news
 	seq -f 'hidden %g' 100 >in
-	hub-pub --seal key -H kind=apparent -o '%i %s\n' news <in >told
-	[ "$(tail -n 1 told)" = "100 hidden 100" ]
+	hub-pub --seal key -H kind=apparent -o '%i %s\n' news <in >acked
+	[ "$(tail -n 1 acked)" = "100 hidden 100" ]
 	hub-sub -s x --seal key -c 100 news | cmp - in
 	run --separate-stderr -77 hub-sub -s y -c 1 news
 	[ "$stderr" = "hub-sub: news: message 1: sealed: --seal KEYFILE is\
  needed" ]
-	# It was not acknowledged, and a command gets it opened.
+	# The failed run acknowledged nothing. A command receives the plaintext.
 	[ "$(hub-sub -s y --lag news)" = 100 ]
 	# shellcheck disable=SC2016 # for the inner shell
 	hub-sub -s y --seal key --once news -- \
@@ -195,7 +198,7 @@ forge() {
 	run -1 grep -raq hidden b1 b2
 }
 
-@test "one that is no longer wanted is sealed for the dead-letter topic, too" {
+@test "a message stays encrypted in the dead-letter topic" {
 	start_bookies 2
 	start_hub h1
 	hub-sub -s x -c 0 in dead
@@ -206,7 +209,7 @@ forge() {
 	    "dead-topic=in,dead-id=1 bad" ]
 }
 
-@test "a plain message among sealed ones ends the subscriber, until it is passed" {
+@test "a plain message stops a subscriber with --seal until it is skipped" {
 	start_bookies 2
 	start_hub h1
 	hub-sub -s x -c 0 news

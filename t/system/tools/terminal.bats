@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
-# The programs on a terminal: questions, headers and progress are for people,
-# and only there.
+# The programs print prompts, table headers and progress only on a terminal.
 
 load ../../lib/shell/common
 
@@ -13,9 +12,9 @@ setup() {
 	export BK_CONFIG=$dir/config
 }
 
-# on_terminal SCRIPT COMMAND...: what it prints on a terminal; SCRIPT is what
-# expect(1) does meanwhile. The exit status is the command's, or 99: what was
-# expected did not come.
+# on_terminal SCRIPT COMMAND...: runs the command on a pseudo-terminal under the
+# expect(1) script, and prints its output. Returns the command's exit status, or
+# 99 if the script timed out.
 on_terminal() {
 	local script=$1
 	shift
@@ -25,7 +24,7 @@ on_terminal() {
 	    expect eof; exit [lindex [wait] 3]"
 }
 
-@test "delete asks first, and takes anything but y for a no" {
+@test "delete prompts and proceeds only after y" {
 	echo hi | bk-add t
 	run -1 on_terminal 'expect {\[y/N\] }; send "\r"' bk-ledger delete t
 	run -1 on_terminal 'expect {\[y/N\] }; send "n\r"' bk-ledger delete t
@@ -34,7 +33,7 @@ on_terminal() {
 	run -66 bk-read t
 }
 
-@test "a region is deleted only when that is answered with y" {
+@test "hub-relay --wipe prompts and proceeds only after y" {
 	start_hub h1
 	hub-pub -m hi t
 	stop h1
@@ -43,7 +42,7 @@ on_terminal() {
 	run -66 hub-relay --wipe -n
 }
 
-@test "lists have a header and columns there, and tabs elsewhere" {
+@test "lists have a header and aligned columns on a terminal, and tabs elsewhere" {
 	echo hi | bk-add t
 	run -0 on_terminal '' bk-ledger list
 	[[ ${lines[0]} == "ledger  state "* ]]
@@ -53,7 +52,7 @@ on_terminal() {
 	[[ $(bk-ledger list) == *$'\t'* ]]
 }
 
-@test "columns are even with letters of any language" {
+@test "columns are aligned with multibyte characters" {
 	bk-add -m hi größe
 	bk-add -m hi other
 	run -0 on_terminal '' bk-ledger list --names
@@ -61,7 +60,7 @@ on_terminal() {
 	[[ ${lines[2]} == 'other  ended'* ]]
 }
 
-@test "lists have bars there, of disks, of load and of lag" {
+@test "lists show bars for disk use, load and lag only on a terminal" {
 	local bar='[#-]{10}'
 	start_hub h1
 	run -0 on_terminal '' bk-ledger bookies
@@ -74,7 +73,7 @@ on_terminal() {
 	hub-sub -s y -c 0 t
 	seq 4 | hub-pub t
 	hub-sub -s x -c 2 t | cat
-	# The hub may hear of it a little later.
+	# The acknowledgements may reach the hub after hub-sub has exited.
 	wait_until 60 eval "hub-relay --list topic t | grep -q $'^x\t2\t2\tno'"
 	run -0 on_terminal '' hub-relay --list topic t
 	[[ $output == *$'x\t2\t2\tno\t#####-----\r'* ]]
@@ -83,7 +82,7 @@ on_terminal() {
 	[[ ! $output =~ $bar ]]
 }
 
-@test "bk-add shows how far it is, and takes it away at the end" {
+@test "bk-add shows a progress line and erases it at the end, unless -q is given" {
 	mkfifo lines
 	start feeder feed
 	run -0 on_terminal 'expect {entries stored}; exec touch enough' \
@@ -104,9 +103,10 @@ feed() {
 	done >lines
 }
 
-# shows PATTERN COMMAND...: while no daemon answers, the pattern is on the screen;
-# in the end nothing is.
-shows() {
+# shows_progress PATTERN COMMAND...: suspends all daemons until the command
+# prints a progress line that matches PATTERN. Then checks that the command
+# erases the line at the end.
+shows_progress() {
 	local pattern=$1
 	shift
 	stand_still "${!pid[@]}"
@@ -115,34 +115,35 @@ shows() {
 	[[ $output == *$'\r\e[K' ]]
 }
 
-@test "long work shows how much of how much is done" {
+# bats test_tags=slow
+@test "long-running commands show their progress and the total" {
 	local id
 	seq 200000 >numbers
 	bk-add t numbers
-	shows 'u: [0-9]+ entries stored, .* of 1.2M, .*/s' bk-add u numbers
-	shows 't: [0-9]+ of 200000 entries read' sh -c '{bk-read t >got}'
+	shows_progress 'u: [0-9]+ entries stored, .* of 1.2M, .*/s' bk-add u numbers
+	shows_progress 't: [0-9]+ of 200000 entries read' sh -c '{bk-read t >got}'
 	cmp got numbers
-	shows 't: [0-9]+ of 1 ledgers checked' bk-ledger check t
-	shows 'replicate: 0 of 2 ledgers mended' bk-ledger replicate
+	shows_progress 't: [0-9]+ of 1 ledgers checked' bk-ledger check t
+	shows_progress 'replicate: 0 of 2 ledgers mended' bk-ledger replicate
 	id=$(bk-ledger create -E 2 -W 2 -A 2)
-	shows 'recover: 0 of 1 ledgers closed' \
+	shows_progress 'recover: 0 of 1 ledgers closed' \
 	    sh -c "{bk-ledger recover $id >closed}"
-	shows 'compact: 0 of 2 bookies asked' bk-ledger compact
+	shows_progress 'compact: 0 of 2 bookies asked' bk-ledger compact
 	bk-ledger delete -y t u
 	bk-add -m line v
 	id=127.0.0.1:${port[b1]}
 	start_bookie b3
 	stop b1
-	shows "$id: 0 of 1 ledgers mended" bk-ledger bookie --retire --wait "$id"
+	shows_progress "$id: 0 of 1 ledgers mended" bk-ledger bookie --retire --wait "$id"
 }
 
-@test "hub-pub shows how much of a file is published" {
+@test "hub-pub shows its progress through a file" {
 	start_hub h1
 	seq 1000 >numbers
-	shows 't: [0-9]+ messages stored, .* of 3.8K' hub-pub t numbers
+	shows_progress 't: [0-9]+ messages stored, .* of 3.8K' hub-pub t numbers
 }
 
-@test "hub-sub shows how it catches up, and nothing of what comes then" {
+@test "hub-sub shows its progress through a backlog and then erases it" {
 	start_hub h1
 	hub-sub -s x -c 0 t
 	seq 3 | hub-pub t
@@ -152,18 +153,18 @@ shows() {
 	[[ $output == *$'\r\e[K' ]]
 }
 
-@test "USR1 asks how far it is, wherever the answer goes" {
+@test "SIGUSR1 prints the progress even without a terminal and with -q" {
 	mkfifo pipe
 	start add bk-add -q t pipe
 	exec 7>pipe
 	seq 3 >&7
-	wait_until 60 answers 't: 3 entries stored'
+	wait_until 60 reports_progress 't: 3 entries stored'
 	exec 7>&-
 	await add
 	[ "$status" -eq 0 ]
 }
 
-answers() {
+reports_progress() {
 	kill -USR1 "${pid[add]}"
 	grep -q "^bk-add: $1" add.log
 }

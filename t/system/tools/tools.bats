@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
-# What is the same in all programs: help, version, usage errors, settings,
-# completion, manual pages.
+# Behaviour that all programs share: usage errors, settings, completion and the
+# structure of their manual pages.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/programs
 
-@test "the option that was meant is suggested" {
+@test "a mistyped option gets a suggestion" {
 	run --separate-stderr -64 bk-add --unakced=x t
 	[ "${stderr_lines[0]}" = \
 	    "bk-add: unknown option --unakced; did you mean --unacked?" ]
@@ -17,27 +17,28 @@ completes() {
 	grep -qx -e $'--cluster\tURI' <<<"$output"
 }
 
-@test "every program gives the words for completion" {
+@test "every program lists its options with --complete" {
 	each completes
 }
 
-# words PROGRAM WORD...: what the last one may become, and nothing else said.
-words() {
+# candidates PROGRAM WORD...: prints the completions of the last word. Fails if
+# the program prints a diagnostic.
+candidates() {
 	run --separate-stderr -0 "$1" --complete -- "${@:2}" || return
 	[ -z "$stderr" ] || return
 	cut -f 1 <<<"$output"
 }
 
-@test "a word that is typed becomes an option, a command, a value" {
-	[ "$(words bk-add --una)" = --unacked ]
-	[ "$(words bk-ledger boo)" = $'bookies\nbookie' ]
-	[ "$(words bk-ledger list --orp)" = --orphans ]
-	[ "$(words bk-ledger bookie --cookie '')" = $'show\ndelete' ]
-	[ "$(words bk-ledger cluster se)" = set ]
-	[ -z "$(words bk-ledger cluster --xyzzy)" ]
+@test "options, commands and option values are completed" {
+	[ "$(candidates bk-add --una)" = --unacked ]
+	[ "$(candidates bk-ledger boo)" = $'bookies\nbookie' ]
+	[ "$(candidates bk-ledger list --orp)" = --orphans ]
+	[ "$(candidates bk-ledger bookie --cookie '')" = $'show\ndelete' ]
+	[ "$(candidates bk-ledger cluster se)" = set ]
+	[ -z "$(candidates bk-ledger cluster --xyzzy)" ]
 }
 
-@test "a shell is told where the system's own words belong" {
+@test "completion tells the shell to complete a file, directory or command" {
 	local file=$'\tFILE'
 	[ "$(bk-add --complete -- numbers '')" = "$file" ]
 	[ "$(bk-add --complete -- --unacked=r)" = "$file" ]
@@ -48,27 +49,27 @@ words() {
 	prints_nothing bk-add --complete -- --delimiter r
 }
 
-@test "names, ledgers, bookies and topics come from the cluster that is typed" {
-	[ -z "$(words bk-read '')" ]
-	[ -z "$(words hub-sub -s me '')" ]
+@test "names, ledgers, bookies and topics are completed from the given cluster" {
+	[ -z "$(candidates bk-read '')" ]
+	[ -z "$(candidates hub-sub -s me '')" ]
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 	local there=$dir/there
 	XDG_STATE_HOME=$there bk-add -q -m hi numbers
 	XDG_STATE_HOME=$there hub-pub -q -m hi orders
 	local cluster=local:$there/bk/store hub=unix:$there/bk/hub/socket
-	wait_until 60 come numbers bk-read --cluster "$cluster" ''
-	wait_until 60 come 1 bk-ledger show "--cluster=$cluster" 1
-	wait_until 60 come $'b1\nb2\nb3' bk-read --cluster "$cluster" --bookie ''
-	wait_until 60 come orders hub-pub --hub "$hub" or
+	wait_until 60 offers numbers bk-read --cluster "$cluster" ''
+	wait_until 60 offers 1 bk-ledger show "--cluster=$cluster" 1
+	wait_until 60 offers $'b1\nb2\nb3' bk-read --cluster "$cluster" --bookie ''
+	wait_until 60 offers orders hub-pub --hub "$hub" or
 }
 
-# come WORDS PROGRAM WORD...: these are offered. Who presses a key waits a second
-# at most, and on a busy machine presses it again.
-come() {
-	[ "$(words "${@:2}")" = "$1" ]
+# offers EXPECTED PROGRAM WORD...: the completions equal EXPECTED. Completion
+# gives up after one second, so callers retry on a busy machine.
+offers() {
+	[ "$(candidates "${@:2}")" = "$1" ]
 }
 
-@test "a setting comes from the line, the environment, the user's file" {
+@test "options override the environment, which overrides the configuration file" {
 	mkdir -p config/bk
 	echo 'cluster local:/one' >config/bk/config
 	export XDG_CONFIG_HOME=$PWD/config
@@ -84,20 +85,20 @@ come() {
 	BK_CONFIG=other bk-ledger config | grep -F /four
 }
 
-@test "a cluster that is named and not there is no empty one" {
+@test "a missing cluster exits 66 instead of appearing empty" {
 	local command
 	export BK_CLUSTER=local:$dir/no
 	for command in "bk-ledger "{cluster,bookies,check,list,dump,create} \
 	    'bk-add t' 'bk-add -n t' 'bk-read t' 'bk-read --wait t' \
 	    'hub-pub t' 'hub-sub t' 'hub-relay --list hubs'; do
-		# shellcheck disable=SC2086 # words
+		# shellcheck disable=SC2086 # a program and its arguments
 		run --separate-stderr -66 $command </dev/null
 		[[ $stderr = "${command%% *}: "*"cluster local:$dir/no: not there" ]]
 	done
 	[ ! -e no ]
 }
 
-@test "an unknown setting is 78, with file and line" {
+@test "an unknown setting exits 78 and names the file and line" {
 	printf '# fine\n\nwidnow 7\n' >config
 	run --separate-stderr -78 bk-add -C config -n t </dev/null
 	[ "$stderr" = "bk-add: config:3: widnow: unknown setting" ]
@@ -105,7 +106,7 @@ come() {
 	[ "$stderr" = "bk-ledger: config:3: widnow: unknown setting" ]
 }
 
-@test "bk-ledger without a command says what is wrong, and who knows more" {
+@test "bk-ledger reports an unknown or misplaced command" {
 	run --separate-stderr -64 bk-ledger lsit
 	[ "$stderr" = "bk-ledger: 'lsit' is no command"$'\n'"try 'bk-ledger --help'" ]
 	run --separate-stderr -64 bk-ledger -q list
@@ -113,12 +114,12 @@ come() {
 	    "bk-ledger: the command comes first: bk-ledger list" ]
 }
 
-@test "a setting of another program is none of ours" {
+@test "a setting of another program is accepted" {
 	echo 'journal /srv' >config
 	bk-ledger config -C config
 }
 
-@test "a bad value is 78 in a file and 64 on the line" {
+@test "an invalid value exits 78 in a file and 64 on the command line" {
 	echo 'ensemble 0' >config
 	run --separate-stderr -78 bk-add -C config -n t </dev/null
 	[ "$stderr" = "bk-add: config:1: ensemble: is less than 1" ]
@@ -136,7 +137,7 @@ come() {
 	    "bk-add: option --roll-time: '100ms' is less than 1s" ]
 }
 
-@test "each setting says what it does, and there are 40 at most" {
+@test "there are at most 40 settings, and each has a description" {
 	bk-ledger config -J >settings
 	[ "$(wc -l <settings)" -le 40 ]
 	jq -es 'all(.setting and .value and .origin and .programs and .effect)' \
@@ -145,7 +146,7 @@ come() {
 	run -78 bk-bookied -t -C config
 }
 
-@test "a file that is included counts, and a circle is an error" {
+@test "include reads another file, and an include cycle is an error" {
 	mkdir sub
 	echo 'include sub/more' >config
 	echo 'cluster local:/deep' >sub/more
@@ -156,12 +157,12 @@ come() {
 	run -78 bk-ledger config -C missing
 }
 
-# Options of a page: the words behind "Fl" in its lists.
+# documented PAGE: prints the long options in the lists of a manual page.
 documented() {
 	grep '^\.It' "$1" | grep -o 'Fl -[a-z-]*' | sed 's/Fl -/--/' | sort -u
 }
 
-@test "each page has each option of its program, and no other" {
+@test "each manual page lists exactly the options of its program" {
 	local page name
 	for page in "$top"/man/bk-add.1 "$top"/man/bk-read.1 \
 	    "$top"/man/hub-pub.1 "$top"/man/hub-sub.1 \
@@ -169,13 +170,13 @@ documented() {
 		name=${page##*/}
 		name=${name%.*}
 		"$name" --complete | sed -n 's/^\(--[a-z-]*\).*/\1/p' |
-		    grep -vx -e --quiet -e --verbose | sort -u >have
-		documented "$page" | grep -vx -e --quiet -e --verbose >told
-		diff have told
+		    grep -vx -e --quiet -e --verbose | sort -u >actual_options
+		documented "$page" | grep -vx -e --quiet -e --verbose >documented_options
+		diff actual_options documented_options
 	done
 }
 
-@test "pages have the sections they need" {
+@test "each program's manual page has the required sections" {
 	local page section
 	for page in "$top"/man/*.[18]; do
 		for section in SYNOPSIS ENVIRONMENT FILES 'EXIT STATUS' \

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# Files and values mean what they appear to mean, however they were typed or saved.
+# Configuration files, lists, keys and values are read as the user intended,
+# whatever their syntax variant, encoding or line endings.
 
 load ../../lib/shell/common
 
@@ -21,14 +22,16 @@ value_of() {
 	bk-ledger config -C config -o '%n %v\n' | sed -n "s/^$1 //p"
 }
 
-# refused LINES REASON: bk-ledger config reports the first line for that reason.
+# refused LINES REASON: checks that bk-ledger config rejects the first of LINES
+# with REASON.
 refused() {
 	printf '%b\n' "$1" >config
 	run --separate-stderr -78 bk-ledger config -C config
 	[[ $stderr = "bk-ledger: config:1: "*"$2"* ]] || fail "$1: $stderr"
 }
 
-# serve OPTION...: starts a bookie that has no directories but those given.
+# serve OPTION...: starts a bookie without the directory options that
+# start_bookie adds.
 serve() {
 	start b with_ready_fd b.ready bk-bookied --ready-fd 5 \
 	    --listen "unix:$dir/socket" "$@"
@@ -136,7 +139,7 @@ serve() {
 	[ "$(bk-read -C config log)" = kept ]
 }
 
-@test "a topic list is read as text, and payloads are not" {
+@test "a topic list is decoded as text, but payloads are stored unchanged" {
 	new_cluster
 	start_bookies 3
 	start_hub h
@@ -160,7 +163,7 @@ serve() {
 	bk-read log | cmp payload -
 }
 
-@test "retention rules take typed units and refuse a comma within a number" {
+@test "retention rules accept units and refuse a comma within a number" {
 	new_cluster
 	start_bookies 3
 	start_hub h
@@ -187,7 +190,7 @@ serve() {
 	done
 }
 
-@test "key and peers files work in every saved form" {
+@test "key and peers files work in every encoding and line ending" {
 	umask 077
 	new_cluster
 	public=$(bk-bookied --keygen key)
@@ -209,7 +212,7 @@ serve() {
 	done
 }
 
-@test "a password matches in every saved form" {
+@test "a password file works in every encoding and line ending" {
 	new_cluster
 	start_bookies 3
 	echo 'se cret' >plain
@@ -226,7 +229,7 @@ serve() {
 	run -77 bk-read --password-file other "$id"
 }
 
-@test "a ZooKeeper login works in every saved form" {
+@test "a ZooKeeper login file works in every encoding and line ending" {
 	umask 077
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
@@ -240,7 +243,7 @@ serve() {
 	run -77 bk-ledger list
 }
 
-@test "delete reads a list in every saved form, unless it may be truncated" {
+@test "delete reads a list in every encoding, unless it may be truncated" {
 	new_cluster
 	start_bookies 3
 	for form in crlf cr bom UTF-16LE UTF-16BE; do

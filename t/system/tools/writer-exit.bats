@@ -3,13 +3,13 @@
 # plus the --unacked file covers all input.
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 
-# reading FILE COMMAND...: becomes the command, with FILE as standard input and
-# with the signals enabled that the shell ignores in background jobs.
-reading() {
+# exec_with_input FILE COMMAND...: executes the command with FILE as standard
+# input. Restores the signals that the shell ignores in background jobs.
+exec_with_input() {
 	ulimit -c 0
 	exec perl -e '$SIG{$_} = "DEFAULT" for qw(HUP INT QUIT PIPE XFSZ);
 	    exec @ARGV' "${@:2}" <"$1" 7>&- 8>&-
@@ -18,17 +18,20 @@ reading() {
 # start_writer FILE PROGRAM ARG...: returns once the first line is stored. With a
 # window of one, a writer is far from finishing the file "input" at that time.
 start_writer() {
-	start w reading "$1" "$2" -v -T --window 1 --unacked rest "${@:3}"
+	start w exec_with_input "$1" "$2" -v -T --window 1 --unacked rest "${@:3}"
 	wait_until 60 test -s w.out
 }
 
-# Long lines come first, so that the read-ahead at a signal is quickly stored.
+# make_input: creates the file "input". Long lines come first, so that the
+# writer has buffered only a few entries when a signal arrives.
 make_input() {
 	seq -f %01000g 2000 >input
 	seq 1000000 >>input
 }
 
-# A line that was stored but not acknowledged is in "rest" only.
+# covers_input: checks that the acknowledged lines followed by the file "rest"
+# equal the input. A line that was stored but not acknowledged is in "rest"
+# only.
 covers_input() {
 	cat w.out rest | cmp - input
 }
@@ -55,7 +58,7 @@ start_idle() {
 	done
 }
 
-@test "SIGTERM does not hand over a process substitution" {
+@test "SIGTERM saves the rest of a process substitution" {
 	cluster
 	make_input
 	start_writer /dev/null bk-add --window 8 t <(cat input 3>&-)
@@ -93,9 +96,9 @@ resume_bookies() {
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
 }
 
-# hands_over STDIN PROGRAM ARG...: after SIGTERM the writer exits 0 and leaves the
-# unread input in the FIFO "pipe".
-hands_over() {
+# leaves_rest_in_pipe STDIN PROGRAM ARG...: checks that after SIGTERM the writer
+# exits 0 and leaves the unread input in the FIFO "pipe".
+leaves_rest_in_pipe() {
 	echo one >&7
 	start_writer "$@"
 	terminate_in_flight
@@ -108,17 +111,17 @@ hands_over() {
 	[ "$line" = three ]
 }
 
-@test "SIGTERM hands over a named FIFO, and a pipe that is read with --raw" {
+@test "SIGTERM leaves unread input in a named FIFO and in a pipe read with --raw" {
 	region
 	mkfifo pipe
 	exec 7<>pipe
-	hands_over /dev/null bk-add t pipe
-	hands_over /dev/null hub-pub t pipe
-	hands_over pipe bk-add --raw raw
+	leaves_rest_in_pipe /dev/null bk-add t pipe
+	leaves_rest_in_pipe /dev/null hub-pub t pipe
+	leaves_rest_in_pipe pipe bk-add --raw raw
 	[ "$(bk-read --raw raw)" = $'one\ntwo' ]
 }
 
-@test "SIGTERM saves the content of a named FIFO whose producer has left" {
+@test "SIGTERM saves the content of a named FIFO whose producer has exited" {
 	cluster
 	mkfifo pipe
 	exec 7<>pipe
@@ -141,7 +144,7 @@ hands_over() {
 	[ "$(bk-read t | cat - rest | tr -s '\n')" = $'one\ntwo' ]
 }
 
-@test "SIGTERM on a socket finishes the line and hands over the rest" {
+@test "SIGTERM on a socket finishes the line and leaves the rest unread" {
 	region
 	for program in bk-add hub-pub; do
 		run -0 --separate-stderr perl -MSocket -e '
@@ -204,7 +207,7 @@ signal_again() {
 	covers_input
 }
 
-@test "a signal while connecting saves files and -m, and hands over a pipe" {
+@test "a signal while connecting saves files and -m, and leaves a pipe unread" {
 	BK_CLUSTER=zk://127.0.0.1:$(free_port)/x
 	export BK_CLUSTER
 	printf text >input
@@ -213,7 +216,7 @@ signal_again() {
 	for program in bk-add hub-pub; do
 		for operand in input -mtext -; do
 			rm -f rest
-			start w reading pipe $program --unacked rest t $operand
+			start w exec_with_input pipe $program --unacked rest t $operand
 			wait_until 60 test -e rest
 			stop w
 			echo "$status:$(cat rest)" >>"$program.ends"
@@ -302,7 +305,7 @@ pause_rollover() {
 	wait_until 60 first_ledger_is_closed
 }
 
-@test "a failed rollover is no error if no input follows" {
+@test "a failed rollover is not an error if no input follows" {
 	pause_rollover
 	exec 7>&-
 	await w
@@ -310,7 +313,7 @@ pause_rollover() {
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
-@test "the next line repeats a failed rollover" {
+@test "the next line retries a failed rollover" {
 	pause_rollover
 	start_bookie b2 7>&-
 	bk-add -m ready other
