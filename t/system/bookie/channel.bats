@@ -20,6 +20,7 @@ setup() {
 declare -gA key
 as_server=(--key-file server.key --peers-file server.peers)
 as_client=(--key-file client.key --peers-file client.peers)
+denied="request denied: this program's key lacks the right in the bookie's peers file"
 
 # start_recorder NAME PORT: starts a proxy for PORT that listens on
 # ${port[NAME]}. It saves the requests in NAME.sent and the responses in
@@ -36,13 +37,13 @@ start_recorder() {
 	[ "$(stat -c %a server.key)" = 600 ]
 	grep -qF "${key[server]}" server.key
 	run --separate-stderr -73 bk-bookied --keygen server.key
-	[ "$stderr" = "bk-bookied: error: server.key: exists already" ]
+	[ "$stderr" = "bk-bookied: error: server.key: already exists" ]
 	[ ${#key[server]} -eq 44 ]
 	[ "$(hub-relay --keygen hub.key)" != "${key[server]}" ]
 	chmod 644 client.key
 	start_bookie b1
 	run --separate-stderr -78 bk-add "${as_client[@]}" words </dev/null
-	[[ $stderr = *"client.key: others may read it: chmod 600" ]]
+	[[ $stderr = *"client.key: "*"accessible to other users; run chmod 600 on it" ]]
 }
 
 @test "entries are encrypted on the wire to and from a bookie" {
@@ -62,28 +63,31 @@ start_recorder() {
 	start_bookie b1 "${as_server[@]}"
 	run --separate-stderr -77 bk-add --key-file stranger.key \
 	    --peers-file client.peers words <<<strange
-	echo "$stderr" | grep -qF "does not let in our key, ${key[stranger]}"
-	grep -qF "to let it in, add to server.peers: NAME ${key[stranger]}" b1.log
+	echo "$stderr" | grep -qF \
+	    "rejected this program's key; add it to the peers file there: ${key[stranger]}"
+	grep -qF "accept it, add this line to server.peers: NAME ${key[stranger]}" \
+	    b1.log
 	run --separate-stderr -78 bk-add words <<<plain
-	echo "$stderr" | grep -q 'serves only peers that it knows'
+	echo "$stderr" | grep -q 'serves only authenticated peers'
 	echo "other ${key[stranger]} # let in" >>server.peers
 	kill -HUP "${pid[b1]}"
-	wait_until 60 grep -q 'read again' b1.log
+	wait_until 60 grep -q 'configuration reloaded' b1.log
 	bk-add --key-file stranger.key --peers-file client.peers words <<<known
 }
 
 @test "a client with a peers file refuses unlisted and unencrypted bookies" {
 	start_bookie b1 --key-file stranger.key --peers-file server.peers
 	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
-	echo "$stderr" | grep -q 'someone else may be answering'
+	echo "$stderr" | grep -q 'another host may be impersonating the peer'
 	stop b1
 	start_bookie b1
 	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
 	echo "$stderr" |
-	    grep -q 'offers no encryption, though client.peers has a key for it'
+	    grep -q 'does not offer encryption, although client.peers lists a key for it'
 	: >client.peers
 	run --separate-stderr -77 bk-add "${as_client[@]}" words <<<hello
-	echo "$stderr" | grep -q "add to client.peers: 127.0.0.1:${port[b1]} plain"
+	echo "$stderr" |
+	    grep -q "add this line to client.peers: 127.0.0.1:${port[b1]} plain"
 	echo '127.0.0.1:* plain' >client.peers
 	bk-add "${as_client[@]}" words <<<hello
 }
@@ -117,12 +121,12 @@ start_recorder() {
 	hub-sub "${as_client[@]}" -s x -c 0 news.x
 	hub-pub news.x -m one
 	run --separate-stderr -77 hub-pub weather -m two
-	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: not permitted
-hub-pub: weather: not permitted" ]
+	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: permission denied
+hub-pub: weather: permission denied" ]
 	run --separate-stderr -77 hub-sub -s y -c 0 news.x
-	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
+	[ "$(said | sed -n 1p)" = "hub-sub: $hub: permission denied" ]
 	run --separate-stderr -77 hub-relay --list topics
-	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: not permitted" ]
+	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: permission denied" ]
 	# A forbidden dead-letter topic is reported once, not at every attempt.
 	hub-sub "${as_client[@]}" -s x -c 0 news.z
 	seq 3 | hub-pub news.z
@@ -133,13 +137,13 @@ hub-pub: weather: not permitted" ]
 	}
 	wait_until 60 has_tried_three
 	stop dead
-	[ "$(grep -c 'dead: not permitted' dead.log)" -eq 1 ]
+	[ "$(grep -c 'dead: permission denied' dead.log)" -eq 1 ]
 	start x hub-sub "${as_client[@]}" -s x -c 2 news.x
 	wait_until 60 grep -q one x.out
 	run --separate-stderr -77 hub-pub "${as_client[@]}" news.y -m two
 	sed -i '/^reader/s/x$/*/' server.peers
 	kill -HUP "${pid[h1]}"
-	wait_until 60 grep -q 'read again' h1.log
+	wait_until 60 grep -q 'configuration reloaded' h1.log
 	hub-pub "${as_client[@]}" news.y -m two
 	hub-pub "${as_client[@]}" news.x -m three
 	await x
@@ -153,8 +157,8 @@ hub-pub: weather: not permitted" ]
 	local as_reader=(--key-file stranger.key --peers-file client.peers)
 	[ "$(bk-read "${as_reader[@]}" words)" = hello ]
 	run --separate-stderr -77 bk-add "${as_reader[@]}" more <<<hello
-	[ "${stderr_lines[0]}" = "bk-add: bookie 127.0.0.1:${port[b1]}: does not permit that to our key" ]
-	[[ $stderr = *'bk-add: more: not permitted'* ]]
+	[ "${stderr_lines[0]}" = "bk-add: bookie 127.0.0.1:${port[b1]}: $denied" ]
+	[[ $stderr = *'bk-add: more: permission denied'* ]]
 }
 
 @test "a bookie enforces add and read permissions for each named log" {
@@ -168,9 +172,9 @@ hub-pub: weather: not permitted" ]
 	[ "$(bk-read "${as_client[@]}" orders.eu)" = one ]
 	[ "$(bk-read "${as_other[@]}" orders.eu)" = one ]
 	run --separate-stderr -77 bk-read "${as_client[@]}" news
-	[[ $stderr = *'does not permit that to our key'* ]]
+	[[ $stderr = *"$denied"* ]]
 	run --separate-stderr -77 bk-add "${as_other[@]}" orders.eu <<<three
-	[[ $stderr = *'bk-add: orders.eu: not permitted'* ]]
+	[[ $stderr = *'bk-add: orders.eu: permission denied'* ]]
 	id=$("${create[@]}")
 	run -77 bk-add "${as_other[@]}" "$id" <<<three
 	id=$("${create[@]}" --property bk.name=news)
@@ -178,7 +182,7 @@ hub-pub: weather: not permitted" ]
 
 	sed -i '/^shop/s/$/ read=news/' server.peers
 	kill -HUP "${pid[b1]}"
-	wait_until 60 grep -q 'read again' b1.log
+	wait_until 60 grep -q 'configuration reloaded' b1.log
 	[ "$(bk-read "${as_client[@]}" news)" = two ]
 	run -77 bk-add "${as_client[@]}" news <<<four
 }
@@ -202,10 +206,10 @@ hub-pub: weather: not permitted" ]
 	kill -HUP "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[h1]}"
 	await reader
 	[ "$status" -eq 77 ]
-	[[ $(tail -n 1 reader.log) = 'bk-read: words: '*': not permitted' ]]
+	[[ $(tail -n 1 reader.log) = 'bk-read: words: '*': permission denied' ]]
 	await x
 	[ "$status" -eq 77 ]
-	[ "$(tail -n 1 x.log)" = 'hub-sub: news: x: not permitted' ]
+	[ "$(tail -n 1 x.log)" = 'hub-sub: news: x: permission denied' ]
 	exec 7>&-
 	await writer
 	[ "$status" -eq 0 ]
@@ -219,8 +223,9 @@ hub-pub: weather: not permitted" ]
 	port[web]=$(free_port)
 	launch_hub h1 --key-file server.key --peers-file hub.peers \
 	    --metrics "127.0.0.1:${port[web]}"
-	wait_until 60 grep -q 'too few bookies serve this hub' h1.log
-	grep -qF "bookie 127.0.0.1:${port[b1]}: not known; to trust it, add to" h1.log
+	wait_until 60 grep -q 'too few bookies accept requests from this hub' h1.log
+	grep -qF "bookie 127.0.0.1:${port[b1]}: unknown peer key; to trust it, add" \
+	    h1.log
 	[ "$(readiness)" = $'too few bookies serve it\n503' ]
 	run -1 grep -q 'serving' h1.log
 	[ ! -s h1.ready ]
@@ -244,7 +249,7 @@ remove_peer() {
 }
 
 @test "removing a peer closes its incoming and outgoing connections" {
-	local gone='not in the peers-file any more'
+	local gone='the peer was removed from the peers file'
 	port[b1]=$(free_port)
 	printf '%s\n' "hub ${key[server]}" "later ${key[client]}" >b1.peers
 	printf '%s\n' "127.0.0.1:${port[b1]} ${key[stranger]}" \
@@ -257,11 +262,11 @@ remove_peer() {
 	wait_until 60 grep -q one x.out
 
 	remove_peer reader h1
-	wait_until 60 grep -q "connection of .*: $gone" h1.log
+	wait_until 60 grep -q "connection from .*: $gone" h1.log
 	await x
 	[ "$status" -eq 77 ]
 	remove_peer hub b1
-	wait_until 60 grep -q "connection of .*: $gone" b1.log
+	wait_until 60 grep -q "connection from .*: $gone" b1.log
 	echo "hub ${key[server]}" >>b1.peers
 	kill -HUP "${pid[b1]}"
 	echo "reader ${key[client]}" >>h1.peers

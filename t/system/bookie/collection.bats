@@ -85,7 +85,7 @@ lacks_ledger() {
 	kill -STOP "$ZK_PID"
 	wait_until 60 is_stopped "$ZK_PID"
 	expect "$addr" "$(add2 7 0)" "$(added2 0 7 0)"
-	wait_until 60 grep -q 'serving goes on' b1.log
+	wait_until 60 grep -q 'continues to serve' b1.log
 	has_entry 7
 	kill -CONT "$ZK_PID"
 	wait_until 60 lacks_ledger 7

@@ -84,10 +84,10 @@ is_below() {
 	bk-ledger delete -y - <ids
 	bk-ledger compact
 	run --separate-stderr -1 bk-ledger compact
-	[[ $stderr == *"150 of its ledgers are gone from the cluster at once"* ]]
+	[[ $stderr == *"kept 150 ledgers that disappeared from the metadata store"* ]]
 	[ "$(bk-ledger compact --status -o '%H\n')" = 150 ]
 	bk-ledger compact --confirm
-	[ "$(grep -c 'removed: deleted' b1.log)" -eq 150 ]
+	[ "$(grep -c 'removed because its metadata was deleted' b1.log)" -eq 150 ]
 	run -0 bk-ledger compact
 }
 
@@ -103,14 +103,15 @@ is_below() {
 	log=$(find b1/data/current -name '*.log' | head -n 1)
 	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
 	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
-	[[ $stderr == "bk-ledger: bookie $id: 1 places are damaged"* ]]
-	grep -q "scrub: log 0*1 at [0-9]*: ledger [0-9]* entries" b1.log
+	[[ $stderr == "bk-ledger: bookie $id: the scrub found 1 corrupt locations"* ]]
+	grep -q \
+	    "scrub: entry log 0*1: offset [0-9]*: cannot read ledger [0-9]* entries" b1.log
 	# The reader prints only correct entries and then fails.
 	run --separate-stderr bk-read numbers
 	[ "$status" -ne 0 ]
 	[ "${#lines[@]}" -lt 20000 ]
 	seq 1 "${#lines[@]}" | cmp - <(printf '%s\n' "${lines[@]}")
-	[ "$(grep -c 'checksum does not match' b1.log)" -le 3 ]
+	[ "$(grep -c 'checksum mismatch' b1.log)" -le 3 ]
 }
 
 @test "replicate repairs the entries that a scrub found corrupt" {
@@ -132,7 +133,7 @@ is_below() {
 }
 
 # left_limbo BOOKIE: the bookie has logged that a ledger is complete again.
-left_limbo() { grep -q "in doubt no more" "$1.log"; }
+left_limbo() { grep -q "no longer in limbo" "$1.log"; }
 
 # bats test_tags=slow
 @test "replicate --follow repairs a corrupt ledger, which then leaves limbo" {

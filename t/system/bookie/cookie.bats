@@ -50,7 +50,7 @@ is_refused() {
 @test "a bookie refuses a changed list of directories" {
 	start_bookie b1
 	stop b1
-	is_refused 'other directories' --data "$dir/b1/new"
+	is_refused 'does not match the configured directories' --data "$dir/b1/new"
 }
 
 @test "a bookie refuses the directories of another cluster" {
@@ -71,9 +71,9 @@ is_refused() {
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 	stop b1
 	rm -r b1/data
-	is_refused 'no cookie there'
+	is_refused 'the cookie is missing'
 	mv b1/journal aside
-	is_refused 'no cookie there'
+	is_refused 'the cookie is missing'
 	[ ! -e b1/data/current ]
 }
 
@@ -92,7 +92,7 @@ is_refused() {
 	start_bookie b1
 	stop b1
 	echo rubbish >b1/data/current/VERSION
-	is_refused 'not a cookie'
+	is_refused 'not a valid cookie'
 }
 
 @test "a bookie refuses directories that another process is using" {

@@ -104,7 +104,7 @@ has_acked() {
 	rm "$disk/fill"
 	bk-ledger delete -y big
 	wait_until 60 mode_is writable
-	grep -q 'room again' b1.log
+	grep -q 'disk space is available again' b1.log
 	bk-add again <<<again
 	[ "$(bk-read again)" = again ]
 	[ "$(bk-read kept)" = kept ]
@@ -157,7 +157,7 @@ has_acked() {
 	start_bookie b1 --gc-interval 300ms
 	one_copy
 	fill big
-	grep -q 'disk full, ballast given up' b1.log
+	grep -q 'disk full; removed the ballast file' b1.log
 	bk-ledger delete -y big
 	wait_until 60 mode_is writable
 }

@@ -49,7 +49,7 @@ closes_after() {
 	closes_after 0000000f0a0408031001a2060608e09d251000
 	closes_after 0000000f0a0608031001187fa2060408e09d25
 	closes_after 000000130a0708031001188801a2060608e09d25100000
-	[ "$(grep -c ended b1.log)" -eq 1 ]
+	[ "$(grep -c 'closing the connection' b1.log)" -eq 1 ]
 	still_serves 0
 }
 
@@ -154,7 +154,7 @@ add_big() {
 	for ((i = 0; i < 5; i++)); do
 		start "hold$i" frame "$addr" quiet 60000
 	done
-	wait_until 60 grep -q 'no more are accepted' b1.log
+	wait_until 60 grep -q 'connection limit of 5 reached' b1.log
 	start sixth frame "$addr" send "$(add2 1 0)" recv 1
 	run frame "$addr" send "$(add2 1 0)" limit 200 recv 1
 	[ "$status" -eq 1 ]

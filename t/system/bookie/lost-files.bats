@@ -198,7 +198,7 @@ survives_changes() {
 	mv aside "$active"
 	find b1/data2 -name '*.log' -exec mv {} b1/data/current \;
 	start_bookie b1 "${options[@]}"
-	run -1 grep -E 'error|doubt' b1.log
+	run -1 grep -E 'error|limbo' b1.log
 	[ "$(bk-read fourth)" = in-active-segment ]
 }
 
@@ -249,7 +249,7 @@ survives_changes() {
 	bk-read numbers | cmp - <(seq 100)
 	rm b1/data/current/00000001.log
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
-	grep 'scrub: log 00000001 .*No such file' b1.log
+	grep 'scrub: entry log 00000001: .*No such file' b1.log
 }
 
 @test "--check reports a lost cookie or index" {
@@ -310,7 +310,7 @@ survives_changes() {
 	rm -r cluster
 	mv backup cluster
 	start_bookie b1
-	run -1 grep -E 'error|doubt' b1.log
+	run -1 grep -E 'error|limbo' b1.log
 	bk-read numbers | cmp - <(seq 100)
 }
 

@@ -81,17 +81,17 @@ first_log() {
 	[ -z "$stderr" ]
 	flip_bit "$(first_log)" 2000
 	run --separate-stderr -1 run_mode --check
-	[[ $stderr == *"$(first_log): at "*damaged* ]]
+	[[ $stderr == *"$(first_log): offset "*damaged* ]]
 	flip_bit "$(first_log)" 2000
 	run -0 run_mode --check
 	index=$(echo "$dir"/b1/data/current/*.index)
 	flip_bit "$index" 100
 	run --separate-stderr -1 run_mode --check
-	[[ $stderr == *"$index: at "* ]]
+	[[ $stderr == *"$index: offset "* ]]
 	flip_bit "$index" 100
 	mv "$(first_log)" saved
 	run --separate-stderr -1 run_mode --check
-	[[ $stderr == *"no such file"* ]]
+	[[ $stderr == *"the file is missing"* ]]
 }
 
 @test "the offline modes exit 78 while the bookie is running" {
@@ -123,7 +123,7 @@ first_log() {
 	stop b1
 	flip_bit "$(first_log)" 2000
 	run --separate-stderr -1 run_mode --rebuild-index
-	[[ $stderr == *"index files are kept"* ]]
+	[[ $stderr == *"index files were not rebuilt"* ]]
 	[ -n "$(cd b1/data/current && echo *.index)" ]
 }
 
@@ -133,7 +133,7 @@ first_log() {
 	[ -f b1/journal/current/VERSION ]
 	run --separate-stderr -73 run_mode --id "$(sed -n \
 	    's/^bookieHost: "\(.*\)"/\1/p' b1/data/current/VERSION)" --init
-	[[ $stderr == *"is there already"* ]]
+	[[ $stderr == *"already exists"* ]]
 }
 
 @test "--add-dir adds a data directory, which later starts require" {
@@ -157,7 +157,7 @@ first_log() {
 @test "--wipe deletes a bookie's files only if no ledger uses the bookie" {
 	fill_bookie
 	run --separate-stderr -77 run_mode --wipe -y
-	[[ $stderr == *"ledgers name it"* ]]
+	[[ $stderr == *"still in the ensembles of 1 ledgers"* ]]
 	bk-ledger delete -y numbers
 	run --separate-stderr -64 run_mode --wipe </dev/null
 	[ -n "$(first_log)" ]
@@ -166,7 +166,7 @@ first_log() {
 	run -0 run_mode --wipe -y
 	[ -z "$(find b1 -type f)" ]
 	start_bookie b1
-	grep -q 'is new' b1.log
+	grep -q 'initialized new bookie' b1.log
 }
 
 @test "--upgrade does nothing for current files and exits 78 for Apache's" {

@@ -65,9 +65,9 @@ is_listed() {
 	# The old registration expires with its session, and the bookie then
 	# registers again. On a slow machine it may have expired before the
 	# restart.
-	! grep -q 'registration stands' b1.log ||
-	    wait_until 60 grep -q 'registered' b1.log
-	[ "$(grep -Eo 'serving|registered' b1.log | head -n 1)" = serving ]
+	! grep -q 'still registered by an earlier session' b1.log ||
+	    wait_until 60 grep -q 'registered in the metadata store' b1.log
+	[ "$(grep -Eo 'serving|registered in' b1.log | head -n 1)" = serving ]
 	wait_until 60 is_listed one up writable
 }
 
@@ -86,10 +86,10 @@ is_listed() {
 @test "a bookie accepts adds during a ZooKeeper outage and registers afterwards" {
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
-	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log
+	wait_until 60 grep -q 'metadata store:.*continues to serve' b1.log
 	expect "127.0.0.1:${port[b1]}" "$(add2 1 0)" "$(added2 0 1 0)"
 	restart_zookeeper
-	wait_until 60 grep -q 'in touch again' b1.log
+	wait_until 60 grep -q 'metadata store: reconnected' b1.log
 	wait_until 60 is_listed one up writable
 	stop b1
 	[ "$status" -eq 0 ]
@@ -99,7 +99,7 @@ is_listed() {
 @test "a bookie exits 0 on SIGTERM while ZooKeeper is down" {
 	start_bookie b1 --id one
 	kill -KILL "$ZK_PID"
-	wait_until 60 grep -q 'metadata store:.*serving goes on' b1.log
+	wait_until 60 grep -q 'metadata store:.*continues to serve' b1.log
 	stop b1
 	[ "$status" -eq 0 ]
 	restart_zookeeper

@@ -131,7 +131,7 @@ setup() {
 	[ "$status" -eq 78 ]
 	for addr in 'a b' a: 7000 a:0 '[a]b:1' ::1; do
 		run -78 bk-bookied -t --data "$dir/b1" --advertise "$addr"
-		[[ $output == *"--advertise needs HOST:PORT"* ]]
+		[[ $output == *"invalid --advertise address: expected HOST:PORT"* ]]
 	done
 	for addr in a.example a_b:1 '[::1]:1'; do
 		bk-bookied -t --data "$dir/b1" --advertise "$addr"

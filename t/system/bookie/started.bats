@@ -50,7 +50,7 @@ inherit_listener() {
 	port=$(free_port)
 	activate "$port" --listen 127.0.0.1:1
 	expect "127.0.0.1:$port" "$(add2 1 0)" "$(added2 0 1 0)"
-	grep -q -- '--listen is overridden' activate.log
+	grep -q 'ignoring --listen' activate.log
 	stop activate
 	[ "$status" -eq 0 ]
 }
@@ -180,7 +180,7 @@ no_bookie_runs() {
 	[ "$status" -eq 0 ]
 	await b1
 	[ "$status" -eq 0 ]
-	grep -q unused b1.log
+	grep -q 'idle timeout reached' b1.log
 }
 
 @test "--local 3 starts three bookies, reports readiness and stops them on SIGTERM" {
@@ -202,7 +202,7 @@ no_bookie_runs() {
 	wait_until 60 test -s ready
 	local state=$XDG_STATE_HOME/bk
 	kill -KILL "$(bk-ledger bookies -o '%p\n' b2)"
-	wait_until 60 grep -q 'b2: ended by signal 9' local.log
+	wait_until 60 grep -q 'bookie b2 was killed by signal 9' local.log
 	expect "unix:$state/b1/socket" "$(add2 1 0)" "$(added2 0 1 0)"
 	stop local
 	[ "$status" -eq 0 ]
@@ -240,5 +240,5 @@ launch_on_demand() {
 		await $b
 		[ "$status" -eq 0 ]
 	done
-	[ "$(cat b?.log | grep -c 'unused: leaving')" -eq 3 ]
+	[ "$(cat b?.log | grep -c 'idle timeout reached')" -eq 3 ]
 }

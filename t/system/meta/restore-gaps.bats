@@ -284,8 +284,8 @@ restore_old_ensemble() {
 	run -75 bk-ledger close "$id"
 	[[ $output = *"recover --lose-entries $id"* ]]
 	# The killed bookie's session expires about now, which unlists it briefly.
-	! grep -q 'registration stands' $first.log ||
-	    wait_until 60 grep -q registered $first.log
+	! grep -q 'still registered by an earlier session' $first.log ||
+	    wait_until 60 grep -q 'registered in the metadata store' $first.log
 	bk-ledger recover --lose-entries -y "$id"
 	run --separate-stderr -1 bk-read "$id"
 	[ "$output" = $'1\n2\nsurvivor' ]

@@ -30,7 +30,7 @@ hold_store() {
 @test "a store locked by a stopped process exits 75 and names the process" {
 	hold_store
 	run --separate-stderr -75 bk-ledger list
-	[[ $stderr == *"store held by pid ${pid[holder]} (stopped)"* ]]
+	[[ $stderr == *"write lock, held by pid ${pid[holder]} (stopped)"* ]]
 	kill -KILL "${pid[holder]}"
 	wait_until 60 bk-ledger list
 }
@@ -66,7 +66,7 @@ holds_writer_lock() {
 		chmod 755 "$dir" "$dir/cluster"
 		chown -R 12345 "$dir/cluster"
 		run --separate-stderr -77 bk-ledger list
-		[[ $stderr == *"$dir/cluster: belongs to user 12345"* ]]
+		[[ $stderr == *"$dir/cluster: the directory belongs to user 12345"* ]]
 	else
 		run --separate-stderr -77 bk-ledger list --cluster local:/
 		[[ $stderr == *"belongs to user 0"* ]]
@@ -86,7 +86,7 @@ holds_writer_lock() {
 @test "a store truncated to zero bytes exits 74 instead of appearing new" {
 	truncate -s 0 "$dir/cluster/data.mdb"
 	run --separate-stderr -74 bk-ledger list
-	[[ $stderr == *"the store has lost its mark"* ]]
+	[[ $stderr == *"its format record is missing or invalid"* ]]
 }
 
 # damage_store FROM TO: replaces every FROM by TO in the store's data file, to
@@ -99,9 +99,9 @@ damage_store() {
 @test "a store with corrupt node paths exits 76 instead of appearing new" {
 	damage_store /ledgers /lodgers
 	run --separate-stderr -76 bk-ledger list
-	[[ $stderr == *damaged* ]]
+	[[ $stderr == *corrupt* ]]
 	run --separate-stderr -76 bk-bookied --data "$dir/b1" --listen 127.0.0.1:0
-	[[ $stderr == *damaged* ]]
+	[[ $stderr == *corrupt* ]]
 }
 
 @test "a ledger of an unreadable named log is not an orphan and is not deleted" {
@@ -130,11 +130,11 @@ damage_store() {
 	damage_store turquoise turkuoise
 	run --separate-stderr -1 bk-ledger cluster --verify
 	[ -z "$output" ]
-	[[ $stderr == "bk-ledger: store $dir/cluster: node "*"/L$(
-	    printf %04d "$id"): damaged" ]]
+	[[ $stderr == "bk-ledger: metadata store $dir/cluster: node "*"/L$(
+	    printf %04d "$id"): corrupt: invalid record or checksum mismatch" ]]
 	start_bookie b1 --gc-interval 300ms
 	bk-ledger delete -y gone
-	wait_until 60 grep -q 'collection: refused: the metadata store is damaged' \
+	wait_until 60 grep -q 'collection: skipped because the metadata store is damaged' \
 	    b1.log
 	run ! grep -q removed b1.log
 	[ "$(bk-read kept)" = kept ]
@@ -162,7 +162,7 @@ damage_store() {
 		bk-ledger list >out 2>err || status=$?
 		case $status in
 		0 | 76) ;;
-		74) grep -q damaged err ;;
+		74) grep -q corrupt err ;;
 		*) fail "seed $seed: unexpected exit status $status: $(cat err)" ;;
 		esac
 	done
@@ -170,7 +170,7 @@ damage_store() {
 	cp sound cluster/data.mdb
 	truncate -s 12288 cluster/data.mdb
 	run -74 bk-ledger list
-	[[ $output = *damaged* ]]
+	[[ $output = *corrupt* ]]
 
 	mv cluster damaged
 	bk-ledger load <saved

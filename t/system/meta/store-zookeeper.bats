@@ -37,7 +37,7 @@ use_zookeeper() {
 	await unknown
 	[ "$status" -eq 69 ]
 	[[ $(<unknown.log) == *"nowhere.invalid: unknown host"* ||
-	    $(<unknown.log) == *"nowhere.invalid: the name server does not answer"* ]]
+	    $(<unknown.log) == *"nowhere.invalid: no response from the DNS server"* ]]
 }
 
 # bats test_tags=extra
@@ -50,7 +50,7 @@ use_zookeeper() {
 	wait_until 60 bash -c "exec 9<>/dev/tcp/${addr/://}"
 	export BK_CLUSTER=zk://$addr/ledgers
 	run --separate-stderr -78 bk-ledger list
-	[[ $stderr == *"$addr: the server demands TLS"* ]]
+	[[ $stderr == *"$addr: the ZooKeeper server requires TLS"* ]]
 }
 
 @test "a ZooKeeper server that requires SASL exits 78 with the reason" {
@@ -64,7 +64,7 @@ use_zookeeper() {
 	END
 	restart_zookeeper
 	run --separate-stderr -78 bk-ledger list
-	[[ $stderr == *"$ZK: the server demands a login by SASL"* ]]
+	[[ $stderr == *"$ZK: the ZooKeeper server requires SASL authentication"* ]]
 }
 
 @test "--auth-file logs in to ZooKeeper, and a world-readable file is refused" {
@@ -75,7 +75,7 @@ use_zookeeper() {
 	run --separate-stderr -77 bk-ledger list
 	chmod 644 auth
 	run --separate-stderr -78 bk-ledger list --auth-file "$dir/auth"
-	[[ $stderr == *"$dir/auth: open to everybody"* ]]
+	[[ $stderr == *"$dir/auth: the credentials file is accessible to all users"* ]]
 }
 
 # bats test_tags=slow
@@ -118,7 +118,7 @@ use_zookeeper() {
 	wait_until 170 has_ended "${pid[writer]}"
 	await writer
 	[ "$status" -eq 0 ]
-	grep -q '^bk-add: end: not closed: ' add.log
+	grep -q '^bk-add: end: could not be closed: ' add.log
 	restart_zookeeper
 	wait_until 60 all_up
 	bk-add end <<<1001
@@ -163,10 +163,10 @@ use_zookeeper() {
 	id=$(bk-ledger cluster -o '%I\n')
 	run --separate-stderr -64 bk-ledger cluster destroy -y
 	run --separate-stderr -77 bk-ledger cluster destroy -y --id "$id"
-	[ "$stderr" = 'bk-ledger: cluster /ledgers: a hub is running' ]
+	[[ $stderr = 'bk-ledger: cluster /ledgers: '*' while a hub is running; '* ]]
 	stop h1
 	run --separate-stderr -77 bk-ledger cluster destroy -y --id "$id"
-	[ "$stderr" = 'bk-ledger: cluster /ledgers: a bookie is running' ]
+	[[ $stderr = 'bk-ledger: cluster /ledgers: '*' while a bookie is running; '* ]]
 	stop b1
 	stop b2
 	run --separate-stderr -77 bk-ledger cluster destroy -y --id other

@@ -169,5 +169,5 @@ lose_files() {
 	run -1 check_files
 	start_bookie b1
 	run -1 bk-ledger bookie --scrub "$b1"
-	grep -q 'damaged, but no entry that is needed' b1.log
+	grep -q 'damaged at offset [0-9]*, but no live entry is affected' b1.log
 }

@@ -56,7 +56,7 @@ has_logged() {
 	wait_until 60 has_logged one 'now the auditor'
 	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 has_logged one '1 bookie is away'
+	wait_until 60 has_logged one '1 bookie is down'
 	wait_until 60 has_logged one 'need repair'
 	wait_until 60 fully_replicated
 	wait_until 60 none_marked
@@ -90,7 +90,7 @@ has_logged() {
 	bk-ledger cluster -J | jq -e '.repair == "off"'
 	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 has_logged one '1 bookie is away'
+	wait_until 60 has_logged one '1 bookie is down'
 	run -1 bk-ledger check
 	bk-ledger replicate --on
 	bk-ledger replicate --status | grep -qx 'repair	on'
@@ -118,7 +118,7 @@ has_logged() {
 	wait_until 60 has_logged one '^bk-ledger: info: audit: '
 	b=$(first_member)
 	stop "$(name_of "$b")" KILL
-	wait_until 60 has_logged one '1 bookie is away'
+	wait_until 60 has_logged one '1 bookie is down'
 	bk-ledger check --now
 	wait_until 60 fully_replicated
 	run -64 bk-ledger cluster set lost-delay=soon

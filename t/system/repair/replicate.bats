@@ -247,7 +247,7 @@ bytes_written() {
 	run -1 bk-ledger check x
 	[[ $output == *"0 of 2 copies"*"give up: bk-ledger recover --lose-entries $id" ]]
 	run -1 --separate-stderr bk-ledger replicate x
-	[[ $stderr == *"no good copy is left"*"--lose-entries $id" ]]
+	[[ $stderr == *"no running bookie has an intact replica"*"--lose-entries $id" ]]
 	run -64 bk-ledger recover --lose-entries "$id" </dev/null
 	run -1 bk-ledger recover -n --lose-entries "$id"
 	run -0 bk-ledger recover -y --lose-entries "$id"

@@ -135,7 +135,7 @@ tee_copies() {
 		echo four
 	} >in
 	run --separate-stderr -65 bk-add --unacked rest t <in
-	[ "$stderr" = "bk-add: line 3: over the limit of 5242748 bytes" ]
+	[ "$stderr" = "bk-add: line 3: exceeds the size limit of 5242748 bytes" ]
 	[ "$(bk-read t)" = $'one\ntwo' ]
 	tail -n +3 in | cmp - rest
 }
@@ -157,7 +157,8 @@ tee_copies() {
 @test "a truncated frame exits 65" {
 	cluster
 	run --separate-stderr -65 sh -c "printf '\0\0\0\2a' | bk-add -r t"
-	[ "$stderr" = "bk-add: frame 1: the input ends within it" ]
+	[ "$stderr" = \
+	    "bk-add: frame 1: truncated: the input ends in the middle of the frame" ]
 }
 
 @test "--skip-empty stores no empty lines" {
@@ -210,7 +211,7 @@ has_rolled() {
 	echo one >&7
 	wait_until 60 test -s acked
 	run --separate-stderr -75 bk-add t </dev/null
-	[[ $stderr = "bk-add: t: held by another writer: "*" ${pid[first]} "* ]]
+	[[ $stderr = "bk-add: t: locked by another writer: "*" ${pid[first]} "* ]]
 	echo two | bk-add --fence t
 	await first
 	[ "$status" -eq 77 ]
@@ -241,7 +242,8 @@ has_rolled() {
 	echo one >&7
 	wait_until 60 test -s acked
 	run --separate-stderr -77 bk-add "$id" </dev/null
-	[[ $stderr = *"has a writer already"* || $stderr = *"has entries"* ]]
+	[[ $stderr = *"already claimed by another writer"* ||
+	    $stderr = *"already has entries"* ]]
 	exec 7>&-
 	await first
 	[ "$status" -eq 0 ]
@@ -275,7 +277,7 @@ has_rolled() {
 	cluster
 	run --separate-stderr -64 bk-add -E 2 -W 3 t </dev/null
 	[ "${stderr_lines[0]}" = \
-	    "bk-add: write quorum 3 is more than ensemble 2" ]
+	    "bk-add: write quorum 3 exceeds ensemble size 2" ]
 	run -64 bk-add -W 2 -A 3 t </dev/null
 	run -64 bk-add --digest md5 t </dev/null
 	run -64 bk-add </dev/null
@@ -342,8 +344,8 @@ find_victim() {
 	await add
 	[ "$status" -eq 0 ]
 	cat log
-	grep -q "^bk-add: million: bookie $victim lost at entry [0-9]*; .*\
- takes its place$" log
+	grep -q "^bk-add: million: bookie $victim lost at entry [0-9]*; \
+replaced by " log
 	[ "$(grep -cF "bookie $victim lost" log)" -eq 1 ]
 	# On a slow disk the writer may also replace another bookie.
 	run ! grep -v "^bk-add: million: bookie .* lost at entry " log
@@ -384,7 +386,7 @@ ensemble_changed() {
 	[ -z "$(grep -o ' [^ ]* lost at' log | sort | uniq -d)" ]
 	[ "$(grep -c 'lost at' log)" -le 4 ]
 	[ "$(grep -c 'lost again' log)" -le $((SECONDS / 60)) ]
-	[ "$(grep -c 'stored again; bookies were lost [0-9]* times' log)" -eq 1 ]
+	[ "$(grep -c 'writes are stable again after [0-9]* bookie failures' log)" -eq 1 ]
 	bk-read t | head -n 11 | cmp - <(echo one && seq 1 10)
 }
 
@@ -392,7 +394,7 @@ ensemble_changed() {
 # that it stores entries again.
 reports_recovery() {
 	echo more >&7
-	grep -q 'stored again' log
+	grep -q 'writes are stable again' log
 }
 
 # bats test_tags=slow
@@ -411,7 +413,8 @@ reports_recovery() {
 	cluster
 	seq 3 >rest
 	run --separate-stderr -73 sh -c "bk-add --unacked rest t <rest"
-	[ "$stderr" = "bk-add: rest: is read, and cannot take the rest" ]
+	[ "$stderr" = \
+	    "bk-add: rest: the --unacked file must not also be an input file" ]
 	run -73 bk-add --unacked ./rest t one rest
 	cmp rest <(seq 3)
 }
@@ -489,7 +492,7 @@ interrupt_saving() {
 }
 
 has_seen_signals() {
-	[ "$(grep -c 'asked to end' add.log)" -eq "$1" ]
+	[ "$(grep -c 'received a signal' add.log)" -eq "$1" ]
 }
 
 # handles_sigterm NAME: the process has executed bk-add and has installed its

@@ -20,7 +20,7 @@ load ../../lib/shell/acceptance
 	run -0 bk-ledger delete -y - </dev/null
 	[ -z "$output" ]
 	run -66 bk-ledger delete -y - <<<missing
-	[[ $output = *"missing: not there"* ]]
+	[[ $output = *"missing: not found"* ]]
 }
 
 # without_file_writes COMMAND...: runs it with every write to a file failing.

@@ -102,7 +102,7 @@ lock_owner() {
 	run --separate-stderr -66 bk-ledger show 4711
 	[ "$stderr" = "bk-ledger: ledger 4711: no such ledger" ]
 	run --separate-stderr -66 bk-ledger show nobody
-	[ "$stderr" = "bk-ledger: nobody: no such name; bk-ledger list has them" ]
+	[ "$stderr" = "bk-ledger: nobody: no such named log; see 'bk-ledger list'" ]
 }
 
 @test "create prints the ledger id, and exits 64 for invalid quorums" {
@@ -199,7 +199,7 @@ lock_owner() {
 	run -0 bk-ledger list --orphans -o '%l\n'
 	[ "$output" = "$id" ]
 	run --separate-stderr -77 bk-add "$id" </dev/null
-	[[ $stderr == *hubs* ]]
+	[[ $stderr == *"belongs to a hub shard"* ]]
 	bk-ledger delete -y "$id"
 	prints_nothing bk-ledger list --orphans
 }
@@ -247,7 +247,7 @@ lock_owner() {
 	id=$(bk-ledger create -E 1 -W 1 -A 1)
 	run -64 bk-ledger delete -y "$id" a/b
 	run -65 --separate-stderr bk-ledger delete -y - < <(echo a/b; echo "$id")
-	[ "$stderr" = "bk-ledger: line 1: neither a ledger's id nor a name" ]
+	[ "$stderr" = "bk-ledger: line 1: not a valid ledger id or log name" ]
 	# Only the first column is used, however long the line is.
 	run -66 bk-ledger delete -y - < <(printf 'none\t%08000d\n' "$id")
 	run -65 --separate-stderr bk-ledger delete -y - < <(printf %s "$id")
@@ -373,7 +373,7 @@ older_than() {
 	local command
 	for command in bookie bookies; do
 		run -66 --separate-stderr bk-ledger $command b1
-		[[ $stderr = "bk-ledger: b1: not there: "* ]]
+		[[ $stderr = "bk-ledger: b1: not found: "* ]]
 	done
 	run -0 bk-ledger bookies
 	[ -z "$output" ]
@@ -386,7 +386,8 @@ older_than() {
 	local id=127.0.0.1:${port[b1]}
 	bk-ledger bookie --retire "$id"
 	run --separate-stderr -69 bk-ledger bookie --writable "$id"
-	[ "$stderr" = "bk-ledger: bookie $id: it is being retired" ]
+	[ "$stderr" = \
+	    "bk-ledger: bookie $id: cannot become writable because it is being retired" ]
 }
 
 @test "check exits 0 for intact ledgers and 1 for under-replicated ones" {
@@ -417,11 +418,13 @@ older_than() {
 	export BK_CLUSTER=local:$dir/other
 	start_bookie c1
 	run --separate-stderr -73 bk-ledger load <before
-	[[ $stderr == *"has bookies of its own"* ]]
+	[[ $stderr == *"this cluster already has bookies"* ]]
 	run --separate-stderr -65 bk-ledger load < <(seq 1000)
 	[ "${#stderr_lines[@]}" -eq 4 ]
-	[ "${stderr_lines[2]}" = "bk-ledger: line 3: not a line of dump" ]
-	[ "${stderr_lines[3]}" = "bk-ledger: not lines of dump: 1000 of 1000" ]
+	[ "${stderr_lines[2]}" = \
+	    "bk-ledger: line 3: not in the format that 'bk-ledger dump' writes" ]
+	[ "${stderr_lines[3]}" = \
+	    "bk-ledger: 1000 of 1000 input lines are not in the dump format" ]
 }
 
 @test "load restores a deleted named log, which can then be written" {

@@ -16,7 +16,7 @@ count_bookies() {
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$output" ]
 	[ "${#stderr_lines[@]}" -eq 1 ]
-	[[ $stderr = *"$XDG_STATE_HOME/bk"*"this one disk" ]]
+	[[ $stderr = *"on one disk, under $XDG_STATE_HOME/bk" ]]
 	[ "$(count_bookies)" -eq 3 ]
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$stderr" ]
@@ -75,9 +75,9 @@ count_bookies() {
 
 @test "a lookup before the first write exits 66 and names the state directory" {
 	run --separate-stderr -66 bk-read t
-	[ "$stderr" = "bk-read: t: not there: nothing is stored under $XDG_STATE_HOME/bk yet" ]
+	[ "$stderr" = "bk-read: t: not found: nothing is stored under $XDG_STATE_HOME/bk yet" ]
 	run --separate-stderr -66 bk-ledger bookie b1
-	[[ $stderr = "bk-ledger: b1: not there: "* ]]
+	[[ $stderr = "bk-ledger: b1: not found: "* ]]
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
 

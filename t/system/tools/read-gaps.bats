@@ -157,7 +157,7 @@ ledger() {
 	for cursor in intact deleted; do
 		run -1 --separate-stderr bk-read --cursor $cursor log
 		[ "$output" = 3 ]
-		[[ $stderr = *"the ledger of cursor $cursor is gone"* ]]
+		[[ $stderr = *"the ledger recorded in cursor $cursor no longer exists"* ]]
 	done
 }
 
@@ -194,7 +194,7 @@ ledger() {
 	[ "$(tail -n 1 <&7)" = kept ]
 	await reader
 	[ "$status" -eq 1 ]
-	grep -q 'entries are gone' reader.log
+	grep -q 'entries because their ledger was deleted' reader.log
 }
 
 @test "-F reports a deleted log and follows a new log of the same name" {

@@ -160,7 +160,7 @@ add() {
 		echo "$place" >bad
 		run --separate-stderr -65 bk-read --cursor bad c
 		[ -z "$output" ]
-		[ "$stderr" = "bk-read: cursor bad: not a cursor" ]
+		[[ $stderr = "bk-read: cursor bad: not a cursor file; expected "* ]]
 		[ "$(cat bad)" = "$place" ]
 	done
 }
@@ -232,7 +232,7 @@ add() {
 @test "a missing log exits 66, and a wrong password exits 77" {
 	cluster_of 2
 	run --separate-stderr -66 bk-read nobody
-	[ "$stderr" = "bk-read: nobody: no such name; bk-ledger list has them" ]
+	[ "$stderr" = "bk-read: nobody: no such named log; see 'bk-ledger list'" ]
 	run -66 bk-read 999
 	run -66 bk-read --wait=100ms nobody
 	echo right >right

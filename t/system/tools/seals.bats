@@ -9,6 +9,8 @@ load ../../lib/shell/common
 load ../../lib/shell/frames
 
 empty=850bf1071c5e3d8c24235676f8816ae0cbe2f14f # master key of the empty password
+needs_key='the data is encrypted; give the key with --seal KEYFILE'
+needs_no_key='the data is not encrypted; read it without --seal'
 
 setup() {
 	enter_own_folder
@@ -27,12 +29,12 @@ setup() {
 	cmp key before
 	chmod 640 key
 	run --separate-stderr -77 bk-add --seal key t </dev/null
-	[[ $stderr = "bk-add: key file key: mode 0640: others can read it"* ]]
+	[[ $stderr = "bk-add: key file key: mode 0640 gives other users access"* ]]
 	run -66 bk-read --seal nowhere t
 	echo secret >key
 	chmod 600 key
 	run --separate-stderr -78 hub-sub --seal key t
-	[[ $stderr = "hub-sub: key file key:1: this is no key"* ]]
+	[[ $stderr = "hub-sub: key file key:1: invalid key line"* ]]
 }
 
 @test "encrypted entries are read in every format, and bookies store no plaintext" {
@@ -65,7 +67,7 @@ setup() {
 	start_bookies 2
 	head -c 5242704 /dev/zero | tr '\0' x >in
 	run --separate-stderr -65 bk-add --seal key t <in
-	[ "$stderr" = "bk-add: line 1: over the limit of 5242703 bytes" ]
+	[ "$stderr" = "bk-add: line 1: exceeds the size limit of 5242703 bytes" ]
 	bk-add --seal key --split t <in
 	[ "$(bk-read --seal key -o '%S ' t)" = "5242703 1 " ]
 	run --separate-stderr -64 hub-pub --seal key --raw=1M t <in
@@ -95,17 +97,16 @@ setup() {
 	echo secret | bk-add --seal key t
 	id=$(bk-ledger list -o '%l\n' t)
 	run --separate-stderr -77 bk-read t
-	[ "$stderr" = "bk-read: t: ledger $id entry 0: sealed: --seal KEYFILE\
- is needed" ]
+	[ "$stderr" = "bk-read: t: ledger $id entry 0: $needs_key" ]
 	bk-ledger keygen other
 	run --separate-stderr -77 bk-read --seal other t
-	[ "$stderr" = "bk-read: t: ledger $id entry 0: sealed with key\
+	[ "$stderr" = "bk-read: t: ledger $id entry 0: encrypted with key\
  $(cat id), which is not in the key file" ]
 	bk-read --verify t
 	run -1 bk-read --verify --seal other t
 	echo open | bk-add plain
 	run --separate-stderr -77 bk-read --seal key plain
-	[[ $stderr = *"entry 0: not sealed: to be read without --seal" ]]
+	[[ $stderr = *"entry 0: $needs_no_key" ]]
 }
 
 @test "a named log can change from plain to encrypted, but not back" {
@@ -113,7 +114,7 @@ setup() {
 	printf '1\n2\n' | bk-add t
 	printf '3\n4\n' | bk-add --seal key t
 	run --separate-stderr -77 bk-add t <<<5
-	[ "$stderr" = "bk-add: t: sealed: --seal KEYFILE is needed" ]
+	[ "$stderr" = "bk-add: t: $needs_key" ]
 	echo 5 | bk-add --seal key t
 	run -77 --separate-stderr bk-read t
 	[ "$output" = $'1\n2' ]
@@ -171,8 +172,8 @@ forge() {
 	forge "$copy" 1 104 "$ann"
 	bk-ledger close "$copy"
 	run --separate-stderr -76 bk-read --seal key "$copy"
-	[ "$stderr" = "bk-read: $copy: ledger $copy entry 0: broken seal:\
- changed, or moved from elsewhere" ]
+	[ "$stderr" = "bk-read: $copy: ledger $copy entry 0: decryption failed:\
+ the data was modified or moved" ]
 }
 
 @test "messages are encrypted from hub-pub to hub-sub, except for their headers" {
@@ -185,8 +186,7 @@ forge() {
 	[ "$(tail -n 1 acked)" = "100 hidden 100" ]
 	hub-sub -s x --seal key -c 100 news | cmp - in
 	run --separate-stderr -77 hub-sub -s y -c 1 news
-	[ "$stderr" = "hub-sub: news: message 1: sealed: --seal KEYFILE is\
- needed" ]
+	[ "$stderr" = "hub-sub: news: message 1: $needs_key" ]
 	# The failed run acknowledged nothing. A command receives the plaintext.
 	[ "$(hub-sub -s y --lag news)" = 100 ]
 	# shellcheck disable=SC2016 # for the inner shell
@@ -218,8 +218,7 @@ forge() {
 	hub-pub --seal key -m two news
 	run --separate-stderr -77 hub-sub -s x --seal key news
 	[ "$output" = one ]
-	[ "$stderr" = "hub-sub: news: message 2: not sealed: to be read without\
- --seal" ]
+	[ "$stderr" = "hub-sub: news: message 2: $needs_no_key" ]
 	hub-sub -s x --seek +1 -c 0 news
 	[ "$(hub-sub -s x --seal key -c 1 news | cat)" = two ]
 }

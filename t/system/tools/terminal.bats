@@ -124,17 +124,17 @@ shows_progress() {
 	shows_progress 't: [0-9]+ of 200000 entries read' sh -c '{bk-read t >got}'
 	cmp got numbers
 	shows_progress 't: [0-9]+ of 1 ledgers checked' bk-ledger check t
-	shows_progress 'replicate: 0 of 2 ledgers mended' bk-ledger replicate
+	shows_progress 'replicate: 0 of 2 ledgers repaired' bk-ledger replicate
 	id=$(bk-ledger create -E 2 -W 2 -A 2)
 	shows_progress 'recover: 0 of 1 ledgers closed' \
 	    sh -c "{bk-ledger recover $id >closed}"
-	shows_progress 'compact: 0 of 2 bookies asked' bk-ledger compact
+	shows_progress 'compact: 0 of 2 bookies processed' bk-ledger compact
 	bk-ledger delete -y t u
 	bk-add -m line v
 	id=127.0.0.1:${port[b1]}
 	start_bookie b3
 	stop b1
-	shows_progress "$id: 0 of 1 ledgers mended" bk-ledger bookie --retire --wait "$id"
+	shows_progress "$id: 0 of 1 ledgers repaired" bk-ledger bookie --retire --wait "$id"
 }
 
 @test "hub-pub shows its progress through a file" {

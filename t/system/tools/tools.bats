@@ -93,7 +93,7 @@ offers() {
 	    'hub-pub t' 'hub-sub t' 'hub-relay --list hubs'; do
 		# shellcheck disable=SC2086 # a program and its arguments
 		run --separate-stderr -66 $command </dev/null
-		[[ $stderr = "${command%% *}: "*"cluster local:$dir/no: not there" ]]
+		[[ $stderr = "${command%% *}: "*"cluster local:$dir/no: does not exist" ]]
 	done
 	[ ! -e no ]
 }
@@ -108,10 +108,10 @@ offers() {
 
 @test "bk-ledger reports an unknown or misplaced command" {
 	run --separate-stderr -64 bk-ledger lsit
-	[ "$stderr" = "bk-ledger: 'lsit' is no command"$'\n'"try 'bk-ledger --help'" ]
+	[ "$stderr" = "bk-ledger: unknown command 'lsit'"$'\n'"try 'bk-ledger --help'" ]
 	run --separate-stderr -64 bk-ledger -q list
 	[ "${stderr_lines[0]}" = \
-	    "bk-ledger: the command comes first: bk-ledger list" ]
+	    "bk-ledger: the command must come before its options: bk-ledger list [OPTION...]" ]
 }
 
 @test "a setting of another program is accepted" {
@@ -153,7 +153,7 @@ offers() {
 	bk-ledger config -C config | grep -F /deep
 	echo 'include more' >sub/more
 	run -78 bk-ledger config -C config
-	[[ $output = *"include each other" ]]
+	[[ $output = *"includes are nested more than "*" files deep" ]]
 	run -78 bk-ledger config -C missing
 }
 

@@ -88,7 +88,7 @@ terminate_in_flight() {
 	echo two >&7
 	wait_until 60 pipe_is_empty
 	kill "${pid[w]}"
-	wait_until 60 grep -q 'asked to end' w.log
+	wait_until 60 grep -q 'received a signal' w.log
 	echo three >&7
 }
 
@@ -106,7 +106,7 @@ leaves_rest_in_pipe() {
 	await w
 	[ "$status" -eq 0 ]
 	[ "$(cat w.out rest)" = $'one\ntwo' ]
-	grep -q 'start a successor' w.log
+	grep -q 'start another writer' w.log
 	read -r -t 60 line <&7
 	[ "$line" = three ]
 }
@@ -155,7 +155,7 @@ leaves_rest_in_pipe() {
 		    $pid = open(WRITER, "-|", "exec @ARGV 2>&1") or die;
 		    while (<WRITER>) {
 			kill(TERM, $pid) if /^one$/;
-			syswrite(PRODUCER, "o\nthree\n") if /asked to end/;
+			syswrite(PRODUCER, "o\nthree\n") if /received a signal/;
 			print "stored $_" if /^\w+$/;
 		    }
 		    close(WRITER) or die "status $?";
@@ -383,7 +383,7 @@ terminate_piped() {
 		[ "$status" -eq 0 ]
 		cat w.out successor | cmp - input
 		[ ! -s rest ]
-		grep -q 'start a successor' w.log
+		grep -q 'start another writer' w.log
 	done
 }
 
