@@ -121,12 +121,12 @@ start_recorder() {
 	hub-sub "${as_client[@]}" -s x -c 0 news.x
 	hub-pub news.x -m one
 	run --separate-stderr -77 hub-pub weather -m two
-	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: permission denied
+	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: not permitted
 hub-pub: weather: permission denied" ]
 	run --separate-stderr -77 hub-sub -s y -c 0 news.x
-	[ "$(said | sed -n 1p)" = "hub-sub: $hub: permission denied" ]
+	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
 	run --separate-stderr -77 hub-relay --list topics
-	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: permission denied" ]
+	[ "${stderr_lines[0]}" = "hub-relay: warning: $hub: not permitted" ]
 	# A forbidden dead-letter topic is reported once, not at every attempt.
 	hub-sub "${as_client[@]}" -s x -c 0 news.z
 	seq 3 | hub-pub news.z

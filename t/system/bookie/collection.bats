@@ -67,15 +67,16 @@ lacks_ledger() {
 	local adds i
 	start_bookie b1
 	addr=127.0.0.1:${port[b1]}
-	adds=$(for i in {1000..1149}; do add2 "$i" 0; done)
+	adds=$(for i in {1000..1149}; do add2 "$i" 0 ''; done)
 	frame "$addr" send "$adds" recv 150 >responses
 	# Enable collection only now, because it would remove a smaller number
 	# of unknown ledgers.
 	stop b1
 	start_bookie b1 --gc-interval 200ms
 	wait_until 60 grep -q 'collection: stopped: 150 of 150' b1.log
-	has_entry 1000
-	has_entry 1149
+	for i in 1000 1149; do
+		expect "$addr" "$(read2 $i 0)" "$(got2 $i 0 "$(entry $i 0 '')")"
+	done
 }
 
 # bats test_tags=store:zk

@@ -81,11 +81,11 @@ is_refused() {
 	port[b1]=$(free_port)
 	mkdir -p b1/data/current
 	echo >b1/data/current/strange
-	is_refused 'not a bookie.s directory'
+	is_refused 'not empty and has no bookie cookie'
 	rm -r b1/data
 	mkdir -p b1/data
 	echo >b1/data/0.log
-	is_refused 'not a bookie.s directory'
+	is_refused 'not empty and has no bookie cookie'
 }
 
 @test "a bookie refuses a VERSION file that is not a cookie" {

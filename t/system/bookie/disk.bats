@@ -22,12 +22,21 @@ fill_until_failure() {
 	    fail "expected exit status 75, got $status: $(cat add.log)"
 }
 
-# fill NAME: like fill_until_failure, but kills the writer once the bookie is
-# read-only. That saves the 10 s for which the writer waits for another bookie.
+# fill NAME [COMMAND]: like fill_until_failure, but kills the writer once the bookie
+# is read-only. That saves the 10 s for which the writer waits for another bookie.
+# COMMAND runs after the first line is acknowledged.
 fill() {
-	start add write_lines bk-add -o '%s\n' "$1"
+	[ -p input ] || mkfifo input
+	start add bk-add -o '%s\n' "$1" input
+	exec 7>input
+	echo first >&7
+	wait_until 60 test -s add.out
+	"${2:-true}"
+	start feeder write_lines sh -c 'exec cat >&7'
+	exec 7>&-
 	wait_until 60 mode_is read-only
 	stop add KILL
+	stop feeder
 	mv add.out acked
 }
 
@@ -112,6 +121,7 @@ has_acked() {
 }
 
 # The bookie's memory is larger than the disk, so only the journal fills it.
+# bats test_tags=slow
 @test "a disk that the journal filled is freed by deleting the ledgers" {
 	small_disk 24m
 	start_bookie b1 --gc-interval 300ms
@@ -168,8 +178,7 @@ has_acked() {
 	small_bookie
 	one_copy
 	bk-add kept <<<kept
-	fill_disk
-	fill big
+	fill big fill_disk
 	n=$(wc -l <acked)
 	[ "$(bk-read kept)" = kept ]
 	bk-ledger close "$(bk-ledger list big -o '%l\n')"
@@ -223,11 +232,11 @@ has_acked() {
 	journal=$(echo b1/journal/current/journal.*1)
 	start strace strace -f -p "${pid[b1]}" -P "$dir/$journal" \
 	    -e trace=fdatasync -e inject=fdatasync:error=EIO
-	wait_until 60 grep -q attached strace.log
+	wait_until 60 grep -qs attached strace.log
 	[ "$(frame "$addr" send "$(add2 1 1)$(fence2 2 0)" end)" = end ]
 	await b1
 	[ "$status" -eq 74 ]
-	grep -q "error: .*$journal: sync: Input/output error" b1.log
+	grep -q "error: .*$journal: cannot sync: Input/output error" b1.log
 	[ "$(grep -c error: b1.log)" -eq 1 ]
 	await strace
 	[ "$(grep -c INJECTED strace.log)" -eq 1 ]

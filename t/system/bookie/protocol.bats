@@ -241,13 +241,19 @@ has_polls() {
 }
 
 @test "requests on one connection take effect in order, including a fence" {
-	local all='' want=() i
-	for ((i = 0; i < 50; i++)); do
-		all+=$(add2 1 $i)$(read2 1 $i)
-		want+=("$(added2 0 1 $i)" "$(got2 1 $i "$(entry 1 $i)")")
-	done
+	local all want i
+	all=$(for i in {0..49}; do
+		add2 1 "$i" x
+		read2 1 "$i"
+	done)
+	mapfile -t want < <(for i in {0..49}; do
+		added2 0 1 "$i"
+		echo
+		got2 1 "$i" "$(entry 1 "$i" x)"
+		echo
+	done)
 	all+=$(fence2 1 -1)$(add2 1 60)
-	want+=("$(got2 1 -1 "$(entry 1 49)")" "$(added2 104 1 60)")
+	want+=("$(got2 1 -1 "$(entry 1 49 x)")" "$(added2 104 1 60)")
 	expect "$addr" "$all" "${want[@]}"
 }
 

@@ -50,6 +50,7 @@ reload_new_root() {
 	restore_and_write reload_default_store
 }
 
+# bats test_tags=slow
 @test "load advances the id counter in the flat and long hierarchical layouts" {
 	local layout
 	for layout in flat longhierarchical; do

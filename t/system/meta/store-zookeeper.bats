@@ -78,7 +78,6 @@ use_zookeeper() {
 	[[ $stderr == *"$dir/auth: the credentials file is accessible to all users"* ]]
 }
 
-# bats test_tags=slow
 @test "a writer survives a restart of ZooKeeper and loses no entry" {
 	use_zookeeper
 	bk-ledger cluster init

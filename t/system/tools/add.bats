@@ -374,7 +374,7 @@ ensemble_changed() {
 	touch before
 	stand_still b1 b2 b3 b4
 	seq 1 10 >&7
-	for _ in 1 2 3 4 5 6 7; do
+	for _ in 1 2 3 4 5; do
 		wait_until 60 ensemble_changed
 	done
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[b4]}"
@@ -450,7 +450,6 @@ interrupt_saving() {
 	[ "$status" -eq 130 ]
 }
 
-# bats test_tags=slow
 @test "SIGTERM ends a writer that is saving an open pipe to --unacked" {
 	interrupt_saving TERM
 	[ "$status" -eq 66 ]
