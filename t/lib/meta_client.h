@@ -50,7 +50,7 @@ struct meta_client {
 	struct meta_event events[META_EVENTS];
 	size_t nevents;
 	unsigned order;
-	struct meta_result result; /* result of the last call */
+	struct meta_result answer; /* result of the last call */
 };
 
 /* Open a client. Several clients may share one loop. */
@@ -73,7 +73,7 @@ struct bk_watch meta_watch(struct meta_client *c);
 /* Describe event i as text such as "created /a", or return "none". */
 const char *meta_event_text(const struct meta_client *c, size_t i);
 
-/* Make a call and return its status. The full result is in c->result. */
+/* Make a call and return its status. The full result is in c->answer. */
 enum bk_status meta_create(struct meta_client *c, const char *path,
     const char *text, enum bk_node_kind kind);
 enum bk_status meta_create_path(struct meta_client *c, const char *path,
