@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
-# make html: each page, and its links to the others lead somewhere.
+# Tests "make html", which converts the manual pages for a browser.
 
 load ../lib/shell/common
 
-@test "pages for a browser link to each other" {
+@test "make html converts every page, and every link has a target" {
 	local page link
 	make -s -C "$top" html BUILD="$dir/build" >/dev/null
 	cd build/html
@@ -12,6 +12,6 @@ load ../lib/shell/common
 	done
 	[ "$(grep -ho 'href="bk[^"#]*' ./*.html | sort -u | wc -l)" -gt 10 ]
 	while read -r link; do
-		[ -e "$link" ] || fail "$link is not there"
+		[ -e "$link" ] || fail "link target $link does not exist"
 	done < <(grep -ho 'href="[a-z][^"#:]*"' ./*.html | cut -d '"' -f 2)
 }

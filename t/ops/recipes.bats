@@ -1,14 +1,15 @@
 #!/usr/bin/env bats
-# The recipes of bk-recipes(7), with the real programs. Those that need a mail
-# server or a database are in t/recipes.
-# limit: 240 s
+# Runs the recipes of bk-recipes(7) with the real programs. The recipes that need a
+# mail server or a database are tested in t/recipes.
+# limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of common.bash
 load ../lib/shell/common
 load ../lib/shell/examples
 load ../lib/shell/recipes
+load ../lib/shell/regions
 
-# All share one cluster.
+# The tests share one local cluster.
 setup() {
 	enter_own_folder
 	export XDG_STATE_HOME=$BATS_FILE_TMPDIR
@@ -20,7 +21,7 @@ teardown_file() {
 	"$top/t/lib/shell/reap" "$BATS_FILE_TMPDIR"
 }
 
-# stand_in NAME LINE...: a program of that name, for a while.
+# stand_in NAME LINE...: shadows the program NAME with a shell script for this test.
 stand_in() {
 	printf '%s\n' '#!/bin/sh' "${@:2}" >"bin/$1"
 	chmod +x "bin/$1"
@@ -28,11 +29,47 @@ stand_in() {
 
 @test "each recipe has a test" {
 	diff <(sed -n 's/^\.Ss //p' "$top/man/bk-recipes.7" | sort) \
-	    <(sed -n 's/^@test "\([^"]*\)" {$/\1/p' "$top/t/ops/recipes.bats" \
-		"$top"/t/recipes/*.bats | grep -v 'has a test' | sort)
+	    <(sed -n 's/^@test "\([^":]*\): .*" {$/\1/p' "$top/t/ops/recipes.bats" \
+		"$top"/t/recipes/*.bats | sort)
 }
 
-@test "A file that grows" {
+# run_recipe [N]: runs a display that shows its output, and compares the output. The
+# cluster is created first, because the notice about that is not in the display.
+run_recipe() {
+	bk-add -q -m started setup
+	recipe "$@" >printed
+	run_printed
+}
+
+@test "Confirming and retrying: ids are printed, and the export is stored" {
+	run_recipe 1
+	stand_in big-export 'seq 1 1000'
+	recipe 2 >script
+	run -0 bash -e script
+	[ "$(bk-read export)" = "$(seq 1 1000)" ]
+}
+
+@test "Separators and JSON: file names are read back with -0 and -J" {
+	mkdir src
+	touch src/main.c
+	run_recipe
+}
+
+@test "Encryption: an entry can be read only with the key" {
+	run_recipe
+	run -77 bk-read diary
+}
+
+@test "curl: each message is passed to curl" {
+	stand_in curl 'cat >>posted'
+	hub-sub -s index -c 0 docs
+	hub-pub -m page docs
+	recipe >script
+	start index bash -e script
+	wait_until 60 grep -qx page posted
+}
+
+@test "A growing file: new lines are stored across a rotation" {
 	stand_in grep "exec /bin/grep --line-buffered \"\$@\""
 	echo 'an ERROR' >app.log
 	recipe | sed "s,/var/log/,$dir/," >script
@@ -43,7 +80,7 @@ stand_in() {
 	wait_until 60 grep -qx 'another ERROR' grows.out
 }
 
-@test "rsyslog" {
+@test "rsyslog: each syslog message is stored once" {
 	recipe 1 >bk.conf
 	recipe 2 >bk-syslog
 	chmod +x bk-syslog
@@ -60,7 +97,7 @@ stand_in() {
 	[ "$(bk-read syslog | grep -c 'shop: order')" -eq 3 ]
 }
 
-@test "logger" {
+@test "logger: an earlier message reaches the system log" {
 	start syslog socat -u UNIX-RECV:log STDOUT
 	wait_until 60 test -S log
 	stand_in logger "exec /usr/bin/logger -u '$dir/log' \"\$@\""
@@ -71,7 +108,7 @@ stand_in() {
 	wait_until 60 grep -q 'alert: too hot' syslog.out
 }
 
-@test "runit" {
+@test "runit: output is stored directly and through svlogd" {
 	mkdir -p web/log files
 	stand_in serve 'echo served' 'exec sleep 600'
 	cp bin/serve web/run
@@ -87,15 +124,14 @@ stand_in() {
 	grep -qx 'kept 50' files/@*.s
 }
 
-@test "s6" {
+@test "s6: rotated log files are stored and also kept" {
 	recipe | sed "s,/var/log/web,$dir/web," >script
 	seq -f 'line %g' 1 100000 | bash -e script
 	has 'line 50000' web-log
 	grep -qx 'line 50000' web/@*.s
 }
 
-# crontab reads the lines, and cron runs the first of them.
-@test "cron" {
+@test "cron: the crontab is valid, and its first job publishes the count" {
 	recipe >lines
 	crontab -n lines
 	seq -f 'ERROR %g' 1 7 | bk-add -q app
@@ -110,7 +146,7 @@ stand_in() {
 	stop cron
 }
 
-@test "git" {
+@test "git: a push starts a build for the branch" {
 	export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=x GIT_AUTHOR_EMAIL=x \
 	    GIT_COMMITTER_NAME=x GIT_COMMITTER_EMAIL=x
 	git init -q --bare shop.git
@@ -128,7 +164,7 @@ stand_in() {
 	grep -q "$(git -C work rev-parse HEAD)" pushed
 }
 
-@test "xargs and parallel" {
+@test "xargs and parallel: stored file names are processed" {
 	mkdir photos
 	echo one >'photos/a b.ppm'
 	echo two >photos/c.ppm
@@ -140,7 +176,7 @@ stand_in() {
 	[ "$(bk-read sums | sha256sum -c | grep -c OK)" -eq 2 ]
 }
 
-@test "tar and zstd" {
+@test "tar and zstd: a stored archive can be listed" {
 	mkdir etc
 	echo text >etc/passwd
 	recipe >script
@@ -148,8 +184,8 @@ stand_in() {
 	[ "$output" = $'etc/\netc/passwd' ]
 }
 
-# begin_ssh: "ssh HOST" reaches a server of this test, whatever the host.
-begin_ssh() {
+# redirect_ssh: makes "ssh HOST" reach a private sshd, whatever HOST is.
+redirect_ssh() {
 	ssh-keygen -q -t ed25519 -N '' -f key
 	cp key.pub allowed
 	cat >sshd_config <<-END
@@ -165,8 +201,8 @@ begin_ssh() {
 	    -o LogLevel=ERROR -o ProxyCommand='$dir/bin/server' \"\$@\""
 }
 
-@test "ssh" {
-	begin_ssh
+@test "ssh: logs are copied intact to another machine" {
+	redirect_ssh
 	stand_in journalctl 'seq -f "message %g" 1 10'
 	recipe 1 >script
 	run -0 bash -e script
@@ -177,7 +213,8 @@ begin_ssh() {
 	bk-read --raw copy | cmp - <(printf 'with\0any\nbytes')
 }
 
-# certificates NAME...: for localhost, signed by ca.pem.
+# certificates NAME...: creates ca.pem, and for each NAME a file NAME.pem with a key and
+# a certificate for localhost that ca.pem has signed.
 certificates() {
 	local name
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
@@ -191,8 +228,8 @@ certificates() {
 	done
 }
 
-# arrives_by_tls PORT: what is sent there is published, for who has a
-# certificate.
+# arrives_by_tls PORT: checks that a line sent to PORT with a client certificate is
+# published.
 arrives_by_tls() {
 	hub-sub -s x --seek end -c 0 news
 	BATS_TEST_DESCRIPTION='TLS with socat' recipe 2 |
@@ -201,7 +238,7 @@ arrives_by_tls() {
 	[ "$(timeout 60 hub-sub -s x -c 1 news | cat)" = hello ]
 }
 
-@test "TLS with socat" {
+@test "TLS with socat: only a client with a certificate can publish" {
 	certificates here there
 	port[tls]=$(free_port)
 	recipe 1 | sed "s/4443/${port[tls]}/; 1s/^/exec /" >script
@@ -212,7 +249,7 @@ arrives_by_tls() {
 	[ "$(hub-sub -s x --lag news)" -eq 0 ]
 }
 
-@test "TLS with stunnel" {
+@test "TLS with stunnel: a client with a certificate can publish" {
 	certificates here there
 	port[tls]=$(free_port)
 	{
@@ -221,4 +258,90 @@ arrives_by_tls() {
 	} >stunnel.conf
 	start tls stunnel "$dir/stunnel.conf"
 	arrives_by_tls "${port[tls]}"
+}
+
+# Both regions run on this machine, and local addresses replace the host names.
+@test "Two regions: a message reaches a subscriber in the other region" {
+	found ams fra
+	at ams h1; ams=$address
+	at fra h1; fra=$address
+	mv plain peers
+	recipe >printed
+	for region in ams fra; do
+		read -ra options < <(sed -n "s,tcp://hub.ams.example:4080,$ams,
+		    s,tcp://hub.fra.example:4080,$fra,
+		    s/^$region\$ hub-relay//p" printed)
+		in_region $region start_hub $region-h1 "${options[@]}"
+	done
+	sed -n '/hub-relay/d; s/^\(...\)\$ \(.*\)/BK_CLUSTER=$\1 \2/p' printed |
+	    sed 's/| hub-pub/| BK_CLUSTER=$ams hub-pub/' >script
+	ams=${cluster[ams]} fra=${cluster[fra]} run -0 bash -e script
+	[ "$output" = "$(tail -n 1 printed)" ]
+}
+
+# listens PORT: succeeds if a TCP socket is listening on PORT.
+listens() {
+	grep -q ":$(printf %04X "$1") 00000000:0000 0A" /proc/net/tcp
+}
+
+# send PORT: sends standard input to PORT, and prints the response.
+send() {
+	timeout 60 socat -t 30 - "TCP:127.0.0.1:$1"
+}
+
+@test "inetd: all four services start on demand and work" {
+	local name program
+	export BK_CLUSTER=local:$dir/inetd
+	printf 'cluster %s\nid one\ndata %s\n' "$BK_CLUSTER" "$dir/inetd-b" \
+	    >config
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >>config
+	# inetd passes almost no environment. These wrappers name the configuration file,
+	# which on a real machine is /etc/bk/config.
+	mkdir inetd.bin
+	for program in bk-bookied bk-ledger hub-pub hub-sub; do
+		printf '#!/bin/sh\nBK_CONFIG=%s exec %s "$@"\n' "$dir/config" \
+		    "$build/bin/$program" >inetd.bin/$program
+		chmod +x inetd.bin/$program
+	done
+	recipe | sed "s, bk  , $(id -un)  ,; s, nobody , $(id -un) ,
+	    s,/usr/local/sbin/,$dir/inetd.bin/,; s,$build/bin/,$dir/inetd.bin/,
+	    s,/etc/bk/config,$dir/config," >inetd.conf
+	for name in bookie newsin newsout bkmetrics; do
+		port["$name"]=$(free_port)
+		sed -i "s/^$name /127.0.0.1:${port[$name]} /" inetd.conf
+	done
+	start inetd /usr/sbin/inetd -i "$dir/inetd.conf"
+	wait_until 60 listens "${port[bkmetrics]}"
+
+	# The first connection starts the bookie.
+	send "${port[bookie]}" </dev/null
+	wait_until 60 eval 'bk-ledger bookies | grep -q writable'
+	BK_CONFIG=$dir/config start_hub inetd-hub
+	start shown socat -u "TCP:127.0.0.1:${port[newsout]}" STDOUT
+	shown() {
+		echo hello | send "${port[newsin]}"
+		grep -qx hello shown.out
+	}
+	wait_until 60 shown
+	printf 'GET /metrics HTTP/1.0\r\n\r\n' | send "${port[bkmetrics]}" |
+	    grep -q '^bk_'
+}
+
+@test "systemd: the unit file is valid" {
+	recipe | sed "s,/usr/local/sbin,$build/bin," >bookie.service
+	verify_units ./bookie.service
+}
+
+@test "s6-supervise: the bookie reports that it is ready, and stores entries" {
+	mkdir service
+	export BK_CLUSTER=local:$dir/supervised
+	printf 'cluster %s\nid one\ndata %s\nlisten 127.0.0.1:0\n' "$BK_CLUSTER" \
+	    "$dir/supervised-b" >config
+	recipe | sed "s/setuidgid bk/setuidgid $(id -un)/
+	    s,/etc/bk/config,$dir/config," >service/run
+	echo 3 >service/notification-fd
+	chmod +x service/run
+	start supervise s6-supervise service
+	wait_until 60 s6-svwait -U -t 20000 service
+	bk-add -E 1 -W 1 -A 1 -m hi t
 }

@@ -1,11 +1,11 @@
 #!/usr/bin/env bats
-# bk-tour(7), typed as it stands there: each command, in order, and what it says.
+# Runs the commands of bk-tour(7) in order, and compares their output with the page.
 # limit: 180 s
 
 load ../lib/shell/common
 load ../lib/shell/examples
 
-# part TITLE...: the displays under these headings, one after the other.
+# part TITLE...: prints all displays under the given headings, in order.
 part() {
 	local title n text
 	for title; do
@@ -17,29 +17,32 @@ part() {
 	done
 }
 
-# columns: blanks as on a page, where tabs are none.
+# columns: squeezes tabs and spaces to one space, because the formatted page has no
+# tabs.
 columns() {
 	tr -s '\t ' ' '
 }
 
-# says_as_printed: the commands of "printed" say what stands there, in that order.
-says_as_printed() {
+# output_matches_page: runs the commands in the file "printed", and checks that they
+# print exactly the output shown there.
+output_matches_page() {
 	commands <printed >script
-	bash script 2>&1 | columns >said
+	bash script 2>&1 | columns >got
 	grep -v '^\$ ' printed | columns | sed "s,~/.local/state,$XDG_STATE_HOME,
 	    s,^10\.0\.0\..:3181,ADDRESS," >want
-	sed -i -E 's,^[0-9.]+:[0-9]+ (up|down)$,ADDRESS \1,' said
-	diff want said
+	sed -i -E 's,^[0-9.]+:[0-9]+ (up|down)$,ADDRESS \1,' got
+	diff want got
 }
 
-@test "one machine" {
-	part 'Lines in, lines out' 'Names and ledgers' Follow 'Kill a bookie' \
-	    'What is stored, and what is not' Topics >printed
-	says_as_printed
+@test "the examples for one machine print the output shown" {
+	part 'Writing and reading' 'Named logs and ledgers' 'Following a log' \
+	    'Killing a bookie' 'Acknowledgements and exit status' Topics >printed
+	output_matches_page
 }
 
-# service NAME TITLE N OPTION...: a daemon of the page, as on a machine of its
-# own; the page's three ZooKeeper servers are one here.
+# service NAME TITLE N OPTION...: starts the daemon command in the Nth display under
+# TITLE, with its own directory and the extra options. One ZooKeeper server stands in
+# for the three in the page.
 service() {
 	local name=$1
 	display bk-tour.7 "$2" "$3" | commands |
@@ -56,24 +59,24 @@ is_written() {
 	bk-ledger list million 2>/dev/null | grep -q OPEN
 }
 
-@test "three machines" {
+@test "the examples for three machines work, and survive a killed bookie" {
 	has_displays bk-tour.7 13
 	start_zookeeper
-	display bk-tour.7 'The cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
+	display bk-tour.7 'Creating the cluster' 1 | sed "s,//one\,two\,three/,//$ZK/," \
 	    >printed
 	export BK_CLUSTER=zk://$ZK/ledgers
-	says_as_printed
+	output_matches_page
 	local b
 	for b in one two three; do
 		port["$b"]=$(free_port)
-		service $b 'The cluster' 2 --listen "127.0.0.1:${port[$b]}"
+		service $b 'Creating the cluster' 2 --listen "127.0.0.1:${port[$b]}"
 	done
 	wait_until 60 bookies_are 3
-	display bk-tour.7 'The cluster' 3 >printed
-	says_as_printed
+	display bk-tour.7 'Creating the cluster' 3 >printed
+	output_matches_page
 
-	# The plug is pulled while the page's million is written.
-	# The second half of the input waits for that, so the ledger stays open.
+	# Kill a bookie while the million lines are being written. The second half of the
+	# input waits for the kill, so the ledger is still open at that point.
 	declare -f wait_until fail >script
 	cat >>script <<-'END'
 		seq() {
@@ -82,20 +85,20 @@ is_written() {
 			command seq $(($2 / 2 + 1)) "$2"
 		}
 	END
-	display bk-tour.7 'Lose one' 1 | commands >>script
+	display bk-tour.7 'Losing a machine' 1 | commands >>script
 	start million bash -e script
 	wait_until 60 is_written
 	stop two KILL
 	touch killed
 	wait_until 60 has_ended "${pid[million]}"
-	[ "$(cat million.out)" = $'stored\nall there' ]
-	service two 'The cluster' 2 --listen "127.0.0.1:${port[two]}"
+	[ "$(cat million.out)" = $'stored\nidentical' ]
+	service two 'Creating the cluster' 2 --listen "127.0.0.1:${port[two]}"
 	wait_until 60 bookies_are 3
-	display bk-tour.7 'Lose one' 2 >printed
-	says_as_printed
+	display bk-tour.7 'Losing a machine' 2 >printed
+	output_matches_page
 
-	service hub 'Topics there' 1 --listen 127.0.0.1:0
+	service hub 'Topics in the cluster' 1 --listen 127.0.0.1:0
 	part Topics >printed
 	wait_until 60 hub-pub --probe health
-	says_as_printed
+	output_matches_page
 }

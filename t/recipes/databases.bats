@@ -1,20 +1,20 @@
 #!/usr/bin/env bats
-# The recipes of bk-recipes(7) for databases, with real servers of their own.
+# Runs the database recipes of bk-recipes(7) against private database servers.
 # limit: 240 s
 
 load ../lib/shell/common
 load ../lib/shell/examples
 load ../lib/shell/recipes
 
-# there_and_back: the dump is stored, and read into another database.
-there_and_back() {
+# dump_and_restore: stores a dump, and then restores it into another database.
+dump_and_restore() {
 	recipe 1 >script
 	run -0 bash -e script
 	recipe 2 >script
 	run -0 bash -e script
 }
 
-@test "PostgreSQL" {
+@test "PostgreSQL: a stored dump restores the table" {
 	local programs
 	programs=$(echo /usr/lib/postgresql/*/bin)
 	mkdir pg
@@ -26,11 +26,11 @@ there_and_back() {
 	export PGHOST=$dir/pg PGUSER=postgres
 	wait_until 60 createdb shop
 	psql -q shop -c "create table orders as select 42 as id"
-	there_and_back
+	dump_and_restore
 	[ "$(psql -At shop2 -c 'select id from orders')" = 42 ]
 }
 
-@test "MySQL and MariaDB" {
+@test "MySQL and MariaDB: a stored dump restores the table" {
 	mkdir my
 	mariadb-install-db --no-defaults --datadir="$dir/my" --user=root \
 	    --auth-root-authentication-method=normal >/dev/null
@@ -39,6 +39,6 @@ there_and_back() {
 	printf '[client]\nsocket = %s\n' "$dir/my/socket" >"$HOME/.my.cnf"
 	wait_until 60 mysql -e 'create database shop'
 	mysql shop -e 'create table orders as select 42 as id'
-	there_and_back
+	dump_and_restore
 	[ "$(mysql -N shop2 -e 'select id from orders')" = 42 ]
 }

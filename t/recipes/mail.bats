@@ -1,11 +1,11 @@
 #!/usr/bin/env bats
-# The recipe of bk-recipes(7) for mail aliases, with a real mail server.
+# Runs the mail alias recipe of bk-recipes(7) with a real mail server.
 
 load ../lib/shell/common
 load ../lib/shell/examples
 load ../lib/shell/recipes
 
-# exim, with nothing but aliases.
+# configure: writes an exim configuration that only delivers to aliases.
 configure() {
 	cat >exim.conf <<-END
 		exim_user = root
@@ -33,7 +33,7 @@ configure() {
 	END
 }
 
-@test "Mail" {
+@test "Mail: a mail becomes one entry, and is queued while the cluster is down" {
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
@@ -49,7 +49,7 @@ configure() {
 	has 'one pound' audit
 	[ "$(bk-read -o '%S\n' audit | wc -l)" -eq 1 ]
 
-	# The cluster is away: the mail waits.
+	# While the cluster is unreachable, the mail stays in the queue.
 	kill "$ZK_PID"
 	echo later | exim4 -C "$dir/exim.conf" -odf audit
 	[ "$(exim4 -C "$dir/exim.conf" -bpc)" -eq 1 ]

@@ -1,29 +1,21 @@
-# Examples of the README and of the pages as tests: a block is a file "printed"
-# of commands after "$ " and what they print, and runs as it stands there. Load
-# after lib.
+# Helpers that extract the examples from the README and the manual pages and run
+# them. In an example, commands begin with "$ " and the other lines are the expected
+# output. Load this file after common.bash.
 # shellcheck shell=bash disable=SC2016,SC2154 # inner shells; variables of lib
 
-# readme_block N: the README's Nth block of commands.
+# readme_block N: prints the README's Nth fenced block of shell commands.
 readme_block() {
 	awk -v n="$1" '/^```sh/ {if (++i == n) on = 1; next}
 	    /^```/ {on = 0} on' "$top/README"
 }
 
-# readme_file TAG [N]: the Nth of its blocks that are files of that kind.
-readme_file() {
-	awk -v tag="^\`\`\`$1\$" -v n="${2:-1}" '
-	    $0 ~ tag { if (++i == n) on = 1; next }
-	    /^```/ { on = 0 }
-	    on' "$top/README"
-}
-
-# plain PAGE: its text, with lines as long as they want to be.
+# plain PAGE: prints the formatted page, wide enough that examples do not wrap.
 plain() {
 	mandoc -T ascii -O width=200 "$top/man/$1" | sed 's/.\x08//g'
 }
 
-# examples PAGE: the commands of the page's EXAMPLES as a reader sees them, an
-# empty line after each block.
+# examples PAGE: prints the commands in the page's EXAMPLES section, each after "$ ",
+# with an empty line after each example.
 examples() {
 	plain "$1" | awk '
 	    /^[A-Z]/ { on = $0 == "EXAMPLES"; next }
@@ -31,8 +23,8 @@ examples() {
 	    some { print ""; some = 0 }'
 }
 
-# display PAGE TITLE [N]: the Nth display under that heading of the page, as a
-# reader sees it.
+# display PAGE TITLE [N]: prints the Nth display (indented literal block) under the
+# heading TITLE of the formatted page. N defaults to 1.
 display() {
 	plain "$1" | awk -v title="$2" -v n="${3:-1}" '
 	    /^(   )?[^ ]/ {
@@ -51,29 +43,33 @@ display() {
 	    { inside = 0 }'
 }
 
-# has_displays PAGE N: so many are there, so that each is tested.
+# has_displays PAGE N: fails unless the page has exactly N displays, so that a new
+# display cannot be added without a test.
 has_displays() {
 	[ "$(plain "$1" | awk '/^           / { n += !inside; inside = 1; next }
 	    { inside = 0 } END { print n + 0 }')" -eq "$2" ] ||
 	    fail "$1 has displays that are not tested"
 }
 
-# page_block PAGE N: the page's Nth block of commands.
+# page_block PAGE N: prints the Nth example in the page's EXAMPLES section.
 page_block() {
 	examples "$1" | awk -v n="$2" -v RS= 'NR == n'
 }
 
-# has_blocks PAGE N: so many are there, so that each is tested.
+# has_blocks PAGE N: fails unless the page's EXAMPLES section has exactly N examples,
+# so that a new example cannot be added without a test.
 has_blocks() {
 	[ "$(examples "$1" | awk -v RS= 'END { print NR }')" -eq "$2" ] ||
 	    fail "$1 has examples that are not tested"
 }
 
+# commands: prints the commands of the example on standard input, without prompts.
 commands() {
 	sed -n 's/^\$ //p'
 }
 
-# The output it promises, as extended regular expressions, a line each.
+# patterns: converts each output line of the example on standard input to an extended
+# regular expression in which home paths, sizes, ids and the cluster root may vary.
 patterns() {
 	grep -v '^\$ ' | sed -E 's/[][().*+?^{}|\\]/\\&/g
 	    s/~[^ ]*/[^ ]*/g; s/[0-9]+G/[0-9.]+[KMGT]/g
@@ -81,8 +77,8 @@ patterns() {
 	    s/^13:/[0-9]+:/; s,/ledgers,/[a-z0-9-]+,'
 }
 
-# run_printed: all of it in one shell; each promised line is printed, and
-# nothing else.
+# run_printed: runs the example in the file "printed" in one shell, and checks that it
+# prints the lines shown in the example and no others.
 run_printed() {
 	commands <printed >script
 	run -0 bash -e script
@@ -90,16 +86,19 @@ run_printed() {
 	matches "$output"
 }
 
+# matches TEXT: each pattern in the file "want" must match a line of TEXT, and TEXT
+# must have as many lines as there are patterns.
 matches() {
 	local pattern
 	while IFS= read -r pattern; do
-		grep -qxE -- "$pattern" <<<"$1" || fail "not printed: $pattern"
+		grep -qxE -- "$pattern" <<<"$1" || fail "missing output line: $pattern"
 	done <want
-	[ "$(grep -c . <<<"$1")" -eq "$(grep -c . want)" ] || fail "printed: $1"
+	[ "$(grep -c . <<<"$1")" -eq "$(grep -c . want)" ] || fail "unexpected output: $1"
 }
 
-# start_cron FILE: as "cron", with these lines as its only crontab; a minute passes
-# in a second for it. In /run it has a lock against any other one.
+# start_cron FILE: starts cron, as the job "cron", with FILE as its only crontab and a
+# clock that runs 100 times too fast. A private /run keeps its lock file apart from
+# that of any other cron.
 start_cron() {
 	start cron unshare -m sh -ec '
 		mount -t tmpfs none /run
@@ -110,7 +109,7 @@ start_cron() {
 		exec faketime -f "+0 x100" cron -f' sh "$1"
 }
 
-# cron_environment: what a crontab begins with to run our programs as we do.
+# cron_environment: prints the crontab lines that give jobs the test's environment.
 cron_environment() {
 	printf '%s=%s\n' PATH "$PATH" HOME "$dir" XDG_STATE_HOME "$XDG_STATE_HOME"
 }

@@ -1,21 +1,22 @@
-# What tests of bk-recipes(7) share: a recipe is the displays under the heading
-# that the test is named by. Load after lib and examples.
-# shellcheck shell=bash disable=SC2154 # variables of bats and of lib
+# Helpers for the tests of bk-recipes(7). The name of each test begins with the heading
+# of its recipe and a colon. Load this file after common.bash and examples.bash.
+# shellcheck shell=bash disable=SC2154 # variables of bats and of common.bash
 
-# recipe [N]: its Nth display, with the programs where they are here. Scripts of
-# daemons, which begin with little environment, find the cluster, too.
+# recipe [N]: prints the Nth display of the current test's recipe, with installation
+# paths replaced by those of the test. A script also gets the test's PATH and state
+# directory, because daemons start scripts with a minimal environment.
 recipe() {
-	display bk-recipes.7 "$BATS_TEST_DESCRIPTION" "$@" |
+	display bk-recipes.7 "${BATS_TEST_DESCRIPTION%%:*}" "$@" |
 	    sed "s,/usr/local/bin/,$build/bin/,; s,/usr/local/lib/,$dir/,
 		1s,^#!/bin/sh,&\nexport PATH='$PATH' XDG_STATE_HOME='$XDG_STATE_HOME',"
 }
 
-# has TEXT NAME: an entry of the name is this text, or has it in it.
+# has TEXT NAME: succeeds if an entry of the named log NAME contains TEXT.
 has() {
 	bk-read "$2" 2>/dev/null | grep -qF -- "$1"
 }
 
-# open_way: other users may pass through to our folder.
+# open_way: lets other users traverse the path to the test's directory.
 open_way() {
 	local at=$dir
 	while [ "$at" != / ]; do

@@ -1,27 +1,28 @@
 #!/usr/bin/env bats
-# Every example of the pages runs as a reader sees it, and does what the page
-# says of it.
+# Runs the commands in the EXAMPLES sections of the programs' manual pages, and checks
+# that they have the described effect.
 # limit: 180 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
 
-# run_block PAGE N: it, with exit status 0; what it prints is in $output.
+# run_block PAGE N: runs the page's Nth example, which must succeed, and leaves its
+# standard output in $output.
 run_block() {
 	page_block "$1" "$2" | commands >script
 	[ -s script ]
 	run -0 --separate-stderr bash -e script
 }
 
-@test "bk-read: follow a log" {
+@test "bk-read(1) example: -f prints the matching line" {
 	has_blocks bk-read.1 3
 	printf 'an ERROR\nno more\n' | bk-add -q app
 	run_block bk-read.1 1
 	[ "$output" = 'an ERROR' ]
 }
 
-@test "bk-read: what is new since the last run" {
+@test "bk-read(1) example: --cursor reads only the new entries" {
 	printf 'an ERROR\nanother ERROR\n' | bk-add -q app
 	run_block bk-read.1 2
 	[ "$output" = 2 ]
@@ -30,14 +31,15 @@ run_block() {
 	[ "$output" = 1 ]
 }
 
-@test "bk-read: any bytes back" {
+# bats test_tags=extra
+@test "bk-read(1) example: --raw restores a compressed archive" {
 	echo text >file
 	tar c file | zstd -q | bk-add -q --raw backup
 	run_block bk-read.1 3
 	[ "$output" = file ]
 }
 
-@test "bk-ledger: names whose writer was killed are ended, and no others" {
+@test "bk-ledger(1) example: only logs whose writer was killed are closed" {
 	local name
 	has_blocks bk-ledger.1 4
 	for name in killed alive; do
@@ -56,13 +58,14 @@ run_block() {
 	[ "$(bk-read alive)" = more ]
 }
 
-@test "bk-ledger: what is older than a month goes" {
+@test "bk-ledger(1) example: truncate deletes only ledgers older than 30 days" {
 	echo old | bk-add -q app
 	echo new | bk-add app
 	run_block bk-ledger.1 2
 	[ "$(bk-read app)" = $'old\nnew' ]
 	mapfile -t ids < <(bk-ledger list app -o '%l\n')
-	# The same as of a month ago, in a cluster of its own: the last one stays.
+	# Load a backdated dump into a second cluster. Both ledgers are then old enough,
+	# but the last ledger of a log is always kept.
 	bk-ledger dump | make_old >old
 	export XDG_STATE_HOME=$dir/old.state
 	bk-ledger load <old
@@ -71,10 +74,10 @@ run_block() {
 	[ "$(bk-ledger list app -o '%l\n')" = "${ids[1]}" ]
 }
 
-# make_old: a dump in which all ledgers were made 31 days ago (ctime, field 10 of
-# the record, stands before its custom metadata).
+# make_old: filters a dump so that every ledger was created 31 days ago. The creation
+# time is field 10 of the ledger metadata, directly before the custom metadata.
 make_old() {
-	# shellcheck disable=SC2016 # Perl's
+	# shellcheck disable=SC2016 # Perl variables
 	perl -MMIME::Base64 -ape '
 		sub varint {
 			my ($n, $out) = (@_, "");
@@ -88,26 +91,26 @@ make_old() {
 			my $ago = varint((time - 31 * 86400) * 1000);
 			my $record = decode_base64($F[2]);
 			$record =~ s/\x50[\x80-\xff]{5}[\x00-\x7f]\x5a/\x50$ago\x5a/
-			    or die "no time of creation";
+			    or die "ledger metadata has no creation time";
 			$_ = "ledger\t$F[1]\t" . encode_base64($record, "") . "\n";
 		}'
 }
 
-@test "bk-ledger: space is given back at night" {
+@test "bk-ledger(1) example: the nightly compact command succeeds" {
 	echo one | bk-add -q t
 	page_block bk-ledger.1 3 | commands | sed 's/^0 3 \* \* \* //' >script
 	[ "$(cat script)" = 'bk-ledger compact' ]
 	run -0 bash -e script
 }
 
-@test "bk-ledger: the ids of everything" {
+@test "bk-ledger(1) example: jq extracts all ledger ids" {
 	echo one | bk-add -q t
 	echo two | bk-add t
 	run_block bk-ledger.1 4
 	[ "$output" = "$(bk-ledger list -o '%l\n')" ]
 }
 
-@test "bk-add: some lines; what was stored, line by line" {
+@test "bk-add(1) examples: lines are stored, and -o prints their ids" {
 	has_blocks bk-add.1 4
 	run_block bk-add.1 1
 	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
@@ -116,7 +119,7 @@ make_old() {
 	[ "${lines[1]}" = "${lines[0]/0 a/1 b}" ]
 }
 
-@test "bk-add: any bytes, any separator" {
+@test "bk-add(1) example: -0 and --raw preserve file names and archives" {
 	mkdir -p work/sub
 	cd work
 	touch 'a file' $'a\nline' sub/x
@@ -125,17 +128,34 @@ make_old() {
 	bk-read --raw backup | tar t | grep -qx './a file'
 }
 
-@test "bk-add: again with what was not stored" {
+@test "bk-add(1) example: a successful run leaves the --unacked file empty" {
 	run_block bk-add.1 4
 	[ "$(bk-read export)" = "$(seq 1 9)" ]
 	[ ! -s rest ]
+}
+
+@test "bk(7) examples: a log file is followed, and an order is processed" {
+	# t/acceptance/readme.bats runs the commands of the third example.
+	has_blocks bk.7 3
+	echo 'an ERROR' >app.log
+	# grep prints at once on a terminal, but here its output is a file.
+	echo 'grep() { command grep --line-buffered "$@"; }' >follow.sh
+	page_block bk.7 1 | commands >>follow.sh
+	start follow bash follow.sh
+	wait_until 60 grep -qx 'an ERROR' follow.out
+
+	printf '#!/bin/sh\ncat >>charged\n' >charge
+	chmod +x charge
+	page_block bk.7 2 | commands >script
+	start orders bash -e script
+	wait_until 60 grep -qx '{"id":1}' charged
 }
 
 three_up() {
 	[ "$(bk-ledger bookies -o '%s\n' | grep -cx up)" -eq 3 ]
 }
 
-@test "bk-bookied: three to try things out" {
+@test "bk-bookied(8) example: --local 3 starts three working bookies" {
 	has_blocks bk-bookied.8 4
 	page_block bk-bookied.8 1 | commands | sed 's/^/exec /' >script
 	start local bash -e script
@@ -146,7 +166,7 @@ three_up() {
 	[ "$status" -eq 0 ]
 }
 
-@test "bk-bookied: the journal on a disk of its own" {
+@test "bk-bookied(8) example: journal and data use separate directories" {
 	start_zookeeper
 	echo 'listen 127.0.0.1:0' >config
 	export BK_CLUSTER=zk://$ZK/ledgers BK_CONFIG=$dir/config
@@ -164,7 +184,7 @@ three_up() {
 	[ -n "$(ls srv/bk/current)" ]
 }
 
-@test "bk-bookied: drain one before work on its machine" {
+@test "bk-bookied(8) example: SIGUSR2 makes the bookie read-only" {
 	new_cluster
 	start_bookie b1 --pidfile "$dir/pid"
 	page_block bk-bookied.8 3 | commands |
@@ -176,7 +196,7 @@ three_up() {
 	wait_until 60 is_read_only
 }
 
-@test "bk-bookied: what is in the journal" {
+@test "bk-bookied(8) example: --inspect prints the journal as JSON" {
 	new_cluster
 	start_bookie b1
 	echo hi | bk-add -E 1 -W 1 -A 1 t
@@ -188,12 +208,12 @@ three_up() {
 	jq -e . <<<"$output" >/dev/null
 }
 
-# subscribed TOPIC: "x" has what is published there from now on.
+# subscribed TOPIC: creates the subscription "x" on TOPIC.
 subscribed() {
 	hub-sub -s x -c 0 "$1"
 }
 
-@test "hub-pub: one message; each line to its topic; a probe; what was not stored" {
+@test "hub-pub(1) examples: plain publishing, -i, --probe and --unacked work" {
 	has_blocks hub-pub.1 4
 	subscribed orders
 	run_block hub-pub.1 1
@@ -207,16 +227,16 @@ subscribed() {
 	[ "$(hub-sub -s x -c 9 export | cat)" = "$(seq 1 9)" ]
 }
 
-# works BLOCK CONDITION...: the block, which goes on for ever, until the condition
-# holds.
-works() {
+# run_until N CONDITION...: starts the Nth example of hub-sub(1), which does not exit
+# by itself, and waits until CONDITION succeeds.
+run_until() {
 	page_block hub-sub.1 "$1" | commands >script
 	shift
 	start forever bash -e script
 	wait_until 60 "$@"
 }
 
-@test "hub-sub: a command for each; four at once; a pipe; how many wait" {
+@test "hub-sub(1) examples: a command, -j, a pipe and --lag work" {
 	has_blocks hub-sub.1 8
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
@@ -228,20 +248,20 @@ works() {
 	printf '#!/bin/sh\ncat >>charged\necho >>charged\n' >charge
 	chmod +x charge
 	seq 1 3 >all
-	works 1 cmp -s charged all
+	run_until 1 cmp -s charged all
 	mkdir out
 	# shellcheck disable=SC2016 # for the inner shell
-	works 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
-	works 3 grep -qx 3 forever.out
+	run_until 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
+	run_until 3 grep -qx 3 forever.out
 }
 
-@test "hub-sub: dead letters are stored, listed, processed and discarded" {
+@test "hub-sub(1) examples: dead letters are stored, listed, processed and discarded" {
 	hub-sub -s billing -c 0 orders
 	seq 1 3 | hub-pub orders
 	printf '#!/bin/sh\n[ -e fixed ] || exit 65\ncat\n' >charge
 	chmod +x charge
 	# shellcheck disable=SC2016 # for the inner shell
-	works 5 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	run_until 5 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
 	run_block hub-sub.1 6
 	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
 	touch fixed
