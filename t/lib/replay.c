@@ -252,6 +252,26 @@ is_frame_step(const struct step *s)
 	    strncmp(s->text, "nothing", 7) != 0);
 }
 
+/*
+ * Return whether the frame is the response to the request that s belongs to,
+ * even if its content differs. Version 3 identifies requests by transaction id.
+ */
+static bool
+answers_step(const struct replay *r, const struct frame *f,
+    const struct step *s)
+{
+	struct bk_response got, expected;
+	size_t len, total;
+	uint8_t *want = step_bytes(r, s, &len, &total);
+	bool same = total == 0 && len >= 4 &&
+	    bk_response_decode(f->bytes + 4, f->len - 4, &got) == BK_OK &&
+	    bk_response_decode(want + 4, len - 4, &expected) == BK_OK &&
+	    got.txn_id != 0 && got.txn_id == expected.txn_id;
+
+	free(want);
+	return (same || matches_step(r, f, s));
+}
+
 /* Return whether a later step on the same connection expects this frame. */
 static bool
 awaited_later(const struct run *run, char **from, const struct frame *f,
@@ -262,7 +282,7 @@ awaited_later(const struct run *run, char **from, const struct frame *f,
 	for (; *from != NULL && **from != '#'; from++)
 		if (parse_step(*from, &s) && is_frame_step(&s) &&
 		    s.bookie == now->bookie && s.conn == now->conn &&
-		    matches_step(run->replay, f, &s))
+		    answers_step(run->replay, f, &s))
 			return (true);
 	return (false);
 }
@@ -273,17 +293,15 @@ conn_number(const struct step *s)
 	return (s->bookie * REPLAY_CONNS + s->conn);
 }
 
-/*
- * If the frame that s expects arrived out of order, consume it and return true.
- */
+/* If the frame for s arrived out of order, move it to *f and return true. */
 static bool
-was_early(struct run *run, const struct step *s)
+take_early(struct run *run, const struct step *s, struct frame *f)
 {
 	for (size_t i = 0; i < run->npending; i++) {
 		if (run->pending_conn[i] != conn_number(s) ||
-		    !matches_step(run->replay, &run->pending[i], s))
+		    !answers_step(run->replay, &run->pending[i], s))
 			continue;
-		free(run->pending[i].bytes);
+		*f = run->pending[i];
 		run->npending--;
 		run->pending[i] = run->pending[run->npending];
 		run->pending_conn[i] = run->pending_conn[run->npending];
@@ -339,24 +357,22 @@ await_frame(struct run *run, char **next, const struct step *s)
 	struct frame f;
 	enum arrival a;
 
-	if (was_early(run, s)) {
-		add_verdict(run, "=");
-		return;
-	}
-	while ((a = receive_frame(fd, &f, RESPONSE_TIMEOUT)) == FRAME) {
-		if (matches_step(run->replay, &f, s)) {
-			add_verdict(run, "=");
-			free(f.bytes);
+	while (!take_early(run, s, &f)) {
+		a = receive_frame(fd, &f, RESPONSE_TIMEOUT);
+		if (a != FRAME) {
+			add_verdict(run, a == CLOSED ? "closed" : "open");
 			return;
 		}
-		if (!awaited_later(run, next, &f, s)) {
-			add_frame_verdict(run, &f);
-			free(f.bytes);
-			return;
-		}
+		if (answers_step(run->replay, &f, s) ||
+		    !awaited_later(run, next, &f, s))
+			break;
 		keep(run, s, f);
 	}
-	add_verdict(run, a == CLOSED ? "closed" : "open");
+	if (matches_step(run->replay, &f, s))
+		add_verdict(run, "=");
+	else
+		add_frame_verdict(run, &f);
+	free(f.bytes);
 }
 
 /* Check that the bookie closes the connection, or keeps it open and silent. */

@@ -253,7 +253,7 @@ ready_or_dead() {
 # which a busy machine can cause.
 said() {
 	# shellcheck disable=SC2154 # set by run
-	grep -v ': no hub answers$' <<<"$stderr"
+	grep -v ': no hub is responding$' <<<"$stderr"
 }
 
 # listens PORT: a process listens on the TCP port.
