@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "bk-add/sink.h"
 #include "tool/opt/common.h"
-#include "tool/stream/feed.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
+#include "tool/stream/ingest.h"
 
 #include <errno.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 struct add {
 	const struct options *o;
 	struct bk_session *s;
-	struct bk_feed *feed;
+	struct bk_ingest *feed;
 	struct sink *sink;
 };
 
@@ -42,7 +42,7 @@ static void
 format_value(void *arg, char letter, struct bk_value *v)
 {
 	const struct add *a = arg;
-	const struct bk_pending *pending = bk_feed_pending(a->feed);
+	const struct bk_pending_items *pending = bk_ingest_pending(a->feed);
 	const struct bk_pending_item *entry = bk_pending_first(pending);
 
 	switch (letter) {
@@ -65,7 +65,7 @@ format_value(void *arg, char letter, struct bk_value *v)
 	}
 }
 
-static const struct bk_feed_ops feed_ops = {
+static const struct bk_ingest_ops feed_ops = {
     .add = add_entry,
     .close = close_sink,
     .value = format_value,
@@ -78,19 +78,19 @@ on_opened(void *arg, enum bk_status status)
 {
 	struct add *a = arg;
 
-	bk_feed_opened(a->feed, status);
+	bk_ingest_opened(a->feed, status);
 }
 
 static void
 on_acked(void *arg, int64_t ledger_id, int64_t entry_id)
 {
 	struct add *a = arg;
-	struct bk_pending *pending = bk_feed_pending(a->feed);
+	struct bk_pending_items *pending = bk_ingest_pending(a->feed);
 	const struct bk_pending_item *e;
 
 	while ((e = bk_pending_first(pending)) != NULL &&
 	    (e->ledger_id != ledger_id || e->id <= entry_id))
-		bk_feed_pop(a->feed);
+		bk_ingest_pop(a->feed);
 }
 
 static void
@@ -98,7 +98,7 @@ on_room(void *arg)
 {
 	struct add *a = arg;
 
-	bk_feed_room(a->feed);
+	bk_ingest_resume(a->feed);
 }
 
 static void
@@ -106,7 +106,7 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct add *a = arg;
 
-	bk_feed_failed(a->feed, status);
+	bk_ingest_failed(a->feed, status);
 }
 
 static const struct sink_events sink_events = {
@@ -130,33 +130,33 @@ run(struct add *a)
 	enum bk_status status = bk_session_open(&config, &a->s);
 
 	if (status != BK_OK) {
-		bk_feed_opened(a->feed, status);
+		bk_ingest_opened(a->feed, status);
 		return;
 	}
-	if (bk_feed_start(a->feed, a->s->loop) == 0)
+	if (bk_ingest_start(a->feed, a->s->loop) == 0)
 		a->sink = sink_open(a->s, a->o, &sink_events, a);
 	if (a->sink != NULL) {
-		bk_feed_run(a->feed);
+		bk_ingest_run(a->feed);
 		return;
 	}
 	bk_log(BK_LOG_ERROR, "%s: cannot start writing: %s", a->o->target,
 	    strerror(errno));
-	bk_feed_opened(a->feed, BK_ENOMEM);
+	bk_ingest_opened(a->feed, BK_ENOMEM);
 }
 
 int
 add_run(const struct options *o)
 {
 	struct add a = {.o = o};
-	int signo, status = bk_feed_new(&o->feed, &feed_ops, &a, &a.feed);
+	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &a, &a.feed);
 
 	if (status != 0)
 		return (status);
 	run(&a);
-	status = bk_feed_settle(a.feed);
-	signo = bk_feed_signal(a.feed);
+	status = bk_ingest_finish(a.feed);
+	signo = bk_ingest_signal(a.feed);
 	sink_free(a.sink);
-	bk_feed_free(a.feed);
+	bk_ingest_free(a.feed);
 	bk_session_close(a.s);
 	if (signo != 0)
 		bk_end_by_signal(signo);

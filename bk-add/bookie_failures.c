@@ -33,7 +33,7 @@ end_episode(struct bookie_failures *l)
 	while (l->nknown > 0)
 		free(l->known[--l->nknown]);
 	l->nrepeats = 0;
-	l->repeats = (struct bk_complaint){0};
+	l->repeats = (struct bk_log_ratelimit){0};
 }
 
 void
@@ -51,7 +51,7 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
 	l->latest = now;
 	if (record_failure(l, lost)) {
 		l->nrepeats++;
-		bk_complain(&l->repeats, now, BK_LOG_WARNING,
+		bk_log_ratelimited(&l->repeats, now, BK_LOG_WARNING,
 		    "%s: bookie %s lost again at entry %" PRId64 "; %s", target,
 		    lost, entry, what);
 		return;

@@ -8,7 +8,7 @@
 #ifndef ADD_BOOKIE_FAILURES_H
 #define ADD_BOOKIE_FAILURES_H
 
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -21,7 +21,7 @@ enum {
 struct bookie_failures {
 	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;
-	struct bk_complaint repeats;
+	struct bk_log_ratelimit repeats;
 	uint64_t nrepeats; /* Number of repeated failures. */
 	int64_t began;     /* Monotonic time of the first failure. */
 	int64_t latest;    /* Monotonic time of the latest failure. */

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/reader.h"
-#include "client/name/name.h"
-#include "crypto/seal.h"
+#include "client/name/named_log.h"
+#include "crypto/encrypt.h"
 #include "meta/hub/hub_tree.h"
 
 #include <stdio.h>
@@ -87,7 +87,7 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		return (BK_UPDATE_STOP);
 	}
 	if (c->o->params.seal == NULL &&
-	    bk_ledger_meta_custom(m, BK_SEAL_MARK) != NULL) {
+	    bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL) {
 		*status = BK_ESEALED;
 		return (BK_UPDATE_STOP);
 	}
@@ -95,8 +95,8 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (bk_ledger_meta_set_custom(m, WRITER_KEY, c->self,
 		strlen(c->self)) == 0 &&
 	    (c->o->params.seal == NULL ||
-		bk_ledger_meta_set_custom(m, BK_SEAL_MARK, BK_SEAL_MARK_VALUE,
-		    strlen(BK_SEAL_MARK_VALUE)) == 0))
+		bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
+		    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)) == 0))
 		return (BK_UPDATE_WRITE);
 	*status = BK_ENOMEM;
 	return (BK_UPDATE_STOP);
@@ -137,7 +137,7 @@ first_entry_probed(void *arg, enum bk_status status)
 		refuse(c, BK_EACCESS,
 		    "already has entries; bk-add can only write to an "
 		    "empty ledger");
-	else if (!bk_status_negative(status) && status != BK_OK)
+	else if (!bk_status_is_absent(status) && status != BK_OK)
 		refuse(c, status, bk_status_text(status));
 	else
 		bk_ledger_update(&c->s->tree, c->o->ledger_id, NULL, 0,
@@ -181,7 +181,7 @@ claim_ledger(struct bk_session *s, const struct options *o,
 	c->cb = cb;
 	c->arg = arg;
 	s->env->ops->random(s->env, &nonce, sizeof(nonce));
-	bk_holder_self(nonce, c->self);
+	bk_lock_owner_self(nonce, c->self);
 	bk_reader_open(&s->client, o->ledger_id, &o->params.password, opened,
 	    c);
 }

@@ -9,7 +9,7 @@ main(int argc, char **argv)
 	struct options o;
 	int status;
 
-	bk_complete_from(bk_words_of_store);
+	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
 	status = o.dry_run ? dry_run(&o) : add_run(&o);
 	options_fini(&o);

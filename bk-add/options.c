@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "meta/chain/chain.h"
+#include "tool/keys/keyring_file.h"
 #include "tool/keys/password.h"
-#include "tool/keys/seal_file.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt.h"
 
@@ -18,7 +18,7 @@
 #define TOKENS "lesSRn"
 
 static struct {
-	struct bk_feed_opts feed;
+	struct bk_ingest_opts feed;
 	const char *window, *digest, *password_file, *seal;
 	bool dry_run, fence;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
@@ -124,7 +124,7 @@ parse_ledger_params(struct bk_ledger_params *p)
 	p->digest = BK_DIGEST_CRC32C;
 	if (given.digest != NULL &&
 	    bk_digest_parse(given.digest, &p->digest) == -1)
-		bk_refuse("digest", given.digest,
+		bk_opt_invalid("digest", given.digest,
 		    "is not crc32c, crc32, hmac or dummy");
 }
 
@@ -155,7 +155,7 @@ parse_target(struct options *o, const char *target)
 	    bk_parse_int(target, 0, INT64_MAX, &o->ledger_id) == 0)
 		return;
 	o->is_name = true;
-	if (!bk_name_valid(target))
+	if (!bk_named_log_valid(target))
 		bk_usage("'%s' is not a valid ledger id or log name", target);
 }
 
@@ -197,15 +197,15 @@ options_parse(struct options *o, int argc, char **argv)
 	if (first == argc)
 		bk_usage("missing ledger id or log name");
 	parse_target(o, argv[first]);
-	o->feed = (struct bk_feed_spec){
+	o->feed = (struct bk_ingest_spec){
 	    .target = o->target,
 	    .what = "entries stored",
 	    .input.item = "entry",
 	    .input.files = (const char *const *)(argv + first + 1),
 	    .input.nfiles = (size_t)(argc - first - 1),
 	};
-	bk_feed_take(&given.feed,
-	    given.seal != NULL ? BK_PAYLOAD_MAX - BK_SEAL_OVERHEAD :
+	bk_ingest_configure(&given.feed,
+	    given.seal != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
 				 BK_PAYLOAD_MAX,
 	    TOKENS, &o->feed);
 	o->fence = given.fence;
@@ -213,13 +213,13 @@ options_parse(struct options *o, int argc, char **argv)
 	o->roll_size = given.roll_size;
 	o->roll_time = given.roll_time;
 	if (given.window != NULL)
-		bk_window_take(given.window, &o->window_entries,
+		bk_window_configure(given.window, &o->window_entries,
 		    &o->window_bytes);
 	parse_ledger_params(&o->params);
-	bk_feed_save_at_exit(o->dry_run ? NULL : &o->feed);
+	bk_ingest_save_at_exit(o->dry_run ? NULL : &o->feed);
 	read_password(&o->params);
-	o->params.seal = bk_seal_file_take(given.seal);
-	bk_feed_save_at_exit(NULL);
+	o->params.seal = bk_keyring_load(given.seal);
+	bk_ingest_save_at_exit(NULL);
 	check_target_options(o);
 }
 

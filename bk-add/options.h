@@ -3,14 +3,14 @@
 #define ADD_OPTIONS_H
 
 #include "client/ledger/writer.h"
-#include "tool/stream/feed.h"
+#include "tool/stream/ingest.h"
 
 struct options {
 	const char *target; /* The log name or ledger id, as typed. */
 	bool is_name;
 	int64_t ledger_id; /* Valid unless is_name is set. */
 	/* Input framing and acknowledgement output. */
-	struct bk_feed_spec feed;
+	struct bk_ingest_spec feed;
 	bool dry_run;
 
 	/* A quorum size that was not given is 0. */

@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "bk-add/bookie_failures.h"
-#include "client/core/guard.h"
-#include "client/name/name.h"
+#include "client/core/weakref.h"
+#include "client/name/named_log.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -15,10 +15,10 @@ struct sink {
 	const struct options *o;
 	struct sink_events events;
 	void *arg;
-	struct bk_name_writer *name;
+	struct bk_named_log_writer *name;
 	struct bk_writer *ledger;
 	/* Weak reference for the ledger claim, which cannot be cancelled. */
-	struct bk_guard *claim;
+	struct bk_weakref *claim;
 	struct bookie_failures failures;
 	bool closing;
 };
@@ -78,7 +78,7 @@ on_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 	    spare, entry);
 }
 
-static const struct bk_name_events name_events = {
+static const struct bk_named_log_events name_events = {
     .acked = on_acked_name,
     .room = on_room,
     .failed = on_failed,
@@ -94,19 +94,19 @@ static const struct bk_writer_events ledger_events = {
 
 static void
 name_opened(void *arg, enum bk_status status, const char *holder,
-    struct bk_name_writer *w)
+    struct bk_named_log_writer *w)
 {
 	struct sink *k = arg;
-	char who[BK_HOLDER_TEXT];
+	char who[BK_LOCK_OWNER_TEXT];
 
 	k->name = w;
 	if (status == BK_EHELD && holder != NULL) {
-		bk_holder_text(holder, who);
+		bk_lock_owner_text(holder, who);
 		bk_log(BK_LOG_ERROR, "%s: %s: %s; use --fence to take over",
 		    k->o->target, bk_status_text(status), who);
 	} else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "%s: %s", k->o->target,
-		    bk_session_text(k->s, status));
+		    bk_session_status_text(k->s, status));
 	k->events.opened(k->arg, status);
 }
 
@@ -114,7 +114,7 @@ static void
 ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct sink *k = bk_guard_release(arg);
+	struct sink *k = bk_weakref_release(arg);
 
 	if (k == NULL)
 		return;
@@ -126,7 +126,7 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 			bk_log(BK_LOG_ERROR, "ledger %s: %s", k->o->target,
 			    bk_status_text(status));
 		} else
-			bk_writer_seal(k->ledger, k->o->params.seal);
+			bk_writer_encrypt(k->ledger, k->o->params.seal);
 	}
 	k->events.opened(k->arg, status);
 }
@@ -134,7 +134,7 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 open_name(struct sink *k)
 {
-	struct bk_name_params p = {
+	struct bk_named_log_params p = {
 	    .name = k->o->target,
 	    .ledger = k->o->params,
 	    .fence = k->o->fence,
@@ -145,7 +145,7 @@ open_name(struct sink *k)
 	if (p.ledger.ensemble_size != 0 || p.ledger.write_quorum != 0 ||
 	    p.ledger.ack_quorum != 0)
 		bk_session_quorum(k->s, &p.ledger);
-	k->name = bk_name_writer_open(&k->s->client, &p, &name_events, k,
+	k->name = bk_named_log_writer_open(&k->s->client, &p, &name_events, k,
 	    name_opened, k);
 }
 
@@ -155,7 +155,7 @@ sink_open(struct bk_session *s, const struct options *o,
 {
 	struct sink *k = calloc(1, sizeof(*k));
 
-	if (k == NULL || (k->claim = bk_guard_new(k)) == NULL) {
+	if (k == NULL || (k->claim = bk_weakref_new(k)) == NULL) {
 		free(k);
 		return (NULL);
 	}
@@ -166,7 +166,8 @@ sink_open(struct bk_session *s, const struct options *o,
 	if (o->is_name)
 		open_name(k);
 	else
-		claim_ledger(s, o, ledger_claimed, bk_guard_hold(k->claim));
+		claim_ledger(s, o, ledger_claimed,
+		    bk_weakref_acquire(k->claim));
 	return (k);
 }
 
@@ -175,8 +176,8 @@ sink_free(struct sink *k)
 {
 	if (k == NULL)
 		return;
-	bk_guard_drop(k->claim);
-	bk_name_writer_free(k->name);
+	bk_weakref_invalidate(k->claim);
+	bk_named_log_writer_free(k->name);
 	bk_writer_free(k->ledger);
 	bookie_failures_fini(&k->failures);
 	free(k);
@@ -187,8 +188,8 @@ sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id)
 {
 	if (k->name != NULL)
-		return (bk_name_writer_add(k->name, payload.data, payload.len,
-		    ledger_id, entry_id));
+		return (bk_named_log_writer_add(k->name, payload.data,
+		    payload.len, ledger_id, entry_id));
 	*ledger_id = k->o->ledger_id;
 	return (bk_writer_add(k->ledger, payload.data, payload.len, entry_id));
 }
@@ -198,7 +199,7 @@ sink_close(struct sink *k, bk_done_cb *cb, void *arg)
 {
 	k->closing = true;
 	if (k->name != NULL)
-		bk_name_writer_close(k->name, cb, arg);
+		bk_named_log_writer_close(k->name, cb, arg);
 	else
 		bk_writer_close(k->ledger, cb, arg);
 }

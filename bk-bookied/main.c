@@ -7,7 +7,7 @@
 #include "bk-bookied/offline/offline.h"
 
 #include "daemon/process.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 
 #include <sysexits.h>
 
@@ -31,11 +31,11 @@ main(int argc, char **argv)
 	struct options options;
 	int status;
 
-	bk_daemon_enter("bk-bookied", &in);
+	bk_daemon_preinit("bk-bookied", &in);
 	options_parse(&options, argc, argv);
-	bk_daemon_entered(&options.run, &in);
+	bk_daemon_init(&options.run, &in);
 	if (options.keygen != NULL)
-		return (bk_known_keygen(options.keygen));
+		return (bk_keygen(options.keygen));
 	if (options.test)
 		return (bookie_test(&options));
 	if (offline_requested(&options))
@@ -44,10 +44,10 @@ main(int argc, char **argv)
 	if (in.how == BK_START_INETD_NOWAIT)
 		return (forward_connection(&options));
 	if (options.run.background)
-		bk_daemon_begin();
+		bk_daemon_fork();
 	status =
 	    options.local > 0 ? local_run(&options) : bookie_run(&options, &in);
 	if (status == EX_CONFIG && in.how == BK_START_INETD_WAIT)
-		bk_inetd_turn_away();
+		bk_inetd_reject_pending();
 	return (status);
 }

@@ -145,7 +145,7 @@ main(int argc, char **argv)
 	size_t i;
 
 	bk_log_init("bk-ledger", BK_LOG_WARNING, false);
-	bk_complete_from(bk_words_of_store);
+	bk_complete_set_source(bk_complete_from_store);
 	route_completion(argc, argv);
 	for (i = 0; argc > 1 && i < NCOMMANDS; i++)
 		if (strcmp(argv[1], commands[i].name) == 0)

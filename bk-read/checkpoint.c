@@ -3,13 +3,13 @@
  *
  * Each position is queued with the output offset at which its entry ends. It is
  * saved only after the consumer has taken the output up to that offset, so the
- * next run may repeat entries but cannot skip any. checkpoint_finish() makes the
- * only exception.
+ * next run may repeat entries but cannot skip any. checkpoint_finish() makes
+ * the only exception.
  */
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 #include "tool/stream/pipe_readers.h"
 
 #include <signal.h>

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 #include "client/ledger/recover.h"
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 
 #include <sys/param.h>
 #include <sysexits.h>
@@ -103,7 +103,7 @@ static enum bk_status
 check_encryption(const struct reading *r)
 {
 	bool sealed = bk_ledger_meta_custom(bk_reader_meta(r->reader),
-			  BK_SEAL_MARK) != NULL;
+			  BK_ENCRYPT_MARK) != NULL;
 
 	if (r->o->seal != NULL)
 		return (sealed ? BK_OK : BK_EPLAIN);
@@ -133,8 +133,10 @@ read_run(struct reading *r, int64_t last)
 	return (reading_wait_or_stop(r));
 }
 
-/* Whether reading has passed the limit or the end of a closed ledger. The ledger
- * may have grown and been closed during the last read. */
+/*
+ * Whether reading has passed the limit or the end of a closed ledger. The
+ * ledger may have grown and been closed during the last read.
+ */
 static bool
 is_finished(const struct reading *r, int64_t limit)
 {
@@ -185,7 +187,7 @@ read_to(struct reading *r, int64_t last)
 			status = BK_ENOMEM;
 			break;
 		}
-		if (status != BK_OK && !bk_runs_have(&lost, r->next) &&
+		if (status != BK_OK && !bk_runs_contain(&lost, r->next) &&
 		    !reading_retry(r, status))
 			break;
 	} while ((status = read_skipping_lost(r, last, &lost)) != BK_OK);

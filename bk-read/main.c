@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "tool/opt/common.h"
 #include "tool/opt/complete.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 
 #include <errno.h>
 #include <string.h>
@@ -21,8 +21,11 @@ drained(void *arg)
 		bk_reader_resume(r->reader);
 }
 
-/* A consumer that leaves early may have discarded what it read last, so its exit
- * advances the cursor only if it has taken everything that there was to read. */
+/*
+ * A consumer that leaves early may have discarded what it read last, so its
+ * exit advances the cursor only if it has taken everything that there was to
+ * read.
+ */
 static void
 failed(void *arg)
 {
@@ -37,11 +40,11 @@ failed(void *arg)
 		if (r->complete)
 			return;
 	}
-	bk_outlet_reader_left();
+	bk_end_by_sigpipe();
 }
 
 static void
-get_progress(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_state *now)
 {
 	const struct reading *r = arg;
 
@@ -96,7 +99,7 @@ main(int argc, char **argv)
 	enum bk_status status;
 	int code;
 
-	bk_complete_from(bk_words_of_store);
+	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
 	config = (struct bk_session_config){
 	    .cluster = bk_common.cluster,
@@ -107,7 +110,7 @@ main(int argc, char **argv)
 	};
 	status = bk_session_open(&config, &r.s);
 	if (status == BK_ENONODE)
-		return (bk_session_nothing(o.sources[0]));
+		return (bk_session_fail_no_store(o.sources[0]));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	r.left = o.count;

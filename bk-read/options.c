@@ -1,8 +1,8 @@
 /* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/read.h"
 
+#include "tool/keys/keyring_file.h"
 #include "tool/keys/password.h"
-#include "tool/keys/seal_file.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt.h"
 
@@ -124,7 +124,7 @@ parse_wait(struct options *o)
 	o->wait_for = BK_FOREVER;
 	if (o->wait && given.wait[0] != '\0' &&
 	    bk_parse_time(given.wait, &o->wait_for, &why) != 0)
-		bk_refuse("wait", given.wait, why);
+		bk_opt_invalid("wait", given.wait, why);
 }
 
 static void
@@ -150,12 +150,12 @@ options_parse(struct options *o, int argc, char **argv)
 	o->nsources = argc - first;
 	if (given.raw)
 		given.print.framing.raw = "";
-	bk_printer_take(&given.print, TOKENS, &o->printer);
+	bk_printer_configure(&given.print, TOKENS, &o->printer);
 	parse_range(o);
 	parse_number(o);
 	parse_wait(o);
 	read_password(o);
-	o->seal = bk_seal_file_take(given.seal);
+	o->seal = bk_keyring_load(given.seal);
 	o->follow = given.follow || given.follow_name;
 	o->follow_name = given.follow_name;
 	o->verify = given.verify;

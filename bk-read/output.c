@@ -1,7 +1,7 @@
 /* output.c - formats entries and queues them for standard output. */
 #include "bk-read/read.h"
 
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -15,7 +15,7 @@
 
 struct output {
 	struct bk_printer printer;
-	struct bk_outlet *outlet;
+	struct bk_async_stdout *outlet;
 	void (*drained)(void *arg);
 	void (*failed)(void *arg);
 	void *arg;
@@ -43,7 +43,7 @@ on_failed(void *arg, int error)
 	out->failed(out->arg);
 }
 
-static const struct bk_outlet_events events = {.drained = on_drained,
+static const struct bk_async_stdout_events events = {.drained = on_drained,
     .failed = on_failed};
 
 static void
@@ -101,7 +101,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
-	out->outlet = bk_outlet_new(loop, STDOUT_FILENO,
+	out->outlet = bk_async_stdout_new(loop, STDOUT_FILENO,
 	    o->cursor != NULL ? CURSOR_HIGH_WATER : HIGH_WATER, &events, out);
 	if (out->outlet == NULL) {
 		free(out);
@@ -114,7 +114,7 @@ bool
 output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
     const char *name, int64_t lac)
 {
-	struct bk_buf *b = bk_outlet_buf(out->outlet);
+	struct bk_buf *b = bk_async_stdout_buf(out->outlet);
 	size_t before = bk_buf_len(b);
 
 	out->entry = e;
@@ -127,27 +127,27 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		out->failed(out->arg);
 		return (false);
 	}
-	bk_outlet_touch(out->outlet);
-	return (!bk_outlet_full(out->outlet));
+	bk_async_stdout_schedule(out->outlet);
+	return (!bk_async_stdout_full(out->outlet));
 }
 
 int64_t
 output_queued(const struct output *out)
 {
 	return (output_written(out) +
-	    (int64_t)bk_buf_len(bk_outlet_buf(out->outlet)));
+	    (int64_t)bk_buf_len(bk_async_stdout_buf(out->outlet)));
 }
 
 int64_t
 output_written(const struct output *out)
 {
-	return (bk_outlet_written(out->outlet));
+	return (bk_async_stdout_written(out->outlet));
 }
 
 int64_t
 output_consumed(const struct output *out)
 {
-	int64_t n = bk_outlet_consumed(out->outlet);
+	int64_t n = bk_async_stdout_consumed(out->outlet);
 
 	/* Some kinds of socket do not report their queue length. */
 	return (n != -1 ? n : output_written(out));
@@ -158,17 +158,17 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 {
 	struct pollfd hangup = {.fd = STDOUT_FILENO};
 
-	bk_outlet_buf(out->outlet)->end -=
+	bk_async_stdout_buf(out->outlet)->end -=
 	    (size_t)(output_queued(out) - offset);
 	while (out->error == 0 && output_consumed(out) < offset &&
 	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
-		bk_outlet_flush(out->outlet);
+		bk_async_stdout_flush(out->outlet);
 }
 
 int
 output_sync(struct output *out)
 {
-	if (bk_outlet_sync(out->outlet) == 0 || errno == EINVAL)
+	if (bk_async_stdout_sync(out->outlet) == 0 || errno == EINVAL)
 		return (0);
 	out->error = errno;
 	return (-1);
@@ -183,14 +183,14 @@ output_error(const struct output *out)
 int
 output_close(struct output *out)
 {
-	int error = bk_outlet_finish(out->outlet);
+	int error = bk_async_stdout_finish(out->outlet);
 
 	if (out->error != 0)
 		error = out->error;
 	/* failed() has already accepted the consumer's exit. */
 	if (error == EPIPE)
 		error = 0;
-	bk_outlet_free(out->outlet);
+	bk_async_stdout_free(out->outlet);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

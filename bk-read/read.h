@@ -10,7 +10,7 @@
 #ifndef READ_READ_H
 #define READ_READ_H
 
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "tool/connect/await.h"
 #include "tool/connect/session.h"
 #include "tool/format/printer.h"
@@ -30,7 +30,7 @@ struct options {
 	int64_t wait_for;   /* Limit of --wait in ns, or BK_FOREVER. */
 	struct bk_password password;
 	bool has_password;
-	struct bk_seal *seal; /* Decryption keys from --seal, or NULL. */
+	struct bk_keyring *seal; /* Decryption keys from --seal, or NULL. */
 	char **sources;
 	int nsources;
 };
@@ -52,8 +52,10 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 /* Queue an entry. Returns false if the caller must pause until drained(). */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
-/* Offsets in the output stream: the bytes formatted, the bytes written, and a
- * lower bound of the bytes that the consumer has taken from a pipe or socket. */
+/*
+ * Offsets in the output stream: the bytes formatted, the bytes written, and a
+ * lower bound of the bytes that the consumer has taken from a pipe or socket.
+ */
 int64_t output_queued(const struct output *out);
 int64_t output_written(const struct output *out);
 int64_t output_consumed(const struct output *out);
@@ -76,7 +78,9 @@ struct cursor {
 	 * of the following ledger. Otherwise both are 0. */
 	int64_t chain, successor;
 };
-/* The entry id that stands for the lost end of a ledger, once it is reported. */
+/*
+ * The entry id that stands for the lost end of a ledger, once it is reported.
+ */
 #define LOST_END_ENTRY (INT64_MAX - 1)
 /*
  * Reads the position of a source; a missing file means CURSOR_NONE. Both this
@@ -94,7 +98,7 @@ struct reading {
 	struct bk_progress *progress;
 	const char *source;
 	const char *name; /* The log name, or NULL for a ledger id. */
-	struct bk_name_reader *chain;
+	struct bk_named_log_reader *chain;
 	struct bk_reader *reader; /* Reader of the current ledger. */
 	int64_t ledger_id;        /* Id of the current ledger. */
 	int64_t left;             /* Entries left until --count, or -1. */

@@ -58,7 +58,7 @@ count_entries(struct reading *r, const struct ledger_list *p, size_t i,
 static int64_t
 chain_id(const struct reading *r)
 {
-	return (r->chain != NULL ? bk_name_reader_chain(r->chain)->id : 0);
+	return (r->chain != NULL ? bk_named_log_reader_chain(r->chain)->id : 0);
 }
 
 static enum bk_status

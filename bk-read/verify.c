@@ -12,7 +12,7 @@
 
 #include "base/log.h"
 #include "quorum/quorum.h"
-#include "tool/keys/seal_file.h"
+#include "tool/keys/keyring_file.h"
 
 #include <bsd/string.h>
 #include <sodium.h>
@@ -65,11 +65,11 @@ got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
 {
 	struct replica *c = arg;
 	struct verify *v = c->v;
-	struct bk_seal *seal = v->r->o->seal;
+	struct bk_keyring *seal = v->r->o->seal;
 	struct bk_bytes opened;
 
 	if (status == BK_OK && seal != NULL)
-		status = bk_unseal_entry(seal, v->r->ledger_id, e->entry_id,
+		status = bk_decrypt_entry(seal, v->r->ledger_id, e->entry_id,
 		    e->payload, &opened);
 	c->bookie = e->bookie;
 	c->why[0] = '\0';
@@ -78,7 +78,7 @@ got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
 		(void)crypto_generichash(c->hash, sizeof(c->hash),
 		    e->payload.data, e->payload.len, NULL, 0);
 	} else
-		(void)strlcpy(c->why, bk_unseal_text(seal, status),
+		(void)strlcpy(c->why, bk_decrypt_status_text(seal, status),
 		    sizeof(c->why));
 	if (--v->missing[c->entry % WINDOW] == 0 && c->entry == v->compared)
 		reading_done(v->r, BK_OK);
@@ -88,8 +88,8 @@ static void
 read_replicas(struct verify *v, int64_t entry)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(v->r->reader);
-	const struct bk_segment *s =
-	    &m->segments[bk_ledger_meta_segment(m, entry)];
+	const struct bk_fragment *s =
+	    &m->fragments[bk_ledger_meta_find_fragment(m, entry)];
 	struct replica *c = replicas_of(v, entry);
 	int i;
 

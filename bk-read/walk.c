@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "client/ledger/recover.h"
-#include "tool/keys/seal_file.h"
+#include "tool/keys/keyring_file.h"
 #include "tool/opt/opt.h"
 
 #include <ctype.h>
@@ -87,7 +87,7 @@ restart_local_bookies(struct reading *r)
 	if (r->restarted_bookies || !r->s->demand)
 		return (false);
 	r->restarted_bookies = true;
-	bk_session_revive(r->s, reading_done, r);
+	bk_session_restart_bookies(r->s, reading_done, r);
 	return (reading_wait(r) == BK_OK);
 }
 
@@ -156,7 +156,7 @@ reading_close(struct reading *r)
 /* Opening sources. */
 
 static void
-got_chain(void *arg, enum bk_status status, struct bk_name_reader *chain)
+got_chain(void *arg, enum bk_status status, struct bk_named_log_reader *chain)
 {
 	struct reading *r = arg;
 
@@ -170,7 +170,8 @@ struct position_wait {
 };
 
 static void
-got_ledger(void *arg, enum bk_status status, const struct bk_name_place *p)
+got_ledger(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *p)
 {
 	struct position_wait *g = arg;
 
@@ -186,7 +187,7 @@ reading_ledger_at(struct reading *r, uint64_t position,
 	struct position_wait g = {.r = r};
 	enum bk_status status;
 
-	bk_name_reader_at(r->chain, position, got_ledger, &g);
+	bk_named_log_reader_at(r->chain, position, got_ledger, &g);
 	status = reading_wait(r);
 	*ledger = g.ledger;
 	return (status);
@@ -198,7 +199,7 @@ open_source(struct reading *r)
 	enum bk_status status;
 
 	if (r->name != NULL) {
-		bk_name_reader_open(&r->s->client, r->name, got_chain, r);
+		bk_named_log_reader_open(&r->s->client, r->name, got_chain, r);
 		return (reading_wait(r));
 	}
 	status = reading_open(r, r->ledger_id);
@@ -253,13 +254,15 @@ reopen_name(struct reading *r)
 	    "%s: the log was deleted or replaced; following the next log of "
 	    "this name from its start",
 	    r->source);
-	bk_name_reader_free(r->chain);
+	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;
 	return (await_source(r, BK_FOREVER));
 }
 
-/* Waits for the ledger at a position of the chain, and reports ledgers that were
- * dropped unread. Returns BK_ENOENTRY when following has ended. */
+/*
+ * Waits for the ledger at a position of the chain, and reports ledgers that
+ * were dropped unread. Returns BK_ENOENTRY when following has ended.
+ */
 static enum bk_status
 next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 {
@@ -270,7 +273,7 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 		return (BK_ENOENTRY);
 	do {
 		status = reading_ledger_at(r, position, ledger);
-		chain = bk_name_reader_chain(r->chain);
+		chain = bk_named_log_reader_chain(r->chain);
 		if ((status == BK_OK ? ledger->position : chain->first) >
 		    position)
 			report_gap(r, -1);
@@ -283,7 +286,7 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 			position = 0;
 			status = reopen_name(r);
 		} else {
-			bk_name_reader_wait(r->chain, reading_done, r);
+			bk_named_log_reader_wait(r->chain, reading_done, r);
 			status = reading_wait_or_stop(r);
 		}
 	} while (status == BK_OK);
@@ -305,7 +308,7 @@ record_successor(struct reading *r, const struct source_ledger *ledger)
 
 	if (!at_end || !bk_reader_closed(r->reader))
 		return;
-	at.chain = bk_name_reader_chain(r->chain)->id;
+	at.chain = bk_named_log_reader_chain(r->chain)->id;
 	at.successor = (int64_t)ledger->position + 1;
 	if (at.chain != r->at.chain || at.successor != r->at.successor)
 		checkpoint_advance(r->checkpoint, at);
@@ -406,7 +409,7 @@ report_error(const struct reading *r, enum bk_status status)
 			bk_log(BK_LOG_ERROR, "%s: ledger %lld entry %lld: %s",
 			    r->source, (long long)r->ledger_id,
 			    (long long)r->next,
-			    bk_unseal_text(r->o->seal, status));
+			    bk_decrypt_status_text(r->o->seal, status));
 			if (status == BK_EIO)
 				bk_log(BK_LOG_ERROR,
 				    "%s: no intact copy was read; for the "
@@ -427,7 +430,7 @@ parse_source(struct reading *r, const char *source)
 	if (isdigit((unsigned char)source[0]) &&
 	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
 		return;
-	if (!bk_name_valid(source))
+	if (!bk_named_log_valid(source))
 		bk_usage("'%s' is not a valid ledger id or log name", source);
 	r->name = source;
 }
@@ -460,7 +463,7 @@ walk(struct reading *r, const struct cursor *at)
 	 * Counting opens every ledger, so do it only if progress is displayed.
 	 */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
-	    bk_progress_is_seen(r->progress))
+	    bk_progress_is_visible(r->progress))
 		r->ntotal = count_remaining(r, &p, &b);
 	if (status == BK_OK && r->left != 0)
 		status = walk_ledgers(r, &p, &b);
@@ -495,7 +498,7 @@ walk_source(struct reading *r, const char *source)
 	status = walk(r, &at);
 	reading_close(r);
 	code = status == BK_OK || r->stop ? EX_OK : report_error(r, status);
-	bk_name_reader_free(r->chain);
+	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;
 	saved = save_at_end(r);
 	return (code != EX_OK ? code : saved);

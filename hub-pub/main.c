@@ -16,7 +16,7 @@ main(int argc, char **argv)
 	struct options o;
 	int status;
 
-	bk_complete_from(bk_words_of_hubs);
+	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
 	(void)bk_inetd_begin(bk_common.verbose > 0);
 	status = tasks[o.task](&o);

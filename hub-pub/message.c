@@ -64,7 +64,8 @@ build_header(struct builder *k)
 		(struct bk_bytes){bk_buf_head(&k->map), bk_buf_len(&k->map)}) ==
 		-1)
 		return (-1);
-	return (k->o->seal == NULL ? 0 : bk_hub_header_put_sealed(&k->header));
+	return (
+	    k->o->seal == NULL ? 0 : bk_hub_header_put_encrypted(&k->header));
 }
 
 static const char *

@@ -3,7 +3,7 @@
 
 #include "client/hub/hub_encrypt.h"
 #include "tool/format/headers.h"
-#include "tool/keys/seal_file.h"
+#include "tool/keys/keyring_file.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt.h"
 
@@ -18,7 +18,7 @@
 #define WINDOW_MAX 16384
 
 static struct {
-	struct bk_feed_opts feed;
+	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
 	const char *line, *window, *keep, *hub, *seal;
 	bool dry_run, probe;
@@ -87,7 +87,7 @@ static const struct bk_program program = {
 /* The unit selects the kind of a rule: "10m" is an age, and "10M" is a size. Of
  * several rules of one kind, the strictest applies. */
 static void
-parse_rule(const char *rule, struct bk_hub_keep *keep)
+parse_rule(const char *rule, struct bk_hub_retention *keep)
 {
 	const char *why, *ignored;
 	int64_t n = 0, *limit = NULL;
@@ -131,7 +131,7 @@ has_numeric_comma(const char *text)
 }
 
 static void
-parse_retention(const char *text, struct bk_hub_keep *keep)
+parse_retention(const char *text, struct bk_hub_retention *keep)
 {
 	char copy[128], *at = copy;
 
@@ -177,7 +177,7 @@ parse_input_format(struct options *o)
 	if (given.line == NULL)
 		return;
 	o->line = bk_format_parse(given.line, LINE_TOKENS, &why);
-	if (o->line == NULL || !bk_format_scans(o->line, &why))
+	if (o->line == NULL || !bk_format_is_scannable(o->line, &why))
 		bk_usage("option --input: %s", why);
 }
 
@@ -224,7 +224,8 @@ parse_hubs(struct bk_hubs_config *h)
 	h->auth_file = bk_common.auth_file;
 	if (given.window == NULL)
 		return;
-	bk_window_take(given.window, &h->window_messages, &h->window_bytes);
+	bk_window_configure(given.window, &h->window_messages,
+	    &h->window_bytes);
 	/*
 	 * A larger value is not an error: a config file may set it for bk-add.
 	 */
@@ -235,7 +236,7 @@ parse_hubs(struct bk_hubs_config *h)
 static void
 parse_input(struct options *o, const char *const *files, size_t nfiles)
 {
-	struct bk_feed_spec *f = &o->feed;
+	struct bk_ingest_spec *f = &o->feed;
 
 	size_t max =
 	    given.seal != NULL ? BK_HUB_ENCRYPTED_MAX : BK_HUB_BODY_MAX;
@@ -244,7 +245,7 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 	f->input.item = "message";
 	f->input.files = files;
 	f->input.nfiles = nfiles;
-	bk_feed_take(&given.feed, o->line != NULL ? LINE_MAX_BYTES : max,
+	bk_ingest_configure(&given.feed, o->line != NULL ? LINE_MAX_BYTES : max,
 	    TOKENS, f);
 	f->keep = f->format != NULL;
 	if (o->line != NULL && given.feed.framing.raw != NULL)
@@ -269,9 +270,9 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_input(o, (const char *const *)(argv + first),
 	    (size_t)(argc - first));
 	parse_hubs(&o->hubs);
-	bk_feed_save_at_exit(o->task == TASK_PUBLISH ? &o->feed : NULL);
-	o->seal = bk_seal_file_take(given.seal);
-	bk_feed_save_at_exit(NULL);
+	bk_ingest_save_at_exit(o->task == TASK_PUBLISH ? &o->feed : NULL);
+	o->seal = bk_keyring_load(given.seal);
+	bk_ingest_save_at_exit(NULL);
 }
 
 void

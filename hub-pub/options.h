@@ -3,20 +3,20 @@
 #define PUB_OPTIONS_H
 
 #include "tool/connect/hubs.h"
-#include "tool/stream/feed.h"
+#include "tool/stream/ingest.h"
 
-struct bk_seal;
+struct bk_keyring;
 
 enum task { TASK_PUBLISH, TASK_DRY_RUN, TASK_PROBE, TASK_KEEP };
 
 struct options {
 	enum task task;
-	const char *topic;        /* NULL if each line names its topic */
-	struct bk_feed_spec feed; /* input and output settings */
-	struct bk_format *line;   /* format of -i, or NULL */
-	struct bk_buf headers;    /* headers of -H, as an encoded Map */
-	struct bk_seal *seal;     /* keys of --seal, or NULL */
-	struct bk_hub_keep keep;
+	const char *topic;          /* NULL if each line names its topic */
+	struct bk_ingest_spec feed; /* input and output settings */
+	struct bk_format *line;     /* format of -i, or NULL */
+	struct bk_buf headers;      /* headers of -H, as an encoded Map */
+	struct bk_keyring *seal;    /* keys of --seal, or NULL */
+	struct bk_hub_retention keep;
 	struct bk_hubs_config hubs;
 };
 

@@ -129,7 +129,7 @@ probe(const struct options *o)
 	status = bk_hubs_open(&o->hubs, &events, &p, &p.hubs);
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if (o->seal != NULL && bk_hub_header_put_sealed(&p.header) == -1)
+	if (o->seal != NULL && bk_hub_header_put_encrypted(&p.header) == -1)
 		status = BK_ENOMEM;
 	else
 		status = run(&p);

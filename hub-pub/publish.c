@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "hub-pub/message.h"
 #include "tool/format/headers.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 
 #include <errno.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 struct publish {
 	const struct options *o;
 	struct bk_hubs *hubs;
-	struct bk_feed *feed;
+	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
 	bool failed;      /* a failure has been reported */
@@ -38,14 +38,14 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
     int64_t *id)
 {
 	struct publish *p = arg;
-	uint64_t number = bk_pending_pushed(bk_feed_pending(p->feed));
+	uint64_t number = bk_pending_pushed(bk_ingest_pending(p->feed));
 	struct message m;
 	const char *why;
 
 	(void)ledger_id;
 	(void)id;
 	if (message_build(&p->builder, item->cut.payload, &m, &why) == -1)
-		return (bk_feed_refuse(p->feed, item, why));
+		return (bk_ingest_reject(p->feed, item, why));
 	if (message_encrypt(p->o, &m) == -1)
 		return (-1);
 	if (bk_hub_publish(p->hubs->hub, m.topic, m.body, m.header,
@@ -54,7 +54,7 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 		return (0);
 	}
 	if (errno == EMSGSIZE)
-		return (bk_feed_refuse(p->feed, item,
+		return (bk_ingest_reject(p->feed, item,
 		    "the message and its headers exceed the size limit"));
 	return (-1);
 }
@@ -74,7 +74,7 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 
 /* Build p->printed from the first pending item. Return false on failure. */
 static bool
-build_printed(struct publish *p, const struct bk_pending *pending)
+build_printed(struct publish *p, const struct bk_pending_items *pending)
 {
 	uint64_t number = bk_pending_popped(pending) + 1;
 	const char *why;
@@ -93,7 +93,7 @@ static void
 format_token(void *arg, char letter, struct bk_value *v)
 {
 	struct publish *p = arg;
-	const struct bk_pending *pending = bk_feed_pending(p->feed);
+	const struct bk_pending_items *pending = bk_ingest_pending(p->feed);
 
 	if (letter == 'i') {
 		bk_value_int(v, bk_pending_first(pending)->id);
@@ -122,7 +122,7 @@ format_token(void *arg, char letter, struct bk_value *v)
 	}
 }
 
-static const struct bk_feed_ops feed_ops = {
+static const struct bk_ingest_ops feed_ops = {
     .add = add,
     .close = end,
     .value = format_token,
@@ -137,14 +137,14 @@ fail(struct publish *p, enum bk_status status)
 		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
 		    bk_status_text(status));
 	p->failed = true;
-	bk_feed_failed(p->feed, status);
+	bk_ingest_failed(p->feed, status);
 }
 
 static void
 on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 {
 	struct publish *p = arg;
-	struct bk_pending *pending = bk_feed_pending(p->feed);
+	struct bk_pending_items *pending = bk_ingest_pending(p->feed);
 	struct bk_pending_item *item =
 	    bk_pending_at(pending, (uint64_t)(uintptr_t)tag);
 
@@ -155,7 +155,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		item->id = (int64_t)id;
 		while (
 		    (item = bk_pending_first(pending)) != NULL && item->stored)
-			bk_feed_pop(p->feed);
+			bk_ingest_pop(p->feed);
 	} else
 		fail(p, status);
 	if (p->npending == 0 && p->done != NULL) {
@@ -169,7 +169,7 @@ on_room(void *arg)
 {
 	struct publish *p = arg;
 
-	bk_feed_room(p->feed);
+	bk_ingest_resume(p->feed);
 }
 
 static void
@@ -181,31 +181,31 @@ run(struct publish *p)
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);
 
-	if (status == BK_OK && bk_feed_start(p->feed, p->hubs->loop) == -1) {
+	if (status == BK_OK && bk_ingest_start(p->feed, p->hubs->loop) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
-	bk_feed_opened(p->feed, status);
+	bk_ingest_opened(p->feed, status);
 	if (status == BK_OK)
-		bk_feed_run(p->feed);
+		bk_ingest_run(p->feed);
 }
 
 int
 publish(const struct options *o)
 {
 	struct publish p = {.o = o};
-	int signo, status = bk_feed_new(&o->feed, &feed_ops, &p, &p.feed);
+	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &p, &p.feed);
 
 	if (status != 0)
 		return (status);
 	builder_init(&p.builder, o);
 	builder_init(&p.printed_builder, o);
 	run(&p);
-	status = bk_feed_settle(p.feed);
+	status = bk_ingest_finish(p.feed);
 	if (status == EX_TEMPFAIL && p.failed && !p.sent && p.npending == 0)
 		status = EX_UNAVAILABLE;
-	signo = bk_feed_signal(p.feed);
-	bk_feed_free(p.feed);
+	signo = bk_ingest_signal(p.feed);
+	bk_ingest_free(p.feed);
 	bk_hubs_close(p.hubs);
 	builder_fini(&p.builder);
 	builder_fini(&p.printed_builder);

@@ -29,7 +29,7 @@ keep(const struct options *o)
 {
 	const struct bk_hub_request request = {
 	    .topic = {(const uint8_t *)o->topic, strlen(o->topic)},
-	    .ask = BK_ASK_KEEP,
+	    .ask = BK_QUERY_SET_RETENTION,
 	    .keep = o->keep,
 	};
 	const struct bk_hub_events events = {0};
@@ -39,7 +39,7 @@ keep(const struct options *o)
 
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if (bk_hub_ask(hubs->hub, NULL, &request, on_response, &g) == 0)
+	if (bk_hub_send_query(hubs->hub, NULL, &request, on_response, &g) == 0)
 		(void)bk_loop_run_until(hubs->loop, &g.done, BK_FOREVER);
 	bk_hubs_close(hubs);
 	return (

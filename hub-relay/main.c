@@ -4,7 +4,7 @@
 #include "hub-relay/admin/wipe.h"
 #include "hub-relay/daemon/proxy.h"
 #include "hub-relay/daemon/relay.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 
 #include <sysexits.h>
 
@@ -15,11 +15,11 @@ main(int argc, char **argv)
 	struct options options;
 	int status;
 
-	bk_daemon_enter("hub-relay", &in);
+	bk_daemon_preinit("hub-relay", &in);
 	options_parse(&options, argc, argv);
-	bk_daemon_entered(&options.run, &in);
+	bk_daemon_init(&options.run, &in);
 	if (options.keygen != NULL)
-		return (bk_known_keygen(options.keygen));
+		return (bk_keygen(options.keygen));
 	if (options.test)
 		return (relay_test(&options));
 	if (options.list != NULL)
@@ -30,9 +30,9 @@ main(int argc, char **argv)
 	if (in.how == BK_START_INETD_NOWAIT)
 		return (proxy_run(&options));
 	if (options.run.background)
-		bk_daemon_begin();
+		bk_daemon_fork();
 	status = relay_run(&options, &in);
 	if (status == EX_CONFIG && in.how == BK_START_INETD_WAIT)
-		bk_inetd_turn_away();
+		bk_inetd_reject_pending();
 	return (status);
 }

@@ -5,7 +5,7 @@
 #include "env/env.h"
 #include "tool/format/stdio_frame.h"
 #include "tool/opt/opt.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -33,12 +33,12 @@ struct topic_entry {
 struct ack_fd {
 	int fd;
 	struct bk_fd *watch;
-	struct bk_cutter *cutter;
+	struct bk_splitter *cutter;
 	struct topic_entry *known; /* hash table of topics by name */
 	struct topic *only;        /* the topic, if there is exactly one */
 	size_t out;
 	bool ended;
-	struct bk_complaint bad;
+	struct bk_log_ratelimit bad;
 	void (*changed)(void *arg);
 	void *arg;
 };
@@ -118,12 +118,13 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 static void
 parse_lines(struct ack_fd *a)
 {
-	struct bk_cut cut;
+	struct bk_split_entry cut;
 	enum bk_status status;
 
-	while ((status = bk_cutter_next(a->cutter, &cut)) == BK_OK)
+	while ((status = bk_splitter_next(a->cutter, &cut)) == BK_OK)
 		if (!parse_line(a, cut.payload))
-			bk_complain(&a->bad, bk_clock_now(), BK_LOG_WARNING,
+			bk_log_ratelimited(&a->bad, bk_clock_now(),
+			    BK_LOG_WARNING,
 			    "descriptor %d: line %llu: '%.*s' is not the "
 			    "id of a message that awaits acknowledgement",
 			    a->fd, (unsigned long long)cut.number,
@@ -138,15 +139,15 @@ static void
 read_some(struct ack_fd *a)
 {
 	size_t room;
-	uint8_t *to = bk_cutter_room(a->cutter, &room);
+	uint8_t *to = bk_splitter_reserve(a->cutter, &room);
 	ssize_t n = to == NULL ? -1 : read(a->fd, to, room);
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return;
 	if (n > 0)
-		bk_cutter_commit(a->cutter, (size_t)n);
+		bk_splitter_commit(a->cutter, (size_t)n);
 	else
-		bk_cutter_eof(a->cutter);
+		bk_splitter_eof(a->cutter);
 	parse_lines(a);
 	a->ended |= n <= 0;
 	if (a->ended)
@@ -193,12 +194,12 @@ ack_fd_new(struct run *r, int fd, void (*changed)(void *arg), void *arg)
 	a->fd = fd;
 	a->changed = changed;
 	a->arg = arg;
-	a->cutter = bk_cutter_new(&lines);
+	a->cutter = bk_splitter_new(&lines);
 	if (a->cutter != NULL)
 		a->watch =
 		    bk_fd_new(r->hubs->loop, fd, BK_READABLE, on_readable, a);
 	if (a->watch == NULL) {
-		bk_cutter_free(a->cutter);
+		bk_splitter_free(a->cutter);
 		free(a);
 		return (NULL);
 	}
@@ -217,7 +218,7 @@ ack_fd_free(struct ack_fd *a)
 		free(k);
 	}
 	bk_fd_free(a->watch);
-	bk_cutter_free(a->cutter);
+	bk_splitter_free(a->cutter);
 	free(a);
 }
 

@@ -13,7 +13,7 @@
 #include "client/hub/hub_encrypt.h"
 #include "hub-sub/print.h"
 #include "hub-sub/spawn.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -51,7 +51,7 @@ struct exec {
 	struct jobs ready, running, others;
 	int64_t nrunning;
 	struct bk_signal *child;
-	struct bk_complaint failures, dead_letter_errors, spawn_errors;
+	struct bk_log_ratelimit failures, dead_letter_errors, spawn_errors;
 	bool finishing, finished;
 	bool dropping; /* leave jobs that are not running unacknowledged */
 };
@@ -231,7 +231,7 @@ encode_dead_letter_header(struct job *j, struct bk_buf *header)
 		r = bk_hub_header_put(header,
 		    (struct bk_bytes){bk_buf_head(&map), bk_buf_len(&map)});
 	if (r == 0 && options_of(j->e)->seal != NULL)
-		r = bk_hub_header_put_sealed(header);
+		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
 	return (r);
 }
@@ -261,7 +261,8 @@ publish_dead_letter(struct job *j)
 static void
 dead_letter_failed(struct job *j, const char *why)
 {
-	bk_complain(&j->e->dead_letter_errors, bk_clock_now(), BK_LOG_ERROR,
+	bk_log_ratelimited(&j->e->dead_letter_errors, bk_clock_now(),
+	    BK_LOG_ERROR,
 	    "dead-letter topic %s: %s; message %llu of %.*s stays unacknowledged",
 	    options_of(j->e)->dead_letter, why, (unsigned long long)j->input.id,
 	    (int)j->topic->len, (char *)j->topic->name);
@@ -315,7 +316,7 @@ exec_published(void *tag, enum bk_status status)
 static void
 log_failure(struct job *j, const char *what, int number)
 {
-	bk_complain(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
+	bk_log_ratelimited(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
 	    "%.*s: message %llu: %s: %s %d; retrying in %.1f s",
 	    (int)j->topic->len, (char *)j->topic->name,
 	    (unsigned long long)j->input.id, options_of(j->e)->command[0], what,
@@ -395,8 +396,8 @@ run_job(struct job *j)
 	if (status != 0)
 		bk_log(BK_LOG_ERROR, "%s: %s", command[0], strerror(error));
 	else
-		bk_complain(&e->spawn_errors, bk_clock_now(), BK_LOG_ERROR,
-		    "%s: %s", command[0], strerror(error));
+		bk_log_ratelimited(&e->spawn_errors, bk_clock_now(),
+		    BK_LOG_ERROR, "%s: %s", command[0], strerror(error));
 	e->dropping |= status != 0;
 	try_later(j);
 	if (status != 0)

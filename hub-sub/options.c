@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "hub-sub/ack_mode.h"
 #include "tool/format/headers.h"
-#include "tool/keys/seal_file.h"
+#include "tool/keys/keyring_file.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 #include "tool/opt/opt.h"
@@ -337,7 +337,7 @@ parse_printer(struct options *o)
 	    (o->command != NULL && !f->null && f->delim == NULL && !f->framed &&
 		!given.print.json && given.print.format == NULL))
 		given.print.framing.raw = "";
-	bk_printer_take(&given.print, TOKENS, &o->printer);
+	bk_printer_configure(&given.print, TOKENS, &o->printer);
 }
 
 static void
@@ -349,7 +349,7 @@ parse_wait(struct options *o)
 	o->wait_for = BK_FOREVER;
 	if (o->wait && given.wait[0] != '\0' &&
 	    bk_parse_time(given.wait, &o->wait_for, &why) == -1)
-		bk_refuse("wait", given.wait, why);
+		bk_opt_invalid("wait", given.wait, why);
 }
 
 /*
@@ -399,7 +399,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_prefs(o);
 	parse_printer(o);
 	parse_wait(o);
-	o->seal = bk_seal_file_take(given.seal);
+	o->seal = bk_keyring_load(given.seal);
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};

@@ -5,7 +5,7 @@
 #include "tool/connect/hubs.h"
 #include "tool/format/printer.h"
 
-struct bk_seal;
+struct bk_keyring;
 
 enum task {
 	TASK_READ,        /* print messages or run a command for each */
@@ -48,7 +48,7 @@ struct options {
 	int64_t jobs;
 	bool once, in_order;
 	const char *dead_letter; /* topic, or NULL */
-	struct bk_seal *seal;    /* keys of --seal, or NULL */
+	struct bk_keyring *seal; /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;
 };
 

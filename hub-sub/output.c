@@ -12,7 +12,7 @@
 #include "hub-sub/ack_fd.h"
 #include "hub-sub/ack_mode.h"
 #include "hub-sub/print.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -38,7 +38,7 @@ struct pending_message {
 struct output {
 	struct sink sink; /* must be the first member */
 	enum ack ack;
-	struct bk_outlet *outlet;
+	struct bk_async_stdout *outlet;
 	struct ack_fd *acks; /* only with ACK_FD */
 	struct pending_message
 	    *ring; /* pending messages; with ACK_FD, unwritten ones */
@@ -95,12 +95,13 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 static bool
 acknowledge_complete(struct output *o)
 {
-	int64_t taken = o->ack == ACK_READ ? bk_outlet_consumed(o->outlet) :
-					     bk_outlet_written(o->outlet);
+	int64_t taken = o->ack == ACK_READ ?
+	    bk_async_stdout_consumed(o->outlet) :
+	    bk_async_stdout_written(o->outlet);
 	size_t before = o->count;
 
 	if (taken == -1 ||
-	    (o->ack == ACK_SYNC && bk_outlet_sync(o->outlet) == -1)) {
+	    (o->ack == ACK_SYNC && bk_async_stdout_sync(o->outlet) == -1)) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(errno));
 		o->failed = true;
 		run_end(run_of(o), EX_IOERR);
@@ -123,7 +124,7 @@ acknowledge_complete(struct output *o)
 static void
 withdraw_unwritten(struct output *o)
 {
-	struct bk_buf *out = bk_outlet_buf(o->outlet);
+	struct bk_buf *out = bk_async_stdout_buf(o->outlet);
 	const struct pending_message *last;
 
 	for (; o->count > 0; o->count--, o->withdrawn++) {
@@ -145,7 +146,8 @@ static bool
 all_done(const struct output *o)
 {
 	return (o->failed ||
-	    (o->count == 0 && bk_outlet_empty(o->outlet) && !awaits_ids(o)));
+	    (o->count == 0 && bk_async_stdout_empty(o->outlet) &&
+		!awaits_ids(o)));
 }
 
 static void
@@ -165,7 +167,7 @@ on_poll(void *arg)
 {
 	struct output *o = arg;
 
-	bk_outlet_flush(o->outlet);
+	bk_async_stdout_flush(o->outlet);
 	if (o->failed)
 		return;
 	o->pause = acknowledge_complete(o) ? POLL_MIN : 2 * o->pause;
@@ -183,7 +185,7 @@ accept_message(struct sink *s, struct topic *t,
     const struct bk_hub_response *delivery)
 {
 	struct output *o = (struct output *)s;
-	struct bk_buf *out = bk_outlet_buf(o->outlet);
+	struct bk_buf *out = bk_async_stdout_buf(o->outlet);
 	size_t before = bk_buf_len(out);
 
 	if (o->failed)
@@ -199,12 +201,12 @@ accept_message(struct sink *s, struct topic *t,
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
-	bk_outlet_touch(o->outlet);
+	bk_async_stdout_schedule(o->outlet);
 	if (o->pause != 0) {
 		o->pause = 0;
 		bk_timer_set(o->poll_timer, 0);
 	}
-	if (!bk_outlet_full(o->outlet))
+	if (!bk_async_stdout_full(o->outlet))
 		return (true);
 	TAILQ_INSERT_TAIL(&o->full, t, waits);
 	return (false);
@@ -229,7 +231,7 @@ output_free(struct sink *s)
 	struct output *o = (struct output *)s;
 
 	bk_timer_free(o->poll_timer);
-	bk_outlet_free(o->outlet);
+	bk_async_stdout_free(o->outlet);
 	ack_fd_free(o->acks);
 	free(o->ring);
 	free(o);
@@ -249,8 +251,8 @@ on_drained(void *arg)
 	struct output *o = arg;
 	struct topic *t;
 
-	while (
-	    !bk_outlet_full(o->outlet) && (t = TAILQ_FIRST(&o->full)) != NULL) {
+	while (!bk_async_stdout_full(o->outlet) &&
+	    (t = TAILQ_FIRST(&o->full)) != NULL) {
 		TAILQ_REMOVE(&o->full, t, waits);
 		topic_resume(t);
 	}
@@ -264,8 +266,8 @@ on_failed(void *arg, int error)
 	if (o->failed)
 		return;
 	(void)acknowledge_complete(o);
-	if (o->ack == ACK_READ && bk_outlet_was_reset(o->outlet) &&
-	    bk_outlet_consumed(o->outlet) > 0 && output_is_remote())
+	if (o->ack == ACK_READ && bk_async_stdout_was_reset(o->outlet) &&
+	    bk_async_stdout_consumed(o->outlet) > 0 && output_is_remote())
 		bk_log(BK_LOG_ERROR,
 		    "standard output: connection reset; the peer may not have "
 		    "read all acknowledged messages; use --ack=fd:N");
@@ -288,7 +290,7 @@ on_failed(void *arg, int error)
 	check_finished(o);
 }
 
-static const struct bk_outlet_events events = {
+static const struct bk_async_stdout_events events = {
     .drained = on_drained,
     .failed = on_failed,
 };
@@ -328,8 +330,8 @@ output_new(struct run *r)
 	 */
 	(void)signal(SIGPIPE, SIG_IGN);
 	o->poll_timer = bk_timer_new(r->hubs->loop, on_poll, o);
-	o->outlet =
-	    bk_outlet_new(r->hubs->loop, STDOUT_FILENO, HIGH_WATER, &events, o);
+	o->outlet = bk_async_stdout_new(r->hubs->loop, STDOUT_FILENO,
+	    HIGH_WATER, &events, o);
 	if (o->ack == ACK_FD)
 		o->acks = ack_fd_new(r, r->o->ack_fd, on_acks, o);
 	if (o->poll_timer != NULL && o->outlet != NULL &&

@@ -10,7 +10,7 @@
 #include "hub-sub/topic_list.h"
 #include "tool/opt/opt.h"
 #include "tool/report/progress.h"
-#include "tool/stream/outlet.h"
+#include "tool/stream/async_stdout.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -304,7 +304,7 @@ make_names(struct run_state *w)
  * through the initial backlog, because new messages have no known end.
  */
 static void
-get_progress(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_state *now)
 {
 	const struct run *r = arg;
 	uint64_t wanted = r->behind;

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
 #include "hub-sub/print.h"
-#include "tool/keys/seal_file.h"
+#include "tool/keys/keyring_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -264,13 +264,13 @@ on_ready(void *arg, enum bk_status status,
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {
-	struct bk_seal *seal = t->run->o->seal;
+	struct bk_keyring *seal = t->run->o->seal;
 	enum bk_status status = bk_hub_decrypt(seal, topic_name(t), m);
 
 	if (status == BK_OK)
 		return (true);
 	bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s", (int)t->len,
-	    (char *)t->name, m->id, bk_unseal_text(seal, status));
+	    (char *)t->name, m->id, bk_decrypt_status_text(seal, status));
 	run_end(t->run, bk_status_exit(status));
 	return (false);
 }
@@ -303,7 +303,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		return (!end_if_peek_complete(t));
 	}
 	if (r->o->seal != NULL ||
-	    bk_hub_header_sealed(delivery->message.header)) {
+	    bk_hub_header_encrypted(delivery->message.header)) {
 		opened = *delivery;
 		if (!decrypt(t, &opened.message))
 			return (false);

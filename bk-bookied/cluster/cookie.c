@@ -314,7 +314,7 @@ forget_renamed(struct check *k)
 	struct bk_await w = {0};
 	enum bk_status status;
 
-	bk_renamed_forget(k->tree, k->subject->bookie_id, bk_await_reply, &w);
+	bk_renamed_remove(k->tree, k->subject->bookie_id, bk_await_reply, &w);
 	status = bk_await(&w, k->loop);
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);

@@ -16,7 +16,7 @@
 #include "bk-bookied/cluster/gc.h"
 #include "base/log.h"
 #include "bk-bookied/store/store.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -194,7 +194,7 @@ remove_next(struct gc *g)
 		pass_end(g, true);
 		return;
 	}
-	bk_under_held(g->config.tree, g->absent.id[g->at], on_lock, g);
+	bk_underrep_check_lock(g->config.tree, g->absent.id[g->at], on_lock, g);
 }
 
 static size_t

@@ -18,7 +18,7 @@
 #include "bk-bookied/store/store.h"
 #include "client/core/lost.h"
 #include "loop/core/loop.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "quorum/quorum.h"
 
 #include <inttypes.h>
@@ -115,7 +115,7 @@ marked(void *arg, enum bk_status status)
 static void
 mark_underreplicated(struct limbo_repair *s)
 {
-	bk_under_mark(s->config.tree, s->ids[s->at], &s->config.bookie_id, 1,
+	bk_underrep_mark(s->config.tree, s->ids[s->at], &s->config.bookie_id, 1,
 	    bk_wall_ms(), marked, s);
 }
 
@@ -131,9 +131,9 @@ find_entry(struct limbo_repair *s)
 	const struct bk_ledger_meta *m = &s->meta;
 	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
 
-	for (; s->segment < m->nsegments; s->segment++, s->position = 0) {
-		const struct bk_segment *g = &m->segments[s->segment];
-		int64_t last = s->segment + 1 < m->nsegments ?
+	for (; s->segment < m->nfragments; s->segment++, s->position = 0) {
+		const struct bk_fragment *g = &m->fragments[s->segment];
+		int64_t last = s->segment + 1 < m->nfragments ?
 		    g[1].first_entry - 1 :
 		    m->last_entry;
 
@@ -164,7 +164,7 @@ check_entry(struct limbo_repair *s, struct store_entry *entry)
 
 	store_entry_release(entry);
 	if (status == BK_OK || status == BK_ETOOMANY ||
-	    bk_runs_have(&s->lost, s->entry)) {
+	    bk_runs_contain(&s->lost, s->entry)) {
 		s->entry += status != BK_ETOOMANY;
 		return (true);
 	}
@@ -271,9 +271,9 @@ uses_this_bookie(const struct limbo_repair *s, const struct bk_ledger_meta *m)
 	size_t i;
 	int p;
 
-	for (i = 0; i < m->nsegments; i++)
+	for (i = 0; i < m->nfragments; i++)
 		for (p = 0; p < m->ensemble_size; p++)
-			if (strcmp(m->segments[i].bookies[p],
+			if (strcmp(m->fragments[i].bookies[p],
 				s->config.bookie_id) == 0)
 				return (true);
 	return (false);
@@ -311,7 +311,7 @@ check_next(struct limbo_repair *s)
 		bk_ledger_read(s->config.tree, s->ids[s->at], BK_NO_WATCH,
 		    on_cluster_metadata, s);
 	else if (s->at < s->n)
-		bk_under_read(s->config.tree, s->ids[s->at], on_mark, s);
+		bk_underrep_read(s->config.tree, s->ids[s->at], on_mark, s);
 	else if (s->all)
 		narrow_limbo(s);
 	else
@@ -397,7 +397,7 @@ on_timer(void *arg)
 	} else if (s->can_mark) {
 		begin(s);
 	} else {
-		bk_under_open(s->config.tree, opened, s);
+		bk_underrep_open(s->config.tree, opened, s);
 	}
 }
 

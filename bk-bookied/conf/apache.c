@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -67,7 +67,7 @@ choose_id(struct identity *i, const struct identity_subject *s,
 		return (-1);
 	}
 	if (n < 0 || (size_t)n >= sizeof(i->id) ||
-	    !bk_bookie_id_narrow(i->id)) {
+	    !bk_bookie_id_strict(i->id)) {
 		*why = "the bookie id may contain only letters, digits, "
 		       "'.', '_', '-' and ':'; set a valid id with --id";
 		return (-1);

@@ -11,7 +11,7 @@
 
 struct admin_commands {
 	struct admin_commands_config config;
-	struct bk_orders *receiver;
+	struct bk_admin_inbox *receiver;
 	struct maintenance *maintenance;
 	bk_done_cb *ready;
 	void *ready_arg;
@@ -22,7 +22,7 @@ send_progress(void *arg, uint64_t id, const char *text)
 {
 	struct admin_commands *o = arg;
 
-	bk_order_progress(o->receiver, id, text);
+	bk_admin_cmd_progress(o->receiver, id, text);
 }
 
 static void
@@ -30,7 +30,7 @@ send_reply(void *arg, uint64_t id, enum bk_status status, const char *text)
 {
 	struct admin_commands *o = arg;
 
-	bk_order_answer(o->receiver, id, status, text);
+	bk_admin_cmd_respond(o->receiver, id, status, text);
 }
 
 /* bk-ledger sends "leave" once no ledger needs this bookie's entries. */
@@ -90,7 +90,7 @@ on_flags(void *arg, unsigned flags)
 	o->config.flags_changed(o->config.arg, flags);
 }
 
-static const struct bk_orders_events events = {on_command, on_flags};
+static const struct bk_admin_inbox_events events = {on_command, on_flags};
 
 static void
 on_ready(void *arg, enum bk_status status)
@@ -121,8 +121,8 @@ admin_commands_new(struct bk_loop *loop,
 	o->ready_arg = ready_arg;
 	o->maintenance = maintenance_new(loop, &maintenance);
 	if (o->maintenance != NULL)
-		o->receiver = bk_orders_new(config->tree, config->bookie_id,
-		    &events, on_ready, o);
+		o->receiver = bk_admin_inbox_new(config->tree,
+		    config->bookie_id, &events, on_ready, o);
 	if (o->receiver != NULL)
 		return (o);
 	maintenance_free(o->maintenance);
@@ -135,7 +135,7 @@ admin_commands_stop(struct admin_commands *o)
 {
 	if (o == NULL)
 		return;
-	bk_orders_stop(o->receiver);
+	bk_admin_inbox_stop(o->receiver);
 	maintenance_stop(o->maintenance);
 }
 
@@ -144,7 +144,7 @@ admin_commands_free(struct admin_commands *o)
 {
 	if (o == NULL)
 		return;
-	bk_orders_free(o->receiver);
+	bk_admin_inbox_free(o->receiver);
 	maintenance_free(o->maintenance);
 	free(o);
 }

@@ -6,7 +6,7 @@
 #ifndef BOOKIE_ADMIN_COMMANDS_H
 #define BOOKIE_ADMIN_COMMANDS_H
 
-#include "meta/bookie/order.h"
+#include "meta/bookie/admin_cmd.h"
 
 struct gc;
 struct admin_commands;
@@ -18,7 +18,7 @@ struct admin_commands_config {
 	struct store *store;
 	struct gc *gc;
 	/*
-	 * Called when the admin flags (BK_STANDING_READ_ONLY and others)
+	 * Called when the admin flags (BK_ADMIN_FLAG_READ_ONLY and others)
 	 * change.
 	 */
 	void (*flags_changed)(void *arg, unsigned flags);

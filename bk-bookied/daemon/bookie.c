@@ -20,9 +20,9 @@
 #include "bk-bookied/server/serve.h"
 #include "daemon/advertise.h"
 #include "daemon/watchdog.h"
-#include "meta/bookie/order.h"
+#include "meta/bookie/admin_cmd.h"
 #include "meta/store/meta.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -123,7 +123,7 @@ on_capacity(void *arg)
 	struct bookie *b = arg;
 
 	if (b->server != NULL)
-		server_room(b->server);
+		server_capacity(b->server);
 }
 
 static void
@@ -155,7 +155,7 @@ on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 	struct bookie *b = arg;
 
 	if (b->server != NULL)
-		server_moved(b->server, ledger_id, fenced, deleted);
+		server_ledger_changed(b->server, ledger_id, fenced, deleted);
 }
 
 static void
@@ -181,10 +181,10 @@ on_advanced(void *arg, uint64_t generation)
 
 const struct store_events bookie_store_events = {
     .synced = on_synced,
-    .room = on_capacity,
+    .capacity = on_capacity,
     .mode = on_mode,
     .failed = on_store_failed,
-    .moved = on_ledger_changed,
+    .ledger_changed = on_ledger_changed,
     .entered_limbo = on_entered_limbo,
     .advanced = on_advanced,
 };
@@ -203,7 +203,7 @@ on_passed_connection(void *arg, int fd)
 {
 	struct bookie *b = arg;
 
-	if (bk_guests_adopt(server_guests(b->server), fd) == -1)
+	if (bk_conn_set_adopt(server_connections(b->server), fd) == -1)
 		bk_log(BK_LOG_WARNING,
 		    "cannot accept a connection passed by inetd: %s",
 		    strerror(errno));
@@ -215,7 +215,7 @@ on_exit_request(void *arg)
 {
 	struct bookie *b = arg;
 
-	if (b->idle != NULL && server_guests(b->server)->n == 0)
+	if (b->idle != NULL && server_connections(b->server)->n == 0)
 		bookie_idle_exit(b);
 }
 
@@ -271,7 +271,7 @@ bookie_set_admin_flags(void *arg, unsigned which)
 {
 	struct bookie *b = arg;
 
-	if ((which & BK_STANDING_RETIRE) != 0)
+	if ((which & BK_ADMIN_FLAG_RETIRE) != 0)
 		b->is_retired = true;
 	set_readonly(b, which != 0 || b->options->read_only || b->is_retired,
 	    "set by an admin command");
@@ -307,7 +307,7 @@ reload(struct bookie *b)
 
 	if (b->is_serving)
 		bk_notify("RELOADING=1");
-	if (options_reload(&fresh) == 0 && bk_known_reload() == 0)
+	if (options_reload(&fresh) == 0 && bk_trust_config_reload() == 0)
 		apply_options(b, &fresh);
 	if (b->is_serving)
 		bk_notify("READY=1");
@@ -439,7 +439,7 @@ bookie_test(const struct options *o)
 		status = bk_daemon_test(&o->run);
 	if (status == 0)
 		status = bk_advertise_test(o->advertise);
-	if (status == 0 && bk_known_open(&trust) == -1)
+	if (status == 0 && bk_trust_config_open(&trust) == -1)
 		status = EX_CONFIG;
 	if (status == 0) {
 		if (bk_cluster_uri_parse(paths.cluster, &uri, &why) == -1) {

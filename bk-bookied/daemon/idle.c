@@ -83,8 +83,8 @@ seen_unused(struct idle *i)
 		schedule_check(i);
 		return;
 	}
-	bk_guests_drain(server_guests(i->config.server));
-	if (server_guests(i->config.server)->n > 0) {
+	bk_conn_set_drain(server_connections(i->config.server));
+	if (server_connections(i->config.server)->n > 0) {
 		seen_in_use(i);
 		return;
 	}
@@ -304,7 +304,7 @@ check_idle(void *arg)
 	release_lock(i);
 	if (active > i->used)
 		i->used = active;
-	if (server_guests(i->config.server)->n > 0)
+	if (server_connections(i->config.server)->n > 0)
 		seen_in_use(i);
 	else if (i->config.store_dir != NULL)
 		list_bookies(i);

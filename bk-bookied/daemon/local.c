@@ -212,7 +212,7 @@ run_in(const struct options *o, const char *cluster, const char *state)
 	if (started == 0) {
 		bk_log(BK_LOG_INFO, "%zu bookies under %s are ready", nchildren,
 		    state);
-		bk_ready_tell((int)o->run.ready_fd);
+		bk_notify_ready((int)o->run.ready_fd);
 		bk_daemon_ready();
 	}
 	status = wait_for_all();

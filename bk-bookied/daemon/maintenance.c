@@ -7,7 +7,7 @@
 
 #include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/store/store.h"
-#include "meta/bookie/order.h"
+#include "meta/bookie/admin_cmd.h"
 #include "tool/opt/opt.h"
 
 #include <inttypes.h>
@@ -44,12 +44,12 @@ state_of(const struct store_compaction *c)
 
 /* Format the compaction statistics as "key=value" fields. */
 static void
-format_compaction(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
+format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
 	struct store_compaction c;
 
 	store_compaction(u->config.store, &c);
-	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
 	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu",
@@ -61,7 +61,7 @@ format_compaction(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
 static void
 reply_compaction(struct maintenance *u, uint64_t id, enum bk_status status)
 {
-	char text[BK_ORDER_TEXT_MAX] = "";
+	char text[BK_ADMIN_CMD_TEXT_MAX] = "";
 
 	format_compaction(u, text);
 	u->config.reply(u->config.arg, id, status, text);
@@ -80,7 +80,7 @@ static void
 poll_compaction(void *arg)
 {
 	struct maintenance *u = arg;
-	char text[BK_ORDER_TEXT_MAX];
+	char text[BK_ADMIN_CMD_TEXT_MAX];
 	struct store_compaction c;
 
 	store_compaction(u->config.store, &c);
@@ -152,12 +152,12 @@ maintenance_compact(struct maintenance *u, uint64_t id, const char *arg)
 /* Scrubbing. */
 
 static void
-format_scrub(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
+format_scrub(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
 	struct store_scrubbing f;
 
 	store_scrubbing(u->config.store, &f);
-	(void)snprintf(text, BK_ORDER_TEXT_MAX,
+	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s passes=%" PRIu64 " done=%" PRIu64 " total=%" PRIu64
 	    " damaged=%" PRIu64,
 	    f.is_running ? "running" : "idle", f.passes, f.done, f.total,
@@ -167,7 +167,7 @@ format_scrub(const struct maintenance *u, char text[BK_ORDER_TEXT_MAX])
 static void
 reply_scrub(struct maintenance *u, uint64_t id, enum bk_status status)
 {
-	char text[BK_ORDER_TEXT_MAX] = "";
+	char text[BK_ADMIN_CMD_TEXT_MAX] = "";
 
 	format_scrub(u, text);
 	u->config.reply(u->config.arg, id, status, text);
@@ -177,7 +177,7 @@ static void
 poll_scrub(void *arg)
 {
 	struct maintenance *u = arg;
-	char text[BK_ORDER_TEXT_MAX];
+	char text[BK_ADMIN_CMD_TEXT_MAX];
 	struct store_scrubbing f;
 
 	store_scrubbing(u->config.store, &f);

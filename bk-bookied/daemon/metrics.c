@@ -9,23 +9,24 @@
 static void
 put_server(struct bk_metrics *m, struct server *server)
 {
-	const struct bk_guests *connections = server_guests(server);
+	const struct bk_conn_set *connections = server_connections(server);
 	struct server_counts c;
 
 	server_counts(server, &c);
 	bk_metrics_gauge(m, "connections", "Connections now.", connections->n);
-	bk_metrics_count(m, "accepts", "Connections accepted.",
+	bk_metrics_counter(m, "accepts", "Connections accepted.",
 	    connections->accepted);
-	bk_metrics_count(m, "broken_connections",
+	bk_metrics_counter(m, "broken_connections",
 	    "Connections ended for what came by them.", connections->broken);
 	bk_metrics_gauge(m, "long_polls",
 	    "Readers that wait for the next entry.", server_polls(server));
-	bk_metrics_count(m, "adds", "Entries that came to be added.", c.adds);
-	bk_metrics_count(m, "reads", "Entries that were asked for.", c.reads);
-	bk_metrics_count(m, "fences", "Requests to fence a ledger.", c.fences);
-	bk_metrics_count(m, "answers", "Requests done as asked.",
+	bk_metrics_counter(m, "adds", "Entries that came to be added.", c.adds);
+	bk_metrics_counter(m, "reads", "Entries that were asked for.", c.reads);
+	bk_metrics_counter(m, "fences", "Requests to fence a ledger.",
+	    c.fences);
+	bk_metrics_counter(m, "answers", "Requests done as asked.",
 	    c.responses_ok);
-	bk_metrics_count(m, "refusals",
+	bk_metrics_counter(m, "refusals",
 	    "Requests answered by an error, such as no such entry.",
 	    c.responses_failed);
 }
@@ -37,12 +38,12 @@ put_latency(struct bk_metrics *m, const struct bookie *b)
 	struct bk_hist syncs;
 
 	store_sync_times(b->store, &syncs);
-	bk_metrics_times(m, "add_seconds",
+	bk_metrics_histogram(m, "add_seconds",
 	    "From an entry's coming to its answer, once it is on disk.",
 	    &t->add);
-	bk_metrics_times(m, "read_seconds",
+	bk_metrics_histogram(m, "read_seconds",
 	    "From a request for an entry to its answer.", &t->read);
-	bk_metrics_times(m, "sync_seconds",
+	bk_metrics_histogram(m, "sync_seconds",
 	    "To write a batch of the journal and sync it.", &syncs);
 }
 
@@ -52,7 +53,7 @@ put_store(struct bk_metrics *m, const struct store *store)
 	struct store_stats f;
 
 	store_stats(store, &f);
-	bk_metrics_count(m, "add_bytes", "Bytes of entries added.",
+	bk_metrics_counter(m, "add_bytes", "Bytes of entries added.",
 	    f.add_bytes);
 	bk_metrics_gauge(m, "ledgers", "Ledgers with something here.",
 	    f.ledgers);
@@ -66,9 +67,9 @@ put_store(struct bk_metrics *m, const struct store *store)
 	bk_metrics_gauge(m, "log_bytes", "Size of those files.", f.log_bytes);
 	bk_metrics_gauge(m, "live_bytes", "What is still needed in them.",
 	    f.live_bytes);
-	bk_metrics_count(m, "flushes", "Times that memory went to files.",
+	bk_metrics_counter(m, "flushes", "Times that memory went to files.",
 	    f.flushes);
-	bk_metrics_count(m, "merges", "Times that index files became one.",
+	bk_metrics_counter(m, "merges", "Times that index files became one.",
 	    f.merges);
 }
 
@@ -79,15 +80,15 @@ put_maintenance(struct bk_metrics *m, const struct store *store)
 	struct store_scrubbing b;
 
 	store_compaction(store, &c);
-	bk_metrics_count(m, "compacted_files", "Files compacted away.",
+	bk_metrics_counter(m, "compacted_files", "Files compacted away.",
 	    c.replaced);
-	bk_metrics_count(m, "compacted_bytes", "Bytes copied for that.",
+	bk_metrics_counter(m, "compacted_bytes", "Bytes copied for that.",
 	    c.copied);
-	bk_metrics_count(m, "freed_bytes", "Bytes gained by that.", c.freed);
+	bk_metrics_counter(m, "freed_bytes", "Bytes gained by that.", c.freed);
 	bk_metrics_gauge(m, "damaged_files",
 	    "Files found damaged, and left as they are.", c.set_aside);
 	store_scrubbing(store, &b);
-	bk_metrics_count(m, "scrubs", "Times that all files were checked.",
+	bk_metrics_counter(m, "scrubs", "Times that all files were checked.",
 	    b.passes);
 	bk_metrics_gauge(m, "damaged_places",
 	    "Places found damaged by the last check.", b.damaged);

@@ -22,7 +22,7 @@
 #include "daemon/process.h"
 #include "daemon/watchdog.h"
 #include "tool/connect/await.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 #include "tool/opt/common.h"
 
 #include <errno.h>
@@ -300,18 +300,19 @@ start_server(struct bookie *b)
 	struct server_config config = {
 	    .tree = session_tree(b->session),
 	    .max_connections = (size_t)b->options->max_connections,
-	    .max_owed = QUEUED_BYTES_LIMIT,
+	    .max_queued_bytes = QUEUED_BYTES_LIMIT,
 	    .frame_timeout = FRAME_LIMIT,
 	    .write_timeout = WRITE_LIMIT,
 	};
 
-	if (bk_known_open(&config.trust) == -1)
+	if (bk_trust_config_open(&config.trust) == -1)
 		return (EX_CONFIG);
 	if (config.max_connections > descriptors)
 		config.max_connections = descriptors;
 	b->server = server_new(b->loop, b->store, &config);
 	if (b->server == NULL ||
-	    bk_guests_listen(server_guests(b->server), &b->sockets) == -1) {
+	    bk_conn_set_listen(server_connections(b->server), &b->sockets) ==
+		-1) {
 		bk_log(BK_LOG_ERROR, "cannot accept client connections: %s",
 		    strerror(errno));
 		return (EX_OSERR);
@@ -433,7 +434,7 @@ report_ready(struct bookie *b)
 
 	b->watchdog = bk_watchdog_new(b->loop);
 	(void)snprintf(who, sizeof(who), "bookie %s", b->identity.id);
-	return (bk_daemon_serving(&b->options->run, &b->sockets, who));
+	return (bk_daemon_announce(&b->options->run, &b->sockets, who));
 }
 
 int

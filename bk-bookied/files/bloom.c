@@ -1,7 +1,7 @@
 /* bloom.c - a blocked Bloom filter that sets six bits per ledger. */
 #include "bk-bookied/files/bloom.h"
 
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #define BITS_PER_LEDGER 10
 #define PROBES 6

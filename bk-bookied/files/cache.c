@@ -1,7 +1,7 @@
 /* cache.c - an LRU cache of extents, hashed by ledger id. */
 #include "bk-bookied/files/cache.h"
 
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <sodium.h>
 #include <stdlib.h>

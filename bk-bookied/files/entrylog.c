@@ -19,8 +19,8 @@
 
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
-#include "bk-bookied/io/mix.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -52,7 +52,7 @@ struct entrylog {
 static int
 temporary_path(const struct entrylog *w, char path[PATH_MAX])
 {
-	char name[NAME_SIZE], temporary[NAME_SIZE];
+	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
 
 	filename_log(name, w->number);
 	filename_temporary(temporary, name);
@@ -68,7 +68,8 @@ put_header(struct entrylog *w)
 	bk_be32_put(p + 8, ENTRYLOG_VERSION);
 	bk_be32_put(p + 12, w->number);
 	bk_be32_put(p + 16, w->seed);
-	bk_be32_put(p + HEADER_CHECKSUM_AT, mix_sum(0, p, HEADER_CHECKSUM_AT));
+	bk_be32_put(p + HEADER_CHECKSUM_AT,
+	    seeded_crc32c(0, p, HEADER_CHECKSUM_AT));
 	w->used = ENTRYLOG_HEADER;
 }
 
@@ -108,7 +109,7 @@ entrylog_free(struct entrylog *w)
 void
 entrylog_abort(struct entrylog *w)
 {
-	char name[NAME_SIZE], temporary[NAME_SIZE];
+	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
 	int saved = errno;
 
 	if (w == NULL)
@@ -124,7 +125,7 @@ entrylog_abort(struct entrylog *w)
 void
 entrylog_drop(const char *dir, uint32_t number)
 {
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	int saved = errno;
 
 	filename_log(name, number);
@@ -174,7 +175,7 @@ reserve_buffer(struct entrylog *w, size_t len)
 
 int
 entrylog_extent(struct entrylog *w, const struct extent_item *items, size_t n,
-    size_t size, struct record *location)
+    size_t size, struct index_entry *location)
 {
 	if (reserve_buffer(w, size) == -1)
 		return (-1);
@@ -204,7 +205,7 @@ end_block(struct entrylog *w)
 	bk_be32_put(p + 12, (uint32_t)(w->written + w->block));
 	bk_be32_put(p + 16, (uint32_t)len);
 	bk_be32_put(p + 20, w->block_states);
-	bk_be32_put(p + 4, mix_sum(w->seed, p + 8, len - 8));
+	bk_be32_put(p + 4, seeded_crc32c(w->seed, p + 8, len - 8));
 	w->block_states = 0;
 }
 
@@ -239,7 +240,7 @@ failed_sync(void)
 static int
 make_durable(struct entrylog *w)
 {
-	char name[NAME_SIZE], temporary[NAME_SIZE];
+	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
 
 	filename_log(name, w->number);
 	filename_temporary(temporary, name);
@@ -299,7 +300,7 @@ entrylog_read_header(int fd, uint32_t number, uint32_t *seed)
 		return (-1);
 	if (n != ENTRYLOG_HEADER || memcmp(head, HEADER_MAGIC, 8) != 0 ||
 	    bk_be32_get(head + HEADER_CHECKSUM_AT) !=
-		mix_sum(0, head, HEADER_CHECKSUM_AT) ||
+		seeded_crc32c(0, head, HEADER_CHECKSUM_AT) ||
 	    bk_be32_get(head + 12) != number) {
 		errno = EBADMSG;
 		return (-1);
@@ -315,7 +316,7 @@ entrylog_read_header(int fd, uint32_t number, uint32_t *seed)
 static int
 open_log(const char *dir, uint32_t number)
 {
-	char path[PATH_MAX], name[NAME_SIZE];
+	char path[PATH_MAX], name[FILENAME_SIZE];
 
 	filename_log(name, number);
 	if (disk_path(path, dir, name) == -1)
@@ -389,10 +390,10 @@ damaged(void)
 static int
 scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 {
-	struct record location = {.log = v->number,
+	struct index_entry location = {.log = v->number,
 	    .offset = (uint32_t)scan->offset};
 
-	if (bytes.len < EXTENT_HEAD || !extent_peek(bytes.data, &location))
+	if (bytes.len < EXTENT_HEADER || !extent_peek(bytes.data, &location))
 		return (damaged());
 	if (window_at(v, scan->offset, location.length, &bytes) == -1)
 		return (-1);
@@ -422,7 +423,7 @@ check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
 	if (window_at(v, offset, len, &bytes) == -1)
 		return (-1);
 	if (bk_be32_get(bytes.data + 4) !=
-	    mix_sum(v->seed, bytes.data + 8, len - 8))
+	    seeded_crc32c(v->seed, bytes.data + 8, len - 8))
 		return (damaged());
 	*n = bk_be32_get(bytes.data + 20);
 	content->data = bytes.data + BLOCK_HEADER;
@@ -545,7 +546,7 @@ entrylog_scan_file(const char *dir, uint32_t number, struct entrylog_scan *scan)
 
 int
 entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
-    struct record *location)
+    struct index_entry *location)
 {
 	uint8_t data[BLOCK_MAX];
 	struct window v = {.fd = fd,
@@ -557,11 +558,11 @@ entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
 	uint32_t n;
 	ssize_t got;
 
-	got = disk_read(fd, data, EXTENT_HEAD, offset);
+	got = disk_read(fd, data, EXTENT_HEADER, offset);
 	if (got == -1)
 		return (-1);
-	*location = (struct record){.log = number, .offset = offset};
-	if (got == EXTENT_HEAD && extent_peek(data, location))
+	*location = (struct index_entry){.log = number, .offset = offset};
+	if (got == EXTENT_HEADER && extent_peek(data, location))
 		return (1);
 	if (got < BLOCK_HEADER || bk_be32_get(data) != BLOCK_MAGIC)
 		return (damaged());

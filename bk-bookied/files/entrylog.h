@@ -39,7 +39,7 @@ void entrylog_drop(const char *dir, uint32_t number);
  * Return 0, or -1 with errno set (EFBIG if the log is full).
  */
 int entrylog_extent(struct entrylog *w, const struct extent_item *items,
-    size_t n, size_t size, struct record *location);
+    size_t n, size_t size, struct index_entry *location);
 /* Append an encoded ledger state. No extent may be appended after it. */
 int entrylog_state(struct entrylog *w, struct bk_bytes state);
 /* The contents of a log's trailer. */
@@ -77,14 +77,14 @@ int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
  * damage).
  */
 int entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
-    struct record *location);
+    struct index_entry *location);
 
 /*
  * The callbacks and progress of a sequential scan. Each callback may be NULL,
  * and may return false to end the scan with ECANCELED.
  */
 struct entrylog_scan {
-	bool (*extent)(void *arg, const struct record *location);
+	bool (*extent)(void *arg, const struct index_entry *location);
 	bool (*state)(void *arg, struct bk_bytes encoded);
 	bool (*replaced)(void *arg, uint32_t log);
 	void *arg;

@@ -11,7 +11,7 @@
  */
 #include "bk-bookied/files/extent.h"
 
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <string.h>
 
@@ -23,13 +23,13 @@
 static const uint8_t *
 slot_at(struct bk_bytes extent, uint32_t i)
 {
-	return (extent.data + EXTENT_HEAD + (size_t)i * EXTENT_SLOT);
+	return (extent.data + EXTENT_HEADER + (size_t)i * EXTENT_SLOT);
 }
 
 size_t
 extent_fit(const struct extent_item *items, size_t n, size_t *size)
 {
-	size_t total = EXTENT_HEAD + EXTENT_TAIL;
+	size_t total = EXTENT_HEADER + EXTENT_TAIL;
 	size_t more;
 	size_t i;
 
@@ -63,11 +63,11 @@ greatest_lac(const struct extent_item *items, size_t n)
 
 void
 extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
-    uint8_t *out, size_t size, struct record *location)
+    uint8_t *out, size_t size, struct index_entry *location)
 {
-	size_t at = EXTENT_HEAD + n * EXTENT_SLOT;
+	size_t at = EXTENT_HEADER + n * EXTENT_SLOT;
 	size_t data = at;
-	uint8_t *slot = out + EXTENT_HEAD;
+	uint8_t *slot = out + EXTENT_HEADER;
 
 	location->first = items[0].entry_id;
 	location->last = items[n - 1].entry_id;
@@ -84,14 +84,14 @@ extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
 		at += items[i].bytes.len;
 	}
 	bk_be32_put(out + CHECKSUM_AT,
-	    mix_sum(seed, out + INDEX_ENTRY_AT, data - INDEX_ENTRY_AT));
-	bk_be32_put(out + at, mix_sum(seed, out + data, at - data));
+	    seeded_crc32c(seed, out + INDEX_ENTRY_AT, data - INDEX_ENTRY_AT));
+	bk_be32_put(out + at, seeded_crc32c(seed, out + data, at - data));
 }
 
 bool
-extent_peek(const uint8_t head[EXTENT_HEAD], struct record *location)
+extent_peek(const uint8_t head[EXTENT_HEADER], struct index_entry *location)
 {
-	struct record found;
+	struct index_entry found;
 
 	if (bk_be32_get(head) != MAGIC ||
 	    !index_entry_decode(head + INDEX_ENTRY_AT, &found))
@@ -106,9 +106,9 @@ extent_peek(const uint8_t head[EXTENT_HEAD], struct record *location)
 }
 
 size_t
-extent_table_size(const struct record *location)
+extent_table_size(const struct index_entry *location)
 {
-	return (EXTENT_HEAD + (size_t)location->count * EXTENT_SLOT);
+	return (EXTENT_HEADER + (size_t)location->count * EXTENT_SLOT);
 }
 
 static uint32_t
@@ -119,7 +119,7 @@ offset_at(struct bk_bytes extent, uint32_t i)
 
 /* Return whether ids and offsets ascend and stay within the extent's bounds. */
 static bool
-is_table_valid(struct bk_bytes extent, const struct record *location)
+is_table_valid(struct bk_bytes extent, const struct index_entry *location)
 {
 	uint32_t offset = (uint32_t)extent_table_size(location);
 	int64_t last = -1;
@@ -137,7 +137,7 @@ is_table_valid(struct bk_bytes extent, const struct record *location)
 
 bool
 extent_check_table(struct bk_bytes extent, uint32_t seed,
-    const struct record *location)
+    const struct index_entry *location)
 {
 	size_t size = extent_table_size(location);
 	uint8_t expected[INDEX_ENTRY_SIZE];
@@ -147,14 +147,14 @@ extent_check_table(struct bk_bytes extent, uint32_t seed,
 	    memcmp(extent.data + INDEX_ENTRY_AT, expected, INDEX_ENTRY_SIZE) ==
 		0 &&
 	    bk_be32_get(extent.data + CHECKSUM_AT) ==
-		mix_sum(seed, extent.data + INDEX_ENTRY_AT,
+		seeded_crc32c(seed, extent.data + INDEX_ENTRY_AT,
 		    size - INDEX_ENTRY_AT) &&
 	    is_table_valid(extent, location));
 }
 
 bool
 extent_check(struct bk_bytes extent, uint32_t seed,
-    const struct record *location)
+    const struct index_entry *location)
 {
 	size_t begin = extent_table_size(location);
 	size_t end = extent.len - EXTENT_TAIL;
@@ -162,7 +162,7 @@ extent_check(struct bk_bytes extent, uint32_t seed,
 	return (extent.len == location->length &&
 	    extent_check_table(extent, seed, location) &&
 	    bk_be32_get(extent.data + end) ==
-		mix_sum(seed, extent.data + begin, end - begin));
+		seeded_crc32c(seed, extent.data + begin, end - begin));
 }
 
 static uint32_t

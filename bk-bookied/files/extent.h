@@ -17,13 +17,13 @@
 #include <stdint.h>
 
 #define EXTENT_MAX 65536
-#define EXTENT_HEAD 48
+#define EXTENT_HEADER 48
 #define EXTENT_SLOT 8 /* Table bytes per entry. */
 #define EXTENT_TAIL 4
 /*
  * The size of the largest extent, which holds one entry of BK_ENTRY_MAX bytes.
  */
-#define EXTENT_LIMIT (EXTENT_HEAD + EXTENT_SLOT + BK_ENTRY_MAX + EXTENT_TAIL)
+#define EXTENT_LIMIT (EXTENT_HEADER + EXTENT_SLOT + BK_ENTRY_MAX + EXTENT_TAIL)
 
 /* An entry of an extent. */
 struct extent_item {
@@ -42,23 +42,24 @@ size_t extent_fit(const struct extent_item *items, size_t n, size_t *size);
  * this function sets the other fields.
  */
 void extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
-    uint8_t *out, size_t size, struct record *location);
+    uint8_t *out, size_t size, struct index_entry *location);
 
 /*
  * Decode an extent's header into *location, whose log and offset must be set.
  * Return false if the header is implausible. Checksums are not verified.
  */
-bool extent_peek(const uint8_t head[EXTENT_HEAD], struct record *location);
+bool extent_peek(const uint8_t head[EXTENT_HEADER],
+    struct index_entry *location);
 /* Return the combined size of the extent's header and table. */
-size_t extent_table_size(const struct record *location);
+size_t extent_table_size(const struct index_entry *location);
 /*
  * Return whether the extent is intact and matches its index entry.
  * extent_check_table() needs and verifies only the header and the table.
  */
 bool extent_check_table(struct bk_bytes extent, uint32_t seed,
-    const struct record *location);
+    const struct index_entry *location);
 bool extent_check(struct bk_bytes extent, uint32_t seed,
-    const struct record *location);
+    const struct index_entry *location);
 
 /* Look up an entry in a verified extent. data is NULL if it is not found. */
 struct bk_bytes extent_find(struct bk_bytes extent, int64_t entry_id);

@@ -70,7 +70,7 @@ fileset_with(const struct fileset *set, struct index *file)
 
 int
 fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage)
 {
 	for (size_t i = 0; i < set->n; i++)

@@ -26,7 +26,7 @@ struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
 /* Apply index_find() to every file. Results from newer files come first. */
 int fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage);
 
 #endif

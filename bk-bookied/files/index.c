@@ -10,7 +10,7 @@
 #include "bk-bookied/files/index_impl.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -72,7 +72,7 @@ load_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 	struct page_key *f;
 
 	switch (bk_be32_get(slot + 20)) {
-	case INDEX_RECORDS:
+	case INDEX_ENTRIES:
 		f = &ix->page_keys[ix->npage_keys++];
 		f->ledger_id = (int64_t)bk_be64_get(slot);
 		f->first = (int64_t)bk_be64_get(slot + 8);
@@ -130,7 +130,7 @@ read_table(struct index *ix, uint64_t size, uint32_t sum)
 	n = disk_read(ix->fd, table, len, at);
 	if (n >= 0 &&
 	    ((size_t)n != len ||
-		mix_sum(mix_sum(ix->seed, table, table_size),
+		seeded_crc32c(seeded_crc32c(ix->seed, table, table_size),
 		    table + table_size, ix->filter_size) != sum))
 		r = damaged();
 	else if (n >= 0)
@@ -156,7 +156,7 @@ read_footer(struct index *ix)
 		return (-1);
 	if (n != FOOTER_SIZE || memcmp(footer, FOOTER_MAGIC, 8) != 0 ||
 	    bk_be32_get(footer + FOOTER_SUM_AT) !=
-		mix_sum(0, footer, FOOTER_SUM_AT))
+		seeded_crc32c(0, footer, FOOTER_SUM_AT))
 		return (damaged());
 	if (bk_be32_get(footer + 8) != INDEX_VERSION) {
 		errno = ENOTSUP;
@@ -177,7 +177,7 @@ read_footer(struct index *ix)
 struct index *
 index_open(const char *dir, uint32_t low, uint32_t high)
 {
-	char path[PATH_MAX], name[NAME_SIZE];
+	char path[PATH_MAX], name[FILENAME_SIZE];
 	struct index *ix = calloc(1, sizeof(*ix));
 	int saved;
 
@@ -188,7 +188,7 @@ index_open(const char *dir, uint32_t low, uint32_t high)
 	ix->low = low;
 	ix->high = high;
 	ix->fd = -1;
-	name_index(name, low, high);
+	filename_index(name, low, high);
 	if (disk_path(path, dir, name) == 0)
 		ix->fd = disk_open(path, O_RDONLY, 0);
 	if (ix->fd != -1 && read_footer(ix) == 0)
@@ -269,7 +269,7 @@ index_replaced(const struct index *ix, size_t *n)
 }
 
 int
-index_entries_add(struct records *r, const struct record *location)
+index_entries_add(struct index_entries *r, const struct index_entry *location)
 {
 	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
 		return (-1);
@@ -280,13 +280,13 @@ index_entries_add(struct records *r, const struct record *location)
 static int
 by_offset(const void *a, const void *b)
 {
-	const struct record *x = a, *y = b;
+	const struct index_entry *x = a, *y = b;
 
 	return (x->offset < y->offset ? -1 : x->offset > y->offset);
 }
 
 void
-index_entries_sort_by_offset(struct records *locations)
+index_entries_sort_by_offset(struct index_entries *locations)
 {
 	if (locations->n > 0)
 		qsort(locations->items, locations->n, sizeof(*locations->items),
@@ -294,10 +294,10 @@ index_entries_sort_by_offset(struct records *locations)
 }
 
 void
-records_fini(struct records *r)
+index_entries_fini(struct index_entries *r)
 {
 	free(r->items);
-	*r = (struct records){0};
+	*r = (struct index_entries){0};
 }
 
 /* Searching. */
@@ -327,11 +327,11 @@ page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 /* Append the matching index entries of one page to found. */
 static int
 match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
-    uint32_t min_log, struct records *found)
+    uint32_t min_log, struct index_entries *found)
 {
 	unsigned n = bk_be16_get(page + 6);
 	const uint8_t *p = page + PAGE_HEAD;
-	struct record location;
+	struct index_entry location;
 
 	if (n > PAGE_ENTRIES)
 		return (damaged());
@@ -372,7 +372,7 @@ index_page_ledgers(const struct index *ix, uint32_t page,
 
 int
 index_find(const struct index *ix, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage)
 {
 	_Alignas(8) uint8_t page[INDEX_PAGE];
@@ -390,7 +390,7 @@ index_find(const struct index *ix, int64_t ledger_id, int64_t first,
 		    (ix->page_keys[begin].ledger_id != ledger_id ||
 			ix->page_keys[at].page < ix->page_keys[begin].from))
 			break;
-		if (read_page(ix, ix->page_keys[at].page, INDEX_RECORDS,
+		if (read_page(ix, ix->page_keys[at].page, INDEX_ENTRIES,
 			may_wait, page) == -1 ||
 		    match_page(page, ledger_id, first, last, min_log, found) ==
 			-1) {

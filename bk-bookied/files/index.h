@@ -35,7 +35,8 @@ struct index_writer *index_writer_new(const char *dir, uint32_t low,
  * in order of ledger id. The two kinds may be interleaved. Return 0, or -1 with
  * errno set.
  */
-int index_writer_entry(struct index_writer *w, const struct record *location);
+int index_writer_entry(struct index_writer *w,
+    const struct index_entry *location);
 int index_writer_state(struct index_writer *w, struct bk_bytes state);
 /*
  * Record that compaction replaced the given log by a log that this index
@@ -74,13 +75,14 @@ uint32_t index_pages(const struct index *ix);
 const uint32_t *index_replaced(const struct index *ix, size_t *n);
 
 /* A growable array of index entries. */
-struct records {
-	struct record *items;
+struct index_entries {
+	struct index_entry *items;
 	size_t n, cap;
 };
-int index_entries_add(struct records *r, const struct record *location);
-void index_entries_sort_by_offset(struct records *locations);
-void records_fini(struct records *r);
+int index_entries_add(struct index_entries *r,
+    const struct index_entry *location);
+void index_entries_sort_by_offset(struct index_entries *locations);
+void index_entries_fini(struct index_entries *r);
 
 /* The range of ledger ids that a damaged page may affect. */
 struct index_damage {
@@ -96,7 +98,7 @@ struct index_damage {
  * - ENOMEM
  */
 int index_find(const struct index *ix, int64_t ledger_id, int64_t first,
-    int64_t last, uint32_t min_log, bool may_wait, struct records *found,
+    int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage);
 
 /*
@@ -115,7 +117,7 @@ void index_page_ledgers(const struct index *ix, uint32_t page,
 
 /* An iterator over the index entries or the ledger states of one file. */
 struct index_cursor;
-enum index_kind { INDEX_RECORDS = 1, INDEX_STATES = 2, INDEX_REPLACED = 3 };
+enum index_kind { INDEX_ENTRIES = 1, INDEX_STATES = 2, INDEX_REPLACED = 3 };
 /* ix must outlive the cursor. Return NULL if memory runs out. */
 struct index_cursor *index_cursor_new(const struct index *ix,
     enum index_kind kind);
@@ -124,7 +126,7 @@ void index_cursor_free(struct index_cursor *c);
  * Read the next item. Return 1, 0 at the end, or -1 with errno set (EBADMSG for
  * damage). The bytes of a state are valid until the next call.
  */
-int index_cursor_record(struct index_cursor *c, struct record *location);
+int index_cursor_entry(struct index_cursor *c, struct index_entry *location);
 int index_cursor_state(struct index_cursor *c, struct ledger_state *state,
     struct bk_bytes *encoded);
 

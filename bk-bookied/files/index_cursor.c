@@ -31,7 +31,7 @@ damaged(void)
 static uint32_t
 page_number(const struct index_cursor *c, size_t i)
 {
-	return (c->kind == INDEX_RECORDS ? c->ix->page_keys[i].page :
+	return (c->kind == INDEX_ENTRIES ? c->ix->page_keys[i].page :
 					   c->ix->state_pages[i]);
 }
 
@@ -44,7 +44,7 @@ index_cursor_new(const struct index *ix, enum index_kind kind)
 		return (NULL);
 	c->ix = ix;
 	c->kind = kind;
-	c->n = kind == INDEX_RECORDS ? ix->npage_keys : ix->nstate_pages;
+	c->n = kind == INDEX_ENTRIES ? ix->npage_keys : ix->nstate_pages;
 	c->pages = malloc((size_t)CURSOR_PAGES * INDEX_PAGE);
 	if (c->pages == NULL) {
 		free(c);
@@ -132,7 +132,7 @@ cursor_item(struct index_cursor *c)
 }
 
 int
-index_cursor_record(struct index_cursor *c, struct record *location)
+index_cursor_entry(struct index_cursor *c, struct index_entry *location)
 {
 	int r = cursor_item(c);
 	struct bk_bytes bytes;

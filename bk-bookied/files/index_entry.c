@@ -5,7 +5,7 @@
 
 /* The LAC is stored as its distance from the last entry id. */
 static uint32_t
-lac_gap(const struct record *r)
+lac_gap(const struct index_entry *r)
 {
 	if (r->lac >= r->last)
 		return (0);
@@ -15,7 +15,7 @@ lac_gap(const struct record *r)
 }
 
 void
-index_entry_encode(const struct record *r, uint8_t out[INDEX_ENTRY_SIZE])
+index_entry_encode(const struct index_entry *r, uint8_t out[INDEX_ENTRY_SIZE])
 {
 	bk_be64_put(out, (uint64_t)r->ledger_id);
 	bk_be64_put(out + 8, (uint64_t)r->first);
@@ -28,7 +28,7 @@ index_entry_encode(const struct record *r, uint8_t out[INDEX_ENTRY_SIZE])
 }
 
 bool
-index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE], struct record *r)
+index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE], struct index_entry *r)
 {
 	uint32_t span = bk_be32_get(in + 16);
 	uint32_t gap = bk_be32_get(in + 20);
@@ -47,7 +47,7 @@ index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE], struct record *r)
 }
 
 int
-index_entry_compare(const struct record *a, const struct record *b)
+index_entry_compare(const struct index_entry *a, const struct index_entry *b)
 {
 	if (a->ledger_id != b->ledger_id)
 		return (a->ledger_id < b->ledger_id ? -1 : 1);

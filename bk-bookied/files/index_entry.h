@@ -12,7 +12,7 @@
 
 #define INDEX_ENTRY_SIZE 40
 
-struct record {
+struct index_entry {
 	int64_t ledger_id;
 	int64_t first; /* Lowest entry id in the extent. */
 	int64_t last;  /* Highest entry id. Ids in between may be missing. */
@@ -25,13 +25,15 @@ struct record {
 
 #define INDEX_ENTRY_SPAN_MAX UINT32_MAX
 
-void index_entry_encode(const struct record *r, uint8_t out[INDEX_ENTRY_SIZE]);
+void index_entry_encode(const struct index_entry *r,
+    uint8_t out[INDEX_ENTRY_SIZE]);
 /* Decode an index entry. Return false if its fields are inconsistent. */
-bool index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE], struct record *r);
+bool index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE],
+    struct index_entry *r);
 
 /* Return whether the extent has every entry id from first to last. */
 static inline bool
-index_entry_is_dense(const struct record *r)
+index_entry_is_dense(const struct index_entry *r)
 {
 	return ((uint64_t)(r->last - r->first) + 1 == r->count);
 }
@@ -39,6 +41,7 @@ index_entry_is_dense(const struct record *r)
 /*
  * The order within an index file: by ledger, by first entry, then newest first.
  */
-int index_entry_compare(const struct record *a, const struct record *b);
+int index_entry_compare(const struct index_entry *a,
+    const struct index_entry *b);
 
 #endif

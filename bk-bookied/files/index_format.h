@@ -18,7 +18,7 @@
 #define BOOKIE_INDEX_FORMAT_H
 
 #include "bk-bookied/files/index_entry.h"
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #define INDEX_PAGE 4096
 #define PAGE_HEAD 8
@@ -32,7 +32,7 @@
 static inline uint32_t
 page_checksum(uint32_t seed, uint32_t number, const uint8_t *page)
 {
-	return (mix_sum(seed + number, page + 4, INDEX_PAGE - 4));
+	return (seeded_crc32c(seed + number, page + 4, INDEX_PAGE - 4));
 }
 
 #endif

@@ -7,7 +7,7 @@
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +29,7 @@ struct page {
 
 struct index_writer {
 	const char *dir;
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	uint32_t low, high, tier, seed;
 	uint64_t position;
 	int fd;
@@ -65,7 +65,7 @@ struct index_writer *
 index_writer_new(const char *dir, uint32_t low, uint32_t high, uint32_t tier,
     uint64_t position, size_t nledgers)
 {
-	char path[PATH_MAX], temporary[NAME_SIZE];
+	char path[PATH_MAX], temporary[FILENAME_SIZE];
 	struct index_writer *w = calloc(1, sizeof(*w));
 
 	if (w == NULL)
@@ -86,7 +86,7 @@ index_writer_new(const char *dir, uint32_t low, uint32_t high, uint32_t tier,
 	w->filter_size = bloom_size(nledgers);
 	w->filter = calloc(1, w->filter_size);
 	w->buffer = malloc((size_t)BUFFER_PAGES * INDEX_PAGE);
-	name_index(w->name, low, high);
+	filename_index(w->name, low, high);
 	filename_temporary(temporary, w->name);
 	if (w->filter == NULL || w->buffer == NULL ||
 	    disk_path(path, dir, temporary) == -1)
@@ -113,7 +113,7 @@ writer_free(struct index_writer *w)
 void
 index_writer_abort(struct index_writer *w)
 {
-	char temporary[NAME_SIZE];
+	char temporary[FILENAME_SIZE];
 	int saved = errno;
 
 	if (w == NULL)
@@ -209,11 +209,11 @@ finish_entry_page(struct index_writer *w, int64_t last_ledger)
 
 	if (note_reach(w, last_ledger, p->reach) == -1)
 		return (-1);
-	return (finish_page(w, p, INDEX_RECORDS, from));
+	return (finish_page(w, p, INDEX_ENTRIES, from));
 }
 
 int
-index_writer_entry(struct index_writer *w, const struct record *location)
+index_writer_entry(struct index_writer *w, const struct index_entry *location)
 {
 	struct page *p = &w->locations;
 	int64_t before = -1;
@@ -279,8 +279,9 @@ write_footer(struct index_writer *w)
 	uint8_t footer[FOOTER_SIZE];
 	uint32_t sum;
 
-	sum = mix_sum(w->seed, bk_buf_head(&w->table), bk_buf_len(&w->table));
-	sum = mix_sum(sum, w->filter, w->filter_size);
+	sum = seeded_crc32c(w->seed, bk_buf_head(&w->table),
+	    bk_buf_len(&w->table));
+	sum = seeded_crc32c(sum, w->filter, w->filter_size);
 	memcpy(footer, FOOTER_MAGIC, 8);
 	bk_be32_put(footer + 8, INDEX_VERSION);
 	bk_be32_put(footer + 12, w->low);
@@ -293,7 +294,8 @@ write_footer(struct index_writer *w)
 	bk_be64_put(footer + 48, w->position);
 	bk_be32_put(footer + 56, (uint32_t)w->filter_size);
 	bk_be32_put(footer + 60, sum);
-	bk_be32_put(footer + FOOTER_SUM_AT, mix_sum(0, footer, FOOTER_SUM_AT));
+	bk_be32_put(footer + FOOTER_SUM_AT,
+	    seeded_crc32c(0, footer, FOOTER_SUM_AT));
 	return (write_out(w, footer, sizeof(footer)));
 }
 
@@ -303,7 +305,7 @@ write_rest(struct index_writer *w)
 	struct page *p = &w->locations;
 
 	if (p->count > 0 &&
-	    finish_page(w, p, INDEX_RECORDS,
+	    finish_page(w, p, INDEX_ENTRIES,
 		first_overlapping_page(w, p->ledger_id, p->first)) == -1)
 		return (-1);
 	if (w->states.count > 0 &&
@@ -323,7 +325,7 @@ write_rest(struct index_writer *w)
 struct index *
 index_writer_finish(struct index_writer *w)
 {
-	char temporary[NAME_SIZE];
+	char temporary[FILENAME_SIZE];
 	struct index *ix;
 
 	if (write_rest(w) == -1) {

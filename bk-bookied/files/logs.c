@@ -4,8 +4,8 @@
 #include "base/array.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/manifest.h"
-#include "bk-bookied/io/names.h"
 #include "bk-bookied/io/report_limit.h"
 
 #include <bsd/sys/queue.h>
@@ -197,7 +197,7 @@ int
 logs_remove(struct logs *logs, uint32_t number)
 {
 	const char *dir = NULL;
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	struct log *log;
 	size_t i;
 
@@ -393,7 +393,7 @@ close_idle_logs(struct logs *logs)
 static int
 log_open(struct logs *logs, struct log *log)
 {
-	char path[PATH_MAX], name[NAME_SIZE];
+	char path[PATH_MAX], name[FILENAME_SIZE];
 	int saved;
 
 	close_idle_logs(logs);

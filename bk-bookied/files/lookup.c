@@ -27,7 +27,7 @@ lookup_is_damage(int error)
 }
 
 static struct loaded_extent *
-loaded_new(const struct record *location, size_t len)
+loaded_new(const struct index_entry *location, size_t len)
 {
 	struct loaded_extent *x = malloc(sizeof(*x) + len);
 
@@ -61,10 +61,10 @@ load_bytes(const struct log_handle *use, bool may_wait, struct loaded_extent *x)
 
 /* Read the first len bytes of an extent, and verify them with check(). */
 static int
-load(struct logs *logs, const struct record *location, size_t len,
+load(struct logs *logs, const struct index_entry *location, size_t len,
     bool may_wait,
     bool (*check)(struct bk_bytes extent, uint32_t seed,
-	const struct record *location),
+	const struct index_entry *location),
     struct loaded_extent **loaded)
 {
 	struct log_handle use;
@@ -95,15 +95,15 @@ load(struct logs *logs, const struct record *location, size_t len,
 }
 
 int
-lookup_load(struct logs *logs, const struct record *location, bool may_wait,
-    struct loaded_extent **loaded)
+lookup_load(struct logs *logs, const struct index_entry *location,
+    bool may_wait, struct loaded_extent **loaded)
 {
 	return (load(logs, location, location->length, may_wait, extent_check,
 	    loaded));
 }
 
 int
-lookup_load_table(struct logs *logs, const struct record *location,
+lookup_load_table(struct logs *logs, const struct index_entry *location,
     struct loaded_extent **loaded)
 {
 	return (load(logs, location, extent_table_size(location), true,
@@ -126,7 +126,7 @@ note_damage(struct lookup *l, int64_t low, int64_t high)
 static int
 newest_first(const void *a, const void *b)
 {
-	const struct record *x = a, *y = b;
+	const struct index_entry *x = a, *y = b;
 
 	if (x->log != y->log)
 		return (x->log < y->log ? 1 : -1);
@@ -140,7 +140,7 @@ error_text(int error)
 }
 
 static void
-report_extent(const struct lookup *l, const struct record *r, int error)
+report_extent(const struct lookup *l, const struct index_entry *r, int error)
 {
 	if (report_limit_allow(logs_report_limit(l->logs), r->log, r->offset))
 		bk_log(BK_LOG_ERROR,
@@ -164,10 +164,10 @@ report_page(const struct lookup *l, const struct index *file,
 
 /* Search the candidate extents from one index file, newest first. */
 static enum lookup_result
-search_extents(struct lookup *l, struct records *locations,
+search_extents(struct lookup *l, struct index_entries *locations,
     struct loaded_extent **found)
 {
-	const struct record *r;
+	const struct index_entry *r;
 
 	if (locations->n > 1)
 		qsort(locations->items, locations->n, sizeof(*r), newest_first);
@@ -193,7 +193,7 @@ search_extents(struct lookup *l, struct records *locations,
 
 static enum lookup_result
 search_file(struct lookup *l, const struct index *file,
-    struct records *locations, struct loaded_extent **found)
+    struct index_entries *locations, struct loaded_extent **found)
 {
 	struct index_damage damage;
 
@@ -215,8 +215,8 @@ search_file(struct lookup *l, const struct index *file,
  * of extent r. Return true if the index cannot be read.
  */
 static bool
-is_overlapped(const struct lookup *l, size_t nfiles, const struct record *r,
-    struct records *locations)
+is_overlapped(const struct lookup *l, size_t nfiles,
+    const struct index_entry *r, struct index_entries *locations)
 {
 	struct index_damage damage;
 
@@ -233,7 +233,7 @@ enum lookup_result
 lookup_entry(struct lookup *l, struct loaded_extent **found)
 {
 	enum lookup_result result = LOOKUP_ABSENT;
-	struct records locations = {0};
+	struct index_entries locations = {0};
 	size_t i;
 
 	l->is_damaged = false;
@@ -242,14 +242,14 @@ lookup_entry(struct lookup *l, struct loaded_extent **found)
 	if (result == LOOKUP_FOUND)
 		(*found)->is_overlapped =
 		    is_overlapped(l, i, &(*found)->location, &locations);
-	records_fini(&locations);
+	index_entries_fini(&locations);
 	return (result);
 }
 
 /* Add to ids the entries of a newer extent that replace damaged ones. */
 static void
-add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
-    const struct record *damaged)
+add_copies(struct bk_runs *ids, struct logs *logs,
+    const struct index_entry *newer, const struct index_entry *damaged)
 {
 	struct loaded_extent *x;
 
@@ -267,9 +267,9 @@ add_copies(struct bk_runs *ids, struct logs *logs, const struct record *newer,
 
 bool
 lookup_is_repaired(const struct fileset *set, struct logs *logs,
-    const struct record *damaged)
+    const struct index_entry *damaged)
 {
-	struct records found = {0};
+	struct index_entries found = {0};
 	struct bk_runs ids = {0};
 	struct index_damage damage;
 	struct loaded_extent *table;
@@ -285,14 +285,14 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	if (lookup_load_table(logs, damaged, &table) == 0) {
 		for (uint32_t i = 0; i < damaged->count; i++)
 			copies +=
-			    bk_runs_have(&ids, extent_id(table->bytes, i));
+			    bk_runs_contain(&ids, extent_id(table->bytes, i));
 		loaded_extent_unref(table);
 	} else if (errno == EBADMSG || errno == EIO || errno == ENOENT) {
 		for (size_t i = 0; i < ids.n; i++)
 			copies += ids.run[i].last - ids.run[i].first + 1;
 	}
 	bk_runs_fini(&ids);
-	records_fini(&found);
+	index_entries_fini(&found);
 	errno = saved;
 	return (copies >= damaged->count);
 }

@@ -19,7 +19,7 @@
 struct loaded_extent {
 	unsigned refs;
 	bool is_overlapped; /* Newer extents may supersede some entries. */
-	struct record location;
+	struct index_entry location;
 	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
 	LIST_ENTRY(loaded_extent) chain;
 	struct bk_bytes bytes; /* Points to data. */
@@ -63,17 +63,17 @@ enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
  * block), EBADMSG (damaged), ENOENT (no such log), ESTALE (the log was
  * replaced) or another system error.
  */
-int lookup_load(struct logs *logs, const struct record *location, bool may_wait,
-    struct loaded_extent **loaded);
+int lookup_load(struct logs *logs, const struct index_entry *location,
+    bool may_wait, struct loaded_extent **loaded);
 /* Like lookup_load(), but read only the header and table, for extent_id(). */
-int lookup_load_table(struct logs *logs, const struct record *location,
+int lookup_load_table(struct logs *logs, const struct index_entry *location,
     struct loaded_extent **loaded);
 
 /* Whether newer, intact extents hold all entries of a damaged extent. If its
  * table is unreadable too, the entries in its range can only be counted, so the
  * result must not be used to discard data. May wait for the disk. */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
-    const struct record *damaged);
+    const struct index_entry *damaged);
 
 /* Return whether error indicates bad data rather than a lack of resources. */
 bool lookup_is_damage(int error);

@@ -9,7 +9,7 @@ struct source {
 	struct index_cursor *cursor;
 	bool is_read; /* The next item has been read from the cursor. */
 	bool at_end;
-	struct record location;
+	struct index_entry location;
 	struct ledger_state state;
 	struct bk_bytes encoded;
 };
@@ -48,7 +48,7 @@ walk_free(struct walk *w)
 }
 
 int
-walk_entry(struct walk *w, struct record *location)
+walk_entry(struct walk *w, struct index_entry *location)
 {
 	struct source *least = NULL;
 	struct source *s;
@@ -57,7 +57,7 @@ walk_entry(struct walk *w, struct record *location)
 	for (size_t i = 0; i < w->n; i++) {
 		s = &w->sources[i];
 		if (!s->is_read) {
-			r = index_cursor_record(s->cursor, &s->location);
+			r = index_cursor_entry(s->cursor, &s->location);
 			if (r == -1)
 				return (-1);
 			s->is_read = true;

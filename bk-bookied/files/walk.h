@@ -22,7 +22,7 @@ void walk_free(struct walk *w);
  * damage). Index entries come in the order of index_entry_compare(). The bytes
  * of a state are valid until the next call.
  */
-int walk_entry(struct walk *w, struct record *location);
+int walk_entry(struct walk *w, struct index_entry *location);
 int walk_state(struct walk *w, struct ledger_state *state,
     struct bk_bytes *encoded);
 

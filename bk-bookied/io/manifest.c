@@ -9,8 +9,8 @@
 
 #include "base/buf.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/mix.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,7 +49,7 @@ struct manifest {
 static uint32_t
 checksum(const uint8_t *record, uint32_t slot)
 {
-	return (mix_sum(~slot, record, CHECKSUM_AT));
+	return (seeded_crc32c(~slot, record, CHECKSUM_AT));
 }
 
 static void

@@ -32,7 +32,8 @@ struct source {
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
-	struct record next; /* The extent at offset, unless at_end is set. */
+	struct index_entry
+	    next; /* The extent at offset, unless at_end is set. */
 };
 
 /*
@@ -52,8 +53,9 @@ struct compact {
 	struct source sources[COMPACT_LOGS];
 	struct entrylog *log;
 	struct pending pending;
-	struct records written;
-	struct records newer; /* Newer extents that overlap the current one. */
+	struct index_entries written;
+	struct index_entries
+	    newer; /* Newer extents that overlap the current one. */
 	struct compacted result;
 	uint64_t read; /* Bytes read in the current step. */
 };
@@ -144,13 +146,13 @@ least_source(struct compact *c)
 /* Finding the live entries of an extent. */
 
 static bool
-is_same(const struct record *a, const struct record *b)
+is_same(const struct index_entry *a, const struct index_entry *b)
 {
 	return (a->log == b->log && a->offset == b->offset);
 }
 
 static bool
-is_newer(const struct record *a, const struct record *b)
+is_newer(const struct index_entry *a, const struct index_entry *b)
 {
 	return (a->log > b->log || (a->log == b->log && a->offset > b->offset));
 }
@@ -160,11 +162,11 @@ is_newer(const struct record *a, const struct record *b)
  * extents that overlap it. Return -1 with errno set if the index is unreadable.
  */
 static int
-find_newer(struct compact *c, const struct record *r)
+find_newer(struct compact *c, const struct index_entry *r)
 {
 	const struct tombstone *tombstone =
 	    tombstones_find(c->config.tombstones, r->ledger_id);
-	struct records *newer = &c->newer;
+	struct index_entries *newer = &c->newer;
 	struct index_damage damage;
 	bool is_live = false;
 	size_t kept = 0;
@@ -190,7 +192,7 @@ find_newer(struct compact *c, const struct record *r)
 
 /* Remove from items the entries that the newer extent also contains. */
 static int
-drop_superseded(struct compact *c, const struct record *newer,
+drop_superseded(struct compact *c, const struct index_entry *newer,
     struct extent_item *items, size_t *n)
 {
 	struct loaded_extent *x;
@@ -213,12 +215,12 @@ static int
 write_pending(struct compact *c)
 {
 	struct pending *p = &c->pending;
-	struct record location;
+	struct index_entry location;
 	size_t n, size;
 
 	for (size_t i = 0; i < p->n; i += n) {
 		n = extent_fit(p->items + i, p->n - i, &size);
-		location = (struct record){.ledger_id = p->ledger_id};
+		location = (struct index_entry){.ledger_id = p->ledger_id};
 		if (entrylog_extent(c->log, p->items + i, n, size, &location) ==
 			-1 ||
 		    index_entries_add(&c->written, &location) == -1)
@@ -372,7 +374,7 @@ by_index_order(const void *a, const void *b)
 static int
 write_index_entries(struct compact *c, struct index_writer *w)
 {
-	struct records *r = &c->written;
+	struct index_entries *r = &c->written;
 
 	if (r->n > 0)
 		qsort(r->items, r->n, sizeof(*r->items), by_index_order);
@@ -497,8 +499,8 @@ compact_free(struct compact *c)
 	index_unref(c->result.index);
 	free(c->pending.items);
 	free(c->pending.extents);
-	records_fini(&c->written);
-	records_fini(&c->newer);
+	index_entries_fini(&c->written);
+	index_entries_fini(&c->newer);
 	free(c);
 	errno = saved;
 }

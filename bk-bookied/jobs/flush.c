@@ -51,12 +51,12 @@ gather(struct flush *f, const struct memtable_item *items, size_t n)
 static int
 write_ledger(struct flush *f, int64_t ledger_id)
 {
-	struct record location;
+	struct index_entry location;
 	size_t n, size;
 
 	for (size_t i = 0; i < f->nitems; i += n) {
 		n = extent_fit(f->items + i, f->nitems - i, &size);
-		location = (struct record){.ledger_id = ledger_id};
+		location = (struct index_entry){.ledger_id = ledger_id};
 		if (entrylog_extent(f->log, f->items + i, n, size, &location) ==
 			-1 ||
 		    index_writer_entry(f->index, &location) == -1)

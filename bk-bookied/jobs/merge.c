@@ -13,7 +13,7 @@ struct merging {
 	/*
 	 * The gapless extent written so far that has the highest last entry id.
 	 */
-	struct record cover;
+	struct index_entry cover;
 	bool (*pause)(void *arg);
 	void *arg;
 	unsigned since_pause;
@@ -35,14 +35,14 @@ check_pause(struct merging *g)
  * Return whether a newer extent that was already written has all entries of r.
  */
 static bool
-is_covered(const struct merging *g, const struct record *r)
+is_covered(const struct merging *g, const struct index_entry *r)
 {
 	return (g->cover.ledger_id == r->ledger_id &&
 	    g->cover.last >= r->last && g->cover.log > r->log);
 }
 
 static int
-write_if_live(struct merging *g, const struct record *r)
+write_if_live(struct merging *g, const struct index_entry *r)
 {
 	const struct tombstone *tombstone =
 	    tombstones_find(g->m->tombstones, r->ledger_id);
@@ -59,8 +59,8 @@ write_if_live(struct merging *g, const struct record *r)
 static int
 merge_entries(struct merging *g)
 {
-	struct walk *w = walk_new(g->m->files, g->m->n, INDEX_RECORDS);
-	struct record location;
+	struct walk *w = walk_new(g->m->files, g->m->n, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
 	while (w != NULL && (r = walk_entry(w, &location)) == 1)

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -20,7 +20,7 @@ struct state_ref {
 };
 
 struct rebuild {
-	struct records locations;
+	struct index_entries locations;
 	struct bk_buf states; /* The encoded states, concatenated. */
 	struct bk_buf refs;   /* One struct state_ref per state. */
 	uint32_t replaced[ENTRYLOG_REPLACED];
@@ -28,7 +28,7 @@ struct rebuild {
 };
 
 static bool
-on_extent(void *arg, const struct record *location)
+on_extent(void *arg, const struct index_entry *location)
 {
 	struct rebuild *r = arg;
 
@@ -99,8 +99,8 @@ write_items(struct rebuild *r, struct index_writer *w)
 	struct bk_bytes state;
 
 	if (r->locations.n > 0)
-		qsort(r->locations.items, r->locations.n, sizeof(struct record),
-		    by_index_order);
+		qsort(r->locations.items, r->locations.n,
+		    sizeof(struct index_entry), by_index_order);
 	for (size_t i = 0; i < r->locations.n; i++)
 		if (index_writer_entry(w, &r->locations.items[i]) == -1)
 			return (-1);
@@ -143,9 +143,9 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 	    .replaced = on_replaced,
 	    .arg = &r};
 	struct index *ix = NULL;
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
-	name_index(name, number, number);
+	filename_index(name, number, number);
 	if (entrylog_scan_file(dir, number, &what) == -1) {
 		if (errno != EBADMSG && errno != EIO)
 			goto out;
@@ -164,7 +164,7 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 		    "the entry log (%zu extents)",
 		    dir, name, r.locations.n);
 out:
-	records_fini(&r.locations);
+	index_entries_fini(&r.locations);
 	bk_buf_fini(&r.states);
 	bk_buf_fini(&r.refs);
 	return (ix);

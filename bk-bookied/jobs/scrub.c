@@ -43,13 +43,13 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 
 static int
 collect_extents(const struct scrub *s, const struct index *ix,
-    struct records *locations)
+    struct index_entries *locations)
 {
-	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record location;
+	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
 		if (location.log == s->log &&
 		    index_entries_add(locations, &location) == -1) {
 			r = -1;
@@ -61,9 +61,10 @@ collect_extents(const struct scrub *s, const struct index *ix,
 }
 
 static int
-check_extents(struct scrub *s, const struct records *locations, bool *repaired)
+check_extents(struct scrub *s, const struct index_entries *locations,
+    bool *repaired)
 {
-	const struct record *r;
+	const struct index_entry *r;
 	struct loaded_extent *x;
 
 	for (size_t i = 0; i < locations->n; i++) {
@@ -101,7 +102,7 @@ check_extents(struct scrub *s, const struct records *locations, bool *repaired)
 static int
 scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 {
-	struct records locations = {0};
+	struct index_entries locations = {0};
 	uint64_t before = s->ndamaged, resume = offset;
 	bool repaired = false;
 	int r = 0;
@@ -116,7 +117,7 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	for (size_t i = 0; repaired && i < locations.n; i++)
 		if (locations.items[i].offset == resume)
 			resume += locations.items[i].length;
-	records_fini(&locations);
+	index_entries_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
 	if (resume > offset) {

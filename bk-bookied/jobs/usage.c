@@ -60,7 +60,7 @@ find(struct counting *c, uint32_t log)
 }
 
 static void
-count_extent(struct counting *c, const struct record *location)
+count_extent(struct counting *c, const struct index_entry *location)
 {
 	const struct tombstone *tombstone =
 	    tombstones_find(c->tombstones, location->ledger_id);
@@ -80,12 +80,12 @@ count_extent(struct counting *c, const struct record *location)
 static int
 count_file(struct counting *c, const struct index *ix)
 {
-	struct index_cursor *cursor = index_cursor_new(ix, INDEX_RECORDS);
-	struct record location;
+	struct index_cursor *cursor = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
 	while (cursor != NULL &&
-	    (r = index_cursor_record(cursor, &location)) == 1) {
+	    (r = index_cursor_entry(cursor, &location)) == 1) {
 		count_extent(c, &location);
 		if (check_pause(c) == -1) {
 			r = -1;

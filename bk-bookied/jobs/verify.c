@@ -4,7 +4,7 @@
 #include "base/dir.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/journal/replay.h"
 
 #include <errno.h>
@@ -93,7 +93,7 @@ static enum bk_status
 check_segment(struct verify *v, const struct manifest_file *f, const char *dir,
     const char *name)
 {
-	struct batch_found batch;
+	struct batch_info batch;
 	const uint8_t *bytes;
 	struct segment *s;
 	struct window w;
@@ -146,7 +146,7 @@ check_content(struct verify *v, const struct manifest_file *f, const char *dir,
 }
 
 void
-verify_name(const struct manifest_file *f, char name[NAME_SIZE])
+verify_name(const struct manifest_file *f, char name[FILENAME_SIZE])
 {
 	if (f->kind == MANIFEST_LOG)
 		filename_log(name, (uint32_t)f->number);
@@ -166,7 +166,7 @@ enum bk_status
 verify_file(struct verify *v, const struct manifest_file *f)
 {
 	size_t ndirs = f->kind == MANIFEST_LOG ? v->ndata : v->njournal;
-	char path[PATH_MAX], name[NAME_SIZE];
+	char path[PATH_MAX], name[FILENAME_SIZE];
 	struct manifest_file moved = *f;
 	enum bk_status status;
 	int fd;

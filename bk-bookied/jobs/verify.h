@@ -7,8 +7,8 @@
 #define BOOKIE_VERIFY_H
 
 #include "base/status.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/manifest.h"
-#include "bk-bookied/io/names.h"
 
 #define VERIFY_WHY 768
 
@@ -26,7 +26,7 @@ enum bk_status verify_open(struct verify *v, struct manifest **m);
 /* Check that a listed file exists and matches its record. */
 enum bk_status verify_file(struct verify *v, const struct manifest_file *f);
 /* Write the name of a listed file. */
-void verify_name(const struct manifest_file *f, char name[NAME_SIZE]);
+void verify_name(const struct manifest_file *f, char name[FILENAME_SIZE]);
 /* Return the directory in which a listed file was written. */
 const char *verify_dir(const struct verify *v, const struct manifest_file *f);
 

@@ -57,7 +57,7 @@ compute_mac(const uint8_t *header, const uint8_t *key,
 }
 
 size_t
-batch_seal(struct batch *b, const struct batch_place *location)
+batch_finalize(struct batch *b, const struct batch_location *location)
 {
 	size_t padded = batch_padded(b->len);
 	uint8_t *p = b->bytes;
@@ -76,7 +76,7 @@ batch_seal(struct batch *b, const struct batch_place *location)
 }
 
 size_t
-batch_length(const uint8_t *p, const struct batch_place *location)
+batch_length(const uint8_t *p, const struct batch_location *location)
 {
 	uint8_t mac[crypto_shorthash_BYTES];
 	size_t len = bk_be32_get(p + 4);
@@ -92,7 +92,7 @@ batch_length(const uint8_t *p, const struct batch_place *location)
 
 /* Return whether the magic, epoch and offset match, ignoring the MAC. */
 static bool
-header_matches(const uint8_t *p, const struct batch_place *location)
+header_matches(const uint8_t *p, const struct batch_location *location)
 {
 	return (bk_be32_get(p) == MAGIC &&
 	    bk_be64_get(p + 8) == location->epoch &&
@@ -135,7 +135,7 @@ verify_records(const uint8_t *bytes, size_t len, uint32_t count,
 
 enum batch_verdict
 batch_check(const uint8_t *bytes, size_t len,
-    const struct batch_place *location, struct batch_found *found)
+    const struct batch_location *location, struct batch_info *found)
 {
 	size_t whole = batch_length(bytes, location);
 	uint32_t records = bk_be32_get(bytes + 32);

@@ -44,7 +44,7 @@ enum {
 };
 
 /* The location of a batch in the journal, and the key of its segment. */
-struct batch_place {
+struct batch_location {
 	uint64_t epoch;
 	uint64_t number;
 	uint64_t offset;
@@ -75,7 +75,7 @@ uint8_t *batch_open_record(struct batch *b, size_t len);
 void batch_close_record(struct batch *b, size_t len, uint8_t kind,
     uint8_t flags);
 /* Fill in the header and padding. Return the number of bytes to write. */
-size_t batch_seal(struct batch *b, const struct batch_place *location);
+size_t batch_finalize(struct batch *b, const struct batch_location *location);
 
 enum batch_verdict {
 	BATCH_VALID,
@@ -83,7 +83,7 @@ enum batch_verdict {
 	BATCH_NONE, /* No batch of this epoch starts here. */
 };
 
-struct batch_found {
+struct batch_info {
 	uint64_t number;
 	size_t len; /* Length without padding. */
 	uint32_t records;
@@ -94,13 +94,14 @@ struct batch_found {
  * bytes. Return 0 unless the header's MAC is valid and its epoch and offset
  * match the given location. The batch number is not checked.
  */
-size_t batch_length(const uint8_t *bytes, const struct batch_place *location);
+size_t batch_length(const uint8_t *bytes,
+    const struct batch_location *location);
 /*
  * Validate the len bytes read from the given location; len must be at least
  * BATCH_HEADER. Set *found if they start with a valid batch.
  */
 enum batch_verdict batch_check(const uint8_t *bytes, size_t len,
-    const struct batch_place *location, struct batch_found *found);
+    const struct batch_location *location, struct batch_info *found);
 
 struct batch_record {
 	uint8_t kind;

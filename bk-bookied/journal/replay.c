@@ -140,7 +140,7 @@ replay_part(struct replay *r, struct segment *s, uint64_t number,
 
 static enum bk_status
 replay_records(struct replay *r, struct segment *s, const uint8_t *bytes,
-    const struct batch_found *b)
+    const struct batch_info *b)
 {
 	struct batch_record record;
 	enum bk_status status = BK_OK;
@@ -162,9 +162,9 @@ replay_records(struct replay *r, struct segment *s, const uint8_t *bytes,
 
 enum batch_verdict
 replay_read_batch(struct window *w, const struct segment *s, uint64_t offset,
-    const uint8_t **bytes, struct batch_found *b)
+    const uint8_t **bytes, struct batch_info *b)
 {
-	struct batch_place location = {.epoch = s->epoch,
+	struct batch_location location = {.epoch = s->epoch,
 	    .offset = offset,
 	    .key = s->key};
 	size_t len;
@@ -184,7 +184,7 @@ static bool
 find_next_batch(struct replay *r, const struct segment *s, uint64_t *offset)
 {
 	const uint8_t *bytes;
-	struct batch_found b;
+	struct batch_info b;
 
 	for (; *offset + BATCH_BLOCK <= s->size; *offset += BATCH_BLOCK)
 		if (replay_read_batch(&r->window, s, *offset, &bytes, &b) ==
@@ -225,7 +225,7 @@ check_number(struct replay *r, struct segment *s, uint64_t offset,
 
 static enum bk_status
 replay_batch(struct replay *r, struct segment *s, uint64_t offset,
-    const uint8_t *bytes, const struct batch_found *b)
+    const uint8_t *bytes, const struct batch_info *b)
 {
 	struct journal_replay_info *f = r->found;
 	enum bk_status status = check_number(r, s, offset, b->number);
@@ -253,7 +253,7 @@ replay_batch(struct replay *r, struct segment *s, uint64_t offset,
 static void
 note_torn(struct replay *r, const struct segment *s, uint64_t offset)
 {
-	struct batch_place location = {.epoch = s->epoch,
+	struct batch_location location = {.epoch = s->epoch,
 	    .offset = offset,
 	    .key = s->key};
 	struct journal_replay_info *f = r->found;
@@ -313,7 +313,7 @@ replay_segment(struct replay *r, struct segment *s)
 	window_open(&r->window, s->fd, s->size);
 	while (status == BK_OK && offset + BATCH_BLOCK <= s->size) {
 		const uint8_t *bytes;
-		struct batch_found b;
+		struct batch_info b;
 		enum batch_verdict verdict =
 		    replay_read_batch(&r->window, s, offset, &bytes, &b);
 

@@ -21,7 +21,7 @@ struct replay_config {
  * valid, set *b and *bytes. The bytes are valid until the next call.
  */
 enum batch_verdict replay_read_batch(struct window *w, const struct segment *s,
-    uint64_t offset, const uint8_t **bytes, struct batch_found *b);
+    uint64_t offset, const uint8_t **bytes, struct batch_info *b);
 
 /*
  * Replay the segments, which must be sorted by epoch. Fill in *found and each

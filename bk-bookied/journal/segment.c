@@ -13,7 +13,7 @@
 #include "bk-bookied/journal/segment.h"
 #include "base/dir.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -149,11 +149,11 @@ static enum outcome
 write_slot(struct syncer *y, struct slot *slot)
 {
 	struct segment *s = slot->segment;
-	struct batch_place location = {.epoch = s->epoch,
+	struct batch_location location = {.epoch = s->epoch,
 	    .number = slot->number,
 	    .offset = slot->offset,
 	    .key = s->key};
-	size_t len = batch_seal(&slot->batch, &location);
+	size_t len = batch_finalize(&slot->batch, &location);
 
 	/* A batch is written only after its predecessor is durable. */
 	assert(slot->number == syncer_synced(y) + 1);

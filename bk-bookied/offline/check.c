@@ -12,7 +12,7 @@
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/inspect.h"
@@ -37,7 +37,8 @@ struct bad_log {
 struct check {
 	struct bad_log *bad_logs;
 	size_t nbad_logs;
-	struct records repaired; /* Damaged extents that have newer copies. */
+	struct index_entries
+	    repaired; /* Damaged extents that have newer copies. */
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;
@@ -75,7 +76,7 @@ static bool
 has_other_damage(const struct check *c, struct bad_log *log)
 {
 	for (size_t i = 0; i < c->repaired.n; i++) {
-		const struct record *r = &c->repaired.items[i];
+		const struct index_entry *r = &c->repaired.items[i];
 		struct entrylog_scan scan = {.offset = log->offset + r->length};
 
 		if (r->log != log->number || r->offset != log->offset)
@@ -226,7 +227,8 @@ read_tombstones(struct check *c)
 }
 
 static void
-check_extent(struct check *c, const struct fileset *set, const struct record *r)
+check_extent(struct check *c, const struct fileset *set,
+    const struct index_entry *r)
 {
 	const struct tombstone *tombstone =
 	    tombstones_find(&c->tombstones, r->ledger_id);
@@ -255,9 +257,9 @@ check_extent(struct check *c, const struct fileset *set, const struct record *r)
 static int
 check_extents(struct check *c)
 {
-	struct walk *w = walk_new(c->files, c->nfiles, INDEX_RECORDS);
+	struct walk *w = walk_new(c->files, c->nfiles, INDEX_ENTRIES);
 	struct fileset *set = fileset_new(c->files, c->nfiles);
-	struct record location;
+	struct index_entry location;
 	int r = -1;
 
 	while (w != NULL && set != NULL && (r = walk_entry(w, &location)) == 1)
@@ -400,7 +402,7 @@ check_all(const struct paths *p)
 		index_unref(c.files[i]);
 	free(c.files);
 	free(c.bad_logs);
-	records_fini(&c.repaired);
+	index_entries_fini(&c.repaired);
 	tombstones_fini(&c.tombstones);
 	logs_free(c.logs);
 	return (c.status);

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "bk-bookied/files/index.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/segment.h"
 
@@ -131,7 +131,7 @@ inspect_manifest(const struct inspect *i, const char *dir, const char *path)
 {
 	struct manifest *m = manifest_open(dir);
 	struct manifest_file f = {0};
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	int error = errno;
 
 	if (m == NULL) {

@@ -46,7 +46,7 @@ put_record(struct row *row, const struct batch_record *r)
 
 static void
 put_batch(struct row *row, uint64_t offset, const uint8_t *bytes,
-    const struct batch_found *b)
+    const struct batch_info *b)
 {
 	struct batch_record record;
 	struct bk_cursor c;
@@ -66,7 +66,7 @@ static int
 put_batches(const struct inspect *i, const struct segment *s, struct window *w)
 {
 	uint64_t offset = SEGMENT_BEGIN, bad = 0;
-	struct batch_found b;
+	struct batch_info b;
 	const uint8_t *bytes;
 	int status = EX_OK;
 

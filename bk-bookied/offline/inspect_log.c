@@ -9,7 +9,7 @@
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,7 @@
 #include <sysexits.h>
 
 static void
-put_extent(struct row *row, const struct record *r)
+put_extent(struct row *row, const struct index_entry *r)
 {
 	row_begin(row, "extent");
 	row_int(row, "ledger", r->ledger_id);
@@ -59,13 +59,13 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 /* Finding the extents of a log that the index lists. */
 
 struct live {
-	struct records locations; /* Sorted by offset. */
+	struct index_entries locations; /* Sorted by offset. */
 };
 
 static int
 by_offset(const void *a, const void *b)
 {
-	const struct record *x = a, *y = b;
+	const struct index_entry *x = a, *y = b;
 
 	return (x->offset < y->offset ? -1 : x->offset > y->offset);
 }
@@ -73,11 +73,11 @@ by_offset(const void *a, const void *b)
 static int
 collect_live(struct live *live, const struct index *ix, uint32_t number)
 {
-	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record location;
+	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
 		if (location.log == number &&
 		    index_entries_add(&live->locations, &location) == -1) {
 			r = -1;
@@ -138,7 +138,7 @@ read_live(struct live *live, const struct paths *p, uint32_t number)
 			return (-1);
 	if (live->locations.n > 0)
 		qsort(live->locations.items, live->locations.n,
-		    sizeof(struct record), by_offset);
+		    sizeof(struct index_entry), by_offset);
 	return (0);
 }
 
@@ -150,7 +150,7 @@ struct scanning {
 };
 
 static bool
-on_extent(void *arg, const struct record *location)
+on_extent(void *arg, const struct index_entry *location)
 {
 	struct scanning *s = arg;
 	const struct live *live = s->live;
@@ -193,7 +193,7 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 	    .state = on_state,
 	    .replaced = on_replaced,
 	    .arg = s};
-	char path[PATH_MAX], name[NAME_SIZE];
+	char path[PATH_MAX], name[FILENAME_SIZE];
 	int fd = -1, status = EX_OK;
 
 	filename_log(name, number);
@@ -228,7 +228,7 @@ inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 	s.live = &live;
 	if (read_live(&live, i->paths, number) == 0)
 		status = scan(&s, dir, number);
-	records_fini(&live.locations);
+	index_entries_fini(&live.locations);
 	return (status);
 }
 
@@ -237,11 +237,11 @@ inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 static int
 put_extents(const struct inspect *i, const struct index *ix)
 {
-	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record location;
+	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
 		put_extent(i->row, &location);
 	index_cursor_free(c);
 	return (r);
@@ -266,12 +266,12 @@ inspect_index(const struct inspect *i, const char *dir, uint32_t low,
     uint32_t high)
 {
 	struct index *ix = index_open(dir, low, high);
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	const uint32_t *replaced;
 	size_t n;
 	int status;
 
-	name_index(name, low, high);
+	filename_index(name, low, high);
 	if (ix != NULL && put_extents(i, ix) == 0 && put_states(i, ix) == 0) {
 		replaced = index_replaced(ix, &n);
 		for (size_t k = 0; k < n; k++)

@@ -139,7 +139,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	/* Assume that a ledger with unparsable metadata uses the bookie. */
 	r->is_named = status == BK_EBADMETA ||
-	    (status == BK_OK && bk_ledger_meta_names(m, r->bookie_id));
+	    (status == BK_OK && bk_ledger_meta_has_bookie(m, r->bookie_id));
 	if (status == BK_ENOLEDGER || status == BK_EBADMETA)
 		status = BK_OK;
 	bk_await_done(&r->await, status);

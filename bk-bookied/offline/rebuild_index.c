@@ -12,7 +12,7 @@
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/offline/locks.h"
 #include "bk-bookied/store/store.h"
 

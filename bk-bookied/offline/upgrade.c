@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/locks.h"
 

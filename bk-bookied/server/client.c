@@ -25,7 +25,7 @@ client_account(struct client *c)
 		    bk_buf_len(&c->pending.bytes);
 	c->server->queued_bytes += queued_bytes - c->counted;
 	c->counted = queued_bytes;
-	bk_guest_pause(&c->peer, PAUSED_OUTPUT,
+	bk_server_conn_pause(&c->peer, PAUSED_OUTPUT,
 	    queued_bytes > CLIENT_QUEUED_MAX);
 }
 
@@ -43,7 +43,7 @@ client_read_started(struct client *c)
 {
 	c->reading++;
 	if (c->reading >= READING_MAX)
-		bk_guest_pause(&c->peer, PAUSED_READS, true);
+		bk_server_conn_pause(&c->peer, PAUSED_READS, true);
 }
 
 void
@@ -51,7 +51,7 @@ client_read_finished(struct client *c)
 {
 	c->reading--;
 	if (c->reading < READING_MAX)
-		bk_guest_pause(&c->peer, PAUSED_READS, false);
+		bk_server_conn_pause(&c->peer, PAUSED_READS, false);
 }
 
 enum bk_status
@@ -60,10 +60,10 @@ client_may_by_name(struct client *c, enum bk_right right, int64_t ledger_id)
 	struct bk_bytes name;
 	enum bk_status status;
 
-	if (!bk_guest_may_by_name(&c->peer, right))
+	if (!bk_server_conn_has_named_right(&c->peer, right))
 		return (BK_EUA);
 	status = ledger_name(c->server->names, ledger_id, &name);
-	if (status == BK_OK && !bk_guest_may(&c->peer, right, name))
+	if (status == BK_OK && !bk_server_conn_has_right(&c->peer, right, name))
 		return (BK_EUA);
 	return (status);
 }
@@ -124,8 +124,8 @@ client_end(struct client *c, const char *why)
 	if (c->peer.conn == NULL || (c->peer.paused & PAUSED_END) != 0)
 		return;
 	if (why != NULL)
-		bk_guest_blame(&c->peer, why);
-	bk_guest_pause(&c->peer, PAUSED_END, true);
+		bk_server_conn_protocol_error(&c->peer, why);
+	bk_server_conn_pause(&c->peer, PAUSED_END, true);
 	longpolls_drop(c);
 	drop_deferred(c);
 	client_check_close(c);
@@ -139,7 +139,7 @@ client_break(struct client *c, const char *why)
 	bk_log(BK_LOG_ERROR, "closing the connection from %s: %s", c->peer.name,
 	    why);
 	c->is_broken = true;
-	bk_guest_pause(&c->peer, PAUSED_END, true);
+	bk_server_conn_pause(&c->peer, PAUSED_END, true);
 	drop_all(c);
 	finish(c);
 }
@@ -165,7 +165,7 @@ defer_request(struct client *c, const uint8_t *payload, size_t len,
 	}
 	c->since = c->server->latency.arrival;
 	enqueue_deferred(c, list);
-	bk_guest_pause(&c->peer, PAUSED_DEFERRED, true);
+	bk_server_conn_pause(&c->peer, PAUSED_DEFERRED, true);
 }
 
 bool
@@ -188,7 +188,7 @@ client_retry_deferred(struct client *c)
 	}
 	drop_deferred(c);
 	client_account(c);
-	bk_guest_pause(&c->peer, PAUSED_DEFERRED, false);
+	bk_server_conn_pause(&c->peer, PAUSED_DEFERRED, false);
 	return (true);
 }
 
@@ -243,7 +243,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct client *c = arg;
 
-	bk_guest_over(&c->peer, why, what);
+	bk_server_conn_log_end(&c->peer, why, what);
 	drop_all(c);
 	bk_conn_free(c->peer.conn);
 	c->peer.conn = NULL;
@@ -275,7 +275,7 @@ client_serve(void *arg, int fd)
 	struct client *c = calloc(1, sizeof(*c));
 
 	if (c == NULL ||
-	    bk_guest_init(&c->peer, &s->connections, fd, c) == -1) {
+	    bk_server_conn_init(&c->peer, &s->connections, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}

@@ -11,7 +11,7 @@
 #include "bk-bookied/server/response.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
-#include "daemon/guest.h"
+#include "daemon/server_conn.h"
 
 #include <bsd/sys/queue.h>
 
@@ -27,7 +27,7 @@ TAILQ_HEAD(client_list, client);
 
 struct client {
 	struct server *server;
-	struct bk_guest peer;
+	struct bk_server_conn peer;
 	struct pending_responses pending; /* Responses that wait for a sync. */
 	/* Disk reads in progress; they keep this struct alive. */
 	unsigned reading;
@@ -51,14 +51,14 @@ struct client {
 
 struct server {
 	struct store *store;
-	struct bk_guests connections;
+	struct bk_conn_set connections;
 	struct client_list all;
 	struct client_list with_pending;
 	struct client_list waiting;
 	struct client_list awaiting_name;
 	struct client_list closed; /* Freed at the end of the loop iteration. */
 	size_t queued_bytes;       /* Unsent response bytes of all clients. */
-	size_t max_owed;           /* Above this, reads are refused. */
+	size_t max_queued_bytes;   /* Above this, reads are refused. */
 	uint64_t synced;           /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
@@ -99,7 +99,7 @@ void client_account(struct client *c);
 static inline bool
 server_is_overloaded(const struct server *s)
 {
-	return (s->queued_bytes > s->max_owed);
+	return (s->queued_bytes > s->max_queued_bytes);
 }
 /*
  * Replace the result of a disk read by BK_ETOOMANY if the server has become
@@ -123,7 +123,8 @@ enum bk_status client_may_by_name(struct client *c, enum bk_right right,
 static inline enum bk_status
 client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 {
-	if (bk_guest_may(&c->peer, right, (struct bk_bytes){NULL, 0}))
+	if (bk_server_conn_has_right(&c->peer, right,
+		(struct bk_bytes){NULL, 0}))
 		return (BK_OK);
 	return (client_may_by_name(c, right, ledger_id));
 }

@@ -74,7 +74,7 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	if (status == BK_OK)
 		copy_name(s, m);
-	else if (bk_answer_lost(status) || status == BK_ENOMEM)
+	else if (bk_response_lost(status) || status == BK_ENOMEM)
 		status = BK_ETOOMANY;
 	else
 		status = BK_EUA;

@@ -148,7 +148,7 @@ status_of(const struct store_ledger *ledger)
 
 	if (ledger->last_entry != -1 || ledger->has_explicit_lac)
 		return (BK_OK);
-	return (ledger->in_doubt ? BK_EUNKNOWNSTATE : absent);
+	return (ledger->in_limbo ? BK_EUNKNOWNSTATE : absent);
 }
 
 static void

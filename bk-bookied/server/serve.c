@@ -31,8 +31,8 @@ server_new(struct bk_loop *loop, struct store *store,
 	if (s == NULL)
 		return (NULL);
 	s->store = store;
-	s->max_owed = config->max_owed;
-	s->connections = (struct bk_guests){
+	s->max_queued_bytes = config->max_queued_bytes;
+	s->connections = (struct bk_conn_set){
 	    .loop = loop,
 	    .trust = config->trust,
 	    .envelope = &bk_bookie_envelope,
@@ -55,7 +55,7 @@ server_new(struct bk_loop *loop, struct store *store,
 	TAILQ_INIT(&s->closed);
 	s->polls = longpolls_new(loop);
 	s->names = ledger_names_new(config->tree, name_known, s);
-	if (bk_guests_init(&s->connections) == -1 || s->polls == NULL ||
+	if (bk_conn_set_init(&s->connections) == -1 || s->polls == NULL ||
 	    s->names == NULL) {
 		server_free(s);
 		return (NULL);
@@ -83,7 +83,7 @@ server_free(struct server *s)
 	free_all(&s->closed);
 	longpolls_free(s->polls);
 	ledger_names_free(s->names);
-	bk_guests_fini(&s->connections);
+	bk_conn_set_fini(&s->connections);
 	free(s);
 }
 
@@ -109,7 +109,7 @@ server_schedule_free(struct client *c)
 	if (!s->free_scheduled &&
 	    bk_loop_later(s->connections.loop, free_closed, s) == 0)
 		s->free_scheduled = true;
-	bk_guests_left(&s->connections);
+	bk_conn_set_remove(&s->connections);
 }
 
 void
@@ -120,7 +120,7 @@ server_synced(struct server *s, uint64_t position)
 
 /* Retry deferred requests in arrival order until one is deferred again. */
 void
-server_room(struct server *s)
+server_capacity(struct server *s)
 {
 	struct client *c;
 
@@ -130,7 +130,8 @@ server_room(struct server *s)
 }
 
 void
-server_moved(struct server *s, int64_t ledger_id, bool fenced, bool deleted)
+server_ledger_changed(struct server *s, int64_t ledger_id, bool fenced,
+    bool deleted)
 {
 	longpolls_ledger_changed(s->polls, ledger_id, fenced, deleted);
 }
@@ -141,15 +142,15 @@ server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 {
 	struct client *c, *next;
 
-	bk_guests_stop(&s->connections, limit, stopped, arg);
+	bk_conn_set_stop(&s->connections, limit, stopped, arg);
 	for (c = TAILQ_FIRST(&s->all); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, all);
 		client_end(c, NULL);
 	}
 }
 
-struct bk_guests *
-server_guests(struct server *s)
+struct bk_conn_set *
+server_connections(struct server *s)
 {
 	return (&s->connections);
 }

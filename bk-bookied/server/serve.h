@@ -5,7 +5,7 @@
 #ifndef BOOKIE_SERVE_H
 #define BOOKIE_SERVE_H
 
-#include "daemon/guests.h"
+#include "daemon/conn_set.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ struct server_config {
 	 * Reads fail with BK_ETOOMANY while more response bytes than this are
 	 * unsent.
 	 */
-	size_t max_owed;
+	size_t max_queued_bytes;
 	int64_t frame_timeout; /* Time to receive a started frame, in ns. */
 	int64_t write_timeout; /* Time that output may stall, in ns. */
 };
@@ -42,12 +42,12 @@ struct server *server_new(struct bk_loop *loop, struct store *store,
 void server_free(struct server *s);
 
 /* Return the connection set, which accepts and counts connections. */
-struct bk_guests *server_guests(struct server *s);
+struct bk_conn_set *server_connections(struct server *s);
 
 /* The owner of the ledger storage forwards its events to these functions. */
 void server_synced(struct server *s, uint64_t position);
-void server_room(struct server *s);
-void server_moved(struct server *s, int64_t ledger_id, bool fenced,
+void server_capacity(struct server *s);
+void server_ledger_changed(struct server *s, int64_t ledger_id, bool fenced,
     bool deleted);
 
 /*

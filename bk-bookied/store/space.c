@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "env/env.h"
 
 #include <errno.h>

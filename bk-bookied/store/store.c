@@ -56,7 +56,7 @@ store_notify_capacity(struct store *s)
 	if (!s->wants_capacity || s->is_closing)
 		return;
 	s->wants_capacity = false;
-	s->events.room(s->arg);
+	s->events.capacity(s->arg);
 }
 
 /* Return why changes are refused for lack of disk space, or NULL. */
@@ -467,7 +467,7 @@ store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)
 	const struct ledger_extra *extra;
 
 	*out = (struct store_ledger){.last_entry = -1, .lac = -1};
-	out->in_doubt = store_in_limbo(s, l);
+	out->in_limbo = store_in_limbo(s, l);
 	if (l == NULL)
 		return;
 	out->unsynced = store_force(s, ledger_id);

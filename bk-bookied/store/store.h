@@ -48,7 +48,7 @@ struct store_events {
 	/* Every change up to and including position is durable. */
 	void (*synced)(void *arg, uint64_t position);
 	/* A change that failed with BK_ECANCELED may now be retried. */
-	void (*room)(void *arg);
+	void (*capacity)(void *arg);
 	/*
 	 * The disks became full or have space again; why describes the change.
 	 */
@@ -62,7 +62,8 @@ struct store_events {
 	 * A ledger's LAC advanced, or the ledger was fenced or deleted. Long
 	 * polls on the ledger must be checked again.
 	 */
-	void (*moved)(void *arg, int64_t ledger_id, bool fenced, bool deleted);
+	void (*ledger_changed)(void *arg, int64_t ledger_id, bool fenced,
+	    bool deleted);
 	/* Ledgers in the range low to high entered limbo. May be NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
 	/*
@@ -141,7 +142,7 @@ uint64_t store_force(struct store *s, int64_t ledger_id);
 struct store_ledger {
 	bool known;
 	bool fenced;
-	bool in_doubt;
+	bool in_limbo;
 	int64_t last_entry; /* Highest stored entry id, or -1. */
 	int64_t lac;        /* Highest LAC seen, or -1. */
 	bool has_explicit_lac;

@@ -8,7 +8,7 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "bk-bookied/store/duplicate.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -234,7 +234,7 @@ static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
     const struct ledger *l, int64_t entry_id, bool *is_stored)
 {
-	static struct bk_complaint complaint;
+	static struct bk_log_ratelimit complaint;
 	struct store_entry old;
 	enum duplicate verdict;
 
@@ -250,7 +250,7 @@ check_duplicate(struct store *s, const struct store_add *add,
 	if (verdict == DUPLICATE_SAME ||
 	    (verdict == DUPLICATE_REPLACES && add->recovery))
 		return (BK_OK);
-	bk_complain(&complaint, bk_clock_now(), BK_LOG_ERROR,
+	bk_log_ratelimited(&complaint, bk_clock_now(), BK_LOG_ERROR,
 	    "ledger %" PRId64 ": refused entry %" PRId64
 	    ": a different payload is stored under that id; see RESTORING "
 	    "METADATA in bk-operate(7)",
@@ -273,7 +273,7 @@ static void
 raise_lac(struct store *s, struct ledger *l, int64_t lac)
 {
 	if (ledgers_raise_lac(s->ledgers, l, lac))
-		s->events.moved(s->arg, l->id, false, false);
+		s->events.ledger_changed(s->arg, l->id, false, false);
 }
 
 static enum bk_status
@@ -383,7 +383,7 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 	l->fenced = 1;
 	l->changed = (uint32_t)*position;
 	store_save_state(s, l);
-	s->events.moved(s->arg, ledger_id, true, false);
+	s->events.ledger_changed(s->arg, ledger_id, true, false);
 	return (BK_OK);
 }
 
@@ -450,7 +450,7 @@ store_remove(struct store *s, int64_t ledger_id)
 	store_make_tombstone(s, l, extra,
 	    flag != 0 ? store_wall_clock() + STORE_FENCE_RETENTION : 0);
 	store_reads_forget(s, ledger_id);
-	s->events.moved(s->arg, ledger_id, false, true);
+	s->events.ledger_changed(s->arg, ledger_id, false, true);
 	store_reclaim(s);
 	return (BK_OK);
 }

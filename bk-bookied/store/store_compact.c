@@ -291,7 +291,7 @@ next_step(struct store *s, struct compacting *c)
 
 	c->bytes = rate == 0 ? STEP_UNBOUND : rate / STEPS_PER_SECOND + 1;
 	c->began = bk_clock_now();
-	if (bk_worker_thread_do(s->writer, &c->task.job, false) == -1)
+	if (bk_worker_thread_submit(s->writer, &c->task.job, false) == -1)
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 }
 

@@ -178,7 +178,7 @@ flush_start(void *arg)
 
 	discard_removed(f);
 	f->dir = space_choose(f->s->space);
-	if (bk_worker_thread_do(f->s->writer, &f->job, true) == -1)
+	if (bk_worker_thread_submit(f->s->writer, &f->job, true) == -1)
 		bk_timer_set(f->retry, RETRY_AFTER);
 }
 

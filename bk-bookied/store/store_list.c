@@ -108,7 +108,7 @@ note_damage(struct list_job *c, int64_t low, int64_t high)
 }
 
 static int
-add_extent(struct list_job *c, const struct record *location)
+add_extent(struct list_job *c, const struct index_entry *location)
 {
 	struct loaded_extent *x;
 	int64_t id;
@@ -136,7 +136,7 @@ add_extent(struct list_job *c, const struct record *location)
 
 static int
 add_file(struct list_job *c, const struct index *file,
-    struct records *locations)
+    struct index_entries *locations)
 {
 	struct index_damage damage;
 
@@ -157,12 +157,12 @@ static void
 list_job_run(struct bk_job *job)
 {
 	struct list_job *c = (struct list_job *)(void *)job;
-	struct records locations = {0};
+	struct index_entries locations = {0};
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < c->set->n; i++)
 		r = add_file(c, c->set->files[i], &locations);
-	records_fini(&locations);
+	index_entries_fini(&locations);
 	runs_normalize(&c->runs);
 	c->status = r == 0 ? BK_OK : errno == ENOMEM ? BK_ENOMEM : BK_EIO;
 }
@@ -191,7 +191,7 @@ list_job_restart(struct list_job *c)
 	fileset_unref(c->set);
 	c->set = fileset_ref(c->s->set);
 	c->is_stale = false;
-	return (bk_worker_thread_do(c->s->reader, &c->job, false));
+	return (bk_worker_thread_submit(c->s->reader, &c->job, false));
 }
 
 static void
@@ -234,8 +234,9 @@ begin(struct list_job *c)
 	    add_memtable(s->frozen, &ref, &c->runs) == -1)
 		return (BK_ENOMEM);
 	c->set = fileset_ref(s->set);
-	return (bk_worker_thread_do(s->reader, &c->job, false) == -1 ? BK_EIO :
-								       BK_OK);
+	return (bk_worker_thread_submit(s->reader, &c->job, false) == -1 ?
+		BK_EIO :
+		BK_OK);
 }
 
 void

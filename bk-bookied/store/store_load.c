@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/rebuild.h"
 
 #include <errno.h>
@@ -151,9 +151,9 @@ newest_first(const void *a, const void *b)
 static enum bk_status
 quarantine_index(struct loader *st, const struct found_file *f)
 {
-	char name[NAME_SIZE], bad[NAME_SIZE + sizeof(FILENAME_BAD)];
+	char name[FILENAME_SIZE], bad[FILENAME_SIZE + sizeof(FILENAME_BAD)];
 
-	name_index(name, f->low, f->high);
+	filename_index(name, f->low, f->high);
 	(void)snprintf(bad, sizeof(bad), "%s" FILENAME_BAD, name);
 	bk_log(BK_LOG_ERROR,
 	    "%s/%s: the index file is damaged; renamed it to %s", f->dir, name,
@@ -184,7 +184,7 @@ static enum bk_status
 open_index(struct loader *st, const struct found_file *f)
 {
 	struct index *ix = index_open(f->dir, f->low, f->high);
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	uint32_t page;
 
 	if (ix != NULL && index_check(ix, 0, UINT32_MAX, &page) == 0 &&
@@ -195,7 +195,7 @@ open_index(struct loader *st, const struct found_file *f)
 	index_unref(ix);
 	if (errno == EBADMSG || errno == EIO)
 		return (quarantine_index(st, f));
-	name_index(name, f->low, f->high);
+	filename_index(name, f->low, f->high);
 	return (fail_file(st, f->dir, name));
 }
 
@@ -212,9 +212,9 @@ is_covered(const struct loader *st, const struct found_file *f)
 static enum bk_status
 remove_index(struct loader *st, const struct found_file *f)
 {
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
-	name_index(name, f->low, f->high);
+	filename_index(name, f->low, f->high);
 	if (disk_remove(f->dir, name) == -1)
 		return (fail_errno(st, f->dir));
 	return (BK_OK);
@@ -347,7 +347,7 @@ static enum bk_status
 rebuild(struct loader *st, struct found_file *log)
 {
 	struct index *ix;
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
 	/* The scan determines the log's new record in the manifest. */
 	log->is_damaged = log->is_listed = false;
@@ -410,7 +410,7 @@ static enum bk_status
 adopt_logs(struct loader *st)
 {
 	bool has_changed = false;
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
 	for (size_t i = st->logs.n; i-- > 0;) {
 		struct found_file *log = &st->logs.items[i];
@@ -490,7 +490,7 @@ load_states(struct loader *st, const struct index *ix, bool *seen_all)
 
 /* Update a ledger's last entry id and LAC from one index entry. */
 static int
-load_extent(struct loader *st, const struct record *location)
+load_extent(struct loader *st, const struct index_entry *location)
 {
 	struct store *s = st->s;
 	struct ledger *l = ledgers_find(s->ledgers, location->ledger_id);
@@ -527,11 +527,11 @@ load_extent(struct loader *st, const struct record *location)
 static enum bk_status
 load_extents(struct loader *st, const struct index *ix)
 {
-	struct index_cursor *c = index_cursor_new(ix, INDEX_RECORDS);
-	struct record location;
+	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_record(c, &location)) == 1)
+	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
 		if (load_extent(st, &location) == -1) {
 			r = -1;
 			break;

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -143,7 +143,7 @@ store_commit_log(struct store *s, struct index **index, uint64_t bytes)
 {
 	const char *dir = index_dir(*index);
 	uint32_t number = index_low(*index);
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 	int error;
 
 	if (store_stage_log(s, dir, number, bytes, false) == 0 &&
@@ -153,7 +153,7 @@ store_commit_log(struct store *s, struct index **index, uint64_t bytes)
 	index_unref(*index);
 	*index = NULL;
 	/* These errors are retried, possibly in another directory. */
-	name_index(name, number, number);
+	filename_index(name, number, number);
 	if ((disk_is_full(error) || disk_is_exhausted(error)) &&
 	    disk_remove(dir, name) == 0)
 		entrylog_drop(dir, number);
@@ -224,5 +224,5 @@ store_advance_if_due(struct store *s)
 	    bk_clock_now() - a->began < ADVANCE_EVERY || !advance_init(s))
 		return;
 	a->position = journal_synced(s->journal);
-	a->is_busy = bk_worker_thread_do(s->writer, &a->job, true) == 0;
+	a->is_busy = bk_worker_thread_submit(s->writer, &a->job, true) == 0;
 }

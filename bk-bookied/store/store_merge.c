@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/merge.h"
 
 #include <errno.h>
@@ -34,10 +34,10 @@ merging_free(struct merging *m)
 static void
 remove_inputs(const struct merge *m)
 {
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
 	for (size_t i = 0; i < m->n; i++) {
-		name_index(name, index_low(m->files[i]),
+		filename_index(name, index_low(m->files[i]),
 		    index_high(m->files[i]));
 		/* If this fails, the next start removes the file. */
 		(void)disk_remove(index_dir(m->files[i]), name);

@@ -342,7 +342,7 @@ read_job_start(struct read_job *g)
 	g->set = fileset_ref(s->set);
 	g->found = NULL;
 	lookup_init(s, l, w->entry_id, true, &g->lookup);
-	return (bk_worker_thread_do(s->reader, &g->job, w->is_urgent));
+	return (bk_worker_thread_submit(s->reader, &g->job, w->is_urgent));
 }
 
 static void

@@ -45,7 +45,7 @@ pause_scrub(void *arg)
 {
 	struct store *s = arg;
 
-	return (bk_worker_thread_pause(s->writer));
+	return (bk_worker_thread_yield(s->writer));
 }
 
 static void
@@ -177,7 +177,7 @@ next_step(void *arg)
 		return;
 	}
 	c->bytes = part_bytes(c);
-	c->is_busy = bk_worker_thread_do(s->writer, &c->job, false) == 0;
+	c->is_busy = bk_worker_thread_submit(s->writer, &c->job, false) == 0;
 	if (!c->is_busy)
 		bk_timer_set(c->timer, RETRY_AFTER);
 }

@@ -69,7 +69,7 @@ task_fini(struct task *c)
 int
 task_submit(struct task *c)
 {
-	if (bk_worker_thread_do(c->s->writer, &c->job, false) == -1)
+	if (bk_worker_thread_submit(c->s->writer, &c->job, false) == -1)
 		return (-1);
 	c->s->tasks->is_busy = true;
 	return (0);
@@ -86,7 +86,7 @@ task_pause(void *arg)
 {
 	struct store *s = arg;
 
-	return (bk_worker_thread_pause(s->writer));
+	return (bk_worker_thread_yield(s->writer));
 }
 
 /*

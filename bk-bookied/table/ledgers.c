@@ -8,7 +8,7 @@
  */
 #include "bk-bookied/table/ledgers.h"
 
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <errno.h>
 #include <sodium.h>

@@ -9,7 +9,7 @@
 #include "bk-bookied/table/memtable.h"
 
 #include "base/array.h"
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 #include "bk-bookied/table/memtable_sort.h"
 
 #include <assert.h>

@@ -104,7 +104,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 		    readonly ? "read-only" : "writable");
 		return (EX_OK);
 	}
-	status = admin_flags_set(s, id, BK_STANDING_READ_ONLY, readonly);
+	status = admin_flags_set(s, id, BK_ADMIN_FLAG_READ_ONLY, readonly);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", id));
 	if (bk_registry_find(s->registry, id) == NULL ||
@@ -112,7 +112,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 		return (EX_OK);
 	/* The flags only improve the error message, so ignore a failure. */
 	(void)admin_flags_read(s, id, &which);
-	if (!readonly && (which & BK_STANDING_RETIRE) != 0)
+	if (!readonly && (which & BK_ADMIN_FLAG_RETIRE) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: cannot become writable because it is "
 		    "being retired",
@@ -129,7 +129,7 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 static const char *
 flags_text(unsigned which)
 {
-	if ((which & BK_STANDING_RETIRE) != 0)
+	if ((which & BK_ADMIN_FLAG_RETIRE) != 0)
 		return ("retire");
 	return (which != 0 ? "read-only" : "none");
 }

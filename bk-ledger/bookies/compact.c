@@ -108,7 +108,7 @@ format_command_arg(char *arg, size_t size)
 static int
 compact_bookie(struct bk_session *s, const char *id, struct bk_rows *o)
 {
-	char arg[64], text[BK_ORDER_TEXT_MAX + 1] = "";
+	char arg[64], text[BK_ADMIN_CMD_TEXT_MAX + 1] = "";
 	enum bk_status status = BK_OK;
 
 	format_command_arg(arg, sizeof(arg));
@@ -134,7 +134,7 @@ static int
 compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
     struct bk_rows *o)
 {
-	struct bk_progress_now now = {.total = n};
+	struct bk_progress_state now = {.total = n};
 	const struct bk_progress_work work = {
 	    .target = "compact",
 	    .what = "bookies processed",

@@ -89,13 +89,14 @@ move_cookie(struct renaming *r, bool resumed)
 	enum bk_status status = BK_OK;
 
 	if (!resumed) {
-		bk_renamed_note(tree, r->old, r->new, bk_await_reply, &r->wait);
+		bk_renamed_create(tree, r->old, r->new, bk_await_reply,
+		    &r->wait);
 		status = await_call(r);
 	}
 	if (status == BK_OK)
 		status = copy_cookie(r);
 	if (status == BK_EEXIST && !resumed) {
-		bk_renamed_forget(tree, r->old, bk_await_reply, &r->wait);
+		bk_renamed_remove(tree, r->old, bk_await_reply, &r->wait);
 		(void)await_call(r);
 		return (BK_EEXIST);
 	}
@@ -139,9 +140,9 @@ replace_id(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	size_t i;
 	int p;
 
-	for (i = 0; i < m->nsegments; i++) {
+	for (i = 0; i < m->nfragments; i++) {
 		for (p = 0; p < m->ensemble_size; p++) {
-			if (strcmp(m->segments[i].bookies[p], r->old) != 0)
+			if (strcmp(m->fragments[i].bookies[p], r->old) != 0)
 				continue;
 			*status = BK_ENOMEM;
 			if (bk_ledger_meta_replace(m, i, p, r->new) != 0)

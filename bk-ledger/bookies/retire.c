@@ -14,7 +14,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
 #include "tool/report/progress.h"
 
@@ -31,9 +31,9 @@ depends_on(const struct bk_ledger_meta *m, const char *bookie)
 {
 	size_t s;
 
-	for (s = 0; s < m->nsegments; s++)
-		if (bk_segment_needed(m, s) &&
-		    bk_segment_names(m, &m->segments[s], bookie))
+	for (s = 0; s < m->nfragments; s++)
+		if (bk_fragment_needed(m, s) &&
+		    bk_fragment_has_bookie(m, &m->fragments[s], bookie))
 			return (true);
 	return (false);
 }
@@ -44,7 +44,7 @@ find_dependent_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
     size_t *n)
 {
 	enum bk_status status = ledger_list_all(s, ids, n);
-	struct bk_progress_now now = {.total = *n};
+	struct bk_progress_state now = {.total = *n};
 	const struct bk_progress_work work = {
 	    .target = bookie,
 	    .what = "ledgers scanned",
@@ -105,7 +105,7 @@ mark_all(struct bk_session *s, const char *bookie)
 	struct audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
 	enum bk_status status;
 
-	bk_under_open(&s->tree, bk_await_done, &w);
+	bk_underrep_open(&s->tree, bk_await_done, &w);
 	if ((status = bk_await(&w, s->loop)) != BK_OK)
 		return (status);
 	if (audit_start(&s->client, &o, audited, &w) == NULL)
@@ -169,7 +169,7 @@ remove_identity(struct bk_session *s, const char *bookie)
 
 	bk_cookie_remove(&s->tree, bookie, removed, &w);
 	if (bk_await(&w, s->loop) == BK_OK) {
-		bk_orders_forget(&s->tree, bookie, bk_await_done, &w);
+		bk_admin_remove_bookie(&s->tree, bookie, bk_await_done, &w);
 		(void)bk_await(&w, s->loop);
 	}
 	if (w.status != BK_OK)
@@ -207,11 +207,11 @@ retire_bookie(struct bk_session *s, const char *bookie, bool wait, bool dry)
 
 	if (dry)
 		return (print_dependent_ledgers(s, bookie));
-	status = admin_flags_set(s, bookie, BK_STANDING_RETIRE, true);
+	status = admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, true);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", bookie));
 	if (is_running && !admin_await_mode(s, bookie, true)) {
-		(void)admin_flags_set(s, bookie, BK_STANDING_RETIRE, false);
+		(void)admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, false);
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: did not become read-only, so it cannot "
 		    "be retired while running; stop it first",

@@ -12,7 +12,7 @@
 int
 scrub_bookie(struct bk_session *s, const char *bookie)
 {
-	char text[BK_ORDER_TEXT_MAX + 1] = "";
+	char text[BK_ADMIN_CMD_TEXT_MAX + 1] = "";
 	enum bk_status status =
 	    admin_command_send(s, bookie, "scrub", "now", text, sizeof(text));
 	int64_t damaged;

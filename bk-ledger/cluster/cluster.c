@@ -16,7 +16,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/format/rows.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
@@ -234,10 +234,10 @@ apply_setting(struct bk_session *s, const char *setting)
 		bk_usage("'%s' %s", value, why);
 	if (opt.dry_run)
 		return (EX_OK);
-	bk_under_open(&s->tree, bk_await_done, &w);
+	bk_underrep_open(&s->tree, bk_await_done, &w);
 	if (bk_await(&w, s->loop) == BK_OK) {
-		bk_under_set_delay(&s->tree, delay / BK_SECOND, bk_await_done,
-		    &w);
+		bk_underrep_set_delay(&s->tree, delay / BK_SECOND,
+		    bk_await_done, &w);
 		(void)bk_await(&w, s->loop);
 	}
 	if (w.status != BK_OK)

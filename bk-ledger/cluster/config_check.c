@@ -17,7 +17,7 @@ check_address(const char *text, uint16_t default_port)
 {
 	char host[256];
 
-	if (bk_advertise_read(text, host, sizeof(host), &default_port) == -1)
+	if (bk_advertise_parse(text, host, sizeof(host), &default_port) == -1)
 		return ("expected HOST:PORT");
 	return (NULL);
 }
@@ -81,7 +81,7 @@ check_text(const char *name, const char *text)
 		return ("expected crc32c, crc32, hmac or dummy");
 	if (strcmp(name, "hub") == 0)
 		return (check_hubs(text));
-	if (strcmp(name, "id") == 0 && !bk_bookie_id_narrow(text))
+	if (strcmp(name, "id") == 0 && !bk_bookie_id_strict(text))
 		return ("not a valid bookie id; use letters, digits, '.', "
 			"'_', '-' and ':'");
 	if ((strcmp(name, "listen") == 0 || strcmp(name, "metrics") == 0) &&

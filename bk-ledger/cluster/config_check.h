@@ -1,4 +1,6 @@
-/* config_check.h - validates a setting on behalf of the programs that use it. */
+/*
+ * config_check.h - validates a setting on behalf of the programs that use it.
+ */
 #ifndef LEDGER_CONFIG_CHECK_H
 #define LEDGER_CONFIG_CHECK_H
 

@@ -189,7 +189,7 @@ dump_names(struct bk_session *s)
 	enum bk_status status = name_list_logs(s, &names, &n);
 
 	for (i = 0; status == BK_OK && i < n; i++) {
-		if (bk_name_path(&s->tree, names[i], path) == 0)
+		if (bk_named_log_path(&s->tree, names[i], path) == 0)
 			status = dump_node(s, path, "name", names[i]);
 		if (status == BK_OK)
 			status = named_log_chain(s, names[i], &chain);

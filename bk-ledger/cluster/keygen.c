@@ -8,7 +8,7 @@
 
 #include "base/dir.h"
 #include "base/log.h"
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 #include "tool/opt/common.h"
 
 #include <errno.h>
@@ -34,9 +34,9 @@ fail(const char *path, int status)
  * Write the key file's contents: a comment line, then the key in hexadecimal.
  */
 static void
-put_key(FILE *f, const struct bk_seal_key *k)
+put_key(FILE *f, const struct bk_encrypt_key *k)
 {
-	char hex[2 * BK_SEAL_SECRET + 1], day[16];
+	char hex[2 * BK_ENCRYPT_KEY_SIZE + 1], day[16];
 	time_t now = time(NULL);
 	struct tm tm;
 
@@ -54,7 +54,7 @@ put_key(FILE *f, const struct bk_seal_key *k)
  * a crash could lose.
  */
 static int
-write_key(const char *path, const struct bk_seal_key *k)
+write_key(const char *path, const struct bk_encrypt_key *k)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, FILE_MODE);
 	bool written;
@@ -92,8 +92,8 @@ command_keygen(int argc, char **argv)
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), status;
-	uint8_t secret[BK_SEAL_SECRET];
-	struct bk_seal_key key;
+	uint8_t secret[BK_ENCRYPT_KEY_SIZE];
+	struct bk_encrypt_key key;
 
 	if (argc - i != 1)
 		bk_usage(
@@ -102,7 +102,7 @@ command_keygen(int argc, char **argv)
 		return (fail("cannot initialize the random number generator",
 		    EX_OSERR));
 	randombytes_buf(secret, sizeof(secret));
-	bk_seal_key_init(&key, secret);
+	bk_encrypt_key_init(&key, secret);
 	status = write_key(argv[i], &key);
 	if (status == EX_OK)
 		(void)printf("%08" PRIx32 "\n", key.id);

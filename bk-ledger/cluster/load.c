@@ -77,8 +77,9 @@ node_path(const struct bk_session *s, const char *kind, const char *key,
 	char rest;
 
 	if (strcmp(kind, "name") == 0)
-		return (bk_name_valid(key) ? bk_name_path(&s->tree, key, path) :
-					     -1);
+		return (bk_named_log_valid(key) ?
+			bk_named_log_path(&s->tree, key, path) :
+			-1);
 	if (strcmp(kind, "cookie") == 0 && bk_bookie_id_valid(key))
 		return (snprintf(path, BK_PATH_MAX + 1, "%s/cookies/%s",
 			    s->tree.root, key) > BK_PATH_MAX ?
@@ -203,7 +204,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	    corrupt_metadata_replace(s, kind, path,
 		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
 		return (EX_OK);
-	/* Running hubs change their shards all the time; that is no conflict. */
+	/*
+	 * Running hubs change their shards all the time; that is no conflict.
+	 */
 	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
 		return (EX_OK);
 	if (status == BK_OK &&
@@ -301,8 +304,11 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/* Whether the record of a line without a line ending is provably complete. Base64
- * padding appears only at the end, and ledger format 3 states its own length. */
+/*
+ * Whether the record of a line without a line ending is provably complete.
+ * Base64 padding appears only at the end, and ledger format 3 states its own
+ * length.
+ */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {

@@ -38,10 +38,10 @@ put_each(struct bk_metrics *m, const struct bookie_list *l, const char *name,
 {
 	size_t i;
 
-	bk_metrics_each(m, name, help);
+	bk_metrics_labeled_gauge(m, name, help);
 	for (i = 0; i < l->n; i++)
 		if (value(&l->item[i]) >= 0)
-			bk_metrics_of(m, "bookie", l->item[i].id,
+			bk_metrics_sample(m, "bookie", l->item[i].id,
 			    (uint64_t)value(&l->item[i]));
 }
 

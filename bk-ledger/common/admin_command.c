@@ -46,8 +46,8 @@ admin_command_send(struct bk_session *s, const char *bookie, const char *verb,
 {
 	struct command_wait g = {.bookie = bookie, .text = text, .size = size};
 
-	bk_order_give(&s->tree, bookie, verb, arg, PICKUP_TIMEOUT, on_progress,
-	    on_reply, &g);
+	bk_admin_cmd_send(&s->tree, bookie, verb, arg, PICKUP_TIMEOUT,
+	    on_progress, on_reply, &g);
 	return (bk_await(&g.wait, s->loop));
 }
 
@@ -82,7 +82,7 @@ admin_flags_set(struct bk_session *s, const char *bookie, unsigned which,
 {
 	struct bk_await w = {0};
 
-	bk_standing_set(&s->tree, bookie, which, on, bk_await_done, &w);
+	bk_admin_flag_set(&s->tree, bookie, which, on, bk_await_done, &w);
 	return (bk_await(&w, s->loop));
 }
 
@@ -106,7 +106,7 @@ admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
 	struct flags_wait l = {0};
 	enum bk_status status;
 
-	bk_standing_read(&s->tree, bookie, got_flags, &l);
+	bk_admin_flags_read(&s->tree, bookie, got_flags, &l);
 	status = bk_await(&l.wait, s->loop);
 	*which = l.which;
 	return (status);

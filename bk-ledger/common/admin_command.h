@@ -8,7 +8,7 @@
 #ifndef LEDGER_ADMIN_COMMAND_H
 #define LEDGER_ADMIN_COMMAND_H
 
-#include "meta/bookie/order.h"
+#include "meta/bookie/admin_cmd.h"
 #include "tool/connect/session.h"
 
 #include <stddef.h>

@@ -32,7 +32,7 @@ finish_without_cluster(int noperands, char **operands)
 	int i, status = bk_close_stdout();
 
 	for (i = 0; i < noperands; i++)
-		status = bk_session_nothing(operands[i]);
+		status = bk_session_fail_no_store(operands[i]);
 	return (status);
 }
 

@@ -28,8 +28,9 @@ enum cluster_need {
 struct bk_session *connect_cluster(enum cluster_need need);
 
 /*
- * Finish a subcommand after connect_cluster() returned NULL. Report each operand
- * as not found and return EX_NOINPUT. Having no operands is not an error.
+ * Finish a subcommand after connect_cluster() returned NULL. Report each
+ * operand as not found and return EX_NOINPUT. Having no operands is not an
+ * error.
  */
 int finish_without_cluster(int noperands, char **operands);
 

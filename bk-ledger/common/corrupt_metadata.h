@@ -4,8 +4,10 @@
 
 #include "tool/connect/session.h"
 
-/* Report each named log and shard whose metadata cannot be read. Returns an exit
- * status. */
+/*
+ * Report each named log and shard whose metadata cannot be read. Returns an
+ * exit status.
+ */
 int corrupt_metadata_report(struct bk_session *s);
 /*
  * Overwrite a corrupt node with data from a dump line of the given kind. Return

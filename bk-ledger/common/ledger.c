@@ -2,7 +2,7 @@
 #include "bk-ledger/common/ledger.h"
 
 #include "client/ledger/recover.h"
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "meta/ledger/all_ledgers.h"
 #include "tool/connect/await.h"
 #include "tool/opt/opt.h"

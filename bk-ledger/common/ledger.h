@@ -12,8 +12,8 @@
 enum bk_status ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n);
 
 /*
- * Read a ledger's metadata and, unless version is NULL, the version of its node.
- * On success, the caller frees m with bk_ledger_meta_fini().
+ * Read a ledger's metadata and, unless version is NULL, the version of its
+ * node. On success, the caller frees m with bk_ledger_meta_fini().
  */
 enum bk_status ledger_read(struct bk_session *s, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);

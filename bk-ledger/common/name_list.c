@@ -1,7 +1,7 @@
 /* name_list.c - copies lists of log names and node names for the caller. */
 #include "bk-ledger/common/name_list.h"
 
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "tool/connect/await.h"
 
 #include <stdlib.h>
@@ -53,7 +53,7 @@ name_list_logs(struct bk_session *s, char ***list, size_t *n)
 {
 	struct name_list l = {0};
 
-	bk_names_list(&s->client, got_names, &l);
+	bk_named_logs_list(&s->client, got_names, &l);
 	return (take_names(s, &l, list, n));
 }
 

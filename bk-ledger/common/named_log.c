@@ -1,4 +1,6 @@
-/* named_log.c - reads the chain, the ledgers and the lock owner of a named log. */
+/*
+ * named_log.c - reads the chain, the ledgers and the lock owner of a named log.
+ */
 #include "bk-ledger/common/named_log.h"
 
 #include "base/array.h"
@@ -10,12 +12,12 @@
 /* A wait for any of the calls in this file. */
 struct log_wait {
 	struct bk_await wait;
-	struct bk_name_reader *reader;
-	struct bk_name_place place;
+	struct bk_named_log_reader *reader;
+	struct bk_named_log_ledger place;
 };
 
 static void
-got_reader(void *arg, enum bk_status status, struct bk_name_reader *r)
+got_reader(void *arg, enum bk_status status, struct bk_named_log_reader *r)
 {
 	struct log_wait *a = arg;
 
@@ -29,16 +31,17 @@ named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
 	struct log_wait a = {0};
 	enum bk_status status;
 
-	bk_name_reader_open(&s->client, name, got_reader, &a);
+	bk_named_log_reader_open(&s->client, name, got_reader, &a);
 	if ((status = bk_await(&a.wait, s->loop)) != BK_OK)
 		return (status);
-	*chain = *bk_name_reader_chain(a.reader);
-	bk_name_reader_free(a.reader);
+	*chain = *bk_named_log_reader_chain(a.reader);
+	bk_named_log_reader_free(a.reader);
 	return (BK_OK);
 }
 
 static void
-got_place(void *arg, enum bk_status status, const struct bk_name_place *place)
+got_place(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *place)
 {
 	struct log_wait *a = arg;
 
@@ -49,7 +52,7 @@ got_place(void *arg, enum bk_status status, const struct bk_name_place *place)
 
 enum bk_status
 named_log_ledgers(struct bk_session *s, const char *name,
-    struct bk_name_place **places, size_t *n)
+    struct bk_named_log_ledger **places, size_t *n)
 {
 	struct log_wait a = {0};
 	enum bk_status status;
@@ -57,10 +60,10 @@ named_log_ledgers(struct bk_session *s, const char *name,
 
 	*places = NULL;
 	*n = 0;
-	bk_name_reader_open(&s->client, name, got_reader, &a);
+	bk_named_log_reader_open(&s->client, name, got_reader, &a);
 	status = bk_await(&a.wait, s->loop);
 	while (status == BK_OK) {
-		bk_name_reader_at(a.reader, position, got_place, &a);
+		bk_named_log_reader_at(a.reader, position, got_place, &a);
 		if ((status = bk_await(&a.wait, s->loop)) != BK_OK)
 			break;
 		if (BK_ARRAY_GROW(*places, *n) == 0)
@@ -69,7 +72,7 @@ named_log_ledgers(struct bk_session *s, const char *name,
 			status = BK_ENOMEM;
 		position = a.place.position + 1;
 	}
-	bk_name_reader_free(a.reader);
+	bk_named_log_reader_free(a.reader);
 	if (status == BK_ENOENTRY)
 		return (BK_OK);
 	free(*places);
@@ -81,7 +84,7 @@ enum bk_status
 named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
     size_t *n)
 {
-	struct bk_name_place *places;
+	struct bk_named_log_ledger *places;
 	enum bk_status status = named_log_ledgers(s, name, &places, n);
 	size_t i;
 
@@ -106,12 +109,13 @@ got_position(void *arg, enum bk_status status, uint64_t position)
 
 enum bk_status
 named_log_retention_start(struct bk_session *s, const char *name,
-    const struct bk_keep *limits, bool dry_run, uint64_t *position)
+    const struct bk_retention *limits, bool dry_run, uint64_t *position)
 {
 	struct log_wait a = {0};
 	enum bk_status status;
 
-	bk_name_keep(&s->client, name, limits, dry_run, got_position, &a);
+	bk_named_log_find_expired(&s->client, name, limits, dry_run,
+	    got_position, &a);
 	status = bk_await(&a.wait, s->loop);
 	*position = a.place.position;
 	return (status);
@@ -126,16 +130,16 @@ named_log_state(const struct bk_chain *chain)
 void
 named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT])
 {
-	bk_holder_text(holder, out);
-	if (bk_holder_dead(holder))
+	bk_lock_owner_text(holder, out);
+	if (bk_lock_owner_dead(holder))
 		(void)strlcat(out, ", gone", LOCK_OWNER_TEXT);
 }
 
 int
 named_log_report_locked(const char *name, const char *holder)
 {
-	char who[BK_HOLDER_TEXT];
+	char who[BK_LOCK_OWNER_TEXT];
 
-	bk_holder_text(holder, who);
+	bk_lock_owner_text(holder, who);
 	return (bk_session_fail(BK_EHELD, "%s: %s", name, who));
 }

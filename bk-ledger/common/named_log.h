@@ -8,7 +8,7 @@
 #ifndef LEDGER_NAMED_LOG_H
 #define LEDGER_NAMED_LOG_H
 
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "tool/connect/session.h"
 
 /* Read the chain of a named log. */
@@ -17,7 +17,7 @@ enum bk_status named_log_chain(struct bk_session *s, const char *name,
 
 /* List the ledgers of a log, oldest first. The caller frees *places. */
 enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
-    struct bk_name_place **places, size_t *n);
+    struct bk_named_log_ledger **places, size_t *n);
 
 /* Like named_log_ledgers(), but return only the ids. The caller frees *ids. */
 enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
@@ -28,16 +28,17 @@ enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
  * limits is NULL, use the log's own limits.
  */
 enum bk_status named_log_retention_start(struct bk_session *s, const char *name,
-    const struct bk_keep *limits, bool dry_run, uint64_t *position);
+    const struct bk_retention *limits, bool dry_run, uint64_t *position);
 
 /* Return "writing" or "ended". */
 const char *named_log_state(const struct bk_chain *chain);
 
 /*
- * Describe the owner of a log's writer lock as "process 12 on HOST", followed by
- * ", gone" if it is known to have exited. The text is "" if there is no owner.
+ * Describe the owner of a log's writer lock as "process 12 on HOST", followed
+ * by ", gone" if it is known to have exited. The text is "" if there is no
+ * owner.
  */
-#define LOCK_OWNER_TEXT (BK_HOLDER_TEXT + 8)
+#define LOCK_OWNER_TEXT (BK_LOCK_OWNER_TEXT + 8)
 void named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT]);
 
 /* Report that another process holds the writer lock. Return EX_TEMPFAIL. */

@@ -14,7 +14,7 @@ operand_parse(const char *text, struct operand *t)
 	    bk_parse_int(text, 0, INT64_MAX, &t->ledger_id) == 0)
 		return (true);
 	t->is_name = true;
-	return (bk_name_valid(text));
+	return (bk_named_log_valid(text));
 }
 
 struct operand

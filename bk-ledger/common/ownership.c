@@ -1,4 +1,6 @@
-/* ownership.c - looks up the owners of ledgers, with caches for long listings. */
+/*
+ * ownership.c - looks up the owners of ledgers, with caches for long listings.
+ */
 #include "bk-ledger/common/ownership.h"
 
 #include "bk-ledger/common/ledger.h"
@@ -58,7 +60,7 @@ read_names(struct bk_session *s)
 		struct chain_name *of = &names.all[names.n];
 
 		(void)strlcpy(of->name, list[names.n], sizeof(of->name));
-		bk_name_lookup(&s->tree, of->name, got_chain_id, &a);
+		bk_named_log_lookup(&s->tree, of->name, got_chain_id, &a);
 		status = bk_await(&a.wait, s->loop);
 		of->chain_id = status == BK_OK ? a.id : -1;
 		if (status != BK_OK && status != BK_ENONODE)
@@ -142,7 +144,7 @@ static const char *
 find_owner(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
-	struct bk_name_place *places;
+	struct bk_named_log_ledger *places;
 	int64_t chain = ledger_chain_id(m);
 	const char *name;
 	enum bk_status status;

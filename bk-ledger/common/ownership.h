@@ -19,7 +19,9 @@
 enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
     const char **owner);
 
-/* Describe the hub shard that uses the ledger with metadata m, or return NULL. */
+/*
+ * Describe the hub shard that uses the ledger with metadata m, or return NULL.
+ */
 const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 

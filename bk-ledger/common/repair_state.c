@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
 #include "tool/format/rows.h"
 
@@ -30,7 +30,7 @@ struct state_wait {
 };
 
 static void
-got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
+got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 {
 	struct state_wait *r = arg;
 
@@ -76,17 +76,17 @@ repair_state_read(struct bk_session *s, struct repair_state *state)
 	enum bk_status status;
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
-	bk_under_switch(&s->tree, bk_wall_ms(), got_switch, &r);
+	bk_underrep_switch(&s->tree, bk_wall_ms(), got_switch, &r);
 	if (await_failed(s, &r, &status))
 		return (status);
 	bk_election_auditor(&s->tree, got_auditor, &r);
 	if (await_failed(s, &r, &status))
 		return (status);
-	bk_under_delay(&s->tree, BK_NO_WATCH, got_number, &r);
+	bk_underrep_delay(&s->tree, BK_NO_WATCH, got_number, &r);
 	if (await_failed(s, &r, &status))
 		return (status);
 	state->delay_s = r.number;
-	bk_under_checked(&s->tree, got_number, &r);
+	bk_underrep_last_check(&s->tree, got_number, &r);
 	if (await_failed(s, &r, &status))
 		return (status);
 	state->checked_ms = r.number;
@@ -165,10 +165,10 @@ read_mark(struct bk_session *s, int64_t id, struct mark *m)
 	enum bk_status status;
 
 	*m = (struct mark){0};
-	bk_under_read(&s->tree, id, got_mark, m);
+	bk_underrep_read(&s->tree, id, got_mark, m);
 	if ((status = bk_await(&m->wait, s->loop)) != BK_OK)
 		return (status);
-	bk_under_holder(&s->tree, id, got_holder, m);
+	bk_underrep_lock_owner(&s->tree, id, got_holder, m);
 	status = bk_await(&m->wait, s->loop);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
@@ -232,7 +232,7 @@ static enum bk_status
 read_marks(struct bk_session *s, struct marks *marks)
 {
 	*marks = (struct marks){0};
-	bk_under_walk(&s->tree, each_mark, marks_walked, marks);
+	bk_underrep_walk(&s->tree, each_mark, marks_walked, marks);
 	return (bk_await(&marks->wait, s->loop));
 }
 
@@ -296,9 +296,9 @@ repair_state_switch(struct bk_session *s, int64_t off_for)
 
 	if (off_for > 0)
 		until = bk_wall_ms() + off_for / BK_MS;
-	bk_under_open(&s->tree, bk_await_done, &w);
+	bk_underrep_open(&s->tree, bk_await_done, &w);
 	if (bk_await(&w, s->loop) == BK_OK) {
-		bk_under_set_switch(&s->tree, until, bk_await_done, &w);
+		bk_underrep_set_switch(&s->tree, until, bk_await_done, &w);
 		(void)bk_await(&w, s->loop);
 	}
 	if (w.status != BK_OK)

@@ -81,7 +81,10 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/* The user may have closed a restored ledger because it was never written. */
+	/*
+	 * The user may have closed a restored ledger because it was never
+	 * written.
+	 */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
@@ -133,7 +136,7 @@ find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
 	struct probe p = {
 	    /* A recovery needs the unconfirmed entries too. */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
-	    .next = m->segments[m->nsegments - 1].first_entry,
+	    .next = m->fragments[m->nfragments - 1].first_entry,
 	};
 	enum bk_status status;
 

@@ -19,7 +19,7 @@
 #include "base/log.h"
 #include "client/core/lost.h"
 #include "meta/hub/hub_tree.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/format/rows.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
@@ -113,7 +113,7 @@ put_lacking(struct bk_rows *out, const struct check_result *c,
 		if ((f->bad >> i & 1) != 0)
 			(void)bk_buf_printf(&bookies, "%s%s",
 			    bk_buf_len(&bookies) > 0 ? "," : "",
-			    c->meta.segments[f->segment].bookies[i]);
+			    c->meta.fragments[f->segment].bookies[i]);
 	if (bk_buf_put(&bookies, "", 1) == 0)
 		bk_rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
 	bk_buf_fini(&bookies);
@@ -150,7 +150,7 @@ static bool
 blocks_recovery(const struct check_result *c, const struct fragment *f)
 {
 	return (bk_is_restored_open(&c->meta) && may_come_back(c, f) &&
-	    f->first >= c->meta.segments[c->meta.nsegments - 1].first_entry);
+	    f->first >= c->meta.fragments[c->meta.nfragments - 1].first_entry);
 }
 
 static void
@@ -220,7 +220,9 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		    "--lose-entries %" PRId64 "', or 'bk-ledger "
 		    "close %" PRId64 "' if it was never written",
 		    id, id, id);
-	/* Users create standalone ledgers in advance, so empty ones are common. */
+	/*
+	 * Users create standalone ledgers in advance, so empty ones are common.
+	 */
 	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
 	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);
@@ -284,7 +286,7 @@ start_check(struct checking *k, struct slot *slot, int64_t ledger_id)
 }
 
 static void
-get_progress(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_state *now)
 {
 	const struct checking *k = arg;
 
@@ -415,7 +417,7 @@ request_audit(struct bk_session *s)
 	struct delay_wait a = {0};
 	enum bk_status status;
 
-	bk_under_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
+	bk_underrep_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
 	if ((status = bk_await(&a.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot request an audit: the cluster has no "
@@ -423,7 +425,8 @@ request_audit(struct bk_session *s)
 		return (EX_UNAVAILABLE);
 	}
 	if (status == BK_OK) {
-		bk_under_set_delay(&s->tree, a.seconds, bk_await_done, &a.wait);
+		bk_underrep_set_delay(&s->tree, a.seconds, bk_await_done,
+		    &a.wait);
 		status = bk_await(&a.wait, s->loop);
 	}
 	return (status == BK_OK ?

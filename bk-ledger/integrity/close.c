@@ -15,7 +15,7 @@
 #include "bk-ledger/integrity/check.h"
 
 #include "base/log.h"
-#include "client/name/hold.h"
+#include "client/name/writer_lock.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
@@ -101,9 +101,10 @@ accept_loss_in_log(struct bk_session *s, const char *name)
 }
 
 static int
-close_locked_log(struct bk_session *s, struct bk_hold *hold, const char *name)
+close_locked_log(struct bk_session *s, struct bk_writer_lock *hold,
+    const char *name)
 {
-	const struct bk_chain_at *at = bk_hold_chain(hold);
+	const struct bk_chain_snapshot *at = bk_writer_lock_chain(hold);
 	struct bk_await w = {0};
 	int code = EX_OK;
 
@@ -112,7 +113,7 @@ close_locked_log(struct bk_session *s, struct bk_hold *hold, const char *name)
 	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
 		code =
 		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
-	bk_hold_release(hold, code == EX_OK, bk_await_done, &w);
+	bk_writer_lock_release(hold, code == EX_OK, bk_await_done, &w);
 	if (bk_await(&w, s->loop) != BK_OK && code == EX_OK)
 		code = bk_session_fail(w.status, "%s", name);
 	return (code);
@@ -123,7 +124,7 @@ close_named_log(struct bk_session *s, const char *name)
 {
 	struct lock_wait t = {0};
 	struct bk_chain chain;
-	struct bk_hold *hold;
+	struct bk_writer_lock *hold;
 	enum bk_status status;
 	int code;
 
@@ -138,7 +139,7 @@ close_named_log(struct bk_session *s, const char *name)
 		    "permanently give up the entries of %s that have no "
 		    "replica left",
 		    name);
-	hold = bk_hold_open(&s->client, name, &chain, opt.fence, NULL,
+	hold = bk_writer_lock_open(&s->client, name, &chain, opt.fence, NULL,
 	    on_locked, &t);
 	if (hold == NULL)
 		return (bk_session_fail(BK_ENOMEM, "%s", name));
@@ -148,7 +149,7 @@ close_named_log(struct bk_session *s, const char *name)
 		code = named_log_report_locked(name, t.holder);
 	else
 		code = bk_session_fail(status, "%s", name);
-	bk_hold_free(hold);
+	bk_writer_lock_free(hold);
 	return (code);
 }
 
@@ -201,7 +202,7 @@ close_operand(struct bk_session *s, const char *operand)
 static int
 close_operands(struct bk_session *s, char **operands, int n)
 {
-	struct bk_progress_now now = {.total = (uint64_t)n};
+	struct bk_progress_state now = {.total = (uint64_t)n};
 	const struct bk_progress_work work = {
 	    .target = "recover",
 	    .what = "ledgers closed",

@@ -7,7 +7,7 @@
 #include "bk-ledger/integrity/accept_loss.h"
 
 #include "base/log.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
 #include "tool/opt/common.h"
 #include "tool/report/progress.h"
@@ -24,8 +24,8 @@ struct job {
 	struct bk_await wait;
 	struct batch *all;
 	int64_t ledger_id;
-	struct bk_replication *running; /* NULL unless running. */
-	struct bk_replicate_result result;
+	struct ledger_repair *running; /* NULL unless running. */
+	struct ledger_repair_result result;
 };
 
 /* The state of one repair_batch_run() call. */
@@ -88,7 +88,7 @@ on_waiting(void *arg, enum bk_status why, const char *who)
 				      bk_status_text(why));
 }
 
-static const struct bk_replicate_events events = {
+static const struct ledger_repair_events events = {
     .fragment_repaired = on_fragment_repaired,
     .lost = on_lost,
     .waiting = on_waiting,
@@ -96,7 +96,7 @@ static const struct bk_replicate_events events = {
 
 static void
 on_job_done(void *arg, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	struct job *j = arg;
 
@@ -127,7 +127,7 @@ report_locked(struct bk_session *s, const struct job *j)
 {
 	struct lock_owner_wait h = {0};
 
-	bk_under_holder(&s->tree, j->ledger_id, got_lock_owner, &h);
+	bk_underrep_lock_owner(&s->tree, j->ledger_id, got_lock_owner, &h);
 	(void)bk_await(&h.wait, s->loop);
 	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
 	    j->ledger_id, h.who);
@@ -138,7 +138,7 @@ static int
 report_failure(struct bk_session *s, const struct job *j)
 {
 	enum bk_status status = j->wait.status;
-	const struct bk_replicate_result *r = &j->result;
+	const struct ledger_repair_result *r = &j->result;
 
 	switch (status) {
 	case BK_EHELD:
@@ -191,7 +191,7 @@ start_job(struct batch *m, struct job *j, int64_t ledger_id)
 	    .all = m,
 	    .ledger_id = ledger_id,
 	};
-	j->running = bk_replicate(&m->session->client, ledger_id,
+	j->running = ledger_repair_start(&m->session->client, ledger_id,
 	    &m->options->replicate, &events, on_job_done, j);
 	if (j->running == NULL)
 		bk_await_done(&j->wait, BK_ENOMEM);
@@ -202,12 +202,12 @@ open_tree(struct bk_session *s)
 {
 	struct bk_await w = {0};
 
-	bk_under_open(&s->tree, bk_await_done, &w);
+	bk_underrep_open(&s->tree, bk_await_done, &w);
 	return (bk_await(&w, s->loop));
 }
 
 static void
-get_progress(void *arg, struct bk_progress_now *now)
+get_progress(void *arg, struct bk_progress_state *now)
 {
 	const struct batch *m = arg;
 	int64_t bytes = m->copied, more;

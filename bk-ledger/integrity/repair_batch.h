@@ -5,7 +5,7 @@
 #ifndef LEDGER_REPAIR_BATCH_H
 #define LEDGER_REPAIR_BATCH_H
 
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 
 #include "tool/connect/session.h"
 
@@ -13,7 +13,7 @@
 
 struct repair_batch_options {
 	/* repair_batch_run() sets replicate.who itself. */
-	struct bk_replicate_options replicate;
+	struct ledger_repair_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */
 	/* Set if entries are given up. Required with replicate.lose. */

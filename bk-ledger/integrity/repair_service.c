@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "daemon/watchdog.h"
 #include "loop/listen/listen.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
 #include "tool/opt/common.h"
 
@@ -106,7 +106,7 @@ static const struct auditor_events auditor_events = {
 
 static void
 on_repair_done(void *arg, int64_t ledger_id, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	(void)arg;
 	if (status == BK_OK)
@@ -250,7 +250,7 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 	service.session = s;
 	bk_log_init("bk-ledger", bk_common.quiet ? BK_LOG_WARNING : BK_LOG_INFO,
 	    true);
-	bk_under_open(&s->tree, bk_await_done, &w);
+	bk_underrep_open(&s->tree, bk_await_done, &w);
 	if (bk_await(&w, s->loop) != BK_OK)
 		return (bk_session_fail(w.status, "under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
@@ -264,7 +264,7 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 		s->renewed = renewed;
 		s->failed = store_failed;
 		watchdog = bk_watchdog_new(s->loop);
-		bk_ready_tell(o->ready_fd);
+		bk_notify_ready(o->ready_fd);
 		(void)bk_loop_run(s->loop);
 		bk_watchdog_free(watchdog);
 	}

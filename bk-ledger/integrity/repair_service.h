@@ -2,12 +2,12 @@
 #ifndef LEDGER_REPAIR_SERVICE_H
 #define LEDGER_REPAIR_SERVICE_H
 
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 
 #include "tool/connect/session.h"
 
 struct repair_service_options {
-	struct bk_replicate_options replicate;
+	struct ledger_repair_options replicate;
 	int jobs;
 	/* Nanoseconds between full checks; 0 for none. */
 	int64_t check_interval;

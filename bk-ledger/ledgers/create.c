@@ -105,7 +105,7 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 	bk_writer_create(&s->client, p, &events, NULL, ledger_created, &m);
 	if ((status = bk_await(&m.wait, s->loop)) != BK_OK) {
 		bk_log(BK_LOG_ERROR, "cannot create a ledger: %s",
-		    bk_session_text(s, status));
+		    bk_session_status_text(s, status));
 		return (bk_status_exit(status));
 	}
 	(void)printf("%" PRId64 "\n", bk_writer_ledger(m.writer));
@@ -136,7 +136,7 @@ create_named_log(struct bk_session *s, const char *name,
 	chain.write_quorum = p->write_quorum;
 	chain.ack_quorum = p->ack_quorum;
 	log_settings_apply(&opt.settings, &chain);
-	bk_name_create(&s->tree, name, &chain, log_created, &m);
+	bk_named_log_create(&s->tree, name, &chain, log_created, &m);
 	if ((status = bk_await(&m.wait, s->loop)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);
@@ -165,7 +165,7 @@ create(struct bk_session *s, const char *name)
 		    p.ensemble_size, p.write_quorum, p.ack_quorum,
 		    BK_ENSEMBLE_MAX);
 	if (bk_digest_parse(opt.digest, &p.digest) != 0)
-		bk_refuse("digest", opt.digest,
+		bk_opt_invalid("digest", opt.digest,
 		    "is not crc32c, crc32, hmac or dummy");
 	status = bk_password_read(opt.password_file, &p.password, &has_password,
 	    failed);

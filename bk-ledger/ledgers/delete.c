@@ -45,8 +45,10 @@ delete_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
-/* Without readable metadata the ledgers of a named log are unknown. Only the name
- * is removed, and they become orphans. */
+/*
+ * Without readable metadata the ledgers of a named log are unknown. Only the
+ * name is removed, and they become orphans.
+ */
 static int
 delete_corrupt_log(struct bk_session *s, const char *name)
 {
@@ -54,7 +56,7 @@ delete_corrupt_log(struct bk_session *s, const char *name)
 	char path[BK_PATH_MAX + 1];
 
 	if (!opt.dry_run) {
-		(void)bk_name_path(&s->tree, name, path);
+		(void)bk_named_log_path(&s->tree, name, path);
 		bk_meta_remove(s->meta, path, BK_ANY_VERSION, bk_await_reply,
 		    &w);
 		if (bk_await(&w, s->loop) != BK_OK)
@@ -77,7 +79,7 @@ delete_named_log(struct bk_session *s, const char *name)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (!opt.dry_run) {
-		bk_name_delete(&s->client, name, bk_await_done, &w);
+		bk_named_log_delete(&s->client, name, bk_await_done, &w);
 		status = bk_await(&w, s->loop);
 	}
 	if (status == BK_EHELD)
@@ -92,7 +94,7 @@ static int
 delete_one(struct bk_session *s, const struct operand *t)
 {
 	if (s == NULL)
-		return (bk_session_nothing(t->text));
+		return (bk_session_fail_no_store(t->text));
 	return (t->is_name ? delete_named_log(s, t->text) :
 			     delete_ledger(s, t->ledger_id));
 }
@@ -105,8 +107,10 @@ delete_operand(struct bk_session *s, const char *operand)
 	return (delete_one(s, &t));
 }
 
-/* Parses the first column of a line, so that "list | delete -y -" works. Returns why
- * the line is invalid, or NULL. */
+/*
+ * Parses the first column of a line, so that "list | delete -y -" works.
+ * Returns why the line is invalid, or NULL.
+ */
 static const char *
 parse_first_column(char *line, bool has_ending, struct operand *t)
 {
@@ -117,7 +121,9 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 		return ("no line ending, so the id or name may be truncated; "
 			"end the line");
 	line[len] = '\0';
-	/* A valid name is taken literally: it may contain typographic quotes. */
+	/*
+	 * A valid name is taken literally: it may contain typographic quotes.
+	 */
 	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);

@@ -81,7 +81,7 @@ matches_filters(struct bk_session *s, int64_t id,
 		return (false);
 	if (opt.closed && m->state != BK_LEDGER_CLOSED)
 		return (false);
-	if (opt.bookie != NULL && !bk_ledger_meta_names(m, opt.bookie))
+	if (opt.bookie != NULL && !bk_ledger_meta_has_bookie(m, opt.bookie))
 		return (false);
 	if (opt.older > 0 && (!m->has_ctime || age_ns(m) < opt.older))
 		return (false);
@@ -92,7 +92,7 @@ matches_filters(struct bk_session *s, int64_t id,
 static void
 put_bookies(struct bk_rows *o, const struct bk_ledger_meta *m)
 {
-	const struct bk_segment *last = &m->segments[m->nsegments - 1];
+	const struct bk_fragment *last = &m->fragments[m->nfragments - 1];
 	struct bk_buf text;
 	int i;
 

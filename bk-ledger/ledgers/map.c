@@ -92,7 +92,7 @@ check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
 static enum bk_status
 check_ledgers(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 {
-	struct bk_progress_now now = {.total = n};
+	struct bk_progress_state now = {.total = n};
 	const struct bk_progress_work work = {
 	    .target = m->target->text,
 	    .what = "ledgers checked",
@@ -152,16 +152,16 @@ make_rows(struct map *m)
 	size_t all = 0;
 
 	for (size_t i = 0; i < m->nparts; i++)
-		all += m->parts[i].checked->meta.nsegments *
+		all += m->parts[i].checked->meta.nfragments *
 		    (size_t)m->parts[i].checked->meta.ensemble_size;
 	if ((m->rows = calloc(all + 1, sizeof(*m->rows))) == NULL)
 		return (-1);
 	for (size_t i = 0; i < m->nparts; i++) {
 		const struct bk_ledger_meta *l = &m->parts[i].checked->meta;
 
-		for (size_t s = 0; s < l->nsegments; s++)
+		for (size_t s = 0; s < l->nfragments; s++)
 			for (int p = 0; p < l->ensemble_size; p++) {
-				const char *id = l->segments[s].bookies[p];
+				const char *id = l->fragments[s].bookies[p];
 
 				if (find_row(m, id) == NULL)
 					m->rows[m->nrows++].bookie = id;
@@ -219,7 +219,7 @@ draw_cell(struct map *m, const struct check_result *c, size_t segment,
 	int copies = c->quorum.write_quorum;
 
 	for (int p = 0; p < c->meta.ensemble_size; p++) {
-		char *cell = &find_row(m, c->meta.segments[segment].bookies[p])
+		char *cell = &find_row(m, c->meta.fragments[segment].bookies[p])
 				  ->cells[column];
 
 		if (f != NULL && lacks_range(&f->members[p], first, last)) {
@@ -247,10 +247,10 @@ draw_part(struct map *m, const struct part *part)
 	const struct check_result *c = part->checked;
 	const struct bk_ledger_meta *l = &c->meta;
 
-	for (size_t s = 0; s < l->nsegments; s++) {
-		int64_t first = l->segments[s].first_entry;
-		int64_t last = s + 1 < l->nsegments ?
-		    l->segments[s + 1].first_entry - 1 :
+	for (size_t s = 0; s < l->nfragments; s++) {
+		int64_t first = l->fragments[s].first_entry;
+		int64_t last = s + 1 < l->nfragments ?
+		    l->fragments[s + 1].first_entry - 1 :
 		    c->lac;
 
 		for (int i = 0; i < m->width; i++) {

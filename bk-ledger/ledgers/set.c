@@ -75,7 +75,7 @@ update_log(struct bk_session *s, const char *name,
 	enum bk_status status = named_log_chain(s, name, &chain);
 
 	if (status == BK_OK && !opt.dry_run) {
-		bk_name_set(&s->client, name, settings, bk_await_done, &w);
+		bk_named_log_set(&s->client, name, settings, bk_await_done, &w);
 		status = bk_await(&w, s->loop);
 	}
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));

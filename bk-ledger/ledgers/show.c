@@ -43,10 +43,10 @@ print_number(const char *name, int64_t value)
 static void
 segment_range(const struct bk_ledger_meta *m, size_t i, char out[48])
 {
-	int64_t first = m->segments[i].first_entry, last = -1;
+	int64_t first = m->fragments[i].first_entry, last = -1;
 
-	if (i + 1 < m->nsegments)
-		last = m->segments[i + 1].first_entry - 1;
+	if (i + 1 < m->nfragments)
+		last = m->fragments[i + 1].first_entry - 1;
 	else if (m->state == BK_LEDGER_CLOSED)
 		last = m->last_entry;
 	else {
@@ -66,12 +66,12 @@ print_segments(const struct bk_ledger_meta *m)
 	size_t i;
 	int k;
 
-	for (i = 0; i < m->nsegments; i++) {
+	for (i = 0; i < m->nfragments; i++) {
 		segment_range(m, i, range);
 		(void)printf("segment\t%s\t", range);
 		for (k = 0; k < m->ensemble_size; k++)
 			(void)printf("%s%s", k == 0 ? "" : ",",
-			    m->segments[i].bookies[k]);
+			    m->fragments[i].bookies[k]);
 		(void)printf("\n");
 	}
 }
@@ -147,11 +147,11 @@ json_segments(const struct bk_ledger_meta *m)
 	int k;
 
 	(void)printf(",\"segments\":[");
-	for (i = 0; i < m->nsegments; i++) {
+	for (i = 0; i < m->nfragments; i++) {
 		(void)printf("%s{\"first\":%" PRId64 ",\"bookies\":[",
-		    i == 0 ? "" : ",", m->segments[i].first_entry);
+		    i == 0 ? "" : ",", m->fragments[i].first_entry);
 		for (k = 0; k < m->ensemble_size; k++) {
-			const char *b = m->segments[i].bookies[k];
+			const char *b = m->fragments[i].bookies[k];
 
 			bk_buf_init(&text);
 			(void)bk_json_string(&text,
@@ -269,7 +269,7 @@ show_ledger(struct bk_session *s, int64_t id)
 
 static void
 print_named_log(const char *name, const struct bk_chain *c,
-    const struct bk_name_place *places, size_t n)
+    const struct bk_named_log_ledger *places, size_t n)
 {
 	char holder[LOCK_OWNER_TEXT];
 	size_t i;
@@ -296,7 +296,7 @@ print_named_log(const char *name, const struct bk_chain *c,
 
 static void
 json_named_log(const char *name, const struct bk_chain *c,
-    const struct bk_name_place *places, size_t n)
+    const struct bk_named_log_ledger *places, size_t n)
 {
 	size_t i;
 
@@ -323,7 +323,7 @@ json_named_log(const char *name, const struct bk_chain *c,
 static int
 show_named_log(struct bk_session *s, const char *name)
 {
-	struct bk_name_place *places;
+	struct bk_named_log_ledger *places;
 	struct bk_chain chain;
 	enum bk_status status;
 	size_t n;

@@ -47,7 +47,7 @@ before_ledger(void)
  * -1 if that ledger is not in the log.
  */
 static int
-count_before(const struct bk_name_place *places, size_t n, size_t *drop)
+count_before(const struct bk_named_log_ledger *places, size_t n, size_t *drop)
 {
 	int64_t id = before_ledger();
 	size_t i;
@@ -60,10 +60,10 @@ count_before(const struct bk_name_place *places, size_t n, size_t *drop)
 	return (0);
 }
 
-static struct bk_keep
+static struct bk_retention
 limits_from_options(void)
 {
-	return ((struct bk_keep){
+	return ((struct bk_retention){
 	    .age_ms = opt.older / BK_MS,
 	    .bytes = opt.size > 0 ? opt.size : 0,
 	    /* A size or count of 0 still keeps the last ledger. */
@@ -79,8 +79,9 @@ limits_from_options(void)
  * caller frees *places.
  */
 static enum bk_status
-find_excess(struct bk_session *s, const char *name, const struct bk_keep *keep,
-    bool dry_run, struct bk_name_place **places, size_t *n, size_t *drop)
+find_excess(struct bk_session *s, const char *name,
+    const struct bk_retention *keep, bool dry_run,
+    struct bk_named_log_ledger **places, size_t *n, size_t *drop)
 {
 	enum bk_status status = named_log_ledgers(s, name, places, n);
 	uint64_t position = 0;
@@ -102,15 +103,15 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 {
 	struct bk_await w = {0};
 
-	bk_name_truncate(&s->client, name, position, bk_await_done, &w);
+	bk_named_log_truncate(&s->client, name, position, bk_await_done, &w);
 	return (bk_await(&w, s->loop));
 }
 
 static int
 truncate_log(struct bk_session *s, const char *name)
 {
-	struct bk_keep keep = limits_from_options();
-	struct bk_name_place *places;
+	struct bk_retention keep = limits_from_options();
+	struct bk_named_log_ledger *places;
 	enum bk_status status;
 	size_t n, drop;
 
@@ -133,7 +134,7 @@ truncate_log(struct bk_session *s, const char *name)
 int
 truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 {
-	struct bk_name_place *places;
+	struct bk_named_log_ledger *places;
 	enum bk_status status;
 	size_t n, drop;
 

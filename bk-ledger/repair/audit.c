@@ -7,10 +7,10 @@
 #include "bk-ledger/repair/audit.h"
 
 #include "base/array.h"
-#include "client/core/guard.h"
-#include "meta/bookie/order.h"
+#include "client/core/weakref.h"
+#include "meta/bookie/admin_cmd.h"
 #include "meta/ledger/all_ledgers.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,13 +27,13 @@ struct ids {
 /* The pending read, and possibly marking, of one ledger. */
 struct ledger_scan {
 	struct audit *audit;
-	struct bk_guard *guard; /* Weak reference to the audit. */
+	struct bk_weakref *guard; /* Weak reference to the audit. */
 	int64_t ledger_id;
 };
 
 struct audit {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	struct audit_options options;
 	audit_cb *cb;
 	void *arg;
@@ -82,7 +82,7 @@ free_audit(struct audit *a)
 	ids_fini(&a->present);
 	ids_fini(&a->retiring);
 	free(a->ledgers);
-	bk_guard_drop(a->guard);
+	bk_weakref_invalidate(a->guard);
 	free(a);
 }
 
@@ -121,11 +121,11 @@ find_lost(const struct audit *a, const struct bk_ledger_meta *m,
 	size_t s;
 	int i;
 
-	for (s = 0; s < m->nsegments; s++) {
-		if (!bk_segment_needed(m, s))
+	for (s = 0; s < m->nfragments; s++) {
+		if (!bk_fragment_needed(m, s))
 			continue;
 		for (i = 0; i < m->ensemble_size; i++) {
-			const char *id = m->segments[s].bookies[i];
+			const char *id = m->fragments[s].bookies[i];
 
 			if (is_lost(a, id) && !ids_have(lost, id) &&
 			    ids_add(lost, id) != 0)
@@ -138,7 +138,7 @@ find_lost(const struct audit *a, const struct bk_ledger_meta *m,
 static void
 scan_done(struct ledger_scan *l, enum bk_status status)
 {
-	struct audit *a = bk_guard_release(l->guard);
+	struct audit *a = bk_weakref_release(l->guard);
 
 	free(l);
 	if (a == NULL)
@@ -185,7 +185,7 @@ got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_OK && find_lost(a, m, &lost) != 0)
 		status = BK_ENOMEM;
 	if (status == BK_OK && lost.n > 0)
-		bk_under_mark(a->c->tree, l->ledger_id,
+		bk_underrep_mark(a->c->tree, l->ledger_id,
 		    (const char *const *)lost.id, lost.n, a->options.now_ms,
 		    marked, l);
 	else
@@ -207,7 +207,7 @@ scan_more(struct audit *a)
 			break;
 		}
 		l->audit = a;
-		l->guard = bk_guard_hold(a->guard);
+		l->guard = bk_weakref_acquire(a->guard);
 		l->ledger_id = a->ledgers[a->next++];
 		a->scanning++;
 		bk_ledger_read(a->c->tree, l->ledger_id, BK_NO_WATCH,
@@ -220,7 +220,7 @@ scan_more(struct audit *a)
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {
-	struct audit *a = bk_guard_release(arg);
+	struct audit *a = bk_weakref_release(arg);
 
 	if (a == NULL) {
 		free(ids);
@@ -237,7 +237,7 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 {
-	struct audit *a = bk_guard_release(arg);
+	struct audit *a = bk_weakref_release(arg);
 	size_t i;
 
 	if (a == NULL)
@@ -249,7 +249,7 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 		finish(a, status);
 	else
 		bk_all_ledgers(a->c->tree, got_ledgers,
-		    bk_guard_hold(a->guard));
+		    bk_weakref_acquire(a->guard));
 }
 
 static enum bk_status
@@ -275,14 +275,14 @@ list_children(struct audit *a, const char *under, bk_meta_cb *cb)
 	    (int)sizeof(path))
 		path[0] = '\0';
 	bk_meta_children(a->c->tree->meta, path, BK_NO_WATCH, cb,
-	    bk_guard_hold(a->guard));
+	    bk_weakref_acquire(a->guard));
 }
 
 static void
 got_readonly(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct audit *a = bk_guard_release(arg);
+	struct audit *a = bk_weakref_release(arg);
 
 	if (a == NULL)
 		return;
@@ -292,14 +292,14 @@ got_readonly(void *arg, enum bk_status status,
 		finish(a, status);
 	else
 		bk_retiring_list(a->c->tree, got_retiring,
-		    bk_guard_hold(a->guard));
+		    bk_weakref_acquire(a->guard));
 }
 
 static void
 got_writable(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct audit *a = bk_guard_release(arg);
+	struct audit *a = bk_weakref_release(arg);
 
 	if (a == NULL)
 		return;
@@ -314,7 +314,7 @@ got_writable(void *arg, enum bk_status status,
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct audit *a = bk_guard_release(arg);
+	struct audit *a = bk_weakref_release(arg);
 
 	(void)reply;
 	if (a == NULL)
@@ -337,11 +337,11 @@ audit_start(struct bk_client *c, const struct audit_options *options,
 	a->options = *options;
 	a->cb = cb;
 	a->arg = arg;
-	if ((a->guard = bk_guard_new(a)) == NULL) {
+	if ((a->guard = bk_weakref_new(a)) == NULL) {
 		free(a);
 		return (NULL);
 	}
 	bk_meta_sync(c->tree->meta, c->tree->root, synced,
-	    bk_guard_hold(a->guard));
+	    bk_weakref_acquire(a->guard));
 	return (a);
 }

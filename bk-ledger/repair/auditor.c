@@ -10,9 +10,9 @@
 
 #include "bk-ledger/repair/full_check.h"
 
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 #include "meta/bookie/registry.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 
 #include <stdlib.h>
 
@@ -21,7 +21,7 @@
 
 struct auditor {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	const struct auditor_options *options;
 	const struct auditor_events *events;
 	void *arg;
@@ -103,7 +103,7 @@ start_audit(struct auditor *a)
 static void
 check_time_stored(void *arg, enum bk_status status)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 
 	if (a != NULL)
 		operation_done(a, status);
@@ -121,8 +121,8 @@ checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 		return;
 	}
 	a->next_check = bk_now(a->c->env) + a->options->check_interval;
-	bk_under_set_checked(a->c->tree, a->options->wall(), check_time_stored,
-	    bk_guard_hold(a->guard));
+	bk_underrep_set_last_check(a->c->tree, a->options->wall(),
+	    check_time_stored, bk_weakref_acquire(a->guard));
 }
 
 static void
@@ -140,7 +140,7 @@ start_full_check(struct auditor *a)
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 	int64_t age;
 
 	if (a == NULL)
@@ -172,7 +172,7 @@ count_down(const struct auditor *a, const struct bk_meta_reply *cookies)
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 	size_t down = 0;
 
 	if (a == NULL)
@@ -213,7 +213,7 @@ static void on_delay_watch(void *arg, enum bk_watch_event event,
 static void
 default_delay_stored(void *arg, enum bk_status status)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 
 	if (a != NULL)
 		operation_done(a, status);
@@ -222,13 +222,13 @@ default_delay_stored(void *arg, enum bk_status status)
 static void
 got_delay(void *arg, enum bk_status status, int64_t seconds)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 
 	if (a == NULL)
 		return;
 	if (status == BK_ENONODE) {
-		bk_under_set_delay(a->c->tree, a->options->delay / BK_SECOND,
-		    default_delay_stored, bk_guard_hold(a->guard));
+		bk_underrep_set_delay(a->c->tree, a->options->delay / BK_SECOND,
+		    default_delay_stored, bk_weakref_acquire(a->guard));
 		return;
 	}
 	if (status != BK_OK && status != BK_EBADMETA) {
@@ -247,8 +247,8 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 static void
 read_delay(struct auditor *a)
 {
-	bk_under_delay(a->c->tree, (struct bk_watch){on_delay_watch, a},
-	    got_delay, bk_guard_hold(a->guard));
+	bk_underrep_delay(a->c->tree, (struct bk_watch){on_delay_watch, a},
+	    got_delay, bk_weakref_acquire(a->guard));
 }
 
 static void
@@ -270,9 +270,9 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 /* Scheduling. */
 
 static void
-got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
+got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 {
-	struct auditor *a = bk_guard_release(arg);
+	struct auditor *a = bk_weakref_release(arg);
 	int64_t now;
 
 	if (a == NULL)
@@ -315,13 +315,13 @@ run_next(struct auditor *a)
 		read_delay(a);
 	} else if (a->recount) {
 		bk_cookie_list(a->c->tree, got_cookies,
-		    bk_guard_hold(a->guard));
+		    bk_weakref_acquire(a->guard));
 	} else if (a->next_check == 0 && a->options->check_interval > 0) {
-		bk_under_checked(a->c->tree, got_checked,
-		    bk_guard_hold(a->guard));
+		bk_underrep_last_check(a->c->tree, got_checked,
+		    bk_weakref_acquire(a->guard));
 	} else if ((left = time_left(a)) <= 0) {
-		bk_under_switch(a->c->tree, a->options->wall(), got_switch,
-		    bk_guard_hold(a->guard));
+		bk_underrep_switch(a->c->tree, a->options->wall(), got_switch,
+		    bk_weakref_acquire(a->guard));
 	} else {
 		a->busy = false;
 		a->c->env->ops->timer_set(a->timer, left);
@@ -385,7 +385,7 @@ auditor_new(struct bk_client *c, const struct auditor_options *options,
 	a->arg = arg;
 	a->delay_s = -1;
 	a->timer = c->env->ops->timer_new(c->env, on_timer, a);
-	a->guard = bk_guard_new(a);
+	a->guard = bk_weakref_new(a);
 	if (a->timer != NULL && a->guard != NULL)
 		a->election =
 		    bk_election_new(c->tree, options->who, on_election, a);
@@ -413,6 +413,6 @@ auditor_free(struct auditor *a)
 	full_check_abort(a->check);
 	if (a->timer != NULL)
 		a->c->env->ops->timer_free(a->timer);
-	bk_guard_drop(a->guard);
+	bk_weakref_invalidate(a->guard);
 	free(a);
 }

@@ -7,8 +7,8 @@
  */
 #include "bk-ledger/repair/fragment_copy.h"
 
-#include "client/core/limit.h"
-#include "client/core/telling.h"
+#include "client/core/aimd.h"
+#include "client/core/error_rank.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -63,9 +63,9 @@ struct fragment_copy {
 	uint64_t fresh;           /* Positions whose target is a new bookie. */
 	struct slot slots[WINDOW];
 	int64_t next;
-	size_t bytes;          /* Entry bytes buffered in the slots. */
-	size_t busy;           /* Number of slots in use. */
-	struct bk_limit limit; /* Adaptive limit on the slots in use. */
+	size_t bytes;         /* Entry bytes buffered in the slots. */
+	size_t busy;          /* Number of slots in use. */
+	struct bk_aimd limit; /* Adaptive limit on the slots in use. */
 	int64_t pace; /* Rate limit: earliest start of the next entry. */
 	enum bk_status failure;
 	bool completed;
@@ -148,14 +148,15 @@ schedule_retry(struct slot *s)
 		s->tries = 0;
 	s->copied = p->result.copied;
 	busy = s->error == BK_ETOOMANY;
-	if (p->failure != BK_OK || ++s->tries > (busy ? BK_LIMIT_TRIES : TRIES))
+	if (p->failure != BK_OK ||
+	    ++s->tries > (busy ? BK_AIMD_RETRIES : TRIES))
 		return (false);
 	if (s->retry_timer == NULL)
 		s->retry_timer = env->ops->timer_new(env, retry, s);
 	if (s->retry_timer == NULL)
 		return (false);
 	env->ops->timer_set(s->retry_timer,
-	    busy ? bk_limit_pause(s->tries) : s->tries * RETRY_DELAY);
+	    busy ? bk_aimd_backoff(s->tries) : s->tries * RETRY_DELAY);
 	return (true);
 }
 
@@ -168,7 +169,7 @@ written(struct slot *s)
 
 	p->result.copied++;
 	p->result.bytes += (int64_t)s->len;
-	bk_limit_grow(&p->limit);
+	bk_aimd_increase(&p->limit);
 	slot_done(s);
 }
 
@@ -194,7 +195,7 @@ on_add_response(void *arg, const struct bk_response *resp)
 	to->ticket = 0;
 	s->npending--;
 	if (resp->status == BK_ETOOMANY)
-		bk_limit_cut(&s->copy->limit);
+		bk_aimd_decrease(&s->copy->limit);
 	if (resp->status == BK_OK)
 		s->unacked &= ~(UINT64_C(1) << to->position);
 	else if (is_transient(s->error))
@@ -212,7 +213,7 @@ write_to(struct slot *s, int position)
 {
 	struct fragment_copy *p = s->copy;
 	struct pending_add *to = &s->sending[position];
-	const struct bk_unlocked *ledger = p->config.ledger;
+	const struct bk_ledger_keys *ledger = p->config.ledger;
 	struct bk_request req = {
 	    .op = BK_OP_ADD,
 	    .version = (uint8_t)p->config.c->wire_version,
@@ -312,12 +313,12 @@ note_failure(struct slot *s, int position, enum bk_status status)
 	const struct fragment_copy *p = s->copy;
 	const struct bk_candidates *candidates = &p->config.c->candidates;
 	const char *id =
-	    p->config.checked->meta.segments[p->config.fragment->segment]
+	    p->config.checked->meta.fragments[p->config.fragment->segment]
 		.bookies[position];
 
-	s->error = bk_more_telling(s->error, status);
+	s->error = bk_error_most_informative(s->error, status);
 	if (status == BK_ETOOMANY)
-		bk_limit_cut(&s->copy->limit);
+		bk_aimd_decrease(&s->copy->limit);
 	if (is_transient(status) && candidates->known(candidates->arg, id))
 		s->may_exist = true;
 }
@@ -433,7 +434,7 @@ next_needed(struct fragment_copy *p)
 		left = bk_quorum_write_set(&c->quorum, p->next) & p->wanted;
 		for (; left != 0; left &= left - 1)
 			if (needs(p, __builtin_ctzll(left), p->next) &&
-			    !bk_runs_have(&c->lost, p->next))
+			    !bk_runs_contain(&c->lost, p->next))
 				return (p->next++);
 	}
 	return (-1);
@@ -493,7 +494,7 @@ make_peers(struct fragment_copy *p)
 		return (-1);
 	for (i = 0; i < e; i++) {
 		p->members[i] = peer_of(p,
-		    c->meta.segments[p->config.fragment->segment].bookies[i]);
+		    c->meta.fragments[p->config.fragment->segment].bookies[i]);
 		if (p->config.targets[i] == NULL)
 			continue;
 		p->targets[i] = peer_of(p, p->config.targets[i]);
@@ -528,7 +529,7 @@ fragment_copy_new(const struct fragment_copy_config *config,
 	p->env = config->c->env;
 	p->next = config->fragment->first;
 	p->result.entry = -1;
-	p->limit = (struct bk_limit){WINDOW, WINDOW};
+	p->limit = (struct bk_aimd){WINDOW, WINDOW};
 	p->step = p->env->ops->timer_new(p->env, step, p);
 	if (p->step == NULL || make_peers(p) != 0) {
 		fragment_copy_free(p);

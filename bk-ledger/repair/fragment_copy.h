@@ -12,12 +12,12 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-#include "client/core/unlock.h"
+#include "client/core/credentials.h"
 
 struct fragment_copy_config {
 	struct bk_client *c;
 	int64_t ledger_id;
-	const struct bk_unlocked *ledger;
+	const struct bk_ledger_keys *ledger;
 	const struct check_result *checked;
 	const struct fragment *fragment;
 	/*

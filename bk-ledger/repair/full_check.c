@@ -5,16 +5,16 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 #include "meta/ledger/all_ledgers.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct full_check {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	int64_t now_ms;
 	full_check_cb *cb;
 	void *arg;
@@ -32,7 +32,7 @@ free_check(struct full_check *k)
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
 	free(k->ledgers);
-	bk_guard_drop(k->guard);
+	bk_weakref_invalidate(k->guard);
 	free(k);
 }
 
@@ -50,7 +50,7 @@ finish(struct full_check *k, enum bk_status status)
 static void
 marked(void *arg, enum bk_status status)
 {
-	struct full_check *k = bk_guard_release(arg);
+	struct full_check *k = bk_weakref_release(arg);
 
 	if (k == NULL)
 		return;
@@ -75,7 +75,7 @@ collect_faulty_bookies(const struct check_result *c, const char **ids,
 
 		for (p = 0; p < c->quorum.ensemble_size; p++) {
 			const char *id =
-			    c->meta.segments[at->segment].bookies[p];
+			    c->meta.fragments[at->segment].bookies[p];
 
 			if ((at->bad >> p & 1) == 0)
 				continue;
@@ -104,8 +104,8 @@ checked(void *arg, enum bk_status status, struct check_result *result)
 	k->visited++;
 	if (result != NULL && result->nfragments > 0) {
 		n = collect_faulty_bookies(result, ids, BK_ENSEMBLE_MAX);
-		bk_under_mark(k->c->tree, k->ledgers[k->next - 1], ids, n,
-		    k->now_ms, marked, bk_guard_hold(k->guard));
+		bk_underrep_mark(k->c->tree, k->ledgers[k->next - 1], ids, n,
+		    k->now_ms, marked, bk_weakref_acquire(k->guard));
 	} else {
 		k->c->env->ops->timer_set(k->step, 0);
 	}
@@ -131,7 +131,7 @@ step(void *arg)
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {
-	struct full_check *k = bk_guard_release(arg);
+	struct full_check *k = bk_weakref_release(arg);
 
 	if (k == NULL) {
 		free(ids);
@@ -158,11 +158,11 @@ full_check_start(struct bk_client *c, int64_t now_ms, full_check_cb *cb,
 	k->cb = cb;
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
-	if (k->step == NULL || (k->guard = bk_guard_new(k)) == NULL) {
+	if (k->step == NULL || (k->guard = bk_weakref_new(k)) == NULL) {
 		free_check(k);
 		return (NULL);
 	}
-	bk_all_ledgers(c->tree, got_ledgers, bk_guard_hold(k->guard));
+	bk_all_ledgers(c->tree, got_ledgers, bk_weakref_acquire(k->guard));
 	return (k);
 }
 

@@ -18,9 +18,9 @@
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
-#include "client/core/pick.h"
-#include "client/core/telling.h"
-#include "meta/underrep/under.h"
+#include "client/core/error_rank.h"
+#include "client/core/placement.h"
+#include "meta/underrep/underrep.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -31,28 +31,28 @@
 #define ROUNDS_MAX 6
 
 void
-ledger_repair_continue(struct bk_replication *r)
+ledger_repair_continue(struct ledger_repair *r)
 {
 	r->c->env->ops->timer_set(r->step, 0);
 }
 
 const struct fragment *
-ledger_repair_fragment(const struct bk_replication *r)
+ledger_repair_fragment(const struct ledger_repair *r)
 {
 	return (&r->found->fragments[r->at]);
 }
 
 const char *
-ledger_repair_member(const struct bk_replication *r, int position)
+ledger_repair_member(const struct ledger_repair *r, int position)
 {
-	return (r->found->meta.segments[ledger_repair_fragment(r)->segment]
+	return (r->found->meta.fragments[ledger_repair_fragment(r)->segment]
 		    .bookies[position]);
 }
 
 /* Finishing a repair. */
 
 static void
-end_round(struct bk_replication *r)
+end_round(struct ledger_repair *r)
 {
 	replica_check_abort(r->check);
 	r->check = NULL;
@@ -67,21 +67,21 @@ end_round(struct bk_replication *r)
 }
 
 static void
-free_repair(struct bk_replication *r)
+free_repair(struct ledger_repair *r)
 {
 	end_round(r);
 	if (r->step != NULL)
 		r->c->env->ops->timer_free(r->step);
-	bk_guard_drop(r->guard);
+	bk_weakref_invalidate(r->guard);
 	free(r);
 }
 
 static void
-complete(struct bk_replication *r)
+complete(struct ledger_repair *r)
 {
 	ledger_repair_cb *cb = r->cb;
 	void *arg = r->arg;
-	struct bk_replicate_result result = r->result;
+	struct ledger_repair_result result = r->result;
 	enum bk_status status = r->end;
 
 	free_repair(r);
@@ -91,7 +91,7 @@ complete(struct bk_replication *r)
 static void
 unlocked(void *arg, enum bk_status status)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	(void)status; /* A lock that remains expires with the session. */
 	if (r != NULL)
@@ -101,7 +101,7 @@ unlocked(void *arg, enum bk_status status)
 static void
 mark_removed(void *arg, enum bk_status status)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	if (r == NULL)
 		return;
@@ -111,12 +111,12 @@ mark_removed(void *arg, enum bk_status status)
 	 */
 	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
 		r->end = status;
-	bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
-	    bk_guard_hold(r->guard));
+	bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
+	    bk_weakref_acquire(r->guard));
 }
 
 static void
-finish(struct bk_replication *r, enum bk_status status)
+finish(struct ledger_repair *r, enum bk_status status)
 {
 	end_round(r);
 	r->phase = PHASE_END;
@@ -124,11 +124,11 @@ finish(struct bk_replication *r, enum bk_status status)
 	if (!r->locked)
 		complete(r);
 	else if (status == BK_OK && r->marked)
-		bk_under_whole(r->c->tree, r->ledger_id, r->mark_version,
-		    mark_removed, bk_guard_hold(r->guard));
+		bk_underrep_unmark(r->c->tree, r->ledger_id, r->mark_version,
+		    mark_removed, bk_weakref_acquire(r->guard));
 	else
-		bk_under_unlock(r->c->tree, r->ledger_id, unlocked,
-		    bk_guard_hold(r->guard));
+		bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
+		    bk_weakref_acquire(r->guard));
 }
 
 static void
@@ -139,17 +139,18 @@ ignore_result(void *arg, enum bk_status status)
 }
 
 void
-bk_replicate_abort(struct bk_replication *r)
+ledger_repair_abort(struct ledger_repair *r)
 {
 	if (r == NULL)
 		return;
 	if (r->locked)
-		bk_under_unlock(r->c->tree, r->ledger_id, ignore_result, NULL);
+		bk_underrep_unlock(r->c->tree, r->ledger_id, ignore_result,
+		    NULL);
 	free_repair(r);
 }
 
 static void
-notify_waiting(struct bk_replication *r, enum bk_status why, const char *who)
+notify_waiting(struct ledger_repair *r, enum bk_status why, const char *who)
 {
 	if ((r->reported_waits >> why & 1) == 0 && r->events->waiting != NULL)
 		r->events->waiting(r->arg, why, who);
@@ -158,14 +159,14 @@ notify_waiting(struct bk_replication *r, enum bk_status why, const char *who)
 
 /* Taking the repair lock. */
 
-static void read_mark(struct bk_replication *r);
+static void read_mark(struct ledger_repair *r);
 
 /*
  * A pending lock request. It has its own copy of what is needed to unlock,
  * because the repair may be aborted before the lock is granted.
  */
 struct lock_request {
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	const struct bk_tree *tree;
 	int64_t ledger_id;
 };
@@ -174,13 +175,13 @@ static void
 locked(void *arg, enum bk_status status)
 {
 	struct lock_request l = *(struct lock_request *)arg;
-	struct bk_replication *r = bk_guard_release(l.guard);
+	struct ledger_repair *r = bk_weakref_release(l.guard);
 	int64_t left;
 
 	free(arg);
 	if (r == NULL) {
 		if (status == BK_OK)
-			bk_under_unlock(l.tree, l.ledger_id, ignore_result,
+			bk_underrep_unlock(l.tree, l.ledger_id, ignore_result,
 			    NULL);
 		return;
 	}
@@ -202,7 +203,7 @@ locked(void *arg, enum bk_status status)
 }
 
 static void
-take_lock(struct bk_replication *r)
+take_lock(struct ledger_repair *r)
 {
 	struct lock_request *l = malloc(sizeof(*l));
 
@@ -210,16 +211,16 @@ take_lock(struct bk_replication *r)
 		finish(r, BK_ENOMEM);
 		return;
 	}
-	*l = (struct lock_request){bk_guard_hold(r->guard), r->c->tree,
+	*l = (struct lock_request){bk_weakref_acquire(r->guard), r->c->tree,
 	    r->ledger_id};
 	r->phase = PHASE_LOCK;
-	bk_under_lock(r->c->tree, r->ledger_id, r->options.who, locked, l);
+	bk_underrep_lock(r->c->tree, r->ledger_id, r->options.who, locked, l);
 }
 
 static void
 got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	if (r == NULL)
 		return;
@@ -234,22 +235,23 @@ got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 }
 
 static void
-read_mark(struct bk_replication *r)
+read_mark(struct ledger_repair *r)
 {
-	bk_under_read(r->c->tree, r->ledger_id, got_mark,
-	    bk_guard_hold(r->guard));
+	bk_underrep_read(r->c->tree, r->ledger_id, got_mark,
+	    bk_weakref_acquire(r->guard));
 }
 
 /* Checking the replicas. */
 
 static void
-start_round(struct bk_replication *r)
+start_round(struct ledger_repair *r)
 {
 	const struct bk_credential stored = {.given = false};
 	enum bk_status status;
 
 	r->result.limbo = r->found->limbo;
-	status = bk_unlock(&r->found->meta, &stored, &r->ledger);
+	status =
+	    bk_credential_derive_keys(&r->found->meta, &stored, &r->ledger);
 	if (status != BK_OK || r->found->nfragments == 0) {
 		finish(r, status);
 		return;
@@ -269,7 +271,7 @@ start_round(struct bk_replication *r)
 static void
 checked(void *arg, enum bk_status status, struct check_result *found)
 {
-	struct bk_replication *r = arg;
+	struct ledger_repair *r = arg;
 
 	r->check = NULL;
 	r->found = found;
@@ -288,7 +290,7 @@ checked(void *arg, enum bk_status status, struct check_result *found)
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	(void)reply;
 	if (r == NULL)
@@ -301,14 +303,15 @@ synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-start_check(struct bk_replication *r)
+start_check(struct ledger_repair *r)
 {
 	char path[BK_PATH_MAX + 1];
 
 	end_round(r);
 	r->phase = PHASE_CHECK;
 	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
-	bk_meta_sync(r->c->tree->meta, path, synced, bk_guard_hold(r->guard));
+	bk_meta_sync(r->c->tree->meta, path, synced,
+	    bk_weakref_acquire(r->guard));
 }
 
 /* Copying a fragment. */
@@ -316,7 +319,7 @@ start_check(struct bk_replication *r)
 static void
 lock_verified(void *arg, enum bk_status status)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	if (r == NULL)
 		return;
@@ -329,7 +332,7 @@ lock_verified(void *arg, enum bk_status status)
 }
 
 static int
-save_lost(struct bk_replication *r, const struct bk_runs *lost)
+save_lost(struct ledger_repair *r, const struct bk_runs *lost)
 {
 	size_t i;
 
@@ -345,7 +348,7 @@ static void
 copied(void *arg, enum bk_status status,
     const struct fragment_copy_result *result)
 {
-	struct bk_replication *r = arg;
+	struct ledger_repair *r = arg;
 
 	r->result.copied += result->copied;
 	r->result.bytes += result->bytes;
@@ -361,17 +364,17 @@ copied(void *arg, enum bk_status status,
 	if (result->target != NULL) {
 		(void)strlcpy(r->result.bookie, result->target,
 		    sizeof(r->result.bookie));
-		bk_pick_shun(r->c, result->target);
+		bk_placement_mark_failed(r->c, result->target);
 		r->retry_spare = true;
 	}
-	r->failure = bk_more_telling(r->failure, status);
+	r->failure = bk_error_most_informative(r->failure, status);
 	r->at++;
 	r->phase = PHASE_PLAN;
 	ledger_repair_continue(r);
 }
 
 static void
-start_copy(struct bk_replication *r)
+start_copy(struct ledger_repair *r)
 {
 	struct fragment_copy_config config = {
 	    .c = r->c,
@@ -395,7 +398,7 @@ start_copy(struct bk_replication *r)
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 {
-	struct bk_replication *r = arg;
+	struct ledger_repair *r = arg;
 
 	(void)last_entry;
 	(void)length;
@@ -409,7 +412,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 }
 
 static void
-start_recovery(struct bk_replication *r)
+start_recovery(struct ledger_repair *r)
 {
 	end_round(r);
 	r->phase = PHASE_RECOVER;
@@ -420,7 +423,7 @@ start_recovery(struct bk_replication *r)
 
 /* Check the ledger again after a short delay, but no later than in left ns. */
 static void
-recheck_later(struct bk_replication *r, enum bk_status why, int64_t left)
+recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 {
 	notify_waiting(r, why, "");
 	r->phase = PHASE_WAIT;
@@ -433,7 +436,7 @@ recheck_later(struct bk_replication *r, enum bk_status why, int64_t left)
  * Return false if there is no reason or no time left to wait.
  */
 static bool
-wait_for_spare(struct bk_replication *r)
+wait_for_spare(struct ledger_repair *r)
 {
 	struct bk_candidates *candidates = &r->c->candidates;
 	int64_t left = r->began + r->c->replace_timeout - bk_now(r->c->env);
@@ -448,7 +451,7 @@ wait_for_spare(struct bk_replication *r)
 
 /* After all fragments of a round, check again, recover, wait or fail. */
 static void
-conclude_round(struct bk_replication *r)
+conclude_round(struct ledger_repair *r)
 {
 	int64_t left = r->checked_at + r->options.grace - bk_now(r->c->env);
 
@@ -473,7 +476,7 @@ conclude_round(struct bk_replication *r)
  * Corrupt entries can be repaired only after the ledger is closed.
  */
 static void
-examine_open_fragment(struct bk_replication *r)
+examine_open_fragment(struct ledger_repair *r)
 {
 	const struct fragment *f = ledger_repair_fragment(r);
 	int i;
@@ -484,12 +487,13 @@ examine_open_fragment(struct bk_replication *r)
 		if (f->members[i].fault != FAULT_UNRESPONSIVE)
 			continue;
 		r->unresponsive = true;
-		r->failure = bk_more_telling(r->failure, BK_EUNREACHABLE);
+		r->failure =
+		    bk_error_most_informative(r->failure, BK_EUNREACHABLE);
 	}
 }
 
 static void
-plan(struct bk_replication *r)
+plan(struct ledger_repair *r)
 {
 	for (; r->at < r->found->nfragments; r->at++) {
 		if (!ledger_repair_fragment(r)->closed)
@@ -505,7 +509,7 @@ plan(struct bk_replication *r)
 static void
 step(void *arg)
 {
-	struct bk_replication *r = arg;
+	struct ledger_repair *r = arg;
 
 	switch (r->phase) {
 	case PHASE_MARK:
@@ -519,20 +523,20 @@ step(void *arg)
 		plan(r);
 		break;
 	case PHASE_VERIFY_LOCK:
-		bk_under_held(r->c->tree, r->ledger_id, lock_verified,
-		    bk_guard_hold(r->guard));
+		bk_underrep_check_lock(r->c->tree, r->ledger_id, lock_verified,
+		    bk_weakref_acquire(r->guard));
 		break;
 	default:
 		break;
 	}
 }
 
-struct bk_replication *
-bk_replicate(struct bk_client *c, int64_t ledger_id,
-    const struct bk_replicate_options *options,
-    const struct bk_replicate_events *events, ledger_repair_cb *cb, void *arg)
+struct ledger_repair *
+ledger_repair_start(struct bk_client *c, int64_t ledger_id,
+    const struct ledger_repair_options *options,
+    const struct ledger_repair_events *events, ledger_repair_cb *cb, void *arg)
 {
-	struct bk_replication *r = calloc(1, sizeof(*r));
+	struct ledger_repair *r = calloc(1, sizeof(*r));
 
 	bk_client_defaults(c);
 	if (r == NULL)
@@ -546,7 +550,7 @@ bk_replicate(struct bk_client *c, int64_t ledger_id,
 	r->began = bk_now(c->env);
 	r->result.entry = -1;
 	r->step = c->env->ops->timer_new(c->env, step, r);
-	if ((r->guard = bk_guard_new(r)) == NULL || r->step == NULL) {
+	if ((r->guard = bk_weakref_new(r)) == NULL || r->step == NULL) {
 		free_repair(r);
 		errno = ENOMEM;
 		return (NULL);
@@ -556,7 +560,7 @@ bk_replicate(struct bk_client *c, int64_t ledger_id,
 }
 
 double
-ledger_repair_progress(const struct bk_replication *r, int64_t *bytes)
+ledger_repair_progress(const struct ledger_repair *r, int64_t *bytes)
 {
 	const struct fragment_copy_result *copying;
 	int64_t done = 0, all = 0, next;

@@ -3,9 +3,9 @@
 #define LEDGER_LEDGER_REPAIR_IMPL_H
 
 #include "bk-ledger/repair/fragment_copy.h"
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 #include "client/ledger/recover.h"
 
 enum repair_phase {
@@ -21,12 +21,12 @@ enum repair_phase {
 	PHASE_END,
 };
 
-struct bk_replication {
+struct ledger_repair {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	int64_t ledger_id;
-	struct bk_replicate_options options;
-	const struct bk_replicate_events *events;
+	struct ledger_repair_options options;
+	const struct ledger_repair_events *events;
 	ledger_repair_cb *cb;
 	void *arg;
 	struct bk_timer *step;
@@ -38,7 +38,7 @@ struct bk_replication {
 	int32_t mark_version;
 	/* One bit per status that was passed to the waiting event. */
 	uint64_t reported_waits;
-	struct bk_replicate_result result;
+	struct ledger_repair_result result;
 	enum bk_status failure; /* The most informative error of this round. */
 	enum bk_status end;
 
@@ -46,7 +46,7 @@ struct bk_replication {
 	unsigned rounds; /* Completed rounds that copied or tried to. */
 	struct replica_check *check;
 	struct check_result *found;
-	struct bk_unlocked ledger;
+	struct bk_ledger_keys ledger;
 	size_t at;             /* Index of the current fragment in found. */
 	bool copied;           /* A fragment was copied in this round. */
 	bool open_member_lost; /* The open fragment has a lost member. */
@@ -64,21 +64,21 @@ struct bk_replication {
 };
 
 /* Continue with the current phase in the next loop iteration. */
-void ledger_repair_continue(struct bk_replication *r);
-const struct fragment *ledger_repair_fragment(const struct bk_replication *r);
+void ledger_repair_continue(struct ledger_repair *r);
+const struct fragment *ledger_repair_fragment(const struct ledger_repair *r);
 /*
  * Return the bookie at this position of the current fragment, as last checked.
  */
-const char *ledger_repair_member(const struct bk_replication *r, int position);
+const char *ledger_repair_member(const struct ledger_repair *r, int position);
 
 /*
  * Choose the targets for the current fragment. Return false if there is nothing
  * to copy.
  */
-bool ledger_repair_plan(struct bk_replication *r);
-void ledger_repair_clear_plan(struct bk_replication *r);
+bool ledger_repair_plan(struct ledger_repair *r);
+void ledger_repair_clear_plan(struct ledger_repair *r);
 
 /* Write the targets to the ledger metadata, then plan the next fragment. */
-void ledger_repair_write(struct bk_replication *r);
+void ledger_repair_write(struct ledger_repair *r);
 
 #endif

@@ -8,13 +8,13 @@
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 void
-ledger_repair_clear_plan(struct bk_replication *r)
+ledger_repair_clear_plan(struct ledger_repair *r)
 {
 	int i;
 
@@ -27,7 +27,7 @@ ledger_repair_clear_plan(struct bk_replication *r)
 enum action { NOTHING, REFILL, REPLACE, MOVE };
 
 static enum action
-choose_action(struct bk_replication *r, const struct member_check *m)
+choose_action(struct ledger_repair *r, const struct member_check *m)
 {
 	int64_t now = bk_now(r->c->env);
 
@@ -51,7 +51,7 @@ choose_action(struct bk_replication *r, const struct member_check *m)
 }
 
 static bool
-set_target(struct bk_replication *r, int position, const char *id)
+set_target(struct ledger_repair *r, int position, const char *id)
 {
 	if ((r->targets[position] = strdup(id)) == NULL) {
 		r->failure = BK_ENOMEM;
@@ -62,16 +62,16 @@ set_target(struct bk_replication *r, int position, const char *id)
 
 /* Assign spares to as many positions in the bit mask replace as possible. */
 static bool
-find_spares(struct bk_replication *r, uint64_t replace)
+find_spares(struct ledger_repair *r, uint64_t replace)
 {
-	const struct bk_segment *s =
-	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
+	const struct bk_fragment *s =
+	    &r->found->meta.fragments[ledger_repair_fragment(r)->segment];
 	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
 	const char *spares[BK_ENSEMBLE_MAX];
 	bool any = false;
 	int i;
 
-	n = bk_pick(r->c, (const char *const *)s->bookies, e,
+	n = bk_placement_choose(r->c, (const char *const *)s->bookies, e,
 	    (size_t)__builtin_popcountll(replace), true, spares);
 	for (i = 0; (size_t)i < e; i++) {
 		if ((replace >> i & 1) == 0)
@@ -90,10 +90,10 @@ find_spares(struct bk_replication *r, uint64_t replace)
  * error.
  */
 static bool
-find_spare_in_other_rack(struct bk_replication *r, int position)
+find_spare_in_other_rack(struct ledger_repair *r, int position)
 {
-	const struct bk_segment *s =
-	    &r->found->meta.segments[ledger_repair_fragment(r)->segment];
+	const struct bk_fragment *s =
+	    &r->found->meta.fragments[ledger_repair_fragment(r)->segment];
 	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
 	size_t n = 0;
 	int i;
@@ -103,12 +103,12 @@ find_spare_in_other_rack(struct bk_replication *r, int position)
 		if (r->targets[i] != NULL)
 			taken[n++] = r->targets[i];
 	}
-	spare = bk_pick_elsewhere(r->c, s->bookies[position], taken, n);
+	spare = bk_placement_other_rack(r->c, s->bookies[position], taken, n);
 	return (spare != NULL && set_target(r, position, spare));
 }
 
 bool
-ledger_repair_plan(struct bk_replication *r)
+ledger_repair_plan(struct ledger_repair *r)
 {
 	const struct fragment *f = ledger_repair_fragment(r);
 	uint64_t replace = 0;

@@ -13,12 +13,12 @@
 #include <errno.h>
 #include <string.h>
 
-static struct bk_segment *
+static struct bk_fragment *
 find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
 {
-	for (*index = 0; *index < m->nsegments; (*index)++)
-		if (m->segments[*index].first_entry == key)
-			return (&m->segments[*index]);
+	for (*index = 0; *index < m->nfragments; (*index)++)
+		if (m->fragments[*index].first_entry == key)
+			return (&m->fragments[*index]);
 	return (NULL);
 }
 
@@ -26,11 +26,11 @@ find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
  * Put the spares into the ensemble, and set *changed if any position changes.
  */
 static enum bk_status
-apply_targets(const struct bk_replication *r, struct bk_ledger_meta *m,
+apply_targets(const struct ledger_repair *r, struct bk_ledger_meta *m,
     bool *changed)
 {
 	size_t index;
-	const struct bk_segment *s =
+	const struct bk_fragment *s =
 	    find_segment(m, ledger_repair_fragment(r)->key, &index);
 	int i;
 
@@ -43,7 +43,7 @@ apply_targets(const struct bk_replication *r, struct bk_ledger_meta *m,
 		if (is == NULL || strcmp(was, is) == 0 ||
 		    strcmp(s->bookies[i], was) != 0)
 			continue;
-		if (bk_segment_names(m, s, is))
+		if (bk_fragment_has_bookie(m, s, is))
 			return (BK_EVERSION);
 		if (bk_ledger_meta_replace(m, index, i, is) != 0)
 			return (BK_ENOMEM);
@@ -53,7 +53,7 @@ apply_targets(const struct bk_replication *r, struct bk_ledger_meta *m,
 }
 
 static enum bk_status
-apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m,
+apply_lost(const struct ledger_repair *r, struct bk_ledger_meta *m,
     bool *changed)
 {
 	struct bk_runs known = {NULL, 0, 0};
@@ -76,8 +76,8 @@ apply_lost(const struct bk_replication *r, struct bk_ledger_meta *m,
 static enum bk_update
 update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_guard *g = arg;
-	const struct bk_replication *r = g->owner;
+	const struct bk_weakref *g = arg;
+	const struct ledger_repair *r = g->owner;
 	bool changed = false;
 
 	*status = BK_ECANCELED;
@@ -90,7 +90,7 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 }
 
 static void
-notify_repaired(struct bk_replication *r)
+notify_repaired(struct ledger_repair *r)
 {
 	const struct fragment *f = ledger_repair_fragment(r);
 	size_t k;
@@ -110,7 +110,7 @@ static void
 updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_replication *r = bk_guard_release(arg);
+	struct ledger_repair *r = bk_weakref_release(arg);
 
 	(void)m;
 	(void)version;
@@ -131,10 +131,10 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 void
-ledger_repair_write(struct bk_replication *r)
+ledger_repair_write(struct ledger_repair *r)
 {
 	assert(r->locked && r->phase == PHASE_VERIFY_LOCK);
 	r->phase = PHASE_WRITE;
 	bk_ledger_update(r->c->tree, r->ledger_id, NULL, 0, update_metadata,
-	    updated, bk_guard_hold(r->guard));
+	    updated, bk_weakref_acquire(r->guard));
 }

@@ -7,9 +7,9 @@
 #include "bk-ledger/repair/repair_worker.h"
 
 #include "base/array.h"
-#include "client/core/guard.h"
-#include "meta/bookie/order.h"
-#include "meta/underrep/under.h"
+#include "client/core/weakref.h"
+#include "meta/bookie/admin_cmd.h"
+#include "meta/underrep/underrep.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +20,7 @@
 
 struct job {
 	struct repair_worker *worker;
-	struct bk_replication *r;
+	struct ledger_repair *r;
 	int64_t ledger_id;
 	const char **avoid; /* Retiring bookies when the job started. */
 };
@@ -33,7 +33,7 @@ struct backoff {
 
 struct repair_worker {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	struct repair_worker_options options;
 	const struct repair_worker_events *events;
 	void *arg;
@@ -162,12 +162,12 @@ on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
 	    first, last, from, to);
 }
 
-static const struct bk_replicate_events job_events = {
+static const struct ledger_repair_events job_events = {
     .fragment_repaired = on_fragment_repaired};
 
 static void
 job_done(void *arg, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	struct job *j = arg;
 	struct repair_worker *w = j->worker;
@@ -196,7 +196,7 @@ find_idle_job(struct repair_worker *w)
 static bool
 start_job(struct repair_worker *w, struct job *j, int64_t ledger_id)
 {
-	struct bk_replicate_options o = w->options.replicate;
+	struct ledger_repair_options o = w->options.replicate;
 
 	j->worker = w;
 	j->ledger_id = ledger_id;
@@ -208,7 +208,8 @@ start_job(struct repair_worker *w, struct job *j, int64_t ledger_id)
 	o.check.avoid = j->avoid;
 	o.check.navoid = w->navoid;
 	o.lock_wait = 0;
-	j->r = bk_replicate(w->c, ledger_id, &o, &job_events, job_done, j);
+	j->r =
+	    ledger_repair_start(w->c, ledger_id, &o, &job_events, job_done, j);
 	if (j->r == NULL) {
 		free(j->avoid);
 		j->avoid = NULL;
@@ -238,7 +239,7 @@ start_jobs(struct repair_worker *w)
 static bool
 each_mark(void *arg, int64_t ledger_id)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	struct repair_worker *w = g->owner;
 
 	if (w == NULL || BK_ARRAY_RESERVE(w->marks, w->cap, w->nmarks + 1) != 0)
@@ -273,7 +274,7 @@ shuffle(struct repair_worker *w)
 static void
 walked(void *arg, enum bk_status status)
 {
-	struct repair_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_weakref_release(arg);
 
 	if (w == NULL)
 		return;
@@ -289,7 +290,7 @@ walked(void *arg, enum bk_status status)
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 {
-	struct repair_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_weakref_release(arg);
 
 	if (w == NULL)
 		return;
@@ -307,13 +308,14 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 		return;
 	}
 	w->nmarks = w->next = 0;
-	bk_under_walk(w->c->tree, each_mark, walked, bk_guard_hold(w->guard));
+	bk_underrep_walk(w->c->tree, each_mark, walked,
+	    bk_weakref_acquire(w->guard));
 }
 
 static void
-got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
+got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 {
-	struct repair_worker *w = bk_guard_release(arg);
+	struct repair_worker *w = bk_weakref_release(arg);
 
 	if (w == NULL)
 		return;
@@ -328,7 +330,7 @@ got_switch(void *arg, enum bk_status status, const struct bk_under_switch *s)
 		scan_done(w);
 	else
 		bk_retiring_list(w->c->tree, got_retiring,
-		    bk_guard_hold(w->guard));
+		    bk_weakref_acquire(w->guard));
 }
 
 static void
@@ -338,8 +340,8 @@ start_scan(void *arg)
 
 	w->scanning = true;
 	w->walked = false;
-	bk_under_switch(w->c->tree, w->options.wall(), got_switch,
-	    bk_guard_hold(w->guard));
+	bk_underrep_switch(w->c->tree, w->options.wall(), got_switch,
+	    bk_weakref_acquire(w->guard));
 }
 
 void
@@ -365,7 +367,7 @@ repair_worker_new(struct bk_client *c,
 	w->events = events;
 	w->arg = arg;
 	w->timer = c->env->ops->timer_new(c->env, start_scan, w);
-	if ((w->guard = bk_guard_new(w)) == NULL || w->timer == NULL) {
+	if ((w->guard = bk_weakref_new(w)) == NULL || w->timer == NULL) {
 		repair_worker_free(w);
 		return (NULL);
 	}
@@ -381,7 +383,7 @@ repair_worker_free(struct repair_worker *w)
 	if (w == NULL)
 		return;
 	for (i = 0; i < REPAIR_WORKER_JOBS_MAX; i++) {
-		bk_replicate_abort(w->jobs[i].r);
+		ledger_repair_abort(w->jobs[i].r);
 		free(w->jobs[i].avoid);
 	}
 	while (w->nnames > 0)
@@ -391,6 +393,6 @@ repair_worker_free(struct repair_worker *w)
 	free(w->marks);
 	if (w->timer != NULL)
 		w->c->env->ops->timer_free(w->timer);
-	bk_guard_drop(w->guard);
+	bk_weakref_invalidate(w->guard);
 	free(w);
 }

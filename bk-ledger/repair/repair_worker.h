@@ -9,13 +9,13 @@
 #ifndef LEDGER_REPAIR_WORKER_H
 #define LEDGER_REPAIR_WORKER_H
 
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 
 struct repair_worker_options {
 	/*
 	 * The worker itself sets check.avoid (retiring bookies) and lock_wait.
 	 */
-	struct bk_replicate_options replicate;
+	struct ledger_repair_options replicate;
 	int jobs;         /* Concurrent repairs, 1 to REPAIR_WORKER_JOBS_MAX. */
 	int64_t interval; /* Nanoseconds between scans for marks. */
 	int64_t (*wall)(void); /* Returns milliseconds since the epoch. */
@@ -25,7 +25,7 @@ struct repair_worker_options {
 struct repair_worker_events {
 	/* The repair of a marked ledger has succeeded or failed. */
 	void (*done)(void *arg, int64_t ledger_id, enum bk_status status,
-	    const struct bk_replicate_result *result);
+	    const struct ledger_repair_result *result);
 	void (*fragment_repaired)(void *arg, int64_t ledger_id, int64_t first,
 	    int64_t last, const char *from, const char *to);
 	/* Cluster-wide repair was switched off or on. */

@@ -13,7 +13,7 @@
 #include "bk-ledger/repair/replica_check_impl.h"
 
 #include "client/core/lost.h"
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +21,7 @@
 static bool
 is_last(const struct check_result *r, size_t segment)
 {
-	return (segment + 1 == r->meta.nsegments);
+	return (segment + 1 == r->meta.nfragments);
 }
 
 struct replica_check_bookie *
@@ -54,7 +54,7 @@ fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
 
 	if ((bk_quorum_write_set(q, entry) >> position & 1) == 0)
 		return (false);
-	return (m->all || bk_runs_have(&m->missing, entry));
+	return (m->all || bk_runs_contain(&m->missing, entry));
 }
 
 static int
@@ -151,8 +151,8 @@ mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 
 	if (f->bad != 0 || !f->closed || f->last < f->first)
 		return;
-	f->bad = bk_pick_misplaced(k->c, &r->quorum,
-	    (const char *const *)r->meta.segments[f->segment].bookies);
+	f->bad = bk_placement_misplaced(k->c, &r->quorum,
+	    (const char *const *)r->meta.fragments[f->segment].bookies);
 	for (p = 0; p < r->meta.ensemble_size; p++)
 		if ((f->bad >> p & 1) != 0)
 			f->members[p].fault = FAULT_MISPLACED;
@@ -194,7 +194,7 @@ free_check(struct replica_check *k)
 	check_result_free(k->result);
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
-	bk_guard_drop(k->guard);
+	bk_weakref_invalidate(k->guard);
 	free(k);
 }
 
@@ -262,7 +262,7 @@ init_member(struct replica_check *k, size_t segment, int position)
 	struct member_check *m = &r->fragments[segment].members[position];
 
 	k->bookie_index[slot] =
-	    find_or_add_bookie(k, r->meta.segments[segment].bookies[position]);
+	    find_or_add_bookie(k, r->meta.fragments[segment].bookies[position]);
 	if (k->bookies[k->bookie_index[slot]].lost) {
 		m->fault = FAULT_LOST;
 		m->all = true;
@@ -273,7 +273,7 @@ static int
 init_fragments(struct replica_check *k)
 {
 	struct check_result *r = k->result;
-	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nsegments, i;
+	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nfragments, i;
 	int p;
 
 	r->fragments = calloc(n, sizeof(*r->fragments));
@@ -289,11 +289,11 @@ init_fragments(struct replica_check *k)
 		if (f->members == NULL)
 			return (-1);
 		f->segment = i;
-		f->key = f->first = r->meta.segments[i].first_entry;
+		f->key = f->first = r->meta.fragments[i].first_entry;
 		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
 		f->last = is_last(r, i) ?
 		    r->lac :
-		    r->meta.segments[i + 1].first_entry - 1;
+		    r->meta.fragments[i + 1].first_entry - 1;
 		for (p = 0; p < r->meta.ensemble_size; p++)
 			init_member(k, i, p);
 	}
@@ -345,7 +345,7 @@ query_lac(struct replica_check *k)
 	    .c = k->c,
 	    .ledger_id = k->ledger_id,
 	    .quorum = r->quorum,
-	    .segment = &r->meta.segments[r->meta.nsegments - 1],
+	    .segment = &r->meta.fragments[r->meta.nfragments - 1],
 	    .digester = &k->ledger.digester,
 	};
 
@@ -372,14 +372,14 @@ store_metadata(struct replica_check *k, const struct bk_ledger_meta *m,
 	r->lac = m->last_entry;
 	r->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
 	    m->ack_quorum};
-	return (bk_unlock(&r->meta, &stored, &k->ledger));
+	return (bk_credential_derive_keys(&r->meta, &stored, &k->ledger));
 }
 
 static void
 got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct replica_check *k = bk_guard_release(arg);
+	struct replica_check *k = bk_weakref_release(arg);
 
 	if (k == NULL)
 		return;
@@ -409,12 +409,12 @@ replica_check_start(struct bk_client *c, int64_t ledger_id,
 	k->cb = cb;
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
-	if ((k->guard = bk_guard_new(k)) == NULL || k->step == NULL) {
+	if ((k->guard = bk_weakref_new(k)) == NULL || k->step == NULL) {
 		free_check(k);
 		return (NULL);
 	}
 	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_metadata,
-	    bk_guard_hold(k->guard));
+	    bk_weakref_acquire(k->guard));
 	return (k);
 }
 

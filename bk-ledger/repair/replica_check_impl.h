@@ -4,10 +4,10 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-#include "client/core/guard.h"
+#include "client/core/aimd.h"
+#include "client/core/credentials.h"
 #include "client/core/lac.h"
-#include "client/core/limit.h"
-#include "client/core/unlock.h"
+#include "client/core/weakref.h"
 
 /* A bookie that appears in at least one ensemble of the ledger. */
 struct replica_check_bookie {
@@ -40,13 +40,13 @@ struct replica_check_probe {
 
 struct replica_check {
 	struct bk_client *c;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	int64_t ledger_id;
 	struct replica_check_options options;
 	replica_check_cb *cb;
 	void *arg;
 	struct bk_timer *step;
-	struct bk_unlocked ledger;
+	struct bk_ledger_keys ledger;
 	struct bk_lac_query *lac_query;
 
 	/* Holds all fragments, healthy or not, until the check ends. */
@@ -66,7 +66,7 @@ struct replica_check {
 	int64_t entry; /* Lower bound of the next entry to read. */
 	int member; /* Ensemble position, or replica number in a deep check. */
 	struct replica_check_probe probes[CHECK_WINDOW];
-	struct bk_limit limit; /* Adaptive limit on pending reads. */
+	struct bk_aimd limit; /* Adaptive limit on pending reads. */
 	size_t pending;
 	enum bk_status failure;
 };

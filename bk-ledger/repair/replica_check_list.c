@@ -21,7 +21,7 @@ add_run(void *arg, int64_t first, int64_t count)
 static bool
 store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 {
-	if (bk_status_negative(resp->status))
+	if (bk_status_is_absent(resp->status))
 		return (true);
 	return (resp->status == BK_OK &&
 	    bk_availability_read(resp->body, add_run, b) == 0);
@@ -39,7 +39,7 @@ record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
 
 	for (e = first; e <= last; e++)
 		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
-		    !bk_runs_have(&r->lost, e))
+		    !bk_runs_contain(&r->lost, e))
 			replica_check_record_missing(k, segment, position, e,
 			    FAULT_MISSING_ENTRIES);
 }
@@ -92,7 +92,7 @@ all_lists_received(struct replica_check *k)
 		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
 			k->result->empty = false;
 	compare_all(k);
-	k->limit = (struct bk_limit){CHECK_WINDOW, CHECK_WINDOW};
+	k->limit = (struct bk_aimd){CHECK_WINDOW, CHECK_WINDOW};
 	k->reading = true;
 	k->c->env->ops->timer_set(k->step, 0);
 }

@@ -18,7 +18,7 @@ should_read(const struct replica_check *k, size_t segment, int position,
 
 	return (!b->lost && !b->unresponsive &&
 	    !fragment_lacks(&k->result->quorum, f, position, entry) &&
-	    !bk_runs_have(&k->result->lost, entry));
+	    !bk_runs_contain(&k->result->lost, entry));
 }
 
 /* Choose the next replica for a deep check. Return false if none remain. */
@@ -140,17 +140,17 @@ schedule_retry(struct replica_check_probe *p)
 	uint64_t responses =
 	    replica_check_bookie_at(k, p->segment, p->position)->responses;
 
-	bk_limit_cut(&k->limit);
+	bk_aimd_decrease(&k->limit);
 	if (p->responses != responses)
 		p->tries = 0;
 	p->responses = responses;
-	if (++p->tries > BK_LIMIT_TRIES)
+	if (++p->tries > BK_AIMD_RETRIES)
 		return (false);
 	if (p->retry_timer == NULL)
 		p->retry_timer = env->ops->timer_new(env, send_read, p);
 	if (p->retry_timer == NULL)
 		return (false);
-	env->ops->timer_set(p->retry_timer, bk_limit_pause(p->tries));
+	env->ops->timer_set(p->retry_timer, bk_aimd_backoff(p->tries));
 	return (true);
 }
 
@@ -165,7 +165,7 @@ probe_done(struct replica_check_probe *p, enum bk_status status)
 	if (status != BK_ETOOMANY) {
 		replica_check_bookie_at(k, p->segment, p->position)
 		    ->responses++;
-		bk_limit_grow(&k->limit);
+		bk_aimd_increase(&k->limit);
 	}
 	record_result(k, p, status);
 	p->busy = false;

@@ -230,7 +230,7 @@ enum bk_status
 list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 {
 	bk_buf_consume(&a->answer, bk_buf_len(&a->answer));
-	if (bk_hub_ask(a->hubs->hub, address, r, on_response, a) == -1)
+	if (bk_hub_send_query(a->hubs->hub, address, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	return (bk_await(&a->wait, a->hubs->loop));
 }
@@ -260,7 +260,8 @@ static enum bk_status
 list_hub_topics(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 	struct bk_cursor names;
 	struct bk_buf out;
@@ -290,7 +291,8 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 int
 list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_OWNERS};
 	struct bk_hub_owners owners;
 	enum bk_status status = list_query(a, NULL, &r);
 	char *hubs, *line, *rest;
@@ -339,7 +341,8 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 static void
 put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_OWNERS};
 	char *hubs = NULL, *line, *rest;
 	struct bk_hub_owners owners;
 	uint16_t i = 0;
@@ -364,7 +367,7 @@ static int
 list_topic(const struct options *o, struct query *a)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_ASK_TOPIC,
+	    .ask = BK_QUERY_TOPIC,
 	    .topic = bk_text_bytes(o->topic)};
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;

@@ -65,7 +65,7 @@ query_hub(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_ASK_REGIONS};
+	    .ask = BK_QUERY_REGIONS};
 	enum bk_status status = list_query(a, address, &r);
 	struct region_status state;
 	struct bk_bytes answer = list_response(a);

@@ -72,7 +72,7 @@ client_flush(struct client *c)
 	if (bk_conn_queued(conn) > PUSH_THRESHOLD)
 		bk_conn_push(conn);
 	if (bk_conn_queued(conn) > 2 * c->server->conns.config.out_high)
-		bk_guest_pause(&c->server_conn, PAUSED_OUTPUT, true);
+		bk_server_conn_pause(&c->server_conn, PAUSED_OUTPUT, true);
 }
 
 bool
@@ -104,7 +104,8 @@ client_end(struct client *c, const char *why)
 bool
 client_may_subscribe(struct client *c, struct bk_bytes topic)
 {
-	return (bk_guest_may(&c->server_conn, BK_MAY_SUBSCRIBE, topic));
+	return (
+	    bk_server_conn_has_right(&c->server_conn, BK_MAY_SUBSCRIBE, topic));
 }
 
 void

@@ -5,8 +5,8 @@
 #ifndef HUB_CLIENT_IMPL_H
 #define HUB_CLIENT_IMPL_H
 
-#include "daemon/guest.h"
-#include "daemon/guests.h"
+#include "daemon/conn_set.h"
+#include "daemon/server_conn.h"
 #include "hub-relay/conn/client.h"
 
 struct handover_queue;
@@ -21,7 +21,7 @@ enum {
 
 struct client {
 	struct server *server;
-	struct bk_guest server_conn;
+	struct bk_server_conn server_conn;
 	struct client_streams attached;
 	unsigned refs;     /* one for the server and one per pending response */
 	size_t queued;     /* bytes of its requests in the handover queue */
@@ -41,7 +41,7 @@ struct server {
 	 * its requests are not read. The limit shrinks as the number of
 	 * connections grows.
 	 */
-	struct bk_guests conns;
+	struct bk_conn_set conns;
 	struct client_list all;
 	size_t nhubs; /* connections from other hubs */
 	struct server_counters counters;

@@ -71,7 +71,7 @@ int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
 /*
- * The status of one remote region. BK_ASK_REGIONS returns a sequence of these.
+ * The status of one remote region. BK_QUERY_REGIONS returns a sequence of these.
  */
 struct region_status {
 	struct bk_bytes name;

@@ -8,7 +8,7 @@
 #define HUB_REMOTE_H
 
 #include "meta/hub/hub_tree.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <bsd/sys/queue.h>
 
@@ -34,7 +34,7 @@ struct remote {
 	/* Upper bound of the messages dropped because it lagged too far. */
 	uint64_t lost;
 	size_t interest_bytes; /* memory for its list of wanted topics */
-	struct bk_complaint refused;
+	struct bk_log_ratelimit refused;
 };
 
 struct remotes {

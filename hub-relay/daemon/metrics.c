@@ -10,19 +10,19 @@
 static void
 put_server(struct bk_metrics *m, struct server *server)
 {
-	const struct bk_guests *conns = server_conns(server);
+	const struct bk_conn_set *conns = server_conns(server);
 	struct server_counters c;
 
 	server_counters(server, &c);
 	bk_metrics_gauge(m, "connections", "Connections of clients now.",
 	    server_clients(server));
-	bk_metrics_count(m, "accepts", "Connections accepted.",
+	bk_metrics_counter(m, "accepts", "Connections accepted.",
 	    conns->accepted);
-	bk_metrics_count(m, "broken_connections",
+	bk_metrics_counter(m, "broken_connections",
 	    "Connections ended for what came by them.", conns->broken);
-	bk_metrics_count(m, "redirects", "Requests sent on to another hub.",
+	bk_metrics_counter(m, "redirects", "Requests sent on to another hub.",
 	    c.redirects);
-	bk_metrics_count(m, "held",
+	bk_metrics_counter(m, "held",
 	    "Requests that waited while their shard changed hands.", c.queued);
 }
 
@@ -37,11 +37,11 @@ put_shards(struct bk_metrics *m, const struct hub *hub)
 	bk_metrics_gauge(m, "store_silence_seconds",
 	    "Since it heard the metadata store.", f.store_silence);
 	bk_metrics_gauge(m, "shards", "Shards it serves.", f.shards);
-	bk_metrics_count(m, "shards_taken", "Shards it took over.",
+	bk_metrics_counter(m, "shards_taken", "Shards it took over.",
 	    hub->counters.taken);
-	bk_metrics_count(m, "shards_lost", "Shards that were taken from it.",
+	bk_metrics_counter(m, "shards_lost", "Shards that were taken from it.",
 	    hub->counters.lost);
-	bk_metrics_count(m, "shards_released", "Shards it gave to others.",
+	bk_metrics_counter(m, "shards_released", "Shards it gave to others.",
 	    hub->counters.released);
 	bk_metrics_gauge(m, "topics", "Topics of its shards.", f.in.topics);
 	bk_metrics_gauge(m, "subscriptions", "Subscriptions to them.",
@@ -57,20 +57,20 @@ put_shards(struct bk_metrics *m, const struct hub *hub)
 static void
 put_messages(struct bk_metrics *m, const struct hub_counters *c)
 {
-	bk_metrics_count(m, "published", "Messages published.", c->published);
-	bk_metrics_count(m, "publish_bytes", "Bytes of them.",
+	bk_metrics_counter(m, "published", "Messages published.", c->published);
+	bk_metrics_counter(m, "publish_bytes", "Bytes of them.",
 	    c->publish_bytes);
-	bk_metrics_count(m, "duplicates",
+	bk_metrics_counter(m, "duplicates",
 	    "Messages that came again and were there already.", c->duplicates);
-	bk_metrics_count(m, "delivered", "Messages sent to subscribers.",
+	bk_metrics_counter(m, "delivered", "Messages sent to subscribers.",
 	    c->delivered);
-	bk_metrics_count(m, "delivered_bytes", "Bytes of them.",
+	bk_metrics_counter(m, "delivered_bytes", "Bytes of them.",
 	    c->delivered_bytes);
-	bk_metrics_count(m, "consumed", "Messages acknowledged by them.",
+	bk_metrics_counter(m, "consumed", "Messages acknowledged by them.",
 	    c->consumed);
-	bk_metrics_count(m, "subscribed", "Requests to subscribe, granted.",
+	bk_metrics_counter(m, "subscribed", "Requests to subscribe, granted.",
 	    c->subscribed);
-	bk_metrics_count(m, "unsubscribed", "Subscriptions ended.",
+	bk_metrics_counter(m, "unsubscribed", "Subscriptions ended.",
 	    c->unsubscribed);
 }
 
@@ -118,7 +118,7 @@ put_each(struct bk_metrics *m, const struct bk_buf *all,
 	while (region_status_next(&c, &s)) {
 		(void)snprintf(name, sizeof(name), "%.*s", (int)s.name.len,
 		    (const char *)s.name.data);
-		bk_metrics_of(m, "region", name, value(&s));
+		bk_metrics_sample(m, "region", name, value(&s));
 	}
 }
 
@@ -130,19 +130,19 @@ put_regions(struct bk_metrics *m, const struct links *links)
 	bk_buf_init(&all);
 	if (links_put_status(links, &all) == -1 || bk_buf_len(&all) == 0)
 		goto out;
-	bk_metrics_each(m, "region_cut_off_shards",
+	bk_metrics_labeled_gauge(m, "region_cut_off_shards",
 	    "Shards of this hub that do not hear the other region.");
 	put_each(m, &all, not_followed);
-	bk_metrics_each(m, "region_lag_seconds",
+	bk_metrics_labeled_gauge(m, "region_lag_seconds",
 	    "How long the other region has not had all of this one's.");
 	put_each(m, &all, lag_seconds);
-	bk_metrics_each_count(m, "region_received",
+	bk_metrics_labeled_counter(m, "region_received",
 	    "Messages of the other region, stored here.");
 	put_each(m, &all, received);
-	bk_metrics_each_count(m, "region_sent",
+	bk_metrics_labeled_counter(m, "region_sent",
 	    "Messages sent to the other region.");
 	put_each(m, &all, sent);
-	bk_metrics_each_count(m, "region_lost",
+	bk_metrics_labeled_counter(m, "region_lost",
 	    "Messages given up for the other region, at most.");
 	put_each(m, &all, lost);
 out:
@@ -164,10 +164,10 @@ relay_metrics(void *relay, struct bk_metrics *m)
 	put_shards(m, hub);
 	put_messages(m, &hub->counters);
 	put_regions(m, hub->links);
-	bk_metrics_times(m, "store_seconds",
+	bk_metrics_histogram(m, "store_seconds",
 	    "To have messages stored by bookies, some together.",
 	    &hub->latency.store);
-	bk_metrics_times(m, "lag_seconds",
+	bk_metrics_histogram(m, "lag_seconds",
 	    "From a message's publishing to its delivery, each time.",
 	    &hub->latency.lag);
 }

@@ -15,7 +15,7 @@
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/links.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 #include "tool/opt/common.h"
 
 #include <errno.h>
@@ -94,7 +94,7 @@ relay_check_idle(void *arg)
 	if (server_clients(r->server) > 0 ||
 	    bk_clock_now() - server_conns(r->server)->active < time)
 		return;
-	bk_guests_drain(server_conns(r->server));
+	bk_conn_set_drain(server_conns(r->server));
 	if (server_clients(r->server) > 0)
 		return;
 	bk_log(BK_LOG_INFO,
@@ -115,7 +115,7 @@ on_bookies(void *arg)
 	r->is_ready = true;
 	r->watchdog = bk_watchdog_new(r->hub.session->loop);
 	(void)snprintf(who, sizeof(who), "hub %s", r->hub.id);
-	r->exit_status = bk_daemon_serving(&r->options->run, &r->sockets, who);
+	r->exit_status = bk_daemon_announce(&r->options->run, &r->sockets, who);
 	if (r->exit_status != 0)
 		stop(r);
 }
@@ -220,7 +220,7 @@ apply_options(struct relay *r, const struct options *fresh)
 	*r->options = *fresh;
 	if (r->hub.ownership != NULL) {
 		cache_resize(r->hub.cache, (size_t)fresh->memory);
-		bk_guests_limit(server_conns(r->server),
+		bk_conn_set_limit(server_conns(r->server),
 		    relay_connections(fresh));
 		server_reload_peers(r->server);
 	}
@@ -241,7 +241,7 @@ reload(struct relay *r)
 	if (r->is_ready)
 		bk_notify("RELOADING=1");
 	if (options_reload(&fresh) == 0 && relay_set_remotes(r, &fresh) == 0 &&
-	    bk_known_reload() == 0)
+	    bk_trust_config_reload() == 0)
 		apply_options(r, &fresh);
 	if (r->is_ready)
 		bk_notify("READY=1");
@@ -372,7 +372,7 @@ relay_test(const struct options *o)
 
 	if (status == 0)
 		status = bk_advertise_test(o->advertise);
-	if (status == 0 && bk_known_open(&trust) == -1)
+	if (status == 0 && bk_trust_config_open(&trust) == -1)
 		status = EX_CONFIG;
 	if (status == 0)
 		status = test_peers(o);

@@ -15,7 +15,7 @@
 #include "hub-relay/region/replication.h"
 #include "tool/connect/await.h"
 #include "tool/connect/local.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 #include "tool/opt/common.h"
 
 #include <bsd/string.h>
@@ -352,7 +352,7 @@ set_peer_address(struct relay *r)
 	uint16_t port = 0;
 
 	if (told == NULL ||
-	    (bk_advertise_read(told, host, sizeof(host), &port) == 0 &&
+	    (bk_advertise_parse(told, host, sizeof(host), &port) == 0 &&
 		strlcpy(r->self.outside, told, sizeof(r->self.outside)) <
 		    sizeof(r->self.outside)))
 		return (0);
@@ -398,7 +398,7 @@ serve(struct relay *r)
 {
 	struct hub *hub = &r->hub;
 
-	if (bk_known_open(&hub->trust) == -1)
+	if (bk_trust_config_open(&hub->trust) == -1)
 		return (EX_CONFIG);
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = (size_t)r->options->ledger_size;
@@ -411,7 +411,7 @@ serve(struct relay *r)
 	hub->ownership = ownership_new(hub, &r->self, &relay_own_events, r);
 	if (hub->ownership == NULL || (hub->links = links_new(hub)) == NULL)
 		return (fail("cannot start the hub"));
-	if (bk_guests_listen(server_conns(r->server), &r->sockets) == -1)
+	if (bk_conn_set_listen(server_conns(r->server), &r->sockets) == -1)
 		return (fail("cannot start the hub"));
 	return (0);
 }

@@ -268,7 +268,7 @@ session_send(struct sub_session *a, const struct record *m)
 		notice_gap(a, m->id - 1);
 	if ((a->filter != NULL && !filter_passes(a->filter, m->body)) ||
 	    (a->is_remote &&
-		!bk_hub_message_is_of(m->body, d->hub->region.name))) {
+		!bk_hub_message_from_region(m->body, d->hub->region.name))) {
 		a->next = m->id + 1;
 		session_skipped(a);
 		return;

@@ -59,7 +59,7 @@ struct session_params {
 	uint64_t consumed;   /* delivery starts after this id */
 	uint32_t window; /* limit on unconsumed messages; 0 means no limit */
 	uint8_t tries;   /* earlier delivery attempts of the first message */
-	/* The client is hub-sub or this library, not Apache's (BK_SUB_OURS). */
+	/* The client is hub-sub or this library, not Apache's (BK_SUB_EXTENDED). */
 	bool is_native;
 	bool is_transient; /* has no stored subscription (BK_SUB_LIVE) */
 	bool filtered;

@@ -17,7 +17,7 @@
 
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/delivery/filter.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 enum session_state {
 	SESSION_FREE,
@@ -107,7 +107,7 @@ struct deliver {
 	unsigned reading, retries;
 	uint32_t nbehind; /* sessions for which session_is_behind() is true */
 	bool timer_armed, throttled, limit_waived;
-	struct bk_complaint unreadable;
+	struct bk_log_ratelimit unreadable;
 };
 
 static inline struct sub_session *

@@ -39,7 +39,7 @@ notice_unreadable(struct sub_session *a, enum bk_status status)
 		cause = bk_status_text(status);
 	(void)snprintf(why, sizeof(why),
 	    "message %" PRIu64 " cannot be read: %s", a->next, cause);
-	bk_complain(&d->unreadable, bk_now(d->hub->session->env),
+	bk_log_ratelimited(&d->unreadable, bk_now(d->hub->session->env),
 	    BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
 	    (const char *)topic.data, why);
 	if (a->failures == FAILURES_MAX ||

@@ -40,7 +40,7 @@ push(struct index *ix, const struct item *item)
 
 int
 index_add(struct index *ix, uint32_t topic, uint64_t id,
-    struct bk_shard_place place, size_t bytes)
+    struct bk_shard_position place, size_t bytes)
 {
 	struct item *last;
 	uint32_t weight = (uint32_t)bytes + MESSAGE_COST, recent;
@@ -205,7 +205,7 @@ add_segment(struct index *ix, const struct index_segment *s)
  * to removed topics. The remaining items after end are then linked again.
  */
 static void
-close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
+close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 {
 	size_t i, n = ix->n, covered = 0;
 
@@ -238,7 +238,7 @@ close_items(struct index *ix, struct bk_shard_place end, uint32_t number)
 
 enum bk_status
 index_apply(struct index *ix, const struct record *r,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	struct segment s;
 	enum bk_status status = segment_open(r->body, &s);
@@ -256,7 +256,7 @@ index_apply(struct index *ix, const struct record *r,
 
 int
 index_skip_lost(struct index *ix, const struct record *r,
-    struct bk_shard_place lost)
+    struct bk_shard_position lost)
 {
 	struct index_segment missing = {lost, index_open_ledger(ix)};
 	struct segment next;
@@ -423,11 +423,11 @@ index_open_ledger(const struct index *ix)
 	return (ix->n > 0 ? ix->items[0].place.ledger : UINT32_MAX);
 }
 
-struct bk_shard_place
+struct bk_shard_position
 index_open_end(const struct index *ix)
 {
 	return (ix->n > 0 ? ix->items[ix->n - 1].place :
-			    (struct bk_shard_place){0, 0});
+			    (struct bk_shard_position){0, 0});
 }
 
 struct index *

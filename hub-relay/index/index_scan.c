@@ -13,7 +13,7 @@
 static log_read_cb on_entry;
 
 static void
-read_entry(struct index_scan *scan, struct bk_shard_place place)
+read_entry(struct index_scan *scan, struct bk_shard_position place)
 {
 	if (pos_compare(place, scan->segment.place) >= 0)
 		scan->done(scan->arg, BK_OK);
@@ -52,7 +52,8 @@ on_previous(void *arg, enum bk_status status, const struct log_entry *entry)
 	    segment_in_entry(entry, scan->number - 1, &previous))
 		read_entry(scan, log_next_pos(scan->log, previous.end));
 	else
-		read_entry(scan, (struct bk_shard_place){scan->segment.low, 0});
+		read_entry(scan,
+		    (struct bk_shard_position){scan->segment.low, 0});
 }
 
 int

@@ -119,7 +119,7 @@ skip_through(struct index_walk *w, uint32_t number)
 
 static int
 on_scanned_record(void *arg, const struct record *r,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	struct index_walk *w = arg;
 
@@ -208,7 +208,7 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 static bool
 read_next(struct index_walk *w)
 {
-	struct bk_shard_place place;
+	struct bk_shard_position place;
 	uint32_t number;
 
 	while (w->back != 0 || w->npending > 0) {

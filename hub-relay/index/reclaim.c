@@ -58,7 +58,7 @@ delete_next(struct reclaim *r)
 {
 	if (r->nobsolete > 0)
 		bk_ledger_remove(r->client->tree, r->obsolete[r->nobsolete - 1],
-		    ledger_removed, bk_guard_hold(r->guard));
+		    ledger_removed, bk_weakref_acquire(r->guard));
 	else
 		r->then(r);
 }
@@ -66,7 +66,7 @@ delete_next(struct reclaim *r)
 static void
 ledger_removed(void *arg, enum bk_status status)
 {
-	struct reclaim *r = bk_guard_release(arg);
+	struct reclaim *r = bk_weakref_release(arg);
 
 	if (r == NULL)
 		return;
@@ -356,7 +356,7 @@ reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
 	r->index = ix;
 	r->watermark = watermark;
 	r->watermark_arg = arg;
-	r->guard = bk_guard_new(r);
+	r->guard = bk_weakref_new(r);
 	r->begin = c->env->ops->timer_new(c->env, begin, r);
 	if (r->guard == NULL || r->begin == NULL) {
 		reclaim_free(r);
@@ -373,7 +373,7 @@ reclaim_free(struct reclaim *r)
 	claim_cancel(r->claim, r);
 	survey_fini(&r->survey);
 	copier_free(r->copier);
-	bk_guard_drop(r->guard);
+	bk_weakref_invalidate(r->guard);
 	if (r->begin != NULL)
 		r->client->env->ops->timer_free(r->begin);
 	free(r->obsolete);

@@ -245,7 +245,7 @@ on_writer_failed(void *arg, enum bk_status status)
 static void
 on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
-	struct reclaim *r = bk_guard_release(arg);
+	struct reclaim *r = bk_weakref_release(arg);
 	struct bk_buf table;
 	struct copier *c;
 	int64_t entry;
@@ -285,7 +285,7 @@ copier_start(struct reclaim *r, const struct copy_table *positions)
 	c->reclaim = r;
 	c->positions = *positions;
 	ledger_create(r->client, claim_shard(r->claim), &events, c, on_created,
-	    bk_guard_hold(r->guard));
+	    bk_weakref_acquire(r->guard));
 }
 
 void

@@ -2,7 +2,7 @@
 #ifndef HUB_RECLAIM_IMPL_H
 #define HUB_RECLAIM_IMPL_H
 
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 #include "hub-relay/index/reclaim.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -39,7 +39,7 @@ struct reclaim {
 	struct index *index;
 	reclaim_watermark_fn *watermark;
 	void *watermark_arg;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	struct bk_timer *begin;
 	bk_done_cb *done; /* set while a pass is running */
 	void *done_arg;

@@ -30,7 +30,7 @@ survey_fini(struct survey *s)
 }
 
 static int
-add_live_pos(struct survey *s, struct bk_shard_place place)
+add_live_pos(struct survey *s, struct bk_shard_position place)
 {
 	if (s->live.n > 0 &&
 	    pos_compare(s->live.positions[s->live.n - 1], place) == 0)
@@ -45,8 +45,8 @@ add_live_pos(struct survey *s, struct bk_shard_place place)
 static int
 compare_positions(const void *a, const void *b)
 {
-	return (pos_compare(*(const struct bk_shard_place *)a,
-	    *(const struct bk_shard_place *)b));
+	return (pos_compare(*(const struct bk_shard_position *)a,
+	    *(const struct bk_shard_position *)b));
 }
 
 /* Sort the positions and remove duplicates. */
@@ -132,7 +132,7 @@ examine_segment(struct reclaim *r, const struct segment *st)
 
 static int
 on_scanned_record(void *arg, const struct record *rec,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	struct reclaim *r = arg;
 

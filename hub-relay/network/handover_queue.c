@@ -60,7 +60,7 @@ dequeue(struct handover_queue *m, struct queued_request *h)
 	m->bytes -= h->len;
 	c->queued -= h->len;
 	if (c->queued < CLIENT_QUEUED_MAX)
-		bk_guest_pause(&c->server_conn, PAUSED_HANDOVER, false);
+		bk_server_conn_pause(&c->server_conn, PAUSED_HANDOVER, false);
 }
 
 static void
@@ -176,7 +176,7 @@ handover_enqueue(struct handover_queue *m, uint32_t shard, struct client *c,
 	c->queued += frame.len;
 	c->server->counters.queued++;
 	if (c->queued >= CLIENT_QUEUED_MAX)
-		bk_guest_pause(&c->server_conn, PAUSED_HANDOVER, true);
+		bk_server_conn_pause(&c->server_conn, PAUSED_HANDOVER, true);
 	refuse_if_damaged(m, shard);
 }
 

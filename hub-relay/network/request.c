@@ -121,7 +121,7 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 		return;
 	}
 	c->server->counters.redirects++;
-	client_respond_code(c, r->txn_id, BK_HUB_ELSEWHERE, address);
+	client_respond_code(c, r->txn_id, BK_HUB_REDIRECT, address);
 }
 
 /* Handle a request for a topic that another hub owns. */
@@ -133,7 +133,7 @@ serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
 
 	if (r->op == BK_HUB_CONSUME)
 		return;
-	if (r->op == BK_HUB_CLOSE && (r->sub_flags & BK_SUB_OURS) == 0)
+	if (r->op == BK_HUB_CLOSE && (r->sub_flags & BK_SUB_EXTENDED) == 0)
 		client_respond_code(c, r->txn_id, BK_HUB_OK, NULL);
 	else if (!is_tried(r, address))
 		redirect(c, r, address);
@@ -153,7 +153,8 @@ serve_ours(struct client *c, const struct bk_hub_request *r,
 {
 	shard_request(shard, c, r);
 	if (r->op != BK_HUB_CONSUME && shard_full(shard))
-		bk_guest_pause(&c->server_conn, PAUSED_BACKPRESSURE, true);
+		bk_server_conn_pause(&c->server_conn, PAUSED_BACKPRESSURE,
+		    true);
 }
 
 static void
@@ -193,18 +194,20 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
 
 	switch (r->ask) {
-	case BK_ASK_NONE:
-		return (bk_guest_may(&c->server_conn,
+	case BK_QUERY_NONE:
+		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
-	case BK_ASK_OWNERS:
+	case BK_QUERY_OWNERS:
 		return (true);
-	case BK_ASK_TOPIC:
-	case BK_ASK_TOPICS:
-	case BK_ASK_KEEP:
-	case BK_ASK_REGIONS:
-		return (bk_guest_may(&c->server_conn, BK_MAY_ADMIN, r->topic));
+	case BK_QUERY_TOPIC:
+	case BK_QUERY_TOPICS:
+	case BK_QUERY_SET_RETENTION:
+	case BK_QUERY_REGIONS:
+		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_ADMIN,
+		    r->topic));
 	default:
-		return (bk_guest_may(&c->server_conn, BK_MAY_RELAY, r->topic));
+		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_RELAY,
+		    r->topic));
 	}
 }
 
@@ -251,8 +254,9 @@ is_region(const struct client *c, struct bk_bytes relay)
 	    who.region.len < sizeof(name) && who.region.len > 0)
 		memcpy(name, who.region.data, who.region.len);
 	return (c->server_conn.is_local ||
-	    (key != NULL ? bk_trust_expects(trust, name, key) :
-			   bk_trust_way(trust, name) == BK_WAY_PLAIN));
+	    (key != NULL ?
+		    bk_trust_expects(trust, name, key) :
+		    bk_trust_transport(trust, name) == BK_TRANSPORT_PLAIN));
 }
 
 /* Serve a replication request, which names a shard instead of a topic. */
@@ -263,7 +267,7 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	struct shard *ours;
 	const char *address;
 
-	if (r->ask == BK_ASK_FOLLOW && !is_region(c, r->relay)) {
+	if (r->ask == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
 		    "the peers file there says another key of this region, or "
 		    "none");
@@ -274,7 +278,7 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	    ownership_find(hub->ownership, r->shard, &ours, &address) ==
 		OWNER_SELF)
 		shard_request(ours, c, r);
-	else if (r->ask == BK_ASK_FOLLOW)
+	else if (r->ask == BK_QUERY_FOLLOW)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "another hub owns the shard");
 }
@@ -288,21 +292,21 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		return;
 	}
 	switch (r->ask) {
-	case BK_ASK_OWNERS:
+	case BK_QUERY_OWNERS:
 		serve_owners(c, r);
 		break;
-	case BK_ASK_LOST:
+	case BK_QUERY_LOST:
 		serve_lost(c, r);
 		break;
-	case BK_ASK_TOPICS:
+	case BK_QUERY_TOPICS:
 		serve_topics(c, r);
 		break;
-	case BK_ASK_FOLLOW:
-	case BK_ASK_INTEREST:
-	case BK_ASK_CONFIRM:
+	case BK_QUERY_FOLLOW:
+	case BK_QUERY_INTEREST:
+	case BK_QUERY_CONFIRM:
 		serve_region(c, r);
 		break;
-	case BK_ASK_REGIONS:
+	case BK_QUERY_REGIONS:
 		serve_regions(c, r);
 		break;
 	default:

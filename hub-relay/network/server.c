@@ -34,7 +34,7 @@ resume(struct client *c)
 {
 	if (client_full(c))
 		return;
-	bk_guest_pause(&c->server_conn, PAUSED_OUTPUT, false);
+	bk_server_conn_pause(&c->server_conn, PAUSED_OUTPUT, false);
 	deliver_client_drained(c);
 	repl_source_client_drained(c);
 }
@@ -74,7 +74,7 @@ drop(struct client *c)
 	TAILQ_REMOVE(&s->all, c, all);
 	if (c->is_hub)
 		s->nhubs--;
-	bk_guests_left(&s->conns);
+	bk_conn_set_remove(&s->conns);
 	update_output_limit(s);
 	c->input_closed = false;
 	client_unref(c);
@@ -88,7 +88,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct client *c = arg;
 
 	if (!request_serve(c, payload, len)) {
-		bk_guest_blame(&c->server_conn,
+		bk_server_conn_protocol_error(&c->server_conn,
 		    "the frame is not a valid Hedwig request");
 		client_end(c, NULL);
 	}
@@ -114,7 +114,7 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 	struct client *c = arg;
 
 	if (why != BK_CONN_EOF)
-		bk_guest_blame(&c->server_conn, what);
+		bk_server_conn_protocol_error(&c->server_conn, what);
 	deliver_client_gone(c);
 	repl_source_client_gone(c);
 	c->input_closed = true;
@@ -132,7 +132,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct client *c = arg;
 
-	bk_guest_over(&c->server_conn, why, what);
+	bk_server_conn_log_end(&c->server_conn, why, what);
 	drop(c);
 }
 
@@ -151,7 +151,7 @@ on_accept(void *arg, int fd)
 	struct client *c = calloc(1, sizeof(*c));
 
 	if (c == NULL ||
-	    bk_guest_init(&c->server_conn, &s->conns, fd, c) == -1) {
+	    bk_server_conn_init(&c->server_conn, &s->conns, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}
@@ -177,7 +177,7 @@ server_new(struct hub *hub, size_t max_connections)
 	if (s == NULL)
 		return (NULL);
 	s->hub = hub;
-	s->conns = (struct bk_guests){
+	s->conns = (struct bk_conn_set){
 	    .loop = hub->session->loop,
 	    .trust = hub->trust,
 	    .envelope = &bk_hub_envelope,
@@ -195,7 +195,7 @@ server_new(struct hub *hub, size_t max_connections)
 	s->peers_generation = bk_trust_generation(hub->trust);
 	TAILQ_INIT(&s->all);
 	s->handover = handover_new(hub);
-	if (bk_guests_init(&s->conns) == -1 || s->handover == NULL) {
+	if (bk_conn_set_init(&s->conns) == -1 || s->handover == NULL) {
 		server_free(s);
 		return (NULL);
 	}
@@ -212,7 +212,7 @@ server_free(struct server *s)
 	handover_free(s->handover);
 	while ((c = TAILQ_FIRST(&s->all)) != NULL)
 		drop(c);
-	bk_guests_fini(&s->conns);
+	bk_conn_set_fini(&s->conns);
 	free(s);
 }
 
@@ -228,7 +228,8 @@ server_resume(struct server *s)
 	struct client *c;
 
 	TAILQ_FOREACH(c, &s->all, all)
-		bk_guest_pause(&c->server_conn, PAUSED_BACKPRESSURE, false);
+		bk_server_conn_pause(&c->server_conn, PAUSED_BACKPRESSURE,
+		    false);
 }
 
 void
@@ -251,7 +252,7 @@ server_reload_peers(struct server *s)
 		return;
 	s->peers_generation = generation;
 	TAILQ_FOREACH(c, &s->all, all)
-		if (!bk_guest_is_free(&c->server_conn))
+		if (!bk_server_conn_has_all_rights(&c->server_conn))
 			client_end(c,
 			    "the permissions in the peers file have "
 			    "changed");
@@ -273,12 +274,12 @@ server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
 {
 	struct client *c;
 
-	bk_guests_stop(&s->conns, limit, stopped, arg);
+	bk_conn_set_stop(&s->conns, limit, stopped, arg);
 	TAILQ_FOREACH(c, &s->all, all)
 		client_end(c, NULL);
 }
 
-struct bk_guests *
+struct bk_conn_set *
 server_conns(struct server *s)
 {
 	return (&s->conns);

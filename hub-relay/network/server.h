@@ -7,7 +7,7 @@
 #ifndef HUB_SERVER_H
 #define HUB_SERVER_H
 
-#include "daemon/guests.h"
+#include "daemon/conn_set.h"
 #include "hub-relay/conn/client.h"
 
 struct server;
@@ -24,7 +24,7 @@ void server_free(struct server *s);
  * Return the set of connections, which holds the listening sockets, the
  * connection counts and the time of the last client activity.
  */
-struct bk_guests *server_conns(struct server *s);
+struct bk_conn_set *server_conns(struct server *s);
 
 /*
  * Retry the queued requests of a shard whose owner has changed or been read

@@ -13,7 +13,7 @@
 
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/ownership/peers.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 enum slot_state {
 	SLOT_UNREAD, /* the shard's node has not been read yet */
@@ -88,9 +88,10 @@ struct ownership {
 	bool second_batch_due; /* see ownership_balance() */
 	bool is_warned;        /* check_address() has logged its warning */
 	bool probing;
-	struct bk_complaint unreadable; /* rate limit for errors about nodes */
-	size_t calls; /* pending calls to the metadata store */
-	bool dead;    /* freed; the memory stays until those calls complete */
+	struct bk_log_ratelimit
+	    unreadable; /* rate limit for errors about nodes */
+	size_t calls;   /* pending calls to the metadata store */
+	bool dead;      /* freed; the memory stays until those calls complete */
 	bk_done_cb *left; /* set by ownership_leave() */
 	void *left_arg;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];

@@ -2,7 +2,7 @@
  * peers.c - connects to the other hubs and sends them a heartbeat once a
  * second.
  *
- * A heartbeat is a BK_ASK_LOST request with epoch 0, which reports no loss. The
+ * A heartbeat is a BK_QUERY_LOST request with epoch 0, which reports no loss. The
  * response carries the responding hub's id, and has the code BK_HUB_DOWN if
  * that hub accepts no shards. A hub also sends this response unsolicited when
  * it starts or stops accepting shards.
@@ -13,7 +13,7 @@
 #include "loop/conn/conn.h"
 #include "loop/conn/secure.h"
 #include "loop/core/addr.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 #include "wire/hedwig.h"
 
 #include <bsd/string.h>
@@ -36,7 +36,7 @@ struct peer {
 	struct bk_conn *conn;
 	struct bk_security security;
 	int64_t unlisted; /* when its registration disappeared, or 0 */
-	struct bk_complaint refused;
+	struct bk_log_ratelimit refused;
 	enum peer_state state;
 	unsigned unanswered; /* heartbeats since its last response */
 	bool is_new;         /* no response on this connection yet */
@@ -108,7 +108,7 @@ send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .txn_id = txn_id,
-	    .ask = BK_ASK_LOST,
+	    .ask = BK_QUERY_LOST,
 	    .shard = shard,
 	    .epoch = epoch};
 
@@ -157,7 +157,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct peer *p = arg;
 
 	if (why == BK_CONN_REFUSED)
-		bk_complain(&p->refused, bk_clock_now(), BK_LOG_WARNING,
+		bk_log_ratelimited(&p->refused, bk_clock_now(), BK_LOG_WARNING,
 		    "hub %s at %s: %s", p->info.id, p->info.tcp, what);
 	bk_conn_free(p->conn);
 	p->conn = NULL;

@@ -164,7 +164,7 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		status = bk_shard_decode(reply->data, &shard);
 	}
 	if (status == BK_EBADMETA || status == BK_ENEWER) {
-		bk_complain(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
+		bk_log_ratelimited(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
 		    "shard %u: cannot read its node in the metadata "
 		    "store: %s",
 		    slot_number(s), bk_status_text(status));

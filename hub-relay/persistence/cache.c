@@ -54,7 +54,7 @@ entry_size(const struct cached_entry *k)
  * hash is enough. Its high bits depend on all input bits.
  */
 static struct cached_entry **
-bucket(const struct cache *c, uint32_t shard, struct bk_shard_place place)
+bucket(const struct cache *c, uint32_t shard, struct bk_shard_position place)
 {
 	uint64_t h = (uint64_t)place.ledger << 32 | place.entry;
 
@@ -63,7 +63,7 @@ bucket(const struct cache *c, uint32_t shard, struct bk_shard_place place)
 }
 
 static struct cached_entry **
-slot(const struct cache *c, uint32_t shard, struct bk_shard_place place)
+slot(const struct cache *c, uint32_t shard, struct bk_shard_position place)
 {
 	struct cached_entry **at = bucket(c, shard, place);
 
@@ -140,7 +140,7 @@ cache_add(struct cache *c, struct cached_entry *k)
 }
 
 struct cached_entry *
-cache_find(struct cache *c, uint32_t shard, struct bk_shard_place place)
+cache_find(struct cache *c, uint32_t shard, struct bk_shard_position place)
 {
 	struct cached_entry *k = *slot(c, shard, place);
 

@@ -256,7 +256,7 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	if (!check_alive(c))
 		return;
-	if (bk_answer_lost(status))
+	if (bk_response_lost(status))
 		response_lost(c, status);
 	else if (refused && c->outcome_unknown && !c->releasing)
 		reread_node(c);
@@ -433,7 +433,7 @@ claim_at(const struct claim *c)
 }
 
 void
-claim_set_term_start(struct claim *c, struct bk_shard_place before)
+claim_set_term_start(struct claim *c, struct bk_shard_position before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
 	if (c->next.nterms > 0) /* a write is in progress */

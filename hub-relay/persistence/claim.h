@@ -56,7 +56,7 @@ int64_t claim_clock_offset(const struct claim *c);
  * none). It is stored with the next change of the node, which always precedes
  * this owner's first entry.
  */
-void claim_set_term_start(struct claim *c, struct bk_shard_place before);
+void claim_set_term_start(struct claim *c, struct bk_shard_position before);
 
 /*
  * Queue a change of the node. After all earlier changes, change() is called

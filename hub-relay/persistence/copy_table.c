@@ -14,7 +14,7 @@ copy_table_fini(struct copy_table *t)
 }
 
 int
-pos_compare(struct bk_shard_place a, struct bk_shard_place b)
+pos_compare(struct bk_shard_position a, struct bk_shard_position b)
 {
 	if (a.ledger != b.ledger)
 		return (a.ledger < b.ledger ? -1 : 1);
@@ -79,7 +79,7 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 }
 
 static size_t
-lower_bound(const struct copy_table *t, struct bk_shard_place place)
+lower_bound(const struct copy_table *t, struct bk_shard_position place)
 {
 	size_t low = 0, high = t->n, mid;
 
@@ -94,7 +94,7 @@ lower_bound(const struct copy_table *t, struct bk_shard_place place)
 }
 
 uint32_t
-copy_table_gap_end(const struct copy_table *t, struct bk_shard_place place)
+copy_table_gap_end(const struct copy_table *t, struct bk_shard_position place)
 {
 	size_t next = lower_bound(t, place);
 
@@ -104,7 +104,7 @@ copy_table_gap_end(const struct copy_table *t, struct bk_shard_place place)
 }
 
 int64_t
-copy_table_find(const struct copy_table *t, struct bk_shard_place place)
+copy_table_find(const struct copy_table *t, struct bk_shard_position place)
 {
 	size_t low = lower_bound(t, place);
 

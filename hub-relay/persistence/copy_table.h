@@ -21,7 +21,7 @@
 #define COPY_LOST_SIZE 1
 
 struct copy_table {
-	struct bk_shard_place *positions;
+	struct bk_shard_position *positions;
 	size_t n;
 };
 void copy_table_fini(struct copy_table *t);
@@ -35,13 +35,13 @@ int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
 /* Return the entry id that a log position has in the copy ledger, or -1. */
 int64_t copy_table_find(const struct copy_table *t,
-    struct bk_shard_place place);
+    struct bk_shard_position place);
 /* For a position that is not in the table, return the last entry of the same
  * ledger up to which all positions are absent. */
 uint32_t copy_table_gap_end(const struct copy_table *t,
-    struct bk_shard_place place);
+    struct bk_shard_position place);
 
 /* Compare two log positions, with a result like that of strcmp(). */
-int pos_compare(struct bk_shard_place a, struct bk_shard_place b);
+int pos_compare(struct bk_shard_position a, struct bk_shard_position b);
 
 #endif

@@ -138,7 +138,8 @@ send_one(struct log *l, struct log_ledger *to)
 	if (to->since == 0)
 		to->since = bk_now(l->client->env);
 	to->bytes += len;
-	k->entry.place = (struct bk_shard_place){to->number, (uint32_t)entry};
+	k->entry.place =
+	    (struct bk_shard_position){to->number, (uint32_t)entry};
 	STAILQ_REMOVE_HEAD(&l->waiting, queue);
 	l->waiting_bytes -= len;
 	STAILQ_INSERT_TAIL(&l->sent, k, queue);

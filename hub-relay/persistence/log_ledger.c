@@ -242,7 +242,7 @@ has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
 {
 	const struct bk_candidates *c = &g->log->client->candidates;
 	const struct bk_ledger_meta *m = bk_writer_meta(g->writer, NULL);
-	char *const *members = m->segments[m->nsegments - 1].bookies;
+	char *const *members = m->fragments[m->nfragments - 1].bookies;
 
 	for (int i = 0; i < m->ensemble_size; i++)
 		if (c->known(c->arg, members[i]) &&

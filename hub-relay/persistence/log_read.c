@@ -8,7 +8,7 @@
  */
 #include "hub-relay/persistence/log_impl.h"
 
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/record.h"
 
@@ -21,7 +21,7 @@
 
 struct log_read {
 	struct log *log;
-	struct bk_shard_place place;
+	struct bk_shard_position place;
 	log_read_cb *cb;
 	void *arg;
 	struct source *source; /* NULL once the read is complete */
@@ -43,7 +43,7 @@ RB_HEAD(read_tree, log_read);
 struct source {
 	LIST_ENTRY(source) link; /* most recently used first */
 	struct log *log;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
@@ -144,7 +144,7 @@ source_free(struct source *s)
 	}
 	LIST_REMOVE(s, link);
 	bk_reader_free(s->reader);
-	bk_guard_drop(s->guard);
+	bk_weakref_invalidate(s->guard);
 	copy_table_fini(&s->table);
 	free(s);
 }
@@ -217,7 +217,7 @@ complete_entry(struct source *s, int64_t entry_id, enum bk_status status,
 }
 
 static struct cached_entry *
-cache_payload(struct source *s, struct bk_shard_place place,
+cache_payload(struct source *s, struct bk_shard_position place,
     struct bk_bytes payload)
 {
 	uint8_t *data = malloc(payload.len + 1);
@@ -381,7 +381,7 @@ on_table_end(void *arg, enum bk_status status)
 static void
 on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
 {
-	struct source *s = bk_guard_release(arg);
+	struct source *s = bk_weakref_release(arg);
 
 	if (s == NULL) {
 		bk_reader_free(reader);
@@ -403,7 +403,7 @@ source_new(struct log *l, const struct bk_shard_ledger *g)
 
 	if (s == NULL)
 		return (NULL);
-	if ((s->guard = bk_guard_new(s)) == NULL) {
+	if ((s->guard = bk_weakref_new(s)) == NULL) {
 		free(s);
 		return (NULL);
 	}
@@ -414,7 +414,7 @@ source_new(struct log *l, const struct bk_shard_ledger *g)
 	RB_INIT(&s->reads);
 	LIST_INSERT_HEAD(&l->sources, s, link);
 	bk_reader_open(l->client, g->ledger_id, NULL, on_opened,
-	    bk_guard_hold(s->guard));
+	    bk_weakref_acquire(s->guard));
 	return (s);
 }
 
@@ -433,15 +433,16 @@ source_of(struct log *l, const struct bk_shard_ledger *g)
 	return (s);
 }
 
-struct bk_shard_place
-log_next_pos(const struct log *l, struct bk_shard_place place)
+struct bk_shard_position
+log_next_pos(const struct log *l, struct bk_shard_position place)
 {
 	const struct bk_shard *node = claim_at(l->claim);
-	struct bk_shard_place next = {place.ledger + 1, 0};
+	struct bk_shard_position next = {place.ledger + 1, 0};
 	size_t i = 0;
 
 	if (place.ledger != 0 && place.entry != UINT32_MAX)
-		return ((struct bk_shard_place){place.ledger, place.entry + 1});
+		return (
+		    (struct bk_shard_position){place.ledger, place.entry + 1});
 	while (i < node->nledgers && node->ledgers[i].last < next.ledger)
 		i++;
 	if (i < node->nledgers && node->ledgers[i].first > next.ledger)
@@ -480,7 +481,8 @@ submit(struct log_read *r, int64_t missing_ledger)
 }
 
 struct log_read *
-log_read(struct log *l, struct bk_shard_place place, log_read_cb *cb, void *arg)
+log_read(struct log *l, struct bk_shard_position place, log_read_cb *cb,
+    void *arg)
 {
 	struct log_read *r = calloc(1, sizeof(*r));
 	struct cached_entry *k;

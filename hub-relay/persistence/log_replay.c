@@ -10,7 +10,7 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "base/log.h"
-#include "client/core/guard.h"
+#include "client/core/weakref.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -25,12 +25,12 @@ struct replay {
 	bk_done_cb *done;
 	void *arg;
 	size_t i; /* index of the current ledger in the shard's node */
-	struct bk_shard_place next; /* the first position not reported yet */
+	struct bk_shard_position next; /* the first position not reported yet */
 	int64_t entry; /* entry being read; those from next up to it are lost */
 	int64_t length; /* ledger length through the last entry read */
 	struct bk_recovery *recovery;
 	struct bk_reader *reader;
-	struct bk_guard *guard;
+	struct bk_weakref *guard;
 	struct bk_timer *begin;
 };
 
@@ -47,7 +47,7 @@ log_replay_free(struct log *l)
 	l->replay = NULL;
 	bk_recover_abort(r->recovery);
 	bk_reader_free(r->reader);
-	bk_guard_drop(r->guard);
+	bk_weakref_invalidate(r->guard);
 	if (r->begin != NULL)
 		l->client->env->ops->timer_free(r->begin);
 	free(r);
@@ -94,7 +94,7 @@ report_lost_ledgers(struct replay *r, uint32_t last)
 	struct log_entry gap = {.place = {last, UINT32_MAX},
 	    .lost = size * (last - r->next.ledger + 1)};
 
-	r->next = (struct bk_shard_place){last + 1, 0};
+	r->next = (struct bk_shard_position){last + 1, 0};
 	return (report(r, &gap));
 }
 
@@ -147,7 +147,7 @@ end_ledger(struct replay *r, bool rest_is_lost)
 	}
 	bk_reader_free(r->reader);
 	r->reader = NULL;
-	r->next = (struct bk_shard_place){ledger_of(r)->last + 1, 0};
+	r->next = (struct bk_shard_position){ledger_of(r)->last + 1, 0};
 	next_ledger(r);
 }
 
@@ -183,7 +183,7 @@ read_ledger(struct replay *r)
 static void
 on_opened(void *arg, enum bk_status status, struct bk_reader *reader)
 {
-	struct replay *r = bk_guard_release(arg);
+	struct replay *r = bk_weakref_release(arg);
 
 	if (r == NULL) {
 		bk_reader_free(reader);
@@ -211,7 +211,7 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 		finish(r, status);
 	else
 		bk_reader_open(r->log->client, ledger_of(r)->ledger_id, NULL,
-		    on_opened, bk_guard_hold(r->guard));
+		    on_opened, bk_weakref_acquire(r->guard));
 }
 
 static void
@@ -250,8 +250,8 @@ log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg)
 }
 
 void
-log_replay_from(struct log *l, struct bk_shard_place from, log_entry_cb *each,
-    bk_done_cb *done, void *arg)
+log_replay_from(struct log *l, struct bk_shard_position from,
+    log_entry_cb *each, bk_done_cb *done, void *arg)
 {
 	struct bk_env *env = l->client->env;
 	struct replay *r = calloc(1, sizeof(*r));
@@ -262,11 +262,11 @@ log_replay_from(struct log *l, struct bk_shard_place from, log_entry_cb *each,
 	}
 	l->replay = r;
 	r->log = l;
-	r->next = from.ledger != 0 ? from : (struct bk_shard_place){1, 0};
+	r->next = from.ledger != 0 ? from : (struct bk_shard_position){1, 0};
 	r->each = each;
 	r->done = done;
 	r->arg = arg;
-	r->guard = bk_guard_new(r);
+	r->guard = bk_weakref_new(r);
 	r->begin = env->ops->timer_new(env, begin, r);
 	if (r->guard == NULL || r->begin == NULL) {
 		log_replay_free(l);

@@ -15,7 +15,7 @@
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/repl_sink.h"
 #include "meta/store/meta.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <bsd/string.h>
 #include <sodium.h>
@@ -71,7 +71,7 @@ struct hedwig_bridge {
 	char instance[33];
 	char trouble[200];
 	bool is_over;
-	struct bk_complaint misnamed;
+	struct bk_log_ratelimit misnamed;
 };
 
 /*
@@ -169,7 +169,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	m.vector = (struct bk_bytes){NULL, 0};
 	if (m.region.len != strlen(j->remote->name) ||
 	    memcmp(m.region.data, j->remote->name, m.region.len) != 0) {
-		bk_complain(&j->misnamed, bk_clock_now(), BK_LOG_ERROR,
+		bk_log_ratelimited(&j->misnamed, bk_clock_now(), BK_LOG_ERROR,
 		    "region %s: its hubs report the region name %.*s; "
 		    "use that name in --peer",
 		    j->remote->name, (int)m.region.len,
@@ -332,11 +332,11 @@ on_send(void *arg, struct bk_hub_request *r)
 	if (region_msg_decode(r->relay, &relay) != BK_OK)
 		return;
 	place = (uint64_t)relay.ledger << 32 | relay.entry;
-	if (r->ask == BK_ASK_CONFIRM) {
+	if (r->ask == BK_QUERY_CONFIRM) {
 		confirm(s, place);
 		return;
 	}
-	if (r->ask == BK_ASK_FOLLOW) {
+	if (r->ask == BK_QUERY_FOLLOW) {
 		s->follow_pending = true;
 		s->place = place == 0 ? UINT64_C(1) << 32 : place;
 	}
@@ -444,7 +444,7 @@ open_hubs(struct hedwig_bridge *j)
 	const char *addresses[ADDRESSES_MAX];
 	struct bk_hub_config config = {
 	    .addresses = addresses,
-	    .patience = NO_TIMEOUT,
+	    .timeout = NO_TIMEOUT,
 	    .trust = j->hub->trust,
 	};
 	struct bk_hub *client = NULL;

@@ -77,7 +77,8 @@ query_owners(struct link *k, int64_t now)
 	const char *self = k->rl->links->hub->region.name;
 	const struct region_msg us = {
 	    .region = {(const uint8_t *)self, strlen(self)}};
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_OWNERS};
 	struct bk_buf relay;
 
 	k->queried = now;
@@ -105,7 +106,7 @@ on_dialed(void *arg, int fd, int error)
 		}
 	}
 	if (error != 0) {
-		lost(k, bk_dial_text(error));
+		lost(k, bk_dial_strerror(error));
 		return;
 	}
 	bk_conn_secure(k->conn, &k->security);

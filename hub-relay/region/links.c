@@ -48,7 +48,7 @@ report_refusal(struct region_links *rl, const struct link *k, const char *why)
 {
 	(void)snprintf(rl->why, sizeof(rl->why), "%s (hub %s)", why,
 	    k->address);
-	bk_complain(&rl->refused, bk_clock_now(), BK_LOG_ERROR,
+	bk_log_ratelimited(&rl->refused, bk_clock_now(), BK_LOG_ERROR,
 	    "region %s: cannot replicate from that region: %s",
 	    rl->remote->name, rl->why);
 }
@@ -179,10 +179,10 @@ complain(struct region_links *rl, const struct link *k, const char *why)
 	/* Reset the rate limit, so that a new reason is logged at once. */
 	if (strncmp(rl->unreachable_reason, why,
 		sizeof(rl->unreachable_reason) - 1) != 0)
-		rl->unreachable = (struct bk_complaint){.last = 0};
+		rl->unreachable = (struct bk_log_ratelimit){.last = 0};
 	(void)strlcpy(rl->unreachable_reason, why,
 	    sizeof(rl->unreachable_reason));
-	bk_complain(&rl->unreachable, bk_clock_now(), BK_LOG_WARNING,
+	bk_log_ratelimited(&rl->unreachable, bk_clock_now(), BK_LOG_WARNING,
 	    "region %s: %s", rl->remote->name, rl->why);
 }
 
@@ -289,14 +289,14 @@ update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 }
 
 /*
- * Return true if a response to BK_ASK_OWNERS shows that the hub runs Apache
+ * Return true if a response to BK_QUERY_OWNERS shows that the hub runs Apache
  * Hedwig, which does not know that request.
  */
 static bool
 is_apache(const struct bk_hub_response *r)
 {
 	return (!r->forbidden &&
-	    (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_ELSEWHERE));
+	    (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_REDIRECT));
 }
 
 static bool

@@ -22,7 +22,7 @@ void links_free(struct links *l);
 /* Resume reading from the links that were paused by a shard's backpressure. */
 void links_resume(struct links *l);
 /*
- * Append the response to BK_ASK_REGIONS to out. Return 0, or -1 when out of
+ * Append the response to BK_QUERY_REGIONS to out. Return 0, or -1 when out of
  * memory.
  */
 int links_put_status(const struct links *l, struct bk_buf *out);

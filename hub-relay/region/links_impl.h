@@ -11,7 +11,7 @@
 #include "hub-relay/region/repl_sink.h"
 #include "loop/conn/conn.h"
 #include "loop/conn/secure.h"
-#include "tool/report/complain.h"
+#include "tool/report/log_ratelimit.h"
 
 struct bk_dial;
 
@@ -57,7 +57,7 @@ struct region_links {
 	uint64_t version;             /* version of the owner map */
 	unsigned older; /* consecutive maps with a lower version */
 	char why[200];  /* the last problem, for --list regions */
-	struct bk_complaint refused, unreachable;
+	struct bk_log_ratelimit refused, unreachable;
 	char unreachable_reason[200]; /* the reason that was logged last */
 };
 

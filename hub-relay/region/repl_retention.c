@@ -67,7 +67,7 @@ repl_retention_stored(struct replication *rp, uint64_t ticket)
 }
 
 void
-repl_retention_replayed(struct replication *rp, struct bk_shard_place place,
+repl_retention_replayed(struct replication *rp, struct bk_shard_position place,
     int64_t time_ms)
 {
 	struct region_state *f;
@@ -115,11 +115,11 @@ repl_is_lagging(const struct replication *rp, const struct region_state *f)
 	return (pos_compare(f->confirmed, rp->published) < 0);
 }
 
-struct bk_shard_place
+struct bk_shard_position
 repl_retention_floor(void *arg)
 {
 	const struct replication *rp = arg;
-	struct bk_shard_place floor = RETAIN_NOTHING;
+	struct bk_shard_position floor = RETAIN_NOTHING;
 	const struct region_state *f;
 
 	LIST_FOREACH(f, &rp->regions.all, next)
@@ -131,7 +131,7 @@ repl_retention_floor(void *arg)
 
 void
 repl_retention_confirm(struct replication *rp, struct region_state *f,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	bool turned = place.ledger > f->confirmed.ledger;
 

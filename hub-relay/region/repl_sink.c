@@ -34,7 +34,7 @@ struct repl_sink {
 	bool is_open; /* the source has accepted the FOLLOW */
 	/* The source's epoch has changed and is not logged yet. */
 	bool is_new_term;
-	struct bk_shard_place received;
+	struct bk_shard_position received;
 
 	/*
 	 * Only one INTEREST is outstanding at a time. Later changes accumulate
@@ -43,7 +43,7 @@ struct repl_sink {
 	uint64_t number; /* number of the last INTEREST */
 	bool is_sent;    /* the source has not applied it yet */
 	/* Received at the first change in that INTEREST, and in wanted. */
-	struct bk_shard_place sent_at, wanted_at;
+	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
 	uint64_t ticket; /* ticket of the position record in flight, or 0 */
@@ -74,7 +74,7 @@ end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 /* Sending requests. */
 
 static void
-send_request(struct repl_sink *f, enum bk_hub_ask what,
+send_request(struct repl_sink *f, enum bk_hub_query what,
     const struct region_msg *relay)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
@@ -126,7 +126,7 @@ send_interest(struct repl_sink *f)
 		relay.items = (struct bk_bytes){bk_buf_head(&f->wanted),
 		    chunk_size(&f->wanted)};
 		relay.more = relay.items.len < bk_buf_len(&f->wanted);
-		send_request(f, BK_ASK_INTEREST, &relay);
+		send_request(f, BK_QUERY_INTEREST, &relay);
 		bk_buf_consume(&f->wanted, relay.items.len);
 	} while (relay.more);
 	f->is_sent = true;
@@ -187,7 +187,7 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	f->events = events;
 	f->arg = arg;
 	LIST_INSERT_HEAD(&rp->sinks, f, next);
-	send_request(f, BK_ASK_FOLLOW,
+	send_request(f, BK_QUERY_FOLLOW,
 	    &(struct region_msg){
 		.region = bk_text_bytes(self->name),
 		.instance = bk_text_bytes(self->instance),
@@ -233,7 +233,7 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 		    "be missing here",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
-	f->received = (struct bk_shard_place){r->ledger, r->entry};
+	f->received = (struct bk_shard_position){r->ledger, r->entry};
 	send_all_interest(f);
 	return (true);
 }
@@ -322,7 +322,7 @@ receive_items(struct repl_sink *f, const struct region_msg *r)
 		report_gap(f);
 	if (r->number == 0)
 		return (true);
-	f->received = (struct bk_shard_place){r->ledger, r->entry};
+	f->received = (struct bk_shard_position){r->ledger, r->entry};
 	if (r->number == f->number)
 		f->is_sent = false;
 	if (!f->is_sent && bk_buf_len(&f->wanted) > 0)
@@ -389,10 +389,10 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
  * Return the remote position up to which the source will not have to resend
  * anything.
  */
-static struct bk_shard_place
+static struct bk_shard_position
 safe_position(const struct repl_sink *f)
 {
-	struct bk_shard_place place = f->received;
+	struct bk_shard_position place = f->received;
 
 	if (f->is_sent && pos_compare(f->sent_at, place) < 0)
 		place = f->sent_at;
@@ -407,7 +407,7 @@ safe_position(const struct repl_sink *f)
 static bool
 log_position(struct repl_sink *f)
 {
-	struct bk_shard_place place = safe_position(f);
+	struct bk_shard_position place = safe_position(f);
 
 	if (!f->is_open || pos_compare(f->region->from, place) >= 0)
 		return (false);
@@ -449,7 +449,7 @@ repl_sinks_stored(struct replication *rp, uint64_t ticket)
 		if (f->ticket == 0 || f->ticket > ticket)
 			continue;
 		f->ticket = 0;
-		send_request(f, BK_ASK_CONFIRM,
+		send_request(f, BK_QUERY_CONFIRM,
 		    &(struct region_msg){.ledger = f->region->from.ledger,
 			.entry = f->region->from.entry});
 	}

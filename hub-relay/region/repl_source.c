@@ -92,7 +92,7 @@ add_message(struct repl_source *f, const struct record *r)
 	uint64_t *sent;
 
 	if (!topics_has(topics, r->topic) ||
-	    !bk_hub_message_is_of(r->body, f->rp->hub->region.name))
+	    !bk_hub_message_from_region(r->body, f->rp->hub->region.name))
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
@@ -142,7 +142,7 @@ void
 repl_source_resume(struct repl_source *f)
 {
 	const struct replication *rp = f->rp;
-	struct bk_shard_place last = f->at;
+	struct bk_shard_position last = f->at;
 
 	if (f->read != NULL || !f->is_started || f->is_partial ||
 	    client_full(f->client))
@@ -215,7 +215,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 }
 
 void
-repl_sources_stored(struct replication *rp, struct bk_shard_place before,
+repl_sources_stored(struct replication *rp, struct bk_shard_position before,
     const struct log_entry *entry)
 {
 	struct repl_source *f, *next;

@@ -26,10 +26,10 @@ struct repl_source {
 	bool is_started;       /* the first INTEREST is complete */
 	uint64_t number;       /* number of the last INTEREST received */
 	uint64_t acked_number; /* number of the last INTEREST acknowledged */
-	struct bk_shard_place at; /* last entry scanned */
+	struct bk_shard_position at; /* last entry scanned */
 	/* Entries up to here are being scanned a second time. */
-	struct bk_shard_place rescan_end;
-	struct bk_shard_place reported;
+	struct bk_shard_position rescan_end;
+	struct bk_shard_position reported;
 	bool in_gap; /* the last entry read was lost */
 	struct log_read *read;
 	struct bk_buf items;

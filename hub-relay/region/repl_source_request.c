@@ -78,7 +78,7 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 {
 	const struct bk_shard *node = claim_at(rp->claim);
 	const struct bk_shard_term *t = node->terms, *end = t + node->nterms;
-	const struct bk_shard_place has = {req->ledger, req->entry};
+	const struct bk_shard_position has = {req->ledger, req->entry};
 
 	if (req->term == 0 || !is_same_instance(rp, req))
 		return (true);
@@ -100,11 +100,11 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
  * sent as far back as the topic numbers are still valid, and *gap is set if
  * that is not far enough.
  */
-static struct bk_shard_place
+static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
 {
-	struct bk_shard_place from = {req->ledger, req->entry};
+	struct bk_shard_position from = {req->ledger, req->entry};
 
 	*gap = false;
 	if (from.ledger == 0 || !is_same_instance(rp, req))
@@ -224,7 +224,7 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 static void
 refuse_topics(struct repl_source *f)
 {
-	bk_complain(&f->remote->refused, bk_clock_now(), BK_LOG_ERROR,
+	bk_log_ratelimited(&f->remote->refused, bk_clock_now(), BK_LOG_ERROR,
 	    "region %s: shard %u: " TOO_MANY, f->remote->name,
 	    claim_shard(f->rp->claim));
 	refuse(f, TOO_MANY);
@@ -233,7 +233,7 @@ refuse_topics(struct repl_source *f)
 static void
 handle_interest(struct repl_source *f, const struct region_msg *relay)
 {
-	const struct bk_shard_place since = {relay->ledger, relay->entry};
+	const struct bk_shard_position since = {relay->ledger, relay->entry};
 	struct region_item item;
 	struct bk_cursor items;
 
@@ -287,12 +287,12 @@ repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK) {
 		client_end(c, NONSENSE);
-	} else if (r->ask == BK_ASK_FOLLOW && f == NULL) {
+	} else if (r->ask == BK_QUERY_FOLLOW && f == NULL) {
 		handle_follow(rp, c, r->txn_id, &relay);
-	} else if (f != NULL && r->ask == BK_ASK_INTEREST) {
+	} else if (f != NULL && r->ask == BK_QUERY_INTEREST) {
 		handle_interest(f, &relay);
-	} else if (f != NULL && r->ask == BK_ASK_CONFIRM) {
+	} else if (f != NULL && r->ask == BK_QUERY_CONFIRM) {
 		repl_retention_confirm(rp, f->region,
-		    (struct bk_shard_place){relay.ledger, relay.entry});
+		    (struct bk_shard_position){relay.ledger, relay.entry});
 	}
 }

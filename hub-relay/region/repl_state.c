@@ -91,7 +91,7 @@ regions_source(const struct region_set *rs, const struct record *m)
 		if (m->producer != 0 &&
 		    (f->id == m->producer ||
 			(is_former_id(f, m->producer) &&
-			    bk_hub_message_is_of(m->body, f->name))))
+			    bk_hub_message_from_region(m->body, f->name))))
 			break;
 	return (f);
 }
@@ -116,7 +116,7 @@ void
 region_renew(struct region_state *f, struct bk_bytes instance)
 {
 	set_instance(f, instance);
-	f->from = (struct bk_shard_place){0, 0};
+	f->from = (struct bk_shard_position){0, 0};
 	f->former_ms = f->newest_ms;
 	free(f->last);
 	f->last = NULL;
@@ -240,10 +240,10 @@ region_save_vector(const struct region_state *f, struct bk_buf *body,
 	return (bk_buf_len(body) == 0 ? 0 : put(f, REC_VECTOR, body, fn, arg));
 }
 
-static struct bk_shard_place
+static struct bk_shard_position
 get_place(struct bk_cursor *c)
 {
-	struct bk_shard_place place;
+	struct bk_shard_position place;
 
 	place.ledger = (uint32_t)bk_cursor_varint(c);
 	place.entry = (uint32_t)bk_cursor_varint(c);

@@ -24,7 +24,7 @@ struct region_state {
 	char instance[33]; /* its instance id; "" before the first contact */
 	uint64_t id; /* producer id of its messages in the local log, or 0 */
 	/* Its log is stored here up to this position. */
-	struct bk_shard_place from;
+	struct bk_shard_position from;
 	/* The remote shard's last known epoch and owner, or 0. */
 	uint64_t term, owner;
 	int64_t newest_ms; /* remote timestamp of its newest message */
@@ -36,7 +36,7 @@ struct region_state {
 
 	/* Replication from this region to the remote one. */
 	/* It has stored the local log up to this position. */
-	struct bk_shard_place confirmed;
+	struct bk_shard_position confirmed;
 	int64_t behind_ms; /* Unix time in ms since which it has lagged, or 0 */
 	uint64_t mark; /* count of local messages when it was last up to date */
 	/*

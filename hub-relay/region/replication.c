@@ -43,7 +43,8 @@ replay_state(void *arg, const struct record *r)
 }
 
 static int
-replay_message(void *arg, const struct record *r, struct bk_shard_place place)
+replay_message(void *arg, const struct record *r,
+    struct bk_shard_position place)
 {
 	struct replication *rp = arg;
 	struct region_state *f = regions_source(&rp->regions, r);
@@ -60,7 +61,7 @@ replay_message(void *arg, const struct record *r, struct bk_shard_place place)
 }
 
 static void
-replay_skipped(void *arg, struct bk_shard_place place)
+replay_skipped(void *arg, struct bk_shard_position place)
 {
 	struct replication *rp = arg;
 
@@ -106,7 +107,7 @@ topic_removed(void *arg, uint32_t topic)
 }
 
 static void
-stored(void *arg, uint64_t ticket, struct bk_shard_place previous,
+stored(void *arg, uint64_t ticket, struct bk_shard_position previous,
     const struct log_entry *entry)
 {
 	struct replication *rp = arg;

@@ -31,9 +31,9 @@ struct replication {
 	LIST_HEAD(, repl_sink) sinks;
 
 	/* The last entry of the ledger before the current one. */
-	struct bk_shard_place previous_end;
+	struct bk_shard_position previous_end;
 	/* The last stored entry that may hold a locally published message. */
-	struct bk_shard_place published;
+	struct bk_shard_position published;
 	/* The range of tickets of local messages that are not stored yet, or 0. */
 	uint64_t oldest_pending, newest_pending;
 	uint64_t npublished; /* local messages published or replayed */
@@ -47,8 +47,8 @@ void repl_source_request(void *arg, struct client *c,
 
 /* repl_source.c */
 /* Pass a new entry to the sources that have read the log up to before. */
-void repl_sources_stored(struct replication *rp, struct bk_shard_place before,
-    const struct log_entry *entry);
+void repl_sources_stored(struct replication *rp,
+    struct bk_shard_position before, const struct log_entry *entry);
 /* Resume reading, and end the sources of regions that are no longer configured. */
 void repl_sources_tick(struct replication *rp);
 /* End all sources with a temporary error, so that their regions try again. */
@@ -66,19 +66,19 @@ void repl_sinks_end(struct replication *rp);
 /* repl_retention.c */
 void repl_retention_publish(void *arg);
 int repl_retention_save(void *arg);
-struct bk_shard_place repl_retention_floor(void *arg);
+struct bk_shard_position repl_retention_floor(void *arg);
 /* Advance rp->published if a new entry holds locally published messages. */
 void repl_retention_stored(struct replication *rp, uint64_t ticket);
 /* Account for a replayed message that was published in this region. */
 void repl_retention_replayed(struct replication *rp,
-    struct bk_shard_place place, int64_t time_ms);
+    struct bk_shard_position place, int64_t time_ms);
 /* Append a region's state to the log, or postpone that while the log is read-only. */
 void repl_log_region(struct replication *rp, struct region_state *f);
 /* Add newly configured regions and enforce the retention limits. */
 void repl_retention_tick(struct replication *rp);
 /* Record that a remote region has stored this log up to a position. */
 void repl_retention_confirm(struct replication *rp, struct region_state *f,
-    struct bk_shard_place place);
+    struct bk_shard_position place);
 /* Return true if a remote region has not confirmed every local message. */
 bool repl_is_lagging(const struct replication *rp,
     const struct region_state *f);

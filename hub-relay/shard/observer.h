@@ -19,9 +19,9 @@
 
 /* Log positions that the shard keeps up to date for its observer. */
 struct shard_marks {
-	struct bk_shard_place head; /* the last stored entry */
+	struct bk_shard_position head; /* the last stored entry */
 	/* Topic numbers before this position may have been reassigned since. */
-	struct bk_shard_place topics_valid;
+	struct bk_shard_position topics_valid;
 };
 
 /*
@@ -37,7 +37,7 @@ struct shard_parts {
 };
 
 /* The retention floor of an observer that needs no part of the log. */
-#define RETAIN_NOTHING ((struct bk_shard_place){UINT32_MAX, UINT32_MAX})
+#define RETAIN_NOTHING ((struct bk_shard_position){UINT32_MAX, UINT32_MAX})
 
 struct shard_observer {
 	/*
@@ -54,9 +54,9 @@ struct shard_observer {
 	 * region, 0 if it was published locally, or -1 when out of memory.
 	 */
 	int (*replay_message)(void *arg, const struct record *r,
-	    struct bk_shard_place place);
+	    struct bk_shard_position place);
 	/* The replay skipped an entry that may hold locally published messages. */
-	void (*replay_skipped)(void *arg, struct bk_shard_place place);
+	void (*replay_skipped)(void *arg, struct bk_shard_position place);
 	/* The replay is complete and the shard now serves requests. */
 	void (*opened)(void *arg);
 
@@ -82,7 +82,7 @@ struct shard_observer {
 	 * head, and ticket is that of the entry's last record.
 	 */
 	void (*stored)(void *arg, uint64_t ticket,
-	    struct bk_shard_place previous, const struct log_entry *entry);
+	    struct bk_shard_position previous, const struct log_entry *entry);
 	/* Called once a second while the shard serves requests. */
 	void (*tick)(void *arg);
 	/*
@@ -94,7 +94,7 @@ struct shard_observer {
 	 * Return the position after which the observer still needs the log, or
 	 * RETAIN_NOTHING.
 	 */
-	struct bk_shard_place (*retention_floor)(void *arg);
+	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
 	 * The shard is being released or has failed; why is a text for peers. This
 	 * is called a second time if the release fails.

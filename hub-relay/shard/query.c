@@ -183,13 +183,13 @@ serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
 	switch (r->ask) {
-	case BK_ASK_TOPIC:
+	case BK_QUERY_TOPIC:
 		query_topic(s, c, r, deferral);
 		break;
-	case BK_ASK_TOPICS:
+	case BK_QUERY_TOPICS:
 		query_topics(s, c, r);
 		break;
-	case BK_ASK_KEEP:
+	case BK_QUERY_SET_RETENTION:
 		set_retention(s, c, r);
 		break;
 	default:

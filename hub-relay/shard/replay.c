@@ -51,7 +51,8 @@ replay_fini(struct shard *s)
 }
 
 static enum bk_status
-add_early(struct replay *p, const struct record *r, struct bk_shard_place place)
+add_early(struct replay *p, const struct record *r,
+    struct bk_shard_position place)
 {
 	if (BK_ARRAY_RESERVE(p->early, p->size, p->n_early + 1) == -1)
 		return (BK_ENOMEM);
@@ -69,7 +70,7 @@ on_snapshot_loaded(struct shard *s)
 {
 	struct replay *p = &s->replay;
 	const struct early_message *e;
-	struct bk_shard_place indexed = index_open_end(s->index);
+	struct bk_shard_position indexed = index_open_end(s->index);
 	uint32_t i;
 
 	snapshot_loader_free(p->loader);
@@ -89,7 +90,7 @@ on_snapshot_loaded(struct shard *s)
 
 static enum bk_status
 apply_before_snapshot(struct shard *s, const struct record *r,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	enum bk_status status;
 
@@ -151,7 +152,7 @@ change_sub(struct shard *s, const struct record *r)
 /* Record the producer of a message, unless it came from a remote region. */
 static int
 record_origin(struct shard *s, const struct record *r,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	int remote = s->observer->replay_message(s->observer_arg, r, place);
 
@@ -165,7 +166,7 @@ record_origin(struct shard *s, const struct record *r,
 
 static enum bk_status
 apply_message(struct shard *s, const struct record *r,
-    struct bk_shard_place place)
+    struct bk_shard_position place)
 {
 	topics_at(s->topics, r->topic)->last = r->id;
 	if (index_add(s->index, r->topic, r->id, place, r->body.len) == -1 ||
@@ -189,7 +190,7 @@ apply_policy(struct shard *s, const struct record *r)
 }
 
 static enum bk_status
-apply(struct shard *s, const struct record *r, struct bk_shard_place place)
+apply(struct shard *s, const struct record *r, struct bk_shard_position place)
 {
 	enum bk_status status;
 

@@ -253,7 +253,7 @@ salvage_warn(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	uint32_t topic;
 
 	if (s->loss_ms == 0 || shard_clock_ms(s) - s->loss_ms > WARN_MS ||
-	    (r->sub_flags & (BK_SUB_OURS | BK_SUB_LIVE)) != BK_SUB_OURS)
+	    (r->sub_flags & (BK_SUB_EXTENDED | BK_SUB_LIVE)) != BK_SUB_EXTENDED)
 		return;
 	topic = topics_find(s->topics, r->topic);
 	if (topic == TOPIC_NONE ||

@@ -229,7 +229,7 @@ static void
 on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 {
 	struct shard *s = arg;
-	struct bk_shard_place previous = s->marks.head;
+	struct bk_shard_position previous = s->marks.head;
 	enum bk_status status;
 
 	if (s->state == SHARD_OVER)
@@ -426,9 +426,9 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	}
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
-		if (r->ask >= BK_ASK_FOLLOW)
+		if (r->ask >= BK_QUERY_FOLLOW)
 			s->observer->request(s->observer_arg, c, r);
-		else if (r->ask != BK_ASK_NONE)
+		else if (r->ask != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
 		else
 			publish(s, c, r);

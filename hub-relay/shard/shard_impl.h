@@ -72,8 +72,8 @@ struct checkpoint {
 	uint64_t size;   /* size of the last snapshot */
 	uint64_t last; /* ticket that completes the snapshot in flight, or 0 */
 	/* Where a replay of that snapshot must start. */
-	struct bk_shard_place place;
-	struct bk_shard_place end; /* last entry of the newest snapshot */
+	struct bk_shard_position place;
+	struct bk_shard_position end; /* last entry of the newest snapshot */
 	/* The snapshot's position is being written to the shard's node. */
 	bool committing;
 	uint64_t index; /* ticket of a REC_INDEX in flight, or 0 */
@@ -87,7 +87,7 @@ struct checkpoint {
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
-	struct bk_shard_place place;
+	struct bk_shard_position place;
 	size_t bytes;
 };
 struct replay {
@@ -95,7 +95,7 @@ struct replay {
 	struct snapshot_loader *loader;
 	struct early_message *early;
 	size_t n_early, size;
-	struct bk_shard_place lost; /* the last lost entry; ledger 0: none */
+	struct bk_shard_position lost; /* the last lost entry; ledger 0: none */
 	/* Upper bound of the bytes replayed, including lost ones. */
 	uint64_t offset;
 	struct topic_history
@@ -107,12 +107,12 @@ struct replay {
 /* Where a replay starts, and the entry with the first piece of its snapshot.
  * Ledger 0 means the beginning of the log and no snapshot. */
 struct replay_start {
-	struct bk_shard_place from, snapshot;
+	struct bk_shard_position from, snapshot;
 };
 /* The search for the newest snapshot that has lost no piece. */
 struct snapshot_search {
 	bool started;
-	struct bk_shard_place indexed; /* earlier messages are in an index */
+	struct bk_shard_position indexed; /* earlier messages are in an index */
 	struct replay_start candidate;
 };
 

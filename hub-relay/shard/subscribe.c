@@ -78,7 +78,7 @@ lookup(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .subscriber = intern_find(s->hub->names, r->subscriber),
 	    .is_transient = (r->sub_flags & BK_SUB_LIVE) != 0,
 	    .quiet = (r->sub_flags & BK_SUB_QUIET) != 0,
-	    .is_native = (r->sub_flags & BK_SUB_OURS) != 0,
+	    .is_native = (r->sub_flags & BK_SUB_EXTENDED) != 0,
 	};
 
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 && !q.is_transient)

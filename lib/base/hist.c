@@ -66,7 +66,7 @@ bk_hist_quantile(const struct bk_hist *h, double fraction)
 }
 
 uint64_t
-bk_hist_at_most(const struct bk_hist *h, uint64_t limit)
+bk_hist_count_up_to(const struct bk_hist *h, uint64_t limit)
 {
 	uint64_t seen = 0;
 	unsigned i, last = bucket_of(limit);

@@ -31,6 +31,6 @@ uint64_t bk_hist_quantile(const struct bk_hist *h, double fraction);
  * Return the number of values up to limit, which is rounded up to the end of
  * its bucket.
  */
-uint64_t bk_hist_at_most(const struct bk_hist *h, uint64_t limit);
+uint64_t bk_hist_count_up_to(const struct bk_hist *h, uint64_t limit);
 
 #endif

@@ -102,7 +102,7 @@ bk_status_exit(enum bk_status status)
 }
 
 int
-bk_status_negative(enum bk_status status)
+bk_status_is_absent(enum bk_status status)
 {
 	return (status == BK_ENOENTRY || status == BK_ENOLEDGER);
 }

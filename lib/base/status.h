@@ -89,6 +89,6 @@ int bk_status_exit(enum bk_status status);
  * have an entry: BK_ENOENTRY or BK_ENOLEDGER. No other status may be treated as
  * proof of absence.
  */
-int bk_status_negative(enum bk_status status);
+int bk_status_is_absent(enum bk_status status);
 
 #endif

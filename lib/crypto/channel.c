@@ -77,13 +77,13 @@ bk_channel_peer(const struct bk_channel *c)
 }
 
 bool
-bk_channel_sends(const struct bk_channel *c)
+bk_channel_can_send(const struct bk_channel *c)
 {
 	return (c->can_send);
 }
 
 bool
-bk_channel_takes(const struct bk_channel *c)
+bk_channel_can_receive(const struct bk_channel *c)
 {
 	return (c->can_receive);
 }
@@ -119,7 +119,7 @@ start_receiving(struct bk_channel *c, struct bk_bytes start)
 }
 
 size_t
-bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len)
+bk_channel_encrypt(struct bk_channel *c, uint8_t *batch, size_t len)
 {
 	uint8_t tag = MESSAGE;
 
@@ -135,13 +135,13 @@ bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len)
 }
 
 enum bk_status
-bk_channel_open(struct bk_channel *c, uint8_t *ciphertext, size_t len,
+bk_channel_decrypt(struct bk_channel *c, uint8_t *ciphertext, size_t len,
     struct bk_bytes *plain)
 {
 	unsigned char tag;
 
 	if (!c->can_receive || c->has_failed || len <= OVERHEAD ||
-	    len > BK_BATCH_SEALED_MAX ||
+	    len > BK_BATCH_CIPHERTEXT_MAX ||
 	    crypto_secretstream_xchacha20poly1305_pull(&c->receiving,
 		ciphertext + 1, NULL, &tag, ciphertext, len, NULL, 0) == -1) {
 		c->has_failed = true;
@@ -257,7 +257,7 @@ respond(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
 }
 
 enum bk_status
-bk_channel_shake(struct bk_channel *c, struct bk_bytes message,
+bk_channel_handshake(struct bk_channel *c, struct bk_bytes message,
     uint8_t out[BK_HANDSHAKE_MAX], size_t *len)
 {
 	int r = -1;

@@ -17,7 +17,7 @@
  * batch is detected and ends the channel. The key changes every
  * BK_CHANNEL_REKEY bytes.
  *
- * The initiator first calls bk_channel_shake() with an empty message. Both
+ * The initiator first calls bk_channel_handshake() with an empty message. Both
  * sides then call it for each message received and send its output, if any.
  * Once bk_channel_peer() returns a key, the caller must check that it trusts
  * that key.
@@ -33,7 +33,7 @@
 #define BK_BATCH_MAX 65536 /* In plaintext bytes. */
 #define BK_BATCH_HEAD 5    /* Header: a u32 length and an encrypted tag byte. */
 #define BK_BATCH_TAIL 16   /* Trailer: the authentication tag. */
-#define BK_BATCH_SEALED_MAX (BK_BATCH_MAX + 17) /* Limit of the length. */
+#define BK_BATCH_CIPHERTEXT_MAX (BK_BATCH_MAX + 17) /* Limit of the length. */
 
 #define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* In plaintext bytes. */
 
@@ -55,8 +55,8 @@ void bk_channel_free(struct bk_channel *c);
  * nothing to send. Returns BK_OK, or BK_EPROTO if the message was modified or
  * belongs to another handshake. The caller must then close the connection.
  */
-enum bk_status bk_channel_shake(struct bk_channel *c, struct bk_bytes message,
-    uint8_t out[BK_HANDSHAKE_MAX], size_t *len);
+enum bk_status bk_channel_handshake(struct bk_channel *c,
+    struct bk_bytes message, uint8_t out[BK_HANDSHAKE_MAX], size_t *len);
 /*
  * Return the peer's authenticated public key, or NULL if it is not known yet.
  */
@@ -65,21 +65,21 @@ const uint8_t *bk_channel_peer(const struct bk_channel *c);
  * Return whether the handshake has advanced far enough to send, or to receive,
  * batches.
  */
-bool bk_channel_sends(const struct bk_channel *c);
-bool bk_channel_takes(const struct bk_channel *c);
+bool bk_channel_can_send(const struct bk_channel *c);
+bool bk_channel_can_receive(const struct bk_channel *c);
 
 /*
  * Encrypt 1 to BK_BATCH_MAX bytes in place. The plaintext must start at batch +
  * BK_BATCH_HEAD and be followed by BK_BATCH_TAIL free bytes. Returns the size
  * of the complete batch to send.
  */
-size_t bk_channel_seal(struct bk_channel *c, uint8_t *batch, size_t len);
+size_t bk_channel_encrypt(struct bk_channel *c, uint8_t *batch, size_t len);
 /*
  * Decrypt a batch, without its length prefix, in place. Returns BK_OK, or
  * BK_EPROTO if this is not the peer's next batch. The caller must then close
  * the connection.
  */
-enum bk_status bk_channel_open(struct bk_channel *c, uint8_t *ciphertext,
+enum bk_status bk_channel_decrypt(struct bk_channel *c, uint8_t *ciphertext,
     size_t len, struct bk_bytes *plain);
 
 #endif

@@ -174,7 +174,7 @@ matches(const struct bk_digester *d, struct bk_bytes head, struct bk_bytes tail,
 }
 
 size_t
-bk_entry_seal(const struct bk_digester *d, const struct bk_entry_header *h,
+bk_entry_encode(const struct bk_digester *d, const struct bk_entry_header *h,
     struct bk_bytes payload, uint8_t *out)
 {
 	bk_be64_put(out, (uint64_t)h->ledger_id);
@@ -219,7 +219,7 @@ bk_entry_verify(const struct bk_digester *d, struct bk_bytes entry,
 }
 
 size_t
-bk_lac_seal(const struct bk_digester *d, int64_t ledger_id, int64_t lac,
+bk_lac_encode(const struct bk_digester *d, int64_t ledger_id, int64_t lac,
     uint8_t out[BK_LAC_PACKET_MAX])
 {
 	bk_be64_put(out, (uint64_t)ledger_id);

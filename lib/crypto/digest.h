@@ -34,8 +34,8 @@ enum bk_digest_type {
  * The most that a v3 read response adds to an entry. BK_ENTRY_MAX leaves this
  * much space, so that every accepted entry can be read back in one frame.
  */
-#define BK_READ_ANSWER_OVERHEAD 80
-#define BK_ENTRY_MAX (BK_FRAME_MAX - BK_READ_ANSWER_OVERHEAD)
+#define BK_READ_RESPONSE_OVERHEAD 80
+#define BK_ENTRY_MAX (BK_FRAME_MAX - BK_READ_RESPONSE_OVERHEAD)
 /* The largest payload that fits into an entry with any digest type. */
 #define BK_PAYLOAD_MAX (BK_ENTRY_MAX - BK_ENTRY_OVERHEAD_MAX)
 
@@ -79,7 +79,7 @@ int bk_digester_init(struct bk_digester *d, enum bk_digest_type type,
  * BK_ENTRY_HEADER + d->size bytes. On the wire and on disk, the payload follows
  * unchanged. Returns the number of bytes written.
  */
-size_t bk_entry_seal(const struct bk_digester *d,
+size_t bk_entry_encode(const struct bk_digester *d,
     const struct bk_entry_header *h, struct bk_bytes payload, uint8_t *out);
 
 /*
@@ -102,8 +102,8 @@ enum bk_status bk_entry_verify(const struct bk_digester *d,
  * Encode an explicit LAC packet and return its size, or verify one and return
  * BK_OK or BK_EDIGEST.
  */
-size_t bk_lac_seal(const struct bk_digester *d, int64_t ledger_id, int64_t lac,
-    uint8_t out[BK_LAC_PACKET_MAX]);
+size_t bk_lac_encode(const struct bk_digester *d, int64_t ledger_id,
+    int64_t lac, uint8_t out[BK_LAC_PACKET_MAX]);
 enum bk_status bk_lac_verify(const struct bk_digester *d,
     struct bk_bytes packet, int64_t ledger_id, int64_t *lac);
 

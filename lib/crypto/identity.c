@@ -95,7 +95,7 @@ write_file(int fd, const struct bk_identity *id, const uint8_t seed[SEED])
 }
 
 enum bk_status
-bk_identity_make(const char *path, struct bk_identity *id)
+bk_identity_create(const char *path, struct bk_identity *id)
 {
 	uint8_t seed[SEED];
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

@@ -30,7 +30,7 @@ void bk_identity_fini(struct bk_identity *id);
  * Generate an identity, write it to a new file of mode 0600 and sync the file.
  * Returns BK_OK, BK_EEXIST if the file exists, or BK_ESYS with errno.
  */
-enum bk_status bk_identity_make(const char *path, struct bk_identity *id);
+enum bk_status bk_identity_create(const char *path, struct bk_identity *id);
 /*
  * Read a key file. Returns BK_OK, BK_ESYS with errno, BK_EACCESS if other users
  * have access to the file, or BK_ECONFIG if it contains no valid key.

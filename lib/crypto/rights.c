@@ -107,7 +107,7 @@ bk_rights_fini(struct bk_rights *r)
 }
 
 bool
-bk_name_fits(const char *pattern, const char *name)
+bk_name_matches(const char *pattern, const char *name)
 {
 	return (strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0);
 }
@@ -128,7 +128,7 @@ covers(const struct bk_grant *g, struct bk_bytes name)
 		return (false);
 	memcpy(text, name.data, name.len);
 	text[name.len] = '\0';
-	return (bk_name_fits(g->pattern, text));
+	return (bk_name_matches(g->pattern, text));
 }
 
 bool

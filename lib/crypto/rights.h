@@ -51,6 +51,6 @@ bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
  * Return whether name equals pattern or matches it as a shell pattern. The test
  * for equality is needed because "[::1]:3181" does not match itself.
  */
-bool bk_name_fits(const char *pattern, const char *name);
+bool bk_name_matches(const char *pattern, const char *name);
 
 #endif

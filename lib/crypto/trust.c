@@ -291,7 +291,7 @@ bk_trust_file(const struct bk_trust *t)
 static bool
 has_name(const struct bk_peer_line *line, const char *name)
 {
-	return (bk_name_fits(line->name, name));
+	return (bk_name_matches(line->name, name));
 }
 
 /*
@@ -315,17 +315,17 @@ matches_address(const struct bk_peer_line *line, const char *address)
 	return (has_name(line, address));
 }
 
-enum bk_way
-bk_trust_way(const struct bk_trust *t, const char *name)
+enum bk_transport
+bk_trust_transport(const struct bk_trust *t, const char *name)
 {
-	enum bk_way way = BK_WAY_UNSAID;
+	enum bk_transport way = BK_TRANSPORT_UNLISTED;
 
 	for (size_t i = 0; i < t->lines.n; i++) {
 		if (!has_name(&t->lines.all[i], name))
 			continue;
 		if (!t->lines.all[i].is_plain)
-			return (BK_WAY_KEY);
-		way = BK_WAY_PLAIN;
+			return (BK_TRANSPORT_ENCRYPTED);
+		way = BK_TRANSPORT_PLAIN;
 	}
 	return (way);
 }

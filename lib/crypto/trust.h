@@ -74,8 +74,13 @@ const char *bk_trust_file(const struct bk_trust *t);
  * What the peers file specifies for connections to a named peer: nothing, no
  * encryption, or encryption with a listed key.
  */
-enum bk_way { BK_WAY_UNSAID, BK_WAY_PLAIN, BK_WAY_KEY };
-enum bk_way bk_trust_way(const struct bk_trust *t, const char *name);
+enum bk_transport {
+	BK_TRANSPORT_UNLISTED,
+	BK_TRANSPORT_PLAIN,
+	BK_TRANSPORT_ENCRYPTED
+};
+enum bk_transport bk_trust_transport(const struct bk_trust *t,
+    const char *name);
 /* Return whether the peers file lists this key for this name. */
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);

@@ -127,7 +127,7 @@ is_host(const char *host)
 }
 
 int
-bk_advertise_read(const char *text, char *host, size_t len, uint16_t *port)
+bk_advertise_parse(const char *text, char *host, size_t len, uint16_t *port)
 {
 	uint16_t parsed_port;
 
@@ -158,7 +158,7 @@ bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
 			return (find_host(s, host, len, why) == 0 ? 1 : -1);
 		return (1);
 	}
-	if (bk_advertise_read(s->asked, host, len, port) == -1) {
+	if (bk_advertise_parse(s->asked, host, len, port) == -1) {
 		*why = "invalid --advertise address: expected HOST:PORT";
 		return (-1);
 	}
@@ -172,7 +172,7 @@ bk_advertise_test(const char *asked)
 	uint16_t port = 1; /* A placeholder: no port is bound yet. */
 
 	if (asked == NULL ||
-	    bk_advertise_read(asked, host, sizeof(host), &port) == 0)
+	    bk_advertise_parse(asked, host, sizeof(host), &port) == 0)
 		return (0);
 	bk_log(BK_LOG_ERROR, "invalid --advertise address: expected HOST:PORT");
 	return (EX_CONFIG);

@@ -26,7 +26,8 @@ int bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
  * port. On entry, *port is the default port, or 0 to require one. Returns 0, or
  * -1 if the address is invalid.
  */
-int bk_advertise_read(const char *text, char *host, size_t len, uint16_t *port);
+int bk_advertise_parse(const char *text, char *host, size_t len,
+    uint16_t *port);
 /*
  * Check the value of --advertise, which may be NULL, for the --test option.
  * Returns 0, or EX_CONFIG after logging an error.

@@ -13,7 +13,7 @@
 #define KEEPALIVE_COUNT 3
 
 bool
-bk_peer_is_welcome(int fd)
+bk_peer_is_allowed(int fd)
 {
 	struct ucred peer;
 	int domain;

@@ -12,7 +12,7 @@
  * root. The socket file's mode is not relied on, because its directory may be
  * shared. Other sockets admit every peer.
  */
-bool bk_peer_is_welcome(int fd);
+bool bk_peer_is_allowed(int fd);
 /* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */
 void bk_peer_keep_alive(int fd);
 /*

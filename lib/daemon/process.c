@@ -46,7 +46,7 @@ wait_for_child(pid_t child, int from)
 }
 
 void
-bk_daemon_begin(void)
+bk_daemon_fork(void)
 {
 	int ends[2];
 	pid_t child;
@@ -167,7 +167,7 @@ switch_to(const char *name, uid_t uid, gid_t gid)
 }
 
 int
-bk_daemon_become(const char *user)
+bk_daemon_drop_privileges(const char *user)
 {
 	char name[256];
 	uid_t uid;

@@ -11,9 +11,9 @@
  * with EX_OSERR if the fork fails. Call this before creating any thread, loop
  * or lock.
  */
-void bk_daemon_begin(void);
+void bk_daemon_fork(void);
 /*
- * Let the parent from bk_daemon_begin() exit, switch the log to syslog, and
+ * Let the parent from bk_daemon_fork() exit, switch the log to syslog, and
  * redirect the standard descriptors to /dev/null. Does nothing in a foreground
  * process.
  */
@@ -29,7 +29,7 @@ int bk_daemon_pidfile(const char *path);
  * Switch permanently to USER or USER:GROUP, and verify the switch. Returns 0,
  * or an exit status after logging an error.
  */
-int bk_daemon_become(const char *user);
+int bk_daemon_drop_privileges(const char *user);
 
 /*
  * Ignore the signals that the daemons do not use and that would otherwise

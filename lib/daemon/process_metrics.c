@@ -26,7 +26,7 @@ put_time(struct bk_metrics *m)
 	struct rusage u;
 
 	if (getrusage(RUSAGE_SELF, &u) == 0)
-		bk_metrics_spent(m, "cpu_seconds",
+		bk_metrics_time_counter(m, "cpu_seconds",
 		    "Processor time, user and system.",
 		    to_ns(u.ru_utime) + to_ns(u.ru_stime));
 }

@@ -181,7 +181,7 @@ bk_sockets_close(struct bk_sockets *s)
 }
 
 int
-bk_sockets_tell(const struct bk_sockets *s, const char *path)
+bk_sockets_write_file(const struct bk_sockets *s, const char *path)
 {
 	char temporary[PATH_MAX];
 	FILE *f;

@@ -41,6 +41,6 @@ void bk_sockets_close(struct bk_sockets *s);
  * Atomically write the addresses to a file, one per line. Returns 0, or an exit
  * status after logging an error.
  */
-int bk_sockets_tell(const struct bk_sockets *s, const char *path);
+int bk_sockets_write_file(const struct bk_sockets *s, const char *path);
 
 #endif

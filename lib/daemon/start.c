@@ -25,7 +25,7 @@
 static bool reject_at_exit;
 
 void
-bk_inetd_turn_away(void)
+bk_inetd_reject_pending(void)
 {
 	int flags = fcntl(STDIN_FILENO, F_GETFL), fd;
 
@@ -41,11 +41,11 @@ static void
 at_exit(void)
 {
 	if (reject_at_exit)
-		bk_inetd_turn_away();
+		bk_inetd_reject_pending();
 }
 
 void
-bk_daemon_enter(const char *program, struct bk_inherited *in)
+bk_daemon_preinit(const char *program, struct bk_inherited *in)
 {
 	const char *why;
 
@@ -65,8 +65,7 @@ bk_daemon_enter(const char *program, struct bk_inherited *in)
 }
 
 void
-bk_daemon_entered(const struct bk_daemon_options *o,
-    const struct bk_inherited *in)
+bk_daemon_init(const struct bk_daemon_options *o, const struct bk_inherited *in)
 {
 	struct bk_logging_config config = {
 	    .quiet = bk_common.quiet,
@@ -114,24 +113,24 @@ bk_daemon_bind(const struct bk_daemon_options *o, const struct bk_inherited *in,
 	if (status == 0 && o->pidfile != NULL)
 		status = bk_daemon_pidfile(o->pidfile);
 	if (status == 0 && o->user != NULL)
-		status = bk_daemon_become(o->user);
+		status = bk_daemon_drop_privileges(o->user);
 	return (status);
 }
 
 int
-bk_daemon_serving(const struct bk_daemon_options *o, const struct bk_sockets *s,
-    const char *who)
+bk_daemon_announce(const struct bk_daemon_options *o,
+    const struct bk_sockets *s, const char *who)
 {
 	size_t i;
 	int status = 0;
 
 	if (o->ports_file != NULL)
-		status = bk_sockets_tell(s, o->ports_file);
+		status = bk_sockets_write_file(s, o->ports_file);
 	if (status != 0)
 		return (status);
 	for (i = 0; i < s->n; i++)
 		bk_log(BK_LOG_INFO, "%s: serving %s", who, s->names[i]);
-	bk_ready_tell((int)o->ready_fd);
+	bk_notify_ready((int)o->ready_fd);
 	bk_daemon_ready();
 	return (0);
 }

@@ -3,10 +3,10 @@
  * can be started by hand, by a supervisor, or by inetd or systemd with
  * inherited sockets. It makes these calls in order:
  *
- * - bk_daemon_enter(), before it parses its options;
- * - bk_daemon_entered(), after it has parsed them;
+ * - bk_daemon_preinit(), before it parses its options;
+ * - bk_daemon_init(), after it has parsed them;
  * - bk_daemon_bind(), before it opens its other resources;
- * - bk_daemon_serving(), once it can serve requests.
+ * - bk_daemon_announce(), once it can serve requests.
  */
 #ifndef BK_START_H
 #define BK_START_H
@@ -58,12 +58,12 @@ struct bk_daemon_options {
 
 /*
  * Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
- * Under inetd in wait mode, any exit before bk_daemon_entered() first calls
- * bk_inetd_turn_away().
+ * Under inetd in wait mode, any exit before bk_daemon_init() first calls
+ * bk_inetd_reject_pending().
  */
-void bk_daemon_enter(const char *program, struct bk_inherited *in);
+void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
-void bk_daemon_entered(const struct bk_daemon_options *o,
+void bk_daemon_init(const struct bk_daemon_options *o,
     const struct bk_inherited *in);
 
 /*
@@ -84,7 +84,7 @@ int bk_daemon_bind(const struct bk_daemon_options *o,
  * waiting parent process. who is the daemon's name in the log. Returns 0, or an
  * exit status after logging an error.
  */
-int bk_daemon_serving(const struct bk_daemon_options *o,
+int bk_daemon_announce(const struct bk_daemon_options *o,
     const struct bk_sockets *s, const char *who);
 
 /*
@@ -92,6 +92,6 @@ int bk_daemon_serving(const struct bk_daemon_options *o,
  * seconds. A daemon that cannot serve calls this so that inetd does not restart
  * it immediately.
  */
-void bk_inetd_turn_away(void);
+void bk_inetd_reject_pending(void);
 
 #endif

@@ -11,7 +11,7 @@ static const struct bk_bytes plugin = {(const uint8_t *)PLUGIN,
     sizeof(PLUGIN) - 1};
 
 static int
-ask(struct bk_bytes message, struct bk_buf *out)
+wrap_request(struct bk_bytes message, struct bk_buf *out)
 {
 	return (bk_request_encode(
 	    &(struct bk_request){
@@ -24,7 +24,7 @@ ask(struct bk_bytes message, struct bk_buf *out)
 }
 
 static bool
-asked(struct bk_bytes frame, struct bk_bytes *message)
+unwrap_request(struct bk_bytes frame, struct bk_bytes *message)
 {
 	struct bk_request req;
 
@@ -37,7 +37,8 @@ asked(struct bk_bytes frame, struct bk_bytes *message)
 }
 
 static int
-answer(struct bk_bytes frame, struct bk_bytes message, struct bk_buf *out)
+wrap_response(struct bk_bytes frame, struct bk_bytes message,
+    struct bk_buf *out)
 {
 	struct bk_request req;
 	struct bk_response resp;
@@ -57,7 +58,7 @@ answer(struct bk_bytes frame, struct bk_bytes message, struct bk_buf *out)
 }
 
 static bool
-answered(struct bk_bytes frame, struct bk_bytes *message)
+unwrap_response(struct bk_bytes frame, struct bk_bytes *message)
 {
 	struct bk_response resp;
 
@@ -71,8 +72,8 @@ answered(struct bk_bytes frame, struct bk_bytes *message)
 
 const struct bk_envelope bk_bookie_envelope = {
     .protocol = "bookie",
-    .ask = ask,
-    .asked = asked,
-    .answer = answer,
-    .answered = answered,
+    .wrap_request = wrap_request,
+    .unwrap_request = unwrap_request,
+    .wrap_response = wrap_response,
+    .unwrap_response = unwrap_response,
 };

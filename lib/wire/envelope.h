@@ -19,23 +19,24 @@ struct bk_envelope {
 	 * Append a request frame that carries message. Return 0, or -1
 	 * (ENOMEM).
 	 */
-	int (*ask)(struct bk_bytes message, struct bk_buf *out);
+	int (*wrap_request)(struct bk_bytes message, struct bk_buf *out);
 	/*
 	 * Extract the handshake message from a request. Return false if it is
 	 * another kind of request.
 	 */
-	bool (*asked)(struct bk_bytes frame, struct bk_bytes *message);
+	bool (*unwrap_request)(struct bk_bytes frame, struct bk_bytes *message);
 	/*
 	 * Append the response to a request frame. An empty message rejects the
 	 * peer, whether it sent a handshake or a plaintext request.
 	 */
-	int (*answer)(struct bk_bytes frame, struct bk_bytes message,
+	int (*wrap_response)(struct bk_bytes frame, struct bk_bytes message,
 	    struct bk_buf *out);
 	/*
 	 * Extract the handshake message from a response. Return false if the
 	 * peer does not support encryption or rejected us.
 	 */
-	bool (*answered)(struct bk_bytes frame, struct bk_bytes *message);
+	bool (
+	    *unwrap_response)(struct bk_bytes frame, struct bk_bytes *message);
 };
 
 /*

@@ -43,9 +43,9 @@ enum bk_hub_code {
 	BK_HUB_NO_TOPIC = 402,
 	BK_HUB_SUBSCRIBED = 403,     /* CREATE of an existing subscription */
 	BK_HUB_NOT_SUBSCRIBED = 404, /* no such subscription */
-	BK_HUB_BUSY = 406,      /* subscription in use on another connection */
-	BK_HUB_ELSEWHERE = 501, /* redirect; text has the owner's address */
-	BK_HUB_DOWN = 502,      /* temporarily unavailable */
+	BK_HUB_BUSY = 406,     /* subscription in use on another connection */
+	BK_HUB_REDIRECT = 501, /* redirect; text has the owner's address */
+	BK_HUB_DOWN = 502,     /* temporarily unavailable */
 	BK_HUB_BAD_FILTER = 504,
 	BK_HUB_UNEXPECTED = 600,
 };
@@ -72,7 +72,7 @@ enum bk_status bk_hub_message_decode(struct bk_bytes bytes,
     struct bk_hub_message *m);
 
 /* Return whether an encoded Message was first published in the named region. */
-bool bk_hub_message_is_of(struct bk_bytes bytes, const char *region);
+bool bk_hub_message_from_region(struct bk_bytes bytes, const char *region);
 /* Append a region's sequence id to a vector. Return 0, or -1 (ENOMEM). */
 int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
     uint64_t id);
@@ -97,8 +97,8 @@ int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
  * Append or test the MessageHeader extension field that marks the body as
  * end-to-end encrypted.
  */
-int bk_hub_header_put_sealed(struct bk_buf *out);
-bool bk_hub_header_sealed(struct bk_bytes header);
+int bk_hub_header_put_encrypted(struct bk_buf *out);
+bool bk_hub_header_encrypted(struct bk_bytes header);
 
 /*
  * The name of the only message filter that hub-relay supports. It delivers a
@@ -158,7 +158,7 @@ enum {
 	 *   client can report its position to the new owner. Apache's clients
 	 *   get success instead.
 	 */
-	BK_SUB_OURS = 4,
+	BK_SUB_EXTENDED = 4,
 	/* CLOSE: only stop delivery. The connection keeps the subscription. */
 	BK_SUB_PAUSE = 8,
 	/*
@@ -178,25 +178,26 @@ enum {
  * Admin and replication queries, an extension. A query is sent as a PUBLISH
  * without a message, which Apache's hubs reject as malformed.
  */
-enum bk_hub_ask {
-	BK_ASK_NONE,
+enum bk_hub_query {
+	BK_QUERY_NONE,
 	/*
 	 * The shard owners. If relay is set, use the addresses for other
 	 * regions.
 	 */
-	BK_ASK_OWNERS,
-	BK_ASK_TOPIC,  /* one topic's state and subscriptions */
-	BK_ASK_TOPICS, /* one page of the topics that this hub owns */
-	BK_ASK_KEEP,   /* set a topic's retention policy */
-	BK_ASK_LOST,   /* the sending hub has owned shard since epoch */
+	BK_QUERY_OWNERS,
+	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
+	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
+	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
+	BK_QUERY_LOST, /* the sending hub has owned shard since epoch */
 	/* Cross-region replication; see region_wire.h in hub-relay. */
-	BK_ASK_FOLLOW,
-	BK_ASK_INTEREST,
-	BK_ASK_CONFIRM,
-	BK_ASK_REGIONS, /* the state of the links to other regions */
+	BK_QUERY_FOLLOW,
+	BK_QUERY_INTEREST,
+	BK_QUERY_CONFIRM,
+	BK_QUERY_REGIONS, /* the state of the links to other regions */
 };
 
-struct bk_hub_keep { /* retention policy; the strictest nonzero limit applies */
+struct
+    bk_hub_retention { /* retention policy; the strictest nonzero limit applies */
 	int64_t age_ms, bytes, count;
 };
 
@@ -230,16 +231,16 @@ struct bk_hub_request {
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
-	enum bk_hub_ask ask;
-	struct bk_hub_keep keep; /* for BK_ASK_KEEP */
+	enum bk_hub_query ask;
+	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
 	uint32_t
 	    /*
-	 * The shard in BK_ASK_LOST and replication queries, or the shard at
-	 * which BK_ASK_TOPICS continues.
+	 * The shard in BK_QUERY_LOST and replication queries, or the shard at
+	 * which BK_QUERY_TOPICS continues.
 	 */
 	    shard;
-	uint64_t epoch;  /* for BK_ASK_LOST */
-	uint64_t cursor; /* BK_ASK_TOPICS: the previous page's next, or 0 */
+	uint64_t epoch;  /* for BK_QUERY_LOST */
+	uint64_t cursor; /* BK_QUERY_TOPICS: the previous page's next, or 0 */
 	struct bk_bytes
 	    /*
 	 * The encoded cross-region part of OWNERS, FOLLOW, INTEREST and
@@ -306,7 +307,7 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 /* The results of queries, which are encoded in bk_hub_response.answer. */
 
 /*
- * The result of BK_ASK_OWNERS.
+ * The result of BK_QUERY_OWNERS.
  *
  * The shard of a topic is the SipHash-2-4 of its name under key, as a
  * big-endian number, modulo nshards (at most 65535). hubs lists addresses
@@ -328,12 +329,12 @@ enum bk_status bk_hub_owners_decode(struct bk_bytes answer,
     struct bk_hub_owners *o);
 
 /*
- * The result of BK_ASK_TOPIC. subs is a sequence of encoded bk_hub_sub_state.
+ * The result of BK_QUERY_TOPIC. subs is a sequence of encoded bk_hub_sub_state.
  */
 struct bk_hub_topic_state {
 	uint32_t shard;
 	uint64_t first, last; /* oldest retained id; last assigned id */
-	struct bk_hub_keep keep;
+	struct bk_hub_retention keep;
 	struct bk_bytes subs;
 };
 struct bk_hub_sub_state {
@@ -350,8 +351,8 @@ int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
 /*
- * The result of BK_ASK_TOPICS. Each name in names is preceded by a u16 length.
- * next is the cursor for the following page, or 0 after the last page.
+ * The result of BK_QUERY_TOPICS. Each name in names is preceded by a u16
+ * length. next is the cursor for the following page, or 0 after the last page.
  */
 struct bk_hub_topics_page {
 	uint32_t shard; /* the shard to query with the cursor next */

@@ -46,7 +46,7 @@ bk_hub_put_uint(uint8_t *p, uint32_t number, uint64_t v)
 
 /* Write an integer field, unless v is 0. */
 static inline uint8_t *
-bk_hub_put_some(uint8_t *p, uint32_t number, uint64_t v)
+bk_hub_put_nonzero(uint8_t *p, uint32_t number, uint64_t v)
 {
 	return (v != 0 ? bk_hub_put_uint(p, number, v) : p);
 }

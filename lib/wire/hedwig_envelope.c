@@ -15,7 +15,7 @@
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static int
-ask(struct bk_bytes message, struct bk_buf *out)
+wrap_request(struct bk_bytes message, struct bk_buf *out)
 {
 	uint8_t *payload = bk_buf_reserve(out, BK_HUB_SMALL + message.len), *p;
 
@@ -49,7 +49,7 @@ find(struct bk_bytes frame, uint32_t number, struct bk_bytes *message)
 }
 
 static bool
-asked(struct bk_bytes frame, struct bk_bytes *message)
+unwrap_request(struct bk_bytes frame, struct bk_bytes *message)
 {
 	return (find(frame, F_REQ_CHANNEL, message));
 }
@@ -72,7 +72,8 @@ refuse(struct bk_bytes frame, struct bk_buf *out)
 }
 
 static int
-answer(struct bk_bytes frame, struct bk_bytes message, struct bk_buf *out)
+wrap_response(struct bk_bytes frame, struct bk_bytes message,
+    struct bk_buf *out)
 {
 	uint8_t *payload, *p;
 
@@ -90,15 +91,15 @@ answer(struct bk_bytes frame, struct bk_bytes message, struct bk_buf *out)
 }
 
 static bool
-answered(struct bk_bytes frame, struct bk_bytes *message)
+unwrap_response(struct bk_bytes frame, struct bk_bytes *message)
 {
 	return (find(frame, F_RES_CHANNEL, message));
 }
 
 const struct bk_envelope bk_hub_envelope = {
     .protocol = "hub",
-    .ask = ask,
-    .asked = asked,
-    .answer = answer,
-    .answered = answered,
+    .wrap_request = wrap_request,
+    .unwrap_request = unwrap_request,
+    .wrap_response = wrap_response,
+    .unwrap_response = unwrap_response,
 };

@@ -25,7 +25,7 @@ enum { /* PubSubRequest */
 	/* Extension fields. */
 	F_REQ_PRODUCER = 1000, /* varint */
 	F_REQ_NUMBER = 1001,
-	F_REQ_ASK = 1002, /* enum bk_hub_ask */
+	F_REQ_QUERY = 1002, /* enum bk_hub_send_query */
 	F_REQ_SEEK = 1003,
 	F_REQ_SEEK_TO = 1004,
 	F_REQ_SUB_FLAGS = 1005,
@@ -70,7 +70,7 @@ enum { /* PubSubResponse */
 	F_RES_DELIVERY = 1000, /* varint */
 	F_RES_CONSUMED = 1001,
 	F_RES_LAST = 1002,
-	F_RES_ANSWER = 1003, /* bytes */
+	F_RES_RESULT = 1003, /* bytes */
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };
@@ -102,7 +102,7 @@ enum { /* MessageSeqId, RegionSpecificSeqId */
 enum { /* MessageHeader, Map, Map.Entry */
 	F_HEADER_PROPERTIES = 1,
 	F_HEADER_TYPE = 2,
-	F_HEADER_SEALED = 1000, /* extension: varint, 1 if encrypted */
+	F_HEADER_ENCRYPTED = 1000, /* extension: varint, 1 if encrypted */
 	F_MAP_ENTRY = 1,
 	F_ENTRY_KEY = 1,
 	F_ENTRY_VALUE = 2,
@@ -117,7 +117,7 @@ enum { /* SubscriptionPreferences */
 
 /* The messages below carry the results of queries. */
 
-enum { /* result of BK_ASK_OWNERS */
+enum { /* result of BK_QUERY_OWNERS */
 	F_OWNERS_REGION = 1,
 	F_OWNERS_KEY = 2,
 	F_OWNERS_NSHARDS = 3,
@@ -127,7 +127,7 @@ enum { /* result of BK_ASK_OWNERS */
 	F_OWNERS_SELF = 7,
 };
 
-enum { /* result of BK_ASK_TOPIC */
+enum { /* result of BK_QUERY_TOPIC */
 	F_TOPIC_SHARD = 1,
 	F_TOPIC_FIRST = 2,
 	F_TOPIC_LAST = 3,
@@ -145,7 +145,7 @@ enum { /* one subscription of F_TOPIC_SUBS */
 	F_SUB_PREFS = 4,
 };
 
-enum { /* result of BK_ASK_TOPICS */
+enum { /* result of BK_QUERY_TOPICS */
 	F_PAGE_SHARD = 1,
 	F_PAGE_NEXT = 2,
 	F_PAGE_NAMES = 3,
@@ -174,7 +174,7 @@ enum { /* the content of one F_RELAY_ITEM field */
 	F_ITEM_GONE = 4,
 };
 
-enum { /* result of BK_ASK_REGIONS: one F_REGIONS_ONE field per region */
+enum { /* result of BK_QUERY_REGIONS: one F_REGIONS_ONE field per region */
 	F_REGIONS_ONE = 1,
 	F_REGION_NAME = 1,
 	F_REGION_STATE = 2,

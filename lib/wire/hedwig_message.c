@@ -189,26 +189,26 @@ bk_hub_header_put(struct bk_buf *out, struct bk_bytes map)
 }
 
 int
-bk_hub_header_put_sealed(struct bk_buf *out)
+bk_hub_header_put_encrypted(struct bk_buf *out)
 {
 	uint8_t *p = bk_buf_reserve(out, BK_HUB_SMALL);
 
 	if (p == NULL)
 		return (-1);
 	bk_buf_commit(out,
-	    (size_t)(bk_hub_put_uint(p, F_HEADER_SEALED, 1) - p));
+	    (size_t)(bk_hub_put_uint(p, F_HEADER_ENCRYPTED, 1) - p));
 	return (0);
 }
 
 bool
-bk_hub_header_sealed(struct bk_bytes header)
+bk_hub_header_encrypted(struct bk_bytes header)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
 
 	bk_cursor_init(&c, header.data, header.len);
 	while (bk_pb_next(&c, &f)) {
-		if (bk_pb_is(&f, F_HEADER_SEALED, BK_PB_VARINT))
+		if (bk_pb_is(&f, F_HEADER_ENCRYPTED, BK_PB_VARINT))
 			return (f.varint != 0);
 	}
 	return (false);
@@ -229,7 +229,7 @@ bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p)
 	if (m->has_id)
 		p = bk_hub_id_write(p, F_MSG_ID, m->id, m->vector);
 	p = bk_hub_put_bytes(p, F_MSG_HEADER, m->header);
-	return (bk_hub_put_some(p, F_MSG_TIME, (uint64_t)m->time_ms));
+	return (bk_hub_put_nonzero(p, F_MSG_TIME, (uint64_t)m->time_ms));
 }
 
 int
@@ -244,7 +244,7 @@ bk_hub_message_put(const struct bk_hub_message *m, struct bk_buf *out)
 }
 
 bool
-bk_hub_message_is_of(struct bk_bytes bytes, const char *region)
+bk_hub_message_from_region(struct bk_bytes bytes, const char *region)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;

@@ -26,7 +26,7 @@ bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out)
 	p = bk_hub_put_uint(p, F_OWNERS_VERSION, o->version);
 	p += bk_pb_put_bytes(p, F_OWNERS_OWNERS, o->owners);
 	p += bk_pb_put_bytes(p, F_OWNERS_HUBS, o->hubs);
-	p = bk_hub_put_some(p, F_OWNERS_SELF, o->self);
+	p = bk_hub_put_nonzero(p, F_OWNERS_SELF, o->self);
 	bk_buf_commit(out, (size_t)(p - start));
 	return (0);
 }
@@ -73,9 +73,9 @@ bk_hub_topic_state_put(const struct bk_hub_topic_state *t, struct bk_buf *out)
 	p = bk_hub_put_uint(p, F_TOPIC_SHARD, t->shard);
 	p = bk_hub_put_uint(p, F_TOPIC_FIRST, t->first);
 	p = bk_hub_put_uint(p, F_TOPIC_LAST, t->last);
-	p = bk_hub_put_some(p, F_TOPIC_KEEP_AGE, (uint64_t)t->keep.age_ms);
-	p = bk_hub_put_some(p, F_TOPIC_KEEP_BYTES, (uint64_t)t->keep.bytes);
-	p = bk_hub_put_some(p, F_TOPIC_KEEP_COUNT, (uint64_t)t->keep.count);
+	p = bk_hub_put_nonzero(p, F_TOPIC_KEEP_AGE, (uint64_t)t->keep.age_ms);
+	p = bk_hub_put_nonzero(p, F_TOPIC_KEEP_BYTES, (uint64_t)t->keep.bytes);
+	p = bk_hub_put_nonzero(p, F_TOPIC_KEEP_COUNT, (uint64_t)t->keep.count);
 	p += bk_pb_put_bytes(p, F_TOPIC_SUBS, t->subs);
 	bk_buf_commit(out, (size_t)(p - start));
 	return (0);

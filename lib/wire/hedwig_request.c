@@ -52,7 +52,7 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_FOLLOWS:
 		r->follows = v != 0;
 		break;
-	case F_REQ_ASK:
+	case F_REQ_QUERY:
 		o->ask = v;
 		break;
 	case F_REQ_SEEK:
@@ -227,11 +227,11 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	part = o.parts[part_of[r->op] - F_REQ_PUBLISH];
 	if (part.data != NULL)
 		status = part_decode(part, r);
-	else if (r->op != BK_HUB_PUBLISH || o.ask == BK_ASK_NONE ||
-	    o.ask > BK_ASK_REGIONS)
+	else if (r->op != BK_HUB_PUBLISH || o.ask == BK_QUERY_NONE ||
+	    o.ask > BK_QUERY_REGIONS)
 		status = BK_EBADREQ;
 	else
-		r->ask = (enum bk_hub_ask)o.ask;
+		r->ask = (enum bk_hub_query)o.ask;
 	if (status == BK_OK &&
 	    (r->topic.len == 0 || r->topic.len > BK_TOPIC_MAX ||
 		o.seek > BK_SEEK_SKIP))

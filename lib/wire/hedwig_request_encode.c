@@ -24,9 +24,9 @@ publish_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_begin(&message, p, F_PUBLISH_MESSAGE, expect);
 	p = bk_hub_message_write(&r->message, p);
 	p = bk_pb_end(&publish, bk_pb_end(&message, p));
-	p = bk_hub_put_some(p, F_REQ_PRODUCER, r->producer);
-	p = bk_hub_put_some(p, F_REQ_NUMBER, r->number);
-	return (bk_hub_put_some(p, F_REQ_FOLLOWS, r->follows));
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
+	return (bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows));
 }
 
 static uint8_t *
@@ -45,10 +45,10 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_end(&prefs, bk_hub_prefs_write(&r->prefs, p));
 	p = bk_hub_put_uint(p, F_SUBSCRIBE_FORCE, r->force);
 	p = bk_pb_end(&subscribe, p);
-	p = bk_hub_put_some(p, F_REQ_PRODUCER, r->producer);
-	p = bk_hub_put_some(p, F_REQ_SEEK, r->seek);
-	p = bk_hub_put_some(p, F_REQ_SEEK_TO, r->seek_to);
-	return (bk_hub_put_some(p, F_REQ_SUB_FLAGS, r->sub_flags));
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK, r->seek);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
+	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 }
 
 static uint8_t *
@@ -67,13 +67,13 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 static uint8_t *
 query_write(const struct bk_hub_request *r, uint8_t *p)
 {
-	p = bk_hub_put_uint(p, F_REQ_ASK, r->ask);
-	p = bk_hub_put_some(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
-	p = bk_hub_put_some(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
-	p = bk_hub_put_some(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
-	p = bk_hub_put_some(p, F_REQ_SHARD, r->shard);
-	p = bk_hub_put_some(p, F_REQ_EPOCH, r->epoch);
-	p = bk_hub_put_some(p, F_REQ_CURSOR, r->cursor);
+	p = bk_hub_put_uint(p, F_REQ_QUERY, r->ask);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
+	p = bk_hub_put_nonzero(p, F_REQ_SHARD, r->shard);
+	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
+	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
 	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
 }
 
@@ -82,8 +82,8 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 {
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
-		return (r->ask == BK_ASK_NONE ? publish_write(r, p) :
-						query_write(r, p));
+		return (r->ask == BK_QUERY_NONE ? publish_write(r, p) :
+						  query_write(r, p));
 	case BK_HUB_SUBSCRIBE:
 		return (subscribe_write(r, p));
 	case BK_HUB_CONSUME:
@@ -96,7 +96,7 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 		return (subscriber_write(r, F_REQ_STOP_DELIVERY, p));
 	case BK_HUB_CLOSE:
 		p = subscriber_write(r, F_REQ_CLOSE, p);
-		return (bk_hub_put_some(p, F_REQ_SUB_FLAGS, r->sub_flags));
+		return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 	}
 	return (p);
 }
@@ -116,7 +116,7 @@ static bool
 within_limits(const struct bk_hub_request *r)
 {
 	if (r->topic.len > BK_TOPIC_MAX ||
-	    (r->topic.len == 0 && r->ask == BK_ASK_NONE))
+	    (r->topic.len == 0 && r->ask == BK_QUERY_NONE))
 		return (false);
 	if (r->op == BK_HUB_PUBLISH)
 		return (r->message.body.len <= BK_HUB_BODY_MAX &&

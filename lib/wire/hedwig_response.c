@@ -95,7 +95,7 @@ set_bytes_field(struct bk_hub_response *r, uint32_t number,
 		return (true);
 	case F_RES_BODY:
 		return (body_decode(bytes, r));
-	case F_RES_ANSWER:
+	case F_RES_RESULT:
 		r->answer = bytes;
 		return (true);
 	default:
@@ -212,11 +212,11 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_TOPIC, r->topic);
 	p = bk_hub_put_bytes(p, F_RES_SUBSCRIBER, r->subscriber);
 	p = body_write(r, p);
-	p = bk_hub_put_some(p, F_RES_DELIVERY, r->delivery);
-	p = bk_hub_put_some(p, F_RES_CONSUMED, r->consumed);
-	p = bk_hub_put_some(p, F_RES_LAST, r->last);
-	p = bk_hub_put_bytes(p, F_RES_ANSWER, r->answer);
-	p = bk_hub_put_some(p, F_RES_FORBIDDEN, r->forbidden);
+	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, r->delivery);
+	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, r->consumed);
+	p = bk_hub_put_nonzero(p, F_RES_LAST, r->last);
+	p = bk_hub_put_bytes(p, F_RES_RESULT, r->answer);
+	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }
 
@@ -251,6 +251,6 @@ bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 	p += bk_pb_put_bytes(p, F_RES_MESSAGE, message);
 	p += bk_pb_put_bytes(p, F_RES_TOPIC, topic);
 	p += bk_pb_put_bytes(p, F_RES_SUBSCRIBER, subscriber);
-	p = bk_hub_put_some(p, F_RES_DELIVERY, delivery);
+	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, delivery);
 	return (bk_hub_frame_end(out, payload, p));
 }

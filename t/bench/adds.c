@@ -185,7 +185,7 @@ make_request(int64_t number, struct bk_request *req)
 		req->op = BK_OP_READ;
 		return;
 	}
-	(void)bk_entry_seal(&run.digester, &h, payload, start);
+	(void)bk_entry_encode(&run.digester, &h, payload, start);
 	req->op = BK_OP_ADD;
 	req->flags = BK_REQ_KEY;
 	req->master_key = (struct bk_bytes){run.key, sizeof(run.key)};

@@ -33,7 +33,7 @@ open_channel(void)
 	if (c[0] == NULL || c[1] == NULL)
 		err(1, "channel");
 	for (int i = 0; i < 4; i++) {
-		if (bk_channel_shake(c[i % 2], in, message[i % 2], &len) !=
+		if (bk_channel_handshake(c[i % 2], in, message[i % 2], &len) !=
 		    BK_OK)
 			errx(1, "handshake");
 		in = (struct bk_bytes){message[i % 2], len};
@@ -55,7 +55,7 @@ ours(struct bk_channel *c)
 	int64_t started = bk_clock_now();
 
 	for (int i = 0; i < BATCHES; i++)
-		(void)bk_channel_seal(c, batch, SIZE);
+		(void)bk_channel_encrypt(c, batch, SIZE);
 	return (rate(started));
 }
 

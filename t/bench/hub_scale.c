@@ -288,7 +288,7 @@ make_subscribe(uint64_t number, struct bk_hub_request *r)
 	r->subscriber =
 	    name_put(&subscriber_name, SUBSCRIBER, number / opt.topics);
 	r->mode = BK_HUB_CREATE;
-	r->sub_flags = BK_SUB_OURS | BK_SUB_QUIET;
+	r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
 }
 
 static void
@@ -296,7 +296,7 @@ make_attach(uint64_t number, struct bk_hub_request *r)
 {
 	make_subscribe(number, r);
 	r->mode = BK_HUB_ATTACH;
-	r->sub_flags = BK_SUB_OURS;
+	r->sub_flags = BK_SUB_EXTENDED;
 }
 
 static void

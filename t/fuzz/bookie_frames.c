@@ -63,7 +63,7 @@ require(bool holds)
 static void
 moved(int64_t ledger_id, bool fenced, bool gone)
 {
-	server_moved(server, ledger_id, fenced, gone);
+	server_ledger_changed(server, ledger_id, fenced, gone);
 }
 
 /* Peers. */
@@ -74,7 +74,7 @@ dial(struct peer *p)
 	int ends[2];
 
 	require(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
-	require(bk_guests_adopt(server_guests(server), ends[1]) == 0);
+	require(bk_conn_set_adopt(server_connections(server), ends[1]) == 0);
 	p->fd = ends[0];
 	p->ended = false;
 	bk_buf_init(&p->sent);
@@ -143,7 +143,7 @@ be(unsigned how)
 	fake.full = (how & FULL) != 0;
 	fake.slow = (how & SLOW) != 0;
 	fake.readonly = (how & READONLY) != 0;
-	fake.in_doubt = (how & DOUBT) != 0;
+	fake.in_limbo = (how & DOUBT) != 0;
 }
 
 /* What waited for the store is done, and what that leads to. */
@@ -151,7 +151,7 @@ static void
 catch_up(struct course *c, unsigned how)
 {
 	if ((how & FULL) == 0)
-		server_room(server);
+		server_capacity(server);
 	turns(c);
 	if ((how & UNSYNCED) == 0) {
 		fake.synced = fake.filling++;
@@ -169,7 +169,7 @@ begin(struct course *c, size_t step)
 {
 	static const struct server_config config = {
 	    .max_connections = 100,
-	    .max_owed = SIZE_MAX,
+	    .max_queued_bytes = SIZE_MAX,
 	    .frame_timeout = LIMIT,
 	    .write_timeout = LIMIT,
 	};
@@ -229,7 +229,7 @@ end(struct course *c)
 	while (fake.nwaiting > 0);
 	for (int i = 0; i < CONNS; i++)
 		(void)shutdown(c->peers[i].fd, SHUT_WR);
-	while (!all_ended(c) || server_guests(server)->n > 0) {
+	while (!all_ended(c) || server_connections(server)->n > 0) {
 		require(bk_clock_now() < deadline);
 		catch_up(c, 0);
 	}

@@ -57,7 +57,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > 0)
 		memcpy(name, data, size);
 	name[size] = '\0';
-	(void)bk_name_valid(name);
+	(void)bk_named_log_valid(name);
 	free(name);
 	check_record((struct bk_bytes){data, size});
 	check_page((struct bk_bytes){data, size});

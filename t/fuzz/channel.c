@@ -65,7 +65,7 @@ make_trust(void)
 	memset(seed, 0x11, sizeof(seed));
 	bk_identity_from(&peer, seed);
 	bk_public_key_print(peer.public, text);
-	if (bk_identity_make(key, &self) != BK_OK ||
+	if (bk_identity_create(key, &self) != BK_OK ||
 	    (f = fopen(peers, "w")) == NULL)
 		abort();
 	(void)fprintf(f, "peer %s\n", text);

@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/files/extent.h"
 
-#include "bk-bookied/io/mix.h"
+#include "bk-bookied/io/keyed_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,18 +16,19 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-make_sums(uint8_t *bytes, const struct record *r)
+make_sums(uint8_t *bytes, const struct index_entry *r)
 {
 	size_t table = extent_table_size(r), tail = r->length - EXTENT_TAIL;
 
 	bk_be32_put(bytes + SUM_AT,
-	    mix_sum(SEED, bytes + SUMMED_AT, table - SUMMED_AT));
-	bk_be32_put(bytes + tail, mix_sum(SEED, bytes + table, tail - table));
+	    seeded_crc32c(SEED, bytes + SUMMED_AT, table - SUMMED_AT));
+	bk_be32_put(bytes + tail,
+	    seeded_crc32c(SEED, bytes + table, tail - table));
 }
 
 /* Its entries lie within it, and their ids rise. */
 static void
-walk(struct bk_bytes extent, const struct record *r)
+walk(struct bk_bytes extent, const struct index_entry *r)
 {
 	struct extent_item item;
 	int64_t last = -1;
@@ -50,11 +51,11 @@ walk(struct bk_bytes extent, const struct record *r)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct record r = {0};
+	struct index_entry r = {0};
 	struct bk_bytes extent;
 	uint8_t *bytes;
 
-	if (size < EXTENT_HEAD || !extent_peek(data, &r) || size < r.length)
+	if (size < EXTENT_HEADER || !extent_peek(data, &r) || size < r.length)
 		return (0);
 	if ((bytes = malloc(r.length)) == NULL)
 		abort();

@@ -60,7 +60,7 @@ scan(const struct bk_format *f, struct bk_bytes line)
 	const char *why;
 
 	bk_buf_init(&scratch);
-	if (bk_format_scans(f, &why))
+	if (bk_format_is_scannable(f, &why))
 		(void)bk_format_scan(f, line, touch, &sum, &scratch, &why);
 	bk_buf_fini(&scratch);
 }

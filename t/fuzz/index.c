@@ -3,7 +3,7 @@
  * walked to its end and asked for a ledger.
  */
 #include "bk-bookied/files/index.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -26,13 +26,13 @@ remove_dir(void)
 static void
 begin(void)
 {
-	char name[NAME_SIZE];
+	char name[FILENAME_SIZE];
 
 	if (path[0] != '\0')
 		return;
 	if (mkdtemp(dir) == NULL)
 		abort();
-	name_index(name, 1, 1);
+	filename_index(name, 1, 1);
 	(void)snprintf(path, sizeof(path), "%s/%s", dir, name);
 	(void)atexit(remove_dir);
 }
@@ -42,13 +42,13 @@ walk(struct index *ix, enum index_kind kind)
 {
 	struct index_cursor *c = index_cursor_new(ix, kind);
 	struct ledger_state state;
-	struct record record;
+	struct index_entry record;
 	struct bk_bytes bytes;
 
 	if (c == NULL)
 		return;
-	if (kind == INDEX_RECORDS)
-		while (index_cursor_record(c, &record) == 1)
+	if (kind == INDEX_ENTRIES)
+		while (index_cursor_entry(c, &record) == 1)
 			continue;
 	else
 		while (index_cursor_state(c, &state, &bytes) == 1)
@@ -60,7 +60,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct index_damage damage;
-	struct records found = {0};
+	struct index_entries found = {0};
 	struct index *ix;
 	int fd;
 
@@ -71,10 +71,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)close(fd);
 	if ((ix = index_open(dir, 1, 1)) == NULL)
 		return (0);
-	walk(ix, INDEX_RECORDS);
+	walk(ix, INDEX_ENTRIES);
 	walk(ix, INDEX_STATES);
 	(void)index_find(ix, 1, 0, INT64_MAX, 0, true, &found, &damage);
-	records_fini(&found);
+	index_entries_fini(&found);
 	index_unref(ix);
 	return (0);
 }

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static const uint8_t key[BATCH_KEY] = {1, 2, 3};
 
 static void
-walk(const uint8_t *bytes, const struct batch_found *found)
+walk(const uint8_t *bytes, const struct batch_info *found)
 {
 	struct batch_record record;
 	struct bk_cursor c;
@@ -28,17 +28,17 @@ walk(const uint8_t *bytes, const struct batch_found *found)
 /* The input is the record of a batch, of which the bytes named by its first
  * two are then turned over: only whole ones may pass. */
 static void
-damage(const uint8_t *data, size_t size, const struct batch_place *place)
+damage(const uint8_t *data, size_t size, const struct batch_location *place)
 {
 	static uint8_t bytes[BATCH_MAX];
-	struct batch_found found;
+	struct batch_info found;
 	struct batch b;
 	size_t len, at;
 
 	batch_init(&b, bytes);
 	memcpy(batch_open_record(&b, size), data, size);
 	batch_close_record(&b, size, 1, 0);
-	len = batch_seal(&b, place);
+	len = batch_finalize(&b, place);
 	at = (size_t)(data[0] << 8 | data[1]) %
 	    (BATCH_HEADER + BATCH_RECORD + size);
 	if (batch_check(bytes, len, place, &found) != BATCH_VALID)
@@ -51,8 +51,8 @@ damage(const uint8_t *data, size_t size, const struct batch_place *place)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct batch_place place = {1, 1, 2 * BATCH_BLOCK, key};
-	struct batch_found found;
+	struct batch_location place = {1, 1, 2 * BATCH_BLOCK, key};
+	struct batch_info found;
 
 	if (size >= BATCH_HEADER &&
 	    batch_check(data, size, &place, &found) == BATCH_VALID)

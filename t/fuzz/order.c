@@ -1,6 +1,6 @@
 /* order.c - any bytes as an order to a bookie: what is read is written, and
  * read again the same. */
-#include "meta/bookie/order.h"
+#include "meta/bookie/admin_cmd.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,23 +10,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct bk_order o, again, third;
+	struct bk_admin_cmd o, again, third;
 	struct bk_buf out;
 
-	if (bk_order_decode((struct bk_bytes){data, size}, &o) != BK_OK)
+	if (bk_admin_cmd_decode((struct bk_bytes){data, size}, &o) != BK_OK)
 		return (0);
 	bk_buf_init(&out);
-	if (bk_order_encode(&o, &out) != 0 ||
-	    bk_order_decode((struct bk_bytes){bk_buf_head(&out),
-				bk_buf_len(&out)},
+	if (bk_admin_cmd_encode(&o, &out) != 0 ||
+	    bk_admin_cmd_decode((struct bk_bytes){bk_buf_head(&out),
+				    bk_buf_len(&out)},
 		&again) != BK_OK ||
 	    again.state != o.state)
 		abort();
 	/* Control characters have become blanks: from here on all is kept. */
 	bk_buf_consume(&out, bk_buf_len(&out));
-	if (bk_order_encode(&again, &out) != 0 ||
-	    bk_order_decode((struct bk_bytes){bk_buf_head(&out),
-				bk_buf_len(&out)},
+	if (bk_admin_cmd_encode(&again, &out) != 0 ||
+	    bk_admin_cmd_decode((struct bk_bytes){bk_buf_head(&out),
+				    bk_buf_len(&out)},
 		&third) != BK_OK ||
 	    strcmp(third.verb, again.verb) != 0 ||
 	    strcmp(third.arg, again.arg) != 0 ||

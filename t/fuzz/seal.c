@@ -1,6 +1,6 @@
 /* seal.c - any bytes as a key file, and as what its keys have sealed: the first
  * is read or refused, the second is never opened, since nobody sealed it. */
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -8,12 +8,12 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-try_open(struct bk_seal *s, struct bk_bytes sealed)
+try_open(struct bk_keyring *s, struct bk_bytes sealed)
 {
 	struct bk_bytes text, none = {NULL, 0};
 
-	if (bk_unseal_entry(s, 1, 2, sealed, &text) == BK_OK ||
-	    bk_unseal_message(s, none, none, sealed, &text) == BK_OK)
+	if (bk_decrypt_entry(s, 1, 2, sealed, &text) == BK_OK ||
+	    bk_decrypt_message(s, none, none, sealed, &text) == BK_OK)
 		abort();
 }
 
@@ -21,19 +21,19 @@ try_open(struct bk_seal *s, struct bk_bytes sealed)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static const uint8_t secret[BK_SEAL_SECRET] = {1};
+	static const uint8_t secret[BK_ENCRYPT_KEY_SIZE] = {1};
 	struct bk_bytes input = {data, size};
-	struct bk_seal s;
+	struct bk_keyring s;
 	const char *why;
 	unsigned line;
 
-	if (bk_seal_init(&s, input, &why, &line) == -1) {
-		bk_seal_key_init(&s.keys[0], secret);
+	if (bk_keyring_init(&s, input, &why, &line) == -1) {
+		bk_encrypt_key_init(&s.keys[0], secret);
 		s.nkeys = 1;
 	}
 	if (size >= 5)
 		s.keys[0].id = bk_be32_get(data + 1);
 	try_open(&s, input);
-	bk_seal_fini(&s);
+	bk_keyring_fini(&s);
 	return (0);
 }

@@ -8,21 +8,22 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-read_some(struct bk_cutter *c, const uint8_t **data, size_t *size, size_t step)
+read_some(struct bk_splitter *c, const uint8_t **data, size_t *size,
+    size_t step)
 {
 	size_t room;
-	uint8_t *to = bk_cutter_room(c, &room);
+	uint8_t *to = bk_splitter_reserve(c, &room);
 
 	if (room > step)
 		room = step;
 	if (room > *size)
 		room = *size;
 	if (room == 0) {
-		bk_cutter_eof(c);
+		bk_splitter_eof(c);
 		return;
 	}
 	memcpy(to, *data, room);
-	bk_cutter_commit(c, room);
+	bk_splitter_commit(c, room);
 	*data += room;
 	*size -= room;
 }
@@ -31,27 +32,27 @@ static void
 run(const struct bk_framing_spec *spec, const uint8_t *data, size_t size,
     size_t step)
 {
-	struct bk_cutter *c = bk_cutter_new(spec);
+	struct bk_splitter *c = bk_splitter_new(spec);
 	struct bk_buf again;
 	struct bk_bytes whole = {data, size}, rest;
 	enum bk_status status = BK_ENOENTRY;
 	bool eof = false;
-	struct bk_cut cut;
+	struct bk_split_entry cut;
 
 	bk_buf_init(&again);
 	while (status == BK_ENOENTRY && !eof) {
 		eof = size == 0;
 		read_some(c, &data, &size, step);
-		while ((status = bk_cutter_next(c, &cut)) == BK_OK) {
+		while ((status = bk_splitter_next(c, &cut)) == BK_OK) {
 			if (cut.payload.len > spec->max)
 				abort();
 			bk_frame_put(spec, cut.payload, cut.ended, &again);
 		}
-		if (status == BK_ENOENTRY && !eof && bk_cutter_needs(c) == 0 &&
-		    bk_cutter_rest(c).len > 0)
+		if (status == BK_ENOENTRY && !eof &&
+		    bk_splitter_needs(c) == 0 && bk_splitter_rest(c).len > 0)
 			abort();
 	}
-	rest = bk_cutter_rest(c);
+	rest = bk_splitter_rest(c);
 	if (rest.len > 0)
 		bk_buf_put(&again, rest.data, rest.len);
 	bk_buf_put(&again, data, size);
@@ -61,7 +62,7 @@ run(const struct bk_framing_spec *spec, const uint8_t *data, size_t size,
 		    memcmp(again.data, whole.data, whole.len) != 0)))
 		abort();
 	bk_buf_fini(&again);
-	bk_cutter_free(c);
+	bk_splitter_free(c);
 }
 
 int

@@ -36,7 +36,7 @@ static enum bk_status status;
 static int64_t id;
 static int32_t version;
 static struct bk_ledger_meta record;
-static struct bk_chain_at chain;
+static struct bk_chain_snapshot chain;
 
 static void
 on_done(void *arg, enum bk_status s)
@@ -65,7 +65,7 @@ on_record(void *arg, enum bk_status s, const struct bk_ledger_meta *m,
 }
 
 static void
-on_chain(void *arg, enum bk_status s, const struct bk_chain_at *at)
+on_chain(void *arg, enum bk_status s, const struct bk_chain_snapshot *at)
 {
 	if (at != NULL)
 		chain = *at;
@@ -292,25 +292,25 @@ static void
 check_chain(void)
 {
 	static const struct bk_chain settings;
-	struct bk_chain_at at, next;
+	struct bk_chain_snapshot at, next;
 	char holder_path[BK_PATH_MAX + 1];
 	struct bk_meta_op holder = {.kind = BK_OP_CREATE,
 	    .path = holder_path,
 	    .node = BK_NODE_EPHEMERAL};
 
 	tap_case("a named log is created and its chain is changed");
-	bk_name_lookup(&tree, "log", on_id, NULL);
+	bk_named_log_lookup(&tree, "log", on_id, NULL);
 	is_int(wait_done(), BK_ENONODE, "a missing log is not found");
-	bk_name_create(&tree, "log", &settings, on_id, NULL);
+	bk_named_log_create(&tree, "log", &settings, on_id, NULL);
 	is_int(wait_done(), BK_OK, "create the log");
-	bk_name_create(&tree, "log", &settings, on_id, NULL);
+	bk_named_log_create(&tree, "log", &settings, on_id, NULL);
 	is_int(wait_done(), BK_EEXIST, "a duplicate is rejected");
-	bk_name_lookup(&tree, "log", on_id, NULL);
+	bk_named_log_lookup(&tree, "log", on_id, NULL);
 	is_int(wait_done(), BK_OK, "look up the log");
 	bk_chain_read(&tree, id, BK_NO_WATCH, on_chain, NULL);
 	is_int(wait_done(), BK_OK, "read its chain");
 	next = at = chain;
-	(void)bk_chain_holder_path(&tree, id, holder_path);
+	(void)bk_chain_lock_path(&tree, id, holder_path);
 	next.chain.epoch++;
 	next.chain.count = 1;
 	next.last_page.n = 1;

@@ -51,7 +51,7 @@ hub_text(const uint8_t *frame, size_t len)
 		    (unsigned long long)r.txn_id);
 	}
 	/* The text of a redirect is an address, so it is significant. */
-	if (r.code == BK_HUB_ELSEWHERE)
+	if (r.code == BK_HUB_REDIRECT)
 		put_bytes(&out, "at", r.text);
 	if (r.topic.len > 0)
 		put_bytes(&out, "topic", r.topic);

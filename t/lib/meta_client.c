@@ -65,7 +65,7 @@ void
 meta_client_close(struct meta_client *c)
 {
 	bk_meta_close(c->meta);
-	meta_result_fini(&c->answer);
+	meta_result_fini(&c->result);
 	c->meta = NULL;
 }
 
@@ -179,15 +179,15 @@ meta_on_result(void *arg, enum bk_status status,
 static struct meta_result *
 begin(struct meta_client *c)
 {
-	meta_begin(&c->answer);
-	return (&c->answer);
+	meta_begin(&c->result);
+	return (&c->result);
 }
 
 static enum bk_status
 finish(struct meta_client *c)
 {
 	return (
-	    meta_await(c, &c->answer.done) ? c->answer.status : BK_ETIMEOUT);
+	    meta_await(c, &c->result.done) ? c->result.status : BK_ETIMEOUT);
 }
 
 enum bk_status
@@ -275,7 +275,7 @@ meta_pause(struct meta_client *c, int64_t delay)
 const char *
 meta_text(const struct meta_client *c)
 {
-	return (c->answer.data != NULL ? (const char *)c->answer.data : "");
+	return (c->result.data != NULL ? (const char *)c->result.data : "");
 }
 
 bool

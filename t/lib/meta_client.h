@@ -50,7 +50,7 @@ struct meta_client {
 	struct meta_event events[META_EVENTS];
 	size_t nevents;
 	unsigned order;
-	struct meta_result answer; /* result of the last call */
+	struct meta_result result; /* result of the last call */
 };
 
 /* Open a client. Several clients may share one loop. */

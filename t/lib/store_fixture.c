@@ -68,17 +68,17 @@ on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool gone)
 {
 	struct store_fixture *f = arg;
 
-	f->moved = ledger_id;
+	f->ledger_changed = ledger_id;
 	f->moved_fenced = fenced;
 	f->moved_deleted = gone;
 }
 
 static const struct store_events events = {
     .synced = on_synced,
-    .room = on_capacity,
+    .capacity = on_capacity,
     .mode = on_mode,
     .failed = on_failed,
-    .moved = on_ledger_changed,
+    .ledger_changed = on_ledger_changed,
 };
 
 static void

@@ -31,7 +31,8 @@ struct store_fixture {
 	bool has_failed;
 	bool is_readonly;
 	unsigned nmodes;
-	int64_t moved; /* Ledger id of the last ledger_changed() event. */
+	int64_t
+	    ledger_changed; /* Ledger id of the last ledger_changed() event. */
 	bool moved_fenced, moved_deleted;
 };
 

@@ -65,7 +65,7 @@ load_entry(int64_t ledger_id, int64_t entry_id, uint8_t out[LOAD_ENTRY_MAX])
 	for (i = 0; i < len; i++)
 		payload[i] = (uint8_t)(mix(x + i / 8) >> i % 8 * 8);
 	(void)bk_digester_init(&d, BK_DIGEST_CRC32C, NULL, 0);
-	i = bk_entry_seal(&d, &h, (struct bk_bytes){payload, len}, out);
+	i = bk_entry_encode(&d, &h, (struct bk_bytes){payload, len}, out);
 	memcpy(out + i, payload, len);
 	return (i + len);
 }

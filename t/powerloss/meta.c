@@ -147,7 +147,7 @@ meta_load(const char *dir, const char *notes)
 	for (i = 0; i < CHANGES; i++) {
 		if (!make_change(&m, i))
 			errx(1, "change %d: %s", i,
-			    bk_status_name(m.answer.status));
+			    bk_status_name(m.result.status));
 		at = recording_size(recording);
 		if (write(fd, &at, sizeof(at)) != sizeof(at))
 			err(1, "%s", notes);

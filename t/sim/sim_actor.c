@@ -240,7 +240,8 @@ sim_writer_member(const struct sim_writer *a, int position)
 
 	if (!sim_cluster_record(c, a->ledger_id, &m, &version))
 		return (-1);
-	i = sim_cluster_find(c, m.segments[m.nsegments - 1].bookies[position]);
+	i = sim_cluster_find(c,
+	    m.fragments[m.nfragments - 1].bookies[position]);
 	bk_ledger_meta_fini(&m);
 	return (i);
 }

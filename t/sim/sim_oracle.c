@@ -11,8 +11,8 @@
 #include <string.h>
 
 static bool
-same_list(const struct bk_ledger_meta *m, const struct bk_segment *a,
-    const struct bk_segment *b)
+same_list(const struct bk_ledger_meta *m, const struct bk_fragment *a,
+    const struct bk_fragment *b)
 {
 	int i;
 
@@ -29,10 +29,10 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 	size_t s;
 	int i, j;
 
-	if (m->nsegments == 0 || m->segments[0].first_entry != 0)
+	if (m->nfragments == 0 || m->fragments[0].first_entry != 0)
 		sim_blame(c, "I10: no segment at 0");
-	for (s = 0; s < m->nsegments; s++) {
-		const struct bk_segment *at = &m->segments[s];
+	for (s = 0; s < m->nfragments; s++) {
+		const struct bk_fragment *at = &m->fragments[s];
 
 		if (s > 0 && at->first_entry <= at[-1].first_entry)
 			sim_blame(c, "I10: keys do not rise");
@@ -43,7 +43,7 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 					    at->bookies[i]);
 	}
 	if (m->state == BK_LEDGER_CLOSED &&
-	    m->segments[m->nsegments - 1].first_entry > m->last_entry + 1)
+	    m->fragments[m->nfragments - 1].first_entry > m->last_entry + 1)
 		sim_blame(c, "I10: a segment beyond the end");
 }
 
@@ -55,16 +55,17 @@ check_segments(struct sim_cluster *c, bool repairs,
 {
 	size_t s;
 
-	if (is->nsegments < was->nsegments)
+	if (is->nfragments < was->nfragments)
 		sim_blame(c, "I11: a segment is gone");
-	for (s = 0; s < was->nsegments && s < is->nsegments; s++) {
-		const struct bk_segment *a = &was->segments[s];
-		const struct bk_segment *b = &is->segments[s];
+	for (s = 0; s < was->nfragments && s < is->nfragments; s++) {
+		const struct bk_fragment *a = &was->fragments[s];
+		const struct bk_fragment *b = &is->fragments[s];
 
 		if (a->first_entry != b->first_entry)
 			sim_blame(c, "I11: key %" PRId64 " became %" PRId64,
 			    a->first_entry, b->first_entry);
-		if (!repairs && s + 1 < was->nsegments && !same_list(was, a, b))
+		if (!repairs && s + 1 < was->nfragments &&
+		    !same_list(was, a, b))
 			sim_blame(c, "I11: an earlier segment changed");
 	}
 }
@@ -102,8 +103,8 @@ promised(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     int64_t ledger_id, int64_t entry_id)
 {
 	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
-	const struct bk_segment *s =
-	    &m->segments[bk_ledger_meta_segment(m, entry_id)];
+	const struct bk_fragment *s =
+	    &m->fragments[bk_ledger_meta_find_fragment(m, entry_id)];
 	int i, b, n = 0;
 
 	for (i = 0; i < m->write_quorum; i++) {
@@ -221,8 +222,8 @@ traced(void *arg, const char *line)
 	sim_say(o->c,
 	    "store: ledger %" PRId64 " v%d %s, %zu segments from %" PRId64
 	    ", end %" PRId64,
-	    id, version, bk_ledger_state_name(m.state), m.nsegments,
-	    m.segments[m.nsegments - 1].first_entry, m.last_entry);
+	    id, version, bk_ledger_state_name(m.state), m.nfragments,
+	    m.fragments[m.nfragments - 1].first_entry, m.last_entry);
 	sim_mark(o->c->sim, (uint64_t)version);
 	look(o, id, &m);
 	keep(o, id, &m);
@@ -312,8 +313,8 @@ check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 
 	(void)bk_digester_init(&d, m->digest, m->password, m->password_len);
 	for (e = 0; e <= m->last_entry; e++) {
-		const struct bk_segment *s =
-		    &m->segments[bk_ledger_meta_segment(m, e)];
+		const struct bk_fragment *s =
+		    &m->fragments[bk_ledger_meta_find_fragment(m, e)];
 		int i, n = 0;
 
 		for (i = 0; i < m->write_quorum; i++)
@@ -357,12 +358,12 @@ sim_oracle_names(const struct sim_oracle *o, int64_t ledger_id,
 	size_t s;
 	int i;
 
-	for (s = 0; seen != NULL && s < seen->meta.nsegments; s++)
+	for (s = 0; seen != NULL && s < seen->meta.nfragments; s++)
 		for (i = 0; i < seen->meta.ensemble_size; i++)
-			if (seen->meta.segments[s].first_entry <=
+			if (seen->meta.fragments[s].first_entry <=
 				seen->meta.last_entry &&
-			    strcmp(seen->meta.segments[s].bookies[i], bookie) ==
-				0)
+			    strcmp(seen->meta.fragments[s].bookies[i],
+				bookie) == 0)
 				return (true);
 	return (false);
 }

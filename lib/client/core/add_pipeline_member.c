@@ -10,7 +10,7 @@
  */
 #include "client/core/add_pipeline.h"
 
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 
 #include <assert.h>
 
@@ -240,7 +240,7 @@ bk_pipeline_member_failed(struct bk_pipeline_member *m, enum bk_status why)
 	m->failures++;
 	m->retry = p->tick + (wait < PROBE_TICKS_MAX ? wait : PROBE_TICKS_MAX);
 	p->down |= bk_pipeline_bit(m);
-	bk_pick_shun(p->c, m->id);
+	bk_placement_mark_failed(p->c, m->id);
 	/* Stop waiting for its responses to entries that are acknowledged. */
 	bk_pipeline_cancel(m, p->tail, p->head);
 	bk_pipeline_start_ticker(p);

@@ -4,8 +4,8 @@
  */
 #include "client/core/lac.h"
 
+#include "client/core/error_rank.h"
 #include "client/core/lost.h"
-#include "client/core/telling.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -91,10 +91,10 @@ record_response(struct bk_lac_query *q, int position, enum bk_status status,
 {
 	assert(q->responded < q->quorum.ensemble_size);
 	q->responded++;
-	if (status == BK_OK || bk_status_negative(status))
+	if (status == BK_OK || bk_status_is_absent(status))
 		q->known |= UINT64_C(1) << position;
 	else
-		q->why = bk_more_telling(q->why, status);
+		q->why = bk_error_most_informative(q->why, status);
 	if (q->lose && bk_lost_is_damage(status))
 		q->given_up |= UINT64_C(1) << position;
 	if ((q->given_up & ~q->known) >> position & 1) {
@@ -102,7 +102,7 @@ record_response(struct bk_lac_query *q, int position, enum bk_status status,
 		q->result.lossy = true;
 	}
 	if (digest != BK_OK)
-		q->why = bk_more_telling(q->why, digest);
+		q->why = bk_error_most_informative(q->why, digest);
 	if (status == BK_EUA && q->fence)
 		report(q, BK_EUA);
 	else if (bk_quorum_covered(&q->quorum, q->known))

@@ -59,7 +59,7 @@ bk_runs_add(struct bk_runs *r, int64_t first, int64_t last)
 }
 
 bool
-bk_runs_have(const struct bk_runs *r, int64_t entry)
+bk_runs_contain(const struct bk_runs *r, int64_t entry)
 {
 	return (bk_runs_cover(r, entry, entry));
 }

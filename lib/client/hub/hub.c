@@ -107,17 +107,17 @@ static void
 check_route(struct bk_hub_route *r, void *arg)
 {
 	struct scan *scan = arg;
-	int64_t patience = r->hub->patience;
+	int64_t timeout = r->hub->timeout;
 
 	/* Waiting will not fix an authentication failure, so give up sooner. */
-	if (r->hub->refused && patience > STALL_WARNING)
-		patience = STALL_WARNING;
+	if (r->hub->refused && timeout > STALL_WARNING)
+		timeout = STALL_WARNING;
 	if (!bk_hub_route_has_work(r))
 		return;
 	scan->waits = true;
 	if (r->queue == &r->hub->throttled)
 		r->since = scan->now; /* queued locally, not stalled */
-	if (scan->now - r->since > patience)
+	if (scan->now - r->since > timeout)
 		bk_hub_route_set_queue(r, &scan->expired);
 	if (scan->now - r->since > STALL_WARNING)
 		scan->stuck = true;
@@ -248,7 +248,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	h->trust = config->trust;
 	h->events = *events;
 	h->arg = arg;
-	h->patience = config->patience > 0 ? config->patience : DEFAULT_TIMEOUT;
+	h->timeout = config->timeout > 0 ? config->timeout : DEFAULT_TIMEOUT;
 	h->window_messages = config->window_messages;
 	if (h->window_messages == 0 || h->window_messages > BK_HUB_WINDOW)
 		h->window_messages = BK_HUB_WINDOW;

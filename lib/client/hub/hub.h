@@ -42,7 +42,7 @@ struct bk_hub_config {
 	 */
 	struct bk_trust *trust;
 	/* Nanoseconds without progress until requests fail; 0 selects 60 s. */
-	int64_t patience;
+	int64_t timeout;
 	/* Limit on unacknowledged messages; 0 selects the maximum, 16384. */
 	size_t window_messages;
 	size_t window_bytes; /* limit on their size; 0 selects 16 MiB */
@@ -149,9 +149,9 @@ struct bk_hub_sub_events {
 /*
  * Subscribe to a topic. params is copied, and events must outlive the
  * subscription. The client attaches again by itself when the connection or the
- * topic's owner changes. It always sets BK_SUB_OURS. On failure, return NULL
- * with errno EMSGSIZE (a limit in hedwig.h is exceeded), EEXIST (this client
- * already has the subscription) or ENOMEM.
+ * topic's owner changes. It always sets BK_SUB_EXTENDED. On failure, return
+ * NULL with errno EMSGSIZE (a limit in hedwig.h is exceeded), EEXIST (this
+ * client already has the subscription) or ENOMEM.
  */
 struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
@@ -193,11 +193,11 @@ int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /*
- * Send an administrative query. BK_ASK_TOPIC and BK_ASK_KEEP go to the owner of
- * the request's topic. Other queries go to the hub at address, or to any hub if
- * address is NULL. Return 0, or -1 with errno EMSGSIZE or ENOMEM.
+ * Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to
+ * the owner of the request's topic. Other queries go to the hub at address, or
+ * to any hub if address is NULL. Return 0, or -1 with errno EMSGSIZE or ENOMEM.
  */
-int bk_hub_ask(struct bk_hub *h, const char *address,
+int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 
 #endif

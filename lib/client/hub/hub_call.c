@@ -177,7 +177,7 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 {
 	struct bk_hub_route *route = c->route;
 
-	if (r->code == BK_HUB_ELSEWHERE) {
+	if (r->code == BK_HUB_REDIRECT) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
 		/*
@@ -258,7 +258,7 @@ bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
 	case BK_HUB_BAD_FILTER:
 		*status = BK_EINVAL;
 		return (true);
-	case BK_HUB_ELSEWHERE:
+	case BK_HUB_REDIRECT:
 	case BK_HUB_DOWN:
 	case BK_HUB_UNEXPECTED:
 		break;

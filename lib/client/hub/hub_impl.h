@@ -164,7 +164,7 @@ struct bk_hub {
 	struct bk_trust *trust;
 	struct bk_hub_events events;
 	void *arg;
-	int64_t patience;
+	int64_t timeout;
 	size_t window_messages, window_bytes;
 
 	/* Calls. */

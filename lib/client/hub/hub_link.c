@@ -266,7 +266,7 @@ on_dialed(void *arg, int fd, int error)
 	if (error == 0)
 		error = connect_link(link, fd);
 	if (error != 0) {
-		link_down(link, bk_dial_text(error));
+		link_down(link, bk_dial_strerror(error));
 		return;
 	}
 	link->state = BK_LINK_IS_UP;

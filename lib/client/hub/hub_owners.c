@@ -141,7 +141,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	} else if (r->forbidden) {
 		h->refused = true;
 		bk_hub_set_response_error(link, r);
-	} else if (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_ELSEWHERE) {
+	} else if (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_REDIRECT) {
 		h->owners_due = BK_FOREVER;
 		bk_hub_region_java(h);
 		return;
@@ -187,7 +187,7 @@ send_query(struct bk_hub_link *link)
 	struct bk_hub *h = link->hub;
 	struct bk_hub_request r = {
 	    .op = BK_HUB_PUBLISH,
-	    .ask = BK_ASK_OWNERS,
+	    .ask = BK_QUERY_OWNERS,
 	    .topic = query_topic(h),
 	};
 	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);

@@ -78,7 +78,7 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 	if (*status == BK_ENOENTRY && c->other.request->mode == BK_HUB_ATTACH) {
 		next.op = BK_HUB_SUBSCRIBE;
 		next.mode = BK_HUB_CREATE_OR_ATTACH;
-		next.sub_flags = BK_SUB_OURS | BK_SUB_QUIET;
+		next.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
 	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
 		/* Apache's hubs ignore BK_SUB_QUIET and attach the client. */
 		next.op = BK_HUB_CLOSE;
@@ -157,7 +157,7 @@ bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
 	    .topic = topic,
 	    .subscriber = subscriber,
 	    .mode = BK_HUB_ATTACH,
-	    .sub_flags = BK_SUB_OURS | BK_SUB_QUIET | BK_SUB_CHECK,
+	    .sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK,
 	};
 
 	if (!bk_hub_names_fit(topic, subscriber)) {
@@ -188,13 +188,14 @@ route_to(struct bk_hub *h, const char *address)
 }
 
 int
-bk_hub_ask(struct bk_hub *h, const char *address,
+bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
 {
 	struct bk_hub_route *route;
 	struct bk_hub_call *c;
 
-	if (request->ask == BK_ASK_TOPIC || request->ask == BK_ASK_KEEP) {
+	if (request->ask == BK_QUERY_TOPIC ||
+	    request->ask == BK_QUERY_SET_RETENTION) {
 		if (request->topic.len == 0 ||
 		    request->topic.len > BK_TOPIC_MAX) {
 			errno = EMSGSIZE;

@@ -189,7 +189,7 @@ sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 	    .force = params->force,
 	    .seek = (uint8_t)params->seek,
 	    .seek_to = params->seek_to,
-	    .flags = (uint8_t)(params->flags | BK_SUB_OURS),
+	    .flags = (uint8_t)(params->flags | BK_SUB_EXTENDED),
 	    .topic_len = (uint16_t)params->topic.len,
 	    .subscriber_len = (uint8_t)params->subscriber.len,
 	    .prefs_len = (uint32_t)bk_buf_len(prefs),

@@ -165,7 +165,7 @@ static void
 handle_busy(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
 	struct bk_hub *h = s->hub;
-	int64_t limit = s->ready ? h->patience / BUSY_PAUSE : BUSY_TRIES;
+	int64_t limit = s->ready ? h->timeout / BUSY_PAUSE : BUSY_TRIES;
 
 	if (s->busy_tries++ >= limit) {
 		bk_hub_sub_end(s, BK_EHELD, r);
@@ -189,7 +189,7 @@ bk_hub_sub_handle_response(struct bk_hub_sub *s,
 	bk_hub_sub_drop_call(s);
 	if (!bk_hub_is_final(r, &status)) {
 		bk_hub_sub_requeue(s);
-		if (r->code == BK_HUB_ELSEWHERE)
+		if (r->code == BK_HUB_REDIRECT)
 			bk_hub_redirected(route, link, r);
 		else
 			bk_hub_set_response_error(link, r);
@@ -342,7 +342,7 @@ bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg)
 	    .op = BK_HUB_CLOSE,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
-	    .sub_flags = BK_SUB_OURS,
+	    .sub_flags = BK_SUB_EXTENDED,
 	    .consumed = s->consumed,
 	};
 

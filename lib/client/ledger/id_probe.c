@@ -84,7 +84,7 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 	}
 	*p = (struct probe){.c = c, .cb = cb, .arg = arg};
 	for (int i = 0; i < m->ensemble_size; i++) {
-		peer = c->env->ops->peer(c->env, m->segments[0].bookies[i]);
+		peer = c->env->ops->peer(c->env, m->fragments[0].bookies[i]);
 		if (peer == NULL)
 			continue;
 		p->tickets[p->sent] = c->env->ops->send(c->env, peer, &req,

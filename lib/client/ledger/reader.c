@@ -125,7 +125,7 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 	 * A fragment starts at the writer's LAC + 1, so all entries before the
 	 * last fragment are confirmed.
 	 */
-	bk_reader_raise_lac(r, m->segments[m->nsegments - 1].first_entry - 1);
+	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
 	return (0);
 }
 
@@ -146,7 +146,7 @@ query_lac(struct bk_reader *r)
 	    .c = r->c,
 	    .ledger_id = r->ledger_id,
 	    .quorum = r->quorum,
-	    .segment = &r->meta.segments[r->meta.nsegments - 1],
+	    .segment = &r->meta.fragments[r->meta.nfragments - 1],
 	    .digester = &r->digester,
 	};
 
@@ -159,10 +159,11 @@ static enum bk_status
 accept_metadata(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_unlocked u;
+	struct bk_ledger_keys u;
 	enum bk_status status;
 
-	if ((status = bk_unlock(m, &r->credential, &u)) != BK_OK)
+	if ((status = bk_credential_derive_keys(m, &r->credential, &u)) !=
+	    BK_OK)
 		return (status);
 	r->quorum = u.quorum;
 	r->digester = u.digester;
@@ -178,7 +179,7 @@ static void
 on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_reader *r = bk_guard_release(arg);
+	struct bk_reader *r = bk_weakref_release(arg);
 
 	if (r == NULL)
 		return;
@@ -210,13 +211,13 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 	r->open_arg = arg;
 	bk_ledger_meta_init(&r->meta);
 	if (bk_credential_init(&r->credential, password) != 0 ||
-	    (r->weakref = bk_guard_new(r)) == NULL || timers_new(r) != 0) {
+	    (r->weakref = bk_weakref_new(r)) == NULL || timers_new(r) != 0) {
 		bk_reader_free(r);
 		cb(arg, BK_ENOMEM, NULL);
 		return;
 	}
 	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, on_metadata,
-	    bk_guard_hold(r->weakref));
+	    bk_weakref_acquire(r->weakref));
 }
 
 static void
@@ -236,7 +237,7 @@ bk_reader_free(struct bk_reader *r)
 	bk_single_reads_free(r);
 	bk_lac_query_free(r->lac_query);
 	bk_ledger_watch_free(r->watch);
-	bk_guard_drop(r->weakref);
+	bk_weakref_invalidate(r->weakref);
 	free_timer(r, r->notify);
 	free_timer(r, r->ticker);
 	bk_replicas_free(r);

@@ -13,7 +13,7 @@
 #include "client/core/client.h"
 
 struct bk_reader;
-struct bk_seal;
+struct bk_keyring;
 
 typedef void bk_reader_cb(void *arg, enum bk_status status,
     struct bk_reader *r);
@@ -61,7 +61,7 @@ struct bk_read_options {
 	 * replica that fails authentication is treated like one with a bad
 	 * digest.
 	 */
-	struct bk_seal *seal;
+	struct bk_keyring *seal;
 	size_t window_entries; /* entries to read ahead; 0 selects 512 */
 	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
 	size_t window_bytes;

@@ -5,9 +5,9 @@
  * the next replica is tried in parallel, and the first valid response wins. If
  * all fail and one of them was overloaded, the whole fetch is retried later.
  */
-#include "client/core/telling.h"
+#include "client/core/error_rank.h"
 #include "client/ledger/reader_impl.h"
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +51,7 @@ bk_replicas_free(struct bk_reader *r)
 static struct bk_replica **
 ensemble_of(struct bk_reader *r, int64_t entry_id)
 {
-	size_t segment = bk_ledger_meta_segment(&r->meta, entry_id);
+	size_t segment = bk_ledger_meta_find_fragment(&r->meta, entry_id);
 	size_t i, e = (size_t)r->quorum.ensemble_size;
 
 	if (segment == r->ensemble_of)
@@ -62,7 +62,7 @@ ensemble_of(struct bk_reader *r, int64_t entry_id)
 	r->ensemble_of = SIZE_MAX;
 	for (i = 0; i < e; i++) {
 		r->ensemble[i] =
-		    bk_reader_replica(r, r->meta.segments[segment].bookies[i]);
+		    bk_reader_replica(r, r->meta.fragments[segment].bookies[i]);
 		if (r->ensemble[i] == NULL)
 			return (NULL);
 	}
@@ -115,7 +115,7 @@ static void
 fail(struct bk_fetch *f, enum bk_status status)
 {
 	f->state = BK_FETCH_FAILED;
-	f->status = bk_more_telling(f->status, status);
+	f->status = bk_error_most_informative(f->status, status);
 }
 
 static void
@@ -189,7 +189,7 @@ verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 
 	if (status != BK_OK || r->range.seal == NULL)
 		return (status);
-	status = bk_unseal_entry(r->range.seal, r->ledger_id, f->entry_id,
+	status = bk_decrypt_entry(r->range.seal, r->ledger_id, f->entry_id,
 	    f->payload, &f->payload);
 	*body = f->payload;
 	return (status);
@@ -216,9 +216,9 @@ on_response(void *arg, const struct bk_response *resp)
 		accept_entry(f, request->replica, body);
 		return;
 	}
-	f->status = bk_more_telling(f->status, status);
+	f->status = bk_error_most_informative(f->status, status);
 	f->busy |= status == BK_ETOOMANY;
-	if (!bk_status_negative(status)) {
+	if (!bk_status_is_absent(status)) {
 		request->replica->failing = true;
 		request->replica->failed = r->tick;
 	}
@@ -257,7 +257,8 @@ try_next_replica(struct bk_fetch *f)
 			f->tick = r->tick;
 			return (true);
 		}
-		f->status = bk_more_telling(f->status, BK_EUNREACHABLE);
+		f->status =
+		    bk_error_most_informative(f->status, BK_EUNREACHABLE);
 		f->tried++;
 	}
 	return (false);

@@ -3,11 +3,11 @@
 #define BK_READER_IMPL_H
 
 #include "base/pin.h"
-#include "client/core/guard.h"
+#include "client/core/aimd.h"
+#include "client/core/credentials.h"
 #include "client/core/lac.h"
-#include "client/core/limit.h"
-#include "client/core/unlock.h"
 #include "client/core/watch.h"
+#include "client/core/weakref.h"
 #include "client/ledger/reader.h"
 
 /* A bookie that the reader uses, and its recent health. */
@@ -63,14 +63,14 @@ struct bk_range {
 	int64_t refreshed; /* entry that caused the last metadata reread */
 	size_t window;     /* slots in ring */
 	size_t window_bytes;
-	size_t estimate;       /* expected size of an entry */
-	struct bk_limit limit; /* limit on next - head */
-	size_t nbackoff;       /* fetches in state BK_FETCH_BACKOFF */
+	size_t estimate;      /* expected size of an entry */
+	struct bk_aimd limit; /* limit on next - head */
+	size_t nbackoff;      /* fetches in state BK_FETCH_BACKOFF */
 	bool stuck; /* bookies are overloaded and no entry has arrived */
 	uint32_t stuck_since; /* tick at which stuck was set */
 	struct bk_replica *only;
-	struct bk_seal *seal;  /* decryption keys, or NULL */
-	struct bk_fetch *ring; /* indexed by entry id modulo window */
+	struct bk_keyring *seal; /* decryption keys, or NULL */
+	struct bk_fetch *ring;   /* indexed by entry id modulo window */
 	struct bk_fetch_request *requests;
 	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;
@@ -111,7 +111,7 @@ struct bk_single_read; /* a pending bk_reader_read_from() */
 
 struct bk_reader {
 	struct bk_client *c;
-	struct bk_guard *weakref;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct bk_ledger_meta meta;
 	int32_t version;

@@ -134,7 +134,7 @@ static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {
 	struct bk_range *g = &r->range;
-	bool absent = bk_status_negative(f->status);
+	bool absent = bk_status_is_absent(f->status);
 
 	if (g->refreshed != f->entry_id)
 		refresh_metadata(r);
@@ -190,7 +190,7 @@ bk_range_accept(struct bk_fetch *f, struct bk_bytes entry)
 	struct bk_range *g = &r->range;
 
 	update_estimate(g, entry.len);
-	bk_limit_grow(&g->limit);
+	bk_aimd_increase(&g->limit);
 	g->stuck = false;
 	if (f->entry_id != g->head || g->paused || g->refreshing) {
 		size_t head = (size_t)(f->payload.data - entry.data);
@@ -212,7 +212,7 @@ bk_range_overloaded(struct bk_fetch *f)
 	struct bk_reader *r = f->reader;
 	struct bk_range *g = &r->range;
 
-	bk_limit_cut(&g->limit);
+	bk_aimd_decrease(&g->limit);
 	if (!g->stuck) {
 		g->stuck = true;
 		g->stuck_since = r->tick;
@@ -249,7 +249,7 @@ static void
 on_refreshed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_reader *r = bk_guard_release(arg);
+	struct bk_reader *r = bk_weakref_release(arg);
 	struct bk_range *g;
 	int64_t e;
 
@@ -279,7 +279,7 @@ refresh_metadata(struct bk_reader *r)
 	r->range.refreshing = true;
 	r->range.refreshed = r->range.head;
 	bk_ledger_read(r->c->tree, r->ledger_id, BK_NO_WATCH, on_refreshed,
-	    bk_guard_hold(r->weakref));
+	    bk_weakref_acquire(r->weakref));
 }
 
 void
@@ -318,7 +318,7 @@ prepare(struct bk_reader *r, const struct bk_read_options *o)
 	if ((uint64_t)(g->last - g->head) < g->window)
 		g->window = (size_t)(g->last - g->head) + 1;
 	g->estimate = g->window_bytes / 8 + 1;
-	g->limit = (struct bk_limit){g->window, g->window};
+	g->limit = (struct bk_aimd){g->window, g->window};
 	if (o->bookie != NULL &&
 	    (g->only = bk_reader_replica(r, o->bookie)) == NULL)
 		return (BK_ENOMEM);

@@ -59,9 +59,9 @@ on_response(void *arg, const struct bk_response *resp)
 	enum bk_status status = resp->status;
 
 	single->ticket = 0;
-	if (status == BK_ETOOMANY && ++single->tries <= BK_LIMIT_TRIES) {
+	if (status == BK_ETOOMANY && ++single->tries <= BK_AIMD_RETRIES) {
 		r->c->env->ops->timer_set(single->begin,
-		    bk_limit_pause(single->tries));
+		    bk_aimd_backoff(single->tries));
 		return;
 	}
 	if (status == BK_OK)

@@ -234,8 +234,8 @@ static int
 update_polls(struct bk_reader *r)
 {
 	struct bk_follow *w = &r->follow;
-	const struct bk_segment *last =
-	    &r->meta.segments[r->meta.nsegments - 1];
+	const struct bk_fragment *last =
+	    &r->meta.fragments[r->meta.nfragments - 1];
 	int i;
 
 	if (w->npolls > 0 && w->version == r->version)

@@ -24,10 +24,10 @@
 
 #define RETRY_DELAY (250 * BK_MS)
 
-const struct bk_segment *
+const struct bk_fragment *
 bk_recover_last_fragment(const struct bk_recovery *rec)
 {
-	return (&rec->meta.segments[rec->meta.nsegments - 1]);
+	return (&rec->meta.fragments[rec->meta.nfragments - 1]);
 }
 
 void
@@ -74,7 +74,7 @@ dispose(struct bk_recovery *rec)
 	for (i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
 		if (timers[i] != NULL)
 			rec->c->env->ops->timer_free(timers[i]);
-	bk_guard_drop(rec->weakref);
+	bk_weakref_invalidate(rec->weakref);
 	bk_credential_fini(&rec->credential);
 	free(rec);
 }
@@ -234,13 +234,13 @@ fence(struct bk_recovery *rec)
 static enum bk_update
 mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	struct bk_recovery *rec = g->owner;
 
 	*status = BK_ECANCELED;
 	if (rec == NULL)
 		return (BK_UPDATE_STOP);
-	*status = bk_unlock(m, &rec->credential, &rec->ledger);
+	*status = bk_credential_derive_keys(m, &rec->credential, &rec->ledger);
 	if (*status != BK_OK)
 		return (BK_UPDATE_STOP);
 	if (m->state != BK_LEDGER_OPEN)
@@ -253,7 +253,7 @@ static void
 on_marked(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_recovery *rec = bk_guard_release(arg);
+	struct bk_recovery *rec = bk_weakref_release(arg);
 
 	(void)version;
 	if (rec == NULL)
@@ -276,7 +276,7 @@ begin_attempt(void *arg)
 	struct bk_recovery *rec = arg;
 
 	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0,
-	    mark_in_recovery, on_marked, bk_guard_hold(rec->weakref));
+	    mark_in_recovery, on_marked, bk_weakref_acquire(rec->weakref));
 }
 
 static int
@@ -321,7 +321,7 @@ bk_recover(struct bk_client *c, int64_t ledger_id,
 	rec->deadline = bk_now(c->env) + c->replace_timeout;
 	bk_ledger_meta_init(&rec->meta);
 	if (bk_credential_init(&rec->credential, password) != 0 ||
-	    (rec->weakref = bk_guard_new(rec)) == NULL ||
+	    (rec->weakref = bk_weakref_new(rec)) == NULL ||
 	    timers_new(rec) != 0) {
 		dispose(rec);
 		errno = ENOMEM;

@@ -8,7 +8,7 @@
 #include "client/ledger/recover_impl.h"
 
 #include "base/array.h"
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -102,7 +102,7 @@ with_spares(struct bk_recovery *rec, bool *any)
 
 	for (i = 0; i < e; i++)
 		members[i] = rec->pipeline.members[i].id;
-	n = bk_pick(rec->c, members, (size_t)e,
+	n = bk_placement_choose(rec->c, members, (size_t)e,
 	    (size_t)__builtin_popcountll(rec->pipeline.down), true, spares);
 	*any = n > 0;
 	for (i = 0; list != NULL && i < e; i++) {
@@ -124,7 +124,7 @@ with_spares(struct bk_recovery *rec, bool *any)
 static int
 record_fragment(struct bk_recovery *rec, char **list)
 {
-	struct bk_segment *last;
+	struct bk_fragment *last;
 
 	if (rec->nchanged > 0) {
 		last = &rec->changed[rec->nchanged - 1];
@@ -140,7 +140,7 @@ record_fragment(struct bk_recovery *rec, char **list)
 		return (-1);
 	}
 	rec->changed[rec->nchanged++] =
-	    (struct bk_segment){rec->pipeline.head, list};
+	    (struct bk_fragment){rec->pipeline.head, list};
 	return (0);
 }
 

@@ -25,22 +25,22 @@ last_entry(const struct bk_recovery *rec)
 
 static enum bk_status
 apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
-    const struct bk_segment *s)
+    const struct bk_fragment *s)
 {
-	size_t last = m->nsegments - 1;
+	size_t last = m->nfragments - 1;
 	int i;
 
 	if (s->first_entry > last_entry(rec))
 		return (BK_OK); /* the fragment has no entries */
-	if (s->first_entry < m->segments[last].first_entry)
+	if (s->first_entry < m->fragments[last].first_entry)
 		return (BK_EBADMETA);
-	if (s->first_entry > m->segments[last].first_entry)
+	if (s->first_entry > m->fragments[last].first_entry)
 		return (bk_ledger_meta_append(m, s->first_entry,
 			    (const char *const *)s->bookies) == 0 ?
 			BK_OK :
 			BK_ENOMEM);
 	for (i = 0; i < m->ensemble_size; i++)
-		if (strcmp(m->segments[last].bookies[i], s->bookies[i]) != 0 &&
+		if (strcmp(m->fragments[last].bookies[i], s->bookies[i]) != 0 &&
 		    bk_ledger_meta_replace(m, last, i, s->bookies[i]) != 0)
 			return (BK_ENOMEM);
 	return (BK_OK);
@@ -59,7 +59,7 @@ record_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	const struct bk_recovery *rec = g->owner;
 	size_t i;
 
@@ -69,7 +69,7 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (m->state == BK_LEDGER_CLOSED)
 		return (BK_UPDATE_DONE);
 	*status = BK_EBADMETA;
-	if (m->state != BK_LEDGER_IN_RECOVERY || m->nsegments == 0 ||
+	if (m->state != BK_LEDGER_IN_RECOVERY || m->nfragments == 0 ||
 	    m->ensemble_size != rec->ledger.quorum.ensemble_size)
 		return (BK_UPDATE_STOP);
 	for (i = 0; i < rec->nchanged; i++)
@@ -89,7 +89,7 @@ static void
 on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_recovery *rec = bk_guard_release(arg);
+	struct bk_recovery *rec = bk_weakref_release(arg);
 
 	(void)version;
 	if (rec == NULL)
@@ -111,7 +111,7 @@ store_close(struct bk_recovery *rec)
 {
 	rec->phase = BK_RECOVER_CLOSE;
 	bk_ledger_update(rec->c->tree, rec->ledger_id, NULL, 0, mark_closed,
-	    on_closed, bk_guard_hold(rec->weakref));
+	    on_closed, bk_weakref_acquire(rec->weakref));
 }
 
 static void
@@ -141,8 +141,8 @@ void
 bk_recover_read_length(struct bk_recovery *rec)
 {
 	const struct bk_quorum *q = &rec->ledger.quorum;
-	const struct bk_segment *s =
-	    &rec->meta.segments[bk_ledger_meta_segment(&rec->meta,
+	const struct bk_fragment *s =
+	    &rec->meta.fragments[bk_ledger_meta_find_fragment(&rec->meta,
 		rec->confirmed_lac)];
 	struct bk_env *env = rec->c->env;
 	struct bk_request req = {

@@ -3,9 +3,9 @@
 #define BK_RECOVER_IMPL_H
 
 #include "client/core/add_pipeline.h"
-#include "client/core/guard.h"
+#include "client/core/credentials.h"
 #include "client/core/lac.h"
-#include "client/core/unlock.h"
+#include "client/core/weakref.h"
 #include "client/ledger/recover.h"
 
 #define BK_RECOVER_TICK (100 * BK_MS)
@@ -47,7 +47,7 @@ enum bk_recover_phase {
 
 struct bk_recovery {
 	struct bk_client *c;
-	struct bk_guard *weakref;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct bk_credential credential;
 	bk_recover_cb *cb;
@@ -64,7 +64,7 @@ struct bk_recovery {
 	 */
 	enum bk_recover_phase phase;
 	enum bk_status failure; /* error that ends the attempt */
-	struct bk_unlocked ledger;
+	struct bk_ledger_keys ledger;
 	struct bk_ledger_meta meta; /* as of the change to IN_RECOVERY */
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
@@ -87,7 +87,7 @@ struct bk_recovery {
 	int64_t length; /* ledger length at the last entry written back */
 	bool lingering;
 	uint32_t linger_since;
-	struct bk_segment *changed; /* new fragments, by first entry */
+	struct bk_fragment *changed; /* new fragments, by first entry */
 	size_t nchanged;
 
 	int length_tried; /* replicas tried for entry confirmed_lac */
@@ -106,7 +106,7 @@ void bk_recover_fail(struct bk_recovery *rec, enum bk_status status);
  */
 void bk_recover_finish(struct bk_recovery *rec, enum bk_status status,
     int64_t last_entry, int64_t length);
-const struct bk_segment *bk_recover_last_fragment(
+const struct bk_fragment *bk_recover_last_fragment(
     const struct bk_recovery *rec);
 
 /* recover_read.c */

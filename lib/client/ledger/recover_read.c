@@ -120,7 +120,7 @@ reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
 		return (-1);
 	if (payload.len > 0)
 		memcpy(f->entry + head, payload.data, payload.len);
-	bk_entry_seal(&rec->ledger.digester, &h,
+	bk_entry_encode(&rec->ledger.digester, &h,
 	    (struct bk_bytes){f->entry + head, payload.len}, f->entry);
 	f->len = head + payload.len;
 	f->payload = payload.len;
@@ -161,7 +161,7 @@ record_response(struct bk_recover_fetch *f, int position, enum bk_status status)
 	f->responded++;
 	if (status == BK_OK)
 		f->positive++;
-	else if (bk_status_negative(status))
+	else if (bk_status_is_absent(status))
 		f->negative++;
 	else if (is_given_up(f->rec, position)) {
 		f->negative++;

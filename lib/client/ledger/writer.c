@@ -6,7 +6,7 @@
 #include "client/ledger/writer.h"
 
 #include "client/ledger/writer_impl.h"
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 
 #include "base/text.h"
 
@@ -141,7 +141,7 @@ bk_writer_check_owned(const struct bk_writer *w, const struct bk_ledger_meta *m)
 		return (BK_ECLOSED);
 	if (m->state != BK_LEDGER_OPEN || !same_custom(&w->meta, m))
 		return (BK_EFENCED);
-	if (m->ensemble_size != w->meta.ensemble_size || m->nsegments == 0)
+	if (m->ensemble_size != w->meta.ensemble_size || m->nfragments == 0)
 		return (BK_EBADMETA);
 	return (BK_OK);
 }
@@ -160,7 +160,7 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 	w->meta = copy;
 	w->version = version;
 	if (bk_pipeline_set_ensemble(&w->pipeline,
-		w->meta.segments[w->meta.nsegments - 1].bookies) != 0)
+		w->meta.fragments[w->meta.nfragments - 1].bookies) != 0)
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
@@ -195,7 +195,7 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 {
 	const struct bk_ledger_meta *m = &w->meta;
 	uint8_t key[BK_KEY_SIZE];
-	const struct bk_segment *last = &m->segments[m->nsegments - 1];
+	const struct bk_fragment *last = &m->fragments[m->nfragments - 1];
 	struct bk_pipeline_config config = {
 	    .c = w->c,
 	    .ledger_id = w->ledger_id,
@@ -228,7 +228,7 @@ writable(const struct bk_ledger_meta *m)
 	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
 
 	return (m->state == BK_LEDGER_OPEN && bk_quorum_valid(&q) &&
-	    m->nsegments == 1 && m->segments[0].first_entry == 0);
+	    m->nfragments == 1 && m->fragments[0].first_entry == 0);
 }
 
 struct bk_writer *
@@ -261,7 +261,7 @@ bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 	e = (size_t)m->ensemble_size;
 	if ((w->change.lost = calloc(e, sizeof(char *))) == NULL ||
 	    (w->change.spare = calloc(e, sizeof(char *))) == NULL ||
-	    (w->weakref = bk_guard_new(w)) == NULL ||
+	    (w->weakref = bk_weakref_new(w)) == NULL ||
 	    (w->notify = c->env->ops->timer_new(c->env, run_callbacks, w)) ==
 		NULL ||
 	    pipeline_init(w, password) != 0 || bk_writer_lac_init(w) != 0 ||
@@ -282,7 +282,7 @@ bk_writer_free(struct bk_writer *w)
 		return;
 	LIST_REMOVE(w, link);
 	bk_ledger_watch_free(w->watch);
-	bk_guard_drop(w->weakref);
+	bk_weakref_invalidate(w->weakref);
 	bk_writer_lac_fini(w);
 	bk_pipeline_fini(&w->pipeline);
 	bk_change_fini(w);
@@ -295,7 +295,7 @@ bk_writer_free(struct bk_writer *w)
 }
 
 void
-bk_writer_seal(struct bk_writer *w, struct bk_seal *seal)
+bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal)
 {
 	w->seal = seal;
 }
@@ -319,12 +319,12 @@ encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 	if ((entry = malloc(head + stored)) == NULL)
 		return (NULL);
 	if (w->seal != NULL)
-		bk_seal_entry(w->seal, h.ledger_id, h.entry_id, payload,
+		bk_encrypt_entry(w->seal, h.ledger_id, h.entry_id, payload,
 		    entry + head);
 	else if (payload.len > 0)
 		memcpy(entry + head, payload.data, payload.len);
-	bk_entry_seal(&w->digester, &h, (struct bk_bytes){entry + head, stored},
-	    entry);
+	bk_entry_encode(&w->digester, &h,
+	    (struct bk_bytes){entry + head, stored}, entry);
 	return (entry);
 }
 
@@ -334,7 +334,7 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 {
 	uint8_t *entry;
 	size_t pending = bk_pipeline_pending(&w->pipeline);
-	size_t stored = w->seal == NULL ? len : len + BK_SEAL_OVERHEAD;
+	size_t stored = w->seal == NULL ? len : len + BK_ENCRYPT_OVERHEAD;
 
 	if (w->status != BK_OK || w->closing) {
 		errno = EPIPE;

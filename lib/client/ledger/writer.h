@@ -11,7 +11,7 @@
 
 #include "client/core/client.h"
 
-struct bk_seal;
+struct bk_keyring;
 struct bk_writer;
 
 struct bk_ledger_params {
@@ -24,7 +24,7 @@ struct bk_ledger_params {
 	const struct bk_custom *custom; /* copied */
 	size_t ncustom;
 	/* Keys to encrypt entries with, or NULL. Must outlive the writer. */
-	struct bk_seal *seal;
+	struct bk_keyring *seal;
 };
 
 /*
@@ -95,7 +95,7 @@ struct bk_writer *bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
  * Encrypt the entries of an adopted ledger. Call this before the first add. The
  * ledger's metadata must already mark it as encrypted.
  */
-void bk_writer_seal(struct bk_writer *w, struct bk_seal *seal);
+void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal);
 
 /*
  * Add an entry, copying the payload. Return 0 and store its id in *entry_id, or

@@ -18,7 +18,7 @@
  */
 #include "client/ledger/writer_impl.h"
 
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -59,7 +59,7 @@ static bool
 substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
     const char **list)
 {
-	const struct bk_segment *last = &m->segments[m->nsegments - 1];
+	const struct bk_fragment *last = &m->fragments[m->nfragments - 1];
 	bool any = false;
 	int i;
 
@@ -69,7 +69,7 @@ substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
 		list[i] = last->bookies[i];
 		if (spare == NULL ||
 		    strcmp(last->bookies[i], w->change.lost[i]) != 0 ||
-		    bk_segment_names(m, last, spare))
+		    bk_fragment_has_bookie(m, last, spare))
 			continue;
 		list[i] = spare;
 		any = true;
@@ -84,10 +84,10 @@ substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
 static enum bk_update
 apply_change(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	const struct bk_writer *w = g->owner;
 	const char *list[BK_ENSEMBLE_MAX];
-	size_t last = m->nsegments - 1;
+	size_t last = m->nfragments - 1;
 	int i;
 
 	*status = BK_ECANCELED;
@@ -98,18 +98,18 @@ apply_change(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (!substitute(w, m, list))
 		return (BK_UPDATE_DONE);
 	m->ctoken = 0;
-	if (m->segments[last].first_entry < w->change.first) {
+	if (m->fragments[last].first_entry < w->change.first) {
 		*status = BK_ENOMEM;
 		return (bk_ledger_meta_append(m, w->change.first, list) == 0 ?
 			BK_UPDATE_WRITE :
 			BK_UPDATE_STOP);
 	}
-	if (m->segments[last].first_entry > w->change.first) {
+	if (m->fragments[last].first_entry > w->change.first) {
 		*status = BK_EBADMETA;
 		return (BK_UPDATE_STOP);
 	}
 	for (i = 0; i < m->ensemble_size; i++) {
-		if (strcmp(m->segments[last].bookies[i], list[i]) == 0)
+		if (strcmp(m->fragments[last].bookies[i], list[i]) == 0)
 			continue;
 		*status = BK_ENOMEM;
 		if (bk_ledger_meta_replace(m, last, i, list[i]) != 0)
@@ -135,7 +135,7 @@ static void
 on_change_stored(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
 {
-	struct bk_writer *w = bk_guard_release(arg);
+	struct bk_writer *w = bk_weakref_release(arg);
 
 	if (w == NULL)
 		return;
@@ -175,7 +175,7 @@ store_change(struct bk_writer *w, bool fresh)
 	w->change.running = true;
 	bk_ledger_update(w->c->tree, w->ledger_id, fresh ? &w->meta : NULL,
 	    w->version, apply_change, on_change_stored,
-	    bk_guard_hold(w->weakref));
+	    bk_weakref_acquire(w->weakref));
 }
 
 /* Choose spares for the members that are down. Return the positions filled. */
@@ -189,7 +189,7 @@ choose_spares(struct bk_writer *w)
 
 	for (i = 0; i < e; i++)
 		members[i] = w->pipeline.members[i].id;
-	n = bk_pick(w->c, members, e,
+	n = bk_placement_choose(w->c, members, e,
 	    (size_t)__builtin_popcountll(w->pipeline.down), true, spares);
 	for (i = 0; i < e && used < n; i++) {
 		if ((w->pipeline.down >> i & 1) == 0)

@@ -16,7 +16,7 @@
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	const struct bk_writer *w = g->owner;
 
 	*status = BK_ECANCELED;
@@ -43,7 +43,7 @@ static void
 on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_writer *w = bk_guard_release(arg);
+	struct bk_writer *w = bk_weakref_release(arg);
 
 	if (w == NULL || w->status != BK_OK)
 		return;
@@ -90,7 +90,7 @@ bk_writer_close_step(struct bk_writer *w)
 	w->close_running = true;
 	bk_ledger_update(w->c->tree, w->ledger_id,
 	    w->change.unknown ? NULL : &w->meta, w->version, mark_closed,
-	    on_closed, bk_guard_hold(w->weakref));
+	    on_closed, bk_weakref_acquire(w->weakref));
 }
 
 void

@@ -9,9 +9,9 @@
 #include "client/ledger/writer_impl.h"
 
 #include "base/clock.h"
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 #include "client/ledger/id_probe.h"
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 #include "quorum/quorum.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct creation {
 	int64_t began;     /* a time before the metadata was written */
 	int attempts;
 	struct bk_ledger_meta meta;
-	struct bk_seal *seal;
+	struct bk_keyring *seal;
 	struct bk_writer_events events;
 	void *arg;
 	bk_writer_cb *cb;
@@ -105,7 +105,7 @@ on_probed(void *arg, enum bk_status status)
 		if (w == NULL)
 			status = BK_ENOMEM;
 		else
-			bk_writer_seal(w, cr->seal);
+			bk_writer_encrypt(w, cr->seal);
 	}
 	/* The probe's connections are newer than the metadata, so the writer
 	 * has to verify them; see writer_verify.c. */
@@ -136,7 +136,7 @@ begin(void *arg)
 	cr->began = bk_now(cr->c->env);
 	if (bk_placement_check_writable(cr->c, cr->meta.ensemble_size) !=
 		BK_OK ||
-	    bk_pick(cr->c, NULL, 0, e, false, bookies) < e)
+	    bk_placement_choose(cr->c, NULL, 0, e, false, bookies) < e)
 		finish(cr, BK_ENOTENOUGH, NULL);
 	else if (bk_ledger_meta_append(&cr->meta, 0, bookies) != 0)
 		finish(cr, BK_ENOMEM, NULL);
@@ -166,8 +166,8 @@ init_metadata(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
 			return (-1);
 	if (p->seal == NULL)
 		return (0);
-	return (bk_ledger_meta_set_custom(m, BK_SEAL_MARK, BK_SEAL_MARK_VALUE,
-	    strlen(BK_SEAL_MARK_VALUE)));
+	return (bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
+	    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)));
 }
 
 static void

@@ -4,8 +4,8 @@
 
 #include "base/pin.h"
 #include "client/core/add_pipeline.h"
-#include "client/core/guard.h"
 #include "client/core/watch.h"
+#include "client/core/weakref.h"
 #include "client/ledger/writer.h"
 
 /* The state of an ensemble change; see writer_change.c. */
@@ -23,12 +23,12 @@ struct bk_lac_push;
 struct bk_writer {
 	LIST_ENTRY(bk_writer) link;
 	struct bk_client *c;
-	struct bk_guard *weakref;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_digester digester;
-	struct bk_seal *seal; /* encryption keys, or NULL */
+	struct bk_keyring *seal; /* encryption keys, or NULL */
 	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;

@@ -68,7 +68,7 @@ on_idle(void *arg)
 		bk_writer_schedule_lac(w);
 		return;
 	}
-	len = bk_lac_seal(&w->digester, w->ledger_id, w->lac_sent, packet);
+	len = bk_lac_encode(&w->digester, w->ledger_id, w->lac_sent, packet);
 	w->lac_stored = 0;
 	for (i = 0; i < w->pipeline.quorum.write_quorum; i++)
 		send_lac(w, &w->pushes[i],

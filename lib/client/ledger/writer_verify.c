@@ -18,7 +18,7 @@ static void
 on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_writer *w = bk_guard_release(arg);
+	struct bk_writer *w = bk_weakref_release(arg);
 
 	if (w == NULL)
 		return;
@@ -36,7 +36,7 @@ on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	const struct bk_guard *g = arg;
+	const struct bk_weakref *g = arg;
 	const struct bk_writer *w = g->owner;
 
 	(void)reply;
@@ -59,7 +59,7 @@ bk_writer_verify(void *arg)
 	w->verify_time = bk_now(w->c->env);
 	/* Without a sync, a ZooKeeper follower may return stale metadata. */
 	bk_meta_sync(w->c->tree->meta, w->c->tree->root, on_synced,
-	    bk_guard_hold(w->weakref));
+	    bk_weakref_acquire(w->weakref));
 }
 
 /* An idle writer connects and verifies early, so that its first entry does not

@@ -6,7 +6,7 @@
  * namespace and the start time of the process. An owner on another host is
  * never considered dead.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -96,7 +96,7 @@ self(struct lock_owner *h)
 }
 
 void
-bk_holder_self(uint64_t nonce, char out[128])
+bk_lock_owner_self(uint64_t nonce, char out[128])
 {
 	struct lock_owner h;
 
@@ -106,19 +106,19 @@ bk_holder_self(uint64_t nonce, char out[128])
 }
 
 void
-bk_holder_text(const char *lock_owner, char out[BK_HOLDER_TEXT])
+bk_lock_owner_text(const char *lock_owner, char out[BK_LOCK_OWNER_TEXT])
 {
 	struct lock_owner h;
 
 	if (sscanf(lock_owner, "%32s %ld", h.host, &h.pid) == 2)
-		(void)snprintf(out, BK_HOLDER_TEXT, "process %ld on %s", h.pid,
-		    h.host);
+		(void)snprintf(out, BK_LOCK_OWNER_TEXT, "process %ld on %s",
+		    h.pid, h.host);
 	else
-		(void)strlcpy(out, lock_owner, BK_HOLDER_TEXT);
+		(void)strlcpy(out, lock_owner, BK_LOCK_OWNER_TEXT);
 }
 
 bool
-bk_holder_dead(const char *lock_owner)
+bk_lock_owner_dead(const char *lock_owner)
 {
 	struct lock_owner us, them;
 	unsigned long long start;

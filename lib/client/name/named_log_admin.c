@@ -5,7 +5,7 @@
  * in between leaves unreferenced ledgers, never a chain that refers to deleted
  * ones.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 
 #include "base/clock.h"
 #include "meta/ledger/tree_call.h"
@@ -24,7 +24,7 @@ struct change {
 	void *arg;
 
 	int64_t chain_id;
-	struct bk_chain_at at, next;
+	struct bk_chain_snapshot at, next;
 	struct bk_chain_page page; /* page whose ledgers are being deleted */
 	bool has_page;
 	struct bk_retry retry;
@@ -63,7 +63,7 @@ page_removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	struct change *c = arg;
 
 	(void)r;
-	if (bk_answer_lost(status) &&
+	if (bk_response_lost(status) &&
 	    bk_retry_later(c->client->tree, &c->retry, remove_page_again, c))
 		return;
 	c->retry = (struct bk_retry){0};
@@ -151,12 +151,12 @@ delete_next(struct change *c)
 /* Updating the chain. */
 
 static void
-committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
+committed(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
 	struct change *c = arg;
 
 	(void)at;
-	if (status == BK_EVERSION || bk_answer_lost(status)) {
+	if (status == BK_EVERSION || bk_response_lost(status)) {
 		read_chain(c); /* conflict or unknown outcome; retry */
 		return;
 	}
@@ -210,7 +210,7 @@ commit(struct change *c)
 		next->first = next->count;
 		next->state = BK_CHAIN_DELETED;
 		next->deleted_ms = bk_wall_ms();
-		if (bk_name_path(c->client->tree, c->name, path) == 0)
+		if (bk_named_log_path(c->client->tree, c->name, path) == 0)
 			nops = 1;
 		break;
 	case SET:
@@ -235,7 +235,7 @@ on_lock_node_read(void *arg, enum bk_status status,
 		memcpy(lock_owner, r->data.data, n);
 	}
 	lock_owner[n] = '\0';
-	if (status == BK_OK && !bk_holder_dead(lock_owner))
+	if (status == BK_OK && !bk_lock_owner_dead(lock_owner))
 		finish(c, BK_EHELD);
 	else if (status != BK_OK && status != BK_ENONODE)
 		finish(c, status);
@@ -261,7 +261,7 @@ handle_deleted_chain(struct change *c)
 }
 
 static void
-chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
+chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
 	struct change *c = arg;
 	char path[BK_PATH_MAX + 1];
@@ -281,7 +281,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 	if (at->chain.state == BK_CHAIN_DELETED)
 		handle_deleted_chain(c);
 	else if (c->kind == DELETE &&
-	    bk_chain_holder_path(c->client->tree, c->chain_id, path) == 0)
+	    bk_chain_lock_path(c->client->tree, c->chain_id, path) == 0)
 		bk_meta_get(c->client->tree->meta, path, BK_NO_WATCH,
 		    on_lock_node_read, c);
 	else
@@ -310,7 +310,7 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 static void
 find_chain(struct change *c)
 {
-	bk_name_lookup(c->client->tree, c->name, name_looked_up, c);
+	bk_named_log_lookup(c->client->tree, c->name, name_looked_up, c);
 }
 
 static struct change *
@@ -331,8 +331,8 @@ change_new(struct bk_client *client, const char *name, bk_done_cb *cb,
 }
 
 void
-bk_name_truncate(struct bk_client *client, const char *name, uint64_t position,
-    bk_done_cb *cb, void *arg)
+bk_named_log_truncate(struct bk_client *client, const char *name,
+    uint64_t position, bk_done_cb *cb, void *arg)
 {
 	struct change *c = change_new(client, name, cb, arg);
 
@@ -344,7 +344,7 @@ bk_name_truncate(struct bk_client *client, const char *name, uint64_t position,
 }
 
 void
-bk_name_delete(struct bk_client *client, const char *name, bk_done_cb *cb,
+bk_named_log_delete(struct bk_client *client, const char *name, bk_done_cb *cb,
     void *arg)
 {
 	struct change *c = change_new(client, name, cb, arg);
@@ -356,7 +356,7 @@ bk_name_delete(struct bk_client *client, const char *name, bk_done_cb *cb,
 }
 
 void
-bk_name_set(struct bk_client *client, const char *name,
+bk_named_log_set(struct bk_client *client, const char *name,
     const struct bk_chain *settings, bk_done_cb *cb, void *arg)
 {
 	struct change *c = change_new(client, name, cb, arg);
@@ -371,7 +371,7 @@ bk_name_set(struct bk_client *client, const char *name,
 /* Listing. */
 
 struct listing {
-	bk_names_cb *cb;
+	bk_named_logs_cb *cb;
 	void *arg;
 };
 
@@ -388,7 +388,7 @@ listed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 }
 
 void
-bk_names_list(struct bk_client *c, bk_names_cb *cb, void *arg)
+bk_named_logs_list(struct bk_client *c, bk_named_logs_cb *cb, void *arg)
 {
 	char path[BK_PATH_MAX + 1];
 	struct listing *l = malloc(sizeof(*l));

@@ -4,8 +4,8 @@
 #include <string.h>
 
 void
-bk_named_log_params_merge(struct bk_name_params *p, const struct bk_chain *c,
-    const struct bk_client *client)
+bk_named_log_params_merge(struct bk_named_log_params *p,
+    const struct bk_chain *c, const struct bk_client *client)
 {
 	struct bk_ledger_params *l = &p->ledger;
 
@@ -26,7 +26,7 @@ bk_named_log_params_merge(struct bk_name_params *p, const struct bk_chain *c,
 }
 
 struct bk_chain
-bk_named_log_params_chain(const struct bk_name_params *p)
+bk_named_log_params_chain(const struct bk_named_log_params *p)
 {
 	struct bk_chain c;
 

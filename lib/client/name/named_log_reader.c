@@ -2,7 +2,7 @@
  * named_log_reader.c - lists the ledgers of a named log in order and waits for
  * new ones. The caller reads each ledger's entries with a struct bk_reader.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 
 #include "base/pin.h"
 
@@ -12,17 +12,17 @@
 
 #define RETRY_DELAY (200 * BK_MS)
 
-struct bk_name_reader {
+struct bk_named_log_reader {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
 	int64_t chain_id;
-	struct bk_chain_at at;     /* as last read */
-	struct bk_chain_page page; /* an older page, cached */
-	uint64_t page_number;      /* number of that page, or UINT64_MAX */
+	struct bk_chain_snapshot at; /* as last read */
+	struct bk_chain_page page;   /* an older page, cached */
+	uint64_t page_number;        /* number of that page, or UINT64_MAX */
 
-	bk_name_reader_cb *opened;
+	bk_named_log_reader_cb *opened;
 	void *opened_arg;
-	bk_name_place_cb *placed; /* callback of the pending lookup */
+	bk_named_log_ledger_cb *placed; /* callback of the pending lookup */
 	void *placed_arg;
 	uint64_t position;
 	bk_done_cb *waiting;
@@ -31,26 +31,26 @@ struct bk_name_reader {
 	struct bk_pins pins;    /* one per pending metadata request */
 };
 
-static void find_ledger(struct bk_name_reader *r);
-static void read_watched(struct bk_name_reader *r);
+static void find_ledger(struct bk_named_log_reader *r);
+static void read_watched(struct bk_named_log_reader *r);
 
 /* Opening. */
 
 static void
-finish_open(struct bk_name_reader *r, enum bk_status status)
+finish_open(struct bk_named_log_reader *r, enum bk_status status)
 {
-	bk_name_reader_cb *cb = r->opened;
+	bk_named_log_reader_cb *cb = r->opened;
 
 	r->opened = NULL;
 	cb(r->opened_arg, status, status == BK_OK ? r : NULL);
 	if (status != BK_OK)
-		bk_name_reader_free(r);
+		bk_named_log_reader_free(r);
 }
 
 static void
-chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
+chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
-	struct bk_name_reader *r = arg;
+	struct bk_named_log_reader *r = arg;
 
 	if (!bk_unpin(&r->pins, r))
 		return;
@@ -64,7 +64,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 static void
 name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 {
-	struct bk_name_reader *r = arg;
+	struct bk_named_log_reader *r = arg;
 
 	if (!bk_unpin(&r->pins, r))
 		return;
@@ -80,11 +80,11 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 /* Finding the ledger at a position. */
 
 static void
-finish_lookup(struct bk_name_reader *r, enum bk_status status,
+finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
     int64_t ledger_id)
 {
-	bk_name_place_cb *cb = r->placed;
-	struct bk_name_place place = {r->position, ledger_id};
+	bk_named_log_ledger_cb *cb = r->placed;
+	struct bk_named_log_ledger place = {r->position, ledger_id};
 
 	r->placed = NULL;
 	cb(r->placed_arg, status, status == BK_OK ? &place : NULL);
@@ -95,9 +95,10 @@ finish_lookup(struct bk_name_reader *r, enum bk_status status,
  * truncation removed the page; otherwise the metadata is corrupt.
  */
 static void
-chain_reread(void *arg, enum bk_status status, const struct bk_chain_at *at)
+chain_reread(void *arg, enum bk_status status,
+    const struct bk_chain_snapshot *at)
 {
-	struct bk_name_reader *r = arg;
+	struct bk_named_log_reader *r = arg;
 
 	if (!bk_unpin(&r->pins, r))
 		return;
@@ -113,7 +114,7 @@ static void
 page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
     int32_t version)
 {
-	struct bk_name_reader *r = arg;
+	struct bk_named_log_reader *r = arg;
 
 	(void)version;
 	if (!bk_unpin(&r->pins, r))
@@ -133,7 +134,7 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 
 /* Return the page with this number if it is in memory, or else NULL. */
 static const struct bk_chain_page *
-cached_page(const struct bk_name_reader *r, uint64_t number)
+cached_page(const struct bk_named_log_reader *r, uint64_t number)
 {
 	if (number == (r->at.chain.count - 1) / BK_CHAIN_PAGE)
 		return (&r->at.last_page);
@@ -141,7 +142,7 @@ cached_page(const struct bk_name_reader *r, uint64_t number)
 }
 
 static void
-find_ledger(struct bk_name_reader *r)
+find_ledger(struct bk_named_log_reader *r)
 {
 	const struct bk_chain_page *page;
 	uint64_t number, slot;
@@ -166,8 +167,8 @@ find_ledger(struct bk_name_reader *r)
 }
 
 void
-bk_name_reader_at(struct bk_name_reader *r, uint64_t position,
-    bk_name_place_cb *cb, void *arg)
+bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
+    bk_named_log_ledger_cb *cb, void *arg)
 {
 	r->placed = cb;
 	r->placed_arg = arg;
@@ -186,9 +187,10 @@ on_watch_event(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static void
-watched_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
+watched_read(void *arg, enum bk_status status,
+    const struct bk_chain_snapshot *at)
 {
-	struct bk_name_reader *r = arg;
+	struct bk_named_log_reader *r = arg;
 	bk_done_cb *waiting = r->waiting;
 
 	if (!bk_unpin(&r->pins, r) || waiting == NULL)
@@ -206,7 +208,7 @@ watched_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 }
 
 static void
-read_watched(struct bk_name_reader *r)
+read_watched(struct bk_named_log_reader *r)
 {
 	struct bk_watch watch = {on_watch_event, r};
 
@@ -224,7 +226,8 @@ on_retry(void *arg)
 }
 
 void
-bk_name_reader_wait(struct bk_name_reader *r, bk_done_cb *cb, void *arg)
+bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
+    void *arg)
 {
 	r->waiting = cb;
 	r->waiting_arg = arg;
@@ -234,10 +237,10 @@ bk_name_reader_wait(struct bk_name_reader *r, bk_done_cb *cb, void *arg)
 /* Creation and destruction. */
 
 void
-bk_name_reader_open(struct bk_client *c, const char *name,
-    bk_name_reader_cb *cb, void *arg)
+bk_named_log_reader_open(struct bk_client *c, const char *name,
+    bk_named_log_reader_cb *cb, void *arg)
 {
-	struct bk_name_reader *r = calloc(1, sizeof(*r));
+	struct bk_named_log_reader *r = calloc(1, sizeof(*r));
 
 	if (r == NULL) {
 		cb(arg, BK_ENOMEM, NULL);
@@ -255,11 +258,11 @@ bk_name_reader_open(struct bk_client *c, const char *name,
 		return;
 	}
 	bk_pin(&r->pins);
-	bk_name_lookup(c->tree, r->name, name_looked_up, r);
+	bk_named_log_lookup(c->tree, r->name, name_looked_up, r);
 }
 
 void
-bk_name_reader_free(struct bk_name_reader *r)
+bk_named_log_reader_free(struct bk_named_log_reader *r)
 {
 	if (r == NULL)
 		return;
@@ -269,7 +272,7 @@ bk_name_reader_free(struct bk_name_reader *r)
 }
 
 const struct bk_chain *
-bk_name_reader_chain(const struct bk_name_reader *r)
+bk_named_log_reader_chain(const struct bk_named_log_reader *r)
 {
 	return (&r->at.chain);
 }

@@ -11,7 +11,7 @@
  * local clock can only delay expiry. Reading the store's clock takes a write,
  * so this host's clock stands in for it until a ledger is about to be dropped.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 
 #include "base/clock.h"
 #include "meta/ledger/tree_call.h"
@@ -22,11 +22,11 @@
 struct retention_scan {
 	struct bk_client *client;
 	bool own_limits;
-	struct bk_keep limits;
-	bk_name_keep_cb *cb;
+	struct bk_retention limits;
+	bk_named_log_expired_cb *cb;
 	void *arg;
 
-	struct bk_name_reader *reader;
+	struct bk_named_log_reader *reader;
 	enum { BY_AGE, BY_SIZE } by;
 	uint64_t keep;     /* oldest position to keep, so far */
 	uint64_t position; /* position being examined */
@@ -44,7 +44,7 @@ static void read_clock(struct retention_scan *k);
 static void
 finish(struct retention_scan *k, enum bk_status status)
 {
-	bk_name_reader_free(k->reader);
+	bk_named_log_reader_free(k->reader);
 	k->cb(k->arg, status, k->keep);
 	free(k);
 }
@@ -52,7 +52,7 @@ finish(struct retention_scan *k, enum bk_status status)
 static void
 begin_size(struct retention_scan *k)
 {
-	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
+	const struct bk_chain *chain = bk_named_log_reader_chain(k->reader);
 
 	if (k->limits.bytes == 0) {
 		finish(k, BK_OK);
@@ -147,7 +147,7 @@ on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 static void
 on_ledger_found(void *arg, enum bk_status status,
-    const struct bk_name_place *place)
+    const struct bk_named_log_ledger *place)
 {
 	struct retention_scan *k = arg;
 	const struct bk_tree *tree = k->client->tree;
@@ -166,14 +166,15 @@ on_ledger_found(void *arg, enum bk_status status,
 static void
 examine_next(struct retention_scan *k)
 {
-	const struct bk_chain *chain = bk_name_reader_chain(k->reader);
+	const struct bk_chain *chain = bk_named_log_reader_chain(k->reader);
 
 	if (k->by == BY_AGE && k->position >= chain->count)
 		begin_size(k);
 	else if (k->by == BY_SIZE && k->position <= k->keep)
 		finish(k, BK_OK);
 	else
-		bk_name_reader_at(k->reader, k->position, on_ledger_found, k);
+		bk_named_log_reader_at(k->reader, k->position, on_ledger_found,
+		    k);
 }
 
 static void
@@ -215,7 +216,7 @@ begin(struct retention_scan *k, const struct bk_chain *chain)
 	uint64_t n = chain->count - chain->first;
 
 	if (k->own_limits)
-		k->limits = (struct bk_keep){chain->keep_age_ms,
+		k->limits = (struct bk_retention){chain->keep_age_ms,
 		    chain->keep_bytes, chain->keep_count};
 	k->keep = chain->first;
 	if (k->limits.count > 0 && n > (uint64_t)k->limits.count)
@@ -229,7 +230,7 @@ begin(struct retention_scan *k, const struct bk_chain *chain)
 }
 
 static void
-opened(void *arg, enum bk_status status, struct bk_name_reader *r)
+opened(void *arg, enum bk_status status, struct bk_named_log_reader *r)
 {
 	struct retention_scan *k = arg;
 
@@ -237,12 +238,13 @@ opened(void *arg, enum bk_status status, struct bk_name_reader *r)
 	if (status != BK_OK)
 		finish(k, status);
 	else
-		begin(k, bk_name_reader_chain(r));
+		begin(k, bk_named_log_reader_chain(r));
 }
 
 void
-bk_name_keep(struct bk_client *c, const char *name,
-    const struct bk_keep *limits, bool dry_run, bk_name_keep_cb *cb, void *arg)
+bk_named_log_find_expired(struct bk_client *c, const char *name,
+    const struct bk_retention *limits, bool dry_run,
+    bk_named_log_expired_cb *cb, void *arg)
 {
 	struct retention_scan *k = calloc(1, sizeof(*k));
 
@@ -257,5 +259,5 @@ bk_name_keep(struct bk_client *c, const char *name,
 		k->limits = *limits;
 	k->cb = cb;
 	k->arg = arg;
-	bk_name_reader_open(c, name, opened, k);
+	bk_named_log_reader_open(c, name, opened, k);
 }

@@ -19,14 +19,14 @@
  * Each time a ledger is appended, the log's retention policy is applied in the
  * background.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 
 #include "base/pin.h"
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 #include "client/ledger/recover.h"
-#include "client/name/hold.h"
 #include "client/name/named_log_params.h"
-#include "crypto/seal.h"
+#include "client/name/writer_lock.h"
+#include "crypto/encrypt.h"
 #include "meta/ledger/tree_call.h"
 
 #include <bsd/string.h>
@@ -45,22 +45,23 @@ enum step {
 	CLOSED,
 };
 
-struct bk_name_writer {
+struct bk_named_log_writer {
 	struct bk_client *client;
 	enum step step;
 	char name[BK_NAME_MAX + 1];
-	struct bk_name_params params; /* points to name and password here */
+	struct bk_named_log_params
+	    params; /* points to name and password here */
 	uint8_t *password;
 
-	struct bk_name_events events;
+	struct bk_named_log_events events;
 	void *arg;
-	bk_name_writer_cb *opened; /* callback of the pending open */
+	bk_named_log_writer_cb *opened; /* callback of the pending open */
 	void *opened_arg;
 	bk_done_cb *closed; /* callback of the pending close */
 	void *closed_arg;
 	enum bk_status status; /* result of the failure or the close */
 
-	struct bk_hold *lock;
+	struct bk_writer_lock *lock;
 	struct bk_recovery *recovery;
 	struct bk_writer *writer; /* writer of the current ledger */
 	int64_t ledger_bytes;     /* payload added to the current ledger */
@@ -71,33 +72,33 @@ struct bk_name_writer {
 	struct bk_pins pins; /* one per operation that cannot be cancelled */
 };
 
-static void create_ledger(struct bk_name_writer *w);
-static void close_now(struct bk_name_writer *w);
-static void report_closed(struct bk_name_writer *w);
-static void trim(struct bk_name_writer *w);
+static void create_ledger(struct bk_named_log_writer *w);
+static void close_now(struct bk_named_log_writer *w);
+static void report_closed(struct bk_named_log_writer *w);
+static void trim(struct bk_named_log_writer *w);
 
 static const struct bk_env_ops *
-env(struct bk_name_writer *w)
+env(struct bk_named_log_writer *w)
 {
 	return (w->client->env->ops);
 }
 
 static void
-opening_failed(struct bk_name_writer *w, enum bk_status status,
+opening_failed(struct bk_named_log_writer *w, enum bk_status status,
     const char *lock_owner)
 {
-	bk_name_writer_cb *opened = w->opened;
+	bk_named_log_writer_cb *opened = w->opened;
 
 	w->step = FAILED;
 	w->opened = NULL;
 	opened(w->opened_arg, status, lock_owner, NULL);
-	bk_name_writer_free(w);
+	bk_named_log_writer_free(w);
 }
 
 static void
 on_open_aborted(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	(void)status;
 	opening_failed(w, w->status, NULL);
@@ -109,21 +110,21 @@ on_open_aborted(void *arg, enum bk_status status)
  * is unreachable, the release is skipped because it would only time out.
  */
 static void
-abort_open(struct bk_name_writer *w, enum bk_status status)
+abort_open(struct bk_named_log_writer *w, enum bk_status status)
 {
-	if (bk_answer_lost(status)) {
+	if (bk_response_lost(status)) {
 		opening_failed(w, status, NULL);
 		return;
 	}
 	w->step = FAILED;
 	w->status = status;
-	bk_hold_release(w->lock, bk_hold_found_ended(w->lock), on_open_aborted,
-	    w);
+	bk_writer_lock_release(w->lock, bk_writer_lock_found_ended(w->lock),
+	    on_open_aborted, w);
 }
 
 /* Fail the pending open or the open writer. */
 static void
-fail(struct bk_name_writer *w, enum bk_status status)
+fail(struct bk_named_log_writer *w, enum bk_status status)
 {
 	if (w->step == FAILED || w->step == CLOSED)
 		return;
@@ -145,7 +146,7 @@ fail(struct bk_name_writer *w, enum bk_status status)
 static void
 trimmed(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	w->trimming = false;
 	if (!bk_unpin(&w->pins, w))
@@ -159,19 +160,19 @@ trimmed(void *arg, enum bk_status status)
 static void
 on_retention_computed(void *arg, enum bk_status status, uint64_t position)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	if (status == BK_OK && !w->pins.freed &&
-	    position > bk_hold_chain(w->lock)->chain.first)
-		bk_name_truncate(w->client, w->name, position, trimmed, w);
+	    position > bk_writer_lock_chain(w->lock)->chain.first)
+		bk_named_log_truncate(w->client, w->name, position, trimmed, w);
 	else
 		trimmed(w, status);
 }
 
 static void
-trim(struct bk_name_writer *w)
+trim(struct bk_named_log_writer *w)
 {
-	const struct bk_chain *c = &bk_hold_chain(w->lock)->chain;
+	const struct bk_chain *c = &bk_writer_lock_chain(w->lock)->chain;
 
 	if (c->keep_age_ms == 0 && c->keep_bytes == 0 && c->keep_count == 0)
 		return;
@@ -180,7 +181,8 @@ trim(struct bk_name_writer *w)
 		return;
 	w->trimming = true;
 	bk_pin(&w->pins);
-	bk_name_keep(w->client, w->name, NULL, false, on_retention_computed, w);
+	bk_named_log_find_expired(w->client, w->name, NULL, false,
+	    on_retention_computed, w);
 }
 
 /* Step 4: the new ledger has been appended to the chain. */
@@ -188,8 +190,8 @@ trim(struct bk_name_writer *w)
 static void
 appended(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
-	bk_name_writer_cb *opened = w->opened;
+	struct bk_named_log_writer *w = arg;
+	bk_named_log_writer_cb *opened = w->opened;
 
 	if (status != BK_OK) {
 		fail(w, status);
@@ -215,7 +217,7 @@ appended(void *arg, enum bk_status status)
 static void
 writer_acked(void *arg, int64_t last_entry)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	w->events.acked(w->arg, bk_writer_ledger(w->writer), last_entry);
 }
@@ -223,7 +225,7 @@ writer_acked(void *arg, int64_t last_entry)
 static void
 writer_room(void *arg)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	if (w->step == WRITING)
 		w->events.room(w->arg);
@@ -233,7 +235,7 @@ writer_room(void *arg)
 static void
 writer_failed(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	if (w->step == WRITING)
 		fail(w, status);
@@ -242,7 +244,7 @@ writer_failed(void *arg, enum bk_status status)
 static void
 writer_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	if (w->events.replaced != NULL)
 		w->events.replaced(w->arg, lost, spare, entry);
@@ -258,7 +260,7 @@ static const struct bk_writer_events writer_events = {
 static void
 ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 	int32_t version;
 
 	if (!bk_unpin(&w->pins, w)) {
@@ -277,11 +279,12 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 	}
 	w->writer = writer;
 	(void)bk_writer_meta(writer, &version);
-	bk_hold_append(w->lock, bk_writer_ledger(writer), version, appended, w);
+	bk_writer_lock_append(w->lock, bk_writer_ledger(writer), version,
+	    appended, w);
 }
 
 static void
-create_ledger(struct bk_name_writer *w)
+create_ledger(struct bk_named_log_writer *w)
 {
 	char chain_key[] = BK_CHAIN_KEY, name_key[] = BK_NAME_KEY, id[24];
 	struct bk_custom custom[] = {
@@ -292,7 +295,7 @@ create_ledger(struct bk_name_writer *w)
 
 	w->step = ROLLING;
 	custom[0].len = (size_t)snprintf(id, sizeof(id), "%lld",
-	    (long long)bk_hold_chain_id(w->lock));
+	    (long long)bk_writer_lock_chain_id(w->lock));
 	p.custom = custom;
 	p.ncustom = 2;
 	bk_pin(&w->pins);
@@ -304,7 +307,7 @@ create_ledger(struct bk_name_writer *w)
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	(void)last_entry;
 	(void)length;
@@ -317,9 +320,10 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 }
 
 static void
-recover(struct bk_name_writer *w)
+recover(struct bk_named_log_writer *w)
 {
-	const struct bk_chain_page *page = &bk_hold_chain(w->lock)->last_page;
+	const struct bk_chain_page *page =
+	    &bk_writer_lock_chain(w->lock)->last_page;
 
 	w->recovery = bk_recover(w->client, page->ledgers[page->n - 1],
 	    &w->params.ledger.password, recovered, w);
@@ -331,12 +335,13 @@ static void
 on_last_ledger_read(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	(void)version;
 	if (!bk_unpin(&w->pins, w))
 		return;
-	if (status == BK_OK && bk_ledger_meta_custom(m, BK_SEAL_MARK) != NULL)
+	if (status == BK_OK &&
+	    bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL)
 		status = BK_ESEALED;
 	if (status != BK_OK && status != BK_ENOLEDGER)
 		fail(w, status);
@@ -351,8 +356,8 @@ on_last_ledger_read(void *arg, enum bk_status status,
 static enum bk_status
 check_enough_bookies(void *arg, const struct bk_chain *c)
 {
-	const struct bk_name_writer *w = arg;
-	struct bk_name_params p = w->params;
+	const struct bk_named_log_writer *w = arg;
+	struct bk_named_log_params p = w->params;
 
 	bk_named_log_params_merge(&p, c, w->client);
 	return (bk_placement_check_writable(w->client, p.ledger.ensemble_size));
@@ -362,14 +367,14 @@ check_enough_bookies(void *arg, const struct bk_chain *c)
 static void
 on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 {
-	struct bk_name_writer *w = arg;
-	const struct bk_chain_at *at;
+	struct bk_named_log_writer *w = arg;
+	const struct bk_chain_snapshot *at;
 
 	if (status != BK_OK) {
 		opening_failed(w, status, lock_owner);
 		return;
 	}
-	at = bk_hold_chain(w->lock);
+	at = bk_writer_lock_chain(w->lock);
 	bk_named_log_params_merge(&w->params, &at->chain, w->client);
 	if (at->chain.count == at->chain.first || at->last_page.n == 0) {
 		create_ledger(w);
@@ -390,7 +395,7 @@ on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 static void
 rolled(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	if (status != BK_OK) {
 		fail(w, status);
@@ -402,7 +407,7 @@ rolled(void *arg, enum bk_status status)
 }
 
 static void
-roll(struct bk_name_writer *w)
+roll(struct bk_named_log_writer *w)
 {
 	w->step = ROLLING;
 	env(w)->timer_stop(w->age);
@@ -412,7 +417,7 @@ roll(struct bk_name_writer *w)
 static void
 on_roll_timer(void *arg)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	/*
 	 * An add in state PAUSED retries the ledger creation through this
@@ -433,7 +438,7 @@ on_roll_timer(void *arg)
 /* Closing. */
 
 static void
-report_closed(struct bk_name_writer *w)
+report_closed(struct bk_named_log_writer *w)
 {
 	bk_done_cb *closed = w->closed;
 
@@ -448,30 +453,30 @@ report_closed(struct bk_name_writer *w)
 static void
 finish_close(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	w->step = CLOSED;
 	if (w->status == BK_OK)
 		w->status = status;
-	if (!w->trimming || bk_answer_lost(w->status))
+	if (!w->trimming || bk_response_lost(w->status))
 		report_closed(w);
 }
 
 static void
 ledger_closed(void *arg, enum bk_status status)
 {
-	struct bk_name_writer *w = arg;
+	struct bk_named_log_writer *w = arg;
 
 	/*
 	 * If the metadata store timed out, releasing the lock would time out
 	 * too. The lock then ends with the session.
 	 */
-	if (bk_answer_lost(status)) {
+	if (bk_response_lost(status)) {
 		finish_close(w, status);
 		return;
 	}
 	w->status = status;
-	bk_hold_release(w->lock, status == BK_OK, finish_close, w);
+	bk_writer_lock_release(w->lock, status == BK_OK, finish_close, w);
 }
 
 /*
@@ -480,20 +485,21 @@ ledger_closed(void *arg, enum bk_status status)
  * exit.
  */
 static void
-close_now(struct bk_name_writer *w)
+close_now(struct bk_named_log_writer *w)
 {
 	bool failed = w->step == FAILED;
 
 	w->step = CLOSING;
 	env(w)->timer_stop(w->age);
 	if (failed || w->writer == NULL)
-		bk_hold_release(w->lock, !failed, finish_close, w);
+		bk_writer_lock_release(w->lock, !failed, finish_close, w);
 	else
 		bk_writer_close(w->writer, ledger_closed, w);
 }
 
 void
-bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg)
+bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
+    void *arg)
 {
 	w->closed = cb;
 	w->closed_arg = arg;
@@ -504,7 +510,8 @@ bk_name_writer_close(struct bk_name_writer *w, bk_done_cb *cb, void *arg)
 /* Opening, adding, freeing. */
 
 static int
-copy_params(struct bk_name_writer *w, const struct bk_name_params *params)
+copy_params(struct bk_named_log_writer *w,
+    const struct bk_named_log_params *params)
 {
 	const struct bk_password *password = &params->ledger.password;
 
@@ -524,7 +531,7 @@ copy_params(struct bk_name_writer *w, const struct bk_name_params *params)
 }
 
 static int
-begin(struct bk_name_writer *w, const struct bk_name_params *params)
+begin(struct bk_named_log_writer *w, const struct bk_named_log_params *params)
 {
 	struct bk_chain settings;
 
@@ -532,19 +539,20 @@ begin(struct bk_name_writer *w, const struct bk_name_params *params)
 	if (w->age == NULL || copy_params(w, params) != 0)
 		return (-1);
 	settings = bk_named_log_params_chain(&w->params);
-	w->lock = bk_hold_open(w->client, w->name, &settings, params->fence,
-	    check_enough_bookies, on_lock_acquired, w);
+	w->lock = bk_writer_lock_open(w->client, w->name, &settings,
+	    params->fence, check_enough_bookies, on_lock_acquired, w);
 	return (w->lock == NULL ? -1 : 0);
 }
 
-struct bk_name_writer *
-bk_name_writer_open(struct bk_client *c, const struct bk_name_params *params,
-    const struct bk_name_events *events, void *arg, bk_name_writer_cb *cb,
-    void *cb_arg)
+struct bk_named_log_writer *
+bk_named_log_writer_open(struct bk_client *c,
+    const struct bk_named_log_params *params,
+    const struct bk_named_log_events *events, void *arg,
+    bk_named_log_writer_cb *cb, void *cb_arg)
 {
-	struct bk_name_writer *w;
+	struct bk_named_log_writer *w;
 
-	if (!bk_name_valid(params->name)) {
+	if (!bk_named_log_valid(params->name)) {
 		cb(cb_arg, BK_EINVAL, NULL, NULL);
 		return (NULL);
 	}
@@ -558,7 +566,7 @@ bk_name_writer_open(struct bk_client *c, const struct bk_name_params *params,
 	w->opened = cb;
 	w->opened_arg = cb_arg;
 	if (begin(w, params) != 0) {
-		bk_name_writer_free(w);
+		bk_named_log_writer_free(w);
 		cb(cb_arg, BK_ENOMEM, NULL, NULL);
 		return (NULL);
 	}
@@ -566,8 +574,8 @@ bk_name_writer_open(struct bk_client *c, const struct bk_name_params *params,
 }
 
 int
-bk_name_writer_add(struct bk_name_writer *w, const void *payload, size_t len,
-    int64_t *ledger_id, int64_t *entry_id)
+bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
+    size_t len, int64_t *ledger_id, int64_t *entry_id)
 {
 	if (w->step != WRITING) {
 		w->add_waits = true;
@@ -588,11 +596,11 @@ bk_name_writer_add(struct bk_name_writer *w, const void *payload, size_t len,
 }
 
 void
-bk_name_writer_free(struct bk_name_writer *w)
+bk_named_log_writer_free(struct bk_named_log_writer *w)
 {
 	if (w == NULL)
 		return;
-	bk_hold_free(w->lock);
+	bk_writer_lock_free(w->lock);
 	bk_recover_abort(w->recovery);
 	bk_writer_free(w->writer);
 	if (w->age != NULL)

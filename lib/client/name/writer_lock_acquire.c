@@ -12,7 +12,8 @@
 #include <string.h>
 
 static void
-finish_acquire(struct bk_hold *h, enum bk_status status, const char *lock_owner)
+finish_acquire(struct bk_writer_lock *h, enum bk_status status,
+    const char *lock_owner)
 {
 	if (status == BK_OK)
 		h->state = HELD;
@@ -20,9 +21,10 @@ finish_acquire(struct bk_hold *h, enum bk_status status, const char *lock_owner)
 }
 
 static void
-on_committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
+on_committed(void *arg, enum bk_status status,
+    const struct bk_chain_snapshot *at)
 {
-	struct bk_hold *h = arg;
+	struct bk_writer_lock *h = arg;
 
 	if (!bk_unpin(&h->pins, h))
 		return;
@@ -32,19 +34,19 @@ on_committed(void *arg, enum bk_status status, const struct bk_chain_at *at)
 		finish_acquire(h, status, NULL);
 	} else {
 		h->at = *at;
-		bk_hold_watch(h);
+		bk_writer_lock_watch(h);
 		finish_acquire(h, BK_OK, NULL);
 	}
 }
 
 static enum bk_status
-check_allowed(const struct bk_hold *h, const struct bk_chain *chain)
+check_allowed(const struct bk_writer_lock *h, const struct bk_chain *chain)
 {
 	return (h->may == NULL ? BK_OK : h->may(h->acquired_arg, chain));
 }
 
 static void
-try_acquire(struct bk_hold *h)
+try_acquire(struct bk_writer_lock *h)
 {
 	struct bk_meta_op ops[2];
 	enum bk_status status;
@@ -53,12 +55,12 @@ try_acquire(struct bk_hold *h)
 	if (strcmp(h->lock_owner, h->self) == 0 &&
 	    strcmp(h->at.chain.holder, h->self) == 0) {
 		/* An earlier attempt succeeded, but its response was lost. */
-		bk_hold_watch(h);
+		bk_writer_lock_watch(h);
 		finish_acquire(h, BK_OK, NULL);
 		return;
 	}
 	if (h->lock_owner[0] != '\0' && !h->fence &&
-	    !bk_holder_dead(h->lock_owner)) {
+	    !bk_lock_owner_dead(h->lock_owner)) {
 		finish_acquire(h, BK_EHELD, h->lock_owner);
 		return;
 	}
@@ -68,8 +70,8 @@ try_acquire(struct bk_hold *h)
 	}
 	h->found_ended = h->at.chain.state == BK_CHAIN_ENDED;
 	if (h->lock_owner[0] != '\0')
-		ops[n++] = bk_hold_delete_node(h);
-	ops[n++] = bk_hold_create_node(h);
+		ops[n++] = bk_writer_lock_delete_node(h);
+	ops[n++] = bk_writer_lock_create_node(h);
 	h->next = h->at;
 	h->next.chain.epoch++;
 	h->next.chain.state = BK_CHAIN_WRITING;
@@ -84,7 +86,7 @@ static void
 on_lock_node_read(void *arg, enum bk_status status,
     const struct bk_meta_reply *r)
 {
-	struct bk_hold *h = arg;
+	struct bk_writer_lock *h = arg;
 	size_t n = 0;
 
 	if (!bk_unpin(&h->pins, h))
@@ -108,9 +110,9 @@ on_lock_node_read(void *arg, enum bk_status status,
 }
 
 static void
-chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
+chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
-	struct bk_hold *h = arg;
+	struct bk_writer_lock *h = arg;
 
 	if (!bk_unpin(&h->pins, h))
 		return;
@@ -132,7 +134,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_at *at)
 static void
 chain_found(void *arg, enum bk_status status, int64_t chain_id)
 {
-	struct bk_hold *h = arg;
+	struct bk_writer_lock *h = arg;
 
 	if (!bk_unpin(&h->pins, h))
 		return;
@@ -141,7 +143,7 @@ chain_found(void *arg, enum bk_status status, int64_t chain_id)
 		return;
 	}
 	if (status == BK_OK &&
-	    bk_chain_holder_path(h->client->tree, chain_id, h->lock_path) != 0)
+	    bk_chain_lock_path(h->client->tree, chain_id, h->lock_path) != 0)
 		status = BK_ETOOBIG;
 	if (status != BK_OK) {
 		finish_acquire(h, status, NULL);
@@ -155,7 +157,7 @@ chain_found(void *arg, enum bk_status status, int64_t chain_id)
 static void
 name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 {
-	struct bk_hold *h = arg;
+	struct bk_writer_lock *h = arg;
 
 	if (status != BK_ENONODE) {
 		chain_found(h, status, chain_id);
@@ -168,12 +170,13 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 		return;
 	}
 	bk_pin(&h->pins);
-	bk_name_create(h->client->tree, h->name, &h->settings, chain_found, h);
+	bk_named_log_create(h->client->tree, h->name, &h->settings, chain_found,
+	    h);
 }
 
 void
-bk_writer_lock_acquire(struct bk_hold *h)
+bk_writer_lock_acquire(struct bk_writer_lock *h)
 {
 	bk_pin(&h->pins);
-	bk_name_lookup(h->client->tree, h->name, name_looked_up, h);
+	bk_named_log_lookup(h->client->tree, h->name, name_looked_up, h);
 }

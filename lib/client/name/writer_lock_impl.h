@@ -3,10 +3,10 @@
 #define BK_WRITER_LOCK_IMPL_H
 
 #include "base/pin.h"
-#include "client/name/hold.h"
-#include "client/name/name.h"
+#include "client/name/named_log.h"
+#include "client/name/writer_lock.h"
 
-struct bk_hold {
+struct bk_writer_lock {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
 	struct bk_chain settings; /* used if the log has to be created */
@@ -14,16 +14,17 @@ struct bk_hold {
 	bool found_ended; /* the log had ended before the acquisition */
 	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
-	bk_hold_may_cb *may; /* this and the next two serve the acquisition */
-	bk_hold_cb *acquired;
+	bk_writer_lock_may_cb
+	    *may; /* this and the next two serve the acquisition */
+	bk_writer_lock_cb *acquired;
 	void *acquired_arg;
 	bk_done_cb *changed; /* callback of the pending append or release */
 	void *changed_arg;
 
 	int64_t chain_id;
-	struct bk_chain_at at;   /* as last read or committed */
-	struct bk_chain_at next; /* the commit in progress */
-	int64_t append_ledger;   /* ledger that is being appended */
+	struct bk_chain_snapshot at;   /* as last read or committed */
+	struct bk_chain_snapshot next; /* the commit in progress */
+	int64_t append_ledger;         /* ledger that is being appended */
 	int32_t append_version;
 	char self[128];       /* this process's lock owner string */
 	char lock_owner[128]; /* lock owner found in the node, or "" */
@@ -38,14 +39,14 @@ struct bk_hold {
 };
 
 /* Retry the operation for the current state after a short delay. */
-void bk_writer_lock_retry(struct bk_hold *h);
-struct bk_meta_op bk_hold_create_node(struct bk_hold *h);
-struct bk_meta_op bk_hold_delete_node(struct bk_hold *h);
+void bk_writer_lock_retry(struct bk_writer_lock *h);
+struct bk_meta_op bk_writer_lock_create_node(struct bk_writer_lock *h);
+struct bk_meta_op bk_writer_lock_delete_node(struct bk_writer_lock *h);
 /* Watch the lock node, and recreate it if it disappears with the session. */
-void bk_hold_watch(struct bk_hold *h);
+void bk_writer_lock_watch(struct bk_writer_lock *h);
 
 /* Look up the chain and acquire its lock; see writer_lock_acquire.c. */
-void bk_writer_lock_acquire(struct bk_hold *h);
+void bk_writer_lock_acquire(struct bk_writer_lock *h);
 
 /* Return whether a status means a concurrent change or a lost response. */
 static inline bool

@@ -46,12 +46,12 @@ struct bk_secure {
 static bool
 needs_channel(const struct bk_security *how)
 {
-	switch (bk_trust_way(how->trust, how->name)) {
-	case BK_WAY_KEY:
+	switch (bk_trust_transport(how->trust, how->name)) {
+	case BK_TRANSPORT_ENCRYPTED:
 		return (true);
-	case BK_WAY_PLAIN:
+	case BK_TRANSPORT_PLAIN:
 		return (false);
-	case BK_WAY_UNSAID:
+	case BK_TRANSPORT_UNLISTED:
 		break;
 	}
 	return (how->strict || bk_trust_file(how->trust) != NULL);
@@ -96,7 +96,8 @@ explain_key(struct bk_secure *s)
 		    "unknown peer key; to accept it, add this line to "
 		    "%s: NAME %s",
 		    file(s), key);
-	else if (bk_trust_way(how->trust, how->name) == BK_WAY_KEY)
+	else if (bk_trust_transport(how->trust, how->name) ==
+	    BK_TRANSPORT_ENCRYPTED)
 		(void)snprintf(s->why, sizeof(s->why),
 		    "the peer's key %s does not match the key in %s; "
 		    "another host may be impersonating the peer",
@@ -142,7 +143,7 @@ static bool
 reject_client(struct bk_secure *s, struct bk_bytes frame)
 {
 	/* If this fails, the client only sees the connection close. */
-	(void)s->how->envelope->answer(frame, (struct bk_bytes){NULL, 0},
+	(void)s->how->envelope->wrap_response(frame, (struct bk_bytes){NULL, 0},
 	    &s->unsent);
 	s->stage = REFUSED;
 	return (false);
@@ -164,11 +165,11 @@ static bool
 on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 {
 	const struct bk_envelope *envelope = s->how->envelope;
-	uint8_t answer[BK_HANDSHAKE_MAX];
+	uint8_t reply[BK_HANDSHAKE_MAX];
 	struct bk_bytes message;
 	size_t len;
 
-	if (!envelope->asked(frame, &message)) {
+	if (!envelope->unwrap_request(frame, &message)) {
 		if (s->stage == START && may_be_plain(s->how)) {
 			s->stage = PLAIN;
 			return (
@@ -178,17 +179,17 @@ on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 		return (reject_client(s, frame));
 	}
 	s->stage = HANDSHAKE;
-	if (bk_channel_shake(s->channel, message, answer, &len) != BK_OK)
+	if (bk_channel_handshake(s->channel, message, reply, &len) != BK_OK)
 		return (
 		    refuse(s, "the peer sent an invalid encryption handshake"));
 	if (bk_channel_peer(s->channel) != NULL && !is_trusted(s)) {
 		explain_key(s);
 		return (reject_client(s, frame));
 	}
-	if (envelope->answer(frame, (struct bk_bytes){answer, len},
+	if (envelope->wrap_response(frame, (struct bk_bytes){reply, len},
 		&s->unsent) == -1)
 		return (refuse(s, strerror(errno)));
-	if (!bk_channel_takes(s->channel))
+	if (!bk_channel_can_receive(s->channel))
 		return (true);
 	s->stage = OPEN;
 	return (false);
@@ -200,7 +201,8 @@ handshake_declined(struct bk_secure *s)
 	char key[BK_PUBLIC_KEY_TEXT];
 
 	if (bk_channel_peer(s->channel) == NULL &&
-	    bk_trust_way(s->how->trust, s->how->name) == BK_WAY_KEY) {
+	    bk_trust_transport(s->how->trust, s->how->name) ==
+		BK_TRANSPORT_ENCRYPTED) {
 		/*
 		 * A "plain" line would not help, because the key takes
 		 * precedence.
@@ -236,12 +238,12 @@ on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 	struct bk_bytes message;
 	size_t len;
 
-	if (!envelope->answered(frame, &message))
+	if (!envelope->unwrap_response(frame, &message))
 		return (handshake_declined(s));
-	if (bk_channel_shake(s->channel, message, next, &len) != BK_OK)
+	if (bk_channel_handshake(s->channel, message, next, &len) != BK_OK)
 		return (
 		    refuse(s, "the peer sent an invalid encryption handshake"));
-	if (bk_channel_takes(s->channel)) {
+	if (bk_channel_can_receive(s->channel)) {
 		s->stage = OPEN;
 		return (false);
 	}
@@ -249,7 +251,8 @@ on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 		explain_key(s);
 		return (refuse(s, NULL));
 	}
-	if (envelope->ask((struct bk_bytes){next, len}, &s->unsent) == -1)
+	if (envelope->wrap_request((struct bk_bytes){next, len}, &s->unsent) ==
+	    -1)
 		return (refuse(s, strerror(errno)));
 	return (true);
 }
@@ -283,7 +286,7 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	struct bk_secure *s = arg;
 	struct bk_bytes plain;
 
-	if (bk_channel_open(s->channel, payload, len, &plain) != BK_OK)
+	if (bk_channel_decrypt(s->channel, payload, len, &plain) != BK_OK)
 		return (refuse(s,
 		    "cannot decrypt data from the peer: it was modified "
 		    "in transit"));
@@ -380,7 +383,7 @@ bool
 bk_secure_can_send(const struct bk_secure *s)
 {
 	return (s->stage == PLAIN ||
-	    (s->stage != REFUSED && bk_channel_sends(s->channel)));
+	    (s->stage != REFUSED && bk_channel_can_send(s->channel)));
 }
 
 size_t
@@ -415,7 +418,7 @@ encrypt_batches(struct bk_secure *s, struct bk_outq *out)
 		    BK_BATCH_MAX);
 		if (n == 0)
 			break;
-		len += bk_channel_seal(s->channel, shared + len, n);
+		len += bk_channel_encrypt(s->channel, shared + len, n);
 	}
 	return (len);
 }
@@ -464,16 +467,16 @@ bk_secure_new(const struct bk_security *how, struct bk_secure **secure)
 	if (s == NULL)
 		return (-1);
 	s->how = how;
-	bk_inq_init(&s->wire, 4 + BK_BATCH_SEALED_MAX);
+	bk_inq_init(&s->wire, 4 + BK_BATCH_CIPHERTEXT_MAX);
 	s->channel = bk_channel_new(!how->accepts, bk_trust_self(how->trust),
 	    how->envelope->protocol);
 	if (s->channel == NULL)
 		goto fail;
 	if (!how->accepts) {
 		s->stage = HANDSHAKE;
-		if (bk_channel_shake(s->channel, (struct bk_bytes){NULL, 0},
+		if (bk_channel_handshake(s->channel, (struct bk_bytes){NULL, 0},
 			first, &len) != BK_OK ||
-		    how->envelope->ask((struct bk_bytes){first, len},
+		    how->envelope->wrap_request((struct bk_bytes){first, len},
 			&s->unsent) == -1)
 			goto fail;
 	}

@@ -39,7 +39,7 @@ struct bk_dial *bk_dial_unix(struct bk_loop *loop, const char *path,
     int64_t timeout_ns, bk_dial_cb *done, void *arg);
 void bk_dial_cancel(struct bk_dial *d);
 /* Return the message for an error passed to a bk_dial_cb. */
-const char *bk_dial_text(int error);
+const char *bk_dial_strerror(int error);
 
 /* Return whether fd is a Unix domain socket. */
 bool bk_addr_is_unix(int fd);

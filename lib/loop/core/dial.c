@@ -255,7 +255,7 @@ numeric(const char *host, uint16_t port)
 }
 
 const char *
-bk_dial_text(int error)
+bk_dial_strerror(int error)
 {
 	return (error == BK_ENOHOST ? "unknown host" : strerror(error));
 }

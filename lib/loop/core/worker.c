@@ -119,7 +119,8 @@ start(struct bk_worker_thread *w)
 }
 
 int
-bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job, bool urgent)
+bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
+    bool urgent)
 {
 	if (!w->is_started && start(w) == -1)
 		return (-1);
@@ -132,7 +133,7 @@ bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job, bool urgent)
 }
 
 bool
-bk_worker_thread_pause(struct bk_worker_thread *w)
+bk_worker_thread_yield(struct bk_worker_thread *w)
 {
 	struct bk_job *job;
 	bool go_on;

@@ -39,7 +39,7 @@ void bk_worker_thread_free(struct bk_worker_thread *w);
  * Queue a job. Urgent jobs run before normal ones, and each kind runs in FIFO
  * order. Returns 0, or -1 with errno if the thread cannot be started.
  */
-int bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job,
+int bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
     bool urgent);
 
 /*
@@ -47,6 +47,6 @@ int bk_worker_thread_do(struct bk_worker_thread *w, struct bk_job *job,
  * Returns false if the worker is stopping, in which case the job should return
  * early.
  */
-bool bk_worker_thread_pause(struct bk_worker_thread *w);
+bool bk_worker_thread_yield(struct bk_worker_thread *w);
 
 #endif

@@ -183,7 +183,7 @@ bk_notify(const char *state)
 }
 
 void
-bk_ready_tell(int ready_fd)
+bk_notify_ready(int ready_fd)
 {
 	static bool notified;
 

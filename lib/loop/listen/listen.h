@@ -75,7 +75,7 @@ void bk_listener_pause(struct bk_listener *l, bool pause);
  * Report readiness: write a newline to ready_fd and close it, unless it is -1,
  * and send "READY=1" to NOTIFY_SOCKET. Only the first call has an effect.
  */
-void bk_ready_tell(int ready_fd);
+void bk_notify_ready(int ready_fd);
 /* Send a state such as "STOPPING=1" to systemd, if NOTIFY_SOCKET is set. */
 void bk_notify(const char *state);
 

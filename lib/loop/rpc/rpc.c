@@ -332,7 +332,7 @@ bk_rpc_free(struct bk_env *env)
 }
 
 void
-bk_rpc_hint(struct bk_env *env, const char *bookie_id)
+bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id)
 {
 	struct bk_peer *peer;
 

@@ -63,6 +63,6 @@ void bk_rpc_free(struct bk_env *env);
  * Reset the reconnect backoff of a bookie, because it has registered again or
  * changed its address.
  */
-void bk_rpc_hint(struct bk_env *env, const char *bookie_id);
+void bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id);
 
 #endif

@@ -9,17 +9,17 @@
 #define HEADER "bkorder 1"
 
 static const char *const states[] = {
-    [BK_ORDER_GIVEN] = "given",
-    [BK_ORDER_TAKEN] = "taken",
-    [BK_ORDER_DONE] = "done",
+    [BK_ADMIN_CMD_SENT] = "given",
+    [BK_ADMIN_CMD_RUNNING] = "taken",
+    [BK_ADMIN_CMD_DONE] = "done",
 };
 
 static const struct {
 	const char *name;
 	unsigned which;
 } flag_nodes[] = {
-    {"read-only", BK_STANDING_READ_ONLY},
-    {"retire", BK_STANDING_RETIRE},
+    {"read-only", BK_ADMIN_FLAG_READ_ONLY},
+    {"retire", BK_ADMIN_FLAG_RETIRE},
 };
 
 static int
@@ -42,10 +42,10 @@ put_line(struct bk_buf *out, const char *key, const char *value)
 }
 
 int
-bk_order_encode(const struct bk_order *o, struct bk_buf *out)
+bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out)
 {
 	const char *status =
-	    o->state == BK_ORDER_DONE ? bk_status_name(o->status) : "";
+	    o->state == BK_ADMIN_CMD_DONE ? bk_status_name(o->status) : "";
 
 	return (bk_buf_printf(out, "%s\n", HEADER) != 0 ||
 		    put_line(out, "verb", o->verb) != 0 ||
@@ -58,11 +58,11 @@ bk_order_encode(const struct bk_order *o, struct bk_buf *out)
 }
 
 static bool
-parse_state(struct bk_order *o, const char *value)
+parse_state(struct bk_admin_cmd *o, const char *value)
 {
-	for (int i = BK_ORDER_GIVEN; i <= BK_ORDER_DONE; i++) {
+	for (int i = BK_ADMIN_CMD_SENT; i <= BK_ADMIN_CMD_DONE; i++) {
 		if (strcmp(value, states[i]) == 0) {
-			o->state = (enum bk_order_state)i;
+			o->state = (enum bk_admin_cmd_state)i;
 			return (true);
 		}
 	}
@@ -71,7 +71,7 @@ parse_state(struct bk_order *o, const char *value)
 
 /* An unknown status name, such as a newer bookie may send, becomes BK_ESYS. */
 static bool
-parse_status(struct bk_order *o, const char *value)
+parse_status(struct bk_admin_cmd *o, const char *value)
 {
 	o->status = BK_ESYS;
 	for (int i = 0; i < BK_NSTATUS; i++)
@@ -81,7 +81,7 @@ parse_status(struct bk_order *o, const char *value)
 }
 
 static bool
-parse_field(struct bk_order *o, const char *key, const char *value)
+parse_field(struct bk_admin_cmd *o, const char *key, const char *value)
 {
 	if (strcmp(key, "verb") == 0)
 		return (
@@ -100,9 +100,9 @@ parse_field(struct bk_order *o, const char *key, const char *value)
 }
 
 enum bk_status
-bk_order_decode(struct bk_bytes data, struct bk_order *o)
+bk_admin_cmd_decode(struct bk_bytes data, struct bk_admin_cmd *o)
 {
-	char line[BK_ORDER_TEXT_MAX + 16], *value;
+	char line[BK_ADMIN_CMD_TEXT_MAX + 16], *value;
 
 	memset(o, 0, sizeof(*o));
 	if (!bk_line_take(&data, line, sizeof(line)) ||
@@ -120,7 +120,7 @@ bk_order_decode(struct bk_bytes data, struct bk_order *o)
 }
 
 void
-bk_order_path(const struct bk_tree *tree, const char *bookie_id,
+bk_admin_cmd_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(tree, path, "-bk/orders/%s%s%s", bookie_id,

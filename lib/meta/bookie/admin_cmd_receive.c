@@ -23,25 +23,25 @@ struct received_cmd {
 	LIST_ENTRY(received_cmd) link;
 	uint64_t id;
 	char name[32];
-	struct bk_order order;
+	struct bk_admin_cmd command;
 	bool present;    /* listed in the current round */
 	bool dispatched; /* passed to the bookie, or skipped */
 };
 
-struct bk_orders {
+struct bk_admin_inbox {
 	const struct bk_tree *tree;
 	char *bookie_id;
-	const struct bk_orders_events *events;
+	const struct bk_admin_inbox_events *events;
 	bk_done_cb *ready;
 	void *arg;
 	LIST_HEAD(, received_cmd) commands;
 	uint64_t next_id;
-	unsigned standing;
+	unsigned flags;
 	bool busy, again, stopped;
 };
 
-static void begin_round(struct bk_orders *o);
-static void dispatch_next(struct bk_orders *o);
+static void begin_round(struct bk_admin_inbox *o);
+static void dispatch_next(struct bk_admin_inbox *o);
 
 static void
 drop(struct received_cmd *t)
@@ -51,7 +51,7 @@ drop(struct received_cmd *t)
 }
 
 static struct received_cmd *
-find_id(struct bk_orders *o, uint64_t id)
+find_id(struct bk_admin_inbox *o, uint64_t id)
 {
 	struct received_cmd *t;
 
@@ -62,7 +62,7 @@ find_id(struct bk_orders *o, uint64_t id)
 }
 
 static struct received_cmd *
-find_name(struct bk_orders *o, const char *name)
+find_name(struct bk_admin_inbox *o, const char *name)
 {
 	struct received_cmd *t;
 
@@ -73,7 +73,7 @@ find_name(struct bk_orders *o, const char *name)
 }
 
 static void
-report_ready(struct bk_orders *o, enum bk_status status)
+report_ready(struct bk_admin_inbox *o, enum bk_status status)
 {
 	bk_done_cb *ready = o->ready;
 
@@ -85,7 +85,7 @@ report_ready(struct bk_orders *o, enum bk_status status)
 static void
 on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_orders *o = arg;
+	struct bk_admin_inbox *o = arg;
 
 	(void)reply;
 	o->busy = false;
@@ -94,7 +94,7 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-end_round(struct bk_orders *o, enum bk_status status)
+end_round(struct bk_admin_inbox *o, enum bk_status status)
 {
 	report_ready(o, status);
 	if (status != BK_OK && status != BK_ECANCELED && !o->stopped) {
@@ -109,7 +109,7 @@ end_round(struct bk_orders *o, enum bk_status status)
 static void
 on_watch(void *arg, enum bk_watch_event event, const char *path)
 {
-	struct bk_orders *o = arg;
+	struct bk_admin_inbox *o = arg;
 
 	(void)event;
 	(void)path;
@@ -119,7 +119,7 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 }
 
 static struct received_cmd *
-oldest_undispatched(struct bk_orders *o)
+oldest_undispatched(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t, *first = NULL;
 
@@ -133,7 +133,7 @@ oldest_undispatched(struct bk_orders *o)
 static void
 on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_orders *o = arg;
+	struct bk_admin_inbox *o = arg;
 	struct received_cmd *t = oldest_undispatched(o);
 
 	(void)reply;
@@ -144,7 +144,8 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	/* BK_EVERSION means that an earlier write succeeded unconfirmed. */
 	if (status == BK_OK || status == BK_EVERSION) {
 		t->dispatched = true;
-		o->events->order(o->arg, t->id, t->order.verb, t->order.arg);
+		o->events->command(o->arg, t->id, t->command.verb,
+		    t->command.arg);
 	} else if (status == BK_ENONODE) {
 		drop(t);
 	} else {
@@ -155,15 +156,15 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-write_command(struct bk_orders *o, struct received_cmd *t, int32_t version,
+write_command(struct bk_admin_inbox *o, struct received_cmd *t, int32_t version,
     bk_meta_cb *cb, void *arg)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text;
 
-	bk_order_path(o->tree, o->bookie_id, t->name, path);
+	bk_admin_cmd_path(o->tree, o->bookie_id, t->name, path);
 	bk_buf_init(&text);
-	if (bk_order_encode(&t->order, &text) != 0)
+	if (bk_admin_cmd_encode(&t->command, &text) != 0)
 		path[0] = '\0';
 	bk_meta_set(o->tree->meta, path,
 	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)}, version,
@@ -175,7 +176,7 @@ static void
 on_command_read(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct bk_orders *o = arg;
+	struct bk_admin_inbox *o = arg;
 	struct received_cmd *t = oldest_undispatched(o);
 
 	if (o->stopped || status == BK_ECANCELED || t == NULL) {
@@ -183,9 +184,9 @@ on_command_read(void *arg, enum bk_status status,
 		return;
 	}
 	if (status == BK_OK)
-		status = bk_order_decode(reply->data, &t->order);
-	if (status == BK_OK && t->order.state != BK_ORDER_DONE) {
-		t->order.state = BK_ORDER_TAKEN;
+		status = bk_admin_cmd_decode(reply->data, &t->command);
+	if (status == BK_OK && t->command.state != BK_ADMIN_CMD_DONE) {
+		t->command.state = BK_ADMIN_CMD_RUNNING;
 		write_command(o, t, reply->stat.version, on_marked, o);
 		return;
 	}
@@ -198,7 +199,7 @@ on_command_read(void *arg, enum bk_status status,
 }
 
 static void
-dispatch_next(struct bk_orders *o)
+dispatch_next(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t = oldest_undispatched(o);
 	char path[BK_PATH_MAX + 1];
@@ -207,12 +208,12 @@ dispatch_next(struct bk_orders *o)
 		end_round(o, BK_OK);
 		return;
 	}
-	bk_order_path(o->tree, o->bookie_id, t->name, path);
+	bk_admin_cmd_path(o->tree, o->bookie_id, t->name, path);
 	bk_meta_get(o->tree->meta, path, BK_NO_WATCH, on_command_read, o);
 }
 
 static enum bk_status
-add_command(struct bk_orders *o, const char *name)
+add_command(struct bk_admin_inbox *o, const char *name)
 {
 	struct received_cmd *t = find_name(o, name);
 
@@ -229,7 +230,7 @@ add_command(struct bk_orders *o, const char *name)
 }
 
 static void
-drop_withdrawn(struct bk_orders *o)
+drop_withdrawn(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t, *next;
 
@@ -244,8 +245,8 @@ drop_withdrawn(struct bk_orders *o)
 static void
 on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct bk_orders *o = arg;
-	unsigned standing = 0;
+	struct bk_admin_inbox *o = arg;
+	unsigned flags = 0;
 	size_t i;
 
 	if (status != BK_OK || o->stopped) {
@@ -253,7 +254,7 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	for (i = 0; i < reply->nchildren && status == BK_OK; i++) {
-		standing |= bk_admin_flag_by_name(reply->children[i]);
+		flags |= bk_admin_flag_by_name(reply->children[i]);
 		if (bk_admin_cmd_is_command(reply->children[i]))
 			status = add_command(o, reply->children[i]);
 	}
@@ -262,9 +263,9 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	drop_withdrawn(o);
-	if (standing != o->standing) {
-		o->standing = standing;
-		o->events->standing(o->arg, standing);
+	if (flags != o->flags) {
+		o->flags = flags;
+		o->events->flags(o->arg, flags);
 	}
 	dispatch_next(o);
 }
@@ -273,7 +274,7 @@ static void
 on_inbox_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	struct bk_orders *o = arg;
+	struct bk_admin_inbox *o = arg;
 	char path[BK_PATH_MAX + 1];
 
 	(void)reply;
@@ -281,13 +282,13 @@ on_inbox_created(void *arg, enum bk_status status,
 		end_round(o, status);
 		return;
 	}
-	bk_order_path(o->tree, o->bookie_id, "", path);
+	bk_admin_cmd_path(o->tree, o->bookie_id, "", path);
 	bk_meta_children(o->tree->meta, path, (struct bk_watch){on_watch, o},
 	    on_list, o);
 }
 
 static void
-begin_round(struct bk_orders *o)
+begin_round(struct bk_admin_inbox *o)
 {
 	static const struct bk_bytes no_data = {NULL, 0};
 	char path[BK_PATH_MAX + 1];
@@ -296,7 +297,7 @@ begin_round(struct bk_orders *o)
 		return;
 	o->busy = true;
 	o->again = false;
-	bk_order_path(o->tree, o->bookie_id, "", path);
+	bk_admin_cmd_path(o->tree, o->bookie_id, "", path);
 	bk_meta_create_path(o->tree->meta, path, no_data, BK_NODE_PERSISTENT,
 	    BK_ACL_CONF, on_inbox_created, o);
 }
@@ -304,7 +305,7 @@ begin_round(struct bk_orders *o)
 /* A progress report or response being written, with a copy of its command. */
 
 struct response {
-	struct bk_orders *inbox;
+	struct bk_admin_inbox *inbox;
 	struct received_cmd cmd;
 	struct bk_retry retry;
 };
@@ -332,7 +333,8 @@ on_response_written(void *arg, enum bk_status status,
 
 	(void)reply;
 	/* Never retry a progress report: it could overwrite the response. */
-	if (a->cmd.order.state != BK_ORDER_DONE || !bk_answer_lost(status) ||
+	if (a->cmd.command.state != BK_ADMIN_CMD_DONE ||
+	    !bk_response_lost(status) ||
 	    !bk_retry_later(a->inbox->tree, &a->retry, on_response_retry, a))
 		free(a);
 }
@@ -345,11 +347,11 @@ send_response(struct response *a)
 }
 
 static void
-write_update(struct bk_orders *o, struct received_cmd *t, const char *text)
+write_update(struct bk_admin_inbox *o, struct received_cmd *t, const char *text)
 {
 	struct response *a = calloc(1, sizeof(*a));
 
-	(void)strlcpy(t->order.text, text, sizeof(t->order.text));
+	(void)strlcpy(t->command.text, text, sizeof(t->command.text));
 	if (a == NULL || o->stopped) {
 		free(a);
 		return;
@@ -360,32 +362,32 @@ write_update(struct bk_orders *o, struct received_cmd *t, const char *text)
 }
 
 void
-bk_order_progress(struct bk_orders *o, uint64_t id, const char *text)
+bk_admin_cmd_progress(struct bk_admin_inbox *o, uint64_t id, const char *text)
 {
 	struct received_cmd *t = find_id(o, id);
 
-	if (t != NULL && t->order.state == BK_ORDER_TAKEN)
+	if (t != NULL && t->command.state == BK_ADMIN_CMD_RUNNING)
 		write_update(o, t, text);
 }
 
 void
-bk_order_answer(struct bk_orders *o, uint64_t id, enum bk_status status,
-    const char *text)
+bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
+    enum bk_status status, const char *text)
 {
 	struct received_cmd *t = find_id(o, id);
 
-	if (t == NULL || t->order.state != BK_ORDER_TAKEN)
+	if (t == NULL || t->command.state != BK_ADMIN_CMD_RUNNING)
 		return;
-	t->order.state = BK_ORDER_DONE;
-	t->order.status = status;
+	t->command.state = BK_ADMIN_CMD_DONE;
+	t->command.status = status;
 	write_update(o, t, text);
 }
 
-struct bk_orders *
-bk_orders_new(const struct bk_tree *tree, const char *bookie_id,
-    const struct bk_orders_events *events, bk_done_cb *ready, void *arg)
+struct bk_admin_inbox *
+bk_admin_inbox_new(const struct bk_tree *tree, const char *bookie_id,
+    const struct bk_admin_inbox_events *events, bk_done_cb *ready, void *arg)
 {
-	struct bk_orders *o = calloc(1, sizeof(*o));
+	struct bk_admin_inbox *o = calloc(1, sizeof(*o));
 
 	if (o == NULL || (o->bookie_id = strdup(bookie_id)) == NULL) {
 		free(o);
@@ -401,7 +403,7 @@ bk_orders_new(const struct bk_tree *tree, const char *bookie_id,
 }
 
 void
-bk_orders_stop(struct bk_orders *o)
+bk_admin_inbox_stop(struct bk_admin_inbox *o)
 {
 	if (o == NULL || o->stopped)
 		return;
@@ -410,7 +412,7 @@ bk_orders_stop(struct bk_orders *o)
 }
 
 void
-bk_orders_free(struct bk_orders *o)
+bk_admin_inbox_free(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t;
 

@@ -22,14 +22,14 @@
 struct send_op {
 	const struct bk_tree *tree;
 	char *bookie_id;
-	struct bk_order command;
+	struct bk_admin_cmd command;
 	char path[BK_PATH_MAX + 1]; /* command node; "" until created */
 	struct bk_retry retry;
 	int64_t start_timeout;
 	int64_t began;
 	int64_t seen; /* when the bookie was last seen registered */
 	bool readonly_list;
-	bk_order_cb *progress, *cb;
+	bk_admin_cmd_cb *progress, *cb;
 	void *arg;
 
 	unsigned pending; /* pending store requests */
@@ -108,12 +108,12 @@ request_done(struct send_op *g, enum bk_status status)
 }
 
 static void
-apply_update(struct send_op *g, const struct bk_order *now)
+apply_update(struct send_op *g, const struct bk_admin_cmd *now)
 {
 	bool text_changed = strcmp(now->text, g->command.text) != 0;
 
 	g->command = *now;
-	if (now->state == BK_ORDER_DONE)
+	if (now->state == BK_ADMIN_CMD_DONE)
 		finish(g, now->status);
 	else if (text_changed && g->progress != NULL)
 		g->progress(g->arg, BK_OK, now->text);
@@ -123,12 +123,12 @@ static void
 on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct send_op *g = arg;
-	struct bk_order now;
+	struct bk_admin_cmd now;
 
 	if (!request_done(g, status))
 		return;
 	if (status == BK_OK)
-		status = bk_order_decode(reply->data, &now);
+		status = bk_admin_cmd_decode(reply->data, &now);
 	if (status == BK_OK)
 		apply_update(g, &now);
 	else
@@ -172,7 +172,7 @@ check_timeouts(struct send_op *g)
 
 	if (now - g->seen > UNREGISTERED_TIMEOUT) {
 		finish(g, BK_EUNREACHABLE);
-	} else if (g->command.state == BK_ORDER_GIVEN &&
+	} else if (g->command.state == BK_ADMIN_CMD_SENT &&
 	    now - g->began > g->start_timeout) {
 		finish(g, BK_ETIMEOUT);
 	} else {
@@ -241,7 +241,7 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	g->pending++;
-	if (bk_answer_lost(status) &&
+	if (bk_response_lost(status) &&
 	    bk_retry_later(g->tree, &g->retry, on_retry, g))
 		return;
 	g->pending--;
@@ -254,9 +254,9 @@ create_node(struct send_op *g)
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text;
 
-	bk_order_path(g->tree, g->bookie_id, "o-", path);
+	bk_admin_cmd_path(g->tree, g->bookie_id, "o-", path);
 	bk_buf_init(&text);
-	if (bk_order_encode(&g->command, &text) != 0) {
+	if (bk_admin_cmd_encode(&g->command, &text) != 0) {
 		finish(g, BK_ENOMEM);
 	} else {
 		g->pending++;
@@ -283,9 +283,9 @@ on_inbox_checked(void *arg, enum bk_status status,
 }
 
 void
-bk_order_give(const struct bk_tree *tree, const char *bookie_id,
+bk_admin_cmd_send(const struct bk_tree *tree, const char *bookie_id,
     const char *verb, const char *cmd_arg, int64_t start_timeout,
-    bk_order_cb *progress, bk_order_cb *cb, void *arg)
+    bk_admin_cmd_cb *progress, bk_admin_cmd_cb *cb, void *arg)
 {
 	struct send_op *g = calloc(1, sizeof(*g));
 	char path[BK_PATH_MAX + 1];
@@ -300,10 +300,10 @@ bk_order_give(const struct bk_tree *tree, const char *bookie_id,
 	g->progress = progress;
 	g->cb = cb;
 	g->arg = arg;
-	g->command.state = BK_ORDER_GIVEN;
+	g->command.state = BK_ADMIN_CMD_SENT;
 	(void)strlcpy(g->command.verb, verb, sizeof(g->command.verb));
 	(void)strlcpy(g->command.arg, cmd_arg, sizeof(g->command.arg));
-	bk_order_path(tree, bookie_id, "", path);
+	bk_admin_cmd_path(tree, bookie_id, "", path);
 	g->pending++;
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_inbox_checked, g);
 }

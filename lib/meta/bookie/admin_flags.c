@@ -11,16 +11,16 @@
 static const char *
 flag_name(unsigned which)
 {
-	return (which == BK_STANDING_RETIRE ? "retire" : "read-only");
+	return (which == BK_ADMIN_FLAG_RETIRE ? "retire" : "read-only");
 }
 
 void
-bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
+bk_admin_flag_set(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bool on, bk_done_cb *cb, void *arg)
 {
 	char path[BK_PATH_MAX + 1];
 
-	bk_order_path(tree, bookie_id, flag_name(which), path);
+	bk_admin_cmd_path(tree, bookie_id, flag_name(which), path);
 	if (on)
 		bk_tree_ensure(tree, path, (struct bk_bytes){NULL, 0}, cb, arg);
 	else
@@ -28,7 +28,7 @@ bk_standing_set(const struct bk_tree *tree, const char *bookie_id,
 }
 
 struct read_op {
-	bk_standing_cb *flags_cb;
+	bk_admin_flags_cb *flags_cb;
 	bk_ids_cb *ids;
 	void *arg;
 };
@@ -48,8 +48,8 @@ on_children(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
-    bk_standing_cb *cb, void *arg)
+bk_admin_flags_read(const struct bk_tree *tree, const char *bookie_id,
+    bk_admin_flags_cb *cb, void *arg)
 {
 	struct read_op *r = malloc(sizeof(*r));
 	char path[BK_PATH_MAX + 1];
@@ -59,7 +59,7 @@ bk_standing_read(const struct bk_tree *tree, const char *bookie_id,
 		return;
 	}
 	*r = (struct read_op){.flags_cb = cb, .arg = arg};
-	bk_order_path(tree, bookie_id, "", path);
+	bk_admin_cmd_path(tree, bookie_id, "", path);
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_children, r);
 }
 
@@ -92,7 +92,7 @@ list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 }
 
 /*
- * The state of bk_orders_forget(), which deletes the flags and then the
+ * The state of bk_admin_remove_bookie(), which deletes the flags and then the
  * bookie's command node. That node stays if it still holds a command.
  */
 
@@ -113,12 +113,12 @@ on_step(void *arg, enum bk_status status)
 		bk_tree_call_finish(f, status == BK_ENOTEMPTY ? BK_OK : status);
 		return;
 	}
-	bk_order_path(f->call.tree, f->bookie_id, names[f->step++], path);
+	bk_admin_cmd_path(f->call.tree, f->bookie_id, names[f->step++], path);
 	bk_tree_delete(f->call.tree, path, BK_ANY_VERSION, on_step, f);
 }
 
 void
-bk_orders_forget(const struct bk_tree *tree, const char *bookie_id,
+bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg)
 {
 	size_t size = strlen(bookie_id) + 1;
@@ -166,7 +166,7 @@ on_flags(void *arg, enum bk_status status, unsigned which)
 		retiring_finish(r, status);
 		return;
 	}
-	if ((which & BK_STANDING_RETIRE) != 0) {
+	if ((which & BK_ADMIN_FLAG_RETIRE) != 0) {
 		id = r->ids[r->found];
 		r->ids[r->found++] = r->ids[r->at];
 		r->ids[r->at] = id;
@@ -181,7 +181,7 @@ check_next(struct retiring_op *r)
 	if (r->at == r->n)
 		retiring_finish(r, BK_OK);
 	else
-		bk_standing_read(r->tree, r->ids[r->at], on_flags, r);
+		bk_admin_flags_read(r->tree, r->ids[r->at], on_flags, r);
 }
 
 static void

@@ -265,7 +265,7 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct cookie_call *op = arg;
 
 	(void)reply;
-	op->lost |= bk_answer_lost(status);
+	op->lost |= bk_response_lost(status);
 	if (bk_tree_call_retry(op, status, create))
 		return;
 	if (status == BK_EEXIST && op->lost)

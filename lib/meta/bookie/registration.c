@@ -178,7 +178,7 @@ retry_or_fail(struct bk_registration *r, enum bk_status status)
 		on_store_closed(r);
 		return;
 	}
-	if (!unwritable && !bk_answer_lost(status)) {
+	if (!unwritable && !bk_response_lost(status)) {
 		give_up(r, status);
 		return;
 	}

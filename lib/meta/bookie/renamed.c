@@ -12,7 +12,7 @@ path_of(const struct bk_tree *tree, const char *old, char path[BK_PATH_MAX + 1])
 }
 
 void
-bk_renamed_note(const struct bk_tree *tree, const char *old, const char *new,
+bk_renamed_create(const struct bk_tree *tree, const char *old, const char *new,
     bk_meta_cb *cb, void *arg)
 {
 	struct bk_bytes id = {(const uint8_t *)new, strlen(new)};
@@ -34,7 +34,7 @@ bk_renamed_read(const struct bk_tree *tree, const char *old, bk_meta_cb *cb,
 }
 
 void
-bk_renamed_forget(const struct bk_tree *tree, const char *old, bk_meta_cb *cb,
+bk_renamed_remove(const struct bk_tree *tree, const char *old, bk_meta_cb *cb,
     void *arg)
 {
 	char path[BK_PATH_MAX + 1];

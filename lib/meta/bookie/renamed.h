@@ -11,13 +11,13 @@
 #include "meta/ledger/ledger_tree.h"
 
 /* Record a rename. Report BK_EEXIST if old has any rename recorded already. */
-void bk_renamed_note(const struct bk_tree *tree, const char *old,
+void bk_renamed_create(const struct bk_tree *tree, const char *old,
     const char *new, bk_meta_cb *cb, void *arg);
 /* Read the new id as the reply's data, or report BK_ENONODE. */
 void bk_renamed_read(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
 /* Delete the record of a rename. Report BK_ENONODE if there was none. */
-void bk_renamed_forget(const struct bk_tree *tree, const char *old,
+void bk_renamed_remove(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
 
 #endif

@@ -30,7 +30,7 @@ struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
 	bool torn; /* the page did not match at.version; reading again */
-	struct bk_chain_at at;
+	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;
 	void *arg;
 };
@@ -173,7 +173,7 @@ bk_chain_page_read(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 }
 
 struct commit {
-	struct bk_chain_at next;
+	struct bk_chain_snapshot next;
 	enum bk_status local_error; /* error found before sending */
 	bk_chain_cb *cb;
 	void *arg;
@@ -181,7 +181,7 @@ struct commit {
 
 /* The operations of a commit, and the buffers that they point to. */
 struct commit_ops {
-	struct bk_meta_op ops[2 + BK_CHAIN_MORE];
+	struct bk_meta_op ops[2 + BK_CHAIN_EXTRA_OPS_MAX];
 	size_t n;
 	struct bk_buf chain, page;
 	char chain_path[BK_PATH_MAX + 1], page_path[BK_PATH_MAX + 1];
@@ -213,7 +213,7 @@ encode_chains(const struct bk_chain *a, const struct bk_chain *b,
 
 static enum bk_status
 add_chain(struct commit_ops *o, const struct bk_tree *t,
-    const struct bk_chain_at *at, struct bk_chain_at *next)
+    const struct bk_chain_snapshot *at, struct bk_chain_snapshot *next)
 {
 	enum bk_status status;
 	bool same;
@@ -241,7 +241,7 @@ same_page(const struct bk_chain_page *a, const struct bk_chain_page *b)
 
 static enum bk_status
 add_page(struct commit_ops *o, const struct bk_tree *t,
-    const struct bk_chain_at *at, struct bk_chain_at *next)
+    const struct bk_chain_snapshot *at, struct bk_chain_snapshot *next)
 {
 	uint64_t before = at->chain.count, after = next->chain.count;
 	bool new;
@@ -289,11 +289,11 @@ on_committed(void *arg, enum bk_status status,
 
 static void
 send_commit(struct commit *op, const struct bk_tree *t,
-    const struct bk_chain_at *at, const struct bk_meta_op *more, size_t nmore,
-    struct commit_ops *o)
+    const struct bk_chain_snapshot *at, const struct bk_meta_op *more,
+    size_t nmore, struct commit_ops *o)
 {
-	op->local_error =
-	    nmore > BK_CHAIN_MORE || at->chain.id != op->next.chain.id ?
+	op->local_error = nmore > BK_CHAIN_EXTRA_OPS_MAX ||
+		at->chain.id != op->next.chain.id ?
 	    BK_EINVAL :
 	    add_chain(o, t, at, &op->next);
 	if (op->local_error == BK_OK)
@@ -308,9 +308,9 @@ send_commit(struct commit *op, const struct bk_tree *t,
 }
 
 void
-bk_chain_commit(const struct bk_tree *t, const struct bk_chain_at *at,
-    const struct bk_chain_at *next, const struct bk_meta_op *more, size_t nmore,
-    bk_chain_cb *cb, void *arg)
+bk_chain_commit(const struct bk_tree *t, const struct bk_chain_snapshot *at,
+    const struct bk_chain_snapshot *next, const struct bk_meta_op *more,
+    size_t nmore, bk_chain_cb *cb, void *arg)
 {
 	struct commit *op = calloc(1, sizeof(*op));
 	struct commit_ops o;

@@ -72,20 +72,20 @@ enum bk_status bk_chain_page_decode(struct bk_bytes data,
  * [A-Za-z0-9._-] and non-ASCII UTF-8. It must not start with "." or "-", and
  * must not be all digits, because that denotes a ledger id.
  */
-bool bk_name_valid(const char *name);
+bool bk_named_log_valid(const char *name);
 
 /*
  * Build node paths. Return 0, or -1 if the path is too long. It is then "",
  * which the store rejects, so callers may ignore the result.
  */
 int bk_chain_root(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
-int bk_name_path(const struct bk_tree *t, const char *name,
+int bk_named_log_path(const struct bk_tree *t, const char *name,
     char path[BK_PATH_MAX + 1]);
 int bk_chain_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1]);
 int bk_chain_page_path(const struct bk_tree *t, int64_t chain_id, uint64_t page,
     char path[BK_PATH_MAX + 1]);
-int bk_chain_holder_path(const struct bk_tree *t, int64_t chain_id,
+int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1]);
 
 /* The custom metadata key that holds the id of a ledger's chain. */
@@ -99,7 +99,7 @@ int bk_chain_holder_path(const struct bk_tree *t, int64_t chain_id,
 /*
  * A snapshot of a chain, with the node versions that bk_chain_commit() needs.
  */
-struct bk_chain_at {
+struct bk_chain_snapshot {
 	struct bk_chain chain;
 	int32_t version;
 	struct bk_chain_page last_page; /* holds position count - 1 */
@@ -107,7 +107,7 @@ struct bk_chain_at {
 };
 
 typedef void bk_chain_cb(void *arg, enum bk_status status,
-    const struct bk_chain_at *at);
+    const struct bk_chain_snapshot *at);
 
 /*
  * Read a consistent snapshot of a chain and its last page, or report
@@ -124,19 +124,19 @@ typedef void bk_chain_page_cb(void *arg, enum bk_status status,
 void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
     uint64_t page, bk_chain_page_cb *cb, void *arg);
 /* Look up the chain id of a named log, or report BK_ENONODE. */
-void bk_name_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
-    void *arg);
+void bk_named_log_lookup(const struct bk_tree *t, const char *name,
+    bk_id_cb *cb, void *arg);
 /*
  * Create a named log with an empty chain, or report BK_EEXIST. Only the
  * quorums, limits and state are taken from settings. State 0 means
  * BK_CHAIN_WRITING, so that a reader that follows the log waits for its first
  * writer.
  */
-void bk_name_create(const struct bk_tree *t, const char *name,
+void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 
 /* The maximum number of extra operations in bk_chain_commit(). */
-#define BK_CHAIN_MORE 4
+#define BK_CHAIN_EXTRA_OPS_MAX 4
 
 /*
  * Change a chain from the snapshot at to the state next, in one multi. The
@@ -151,8 +151,8 @@ void bk_name_create(const struct bk_tree *t, const char *name,
  * After BK_ESTORE or BK_ESESSION, the caller must read the chain and compare
  * its epoch and count to learn whether the change took effect.
  */
-void bk_chain_commit(const struct bk_tree *t, const struct bk_chain_at *at,
-    const struct bk_chain_at *next, const struct bk_meta_op *more, size_t nmore,
-    bk_chain_cb *cb, void *arg);
+void bk_chain_commit(const struct bk_tree *t,
+    const struct bk_chain_snapshot *at, const struct bk_chain_snapshot *next,
+    const struct bk_meta_op *more, size_t nmore, bk_chain_cb *cb, void *arg);
 
 #endif

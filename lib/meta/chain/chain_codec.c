@@ -210,7 +210,7 @@ is_name_byte(unsigned char c)
 }
 
 bool
-bk_name_valid(const char *name)
+bk_named_log_valid(const char *name)
 {
 	size_t len = strlen(name);
 	char path[BK_NAME_MAX + 2];
@@ -241,7 +241,7 @@ bk_chain_root(const struct bk_tree *t, char path[BK_PATH_MAX + 1])
 }
 
 int
-bk_name_path(const struct bk_tree *t, const char *name,
+bk_named_log_path(const struct bk_tree *t, const char *name,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/names/%s", name);
@@ -266,7 +266,7 @@ bk_chain_page_path(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 }
 
 int
-bk_chain_holder_path(const struct bk_tree *t, int64_t chain_id,
+bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/chains/%" PRId64 "/holder", chain_id);

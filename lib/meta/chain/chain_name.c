@@ -49,7 +49,7 @@ on_name(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_name_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
+bk_named_log_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
     void *arg)
 {
 	struct lookup *op = malloc(sizeof(*op));
@@ -60,7 +60,7 @@ bk_name_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
 		return;
 	}
 	*op = (struct lookup){cb, arg};
-	(void)bk_name_path(t, name, path);
+	(void)bk_named_log_path(t, name, path);
 	bk_meta_get(t->meta, path, BK_NO_WATCH, on_name, op);
 }
 
@@ -213,7 +213,7 @@ generate_id(struct new_name *op)
 }
 
 void
-bk_name_create(const struct bk_tree *t, const char *name,
+bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg)
 {
 	struct new_name *op =
@@ -231,6 +231,6 @@ bk_name_create(const struct bk_tree *t, const char *name,
 		op->chain.state = BK_CHAIN_WRITING;
 	op->cb = cb;
 	op->arg = arg;
-	(void)bk_name_path(t, name, op->path);
+	(void)bk_named_log_path(t, name, op->path);
 	generate_id(op);
 }

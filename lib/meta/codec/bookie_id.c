@@ -33,7 +33,7 @@ bk_bookie_id_valid(const char *id)
 }
 
 bool
-bk_bookie_id_narrow(const char *id)
+bk_bookie_id_strict(const char *id)
 {
 	if (!bk_bookie_id_valid(id) || strcmp(id, ".") == 0 ||
 	    strcmp(id, "..") == 0)

@@ -34,7 +34,7 @@ bk_ledger_meta_init(struct bk_ledger_meta *m)
 }
 
 static void
-free_fragment(struct bk_segment *s, int32_t n)
+free_fragment(struct bk_fragment *s, int32_t n)
 {
 	for (int32_t i = 0; i < n; i++)
 		free(s->bookies[i]);
@@ -44,9 +44,9 @@ free_fragment(struct bk_segment *s, int32_t n)
 void
 bk_ledger_meta_fini(struct bk_ledger_meta *m)
 {
-	for (size_t i = 0; i < m->nsegments; i++)
-		free_fragment(&m->segments[i], m->ensemble_size);
-	free(m->segments);
+	for (size_t i = 0; i < m->nfragments; i++)
+		free_fragment(&m->fragments[i], m->ensemble_size);
+	free(m->fragments);
 	for (size_t i = 0; i < m->ncustom; i++) {
 		free(m->custom[i].key);
 		free(m->custom[i].value);
@@ -63,17 +63,17 @@ bk_ledger_meta_copy(struct bk_ledger_meta *dst,
 	*dst = *src;
 	dst->password = NULL;
 	dst->password_len = 0;
-	dst->segments = NULL;
-	dst->nsegments = 0;
+	dst->fragments = NULL;
+	dst->nfragments = 0;
 	dst->custom = NULL;
 	dst->ncustom = 0;
 	if (bk_ledger_meta_set_password(dst, src->password,
 		src->password_len) != 0)
 		goto fail;
 	dst->has_password = src->has_password;
-	for (size_t i = 0; i < src->nsegments; i++)
-		if (bk_ledger_meta_append(dst, src->segments[i].first_entry,
-			(const char *const *)src->segments[i].bookies) != 0)
+	for (size_t i = 0; i < src->nfragments; i++)
+		if (bk_ledger_meta_append(dst, src->fragments[i].first_entry,
+			(const char *const *)src->fragments[i].bookies) != 0)
 			goto fail;
 	for (size_t i = 0; i < src->ncustom; i++)
 		if (bk_ledger_meta_set_custom(dst, src->custom[i].key,
@@ -85,19 +85,19 @@ fail:
 	return (-1);
 }
 
-struct bk_segment *
+struct bk_fragment *
 bk_ledger_meta_add_fragment(struct bk_ledger_meta *m, int64_t first_entry,
     size_t n)
 {
-	struct bk_segment *s;
+	struct bk_fragment *s;
 
-	if (BK_ARRAY_GROW(m->segments, m->nsegments) != 0)
+	if (BK_ARRAY_GROW(m->fragments, m->nfragments) != 0)
 		return (NULL);
-	s = &m->segments[m->nsegments];
+	s = &m->fragments[m->nfragments];
 	s->first_entry = first_entry;
 	if ((s->bookies = calloc(n > 0 ? n : 1, sizeof(*s->bookies))) == NULL)
 		return (NULL);
-	m->nsegments++;
+	m->nfragments++;
 	return (s);
 }
 
@@ -106,10 +106,10 @@ bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
     const char *const *bookies)
 {
 	size_t n = (size_t)m->ensemble_size;
-	struct bk_segment *s;
+	struct bk_fragment *s;
 
-	if (m->nsegments > 0 &&
-	    first_entry <= m->segments[m->nsegments - 1].first_entry) {
+	if (m->nfragments > 0 &&
+	    first_entry <= m->fragments[m->nfragments - 1].first_entry) {
 		errno = EINVAL;
 		return (-1);
 	}
@@ -121,15 +121,15 @@ bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
 	return (0);
 fail:
 	free_fragment(s, m->ensemble_size);
-	m->nsegments--;
+	m->nfragments--;
 	return (-1);
 }
 
 int
-bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t segment, int position,
+bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment, int position,
     const char *bookie)
 {
-	char **slot = &m->segments[segment].bookies[position];
+	char **slot = &m->fragments[fragment].bookies[position];
 	char *copy = strdup(bookie);
 
 	if (copy == NULL)
@@ -140,9 +140,9 @@ bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t segment, int position,
 }
 
 size_t
-bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry)
+bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m, int64_t entry)
 {
-	size_t low = 0, high = m->nsegments, mid;
+	size_t low = 0, high = m->nfragments, mid;
 
 	/*
 	 * Fragments before low start at or before the entry. Fragments from
@@ -150,7 +150,7 @@ bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry)
 	 */
 	while (low < high) {
 		mid = low + (high - low) / 2;
-		if (m->segments[mid].first_entry <= entry)
+		if (m->fragments[mid].first_entry <= entry)
 			low = mid + 1;
 		else
 			high = mid;
@@ -159,15 +159,15 @@ bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry)
 }
 
 bool
-bk_segment_needed(const struct bk_ledger_meta *m, size_t segment)
+bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment)
 {
-	return (segment + 1 < m->nsegments || m->state != BK_LEDGER_CLOSED ||
-	    m->segments[segment].first_entry <= m->last_entry);
+	return (fragment + 1 < m->nfragments || m->state != BK_LEDGER_CLOSED ||
+	    m->fragments[fragment].first_entry <= m->last_entry);
 }
 
 bool
-bk_segment_names(const struct bk_ledger_meta *m, const struct bk_segment *s,
-    const char *bookie)
+bk_fragment_has_bookie(const struct bk_ledger_meta *m,
+    const struct bk_fragment *s, const char *bookie)
 {
 	for (int32_t i = 0; i < m->ensemble_size; i++)
 		if (strcmp(s->bookies[i], bookie) == 0)
@@ -176,10 +176,10 @@ bk_segment_names(const struct bk_ledger_meta *m, const struct bk_segment *s,
 }
 
 bool
-bk_ledger_meta_names(const struct bk_ledger_meta *m, const char *bookie)
+bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m, const char *bookie)
 {
-	for (size_t i = 0; i < m->nsegments; i++)
-		if (bk_segment_names(m, &m->segments[i], bookie))
+	for (size_t i = 0; i < m->nfragments; i++)
+		if (bk_fragment_has_bookie(m, &m->fragments[i], bookie))
 			return (true);
 	return (false);
 }

@@ -27,7 +27,7 @@ enum bk_ledger_state {
 };
 
 /* A fragment: consecutive entries, from first_entry on, with one ensemble. */
-struct bk_segment {
+struct bk_fragment {
 	int64_t first_entry;
 	char **bookies; /* ensemble_size owned strings */
 };
@@ -53,8 +53,8 @@ struct bk_ledger_meta {
 	bool has_ctime;
 	int64_t ctime_ms;
 	int64_t ctoken; /* creation token (format 3); 0 after an update */
-	struct bk_segment *segments;
-	size_t nsegments;
+	struct bk_fragment *fragments;
+	size_t nfragments;
 	struct bk_custom *custom;
 	size_t ncustom;
 };
@@ -96,21 +96,23 @@ int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
     const char *const *bookies);
 /* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
-int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t segment,
+int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
     int position, const char *bookie);
 /*
  * Return the index of the last fragment that starts at or before entry, or 0.
  */
-size_t bk_ledger_meta_segment(const struct bk_ledger_meta *m, int64_t entry);
+size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
+    int64_t entry);
 /*
  * Return whether a fragment can hold entries. Only an empty last fragment of a
  * closed ledger cannot, so its bookies are not needed.
  */
-bool bk_segment_needed(const struct bk_ledger_meta *m, size_t segment);
+bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
 /* Return whether a bookie is in the ensemble of one fragment, or of any. */
-bool bk_segment_names(const struct bk_ledger_meta *m,
-    const struct bk_segment *s, const char *bookie);
-bool bk_ledger_meta_names(const struct bk_ledger_meta *m, const char *bookie);
+bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
+    const struct bk_fragment *s, const char *bookie);
+bool bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m,
+    const char *bookie);
 /*
  * Add or replace a custom metadata key. Return 0, or -1 with errno set to
  * ENOMEM, or to E2BIG if there would be more than BK_CUSTOM_MAX keys.
@@ -137,6 +139,6 @@ bool bk_bookie_id_valid(const char *id);
  * Return whether id also meets the stricter rule for new bookies: only
  * [A-Za-z0-9._:-], and neither "." nor "..".
  */
-bool bk_bookie_id_narrow(const char *id);
+bool bk_bookie_id_strict(const char *id);
 
 #endif

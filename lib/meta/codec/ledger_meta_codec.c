@@ -53,15 +53,15 @@ validate_fragments(const struct bk_ledger_meta *m)
 {
 	int64_t before = -1;
 
-	if (m->nsegments == 0)
+	if (m->nfragments == 0)
 		return ("the ledger metadata lists no fragments");
-	for (size_t i = 0; i < m->nsegments; i++) {
-		if (m->segments[i].first_entry <= before)
+	for (size_t i = 0; i < m->nfragments; i++) {
+		if (m->fragments[i].first_entry <= before)
 			return ("the fragments of the ledger are not in "
 				"ascending order");
-		before = m->segments[i].first_entry;
+		before = m->fragments[i].first_entry;
 		for (int32_t j = 0; j < m->ensemble_size; j++)
-			if (!bk_bookie_id_valid(m->segments[i].bookies[j]))
+			if (!bk_bookie_id_valid(m->fragments[i].bookies[j]))
 				return (
 				    "an ensemble contains an invalid bookie "
 				    "id");

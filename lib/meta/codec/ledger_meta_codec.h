@@ -33,7 +33,7 @@ int bk_ledger_meta_v3_encode(const struct bk_ledger_meta *m,
  * Append a fragment with n NULL bookie ids for the caller to fill in, without
  * validation. Return NULL when out of memory.
  */
-struct bk_segment *bk_ledger_meta_add_fragment(struct bk_ledger_meta *m,
+struct bk_fragment *bk_ledger_meta_add_fragment(struct bk_ledger_meta *m,
     int64_t first_entry, size_t n);
 
 #endif

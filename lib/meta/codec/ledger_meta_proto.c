@@ -46,7 +46,7 @@ decode_fragment(const Bk__LedgerMetadataFormat__Segment *from,
 {
 	size_t n = from->n_ensemblemember;
 	enum bk_status status = BK_OK;
-	struct bk_segment *s;
+	struct bk_fragment *s;
 
 	if (n != (size_t)m->ensemble_size)
 		return (bad(why,
@@ -201,7 +201,7 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
  */
 struct borrowed {
 	Bk__LedgerMetadataFormat message;
-	Bk__LedgerMetadataFormat__Segment *segments;
+	Bk__LedgerMetadataFormat__Segment *fragments;
 	Bk__LedgerMetadataFormat__Segment **segment_list;
 	ProtobufCBinaryData *bookies;
 	Bk__LedgerMetadataFormat__Custom *custom;
@@ -215,7 +215,7 @@ borrow_text(char *text)
 }
 
 static void
-fill_fragment(const struct bk_segment *from, size_t ensemble,
+fill_fragment(const struct bk_fragment *from, size_t ensemble,
     ProtobufCBinaryData *bookies, Bk__LedgerMetadataFormat__Segment *to)
 {
 	bk__ledger_metadata_format__segment__init(to);
@@ -260,7 +260,7 @@ fill_scalars(const struct bk_ledger_meta *m, Bk__LedgerMetadataFormat *to)
 static void
 borrowed_fini(struct borrowed *b)
 {
-	free(b->segments);
+	free(b->fragments);
 	free(b->segment_list);
 	free(b->bookies);
 	free(b->custom);
@@ -271,17 +271,17 @@ borrowed_fini(struct borrowed *b)
 static int
 borrowed_init(struct borrowed *b, const struct bk_ledger_meta *m)
 {
-	size_t segments = m->nsegments + 1, custom = m->ncustom + 1;
+	size_t fragments = m->nfragments + 1, custom = m->ncustom + 1;
 
-	b->segments = reallocarray(NULL, segments, sizeof(*b->segments));
-	b->segment_list = reallocarray(NULL, segments,
+	b->fragments = reallocarray(NULL, fragments, sizeof(*b->fragments));
+	b->segment_list = reallocarray(NULL, fragments,
 	    sizeof(Bk__LedgerMetadataFormat__Segment *));
-	b->bookies = reallocarray(NULL, segments * (size_t)m->ensemble_size,
+	b->bookies = reallocarray(NULL, fragments * (size_t)m->ensemble_size,
 	    sizeof(*b->bookies));
 	b->custom = reallocarray(NULL, custom, sizeof(*b->custom));
 	b->custom_list = reallocarray(NULL, custom,
 	    sizeof(Bk__LedgerMetadataFormat__Custom *));
-	if (b->segments != NULL && b->segment_list != NULL &&
+	if (b->fragments != NULL && b->segment_list != NULL &&
 	    b->bookies != NULL && b->custom != NULL && b->custom_list != NULL)
 		return (0);
 	borrowed_fini(b);
@@ -297,13 +297,13 @@ to_message(const struct bk_ledger_meta *m, struct borrowed *b)
 		return (-1);
 	bk__ledger_metadata_format__init(&b->message);
 	fill_scalars(m, &b->message);
-	for (size_t i = 0; i < m->nsegments; i++) {
-		fill_fragment(&m->segments[i], ensemble,
-		    &b->bookies[i * ensemble], &b->segments[i]);
-		b->segment_list[i] = &b->segments[i];
+	for (size_t i = 0; i < m->nfragments; i++) {
+		fill_fragment(&m->fragments[i], ensemble,
+		    &b->bookies[i * ensemble], &b->fragments[i]);
+		b->segment_list[i] = &b->fragments[i];
 	}
 	b->message.segment = b->segment_list;
-	b->message.n_segment = m->nsegments;
+	b->message.n_segment = m->nfragments;
 	for (size_t i = 0; i < m->ncustom; i++) {
 		fill_custom(&m->custom[i], &b->custom[i]);
 		b->custom_list[i] = &b->custom[i];

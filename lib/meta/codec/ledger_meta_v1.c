@@ -85,7 +85,7 @@ parse_fragment(struct bk_bytes rest, int64_t first, struct bk_ledger_meta *m,
     const char **why)
 {
 	int32_t n = m->ensemble_size;
-	struct bk_segment *s;
+	struct bk_fragment *s;
 	struct bk_bytes id;
 
 	if ((s = bk_ledger_meta_add_fragment(m, first, (size_t)n)) == NULL)
@@ -166,7 +166,7 @@ bk_ledger_meta_v1_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 }
 
 static int
-put_fragment(const struct bk_segment *s, int32_t n, struct bk_buf *out)
+put_fragment(const struct bk_fragment *s, int32_t n, struct bk_buf *out)
 {
 	if (bk_buf_printf(out, "%" PRId64, s->first_entry) != 0)
 		return (-1);
@@ -185,8 +185,8 @@ bk_ledger_meta_v1_encode(const struct bk_ledger_meta *m, struct bk_buf *out)
 	if (bk_buf_printf(out, "%" PRId32 "\n%" PRId32 "\n%" PRId64 "\n",
 		m->write_quorum, m->ensemble_size, m->length) != 0)
 		return (-1);
-	for (size_t i = 0; i < m->nsegments; i++)
-		if (put_fragment(&m->segments[i], m->ensemble_size, out) != 0)
+	for (size_t i = 0; i < m->nfragments; i++)
+		if (put_fragment(&m->fragments[i], m->ensemble_size, out) != 0)
 			return (-1);
 	if (m->state == BK_LEDGER_OPEN)
 		return (0);

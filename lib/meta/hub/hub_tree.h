@@ -78,7 +78,7 @@ struct bk_shard_ledger {
 };
 
 /* A position in a shard's log. A ledger number of 0 means no position. */
-struct bk_shard_place {
+struct bk_shard_position {
 	uint32_t ledger; /* number within the shard, not a ledger id */
 	uint32_t entry;
 };
@@ -90,18 +90,19 @@ struct bk_shard_place {
  */
 struct bk_shard_term {
 	uint64_t epoch;
-	uint64_t owner;               /* the hub id as a number */
-	struct bk_shard_place before; /* last entry before the term, if known */
+	uint64_t owner; /* the hub id as a number */
+	struct bk_shard_position
+	    before; /* last entry before the term, if known */
 };
 
 #define BK_SHARD_LEDGERS_MAX 20000 /* limited by the size of a node */
 #define BK_SHARD_TERMS_MAX 32      /* number of terms remembered */
 
 struct bk_shard {
-	char owner[BK_HUB_ID + 1];      /* hub id, or "" if unowned */
-	uint64_t epoch;                 /* incremented for each new owner */
-	struct bk_shard_place snapshot; /* start of the latest snapshot */
-	uint32_t next;                  /* number of the next ledger */
+	char owner[BK_HUB_ID + 1];         /* hub id, or "" if unowned */
+	uint64_t epoch;                    /* incremented for each new owner */
+	struct bk_shard_position snapshot; /* start of the latest snapshot */
+	uint32_t next;                     /* number of the next ledger */
 	bool has_loss;   /* a loss is recorded, so use format version 2 */
 	int64_t loss_ms; /* when a replay last skipped lost entries; 0: never */
 	struct bk_shard_ledger *ledgers;

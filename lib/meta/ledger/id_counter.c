@@ -106,7 +106,7 @@ on_step(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 
 	(void)reply;
-	if (bk_answer_lost(status) &&
+	if (bk_response_lost(status) &&
 	    bk_retry_later(op->tree, &op->retry, on_step, op))
 		return;
 	if (status != BK_OK && status != BK_EEXIST) {

@@ -98,7 +98,7 @@ on_high_created(void *arg, enum bk_status status,
 	struct new_id *op = arg;
 
 	(void)reply;
-	if (status == BK_OK || status == BK_EEXIST || bk_answer_lost(status))
+	if (status == BK_OK || status == BK_EEXIST || bk_response_lost(status))
 		list_high(op);
 	else
 		bk_tree_call_finish(op, status);

@@ -16,7 +16,7 @@
 #include "meta/store/meta.h"
 
 /* Return whether status leaves the outcome of a write unknown. */
-bool bk_answer_lost(enum bk_status status);
+bool bk_response_lost(enum bk_status status);
 
 enum bk_layout {
 	BK_LAYOUT_HIERARCHICAL, /* short paths for ids < 2^31 - 1, else long */

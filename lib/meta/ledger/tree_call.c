@@ -47,7 +47,7 @@ bk_digits_value(const char *text)
 }
 
 bool
-bk_answer_lost(enum bk_status status)
+bk_response_lost(enum bk_status status)
 {
 	return (status == BK_ESTORE || status == BK_ESESSION);
 }
@@ -133,7 +133,7 @@ bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next)
 {
 	struct bk_tree_call *call = op;
 
-	return (bk_answer_lost(status) &&
+	return (bk_response_lost(status) &&
 	    bk_retry_later(call->tree, &call->retry,
 		bk_tree_call_then(op, next), op));
 }

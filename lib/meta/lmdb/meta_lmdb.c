@@ -256,7 +256,7 @@ start_batch(struct meta_lmdb *m)
 		dequeue_writes(m);
 	m->lock_deadline = bk_clock_now() + BK_LMDB_LOCK_TIMEOUT;
 	if (m->worker == NULL ||
-	    bk_worker_thread_do(m->worker, &m->job, false) != 0)
+	    bk_worker_thread_submit(m->worker, &m->job, false) != 0)
 		try_batch(m);
 }
 

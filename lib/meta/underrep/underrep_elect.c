@@ -295,7 +295,7 @@ on_vote(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		count_votes(e);
 		return;
 	}
-	e->lost = bk_answer_lost(status);
+	e->lost = bk_response_lost(status);
 	e->nchecked = 0;
 	end_round(e, status);
 }

@@ -6,7 +6,7 @@
 #define BK_UNDERREP_IMPL_H
 
 #include "meta/ledger/tree_call.h"
-#include "meta/underrep/under.h"
+#include "meta/underrep/underrep.h"
 
 /* The name of a ledger's mark or lock node: "urL" and at least ten digits. */
 #define BK_UNDERREP_LEAF "urL%010" PRId64

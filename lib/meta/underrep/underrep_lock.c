@@ -32,8 +32,8 @@ on_held(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_under_held(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
-    void *arg)
+bk_underrep_check_lock(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg)
 {
 	struct bk_tree_call *call =
 	    bk_tree_call_new(sizeof(*call), tree, cb, arg);
@@ -59,14 +59,14 @@ on_locked(void *arg, enum bk_status status)
 	struct lock_call *op = arg;
 
 	if (status == BK_EEXIST)
-		bk_under_held(op->call.tree, op->ledger_id, on_owner_checked,
-		    op);
+		bk_underrep_check_lock(op->call.tree, op->ledger_id,
+		    on_owner_checked, op);
 	else
 		bk_tree_call_finish(op, status);
 }
 
 void
-bk_under_lock(const struct bk_tree *tree, int64_t ledger_id, const char *who,
+bk_underrep_lock(const struct bk_tree *tree, int64_t ledger_id, const char *who,
     bk_done_cb *cb, void *arg)
 {
 	struct lock_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
@@ -112,15 +112,15 @@ unlock_if_owner(void *arg, enum bk_status status)
 }
 
 void
-bk_under_unlock(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
-    void *arg)
+bk_underrep_unlock(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg)
 {
 	struct lock_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
 	if (op == NULL)
 		return;
 	op->ledger_id = ledger_id;
-	bk_under_held(tree, ledger_id, unlock_if_owner, op);
+	bk_underrep_check_lock(tree, ledger_id, unlock_if_owner, op);
 }
 
 struct owner_read {
@@ -142,8 +142,8 @@ on_holder(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_under_holder(const struct bk_tree *tree, int64_t ledger_id, bk_text_cb *cb,
-    void *arg)
+bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
+    bk_text_cb *cb, void *arg)
 {
 	struct owner_read *a = malloc(sizeof(*a));
 	char path[BK_PATH_MAX + 1];

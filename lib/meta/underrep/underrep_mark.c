@@ -247,7 +247,7 @@ create_mark(void *arg)
 }
 
 void
-bk_under_mark(const struct bk_tree *tree, int64_t ledger_id,
+bk_underrep_mark(const struct bk_tree *tree, int64_t ledger_id,
     const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
     void *arg)
 {
@@ -301,7 +301,7 @@ on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_under_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
+bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
     void *arg)
 {
 	struct read_op *op = malloc(sizeof(*op));
@@ -381,8 +381,8 @@ on_removed(void *arg, enum bk_status status)
 }
 
 void
-bk_under_whole(const struct bk_tree *tree, int64_t ledger_id, int32_t version,
-    bk_done_cb *cb, void *arg)
+bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
+    int32_t version, bk_done_cb *cb, void *arg)
 {
 	struct remove_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 	char path[BK_PATH_MAX + 1];
@@ -493,7 +493,7 @@ walk_next(struct walk *w)
 }
 
 void
-bk_under_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
+bk_underrep_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
     bk_done_cb *cb, void *arg)
 {
 	struct walk *w = calloc(1, sizeof(*w));

@@ -96,7 +96,7 @@ on_part(void *arg, enum bk_status status)
 }
 
 void
-bk_under_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
+bk_underrep_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
 {
 	struct open_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
 
@@ -106,9 +106,9 @@ bk_under_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg)
 
 struct switch_op {
 	struct bk_tree_call call;
-	struct bk_under_switch s;
+	struct bk_underrep_switch s;
 	int64_t now_ms;
-	bk_under_switch_cb *cb;
+	bk_underrep_switch_cb *cb;
 	void *arg;
 };
 
@@ -125,7 +125,7 @@ on_reenabled(void *arg, enum bk_status status)
 {
 	struct switch_op *op = arg;
 
-	op->s = (struct bk_under_switch){false, 0};
+	op->s = (struct bk_underrep_switch){false, 0};
 	bk_tree_call_finish(op, status);
 }
 
@@ -141,7 +141,7 @@ on_until(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (op->s.until_ms > 0 && op->s.until_ms <= op->now_ms)
-		bk_under_set_switch(op->call.tree, 0, on_reenabled, op);
+		bk_underrep_set_switch(op->call.tree, 0, on_reenabled, op);
 	else
 		bk_tree_call_finish(op, BK_OK);
 }
@@ -163,8 +163,8 @@ on_disable(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 void
-bk_under_switch(const struct bk_tree *tree, int64_t now_ms,
-    bk_under_switch_cb *cb, void *arg)
+bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
+    bk_underrep_switch_cb *cb, void *arg)
 {
 	struct switch_op *op =
 	    bk_tree_call_alloc(sizeof(*op), tree, report_switch);
@@ -216,7 +216,7 @@ write_expiry(void *arg, enum bk_status status)
 }
 
 void
-bk_under_set_switch(const struct bk_tree *tree, int64_t until_ms,
+bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg)
 {
 	struct switch_op *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
@@ -287,14 +287,14 @@ read_number(const struct bk_tree *tree, const char *suffix, struct bk_watch w,
 }
 
 void
-bk_under_delay(const struct bk_tree *tree, struct bk_watch w,
-    bk_under_delay_cb *cb, void *arg)
+bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
+    bk_underrep_delay_cb *cb, void *arg)
 {
 	read_number(tree, DELAY, w, on_delay, (struct number){cb, arg});
 }
 
 void
-bk_under_checked(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
+bk_underrep_last_check(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {
 	read_number(tree, LAST_CHECK, BK_NO_WATCH, on_checked,
 	    (struct number){cb, arg});
@@ -341,8 +341,8 @@ write_number(const struct bk_tree *tree, const char *suffix,
 }
 
 void
-bk_under_set_delay(const struct bk_tree *tree, int64_t seconds, bk_done_cb *cb,
-    void *arg)
+bk_underrep_set_delay(const struct bk_tree *tree, int64_t seconds,
+    bk_done_cb *cb, void *arg)
 {
 	char text[NUMBER_MAX];
 	int len = snprintf(text, sizeof(text), "%" PRId64, seconds);
@@ -353,8 +353,8 @@ bk_under_set_delay(const struct bk_tree *tree, int64_t seconds, bk_done_cb *cb,
 }
 
 void
-bk_under_set_checked(const struct bk_tree *tree, int64_t now_ms, bk_done_cb *cb,
-    void *arg)
+bk_underrep_set_last_check(const struct bk_tree *tree, int64_t now_ms,
+    bk_done_cb *cb, void *arg)
 {
 	Bk__CheckAllLedgersFormat m;
 	uint8_t data[NUMBER_MAX];

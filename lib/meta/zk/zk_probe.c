@@ -124,8 +124,9 @@ on_connected(void *arg, int fd, int error)
 	p->dial = NULL;
 	if (fd == -1) {
 		found(p, BK_ESTORE,
-		    bk_zk_hosts_known(p->hosts, p->next) ? bk_dial_text(error) :
-							   "unknown host");
+		    bk_zk_hosts_known(p->hosts, p->next) ?
+			bk_dial_strerror(error) :
+			"unknown host");
 		return;
 	}
 	p->fd = fd;

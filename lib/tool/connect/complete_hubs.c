@@ -34,7 +34,7 @@ send_query(struct query *q, const char *address, const struct bk_hub_request *r)
 {
 	q->done = false;
 	bk_buf_consume(&q->answer, bk_buf_len(&q->answer));
-	if (bk_hub_ask(q->hubs->hub, address, r, on_answer, q) == 0)
+	if (bk_hub_send_query(q->hubs->hub, address, r, on_answer, q) == 0)
 		(void)bk_loop_run_until(q->hubs->loop, &q->done, BK_FOREVER);
 	return (
 	    (struct bk_bytes){bk_buf_head(&q->answer), bk_buf_len(&q->answer)});
@@ -61,7 +61,8 @@ offer_page(struct bk_bytes names)
 static void
 offer_hub_topics(struct query *q, const char *address)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPICS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 
 	do {
@@ -77,7 +78,8 @@ offer_hub_topics(struct query *q, const char *address)
 static void
 offer_topics(struct query *q)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_OWNERS};
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .ask = BK_QUERY_OWNERS};
 	struct bk_hub_owners owners;
 	char *hubs, *rest, *address;
 
@@ -103,7 +105,7 @@ local_hub_is_running(void)
 }
 
 void
-bk_words_of_hubs(const struct bk_program *p, unsigned kinds)
+bk_complete_from_hubs(const struct bk_program *p, unsigned kinds)
 {
 	const struct bk_opt *hub = bk_opt_find(p, "hub");
 	struct bk_hubs_config config = {.cluster = bk_common.cluster,
@@ -113,7 +115,7 @@ bk_words_of_hubs(const struct bk_program *p, unsigned kinds)
 
 	if (hub != NULL)
 		config.hub = *(const char **)hub->value;
-	if ((kinds & BK_WORDS_TOPICS) == 0 ||
+	if ((kinds & BK_COMPLETE_TOPICS) == 0 ||
 	    (config.hub == NULL && config.cluster == NULL &&
 		!local_hub_is_running()))
 		return;

@@ -4,7 +4,7 @@
  */
 #include "tool/opt/complete.h"
 
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "tool/connect/session.h"
 #include "tool/opt/common.h"
 
@@ -61,7 +61,7 @@ on_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 }
 
 void
-bk_words_of_store(const struct bk_program *p, unsigned kinds)
+bk_complete_from_store(const struct bk_program *p, unsigned kinds)
 {
 	struct bk_session_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
@@ -70,15 +70,15 @@ bk_words_of_store(const struct bk_program *p, unsigned kinds)
 	(void)p;
 	if (bk_session_open(&config, &q.session) != BK_OK)
 		return;
-	if ((kinds & BK_WORDS_NAMES) != 0) {
-		bk_names_list(&q.session->client, on_names, &q);
+	if ((kinds & BK_COMPLETE_NAMES) != 0) {
+		bk_named_logs_list(&q.session->client, on_names, &q);
 		wait_for(&q);
 	}
-	if ((kinds & BK_WORDS_LEDGERS) != 0) {
+	if ((kinds & BK_COMPLETE_LEDGERS) != 0) {
 		bk_ledger_walk(&q.session->tree, on_ledger, on_done, &q);
 		wait_for(&q);
 	}
-	if ((kinds & BK_WORDS_BOOKIES) != 0) {
+	if ((kinds & BK_COMPLETE_BOOKIES) != 0) {
 		bk_cookie_list(&q.session->tree, on_cookies, &q);
 		wait_for(&q);
 	}

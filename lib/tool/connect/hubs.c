@@ -8,7 +8,7 @@
 #include "meta/hub/hub_tree.h"
 #include "tool/connect/local.h"
 #include "tool/connect/session.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -223,7 +223,7 @@ open_local_hub(struct hubs *h)
 	status = bk_local_open(&h->local, true);
 	if (status != BK_OK)
 		return (status);
-	bk_local_entered(&h->local);
+	bk_local_unlock(&h->local);
 	if (h->local.is_new)
 		bk_log(BK_LOG_WARNING,
 		    "no cluster is configured; using a local hub and %d "
@@ -296,12 +296,12 @@ open_hub(struct hubs *h)
 	struct bk_hub_config config = {
 	    .addresses = (const char *const *)h->found.texts,
 	    .naddresses = h->found.n,
-	    .patience = h->config.patience,
+	    .timeout = h->config.timeout,
 	    .window_messages = h->config.window_messages,
 	    .window_bytes = h->config.window_bytes,
 	};
 
-	if (bk_known_open(&config.trust) == -1)
+	if (bk_trust_config_open(&config.trust) == -1)
 		return (BK_ECONFIG);
 	h->h.hub = bk_hub_new(h->h.loop, &config, &events, h);
 	return (h->h.hub != NULL ? BK_OK : BK_ENOMEM);

@@ -28,7 +28,7 @@ struct bk_hubs_config {
 	const char *cluster;   /* See struct bk_session_config. */
 	const char *auth_file; /* See struct bk_session_config. */
 	/* See struct bk_hub_config for this and the windows. */
-	int64_t patience;
+	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
 	/* Only find the addresses; start no hub and create no client. */

@@ -140,7 +140,7 @@ bk_local_open(struct bk_local *l, bool make)
 }
 
 void
-bk_local_entered(struct bk_local *l)
+bk_local_unlock(struct bk_local *l)
 {
 	if (l->lock != -1)
 		/* If this fails, close(2) unlocks. */

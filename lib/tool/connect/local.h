@@ -58,7 +58,7 @@ enum bk_status bk_local_open(struct bk_local *l, bool make);
  * Release the shared lock. Call this once the metadata session is open, because
  * the session then keeps the bookies running.
  */
-void bk_local_entered(struct bk_local *l);
+void bk_local_unlock(struct bk_local *l);
 /*
  * Release the resources of l. It may be zeroed, or left from a failed
  * bk_local_open().

@@ -258,7 +258,7 @@ bk_session_open(const struct bk_session_config *config,
 	}
 	if (status == BK_OK) {
 		in->s.client.tree = &in->s.tree;
-		bk_local_entered(&in->local);
+		bk_local_unlock(&in->local);
 	}
 	if (status == BK_OK && config->bookies)
 		status = bk_session_open_bookies(in);
@@ -320,7 +320,7 @@ bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p)
 }
 
 const char *
-bk_session_text(const struct bk_session *s, enum bk_status status)
+bk_session_status_text(const struct bk_session *s, enum bk_status status)
 {
 	static char text[128];
 	const struct bk_client *c = &s->client;
@@ -346,7 +346,7 @@ bk_session_fail(enum bk_status status, const char *fmt, ...)
 }
 
 int
-bk_session_nothing(const char *object)
+bk_session_fail_no_store(const char *object)
 {
 	char *dir = bk_local_dir();
 

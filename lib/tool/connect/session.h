@@ -85,7 +85,8 @@ void bk_session_close(struct bk_session *s);
  * cb with BK_OK once they run, or with BK_EUNREACHABLE if none can be started.
  * Only one such call may be in progress.
  */
-void bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg);
+void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
+    void *arg);
 
 /*
  * Replace each ensemble or quorum size in p that is 0 with the default,
@@ -98,7 +99,8 @@ void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
  * Like bk_status_text(), but adds the numbers of required and writable bookies
  * to BK_ENOTENOUGH. The result is valid until the next call.
  */
-const char *bk_session_text(const struct bk_session *s, enum bk_status status);
+const char *bk_session_status_text(const struct bk_session *s,
+    enum bk_status status);
 /*
  * Log the formatted object name followed by the status message, and return the
  * exit status for it.
@@ -109,6 +111,6 @@ int bk_session_fail(enum bk_status status, const char *fmt, ...)
  * Log that an object does not exist because bk_session_open() returned
  * BK_ENONODE, and return the exit status.
  */
-int bk_session_nothing(const char *object);
+int bk_session_fail_no_store(const char *object);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "loop/rpc/rpc.h"
 #include "tool/connect/session_impl.h"
-#include "tool/keys/known.h"
+#include "tool/keys/trust_config.h"
 
 #include <errno.h>
 #include <string.h>
@@ -81,7 +81,8 @@ on_change(void *arg)
 	if (in->s.env == NULL)
 		return;
 	for (size_t i = 0; i < bk_registry_count(in->s.registry); i++)
-		bk_rpc_hint(in->s.env, bk_registry_at(in->s.registry, i)->id);
+		bk_rpc_reset_backoff(in->s.env,
+		    bk_registry_at(in->s.registry, i)->id);
 	bk_client_bookies_changed(&in->s.client);
 	if (in->s.bookies_changed != NULL)
 		in->s.bookies_changed(in->s.arg);
@@ -108,7 +109,7 @@ refused(void *arg)
 }
 
 void
-bk_session_revive(struct bk_session *s, bk_done_cb *cb, void *arg)
+bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb, void *arg)
 {
 	struct bk_session_impl *in = bk_session_of(s);
 
@@ -162,7 +163,7 @@ start_missing(struct bk_session_impl *in)
 	if (up == BK_LOCAL_BOOKIES || (up > 0 && !in->config.need_all))
 		return (BK_OK);
 	warn_once(in);
-	bk_session_revive(&in->s, bk_session_step_done, in);
+	bk_session_restart_bookies(&in->s, bk_session_step_done, in);
 	if (!bk_loop_run_until(in->s.loop, &in->step.done,
 		bk_clock_now() + START_LIMIT))
 		return (BK_ETIMEOUT);
@@ -205,7 +206,7 @@ bk_session_open_client(struct bk_session_impl *in)
 	};
 	struct bk_client *c = &in->s.client;
 
-	if (bk_known_open(&rpc.trust) == -1)
+	if (bk_trust_config_open(&rpc.trust) == -1)
 		return (BK_ECONFIG);
 	in->s.env = bk_rpc_new(in->s.loop, &rpc, resolve, in);
 	if (in->s.env == NULL) {

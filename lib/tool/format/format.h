@@ -69,7 +69,7 @@ int bk_format_scan(const struct bk_format *f, struct bk_bytes line,
  * distinct, separated by text, and in encodings that can be decoded. If not,
  * *why gives the reason.
  */
-bool bk_format_scans(const struct bk_format *f, const char **why);
+bool bk_format_is_scannable(const struct bk_format *f, const char **why);
 
 /*
  * Parse one of the escapes \n \t \r \0 \\ \xNN. *text points just after the

@@ -19,7 +19,7 @@ literal(const struct bk_format *f, const struct bk_piece *p)
 }
 
 bool
-bk_format_scans(const struct bk_format *f, const char **why)
+bk_format_is_scannable(const struct bk_format *f, const char **why)
 {
 	const struct bk_piece *end = f->pieces + f->npieces;
 

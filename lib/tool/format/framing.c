@@ -43,7 +43,7 @@ parse_chunk_size(const char *raw, struct bk_framing_spec *f)
 }
 
 void
-bk_framing_take(const struct bk_framing_opts *given, size_t max,
+bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f)
 {
 	int ways = given->null + (given->delim != NULL) + given->framed +
@@ -88,13 +88,13 @@ bk_window_parse(const char *text, size_t *items, size_t *bytes)
 }
 
 void
-bk_window_take(const char *text, size_t *items, size_t *bytes)
+bk_window_configure(const char *text, size_t *items, size_t *bytes)
 {
 	const char *why = bk_window_parse(text, items, bytes);
 	const char *comma = strchr(text, ',');
 
 	if (why != NULL)
-		bk_refuse("window", text, why);
+		bk_opt_invalid("window", text, why);
 	if (comma != NULL && strspn(comma + 1, "0123456789") == 3 &&
 	    comma[4] == '\0')
 		bk_log(BK_LOG_WARNING,

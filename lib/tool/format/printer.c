@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 void
-bk_printer_take(const struct bk_printer_opts *given, const char *tokens,
+bk_printer_configure(const struct bk_printer_opts *given, const char *tokens,
     struct bk_printer *p)
 {
 	const struct bk_framing_opts *f = &given->framing;
@@ -17,7 +17,7 @@ bk_printer_take(const struct bk_printer_opts *given, const char *tokens,
 	    1)
 		bk_usage("options -0, -d, -r, --raw, -J and -o are mutually "
 			 "exclusive");
-	bk_framing_take(f, SIZE_MAX, &p->framing);
+	bk_framing_configure(f, SIZE_MAX, &p->framing);
 	p->json = given->json;
 	if (given->format == NULL)
 		return;

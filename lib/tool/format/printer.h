@@ -31,8 +31,8 @@ struct bk_printer {
  * Initialize p from the options, except for value and members, which the caller
  * sets. tokens lists the allowed format letters. Exits on a usage error.
  */
-void bk_printer_take(const struct bk_printer_opts *given, const char *tokens,
-    struct bk_printer *p);
+void bk_printer_configure(const struct bk_printer_opts *given,
+    const char *tokens, struct bk_printer *p);
 void bk_printer_fini(struct bk_printer *p);
 
 /* Append one item to out. Returns 0, or -1 when out of memory. */

@@ -12,7 +12,7 @@
 #define READ_SIZE 131072 /* Twice the default capacity of a pipe. */
 #define LENGTH_SIZE 4
 
-struct bk_cutter {
+struct bk_splitter {
 	struct bk_framing_spec spec;
 	struct bk_buf buf;
 	size_t scanned; /* Leading bytes of buf in which no delimiter starts. */
@@ -58,10 +58,10 @@ bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
 	return (0);
 }
 
-struct bk_cutter *
-bk_cutter_new(const struct bk_framing_spec *spec)
+struct bk_splitter *
+bk_splitter_new(const struct bk_framing_spec *spec)
 {
-	struct bk_cutter *c = calloc(1, sizeof(*c));
+	struct bk_splitter *c = calloc(1, sizeof(*c));
 
 	if (c == NULL)
 		return (NULL);
@@ -72,7 +72,7 @@ bk_cutter_new(const struct bk_framing_spec *spec)
 }
 
 void
-bk_cutter_free(struct bk_cutter *c)
+bk_splitter_free(struct bk_splitter *c)
 {
 	if (c == NULL)
 		return;
@@ -81,7 +81,7 @@ bk_cutter_free(struct bk_cutter *c)
 }
 
 uint8_t *
-bk_cutter_room(struct bk_cutter *c, size_t *len)
+bk_splitter_reserve(struct bk_splitter *c, size_t *len)
 {
 	if (bk_buf_len(&c->buf) == 0)
 		c->buf.start = c->buf.end = 0;
@@ -92,13 +92,13 @@ bk_cutter_room(struct bk_cutter *c, size_t *len)
 }
 
 void
-bk_cutter_commit(struct bk_cutter *c, size_t len)
+bk_splitter_commit(struct bk_splitter *c, size_t len)
 {
 	bk_buf_commit(&c->buf, len);
 }
 
 void
-bk_cutter_eof(struct bk_cutter *c)
+bk_splitter_eof(struct bk_splitter *c)
 {
 	c->eof = true;
 }
@@ -109,8 +109,8 @@ bk_cutter_eof(struct bk_cutter *c)
  * no data.
  */
 static enum bk_status
-emit_entry(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
-    size_t tail, bool ended)
+emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
+    size_t len, size_t tail, bool ended)
 {
 	cut->payload.data = len > 0 ? bk_buf_head(&c->buf) + head : NULL;
 	cut->payload.len = len;
@@ -126,7 +126,7 @@ emit_entry(struct bk_cutter *c, struct bk_cut *cut, size_t head, size_t len,
 
 /* Return whether skip_empty drops an entry of len bytes. */
 static bool
-is_skipped(const struct bk_cutter *c, size_t len)
+is_skipped(const struct bk_splitter *c, size_t len)
 {
 	return (c->spec.skip_empty && len == 0 && !c->begun);
 }
@@ -136,7 +136,7 @@ is_skipped(const struct bk_cutter *c, size_t len)
  * fail otherwise.
  */
 static enum bk_status
-too_big(struct bk_cutter *c, struct bk_cut *cut)
+too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	if (c->spec.split)
 		return (emit_entry(c, cut, 0, c->spec.max, 0, false));
@@ -149,7 +149,7 @@ too_big(struct bk_cutter *c, struct bk_cut *cut)
  * and return NULL.
  */
 static const uint8_t *
-find_delim(struct bk_cutter *c)
+find_delim(struct bk_splitter *c)
 {
 	size_t len = bk_buf_len(&c->buf), n = c->spec.delim_len;
 	const uint8_t *head, *found;
@@ -169,7 +169,7 @@ find_delim(struct bk_cutter *c)
 }
 
 static enum bk_status
-next_delim(struct bk_cutter *c, struct bk_cut *cut)
+next_delim(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	const struct bk_framing_spec *s = &c->spec;
 	const uint8_t *end;
@@ -199,7 +199,7 @@ next_delim(struct bk_cutter *c, struct bk_cut *cut)
 }
 
 static enum bk_status
-next_length(struct bk_cutter *c, struct bk_cut *cut)
+next_length(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	size_t have, len;
 
@@ -220,7 +220,7 @@ next_length(struct bk_cutter *c, struct bk_cut *cut)
 }
 
 static enum bk_status
-next_whole(struct bk_cutter *c, struct bk_cut *cut)
+next_whole(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	size_t len = bk_buf_len(&c->buf);
 
@@ -233,7 +233,7 @@ next_whole(struct bk_cutter *c, struct bk_cut *cut)
 }
 
 static enum bk_status
-next_raw(struct bk_cutter *c, struct bk_cut *cut)
+next_raw(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	size_t len = bk_buf_len(&c->buf);
 
@@ -245,7 +245,7 @@ next_raw(struct bk_cutter *c, struct bk_cut *cut)
 }
 
 enum bk_status
-bk_cutter_next(struct bk_cutter *c, struct bk_cut *cut)
+bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
 {
 	switch (c->spec.how) {
 	case BK_FRAME_DELIM:
@@ -261,7 +261,7 @@ bk_cutter_next(struct bk_cutter *c, struct bk_cut *cut)
 }
 
 struct bk_bytes
-bk_cutter_rest(const struct bk_cutter *c)
+bk_splitter_rest(const struct bk_splitter *c)
 {
 	struct bk_bytes rest = {NULL, bk_buf_len(&c->buf)};
 
@@ -271,7 +271,7 @@ bk_cutter_rest(const struct bk_cutter *c)
 }
 
 size_t
-bk_cutter_needs(const struct bk_cutter *c)
+bk_splitter_needs(const struct bk_splitter *c)
 {
 	size_t have = bk_buf_len(&c->buf);
 

@@ -26,7 +26,7 @@ enum {
 	COMMANDS = 0x400,
 };
 
-static bk_words_cb *cluster_source;
+static bk_complete_source_fn *cluster_source;
 static const char *prefix;
 static struct bk_buf output;
 
@@ -42,14 +42,14 @@ static const struct {
 } kinds[] = {
     {"FILE", false, FILES},
     {"DIR", false, FOLDERS},
-    {"BOOKIE", false, BK_WORDS_BOOKIES},
-    {"TOPIC", false, BK_WORDS_TOPICS},
-    {"NAME", true, BK_WORDS_NAMES},
-    {"LEDGER", true, BK_WORDS_LEDGERS},
+    {"BOOKIE", false, BK_COMPLETE_BOOKIES},
+    {"TOPIC", false, BK_COMPLETE_TOPICS},
+    {"NAME", true, BK_COMPLETE_NAMES},
+    {"LEDGER", true, BK_COMPLETE_LEDGERS},
 };
 
 void
-bk_complete_from(bk_words_cb *words)
+bk_complete_set_source(bk_complete_source_fn *words)
 {
 	cluster_source = words;
 }
@@ -260,8 +260,9 @@ offer_operand(const struct bk_program *p, const struct typed *t)
 static unsigned
 filter_kinds(unsigned wanted)
 {
-	if ((wanted & BK_WORDS_NAMES) != 0 && !isdigit((unsigned char)*prefix))
-		wanted &= ~(unsigned)BK_WORDS_LEDGERS;
+	if ((wanted & BK_COMPLETE_NAMES) != 0 &&
+	    !isdigit((unsigned char)*prefix))
+		wanted &= ~(unsigned)BK_COMPLETE_LEDGERS;
 	return (wanted);
 }
 

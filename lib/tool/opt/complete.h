@@ -18,28 +18,28 @@
 
 /* Kinds of candidates that must be fetched from the cluster. */
 enum {
-	BK_WORDS_NAMES = 1,
-	BK_WORDS_LEDGERS = 2,
-	BK_WORDS_BOOKIES = 4,
-	BK_WORDS_TOPICS = 8,
+	BK_COMPLETE_NAMES = 1,
+	BK_COMPLETE_LEDGERS = 2,
+	BK_COMPLETE_BOOKIES = 4,
+	BK_COMPLETE_TOPICS = 8,
 };
 
 /*
  * A source of candidates. It calls bk_complete_offer() for each candidate of
  * the given kinds, and prints nothing itself.
  */
-typedef void bk_words_cb(const struct bk_program *p, unsigned kinds);
+typedef void bk_complete_source_fn(const struct bk_program *p, unsigned kinds);
 
 /* Offers named logs, ledgers and bookies from the metadata store. */
-bk_words_cb bk_words_of_store;
+bk_complete_source_fn bk_complete_from_store;
 /* Offers topics from the running hubs. */
-bk_words_cb bk_words_of_hubs;
+bk_complete_source_fn bk_complete_from_hubs;
 
 /*
  * Set the source of candidates from the cluster; by default there is none. Call
  * this before bk_opt_parse().
  */
-void bk_complete_from(bk_words_cb *words);
+void bk_complete_set_source(bk_complete_source_fn *words);
 
 /*
  * Offer a candidate, which is ignored unless it starts with the typed prefix.

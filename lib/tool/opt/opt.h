@@ -118,7 +118,7 @@ void bk_usage(const char *fmt, ...)
  * EX_CONFIG if the value came from a config file, and with EX_USAGE if it came
  * from the command line or the environment.
  */
-void bk_refuse(const char *option, const char *value, const char *why)
+void bk_opt_invalid(const char *option, const char *value, const char *why)
     __attribute__((noreturn));
 
 /*

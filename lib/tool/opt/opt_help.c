@@ -49,7 +49,7 @@ bk_usage(const char *fmt, ...)
 }
 
 void
-bk_refuse(const char *option, const char *value, const char *why)
+bk_opt_invalid(const char *option, const char *value, const char *why)
 {
 	const struct bk_opt *o = bk_opt_find(program, option);
 

@@ -111,7 +111,7 @@ put_buckets(struct bk_metrics *m, const char *name, const struct bk_hist *h)
 	for (i = 0; i < sizeof(bounds) / sizeof(bounds[0]); i++)
 		PRINT(m, "%s_%s_bucket{le=\"%g\"} %" PRIu64 "\n", m->prefix,
 		    name, (double)bounds[i] / 1e6,
-		    bk_hist_at_most(h, bounds[i] * 1000));
+		    bk_hist_count_up_to(h, bounds[i] * 1000));
 	PRINT(m, "%s_%s_bucket{le=\"+Inf\"} %" PRIu64 "\n", m->prefix, name,
 	    h->count);
 	PRINT(m, "%s_%s_sum %.9f\n", m->prefix, name, seconds(h->sum));
@@ -139,7 +139,7 @@ put_value(struct bk_metrics *m, const char *name, const char *suffix,
 }
 
 void
-bk_metrics_count(struct bk_metrics *m, const char *name, const char *help,
+bk_metrics_counter(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value)
 {
 	put_value(m, name, "_total", "counter", help, value);
@@ -153,8 +153,8 @@ bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
 }
 
 void
-bk_metrics_spent(struct bk_metrics *m, const char *name, const char *help,
-    int64_t ns)
+bk_metrics_time_counter(struct bk_metrics *m, const char *name,
+    const char *help, int64_t ns)
 {
 	if (m->object != NULL) {
 		set(m, m->object, name, json_real(seconds((uint64_t)ns)));
@@ -165,7 +165,7 @@ bk_metrics_spent(struct bk_metrics *m, const char *name, const char *help,
 }
 
 void
-bk_metrics_times(struct bk_metrics *m, const char *name, const char *help,
+bk_metrics_histogram(struct bk_metrics *m, const char *name, const char *help,
     const struct bk_hist *times)
 {
 	if (m->object != NULL) {
@@ -205,19 +205,21 @@ begin_each(struct bk_metrics *m, const char *name, const char *suffix,
 }
 
 void
-bk_metrics_each(struct bk_metrics *m, const char *name, const char *help)
+bk_metrics_labeled_gauge(struct bk_metrics *m, const char *name,
+    const char *help)
 {
 	begin_each(m, name, "", "gauge", help);
 }
 
 void
-bk_metrics_each_count(struct bk_metrics *m, const char *name, const char *help)
+bk_metrics_labeled_counter(struct bk_metrics *m, const char *name,
+    const char *help)
 {
 	begin_each(m, name, "_total", "counter", help);
 }
 
 void
-bk_metrics_of(struct bk_metrics *m, const char *label, const char *which,
+bk_metrics_sample(struct bk_metrics *m, const char *label, const char *which,
     uint64_t value)
 {
 	if (m->object != NULL) {

@@ -38,19 +38,19 @@ void bk_metrics_prefix(struct bk_metrics *m, const char *prefix);
 /*
  * Report a counter, which only increases, or a gauge, which can also decrease.
  */
-void bk_metrics_count(struct bk_metrics *m, const char *name, const char *help,
-    uint64_t value);
+void bk_metrics_counter(struct bk_metrics *m, const char *name,
+    const char *help, uint64_t value);
 void bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
     uint64_t value);
 /* Report a counter of accumulated time. The name must end in "seconds". */
-void bk_metrics_spent(struct bk_metrics *m, const char *name, const char *help,
-    int64_t ns);
+void bk_metrics_time_counter(struct bk_metrics *m, const char *name,
+    const char *help, int64_t ns);
 /*
  * Report a histogram of durations that were recorded in nanoseconds. The name
  * must end in "seconds".
  */
-void bk_metrics_times(struct bk_metrics *m, const char *name, const char *help,
-    const struct bk_hist *times);
+void bk_metrics_histogram(struct bk_metrics *m, const char *name,
+    const char *help, const struct bk_hist *times);
 /*
  * Report a string. The text format has a gauge NAME_info with the value 1 and
  * the string as its label NAME.
@@ -60,13 +60,14 @@ void bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
 
 /*
  * Report a gauge or counter with several labeled values. Declare the metric
- * with one of the first two functions, then call bk_metrics_of() for each
+ * with one of the first two functions, then call bk_metrics_sample() for each
  * value.
  */
-void bk_metrics_each(struct bk_metrics *m, const char *name, const char *help);
-void bk_metrics_each_count(struct bk_metrics *m, const char *name,
+void bk_metrics_labeled_gauge(struct bk_metrics *m, const char *name,
     const char *help);
-void bk_metrics_of(struct bk_metrics *m, const char *label, const char *which,
-    uint64_t value);
+void bk_metrics_labeled_counter(struct bk_metrics *m, const char *name,
+    const char *help);
+void bk_metrics_sample(struct bk_metrics *m, const char *label,
+    const char *which, uint64_t value);
 
 #endif

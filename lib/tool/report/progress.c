@@ -54,14 +54,14 @@ static const unsigned shapes[] = {
 /* The values that a progress line displays. */
 struct view {
 	const struct bk_progress_work *work;
-	struct bk_progress_now now;
+	struct bk_progress_state now;
 	double fraction;        /* Fraction done, from 0 to 1; 0 if unknown. */
 	double rate, byte_rate; /* Items and bytes per second. */
 	int64_t left;           /* Estimated seconds left, or -1 if unknown. */
 };
 
 static double
-fraction_done(const struct bk_progress_now *now)
+fraction_done(const struct bk_progress_state *now)
 {
 	double fraction = 0;
 
@@ -299,9 +299,9 @@ should_draw(const struct bk_progress_work *work)
 }
 
 void
-bk_progress_copy(void *arg, struct bk_progress_now *now)
+bk_progress_copy(void *arg, struct bk_progress_state *now)
 {
-	*now = *(const struct bk_progress_now *)arg;
+	*now = *(const struct bk_progress_state *)arg;
 }
 
 struct bk_progress *
@@ -323,7 +323,7 @@ bk_progress_new(struct bk_loop *loop, const struct bk_progress_work *work)
 }
 
 bool
-bk_progress_is_seen(const struct bk_progress *p)
+bk_progress_is_visible(const struct bk_progress *p)
 {
 	return (p != NULL && p->timer != NULL);
 }

@@ -14,7 +14,7 @@
 #include "loop/core/loop.h"
 
 /* The current progress. Unknown values are 0. */
-struct bk_progress_now {
+struct bk_progress_state {
 	uint64_t n, total; /* Items done, and their total. */
 	double part;       /* Progress of unfinished items, in items. */
 	/*
@@ -25,12 +25,12 @@ struct bk_progress_now {
 	bool resting; /* The operation is idle, so the line is hidden. */
 };
 /* Fills in the current progress before each display. *now starts zeroed. */
-typedef void bk_progress_fn(void *arg, struct bk_progress_now *now);
+typedef void bk_progress_fn(void *arg, struct bk_progress_state *now);
 
 /*
- * A bk_progress_fn that copies the struct bk_progress_now that arg points to.
+ * A bk_progress_fn that copies the struct bk_progress_state that arg points to.
  */
-void bk_progress_copy(void *arg, struct bk_progress_now *now);
+void bk_progress_copy(void *arg, struct bk_progress_state *now);
 
 /* Describes the operation. The strings are not copied. */
 struct bk_progress_work {
@@ -57,7 +57,7 @@ struct bk_progress *bk_progress_new(struct bk_loop *loop,
  * Return whether a progress line is drawn. If not, the caller can skip the work
  * of computing totals.
  */
-bool bk_progress_is_seen(const struct bk_progress *p);
+bool bk_progress_is_visible(const struct bk_progress *p);
 /* Erase the progress line before printing other output. It is redrawn later. */
 void bk_progress_hide(struct bk_progress *p);
 /* Erase the progress line and free p. */

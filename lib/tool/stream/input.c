@@ -25,7 +25,7 @@ struct bk_input {
 	size_t source;
 	size_t nsources;
 	int fd; /* The current source, or -1 if it is not open. */
-	struct bk_cutter *cutter;
+	struct bk_splitter *splitter;
 	struct bk_fd *watch;    /* NULL if the source cannot be polled. */
 	struct bk_timer *timer; /* Schedules reads if watch is NULL. */
 	uint64_t number;        /* Number of the last item returned. */
@@ -60,8 +60,8 @@ close_source(struct bk_input *in)
 	if (in->fd > STDIN_FILENO)
 		(void)close(in->fd);
 	in->fd = -1;
-	bk_cutter_free(in->cutter);
-	in->cutter = NULL;
+	bk_splitter_free(in->splitter);
+	in->splitter = NULL;
 	in->eof = false;
 	in->number = 0;
 }
@@ -200,19 +200,19 @@ load_message(struct bk_input *in)
 	size_t left = strlen(text), room;
 
 	while (left > 0) {
-		uint8_t *to = bk_cutter_room(in->cutter, &room);
+		uint8_t *to = bk_splitter_reserve(in->splitter, &room);
 
 		if (to == NULL)
 			return (-1);
 		if (room > left)
 			room = left;
 		memcpy(to, text, room);
-		bk_cutter_commit(in->cutter, room);
+		bk_splitter_commit(in->splitter, room);
 		text += room;
 		left -= room;
 	}
 	in->eof = true;
-	bk_cutter_eof(in->cutter);
+	bk_splitter_eof(in->splitter);
 	return (0);
 }
 
@@ -246,8 +246,8 @@ open_descriptor(struct bk_input *in)
 static int
 open_source(struct bk_input *in)
 {
-	in->cutter = bk_cutter_new(&in->spec->framing);
-	if (in->cutter == NULL)
+	in->splitter = bk_splitter_new(&in->spec->framing);
+	if (in->splitter == NULL)
 		return (EX_OSERR);
 	if (in->spec->message != NULL)
 		return (load_message(in) == -1 ? EX_OSERR : 0);
@@ -273,7 +273,7 @@ open_source(struct bk_input *in)
 static size_t
 limit(const struct bk_input *in, size_t room)
 {
-	size_t needs = bk_cutter_needs(in->cutter);
+	size_t needs = bk_splitter_needs(in->splitter);
 
 	return (in->stopping && needs < room ? needs : room);
 }
@@ -282,18 +282,18 @@ static int
 read_some(struct bk_input *in)
 {
 	size_t room;
-	uint8_t *to = bk_cutter_room(in->cutter, &room);
+	uint8_t *to = bk_splitter_reserve(in->splitter, &room);
 	ssize_t n = to == NULL ? -1 : read(in->fd, to, limit(in, room));
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return (0);
 	if (n == -1)
 		return (-1);
-	bk_cutter_commit(in->cutter, (size_t)n);
+	bk_splitter_commit(in->splitter, (size_t)n);
 	in->nread += (size_t)n;
 	if (n == 0) {
 		in->eof = true;
-		bk_cutter_eof(in->cutter);
+		bk_splitter_eof(in->splitter);
 	}
 	return (0);
 }
@@ -302,7 +302,7 @@ static void
 read_and_notify(struct bk_input *in)
 {
 	/* A read of zero bytes would look like the end of the source. */
-	if (in->aborted || in->cutter == NULL || limit(in, 1) == 0)
+	if (in->aborted || in->splitter == NULL || limit(in, 1) == 0)
 		return;
 	if (read_some(in) == -1) {
 		(void)fail_errno(in, EX_IOERR);
@@ -341,7 +341,7 @@ wait_for_more(struct bk_input *in)
 static enum bk_input_result
 refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 {
-	const char *place = bk_input_place(in, in->source, number);
+	const char *place = bk_input_position(in, in->source, number);
 
 	if (status == BK_ETOOBIG)
 		bk_log(BK_LOG_ERROR, "%s: exceeds the size limit of %zu bytes",
@@ -359,7 +359,7 @@ next_source(struct bk_input *in)
 {
 	int status;
 
-	if (in->cutter != NULL) {
+	if (in->splitter != NULL) {
 		close_source(in);
 		in->source++;
 	}
@@ -381,9 +381,9 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 	enum bk_status status;
 
 	while (!in->aborted && in->source < in->nsources) {
-		status = in->cutter == NULL ?
+		status = in->splitter == NULL ?
 		    BK_ENOENTRY :
-		    bk_cutter_next(in->cutter, &item->cut);
+		    bk_splitter_next(in->splitter, &item->cut);
 		if (status == BK_OK) {
 			item->source = in->source;
 			in->number = item->cut.number;
@@ -391,8 +391,9 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 		}
 		if (status != BK_ENOENTRY)
 			return (refuse(in, status, item->cut.number));
-		if (in->cutter != NULL && !in->eof) {
-			if (in->stopping && bk_cutter_needs(in->cutter) == 0)
+		if (in->splitter != NULL && !in->eof) {
+			if (in->stopping &&
+			    bk_splitter_needs(in->splitter) == 0)
 				return (BK_INPUT_END);
 			wait_for_more(in);
 			return (BK_INPUT_WAIT);
@@ -429,7 +430,7 @@ bk_input_stop(struct bk_input *in)
 }
 
 void
-bk_input_cut(struct bk_input *in)
+bk_input_abort(struct bk_input *in)
 {
 	in->aborted = true;
 	bk_fd_free(in->watch);
@@ -437,7 +438,7 @@ bk_input_cut(struct bk_input *in)
 }
 
 const char *
-bk_input_place(const struct bk_input *in, size_t source, uint64_t number)
+bk_input_position(const struct bk_input *in, size_t source, uint64_t number)
 {
 	static const char *const words[] = {
 	    [BK_FRAME_DELIM] = "line",
@@ -507,10 +508,10 @@ static bool
 source_has_rest(const struct bk_input *in, size_t source)
 {
 	const char *file = source_file(in->spec, source);
-	bool is_open = source == in->source && in->cutter != NULL;
+	bool is_open = source == in->source && in->splitter != NULL;
 	struct stat st;
 
-	if (is_open && bk_cutter_rest(in->cutter).len > 0)
+	if (is_open && bk_splitter_rest(in->splitter).len > 0)
 		return (true);
 	if (is_open && in->eof)
 		return (false);
@@ -545,7 +546,7 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 {
 	struct stat st;
 	bool stream = !in->eof && fstat(in->fd, &st) == 0 && is_stream(&st);
-	int r = ops->put(arg, in->source, bk_cutter_rest(in->cutter));
+	int r = ops->put(arg, in->source, bk_splitter_rest(in->splitter));
 	uint8_t data[65536];
 	ssize_t n;
 
@@ -616,7 +617,7 @@ bk_input_drain(struct bk_input *in, bool hand_over,
 			close_source(in);
 			continue;
 		}
-		if (in->cutter == NULL && open_source(in) != 0)
+		if (in->splitter == NULL && open_source(in) != 0)
 			(void)fail_errno(in, EX_IOERR);
 		else if (copy_source(in, ops, arg) == -1)
 			return;

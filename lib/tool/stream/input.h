@@ -36,7 +36,7 @@ enum bk_input_result {
 
 /* An item and its origin. */
 struct bk_input_item {
-	struct bk_cut cut;
+	struct bk_split_entry cut;
 	size_t source; /* Index of the input source. */
 };
 
@@ -66,13 +66,13 @@ int bk_input_exit(const struct bk_input *in);
  */
 void bk_input_stop(struct bk_input *in);
 /* Stop reading, and return no more items, even from buffered input. */
-void bk_input_cut(struct bk_input *in);
+void bk_input_abort(struct bk_input *in);
 
 /*
  * Describe an input position, such as "line 42" or "FILE: frame 3". The result
  * is valid until the next call.
  */
-const char *bk_input_place(const struct bk_input *in, size_t source,
+const char *bk_input_position(const struct bk_input *in, size_t source,
     uint64_t number);
 /* Return whether input remains that was not given out as an item, and where it
  * begins. The unread part of a stream that a successor can continue, such as a

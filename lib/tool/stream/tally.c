@@ -26,7 +26,7 @@ count(void *arg)
 	while ((r = bk_input_next(t->input, &item)) == BK_INPUT_ITEM) {
 		if (t->check != NULL && t->check(t->arg, &item, &why) == -1) {
 			bk_log(BK_LOG_ERROR, "%s: %s",
-			    bk_input_place(t->input, item.source,
+			    bk_input_position(t->input, item.source,
 				item.cut.number),
 			    why);
 			t->bad = true;

@@ -71,7 +71,7 @@ on_room(void *arg)
 	struct sim_bookie *b = arg;
 
 	if (b->server != NULL && !b->node->dead)
-		server_room(b->server);
+		server_capacity(b->server);
 }
 
 static void
@@ -109,15 +109,15 @@ on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
 	struct sim_bookie *b = arg;
 
 	if (b->server != NULL)
-		server_moved(b->server, ledger_id, fenced, gone);
+		server_ledger_changed(b->server, ledger_id, fenced, gone);
 }
 
 static const struct store_events store_events = {
     .synced = on_synced,
-    .room = on_room,
+    .capacity = on_room,
     .mode = on_mode,
     .failed = on_failed,
-    .moved = on_moved,
+    .ledger_changed = on_moved,
 };
 
 /* Connections. */
@@ -127,7 +127,7 @@ on_accept(void *arg, int fd)
 {
 	struct sim_bookie *b = arg;
 
-	(void)bk_guests_adopt(server_guests(b->server), fd);
+	(void)bk_conn_set_adopt(server_connections(b->server), fd);
 }
 
 /* A bit of what was read comes back wrong. */
@@ -306,7 +306,7 @@ keeps_promises(struct sim_bookie *b)
 		store_ledger(b->store, p->ledger_id, &l);
 		if (p->fenced && !l.fenced)
 			broke(b, "a fence is gone", p->ledger_id, -1);
-		for (i = 0; i < p->room && !b->node->dead; i++)
+		for (i = 0; i < p->capacity && !b->node->dead; i++)
 			if (p->entries[i] != 0 &&
 			    read_one(b, p->ledger_id, (int64_t)i, NULL) !=
 				BK_OK)
@@ -346,7 +346,7 @@ open_server(struct sim_bookie *b)
 {
 	struct server_config config = {
 	    .max_connections = 1000,
-	    .max_owed = 64 << 20,
+	    .max_queued_bytes = 64 << 20,
 	};
 
 	b->server = server_new(b->loop, b->store, &config);

@@ -99,13 +99,13 @@ static void
 add_entry(struct promises *p, int64_t ledger_id, int64_t entry_id)
 {
 	struct promise *at = promise_here(p, ledger_id);
-	size_t i = (size_t)entry_id, room;
+	size_t i = (size_t)entry_id, capacity;
 
-	if (i >= at->room) {
-		room = i * 2 + 64;
-		at->entries = sim_need(realloc(at->entries, room));
-		memset(at->entries + at->room, 0, room - at->room);
-		at->room = room;
+	if (i >= at->capacity) {
+		capacity = i * 2 + 64;
+		at->entries = sim_need(realloc(at->entries, capacity));
+		memset(at->entries + at->capacity, 0, capacity - at->capacity);
+		at->capacity = capacity;
 	}
 	at->entries[i] = 1;
 }
@@ -126,6 +126,6 @@ promises_has(const struct promises *p, int64_t ledger_id, int64_t entry_id)
 {
 	const struct promise *at = promise_of(p, ledger_id);
 
-	return (at != NULL && (size_t)entry_id < at->room &&
+	return (at != NULL && (size_t)entry_id < at->capacity &&
 	    at->entries[entry_id] != 0);
 }

@@ -13,7 +13,7 @@ struct promise {
 	int64_t ledger_id;
 	bool fenced;
 	uint8_t *entries; /* one byte an id */
-	size_t room;
+	size_t capacity;
 	struct promise *next;
 };
 

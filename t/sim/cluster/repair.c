@@ -6,7 +6,7 @@
 
 static void
 repaired(void *arg, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	struct story_repair *r = arg;
 
@@ -22,8 +22,8 @@ void
 story_repair(struct story *s, struct story_repair *r, int64_t ledger_id,
     int64_t grace)
 {
-	static const struct bk_replicate_events events;
-	struct bk_replicate_options options = {
+	static const struct ledger_repair_events events;
+	struct ledger_repair_options options = {
 	    .grace = grace,
 	    .lock_wait = 60 * BK_SECOND,
 	    .who = "story",
@@ -34,14 +34,14 @@ story_repair(struct story *s, struct story_repair *r, int64_t ledger_id,
 		r->process = sim_process_new(s->c, 3);
 	r->ledger_id = ledger_id;
 	r->ended = false;
-	r->r = sim_need(bk_replicate(&r->process->client, ledger_id, &options,
-	    &events, repaired, r));
+	r->r = sim_need(ledger_repair_start(&r->process->client, ledger_id,
+	    &options, &events, repaired, r));
 }
 
 void
 story_repair_stop(struct story_repair *r)
 {
-	bk_replicate_abort(r->r);
+	ledger_repair_abort(r->r);
 	r->r = NULL;
 	r->ended = true;
 }

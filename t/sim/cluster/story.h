@@ -5,7 +5,7 @@
 #ifndef T_STORY_H
 #define T_STORY_H
 
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 #include "t/sim/sim_oracle.h"
 
 #define STORY_RECOVERIES 6
@@ -32,7 +32,7 @@ enum {
 struct story_repair {
 	struct sim_process *process;
 	int64_t ledger_id;
-	struct bk_replication *r;
+	struct ledger_repair *r;
 	bool ended;
 	enum bk_status status;
 };

@@ -198,12 +198,12 @@ handshake(struct ends *e, unsigned bad, size_t at)
 	size_t len = 0;
 	unsigned n;
 
-	(void)bk_channel_shake(e->c[0], in, message[0], &len);
+	(void)bk_channel_handshake(e->c[0], in, message[0], &len);
 	for (n = 0; n < 4; n++) {
 		if (n == bad)
 			message[n % 2][at] ^= 1;
 		in = (struct bk_bytes){message[n % 2], len};
-		if (bk_channel_shake(e->c[(n + 1) % 2], in,
+		if (bk_channel_handshake(e->c[(n + 1) % 2], in,
 			message[(n + 1) % 2], &len) != BK_OK)
 			break;
 	}
@@ -217,7 +217,7 @@ test_authentication(void)
 
 	tap_case("the handshake authenticates both sides");
 	ends_init(&e, "bookie", "bookie");
-	ok(bk_channel_peer(e.c[0]) == NULL && !bk_channel_sends(e.c[0]),
+	ok(bk_channel_peer(e.c[0]) == NULL && !bk_channel_can_send(e.c[0]),
 	    "the peer is unknown before the handshake");
 	is_int(handshake(&e, 4, 0), 4, "all four messages are accepted");
 	ok(memcmp(bk_channel_peer(e.c[0]), e.ids[1].public, BK_PUBLIC_KEY) ==
@@ -260,7 +260,7 @@ static size_t
 encrypt_text(struct bk_channel *c, const char *text, uint8_t *batch)
 {
 	memcpy(batch + BK_BATCH_HEAD, text, strlen(text));
-	return (bk_channel_seal(c, batch, strlen(text)));
+	return (bk_channel_encrypt(c, batch, strlen(text)));
 }
 
 static bool
@@ -271,7 +271,7 @@ decrypts_to(struct bk_channel *c, const uint8_t *batch, size_t len,
 	struct bk_bytes plain;
 
 	memcpy(copy, batch, len);
-	return (bk_channel_open(c, copy + 4, len - 4, &plain) == BK_OK &&
+	return (bk_channel_decrypt(c, copy + 4, len - 4, &plain) == BK_OK &&
 	    plain.len == strlen(text) &&
 	    memcmp(plain.data, text, plain.len) == 0);
 }
@@ -402,11 +402,12 @@ test_manual_vectors(void)
 	check_vector(lines, "initiator", e.ids[0].public, BK_PUBLIC_KEY);
 	check_vector(lines, "responder", e.ids[1].public, BK_PUBLIC_KEY);
 	for (i = 0; i < 4; i++) {
-		(void)bk_channel_shake(e.c[i % 2], in, message[i % 2], &len);
+		(void)bk_channel_handshake(e.c[i % 2], in, message[i % 2],
+		    &len);
 		in = (struct bk_bytes){message[i % 2], len};
 		check_vector(lines, names[i], in.data, in.len);
 	}
-	(void)bk_channel_shake(e.c[0], in, message[0], &len);
+	(void)bk_channel_handshake(e.c[0], in, message[0], &len);
 	check_vector(lines, "ping", batch, encrypt_text(e.c[0], "ping", batch));
 	check_vector(lines, "pong", batch, encrypt_text(e.c[1], "pong", batch));
 	given_len = 0;
@@ -428,8 +429,8 @@ test_rekey(void)
 	ends_init(&e, "hub", "hub");
 	(void)handshake(&e, 4, 0);
 	while (status == BK_OK && bytes < BK_CHANNEL_REKEY + BK_BATCH_MAX) {
-		len = bk_channel_seal(e.c[1], batch, BK_BATCH_MAX);
-		status = bk_channel_open(e.c[0], batch + 4, len - 4, &plain);
+		len = bk_channel_encrypt(e.c[1], batch, BK_BATCH_MAX);
+		status = bk_channel_decrypt(e.c[0], batch + 4, len - 4, &plain);
 		bytes += BK_BATCH_MAX;
 	}
 	is_int(status, BK_OK, "all batches are decrypted");

@@ -54,7 +54,7 @@ same_entry(const struct bk_digester *d, int64_t ledger, const char *line)
 	struct bk_bytes payload;
 	bool same;
 
-	n = bk_entry_seal(d, &h, (struct bk_bytes){body, nbody}, head);
+	n = bk_entry_encode(d, &h, (struct bk_bytes){body, nbody}, head);
 	same = n + nbody == npacket && memcmp(head, packet, n) == 0 &&
 	    memcmp(body, packet + n, nbody) == 0 &&
 	    bk_entry_verify(d, (struct bk_bytes){packet, npacket}, ledger,
@@ -123,7 +123,7 @@ test_invalid_entries(enum bk_digest_type type)
 	tap_case("%s: verification rejects invalid entries",
 	    bk_digest_name(type));
 	(void)bk_digester_init(&d, type, "pw", 2);
-	n = bk_entry_seal(&d, &h,
+	n = bk_entry_encode(&d, &h,
 	    (struct bk_bytes){(const uint8_t *)"hello", 5}, entry);
 	memcpy(entry + n, "hello", 5);
 	n += 5;
@@ -174,7 +174,7 @@ test_lac_packets(void)
 		(void)bk_digester_init(&d, cases[i].type, cases[i].password,
 		    strlen(cases[i].password));
 		want = golden_bytes(cases[i].hex, &len);
-		n = bk_lac_seal(&d, 1, 0, packet);
+		n = bk_lac_encode(&d, 1, 0, packet);
 		is_mem(packet + 16, n - 16, want, len, "%s: the digest matches",
 		    bk_digest_name(cases[i].type));
 		ok(bk_lac_verify(&d, (struct bk_bytes){packet, n}, 1, &lac) ==

@@ -2,7 +2,7 @@
  * encrypt.c - tests end-to-end encryption. Data must decrypt only if it is
  * unmodified, at its own position and with the right key.
  */
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 #include "t/lib/golden.h"
 #include "t/lib/tap.h"
 
@@ -30,14 +30,14 @@ holds(struct bk_bytes got, const char *want)
 	    got.len == strlen(want) && memcmp(got.data, want, got.len) == 0);
 }
 
-static struct bk_seal
+static struct bk_keyring
 keys(const char *file)
 {
-	struct bk_seal s;
+	struct bk_keyring s;
 	const char *why;
 	unsigned line;
 
-	if (bk_seal_init(&s, bytes(file), &why, &line) == -1)
+	if (bk_keyring_init(&s, bytes(file), &why, &line) == -1)
 		ok(false, "the key file is valid: %u: %s", line, why);
 	return (s);
 }
@@ -60,20 +60,20 @@ static void
 test_examples(void)
 {
 	char **page = golden_lines("../../man/bk-wire.7");
-	struct bk_seal s = keys(OLD "\n");
+	struct bk_keyring s = keys(OLD "\n");
 	struct bk_bytes sealed;
-	uint8_t out[BK_SEAL_OVERHEAD + 5], *want;
+	uint8_t out[BK_ENCRYPT_OVERHEAD + 5], *want;
 	size_t len;
 
 	tap_case("encryption reproduces the examples in bk-wire(7)");
-	for (int i = 0; i < BK_SEAL_SENDER; i++)
+	for (int i = 0; i < BK_ENCRYPT_SENDER_SIZE; i++)
 		s.sender[i] = (uint8_t)(0xa0 + i);
 	want = example(page, "sealed entry", &len);
-	bk_seal_entry(&s, 7, 3, bytes("hello"), out);
+	bk_encrypt_entry(&s, 7, 3, bytes("hello"), out);
 	is_mem(out, sizeof(out), want, len, "the encrypted entry matches");
 	free(want);
 	want = example(page, "sealed message", &len);
-	ok(bk_seal_message(&s, bytes("news"),
+	ok(bk_encrypt_message(&s, bytes("news"),
 	       bytes("\x0a\x06\x0a\x01\x61\x12"
 		     "\x01\x62"),
 	       bytes("hello"), &sealed) == 0,
@@ -81,15 +81,15 @@ test_examples(void)
 	is_mem(sealed.data, sealed.len, want, len,
 	    "the encrypted message matches");
 	free(want);
-	bk_seal_fini(&s);
+	bk_keyring_fini(&s);
 	golden_free(page);
 }
 
 static void
 test_entries(void)
 {
-	struct bk_seal s = keys(OLD "\n");
-	uint8_t text[TEXT_MAX], out[TEXT_MAX + BK_SEAL_OVERHEAD];
+	struct bk_keyring s = keys(OLD "\n");
+	uint8_t text[TEXT_MAX], out[TEXT_MAX + BK_ENCRYPT_OVERHEAD];
 	struct bk_bytes got, sealed = {out, 0};
 	int wrong = 0, passed = 0;
 
@@ -97,11 +97,11 @@ test_entries(void)
 	    "an entry decrypts only if unmodified and at its own position");
 	randombytes_buf(text, sizeof(text));
 	for (size_t n = 0; n <= TEXT_MAX; n++) {
-		bk_seal_entry(&s, 5, (int64_t)n, (struct bk_bytes){text, n},
+		bk_encrypt_entry(&s, 5, (int64_t)n, (struct bk_bytes){text, n},
 		    out);
-		sealed.len = n + BK_SEAL_OVERHEAD;
-		wrong +=
-		    bk_unseal_entry(&s, 5, (int64_t)n, sealed, &got) != BK_OK ||
+		sealed.len = n + BK_ENCRYPT_OVERHEAD;
+		wrong += bk_decrypt_entry(&s, 5, (int64_t)n, sealed, &got) !=
+			BK_OK ||
 		    got.len != n || memcmp(got.data, text, n) != 0;
 	}
 	is_int(wrong, 0, "entries of 0 to %d bytes decrypt correctly",
@@ -109,47 +109,47 @@ test_entries(void)
 	for (size_t i = 0; i < sealed.len * 8; i++) {
 		out[i / 8] ^= (uint8_t)(1 << i % 8);
 		passed +=
-		    bk_unseal_entry(&s, 5, TEXT_MAX, sealed, &got) == BK_OK;
+		    bk_decrypt_entry(&s, 5, TEXT_MAX, sealed, &got) == BK_OK;
 		out[i / 8] ^= (uint8_t)(1 << i % 8);
 	}
 	is_int(passed, 0, "no flipped bit passes");
 	for (size_t n = 0; n < sealed.len; n++)
-		passed += bk_unseal_entry(&s, 5, TEXT_MAX,
+		passed += bk_decrypt_entry(&s, 5, TEXT_MAX,
 			      (struct bk_bytes){out, n}, &got) == BK_OK;
 	is_int(passed, 0, "no truncated entry passes");
-	is_int(bk_unseal_entry(&s, 5, TEXT_MAX - 1, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX - 1, sealed, &got), BK_ESEAL,
 	    "a wrong entry id is rejected");
-	is_int(bk_unseal_entry(&s, 6, TEXT_MAX, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&s, 6, TEXT_MAX, sealed, &got), BK_ESEAL,
 	    "a wrong ledger id is rejected");
-	is_int(bk_unseal_entry(&s, 5, TEXT_MAX, sealed, &got), BK_OK,
+	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX, sealed, &got), BK_OK,
 	    "the original entry still decrypts");
-	bk_seal_fini(&s);
+	bk_keyring_fini(&s);
 }
 
 static void
 test_messages(void)
 {
-	struct bk_seal s = keys(OLD "\n"), reader = keys(OLD "\n");
+	struct bk_keyring s = keys(OLD "\n"), reader = keys(OLD "\n");
 	struct bk_bytes sealed, got, map = bytes("\x0a\x02\x0a\x00"),
 				     none = {NULL, 0};
 
 	tap_case("a message decrypts only with its own topic and headers");
-	(void)bk_seal_message(&s, bytes("news"), map, bytes("hi"), &sealed);
-	is_int(bk_unseal_message(&reader, bytes("news"), map, sealed, &got),
+	(void)bk_encrypt_message(&s, bytes("news"), map, bytes("hi"), &sealed);
+	is_int(bk_decrypt_message(&reader, bytes("news"), map, sealed, &got),
 	    BK_OK, "the message decrypts");
 	ok(holds(got, "hi"), "the body matches");
-	is_int(bk_unseal_message(&reader, bytes("olds"), map, sealed, &got),
+	is_int(bk_decrypt_message(&reader, bytes("olds"), map, sealed, &got),
 	    BK_ESEAL, "a wrong topic is rejected");
-	is_int(bk_unseal_message(&reader, bytes("news"), none, sealed, &got),
+	is_int(bk_decrypt_message(&reader, bytes("news"), none, sealed, &got),
 	    BK_ESEAL, "missing headers are rejected");
-	is_int(bk_unseal_message(&reader, bytes("new"),
+	is_int(bk_decrypt_message(&reader, bytes("new"),
 		   bytes("s\x0a\x02\x0a\x00"), sealed, &got),
 	    BK_ESEAL,
 	    "moving a byte from the topic to the headers is rejected");
-	is_int(bk_unseal_entry(&reader, 0, 0, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&reader, 0, 0, sealed, &got), BK_ESEAL,
 	    "a message does not decrypt as an entry");
-	bk_seal_fini(&s);
-	bk_seal_fini(&reader);
+	bk_keyring_fini(&s);
+	bk_keyring_fini(&reader);
 }
 
 /*
@@ -159,45 +159,46 @@ test_messages(void)
 static void
 test_nonces(void)
 {
-	struct bk_seal a = keys(OLD), b = keys(OLD);
-	uint8_t one[BK_SEAL_OVERHEAD], two[BK_SEAL_OVERHEAD];
+	struct bk_keyring a = keys(OLD), b = keys(OLD);
+	uint8_t one[BK_ENCRYPT_OVERHEAD], two[BK_ENCRYPT_OVERHEAD];
 	struct bk_bytes none = {NULL, 0};
 
 	tap_case("nonces are unique within a run and between runs");
-	bk_seal_entry(&a, 1, 1, none, one);
-	bk_seal_entry(&a, 1, 1, none, two);
+	bk_encrypt_entry(&a, 1, 1, none, one);
+	bk_encrypt_entry(&a, 1, 1, none, two);
 	ok(memcmp(one + 5, two + 5, 16) == 0 &&
 		bk_be64_get(two + 21) == bk_be64_get(one + 21) + 1,
 	    "the counter increases");
-	bk_seal_entry(&b, 1, 1, none, two);
+	bk_encrypt_entry(&b, 1, 1, none, two);
 	ok(memcmp(one + 5, two + 5, 16) != 0,
 	    "another run has another sender id");
-	bk_seal_fini(&a);
-	bk_seal_fini(&b);
+	bk_keyring_fini(&a);
+	bk_keyring_fini(&b);
 }
 
 static void
 test_rotation(void)
 {
-	struct bk_seal old = keys(OLD), fresh = keys("# both\n" NEW "\n" OLD),
-		       only = keys(NEW);
-	uint8_t out[BK_SEAL_OVERHEAD + 2];
+	struct bk_keyring old = keys(OLD),
+			  fresh = keys("# both\n" NEW "\n" OLD),
+			  only = keys(NEW);
+	uint8_t out[BK_ENCRYPT_OVERHEAD + 2];
 	struct bk_bytes got, sealed = {out, sizeof(out)};
 
 	tap_case("keys can be rotated");
-	bk_seal_entry(&old, 1, 1, bytes("ab"), out);
-	is_int(bk_unseal_entry(&fresh, 1, 1, sealed, &got), BK_OK,
+	bk_encrypt_entry(&old, 1, 1, bytes("ab"), out);
+	is_int(bk_decrypt_entry(&fresh, 1, 1, sealed, &got), BK_OK,
 	    "a file with both keys decrypts old data");
-	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
+	is_int(bk_decrypt_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
 	    "the new key alone does not");
 	is_int(only.missing_id, old.keys[0].id,
 	    "the id of the missing key is reported");
-	bk_seal_entry(&fresh, 1, 1, bytes("cd"), out);
-	is_int(bk_unseal_entry(&only, 1, 1, sealed, &got), BK_OK,
+	bk_encrypt_entry(&fresh, 1, 1, bytes("cd"), out);
+	is_int(bk_decrypt_entry(&only, 1, 1, sealed, &got), BK_OK,
 	    "the first key of a file encrypts");
-	bk_seal_fini(&old);
-	bk_seal_fini(&fresh);
-	bk_seal_fini(&only);
+	bk_keyring_fini(&old);
+	bk_keyring_fini(&fresh);
+	bk_keyring_fini(&only);
 }
 
 static void
@@ -220,13 +221,13 @@ test_files(void)
 	    {"bk-seal-1 xy\n", 1,
 		"invalid key: expected 64 hexadecimal digits"},
 	};
-	struct bk_seal s;
+	struct bk_keyring s;
 	const char *why;
 	unsigned line;
 
 	tap_case("an invalid key file is rejected with the line and reason");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
-		ok(bk_seal_init(&s, bytes(bad[i].file), &why, &line) == -1 &&
+		ok(bk_keyring_init(&s, bytes(bad[i].file), &why, &line) == -1 &&
 			line == bad[i].line,
 		    "a bad file is refused at line %u", bad[i].line);
 		is_str(why, bad[i].why, "the reason");

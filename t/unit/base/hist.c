@@ -27,14 +27,14 @@ main(void)
 	bk_hist_add(&extremes, UINT64_MAX);
 	bk_hist_add(&extremes, 0);
 	ok(extremes.count == 2 && extremes.max == UINT64_MAX &&
-		bk_hist_at_most(&extremes, 0) == 1,
+		bk_hist_count_up_to(&extremes, 0) == 1,
 	    "count, maximum and lowest bucket");
 
 	tap_case("a value can be recorded several times in one call");
 	bk_hist_add(&alike, 1000);
 	bk_hist_add_many(&alike, 5000, 3);
 	ok(alike.count == 4 && alike.sum == 16000 &&
-		bk_hist_at_most(&alike, 1000) == 1 &&
+		bk_hist_count_up_to(&alike, 1000) == 1 &&
 		near(bk_hist_quantile(&alike, 0.5), 5000),
 	    "count, sum and median");
 	return (tap_done());

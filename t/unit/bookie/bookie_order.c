@@ -11,7 +11,8 @@ test_pipelined_adds(void)
 	int fd = dial();
 
 	tap_case("two pipelined adds are acknowledged");
-	ask(fd, ADD2("0000", KEY_EMPTY, HELLO) ADD2("0000", KEY_EMPTY, WORLD),
+	exchange(fd,
+	    ADD2("0000", KEY_EMPTY, HELLO) ADD2("0000", KEY_EMPTY, WORLD),
 	    ADDED2(OK2, L1, E0) ADDED2(OK2, L1, E1),
 	    "both adds are acknowledged");
 	hang_up(fd);
@@ -23,11 +24,11 @@ test_order(void)
 	int fd = dial(), other = dial();
 
 	tap_case("responses wait for the journal sync that they depend on");
-	say(fd, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E0, MINUS1)));
+	send_hex(fd, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E0, MINUS1)));
 	expect_silence(fd, "an add is not answered before its sync");
-	say(fd, READ2(L9, E0));
+	send_hex(fd, READ2(L9, E0));
 	expect_silence(fd, "a later read on the same connection waits too");
-	say(other, READ2(L9, E0));
+	send_hex(other, READ2(L9, E0));
 	expect(other,
 	    "00000041 02020000 00000000" L9 E0 HELLO_OF(L9, E0, MINUS1),
 	    "a read on another connection does not wait");
@@ -36,9 +37,9 @@ test_order(void)
 	    ADDED2(OK2, L9, E0) "00000041 02020000 00000000" L9 E0 HELLO_OF(L9,
 		E0, MINUS1),
 	    "after the sync, both responses are sent in order");
-	say(fd, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
-	say(other, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
-	say(other, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E1, E0)));
+	send_hex(fd, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
+	send_hex(other, FREAD2(KEY_EMPTY, L9, "0000000000000005"));
+	send_hex(other, ADD2("0000", KEY_EMPTY, HELLO_OF(L9, E1, E0)));
 	expect_silence(fd, "ENOENTRY of a fencing read waits for the fence");
 	expect_silence(other,
 	    "a second fencing read and EFENCED also wait for the fence");
@@ -60,19 +61,19 @@ test_deferred_add(void)
 
 	tap_case("an add is deferred while the storage has no capacity");
 	fake.full = true;
-	say(fd,
+	send_hex(fd,
 	    ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000a", E0, MINUS1))
 		FREAD2(KEY_EMPTY, "000000000000000a", E0));
 	sync_all();
 	expect_silence(fd, "an add that lacks capacity blocks its connection");
-	say(other, READ2("000000000000000a", E0));
+	send_hex(other, READ2("000000000000000a", E0));
 	expect(other, READ2_FAILED(ENOLEDGER2, "000000000000000a", E0),
 	    "the deferred add has no effect yet");
-	server_room(server);
+	server_capacity(server);
 	expect_silence(fd, "a spurious capacity event changes nothing");
 	fake.full = false;
-	server_room(server);
-	turns();
+	server_capacity(server);
+	run_loop();
 	sync_all();
 	expect(fd,
 	    ADDED2(OK2, "000000000000000a",
@@ -80,23 +81,23 @@ test_deferred_add(void)
 		HELLO_OF("000000000000000a", E0, MINUS1),
 	    "with capacity, the add and then the fence are applied");
 	fake.full = true;
-	say(fd,
+	send_hex(fd,
 	    ADD2("0006", KEY_EMPTY, HELLO_OF("000000000000000a", E0, MINUS1)));
 	hang_up(fd);
 	fd = dial();
-	say(fd,
+	send_hex(fd,
 	    ADD2("0006", KEY_EMPTY,
 		HELLO_OF("000000000000000a", E1, E0)) "7fffffff");
 	expect_silence(fd, "a bad frame after a deferred add is not read yet");
 	fake.full = false;
-	server_room(server);
-	turns();
+	server_capacity(server);
+	run_loop();
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000a", E1),
 	    "the deferred add is acknowledged first");
 	expect_end(fd, "the bad frame then closes the connection");
 	hang_up(other);
-	is_int(server_guests(server)->n, 0,
+	is_int(server_connections(server)->n, 0,
 	    "a peer that disconnected while deferred is freed");
 }
 
@@ -106,7 +107,7 @@ test_bad_frames(void)
 	int fd = dial();
 
 	tap_case("outstanding responses are sent before a connection closes");
-	say(fd,
+	send_hex(fd,
 	    ADD2("0000", KEY_EMPTY,
 		HELLO_OF("000000000000000b", E0,
 		    MINUS1)) "00000014 02090000" L1 E0 READ2(L1, E0));
@@ -116,7 +117,7 @@ test_bad_frames(void)
 	    "the add is acknowledged before the close");
 	expect_end(fd, "the connection is closed without a reset");
 	fd = dial();
-	say(fd,
+	send_hex(fd,
 	    ADD2("0000", KEY_EMPTY,
 		HELLO_OF("000000000000000b", E1,
 		    E0)) "474554202f20485454502f312e310d0a");
@@ -125,18 +126,19 @@ test_bad_frames(void)
 	    "an add before an HTTP request is acknowledged");
 	expect_end(fd, "the HTTP request closes the connection");
 	fd = dial();
-	say(fd, ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000b", E2, E1)));
+	send_hex(fd,
+	    ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000b", E2, E1)));
 	(void)shutdown(fd, SHUT_WR);
-	turns();
+	run_loop();
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000b", E2),
 	    "a half-closed peer still gets its response");
 	expect_end(fd, "the half-closed connection is then closed");
 	fd = dial();
-	say(fd, "00000018 02020000" L1 E0 "01020304");
+	send_hex(fd, "00000018 02020000" L1 E0 "01020304");
 	expect_end(fd, "trailing bytes in a request close the connection");
 	fd = dial();
-	say(fd, "00000011 0a06 0803 100c 1871 a20606 08e09d25 1000");
+	send_hex(fd, "00000011 0a06 0803 100c 1871 a20606 08e09d25 1000");
 	expect_end(fd, "an unsupported operation closes the connection");
 }
 
@@ -148,10 +150,10 @@ test_slow_reads(void)
 
 	tap_case("disk reads complete later and release their entries");
 	fake.slow = true;
-	say(gone, READ2(L1, E0));
+	send_hex(gone, READ2(L1, E0));
 	hang_up(gone);
-	say(fd, READ2(L1, E0));
-	say(fd,
+	send_hex(fd, READ2(L1, E0));
+	send_hex(fd,
 	    "00000028 02070000" L1 E0
 	    "000000000000002a 00000002 0000000000500000");
 	expect_silence(fd, "no response is sent during the disk reads");
@@ -162,7 +164,7 @@ test_slow_reads(void)
 				"00000029" WORLD,
 	    "the read and the batch read complete");
 	fake.slow = false;
-	say(fd, READ2(L1, E1) "00000014 02090000" L1 E0);
+	send_hex(fd, READ2(L1, E1) "00000014 02090000" L1 E0);
 	expect(fd, READ2_OK(E1, WORLD),
 	    "a read before a bad frame is answered");
 	expect_end(fd, "the bad frame closes the connection");
@@ -190,35 +192,36 @@ test_long_poll(void)
 	bool ended;
 
 	tap_case("long polls end on a higher LAC, a fence or a timeout");
-	ask(fd, POLL("e807", "00"),
+	exchange(fd, POLL("e807", "00"),
 	    "0000001e 0a06 0803 1001 1806 109203 a20610 089203 100c 18" V_MINUS1,
 	    "a poll of an unknown ledger is ENOLEDGER at once");
-	ask(other, ADD3("01", E0, MINUS1) ADD3("02", E1, E0),
+	exchange(other, ADD3("01", E0, MINUS1) ADD3("02", E1, E0),
 	    ADDED3("01") ADDED3("02"), "entries 0 and 1 are added, with LAC 0");
-	ask(fd, POLL("8a01", "00"), POLL_EMPTY("00"),
+	exchange(fd, POLL("8a01", "00"), POLL_EMPTY("00"),
 	    "a poll that times out returns no entry");
-	say(fd, POLL("ff7f", "00"));
-	say(gone, POLL("ff7f", "00"));
-	say(gone, POLL("ff7f", "00"));
+	send_hex(fd, POLL("ff7f", "00"));
+	send_hex(gone, POLL("ff7f", "00"));
+	send_hex(gone, POLL("ff7f", "00"));
 	expect_silence(fd, "a poll waits");
 	is_int(server_polls(server), 3, "another peer's two polls wait too");
 	hang_up(gone);
 	is_int(server_polls(server), 1, "a disconnect drops that peer's polls");
-	say(other, ADD3("03", E2, E1));
-	is_int(hear(fd, got, 75, &ended), 75, "a higher LAC wakes the poll");
+	send_hex(other, ADD3("03", E2, E1));
+	is_int(receive_bytes(fd, got, 75, &ended), 75,
+	    "a higher LAC wakes the poll");
 	is_mem(got + 4, 10, "\x0a\x06\x08\x03\x10\x01\x18\x06\x10\x00", 10,
 	    "the poll's status is EOK");
 	is_mem(got + 17, 6, "\x08\x00\x10\x0c\x18\x01", 6,
 	    "the poll returns the entry after its previous LAC");
 	sync_all();
 	expect(other, ADDED3("03"), "the add itself waited for its sync");
-	say(fd, POLL("ff7f", "01"));
-	say(other,
+	send_hex(fd, POLL("ff7f", "01"));
+	send_hex(other,
 	    "00000031 0a06 0803 1001 1805 a20626 080c 10" V_MINUS1
 	    "1a14" KEY_EMPTY "a00601");
 	expect(fd, POLL_EMPTY("01"), "a fence ends a poll without an entry");
 	is_int(server_polls(server), 0, "no poll is left");
-	ask(fd,
+	exchange(fd,
 	    "00000017 0a06 0803 1001 1806 a2060c 080c 1000 2000 28ac02 a00602",
 	    "00000015 0a06 0803 1001 1806 109403 a20607 089403 100c 1800",
 	    "a piggyback poll must use entry id -1");
@@ -239,10 +242,10 @@ test_stop(void)
 	bool done = false;
 
 	tap_case("shutdown sends pending responses before closing connections");
-	say(fd,
+	send_hex(fd,
 	    ADD2("0000", KEY_EMPTY, HELLO_OF("000000000000000d", E0, MINUS1)));
 	server_stop(server, LIMIT, stopped, &done);
-	turns();
+	run_loop();
 	ok(!done, "shutdown waits for pending responses");
 	sync_all();
 	expect(fd, ADDED2(OK2, "000000000000000d", E0),
@@ -285,13 +288,13 @@ test_overload(const char *request, const char *claim)
 	for (int i = 0; i < 4; i++) {
 		fds[i] = dial();
 		for (int j = 0; j < 5; j++)
-			say(fds[i], request);
+			send_hex(fds[i], request);
 	}
 	fake_reads_done();
 	fake.slow = false;
 	for (int i = 0; i < 4; i++) {
 		(void)shutdown(fds[i], SHUT_WR);
-		n += hear(fds[i], got, sizeof(got), &ended);
+		n += receive_bytes(fds[i], got, sizeof(got), &ended);
 		hang_up(fds[i]);
 	}
 	ok(n > 1000000 && n < 2000000, "%s: %zu bytes", claim, n);

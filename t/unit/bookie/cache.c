@@ -17,7 +17,7 @@ read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 {
 	static const uint8_t bytes[ENTRY];
 	struct extent_item items[ENTRIES];
-	struct record location = {.ledger_id = ledger_id};
+	struct index_entry location = {.ledger_id = ledger_id};
 	struct loaded_extent *x;
 	size_t size;
 

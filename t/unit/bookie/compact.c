@@ -115,7 +115,7 @@ check(struct store_fixture *f, const char *when)
 	is_int(st_check(f, 5, 2), BK_ENOENTRY, "%s an entry in a gap is absent",
 	    when);
 	store_ledger(f->store, 5, &l);
-	ok(l.has_explicit_lac && !l.in_doubt, "%s the explicit LAC is kept",
+	ok(l.has_explicit_lac && !l.in_limbo, "%s the explicit LAC is kept",
 	    when);
 	ok(has_seed(f, 6, 0, 2), "%s the newer copy of an entry is read", when);
 	ok(has_seed(f, 6, 1, 1), "%s the entry after the rewritten one is kept",

@@ -7,8 +7,8 @@
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/journal/segment.h"
-#include "crypto/seal.h"
-#include "meta/bookie/order.h"
+#include "crypto/encrypt.h"
+#include "meta/bookie/admin_cmd.h"
 #include "meta/bookie/registry.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
@@ -69,7 +69,7 @@ journal(void)
 	memcpy(batch_open_record(&b, 5), "hello", 5);
 	batch_close_record(&b, 5, 1, BATCH_UNFINISHED);
 	format_is("batch of the journal", bytes,
-	    batch_seal(&b, &(struct batch_place){7, 8, 8192, key}));
+	    batch_finalize(&b, &(struct batch_location){7, 8, 8192, key}));
 }
 
 static void
@@ -99,7 +99,7 @@ log_and_index(void)
 	    .has_key = true,
 	    .key = bk_text_bytes("key"),
 	    .packet = bk_text_bytes("lac")};
-	struct record r = {.ledger_id = 9, .lac = 3};
+	struct index_entry r = {.ledger_id = 9, .lac = 3};
 	struct entrylog *log = need(entrylog_new(dir, 3));
 	struct index_writer *index = need(index_writer_new(dir, 3, 3, 0, 5, 1));
 	uint8_t encoded[STATE_MAX];
@@ -182,9 +182,9 @@ chains_and_orders(void)
 	const struct bk_chain chain = {12, 3, BK_CHAIN_WRITING, 1, 2,
 	    "host 1 boot 2", 3, 2, 2, 4, 5, 6, 7, 8, 9};
 	struct bk_chain_page page = {.ledgers = {-1, 1017}, .n = 2};
-	struct bk_order order = {.verb = "compact",
+	struct bk_admin_cmd order = {.verb = "compact",
 	    .arg = "all",
-	    .state = BK_ORDER_DONE,
+	    .state = BK_ADMIN_CMD_DONE,
 	    .status = BK_EIO,
 	    .text = "why"};
 	char id[] = "b1", place[] = "/journal", data[] = "1\t/data";
@@ -194,7 +194,7 @@ chains_and_orders(void)
 	bk_buf_init(&b);
 	format_put("chain of a name", bk_chain_encode(&chain, &b), &b);
 	format_put("page of a chain", bk_chain_page_encode(&page, &b), &b);
-	format_put("order to a bookie", bk_order_encode(&order, &b), &b);
+	format_put("order to a bookie", bk_admin_cmd_encode(&order, &b), &b);
 	format_put("cookie", bk_cookie_encode(&cookie, &b), &b);
 }
 
@@ -231,15 +231,16 @@ sealed_entry(void)
 {
 	static const char file[] = "bk-seal-1 000102030405060708090a0b0c0d0e0f"
 				   "101112131415161718191a1b1c1d1e1f\n";
-	uint8_t sealed[5 + BK_SEAL_OVERHEAD];
-	struct bk_seal *s = need(calloc(1, sizeof(*s)));
+	uint8_t sealed[5 + BK_ENCRYPT_OVERHEAD];
+	struct bk_keyring *s = need(calloc(1, sizeof(*s)));
 	const char *why;
 	unsigned line;
 
-	needs(bk_seal_init(s, bk_text_bytes(file), &why, &line) == 0, "a key");
-	bk_seal_entry(s, 7, 8, bk_text_bytes("hello"), sealed);
+	needs(bk_keyring_init(s, bk_text_bytes(file), &why, &line) == 0,
+	    "a key");
+	bk_encrypt_entry(s, 7, 8, bk_text_bytes("hello"), sealed);
 	format_is("sealed entry", sealed, sizeof(sealed));
-	bk_seal_fini(s);
+	bk_keyring_fini(s);
 	free(s);
 }
 

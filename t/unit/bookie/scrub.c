@@ -24,12 +24,12 @@ scrub(struct store_fixture *f)
 }
 
 static bool
-in_doubt(struct store_fixture *f, int64_t ledger_id)
+in_limbo(struct store_fixture *f, int64_t ledger_id)
 {
 	struct store_ledger l;
 
 	store_ledger(f->store, ledger_id, &l);
-	return (l.in_doubt);
+	return (l.in_limbo);
 }
 
 static void
@@ -66,8 +66,8 @@ test_damaged_log(struct store_fixture *f)
 	st_reopen(f);
 	s = scrub(f);
 	is_int(s.damaged, 1, "one damaged location is found");
-	ok(in_doubt(f, 2), "the affected ledger is in limbo");
-	ok(!in_doubt(f, 1) && !in_doubt(f, 3),
+	ok(in_limbo(f, 2), "the affected ledger is in limbo");
+	ok(!in_limbo(f, 1) && !in_limbo(f, 3),
 	    "the other ledgers are not in limbo");
 	is_int(st_check_run(f, 1, 0, RUN), RUN + 1, "ledger 1 is complete");
 	is_int(st_check_run(f, 3, 0, RUN), RUN + 1, "ledger 3 is complete");
@@ -80,7 +80,7 @@ test_damaged_log(struct store_fixture *f)
 	is_int(st_check(f, 2, RUN / 2), BK_OK,
 	    "the repaired entry is readable");
 	st_reopen(f);
-	ok(in_doubt(f, 2), "the ledger is still in limbo after a restart");
+	ok(in_limbo(f, 2), "the ledger is still in limbo after a restart");
 }
 
 static void

@@ -37,7 +37,7 @@ test_adds_and_reads(struct store_fixture *f)
 	    "entry -1 is the one with the highest id");
 	store_entry_release(&entry);
 	store_ledger(f->store, 1, &l);
-	ok(l.known && !l.fenced && !l.in_doubt, "the ledger is known");
+	ok(l.known && !l.fenced && !l.in_limbo, "the ledger is known");
 	is_int(l.last_entry, 7, "the last entry id is the highest added");
 	is_int(l.lac, 6, "its LAC is the greatest seen");
 	is_int(l.unsynced, 0, "all changes are durable");
@@ -95,7 +95,7 @@ test_fences(struct store_fixture *f)
 	tap_case("a fenced ledger accepts only recovery adds");
 	is_int(st_add(f, 30, 0), BK_OK, "a ledger is created");
 	is_int(st_fence(f, 30), BK_OK, "the ledger is fenced");
-	ok(f->moved == 30 && f->moved_fenced,
+	ok(f->ledger_changed == 30 && f->moved_fenced,
 	    "ledger_changed() reports the change");
 	is_int(st_fence(f, 30), BK_OK, "fencing again is no error");
 	is_int(st_add(f, 30, 1), BK_EFENCED, "its writer is refused");
@@ -192,9 +192,10 @@ test_explicit_lacs(struct store_fixture *f)
 	is_int(st_add(f, 60, 5), BK_OK, "a ledger is created");
 	is_int(store_explicit_lac(f->store, 60, packet), 0,
 	    "the ledger has no explicit LAC");
-	f->moved = -1;
+	f->ledger_changed = -1;
 	is_int(write_lac(f, 60, 5), BK_OK, "an explicit LAC is stored");
-	is_int(f->moved, 60, "ledger_changed() reports the higher LAC");
+	is_int(f->ledger_changed, 60,
+	    "ledger_changed() reports the higher LAC");
 	store_ledger(f->store, 60, &l);
 	ok(l.has_explicit_lac && l.lac == 5,
 	    "the explicit LAC raises the ledger's LAC");
@@ -298,7 +299,7 @@ test_removal(struct store_fixture *f)
 	st_reopen(f);
 	is_int(st_add(f, 80, 1), BK_OK, "an entry is added after the flush");
 	is_int(store_remove(f->store, 80), BK_OK, "the ledger is removed");
-	ok(f->moved == 80 && f->moved_deleted,
+	ok(f->ledger_changed == 80 && f->moved_deleted,
 	    "ledger_changed() reports the change");
 	is_int(store_remove(f->store, 80), BK_ENOLEDGER,
 	    "a second removal is ENOLEDGER");

@@ -3,7 +3,7 @@
  * errors or run concurrently with reads.
  */
 #include "base/log.h"
-#include "bk-bookied/io/names.h"
+#include "bk-bookied/io/filenames.h"
 #include "bk-bookied/store/store_tasks.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/store_fixture.h"
@@ -131,7 +131,7 @@ test_compact_full(void)
 static void
 test_merge_retry(void)
 {
-	char name[NAME_SIZE], temporary[NAME_SIZE];
+	char name[FILENAME_SIZE], temporary[FILENAME_SIZE];
 	struct store_fixture f;
 	const struct fileset *set;
 
@@ -140,7 +140,7 @@ test_merge_retry(void)
 	st_reopen(&f);
 	ok(flush_some(&f, 1, TIER - 1), "a merge is due after one more flush");
 	set = f.store->set;
-	name_index(name, index_low(set->files[set->n - 1]),
+	filename_index(name, index_low(set->files[set->n - 1]),
 	    memtable_number(f.store->active));
 	filename_temporary(temporary, name);
 	disk_fault_arm(&(struct disk_fault){.op = DISK_OPEN,
@@ -191,7 +191,7 @@ test_list_during_merge(void)
 	is_int(store_remove(f.store, 1), BK_OK, "the ledger is removed");
 	ok(flush_some(&f, 1, 1), "the ledger is recreated");
 	ok(flush_some(&f, 2, TIER - 3), "a merge is due after one more flush");
-	is_int(bk_worker_thread_do(f.store->reader, &hold.job, true), 0,
+	is_int(bk_worker_thread_submit(f.store->reader, &hold.job, true), 0,
 	    "the reader thread is blocked");
 	store_list(f.store, 1, on_list, &listing);
 	ok(flush_some(&f, 3, 1) && wait_merge(&f),
@@ -224,7 +224,7 @@ test_read_during_removal(void)
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 1);
 	ok(flush(&f), "two entries are flushed");
-	is_int(bk_worker_thread_do(f.store->reader, &hold.job, true), 0,
+	is_int(bk_worker_thread_submit(f.store->reader, &hold.job, true), 0,
 	    "the reader thread is blocked");
 	ok(!store_read(f.store, 1, 0, false, &entry, on_read, &entry),
 	    "a read is queued");

@@ -227,7 +227,7 @@ test_last_entry(void)
 	ok(st_remove(&f, ".log", 1), "the newer of two logs is deleted");
 	st_reopen(&f);
 	store_ledger(f.store, 1, &ledger);
-	ok(ledger.in_doubt, "the ledger is in limbo");
+	ok(ledger.in_limbo, "the ledger is in limbo");
 	is_int(ledger.last_entry, 19, "the ledger keeps its last entry id");
 	is_int(ledger.lac, 18, "the ledger keeps its last confirmed entry id");
 	st_fini(&f);

@@ -4,8 +4,8 @@
  */
 #include "bk-ledger/repair/auditor.h"
 #include "bk-ledger/repair/repair_worker.h"
-#include "meta/bookie/order.h"
-#include "meta/underrep/under.h"
+#include "meta/bookie/admin_cmd.h"
+#include "meta/underrep/underrep.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_actor.h"
 
@@ -99,7 +99,7 @@ static const struct auditor_events auditor_events = {
 
 static void
 job_done(void *arg, int64_t ledger_id, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	struct service *s = arg;
 
@@ -179,7 +179,7 @@ start_service(struct world *w, struct service *s)
 	};
 
 	*s = (struct service){.process = sim_process_new(w->c, 3)};
-	bk_under_open(&s->process->tree, done, w);
+	bk_underrep_open(&s->process->tree, done, w);
 	(void)wait_done(w);
 	s->auditor = sim_need(
 	    auditor_new(&s->process->client, &options, &auditor_events, s));
@@ -262,7 +262,7 @@ ledgers_on(const struct world *w, int bookie)
 	for (i = 0; i < LEDGERS; i++) {
 		if (!sim_cluster_record(w->c, w->a[i].ledger_id, &m, &version))
 			continue;
-		n += bk_ledger_meta_names(&m,
+		n += bk_ledger_meta_has_bookie(&m,
 		    sim_bookie_id(w->c->bookies[bookie]));
 		bk_ledger_meta_fini(&m);
 	}
@@ -389,7 +389,7 @@ test_repair_switch(void)
 	tap_case("nothing is repaired while repair is switched off");
 	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
-	bk_under_set_switch(&w.one.process->tree, wall() + 600000, done, &w);
+	bk_underrep_set_switch(&w.one.process->tree, wall() + 600000, done, &w);
 	is_int(wait_done(&w), BK_OK, "repair is off for ten minutes");
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, true);
@@ -413,11 +413,11 @@ test_audit_request(void)
 	tap_case("rewriting the lost-delay setting triggers an audit");
 	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
-	bk_under_set_delay(&w.one.process->tree, 40, done, &w);
+	bk_underrep_set_delay(&w.one.process->tree, 40, done, &w);
 	is_int(wait_done(&w), BK_OK, "the delay is set");
 	sim_cluster_pass(w.c, 10 * BK_SECOND);
 	is_int(w.one.audits, 1, "a new value does not trigger an audit");
-	bk_under_set_delay(&w.one.process->tree, 40, done, &w);
+	bk_underrep_set_delay(&w.one.process->tree, 40, done, &w);
 	is_int(wait_done(&w), BK_OK, "the same delay is written again");
 	sim_cluster_pass(w.c, 10 * BK_SECOND);
 	is_int(w.one.audits, 2, "rewriting the value triggers an audit");
@@ -436,7 +436,7 @@ test_full_check(void)
 	setup(&w, 5);
 	sim_cluster_pass(w.c, MINUTE);
 	(void)sim_cluster_record(w.c, w.a[0].ledger_id, &m, &version);
-	which = sim_cluster_find(w.c, m.segments[0].bookies[1]);
+	which = sim_cluster_find(w.c, m.fragments[0].bookies[1]);
 	bk_ledger_meta_fini(&m);
 	(void)sim_bookie_drop(w.c->bookies[which], w.a[0].ledger_id, 50);
 	sim_cluster_pass(w.c, 7 * 86400 * BK_SECOND);
@@ -458,13 +458,13 @@ test_retiring_bookie(void)
 	sim_cluster_pass(w.c, MINUTE);
 	which = busiest(&w);
 	sim_bookie_mood(w.c->bookies[which])->readonly = true;
-	bk_standing_set(&w.one.process->tree,
-	    sim_bookie_id(w.c->bookies[which]), BK_STANDING_RETIRE, true, done,
-	    &w);
+	bk_admin_flag_set(&w.one.process->tree,
+	    sim_bookie_id(w.c->bookies[which]), BK_ADMIN_FLAG_RETIRE, true,
+	    done, &w);
 	is_int(wait_done(&w), BK_OK, "the retire flag is set");
-	bk_under_set_delay(&w.one.process->tree, 0, done, &w);
+	bk_underrep_set_delay(&w.one.process->tree, 0, done, &w);
 	is_int(wait_done(&w), BK_OK, "the delay is set to 0");
-	bk_under_set_delay(&w.one.process->tree, 0, done, &w);
+	bk_underrep_set_delay(&w.one.process->tree, 0, done, &w);
 	is_int(wait_done(&w), BK_OK,
 	    "the delay is written again to request an audit");
 	sim_cluster_pass(w.c, MINUTE);

@@ -301,7 +301,7 @@ make_entries(struct world *w)
 		bytes.len = 7;
 		h.lac = h.entry_id - 1;
 		h.length += 7;
-		n = bk_entry_seal(&w->digester, &h, bytes,
+		n = bk_entry_encode(&w->digester, &h, bytes,
 		    w->entry[h.entry_id]);
 		memcpy(w->entry[h.entry_id] + n, bytes.data, bytes.len);
 		w->entry_len = n + bytes.len;
@@ -357,7 +357,7 @@ ask(struct world *w, enum bk_op op, int64_t entry_id, unsigned version)
 	    rule_is(w, "v2realid"))
 		timeout = TIMEOUT;
 	w->done = false;
-	bk_rpc_hint(w->env, "one"); /* reconnect without backoff */
+	bk_rpc_reset_backoff(w->env, "one"); /* reconnect without backoff */
 	if (w->env->ops->send(w->env, w->env->ops->peer(w->env, "one"), &req,
 		timeout, on_reply, w) == 0)
 		err(1, "send");

@@ -181,7 +181,7 @@ test_refusal_reason(void)
 static void
 test_timeout(void)
 {
-	struct bk_hub_config config = {.patience = BK_SECOND};
+	struct bk_hub_config config = {.timeout = BK_SECOND};
 
 	tap_case("publishes time out when no hub is reachable");
 	begin(false, &config);

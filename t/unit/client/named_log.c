@@ -2,7 +2,7 @@
  * named_log.c - tests named logs in a simulated cluster: reopening, rollover,
  * takeover, truncation, retention, deletion and session expiry.
  */
-#include "client/name/name.h"
+#include "client/name/named_log.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 
@@ -14,8 +14,8 @@
 struct log_writer {
 	struct sim_cluster *c;
 	struct sim_process *p;
-	struct bk_name_params params;
-	struct bk_name_writer *w;
+	struct bk_named_log_params params;
+	struct bk_named_log_writer *w;
 	enum bk_status open_status, end_status, failed_status;
 	char holder[128];
 	bool opened, closed, failed;
@@ -51,13 +51,13 @@ failed(void *arg, enum bk_status status)
 	a->failed_status = status;
 }
 
-static const struct bk_name_events events = {.acked = acked,
+static const struct bk_named_log_events events = {.acked = acked,
     .room = room,
     .failed = failed};
 
 static void
 opened(void *arg, enum bk_status status, const char *holder,
-    struct bk_name_writer *w)
+    struct bk_named_log_writer *w)
 {
 	struct log_writer *a = arg;
 
@@ -80,7 +80,7 @@ closed(void *arg, enum bk_status status)
 static enum bk_status
 writer_open(struct log_writer *a, struct sim_cluster *c, const char *name)
 {
-	struct bk_name_params params = a->params;
+	struct bk_named_log_params params = a->params;
 
 	a->c = c;
 	if (a->p == NULL)
@@ -94,7 +94,7 @@ writer_open(struct log_writer *a, struct sim_cluster *c, const char *name)
 	params.ledger.write_quorum = 2;
 	params.ledger.ack_quorum = 2;
 	params.ledger.digest = BK_DIGEST_CRC32C;
-	bk_name_writer_open(&a->p->client, &params, &events, a, opened, a);
+	bk_named_log_writer_open(&a->p->client, &params, &events, a, opened, a);
 	if (!sim_cluster_run(c, &a->opened, MINUTE))
 		return (BK_ETIMEOUT);
 	return (a->open_status);
@@ -108,8 +108,8 @@ writer_add(struct log_writer *a, int n)
 	int i = 0, waits = 0;
 
 	while (i < n && waits < 10000 && !a->failed) {
-		if (bk_name_writer_add(a->w, "hello", 5, &ledger, &entry) ==
-		    0) {
+		if (bk_named_log_writer_add(a->w, "hello", 5, &ledger,
+			&entry) == 0) {
 			i++;
 			continue;
 		}
@@ -124,10 +124,10 @@ writer_add(struct log_writer *a, int n)
 static enum bk_status
 writer_close(struct log_writer *a)
 {
-	bk_name_writer_close(a->w, closed, a);
+	bk_named_log_writer_close(a->w, closed, a);
 	if (!sim_cluster_run(a->c, &a->closed, MINUTE))
 		a->end_status = BK_ETIMEOUT;
-	bk_name_writer_free(a->w);
+	bk_named_log_writer_free(a->w);
 	a->w = NULL;
 	return (a->end_status);
 }
@@ -136,15 +136,15 @@ writer_close(struct log_writer *a)
 struct found {
 	bool done;
 	enum bk_status status;
-	struct bk_name_reader *reader;
-	struct bk_name_place place;
+	struct bk_named_log_reader *reader;
+	struct bk_named_log_ledger place;
 	int ledgers;
 	int64_t entries;
 	enum bk_chain_state state;
 };
 
 static void
-found_reader(void *arg, enum bk_status status, struct bk_name_reader *r)
+found_reader(void *arg, enum bk_status status, struct bk_named_log_reader *r)
 {
 	struct found *f = arg;
 
@@ -154,7 +154,8 @@ found_reader(void *arg, enum bk_status status, struct bk_name_reader *r)
 }
 
 static void
-found_place(void *arg, enum bk_status status, const struct bk_name_place *p)
+found_place(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *p)
 {
 	struct found *f = arg;
 
@@ -183,21 +184,21 @@ scan_log(struct found *f, struct sim_process *p, const char *name)
 	uint64_t position = 0;
 
 	memset(f, 0, sizeof(*f));
-	bk_name_reader_open(&p->client, name, found_reader, f);
+	bk_named_log_reader_open(&p->client, name, found_reader, f);
 	(void)sim_cluster_run(p->cluster, &f->done, MINUTE);
 	if (f->status != BK_OK)
 		return (f->status);
-	f->state = bk_name_reader_chain(f->reader)->state;
+	f->state = bk_named_log_reader_chain(f->reader)->state;
 	for (;;) {
 		f->done = false;
-		bk_name_reader_at(f->reader, position, found_place, f);
+		bk_named_log_reader_at(f->reader, position, found_place, f);
 		(void)sim_cluster_run(p->cluster, &f->done, MINUTE);
 		if (f->status != BK_OK)
 			break;
 		count_ledger(f, p->cluster);
 		position = f->place.position + 1;
 	}
-	bk_name_reader_free(f->reader);
+	bk_named_log_reader_free(f->reader);
 	return (f->status == BK_ENOENTRY ? BK_OK : f->status);
 }
 
@@ -301,14 +302,14 @@ test_truncate_and_delete(void)
 		(void)writer_close(&a);
 	}
 	memset(&f, 0, sizeof(f));
-	bk_name_truncate(&a.p->client, "log", 2, done, &f);
+	bk_named_log_truncate(&a.p->client, "log", 2, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "the truncation succeeds");
 	(void)scan_log(&f, a.p, "log");
 	ok(f.ledgers == 2 && f.entries == 3 + 4,
 	    "the two newest ledgers remain");
 	memset(&f, 0, sizeof(f));
-	bk_name_truncate(&a.p->client, "log", 99, done, &f);
+	bk_named_log_truncate(&a.p->client, "log", 99, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	(void)scan_log(&f, a.p, "log");
 	ok(f.ledgers == 1 && f.entries == 4,
@@ -316,13 +317,13 @@ test_truncate_and_delete(void)
 
 	(void)writer_open(&a, c, "log");
 	memset(&f, 0, sizeof(f));
-	bk_name_delete(&a.p->client, "log", done, &f);
+	bk_named_log_delete(&a.p->client, "log", done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_EHELD,
 	    "a log with a live writer cannot be deleted");
 	(void)writer_close(&a);
 	memset(&f, 0, sizeof(f));
-	bk_name_delete(&a.p->client, "log", done, &f);
+	bk_named_log_delete(&a.p->client, "log", done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "the deletion succeeds");
 	is_int(scan_log(&f, a.p, "log"), BK_ENONAME,
@@ -369,11 +370,11 @@ test_lost_truncation(void)
 		}
 		c->lose_answer = 300;
 		memset(&f, 0, sizeof(f));
-		bk_name_truncate(&a.p->client, "log", 2, done, &f);
+		bk_named_log_truncate(&a.p->client, "log", 2, done, &f);
 		(void)sim_cluster_run(c, &f.done, MINUTE);
 		truncated += f.status == BK_OK && count_ledgers(c) == 2;
 		memset(&f, 0, sizeof(f));
-		bk_name_delete(&a.p->client, "log", done, &f);
+		bk_named_log_delete(&a.p->client, "log", done, &f);
 		(void)sim_cluster_run(c, &f.done, MINUTE);
 		deleted += f.status == BK_OK && count_ledgers(c) == 0;
 		sim_cluster_free(c);
@@ -397,20 +398,20 @@ test_concurrent_changes(void)
 	(void)writer_open(&a, c, "log");
 	is_int(writer_add(&a, 25), 25, "the writer rolls over");
 	memset(&f, 0, sizeof(f));
-	bk_name_truncate(&p->client, "log", 2, done, &f);
+	bk_named_log_truncate(&p->client, "log", 2, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "another client truncates the log");
 	is_int(writer_add(&a, 25), 25,
 	    "the writer rolls over after the truncation");
 	memset(&f, 0, sizeof(f));
-	bk_name_set(&p->client, "log", &settings, done, &f);
+	bk_named_log_set(&p->client, "log", &settings, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "another client changes the settings");
 	mem_client_expire(a.p->tree.meta);
 	is_int(writer_add(&a, 25), 25,
 	    "the writer rolls over after its session expired");
 	memset(&f, 0, sizeof(f));
-	bk_name_truncate(&p->client, "log", 4, done, &f);
+	bk_named_log_truncate(&p->client, "log", 4, done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(writer_close(&a), BK_OK, "the writer closes");
 	(void)scan_log(&f, p, "log");
@@ -431,7 +432,7 @@ write_limited(struct found *f, const struct bk_chain *limits)
 	(void)writer_open(&a, c, "log");
 	(void)writer_close(&a);
 	memset(f, 0, sizeof(*f));
-	bk_name_set(&a.p->client, "log", limits, done, f);
+	bk_named_log_set(&a.p->client, "log", limits, done, f);
 	(void)sim_cluster_run(c, &f->done, MINUTE);
 	is_int(f->status, BK_OK, "the retention policy is set");
 	(void)writer_open(&a, c, "log");
@@ -523,7 +524,7 @@ test_lost_session_rolling(void)
 		c->lose_request = 0;
 		sim_cluster_pass(c, 10 * BK_SECOND);
 		held += writer_open(&b, c, "log") == BK_EHELD;
-		bk_name_writer_free(a.w);
+		bk_named_log_writer_free(a.w);
 		sim_cluster_free(c);
 	}
 	is_int(held, 400, "the writer has its lock for every seed");

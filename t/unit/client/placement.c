@@ -1,5 +1,5 @@
 /* placement.c - tests the choice of bookies, with and without racks. */
-#include "client/core/pick.h"
+#include "client/core/placement.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_cluster.h"
 
@@ -42,19 +42,19 @@ test_misplaced(struct bk_client *client)
 
 	tap_case("write sets within one rack are reported as misplaced");
 	nracks = 2;
-	is_int((int64_t)bk_pick_misplaced(client, &two, apart), 0,
+	is_int((int64_t)bk_placement_misplaced(client, &two, apart), 0,
 	    "replicas in two racks are well placed");
-	is_int((int64_t)bk_pick_misplaced(client, &two, together), 2,
+	is_int((int64_t)bk_placement_misplaced(client, &two, together), 2,
 	    "the second of two replicas in one rack should move");
-	to = bk_pick_elsewhere(client, together[1], together, 2);
+	to = bk_placement_other_rack(client, together[1], together, 2);
 	ok(to != NULL && (to[1] - '0') % 2 == 0,
 	    "the suggested bookie is in the other rack");
-	is_int((int64_t)bk_pick_misplaced(client, &one, together), 0,
+	is_int((int64_t)bk_placement_misplaced(client, &one, together), 0,
 	    "a single replica is never misplaced");
-	is_int((int64_t)bk_pick_misplaced(client, &four, stripes), 2 | 8,
+	is_int((int64_t)bk_placement_misplaced(client, &four, stripes), 2 | 8,
 	    "with striping, each write set is checked separately");
 	nracks = 0;
-	is_int((int64_t)bk_pick_misplaced(client, &two, together), 0,
+	is_int((int64_t)bk_placement_misplaced(client, &two, together), 0,
 	    "without racks nothing is misplaced");
 }
 
@@ -69,20 +69,20 @@ main(void)
 
 	tap_case("bookies are chosen when no racks are advertised");
 	client->candidates.rack = rack;
-	is_int((int64_t)bk_pick(client, NULL, 0, 3, false, out), 3,
+	is_int((int64_t)bk_placement_choose(client, NULL, 0, 3, false, out), 3,
 	    "three of six bookies are chosen");
 	test_misplaced(client);
 
 	tap_case("an ensemble is spread across racks");
 	nracks = 3;
 	for (turn = 0; turn < TURNS; turn++) {
-		n = bk_pick(client, NULL, 0, 3, false, out);
+		n = bk_placement_choose(client, NULL, 0, 3, false, out);
 		wrong += n != 3 || spread(out, n) != 3;
 	}
 	is_int(wrong, 0, "three bookies are in three racks");
 	nracks = 2;
 	for (turn = wrong = 0; turn < TURNS; turn++) {
-		n = bk_pick(client, NULL, 0, 5, false, out);
+		n = bk_placement_choose(client, NULL, 0, 5, false, out);
 		wrong += n != 5 || spread(out, n) != 2;
 		same += spread(out, 2) != 2 || spread(out + 1, 2) != 2;
 	}
@@ -93,8 +93,8 @@ main(void)
 	for (turn = wrong = 0; turn < TURNS; turn++) {
 		members[0] = "b0:3181";
 		members[1] = "b1:3181";
-		bk_pick_shun(client, members[1]);
-		n = bk_pick(client, members, 2, 1, true, out);
+		bk_placement_mark_failed(client, members[1]);
+		n = bk_placement_choose(client, members, 2, 1, true, out);
 		wrong +=
 		    n != 1 || spread(out, 1) != 1 || (out[0][1] - '0') % 2 != 1;
 	}
@@ -104,10 +104,10 @@ main(void)
 	sim_cluster_kill(c, 5, false, false);
 	wrong = 0;
 	(void)sim_cluster_run(c, &(bool){false}, BK_SECOND);
-	n = bk_pick(client, members, 2, 1, true, out);
+	n = bk_placement_choose(client, members, 2, 1, true, out);
 	ok(n == 1 && (out[0][1] - '0') % 2 == 0,
 	    "a spare comes from another rack if that rack has none");
-	is_int((int64_t)bk_pick(client, NULL, 0, 4, false, out), 4,
+	is_int((int64_t)bk_placement_choose(client, NULL, 0, 4, false, out), 4,
 	    "a recently failed bookie is chosen if all are needed");
 	sim_cluster_free(c);
 	return (tap_done());

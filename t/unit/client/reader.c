@@ -2,7 +2,7 @@
  * reader.c - tests the ledger reader in a simulated cluster: ordering, replica
  * failover, digests, stale metadata and following a live writer.
  */
-#include "crypto/seal.h"
+#include "crypto/encrypt.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_actor.h"
 
@@ -212,13 +212,13 @@ test_corrupt_ciphertext(void)
 	static const char file[] =
 	    "bk-seal-1 "
 	    "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
-	struct bk_seal seal;
+	struct bk_keyring seal;
 	const char *why;
 	struct world w = {.c = sim_cluster_new(7, 6)};
 	unsigned line;
 
 	tap_case("a replica that fails decryption is skipped");
-	ok(bk_seal_init(&seal,
+	ok(bk_keyring_init(&seal,
 	       (struct bk_bytes){(const uint8_t *)file, strlen(file)}, &why,
 	       &line) == 0,
 	    "the key is loaded");
@@ -248,7 +248,7 @@ test_corrupt_ciphertext(void)
 	ok(read_all(&w) && w.r.status == BK_ESEAL && w.r.next == 50,
 	    "with no intact replica, the read stops there with ESEAL");
 	end(&w, "corrupt ciphertext");
-	bk_seal_fini(&seal);
+	bk_keyring_fini(&seal);
 }
 
 /* Replace both bookies of the first fragment, as a repair would. */

@@ -91,8 +91,8 @@ count_under_replicated(const struct world *w, int copies)
 	for (e = 0; e <= m.last_entry; e++) {
 		struct bk_quorum q = {m.ensemble_size, m.write_quorum,
 		    m.ack_quorum};
-		const struct bk_segment *s =
-		    &m.segments[bk_ledger_meta_segment(&m, e)];
+		const struct bk_fragment *s =
+		    &m.fragments[bk_ledger_meta_find_fragment(&m, e)];
 		struct bk_bytes entry;
 		int i, n = 0;
 
@@ -361,7 +361,7 @@ test_empty_fragment(void)
 		sim_cluster_pass(w.c, BK_MS / 10);
 	sim_writer_stop(&w.a);
 	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version) &&
-		m.nsegments == 2 && m.segments[1].first_entry == 100,
+		m.nfragments == 2 && m.fragments[1].first_entry == 100,
 	    "the writer stopped right after an ensemble change");
 	bk_ledger_meta_fini(&m);
 	ok(recovers(&w) && w.r.last_entry >= 99, "nothing confirmed is lost");

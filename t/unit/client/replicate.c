@@ -1,5 +1,5 @@
 /* replicate.c - tests the repair of a single ledger in a simulated cluster. */
-#include "bk-ledger/repair/replicate.h"
+#include "bk-ledger/repair/ledger_repair.h"
 #include "client/core/lost.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_oracle.h"
@@ -17,10 +17,10 @@
 
 struct repair {
 	struct sim_process *process;
-	struct bk_replication *r;
+	struct ledger_repair *r;
 	bool ended;
 	enum bk_status status;
-	struct bk_replicate_result result;
+	struct ledger_repair_result result;
 	int fragment_repaired, waiting;
 	struct bk_runs lost;
 };
@@ -30,7 +30,7 @@ struct world {
 	struct sim_oracle oracle;
 	struct sim_writer a;
 	struct repair one, two;
-	struct bk_replicate_options options;
+	struct ledger_repair_options options;
 };
 
 static void
@@ -64,7 +64,7 @@ waiting(void *arg, enum bk_status why, const char *who)
 	r->waiting++;
 }
 
-static const struct bk_replicate_events events = {
+static const struct ledger_repair_events events = {
     .fragment_repaired = fragment_repaired,
     .lost = lost,
     .waiting = waiting,
@@ -72,7 +72,7 @@ static const struct bk_replicate_events events = {
 
 static void
 repaired(void *arg, enum bk_status status,
-    const struct bk_replicate_result *result)
+    const struct ledger_repair_result *result)
 {
 	struct repair *r = arg;
 
@@ -107,7 +107,7 @@ setup(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries,
 	sim_cluster_pass(w->c, 2 * BK_SECOND);
 	w->one.process = sim_process_new(w->c, 3);
 	w->two.process = sim_process_new(w->c, 2);
-	w->options = (struct bk_replicate_options){
+	w->options = (struct ledger_repair_options){
 	    .grace = 5 * BK_SECOND,
 	    .lock_wait = MINUTE,
 	    .who = "test",
@@ -119,7 +119,7 @@ start(struct world *w, struct repair *r)
 {
 	r->ended = false;
 	r->fragment_repaired = 0;
-	r->r = sim_need(bk_replicate(&r->process->client, w->a.ledger_id,
+	r->r = sim_need(ledger_repair_start(&r->process->client, w->a.ledger_id,
 	    &w->options, &events, repaired, r));
 }
 
@@ -139,8 +139,8 @@ teardown(struct world *w, const char *what)
 
 	ok(!mem_get(w->c->store, LOCK, &data, &stat), "%s: no lock is left",
 	    what);
-	bk_replicate_abort(w->one.r);
-	bk_replicate_abort(w->two.r);
+	ledger_repair_abort(w->one.r);
+	ledger_repair_abort(w->two.r);
 	bk_runs_fini(&w->one.lost);
 	bk_runs_fini(&w->two.lost);
 	is_str(w->c->fault, "", "%s: the simulator found no protocol violation",
@@ -166,7 +166,8 @@ is_member(const struct world *w, int bookie)
 	bool named;
 
 	read_metadata(w, &m);
-	named = bk_ledger_meta_names(&m, sim_bookie_id(w->c->bookies[bookie]));
+	named =
+	    bk_ledger_meta_has_bookie(&m, sim_bookie_id(w->c->bookies[bookie]));
 	bk_ledger_meta_fini(&m);
 	return (named);
 }
@@ -188,8 +189,8 @@ count_underreplicated(const struct world *w)
 	for (e = 0; e <= m.last_entry; e++) {
 		struct bk_quorum q = {m.ensemble_size, m.write_quorum,
 		    m.ack_quorum};
-		const struct bk_segment *s =
-		    &m.segments[bk_ledger_meta_segment(&m, e)];
+		const struct bk_fragment *s =
+		    &m.fragments[bk_ledger_meta_find_fragment(&m, e)];
 		struct bk_bytes entry, payload;
 		struct bk_entry_header h;
 		int n = 0;
@@ -350,7 +351,7 @@ test_open_ledger(bool alive)
 	read_metadata(&w, &m);
 	if (alive) {
 		is_int(m.state, BK_LEDGER_OPEN, "the ledger stays open");
-		ok(m.nsegments == 2, "the writer has started a new fragment");
+		ok(m.nfragments == 2, "the writer has started a new fragment");
 		ok(!w.a.failed, "the writer has not failed");
 		is_int(w.one.result.recovered, 0,
 		    "the repair did not recover the ledger");
@@ -413,7 +414,7 @@ test_killed_repair(void)
 		mark(&w);
 		start(&w, &w.one);
 		sim_cluster_pass(w.c, i * 15 * BK_MS);
-		bk_replicate_abort(w.one.r);
+		ledger_repair_abort(w.one.r);
 		w.one.r = NULL;
 		mem_client_expire(w.one.process->tree.meta);
 		sim_cluster_pass(w.c, BK_SECOND);
@@ -453,7 +454,7 @@ test_lost_lock(void)
 	ok(is_member(&w, dead), "the ledger metadata is unchanged");
 	is_int(run(&w, &w.one), BK_OK, "the next repair succeeds");
 	read_metadata(&w, &m);
-	is_int((int64_t)m.nsegments, 1, "no fragment is added");
+	is_int((int64_t)m.nfragments, 1, "no fragment is added");
 	bk_ledger_meta_fini(&m);
 	teardown(&w, "lock lost");
 }
@@ -534,7 +535,7 @@ test_no_replica_left(void)
 	is_int(bk_lost_read(&m, &given), 0,
 	    "the metadata has a list of lost entries");
 	is_int(given.n, 100, "the list has every lost entry");
-	ok(bk_runs_have(&given, 0) && !bk_runs_have(&given, 1),
+	ok(bk_runs_contain(&given, 0) && !bk_runs_contain(&given, 1),
 	    "the list omits entries that have a replica");
 	is_int(m.last_entry, 299, "the last entry id is unchanged");
 	bk_ledger_meta_fini(&m);

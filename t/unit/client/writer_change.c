@@ -26,8 +26,8 @@ test_spare(void)
 	is_str(w.a.lost, sim_bookie_id(w.c->bookies[victim]),
 	    "the dead bookie is the one replaced");
 	m = bk_writer_meta(w.a.w, NULL);
-	is_int(m->nsegments, 2, "the ledger has a second fragment");
-	is_int(m->segments[1].first_entry, 100,
+	is_int(m->nfragments, 2, "the ledger has a second fragment");
+	is_int(m->fragments[1].first_entry, 100,
 	    "the fragment starts at LAC + 1");
 	is_int(replica_count(&w, 299), 3, "the spare has new entries");
 	is_int(replica_count(&w, 100), 3,
@@ -56,8 +56,9 @@ test_replace_in_place(void)
 		(void)sim_cluster_run(w.c, &w.a.created, BK_SECOND);
 	ok(all_acked(&w, MINUTE), "all entries are acknowledged");
 	m = bk_writer_meta(w.a.w, NULL);
-	is_int(m->nsegments, 1, "the ledger has one fragment");
-	is_int(m->segments[0].first_entry, 0, "the fragment starts at entry 0");
+	is_int(m->nfragments, 1, "the ledger has one fragment");
+	is_int(m->fragments[0].first_entry, 0,
+	    "the fragment starts at entry 0");
 	end(&w, "in place");
 }
 
@@ -234,8 +235,8 @@ test_two_failures(void)
 	    "the metadata is readable");
 	for (e = 0; e <= w.a.acked; e++) {
 		struct bk_bytes entry;
-		const struct bk_segment *s =
-		    &m.segments[bk_ledger_meta_segment(&m, e)];
+		const struct bk_fragment *s =
+		    &m.fragments[bk_ledger_meta_find_fragment(&m, e)];
 		int i, n = 0;
 
 		for (i = 0; i < 3; i++)

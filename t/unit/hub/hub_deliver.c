@@ -33,7 +33,7 @@ test_windows(void)
 	tap_case("a window limits the unconsumed messages of a subscriber");
 	world_begin(&w);
 	c = windowed(&w, "java", 2, 0);
-	d = windowed(&w, "ours", 2, BK_SUB_OURS);
+	d = windowed(&w, "ours", 2, BK_SUB_EXTENDED);
 	free_one = windowed(&w, "free", 0, 0);
 	publish_many(w.pub, "t", 100);
 	is_int(count_from(free_one, 1), 100,
@@ -195,7 +195,7 @@ test_window_and_connection_full(void)
 	tap_case("delivery resumes after both the window and the connection "
 		 "were full");
 	world_begin(&w);
-	c = windowed(&w, "s", 5, BK_SUB_OURS);
+	c = windowed(&w, "s", 5, BK_SUB_EXTENDED);
 	(void)subscribe_to(c, "u", "s");
 	publish_many(w.pub, "t", 10);
 	is_int(count_from(c, 1), 5, "the window is used up");
@@ -296,7 +296,7 @@ test_unstored_limit(int64_t step, int most)
 		 "every %d ms)",
 	    (int)(step / BK_MS));
 	world_begin(&w);
-	c = windowed(&w, "s", 100, BK_SUB_OURS);
+	c = windowed(&w, "s", 100, BK_SUB_EXTENDED);
 	for (i = 0; i < 15; i++)
 		publish_many(w.pub, "t", 1000);
 	for (i = 0; i < 3; i++)
@@ -326,7 +326,7 @@ test_redelivery_limit(void)
 
 	tap_case("a hub crash redelivers at most two seconds of messages");
 	world_begin(&w);
-	c = windowed(&w, "s", 100, BK_SUB_OURS);
+	c = windowed(&w, "s", 100, BK_SUB_EXTENDED);
 	for (i = 0; i < 10; i++)
 		publish_many(w.pub, "t", 1000);
 	done = (uint64_t)work(c, 100 * BK_MS, 87);

@@ -15,7 +15,7 @@ attach_request(const char *topic, uint64_t client_id, unsigned flags)
 
 	r.mode = BK_HUB_ATTACH;
 	r.producer = client_id;
-	r.sub_flags = BK_SUB_OURS | flags;
+	r.sub_flags = BK_SUB_EXTENDED | flags;
 	return (r);
 }
 

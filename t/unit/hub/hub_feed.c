@@ -26,7 +26,7 @@ us(void)
 
 /* Send a replication request with the given transaction id. */
 static void
-ask(struct client *c, uint64_t txn_id, enum bk_hub_ask what,
+ask(struct client *c, uint64_t txn_id, enum bk_hub_query what,
     const struct region_msg *relay)
 {
 	struct bk_buf out;
@@ -60,7 +60,7 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 		abort();
 	relay.items =
 	    (struct bk_bytes){bk_buf_head(&items), bk_buf_len(&items)};
-	ask(c, txn_id, BK_ASK_INTEREST, &relay);
+	ask(c, txn_id, BK_QUERY_INTEREST, &relay);
 	bk_buf_fini(&items);
 }
 
@@ -83,7 +83,7 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
 	struct rig_frame *f;
 	bool good;
 
-	ask(c, txn_id, BK_ASK_FOLLOW, who);
+	ask(c, txn_id, BK_QUERY_FOLLOW, who);
 	good = next(c, answer, &f);
 	answer->region = answer->instance = answer->items = rig_text("");
 	free(f);
@@ -186,7 +186,7 @@ test_time_limit(struct rig *r)
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &place), 1,
 	    "only the message published since then arrives");
-	ask(c, 1, BK_ASK_CONFIRM, &place);
+	ask(c, 1, BK_QUERY_CONFIRM, &place);
 	rig_advance(r, 2 * KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "a confirmed message does not count as lost");
 	rig_close(c);
@@ -307,7 +307,7 @@ test_confirm_on_full_disks(void)
 	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
 	want(c, 1, "full", 0, 1);
 	(void)count(c, &place);
-	ask(c, 1, BK_ASK_CONFIRM, &place);
+	ask(c, 1, BK_QUERY_CONFIRM, &place);
 	first = place.ledger;
 	for (int i = 0; i < 100 && place.ledger == first; i++) {
 		(void)publish_to(here, "full", text);
@@ -319,7 +319,7 @@ test_confirm_on_full_disks(void)
 		sim_bookie_mood(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
 	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
-	ask(c, 1, BK_ASK_CONFIRM, &place);
+	ask(c, 1, BK_QUERY_CONFIRM, &place);
 	rig_advance(&r, 10 * BK_SECOND);
 	ok(!r.lost, "the shard survives the CONFIRM");
 	rig_close(c);

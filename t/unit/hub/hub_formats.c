@@ -90,7 +90,7 @@ fill(struct indexed_log *s, struct retention *retention)
 		bk_text_bytes("prefs")) == NULL ||
 	    producers_record(s->producers, t, 9, 1, 300, 5000) == -1 ||
 	    retention_record(retention, t, 300, 5000, 10) == -1 ||
-	    index_add(s->index, t, 299, (struct bk_shard_place){1, 2}, 10) ==
+	    index_add(s->index, t, 299, (struct bk_shard_position){1, 2}, 10) ==
 		-1)
 		errx(1, "a topic");
 }
@@ -135,7 +135,7 @@ index_and_snapshot(void)
 static void
 copy(void)
 {
-	struct bk_shard_place positions[] = {{1, 2}, {3, 4}};
+	struct bk_shard_position positions[] = {{1, 2}, {3, 4}};
 	struct copy_table table = {positions, 2};
 	struct bk_buf b;
 

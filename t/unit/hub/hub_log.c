@@ -136,7 +136,7 @@ struct reads {
 
 struct one {
 	struct reads *all;
-	struct bk_shard_place place;
+	struct bk_shard_position place;
 };
 
 static void
@@ -189,9 +189,9 @@ test_reads(void)
 	is_int(all.answers, 400,
 	    "every uncached read that was not cancelled completes");
 	is_int(all.right, 400, "every read returns the right entry");
-	(void)log_read(o.log, (struct bk_shard_place){999, 0}, on_read,
+	(void)log_read(o.log, (struct bk_shard_position){999, 0}, on_read,
 	    &ones[0]);
-	(void)log_read(o.log, (struct bk_shard_place){1, 9999}, on_read,
+	(void)log_read(o.log, (struct bk_shard_position){1, 9999}, on_read,
 	    &ones[0]);
 	owner_rest(&o, MINUTE);
 	is_int(all.gone, 2, "nonexistent positions give BK_ENOENTRY");

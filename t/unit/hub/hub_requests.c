@@ -60,8 +60,8 @@ any_subscribe(const struct run *r)
 static struct bk_hub_request
 any(const struct run *r)
 {
-	static const enum bk_hub_ask asks[] = {BK_ASK_TOPIC, BK_ASK_TOPICS,
-	    BK_ASK_KEEP};
+	static const enum bk_hub_query asks[] = {BK_QUERY_TOPIC,
+	    BK_QUERY_TOPICS, BK_QUERY_SET_RETENTION};
 	struct bk_hub_request q =
 	    make_request(BK_HUB_PUBLISH, name(r, TOPICS), name(r, SUBSCRIBERS));
 
@@ -144,7 +144,7 @@ act(struct run *r)
 static uint64_t
 state(struct run *r)
 {
-	struct bk_hub_request q = {.op = BK_HUB_PUBLISH, .ask = BK_ASK_TOPIC};
+	struct bk_hub_request q = {.op = BK_HUB_PUBLISH, .ask = BK_QUERY_TOPIC};
 	struct client *c = rig_connect(&r->hub);
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;

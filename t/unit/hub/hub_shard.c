@@ -261,7 +261,7 @@ seek(struct client *c, enum bk_hub_seek how, uint64_t to)
 
 	r.seek = how;
 	r.seek_to = to;
-	r.sub_flags = BK_SUB_QUIET | BK_SUB_OURS;
+	r.sub_flags = BK_SUB_QUIET | BK_SUB_EXTENDED;
 	(void)rig_send(c, r);
 	f = rig_next(c);
 	if (f != NULL && f->r.code == BK_HUB_OK)
@@ -293,7 +293,7 @@ test_seek(void)
 	is_int(seek(c, BK_SEEK_ID, 15), 14, "seeking backwards works");
 	is_int(subscribe_to(c, "t", "s"), BK_HUB_OK, "the subscriber attaches");
 	is_int(count_from(c, 15), 6, "delivery starts at the sought id");
-	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
+	r.sub_flags = BK_SUB_LIVE | BK_SUB_EXTENDED;
 	is_int(request_code(w.pub, r), BK_HUB_OK,
 	    "a transient subscriber attaches");
 	is_int(request_code(c, make_request(BK_HUB_UNSUBSCRIBE, "t", "live")),
@@ -347,7 +347,7 @@ test_queries(void)
 	struct world w;
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .topic = rig_text("t"),
-	    .ask = BK_ASK_TOPIC};
+	    .ask = BK_QUERY_TOPIC};
 	struct bk_hub_topic_state t = {0};
 	struct bk_hub_topics_page page = {0};
 	struct bk_hub_sub_state s = {0};
@@ -358,13 +358,13 @@ test_queries(void)
 	world_begin(&w);
 	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC,
 	    "a query for an unknown topic fails");
-	r.ask = BK_ASK_KEEP;
+	r.ask = BK_QUERY_SET_RETENTION;
 	r.keep.count = 5;
 	is_int(request_code(w.pub, r), BK_HUB_OK,
 	    "setting a retention policy creates the topic");
 	(void)subscribe_to(w.pub, "t", "s");
 	(void)subscribe_to(w.pub, "u", "s");
-	r.ask = BK_ASK_TOPIC;
+	r.ask = BK_QUERY_TOPIC;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL && bk_hub_topic_state_decode(f->r.answer, &t) == BK_OK,
@@ -375,7 +375,7 @@ test_queries(void)
 	ok(bk_hub_sub_state_next(&subs, &s) && s.connected && s.name.len == 1,
 	    "the state lists the connected subscriber");
 	free(f);
-	r.ask = BK_ASK_TOPICS;
+	r.ask = BK_QUERY_TOPICS;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL &&
@@ -400,7 +400,7 @@ test_transient_with_same_name(void)
 	world_begin(&w);
 	(void)seek(w.pub, BK_SEEK_NONE, 0);
 	c = rig_connect(&w.hub);
-	r.sub_flags = BK_SUB_LIVE | BK_SUB_OURS;
+	r.sub_flags = BK_SUB_LIVE | BK_SUB_EXTENDED;
 	is_int(request_code(c, r), BK_HUB_OK,
 	    "a transient subscriber may use a subscription's name");
 	publish_many(w.pub, "t", 5);

@@ -40,7 +40,7 @@ test_previous_subscriber(void)
 
 	tap_case("the previous subscriber has priority after a takeover");
 	world_begin(&w);
-	r.sub_flags = BK_SUB_OURS;
+	r.sub_flags = BK_SUB_EXTENDED;
 	had = rig_connect(&w.hub);
 	wants = rig_connect(&w.hub);
 	is_int(request_code(had, r), BK_HUB_OK, "the first client subscribes");

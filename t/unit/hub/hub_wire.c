@@ -299,14 +299,14 @@ test_request_extensions(void)
 	    .subscriber = BYTES("s"),
 	    .seek = BK_SEEK_ID,
 	    .seek_to = 77,
-	    .sub_flags = BK_SUB_LIVE | BK_SUB_OURS,
+	    .sub_flags = BK_SUB_LIVE | BK_SUB_EXTENDED,
 	};
 	const struct bk_hub_request keep = {
 	    .topic = BYTES("t"),
-	    .ask = BK_ASK_KEEP,
+	    .ask = BK_QUERY_SET_RETENTION,
 	    .keep = {.age_ms = 1, .bytes = 2, .count = 3},
 	};
-	const struct bk_hub_request lost = {.ask = BK_ASK_LOST,
+	const struct bk_hub_request lost = {.ask = BK_QUERY_LOST,
 	    .shard = 5,
 	    .epoch = 6,
 	    .cursor = 7};
@@ -332,14 +332,14 @@ test_request_extensions(void)
 	ok(bk_hub_request_encode(&keep, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.ask == BK_ASK_KEEP &&
+		r.ask == BK_QUERY_SET_RETENTION &&
 		memcmp(&r.keep, &keep.keep, sizeof(r.keep)) == 0,
 	    "a retention policy keeps its limits");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_request_encode(&lost, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.ask == BK_ASK_LOST && r.shard == 5 && r.epoch == 6 &&
+		r.ask == BK_QUERY_LOST && r.shard == 5 && r.epoch == 6 &&
 		r.cursor == 7 && r.topic.len > 0,
 	    "a query without a topic gets a placeholder topic");
 	bk_buf_fini(&out);

@@ -433,7 +433,7 @@ test_notify(void)
 	tap_case("readiness writes a newline and closes the descriptor");
 	if (pipe(p) == -1)
 		abort();
-	bk_ready_tell(p[1]);
+	bk_notify_ready(p[1]);
 	ok(read(p[0], &c, 1) == 1 && c == '\n', "a newline is written");
 	is_int(read(p[0], &c, 1), 0, "the descriptor is closed");
 	(void)close(p[0]);

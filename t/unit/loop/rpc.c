@@ -487,7 +487,7 @@ disconnect_and_send(struct client *a)
 	a->bookie.behavior = HOLD;
 	do {
 		a->env->ops->cancel(a->env, third);
-		bk_rpc_hint(a->env, "one");
+		bk_rpc_reset_backoff(a->env, "one");
 		(void)send_op(a, BK_OP_READ, 1);
 		(void)send_op(a, BK_OP_READ, 2);
 		await_held(a, 2);
@@ -518,8 +518,8 @@ test_connection_loss(void)
 	is_int(b->nconns, (int64_t)before,
 	    "no connection is made during the backoff");
 	b->behavior = RESPOND;
-	bk_rpc_hint(a.env, "one");
-	bk_rpc_hint(a.env, "unknown");
+	bk_rpc_reset_backoff(a.env, "one");
+	bk_rpc_reset_backoff(a.env, "unknown");
 	is_int(round_trip(&a, BK_OP_READ, 4), BK_OK,
 	    "resetting the backoff allows a new connection");
 	bookie_drop_conns(b);

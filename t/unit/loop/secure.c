@@ -243,11 +243,11 @@ test_key_files(void)
 	struct bk_identity id;
 
 	tap_case("key files are never overwritten and must be private");
-	is_int(bk_identity_make(path("a"), &id), BK_OK,
+	is_int(bk_identity_create(path("a"), &id), BK_OK,
 	    "a key file is created");
-	is_int(bk_identity_make(path("a"), &id), BK_EEXIST,
+	is_int(bk_identity_create(path("a"), &id), BK_EEXIST,
 	    "an existing key file is not overwritten");
-	(void)bk_identity_make(path("b"), &id);
+	(void)bk_identity_create(path("b"), &id);
 	(void)chmod(path("b"), 0640);
 	is_int(bk_identity_read(path("b"), &id), BK_EACCESS,
 	    "a key file that other users can read is rejected");
@@ -294,7 +294,8 @@ test_peers_file(void)
 	    "a prefix of the address does not match");
 	write_peers("names", "[::1]:3181", "b");
 	end_init(&e, "a", "names", false);
-	is_int(bk_trust_way(e.trust, "[::1]:3181"), BK_WAY_KEY,
+	is_int(bk_trust_transport(e.trust, "[::1]:3181"),
+	    BK_TRANSPORT_ENCRYPTED,
 	    "a bracketed IPv6 address matches literally");
 	end_fini(&e);
 

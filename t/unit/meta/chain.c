@@ -185,35 +185,36 @@ test_names_and_paths(void)
 
 	tap_case("log names are validated and mapped to paths");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		ok(bk_name_valid(cases[i].name) == cases[i].valid,
+		ok(bk_named_log_valid(cases[i].name) == cases[i].valid,
 		    "validity of name %zu", i);
 	memset(name, 'n', sizeof(name));
 	name[BK_NAME_MAX] = '\0';
-	ok(bk_name_valid(name), "a name of %d bytes is valid", BK_NAME_MAX);
+	ok(bk_named_log_valid(name), "a name of %d bytes is valid",
+	    BK_NAME_MAX);
 	name[BK_NAME_MAX] = 'n';
 	name[BK_NAME_MAX + 1] = '\0';
-	ok(!bk_name_valid(name), "a longer name is invalid");
+	ok(!bk_named_log_valid(name), "a longer name is invalid");
 	is_int(bk_chain_root(&tree, path), 0, "build the root path");
 	is_str(path, "/a/ledgers-bk", "the root path");
-	is_int(bk_name_path(&tree, "n", path), 0, "build a name path");
+	is_int(bk_named_log_path(&tree, "n", path), 0, "build a name path");
 	is_str(path, "/a/ledgers-bk/names/n", "the name path");
 	is_int(bk_chain_page_path(&tree, 7, 12, path), 0, "build a page path");
 	is_str(path, "/a/ledgers-bk/chains/7/p0000000012", "the page path");
-	is_int(bk_chain_holder_path(&tree, 7, path), 0, "build a lock path");
+	is_int(bk_chain_lock_path(&tree, 7, path), 0, "build a lock path");
 	is_str(path, "/a/ledgers-bk/chains/7/holder", "the lock path");
 	memset(tree.root, 'r', BK_PATH_MAX - 100);
-	is_int(bk_name_path(&tree, name, path), -1,
+	is_int(bk_named_log_path(&tree, name, path), -1,
 	    "an overlong path is rejected");
 }
 
 struct chains {
 	struct fixture f;
-	struct bk_chain_at at;
+	struct bk_chain_snapshot at;
 	struct bk_chain_page page;
 };
 
 static void
-on_chain(void *arg, enum bk_status status, const struct bk_chain_at *at)
+on_chain(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
 	struct chains *c = arg;
 
@@ -245,14 +246,14 @@ make_name(struct chains *c, const char *name)
 	    .write_quorum = 2,
 	    .ack_quorum = 2};
 
-	bk_name_create(&c->f.tree, name, &settings, fixture_on_id, &c->f);
+	bk_named_log_create(&c->f.tree, name, &settings, fixture_on_id, &c->f);
 	return (fixture_wait(&c->f));
 }
 
 static enum bk_status
 look_up(struct chains *c, const char *name)
 {
-	bk_name_lookup(&c->f.tree, name, fixture_on_id, &c->f);
+	bk_named_log_lookup(&c->f.tree, name, fixture_on_id, &c->f);
 	return (fixture_wait(&c->f));
 }
 
@@ -264,20 +265,20 @@ read_chain(struct chains *c, int64_t id)
 }
 
 static enum bk_status
-commit(struct chains *c, const struct bk_chain_at *next,
+commit(struct chains *c, const struct bk_chain_snapshot *next,
     const struct bk_meta_op *more, size_t nmore)
 {
-	struct bk_chain_at at = c->at;
+	struct bk_chain_snapshot at = c->at;
 
 	bk_chain_commit(&c->f.tree, &at, next, more, nmore, on_chain, c);
 	return (fixture_wait(&c->f));
 }
 
 /* Return the state of the chain after appending one ledger. */
-static struct bk_chain_at
+static struct bk_chain_snapshot
 appended(const struct chains *c, int64_t ledger)
 {
-	struct bk_chain_at next = c->at;
+	struct bk_chain_snapshot next = c->at;
 
 	if (next.chain.count % BK_CHAIN_PAGE == 0)
 		next.last_page.n = 0;
@@ -357,7 +358,7 @@ test_commit(void)
 	struct bk_meta_op holder = {.kind = BK_OP_CREATE,
 	    .path = "/ledgers-bk/chains/0/holder",
 	    .node = BK_NODE_EPHEMERAL};
-	struct bk_chain_at next;
+	struct bk_chain_snapshot next;
 	struct chains c;
 
 	tap_case("a commit changes a chain atomically");
@@ -403,8 +404,8 @@ test_commit(void)
 static void
 test_invalid_commits(void)
 {
-	struct bk_meta_op more[BK_CHAIN_MORE + 1] = {0};
-	struct bk_chain_at next;
+	struct bk_meta_op more[BK_CHAIN_EXTRA_OPS_MAX + 1] = {0};
+	struct bk_chain_snapshot next;
 	struct chains c;
 
 	tap_case("invalid commits are rejected");
@@ -412,7 +413,7 @@ test_invalid_commits(void)
 	is_int(make_name(&c, "log"), BK_OK, "create a log");
 	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	next = appended(&c, 17);
-	is_int(commit(&c, &next, more, BK_CHAIN_MORE + 1), BK_EINVAL,
+	is_int(commit(&c, &next, more, BK_CHAIN_EXTRA_OPS_MAX + 1), BK_EINVAL,
 	    "too many extra operations");
 	next.chain.id = 1;
 	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a different chain id");
@@ -437,7 +438,7 @@ test_invalid_commits(void)
 static void
 test_many_pages(void)
 {
-	struct bk_chain_at next;
+	struct bk_chain_snapshot next;
 	struct chains c;
 	int bad = 0;
 
@@ -510,7 +511,7 @@ static void
 test_lost_commit_response(void)
 {
 	struct fixture_loss loss = {"multi", "", 1, {.fate = MEM_LOSE_ANSWER}};
-	struct bk_chain_at next;
+	struct bk_chain_snapshot next;
 	struct chains c;
 
 	tap_case("a commit with a lost response reports an unknown outcome");

@@ -67,11 +67,11 @@ reading_of(const struct bk_ledger_meta *m)
 	    m->format, bk_ledger_state_name(m->state), m->write_quorum,
 	    m->ensemble_size, m->ack_quorum, (long long)m->length,
 	    (long long)m->last_entry, digest_word(m->digest));
-	for (size_t i = 0; i < m->nsegments; i++) {
+	for (size_t i = 0; i < m->nfragments; i++) {
 		bk_buf_printf(&out,
-		    " {%lld: ", (long long)m->segments[i].first_entry);
+		    " {%lld: ", (long long)m->fragments[i].first_entry);
 		for (int j = 0; j < m->ensemble_size; j++) {
-			id = m->segments[i].bookies[j];
+			id = m->fragments[i].bookies[j];
 			bk_buf_printf(&out, "%s", j > 0 ? "," : "");
 			if (strncmp(id, "127.0.0.1:328", 13) == 0)
 				bk_buf_printf(&out, "b%s", id + 13);
@@ -156,7 +156,7 @@ java_text_of(const struct bk_ledger_meta *m)
 	if (m->has_password)
 		bk_buf_printf(&out, ", digestType=%s", digest_word(m->digest));
 	bk_buf_printf(&out, ", ensembles={%lld=[%s]}",
-	    (long long)m->segments[0].first_entry, m->segments[0].bookies[0]);
+	    (long long)m->fragments[0].first_entry, m->fragments[0].bookies[0]);
 	if (m->ncustom > 0)
 		bk_buf_printf(&out, ", customMetadata={%s=base64:%.*s}",
 		    m->custom[0].key, (int)m->custom[0].len,
@@ -321,10 +321,10 @@ test_format_1(void)
 	tap_case("format 1 is decoded and encoded as expected");
 	is_int(strlen(example_lines), 138, "the example's length");
 	is_int(decode_text(example_lines, &m), BK_OK, "decode the example");
-	is_int(m.nsegments, 2, "it has two fragments");
+	is_int(m.nfragments, 2, "it has two fragments");
 	is_int(m.ack_quorum, 2, "its ack quorum equals its write quorum");
 	is_int(m.last_entry, 99, "its last entry");
-	is_str(m.segments[1].bookies[1], "10.0.0.4:3181",
+	is_str(m.fragments[1].bookies[1], "10.0.0.4:3181",
 	    "the replaced bookie");
 	ok(!m.has_password, "it has no password");
 	encodes_to(&m, text_bytes(example_lines), "the example of format 1");
@@ -477,11 +477,15 @@ test_modification(void)
 	ok(bk_ledger_meta_append(&m, 50, other) == 0 &&
 		bk_ledger_meta_append(&m, 60, other) == 0,
 	    "append two fragments");
-	is_int(bk_ledger_meta_segment(&m, 0), 0, "the fragment of entry 0");
-	is_int(bk_ledger_meta_segment(&m, 49), 0, "the fragment of entry 49");
-	is_int(bk_ledger_meta_segment(&m, 50), 1, "the fragment of entry 50");
-	is_int(bk_ledger_meta_segment(&m, 59), 1, "the fragment of entry 59");
-	is_int(bk_ledger_meta_segment(&m, INT64_MAX), 2,
+	is_int(bk_ledger_meta_find_fragment(&m, 0), 0,
+	    "the fragment of entry 0");
+	is_int(bk_ledger_meta_find_fragment(&m, 49), 0,
+	    "the fragment of entry 49");
+	is_int(bk_ledger_meta_find_fragment(&m, 50), 1,
+	    "the fragment of entry 50");
+	is_int(bk_ledger_meta_find_fragment(&m, 59), 1,
+	    "the fragment of entry 59");
+	is_int(bk_ledger_meta_find_fragment(&m, INT64_MAX), 2,
 	    "the last fragment has no end");
 	ok(bk_ledger_meta_set_custom(&m, "k", "old", 3) == 0 &&
 		bk_ledger_meta_set_custom(&m, "k", "", 0) == 0,
@@ -493,9 +497,10 @@ test_modification(void)
 	is_int(bk_ledger_meta_copy(&copy, &m), 0, "copy the metadata");
 	ok(bk_ledger_meta_replace(&copy, 2, 1, "w") == 0,
 	    "replace a bookie in the copy");
-	ok(bk_ledger_meta_names(&copy, "w") && !bk_ledger_meta_names(&m, "w"),
+	ok(bk_ledger_meta_has_bookie(&copy, "w") &&
+		!bk_ledger_meta_has_bookie(&m, "w"),
 	    "only the copy has the new bookie");
-	ok(bk_ledger_meta_names(&m, "bk-three"),
+	ok(bk_ledger_meta_has_bookie(&m, "bk-three"),
 	    "the original keeps its bookies");
 	bk_ledger_meta_fini(&copy);
 	bk_ledger_meta_fini(&m);
@@ -562,7 +567,7 @@ test_bookie_ids(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		ok(bk_bookie_id_valid(cases[i].id) == cases[i].valid,
 		    "validity of id %s", cases[i].id);
-		ok(bk_bookie_id_narrow(cases[i].id) == cases[i].narrow,
+		ok(bk_bookie_id_strict(cases[i].id) == cases[i].narrow,
 		    "validity of %s as a new id", cases[i].id);
 	}
 }

@@ -135,7 +135,7 @@ test_killed_writers(void)
 		for (int i = 0; i < 20; i++) {
 			while (meta_get(&c, "/count", BK_NO_WATCH) == BK_OK &&
 			    meta_set(&c, "/count", "1",
-				c.answer.stat.version) == BK_EVERSION)
+				c.result.stat.version) == BK_EVERSION)
 				continue;
 			acknowledged++;
 		}
@@ -146,10 +146,10 @@ test_killed_writers(void)
 	(void)snprintf(c.why, sizeof(c.why), "%s/acknowledged", top);
 	ok(stat(c.why, &st) == 0 && st.st_size > 0,
 	    "the other processes wrote too");
-	ok(c.answer.stat.version >= (int32_t)(acknowledged + st.st_size),
+	ok(c.result.stat.version >= (int32_t)(acknowledged + st.st_size),
 	    "all %u + %lld acknowledged writes are counted", acknowledged,
 	    (long long)st.st_size);
-	ok(c.answer.stat.version <= (int32_t)(acknowledged + st.st_size + 20),
+	ok(c.result.stat.version <= (int32_t)(acknowledged + st.st_size + 20),
 	    "each kill adds at most one unacknowledged write");
 	is_int(meta_verify(&c), BK_OK, "the store verifies");
 	meta_client_close(&c);
@@ -371,7 +371,7 @@ child_count(struct meta_client *c)
 	meta_say_ready();
 	for (;;) {
 		if (meta_get(c, "/count", BK_NO_WATCH) == BK_OK &&
-		    meta_set(c, "/count", "1", c->answer.stat.version) ==
+		    meta_set(c, "/count", "1", c->result.stat.version) ==
 			BK_OK &&
 		    write(fd, "+", 1) != 1)
 			return (1);

@@ -54,16 +54,16 @@ test_nodes(struct meta_client *c)
 	tap_case("%s: nodes are created and read", kind);
 	is_int(meta_create(c, "/n", "one", BK_NODE_PERSISTENT), BK_OK,
 	    "create a node");
-	is_str(c->answer.path, "/n", "the reply has its path");
+	is_str(c->result.path, "/n", "the reply has its path");
 	is_int(meta_create(c, "/n", "x", BK_NODE_PERSISTENT), BK_EEXIST,
 	    "a duplicate is rejected");
 	is_int(meta_create(c, "/no/where", "", BK_NODE_PERSISTENT), BK_ENONODE,
 	    "a missing parent is reported");
 	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the node");
 	is_str(meta_text(c), "one", "its data");
-	is_int(c->answer.stat.version, 0, "its version is 0");
-	is_int(c->answer.stat.owner, 0, "it has no owning session");
-	ok(c->answer.stat.created_ms > 1500000000000, "it has a creation time");
+	is_int(c->result.stat.version, 0, "its version is 0");
+	is_int(c->result.stat.owner, 0, "it has no owning session");
+	ok(c->result.stat.created_ms > 1500000000000, "it has a creation time");
 	is_int(meta_exists(c, "/n", BK_NO_WATCH), BK_OK, "it exists");
 	is_int(meta_exists(c, "/m", BK_NO_WATCH), BK_ENONODE,
 	    "a missing node does not exist");
@@ -73,7 +73,7 @@ test_nodes(struct meta_client *c)
 	    "create an empty node");
 	is_int(meta_get(c, "/empty", BK_NO_WATCH), BK_OK,
 	    "read the empty node");
-	is_int(c->answer.len, 0, "its data is empty");
+	is_int(c->result.len, 0, "its data is empty");
 }
 
 static void
@@ -82,14 +82,14 @@ test_versions(struct meta_client *c)
 	tap_case("%s: set and delete check the version", kind);
 	is_int(meta_set(c, "/n", "two", 0), BK_OK,
 	    "set with the current version");
-	is_int(c->answer.stat.version, 1, "the version is incremented");
+	is_int(c->result.stat.version, 1, "the version is incremented");
 	is_int(meta_set(c, "/n", "three", 0), BK_EVERSION,
 	    "a stale version is rejected");
 	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the node");
 	is_str(meta_text(c), "two", "the rejected set changed nothing");
 	is_int(meta_set(c, "/n", "four", BK_ANY_VERSION), BK_OK,
 	    "set with BK_ANY_VERSION");
-	is_int(c->answer.stat.version, 2, "the version is incremented again");
+	is_int(c->result.stat.version, 2, "the version is incremented again");
 	is_int(meta_set(c, "/m", "x", BK_ANY_VERSION), BK_ENONODE,
 	    "setting a missing node fails");
 	is_int(meta_remove(c, "/n", 1), BK_EVERSION,
@@ -100,7 +100,7 @@ test_versions(struct meta_client *c)
 	is_int(meta_create(c, "/n", "again", BK_NODE_PERSISTENT), BK_OK,
 	    "create the node again");
 	is_int(meta_get(c, "/n", BK_NO_WATCH), BK_OK, "read the new node");
-	is_int(c->answer.stat.version, 0, "its version is 0");
+	is_int(c->result.stat.version, 0, "its version is 0");
 }
 
 static void
@@ -120,23 +120,23 @@ test_children(struct meta_client *c)
 	is_int(meta_create(c, "/p-not", "", BK_NODE_PERSISTENT), BK_OK,
 	    "create a node with the same prefix");
 	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK, "list the children");
-	is_str(c->answer.names, "a b q ", "the sorted names");
-	is_int(c->answer.stat.nchildren, 3, "the child count");
-	is_int(c->answer.stat.cversion, 3, "the child version");
+	is_str(c->result.names, "a b q ", "the sorted names");
+	is_int(c->result.stat.nchildren, 3, "the child count");
+	is_int(c->result.stat.cversion, 3, "the child version");
 	is_int(meta_remove(c, "/p", BK_ANY_VERSION), BK_ENOTEMPTY,
 	    "a node with children cannot be deleted");
 	is_int(meta_remove(c, "/p/a", BK_ANY_VERSION), BK_OK, "delete a child");
 	is_int(meta_children(c, "/p", BK_NO_WATCH), BK_OK,
 	    "list the children again");
-	is_str(c->answer.names, "b q ", "the remaining names");
-	is_int(c->answer.stat.cversion, 4,
+	is_str(c->result.names, "b q ", "the remaining names");
+	is_int(c->result.stat.cversion, 4,
 	    "the deletion increments the child version");
 	is_int(meta_children(c, "/p/b", BK_NO_WATCH), BK_OK, "list a leaf");
-	is_int(c->answer.nchildren, 0, "a leaf has no children");
+	is_int(c->result.nchildren, 0, "a leaf has no children");
 	is_int(meta_children(c, "/m", BK_NO_WATCH), BK_ENONODE,
 	    "listing a missing node fails");
 	is_int(meta_children(c, "/", BK_NO_WATCH), BK_OK, "list the root");
-	ok(strstr(c->answer.names, "p ") != NULL, "the root lists our node");
+	ok(strstr(c->result.names, "p ") != NULL, "the root lists our node");
 }
 
 static void
@@ -177,7 +177,7 @@ test_limits(struct meta_client *c)
 	is_int(meta_create(c, "/big", big, BK_NODE_PERSISTENT), BK_OK,
 	    "the largest data is accepted");
 	is_int(meta_get(c, "/big", BK_NO_WATCH), BK_OK, "read the large node");
-	ok(c->answer.len == BK_NODE_MAX && strcmp(meta_text(c), big) == 0,
+	ok(c->result.len == BK_NODE_MAX && strcmp(meta_text(c), big) == 0,
 	    "its data is complete");
 	is_int(meta_create(c, "/big/child", "", BK_NODE_PERSISTENT), BK_OK,
 	    "create a child of the large node");
@@ -217,7 +217,7 @@ test_multi(struct meta_client *c)
 	is_str(meta_text(c), "3", "the set was applied");
 	is_int(meta_multi(c, fail, 4), BK_EVERSION,
 	    "a multi fails at a version check");
-	is_int(c->answer.failed, 2, "the index of the failed operation");
+	is_int(c->result.failed, 2, "the index of the failed operation");
 	is_int(meta_get(c, "/mu", BK_NO_WATCH), BK_OK, "read the node");
 	is_str(meta_text(c), "3", "the earlier set was undone");
 	is_int(meta_exists(c, "/mu/a", BK_NO_WATCH), BK_OK,
@@ -227,11 +227,11 @@ test_multi(struct meta_client *c)
 	fail[0].path = "/mu/none";
 	is_int(meta_multi(c, fail, 4), BK_ENONODE,
 	    "the first operation can fail");
-	is_int(c->answer.failed, 0, "the failed index is 0");
+	is_int(c->result.failed, 0, "the failed index is 0");
 	fail[1].path = "bad";
 	is_int(meta_multi(c, fail, 4), BK_EINVAL,
 	    "an invalid path is rejected");
-	is_int(c->answer.failed, 1, "the index of the invalid path");
+	is_int(c->result.failed, 1, "the index of the invalid path");
 	fail[0].kind = BK_OP_CREATE;
 	fail[0].node = BK_NODE_SEQUENTIAL;
 	is_int(meta_multi(c, fail, 1), BK_EINVAL,
@@ -321,16 +321,16 @@ test_sequential_nodes(struct meta_client *c)
 	    "create a parent");
 	is_int(meta_create(c, "/s/x-", "", BK_NODE_SEQUENTIAL), BK_OK,
 	    "create a sequential node");
-	is_str(c->answer.path, "/s/x-0000000000", "it has ten digits");
+	is_str(c->result.path, "/s/x-0000000000", "it has ten digits");
 	is_int(meta_create(c, "/s/y-", "", BK_NODE_EPHEMERAL_SEQUENTIAL), BK_OK,
 	    "create an ephemeral sequential node");
-	is_str(c->answer.path, "/s/y-0000000001", "it uses the same counter");
+	is_str(c->result.path, "/s/y-0000000001", "it uses the same counter");
 	is_int(meta_create(c, "/s/plain", "", BK_NODE_PERSISTENT), BK_OK,
 	    "create a plain node");
 	is_int(meta_remove(c, "/s/plain", 0), BK_OK, "delete the plain node");
 	is_int(meta_create(c, "/s/x-", "", BK_NODE_SEQUENTIAL), BK_OK,
 	    "create another sequential node");
-	is_str(c->answer.path, "/s/x-0000000003",
+	is_str(c->result.path, "/s/x-0000000003",
 	    "creations are counted, deletions are not");
 }
 
@@ -393,7 +393,7 @@ test_own_watches(struct meta_client *c)
 	is_int(meta_create(c, "/own", "1", BK_NODE_PERSISTENT), BK_OK,
 	    "create the node");
 	is_int(c->nevents, 1, "the watch fires");
-	ok(c->events[0].order < c->answer.order,
+	ok(c->events[0].order < c->result.order,
 	    "it fires before the create completes");
 	is_int(meta_get(c, "/own", w), BK_OK, "set a watch");
 	is_int(meta_get(c, "/own", w), BK_OK, "set the same watch again");
@@ -427,7 +427,7 @@ test_event_order(struct meta_client *c, struct meta_client *d)
 		(void)meta_sync(c);
 		(void)meta_get(c, "/first", BK_NO_WATCH);
 		late += strcmp(meta_text(c), text) != 0 || c->nevents != 1 ||
-		    c->events[0].order > c->answer.order;
+		    c->events[0].order > c->result.order;
 	}
 	is_int(late, 0, "no read overtook its event");
 	is_int(meta_remove(d, "/first", BK_ANY_VERSION), BK_OK,
@@ -454,7 +454,7 @@ test_ephemeral_nodes(struct meta_client *c)
 	    "it cannot have children");
 	is_int(meta_get(c, "/e/x", BK_NO_WATCH), BK_OK,
 	    "another client reads it");
-	ok(c->answer.stat.owner == bk_meta_session(d.meta),
+	ok(c->result.stat.owner == bk_meta_session(d.meta),
 	    "its owner is the creating session");
 	c->nevents = 0;
 	is_int(meta_exists(c, "/e/x", meta_watch(c)), BK_OK, "watch the node");

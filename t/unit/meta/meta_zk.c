@@ -382,9 +382,9 @@ test_credentials(void)
 	    "create a node with credentials");
 	is_int(meta_get(&c, "/auth", BK_NO_WATCH), BK_OK,
 	    "its creator can read it");
-	meta_begin(&c.answer);
+	meta_begin(&c.result);
 	bk_meta_create(c.meta, "/auth-open", meta_bytes(""), BK_NODE_PERSISTENT,
-	    BK_ACL_OPEN, meta_on_result, &c.answer);
+	    BK_ACL_OPEN, meta_on_result, &c.result);
 	open_client(&d);
 	is_int(meta_get(&d, "/auth", BK_NO_WATCH), BK_EACCESS,
 	    "an anonymous client cannot read it");

@@ -130,7 +130,7 @@ scans(const char *text, const char *line, size_t len, const char *want,
 
 	bk_buf_init(&scratch);
 	bk_buf_init(&noted);
-	ok(bk_format_scans(f, &why), "%s is usable for input", text);
+	ok(bk_format_is_scannable(f, &why), "%s is usable for input", text);
 	r = bk_format_scan(f, bytes_of(len > 0 ? line : NULL, len), note,
 	    &noted, &scratch, &why);
 	if (want != NULL)
@@ -153,8 +153,8 @@ check_not_scannable(const char *text)
 	const char *why;
 	struct bk_format *f = bk_format_parse(text, "tsh", &why);
 
-	ok(!bk_format_scans(f, &why), "%s is not usable for input: %s", text,
-	    why);
+	ok(!bk_format_is_scannable(f, &why), "%s is not usable for input: %s",
+	    text, why);
 	bk_format_free(f);
 }
 

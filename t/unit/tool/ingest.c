@@ -1,5 +1,5 @@
 /* ingest.c - tests a signal that arrives after the ingest loop has ended. */
-#include "tool/stream/feed.h"
+#include "tool/stream/ingest.h"
 
 #include "t/lib/tap.h"
 
@@ -29,7 +29,7 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 	done(done_arg, BK_OK);
 }
 
-static const struct bk_feed_ops ops = {.add = add, .close = end};
+static const struct bk_ingest_ops ops = {.add = add, .close = end};
 
 /*
  * The input is a pipe that stays open, so saving the unread input would never
@@ -38,7 +38,7 @@ static const struct bk_feed_ops ops = {.add = add, .close = end};
 static void
 test_late_signal(void)
 {
-	struct bk_feed_spec spec = {
+	struct bk_ingest_spec spec = {
 	    .target = "t",
 	    .what = "entries stored",
 	    .input = {.framing = {.how = BK_FRAME_DELIM,
@@ -49,25 +49,25 @@ test_late_signal(void)
 	    .unacked = "/dev/null",
 	};
 	struct bk_loop *loop = bk_loop_new();
-	struct bk_feed *f;
+	struct bk_ingest *f;
 	int fds[2];
 
 	tap_case(
 	    "SIGTERM after the loop has ended stops the wait for more input");
 	if (pipe(fds) == -1 || dup2(fds[0], STDIN_FILENO) == -1)
 		err(1, "pipe");
-	is_int(bk_feed_new(&spec, &ops, NULL, &f), 0, "the run is created");
-	is_int(bk_feed_start(f, loop), 0, "the run starts");
-	bk_feed_opened(f, BK_EUNREACHABLE);
-	bk_feed_run(f);
+	is_int(bk_ingest_new(&spec, &ops, NULL, &f), 0, "the run is created");
+	is_int(bk_ingest_start(f, loop), 0, "the run starts");
+	bk_ingest_opened(f, BK_EUNREACHABLE);
+	bk_ingest_run(f);
 	(void)raise(SIGTERM);
 	(void)signal(SIGALRM, SIG_DFL);
 	(void)alarm(TIMEOUT);
-	is_int(bk_feed_settle(f), EX_UNAVAILABLE,
+	is_int(bk_ingest_finish(f), EX_UNAVAILABLE,
 	    "the run ends with the exit status of the failure");
-	is_int(bk_feed_signal(f), 0, "SIGTERM is not raised again");
+	is_int(bk_ingest_signal(f), 0, "SIGTERM is not raised again");
 	(void)alarm(0);
-	bk_feed_free(f);
+	bk_ingest_free(f);
 	bk_loop_free(loop);
 	(void)close(fds[0]);
 	(void)close(fds[1]);

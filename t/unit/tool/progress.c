@@ -20,7 +20,7 @@ static struct bk_loop *loop;
 
 /* Simulate work that starts half done and advances by 2% at each call. */
 static void
-work_on(void *arg, struct bk_progress_now *now)
+work_on(void *arg, struct bk_progress_state *now)
 {
 	int *looks = arg;
 
@@ -135,7 +135,7 @@ test_silence(const struct bk_progress_work *work)
 	tap_case("no progress line is drawn on a dumb terminal or with -q");
 	(void)setenv("TERM", "dumb", 1);
 	p = bk_progress_new(loop, work);
-	ok(!bk_progress_is_seen(p), "a dumb terminal gets no progress line");
+	ok(!bk_progress_is_visible(p), "a dumb terminal gets no progress line");
 	(void)raise(SIGUSR1);
 	ok(strncmp(screen("\n"), "prog: numbers: ", 15) == 0,
 	    "SIGUSR1 still prints the progress");
@@ -143,7 +143,7 @@ test_silence(const struct bk_progress_work *work)
 	(void)setenv("TERM", "xterm", 1);
 	bk_common.quiet = true;
 	p = bk_progress_new(loop, work);
-	ok(!bk_progress_is_seen(p), "-q suppresses the progress line");
+	ok(!bk_progress_is_visible(p), "-q suppresses the progress line");
 	bk_progress_free(p);
 	bk_common.quiet = false;
 }

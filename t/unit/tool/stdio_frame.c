@@ -20,13 +20,13 @@ static const char *
 cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 {
 	static char out[1024];
-	struct bk_cutter *c = bk_cutter_new(spec);
+	struct bk_splitter *c = bk_splitter_new(spec);
 	enum bk_status status = BK_ENOENTRY;
-	struct bk_cut entry;
+	struct bk_split_entry entry;
 	size_t at = 0, room, n = 0;
 
 	for (bool eof = false; !eof && status == BK_ENOENTRY;) {
-		uint8_t *to = bk_cutter_room(c, &room);
+		uint8_t *to = bk_splitter_reserve(c, &room);
 
 		if (room > step)
 			room = step;
@@ -34,13 +34,13 @@ cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 			room = len - at;
 		if (room > 0)
 			memcpy(to, in + at, room);
-		bk_cutter_commit(c, room);
+		bk_splitter_commit(c, room);
 		at += room;
 		if (room == 0) {
 			eof = true;
-			bk_cutter_eof(c);
+			bk_splitter_eof(c);
 		}
-		while ((status = bk_cutter_next(c, &entry)) == BK_OK)
+		while ((status = bk_splitter_next(c, &entry)) == BK_OK)
 			n += (size_t)snprintf(out + n, sizeof(out) - n,
 			    "%d[%.*s]%s", (int)entry.number,
 			    (int)entry.payload.len,
@@ -54,8 +54,8 @@ cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 	if (status != BK_ENOENTRY)
 		(void)snprintf(out + strlen(out), sizeof(out) - strlen(out),
 		    " at %d, %d left", (int)entry.number,
-		    (int)bk_cutter_rest(c).len);
-	bk_cutter_free(c);
+		    (int)bk_splitter_rest(c).len);
+	bk_splitter_free(c);
 	return (out);
 }
 
@@ -190,32 +190,32 @@ static void
 test_needs(void)
 {
 	struct bk_framing_spec s = lines;
-	struct bk_cutter *c = bk_cutter_new(&s);
-	struct bk_cut entry;
+	struct bk_splitter *c = bk_splitter_new(&s);
+	struct bk_split_entry entry;
 	size_t room;
 
 	tap_case("bk_cutter_needs() never reaches into the next entry");
-	is_int(bk_cutter_needs(c), 0, "no bytes are needed between entries");
-	memcpy(bk_cutter_room(c, &room), "a\nb", 3);
-	bk_cutter_commit(c, 3);
-	while (bk_cutter_next(c, &entry) == BK_OK)
+	is_int(bk_splitter_needs(c), 0, "no bytes are needed between entries");
+	memcpy(bk_splitter_reserve(c, &room), "a\nb", 3);
+	bk_splitter_commit(c, 3);
+	while (bk_splitter_next(c, &entry) == BK_OK)
 		continue;
-	is_int(bk_cutter_needs(c), 1, "a partial line is read byte by byte");
-	memcpy(bk_cutter_room(c, &room), "\n", 1);
-	bk_cutter_commit(c, 1);
-	is_int(bk_cutter_next(c, &entry), BK_OK, "the line ends");
-	is_int(bk_cutter_needs(c), 0, "then nothing is needed");
-	bk_cutter_free(c);
+	is_int(bk_splitter_needs(c), 1, "a partial line is read byte by byte");
+	memcpy(bk_splitter_reserve(c, &room), "\n", 1);
+	bk_splitter_commit(c, 1);
+	is_int(bk_splitter_next(c, &entry), BK_OK, "the line ends");
+	is_int(bk_splitter_needs(c), 0, "then nothing is needed");
+	bk_splitter_free(c);
 
 	s.how = BK_FRAME_LENGTH;
-	c = bk_cutter_new(&s);
-	memcpy(bk_cutter_room(c, &room), "\0", 1);
-	bk_cutter_commit(c, 1);
-	is_int(bk_cutter_needs(c), 3, "the rest of a length");
-	memcpy(bk_cutter_room(c, &room), "\0\0\11x", 4);
-	bk_cutter_commit(c, 4);
-	is_int(bk_cutter_needs(c), 8, "the rest of a frame");
-	bk_cutter_free(c);
+	c = bk_splitter_new(&s);
+	memcpy(bk_splitter_reserve(c, &room), "\0", 1);
+	bk_splitter_commit(c, 1);
+	is_int(bk_splitter_needs(c), 3, "the rest of a length");
+	memcpy(bk_splitter_reserve(c, &room), "\0\0\11x", 4);
+	bk_splitter_commit(c, 4);
+	is_int(bk_splitter_needs(c), 8, "the rest of a frame");
+	bk_splitter_free(c);
 }
 
 static void

@@ -1,0 +1,99 @@
+/*
+ * ledger_repair.h - restores the missing replicas of one ledger.
+ *
+ * It is safe to repeat a repair, to start two at once, to run one beside
+ * Apache's replication workers, and to kill one at any moment.
+ *
+ * A repair holds the ledger's repair lock throughout. For each closed fragment
+ * with faulty members, it reads every missing entry from an intact replica and
+ * verifies its digest. It writes the entry unchanged to the member that lacks
+ * it, or to a spare bookie if the member is lost. Only when all entries are
+ * durable, and the lock is still held, does a compare-and-set put the spares
+ * into the ensemble. The ledger is then checked again.
+ *
+ * The last fragment of an open ledger is never copied, because its writer may
+ * be running and replaces lost members itself. If the writer has not done so
+ * after the grace period, the repair recovers the ledger, which fences the
+ * writer and closes the ledger.
+ */
+#ifndef LEDGER_LEDGER_REPAIR_H
+#define LEDGER_LEDGER_REPAIR_H
+
+#include "bk-ledger/repair/replica_check.h"
+
+#define LEDGER_REPAIR_GRACE (30 * BK_SECOND)
+
+struct ledger_repair_options {
+	/* The bookie ids in check.avoid must outlive the repair. */
+	struct replica_check_options check;
+	/* Nanoseconds to wait for a writer or an unresponsive bookie. */
+	int64_t grace;
+	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
+	const char *who;   /* Identifies this process in the lock. */
+	bool lose;         /* Give up entries that have no replica left. */
+	int64_t rate;      /* Bytes written per second; 0 for no limit. */
+};
+
+struct ledger_repair_events {
+	/*
+	 * One ensemble position of a fragment has all its replicas again. from
+	 * and to are equal unless the bookie was replaced.
+	 */
+	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
+	    const char *from, const char *to);
+	/* Entries were given up, and the loss is recorded in the metadata. */
+	void (*lost)(void *arg, int64_t first, int64_t last);
+	/*
+	 * The repair is waiting. Called at most once for each reason:
+	 *
+	 * - BK_EHELD: another process holds the lock
+	 * - BK_ENOTCLOSED: the writer is in its grace period
+	 * - BK_EUNREACHABLE: a bookie is in its grace period
+	 * - BK_ENOTENOUGH: no spare bookie is available yet
+	 */
+	void (*waiting)(void *arg, enum bk_status why, const char *who);
+};
+
+struct ledger_repair_result {
+	int64_t copied;    /* Number of entries copied. */
+	int64_t bytes;     /* Total size of the copied entries. */
+	int64_t recovered; /* 1 if this repair closed the ledger. */
+	int64_t entry;     /* An entry that could not be read, or -1. */
+	char bookie[256];  /* A bookie that failed a write, or "". */
+	bool limbo;        /* A bookie reports that it may have lost entries. */
+};
+
+/*
+ * Called when the repair ends. Fragments that were repaired stay repaired even
+ * after a failure. The status is:
+ *
+ * - BK_OK: the ledger is fully replicated or deleted, and its mark is removed
+ * - BK_EHELD: another process is repairing it
+ * - BK_ENOTENOUGH: there is no spare bookie
+ * - BK_ENOENTRY, BK_EDIGEST: result->entry has no intact replica
+ * - BK_EUNREACHABLE, BK_ETIMEOUT, BK_EIO: replicas cannot be read now
+ * - BK_ENOTCLOSED: the fault is in the fragment that the writer is using
+ * - BK_ESESSION: the lock was lost
+ * - any other error of the metadata store or of ledger recovery
+ */
+typedef void ledger_repair_cb(void *arg, enum bk_status status,
+    const struct ledger_repair_result *result);
+
+/*
+ * Start a repair. The under-replication tree must have been opened. events must
+ * outlive the repair, and any of its members may be NULL. Return a handle that
+ * is valid until the callback is called, or NULL if out of memory.
+ */
+struct ledger_repair;
+struct ledger_repair *ledger_repair_start(struct bk_client *c,
+    int64_t ledger_id, const struct ledger_repair_options *options,
+    const struct ledger_repair_events *events, ledger_repair_cb *cb, void *arg);
+/*
+ * Return the repaired fraction of the faulty fragments, from 0 to 1, and set
+ * *bytes to the number of bytes copied.
+ */
+double ledger_repair_progress(const struct ledger_repair *r, int64_t *bytes);
+/* Stop at once and release the lock, without a callback. r may be NULL. */
+void ledger_repair_abort(struct ledger_repair *r);
+
+#endif

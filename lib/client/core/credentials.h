@@ -1,0 +1,41 @@
+/*
+ * credentials.h - checks a password against a ledger's metadata, and derives
+ * the digest state and master key that are needed to read and fence the ledger.
+ */
+#ifndef BK_CREDENTIALS_H
+#define BK_CREDENTIALS_H
+
+#include "client/core/client.h"
+#include "quorum/quorum.h"
+
+/*
+ * A copy of the caller's password, kept until the metadata has been read. If
+ * given is false, the password stored in the metadata is used unchecked.
+ */
+struct bk_credential {
+	bool given;
+	uint8_t *data;
+	size_t len;
+};
+
+/* Copy password, which may be NULL. Return 0, or -1 if out of memory. */
+int bk_credential_init(struct bk_credential *cred,
+    const struct bk_password *password);
+/* Erase and free the copy of the password. */
+void bk_credential_fini(struct bk_credential *cred);
+
+struct bk_ledger_keys {
+	struct bk_quorum quorum;
+	struct bk_digester digester;
+	uint8_t key[BK_KEY_SIZE]; /* the master key */
+};
+
+/*
+ * Check the password and fill in u. Return BK_OK, EUA if the password differs
+ * from the stored one (see bk_text_same_secret()), or EBADMETA if the metadata
+ * has invalid quorum sizes, no ensemble or an unknown digest type.
+ */
+enum bk_status bk_credential_derive_keys(const struct bk_ledger_meta *m,
+    const struct bk_credential *cred, struct bk_ledger_keys *u);
+
+#endif

@@ -1,0 +1,275 @@
+/* placement.c - chooses bookies by their health and rack. */
+#include "client/core/placement.h"
+
+#include <string.h>
+
+#include <bsd/string.h>
+
+#define CANDIDATES_MAX 1024
+#define EXCLUDE_TIME BK_SECOND
+#define AVOID_TIME (60 * BK_SECOND)
+
+static uint64_t
+random_below(void *arg, uint64_t bound)
+{
+	return (bk_random_below(arg, bound));
+}
+
+static struct bk_recent_failure *
+find_failure(struct bk_client *c, const char *id)
+{
+	size_t i;
+
+	for (i = 0; i < c->nfailures; i++)
+		if (strcmp(c->failures[i].id, id) == 0)
+			return (&c->failures[i]);
+	return (NULL);
+}
+
+void
+bk_placement_mark_failed(struct bk_client *c, const char *id)
+{
+	struct bk_recent_failure *s = find_failure(c, id);
+	size_t i;
+
+	if (s == NULL && c->nfailures < BK_RECENT_FAILURES_MAX)
+		s = &c->failures[c->nfailures++];
+	if (s == NULL) {
+		s = &c->failures[0];
+		for (i = 1; i < c->nfailures; i++)
+			if (c->failures[i].since < s->since)
+				s = &c->failures[i];
+	}
+	/* A truncated id never matches, so that bookie is just not avoided. */
+	(void)strlcpy(s->id, id, sizeof(s->id));
+	s->since = bk_now(c->env);
+}
+
+void
+bk_placement_mark_healthy(struct bk_client *c, const char *id)
+{
+	struct bk_recent_failure *s = find_failure(c, id);
+
+	if (s != NULL)
+		*s = c->failures[--c->nfailures];
+}
+
+static const char *
+rack_of(const struct bk_client *c, const char *id)
+{
+	const struct bk_candidates *candidates = &c->candidates;
+	const char *rack = candidates->rack != NULL ?
+	    candidates->rack(candidates->arg, id) :
+	    NULL;
+
+	return (rack != NULL ? rack : "");
+}
+
+static bool
+several_racks(const struct bk_client *c, const char *const *ids, size_t n)
+{
+	size_t i;
+
+	for (i = 1; i < n; i++)
+		if (strcmp(rack_of(c, ids[i]), rack_of(c, ids[0])) != 0)
+			return (true);
+	return (false);
+}
+
+static bool
+rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
+    size_t n)
+{
+	const struct bk_candidates *candidates = &c->candidates;
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		if (members[i] != NULL && find_failure(c, members[i]) == NULL &&
+		    candidates->known(candidates->arg, members[i]) &&
+		    strcmp(rack_of(c, members[i]), rack) == 0)
+			return (true);
+	return (false);
+}
+
+/* Choose one of the eligible bookies in fit, preferring an unused rack. */
+static const char *
+choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
+    const char *const *members, size_t nmembers)
+{
+	const char *some[CANDIDATES_MAX];
+	size_t i, n, slot, last = nmembers > 0 ? nmembers - 1 : 0;
+	int step;
+
+	for (step = 0; step < 3; step++) {
+		/*
+		 * Step 0 avoids the racks of all members, step 1 only the rack
+		 * of the last member, and step 2 accepts any rack.
+		 */
+		size_t from = step == 0 ? 0 : last;
+
+		for (i = n = 0; i < nfit; i++)
+			if (step == 2 ||
+			    !rack_in_use(c, rack_of(c, fit[i]), members + from,
+				nmembers - from))
+				some[n++] = fit[i];
+		if (bk_ensemble_choose(some, n, members, nmembers, 1,
+			random_below, c->env, &slot) == 1)
+			return (some[slot]);
+	}
+	return (NULL);
+}
+
+static size_t
+choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
+    const char *const *exclude, size_t nexclude, size_t n, const char **out)
+{
+	const char *members[3 * BK_ENSEMBLE_MAX];
+	size_t found;
+
+	if (nexclude > 0)
+		memcpy(members, exclude, nexclude * sizeof(*members));
+	for (found = 0; found < n; found++) {
+		out[found] =
+		    choose_in_new_rack(c, fit, nfit, members, nexclude + found);
+		if (out[found] == NULL)
+			break;
+		members[nexclude + found] = out[found];
+	}
+	return (found);
+}
+
+/*
+ * Choose among the bookies that have not failed in the last grace nanoseconds.
+ */
+static size_t
+choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
+    const char *const *exclude, size_t nexclude, size_t n, const char **out)
+{
+	const char *fit[CANDIDATES_MAX];
+	size_t chosen[BK_ENSEMBLE_MAX];
+	size_t i, found, nfit = 0;
+
+	for (i = 0; i < count; i++) {
+		const struct bk_recent_failure *s = find_failure(c, all[i]);
+
+		if (s == NULL || bk_now(c->env) - s->since >= grace)
+			fit[nfit++] = all[i];
+	}
+	if (several_racks(c, fit, nfit))
+		return (choose_across_racks(c, fit, nfit, exclude, nexclude, n,
+		    out));
+	found = bk_ensemble_choose(fit, nfit, exclude, nexclude, n,
+	    random_below, c->env, chosen);
+	for (i = 0; i < found; i++)
+		out[i] = fit[chosen[i]];
+	return (found);
+}
+
+size_t
+bk_placement_choose(struct bk_client *c, const char *const *exclude,
+    size_t nexclude, size_t n, bool spare, const char **out)
+{
+	const char *all[CANDIDATES_MAX];
+	const char *taken[2 * BK_ENSEMBLE_MAX];
+	size_t count, found;
+
+	if (n > BK_ENSEMBLE_MAX || nexclude > BK_ENSEMBLE_MAX)
+		return (0);
+	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+	if (count > CANDIDATES_MAX)
+		count = CANDIDATES_MAX;
+	found = choose(c, all, count, AVOID_TIME, exclude, nexclude, n, out);
+	if (found == n)
+		return (found);
+	if (nexclude > 0)
+		memcpy(taken, exclude, nexclude * sizeof(*taken));
+	memcpy(taken + nexclude, out, found * sizeof(*taken));
+	return (found +
+	    choose(c, all, count, spare ? EXCLUDE_TIME : 0, taken,
+		nexclude + found, n - found, out + found));
+}
+
+enum bk_status
+bk_placement_check_writable(struct bk_client *c, int n)
+{
+	const char *all[CANDIDATES_MAX];
+	size_t count =
+	    c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+
+	if (count >= (size_t)n)
+		return (BK_OK);
+	c->needed = n;
+	c->writable = (int)count;
+	return (BK_ENOTENOUGH);
+}
+
+/* Placement checks for existing ensembles. */
+
+static bool
+is_among(const char *id, const char *const *members, size_t n)
+{
+	size_t i;
+
+	for (i = 0; i < n && strcmp(members[i], id) != 0; i++)
+		;
+	return (i < n);
+}
+
+const char *
+bk_placement_other_rack(struct bk_client *c, const char *member,
+    const char *const *members, size_t n)
+{
+	const char *all[CANDIDATES_MAX], *rack = rack_of(c, member);
+	size_t i, found = 0, count;
+
+	count = c->candidates.writable(c->candidates.arg, all, CANDIDATES_MAX);
+	if (count > CANDIDATES_MAX)
+		count = CANDIDATES_MAX;
+	for (i = 0; i < count; i++)
+		if (rack_of(c, all[i])[0] != '\0' &&
+		    strcmp(rack_of(c, all[i]), rack) != 0 &&
+		    find_failure(c, all[i]) == NULL &&
+		    !is_among(all[i], members, n))
+			all[found++] = all[i];
+	if (rack[0] == '\0' || found == 0)
+		return (NULL);
+	return (all[bk_random_below(c->env, found)]);
+}
+
+/*
+ * Return whether the write set that starts at position first lies in a single
+ * rack and has no position in leaving, the set already chosen to move.
+ */
+static bool
+in_one_rack(const struct bk_client *c, const struct bk_quorum *q,
+    const char *const *members, int first, uint64_t leaving)
+{
+	int i;
+
+	for (i = 0; i < q->write_quorum; i++) {
+		int position = (first + i) % q->ensemble_size;
+
+		if ((leaving >> position & 1) != 0 ||
+		    strcmp(rack_of(c, members[position]),
+			rack_of(c, members[first])) != 0)
+			return (false);
+	}
+	return (true);
+}
+
+uint64_t
+bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
+    const char *const *members)
+{
+	uint64_t leaving = 0;
+	int first;
+
+	for (first = 0; q->write_quorum > 1 && first < q->ensemble_size;
+	     first++)
+		if (in_one_rack(c, q, members, first, leaving) &&
+		    bk_placement_other_rack(c, members[first], members,
+			(size_t)q->ensemble_size) != NULL)
+			leaving |= UINT64_C(1)
+			    << (first + q->write_quorum - 1) % q->ensemble_size;
+	return (leaving);
+}

@@ -1,0 +1,52 @@
+/*
+ * placement.h - chooses the bookies of a new ensemble and the replacements for
+ * failed ones.
+ *
+ * The choice is random among the writable bookies. Bookies that failed in the
+ * last minute are chosen last. If the bookies advertise more than one rack,
+ * each is taken from a rack that no other member is in, or failing that, from
+ * another rack than the previous member. Members that are unregistered or
+ * failed recently do not occupy a rack. These rules are preferences, not
+ * guarantees.
+ */
+#ifndef BK_PLACEMENT_H
+#define BK_PLACEMENT_H
+
+#include "client/core/client.h"
+#include "quorum/quorum.h"
+
+/*
+ * Store up to n distinct writable bookies that are not in exclude in out, and
+ * return their number. The ids are valid until control returns to the event
+ * loop. If spare is true, a bookie that failed in the last second is never
+ * chosen, so that two dead bookies do not keep replacing each other.
+ */
+size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
+    size_t nexclude, size_t n, bool spare, const char **out);
+
+/*
+ * Return BK_OK if at least n bookies are writable. Otherwise set c->needed and
+ * c->writable, and return ENOTENOUGH.
+ */
+enum bk_status bk_placement_check_writable(struct bk_client *c, int n);
+
+/*
+ * Return a writable bookie that is not in members and is in a different rack
+ * from member. Return NULL if there is none or the racks are unknown.
+ */
+const char *bk_placement_other_rack(struct bk_client *c, const char *member,
+    const char *const *members, size_t n);
+/*
+ * Return the positions of an ensemble that should move to another rack because
+ * all replicas of some entries share one rack, and for which a bookie in
+ * another rack is available.
+ */
+uint64_t bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
+    const char *const *members);
+
+/* Record that a bookie has just failed. */
+void bk_placement_mark_failed(struct bk_client *c, const char *id);
+/* Forget a bookie's failure because it is responding again. */
+void bk_placement_mark_healthy(struct bk_client *c, const char *id);
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * weakref.h - a weak reference: a pointer to an object that becomes NULL when
+ * the object is freed.
+ *
+ * Requests to the metadata store cannot be cancelled. An object therefore
+ * passes its weak reference as the callback argument, and the callback finds
+ * out from it whether the object still exists. Each bk_weakref_acquire() must
+ * be matched by one bk_weakref_release().
+ */
+#ifndef BK_WEAKREF_H
+#define BK_WEAKREF_H
+
+struct bk_weakref {
+	void *owner;   /* NULL once the object has been freed */
+	unsigned refs; /* one for the owner and one per pending request */
+};
+
+/* Create a weak reference to owner. Return NULL if out of memory. */
+struct bk_weakref *bk_weakref_new(void *owner);
+/* Take a reference for a new request, and return the argument. */
+struct bk_weakref *bk_weakref_acquire(struct bk_weakref *g);
+/* Drop a request's reference. Return the owner, or NULL if it was freed. */
+void *bk_weakref_release(struct bk_weakref *g);
+/* Mark the owner as freed and drop its reference. Accepts NULL. */
+void bk_weakref_invalidate(struct bk_weakref *g);
+
+#endif

@@ -1,0 +1,177 @@
+/*
+ * named_log.h - named logs. A named log is a chain of ledgers under a name, so
+ * that a later writer can append to what an earlier one wrote.
+ *
+ * A named log has one writer at a time, the owner of its writer lock. Only the
+ * last ledger of the chain is ever open. A struct bk_named_log_writer creates,
+ * rolls over and closes the ledgers. A struct bk_named_log_reader lists them in
+ * order. Each ledger has a position in the chain, counted from 0, that does not
+ * change when older ledgers are removed.
+ */
+#ifndef BK_NAMED_LOG_H
+#define BK_NAMED_LOG_H
+
+#include "client/ledger/reader.h"
+#include "client/ledger/writer.h"
+#include "meta/chain/chain.h"
+
+/* Writing. */
+
+struct bk_named_log_params {
+	const char *name;
+	/*
+	 * Parameters of each ledger. Quorum sizes of 0 select the log's
+	 * settings, or else the client's defaults.
+	 */
+	struct bk_ledger_params ledger;
+	bool fence;         /* take the lock even from a live owner */
+	int64_t roll_bytes; /* payload per ledger; 0: the log's setting */
+	int64_t roll_age;   /* nanoseconds per ledger; 0: the log's setting */
+};
+
+struct bk_named_log_writer;
+
+struct bk_named_log_events {
+	/*
+	 * All entries up to and including this one are acknowledged. Called in
+	 * order, and at least once for each ledger that has entries. The other
+	 * events are those of struct bk_writer_events.
+	 */
+	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
+	void (*room)(void *arg);
+	void (*failed)(void *arg, enum bk_status status);
+	void (*replaced)(void *arg, const char *lost, const char *spare,
+	    int64_t entry);
+};
+
+/*
+ * With EHELD, lock_owner identifies the current writer, or is NULL if the
+ * embedded metadata store is locked instead. ESEALED means that the log's last
+ * ledger is encrypted and params->ledger has no keys.
+ */
+typedef void bk_named_log_writer_cb(void *arg, enum bk_status status,
+    const char *lock_owner, struct bk_named_log_writer *w);
+
+/*
+ * Open a named log for writing: create it if necessary, acquire its lock,
+ * recover its last ledger if that is open, and append a new ledger. params and
+ * events are copied.
+ *
+ * Return the writer, which the caller may free to cancel the open; cb then
+ * never runs. If the open fails immediately, call cb and return NULL.
+ */
+struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
+    const struct bk_named_log_params *params,
+    const struct bk_named_log_events *events, void *arg,
+    bk_named_log_writer_cb *cb, void *cb_arg);
+/*
+ * Like bk_writer_add(), for the current ledger. Also fails with EAGAIN during a
+ * rollover.
+ */
+int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
+    size_t len, int64_t *ledger_id, int64_t *entry_id);
+/*
+ * Wait for the pending adds, close the ledger, mark the log as ended and
+ * release the lock. The caller must still free the writer.
+ */
+void bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
+    void *arg);
+void bk_named_log_writer_free(struct bk_named_log_writer *w);
+
+/* Reading. */
+
+struct bk_named_log_reader;
+
+/* A ledger of a named log and its position in the chain. */
+struct bk_named_log_ledger {
+	uint64_t position;
+	int64_t ledger_id;
+};
+
+typedef void bk_named_log_reader_cb(void *arg, enum bk_status status,
+    struct bk_named_log_reader *r);
+/* Look up a named log and read its chain. cb gets ENONAME if there is none. */
+void bk_named_log_reader_open(struct bk_client *c, const char *name,
+    bk_named_log_reader_cb *cb, void *arg);
+void bk_named_log_reader_free(struct bk_named_log_reader *r);
+const struct bk_chain *bk_named_log_reader_chain(
+    const struct bk_named_log_reader *r);
+
+/*
+ * Find the first remaining ledger at or after a position. cb gets ENOENTRY if
+ * there is none yet, and may run before the function returns.
+ */
+typedef void bk_named_log_ledger_cb(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *place);
+void bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
+    bk_named_log_ledger_cb *cb, void *arg);
+/*
+ * Call cb once the chain differs from the version last read, for example after
+ * a rollover, a truncation or the end of the log. The reader has the new chain
+ * by then. A second call replaces a pending wait.
+ */
+void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
+    void *arg);
+
+/* Administration. */
+
+/*
+ * A retention policy. A ledger is kept only if every limit allows it. A value
+ * of 0 means no limit.
+ */
+struct bk_retention {
+	int64_t age_ms; /* drop ledgers whose entries are all older */
+	int64_t bytes;  /* keep the newest ledgers that total this size */
+	int64_t count;  /* keep this many of the newest ledgers */
+};
+/*
+ * Find the oldest position that a retention policy keeps; the ledgers before it
+ * have expired. If limits is NULL, use the log's own policy. This reads the
+ * metadata of the ledgers that expire by age and of those that are kept by
+ * size. A dry run writes nothing and trusts this host's clock, so do not
+ * truncate by its result.
+ */
+typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
+    uint64_t position);
+void bk_named_log_find_expired(struct bk_client *c, const char *name,
+    const struct bk_retention *limits, bool dry_run,
+    bk_named_log_expired_cb *cb, void *arg);
+/*
+ * Remove the ledgers before position from the chain, then delete them. The last
+ * ledger is never removed.
+ */
+void bk_named_log_truncate(struct bk_client *c, const char *name,
+    uint64_t position, bk_done_cb *cb, void *arg);
+/*
+ * Delete a named log and its ledgers, leaving the chain node as a tombstone. cb
+ * gets EHELD if a live process has the writer lock.
+ */
+void bk_named_log_delete(struct bk_client *c, const char *name, bk_done_cb *cb,
+    void *arg);
+/*
+ * Change a log's quorum, rollover and retention settings by compare-and-set.
+ * Fields of settings that are -1 are left unchanged.
+ */
+void bk_named_log_set(struct bk_client *c, const char *name,
+    const struct bk_chain *settings, bk_done_cb *cb, void *arg);
+
+/* List all named logs in sorted order. names is valid during the callback. */
+typedef void bk_named_logs_cb(void *arg, enum bk_status status,
+    const char *const *names, size_t n);
+void bk_named_logs_list(struct bk_client *c, bk_named_logs_cb *cb, void *arg);
+
+/* Format a lock owner string for messages, as "process 4711 on HOST". */
+#define BK_LOCK_OWNER_TEXT 128
+void bk_lock_owner_text(const char *lock_owner, char out[BK_LOCK_OWNER_TEXT]);
+/*
+ * A lock owner string is "host pid boot-id start-time pid-namespace nonce".
+ *
+ * bk_lock_owner_self() builds the string for this process; the nonce
+ * distinguishes its locks from each other. bk_lock_owner_dead() returns true
+ * only for a process on this host that has certainly ended: the boot id
+ * differs, the pid does not exist, or the pid has a different start time.
+ */
+void bk_lock_owner_self(uint64_t nonce, char out[128]);
+bool bk_lock_owner_dead(const char *lock_owner);
+
+#endif

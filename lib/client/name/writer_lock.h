@@ -1,0 +1,62 @@
+/*
+ * writer_lock.h - the exclusive right to append ledgers to a named log.
+ *
+ * The lock is an ephemeral node in the metadata store, below the log's chain
+ * (its list of ledgers). The transaction that creates the node also increments
+ * the chain's epoch, so every later change by the previous lock owner fails
+ * with EFENCED. The lock survives an expired session unless another writer
+ * takes over.
+ */
+#ifndef BK_WRITER_LOCK_H
+#define BK_WRITER_LOCK_H
+
+#include "client/core/client.h"
+#include "meta/chain/chain.h"
+
+struct bk_writer_lock;
+
+/* If status is EHELD, lock_owner identifies the process that has the lock. */
+typedef void bk_writer_lock_cb(void *arg, enum bk_status status,
+    const char *lock_owner);
+
+/*
+ * Called before anything is changed, with the existing chain or the settings
+ * for a new one. Any result but BK_OK aborts the acquisition with that status.
+ */
+typedef enum bk_status bk_writer_lock_may_cb(void *arg,
+    const struct bk_chain *chain);
+
+/*
+ * Start acquiring the lock of a named log, creating the log from settings
+ * (copied) if it does not exist. If fence is true, take the lock even from a
+ * live owner. may can be NULL. cb runs from the event loop. Return NULL if out
+ * of memory.
+ */
+struct bk_writer_lock *bk_writer_lock_open(struct bk_client *c,
+    const char *name, const struct bk_chain *settings, bool fence,
+    bk_writer_lock_may_cb *may, bk_writer_lock_cb *cb, void *arg);
+/*
+ * Free the lock without releasing it; its node disappears when the session
+ * ends. No callback runs afterwards. Accepts NULL.
+ */
+void bk_writer_lock_free(struct bk_writer_lock *h);
+
+/* Return the chain as last read or changed. Valid once the lock is held. */
+const struct bk_chain_snapshot *bk_writer_lock_chain(
+    const struct bk_writer_lock *h);
+int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *h);
+
+/*
+ * Append a ledger to the chain, in a transaction that checks that the ledger's
+ * metadata still has this version. cb gets EFENCED if another writer has taken
+ * the lock. Only one change may be pending at a time.
+ */
+void bk_writer_lock_append(struct bk_writer_lock *h, int64_t ledger_id,
+    int32_t version, bk_done_cb *cb, void *arg);
+/* Return whether the log was marked as ended when the lock was acquired. */
+bool bk_writer_lock_found_ended(const struct bk_writer_lock *h);
+/* Release the lock. If ended is true, also mark the log as ended. */
+void bk_writer_lock_release(struct bk_writer_lock *h, bool ended,
+    bk_done_cb *cb, void *arg);
+
+#endif

@@ -1,0 +1,93 @@
+/*
+ * encrypt.h - end-to-end encryption of entries and messages (the --seal
+ * option). Bookies and hubs cannot read encrypted data, and readers detect data
+ * that was modified or substituted. bk-wire(7) specifies the format, whose
+ * fields start at these offsets:
+ *
+ *   0 version (1)   1 key id   5 nonce   29 ciphertext, then a 16-byte tag
+ *
+ * The cipher is libsodium's XChaCha20-Poly1305. A nonce is a sender id of 16
+ * random bytes, chosen once per run, followed by a counter. Nonces are
+ * therefore unique and cost no system call.
+ *
+ * These functions do no I/O. The caller must have called sodium_init().
+ */
+#ifndef BK_ENCRYPT_H
+#define BK_ENCRYPT_H
+
+#include "base/buf.h"
+#include "base/status.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define BK_ENCRYPT_OVERHEAD 45 /* Bytes that encryption adds. */
+#define BK_ENCRYPT_KEY_SIZE 32
+#define BK_ENCRYPT_SENDER_SIZE 16
+#define BK_KEYRING_MAX 64 /* Maximum number of keys in a key file. */
+
+/* The custom metadata key and value that mark a ledger as encrypted. */
+#define BK_ENCRYPT_MARK "bk.seal"
+#define BK_ENCRYPT_MARK_VALUE "1"
+
+struct bk_encrypt_key {
+	uint32_t id; /* Derived from the secret; stored in each ciphertext. */
+	uint8_t secret[BK_ENCRYPT_KEY_SIZE];
+};
+
+/* A set of keys, with the nonce state and scratch buffers for using them. */
+struct bk_keyring {
+	struct bk_encrypt_key keys[BK_KEYRING_MAX]; /* keys[0] encrypts. */
+	size_t nkeys;
+	uint8_t sender[BK_ENCRYPT_SENDER_SIZE];
+	uint64_t number;     /* Counter part of the last nonce. */
+	uint32_t missing_id; /* After BK_ENOKEY, the id of the missing key. */
+	struct bk_buf text;  /* Result of the last operation. */
+	struct bk_buf ad;
+};
+
+/* Initialize a key from its secret, and derive the key id. */
+void bk_encrypt_key_init(struct bk_encrypt_key *k,
+    const uint8_t secret[BK_ENCRYPT_KEY_SIZE]);
+
+/*
+ * Initialize s from the content of a key file. Each line is "bk-seal-1 HEX",
+ * the newest key comes first, and "#" starts a comment. Returns 0, or -1 with
+ * the reason in *why and the line number in *line (0 if the error concerns the
+ * whole file).
+ */
+int bk_keyring_init(struct bk_keyring *s, struct bk_bytes file,
+    const char **why, unsigned *line);
+/* Wipe the keys and free the buffers. */
+void bk_keyring_fini(struct bk_keyring *s);
+
+/*
+ * Encrypt an entry into out, which must have space for payload.len +
+ * BK_ENCRYPT_OVERHEAD bytes.
+ */
+void bk_encrypt_entry(struct bk_keyring *s, int64_t ledger_id, int64_t entry_id,
+    struct bk_bytes payload, uint8_t *out);
+/*
+ * Decrypt an entry. On BK_OK, *payload is valid until s is used again. The
+ * errors are:
+ *
+ * - BK_ENOKEY: the key is missing; s->missing_id identifies it.
+ * - BK_ESEAL: the data was modified or belongs to another entry.
+ * - BK_EBADVERSION: the format version is unknown.
+ * - BK_ENOMEM: out of memory.
+ */
+enum bk_status bk_decrypt_entry(struct bk_keyring *s, int64_t ledger_id,
+    int64_t entry_id, struct bk_bytes ciphertext, struct bk_bytes *payload);
+
+/*
+ * Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
+ * readable but are authenticated. The result is valid until s is used again.
+ * Encryption returns 0, or -1 when out of memory. Decryption has the errors of
+ * bk_decrypt_entry().
+ */
+int bk_encrypt_message(struct bk_keyring *s, struct bk_bytes topic,
+    struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *ciphertext);
+enum bk_status bk_decrypt_message(struct bk_keyring *s, struct bk_bytes topic,
+    struct bk_bytes headers, struct bk_bytes ciphertext, struct bk_bytes *body);
+
+#endif

@@ -1,0 +1,87 @@
+/*
+ * conn_set.h - the set of connections that a daemon has accepted. It manages
+ * the listeners, the connection limit, rate-limited error logging and graceful
+ * shutdown. The daemon embeds a struct bk_server_conn (server_conn.h) in its
+ * state for each connection.
+ */
+#ifndef BK_CONN_SET_H
+#define BK_CONN_SET_H
+
+#include "daemon/sockets.h"
+#include "loop/conn/conn.h"
+#include "tool/report/log_ratelimit.h"
+
+struct bk_envelope;
+struct bk_trust;
+
+struct bk_conn_set {
+	/* The owner sets these before bk_conn_set_init(). */
+	struct bk_loop *loop;
+	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
+	const struct bk_envelope *envelope;
+	struct bk_conn_config config;
+	const struct bk_conn_events *events;
+	/*
+	 * Called for each new socket, and must call bk_server_conn_init().
+	 * Returns 0, or -1 with errno and without closing fd.
+	 */
+	int (*serve)(void *arg, int fd);
+	void *arg;
+	size_t max; /* Connection limit; further clients wait in the backlog. */
+
+	/* Statistics that the owner may read. */
+	size_t n;          /* Open connections. */
+	uint64_t accepted; /* Connections accepted since the start. */
+	uint64_t broken;   /* Connections closed for errors or rejected. */
+	/* Monotonic time (ns) of the last accept; the owner may advance it. */
+	int64_t active;
+
+	/* Private state. */
+	struct bk_listener *listeners[BK_LISTEN_MAX];
+	size_t nlisteners;
+	bool is_full; /* The listeners are paused. */
+	struct bk_log_ratelimit
+	    protocol_log; /* Rate limit for protocol errors. */
+	struct bk_log_ratelimit reject_log; /* Rate limit for rejected peers. */
+	struct bk_log_ratelimit limit_log;  /* Rate limit for reaching max. */
+	struct bk_timer *limit;             /* Timeout for the shutdown. */
+	void (*stopped)(void *arg);         /* Not NULL during the shutdown. */
+	void *stopped_arg;
+};
+
+/* Initialize the private state. Returns 0, or -1 when out of memory. */
+int bk_conn_set_init(struct bk_conn_set *all);
+/*
+ * Free the listeners and the timer. The owner must have freed all connections.
+ * May also be called after bk_conn_set_init() has failed.
+ */
+void bk_conn_set_fini(struct bk_conn_set *all);
+
+/*
+ * Accept connections on these sockets, which the caller still owns. Returns 0,
+ * or -1 with errno.
+ */
+int bk_conn_set_listen(struct bk_conn_set *all, const struct bk_sockets *s);
+/* Immediately accept all connections that wait in the backlog. */
+void bk_conn_set_drain(struct bk_conn_set *all);
+/*
+ * Serve a connection that was accepted elsewhere, for example by inetd. Takes
+ * ownership of fd, even on failure. Returns 0, or -1 with errno.
+ */
+int bk_conn_set_adopt(struct bk_conn_set *all, int fd);
+/* Change the connection limit. Existing connections stay open. */
+void bk_conn_set_limit(struct bk_conn_set *all, size_t max);
+/*
+ * Remove one connection from the count, after it has ended and nothing refers
+ * to it.
+ */
+void bk_conn_set_remove(struct bk_conn_set *all);
+
+/*
+ * Stop accepting. The loop calls stopped(arg) once the owner has closed all
+ * connections, or after limit nanoseconds.
+ */
+void bk_conn_set_stop(struct bk_conn_set *all, int64_t limit,
+    void (*stopped)(void *arg), void *arg);
+
+#endif

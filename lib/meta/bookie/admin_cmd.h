@@ -1,0 +1,138 @@
+/*
+ * admin_cmd.h - admin commands and admin flags, sent to a bookie through the
+ * metadata store. The store's access control decides who may send them.
+ *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
+ *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command, as an ephemeral node
+ *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
+ *   ROOT-bk/orders/BOOKIE/retire      flag: read-only permanently
+ *
+ * A command is text: the line "bkorder 1", then "key value" lines for verb,
+ * arg, state (given, taken or done), status and text. The bookie sets the state
+ * to taken when it starts, may update the text to report progress, and sets
+ * done together with its response. The sender then deletes the node. If the
+ * sender dies, the node disappears with its session.
+ *
+ * Commands must be idempotent. A restarted bookie runs unfinished commands
+ * again, and a lost response from the store can duplicate a command.
+ *
+ * A flag has no response, because the bookie's registration shows its effect.
+ * It stays set across restarts until it is cleared.
+ */
+#ifndef BK_ADMIN_CMD_H
+#define BK_ADMIN_CMD_H
+
+#include "meta/ledger/ledger_tree.h"
+
+#define BK_ADMIN_CMD_VERB_MAX 31
+#define BK_ADMIN_CMD_ARG_MAX 500
+#define BK_ADMIN_CMD_TEXT_MAX 2000
+
+enum {
+	BK_ADMIN_FLAG_READ_ONLY = 1 << 0,
+	BK_ADMIN_FLAG_RETIRE = 1 << 1,
+};
+
+enum bk_admin_cmd_state {
+	BK_ADMIN_CMD_SENT = 1,
+	BK_ADMIN_CMD_RUNNING,
+	BK_ADMIN_CMD_DONE
+};
+
+struct bk_admin_cmd {
+	char verb[BK_ADMIN_CMD_VERB_MAX + 1];
+	char arg[BK_ADMIN_CMD_ARG_MAX + 1];
+	enum bk_admin_cmd_state state;
+	enum bk_status status; /* valid in state DONE */
+	char text[BK_ADMIN_CMD_TEXT_MAX +
+	    1]; /* progress or response; one line */
+};
+
+/*
+ * Append the encoded command to out, with control characters replaced by
+ * spaces. Return 0, or -1 with errno set to ENOMEM.
+ */
+int bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out);
+/* Decode a command. Return BK_OK or BK_EBADMETA. */
+enum bk_status bk_admin_cmd_decode(struct bk_bytes data,
+    struct bk_admin_cmd *o);
+
+/* Functions for the sender. */
+
+/*
+ * Receives a bookie's status and text. The text is valid only during the call.
+ */
+typedef void bk_admin_cmd_cb(void *arg, enum bk_status status,
+    const char *text);
+
+/*
+ * Send a command to a bookie. All arguments are copied. progress, which may be
+ * NULL, is called with BK_OK for each new progress text. cb is called once,
+ * with the bookie's response, an error from the store, or one of these:
+ *
+ * - BK_ENONODE: the bookie does not accept commands (such as Apache's bookie).
+ * - BK_ETIMEOUT: the bookie did not start the command within start_timeout ns.
+ * - BK_EUNREACHABLE: the bookie is no longer registered.
+ */
+void bk_admin_cmd_send(const struct bk_tree *tree, const char *bookie_id,
+    const char *verb, const char *cmd_arg, int64_t start_timeout,
+    bk_admin_cmd_cb *progress, bk_admin_cmd_cb *cb, void *arg);
+
+/*
+ * Set or clear an admin flag. This is idempotent, and the bookie need not be
+ * running.
+ */
+void bk_admin_flag_set(const struct bk_tree *tree, const char *bookie_id,
+    unsigned which, bool on, bk_done_cb *cb, void *arg);
+/* Read the admin flags of a bookie as a bit mask, which is 0 if none is set. */
+typedef void bk_admin_flags_cb(void *arg, enum bk_status status,
+    unsigned which);
+void bk_admin_flags_read(const struct bk_tree *tree, const char *bookie_id,
+    bk_admin_flags_cb *cb, void *arg);
+/* List the bookies with the retire flag. The ids are valid only during cb. */
+typedef void bk_ids_cb(void *arg, enum bk_status status, const char *const *ids,
+    size_t n);
+void bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg);
+/* Delete the admin flags and the command node of a decommissioned bookie. */
+void bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
+    bk_done_cb *cb, void *arg);
+
+/* Functions for the bookie. */
+
+struct bk_admin_inbox;
+
+struct bk_admin_inbox_events {
+	/*
+	 * Called once for each command. Respond with bk_admin_cmd_respond(),
+	 * during the callback or later.
+	 */
+	void (*command)(void *arg, uint64_t id, const char *verb,
+	    const char *cmd_arg);
+	/* Called when the admin flags change. They are initially 0. */
+	void (*flags)(void *arg, unsigned which);
+};
+
+/*
+ * Start receiving the commands and flags of a bookie. ready is called once:
+ * after the initial flags have been reported, or with the first error from the
+ * store. Errors are retried in either case. events is not copied. Return NULL
+ * when out of memory.
+ */
+struct bk_admin_inbox *bk_admin_inbox_new(const struct bk_tree *tree,
+    const char *bookie_id, const struct bk_admin_inbox_events *events,
+    bk_done_cb *ready, void *arg);
+/*
+ * Report the progress or the result of a command. These do nothing if the
+ * sender has withdrawn it.
+ */
+void bk_admin_cmd_progress(struct bk_admin_inbox *o, uint64_t id,
+    const char *text);
+void bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
+    enum bk_status status, const char *text);
+/* Stop receiving. No event callback runs after this call. */
+void bk_admin_inbox_stop(struct bk_admin_inbox *o);
+/*
+ * Free o. Close the store first, so that no request is pending. Accepts NULL.
+ */
+void bk_admin_inbox_free(struct bk_admin_inbox *o);
+
+#endif

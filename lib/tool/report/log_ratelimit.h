@@ -1,0 +1,27 @@
+/*
+ * log_ratelimit.h - rate-limited logging for events that can repeat thousands
+ * of times. The first event is logged immediately. After that, at most one line
+ * a minute is logged, with a count of the suppressed events.
+ */
+#ifndef BK_LOG_RATELIMIT_H
+#define BK_LOG_RATELIMIT_H
+
+#include "base/log.h"
+
+#include <stdint.h>
+
+/* The rate limit for one kind of event. Initialize it to zero. */
+struct bk_log_ratelimit {
+	int64_t last;        /* Monotonic time (ns) of the last line, or 0. */
+	uint64_t suppressed; /* Events suppressed since the last line. */
+};
+
+/*
+ * Log a message, unless one was logged with this rate limit during the last
+ * minute. now is the monotonic time in nanoseconds.
+ */
+void bk_log_ratelimited(struct bk_log_ratelimit *k, int64_t now,
+    enum bk_severity severity, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
+#endif

@@ -1,0 +1,86 @@
+/*
+ * async_stdout.h - non-blocking standard output for a filter that runs an event
+ * loop. Output is buffered and written once per loop iteration. A slow reader
+ * does not block the loop, and a reader that exits is detected immediately,
+ * even if there is nothing to write.
+ *
+ * A pipe is reopened in non-blocking mode, so that its other writers are not
+ * affected. Sockets are written with MSG_DONTWAIT. Terminals and files get
+ * ordinary blocking writes.
+ */
+#ifndef BK_ASYNC_STDOUT_H
+#define BK_ASYNC_STDOUT_H
+
+#include "base/buf.h"
+#include "loop/core/loop.h"
+
+struct bk_async_stdout;
+
+struct bk_async_stdout_events {
+	/*
+	 * Called when the buffer, after being full, falls below half of high.
+	 */
+	void (*drained)(void *arg);
+	/*
+	 * Called with the errno of a failed write, or with EPIPE if the reader
+	 * has exited (see bk_end_by_sigpipe()). Nothing is written
+	 * afterwards. It runs from the loop or inside bk_async_stdout_flush().
+	 */
+	void (*failed)(void *arg, int error);
+};
+
+/*
+ * Start writing to fd, which the caller still owns. The buffer counts as full
+ * from high bytes on. Returns NULL with errno on failure.
+ */
+struct bk_async_stdout *bk_async_stdout_new(struct bk_loop *loop, int fd,
+    size_t high, const struct bk_async_stdout_events *events, void *arg);
+/* Free o, which may be NULL, and discard any unwritten output. */
+void bk_async_stdout_free(struct bk_async_stdout *o);
+
+/*
+ * Append output to this buffer and then call bk_async_stdout_schedule(). The
+ * output is written in the next loop iteration, or as soon as the reader
+ * accepts it.
+ */
+struct bk_buf *bk_async_stdout_buf(struct bk_async_stdout *o);
+void bk_async_stdout_schedule(struct bk_async_stdout *o);
+/* Write as much as possible now, without blocking. */
+void bk_async_stdout_flush(struct bk_async_stdout *o);
+bool bk_async_stdout_full(const struct bk_async_stdout *o);
+bool bk_async_stdout_empty(const struct bk_async_stdout *o);
+/*
+ * Write all buffered output, blocking if necessary. Returns 0, or the errno of
+ * this or an earlier failure.
+ */
+int bk_async_stdout_finish(struct bk_async_stdout *o);
+
+/* Returns the number of bytes written so far. */
+int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
+/*
+ * Returns a lower bound of the bytes that the reader has consumed, or -1 with
+ * errno. The bound never decreases and stays valid after the reader has exited.
+ *
+ *   pipe         bytes read; unread bytes of other writers lower the bound
+ *   Unix socket  bytes read, which the kernel reports only in whole buffers
+ *   TCP socket   bytes that the peer's system has acknowledged
+ *   other files  bytes written
+ */
+int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
+/*
+ * Whether a write or bk_async_stdout_consumed() found that the reader had
+ * closed its socket with data unread.
+ */
+bool bk_async_stdout_was_reset(const struct bk_async_stdout *o);
+/* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
+int bk_async_stdout_sync(struct bk_async_stdout *o);
+
+/*
+ * Terminate the program with a signal, even if that signal is ignored or
+ * blocked.
+ */
+void bk_end_by_signal(int signo) __attribute__((noreturn));
+/* Terminate with SIGPIPE, as a filter does when its reader exits. */
+void bk_end_by_sigpipe(void) __attribute__((noreturn));
+
+#endif

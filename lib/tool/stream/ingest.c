@@ -1,0 +1,409 @@
+/*
+ * ingest.c - passes input items to the target, prints the stored items, and
+ * handles signals.
+ */
+#include "tool/stream/ingest.h"
+
+#include "base/log.h"
+#include "tool/report/progress.h"
+#include "tool/stream/async_stdout.h"
+#include "tool/stream/ingest_impl.h"
+#include "tool/stream/interrupt.h"
+#include "tool/stream/unacked.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
+/*
+ * Time limit for items in flight after a signal other than SIGTERM or SIGINT.
+ */
+#define SIGNAL_GRACE (5 * BK_SECOND)
+/* Time limit for the close after repeated signals. */
+#define CLOSE_GRACE BK_SECOND
+
+static void
+on_closed(void *arg, enum bk_status status)
+{
+	struct bk_ingest *f = arg;
+
+	f->closed = status;
+	f->done = true;
+}
+
+static void
+begin_close(struct bk_ingest *f)
+{
+	if (f->closing)
+		return;
+	f->closing = true;
+	if (f->opened)
+		f->ops.close(f->arg, on_closed, f);
+	else
+		f->done = true;
+}
+
+/* Handle a failure of ops.add() for the current item. */
+static void
+add_failed(struct bk_ingest *f, int error)
+{
+	/*
+	 * After EAGAIN the target calls bk_ingest_resume(), and after EPIPE it
+	 * calls bk_ingest_failed().
+	 */
+	if (error == EAGAIN || error == EPIPE)
+		return;
+	if (error == EBADMSG)
+		f->bad = EX_DATAERR;
+	else
+		bk_log(BK_LOG_ERROR, "%s: %s", f->spec->target,
+		    strerror(error));
+	begin_close(f);
+}
+
+/*
+ * Pass items to the target until the input, the target or standard output would
+ * block.
+ */
+static void
+pump(void *arg)
+{
+	struct bk_ingest *f = arg;
+	int64_t ledger_id = 0, id = 0;
+
+	/*
+	 * After a signal, ignore a full output buffer, because only the input
+	 * already read can add to it.
+	 */
+	while (!f->closing &&
+	    (f->out == NULL || f->signo != 0 ||
+		!bk_async_stdout_full(f->out))) {
+		if (!f->has_held) {
+			enum bk_input_result r =
+			    bk_input_next(f->input, &f->held);
+
+			if (r == BK_INPUT_WAIT)
+				return;
+			if (r != BK_INPUT_ITEM) {
+				begin_close(f);
+				return;
+			}
+			f->has_held = true;
+		}
+		if (f->ops.add(f->arg, &f->held, &ledger_id, &id) == -1) {
+			add_failed(f, errno);
+			return;
+		}
+		if (bk_pending_push(f->pending, &f->held, ledger_id, id) ==
+		    -1) {
+			f->failed = BK_ENOMEM;
+			f->closing = f->done = true;
+			return;
+		}
+		f->has_held = false;
+		f->bytes_waiting += f->held.cut.payload.len;
+	}
+}
+
+void
+bk_ingest_resume(struct bk_ingest *f)
+{
+	pump(f);
+}
+
+void
+bk_ingest_opened(struct bk_ingest *f, enum bk_status status)
+{
+	bk_interrupt_unwatch();
+	f->failed = status;
+	f->opened = status == BK_OK;
+	if (f->opened)
+		pump(f);
+	else
+		f->done = f->closing = true;
+}
+
+void
+bk_ingest_failed(struct bk_ingest *f, enum bk_status status)
+{
+	if (f->failed == BK_OK)
+		f->failed = status;
+	begin_close(f);
+}
+
+int
+bk_ingest_reject(const struct bk_ingest *f, const struct bk_input_item *item,
+    const char *why)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s",
+	    bk_input_position(f->input, item->source, item->cut.number), why);
+	errno = EBADMSG;
+	return (-1);
+}
+
+/* Stored items. */
+
+struct bk_pending_items *
+bk_ingest_pending(const struct bk_ingest *f)
+{
+	return (f->pending);
+}
+
+static void
+print_stored(struct bk_ingest *f, const struct bk_pending_item *item)
+{
+	struct bk_buf *out = bk_async_stdout_buf(f->out);
+	int r;
+
+	if (f->spec->format != NULL)
+		r = bk_format_put(f->spec->format, f->ops.value, f->arg, out);
+	else
+		r = bk_frame_put(&f->spec->input.framing,
+		    bk_pending_payload(f->pending), item->ended, out);
+	if (r == -1 && f->output_error == 0)
+		f->output_error = ENOMEM;
+	bk_async_stdout_schedule(f->out);
+}
+
+void
+bk_ingest_pop(struct bk_ingest *f)
+{
+	const struct bk_pending_item *item = bk_pending_first(f->pending);
+
+	if (f->out != NULL)
+		print_stored(f, item);
+	f->bytes_waiting -= item->len;
+	f->bytes_stored += item->len;
+	f->nstored++;
+	bk_pending_pop(f->pending);
+}
+
+/*
+ * Report the progress. If all inputs are regular files, their total size is
+ * known, so progress is measured in input bytes.
+ */
+static void
+look(void *arg, struct bk_progress_state *now)
+{
+	const struct bk_ingest *f = arg;
+
+	now->n = f->nstored;
+	now->bytes = f->bytes_stored;
+	now->all_bytes = bk_input_size(f->input);
+	if (now->all_bytes > 0)
+		now->bytes = bk_input_read(f->input) - f->bytes_waiting;
+}
+
+/* Signals and standard output. */
+
+static void
+limit_wait(struct bk_ingest *f, int64_t delay)
+{
+	int64_t deadline = bk_clock_now() + delay;
+
+	if (deadline < f->deadline)
+		f->deadline = deadline;
+	if (f->loop != NULL)
+		bk_loop_stop(f->loop);
+}
+
+/*
+ * A first SIGTERM waits for the item being read. Any other signal waits only
+ * for the items in flight, and a further signal ends that wait too.
+ */
+static void
+on_signal(struct bk_ingest *f, int signo)
+{
+	bool again = f->signo != 0;
+
+	/* Each failed write raises these signals, also a write to the log. */
+	if (signo == SIGPIPE || signo == SIGXFSZ) {
+		again = false;
+	} else {
+		bk_log(BK_LOG_INFO, "%s: received a signal; stopping",
+		    f->spec->target);
+		f->asked_to_end = true;
+	}
+	if (f->signo == 0 || f->signo == SIGTERM)
+		f->signo = signo;
+	if (signo != SIGTERM && signo != SIGINT)
+		limit_wait(f, SIGNAL_GRACE);
+	if (again && f->closing) {
+		/* Exit status 0 is still possible if nothing is pending, and
+		 * the close makes the last items visible to readers. */
+		limit_wait(f,
+		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
+	} else if (again || signo != SIGTERM || !f->opened) {
+		bk_input_abort(f->input);
+		begin_close(f);
+	} else {
+		bk_input_stop(f->input);
+		pump(f);
+	}
+}
+
+void
+bk_ingest_handle_signals(struct bk_ingest *f)
+{
+	int signo;
+
+	while ((signo = bk_interrupt_next()) != 0)
+		on_signal(f, signo);
+}
+
+static void
+on_signals_queued(void *arg, int fd, int what)
+{
+	(void)fd;
+	(void)what;
+	bk_ingest_handle_signals(arg);
+}
+
+/* Runs on the watcher thread while the main thread is connecting. */
+static void
+on_early_signal(void *arg, int signo)
+{
+	struct bk_ingest *f = arg;
+	int status;
+
+	on_signal(f, signo);
+	status = bk_ingest_finish(f);
+	if (bk_ingest_signal(f) != 0)
+		bk_end_by_signal(bk_ingest_signal(f));
+	_exit(status);
+}
+
+static void
+on_output_failed(void *arg, int error)
+{
+	struct bk_ingest *f = arg;
+
+	f->output_error = error;
+	if (error == EPIPE)
+		on_signal(f, SIGPIPE);
+	bk_input_abort(f->input);
+	begin_close(f);
+}
+
+static const struct bk_async_stdout_events stdout_events = {
+    .drained = pump,
+    .failed = on_output_failed,
+};
+
+/* Setup and the main loop. */
+
+static int
+system_error(const struct bk_ingest_spec *spec)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", spec->target, strerror(errno));
+	return (EX_OSERR);
+}
+
+/* Returns 0, or an exit status after logging an error. */
+static int
+prepare(struct bk_ingest *f)
+{
+	const struct bk_ingest_spec *spec = f->spec;
+	struct stat st;
+
+	f->input = bk_input_new(&spec->input);
+	f->pending =
+	    bk_pending_new(spec->keep || spec->tee || spec->unacked != NULL);
+	if (f->input == NULL || f->pending == NULL)
+		return (system_error(spec));
+	if (spec->unacked != NULL) {
+		/*
+		 * Catch signals before creating the file, so that a signal
+		 * cannot leave it empty. A FIFO is the exception: opening it
+		 * can block, and a signal must be able to end that.
+		 */
+		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
+			(void)bk_interrupt_catch();
+		f->reads_pipe = bk_input_has_pipe(&spec->input);
+		f->unacked = bk_unacked_open(spec->unacked, &spec->input);
+		if (f->unacked == NULL)
+			return (EX_CANTCREAT);
+	}
+	if (bk_interrupt_catch() == 0 &&
+	    bk_interrupt_watch(on_early_signal, f) == 0)
+		return (0);
+	(void)system_error(spec);
+	bk_ingest_opened(f, BK_ESYS);
+	return (bk_ingest_finish(f));
+}
+
+int
+bk_ingest_new(const struct bk_ingest_spec *spec,
+    const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **feed)
+{
+	struct bk_ingest *f = calloc(1, sizeof(*f));
+	int status;
+
+	*feed = NULL;
+	if (f == NULL)
+		return (system_error(spec));
+	f->spec = spec;
+	f->ops = *ops;
+	f->arg = arg;
+	f->deadline = BK_FOREVER;
+	if ((status = prepare(f)) == 0)
+		*feed = f;
+	else
+		bk_ingest_free(f);
+	return (status);
+}
+
+void
+bk_ingest_free(struct bk_ingest *f)
+{
+	if (f == NULL)
+		return;
+	bk_progress_free(f->progress);
+	bk_async_stdout_free(f->out);
+	bk_input_free(f->input);
+	bk_pending_free(f->pending);
+	bk_fd_free(f->signals);
+	(void)bk_unacked_close(f->unacked, false);
+	free(f);
+}
+
+int
+bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop)
+{
+	bk_interrupt_unwatch();
+	f->loop = loop;
+	if (f->spec->format != NULL || f->spec->tee) {
+		f->out = bk_async_stdout_new(loop, STDOUT_FILENO, OUTPUT_MAX,
+		    &stdout_events, f);
+		if (f->out == NULL)
+			return (-1);
+	}
+	f->signals = bk_fd_new(loop, bk_interrupt_fd(), BK_READABLE,
+	    on_signals_queued, f);
+	f->progress = bk_progress_new(loop,
+	    &(struct bk_progress_work){.target = f->spec->target,
+		.what = f->spec->what,
+		.look = look,
+		.arg = f,
+		.prints = f->out != NULL});
+	if (f->signals == NULL)
+		return (-1);
+	return (bk_input_start(f->input, loop, pump, f));
+}
+
+void
+bk_ingest_run(struct bk_ingest *f)
+{
+	while (!f->done && bk_clock_now() < f->deadline)
+		(void)bk_loop_run_until(f->loop, &f->done, f->deadline);
+}
+
+int
+bk_ingest_signal(const struct bk_ingest *f)
+{
+	return (f->signo == SIGTERM ? 0 : f->signo);
+}

@@ -1,0 +1,117 @@
+/*
+ * pending_items.c - keeps items in flight in a ring buffer, and their payloads
+ * in a byte queue.
+ */
+#include "tool/stream/pending_items.h"
+#include "base/ring.h"
+
+#include <stdlib.h>
+
+struct bk_pending_items {
+	bool keep;
+	struct bk_pending_item *ring;
+	size_t cap; /* a power of two, or 0 */
+	size_t first, count;
+	uint64_t popped;
+	struct bk_buf payloads;
+};
+
+struct bk_pending_items *
+bk_pending_new(bool keep)
+{
+	struct bk_pending_items *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return (NULL);
+	p->keep = keep;
+	bk_buf_init(&p->payloads);
+	return (p);
+}
+
+void
+bk_pending_free(struct bk_pending_items *p)
+{
+	if (p == NULL)
+		return;
+	bk_buf_fini(&p->payloads);
+	free(p->ring);
+	free(p);
+}
+
+static int
+grow(struct bk_pending_items *p)
+{
+	struct bk_pending_item *ring =
+	    bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->cap, 64);
+
+	if (ring == NULL)
+		return (-1);
+	p->ring = ring;
+	return (0);
+}
+
+int
+bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
+    int64_t ledger_id, int64_t id)
+{
+	const struct bk_bytes *payload = &item->cut.payload;
+
+	if (p->count == p->cap && grow(p) == -1)
+		return (-1);
+	if (p->keep &&
+	    bk_buf_put(&p->payloads, payload->data, payload->len) == -1)
+		return (-1);
+	p->ring[(p->first + p->count++) & (p->cap - 1)] =
+	    (struct bk_pending_item){.ledger_id = ledger_id,
+		.id = id,
+		.source = item->source,
+		.number = item->cut.number,
+		.len = payload->len,
+		.ended = item->cut.ended};
+	return (0);
+}
+
+struct bk_pending_item *
+bk_pending_first(const struct bk_pending_items *p)
+{
+	return (p->count == 0 ? NULL : &p->ring[p->first]);
+}
+
+struct bk_bytes
+bk_pending_payload(const struct bk_pending_items *p)
+{
+	struct bk_bytes none = {NULL, 0};
+
+	if (!p->keep || p->count == 0 || p->ring[p->first].len == 0)
+		return (none);
+	return ((
+	    struct bk_bytes){bk_buf_head(&p->payloads), p->ring[p->first].len});
+}
+
+void
+bk_pending_pop(struct bk_pending_items *p)
+{
+	if (p->keep)
+		bk_buf_consume(&p->payloads, p->ring[p->first].len);
+	p->first = (p->first + 1) & (p->cap - 1);
+	p->count--;
+	p->popped++;
+}
+
+struct bk_pending_item *
+bk_pending_at(const struct bk_pending_items *p, uint64_t n)
+{
+	return (&p->ring[(p->first + (n - p->popped)) & (p->cap - 1)]);
+}
+
+uint64_t
+bk_pending_pushed(const struct bk_pending_items *p)
+{
+	return (p->popped + p->count);
+}
+
+uint64_t
+bk_pending_popped(const struct bk_pending_items *p)
+{
+	return (p->popped);
+}

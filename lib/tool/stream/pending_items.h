@@ -1,0 +1,48 @@
+/*
+ * pending_items.h - the queue of input items that were sent and are not yet
+ * reported as stored, in input order.
+ */
+#ifndef BK_PENDING_ITEMS_H
+#define BK_PENDING_ITEMS_H
+
+#include "tool/stream/input.h"
+
+struct bk_pending_item {
+	int64_t ledger_id; /* The ledger, if the item is an entry. */
+	int64_t id;        /* Entry id, or the message id once it is stored. */
+	size_t source;
+	uint64_t number;
+	size_t len; /* Length of the payload. */
+	bool ended;
+	bool stored; /* Acknowledged, possibly before earlier items. */
+};
+
+struct bk_pending_items;
+
+/*
+ * Create a queue. If keep is true, it also stores copies of the payloads.
+ * Returns NULL when out of memory.
+ */
+struct bk_pending_items *bk_pending_new(bool keep);
+void bk_pending_free(struct bk_pending_items *p);
+/* Append an item. Returns 0, or -1 when out of memory. */
+int bk_pending_push(struct bk_pending_items *p,
+    const struct bk_input_item *item, int64_t ledger_id, int64_t id);
+/*
+ * Return the oldest item, or NULL, and its payload, which is empty unless
+ * payloads are kept. Both are valid until the next push.
+ */
+struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
+struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
+void bk_pending_pop(struct bk_pending_items *p);
+/*
+ * Return the item with sequence number n, counted from 0 over all pushes. It
+ * must still be in the queue.
+ */
+struct bk_pending_item *bk_pending_at(const struct bk_pending_items *p,
+    uint64_t n);
+/* Return the total number of items pushed, and the total popped. */
+uint64_t bk_pending_pushed(const struct bk_pending_items *p);
+uint64_t bk_pending_popped(const struct bk_pending_items *p);
+
+#endif
