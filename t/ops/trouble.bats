@@ -1,35 +1,39 @@
 #!/usr/bin/env bats
-# bk-trouble(7) has an entry for each message at warning or above, as the sources
-# have it, and for no other.
+# Check that bk-trouble(7) lists exactly the warnings and errors that the C
+# sources contain. These tests need no build.
 
 load ../lib/shell/common
 
-# What is filled in, capitals in the page and stars of t/lib/shell/messages, is alike here;
-# what stands before a reason only says whose it is.
-alike() {
-	sed -E 's/\b[A-Z][A-Z_]*\b/*/g; s/ ?\*+/*/g; s/^(\*: )+//' |
+# Make messages comparable. The manual writes a variable part in capitals and
+# t/lib/shell/messages writes it as "*". Variable parts at the start ("NAME: ")
+# and at the end (": REASON") are dropped, because callers often add them.
+normalize() {
+	sed -E 's/\b[A-Z][A-Z_]*\b/*/g; s/ ?\*+/*/g; s/^(\*: )+//; s/(:\*?)+$//' |
 	    grep '[a-z]' | sort -u
 }
 
-entries() {
+# Print the message of each entry in the manual page.
+manual_entries() {
 	sed -n 's/^\.It "\(.*\)"$/\1/p' "$top/man/bk-trouble.7" |
 	    sed 's/\\(dq/"/g; s/\\e/\\/g'
 }
 
-# Why a ledger's record cannot be decoded is asked for by nobody.
-sources() {
-	find "$top"/{lib,bk-*,hub-*} -name '*.c' ! -name 'ledger_meta*' \
+# The ledger metadata decoders are left out, because no program prints their
+# detailed reasons.
+source_files() {
+	find "$top"/{lib,bk-*,hub-*} -name '*.[ch]' ! -name 'ledger_meta*' \
 	    ! -name 'textproto*'
 }
 
-@test "each message has an entry, and each entry a message" {
-	sources | xargs "$top/t/lib/shell/messages" | cut -f 2 >said
-	[ "$(wc -l <said)" -gt 300 ]
-	entries >explained
-	diff <(alike <said) <(alike <explained) ||
-	    fail "< lacks an entry in man/bk-trouble.7, > is said by nobody"
+@test "bk-trouble(7) lists every warning and error in the sources, and no others" {
+	source_files | xargs "$top/t/lib/shell/messages" | cut -f 2 >in-sources
+	[ "$(wc -l <in-sources)" -gt 700 ]
+	manual_entries >in-manual
+	diff <(normalize <in-sources) <(normalize <in-manual) ||
+	    fail "add each '<' line to man/bk-trouble.7 (or, if it is not a" \
+	    "diagnostic, to t/lib/shell/messages); remove each '>' line from the page"
 }
 
-@test "no entry stands there twice" {
-	[ -z "$(entries | sort | uniq -d)" ]
+@test "bk-trouble(7) lists no message twice" {
+	[ -z "$(manual_entries | sort | uniq -d)" ]
 }
