@@ -14,8 +14,8 @@
 #include <sys/socket.h>
 
 /*
- * Write at once above this size, while the data is still in the CPU
- * cache.
+ * Above this many queued bytes, write at once, while the data is still in the
+ * CPU cache.
  */
 #define PUSH_THRESHOLD ((size_t)128 * 1024)
 

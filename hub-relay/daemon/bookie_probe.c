@@ -10,8 +10,8 @@
 #include "base/log.h"
 
 #define TIMEOUT (4 * BK_SECOND) /* timeout of one request */
-#define RETRY_DELAY \
-	(5 * BK_SECOND) /* longer than TIMEOUT, so that rounds do not overlap */
+/* The delay between rounds exceeds TIMEOUT, so that rounds do not overlap. */
+#define RETRY_DELAY (5 * BK_SECOND)
 
 static void
 on_response(void *arg, const struct bk_response *resp)

@@ -1,5 +1,5 @@
-# What is worth waking somebody for, as rules of Prometheus. "job" is as in the
-# example of bk-metrics(7).
+# Prometheus alerting rules for hubs. The "job" label matches the example in
+# bk-metrics(7).
 groups:
   - name: hubs
     rules:
@@ -9,7 +9,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Hub {{ $labels.instance }} does not answer"
+          summary: "Hub {{ $labels.instance }} is not responding"
           description: >-
             Other hubs take its topics over within seconds. Start it again.
 
@@ -21,8 +21,8 @@ groups:
         annotations:
           summary: "{{ $value }} subscribers of hub {{ $labels.instance }} do not keep up"
           description: >-
-            Their programs take too long for a message, or have stopped to
-            acknowledge. Who it is: hub-relay --list topic NAME.
+            The subscribers process messages too slowly or have stopped
+            acknowledging them. To identify them, run hub-relay --list topic NAME.
 
       - alert: DeliveryLags
         expr: >-
@@ -32,10 +32,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages of hub {{ $labels.instance }} come {{ $value | humanizeDuration }} late"
+          summary: "Messages of hub {{ $labels.instance }} are delivered {{ $value | humanizeDuration }} late"
           description: >-
-            One in a hundred does. A subscriber that was away and catches up is a
-            harmless reason.
+            This is the 99th percentile. A subscriber that is catching up after
+            an absence is a harmless cause.
 
       - alert: HubStoresSlowly
         expr: >-
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "Publishers of hub {{ $labels.instance }} wait {{ $value | humanizeDuration }} for bookies"
           description: >-
-            Look at the bookies' own alerts, and at the network to them.
+            Check the bookies' own alerts and the network to the bookies.
 
       - alert: RegionCutOff
         expr: sum by (region) (bk_hub_region_cut_off_shards) > 0
@@ -55,26 +55,27 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Region {{ $labels.region }} is not heard"
+          summary: "Region {{ $labels.region }} is not being replicated"
           description: >-
-            Its messages come when it is back, as long as it keeps them. What is
-            wrong: hub-relay --list regions.
+            Its messages arrive when replication resumes, if it still retains
+            them. To see the cause, run hub-relay --list regions.
 
       - alert: RegionLosesMessages
         expr: increase(bk_hub_region_lost_total[1h]) > 0
         labels:
           severity: critical
         annotations:
-          summary: "Messages were given up for region {{ $labels.region }}"
+          summary: "Messages were dropped for region {{ $labels.region }}"
           description: >-
-            It was away for longer than --peer-keep, and will not get them.
+            The region lagged beyond --peer-keep or --peer-keep-size, and will
+            not receive these messages.
 
       - alert: HubLosesShards
         expr: increase(bk_hub_shards_lost_total[30m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Others took topics from hub {{ $labels.instance }} while it ran"
+          summary: "Other hubs took shards from the running hub {{ $labels.instance }}"
           description: >-
-            They held it for dead: its network or its machine stood still for a
-            while.
+            The other hubs considered it dead, because its network or its
+            machine stalled.

@@ -5,15 +5,11 @@
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
-/* Thresholds, in ticks of one second. */
-/* Before warning that shards are read-only; bookies may return quickly. */
+/* Ticks before warning that shards are read-only; bookies may return quickly. */
 #define READ_ONLY_TICKS 3
-/* Without bookie responses before accepting no more shards. */
+/* Ticks without a bookie response before the hub accepts no more shards. */
 #define SLOW_TICKS 3
-/*
- * Without bookie responses before abandoning a shard; enough to replace
- * a dead bookie.
- */
+/* Ticks before a stalled shard is abandoned; enough to replace a dead bookie. */
 #define STALLED_TICKS 10
 
 static void

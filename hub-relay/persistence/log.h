@@ -43,8 +43,11 @@ struct log_entry {
 	struct bk_bytes payload; /* see record.h for the format */
 	/* When this hub appended the first record, in monotonic ns. */
 	int64_t since;
-	/* In a replay, nonzero for a run of lost entries that ends at place: an upper
-	 * bound of their size in bytes. The payload is then empty. */
+	/*
+	 * In a replay, this is nonzero for a run of lost entries that ends at
+	 * this entry's position. It is an upper bound of their size in bytes,
+	 * and the payload is empty.
+	 */
 	uint64_t lost;
 };
 

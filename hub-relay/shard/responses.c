@@ -15,8 +15,8 @@
 
 #define FIRST_SIZE 64
 /*
- * Queued bytes that cause backpressure; refusals fill this queue but
- * not the log.
+ * Queued bytes that cause backpressure. The log's own limit is not enough,
+ * because refusals fill this queue but not the log.
  */
 #define QUEUED_MAX ((size_t)8 << 20)
 /*
