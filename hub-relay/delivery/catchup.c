@@ -227,7 +227,7 @@ read_next(struct sub_session *a)
 		c->i++;
 	if (c->i < c->n) {
 		c->read =
-		    log_read(a->deliver->log, c->hits[c->i].place, on_entry, a);
+		    log_read(a->deliver->log, c->hits[c->i].pos, on_entry, a);
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
 	} else if (a->deliver->queue_first != 0 && c->missing < a->next) {

@@ -40,7 +40,7 @@ push(struct index *ix, const struct item *item)
 
 int
 index_add(struct index *ix, uint32_t topic, uint64_t id,
-    struct bk_shard_position place, size_t bytes)
+    struct bk_shard_position pos, size_t bytes)
 {
 	struct item *last;
 	uint32_t weight = (uint32_t)bytes + MESSAGE_COST, recent;
@@ -50,10 +50,10 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 		return (0);
 	recent = topics_at(ix->topics, topic)->recent;
 	last = recent != 0 ? &ix->items[recent - 1] : NULL;
-	if (last == NULL || pos_compare(last->place, place) != 0)
+	if (last == NULL || pos_compare(last->pos, pos) != 0)
 		return (push(ix,
 		    &(struct item){.topic = topic,
-			.place = place,
+			.pos = pos,
 			.first = id,
 			.bytes = weight}));
 	last->more = (uint32_t)(id - last->first);
@@ -115,7 +115,7 @@ find_heads(const struct index *ix, struct head *heads)
 static struct index_hit
 hit_of(const struct item *item)
 {
-	return ((struct index_hit){item->place, item->first,
+	return ((struct index_hit){item->pos, item->first,
 	    item->first + item->more});
 }
 
@@ -153,8 +153,8 @@ write_body(const struct index *ix, struct bk_buf *body)
 	if (heads == NULL || chain == NULL)
 		goto out;
 	if (ix->n > 0) {
-		s.low = ix->items[0].place.ledger;
-		s.end = ix->items[ix->n - 1].place;
+		s.low = ix->items[0].pos.ledger;
+		s.end = ix->items[ix->n - 1].pos;
 	}
 	s.ntopics = (uint32_t)find_heads(ix, heads);
 	rc = segment_begin(&w, &s, body);
@@ -209,7 +209,7 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 {
 	size_t i, n = ix->n, covered = 0;
 
-	while (covered < n && pos_compare(ix->items[covered].place, end) <= 0)
+	while (covered < n && pos_compare(ix->items[covered].pos, end) <= 0)
 		covered++;
 	for (i = n; i-- > 0;) {
 		struct item *item = &ix->items[i];
@@ -238,7 +238,7 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 
 enum bk_status
 index_apply(struct index *ix, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	struct segment s;
 	enum bk_status status = segment_open(r->body, &s);
@@ -247,7 +247,7 @@ index_apply(struct index *ix, const struct record *r,
 		return (status);
 	if (s.number != index_end(ix))
 		return (BK_EBADMETA);
-	if (add_segment(ix, &(struct index_segment){place, s.low}) != 0)
+	if (add_segment(ix, &(struct index_segment){pos, s.low}) != 0)
 		return (BK_ENOMEM);
 	ix->put = false;
 	close_items(ix, s.end, s.number);
@@ -281,8 +281,8 @@ save_item(const struct item *item, struct bk_buf *out)
 	uint8_t bytes[70], *p = bytes;
 
 	p += bk_varint_put(p, item->topic);
-	p += bk_varint_put(p, item->place.ledger);
-	p += bk_varint_put(p, item->place.entry);
+	p += bk_varint_put(p, item->pos.ledger);
+	p += bk_varint_put(p, item->pos.entry);
 	p += bk_varint_put(p, item->first);
 	p += bk_varint_put(p, item->more);
 	p += bk_varint_put(p, item->bytes);
@@ -325,8 +325,8 @@ index_save(const struct index *ix, struct bk_buf *out)
 	    bk_buf_put_u32(out, (uint32_t)ix->nsegments) != 0)
 		return (-1);
 	for (s = ix->segments; s < ix->segments + ix->nsegments; s++)
-		if (bk_buf_put_u32(out, s->place.ledger) != 0 ||
-		    bk_buf_put_u32(out, s->place.entry) != 0 ||
+		if (bk_buf_put_u32(out, s->pos.ledger) != 0 ||
+		    bk_buf_put_u32(out, s->pos.entry) != 0 ||
 		    bk_buf_put_u32(out, s->low) != 0)
 			return (-1);
 	return (save_items(ix, out));
@@ -339,8 +339,8 @@ load_items(struct index *ix, struct bk_cursor *c)
 
 	while (bk_cursor_left(c) > 0) {
 		item.topic = (uint32_t)bk_cursor_varint(c);
-		item.place.ledger = (uint32_t)bk_cursor_varint(c);
-		item.place.entry = (uint32_t)bk_cursor_varint(c);
+		item.pos.ledger = (uint32_t)bk_cursor_varint(c);
+		item.pos.entry = (uint32_t)bk_cursor_varint(c);
 		item.first = bk_cursor_varint(c);
 		item.more = (uint32_t)bk_cursor_varint(c);
 		item.bytes = (uint32_t)bk_cursor_varint(c);
@@ -368,8 +368,8 @@ index_load(struct index *ix, struct bk_bytes saved)
 	if (c.failed || ix->first == 0 || n > bk_cursor_left(&c) / 12)
 		return (BK_EBADMETA);
 	for (uint32_t i = 0; i < n; i++) {
-		s.place.ledger = bk_cursor_u32(&c);
-		s.place.entry = bk_cursor_u32(&c);
+		s.pos.ledger = bk_cursor_u32(&c);
+		s.pos.entry = bk_cursor_u32(&c);
 		s.low = bk_cursor_u32(&c);
 		if (add_segment(ix, &s) != 0)
 			return (BK_ENOMEM);
@@ -406,8 +406,8 @@ index_reclaimed(struct index *ix, uint32_t number)
 
 	if (number < ix->first || number >= index_end(ix))
 		return;
-	ix->segments[number - ix->first].place.ledger = 0;
-	while (gone < ix->nsegments && ix->segments[gone].place.ledger == 0)
+	ix->segments[number - ix->first].pos.ledger = 0;
+	while (gone < ix->nsegments && ix->segments[gone].pos.ledger == 0)
 		gone++;
 	if (gone == 0)
 		return;
@@ -420,13 +420,13 @@ index_reclaimed(struct index *ix, uint32_t number)
 uint32_t
 index_open_ledger(const struct index *ix)
 {
-	return (ix->n > 0 ? ix->items[0].place.ledger : UINT32_MAX);
+	return (ix->n > 0 ? ix->items[0].pos.ledger : UINT32_MAX);
 }
 
 struct bk_shard_position
 index_open_end(const struct index *ix)
 {
-	return (ix->n > 0 ? ix->items[ix->n - 1].place :
+	return (ix->n > 0 ? ix->items[ix->n - 1].pos :
 			    (struct bk_shard_position){0, 0});
 }
 

@@ -27,7 +27,7 @@ void index_free(struct index *ix);
  * must ascend. Return 0, or -1 when out of memory.
  */
 int index_add(struct index *ix, uint32_t topic, uint64_t id,
-    struct bk_shard_position place, size_t bytes);
+    struct bk_shard_position pos, size_t bytes);
 /*
  * index_due() returns true when the open segment is large enough to finish.
  * index_put() then appends its REC_INDEX to out, the log's buffer, as the first
@@ -38,7 +38,7 @@ bool index_due(const struct index *ix);
 int index_put(struct index *ix, struct bk_buf *out);
 /* Finish the segment that a stored or replayed REC_INDEX describes. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 /*
  * Call before index_apply() in a replay that skipped lost entries, the last of
  * them at position lost. Finishes the segments whose records were among them.
@@ -60,7 +60,7 @@ enum bk_status index_load(struct index *ix, struct bk_bytes saved);
  */
 struct index_segment {
 	/* Position of its REC_INDEX; ledger 0 if reclaimed. */
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	uint32_t low; /* ledger of its first message */
 };
 uint32_t index_first(const struct index *ix);
@@ -88,7 +88,7 @@ struct bk_shard_position index_open_end(const struct index *ix);
  * index_walk_next() may be pending, and freeing the walk cancels it.
  */
 struct index_hit {
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	uint64_t first, last;
 };
 struct index_walk;
@@ -112,7 +112,7 @@ void index_walk_limit(struct index_walk *w, uint64_t id);
  */
 struct index_scan {
 	int (*each)(void *arg, const struct record *r,
-	    struct bk_shard_position place);
+	    struct bk_shard_position pos);
 	bk_done_cb *done;
 	void *arg;
 	struct log *log;

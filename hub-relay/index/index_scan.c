@@ -13,11 +13,11 @@
 static log_read_cb on_entry;
 
 static void
-read_entry(struct index_scan *scan, struct bk_shard_position place)
+read_entry(struct index_scan *scan, struct bk_shard_position pos)
 {
-	if (pos_compare(place, scan->segment.place) >= 0)
+	if (pos_compare(pos, scan->segment.pos) >= 0)
 		scan->done(scan->arg, BK_OK);
-	else if ((scan->read = log_read(scan->log, place, on_entry, scan)) ==
+	else if ((scan->read = log_read(scan->log, pos, on_entry, scan)) ==
 	    NULL)
 		scan->done(scan->arg, BK_ENOMEM);
 }
@@ -33,10 +33,10 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	if (status == BK_OK)
 		status = entry_open(&reader, entry->payload);
 	while (status == BK_OK && (status = entry_next(&reader, &r)) == BK_OK)
-		if (scan->each(scan->arg, &r, entry->place) == -1)
+		if (scan->each(scan->arg, &r, entry->pos) == -1)
 			status = BK_ENOMEM;
 	if (status == BK_ENOENTRY || status == LOG_LOST)
-		read_entry(scan, log_next_pos(scan->log, entry->place));
+		read_entry(scan, log_next_pos(scan->log, entry->pos));
 	else
 		scan->done(scan->arg, status);
 }
@@ -62,7 +62,7 @@ index_scan(struct index *ix, uint32_t number, struct index_scan *scan)
 	scan->log = ix->log;
 	scan->number = number;
 	scan->segment = index_segment(ix, number);
-	scan->read = log_read(ix->log, index_segment(ix, number - 1).place,
+	scan->read = log_read(ix->log, index_segment(ix, number - 1).pos,
 	    on_previous, scan);
 	return (scan->read == NULL ? -1 : 0);
 }

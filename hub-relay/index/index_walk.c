@@ -119,15 +119,14 @@ skip_through(struct index_walk *w, uint32_t number)
 
 static int
 on_scanned_record(void *arg, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	struct index_walk *w = arg;
 
 	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
 		return (0);
-	if (w->nhits == 0 ||
-	    pos_compare(w->hits[w->nhits - 1].place, place) != 0)
-		return (add_hit(w, &(struct index_hit){place, r->id, r->id}));
+	if (w->nhits == 0 || pos_compare(w->hits[w->nhits - 1].pos, pos) != 0)
+		return (add_hit(w, &(struct index_hit){pos, r->id, r->id}));
 	w->hits[w->nhits - 1].last = r->id;
 	return (0);
 }
@@ -208,20 +207,20 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 static bool
 read_next(struct index_walk *w)
 {
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	uint32_t number;
 
 	while (w->back != 0 || w->npending > 0) {
 		number = w->back != 0 ? w->back : w->pending[--w->npending];
-		place = index_segment(w->ix, number).place;
-		if (place.ledger == 0 &&
+		pos = index_segment(w->ix, number).pos;
+		if (pos.ledger == 0 &&
 		    (!w->searching || number < w->ix->first)) {
 			w->searching = false;
 			skip_through(w, number);
 			continue;
 		}
 		w->reading = number;
-		w->read = log_read(w->ix->log, place, on_record, w);
+		w->read = log_read(w->ix->log, pos, on_record, w);
 		if (w->read == NULL)
 			complete(w, BK_ENOMEM);
 		return (true);
@@ -242,7 +241,7 @@ collect_open(struct index_walk *w)
 	for (uint32_t i = topics_at(ix->topics, w->topic)->recent; i != 0;
 	     i = item->before) {
 		item = &ix->items[i - 1];
-		hit = (struct index_hit){item->place, item->first,
+		hit = (struct index_hit){item->pos, item->first,
 		    item->first + item->more};
 		if (hit.last < w->from)
 			break;

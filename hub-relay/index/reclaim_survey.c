@@ -30,15 +30,15 @@ survey_fini(struct survey *s)
 }
 
 static int
-add_live_pos(struct survey *s, struct bk_shard_position place)
+add_live_pos(struct survey *s, struct bk_shard_position pos)
 {
 	if (s->live.n > 0 &&
-	    pos_compare(s->live.positions[s->live.n - 1], place) == 0)
+	    pos_compare(s->live.positions[s->live.n - 1], pos) == 0)
 		return (0);
 	if (BK_ARRAY_RESERVE(s->live.positions, s->live_size, s->live.n + 1) ==
 	    -1)
 		return (-1);
-	s->live.positions[s->live.n++] = place;
+	s->live.positions[s->live.n++] = pos;
 	return (0);
 }
 
@@ -98,7 +98,7 @@ finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 
 	if (!needed)
 		index_reclaimed(r->index, s->next);
-	else if (add_live_pos(s, index_segment(r->index, s->next).place) != 0)
+	else if (add_live_pos(s, index_segment(r->index, s->next).pos) != 0)
 		return (-1);
 	s->nlive += needed;
 	return (add_result(s, result));
@@ -121,7 +121,7 @@ examine_segment(struct reclaim *r, const struct segment *st)
 			if (!is_live(r, row.topic, &row.hit))
 				continue;
 			live += n;
-			if (add_live_pos(s, row.hit.place) != 0)
+			if (add_live_pos(s, row.hit.pos) != 0)
 				return (-1);
 		}
 	}
@@ -132,7 +132,7 @@ examine_segment(struct reclaim *r, const struct segment *st)
 
 static int
 on_scanned_record(void *arg, const struct record *rec,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	struct reclaim *r = arg;
 
@@ -142,7 +142,7 @@ on_scanned_record(void *arg, const struct record *rec,
 	if (!is_live(r, rec->topic, &(struct index_hit){.last = rec->id}))
 		return (0);
 	r->survey.scanned.live += rec->body.len;
-	return (add_live_pos(&r->survey, place));
+	return (add_live_pos(&r->survey, pos));
 }
 
 /*
@@ -212,7 +212,7 @@ examine_next(struct reclaim *r)
 	struct index_segment next;
 
 	while (s->next < index_end(r->index) &&
-	    index_segment(r->index, s->next).place.ledger == 0)
+	    index_segment(r->index, s->next).pos.ledger == 0)
 		s->next++;
 	next = index_segment(r->index, s->next);
 	if (s->next >= index_end(r->index) || next.low >= stays ||
@@ -222,7 +222,7 @@ examine_next(struct reclaim *r)
 		return;
 	}
 	s->nexamined++;
-	s->read = log_read(r->log, next.place, on_index, r);
+	s->read = log_read(r->log, next.pos, on_index, r);
 	if (s->read == NULL)
 		reclaim_surveyed(r, BK_ENOMEM);
 }
@@ -241,6 +241,6 @@ survey_begin(struct reclaim *r)
 	    index_segment(r->index, s->next).low >= stays)
 		s->next = first;
 	for (uint32_t i = s->next; i > first && s->above == 0; i--)
-		s->above = index_segment(r->index, i - 1).place.ledger;
+		s->above = index_segment(r->index, i - 1).pos.ledger;
 	examine_next(r);
 }

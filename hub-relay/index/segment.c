@@ -66,7 +66,7 @@ segment_row_at(const struct segment *s, uint32_t i, struct segment_row *row)
 	row->topic = topic_at(s, i);
 	row->before = back == 0 ? 0 : s->number - (uint32_t)back;
 	row->left = (uint32_t)n;
-	row->hit = (struct index_hit){.place = {s->low, 0}};
+	row->hit = (struct index_hit){.pos = {s->low, 0}};
 	return (true);
 }
 
@@ -97,8 +97,8 @@ segment_next(struct segment_row *row)
 	row->left--;
 	ledgers = (uint32_t)bk_cursor_varint(&row->at);
 	entry = (uint32_t)bk_cursor_varint(&row->at);
-	h->place.ledger += ledgers;
-	h->place.entry = ledgers == 0 ? h->place.entry + entry : entry;
+	h->pos.ledger += ledgers;
+	h->pos.entry = ledgers == 0 ? h->pos.entry + entry : entry;
 	h->first = h->last + bk_cursor_varint(&row->at);
 	h->last = h->first + bk_cursor_varint(&row->at);
 	return (!row->at.failed);
@@ -140,7 +140,7 @@ segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
 
 	bk_be32_put(slot, topic);
 	bk_be32_put(slot + 4, (uint32_t)(bk_buf_len(w->out) - rows));
-	w->last = (struct index_hit){.place = {w->low, 0}};
+	w->last = (struct index_hit){.pos = {w->low, 0}};
 	return (bk_buf_put_varint(w->out, back) == 0 ?
 		bk_buf_put_varint(w->out, nhits) :
 		-1);
@@ -150,13 +150,12 @@ int
 segment_put_hit(struct segment_writer *w, const struct index_hit *hit)
 {
 	const struct index_hit *last = &w->last;
-	uint32_t ledgers = hit->place.ledger - last->place.ledger;
+	uint32_t ledgers = hit->pos.ledger - last->pos.ledger;
 	uint8_t bytes[40], *p = bytes;
 
 	p += bk_varint_put(p, ledgers);
 	p += bk_varint_put(p,
-	    ledgers == 0 ? hit->place.entry - last->place.entry :
-			   hit->place.entry);
+	    ledgers == 0 ? hit->pos.entry - last->pos.entry : hit->pos.entry);
 	p += bk_varint_put(p, hit->first - last->last);
 	p += bk_varint_put(p, hit->last - hit->first);
 	w->last = *hit;

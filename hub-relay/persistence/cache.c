@@ -54,22 +54,22 @@ entry_size(const struct cached_entry *k)
  * hash is enough. Its high bits depend on all input bits.
  */
 static struct cached_entry **
-bucket(const struct cache *c, uint32_t shard, struct bk_shard_position place)
+bucket(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
 {
-	uint64_t h = (uint64_t)place.ledger << 32 | place.entry;
+	uint64_t h = (uint64_t)pos.ledger << 32 | pos.entry;
 
 	h = (h ^ (uint64_t)shard << 48) * UINT64_C(0x9e3779b97f4a7c15);
 	return (&c->buckets[((h >> 32) * c->nbuckets) >> 32]);
 }
 
 static struct cached_entry **
-slot(const struct cache *c, uint32_t shard, struct bk_shard_position place)
+slot(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
 {
-	struct cached_entry **at = bucket(c, shard, place);
+	struct cached_entry **at = bucket(c, shard, pos);
 
 	while (*at != NULL &&
-	    ((*at)->shard != shard || (*at)->entry.place.entry != place.entry ||
-		(*at)->entry.place.ledger != place.ledger))
+	    ((*at)->shard != shard || (*at)->entry.pos.entry != pos.entry ||
+		(*at)->entry.pos.ledger != pos.ledger))
 		at = &(*at)->next;
 	return (at);
 }
@@ -77,7 +77,7 @@ slot(const struct cache *c, uint32_t shard, struct bk_shard_position place)
 static void
 evict(struct cache *c, struct cached_entry *k)
 {
-	*slot(c, k->shard, k->entry.place) = k->next;
+	*slot(c, k->shard, k->entry.pos) = k->next;
 	TAILQ_REMOVE(&c->lru, k, lru_link);
 	c->n--;
 	c->bytes -= entry_size(k);
@@ -99,7 +99,7 @@ grow(struct cache *c)
 	c->buckets = buckets;
 	c->nbuckets = n;
 	TAILQ_FOREACH(k, &c->lru, lru_link) {
-		at = bucket(c, k->shard, k->entry.place);
+		at = bucket(c, k->shard, k->entry.pos);
 		k->next = *at;
 		*at = k;
 	}
@@ -128,7 +128,7 @@ cache_add(struct cache *c, struct cached_entry *k)
 		return;
 	if (c->n >= c->nbuckets)
 		grow(c);
-	at = slot(c, k->shard, k->entry.place);
+	at = slot(c, k->shard, k->entry.pos);
 	if (*at != NULL)
 		return;
 	*at = cached_ref(k);
@@ -140,9 +140,9 @@ cache_add(struct cache *c, struct cached_entry *k)
 }
 
 struct cached_entry *
-cache_find(struct cache *c, uint32_t shard, struct bk_shard_position place)
+cache_find(struct cache *c, uint32_t shard, struct bk_shard_position pos)
 {
-	struct cached_entry *k = *slot(c, shard, place);
+	struct cached_entry *k = *slot(c, shard, pos);
 
 	if (k != NULL) {
 		TAILQ_REMOVE(&c->lru, k, lru_link);

@@ -44,6 +44,6 @@ void cache_add(struct cache *c, struct cached_entry *k);
  * current loop iteration, the caller must take a reference.
  */
 struct cached_entry *cache_find(struct cache *c, uint32_t shard,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 
 #endif

@@ -79,13 +79,13 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 }
 
 static size_t
-lower_bound(const struct copy_table *t, struct bk_shard_position place)
+lower_bound(const struct copy_table *t, struct bk_shard_position pos)
 {
 	size_t low = 0, high = t->n, mid;
 
 	while (low < high) {
 		mid = low + (high - low) / 2;
-		if (pos_compare(t->positions[mid], place) < 0)
+		if (pos_compare(t->positions[mid], pos) < 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -94,21 +94,21 @@ lower_bound(const struct copy_table *t, struct bk_shard_position place)
 }
 
 uint32_t
-copy_table_gap_end(const struct copy_table *t, struct bk_shard_position place)
+copy_table_gap_end(const struct copy_table *t, struct bk_shard_position pos)
 {
-	size_t next = lower_bound(t, place);
+	size_t next = lower_bound(t, pos);
 
-	if (next == t->n || t->positions[next].ledger != place.ledger)
+	if (next == t->n || t->positions[next].ledger != pos.ledger)
 		return (UINT32_MAX);
 	return (t->positions[next].entry - 1);
 }
 
 int64_t
-copy_table_find(const struct copy_table *t, struct bk_shard_position place)
+copy_table_find(const struct copy_table *t, struct bk_shard_position pos)
 {
-	size_t low = lower_bound(t, place);
+	size_t low = lower_bound(t, pos);
 
-	if (low == t->n || pos_compare(t->positions[low], place) != 0)
+	if (low == t->n || pos_compare(t->positions[low], pos) != 0)
 		return (-1);
 	return ((int64_t)low + 1);
 }

@@ -35,11 +35,11 @@ int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
 /* Return the entry id that a log position has in the copy ledger, or -1. */
 int64_t copy_table_find(const struct copy_table *t,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 /* For a position that is not in the table, return the last entry of the same
  * ledger up to which all positions are absent. */
 uint32_t copy_table_gap_end(const struct copy_table *t,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 
 /* Compare two log positions, with a result like that of strcmp(). */
 int pos_compare(struct bk_shard_position a, struct bk_shard_position b);

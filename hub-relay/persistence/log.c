@@ -138,8 +138,7 @@ send_one(struct log *l, struct log_ledger *to)
 	if (to->since == 0)
 		to->since = bk_now(l->client->env);
 	to->bytes += len;
-	k->entry.place =
-	    (struct bk_shard_position){to->number, (uint32_t)entry};
+	k->entry.pos = (struct bk_shard_position){to->number, (uint32_t)entry};
 	STAILQ_REMOVE_HEAD(&l->waiting, queue);
 	l->waiting_bytes -= len;
 	STAILQ_INSERT_TAIL(&l->sent, k, queue);
@@ -197,7 +196,7 @@ log_acked(struct log *l, int64_t last_entry)
 	struct cached_entry *k;
 
 	while ((k = STAILQ_FIRST(&l->sent)) != NULL &&
-	    (int64_t)k->entry.place.entry <= last_entry) {
+	    (int64_t)k->entry.pos.entry <= last_entry) {
 		STAILQ_REMOVE_HEAD(&l->sent, queue);
 		l->nsent--;
 		if (!notify_stored(l, k))

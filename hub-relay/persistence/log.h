@@ -39,7 +39,7 @@ struct cache;
 
 /* One stored entry of the log. */
 struct log_entry {
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	struct bk_bytes payload; /* see record.h for the format */
 	/* When this hub appended the first record, in monotonic ns. */
 	int64_t since;
@@ -133,13 +133,13 @@ bool log_is_writable(const struct log *l);
 struct log_read;
 typedef void log_read_cb(void *arg, enum bk_status status,
     const struct log_entry *entry);
-struct log_read *log_read(struct log *l, struct bk_shard_position place,
+struct log_read *log_read(struct log *l, struct bk_shard_position pos,
     log_read_cb *cb, void *arg);
 /* Cancel a read, so that its callback is not called. r may be NULL. */
 void log_read_cancel(struct log_read *r);
 /* Return the position that follows the given one in a sequential scan. */
 struct bk_shard_position log_next_pos(const struct log *l,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 /* Describe the last failed read or replay: the ledger, the reason and the remedy.
  * Empty if none has failed. */
 const char *log_error(const struct log *l);

@@ -21,7 +21,7 @@
 
 struct log_read {
 	struct log *log;
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	log_read_cb *cb;
 	void *arg;
 	struct source *source; /* NULL once the read is complete */
@@ -87,7 +87,7 @@ complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
 static void
 fail_rest_of_ledger(struct log_read *r, enum bk_status status)
 {
-	r->place.entry = UINT32_MAX;
+	r->pos.entry = UINT32_MAX;
 	complete_read(r, status, NULL);
 }
 
@@ -98,7 +98,7 @@ call_back(struct log_read *r)
 	log_read_cb *cb = r->cb;
 	enum bk_status status = r->status;
 	void *arg = r->arg;
-	struct log_entry missing = {.place = r->place};
+	struct log_entry missing = {.pos = r->pos};
 
 	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
 		log_set_error(r->log, r->ledger_id, status);
@@ -217,7 +217,7 @@ complete_entry(struct source *s, int64_t entry_id, enum bk_status status,
 }
 
 static struct cached_entry *
-cache_payload(struct source *s, struct bk_shard_position place,
+cache_payload(struct source *s, struct bk_shard_position pos,
     struct bk_bytes payload)
 {
 	uint8_t *data = malloc(payload.len + 1);
@@ -231,7 +231,7 @@ cache_payload(struct source *s, struct bk_shard_position place,
 		free(data);
 		return (NULL);
 	}
-	k->entry.place = place;
+	k->entry.pos = pos;
 	cache_add(s->log->cache, k);
 	return (k);
 }
@@ -253,7 +253,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 		    NULL);
 		return (true);
 	}
-	k = cache_payload(s, r->place, e->payload);
+	k = cache_payload(s, r->pos, e->payload);
 	complete_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
 	cached_unref(k);
 	return (true);
@@ -325,9 +325,9 @@ insert_read(struct log_read *r)
 	struct source *s = r->source;
 
 	r->entry_id =
-	    s->copy ? copy_table_find(&s->table, r->place) : r->place.entry;
+	    s->copy ? copy_table_find(&s->table, r->pos) : r->pos.entry;
 	if (r->entry_id < 0) {
-		r->place.entry = copy_table_gap_end(&s->table, r->place);
+		r->pos.entry = copy_table_gap_end(&s->table, r->pos);
 		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
@@ -434,15 +434,14 @@ source_of(struct log *l, const struct bk_shard_ledger *g)
 }
 
 struct bk_shard_position
-log_next_pos(const struct log *l, struct bk_shard_position place)
+log_next_pos(const struct log *l, struct bk_shard_position pos)
 {
 	const struct bk_shard *node = claim_at(l->claim);
-	struct bk_shard_position next = {place.ledger + 1, 0};
+	struct bk_shard_position next = {pos.ledger + 1, 0};
 	size_t i = 0;
 
-	if (place.ledger != 0 && place.entry != UINT32_MAX)
-		return (
-		    (struct bk_shard_position){place.ledger, place.entry + 1});
+	if (pos.ledger != 0 && pos.entry != UINT32_MAX)
+		return ((struct bk_shard_position){pos.ledger, pos.entry + 1});
 	while (i < node->nledgers && node->ledgers[i].last < next.ledger)
 		i++;
 	if (i < node->nledgers && node->ledgers[i].first > next.ledger)
@@ -460,7 +459,7 @@ submit(struct log_read *r, int64_t missing_ledger)
 	const struct bk_shard_ledger *g;
 	struct source *s;
 
-	g = bk_shard_find(claim_at(r->log->claim), r->place.ledger);
+	g = bk_shard_find(claim_at(r->log->claim), r->pos.ledger);
 	if (g == NULL || g->ledger_id == missing_ledger) {
 		fail_rest_of_ledger(r, g == NULL ? BK_ENOENTRY : LOG_LOST);
 		return;
@@ -481,7 +480,7 @@ submit(struct log_read *r, int64_t missing_ledger)
 }
 
 struct log_read *
-log_read(struct log *l, struct bk_shard_position place, log_read_cb *cb,
+log_read(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
     void *arg)
 {
 	struct log_read *r = calloc(1, sizeof(*r));
@@ -491,10 +490,10 @@ log_read(struct log *l, struct bk_shard_position place, log_read_cb *cb,
 		return (NULL);
 	r->log = l;
 	r->number = ++l->nreads;
-	r->place = place;
+	r->pos = pos;
 	r->cb = cb;
 	r->arg = arg;
-	if ((k = cache_find(l->cache, l->shard, place)) != NULL)
+	if ((k = cache_find(l->cache, l->shard, pos)) != NULL)
 		complete_read(r, BK_OK, k);
 	else
 		submit(r, -1);

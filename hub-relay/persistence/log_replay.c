@@ -91,7 +91,7 @@ static bool
 report_lost_ledgers(struct replay *r, uint32_t last)
 {
 	uint64_t size = (uint64_t)r->log->ledger_size + LOG_LEDGER_SIZE;
-	struct log_entry gap = {.place = {last, UINT32_MAX},
+	struct log_entry gap = {.pos = {last, UINT32_MAX},
 	    .lost = size * (last - r->next.ledger + 1)};
 
 	r->next = (struct bk_shard_position){last + 1, 0};
@@ -103,7 +103,7 @@ report_lost_ledgers(struct replay *r, uint32_t last)
 static bool
 report_lost_entries(struct replay *r, int64_t length)
 {
-	struct log_entry gap = {.place = {r->next.ledger,
+	struct log_entry gap = {.pos = {r->next.ledger,
 				    (uint32_t)(r->entry - 1)},
 	    .lost = length > r->length ? (uint64_t)(length - r->length) :
 					 LOG_LEDGER_SIZE};
@@ -114,7 +114,7 @@ report_lost_entries(struct replay *r, int64_t length)
 	    "shard %" PRIu32 ": ledger %" PRId64 ": entries %" PRIu32
 	    " to %" PRIu32 " are lost; skipping them",
 	    r->log->shard, ledger_of(r)->ledger_id, r->next.entry,
-	    gap.place.entry);
+	    gap.pos.entry);
 	return (report(r, &gap));
 }
 
@@ -123,14 +123,14 @@ on_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct replay *r = arg;
 	struct log_entry entry = {
-	    .place = {ledger_of(r)->first, (uint32_t)e->entry_id},
+	    .pos = {ledger_of(r)->first, (uint32_t)e->entry_id},
 	    .payload = e->payload,
 	};
 
 	if (!report_lost_entries(r, e->header.length - (int64_t)e->payload.len))
 		return (false);
 	r->length = e->header.length;
-	r->entry = r->next.entry = entry.place.entry + 1;
+	r->entry = r->next.entry = entry.pos.entry + 1;
 	return (report(r, &entry));
 }
 

@@ -44,7 +44,7 @@ struct remote_topic {
 /* A received message that is not yet known to be stored in this region. */
 struct unconfirmed {
 	STAILQ_ENTRY(unconfirmed) next;
-	uint64_t place;
+	uint64_t pos;
 	struct remote_topic *topic; /* NULL if its subscription has ended */
 	uint64_t id;
 };
@@ -55,7 +55,7 @@ struct stream {
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
-	uint64_t place; /* synthetic log position of the newest message */
+	uint64_t pos; /* synthetic log position of the newest message */
 	uint64_t number;
 	bool follow_pending; /* FOLLOW has no response yet */
 	bool is_due;         /* flush_stream() is scheduled */
@@ -84,8 +84,8 @@ flush_stream(void *arg)
 {
 	struct stream *s = arg;
 	struct region_msg relay = {
-	    .ledger = (uint32_t)(s->place >> 32),
-	    .entry = (uint32_t)s->place,
+	    .ledger = (uint32_t)(s->pos >> 32),
+	    .entry = (uint32_t)s->pos,
 	};
 	struct bk_buf out;
 
@@ -149,7 +149,7 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 		free(o);
 		return (-1);
 	}
-	*o = (struct unconfirmed){.place = ++s->place, .topic = t, .id = m->id};
+	*o = (struct unconfirmed){.pos = ++s->pos, .topic = t, .id = m->id};
 	STAILQ_INSERT_TAIL(&s->unconfirmed, o, next);
 	return (0);
 }
@@ -307,12 +307,11 @@ remove_topic(struct stream *s, struct bk_bytes name)
 /* Serving the requests of the sink. */
 
 static void
-confirm(struct stream *s, uint64_t place)
+confirm(struct stream *s, uint64_t pos)
 {
 	struct unconfirmed *o;
 
-	while (
-	    (o = STAILQ_FIRST(&s->unconfirmed)) != NULL && o->place <= place) {
+	while ((o = STAILQ_FIRST(&s->unconfirmed)) != NULL && o->pos <= pos) {
 		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		if (o->topic != NULL)
 			bk_hub_consume(o->topic->sub, o->id);
@@ -327,18 +326,18 @@ on_send(void *arg, struct bk_hub_request *r)
 	struct region_item item;
 	struct region_msg relay;
 	struct bk_cursor items;
-	uint64_t place;
+	uint64_t pos;
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK)
 		return;
-	place = (uint64_t)relay.ledger << 32 | relay.entry;
+	pos = (uint64_t)relay.ledger << 32 | relay.entry;
 	if (r->ask == BK_QUERY_CONFIRM) {
-		confirm(s, place);
+		confirm(s, pos);
 		return;
 	}
 	if (r->ask == BK_QUERY_FOLLOW) {
 		s->follow_pending = true;
-		s->place = place == 0 ? UINT64_C(1) << 32 : place;
+		s->pos = pos == 0 ? UINT64_C(1) << 32 : pos;
 	}
 	bk_cursor_init(&items, relay.items.data, relay.items.len);
 	while (region_item_next(&items, &item))

@@ -67,15 +67,15 @@ repl_retention_stored(struct replication *rp, uint64_t ticket)
 }
 
 void
-repl_retention_replayed(struct replication *rp, struct bk_shard_position place,
+repl_retention_replayed(struct replication *rp, struct bk_shard_position pos,
     int64_t time_ms)
 {
 	struct region_state *f;
 
-	rp->published = place;
+	rp->published = pos;
 	rp->npublished++;
 	LIST_FOREACH(f, &rp->regions.all, next)
-		if (f->behind_ms == 0 && pos_compare(f->confirmed, place) < 0)
+		if (f->behind_ms == 0 && pos_compare(f->confirmed, pos) < 0)
 			f->behind_ms = time_ms;
 }
 
@@ -131,13 +131,13 @@ repl_retention_floor(void *arg)
 
 void
 repl_retention_confirm(struct replication *rp, struct region_state *f,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
-	bool turned = place.ledger > f->confirmed.ledger;
+	bool turned = pos.ledger > f->confirmed.ledger;
 
-	if (pos_compare(f->confirmed, place) >= 0)
+	if (pos_compare(f->confirmed, pos) >= 0)
 		return;
-	f->confirmed = place;
+	f->confirmed = pos;
 	f->is_dirty = true;
 	f->behind_ms = 0;
 	if (turned && f->is_logged)

@@ -392,13 +392,13 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 static struct bk_shard_position
 safe_position(const struct repl_sink *f)
 {
-	struct bk_shard_position place = f->received;
+	struct bk_shard_position pos = f->received;
 
-	if (f->is_sent && pos_compare(f->sent_at, place) < 0)
-		place = f->sent_at;
-	if (bk_buf_len(&f->wanted) > 0 && pos_compare(f->wanted_at, place) < 0)
-		place = f->wanted_at;
-	return (place);
+	if (f->is_sent && pos_compare(f->sent_at, pos) < 0)
+		pos = f->sent_at;
+	if (bk_buf_len(&f->wanted) > 0 && pos_compare(f->wanted_at, pos) < 0)
+		pos = f->wanted_at;
+	return (pos);
 }
 
 /*
@@ -407,11 +407,11 @@ safe_position(const struct repl_sink *f)
 static bool
 log_position(struct repl_sink *f)
 {
-	struct bk_shard_position place = safe_position(f);
+	struct bk_shard_position pos = safe_position(f);
 
-	if (!f->is_open || pos_compare(f->region->from, place) >= 0)
+	if (!f->is_open || pos_compare(f->region->from, pos) >= 0)
 		return (false);
-	f->region->from = place;
+	f->region->from = pos;
 	repl_log_region(f->rp, f->region);
 	return (true);
 }

@@ -118,7 +118,7 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 		if (r.type == REC_MSG && add_message(f, &r) == -1)
 			return (BK_ENOMEM);
 	}
-	f->at = entry->place;
+	f->at = entry->pos;
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
@@ -206,7 +206,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	if (status == BK_OK)
 		status = scan_entry(f, entry);
 	else if (status == BK_ENOENTRY || f->in_gap)
-		f->at = entry->place;
+		f->at = entry->pos;
 	if (status == BK_ENOMEM || status == BK_EBADMETA)
 		repl_source_end(f, BK_HUB_DOWN,
 		    "the hub cannot read the shard's log");

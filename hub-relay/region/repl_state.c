@@ -243,11 +243,11 @@ region_save_vector(const struct region_state *f, struct bk_buf *body,
 static struct bk_shard_position
 get_place(struct bk_cursor *c)
 {
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 
-	place.ledger = (uint32_t)bk_cursor_varint(c);
-	place.entry = (uint32_t)bk_cursor_varint(c);
-	return (place);
+	pos.ledger = (uint32_t)bk_cursor_varint(c);
+	pos.entry = (uint32_t)bk_cursor_varint(c);
+	return (pos);
 }
 
 static enum bk_status

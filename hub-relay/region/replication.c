@@ -43,15 +43,14 @@ replay_state(void *arg, const struct record *r)
 }
 
 static int
-replay_message(void *arg, const struct record *r,
-    struct bk_shard_position place)
+replay_message(void *arg, const struct record *r, struct bk_shard_position pos)
 {
 	struct replication *rp = arg;
 	struct region_state *f = regions_source(&rp->regions, r);
 	struct bk_hub_message m;
 
 	if (f == NULL) {
-		repl_retention_replayed(rp, place, r->time_ms);
+		repl_retention_replayed(rp, pos, r->time_ms);
 		return (0);
 	}
 	if (bk_hub_message_decode(r->body, &m) == BK_OK &&
@@ -61,11 +60,11 @@ replay_message(void *arg, const struct record *r,
 }
 
 static void
-replay_skipped(void *arg, struct bk_shard_position place)
+replay_skipped(void *arg, struct bk_shard_position pos)
 {
 	struct replication *rp = arg;
 
-	rp->published = place;
+	rp->published = pos;
 }
 
 static void
@@ -112,7 +111,7 @@ stored(void *arg, uint64_t ticket, struct bk_shard_position previous,
 {
 	struct replication *rp = arg;
 
-	if (entry->place.ledger != previous.ledger)
+	if (entry->pos.ledger != previous.ledger)
 		rp->previous_end = previous;
 	repl_retention_stored(rp, ticket);
 	repl_sources_stored(rp, previous, entry);

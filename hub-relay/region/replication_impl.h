@@ -71,14 +71,14 @@ struct bk_shard_position repl_retention_floor(void *arg);
 void repl_retention_stored(struct replication *rp, uint64_t ticket);
 /* Account for a replayed message that was published in this region. */
 void repl_retention_replayed(struct replication *rp,
-    struct bk_shard_position place, int64_t time_ms);
+    struct bk_shard_position pos, int64_t time_ms);
 /* Append a region's state to the log, or postpone that while the log is read-only. */
 void repl_log_region(struct replication *rp, struct region_state *f);
 /* Add newly configured regions and enforce the retention limits. */
 void repl_retention_tick(struct replication *rp);
 /* Record that a remote region has stored this log up to a position. */
 void repl_retention_confirm(struct replication *rp, struct region_state *f,
-    struct bk_shard_position place);
+    struct bk_shard_position pos);
 /* Return true if a remote region has not confirmed every local message. */
 bool repl_is_lagging(const struct replication *rp,
     const struct region_state *f);

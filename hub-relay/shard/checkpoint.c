@@ -65,7 +65,7 @@ write_snapshot(struct shard *s)
 
 	forget_idle(s);
 	cp->size = 0;
-	cp->place.ledger = 0;
+	cp->pos.ledger = 0;
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (retention_save(s->retention, &s->scratch2) == -1 ||
 	    index_save(s->index, &s->scratch2) == -1) {
@@ -106,7 +106,7 @@ set_snapshot_in_node(void *arg, struct bk_shard *node)
 {
 	struct shard *s = arg;
 
-	node->snapshot = s->checkpoint.place;
+	node->snapshot = s->checkpoint.pos;
 	node->loss_ms = s->loss_ms;
 	node->has_loss |= s->loss_ms != 0;
 	return (true);
@@ -145,12 +145,12 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 	if (cp->index != 0 && cp->index <= ticket)
 		cp->index = 0;
 	if (cp->last != 0) {
-		if (cp->place.ledger == 0)
-			cp->place = entry->place;
+		if (cp->pos.ledger == 0)
+			cp->pos = entry->pos;
 		if (cp->last > ticket)
 			return;
 		cp->last = 0;
-		cp->end = entry->place;
+		cp->end = entry->pos;
 		cp->logged = 0;
 		cp->committing = true;
 		claim_change(s->claim, set_snapshot_in_node, on_committed, s);

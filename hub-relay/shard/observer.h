@@ -54,9 +54,9 @@ struct shard_observer {
 	 * region, 0 if it was published locally, or -1 when out of memory.
 	 */
 	int (*replay_message)(void *arg, const struct record *r,
-	    struct bk_shard_position place);
+	    struct bk_shard_position pos);
 	/* The replay skipped an entry that may hold locally published messages. */
-	void (*replay_skipped)(void *arg, struct bk_shard_position place);
+	void (*replay_skipped)(void *arg, struct bk_shard_position pos);
 	/* The replay is complete and the shard now serves requests. */
 	void (*opened)(void *arg);
 

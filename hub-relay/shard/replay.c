@@ -52,12 +52,12 @@ replay_fini(struct shard *s)
 
 static enum bk_status
 add_early(struct replay *p, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	if (BK_ARRAY_RESERVE(p->early, p->size, p->n_early + 1) == -1)
 		return (BK_ENOMEM);
 	p->early[p->n_early++] =
-	    (struct early_message){r->topic, r->id, place, r->body.len};
+	    (struct early_message){r->topic, r->id, pos, r->body.len};
 	return (BK_OK);
 }
 
@@ -77,8 +77,8 @@ on_snapshot_loaded(struct shard *s)
 	p->loader = NULL;
 	for (e = p->early; e < p->early + p->n_early; e++)
 		if (topics_has(s->topics, e->topic) &&
-		    pos_compare(e->place, indexed) > 0 &&
-		    index_add(s->index, e->topic, e->id, e->place, e->bytes) ==
+		    pos_compare(e->pos, indexed) > 0 &&
+		    index_add(s->index, e->topic, e->id, e->pos, e->bytes) ==
 			-1)
 			return (BK_ENOMEM);
 	s->subscriptions = 0;
@@ -90,15 +90,15 @@ on_snapshot_loaded(struct shard *s)
 
 static enum bk_status
 apply_before_snapshot(struct shard *s, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	enum bk_status status;
 
 	if (r->type == REC_MSG) {
-		s->observer->replay_skipped(s->observer_arg, place);
-		return (add_early(&s->replay, r, place));
+		s->observer->replay_skipped(s->observer_arg, pos);
+		return (add_early(&s->replay, r, pos));
 	}
-	if (r->type != REC_SNAP || pos_compare(place, s->start.snapshot) < 0)
+	if (r->type != REC_SNAP || pos_compare(pos, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
 	status = snapshot_load(s->replay.loader, r);
@@ -152,9 +152,9 @@ change_sub(struct shard *s, const struct record *r)
 /* Record the producer of a message, unless it came from a remote region. */
 static int
 record_origin(struct shard *s, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
-	int remote = s->observer->replay_message(s->observer_arg, r, place);
+	int remote = s->observer->replay_message(s->observer_arg, r, pos);
 
 	if (remote == -1)
 		return (-1);
@@ -166,11 +166,11 @@ record_origin(struct shard *s, const struct record *r,
 
 static enum bk_status
 apply_message(struct shard *s, const struct record *r,
-    struct bk_shard_position place)
+    struct bk_shard_position pos)
 {
 	topics_at(s->topics, r->topic)->last = r->id;
-	if (index_add(s->index, r->topic, r->id, place, r->body.len) == -1 ||
-	    record_origin(s, r, place) == -1 ||
+	if (index_add(s->index, r->topic, r->id, pos, r->body.len) == -1 ||
+	    record_origin(s, r, pos) == -1 ||
 	    (topics_at(s->topics, r->topic)->has_policy &&
 		retention_record(s->retention, r->topic, r->id, r->time_ms,
 		    r->body.len) == -1))
@@ -190,7 +190,7 @@ apply_policy(struct shard *s, const struct record *r)
 }
 
 static enum bk_status
-apply(struct shard *s, const struct record *r, struct bk_shard_position place)
+apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 {
 	enum bk_status status;
 
@@ -198,7 +198,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position place)
 	    (status = salvage_record(s, r)) != BK_OK)
 		return (status == BK_ENOENTRY ? BK_OK : status);
 	if (r->type == REC_INDEX)
-		return (index_apply(s->index, r, place));
+		return (index_apply(s->index, r, pos));
 	if (r->type == REC_SNAP)
 		/* Ignore a snapshot that the node does not point to. */
 		return (BK_OK);
@@ -221,7 +221,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position place)
 	case REC_POS:
 		return (change_sub(s, r));
 	case REC_MSG:
-		return (apply_message(s, r, place));
+		return (apply_message(s, r, pos));
 	case REC_KEEP:
 		return (apply_policy(s, r));
 	default:
@@ -241,11 +241,11 @@ replay_entry(void *arg, const struct log_entry *entry)
 		return;
 	s->checkpoint.logged += entry->payload.len;
 	p->offset += entry->payload.len;
-	s->marks.head = entry->place;
+	s->marks.head = entry->pos;
 	if (entry->lost != 0) {
 		if (p->loader == NULL)
 			p->status = salvage_gap(s, entry);
-		else if (pos_compare(entry->place, s->start.snapshot) >= 0)
+		else if (pos_compare(entry->pos, s->start.snapshot) >= 0)
 			p->status = LOG_LOST;
 		return;
 	}
@@ -253,15 +253,15 @@ replay_entry(void *arg, const struct log_entry *entry)
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK)
 		p->status = p->loader != NULL ?
-		    apply_before_snapshot(s, &r, entry->place) :
-		    apply(s, &r, entry->place);
+		    apply_before_snapshot(s, &r, entry->pos) :
+		    apply(s, &r, entry->pos);
 	if (p->status == BK_ENOENTRY)
 		p->status = BK_OK;
 	else
 		bk_log(BK_LOG_ERROR,
 		    "shard %u: cannot replay ledger %u entry %u: %s",
-		    claim_shard(s->claim), entry->place.ledger,
-		    entry->place.entry, bk_status_text(p->status));
+		    claim_shard(s->claim), entry->pos.ledger, entry->pos.entry,
+		    bk_status_text(p->status));
 }
 
 enum bk_status

@@ -55,11 +55,11 @@ salvage_search(void *arg, const struct log_entry *entry)
 			q->indexed = log_next_pos(s->log, segment.end);
 		if (r.type == REC_SNAP && r.id == 0)
 			q->candidate =
-			    (struct replay_start){q->indexed, entry->place};
+			    (struct replay_start){q->indexed, entry->pos};
 		if (r.type == REC_SNAP && r.last &&
 		    q->candidate.snapshot.ledger != 0) {
 			s->start = q->candidate;
-			q->indexed = entry->place;
+			q->indexed = entry->pos;
 		}
 	}
 }
@@ -102,10 +102,10 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	bool first = p->lost.ledger == 0;
 
 	/* A handover ends a ledger with a snapshot, however recent the last one is. */
-	if (!first && p->lost.ledger != gap->place.ledger)
+	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
-	p->lost = gap->place;
-	s->observer->replay_skipped(s->observer_arg, gap->place);
+	p->lost = gap->pos;
+	s->observer->replay_skipped(s->observer_arg, gap->pos);
 	topics_raise_floor(t, topics_floor(t) + ids);
 	for (uint32_t i = topics_next(t, 0); i != TOPIC_NONE;
 	     i = topics_next(t, i + 1)) {

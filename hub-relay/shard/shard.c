@@ -186,7 +186,7 @@ index_and_deliver(struct shard *s, const struct log_entry *entry,
 	size_t i;
 
 	for (i = 0; i < n; i++)
-		if (index_add(s->index, m[i].topic, m[i].id, entry->place,
+		if (index_add(s->index, m[i].topic, m[i].id, entry->pos,
 			m[i].body.len) == -1)
 			return (BK_ENOMEM);
 	deliver_messages(s->deliver, m, n);
@@ -217,7 +217,7 @@ dispatch_entry(struct shard *s, const struct log_entry *entry)
 			status = index_and_deliver(s, entry, r, n);
 			if (status == BK_OK)
 				status =
-				    index_apply(s->index, &r[n], entry->place);
+				    index_apply(s->index, &r[n], entry->pos);
 			n = 0;
 		}
 	}
@@ -240,7 +240,7 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 		shard_fail(s, status);
 		return;
 	}
-	s->marks.head = entry->place;
+	s->marks.head = entry->pos;
 	s->observer->stored(s->observer_arg, ticket, previous, entry);
 	responses_stored(s, ticket);
 	positions_stored(s, ticket);

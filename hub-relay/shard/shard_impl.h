@@ -72,7 +72,7 @@ struct checkpoint {
 	uint64_t size;   /* size of the last snapshot */
 	uint64_t last; /* ticket that completes the snapshot in flight, or 0 */
 	/* Where a replay of that snapshot must start. */
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	struct bk_shard_position end; /* last entry of the newest snapshot */
 	/* The snapshot's position is being written to the shard's node. */
 	bool committing;
@@ -87,7 +87,7 @@ struct checkpoint {
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 	size_t bytes;
 };
 struct replay {

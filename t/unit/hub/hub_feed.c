@@ -95,7 +95,7 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
  * that frame in *place. Return -1 if the stream ends first.
  */
 static int
-count(struct client *c, struct region_msg *place)
+count(struct client *c, struct region_msg *pos)
 {
 	struct region_item item;
 	struct bk_cursor items;
@@ -103,16 +103,16 @@ count(struct client *c, struct region_msg *place)
 	int n = 0;
 
 	do {
-		if (!next(c, place, &f)) {
+		if (!next(c, pos, &f)) {
 			free(f);
 			return (-1);
 		}
-		bk_cursor_init(&items, place->items.data, place->items.len);
+		bk_cursor_init(&items, pos->items.data, pos->items.len);
 		while (region_item_next(&items, &item))
 			n++;
 		free(f);
-	} while (place->number == 0);
-	place->items = rig_text("");
+	} while (pos->number == 0);
+	pos->items = rig_text("");
 	return (n);
 }
 
@@ -138,27 +138,27 @@ test_stream(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct client *other = rig_connect(r);
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 
 	tap_case("a remote region receives the topics that it wants");
 	(void)publish_to(here, "a", "1");
 	(void)publish_to(here, "b", "2");
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "a", 0, 1);
-	is_int(count(c, &place), 1,
+	is_int(count(c, &pos), 1,
 	    "the earlier message on the wanted topic arrives");
 	(void)publish_to(here, "a", "3");
-	is_int(count(c, &place), 1, "a new message arrives");
+	is_int(count(c, &pos), 1, "a new message arrives");
 	want(c, 1, "b", 0, 2);
-	is_int(count(c, &place), 1,
+	is_int(count(c, &pos), 1,
 	    "a newly wanted topic's skipped message arrives");
 
 	who.epoch = 3;
-	ok(is_followed(other, 1, &who, &place),
+	ok(is_followed(other, 1, &who, &pos),
 	    "a new owner of the remote shard is accepted");
 	is_int(next_code(c), BK_HUB_DOWN, "the previous owner's stream ends");
 	who.epoch = 2;
-	ok(!is_followed(c, 2, &who, &place),
+	ok(!is_followed(c, 2, &who, &pos),
 	    "an owner with an older epoch is refused");
 	rig_close(other);
 	rig_close(c);
@@ -171,7 +171,7 @@ test_time_limit(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 
 	tap_case(
 	    "messages are retained for a remote region for a limited time");
@@ -182,11 +182,11 @@ test_time_limit(struct rig *r)
 	    "three messages are dropped after the time limit");
 	(void)publish_to(here, "a", "4");
 	who.epoch = 4;
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted afterwards");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted afterwards");
 	want(c, 1, "a", 0, 1);
-	is_int(count(c, &place), 1,
+	is_int(count(c, &pos), 1,
 	    "only the message published since then arrives");
-	ask(c, 1, BK_QUERY_CONFIRM, &place);
+	ask(c, 1, BK_QUERY_CONFIRM, &pos);
 	rig_advance(r, 2 * KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "a confirmed message does not count as lost");
 	rig_close(c);
@@ -201,16 +201,16 @@ static void
 test_remote_ahead(struct rig *r)
 {
 	struct client *here = rig_connect(r), *c = rig_connect(r);
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 
 	tap_case("a region that has messages unknown to the source is refused");
 	who.epoch = 100;
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "a", 20, 1);
 	is_int(next_code(c), BK_HUB_UNEXPECTED,
 	    "an INTEREST with an unknown message id is refused");
 	publish_many(here, "a", 30);
-	ok(!is_followed(c, 2, &who, &place),
+	ok(!is_followed(c, 2, &who, &pos),
 	    "the region stays refused after the topic grows past that id");
 	rig_close(c);
 	rig_close(here);
@@ -221,15 +221,15 @@ test_interest_limit(struct rig *r)
 {
 	struct client *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 	size_t before = remote->interest_bytes;
 
 	tap_case("a region that wants too many topics is refused");
 	who.epoch = 6;
 	remote->interest_bytes = REMOTE_INTEREST_MAX - 70;
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "a", 0, 1);
-	ok(count(c, &place) >= 0, "a topic within the limit is accepted");
+	ok(count(c, &pos) >= 0, "a topic within the limit is accepted");
 	want(c, 1, "b", 0, 2);
 	is_int(next_code(c), BK_HUB_UNEXPECTED,
 	    "a topic beyond the limit is refused");
@@ -244,12 +244,12 @@ test_removed_region(struct rig *r, const struct bk_opt_list *peers)
 {
 	const struct bk_opt_list none = {.n = 0};
 	struct client *c = rig_connect(r);
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 	const char *why;
 
 	tap_case("removing a region from the configuration ends its stream");
 	who.epoch = 5;
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	(void)remotes_set(&remotes, &none, "here", &why);
 	is_int(next_code(c), BK_HUB_UNEXPECTED,
 	    "the stream ends when the region is removed");
@@ -295,7 +295,7 @@ test_confirm_on_full_disks(void)
 	static char text[LEDGER];
 	struct rig r = {.hub.remotes = &remotes, .hub.ledger_size = LEDGER};
 	struct client *here, *c;
-	struct region_msg who = us(), place;
+	struct region_msg who = us(), pos;
 	uint32_t first;
 
 	tap_case("a CONFIRM does not fail a read-only shard");
@@ -304,22 +304,22 @@ test_confirm_on_full_disks(void)
 	here = rig_connect(&r);
 	c = rig_connect(&r);
 	(void)publish_to(here, "full", text);
-	ok(is_followed(c, 1, &who, &place), "FOLLOW is accepted");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "full", 0, 1);
-	(void)count(c, &place);
-	ask(c, 1, BK_QUERY_CONFIRM, &place);
-	first = place.ledger;
-	for (int i = 0; i < 100 && place.ledger == first; i++) {
+	(void)count(c, &pos);
+	ask(c, 1, BK_QUERY_CONFIRM, &pos);
+	first = pos.ledger;
+	for (int i = 0; i < 100 && pos.ledger == first; i++) {
 		(void)publish_to(here, "full", text);
 		rig_advance(&r, BK_SECOND);
-		(void)count(c, &place);
+		(void)count(c, &pos);
 	}
-	ok(place.ledger > first, "the stream reaches a later ledger");
+	ok(pos.ledger > first, "the stream reaches a later ledger");
 	for (int i = 0; i < cluster->nbookies; i++)
 		sim_bookie_mood(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
 	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
-	ask(c, 1, BK_QUERY_CONFIRM, &place);
+	ask(c, 1, BK_QUERY_CONFIRM, &pos);
 	rig_advance(&r, 10 * BK_SECOND);
 	ok(!r.lost, "the shard survives the CONFIRM");
 	rig_close(c);

@@ -136,7 +136,7 @@ struct reads {
 
 struct one {
 	struct reads *all;
-	struct bk_shard_position place;
+	struct bk_shard_position pos;
 };
 
 static void
@@ -147,8 +147,8 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 	one->all->answers++;
 	one->all->gone += status == BK_ENOENTRY;
 	one->all->right += status == BK_OK &&
-	    entry->place.ledger == one->place.ledger &&
-	    entry->place.entry == one->place.entry && entry->payload.len > 1000;
+	    entry->pos.ledger == one->pos.ledger &&
+	    entry->pos.entry == one->pos.entry && entry->payload.len > 1000;
 }
 
 static void
@@ -169,7 +169,7 @@ test_reads(void)
 		ones[n++] = (struct one){&all, o.last};
 	}
 	for (int i = 0; i < n; i++)
-		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
+		(void)log_read(o.log, ones[i].pos, on_read, &ones[i]);
 	is_int(all.answers, 0, "no callback runs before log_read() returns");
 	owner_rest(&o, 0);
 	is_int(all.right, 200, "recent entries come from the cache");
@@ -180,9 +180,9 @@ test_reads(void)
 	for (int i = 0; i < n; i++) {
 		int at = (i * 37) % n;
 
-		(void)log_read(o.log, ones[at].place, on_read, &ones[at]);
-		(void)log_read(o.log, ones[at].place, on_read, &ones[at]);
-		r = log_read(o.log, ones[at].place, on_read, &ones[at]);
+		(void)log_read(o.log, ones[at].pos, on_read, &ones[at]);
+		(void)log_read(o.log, ones[at].pos, on_read, &ones[at]);
+		r = log_read(o.log, ones[at].pos, on_read, &ones[at]);
 		log_read_cancel(r);
 	}
 	owner_rest(&o, MINUTE);
@@ -196,7 +196,7 @@ test_reads(void)
 	owner_rest(&o, MINUTE);
 	is_int(all.gone, 2, "nonexistent positions give BK_ENOENTRY");
 	for (int i = 0; i < n; i++)
-		(void)log_read(o.log, ones[i].place, on_read, &ones[i]);
+		(void)log_read(o.log, ones[i].pos, on_read, &ones[i]);
 	owner_drop(&o);
 	sim_cluster_free(c);
 	is_int(all.answers, 402, "no callback follows log_free()");
