@@ -190,7 +190,7 @@ fail_locked_out(struct bk_lmdb_batch *batch)
 }
 
 static struct meta_lmdb *
-store_of_job(struct bk_job *job)
+client_of_job(struct bk_job *job)
 {
 	return ((void *)((char *)job - offsetof(struct meta_lmdb, job)));
 }
@@ -199,7 +199,7 @@ store_of_job(struct bk_job *job)
 static void
 run_job(struct bk_job *job)
 {
-	struct bk_lmdb_batch *batch = &store_of_job(job)->batch;
+	struct bk_lmdb_batch *batch = &client_of_job(job)->batch;
 
 	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_LOCK_TIMEOUT)) {
 		bk_lmdb_batch_run(batch);
@@ -209,12 +209,17 @@ run_job(struct bk_job *job)
 	}
 }
 
-/* If the store is closing, lmdb_close() cancels the calls of the batch. */
+/*
+ * If the store is closing, a submitted batch is still committed, but
+ * lmdb_close() completes its calls with BK_ECANCELED.
+ */
 static void
 on_job_done(struct bk_job *job)
 {
-	struct meta_lmdb *m = store_of_job(job);
+	struct meta_lmdb *m = client_of_job(job);
 
+	if (!job->was_run)
+		run_job(job);
 	if (!m->q.closed)
 		batch_done(m);
 }
@@ -255,6 +260,7 @@ start_batch(struct meta_lmdb *m)
 	if (!m->read_only)
 		dequeue_writes(m);
 	m->lock_deadline = bk_clock_now() + BK_LMDB_LOCK_TIMEOUT;
+	/* If the thread cannot be started, run this batch in the loop. */
 	if (m->worker == NULL ||
 	    bk_worker_thread_submit(m->worker, &m->job, false) != 0)
 		try_batch(m);

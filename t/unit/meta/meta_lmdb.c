@@ -84,6 +84,40 @@ test_stopped_writer(const struct bk_meta_config *how)
 }
 
 static void
+close_client(void *arg)
+{
+	meta_client_close(arg);
+}
+
+/* The close usually comes before the worker thread has picked up the batch. */
+static void
+test_close_with_submitted_batch(void)
+{
+	const char *cluster = new_cluster();
+	struct meta_client c;
+
+	tap_case("closing commits a batch that was handed to the worker");
+	for (int i = 0; i < 10; i++) {
+		struct meta_result a = {0};
+		char path[16];
+
+		(void)snprintf(path, sizeof(path), "/%d", i);
+		open_with(&c, cluster, &threaded);
+		bk_meta_create(c.meta, path, meta_bytes(""), BK_NODE_PERSISTENT,
+		    BK_ACL_CONF, meta_on_result, &a);
+		ok(bk_loop_later(loop, close_client, &c) == 0 &&
+			meta_await(&c, &a.done),
+		    "the write completes");
+		is_int(a.status, BK_ECANCELED, "it reports BK_ECANCELED");
+		meta_result_fini(&a);
+		open_with(&c, cluster, &config);
+		is_int(meta_exists(&c, path, BK_NO_WATCH), BK_OK,
+		    "its node exists");
+		meta_client_close(&c);
+	}
+}
+
+static void
 test_locked_at_open(void)
 {
 	const char *cluster = new_cluster();
@@ -409,6 +443,7 @@ main(int argc, char **argv)
 	test_foreign_store();
 	test_stopped_writer(&config);
 	test_stopped_writer(&threaded);
+	test_close_with_submitted_batch();
 	test_locked_at_open();
 	test_killed_writers();
 	test_ended_session(&config);
