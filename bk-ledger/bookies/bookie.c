@@ -46,7 +46,8 @@ show_cookie(struct bk_session *s, const char *id)
 
 	bk_cookie_read(&s->tree, id, print_cookie, &w);
 	if (bk_await(&w, s->loop) != BK_OK)
-		return (bk_session_fail(w.status, "bookie %s: cookie", id));
+		return (bk_session_fail(w.status,
+		    "bookie %s: cannot access its cookie", id));
 	return (EX_OK);
 }
 
@@ -70,7 +71,8 @@ delete_cookie(struct bk_session *s, const char *id)
 		return (show_cookie(s, id));
 	bk_cookie_remove(&s->tree, id, bk_await_reply, &w);
 	if (bk_await(&w, s->loop) != BK_OK)
-		return (bk_session_fail(w.status, "bookie %s: cookie", id));
+		return (bk_session_fail(w.status,
+		    "bookie %s: cannot access its cookie", id));
 	return (EX_OK);
 }
 

@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "bk-ledger/common/await_value.h"
 #include "meta/underrep/underrep.h"
 #include "tool/format/rows.h"
 #include "tool/opt/common.h"
@@ -62,21 +63,6 @@ layout_name(enum bk_layout layout)
 	return ("unknown");
 }
 
-struct instance {
-	struct bk_await wait;
-	char id[64];
-};
-
-static void
-got_instance(void *arg, enum bk_status status, const char *text)
-{
-	struct instance *i = arg;
-
-	if (status == BK_OK)
-		(void)snprintf(i->id, sizeof(i->id), "%s", text);
-	bk_await_done(&i->wait, status);
-}
-
 /*
  * Verify the checksum over all nodes of the embedded metadata store. The store
  * itself logs any mismatch.
@@ -97,7 +83,7 @@ verify(struct bk_session *s)
 static int
 show(struct bk_session *s)
 {
-	struct instance instance = {0};
+	struct value_await instance = {0};
 	struct repair_state repair;
 	struct bookie_list l;
 	struct bk_rows *o;
@@ -105,7 +91,7 @@ show(struct bk_session *s)
 	int64_t *ids, writable = 0;
 	size_t n, i;
 
-	bk_tree_instance(&s->tree, got_instance, &instance);
+	bk_tree_instance(&s->tree, await_text, &instance);
 	status = bk_await(&instance.wait, s->loop);
 	if (status != BK_OK && status != BK_ENONODE)
 		return (bk_session_fail(status, "cluster"));
@@ -120,7 +106,7 @@ show(struct bk_session *s)
 		writable += l.item[i].writable;
 	o = bk_rows_open(columns, sizeof(columns) / sizeof(columns[0]),
 	    &opt.style);
-	bk_rows_text(o, 'I', instance.id);
+	bk_rows_text(o, 'I', instance.text);
 	bk_rows_text(o, 'k', s->meta->kind);
 	bk_rows_text(o, 'r', s->tree.root);
 	bk_rows_text(o, 'y', layout_name(s->tree.layout));

@@ -31,8 +31,8 @@ check_hubs(const char *text)
 		address = (struct bk_bytes){(const uint8_t *)text,
 		    strcspn(text, ",")};
 		if (!bk_hub_address_valid(address))
-			return ("each address must be tcp://HOST:PORT or "
-				"unix:PATH");
+			return ("invalid address: expected tcp://HOST:PORT "
+				"or unix:PATH");
 		text += address.len;
 	} while (*text++ == ',');
 	return (NULL);
@@ -41,7 +41,7 @@ check_hubs(const char *text)
 static const char *
 check_length(size_t len, size_t max)
 {
-	return (len > max ? "the name is too long" : NULL);
+	return (len > max ? "the region name is too long" : NULL);
 }
 
 static const char *

@@ -9,9 +9,9 @@
 #include "bk-ledger/common/name_list.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/await_value.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 
@@ -132,41 +132,26 @@ refuse_if_running(struct bk_session *s)
 	return (EX_NOPERM);
 }
 
-struct instance {
-	struct bk_await wait;
-	const char *want;
-};
-
-static void
-got_instance(void *arg, enum bk_status status, const char *text)
-{
-	struct instance *i = arg;
-
-	if (status == BK_OK && strcmp(text, i->want) != 0)
-		status = BK_ECONFIG;
-	bk_await_done(&i->wait, status);
-}
-
 int
 destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
 {
-	struct instance i = {.want = id};
+	struct value_await instance = {0};
 	enum bk_status status;
 	int code;
 
 	if (s->local)
 		bk_usage("destroy does not apply to an embedded cluster; "
 			 "remove its directory instead");
-	bk_tree_instance(&s->tree, got_instance, &i);
-	if ((status = bk_await(&i.wait, s->loop)) == BK_ECONFIG) {
+	bk_tree_instance(&s->tree, await_text, &instance);
+	if ((status = bk_await(&instance.wait, s->loop)) != BK_OK)
+		return (bk_session_fail(status, "cluster"));
+	if (strcmp(instance.text, id) != 0) {
 		bk_log(BK_LOG_ERROR,
 		    "cluster %s: its id is not %s; run 'bk-ledger "
 		    "cluster' to see the id",
 		    s->tree.root, id);
 		return (EX_NOPERM);
 	}
-	if (status != BK_OK)
-		return (bk_session_fail(status, "cluster"));
 	if ((code = refuse_if_running(s)) != EX_OK)
 		return (code);
 	bk_confirm(yes || dry_run,

@@ -34,7 +34,8 @@ static bool damaged;
 
 /* The output is buffered because its first line contains the line count. */
 static struct {
-	struct bk_buf text; /* Omits the kind and key of the instance line. */
+	/* The dump so far, without the kind and key of the instance line. */
+	struct bk_buf text;
 	uint64_t lines;
 	bool has_instance;
 } output;
@@ -200,7 +201,8 @@ dump_names(struct bk_session *s)
 			(void)bk_session_fail(status, "%s", names[i]);
 			status = BK_OK;
 		} else if (status == BK_ENONAME || status == BK_ENONODE) {
-			status = BK_OK; /* It was deleted during the dump. */
+			/* The node was deleted during the dump. */
+			status = BK_OK;
 		}
 	}
 	name_list_free(names, n);

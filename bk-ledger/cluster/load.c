@@ -28,7 +28,10 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* Limit on individually reported bad lines; a wrong file has nothing else. */
+/*
+ * Limit on the malformed lines that are reported, in case the input is not a
+ * dump.
+ */
 #define BAD_LINES_REPORTED 3
 
 static struct {
@@ -205,7 +208,8 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
 		return (EX_OK);
 	/*
-	 * Running hubs change their shards all the time; that is no conflict.
+	 * Running hubs update their shards constantly, so a difference is not a
+	 * conflict.
 	 */
 	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
 		return (EX_OK);
@@ -450,7 +454,10 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	l->number = p->number;
 	if (strcmp(p->kind, "instance") == 0) {
 		code = load_instance(s, l, data.data, data.len);
-		/* In another cluster the same ids denote other logs. */
+		/*
+		 * Stop, because the ids of a dump from another cluster denote
+		 * different logs.
+		 */
 		l->stopped = code != EX_OK;
 		return (code);
 	}

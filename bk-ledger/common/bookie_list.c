@@ -21,7 +21,7 @@ struct list_builder {
 	struct bk_await wait;
 	struct bk_session *session;
 	struct bookie_list *list;
-	size_t asked;
+	size_t npending;
 };
 
 struct bookie_item *
@@ -127,7 +127,7 @@ by_id(const void *a, const void *b)
 
 /* One pending request for the disk space of a bookie. */
 struct space_query {
-	struct list_builder *gathering;
+	struct list_builder *builder;
 	struct bookie_item *bookie;
 };
 
@@ -135,7 +135,7 @@ static void
 got_info(void *arg, const struct bk_response *resp)
 {
 	struct space_query *q = arg;
-	struct list_builder *g = q->gathering;
+	struct list_builder *g = q->builder;
 	struct bookie_item *b = q->bookie;
 
 	free(q);
@@ -145,7 +145,7 @@ got_info(void *arg, const struct bk_response *resp)
 		b->total = resp->total_space;
 	if (b->responded && (resp->present & BK_RESP_FREE) != 0)
 		b->free = resp->free_space;
-	if (--g->asked == 0)
+	if (--g->npending == 0)
 		bk_await_done(&g->wait, BK_OK);
 }
 
@@ -163,12 +163,12 @@ query_space(struct list_builder *g, struct bookie_item *b)
 		free(q);
 		return;
 	}
-	q->gathering = g;
+	q->builder = g;
 	q->bookie = b;
 	if (env->ops->send(env, peer, &req, QUERY_TIMEOUT, got_info, q) == 0)
 		free(q);
 	else
-		g->asked++;
+		g->npending++;
 }
 
 enum bk_status
@@ -189,7 +189,7 @@ bookie_list_read(struct bk_session *s, struct bookie_list *l)
 	for (i = 0; i < l->n; i++)
 		if (l->item[i].registered)
 			query_space(&g, &l->item[i]);
-	return (g.asked == 0 ? BK_OK : bk_await(&g.wait, s->loop));
+	return (g.npending == 0 ? BK_OK : bk_await(&g.wait, s->loop));
 }
 
 void

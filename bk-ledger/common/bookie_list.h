@@ -14,7 +14,7 @@ struct bookie_item {
 	char id[256];
 	bool has_cookie;
 	bool registered, writable;
-	bool responded;      /* It responded to the disk space query in time. */
+	bool responded;      /* The disk space query got a response. */
 	bool refused;        /* The connection failed. */
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */

@@ -12,12 +12,13 @@
 
 /* What a subcommand needs. Only the default local cluster starts bookies. */
 enum cluster_need {
-	NEED_STORE,      /* The metadata store. */
-	NEED_NEW_STORE,  /* The store, which is created if local and missing. */
-	NEED_REGISTRY,   /* The store and the list of registered bookies. */
-	NEED_ANY_BOOKIE, /* Also start the local bookies if none is running. */
-	NEED_ALL_BOOKIES,      /* Also start every stopped local bookie. */
-	NEED_WRITABLE_CLUSTER, /* The same, but may create the store. */
+	NEED_STORE,       /* The metadata store. */
+	NEED_NEW_STORE,   /* The store; create a missing local one. */
+	NEED_REGISTRY,    /* The store and the list of registered bookies. */
+	NEED_ANY_BOOKIE,  /* Also start the local bookies if none is running. */
+	NEED_ALL_BOOKIES, /* Also start every stopped local bookie. */
+	/* Also create the local store if it is missing. */
+	NEED_WRITABLE_CLUSTER,
 };
 
 /*

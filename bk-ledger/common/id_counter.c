@@ -2,8 +2,8 @@
 #include "bk-ledger/common/id_counter.h"
 
 #include "base/clock.h"
+#include "bk-ledger/common/await_value.h"
 #include "meta/ledger/tree_call.h"
-#include "tool/connect/await.h"
 
 #include <sysexits.h>
 
@@ -11,48 +11,39 @@
 /* Above this id no blocks are skipped, because JSON is exact only to 2^53. */
 #define SPREAD_END (INT64_C(1) << 51)
 
-struct reply {
-	struct bk_await wait;
-	int64_t *value;
-};
-
-static void
-on_value(void *arg, enum bk_status status, int64_t value)
-{
-	struct reply *r = arg;
-
-	*r->value = value;
-	bk_await_done(&r->wait, status);
-}
-
 static int
-await_reply(struct bk_session *s, struct reply *r)
+await_counter(struct bk_session *s, struct value_await *r)
 {
 	enum bk_status status = bk_await(&r->wait, s->loop);
 
-	return (status == BK_OK ? EX_OK :
-				  bk_session_fail(status, "ledger id counter"));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot access the ledger id counter"));
 }
 
 int
 id_counter_read(struct bk_session *s, int64_t *counter)
 {
-	struct reply r = {0};
+	struct value_await r = {0};
+	int code;
 
-	r.value = counter;
-	bk_id_counter_read(&s->tree, on_value, &r);
-	return (await_reply(s, &r));
+	bk_id_counter_read(&s->tree, await_number, &r);
+	code = await_counter(s, &r);
+	*counter = r.number;
+	return (code);
 }
 
 int
 id_counter_advance(struct bk_session *s, int64_t id)
 {
-	struct reply r = {.value = &id};
+	struct value_await r = {0};
 
-	/* A backup does not record earlier restores of it. The clock makes each
-	 * restore continue in a different block of ids. */
+	/*
+	 * The same backup may be restored more than once. Choosing the block of
+	 * ids by the clock keeps those restores from issuing the same ids.
+	 */
 	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
 		id += (bk_wall_ms() % BLOCKS) << 32;
-	bk_id_counter_advance(&s->tree, id, on_value, &r);
-	return (await_reply(s, &r));
+	bk_id_counter_advance(&s->tree, id, await_number, &r);
+	return (await_counter(s, &r));
 }

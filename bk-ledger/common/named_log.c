@@ -13,7 +13,7 @@
 struct log_wait {
 	struct bk_await wait;
 	struct bk_named_log_reader *reader;
-	struct bk_named_log_ledger place;
+	struct bk_named_log_ledger ledger;
 };
 
 static void
@@ -40,43 +40,43 @@ named_log_chain(struct bk_session *s, const char *name, struct bk_chain *chain)
 }
 
 static void
-got_place(void *arg, enum bk_status status,
-    const struct bk_named_log_ledger *place)
+got_ledger(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *ledger)
 {
 	struct log_wait *a = arg;
 
 	if (status == BK_OK)
-		a->place = *place;
+		a->ledger = *ledger;
 	bk_await_done(&a->wait, status);
 }
 
 enum bk_status
 named_log_ledgers(struct bk_session *s, const char *name,
-    struct bk_named_log_ledger **places, size_t *n)
+    struct bk_named_log_ledger **ledgers, size_t *n)
 {
 	struct log_wait a = {0};
 	enum bk_status status;
 	uint64_t position = 0;
 
-	*places = NULL;
+	*ledgers = NULL;
 	*n = 0;
 	bk_named_log_reader_open(&s->client, name, got_reader, &a);
 	status = bk_await(&a.wait, s->loop);
 	while (status == BK_OK) {
-		bk_named_log_reader_at(a.reader, position, got_place, &a);
+		bk_named_log_reader_at(a.reader, position, got_ledger, &a);
 		if ((status = bk_await(&a.wait, s->loop)) != BK_OK)
 			break;
-		if (BK_ARRAY_GROW(*places, *n) == 0)
-			(*places)[(*n)++] = a.place;
+		if (BK_ARRAY_GROW(*ledgers, *n) == 0)
+			(*ledgers)[(*n)++] = a.ledger;
 		else
 			status = BK_ENOMEM;
-		position = a.place.position + 1;
+		position = a.ledger.position + 1;
 	}
 	bk_named_log_reader_free(a.reader);
 	if (status == BK_ENOENTRY)
 		return (BK_OK);
-	free(*places);
-	*places = NULL;
+	free(*ledgers);
+	*ledgers = NULL;
 	return (status);
 }
 
@@ -84,8 +84,8 @@ enum bk_status
 named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
     size_t *n)
 {
-	struct bk_named_log_ledger *places;
-	enum bk_status status = named_log_ledgers(s, name, &places, n);
+	struct bk_named_log_ledger *ledgers;
+	enum bk_status status = named_log_ledgers(s, name, &ledgers, n);
 	size_t i;
 
 	*ids = NULL;
@@ -93,8 +93,8 @@ named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
 		return (status);
 	*ids = calloc(*n + 1, sizeof(**ids));
 	for (i = 0; *ids != NULL && i < *n; i++)
-		(*ids)[i] = places[i].ledger_id;
-	free(places);
+		(*ids)[i] = ledgers[i].ledger_id;
+	free(ledgers);
 	return (*ids != NULL ? BK_OK : BK_ENOMEM);
 }
 
@@ -103,7 +103,7 @@ got_position(void *arg, enum bk_status status, uint64_t position)
 {
 	struct log_wait *a = arg;
 
-	a->place.position = position;
+	a->ledger.position = position;
 	bk_await_done(&a->wait, status);
 }
 
@@ -117,7 +117,7 @@ named_log_retention_start(struct bk_session *s, const char *name,
 	bk_named_log_find_expired(&s->client, name, limits, dry_run,
 	    got_position, &a);
 	status = bk_await(&a.wait, s->loop);
-	*position = a.place.position;
+	*position = a.ledger.position;
 	return (status);
 }
 

@@ -15,9 +15,9 @@
 enum bk_status named_log_chain(struct bk_session *s, const char *name,
     struct bk_chain *chain);
 
-/* List the ledgers of a log, oldest first. The caller frees *places. */
+/* List the ledgers of a log, oldest first. The caller frees *ledgers. */
 enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
-    struct bk_named_log_ledger **places, size_t *n);
+    struct bk_named_log_ledger **ledgers, size_t *n);
 
 /* Like named_log_ledgers(), but return only the ids. The caller frees *ids. */
 enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,

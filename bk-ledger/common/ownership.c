@@ -7,8 +7,8 @@
 #include "bk-ledger/common/name_list.h"
 #include "bk-ledger/common/named_log.h"
 
+#include "bk-ledger/common/await_value.h"
 #include "meta/hub/hub_tree.h"
-#include "tool/connect/await.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -28,20 +28,6 @@ static struct {
 	size_t n;
 } names;
 
-struct chain_id_wait {
-	struct bk_await wait;
-	int64_t id;
-};
-
-static void
-got_chain_id(void *arg, enum bk_status status, int64_t id)
-{
-	struct chain_id_wait *a = arg;
-
-	a->id = id;
-	bk_await_done(&a->wait, status);
-}
-
 static void
 read_names(struct bk_session *s)
 {
@@ -56,13 +42,13 @@ read_names(struct bk_session *s)
 		(void)bk_session_fail(status, "cannot list the named logs");
 	names.unsure = names.all == NULL;
 	for (; names.all != NULL && names.n < n; names.n++) {
-		struct chain_id_wait a = {0};
+		struct value_await id = {0};
 		struct chain_name *of = &names.all[names.n];
 
 		(void)strlcpy(of->name, list[names.n], sizeof(of->name));
-		bk_named_log_lookup(&s->tree, of->name, got_chain_id, &a);
-		status = bk_await(&a.wait, s->loop);
-		of->chain_id = status == BK_OK ? a.id : -1;
+		bk_named_log_lookup(&s->tree, of->name, await_number, &id);
+		status = bk_await(&id.wait, s->loop);
+		of->chain_id = status == BK_OK ? id.number : -1;
 		if (status != BK_OK && status != BK_ENONODE)
 			names.unsure = true;
 	}
@@ -144,7 +130,7 @@ static const char *
 find_owner(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
-	struct bk_named_log_ledger *places;
+	struct bk_named_log_ledger *ledgers;
 	int64_t chain = ledger_chain_id(m);
 	const char *name;
 	enum bk_status status;
@@ -157,11 +143,11 @@ find_owner(struct bk_session *s, int64_t ledger_id,
 		return (NULL);
 	if ((name = ownership_chain_name(s, chain)) == NULL)
 		return ("a name that cannot be read");
-	if ((status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
+	if ((status = named_log_ledgers(s, name, &ledgers, &n)) != BK_OK)
 		return (status == BK_ENONAME ? NULL : name);
 	for (i = 0; i < n; i++)
-		found = found || places[i].ledger_id == ledger_id;
-	free(places);
+		found = found || ledgers[i].ledger_id == ledger_id;
+	free(ledgers);
 	return (found ? name : NULL);
 }
 

@@ -3,8 +3,8 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "bk-ledger/common/await_value.h"
 #include "meta/underrep/underrep.h"
-#include "tool/connect/await.h"
 #include "tool/format/rows.h"
 
 #include <bsd/string.h>
@@ -26,7 +26,6 @@ time_text(int64_t ms, char text[BK_ROWS_TIME])
 struct state_wait {
 	struct bk_await wait;
 	struct repair_state *state;
-	int64_t number;
 };
 
 static void
@@ -41,30 +40,10 @@ got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 	bk_await_done(&r->wait, status);
 }
 
-static void
-got_auditor(void *arg, enum bk_status status, const char *text)
-{
-	struct state_wait *r = arg;
-
-	if (status == BK_OK)
-		(void)strlcpy(r->state->auditor, text,
-		    sizeof(r->state->auditor));
-	bk_await_done(&r->wait, status);
-}
-
-static void
-got_number(void *arg, enum bk_status status, int64_t number)
-{
-	struct state_wait *r = arg;
-
-	r->number = status == BK_OK ? number : -1;
-	bk_await_done(&r->wait, status);
-}
-
 static bool
-await_failed(struct bk_session *s, struct state_wait *r, enum bk_status *status)
+await_failed(struct bk_session *s, struct bk_await *w, enum bk_status *status)
 {
-	*status = bk_await(&r->wait, s->loop);
+	*status = bk_await(w, s->loop);
 	return (*status != BK_OK && *status != BK_ENONODE &&
 	    *status != BK_EBADMETA);
 }
@@ -73,23 +52,25 @@ enum bk_status
 repair_state_read(struct bk_session *s, struct repair_state *state)
 {
 	struct state_wait r = {.state = state};
+	struct value_await v = {0};
 	enum bk_status status;
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
 	bk_underrep_switch(&s->tree, bk_wall_ms(), got_switch, &r);
-	if (await_failed(s, &r, &status))
+	if (await_failed(s, &r.wait, &status))
 		return (status);
-	bk_election_auditor(&s->tree, got_auditor, &r);
-	if (await_failed(s, &r, &status))
+	bk_election_auditor(&s->tree, await_text, &v);
+	if (await_failed(s, &v.wait, &status))
 		return (status);
-	bk_underrep_delay(&s->tree, BK_NO_WATCH, got_number, &r);
-	if (await_failed(s, &r, &status))
+	(void)strlcpy(state->auditor, v.text, sizeof(state->auditor));
+	bk_underrep_delay(&s->tree, BK_NO_WATCH, await_number, &v);
+	if (await_failed(s, &v.wait, &status))
 		return (status);
-	state->delay_s = r.number;
-	bk_underrep_last_check(&s->tree, got_number, &r);
-	if (await_failed(s, &r, &status))
+	state->delay_s = v.number;
+	bk_underrep_last_check(&s->tree, await_number, &v);
+	if (await_failed(s, &v.wait, &status))
 		return (status);
-	state->checked_ms = r.number;
+	state->checked_ms = v.number;
 	return (BK_OK);
 }
 

@@ -17,6 +17,7 @@
 #include "bk-ledger/repair/replica_check.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/await_value.h"
 #include "client/core/lost.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/underrep/underrep.h"
@@ -47,12 +48,6 @@ static const struct bk_rows_column columns[] = {
     {'m', "mend", false, false},
 };
 
-/* A wait for the lost-delay setting. */
-struct delay_wait {
-	struct bk_await wait;
-	int64_t seconds;
-};
-
 /* The check of one ledger. */
 struct slot {
 	struct bk_await wait;
@@ -66,7 +61,7 @@ struct checking {
 	struct bk_session *session;
 	struct bk_rows *out;
 	bool deep;
-	const char *name; /* The named log they belong to, or NULL. */
+	const char *name; /* The log that owns the ledgers, or NULL. */
 	const int64_t *ids;
 	size_t n;
 	bool must_exist; /* A missing ledger is an error. */
@@ -248,7 +243,8 @@ report_ledger(struct checking *k, const struct slot *slot)
 	size_t i;
 
 	if (status == BK_ENOLEDGER && !k->must_exist)
-		return (EX_OK); /* It was deleted after the listing. */
+		/* The ledger was deleted after it was listed. */
+		return (EX_OK);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
@@ -398,15 +394,6 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	return (bk_rows_close(k.out, status));
 }
 
-static void
-got_delay(void *arg, enum bk_status status, int64_t seconds)
-{
-	struct delay_wait *a = arg;
-
-	a->seconds = seconds;
-	bk_await_done(&a->wait, status);
-}
-
 /*
  * Request an audit by rewriting the lost-delay setting with its current value.
  * Both this auditor and Apache's treat that as a request.
@@ -414,20 +401,20 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 static int
 request_audit(struct bk_session *s)
 {
-	struct delay_wait a = {0};
+	struct value_await delay = {0};
 	enum bk_status status;
 
-	bk_underrep_delay(&s->tree, BK_NO_WATCH, got_delay, &a);
-	if ((status = bk_await(&a.wait, s->loop)) == BK_ENONODE) {
+	bk_underrep_delay(&s->tree, BK_NO_WATCH, await_number, &delay);
+	if ((status = bk_await(&delay.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot request an audit: the cluster has no "
 		    "auditor; run 'bk-ledger replicate --follow'");
 		return (EX_UNAVAILABLE);
 	}
 	if (status == BK_OK) {
-		bk_underrep_set_delay(&s->tree, a.seconds, bk_await_done,
-		    &a.wait);
-		status = bk_await(&a.wait, s->loop);
+		bk_underrep_set_delay(&s->tree, delay.number, bk_await_done,
+		    &delay.wait);
+		status = bk_await(&delay.wait, s->loop);
 	}
 	return (status == BK_OK ?
 		EX_OK :

@@ -15,6 +15,7 @@
 #include "bk-ledger/integrity/check.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/await_value.h"
 #include "client/name/writer_lock.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
@@ -32,7 +33,7 @@ static struct {
 	struct bk_password password;
 	bool has_password;
 	struct bk_rows_style style;
-	/* Must be hidden before printing to standard output. */
+	/* The progress display. Hide it before printing to standard output. */
 	struct bk_progress *progress;
 } opt;
 
@@ -62,25 +63,6 @@ close_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
-/*
- * A wait for the writer lock, which keeps new writers out while the log is
- * closed.
- */
-struct lock_wait {
-	struct bk_await wait;
-	char holder[128];
-};
-
-static void
-on_locked(void *arg, enum bk_status status, const char *holder)
-{
-	struct lock_wait *t = arg;
-
-	if (holder != NULL)
-		(void)snprintf(t->holder, sizeof(t->holder), "%s", holder);
-	bk_await_done(&t->wait, status);
-}
-
 static int
 accept_loss_in_log(struct bk_session *s, const char *name)
 {
@@ -101,10 +83,10 @@ accept_loss_in_log(struct bk_session *s, const char *name)
 }
 
 static int
-close_locked_log(struct bk_session *s, struct bk_writer_lock *hold,
+close_locked_log(struct bk_session *s, struct bk_writer_lock *lock,
     const char *name)
 {
-	const struct bk_chain_snapshot *at = bk_writer_lock_chain(hold);
+	const struct bk_chain_snapshot *at = bk_writer_lock_chain(lock);
 	struct bk_await w = {0};
 	int code = EX_OK;
 
@@ -113,7 +95,7 @@ close_locked_log(struct bk_session *s, struct bk_writer_lock *hold,
 	else if (at->chain.count > at->chain.first && at->last_page.n > 0)
 		code =
 		    close_ledger(s, at->last_page.ledgers[at->last_page.n - 1]);
-	bk_writer_lock_release(hold, code == EX_OK, bk_await_done, &w);
+	bk_writer_lock_release(lock, code == EX_OK, bk_await_done, &w);
 	if (bk_await(&w, s->loop) != BK_OK && code == EX_OK)
 		code = bk_session_fail(w.status, "%s", name);
 	return (code);
@@ -122,9 +104,9 @@ close_locked_log(struct bk_session *s, struct bk_writer_lock *hold,
 static int
 close_named_log(struct bk_session *s, const char *name)
 {
-	struct lock_wait t = {0};
+	struct value_await owner = {0};
 	struct bk_chain chain;
-	struct bk_writer_lock *hold;
+	struct bk_writer_lock *lock;
 	enum bk_status status;
 	int code;
 
@@ -139,17 +121,18 @@ close_named_log(struct bk_session *s, const char *name)
 		    "permanently give up the entries of %s that have no "
 		    "replica left",
 		    name);
-	hold = bk_writer_lock_open(&s->client, name, &chain, opt.fence, NULL,
-	    on_locked, &t);
-	if (hold == NULL)
+	/* The writer lock keeps new writers out while the log is closed. */
+	lock = bk_writer_lock_open(&s->client, name, &chain, opt.fence, NULL,
+	    await_text, &owner);
+	if (lock == NULL)
 		return (bk_session_fail(BK_ENOMEM, "%s", name));
-	if ((status = bk_await(&t.wait, s->loop)) == BK_OK)
-		code = close_locked_log(s, hold, name);
-	else if (status == BK_EHELD && t.holder[0] != '\0')
-		code = named_log_report_locked(name, t.holder);
+	if ((status = bk_await(&owner.wait, s->loop)) == BK_OK)
+		code = close_locked_log(s, lock, name);
+	else if (status == BK_EHELD && owner.text[0] != '\0')
+		code = named_log_report_locked(name, owner.text);
 	else
 		code = bk_session_fail(status, "%s", name);
-	bk_writer_lock_free(hold);
+	bk_writer_lock_free(lock);
 	return (code);
 }
 

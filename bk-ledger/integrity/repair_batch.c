@@ -7,8 +7,8 @@
 #include "bk-ledger/integrity/accept_loss.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/await_value.h"
 #include "meta/underrep/underrep.h"
-#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 #include "tool/report/progress.h"
 
@@ -107,30 +107,15 @@ on_job_done(void *arg, enum bk_status status,
 	bk_await_done(&j->wait, status);
 }
 
-struct lock_owner_wait {
-	struct bk_await wait;
-	char who[128];
-};
-
-static void
-got_lock_owner(void *arg, enum bk_status status, const char *text)
-{
-	struct lock_owner_wait *h = arg;
-
-	(void)snprintf(h->who, sizeof(h->who), "%s",
-	    text != NULL ? text : "another process");
-	bk_await_done(&h->wait, status);
-}
-
 static int
 report_locked(struct bk_session *s, const struct job *j)
 {
-	struct lock_owner_wait h = {0};
+	struct value_await owner = {.text = "another process"};
 
-	bk_underrep_lock_owner(&s->tree, j->ledger_id, got_lock_owner, &h);
-	(void)bk_await(&h.wait, s->loop);
+	bk_underrep_lock_owner(&s->tree, j->ledger_id, await_text, &owner);
+	(void)bk_await(&owner.wait, s->loop);
 	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
-	    j->ledger_id, h.who);
+	    j->ledger_id, owner.text);
 	return (EX_TEMPFAIL);
 }
 
@@ -283,7 +268,7 @@ repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
 	if (m.jobs == NULL || status != BK_OK) {
 		free(m.jobs);
 		return (bk_session_fail(m.jobs == NULL ? BK_ENOMEM : status,
-		    "under-replicated ledgers"));
+		    "cannot access the list of under-replicated ledgers"));
 	}
 	o.replicate.who = repair_process_name();
 	m.progress = bk_progress_new(s->loop, &work);

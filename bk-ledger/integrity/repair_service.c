@@ -252,7 +252,8 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 	    true);
 	bk_underrep_open(&s->tree, bk_await_done, &w);
 	if (bk_await(&w, s->loop) != BK_OK)
-		return (bk_session_fail(w.status, "under-replicated ledgers"));
+		return (bk_session_fail(w.status,
+		    "cannot access the list of under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
 	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);
 	if (term == NULL || interrupt == NULL ||

@@ -8,6 +8,7 @@
 #include "bk-ledger/ledgers/set.h"
 
 #include "base/log.h"
+#include "bk-ledger/common/await_value.h"
 #include "client/ledger/writer.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
@@ -61,7 +62,6 @@ free_properties(struct bk_custom *c)
 struct create_wait {
 	struct bk_await wait;
 	struct bk_writer *writer;
-	int64_t id;
 };
 
 static void
@@ -113,20 +113,11 @@ create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 	return (EX_OK);
 }
 
-static void
-log_created(void *arg, enum bk_status status, int64_t id)
-{
-	struct create_wait *m = arg;
-
-	m->id = id;
-	bk_await_done(&m->wait, status);
-}
-
 static int
 create_named_log(struct bk_session *s, const char *name,
     const struct bk_ledger_params *p)
 {
-	struct create_wait m = {0};
+	struct value_await m = {0};
 	struct bk_chain chain;
 	enum bk_status status;
 
@@ -136,7 +127,7 @@ create_named_log(struct bk_session *s, const char *name,
 	chain.write_quorum = p->write_quorum;
 	chain.ack_quorum = p->ack_quorum;
 	log_settings_apply(&opt.settings, &chain);
-	bk_named_log_create(&s->tree, name, &chain, log_created, &m);
+	bk_named_log_create(&s->tree, name, &chain, await_number, &m);
 	if ((status = bk_await(&m.wait, s->loop)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);

@@ -10,6 +10,7 @@
 #include "client/core/weakref.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/ledger/all_ledgers.h"
+#include "meta/ledger/tree_call.h"
 #include "meta/underrep/underrep.h"
 
 #include <stdio.h>
@@ -27,13 +28,13 @@ struct ids {
 /* The pending read, and possibly marking, of one ledger. */
 struct ledger_scan {
 	struct audit *audit;
-	struct bk_weakref *guard; /* Weak reference to the audit. */
+	struct bk_weakref *weakref; /* Weak reference to the audit. */
 	int64_t ledger_id;
 };
 
 struct audit {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	struct audit_options options;
 	audit_cb *cb;
 	void *arg;
@@ -82,7 +83,7 @@ free_audit(struct audit *a)
 	ids_fini(&a->present);
 	ids_fini(&a->retiring);
 	free(a->ledgers);
-	bk_weakref_invalidate(a->guard);
+	bk_weakref_invalidate(a->weakref);
 	free(a);
 }
 
@@ -138,7 +139,7 @@ find_lost(const struct audit *a, const struct bk_ledger_meta *m,
 static void
 scan_done(struct ledger_scan *l, enum bk_status status)
 {
-	struct audit *a = bk_weakref_release(l->guard);
+	struct audit *a = bk_weakref_release(l->weakref);
 
 	free(l);
 	if (a == NULL)
@@ -160,7 +161,7 @@ marked(void *arg, enum bk_status status)
 	 */
 	if (status == BK_EBADMETA)
 		status = BK_OK;
-	if (status == BK_OK && l->guard->owner != NULL)
+	if (status == BK_OK && l->weakref->owner != NULL)
 		l->audit->result.marked++;
 	scan_done(l, status);
 }
@@ -170,7 +171,7 @@ got_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct ledger_scan *l = arg;
-	struct audit *a = l->guard->owner;
+	struct audit *a = l->weakref->owner;
 	struct ids lost = {0};
 
 	(void)version;
@@ -207,7 +208,7 @@ scan_more(struct audit *a)
 			break;
 		}
 		l->audit = a;
-		l->guard = bk_weakref_acquire(a->guard);
+		l->weakref = bk_weakref_acquire(a->weakref);
 		l->ledger_id = a->ledgers[a->next++];
 		a->scanning++;
 		bk_ledger_read(a->c->tree, l->ledger_id, BK_NO_WATCH,
@@ -249,7 +250,7 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 		finish(a, status);
 	else
 		bk_all_ledgers(a->c->tree, got_ledgers,
-		    bk_weakref_acquire(a->guard));
+		    bk_weakref_acquire(a->weakref));
 }
 
 static enum bk_status
@@ -264,18 +265,13 @@ add_registered(struct audit *a, const struct bk_meta_reply *reply)
 }
 
 static void
-list_children(struct audit *a, const char *under, bk_meta_cb *cb)
+list_children(struct audit *a, const char *suffix, bk_meta_cb *cb)
 {
 	char path[BK_PATH_MAX + 1];
 
-	/*
-	 * Replace a truncated path with an empty one, which the store rejects.
-	 */
-	if (snprintf(path, sizeof(path), "%s%s", a->c->tree->root, under) >=
-	    (int)sizeof(path))
-		path[0] = '\0';
+	bk_tree_path(a->c->tree, path, "%s", suffix);
 	bk_meta_children(a->c->tree->meta, path, BK_NO_WATCH, cb,
-	    bk_weakref_acquire(a->guard));
+	    bk_weakref_acquire(a->weakref));
 }
 
 static void
@@ -292,7 +288,7 @@ got_readonly(void *arg, enum bk_status status,
 		finish(a, status);
 	else
 		bk_retiring_list(a->c->tree, got_retiring,
-		    bk_weakref_acquire(a->guard));
+		    bk_weakref_acquire(a->weakref));
 }
 
 static void
@@ -337,11 +333,11 @@ audit_start(struct bk_client *c, const struct audit_options *options,
 	a->options = *options;
 	a->cb = cb;
 	a->arg = arg;
-	if ((a->guard = bk_weakref_new(a)) == NULL) {
+	if ((a->weakref = bk_weakref_new(a)) == NULL) {
 		free(a);
 		return (NULL);
 	}
 	bk_meta_sync(c->tree->meta, c->tree->root, synced,
-	    bk_weakref_acquire(a->guard));
+	    bk_weakref_acquire(a->weakref));
 	return (a);
 }

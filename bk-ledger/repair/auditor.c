@@ -21,7 +21,7 @@
 
 struct auditor {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	const struct auditor_options *options;
 	const struct auditor_events *events;
 	void *arg;
@@ -122,7 +122,7 @@ checked(void *arg, enum bk_status status, size_t ledgers, size_t marked)
 	}
 	a->next_check = bk_now(a->c->env) + a->options->check_interval;
 	bk_underrep_set_last_check(a->c->tree, a->options->wall(),
-	    check_time_stored, bk_weakref_acquire(a->guard));
+	    check_time_stored, bk_weakref_acquire(a->weakref));
 }
 
 static void
@@ -228,7 +228,7 @@ got_delay(void *arg, enum bk_status status, int64_t seconds)
 		return;
 	if (status == BK_ENONODE) {
 		bk_underrep_set_delay(a->c->tree, a->options->delay / BK_SECOND,
-		    default_delay_stored, bk_weakref_acquire(a->guard));
+		    default_delay_stored, bk_weakref_acquire(a->weakref));
 		return;
 	}
 	if (status != BK_OK && status != BK_EBADMETA) {
@@ -248,7 +248,7 @@ static void
 read_delay(struct auditor *a)
 {
 	bk_underrep_delay(a->c->tree, (struct bk_watch){on_delay_watch, a},
-	    got_delay, bk_weakref_acquire(a->guard));
+	    got_delay, bk_weakref_acquire(a->weakref));
 }
 
 static void
@@ -315,13 +315,13 @@ run_next(struct auditor *a)
 		read_delay(a);
 	} else if (a->recount) {
 		bk_cookie_list(a->c->tree, got_cookies,
-		    bk_weakref_acquire(a->guard));
+		    bk_weakref_acquire(a->weakref));
 	} else if (a->next_check == 0 && a->options->check_interval > 0) {
 		bk_underrep_last_check(a->c->tree, got_checked,
-		    bk_weakref_acquire(a->guard));
+		    bk_weakref_acquire(a->weakref));
 	} else if ((left = time_left(a)) <= 0) {
 		bk_underrep_switch(a->c->tree, a->options->wall(), got_switch,
-		    bk_weakref_acquire(a->guard));
+		    bk_weakref_acquire(a->weakref));
 	} else {
 		a->busy = false;
 		a->c->env->ops->timer_set(a->timer, left);
@@ -385,8 +385,8 @@ auditor_new(struct bk_client *c, const struct auditor_options *options,
 	a->arg = arg;
 	a->delay_s = -1;
 	a->timer = c->env->ops->timer_new(c->env, on_timer, a);
-	a->guard = bk_weakref_new(a);
-	if (a->timer != NULL && a->guard != NULL)
+	a->weakref = bk_weakref_new(a);
+	if (a->timer != NULL && a->weakref != NULL)
 		a->election =
 		    bk_election_new(c->tree, options->who, on_election, a);
 	if (a->election == NULL) {
@@ -413,6 +413,6 @@ auditor_free(struct auditor *a)
 	full_check_abort(a->check);
 	if (a->timer != NULL)
 		a->c->env->ops->timer_free(a->timer);
-	bk_weakref_invalidate(a->guard);
+	bk_weakref_invalidate(a->weakref);
 	free(a);
 }

@@ -33,7 +33,7 @@ struct slot {
 
 	/* While reading: the ensemble positions to try, in order. */
 	int replicas[BK_ENSEMBLE_MAX];
-	int nreplicas, asked;
+	int nreplicas, ntried;
 	uint64_t ticket;
 	enum bk_status error; /* The most informative error so far. */
 	/* A registered bookie that failed to respond may have the entry. */
@@ -261,7 +261,7 @@ read_failed(struct slot *s)
 	struct fragment_copy *p = s->copy;
 
 	if (s->may_exist && schedule_retry(s)) {
-		s->asked = 0;
+		s->ntried = 0;
 		s->may_exist = false;
 		return;
 	}
@@ -340,7 +340,7 @@ on_read_response(void *arg, const struct bk_response *resp)
 		begin_writing(s, resp->body);
 		return;
 	}
-	note_failure(s, s->replicas[s->asked - 1], status);
+	note_failure(s, s->replicas[s->ntried - 1], status);
 	read_next(s);
 }
 
@@ -356,8 +356,8 @@ read_next(struct slot *s)
 	};
 
 	s->ticket = 0;
-	while (s->ticket == 0 && s->asked < s->nreplicas) {
-		int position = s->replicas[s->asked++];
+	while (s->ticket == 0 && s->ntried < s->nreplicas) {
+		int position = s->replicas[s->ntried++];
 
 		if (p->members[position] != NULL)
 			s->ticket = p->env->ops->send(p->env,
@@ -383,7 +383,7 @@ choose_replicas(struct slot *s)
 	const struct fragment *f = p->config.fragment;
 	int i, rank, position;
 
-	s->nreplicas = s->asked = 0;
+	s->nreplicas = s->ntried = 0;
 	for (rank = 0; rank < 3; rank++) {
 		for (i = 0; i < q->write_quorum; i++) {
 			bool lacks;

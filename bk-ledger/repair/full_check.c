@@ -14,7 +14,7 @@
 
 struct full_check {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	int64_t now_ms;
 	full_check_cb *cb;
 	void *arg;
@@ -32,7 +32,7 @@ free_check(struct full_check *k)
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
 	free(k->ledgers);
-	bk_weakref_invalidate(k->guard);
+	bk_weakref_invalidate(k->weakref);
 	free(k);
 }
 
@@ -105,7 +105,7 @@ checked(void *arg, enum bk_status status, struct check_result *result)
 	if (result != NULL && result->nfragments > 0) {
 		n = collect_faulty_bookies(result, ids, BK_ENSEMBLE_MAX);
 		bk_underrep_mark(k->c->tree, k->ledgers[k->next - 1], ids, n,
-		    k->now_ms, marked, bk_weakref_acquire(k->guard));
+		    k->now_ms, marked, bk_weakref_acquire(k->weakref));
 	} else {
 		k->c->env->ops->timer_set(k->step, 0);
 	}
@@ -158,11 +158,11 @@ full_check_start(struct bk_client *c, int64_t now_ms, full_check_cb *cb,
 	k->cb = cb;
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
-	if (k->step == NULL || (k->guard = bk_weakref_new(k)) == NULL) {
+	if (k->step == NULL || (k->weakref = bk_weakref_new(k)) == NULL) {
 		free_check(k);
 		return (NULL);
 	}
-	bk_all_ledgers(c->tree, got_ledgers, bk_weakref_acquire(k->guard));
+	bk_all_ledgers(c->tree, got_ledgers, bk_weakref_acquire(k->weakref));
 	return (k);
 }
 

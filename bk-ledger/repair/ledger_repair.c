@@ -72,7 +72,7 @@ free_repair(struct ledger_repair *r)
 	end_round(r);
 	if (r->step != NULL)
 		r->c->env->ops->timer_free(r->step);
-	bk_weakref_invalidate(r->guard);
+	bk_weakref_invalidate(r->weakref);
 	free(r);
 }
 
@@ -112,7 +112,7 @@ mark_removed(void *arg, enum bk_status status)
 	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
 		r->end = status;
 	bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
-	    bk_weakref_acquire(r->guard));
+	    bk_weakref_acquire(r->weakref));
 }
 
 static void
@@ -125,10 +125,10 @@ finish(struct ledger_repair *r, enum bk_status status)
 		complete(r);
 	else if (status == BK_OK && r->marked)
 		bk_underrep_unmark(r->c->tree, r->ledger_id, r->mark_version,
-		    mark_removed, bk_weakref_acquire(r->guard));
+		    mark_removed, bk_weakref_acquire(r->weakref));
 	else
 		bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
-		    bk_weakref_acquire(r->guard));
+		    bk_weakref_acquire(r->weakref));
 }
 
 static void
@@ -166,7 +166,7 @@ static void read_mark(struct ledger_repair *r);
  * because the repair may be aborted before the lock is granted.
  */
 struct lock_request {
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	const struct bk_tree *tree;
 	int64_t ledger_id;
 };
@@ -175,7 +175,7 @@ static void
 locked(void *arg, enum bk_status status)
 {
 	struct lock_request l = *(struct lock_request *)arg;
-	struct ledger_repair *r = bk_weakref_release(l.guard);
+	struct ledger_repair *r = bk_weakref_release(l.weakref);
 	int64_t left;
 
 	free(arg);
@@ -211,7 +211,7 @@ take_lock(struct ledger_repair *r)
 		finish(r, BK_ENOMEM);
 		return;
 	}
-	*l = (struct lock_request){bk_weakref_acquire(r->guard), r->c->tree,
+	*l = (struct lock_request){bk_weakref_acquire(r->weakref), r->c->tree,
 	    r->ledger_id};
 	r->phase = PHASE_LOCK;
 	bk_underrep_lock(r->c->tree, r->ledger_id, r->options.who, locked, l);
@@ -238,7 +238,7 @@ static void
 read_mark(struct ledger_repair *r)
 {
 	bk_underrep_read(r->c->tree, r->ledger_id, got_mark,
-	    bk_weakref_acquire(r->guard));
+	    bk_weakref_acquire(r->weakref));
 }
 
 /* Checking the replicas. */
@@ -311,7 +311,7 @@ start_check(struct ledger_repair *r)
 	r->phase = PHASE_CHECK;
 	(void)bk_ledger_path(r->c->tree, r->ledger_id, path);
 	bk_meta_sync(r->c->tree->meta, path, synced,
-	    bk_weakref_acquire(r->guard));
+	    bk_weakref_acquire(r->weakref));
 }
 
 /* Copying a fragment. */
@@ -524,7 +524,7 @@ step(void *arg)
 		break;
 	case PHASE_VERIFY_LOCK:
 		bk_underrep_check_lock(r->c->tree, r->ledger_id, lock_verified,
-		    bk_weakref_acquire(r->guard));
+		    bk_weakref_acquire(r->weakref));
 		break;
 	default:
 		break;
@@ -550,7 +550,7 @@ ledger_repair_start(struct bk_client *c, int64_t ledger_id,
 	r->began = bk_now(c->env);
 	r->result.entry = -1;
 	r->step = c->env->ops->timer_new(c->env, step, r);
-	if ((r->guard = bk_weakref_new(r)) == NULL || r->step == NULL) {
+	if ((r->weakref = bk_weakref_new(r)) == NULL || r->step == NULL) {
 		free_repair(r);
 		errno = ENOMEM;
 		return (NULL);

@@ -23,7 +23,7 @@ enum repair_phase {
 
 struct ledger_repair {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct ledger_repair_options options;
 	const struct ledger_repair_events *events;
@@ -43,7 +43,7 @@ struct ledger_repair {
 	enum bk_status end;
 
 	/* The current round. */
-	unsigned rounds; /* Completed rounds that copied or tried to. */
+	unsigned rounds; /* Completed rounds that attempted a copy. */
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_ledger_keys ledger;

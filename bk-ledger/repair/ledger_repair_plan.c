@@ -134,7 +134,10 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* A loss is permanent, so a repair that cannot succeed records none. */
+	/*
+	 * Recording a loss is irreversible, so do not do it if the repair
+	 * cannot succeed.
+	 */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -33,7 +33,7 @@ struct backoff {
 
 struct repair_worker {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	struct repair_worker_options options;
 	const struct repair_worker_events *events;
 	void *arg;
@@ -309,7 +309,7 @@ got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)
 	}
 	w->nmarks = w->next = 0;
 	bk_underrep_walk(w->c->tree, each_mark, walked,
-	    bk_weakref_acquire(w->guard));
+	    bk_weakref_acquire(w->weakref));
 }
 
 static void
@@ -330,7 +330,7 @@ got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 		scan_done(w);
 	else
 		bk_retiring_list(w->c->tree, got_retiring,
-		    bk_weakref_acquire(w->guard));
+		    bk_weakref_acquire(w->weakref));
 }
 
 static void
@@ -341,7 +341,7 @@ start_scan(void *arg)
 	w->scanning = true;
 	w->walked = false;
 	bk_underrep_switch(w->c->tree, w->options.wall(), got_switch,
-	    bk_weakref_acquire(w->guard));
+	    bk_weakref_acquire(w->weakref));
 }
 
 void
@@ -367,7 +367,7 @@ repair_worker_new(struct bk_client *c,
 	w->events = events;
 	w->arg = arg;
 	w->timer = c->env->ops->timer_new(c->env, start_scan, w);
-	if ((w->guard = bk_weakref_new(w)) == NULL || w->timer == NULL) {
+	if ((w->weakref = bk_weakref_new(w)) == NULL || w->timer == NULL) {
 		repair_worker_free(w);
 		return (NULL);
 	}
@@ -393,6 +393,6 @@ repair_worker_free(struct repair_worker *w)
 	free(w->marks);
 	if (w->timer != NULL)
 		w->c->env->ops->timer_free(w->timer);
-	bk_weakref_invalidate(w->guard);
+	bk_weakref_invalidate(w->weakref);
 	free(w);
 }

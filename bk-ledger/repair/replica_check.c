@@ -194,7 +194,7 @@ free_check(struct replica_check *k)
 	check_result_free(k->result);
 	if (k->step != NULL)
 		k->c->env->ops->timer_free(k->step);
-	bk_weakref_invalidate(k->guard);
+	bk_weakref_invalidate(k->weakref);
 	free(k);
 }
 
@@ -409,12 +409,12 @@ replica_check_start(struct bk_client *c, int64_t ledger_id,
 	k->cb = cb;
 	k->arg = arg;
 	k->step = c->env->ops->timer_new(c->env, step, k);
-	if ((k->guard = bk_weakref_new(k)) == NULL || k->step == NULL) {
+	if ((k->weakref = bk_weakref_new(k)) == NULL || k->step == NULL) {
 		free_check(k);
 		return (NULL);
 	}
 	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_metadata,
-	    bk_weakref_acquire(k->guard));
+	    bk_weakref_acquire(k->weakref));
 	return (k);
 }
 

@@ -36,8 +36,8 @@ enum member_fault {
 
 struct member_check {
 	enum member_fault fault;
-	bool all;               /* It lacks every entry striped to it. */
-	struct bk_runs missing; /* Otherwise, the entries that it lacks. */
+	bool all;               /* The member lacks all its entries. */
+	struct bk_runs missing; /* The missing entries, if not all. */
 };
 
 struct fragment {

@@ -40,7 +40,7 @@ struct replica_check_probe {
 
 struct replica_check {
 	struct bk_client *c;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct replica_check_options options;
 	replica_check_cb *cb;
