@@ -38,7 +38,7 @@ end_episode(struct bookie_failures *l)
 
 void
 bookie_failures_report(struct bookie_failures *l, int64_t now,
-    const char *target, const char *lost, const char *spare, int64_t entry)
+    const char *target, const char *failed, const char *spare, int64_t entry)
 {
 	char what[160];
 
@@ -49,15 +49,15 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
 	if (l->nknown == 0)
 		l->began = now;
 	l->latest = now;
-	if (record_failure(l, lost)) {
+	if (record_failure(l, failed)) {
 		l->nrepeats++;
 		bk_log_ratelimited(&l->repeats, now, BK_LOG_WARNING,
-		    "%s: bookie %s lost again at entry %" PRId64 "; %s", target,
-		    lost, entry, what);
+		    "%s: bookie %s failed again at entry %" PRId64 "; %s",
+		    target, failed, entry, what);
 		return;
 	}
-	bk_log(BK_LOG_WARNING, "%s: bookie %s lost at entry %" PRId64 "; %s",
-	    target, lost, entry, what);
+	bk_log(BK_LOG_WARNING, "%s: bookie %s failed at entry %" PRId64 "; %s",
+	    target, failed, entry, what);
 	l->repeats.last = now;
 }
 

@@ -13,9 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-	BOOKIE_FAILURES_MAX = 32
-}; /* Failures of further bookies count as repeats. */
+/* Number of bookie ids remembered. Other bookies' failures count as repeats. */
+enum { BOOKIE_FAILURES_MAX = 32 };
 
 /* The current episode of failures. The owner initializes it to zero. */
 struct bookie_failures {
@@ -27,11 +26,12 @@ struct bookie_failures {
 	int64_t latest;    /* Monotonic time of the latest failure. */
 };
 
-/* Report that the bookie lost failed. spare is its replacement, or NULL. */
+/* Report that a bookie failed. spare is its replacement, or NULL. */
 void bookie_failures_report(struct bookie_failures *l, int64_t now,
-    const char *target, const char *lost, const char *spare, int64_t entry);
+    const char *target, const char *failed, const char *spare, int64_t entry);
 /*
- * Call this when entries are acknowledged. It ends an episode that has calmed.
+ * Call this when entries are acknowledged. It ends the episode if no bookie has
+ * failed recently.
  */
 void bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
     const char *target);

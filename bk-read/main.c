@@ -22,9 +22,9 @@ drained(void *arg)
 }
 
 /*
- * A consumer that leaves early may have discarded what it read last, so its
- * exit advances the cursor only if it has taken everything that there was to
- * read.
+ * A consumer that exits early may have discarded the data that it read last.
+ * Its exit therefore advances the cursor only if it has read all available
+ * entries.
  */
 static void
 failed(void *arg)

@@ -170,8 +170,11 @@ struct start {
 	int64_t from;    /* Entries of the source to skip. */
 };
 enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
-/* Fixes the end of the source and finds the start: after the cursor if there is
- * one, else at the last `last` entries, or, if that is -1, as --range says. */
+/*
+ * Determines where the source ends and where reading starts. Reading starts
+ * after the cursor if there is one. Otherwise it starts `last` entries before
+ * the end or, if last is -1, at the start of --range.
+ */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
 /*

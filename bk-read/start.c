@@ -35,8 +35,11 @@ list_ledgers(struct reading *r, struct ledger_list *p)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Counts the entries of ledger i. The last ledger is counted only once, which
- * fixes the end. A deleted ledger counts as empty; the walk reports it. */
+/*
+ * Counts the entries of ledger i. The last ledger is counted only once, so
+ * entries added later are not read. A deleted ledger counts as empty; walk.c
+ * reports it.
+ */
 static enum bk_status
 count_entries(struct reading *r, const struct ledger_list *p, size_t i,
     int64_t *n)

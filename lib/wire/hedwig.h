@@ -233,20 +233,15 @@ struct bk_hub_request {
 
 	enum bk_hub_query ask;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
-	uint32_t
-	    /*
+	/*
 	 * The shard in BK_QUERY_LOST and replication queries, or the shard at
 	 * which BK_QUERY_TOPICS continues.
 	 */
-	    shard;
+	uint32_t shard;
 	uint64_t epoch;  /* for BK_QUERY_LOST */
 	uint64_t cursor; /* BK_QUERY_TOPICS: the previous page's next, or 0 */
-	struct bk_bytes
-	    /*
-	 * The encoded cross-region part of OWNERS, FOLLOW, INTEREST and
-	 * CONFIRM.
-	 */
-	    relay;
+	/* Encoded cross-region data of OWNERS, FOLLOW, INTEREST and CONFIRM. */
+	struct bk_bytes relay;
 };
 
 /*
@@ -325,7 +320,7 @@ struct bk_hub_owners {
 	struct bk_bytes owners, hubs;
 };
 int bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out);
-enum bk_status bk_hub_owners_decode(struct bk_bytes answer,
+enum bk_status bk_hub_owners_decode(struct bk_bytes result,
     struct bk_hub_owners *o);
 
 /*
@@ -345,7 +340,7 @@ struct bk_hub_sub_state {
 };
 int bk_hub_topic_state_put(const struct bk_hub_topic_state *t,
     struct bk_buf *out);
-enum bk_status bk_hub_topic_state_decode(struct bk_bytes answer,
+enum bk_status bk_hub_topic_state_decode(struct bk_bytes result,
     struct bk_hub_topic_state *t);
 int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
@@ -361,7 +356,7 @@ struct bk_hub_topics_page {
 };
 int bk_hub_topics_page_put(const struct bk_hub_topics_page *p,
     struct bk_buf *out);
-enum bk_status bk_hub_topics_page_decode(struct bk_bytes answer,
+enum bk_status bk_hub_topics_page_decode(struct bk_bytes result,
     struct bk_hub_topics_page *p);
 
 #endif

@@ -25,7 +25,7 @@ enum { /* PubSubRequest */
 	/* Extension fields. */
 	F_REQ_PRODUCER = 1000, /* varint */
 	F_REQ_NUMBER = 1001,
-	F_REQ_QUERY = 1002, /* enum bk_hub_send_query */
+	F_REQ_QUERY = 1002, /* enum bk_hub_query */
 	F_REQ_SEEK = 1003,
 	F_REQ_SEEK_TO = 1004,
 	F_REQ_SUB_FLAGS = 1005,

@@ -32,13 +32,13 @@ bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out)
 }
 
 enum bk_status
-bk_hub_owners_decode(struct bk_bytes answer, struct bk_hub_owners *o)
+bk_hub_owners_decode(struct bk_bytes result, struct bk_hub_owners *o)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
 
 	memset(o, 0, sizeof(*o));
-	bk_cursor_init(&c, answer.data, answer.len);
+	bk_cursor_init(&c, result.data, result.len);
 	while (bk_pb_next(&c, &f)) {
 		if (bk_pb_is(&f, F_OWNERS_REGION, BK_PB_BYTES))
 			o->region = f.bytes;
@@ -82,13 +82,13 @@ bk_hub_topic_state_put(const struct bk_hub_topic_state *t, struct bk_buf *out)
 }
 
 enum bk_status
-bk_hub_topic_state_decode(struct bk_bytes answer, struct bk_hub_topic_state *t)
+bk_hub_topic_state_decode(struct bk_bytes result, struct bk_hub_topic_state *t)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
 
 	memset(t, 0, sizeof(*t));
-	bk_cursor_init(&c, answer.data, answer.len);
+	bk_cursor_init(&c, result.data, result.len);
 	while (bk_pb_next(&c, &f)) {
 		if (bk_pb_is(&f, F_TOPIC_SHARD, BK_PB_VARINT))
 			t->shard = (uint32_t)f.varint;
@@ -182,14 +182,14 @@ bk_hub_topics_page_put(const struct bk_hub_topics_page *page,
 }
 
 enum bk_status
-bk_hub_topics_page_decode(struct bk_bytes answer,
+bk_hub_topics_page_decode(struct bk_bytes result,
     struct bk_hub_topics_page *page)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
 
 	memset(page, 0, sizeof(*page));
-	bk_cursor_init(&c, answer.data, answer.len);
+	bk_cursor_init(&c, result.data, result.len);
 	while (bk_pb_next(&c, &f)) {
 		if (bk_pb_is(&f, F_PAGE_SHARD, BK_PB_VARINT))
 			page->shard = (uint32_t)f.varint;

@@ -90,20 +90,20 @@ bk_pb_begin(struct bk_pb_part *part, uint8_t *p, uint32_t number, size_t expect)
 {
 	size_t tag = bk_varint_put(p, (uint64_t)number << 3 | BK_PB_BYTES);
 
-	part->room = bk_varint_put(p + tag, expect);
-	part->content = p + tag + part->room;
+	part->reserved = bk_varint_put(p + tag, expect);
+	part->content = p + tag + part->reserved;
 	return (part->content);
 }
 
 uint8_t *
 bk_pb_end(const struct bk_pb_part *part, uint8_t *end)
 {
-	uint8_t *length = part->content - part->room;
+	uint8_t *length = part->content - part->reserved;
 	size_t len = (size_t)(end - part->content);
 	uint8_t bytes[10];
 	size_t n = bk_varint_put(bytes, len);
 
-	if (n != part->room)
+	if (n != part->reserved)
 		memmove(length + n, part->content, len);
 	memcpy(length, bytes, n);
 	return (length + n + len);

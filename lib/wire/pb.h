@@ -57,7 +57,7 @@ size_t bk_pb_put_bytes(uint8_t *p, uint32_t number, struct bk_bytes bytes);
  */
 struct bk_pb_part {
 	uint8_t *content;
-	size_t room; /* bytes reserved for the length */
+	size_t reserved; /* bytes reserved for the length */
 };
 uint8_t *bk_pb_begin(struct bk_pb_part *part, uint8_t *p, uint32_t number,
     size_t expect);

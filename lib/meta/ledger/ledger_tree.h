@@ -84,14 +84,19 @@ void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
 /* Read the id that would be issued next, without consuming it. */
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
-/* Move the counter past the id `used`, with a margin for later ids that the
- * caller does not know of. The callback gets the new value, or ETOOBIG at once
- * if the layout has too few ids left. The counter never moves back. */
+/*
+ * Move the counter past the id `used`, with a margin for later ids that the
+ * caller does not know of. The callback gets the new value. If the layout has
+ * too few ids left, it gets BK_ETOOBIG before this function returns. The
+ * counter never moves back.
+ */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* The highest id that the counter can plausibly have issued before it was set
- * back to this value. Higher ids are taken to be explicit: skipping them could
- * exhaust the counter. */
+/*
+ * Return the highest id that the cluster can plausibly have issued before a
+ * restore reset its counter to this value. A higher id is assumed to have been
+ * chosen by a user, and advancing the counter past it could exhaust the ids.
+ */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
 /*

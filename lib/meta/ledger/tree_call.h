@@ -24,8 +24,8 @@ int64_t bk_digits_value(const char *text);
 /* Whether the layout has 63-bit ledger ids. */
 bool bk_idgen_is_long(const struct bk_tree *tree);
 /*
- * Return the largest upper id half (high 32 bits) that the children of the
- * idgen-long node name, or 0.
+ * Return the largest N among the children "HOB-N" of the idgen-long node, or 0.
+ * N is the high 32 bits of an id.
  */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
 /*

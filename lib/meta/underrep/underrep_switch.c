@@ -269,7 +269,7 @@ on_checked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	n.cb(n.arg, status, v);
 }
 
-/* Read a node and pass the response to decode, which calls cb. */
+/* Read a node and pass the response to decode, which calls target.cb. */
 static void
 read_number(const struct bk_tree *tree, const char *suffix, struct bk_watch w,
     bk_meta_cb *decode, struct number target)

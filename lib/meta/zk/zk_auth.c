@@ -16,7 +16,7 @@
 static _Thread_local char why_text[512];
 
 static const char *
-fault(const struct stat *st, const char *line)
+check_file(const struct stat *st, const char *line)
 {
 	const char *colon = strchr(line, ':');
 
@@ -64,14 +64,14 @@ bk_zk_auth_read(const char *path, enum bk_status *status, const char **why)
 	*status = BK_ECONFIG;
 	*why = why_text;
 	if (fd != -1)
-		(void)fstat(fd, &st); /* fault() rejects a mode of 0 */
+		(void)fstat(fd, &st); /* a failure leaves an invalid mode */
 	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1) {
 		wrong = strerror(errno);
 	} else {
 		t.input = bk_buf_content(&file);
 		if ((line = bk_text_next(&t)) != NULL)
 			login = bk_text_trim(line);
-		wrong = t.why != NULL ? t.why : fault(&st, login);
+		wrong = t.why != NULL ? t.why : check_file(&st, login);
 		if (wrong == NULL &&
 		    (auth = list_logins(login, bk_buf_content(&file))) == NULL)
 			wrong = "out of memory";
