@@ -2,14 +2,34 @@
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/daemon/bookie.h"
-#include "bk-bookied/daemon/inetd.h"
 #include "bk-bookied/daemon/local.h"
 #include "bk-bookied/offline/offline.h"
 
+#include "base/log.h"
+#include "bk-bookied/daemon/admin_socket.h"
 #include "daemon/process.h"
 #include "tool/keys/trust_config.h"
 
+#include <errno.h>
+#include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
+
+/* Pass the connection on standard input to the bookie that runs on dir. */
+static int
+send_connection(const char *dir)
+{
+	if (admin_send_connection(dir, STDIN_FILENO) == 0)
+		return (EX_OK);
+	if (errno == ENOENT || errno == ECONNREFUSED) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: no bookie is running on this directory", dir);
+		return (EX_UNAVAILABLE);
+	}
+	bk_log(BK_LOG_ERROR, "%s: cannot pass the connection to the bookie: %s",
+	    dir, strerror(errno));
+	return (errno == EACCES || errno == EPERM ? EX_NOPERM : EX_OSERR);
+}
 
 /* Pass inetd's connection to the bookie that is already running. */
 static int
@@ -19,7 +39,7 @@ forward_connection(const struct options *o)
 	int status = paths_resolve(&paths, o);
 
 	if (status == 0)
-		status = inetd_forward(paths.data[0]);
+		status = send_connection(paths.data[0]);
 	paths_fini(&paths);
 	return (status);
 }

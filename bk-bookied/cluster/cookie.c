@@ -98,8 +98,8 @@ list_matches_dirs(const char *list, const char *separator,
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
 		/*
-		 * A name misread from "data = DIR" may have a tab after its
-		 * "=".
+		 * The name may start with "=" and a tab, if it was misread from
+		 * a line "data = DIR". That tab is not a separator.
 		 */
 		name.len = strspn(list, "=: \t");
 		name.len +=
@@ -254,17 +254,6 @@ check_file(struct check *k, const char *dir)
 	if (f.has_data && k->data == NULL)
 		k->data = dir;
 	cookiefile_fini(&f);
-	return (status);
-}
-
-static enum bk_status
-check_files(struct check *k)
-{
-	enum bk_status status = BK_OK;
-	size_t i;
-
-	for (i = 0; status == BK_OK && i < k->ndirs; i++)
-		status = check_file(k, dir_at(k->subject, i));
 	return (status);
 }
 
@@ -423,8 +412,8 @@ cookie_check(struct bk_loop *loop, const struct bk_tree *tree,
 	};
 	enum bk_status status = build_expected(&k);
 
-	if (status == BK_OK)
-		status = check_files(&k);
+	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
+		status = check_file(&k, dir_at(subject, i));
 	if (status == BK_OK)
 		status = check_stored(&k);
 	if (status == BK_OK)

@@ -85,16 +85,16 @@ examine_dir(int at, struct cookiefile *f, struct bk_buf *text)
 {
 	struct bk_bytes bytes;
 	enum bk_status status;
-	int there = read_cookie_file(at, text), old, data;
+	int exists = read_cookie_file(at, text), old, data;
 
-	if (there == -1)
+	if (exists == -1)
 		return (BK_ESYS);
 	data = dir_has_data(at, CURRENT, is_current_data);
 	old = dir_has_data(at, ".", is_old_data);
 	if (data == -1 || old == -1)
 		return (BK_ESYS);
 	f->has_data = data == 1 || old == 1;
-	if (there == 0)
+	if (exists == 0)
 		return (BK_OK);
 	bytes = (struct bk_bytes){bk_buf_head(text), bk_buf_len(text)};
 	status = bk_cookie_decode(bytes, &f->cookie);

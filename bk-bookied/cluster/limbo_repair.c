@@ -48,7 +48,7 @@ struct limbo_repair {
 	/* The ledger that is being checked. */
 	struct bk_ledger_meta meta;
 	struct bk_runs lost; /* Entries that were declared lost. */
-	size_t segment;
+	size_t fragment;
 	int position;
 	int64_t entry;
 	bool is_reading;
@@ -131,9 +131,9 @@ find_entry(struct limbo_repair *s)
 	const struct bk_ledger_meta *m = &s->meta;
 	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
 
-	for (; s->segment < m->nfragments; s->segment++, s->position = 0) {
-		const struct bk_fragment *g = &m->fragments[s->segment];
-		int64_t last = s->segment + 1 < m->nfragments ?
+	for (; s->fragment < m->nfragments; s->fragment++, s->position = 0) {
+		const struct bk_fragment *g = &m->fragments[s->fragment];
+		int64_t last = s->fragment + 1 < m->nfragments ?
 		    g[1].first_entry - 1 :
 		    m->last_entry;
 
@@ -236,7 +236,7 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		check_next(s);
 		return;
 	}
-	s->segment = 0;
+	s->fragment = 0;
 	s->position = 0;
 	s->entry = 0;
 	s->is_reading = true;
@@ -247,11 +247,11 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-on_mark(void *arg, enum bk_status status, const struct bk_mark *mark_there)
+on_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 {
 	struct limbo_repair *s = arg;
 
-	(void)mark_there;
+	(void)mark;
 	if (!pass_continues(s, status == BK_ENONODE ? BK_OK : status))
 		return;
 	if (status == BK_ENONODE) {
@@ -265,20 +265,6 @@ on_mark(void *arg, enum bk_status status, const struct bk_mark *mark_there)
 
 /* Finding the ledgers that have this bookie in an ensemble. */
 
-static bool
-uses_this_bookie(const struct limbo_repair *s, const struct bk_ledger_meta *m)
-{
-	size_t i;
-	int p;
-
-	for (i = 0; i < m->nfragments; i++)
-		for (p = 0; p < m->ensemble_size; p++)
-			if (strcmp(m->fragments[i].bookies[p],
-				s->config.bookie_id) == 0)
-				return (true);
-	return (false);
-}
-
 static void
 on_cluster_metadata(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -288,7 +274,8 @@ on_cluster_metadata(void *arg, enum bk_status status,
 	(void)version;
 	if (status != BK_ENOLEDGER && !pass_continues(s, status))
 		return;
-	if (status == BK_OK && uses_this_bookie(s, m))
+	if (status == BK_OK &&
+	    bk_ledger_meta_has_bookie(m, s->config.bookie_id))
 		s->ids[s->named++] = s->ids[s->at];
 	s->at++;
 	check_next(s);

@@ -28,8 +28,8 @@ struct session {
 	bool was_connected;        /* That wait has completed. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	struct persistent_reg
-	    *persistent_reg; /* Replaces registration with --stay-listed. */
+	/* Used instead of registration with --stay-listed. */
+	struct persistent_reg *persistent_reg;
 	struct bk_await registered; /* The wait for the first registration. */
 	bool was_registered;        /* That wait has completed. */
 	bool is_closing;
@@ -132,14 +132,12 @@ static enum bk_status
 await_tree(struct session *s, bool make)
 {
 	struct bk_await w = {0};
-	enum bk_status status;
 
 	if (make)
 		bk_tree_init(&s->tree, bk_await_done, &w);
 	else
 		bk_tree_open(&s->tree, s->uri.layout, bk_await_done, &w);
-	status = bk_await(&w, s->loop);
-	return (status);
+	return (bk_await(&w, s->loop));
 }
 
 /* The first process that opens an embedded store initializes its tree. */

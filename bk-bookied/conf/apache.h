@@ -1,6 +1,7 @@
 /*
- * apache.h - recognize the directories of an Apache BookKeeper bookie. Both
- * bookies write the same cookie, so only the other files tell them apart.
+ * apache.h - recognizes the directories of an Apache BookKeeper bookie.
+ * Apache's bookie and bk-bookied write the same cookie, so only the other files
+ * tell their directories apart.
  */
 #ifndef BOOKIE_APACHE_H
 #define BOOKIE_APACHE_H

@@ -37,8 +37,8 @@ paths_state_dir(void)
 
 	if (dir == NULL && errno == 0)
 		bk_log(BK_LOG_ERROR,
-		    "no state directory: set HOME or XDG_STATE_HOME, or give "
-		    "--cluster and --data");
+		    "cannot determine the state directory; set HOME or "
+		    "XDG_STATE_HOME, or use --cluster and --data");
 	else if (dir == NULL)
 		bk_log(BK_LOG_ERROR, "out of memory");
 	return (dir);
@@ -191,4 +191,13 @@ paths_fini(struct paths *p)
 	free_names(p->journal_current, p->njournal);
 	free_names(p->data, p->ndata);
 	free_names(p->data_current, p->ndata);
+}
+
+bool
+paths_is_data(const struct paths *p, const char *dir)
+{
+	for (size_t i = 0; i < p->ndata; i++)
+		if (strcmp(p->data[i], dir) == 0)
+			return (true);
+	return (false);
 }

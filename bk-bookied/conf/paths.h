@@ -26,6 +26,8 @@ struct paths {
 /* Fill in *p. Return 0, or an exit status after logging the error. */
 int paths_resolve(struct paths *p, const struct options *o);
 void paths_fini(struct paths *p);
+/* Return whether dir is spelled exactly like one of the data directories. */
+bool paths_is_data(const struct paths *p, const char *dir);
 
 /*
  * Return the result of bk_local_dir(), which the caller frees, or NULL after

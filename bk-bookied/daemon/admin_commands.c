@@ -17,69 +17,30 @@ struct admin_commands {
 	void *ready_arg;
 };
 
-static void
-send_progress(void *arg, uint64_t id, const char *text)
-{
-	struct admin_commands *o = arg;
-
-	bk_admin_cmd_progress(o->receiver, id, text);
-}
-
-static void
-send_reply(void *arg, uint64_t id, enum bk_status status, const char *text)
-{
-	struct admin_commands *o = arg;
-
-	bk_admin_cmd_respond(o->receiver, id, status, text);
-}
-
 /* bk-ledger sends "leave" once no ledger needs this bookie's entries. */
-static void
-run_leave(struct admin_commands *o, uint64_t id, const char *arg)
-{
-	(void)arg;
-	send_reply(o, id, BK_OK, "");
-	o->config.retired(o->config.arg);
-}
-
-static void
-run_compact(struct admin_commands *o, uint64_t id, const char *arg)
-{
-	maintenance_compact(o->maintenance, id, arg);
-}
-
-static void
-run_scrub(struct admin_commands *o, uint64_t id, const char *arg)
-{
-	maintenance_scrub(o->maintenance, id, arg);
-}
-
-/*
- * Each handler replies to its command, either immediately or when it is done.
- */
-static const struct {
-	const char *verb;
-	void (*run)(struct admin_commands *o, uint64_t id, const char *arg);
-} table[] = {
-    {"leave", run_leave},
-    {"compact", run_compact},
-    {"scrub", run_scrub},
-};
-
 static void
 on_command(void *arg, uint64_t id, const char *verb, const char *command_arg)
 {
 	struct admin_commands *o = arg;
+	bool is_leave = strcmp(verb, "leave") == 0;
+	bool is_compact = strcmp(verb, "compact") == 0;
 
-	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++) {
-		if (strcmp(verb, table[i].verb) != 0)
-			continue;
-		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
-		table[i].run(o, id, command_arg);
+	if (!is_leave && !is_compact && strcmp(verb, "scrub") != 0) {
+		bk_log(BK_LOG_WARNING, "ignored unknown admin command '%s'",
+		    verb);
+		bk_admin_cmd_respond(o->receiver, id, BK_EINVAL,
+		    "unknown admin command");
 		return;
 	}
-	bk_log(BK_LOG_WARNING, "ignored unknown admin command '%s'", verb);
-	send_reply(o, id, BK_EINVAL, "this bookie knows no such order");
+	bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
+	if (is_leave) {
+		bk_admin_cmd_respond(o->receiver, id, BK_OK, "");
+		o->config.retired(o->config.arg);
+	} else if (is_compact)
+		maintenance_compact(o->maintenance, o->receiver, id,
+		    command_arg);
+	else
+		maintenance_scrub(o->maintenance, o->receiver, id, command_arg);
 }
 
 static void
@@ -106,20 +67,13 @@ admin_commands_new(struct bk_loop *loop,
     void *ready_arg)
 {
 	struct admin_commands *o = calloc(1, sizeof(*o));
-	struct maintenance_config maintenance = {
-	    .store = config->store,
-	    .gc = config->gc,
-	    .progress = send_progress,
-	    .reply = send_reply,
-	    .arg = o,
-	};
 
 	if (o == NULL)
 		return (NULL);
 	o->config = *config;
 	o->ready = ready;
 	o->ready_arg = ready_arg;
-	o->maintenance = maintenance_new(loop, &maintenance);
+	o->maintenance = maintenance_new(loop, config->store, config->gc);
 	if (o->maintenance != NULL)
 		o->receiver = bk_admin_inbox_new(config->tree,
 		    config->bookie_id, &events, on_ready, o);

@@ -29,7 +29,7 @@ struct admin_socket {
 /* Control message space for one descriptor and the sender's credentials. */
 union control {
 	struct cmsghdr align;
-	char room[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(struct ucred))];
+	char bytes[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(struct ucred))];
 };
 
 static int
@@ -85,8 +85,8 @@ on_message(void *arg, int fd, int what)
 	struct msghdr msg = {
 	    .msg_iov = &iov,
 	    .msg_iovlen = 1,
-	    .msg_control = control.room,
-	    .msg_controllen = sizeof(control.room),
+	    .msg_control = control.bytes,
+	    .msg_controllen = sizeof(control.bytes),
 	};
 	int passed;
 
@@ -167,7 +167,7 @@ attach(struct msghdr *msg, union control *control, int fd)
 {
 	struct cmsghdr *c;
 
-	msg->msg_control = control->room;
+	msg->msg_control = control->bytes;
 	msg->msg_controllen = CMSG_SPACE(sizeof(fd));
 	c = CMSG_FIRSTHDR(msg);
 	c->cmsg_level = SOL_SOCKET;
@@ -177,16 +177,17 @@ attach(struct msghdr *msg, union control *control, int fd)
 }
 
 static int
-send_to(const char *path, char command, int passed)
+send_to(const char *dir, char command, int passed)
 {
 	struct timeval limit = {.tv_sec = SEND_SECONDS};
 	struct iovec iov = {&command, sizeof(command)};
 	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 	union control control;
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	int saved, r;
+	char path[PATH_MAX];
+	int fd, saved, r;
 
-	if (fd == -1)
+	if (path_of(dir, path) == -1 ||
+	    (fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
 		return (-1);
 	memset(&control, 0, sizeof(control));
 	if (passed != -1)
@@ -202,24 +203,14 @@ send_to(const char *path, char command, int passed)
 	return (r);
 }
 
-static int
-send_to_dir(const char *dir, char command, int passed)
-{
-	char path[PATH_MAX];
-
-	if (path_of(dir, path) == -1)
-		return (-1);
-	return (send_to(path, command, passed));
-}
-
 int
 admin_send_connection(const char *dir, int fd)
 {
-	return (send_to_dir(dir, CONNECTION, fd));
+	return (send_to(dir, CONNECTION, fd));
 }
 
 int
 admin_send_exit(const char *dir)
 {
-	return (send_to_dir(dir, LEAVE, -1));
+	return (send_to(dir, LEAVE, -1));
 }

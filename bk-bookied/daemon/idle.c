@@ -8,6 +8,7 @@
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/server/serve.h"
 #include "meta/bookie/registry.h"
+#include "meta/ledger/tree_call.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -28,7 +29,6 @@ struct peer_bookie {
 };
 
 struct idle {
-	struct bk_loop *loop;
 	struct idle_config config;
 	struct bk_timer *timer;
 	int64_t used;          /* Monotonic time of the last activity, in ns. */
@@ -214,19 +214,14 @@ static void
 read_next_bookie(struct idle *i)
 {
 	char path[BK_PATH_MAX + 1];
-	int n;
 
 	if (i->nnames == 0) {
 		check_sessions(i);
 		return;
 	}
-	n = snprintf(path, sizeof(path), "%s/available/%s",
-	    i->config.tree->root, i->names[--i->nnames]);
-	if (n < 0 || (size_t)n >= sizeof(path))
-		schedule_check(i);
-	else
-		bk_meta_get(i->config.tree->meta, path, BK_NO_WATCH, on_bookie,
-		    i);
+	bk_tree_path(i->config.tree, path, "/available/%s",
+	    i->names[--i->nnames]);
+	bk_meta_get(i->config.tree->meta, path, BK_NO_WATCH, on_bookie, i);
 }
 
 static void
@@ -265,16 +260,15 @@ on_writable(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct idle *i = arg;
 	char path[BK_PATH_MAX + 1];
-	int n = snprintf(path, sizeof(path), "%s/available/readonly",
-	    i->config.tree->root);
 
 	if (i->is_stopped)
 		return;
-	if (status != BK_OK || n < 0 || (size_t)n >= sizeof(path)) {
+	if (status != BK_OK) {
 		schedule_check(i);
 		return;
 	}
 	note_names(i, reply, "");
+	bk_tree_path(i->config.tree, path, "/available/readonly");
 	bk_meta_children(i->config.tree->meta, path, BK_NO_WATCH, on_readonly,
 	    i);
 }
@@ -283,16 +277,12 @@ static void
 list_bookies(struct idle *i)
 {
 	char path[BK_PATH_MAX + 1];
-	int n =
-	    snprintf(path, sizeof(path), "%s/available", i->config.tree->root);
 
 	i->nnames = 0;
 	i->npeers = 0;
-	if (n < 0 || (size_t)n >= sizeof(path))
-		schedule_check(i);
-	else
-		bk_meta_children(i->config.tree->meta, path, BK_NO_WATCH,
-		    on_writable, i);
+	bk_tree_path(i->config.tree, path, "/available");
+	bk_meta_children(i->config.tree->meta, path, BK_NO_WATCH, on_writable,
+	    i);
 }
 
 static void
@@ -319,7 +309,6 @@ idle_new(struct bk_loop *loop, const struct idle_config *config)
 
 	if (i == NULL)
 		return (NULL);
-	i->loop = loop;
 	i->config = *config;
 	i->used = bk_clock_now();
 	i->lock = -1;

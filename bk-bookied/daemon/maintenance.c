@@ -22,7 +22,9 @@
 enum phase { IDLE, COLLECTING, COMPACTING };
 
 struct maintenance {
-	struct maintenance_config config;
+	struct store *store;
+	struct gc *gc;
+	struct bk_admin_inbox *inbox; /* NULL before the first command. */
 	struct bk_timer *compact_timer;
 	enum phase phase;
 	unsigned npolls;
@@ -48,7 +50,7 @@ format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
 	struct store_compaction c;
 
-	store_compaction(u->config.store, &c);
+	store_compaction(u->store, &c);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
@@ -64,7 +66,7 @@ reply_compaction(struct maintenance *u, uint64_t id, enum bk_status status)
 	char text[BK_ADMIN_CMD_TEXT_MAX] = "";
 
 	format_compaction(u, text);
-	u->config.reply(u->config.arg, id, status, text);
+	bk_admin_cmd_respond(u->inbox, id, status, text);
 }
 
 static void
@@ -83,7 +85,7 @@ poll_compaction(void *arg)
 	char text[BK_ADMIN_CMD_TEXT_MAX];
 	struct store_compaction c;
 
-	store_compaction(u->config.store, &c);
+	store_compaction(u->store, &c);
 	if (!c.is_running) {
 		reply_to_waiting(u, BK_OK);
 		return;
@@ -91,7 +93,7 @@ poll_compaction(void *arg)
 	if (++u->npolls % PROGRESS_EVERY == 0) {
 		format_compaction(u, text);
 		for (size_t i = 0; i < u->nwaiting; i++)
-			u->config.progress(u->config.arg, u->waiting[i], text);
+			bk_admin_cmd_progress(u->inbox, u->waiting[i], text);
 	}
 	bk_timer_set(u->compact_timer, POLL_INTERVAL);
 }
@@ -103,7 +105,7 @@ on_collected(void *arg, const struct gc_found *found)
 
 	u->found = *found;
 	u->phase = COMPACTING;
-	store_compact(u->config.store);
+	store_compact(u->store);
 	bk_timer_set(u->compact_timer, BK_MS);
 }
 
@@ -116,7 +118,7 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 	}
 	u->waiting[u->nwaiting++] = id;
 	if (confirmed)
-		gc_confirm(u->config.gc);
+		gc_confirm(u->gc);
 	if (u->phase == COLLECTING)
 		return;
 	/*
@@ -124,16 +126,18 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 	 */
 	u->phase = COLLECTING;
 	bk_timer_stop(u->compact_timer);
-	gc_run(u->config.gc, on_collected, u);
+	gc_run(u->gc, on_collected, u);
 }
 
 void
-maintenance_compact(struct maintenance *u, uint64_t id, const char *arg)
+maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
+    uint64_t id, const char *arg)
 {
-	struct store *store = u->config.store;
+	struct store *store = u->store;
 	enum bk_status status = BK_OK;
 	int64_t n;
 
+	u->inbox = inbox;
 	if (strcmp(arg, "now") == 0 || strcmp(arg, "confirm") == 0) {
 		start_compaction(u, id, arg[0] == 'c');
 		return;
@@ -156,7 +160,7 @@ format_scrub(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
 	struct store_scrubbing f;
 
-	store_scrubbing(u->config.store, &f);
+	store_scrubbing(u->store, &f);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s passes=%" PRIu64 " done=%" PRIu64 " total=%" PRIu64
 	    " damaged=%" PRIu64,
@@ -170,7 +174,7 @@ reply_scrub(struct maintenance *u, uint64_t id, enum bk_status status)
 	char text[BK_ADMIN_CMD_TEXT_MAX] = "";
 
 	format_scrub(u, text);
-	u->config.reply(u->config.arg, id, status, text);
+	bk_admin_cmd_respond(u->inbox, id, status, text);
 }
 
 static void
@@ -180,11 +184,11 @@ poll_scrub(void *arg)
 	char text[BK_ADMIN_CMD_TEXT_MAX];
 	struct store_scrubbing f;
 
-	store_scrubbing(u->config.store, &f);
+	store_scrubbing(u->store, &f);
 	if (f.is_running) {
 		format_scrub(u, text);
 		for (size_t i = 0; i < u->nscrubs; i++)
-			u->config.progress(u->config.arg, u->scrubs[i], text);
+			bk_admin_cmd_progress(u->inbox, u->scrubs[i], text);
 		bk_timer_set(u->scrub_timer, BK_SECOND);
 		return;
 	}
@@ -194,8 +198,10 @@ poll_scrub(void *arg)
 }
 
 void
-maintenance_scrub(struct maintenance *u, uint64_t id, const char *arg)
+maintenance_scrub(struct maintenance *u, struct bk_admin_inbox *inbox,
+    uint64_t id, const char *arg)
 {
+	u->inbox = inbox;
 	if (strcmp(arg, "now") != 0) {
 		reply_scrub(u, id,
 		    strcmp(arg, "status") == 0 ? BK_OK : BK_EINVAL);
@@ -206,18 +212,19 @@ maintenance_scrub(struct maintenance *u, uint64_t id, const char *arg)
 		return;
 	}
 	u->scrubs[u->nscrubs++] = id;
-	store_scrub(u->config.store);
+	store_scrub(u->store);
 	bk_timer_set(u->scrub_timer, BK_MS);
 }
 
 struct maintenance *
-maintenance_new(struct bk_loop *loop, const struct maintenance_config *config)
+maintenance_new(struct bk_loop *loop, struct store *store, struct gc *gc)
 {
 	struct maintenance *u = calloc(1, sizeof(*u));
 
 	if (u == NULL)
 		return (NULL);
-	u->config = *config;
+	u->store = store;
+	u->gc = gc;
 	u->compact_timer = bk_timer_new(loop, poll_compaction, u);
 	u->scrub_timer = bk_timer_new(loop, poll_scrub, u);
 	if (u->compact_timer == NULL || u->scrub_timer == NULL) {

@@ -15,35 +15,28 @@
 #ifndef BOOKIE_MAINTENANCE_H
 #define BOOKIE_MAINTENANCE_H
 
-#include "base/status.h"
-
 #include <stdint.h>
 
+struct bk_admin_inbox;
 struct bk_loop;
 struct gc;
 struct store;
 struct maintenance;
 
-struct maintenance_config {
-	struct store *store;
-	struct gc *gc;
-	/* Report the progress of the command with this id. */
-	void (*progress)(void *arg, uint64_t id, const char *text);
-	/* Complete the command with this id. */
-	void (*reply)(void *arg, uint64_t id, enum bk_status status,
-	    const char *text);
-	void *arg;
-};
-
 /* Return NULL if memory runs out. */
-struct maintenance *maintenance_new(struct bk_loop *loop,
-    const struct maintenance_config *config);
+struct maintenance *maintenance_new(struct bk_loop *loop, struct store *store,
+    struct gc *gc);
 /* Stop polling the ledger storage. Commands in progress get no reply. */
 void maintenance_stop(struct maintenance *u);
 void maintenance_free(struct maintenance *u);
 
-/* Execute a "compact" or "scrub" command with the given id and argument. */
-void maintenance_compact(struct maintenance *u, uint64_t id, const char *arg);
-void maintenance_scrub(struct maintenance *u, uint64_t id, const char *arg);
+/*
+ * Execute a "compact" or "scrub" command. The reply goes to inbox, which must
+ * be the same in all calls.
+ */
+void maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
+    uint64_t id, const char *arg);
+void maintenance_scrub(struct maintenance *u, struct bk_admin_inbox *inbox,
+    uint64_t id, const char *arg);
 
 #endif

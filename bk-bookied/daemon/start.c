@@ -55,7 +55,10 @@ watch_signals(struct bookie *b)
 	return (0);
 }
 
-/* With --idle-exit, two passes must fit in the idle timeout. */
+/*
+ * With --idle-exit, two garbage collection passes must fit in the idle timeout,
+ * because removing a ledger takes two.
+ */
 int64_t
 bookie_gc_interval(const struct options *o)
 {
@@ -69,7 +72,7 @@ bookie_gc_interval(const struct options *o)
 /* The startup steps. Each returns 0 or an exit status. */
 
 static int
-fail(enum bk_status status)
+exit_status(enum bk_status status)
 {
 	return (status == BK_ECANCELED ? EX_OK : bk_status_exit(status));
 }
@@ -155,9 +158,8 @@ join_cluster(struct bookie *b)
 	    .reconnected = on_reconnected,
 	    .arg = b,
 	};
-	enum bk_status status = session_open(b->loop, &config, &b->session);
 
-	return (status == BK_OK ? 0 : fail(status));
+	return (exit_status(session_open(b->loop, &config, &b->session)));
 }
 
 static int
@@ -194,19 +196,20 @@ check_cookies(struct bookie *b)
 	enum bk_status status =
 	    cookie_check(b->loop, session_tree(b->session), &subject);
 
-	return (status == BK_OK ? 0 : fail(status));
+	return (exit_status(status));
 }
 
 static int
 read_generation(struct bookie *b)
 {
-	return (fail(generation_read(b->loop, session_tree(b->session),
+	return (exit_status(generation_read(b->loop, session_tree(b->session),
 	    b->identity.id, &b->generation)));
 }
 
 /*
- * This precedes serving, so that every copy made before this start is known to
- * be old. A full or locked embedded store must not keep readers from the data.
+ * Store the new generation before serving, so that a later start can detect any
+ * older copy of the directories. Continue if the embedded store is full or
+ * locked, so that clients can still read.
  */
 static int
 write_generation(struct bookie *b)
@@ -214,7 +217,9 @@ write_generation(struct bookie *b)
 	enum bk_status status = generation_write(b->loop,
 	    session_tree(b->session), b->identity.id, b->generation);
 
-	return (status == BK_ENOSPACE || status == BK_EHELD ? 0 : fail(status));
+	return (status == BK_ENOSPACE || status == BK_EHELD ?
+		0 :
+		exit_status(status));
 }
 
 static void
@@ -357,7 +362,7 @@ start_admin_commands(struct bookie *b)
 		    "bookie %s: cannot watch the metadata store for "
 		    "admin commands: %s",
 		    b->identity.id, bk_status_text(status));
-	return (fail(status));
+	return (exit_status(status));
 }
 
 /* A failed check does not stop the bookie, which can still serve reads. */
@@ -379,7 +384,7 @@ register_bookie(struct bookie *b)
 	    session_register(b->session, b->identity.id, &b->identity.info,
 		store_readonly(b->store, NULL), b->options->stay_listed);
 
-	return (status == BK_OK ? 0 : fail(status));
+	return (exit_status(status));
 }
 
 static int

@@ -301,10 +301,8 @@ entrylog_read_header(int fd, uint32_t number, uint32_t *seed)
 	if (n != ENTRYLOG_HEADER || memcmp(head, HEADER_MAGIC, 8) != 0 ||
 	    bk_be32_get(head + HEADER_CHECKSUM_AT) !=
 		seeded_crc32c(0, head, HEADER_CHECKSUM_AT) ||
-	    bk_be32_get(head + 12) != number) {
-		errno = EBADMSG;
-		return (-1);
-	}
+	    bk_be32_get(head + 12) != number)
+		return (disk_damaged());
 	if (bk_be32_get(head + 8) != ENTRYLOG_VERSION) {
 		errno = ENOTSUP;
 		return (-1);
@@ -376,15 +374,7 @@ window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 	bytes->len = v->offset + v->len - at;
 	if (bytes->len >= len)
 		return (0);
-	errno = EBADMSG;
-	return (-1);
-}
-
-static int
-damaged(void)
-{
-	errno = EBADMSG;
-	return (-1);
+	return (disk_damaged());
 }
 
 static int
@@ -394,12 +384,12 @@ scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 	    .offset = (uint32_t)scan->offset};
 
 	if (bytes.len < EXTENT_HEADER || !extent_peek(bytes.data, &location))
-		return (damaged());
+		return (disk_damaged());
 	if (window_at(v, scan->offset, location.length, &bytes) == -1)
 		return (-1);
 	bytes.len = location.length;
 	if (!extent_check(bytes, v->seed, &location))
-		return (damaged());
+		return (disk_damaged());
 	scan->offset += location.length;
 	errno = ECANCELED;
 	return (scan->extent == NULL || scan->extent(scan->arg, &location) ?
@@ -419,12 +409,12 @@ check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
 	if (bk_be32_get(bytes.data + 8) != v->number ||
 	    bk_be32_get(bytes.data + 12) != offset || len < BLOCK_HEADER ||
 	    len > BLOCK_MAX)
-		return (damaged());
+		return (disk_damaged());
 	if (window_at(v, offset, len, &bytes) == -1)
 		return (-1);
 	if (bk_be32_get(bytes.data + 4) !=
 	    seeded_crc32c(v->seed, bytes.data + 8, len - 8))
-		return (damaged());
+		return (disk_damaged());
 	*n = bk_be32_get(bytes.data + 20);
 	content->data = bytes.data + BLOCK_HEADER;
 	content->len = len - BLOCK_HEADER;
@@ -440,7 +430,7 @@ scan_states(struct bk_cursor *r, uint32_t n, const struct entrylog_scan *scan)
 	for (; n > 0; n--) {
 		encoded.data = r->p;
 		if (!state_decode(r, &state))
-			return (damaged());
+			return (disk_damaged());
 		encoded.len = (size_t)(r->p - encoded.data);
 		errno = ECANCELED;
 		if (scan->state != NULL && !scan->state(scan->arg, encoded))
@@ -482,7 +472,7 @@ scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
 	if (*end && scan_trailer(&r, scan) == -1)
 		return (-1);
 	if (!bk_cursor_done(&r))
-		return (damaged());
+		return (disk_damaged());
 	scan->offset += BLOCK_HEADER + content.len;
 	return (0);
 }
@@ -565,7 +555,7 @@ entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
 	if (got == EXTENT_HEADER && extent_peek(data, location))
 		return (1);
 	if (got < BLOCK_HEADER || bk_be32_get(data) != BLOCK_MAGIC)
-		return (damaged());
+		return (disk_damaged());
 	if (window_at(&v, offset, BLOCK_HEADER, &bytes) == -1)
 		return (-1);
 	return (check_block(&v, offset, bytes, &content, &n));

@@ -18,13 +18,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static int
-damaged(void)
-{
-	errno = EBADMSG;
-	return (-1);
-}
-
 /* Read a page, and verify its checksum and kind. */
 static int
 read_page(const struct index *ix, uint32_t number, enum index_kind kind,
@@ -40,7 +33,7 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 	if (n != INDEX_PAGE ||
 	    bk_be32_get(page) != page_checksum(ix->seed, number, page) ||
 	    bk_be16_get(page + 4) != kind)
-		return (damaged());
+		return (disk_damaged());
 	return (0);
 }
 
@@ -55,7 +48,7 @@ load_replaced(struct index *ix, uint32_t number)
 		return (-1);
 	n = bk_be16_get(page + 6);
 	if (n > PAGE_REPLACED)
-		return (damaged());
+		return (disk_damaged());
 	for (unsigned i = 0; i < n; i++) {
 		if (BK_ARRAY_GROW(ix->replaced, ix->nreplaced) == -1)
 			return (-1);
@@ -85,7 +78,7 @@ load_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 	case INDEX_REPLACED:
 		return (load_replaced(ix, page));
 	default:
-		return (damaged());
+		return (disk_damaged());
 	}
 }
 
@@ -123,7 +116,7 @@ read_table(struct index *ix, uint64_t size, uint32_t sum)
 
 	if (at + len + FOOTER_SIZE != size || ix->filter_size == 0 ||
 	    ix->filter_size % BLOOM_BLOCK != 0 || len > INT32_MAX)
-		return (damaged());
+		return (disk_damaged());
 	table = malloc(len);
 	if (table == NULL)
 		return (-1);
@@ -132,7 +125,7 @@ read_table(struct index *ix, uint64_t size, uint32_t sum)
 	    ((size_t)n != len ||
 		seeded_crc32c(seeded_crc32c(ix->seed, table, table_size),
 		    table + table_size, ix->filter_size) != sum))
-		r = damaged();
+		r = disk_damaged();
 	else if (n >= 0)
 		r = load_table(ix, table);
 	free(table);
@@ -149,7 +142,7 @@ read_footer(struct index *ix)
 	if (fstat(ix->fd, &st) == -1)
 		return (-1);
 	if (st.st_size < FOOTER_SIZE)
-		return (damaged());
+		return (disk_damaged());
 	n = disk_read(ix->fd, footer, sizeof(footer),
 	    (uint64_t)st.st_size - FOOTER_SIZE);
 	if (n == -1)
@@ -157,14 +150,14 @@ read_footer(struct index *ix)
 	if (n != FOOTER_SIZE || memcmp(footer, FOOTER_MAGIC, 8) != 0 ||
 	    bk_be32_get(footer + FOOTER_SUM_AT) !=
 		seeded_crc32c(0, footer, FOOTER_SUM_AT))
-		return (damaged());
+		return (disk_damaged());
 	if (bk_be32_get(footer + 8) != INDEX_VERSION) {
 		errno = ENOTSUP;
 		return (-1);
 	}
 	if (bk_be32_get(footer + 12) != ix->low ||
 	    bk_be32_get(footer + 16) != ix->high)
-		return (damaged());
+		return (disk_damaged());
 	ix->tier = bk_be32_get(footer + 20);
 	ix->seed = bk_be32_get(footer + 24);
 	ix->npages = bk_be32_get(footer + 28);
@@ -293,11 +286,47 @@ index_entries_sort_by_offset(struct index_entries *locations)
 		    by_offset);
 }
 
+bool
+index_entries_have_offset(const struct index_entries *entries, uint32_t offset)
+{
+	struct index_entry key = {.offset = offset};
+
+	return (entries->n > 0 &&
+	    bsearch(&key, entries->items, entries->n, sizeof(key), by_offset) !=
+		NULL);
+}
+
 void
 index_entries_fini(struct index_entries *r)
 {
 	free(r->items);
 	*r = (struct index_entries){0};
+}
+
+static int
+newest_first(const void *a, const void *b)
+{
+	const struct index *const *x = a, *const *y = b;
+
+	return ((*x)->high > (*y)->high ? -1 : (*x)->high < (*y)->high);
+}
+
+void
+index_sort(struct index **files, size_t n)
+{
+	if (n > 0)
+		qsort(files, n, sizeof(struct index *), newest_first);
+}
+
+void
+index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
+    int64_t high)
+{
+	if (!*is_set || low < range->low)
+		range->low = low;
+	if (!*is_set || high > range->high)
+		range->high = high;
+	*is_set = true;
 }
 
 /* Searching. */
@@ -334,12 +363,12 @@ match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
 	struct index_entry location;
 
 	if (n > PAGE_ENTRIES)
-		return (damaged());
+		return (disk_damaged());
 	for (; n > 0; n--, p += INDEX_ENTRY_SIZE) {
 		if ((int64_t)bk_be64_get(p) != ledger_id)
 			continue;
 		if (!index_entry_decode(p, &location))
-			return (damaged());
+			return (disk_damaged());
 		if (location.first <= last && location.last >= first &&
 		    location.log >= min_log &&
 		    index_entries_add(found, &location) == -1)

@@ -82,12 +82,29 @@ struct index_entries {
 int index_entries_add(struct index_entries *r,
     const struct index_entry *location);
 void index_entries_sort_by_offset(struct index_entries *locations);
+/* Return whether entries, which is sorted by offset, has one at this offset. */
+bool index_entries_have_offset(const struct index_entries *entries,
+    uint32_t offset);
 void index_entries_fini(struct index_entries *r);
+/*
+ * Append the index entries of one log to found. Return 0, or -1 with errno set
+ * (EBADMSG for damage).
+ */
+int index_entries_of_log(const struct index *ix, uint32_t log,
+    struct index_entries *found);
+/* Sort the entries, and pass each one to index_writer_entry(). */
+int index_writer_entries(struct index_writer *w, struct index_entries *entries);
+/* Sort index files by their highest log number, newest first. */
+void index_sort(struct index **files, size_t n);
 
 /* The range of ledger ids that a damaged page may affect. */
 struct index_damage {
 	int64_t low, high;
 };
+
+/* Widen *range to include low to high. *is_set is false until the first call. */
+void index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
+    int64_t high);
 
 /*
  * Append to found the ledger's extents that overlap entries first to last and

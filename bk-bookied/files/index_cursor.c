@@ -20,13 +20,6 @@ struct index_cursor {
 	unsigned nleft;
 };
 
-static int
-damaged(void)
-{
-	errno = EBADMSG;
-	return (-1);
-}
-
 /* Return the page number of the i-th page of the cursor's kind. */
 static uint32_t
 page_number(const struct index_cursor *c, size_t i)
@@ -73,7 +66,7 @@ read_pages(const struct index *ix, uint32_t number, uint32_t n, uint8_t *pages)
 	    (uint64_t)number * INDEX_PAGE);
 	if (got == -1)
 		return (-1);
-	return ((size_t)got == (size_t)n * INDEX_PAGE ? 0 : damaged());
+	return ((size_t)got == (size_t)n * INDEX_PAGE ? 0 : disk_damaged());
 }
 
 /* Refill the buffer with the next run of consecutive pages. */
@@ -110,7 +103,7 @@ cursor_page(struct index_cursor *c)
 	if (bk_be32_get(page) !=
 		page_checksum(c->ix->seed, c->first + c->at, page) ||
 	    bk_be16_get(page + 4) != c->kind)
-		return (damaged());
+		return (disk_damaged());
 	c->at++;
 	c->nleft = bk_be16_get(page + 6);
 	bk_cursor_init(&c->left, page + PAGE_HEAD, INDEX_PAGE - PAGE_HEAD);
@@ -141,7 +134,7 @@ index_cursor_entry(struct index_cursor *c, struct index_entry *location)
 		return (r);
 	bytes = bk_cursor_bytes(&c->left, INDEX_ENTRY_SIZE);
 	if (c->left.failed || !index_entry_decode(bytes.data, location))
-		return (damaged());
+		return (disk_damaged());
 	return (1);
 }
 
@@ -155,9 +148,27 @@ index_cursor_state(struct index_cursor *c, struct ledger_state *state,
 		return (r);
 	encoded->data = c->left.p;
 	if (!state_decode(&c->left, state))
-		return (damaged());
+		return (disk_damaged());
 	encoded->len = (size_t)(c->left.p - encoded->data);
 	return (1);
+}
+
+int
+index_entries_of_log(const struct index *ix, uint32_t log,
+    struct index_entries *found)
+{
+	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
+	struct index_entry location;
+	int r = -1;
+
+	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
+		if (location.log == log &&
+		    index_entries_add(found, &location) == -1) {
+			r = -1;
+			break;
+		}
+	index_cursor_free(c);
+	return (r);
 }
 
 int
@@ -171,7 +182,7 @@ index_check(const struct index *ix, uint32_t from, uint32_t n,
 		if (read_pages(ix, i, 1, page) == -1)
 			return (-1);
 		if (bk_be32_get(page) != page_checksum(ix->seed, i, page))
-			return (damaged());
+			return (disk_damaged());
 	}
 	return (0);
 }

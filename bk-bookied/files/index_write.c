@@ -241,6 +241,24 @@ index_writer_entry(struct index_writer *w, const struct index_entry *location)
 	return (0);
 }
 
+static int
+by_index_order(const void *a, const void *b)
+{
+	return (index_entry_compare(a, b));
+}
+
+int
+index_writer_entries(struct index_writer *w, struct index_entries *entries)
+{
+	if (entries->n > 0)
+		qsort(entries->items, entries->n, sizeof(*entries->items),
+		    by_index_order);
+	for (size_t i = 0; i < entries->n; i++)
+		if (index_writer_entry(w, &entries->items[i]) == -1)
+			return (-1);
+	return (0);
+}
+
 int
 index_writer_state(struct index_writer *w, struct bk_bytes state)
 {

@@ -113,26 +113,6 @@ find(const struct logs *logs, uint32_t number)
 	return (NULL);
 }
 
-static int
-grow(struct logs *logs)
-{
-	return (BK_ARRAY_RESERVE(logs->logs, logs->cap, logs->n + 1));
-}
-
-static struct log *
-log_new(const char *dir, uint32_t number, uint64_t bytes)
-{
-	struct log *log = calloc(1, sizeof(*log));
-
-	if (log == NULL)
-		return (NULL);
-	*log = (struct log){.dir = dir,
-	    .number = number,
-	    .bytes = bytes,
-	    .fd = -1};
-	return (log);
-}
-
 /* Insert a log. The caller has already reserved space in the array. */
 static void
 insert(struct logs *logs, struct log *log)
@@ -149,20 +129,7 @@ insert(struct logs *logs, struct log *log)
 int
 logs_add(struct logs *logs, const char *dir, uint32_t number, uint64_t bytes)
 {
-	struct log *log = log_new(dir, number, bytes);
-	int r = -1;
-
-	if (log == NULL)
-		return (-1);
-	(void)pthread_mutex_lock(&logs->lock);
-	if (grow(logs) == 0) {
-		insert(logs, log);
-		r = 0;
-	}
-	(void)pthread_mutex_unlock(&logs->lock);
-	if (r == -1)
-		free(log);
-	return (r);
+	return (logs_add_replacement(logs, dir, number, bytes, NULL, 0));
 }
 
 void
@@ -291,14 +258,6 @@ is_replaced(const struct logs *logs, uint32_t number)
 	return (i < logs->nreplaced && logs->replaced[i] == number);
 }
 
-/* Reserve space for n more replaced logs. */
-static int
-grow_replaced(struct logs *logs, size_t n)
-{
-	return (BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
-	    logs->nreplaced + n));
-}
-
 static void
 add_replaced(struct logs *logs, uint32_t number)
 {
@@ -318,7 +277,8 @@ logs_mark_replaced(struct logs *logs, uint32_t number)
 	int r;
 
 	(void)pthread_mutex_lock(&logs->lock);
-	r = grow_replaced(logs, 1);
+	r = BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
+	    logs->nreplaced + 1);
 	if (r == 0)
 		add_replaced(logs, number);
 	(void)pthread_mutex_unlock(&logs->lock);
@@ -329,13 +289,19 @@ int
 logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced)
 {
-	struct log *log = log_new(dir, number, bytes);
+	struct log *log = malloc(sizeof(*log));
 	int r = -1;
 
 	if (log == NULL)
 		return (-1);
+	*log = (struct log){.dir = dir,
+	    .number = number,
+	    .bytes = bytes,
+	    .fd = -1};
 	(void)pthread_mutex_lock(&logs->lock);
-	if (grow(logs) == 0 && grow_replaced(logs, nreplaced) == 0) {
+	if (BK_ARRAY_RESERVE(logs->logs, logs->cap, logs->n + 1) == 0 &&
+	    BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
+		logs->nreplaced + nreplaced) == 0) {
 		insert(logs, log);
 		for (size_t i = 0; i < nreplaced; i++)
 			add_replaced(logs, replaced[i]);

@@ -52,10 +52,8 @@ load_bytes(const struct log_handle *use, bool may_wait, struct loaded_extent *x)
 		x->location.offset);
 	if (n == -1)
 		return (-1);
-	if ((size_t)n != x->bytes.len) {
-		errno = EBADMSG;
-		return (-1);
-	}
+	if ((size_t)n != x->bytes.len)
+		return (disk_damaged());
 	return (0);
 }
 
@@ -71,18 +69,14 @@ load(struct logs *logs, const struct index_entry *location, size_t len,
 	struct loaded_extent *x;
 	int r, saved;
 
-	if (location->length > EXTENT_LIMIT || len > location->length) {
-		errno = EBADMSG;
-		return (-1);
-	}
+	if (location->length > EXTENT_LIMIT || len > location->length)
+		return (disk_damaged());
 	if (logs_acquire(logs, location->log, may_wait, &use) == -1)
 		return (-1);
 	x = loaded_new(location, len);
 	r = x == NULL ? -1 : load_bytes(&use, may_wait, x);
-	if (r == 0 && !check(x->bytes, use.seed, location)) {
-		errno = EBADMSG;
-		r = -1;
-	}
+	if (r == 0 && !check(x->bytes, use.seed, location))
+		r = disk_damaged();
 	saved = errno;
 	logs_release(logs, &use);
 	if (r == -1) {
@@ -108,18 +102,6 @@ lookup_load_table(struct logs *logs, const struct index_entry *location,
 {
 	return (load(logs, location, extent_table_size(location), true,
 	    extent_check_table, loaded));
-}
-
-static void
-note_damage(struct lookup *l, int64_t low, int64_t high)
-{
-	if (!l->is_damaged)
-		l->damage = (struct index_damage){low, high};
-	if (low < l->damage.low)
-		l->damage.low = low;
-	if (high > l->damage.high)
-		l->damage.high = high;
-	l->is_damaged = true;
 }
 
 /* Order extents from newest to oldest. */
@@ -184,7 +166,8 @@ search_extents(struct lookup *l, struct index_entries *locations,
 			continue; /* If it is live, a newer file has it. */
 		} else if (lookup_is_damage(errno)) {
 			report_extent(l, r, errno);
-			note_damage(l, l->ledger_id, l->ledger_id);
+			index_damage_add(&l->damage, &l->is_damaged,
+			    l->ledger_id, l->ledger_id);
 		} else
 			return (LOOKUP_FAILED);
 	}
@@ -206,7 +189,7 @@ search_file(struct lookup *l, const struct index *file,
 	if (!lookup_is_damage(errno))
 		return (LOOKUP_FAILED);
 	report_page(l, file, &damage, errno);
-	note_damage(l, damage.low, damage.high);
+	index_damage_add(&l->damage, &l->is_damaged, damage.low, damage.high);
 	return (LOOKUP_ABSENT);
 }
 

@@ -15,6 +15,7 @@ struct source {
 };
 
 struct walk {
+	enum index_kind kind;
 	size_t n;
 	struct source sources[]; /* Newest file first. */
 };
@@ -26,6 +27,7 @@ walk_new(struct index *const *files, size_t n, enum index_kind kind)
 
 	if (w == NULL)
 		return (NULL);
+	w->kind = kind;
 	for (; w->n < n; w->n++) {
 		w->sources[w->n].cursor = index_cursor_new(files[w->n], kind);
 		if (w->sources[w->n].cursor == NULL) {
@@ -47,64 +49,59 @@ walk_free(struct walk *w)
 	free(w);
 }
 
-int
-walk_entry(struct walk *w, struct index_entry *location)
+/* States are sorted by unsigned ledger id, so STATE_ALL comes last. */
+static bool
+is_before(const struct walk *w, const struct source *a, const struct source *b)
 {
-	struct source *least = NULL;
-	struct source *s;
-	int r;
+	if (w->kind == INDEX_ENTRIES)
+		return (index_entry_compare(&a->location, &b->location) < 0);
+	return ((uint64_t)a->state.ledger_id < (uint64_t)b->state.ledger_id);
+}
 
-	for (size_t i = 0; i < w->n; i++) {
-		s = &w->sources[i];
+/* Find the source whose next item sorts first. Return 1, 0 at the end, or -1. */
+static int
+find_least(struct walk *w, struct source **least)
+{
+	*least = NULL;
+	for (struct source *s = w->sources; s < w->sources + w->n; s++) {
 		if (!s->is_read) {
-			r = index_cursor_entry(s->cursor, &s->location);
+			int r = w->kind == INDEX_ENTRIES ?
+			    index_cursor_entry(s->cursor, &s->location) :
+			    index_cursor_state(s->cursor, &s->state,
+				&s->encoded);
+
 			if (r == -1)
 				return (-1);
 			s->is_read = true;
 			s->at_end = r == 0;
 		}
-		if (!s->at_end &&
-		    (least == NULL ||
-			index_entry_compare(&s->location, &least->location) <
-			    0))
-			least = s;
+		if (!s->at_end && (*least == NULL || is_before(w, s, *least)))
+			*least = s;
 	}
-	if (least == NULL)
-		return (0);
+	return (*least != NULL);
+}
+
+int
+walk_entry(struct walk *w, struct index_entry *location)
+{
+	struct source *least;
+	int r = find_least(w, &least);
+
+	if (r != 1)
+		return (r);
 	*location = least->location;
 	least->is_read = false;
 	return (1);
 }
 
-/* States are sorted by unsigned ledger id, so STATE_ALL comes last. */
-static bool
-is_before(const struct source *a, const struct source *b)
-{
-	return ((uint64_t)a->state.ledger_id < (uint64_t)b->state.ledger_id);
-}
-
 int
 walk_state(struct walk *w, struct ledger_state *state, struct bk_bytes *encoded)
 {
-	struct source *least = NULL;
-	struct source *s;
-	int r;
+	struct source *least;
+	int r = find_least(w, &least);
 
-	for (size_t i = 0; i < w->n; i++) {
-		s = &w->sources[i];
-		if (!s->is_read) {
-			r = index_cursor_state(s->cursor, &s->state,
-			    &s->encoded);
-			if (r == -1)
-				return (-1);
-			s->is_read = true;
-			s->at_end = r == 0;
-		}
-		if (!s->at_end && (least == NULL || is_before(s, least)))
-			least = s;
-	}
-	if (least == NULL)
-		return (0);
+	if (r != 1)
+		return (r);
 	*state = least->state;
 	*encoded = least->encoded;
 	for (size_t i = 0; i < w->n; i++)

@@ -9,6 +9,7 @@
 #ifndef BOOKIE_DISK_H
 #define BOOKIE_DISK_H
 
+#include <errno.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -72,6 +73,13 @@ uint64_t disk_size(const char *dir);
  */
 bool disk_is_full(int error);
 bool disk_is_exhausted(int error);
+/* Set errno to EBADMSG, which means damaged data here, and return -1. */
+static inline int
+disk_damaged(void)
+{
+	errno = EBADMSG;
+	return (-1);
+}
 
 /*
  * A test can install a hook that runs before each call and makes it fail by

@@ -8,13 +8,13 @@ unsigned
 hash_bytes(const void *data, size_t len)
 {
 	static uint8_t key[crypto_shorthash_KEYBYTES];
-	static bool is_drawn;
+	static bool has_key;
 	uint8_t out[crypto_shorthash_BYTES];
 	unsigned hash;
 
-	if (!is_drawn)
+	if (!has_key)
 		crypto_shorthash_keygen(key);
-	is_drawn = true;
+	has_key = true;
 	crypto_shorthash(out, data, len, key);
 	memcpy(&hash, out, sizeof(hash));
 	return (hash);

@@ -41,7 +41,10 @@ struct manifest {
 	struct header header;
 	struct manifest_file *files; /* Indexed by slot. */
 	uint32_t nfiles;
-	/* These bounds avoid searches while many files are added in order. */
+	/*
+	 * The lowest slot that may be free, and the highest file number of each
+	 * kind. They avoid searches while many files are added in order.
+	 */
 	uint32_t first_free;
 	uint64_t highest[MANIFEST_LOG + 1];
 };
@@ -392,7 +395,10 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 	return (unlock(m, 0));
 }
 
-/* The sequence does not advance, so the synced record is never overwritten. */
+/*
+ * Every call writes the same one of the slot's two records, because f->sequence
+ * is not advanced. The other record, which was synced, stays intact.
+ */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset)

@@ -22,8 +22,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_EVERY 4096 /* States between calls of pause(). */
-
 /* An input log and the read position in it. */
 struct source {
 	struct log_handle use;
@@ -88,17 +86,12 @@ exclude_log(struct compact *c, struct source *s)
 static void
 note_damage(struct compact *c, const struct index_damage *damage)
 {
-	struct compacted *r = &c->result;
-
 	bk_log(BK_LOG_ERROR,
 	    "compaction: cannot read the index page for ledgers "
 	    "%" PRId64 " to %" PRId64 ": %s",
 	    damage->low, damage->high, strerror(errno));
-	if (!r->is_damaged || damage->low < r->damage.low)
-		r->damage.low = damage->low;
-	if (!r->is_damaged || damage->high > r->damage.high)
-		r->damage.high = damage->high;
-	r->is_damaged = true;
+	index_damage_add(&c->result.damage, &c->result.is_damaged, damage->low,
+	    damage->high);
 }
 
 /* Reading. */
@@ -164,15 +157,13 @@ is_newer(const struct index_entry *a, const struct index_entry *b)
 static int
 find_newer(struct compact *c, const struct index_entry *r)
 {
-	const struct tombstone *tombstone =
-	    tombstones_find(c->config.tombstones, r->ledger_id);
 	struct index_entries *newer = &c->newer;
 	struct index_damage damage;
 	bool is_live = false;
 	size_t kept = 0;
 
 	newer->n = 0;
-	if (tombstone != NULL && r->log < tombstone->min_log)
+	if (tombstones_hide(c->config.tombstones, r->ledger_id, r->log))
 		return (0);
 	if (fileset_find(c->config.set, r->ledger_id, r->first, r->last, r->log,
 		true, newer, &damage) == -1) {
@@ -319,15 +310,6 @@ is_replaced(const struct compact *c, uint32_t log)
 }
 
 static int
-check_pause(struct compact *c)
-{
-	if (c->config.pause(c->config.arg))
-		return (0);
-	errno = ECANCELED;
-	return (-1);
-}
-
-static int
 copy_state(struct compact *c, struct index_writer *w, struct bk_bytes encoded)
 {
 	uint8_t copy[STATE_MAX];
@@ -348,13 +330,12 @@ copy_states(struct compact *c, struct index_writer *w)
 	struct walk *walk = walk_new(set->files, set->n, INDEX_STATES);
 	struct ledger_state state;
 	struct bk_bytes encoded;
-	unsigned n = 0;
 	int r = -1;
 
 	while (walk != NULL && (r = walk_state(walk, &state, &encoded)) == 1) {
 		if ((is_replaced(c, state.log) &&
 			copy_state(c, w, encoded) == -1) ||
-		    (++n % PAUSE_EVERY == 0 && check_pause(c) == -1)) {
+		    pause_after_item(&c->config.pause) == -1) {
 			r = -1;
 			break;
 		}
@@ -366,21 +347,10 @@ copy_states(struct compact *c, struct index_writer *w)
 /* Finishing the output files. */
 
 static int
-by_index_order(const void *a, const void *b)
-{
-	return (index_entry_compare(a, b));
-}
-
-static int
 write_index_entries(struct compact *c, struct index_writer *w)
 {
-	struct index_entries *r = &c->written;
-
-	if (r->n > 0)
-		qsort(r->items, r->n, sizeof(*r->items), by_index_order);
-	for (size_t i = 0; i < r->n; i++)
-		if (index_writer_entry(w, &r->items[i]) == -1)
-			return (-1);
+	if (index_writer_entries(w, &c->written) == -1)
+		return (-1);
 	for (size_t i = 0; i < c->result.nreplaced; i++)
 		if (index_writer_replaced(w, c->result.replaced[i]) == -1)
 			return (-1);
@@ -467,7 +437,8 @@ compact_step(struct compact *c, uint64_t *bytes)
 	c->read = 0;
 	*bytes = 0;
 	while ((s = least_source(c)) != NULL && *bytes < limit) {
-		if (copy_extent(c, s) == -1 || check_pause(c) == -1)
+		if (copy_extent(c, s) == -1 ||
+		    pause_now(&c->config.pause) == -1)
 			return (-1);
 		*bytes = c->read + entrylog_bytes(c->log) - before;
 	}

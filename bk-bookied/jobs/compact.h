@@ -15,6 +15,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
+#include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
@@ -38,8 +39,7 @@ struct compact_config {
 	 * those of all unflushed memtables.
 	 */
 	uint32_t number;
-	bool (*pause)(void *arg); /* See merge_files(). */
-	void *arg;
+	struct pause pause;
 };
 
 /* The result of a compaction. */

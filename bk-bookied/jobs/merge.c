@@ -5,8 +5,6 @@
 
 #include <errno.h>
 
-#define PAUSE_EVERY 4096 /* Items between calls of pause(). */
-
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
@@ -14,22 +12,8 @@ struct merging {
 	 * The gapless extent written so far that has the highest last entry id.
 	 */
 	struct index_entry cover;
-	bool (*pause)(void *arg);
-	void *arg;
-	unsigned since_pause;
+	struct pause pause;
 };
-
-static int
-check_pause(struct merging *g)
-{
-	if (++g->since_pause < PAUSE_EVERY)
-		return (0);
-	g->since_pause = 0;
-	if (g->pause(g->arg))
-		return (0);
-	errno = ECANCELED;
-	return (-1);
-}
 
 /*
  * Return whether a newer extent that was already written has all entries of r.
@@ -44,10 +28,7 @@ is_covered(const struct merging *g, const struct index_entry *r)
 static int
 write_if_live(struct merging *g, const struct index_entry *r)
 {
-	const struct tombstone *tombstone =
-	    tombstones_find(g->m->tombstones, r->ledger_id);
-
-	if ((tombstone != NULL && r->log < tombstone->min_log) ||
+	if (tombstones_hide(g->m->tombstones, r->ledger_id, r->log) ||
 	    is_covered(g, r) || logs_is_replaced(g->m->logs, r->log))
 		return (0);
 	if (index_entry_is_dense(r) &&
@@ -64,7 +45,8 @@ merge_entries(struct merging *g)
 	int r = -1;
 
 	while (w != NULL && (r = walk_entry(w, &location)) == 1)
-		if (write_if_live(g, &location) == -1 || check_pause(g) == -1) {
+		if (write_if_live(g, &location) == -1 ||
+		    pause_after_item(&g->pause) == -1) {
 			r = -1;
 			break;
 		}
@@ -98,7 +80,7 @@ merge_states(struct merging *g)
 	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
 		if ((!is_expired(g, &state) &&
 			index_writer_state(g->out, encoded) == -1) ||
-		    check_pause(g) == -1) {
+		    pause_after_item(&g->pause) == -1) {
 			r = -1;
 			break;
 		}
@@ -141,9 +123,9 @@ open_writer(const struct merge *m)
 }
 
 struct index *
-merge_files(const struct merge *m, bool (*pause)(void *arg), void *arg)
+merge_files(const struct merge *m, struct pause pause)
 {
-	struct merging g = {.m = m, .pause = pause, .arg = arg};
+	struct merging g = {.m = m, .pause = pause};
 
 	g.cover.ledger_id = -1;
 	g.out = open_writer(m);

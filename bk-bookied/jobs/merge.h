@@ -8,6 +8,7 @@
 
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/files/logs.h"
+#include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
@@ -22,11 +23,9 @@ struct merge {
 };
 
 /*
- * Merge the files; any thread may call this. pause() is called periodically,
- * and cancels the merge with ECANCELED by returning false. Return the new,
- * durable file, or NULL with errno set.
+ * Merge the files; any thread may call this. Return the new, durable file, or
+ * NULL with errno set.
  */
-struct index *merge_files(const struct merge *m, bool (*pause)(void *arg),
-    void *arg);
+struct index *merge_files(const struct merge *m, struct pause pause);
 
 #endif

@@ -57,12 +57,6 @@ on_replaced(void *arg, uint32_t log)
 	return (true);
 }
 
-static int
-by_index_order(const void *a, const void *b)
-{
-	return (index_entry_compare(a, b));
-}
-
 /*
  * Put all ledgers in limbo, because the unreadable part may have held any
  * ledger.
@@ -98,12 +92,8 @@ write_items(struct rebuild *r, struct index_writer *w)
 	size_t n = bk_buf_len(&r->refs) / sizeof(*refs);
 	struct bk_bytes state;
 
-	if (r->locations.n > 0)
-		qsort(r->locations.items, r->locations.n,
-		    sizeof(struct index_entry), by_index_order);
-	for (size_t i = 0; i < r->locations.n; i++)
-		if (index_writer_entry(w, &r->locations.items[i]) == -1)
-			return (-1);
+	if (index_writer_entries(w, &r->locations) == -1)
+		return (-1);
 	if (n > 0)
 		qsort(refs, n, sizeof(*refs), by_ledger);
 	for (size_t i = 0; i < n; i++) {

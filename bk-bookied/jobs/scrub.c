@@ -42,25 +42,6 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 /* Checking a log's extents through the index. */
 
 static int
-collect_extents(const struct scrub *s, const struct index *ix,
-    struct index_entries *locations)
-{
-	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
-	struct index_entry location;
-	int r = -1;
-
-	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
-		if (location.log == s->log &&
-		    index_entries_add(locations, &location) == -1) {
-			r = -1;
-			break;
-		}
-	index_cursor_free(c);
-	/* Damage to the index is reported when the index itself is scrubbed. */
-	return (r == -1 && lookup_is_damage(errno) ? 0 : r);
-}
-
-static int
 check_extents(struct scrub *s, const struct index_entries *locations,
     bool *repaired)
 {
@@ -68,10 +49,8 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 	struct loaded_extent *x;
 
 	for (size_t i = 0; i < locations->n; i++) {
-		if (!s->pause(s->arg)) {
-			errno = ECANCELED;
+		if (pause_now(&s->pause) == -1)
 			return (-1);
-		}
 		r = &locations->items[i];
 		s->bytes += r->length;
 		if (lookup_load(s->logs, r, true, &x) == 0) {
@@ -108,9 +87,13 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
+		/* Damage to the index is reported when the index is scrubbed. */
 		if (index_low(s->set->files[i]) <= s->log &&
-		    index_high(s->set->files[i]) >= s->log)
-			r = collect_extents(s, s->set->files[i], &locations);
+		    index_high(s->set->files[i]) >= s->log &&
+		    index_entries_of_log(s->set->files[i], s->log,
+			&locations) == -1 &&
+		    !lookup_is_damage(errno))
+			r = -1;
 	index_entries_sort_by_offset(&locations);
 	if (r == 0)
 		r = check_extents(s, &locations, &repaired);

@@ -7,6 +7,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
+#include "bk-bookied/jobs/pause.h"
 
 #include <stdbool.h>
 
@@ -16,8 +17,7 @@
 struct scrub {
 	const struct fileset *set;
 	struct logs *logs;
-	bool (*pause)(void *arg); /* See merge_files(). */
-	void *arg;
+	struct pause pause;
 	uint32_t log;             /* The log to check, if file is NULL. */
 	const struct index *file; /* The index file to check, or NULL. */
 	uint64_t offset;          /* Where to resume; updated by each call. */

@@ -11,29 +11,13 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define PAUSE_EVERY 4096 /* Items between calls of pause(). */
-
 struct counting {
 	struct usage *u;
 	const struct fileset *set;
 	const struct tombstones *tombstones;
 	size_t last; /* Index of the last match, which is tried first. */
-	bool (*pause)(void *arg);
-	void *arg;
-	unsigned since_pause;
+	struct pause pause;
 };
-
-static int
-check_pause(struct counting *c)
-{
-	if (++c->since_pause < PAUSE_EVERY)
-		return (0);
-	c->since_pause = 0;
-	if (c->pause(c->arg))
-		return (0);
-	errno = ECANCELED;
-	return (-1);
-}
 
 static int
 by_number(const void *a, const void *b)
@@ -62,16 +46,11 @@ find(struct counting *c, uint32_t log)
 static void
 count_extent(struct counting *c, const struct index_entry *location)
 {
-	const struct tombstone *tombstone =
-	    tombstones_find(c->tombstones, location->ledger_id);
 	struct log_usage *log = find(c, location->log);
 
-	c->u->locations++;
 	if (log == NULL || log->is_replaced ||
-	    (tombstone != NULL && location->log < tombstone->min_log)) {
-		c->u->dead++;
+	    tombstones_hide(c->tombstones, location->ledger_id, location->log))
 		return;
-	}
 	log->extents++;
 	log->live += location->length;
 	c->u->live += location->length;
@@ -87,7 +66,7 @@ count_file(struct counting *c, const struct index *ix)
 	while (cursor != NULL &&
 	    (r = index_cursor_entry(cursor, &location)) == 1) {
 		count_extent(c, &location);
-		if (check_pause(c) == -1) {
+		if (pause_after_item(&c->pause) == -1) {
 			r = -1;
 			break;
 		}
@@ -112,7 +91,7 @@ count_states(struct counting *c)
 			log->live += encoded.len;
 			c->u->live += encoded.len;
 		}
-		if (check_pause(c) == -1) {
+		if (pause_after_item(&c->pause) == -1) {
 			r = -1;
 			break;
 		}
@@ -150,13 +129,12 @@ list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 
 int
 usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
-    const struct tombstones *tombstones, bool (*pause)(void *arg), void *arg)
+    const struct tombstones *tombstones, struct pause pause)
 {
 	struct counting c = {.u = u,
 	    .set = set,
 	    .tombstones = tombstones,
-	    .pause = pause,
-	    .arg = arg};
+	    .pause = pause};
 	int r;
 
 	r = list_logs(u, set, logs);

@@ -6,6 +6,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
+#include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
@@ -22,17 +23,15 @@ struct log_usage {
 struct usage {
 	struct log_usage *logs; /* Sorted by number. */
 	size_t n;
-	uint64_t live;      /* Live bytes in all logs. */
-	uint64_t locations; /* Index entries in all files. */
-	uint64_t dead;      /* Index entries of dead extents. */
+	uint64_t live; /* Live bytes in all logs. */
 };
 
 /*
  * Compute the usage of the logs that set covers; any thread may call this.
- * pause is as for merge_files(). Return 0, or -1 with errno set.
+ * Return 0, or -1 with errno set.
  */
 int usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
-    const struct tombstones *tombstones, bool (*pause)(void *arg), void *arg);
+    const struct tombstones *tombstones, struct pause pause);
 void usage_fini(struct usage *u);
 
 /* Return whether the log can be removed. */

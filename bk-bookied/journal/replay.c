@@ -20,7 +20,7 @@
 #define WINDOW (2 * (size_t)BATCH_MAX)
 
 struct replay {
-	const struct replay_config *rules;
+	const struct replay_config *config;
 	struct journal_replay_info *found;
 	char *why;
 	struct window window;
@@ -62,7 +62,7 @@ damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
 	va_start(ap, fmt);
 	(void)vsnprintf(r->why + n, SEGMENT_WHY - (size_t)n, fmt, ap);
 	va_end(ap);
-	return (r->rules->accept_damage ? BK_OK : BK_EDAMAGE);
+	return (r->config->accept_damage ? BK_OK : BK_EDAMAGE);
 }
 
 static enum bk_status
@@ -89,10 +89,10 @@ static enum bk_status
 deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 {
 	struct journal_record record = {(enum journal_kind)kind, bytes,
-	    r->found->last <= r->rules->checkpoint};
+	    r->found->last <= r->config->checkpoint};
 
 	r->found->records++;
-	if (r->rules->each(r->rules->arg, &record))
+	if (r->config->each(r->config->arg, &record))
 		return (BK_OK);
 	return (no_memory(r));
 }
@@ -203,7 +203,7 @@ check_number(struct replay *r, struct segment *s, uint64_t offset,
 {
 	if (number == r->expected || r->expected == 0)
 		return (BK_OK);
-	if (number > r->expected && number <= r->rules->checkpoint + 1)
+	if (number > r->expected && number <= r->config->checkpoint + 1)
 		return (BK_OK);
 	if (number < r->expected && r->found->batches == 0)
 		return (BK_OK);
@@ -358,20 +358,17 @@ rewrite_tail(struct replay *r)
 }
 
 enum bk_status
-replay_run(struct segment_list *segments, const struct replay_config *rules,
+replay_run(struct segment_list *segments, const struct replay_config *config,
     struct journal_replay_info *found, char why[SEGMENT_WHY])
 {
-	struct replay r = {.rules = rules,
-
-	    .found = found,
-	    .why = why};
+	struct replay r = {.config = config, .found = found, .why = why};
 	enum bk_status status = BK_OK;
 	struct segment *s;
 
 	memset(found, 0, sizeof(*found));
 	bk_buf_init(&r.part);
-	if (rules->checkpoint > 0)
-		r.expected = rules->checkpoint + 1;
+	if (config->checkpoint > 0)
+		r.expected = config->checkpoint + 1;
 	if (window_init(&r.window, WINDOW) == -1)
 		return (no_memory(&r));
 	TAILQ_FOREACH(s, segments, link) {

@@ -32,7 +32,7 @@ enum batch_verdict replay_read_batch(struct window *w, const struct segment *s,
  * must never be accepted later.
  */
 enum bk_status replay_run(struct segment_list *segments,
-    const struct replay_config *rules, struct journal_replay_info *found,
+    const struct replay_config *config, struct journal_replay_info *found,
     char why[SEGMENT_WHY]);
 
 #endif

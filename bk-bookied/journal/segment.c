@@ -33,7 +33,6 @@
 struct header {
 	uint32_t version;
 	uint64_t epoch;
-	uint64_t size;
 	uint64_t base;
 	uint8_t key[BATCH_KEY];
 };
@@ -45,15 +44,15 @@ header_checksum(uint8_t *p)
 }
 
 static void
-header_put(uint8_t block[BATCH_BLOCK], const struct header *h)
+header_put(uint8_t block[BATCH_BLOCK], const struct segment *s)
 {
 	memset(block, 0, BATCH_BLOCK);
 	bk_be32_put(block, MAGIC);
-	bk_be32_put(block + 4, h->version);
-	bk_be64_put(block + 8, h->epoch);
-	bk_be64_put(block + 16, h->size);
-	bk_be64_put(block + 24, h->base);
-	memcpy(block + 32, h->key, BATCH_KEY);
+	bk_be32_put(block + 4, s->version);
+	bk_be64_put(block + 8, s->epoch);
+	bk_be64_put(block + 16, s->size);
+	bk_be64_put(block + 24, s->base);
+	memcpy(block + 32, s->key, BATCH_KEY);
 	bk_be32_put(block + CHECKSUM_AT, header_checksum(block));
 }
 
@@ -65,7 +64,6 @@ header_get(uint8_t block[BATCH_BLOCK], struct header *h)
 		return (false);
 	h->version = bk_be32_get(block + 4);
 	h->epoch = bk_be64_get(block + 8);
-	h->size = bk_be64_get(block + 16);
 	h->base = bk_be64_get(block + 24);
 	memcpy(h->key, block + 32, BATCH_KEY);
 	return (true);
@@ -129,16 +127,6 @@ begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 	randombytes_buf(s->key, sizeof(s->key));
 }
 
-static void
-header_of(const struct segment *s, struct header *h)
-{
-	h->version = s->version;
-	h->epoch = s->epoch;
-	h->size = s->size;
-	h->base = s->base;
-	memcpy(h->key, s->key, BATCH_KEY);
-}
-
 /*
  * Write both header copies and sync. one_by_one adds a sync between them, which
  * is unnecessary while the file has a temporary name.
@@ -147,10 +135,8 @@ static int
 write_header(const struct segment *s, bool one_by_one)
 {
 	uint8_t block[BATCH_BLOCK];
-	struct header h;
 
-	header_of(s, &h);
-	header_put(block, &h);
+	header_put(block, s);
 	if (disk_write(s->fd, block, sizeof(block), 0) == -1)
 		return (-1);
 	if (one_by_one && disk_sync(s->fd) == -1)

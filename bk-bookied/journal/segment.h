@@ -28,8 +28,11 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* The two versions have the same layout. A segment of the second proves that
- * the bookie has a manifest, and stops programs that would not update it. */
+/*
+ * Both format versions have the same layout. A LISTED segment shows that the
+ * bookie has a manifest. Programs that would not update the manifest refuse
+ * this version.
+ */
 enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
 
 enum segment_state {

@@ -47,7 +47,7 @@ struct spares {
 	/* The remaining fields belong to the background thread. */
 	uint64_t next_epoch;
 	size_t next_dir;
-	bool is_stuck; /* The oldest released segment could not be unlisted. */
+	bool is_stuck; /* Removing a segment from the manifest failed. */
 };
 
 struct spares *
@@ -144,7 +144,10 @@ list_segment(struct spares *p, struct segment *s)
 	return (manifest_put(p->config.manifest, &s->listed));
 }
 
-/* List an empty segment and return it. On failure, free it and return NULL. */
+/*
+ * Add an empty segment to the manifest and return it. On failure, free it and
+ * return NULL.
+ */
 static struct segment *
 commit(struct spares *p, struct segment *s)
 {
@@ -230,8 +233,10 @@ create(struct spares *p, uint64_t size, uint64_t number)
 	return (s);
 }
 
-/* Remove a segment's record. On a full copy-on-write file system this can fail
- * and succeed later; any other failure is final. */
+/*
+ * Remove a segment from the manifest. On a full copy-on-write file system this
+ * can fail and succeed later; any other failure is final.
+ */
 static int
 unlist_segment(struct spares *p, const struct segment *s)
 {

@@ -75,7 +75,7 @@ uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
 /*
  * From now on, keep at least this many bytes ready in addition to the reserve.
  */
-void spares_request(struct spares *p, uint64_t room);
+void spares_request(struct spares *p, uint64_t bytes);
 /* Return whether the last attempt to create a segment lacked resources. */
 bool spares_exhausted(struct spares *p);
 /* Return whether spares_exhausted() holds and the reserve is incomplete. */

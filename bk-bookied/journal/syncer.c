@@ -21,8 +21,8 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-#define BUSY_RECORDS \
-	64 /* Batches of this many records wait for the sync gap. */
+/* A batch with at least this many records waits for the sync gap. */
+#define BUSY_RECORDS 64
 /* The event loop syncs by itself if syncs take less than this. */
 #define FAST_SYNC (1 * MS)
 #define RETRY_FULL (200 * MS)

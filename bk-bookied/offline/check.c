@@ -16,7 +16,6 @@
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/offline/inspect.h"
-#include "bk-bookied/offline/locks.h"
 #include "bk-bookied/table/tombstones.h"
 
 #include <errno.h>
@@ -117,15 +116,6 @@ check_log(struct check *c, const char *dir, uint32_t number)
 		c->status = EX_OSERR;
 }
 
-static int
-keep_file(struct check *c, struct index *ix)
-{
-	if (BK_ARRAY_GROW(c->files, c->nfiles) == -1)
-		return (-1);
-	c->files[c->nfiles++] = ix;
-	return (0);
-}
-
 static void
 check_index(struct check *c, const char *dir, const char *name, uint32_t low,
     uint32_t high)
@@ -145,24 +135,17 @@ check_index(struct check *c, const char *dir, const char *name, uint32_t low,
 	for (size_t i = 0; i < n; i++)
 		if (logs_mark_replaced(c->logs, replaced[i]) == -1)
 			c->status = EX_OSERR;
-	if (keep_file(c, ix) == -1) {
+	if (BK_ARRAY_GROW(c->files, c->nfiles) == -1) {
 		index_unref(ix);
 		c->status = EX_OSERR;
-	}
-}
-
-static void
-check_journal(struct check *c, const char *dir, uint64_t epoch)
-{
-	struct inspect quiet = {.row = NULL};
-
-	if (inspect_journal(&quiet, dir, epoch) != EX_OK)
-		c->status = 1;
+	} else
+		c->files[c->nfiles++] = ix;
 }
 
 static void
 check_name(struct check *c, const char *dir, const char *name)
 {
+	struct inspect quiet = {.row = NULL};
 	uint32_t low, high;
 	uint64_t epoch;
 
@@ -170,8 +153,9 @@ check_name(struct check *c, const char *dir, const char *name)
 		check_log(c, dir, low);
 	else if (filename_is_index(name, &low, &high))
 		check_index(c, dir, name, low, high);
-	else if (segment_is_name(name, &epoch))
-		check_journal(c, dir, epoch);
+	else if (segment_is_name(name, &epoch) &&
+	    inspect_journal(&quiet, dir, epoch) != EX_OK)
+		c->status = 1;
 }
 
 static void
@@ -192,16 +176,6 @@ check_dir(struct check *c, const char *dir)
 }
 
 /* Comparing the index with the logs. */
-
-static int
-newest_first(const void *a, const void *b)
-{
-	const struct index *const *x = a, *const *y = b;
-
-	return (index_high(*x) < index_high(*y) ? 1 :
-		index_high(*x) > index_high(*y) ? -1 :
-						  0);
-}
 
 static int
 read_tombstones(struct check *c)
@@ -230,11 +204,9 @@ static void
 check_extent(struct check *c, const struct fileset *set,
     const struct index_entry *r)
 {
-	const struct tombstone *tombstone =
-	    tombstones_find(&c->tombstones, r->ledger_id);
 	struct loaded_extent *x;
 
-	if ((tombstone != NULL && r->log < tombstone->min_log) ||
+	if (tombstones_hide(&c->tombstones, r->ledger_id, r->log) ||
 	    logs_is_replaced(c->logs, r->log))
 		return;
 	if (lookup_load(c->logs, r, true, &x) == 0) {
@@ -272,23 +244,12 @@ check_extents(struct check *c)
 static void
 check_index_against_logs(struct check *c)
 {
-	if (c->nfiles == 0)
-		return;
-	qsort(c->files, c->nfiles, sizeof(struct index *), newest_first);
+	index_sort(c->files, c->nfiles);
 	if (read_tombstones(c) == -1 || check_extents(c) == -1) {
 		bk_log(BK_LOG_ERROR, "cannot read the index files: %s",
 		    error_text(errno));
 		c->status = 1;
 	}
-}
-
-static bool
-is_data(const struct paths *p, const char *dir)
-{
-	for (size_t i = 0; i < p->ndata; i++)
-		if (strcmp(p->data[i], dir) == 0)
-			return (true);
-	return (false);
 }
 
 static void
@@ -311,7 +272,10 @@ check_cookie(struct check *c, const char *dir)
 	cookiefile_fini(&f);
 }
 
-/* A crash can leave a log without an index, but only before it is listed. */
+/*
+ * Report a log in the manifest that no index covers. A crash cannot cause that,
+ * because the index is written before the manifest is updated.
+ */
 static void
 check_indexed(struct check *c, const char *dir, uint32_t log)
 {
@@ -377,8 +341,8 @@ check_manifest(const struct paths *p)
 	return (check_listed(p, NULL));
 }
 
-static int
-check_all(const struct paths *p)
+int
+check_run(const struct paths *p)
 {
 	struct check c = {.logs = logs_new(LOGS_OPEN_MAX)};
 
@@ -387,14 +351,14 @@ check_all(const struct paths *p)
 	for (size_t i = 0; i < p->ndata; i++)
 		check_dir(&c, p->data_current[i]);
 	for (size_t i = 0; i < p->njournal; i++)
-		if (!is_data(p, p->journal[i]))
+		if (!paths_is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
 	check_index_against_logs(&c);
 	report_bad_logs(&c);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
 		check_cookie(&c, p->data[i]);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->njournal; i++)
-		if (!is_data(p, p->journal[i]))
+		if (!paths_is_data(p, p->journal[i]))
 			check_cookie(&c, p->journal[i]);
 	if (c.status != EX_NOINPUT && check_listed(p, &c) != EX_OK)
 		c.status = 1;
@@ -406,17 +370,4 @@ check_all(const struct paths *p)
 	tombstones_fini(&c.tombstones);
 	logs_free(c.logs);
 	return (c.status);
-}
-
-int
-check_run(const struct paths *p)
-{
-	struct offline_locks locks;
-	int status = offline_lock(p, &locks);
-
-	if (status != EX_OK)
-		return (status);
-	status = check_all(p);
-	offline_unlock(&locks);
-	return (status);
 }

@@ -81,15 +81,6 @@ list_dir(const struct inspect *i, const char *dir)
 	return (EX_OK);
 }
 
-static bool
-is_listed(const struct paths *p, const char *dir)
-{
-	for (size_t i = 0; i < p->ndata; i++)
-		if (strcmp(p->data[i], dir) == 0)
-			return (true);
-	return (false);
-}
-
 int
 inspect_all(const struct inspect *i)
 {
@@ -101,7 +92,7 @@ inspect_all(const struct inspect *i)
 		status = code != EX_OK ? code : status;
 	}
 	for (size_t k = 0; k < p->njournal; k++) {
-		if (is_listed(p, p->journal[k]))
+		if (paths_is_data(p, p->journal[k]))
 			continue;
 		code = list_dir(i, p->journal_current[k]);
 		status = code != EX_OK ? code : status;

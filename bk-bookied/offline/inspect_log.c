@@ -58,35 +58,6 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 
 /* Finding the extents of a log that the index lists. */
 
-struct live {
-	struct index_entries locations; /* Sorted by offset. */
-};
-
-static int
-by_offset(const void *a, const void *b)
-{
-	const struct index_entry *x = a, *y = b;
-
-	return (x->offset < y->offset ? -1 : x->offset > y->offset);
-}
-
-static int
-collect_live(struct live *live, const struct index *ix, uint32_t number)
-{
-	struct index_cursor *c = index_cursor_new(ix, INDEX_ENTRIES);
-	struct index_entry location;
-	int r = -1;
-
-	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
-		if (location.log == number &&
-		    index_entries_add(&live->locations, &location) == -1) {
-			r = -1;
-			break;
-		}
-	index_cursor_free(c);
-	return (r);
-}
-
 static void
 log_read_error(const char *dir, const char *name)
 {
@@ -95,7 +66,7 @@ log_read_error(const char *dir, const char *name)
 }
 
 static int
-read_live_file(struct live *live, const char *dir, const char *name,
+read_live_file(struct index_entries *live, const char *dir, const char *name,
     uint32_t number)
 {
 	uint32_t low, high;
@@ -106,7 +77,7 @@ read_live_file(struct live *live, const char *dir, const char *name,
 	    number > high)
 		return (0);
 	ix = index_open(dir, low, high);
-	r = ix == NULL ? -1 : collect_live(live, ix, number);
+	r = ix == NULL ? -1 : index_entries_of_log(ix, number, live);
 	if (r == -1)
 		log_read_error(dir, name);
 	index_unref(ix);
@@ -114,7 +85,7 @@ read_live_file(struct live *live, const char *dir, const char *name,
 }
 
 static int
-read_live_dir(struct live *live, const char *dir, uint32_t number)
+read_live_dir(struct index_entries *live, const char *dir, uint32_t number)
 {
 	DIR *d = opendir(dir);
 	const char *name;
@@ -131,14 +102,12 @@ read_live_dir(struct live *live, const char *dir, uint32_t number)
 }
 
 static int
-read_live(struct live *live, const struct paths *p, uint32_t number)
+read_live(struct index_entries *live, const struct paths *p, uint32_t number)
 {
 	for (size_t i = 0; i < p->ndata; i++)
 		if (read_live_dir(live, p->data_current[i], number) == -1)
 			return (-1);
-	if (live->locations.n > 0)
-		qsort(live->locations.items, live->locations.n,
-		    sizeof(struct index_entry), by_offset);
+	index_entries_sort_by_offset(live);
 	return (0);
 }
 
@@ -146,19 +115,16 @@ read_live(struct live *live, const struct paths *p, uint32_t number)
 
 struct scanning {
 	const struct inspect *inspect;
-	const struct live *live; /* NULL to print everything. */
+	const struct index_entries *live; /* NULL to print everything. */
 };
 
 static bool
 on_extent(void *arg, const struct index_entry *location)
 {
 	struct scanning *s = arg;
-	const struct live *live = s->live;
 
-	if (live == NULL ||
-	    (live->locations.n > 0 &&
-		bsearch(location, live->locations.items, live->locations.n,
-		    sizeof(*location), by_offset) != NULL))
+	if (s->live == NULL ||
+	    index_entries_have_offset(s->live, location->offset))
 		put_extent(s->inspect->row, location);
 	return (true);
 }
@@ -219,7 +185,7 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 int
 inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 {
-	struct live live = {.locations = {0}};
+	struct index_entries live = {0};
 	struct scanning s = {.inspect = i};
 	int status = EX_IOERR;
 
@@ -228,7 +194,7 @@ inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 	s.live = &live;
 	if (read_live(&live, i->paths, number) == 0)
 		status = scan(&s, dir, number);
-	index_entries_fini(&live.locations);
+	index_entries_fini(&live);
 	return (status);
 }
 

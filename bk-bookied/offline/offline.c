@@ -5,6 +5,7 @@
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/daemon/bookie.h"
 #include "bk-bookied/offline/inspect.h"
+#include "bk-bookied/offline/locks.h"
 #include "tool/opt/common.h"
 
 #include <sysexits.h>
@@ -19,19 +20,16 @@ offline_requested(const struct options *o)
 static int
 inspect(const struct options *o, const struct paths *p)
 {
-	struct inspect i = {.paths = p, .live = o->live};
+	struct row row = {.is_json = o->json};
+	struct inspect i = {.paths = p, .row = &row, .live = o->live};
 	int status = EX_OK, code;
 
-	i.row = row_new(o->json);
-	if (i.row == NULL)
-		return (EX_OSERR);
 	if (o->noperands == 0)
 		status = inspect_all(&i);
 	for (int k = 0; k < o->noperands; k++) {
 		code = inspect_file(&i, o->operands[k]);
 		status = code != EX_OK ? code : status;
 	}
-	row_free(i.row);
 	code = bk_close_stdout();
 	return (code != EX_OK ? code : status);
 }
@@ -39,17 +37,25 @@ inspect(const struct options *o, const struct paths *p)
 static int
 run(struct options *o, const struct paths *p)
 {
+	struct offline_locks locks;
+	int status;
+
 	if (o->inspect)
 		return (inspect(o, p));
-	if (o->check)
-		return (check_run(p));
+	/* These two commands take the locks themselves. */
 	if (o->rebuild_index)
 		return (rebuild_run(o, p));
 	if (o->add_dir != NULL)
 		return (adddir_run(o, p));
-	if (o->wipe)
-		return (wipe_run(o, p));
-	return (upgrade_run(p));
+	status = offline_lock(p, &locks);
+	if (status != EX_OK)
+		return (status);
+	if (o->check)
+		status = check_run(p);
+	else
+		status = o->wipe ? wipe_run(o, p) : upgrade_run(p);
+	offline_unlock(&locks);
+	return (status);
 }
 
 int

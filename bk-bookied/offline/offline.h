@@ -19,7 +19,11 @@ bool offline_requested(const struct options *o);
 /* Run the offline command that the options select. */
 int offline_run(struct options *o, const struct bk_inherited *in);
 
-/* --check: verify all files, log each problem and return 1 if there is any. */
+/*
+ * --check: verify all files, log each problem and return 1 if there is any. The
+ * caller holds the directory locks, as it does for wipe_run() and
+ * upgrade_run().
+ */
 int check_run(const struct paths *p);
 /* Log each file that does not match the manifest. Return 1 if there is one, and
  * 0 otherwise. */

@@ -17,7 +17,7 @@
 #define CONNECT_LIMIT (10 * BK_SECOND)
 
 static int
-say(const char *what, enum bk_status status)
+report_error(const char *what, enum bk_status status)
 {
 	bk_log(BK_LOG_ERROR, "%s: %s", what, bk_status_text(status));
 	return (bk_status_exit(status));
@@ -28,7 +28,7 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct offline_meta *m = arg;
 
-	(void)say("metadata store", status);
+	(void)report_error("metadata store", status);
 	bk_loop_stop(m->loop);
 }
 
@@ -78,7 +78,7 @@ offline_meta_cookie(struct offline_meta *m, const char *id, struct bk_cookie *c)
 	bk_await_fini(&w);
 	if (status == BK_ENONODE)
 		return (EX_NOINPUT);
-	return (status == BK_OK ? EX_OK : say(id, status));
+	return (status == BK_OK ? EX_OK : report_error(id, status));
 }
 
 int
@@ -90,7 +90,7 @@ offline_meta_set_cookie(struct offline_meta *m, const char *id,
 
 	bk_cookie_set(session_tree(m->session), id, text, bk_await_reply, &w);
 	status = bk_await(&w, m->loop);
-	return (status == BK_OK ? EX_OK : say(id, status));
+	return (status == BK_OK ? EX_OK : report_error(id, status));
 }
 
 int
@@ -103,7 +103,7 @@ offline_meta_remove_cookie(struct offline_meta *m, const char *id)
 	status = bk_await(&w, m->loop);
 	if (status == BK_ENONODE)
 		status = BK_OK;
-	return (status == BK_OK ? EX_OK : say(id, status));
+	return (status == BK_OK ? EX_OK : report_error(id, status));
 }
 
 /* Ledgers. */
@@ -163,7 +163,7 @@ count(struct offline_meta *m, const struct ids *ids, const char *bookie_id,
 	}
 	return (status == BK_OK ?
 		EX_OK :
-		say("cannot read the cluster's ledgers", status));
+		report_error("cannot read the cluster's ledgers", status));
 }
 
 int
@@ -179,7 +179,7 @@ offline_meta_count(struct offline_meta *m, const char *bookie_id, size_t *n,
 	status = bk_await(&ids.await, m->loop);
 	code = status == BK_OK ?
 	    count(m, &ids, bookie_id, n, one) :
-	    say("cannot read the cluster's ledgers", status);
+	    report_error("cannot read the cluster's ledgers", status);
 	free(ids.items);
 	return (code);
 }

@@ -2,24 +2,7 @@
 #include "bk-bookied/offline/row.h"
 
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
-
-struct row {
-	bool is_json;
-	json_t *object; /* The JSON row being built. */
-};
-
-struct row *
-row_new(bool json)
-{
-	struct row *r = calloc(1, sizeof(*r));
-
-	if (r != NULL)
-		r->is_json = json;
-	return (r);
-}
 
 void
 row_begin(struct row *r, const char *kind)
@@ -80,10 +63,4 @@ row_end(struct row *r)
 	(void)putchar('\n');
 	json_decref(r->object);
 	r->object = NULL;
-}
-
-void
-row_free(struct row *r)
-{
-	free(r);
 }

@@ -6,19 +6,21 @@
 #ifndef BOOKIE_ROW_H
 #define BOOKIE_ROW_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-struct row;
+/* Set is_json and zero the rest. The functions ignore a NULL row. */
+struct row {
+	bool is_json;
+	json_t *object; /* The JSON row being built. */
+};
 
-/* Return NULL if memory runs out. The other functions ignore a NULL row. */
-struct row *row_new(bool json);
 /* Print a row by calling row_begin(), one function per field, and row_end(). */
 void row_begin(struct row *r, const char *kind);
 void row_int(struct row *r, const char *name, int64_t value);
 void row_text(struct row *r, const char *name, const char *value);
 void row_flag(struct row *r, const char *name, bool value);
 void row_end(struct row *r);
-void row_free(struct row *r);
 
 #endif

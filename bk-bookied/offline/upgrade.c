@@ -10,7 +10,6 @@
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/journal/segment.h"
-#include "bk-bookied/offline/locks.h"
 
 #include <errno.h>
 #include <string.h>
@@ -93,17 +92,13 @@ check_versions(const char *dir)
 int
 upgrade_run(const struct paths *p)
 {
-	struct offline_locks locks;
-	int status = offline_lock(p, &locks), code;
+	int status = EX_OK, code;
 
-	if (status != EX_OK)
-		return (status);
 	for (size_t i = 0; i < p->ndata + p->njournal; i++) {
 		code = check_versions(i < p->ndata ?
 			p->data_current[i] :
 			p->journal_current[i - p->ndata]);
 		status = code > status ? code : status;
 	}
-	offline_unlock(&locks);
 	return (status);
 }

@@ -15,7 +15,6 @@
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/offline/locks.h"
 #include "bk-bookied/offline/offline_meta.h"
 #include "tool/opt/confirm.h"
 
@@ -153,15 +152,8 @@ wipe(const struct options *o, const struct paths *p, const char *id)
 int
 wipe_run(const struct options *o, const struct paths *p)
 {
-	struct offline_locks locks;
 	char id[256];
-	int status = offline_lock(p, &locks);
+	int status = find_id(p, id, sizeof(id));
 
-	if (status != EX_OK)
-		return (status);
-	status = find_id(p, id, sizeof(id));
-	if (status == EX_OK)
-		status = wipe(o, p, id);
-	offline_unlock(&locks);
-	return (status);
+	return (status == EX_OK ? wipe(o, p, id) : status);
 }

@@ -42,11 +42,11 @@ static void
 batchread_respond(struct batchread *b)
 {
 	struct client *c = b->client;
-	uint64_t order = response_position(c, &b->req);
+	uint64_t required = response_position(c, &b->req);
 	struct bk_response resp;
 
-	if (order > b->position)
-		b->position = order;
+	if (required > b->position)
+		b->position = required;
 	bk_response_to(&b->req, b->status, &resp);
 	if (b->status == BK_OK) {
 		resp.present |= BK_RESP_BODY;
@@ -130,11 +130,11 @@ batchread_continue(struct batchread *b)
 }
 
 static size_t
-size_limit(int64_t asked)
+size_limit(int64_t requested)
 {
-	if (asked < 0)
+	if (requested < 0)
 		return (0);
-	return (asked < BK_FRAME_MAX ? (size_t)asked : BK_FRAME_MAX);
+	return (requested < BK_FRAME_MAX ? (size_t)requested : BK_FRAME_MAX);
 }
 
 enum served

@@ -32,8 +32,7 @@ struct longpoll {
 	struct client *client;
 	struct bk_request req;
 	struct bk_timer *timer;
-	/* NULL once the poll is in the due list. */
-	struct polled_ledger *ledger;
+	struct polled_ledger *ledger; /* NULL while in the due list. */
 	TAILQ_ENTRY(longpoll) of_ledger;
 	TAILQ_ENTRY(longpoll) of_client;
 };

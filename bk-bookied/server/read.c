@@ -69,8 +69,8 @@ static void
 read_done(const struct fetch *f, struct store_entry *entry)
 {
 	struct client *c = f->client;
-	uint64_t order = response_position(c, &f->req);
-	uint64_t position = f->position > order ? f->position : order;
+	uint64_t required = response_position(c, &f->req);
+	uint64_t position = f->position > required ? f->position : required;
 	struct store_ledger ledger;
 	struct bk_response resp;
 

@@ -103,7 +103,7 @@ send_durable(struct client *c, int64_t now)
 }
 
 void
-responses_release(struct server *s, uint64_t position)
+server_synced(struct server *s, uint64_t position)
 {
 	struct client *c, *next;
 	int64_t now = bk_clock_now();

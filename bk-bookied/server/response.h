@@ -79,7 +79,4 @@ void respond_entry(struct client *c, struct bk_response *resp,
 uint64_t response_position(const struct client *c,
     const struct bk_request *req);
 
-/* Send the pending responses that waited for positions up to position. */
-void responses_release(struct server *s, uint64_t position);
-
 #endif

@@ -112,12 +112,6 @@ server_schedule_free(struct client *c)
 	bk_conn_set_remove(&s->connections);
 }
 
-void
-server_synced(struct server *s, uint64_t position)
-{
-	responses_release(s, position);
-}
-
 /* Retry deferred requests in arrival order until one is deferred again. */
 void
 server_capacity(struct server *s)

@@ -40,7 +40,7 @@ struct dir_state {
 struct space {
 	struct bk_timer *timer;
 	struct dir_state *dirs; /* Data directories first. */
-	size_t ndirs, nledgers;
+	size_t ndirs, ndata;
 	size_t ballast_bytes, flush_bytes;
 	double high_mark, low_mark;
 	size_t next_dir;
@@ -190,10 +190,10 @@ update_full(struct space *sp, struct dir_state *p)
 static void
 update_mode(struct space *sp)
 {
-	const struct dir_state *last = &sp->dirs[sp->nledgers - 1];
+	const struct dir_state *last = &sp->dirs[sp->ndata - 1];
 	bool is_readonly = true;
 
-	for (size_t i = 0; i < sp->nledgers; i++)
+	for (size_t i = 0; i < sp->ndata; i++)
 		is_readonly = is_readonly && sp->dirs[i].is_full;
 	if (is_readonly == sp->is_readonly)
 		return;
@@ -213,7 +213,7 @@ check_usage(void *arg)
 {
 	struct space *sp = arg;
 
-	for (size_t i = 0; i < sp->nledgers; i++)
+	for (size_t i = 0; i < sp->ndata; i++)
 		update_full(sp, &sp->dirs[i]);
 	update_mode(sp);
 	bk_timer_set(sp->timer, CHECK_INTERVAL);
@@ -229,11 +229,11 @@ open_dirs(struct space *sp, const struct space_config *c, char *why,
 
 	for (size_t i = 0; status == BK_OK && i < sp->ndirs; i++) {
 		p = &sp->dirs[i];
-		p->dir = i < sp->nledgers ? c->ledger_dirs[i] :
-					    c->journal_dirs[i - sp->nledgers];
+		p->dir = i < sp->ndata ? c->ledger_dirs[i] :
+					 c->journal_dirs[i - sp->ndata];
 		p->lock = -1;
 		status = open_dir(sp, p, why, why_size);
-		if (status == BK_OK && i < sp->nledgers)
+		if (status == BK_OK && i < sp->ndata)
 			find_ballast(sp, p);
 	}
 	return (status);
@@ -250,7 +250,7 @@ space_open(struct bk_loop *loop, const struct space_config *c,
 	(void)snprintf(why, why_size, "out of memory");
 	if (sp == NULL)
 		return (BK_ENOMEM);
-	sp->nledgers = c->nledger_dirs;
+	sp->ndata = c->nledger_dirs;
 	sp->ndirs = c->nledger_dirs + c->njournal_dirs;
 	sp->dirs = calloc(sp->ndirs, sizeof(*sp->dirs));
 	sp->timer = bk_timer_new(loop, check_usage, sp);
@@ -289,7 +289,7 @@ space_close(struct space *sp)
 size_t
 space_ndirs(const struct space *sp)
 {
-	return (sp->nledgers);
+	return (sp->ndata);
 }
 
 const char *
@@ -304,8 +304,8 @@ space_choose(struct space *sp)
 	const struct dir_state *best = &sp->dirs[0];
 	const struct dir_state *p;
 
-	for (size_t i = 0; i < sp->nledgers; i++) {
-		p = &sp->dirs[(sp->next_dir + i) % sp->nledgers];
+	for (size_t i = 0; i < sp->ndata; i++) {
+		p = &sp->dirs[(sp->next_dir + i) % sp->ndata];
 		if (!p->is_full) {
 			sp->next_dir += i + 1;
 			return (p->dir);
@@ -319,7 +319,7 @@ space_choose(struct space *sp)
 void
 space_full(struct space *sp, const char *dir)
 {
-	for (size_t i = 0; i < sp->nledgers; i++) {
+	for (size_t i = 0; i < sp->ndata; i++) {
 		if (strcmp(sp->dirs[i].dir, dir) != 0)
 			continue;
 		drop_ballast(&sp->dirs[i]);
@@ -345,7 +345,7 @@ space_why(const struct space *sp)
 bool
 space_is_tight(const struct space *sp)
 {
-	for (size_t i = 0; i < sp->nledgers; i++)
+	for (size_t i = 0; i < sp->ndata; i++)
 		if (sp->dirs[i].is_full || sp->dirs[i].usage >= sp->low_mark)
 			return (true);
 	return (false);
@@ -354,7 +354,7 @@ space_is_tight(const struct space *sp)
 uint64_t
 space_avail(const struct space *sp, const char *dir)
 {
-	for (size_t i = 0; i < sp->nledgers; i++)
+	for (size_t i = 0; i < sp->ndata; i++)
 		if (strcmp(sp->dirs[i].dir, dir) == 0)
 			return (sp->dirs[i].avail);
 	return (0);
@@ -367,7 +367,7 @@ space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 	bool seen;
 
 	*total = *free_bytes = 0;
-	for (size_t i = 0; i < sp->nledgers; i++) {
+	for (size_t i = 0; i < sp->ndata; i++) {
 		seen = false;
 		for (size_t j = 0; j < i; j++)
 			seen = seen || sp->dirs[j].device == sp->dirs[i].device;

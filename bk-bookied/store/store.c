@@ -195,6 +195,14 @@ open_space(struct store *s, const struct store_config *c)
 	    why_text, sizeof(why_text)));
 }
 
+static bool
+yield_writer(void *arg)
+{
+	struct store *s = arg;
+
+	return (bk_worker_thread_yield(s->writer));
+}
+
 /* Create the components that need no disk access. */
 static int
 create_components(struct store *s, size_t open_logs)
@@ -203,6 +211,7 @@ create_components(struct store *s, size_t open_logs)
 	s->pool = memtable_pool_new();
 	s->logs = logs_new(open_logs > 0 ? open_logs : LOGS_OPEN_MAX);
 	s->writer = bk_worker_thread_new(s->loop);
+	s->pause = (struct pause){.yield = yield_writer, .arg = s};
 	s->reader = bk_worker_thread_new(s->loop);
 	s->flush = store_flush_new(s);
 	s->tasks = store_tasks_new(s);
@@ -342,7 +351,7 @@ open_all(struct store *s, const struct store_config *c,
 	if (s->has_loss && memtable_count(s->active) > 0)
 		(void)store_freeze(s);
 	(void)store_ensure_capacity(s);
-	store_merge(s);
+	task_start_next(s);
 	store_reclaim(s);
 	return (BK_OK);
 }

@@ -214,8 +214,8 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
 /*
- * Replace the limbo of all ledgers by the limbo of the stored ledgers and those
- * in ids. Return -1 if the call must be retried.
+ * End the limbo that applies to all ledgers. Only the stored ledgers and those
+ * in ids stay in limbo. Return -1 if the call must be retried.
  */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /*

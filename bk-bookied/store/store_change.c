@@ -234,7 +234,7 @@ static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
     const struct ledger *l, int64_t entry_id, bool *is_stored)
 {
-	static struct bk_log_ratelimit complaint;
+	static struct bk_log_ratelimit ratelimit;
 	struct store_entry old;
 	enum duplicate verdict;
 
@@ -250,7 +250,7 @@ check_duplicate(struct store *s, const struct store_add *add,
 	if (verdict == DUPLICATE_SAME ||
 	    (verdict == DUPLICATE_REPLACES && add->recovery))
 		return (BK_OK);
-	bk_log_ratelimited(&complaint, bk_clock_now(), BK_LOG_ERROR,
+	bk_log_ratelimited(&ratelimit, bk_clock_now(), BK_LOG_ERROR,
 	    "ledger %" PRId64 ": refused entry %" PRId64
 	    ": a different payload is stored under that id; see RESTORING "
 	    "METADATA in bk-operate(7)",

@@ -186,13 +186,13 @@ static uint64_t
 size_limit(const struct store *s, const char *dir)
 {
 	uint64_t bytes = s->tasks->rate * TARGET_SECONDS;
-	uint64_t room = space_avail(s->space, dir) / 2;
+	uint64_t capacity = space_avail(s->space, dir) / 2;
 
 	if (s->tasks->rate == 0 || bytes > TARGET_MAX)
 		bytes = TARGET_MAX;
 	if (bytes < TARGET_MIN)
 		bytes = TARGET_MIN;
-	return (bytes < room ? bytes : room);
+	return (bytes < capacity ? bytes : capacity);
 }
 
 static int
@@ -489,8 +489,7 @@ prepare(struct store *s, struct compacting *c)
 	c->config.tombstones = &c->task.tombstones;
 	c->config.old = c->old;
 	c->config.number = s->tasks->number;
-	c->config.pause = task_pause;
-	c->config.arg = s;
+	c->config.pause = s->pause;
 	return (0);
 }
 

@@ -65,9 +65,11 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/* Flush a memtable and list its log. The first memtable that is flushed after
- * replay holds the limbo state, which then replaces the manifest's flag. After
- * a failure, *dir is the directory that could not be written. */
+/*
+ * Flush a memtable and add its log to the manifest. The first flush after
+ * replay stores the ledgers' limbo state, so the manifest's limbo flag can then
+ * be cleared. After a failure, *dir is the directory that could not be written.
+ */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
@@ -78,7 +80,10 @@ write_files(struct store *s, const struct memtable *m, const char **dir,
 		*dir = s->dirs[0];
 		return (-1);
 	}
-	/* A flag that stays set only repeats the limbo at the next start. */
+	/*
+	 * If this fails, the next start puts all ledgers in limbo again, which
+	 * is safe.
+	 */
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
 	return (0);
@@ -129,7 +134,7 @@ flush_done(struct bk_job *job)
 		s->frozen = NULL;
 		journal_checkpoint(s->journal, s->frozen_position);
 		store_reads_flushed(s);
-		store_merge(s);
+		task_start_next(s);
 		store_notify_capacity(s);
 	} else if (!disk_is_full(f->error) && !disk_is_exhausted(f->error)) {
 		(void)snprintf(what, sizeof(what),
@@ -209,7 +214,10 @@ store_flush_free(struct store_flush *f)
 	free(f);
 }
 
-/* Every directory has failed, plus one retry after removing ballast. */
+/*
+ * The flush is stuck once it has found every directory full, and a retry after
+ * removing the ballast has failed too.
+ */
 bool
 store_flush_is_stuck(const struct store *s)
 {

@@ -9,6 +9,7 @@
 
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
+#include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/store/space.h"
@@ -45,8 +46,8 @@ struct store {
 	struct bk_loop *loop;
 	struct store_events events;
 	void *arg;
-	char *
-	    *dirs; /* Copies of the directory names, data directories first. */
+	/* Copies of the directory names, data directories first. */
+	char **dirs;
 	size_t ndirs;
 
 	/* The record of the files that must exist. */
@@ -83,6 +84,7 @@ struct store {
 
 	struct space *space;
 	struct bk_worker_thread *writer;
+	struct pause pause; /* Long jobs on the writer thread copy this. */
 	struct bk_worker_thread *reader;
 	struct store_flush *flush;
 	struct store_tasks *tasks;
@@ -118,7 +120,7 @@ void store_save_state(struct store *s, const struct ledger *l);
 void store_put_state(struct store *s, const struct ledger_state *state);
 /* Set the ledger's explicit LAC, and then call store_save_state(). */
 void store_save_packet(struct store *s, struct ledger *l,
-    struct ledger_extra *more, struct bk_bytes packet);
+    struct ledger_extra *extra, struct bk_bytes packet);
 /*
  * Load a state from an index file. The ledger must not be in the table yet.
  * Return -1 if memory runs out.
@@ -132,7 +134,7 @@ void store_revive(struct store *s, struct ledger *l);
  * store_prepare_state() just before.
  */
 void store_make_tombstone(struct store *s, struct ledger *l,
-    struct ledger_extra *more, int64_t until);
+    struct ledger_extra *extra, int64_t until);
 
 /* store_limbo.c */
 
@@ -246,8 +248,8 @@ int store_flush_active(struct store *s, uint64_t position);
 
 struct store_tasks *store_tasks_new(struct store *s);
 void store_tasks_free(struct store_tasks *t);
-/* Start an index merge if one is due. Call this after adding an index file. */
-void store_merge(struct store *s);
+/* Start the most important task that is due, unless one is in progress. */
+void task_start_next(struct store *s);
 /* Schedule a search for entry logs that deletions have left unused. */
 void store_reclaim(struct store *s);
 

@@ -97,16 +97,6 @@ add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 	return (0);
 }
 
-static void
-note_damage(struct list_job *c, int64_t low, int64_t high)
-{
-	if (!c->is_damaged || low < c->damage.low)
-		c->damage.low = low;
-	if (!c->is_damaged || high > c->damage.high)
-		c->damage.high = high;
-	c->is_damaged = true;
-}
-
 static int
 add_extent(struct list_job *c, const struct index_entry *location)
 {
@@ -123,7 +113,8 @@ add_extent(struct list_job *c, const struct index_entry *location)
 		}
 		if (!lookup_is_damage(errno))
 			return (-1);
-		note_damage(c, c->ledger_id, c->ledger_id);
+		index_damage_add(&c->damage, &c->is_damaged, c->ledger_id,
+		    c->ledger_id);
 		return (0);
 	}
 	for (uint32_t i = 0; r == 0 && i < location->count; i++) {
@@ -145,7 +136,8 @@ add_file(struct list_job *c, const struct index *file,
 		locations, &damage) == -1) {
 		if (!lookup_is_damage(errno))
 			return (-1);
-		note_damage(c, damage.low, damage.high);
+		index_damage_add(&c->damage, &c->is_damaged, damage.low,
+		    damage.high);
 	}
 	for (size_t i = 0; i < locations->n; i++)
 		if (add_extent(c, &locations->items[i]) == -1)
@@ -168,20 +160,15 @@ list_job_run(struct bk_job *job)
 }
 
 static void
-list_job_complete(struct list_job *c)
+list_job_complete(void *arg)
 {
+	struct list_job *c = arg;
+
 	c->cb(c->arg, c->status, c->runs.items,
 	    c->status == BK_OK ? c->runs.n : 0);
 	fileset_unref(c->set);
 	free(c->runs.items);
 	free(c);
-}
-
-/* Deliver an immediate failure from the event loop, like any other result. */
-static void
-complete_later(void *arg)
-{
-	list_job_complete(arg);
 }
 
 /* Repeat the listing with the current set of index files. */
@@ -255,6 +242,6 @@ store_list(struct store *s, int64_t ledger_id, store_list_cb *cb, void *arg)
 	c->arg = arg;
 	c->status = begin(c);
 	if (c->status != BK_OK &&
-	    bk_loop_later(s->loop, complete_later, c) == -1)
+	    bk_loop_later(s->loop, list_job_complete, c) == -1)
 		list_job_complete(c);
 }

@@ -230,7 +230,7 @@ open_indexes(struct loader *st)
 	st->files =
 	    calloc(st->indexes.n + st->logs.n + 1, sizeof(struct index *));
 	if (st->files == NULL)
-		return (fail_errno(st, "index files"));
+		return (fail_errno(st, "cannot load the index files"));
 	if (st->indexes.n > 0)
 		qsort(st->indexes.items, st->indexes.n, sizeof(*f),
 		    newest_first);
@@ -365,9 +365,11 @@ rebuild(struct loader *st, struct found_file *log)
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
-/* An index that was rebuilt from a damaged log ends before the damage. Only the
- * manifest records that, so read the rest of the log unless its record can be
- * trusted. */
+/*
+ * Scan the part of a log after its last indexed extent, unless the log's
+ * manifest record can be trusted. An index that was rebuilt from a damaged log
+ * ends before the damage, and only the manifest records that.
+ */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {
@@ -404,8 +406,10 @@ adopt_log(struct store *s, struct found_file *log)
 	    log->is_damaged));
 }
 
-/* List the logs that a crash or a program without a manifest left unlisted.
- * On a full disk, this is left to a later start. */
+/*
+ * Add to the manifest the logs that it lacks, because of a crash or because an
+ * older version wrote them. On a full disk, this is left to a later start.
+ */
 static enum bk_status
 adopt_logs(struct loader *st)
 {
@@ -428,16 +432,6 @@ adopt_logs(struct loader *st)
 	return (BK_OK);
 }
 
-static int
-index_newest_first(const void *a, const void *b)
-{
-	const struct index *const *x = a, *const *y = b;
-
-	return (index_high(*x) < index_high(*y) ? 1 :
-		index_high(*x) > index_high(*y) ? -1 :
-						  0);
-}
-
 /*
  * Register all logs and rebuild missing indexes. Newer logs come first, so that
  * no index is rebuilt for a log that they replace.
@@ -456,9 +450,7 @@ register_logs(struct loader *st)
 		    !logs_is_replaced(st->s->logs, log->low))
 			status = rebuild(st, log);
 	}
-	if (st->nfiles > 0)
-		qsort(st->files, st->nfiles, sizeof(struct index *),
-		    index_newest_first);
+	index_sort(st->files, st->nfiles);
 	return (status);
 }
 
@@ -572,7 +564,9 @@ static enum bk_status
 make_set(struct loader *st)
 {
 	st->s->set = fileset_new(st->files, st->nfiles);
-	return (st->s->set != NULL ? BK_OK : fail_errno(st, "index files"));
+	return (st->s->set != NULL ?
+		BK_OK :
+		fail_errno(st, "cannot load the index files"));
 }
 
 enum bk_status

@@ -49,7 +49,7 @@ merge_run(struct bk_job *job)
 {
 	struct merging *m = (struct merging *)(void *)job;
 
-	m->merged = merge_files(&m->merge, task_pause, m->task.s);
+	m->merged = merge_files(&m->merge, m->task.s->pause);
 	if (m->merged == NULL)
 		m->task.error = errno;
 	else

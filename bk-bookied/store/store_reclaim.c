@@ -5,7 +5,6 @@
 #include "bk-bookied/store/store_tasks.h"
 
 #include "base/log.h"
-#include "bk-bookied/jobs/reclaim.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -20,6 +19,22 @@ struct counting {
 	int64_t took;
 };
 
+static int
+remove_unused_logs(struct counting *c)
+{
+	struct store *s = c->task.s;
+
+	for (size_t i = 0; i < c->usage.n; i++) {
+		if (!log_usage_is_unused(&c->usage.logs[i]))
+			continue;
+		if (pause_now(&s->pause) == -1 ||
+		    logs_remove(s->logs, c->usage.logs[i].number) == -1)
+			return (-1);
+		c->removed++;
+	}
+	return (0);
+}
+
 static void
 count_run(struct bk_job *job)
 {
@@ -28,9 +43,8 @@ count_run(struct bk_job *job)
 	int64_t began = bk_clock_now();
 
 	if (usage_count(&c->usage, task->set, task->s->logs, &task->tombstones,
-		task_pause, task->s) == -1 ||
-	    reclaim_logs(&c->usage, task->s->logs, &c->removed, task_pause,
-		task->s) == -1)
+		task->s->pause) == -1 ||
+	    remove_unused_logs(c) == -1)
 		task->error = errno;
 	c->took = bk_clock_now() - began;
 }
@@ -118,7 +132,7 @@ drop_run(struct bk_job *job)
 {
 	struct dropping *d = (struct dropping *)(void *)job;
 
-	for (size_t i = 0; i < d->n && task_pause(d->task.s); i++)
+	for (size_t i = 0; i < d->n && pause_now(&d->task.s->pause) == 0; i++)
 		if (logs_remove(d->task.s->logs, d->logs[i]) == -1)
 			d->task.error = errno;
 }

@@ -24,6 +24,15 @@ find_or_create_ledger(struct store *s, int64_t ledger_id)
 	return (l);
 }
 
+/* Like find_or_create_ledger(), but first reserve space to save its state. */
+static struct ledger *
+prepare_change(struct store *s, int64_t ledger_id)
+{
+	if (store_prepare_state(s) == -1)
+		return (NULL);
+	return (find_or_create_ledger(s, ledger_id));
+}
+
 static bool
 replay_entry(struct store *s, struct bk_bytes entry)
 {
@@ -59,11 +68,8 @@ replay_entry(struct store *s, struct bk_bytes entry)
 static bool
 replay_key(struct store *s, int64_t ledger_id, struct bk_bytes key)
 {
-	struct ledger *l;
+	struct ledger *l = prepare_change(s, ledger_id);
 
-	if (store_prepare_state(s) == -1)
-		return (false);
-	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	if (l->key != 0)
@@ -77,11 +83,8 @@ replay_key(struct store *s, int64_t ledger_id, struct bk_bytes key)
 static bool
 replay_fence(struct store *s, int64_t ledger_id)
 {
-	struct ledger *l;
+	struct ledger *l = prepare_change(s, ledger_id);
 
-	if (store_prepare_state(s) == -1)
-		return (false);
-	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	l->fenced = 1;
@@ -97,9 +100,7 @@ replay_lac(struct store *s, struct bk_bytes packet)
 
 	if (packet.len < PACKET_HEAD || packet.len > BK_LAC_PACKET_MAX)
 		return (true);
-	if (store_prepare_state(s) == -1)
-		return (false);
-	l = find_or_create_ledger(s, (int64_t)bk_be64_get(packet.data));
+	l = prepare_change(s, (int64_t)bk_be64_get(packet.data));
 	if (l == NULL)
 		return (false);
 	extra = ledgers_extra_create(s->ledgers, l);
@@ -115,11 +116,8 @@ static bool
 replay_remove(struct store *s, int64_t ledger_id, bool remember)
 {
 	struct ledger_extra *extra;
-	struct ledger *l;
+	struct ledger *l = prepare_change(s, ledger_id);
 
-	if (store_prepare_state(s) == -1)
-		return (false);
-	l = find_or_create_ledger(s, ledger_id);
 	if (l == NULL)
 		return (false);
 	extra = ledgers_extra_create(s->ledgers, l);

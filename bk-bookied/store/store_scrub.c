@@ -40,14 +40,6 @@ struct store_scrub {
 	struct store_scrubbing stats;
 };
 
-static bool
-pause_scrub(void *arg)
-{
-	struct store *s = arg;
-
-	return (bk_worker_thread_yield(s->writer));
-}
-
 static void
 scrub_run(struct bk_job *job)
 {
@@ -64,8 +56,7 @@ select_file(struct store_scrub *c)
 {
 	c->part = (struct scrub){.set = c->set,
 	    .logs = c->s->logs,
-	    .pause = pause_scrub,
-	    .arg = c->s};
+	    .pause = c->s->pause};
 	if (c->at < c->nlogs)
 		c->part.log = c->logs[c->at].number;
 	else if (c->at < c->nlogs + c->set->n)

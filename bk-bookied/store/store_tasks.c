@@ -81,14 +81,6 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-bool
-task_pause(void *arg)
-{
-	struct store *s = arg;
-
-	return (bk_worker_thread_yield(s->writer));
-}
-
 /*
  * Tasks run one at a time, because no merge may span the log number that a
  * running compaction has reserved.
@@ -110,12 +102,6 @@ count_is_due(void *arg)
 
 	t->count_due = true;
 	task_start_next(t->s);
-}
-
-void
-store_merge(struct store *s)
-{
-	task_start_next(s);
 }
 
 void

@@ -65,10 +65,6 @@ void task_fini(struct task *c);
 int task_submit(struct task *c);
 /* Mark the task as finished, so that another one may start. */
 void task_end(struct task *c);
-/*
- * The pause callback for long jobs; see merge_files(). arg is the struct store.
- */
-bool task_pause(void *arg);
 
 /*
  * Start a task of one kind if one is due, and return whether it was started. No
@@ -77,8 +73,6 @@ bool task_pause(void *arg);
 bool task_start_merge(struct store *s);
 bool task_start_count(struct store *s);
 bool task_start_compact(struct store *s);
-/* Start the most important task that is due, unless one is in progress. */
-void task_start_next(struct store *s);
 /*
  * The compaction timer's callback, and the destructor of the compaction state.
  */

@@ -215,19 +215,13 @@ cell_size(uint32_t len)
 	    (sizeof(struct cell) + (len & CELL_LEN) + UNIT - 1) / UNIT * UNIT);
 }
 
-/* Make sure that the chunk array can hold n more chunks. */
-static int
-chunks_reserve(struct memtable *m, uint32_t n)
-{
-	return (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + n));
-}
-
 static int
 reserve_big(struct memtable *m, size_t size)
 {
 	uint8_t *big;
 
-	if (chunks_reserve(m, (uint32_t)(size / CHUNK) + 1) == -1)
+	if (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap,
+		m->nchunks + size / CHUNK + 1) == -1)
 		return (-1);
 	big = realloc(m->big, size);
 	if (big == NULL)
@@ -248,7 +242,7 @@ reserve(struct memtable *m, size_t size)
 	if (m->filling != NO_CHUNK &&
 	    m->chunks[m->filling].used + size <= CHUNK)
 		return (0);
-	if (chunks_reserve(m, 1) == -1)
+	if (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + 1) == -1)
 		return (-1);
 	data = pool_take(m->pool);
 	if (data == NULL)

@@ -39,6 +39,14 @@ tombstones_find(const struct tombstones *t, int64_t ledger_id)
 	return (bsearch(&key, t->items, t->n, sizeof(key), by_ledger));
 }
 
+bool
+tombstones_hide(const struct tombstones *t, int64_t ledger_id, uint32_t log)
+{
+	const struct tombstone *tombstone = tombstones_find(t, ledger_id);
+
+	return (tombstone != NULL && log < tombstone->min_log);
+}
+
 void
 tombstones_fini(struct tombstones *t)
 {

@@ -1,4 +1,7 @@
-/* spares.c - the thread that prepares journal segments misses no request. */
+/*
+ * spares.c - tests that the thread that prepares journal segments misses no
+ * request.
+ */
 #include "bk-bookied/journal/spares.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
