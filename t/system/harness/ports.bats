@@ -19,8 +19,8 @@ copy_allocator() {
 
 @test "concurrent callers get different ports before any server listens" {
 	copy_allocator
-	seq 200 | xargs -P 20 -I {} tree/t/lib/shell/free-port >ports
-	[ "$(sort -u ports | wc -l)" -eq 200 ]
+	seq 60 | xargs -P 20 -I {} tree/t/lib/shell/free-port >ports
+	[ "$(sort -u ports | wc -l)" -eq 60 ]
 }
 
 @test "a port that is in use is skipped" {

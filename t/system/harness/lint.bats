@@ -1,0 +1,86 @@
+# The project's own lint checks: .ci/assertions and .ci/structure.
+
+load ../../lib/shell/common
+
+# test_case NAME STATEMENT...: prints a bats test.
+test_case() {
+	printf '%s\n' "@test $1 {" "${@:2}" '}'
+}
+
+# bats test_tags=extra
+@test ".ci/assertions reports assertions that cannot fail" {
+	for statement in '[ a ] && [ b ]' $'[[ a ]] &&\n((1))' '! true' \
+	    'for i in 1 2; do grep a b && [ b ]; done' \
+	    'if true; then :; else [ a ] && [ b ]; fi' '[ a ] || return 0'; do
+		test_case sample "$statement" true >sample.bats
+		run -1 "$top/.ci/assertions" sample.bats
+		[[ $output = "sample.bats:2: "* ]]
+	done
+}
+
+# bats test_tags=extra
+@test ".ci/assertions accepts && and ! where the status is used" {
+	test_case sample 'both() { [ a ] && [ b ]; }' '! true || fail no' \
+	    '[ a ] && [ b ] || fail no' 'if [ a ] && [ b ]; then :; fi' \
+	    'while :; do [ a ] && break; done' >sample.bats
+	prints_nothing "$top/.ci/assertions" sample.bats
+}
+
+# header PATH GUARD [INCLUDE...]: writes a header.
+header() {
+	local name
+	mkdir -p "${1%/*}"
+	{
+		printf '#ifndef %s\n#define %s\n' "$2" "$2"
+		for name in "${@:3}"; do
+			printf '#include "%s"\n' "$name"
+		done
+		echo '#endif'
+	} >"$1"
+}
+
+# Creates a source tree that follows all rules. The layer "high" may use "low", and
+# the folder prog/front may use prog/back.
+valid_tree() {
+	mkdir .ci
+	printf '%b\n' lib/low: 'lib/high: low' 'prog: lib' '\tback:' '\tfront: back' \
+	    >.ci/dependencies
+	header lib/low/low_impl.h LOW_IMPL_H
+	header lib/low/low.h LOW_H low/low_impl.h
+	header lib/high/high.h HIGH_H low/low.h
+	header prog/back/back.h BACK_H high/high.h
+	header prog/front/front.h FRONT_H prog/back/back.h
+	header t/unit/test.h TEST_H low/low_impl.h prog/front/front.h
+}
+
+check_structure() {
+	find lib prog t -name '*.h' | sort | "$top/.ci/structure"
+}
+
+@test ".ci/structure accepts allowed includes, and any include in a test" {
+	valid_tree
+	prints_nothing check_structure
+}
+
+@test ".ci/structure reports an include that .ci/dependencies does not allow" {
+	valid_tree
+	header lib/low/bad.h LOW_BAD_H high/high.h
+	header prog/back/bad.h BACK_BAD_H prog/front/front.h
+	run -1 check_structure
+	[ "$output" = "lib/low/bad.h: lib/low may not use lib/high (high/high.h)
+prog/back/bad.h: prog/back may not use prog/front (prog/front/front.h)" ]
+}
+
+@test ".ci/structure reports a private header that is used outside its folder" {
+	valid_tree
+	header lib/high/bad.h BAD_H low/low_impl.h
+	run -1 check_structure
+	[ "$output" = 'lib/high/bad.h: lib/low/low_impl.h is private to its folder' ]
+}
+
+@test ".ci/structure reports an include guard that two headers use" {
+	valid_tree
+	header prog/back/copy.h LOW_H
+	run -1 check_structure
+	[ "$output" = 'prog/back/copy.h: guard LOW_H is also defined in lib/low/low.h' ]
+}
