@@ -1,32 +1,29 @@
 #!/usr/bin/env bats
+# A writer survives the loss of one bookie after another.
 # stores: local zk
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-# halves: a million lines, the second half once "go" is there.
-halves() {
+# Prints a million lines. After half of them, it creates the file "halfway" and
+# waits for the file "go".
+write_in_two_halves() {
 	seq 1 500000
+	touch halfway
 	wait_until 60 test -e go
 	seq 500001 1000000
 }
 
-reads_half() {
-	[ "$(bk-read n 2>/dev/null | wc -l)" -ge 400000 ]
-}
-
-@test "2: one bookie after the other is killed under a writer, and all is there" {
+@test "no entry is lost when two bookies are killed in turn while bk-add runs" {
 	cluster
 	mkfifo lines
-	start halves eval 'halves >lines'
+	start feeder eval 'write_in_two_halves >lines'
 	start add bk-add n lines
-	wait_until 60 reads_half
+	wait_until 60 test -e halfway
 	stop b1 KILL
 	start_bookie b1
 	stop b2 KILL
 	touch go
-	wait_until 60 has_ended "${pid[add]}"
 	await add
 	[ "$status" -eq 0 ]
 	bk-read n | cmp - <(seq 1 1000000)

@@ -1,11 +1,12 @@
 #!/usr/bin/env bats
+# Every program reports a failure to write to standard output.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 load ../lib/shell/programs
 
-# unwritable COMMAND: with a full device, and with none, it is 74 and one line.
+# unwritable COMMAND: the command exits 74 and names the cause, both when
+# standard output is a full device and when it is closed.
 unwritable() {
 	run --separate-stderr -74 sh -c "$1 >/dev/full"
 	[[ $stderr = "${1%% *}: "*"standard output: No space left on device" ]]
@@ -13,7 +14,7 @@ unwritable() {
 	[[ $stderr = "${1%% *}: "*"standard output: Bad file descriptor" ]]
 }
 
-@test "7: standard output that cannot be written is 74, whatever is asked for" {
+@test "every command exits 74 if standard output is full or closed" {
 	local id b c
 	region
 	hub-sub -s x -c 0 t
@@ -42,12 +43,12 @@ unwritable() {
 	done
 }
 
-has_full_disk() {
+help_is_unwritable() {
 	run -74 sh -c 'exec "$@" --help >/dev/full' sh "$@" || return
 	run -74 sh -c 'exec "$@" --version >/dev/full' sh "$@" || return
 	run -74 sh -c 'exec "$@" --version >&-' sh "$@"
 }
 
-@test "7: help and version that cannot be written are 74" {
-	each has_full_disk
+@test "--help and --version exit 74 if standard output is full or closed" {
+	each help_is_unwritable
 }

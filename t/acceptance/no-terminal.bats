@@ -1,19 +1,19 @@
 #!/usr/bin/env bats
+# Commands that need confirmation never wait for it when there is no terminal.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-# refuses COMMAND...: without a terminal, whatever its input is; and says what it
-# needs.
+# refuses COMMAND...: the command exits 64 and suggests -y, whether its standard
+# input is empty, is an idle pipe or contains "y".
 refuses() {
 	run --separate-stderr -64 timeout 60 "$@" </dev/null
-	[[ ${stderr_lines[0]} = *"no terminal to ask, give -y" ]]
+	[[ ${stderr_lines[0]} = *"without a terminal; use -y to confirm" ]]
 	run --separate-stderr -64 timeout 60 "$@" <&8
 	run --separate-stderr -64 timeout 60 "$@" <<<y
 }
 
-@test "13: without a terminal nothing waits for an answer" {
+@test "without a terminal or -y, destructive commands exit 64 and change nothing" {
 	local id
 	region
 	seq 1 100 | bk-add numbers

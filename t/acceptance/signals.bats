@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
+# How a bookie handles signals that do not request termination.
 # sanitizers
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/frames
 
@@ -10,7 +10,7 @@ setup() {
 	new_cluster
 }
 
-@test "16: no signal ends it that does not mean to" {
+@test "signals that do not request termination leave a bookie running" {
 	local signal
 	start_bookie b1
 	for signal in HUP USR1 USR2 PIPE WINCH ALRM VTALRM PROF IO PWR STKFLT \
@@ -22,13 +22,13 @@ setup() {
 	[ "$status" -eq 0 ]
 }
 
-@test "16: HUP: a new setting is taken, a bad file refused and the old one kept" {
+@test "SIGHUP applies new settings, and keeps the old ones if the file is invalid" {
 	echo 'gc-interval 1h' >config
 	start_bookie b1 -C config
 	at=127.0.0.1:${port[b1]}
 	echo 'read-only yes' >>config
 	kill -HUP "${pid[b1]}"
-	wait_until 60 grep -q 'configuration read again' b1.log
+	wait_until 60 grep -q 'configuration reloaded' b1.log
 	expect "$at" "$(add2 1 0)" "$(added2 105 1 0)"
 	echo 'no-such-name 1' >>config
 	kill -HUP "${pid[b1]}"

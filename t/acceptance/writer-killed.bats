@@ -1,17 +1,16 @@
 #!/usr/bin/env bats
+# An entry that bk-add has acknowledged survives a crash of bk-add.
 # stores: local zk
 # sanitizers
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-@test "3: kill -9 of bk-add: every id it printed is read back, without a gap" {
+@test "after SIGKILL of bk-add, every entry that it printed is readable, without gaps" {
 	cluster
-	seq 20000000 >numbers
 	for round in $(seq 10); do
 		rm -f add.out
-		start add bk-add -o '%e %s\n' "w$round" numbers
+		start add bk-add -o '%e %s\n' "w$round" <(seq 20000000)
 		wait_until 60 test -s add.out
 		sleep "$(printf '0.%03d' $((RANDOM % 400)))"
 		stop add KILL

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
-# Bad links for a long time.
+# A writer runs for a minute over links that lose packets or reset connections.
 # limit: 900 s
+# bats file_tags=root
 
-# shellcheck disable=SC2154 # variables of lib and faults
 load ../lib/shell/common
 load ../lib/shell/faults
 
@@ -10,8 +10,8 @@ setup() {
 	enter_own_folder
 	export BK_CLUSTER=local:$dir/cluster
 	begin_networks 4
-	for i in 1 2 3 4; do start_far_bookie "$i"; done
-	wait_until 60 listed 4
+	for i in 1 2 3 4; do start_netns_bookie "$i"; done
+	wait_until 60 has_bookies 4
 }
 
 teardown() {
@@ -19,31 +19,31 @@ teardown() {
 	end_networks
 }
 
-# for_a_minute: entries are acknowledged again and again.
-for_a_minute() {
+# The writer keeps acknowledging entries for a minute.
+progresses_for_a_minute() {
 	local until=$((SECONDS + 60))
 	while [ $SECONDS -lt $until ]; do
-		moves
+		await_progress
 		sleep 0.5
 	done
 }
 
-@test "7.2-47: a minute of 5 % loss on every link" {
+@test "no entry is lost during a minute of 5% packet loss on every link" {
 	begin_load lossy -E 3 -W 3 -A 2
 	cut_links "ip daddr 10.77.0.0/16 numgen random mod 20 == 0 drop"
-	for_a_minute
-	mend
+	progresses_for_a_minute
+	restore_links
 	end_load
 	[ "$status" -eq 0 ]
-	keeps lossy
+	check_log lossy
 }
 
-@test "7.2-56: a minute of resets of every member" {
+@test "no entry is lost during a minute of connection resets on every link" {
 	begin_load resets -E 3 -W 3 -A 2
 	cut_links "ip daddr 10.77.0.0/16 tcp dport 3181 numgen random mod 500 == 0 reject with tcp reset"
-	for_a_minute
-	mend
+	progresses_for_a_minute
+	restore_links
 	end_load
 	[ "$status" -eq 0 ]
-	keeps resets
+	check_log resets
 }

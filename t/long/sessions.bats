@@ -1,10 +1,8 @@
 #!/usr/bin/env bats
-# Sessions with ZooKeeper that end while everybody works: what takes longer than
-# a time-out.
+# Outages that last longer than a ZooKeeper session, while clients keep working.
 # stores: zk
 # limit: 900 s
 
-# shellcheck disable=SC2154 # variables of lib and faults
 load ../lib/shell/common
 load ../lib/shell/faults
 
@@ -13,40 +11,40 @@ setup() {
 	new_cluster
 }
 
-@test "a bookie that stands still beyond its session is off the list, and back on it" {
+@test "a bookie that is suspended beyond its session is unlisted and registers again" {
 	start_bookies 4 --session-timeout 4s
-	wait_until 60 listed 4
+	wait_until 60 has_bookies 4
 	begin_load beyond -E 3 -W 3 -A 2
 	kill -STOP "${pid[b1]}"
-	wait_until 60 listed 3
-	moves
+	wait_until 60 has_bookies 3
+	await_progress
 	kill -CONT "${pid[b1]}"
-	wait_until 60 listed 4
-	moves
+	wait_until 60 has_bookies 4
+	await_progress
 	end_load
 	[ "$status" -eq 0 ]
-	keeps beyond
+	check_log beyond
 }
 
-@test "ZooKeeper stands still until all sessions are over: adds go on, all register again" {
+@test "adds continue while ZooKeeper is suspended, and bookies then register again" {
 	start_bookies 3 --session-timeout 4s
-	wait_until 60 listed 3
+	wait_until 60 has_bookies 3
 	begin_load expired -E 3 -W 3 -A 2
 	kill -STOP "$ZK_PID"
 	local until=$((SECONDS + 25))
 	while [ $SECONDS -lt $until ]; do
-		moves
+		await_progress
 		sleep 1
 	done
 	kill -CONT "$ZK_PID"
-	wait_until 60 listed 3
-	moves
+	wait_until 60 has_bookies 3
+	await_progress
 	end_load
 	[ "$status" -eq 0 ]
-	keeps expired
+	check_log expired
 }
 
-@test "a repair service that waits for its turn goes on after its session's end" {
+@test "a standby repair service can become the auditor after its session has expired" {
 	local name n=0
 	votes() {
 		[ "$(ask_zookeeper dump | grep -c auditorelection/V_)" = "$1" ]
@@ -66,34 +64,35 @@ setup() {
 	[ "$status" -eq 0 ]
 }
 
-@test "7.2-9: a member that stands still for 60 s" {
+@test "no entry is lost when a bookie is suspended for 60 seconds" {
 	start_bookies 4
-	wait_until 60 listed 4
+	wait_until 60 has_bookies 4
 	begin_load long -E 3 -W 3 -A 3
 	kill -STOP "${pid[b1]}"
 	sleep 60
 	kill -CONT "${pid[b1]}"
-	moves
+	await_progress
 	end_load
 	[ "$status" -eq 0 ]
-	keeps long
+	check_log long
 }
 
-# Last: the server it leaves behind ends with it.
-@test "7.2-40: ZooKeeper is away for 60 s while a member is lost: adds wait, none is lost" {
+# This case must be the last, because the ZooKeeper server that it restarts is
+# killed when the case ends.
+@test "no entry is lost when a bookie is killed during a ZooKeeper outage of 60 seconds" {
 	start_bookies 4 --session-timeout 4s
-	wait_until 60 listed 4
+	wait_until 60 has_bookies 4
 	begin_load away -E 3 -W 3 -A 3
 	kill -KILL "$ZK_PID"
 	stop b1 KILL
 	sleep 60
 	restart_zookeeper
-	wait_until 90 listed 3
+	wait_until 90 has_bookies 3
 	touch enough
 	wait_until 120 has_ended "${pid[add]}"
 	await add
 	[ "$status" -eq 0 ] || [ "$status" -eq 75 ]
 	bk-ledger close away || true
 	[ "$status" -eq 0 ] || status=75
-	keeps away
+	check_log away
 }

@@ -1,10 +1,9 @@
 #!/usr/bin/env bats
-# Completion as people have it: installed by make install, found by the shell
-# itself, with words from the live cluster. bash and zsh are typed to on a
-# terminal; fish says what it would offer.
+# Shell completion after "make install": each shell finds the scripts by itself
+# and offers names from a running cluster. bash and zsh are tested on a
+# terminal, and fish through "complete -C".
 # limit: 240 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 
 setup_file() {
@@ -26,17 +25,18 @@ setup() {
 	export TERM=dumb PATH=$root/bin:$root/sbin:$PATH
 	echo x >some-file
 	mkdir some-folder
-	hub-pub -q -m hi orders # its hub leaves when nobody comes
+	# This starts the local hub again if it has exited for lack of clients.
+	hub-pub -q -m hi orders
 	hub-pub -q -m hi 'risky;date'
 }
 
-# typed SHELL: for each line "TEXT|REST" of standard input, the shell puts REST
-# behind TEXT when the tab key is pressed.
-typed() {
-	# shellcheck disable=SC2016 # for expect
+# check_completions SHELL: for each line "TEXT|REST" of standard input, the
+# shell completes TEXT with REST when the tab key is pressed.
+check_completions() {
+	# shellcheck disable=SC2016 # These are Tcl variables.
 	shell=$1 lines=$(cat) expect -c 'set timeout 60
 	    proc await {what} {
-		expect timeout { puts "\nno $what"; exit 1 } -ex $what
+		expect timeout { puts "\ntimed out waiting for $what"; exit 1 } -ex $what
 	    }
 	    spawn -noecho {*}$env(shell) -i
 	    await "READY> "
@@ -49,12 +49,12 @@ typed() {
 	    }'
 }
 
-# offers TEXT: the words fish has for the last one.
+# offers TEXT: prints the completions that fish offers for the last word.
 offers() {
 	fish -c 'complete -C $argv[1]' "$1" | cut -f 1
 }
 
-# What both complete alike.
+# The completions that bash and zsh must both perform.
 words='bk-add --una|cked 
 bk-ledger trun|cate 
 bk-read num|bers 
@@ -66,16 +66,16 @@ bk-add --unacked=some-fi|le
 bk-bookied --data some-fo|lder/
 hub-sub -s me orders -- xar|gs '
 
-@test "bash: options, commands, names, bookies, topics, files" {
+@test "bash completes options, commands, logs, topics and files" {
 	cat >rc <<-'END'
 		bind 'set enable-bracketed-paste off'
 		. /usr/share/bash-completion/bash_completion
 		PS1='READY> '
 	END
-	typed "bash --noprofile --rcfile rc" <<<"$words"
+	check_completions "bash --noprofile --rcfile rc" <<<"$words"
 }
 
-@test "zsh: options, commands, names, bookies, topics, files" {
+@test "zsh completes options, commands, logs, topics and files" {
 	cat >.zshrc <<-'END'
 		unset zle_bracketed_paste
 		fpath=($root/share/zsh/site-functions $fpath)
@@ -84,10 +84,10 @@ hub-sub -s me orders -- xar|gs '
 		PS1='READY> '
 	END
 	export ZDOTDIR=$dir
-	typed "zsh -o no_global_rcs" <<<"$words"
+	check_completions "zsh -o no_global_rcs" <<<"$words"
 }
 
-@test "fish: options, commands, names, bookies, topics, files" {
+@test "fish completes options, commands, logs, bookies, topics and files" {
 	[ "$(offers 'bk-add --una')" = --unacked ]
 	[ "$(offers 'bk-ledger trun')" = truncate ]
 	[ "$(offers 'bk-read nu')" = $'numbers\nnuts' ]
@@ -99,7 +99,7 @@ hub-sub -s me orders -- xar|gs '
 	offers 'hub-sub -s me orders -- xar' | grep -qx xargs
 }
 
-@test "logs, ledgers, bookies and topics of the live cluster are completed" {
+@test "--complete offers the logs, ledgers, bookies and topics of a running cluster" {
 	local query
 	for query in 'bk-read -- nu' 'bk-ledger -- show 1' \
 	    'bk-ledger -- bookie b' 'hub-pub -- or'; do

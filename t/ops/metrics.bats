@@ -1,15 +1,14 @@
-# Figures as Prometheus and its tools take them: the pages of the daemons, what
-# bk-ledger tells of the cluster, and the alerts and dashboards that come with
-# them.
+# The metrics of the daemons and of "bk-ledger metrics", and the shipped alerts
+# and dashboards, work with Prometheus and its tools.
 # limit: 240 s
 
-# shellcheck disable=SC2154 # variables of lib
 load ../lib/shell/common
 load ../lib/shell/examples
 
-# begin_cluster: bookies b1 to b3 and the hub h1, with their figures at
-# ${web[NAME]}, and the cluster's at ${web[cluster]}. Another region is away.
-begin_cluster() {
+# Starts the bookies b1 to b3 and the hub h1, which has an unreachable remote
+# region. ${http[NAME]} is the metrics address of each daemon, and
+# ${http[cluster]} that of "bk-ledger metrics" under inetd.
+start_cluster() {
 	local name
 	new_cluster
 	for name in b1 b2 b3; do
@@ -17,81 +16,84 @@ begin_cluster() {
 	done
 	for name in b1 b2 b3; do
 		await_ready $name
-		find_web $name
+		find_metrics_address $name
 	done
 	start_hub h1 --metrics 127.0.0.1:0 --peer fra=tcp://127.0.0.1:1
-	find_web h1
-	web[cluster]=127.0.0.1:$(free_port)
+	find_metrics_address h1
+	http[cluster]=127.0.0.1:$(free_port)
 	page_block bk-metrics.7 2 | commands | sed "
-	    s/^bkmetrics/${web[cluster]}/; s/ bk / $(id -un) /
+	    s/^bkmetrics/${http[cluster]}/; s/ bk / $(id -un) /
 	    s,/usr/local/bin/,$build/bin/," >inetd.conf
 	start cluster /usr/sbin/inetd -i "$dir/inetd.conf"
 	wait_until 60 eval 'get cluster metrics >/dev/null'
 }
 
-# find_web NAME: where it says that its figures are.
-find_web() {
-	declare -gA web
+# find_metrics_address NAME: sets ${http[NAME]} to the address in the daemon's
+# log.
+find_metrics_address() {
+	declare -gA http
 	wait_until 60 grep -q 'info: metrics: ' "$1.log"
-	web[$1]=$(sed -n 's/.*info: metrics: //p' "$1.log")
+	http[$1]=$(sed -n 's/.*info: metrics: //p' "$1.log")
 }
 
-# get NAME PAGE
+# get NAME PAGE: prints a page of the daemon's HTTP server.
 get() {
-	curl -sS --max-time 60 "http://${web[$1]}/$2"
+	curl -sS --max-time 60 "http://${http[$1]}/$2"
 }
 
 is_ready() {
 	[ "$(get "$1" ready)" = ready ]
 }
 
-@test "every figure is in order, and in bk-metrics(7)" {
-	begin_cluster
+@test "every metric passes promtool and is documented in bk-metrics(7)" {
+	start_cluster
 	kill -USR2 "${pid[b2]}"
 	wait_until 60 grep -q read-only b2.log
 	for name in b2 h1 cluster; do
-		get $name metrics >figures
-		promtool check metrics <figures >complaints 2>&1
-		[ ! -s complaints ]
-		sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' figures
-	done | sort -u >told
+		get $name metrics >metrics.txt
+		promtool check metrics <metrics.txt >problems 2>&1
+		[ ! -s problems ]
+		sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' metrics.txt
+	done | sort -u >exported
 	mandoc -T ascii -O width=200 "$top/man/bk-metrics.7" | sed 's/.\x08//g' |
-	    sed -nE 's/^ *((bk|process)_[a-z_]+)( .*|$)/\1/p' | sort >explained
-	diff told explained
+	    sed -nE 's/^ *((bk|process)_[a-z_]+)( .*|$)/\1/p' | sort >documented
+	diff exported documented
 }
 
-@test "a daemon is ready when it serves, and says what else it does" {
-	begin_cluster
+@test "/ready and /live report the state of a daemon, and other paths fail" {
+	start_cluster
 	for name in b1 h1; do
 		is_ready $name
 		[ "$(get $name live)" = live ]
-		run -22 curl -sSf "http://${web[$name]}/other"
+		run -22 curl -sSf "http://${http[$name]}/other"
 	done
-	# A start that waits for the metadata store.
+	# This bookie stays in startup, because its metadata store is
+	# unreachable.
 	BK_CLUSTER=zk://127.0.0.1:1/ledgers launch_bookie b4 --metrics 127.0.0.1:0
-	find_web b4
+	find_metrics_address b4
 	[ "$(get b4 ready)" = starting ]
-	[ "$(curl -s -o /dev/null -w '%{http_code}' "http://${web[b4]}/ready")" \
+	[ "$(curl -s -o /dev/null -w '%{http_code}' "http://${http[b4]}/ready")" \
 	    -eq 503 ]
 }
 
-@test "systemd hands over a socket for them" {
+@test "a bookie serves metrics on a socket from systemd" {
 	new_cluster
 	port[b1]=$(free_port)
-	declare -gA web=([b1]=127.0.0.1:$(free_port))
-	start b1 systemd-socket-activate -l "127.0.0.1:${port[b1]}" -l "${web[b1]}" \
+	declare -gA http=([b1]=127.0.0.1:$(free_port))
+	start b1 systemd-socket-activate -l "127.0.0.1:${port[b1]}" -l "${http[b1]}" \
 	    --fdname=bookie:metrics -E PATH="$PATH" -E BK_CLUSTER="$BK_CLUSTER" \
 	    "$build/bin/bk-bookied" --data "$dir/b1"
 	wait_until 60 is_ready b1
 	get b1 metrics | grep -qx 'bk_bookie_connections 0'
 }
 
-# has_ledgers N: as the textfile collector has it.
+# has_ledgers N: the file for the textfile collector reports N ledgers.
 has_ledgers() {
 	grep -qx "bk_cluster_ledgers $1" bk.prom
 }
 
-@test "cron writes them for the textfile collector, which never sees a part" {
+# bats test_tags=root
+@test "the cron job for the textfile collector replaces its file atomically" {
 	has_blocks bk-metrics.7 3
 	new_cluster
 	start_bookie b1
@@ -106,7 +108,8 @@ has_ledgers() {
 	wait_until 60 has_ledgers 1
 	promtool check metrics <bk.prom
 
-	# Who has it open keeps what was there, whole.
+	# The file is replaced atomically, so a reader that has it open sees the
+	# old version.
 	exec 7<bk.prom
 	bk-add -q -E 1 -W 1 -A 1 -m two u
 	wait_until 60 has_ledgers 2
@@ -117,8 +120,8 @@ has_ledgers() {
 	[[ $output == *$'\nbk_cluster_ledgers 1\n'* ]]
 }
 
-# What there is to measure, for ever.
-work() {
+# Adds, reads and publishes without end, so that all metrics have values.
+generate_load() {
 	while :; do
 		seq 100 | bk-add -q t
 		bk-read t >/dev/null
@@ -127,20 +130,20 @@ work() {
 	done
 }
 
-# The example of the page, with our addresses, more often, and rules that do not
-# wait.
-begin_prometheus() {
+# Starts Prometheus with the configuration in bk-metrics(7), changed to use the
+# test's addresses, short intervals and alerts that fire after one second.
+start_prometheus() {
 	local file
 	for file in "$top"/*/etc/prometheus-alerts.yml; do
 		promtool check rules "$file"
-		sed 's/ for: .*/ for: 1s/' "$file" >"$(basename "${file%/*}").yml"
+		sed 's/ for: .*/ for: 1s/' "$file" >"$(basename "${file%/etc/*}").yml"
 	done
 	{
 		echo 'global: {scrape_interval: 500ms, evaluation_interval: 500ms}'
 		page_block bk-metrics.7 1 | commands | sed "
-		    s/bookie1:8000/${web[b1]}/; s/bookie2:8000/${web[b2]}/
-		    s/bookie3:8000/${web[b3]}/; s/hub1:8001/${web[h1]}/
-		    s/bookie1:8002/${web[cluster]}/; s,/etc/prometheus/,,"
+		    s/bookie1:8000/${http[b1]}/; s/bookie2:8000/${http[b2]}/
+		    s/bookie3:8000/${http[b3]}/; s/hub1:8001/${http[h1]}/
+		    s/bookie1:8002/${http[cluster]}/; s,/etc/prometheus/,,"
 	} >prometheus.yml
 	promtool check config prometheus.yml
 	prometheus=127.0.0.1:$(free_port)
@@ -149,51 +152,52 @@ begin_prometheus() {
 	    --log.level=warn
 }
 
-# ask API FILTER [OPTION...]: of Prometheus; whether the filter is true.
-ask() {
+# query_api API FILTER [CURL-OPTION...]: the jq filter is true of Prometheus's
+# response.
+query_api() {
 	local api=$1 filter=$2
 	shift 2
 	curl -sS --max-time 60 -G "http://$prometheus/api/v1/$api" "$@" |
 	    jq -e "$filter" >/dev/null
 }
 
-# has_values QUERY: there are some, and they are numbers.
+# has_values QUERY: the query returns at least one value that is not NaN.
 has_values() {
-	ask query '[.data.result[].value[1] | select(. != "NaN")] != []' \
+	query_api query '[.data.result[].value[1] | select(. != "NaN")] != []' \
 	    --data-urlencode "query=$1"
 }
 
-# fires ALERT [INSTANCE]
+# fires ALERT [INSTANCE]: the alert is firing.
 fires() {
-	ask alerts "any(.data.alerts[]; .state == \"firing\" and
+	query_api alerts "any(.data.alerts[]; .state == \"firing\" and
 	    .labels.alertname == \"$1\" and
 	    (.labels.instance // \"\") == \"${2:-}\")"
 }
 
-# is_up NAME: nothing is said of that bookie, or not for long: it may be asked for
-# its figures when the machine is busy.
+# is_up NAME: there is no BookieDown alert for the bookie. Callers retry,
+# because a scrape can time out on a busy machine.
 is_up() {
-	ask alerts "all(.data.alerts[]; .labels.alertname != \"BookieDown\" or
-	    .labels.instance != \"${web[$1]}\")"
+	query_api alerts "all(.data.alerts[]; .labels.alertname != \"BookieDown\" or
+	    .labels.instance != \"${http[$1]}\")"
 }
 
-@test "dashboards have something to show, and a lost bookie is noticed" {
+@test "every dashboard query returns data, and alerts fire when a bookie is killed" {
 	local query
-	begin_cluster
+	start_cluster
 	hub-sub -s x -c 0 news
 	start subscriber hub-sub -s x --ack=write news
-	start work work
-	begin_prometheus
+	start generate_load generate_load
+	start_prometheus
 	jq -r '.panels[].targets[].expr' "$top"/*/etc/grafana-dashboard.json |
 	    sed 's/\$__rate_interval/10s/g; s/\$instance/.+/g' >queries
 	[ "$(wc -l <queries)" -gt 30 ]
 	while read -r query; do
 		wait_until 60 has_values "$query"
 	done <queries
-	wait_until 60 ask rules 'all(.data.groups[].rules[]; .health == "ok")'
+	wait_until 60 query_api rules 'all(.data.groups[].rules[]; .health == "ok")'
 	wait_until 60 is_up b1
 	stop b1 KILL
-	wait_until 60 fires BookieDown "${web[b1]}"
+	wait_until 60 fires BookieDown "${http[b1]}"
 	wait_until 60 is_up b2
 	wait_until 60 fires BookiesTooFew
 	wait_until 60 fires RegionCutOff

@@ -1,10 +1,10 @@
 #!/usr/bin/env bats
-# Debian packages, made from what is committed: nothing to complain of, and a
-# life of theirs on a fresh system, where an operator stores something. The tests
-# go on from one another.
+# Builds the Debian packages from the committed tree, checks them with lintian,
+# and installs, upgrades and purges them on a new system. Each case depends on
+# the one before it.
 # limit: 600 s
+# bats file_tags=root
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 
 setup_file() {
@@ -24,26 +24,27 @@ teardown_file() {
 	rm -rf "$fresh"
 }
 
-# inside COMMAND...: as root of the fresh system; all that it starts ends with it.
+# inside COMMAND...: runs the command as root in the new system. All processes
+# that it starts end with it.
 inside() {
 	unshare --mount --pid --fork --kill-child --mount-proc="$fresh/proc" \
 	    env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 \
 	    DEBIAN_FRONTEND=noninteractive chroot "$fresh" "$@"
 }
 
-# as USER SCRIPT
+# as USER SCRIPT: runs the shell script as that user of the new system.
 as() {
 	inside setpriv --reuid="$1" --regid="$1" --clear-groups \
 	    env HOME="/home/$1" sh -ec "$2"
 }
 
-@test "lintian says nothing" {
+@test "lintian reports no error or warning" {
 	run --separate-stderr -0 lintian --allow-root --fail-on error,warning \
 	    "$top"/build/deb/*.changes
 	[ -z "$output" ]
 }
 
-@test "installed: any user stores at once, and the services wait for a cluster" {
+@test "after installation, any user can store data, and the services are valid but disabled" {
 	inside sh -c 'apt-get -q update && apt-get -qy --no-install-recommends \
 	    install /debs/*.deb'
 	inside useradd --create-home joe
@@ -61,18 +62,19 @@ as() {
 	[ "$status" -eq 1 ] || fail "$output"
 }
 
-# serve SCRIPT: what it does with a bookie of the configured cluster, as its user.
-serve() {
+# with_bookie SCRIPT: runs the script as the user bk while a bookie of the
+# configured cluster is running.
+with_bookie() {
 	as bk "cd /tmp; mkfifo ready; bk-bookied -C /etc/bk/config --ready-fd 3 3>ready &
 	    read -r _ <ready; rm ready; $1; kill \$!; wait \$!"
 }
 
-@test "upgraded: settings and entries stay" {
+@test "an upgrade keeps the configuration and the entries" {
 	local deb
 	inside sed -i 's|^#cluster .*|cluster local:/var/lib/bk-bookied/store|' \
 	    /etc/bk/config
 	printf 'id one\nlisten 127.0.0.1:0\n' >>"$fresh/etc/bk/config"
-	serve 'echo kept | bk-add -E 1 -W 1 -A 1 log'
+	with_bookie 'echo kept | bk-add -E 1 -W 1 -A 1 log'
 	for deb in "$fresh"/debs/*.deb; do
 		dpkg-deb -R "$deb" next
 		sed -i -e 's/^Version: .*/Version: 99/' -e 's/(= [^)]*)/(= 99)/' \
@@ -83,11 +85,11 @@ serve() {
 	inside sh -c 'apt-get -qy install /debs/*.deb'
 	[ "$(inside dpkg-query -W -f '${Version} ' bk-tools bk-bookie bk-hub)" = \
 	    '99 99 99 ' ]
-	run --separate-stderr -0 serve 'bk-read log'
+	run --separate-stderr -0 with_bookie 'bk-read log'
 	[ "$output" = kept ]
 }
 
-@test "purged: all is gone but the entries" {
+@test "a purge removes everything except the bookie's data" {
 	inside apt-get -qy purge bk-tools bk-bookie bk-hub
 	run find "$fresh"/{etc,usr,lib,var} -name 'bk-*' -o -name 'hub-*' -o -name bk
 	[ "$output" = "$fresh/var/lib/bk-bookied" ]

@@ -1,14 +1,14 @@
 #!/usr/bin/env bats
-# Another version of the programs, on what the one before has left, and while
-# everybody goes on.
+# The current programs read the data of earlier releases and refuse newer
+# formats, and clients keep running during a rolling restart.
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/hubs
 
-# take_over ARCHIVE: a cluster of t/upgrade, served by the programs of now.
-take_over() {
+# start_from_archive ARCHIVE: unpacks a cluster from t/upgrade and starts its
+# bookies.
+start_from_archive() {
 	local b
 	tar x --zstd -f "$1"
 	export BK_CLUSTER=local:$dir/store BK_CONFIG=$dir/config
@@ -21,17 +21,17 @@ take_over() {
 	await_ready b2
 }
 
-give_up() {
+remove_cluster() {
 	stop b1
 	stop b2
 	rm -rf b? store east key loss
 }
 
-@test "what bookies of each earlier format have is there, and can be added to" {
+@test "the ledgers of each earlier release can be read and appended to" {
 	local archive count=0
 	for archive in "$top"/t/upgrade/*.tar.zst; do
 		echo "${archive##*/}"
-		take_over "$archive"
+		start_from_archive "$archive"
 		bk-read numbers | cmp - <(seq 400)
 		bk-read --raw bytes | cmp - <(printf 'a\0b\n\nc')
 		[ "$(bk-read open | tail -n 1)" = 50 ]
@@ -40,7 +40,7 @@ give_up() {
 		[ ! -e key ] || bk-read --seal key sealed | cmp - <(seq 10)
 		bk-read --verify numbers bytes open
 		bk-ledger check
-		give_up
+		remove_cluster
 		count=$((count + 1))
 	done
 	[ $count -ge 3 ]
@@ -50,8 +50,8 @@ in_east() {
 	BK_CLUSTER=local:$dir/east BK_CONFIG=$dir/east.config "$@"
 }
 
-# begin_hubs: one, or one of each region where there are two.
-begin_hubs() {
+# Starts the hub "west", and the hub "east" if the archive has a second region.
+start_hubs() {
 	if [ ! -e east ]; then
 		start_hub west
 		return
@@ -69,14 +69,15 @@ begin_hubs() {
 	    --peer "west=tcp://127.0.0.1:${port[west]}"
 }
 
-# What one region had of the other when its hubs were killed does not come again.
-@test "what hubs of each earlier format have is there, and can be added to" {
+# Messages that were replicated before the archived hubs were killed must not be
+# replicated again.
+@test "the topics of each earlier release can be read and published to" {
 	local archive
 	for archive in "$top"/t/upgrade/*.tar.zst; do
-		[[ $archive != */2026-12-01-* ]] || continue # there were none
+		[[ $archive != */2026-12-01-* ]] || continue # This release had no hub.
 		echo "${archive##*/}"
-		take_over "$archive"
-		begin_hubs
+		start_from_archive "$archive"
+		start_hubs
 		echo 101 | hub-pub news
 		timeout 60 hub-sub -s reader -c 61 news | cmp - <(seq 41 101)
 		if [ -e loss ]; then
@@ -92,23 +93,25 @@ begin_hubs() {
 			stop b3
 		fi
 		stop west
-		give_up
+		remove_cluster
 	done
 }
 
-# t/unit/bookie/formats.c and hub_formats.c compare that file with what is written now.
-@test "the sums of formats came with a sample" {
+# The unit tests formats and hub_formats compare t/upgrade/formats with the
+# formats that the programs write now.
+@test "an archive in t/upgrade matches the recorded format checksums" {
 	local archive
 	for archive in "$top"/t/upgrade/*.tar.zst; do
 		tar xO --zstd -f "$archive" formats 2>/dev/null |
 		    cmp -s - "$top/t/upgrade/formats" && return
 	done
-	fail 'commit, then run t/upgrade/make HEAD'
+	fail 'no archive matches t/upgrade/formats; commit, then run t/upgrade/make HEAD'
 }
 
-# raise FILE AT VERSION SUM BEGIN: the version in the head at AT, and the checksum
-# behind it, CRC32C from BEGIN on, as a later program would have them.
-raise() {
+# set_future_version FILE OFFSET VERSION_AT CHECKSUM_AT SEED: writes version 99
+# into the header at OFFSET and updates its CRC32C, which starts from SEED.
+# VERSION_AT and CHECKSUM_AT are relative to the header.
+set_future_version() {
 	perl -e '
 		my ($file, $at, $version, $sum, $begin) = @ARGV;
 		open my $f, "+<", $file or die;
@@ -125,7 +128,8 @@ raise() {
 	' "$@"
 }
 
-# refuses FILE: b1 does not start, names the file, and changes nothing.
+# refuses FILE: b1 exits 78, reports that the file is newer, and changes
+# nothing.
 refuses() {
 	cp -a b1 before
 	run -78 timeout 60 bk-bookied --id b1 --listen 127.0.0.1:0 \
@@ -135,25 +139,26 @@ refuses() {
 	rm -r before
 }
 
-@test "going back is refused, by name, where a file is of a later format" {
+@test "a bookie refuses an index or journal of a newer format and names the file" {
 	local archive index journal
 	archive=$(printf '%s\n' "$top"/t/upgrade/*.tar.zst | tail -n 1)
-	take_over "$archive"
+	start_from_archive "$archive"
 	stop b1
 	cp -a b1 kept
 	index=$(printf '%s\n' b1/current/*.index | tail -n 1)
-	raise "$index" $(($(stat -c %s "$index") - 68)) 8 64 0
+	set_future_version "$index" $(($(stat -c %s "$index") - 68)) 8 64 0
 	refuses "$index"
 	rm -r b1
 	cp -a kept b1
 	for journal in b1/current/journal.*; do
-		raise "$journal" 0 4 48 4294967295
-		raise "$journal" 4096 4 48 4294967295
+		set_future_version "$journal" 0 4 48 4294967295
+		set_future_version "$journal" 4096 4 48 4294967295
 	done
 	refuses journal
 }
 
-# ticks: numbers, one every 10 ms, until there is a file "enough".
+# ticks [TOPICS]: prints a number every 10 ms until the file "enough" exists.
+# With TOPICS, each line begins with one of that many topic names.
 ticks() {
 	perl -e '$| = 1;
 		for (my $i = 1; !-e "enough"; $i++) {
@@ -162,9 +167,9 @@ ticks() {
 		}' "$@"
 }
 
-# pauses NAME: copies lines; the longest time in which no line with the same first
-# word came, in ms, is in NAME.pause.
-pauses() {
+# record_pauses NAME: copies its input, and writes the longest interval between
+# two lines of the same topic to NAME.pause, in milliseconds.
+record_pauses() {
 	perl -MTime::HiRes=time -ne '
 		BEGIN { $| = 1; $name = shift; $longest = -1 }
 		my $key = /^(t\d+) / ? $1 : "";
@@ -178,21 +183,24 @@ pauses() {
 	' "$1"
 }
 
-add_ticks() { ticks | bk-add -o '%s\n' log | pauses add; }
+add_ticks() { ticks | bk-add -o '%s\n' log | record_pauses add; }
 publish_ticks() {
-	ticks "$TOPICS" | hub-pub -i '%t %s' -o '%t %s\n' | pauses publish
+	ticks "$TOPICS" | hub-pub -i '%t %s' -o '%t %s\n' | record_pauses publish
 }
 receive_ticks() {
 	exec hub-sub -s x --topics topics --ack=write -o '%t %s\n' \
-	    > >(pauses receive)
+	    > >(record_pauses receive)
 }
 
-# goes_on: everybody gets 100 lines more.
-goes_on() {
+# Waits until the writer, the publisher and the subscriber each print 100 more lines.
+await_progress() {
 	local name
+	local -A goal
 	for name in add publish receive; do
-		wait_until 60 has_lines $name.out \
-		    $(($(wc -l <$name.out) + 100)) || return
+		goal[$name]=$(($(wc -l <$name.out) + 100))
+	done
+	for name in add publish receive; do
+		wait_until 60 has_lines $name.out "${goal[$name]}" || return
 	done
 }
 
@@ -205,13 +213,13 @@ all_received() {
 }
 
 # The longest pauses are printed for information. The target is 2 s.
-@test "bookies and hubs are restarted in turn: nothing is lost, clients continue" {
+@test "clients continue and lose nothing during a rolling restart of bookies and hubs" {
 	local name
 	region 2
 	start add add_ticks
 	start publish publish_ticks
 	start receive receive_ticks
-	goes_on
+	await_progress
 	for name in b1 b2 b3 h1 h2; do
 		stop $name
 		[ "$status" -eq 0 ]
@@ -219,7 +227,7 @@ all_received() {
 		b?) start_bookie $name ;;
 		h?) start_hub $name ;;
 		esac
-		goes_on
+		await_progress
 	done
 	touch enough
 	await add
@@ -230,6 +238,6 @@ all_received() {
 	stop receive
 	[ "$status" -eq 0 ]
 	for name in add publish receive; do
-		echo "# $name: nothing for at most $(cat $name.pause) ms" >&3
+		echo "# $name: the longest pause was $(cat $name.pause) ms" >&3
 	done
 }

@@ -1,13 +1,15 @@
 #!/usr/bin/env bats
-# With nothing configured, what one user of a machine keeps is nobody else's.
+# The local cluster that the tools start without configuration is private to its
+# user.
+# bats file_tags=root
 
-# shellcheck disable=SC2154 # variables of lib
 load ../lib/shell/common
 load ../lib/shell/recipes
 
 owner=61001 other=61002
 
-# Programs and homes are where both may go. A subscriber keeps the servers there.
+# Copies the programs to a folder that both users can reach. A running
+# subscriber keeps the owner's local servers from exiting.
 setup() {
 	local user
 	enter_own_folder
@@ -26,28 +28,28 @@ setup() {
 	wait_until 60 grep -qx mine subscriber.out
 }
 
-# as USER COMMAND...
+# as USER COMMAND...: runs the command with that user id and home folder.
 as() {
 	setpriv --reuid="$1" --regid="$1" --clear-groups env PATH="$dir/bin:$PATH" \
 	    HOME="$dir/$1" XDG_STATE_HOME="$dir/$1" "${@:2}"
 }
 
-@test "another user can neither add, read, publish, subscribe nor administer" {
-	local way command
-	for way in "XDG_STATE_HOME=${state%/bk}" "BK_CLUSTER=local:$state/store"; do
+@test "another user cannot add, read, publish, subscribe or administer" {
+	local setting command
+	for setting in "XDG_STATE_HOME=${state%/bk}" "BK_CLUSTER=local:$state/store"; do
 		for command in 'bk-add -m bad t' 'bk-read t' 'bk-ledger list' \
 		    'bk-ledger delete -y t' 'hub-pub -m bad news' \
 		    'hub-sub -s x news' 'hub-sub -s y -c 0 news' \
 		    'hub-relay --list topic news'; do
-			# shellcheck disable=SC2086 # words
-			run -77 as $other env "$way" $command
+			# shellcheck disable=SC2086 # The command consists of several words.
+			run -77 as $other env "$setting" $command
 		done
 	done
 	[ "$(as $owner bk-read t)" = mine ]
 	[ "$(cat subscriber.out)" = mine ]
 }
 
-@test "nobody else may open a file; who gets to a socket is not served" {
+@test "another user cannot open the files, and is disconnected from an accessible socket" {
 	local name
 	[ -z "$(find "$state" -perm /077)" ]
 	run ! as $other ls "$state"

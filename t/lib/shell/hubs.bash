@@ -1,12 +1,12 @@
+# Runs publishers and subscribers under load while a test injects faults, and
+# checks the delivered messages afterwards. Load after common.bash.
 # shellcheck shell=bash disable=SC2034,SC2154
-# hubs: publishers and subscribers under load while something befalls hubs and
-# bookies, and what must hold afterwards. Loaded after lib.
 
-TOPICS=6   # a test may want more
-PAUSE=0.02 # s between 60 messages
+TOPICS=6   # The number of topics; a test may change it.
+PAUSE=0.02 # The seconds between two batches of 60 messages.
 
-# region N [OPTION...]: three bookies, hubs h1 to hN, and the subscriptions x
-# and y to topics t0, t1 and so on.
+# region N [OPTION...]: starts three bookies and the hubs h1 to hN, and creates
+# the subscriptions x and y on the topics t0, t1 and so on.
 region() {
 	local n=$1 i
 	shift
@@ -26,41 +26,50 @@ subscribe() {
 	hub-sub -s y -c 0 --topics topics
 }
 
-# figure HUB FILTER: of its counters.
-figure() {
-	local before
-	before=$(figures "$1" | wc -l)
+# metric HUB KEY: prints a number from the JSON line that SIGUSR1 makes the hub log.
+# Tests poll this, so it starts no parser and turns off the costly tracing of bats.
+metric() (
+	trap - DEBUG
+	read_reports "$1"
 	kill -USR1 "${pid[$1]}"
-	wait_until 60 more_figures "$1" "$before"
-	figures "$1" | tail -n 1 | jq "$2"
+	wait_until 60 has_new_report "$1" "${#reports[@]}" || return
+	[[ ${reports[-1]} =~ \"$2\":\ ?([0-9]+) ]] ||
+	    fail "$1 does not report the metric $2" || return
+	echo "${BASH_REMATCH[1]}"
+)
+
+# read_reports HUB: sets the array "reports" to the complete JSON lines of its log.
+read_reports() {
+	local line
+	reports=()
+	while read -r line; do
+		[[ $line != '{'*'}' ]] || reports+=("$line")
+	done <"$1.log"
 }
 
-# figures HUB: what it has told so far; of a line that is being written the end is
-# not there yet.
-figures() {
-	grep '^{.*}$' "$1.log"
+has_new_report() {
+	read_reports "$1"
+	[ "${#reports[@]}" -gt "$2" ]
 }
 
-more_figures() {
-	[ "$(figures "$1" | wc -l)" -gt "$2" ]
-}
+# How often each publisher or subscriber has been started, at most 9 times. Each
+# run has its own output file: NAME.1.*, NAME.2.* and so on.
+declare -gA generation
 
-# A publisher or subscriber that is killed has a successor: NAME.1, then NAME.2,
-# up to 9.
-declare -gA turn
-
-# begin_publisher NAME: numbered messages to all topics in turn, until
-# end_load; what it was told is stored is in NAME.*.told.
+# begin_publisher NAME: publishes numbered messages to all topics in rotation
+# until end_load. The acknowledged messages go to NAME.*.acked.
 begin_publisher() {
-	turn[$1]=$((${turn[$1]:-0} + 1))
-	start "$1" publish_numbers "$1.${turn[$1]}"
+	generation[$1]=$((${generation[$1]:-0} + 1))
+	start "$1" publish_numbers "$1.${generation[$1]}"
 }
 
 publish_numbers() {
-	exec hub-pub -i '%t %s' -o '%t %s\n' < <(numbers "$1") >"$1.told"
+	exec hub-pub -i '%t %s' -o '%t %s\n' < <(generate_messages "$1") >"$1.acked"
 }
 
-numbers() {
+# generate_messages SENDER: prints lines "TOPIC SENDER NUMBER" until the file
+# "enough" exists.
+generate_messages() {
 	perl -e 'for (my $i = 1; !-e "enough"; $i += 60) {
 		print map { "t" . $_ % $ARGV[1] . " $ARGV[0] $_\n" } $i .. $i + 59;
 		$| = 1;
@@ -68,10 +77,11 @@ numbers() {
 	}' "$1" $TOPICS "$PAUSE"
 }
 
-# begin_subscriber NAME: what it gets is in NAME.*.got.
+# begin_subscriber NAME: subscribes to all topics. The messages go to
+# NAME.*.got.
 begin_subscriber() {
-	turn[$1]=$((${turn[$1]:-0} + 1))
-	start "$1" receive "$1" "$1.${turn[$1]}"
+	generation[$1]=$((${generation[$1]:-0} + 1))
+	start "$1" receive "$1" "$1.${generation[$1]}"
 }
 
 receive() {
@@ -79,22 +89,23 @@ receive() {
 	    -o '%t %i %s\n' >"$2.got"
 }
 
+# begin_load: starts the publishers a and b and the subscribers x and y.
 begin_load() {
 	begin_publisher a
 	begin_publisher b
 	begin_subscriber x
 	begin_subscriber y
-	moves 1
+	await_messages 1
 }
 
-# moves N [NAME...]: so many messages more come to each subscriber, or to those
-# named, and every topic is among them.
-moves() {
+# await_messages N [NAME...]: waits until each subscriber (by default x and y)
+# has received N more messages, and its latest messages cover every topic.
+await_messages() {
 	local more=$1 name
 	shift
 	[ $# -gt 0 ] || set -- x y
 	for name; do
-		wait_until 60 has_more "$name" $(($(received "$name") + more)) ||
+		wait_until 60 has_received "$name" $(($(received "$name") + more)) ||
 		    return
 	done
 }
@@ -103,60 +114,60 @@ received() {
 	cat "$1".*.got | wc -l
 }
 
-has_more() {
+has_received() {
 	[ "$(received "$1")" -ge "$2" ] &&
-	    [ "$(tail -n 600 "$1.${turn[$1]}.got" | cut -d ' ' -f 1 |
+	    [ "$(tail -n 600 "$1.${generation[$1]}.got" | cut -d ' ' -f 1 |
 		sort -u | wc -l)" -ge "$TOPICS" ]
 }
 
-# end_load: the publishers are content, and the subscribers have all there is.
+# end_load: ends the publishers, lets the subscribers catch up, and checks that
+# all of them exit 0 and that no message was lost.
 end_load() {
 	local name
 	touch enough
 	for name in a b; do
-		wait_until 60 has_ended "${pid[$name]}"
 		await $name
-		[ "$status" -eq 0 ] || fail "publisher $name: $status"
+		[ "$status" -eq 0 ] || fail "publisher $name exited $status"
 	done
 	for name in x y; do
-		wait_until 60 has_all $name
+		wait_until 60 has_no_lag $name
 		stop $name
-		[ "$status" -eq 0 ] || fail "subscriber $name: $status"
+		[ "$status" -eq 0 ] || fail "subscriber $name exited $status"
 	done
-	is_kept x
-	is_kept y
+	check_delivery x
+	check_delivery y
 }
 
-has_all() {
+has_no_lag() {
 	[ "$(hub-sub -s "$1" --lag --topics topics | grep -c '	0$')" -eq \
 	    $TOPICS ]
 }
 
-# is_kept NAME: what publishers were told is stored has come to the subscriber:
-# each message once, in the order of its publisher; then again only what came
-# last, at most what hub-sub(1) says: a window and 10,000 messages.
-is_kept() {
-	# The last line may have been cut with its writer.
-	perl -ne 'print "$ARGV $_" if /\n$/' "$1".?.got ./*.told |
+# check_delivery NAME: the subscriber received every acknowledged message under
+# a single id and in its publisher's order. Redelivery goes back no further than
+# hub-sub(1) allows: one window of 4096 messages plus 10,000.
+check_delivery() {
+	# A killed process may have printed only a part of its last line.
+	perl -ne 'print "$ARGV $_" if /\n$/' "$1".?.got ./*.acked |
 	    awk -v n=$TOPICS -v who="$1" '
 	    function bad(why) { print who ": " why ": " $0; wrong = 1; exit 1 }
-	    $1 ~ /told$/ {
-		told++
+	    $1 ~ /acked$/ {
+		acked++
 		if ($4 > number[$2, $3])
-			bad("lost")
+			bad("acknowledged but not delivered")
 		next
 	    }
 	    $3 <= last[$2] {
 		if (text[$2, $3] != $4 " " $5)
-			bad("another message of this id")
+			bad("two messages have this id")
 		if (last[$2] - $3 >= 10000 + 4096)
-			bad("comes again after " last[$2])
+			bad("redelivered too late, after id " last[$2])
 		again++
 		next
 	    }
 	    {
 		if (($2, $4) in number ? $5 != number[$2, $4] + n : $5 > n)
-			bad("behind " number[$2, $4])
+			bad("out of order after number " number[$2, $4])
 		number[$2, $4] = $5
 		last[$2] = $3
 		text[$2, $3] = $4 " " $5
@@ -164,7 +175,7 @@ is_kept() {
 	    END {
 		if (wrong)
 			exit 1
-		print who ": " told " were told, " again + 0 " came again"
-		exit told == 0
+		print who ": " acked " acknowledged, " again + 0 " redelivered"
+		exit acked == 0
 	    }'
 }

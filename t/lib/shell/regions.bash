@@ -1,10 +1,15 @@
+# Runs several regions on one machine. Each has its own metadata store, bookie
+# and hubs, and replicates the others. Load after common.bash, and after
+# hubs.bash if the test calls begin_traffic.
 # shellcheck shell=bash disable=SC2034,SC2154
-# regions: several of them on one machine, each with a store, a bookie and hubs
-# of its own, which follow each other. Loaded after lib.
 
-declare -gA port cluster far place
+declare -gA port
 
-# found NAME...: regions without hubs yet.
+# These are indexed by region: its cluster URI, the addresses of its hubs through
+# start_wan, and a folder of wrapper scripts that in_region puts first in PATH.
+declare -gA cluster wan_hubs wrappers
+
+# found NAME...: creates regions, each with a cluster and one bookie but no hub.
 found() {
 	local name
 	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
@@ -23,29 +28,40 @@ found() {
 	done
 }
 
-# in_region NAME COMMAND...: with programs of ${place[NAME]}, if that is set.
+# in_region NAME COMMAND...: runs the command with the region's cluster.
 in_region() {
-	local BK_CLUSTER=${cluster[$1]} PATH=${place[$1]:+${place[$1]}:}$PATH
+	local BK_CLUSTER=${cluster[$1]} PATH=${wrappers[$1]:+${wrappers[$1]}:}$PATH
 	export BK_CLUSTER
 	shift
 	"$@"
 }
 
-# hub_of REGION HUB [OPTION...]: one more hub there, ready to serve.
-hub_of() {
+# start_region_hub REGION HUB [OPTION...]: starts the hub REGION-HUB.
+start_region_hub() {
 	local region=$1 hub=$2
 	shift 2
 	in_region "$region" start_hub "$region-$hub" --region "$region" \
 	    --shards 16 --peers-file plain "$@"
 }
 
-# at REGION HUB: its address, also before it is started.
+# at REGION HUB: sets $address to the hub's address, even before the hub is
+# started.
 at() {
 	[ -n "${port[$1-$2]:-}" ] || port[$1-$2]=$(free_port)
 	address=tcp://127.0.0.1:${port[$1-$2]}
 }
 
-# is_linked REGION OTHER: all shards there follow the other one.
+# two_regions: creates the regions ams and fra, and sets $ams and $fra to the
+# addresses that their hubs h1 will have.
+two_regions() {
+	found ams fra
+	at ams h1
+	ams=$address
+	at fra h1
+	fra=$address
+}
+
+# is_linked REGION OTHER: all shards of REGION replicate from OTHER.
 is_linked() {
 	in_region "$1" hub-relay --list regions -J |
 	    jq -es --arg other "$2" '
@@ -53,32 +69,34 @@ is_linked() {
 		all(.state == "up" and .followed == .shards)' >/dev/null
 }
 
-# line REGION [OPTION...]: the line by which other regions reach its hubs h1 and h2
-# (t/helper/wan); their far ends are in ${far[REGION]}.
-line() {
+# start_wan REGION [OPTION...]: starts t/helper/wan, a simulated long-distance
+# link through which other regions reach the hubs h1 and h2 of REGION.
+start_wan() {
 	local region=$1 hub end pairs=() ends=()
 	shift
 	for hub in h1 h2; do
 		at "$region" $hub
-		end=$region-$hub-far
+		end=$region-$hub-wan
 		port[$end]=$(free_port)
 		pairs+=("${port[$end]}" "${port[$region-$hub]}")
 		ends+=("tcp://127.0.0.1:${port[$end]}")
 	done
-	far[$region]=${ends[0]},${ends[1]}
-	start "$region-line" wan "$@" "${pairs[@]}"
-	wait_until 60 test -s "$region-line.out"
+	wan_hubs[$region]=${ends[0]},${ends[1]}
+	start "$region-wan" wan "$@" "${pairs[@]}"
+	wait_until 60 test -s "$region-wan.out"
 }
 
-# far_hub_of REGION HUB [OPTION...]: one at the end of that line.
-far_hub_of() {
+# start_wan_hub REGION HUB [OPTION...]: starts a hub that advertises its address
+# on the simulated link to other regions.
+start_wan_hub() {
 	local region=$1 hub=$2
 	shift 2
-	hub_of "$region" "$hub" \
-	    --peer-address "127.0.0.1:${port[$region-$hub-far]}" "$@"
+	start_region_hub "$region" "$hub" \
+	    --peer-address "127.0.0.1:${port[$region-$hub-wan]}" "$@"
 }
 
-# begin_traffic REGION...: in each one a publisher and a subscriber of all topics.
+# begin_traffic REGION...: starts a publisher and a subscriber of all topics in
+# each region.
 begin_traffic() {
 	local region
 	seq -f 't%g' 0 $((TOPICS - 1)) >topics
@@ -97,67 +115,69 @@ receive_all() {
 }
 
 publish_all() {
-	exec hub-pub -i '%t %s' -o '%t %s\n' < <(numbers "$1") >"$1.told"
+	exec hub-pub -i '%t %s' -o '%t %s\n' < <(generate_messages "$1") >"$1.acked"
 }
 
-# hears REGION OTHER: messages of the other one come there, 200 more.
-hears() {
+# await_messages_from REGION OTHER: waits until the subscriber in REGION has
+# received 200 more messages that were published in OTHER.
+await_messages_from() {
 	local before
-	before=$(heard "$1" "$2")
-	wait_until 60 hears_more "$1" "$2" $((before + 200))
+	before=$(count_from "$1" "$2")
+	wait_until 60 has_received_from "$1" "$2" $((before + 200))
 }
 
-hears_more() {
-	[ "$(heard "$1" "$2")" -ge "$3" ]
+has_received_from() {
+	[ "$(count_from "$1" "$2")" -ge "$3" ]
 }
 
-heard() {
+count_from() {
 	awk -v region="$2" '$3 == region { n++ } END { print n + 0 }' "$1.got"
 }
 
-# end_traffic REGION...: each subscriber has what all publishers were told is
-# stored: each message once, in the order of its publisher.
+# end_traffic REGION...: ends the publishers and checks the messages of each
+# region's subscriber.
 end_traffic() {
 	local region
 	touch enough
 	for region; do
-		wait_until 60 has_ended "${pid[$region-pub]}"
 		await "$region-pub"
-		[ "$status" -eq 0 ] || fail "publisher in $region: $status"
+		[ "$status" -eq 0 ] || fail "publisher in $region exited $status"
 	done
 	for region; do
-		wait_until 60 has_heard_all "$region" "$@" ||
-		    { is_complete "$region" "$@"; return 1; }
+		wait_until 60 has_all_messages "$region" "$@" ||
+		    { check_replication "$region" "$@"; return 1; }
 		stop "$region-sub"
-		is_complete "$region" "$@"
+		check_replication "$region" "$@"
 	done
 }
 
-has_heard_all() {
-	is_complete "$@" >/dev/null
+has_all_messages() {
+	check_replication "$@" >/dev/null
 }
 
-is_complete() {
+# check_replication REGION SOURCE...: the subscriber in REGION received every message
+# that was acknowledged in the source regions, under a single id and in order.
+check_replication() {
 	local at=$1
 	shift
-	perl -ne 'print "$ARGV $_" if /\n$/' "$at.got" "${@/%/.told}" |
+	perl -ne 'print "$ARGV $_" if /\n$/' "$at.got" "${@/%/.acked}" |
 	    awk -v n="$TOPICS" -v who="$at" '
 	    function bad(why) { print who ": " why ": " $0; wrong = 1; exit 1 }
-	    $1 ~ /told$/ {
-		told++
+	    $1 ~ /acked$/ {
+		acked++
 		if ($4 > number[$2, $3])
-			bad("not here")
+			bad("acknowledged but not delivered")
 		next
 	    }
-	    $4 != $5 { bad("of another region") }
+	    $4 != $5 { bad("wrong region of origin") }
 	    $3 <= last[$2] {
 		if (text[$2, $3] != $5 " " $6)
-			bad("another message of this id")
+			bad("two messages have this id")
 		next
 	    }
 	    {
 		if (($2, $5) in number ? $6 != number[$2, $5] + n : $6 > n)
-			bad("behind " number[$2, $5])
+			bad("out of order after number " number[$2, $5])
 		number[$2, $5] = $6
 		last[$2] = $3
 		text[$2, $3] = $5 " " $6
@@ -165,7 +185,7 @@ is_complete() {
 	    END {
 		if (wrong)
 			exit 1
-		print who ": " told " were told"
-		exit told == 0
+		print who ": " acked " acknowledged"
+		exit acked == 0
 	    }'
 }

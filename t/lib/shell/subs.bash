@@ -1,22 +1,25 @@
-# Subscribers of one region, and where they have got to. Load after lib and bars.
-# shellcheck shell=bash disable=SC2154 # variables of bats and of lib
+# Helpers for tests of hub-sub, which use the subscription x and the topic t.
+# Load after common.bash.
+# shellcheck shell=bash disable=SC2154
 
-# sub OPTION...: hub-sub, which must not wait for ever.
+# sub OPTION...: runs hub-sub with a time limit.
 sub() {
 	timeout 60 hub-sub "$@"
 }
 
-# published N [TOPIC]: as many messages for x.
-published() {
+# publish_backlog N [TOPIC]: creates subscription x and publishes the numbers 1
+# to N.
+publish_backlog() {
 	hub-sub -s x -c 0 "${2:-t}"
 	seq 1 "$1" | hub-pub "${2:-t}"
 }
 
-# next_is MIN MAX [OPTION...]: x goes on with a message between them.
-next_is() {
+# next_message_between MIN MAX [OPTION...]: the next message for subscription x
+# is a number in this range. The message is not acknowledged.
+next_message_between() {
 	local min=$1 max=$2 got
 	shift 2
 	got=$(sub -s x -c 1 --ack=none "$@" t)
-	echo "next is $got"
+	echo "the next message is $got"
 	[ "$got" -ge "$min" ] && [ "$got" -le "$max" ]
 }

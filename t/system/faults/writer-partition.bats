@@ -2,7 +2,7 @@
 # A writer that is cut off from ZooKeeper acknowledges only readable entries.
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2034,SC2154 # variables of bats and of lib
+# shellcheck disable=SC2034 # The loaded files use these variables.
 load ../../lib/shell/common
 
 store=zk
@@ -13,7 +13,8 @@ start_proxy() {
 	    "TCP-LISTEN:${port[proxy]},bind=127.0.0.1,reuseaddr,fork" "TCP:$ZK"
 }
 
-# Starts bk-add, stores one line through descriptor 7 and cuts the writer off.
+# Starts bk-add, stores one line through descriptor 7, and then cuts the writer
+# off from ZooKeeper.
 setup() {
 	enter_own_folder
 	new_cluster

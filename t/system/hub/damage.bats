@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# Hubs and their clients report damage, and continue once it is given up.
+# Hubs and their clients report corrupt entries, and continue after the operator
+# has accepted the loss with "bk-ledger recover --lose-entries".
 # stores: local zk
 # limit: 600 s
 
@@ -7,7 +8,7 @@ load ../../lib/shell/common
 load ../../lib/shell/damage
 load ../../lib/shell/regions
 
-# The header of the index record of stretch 2, which starts in ledger 1.
+# The header of the index record of index segment 2, which starts in ledger 1.
 SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 
 @test "a subscriber reports a damaged message, then the gap, and continues, even with -q" {
@@ -85,7 +86,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$(timeout 60 hub-sub -s a --attach -c 1 -o %i NEWEST)" = 1 ]
 }
 
-@test "without any snapshot the log is replayed across a lost index record" {
+@test "without any snapshot, the log is replayed across a lost index record" {
 	one_shard
 	hub-sub -s a -c 0 TOPIC
 	publish_large TOPIC first
@@ -102,7 +103,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$(wc -l <sub.out)" -gt 4500 ]
 }
 
-@test "a lost topic record: messages go to lost+found, the subscriber resumes" {
+@test "after a topic record is lost, messages go to lost+found and the subscriber resumes" {
 	one_shard
 	hub-sub -s a -c 0 ROTTEN
 	start sub hub-sub -s a -o '%i\n' ROTTEN
@@ -127,7 +128,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	grep -q 'subscription not found after the hub lost entries' sub.log
 }
 
-@test "a lost subscription record is restored from a later position" {
+@test "a lost subscription record is rebuilt from a later acknowledgement" {
 	one_shard
 	hub-sub -s a -c 0 t
 	publish_large t one
@@ -158,7 +159,8 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[[ $stderr == *'ids 2 to '*' are lost'* ]]
 }
 
-@test "reclaim compacts ledgers with lost messages and a lost index record" {
+# bats test_tags=slow
+@test "compaction reclaims ledgers that have lost messages and a lost index record" {
 	one_shard
 	hub-sub -s a -c 0 t
 	publish_numbered t 1 3000
@@ -184,13 +186,11 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$(wc -l <sub.out)" -gt 8700 ]
 }
 
-@test "another region is told of damage, then of the gap, and gets the rest" {
-	found ams fra
-	at ams h1
-	local ams=$address
-	at fra h1
-	hub_of ams h1 --peer "fra=$address"
-	hub_of fra h1 --peer "ams=$ams"
+# bats test_tags=slow
+@test "a remote region reports the damage, then the gap, and replicates the rest" {
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub fra h1 --peer "ams=$ams"
 	in_region fra hub-sub -s a -c 0 t
 	stop fra-h1
 	in_region ams hub-pub -m before t
@@ -198,10 +198,11 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	in_region ams hub-pub -m after t
 	stop ams-h1
 	in_region ams corrupt ams-b ROTTEN
-	hub_of ams h1 --peer "fra=$address"
-	hub_of fra h1 --peer "ams=$ams"
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub fra h1 --peer "ams=$ams"
 	in_region fra start sub hub-sub -s a t
-	await_text fra-h1.log 'region ams: not followed: ledger .*check --deep'
+	await_text fra-h1.log \
+	    'region ams: cannot replicate from that region: ledger .*check --deep'
 	await_text sub.out before
 	in_region ams give_up
 	await_text sub.out after

@@ -1,9 +1,8 @@
 #!/usr/bin/env bats
-# Bookies whose disks are full, under a hub: what is stored is delivered, what
-# cannot be stored is refused and told why, and it goes on by itself.
+# A hub whose bookies have full disks delivers the stored messages, refuses new
+# ones with a reason, and recovers by itself when space is freed.
 # limit: 300 s
 
-# shellcheck disable=SC2154 # variables of lib
 load ../../lib/shell/common
 load ../../lib/shell/disks
 
@@ -12,17 +11,19 @@ setup() {
 	new_cluster
 }
 
-# fill_topic: numbered lines until nobody takes any.
+# Publishes numbered lines without end.
 fill_topic() {
 	exec hub-pub -o '%s\n' t < <(lines 2>/dev/null)
 }
 
-# once NAME TEXT: it has said so, and that in one line.
-once() {
+# logged_once NAME TEXT: exactly one line of the process's log contains the
+# text.
+logged_once() {
 	[ "$(grep -c "$2" "$1.log")" -eq 1 ]
 }
 
-@test "full disks: publishers are told, a backlog is read, and that makes room" {
+# bats test_tags=slow
+@test "a full disk blocks publishers until subscribers have consumed the backlog" {
 	local n
 	small_disk 48m
 	small_bookie
@@ -32,23 +33,23 @@ once() {
 	start pub fill_topic
 	wait_until 120 grep -q 'too few writable bookies.*disks' pub.log
 	stop pub KILL
-	sed '$d' pub.out >told
-	n=$(wc -l <told)
+	sed '$d' pub.out >acked
+	n=$(wc -l <acked)
 	[ "$n" -gt 10000 ]
-	wait_until 60 once h1 'can be read, not written'
+	wait_until 60 logged_once h1 'topics are read-only'
 	run ! grep 'lost' h1.log
 
-	# Any hub can take over then.
+	# Another hub can take over although the disk is full.
 	stop h1 KILL
 	start_hub h2 --ledger-size 1M
-	[ "$(hub-sub -s x --peek -c 1 t)" = "$(head -n 1 told)" ]
+	[ "$(hub-sub -s x --peek -c 1 t)" = "$(head -n 1 acked)" ]
 	start sub hub-sub -s x t
 	wait_until 60 has_lines sub.out "$n"
-	head -n "$n" sub.out | cmp - told
+	head -n "$n" sub.out | cmp - acked
 
-	# What was read is given back, and the hub goes on.
+	# The hub deletes the acknowledged messages and can then store new ones.
 	wait_until 90 mode_is writable
-	wait_until 60 once h2 'can be written again'
+	wait_until 60 logged_once h2 'can be written again'
 	hub-pub t -m again
 	wait_until 60 grep -qx again sub.out
 	[ "$(sort sub.out | uniq -d | wc -l)" -eq 0 ]

@@ -1,12 +1,13 @@
 #!/usr/bin/env bats
-# One hub: how it is started and ended, what it says to odd input, its options.
+# A single hub: its protocol, invalid input, signals, options and socket
+# activation.
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../../lib/shell/common
 load ../../lib/shell/hubs
 
-# Frames of Hedwig's clients, as they were captured, and the answers.
+# Requests that were captured from Hedwig's clients, each followed by its
+# response.
 subscribe='0000001b 0801 1001 2001 2800 32027431 aa030c 12027331 1802 2001 3200 3800'
 subscribed=0000000c080110001801420412021200
 publish='00000018 0801 1000 2001 2800 32027431 a20309 1207 0a0568656c6c6f'
@@ -31,91 +32,99 @@ region() {
 	at=127.0.0.1:${port[h1]}
 }
 
-# expect AT REQUEST ANSWER: what a hub says to one frame.
+# expect ADDRESS REQUEST RESPONSE: the hub sends this response to the request.
 expect() {
 	[ "$(frame "$1" send "$2" recv 1)" = "$3" ]
 }
 
-# is_well: the hub still serves.
-is_well() {
+# is_serving: the hub still responds to requests.
+is_serving() {
 	expect "$at" "$start_delivery" "$refused"
 }
-@test "the frames of Hedwig's clients get Hedwig's answers" {
+
+@test "requests captured from Hedwig's clients get the same responses as from Hedwig" {
 	region
 	expect "$at" "$subscribe" "$subscribed"
 	expect "$at" "$publish" "$published"
 	expect "$at" "$close" "$closed"
-	is_well
+	is_serving
 	expect "$at" "$unsubscribe" "$unsubscribed"
 }
 
-@test "bytes that are no request end their connection, and no other" {
-	local odd
-	region
-	start other frame "$at" send "$start_delivery" recv 1 quiet 3000 \
-	    send "$start_delivery" recv 1
-	wait_until 60 test -s other.out
-	# No message, no protobuf, lengths that cannot be, TLS, HTTP, a request
-	# without its topic, an operation that nobody knows.
-	for odd in 00000000 00000001ff 7fffffff00 ffffffff 160301020001 \
-	    474554202f '00000006 0801 1000 2001' \
-	    '0000000a 0801 1009 2001 32027431'; do
-		[ "$(frame "$at" send "$odd" end)" = end ]
-	done
-	is_well
-	await other
-	[ "$status" -eq 0 ]
-	[ "$(uniq other.out)" = "$refused" ]
-	[ "$(grep -c 'not a request of this protocol' h1.log)" -eq 1 ]
+# The hub responds to a request on descriptor 7.
+open_connection_is_served() {
+	xxd -r -p <<<"$start_delivery" >&7
+	timeout 60 head -c $((${#refused} / 2)) <&7 |
+	    cmp - <(xxd -r -p <<<"$refused")
 }
 
-@test "a hub believes the store, and no client, that it has lost a shard" {
+@test "an invalid request closes its own connection and no other" {
+	local bytes
+	region
+	exec 7<>"/dev/tcp/127.0.0.1/${port[h1]}"
+	open_connection_is_served
+	# An empty frame, invalid protobuf, two impossible lengths, TLS, HTTP, a
+	# request without a topic, and an unknown operation.
+	for bytes in 00000000 00000001ff 7fffffff00 ffffffff 160301020001 \
+	    474554202f '00000006 0801 1000 2001' \
+	    '0000000a 0801 1009 2001 32027431'; do
+		[ "$(frame "$at" send "$bytes" end)" = end ]
+	done
+	is_serving
+	open_connection_is_served
+	exec 7<&-
+	[ "$(grep -c 'not a valid Hedwig request' h1.log)" -eq 1 ]
+}
+
+@test "a client's claim to own a shard does not make the hub release it" {
 	local shard
 	region
 	start sub hub-sub -s x t
 	wait_until 60 eval 'hub-relay --list topic t | grep -q yes'
 	for shard in 0{0..9} 0{a..f}; do
-		# Question 5: it is mine since epoch 127.
+		# Query 5 claims that the sender has owned the shard since epoch
+		# 127.
 		[[ $(frame "$at" send "00000015 0801 1000 2001 2800
 		    32027431 d03e05 883f$shard 903f7f" recv 1) == *08011000* ]]
 	done
-	[ "$(figure h1 .shards_lost)" -eq 0 ]
-	[ "$(figure h1 .subscribers)" -eq 1 ]
+	[ "$(metric h1 shards_lost)" -eq 0 ]
+	[ "$(metric h1 subscribers)" -eq 1 ]
 	echo hello | hub-pub t
 	wait_until 60 grep -qx hello sub.out
 }
 
-@test "half a frame and a silent peer hold up nobody" {
+@test "an incomplete frame and a silent connection do not block other clients" {
 	region
-	start half frame "$at" send "${publish:0:18}" quiet 5000
-	start silent frame "$at" quiet 5000
+	start half frame "$at" send "${publish:0:18}" quiet 600000
+	start silent frame "$at" quiet 600000
 	expect "$at" "$publish" "$published"
 	stop half KILL
 	stop silent KILL
-	is_well
+	is_serving
 }
 
-@test "a subscriber that does not read holds up nobody, and costs little" {
-	local most=300000 # KiB; sanitizers keep what was freed
-	[[ $build != */san ]] || most=1000000
+# bats test_tags=slow
+@test "a subscriber that does not read blocks no other and uses bounded memory" {
+	local max_rss=300000 # In KiB. Sanitizers retain freed memory.
+	[[ $build != */san ]] || max_rss=1000000
 	region
 	hub-sub -s other -c 0 t1
-	start deaf sh -c "(echo '$subscribe' | xxd -r -p; sleep infinity) |
+	start stalled sh -c "(echo '$subscribe' | xxd -r -p; sleep infinity) |
 	    socat -u - TCP:$at"
 	wait_until 60 is_connected s1
-	# 100 MB, far more than sockets and caches hold.
+	# 100 MB is more than the socket buffers and the hub's cache can hold.
 	perl -e 'print "x" x 9999, "\n" for 1 .. 10000' | hub-pub t1
 	[ "$(hub-sub -s other -c 10000 t1 | wc -c)" -eq 100000000 ]
-	[ "$(awk '/VmRSS/ { print $2 }' "/proc/${pid[h1]}/status")" -lt "$most" ]
+	[ "$(awk '/VmRSS/ { print $2 }' "/proc/${pid[h1]}/status")" -lt "$max_rss" ]
 	is_connected s1
 }
 
-# is_connected SUBSCRIBER: to t1.
+# is_connected SUBSCRIBER: the subscriber is connected to topic t1.
 is_connected() {
 	hub-relay --list topic t1 | grep -q "^$1	.*yes$"
 }
 
-@test "a ledger that somebody closes under the hub costs a moment" {
+@test "the hub continues after another process closes its open ledger" {
 	local ledger
 	region
 	hub-sub -s x -c 0 t
@@ -130,7 +139,8 @@ is_connected() {
 	[ "$(hub-sub -s x -c 3 t | cat)" = $'one\ntwo\nthree' ]
 }
 
-# Forty messages of 100 kB to t1, and behind them a request that is refused.
+# Publishes 40 messages of 100 kB to t1, and then sends an unsupported request
+# on the same connection.
 flood() {
 	perl -e 'sub number {
 		my ($n, $s) = (@_, "");
@@ -144,7 +154,8 @@ flood() {
 	    "${start_delivery// /}" | socat -t 60 - "TCP:$at"
 }
 
-@test "a shard that is lost while its log is full stops no connection" {
+# bats test_tags=slow
+@test "a connection under backpressure resumes when its shard fails" {
 	local b
 	region
 	echo hi | hub-pub t1
@@ -159,16 +170,17 @@ flood() {
 	echo hi | timeout 60 hub-pub t1
 }
 
-# Four entries are on their way, and more than 1 MB waits.
+# The shard applies backpressure: four entries are in flight and over 1 MB is
+# queued.
 log_is_full() {
-	[ "$(figure h1 .published)" -ge 16 ]
+	[ "$(metric h1 published)" -ge 16 ]
 }
 
 is_refused() {
 	xxd -p flood.out | tr -d '\n' | grep -q "$refused"
 }
 
-@test "TERM and INT: exit status 0, and the hub is off the list" {
+@test "SIGTERM and SIGINT make the hub unregister and exit 0" {
 	local signal
 	start_bookies 3
 	for signal in TERM INT; do
@@ -182,19 +194,19 @@ is_refused() {
 	done
 }
 
-@test "no signal ends it that does not mean to" {
+@test "signals that do not request termination leave the hub running" {
 	local signal
 	region
 	for signal in HUP USR1 USR2 PIPE WINCH ALRM VTALRM PROF IO PWR STKFLT \
 	    XFSZ RTMIN RTMAX CONT CHLD URG; do
 		kill -$signal "${pid[h1]}"
 	done
-	is_well
+	is_serving
 	stop h1
 	[ "$status" -eq 0 ]
 }
 
-@test "USR1 writes one line of JSON" {
+@test "SIGUSR1 logs the metrics as one line of JSON" {
 	region
 	seq 1 5 | hub-pub t
 	kill -USR1 "${pid[h1]}"
@@ -203,7 +215,7 @@ is_refused() {
 	    .hubs == 1 and .shards == .shards_taken'
 }
 
-@test "HUP: a bad file is refused and the old settings stay" {
+@test "SIGHUP rejects an invalid configuration file, and the hub keeps serving" {
 	start_bookies 3
 	cp config ours
 	start_hub h1 -C ours
@@ -211,48 +223,48 @@ is_refused() {
 	echo 'no-such-name 1' >>ours
 	kill -HUP "${pid[h1]}"
 	wait_until 60 grep -q 'error: .*ours:4' h1.log
-	is_well
+	is_serving
 	sed -i '$d' ours
 	kill -HUP "${pid[h1]}"
-	wait_until 60 grep -q 'configuration read again' h1.log
-	is_well
+	wait_until 60 grep -q 'configuration reloaded' h1.log
+	is_serving
 }
 
-@test "HUP: another limit of connections counts at once" {
+@test "SIGHUP applies a new connection limit at once" {
 	start_bookies 3
 	cp config ours
 	start_hub h1 -C ours
 	at=127.0.0.1:${port[h1]}
 	echo 'max-connections 1' >>ours
 	kill -HUP "${pid[h1]}"
-	wait_until 60 grep -q 'configuration read again' h1.log
-	start guest frame "$at" limit 60000 end
-	wait_until 60 grep -q '1 connections: no more are accepted' h1.log
+	wait_until 60 grep -q 'configuration reloaded' h1.log
+	start client frame "$at" limit 60000 end
+	wait_until 60 grep -q 'connection limit of 1 reached' h1.log
 	start next frame "$at" limit 60000 send "$start_delivery" recv 1
 	sed -i '$d' ours
 	kill -HUP "${pid[h1]}"
 	await next
 	[ "$(cat next.out)" = "$refused" ]
-	stop guest KILL
+	stop client KILL
 }
 
-@test "without descriptors it accepts as others leave, and says so once" {
+@test "a hub without free descriptors warns once and accepts clients as others leave" {
 	local i fds
 	region
-	is_well
+	is_serving
 	fds=("/proc/${pid[h1]}/fd"/*)
 	prlimit --pid "${pid[h1]}" --nofile=$((${#fds[@]} + 4))
 	for i in {1..12}; do
 		start "c$i" frame "$at" send "$start_delivery" recv 1 \
 		    quiet 600000
 	done
-	wait_until 60 grep -q 'accepting pauses' h1.log
+	wait_until 60 grep -q 'unable to accept connections' h1.log
 	for i in {1..12}; do
 		wait_until 60 one_is_served
 		stop "$served" KILL
 	done
-	is_well
-	[ "$(grep -c 'accepting pauses' h1.log)" -eq 1 ]
+	is_serving
+	[ "$(grep -c 'unable to accept connections' h1.log)" -eq 1 ]
 }
 
 one_is_served() {
@@ -262,27 +274,27 @@ one_is_served() {
 	return 1
 }
 
-@test "USR2: with no other hub it keeps its topics" {
+@test "a drained hub keeps its topics if there is no other hub" {
 	region
 	kill -USR2 "${pid[h1]}"
-	wait_until 60 grep -q 'drained: other hubs' h1.log
+	wait_until 60 grep -q 'draining: handing all shards' h1.log
 	echo hi | timeout 60 hub-pub t
 	[ "$(hub-relay --list hubs | cut -f 5)" -eq 16 ]
 }
 
-@test "--ports-file names every socket, --listen takes several" {
+@test "--listen can be repeated, and --ports-file lists every socket" {
 	region --listen "[::1]:0" --listen "unix:$dir/here" --ports-file ports
 	[ "$(sed -n 1p ports)" = "$at" ]
 	[[ $(sed -n 2p ports) == '[::1]:'[0-9]* ]]
 	[ "$(sed -n 3p ports)" = "unix:$dir/here" ]
 	while read -r at; do
-		is_well
+		is_serving
 	done <ports
 	stop h1
 	[ ! -e here ]
 }
 
-@test "a port in use: 71, with the address" {
+@test "a port in use exits 71 and names the address and the process" {
 	region
 	start h2 hub-relay --listen "$at"
 	await h2
@@ -290,26 +302,26 @@ one_is_served() {
 	grep -q "$at.*process ${pid[h1]}" h2.log
 }
 
-@test "the region keeps its name and its shards" {
+@test "the name and shard count of an existing region cannot be changed" {
 	region --region ams --shards 4
 	stop h1
 	start h2 hub-relay --listen 127.0.0.1:0 --region fra
 	await h2
 	[ "$status" -eq 78 ]
-	grep -q 'region fra: the cluster is region ams' h2.log
+	grep -q 'region fra does not match the cluster, whose region is ams' h2.log
 	start_hub h1 --shards 5
-	grep -q 'region ams has 4 shards since it was made' h1.log
+	grep -q 'ignoring --shards: region ams was created with 4 shards' h1.log
 	hub-sub -s x -c 0 t
 	echo hi | hub-pub t
 	[ "$(hub-sub -s x -c 1 -o '%r %s' t | cat)" = "ams hi" ]
 }
 
-@test "--wipe ends a region once no hub runs, and the next hub makes another" {
+@test "--wipe deletes the region only when no hub runs, and a new one can be created" {
 	region --region ams --shards 4
 	hub-sub -s x -c 0 t
 	echo hi | hub-pub t
 	run --separate-stderr -77 hub-relay --wipe -y
-	[[ $stderr = *"a hub is running: process ${pid[h1]} on "* ]]
+	[[ $stderr = *"a hub is running; stop process ${pid[h1]} on "* ]]
 	stop h1
 	run --separate-stderr -64 hub-relay --wipe </dev/null
 	[ "$(hub-relay --wipe -n)" = ams ]
@@ -322,7 +334,7 @@ one_is_served() {
 	hub-relay --list hubs -J | jq -e '.shards == 5'
 }
 
-@test "messages have as many copies as the hub is told" {
+@test "-E, -W and -A set the quorum, and an invalid quorum exits 64" {
 	start_bookies 1
 	start_hub h1 -E 1 -W 1 -A 1
 	hub-sub -s x -c 0 t
@@ -334,7 +346,7 @@ one_is_served() {
 	grep -q 'ensemble 2, write quorum 3' h2.log
 }
 
-@test "-t tests the configuration" {
+@test "-t checks the configuration, and invalid options are rejected" {
 	run -0 hub-relay -t
 	run -78 hub-relay -t --cluster nonsense
 	run -78 hub-relay -t --advertise 'a b'
@@ -345,7 +357,7 @@ one_is_served() {
 	run -64 hub-relay --list nothing
 }
 
-@test "--list tells of topics and of their subscriptions" {
+@test "--list shows hubs, topics and subscriptions" {
 	region
 	prints_nothing hub-relay --list topics
 	hub-sub -s x -c 0 a b
@@ -363,18 +375,18 @@ one_is_served() {
 	run -74 sh -c 'hub-relay --list topics >/dev/full'
 }
 
-@test "--list of a hub that does not answer is 69" {
+@test "--list exits 69 if the hub does not respond" {
 	region
 	stand_still h1
 	local lib
 	lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 	run --separate-stderr -69 env LD_PRELOAD="$lib" FAKETIME='+0 x60' \
 	    hub-relay --list topics --hub "tcp://127.0.0.1:${port[h1]}"
-	[[ $stderr = *$'\nhub-relay: error: hubs: not reachable' ]]
+	[[ $stderr = *$'\nhub-relay: error: cannot list hubs: server not reachable' ]]
 }
 
-# activate OPTION...: systemd-socket-activate waits for a connection to $at before
-# it becomes h1.
+# activate OPTION...: starts systemd-socket-activate, which execs the hub h1
+# when the first client connects to $at.
 activate() {
 	start_bookies 3
 	port[h1]=$(free_port)
@@ -384,78 +396,85 @@ activate() {
 	wait_until 60 listens "${port[h1]}"
 }
 
-# The guest is there before the hub, so that it cannot come too late.
-@test "idle-exit: it leaves with 0 when unused, not while connected" {
+# The client's connection starts the hub, so the hub cannot become idle before
+# it.
+# bats test_tags=extra
+@test "--idle-exit exits 0 when the hub is idle, but not while a client is connected" {
 	activate --idle-exit 1s
-	start guest frame "$at" send "$start_delivery" recv 1 quiet 2500
-	await guest
+	start client frame "$at" send "$start_delivery" recv 1 quiet 2500
+	await client
 	[ "$status" -eq 0 ]
 	await h1
 	[ "$status" -eq 0 ]
-	grep -q unused h1.log
+	grep -q 'no clients for the --idle-exit time' h1.log
 }
 
-@test "systemd hands in the socket" {
+# bats test_tags=extra
+@test "a socket from systemd replaces --listen" {
 	activate --listen 127.0.0.1:1
-	is_well
-	grep -q -- '--listen is overridden' h1.log
+	is_serving
+	grep -q 'ignoring --listen' h1.log
 	expect "$at" "$publish" "$published"
 	[ "$(hub-relay --list hubs | cut -f 1)" = "tcp://$at" ]
 	stop h1
 	[ "$status" -eq 0 ]
 }
 
-@test "systemd is told of readiness, reload and the end" {
-	start told socat -u UNIX-RECVFROM:notify,fork STDOUT
+@test "the hub notifies systemd of readiness, reloading and shutdown" {
+	start systemd socat -u UNIX-RECVFROM:notify,fork STDOUT
 	wait_until 60 test -S notify
 	start_bookies 3
 	NOTIFY_SOCKET=$dir/notify start_hub h1
-	wait_until 60 grep -q READY=1 told.out
+	wait_until 60 grep -q READY=1 systemd.out
 	kill -HUP "${pid[h1]}"
-	wait_until 60 grep -q RELOADING=1 told.out
+	wait_until 60 grep -q RELOADING=1 systemd.out
 	stop h1
-	wait_until 60 grep -q STOPPING=1 told.out
+	wait_until 60 grep -q STOPPING=1 systemd.out
 }
 
-# begin_inetd HOW OPTION...: a real inetd in front of a hub, at $at.
-begin_inetd() {
+# start_inetd wait|nowait [OPTION...]: starts inetd, which listens on $at and
+# runs a hub with these options.
+start_inetd() {
 	at=127.0.0.1:$(free_port)
-	cat >hub-of-inetd <<-END
+	cat >run-hub <<-END
 		#!/bin/sh
 		HOME='$HOME' BK_CLUSTER='$BK_CLUSTER' BK_CONFIG='$BK_CONFIG' \
 		    exec '$build/bin/hub-relay' ${*:2}
 	END
-	chmod +x hub-of-inetd
-	echo "$at stream tcp $1 $(id -un) $dir/hub-of-inetd hub" >inetd.conf
+	chmod +x run-hub
+	echo "$at stream tcp $1 $(id -un) $dir/run-hub hub" >inetd.conf
 	start inetd /usr/sbin/inetd -i "$dir/inetd.conf"
 }
 
-@test "inetd wait: a hub comes, leaves when unused, and comes again" {
+# bats test_tags=extra
+@test "inetd in wait mode starts the hub again after each idle exit" {
 	local i
 	start_bookies 3
-	begin_inetd wait --idle-exit 200ms
-	wait_until 60 is_well
+	start_inetd wait --idle-exit 200ms
+	wait_until 60 is_serving
 	for i in 1 2 3; do
-		wait_until 60 nobody_listed
+		wait_until 60 no_hub_is_listed
 		echo "$i" | HUB=tcp://$at hub-pub t
 	done
 }
 
-nobody_listed() {
+no_hub_is_listed() {
 	prints_nothing hub-relay --list hubs
 }
 
-@test "inetd nowait: the connection is passed on to a hub that runs" {
+# bats test_tags=extra
+@test "under inetd in nowait mode, the connection is forwarded to a running hub" {
 	region
-	begin_inetd nowait
-	wait_until 60 is_well
+	start_inetd nowait
+	wait_until 60 is_serving
 	expect "$at" "$publish" "$published"
 	stop h1
 	run frame "$at" end
 	[[ $output =~ ^(end|reset)$ ]]
 }
 
-@test "the shipped unit files and inetd line are sound" {
+# bats test_tags=extra
+@test "the shipped systemd units and inetd.conf line are valid" {
 	local folder=$top/hub-relay/etc
 	sed "s|/usr/local/sbin|$build/bin|" "$folder/hub-relay.service" \
 	    >hub-relay.service
@@ -466,7 +485,7 @@ nobody_listed() {
 	    "$folder/inetd.conf")" -eq 1 ]
 }
 
-@test "with nothing configured a hub is started, and leaves by itself" {
+@test "without configuration, clients start a local hub and replace it if it is killed" {
 	unset BK_CLUSTER
 	hub-sub -s x -c 0 t
 	echo hi | hub-pub t

@@ -1,12 +1,11 @@
 #!/usr/bin/env bats
-# What hubs keep in ledgers, seen with the tools for ledgers.
+# How bk-ledger treats the ledgers of hubs.
 # stores: local zk
 # limit: 300 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../../lib/shell/common
 
-@test "a ledger of a hub is refused by delete, and belongs to it until it goes" {
+@test "bk-ledger refuses to delete a hub's ledger and does not list it as an orphan" {
 	new_cluster
 	printf 'ensemble 2\nwrite-quorum 2\nack-quorum 2\n' >config
 	export BK_CONFIG=$dir/config

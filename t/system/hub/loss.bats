@@ -13,14 +13,15 @@ restart_hub() {
 	start_hub h1
 }
 
-# is_forgotten TOPIC: first logs enough for another snapshot.
+# is_forgotten TOPIC: publishes enough to cause a snapshot, and then checks that
+# the hub no longer lists the topic.
 is_forgotten() {
 	local topics
 	publish_numbered filler 1 1200 &&
 	    topics=$(hub-relay --list topics) && [[ $topics != *"$1"* ]]
 }
 
-@test "a topic does not get the messages of a later topic with its number" {
+@test "after a loss, a topic gets no messages of a later topic that reused its number" {
 	one_shard
 	hub-sub -s a -c 0 earlier
 	hub-sub -s a -c 0 filler
@@ -42,7 +43,7 @@ is_forgotten() {
 	timeout 60 hub-sub -s lost+found --peek lost+found.0.0 | grep -x foreign
 }
 
-@test "a seek across a lost index finds retained messages, but no earlier topic's" {
+@test "a seek across a lost index finds retained messages, but none of a deleted topic" {
 	one_shard
 	hub-pub -m foreign earlier
 	hub-pub --keep 10 kept
@@ -63,6 +64,7 @@ is_forgotten() {
 	[ "$(timeout 60 hub-sub -s b --seek start -c 1 kept)" = one ]
 }
 
+# bats test_tags=slow
 @test "skipped ids count towards neither a message bound nor retention by count" {
 	one_shard
 	hub-sub -s a --bound 4 -c 0 bounded
@@ -91,7 +93,8 @@ is_forgotten() {
 	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 6 9)" ]
 }
 
-# gated OPTION...: a subscriber whose output is not read until the file "go" exists.
+# gated OPTION...: runs a subscriber. After the first line, its output is not
+# read until the file "go" exists.
 gated() {
 	hub-sub -s a -o '%i %s\n' "$@" t | {
 		read -r id _ || return

@@ -3,7 +3,6 @@
 # subscription, and keeps dead letters.
 # limit: 400 s
 
-# shellcheck disable=SC2016,SC2030,SC2031,SC2154 # inner shells; bats, lib
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 load ../../lib/shell/subs
@@ -35,8 +34,9 @@ through_socketpair() {
 	    exit($? & 127 ? 128 + ($? & 127) : $? >> 8)' "$@"
 }
 
-# stall_consumer [WRAPPER...]: starts "active" on a backlog larger than its
-# buffers. Descriptor 7 reads its output, of which the file "rest" is still due.
+# stall_consumer [WRAPPER...]: starts the subscriber "active" on a backlog that
+# is larger than its buffers. Descriptor 7 reads its output, and the file "rest"
+# has the messages that are still unread.
 stall_consumer() {
 	sub -s x -c 0 t
 	seq -f '%01000g' 5000 >rest
@@ -56,8 +56,8 @@ receives_rest() {
 gated=(sh -c 'cat >>ran; until [ -e go ]; do sleep 0.02; done')
 
 @test "messages left unread in a closed Unix socket are not acknowledged" {
-	region
-	published 1000
+	minimal_region
+	publish_backlog 1000
 	run -141 through_socketpair 1 hub-sub -s x t
 	lag_is 1000
 	run -141 through_socketpair 1 hub-sub -s x -c 1000 t
@@ -83,9 +83,9 @@ connect_tcp() {
 	exec 7<>"/dev/tcp/127.0.0.1/$at"
 }
 
-@test "over TCP, returned ids are exact and a reset without them is reported" {
-	region
-	published 10
+@test "over TCP, --ack=fd acknowledges only returned ids; without it a reset is reported" {
+	minimal_region
+	publish_backlog 10
 	local id
 	connect_tcp --ack=fd:8 -o '%i\n'
 	read -r -t 60 id <&7
@@ -103,16 +103,17 @@ connect_tcp() {
 }
 
 @test "-c does not exit 0 when the reader leaves without returning the ids" {
-	region
-	published 3
+	minimal_region
+	publish_backlog 3
 	mkfifo ids
 	run -141 bash -o pipefail -c \
 	    'timeout 60 hub-sub -s x -c 3 --ack=fd:8 t 8<>ids | head -n 3'
 	lag_is 3
 }
 
-@test "a standby gets nothing while the consumer is only slow" {
-	region
+# bats test_tags=slow
+@test "a standby gets no message while the active consumer is merely slow" {
+	minimal_region
 	stall_consumer
 	start standby hub-sub -s x --wait t
 	run -75 sub -s x -c 1 t
@@ -124,7 +125,7 @@ connect_tcp() {
 }
 
 @test "a stalled consumer reattaches after a hub restart and a shard move" {
-	region
+	minimal_region
 	stall_consumer
 	stop h1 KILL
 	start_hub h1
@@ -138,7 +139,7 @@ connect_tcp() {
 @test "a full pipe that cannot be reopened does not prevent reconnecting" {
 	local unprivileged=()
 	[ "$EUID" -ne 0 ] || unprivileged=(setpriv --bounding-set -dac_override)
-	region
+	minimal_region
 	stall_consumer "${unprivileged[@]}" sh -c 'chmod 400 pipe; exec "$@"' sh
 	stop h1 KILL
 	start_hub h1
@@ -147,20 +148,21 @@ connect_tcp() {
 }
 
 @test "a stalled consumer stops writing when it is taken over" {
-	region
+	minimal_region
 	stall_consumer
 	sub -s x --force -c 5000 t >got
 	cmp got rest
-	wait_until 60 grep -q 'took the subscription over' active.log
+	wait_until 60 grep -q 'took over the subscription' active.log
 	# A pipe holds 16 pages, and the message in progress is completed.
 	[ "$(wc -c <&7)" -le $((16 * $(getconf PAGESIZE) + 1001)) ]
 	await active
 	[ "$status" -eq 77 ]
 }
 
+# bats test_tags=slow
 @test "a consumer that reconnects after it was replaced exits 77" {
-	region
-	published 1
+	minimal_region
+	publish_backlog 1
 	start old hub-sub -s x t
 	wait_until 60 lag_is 0
 	stand_still old
@@ -174,17 +176,17 @@ connect_tcp() {
 }
 
 @test "a long outage does not repeat --create or --seek" {
-	region
+	minimal_region
 	echo +0 >clock
 	start consumer env FAKETIME_TIMESTAMP_FILE="$dir/clock" FAKETIME_NO_CACHE=1 \
 	    LD_PRELOAD="$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)" \
 	    hub-sub -v -s x --create --seek end t
 	wait_until 60 connected_is true
 	stop h1
-	wait_until 60 grep -q 'hub tcp:\|no hub answers' consumer.log
+	wait_until 60 grep -q 'hub tcp:\|no hub is responding' consumer.log
 	echo +70 >clock.new
 	mv clock.new clock
-	wait_until 60 grep -q 'no hub for long' consumer.log
+	wait_until 60 grep -q 'timed out waiting for a hub' consumer.log
 	stand_still consumer
 	start_hub h1
 	hub-pub -m meanwhile t
@@ -193,12 +195,12 @@ connect_tcp() {
 }
 
 @test "SIGTERM after the last message of -c waits for the running command" {
-	region
-	published 1
+	minimal_region
+	publish_backlog 1
 	start consumer hub-sub -v -s x -c 1 t -- "${gated[@]}"
 	wait_until 60 test -s ran
 	kill "${pid[consumer]}"
-	wait_until 60 grep -q 'asked to end' consumer.log
+	wait_until 60 grep -q 'received a signal; shutting down' consumer.log
 	connected_is true
 	touch go
 	await consumer
@@ -206,9 +208,10 @@ connect_tcp() {
 	lag_is 0
 }
 
-@test "one missing or busy subscription ends the run, unless it waits" {
-	region
-	published 1
+# bats test_tags=slow
+@test "one missing or busy subscription makes hub-sub exit, unless --wait is given" {
+	minimal_region
+	publish_backlog 1
 	sub -s x -c 0 u
 	run -66 sub -s x --attach u missing
 	start owner hub-sub -s x t
@@ -223,21 +226,21 @@ connect_tcp() {
 }
 
 @test "losing one subscription starts no further command and exits 77" {
-	region
-	published 5
+	minimal_region
+	publish_backlog 5
 	start old hub-sub -s x -j 2 t u -- "${gated[@]}"
 	wait_until 60 grep -qx '12\|21' ran
 	sub -s x --force -c 5 t >got
-	wait_until 60 grep -q 'took the subscription over' old.log
+	wait_until 60 grep -q 'took over the subscription' old.log
 	touch go
 	await old
 	[ "$status" -eq 77 ]
 	grep -qx '12\|21' ran
 }
 
-@test "dead letters get a subscription that survives the hub" {
-	region
-	published 50
+@test "dead letters get a durable subscription that survives a hub restart" {
+	minimal_region
+	publish_backlog 50
 	sub -s filtered --where a=b -c 0 dead
 	sub -s bounded --bound 1 -c 0 dead
 	hub-pub --keep 1 dead
@@ -249,16 +252,16 @@ connect_tcp() {
 	sort -n got | cmp - <(seq 50)
 }
 
-@test "the original stays until its dead letter can be kept" {
+@test "a message stays unacknowledged until its dead letter is sure to be retained" {
 	cluster
 	printf '127.0.0.1:%s plain\n' "${port[@]}" >peers
 	echo '* plain subscribe=t publish=*' >>peers
 	bk-bookied --keygen key
 	start_hub h1 --key-file key --peers-file peers --listen "unix:$dir/admin"
 	export HUB=tcp://127.0.0.1:${port[h1]}
-	published 1
+	publish_backlog 1
 	run -65 sub -s x --once --dead-letter dead t -- sh -c 'exit 65'
-	[[ $output == *'dead: not permitted; message '*' stays unacknowledged'* ]]
+	[[ $output == *'dead: permission denied; message '*' stays unacknowledged'* ]]
 	lag_is 1
 
 	# An existing subscription is enough, and no second one is created.
@@ -266,7 +269,7 @@ connect_tcp() {
 	sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
 	lag_is 0
 
-	# A keep rule is enough for a client that may not subscribe.
+	# A retention policy is enough for a client that may not subscribe.
 	hub-pub --hub "unix:$dir/admin" --keep 30d kept
 	hub-pub -m 2 t
 	sub -s x -c 1 --dead-letter kept t -- sh -c 'exit 65'

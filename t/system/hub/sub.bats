@@ -1,16 +1,15 @@
 #!/usr/bin/env bats
-# hub-sub: each message at least once, in order, done when it says so.
+# hub-sub: acknowledgement modes, commands, subscriptions, options and signals.
 # stores: local zk
 # limit: 400 s
 
-# shellcheck disable=SC2016,SC2030,SC2031,SC2154 # inner shells; bats, lib
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 load ../../lib/shell/subs
 
-@test "write and none are done when written, and never" {
-	region
-	published 5
+@test "--ack=write acknowledges written messages, and --ack=none acknowledges none" {
+	minimal_region
+	publish_backlog 5
 	[ "$(sub -s x --ack=none -c 5 t | cat)" = "$(seq 1 5)" ]
 	[ "$(sub -s x --lag t)" = 5 ]
 	[ "$(sub -s x --ack=write -c 2 t | cat)" = "$(seq 1 2)" ]
@@ -19,14 +18,15 @@ load ../../lib/shell/subs
 	[ "$(sub -s x --lag t)" = 0 ]
 }
 
-@test "usage errors are 64" {
+# bats test_tags=store:local
+@test "usage errors exit 64" {
 	run -64 hub-sub
 	run -64 hub-sub --ack=read t
 	run -64 hub-sub -s x --ack=sync t
 	run -64 hub-sub -s x --ack=fd:77 t
 	run --separate-stderr -64 hub-sub -s x --ack=fd:5 t 5</dev/null
-	[ "${stderr_lines[0]}" = "hub-sub: option --ack: 'fd:5' is no pipe or \
-socket to read ids from" ]
+	[ "${stderr_lines[0]}" = "hub-sub: option --ack: 'fd:5' is not a pipe, \
+socket or terminal that is open for reading" ]
 	run -64 hub-sub -s x --ack=exec t
 	run -64 hub-sub --lag t
 	run -64 hub-sub -s x --lag t -- true
@@ -36,12 +36,12 @@ socket to read ids from" ]
 	run -64 hub-sub --seek back -s x t
 	run -64 hub-sub -s '' t
 	run --separate-stderr -64 hub-sub -s x --unsubscribe t </dev/null
-	[ "${stderr_lines[0]}" = \
-	    "hub-sub: unsubscribe x from t: no terminal to ask, give -y" ]
+	[ "${stderr_lines[0]}" = "hub-sub: unsubscribe x from t: cannot ask for \
+confirmation without a terminal; use -y to confirm" ]
 }
 
-@test "a command has the message, and what is known of it" {
-	region
+@test "a command gets the message on standard input and its attributes in HUB_ variables" {
+	minimal_region
 	sub -s x -c 0 t
 	printf 'a\nb' | hub-pub -w -H x.y=1 -H z=' 2' -H x_y=3 -H z=4 t
 	HUB_OLD=1 timeout 60 hub-sub -s x -c 1 t -- sh -c 'cat >text; env | grep ^HUB_ |
@@ -60,20 +60,20 @@ socket to read ids from" ]
 	END
 }
 
-@test "a command that fails is run again, with its count, before the next" {
-	region
-	published 3
+@test "a failed command is retried with a higher HUB_DELIVERY before the next message" {
+	minimal_region
+	publish_backlog 3
 	sub -s x -c 3 t -- sh -c 'read -r l || :
 	    echo "$l $HUB_DELIVERY" >>ran
 	    [ "$l" != 2 ] || [ "$HUB_DELIVERY" -ge 3 ] || exit 1' 2>log
 	cmp ran <(printf '1 1\n2 1\n2 2\n2 3\n3 1\n')
-	[ "$(grep -c 'exit status 1; again in 0.2 s' log)" -eq 1 ]
+	[ "$(grep -c 'exit status 1; retrying in 0.2 s' log)" -eq 1 ]
 	[ "$(sub -s x --lag t)" = 0 ]
 }
 
-@test "TERM waits for the command that runs, and takes no other message" {
-	region
-	published 2
+@test "SIGTERM waits for the running command and starts no other" {
+	minimal_region
+	publish_backlog 2
 	start sub hub-sub -s x t -- sh -c 'cat >began
 	    until [ -e go ]; do sleep 0.02; done'
 	wait_until 60 test -s began
@@ -86,9 +86,9 @@ socket to read ids from" ]
 	[ "$(hub-sub -s x --lag t)" = 1 ]
 }
 
-@test "exit 65 sends a message to the dead-letter topic" {
-	region
-	published 3
+@test "a command that exits 65 sends its message to the dead-letter topic" {
+	minimal_region
+	publish_backlog 3
 	sub -s y -c 0 dead
 	sub -s x -c 3 --dead-letter dead t -- sh -c 'read -r l || :
 	    [ "$l" != 2 ] || exit 65'
@@ -96,24 +96,25 @@ socket to read ids from" ]
 	[[ $(sub -s y --peek -o '%s %h\n' dead | cat) =~ \
 	    ^2\ dead-topic=t,dead-id=[0-9]+$ ]]
 
-	# One that is there already stays, and is tried again.
+	# A message that is already in the dead-letter topic stays there and is
+	# retried.
 	sub -s y -c 1 --dead-letter dead dead -- sh -c '
 	    [ "$HUB_DELIVERY" -gt 1 ] || exit 65' 2>log
-	grep -q 'exit status 65; again' log
+	grep -q 'exit status 65; retrying' log
 	[ "$(sub -s y --lag dead)" = 0 ]
 }
 
-@test "--once exits as its command does" {
-	region
-	published 2
+@test "--once exits with the status of its command" {
+	minimal_region
+	publish_backlog 2
 	run -7 timeout 60 hub-sub -s x --once t -- sh -c 'exit 7'
 	run -0 --separate-stderr timeout 60 hub-sub -s x --once t -- cat
 	[ "$output" = 1 ]
 	[ "$(sub -s x --lag t)" = 1 ]
 }
 
-@test "a command that cannot be run is told at the start, and nothing is made" {
-	region
+@test "a command that cannot be executed is reported before the subscription is created" {
+	minimal_region
 	run --separate-stderr -66 timeout 60 hub-sub -s x t -- no-such-command
 	[ "$stderr" = "hub-sub: no-such-command: No such file or directory" ]
 	: >file
@@ -122,35 +123,38 @@ socket to read ids from" ]
 	run -66 hub-sub -s x --lag t
 }
 
-@test "a hub whose name nobody knows is said to be unknown" {
-	wait_until 60 is_unknown
+# bats test_tags=store:local
+@test "a hub name that does not resolve is reported as an unknown host" {
+	wait_until 60 reports_unknown_host
 }
 
-# It says once why no hub answers: that may be that the name server did not.
-is_unknown() {
+# hub-sub reports only its first failure, which may be a timeout of the name
+# server. The caller therefore retries.
+reports_unknown_host() {
 	start sub hub-sub --hub tcp://nobody.invalid:4080 t
 	wait_until 60 test -s sub.log || return
 	stop sub KILL
 	grep -qx 'hub-sub: hub tcp://nobody.invalid:4080: unknown host' sub.log
 }
 
-@test "-j runs messages of a topic at once, or with --in-order one by one" {
-	region
+@test "-j runs commands concurrently, and --in-order runs one per topic at a time" {
+	minimal_region
 	sub -s x -c 0 a b
 	seq 1 10 | sed 's/.*/a &\nb &/' | hub-pub -i '%t %s'
 	sub -s x -j 4 --in-order -c 20 a b -- sh -c 'read -r l || :
 	    echo "$l" >>"ran.$HUB_TOPIC"'
 	cmp ran.a <(seq 1 10)
 	cmp ran.b <(seq 1 10)
-	# All four of one topic run at once, or none would end.
+	# Each command waits for the other three, so they finish only if they
+	# run at once.
 	seq 1 4 | hub-pub a
 	sub -s x -j 4 -c 4 a -- sh -c 'mkdir "at.$HUB_ID"
 	    until [ "$(ls -d at.* | wc -l)" -eq 4 ]; do sleep 0.02; done'
 	[ "$(sub -s x --lag a)" = 0 ]
 }
 
-@test "commands that the system cannot start now are tried again, and told once" {
-	region
+@test "commands that fail to start for lack of descriptors are retried, with one warning" {
+	minimal_region
 	sub -s x -c 0 t
 	start sub hub-sub -s x -j 4 t -- sh -c 'cat >"ran.$HUB_ID"'
 	wait_until 60 eval 'hub-relay --list topic t | grep -q yes'
@@ -163,8 +167,8 @@ is_unknown() {
 	[ "$(grep -c 'Too many open files' sub.log)" -eq 1 ]
 }
 
-@test "it leaves when its reader does, with nothing to write" {
-	region
+@test "an idle hub-sub exits 141 when its reader closes the pipe" {
+	minimal_region
 	sub -s x -c 0 t
 	mkfifo pipe
 	start sub sh -c 'exec hub-sub -s x t >pipe'
@@ -179,9 +183,9 @@ is_unknown() {
 	[ -z "$(stderr=$(cat sub.log) said)" ]
 }
 
-@test "ids that a reader sends back as he leaves are done" {
-	region
-	published 5
+@test "ids that the reader returns just before it exits are acknowledged" {
+	minimal_region
+	publish_backlog 5
 	mkfifo out back
 	start sub bash -c 'exec 8<back; exec hub-sub -s x --ack=fd:8 -o %i\\n t >out'
 	exec 9>back
@@ -198,12 +202,12 @@ is_unknown() {
 	await sub
 	exec 9>&-
 	[ "$status" -eq 141 ]
-	next_is 4 4
+	next_message_between 4 4
 }
 
-@test "a reader who has all that was asked for may leave" {
-	region
-	published 9
+@test "-c exits 0 if the reader closes the pipe after the last message" {
+	minimal_region
+	publish_backlog 9
 	local first
 	for first in 1 4 7; do
 		run -0 --separate-stderr bash -o pipefail -c '
@@ -213,15 +217,15 @@ is_unknown() {
 	done
 }
 
-@test "what cannot be written is 74, and comes again" {
-	region
-	published 3
+@test "unwritable standard output exits 74, and the messages are redelivered" {
+	minimal_region
+	publish_backlog 3
 	run -74 sh -c 'hub-sub -s x --ack=write -c 3 t >/dev/full'
-	next_is 1 1
+	next_message_between 1 1
 }
 
-@test "formats and JSON" {
-	region
+@test "-o and -J print the attributes of each message" {
+	minimal_region
 	sub -s x -c 0 t
 	printf 'a"b\n\xff\n' | hub-pub -H k=v t
 	sub -s x -c 2 --ack=none -o '%t|%S|%s{hex}|%h|%d\n' t >out
@@ -232,8 +236,8 @@ is_unknown() {
 	    .[1].id > .[0].id and (.[0].time | test("^20.*Z$"))' json
 }
 
-@test "a visit that had no message is no delivery" {
-	region
+@test "a connection that received no message does not increase the delivery count" {
+	minimal_region
 	sub -s x -c 0 t
 	sub -s y -c 0 t
 	echo one | hub-pub t
@@ -258,8 +262,8 @@ is_connected() {
 	hub-relay --list topic t | grep -q '^x.*yes$'
 }
 
-@test "without -s messages are printed as they come, and nothing is kept" {
-	region
+@test "without -s, new messages are printed and no subscription is created" {
+	minimal_region
 	start live hub-sub -c 2 a b
 	is_subscribed() {
 		echo one | hub-pub a
@@ -273,8 +277,8 @@ is_connected() {
 	run -66 hub-sub -s x --lag a
 }
 
-@test "a subscription is made, taken, waited for and taken over" {
-	region
+@test "--attach needs an existing subscription, and --create needs a new one" {
+	minimal_region
 	run --separate-stderr -66 hub-sub -s x --attach -c 0 t
 	[ "$(said)" = "hub-sub: t: x: no such subscription" ]
 	run -66 timeout 60 hub-sub -s x --attach --wait=300ms -c 0 t
@@ -282,21 +286,30 @@ is_connected() {
 	[ "$(said)" = "hub-sub: a?b?[2J: x: no such subscription" ]
 	sub -s x --create -c 0 t
 	run --separate-stderr -73 hub-sub -s x --create -c 0 t
-	[ "$(said)" = "hub-sub: t: x: the subscription exists already" ]
+	[ "$(said)" = "hub-sub: t: x: the subscription already exists" ]
 	start first hub-sub -s x t
 	echo one | hub-pub t
 	wait_until 60 grep -qx one first.out
 	run --separate-stderr -73 timeout 60 hub-sub -s x --create -c 0 t
-	[ "$(said)" = "hub-sub: t: x: the subscription exists already" ]
+	[ "$(said)" = "hub-sub: t: x: the subscription already exists" ]
 	run -73 timeout 60 hub-sub -s x --create t
+}
+
+# bats test_tags=slow
+@test "a subscription in use exits 75; --force takes it over and --wait waits for it" {
+	minimal_region
+	sub -s x -c 0 t
+	start first hub-sub -s x t
+	echo one | hub-pub t
+	wait_until 60 grep -qx one first.out
 	run --separate-stderr -75 timeout 60 hub-sub -s x t
-	[ "$(said)" = "hub-sub: t: x: another process has the subscription; \
---force takes it over" ]
+	[ "$(said)" = "hub-sub: t: x: the subscription is in use by another \
+process; use --force to take it over" ]
 	start stand-by hub-sub -s x --wait t
 	start second hub-sub -s x --force t
 	await first
 	[ "$status" -eq 77 ]
-	grep -qx 'hub-sub: t: x: another process took the subscription over' \
+	grep -qx 'hub-sub: t: x: another process took over the subscription' \
 	    first.log
 	echo two | hub-pub t
 	wait_until 60 grep -qx two second.out
@@ -308,10 +321,10 @@ is_connected() {
 	[ "$(cat stand-by.out)" = three ]
 }
 
-@test "--seek moves, --lag counts, --peek looks, --unsubscribe ends" {
-	region
+@test "--seek, --lag, --peek and --unsubscribe move, count, show and delete a backlog" {
+	minimal_region
 	hub-pub --keep 100 t
-	published 10
+	publish_backlog 10
 	[ "$(sub -s x --lag t)" = 10 ]
 	[ "$(sub -s x --lag -J t)" = '{"topic":"t","subscriber":"x","lag":10}' ]
 	[ "$(sub -s x --peek t | cat)" = "$(seq 1 10)" ]
@@ -333,15 +346,16 @@ is_connected() {
 	run -66 hub-sub -s x --lag t
 }
 
-@test "--bound lets go what is older, and --lag does not count it" {
-	region
+@test "--bound drops older messages, and --lag does not count them" {
+	minimal_region
 	sub -s x --bound 3 -c 0 t
 	seq 1 10 | hub-pub t
 	[ "$(sub -s x --lag t)" = 3 ]
 	[ "$(hub-relay --list topic t | cut -f 1,3)" = $'x\t3' ]
 	sub -s x --seek +1 -c 0 t
 	[ "$(sub -s x -c 2 t | cat)" = $'9\n10' ]
-	# One that wants all has it kept for everybody.
+	# While an unbounded subscription exists, the bounded one also gets
+	# every message.
 	sub -s y -c 0 t
 	seq 11 20 | hub-pub t
 	[ "$(sub -s x --lag t)" = 10 ]
@@ -349,7 +363,7 @@ is_connected() {
 }
 
 @test "--where warns about blanks, quotes and lists, and matches them literally" {
-	region
+	minimal_region
 	for header in 'k = v' ' k=v' 'k="v"' k=v,j=w $'k=v\r'; do
 		run -0 sub -s x --where "$header" -c 0 t
 		[[ $output = *'is matched literally'* ]]
@@ -360,8 +374,8 @@ is_connected() {
 	[[ $output != *literally* ]]
 }
 
-@test "--where delivers what has the headers" {
-	region
+@test "--where delivers only messages that have all the given headers" {
+	minimal_region
 	sub -s x --where type=a --where n=1 -c 0 t
 	printf '%s\n' type=a,n=1:one type=b,n=1:two type=a,n=2:three \
 	    type=a,n=1:four type=b:five | hub-pub -i '%h:%s' t
@@ -372,8 +386,8 @@ is_connected() {
 	[ "$(sub -s x -c 1 t | cat)" = any ]
 }
 
-@test "topics by the thousand, from a file" {
-	region
+@test "--topics subscribes to 5000 topics from a file" {
+	minimal_region
 	seq 1 5000 | sed 's/^/topic-/' >topics
 	sub -s x --topics - -c 0 <topics
 	sed 's/$/ hello/' topics | hub-pub -i '%t %s'
@@ -386,9 +400,9 @@ is_connected() {
 	run -66 hub-sub -s x --lag topic-7
 }
 
-@test "a hub that is killed comes back under a subscriber" {
-	region
-	published 1000
+@test "a subscriber continues without duplicates after its hub is killed and restarted" {
+	minimal_region
+	publish_backlog 1000
 	start sub bash -c 'hub-sub -s x t 2>sub.err | cat >taken'
 	wait_until 60 grep -qx 1000 taken
 	stop h1 KILL
@@ -399,9 +413,10 @@ is_connected() {
 	cmp taken <(seq 1 2000)
 }
 
-# late_sub: as x, with a clock that is ahead by what the file clock says; each
-# message waits for a file of its name.
-late_sub() {
+# sub_with_fake_clock OPTION...: execs hub-sub with its clock advanced by the
+# offset in the file "clock". Its command runs until a file named after the
+# message exists.
+sub_with_fake_clock() {
 	LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) \
 	    FAKETIME_TIMESTAMP_FILE=$dir/clock FAKETIME_NO_CACHE=1 \
 	    exec hub-sub -v -s x "$@" t -- env -u LD_PRELOAD sh -c 'read -r l
@@ -409,33 +424,36 @@ late_sub() {
 		until [ -e "$l" ]; do sleep 0.02; done'
 }
 
-# no_hub_for_long: h1 dies, and sub has given up on all hubs.
-no_hub_for_long() {
+# Kills h1 and advances the clock of hub-sub beyond its 60-second timeout for
+# hubs.
+outlast_hub_timeout() {
 	stop h1 KILL
-	wait_until 60 grep -q 'hub tcp:\|no hub answers' sub.log
+	wait_until 60 grep -q 'hub tcp:\|no hub is responding' sub.log
 	echo +70 >clock.new
 	mv clock.new clock
-	wait_until 60 grep -q 'no hub for long' sub.log
+	wait_until 60 grep -q 'timed out waiting for a hub' sub.log
 }
 
-@test "what is done when no hub is there for long does not come again" {
-	region
-	published 3
+# bats test_tags=slow
+@test "a message that is processed during a long outage is not redelivered" {
+	minimal_region
+	publish_backlog 3
 	echo +0 >clock
-	start sub late_sub
+	start sub sub_with_fake_clock
 	wait_until 60 grep -qx 1 ran
-	no_hub_for_long
+	outlast_hub_timeout
 	touch 1
 	start_hub h1
 	wait_until 60 grep -qx 2 ran
 	wait_until 60 sh -c '[ "$(hub-sub -s x --lag t)" = 2 ]'
 	stop sub KILL
 
-	# It is stored, too, if that was the last one.
+	# The acknowledgement is also stored if it is for the last message of
+	# -c.
 	echo +0 >clock
-	start sub late_sub --force -c 1
+	start sub sub_with_fake_clock --force -c 1
 	wait_until 60 sh -c '[ "$(grep -cx 2 ran)" = 2 ]'
-	no_hub_for_long
+	outlast_hub_timeout
 	start_hub h1
 	touch 2
 	await sub
@@ -443,9 +461,9 @@ no_hub_for_long() {
 	[ "$(hub-sub -s x --lag t)" = 1 ]
 }
 
-@test "TERM is 0, INT ends it by the signal; what was taken is done" {
-	region
-	published 3
+@test "SIGTERM exits 0 and SIGINT exits 130, both after acknowledging what was read" {
+	minimal_region
+	publish_backlog 3
 	mkfifo pipe
 	start reader sh -c 'exec cat <pipe >taken'
 	start sub sh -c 'exec hub-sub -s x t >pipe'
@@ -468,24 +486,25 @@ no_hub_for_long() {
 	[ "$(sub -s x --lag t)" = 0 ]
 }
 
-@test "a connection for standard output is a port that shows a topic" {
-	region
-	published 3
+@test "hub-sub writes to a socket on standard output, as under inetd, with keepalive" {
+	minimal_region
+	publish_backlog 3
 	local at
 	at=$(free_port)
 	start inetd socat "TCP-LISTEN:$at,bind=127.0.0.1,reuseaddr,fork" \
 	    EXEC:'hub-sub -s x -c 3 t',nofork
-	shows() {
+	prints_backlog() {
 		[ "$(socat -u "TCP:127.0.0.1:$at" -)" = "$(seq 1 3)" ]
 	}
-	wait_until 60 shows
+	wait_until 60 prints_backlog
 	[ "$(sub -s x --lag t)" = 0 ]
 
-	# Whoever is silent is asked whether he is there: the system has a timer (02).
-	asks() {
+	# An idle connection has TCP keepalive enabled, which /proc/net/tcp
+	# shows as timer 02.
+	has_keepalive_timer() {
 		grep -q "$(printf ':%04X .* 01 [^ ]* 02:' "$at")" /proc/net/tcp
 	}
 	exec 7<>"/dev/tcp/127.0.0.1/$at"
-	wait_until 60 asks
+	wait_until 60 has_keepalive_timer
 	exec 7>&-
 }

@@ -1,20 +1,21 @@
 #!/usr/bin/env bats
-# Every message whose publisher got its success reaches every subscription, in
-# order, whatever is killed, closed, slow, odd or poisonous.
+# The delivery guarantee: every acknowledged message reaches every subscription
+# in order, despite killed processes, closed ledgers, slow subscribers, unusual
+# names and messages that cannot be processed.
 # stores: local zk
 # limit: 600 s
 
-# shellcheck disable=SC2016,SC2030,SC2031,SC2154 # inner shells; bats, lib
 load ../../lib/shell/common
 load ../../lib/shell/hubs
 
-@test "hubs, bookies, publishers and subscribers are killed at any moment" {
+# bats test_tags=slow
+@test "no message is lost when hubs, bookies and clients are killed in random order" {
 	local victim
 	region 3
 	begin_load
 	for victim in $(shuf -e h1 h2 h3 b1 b2 b3 a b x y); do
-		moves $((RANDOM % 1000))
-		echo "$victim dies"
+		await_messages $((RANDOM % 1000))
+		echo "killing $victim"
 		stop "$victim" KILL
 		case $victim in
 		h?) start_hub "$victim" ;;
@@ -23,11 +24,11 @@ load ../../lib/shell/hubs
 		x | y) begin_subscriber "$victim" ;;
 		esac
 	done
-	moves 600
+	await_messages 600
 	end_load
 }
 
-@test "a hub and its subscriber die: what comes again is bounded" {
+@test "redelivery is bounded after a hub and its subscriber are killed" {
 	region 1
 	seq 1 60000 | hub-pub t0
 	start x hub-sub -s x --ack=write t0
@@ -36,14 +37,14 @@ load ../../lib/shell/hubs
 	await h1
 	await x
 	start_hub h1
-	echo 60001 | hub-pub t0 # should it have had all the others
+	echo 60001 | hub-pub t0 # In case x has acknowledged all other messages.
 	timeout 60 hub-sub -s x --ack=write -c 1 t0 >next
-	echo "$(wc -l <x.out) came, then $(cat next)"
+	echo "$(wc -l <x.out) were delivered; the next is $(cat next)"
 	[ "$(cat next)" -le "$(($(wc -l <x.out) + 1))" ]
 	[ "$(cat next)" -gt "$(($(wc -l <x.out) - 10000 - 4096))" ]
 }
 
-@test "what hub-sub had done when it ended does not come again" {
+@test "messages that hub-sub acknowledged before it exited are not redelivered" {
 	region 1
 	seq 1 100 | hub-pub t0
 	hub-sub -s x --ack=write -c 50 t0 >first
@@ -53,34 +54,35 @@ load ../../lib/shell/hubs
 	cat first second | cmp - <(seq 1 100)
 }
 
-@test "a hub's ledgers are closed under it: it takes its shards again" {
-	local i
+@test "no message is lost when a hub's ledgers are recovered by another process" {
 	region 1
 	begin_load
-	for i in 1 2 3; do
+	for _ in 1 2 3; do
 		bk-ledger list -o '%l\n' >ledgers
-		# The hub may delete some meanwhile.
+		# The hub may delete some of these ledgers in the meantime.
 		xargs bk-ledger recover <ledgers 2>failed ||
 		    run ! grep -v 'no such ledger' failed
-		moves 600
+		await_messages 600
 	done
 	end_load
 }
 
-@test "ledgers of a few messages each: kept, read again, and deleted" {
+# bats test_tags=slow
+@test "a log of many small ledgers is replayed, and deleted once it is acknowledged" {
 	region 2 --ledger-size 2k
 	begin_load
-	moves 600
+	await_messages 600
 	stop x KILL
 	stop h1 KILL
 	start_hub h1 --ledger-size 2k
-	moves 600 y
+	await_messages 600 y
 	begin_subscriber x
 	stop h2 KILL
 	start_hub h2 --ledger-size 2k
-	moves 600
+	await_messages 600
 	end_load
-	# Once a snapshot is due, which is with each MB, nobody needs what was done.
+	# Acknowledged messages can be deleted after the next snapshot. The hub
+	# writes one for each MB of log.
 	stop h2
 	seq -f '%01000g' 1 6000 | hub-pub t0
 	before=$(bk-ledger list | wc -l)
@@ -94,7 +96,8 @@ fewer_ledgers() {
 	[ "$(bk-ledger list | wc -l)" -lt "$1" ]
 }
 
-@test "who does not read, or never acknowledges, holds up nobody" {
+# bats test_tags=slow
+@test "a subscriber that does not read or does not acknowledge blocks no other" {
 	region 1
 	start x hub-sub -s x --ack=write t0
 	echo first | hub-pub t0
@@ -109,7 +112,7 @@ fewer_ledgers() {
 	tail -n +2 y.out | cmp - lines
 	await pub
 	[ "$status" -eq 0 ]
-	# As much as it may have undone, and no more.
+	# The subscriber gets one window of unacknowledged messages and no more.
 	wait_until 60 has_lines never.out 4096
 	stop never KILL
 	head -n 4096 lines | cmp - never.out
@@ -127,7 +130,8 @@ has_lines() {
 	[ "$(wc -l <"$1")" -eq "$2" ]
 }
 
-@test "a subscriber comes back after a million messages" {
+# bats test_tags=slow
+@test "a backlog of a million messages is delivered in order after a hub is killed" {
 	region 1
 	awk 'BEGIN { for (i = 0; i < 1000000; i++) print "t" i % 5, i }' >lines
 	timeout 200 hub-pub -i '%t %s' lines
@@ -139,7 +143,7 @@ has_lines() {
 	    { next_of[$1] += 5 } END { exit NR != 1000000 }' got
 }
 
-@test "a message of the largest size that nobody can take is put away" {
+@test "a rejected message of the maximum size goes to the dead-letter topic" {
 	region 1
 	head -c 1048576 /dev/urandom >poison
 	hub-sub -s x -c 0 dead
@@ -152,18 +156,14 @@ has_lines() {
 	[ "$(hub-sub -s x --lag t0)" = 0 ]
 }
 
-@test "topics and subscribers of any name: each byte, long, __, / and .." {
-	local i c names=(__x __ / // a/ /a a//b . .. ../../x '%s' ' ' -) name
+@test "topic and subscriber names may be long or contain any byte, __, / or .." {
+	local names=(__x __ / // a/ /a a//b . .. ../../x '%s' ' ' -) name
 	region 1
-	for ((i = 1; i < 256; i++)); do
-		printf -v c '%b' "\\x$(printf %02x $i)"
-		names+=("$c")
-	done
+	mapfile -d '' -O ${#names[@]} names < <(perl -e 'print chr, "\0" for 1 .. 255')
 	names+=("$(printf '\xff%.0s' {1..1000})" "$(printf '%s' "${names[@]}")")
 	hub-sub -s x -c 0 "${names[@]}"
-	for name in "${names[@]}"; do
-		printf %s "$name" | xxd -p -c 0
-	done | sort -u >hex
+	perl -le 'print unpack "H*", $_ for @ARGV' -- "${names[@]}" | sort -u >hex
+	[ "$(wc -l <hex)" -gt 255 ]
 	sed 's/.*/& &/' hex | hub-pub -i '%t{hex} %s'
 	stop h1 KILL
 	start_hub h1

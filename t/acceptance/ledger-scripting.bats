@@ -1,46 +1,48 @@
 #!/usr/bin/env bats
+# bk-ledger can be used from scripts: its output can be parsed, and -n changes
+# nothing.
 # stores: local zk
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-# answers COMMAND...: JSON with -J; else no header, and tabs alone between columns.
-answers() {
+# is_parsable COMMAND...: the command prints JSON with -J. Without -J, it prints
+# no header and separates its columns with tabs only.
+is_parsable() {
 	bk-ledger "$@" -J >json
 	[ -s json ]
-	jq -e . json >/dev/null || fail "$* -J"
+	jq -e . json >/dev/null || fail "invalid JSON from bk-ledger $* -J"
 	bk-ledger "$@" >text
 	[ -s text ]
 	run ! grep -nE '^ |  |^[A-Z]+\b.*\b[A-Z]+$' text
 }
 
-@test "12: what bk-ledger answers is made for programs" {
+@test "bk-ledger queries print tab-separated columns, or JSON with -J" {
 	local id b
 	cluster
 	seq 1 100 | bk-add numbers
 	id=$(bk-ledger list -o '%l\n')
 	b=$(bk-ledger bookies -o '%i\n' | head -n 1)
-	answers list
-	answers list --names
-	answers list numbers
-	answers show numbers
-	answers show "$id"
-	answers owner "$id"
-	answers du
-	answers bookies
-	answers bookie "$b"
-	answers config
-	answers cluster
-	answers compact --status
-	answers replicate --status
+	is_parsable list
+	is_parsable list --names
+	is_parsable list numbers
+	is_parsable show numbers
+	is_parsable show "$id"
+	is_parsable owner "$id"
+	is_parsable du
+	is_parsable bookies
+	is_parsable bookie "$b"
+	is_parsable config
+	is_parsable cluster
+	is_parsable compact --status
+	is_parsable replicate --status
 	stop b1
 	stop b2
 	run --separate-stderr -1 bk-ledger check -J numbers
 	jq -e . <<<"$output"
 }
 
-@test "12: -n of a changing command leaves the metadata as it was" {
+@test "with -n, no bk-ledger command changes the metadata" {
 	local id b
 	cluster
 	seq 1 100 | bk-add numbers

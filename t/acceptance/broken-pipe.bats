@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
+# bk-read notices a closed pipe even if it has nothing to write.
 # stores: local zk
 # sanitizers
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-@test "8: bk-read -f leaves when its reader does, with nothing to write" {
+@test "an idle bk-read -f exits 141 when its reader closes the pipe" {
 	cluster
 	mkfifo lines out
 	exec 6<>lines

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
+# A bookie reports readiness only when it can serve requests.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
@@ -9,17 +9,17 @@ setup() {
 	new_cluster
 }
 
-# serves: a client's add succeeds at once.
+# serves: an add succeeds at the first attempt.
 serves() {
 	bk-add -E 1 -W 1 -A 1 -m hi t
 }
 
-# bookie OPTION...: as supervisors start it.
+# bookie OPTION...: execs a bookie, as a supervisor's run script does.
 bookie() {
 	exec bk-bookied --listen 127.0.0.1:0 --data "$dir/b1" --id one "$@"
 }
 
-@test "14: s6-svwait -U waits until it serves" {
+@test "a bookie serves requests when s6-svwait -U returns" {
 	mkdir -p service
 	echo 3 >service/notification-fd
 	declare -f bookie | sed "1i#!/bin/bash\ndir='$dir'" >service/run
@@ -32,15 +32,15 @@ bookie() {
 	await supervise
 }
 
-@test "14: systemd is told when it serves" {
-	start told socat -u UNIX-RECVFROM:notify,fork STDOUT
+@test "a bookie serves requests when it sends READY=1 to systemd" {
+	start systemd socat -u UNIX-RECVFROM:notify,fork STDOUT
 	wait_until 60 test -S notify
 	NOTIFY_SOCKET=$dir/notify start b1 bookie
-	wait_until 60 grep -q READY=1 told.out
+	wait_until 60 grep -q READY=1 systemd.out
 	serves
 }
 
-@test "14: --daemon returns when it serves" {
+@test "a bookie serves requests when --daemon returns" {
 	(bookie --daemon --pidfile "$dir/pid")
 	serves
 	kill "$(cat pid)"

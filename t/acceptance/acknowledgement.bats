@@ -1,14 +1,16 @@
 #!/usr/bin/env bats
+# In each acknowledgement mode, hub-sub acknowledges a message only after its
+# consumer has processed it.
 # stores: local zk
 # sanitizers
 # limit: 300 s
 
-# shellcheck disable=SC2016,SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 load ../lib/shell/subs
 
-# kill_all PID...: the very end of them, whoever their parents are.
+# kill_all PID...: kills these processes of the test and waits until they have
+# exited.
 kill_all() {
 	kill -KILL "$@" 2>/dev/null
 	local p
@@ -17,65 +19,66 @@ kill_all() {
 	done
 }
 
-@test "6: read: what the reader took out of the pipe is done, and no more" {
+@test "--ack=read acknowledges exactly what the reader has taken from the pipe" {
 	region
-	published 20
+	publish_backlog 20
 	mkfifo pipe
 	start sub sh -c 'exec hub-sub -s x t >pipe'
-	bash -c 'for i in 1 2 3; do read -r l; echo "$l" >>taken; done
+	bash -c 'for i in 1 2 3; do read -r l; echo "$l" >>consumed; done
 	    exec sleep 60' <pipe 3>&- &
 	pid[reader]=$!
-	wait_until 60 grep -qx 3 taken
-	# Its place is stored within a second; before that it comes again.
+	wait_until 60 grep -qx 3 consumed
+	# The position is stored within a second. Until then, a kill causes
+	# redelivery.
 	wait_until 60 sh -c '[ "$(hub-sub -s x --lag t)" = 17 ]'
 	kill_all "${pid[sub]}" "${pid[reader]}"
-	next_is 4 4 --force
+	next_message_between 4 4 --force
 }
 
-@test "6: read: nothing is lost when reader and hub-sub are killed at any time" {
+@test "--ack=read loses nothing when hub-sub and its reader are killed repeatedly" {
 	region
 	hub-sub -s x -c 0 t
 	mkfifo pipe
-	touch taken
+	touch consumed
 	local round last=0
 	for round in 0 1 2 3 4; do
 		seq $((round * 1000 + 1)) $((round * 1000 + 1000)) | hub-pub t
 		start sub sh -c 'exec hub-sub --force -s x t >pipe'
-		bash -c 'while read -r l; do echo "$l"; done' <pipe >>taken 3>&- &
+		bash -c 'while read -r l; do echo "$l"; done' <pipe >>consumed 3>&- &
 		pid[reader]=$!
-		wait_until 60 grown "$last"
+		wait_until 60 has_more_lines_than "$last"
 		kill_all "${pid[sub]}" "${pid[reader]}"
-		last=$(wc -l <taken)
+		last=$(wc -l <consumed)
 	done
 	echo end | hub-pub t
-	hub-sub --force -s x t >>taken 3>&- &
+	hub-sub --force -s x t >>consumed 3>&- &
 	pid[sub]=$!
-	wait_until 60 grep -qx end taken
+	wait_until 60 grep -qx end consumed
 	stop sub
-	# Nothing is passed over, neither at first nor when it goes on, but one
-	# line that the reader had read and not written yet when it was killed.
-	sed '$d' taken | awk '$1 > last + 2 { exit 1 } $1 > last { last = $1 }
+	# No message is skipped, except one line per kill that the reader had
+	# read but not yet written.
+	sed '$d' consumed | awk '$1 > last + 2 { exit 1 } $1 > last { last = $1 }
 	    END { exit last < 4999 }'
 }
 
-grown() {
-	[ "$(wc -l <taken)" -gt "$1" ]
+has_more_lines_than() {
+	[ "$(wc -l <consumed)" -gt "$1" ]
 }
 
-@test "6: exec: a message is done when its command exits 0" {
+@test "--ack=exec acknowledges a message when its command exits 0" {
 	region
-	published 20
+	publish_backlog 20
 	start sub hub-sub -s x t -- sh -c 'read -r l || :
-	    [ "$l" -lt 4 ] || exec sleep 60; echo "$l" >>taken'
-	wait_until 60 grep -qx 3 taken
+	    [ "$l" -lt 4 ] || exec sleep 60; echo "$l" >>consumed'
+	wait_until 60 grep -qx 3 consumed
 	wait_until 60 sh -c '[ "$(hub-sub -s x --lag t)" = 17 ]'
 	kill_all "${pid[sub]}"
-	next_is 4 4 --force
+	next_message_between 4 4 --force
 }
 
-@test "6: fd: a message is done when its id comes back, in any order" {
+@test "--ack=fd acknowledges a message when its id is returned, in any order" {
 	region
-	published 20
+	publish_backlog 20
 	mkfifo out back
 	start sub bash -c 'exec 8<back; exec hub-sub -s x --ack=fd:8 \
 	    -o "%i %s\n" t >out'
@@ -97,12 +100,12 @@ grown() {
 	exec 9>&-
 	await sub
 	[ "$status" -eq 75 ]
-	next_is 4 4
+	next_message_between 4 4
 }
 
-@test "6: sync: what is in the file is done, and is there" {
+@test "--ack=sync acknowledges only messages that are in the output file" {
 	region
-	published 2000
+	publish_backlog 2000
 	hub-sub -s x t >file 2>sub.log 3>&- &
 	pid[sub]=$!
 	wait_until 60 test -s file

@@ -1,10 +1,10 @@
 #!/usr/bin/env bats
+# The tools can be used inside a "while read" loop of the shell.
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-@test "10: nothing that needs no input takes a loop's" {
+@test "commands that need no input do not read standard input" {
 	region
 	hub-sub -s x -c 0 t
 	seq 1 3 | while read -r l; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
+# A bookie that inetd or systemd starts serves every connection.
 # limit: 240 s
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/frames
 
@@ -11,8 +11,9 @@ setup() {
 	port[b1]=$(free_port)
 }
 
-# connects N: so many times, one after the other; each time an add is answered.
-connects() {
+# add_on_new_connections N: connects N times in sequence and adds an entry each
+# time.
+add_on_new_connections() {
 	perl -MIO::Socket::INET -e '
 	    my ($to, $n, @frames) = @ARGV;
 	    my ($add, $added) = map { pack "H*", $_ } @frames;
@@ -20,16 +21,16 @@ connects() {
 		my $s = IO::Socket::INET->new(PeerAddr => $to, Timeout => 20)
 		    or die "connection $i: $!\n";
 		print $s $add;
-		read $s, my $answer, length $added;
-		$answer eq $added or die "connection $i: no answer\n";
+		read $s, my $response, length $added;
+		$response eq $added or die "connection $i: wrong or missing response\n";
 	    }' "127.0.0.1:${port[b1]}" "$1" "$(add2 1 0)" "$(added2 0 1 0)"
 }
 
-nobody_serves() {
+no_bookie_runs() {
 	! pgrep -f "bk-bookied --data $dir/b1" >/dev/null
 }
 
-@test "15: a thousand connections to inetd's bookie, which leaves in between" {
+@test "a bookie under inetd serves 1000 connections, with an idle exit in between" {
 	cat >bookie <<-END
 		#!/bin/sh
 		HOME='$HOME' BK_CLUSTER='$BK_CLUSTER' exec '$build/bin/bk-bookied' \
@@ -40,15 +41,15 @@ nobody_serves() {
 	    >inetd.conf
 	start inetd /usr/sbin/inetd -i "$dir/inetd.conf"
 	wait_until 60 listens "${port[b1]}"
-	connects 500
-	wait_until 60 nobody_serves
-	connects 500
+	add_on_new_connections 500
+	wait_until 60 no_bookie_runs
+	add_on_new_connections 500
 }
 
-@test "15: a thousand connections to systemd's bookie" {
+@test "a bookie under systemd socket activation serves 1000 connections" {
 	start activate systemd-socket-activate -l "127.0.0.1:${port[b1]}" \
 	    --fdname=bookie -E BK_CLUSTER -E HOME "$build/bin/bk-bookied" \
 	    --data "$dir/b1" --id one
 	wait_until 60 listens "${port[b1]}"
-	connects 1000
+	add_on_new_connections 1000
 }

@@ -1,21 +1,22 @@
 #!/usr/bin/env bats
+# A terminated writer leaves its input in a state from which another can
+# continue.
 # stores: local zk
 # sanitizers
 
-# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and of lib
 load ../lib/shell/common
 load ../lib/shell/acceptance
 
-@test "5: TERM finishes the line and leaves the rest to a successor" {
+@test "SIGTERM makes bk-add finish the current line and leave the remaining input unread" {
 	cluster
 	mkfifo pipe
 	exec 7<>pipe
-	bk-add -v -o '%s\n' t <&7 >told 2>log 3>&- &
+	bk-add -v -o '%s\n' t <&7 >acked 2>log 3>&- &
 	pid[add]=$!
 	printf 'one\ntwo\nthr' >&7
-	wait_until 60 grep -qx two told
+	wait_until 60 grep -qx two acked
 	kill -TERM "${pid[add]}"
-	wait_until 60 grep -q 'asked to end' log
+	wait_until 60 grep -q 'received a signal; stopping' log
 	printf 'ee\nfour\n' >&7
 	await add
 	[ "$status" -eq 0 ]
