@@ -2,6 +2,7 @@
 #include "daemon/sockets.h"
 
 #include "base/log.h"
+#include "loop/core/addr.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -11,21 +12,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define UNIX_PREFIX "unix:"
 #define NAME_MAX_LEN 300
-
-static bool
-is_unix(const char *name)
-{
-	return (strncmp(name, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0);
-}
-
-static int
-out_of_memory(void)
-{
-	bk_log(BK_LOG_ERROR, "out of memory");
-	return (EX_OSERR);
-}
 
 /*
  * Add a socket to the set. requested is the address as configured, or NULL for
@@ -36,7 +23,7 @@ add(struct bk_sockets *s, int fd, const char *requested)
 {
 	char name[NAME_MAX_LEN];
 
-	if (requested == NULL || !is_unix(requested)) {
+	if (requested == NULL || bk_addr_unix_path(requested) == NULL) {
 		if (bk_listen_name(fd, name, sizeof(name)) == -1) {
 			bk_log(BK_LOG_ERROR, "socket %d: %s", fd,
 			    strerror(errno));
@@ -45,8 +32,10 @@ add(struct bk_sockets *s, int fd, const char *requested)
 		requested = name;
 	}
 	s->fds[s->n] = fd;
-	if ((s->names[s->n] = strdup(requested)) == NULL)
-		return (out_of_memory());
+	if ((s->names[s->n] = strdup(requested)) == NULL) {
+		bk_log(BK_LOG_ERROR, "out of memory");
+		return (EX_OSERR);
+	}
 	s->n++;
 	return (0);
 }
@@ -172,8 +161,10 @@ bk_sockets_close(struct bk_sockets *s)
 	size_t i;
 
 	for (i = 0; i < s->n; i++) {
-		if (s->is_bound && is_unix(s->names[i]))
-			(void)unlink(s->names[i] + strlen(UNIX_PREFIX));
+		const char *path = bk_addr_unix_path(s->names[i]);
+
+		if (s->is_bound && path != NULL)
+			(void)unlink(path);
 		(void)close(s->fds[i]);
 		free(s->names[i]);
 	}
@@ -189,8 +180,12 @@ bk_sockets_write_file(const struct bk_sockets *s, const char *path)
 	bool written = true;
 
 	if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
-	    (int)sizeof(temporary))
+	    (int)sizeof(temporary)) {
+		bk_log(BK_LOG_ERROR,
+		    "--ports-file: the path is too long; the limit is %zu bytes",
+		    sizeof(temporary) - sizeof(".new"));
 		return (EX_CONFIG);
+	}
 	if ((f = fopen(temporary, "we")) == NULL) {
 		bk_log(BK_LOG_ERROR, "%s: %s", temporary, strerror(errno));
 		return (EX_CANTCREAT);

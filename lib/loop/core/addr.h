@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /*
  * Split "host:port", "[v6]:port", ":port" or "port". A missing host becomes "",
@@ -40,6 +41,13 @@ struct bk_dial *bk_dial_unix(struct bk_loop *loop, const char *path,
 void bk_dial_cancel(struct bk_dial *d);
 /* Return the message for an error passed to a bk_dial_cb. */
 const char *bk_dial_strerror(int error);
+
+/* Return the PATH of an address "unix:PATH", or NULL for any other address. */
+static inline const char *
+bk_addr_unix_path(const char *text)
+{
+	return (strncmp(text, "unix:", 5) == 0 ? text + 5 : NULL);
+}
 
 /* Return whether fd is a Unix domain socket. */
 bool bk_addr_is_unix(int fd);
