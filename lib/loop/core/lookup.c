@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RESOLV_CONF "/etc/resolv.conf"
+const char *bk_resolv_conf = "/etc/resolv.conf";
 
 struct bk_lookup {
 	struct bk_loop *loop;
@@ -101,7 +101,7 @@ bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
 	}
 	/* If resolv.conf is missing, the hosts file still works. */
 	(void)evdns_base_resolv_conf_parse(l->dns, DNS_OPTIONS_ALL,
-	    RESOLV_CONF);
+	    bk_resolv_conf);
 	(void)snprintf(service, sizeof(service), "%u", port);
 	query = evdns_getaddrinfo(l->dns, host, service, &hints, on_result, l);
 	if (query != NULL)

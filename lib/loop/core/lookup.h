@@ -9,6 +9,9 @@
 struct addrinfo;
 struct bk_lookup;
 
+/* The file that lists the name servers. Tests change it to use their own. */
+extern const char *bk_resolv_conf;
+
 /*
  * Receives the addresses, which it must free with evutil_freeaddrinfo(). On
  * failure, found is NULL and error is as for bk_dial(). The lookup has already

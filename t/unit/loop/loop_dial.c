@@ -1,8 +1,10 @@
 /*
  * loop_dial.c - tests connecting to numeric addresses, host names and Unix
- * sockets.
+ * sockets. Host names go to a name server in this process, so no query leaves
+ * the machine.
  */
 #include "loop/core/addr.h"
+#include "loop/core/lookup.h"
 #include "loop/listen/listen.h"
 #include "t/lib/free_port.h"
 #include "t/lib/tap.h"
@@ -22,6 +24,57 @@ struct dialing {
 	int fd;
 	int error;
 };
+
+/* A name server on loopback that knows no names. */
+static struct {
+	char config[32]; /* Path of the resolv.conf that lists this server. */
+	int fd;
+	struct bk_fd *watch;
+	int queries; /* Number of queries that got a response. */
+} dns = {.config = "/tmp/resolv-XXXXXX"};
+
+/* Return a query to its sender, marked as the response "no such name". */
+static void
+on_query(void *arg, int fd, int what)
+{
+	struct sockaddr_in from;
+	socklen_t len = sizeof(from);
+	uint8_t packet[512];
+	ssize_t n = recvfrom(fd, packet, sizeof(packet), 0,
+	    (struct sockaddr *)&from, &len);
+
+	(void)arg;
+	(void)what;
+	if (n < 4)
+		return;
+	packet[2] |= 0x80; /* QR: a response */
+	packet[3] = 3;     /* RCODE: NXDOMAIN */
+	if (sendto(fd, packet, (size_t)n, 0, (struct sockaddr *)&from, len) ==
+	    n)
+		dns.queries++;
+}
+
+/* Start the name server and direct all lookups to it. */
+static void
+start_name_server(struct bk_loop *loop)
+{
+	struct sockaddr_in sin = {.sin_family = AF_INET,
+	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(sin);
+	int file = mkstemp(dns.config);
+
+	dns.fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	if (file == -1 || bind(dns.fd, (struct sockaddr *)&sin, len) == -1 ||
+	    getsockname(dns.fd, (struct sockaddr *)&sin, &len) == -1 ||
+	    dprintf(file, "nameserver 127.0.0.1:%u\n", ntohs(sin.sin_port)) <
+		0 ||
+	    close(file) == -1)
+		abort();
+	dns.watch = bk_fd_new(loop, dns.fd, BK_READABLE, on_query, NULL);
+	if (dns.watch == NULL)
+		abort();
+	bk_resolv_conf = dns.config;
+}
 
 static void
 on_done(void *arg, int fd, int error)
@@ -89,9 +142,15 @@ test_unknown_host(struct dialing *d)
 	struct bk_dial *dial;
 
 	tap_case("a dial to an unknown host fails and can be canceled");
-	(void)bk_dial(d->loop, "no.such.host.invalid", 1, 100 * BK_MS, on_done,
+	(void)bk_dial(d->loop, "no.such.host.invalid", 1, LIMIT, on_done, d);
+	is_int(result(d), BK_ENOHOST, "an unknown host name fails");
+	ok(dns.queries > 0, "the test's own name server was queried");
+
+	/* From here on, the name server does not respond. */
+	bk_fd_free(dns.watch);
+	(void)bk_dial(d->loop, "no.such.host.invalid", 1, 20 * BK_MS, on_done,
 	    d);
-	ok(result(d) != 0, "an unknown host name fails");
+	is_int(result(d), ETIMEDOUT, "a lookup without a response times out");
 	dial =
 	    bk_dial(d->loop, "no.such.host.invalid", 1, BK_SECOND, on_done, d);
 	bk_dial_cancel(dial);
@@ -151,6 +210,7 @@ main(void)
 	struct dialing d = {.loop = bk_loop_new()};
 	struct bk_dial *dial;
 
+	start_name_server(d.loop);
 	test_tcp(&d);
 	test_unknown_host(&d);
 	test_unix(&d);
@@ -161,5 +221,7 @@ main(void)
 	bk_dial_cancel(dial);
 	bk_loop_free(d.loop);
 	ok(!d.done, "the callback is not called");
+	(void)close(dns.fd);
+	(void)unlink(dns.config);
 	return (tap_done());
 }
