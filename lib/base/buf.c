@@ -15,7 +15,7 @@ void
 bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
 {
 	c->p = data;
-	c->end = len > 0 ? c->p + len : c->p; /* c->p may be NULL. */
+	c->end = len > 0 ? c->p + len : c->p; /* Avoid adding 0 to NULL. */
 	c->failed = false;
 }
 

@@ -18,7 +18,7 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	BK_ENCRYPT_KEY_SIZE == crypto_aead_xchacha20poly1305_ietf_KEYBYTES &&
 	BK_ENCRYPT_OVERHEAD ==
 	    TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
-    "the layout is the cipher's");
+    "the field sizes must match the cipher");
 
 /*
  * The associated data of entries and messages has different prefixes, so that
@@ -42,8 +42,7 @@ message_ad(struct bk_buf *ad, struct bk_bytes topic, struct bk_bytes headers)
 	if (bk_buf_put(ad, "bk.topic", 8) == -1 ||
 	    bk_buf_put_u16(ad, (uint16_t)topic.len) == -1 ||
 	    bk_buf_put(ad, topic.data, topic.len) == -1 ||
-	    (headers.len > 0 &&
-		bk_buf_put(ad, headers.data, headers.len) == -1))
+	    bk_buf_put(ad, headers.data, headers.len) == -1)
 		return (-1);
 	return (0);
 }
@@ -131,7 +130,7 @@ bk_encrypt_message(struct bk_keyring *s, struct bk_bytes topic,
 	if (message_ad(&s->ad, topic, headers) == -1 ||
 	    (out = bk_buf_reserve(&s->text, len)) == NULL)
 		return (-1);
-	encrypt_data(s, (struct bk_bytes){s->ad.data, s->ad.end}, body, out);
+	encrypt_data(s, bk_buf_content(&s->ad), body, out);
 	*ciphertext = (struct bk_bytes){out, len};
 	return (0);
 }
@@ -142,6 +141,5 @@ bk_decrypt_message(struct bk_keyring *s, struct bk_bytes topic,
 {
 	if (message_ad(&s->ad, topic, headers) == -1)
 		return (BK_ENOMEM);
-	return (decrypt_data(s, (struct bk_bytes){s->ad.data, s->ad.end},
-	    ciphertext, body));
+	return (decrypt_data(s, bk_buf_content(&s->ad), ciphertext, body));
 }

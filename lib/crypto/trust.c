@@ -288,12 +288,6 @@ bk_trust_file(const struct bk_trust *t)
 	return (t->file);
 }
 
-static bool
-has_name(const struct bk_peer_line *line, const char *name)
-{
-	return (bk_name_matches(line->name, name));
-}
-
 /*
  * Return whether a line matches a client's address, with or without the port. A
  * client's source port is usually arbitrary.
@@ -309,10 +303,10 @@ matches_address(const struct bk_peer_line *line, const char *address)
 		(void)snprintf(host, sizeof(host), "%.*s",
 		    (int)(end - address - (ptrdiff_t)bracket),
 		    address + bracket);
-		if (has_name(line, host))
+		if (bk_name_matches(line->name, host))
 			return (true);
 	}
-	return (has_name(line, address));
+	return (bk_name_matches(line->name, address));
 }
 
 enum bk_transport
@@ -321,7 +315,7 @@ bk_trust_transport(const struct bk_trust *t, const char *name)
 	enum bk_transport way = BK_TRANSPORT_UNLISTED;
 
 	for (size_t i = 0; i < t->lines.n; i++) {
-		if (!has_name(&t->lines.all[i], name))
+		if (!bk_name_matches(t->lines.all[i].name, name))
 			continue;
 		if (!t->lines.all[i].is_plain)
 			return (BK_TRANSPORT_ENCRYPTED);
@@ -342,7 +336,7 @@ bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY])
 {
 	for (size_t i = 0; i < t->lines.n; i++)
-		if (has_name(&t->lines.all[i], name) &&
+		if (bk_name_matches(t->lines.all[i].name, name) &&
 		    has_key(&t->lines.all[i], key))
 			return (true);
 	return (false);

@@ -20,14 +20,6 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define UNIX_PREFIX "unix:"
-
-static bool
-is_unix(const char *name)
-{
-	return (strncmp(name, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0);
-}
-
 static bool
 is_wildcard(const char *host)
 {
@@ -107,7 +99,7 @@ first_tcp(const struct bk_advertise *s)
 	size_t i;
 
 	for (i = 0; i < s->nnames; i++)
-		if (!is_unix(s->names[i]))
+		if (bk_addr_unix_path(s->names[i]) == NULL)
 			return (s->names[i]);
 	return (NULL);
 }

@@ -16,83 +16,83 @@
 static void
 finish_shutdown(void *arg)
 {
-	struct bk_conn_set *all = arg;
-	void (*stopped)(void *) = all->stopped;
+	struct bk_conn_set *set = arg;
+	void (*stopped)(void *) = set->stopped;
 
-	if (all->n > 0)
+	if (set->n > 0)
 		bk_log(BK_LOG_WARNING,
 		    "shutdown: timed out waiting for %zu connections to "
 		    "close",
-		    all->n);
-	all->stopped = NULL;
-	stopped(all->stopped_arg);
+		    set->n);
+	set->stopped = NULL;
+	stopped(set->stopped_arg);
 }
 
 int
-bk_conn_set_init(struct bk_conn_set *all)
+bk_conn_set_init(struct bk_conn_set *set)
 {
-	all->active = bk_clock_now();
-	all->limit = bk_timer_new(all->loop, finish_shutdown, all);
-	return (all->limit == NULL ? -1 : 0);
+	set->active = bk_clock_now();
+	set->limit = bk_timer_new(set->loop, finish_shutdown, set);
+	return (set->limit == NULL ? -1 : 0);
 }
 
 static void
-stop_listening(struct bk_conn_set *all)
+stop_listening(struct bk_conn_set *set)
 {
-	while (all->nlisteners > 0)
-		bk_listener_free(all->listeners[--all->nlisteners]);
+	while (set->nlisteners > 0)
+		bk_listener_free(set->listeners[--set->nlisteners]);
 }
 
 void
-bk_conn_set_fini(struct bk_conn_set *all)
+bk_conn_set_fini(struct bk_conn_set *set)
 {
-	stop_listening(all);
-	bk_timer_free(all->limit);
+	stop_listening(set);
+	bk_timer_free(set->limit);
 }
 
 static void
-apply_limit(struct bk_conn_set *all)
+apply_limit(struct bk_conn_set *set)
 {
-	bool full = all->n >= all->max;
+	bool full = set->n >= set->max;
 	size_t i;
 
-	if (full == all->is_full)
+	if (full == set->is_full)
 		return;
-	all->is_full = full;
-	for (i = 0; i < all->nlisteners; i++)
-		bk_listener_pause(all->listeners[i], full);
+	set->is_full = full;
+	for (i = 0; i < set->nlisteners; i++)
+		bk_listener_pause(set->listeners[i], full);
 	if (full)
-		bk_log_ratelimited(&all->limit_log, bk_clock_now(),
+		bk_log_ratelimited(&set->limit_log, bk_clock_now(),
 		    BK_LOG_WARNING,
 		    "connection limit of %zu reached; new connections "
 		    "wait until one closes",
-		    all->n);
+		    set->n);
 }
 
 void
-bk_conn_set_limit(struct bk_conn_set *all, size_t max)
+bk_conn_set_limit(struct bk_conn_set *set, size_t max)
 {
-	all->max = max;
-	apply_limit(all);
+	set->max = max;
+	apply_limit(set);
 }
 
 /* A rejected client only sees its connection close. */
 int
-bk_conn_set_adopt(struct bk_conn_set *all, int fd)
+bk_conn_set_adopt(struct bk_conn_set *set, int fd)
 {
 	int error = EPERM;
 
-	if (all->stopped == NULL && bk_peer_is_allowed(fd)) {
+	if (set->stopped == NULL && bk_peer_is_allowed(fd)) {
 		bk_peer_keep_alive(fd);
-		all->n++;
-		if (all->serve(all->arg, fd) == 0) {
-			all->active = bk_clock_now();
-			all->accepted++;
-			apply_limit(all);
+		set->n++;
+		if (set->serve(set->arg, fd) == 0) {
+			set->active = bk_clock_now();
+			set->accepted++;
+			apply_limit(set);
 			return (0);
 		}
 		error = errno;
-		all->n--;
+		set->n--;
 	}
 	(void)close(fd);
 	errno = error;
@@ -100,12 +100,12 @@ bk_conn_set_adopt(struct bk_conn_set *all, int fd)
 }
 
 void
-bk_conn_set_remove(struct bk_conn_set *all)
+bk_conn_set_remove(struct bk_conn_set *set)
 {
-	all->n--;
-	apply_limit(all);
-	if (all->stopped != NULL && all->n == 0)
-		bk_timer_set(all->limit, 0);
+	set->n--;
+	apply_limit(set);
+	if (set->stopped != NULL && set->n == 0)
+		bk_timer_set(set->limit, 0);
 }
 
 static void
@@ -115,35 +115,35 @@ accepted(void *arg, int fd)
 }
 
 int
-bk_conn_set_listen(struct bk_conn_set *all, const struct bk_sockets *s)
+bk_conn_set_listen(struct bk_conn_set *set, const struct bk_sockets *s)
 {
 	struct bk_listener *l;
 	size_t i;
 
 	for (i = 0; i < s->n; i++) {
-		l = bk_listener_new(all->loop, s->fds[i], accepted, all);
+		l = bk_listener_new(set->loop, s->fds[i], accepted, set);
 		if (l == NULL)
 			return (-1);
-		all->listeners[all->nlisteners++] = l;
+		set->listeners[set->nlisteners++] = l;
 	}
 	return (0);
 }
 
 void
-bk_conn_set_drain(struct bk_conn_set *all)
+bk_conn_set_drain(struct bk_conn_set *set)
 {
 	size_t i;
 
-	for (i = 0; i < all->nlisteners; i++)
-		bk_listener_drain(all->listeners[i]);
+	for (i = 0; i < set->nlisteners; i++)
+		bk_listener_drain(set->listeners[i]);
 }
 
 void
-bk_conn_set_stop(struct bk_conn_set *all, int64_t limit,
+bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg)
 {
-	all->stopped = stopped;
-	all->stopped_arg = arg;
-	stop_listening(all);
-	bk_timer_set(all->limit, all->n > 0 ? limit : 0);
+	set->stopped = stopped;
+	set->stopped_arg = arg;
+	stop_listening(set);
+	bk_timer_set(set->limit, set->n > 0 ? limit : 0);
 }

@@ -50,38 +50,38 @@ struct bk_conn_set {
 };
 
 /* Initialize the private state. Returns 0, or -1 when out of memory. */
-int bk_conn_set_init(struct bk_conn_set *all);
+int bk_conn_set_init(struct bk_conn_set *set);
 /*
  * Free the listeners and the timer. The owner must have freed all connections.
  * May also be called after bk_conn_set_init() has failed.
  */
-void bk_conn_set_fini(struct bk_conn_set *all);
+void bk_conn_set_fini(struct bk_conn_set *set);
 
 /*
  * Accept connections on these sockets, which the caller still owns. Returns 0,
  * or -1 with errno.
  */
-int bk_conn_set_listen(struct bk_conn_set *all, const struct bk_sockets *s);
+int bk_conn_set_listen(struct bk_conn_set *set, const struct bk_sockets *s);
 /* Immediately accept all connections that wait in the backlog. */
-void bk_conn_set_drain(struct bk_conn_set *all);
+void bk_conn_set_drain(struct bk_conn_set *set);
 /*
  * Serve a connection that was accepted elsewhere, for example by inetd. Takes
  * ownership of fd, even on failure. Returns 0, or -1 with errno.
  */
-int bk_conn_set_adopt(struct bk_conn_set *all, int fd);
+int bk_conn_set_adopt(struct bk_conn_set *set, int fd);
 /* Change the connection limit. Existing connections stay open. */
-void bk_conn_set_limit(struct bk_conn_set *all, size_t max);
+void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
 /*
  * Remove one connection from the count, after it has ended and nothing refers
  * to it.
  */
-void bk_conn_set_remove(struct bk_conn_set *all);
+void bk_conn_set_remove(struct bk_conn_set *set);
 
 /*
  * Stop accepting. The loop calls stopped(arg) once the owner has closed all
  * connections, or after limit nanoseconds.
  */
-void bk_conn_set_stop(struct bk_conn_set *all, int64_t limit,
+void bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg);
 
 #endif

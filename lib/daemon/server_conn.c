@@ -6,49 +6,48 @@
 #include "loop/core/addr.h"
 
 int
-bk_server_conn_init(struct bk_server_conn *g, struct bk_conn_set *all, int fd,
+bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all, int fd,
     void *arg)
 {
-	*g = (struct bk_server_conn){
+	*c = (struct bk_server_conn){
 	    .all = all,
 	    .security =
 		{
 		    .trust = all->trust,
 		    .envelope = all->envelope,
-		    .name = g->name,
+		    .name = c->name,
 		    .accepts = true,
 		},
 	    .is_local = bk_addr_is_unix(fd),
 	};
-	bk_peer_name(fd, g->name);
-	g->conn =
+	bk_peer_name(fd, c->name);
+	c->conn =
 	    bk_conn_new(all->loop, fd, false, &all->config, all->events, arg);
-	if (g->conn == NULL)
+	if (c->conn == NULL)
 		return (-1);
-	bk_conn_secure(g->conn, &g->security);
+	bk_conn_secure(c->conn, &c->security);
 	return (0);
 }
 
 void
-bk_server_conn_pause(struct bk_server_conn *g, unsigned reason, bool pause)
+bk_server_conn_pause(struct bk_server_conn *c, unsigned reason, bool pause)
 {
-	unsigned before = g->paused;
+	unsigned before = c->paused;
 
 	if (pause)
-		g->paused |= reason;
+		c->paused |= reason;
 	else
-		g->paused &= ~reason;
-	if (g->conn != NULL && (before == 0) != (g->paused == 0))
-		bk_conn_pause(g->conn, g->paused != 0);
+		c->paused &= ~reason;
+	if (c->conn != NULL && (before == 0) != (c->paused == 0))
+		bk_conn_pause(c->conn, c->paused != 0);
 }
 
 void
-bk_server_conn_protocol_error(struct bk_server_conn *g, const char *why)
+bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why)
 {
-	g->all->broken++;
-	bk_log_ratelimited(&g->all->protocol_log, bk_clock_now(),
-	    BK_LOG_WARNING, "connection from %s: %s; closing the connection",
-	    g->name, why);
+	c->all->broken++;
+	bk_log_ratelimited(&c->all->protocol_log, bk_clock_now(),
+	    BK_LOG_WARNING, "closing the connection from %s: %s", c->name, why);
 }
 
 /*
@@ -56,66 +55,66 @@ bk_server_conn_protocol_error(struct bk_server_conn *g, const char *why)
  * suppress the message that explains how to admit them.
  */
 void
-bk_server_conn_log_end(struct bk_server_conn *g, enum bk_conn_end why,
+bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what)
 {
 	if (why == BK_CONN_STALLED)
-		bk_server_conn_protocol_error(g, what);
+		bk_server_conn_protocol_error(c, what);
 	else if (why == BK_CONN_REFUSED) {
-		g->all->broken++;
-		bk_log_ratelimited(&g->all->reject_log, bk_clock_now(),
-		    BK_LOG_WARNING, "connection from %s: %s", g->name, what);
+		c->all->broken++;
+		bk_log_ratelimited(&c->all->reject_log, bk_clock_now(),
+		    BK_LOG_WARNING, "connection from %s: %s", c->name, what);
 	}
 }
 
 /* Return whether the peers file does not apply to this connection. */
 static bool
-is_exempt(const struct bk_server_conn *g)
+is_exempt(const struct bk_server_conn *c)
 {
-	return (g->is_local || g->security.trust == NULL ||
-	    bk_trust_file(g->security.trust) == NULL);
+	return (c->is_local || c->security.trust == NULL ||
+	    bk_trust_file(c->security.trust) == NULL);
 }
 
 static const struct bk_peer_line *
-peer_line(struct bk_server_conn *g)
+peer_line(struct bk_server_conn *c)
 {
-	const struct bk_trust *trust = g->security.trust;
+	const struct bk_trust *trust = c->security.trust;
 
-	if (g->generation != bk_trust_generation(trust)) {
-		g->line = bk_trust_find(trust, g->security.name,
-		    bk_conn_peer_key(g->conn));
-		g->generation = bk_trust_generation(trust);
+	if (c->generation != bk_trust_generation(trust)) {
+		c->line = bk_trust_find(trust, c->security.name,
+		    bk_conn_peer_key(c->conn));
+		c->generation = bk_trust_generation(trust);
 	}
-	return (g->line);
+	return (c->line);
 }
 
 bool
-bk_server_conn_has_right(struct bk_server_conn *g, enum bk_right right,
+bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name)
 {
 	const struct bk_peer_line *line;
 
-	if (is_exempt(g))
+	if (is_exempt(c))
 		return (true);
-	line = peer_line(g);
+	line = peer_line(c);
 	return (line != NULL && bk_rights_allow(&line->rights, right, name));
 }
 
 bool
-bk_server_conn_has_named_right(struct bk_server_conn *g, enum bk_right right)
+bk_server_conn_has_named_right(struct bk_server_conn *c, enum bk_right right)
 {
-	const struct bk_peer_line *line = peer_line(g);
+	const struct bk_peer_line *line = peer_line(c);
 
 	return (line != NULL && bk_rights_by_name(&line->rights, right));
 }
 
 bool
-bk_server_conn_has_all_rights(struct bk_server_conn *g)
+bk_server_conn_has_all_rights(struct bk_server_conn *c)
 {
 	const struct bk_peer_line *line;
 
-	if (is_exempt(g))
+	if (is_exempt(c))
 		return (true);
-	line = peer_line(g);
+	line = peer_line(c);
 	return (line != NULL && line->rights.n == 0);
 }

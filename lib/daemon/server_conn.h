@@ -33,39 +33,39 @@ struct bk_server_conn {
  * callbacks. Returns 0, or -1 with errno, in which case the caller still owns
  * fd.
  */
-int bk_server_conn_init(struct bk_server_conn *g, struct bk_conn_set *all,
+int bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all,
     int fd, void *arg);
 
 /*
  * Set or clear one reason to pause. The connection is read only while no reason
  * is set.
  */
-void bk_server_conn_pause(struct bk_server_conn *g, unsigned reason,
+void bk_server_conn_pause(struct bk_server_conn *c, unsigned reason,
     bool pause);
 /*
  * Count and log a protocol error by the peer. The caller closes the connection.
  */
-void bk_server_conn_protocol_error(struct bk_server_conn *g, const char *why);
+void bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why);
 /*
  * Call this from the connection's end callback. It counts and logs a connection
  * that stalled or was rejected.
  */
-void bk_server_conn_log_end(struct bk_server_conn *g, enum bk_conn_end why,
+void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what);
 
 /*
  * Return whether the peer has a right for a topic or named log. An empty name
  * asks about all names.
  */
-bool bk_server_conn_has_right(struct bk_server_conn *g, enum bk_right right,
+bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
 /*
  * For a peer that lacks a right for all names, return whether it has that right
  * for some.
  */
-bool bk_server_conn_has_named_right(struct bk_server_conn *g,
+bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
 /* Return whether the peer has all rights. */
-bool bk_server_conn_has_all_rights(struct bk_server_conn *g);
+bool bk_server_conn_has_all_rights(struct bk_server_conn *c);
 
 #endif

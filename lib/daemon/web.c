@@ -42,8 +42,7 @@ send_line(struct evhttp_request *req, int code, const char *line)
 
 	bk_buf_init(&text);
 	(void)bk_buf_printf(&text, "%s\n", line);
-	send_response(req, code, "text/plain",
-	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)});
+	send_response(req, code, "text/plain", bk_buf_content(&text));
 	bk_buf_fini(&text);
 }
 
@@ -64,7 +63,7 @@ on_metrics(struct evhttp_request *req, void *arg)
 	bk_buf_init(&text);
 	if (bk_metrics_text(collect_metrics, arg, &text) == 0)
 		send_response(req, HTTP_OK, METRICS_TYPE,
-		    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)});
+		    bk_buf_content(&text));
 	else
 		send_line(req, HTTP_INTERNAL, "out of memory");
 	bk_buf_fini(&text);

@@ -98,4 +98,21 @@ bk_now(struct bk_env *env)
  */
 uint64_t bk_random_below(struct bk_env *env, uint64_t bound);
 
+/* Cancel the request in *ticket, unless that is 0, and set *ticket to 0. */
+static inline void
+bk_env_cancel(struct bk_env *env, uint64_t *ticket)
+{
+	if (*ticket != 0)
+		env->ops->cancel(env, *ticket);
+	*ticket = 0;
+}
+
+/* Free a timer, which may be NULL. */
+static inline void
+bk_env_timer_free(struct bk_env *env, struct bk_timer *timer)
+{
+	if (timer != NULL)
+		env->ops->timer_free(timer);
+}
+
 #endif

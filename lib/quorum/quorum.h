@@ -48,7 +48,8 @@ enum bk_verdict {
 
 /*
  * Decide from the number of replicas that returned the entry (positive), that
- * reported it missing (negative), and whose read has ended (answered).
+ * reported it missing (negative), and whose read has ended in any way
+ * (responded).
  */
 enum bk_verdict bk_quorum_verdict(const struct bk_quorum *q, int positive,
     int negative, int responded);

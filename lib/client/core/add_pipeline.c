@@ -5,6 +5,8 @@
  */
 #include "client/core/add_pipeline.h"
 
+#include "client/core/placement.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -94,10 +96,8 @@ bk_pipeline_fini(struct bk_pipeline *p)
 	}
 	for (e = p->tail; e < p->next; e++)
 		free(bk_pipeline_slot(p, e)->entry);
-	if (p->ticker != NULL)
-		p->env->ops->timer_free(p->ticker);
-	if (p->resume != NULL)
-		p->env->ops->timer_free(p->resume);
+	bk_env_timer_free(p->env, p->ticker);
+	bk_env_timer_free(p->env, p->resume);
 	free(p->members);
 	free(p->write_sets);
 	free(p->ring);
@@ -115,9 +115,7 @@ bk_pipeline_stop(struct bk_pipeline *p)
 		struct bk_pipeline_member *m = &p->members[i];
 
 		bk_pipeline_cancel(m, p->tail, p->next);
-		if (m->probe != 0)
-			p->env->ops->cancel(p->env, m->probe);
-		m->probe = 0;
+		bk_env_cancel(p->env, &m->probe);
 	}
 	p->env->ops->timer_stop(p->ticker);
 	p->env->ops->timer_stop(p->resume);
@@ -291,8 +289,7 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	assert(m->inflight == 0 && m->inflight_bytes == 0);
 	for (e = p->head; e < p->next; e++)
 		bk_pipeline_slot(p, e)->acked &= ~bk_pipeline_bit(m);
-	if (m->probe != 0)
-		p->env->ops->cancel(p->env, m->probe);
+	bk_env_cancel(p->env, &m->probe);
 	free(m->id);
 	*m = (struct bk_pipeline_member){
 	    .pipeline = p,
@@ -391,6 +388,26 @@ bk_pipeline_starved(struct bk_pipeline *p)
 		p->starving_head = p->head;
 	}
 	return (p->tick - p->starving_since >= limit);
+}
+
+uint64_t
+bk_pipeline_choose_spares(const struct bk_pipeline *p, const char **ids)
+{
+	const char *spares[BK_ENSEMBLE_MAX];
+	size_t e = (size_t)p->quorum.ensemble_size, i, n, used = 0;
+	uint64_t chosen = 0;
+
+	for (i = 0; i < e; i++)
+		ids[i] = p->members[i].id;
+	n = bk_placement_choose(p->c, ids, e,
+	    (size_t)__builtin_popcountll(p->down), true, spares);
+	for (i = 0; i < e && used < n; i++) {
+		if ((p->down >> i & 1) == 0)
+			continue;
+		ids[i] = spares[used++];
+		chosen |= UINT64_C(1) << i;
+	}
+	return (chosen);
 }
 
 void

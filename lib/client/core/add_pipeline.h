@@ -193,6 +193,14 @@ bool bk_pipeline_blocked(const struct bk_pipeline *p);
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
 /*
+ * Fill ids with the ensemble, using spare bookies in place of the members that
+ * are down, as far as spares exist. Return the positions that got a spare. The
+ * ids are valid until the ensemble changes or control returns to the loop.
+ */
+uint64_t bk_pipeline_choose_spares(const struct bk_pipeline *p,
+    const char **ids);
+
+/*
  * Request that local bookies be started because a member is down and there is
  * no spare. Calls candidates.need() at most once a second.
  */

@@ -103,21 +103,13 @@ static void
 handle_error(struct bk_pipeline_member *m, int64_t entry_id,
     enum bk_status status)
 {
-	switch (status) {
-	case BK_EFENCED:
-	case BK_EUA:
+	if (status == BK_EFENCED || status == BK_EUA)
 		m->pipeline->events->fatal(m->pipeline->arg, status);
-		return;
-	case BK_ETOOMANY:
-		if (m->state != BK_MEMBER_DOWN && m->failures < REFUSALS_MAX) {
-			throttle(m, entry_id);
-			return;
-		}
-		break;
-	default:
-		break;
-	}
-	bk_pipeline_member_failed(m, status);
+	else if (status == BK_ETOOMANY && m->state != BK_MEMBER_DOWN &&
+	    m->failures < REFUSALS_MAX)
+		throttle(m, entry_id);
+	else
+		bk_pipeline_member_failed(m, status);
 }
 
 /* Mark the member as unverified if the response came on a new connection. */

@@ -41,7 +41,7 @@ fits(const struct bk_ledger_meta *m, const struct bk_credential *cred)
 
 enum bk_status
 bk_credential_derive_keys(const struct bk_ledger_meta *m,
-    const struct bk_credential *cred, struct bk_ledger_keys *u)
+    const struct bk_credential *cred, struct bk_ledger_keys *keys)
 {
 	const uint8_t *password = cred->data;
 	size_t len = cred->len;
@@ -52,11 +52,11 @@ bk_credential_derive_keys(const struct bk_ledger_meta *m,
 		password = m->password;
 		len = m->password_len;
 	}
-	u->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
+	keys->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
 	    m->ack_quorum};
-	if (!bk_quorum_valid(&u->quorum) || m->nfragments == 0 ||
-	    bk_digester_init(&u->digester, m->digest, password, len) != 0)
+	if (!bk_quorum_valid(&keys->quorum) || m->nfragments == 0 ||
+	    bk_digester_init(&keys->digester, m->digest, password, len) != 0)
 		return (BK_EBADMETA);
-	bk_master_key(password, len, u->key);
+	bk_master_key(password, len, keys->key);
 	return (BK_OK);
 }

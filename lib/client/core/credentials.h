@@ -31,11 +31,11 @@ struct bk_ledger_keys {
 };
 
 /*
- * Check the password and fill in u. Return BK_OK, EUA if the password differs
- * from the stored one (see bk_text_same_secret()), or EBADMETA if the metadata
- * has invalid quorum sizes, no ensemble or an unknown digest type.
+ * Check the password and fill in keys. Return BK_OK, EUA if the password
+ * differs from the stored one (see bk_text_same_secret()), or EBADMETA if the
+ * metadata has invalid quorum sizes, no ensemble or an unknown digest type.
  */
 enum bk_status bk_credential_derive_keys(const struct bk_ledger_meta *m,
-    const struct bk_credential *cred, struct bk_ledger_keys *u);
+    const struct bk_credential *cred, struct bk_ledger_keys *keys);
 
 #endif

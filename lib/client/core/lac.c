@@ -216,8 +216,7 @@ bk_lac_query_free(struct bk_lac_query *q)
 	if (q == NULL)
 		return;
 	for (i = 0; i < q->quorum.ensemble_size; i++)
-		if (q->members[i].ticket != 0)
-			q->c->env->ops->cancel(q->c->env, q->members[i].ticket);
+		bk_env_cancel(q->c->env, &q->members[i].ticket);
 	q->c->env->ops->timer_free(q->begin);
 	free(q);
 }

@@ -273,3 +273,22 @@ bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
 			    << (first + q->write_quorum - 1) % q->ensemble_size;
 	return (leaving);
 }
+
+enum bk_status
+bk_placement_set_ensemble(struct bk_ledger_meta *m, int64_t first,
+    const char *const *bookies)
+{
+	size_t last = m->nfragments - 1;
+
+	if (first < m->fragments[last].first_entry)
+		return (BK_EBADMETA);
+	if (first > m->fragments[last].first_entry)
+		return (bk_ledger_meta_append(m, first, bookies) == 0 ?
+			BK_OK :
+			BK_ENOMEM);
+	for (int i = 0; i < m->ensemble_size; i++)
+		if (strcmp(m->fragments[last].bookies[i], bookies[i]) != 0 &&
+		    bk_ledger_meta_replace(m, last, i, bookies[i]) != 0)
+			return (BK_ENOMEM);
+	return (BK_OK);
+}

@@ -44,6 +44,14 @@ const char *bk_placement_other_rack(struct bk_client *c, const char *member,
 uint64_t bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
     const char *const *members);
 
+/*
+ * Make bookies the ensemble of m from entry first on: append a fragment, or
+ * update the last one if it starts at that entry. Return BK_OK, ENOMEM, or
+ * EBADMETA if the last fragment starts after first.
+ */
+enum bk_status bk_placement_set_ensemble(struct bk_ledger_meta *m,
+    int64_t first, const char *const *bookies);
+
 /* Record that a bookie has just failed. */
 void bk_placement_mark_failed(struct bk_client *c, const char *id);
 /* Forget a bookie's failure because it is responding again. */

@@ -6,37 +6,37 @@
 struct bk_weakref *
 bk_weakref_new(void *owner)
 {
-	struct bk_weakref *g;
+	struct bk_weakref *ref;
 
-	if ((g = malloc(sizeof(*g))) == NULL)
+	if ((ref = malloc(sizeof(*ref))) == NULL)
 		return (NULL);
-	g->owner = owner;
-	g->refs = 1;
-	return (g);
+	ref->owner = owner;
+	ref->refs = 1;
+	return (ref);
 }
 
 struct bk_weakref *
-bk_weakref_acquire(struct bk_weakref *g)
+bk_weakref_acquire(struct bk_weakref *ref)
 {
-	g->refs++;
-	return (g);
+	ref->refs++;
+	return (ref);
 }
 
 void *
-bk_weakref_release(struct bk_weakref *g)
+bk_weakref_release(struct bk_weakref *ref)
 {
-	void *owner = g->owner;
+	void *owner = ref->owner;
 
-	if (--g->refs == 0)
-		free(g);
+	if (--ref->refs == 0)
+		free(ref);
 	return (owner);
 }
 
 void
-bk_weakref_invalidate(struct bk_weakref *g)
+bk_weakref_invalidate(struct bk_weakref *ref)
 {
-	if (g == NULL)
+	if (ref == NULL)
 		return;
-	g->owner = NULL;
-	(void)bk_weakref_release(g);
+	ref->owner = NULL;
+	(void)bk_weakref_release(ref);
 }

@@ -18,10 +18,10 @@ struct bk_weakref {
 /* Create a weak reference to owner. Return NULL if out of memory. */
 struct bk_weakref *bk_weakref_new(void *owner);
 /* Take a reference for a new request, and return the argument. */
-struct bk_weakref *bk_weakref_acquire(struct bk_weakref *g);
+struct bk_weakref *bk_weakref_acquire(struct bk_weakref *ref);
 /* Drop a request's reference. Return the owner, or NULL if it was freed. */
-void *bk_weakref_release(struct bk_weakref *g);
+void *bk_weakref_release(struct bk_weakref *ref);
 /* Mark the owner as freed and drop its reference. Accepts NULL. */
-void bk_weakref_invalidate(struct bk_weakref *g);
+void bk_weakref_invalidate(struct bk_weakref *ref);
 
 #endif

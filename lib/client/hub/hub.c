@@ -218,9 +218,7 @@ bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
 	struct bk_hub_link *link;
 
 	for (size_t i = 0; i < n; i++) {
-		link = bk_hub_link_get(h,
-		    (struct bk_bytes){(const uint8_t *)addresses[i],
-			strlen(addresses[i])});
+		link = bk_hub_link_get(h, bk_text_bytes(addresses[i]));
 		if (link == NULL || link->state != BK_LINK_IS_DOWN)
 			continue;
 		link->failures = 0;

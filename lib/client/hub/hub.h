@@ -157,8 +157,10 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
-/* Call from ended() with EUNREACHABLE to keep reconnecting. A pending
- * bk_hub_sub_resume() must be repeated. */
+/*
+ * Attach the subscription again. Call this from ended() after EUNREACHABLE to
+ * keep reconnecting. A pending bk_hub_sub_resume() must be repeated.
+ */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /*
  * Acknowledge all messages up to and including id. The client sends one CONSUME

@@ -15,8 +15,8 @@
 #define CHUNK 256
 #define INDEX_BITS 20 /* low bits of a transaction id */
 #define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
-#define REUSED_BUFFER_MAX \
-	1024 /* largest buffer that a free call keeps for reuse */
+/* Largest buffer that a free call keeps for reuse. */
+#define REUSED_BUFFER_MAX 1024
 
 static int
 grow(struct bk_hub *h)

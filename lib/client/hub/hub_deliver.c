@@ -189,10 +189,8 @@ deliver_buffered(struct bk_hub_sub *s)
 		return;
 	}
 	free_buffer(h, buffered);
-	if (result == CONTINUE && s->state == BK_SUB_SUSPENDED) {
-		bk_hub_sub_requeue(s);
-		bk_hub_route_send(s->route);
-	}
+	if (result == CONTINUE && s->state == BK_SUB_SUSPENDED)
+		bk_hub_sub_retry(s);
 }
 
 void

@@ -18,8 +18,8 @@
 
 #define CONNECT_TIMEOUT (3 * BK_SECOND)
 #define NEXT_HUB_DELAY (250 * BK_MS) /* delay before trying another hub */
-#define STABLE_TIME \
-	(1 * BK_SECOND)     /* a shorter connection counts as a failure */
+/* A shorter connection counts as a failure. */
+#define STABLE_TIME (1 * BK_SECOND)
 #define KEEPALIVE_SECONDS 5 /* idle seconds before a TCP keepalive probe */
 #define TCP "tcp://"
 #define UNIX "unix:"
@@ -36,19 +36,19 @@ bool
 bk_hub_address_valid(struct bk_bytes address)
 {
 	const char *text = (const char *)address.data;
-	char place[300], host[256];
+	char host_port[300], host[256];
 	uint16_t port;
 
 	if (address.len > strlen(UNIX) &&
 	    strncmp(text, UNIX, strlen(UNIX)) == 0)
 		return (true);
 	if (address.len <= strlen(TCP) ||
-	    address.len - strlen(TCP) >= sizeof(place) ||
+	    address.len - strlen(TCP) >= sizeof(host_port) ||
 	    strncmp(text, TCP, strlen(TCP)) != 0)
 		return (false);
-	memcpy(place, text + strlen(TCP), address.len - strlen(TCP));
-	place[address.len - strlen(TCP)] = '\0';
-	return (bk_addr_split(place, host, sizeof(host), &port) == 0 &&
+	memcpy(host_port, text + strlen(TCP), address.len - strlen(TCP));
+	host_port[address.len - strlen(TCP)] = '\0';
+	return (bk_addr_split(host_port, host, sizeof(host), &port) == 0 &&
 	    host[0] != '\0' && port != 0);
 }
 
@@ -239,36 +239,26 @@ keep_alive(int fd)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle, sizeof(idle));
 }
 
-/* Set up the connection on a connected socket. Return 0 or an errno value. */
-static int
-connect_link(struct bk_hub_link *link, int fd)
-{
-	int error;
-
-	keep_alive(fd);
-	link->conn = bk_conn_new(link->hub->loop, fd, false, &conn_config,
-	    &conn_events, link);
-	if (link->conn == NULL) {
-		error = errno;
-		(void)close(fd);
-		return (error);
-	}
-	bk_conn_secure(link->conn, &link->security);
-	return (0);
-}
-
 static void
 on_dialed(void *arg, int fd, int error)
 {
 	struct bk_hub_link *link = arg;
 
 	link->dial = NULL;
-	if (error == 0)
-		error = connect_link(link, fd);
+	if (error == 0) {
+		keep_alive(fd);
+		link->conn = bk_conn_new(link->hub->loop, fd, false,
+		    &conn_config, &conn_events, link);
+		if (link->conn == NULL) {
+			error = errno;
+			(void)close(fd);
+		}
+	}
 	if (error != 0) {
 		link_down(link, bk_dial_strerror(error));
 		return;
 	}
+	bk_conn_secure(link->conn, &link->security);
 	link->state = BK_LINK_IS_UP;
 	link->since = bk_clock_now();
 	bk_hub_owners_up(link);
@@ -281,8 +271,8 @@ dial_address(struct bk_hub_link *link)
 	char host[256];
 	uint16_t port;
 
-	if (strncmp(link->address, UNIX, strlen(UNIX)) == 0)
-		return (bk_dial_unix(loop, link->address + strlen(UNIX),
+	if (bk_addr_unix_path(link->address) != NULL)
+		return (bk_dial_unix(loop, bk_addr_unix_path(link->address),
 		    CONNECT_TIMEOUT, on_dialed, link));
 	if (strncmp(link->address, TCP, strlen(TCP)) == 0 &&
 	    bk_addr_split(link->address + strlen(TCP), host, sizeof(host),

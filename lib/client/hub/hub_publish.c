@@ -18,7 +18,8 @@
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
 #define PRODUCER_BITS 56 /* encodes to a varint of eight bytes */
 
-static_assert(BK_HUB_WINDOW <= PENDING_MASK, "counts what is in flight");
+static_assert(BK_HUB_WINDOW <= PENDING_MASK,
+    "the window must fit into PENDING_BITS");
 
 /* Sequence numbers. */
 

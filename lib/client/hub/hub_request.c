@@ -109,22 +109,29 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 		cb(arg, status, response);
 }
 
+/* Queue a request on a route, which is NULL if it could not be allocated. */
+static struct bk_hub_call *
+submit(struct bk_hub *h, struct bk_hub_route *route,
+    const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
+{
+	struct bk_hub_call *c =
+	    route != NULL ? call_new(h, request, cb, arg) : NULL;
+
+	if (c != NULL)
+		bk_hub_route_add(route, c);
+	else
+		errno = ENOMEM;
+	return (c);
+}
+
 struct bk_hub_call *
 bk_hub_request_topic(struct bk_hub *h, const struct bk_hub_request *request,
     bk_hub_done_cb *cb, void *arg)
 {
 	uint64_t hash;
-	struct bk_hub_route *route = bk_hub_route_of(h, request->topic, &hash);
-	struct bk_hub_call *c = call_new(h, request, cb, arg);
 
-	if (route != NULL && c != NULL) {
-		bk_hub_route_add(route, c);
-		return (c);
-	}
-	if (c != NULL)
-		bk_hub_call_free(h, c);
-	errno = ENOMEM;
-	return (NULL);
+	return (submit(h, bk_hub_route_of(h, request->topic, &hash), request,
+	    cb, arg));
 }
 
 int
@@ -175,8 +182,7 @@ route_to(struct bk_hub *h, const char *address)
 
 	if (address == NULL)
 		return (h->any);
-	link = bk_hub_link_get(h,
-	    (struct bk_bytes){(const uint8_t *)address, strlen(address)});
+	link = bk_hub_link_get(h, bk_text_bytes(address));
 	if (link == NULL)
 		return (NULL);
 	if (link->own == NULL) {
@@ -191,27 +197,14 @@ int
 bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
 {
-	struct bk_hub_route *route;
-	struct bk_hub_call *c;
+	struct bk_hub_call *c = NULL;
 
-	if (request->ask == BK_QUERY_TOPIC ||
-	    request->ask == BK_QUERY_SET_RETENTION) {
-		if (request->topic.len == 0 ||
-		    request->topic.len > BK_TOPIC_MAX) {
-			errno = EMSGSIZE;
-			return (-1);
-		}
-		return (
-		    bk_hub_request_topic(h, request, cb, arg) != NULL ? 0 : -1);
-	}
-	route = route_to(h, address);
-	c = call_new(h, request, cb, arg);
-	if (route != NULL && c != NULL) {
-		bk_hub_route_add(route, c);
-		return (0);
-	}
-	if (c != NULL)
-		bk_hub_call_free(h, c);
-	errno = ENOMEM;
-	return (-1);
+	if (request->ask != BK_QUERY_TOPIC &&
+	    request->ask != BK_QUERY_SET_RETENTION)
+		c = submit(h, route_to(h, address), request, cb, arg);
+	else if (request->topic.len > 0 && request->topic.len <= BK_TOPIC_MAX)
+		c = bk_hub_request_topic(h, request, cb, arg);
+	else
+		errno = EMSGSIZE;
+	return (c != NULL ? 0 : -1);
 }

@@ -277,7 +277,10 @@ bk_hub_route_fail(struct bk_hub_route *r)
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
 	TAILQ_FOREACH(s, &r->queued, next)
 		n++;
-	/* Spare the subscriptions that the callbacks create meanwhile. */
+	/*
+	 * End only the n subscriptions counted above, not those that the
+	 * callbacks create meanwhile.
+	 */
 	for (; n > 0 && (s = TAILQ_FIRST(&r->queued)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
 	r->since = bk_clock_coarse();

@@ -56,11 +56,8 @@ slot_of(const struct bk_hub *h, struct bk_bytes topic,
 
 	while ((slot = bk_hub_table_find(&h->subs, hash, slot)) != NULL) {
 		s = slot->item;
-		if (s->topic_len == topic.len &&
-		    s->subscriber_len == subscriber.len &&
-		    memcmp(s->content, topic.data, topic.len) == 0 &&
-		    memcmp(s->content + topic.len, subscriber.data,
-			subscriber.len) == 0)
+		if (bk_bytes_equal(bk_hub_sub_topic(s), topic) &&
+		    bk_bytes_equal(bk_hub_sub_name(s), subscriber))
 			break;
 	}
 	return (slot);

@@ -119,8 +119,7 @@ resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->seek = BK_SEEK_ID;
 	s->seek_to += r->consumed + 1;
 	s->mode = BK_HUB_ATTACH;
-	bk_hub_sub_requeue(s);
-	bk_hub_route_send(s->route);
+	bk_hub_sub_retry(s);
 }
 
 /*
@@ -255,12 +254,10 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 		s->lost = true;
 		if (s->ready) {
 			/*
-			 * The hub will refuse the attach, so create the
-			 * subscription instead.
+			 * The hub will refuse the attach, so send a SUBSCRIBE
+			 * that creates the subscription instead.
 			 */
-			bk_hub_sub_drop_call(s);
-			bk_hub_sub_requeue(s);
-			bk_hub_route_send(s->route);
+			bk_hub_sub_retry(s);
 		}
 	}
 	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&

@@ -159,15 +159,15 @@ static enum bk_status
 accept_metadata(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version)
 {
-	struct bk_ledger_keys u;
+	struct bk_ledger_keys keys;
 	enum bk_status status;
 
-	if ((status = bk_credential_derive_keys(m, &r->credential, &u)) !=
+	if ((status = bk_credential_derive_keys(m, &r->credential, &keys)) !=
 	    BK_OK)
 		return (status);
-	r->quorum = u.quorum;
-	r->digester = u.digester;
-	sodium_memzero(u.key, sizeof(u.key));
+	r->quorum = keys.quorum;
+	r->digester = keys.digester;
+	sodium_memzero(keys.key, sizeof(keys.key));
 	if (bk_reader_adopt_meta(r, m, version) != 0)
 		return (BK_ENOMEM);
 	r->preferred =
@@ -220,13 +220,6 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 	    bk_weakref_acquire(r->weakref));
 }
 
-static void
-free_timer(struct bk_reader *r, struct bk_timer *timer)
-{
-	if (timer != NULL)
-		r->c->env->ops->timer_free(timer);
-}
-
 void
 bk_reader_free(struct bk_reader *r)
 {
@@ -238,8 +231,8 @@ bk_reader_free(struct bk_reader *r)
 	bk_lac_query_free(r->lac_query);
 	bk_ledger_watch_free(r->watch);
 	bk_weakref_invalidate(r->weakref);
-	free_timer(r, r->notify);
-	free_timer(r, r->ticker);
+	bk_env_timer_free(r->c->env, r->notify);
+	bk_env_timer_free(r->c->env, r->ticker);
 	bk_replicas_free(r);
 	bk_credential_fini(&r->credential);
 	bk_ledger_meta_fini(&r->meta);

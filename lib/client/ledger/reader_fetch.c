@@ -51,22 +51,22 @@ bk_replicas_free(struct bk_reader *r)
 static struct bk_replica **
 ensemble_of(struct bk_reader *r, int64_t entry_id)
 {
-	size_t segment = bk_ledger_meta_find_fragment(&r->meta, entry_id);
+	size_t fragment = bk_ledger_meta_find_fragment(&r->meta, entry_id);
 	size_t i, e = (size_t)r->quorum.ensemble_size;
 
-	if (segment == r->ensemble_of)
+	if (fragment == r->ensemble_of)
 		return (r->ensemble);
 	if (r->ensemble == NULL &&
 	    (r->ensemble = calloc(e, sizeof(struct bk_replica *))) == NULL)
 		return (NULL);
 	r->ensemble_of = SIZE_MAX;
 	for (i = 0; i < e; i++) {
-		r->ensemble[i] =
-		    bk_reader_replica(r, r->meta.fragments[segment].bookies[i]);
+		r->ensemble[i] = bk_reader_replica(r,
+		    r->meta.fragments[fragment].bookies[i]);
 		if (r->ensemble[i] == NULL)
 			return (NULL);
 	}
-	r->ensemble_of = segment;
+	r->ensemble_of = fragment;
 	return (r->ensemble);
 }
 
@@ -125,9 +125,7 @@ cancel_requests(struct bk_fetch *f)
 	int i;
 
 	for (i = 0; i < f->tried; i++) {
-		if (f->requests[i].ticket != 0)
-			env->ops->cancel(env, f->requests[i].ticket);
-		f->requests[i].ticket = 0;
+		bk_env_cancel(env, &f->requests[i].ticket);
 	}
 	f->outstanding = 0;
 }
@@ -333,10 +331,10 @@ bk_fetch_moved(struct bk_fetch *f)
 void
 bk_fetch_resume(struct bk_fetch *f)
 {
-	struct bk_range *g = &f->reader->range;
+	struct bk_range *range = &f->reader->range;
 
-	g->nbackoff--;
-	bk_fetch_start(f, f->entry_id, g->only);
+	range->nbackoff--;
+	bk_fetch_start(f, f->entry_id, range->only);
 }
 
 void

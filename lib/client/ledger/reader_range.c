@@ -15,27 +15,27 @@
 #define WINDOW_ENTRIES 512
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
 #define OVERLOAD_TICKS ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
-#define OPEN_ENDED_WINDOW \
-	16 /* read-ahead when the end of the range is unknown */
+/* Read-ahead when the end of the range is unknown. */
+#define OPEN_ENDED_WINDOW 16
 
 static struct bk_fetch *
-slot(const struct bk_range *g, int64_t entry_id)
+slot(const struct bk_range *range, int64_t entry_id)
 {
-	return (&g->ring[(size_t)entry_id % g->window]);
+	return (&range->ring[(size_t)entry_id % range->window]);
 }
 
 /* Cancel all fetches, which makes the reader available for another read. */
 void
 bk_range_stop(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	int64_t e;
 
-	for (e = g->head; g->ring != NULL && e < g->next; e++)
-		bk_fetch_drop(slot(g, e));
-	free(g->ring);
-	free(g->requests);
-	memset(g, 0, sizeof(*g));
+	for (e = range->head; range->ring != NULL && e < range->next; e++)
+		bk_fetch_drop(slot(range, e));
+	free(range->ring);
+	free(range->requests);
+	memset(range, 0, sizeof(*range));
 }
 
 /* End the read. The callback may free the reader or start another read. */
@@ -51,15 +51,15 @@ finish(struct bk_reader *r, enum bk_status status)
 
 /* Return the number of entries that may be fetched ahead. */
 static int64_t
-read_ahead_limit(const struct bk_range *g)
+read_ahead_limit(const struct bk_range *range)
 {
-	size_t n = g->window_bytes / g->estimate;
+	size_t n = range->window_bytes / range->estimate;
 
-	if (n > g->window)
-		n = g->window;
-	if (n > g->limit.now)
-		n = g->limit.now;
-	if (g->to_the_end && n > OPEN_ENDED_WINDOW)
+	if (n > range->window)
+		n = range->window;
+	if (n > range->limit.now)
+		n = range->limit.now;
+	if (range->to_the_end && n > OPEN_ENDED_WINDOW)
 		n = OPEN_ENDED_WINDOW;
 	return (n == 0 ? 1 : (int64_t)n);
 }
@@ -68,11 +68,12 @@ read_ahead_limit(const struct bk_range *g)
 static void
 retry_overloaded(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
-	int64_t e, end = g->head + read_ahead_limit(g);
+	struct bk_range *range = &r->range;
+	int64_t e, end = range->head + read_ahead_limit(range);
 
-	for (e = g->head; g->nbackoff > 0 && e < g->next && e < end; e++) {
-		struct bk_fetch *f = slot(g, e);
+	for (e = range->head; range->nbackoff > 0 && e < range->next && e < end;
+	     e++) {
+		struct bk_fetch *f = slot(range, e);
 
 		if (f->state != BK_FETCH_BACKOFF)
 			continue;
@@ -85,17 +86,17 @@ retry_overloaded(struct bk_reader *r)
 static void
 fill_window(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 
 	retry_overloaded(r);
-	while (!g->paused && g->next <= g->last &&
-	    g->next - g->head < read_ahead_limit(g)) {
-		struct bk_fetch *f = slot(g, g->next);
+	while (!range->paused && range->next <= range->last &&
+	    range->next - range->head < read_ahead_limit(range)) {
+		struct bk_fetch *f = slot(range, range->next);
 
-		bk_fetch_start(f, g->next, g->only);
+		bk_fetch_start(f, range->next, range->only);
 		if (f->state == BK_FETCH_FAILED)
 			bk_reader_notify(r);
-		g->next++;
+		range->next++;
 	}
 	bk_reader_start_ticker(r);
 }
@@ -104,7 +105,7 @@ fill_window(struct bk_reader *r)
 static bool
 deliver(struct bk_reader *r, const struct bk_fetch *f)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	struct bk_read_entry entry = {
 	    .entry_id = f->entry_id,
 	    .payload = f->payload,
@@ -114,11 +115,11 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 	bool more;
 
 	bk_pin(&r->pins);
-	more = g->each(g->arg, &entry);
+	more = range->each(range->arg, &entry);
 	if (!bk_unpin(&r->pins, r))
 		return (false);
 	if (!more)
-		g->paused = true;
+		range->paused = true;
 	return (true);
 }
 
@@ -133,12 +134,12 @@ static void refresh_metadata(struct bk_reader *r);
 static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	bool absent = bk_status_is_absent(f->status);
 
-	if (g->refreshed != f->entry_id)
+	if (range->refreshed != f->entry_id)
 		refresh_metadata(r);
-	else if (g->to_the_end && f->entry_id > r->lac && absent)
+	else if (range->to_the_end && f->entry_id > r->lac && absent)
 		finish(r, BK_OK);
 	else
 		finish(r, absent ? BK_ENOENTRY : f->status);
@@ -151,10 +152,11 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 static void
 advance(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 
-	while (!g->paused && !g->refreshing && g->head < g->next) {
-		struct bk_fetch *f = slot(g, g->head);
+	while (
+	    !range->paused && !range->refreshing && range->head < range->next) {
+		struct bk_fetch *f = slot(range, range->head);
 
 		if (f->state == BK_FETCH_FAILED) {
 			head_failed(r, f);
@@ -165,9 +167,9 @@ advance(struct bk_reader *r)
 		if (!deliver(r, f))
 			return;
 		bk_fetch_drop(f);
-		g->head++;
+		range->head++;
 	}
-	if (g->head > g->last && !g->paused) {
+	if (range->head > range->last && !range->paused) {
 		finish(r, BK_OK);
 		return;
 	}
@@ -175,24 +177,24 @@ advance(struct bk_reader *r)
 }
 
 static void
-update_estimate(struct bk_range *g, size_t len)
+update_estimate(struct bk_range *range, size_t len)
 {
-	size_t fading = g->estimate - g->estimate / 16;
+	size_t fading = range->estimate - range->estimate / 16;
 
 	len += sizeof(struct bk_fetch);
-	g->estimate = len > fading ? len : fading;
+	range->estimate = len > fading ? len : fading;
 }
 
 void
 bk_range_accept(struct bk_fetch *f, struct bk_bytes entry)
 {
 	struct bk_reader *r = f->reader;
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 
-	update_estimate(g, entry.len);
-	bk_aimd_increase(&g->limit);
-	g->stuck = false;
-	if (f->entry_id != g->head || g->paused || g->refreshing) {
+	update_estimate(range, entry.len);
+	bk_aimd_increase(&range->limit);
+	range->stuck = false;
+	if (f->entry_id != range->head || range->paused || range->refreshing) {
 		size_t head = (size_t)(f->payload.data - entry.data);
 
 		if ((f->copy = malloc(entry.len + 1)) == NULL) {
@@ -210,15 +212,15 @@ bool
 bk_range_overloaded(struct bk_fetch *f)
 {
 	struct bk_reader *r = f->reader;
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 
-	bk_aimd_decrease(&g->limit);
-	if (!g->stuck) {
-		g->stuck = true;
-		g->stuck_since = r->tick;
-	} else if (r->tick - g->stuck_since >= OVERLOAD_TICKS)
+	bk_aimd_decrease(&range->limit);
+	if (!range->stuck) {
+		range->stuck = true;
+		range->stuck_since = r->tick;
+	} else if (r->tick - range->stuck_since >= OVERLOAD_TICKS)
 		return (false);
-	g->nbackoff++;
+	range->nbackoff++;
 	return (true);
 }
 
@@ -233,16 +235,16 @@ bk_range_failed(struct bk_fetch *f)
 static void
 clamp(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	int64_t e;
 
-	if (!r->closed || g->last <= r->lac)
+	if (!r->closed || range->last <= r->lac)
 		return;
-	g->last = r->lac > g->head - 1 ? r->lac : g->head - 1;
-	for (e = g->last + 1; e < g->next; e++)
-		bk_fetch_drop(slot(g, e));
-	if (g->next > g->last + 1)
-		g->next = g->last + 1;
+	range->last = r->lac > range->head - 1 ? r->lac : range->head - 1;
+	for (e = range->last + 1; e < range->next; e++)
+		bk_fetch_drop(slot(range, e));
+	if (range->next > range->last + 1)
+		range->next = range->last + 1;
 }
 
 static void
@@ -250,23 +252,23 @@ on_refreshed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct bk_reader *r = bk_weakref_release(arg);
-	struct bk_range *g;
+	struct bk_range *range;
 	int64_t e;
 
 	if (r == NULL || !r->range.refreshing)
 		return;
-	g = &r->range;
-	g->refreshing = false;
+	range = &r->range;
+	range->refreshing = false;
 	if (status == BK_ENOLEDGER ||
 	    (status == BK_OK && bk_reader_adopt_meta(r, m, version) != 0)) {
 		finish(r, status == BK_OK ? BK_ENOMEM : status);
 		return;
 	}
 	clamp(r);
-	for (e = g->head; e < g->next; e++) {
-		struct bk_fetch *f = slot(g, e);
+	for (e = range->head; e < range->next; e++) {
+		struct bk_fetch *f = slot(range, e);
 
-		if (f->state == BK_FETCH_FAILED && g->only == NULL &&
+		if (f->state == BK_FETCH_FAILED && range->only == NULL &&
 		    bk_fetch_moved(f))
 			bk_fetch_start(f, e, NULL);
 	}
@@ -285,13 +287,13 @@ refresh_metadata(struct bk_reader *r)
 void
 bk_range_tick(struct bk_reader *r)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	int64_t e;
 
-	if (!g->active)
+	if (!range->active)
 		return;
-	for (e = g->head; e < g->next; e++)
-		bk_fetch_tick(slot(g, e));
+	for (e = range->head; e < range->next; e++)
+		bk_fetch_tick(slot(range, e));
 	bk_reader_start_ticker(r);
 	advance(r);
 }
@@ -310,25 +312,27 @@ bk_range_notify(struct bk_reader *r)
 static enum bk_status
 prepare(struct bk_reader *r, const struct bk_read_options *o)
 {
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 	size_t i, qw = (size_t)r->quorum.write_quorum;
 
-	g->window = o->window_entries != 0 ? o->window_entries : WINDOW_ENTRIES;
-	g->window_bytes = o->window_bytes != 0 ? o->window_bytes : WINDOW_BYTES;
-	if ((uint64_t)(g->last - g->head) < g->window)
-		g->window = (size_t)(g->last - g->head) + 1;
-	g->estimate = g->window_bytes / 8 + 1;
-	g->limit = (struct bk_aimd){g->window, g->window};
+	range->window =
+	    o->window_entries != 0 ? o->window_entries : WINDOW_ENTRIES;
+	range->window_bytes =
+	    o->window_bytes != 0 ? o->window_bytes : WINDOW_BYTES;
+	if ((uint64_t)(range->last - range->head) < range->window)
+		range->window = (size_t)(range->last - range->head) + 1;
+	range->estimate = range->window_bytes / 8 + 1;
+	range->limit = (struct bk_aimd){range->window, range->window};
 	if (o->bookie != NULL &&
-	    (g->only = bk_reader_replica(r, o->bookie)) == NULL)
+	    (range->only = bk_reader_replica(r, o->bookie)) == NULL)
 		return (BK_ENOMEM);
-	g->ring = calloc(g->window, sizeof(*g->ring));
-	g->requests = calloc(g->window * qw, sizeof(*g->requests));
-	if (g->ring == NULL || g->requests == NULL)
+	range->ring = calloc(range->window, sizeof(*range->ring));
+	range->requests = calloc(range->window * qw, sizeof(*range->requests));
+	if (range->ring == NULL || range->requests == NULL)
 		return (BK_ENOMEM);
-	for (i = 0; i < g->window; i++) {
-		g->ring[i].reader = r;
-		g->ring[i].requests = g->requests + i * qw;
+	for (i = 0; i < range->window; i++) {
+		range->ring[i].reader = r;
+		range->ring[i].requests = range->requests + i * qw;
 	}
 	return (BK_OK);
 }
@@ -340,10 +344,10 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 {
 	static const struct bk_read_options plain = {.unconfirmed = false};
 	const struct bk_read_options *o = options != NULL ? options : &plain;
-	struct bk_range *g = &r->range;
+	struct bk_range *range = &r->range;
 
-	assert(!g->active);
-	*g = (struct bk_range){
+	assert(!range->active);
+	*range = (struct bk_range){
 	    .active = true,
 	    .to_the_end = o->unconfirmed && last == INT64_MAX && !r->closed,
 	    .head = first,
@@ -355,16 +359,16 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	    .done = done,
 	    .arg = arg,
 	};
-	if (last == INT64_MAX && !g->to_the_end)
-		g->last = r->lac;
+	if (last == INT64_MAX && !range->to_the_end)
+		range->last = r->lac;
 	else if (last > r->lac && o->unconfirmed && r->closed)
-		g->last = r->lac;
+		range->last = r->lac;
 	else if (last < first || (last > r->lac && !o->unconfirmed))
-		g->status = BK_EINVAL;
+		range->status = BK_EINVAL;
 	if (first < 0)
-		g->status = BK_EINVAL;
-	if (g->status == BK_OK && g->last >= first)
-		g->status = prepare(r, o);
+		range->status = BK_EINVAL;
+	if (range->status == BK_OK && range->last >= first)
+		range->status = prepare(r, o);
 	bk_reader_notify(r);
 }
 

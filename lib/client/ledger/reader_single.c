@@ -20,10 +20,8 @@ free_read(struct bk_single_read *single)
 {
 	struct bk_env *env = single->reader->c->env;
 
-	if (single->ticket != 0)
-		env->ops->cancel(env, single->ticket);
-	if (single->begin != NULL)
-		env->ops->timer_free(single->begin);
+	bk_env_cancel(env, &single->ticket);
+	bk_env_timer_free(env, single->begin);
 	LIST_REMOVE(single, link);
 	free(single);
 }

@@ -34,8 +34,7 @@ cancel_polls(struct bk_reader *r)
 	int i;
 
 	for (i = 0; i < w->npolls; i++)
-		if (w->polls[i].ticket != 0)
-			r->c->env->ops->cancel(r->c->env, w->polls[i].ticket);
+		bk_env_cancel(r->c->env, &w->polls[i].ticket);
 	w->npolls = 0;
 }
 
@@ -46,10 +45,8 @@ bk_follow_stop(struct bk_reader *r)
 
 	cancel_polls(r);
 	free(w->polls);
-	if (w->poll_timer != NULL)
-		r->c->env->ops->timer_free(w->poll_timer);
-	if (w->deadline != NULL)
-		r->c->env->ops->timer_free(w->deadline);
+	bk_env_timer_free(r->c->env, w->poll_timer);
+	bk_env_timer_free(r->c->env, w->deadline);
 	memset(w, 0, sizeof(*w));
 }
 

@@ -55,9 +55,7 @@ reset(struct bk_recovery *rec)
 	bk_recover_add_stop(rec);
 	bk_lac_query_free(rec->fence);
 	rec->fence = NULL;
-	if (rec->length_ticket != 0)
-		env->ops->cancel(env, rec->length_ticket);
-	rec->length_ticket = 0;
+	bk_env_cancel(env, &rec->length_ticket);
 	rec->length_tried = 0;
 	bk_ledger_meta_fini(&rec->meta);
 	rec->phase = BK_RECOVER_MARK;
@@ -67,13 +65,10 @@ reset(struct bk_recovery *rec)
 static void
 dispose(struct bk_recovery *rec)
 {
-	struct bk_timer *const timers[] = {rec->begin, rec->step, rec->ticker,
-	    rec->grace};
-	size_t i;
-
-	for (i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
-		if (timers[i] != NULL)
-			rec->c->env->ops->timer_free(timers[i]);
+	bk_env_timer_free(rec->c->env, rec->begin);
+	bk_env_timer_free(rec->c->env, rec->step);
+	bk_env_timer_free(rec->c->env, rec->ticker);
+	bk_env_timer_free(rec->c->env, rec->grace);
 	bk_weakref_invalidate(rec->weakref);
 	bk_credential_fini(&rec->credential);
 	free(rec);
@@ -103,14 +98,8 @@ bk_recover_abort(struct bk_recovery *rec)
 static bool
 is_retryable(enum bk_status status)
 {
-	switch (status) {
-	case BK_EUNDECIDED:
-	case BK_ENOTENOUGH:
-	case BK_ETIMEOUT:
-		return (true);
-	default:
-		return (false);
-	}
+	return (status == BK_EUNDECIDED || status == BK_ENOTENOUGH ||
+	    status == BK_ETIMEOUT);
 }
 
 static void
@@ -234,8 +223,8 @@ fence(struct bk_recovery *rec)
 static enum bk_update
 mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_weakref *g = arg;
-	struct bk_recovery *rec = g->owner;
+	const struct bk_weakref *ref = arg;
+	struct bk_recovery *rec = ref->owner;
 
 	*status = BK_ECANCELED;
 	if (rec == NULL)

@@ -8,7 +8,6 @@
 #include "client/ledger/recover_impl.h"
 
 #include "base/array.h"
-#include "client/core/placement.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -70,6 +69,21 @@ free_list(char **list, int n)
 	free(list);
 }
 
+/* Return a copy of n strings, or NULL if out of memory. */
+static char **
+copy_list(const char *const *ids, int n)
+{
+	char **list = calloc((size_t)n, sizeof(char *));
+
+	for (int i = 0; list != NULL && i < n; i++) {
+		if ((list[i] = strdup(ids[i])) == NULL) {
+			free_list(list, n);
+			return (NULL);
+		}
+	}
+	return (list);
+}
+
 void
 bk_recover_add_stop(struct bk_recovery *rec)
 {
@@ -85,36 +99,6 @@ bk_recover_add_stop(struct bk_recovery *rec)
 	rec->nchanged = 0;
 	bk_pipeline_fini(&rec->pipeline);
 	rec->has_pipeline = false;
-}
-
-/*
- * Return a copy of the ensemble with spares in place of the members that are
- * down, or NULL if out of memory. Set *any to whether a spare was found.
- */
-static char **
-with_spares(struct bk_recovery *rec, bool *any)
-{
-	const char *members[BK_ENSEMBLE_MAX] = {NULL};
-	const char *spares[BK_ENSEMBLE_MAX];
-	int e = rec->ledger.quorum.ensemble_size, i;
-	size_t n, used = 0;
-	char **list = calloc((size_t)e, sizeof(char *));
-
-	for (i = 0; i < e; i++)
-		members[i] = rec->pipeline.members[i].id;
-	n = bk_placement_choose(rec->c, members, (size_t)e,
-	    (size_t)__builtin_popcountll(rec->pipeline.down), true, spares);
-	*any = n > 0;
-	for (i = 0; list != NULL && i < e; i++) {
-		bool down = (rec->pipeline.down >> i & 1) != 0;
-		const char *id = down && used < n ? spares[used++] : members[i];
-
-		if ((list[i] = strdup(id)) == NULL) {
-			free_list(list, e);
-			return (NULL);
-		}
-	}
-	return (list);
 }
 
 /*
@@ -161,22 +145,18 @@ continue_without_spare(struct bk_recovery *rec)
 void
 bk_recover_replace_members(struct bk_recovery *rec)
 {
+	const char *ids[BK_ENSEMBLE_MAX];
 	char **list;
-	bool any;
 
 	if (rec->pipeline.down == 0 || rec->failure != BK_OK ||
 	    bk_pipeline_pending(&rec->pipeline) == 0)
 		return;
-	if ((list = with_spares(rec, &any)) == NULL) {
-		bk_recover_fail(rec, BK_ENOMEM);
-		return;
-	}
-	if (!any) {
-		free_list(list, rec->ledger.quorum.ensemble_size);
+	if (bk_pipeline_choose_spares(&rec->pipeline, ids) == 0) {
 		continue_without_spare(rec);
 		return;
 	}
-	if (record_fragment(rec, list) != 0 ||
+	list = copy_list(ids, rec->ledger.quorum.ensemble_size);
+	if (list == NULL || record_fragment(rec, list) != 0 ||
 	    bk_pipeline_set_ensemble(&rec->pipeline, list) != 0)
 		bk_recover_fail(rec, BK_ENOMEM);
 }

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "client/core/lost.h"
+#include "client/core/placement.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -27,23 +28,10 @@ static enum bk_status
 apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
     const struct bk_fragment *s)
 {
-	size_t last = m->nfragments - 1;
-	int i;
-
 	if (s->first_entry > last_entry(rec))
 		return (BK_OK); /* the fragment has no entries */
-	if (s->first_entry < m->fragments[last].first_entry)
-		return (BK_EBADMETA);
-	if (s->first_entry > m->fragments[last].first_entry)
-		return (bk_ledger_meta_append(m, s->first_entry,
-			    (const char *const *)s->bookies) == 0 ?
-			BK_OK :
-			BK_ENOMEM);
-	for (i = 0; i < m->ensemble_size; i++)
-		if (strcmp(m->fragments[last].bookies[i], s->bookies[i]) != 0 &&
-		    bk_ledger_meta_replace(m, last, i, s->bookies[i]) != 0)
-			return (BK_ENOMEM);
-	return (BK_OK);
+	return (bk_placement_set_ensemble(m, s->first_entry,
+	    (const char *const *)s->bookies));
 }
 
 /* Record in the metadata that entries after the last one may have been lost. */
@@ -59,8 +47,8 @@ record_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_weakref *g = arg;
-	const struct bk_recovery *rec = g->owner;
+	const struct bk_weakref *ref = arg;
+	const struct bk_recovery *rec = ref->owner;
 	size_t i;
 
 	*status = BK_ECANCELED;

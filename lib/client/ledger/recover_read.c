@@ -75,9 +75,7 @@ cancel_requests(struct bk_recover_fetch *f)
 	int i;
 
 	for (i = 0; i < f->tried; i++) {
-		if (f->requests[i].ticket != 0)
-			env->ops->cancel(env, f->requests[i].ticket);
-		f->requests[i].ticket = 0;
+		bk_env_cancel(env, &f->requests[i].ticket);
 	}
 }
 

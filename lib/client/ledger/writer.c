@@ -25,15 +25,6 @@ has_capacity(const struct bk_writer *w)
 		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
 }
 
-static void
-report_close(struct bk_writer *w)
-{
-	bk_done_cb *cb = w->close_cb;
-
-	w->close_cb = NULL;
-	cb(w->close_arg, w->close_status);
-}
-
 /*
  * Run the caller's pending callbacks from the event loop, in this order: one
  * acked() for the whole loop iteration, room(), failed(), and the close
@@ -58,8 +49,12 @@ run_callbacks(void *arg)
 		w->reported_failure = true;
 		w->events.failed(w->arg, w->status);
 	}
-	if (!w->pins.freed && w->close_ended && w->close_cb != NULL)
-		report_close(w);
+	if (!w->pins.freed && w->close_ended && w->close_cb != NULL) {
+		bk_done_cb *cb = w->close_cb;
+
+		w->close_cb = NULL;
+		cb(w->close_arg, w->close_status);
+	}
 	(void)bk_unpin(&w->pins, w);
 }
 
@@ -286,10 +281,8 @@ bk_writer_free(struct bk_writer *w)
 	bk_writer_lac_fini(w);
 	bk_pipeline_fini(&w->pipeline);
 	bk_change_fini(w);
-	if (w->connect != NULL)
-		w->c->env->ops->timer_free(w->connect);
-	if (w->notify != NULL)
-		w->c->env->ops->timer_free(w->notify);
+	bk_env_timer_free(w->c->env, w->connect);
+	bk_env_timer_free(w->c->env, w->notify);
 	bk_ledger_meta_fini(&w->meta);
 	bk_free_when_unpinned(&w->pins, w);
 }

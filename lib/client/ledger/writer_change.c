@@ -77,18 +77,13 @@ substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
 	return (any);
 }
 
-/*
- * Apply the ensemble change to the current metadata: append a fragment, or
- * update the last one if it starts at the same entry.
- */
+/* Apply the ensemble change to the current metadata. */
 static enum bk_update
 apply_change(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_weakref *g = arg;
-	const struct bk_writer *w = g->owner;
+	const struct bk_weakref *ref = arg;
+	const struct bk_writer *w = ref->owner;
 	const char *list[BK_ENSEMBLE_MAX];
-	size_t last = m->nfragments - 1;
-	int i;
 
 	*status = BK_ECANCELED;
 	if (w == NULL || w->status != BK_OK)
@@ -98,24 +93,8 @@ apply_change(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (!substitute(w, m, list))
 		return (BK_UPDATE_DONE);
 	m->ctoken = 0;
-	if (m->fragments[last].first_entry < w->change.first) {
-		*status = BK_ENOMEM;
-		return (bk_ledger_meta_append(m, w->change.first, list) == 0 ?
-			BK_UPDATE_WRITE :
-			BK_UPDATE_STOP);
-	}
-	if (m->fragments[last].first_entry > w->change.first) {
-		*status = BK_EBADMETA;
-		return (BK_UPDATE_STOP);
-	}
-	for (i = 0; i < m->ensemble_size; i++) {
-		if (strcmp(m->fragments[last].bookies[i], list[i]) == 0)
-			continue;
-		*status = BK_ENOMEM;
-		if (bk_ledger_meta_replace(m, last, i, list[i]) != 0)
-			return (BK_UPDATE_STOP);
-	}
-	return (BK_UPDATE_WRITE);
+	*status = bk_placement_set_ensemble(m, w->change.first, list);
+	return (*status == BK_OK ? BK_UPDATE_WRITE : BK_UPDATE_STOP);
 }
 
 static void
@@ -182,25 +161,18 @@ store_change(struct bk_writer *w, bool fresh)
 static uint64_t
 choose_spares(struct bk_writer *w)
 {
-	const char *members[BK_ENSEMBLE_MAX] = {NULL};
-	const char *spares[BK_ENSEMBLE_MAX];
-	size_t e = (size_t)w->meta.ensemble_size, i, n, used = 0;
-	uint64_t chosen = 0;
+	const char *ids[BK_ENSEMBLE_MAX];
+	uint64_t chosen = bk_pipeline_choose_spares(&w->pipeline, ids);
 
-	for (i = 0; i < e; i++)
-		members[i] = w->pipeline.members[i].id;
-	n = bk_placement_choose(w->c, members, e,
-	    (size_t)__builtin_popcountll(w->pipeline.down), true, spares);
-	for (i = 0; i < e && used < n; i++) {
-		if ((w->pipeline.down >> i & 1) == 0)
+	for (int i = 0; i < w->meta.ensemble_size; i++) {
+		if ((chosen >> i & 1) == 0)
 			continue;
-		w->change.lost[i] = strdup(members[i]);
-		w->change.spare[i] = strdup(spares[used++]);
+		w->change.lost[i] = strdup(w->pipeline.members[i].id);
+		w->change.spare[i] = strdup(ids[i]);
 		if (w->change.lost[i] == NULL || w->change.spare[i] == NULL) {
 			bk_writer_fail(w, BK_ENOMEM);
 			return (0);
 		}
-		chosen |= UINT64_C(1) << i;
 	}
 	return (chosen);
 }

@@ -16,8 +16,8 @@
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 {
-	const struct bk_weakref *g = arg;
-	const struct bk_writer *w = g->owner;
+	const struct bk_weakref *ref = arg;
+	const struct bk_writer *w = ref->owner;
 
 	*status = BK_ECANCELED;
 	if (w == NULL || w->status != BK_OK)

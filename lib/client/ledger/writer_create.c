@@ -32,6 +32,7 @@ struct creation {
 	bk_writer_cb *cb;
 	void *cb_arg;
 	struct bk_timer *begin;
+	enum bk_status status; /* error that begin() reports, or BK_OK */
 };
 
 enum bk_status
@@ -134,7 +135,9 @@ begin(void *arg)
 	size_t e = (size_t)cr->meta.ensemble_size;
 
 	cr->began = bk_now(cr->c->env);
-	if (bk_placement_check_writable(cr->c, cr->meta.ensemble_size) !=
+	if (cr->status != BK_OK)
+		finish(cr, cr->status, NULL);
+	else if (bk_placement_check_writable(cr->c, cr->meta.ensemble_size) !=
 		BK_OK ||
 	    bk_placement_choose(cr->c, NULL, 0, e, false, bookies) < e)
 		finish(cr, BK_ENOTENOUGH, NULL);
@@ -170,29 +173,12 @@ init_metadata(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
 	    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)));
 }
 
-static void
-fail_invalid(void *arg)
-{
-	struct creation *cr = arg;
-
-	finish(cr, BK_EINVAL, NULL);
-}
-
-static void
-fail_no_memory(void *arg)
-{
-	struct creation *cr = arg;
-
-	finish(cr, BK_ENOMEM, NULL);
-}
-
 void
 bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg)
 {
 	struct creation *cr;
-	bk_timer_cb *first = begin;
 
 	bk_client_defaults(c);
 	if ((cr = calloc(1, sizeof(*cr))) == NULL) {
@@ -207,11 +193,10 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 	cr->cb = cb;
 	cr->cb_arg = cb_arg;
 	bk_ledger_meta_init(&cr->meta);
-	if (bk_ledger_params_check(p) != BK_OK)
-		first = fail_invalid;
-	else if (init_metadata(&cr->meta, p) != 0)
-		first = fail_no_memory;
-	if ((cr->begin = c->env->ops->timer_new(c->env, first, cr)) == NULL) {
+	cr->status = bk_ledger_params_check(p);
+	if (cr->status == BK_OK && init_metadata(&cr->meta, p) != 0)
+		cr->status = BK_ENOMEM;
+	if ((cr->begin = c->env->ops->timer_new(c->env, begin, cr)) == NULL) {
 		bk_ledger_meta_fini(&cr->meta);
 		free(cr);
 		cb(cb_arg, BK_ENOMEM, NULL);

@@ -45,9 +45,7 @@ send_lac(struct bk_writer *w, struct bk_lac_push *push,
 	    .body = packet,
 	};
 
-	if (push->ticket != 0)
-		env->ops->cancel(env, push->ticket);
-	push->ticket = 0;
+	bk_env_cancel(env, &push->ticket);
 	if (m->state == BK_MEMBER_UP && m->peer != NULL)
 		push->ticket = env->ops->send(env, m->peer, &req,
 		    w->c->request_timeout, on_response, push);
@@ -110,9 +108,7 @@ bk_writer_lac_fini(struct bk_writer *w)
 	int i;
 
 	for (i = 0; w->pushes != NULL && i < w->meta.write_quorum; i++)
-		if (w->pushes[i].ticket != 0)
-			env->ops->cancel(env, w->pushes[i].ticket);
+		bk_env_cancel(env, &w->pushes[i].ticket);
 	free(w->pushes);
-	if (w->idle != NULL)
-		env->ops->timer_free(w->idle);
+	bk_env_timer_free(env, w->idle);
 }

@@ -36,8 +36,8 @@ on_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	const struct bk_weakref *g = arg;
-	const struct bk_writer *w = g->owner;
+	const struct bk_weakref *ref = arg;
+	const struct bk_writer *w = ref->owner;
 
 	(void)reply;
 	if (status == BK_OK && w != NULL)

@@ -82,37 +82,38 @@ pid_namespace(void)
 }
 
 static int
-self(struct lock_owner *h)
+self(struct lock_owner *owner)
 {
-	memset(h, 0, sizeof(*h));
-	if (gethostname(h->host, sizeof(h->host) - 1) != 0 ||
-	    h->host[0] == '\0')
-		(void)strlcpy(h->host, "localhost", sizeof(h->host));
-	h->pid = (long)getpid();
-	h->pid_namespace = pid_namespace();
-	if (boot_id(h->boot) != 0)
-		(void)strlcpy(h->boot, "-", sizeof(h->boot));
-	return (start_time(h->pid, &h->start));
+	memset(owner, 0, sizeof(*owner));
+	if (gethostname(owner->host, sizeof(owner->host) - 1) != 0 ||
+	    owner->host[0] == '\0')
+		(void)strlcpy(owner->host, "localhost", sizeof(owner->host));
+	owner->pid = (long)getpid();
+	owner->pid_namespace = pid_namespace();
+	if (boot_id(owner->boot) != 0)
+		(void)strlcpy(owner->boot, "-", sizeof(owner->boot));
+	return (start_time(owner->pid, &owner->start));
 }
 
 void
 bk_lock_owner_self(uint64_t nonce, char out[128])
 {
-	struct lock_owner h;
+	struct lock_owner owner;
 
-	(void)self(&h); /* the start time stays 0 if unknown */
-	(void)snprintf(out, 128, "%s %ld %s %llu %llu %016llx", h.host, h.pid,
-	    h.boot, h.start, h.pid_namespace, (unsigned long long)nonce);
+	(void)self(&owner); /* the start time stays 0 if unknown */
+	(void)snprintf(out, 128, "%s %ld %s %llu %llu %016llx", owner.host,
+	    owner.pid, owner.boot, owner.start, owner.pid_namespace,
+	    (unsigned long long)nonce);
 }
 
 void
 bk_lock_owner_text(const char *lock_owner, char out[BK_LOCK_OWNER_TEXT])
 {
-	struct lock_owner h;
+	struct lock_owner owner;
 
-	if (sscanf(lock_owner, "%32s %ld", h.host, &h.pid) == 2)
+	if (sscanf(lock_owner, "%32s %ld", owner.host, &owner.pid) == 2)
 		(void)snprintf(out, BK_LOCK_OWNER_TEXT, "process %ld on %s",
-		    h.pid, h.host);
+		    owner.pid, owner.host);
 	else
 		(void)strlcpy(out, lock_owner, BK_LOCK_OWNER_TEXT);
 }

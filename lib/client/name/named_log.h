@@ -102,7 +102,7 @@ const struct bk_chain *bk_named_log_reader_chain(
  * there is none yet, and may run before the function returns.
  */
 typedef void bk_named_log_ledger_cb(void *arg, enum bk_status status,
-    const struct bk_named_log_ledger *place);
+    const struct bk_named_log_ledger *ledger);
 void bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
     bk_named_log_ledger_cb *cb, void *arg);
 /*

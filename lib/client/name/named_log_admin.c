@@ -42,7 +42,10 @@ finish(struct change *c, enum bk_status status)
 	free(c);
 }
 
-/* Deleting the ledgers at positions [from, to), and each page they empty. */
+/*
+ * Deleting the ledgers at positions [from, to), and the chain pages that become
+ * empty.
+ */
 
 static void remove_page(struct change *c);
 
@@ -80,7 +83,8 @@ remove_page(struct change *c)
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
-	    (c->from - 1) / BK_CHAIN_PAGE, path); /* on error, "" fails below */
+	    /* a failure leaves "", which the store rejects */
+	    (c->from - 1) / BK_CHAIN_PAGE, path);
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,
 	    page_removed, c);
 }
@@ -95,7 +99,10 @@ ledger_removed(void *arg, enum bk_status status)
 		return;
 	}
 	c->from++;
-	/* A deleted chain loses its last page too. */
+	/*
+	 * Remove a page once its last ledger is deleted. DELETE also removes
+	 * the final, partly filled page.
+	 */
 	if (c->from % BK_CHAIN_PAGE == 0 ||
 	    (c->kind == DELETE && c->from == c->to))
 		remove_page(c);
@@ -307,12 +314,6 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	read_chain(c);
 }
 
-static void
-find_chain(struct change *c)
-{
-	bk_named_log_lookup(c->client->tree, c->name, name_looked_up, c);
-}
-
 static struct change *
 change_new(struct bk_client *client, const char *name, bk_done_cb *cb,
     void *arg)
@@ -340,7 +341,7 @@ bk_named_log_truncate(struct bk_client *client, const char *name,
 		return;
 	c->kind = TRUNCATE;
 	c->position = position;
-	find_chain(c);
+	bk_named_log_lookup(client->tree, c->name, name_looked_up, c);
 }
 
 void
@@ -352,7 +353,7 @@ bk_named_log_delete(struct bk_client *client, const char *name, bk_done_cb *cb,
 	if (c == NULL)
 		return;
 	c->kind = DELETE;
-	find_chain(c);
+	bk_named_log_lookup(client->tree, c->name, name_looked_up, c);
 }
 
 void
@@ -365,7 +366,7 @@ bk_named_log_set(struct bk_client *client, const char *name,
 		return;
 	c->kind = SET;
 	c->settings = *settings;
-	find_chain(c);
+	bk_named_log_lookup(client->tree, c->name, name_looked_up, c);
 }
 
 /* Listing. */

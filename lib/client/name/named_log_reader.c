@@ -22,8 +22,8 @@ struct bk_named_log_reader {
 
 	bk_named_log_reader_cb *opened;
 	void *opened_arg;
-	bk_named_log_ledger_cb *placed; /* callback of the pending lookup */
-	void *placed_arg;
+	bk_named_log_ledger_cb *found; /* callback of the pending lookup */
+	void *found_arg;
 	uint64_t position;
 	bk_done_cb *waiting;
 	void *waiting_arg;
@@ -32,7 +32,7 @@ struct bk_named_log_reader {
 };
 
 static void find_ledger(struct bk_named_log_reader *r);
-static void read_watched(struct bk_named_log_reader *r);
+static void read_watched(void *arg);
 
 /* Opening. */
 
@@ -83,11 +83,11 @@ static void
 finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
     int64_t ledger_id)
 {
-	bk_named_log_ledger_cb *cb = r->placed;
-	struct bk_named_log_ledger place = {r->position, ledger_id};
+	bk_named_log_ledger_cb *cb = r->found;
+	struct bk_named_log_ledger ledger = {r->position, ledger_id};
 
-	r->placed = NULL;
-	cb(r->placed_arg, status, status == BK_OK ? &place : NULL);
+	r->found = NULL;
+	cb(r->found_arg, status, status == BK_OK ? &ledger : NULL);
 }
 
 /*
@@ -170,8 +170,8 @@ void
 bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
     bk_named_log_ledger_cb *cb, void *arg)
 {
-	r->placed = cb;
-	r->placed_arg = arg;
+	r->found = cb;
+	r->found_arg = arg;
 	r->position = position;
 	find_ledger(r);
 }
@@ -208,8 +208,9 @@ watched_read(void *arg, enum bk_status status,
 }
 
 static void
-read_watched(struct bk_named_log_reader *r)
+read_watched(void *arg)
 {
+	struct bk_named_log_reader *r = arg;
 	struct bk_watch watch = {on_watch_event, r};
 
 	if (r->waiting == NULL)
@@ -217,12 +218,6 @@ read_watched(struct bk_named_log_reader *r)
 	bk_meta_unwatch(r->client->tree->meta, on_watch_event, r);
 	bk_pin(&r->pins);
 	bk_chain_read(r->client->tree, r->chain_id, watch, watched_read, r);
-}
-
-static void
-on_retry(void *arg)
-{
-	read_watched(arg);
 }
 
 void
@@ -251,7 +246,7 @@ bk_named_log_reader_open(struct bk_client *c, const char *name,
 	r->opened_arg = arg;
 	r->page_number = UINT64_MAX;
 	(void)strlcpy(r->name, name, sizeof(r->name));
-	r->retry = c->env->ops->timer_new(c->env, on_retry, r);
+	r->retry = c->env->ops->timer_new(c->env, read_watched, r);
 	if (r->retry == NULL) {
 		free(r);
 		cb(arg, BK_ENOMEM, NULL);

@@ -38,29 +38,29 @@ struct retention_scan {
 	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
 };
 
-static void examine_next(struct retention_scan *k);
-static void read_clock(struct retention_scan *k);
+static void examine_next(struct retention_scan *scan);
+static void read_clock(struct retention_scan *scan);
 
 static void
-finish(struct retention_scan *k, enum bk_status status)
+finish(struct retention_scan *scan, enum bk_status status)
 {
-	bk_named_log_reader_free(k->reader);
-	k->cb(k->arg, status, k->keep);
-	free(k);
+	bk_named_log_reader_free(scan->reader);
+	scan->cb(scan->arg, status, scan->keep);
+	free(scan);
 }
 
 static void
-begin_size(struct retention_scan *k)
+begin_size(struct retention_scan *scan)
 {
-	const struct bk_chain *chain = bk_named_log_reader_chain(k->reader);
+	const struct bk_chain *chain = bk_named_log_reader_chain(scan->reader);
 
-	if (k->limits.bytes == 0) {
-		finish(k, BK_OK);
+	if (scan->limits.bytes == 0) {
+		finish(scan, BK_OK);
 		return;
 	}
-	k->by = BY_SIZE;
-	k->position = chain->count - 1;
-	examine_next(k);
+	scan->by = BY_SIZE;
+	scan->position = chain->count - 1;
+	examine_next(scan);
 }
 
 /*
@@ -73,172 +73,172 @@ begin_size(struct retention_scan *k)
  * writer's ledger look older.
  */
 static int64_t
-begun_ms(struct retention_scan *k, const struct bk_ledger_meta *m,
+begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
     int64_t created_ms)
 {
-	int64_t previous = k->lag_ms;
+	int64_t previous = scan->lag_ms;
 
-	k->lag_ms = 0;
+	scan->lag_ms = 0;
 	if (m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < created_ms)
-		k->lag_ms = created_ms - m->ctime_ms;
-	return (created_ms - MIN(previous, k->lag_ms));
+		scan->lag_ms = created_ms - m->ctime_ms;
+	return (created_ms - MIN(previous, scan->lag_ms));
 }
 
 /* A time in the future or before an earlier ledger's comes from a wrong clock.
  * It is ignored, and a later ledger decides. */
 static void
-check_age(struct retention_scan *k, const struct bk_ledger_meta *m,
+check_age(struct retention_scan *scan, const struct bk_ledger_meta *m,
     int64_t created_ms)
 {
-	int64_t limit = MIN(k->now_ms, bk_wall_ms()) - k->limits.age_ms;
-	int64_t begun = m != NULL ? begun_ms(k, m, created_ms) : -1;
+	int64_t limit = MIN(scan->now_ms, bk_wall_ms()) - scan->limits.age_ms;
+	int64_t begun = m != NULL ? begun_ms(scan, m, created_ms) : -1;
 
-	if (begun >= k->expired_ms && begun <= k->now_ms) {
+	if (begun >= scan->expired_ms && begun <= scan->now_ms) {
 		if (begun >= limit) {
-			begin_size(k);
+			begin_size(scan);
 			return;
 		}
-		if (k->position > k->keep && k->must_read_clock) {
-			read_clock(k);
+		if (scan->position > scan->keep && scan->must_read_clock) {
+			read_clock(scan);
 			return;
 		}
-		k->keep = k->position;
-		k->expired_ms = begun;
+		scan->keep = scan->position;
+		scan->expired_ms = begun;
 	}
-	k->position++;
-	examine_next(k);
+	scan->position++;
+	examine_next(scan);
 }
 
 static void
-check_size(struct retention_scan *k, const struct bk_ledger_meta *m)
+check_size(struct retention_scan *scan, const struct bk_ledger_meta *m)
 {
-	k->bytes += m != NULL ? m->length : 0;
-	if (k->bytes >= k->limits.bytes) {
-		k->keep = k->position;
-		finish(k, BK_OK);
+	scan->bytes += m != NULL ? m->length : 0;
+	if (scan->bytes >= scan->limits.bytes) {
+		scan->keep = scan->position;
+		finish(scan, BK_OK);
 		return;
 	}
-	k->position--;
-	examine_next(k);
+	scan->position--;
+	examine_next(scan);
 }
 
 /* Examine one ledger. One that was deleted manually has no age and no size. */
 static void
 on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct retention_scan *k = arg;
+	struct retention_scan *scan = arg;
 	struct bk_ledger_meta m;
 
 	bk_ledger_meta_init(&m);
 	if (status == BK_OK)
 		status = bk_ledger_meta_decode(reply->data, &m, NULL);
 	/* Damaged metadata has no age either, and must not block expiry. */
-	if (k->by == BY_AGE && status == BK_EBADMETA)
+	if (scan->by == BY_AGE && status == BK_EBADMETA)
 		status = BK_ENONODE;
 	if (status != BK_OK && status != BK_ENONODE)
-		finish(k, status);
-	else if (k->by == BY_AGE)
-		check_age(k, status == BK_OK ? &m : NULL,
+		finish(scan, status);
+	else if (scan->by == BY_AGE)
+		check_age(scan, status == BK_OK ? &m : NULL,
 		    reply->stat.created_ms);
 	else
-		check_size(k, status == BK_OK ? &m : NULL);
+		check_size(scan, status == BK_OK ? &m : NULL);
 	bk_ledger_meta_fini(&m);
 }
 
 static void
 on_ledger_found(void *arg, enum bk_status status,
-    const struct bk_named_log_ledger *place)
+    const struct bk_named_log_ledger *ledger)
 {
-	struct retention_scan *k = arg;
-	const struct bk_tree *tree = k->client->tree;
+	struct retention_scan *scan = arg;
+	const struct bk_tree *tree = scan->client->tree;
 	char path[BK_PATH_MAX + 1];
 
-	if (status != BK_OK || place->position != k->position) {
+	if (status != BK_OK || ledger->position != scan->position) {
 		/* Another process is truncating the log. */
-		finish(k, status == BK_ENOENTRY ? BK_OK : status);
+		finish(scan, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}
-	/* on error, "" fails below */
-	(void)bk_ledger_path(tree, place->ledger_id, path);
-	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, k);
+	/* A failure leaves an empty path, which the metadata store rejects. */
+	(void)bk_ledger_path(tree, ledger->ledger_id, path);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, scan);
 }
 
 static void
-examine_next(struct retention_scan *k)
+examine_next(struct retention_scan *scan)
 {
-	const struct bk_chain *chain = bk_named_log_reader_chain(k->reader);
+	const struct bk_chain *chain = bk_named_log_reader_chain(scan->reader);
 
-	if (k->by == BY_AGE && k->position >= chain->count)
-		begin_size(k);
-	else if (k->by == BY_SIZE && k->position <= k->keep)
-		finish(k, BK_OK);
+	if (scan->by == BY_AGE && scan->position >= chain->count)
+		begin_size(scan);
+	else if (scan->by == BY_SIZE && scan->position <= scan->keep)
+		finish(scan, BK_OK);
 	else
-		bk_named_log_reader_at(k->reader, k->position, on_ledger_found,
-		    k);
+		bk_named_log_reader_at(scan->reader, scan->position,
+		    on_ledger_found, scan);
 }
 
 static void
-begin_age(struct retention_scan *k, int64_t now_ms)
+begin_age(struct retention_scan *scan, int64_t now_ms)
 {
-	k->now_ms = now_ms;
-	k->expired_ms = 0;
-	k->lag_ms = INT64_MAX;
-	k->position = k->keep;
-	examine_next(k);
+	scan->now_ms = now_ms;
+	scan->expired_ms = 0;
+	scan->lag_ms = INT64_MAX;
+	scan->position = scan->keep;
+	examine_next(scan);
 }
 
 static void
 clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct retention_scan *k = arg;
+	struct retention_scan *scan = arg;
 
-	k->must_read_clock = false;
+	scan->must_read_clock = false;
 	if (status == BK_OK)
-		begin_age(k, reply->stat.modified_ms);
+		begin_age(scan, reply->stat.modified_ms);
 	else
-		finish(k, status);
+		finish(scan, status);
 }
 
 /* Reads the metadata store's clock by touching a node that holds no data. */
 static void
-read_clock(struct retention_scan *k)
+read_clock(struct retention_scan *scan)
 {
 	char path[BK_PATH_MAX + 1];
 
-	bk_tree_path(k->client->tree, path, "-bk/names");
-	bk_meta_set(k->client->tree->meta, path, bk_text_bytes(""),
-	    BK_ANY_VERSION, clock_read, k);
+	bk_tree_path(scan->client->tree, path, "-bk/names");
+	bk_meta_set(scan->client->tree->meta, path, bk_text_bytes(""),
+	    BK_ANY_VERSION, clock_read, scan);
 }
 
 static void
-begin(struct retention_scan *k, const struct bk_chain *chain)
+begin(struct retention_scan *scan, const struct bk_chain *chain)
 {
 	uint64_t n = chain->count - chain->first;
 
-	if (k->own_limits)
-		k->limits = (struct bk_retention){chain->keep_age_ms,
+	if (scan->own_limits)
+		scan->limits = (struct bk_retention){chain->keep_age_ms,
 		    chain->keep_bytes, chain->keep_count};
-	k->keep = chain->first;
-	if (k->limits.count > 0 && n > (uint64_t)k->limits.count)
-		k->keep = chain->count - (uint64_t)k->limits.count;
+	scan->keep = chain->first;
+	if (scan->limits.count > 0 && n > (uint64_t)scan->limits.count)
+		scan->keep = chain->count - (uint64_t)scan->limits.count;
 	if (n < 2)
-		finish(k, BK_OK);
-	else if (k->limits.age_ms > 0)
-		begin_age(k, bk_host_ms());
+		finish(scan, BK_OK);
+	else if (scan->limits.age_ms > 0)
+		begin_age(scan, bk_host_ms());
 	else
-		begin_size(k);
+		begin_size(scan);
 }
 
 static void
 opened(void *arg, enum bk_status status, struct bk_named_log_reader *r)
 {
-	struct retention_scan *k = arg;
+	struct retention_scan *scan = arg;
 
-	k->reader = r;
+	scan->reader = r;
 	if (status != BK_OK)
-		finish(k, status);
+		finish(scan, status);
 	else
-		begin(k, bk_named_log_reader_chain(r));
+		begin(scan, bk_named_log_reader_chain(r));
 }
 
 void
@@ -246,18 +246,18 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run,
     bk_named_log_expired_cb *cb, void *arg)
 {
-	struct retention_scan *k = calloc(1, sizeof(*k));
+	struct retention_scan *scan = calloc(1, sizeof(*scan));
 
-	if (k == NULL) {
+	if (scan == NULL) {
 		cb(arg, BK_ENOMEM, 0);
 		return;
 	}
-	k->client = c;
-	k->must_read_clock = !dry_run;
-	k->own_limits = limits == NULL;
+	scan->client = c;
+	scan->must_read_clock = !dry_run;
+	scan->own_limits = limits == NULL;
 	if (limits != NULL)
-		k->limits = *limits;
-	k->cb = cb;
-	k->arg = arg;
-	bk_named_log_reader_open(c, name, opened, k);
+		scan->limits = *limits;
+	scan->cb = cb;
+	scan->arg = arg;
+	bk_named_log_reader_open(c, name, opened, scan);
 }

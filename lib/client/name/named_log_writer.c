@@ -603,8 +603,7 @@ bk_named_log_writer_free(struct bk_named_log_writer *w)
 	bk_writer_lock_free(w->lock);
 	bk_recover_abort(w->recovery);
 	bk_writer_free(w->writer);
-	if (w->age != NULL)
-		env(w)->timer_free(w->age);
+	bk_env_timer_free(w->client->env, w->age);
 	free(w->password);
 	bk_free_when_unpinned(&w->pins, w);
 }

@@ -16,30 +16,30 @@
 #define RETRY_DELAY (100 * BK_MS)
 #define RELEASE_TIMEOUT (5 * BK_SECOND) /* session expiry is the fallback */
 
-static void append(struct bk_writer_lock *h);
-static void release(struct bk_writer_lock *h);
+static void append(struct bk_writer_lock *lock);
+static void release(struct bk_writer_lock *lock);
 
 void
-bk_writer_lock_retry(struct bk_writer_lock *h)
+bk_writer_lock_retry(struct bk_writer_lock *lock)
 {
-	h->client->env->ops->timer_set(h->retry, RETRY_DELAY);
+	lock->client->env->ops->timer_set(lock->retry, RETRY_DELAY);
 }
 
 struct bk_meta_op
-bk_writer_lock_create_node(struct bk_writer_lock *h)
+bk_writer_lock_create_node(struct bk_writer_lock *lock)
 {
 	return ((struct bk_meta_op){.kind = BK_OP_CREATE,
-	    .path = h->lock_path,
-	    .data = bk_text_bytes(h->self),
+	    .path = lock->lock_path,
+	    .data = bk_text_bytes(lock->self),
 	    .node = BK_NODE_EPHEMERAL,
 	    .acl = BK_ACL_CONF});
 }
 
 struct bk_meta_op
-bk_writer_lock_delete_node(struct bk_writer_lock *h)
+bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 {
 	return ((struct bk_meta_op){.kind = BK_OP_DELETE,
-	    .path = h->lock_path,
+	    .path = lock->lock_path,
 	    .version = BK_ANY_VERSION});
 }
 
@@ -48,9 +48,10 @@ bk_writer_lock_delete_node(struct bk_writer_lock *h)
  * reread. Truncation and changes of settings do not affect the lock.
  */
 static bool
-still_owned(const struct bk_writer_lock *h, const struct bk_chain_snapshot *at)
+still_owned(const struct bk_writer_lock *lock,
+    const struct bk_chain_snapshot *at)
 {
-	return (at->chain.epoch == h->at.chain.epoch &&
+	return (at->chain.epoch == lock->at.chain.epoch &&
 	    at->chain.state == BK_CHAIN_WRITING);
 }
 
@@ -61,58 +62,58 @@ static void
 restore_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
-	h->state = HELD;
-	if (status == BK_OK && still_owned(h, at))
-		h->at = *at;
-	if (h->release_waits)
-		release(h);
-	else if (status != BK_OK || still_owned(h, at))
-		bk_writer_lock_retry(h);
+	lock->state = HELD;
+	if (status == BK_OK && still_owned(lock, at))
+		lock->at = *at;
+	if (lock->release_waits)
+		release(lock);
+	else if (status != BK_OK || still_owned(lock, at))
+		bk_writer_lock_retry(lock);
 }
 
 static void
 on_restored(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
 	if (status == BK_EVERSION) {
-		bk_pin(&h->pins);
-		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
-		    restore_reread, h);
+		bk_pin(&lock->pins);
+		bk_chain_read(lock->client->tree, lock->chain_id, BK_NO_WATCH,
+		    restore_reread, lock);
 		return;
 	}
-	h->state = HELD;
+	lock->state = HELD;
 	if (status == BK_OK)
-		h->at = *at;
-	if (h->release_waits)
-		release(h);
+		lock->at = *at;
+	if (lock->release_waits)
+		release(lock);
 	else if (status == BK_OK)
-		bk_writer_lock_watch(h);
+		bk_writer_lock_watch(lock);
 	else
-		bk_writer_lock_retry(h);
+		bk_writer_lock_retry(lock);
 }
 
 static void
-restore_node(struct bk_writer_lock *h)
+restore_node(struct bk_writer_lock *lock)
 {
-	struct bk_meta_op create = bk_writer_lock_create_node(h);
+	struct bk_meta_op create = bk_writer_lock_create_node(lock);
 
-	if (h->state != HELD) {
-		bk_writer_lock_retry(h);
+	if (lock->state != HELD) {
+		bk_writer_lock_retry(lock);
 		return;
 	}
-	h->state = CHANGING;
-	h->next = h->at;
-	bk_pin(&h->pins);
-	bk_chain_commit(h->client->tree, &h->at, &h->next, &create, 1,
-	    on_restored, h);
+	lock->state = CHANGING;
+	lock->next = lock->at;
+	bk_pin(&lock->pins);
+	bk_chain_commit(lock->client->tree, &lock->at, &lock->next, &create, 1,
+	    on_restored, lock);
 }
 
 static void
@@ -126,67 +127,67 @@ on_node_event(void *arg, enum bk_watch_event event, const char *path)
 static void
 on_node_checked(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
 	(void)r;
-	if (!bk_unpin(&h->pins, h) || h->state == RELEASED)
+	if (!bk_unpin(&lock->pins, lock) || lock->state == RELEASED)
 		return;
 	if (status == BK_ENONODE)
-		restore_node(h);
+		restore_node(lock);
 	else if (status != BK_OK)
-		bk_writer_lock_retry(h);
+		bk_writer_lock_retry(lock);
 }
 
 void
-bk_writer_lock_watch(struct bk_writer_lock *h)
+bk_writer_lock_watch(struct bk_writer_lock *lock)
 {
-	struct bk_watch watch = {on_node_event, h};
+	struct bk_watch watch = {on_node_event, lock};
 
-	if (h->state == RELEASED)
+	if (lock->state == RELEASED)
 		return;
-	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
-	bk_pin(&h->pins);
-	bk_meta_exists(h->client->tree->meta, h->lock_path, watch,
-	    on_node_checked, h);
+	bk_meta_unwatch(lock->client->tree->meta, on_node_event, lock);
+	bk_pin(&lock->pins);
+	bk_meta_exists(lock->client->tree->meta, lock->lock_path, watch,
+	    on_node_checked, lock);
 }
 
 static void
-retry_while_held(struct bk_writer_lock *h)
+retry_while_held(struct bk_writer_lock *lock)
 {
 	/*
 	 * Set the watch first: the append may fail at once and free the lock.
 	 */
-	bk_writer_lock_watch(h);
-	if (h->changed != NULL && h->state == HELD)
-		append(h); /* deferred while the node was recreated */
+	bk_writer_lock_watch(lock);
+	if (lock->changed != NULL && lock->state == HELD)
+		append(lock); /* deferred while the node was recreated */
 }
 
 static void
 on_retry(void *arg)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (h->state == ACQUIRING)
-		bk_writer_lock_acquire(h);
-	else if (h->state == RELEASED)
-		release(h);
+	if (lock->state == ACQUIRING)
+		bk_writer_lock_acquire(lock);
+	else if (lock->state == RELEASED)
+		release(lock);
 	else
-		retry_while_held(h);
+		retry_while_held(lock);
 }
 
 /* Appending a ledger and releasing the lock. */
 
 static void
-change_done(struct bk_writer_lock *h, enum bk_status status,
+change_done(struct bk_writer_lock *lock, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	bk_done_cb *changed = h->changed;
+	bk_done_cb *changed = lock->changed;
 
-	h->state = HELD;
-	h->changed = NULL;
+	lock->state = HELD;
+	lock->changed = NULL;
 	if (status == BK_OK)
-		h->at = *at;
-	changed(h->changed_arg,
+		lock->at = *at;
+	changed(lock->changed_arg,
 	    bk_writer_lock_is_conflict(status) ? BK_EFENCED : status);
 }
 
@@ -200,21 +201,21 @@ static void
 append_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
 	if (status != BK_OK) {
-		change_done(h, status, NULL);
-	} else if (!still_owned(h, at)) {
-		change_done(h, BK_EFENCED, NULL);
-	} else if (at->chain.count == h->next.chain.count) {
-		change_done(h, BK_OK, at);
-	} else if (h->append_lost || at->version != h->at.version) {
-		h->at = *at;
-		append(h);
+		change_done(lock, status, NULL);
+	} else if (!still_owned(lock, at)) {
+		change_done(lock, BK_EFENCED, NULL);
+	} else if (at->chain.count == lock->next.chain.count) {
+		change_done(lock, BK_OK, at);
+	} else if (lock->append_lost || at->version != lock->at.version) {
+		lock->at = *at;
+		append(lock);
 	} else {
-		change_done(h, BK_EFENCED, NULL);
+		change_done(lock, BK_EFENCED, NULL);
 	}
 }
 
@@ -222,58 +223,59 @@ static void
 append_done(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
-	h->append_lost = status == BK_ESTORE || status == BK_ESESSION;
-	if (!h->append_lost && status != BK_EVERSION) {
-		change_done(h, status, at);
+	lock->append_lost = status == BK_ESTORE || status == BK_ESESSION;
+	if (!lock->append_lost && status != BK_EVERSION) {
+		change_done(lock, status, at);
 		return;
 	}
-	bk_pin(&h->pins);
-	bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH, append_reread,
-	    h);
+	bk_pin(&lock->pins);
+	bk_chain_read(lock->client->tree, lock->chain_id, BK_NO_WATCH,
+	    append_reread, lock);
 }
 
 static void
-append(struct bk_writer_lock *h)
+append(struct bk_writer_lock *lock)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_meta_op check = {.kind = BK_OP_CHECK,
 	    .path = path,
-	    .version = h->append_version};
-	struct bk_chain_page *page = &h->next.last_page;
+	    .version = lock->append_version};
+	struct bk_chain_page *page = &lock->next.last_page;
 
-	h->state = CHANGING;
-	h->next = h->at;
-	if (h->at.chain.count % BK_CHAIN_PAGE == 0) {
+	lock->state = CHANGING;
+	lock->next = lock->at;
+	if (lock->at.chain.count % BK_CHAIN_PAGE == 0) {
 		page->n = 0;
-		h->next.page_version = -1;
+		lock->next.page_version = -1;
 	}
-	page->ledgers[page->n++] = h->append_ledger;
-	h->next.chain.count++;
-	if (bk_ledger_path(h->client->tree, h->append_ledger, path) != 0) {
-		change_done(h, BK_EBADMETA, NULL);
+	page->ledgers[page->n++] = lock->append_ledger;
+	lock->next.chain.count++;
+	if (bk_ledger_path(lock->client->tree, lock->append_ledger, path) !=
+	    0) {
+		change_done(lock, BK_EBADMETA, NULL);
 		return;
 	}
-	bk_pin(&h->pins);
-	bk_chain_commit(h->client->tree, &h->at, &h->next, &check, 1,
-	    append_done, h);
+	bk_pin(&lock->pins);
+	bk_chain_commit(lock->client->tree, &lock->at, &lock->next, &check, 1,
+	    append_done, lock);
 }
 
 void
-bk_writer_lock_append(struct bk_writer_lock *h, int64_t ledger_id,
+bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg)
 {
-	h->changed = cb;
-	h->changed_arg = arg;
-	h->append_ledger = ledger_id;
-	h->append_version = version;
-	if (h->state == HELD)
-		append(h);
+	lock->changed = cb;
+	lock->changed_arg = arg;
+	lock->append_ledger = ledger_id;
+	lock->append_version = version;
+	if (lock->state == HELD)
+		append(lock);
 	else
-		bk_writer_lock_retry(h);
+		bk_writer_lock_retry(lock);
 }
 
 /*
@@ -282,12 +284,12 @@ bk_writer_lock_append(struct bk_writer_lock *h, int64_t ledger_id,
  * owner to end the log.
  */
 static void
-finish_release(struct bk_writer_lock *h, enum bk_status status)
+finish_release(struct bk_writer_lock *lock, enum bk_status status)
 {
-	bk_done_cb *changed = h->changed;
+	bk_done_cb *changed = lock->changed;
 
-	h->changed = NULL;
-	changed(h->changed_arg,
+	lock->changed = NULL;
+	changed(lock->changed_arg,
 	    bk_writer_lock_is_conflict(status) ? BK_OK : status);
 }
 
@@ -295,15 +297,15 @@ static void
 release_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
-	if (status == BK_OK && still_owned(h, at)) {
-		h->at = *at;
-		release(h);
+	if (status == BK_OK && still_owned(lock, at)) {
+		lock->at = *at;
+		release(lock);
 	} else {
-		finish_release(h, status);
+		finish_release(lock, status);
 	}
 }
 
@@ -311,55 +313,56 @@ static void
 on_released(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
 {
-	struct bk_writer_lock *h = arg;
+	struct bk_writer_lock *lock = arg;
 
 	(void)at;
-	if (!bk_unpin(&h->pins, h))
+	if (!bk_unpin(&lock->pins, lock))
 		return;
 	if ((status == BK_ESTORE || status == BK_ESESSION) &&
-	    bk_meta_now(h->client->tree->meta) < h->release_until) {
-		bk_writer_lock_retry(h);
+	    bk_meta_now(lock->client->tree->meta) < lock->release_until) {
+		bk_writer_lock_retry(lock);
 	} else if (status == BK_EVERSION) {
-		bk_pin(&h->pins);
-		bk_chain_read(h->client->tree, h->chain_id, BK_NO_WATCH,
-		    release_reread, h);
-	} else if (status == BK_ENONODE && !h->release_bare) {
-		h->release_bare = true;
-		release(h);
+		bk_pin(&lock->pins);
+		bk_chain_read(lock->client->tree, lock->chain_id, BK_NO_WATCH,
+		    release_reread, lock);
+	} else if (status == BK_ENONODE && !lock->release_bare) {
+		lock->release_bare = true;
+		release(lock);
 	} else {
-		finish_release(h, status);
+		finish_release(lock, status);
 	}
 }
 
 static void
-release(struct bk_writer_lock *h)
+release(struct bk_writer_lock *lock)
 {
-	struct bk_meta_op drop = bk_writer_lock_delete_node(h);
+	struct bk_meta_op drop = bk_writer_lock_delete_node(lock);
 
-	h->state = RELEASED;
-	h->next = h->at;
-	h->next.chain.holder[0] = '\0';
-	if (h->release_ended)
-		h->next.chain.state = BK_CHAIN_ENDED;
-	bk_pin(&h->pins);
-	bk_chain_commit(h->client->tree, &h->at, &h->next, &drop,
-	    h->release_bare ? 0 : 1, on_released, h);
+	lock->state = RELEASED;
+	lock->next = lock->at;
+	lock->next.chain.holder[0] = '\0';
+	if (lock->release_ended)
+		lock->next.chain.state = BK_CHAIN_ENDED;
+	bk_pin(&lock->pins);
+	bk_chain_commit(lock->client->tree, &lock->at, &lock->next, &drop,
+	    lock->release_bare ? 0 : 1, on_released, lock);
 }
 
 void
-bk_writer_lock_release(struct bk_writer_lock *h, bool ended, bk_done_cb *cb,
+bk_writer_lock_release(struct bk_writer_lock *lock, bool ended, bk_done_cb *cb,
     void *arg)
 {
-	h->client->env->ops->timer_stop(h->retry);
-	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
-	h->changed = cb;
-	h->changed_arg = arg;
-	h->release_ended = ended;
-	h->release_until = bk_meta_now(h->client->tree->meta) + RELEASE_TIMEOUT;
-	if (h->state == CHANGING)
-		h->release_waits = true;
+	lock->client->env->ops->timer_stop(lock->retry);
+	bk_meta_unwatch(lock->client->tree->meta, on_node_event, lock);
+	lock->changed = cb;
+	lock->changed_arg = arg;
+	lock->release_ended = ended;
+	lock->release_until =
+	    bk_meta_now(lock->client->tree->meta) + RELEASE_TIMEOUT;
+	if (lock->state == CHANGING)
+		lock->release_waits = true;
 	else
-		release(h);
+		release(lock);
 }
 
 /* Creation and destruction. */
@@ -369,53 +372,53 @@ bk_writer_lock_open(struct bk_client *c, const char *name,
     const struct bk_chain *settings, bool fence, bk_writer_lock_may_cb *may,
     bk_writer_lock_cb *cb, void *arg)
 {
-	struct bk_writer_lock *h = calloc(1, sizeof(*h));
+	struct bk_writer_lock *lock = calloc(1, sizeof(*lock));
 	uint64_t nonce;
 
-	if (h == NULL)
+	if (lock == NULL)
 		return (NULL);
-	h->client = c;
-	(void)strlcpy(h->name, name, sizeof(h->name));
-	h->settings = *settings;
-	h->fence = fence;
-	h->may = may;
-	h->acquired = cb;
-	h->acquired_arg = arg;
+	lock->client = c;
+	(void)strlcpy(lock->name, name, sizeof(lock->name));
+	lock->settings = *settings;
+	lock->fence = fence;
+	lock->may = may;
+	lock->acquired = cb;
+	lock->acquired_arg = arg;
 	c->env->ops->random(c->env, &nonce, sizeof(nonce));
-	bk_lock_owner_self(nonce, h->self);
-	h->retry = c->env->ops->timer_new(c->env, on_retry, h);
-	if (h->retry == NULL) {
-		free(h);
+	bk_lock_owner_self(nonce, lock->self);
+	lock->retry = c->env->ops->timer_new(c->env, on_retry, lock);
+	if (lock->retry == NULL) {
+		free(lock);
 		return (NULL);
 	}
-	bk_writer_lock_acquire(h);
-	return (h);
+	bk_writer_lock_acquire(lock);
+	return (lock);
 }
 
 void
-bk_writer_lock_free(struct bk_writer_lock *h)
+bk_writer_lock_free(struct bk_writer_lock *lock)
 {
-	if (h == NULL)
+	if (lock == NULL)
 		return;
-	bk_meta_unwatch(h->client->tree->meta, on_node_event, h);
-	h->client->env->ops->timer_free(h->retry);
-	bk_free_when_unpinned(&h->pins, h);
+	bk_meta_unwatch(lock->client->tree->meta, on_node_event, lock);
+	lock->client->env->ops->timer_free(lock->retry);
+	bk_free_when_unpinned(&lock->pins, lock);
 }
 
 const struct bk_chain_snapshot *
-bk_writer_lock_chain(const struct bk_writer_lock *h)
+bk_writer_lock_chain(const struct bk_writer_lock *lock)
 {
-	return (&h->at);
+	return (&lock->at);
 }
 
 bool
-bk_writer_lock_found_ended(const struct bk_writer_lock *h)
+bk_writer_lock_found_ended(const struct bk_writer_lock *lock)
 {
-	return (h->found_ended);
+	return (lock->found_ended);
 }
 
 int64_t
-bk_writer_lock_chain_id(const struct bk_writer_lock *h)
+bk_writer_lock_chain_id(const struct bk_writer_lock *lock)
 {
-	return (h->chain_id);
+	return (lock->chain_id);
 }

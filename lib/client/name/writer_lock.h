@@ -39,24 +39,24 @@ struct bk_writer_lock *bk_writer_lock_open(struct bk_client *c,
  * Free the lock without releasing it; its node disappears when the session
  * ends. No callback runs afterwards. Accepts NULL.
  */
-void bk_writer_lock_free(struct bk_writer_lock *h);
+void bk_writer_lock_free(struct bk_writer_lock *lock);
 
 /* Return the chain as last read or changed. Valid once the lock is held. */
 const struct bk_chain_snapshot *bk_writer_lock_chain(
-    const struct bk_writer_lock *h);
-int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *h);
+    const struct bk_writer_lock *lock);
+int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *lock);
 
 /*
  * Append a ledger to the chain, in a transaction that checks that the ledger's
  * metadata still has this version. cb gets EFENCED if another writer has taken
  * the lock. Only one change may be pending at a time.
  */
-void bk_writer_lock_append(struct bk_writer_lock *h, int64_t ledger_id,
+void bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
 /* Return whether the log was marked as ended when the lock was acquired. */
-bool bk_writer_lock_found_ended(const struct bk_writer_lock *h);
+bool bk_writer_lock_found_ended(const struct bk_writer_lock *lock);
 /* Release the lock. If ended is true, also mark the log as ended. */
-void bk_writer_lock_release(struct bk_writer_lock *h, bool ended,
+void bk_writer_lock_release(struct bk_writer_lock *lock, bool ended,
     bk_done_cb *cb, void *arg);
 
 #endif

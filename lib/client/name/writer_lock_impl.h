@@ -14,8 +14,7 @@ struct bk_writer_lock {
 	bool found_ended; /* the log had ended before the acquisition */
 	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
-	bk_writer_lock_may_cb
-	    *may; /* this and the next two serve the acquisition */
+	bk_writer_lock_may_cb *may; /* optional check before acquiring */
 	bk_writer_lock_cb *acquired;
 	void *acquired_arg;
 	bk_done_cb *changed; /* callback of the pending append or release */
@@ -39,14 +38,14 @@ struct bk_writer_lock {
 };
 
 /* Retry the operation for the current state after a short delay. */
-void bk_writer_lock_retry(struct bk_writer_lock *h);
-struct bk_meta_op bk_writer_lock_create_node(struct bk_writer_lock *h);
-struct bk_meta_op bk_writer_lock_delete_node(struct bk_writer_lock *h);
+void bk_writer_lock_retry(struct bk_writer_lock *lock);
+struct bk_meta_op bk_writer_lock_create_node(struct bk_writer_lock *lock);
+struct bk_meta_op bk_writer_lock_delete_node(struct bk_writer_lock *lock);
 /* Watch the lock node, and recreate it if it disappears with the session. */
-void bk_writer_lock_watch(struct bk_writer_lock *h);
+void bk_writer_lock_watch(struct bk_writer_lock *lock);
 
 /* Look up the chain and acquire its lock; see writer_lock_acquire.c. */
-void bk_writer_lock_acquire(struct bk_writer_lock *h);
+void bk_writer_lock_acquire(struct bk_writer_lock *lock);
 
 /* Return whether a status means a concurrent change or a lost response. */
 static inline bool

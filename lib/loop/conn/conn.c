@@ -187,8 +187,8 @@ watch(struct bk_conn *c)
 	bk_fd_want(c->watch, want);
 }
 
-static void
-schedule_flush(struct bk_conn *c)
+void
+bk_conn_flush(struct bk_conn *c)
 {
 	if (c->flush_scheduled || c->state == CONNECTING || c->state == CLOSED)
 		return;
@@ -282,7 +282,7 @@ begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
 	if (c->write_stall.timeout == 0)
 		c->write_stall.timeout = FLUSH_TIMEOUT;
 	watch(c);
-	schedule_flush(c);
+	bk_conn_flush(c);
 }
 
 /* Input. */
@@ -314,7 +314,7 @@ process_secure_input(struct bk_conn *c, bool buffered_only)
 	else if (was_handshaking && !is_handshaking)
 		bk_timer_stop(c->handshake);
 	if (was_handshaking || is_handshaking)
-		schedule_flush(c);
+		bk_conn_flush(c);
 	if (bk_secure_is_plain(c->secure)) {
 		bk_secure_free(c->secure);
 		c->secure = NULL;
@@ -493,7 +493,6 @@ bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
 	c->fd = -1; /* The caller owns fd until this function succeeds. */
 	c->state = connecting ? CONNECTING : OPEN;
 	bk_inq_init(&c->in, config->max_frame);
-	bk_outq_init(&c->out);
 	c->watch = bk_fd_new(loop, fd, connecting ? BK_WRITABLE : BK_READABLE,
 	    on_event, c);
 	if (c->watch == NULL ||
@@ -567,7 +566,7 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 	}
 	if (bk_secure_is_handshaking(c->secure))
 		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
-	schedule_flush(c);
+	bk_conn_flush(c);
 }
 
 const uint8_t *
@@ -583,12 +582,6 @@ bk_conn_out(struct bk_conn *c)
 }
 
 void
-bk_conn_flush(struct bk_conn *c)
-{
-	schedule_flush(c);
-}
-
-void
 bk_conn_push(struct bk_conn *c)
 {
 	if (c->state != OPEN || c->write_blocked)
@@ -599,7 +592,7 @@ bk_conn_push(struct bk_conn *c)
 		c->write_blocked = true;
 		watch(c);
 	}
-	schedule_flush(c);
+	bk_conn_flush(c);
 }
 
 size_t
@@ -624,7 +617,7 @@ bk_conn_pause(struct bk_conn *c, bool pause)
 	c->paused = pause;
 	watch(c);
 	if (!pause && buffered(c) > 0)
-		schedule_flush(c);
+		bk_conn_flush(c);
 }
 
 void

@@ -26,12 +26,6 @@ nth_ref(const struct bk_outq *q, size_t n)
 	return (&q->refs[(q->head + n) & (q->cap - 1)]);
 }
 
-void
-bk_outq_init(struct bk_outq *q)
-{
-	memset(q, 0, sizeof(*q));
-}
-
 static void
 drop_first_ref(struct bk_outq *q)
 {
@@ -51,27 +45,21 @@ bk_outq_fini(struct bk_outq *q)
 		drop_first_ref(q);
 	free(q->refs);
 	bk_buf_fini(&q->copied);
-	bk_outq_init(q);
-}
-
-static int
-grow(struct bk_outq *q)
-{
-	struct bk_outq_ref *refs =
-	    bk_ring_grow(q->refs, sizeof(*refs), &q->head, &q->cap, REFS_MIN);
-
-	if (refs == NULL)
-		return (-1);
-	q->refs = refs;
-	return (0);
+	*q = (struct bk_outq){0};
 }
 
 int
 bk_outq_ref(struct bk_outq *q, struct bk_bytes body, void (*release)(void *arg),
     void *arg)
 {
-	if (q->nrefs == q->cap && grow(q) == -1)
-		return (-1);
+	if (q->nrefs == q->cap) {
+		struct bk_outq_ref *refs = bk_ring_grow(q->refs, sizeof(*refs),
+		    &q->head, &q->cap, REFS_MIN);
+
+		if (refs == NULL)
+			return (-1);
+		q->refs = refs;
+	}
 	*nth_ref(q, q->nrefs++) = (struct bk_outq_ref){
 	    .body = body,
 	    .at = q->sent + bk_buf_len(&q->copied),

@@ -14,6 +14,7 @@
 
 struct bk_outq_ref;
 
+/* A zeroed struct is an empty queue. */
 struct bk_outq {
 	struct bk_buf copied;     /* Callers append copied output here. */
 	uint64_t sent;            /* Total bytes sent from copied. */
@@ -24,7 +25,6 @@ struct bk_outq {
 	size_t ref_bytes; /* Unsent bytes in all references. */
 };
 
-void bk_outq_init(struct bk_outq *q);
 /*
  * Discard the queued output and release all references. The queue can then be
  * used again.

@@ -89,14 +89,11 @@ on_writable(void *arg, int fd, int what)
 	(void)what;
 	if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
 		error = errno;
-	if (error == 0) {
-		bk_fd_free(d->watch);
-		d->watch = NULL;
-		finish(d, 0);
-		return;
-	}
 	d->error = error;
-	try_next(d);
+	if (error == 0)
+		finish(d, 0);
+	else
+		try_next(d);
 }
 
 /*

@@ -105,25 +105,14 @@ work(void *arg)
 	return (NULL);
 }
 
-static int
-start(struct bk_worker_thread *w)
-{
-	int error = bk_thread_start(&w->thread, work, w);
-
-	if (error != 0) {
-		errno = error;
-		return (-1);
-	}
-	w->is_started = true;
-	return (0);
-}
-
 int
 bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
     bool urgent)
 {
-	if (!w->is_started && start(w) == -1)
+	if (!w->is_started &&
+	    (errno = bk_thread_start(&w->thread, work, w)) != 0)
 		return (-1);
+	w->is_started = true;
 	job->was_run = false;
 	(void)pthread_mutex_lock(&w->lock);
 	STAILQ_INSERT_TAIL(urgent ? &w->urgent : &w->normal, job, link);

@@ -29,7 +29,6 @@
 #define BACKLOG 1024
 #define HOST_MAX 256
 #define PORT_TRIES 16
-#define UNIX_PREFIX "unix:"
 
 /* The arguments and results of one bk_listen_bind() call. */
 struct binding {
@@ -305,7 +304,7 @@ bk_listen_is_address(const char *text)
 	char host[HOST_MAX];
 	uint16_t port;
 
-	return (strncmp(text, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0 ||
+	return (bk_addr_unix_path(text) != NULL ||
 	    bk_addr_split(text, host, sizeof(host), &port) == 0);
 }
 
@@ -320,8 +319,8 @@ bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
 
 	*n = 0;
 	*why = '\0';
-	if (strncmp(text, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
-		return (listen_path(&b, text + strlen(UNIX_PREFIX)));
+	if (bk_addr_unix_path(text) != NULL)
+		return (listen_path(&b, bk_addr_unix_path(text)));
 	if (bk_addr_split(text, host, sizeof(host), &port) == -1) {
 		complain(&b,
 		    "invalid address; expected PORT, HOST:PORT or "
@@ -356,8 +355,8 @@ bk_listen_name(int fd, char *out, size_t len)
 	if (getsockname(fd, &u.sa, &ulen) == -1)
 		return (-1);
 	if (u.sa.sa_family == AF_UNIX) {
-		n = snprintf(out, len, UNIX_PREFIX "%.*s",
-		    (int)sizeof(u.sun.sun_path), u.sun.sun_path);
+		n = snprintf(out, len, "unix:%.*s", (int)sizeof(u.sun.sun_path),
+		    u.sun.sun_path);
 	} else {
 		if (getnameinfo(&u.sa, ulen, host, sizeof(host), port,
 			sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV) != 0) {

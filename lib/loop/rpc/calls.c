@@ -141,8 +141,7 @@ timeouts_of(struct bk_calls *calls, int64_t timeout)
 {
 	struct bk_timeouts *t;
 
-	for (t = SLIST_FIRST(&calls->timeouts); t != NULL;
-	     t = SLIST_NEXT(t, next)) {
+	SLIST_FOREACH(t, &calls->timeouts, next) {
 		if (t->timeout == timeout)
 			return (t);
 	}
@@ -181,8 +180,7 @@ bk_calls_expired(const struct bk_calls *calls, int64_t now)
 	struct bk_timeouts *t;
 	struct bk_rpc_call *first;
 
-	for (t = SLIST_FIRST(&calls->timeouts); t != NULL;
-	     t = SLIST_NEXT(t, next)) {
+	SLIST_FOREACH(t, &calls->timeouts, next) {
 		first = TAILQ_FIRST(&t->waiting);
 		if (first != NULL && first->deadline <= now)
 			return (first);
@@ -197,8 +195,7 @@ bk_calls_next_deadline(const struct bk_calls *calls)
 	struct bk_rpc_call *first;
 	int64_t next = BK_FOREVER;
 
-	for (t = SLIST_FIRST(&calls->timeouts); t != NULL;
-	     t = SLIST_NEXT(t, next)) {
+	SLIST_FOREACH(t, &calls->timeouts, next) {
 		first = TAILQ_FIRST(&t->waiting);
 		if (first != NULL && first->deadline < next)
 			next = first->deadline;

@@ -246,35 +246,25 @@ static const struct bk_conn_events conn_events = {
 
 /* Connecting. */
 
-/* Create the connection on a connected socket. Returns 0 or an errno value. */
-static int
-connect_link(struct bk_link *link, int fd)
-{
-	int error;
-
-	link->conn = bk_conn_new(rpc_of(link)->loop, fd, false, &conn_config,
-	    &conn_events, link);
-	if (link->conn == NULL) {
-		error = errno;
-		(void)close(fd);
-		return (error);
-	}
-	bk_conn_secure(link->conn, &link->security);
-	return (0);
-}
-
 static void
 on_dialed(void *arg, int fd, int error)
 {
 	struct bk_link *link = arg;
 
 	link->dial = NULL;
-	if (error == 0)
-		error = connect_link(link, fd);
+	if (error == 0) {
+		link->conn = bk_conn_new(rpc_of(link)->loop, fd, false,
+		    &conn_config, &conn_events, link);
+		if (link->conn == NULL) {
+			error = errno;
+			(void)close(fd);
+		}
+	}
 	if (error != 0) {
 		link_failed(link, BK_EUNREACHABLE, bk_dial_strerror(error));
 		return;
 	}
+	bk_conn_secure(link->conn, &link->security);
 	link->state = BK_LINK_UP;
 	link->connected_at = bk_clock_now();
 	*bk_conn_out(link->conn) = link->waiting;
@@ -360,12 +350,6 @@ bk_link_queued(const struct bk_link *link)
 }
 
 void
-bk_link_reset_backoff(struct bk_link *link)
-{
-	link->failures = 0;
-}
-
-void
 bk_link_init(struct bk_link *link, struct bk_peer *peer)
 {
 	memset(link, 0, sizeof(*link));
@@ -377,7 +361,6 @@ bk_link_init(struct bk_link *link, struct bk_peer *peer)
 	    .name = peer->id,
 	};
 	TAILQ_INIT(&link->calls);
-	bk_buf_init(&link->waiting);
 }
 
 void

@@ -340,5 +340,5 @@ bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id)
 	if (peer == NULL)
 		return;
 	for (int i = 0; i < BK_NLINKS; i++)
-		bk_link_reset_backoff(&peer->links[i]);
+		peer->links[i].failures = 0;
 }

@@ -73,7 +73,7 @@ bk_await_copy_text(void *arg, enum bk_status status, const char *text)
 struct bk_bytes
 bk_await_data(const struct bk_await *w)
 {
-	return ((struct bk_bytes){bk_buf_head(&w->data), bk_buf_len(&w->data)});
+	return (bk_buf_content(&w->data));
 }
 
 void

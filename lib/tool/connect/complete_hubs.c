@@ -5,6 +5,7 @@
 #include "tool/opt/complete.h"
 
 #include "base/buf.h"
+#include "tool/connect/await.h"
 #include "tool/connect/hubs.h"
 #include "tool/connect/local.h"
 #include "tool/opt/common.h"
@@ -14,30 +15,27 @@
 
 struct query {
 	struct bk_hubs *hubs;
-	struct bk_buf answer;
-	bool done;
+	struct bk_await wait; /* Its data is the body of the last response. */
 };
 
 static void
-on_answer(void *arg, enum bk_status status, const struct bk_hub_response *r)
+on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *q = arg;
 
 	if (status == BK_OK && r->answer.len > 0)
-		(void)bk_buf_put(&q->answer, r->answer.data, r->answer.len);
-	q->done = true;
+		(void)bk_buf_put(&q->wait.data, r->answer.data, r->answer.len);
+	bk_await_done(&q->wait, status);
 }
 
 /* Send a query and wait for the response body, which is empty on failure. */
 static struct bk_bytes
 send_query(struct query *q, const char *address, const struct bk_hub_request *r)
 {
-	q->done = false;
-	bk_buf_consume(&q->answer, bk_buf_len(&q->answer));
-	if (bk_hub_send_query(q->hubs->hub, address, r, on_answer, q) == 0)
-		(void)bk_loop_run_until(q->hubs->loop, &q->done, BK_FOREVER);
-	return (
-	    (struct bk_bytes){bk_buf_head(&q->answer), bk_buf_len(&q->answer)});
+	bk_await_fini(&q->wait);
+	if (bk_hub_send_query(q->hubs->hub, address, r, on_response, q) == 0)
+		(void)bk_await(&q->wait, q->hubs->loop);
+	return (bk_await_data(&q->wait));
 }
 
 static void
@@ -121,8 +119,7 @@ bk_complete_from_hubs(const struct bk_program *p, unsigned kinds)
 		return;
 	if (bk_hubs_open(&config, &events, NULL, &q.hubs) != BK_OK)
 		return;
-	bk_buf_init(&q.answer);
 	offer_topics(&q);
-	bk_buf_fini(&q.answer);
+	bk_await_fini(&q.wait);
 	bk_hubs_close(q.hubs);
 }

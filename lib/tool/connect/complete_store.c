@@ -5,40 +5,19 @@
 #include "tool/opt/complete.h"
 
 #include "client/name/named_log.h"
+#include "tool/connect/await.h"
 #include "tool/connect/session.h"
 #include "tool/opt/common.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The state of the one metadata query that is in progress. */
-struct query {
-	struct bk_session *session;
-	bool done;
-};
-
-static void
-on_done(void *arg, enum bk_status status)
-{
-	struct query *q = arg;
-
-	(void)status; /* Completion does not report errors. */
-	q->done = true;
-}
-
-static void
-wait_for(struct query *q)
-{
-	(void)bk_loop_run_until(q->session->loop, &q->done, BK_FOREVER);
-	q->done = false;
-}
-
 static void
 on_names(void *arg, enum bk_status status, const char *const *names, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		bk_complete_offer(names[i], "name");
-	on_done(arg, status);
+	bk_await_done(arg, status);
 }
 
 static bool
@@ -57,7 +36,7 @@ on_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {
 	for (size_t i = 0; status == BK_OK && i < r->nchildren; i++)
 		bk_complete_offer(r->children[i], "bookie");
-	on_done(arg, status);
+	bk_await_done(arg, status);
 }
 
 void
@@ -65,22 +44,23 @@ bk_complete_from_store(const struct bk_program *p, unsigned kinds)
 {
 	struct bk_session_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
-	struct query q = {0};
+	struct bk_session *session;
+	struct bk_await w = {0};
 
 	(void)p;
-	if (bk_session_open(&config, &q.session) != BK_OK)
+	if (bk_session_open(&config, &session) != BK_OK)
 		return;
 	if ((kinds & BK_COMPLETE_NAMES) != 0) {
-		bk_named_logs_list(&q.session->client, on_names, &q);
-		wait_for(&q);
+		bk_named_logs_list(&session->client, on_names, &w);
+		(void)bk_await(&w, session->loop);
 	}
 	if ((kinds & BK_COMPLETE_LEDGERS) != 0) {
-		bk_ledger_walk(&q.session->tree, on_ledger, on_done, &q);
-		wait_for(&q);
+		bk_ledger_walk(&session->tree, on_ledger, bk_await_done, &w);
+		(void)bk_await(&w, session->loop);
 	}
 	if ((kinds & BK_COMPLETE_BOOKIES) != 0) {
-		bk_cookie_list(&q.session->tree, on_cookies, &q);
-		wait_for(&q);
+		bk_cookie_list(&session->tree, on_cookies, &w);
+		(void)bk_await(&w, session->loop);
 	}
-	bk_session_close(q.session);
+	bk_session_close(session);
 }

@@ -27,7 +27,7 @@ struct bk_hubs_config {
 	const char *hub;       /* The value of --hub, or NULL. */
 	const char *cluster;   /* See struct bk_session_config. */
 	const char *auth_file; /* See struct bk_session_config. */
-	/* See struct bk_hub_config for this and the windows. */
+	/* The timeout and window limits are those of struct bk_hub_config. */
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;

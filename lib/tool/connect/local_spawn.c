@@ -86,19 +86,6 @@ exec_hub(void)
 	exec_found((char *const *)(uintptr_t)argv);
 }
 
-/*
- * Execute a bookie or the hub, with descriptor 3 as its --ready-fd. Returns
- * only on failure, with errno set.
- */
-static void
-exec_daemon(const char *dir, int number)
-{
-	if (number == BK_LOCAL_HUB)
-		exec_hub();
-	else
-		exec_bookie(dir, number);
-}
-
 static int
 open_log(const char *dir, int number)
 {
@@ -178,19 +165,23 @@ run_daemon(const char *dir, int number)
 {
 	int ends[2], status;
 	pid_t pid;
-	char word, name[16];
+	char byte, name[16];
 
 	if (pipe2(ends, O_CLOEXEC) == -1 || (pid = fork()) == -1)
 		return (EX_OSERR);
 	if (pid == 0) {
-		if (dup2(ends[1], READY_FD) != -1)
-			exec_daemon(dir, number);
+		if (dup2(ends[1], READY_FD) != -1) {
+			if (number == BK_LOCAL_HUB)
+				exec_hub();
+			else
+				exec_bookie(dir, number);
+		}
 		dprintf(STDERR_FILENO, "%s: error: cannot start: %s\n",
 		    bk_local_name(number, name), strerror(errno));
 		_exit(EX_OSERR);
 	}
 	(void)close(ends[1]);
-	if (read(ends[0], &word, 1) == 1)
+	if (read(ends[0], &byte, 1) == 1)
 		return (0);
 	if (waitpid(pid, &status, 0) == -1 || !WIFEXITED(status) ||
 	    WEXITSTATUS(status) == 0)
@@ -202,7 +193,7 @@ pid_t
 bk_local_spawn(const char *dir, int number, int *report)
 {
 	int ends[2], saved;
-	uint8_t answer = EX_OSERR;
+	uint8_t status = EX_OSERR;
 	pid_t pid;
 
 	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == -1)
@@ -210,9 +201,9 @@ bk_local_spawn(const char *dir, int number, int *report)
 	if ((pid = fork()) == 0) {
 		if (detach(dir, number, ends[1]) == 0 &&
 		    make_home(dir, number) == 0)
-			answer = (uint8_t)run_daemon(dir, number);
+			status = (uint8_t)run_daemon(dir, number);
 		/* The calling program may have exited. */
-		if (write(READY_FD, &answer, 1) == -1)
+		if (write(READY_FD, &status, 1) == -1)
 			_exit(EX_IOERR);
 		_exit(EX_OK);
 	}

@@ -81,7 +81,7 @@ report(const struct bk_starter *st, int up)
 		    "%s%s %s; see %s/%s.log", st->local->hub ? "" : "bookie ",
 		    bk_local_name(st->launches[i].number, name),
 		    st->launches[i].status == 0 ?
-			"is not running after its start" :
+			"exited immediately after starting" :
 			what,
 		    st->local->dir, st->local->hub ? "hub" : "bookie");
 	}

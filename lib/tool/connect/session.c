@@ -17,30 +17,10 @@
 #define SLACK BK_SECOND /* Lets the store report its own timeout first. */
 
 enum bk_status
-bk_session_await(struct bk_session_impl *in, struct bk_session_wait *wait)
+bk_session_await(struct bk_session_impl *in, struct bk_await *wait)
 {
-	int64_t end = bk_clock_now() + in->config.timeout + SLACK;
-
-	if (!bk_loop_run_until(in->s.loop, &wait->done, end))
-		return (BK_ETIMEOUT);
-	wait->done = false;
-	return (wait->status);
-}
-
-void
-bk_session_step_done(void *arg, enum bk_status status)
-{
-	struct bk_session_impl *in = arg;
-
-	in->step.status = status;
-	in->step.done = true;
-}
-
-static void
-on_sync(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	(void)reply;
-	bk_session_step_done(arg, status);
+	return (bk_await_until(wait, in->s.loop,
+	    bk_clock_now() + in->config.timeout + SLACK));
 }
 
 static const char *
@@ -55,8 +35,7 @@ connected(struct bk_session_impl *in, enum bk_status status)
 	if (in->lost)
 		bk_log(BK_LOG_INFO, "metadata store: reconnected");
 	in->lost = false;
-	in->connected.status = status;
-	in->connected.done = true;
+	bk_await_done(&in->connected, status);
 }
 
 /*
@@ -185,13 +164,13 @@ make_tree(struct bk_session_impl *in)
 {
 	enum bk_status status;
 
-	bk_tree_init(&in->s.tree, bk_session_step_done, in);
+	bk_tree_init(&in->s.tree, bk_await_done, &in->step);
 	status = bk_session_await(in, &in->step);
 	if (status != BK_OK && status != BK_EEXIST)
 		return (status);
 	if (status == BK_OK && in->config.cluster != NULL)
 		bk_log(BK_LOG_INFO, "cluster %s: created", cluster_text(in));
-	bk_tree_open(&in->s.tree, in->uri.layout, bk_session_step_done, in);
+	bk_tree_open(&in->s.tree, in->uri.layout, bk_await_done, &in->step);
 	return (bk_session_await(in, &in->step));
 }
 
@@ -202,11 +181,11 @@ open_tree(struct bk_session_impl *in)
 
 	in->s.tree.meta = in->s.meta;
 	(void)strlcpy(in->s.tree.root, in->uri.root, sizeof(in->s.tree.root));
-	bk_meta_sync(in->s.meta, in->uri.root, on_sync, in);
+	bk_meta_sync(in->s.meta, in->uri.root, bk_await_reply, &in->step);
 	status = bk_session_await(in, &in->step);
 	if (status == BK_OK || status == BK_ENONODE) {
-		bk_tree_open(&in->s.tree, in->uri.layout, bk_session_step_done,
-		    in);
+		bk_tree_open(&in->s.tree, in->uri.layout, bk_await_done,
+		    &in->step);
 		status = bk_session_await(in, &in->step);
 	}
 	if (status == BK_ENONODE && in->s.local && in->config.create)
@@ -215,12 +194,12 @@ open_tree(struct bk_session_impl *in)
 		return (status);
 	if (status == BK_ENONODE)
 		return (fail(in, BK_ECONFIG,
-		    "not initialized; create it with 'bk-ledger cluster "
+		    "does not exist; create it with 'bk-ledger cluster "
 		    "init'"));
 	if (status == BK_ECONFIG)
 		return (fail(in, status,
-		    "the stored ledger layout (LAYOUT node) does not "
-		    "match the cluster URI"));
+		    "its LAYOUT node names a different ledger layout "
+		    "than the cluster URI does"));
 	return (fail(in, status, bk_status_text(status)));
 }
 

@@ -32,35 +32,34 @@ list_writable(void *arg, const char **ids, size_t max)
 	return (n);
 }
 
+/* Return a bookie's registration, or NULL. */
+static const struct bk_bookie_info *
+find_bookie(const struct bk_session_impl *in, const char *id)
+{
+	return (in->s.registry != NULL ? bk_registry_find(in->s.registry, id) :
+					 NULL);
+}
+
 static bool
 is_known(void *arg, const char *id)
 {
-	struct bk_session_impl *in = arg;
-
-	return (in->s.registry != NULL &&
-	    bk_registry_find(in->s.registry, id) != NULL);
+	return (find_bookie(arg, id) != NULL);
 }
 
 static const char *
 rack_of(void *arg, const char *id)
 {
-	struct bk_session_impl *in = arg;
-	const struct bk_bookie_info *b = NULL;
+	const struct bk_bookie_info *b = find_bookie(arg, id);
 
-	if (in->s.registry != NULL)
-		b = bk_registry_find(in->s.registry, id);
 	return (b != NULL && b->service != NULL ? b->service->rack : NULL);
 }
 
 static int
 resolve(void *arg, const char *id, struct bk_target *target)
 {
-	struct bk_session_impl *in = arg;
-	const struct bk_bookie_info *b = NULL;
+	const struct bk_bookie_info *b = find_bookie(arg, id);
 	const struct bk_endpoint *e = NULL;
 
-	if (in->s.registry != NULL)
-		b = bk_registry_find(in->s.registry, id);
 	if (b != NULL && b->service != NULL)
 		e = bk_service_endpoint(b->service);
 	if (e == NULL)
@@ -94,12 +93,12 @@ static void
 started(void *arg, enum bk_status status)
 {
 	struct bk_session_impl *in = arg;
-	bk_done_cb *cb = in->revived;
+	bk_done_cb *cb = in->restart_cb;
 
 	in->starter = NULL;
-	in->revived = NULL;
+	in->restart_cb = NULL;
 	if (cb != NULL)
-		cb(in->revived_arg, status);
+		cb(in->restart_arg, status);
 }
 
 static void
@@ -113,8 +112,8 @@ bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb, void *arg)
 {
 	struct bk_session_impl *in = bk_session_of(s);
 
-	in->revived = cb;
-	in->revived_arg = arg;
+	in->restart_cb = cb;
+	in->restart_arg = arg;
 	if (in->starter == NULL && s->demand)
 		in->starter = bk_starter_new(s->loop, &in->local, started, in);
 	if (in->starter == NULL && bk_loop_later(s->loop, refused, in) == -1)
@@ -145,16 +144,6 @@ count_up(const struct bk_session_impl *in)
 	return (n);
 }
 
-static void
-warn_once(const struct bk_session_impl *in)
-{
-	if (in->local.is_new)
-		bk_log(BK_LOG_WARNING,
-		    "no cluster is configured; using %d local bookies, "
-		    "which keep all replicas on one disk, under %s",
-		    BK_LOCAL_BOOKIES, in->local.dir);
-}
-
 static enum bk_status
 start_missing(struct bk_session_impl *in)
 {
@@ -162,13 +151,22 @@ start_missing(struct bk_session_impl *in)
 
 	if (up == BK_LOCAL_BOOKIES || (up > 0 && !in->config.need_all))
 		return (BK_OK);
-	warn_once(in);
-	bk_session_restart_bookies(&in->s, bk_session_step_done, in);
-	if (!bk_loop_run_until(in->s.loop, &in->step.done,
-		bk_clock_now() + START_LIMIT))
-		return (BK_ETIMEOUT);
-	in->step.done = false;
-	return (in->step.status);
+	if (in->local.is_new)
+		bk_log(BK_LOG_WARNING,
+		    "no cluster is configured; using %d local bookies, "
+		    "which keep all replicas on one disk, under %s",
+		    BK_LOCAL_BOOKIES, in->local.dir);
+	bk_session_restart_bookies(&in->s, bk_await_done, &in->step);
+	return (bk_await_until(&in->step, in->s.loop,
+	    bk_clock_now() + START_LIMIT));
+}
+
+static void
+on_listed(void *arg, enum bk_status status)
+{
+	struct bk_session_impl *in = arg;
+
+	bk_await_done(&in->step, status);
 }
 
 static enum bk_status
@@ -176,8 +174,7 @@ watch_bookies(struct bk_session_impl *in)
 {
 	enum bk_status status;
 
-	in->s.registry =
-	    bk_registry_new(&in->s.tree, bk_session_step_done, on_change, in);
+	in->s.registry = bk_registry_new(&in->s.tree, on_listed, on_change, in);
 	if (in->s.registry == NULL)
 		return (BK_ENOMEM);
 	status = bk_session_await(in, &in->step);

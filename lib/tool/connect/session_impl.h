@@ -2,26 +2,21 @@
 #ifndef BK_SESSION_IMPL_H
 #define BK_SESSION_IMPL_H
 
+#include "tool/connect/await.h"
 #include "tool/connect/local.h"
 #include "tool/connect/session.h"
-
-/* The result of one asynchronous step of opening a session. */
-struct bk_session_wait {
-	bool done;
-	enum bk_status status;
-};
 
 struct bk_session_impl {
 	struct bk_session s; /* The public part; must be first. */
 	struct bk_session_config config;
 	struct bk_cluster_uri uri;
 	struct bk_local local;
-	struct bk_session_wait connected, step;
+	struct bk_await connected, step;
 	char reason[600]; /* Why the metadata store is not connected. */
 	bool lost;        /* The current outage has been logged. */
 	struct bk_starter *starter;
-	bk_done_cb *revived;
-	void *revived_arg;
+	bk_done_cb *restart_cb;
+	void *restart_arg;
 };
 
 static inline struct bk_session_impl *
@@ -36,7 +31,6 @@ enum bk_status bk_session_open_client(struct bk_session_impl *in);
 void bk_session_close_bookies(struct bk_session_impl *in);
 /* Run the loop until wait is done, and return its status or BK_ETIMEOUT. */
 enum bk_status bk_session_await(struct bk_session_impl *in,
-    struct bk_session_wait *wait);
-void bk_session_step_done(void *arg, enum bk_status status);
+    struct bk_await *wait);
 
 #endif

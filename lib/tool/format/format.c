@@ -32,7 +32,7 @@ bk_value_text(struct bk_value *v, const char *text)
 	if (text == NULL)
 		return;
 	v->kind = BK_V_TEXT;
-	v->bytes = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+	v->bytes = bk_text_bytes(text);
 }
 
 static struct bk_piece *
@@ -130,7 +130,6 @@ bk_format_parse(const char *text, const char *tokens, const char **why)
 		(void)snprintf(problem, sizeof(problem), "out of memory");
 		return (NULL);
 	}
-	bk_buf_init(&f->literals);
 	if (parse(f, text, tokens) == 0)
 		return (f);
 	bk_format_free(f);

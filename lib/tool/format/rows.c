@@ -94,7 +94,6 @@ bk_rows_open(const struct bk_rows_column *columns, size_t n,
 	if (style->format != NULL)
 		o->format = parse_format(columns, n, style->format);
 	o->table = bk_rows_is_table(style);
-	bk_buf_init(&o->buf);
 	return (o);
 }
 
@@ -163,28 +162,21 @@ put(struct bk_rows *o, const char *text)
 static void
 put_json(struct bk_rows *o)
 {
-	char number[24];
-	size_t i;
-
-	for (i = 0; i < o->ncolumns; i++) {
+	for (size_t i = 0; i < o->ncolumns; i++) {
 		const struct cell *c = &o->row[i];
-		struct bk_bytes text;
+		int r = 0;
 
 		put(o, i == 0 ? "{\"" : ",\"");
 		put(o, o->columns[i].name);
 		put(o, "\":");
-		if (c->kind == TEXT) {
-			text.data = (const uint8_t *)c->text;
-			text.len = strlen(c->text);
-			if (bk_json_string(&o->buf, text) != 0)
-				no_memory();
-		} else if (c->kind == INTEGER) {
-			(void)snprintf(number, sizeof(number), "%" PRId64,
-			    c->number);
-			put(o, number);
-		} else {
+		if (c->kind == TEXT)
+			r = bk_json_string(&o->buf, bk_text_bytes(c->text));
+		else if (c->kind == INTEGER)
+			r = bk_put_number(&o->buf, c->number);
+		else
 			put(o, "null");
-		}
+		if (r != 0)
+			no_memory();
 	}
 	put(o, "}\n");
 }
@@ -194,15 +186,11 @@ value_of(void *arg, char letter, struct bk_value *v)
 {
 	struct bk_rows *o = arg;
 	static char number[24];
-	const struct cell *c;
 	size_t i;
 
 	for (i = 0; o->columns[i].letter != letter; i++)
 		;
-	c = &o->row[i];
-	v->kind = BK_V_TEXT;
-	v->bytes.data = (const uint8_t *)cell_text(o, i, c, number);
-	v->bytes.len = strlen((const char *)v->bytes.data);
+	bk_value_text(v, cell_text(o, i, &o->row[i], number));
 }
 
 static void

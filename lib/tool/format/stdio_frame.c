@@ -67,7 +67,6 @@ bk_splitter_new(const struct bk_framing_spec *spec)
 		return (NULL);
 	c->spec = *spec;
 	c->number = 1;
-	bk_buf_init(&c->buf);
 	return (c);
 }
 

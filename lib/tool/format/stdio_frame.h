@@ -17,9 +17,9 @@
 
 enum bk_framing {
 	BK_FRAME_DELIM,  /* delimiter of 1 to 16 bytes; "\n" by default */
-	BK_FRAME_LENGTH, /* -r: 4-byte big-endian length before each */
-	BK_FRAME_WHOLE,  /* -w: the whole stream is one entry, also if empty */
-	BK_FRAME_RAW,    /* --raw: chunks of up to chunk bytes, as they come */
+	BK_FRAME_LENGTH, /* -r: each entry has a 4-byte big-endian length */
+	BK_FRAME_WHOLE,  /* -w: the whole stream is one entry, even if empty */
+	BK_FRAME_RAW,    /* --raw: each read, in pieces of up to chunk bytes */
 };
 
 struct bk_framing_spec {

@@ -1,4 +1,7 @@
-/* keyring_file.c - loads the key file of --seal and words decryption errors. */
+/*
+ * keyring_file.c - loads the key file of --seal and formats the messages for
+ * decryption errors.
+ */
 #include "tool/keys/keyring_file.h"
 
 #include "base/log.h"

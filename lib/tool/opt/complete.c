@@ -15,8 +15,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define TIMEOUT_SECONDS \
-	1 /* Seconds, because the user is waiting at a prompt. */
+/* The timeout is short because the user is waiting at a prompt. */
+#define TIMEOUT_SECONDS 1
 #define WORD_MAX_BYTES 64
 
 /* Kinds of candidates that the shell generates itself. */

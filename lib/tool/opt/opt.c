@@ -67,7 +67,7 @@ struct kept {
 };
 static struct kept *kept;
 
-static int
+static void
 set_list(struct bk_opt_list *list, const char *text, bool again)
 {
 	size_t n = again ? list->n : 0;
@@ -82,7 +82,6 @@ set_list(struct bk_opt_list *list, const char *text, bool again)
 	kept = k;
 	list->values = k->values;
 	list->n = n + 1;
-	return (0);
 }
 
 static void
@@ -142,7 +141,7 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 		return (
 		    bk_parse_bool(text != NULL ? text : "yes", o->value, why));
 	case BK_OPT_COUNT:
-		*why = "is not a number below 10";
+		*why = "is not a number from 0 to 9";
 		return (set_count(o->value, text, again));
 	case BK_OPT_OPTTEXT:
 		*(const char **)o->value = text != NULL ? text : "";
@@ -151,7 +150,8 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 		*(const char **)o->value = text;
 		return (0);
 	case BK_OPT_LIST:
-		return (set_list(o->value, text, again));
+		set_list(o->value, text, again);
+		return (0);
 	case BK_OPT_INT:
 	case BK_OPT_SIZE:
 	case BK_OPT_TIME:
@@ -304,7 +304,7 @@ bk_opt_fill(const struct bk_program *p)
  * still fails as on a closed descriptor.
  */
 static void
-hold_standard_descriptors(void)
+reserve_standard_descriptors(void)
 {
 	static const int refusing[] = {O_WRONLY, O_RDONLY, O_RDONLY};
 
@@ -319,7 +319,7 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 {
 	int operands;
 
-	hold_standard_descriptors();
+	reserve_standard_descriptors();
 	/*
 	 * SIGUSR1 requests a progress report. It must not kill the program
 	 * before the handler is installed.

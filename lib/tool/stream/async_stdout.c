@@ -34,7 +34,7 @@ struct bk_async_stdout {
 	size_t high;
 	int64_t written, consumed, synced; /* offsets in the output */
 	bool reset;                        /* see bk_async_stdout_was_reset() */
-	bool flush_scheduled;              /* A flush is scheduled. */
+	bool flush_scheduled;
 	bool was_full;
 	int error;
 	struct bk_async_stdout_events events;
@@ -139,7 +139,6 @@ bk_async_stdout_new(struct bk_loop *loop, int fd, size_t high,
 	o->high = high;
 	o->events = *events;
 	o->arg = arg;
-	bk_buf_init(&o->buf);
 	reopen_pipe(o);
 	o->flush_timer = bk_timer_new(loop, on_iteration_end, o);
 	o->writable = bk_fd_new(loop, o->fd, 0, on_writable, o);
@@ -162,8 +161,7 @@ bk_async_stdout_free(struct bk_async_stdout *o)
 		(void)close(o->own);
 	if (o->hangup != -1)
 		(void)close(o->hangup);
-	if (o->flush_timer != NULL)
-		bk_timer_free(o->flush_timer);
+	bk_timer_free(o->flush_timer);
 	bk_buf_fini(&o->buf);
 	free(o);
 }

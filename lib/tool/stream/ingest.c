@@ -82,9 +82,9 @@ pump(void *arg)
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
-		if (!f->has_held) {
+		if (!f->has_next_item) {
 			enum bk_input_result r =
-			    bk_input_next(f->input, &f->held);
+			    bk_input_next(f->input, &f->next_item);
 
 			if (r == BK_INPUT_WAIT)
 				return;
@@ -92,20 +92,20 @@ pump(void *arg)
 				begin_close(f);
 				return;
 			}
-			f->has_held = true;
+			f->has_next_item = true;
 		}
-		if (f->ops.add(f->arg, &f->held, &ledger_id, &id) == -1) {
+		if (f->ops.add(f->arg, &f->next_item, &ledger_id, &id) == -1) {
 			add_failed(f, errno);
 			return;
 		}
-		if (bk_pending_push(f->pending, &f->held, ledger_id, id) ==
+		if (bk_pending_push(f->pending, &f->next_item, ledger_id, id) ==
 		    -1) {
 			f->failed = BK_ENOMEM;
 			f->closing = f->done = true;
 			return;
 		}
-		f->has_held = false;
-		f->bytes_waiting += f->held.cut.payload.len;
+		f->has_next_item = false;
+		f->bytes_waiting += f->next_item.cut.payload.len;
 	}
 }
 
@@ -220,13 +220,16 @@ on_signal(struct bk_ingest *f, int signo)
 {
 	bool again = f->signo != 0;
 
-	/* Each failed write raises these signals, also a write to the log. */
+	/*
+	 * Any failed write can raise SIGPIPE or SIGXFSZ, even a write to the
+	 * log, so these never count as a repeated request to stop.
+	 */
 	if (signo == SIGPIPE || signo == SIGXFSZ) {
 		again = false;
 	} else {
 		bk_log(BK_LOG_INFO, "%s: received a signal; stopping",
 		    f->spec->target);
-		f->asked_to_end = true;
+		f->stop_requested = true;
 	}
 	if (f->signo == 0 || f->signo == SIGTERM)
 		f->signo = signo;
@@ -338,12 +341,12 @@ prepare(struct bk_ingest *f)
 
 int
 bk_ingest_new(const struct bk_ingest_spec *spec,
-    const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **feed)
+    const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest)
 {
 	struct bk_ingest *f = calloc(1, sizeof(*f));
 	int status;
 
-	*feed = NULL;
+	*ingest = NULL;
 	if (f == NULL)
 		return (system_error(spec));
 	f->spec = spec;
@@ -351,7 +354,7 @@ bk_ingest_new(const struct bk_ingest_spec *spec,
 	f->arg = arg;
 	f->deadline = BK_FOREVER;
 	if ((status = prepare(f)) == 0)
-		*feed = f;
+		*ingest = f;
 	else
 		bk_ingest_free(f);
 	return (status);

@@ -79,7 +79,7 @@ struct bk_ingest;
  * logging an error.
  */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
-    const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **feed);
+    const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
 void bk_ingest_free(struct bk_ingest *f);
 
 /* Until this is called again with NULL, exit() saves all input to the --unacked

@@ -98,7 +98,7 @@ report(const struct bk_ingest *f)
 
 	/* Like any filter, a writer is silent when its reader exits. */
 	if (f->has_rest && !explained && f->output_error != EPIPE)
-		bk_log(BK_LOG_ERROR, "%s: first unacknowledged %s",
+		bk_log(BK_LOG_ERROR, "%s: unacknowledged input starts at %s",
 		    f->spec->target,
 		    bk_input_position(f->input, f->source, f->number));
 	bk_log(BK_LOG_INFO, "%s: %llu %s", f->spec->target,
@@ -155,11 +155,11 @@ drain_wait(void *arg, int fd)
 			continue;
 		if (idle == BK_FOREVER)
 			idle = now + DRAIN_IDLE;
-		if (f->asked_to_end && f->drain_deadline == 0)
+		if (f->stop_requested && f->drain_deadline == 0)
 			f->drain_deadline = now + DRAIN_TOTAL;
 		/* A terminal or another device has no end to wait for. */
 		if (now >= idle ||
-		    (f->asked_to_end && now >= f->drain_deadline) ||
+		    (f->stop_requested && now >= f->drain_deadline) ||
 		    (fstat(fd, &st) == 0 && S_ISCHR(st.st_mode)))
 			return (false);
 	} while (!bk_interrupt_wait(fd, POLLIN, idle));
@@ -213,8 +213,8 @@ bk_ingest_finish(struct bk_ingest *f)
 
 	save_pending(f);
 	check_close(f);
-	if (f->has_held)
-		save_item(f, f->held.source, f->held.cut);
+	if (f->has_next_item)
+		save_item(f, f->next_item.source, f->next_item.cut);
 	if (!f->has_rest)
 		f->has_rest =
 		    bk_input_has_rest(f->input, &f->source, &f->number);

@@ -17,13 +17,13 @@ struct bk_ingest {
 	bool reads_pipe; /* an input was a pipe or socket at the start */
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An item that waits for the target's capacity. */
-	struct bk_input_item held;
-	bool has_held;
+	struct bk_input_item next_item;
+	bool has_next_item;
 	bool opened;  /* the target accepts items */
 	bool closing; /* nothing more is added */
 	bool done;
-	bool asked_to_end; /* a signal other than PIPE or XFSZ arrived */
-	int signo;         /* the signal that ends the run, or 0 */
+	bool stop_requested; /* a signal other than PIPE or XFSZ arrived */
+	int signo;           /* the signal that ends the run, or 0 */
 	/* Ends the wait for acknowledgements and standard output. */
 	int64_t deadline;
 	/* Ends the copying of streams; 0 until it is set. */

@@ -37,7 +37,7 @@ struct bk_input {
 };
 
 static void on_readable(void *arg, int fd, int what);
-static void on_timer(void *arg);
+static void read_and_notify(void *arg);
 
 struct bk_input *
 bk_input_new(const struct bk_input_spec *spec)
@@ -72,8 +72,7 @@ bk_input_free(struct bk_input *in)
 	if (in == NULL)
 		return;
 	close_source(in);
-	if (in->timer != NULL)
-		bk_timer_free(in->timer);
+	bk_timer_free(in->timer);
 	free(in);
 }
 
@@ -164,7 +163,7 @@ bk_input_start(struct bk_input *in, struct bk_loop *loop,
 	in->ready = ready;
 	in->arg = arg;
 	find_size(in);
-	in->timer = bk_timer_new(loop, on_timer, in);
+	in->timer = bk_timer_new(loop, read_and_notify, in);
 	return (in->timer == NULL ? -1 : 0);
 }
 
@@ -197,19 +196,19 @@ static int
 load_message(struct bk_input *in)
 {
 	const char *text = in->spec->message;
-	size_t left = strlen(text), room;
+	size_t left = strlen(text), space;
 
 	while (left > 0) {
-		uint8_t *to = bk_splitter_reserve(in->splitter, &room);
+		uint8_t *to = bk_splitter_reserve(in->splitter, &space);
 
 		if (to == NULL)
 			return (-1);
-		if (room > left)
-			room = left;
-		memcpy(to, text, room);
-		bk_splitter_commit(in->splitter, room);
-		text += room;
-		left -= room;
+		if (space > left)
+			space = left;
+		memcpy(to, text, space);
+		bk_splitter_commit(in->splitter, space);
+		text += space;
+		left -= space;
 	}
 	in->eof = true;
 	bk_splitter_eof(in->splitter);
@@ -217,29 +216,21 @@ load_message(struct bk_input *in)
 }
 
 /*
- * Open a file without blocking on a FIFO that has no writer yet. The wait then
- * happens in the event loop, where signals are handled.
+ * Open a file, or return standard input for "-". The open does not block on a
+ * FIFO that has no writer yet. That wait happens in the event loop instead,
+ * where signals are handled.
  */
 static int
 open_file(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int fd;
 
+	if (strcmp(path, "-") == 0)
+		return (STDIN_FILENO);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd != -1)
 		(void)fcntl(fd, F_SETFL, 0); /* cannot fail */
 	return (fd);
-}
-
-static int
-open_descriptor(struct bk_input *in)
-{
-	const char *file = source_file(in->spec, in->source);
-
-	if (strcmp(file, "-") == 0)
-		in->fd = STDIN_FILENO;
-	else
-		in->fd = open_file(file);
-	return (in->fd == -1 ? -1 : 0);
 }
 
 /* Open the current source. Returns 0, or an exit status with errno set. */
@@ -251,7 +242,7 @@ open_source(struct bk_input *in)
 		return (EX_OSERR);
 	if (in->spec->message != NULL)
 		return (load_message(in) == -1 ? EX_OSERR : 0);
-	if (open_descriptor(in) == -1)
+	if ((in->fd = open_file(source_file(in->spec, in->source))) == -1)
 		return (EX_NOINPUT);
 	if (in->loop == NULL)
 		return (0);
@@ -271,19 +262,19 @@ open_source(struct bk_input *in)
  * of the current item.
  */
 static size_t
-limit(const struct bk_input *in, size_t room)
+limit(const struct bk_input *in, size_t space)
 {
 	size_t needs = bk_splitter_needs(in->splitter);
 
-	return (in->stopping && needs < room ? needs : room);
+	return (in->stopping && needs < space ? needs : space);
 }
 
 static int
 read_some(struct bk_input *in)
 {
-	size_t room;
-	uint8_t *to = bk_splitter_reserve(in->splitter, &room);
-	ssize_t n = to == NULL ? -1 : read(in->fd, to, limit(in, room));
+	size_t space;
+	uint8_t *to = bk_splitter_reserve(in->splitter, &space);
+	ssize_t n = to == NULL ? -1 : read(in->fd, to, limit(in, space));
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return (0);
@@ -299,8 +290,10 @@ read_some(struct bk_input *in)
 }
 
 static void
-read_and_notify(struct bk_input *in)
+read_and_notify(void *arg)
 {
+	struct bk_input *in = arg;
+
 	/* A read of zero bytes would look like the end of the source. */
 	if (in->aborted || in->splitter == NULL || limit(in, 1) == 0)
 		return;
@@ -323,12 +316,6 @@ on_readable(void *arg, int fd, int what)
 }
 
 static void
-on_timer(void *arg)
-{
-	read_and_notify(arg);
-}
-
-static void
 wait_for_more(struct bk_input *in)
 {
 	if (in->watch != NULL)
@@ -341,16 +328,16 @@ wait_for_more(struct bk_input *in)
 static enum bk_input_result
 refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 {
-	const char *place = bk_input_position(in, in->source, number);
+	const char *position = bk_input_position(in, in->source, number);
 
 	if (status == BK_ETOOBIG)
 		bk_log(BK_LOG_ERROR, "%s: exceeds the size limit of %zu bytes",
-		    place, in->spec->framing.max);
+		    position, in->spec->framing.max);
 	else
 		bk_log(BK_LOG_ERROR,
 		    "%s: truncated: the input ends in the middle of the "
 		    "frame",
-		    place);
+		    position);
 	return (fail(in, EX_DATAERR));
 }
 
@@ -581,8 +568,11 @@ stream_has_ended(int fd)
 	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
 }
 
-/* Report where the rest of the current source goes. Returns false if it must be
- * copied because no successor can read it. */
+/*
+ * Try to leave the rest of the current source to a successor process, and log
+ * the outcome. Returns false if the rest must be copied because no other
+ * process can read it.
+ */
 static bool
 try_hand_over(const struct bk_input *in)
 {

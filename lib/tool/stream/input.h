@@ -89,9 +89,10 @@ struct bk_input_drain_ops {
 };
 
 /*
- * Copy, unchanged, all input that was not given out as an item. A source that
- * cannot be read is logged, counts in bk_input_exit() and is skipped. With
- * hand_over, streams that a successor can continue are skipped with a warning.
+ * Pass all input that was not returned as an item to ops->put(), unchanged. A
+ * source that cannot be read is logged, sets bk_input_exit() and is skipped. If
+ * hand_over is true, streams that a successor can continue are skipped with a
+ * warning.
  */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);

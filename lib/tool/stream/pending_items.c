@@ -24,7 +24,6 @@ bk_pending_new(bool keep)
 	if (p == NULL)
 		return (NULL);
 	p->keep = keep;
-	bk_buf_init(&p->payloads);
 	return (p);
 }
 
@@ -38,26 +37,20 @@ bk_pending_free(struct bk_pending_items *p)
 	free(p);
 }
 
-static int
-grow(struct bk_pending_items *p)
-{
-	struct bk_pending_item *ring =
-	    bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->cap, 64);
-
-	if (ring == NULL)
-		return (-1);
-	p->ring = ring;
-	return (0);
-}
-
 int
 bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
     int64_t ledger_id, int64_t id)
 {
 	const struct bk_bytes *payload = &item->cut.payload;
 
-	if (p->count == p->cap && grow(p) == -1)
-		return (-1);
+	if (p->count == p->cap) {
+		struct bk_pending_item *ring = bk_ring_grow(p->ring,
+		    sizeof(*ring), &p->first, &p->cap, 64);
+
+		if (ring == NULL)
+			return (-1);
+		p->ring = ring;
+	}
 	if (p->keep &&
 	    bk_buf_put(&p->payloads, payload->data, payload->len) == -1)
 		return (-1);

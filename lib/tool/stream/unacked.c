@@ -7,11 +7,11 @@
  */
 #include "tool/stream/unacked.h"
 
+#include "base/dir.h"
 #include "base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,12 +28,8 @@ struct bk_unacked {
 	int old_fd;            /* Descriptor for the old content, or -1. */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
-	char temporary
-	    /*
-	 * Path of the temporary file that fd writes to, or "" if fd is the file
-	 * itself.
-	 */
-	    [TEMPORARY_MAX];
+	/* The temporary file that fd writes to, or "" if fd is the file itself. */
+	char temporary[TEMPORARY_MAX];
 	bool renamable; /* temporary has the file's directory, owner and mode */
 	bool regular;
 	bool written;
@@ -205,8 +201,6 @@ is_stale(const struct bk_unacked *u)
 void
 bk_unacked_publish(struct bk_unacked *u)
 {
-	int fd;
-
 	if (!u->renamable || u->error != 0)
 		return;
 	u->renamable = false;
@@ -216,10 +210,7 @@ bk_unacked_publish(struct bk_unacked *u)
 		return;
 	u->temporary[0] = '\0';
 	/* A directory without read permission cannot be synced. */
-	if ((fd = open(dirname(u->target), O_RDONLY | O_CLOEXEC)) != -1) {
-		(void)fsync(fd);
-		(void)close(fd);
-	}
+	(void)bk_dir_sync_parent(u->target);
 }
 
 /*

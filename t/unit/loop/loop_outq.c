@@ -48,7 +48,7 @@ static void
 test_order(void)
 {
 	static uint8_t got[BYTES];
-	struct bk_outq q;
+	struct bk_outq q = {0};
 	size_t have = 0;
 	bool counted = true;
 	ssize_t n;
@@ -58,7 +58,6 @@ test_order(void)
 	tap_case("copied and referenced output is sent in order");
 	if (socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == -1)
 		abort();
-	bk_outq_init(&q);
 	refs = queue_all(&q);
 	is_int(bk_outq_len(&q), BYTES, "all is queued");
 	while (bk_outq_len(&q) > 0) {
@@ -85,10 +84,9 @@ test_order(void)
 static void
 test_discard(void)
 {
-	struct bk_outq q;
+	struct bk_outq q = {0};
 
 	tap_case("discarding the queue releases all references");
-	bk_outq_init(&q);
 	released = 0;
 	(void)bk_outq_ref(&q, (struct bk_bytes){source, 10}, release, NULL);
 	(void)bk_buf_put(&q.copied, source, 5);
@@ -101,14 +99,13 @@ test_discard(void)
 static void
 test_write_error(void)
 {
-	struct bk_outq q;
+	struct bk_outq q = {0};
 	int fds[2];
 
 	tap_case("writing to a closed peer fails with EPIPE");
 	if (socketpair(AF_UNIX, SOCK_STREAM, 0, fds) == -1)
 		abort();
 	(void)close(fds[1]);
-	bk_outq_init(&q);
 	(void)bk_buf_put(&q.copied, source, 5);
 	errno = 0;
 	ok(bk_outq_write(&q, fds[0]) == -1 && errno == EPIPE,
