@@ -1,4 +1,4 @@
-/* Growth of arrays. */
+/* array.c - tests the macros that grow arrays. */
 #include "base/array.h"
 #include "t/lib/tap.h"
 

@@ -180,7 +180,10 @@ test_password(void)
 	end(&w, "password");
 }
 
-/* Kill some bookies first. may says whether the recovery should succeed. */
+/*
+ * Kill some bookies before the recovery. If may is true, the recovery must
+ * succeed.
+ */
 static void
 test_dead_bookies(int e, int qw, int qa, int dead, bool may)
 {

@@ -146,7 +146,7 @@ test_peer_closes(struct bk_loop *loop)
 	side_fini(&s);
 
 	tap_case("frames received before a write error are delivered");
-	/* The write fails while input is still there. */
+	/* A write fails while frames from the peer are still unread. */
 	side_open(&s, loop, 0);
 	(void)bk_buf_put(bk_conn_out(s.conn), "x", 1);
 	bk_conn_flush(s.conn);
